@@ -153,6 +153,8 @@ bool interval_add(const struct moment *m, const struct interval *by, struct mome
 		if (by->months)
 			return false;
 		sum = moment_time_of_us(moment_us(m) + by->us);
+		if (moment_us(&sum) != moment_us(m) + by->us)
+			return false;
 	} else if (moment_days(m) < 0) {
 		return false;
 	} else if (by->months) {

@@ -188,7 +188,7 @@ static bool finish_time(struct moment *m, int64_t hours, struct moment *ret)
 	if (hours > MOMENT_HOURS_MAX) {
 		m->hour = MOMENT_HOURS_MAX;
 		m->minute = m->second = 59;
-		m->micro = m->digits = 0;
+		m->micro = 999999;
 	}
 	m->time = true;
 	*ret = *m;

@@ -20,16 +20,17 @@ static const char *conversion(struct typed t, struct typed all)
 {
 	if (typed_is_single(t) && all.type.base == MY_DOUBLE)
 		return "my_single(";
-	if (t.type.base == all.type.base || typed_is_null(t) || t.type.base == MY_UNKNOWN)
+	if ((t.type.base == all.type.base &&
+	     (!my_type_moment(t.type) || t.type.scale == all.type.scale)) ||
+	    typed_is_null(t) || t.type.base == MY_UNKNOWN)
 		return NULL;
 	if (typed_is_double(all) && !typed_is_double(t))
 		return "my_double(";
-	/* GREATEST compares a date with the text of one, which may be none. */
-	if (!my_type_moment(all.type) || !my_type_moment(t.type) ||
-	    (t.type.base == MY_TIME && all.type.base != MY_TIME) ||
-	    (t.type.base == MY_TIMESTAMP && all.type.base == MY_DATETIME))
+	if (!my_type_moment(all.type))
 		return NULL;
-	return "my_datetime(";
+	return all.type.base == MY_DATE	  ? "my_date("
+	       : all.type.base == MY_TIME ? "my_time("
+					  : "my_datetime(";
 }
 
 static bool shows(struct typed t, struct typed all)
@@ -43,9 +44,17 @@ static void convert(struct emit *m, size_t at, struct typed t, struct typed all)
 
 	if (shows(t, all)) {
 		typed_as_text(m, at, &t);
+		if (!my_type_binary(t.type))
+			emit_wrap(m, at, my_type_binary(all.type) ? "my_as_binary(" : "my_as_char(",
+				  ")");
 	} else if (function) {
+		if (my_type_moment(all.type) && all.type.base != MY_TIME) {
+			clock_date(m, at, &t);
+			if (!my_type_moment(t.type))
+				emit_wrap(m, at, "my_dated(", ")");
+		}
 		emit_insert(m, at, function);
-		if (my_type_moment(all.type))
+		if (my_type_moment(all.type) && all.type.base != MY_DATE)
 			emit_printf(m, ",%u", all.type.scale);
 		emit_put(m, ")");
 	}
@@ -86,8 +95,8 @@ static struct typed compared(const struct alike *a)
 			moment = typed_common(moment, t);
 	}
 	if (!typed_is_null(moment))
-		return moment;
-	if (!number || !typed_is_text(a->all))
+		return typed_result(moment);
+	if (!number || (!typed_is_text(a->all) && !my_type_binary(a->all.type)))
 		return a->all;
 	struct typed t = typed_of(MY_DOUBLE);
 	t.type.scale = MY_SCALE_NONE;

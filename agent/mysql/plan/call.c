@@ -120,6 +120,7 @@ static const struct call calls[] = {
 	{"IS_IPV4_MAPPED", "my_is_ipv4_mapped", TRUTH, AS_THEY_ARE, 1, 1},
 	{"DATE", "my_date", MY_DATE, AS_THEY_ARE, 1, 1},
 	{"TIME", "my_time", MY_TIME, AS_THEY_ARE, 1, 1},
+	{"TIMESTAMP", "my_datetime", MY_DATETIME, AS_THEY_ARE, 1, 2},
 	{"YEAR", "my_year", MY_INT, AS_THEY_ARE, 1, 1},
 	{"QUARTER", "my_quarter", MY_INT, AS_THEY_ARE, 1, 1},
 	{"MONTH", "my_month", MY_INT, AS_THEY_ARE, 1, 1},
@@ -353,16 +354,18 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		return typed_of(MY_UNKNOWN);
 	}
 	size_t from = m->out->len;
+	unsigned place = 0;
 	emit_put(m, c->becomes);
 	emit_put(m, "(");
 	for (const struct ast *a = x->first; a; a = a->next) {
 		size_t at = m->out->len;
-		struct typed t = c->arguments == AS_TEXT     ? emit_shown(m, a)
+		struct typed t = argument_counts(x, place++) ? argument_amount(m, a)
+				 : c->arguments == AS_TEXT   ? emit_shown(m, a)
 				 : c->arguments == AS_JSON   ? call_put_json(m, a)
 				 : c->arguments == AS_NUMBER ? call_put_number(m, a)
 							     : call_put_value(m, a);
-		if (c->base == MY_TIME) /* its digits are shown */
-			typed_settle(m, at, &t);
+		if (t.type.base == MY_YEAR && call_is(x, of_dates))
+			argument_year(m, at, &t);
 		if ((c->arguments == AS_TEXT && t.type.collation == COLLATION_BINARY) ||
 		    (a == x->first && call_is(x, of_bytes)))
 			collate_bytes(m, at, &t);
@@ -420,8 +423,8 @@ struct typed call_write(struct emit *m, const struct ast *x)
 			emit_uncovered(m);
 		return t;
 	}
-	if (call_special(m, x, &t) || clock_write(m, x, &t) || group_write(m, x, &t) ||
-	    session_write(m, x, &t))
+	if ((!is_now(x) && times_write(m, x, &t)) || call_special(m, x, &t) ||
+	    clock_write(m, x, &t) || group_write(m, x, &t) || session_write(m, x, &t))
 		return t;
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))

@@ -9,12 +9,12 @@
 #define SCALE_MAX 38 /* of a decimal */
 #define HEIGHT_MAX 4 /* of what may be written twice */
 
-/* The arguments from `a` on, and the closing parenthesis. */
+/* The arguments from `a` on, which are counts, and the closing parenthesis. */
 static void rest(struct emit *m, const struct ast *a, const struct ast *end)
 {
 	for (; a && a != end; a = a->next) {
 		emit_put(m, ",");
-		call_put_value(m, a);
+		argument_amount(m, a);
 	}
 	emit_put(m, ")");
 }
@@ -25,35 +25,33 @@ static struct typed date_add(struct emit *m, const struct ast *x)
 	const struct ast *by = x->first->next;
 	bool interval = by->kind == AST_INTERVAL;
 
-	emit_put(m, call_is(x, "DATE_SUB SUBDATE") ? "my_date_sub(" : "my_date_add(");
-	size_t at = m->out->len;
-	struct typed t = call_put_value(m, x->first);
-	clock_sure(m, at, t);
-	emit_put(m, ",");
-	call_put_value(m, interval ? by->first : by);
-	emit_printf(m, ",'%s')", interval ? word_text(by->word) : "DAY");
-	return typed_shifted(t, interval ? by->word : W_DAY);
+	return times_shift(m, x->first, interval ? by->first : by, interval ? by->word : W_DAY,
+			   call_is(x, "DATE_SUB SUBDATE"));
 }
 
 /* TIMESTAMPDIFF(DAY, a, b), TIMESTAMPADD(DAY, 1, x) */
 static struct typed unit_first(struct emit *m, const struct ast *x)
 {
-	bool adds = call_is(x, "TIMESTAMPADD");
 	const struct ast *a = x->first->next;
 
-	emit_printf(m, "%s('%s',", adds ? "my_timestampadd" : "my_timestampdiff",
-		    word_text(x->first->word));
-	call_put_value(m, a);
-	emit_put(m, ",");
-	struct typed t = call_put_value(m, a->next);
+	if (call_is(x, "TIMESTAMPADD"))
+		return times_shift(m, a->next, a, x->first->word, false);
+	emit_printf(m, "my_timestampdiff('%s'", word_text(x->first->word));
+	for (; a; a = a->next) {
+		emit_put(m, ",");
+		size_t at = m->out->len;
+		struct typed t = argument_moment(m, a);
+		clock_date(m, at, &t);
+	}
 	emit_put(m, ")");
-	return adds ? typed_shifted(t, x->first->word) : typed_of(MY_BIGINT);
+	return typed_of(MY_BIGINT);
 }
 
 static struct typed extract(struct emit *m, const struct ast *x)
 {
-	emit_printf(m, "my_extract('%s'", word_text(x->first->word));
-	rest(m, x->first->next, NULL);
+	emit_printf(m, "my_extract('%s',", word_text(x->first->word));
+	argument_moment(m, x->first->next);
+	emit_put(m, ")");
 	return typed_of(MY_BIGINT);
 }
 
@@ -118,10 +116,7 @@ static struct typed chars(struct emit *m, const struct ast *x)
 
 	emit_put(m, "my_char(");
 	for (const struct ast *a = x->first; a && a != using; a = a->next) {
-		size_t at = m->out->len;
-		struct typed t = operand_write(m, a);
-		if (t.hex)
-			emit_wrap(m, at, "my_bits(", ")");
+		argument_amount(m, a);
 		emit_put(m, a->next && a->next != using ? "," : "");
 	}
 	emit_put(m, ")");
@@ -153,19 +148,28 @@ static bool literal_digits(const struct ast *x, int64_t *ret)
 	return true;
 }
 
+/* Rounded, it is still a time. */
+static bool has_clock(struct typed t)
+{
+	return my_type_moment(t.type) && t.type.base != MY_DATE;
+}
+
 /* ROUND(x[, digits]), TRUNCATE(x, digits) */
 static struct typed round_to(struct emit *m, const struct ast *x)
 {
 	int64_t digits = 0;
 
-	emit_put(m, call_is(x, "ROUND") ? "my_round(" : "my_truncate(");
 	size_t at = m->out->len;
 	struct typed t = operand_write(m, x->first);
+	bool known = literal_digits(x->first->next, &digits);
+
+	if (has_clock(t) && known)
+		return times_round(m, at, t, call_is(x, "ROUND") ? "round" : "truncate", digits);
 	typed_as_number(m, at, &t);
+	emit_insert(m, at, call_is(x, "ROUND") ? "my_round(" : "my_truncate(");
 	rest(m, x->first->next, NULL);
 	t = typed_result(t);
 	t.quotient = t.not_null = false;
-	bool known = literal_digits(x->first->next, &digits);
 	uint8_t scale = (uint8_t)(digits < 0 ? 0 : digits < SCALE_MAX ? digits : SCALE_MAX);
 	if (known && t.type.base == MY_DECIMAL) {
 		bool up = scale < t.type.scale && call_is(x, "ROUND");
@@ -181,10 +185,14 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 /* CEIL(x), FLOOR(x) */
 static struct typed whole_number(struct emit *m, const struct ast *x)
 {
-	emit_put(m, call_is(x, "FLOOR") ? "my_floor(" : "my_ceil(");
-	struct typed t = call_put_number(m, x->first);
+	size_t at = m->out->len;
+	struct typed t = operand_write(m, x->first);
+
+	if (has_clock(t))
+		return times_round(m, at, t, call_is(x, "FLOOR") ? "floor" : "ceil", 0);
+	typed_as_number(m, at, &t);
+	emit_wrap(m, at, call_is(x, "FLOOR") ? "my_floor(" : "my_ceil(", ")");
 	uint32_t digits = typed_digits(t);
-	emit_put(m, ")");
 	if (my_type_whole(t.type)) {
 		t = typed_result(t);
 	} else if (typed_is_double(t)) {
@@ -330,22 +338,6 @@ static struct typed format(struct emit *m, const struct ast *x)
 	return t;
 }
 
-/* --- dates and times --- */
-
-/* TIMESTAMP(x[, time]) */
-static struct typed timestamp(struct emit *m, const struct ast *x)
-{
-	emit_put(m, x->first->next ? "my_timestamp(" : "my_datetime(");
-	size_t at = m->out->len;
-	struct typed a = call_put_value(m, x->first);
-	clock_date(m, at, &a);
-	clock_sure(m, at, a);
-	rest(m, x->first->next, NULL);
-	struct typed t = typed_of(MY_DATETIME);
-	t.type.scale = my_type_moment(a.type) ? a.type.scale : 0;
-	return t;
-}
-
 /* CHARSET(x), COLLATION(x), COERCIBILITY(x): known from what x is; it is still evaluated. */
 static struct typed charset(struct emit *m, const struct ast *x)
 {
@@ -393,7 +385,7 @@ bool call_special(struct emit *m, const struct ast *x, struct typed *ret)
 		{"NAME_CONST", named, 2, 2},
 		{"MOD", modulo, 2, 2},
 		{"FORMAT", format, 2, 3},
-		{"TIMESTAMP", timestamp, 1, 2},
+
 		{"REGEXP_LIKE", pattern_regexp_like, 2, 3},
 		{"RAND", random_number, 0, 1},
 		{"CHARSET COLLATION COERCIBILITY", charset, 1, 1},

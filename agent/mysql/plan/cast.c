@@ -60,6 +60,19 @@ static struct typed characters(struct emit *m, size_t at, const struct ast *type
 	return t;
 }
 
+/* CHAR CHARACTER SET latin1 */
+static struct typed in_charset(struct emit *m, size_t at, const struct ast *type, struct typed t)
+{
+	const struct ast *set = ast_find(type, AST_OPTION);
+
+	if (!set)
+		return t;
+	if (!my_name_eq(set->first->text, slice_str("binary")))
+		return collate_convert(m, at, t, set->first->text);
+	emit_wrap(m, at, "my_as_binary(", ")");
+	return typed_of(MY_VARBINARY);
+}
+
 static struct typed simple(struct emit *m, size_t at, enum my_base base, const char *function)
 {
 	emit_wrap(m, at, function, ")");
@@ -79,7 +92,8 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 	struct typed t = operand_write(m, x->first);
 
 	bool bytes = type->word == W_BINARY || type->word == W_VARBINARY,
-	     was_moment = my_type_moment(t.type);
+	     was_moment = my_type_moment(t.type), was_double = typed_is_double(t),
+	     not_null = t.not_null;
 
 	if (bytes || type->word == W_CHAR || type->word == W_VARCHAR || type->word == W_JSON)
 		typed_as_text(m, at, &t);
@@ -90,6 +104,7 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 	if (bytes)
 		collate_bytes(m, at, &t);
 	if (type->word == W_DATE || type->word == W_DATETIME || type->word == W_TIMESTAMP) {
+		argument_year(m, at, &t);
 		clock_date(m, at, &t);
 		clock_sure(m, at, t);
 	}
@@ -99,19 +114,20 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 	case W_INT:
 		if (was_moment && t.type.base == MY_DECIMAL)
 			emit_wrap(m, at, "my_truncate(", ",0)");
-		if (t.type.base == MY_DECIMAL && type->flags & AST_F_UNSIGNED)
+		if ((t.type.base == MY_DECIMAL || was_double) && type->flags & AST_F_UNSIGNED)
 			emit_wrap(m, at, "my_greatest(0,", ")");
 		if (m->strict)
 			emit_put(m, ",1");
 		t = simple(m, at, MY_BIGINT,
 			   type->flags & AST_F_UNSIGNED ? "my_unsigned(" : "my_signed(");
 		t.type.is_unsigned = type->flags & AST_F_UNSIGNED;
+		t.not_null = not_null;
 		return t;
 	case W_DECIMAL:
 		return decimal(m, at, type);
 	case W_CHAR:
 	case W_VARCHAR:
-		return characters(m, at, type, false);
+		return in_charset(m, at, type, characters(m, at, type, false));
 	case W_BINARY:
 	case W_VARBINARY:
 		return characters(m, at, type, true);

@@ -157,12 +157,13 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 	size_t at = m->out->len;
 
 	emit_put(m, "my_from_unixtime(");
-	struct typed a = call_put_value(m, x->first);
+	struct typed a = argument_amount(m, x->first);
 	emit_put(m, ")");
 	struct typed t = typed_of(MY_DATETIME);
-	t.type.scale = typed_is_double(a) || typed_is_text(a) ? 6
-		       : a.type.scale < 6		      ? a.type.scale
-							      : 6;
+	int digits = argument_digits(x->first, a, false);
+	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
+	if (digits > 0 && my_type_number(a.type) && a.type.scale != MY_SCALE_NONE)
+		argument_show_digits(m, at, &t, digits);
 	t.utc = clock_zone(m).n > 0;
 	clock_local(m, at, &t);
 	if (!format)
@@ -192,7 +193,8 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 	clock_sure(m, at, a);
 	if (!a.utc && clock_zone(m).n)
 		clock_utc(m, at);
-	emit_put(m, ")");
+	/* A TIMESTAMP of zeros is second 0. */
+	emit_put(m, a.type.base == MY_TIMESTAMP ? ",1)" : ")");
 	const uint8_t *point = a.literal && a.plain && x->first->text.p
 				       ? memchr(x->first->text.p, '.', x->first->text.n)
 				       : NULL;

@@ -139,8 +139,9 @@ static struct typed moment(struct emit *m, const struct ast *x)
 	struct typed t = typed_constant(base, 0);
 
 	struct moment read;
-	bool good =
-		base == MY_TIME ? moment_read_time(x->text, &read) : moment_read(x->text, &read);
+	bool good = base == MY_TIME
+			    ? moment_read_time(x->text, &read)
+			    : moment_read(x->text, &read) && read.time == (base == MY_DATETIME);
 	if (!good)
 		emit_fail(m, 1525, "HY000", "Incorrect %s value: '%.*s'",
 			  base == MY_DATE   ? "DATE"

@@ -27,9 +27,8 @@ static struct typed deviation(struct emit *m, const struct ast *x)
 								 : "my_variance(");
 	struct typed t = call_put_number(m, x->first);
 	emit_put(m, ")");
-	if (my_type_whole(t.type) || t.type.base == MY_DECIMAL)
-		t.type.scale = (uint8_t)((t.type.base == MY_DECIMAL ? t.type.scale : 0) +
-					 operator_more_digits(m));
+	if (my_type_number(t.type))
+		t.type.scale = (uint8_t)(t.type.scale + operator_more_digits(m));
 	else
 		t.type.scale = MY_SCALE_NONE;
 	t.type.scale = t.type.scale < MY_SCALE_NONE ? t.type.scale : MY_SCALE_NONE;
@@ -72,6 +71,10 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 		average_distinct(m, before, at, behind);
 	if (a.type.base == MY_UNKNOWN)
 		return typed_of(MY_UNKNOWN);
+	if (typed_is_double(a) && average) {
+		unsigned scale = a.type.scale + operator_more_digits(m);
+		a.type.scale = (uint8_t)(scale < MY_SCALE_NONE ? scale : MY_SCALE_NONE);
+	}
 	if (typed_is_double(a))
 		return deviating(a);
 	struct typed t = typed_of(MY_DECIMAL);

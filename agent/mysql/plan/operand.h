@@ -34,6 +34,31 @@ void clock_date(struct emit *m, size_t at, struct typed *t);
 void clock_sure(struct emit *m, size_t at, struct typed t);
 bool clock_write(struct emit *m, const struct ast *x, struct typed *ret);
 
+/* --- argument.c --- */
+/* A count, a place in a text, or so many units of time. */
+struct typed argument_amount(struct emit *m, const struct ast *x);
+/* Is that argument, from 0, one of these? */
+bool argument_counts(const struct ast *call, unsigned place);
+/* A date or time; of a YEAR it is 2024-00-00, which argument_year makes of what has been written.
+ */
+struct typed argument_moment(struct emit *m, const struct ast *x);
+void argument_year(struct emit *m, size_t at, struct typed *t);
+/* How many digits of the second x has, as a date or time, or else as a number of seconds. -1: only
+ * its value will tell. */
+int argument_digits(const struct ast *x, struct typed t, bool of_moment);
+/* Gives the time that was written from `at` on so many. */
+void argument_show_digits(struct emit *m, size_t at, struct typed *t, int digits);
+
+/* --- times.c --- */
+/* TIME(), TIMEDIFF(), SEC_TO_TIME() …; false: it is none of them. */
+bool times_write(struct emit *m, const struct ast *x, struct typed *ret);
+/* x + INTERVAL by unit */
+struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *by, unsigned unit,
+			 bool back);
+/* Rounds the time that was written from `at` on. `how`: round, truncate, ceil, floor. */
+struct typed times_round(struct emit *m, size_t at, struct typed t, const char *how,
+			 int64_t digits);
+
 /* --- subquery.c --- */
 struct typed subquery_write(struct emit *m, const struct ast *x);
 /* x IN (SELECT …) and x = ANY (SELECT …), x < ALL (SELECT …) */

@@ -220,14 +220,7 @@ static struct typed shifted(struct emit *m, const struct ast *x)
 	const struct ast *by = first ? x->first : x->first->next;
 	const struct ast *what = first ? x->first->next : x->first;
 
-	emit_put(m, x->word == S_MINUS ? "my_date_sub(" : "my_date_add(");
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, what);
-	clock_sure(m, at, t);
-	emit_put(m, ",");
-	call_put_value(m, by->first);
-	emit_printf(m, ",'%s')", word_text(by->word));
-	return typed_shifted(t, by->word);
+	return times_shift(m, what, by->first, by->word, x->word == S_MINUS);
 }
 
 static struct typed joined(struct emit *m, const struct ast *x)
@@ -290,13 +283,15 @@ static struct typed minus(struct emit *m, const struct ast *x)
 	struct typed t = operand_write(m, operand);
 	typed_as_number(m, at, &t);
 	emit_insert(m, at, "my_subtract(0,");
+	bool not_null = t.not_null;
 	if (my_type_whole(t.type)) {
 		t = typed_whole(typed_digits(t) + 1 + !is_natural(t), false);
 		emit_put(m, ",");
 		put_what(m, x, t);
 	}
 	emit_put(m, ")");
-	t.type.is_unsigned = t.truth = t.param = t.plain = false;
+	t.not_null = not_null;
+	t.type.is_unsigned = t.type.zerofill = t.truth = t.param = t.plain = false;
 	t.column = NULL;
 	t.table = NULL;
 	return t;

@@ -174,6 +174,11 @@ struct typed typed_result(struct typed t)
 		t.type.is_unsigned = true;
 		t.type.length = length;
 	}
+	if (t.type.base == MY_ENUM || t.type.base == MY_SET) { /* only a column has places */
+		t.type.base = MY_VARCHAR;
+		t.type.values_n = 0;
+		t.type.values = NULL;
+	}
 	t.type.zerofill = false;
 	t.literal = t.plain = t.param = t.truth = false;
 	t.column = NULL;

@@ -78,6 +78,9 @@ uint64_t argument_bits(sqlite3_value *v)
 
 	if (type == SQLITE_FLOAT && argument_decimal(v, &d) && !d.negative)
 		return decimal_unsigned(&d, &cut);
+	if (type == SQLITE_FLOAT && sqlite3_value_double(v) >= 0x1p63)
+		return sqlite3_value_double(v) < 0x1p64 ? (uint64_t)sqlite3_value_double(v)
+							: UINT64_MAX;
 	if (type == SQLITE_FLOAT)
 		return (uint64_t)number_round(sqlite3_value_double(v));
 	return (uint64_t)argument_int(v);
@@ -192,9 +195,10 @@ bool argument_time(sqlite3_value *v, struct moment *ret)
 		return true;
 	}
 	double number = sqlite3_value_double(v);
-	if (!(fabs(number) < 1e15) || !moment_time_of_number((int64_t)number, ret))
+	if (!moment_time_of_number((int64_t)fmax(-1e15, fmin(number, 1e15)), ret))
 		return false;
-	if (type == SQLITE_FLOAT)
+	ret->negative |= number < 0;
+	if (type == SQLITE_FLOAT && ret->micro == 0)
 		take_fraction(number, ret);
 	return true;
 }

@@ -35,26 +35,27 @@ static bool read_interval(sqlite3_value *number, const char *unit, struct interv
 	return interval_read(text, unit, ret);
 }
 
-/* my_date_add(x, n, unit), my_date_sub(x, n, unit), my_timestampadd(unit, n, x) */
+/* my_date_add(x, n, unit), my_date_sub(x, n, unit) */
 static void date_add(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *which = sqlite3_user_data(c);
-	int at = strcmp(which, "timestampadd") == 0 ? 2 : 0;
-	const char *unit = (const char *)sqlite3_value_text(values[2 - at]);
+	const char *unit = (const char *)sqlite3_value_text(values[2]);
 	struct interval by;
 	struct moment m;
 
-	if (argument_any_null(n, values) || !unit || !argument_any(values[at], &m) ||
+	if (argument_any_null(n, values) || !unit || !argument_any(values[0], &m) ||
 	    !read_interval(values[1], unit, &by))
 		return;
 	if (strcmp(which, "sub") == 0) {
 		by.months = -by.months;
 		by.us = -by.us;
 	}
+	int digits = m.digits;
 	if (!interval_add(&m, &by, &m))
 		return;
-	if (by.fraction && strcasecmp(unit, "SECOND") == 0)
-		m.digits = digits_of(values[1]);
+	if (by.fraction && strcasecmp(unit, "SECOND") == 0 && digits_of(values[1]) > digits)
+		digits = digits_of(values[1]);
+	m.digits = by.fraction && strcasecmp(unit, "SECOND") != 0 ? 6 : digits;
 	result_moment(c, &m);
 }
 
@@ -128,6 +129,8 @@ static void addtime(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	if (m.date && moment_days(&m) < 0)
 		return;
+	m.micro = m.digits ? m.micro : 0; /* of a time that was cut to the longest */
+	by.micro = by.digits ? by.micro : 0;
 	int64_t us = sqlite3_user_data(c) ? -moment_us(&by) : moment_us(&by);
 	us += moment_us(&m);
 	struct moment sum = m.date ? moment_of_us(us > 0 ? us : 0) : moment_time_of_us(us);
@@ -271,14 +274,14 @@ static void period(sqlite3_context *c, int n, sqlite3_value **values)
 
 /* --- seconds since 1970, and time zones --- */
 
+/* my_unix_timestamp(x[, of a TIMESTAMP]) */
 static void unix_timestamp(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct moment m;
 
-	(void)n;
-	if (!argument_date(values[0], &m) || moment_days(&m) < 0)
+	if (!argument_date(values[0], &m) || (moment_days(&m) < 0 && n == 1))
 		return;
-	int64_t us = moment_us(&m) - EPOCH_US;
+	int64_t us = moment_days(&m) < 0 ? 0 : moment_us(&m) - EPOCH_US;
 	if (us < 0 || us / MOMENT_SECOND_US > UNIX_MOST)
 		return;
 	struct decimal d = decimal_of_int(us), r;
@@ -338,7 +341,7 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t us = moment_us(&m) - EPOCH_US;
 	int64_t second = us / MOMENT_SECOND_US - (us % MOMENT_SECOND_US < 0);
 	int64_t utc = zone_to_utc(from, second);
-	if (utc > 0 && utc <= UNIX_MOST) {
+	if (utc >= !stays && utc <= UNIX_MOST) {
 		struct moment there = moment_of_us(
 			us + (utc + zone_offset(to, utc) - second) * MOMENT_SECOND_US + EPOCH_US);
 		there.digits = m.digits;
@@ -350,7 +353,7 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"my_date_add", 3, date_add, "add", false},
 	{"my_date_sub", 3, date_add, "sub", false},
-	{"my_timestampadd", 3, date_add, "timestampadd", false},
+
 	{"my_add_months", 2, add_months, NULL, false},
 	{"my_timestampdiff", 3, timestampdiff, NULL, false},
 	{"my_datediff", 2, datediff, NULL, false},
@@ -369,6 +372,7 @@ static const struct function_row rows[] = {
 	{"my_period_add", 2, period, NULL, false},
 	{"my_period_diff", 2, period, "diff", false},
 	{"my_unix_timestamp", 1, unix_timestamp, NULL, false},
+	{"my_unix_timestamp", 2, unix_timestamp, NULL, false},
 	{"my_from_unixtime", 1, from_unixtime, NULL, false},
 	{"my_convert_tz", 3, convert_tz, NULL, false},
 	{"my_shift_tz", 3, convert_tz, "stays", false},

@@ -53,6 +53,44 @@ static void form(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
+/* my_dated(x): x, or 0000-00-00 if it is no date */
+static void dated(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct moment m;
+
+	if (argument_any_null(n, values) || argument_date(values[0], &m))
+		sqlite3_result_value(c, values[0]);
+	else
+		result_moment(c, &(struct moment){.date = true});
+}
+
+/* my_round_moment(x, how, digits): a time, or a date with one. `how`: round, truncate, ceil, floor.
+ */
+static void round_moment(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	const char *how = (const char *)sqlite3_value_text(values[1]);
+	int digits = sqlite3_value_int(values[2]), unit = 1000000;
+	struct moment m;
+
+	(void)n;
+	if (!how || !argument_any(values[0], &m))
+		return;
+	int micro = m.micro;
+	cut_fraction(&m, digits);
+	for (int i = 0; i < m.digits; i++)
+		unit /= 10;
+	int rest = micro - m.micro;
+	bool grows = *how == 'r' ? 2 * rest >= unit : rest > 0 && *how == (m.negative ? 'f' : 'c');
+	if (grows && (!m.date || moment_days(&m) >= 0)) {
+		int64_t us = moment_us(&m) + (m.negative ? -unit : unit);
+		struct moment next = m.date ? moment_of_us(us) : moment_time_of_us(us);
+		m = m.date && !next.day ? m : next;
+		cut_fraction(&m, digits);
+	}
+	m.negative &= moment_us(&m) != 0;
+	result_moment(c, &m);
+}
+
 /* my_fit(x, form, digits): for comparisons with what a column holds. Other texts stay the same. */
 static void fit(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -80,7 +118,8 @@ static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_value(c, values[0]);
 		return;
 	}
-	struct decimal d = decimal_of_int(moment_number(&m)), part = decimal_of_int(m.micro);
+	struct decimal d = decimal_of_int(moment_number(&m)),
+		       part = decimal_of_int(m.negative ? -m.micro : m.micro);
 	part.scale = 6;
 	if (m.micro && decimal_add(&d, &part, &d) && decimal_rescale(&d, m.digits, DECIMAL_CUT, &d))
 		result_decimal(c, &d, (unsigned)m.digits);
@@ -334,6 +373,8 @@ static const struct function_row rows[] = {
 	{"my_time", 1, form, "time", false},
 	{"my_time", 2, form, "time", false},
 	{"my_fit", 3, fit, NULL, false},
+	{"my_dated", 1, dated, NULL, false},
+	{"my_round_moment", 3, round_moment, NULL, false},
 	{"my_moment_number", 1, as_number, NULL, false},
 	{"my_year", 1, part_of, "year", false},
 	{"my_quarter", 1, part_of, "quarter", false},
