@@ -60,28 +60,6 @@ static void convert(struct emit *m, size_t at, struct typed t, struct typed all)
 	}
 }
 
-/* How many characters it has as a text at most. */
-static uint32_t shown_length(struct typed t)
-{
-	uint32_t fraction = t.type.scale > 0 && t.type.scale < MY_SCALE_NONE;
-
-	switch (t.type.base) {
-	case MY_NULL:
-		return 0;
-	case MY_DECIMAL:
-		return t.type.length + fraction + !t.type.is_unsigned;
-	case MY_DATE:
-		return 10;
-	case MY_TIME:
-		return 10 + fraction + t.type.scale;
-	case MY_DATETIME:
-	case MY_TIMESTAMP:
-		return 19 + fraction + t.type.scale;
-	default:
-		return t.type.length;
-	}
-}
-
 /* One date or time makes all of them such, and one number the texts numbers. */
 static struct typed compared(const struct alike *a)
 {
@@ -113,7 +91,7 @@ struct typed alike_end(struct emit *m, struct alike *a)
 	/* From the last one on, so that the places before stay where they are. */
 	for (unsigned i = a->n; i > 0 && emit_ok(m); i--) {
 		struct alike_part *p = &a->parts[i - 1];
-		uint32_t n = shown_length(p->type);
+		uint32_t n = typed_length(p->type);
 		length = n > length ? n : length;
 		if (!shows(p->type, all) && !conversion(p->type, all))
 			continue;

@@ -344,6 +344,7 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 {
 	struct typed all = typed_of(MY_NULL), texts = all;
 	struct collate_arguments places = {.n = 0};
+	struct call_lengths lengths = {.n = 0};
 	int n = 0;
 
 	for (const struct ast *a = x->first; a; a = a->next)
@@ -366,6 +367,7 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 							     : call_put_value(m, a);
 		if (t.type.base == MY_YEAR && call_is(x, of_dates))
 			argument_year(m, at, &t);
+		call_length_add(&lengths, t);
 		if ((c->arguments == AS_TEXT && t.type.collation == COLLATION_BINARY) ||
 		    (a == x->first && call_is(x, of_bytes)))
 			collate_bytes(m, at, &t);
@@ -385,9 +387,12 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		if (a->next)
 			emit_put(m, ",");
 	}
+	if (n == 1 && call_is(x, "WEEK"))
+		emit_printf(m, ",%u", (unsigned)session_number(m, "default_week_format"));
 	emit_put(m, ")");
 	collate_call(m, x, &places, texts);
 	struct typed result = result_of(c, all, texts);
+	call_length(x, &lengths, &result);
 	typed_unmix(m, from, &result);
 	return result;
 }
@@ -424,12 +429,13 @@ struct typed call_write(struct emit *m, const struct ast *x)
 		return t;
 	}
 	if ((!is_now(x) && times_write(m, x, &t)) || call_special(m, x, &t) ||
-	    clock_write(m, x, &t) || group_write(m, x, &t) || session_write(m, x, &t))
+	    clock_write(m, x, &t) || group_write(m, x, &t) || session_write(m, x, &t) ||
+	    call_rare(m, x, &t))
 		return t;
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))
 			return by_table(m, x, &calls[i]);
-	if (!call_of_sqlite(m, x) && !function_write(m, x, &t))
+	if (!call_of_sqlite(m, x) && !function_write(m, x, &t) && !call_lacks(m, x))
 		emit_uncovered(m); /* a group's, or one that is nobody's */
 	return t;
 }

@@ -105,6 +105,8 @@ bool typed_is_text(struct typed t);   /* characters, not bytes; also ENUM and SE
 bool typed_is_double(struct typed t); /* FLOAT, DOUBLE */
 /* How many a number has before the point at most. */
 uint32_t typed_digits(struct typed t);
+/* How many characters it has as a text at most. */
+uint32_t typed_length(struct typed t);
 /* A whole number of so many characters: an INT if it has few. */
 struct typed typed_whole(uint32_t length, bool is_unsigned);
 /* A decimal that may have more digits than SQLite's numbers, and then is a text. */
@@ -151,6 +153,8 @@ struct typed operator_write(struct emit *m, const struct ast *x);
 unsigned operator_more_digits(const struct emit *m);
 /* x = y, BETWEEN, IN, LIKE, IS … */
 struct typed compare_write(struct emit *m, const struct ast *x);
+/* What follows WHERE. */
+void compare_where(struct emit *m, const struct ast *x);
 /* SQLite's "=" for S_EQ …; NULL: it compares nothing. */
 const char *compare_sign(unsigned word);
 /* (a = b); `word` is the operator. */
@@ -221,14 +225,34 @@ struct typed call_put_value(struct emit *m, const struct ast *x);
 struct typed call_put_number(struct emit *m, const struct ast *x);
 struct typed call_put_json(struct emit *m, const struct ast *x);
 
+/* --- call_length.c --- */
+/* Of a call's arguments, as texts. Begins as {0}. */
+struct call_lengths {
+	uint32_t of[4], n;
+	uint64_t sum;
+};
+void call_length_add(struct call_lengths *l, struct typed t);
+/* Gives the result its length, if it is a text. */
+void call_length(const struct ast *x, const struct call_lengths *l, struct typed *result);
+
+/* --- outer.c --- */
+/* Does a subquery's clause call it for the groups of a query around? */
+bool outer_is_aggregate(const struct emit *m, const struct ast *call);
+/* COUNT(*) */
+void outer_count_rows(struct emit *m);
+
 /* --- functions with a syntax or types of their own; false: it is none of them --- */
 /* call_syntax.c */
 bool call_special(struct emit *m, const struct ast *x, struct typed *ret);
+/* call_rare.c; call_lacks refuses by name what MariaDB has and drover has not */
+bool call_rare(struct emit *m, const struct ast *x, struct typed *ret);
+bool call_lacks(struct emit *m, const struct ast *x);
 /* group.c: of groups and windows */
 bool group_write(struct emit *m, const struct ast *x, struct typed *ret);
 /* session.c: the session's values */
 struct typed session_id(struct emit *m); /* LAST_INSERT_ID(), before the statement */
 bool session_write(struct emit *m, const struct ast *x, struct typed *ret);
+uint64_t session_number(const struct emit *m, const char *setting);
 /* cast.c */
 struct typed cast_write(struct emit *m, const struct ast *x);
 

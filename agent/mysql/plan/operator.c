@@ -37,11 +37,7 @@ static bool has_mode(const struct emit *m, const char *mode)
 
 unsigned operator_more_digits(const struct emit *m)
 {
-	struct value v;
-
-	if (!variables_get(m->c->session->variables, slice_str("@@div_precision_increment"), &v))
-		return 4;
-	return v.type == VALUE_INT ? (unsigned)v.i : (unsigned)number_read_int(v.s);
+	return (unsigned)session_number(m, "div_precision_increment");
 }
 
 /* MariaDB's rules for the digits of a result. */

@@ -1,6 +1,8 @@
 /* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …: operand.h. */
 #include "agent/mysql/plan/operand.h"
 
+#include "common/mysql/number.h"
+
 static struct typed put_text(struct emit *m, const char *text)
 {
 	struct typed t = typed_of(text[0] ? MY_VARCHAR : MY_NULL);
@@ -34,6 +36,15 @@ static struct typed version(struct emit *m)
 	t.coercion = 3;
 	t.not_null = true;
 	return t;
+}
+
+uint64_t session_number(const struct emit *m, const char *setting)
+{
+	struct value v = value_int(0);
+	bool negative;
+
+	variables_get(m->c->session->variables, slice_str(setting), &v);
+	return v.type == VALUE_INT ? (uint64_t)v.i : number_from_base(v.s, 10, &negative);
 }
 
 struct typed session_id(struct emit *m)

@@ -105,6 +105,27 @@ uint32_t typed_digits(struct typed t)
 	return n > 0 ? n : 1;
 }
 
+uint32_t typed_length(struct typed t)
+{
+	uint32_t fraction = t.type.scale > 0 && t.type.scale < MY_SCALE_NONE;
+
+	switch (t.type.base) {
+	case MY_NULL:
+		return 0;
+	case MY_DECIMAL:
+		return t.type.length + fraction + !t.type.is_unsigned;
+	case MY_DATE:
+		return 10;
+	case MY_TIME:
+		return 10 + fraction + t.type.scale;
+	case MY_DATETIME:
+	case MY_TIMESTAMP:
+		return 19 + fraction + t.type.scale;
+	default:
+		return t.type.length;
+	}
+}
+
 struct typed typed_whole(uint32_t length, bool is_unsigned)
 {
 	struct typed t = typed_of(length < 10 ? MY_INT : MY_BIGINT);
