@@ -339,6 +339,37 @@ static void is(struct emit *m, const struct ast *x)
 	emit_put(m, what->kind == AST_NULL ? "NULL)" : what->kind == AST_TRUE ? "TRUE)" : "FALSE)");
 }
 
+/* In WHERE, 0000-00-00 is NULL for a column that cannot be. */
+static bool is_zero_date(struct emit *m, const struct ast *x)
+{
+	if (x->word != W_IS || x->flags & AST_F_NOT || x->first->kind != AST_COLUMN ||
+	    x->first->next->kind != AST_NULL)
+		return false;
+	size_t at = m->out->len;
+	struct typed t = operand_raw(m, x->first);
+	if (!typed_is_kept(t) || !(t.column->column->flags & MY_NOT_NULL) ||
+	    (t.type.base != MY_DATE && t.type.base != MY_DATETIME)) {
+		buf_cut(m->out, at);
+		return false;
+	}
+	emit_wrap(m, at, "(ifnull(my_moment_number(", "),0)=0)");
+	return true;
+}
+
+void compare_where(struct emit *m, const struct ast *x)
+{
+	if (x->kind != AST_OP || m->plain || (x->word != W_AND && x->word != W_OR)) {
+		if (x->kind != AST_OP || m->plain || !is_zero_date(m, x))
+			emit_truth(m, x);
+		return;
+	}
+	emit_put(m, "(");
+	for (const struct ast *part = x->first; part; part = part->next) {
+		compare_where(m, part);
+		emit_put(m, !part->next ? ")" : x->word == W_AND ? " AND " : " OR ");
+	}
+}
+
 struct typed compare_write(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_truth();

@@ -1,6 +1,7 @@
 /* Writes expressions: literals, names, CASE and subqueries; operator.c and call.c have the rest. */
 #include "agent/mysql/plan/define.h"
 #include "agent/mysql/plan/operand.h"
+#include "agent/mysql/plan/select.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 
@@ -166,11 +167,17 @@ static struct typed item_of(struct emit *m, const struct scope_item *item)
 {
 	const struct scope *outer = m->scope;
 	bool listing = item->scope && item->scope->listing;
-	struct scope plain = listing ? *item->scope : *outer;
+	struct scope plain = item->scope ? *item->scope : *outer;
+	bool beside = m->beside, inner = item->scope && item->scope->tables != outer->tables &&
+					 select_aggregates(item->x);
 
 	plain.items_n = listing ? (uint32_t)(item - plain.items) : 0;
 	m->scope = &plain;
+	m->beside |= inner;
+	emit_put(m, inner ? "(SELECT " : "");
 	struct typed t = operand_write(m, item->x);
+	emit_put(m, inner ? ")" : "");
+	m->beside = beside;
 	m->scope = outer;
 	return t;
 }
@@ -311,6 +318,16 @@ static struct typed exists(struct emit *m, const struct ast *x)
 	return typed_truth();
 }
 
+static struct typed call(struct emit *m, const struct ast *x)
+{
+	bool outer = outer_is_aggregate(m, x);
+
+	emit_put(m, outer ? "(SELECT " : "");
+	struct typed t = call_write(m, x);
+	emit_put(m, outer ? ")" : "");
+	return t;
+}
+
 /* DEFAULT(a) */
 static struct typed default_of(struct emit *m, const struct ast *x)
 {
@@ -411,6 +428,7 @@ struct typed operand_raw(struct emit *m, const struct ast *x)
 	case AST_COLLATE:
 		return collate_write(m, x);
 	case AST_CALL:
+		return call(m, x);
 	case AST_CAST:
 		return call_write(m, x);
 	default:

@@ -69,6 +69,8 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 	emit_put(m, ")");
 	if (average && exact && distinct && emit_ok(m) && buf_ok(m->out))
 		average_distinct(m, before, at, behind);
+	else
+		outer_tie(m);
 	if (a.type.base == MY_UNKNOWN)
 		return typed_of(MY_UNKNOWN);
 	if (typed_is_double(a) && average) {
@@ -126,6 +128,7 @@ static struct typed count(struct emit *m, const struct ast *x)
 	t.not_null = true;
 	if (x->first->kind == AST_STAR) {
 		emit_put(m, "count(*)");
+		outer_tie(m);
 		return t;
 	}
 	emit_put(m, distinct ? "count(DISTINCT " : "count(");
@@ -138,6 +141,7 @@ static struct typed count(struct emit *m, const struct ast *x)
 		emit_put(m, a->next ? "," : "");
 	}
 	emit_put(m, x->first->next ? "))" : ")");
+	outer_tie(m);
 	return t;
 }
 

@@ -238,8 +238,8 @@ void call_length(const struct ast *x, const struct call_lengths *l, struct typed
 /* --- outer.c --- */
 /* Does a subquery's clause call it for the groups of a query around? */
 bool outer_is_aggregate(const struct emit *m, const struct ast *call);
-/* COUNT(*) */
-void outer_count_rows(struct emit *m);
+/* Behind COUNT(*), SUM(1) …: SQLite tells by the columns that a call names whose rows are meant. */
+void outer_tie(struct emit *m);
 
 /* --- functions with a syntax or types of their own; false: it is none of them --- */
 /* call_syntax.c */

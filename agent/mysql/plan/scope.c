@@ -286,6 +286,22 @@ static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *c
 	return true;
 }
 
+/* In HAVING, a column of GROUP BY goes before an item of its name. */
+static bool is_having_key(const struct scope *s, const struct ast *column)
+{
+	if (!s->keys || !contains(s->having, column) || !scope_has(s, column))
+		return false;
+	for (uint32_t i = 0; i < s->items_n; i++)
+		if (scope_same_name(s->items[i].name, column->text) &&
+		    s->items[i].x->kind == AST_COLUMN &&
+		    scope_same_name(s->items[i].x->text, column->text))
+			return false; /* which also tells the table */
+	for (const struct ast *by = s->keys->first; by; by = by->next)
+		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, column->text))
+			return true;
+	return false;
+}
+
 static void unknown(struct emit *m, const struct ast *column)
 {
 	const struct ast *table = ast_find(column, AST_QUALIFIER),
@@ -308,7 +324,7 @@ const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 	*ret_table = NULL;
 	*ret_item = NULL;
 	for (const struct scope *s = m->scope; s && emit_ok(m); s = s->outer) {
-		if (s->items_first && !qualified)
+		if (s->items_first && !qualified && !is_having_key(s, column))
 			*ret_item = find_item(m, s, column);
 		if (*ret_item)
 			return NULL;

@@ -125,6 +125,13 @@ static void add_item(struct select *s, const struct ast *x, const struct typed *
 	s->columns[s->n++] = describe(name, t);
 }
 
+void select_add_key(struct select *s, const struct ast *x)
+{
+	struct typed t = typed_of(MY_UNKNOWN);
+
+	add_item(s, x, &t, slice_str(" key"));
+}
+
 /* Do the other parts of a UNION make a text of it, or a date and time of so many digits? */
 static bool becomes_text(const struct select *s, struct my_type t)
 {
@@ -153,12 +160,11 @@ bool select_aggregates(const struct ast *x)
 	return false;
 }
 
-/* HAVING COUNT(*) > 0 makes one group of all rows, which SQLite wants to be told by an item. */
+/* HAVING COUNT(*) > 0 makes one group of all rows, and so does ORDER BY COUNT(*), which SQLite
+ * wants to be told by an item. */
 static bool only_having_groups(const struct ast *x)
 {
-	const struct ast *having = ast_find(x, AST_HAVING);
-
-	return having && !ast_find(x, AST_GROUP) && select_aggregates(having) &&
+	return !ast_find(x, AST_GROUP) && select_is_grouped(x) &&
 	       !select_aggregates(ast_find(x, AST_ITEMS));
 }
 
@@ -353,7 +359,7 @@ static void write_conditions(struct select *s)
 	s->scope.grouped = NULL;
 	s->scope.clause = "where clause";
 	if (where)
-		emit_truth(m, where->first);
+		compare_where(m, where->first);
 	if (where && second)
 		emit_wrap(m, at, "(", ") AND (");
 	s->scope.items = s->items;
@@ -457,6 +463,8 @@ void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 	size_t start = m->out->len;
 	emit_put(m, x->flags & AST_F_DISTINCT ? "SELECT DISTINCT " : "SELECT ");
 	size_t at = m->out->len;
+	bool beside = m->beside;
+	m->beside = false;
 	m->select = x;
 	bool around_rows = m->view_rows, rows = around_rows && m->views && view_is_plain(x);
 	m->view_rows = rows;
@@ -470,6 +478,7 @@ void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 	m->scope = &s.scope;
 	see_groups(&s);
 	write_items(&s);
+	uint32_t keys_n = emit_ok(m) ? outer_keys(&s) : 0;
 	if (w->rolled)
 		rollup_keys(&s);
 	if (rows && emit_ok(m))
@@ -485,8 +494,11 @@ void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 		if (sort_has_ties(&s) && emit_ok(m))
 			sort_ties(&s, start);
 	}
+	if (keys_n && emit_ok(m))
+		outer_hide_keys(&s, start, keys_n);
 	m->scope = outer;
 	m->select = around;
+	m->beside = beside;
 	m->view_rows = around_rows;
 	*ret_columns = (struct plan_columns){s.columns, s.n};
 }

@@ -69,6 +69,14 @@ struct scope_table *lateral_query(struct emit *m, const struct ast *x, const str
 void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 		  struct plan_columns *ret_columns);
 
+/* An item that has been written for sorting or grouping only. */
+void select_add_key(struct select *s, const struct ast *x);
+
+/* outer.c: behind the items come the keys of GROUP BY and ORDER BY that name outer columns. Returns
+ * how many; outer_hide_keys takes them out of the query that has been written from `at` on. */
+uint32_t outer_keys(struct select *s);
+void outer_hide_keys(struct select *s, size_t at, uint32_t keys_n);
+
 /* sorted.c: of a SELECT that assigns variables */
 /* Is there an order that the items do not decide? */
 bool sorted_first(const struct select *s);

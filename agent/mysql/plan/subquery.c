@@ -144,12 +144,16 @@ void subquery_any(struct emit *m, const struct ast *x)
 		subquery_in(m, x->first, any->first, all);
 		return;
 	}
-	emit_printf(m, "(WITH my_%u(c) AS (", name);
+	/* With NULL between false and true, the least or the greatest one decides. */
+	emit_printf(m, "CASE (WITH my_%u(c) AS (", name);
 	emit_query(m, any->first, &columns);
 	struct typed right = type_of(m, &columns);
-	emit_printf(m, "),my_%u_(r) AS (SELECT ", name);
+	emit_put(m, ") SELECT ifnull(");
 	size_t at = m->out->len;
+	bool beside = m->beside;
+	m->beside = true;
 	struct typed left = operand_write(m, x->first);
+	m->beside = beside;
 	size_t end = m->out->len;
 	emit_put(m, compare_sign(x->word));
 	size_t c = m->out->len;
@@ -157,9 +161,9 @@ void subquery_any(struct emit *m, const struct ast *x)
 	compare_convert(m, c, right, left);
 	compare_left(m, at, end, left, right, compare_sign(x->word));
 	emit_printf(m,
-		    " FROM my_%u) SELECT CASE WHEN %s(r)=%d THEN %d WHEN count(*)>count(r) THEN "
-		    "NULL ELSE %d END FROM my_%u_)",
-		    name, all ? "min" : "max", !all, !all, all, name);
+		    ",0.5) FROM my_%u ORDER BY 1%s LIMIT 1) WHEN %d THEN %d WHEN 0.5 THEN NULL "
+		    "ELSE %d END",
+		    name, all ? "" : " DESC", !all, !all, all);
 }
 
 /* --- rows --- */

@@ -34,12 +34,12 @@ static void put_conditions(struct emit *m, const struct ast *x, struct scope *sc
 	if (where) {
 		scope->clause = "where clause";
 		emit_put(m, " WHERE ");
-		emit_truth(m, where->first);
+		compare_where(m, where->first);
 	}
 	scope->clause = "order clause";
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, by == order->first ? " ORDER BY " : ",");
-		emit_value(m, by->first);
+		emit_sorted(m, by->first);
 		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
 	}
 	if (limit || order)
