@@ -1,11 +1,15 @@
 /* Functions of groups whose results depend on their arguments' types: operand.h. */
 #include "agent/mysql/plan/operand.h"
 
+#include "common/mysql/number.h"
+
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define DIGITS_MAX 65
-#define KEYS_MAX 8 /* of ORDER BY in GROUP_CONCAT, as functions_group.c has them */
+#define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
+#define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as functions_group.c has them */
 
 /* A double with as many digits as x has, if that is known. */
 static struct typed deviating(struct typed x)
@@ -164,6 +168,20 @@ static void concat_limit(struct emit *m, const struct ast *limit)
 	emit_slice(m, n->text);
 }
 
+/* ORDER BY 2 means the second argument. */
+static const struct ast *concat_key(struct emit *m, const struct ast *call, const struct ast *key)
+{
+	if (key->kind != AST_INTEGER)
+		return key;
+	int64_t place = number_read_int(key->text);
+	for (const struct ast *a = call->first; is_expression(a); a = a->next)
+		if (--place == 0)
+			return a;
+	emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'order clause'", (int)key->text.n,
+		  (const char *)key->text.p);
+	return key;
+}
+
 /* GROUP_CONCAT([DISTINCT] a, b [ORDER BY …] [SEPARATOR s]), JSON_ARRAYAGG */
 static struct typed concat(struct emit *m, const struct ast *x)
 {
@@ -180,6 +198,10 @@ static struct typed concat(struct emit *m, const struct ast *x)
 		emit_put(m, by->flags & AST_F_DESC ? "-" : "+");
 	if (limit)
 		concat_limit(m, limit);
+	uint64_t most = session_number(m, "group_concat_max_len");
+	if (most != CONCAT_BYTES)
+		emit_printf(m, "/%" PRIu64, most);
+	m->warns |= most < CONCAT_BYTES;
 	emit_put(m, "',");
 	emit_text(m, separator ? separator->text : slice_str(","));
 	emit_put(m, several ? ",my_concat(" : ",");
@@ -196,10 +218,8 @@ static struct typed concat(struct emit *m, const struct ast *x)
 		m->out->data[how] = 'f';
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, ",");
-		/* ORDER BY 1: the text itself */
 		size_t at = m->out->len;
-		struct typed key =
-			emit_sorted(m, by->first->kind == AST_INTEGER ? x->first : by->first);
+		struct typed key = emit_sorted(m, concat_key(m, x, by->first));
 		if (typed_is_text(key) && collate_folds(key, key))
 			emit_wrap(m, at, "my_fold(", ")");
 	}

@@ -51,7 +51,7 @@ static struct typed call(struct emit *m, const struct ast *x)
 		return t;
 	}
 	if (!call_is(x, "COUNT SUM AVG STD STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP "
-			"VAR_SAMP") ||
+			"VAR_SAMP BIT_AND BIT_OR BIT_XOR") ||
 	    x->flags & AST_F_DISTINCT)
 		emit_uncovered(m);
 	return call_write(m, x);

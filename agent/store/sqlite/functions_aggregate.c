@@ -196,30 +196,51 @@ static void variance_final(sqlite3_context *c)
 	result_double(c, v);
 }
 
+/* Counted, so that rows can leave a window. */
 struct bits {
-	uint64_t v;
-	bool any;
+	int64_t rows_n, ones_n[64];
 };
+
+static void count_bits(sqlite3_context *c, sqlite3_value *value, int by)
+{
+	struct bits *b = sqlite3_aggregate_context(c, sizeof *b);
+
+	if (!b || argument_null(value))
+		return;
+	b->rows_n += by;
+	for (uint64_t v = argument_bits(value); v; v &= v - 1)
+		b->ones_n[__builtin_ctzll(v)] += by;
+}
 
 /* my_bit_and_all, my_bit_or_all, my_bit_xor_all */
 static void bits_step(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char operation = *(const char *)sqlite3_user_data(c);
-	struct bits *b = sqlite3_aggregate_context(c, sizeof *b);
+	(void)n;
+	count_bits(c, values[0], 1);
+}
 
-	if (!b || argument_any_null(n, values))
-		return;
-	uint64_t v = argument_bits(values[0]);
-	b->v = operation == '&' ? (b->any ? b->v & v : v) : operation == '|' ? b->v | v : b->v ^ v;
-	b->any = true;
+static void bits_inverse(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n;
+	count_bits(c, values[0], -1);
 }
 
 static void bits_final(sqlite3_context *c)
 {
-	struct bits *b = sqlite3_aggregate_context(c, 0);
-	bool all = *(const char *)sqlite3_user_data(c) == '&';
+	static const struct bits none;
+	const struct bits *b = sqlite3_aggregate_context(c, 0);
+	char operation = *(const char *)sqlite3_user_data(c);
+	uint64_t v = 0;
 
-	result_unsigned(c, b && b->any ? b->v : all ? UINT64_MAX : 0);
+	b = b ? b : &none;
+	for (int i = 0; i < 64; i++) {
+		int64_t n = b->ones_n[i];
+		v |= (uint64_t)(operation == '&'   ? n == b->rows_n
+				: operation == '|' ? n > 0
+						   : n & 1)
+		     << i;
+	}
+	result_unsigned(c, v);
 }
 
 /* my_tuple(a, b …): one value for each combination, for COUNT(DISTINCT a, b); NULL if one is NULL
@@ -308,9 +329,9 @@ static const struct aggregate aggregates[] = {
 	{"my_stddev_samp", sum_step, variance_final, "std samp", sum_inverse},
 	{"my_first", first_step, first_final, NULL, NULL},
 	{"my_only", only_step, only_final, NULL, NULL},
-	{"my_bit_and_all", bits_step, bits_final, "&", NULL},
-	{"my_bit_or_all", bits_step, bits_final, "|", NULL},
-	{"my_bit_xor_all", bits_step, bits_final, "^", NULL},
+	{"my_bit_and_all", bits_step, bits_final, "&", bits_inverse},
+	{"my_bit_or_all", bits_step, bits_final, "|", bits_inverse},
+	{"my_bit_xor_all", bits_step, bits_final, "^", bits_inverse},
 };
 
 int functions_register_aggregate(sqlite3 *db, struct err *e)

@@ -1,11 +1,13 @@
 /* GROUP_CONCAT, JSON_ARRAYAGG and JSON_OBJECTAGG, by MariaDB's rules: functions.h.
  *
  * The first argument says how: "j" for JSON_ARRAYAGG, "d" for DISTINCT, or "f" if that ignores case
- * and accents, then for each key of ORDER BY "+" or "-", and "2,3" for LIMIT 2, 3. Then come the
- * separator, the text and the keys. With any of these, all texts are kept until the end, up to the
- * connection's bound for a value; else they are joined as they come. */
+ * and accents, then for each key of ORDER BY "+" or "-", "2,3" for LIMIT 2, 3, and "/100" for
+ * another group_concat_max_len. Then come the separator, the text and the keys. With any of these,
+ * all texts are kept until the end, up to the connection's bound for a value; else they are joined
+ * as they come. */
 #include "agent/store/sqlite/functions.h"
 #include "agent/store/sqlite/json_call.h"
+#include "agent/store/sqlite/warned.h"
 #include "common/mysql/letters.h"
 
 #include <inttypes.h>
@@ -26,10 +28,11 @@ struct item {
 struct group {
 	struct buf text;
 	struct item *items;
-	uint32_t n, cap;
+	uint32_t n, cap, joined_n;
 	char how[KEYS_MAX + 2], separator[256];
 	size_t separator_n;
 	uint64_t skip, most; /* LIMIT */
+	uint64_t bytes_max;
 	bool begun, failed, json, any, keeps;
 };
 
@@ -40,6 +43,13 @@ static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
 	result_init(c, &g->text);
 	struct slice how = argument_text(values[0], room);
 	struct slice separator = argument_text(values[1], room);
+	const uint8_t *slash = memchr(how.p, '/', how.n);
+	bool negative;
+	g->bytes_max =
+		slash ? number_from_base(slice_of(slash + 1, (size_t)(how.p + how.n - slash) - 1),
+					 10, &negative)
+		      : LENGTH_MAX;
+	how.n = slash ? (size_t)(slash - how.p) : how.n;
 	size_t flags = 0;
 	while (flags < how.n && strchr("jdf+-", how.p[flags]))
 		flags++;
@@ -116,8 +126,8 @@ static void concat_step(sqlite3_context *c, int n, sqlite3_value **values)
 	g->any = true;
 	if (g->keeps) {
 		keep(g, text, n - 3, values + 3);
-	} else if (g->text.len <= LENGTH_MAX) {
-		if (g->n++ > 0)
+	} else if (g->text.len <= g->bytes_max) {
+		if (g->joined_n++ > 0)
 			buf_append(&g->text, g->separator, g->separator_n);
 		buf_append(&g->text, text.p, text.n);
 	}
@@ -193,10 +203,11 @@ static void join_sorted(struct group *g, struct buf *b)
 	if (distinct)
 		drop_doubles(g);
 	qsort_r(g->items, g->n, sizeof *g->items, by_keys, g->how + distinct);
-	for (uint32_t i = 0; i < g->n && most > 0 && b->len <= LENGTH_MAX; i++) {
+	for (uint32_t i = 0; i < g->n && most > 0 && b->len <= g->bytes_max; i++) {
 		if (g->items[i].gone || (skip > 0 && skip--))
 			continue;
 		most--;
+		g->joined_n++;
 		if (!first)
 			buf_append(b, g->separator, g->separator_n);
 		first = false;
@@ -204,11 +215,15 @@ static void join_sorted(struct group *g, struct buf *b)
 	}
 }
 
-static void cut_to_limit(struct buf *b)
+static void cut_to_limit(struct group *g)
 {
-	if (b->len <= LENGTH_MAX)
+	struct buf *b = &g->text;
+
+	if (b->len <= g->bytes_max)
 		return;
-	size_t end = LENGTH_MAX;
+	warned_add(1260, "Row %u was cut by %s()", g->joined_n,
+		   g->json ? "JSON_ARRAYAGG" : "GROUP_CONCAT");
+	size_t end = g->bytes_max;
 	while (end > 0 && (b->data[end] & 0xc0) == 0x80)
 		end--;
 	buf_cut(b, end);
@@ -240,7 +255,7 @@ static void concat_final(sqlite3_context *c)
 		buf_done(&g->text);
 		return;
 	}
-	cut_to_limit(&g->text);
+	cut_to_limit(g);
 	if (g->json) {
 		struct buf all;
 		result_init(c, &all);
