@@ -143,7 +143,8 @@ struct dialect {
 	const struct ast *tree; /* DIALECT_SESSION; it points into the text */
 	struct dialect_note *notes;
 	enum dialect_ids ids;
-	uint32_t id_param; /* from 0 */
+	uint32_t id_param;     /* from 0 */
+	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */
 	enum dialect_info info;
 	uint32_t records;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE

@@ -181,7 +181,8 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 			changes += (uint64_t)r.changes;
 			same += (uint64_t)r.last_rowid; /* with SQL_COUNT_SAME */
 			if (!c->run.d.returns_ids &&
-			    (last_rowid == 0 || c->run.d.ids != IDS_NUMBERED))
+			    (last_rowid == 0 || c->run.d.ids != IDS_NUMBERED ||
+			     at == c->run.d.numbers_from))
 				last_rowid = r.last_rowid;
 		}
 	}

@@ -77,6 +77,8 @@ static bool is_spelled(const struct my_table *t, uint32_t column)
 
 void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row)
 {
+	bool simultaneous = dialect_has_mode(m->c->session->variables, "SIMULTANEOUS_ASSIGNMENT");
+
 	for (const struct ast *a = assignments->first; a && emit_ok(m); a = a->next) {
 		if (a->first->next->kind == AST_DEFAULT && is_generated(c->table, a->first))
 			continue;
@@ -88,7 +90,11 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 		emit_stored(m, a->first->next, c->table, &c->table->columns[i], 0);
 		m->by_row = false;
 		changed_take(m, c, i, at);
+		if (simultaneous)
+			c->columns[i].as = (struct slice){0};
 	}
+	for (uint32_t i = 0; simultaneous && i < c->table->columns_n; i++)
+		c->columns[i].as = c->values[i];
 }
 
 void changed_put(struct emit *m, const struct changed *c)

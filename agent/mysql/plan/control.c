@@ -88,6 +88,11 @@ void plan_maintain(struct emit *m, const struct ast *x)
 		else
 			emit_text(m, missing_text(m, slice_str(name)));
 		emit_put(m, " AS Msg_text");
+		if (known)
+			continue;
+		emit_put(m, " UNION ALL SELECT ");
+		emit_text(m, slice_str(name));
+		emit_printf(m, ",'%s','status','Operation failed'", what);
 	}
 	emit_end_statement(m);
 }

@@ -28,13 +28,27 @@ static bool like(struct emit *m, const struct ast *x, struct slice name, struct 
 	return emit_ok(m);
 }
 
+/* The table would be gone before its rows are read. */
+static bool reads(const struct ast *x, struct slice table)
+{
+	if (x->kind == AST_TABLE && my_name_eq(x->text, table))
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (reads(child, table))
+			return true;
+	return false;
+}
+
 void plan_create_table(struct emit *m, const struct ast *x)
 {
 	const struct ast *name = ast_find(x, AST_TABLE), *other = ast_find(x, AST_LIKE_TABLE);
 	const struct catalog *c;
 	struct my_table t = {.name = name->text};
 
-	if (!(c = emit_catalog(m, name)))
+	if (!name->text.n || name->text.p[name->text.n - 1] == ' ')
+		emit_fail(m, 1103, "42000", "Incorrect table name '%.*s'", (int)name->text.n,
+			  (const char *)name->text.p);
+	if (!emit_ok(m) || !(c = emit_catalog(m, name)))
 		return;
 	t.collation = c->collation;
 	if (other) {
@@ -47,6 +61,11 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	}
 	const struct catalog_table *old = catalog_table(c, name->text);
 	if (old && x->flags & AST_F_OR_REPLACE) {
+		if (define_query(x) && reads(define_query(x), name->text))
+			emit_fail(m, 1093, "HY000",
+				  "Table '%.*s' is specified twice, both as a target for 'CREATE' "
+				  "and as a separate source for data",
+				  (int)name->text.n, (const char *)name->text.p);
 		define_drop(m, c, old->table.name);
 		old = NULL;
 	}

@@ -1,5 +1,7 @@
 /* CREATE TABLE … SELECT: the query's columns, then its rows. */
+#include "agent/mysql/plan/change.h"
 #include "agent/mysql/plan/define.h"
+#include "agent/mysql/plan/operand.h"
 
 #include <string.h>
 
@@ -63,27 +65,72 @@ static void make_table(struct emit *m, const struct ast *x, const struct catalog
 					       ret_table, m->e);
 }
 
-/* The query, and around it what makes keys of long decimals. */
+/* The query's value in the form of the column, which the statement may have defined otherwise. */
+static void put_value(struct emit *m, const struct my_table *t, const struct dialect_column *from)
+{
+	const struct my_column *to = &t->columns[my_table_column(t, from->name)];
+	const struct scope_column same = {.name = from->name};
+	struct typed v = {
+		.type = from->type, .not_null = from->flags & MY_NOT_NULL, .column = &same};
+	size_t at = m->out->len;
+
+	emit_name(m, from->name);
+	if (m->plain)
+		return;
+	if (my_type_number(v.type) && my_type_text(to->type))
+		typed_as_text(m, at, &v);
+	typed_for_column(m, at, &v, &to->type);
+	stored_convert(m, at, &v, t, to, 0);
+	if (to->flags & MY_AUTO_INCREMENT)
+		emit_wrap(m, at, "nullif(", ",0)");
+}
+
+static bool selects(const struct plan_columns *columns, struct slice name)
+{
+	for (uint32_t i = 0; i < columns->n; i++)
+		if (scope_same_name(columns->columns[i].name, name))
+			return true;
+	return false;
+}
+
+/* Columns that the query leaves out, and for which SQLite has no value. */
+static bool lacks_value(const struct plan_columns *columns, const struct my_column *c)
+{
+	return c->flags & MY_NOT_NULL &&
+	       !(c->flags & (MY_HAS_DEFAULT | MY_AUTO_INCREMENT | MY_STORED | MY_VIRTUAL)) &&
+	       !selects(columns, c->name);
+}
+
+/* (a, b) SELECT … */
 static void put_rows(struct emit *m, const struct my_table *t, const struct plan_columns *columns,
 		     struct slice query)
 {
-	bool keys = false;
-
-	for (uint32_t i = 0; i < t->columns_n; i++)
-		keys |= my_type_keyed(t->columns[i].type);
-	emit_put(m, keys ? "SELECT " : "");
-	for (uint32_t i = 0; keys && i < columns->n; i++) {
-		uint32_t at = my_table_column(t, columns->columns[i].name);
-		struct my_type to = at < t->columns_n ? t->columns[at].type : my_type(MY_NULL);
-		emit_put(m, i ? "," : "");
-		emit_put(m, my_type_keyed(to) ? "my_key(" : "");
+	for (uint32_t i = 0; i < columns->n; i++) {
+		emit_put(m, i ? "," : "(");
 		emit_name(m, columns->columns[i].name);
-		if (my_type_keyed(to))
-			emit_printf(m, ",%u,%u)", to.length - to.scale, to.scale);
 	}
-	emit_put(m, keys ? " FROM (" : "");
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!lacks_value(columns, &t->columns[i]))
+			continue;
+		emit_put(m, ",");
+		emit_name(m, t->columns[i].name);
+	}
+	for (uint32_t i = 0; i < columns->n; i++) {
+		emit_put(m, i ? "," : ") SELECT ");
+		put_value(m, t, &columns->columns[i]);
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		const struct my_column *c = &t->columns[i];
+		if (!lacks_value(columns, c))
+			continue;
+		emit_put(m, ",");
+		if (!emit_default(m, t, c))
+			emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
+				  (int)c->name.n, (const char *)c->name.p);
+	}
+	emit_put(m, " FROM (");
 	emit_slice(m, query);
-	emit_put(m, keys ? ")" : "");
+	emit_put(m, ")");
 }
 
 void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills)
@@ -108,11 +155,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 			    : x->flags & AST_F_REPLACE ? "INSERT OR REPLACE INTO "
 						       : "INSERT INTO ");
 		emit_name(m, t.name);
-		for (uint32_t i = 0; i < columns.n; i++) {
-			emit_put(m, i ? "," : "(");
-			emit_name(m, columns.columns[i].name);
-		}
-		emit_put(m, ") ");
+		m->lax = stored_lax(m, x);
 		put_rows(m, &t, &columns, buf_slice(&query));
 		emit_end_statement(m);
 	}

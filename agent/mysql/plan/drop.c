@@ -122,6 +122,14 @@ static bool all_ours(const struct catalog *c, const struct ast *x)
 	return true;
 }
 
+static void refuse_twice(struct emit *m, const struct ast *table)
+{
+	for (const struct ast *other = table->next; other; other = other->next)
+		if (slice_eq(other->text, table->text))
+			emit_fail(m, 1066, "42000", "Not unique table/alias: '%.*s'",
+				  (int)table->text.n, (const char *)table->text.p);
+}
+
 void plan_drop(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = NULL;
@@ -146,8 +154,10 @@ void plan_drop(struct emit *m, const struct ast *x)
 	for (const struct ast *at = x->first; at; at = at->next)
 		if (!(c = emit_catalog(m, at)))
 			return;
-	for (const struct ast *at = x->first; at; at = at->next)
+	for (const struct ast *at = x->first; at; at = at->next) {
+		refuse_twice(m, at);
 		refuse_parent(m, c, at->text, x);
+	}
 	m->d->defines = x->word == W_VIEW || all_ours(c, x);
 	if (!(x->flags & AST_F_IF_EXISTS) && missing(c, x, names, sizeof names)) {
 		refuse_missing(m, x, names);

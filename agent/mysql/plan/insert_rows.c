@@ -196,21 +196,53 @@ static bool calculates(const struct ast *row)
 	return false;
 }
 
+static bool may_divide(const struct insert *in)
+{
+	return !in->deletes && !ast_find(in->x, AST_UPSERT) && !ast_find(in->x, AST_RETURNING) &&
+	       !(in->x->flags & AST_F_IGNORE && in->table->foreigns_n) && !plan_params(in->x);
+}
+
 /* SQLite compares each constant expression of a statement with all others. So that many rows with
  * expressions stay quick, they are divided among several statements: how many are in each. */
 static uint32_t share_of(const struct insert *in, const struct ast *rows)
 {
 	uint32_t n = insert_count(rows);
-	bool whole = n < 1000 || in->deletes || ast_find(in->x, AST_UPSERT) ||
-		     ast_find(in->x, AST_RETURNING) || in->table->foreigns_n ||
-		     !calculates(rows->first) || plan_params(in->x);
+	bool whole =
+		n < 1000 || in->table->foreigns_n || !calculates(rows->first) || !may_divide(in);
 
-	return whole ? UINT32_MAX : n / (DIALECT_STATEMENTS_MAX - 4) + 100;
+	return whole ? UINT32_MAX : n / (DIALECT_STATEMENTS_MAX - 5) + 100;
+}
+
+static bool is_numbered(const struct emit *m, const struct ast *x)
+{
+	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
+	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
+		!dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"));
+}
+
+/* The client is told the first number that the table gives. Where rows before it have their own, a
+ * new statement begins with this row; 0: none does. */
+static uint32_t first_numbered_row(const struct emit *m, const struct insert *in,
+				   const struct ast *rows)
+{
+	uint32_t row = 1;
+
+	if (in->numbered == UINT32_MAX || !may_divide(in) || m->plain)
+		return 0;
+	for (const struct ast *r = rows->first; r; r = r->next, row++) {
+		const struct ast *x = r->first;
+		for (uint32_t i = 0; x && i < in->numbered; i++)
+			x = x->next;
+		if (x && is_numbered(m, x))
+			return row;
+	}
+	return 0;
 }
 
 void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 {
-	uint32_t row = 1, share = share_of(in, rows);
+	uint32_t row = 1, share = share_of(in, rows),
+		 first_numbered = first_numbered_row(m, in, rows);
 
 	emit_put(m, "VALUES");
 	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
@@ -219,8 +251,10 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 		    !(insert_count(r) == 0 && !ast_find(in->x, AST_NAMES)))
 			emit_fail(m, 1136, "21S01",
 				  "Column count doesn't match value count at row %u", row);
-		if (row > 1 && row % share == 0) {
+		if (row > 1 && (row % share == 0 || row == first_numbered)) {
 			emit_end_statement(m);
+			if (row == first_numbered)
+				m->d->numbers_from = m->d->statements_n + 1;
 			in->before = row - 1;
 			insert_begin(m, in);
 			emit_put(m, "VALUES");
@@ -229,13 +263,6 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 		}
 		insert_put_row(m, in, r, row);
 	}
-}
-
-static bool is_numbered(const struct emit *m, const struct ast *x)
-{
-	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
-	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
-		!dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"));
 }
 
 /* Does the row leave its number to the table, and have no queries? */

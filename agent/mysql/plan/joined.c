@@ -30,8 +30,12 @@ static void add_target(struct emit *m, struct targets *t, struct scope_table *ta
 	for (unsigned i = 0; i < t->n; i++)
 		if (t->tables[i] == table)
 			return;
-	if (!table || !table->columns_n || !table->columns[0].column)
-		emit_uncovered(m); /* a subquery, or no table of ours */
+	if (table && table->columns_n && table->columns[0].inner)
+		emit_fail(m, 1288, "HY000", "The target table %.*s of the %s is not updatable",
+			  (int)table->name.n, (const char *)table->name.p,
+			  m->d->info == INFO_FOUND ? "UPDATE" : "DELETE");
+	else if (!table || !table->columns_n || !table->columns[0].column)
+		emit_uncovered(m); /* no table of ours */
 	else if (t->n == TARGETS_MAX)
 		m->rc = err_set(m->e, ERR_LIMIT, "a statement changes at most %d tables",
 				TARGETS_MAX);
@@ -61,7 +65,7 @@ static void put_from(struct emit *m, const struct ast *x, struct scope *scope)
 		emit_put(m, " WHERE ");
 		compare_where(m, where->first);
 	}
-	/* Only a view has them: the statement names one table. */
+
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		scope->clause = "order clause";
 		emit_put(m, by == order->first ? " ORDER BY " : ",");
@@ -83,10 +87,15 @@ static bool has_several(const struct ast *x)
 	return from->next || from->kind != AST_TABLE;
 }
 
+static bool is_limited(const struct ast *x)
+{
+	return ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT);
+}
+
 static bool begin(struct emit *m, const struct ast *x)
 {
 	if (ast_find(x, AST_WITH) || ast_find(x, AST_RETURNING) ||
-	    (has_several(x) && (ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT)))) {
+	    (has_several(x) && x->kind == AST_DELETE && is_limited(x))) {
 		emit_uncovered(m);
 		return false;
 	}
@@ -185,6 +194,8 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	}
 	emit_turn(m, start, middle);
 	emit_insert(m, start, "(SELECT ");
+	if (has_several(x) && is_limited(x))
+		emit_wrap(m, start, "(SELECT * FROM ", ")");
 	/* The first row that is joined counts. */
 	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new` WHERE " : ") AS ` new` WHERE ");
 	emit_name(m, table->name);
@@ -367,7 +378,8 @@ void joined_update(struct emit *m, const struct ast *x)
 	if (!emit_ok(m))
 		return;
 	bool turned = t.n == 2 && depends(m, x, &scope, t.tables[1], t.tables[0]);
-	if (t.n > 2 || (turned && depends(m, x, &scope, t.tables[0], t.tables[1]))) {
+	if (t.n > 2 || (t.n == 2 && is_limited(x)) ||
+	    (turned && depends(m, x, &scope, t.tables[0], t.tables[1]))) {
 		update_together(m, x, &t);
 		return;
 	}

@@ -145,8 +145,7 @@ void plan_set(struct emit *m, const struct ast *x)
 			isolation(m, one);
 		else
 			emit_fail(m, 1235, "42000",
-				  "This version of drover doesn't yet support 'SET %s'",
-				  word_text((enum word)one->word));
+				  "This version of drover doesn't yet support 'SET STATEMENT'");
 	}
 	emit_end_statement(m);
 }
