@@ -60,6 +60,7 @@ unsigned dialect_modes(struct slice modes)
 	return (ansi ? PARSE_ANSI_QUOTES : 0) |
 	       (ansi || names_mode(modes, "PIPES_AS_CONCAT") ? PARSE_PIPES_AS_CONCAT : 0) |
 	       (names_mode(modes, "NO_BACKSLASH_ESCAPES") ? PARSE_NO_BACKSLASH_ESCAPES : 0) |
+	       (names_mode(modes, "REAL_AS_FLOAT") ? PARSE_REAL_AS_FLOAT : 0) |
 	       (names_mode(modes, "HIGH_NOT_PRECEDENCE") ? PARSE_HIGH_NOT_PRECEDENCE : 0);
 }
 
@@ -313,7 +314,9 @@ static bool take_transaction(struct copy *t)
 {
 	bool begin = token_is(&t->tok, "BEGIN"), back = token_is(&t->tok, "ROLLBACK");
 
-	if (!begin && !back && !token_in(&t->tok, "COMMIT END"))
+	struct token next = lexer_peek(&t->l);
+
+	if ((!begin && !back && !token_in(&t->tok, "COMMIT END")) || token_is(&next, "NOT"))
 		return false;
 	t->d->kind = begin ? DIALECT_BEGIN : back ? DIALECT_ROLLBACK : DIALECT_COMMIT;
 	while (!ends(t)) /* IMMEDIATE, TRANSACTION */
@@ -356,7 +359,7 @@ static bool refuses(struct copy *t, const struct token *second)
 	static const char kinds[] = "TEMP TEMPORARY USER ROLE EVENT SERVER "
 				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
 
-	if (!token_in(&t->tok, "GRANT REVOKE") &&
+	if (!token_in(&t->tok, "GRANT REVOKE BEGIN") &&
 	    !(token_in(&t->tok, "CREATE ALTER DROP") && token_in(second, kinds)) &&
 	    !(token_is(&t->tok, "ALTER") && token_in(second, "FUNCTION PROCEDURE")))
 		return false;

@@ -51,6 +51,8 @@ static const struct sqlite_message messages[] = {
 	{"Regex error", 1139, "42000", NULL},
 	{"non-deterministic functions prohibited in generated columns", 1901, "HY000",
 	 "Functions of time and chance cannot be used in the GENERATED ALWAYS AS clause"},
+	{"Incorrect arguments to ESCAPE", 1210, "HY000", NULL},
+	{"ORDER BY term out of range", 1054, "42S22", NULL},
 	{"datatype mismatch", 1366, "HY000", "Incorrect integer value for a key"},
 	{"string or blob too big", 1406, "22001", "Data too long for column"},
 	{"syntax error", 1064, "42000", NULL},

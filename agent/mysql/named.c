@@ -9,6 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define IMMEDIATE "\xff" /* no UTF-8 */
+
 static struct mysql_prepared *find(const struct mysql_session *s, struct slice name)
 {
 	struct mysql_prepared *p = s->prepared;
@@ -106,14 +108,20 @@ void named_prepare(struct mysql_conn *c, const struct ast *x)
 		prepared_describe(c);
 }
 
-/* A value of EXECUTE … USING; false: it is more than a variable or a whole number. Other literals
- * would be gone when the statement is translated. */
+/* A value of EXECUTE … USING; false: it is more than a variable or a literal. */
 static bool used_value(struct mysql_conn *c, const struct ast *x, struct value *ret)
 {
-	if (x->kind == AST_VARIABLE)
+	bool minus = x->kind == AST_OP && x->word == S_MINUS && !x->first->next;
+
+	x = minus ? x->first : x;
+	if (x->kind == AST_INTEGER && x->text.n <= 18)
+		*ret = value_int((minus ? -1 : 1) * number_read_int(x->text));
+	else if (x->kind == AST_FLOAT || (x->kind == AST_DECIMAL && x->text.n <= 16))
+		*ret = value_real((minus ? -1 : 1) * number_of_text(x->text));
+	else if (x->kind == AST_VARIABLE && !minus)
 		*ret = session_variable(&c->session, x->text);
-	else if (x->kind == AST_INTEGER && x->text.n <= 18)
-		*ret = value_int(number_read_int(x->text));
+	else if (x->kind == AST_TEXT && !minus)
+		*ret = value_text(x->text);
 	else if (x->kind == AST_NULL)
 		*ret = value_null();
 	else
@@ -148,19 +156,51 @@ static bool keep_values(struct run *run, const struct mysql_prepared *p)
 	return true;
 }
 
+/* EXECUTE IMMEDIATE: a statement that is kept until the next such one, under a name that PREPARE
+ * cannot be given. NULL: it has been refused. */
+static struct mysql_prepared *keep_immediate(struct mysql_conn *c, const struct ast *x)
+{
+	struct mysql_prepared *p = c->session.prepared;
+	struct value text;
+	uint32_t n = 0;
+
+	if (!used_value(c, x->first, &text) || !has_text(&text)) {
+		query_refuse(c, 1235, "42000",
+			     "This version of drover doesn't yet support 'EXECUTE IMMEDIATE of an "
+			     "expression'; put it into a @variable");
+		return NULL;
+	}
+	while (p && strcmp(p->name, IMMEDIATE) != 0)
+		p = p->next;
+	if (p)
+		prepared_remove(&c->session, p->id);
+	if (!(p = prepared_keep(c, text.s)))
+		return NULL;
+	strcpy(p->name, IMMEDIATE);
+	for (const struct ast *from = x->first->next; from; from = from->next)
+		n++;
+	if (prepared_expect(p, n))
+		return p;
+	query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+	return NULL;
+}
+
 void named_execute(struct mysql_conn *c, const struct ast *x)
 {
-	struct mysql_prepared *p = find_or_refuse(c, x->text, "EXECUTE");
+	bool immediate = !x->text.p;
+	struct mysql_prepared *p =
+		immediate ? keep_immediate(c, x) : find_or_refuse(c, x->text, "EXECUTE");
 	uint32_t n = 0;
 	struct err e;
 
 	if (!p)
 		return;
-	for (const struct ast *from = x->first; from; from = from->next, n++) {
+	for (const struct ast *from = immediate ? x->first->next : x->first; from;
+	     from = from->next, n++) {
 		struct value v;
 		if (!used_value(c, from, &v)) {
 			query_refuse(c, 1235, "42000",
-				     "This version of drover doesn't yet support 'values in "
+				     "This version of drover doesn't yet support 'expressions in "
 				     "EXECUTE ... USING'; put them into @variables");
 			return;
 		}
@@ -180,6 +220,8 @@ void named_execute(struct mysql_conn *c, const struct ast *x)
 		query_read_catalog(c);
 	else if (rc < 0)
 		query_fail(c, rc, e.text);
+	else if (immediate && c->run.d.params_n != n)
+		query_refuse(c, 1210, "HY000", "Incorrect arguments to EXECUTE");
 	else
 		query_run(c);
 }

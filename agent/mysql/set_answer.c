@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* "next transaction_read_only": SET TRANSACTION without SESSION. */
 static bool set_next(struct mysql_conn *c, const char *name, const struct value *v)
@@ -40,6 +41,11 @@ static struct my_type type_of(const struct dialect *d, uint32_t i)
 	return i < d->columns_n ? d->columns[i].type : my_type(MY_UNKNOWN);
 }
 
+static bool is_last_id(const char *name)
+{
+	return strcasecmp(name, "@@last_insert_id") == 0 || strcasecmp(name, "@@identity") == 0;
+}
+
 void set_answered(struct mysql_conn *c, const struct sql_result *r)
 {
 	struct run *run = &c->run;
@@ -60,6 +66,9 @@ void set_answered(struct mysql_conn *c, const struct sql_result *r)
 		query_refuse(c, 1172, "42000", "Result consisted of more than one row");
 		return;
 	}
+	if (into && r->rows_n == 0)
+		warnings_add(&c->session.warnings, WARNING_WARNING, 1329,
+			     slice_str("No data - zero rows fetched, selected, or processed"));
 	for (uint32_t i = 0; i < run->d.names_n && i < r->columns_n && r->rows_n && !rc; i++) {
 		struct value v = value_get(&values);
 		if (strncmp(name, "@@global.", 9) == 0 && c->session.role != LINK_ROLE_ADMIN)
@@ -69,6 +78,8 @@ void set_answered(struct mysql_conn *c, const struct sql_result *r)
 		else if (name[0] == '@' && name[1] != '@')
 			rc = variables_assign(&c->session.variables, slice_str(name + 1), &v,
 					      type_of(&run->d, i), &e);
+		else if (is_last_id(name) && v.type == VALUE_INT)
+			c->session.last_id = (uint64_t)v.i;
 		else if (!set_next(c, name, &v))
 			rc = variables_set(&c->session.variables, slice_str(name), &v, &e);
 		name += strlen(name) + 1;

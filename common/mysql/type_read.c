@@ -263,7 +263,8 @@ static int read_values(struct reading *r, struct ast_memory *memory)
 	for (const struct ast *v = r->type->first; v; v = v->next) {
 		if (v->kind == AST_OPTION)
 			continue;
-		values[n] = v->kind == AST_HEX ? my_bytes_read(v, memory) : v->text;
+		values[n] = v->kind == AST_HEX || v->kind == AST_BITS ? my_bytes_read(v, memory)
+								      : v->text;
 		if (!values[n].p)
 			return err_set(r->e, ERR_NOMEM, "no memory for a column's values");
 		values[n] = without_blanks(values[n]);

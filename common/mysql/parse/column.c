@@ -157,7 +157,8 @@ static void values(struct parser *p, struct builder *b)
 {
 	parse_expect(p, S_OPEN);
 	do {
-		if (p->tok.word != S_TEXT && p->tok.word != S_HEX && p->tok.word != S_NATIONAL)
+		if (p->tok.word != S_TEXT && p->tok.word != S_HEX && p->tok.word != S_BITS &&
+		    p->tok.word != S_NATIONAL)
 			parse_wrong(p);
 		parse_add(p, b, parse_operand(p));
 	} while (parse_take_if(p, S_COMMA));
@@ -193,6 +194,8 @@ static const struct type_name *name(struct parser *p, struct builder *b)
 	parse_take(p);
 	if (t->usual == W_DOUBLE)
 		parse_take_if(p, W_PRECISION);
+	if (t->word == W_REAL && p->s.o->modes & PARSE_REAL_AS_FLOAT)
+		t = type_of(W_FLOAT);
 	if (t->usual == W_CHAR && parse_take_if(p, W_VARYING))
 		t = type_of(W_VARCHAR);
 	return t;

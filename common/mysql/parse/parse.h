@@ -24,6 +24,7 @@ enum parse_mode {
 	PARSE_PIPES_AS_CONCAT = 2, /* || joins texts */
 	PARSE_NO_BACKSLASH_ESCAPES = 4,
 	PARSE_HIGH_NOT_PRECEDENCE = 8, /* NOT binds as ! does */
+	PARSE_REAL_AS_FLOAT = 16,
 };
 
 struct parse_options {

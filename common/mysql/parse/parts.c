@@ -294,6 +294,8 @@ struct part parts_next(struct parts *s)
 		t.word = quoted(s, s->o->modes & PARSE_ANSI_QUOTES ? S_QUOTED : S_TEXT);
 	else if (c == '@')
 		t.word = variable(s);
+	else if (c == '\\' && ahead(s, 1) == 'N')
+		t.word = (s->p += 2, W_NULL);
 	else
 		t.word = symbol(s);
 	t.at = (uint32_t)(begin - s->begin);
