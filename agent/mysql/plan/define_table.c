@@ -216,7 +216,7 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 	emit_name(m, t->name);
 	emit_put(m, " SET ");
 	emit_name(m, c->name);
-	emit_printf(m, " = %s WHERE rowid = NEW.rowid; END", now);
+	emit_printf(m, " = %s WHERE _rowid_ = NEW._rowid_; END", now);
 	emit_end_statement(m);
 }
 

@@ -2,6 +2,8 @@
  *
  * The first error stays in rc and *e; all later calls do nothing. What is not covered (yet) calls
  * emit_uncovered, and the whole statement is then taken as SQLite's own (dialect.h).
+ *
+ * A row's number is written as _rowid_, since tables do have columns that are called rowid.
  */
 #ifndef DROVER_AGENT_MYSQL_PLAN_EMIT_H
 #define DROVER_AGENT_MYSQL_PLAN_EMIT_H

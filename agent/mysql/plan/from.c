@@ -108,7 +108,7 @@ static struct part unborn(struct from *f, const struct catalog_table *t, struct 
 {
 	emit_put(f->m, "(SELECT * FROM ");
 	emit_name(f->m, t->table.name);
-	emit_put(f->m, " WHERE rowid<>NEW.rowid) AS ");
+	emit_put(f->m, " WHERE _rowid_<>NEW._rowid_) AS ");
 	emit_name(f->m, alias.n ? alias : t->table.name);
 	return add(f, scope_of_table(f->m, t, alias));
 }

@@ -46,7 +46,7 @@ static void add_target(struct emit *m, struct targets *t, struct scope_table *ta
 static void put_rowid(struct emit *m, const struct scope_table *t)
 {
 	emit_name(m, t->name);
-	emit_put(m, t->columns[0].table->is_view ? ".` row`" : ".rowid");
+	emit_put(m, t->columns[0].table->is_view ? ".` row`" : "._rowid_");
 }
 
 /* " FROM … WHERE …"; the scope is the statement's from then on. */
@@ -199,7 +199,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	/* The first row that is joined counts. */
 	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new` WHERE " : ") AS ` new` WHERE ");
 	emit_name(m, table->name);
-	emit_put(m, ".rowid=` new`.` row`");
+	emit_put(m, "._rowid_=` new`.` row`");
 	if (base.checked)
 		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
 	changed_name_params(m, x);
@@ -292,7 +292,7 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	emit_put(m,
 		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
 	emit_name(m, table->name);
-	emit_put(m, ".rowid=` new`.` row`");
+	emit_put(m, "._rowid_=` new`.` row`");
 	changed_name_params(m, x);
 	size_t end = m->out->len;
 	n = row + 1;
@@ -344,7 +344,7 @@ static void update_together(struct emit *m, const struct ast *x, const struct ta
 			 n ? "," : "", n, n, n, n, n, n, n);
 		emit_insert(m, start, value);
 	}
-	emit_insert(m, start, " WHERE rowid=iif(" KEPT ",(SELECT json_group_array(json_array(");
+	emit_insert(m, start, " WHERE _rowid_=iif(" KEPT ",(SELECT json_group_array(json_array(");
 	size_t at = m->out->len;
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, first->name);
@@ -356,7 +356,7 @@ static void update_together(struct emit *m, const struct ast *x, const struct ta
 		k = update_kept(m, x, &scope, tables[i], k);
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, first->name);
-	emit_put(m, " WHERE rowid=" KEPT ",NULL)");
+	emit_put(m, " WHERE _rowid_=" KEPT ",NULL)");
 	changed_name_params(m, x);
 	emit_end_statement(m);
 	m->scope = NULL;
@@ -443,7 +443,7 @@ static void begin_delete(struct emit *m, const struct scope_table *t)
 
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, base_of(m, t, true, &base)->name);
-	emit_put(m, " WHERE rowid");
+	emit_put(m, " WHERE _rowid_");
 }
 
 /* What the first DELETE takes away is missing when the next one looks for its

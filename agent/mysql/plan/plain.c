@@ -143,7 +143,7 @@ static bool put_stored(struct plain_text *p, const struct ast *x, bool by_now)
 	if (by_now) {
 		emit_put(p->m, " FROM ");
 		emit_name(p->m, x->first->text);
-		emit_put(p->m, " WHERE rowid=NEW.rowid)");
+		emit_put(p->m, " WHERE _rowid_=NEW._rowid_)");
 	}
 	emit_put(p->m, keeps ? ",x'')" : "");
 	return true;

@@ -72,7 +72,7 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, t->name);
-	emit_put(m, " WHERE rowid IN (");
+	emit_put(m, " WHERE _rowid_ IN (");
 	insert_name_rows(m, in);
 	emit_slice(m, rows);
 	emit_put(m, ") ");
@@ -80,7 +80,7 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 		if (!is_met(in, &t->keys[i]))
 			continue;
 		emit_put(m, between);
-		emit_put(m, "SELECT ` old`.rowid FROM ` rows` CROSS JOIN ");
+		emit_put(m, "SELECT ` old`._rowid_ FROM ` rows` CROSS JOIN ");
 		emit_name(m, t->name);
 		emit_put(m, " AS ` old` WHERE ");
 		for (uint32_t k = 0; k < t->keys[i].parts_n; k++) {

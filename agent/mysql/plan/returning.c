@@ -39,7 +39,7 @@ void returning_put(struct emit *m, const struct ast *statement, const struct ast
 	struct plan_columns c = {0};
 
 	if (!items && m->checked) {
-		emit_printf(m, " RETURNING my_keep(%d,rowid),rowid", VIEW_LIST);
+		emit_printf(m, " RETURNING my_keep(%d,_rowid_),_rowid_", VIEW_LIST);
 		m->d->returns_ids = true;
 	}
 	if (!items)

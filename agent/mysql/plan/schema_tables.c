@@ -21,9 +21,9 @@ static void put_count(struct schema_rows *r, const struct catalog_table *t)
 		emit_put(m, "0");
 		return;
 	}
-	emit_put(m, "coalesce((SELECT max(rowid) FROM ");
+	emit_put(m, "coalesce((SELECT max(_rowid_) FROM ");
 	emit_name(m, t->table.name);
-	emit_put(m, ")-(SELECT min(rowid) FROM ");
+	emit_put(m, ")-(SELECT min(_rowid_) FROM ");
 	emit_name(m, t->table.name);
 	emit_put(m, ")+1,0)");
 	m->d->names_tables = true;

@@ -445,7 +445,7 @@ static void write_row(struct select *s)
 
 	emit_put(s->m, ", ");
 	emit_name(s->m, t->name);
-	emit_put(s->m, t->columns[0].table->is_view ? ".` row`" : ".rowid AS ` row`");
+	emit_put(s->m, t->columns[0].table->is_view ? ".` row`" : "._rowid_ AS ` row`");
 }
 
 void select_write(struct emit *m, const struct ast *x, const struct wish *w,

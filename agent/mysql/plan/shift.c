@@ -90,7 +90,7 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struc
 
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, c->table->name);
-	emit_put(m, " WHERE rowid=my_keep(1)");
+	emit_put(m, " WHERE _rowid_=my_keep(1)");
 	changed_name_params(m, update);
 	emit_end_statement(m);
 	size_t at = m->out->len;
@@ -109,7 +109,7 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struc
 		emit_put(m, "-" DEPTH);
 	} else {
 		emit_name(m, c->scope.name);
-		emit_put(m, ".rowid");
+		emit_put(m, "._rowid_");
 	}
 	emit_put(m, "),");
 	if (time)
@@ -140,7 +140,7 @@ void shift_end(struct emit *m, const struct changed *c, uint32_t column, const s
 		emit_put(m, time ? "" : DEPTH "+");
 		emit_name(m, c->table->columns[column].name);
 	}
-	emit_put(m, ") WHERE rowid IN (SELECT value FROM json_each(my_kept(1)))");
+	emit_put(m, ") WHERE _rowid_ IN (SELECT value FROM json_each(my_kept(1)))");
 	changed_name_params(m, update);
 	emit_end_statement(m);
 	m->d->lifts = m->d->statements_n;

@@ -310,7 +310,7 @@ static void put_spelled(struct emit *m, const struct my_table *t, const struct m
 	emit_put(m, alias.p ? "," : ",NULL");
 	if (alias.p) {
 		emit_name(m, alias);
-		emit_put(m, ".rowid");
+		emit_put(m, "._rowid_");
 	}
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		const struct my_column *part = &t->columns[key->parts[i].column];

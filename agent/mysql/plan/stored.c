@@ -305,7 +305,7 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 	emit_text(m, full_name(m, t, column));
 	/* SQLite calculates what names no column before it looks for rows. */
 	if (m->by_row)
-		emit_put(m, ",rowid*0)");
+		emit_put(m, ",_rowid_*0)");
 	else
 		emit_printf(m, ",%u)", row);
 	if (shifts)

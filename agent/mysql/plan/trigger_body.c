@@ -523,7 +523,7 @@ static void put_new(struct body *b)
 		put_new_value(b, &b->locals[i]);
 		between = ",";
 	}
-	emit_put(m, " WHERE rowid=NEW.rowid; DELETE FROM sqlite_sequence WHERE name=");
+	emit_put(m, " WHERE _rowid_=NEW._rowid_; DELETE FROM sqlite_sequence WHERE name=");
 	emit_text(m, mark);
 	emit_put(m, "; ");
 }

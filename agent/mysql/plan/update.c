@@ -96,7 +96,7 @@ static void update_in_order(struct emit *m, const struct ast *x, const struct ca
 		emit_name(m, t->table.columns[i].name);
 		between = ",";
 	}
-	emit_put(m, " FROM (WITH ` rows` AS MATERIALIZED (SELECT rowid AS ` row`,* FROM ");
+	emit_put(m, " FROM (WITH ` rows` AS MATERIALIZED (SELECT _rowid_ AS ` row`,* FROM ");
 	struct slice name = put_table(m, &t->table, from->first);
 	scope->tables = scope_of_table(m, t, name);
 	put_conditions(m, x, scope);
@@ -113,7 +113,7 @@ static void update_in_order(struct emit *m, const struct ast *x, const struct ca
 	emit_name(m, name);
 	emit_put(m, ") SELECT * FROM ` values`) AS ` new` WHERE ");
 	emit_name(m, t->table.name);
-	emit_put(m, ".rowid=` new`.` row`");
+	emit_put(m, "._rowid_=` new`.` row`");
 	emit_end_statement(m);
 }
 

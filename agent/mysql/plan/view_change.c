@@ -198,7 +198,7 @@ void view_forget(struct emit *m, const struct my_table *table, const struct ast 
 		return;
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, table->name);
-	emit_printf(m, " WHERE rowid=my_keep(%d)", VIEW_LIST);
+	emit_printf(m, " WHERE _rowid_=my_keep(%d)", VIEW_LIST);
 	changed_name_params(m, statement);
 	emit_end_statement(m);
 }
@@ -213,9 +213,10 @@ void view_check(struct emit *m, const struct ast *statement)
 		return;
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, base.table->name);
-	emit_printf(m,
-		    " WHERE rowid IN (SELECT value FROM json_each(my_kept(%d))) AND rowid NOT IN (",
-		    VIEW_LIST);
+	emit_printf(
+		m,
+		" WHERE _rowid_ IN (SELECT value FROM json_each(my_kept(%d))) AND _rowid_ NOT IN (",
+		VIEW_LIST);
 	emit_put(m, "SELECT ` row` FROM ");
 	m->view_rows = true;
 	emit_view(m, view);
