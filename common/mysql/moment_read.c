@@ -136,7 +136,7 @@ bool moment_read(struct slice text, struct moment *ret)
 	m.month = take(&r, 2, NULL);
 	if (!skip_separator(&r))
 		return false;
-	m.day = take(&r, 2, &n);
+	m.day = take(&r, 4, &n); /* of 02/01/2020 it is not the 20th */
 	if (m.year == 2000 && year_digits == 2 && m.month == 0 && m.day == 0)
 		m.year = 0;
 	const uint8_t *end_of_date = r.p;

@@ -13,7 +13,7 @@
 
 struct stored_fault {
 	unsigned number;  /* 0: none */
-	bool cut;	  /* a decimal lost digits behind the point, which is no error */
+	bool cut;	  /* a decimal lost digits behind the point or a date its time: no error */
 	const char *kind; /* 1366, 1292: what the value is not: "integer", "datetime" */
 	bool beyond;	  /* 1292: it is a time, but too long or too early for the column */
 };

@@ -79,8 +79,13 @@ static bool read_time(struct value in, bool number, struct moment *ret, struct s
 					   : number_of_text(in.s);
 	if (!(fabs(v) < 1e15) || !moment_time_of_number((int64_t)v, ret))
 		return false;
-	if (in.type != VALUE_INT)
+	if (ret->micro) { /* it was cut to the longest */
+		stored_wrong(f, 1292, "time");
+		f->beyond = true;
+	} else if (in.type != VALUE_INT) {
 		ret->micro = (int)((fabs(v) - trunc(fabs(v))) * 1e6 + 0.5) % 1000000;
+		ret->negative = v < 0;
+	}
 	return true;
 }
 
@@ -151,6 +156,8 @@ struct value stored_moment(const struct my_type *type, struct value in, bool num
 		stored_wrong(f, 1292, kind);
 		m = (struct moment){0};
 	}
+	f->cut |=
+		!f->number && type->base == MY_DATE && (m.hour || m.minute || m.second || m.micro);
 	m.date = !time;
 	m.time = type->base != MY_DATE;
 	m.digits = type->scale;

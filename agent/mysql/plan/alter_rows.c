@@ -130,6 +130,9 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 	} else {
 		emit_stored(m, places ? &sum : &column, &a->now, now, 0);
 	}
+	if (now->flags & ~was->flags & MY_AUTO_INCREMENT &&
+	    !dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
+		emit_wrap(m, at, "nullif(", ",0)");
 }
 
 /* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */

@@ -58,6 +58,17 @@ uint32_t changed_column(struct emit *m, const struct my_table *t, const struct a
 	return UINT32_MAX;
 }
 
+void changed_check_table(struct emit *m, const struct ast *column, struct slice table,
+			 const char *where)
+{
+	const struct ast *of = ast_find(column, AST_QUALIFIER);
+
+	if (of && !scope_same_name(temporary_shown(of->text), temporary_shown(table)))
+		emit_fail(m, 1054, "42S22", "Unknown column '%.*s.%.*s' in '%s'", (int)of->text.n,
+			  (const char *)of->text.p, (int)column->text.n,
+			  (const char *)column->text.p, where);
+}
+
 static bool is_generated(const struct my_table *t, const struct ast *name)
 {
 	uint32_t i = my_table_column(t, name->text);
@@ -82,6 +93,7 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 	for (const struct ast *a = assignments->first; a && emit_ok(m); a = a->next) {
 		if (a->first->next->kind == AST_DEFAULT && is_generated(c->table, a->first))
 			continue;
+		changed_check_table(m, a->first, c->scope.name, "SET");
 		uint32_t i = changed_column(m, c->table, a->first, "SET");
 		size_t at = m->out->len;
 		if (i == UINT32_MAX)

@@ -35,6 +35,9 @@ void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at)
 /* UINT32_MAX: none of this name, which is an error in the clause `where`. */
 uint32_t changed_column(struct emit *m, const struct my_table *t, const struct ast *name,
 			const char *where);
+/* The same error for a column that is named with another table. */
+void changed_check_table(struct emit *m, const struct ast *column, struct slice table,
+			 const char *where);
 /* Generated columns take no values. */
 void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column);
 /* Reads `a = x, b = y`; each x sees the assignments before it. `by_row`: they are evaluated where

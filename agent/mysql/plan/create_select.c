@@ -75,7 +75,8 @@ static void put_value(struct emit *m, const struct my_table *t, const struct dia
 	size_t at = m->out->len;
 
 	emit_name(m, from->name);
-	if (m->plain)
+	/* Of a table under SQLite's rules, the values are anything, and stay so. */
+	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type)))
 		return;
 	if (my_type_number(v.type) && my_type_text(to->type))
 		typed_as_text(m, at, &v);
@@ -150,6 +151,11 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	if (emit_ok(m))
 		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
 	if (emit_ok(m) && fills) {
+		uint32_t numbered = my_table_numbered(&t);
+		if (numbered != UINT32_MAX && !selects(&columns, t.columns[numbered].name)) {
+			m->d->ids = IDS_NUMBERED;
+			m->d->counts = true;
+		}
 		m->d->info = INFO_TAKEN;
 		emit_put(m, x->flags & AST_F_IGNORE    ? "INSERT OR IGNORE INTO "
 			    : x->flags & AST_F_REPLACE ? "INSERT OR REPLACE INTO "

@@ -17,6 +17,7 @@ static void take_columns(struct emit *m, struct insert *in, const struct ast *na
 	for (const struct ast *n = names->first; n && taken && emit_ok(m); n = n->next) {
 		const struct ast *column = n->kind == AST_ASSIGN ? n->first : n;
 		uint32_t i = my_table_column(t, column->text);
+		changed_check_table(m, column, t->name, "INSERT INTO");
 		if (i == UINT32_MAX) {
 			emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'INSERT INTO'",
 				  (int)column->text.n, (const char *)column->text.p);
@@ -180,6 +181,8 @@ void insert_choose_columns(struct emit *m, struct insert *in)
 	const struct ast *rows = ast_find(in->x, AST_ROWS);
 	uint32_t numbered = my_table_numbered(in->table);
 
+	if (names && !names->first) /* () is no list */
+		names = NULL;
 	in->columns = emit_memory(m, (in->table->columns_n + 1) * sizeof *in->columns);
 	if (!in->columns)
 		return;

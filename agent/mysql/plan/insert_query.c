@@ -92,6 +92,6 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 	insert_put_late(m, in);
 	/* Without WHERE, ON CONFLICT would be read as a part of a join. */
 	emit_put(m, " FROM ` new` WHERE 1");
-	if (in->numbered != UINT32_MAX)
+	if (in->numbered < c.n && c.columns[in->numbered].type.base != MY_NULL)
 		m->d->ids = IDS_GIVEN;
 }

@@ -199,7 +199,7 @@ static bool calculates(const struct ast *row)
 static bool may_divide(const struct insert *in)
 {
 	return !in->deletes && !ast_find(in->x, AST_UPSERT) && !ast_find(in->x, AST_RETURNING) &&
-	       !(in->x->flags & AST_F_IGNORE && in->table->foreigns_n) && !plan_params(in->x);
+	       !plan_params(in->x);
 }
 
 /* SQLite compares each constant expression of a statement with all others. So that many rows with
@@ -227,7 +227,8 @@ static uint32_t first_numbered_row(const struct emit *m, const struct insert *in
 {
 	uint32_t row = 1;
 
-	if (in->numbered == UINT32_MAX || !may_divide(in) || m->plain)
+	if (in->numbered == UINT32_MAX || !may_divide(in) || m->plain ||
+	    in->x->flags & AST_F_IGNORE)
 		return 0;
 	for (const struct ast *r = rows->first; r; r = r->next, row++) {
 		const struct ast *x = r->first;

@@ -55,7 +55,8 @@ void emit_note(struct emit *m, unsigned number, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
-	note(m, false, number, text);
+	if (variables_on(m->c->session->variables, "sql_notes"))
+		note(m, false, number, text);
 }
 
 void emit_warning(struct emit *m, unsigned number, const char *fmt, ...)

@@ -203,9 +203,19 @@ void emit_query(struct emit *m, const struct ast *query, struct plan_columns *re
 
 /* --- a statement --- */
 
+/* Behind a UNION, it may have been read as a clause of the last part. */
+static const struct ast *last_clause(const struct ast *x, enum ast_kind kind)
+{
+	const struct ast *found = ast_find(x, kind), *last = NULL;
+
+	for (const struct ast *b = x->first; b && !found; b = b->next)
+		last = b->kind == AST_BRANCH ? b : last;
+	return last ? ast_find(last->first, kind) : found;
+}
+
 static void lock(struct emit *m, const struct ast *x)
 {
-	const struct ast *lock = ast_find(x, AST_LOCK);
+	const struct ast *lock = last_clause(x, AST_LOCK);
 
 	if (!lock)
 		return;
@@ -216,7 +226,7 @@ static void lock(struct emit *m, const struct ast *x)
 /* SELECT … INTO @a, @b: the session takes the values, as of SET. */
 static void into(struct emit *m, const struct ast *x, uint32_t columns_n)
 {
-	const struct ast *into = ast_find(x, AST_INTO);
+	const struct ast *into = last_clause(x, AST_INTO);
 
 	if (!into)
 		return;

@@ -24,6 +24,10 @@ struct slice select_name(const struct emit *m, const struct ast *x)
 	case AST_DECIMAL:
 	case AST_FLOAT:
 		return x->text;
+	case AST_OP: /* +1 is called 1 */
+		if (x->word == S_PLUS && !x->first->next && x->first->kind <= AST_FLOAT)
+			return x->first->text;
+		return slice_of(m->sql.p + x->at, x->n);
 	case AST_INTRODUCED:
 		if (x->first->kind == AST_TEXT)
 			return x->first->text;

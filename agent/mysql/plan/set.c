@@ -75,8 +75,7 @@ static void assign(struct emit *m, const struct ast *x)
 		return;
 	}
 	name_of(m, to->kind == AST_VARIABLE ? "@" : global ? "@@global." : "@@", to->text);
-	bool is_value = to->next->kind != AST_DEFAULT && to->next->kind != AST_NAME &&
-			(to->next->kind != AST_COLUMN || to->next->first);
+	bool is_value = to->next->kind != AST_DEFAULT && to->next->kind != AST_NAME;
 	if (to->kind == AST_VARIABLE && is_value)
 		keep_type(m, emit_value(m, to->next).type);
 	else

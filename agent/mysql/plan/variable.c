@@ -45,6 +45,10 @@ struct typed variable_write(struct emit *m, const struct ast *x)
 			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
 		return t;
 	}
+	const struct variable *own =
+		x->kind == AST_VARIABLE ? variables_own(m->c->session->variables, x->text) : NULL;
+	if (own && own->type == VALUE_BLOB)
+		v.type = VALUE_BLOB;
 	if (v.type == VALUE_NULL) {
 		emit_put(m, "NULL");
 	} else if (v.type == VALUE_INT) {

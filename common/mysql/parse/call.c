@@ -100,7 +100,7 @@ static void substring(struct parser *p, struct builder *b)
 
 static void position(struct parser *p, struct builder *b)
 {
-	struct ast *what = parse_operand(p);
+	struct ast *what = parse_calculation(p);
 
 	parse_add(p, b, what);
 	parse_expect(p, W_IN);
@@ -157,7 +157,7 @@ struct ast *parse_match(struct parser *p)
 		parse_expect(p, S_CLOSE);
 	parse_expect(p, W_AGAINST);
 	parse_expect(p, S_OPEN);
-	parse_add(p, &b, parse_operand(p));
+	parse_add(p, &b, parse_calculation(p));
 	if (parse_take_if(p, W_IN)) {
 		b.node->word = p->tok.word == W_BOOLEAN ? W_BOOLEAN : W_NATURAL;
 		if (!parse_take_if(p, W_BOOLEAN)) {

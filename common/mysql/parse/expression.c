@@ -295,6 +295,16 @@ struct ast *parse_operand(struct parser *p)
 	return n;
 }
 
+struct ast *parse_calculation(struct parser *p)
+{
+	struct ast *n = &p->lost;
+
+	if (parse_enter(p))
+		n = operand(p, BIT_OR);
+	parse_leave(p);
+	return n;
+}
+
 struct ast *parse_expression(struct parser *p)
 {
 	struct ast *n = &p->lost;

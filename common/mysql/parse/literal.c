@@ -97,11 +97,10 @@ static struct ast *introduced(struct parser *p)
 /* N'a' is _utf8'a'. */
 static struct ast *national(struct parser *p)
 {
-	struct builder b = parse_begin(p, AST_INTRODUCED), c = parse_begin(p, AST_TEXT);
+	struct builder b = parse_begin(p, AST_INTRODUCED);
 
 	b.node->text = slice_str("utf8");
-	c.node->text = parse_content(p);
-	parse_add(p, &b, parse_end(p, &c));
+	parse_add(p, &b, text(p));
 	return parse_end(p, &b);
 }
 

@@ -73,8 +73,9 @@ struct ast *parse_names(struct parser *p); /* (a, b) */
 struct ast *parse_expression(struct parser *p);
 /* The one that begins with this column, which was taken already. */
 struct ast *parse_expression_from(struct parser *p, struct ast *column);
-struct ast *parse_operand(struct parser *p); /* without operators, but with a sign */
-struct ast *parse_value(struct parser *p);   /* also DEFAULT */
+struct ast *parse_operand(struct parser *p);	 /* without operators, but with a sign */
+struct ast *parse_calculation(struct parser *p); /* without comparisons: IN may follow */
+struct ast *parse_value(struct parser *p);	 /* also DEFAULT */
 /* x, y … into a node of this kind, without parentheses. */
 struct ast *parse_list(struct parser *p, enum ast_kind kind);
 

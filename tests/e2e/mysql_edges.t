@@ -1,0 +1,34 @@
+#!/bin/bash
+# Legal but unusual statements have MariaDB's answers, too; what drover lacks is refused by its name.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/load_servers.sh
+. "$(dirname "$0")/load_servers.sh"
+
+install_mariadb &
+installs=$!
+start_cluster c --nodes 1
+start_mariadb "$installs"
+client() { # PORT…
+	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -u root --default-character-set=utf8mb4 -P "$@"
+}
+client "${MARIADB##*:}" -e 'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
+until_true 20 log_has 1 'feature level [2-9]' >/dev/null
+
+answers() { # PORT FILE: each statement with its rows, and behind them the numbers of all errors
+	client "$1" -N -B -v --force main <"$2" 2>"$WORK/errors"
+	sed -E 's/^(ERROR [0-9]+) .* (at line [0-9]+).*/\1 \2/' "$WORK/errors"
+}
+for file in "$(dirname "$0")"/../data/mysql/edges_*.txt; do
+	answers "${MARIADB##*:}" "$file" >"$WORK/wanted"
+	answers $((base + 3)) "$file" >"$WORK/got"
+	is "$(diff -a -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' \
+		"the answers are the same: $(basename "$file" .txt)"
+done
+
+like "$(client $((base + 3)) -e 'SELECT CRC32(1), ST_X(1)' 2>&1)" "ERROR 1235 .*'ST_X\(\)'" \
+	'a function that is missing is named, and no other'
+like "$(client $((base + 3)) -e 'BEGIN NOT ATOMIC END' 2>&1)" 'ERROR 1235' \
+	'a block outside of a procedure begins no transaction'
+
+finish
