@@ -370,8 +370,7 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 		typed_settle(m, at, &t);
 	if (has_places(t, with))
 		typed_as_number(m, at, &t);
-	else
-		compare_convert(m, at, t, with);
+	compare_convert(m, at, t, with);
 	return t;
 }
 
@@ -392,7 +391,6 @@ void compare_left(struct emit *m, size_t at, size_t end, struct typed left, stru
 	at += behind;
 	if (has_places(left, right))
 		typed_as_number(m, at, &left);
-	else
-		compare_convert(m, at, left, right);
+	compare_convert(m, at, left, right);
 	emit_turn(m, at - behind, at);
 }

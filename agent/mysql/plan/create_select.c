@@ -78,8 +78,7 @@ static void put_value(struct emit *m, const struct my_table *t, const struct dia
 	/* Of a table under SQLite's rules, the values are anything, and stay so. */
 	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type)))
 		return;
-	if (my_type_number(v.type) && my_type_text(to->type))
-		typed_as_text(m, at, &v);
+
 	typed_for_column(m, at, &v, &to->type);
 	stored_convert(m, at, &v, t, to, 0);
 	if (to->flags & MY_AUTO_INCREMENT)

@@ -5,6 +5,7 @@
 #include "common/mysql/stored.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -184,14 +185,38 @@ static void put_default(struct emit *m, const struct my_column *c)
 	}
 }
 
+/* What was written from `at` on, in the form of the column: SQLite would keep 1.5 in an INT. */
+static void put_form(struct emit *m, size_t at, struct my_type t)
+{
+	char after[16];
+
+	if (m->plain == PLAIN_RELEASED || !emit_ok(m) || !buf_ok(m->out))
+		return;
+	if (t.base == MY_DATE) {
+		emit_wrap(m, at, "substr(", ",1,10)");
+	} else if (t.base == MY_DECIMAL && t.length <= 15) {
+		snprintf(after, sizeof after, ",%u)", t.scale);
+		emit_wrap(m, at, "round(", after);
+	} else if (is_integer(t)) { /* round() would lose digits of a large one */
+		struct slice x = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+		emit_wrap(m, at, "CASE typeof(", ") WHEN 'real' THEN round(");
+		emit_slice(m, x);
+		emit_put(m, ") ELSE ");
+		emit_slice(m, x);
+		emit_put(m, " END");
+	}
+}
+
 static void put_generated(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	emit_put(m, " GENERATED ALWAYS AS (");
+	size_t at = m->out->len;
 	if (!define_expression(m, t, c->generated, false))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'generated columns that use "
 			  "functions which SQLite lacks', as '%.*s' does",
 			  (int)c->name.n, (const char *)c->name.p);
+	put_form(m, at, c->type);
 	emit_put(m, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");
 }
 

@@ -1,5 +1,6 @@
 /* INSERT … SELECT: insert.h. */
 #include "agent/mysql/plan/insert.h"
+#include "agent/mysql/plan/operand.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,6 +61,8 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 		emit_put(m, i ? "," : "");
 		size_t at = m->out->len;
 		emit_printf(m, "` %u`", i);
+		if (!m->plain && !(to->flags & MY_FREE))
+			typed_for_column(m, at, &v, &to->type);
 		if (insert_is_given(in, in->columns[i])) {
 			optional.flags &= ~(uint32_t)MY_NOT_NULL;
 			stored_convert(m, at, &v, in->table, &optional, 0);

@@ -127,7 +127,8 @@ void typed_unkey(struct emit *m, size_t at, struct typed *t);
 void typed_as_number(struct emit *m, size_t at, struct typed *t);
 void typed_as_text(struct emit *m, size_t at, struct typed *t);
 void typed_settle(struct emit *m, size_t at, struct typed *t);
-/* For a column of another kind: a date becomes a number, and a time today's. */
+/* For a column of another kind: a date or an ENUM becomes a number, a number the text that it
+ * shows, and a time today's. */
 void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct my_type *column);
 
 /* --- alike.c: values of which an expression is one --- */

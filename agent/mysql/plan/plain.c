@@ -28,11 +28,13 @@ static bool fill(struct plain_text *p, const char *pattern, const struct ast *fi
 		const struct ast *x = first;
 		for (char i = *++at; x && i > '1'; i--)
 			x = x->next;
-		if (!x || !put(p, x))
+		if (!x || !buf_ok(p->m->out) || !put(p, x))
 			return false;
 	}
 	return true;
 }
+
+#define REMAINDER "(%1-%2*CAST(%1/%2 AS INTEGER))" /* SQLite's % cuts fractions off first */
 
 struct call {
 	const char *name;
@@ -89,6 +91,15 @@ static const struct call calls[] = {
 	{"YEAR", 1, "CAST(substr(%1,1,4) AS INTEGER)"},
 };
 
+/* In a table's definition, where an argument has the same value each time that it is written. */
+static const struct call calls_of_row[] = {
+	{"CEIL", 1, "(CAST(%1 AS INTEGER)+(%1>CAST(%1 AS INTEGER)))"},
+	{"CEILING", 1, "(CAST(%1 AS INTEGER)+(%1>CAST(%1 AS INTEGER)))"},
+	{"DATEDIFF", 2, "CAST(julianday(substr(%1,1,10))-julianday(substr(%2,1,10)) AS INTEGER)"},
+	{"FLOOR", 1, "(CAST(%1 AS INTEGER)-(%1<CAST(%1 AS INTEGER)))"},
+	{"MOD", 2, REMAINDER},
+};
+
 #define HEX(n) "lower(hex(randomblob(" #n ")))"
 static const char uuid[] = "(" HEX(4) "||'-'||" HEX(2) "||'-4'||substr(" HEX(
 	2) ",2)||'-a'||substr(" HEX(2) ",2)||'-'||" HEX(6) ")";
@@ -96,6 +107,11 @@ static const char uuid[] = "(" HEX(4) "||'-'||" HEX(2) "||'-4'||substr(" HEX(
 static bool is_call(const struct ast *x, const char *name)
 {
 	return x->kind == AST_CALL && my_name_eq(x->text, slice_str(name));
+}
+
+static bool is_of_row(const struct plain_text *p)
+{
+	return p->t && !p->m->plain;
 }
 
 static bool put_list(struct plain_text *p, const struct ast *first, const char *between)
@@ -203,6 +219,9 @@ static bool put_call(struct plain_text *p, const struct ast *x)
 		emit_put(p->m, n > 1 ? ")" : ",NULL)");
 		return ok;
 	}
+	for (size_t i = 0; is_of_row(p) && i < sizeof calls_of_row / sizeof calls_of_row[0]; i++)
+		if (calls_of_row[i].arguments == n && is_call(x, calls_of_row[i].name))
+			return fill(p, calls_of_row[i].pattern, x->first);
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (calls[i].arguments == n && is_call(x, calls[i].name))
 			return fill(p, calls[i].pattern, x->first);
@@ -509,6 +528,8 @@ static bool put_operator(struct plain_text *p, const struct ast *x)
 	if ((x->word == W_LIKE && !is_simple_pattern(second)) ||
 	    (x->word == W_REGEXP && p->m->plain != PLAIN_RELEASED))
 		return false;
+	if (is_of_row(p) && (x->word == W_MOD || x->word == W_DIV))
+		return fill(p, x->word == W_MOD ? REMAINDER : "CAST(%1/%2 AS INTEGER)", x->first);
 	for (size_t i = 0; i < sizeof operators / sizeof operators[0]; i++)
 		if (operators[i].word == x->word && (!not || operators[i].negated))
 			return fill(p, not ? operators[i].negated : operators[i].pattern, x->first);

@@ -140,7 +140,13 @@ void select_add_key(struct select *s, const struct ast *x)
 static bool becomes_text(const struct select *s, struct my_type t)
 {
 	return s->n < s->wish->types_n && t.base > MY_NULL && !my_type_text(t) &&
-	       my_type_text(s->wish->types[s->n]);
+	       (my_type_text(s->wish->types[s->n]) ||
+		(my_type_number(t) && my_type_binary(s->wish->types[s->n])));
+}
+
+static bool becomes_double(const struct select *s, struct my_type t)
+{
+	return s->n < s->wish->types_n && union_widens(t, s->wish->types[s->n]);
 }
 
 static bool becomes_moment(const struct select *s, struct my_type t)
@@ -148,7 +154,8 @@ static bool becomes_moment(const struct select *s, struct my_type t)
 	struct my_type wanted = s->n < s->wish->types_n ? s->wish->types[s->n] : t;
 
 	return my_type_moment(t) && my_type_moment(wanted) && wanted.base != MY_DATE &&
-	       (t.base == MY_DATE || t.scale != wanted.scale);
+	       (t.base == MY_DATE || t.scale != wanted.scale ||
+		(t.base == MY_TIME && wanted.base != MY_TIME));
 }
 
 bool select_aggregates(const struct ast *x)
@@ -208,12 +215,16 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		if (my_type_number(t.type))
 			emit_wrap(m, at, "my_concat(", ")");
 	}
+	if (becomes_double(s, t.type))
+		emit_wrap(m, at, typed_is_single(t) ? "my_single(" : "my_double(", ")");
 	if (s->wish->rolled && rollup_is_total(s, x, name)) {
 		buf_cut(m->out, at);
 		emit_put(m, "NULL");
 	}
 	if (becomes_moment(s, t.type)) {
 		struct my_type wanted = s->wish->types[s->n];
+		if (wanted.base != MY_TIME)
+			clock_date(m, at, &t);
 		emit_insert(m, at, wanted.base == MY_TIME ? "my_time(" : "my_datetime(");
 		emit_printf(m, ",%u)", wanted.scale);
 	}
@@ -247,7 +258,8 @@ static void write_column(struct select *s, const struct ast *star, const struct 
 	if (s->n)
 		emit_put(s->m, ", ");
 	if (s->scope.grouped || s->x->flags & AST_F_DISTINCT || s->wish->compared ||
-	    becomes_text(s, column->type) || becomes_moment(s, column->type)) {
+	    becomes_text(s, column->type) || becomes_moment(s, column->type) ||
+	    becomes_double(s, column->type)) {
 		write_item(s, x, column->name);
 		return;
 	}

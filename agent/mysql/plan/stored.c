@@ -313,13 +313,6 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 	buf_done(&type);
 }
 
-/* 1.10 + 1.1 is the text 2.20, which its value alone does not tell. */
-static bool becomes_text(const struct ast *x, const struct my_type *t)
-{
-	return t->base >= MY_CHAR && t->base <= MY_LONGTEXT &&
-	       (x->kind == AST_OP || x->kind == AST_CALL || x->kind == AST_CASE);
-}
-
 /* Is the literal one that an UPDATE refuses or cuts if it finds a row? */
 static bool is_late(struct emit *m, struct value in, bool number, const struct my_column *column)
 {
@@ -391,9 +384,7 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		if (shifts && v.type != VALUE_NULL)
 			clock_store(m, at);
 	} else {
-		struct typed typed = becomes_text(x, &column->type) ? emit_shown(m, x)
-				     : shifts			    ? operand_raw(m, x)
-								    : operand_write(m, x);
+		struct typed typed = shifts ? operand_raw(m, x) : operand_write(m, x);
 		/* A quotient keeps the digits that it does not show. */
 		if (!typed.quotient || typed.type.base != MY_DECIMAL)
 			typed_settle(m, at, &typed);

@@ -352,8 +352,16 @@ void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct m
 {
 	bool date = column->base == MY_DATE || column->base == MY_DATETIME ||
 		    column->base == MY_TIMESTAMP;
+	bool chosen = t->type.base == MY_ENUM || t->type.base == MY_SET;
+	bool text = column->base >= MY_CHAR && column->base != MY_ENUM && column->base != MY_SET;
 
-	if (my_type_moment(t->type) && my_type_number(*column) && column->base != MY_YEAR) {
+	if (my_type_number(t->type) && t->type.base != MY_BIT && text) {
+		typed_as_text(m, at, t); /* 1.10 + 1.1 is the text 2.20 */
+	} else if ((chosen && my_type_number(*column)) ||
+		   (typed_is_single(*t) &&
+		    (column->base == MY_DOUBLE || column->base == MY_DECIMAL))) {
+		typed_as_number(m, at, t);
+	} else if (my_type_moment(t->type) && my_type_number(*column) && column->base != MY_YEAR) {
 		typed_as_number(m, at, t);
 		if (t->type.base == MY_DECIMAL && my_type_whole(*column))
 			emit_wrap(m, at, "my_truncate(", ",0)");

@@ -37,6 +37,12 @@ static void unite_collations(struct dialect_column *all, const struct dialect_co
 		all->original = part->original;
 }
 
+bool union_widens(struct my_type part, struct my_type all)
+{
+	return all.base == MY_DOUBLE && (part.base == MY_FLOAT || part.base == MY_DECIMAL ||
+					 (part.base == MY_BIGINT && part.is_unsigned));
+}
+
 /* The columns get the type that suits the parts so far. true: some have to be converted to it. */
 static bool unite(struct emit *m, struct plan_columns *all, const struct plan_columns *part)
 {
@@ -59,6 +65,8 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		}
 		all->columns[i].flags &= part->columns[i].flags & MY_NOT_NULL;
 		all->columns[i].coercible &= part->columns[i].coercible;
+		converts |= union_widens(a, all->columns[i].type) ||
+			    union_widens(b, all->columns[i].type);
 		bool moments = a.base == b.base && my_type_moment(a) && a.scale != b.scale;
 		converts |= moments || (a.base != b.base && a.base > MY_NULL && b.base > MY_NULL &&
 					!(my_type_number(a) && my_type_number(b)) &&

@@ -187,7 +187,12 @@ static void fixed(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (argument_any_null(n, values))
 		return;
-	if (!argument_decimal(values[0], &d) &&
+	/* A long decimal loses its subtype on the way out of a subquery. */
+	bool is_long = is_plain_text(values[0]) &&
+		       decimal_read(argument_text(values[0], NULL), &d) ==
+			       (size_t)sqlite3_value_bytes(values[0]) &&
+		       sqlite3_value_bytes(values[0]) > 0;
+	if (!is_long && !argument_decimal(values[0], &d) &&
 	    !(n > 1 && decimal_of_double(argument_double(values[0]), &d))) {
 		sqlite3_result_value(c, values[0]);
 		return;
