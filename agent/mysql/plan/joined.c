@@ -182,10 +182,12 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		if (i != UINT32_MAX && base.columns && (i = base.columns[i]) == UINT32_MAX)
 			emit_fail(m, 1348, "HY000", "Column '%.*s' is not updatable",
 				  (int)a->first->text.n, (const char *)a->first->text.p);
-		if (i == UINT32_MAX || set[i]) {
-			emit_uncovered(m);
+		if (i != UINT32_MAX && set[i])
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'setting a column "
+				  "twice in an UPDATE of joined tables or views'");
+		if (!emit_ok(m))
 			return;
-		}
 		set[i] = true;
 		emit_put(m, ",");
 		emit_stored(m, a->first->next, table, &table->columns[i], 0);

@@ -126,7 +126,8 @@ static void add_item(struct select *s, const struct ast *x, const struct typed *
 	s->items[s->n] =
 		(struct scope_item){.name = name, .x = x, .type = t->type, .scope = &s->scope};
 	s->values[s->n] = *t;
-	s->columns[s->n++] = describe(name, t);
+	s->columns[s->n] = describe(name, t);
+	s->columns[s->n++].param = x->kind == AST_PARAM ? (uint32_t)x->number + 1 : 0;
 }
 
 void select_add_key(struct select *s, const struct ast *x)

@@ -201,6 +201,13 @@ func main() {
 	shows("connects", db.Ping)
 	shows("types go in and come back", func() error { return types(db) })
 	shows("prepared statements", func() error { return prepared(db) })
+	shows("a parameter comes back as it was", func() error {
+		var u uint64
+		if err := db.QueryRow("SELECT ?", ^uint64(0)).Scan(&u); err != nil {
+			return err
+		}
+		return same(u, ^uint64(0))
+	})
 	shows("transactions", func() error { return transactions(db) })
 	shows("a pool", func() error { return many(db) })
 	shows("errors have their numbers", func() error {

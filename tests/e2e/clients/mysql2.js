@@ -67,6 +67,7 @@ async function prepared(c) {
 		assert.deepStrictEqual([Number(got.sum), got.word], [n + 10, 'x'.repeat(n)]);
 	}
 	await statement.close();
+	assert.deepStrictEqual((await c.execute('SELECT ? AS at', [at]))[0][0].at, at);
 }
 
 async function errors(c) {
