@@ -1,7 +1,6 @@
 #include "agent/mysql/params.h"
 
 #include "agent/mysql/rows.h"
-
 #include "common/mysql/number.h"
 
 #include <math.h>

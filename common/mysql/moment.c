@@ -169,6 +169,27 @@ void moment_fit(struct moment *m, char form, int digits)
 		m->digits = 0;
 }
 
+static size_t before_colon(struct slice time)
+{
+	size_t n = 0;
+
+	while (n < time.n && time.p[n] != ':')
+		n++;
+	return n;
+}
+
+int moment_compare_times(struct slice a, struct slice b)
+{
+	bool a_negative = a.n > 0 && *a.p == '-', b_negative = b.n > 0 && *b.p == '-';
+	size_t x = before_colon(a), y = before_colon(b), least = a.n < b.n ? a.n : b.n;
+
+	if (a_negative != b_negative)
+		return a_negative ? -1 : 1;
+	int order = x != y ? (x > y) - (x < y) : least ? memcmp(a.p, b.p, least) : 0;
+	order = order ? (order > 0) - (order < 0) : (a.n > b.n) - (a.n < b.n);
+	return a_negative ? -order : order;
+}
+
 int64_t moment_number(const struct moment *m)
 {
 	int64_t date = (m->year * 100ll + m->month) * 100 + m->day;

@@ -24,6 +24,8 @@ struct moment {
 
 /* A date, with or without a time. false: it is none, or there is no such day. */
 bool moment_read(struct slice text, struct moment *ret);
+/* For comparisons every month has 31 days: programs end their ranges with 2024-04-31. */
+bool moment_read_bound(struct slice text, struct moment *ret);
 /* 20240105, 240105, 20240105101112. `micro` and `digits` of the number's fraction. */
 bool moment_of_number(int64_t number, struct moment *ret);
 /* A time ("10:11:12", "1 10:11", "101112"), or the time of a date with one. Longer times than
@@ -39,6 +41,9 @@ size_t moment_text(const struct moment *m, char *ret_text);
 /* Makes it what a column would hold: 'd' a date, 's' a date and time, 't' a time, with `digits` of
  * the second; but nothing is lost: a date with a time keeps that, and so does the fraction. */
 void moment_fit(struct moment *m, char form, int digits);
+/* Orders two times as moment_text writes them: their bytes do not, below 0 and from 100 hours on.
+ */
+int moment_compare_times(struct slice a, struct slice b);
 /* 20240105101112; without the fraction. */
 int64_t moment_number(const struct moment *m);
 

@@ -109,7 +109,7 @@ static void read_clock(struct reader *r, struct moment *m)
 	take_fraction(r, m);
 }
 
-bool moment_read(struct slice text, struct moment *ret)
+static bool read_date(struct slice text, bool any_day, struct moment *ret)
 {
 	struct reader r = {text.p, text.n ? text.p + text.n : text.p};
 	struct moment m = {.date = true};
@@ -145,10 +145,22 @@ bool moment_read(struct slice text, struct moment *ret)
 		r.p++;
 	if (r.p > end_of_date && at_digit(&r))
 		read_clock(&r, &m);
-	if (!is_sound(&m))
+	struct moment checked = m;
+	checked.day = any_day && m.day <= 31 ? 1 : m.day;
+	if (!is_sound(&checked))
 		return false;
 	*ret = m;
 	return true;
+}
+
+bool moment_read(struct slice text, struct moment *ret)
+{
+	return read_date(text, false, ret);
+}
+
+bool moment_read_bound(struct slice text, struct moment *ret)
+{
+	return read_date(text, true, ret);
 }
 
 bool moment_of_number(int64_t number, struct moment *ret)

@@ -302,10 +302,16 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 {
 	struct alike values = {.compares = true};
 
-	emit_put(m, call_is(x, "LEAST") ? "my_least(" : "my_greatest(");
+	emit_put(m, call_is(x, "LEAST") ? "my_least" : "my_greatest");
+	size_t at = m->out->len;
 	put_arguments(m, x, &values);
-	emit_put(m, ")");
-	return alike_end(m, &values);
+	struct typed t = alike_end(m, &values);
+	emit_wrap(m, at,
+		  t.type.base == MY_TIME		    ? "_time("
+		  : typed_is_text(t) && collate_folds(t, t) ? "_ci("
+							    : "(",
+		  ")");
+	return t;
 }
 
 /* ABS(x), MOD(x, y) */

@@ -116,7 +116,7 @@ static bool literal_moment(struct emit *m, const struct ast *x, struct typed wit
 		int64_t n = number_read_int(x->text);
 		ok = form == 't' ? moment_time_of_number(n, &v) : moment_of_number(n, &v);
 	} else {
-		ok = form == 't' ? moment_read_time(x->text, &v) : moment_read(x->text, &v);
+		ok = form == 't' ? moment_read_time(x->text, &v) : moment_read_bound(x->text, &v);
 	}
 	if (!ok && (number || form == 't'))
 		return false;
@@ -374,6 +374,17 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 	return t;
 }
 
+/* Equal times have equal texts, so that an index serves for those. */
+static bool orders_times(struct typed a, struct typed b, const char *operation)
+{
+	bool a_time = a.type.base == MY_TIME, b_time = b.type.base == MY_TIME;
+	bool orders = (strchr("<>", *operation) && strcmp(operation, "<>") != 0) ||
+		      strcmp(operation, "between") == 0;
+
+	return orders && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
+	       (b_time || !my_type_moment(b.type));
+}
+
 void compare_left(struct emit *m, size_t at, size_t end, struct typed left, struct typed right,
 		  const char *operation)
 {
@@ -383,6 +394,8 @@ void compare_left(struct emit *m, size_t at, size_t end, struct typed left, stru
 		collate_mix(m, left, right, operation);
 		emit_insert(m, end, collate_of(left, right));
 	}
+	if (orders_times(left, right, operation))
+		emit_insert(m, end, COLLATE_TIMES);
 	if (!converts || !emit_ok(m))
 		return;
 	/* The conversion writes at the end, and what stands there goes back behind it. */

@@ -114,6 +114,8 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 		keyed = true;
 	} else if (typed_is_text(t)) {
 		emit_put(m, collate_order(t));
+	} else if (t.type.base == MY_TIME) {
+		emit_put(m, COLLATE_TIMES);
 	}
 	emit_put(m, ")");
 	if (keyed)
@@ -138,10 +140,13 @@ static struct typed count(struct emit *m, const struct ast *x)
 	emit_put(m, distinct ? "count(DISTINCT " : "count(");
 	emit_put(m, x->first->next ? "my_tuple(" : "");
 	for (const struct ast *a = x->first; a; a = a->next) {
+		size_t at = m->out->len;
 		struct typed v = emit_value(m, a);
 		/* Texts that differ in case only may be the same. */
 		if (distinct && !x->first->next && typed_is_text(v))
 			emit_put(m, collate_order(v));
+		else if (distinct && typed_is_text(v) && collate_folds(v, v))
+			emit_wrap(m, at, "my_fold(", ")");
 		emit_put(m, a->next ? "," : "");
 	}
 	emit_put(m, x->first->next ? "))" : ")");

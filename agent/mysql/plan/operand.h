@@ -179,6 +179,7 @@ struct typed pattern_write(struct emit *m, const struct ast *x);
 struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
 
 /* --- collate.c --- */
+#define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
 /* x COLLATE name */
 struct typed collate_write(struct emit *m, const struct ast *x);
 /* What SQLite has to be told for a comparison of two texts: " COLLATE my_ci", or "". */

@@ -41,6 +41,8 @@ static struct typed call(struct emit *m, const struct ast *x)
 			struct typed one = emit_value(m, a);
 			if (typed_is_text(one) && call_is(x, "MIN MAX"))
 				emit_put(m, collate_order(one));
+			else if (one.type.base == MY_TIME && call_is(x, "MIN MAX"))
+				emit_put(m, COLLATE_TIMES);
 			if (f->base < 0 && n != 1)
 				t = typed_common(t, one);
 			emit_put(m, a->next ? "," : "");

@@ -2,6 +2,7 @@
  */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "common/mysql/letters.h"
 
 #include <math.h>
 #include <string.h>
@@ -234,10 +235,12 @@ static int compare_numbers(sqlite3_value *a, sqlite3_value *b)
 	return (x > y) - (x < y);
 }
 
-/* my_greatest, my_least: as numbers if one of them is a number, else by their bytes */
+/* my_greatest, my_least: as numbers if one of them is a number, else by their bytes; with _time
+ * behind the name as times, with _ci without regard to case */
 static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	bool greatest = sqlite3_user_data(c) != NULL, numbers = false;
+	const char *how = sqlite3_user_data(c);
+	bool greatest = how[0] == '>', numbers = false;
 	char room[NUMBER_TEXT_MAX];
 	int best = 0;
 
@@ -254,7 +257,10 @@ static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 			struct slice a = argument_text(values[i], room);
 			struct slice b = argument_text(values[best], room);
 			int order = memcmp(a.p, b.p, a.n < b.n ? a.n : b.n);
-			order = order ? order : (a.n > b.n) - (a.n < b.n);
+			order = how[1] == 't'	? moment_compare_times(a, b)
+				: how[1] == 'c' ? letters_compare(a, b)
+				: order		? order
+						: (a.n > b.n) - (a.n < b.n);
 			more = greatest ? order > 0 : order < 0;
 		}
 		best = more ? i : best;
@@ -320,8 +326,12 @@ static const struct function_row rows[] = {
 	{"my_bin", 1, in_base, "2", false},
 	{"my_oct", 1, in_base, "8", false},
 	{"my_hex", 1, hex, NULL, false},
-	{"my_greatest", -1, choose, "greatest", false},
-	{"my_least", -1, choose, NULL, false},
+	{"my_greatest", -1, choose, ">", false},
+	{"my_greatest_time", -1, choose, ">t", false},
+	{"my_greatest_ci", -1, choose, ">c", false},
+	{"my_least", -1, choose, "<", false},
+	{"my_least_time", -1, choose, "<t", false},
+	{"my_least_ci", -1, choose, "<c", false},
 	{"my_interval", -1, place, NULL, false},
 	{"my_xor", 2, exclusive_or, NULL, false},
 };
