@@ -94,7 +94,7 @@ static struct ast *copy(struct emit *m, const struct ast *x)
 }
 
 /* The key becomes an item, and is named by its place. */
-static void move_key(struct select *s, struct ast *by, bool order, uint32_t *place)
+static void move_key(struct select *s, struct ast *by, bool order)
 {
 	struct emit *m = s->m;
 	struct ast *number = emit_memory(m, sizeof *number);
@@ -113,7 +113,7 @@ static void move_key(struct select *s, struct ast *by, bool order, uint32_t *pla
 	s->scope.clause = order ? "order clause" : "group statement";
 	emit_sorted(m, by->first);
 	s->scope.clause = NULL;
-	snprintf(digits, sizeof digits, "%u", ++*place);
+	snprintf(digits, sizeof digits, "%u", s->n + 1);
 	*number = (struct ast){.kind = AST_INTEGER, .text = emit_keep(m, slice_str(digits))};
 	select_add_key(s, by->first);
 	by->first = number;
@@ -121,7 +121,7 @@ static void move_key(struct select *s, struct ast *by, bool order, uint32_t *pla
 
 uint32_t outer_keys(struct select *s)
 {
-	uint32_t shown = s->n, place = s->n;
+	uint32_t shown = s->n;
 	struct ast *x = NULL;
 
 	for (const struct ast *c = s->x->first; c && s->scope.outer && !x; c = c->next)
@@ -133,7 +133,7 @@ uint32_t outer_keys(struct select *s)
 					   : NULL;
 		for (struct ast *by = keys ? keys->first : NULL; by; by = by->next)
 			if (names_outer(s, by))
-				move_key(s, by, clause->kind == AST_ORDER, &place);
+				move_key(s, by, clause->kind == AST_ORDER);
 		if (keys)
 			clause->first = keys->first;
 	}

@@ -341,7 +341,7 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t us = moment_us(&m) - EPOCH_US;
 	int64_t second = us / MOMENT_SECOND_US - (us % MOMENT_SECOND_US < 0);
 	int64_t utc = zone_to_utc(from, second);
-	if (utc >= !stays && utc <= UNIX_MOST) {
+	if (utc >= (stays ? 0 : 1) && utc <= UNIX_MOST) {
 		struct moment there = moment_of_us(
 			us + (utc + zone_offset(to, utc) - second) * MOMENT_SECOND_US + EPOCH_US);
 		there.digits = m.digits;
