@@ -172,6 +172,7 @@ static struct ast *answer_calls(struct emit *m, struct ast *x, uint32_t *at)
 	char text[24];
 	snprintf(text, sizeof text, "%lld", v && v->type == VALUE_INT ? (long long)v->i : 1);
 	x->kind = v && v->type == VALUE_NULL ? AST_NULL : AST_INTEGER;
+	x->flags |= AST_F_QUOTED; /* its column keeps the name of the call */
 	x->text = emit_keep(m, slice_str(text));
 	x->first = NULL;
 	return NULL;

@@ -11,6 +11,9 @@
 
 struct slice select_name(const struct emit *m, const struct ast *x)
 {
+	if ((x->kind == AST_INTEGER || x->kind == AST_NULL) && x->flags & AST_F_QUOTED)
+		return slice_of(m->sql.p + x->at,
+				x->n); /* the session's answer to a call: plan.c */
 	switch (x->kind) {
 	case AST_NULL:
 		return slice_str("NULL");
