@@ -5,6 +5,7 @@
 #include "agent/store/sqlite/errors.h"
 #include "agent/store/sqlite/functions.h"
 #include "agent/store/sqlite/gather.h"
+#include "agent/store/sqlite/pages.h"
 #include "common/clock.h"
 #include "common/thread_priority.h"
 
@@ -16,14 +17,19 @@
 #define PROGRESS_OPS 4096 /* virtual machine steps between two checks of the clock */
 #define BUSY_MS 30000	  /* only a checkpoint can hold the write lock, for a limited time */
 
-static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-/* Turns off SQLite's memory statistics, which need a process-wide lock at each allocation. Has no
- * effect if SQLite was started before. */
 static void configure_process(void)
 {
+	/* The statistics need a process-wide lock at each allocation. */
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+	sqlite3_config(SQLITE_CONFIG_PCACHE2, pages_methods());
 	sqlite3_initialize();
+}
+
+void connection_start_sqlite(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, configure_process);
 }
 
 static uint64_t cpu_us(void)
@@ -130,7 +136,7 @@ int connection_open(struct connection *c, const struct connection_options *o, st
 
 	if (!e)
 		e = &local;
-	pthread_once(&once, configure_process);
+	connection_start_sqlite();
 	memset(c, 0, sizeof *c);
 	c->internal = true;
 	c->statement_ms_max = o->statement_ms_max;

@@ -50,6 +50,10 @@ struct connection {
 	void *late_ctx;
 };
 
+/* Starts SQLite with the settings for the whole process, as the first connection_open() does. They
+ * have no effect if something else has started it before. Any thread. */
+void connection_start_sqlite(void);
+
 int connection_open(struct connection *c, const struct connection_options *o, struct err *e);
 void connection_close(struct connection *c);
 

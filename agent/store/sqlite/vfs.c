@@ -1,5 +1,6 @@
 #include "agent/store/sqlite/vfs.h"
 
+#include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/errors.h"
 
 #include <errno.h>
@@ -16,7 +17,6 @@
 /* The system's VFS has one method table for databases, one for the files beside them, and some more
  * for file systems with other kinds of locks. */
 #define TABLES_MAX 8
-#define FIRST_PAGES 4
 #define METHODS_VERSION 3 /* the newest version that this file supports */
 
 /* A file's original methods, and ours. */
@@ -162,11 +162,7 @@ static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags,
 
 static void make(void)
 {
-	/* As in connection.c. Must come before SQLite is started, which finding a VFS does. */
-	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-	/* Less memory for each connection to a small namespace; more pages are allocated one by
-	 * one. */
-	sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, FIRST_PAGES);
+	connection_start_sqlite(); /* else finding a VFS would, without our settings */
 	sqlite3_vfs *found = sqlite3_vfs_find(NULL);
 
 	if (!found)
