@@ -76,6 +76,7 @@ static void list(struct leftovers *all)
 	all->process[0] = 0;
 	all->again = false;
 	all->step = LEFTOVERS_LISTS;
+	all->errand.request.in_passing = all->in_turn;
 	errand_send(&all->errand, &head, &sql, 1, NULL, 0);
 }
 
@@ -210,6 +211,7 @@ static void take_answer(struct leftovers *all, uint64_t now_ms)
 	struct sql_answer a;
 	bool good = sql_answer_decode(buf_slice(&all->answer), &a) && a.status == 0;
 
+	all->errand.request.in_passing = false;
 	if (all->step == LEFTOVERS_LISTS) {
 		if (good)
 			take_names(all, &a);
@@ -229,6 +231,7 @@ static void take_answer(struct leftovers *all, uint64_t now_ms)
 /* The next database; false: none is due. */
 static bool choose(struct leftovers *all, uint64_t now_ms)
 {
+	all->in_turn = false;
 	if (all->noted.len && now_ms >= all->begin_ms) {
 		size_t n = strlen((const char *)all->noted.data) + 1;
 		memcpy(all->database, all->noted.data, n);
@@ -243,6 +246,7 @@ static bool choose(struct leftovers *all, uint64_t now_ms)
 		memcpy(all->database, all->suspect, sizeof all->database);
 		return true;
 	}
+	all->in_turn = true;
 	const char *name = server_database(all->server, 0);
 	for (size_t i = 1; name && i <= all->next; i++)
 		name = server_database(all->server, i);

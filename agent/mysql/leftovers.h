@@ -41,6 +41,7 @@ struct leftovers {
 
 	enum leftovers_step step;
 	char database[SQL_NAMESPACE_MAX];
+	bool in_turn;	  /* nothing points to this database: an older state of it will do */
 	struct buf names; /* the tables, each ended by a NUL */
 	size_t at;
 	char process[17]; /* the last one that was looked at */

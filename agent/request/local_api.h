@@ -28,6 +28,9 @@ struct local_request {
 	struct slice body;   /* an encoded sql_request */
 	uint32_t timeout_ms; /* 0: the node's default */
 	bool here;	     /* a short read may be executed, and `done` called, inside local_sql */
+	/* A read for the node's own upkeep. It sees what SQLite has committed, which may be
+	 * flush_ms old, and never makes a busy store commit for it. */
+	bool in_passing;
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */
 	const atomic_bool *stop;

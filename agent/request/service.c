@@ -4,6 +4,7 @@
 #include "agent/members/users.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
+#include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/namespaces.h"
 #include "agent/request/pool.h"
@@ -210,6 +211,10 @@ void service_ready(struct job *take_job)
 
 static void route_read(struct job *job)
 {
+	if (job->local && job->local->in_passing) {
+		pool_submit(job->service->pool, job);
+		return;
+	}
 	switch (job->sql.level) {
 	case SQL_STALE:
 		read_at(job);

@@ -48,6 +48,29 @@ for to in 1 2 3 4; do
 	holds "and drover sql" until_true $SOON sql_stale "$to" "$x"
 done
 
+# --- what a node reads for its own upkeep makes no store commit ---
+
+metric() { # NODE NAME: of the group with the data
+	curl -s "http://127.0.0.1:$((base + 4 * ($1 - 1) + 2))/metrics" |
+		awk -v name="$2" 'index($1, name) == 1 && ($1 == name || $1 ~ /shard-1/) { print $2 }'
+}
+has_read() { # NODE LEAST
+	[ "$(metric "$1" drover_reads_total)" -ge "$2" ]
+}
+# The next two looks for temporary tables that were left, each after a write.
+look() { # NODE
+	local reads
+	reads=$(metric "$1" drover_reads_total)
+	x=$((x + 1))
+	http "$1" "INSERT INTO t VALUES($x)" >/dev/null
+	until_true $SOON has_read "$1" $((reads + 1))
+}
+lead=$(leader)
+holds 'the leader looks around' look "$lead"
+flushes=$(metric "$lead" drover_store_flushes_total)
+holds 'and again' look "$lead"
+is "$(metric "$lead" drover_store_flushes_total)" "$flushes" 'without a commit of SQLite'
+
 # --- who reads without a pause ---
 
 reads_http() { # NODE: on one connection
