@@ -117,6 +117,7 @@ void wal_free(struct wal *w)
 	for (size_t i = 0; i < w->segments_n; i++)
 		free(w->segments[i]);
 	free(w->segments);
+	append_done(&w->out.file);
 	free(w->out.buf);
 	pthread_cond_destroy(&w->changed);
 	pthread_mutex_destroy(&w->lock);
@@ -149,10 +150,11 @@ int wal_open(struct wal **ret_wal, const struct wal_options *o, struct err *e)
 	w->tail_bytes_max = o->tail_bytes ? o->tail_bytes : TAIL_BYTES_DEFAULT;
 	pthread_mutex_init(&w->lock, NULL);
 	pthread_cond_init(&w->changed, NULL);
-	w->out.disk = o->disk;
 	w->out.buf_cap = bytes < OUT_BYTES ? SEGMENT_OUT_BYTES_MIN : OUT_BYTES;
 	w->out.buf = malloc(w->out.buf_cap);
-	int rc = w->out.buf ? wal_recover(w, e) : err_set(e, ERR_NOMEM, "no memory for the log");
+	int rc = w->out.buf && append_init(&w->out.file, o->disk)
+			 ? wal_recover(w, e)
+			 : err_set(e, ERR_NOMEM, "no memory for the log");
 	if (rc) {
 		/* Recovery refused the log, so its files must stay unchanged. */
 		atomic_store(&w->dead, true);

@@ -2,6 +2,7 @@
 #include "common/mark.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +14,7 @@
 int wal_fill_zero(struct wal *w, struct disk_file *f, uint64_t from, uint64_t to, bool may_quit,
 		  struct err *e)
 {
-	static const uint8_t zeros[ZERO_BYTES];
+	static const _Alignas(DISK_PAST_CACHE_BYTES) uint8_t zeros[ZERO_BYTES];
 	uint64_t unsynced = 0;
 
 	while (from < to) {
@@ -57,6 +58,22 @@ static int open_temp(struct wal *w, const char *temp, bool recycled, struct disk
 	return w->disk->open(w->disk->ctx, temp, DISK_CREATE, ret_file, e);
 }
 
+/* Nobody will read the zeros, so they need not push anything else out of the system's cache. */
+static int fill_spare(struct wal *w, struct disk_file *f, bool may_quit, struct err *e)
+{
+	struct err why = {0};
+	bool past = w->disk->past_cache && w->disk->past_cache(f, true);
+	int rc = wal_fill_zero(w, f, 0, w->segment_bytes, may_quit, &why);
+
+	if (past && why.sys_errno == EINVAL) { /* as in append.c */
+		w->disk->past_cache(f, false);
+		return wal_fill_zero(w, f, 0, w->segment_bytes, may_quit, e);
+	}
+	if (rc && e)
+		*e = why;
+	return rc;
+}
+
 /* Creates the spare for a segment, under a temporary name until it is filled and synced. */
 static int make_spare(struct wal *w, uint64_t sequence, bool recycled, bool may_quit, struct err *e)
 {
@@ -68,7 +85,7 @@ static int make_spare(struct wal *w, uint64_t sequence, bool recycled, bool may_
 	int rc = open_temp(w, temp, recycled, &f, e);
 	if (rc)
 		return rc;
-	rc = wal_fill_zero(w, f, 0, w->segment_bytes, may_quit, e);
+	rc = fill_spare(w, f, may_quit, e);
 	w->disk->close(f);
 	if (rc == 0)
 		rc = w->disk->rename(w->disk->ctx, temp, path, e);

@@ -303,7 +303,7 @@ void segment_out_at(struct segment_out *o, struct disk_file *file, uint32_t seed
 		    uint32_t chain, uint32_t synced)
 {
 	assert(o->iov_n == 0);
-	o->file = file;
+	append_to(&o->file, file);
 	o->seed = seed;
 	o->chain = chain;
 	o->synced = synced;
@@ -314,7 +314,7 @@ int segment_flush(struct segment_out *o, struct err *e)
 {
 	if (o->iov_n == 0)
 		return 0;
-	int rc = o->disk->pwritev(o->file, o->iov, o->iov_n, o->flushed, e);
+	int rc = append_write(&o->file, o->iov, o->iov_n, o->flushed, e);
 	o->written_bytes += o->offset - o->flushed;
 	o->flushed = o->offset;
 	o->iov_n = 0;

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "agent/wal/append.h"
 #include "common/buf.h"
-#include "common/disk.h"
 #include "common/err.h"
 
 #define SEGMENT_HEADER_BYTES 4096u
@@ -109,8 +109,7 @@ bool frame_state_decode(struct slice payload, struct frame_state *ret_state);
 /* Writes frames in batches. Small payloads are copied; large ones are written from their place in
  * memory, so they must stay valid until the flush. */
 struct segment_out {
-	const struct disk *disk;
-	struct disk_file *file;
+	struct append file; /* the caller begins and ends it */
 	uint32_t seed;
 	uint32_t chain;	 /* checksum of the last frame put */
 	uint32_t synced; /* written into each frame */

@@ -195,7 +195,7 @@ static int name_segment(struct wal *w, uint64_t sequence, struct err *e)
 	/* So that an error shows the name under which the file is found. */
 	if (rc == 0)
 		rc = open_current(w, to, e);
-	w->out.file = w->file;
+	append_to(&w->out.file, w->file);
 	return rc;
 }
 

@@ -36,6 +36,7 @@ struct disk_file {
 	struct faulty *d;
 	struct inode *inode;
 	bool read_only;
+	bool past_cache;
 	char *path;
 };
 
@@ -194,6 +195,18 @@ static void write_bytes(struct inode *in, const uint8_t *p, size_t n, uint64_t o
 	}
 }
 
+static bool faulty_past_cache(struct disk_file *f, bool past)
+{
+	return f->past_cache = past;
+}
+
+static bool is_aligned(const struct iovec *iov, int iov_n, uint64_t offset)
+{
+	for (int i = 0; i < iov_n; i++)
+		offset |= (uintptr_t)iov[i].iov_base | iov[i].iov_len;
+	return offset % DISK_PAST_CACHE_BYTES == 0;
+}
+
 static int faulty_pwritev(struct disk_file *f, const struct iovec *iov, int iov_n, uint64_t offset,
 			  struct err *e)
 {
@@ -202,6 +215,7 @@ static int faulty_pwritev(struct disk_file *f, const struct iovec *iov, int iov_
 	bool partly;
 
 	assert(iov_n > 0 && iov_n <= DISK_IOV_MAX && !f->read_only);
+	assert(!f->past_cache || is_aligned(iov, iov_n, offset));
 	pthread_mutex_lock(&d->lock);
 	for (int i = 0; i < iov_n; i++)
 		total += iov[i].iov_len;
@@ -398,6 +412,7 @@ struct faulty *faulty_new(uint64_t seed)
 		.close = faulty_close,
 		.pread = faulty_pread,
 		.pwritev = faulty_pwritev,
+		.past_cache = faulty_past_cache,
 		.sync = faulty_sync,
 		.size = faulty_size_of,
 		.truncate = faulty_truncate,

@@ -303,10 +303,10 @@ static void a_lost_batch_with_a_later_one_behind_it_is_refused(void **state)
 	refused(copy, FIRST);
 	faulty_free(copy);
 	/* All but the middle of the last batch is a torn write. */
-	assert_true(faulty_poke(d, FIRST, at[2], zeros, 8));
 	wal_model_cut(m, 9);
 	wal_model_synced(m);
 	wal_free(w);
+	assert_true(faulty_poke(d, FIRST, at[2], zeros, 8));
 	uint32_t end = end_of(d, FIRST);
 	assert_true(faulty_poke(d, FIRST, at[3], zeros, end - at[3]));
 	check_goes_on(d, m);
