@@ -103,7 +103,11 @@ static void work(struct strand *s, unsigned rounds)
 	do {
 		pthread_mutex_unlock(&s->lock);
 		atomic_store(&s->called, false);
+		uint64_t began_us = s->syncs ? clock_mono_us() : 0;
 		uint64_t due_us = s->run(s->ctx);
+		if (s->syncs)
+			atomic_store_explicit(&s->slow, clock_mono_us() - began_us > STRAND_SYNC_US,
+					      memory_order_relaxed);
 		pthread_mutex_lock(&s->lock);
 		s->due_us = due_us;
 	} while (atomic_load(&s->called) && !s->stopping && --rounds > 0);
@@ -118,10 +122,31 @@ static void visit(struct strand *s)
 	pthread_mutex_lock(&s->lock);
 	if (!s->busy && !s->stopping && s->running) {
 		s->busy = true;
-		work(s, ROUNDS_OF_GUESTS);
+		/* What a sync has called must not wait for the next one. */
+		work(s, s->syncs ? 1 : ROUNDS_OF_GUESTS);
 		needed = atomic_load(&s->called) || s->stopping || s->due_us < s->sleeps_until_us;
 	}
 	wake_if(s, needed);
+}
+
+/* A sync of a good disk is over about as soon as a thread could be woken, and that would take a
+ * processor from those that the sync waits for. So the other strands come after it. Meanwhile they
+ * count as not called: should the disk hang, whoever needs them next runs them. */
+static void visit_disk(struct strand *s)
+{
+	struct strand *later[GATHERED_MAX];
+	unsigned n = 0;
+
+	if (atomic_load_explicit(&s->slow, memory_order_relaxed))
+		strand_pass_on();
+	for (; n < noted.n; n++) {
+		later[n] = noted.strands[n];
+		atomic_store(&later[n]->called, false);
+	}
+	noted.n = 0;
+	visit(s);
+	for (unsigned i = 0; i < n; i++)
+		strand_call(later[i]);
 }
 
 static void help(enum helps which)
@@ -129,6 +154,10 @@ static void help(enum helps which)
 	struct strand *s;
 
 	for (unsigned visits = 0; visits < VISITS_MAX && (s = next_noted(which)); visits++) {
+		if (s->syncs) {
+			visit_disk(s);
+			continue;
+		}
 		/* The others must not wait until a slow one is done. */
 		if (!s->quick)
 			strand_pass_on();

@@ -11,6 +11,7 @@
  * A strand is quick if its `run` never waits for a disk or a database. Quick ones come first, and
  * the threads of the others run them too when their own work has called them. A `run` that is about
  * to take longer says so with strand_pass_on, so that what it has called need not wait for its end.
+ * Only for a strand that syncs, and was done soon the last time, are the others put off.
  *
  * Nobody ever waits for a strand, and a strand never runs inside another's `run`.
  *
@@ -27,12 +28,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define STRAND_SYNC_US 1000
+
 struct strand {
 	/* Does the work there is; returns the monotonic time in us at which to call it again. */
 	uint64_t (*run)(void *ctx);
 	void *ctx;
 	bool quick;
 	bool syncs;	    /* set after strand_init: `run` waits for the disk each time */
+	atomic_bool slow;   /* and did so for more than STRAND_SYNC_US the last time */
 	atomic_bool called; /* since `run` last began */
 
 	/* Its thread sleeps here, and not on a condition variable: that would leave the lock marked

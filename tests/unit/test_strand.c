@@ -171,6 +171,73 @@ static void of_two_slow_strands_one_is_left_to_its_thread(void **state)
 	assert_true(pthread_equal(second.by, second.strand.thread));
 }
 
+static void after_a_quick_sync_the_helper_does_the_rest(void **state)
+{
+	struct counter log = {0}, shard = {0};
+
+	(void)state;
+	begin(&log, false);
+	begin(&shard, false);
+	log.strand.syncs = true;
+	strand_gather();
+	put(&log);
+	put(&shard);
+	strand_help(true);
+	assert_int_equal(atomic_load(&shard.taken_shown), 1);
+	assert_true(pthread_equal(shard.by, pthread_self()));
+	end(&log);
+	end(&shard);
+}
+
+struct hanging {
+	struct counter log, shard;
+};
+
+static void *call_the_shard_during_the_sync(void *arg)
+{
+	struct hanging *h = arg;
+
+	wait_for(&h->log.runs, 2);
+	usleep(2 * STRAND_SYNC_US);
+	put(&h->shard);
+	return NULL;
+}
+
+/* The sync cannot end before the shard has run. */
+static void a_disk_that_hangs_keeps_nobody_else_waiting(void **state)
+{
+	struct hanging h = {0};
+	atomic_bool done = false;
+	pthread_t other;
+
+	(void)state;
+	begin(&h.log, false);
+	begin(&h.shard, false);
+	h.log.strand.syncs = true;
+	h.log.waits_for = h.shard.sets = &done;
+	assert_int_equal(pthread_create(&other, NULL, call_the_shard_during_the_sync, &h), 0);
+	strand_gather();
+	put(&h.log);
+	put(&h.shard);
+	strand_help(true);
+	pthread_join(other, NULL);
+	wait_for(&h.shard.taken_shown, 2);
+	end(&h.shard);
+
+	/* Now that it is known to be slow, nothing is put off for it. */
+	struct counter next = {0};
+	begin(&next, false);
+	atomic_store(&done, false);
+	next.sets = &done;
+	strand_gather();
+	put(&h.log);
+	put(&next);
+	strand_help(true);
+	end(&next);
+	end(&h.log);
+	assert_true(pthread_equal(next.by, next.strand.thread));
+}
+
 static void a_busy_strand_sees_what_is_put_meanwhile(void **state)
 {
 	atomic_bool go = false;
@@ -262,6 +329,8 @@ int main(void)
 		cmocka_unit_test(a_brief_helper_leaves_the_disk_to_others),
 		cmocka_unit_test(who_may_not_stay_wakes_the_threads),
 		cmocka_unit_test(of_two_slow_strands_one_is_left_to_its_thread),
+		cmocka_unit_test(after_a_quick_sync_the_helper_does_the_rest),
+		cmocka_unit_test(a_disk_that_hangs_keeps_nobody_else_waiting),
 		cmocka_unit_test(a_busy_strand_sees_what_is_put_meanwhile),
 		cmocka_unit_test(it_runs_again_when_it_is_due),
 		cmocka_unit_test(nothing_is_lost_between_many_callers),
