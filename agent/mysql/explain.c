@@ -43,6 +43,8 @@ static struct step step_of(struct slice detail)
 
 	if ((!searches && !take_word(&detail, "SCAN ")) || take_word(&detail, "CONSTANT ROW"))
 		return s;
+	if (take_word(&detail, " walk VIRTUAL TABLE")) /* through a key: plan/range.h */
+		return (struct step){.type = "range"};
 	s.table = take_until(&detail, " USING ");
 	s.type = searches ? "ref" : "ALL";
 	if (!take_word(&detail, " USING "))
@@ -124,7 +126,7 @@ static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
 		row = take_row(&values);
 		if (row.parent < first.id)
 			break;
-		found |= has(row.detail, "SCAN json_each VIRTUAL TABLE");
+		found |= row.parent == first.id && has(row.detail, "SCAN json_each VIRTUAL TABLE");
 	}
 	return found ? n : 0;
 }

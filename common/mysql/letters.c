@@ -351,6 +351,33 @@ int letters_compare_by(enum letters_order order, struct slice a, struct slice b)
 	return 0;
 }
 
+/* Behind its text, a place goes on with less or more than any character has. */
+static int64_t next_of_place(enum letters_order order, bool pads, struct letters_place *p,
+			     uint32_t *second)
+{
+	bool ended = p->text.n == 0;
+	uint32_t c = next_weight(order, pads && !p->side, &p->text, second);
+
+	return c == 0 && (ended || order == LETTERS_UNICODE) ? p->side * (int64_t)UINT32_MAX : c;
+}
+
+int letters_compare_places(enum letters_order order, struct letters_place a, struct letters_place b)
+{
+	uint32_t after_a = 0, after_b = 0;
+	bool pads = !(order & LETTERS_NO_PAD);
+
+	if (!a.side && !b.side)
+		return letters_compare_by(order, a.text, b.text);
+	order &= ~(unsigned)LETTERS_NO_PAD;
+	while (a.text.n > 0 || b.text.n > 0 || after_a || after_b) {
+		int64_t x = next_of_place(order, pads, &a, &after_a),
+			y = next_of_place(order, pads, &b, &after_b);
+		if (x != y)
+			return x < y ? -1 : 1;
+	}
+	return (int)a.side - (int)b.side;
+}
+
 int letters_compare(struct slice a, struct slice b)
 {
 	return letters_compare_by(LETTERS_GENERAL, a, b);

@@ -24,6 +24,13 @@ void letters_fold_plain(enum letters_order order, struct slice text, struct buf 
 /* Returns less than 0, 0 or more. */
 int letters_compare(struct slice a, struct slice b); /* in LETTERS_GENERAL */
 int letters_compare_by(enum letters_order order, struct slice a, struct slice b);
+/* A text, or a place before or behind all texts that begin with it. */
+struct letters_place {
+	struct slice text;
+	enum { LETTERS_BEFORE = -1, LETTERS_AT, LETTERS_BEHIND } side;
+};
+int letters_compare_places(enum letters_order order, struct letters_place a,
+			   struct letters_place b);
 /* What SQLite calls the order; NULL: it is none. */
 const char *letters_collation(unsigned order);
 

@@ -1,6 +1,6 @@
 /* LIKE, REGEXP, SOUNDS LIKE, and the operators of JSON: operand.h. */
 #include "agent/mysql/plan/operand.h"
-#include "agent/mysql/plan/spelling.h"
+#include "agent/mysql/plan/range.h"
 #include "common/mysql/parse/parse.h"
 
 #include <string.h>
@@ -47,11 +47,7 @@ static bool plain_like(struct emit *m, const struct ast *x)
 	    x->first->next->next || m->modes & PARSE_NO_BACKSLASH_ESCAPES)
 		return false;
 	struct typed t = operand_raw(m, x->first), with = typed_of(MY_VARCHAR);
-	bool folds = collate_folds(t, with);
-	if (folds && t.plain && pattern.n > 0 && *pattern.p != '%' && *pattern.p != '_' &&
-	    emit_ok(m) && spelling_like(m, at, t, pattern))
-		return true;
-	if (!t.plain || !typed_is_text(t) || folds) {
+	if (!t.plain || !typed_is_text(t) || collate_folds(t, with)) {
 		buf_cut(m->out, at);
 		return false;
 	}
@@ -64,7 +60,7 @@ static void like(struct emit *m, const struct ast *x)
 {
 	const struct ast *pattern = x->first->next;
 
-	if (plain_like(m, x))
+	if (plain_like(m, x) || range_like(m, x))
 		return;
 	size_t at = m->out->len;
 	struct typed text = text_operand(m, x->first);

@@ -352,8 +352,11 @@ static void write_conditions(struct select *s)
 
 	s->scope.grouped = NULL;
 	s->scope.clause = "where clause";
-	if (where)
-		emit_truth(m, where->first);
+	s->first = first_of_select(s);
+	if (s->first.key.table)
+		first_write(m, &s->scope, &s->first, where);
+	else if (where)
+		range_where(m, &s->scope, where->first);
 	if (where && second)
 		emit_wrap(m, at, "(", ") AND (");
 	s->scope.items = s->items;
@@ -364,7 +367,7 @@ static void write_conditions(struct select *s)
 		write_having(s, having, "");
 		emit_put(m, where ? ")" : "");
 	}
-	if (where || second)
+	if (where || second || s->first.key.table)
 		emit_insert(m, at, " WHERE ");
 	s->scope.items_first = false;
 	sort_group(s, ast_find(s->x, AST_GROUP));
@@ -388,7 +391,7 @@ static void write_rest(struct select *s)
 	if (s->wish->rolled || sort_has_ties(s))
 		return;
 	sort_order(s, sort_wanted(s->x));
-	if (!s->wish->unlimited)
+	if (!first_ends_order(s->m, &s->first) && !s->wish->unlimited)
 		sort_limit(s->m, ast_find(s->x, AST_LIMIT));
 }
 

@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_MYSQL_PLAN_SELECT_H
 #define DROVER_AGENT_MYSQL_PLAN_SELECT_H
 
-#include "agent/mysql/plan/emit.h"
+#include "agent/mysql/plan/first.h"
 
 /* What the surroundings want of a query. */
 struct wish {
@@ -41,6 +41,7 @@ struct select {
 	struct dialect_column *columns;
 	uint32_t n, room;
 	bool apart; /* ORDER BY stands in a query without the items */
+	struct first first;
 };
 
 /* queries.c */
@@ -68,6 +69,9 @@ struct scope_table *lateral_query(struct emit *m, const struct ast *x, const str
 /* select.c */
 void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 		  struct plan_columns *ret_columns);
+
+/* first.c: when the items are written */
+struct first first_of_select(struct select *s);
 
 /* sorted.c: of a SELECT that assigns variables */
 /* Is there an order that the items do not decide? */

@@ -103,19 +103,12 @@ static bool is_fixed(const struct ast *x)
 	return true;
 }
 
-struct place {
-	const struct my_table *table;
-	const struct my_column *column;
-};
-
-/* The table's column that begins a key and has other spellings, if it is one; also when a subquery
- * in FROM has it. */
-static bool find_place(const struct emit *m, struct typed t, struct place *ret)
+bool spelling_place(const struct emit *m, struct typed t, struct spelling_place *ret)
 {
 	if (!emit_ok(m) || !collate_has_index(t))
 		return false;
 	const struct dialect_column *inner = t.column->inner;
-	*ret = (struct place){t.column->table, t.column->column};
+	*ret = (struct spelling_place){t.column->table, t.column->column};
 	if (inner && inner->original_table.n) {
 		const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 		const struct catalog *c = m->c->catalog(m->c->ctx, database);
@@ -124,7 +117,7 @@ static bool find_place(const struct emit *m, struct typed t, struct place *ret)
 			of && of->ours ? my_table_column(&of->table, inner->original) : UINT32_MAX;
 		if (i == UINT32_MAX)
 			return false;
-		*ret = (struct place){&of->table, &of->table.columns[i]};
+		*ret = (struct spelling_place){&of->table, &of->table.columns[i]};
 	}
 	return ret->table && ret->column && spelling_has_index(ret->table, ret->column);
 }
@@ -136,9 +129,7 @@ static bool is_alone_unique(const struct my_table *t, const struct my_column *c)
 		t->keys[0].parts_n == 1);
 }
 
-/* Writes the other side and takes it out of the output. .p NULL: it is not compared as a text, or
- * not by the column's collation. */
-static struct slice take_side(struct emit *m, const struct ast *x, struct typed with)
+struct slice spelling_side(struct emit *m, const struct ast *x, struct typed with)
 {
 	size_t at = m->out->len;
 	struct typed t = compare_side(m, x, with);
@@ -173,11 +164,12 @@ bool spelling_equal(struct emit *m, const struct ast *column, const struct ast *
 	if (column->kind != AST_COLUMN)
 		return false;
 	struct typed t = operand_raw(m, column);
-	struct place place;
-	struct slice *texts = find_place(m, t, &place) ? emit_memory(m, n * sizeof *texts) : NULL;
+	struct spelling_place place;
+	struct slice *texts =
+		spelling_place(m, t, &place) ? emit_memory(m, n * sizeof *texts) : NULL;
 	n = 0;
 	for (const struct ast *x = first; x && texts; x = list ? x->next : NULL) {
-		texts[n] = take_side(m, x, t);
+		texts[n] = spelling_side(m, x, t);
 		if (!texts[n++].p)
 			texts = NULL;
 	}
@@ -196,8 +188,7 @@ bool spelling_equal(struct emit *m, const struct ast *column, const struct ast *
 	return true;
 }
 
-/* SQLite looks for rows in these only. */
-static bool is_condition(const struct emit *m)
+bool spelling_is_condition(const struct emit *m)
 {
 	const char *clause = m->scope ? m->scope->clause : NULL;
 
@@ -206,11 +197,11 @@ static bool is_condition(const struct emit *m)
 
 static void search(struct emit *m, const struct ast *x, struct typed t, const struct ast *other)
 {
-	struct place place;
+	struct spelling_place place;
 
-	if (x->kind != AST_COLUMN || !find_place(m, t, &place))
+	if (x->kind != AST_COLUMN || !spelling_place(m, t, &place))
 		return;
-	struct slice text = take_side(m, other, t);
+	struct slice text = spelling_side(m, other, t);
 	if (!text.p)
 		return;
 	bool one = is_alone_unique(place.table, place.column);
@@ -226,7 +217,7 @@ static void search(struct emit *m, const struct ast *x, struct typed t, const st
 void spelling_search(struct emit *m, const struct ast *a, struct typed left, const struct ast *b,
 		     struct typed right)
 {
-	if (!emit_ok(m) || !is_condition(m))
+	if (!emit_ok(m) || !spelling_is_condition(m))
 		return;
 	search(m, a, left, b);
 	search(m, b, right, a);
@@ -235,38 +226,14 @@ void spelling_search(struct emit *m, const struct ast *a, struct typed left, con
 bool spelling_each(struct emit *m, const struct ast *column, struct typed t, struct typed values,
 		   unsigned name)
 {
-	struct place place;
+	struct spelling_place place;
 
-	if (!is_condition(m) || column->kind != AST_COLUMN || !typed_is_text(values) ||
-	    !find_place(m, t, &place) || !collate_is_of(t, values))
+	if (!spelling_is_condition(m) || column->kind != AST_COLUMN || !typed_is_text(values) ||
+	    !spelling_place(m, t, &place) || !collate_is_of(t, values))
 		return false;
 	emit_printf(m, "value FROM my_%u,json_each(", name);
 	begin_call(m, "my_spellings(", place.table, place.column);
 	emit_put(m, ",c))");
-	return true;
-}
-
-bool spelling_like(struct emit *m, size_t at, struct typed t, struct slice pattern)
-{
-	struct place place;
-	struct buf folded;
-
-	if (!find_place(m, t, &place))
-		return false;
-	struct slice column = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_init(&folded, 4 * pattern.n + 1);
-	letters_fold_plain((enum letters_order)order_of(place.column), pattern, &folded);
-	emit_insert(m, at, "(");
-	emit_put(m, " LIKE ");
-	emit_text(m, buf_slice(&folded));
-	buf_done(&folded);
-	emit_put(m, memchr(pattern.p, '\\', pattern.n) ? " ESCAPE '\\' OR " : " OR ");
-	emit_slice(m, column);
-	emit_put(m, " IN (SELECT value FROM json_each(");
-	begin_call(m, "my_spellings_like(", place.table, place.column);
-	emit_put(m, ",");
-	emit_text(m, pattern);
-	emit_put(m, "))))");
 	return true;
 }
 

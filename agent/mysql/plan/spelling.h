@@ -20,7 +20,7 @@
  *
  * A join compares exactly, and beside that by the key, with the other column's value as this table
  * spells it: SQLite then has the choice. Ranges (a > 'x'), MIN, MAX and ORDER BY need another order
- * than the key's, which does not serve them.
+ * than the key's: range.h.
  */
 #ifndef DROVER_AGENT_MYSQL_PLAN_SPELLING_H
 #define DROVER_AGENT_MYSQL_PLAN_SPELLING_H
@@ -33,6 +33,19 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 		    bool if_not_exists);
 void spelling_drop_index(struct emit *m, const struct my_table *t, const struct my_column *c);
 
+/* The table's column that begins a key and has other spellings, if it is one; also when a subquery
+ * in FROM has it. */
+struct spelling_place {
+	const struct my_table *table;
+	const struct my_column *column;
+};
+bool spelling_place(const struct emit *m, struct typed t, struct spelling_place *ret);
+/* Writes what a column is compared with, and takes it out of the output. .p NULL: it is not
+ * compared as a text, or not by the column's collation. */
+struct slice spelling_side(struct emit *m, const struct ast *x, struct typed with);
+/* Is WHERE or ON being written? SQLite looks for rows by these only. */
+bool spelling_is_condition(const struct emit *m);
+
 /* Writes `column = x` or, for several, `column IN (x, y)`, if it is such a column and the others do
  * not depend on a row. false: it is another case, and nothing was written. */
 bool spelling_equal(struct emit *m, const struct ast *column, const struct ast *first, bool list);
@@ -43,8 +56,6 @@ void spelling_search(struct emit *m, const struct ast *a, struct typed left, con
  * column's key can find the values. */
 bool spelling_each(struct emit *m, const struct ast *column, struct typed t, struct typed values,
 		   unsigned name);
-/* The same for the column that was written from `at` on, LIKE a literal. */
-bool spelling_like(struct emit *m, size_t at, struct typed column, struct slice pattern);
 
 /* Changes the values that a row is to have into the table's spelling, where a unique key asks for
  * it. `values`: by column, SQL in parentheses; .p NULL: it gets none. `alias`: of the row that is

@@ -1,5 +1,6 @@
 /* UPDATE and DELETE of one table; joined.c has those of several. */
 #include "agent/mysql/plan/change.h"
+#include "agent/mysql/plan/first.h"
 #include "agent/mysql/plan/operand.h"
 #include "agent/mysql/plan/spelling.h"
 
@@ -31,15 +32,17 @@ static void put_conditions(struct emit *m, const struct ast *x, struct scope *sc
 	const struct ast *where = ast_find(x, AST_WHERE), *order = ast_find(x, AST_ORDER),
 			 *limit = ast_find(x, AST_LIMIT);
 
-	if (where) {
-		scope->clause = "where clause";
-		emit_put(m, " WHERE ");
-		emit_truth(m, where->first);
-	}
+	scope->clause = "where clause";
+	struct first first = first_of_change(m, scope, x);
+	emit_put(m, where || first.key.table ? " WHERE " : "");
+	if (first.key.table)
+		first_write(m, scope, &first, where);
+	else if (where)
+		range_where(m, scope, where->first);
 	scope->clause = "order clause";
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, by == order->first ? " ORDER BY " : ",");
-		emit_value(m, by->first);
+		emit_sorted(m, by->first);
 		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
 	}
 	if (limit || order)

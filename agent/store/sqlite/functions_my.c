@@ -26,7 +26,7 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		functions_register_variable,   functions_register_match,
 		functions_register_json_table, functions_register_numbering,
 		functions_register_spelling,   functions_register_warned,
-		functions_register_cast,
+		functions_register_cast,       functions_register_walk,
 	};
 
 	for (size_t i = 0; i < sizeof registers / sizeof registers[0]; i++) {

@@ -18,7 +18,7 @@
 enum { TABLE, COLUMN, ORDER, TEXT, FIRST }; /* arguments that all functions begin with */
 
 /* Which texts are searched. */
-enum how { OTHERS = 'a', PLAIN = 'c', LIKE = 'e' };
+enum how { OTHERS = 'a', PLAIN = 'c' };
 
 struct search {
 	char *key;
@@ -67,10 +67,6 @@ static sqlite3_stmt *prepare(sqlite3_context *c, int n, sqlite3_value **values, 
 	} else {
 		spelling_put_is_other(name, &sql);
 		buf_printf(&sql, " AND ");
-	}
-	if (how == LIKE) {
-		buf_printf(&sql, "my_like_ci(%s,?1)", name);
-	} else if (how == OTHERS) {
 		spelling_put_number((enum letters_order)order, name, &sql);
 		buf_printf(&sql, "=?%d AND %s=?1 COLLATE %s", NUMBER, name, collation(order));
 	}
@@ -209,9 +205,8 @@ static void put_json(struct buf *b, struct slice text)
 	json_escape(text, b);
 }
 
-/* my_spellings(table, column, order, text…): all of them, as an array in JSON. my_spellings_like:
- * those that are not plain and match a pattern. */
-static void put_spellings(sqlite3_context *c, int n, sqlite3_value **values, enum how how)
+/* my_spellings(table, column, order, text…): all of them, as an array in JSON. */
+static void spellings(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
 	struct buf b, folded;
@@ -219,7 +214,7 @@ static void put_spellings(sqlite3_context *c, int n, sqlite3_value **values, enu
 
 	if (argument_missing(c, n, FIRST))
 		return;
-	sqlite3_stmt *stmt = search(c, FIRST, values, how);
+	sqlite3_stmt *stmt = search(c, FIRST, values, OTHERS);
 	if (!stmt)
 		return;
 	result_init(c, &b);
@@ -232,8 +227,7 @@ static void put_spellings(sqlite3_context *c, int n, sqlite3_value **values, enu
 		struct slice text = argument_text(values[i], room);
 		buf_clear(&folded);
 		fold(sqlite3_value_int(values[ORDER]), text, &folded);
-		if (how == OTHERS)
-			put_json(&b, buf_slice(&folded));
+		put_json(&b, buf_slice(&folded));
 		bind(stmt, FIRST, values, text);
 		while ((rc = sqlite3_step(stmt)) == SQLITE_ROW)
 			put_json(&b, slice_of(sqlite3_column_blob(stmt, 0),
@@ -248,16 +242,6 @@ static void put_spellings(sqlite3_context *c, int n, sqlite3_value **values, enu
 	}
 	sqlite3_result_error_code(c, rc);
 	buf_done(&b);
-}
-
-static void spellings(sqlite3_context *c, int n, sqlite3_value **values)
-{
-	put_spellings(c, n, values, OTHERS);
-}
-
-static void spellings_like(sqlite3_context *c, int n, sqlite3_value **values)
-{
-	put_spellings(c, n, values, LIKE);
 }
 
 /* The first function owns the searches. */
@@ -281,9 +265,7 @@ int functions_register_spelling(sqlite3 *db, struct err *e)
 	    sqlite3_create_function_v2(db, "my_spelling", FIRST, flags | SQLITE_DETERMINISTIC, s,
 				       spelling, NULL, NULL, NULL) ||
 	    sqlite3_create_function_v2(db, "my_spellings", -1, flags | SQLITE_DETERMINISTIC, s,
-				       spellings, NULL, NULL, NULL) ||
-	    sqlite3_create_function_v2(db, "my_spellings_like", FIRST, flags | SQLITE_DETERMINISTIC,
-				       s, spellings_like, NULL, NULL, NULL))
+				       spellings, NULL, NULL, NULL))
 		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
 	return 0;
 }
