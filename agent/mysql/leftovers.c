@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #define LIST                                                                             \
 	"SELECT name FROM sqlite_schema WHERE type='table' AND name>='" TEMPORARY_PREFIX \
@@ -190,12 +191,27 @@ static void take_names(struct leftovers *all, const struct sql_answer *a)
 		buf_clear(&all->names);
 }
 
+/* Of the names of the tables that the process has in this database. */
+static uint64_t tables_hash(const struct leftovers *all)
+{
+	uint64_t hash = 0;
+
+	for (size_t at = 0, n; at < all->names.len; at += n + 1) {
+		const char *name = (const char *)all->names.data + at;
+		n = strlen(name);
+		if (n > TEMPORARY_NAME_AT &&
+		    strncmp(name + TEMPORARY_PROCESS_AT, all->process, 16) == 0)
+			hash ^= XXH3_64bits(name, n);
+	}
+	return hash;
+}
+
 static bool lives(struct leftovers *all, const struct sql_answer *a, uint64_t now_ms)
 {
-	struct slice row = slice_str("none");
+	struct slice row = {0};
 	struct sql_result_cursor cursor;
 	struct sql_result r;
-	char name[LOCK_NAME_MAX];
+	char name[LOCK_NAME_MAX], tables[LOCK_ROW_MAX];
 
 	sql_result_cursor_init(&cursor, a);
 	if (sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS && r.rows_n == 1) {
@@ -203,6 +219,14 @@ static bool lives(struct leftovers *all, const struct sql_answer *a, uint64_t no
 		row = v.type == VALUE_TEXT ? v.s : row;
 	}
 	advisory_process_lock(all->process, name);
+	/* A living process has no lock either while its tables are new, again and again. It is dead
+	 * only if the same ones are there all the time. */
+	if (!row.p) {
+		size_t n = strlen(name);
+		snprintf(name + n, sizeof name - n, " %s", all->database);
+		snprintf(tables, sizeof tables, "tables %" PRIx64, tables_hash(all));
+		row = slice_str(tables);
+	}
 	return !advisory_is_dead(server_advisory(all->server), name, row, now_ms);
 }
 
