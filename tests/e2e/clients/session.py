@@ -452,10 +452,15 @@ def lock_tables():
     assert value(b, 'SELECT COUNT(*) FROM held') == 1
     rows(b, 'LOCK TABLES held READ LOCAL')
     rows(b, 'UNLOCK TABLES')
-    waits = [later(b, 'INSERT INTO held (a) VALUES (2)'),
-             later(c, 'ALTER TABLE held ADD COLUMN b INT')]
+    waits = [later(b, 'INSERT INTO held (a) VALUES (2)'), later(c, 'ALTER TABLE held COMMENT "read"')]
     assert len(done) == 1
+    rows(a, 'LOCK TABLES free READ')  # ends the locks before, and who waits for them may go first
+    for thread in waits:
+        thread.join(30)
+    assert len(done) == 3
+    del done[1:]
     rows(a, 'LOCK TABLES held WRITE')
+    waits = [later(b, 'UPDATE held SET a = 4 WHERE a = 2'), later(c, 'ALTER TABLE held ADD COLUMN b INT')]
     rows(a, 'INSERT INTO held VALUES (3)')
     assert len(done) == 1
     rows(a, 'UNLOCK TABLES')
@@ -463,7 +468,7 @@ def lock_tables():
         thread.join(30)
     assert len(done) == 3
     rows(a, 'BEGIN')  # the leader answers; this node may not have heard of all yet
-    assert rows(a, 'SELECT * FROM held') == [[1, None], [2, None], [3, None]]
+    assert rows(a, 'SELECT * FROM held') == [[1, None], [3, None], [4, None]]
     rows(a, 'COMMIT')
     rows(a, 'LOCK TABLES held WRITE')
     rows(b, 'BEGIN')
