@@ -126,24 +126,33 @@ static bool has_text(const struct value *v)
 	return v->type == VALUE_TEXT || v->type == VALUE_BLOB;
 }
 
-/* The variables may change before the statement ends: a function that it calls may do so. */
+static void keep_text(struct buf *to, struct slice *text)
+{
+	size_t from = to->len;
+
+	buf_append(to, text->p, text->n);
+	*text = slice_of(to->data + from, text->n);
+}
+
+/* The variables may change before the statement ends: a function that it calls may do so. Their
+ * names go with the tree of EXECUTE. */
 static bool keep_values(struct run *run, const struct mysql_prepared *p)
 {
 	struct buf *to = &run->texts;
 	size_t bytes = 0;
 
 	for (uint32_t i = 0; i < p->params_n; i++)
-		bytes += has_text(&p->params[i].value) ? p->params[i].value.s.n : 0;
+		bytes += (has_text(&p->params[i].value) ? p->params[i].value.s.n : 0) +
+			 p->params[i].variable.n;
 	buf_clear(to);
 	if (bytes && !buf_reserve(to, bytes)) /* it must not move */
 		return false;
 	for (uint32_t i = 0; i < p->params_n; i++) {
-		struct value *v = &p->params[i].value;
-		if (!has_text(v))
-			continue;
-		size_t from = to->len;
-		buf_append(to, v->s.p, v->s.n);
-		v->s = slice_of(to->data + from, v->s.n);
+		struct param *one = &p->params[i];
+		if (has_text(&one->value))
+			keep_text(to, &one->value.s);
+		if (one->variable.p)
+			keep_text(to, &one->variable);
 	}
 	return true;
 }
@@ -164,8 +173,10 @@ void named_execute(struct mysql_conn *c, const struct ast *x)
 				     "EXECUTE ... USING'; put them into @variables");
 			return;
 		}
-		if (n < p->params_n)
-			p->params[n].value = v;
+		if (n >= p->params_n)
+			continue;
+		p->params[n].value = v;
+		p->params[n].variable = from->kind == AST_VARIABLE ? from->text : (struct slice){0};
 	}
 	if (n != p->params_n) {
 		query_refuse(c, 1210, "HY000", "Incorrect arguments to EXECUTE");

@@ -46,6 +46,7 @@ enum packet_status {
 	STATUS_CURSOR_EXISTS = 64,
 	STATUS_LAST_ROW_SENT = 128,
 	STATUS_NO_BACKSLASH_ESCAPES = 512, /* decides how clients quote text */
+	STATUS_OUT_PARAMS = 4096,	   /* this result has the values of a CALL's parameters */
 };
 
 enum packet_command {

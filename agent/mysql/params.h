@@ -11,6 +11,7 @@ struct param {
 	uint16_t type;	       /* as last sent: packet_type, and 0x8000 for unsigned */
 	struct buf *long_data; /* from COM_STMT_SEND_LONG_DATA; NULL: none */
 	struct value value;
+	struct slice variable; /* that EXECUTE … USING has named for it; .p NULL: none */
 	char text[PARAM_TEXT_MAX];
 };
 

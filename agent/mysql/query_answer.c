@@ -59,7 +59,7 @@ static void put_rows(struct mysql_conn *c, struct sql_result *r)
 			cursor_open(c);
 			return;
 		}
-		rows_put_head(&run->rows, &c->packets, conn_status(c, false));
+		rows_put_head(&run->rows, &c->packets, conn_status(c, c->routines != NULL));
 		run->writing = true;
 		query_write(c);
 	}

@@ -25,6 +25,13 @@ answers $((base + 3)) "$WORK/got"
 is "$(tail -n 1 "$WORK/wanted.errors" | grep -c ERROR)" 1 'MariaDB refuses what is wrong'
 is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' 'the answers are the same'
 
+out_values() { # PORT
+	/usr/bin/python3 "$ROOT/tests/e2e/clients/out_values.py" "$1" 2>&1
+}
+out_values "${MARIADB##*:}" >"$WORK/wanted"
+is "$(grep -c '^end with the values' "$WORK/wanted")" 8 'MariaDB sends the OUT values of a prepared CALL'
+is "$(out_values $((base + 3)) | diff -U3 "$WORK/wanted" - | head -n 40)" '' 'so does a node, in the same form'
+
 m() { # NODE SQL
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * $1 - 1)) -u root -N -n main -e "$2" 2>&1
 }

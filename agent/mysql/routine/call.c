@@ -88,13 +88,19 @@ static bool find_target(const struct mysql_conn *c, struct frame *f, const struc
 			struct target *ret)
 {
 	const struct frame *caller = routine_frame(c->routines);
+	const struct mysql_prepared *p = c->run.prepared;
+	bool bound = x->kind == AST_PARAM && p && x->number < p->params_n;
 
 	*ret = (struct target){.local = CODE_NONE};
 	if (x->kind == AST_VARIABLE)
 		ret->variable = keep(f, x->text);
+	else if (bound && p->params[x->number].variable.p)
+		ret->variable = keep(f, p->params[x->number].variable);
+	else if (bound)
+		ret->sent = !p->name[0];
 	else if (x->kind == AST_COLUMN && !x->first && caller)
 		ret->local = code_find(&caller->code, CODE_VARIABLE, x->text, caller->at);
-	return ret->variable.p || ret->local != CODE_NONE || x->kind == AST_PARAM;
+	return ret->variable.p || ret->local != CODE_NONE || ret->sent;
 }
 
 static const struct ast *first_argument(const struct ast *call)
@@ -221,7 +227,7 @@ bool routine_return(struct mysql_conn *c)
 			return false;
 		}
 	}
-	return true;
+	return routine_send_out(c);
 }
 
 /* --- functions --- */

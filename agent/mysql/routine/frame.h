@@ -52,6 +52,7 @@ struct handling {
 struct target {
 	struct slice variable; /* @variable; .p NULL: a local one of the caller */
 	uint32_t local;	       /* CODE_NONE: nowhere */
+	bool sent;	       /* to the client, for a ? of its prepared statement */
 };
 
 struct frame {

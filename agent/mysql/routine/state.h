@@ -51,6 +51,10 @@ void routine_returned(struct mysql_conn *c, const struct sql_result *r);
 /* Gives the values of OUT parameters to the caller. false: it failed, and that is told. */
 bool routine_return(struct mysql_conn *c);
 
+/* --- out.c --- */
+/* Sends those that the client has bound. false: it failed, and that is told. */
+bool routine_send_out(struct mysql_conn *c);
+
 /* --- rows.c --- */
 /* Converts a row's i-th value; false: it is told that this cannot be. */
 bool routine_store(struct mysql_conn *c, struct frame *f, uint32_t local, struct value v,
