@@ -220,5 +220,8 @@ bool first_ends_order(struct emit *m, const struct first *f)
 	emit_put(m, ",");
 	put_rowid(m, f);
 	emit_put(m, f->down ? " DESC" : "");
+	/* FOR UPDATE asks again for the rowids, and keeps what ORDER BY may name only beside a
+	 * LIMIT (agent/store/transaction/locking.c). */
+	emit_put(m, " LIMIT -1");
 	return true;
 }

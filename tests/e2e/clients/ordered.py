@@ -1,7 +1,7 @@
 """Ranges and orders of a column with a key: the same statements for drover and MariaDB.
 
     ordered.py PORT MARIADB-PORT SEED COLLATION    compares the answers
-    ordered.py PORT MARIADB-PORT SEED plans        looks at drover's EXPLAIN
+    ordered.py PORT MARIADB-PORT SEED plans        looks at drover's EXPLAIN, and what it locks
 
 Prints what is wrong, and then "end".
 """
@@ -11,8 +11,8 @@ import sys
 import pymysql
 
 SEED, WHAT = int(sys.argv[3]), sys.argv[4]
-ours, theirs = (pymysql.connect(host='127.0.0.1', port=int(port), user='root', database='main',
-                                charset='utf8mb4', autocommit=True).cursor() for port in sys.argv[1:3])
+ours, theirs, second = (pymysql.connect(host='127.0.0.1', port=int(sys.argv[i]), user='root', database='main',
+                                        charset='utf8mb4', autocommit=True).cursor() for i in (1, 2, 1))
 chance = random.Random(SEED)
 
 # Each ? is a text. MariaDB's answers come from a table without the key, since its own ranges miss
@@ -54,6 +54,12 @@ OTHERS = [
     'SELECT k, (SELECT id FROM t WHERE n = k ORDER BY a DESC, id LIMIT 1) FROM beside ORDER BY k',
     "SELECT COUNT(*) FROM (SELECT a FROM t UNION ALL SELECT 'Żż') x WHERE a > 'z'",
     'SELECT SQL_CALC_FOUND_ROWS id FROM t ORDER BY a, id LIMIT 2', 'SELECT FOUND_ROWS()',
+    'CREATE OR REPLACE VIEW seen AS SELECT id, a AS b FROM t',
+    "SELECT id FROM seen WHERE b BETWEEN 'é' AND 'f' ORDER BY b, id LIMIT 5",
+    'CREATE TEMPORARY TABLE own (value VARCHAR(9) PRIMARY KEY, id INT) COLLATE utf8mb4_general_ci',
+    "INSERT INTO own VALUES ('Émile', 1), ('eve', 2), ('Zoe', 3), ('_', 4)",
+    "SELECT id FROM own WHERE value LIKE 'e%' AND id > 0 ORDER BY value LIMIT 1",
+    "SELECT MIN(value), MAX(value), SUM(id) FROM own WHERE value > 'e'",
     'BEGIN', "INSERT INTO t VALUES (999, 'Żżżżżż', 0, 0)",
     "SELECT id FROM t WHERE a LIKE 'zz%' ORDER BY a DESC, id LIMIT 2 FOR UPDATE", 'ROLLBACK',
     "UPDATE t SET a = CONCAT('é', a) WHERE a BETWEEN 'a' AND 'f'",
@@ -89,7 +95,8 @@ def fill(collation):
     texts = [text() for _ in range(320)] + [None, 'ee', 'Ée', 'EE '] * 12
     texts += ['a long beginning, ' + text() for _ in range(32)]
     chance.shuffle(texts)
-    for server, key in (theirs, ''), (ours, ', KEY (a)'):
+    parts = 'a DESC, n' if 'unicode' in collation else 'a'
+    for server, key in (theirs, ''), (ours, f', KEY ({parts})'):
         answer(server, 'DROP TABLE IF EXISTS t, beside')
         answer(server, f'CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(30), n INT, same INT{key}) '
                f'COLLATE {collation}')
@@ -130,6 +137,9 @@ def plans():
         steps = [row[-1] for row in answer(ours, 'EXPLAIN ' + sql)]
         if any(s.startswith('SCAN t') for s in steps) or any(' walk' in s for s in steps) != walks:
             print(sql, steps)
+    answer(ours, 'BEGIN')
+    (first, _), = answer(ours, 'SELECT id, a FROM t ORDER BY a LIMIT 1 FOR UPDATE')
+    answer(second, f'UPDATE t SET n = 9 WHERE id <> {first}')  # fails if more than that row is locked
 
 
 if WHAT == 'plans':
