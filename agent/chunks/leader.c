@@ -19,9 +19,10 @@
 /* A namespace whose group this node leads. */
 struct led {
 	struct catalogue_row row;
-	bool here;		   /* still led: set in each round */
-	bool is_files;		   /* when it was last asked */
-	uint64_t ask_ms, every_ms; /* when it is asked again */
+	bool here;	   /* still led: set in each round */
+	bool is_files;	   /* when it was last asked */
+	uint64_t asked_ms; /* 0: never */
+	uint64_t plain_at; /* its definitions when it was known to be none; else UINT64_MAX */
 	uint64_t expired_ms;
 	struct fs_info info;
 	struct heal heal;
@@ -61,7 +62,7 @@ static struct led *find(struct chunk_leader *l, const struct catalogue_row *row)
 		l->led = more;
 		l->led_room = room;
 	}
-	l->led[l->led_n] = (struct led){.row = *row};
+	l->led[l->led_n] = (struct led){.row = *row, .plain_at = UINT64_MAX};
 	return &l->led[l->led_n++];
 }
 
@@ -188,6 +189,19 @@ static bool care(struct chunk_leader *l, struct led *led)
 	return busy;
 }
 
+static uint64_t defined(const struct chunk_leader *l, const struct led *led)
+{
+	return store_defined(shard_store(l->service->shards->of[led->row.group]), led->row.id);
+}
+
+/* To make a file system changes the namespace's definitions. */
+static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)
+{
+	uint64_t every_ms = led->plain_at == defined(l, led) ? SELDOM_MS : l->round_ms;
+
+	return led->asked_ms == 0 || now_ms - led->asked_ms >= every_ms;
+}
+
 static bool go_round(struct chunk_leader *l)
 {
 	uint64_t now_ms = clock_mono_ms();
@@ -198,15 +212,13 @@ static bool go_round(struct chunk_leader *l)
 	chunk_nodes_look(&l->nodes, l->service);
 	for (size_t i = 0; i < l->led_n; i++) {
 		struct led *led = &l->led[i];
-		if (now_ms >= led->ask_ms) {
+		if (is_due(l, led, now_ms)) {
 			if (!led->is_files && asks++ >= ASKS_MAX)
 				continue;
+			uint64_t before = defined(l, led);
 			int rc = ask_info(l, led, NULL);
-			/* A namespace becomes a file system soon after it was made, or never. */
-			led->every_ms = rc != ERR_NOT_FOUND || !led->every_ms ? l->round_ms
-					: led->every_ms < SELDOM_MS	      ? 2 * led->every_ms
-									      : SELDOM_MS;
-			led->ask_ms = now_ms + led->every_ms;
+			led->plain_at = rc == ERR_NOT_FOUND ? before : UINT64_MAX;
+			led->asked_ms = now_ms;
 			if (rc < 0)
 				continue;
 		}

@@ -2,8 +2,8 @@
  * that are silent, makes missing copies (heal.h) and tells people about them, and gives new nodes
  * their share (balance.h).
  *
- * Namespaces without a file system are asked less and less often, a few at a time, since each that
- * is asked has to be opened.
+ * A namespace without a file system is asked again when its definitions have changed, and only a
+ * few at a time: each that is asked has to be opened, and a busy one has to commit for it.
  *
  * Threads: "chunk-heal"; chunk_leader_volumes: any.
  */

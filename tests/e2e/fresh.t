@@ -57,19 +57,18 @@ metric() { # NODE NAME: of the group with the data
 has_read() { # NODE LEAST
 	[ "$(metric "$1" drover_reads_total)" -ge "$2" ]
 }
-# The next two looks for temporary tables that were left, each after a write.
-look() { # NODE
-	local reads
-	reads=$(metric "$1" drover_reads_total)
+# A write, and then the node's next look for temporary tables that were left.
+looks_in_passing() { # NODE
+	local reads flushes
+	flushes=$(metric "$1" drover_store_flushes_total)
 	x=$((x + 1))
-	http "$1" "INSERT INTO t VALUES($x)" >/dev/null
-	until_true $SOON has_read "$1" $((reads + 1))
+	http "$1" "INSERT INTO t VALUES($x)" | grep -q '"success"' || return
+	reads=$(metric "$1" drover_reads_total)
+	until_true $SOON has_read "$1" $((reads + 1)) &&
+		[ "$(metric "$1" drover_store_flushes_total)" -eq "$flushes" ]
 }
-lead=$(leader)
-holds 'the leader looks around' look "$lead"
-flushes=$(metric "$lead" drover_store_flushes_total)
-holds 'and again' look "$lead"
-is "$(metric "$lead" drover_store_flushes_total)" "$flushes" 'without a commit of SQLite'
+# Not at once: after a client's read a store expects more.
+holds 'the leader looks around without a commit of SQLite' until_true $SOON looks_in_passing "$(leader)"
 
 # --- who reads without a pause ---
 
