@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #define LIST                                                                             \
 	"SELECT name FROM sqlite_schema WHERE type='table' AND name>='" TEMPORARY_PREFIX \
@@ -76,6 +77,7 @@ static void list(struct leftovers *all)
 	all->process[0] = 0;
 	all->again = false;
 	all->step = LEFTOVERS_LISTS;
+	all->errand.request.in_passing = all->in_turn;
 	errand_send(&all->errand, &head, &sql, 1, NULL, 0);
 }
 
@@ -189,12 +191,27 @@ static void take_names(struct leftovers *all, const struct sql_answer *a)
 		buf_clear(&all->names);
 }
 
+/* Of the names of the tables that the process has in this database. */
+static uint64_t tables_hash(const struct leftovers *all)
+{
+	uint64_t hash = 0;
+
+	for (size_t at = 0, n; at < all->names.len; at += n + 1) {
+		const char *name = (const char *)all->names.data + at;
+		n = strlen(name);
+		if (n > TEMPORARY_NAME_AT &&
+		    strncmp(name + TEMPORARY_PROCESS_AT, all->process, 16) == 0)
+			hash ^= XXH3_64bits(name, n);
+	}
+	return hash;
+}
+
 static bool lives(struct leftovers *all, const struct sql_answer *a, uint64_t now_ms)
 {
-	struct slice row = slice_str("none");
+	struct slice row = {0};
 	struct sql_result_cursor cursor;
 	struct sql_result r;
-	char name[LOCK_NAME_MAX];
+	char name[LOCK_NAME_MAX], tables[LOCK_ROW_MAX];
 
 	sql_result_cursor_init(&cursor, a);
 	if (sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS && r.rows_n == 1) {
@@ -202,6 +219,14 @@ static bool lives(struct leftovers *all, const struct sql_answer *a, uint64_t no
 		row = v.type == VALUE_TEXT ? v.s : row;
 	}
 	advisory_process_lock(all->process, name);
+	/* A living process has no lock either while its tables are new, again and again. It is dead
+	 * only if the same ones are there all the time. */
+	if (!row.p) {
+		size_t n = strlen(name);
+		snprintf(name + n, sizeof name - n, " %s", all->database);
+		snprintf(tables, sizeof tables, "tables %" PRIx64, tables_hash(all));
+		row = slice_str(tables);
+	}
 	return !advisory_is_dead(server_advisory(all->server), name, row, now_ms);
 }
 
@@ -210,6 +235,7 @@ static void take_answer(struct leftovers *all, uint64_t now_ms)
 	struct sql_answer a;
 	bool good = sql_answer_decode(buf_slice(&all->answer), &a) && a.status == 0;
 
+	all->errand.request.in_passing = false;
 	if (all->step == LEFTOVERS_LISTS) {
 		if (good)
 			take_names(all, &a);
@@ -229,6 +255,7 @@ static void take_answer(struct leftovers *all, uint64_t now_ms)
 /* The next database; false: none is due. */
 static bool choose(struct leftovers *all, uint64_t now_ms)
 {
+	all->in_turn = false;
 	if (all->noted.len && now_ms >= all->begin_ms) {
 		size_t n = strlen((const char *)all->noted.data) + 1;
 		memcpy(all->database, all->noted.data, n);
@@ -243,6 +270,7 @@ static bool choose(struct leftovers *all, uint64_t now_ms)
 		memcpy(all->database, all->suspect, sizeof all->database);
 		return true;
 	}
+	all->in_turn = true;
 	const char *name = server_database(all->server, 0);
 	for (size_t i = 1; name && i <= all->next; i++)
 		name = server_database(all->server, i);

@@ -48,6 +48,28 @@ for to in 1 2 3 4; do
 	holds "and drover sql" until_true $SOON sql_stale "$to" "$x"
 done
 
+# --- what a node reads for its own upkeep makes no store commit ---
+
+metric() { # NODE NAME: of the group with the data
+	curl -s "http://127.0.0.1:$((base + 4 * ($1 - 1) + 2))/metrics" |
+		awk -v name="$2" 'index($1, name) == 1 && ($1 == name || $1 ~ /shard-1/) { print $2 }'
+}
+has_read() { # NODE LEAST
+	[ "$(metric "$1" drover_reads_total)" -ge "$2" ]
+}
+# A write, and then the node's next look for temporary tables that were left.
+looks_in_passing() { # NODE
+	local reads flushes
+	flushes=$(metric "$1" drover_store_flushes_total)
+	x=$((x + 1))
+	http "$1" "INSERT INTO t VALUES($x)" | grep -q '"success"' || return
+	reads=$(metric "$1" drover_reads_total)
+	until_true $SOON has_read "$1" $((reads + 1)) &&
+		[ "$(metric "$1" drover_store_flushes_total)" -eq "$flushes" ]
+}
+# Not at once: after a client's read a store expects more.
+holds 'the leader looks around without a commit of SQLite' until_true $SOON looks_in_passing "$(leader)"
+
 # --- who reads without a pause ---
 
 reads_http() { # NODE: on one connection

@@ -1,6 +1,6 @@
 /* UPDATE and DELETE of joined tables: a statement for each table that changes. */
 #include "agent/mysql/plan/change.h"
-#include "agent/mysql/plan/operand.h"
+#include "agent/mysql/plan/range.h"
 
 #include <stdio.h>
 
@@ -63,7 +63,7 @@ static void put_from(struct emit *m, const struct ast *x, struct scope *scope)
 	m->scope = scope;
 	if (where) {
 		emit_put(m, " WHERE ");
-		compare_where(m, where->first);
+		range_where(m, scope, where->first);
 	}
 
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {

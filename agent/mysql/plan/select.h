@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_MYSQL_PLAN_SELECT_H
 #define DROVER_AGENT_MYSQL_PLAN_SELECT_H
 
-#include "agent/mysql/plan/emit.h"
+#include "agent/mysql/plan/first.h"
 
 /* What the surroundings want of a query. */
 struct wish {
@@ -41,6 +41,7 @@ struct select {
 	struct dialect_column *columns;
 	uint32_t n, room;
 	bool apart; /* ORDER BY stands in a query without the items */
+	struct first first;
 };
 
 /* queries.c */
@@ -78,6 +79,9 @@ void select_add_key(struct select *s, const struct ast *x);
  * how many; outer_hide_keys takes them out of the query that has been written from `at` on. */
 uint32_t outer_keys(struct select *s);
 void outer_hide_keys(struct select *s, size_t at, uint32_t keys_n);
+
+/* first.c: when the items are written */
+struct first first_of_select(struct select *s);
 
 /* sorted.c: of a SELECT that assigns variables */
 /* Is there an order that the items do not decide? */
