@@ -167,8 +167,17 @@ uint16_t conn_warnings(const struct mysql_conn *c)
 
 void conn_ok(struct mysql_conn *c, uint64_t affected, uint64_t last_id, bool more)
 {
-	packet_ok(&c->packets, affected, last_id, conn_status(c, more), conn_warnings(c),
-		  c->ok_text[0] ? c->ok_text : NULL);
+	struct mysql_session *s = &c->session;
+	struct buf changes;
+
+	buf_init(&changes, VARIABLES_MAX * VARIABLE_BYTES_MAX);
+	if (c->capabilities & CAN_SESSION_TRACK)
+		track_write(&s->track, &s->variables, s->database, &changes);
+	packet_ok_changed(&c->packets, affected, last_id, conn_status(c, more), conn_warnings(c),
+			  c->ok_text[0] ? c->ok_text : NULL,
+			  buf_ok(&changes) ? buf_slice(&changes) : slice_str(""));
+	buf_done(&changes);
+	s->track = (struct track){0};
 	c->ok_text[0] = 0;
 }
 

@@ -24,6 +24,7 @@
 #include "agent/mysql/secure.h"
 #include "agent/mysql/server.h"
 #include "agent/mysql/temporary.h"
+#include "agent/mysql/track.h"
 #include "agent/mysql/warnings.h"
 #include "agent/request/local_api.h"
 #include "agent/request/sessions.h"
@@ -133,6 +134,7 @@ struct mysql_session {
 	struct temporaries temporaries;
 	struct caller *caller; /* made when the first request is forwarded */
 	struct warnings warnings;
+	struct track track;
 };
 
 #define CONN_AWAY (1u << 31)

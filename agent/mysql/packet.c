@@ -277,14 +277,22 @@ void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t 
 void packet_ok(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
 	       uint16_t warnings, const char *info)
 {
+	packet_ok_changed(o, affected, last_id, status, warnings, info, slice_str(""));
+}
+
+void packet_ok_changed(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
+		       uint16_t warnings, const char *info, struct slice changes)
+{
 	packet_begin(o);
 	wire_u8(o->b, 0);
 	packet_put_lenenc(o->b, affected);
 	packet_put_lenenc(o->b, last_id);
-	wire_u16(o->b, status);
+	wire_u16(o->b, changes.n ? status | STATUS_STATE_CHANGED : status);
 	wire_u16(o->b, warnings);
-	if (info)
-		packet_put_string(o->b, slice_str(info));
+	if (info || changes.n)
+		packet_put_string(o->b, slice_str(info ? info : ""));
+	if (changes.n)
+		packet_put_string(o->b, changes);
 	packet_end(o);
 }
 

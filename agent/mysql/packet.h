@@ -37,6 +37,7 @@ enum packet_capability {
 	CAN_PLUGIN_AUTH = 1u << 19,
 	CAN_CONNECT_ATTRS = 1u << 20,
 	CAN_LENENC_AUTH = 1u << 21,
+	CAN_SESSION_TRACK = 1u << 23,
 };
 
 enum packet_status {
@@ -47,6 +48,7 @@ enum packet_status {
 	STATUS_LAST_ROW_SENT = 128,
 	STATUS_NO_BACKSLASH_ESCAPES = 512, /* decides how clients quote text */
 	STATUS_OUT_PARAMS = 4096,	   /* this result has the values of a CALL's parameters */
+	STATUS_STATE_CHANGED = 16384,
 };
 
 enum packet_command {
@@ -127,6 +129,9 @@ void packet_greeting(struct packet_out *o, uint32_t connection, const char *vers
 void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t *salt);
 void packet_ok(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
 	       uint16_t warnings, const char *info);
+/* The same with what has changed in the session (track.h), if anything has. */
+void packet_ok_changed(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
+		       uint16_t warnings, const char *info, struct slice changes);
 void packet_eof(struct packet_out *o, uint16_t status, uint16_t warnings);
 void packet_error(struct packet_out *o, unsigned number, const char *state, const char *text);
 

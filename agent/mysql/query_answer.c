@@ -133,8 +133,10 @@ static void forget_database(struct mysql_conn *c)
 	const struct dialect *d = &c->run.d;
 
 	if (d->kind == DIALECT_DATABASE && d->drops &&
-	    strcasecmp(d->database, c->session.database) == 0)
+	    strcasecmp(d->database, c->session.database) == 0) {
 		c->session.database[0] = 0;
+		track_database(&c->session.track);
+	}
 }
 
 /* A new database keeps the collation that it was given. */
@@ -216,8 +218,10 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 		return;
 	forget_database(c);
 	changes += c->run.d.collation && c->run.d.kind == DIALECT_WRITE;
-	if (c->run.purpose == FOR_USE)
+	if (c->run.purpose == FOR_USE) {
 		memcpy(c->session.database, c->run.database, sizeof c->session.database);
+		track_database(&c->session.track);
+	}
 	counts_info(c, changes, same);
 	query_succeed(c, changes, counts_id(c, changes, last_rowid));
 }

@@ -147,6 +147,7 @@ void session_use(struct mysql_conn *c, const char *database)
 	if (server_has_database(c->server, database) ||
 	    strcasecmp(database, "information_schema") == 0) {
 		snprintf(c->session.database, sizeof c->session.database, "%s", database);
+		track_database(&c->session.track);
 		query_succeed(c, 0, 0);
 		return;
 	}

@@ -20,6 +20,14 @@ static bool set_next(struct mysql_conn *c, const char *name, const struct value 
 	return true;
 }
 
+static void track_names(struct mysql_conn *c)
+{
+	const char *name = (const char *)c->run.d.names.data;
+
+	for (uint32_t i = 0; i < c->run.d.names_n; i++, name += strlen(name) + 1)
+		track_variable(&c->session.track, name);
+}
+
 void set_assigned(struct mysql_conn *c, const struct sql_result *r)
 {
 	struct variables *all = &c->session.variables;
@@ -85,6 +93,7 @@ void set_answered(struct mysql_conn *c, const struct sql_result *r)
 		name += strlen(name) + 1;
 	}
 	charset_choose(&c->session.charsets, &c->session.variables);
+	track_names(c);
 	if (rc < 0)
 		query_fail(c, rc, e.text);
 	else if (!autocommit && c->session.in_transaction && c->session.variables.autocommit)

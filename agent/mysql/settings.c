@@ -133,7 +133,7 @@ static const struct setting settings[] = {
 	{"secure_file_priv", "", SETTING_FIXED, NULL},
 	{"server_id", "1", SETTING_FIXED, NULL},
 	{"session_track_gtids", "OFF", SETTING_ONLY, NULL},
-	{"session_track_schema", "OFF", SETTING_SWITCH, NULL},
+	{"session_track_schema", "ON", SETTING_SWITCH, NULL},
 	{"session_track_state_change", "OFF", SETTING_SWITCH, NULL},
 	{"session_track_system_variables",
 	 "time_zone,autocommit,character_set_client,character_set_results,"
@@ -184,6 +184,7 @@ static const struct setting settings[] = {
 	{"warning_count", "0", SETTING_FIXED, NULL},
 };
 #define SETTINGS_N (sizeof settings / sizeof settings[0])
+_Static_assert(SETTINGS_N <= SETTINGS_MAX, "track.h has a bit for each");
 
 /* In the order in which MySQL tells them. */
 static const char *const modes[] = {

@@ -11,6 +11,8 @@
 #include "common/err.h"
 #include "common/value.h"
 
+#define SETTINGS_MAX 256
+
 enum setting_kind {
 	SETTING_FIXED, /* read-only */
 	SETTING_SWITCH,

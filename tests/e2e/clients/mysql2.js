@@ -151,6 +151,23 @@ async function compressed() {
 	await c.end();
 }
 
+async function tracked() {
+	const c = await mysql.createConnection(options);
+	const told = async sql => (await c.query(sql))[0].stateChanges;
+	assert.strictEqual((await told('USE information_schema')).schema, 'information_schema');
+	assert.deepStrictEqual((await told('SET autocommit = 1, sql_notes = 0')).systemVariables, { autocommit: 'ON' });
+	assert.strictEqual(await told('SET @a = 1'), undefined);
+	await c.query("SET session_track_system_variables = '*', session_track_schema = 0");
+	assert.deepStrictEqual((await told('SET sql_notes = 1')).systemVariables, { sql_notes: 'ON' });
+	assert.strictEqual(await told('USE main'), undefined);
+	const [{ info }] = await c.query(`UPDATE ${table} SET n = 1 WHERE id = 0`);
+	assert.strictEqual(info, 'Rows matched: 0  Changed: 0  Warnings: 0');
+	assert.strictEqual((await told('SET NAMES koi8r')).systemVariables.character_set_client, 'koi8r');
+	const [[{ letters }]] = await c.query("SELECT CHAR_LENGTH('\u044f') AS letters");
+	assert.strictEqual(letters, 1);
+	await c.end();
+}
+
 async function main() {
 	const c = await mysql.createConnection({ ...options, supportBigNumbers: true, timezone: 'Z' });
 	const [[{ Value: cipher }]] = await c.query("SHOW STATUS LIKE 'Ssl_cipher'");
@@ -160,6 +177,7 @@ async function main() {
 	await shows('errors have their names', () => errors(c));
 	await shows('large values and results', () => large(c));
 	await shows('a compressed connection', compressed);
+	await shows('changes of the session are told', tracked);
 	await shows('several statements in one text, and another user', several);
 	await c.end();
 	const pool = mysql.createPool({ ...options, connectionLimit: 8 });
