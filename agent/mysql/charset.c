@@ -2,23 +2,31 @@
 
 #include "common/mysql/collation.h"
 #include "common/mysql/encoding.h"
+#include "common/utf8.h"
 
 #include <string.h>
 #include <strings.h>
 
 #define PART_BYTES 4096 /* room for what does not become longer */
+#define NAME_BYTES_MAX 4096
 
-void charset_choose(struct charsets *ret_sets, const struct variables *v)
+void charset_choose(struct charsets *ret_sets, const struct variables *v, uint16_t login)
 {
+	const struct my_collation *named = collation_of(login);
 	struct value client, results;
 
 	*ret_sets = (struct charsets){0};
 	if (variables_get(v, slice_str("character_set_client"), &client))
 		encoding_named(client.s, &ret_sets->client);
-	if (variables_get(v, slice_str("character_set_results"), &results))
-		encoding_named(results.s, &ret_sets->results);
-	if (ret_sets->results)
-		ret_sets->results_id = collation_of_charset(results.s, false)->id;
+	if (!variables_get(v, slice_str("character_set_results"), &results))
+		return;
+	encoding_named(results.s, &ret_sets->results);
+	/* Clients of utf8mb3 get all characters, so they must be told of utf8mb4. */
+	if (slice_eq(results.s, slice_str("utf8mb3")))
+		return;
+	ret_sets->told = named && slice_eq(results.s, slice_str(named->charset))
+				 ? named
+				 : collation_of_charset(results.s, false);
 }
 
 void charset_login(struct variables *v, uint16_t collation)
@@ -28,7 +36,8 @@ void charset_login(struct variables *v, uint16_t collation)
 	const struct my_collation *c = collation_of(collation);
 	const char *encoding;
 
-	if (!c || !encoding_named(slice_str(c->charset), &encoding) || !encoding)
+	if (!c || !encoding_named(slice_str(c->charset), &encoding) ||
+	    (!encoding && c->id != COLLATION_BINARY))
 		return;
 	struct value charset = value_text(slice_str(c->charset)),
 		     name = value_text(slice_str(c->name));
@@ -127,12 +136,8 @@ void charset_write_rows(const char *encoding, struct sql_result *r, struct buf *
 	size_t at = to->len;
 
 	buf_init(&letters, to->max);
-	for (uint32_t i = 0; i < r->columns_n; i++) {
-		buf_clear(&letters);
-		encoding_write(encoding, rd_bytes(&names), &letters);
-		wire_bytes(to, buf_slice(&letters));
+	for (uint32_t i = 0; i < 2 * r->columns_n; i++)
 		wire_bytes(to, rd_bytes(&names));
-	}
 	size_t middle = to->len;
 	for (uint64_t i = 0; i < r->rows_n * r->columns_n && buf_ok(to); i++) {
 		struct value v = value_get(&values);
@@ -147,4 +152,44 @@ void charset_write_rows(const char *encoding, struct sql_result *r, struct buf *
 	buf_done(&letters);
 	r->names = rd_of(slice_of(to->data + at, middle - at));
 	r->values = rd_of(slice_of(to->data + middle, to->len - middle));
+}
+
+/* A literal's name may be any bytes, and drivers give up on a name that they cannot decode. */
+static void write_name(const char *encoding, struct slice name, struct buf *to)
+{
+	while (name.n > 0) {
+		size_t n = utf8_sound(name);
+		if (encoding)
+			encoding_write(encoding, slice_of(name.p, n), to);
+		else
+			buf_append(to, name.p, n);
+		if (n < name.n)
+			buf_printf(to, "\\x%02X", name.p[n++]);
+		name = slice_of(name.p + n, name.n - n);
+	}
+}
+
+void charset_write_column(const struct charsets *sets, struct packet_column column,
+			  struct packet_out *o, bool with_default)
+{
+	struct slice *names[] = {&column.name, &column.original, &column.table,
+				 &column.original_table, &column.database};
+	struct buf written[sizeof names / sizeof names[0]];
+	size_t n = 0;
+
+	if (sets->told && column.charset == CHARSET_UTF8MB4) {
+		column.charset = sets->told->id;
+		if (column.length != UINT32_MAX)
+			column.length = column.length / 4 * sets->told->bytes_max;
+	}
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		if (is_ascii(*names[i]))
+			continue;
+		buf_init(&written[n], NAME_BYTES_MAX);
+		write_name(sets->results, *names[i], &written[n]);
+		*names[i] = buf_slice(&written[n++]);
+	}
+	packet_column(o, &column, with_default);
+	while (n > 0)
+		buf_done(&written[--n]);
 }

@@ -28,7 +28,7 @@ void mysql_session_greet(struct mysql_conn *c)
 {
 	variables_begin(&c->session.variables, server_variables(c->server));
 	charset_login(&c->session.variables, c->collation);
-	charset_choose(&c->session.charsets, &c->session.variables);
+	charset_choose(&c->session.charsets, &c->session.variables, c->collation);
 }
 
 void mysql_session_done(struct mysql_session *s)

@@ -192,7 +192,7 @@ struct packet_column {
 	uint32_t length;
 	uint16_t flags;
 	uint8_t decimals;
-	uint8_t charset;
+	uint16_t charset;
 };
 /* with_default: in answers to COM_FIELD_LIST. */
 void packet_column(struct packet_out *o, const struct packet_column *c, bool with_default);

@@ -48,7 +48,7 @@ static void put_rows(struct mysql_conn *c, struct sql_result *r)
 		query_fail(c, rc, e.text);
 		return;
 	}
-	run->rows.charset = sets->results_id;
+	run->rows.charsets = *sets;
 	if (run->purpose == FOR_FIELDS) {
 		rows_put_columns(&run->rows, &c->packets, true);
 		packet_eof(&c->packets, conn_status(c, false), 0);

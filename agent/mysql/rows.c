@@ -49,9 +49,7 @@ void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_defa
 	for (uint32_t i = 0; i < r->columns_n; i++) {
 		struct packet_column p;
 		rows_describe(r, i, &p);
-		if (r->charset && p.charset == CHARSET_UTF8MB4)
-			p.charset = r->charset;
-		packet_column(o, &p, with_default);
+		charset_write_column(&r->charsets, p, o, with_default);
 	}
 }
 

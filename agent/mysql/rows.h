@@ -11,6 +11,7 @@
 #ifndef DROVER_AGENT_MYSQL_ROWS_H
 #define DROVER_AGENT_MYSQL_ROWS_H
 
+#include "agent/mysql/charset.h"
 #include "agent/mysql/dialect.h"
 #include "agent/mysql/packet.h"
 #include "common/sql.h"
@@ -43,8 +44,8 @@ struct rows {
 	uint32_t columns_n;
 	uint64_t left; /* rows to write */
 	struct rd values;
-	bool binary;	  /* the format of prepared statements */
-	uint16_t charset; /* of texts, for the client; 0: UTF-8 */
+	bool binary;		  /* the format of prepared statements */
+	struct charsets charsets; /* the client's */
 };
 
 /* `r` must be of kind ROWS, and its bytes must outlive *ret_rows. `d` tells the columns; NULL: not

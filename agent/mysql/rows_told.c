@@ -143,6 +143,8 @@ static uint32_t length_of(struct my_type t)
 	uint32_t length = t.length ? t.length : types[t.base].length;
 	bool fraction = t.scale > 0 && t.scale < MY_SCALE_NONE;
 
+	if (t.base == MY_GEOMETRY)
+		return types[t.base].length;
 	if (t.base == MY_DECIMAL)
 		return length + fraction + !t.is_unsigned;
 	if (my_type_moment(t))
@@ -184,7 +186,7 @@ static uint16_t column_flags(const struct dialect_column *c)
 		flags |= COLUMN_UNSIGNED;
 	if (t.zerofill || t.base == MY_YEAR)
 		flags |= COLUMN_ZEROFILL;
-	if (types[t.base].type == TYPE_BLOB)
+	if (types[t.base].type == TYPE_BLOB || t.base == MY_GEOMETRY)
 		flags |= COLUMN_BLOB;
 	if (bytes)
 		flags |= COLUMN_BINARY;

@@ -92,7 +92,7 @@ void set_answered(struct mysql_conn *c, const struct sql_result *r)
 			rc = variables_set(&c->session.variables, slice_str(name), &v, &e);
 		name += strlen(name) + 1;
 	}
-	charset_choose(&c->session.charsets, &c->session.variables);
+	charset_choose(&c->session.charsets, &c->session.variables, c->collation);
 	track_names(c);
 	if (rc < 0)
 		query_fail(c, rc, e.text);

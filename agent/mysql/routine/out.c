@@ -38,7 +38,7 @@ static bool put_result(struct mysql_conn *c, struct sql_result *r, const struct 
 		charset_write_rows(sets->results, r, &converted);
 	bool good = buf_ok(&converted) && rows_init(&rows, r, told, true, &e) == 0;
 	if (good) {
-		rows.charset = sets->results_id;
+		rows.charsets = *sets;
 		rows_put_head(&rows, &c->packets, status);
 		rows_put(&rows, &c->packets, SIZE_MAX);
 		packet_eof(&c->packets, status, 0);

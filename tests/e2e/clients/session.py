@@ -74,6 +74,20 @@ def named():
     fails(c, 1243, 'DROP PREPARE put')
 
 
+@shows("columns are described in the client's character set")
+def described():
+    rows(connect(), 'CREATE TABLE `caf\xe9` (`cr\xe8me` VARCHAR(10))')
+    for charset, number, length in (('latin1', 8, 10), ('gbk', 28, 20), ('utf8mb4', 45, 40)):
+        with connect(charset=charset).cursor() as cursor:
+            cursor.execute('SELECT * FROM `caf\xe9`')
+            f = cursor._result.fields[0]
+            assert (f.table_name, f.name, f.charsetnr, f.length) == ('caf\xe9', 'cr\xe8me', number, length)
+    assert value(connect(binary_prefix=True), 'SELECT %s', b'\xe9\xff') == b'\xe9\xff'
+    c = connect()
+    rows(c, 'SET NAMES binary')
+    assert value(c, "SELECT 'a'") == b'a'
+
+
 @shows('what the last statement had to say')
 def warnings():
     c = connect()
