@@ -40,6 +40,7 @@
 struct mysql_prepared {
 	struct mysql_prepared *next;
 	char name[PACKET_NAME_MAX * 4 + 1]; /* of PREPARE; "": the protocol's, which has an id */
+	char database[SQL_NAMESPACE_MAX];   /* the session's when it was prepared */
 	uint32_t id, params_n;
 	struct param *params;
 	size_t long_bytes;
@@ -304,6 +305,8 @@ int query_translate(struct mysql_conn *c, struct err *e);
 void query_read_catalog(struct mysql_conn *c);
 /* The tables of a database; NULL: they have to be read. `conn` is a mysql_conn. */
 const struct catalog *query_catalog(void *conn, const char *database);
+/* The one that the statement means where it names none; "": there is none. */
+const char *query_database(const struct mysql_conn *c);
 /* The one in which run.d runs. */
 void query_choose_database(struct mysql_conn *c);
 /* May the user write in the database where the current statement runs? */

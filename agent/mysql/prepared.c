@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PREPARED_MAX 1024 /* per session */
+#define PREPARED_MAX 16382 /* per session; MySQL's default, which drivers' caches stay below */
 
 static void free_long_data(struct mysql_prepared *p)
 {
@@ -46,6 +46,19 @@ static struct mysql_prepared **find(struct mysql_session *s, uint32_t id)
 	while (*at && (*at)->id != id)
 		at = &(*at)->next;
 	return at;
+}
+
+/* Those that are in use come first, since a driver's cache may have thousands of others. */
+static struct mysql_prepared *find_for_use(struct mysql_session *s, uint32_t id)
+{
+	struct mysql_prepared **at = find(s, id), *p = *at;
+
+	if (p) {
+		*at = p->next;
+		p->next = s->prepared;
+		s->prepared = p;
+	}
+	return p;
 }
 
 void prepared_remove(struct mysql_session *s, uint32_t id)
@@ -131,6 +144,7 @@ struct mysql_prepared *prepared_keep(struct mysql_conn *c, struct slice sql)
 	if (sql.n)
 		memcpy(p->text, sql.p, sql.n);
 	p->text_n = sql.n;
+	memcpy(p->database, s->database, sizeof p->database);
 	p->id = ++s->prepared_ids;
 	p->next = s->prepared;
 	s->prepared = p;
@@ -189,7 +203,7 @@ void prepared_go_on(struct mysql_conn *c)
 	if (rc == 1 && run->d.params_n > SQL_PARAMS_MAX)
 		rc = err_set(&e, ERR_LIMIT, PREPARED_TOO_MANY_PARAMS);
 	if (rc == 0)
-		rc = err_set(&e, ERR_INVALID, "Query was empty");
+		rc = err_set(&e, ERR_INVALID, "#1065/42000 Query was empty");
 	if (rc < 0) {
 		query_fail(c, rc, e.text);
 		return;
@@ -213,7 +227,7 @@ void prepared_execute(struct mysql_conn *c, struct slice payload)
 {
 	struct run *run = &c->run;
 	struct rd r = rd_of(payload);
-	struct mysql_prepared *p = *find(&c->session, rd_u32(&r));
+	struct mysql_prepared *p = find_for_use(&c->session, rd_u32(&r));
 
 	run->cursor = rd_u8(&r) & 1; /* of no other kind than READ_ONLY */
 	rd_u32(&r);		     /* "iterations", always 1 */

@@ -37,10 +37,17 @@ const struct catalog *query_catalog(void *ctx, const char *database)
 	return found;
 }
 
+const char *query_database(const struct mysql_conn *c)
+{
+	const struct mysql_prepared *p = c->run.prepared;
+
+	return p && p->database[0] && !c->routines ? p->database : c->session.database;
+}
+
 void query_choose_database(struct mysql_conn *c)
 {
 	struct run *run = &c->run;
-	const char *name = run->d.database[0] ? run->d.database : c->session.database;
+	const char *name = run->d.database[0] ? run->d.database : query_database(c);
 
 	/* What information_schema tells is asked for in any database. */
 	if (!name[0] || strcasecmp(name, "information_schema") == 0)
@@ -61,7 +68,7 @@ static const char *grants_of(enum link_role role)
 int query_translate(struct mysql_conn *c, struct err *e)
 {
 	struct dialect_context context = {
-		.database = c->session.database,
+		.database = query_database(c),
 		.user = c->session.user,
 		.grants = grants_of(c->session.role),
 		.cipher = c->secure ? secure_cipher(c->secure) : "",
@@ -269,7 +276,7 @@ void query_run_sql(struct mysql_conn *c)
 	int rc;
 	bool writes = run->d.kind == DIALECT_WRITE || run->d.kind == DIALECT_DATABASE;
 
-	if (run->d.needs_database && !c->session.database[0]) {
+	if (run->d.needs_database && !query_database(c)[0]) {
 		run->again = false;
 		conn_error(c, 1046, "3D000", "No database selected");
 	} else if (writes && !query_may_write(c)) {

@@ -168,12 +168,25 @@ async function tracked() {
 	await c.end();
 }
 
+async function kept() {
+	const c = await mysql.createConnection(options);
+	const count = `SELECT COUNT(*) AS n FROM ${table}`;
+	const [before] = await c.execute(count);
+	await c.query('USE information_schema');
+	for (let i = 0; i < 1100; i++)
+		await c.prepare(`DO ${i}`);
+	assert.deepStrictEqual((await c.execute(count))[0], before);
+	await assert.rejects(c.prepare(''), { code: 'ER_EMPTY_QUERY' });
+	await c.end();
+}
+
 async function main() {
 	const c = await mysql.createConnection({ ...options, supportBigNumbers: true, timezone: 'Z' });
 	const [[{ Value: cipher }]] = await c.query("SHOW STATUS LIKE 'Ssl_cipher'");
 	await shows(ca ? 'encrypted' : 'in the clear', async () => assert.strictEqual(cipher !== '', Boolean(ca)));
 	await shows('types go in and come back', () => types(c));
 	await shows('prepared statements', () => prepared(c));
+	await shows('prepared statements are many, and keep their database', kept);
 	await shows('errors have their names', () => errors(c));
 	await shows('large values and results', () => large(c));
 	await shows('a compressed connection', compressed);
