@@ -1,5 +1,6 @@
 /* Sends statements to the node, or on to the leader, and receives their answers. */
 #include "agent/mysql/conn.h"
+#include "agent/mysql/time_limit.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -143,7 +144,7 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 		.level = SQL_SESSION,
 		.flags = flags,
 		.timeout_ms = run->d.kind == DIALECT_READ && run->purpose == FOR_QUERY
-				      ? c->session.variables.timeout_ms
+				      ? time_limit_ms(c)
 				      : 0,
 		.schema = run->d.schema,
 		.min_index = run->d.schema > run->least ? run->d.schema : run->least,

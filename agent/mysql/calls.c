@@ -1,6 +1,7 @@
 #include "agent/mysql/calls.h"
 
 #include "agent/mysql/conn.h"
+#include "agent/mysql/time_limit.h"
 #include "common/clock.h"
 
 #include <ctype.h>
@@ -304,6 +305,17 @@ static void seen(struct mysql_conn *c, struct slice row)
 		answer(c, value_int(k->what == CALL_IS_USED_LOCK ? atoll(connection) : 0));
 }
 
+static void begin_sleep(struct mysql_conn *c, double s)
+{
+	struct call *k = &c->run.call;
+	double limit_s = time_limit_ms(c) / 1000.0;
+
+	k->too_long = limit_s > 0 && s > limit_s;
+	if (k->too_long)
+		k->until_ms = until(limit_s);
+	sleep_until(c, k->until_ms);
+}
+
 void calls_begin(struct mysql_conn *c, const struct ast *call)
 {
 	struct call *k = &c->run.call;
@@ -347,7 +359,7 @@ void calls_begin(struct mysql_conn *c, const struct ast *call)
 		release_next(c);
 		break;
 	case CALL_SLEEP:
-		sleep_until(c, k->until_ms);
+		begin_sleep(c, s);
 		break;
 	default:
 		see(c);
@@ -417,6 +429,9 @@ void calls_wake(struct mysql_conn *c)
 		try_now(c);
 	} else if (clock_mono_ms() < k->until_ms) {
 		sleep_until(c, k->until_ms);
+	} else if (k->too_long) {
+		stop_waiting(c);
+		time_limit_refuse(c);
 	} else {
 		answer(c, value_int(0));
 	}

@@ -33,6 +33,7 @@ struct call {
 	enum call_what what;
 	char name[LOCK_NAME_MAX];
 	uint64_t until_ms; /* UINT64_MAX: for ever */
+	bool too_long;	   /* SLEEP ends at until_ms because the statement may take no longer */
 	uint32_t pause_ms;
 	uint64_t asked_ms;
 	char row[LOCK_ROW_MAX], dead[LOCK_ROW_MAX];

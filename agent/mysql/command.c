@@ -118,7 +118,11 @@ static void use(struct mysql_conn *c, struct slice name)
 {
 	char database[SQL_NAMESPACE_MAX];
 
-	if (name.n >= sizeof database || (name.n && memchr(name.p, 0, name.n))) {
+	if (name.n == 0) {
+		conn_error(c, 1046, "3D000", "No database selected");
+		return;
+	}
+	if (name.n >= sizeof database || memchr(name.p, 0, name.n)) {
 		conn_error(c, 1049, "42000", "Unknown database: its name is too long");
 		return;
 	}
@@ -174,6 +178,7 @@ void mysql_command(struct mysql_conn *c, struct slice payload)
 	case COM_PROCESS_KILL:
 		kill_process(c, rest);
 		break;
+	case COM_REFRESH: /* there is nothing to flush */
 	case COM_PING:
 		conn_ok(c, 0, 0, false);
 		break;

@@ -156,7 +156,7 @@ uint16_t conn_status(const struct mysql_conn *c, bool more)
 	if (c->session.variables.plain_backslash)
 		status |= STATUS_NO_BACKSLASH_ESCAPES;
 	if (c->session.in_transaction)
-		status |= STATUS_IN_TRANS;
+		status |= STATUS_IN_TRANS | (c->session.read_only ? STATUS_IN_READ_ONLY : 0);
 	return status;
 }
 

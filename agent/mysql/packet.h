@@ -48,6 +48,7 @@ enum packet_status {
 	STATUS_LAST_ROW_SENT = 128,
 	STATUS_NO_BACKSLASH_ESCAPES = 512, /* decides how clients quote text */
 	STATUS_OUT_PARAMS = 4096,	   /* this result has the values of a CALL's parameters */
+	STATUS_IN_READ_ONLY = 8192,
 	STATUS_STATE_CHANGED = 16384,
 };
 
@@ -56,6 +57,7 @@ enum packet_command {
 	COM_INIT_DB = 2,
 	COM_QUERY = 3,
 	COM_FIELD_LIST = 4,
+	COM_REFRESH = 7,
 	COM_STATISTICS = 9,
 	COM_PROCESS_INFO = 10,
 	COM_PROCESS_KILL = 12,

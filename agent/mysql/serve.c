@@ -206,7 +206,7 @@ static const char *overdue(const struct mysql_conn *c, uint64_t now_ms)
 	if (c->packet_since_ms && now_ms - c->packet_since_ms > packet_ms)
 		return "a packet takes too long";
 	if (variables_get(&c->session.variables, slice_str("wait_timeout"), &idle_s) &&
-	    idle_s.type == VALUE_INT && idle_s.i > 0 && waited_ms / 1000 > (uint64_t)idle_s.i)
+	    idle_s.type == VALUE_INT && idle_s.i > 0 && waited_ms > (uint64_t)idle_s.i * 1000)
 		return "it was idle for wait_timeout";
 	return NULL;
 }

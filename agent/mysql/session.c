@@ -101,7 +101,10 @@ void session_processes(struct mysql_conn *c)
 		buf_append(&b, ",", 1);
 		put_quoted(&b, at->host);
 		buf_append(&b, ",", 1);
-		put_quoted(&b, at->session.database);
+		if (at->session.database[0])
+			put_quoted(&b, at->session.database);
+		else
+			buf_printf(&b, "NULL");
 		buf_printf(&b, ",'%s',%" PRIu64 ",'',NULL)", runs ? "Query" : "Sleep",
 			   conn_waited_ms(at, now_ms) / 1000);
 		between = ",";
@@ -117,9 +120,13 @@ void session_kill(struct mysql_conn *c)
 	for (struct mysql_conn *at = server_connections(c->server); at; at = at->next) {
 		if (at->id != c->run.d.id)
 			continue;
+		if (at == c && c->run.d.only_query) {
+			query_refuse(c, 1317, "70100", "Query execution was interrupted");
+			return;
+		}
 		if (at == c) {
-			conn_error(c, 1317, "70100", "Query execution was interrupted");
 			c->closing = true;
+			query_refuse(c, 1927, "70100", "Connection was killed");
 			return;
 		}
 		if (!concerns(c, at)) {

@@ -1,6 +1,7 @@
 /* Statements that name no rows: transactions, databases, other connections, and those that drover
  * does not have. */
 #include "agent/mysql/plan/emit.h"
+#include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,7 +39,15 @@ void plan_end(struct emit *m, const struct ast *x)
 
 void plan_kill(struct emit *m, const struct ast *x)
 {
-	if (x->first->kind != AST_INTEGER)
+	const struct dialect_context *s = m->c->session;
+	const struct variable *v =
+		x->first->kind == AST_VARIABLE ? variables_own(s->variables, x->first->text) : NULL;
+
+	if (x->first->kind == AST_CALL && my_name_eq(x->first->text, slice_str("CONNECTION_ID")))
+		m->d->id = s->connection;
+	else if (v)
+		m->d->id = (uint64_t)number_read_int(buf_slice(&v->text));
+	else if (x->first->kind != AST_INTEGER)
 		emit_fail(m, 1094, "HY000", "Unknown thread id: %.*s", (int)x->first->n,
 			  (const char *)m->sql.p + x->first->at);
 	else

@@ -88,6 +88,35 @@ def described():
     assert value(c, "SELECT 'a'") == b'a'
 
 
+@shows('a session ends its own statement, or itself')
+def ends_itself():
+    c = connect()
+    fails(c, 1317, 'KILL QUERY CONNECTION_ID()')
+    rows(c, 'SET @me = CONNECTION_ID()')
+    fails(c, 1927, 'KILL @me')
+
+
+@shows('a query ends at its time limit')
+def limited():
+    c = connect()
+    endless = 'COUNT(*) FROM (WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i FROM r) SELECT i FROM r) t'
+    fails(c, 3024, 'SELECT /*+ MAX_EXECUTION_TIME(20) */ ' + endless)
+    fails(c, 3024, 'select /*+ BKA(t) max_execution_time( 20 ) */ 1, SLEEP(60)')
+    assert value(c, 'SELECT /*+ BKA(t) */ SLEEP(0.01) /* MAX_EXECUTION_TIME(1) */') == 0
+    rows(c, 'SET max_statement_time = 0.02')
+    fails(c, 1969, 'SELECT SLEEP(60)')
+
+
+@shows('an empty name is no database')
+def nameless():
+    c = connect()
+    try:
+        c.select_db('')
+    except pymysql.MySQLError as e:
+        assert e.args[0] == 1046
+    assert value(c, 'SELECT DATABASE()') == 'main'
+
+
 @shows('what the last statement had to say')
 def warnings():
     c = connect()

@@ -1,0 +1,17 @@
+/* How long a query may take: max_statement_time, max_execution_time, and the hint
+ * MAX_EXECUTION_TIME(ms) behind SELECT, by which drivers limit a single one.
+ *
+ * Threads: the session's.
+ */
+#ifndef DROVER_AGENT_MYSQL_TIME_LIMIT_H
+#define DROVER_AGENT_MYSQL_TIME_LIMIT_H
+
+#include <stdint.h>
+
+struct mysql_conn;
+/* Of the current statement; 0: there is none. */
+uint32_t time_limit_ms(const struct mysql_conn *c);
+/* Ends the statement with the error of the server whose setting it has exceeded. */
+void time_limit_refuse(struct mysql_conn *c);
+
+#endif
