@@ -49,6 +49,8 @@ struct dialect_context {
 	const struct value *answers;
 	uint32_t answers_n;
 	bool describes;
+	const struct param *params; /* with which a prepared statement is executed: params.h */
+	uint32_t params_n;
 	const struct results *results; /* of stored functions: routine/results.h */
 	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
 	/* The i-th database's name; NULL after the last. */

@@ -90,6 +90,10 @@ int query_translate(struct mysql_conn *c, struct err *e)
 	};
 	struct run *run = &c->run;
 
+	if (run->prepared && run->purpose == FOR_QUERY && !c->routines) {
+		context.params = run->prepared->params;
+		context.params_n = run->prepared->params_n;
+	}
 	server_status(c->server, &context.status);
 	c->session.variables.warnings_n = c->session.warnings.n;
 	c->session.variables.errors_n = c->session.warnings.errors_n;

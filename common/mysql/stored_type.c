@@ -46,6 +46,13 @@ static const struct name names[] = {
 	{"mediumblob", MY_MEDIUMBLOB},
 	{"tinyblob", MY_TINYBLOB},
 	{"geometry", MY_GEOMETRY},
+	{"point", MY_GEOMETRY},
+	{"linestring", MY_GEOMETRY},
+	{"polygon", MY_GEOMETRY},
+	{"multipoint", MY_GEOMETRY},
+	{"multilinestring", MY_GEOMETRY},
+	{"multipolygon", MY_GEOMETRY},
+	{"geometrycollection", MY_GEOMETRY},
 };
 
 static struct slice word(struct reader *r)

@@ -85,6 +85,7 @@ enum plain {
 struct emit {
 	const struct plan_context *c;
 	struct slice sql; /* MySQL's text */
+	const struct ast *statement;
 	struct dialect *d;
 	struct buf *out;
 	struct ast_memory *memory; /* d->memory: as long as the statement */
@@ -127,6 +128,9 @@ struct emit {
 	struct assigned *assigned; /* the user variables that the statement assigns: assigned.c */
 	uint32_t assigned_n;
 };
+
+/* In characters: an ENUM's longest value, or all of a SET's with their commas. */
+uint32_t emit_values_length(struct my_type t);
 
 bool emit_ok(const struct emit *m); /* no error, and covered */
 void emit_uncovered(struct emit *m);

@@ -242,15 +242,6 @@ static struct typed column(struct emit *m, const struct ast *x)
 	return table_column(m, table, c);
 }
 
-static struct typed parameter(struct emit *m, const struct ast *x)
-{
-	struct typed t = typed_of(MY_UNKNOWN);
-
-	emit_printf(m, "?%u", (unsigned)x->number + 1);
-	t.param = t.plain = true;
-	return t;
-}
-
 /* --- others --- */
 
 /* CASE [x] WHEN a THEN b … [ELSE c] END */
@@ -401,7 +392,7 @@ struct typed operand_raw(struct emit *m, const struct ast *x)
 	case AST_MOMENT:
 		return moment(m, x);
 	case AST_PARAM:
-		return parameter(m, x);
+		return parameter_write(m, x);
 	case AST_COLUMN:
 		return column(m, x);
 	case AST_INSERTED:

@@ -78,6 +78,9 @@ bool assigned_within(const struct ast *x);
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret);
 struct typed assigned_write(struct emit *m, const struct ast *x);
 
+/* --- parameter.c --- */
+struct typed parameter_write(struct emit *m, const struct ast *x);
+
 /* --- variable.c --- */
 struct typed variable_write(struct emit *m, const struct ast *x);
 

@@ -9,6 +9,19 @@
 
 #define NOTES_MAX 64 /* as many as a session keeps: warnings.h */
 
+uint32_t emit_values_length(struct my_type t)
+{
+	uint32_t n = t.base == MY_SET && t.values_n ? t.values_n - 1 : 0;
+
+	for (uint32_t i = 0; i < t.values_n; i++) {
+		uint32_t one = 0;
+		for (size_t k = 0; k < t.values[i].n; k++)
+			one += (t.values[i].p[k] & 0xc0) != 0x80;
+		n = t.base == MY_SET ? n + one : one > n ? one : n;
+	}
+	return n;
+}
+
 bool emit_ok(const struct emit *m)
 {
 	return !m->rc && !m->uncovered && !m->waits;

@@ -291,6 +291,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 
 	bool assigns = is_on_rows(x) || x->kind == AST_DO || x->kind == AST_SET;
 
+	m->statement = x;
 	d->kind = p->becomes;
 	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE) && !stored_lax(m, x);
 	if (assigns)

@@ -290,6 +290,9 @@ static void describe(struct emit *m, const struct plan_columns *c)
 		keep(m, &column->table);
 		keep(m, &column->original_table);
 		keep(m, &column->database);
+		if (column->type.values &&
+		    (column->type.base == MY_ENUM || column->type.base == MY_SET))
+			column->type.length = emit_values_length(column->type);
 		column->type.values = NULL;
 	}
 	m->d->columns = c->columns;

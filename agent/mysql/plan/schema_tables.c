@@ -205,15 +205,8 @@ static void put_lengths(struct schema_rows *r, struct my_type t)
 		schema_skip(r, 2);
 		return;
 	}
-	if (t.base == MY_ENUM || t.base == MY_SET) {
-		n = t.base == MY_SET && t.values_n ? t.values_n - 1 : 0;
-		for (uint32_t i = 0; i < t.values_n; i++) {
-			uint64_t one = 0;
-			for (size_t k = 0; k < t.values[i].n; k++)
-				one += (t.values[i].p[k] & 0xc0) != 0x80;
-			n = t.base == MY_SET ? n + one : one > n ? one : n;
-		}
-	}
+	if (t.base == MY_ENUM || t.base == MY_SET)
+		n = emit_values_length(t);
 	schema_number(r, n);
 	schema_number(r, large || !my_type_text(t) || !c ? n : n * c->bytes_max);
 }

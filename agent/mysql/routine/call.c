@@ -335,7 +335,7 @@ static void start(struct mysql_conn *c, const struct ast *x, enum word word)
 		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
 			 (const char *)qualifier->text.p);
 	else
-		memcpy(database, c->session.database, sizeof database);
+		snprintf(database, sizeof database, "%s", query_database(c));
 	const struct catalog *catalog = query_catalog(c, database);
 	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
 	if (!d) { /* the planner has just seen it */

@@ -180,6 +180,22 @@ async function kept() {
 	await c.end();
 }
 
+async function typed(c) {
+	const at = new Date(Date.UTC(2020, 1, 29, 1, 2, 3, 456)), bytes = Buffer.from('ab');
+	const one = async (what, ...values) => (await c.execute(`SELECT ${what} AS v`, values))[0][0].v;
+	for (const value of ['ab', 'ab', 'ab', bytes, at, 1.5, null, 'ab'])
+		assert.deepStrictEqual(await one('?', value), value);
+	assert.deepStrictEqual(await one("COALESCE(?, 'c')", bytes), bytes);
+	assert.strictEqual(await one('? / ?', 1, 3), 1 / 3);
+	assert.strictEqual(await one('? * ?', 4e15, 4e15), 1.6e31);
+	assert.strictEqual(await one("CONCAT('n', ?)", 7), 'n7');
+	assert.deepStrictEqual(await one('? + INTERVAL ? DAY', at, 1), new Date(at.getTime() + 86400000));
+	await c.query(`CREATE TABLE ${table}_kinds (e ENUM('a', 'bcd'), s SET('a', 'bc'), p POINT)`);
+	await c.execute(`INSERT INTO ${table}_kinds VALUES (?, ?, ?)`, ['a', 'bc', null]);
+	const [, fields] = await c.query(`SELECT * FROM ${table}_kinds`);
+	assert.deepStrictEqual(fields.map(f => f.columnLength), [12, 16, 2 ** 32 - 1]);
+}
+
 async function main() {
 	const c = await mysql.createConnection({ ...options, supportBigNumbers: true, timezone: 'Z' });
 	const [[{ Value: cipher }]] = await c.query("SHOW STATUS LIKE 'Ssl_cipher'");
@@ -187,6 +203,7 @@ async function main() {
 	await shows('types go in and come back', () => types(c));
 	await shows('prepared statements', () => prepared(c));
 	await shows('prepared statements are many, and keep their database', kept);
+	await shows('results have the types of parameters and columns', () => typed(c));
 	await shows('errors have their names', () => errors(c));
 	await shows('large values and results', () => large(c));
 	await shows('a compressed connection', compressed);
