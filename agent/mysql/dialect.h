@@ -171,6 +171,7 @@ struct dialect {
 	bool locks;			  /* SELECT … FOR UPDATE, or */
 	bool shares;			  /* … FOR SHARE, LOCK IN SHARE MODE */
 	bool chain;			  /* COMMIT AND CHAIN */
+	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */
 	bool only_query;
 	uint64_t id;

@@ -293,7 +293,7 @@ static bool ends_here(const struct mysql_conn *c)
 	const struct run *run = &c->run;
 
 	if (run->purpose == FOR_END)
-		return run->after == AFTER_OK;
+		return run->after == AFTER_OK && !run->d.release;
 	return run->purpose == FOR_QUERY && !transaction_defines(&run->d) &&
 	       (run->d.kind == DIALECT_READ || run->d.kind == DIALECT_WRITE ||
 		run->step != SQL_STEP_NONE);

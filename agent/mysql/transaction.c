@@ -127,6 +127,10 @@ void transaction_ended(struct mysql_conn *c)
 	switch (after) {
 	case AFTER_OK:
 		c->session.in_transaction = run->d.chain;
+		if (run->d.release && !c->routines) {
+			run->at.p = run->at.end;
+			c->closing = true;
+		}
 		query_succeed(c, 0, 0);
 		break;
 	case AFTER_STATEMENT:

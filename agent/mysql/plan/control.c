@@ -35,6 +35,7 @@ void plan_end(struct emit *m, const struct ast *x)
 {
 	m->d->kind = x->word == W_COMMIT ? DIALECT_COMMIT : DIALECT_ROLLBACK;
 	m->d->chain = x->flags & AST_F_CHAIN;
+	m->d->release = x->flags & AST_F_RELEASE;
 }
 
 void plan_kill(struct emit *m, const struct ast *x)

@@ -83,7 +83,7 @@ bool routine_warn(struct mysql_conn *c, unsigned number, const char *state, cons
 /* Who ends a statement from outside means all of it. */
 static bool is_final(const struct mysql_conn *c, unsigned number)
 {
-	return number == 1317 || number == 1969 || number == 3024 || c->lost ||
+	return number == 1317 || number == 1927 || number == 1969 || number == 3024 || c->lost ||
 	       c->routines->steps > ROUTINE_STEPS_MAX;
 }
 

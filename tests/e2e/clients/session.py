@@ -94,6 +94,11 @@ def ends_itself():
     fails(c, 1317, 'KILL QUERY CONNECTION_ID()')
     rows(c, 'SET @me = CONNECTION_ID()')
     fails(c, 1927, 'KILL @me')
+    c = connect()
+    for sql in ('CREATE TABLE released (a INT)', 'BEGIN', 'INSERT INTO released VALUES (1)', 'COMMIT RELEASE'):
+        rows(c, sql)
+    assert c._rfile.read(1) == b''
+    assert value(connect(), 'SELECT a FROM released') == 1
 
 
 @shows('a query ends at its time limit')
