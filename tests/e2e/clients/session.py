@@ -95,7 +95,8 @@ def ends_itself():
     rows(c, 'SET @me = CONNECTION_ID()')
     fails(c, 1927, 'KILL @me')
     c = connect()
-    for sql in ('CREATE TABLE released (a INT)', 'BEGIN', 'INSERT INTO released VALUES (1)', 'COMMIT RELEASE'):
+    rows(c, 'CREATE TABLE released (a INT)')
+    for sql in ('BEGIN', 'INSERT INTO released VALUES (1)', 'COMMIT RELEASE'):
         rows(c, sql)
     assert c._rfile.read(1) == b''
     assert value(connect(), 'SELECT a FROM released') == 1
