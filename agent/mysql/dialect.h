@@ -83,7 +83,6 @@ struct dialect_column {
 	struct slice table, original_table, database; /* empty: none */
 	struct my_type type;
 	uint32_t flags; /* enum my_column_flag */
-	uint32_t param; /* it is this parameter itself, from 1; 0: none */
 	bool quotient;	/* of a query in FROM: it has more digits than it shows */
 	bool coercible; /* a literal's text: what it is compared with decides about the collation */
 };

@@ -1,6 +1,5 @@
 #include "agent/mysql/params.h"
 
-#include "agent/mysql/rows.h"
 #include "common/mysql/number.h"
 
 #include <math.h>
@@ -149,31 +148,4 @@ bool params_decode(struct rd *r, struct param *params, uint32_t n)
 			decode(r, &params[i]);
 	}
 	return rd_ok(r);
-}
-
-static struct my_type type_sent(const struct param *p)
-{
-	enum packet_type sent = (enum packet_type)(p->type & 0xff);
-	struct my_type t = my_type(MY_UNKNOWN);
-
-	if (sent == TYPE_LONGLONG && p->value.type == VALUE_BLOB && !p->long_data) {
-		t = my_type(MY_BIGINT);
-		t.is_unsigned = true;
-	} else if ((sent == TYPE_DATE || sent == TYPE_TIME || sent == TYPE_DATETIME ||
-		    sent == TYPE_TIMESTAMP) &&
-		   p->value.type == VALUE_TEXT && p->value.s.p == (const uint8_t *)p->text &&
-		   rows_put_moment(NULL, p->value.s, sent)) {
-		t = my_type(sent == TYPE_DATE	? MY_DATE
-			    : sent == TYPE_TIME ? MY_TIME
-						: MY_DATETIME);
-		t.scale = memchr(p->value.s.p, '.', p->value.s.n) ? 6 : 0;
-	}
-	return t;
-}
-
-void params_tell(const struct param *params, uint32_t n, struct dialect *d)
-{
-	for (uint32_t i = 0; d->columns && i < d->columns_n; i++)
-		if (d->columns[i].param > 0 && d->columns[i].param <= n)
-			d->columns[i].type = type_sent(&params[d->columns[i].param - 1]);
 }

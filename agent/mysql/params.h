@@ -19,9 +19,4 @@ struct param {
  * malformed. */
 bool params_decode(struct rd *r, struct param *params, uint32_t n);
 
-struct dialect;
-/* Columns that are parameters themselves, as in SELECT ?, get the types that these were sent with,
- * where their values would not tell them. */
-void params_tell(const struct param *params, uint32_t n, struct dialect *d);
-
 #endif

@@ -41,8 +41,6 @@ static void put_rows(struct mysql_conn *c, struct sql_result *r)
 		query_fail(c, ERR_NOMEM, "no memory for a result in the client's form");
 		return;
 	}
-	if (run->binary && run->prepared && run->purpose == FOR_QUERY)
-		params_tell(run->prepared->params, run->prepared->params_n, &run->d);
 	int rc = rows_init(&run->rows, r, &run->d, run->binary, &e);
 	if (rc < 0) {
 		query_fail(c, rc, e.text);

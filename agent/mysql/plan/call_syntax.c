@@ -391,7 +391,6 @@ bool call_special(struct emit *m, const struct ast *x, struct typed *ret)
 		{"NAME_CONST", named, 2, 2},
 		{"MOD", modulo, 2, 2},
 		{"FORMAT", format, 2, 3},
-
 		{"REGEXP_LIKE", pattern_regexp_like, 2, 3},
 		{"RAND", random_number, 0, 1},
 		{"CHARSET COLLATION COERCIBILITY", charset, 1, 1},

@@ -30,6 +30,13 @@ static bool as_sent(struct emit *m, size_t at, const struct param *p, struct typ
 	struct decimal d;
 
 	switch (p->type & 0xff) {
+	case TYPE_LONGLONG:
+		/* From 2^63 on it is eight bytes. */
+		if (p->value.type != VALUE_BLOB || p->long_data)
+			return false;
+		*ret = typed_of(MY_BIGINT);
+		ret->type.is_unsigned = true;
+		return true;
 	case TYPE_DOUBLE:
 		emit_wrap(m, at, "CAST(", " AS REAL)");
 		*ret = typed_of(MY_DOUBLE);

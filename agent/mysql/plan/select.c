@@ -11,9 +11,9 @@
 
 struct slice select_name(const struct emit *m, const struct ast *x)
 {
+	/* The session's answer to a call: plan.c. */
 	if ((x->kind == AST_INTEGER || x->kind == AST_NULL) && x->flags & AST_F_QUOTED)
-		return slice_of(m->sql.p + x->at,
-				x->n); /* the session's answer to a call: plan.c */
+		return slice_of(m->sql.p + x->at, x->n);
 	switch (x->kind) {
 	case AST_NULL:
 		return slice_str("NULL");
@@ -129,8 +129,7 @@ static void add_item(struct select *s, const struct ast *x, const struct typed *
 	s->items[s->n] =
 		(struct scope_item){.name = name, .x = x, .type = t->type, .scope = &s->scope};
 	s->values[s->n] = *t;
-	s->columns[s->n] = describe(name, t);
-	s->columns[s->n++].param = x->kind == AST_PARAM ? (uint32_t)x->number + 1 : 0;
+	s->columns[s->n++] = describe(name, t);
 }
 
 void select_add_key(struct select *s, const struct ast *x)

@@ -353,7 +353,6 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"my_date_add", 3, date_add, "add", false},
 	{"my_date_sub", 3, date_add, "sub", false},
-
 	{"my_add_months", 2, add_months, NULL, false},
 	{"my_timestampdiff", 3, timestampdiff, NULL, false},
 	{"my_datediff", 2, datediff, NULL, false},
