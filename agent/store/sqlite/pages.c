@@ -9,7 +9,8 @@
 #define BLOCK_BYTES (2u << 20) /* a huge page */
 #define LINE_BYTES 64u	       /* of the processor's cache */
 #define CHAINS_LEAST 16u
-#define LATELY_FETCHES 4096u /* what was fetched within so many is taken to be near the processor */
+/* What was fetched within so many is taken to be in the processor's cache. */
+#define LATELY_FETCHES 4096u
 
 /* SQLite's own data on the page follow it, and then the page's bytes. */
 struct page {

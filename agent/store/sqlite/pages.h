@@ -7,8 +7,8 @@
  * SQLite empties after each commit of the writer, keeps its memory for the next pages.
  *
  * The rules are those of SQLite's own: the page that was unpinned longest ago makes room, and a
- * cache is above its size only while more pages than that are pinned. A cache of a file takes memory
- * as it needs it, and gives it back when its connection is closed.
+ * cache is above its size only while more pages than that are pinned. A cache of a file takes
+ * memory as it needs it, and gives it back when its connection is closed.
  *
  * Interface: https://www.sqlite.org/c3ref/pcache_methods2.html
  *
