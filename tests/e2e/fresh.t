@@ -64,7 +64,7 @@ looks_in_passing() { # NODE
 	x=$((x + 1))
 	http "$1" "INSERT INTO t VALUES($x)" | grep -q '"success"' || return
 	reads=$(metric "$1" drover_reads_total)
-	until_true $SOON has_read "$1" $((reads + 1)) &&
+	until_true "$SOON" has_read "$1" $((reads + 1)) &&
 		[ "$(metric "$1" drover_store_flushes_total)" -eq "$flushes" ]
 }
 # Not at once: after a client's read a store expects more.
