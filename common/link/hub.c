@@ -16,6 +16,7 @@
 #include <sanitizer/lsan_interface.h>
 #endif
 
+#define RUSH_PAUSE_US 4
 #define HELLO_MS 3000
 #define DIAL_MS 2000
 #define SILENCE_MS 10000
@@ -168,6 +169,7 @@ static void options_take(struct hub *h, const struct hub_options *o)
 	h->trust = o->trust;
 	h->trust_ctx = o->trust_ctx;
 	h->hello_ms = o->hello_ms ? o->hello_ms : HELLO_MS;
+	h->rush_pause_us = RUSH_PAUSE_US;
 	h->dial_ms = o->dial_ms ? o->dial_ms : DIAL_MS;
 	h->silence_ms = o->silence_ms ? o->silence_ms : SILENCE_MS;
 	h->queue_bytes_max = o->queue_bytes_max ? o->queue_bytes_max : QUEUE_BYTES_MAX;

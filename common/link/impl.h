@@ -146,6 +146,7 @@ struct hub {
 	bool (*trust)(void *ctx, struct link_identity *claimed, enum link_purpose purpose);
 	void *trust_ctx;
 	uint32_t hello_ms, dial_ms, silence_ms, frame_bytes_max, links_max;
+	atomic_uint rush_pause_us; /* writes with less between them are in quick succession */
 	uint64_t queue_bytes_max;
 	void (*input_begins)(void);
 	void (*input_ended)(bool may_stay);

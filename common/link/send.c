@@ -15,9 +15,7 @@
 /* After so many writes or bytes in a row to a link's own socket, a thread of the hub goes on. */
 #define WRITES_MAX 16
 #define WRITES_BYTES_MAX (256u << 10)
-/* So many writes in a row with less than that between them are a rush. */
-#define RUSH_WRITES 16
-#define RUSH_PAUSE_US 4
+#define RUSH_WRITES 16 /* in quick succession */
 
 /* Links with frames from this thread that are not written yet. */
 static _Thread_local struct {
@@ -102,7 +100,7 @@ static void write_direct(struct link *l)
  * until it gets there shares a write. */
 static bool is_rush(struct link *l)
 {
-	l->rush = clock_mono_us() - l->wrote_us < RUSH_PAUSE_US ? l->rush + 1 : 0;
+	l->rush = clock_mono_us() - l->wrote_us < l->hub->rush_pause_us ? l->rush + 1 : 0;
 	return l->rush >= RUSH_WRITES;
 }
 

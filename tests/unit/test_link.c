@@ -2,6 +2,7 @@
 #include "tests/unit/link_fixture.h"
 
 #include "common/clock.h"
+#include "common/link/impl.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -195,6 +196,7 @@ static void frames_keep_their_order_and_share_writes(void **state)
 	client.queue_bytes_max = 100000;
 	pair_open_with(&p, &server, &client);
 	p.at_server.refuse_out_of_order = true;
+	p.client->rush_pause_us = UINT32_MAX; /* they are a rush however slow the machine is */
 	pthread_create(&t, NULL, send_numbers, &p);
 	assert_true(recorder_wait(&p.at_server, &p.at_server.frames, ORDER_FRAMES));
 	pthread_join(t, NULL);
