@@ -285,24 +285,25 @@ static struct ast *operand(struct parser *p, enum level least)
 	return operators(p, left, least, most);
 }
 
-struct ast *parse_operand(struct parser *p)
+/* An operand that counts as one more level of nesting. */
+static struct ast *nested_operand(struct parser *p, enum level level)
 {
 	struct ast *n = &p->lost;
 
 	if (parse_enter(p))
-		n = operand(p, SIGN);
+		n = operand(p, level);
 	parse_leave(p);
 	return n;
 }
 
+struct ast *parse_operand(struct parser *p)
+{
+	return nested_operand(p, SIGN);
+}
+
 struct ast *parse_calculation(struct parser *p)
 {
-	struct ast *n = &p->lost;
-
-	if (parse_enter(p))
-		n = operand(p, BIT_OR);
-	parse_leave(p);
-	return n;
+	return nested_operand(p, BIT_OR);
 }
 
 struct ast *parse_expression(struct parser *p)
