@@ -75,7 +75,7 @@ static bool close_gate(struct namespace *ns)
 	struct store *s = ns->store;
 
 	pthread_mutex_lock(&s->lock);
-	bool free = ns->pins == 0;
+	bool free = ns->pins == 0 && ns->views == 0;
 	ns->gate = free;
 	pthread_mutex_unlock(&s->lock);
 	return free;

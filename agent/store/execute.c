@@ -8,6 +8,7 @@
 #include "agent/store/transaction/held.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/view.h"
 #include "common/mark.h"
 
 #include <string.h>
@@ -286,6 +287,8 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 		steps += store_is_step(requests[i]->sql);
 	if (!code && steps)
 		code = steps_read(ns, requests, n, e);
+	if (!code)
+		code = view_secure(ns, requests, n, e);
 	if (!code)
 		code = aside_begin(ns, requests, n, e);
 	if (code)

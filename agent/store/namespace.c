@@ -327,6 +327,17 @@ bool namespace_view_begins(struct namespace *ns)
 	return begins;
 }
 
+void namespace_view_begins_soon(struct namespace *ns)
+{
+	struct store *s = ns->store;
+
+	pthread_mutex_lock(&s->lock);
+	while (ns->gate)
+		pthread_cond_wait(&s->gate, &s->lock);
+	ns->views++;
+	pthread_mutex_unlock(&s->lock);
+}
+
 void namespace_view_ends(struct namespace *ns)
 {
 	pthread_mutex_lock(&ns->store->lock);

@@ -67,6 +67,8 @@ struct transactions {
 	struct transaction *live; /* has its writes in SQLite, on top of all others; or NULL */
 	uint64_t version;	  /* counts requests and entries that changed something */
 	uint64_t flushed;	  /* the version that is committed in SQLite */
+	/* Has read the current version, and needs its snapshot before that changes; or NULL. */
+	struct transaction *put_off;
 	struct locks locks;
 	struct write_set write_set;		    /* of the current request */
 	struct reader_view *spare[VIEWS_SPARE_MAX]; /* reused for the next snapshots */
@@ -155,6 +157,9 @@ int namespace_replay(struct namespace *ns, struct slice batch, struct err *e);
 /* Asks for a snapshot for a transaction. true: namespace_view_ends() must follow. false: try again
  * later, because a checkpoint needs a moment without snapshots. */
 bool namespace_view_begins(struct namespace *ns);
+/* The same for a snapshot that cannot be refused: it waits as long as a write would. Call it only
+ * while SQLite's transaction is not open. */
+void namespace_view_begins_soon(struct namespace *ns);
 void namespace_view_ends(struct namespace *ns);
 
 #endif

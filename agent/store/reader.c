@@ -354,6 +354,18 @@ int reader_execute(struct reader *r, const char *dir, uint64_t ns, struct store_
 	return reader_execute_many(r, dir, ns, &request, 1, ret_writes, ret_applied, e);
 }
 
+void reader_execute_on(struct reader *r, struct connection *c, struct store_request *request,
+		       uint32_t ms_max, bool *ret_writes)
+{
+	uint32_t own_ms_max = c->statement_ms_max;
+
+	c->statement_ms_max = ms_max;
+	connection_limit(c, 0);
+	sqlite3_set_last_insert_rowid(c->db, 0);
+	run_one(r, c, request, ret_writes);
+	c->statement_ms_max = own_ms_max;
+}
+
 void reader_forget(struct reader *r, const char *dir, uint64_t ns)
 {
 	uint32_t at = find(r, dir, ns);

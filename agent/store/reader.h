@@ -50,6 +50,12 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 			struct store_request *const *requests, size_t n, bool *ret_writes,
 			uint64_t *ret_applied, struct err *e);
 
+/* Runs a request with the reader's limits on a connection of the caller's, in whatever transaction
+ * is open there. A statement may run for ms_max. */
+struct connection;
+void reader_execute_on(struct reader *r, struct connection *c, struct store_request *request,
+		       uint32_t ms_max, bool *ret_writes);
+
 /* A connection whose read transaction stays open over many requests, which all see the same. */
 struct reader_view;
 int reader_view_open(struct reader *r, const char *dir, uint64_t ns, struct reader_view **ret_view,

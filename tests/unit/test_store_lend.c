@@ -134,6 +134,7 @@ static void another_thread_reads_the_snapshot(void **state)
 static void begin_long_read(struct rig *g, struct reading *ret_reading)
 {
 	open_rig(g);
+	assert_int_equal(store_flush(g->leader, 0, NULL), 0); /* else it would be put off */
 	assert_int_equal(step(g, 1, 1, SQL_STEP_FIRST, "SELECT v FROM t"), 0);
 	reading_init(ret_reading, g, LONG);
 }
@@ -193,6 +194,20 @@ static void a_reader_outlives_the_transaction(void **state)
 static void tune_vfs(struct store_options *o)
 {
 	o->vfs = STORE_VFS_NAME;
+	o->cache_kib = 64;
+}
+
+/* Its table `big` does not fit into the cache. All is flushed. */
+static void open_failing_rig(struct rig *g)
+{
+	store_vfs_register();
+	rig_open(g, tune_vfs);
+	rig_must(g, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+	rig_must(g, "INSERT INTO t VALUES(1, 10)");
+	rig_must(g, "CREATE TABLE big(v)");
+	rig_must(g, "INSERT INTO big WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 200) "
+		    "SELECT zeroblob(3000) FROM n");
+	assert_int_equal(store_flush(g->leader, 0, NULL), 0);
 }
 
 /* SQLite ends a snapshot with some errors: the store's thread finds it so, and ends the
@@ -203,14 +218,7 @@ static void a_snapshot_that_an_error_ended_is_a_conflict(void **state)
 	struct reading r;
 
 	(void)state;
-	store_vfs_register();
-	rig_open(&g, tune_vfs);
-	rig_must(&g, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
-	rig_must(&g, "INSERT INTO t VALUES(1, 10)");
-	rig_must(&g, "CREATE TABLE big(v)");
-	rig_must(&g,
-		 "INSERT INTO big WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 200) "
-		 "SELECT zeroblob(3000) FROM n");
+	open_failing_rig(&g);
 	assert_int_equal(step(&g, 1, 1, SQL_STEP_FIRST, "SELECT v FROM t"), 0);
 	reading_init(&r, &g, "SELECT sum(length(v)) FROM big");
 	store_vfs_fail_read("leader/ns-7.db");
@@ -219,6 +227,62 @@ static void a_snapshot_that_an_error_ended_is_a_conflict(void **state)
 	assert_int_equal(step(&g, 1, 1, SQL_STEP_NEXT, "SELECT sum(length(v)) FROM big"),
 			 ERR_CONFLICT);
 	reading_done(&r);
+	rig_close(&g);
+}
+
+static uint64_t flushes(struct rig *g)
+{
+	struct store_stats s;
+
+	store_stats(g->leader, &s);
+	return s.flushes;
+}
+
+static int64_t ask(struct rig *g, uint64_t number, enum sql_step which, const char *text)
+{
+	assert_int_equal(step(g, 1, number, which, text), 0);
+	return rig_value(g).i;
+}
+
+static void the_only_transaction_gets_its_snapshot_when_another_client_comes(void **state)
+{
+	static struct rig g;
+
+	(void)state;
+	open_rig(&g);
+	uint64_t before = flushes(&g);
+	for (uint64_t i = 1; i <= 3; i++) {
+		assert_int_equal(ask(&g, i, SQL_STEP_FIRST, "SELECT v FROM t WHERE id = 1"), 9 + i);
+		assert_int_equal(step(&g, 1, i, SQL_STEP_NEXT, "UPDATE t SET v = v + 1"), 0);
+		assert_int_equal(step(&g, 1, i, SQL_STEP_COMMIT, NULL), 0);
+	}
+	assert_int_equal(ask(&g, 4, SQL_STEP_FIRST, "SELECT v FROM t WHERE id = 1"), 13);
+	assert_int_equal(flushes(&g), before);
+	assert_int_equal(step(&g, 2, 1, SQL_STEP_FIRST, "UPDATE t SET v = 0"), 0);
+	assert_int_equal(flushes(&g), before + 1);
+	assert_int_equal(ask(&g, 4, SQL_STEP_NEXT, "SELECT sum(v) FROM t"), 36);
+	assert_int_equal(step(&g, 2, 1, SQL_STEP_COMMIT, NULL), 0);
+	assert_int_equal(ask(&g, 4, SQL_STEP_NEXT, "SELECT sum(v) FROM t"), 36);
+	assert_int_equal(step(&g, 1, 4, SQL_STEP_NEXT, "UPDATE t SET v = 1"), ERR_CONFLICT);
+	rig_same(&g);
+	rig_close(&g);
+}
+
+/* SQLite rolls the writer's whole transaction back then. */
+static void a_read_that_fails_on_the_writer_loses_no_entry(void **state)
+{
+	static struct rig g;
+
+	(void)state;
+	open_failing_rig(&g);
+	rig_must(&g, "UPDATE t SET v = 11");
+	assert_int_equal(ask(&g, 1, SQL_STEP_FIRST, "SELECT v FROM t"), 11);
+	store_vfs_fail_read("leader/ns-7.db");
+	assert_int_equal(ask(&g, 1, SQL_STEP_NEXT, "SELECT sum(length(v)) FROM big"), 600000);
+	assert_true(store_vfs_read_failed());
+	assert_int_equal(ask(&g, 1, SQL_STEP_NEXT, "SELECT v FROM t"), 11);
+	assert_int_equal(step(&g, 1, 1, SQL_STEP_COMMIT, NULL), 0);
+	rig_same(&g);
 	rig_close(&g);
 }
 
@@ -306,6 +370,8 @@ int main(void)
 		cmocka_unit_test(a_long_first_read_is_left_to_others),
 		cmocka_unit_test(a_reader_outlives_the_transaction),
 		cmocka_unit_test(a_snapshot_that_an_error_ended_is_a_conflict),
+		cmocka_unit_test(the_only_transaction_gets_its_snapshot_when_another_client_comes),
+		cmocka_unit_test(a_read_that_fails_on_the_writer_loses_no_entry),
 		cmocka_unit_test(the_wal_starts_over_beside_transactions_that_read),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

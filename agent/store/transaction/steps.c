@@ -2,13 +2,12 @@
 
 #include "agent/store/define/planned.h"
 #include "agent/store/execute.h"
-#include "agent/store/reader.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/held.h"
-#include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/locking.h"
 #include "agent/store/transaction/relations.h"
+#include "agent/store/transaction/view.h"
 #include "common/clock.h"
 #include "common/mark.h"
 
@@ -16,9 +15,6 @@
 
 /* The status of requests that are left for the writer in this batch, until they are answered. */
 #define FOR_WRITER 1
-/* A query that takes longer is continued by another thread on the same snapshot, because the
- * store's thread serves all of the group's writers. */
-#define QUERY_MS_MAX 5
 
 static void reset(struct store_request *r)
 {
@@ -165,66 +161,6 @@ static enum place place_of(struct namespace *ns, const struct sql_request *q)
 	return place;
 }
 
-static int open_snapshot(struct transaction *t, struct err *e)
-{
-	struct namespace *ns = t->ns;
-	struct transactions *x = &ns->transactions;
-	struct store *s = ns->store;
-	int code = 0;
-
-	if (!s->reader) {
-		struct reader_options o = {
-			.vfs = s->vfs,
-			.statements_max = s->o.statements_max,
-			.connections_max = 1,
-			.rows_max = s->o.rows_max,
-			.answer_bytes_max = s->o.answer_bytes_max,
-			.statement_ms_max = s->o.statement_ms_max,
-		};
-		code = reader_new(&s->reader, &o, e);
-	}
-	if (!code && x->spare_n)
-		t->view = x->spare[--x->spare_n];
-	else if (!code)
-		code = reader_view_open(s->reader, s->dir, ns->id, &t->view, e);
-	if (!code)
-		code = reader_view_begin(t->view, e);
-	if (code) {
-		reader_view_free(t->view);
-		t->view = NULL;
-		return code;
-	}
-	t->since = x->flushed;
-	t->defined = ns->defined_flushed;
-	t->dated = true;
-	lend_begin(t);
-	return 0;
-}
-
-/* ERR_BUSY: data that the snapshot must include is not committed in SQLite yet, and cannot be at
- * the moment. ERR_LOCKED: a checkpoint, which also needs that commit, needs a moment without
- * readers. */
-static int take_snapshot(struct transaction *t, struct err *e)
-{
-	struct namespace *ns = t->ns;
-	int code = 0;
-
-	if (ns->transactions.flushed < t->begun) {
-		if (ns->speculative)
-			return err_set(e, ERR_BUSY, "entries are under way that it must see");
-		code = namespace_flush(ns, e);
-	}
-	if (code)
-		return code;
-	t->kept = !namespace_view_begins(ns);
-	if (t->kept)
-		return err_set(e, ERR_LOCKED, "a checkpoint waits for transactions that read");
-	code = open_snapshot(t, e);
-	if (code)
-		namespace_view_ends(ns);
-	return code;
-}
-
 static void read_one(struct namespace *ns, struct store_request *r, struct transaction *t)
 {
 	enum place place = t->wrote ? ON_WRITER : place_of(ns, r->sql);
@@ -241,18 +177,7 @@ static void read_one(struct namespace *ns, struct store_request *r, struct trans
 		r->status = FOR_WRITER;
 		return;
 	}
-	int code = 0;
-	if (!t->view)
-		code = take_snapshot(t, &e);
-	else if (!lend_take(t))
-		code = err_set(&e, ERR_REFUSED, "its last statement still runs");
-	if (!code) {
-		r->status = planned_check(r->sql, t->defined, &r->err);
-		if (!r->status)
-			code = reader_view_execute(t->view, r, t->loan ? QUERY_MS_MAX : 0, &writes,
-						   &e);
-		lend_return(t);
-	}
+	int code = view_read(t, r, &writes, &e);
 	if (code) {
 		r->err = e;
 		r->status = code;

@@ -1,9 +1,9 @@
 #include "agent/store/transaction/transact.h"
 
-#include "agent/store/reader.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/lend.h"
+#include "agent/store/transaction/view.h"
 #include "common/clock.h"
 
 #include <stdio.h>
@@ -45,24 +45,6 @@ static void set_oldest(struct store *s, struct namespace *ns)
 	ns->transactions.locks.oldest = oldest;
 }
 
-/* Keeps the connection for the next snapshot, if there is room. */
-static void end_view(struct transaction *t)
-{
-	struct transactions *x = &t->ns->transactions;
-	if (!t->view)
-		return;
-	struct reader_view *view = lend_end(t);
-	namespace_view_ends(t->ns);
-	t->view = NULL;
-	if (!view)
-		return; /* the thread that reads it ends it */
-	reader_view_end(view);
-	if (x->spare_n < VIEWS_SPARE_MAX)
-		x->spare[x->spare_n++] = view;
-	else
-		reader_view_free(view);
-}
-
 /* Call when the transaction has written, or is about to: from now on it reads the newest state. */
 static void begin_to_write(struct transaction *t)
 {
@@ -75,7 +57,7 @@ static void begin_to_write(struct transaction *t)
 	if (!t->dated)
 		t->since = x->version;
 	t->wrote = t->dated = true;
-	end_view(t);
+	view_end(t);
 }
 
 void transact_goes_aside(struct transaction *t, struct aside *a)
@@ -121,7 +103,7 @@ void transact_end(struct transaction *t, uint64_t version, const char *why)
 	else if (t->wrote)
 		atomic_fetch_sub(&s->transactions_parked, 1);
 	atomic_fetch_sub(&s->transactions_open, 1);
-	end_view(t);
+	view_end(t);
 	transact_is_back(t);
 	if (ns->capture.out == &t->records)
 		ns->capture.out = NULL;

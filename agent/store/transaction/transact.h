@@ -35,7 +35,7 @@ struct transaction {
 	uint64_t client, number;
 	struct namespace *ns; /* NULL: it has ended */
 	struct transaction *next;
-	struct reader_view *view; /* its snapshot; NULL: none */
+	struct reader_view *view; /* its snapshot; NULL: none, or put off (view.h) */
 	struct loan *loan;	  /* lets other threads read it (lend.h) */
 	struct aside *aside;	  /* its last write runs there; or NULL */
 	bool kept;	    /* waits until a checkpoint allows snapshots (namespace_view_begins) */

@@ -1,0 +1,181 @@
+#include "agent/store/transaction/view.h"
+
+#include "agent/store/define/planned.h"
+#include "agent/store/reader.h"
+#include "agent/store/state.h"
+#include "agent/store/transaction/lend.h"
+#include "common/mark.h"
+
+/* A query that takes longer is continued by another thread on the same snapshot, because the
+ * store's thread serves all of the group's writers. */
+#define QUERY_MS_MAX 5
+
+static int have_reader(struct store *s, struct err *e)
+{
+	struct reader_options o = {
+		.vfs = s->vfs,
+		.statements_max = s->o.statements_max,
+		.connections_max = 1,
+		.rows_max = s->o.rows_max,
+		.answer_bytes_max = s->o.answer_bytes_max,
+		.statement_ms_max = s->o.statement_ms_max,
+	};
+
+	return s->reader ? 0 : reader_new(&s->reader, &o, e);
+}
+
+/* Call when the namespace has counted it among its views. */
+static int open_snapshot(struct transaction *t, struct err *e)
+{
+	struct namespace *ns = t->ns;
+	struct transactions *x = &ns->transactions;
+	struct store *s = ns->store;
+	int code = 0;
+
+	if (x->spare_n)
+		t->view = x->spare[--x->spare_n];
+	else
+		code = reader_view_open(s->reader, s->dir, ns->id, &t->view, e);
+	if (!code)
+		code = reader_view_begin(t->view, e);
+	if (code) {
+		reader_view_free(t->view);
+		t->view = NULL;
+		namespace_view_ends(ns);
+		return code;
+	}
+	if (x->put_off == t)
+		x->put_off = NULL;
+	t->since = x->flushed;
+	t->defined = ns->defined_flushed;
+	t->dated = true;
+	lend_begin(t);
+	return 0;
+}
+
+static int take_snapshot(struct transaction *t, struct err *e)
+{
+	struct namespace *ns = t->ns;
+	int code = 0;
+
+	if (ns->transactions.flushed < (t->dated ? t->since : t->begun)) {
+		if (ns->speculative)
+			return err_set(e, ERR_BUSY, "entries are under way that it must see");
+		code = namespace_flush(ns, e);
+	}
+	if (code)
+		return code;
+	t->kept = !namespace_view_begins(ns);
+	if (t->kept)
+		return err_set(e, ERR_LOCKED, "a checkpoint waits for transactions that read");
+	return open_snapshot(t, e);
+}
+
+/* Where SQLite has committed all, a snapshot is cheap, and other threads can read it. */
+static bool may_put_off(const struct transaction *t)
+{
+	const struct transactions *x = &t->ns->transactions;
+
+	return x->open_n == 1 && !t->ns->speculative && x->flushed < t->begun;
+}
+
+/* Queries that fail here are repeated on a snapshot, which knows the limits of readers. */
+static int read_on_writer(struct transaction *t, struct store_request *r, bool *ret_writes,
+			  bool *ret_done, struct err *e)
+{
+	struct namespace *ns = t->ns;
+
+	ns->transactions.put_off = t;
+	t->since = ns->transactions.version;
+	t->defined = ns->defined;
+	t->dated = true;
+	r->status = planned_check(r->sql, t->defined, &r->err);
+	*ret_done = true;
+	if (r->status)
+		return 0;
+	reader_execute_on(ns->store->reader, &ns->connection, r, QUERY_MS_MAX, ret_writes);
+	*ret_done = r->status == 0;
+	/* An error of the disk, or a lack of memory, has made SQLite roll back all entries. */
+	if (ns->in_transaction && sqlite3_get_autocommit(ns->connection.db)) {
+		int code = namespace_replay(ns, slice_of(NULL, 0), e);
+		if (!code)
+			code = schema_load(&ns->schema, e);
+		ns->broken |= code != 0;
+		return code;
+	}
+	return 0;
+}
+
+int view_read(struct transaction *t, struct store_request *r, bool *ret_writes, struct err *e)
+{
+	bool done = false;
+	int code = have_reader(t->ns->store, e);
+
+	if (!code && !t->view && may_put_off(t))
+		code = read_on_writer(t, r, ret_writes, &done, e);
+	if (code || done)
+		return code;
+	if (!t->view)
+		code = take_snapshot(t, e);
+	else if (!lend_take(t))
+		code = err_set(e, ERR_REFUSED, "its last statement still runs");
+	if (code)
+		return code;
+	r->status = planned_check(r->sql, t->defined, &r->err);
+	if (!r->status)
+		code = reader_view_execute(t->view, r, t->loan ? QUERY_MS_MAX : 0, ret_writes, e);
+	lend_return(t);
+	return code;
+}
+
+static bool all_belong_to(const struct transaction *t, struct store_request *const *requests,
+			  size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (requests[i]->sql->step == SQL_STEP_NONE ||
+		    requests[i]->sql->client != t->client)
+			return false;
+	return true;
+}
+
+int view_secure(struct namespace *ns, struct store_request *const *requests, size_t n,
+		struct err *e)
+{
+	struct transaction *t = ns->transactions.put_off;
+	struct err why;
+
+	if (!t || all_belong_to(t, requests, n))
+		return 0;
+	MARK(snapshot_taken_when_another_comes);
+	int code = namespace_flush(ns, e);
+	if (code)
+		return code;
+	namespace_view_begins_soon(ns);
+	if (open_snapshot(t, &why))
+		transact_end(t, 0,
+			     "there was no memory or file descriptor to keep what it had read");
+	else
+		lend_return(t);
+	return 0;
+}
+
+/* Keeps the connection for the next snapshot, if there is room. */
+void view_end(struct transaction *t)
+{
+	struct transactions *x = &t->ns->transactions;
+
+	if (x->put_off == t)
+		x->put_off = NULL;
+	if (!t->view)
+		return;
+	struct reader_view *view = lend_end(t);
+	namespace_view_ends(t->ns);
+	t->view = NULL;
+	if (!view)
+		return; /* the thread that reads it ends it */
+	reader_view_end(view);
+	if (x->spare_n < VIEWS_SPARE_MAX)
+		x->spare[x->spare_n++] = view;
+	else
+		reader_view_free(view);
+}
