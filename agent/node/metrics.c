@@ -85,6 +85,10 @@ static double rows_captured(const struct group_view *g)
 {
 	return (double)g->store.rows_captured;
 }
+static double rows_resumed(const struct group_view *g)
+{
+	return (double)g->store.rows_resumed;
+}
 static double rows_applied(const struct group_view *g)
 {
 	return (double)g->store.rows_applied;
@@ -140,6 +144,9 @@ static const struct {
 	 store_duplicates},
 	{"drover_store_rows_captured_total", "counter", "Rows changed as leader.", rows_captured},
 	{"drover_store_rows_applied_total", "counter", "Rows changed as follower.", rows_applied},
+	{"drover_store_rows_resumed_total", "counter",
+	 "Rows of large open transactions that were applied again after others had written.",
+	 rows_resumed},
 	{"drover_store_flushes_total", "counter", "SQLite's commits.", flushes},
 	{"drover_store_rewinds_total", "counter", "Batches taken back when leadership was lost.",
 	 rewinds},

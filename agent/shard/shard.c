@@ -360,6 +360,7 @@ static uint64_t run(void *ctx)
 	serve_waiting(s);
 	uint64_t locks_us = shard_look_at_locks(s);
 	uint64_t late_us = shard_look_at_late(s);
+	shard_look_at_turn(s);
 	size_t locked = s->locked.n;
 	/* Flush before the next batches: SQLite cannot commit while they are in its transaction. */
 	if (shard_may_begin(s) && shard_idle(s))
@@ -375,6 +376,8 @@ static uint64_t run(void *ctx)
 		wake_us = locks_us;
 	if (late_us < wake_us)
 		wake_us = late_us;
+	if (s->turn.until_us != 0 && s->turn.until_us < wake_us)
+		wake_us = s->turn.until_us;
 	if (more_locked && clock_mono_us() + LOOK_AGAIN_US < wake_us)
 		wake_us = clock_mono_us() + LOOK_AGAIN_US;
 	if (install_us < wake_us)
@@ -429,6 +432,7 @@ int shard_new(struct shards *all, uint32_t group, struct err *e)
 	job_list_init(&s->queue);
 	job_list_init(&s->waiting);
 	job_list_init(&s->locked);
+	job_list_init(&s->turn.others);
 	s->inflight_last = &s->inflight;
 	pthread_mutex_init(&s->commits_lock, NULL);
 	pthread_mutex_init(&s->digest_lock, NULL);

@@ -110,6 +110,8 @@ uint64_t shard_flush_if_due(struct shard *s)
 	uint64_t due = p.since_us + lazy_us(s, &p);
 	if ((s->unflushed_us != 0 || s->reads_wait) && due_us(s, &p) < due)
 		due = due_us(s, &p);
+	if (due < s->turn.until_us) /* it would take the writer from that transaction */
+		due = s->turn.until_us;
 	if (!s->want_flush && p.rows < conf->flush_rows && now < due)
 		return due;
 	shard_flush_now(s);

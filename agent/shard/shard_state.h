@@ -66,6 +66,13 @@ struct shard_digest {
 	size_t rows_n;
 };
 
+/* A large transaction keeps the writer (shard_turn.c). */
+struct shard_turn {
+	uint64_t until_us; /* 0: none does */
+	uint64_t ns, client;
+	struct job_list others; /* wait for its end */
+};
+
 struct shard {
 	struct shards *all;
 	uint32_t group;
@@ -96,6 +103,7 @@ struct shard {
 	bool fence;		   /* a barrier is in progress: nothing new until it is applied */
 	uint64_t late_ms;	   /* last check of their deadlines; 0: there is nothing to check */
 
+	struct shard_turn turn;
 	struct job_list locked;	 /* wait for rows that open transactions have changed */
 	uint64_t ended;		 /* number of ended transactions when these were last tried */
 	struct job_list waiting; /* wait for their index */
@@ -157,6 +165,13 @@ void shard_wait_unlocked(struct shard *s, struct job *job);
 /* Queues jobs that wait for locks again once a transaction has ended, and answers those whose time
  * is up. Also ends expired transactions. Returns when to check again, in us. */
 uint64_t shard_look_at_locks(struct shard *s);
+
+/* shard_turn.c */
+/* Gives a turn to the transaction of this job, if it has just paid for getting the writer back. */
+void shard_turn_begin(struct shard *s, const struct job *job);
+/* Takes jobs out of the queue that must wait for the turn's end; or ends it, and queues them. */
+void shard_look_at_turn(struct shard *s);
+void shard_turn_end(struct shard *s);
 
 /* shard_late.c */
 /* Answers jobs in progress whose deadline has passed. Returns when to check again, in us. */

@@ -273,6 +273,9 @@ static void execute(struct shard *s, struct job_list *jobs)
 		return;
 	}
 	bool wrote = s->payload.len > 0;
+	/* Steps run in their order, so the last one that got the writer back still has it. */
+	for (size_t i = n; i-- > 0;)
+		shard_turn_begin(s, list[i]);
 	struct job_list later;
 	job_list_init(&later);
 	for (size_t i = 0; i < n; i++) {
@@ -470,6 +473,7 @@ void shard_lose_leadership(struct shard *s)
 	s->inflight_n = 0;
 	s->taken_back = s->proposing != NULL;
 	shard_queue_first(s, &s->locked);
+	shard_turn_end(s);
 	for (struct job *job; (job = job_list_take(&s->queue));)
 		job_fail_not_leader(job);
 }

@@ -128,7 +128,9 @@ struct store_request {
 	uint64_t duplicate_of;
 	/* Out, steps of a transaction: the answer contains only committed data; send it at once. */
 	bool settled;
-	bool changed;	  /* … and the transaction has changed rows: COMMIT makes an entry */
+	bool changed; /* … and the transaction has changed rows: COMMIT makes an entry */
+	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
+	uint64_t resumed_us;
 	bool needs_flush; /* with ERR_BUSY: call store_flush() before the next try */
 	/* Out: the request takes too long to let others wait. If `aside` is set, call
 	 * store_aside_run(), else store_transaction_read(). If it shared a read transaction with
@@ -239,7 +241,8 @@ int store_select(struct store *s, uint64_t ns, const char *sql,
 		 struct err *e);
 
 struct store_stats {
-	uint64_t requests, rows_captured, rows_applied, flushes, rewinds, duplicates, failed;
+	uint64_t requests, rows_captured, rows_applied, rows_resumed;
+	uint64_t flushes, rewinds, duplicates, failed;
 	uint64_t sqlite_wal_bytes, data_bytes;
 };
 void store_stats(struct store *s, struct store_stats *ret_stats);

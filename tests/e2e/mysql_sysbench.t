@@ -1,6 +1,6 @@
 #!/bin/bash
 # sysbench's own workloads over the MySQL protocol, in short, at a node that leads and one that
-# follows; and what the leader's death does to a client.
+# follows; large transactions side by side; and what the leader's death does to a client.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -32,6 +32,18 @@ m() { # NODE SQL
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * ($1 - 1) + 3)) -u root -N main \
 		-e "$2" 2>&1
 }
+import() { # NUMBER: a transaction of 20,000 rows at once, and 500 one by one
+	m "$leading" "BEGIN; INSERT INTO imported WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL
+		SELECT i + 1 FROM n WHERE i < 200) SELECT $1, a.i * 1000 + b.i FROM n a, n b WHERE b.i <= 100;
+		$(seq -f "INSERT INTO imported VALUES ($1, %g);" 500) COMMIT"
+}
+m "$leading" 'CREATE TABLE imported (part INT, n INT, PRIMARY KEY (part, n))'
+is "$(import 1 & import 2 && wait $!)" '' 'two large transactions write at the same time'
+is "$(m "$leading" 'SELECT COUNT(*) FROM imported')" 41000 'and both are committed'
+resumed=$(curl -s "http://127.0.0.1:$((base + 4 * leading - 2))/metrics" |
+	awk '/^drover_store_rows_resumed_total/ { sum += $2 } END { printf "%d", sum / 20000 }')
+holds "they take turns, and not after each statement ($resumed times)" [ "$resumed" -lt 200 ]
+
 m "$following" 'CREATE TABLE n (id INT PRIMARY KEY)'
 for ((i = 1; i <= 30; i++)); do
 	[ "$i" = 10 ] && run d kill "$leading"

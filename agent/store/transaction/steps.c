@@ -15,12 +15,14 @@
 
 /* The status of requests that are left for the writer in this batch, until they are answered. */
 #define FOR_WRITER 1
+/* A transaction with fewer changes is applied again about as fast as a statement runs. */
+#define LARGE_BYTES 4096
 
 static void reset(struct store_request *r)
 {
 	r->status = 0;
 	r->wrote = r->settled = r->changed = r->needs_flush = r->lent = false;
-	r->duplicate_of = 0;
+	r->duplicate_of = r->resumed_us = 0;
 	r->results_n = 0;
 	r->statement = 0;
 	r->offset = -1;
@@ -365,6 +367,21 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	return code;
 }
 
+static int resume(struct transaction *t, struct store_request *r)
+{
+	struct store *s = t->ns->store;
+
+	if (t->ns->transactions.live == t || t->records.len < LARGE_BYTES)
+		return transact_resume(t, &r->err);
+	uint64_t began_us = clock_mono_us();
+	int code = transact_resume(t, &r->err);
+	r->resumed_us = code ? 0 : clock_mono_us() - began_us;
+	pthread_mutex_lock(&s->lock);
+	s->stats.rows_resumed += t->rows;
+	pthread_mutex_unlock(&s->lock);
+	return code;
+}
+
 int steps_write(struct namespace *ns, struct store_request *const *requests, size_t n,
 		uint64_t now_us, struct err *e)
 {
@@ -390,7 +407,7 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 		if (r->status)
 			continue;
 		bool first = !t->wrote && !t->dated;
-		code = transact_resume(t, &r->err);
+		code = resume(t, r);
 		if (code && code != ERR_CONFLICT) {
 			*e = r->err;
 			return code;

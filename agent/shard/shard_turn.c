@@ -1,0 +1,55 @@
+/* Lets a large open transaction keep the writer for a while.
+ *
+ * Whenever another client has written, the store applies all that the transaction has written so
+ * far again (transaction.h). If that happened at each of its statements, the time would grow with
+ * the square of their number, and everybody would wait for it each time. So it keeps the writer for
+ * as long as that took, and the others' requests for its namespace wait. They wait twice as long at
+ * most, and the more it has written, the more statements it gets done in a turn.
+ */
+#include "agent/shard/shard_state.h"
+
+#include "agent/store/transaction/transaction.h"
+#include "common/clock.h"
+
+void shard_turn_begin(struct shard *s, const struct job *job)
+{
+	struct shard_turn *t = &s->turn;
+
+	if (t->until_us != 0 || job->request.resumed_us == 0)
+		return;
+	t->until_us = clock_mono_us() + job->request.resumed_us;
+	t->ns = job->ns;
+	t->client = job->sql.client;
+}
+
+void shard_turn_end(struct shard *s)
+{
+	s->turn.until_us = 0;
+	shard_queue_first(s, &s->turn.others);
+}
+
+/* Takes the other clients' jobs out of the queue. false: the transaction ends. */
+static bool keep_others_back(struct shard *s)
+{
+	struct shard_turn *t = &s->turn;
+	struct job_list rest;
+	bool goes_on = true;
+
+	job_list_init(&rest);
+	for (struct job *job; (job = job_list_take(&s->queue));) {
+		bool here = job->kind == JOB_SQL && job->ns == t->ns;
+		bool own = here && job->sql.client == t->client;
+		goes_on &= !own || job->sql.step == SQL_STEP_NEXT;
+		job_list_add(here && !own ? &t->others : &rest, job);
+	}
+	shard_queue_first(s, &rest);
+	return goes_on;
+}
+
+void shard_look_at_turn(struct shard *s)
+{
+	if (s->turn.until_us == 0 || (clock_mono_us() < s->turn.until_us && keep_others_back(s)))
+		return;
+	shard_turn_end(s);
+	shard_flush_if_due(s); /* before the next turn puts it off again */
+}
