@@ -321,7 +321,7 @@ static void get_ready(struct mysql_server *s)
 static void take_round(struct mysql_server *s)
 {
 	struct epoll_event events[SERVER_EVENTS_MAX];
-	int n = epoll_wait(s->epoll, events, SERVER_EVENTS_MAX, pause_of(s));
+	int n = awake_wait(&s->awake, s->epoll, events, SERVER_EVENTS_MAX, pause_of(s));
 	bool answered = false;
 
 	s->events_n = n;

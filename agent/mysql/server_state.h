@@ -4,6 +4,7 @@
 #ifndef DROVER_AGENT_MYSQL_SERVER_STATE_H
 #define DROVER_AGENT_MYSQL_SERVER_STATE_H
 
+#include "agent/mysql/awake.h"
 #include "agent/mysql/catalogs.h"
 #include "agent/mysql/conn.h"
 #include "agent/mysql/dead_locks.h"
@@ -41,7 +42,8 @@ struct mysql_server {
 	struct mysql_conn *latest; /* the connection with the newest request, */
 	uint64_t others_ms;	   /* when another one had the newest, */
 	bool alone;		   /* and whether that is long ago */
-	bool gathers;		   /* since strand_gather: this thread does what it notes */
+	struct awake awake;
+	bool gathers;	  /* since strand_gather: this thread does what it notes */
 	uint64_t wake_ms; /* the first of the connections that sleep; UINT64_MAX: none does */
 	struct buf names; /* of the namespaces, while a statement is translated */
 	size_t names_at, names_i;
