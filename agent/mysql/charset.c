@@ -44,6 +44,7 @@ void charset_login(struct variables *v, uint16_t collation)
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		variables_set(v, slice_str(names[i]), &charset, NULL);
 	variables_set(v, slice_str("collation_connection"), &name, NULL);
+	variables_disown_collation(v);
 }
 
 static bool is_ascii(struct slice text)

@@ -158,8 +158,9 @@ struct dialect {
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
 	bool fleeting;
-	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
-	struct buf sql;	 /* the translated statements, one after another */
+	uint64_t text_params; /* those that it takes for texts, by dialect_param_bit */
+	uint64_t schema;      /* the entry whose definitions it was planned with; 0: none */
+	struct buf sql;	      /* the translated statements, one after another */
 	size_t ends[DIALECT_STATEMENTS_MAX];
 	unsigned statements_n;
 	uint32_t params_n;
@@ -188,6 +189,12 @@ struct dialect {
 	struct dialect_assigned *assigned;
 	uint32_t assigned_n;
 };
+
+/* From the 65th on, parameters share their bits. */
+static inline uint64_t dialect_param_bit(uint64_t number)
+{
+	return 1ull << number % 64;
+}
 
 void dialect_init(struct dialect *d);
 void dialect_done(struct dialect *d);

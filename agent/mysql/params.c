@@ -129,6 +129,11 @@ static void decode(struct rd *r, struct param *p)
 	}
 }
 
+bool params_is_text(const struct param *p)
+{
+	return p->value.type == VALUE_TEXT || p->value.type == VALUE_NULL;
+}
+
 bool params_decode(struct rd *r, struct param *params, uint32_t n)
 {
 	if (n == 0)

@@ -1,5 +1,7 @@
 #include "agent/mysql/plans.h"
 
+#include "agent/mysql/params.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,6 +61,9 @@ static bool is_good(const struct plan *p, struct slice sql, const struct plan_co
 	if (!slice_eq(p->text, sql) || strcmp(p->database, s->database) != 0 ||
 	    !slice_eq(p->settings, buf_slice(&s->variables->settings)))
 		return false;
+	for (uint32_t i = 0; i < s->params_n && p->d.text_params; i++)
+		if (p->d.text_params & dialect_param_bit(i) && !params_is_text(&s->params[i]))
+			return false;
 	if (!o->database[0])
 		return true;
 	const struct catalog *now = c->catalog(c->ctx, o->database);

@@ -224,10 +224,14 @@ static int keep_in_step(struct variables *v, const char *name, struct slice text
 			if (strcmp(name, pairs[i][k]) == 0)
 				return keep(v, pairs[i][!k], VALUE_TEXT, text, e);
 	if (strcmp(name, "character_set_connection") == 0 &&
-	    (c = collation_of_charset(text, false)))
+	    (c = collation_of_charset(text, false))) {
+		v->collation = COLLATION_UTF8MB4_BIN;
 		return keep(v, "collation_connection", VALUE_TEXT, slice_str(c->name), e);
-	if (strcmp(name, "collation_connection") == 0 && (c = collation_named(text)))
+	}
+	if (strcmp(name, "collation_connection") == 0 && (c = collation_named(text))) {
+		v->collation = c->id == COLLATION_BINARY ? COLLATION_UTF8MB4_BIN : c->id;
 		return keep(v, "character_set_connection", VALUE_TEXT, slice_str(c->charset), e);
+	}
 	return 0;
 }
 
@@ -239,6 +243,8 @@ static void settle(struct variables *v)
 	variables_get(v, slice_str("sql_mode"), &modes);
 	v->modes = modes.type == VALUE_TEXT ? modes.s : slice_str("");
 	buf_clear(&v->settings);
+	if (v->collation != COLLATION_UTF8MB4_BIN)
+		buf_printf(&v->settings, "%u ", v->collation);
 	for (uint32_t i = 0; i < v->n; i++) {
 		const struct variable *one = &v->items[i];
 		if (one->name[0] == '@')
@@ -266,7 +272,7 @@ static void settle(struct variables *v)
 
 void variables_init(struct variables *v)
 {
-	*v = (struct variables){0};
+	*v = (struct variables){.collation = COLLATION_UTF8MB4_BIN};
 	buf_init(&v->settings, SETTINGS_BYTES_MAX);
 	settle(v);
 }
@@ -286,6 +292,7 @@ void variables_begin(struct variables *v, struct variables *global)
 	struct err ignored; /* there is room for as many */
 
 	v->global = global;
+	v->collation = global->collation;
 	for (uint32_t i = 0; i < global->n; i++)
 		keep(v, global->items[i].name, VALUE_TEXT, buf_slice(&global->items[i].text),
 		     &ignored);
@@ -313,6 +320,12 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 	}
 	buf_done(&text);
 	return rc;
+}
+
+void variables_disown_collation(struct variables *v)
+{
+	v->collation = COLLATION_UTF8MB4_BIN;
+	settle(v);
 }
 
 const struct variable *variables_own(const struct variables *v, struct slice name)

@@ -42,6 +42,9 @@ struct variables {
 	bool read_only;	      /* transaction_read_only */
 	bool plain_backslash; /* NO_BACKSLASH_ESCAPES in: */
 	struct slice modes;   /* sql_mode */
+	/* By which literals compare: collation_connection if it was named, and the default if it
+	 * only came with a character set. */
+	uint16_t collation;
 	/* All system variables that were set, with their values: where it is the same, statements
 	 * mean the same (plans.h). */
 	struct buf settings;
@@ -61,6 +64,8 @@ bool variables_on(const struct variables *v, const char *name);
 /* ERR_NOT_FOUND: no such system variable; ERR_REFUSED: it cannot be set, or not so; ERR_LIMIT. The
  * texts are MySQL's errors. NULL sets a system variable to its default (settings.h). */
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e);
+/* The collation that a login has set is its driver's choice: `collation` becomes the default. */
+void variables_disown_collation(struct variables *v);
 
 /* A user's variable without its @; NULL: it was never set. */
 const struct variable *variables_own(const struct variables *v, struct slice name);

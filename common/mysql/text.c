@@ -234,6 +234,18 @@ void text_quote(struct slice text, struct buf *b)
 	buf_append(b, "'", 1);
 }
 
+int text_compare(struct slice a, struct slice b)
+{
+	size_t least = a.n < b.n ? a.n : b.n;
+	int order = least ? memcmp(a.p, b.p, least) : 0;
+
+	for (size_t i = least; i < a.n && !order; i++)
+		order = a.p[i] - ' ';
+	for (size_t i = least; i < b.n && !order; i++)
+		order = ' ' - b.p[i];
+	return (order > 0) - (order < 0);
+}
+
 int64_t text_in_list(struct slice what, struct slice list)
 {
 	if (list.n == 0)

@@ -29,6 +29,9 @@ bool text_pad(struct slice text, int64_t length, struct slice with, bool left, s
 void text_soundex(struct slice text, struct buf *b);
 void text_quote(struct slice text, struct buf *b);
 
+/* By their bytes, the shorter one filled up with blanks, as the _bin collations do: -1, 0, 1. */
+int text_compare(struct slice a, struct slice b);
+
 /* FIND_IN_SET: the place of `what` in a list with commas; 0: it is not there. */
 int64_t text_in_list(struct slice what, struct slice list);
 

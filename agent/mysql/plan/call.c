@@ -255,7 +255,8 @@ static uint32_t length_of(int base)
 	}
 }
 
-static struct typed result_of(const struct call *c, struct typed all, struct typed texts)
+static struct typed result_of(const struct emit *m, const struct call *c, struct typed all,
+			      struct typed texts)
 {
 	if (c->arguments == ALIKE)
 		return all;
@@ -270,8 +271,11 @@ static struct typed result_of(const struct call *c, struct typed all, struct typ
 		t.marked = false;
 		t.type.length = 8;
 	}
-	if (t.type.base == MY_VARCHAR)
-		collate_join(&t, texts);
+	if (t.type.base != MY_VARCHAR)
+		return t;
+	if (strncmp(c->name, "JSON_", strlen("JSON_")) != 0)
+		t.type.collation = collate_text(m).type.collation;
+	collate_join(&t, texts);
 	return t;
 }
 
@@ -391,8 +395,9 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		emit_printf(m, ",%u", (unsigned)session_number(m, "default_week_format"));
 	emit_put(m, ")");
 	collate_call(m, x, &places, texts);
-	struct typed result = result_of(c, all, texts);
+	struct typed result = result_of(m, c, all, texts);
 	call_length(x, &lengths, &result);
+	m->warns |= result.type.length == CALL_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
 	typed_unmix(m, from, &result);
 	return result;
 }

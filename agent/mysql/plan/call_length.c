@@ -4,20 +4,18 @@
 
 #include "common/mysql/number.h"
 
-#define LENGTH_MAX 16777216 /* where only the values will tell, as in MariaDB */
-
 /* The count that is the second argument. */
 static uint64_t second_count(const struct ast *call)
 {
 	const struct ast *n = call->first->next;
 
 	return n && n->kind == AST_INTEGER && n->text.n < 8 ? (uint64_t)number_read_int(n->text)
-							    : LENGTH_MAX;
+							    : CALL_LENGTH_MAX;
 }
 
 void call_length_add(struct call_lengths *l, struct typed t)
 {
-	uint32_t n = t.type.base == MY_UNKNOWN ? LENGTH_MAX : typed_length(t);
+	uint32_t n = t.type.base == MY_UNKNOWN ? CALL_LENGTH_MAX : typed_length(t);
 
 	if (l->n < sizeof l->of / sizeof l->of[0])
 		l->of[l->n] = n;
@@ -51,7 +49,7 @@ static uint64_t length_of(const struct ast *x, const struct call_lengths *l, uin
 	if (call_is(x, "MD5 SHA SHA1 UUID"))
 		return call_is(x, "MD5") ? 32 : call_is(x, "UUID") ? 36 : 40;
 	if (call_is(x, "REGEXP_REPLACE SPACE UNCOMPRESS"))
-		return LENGTH_MAX;
+		return CALL_LENGTH_MAX;
 	/* No other makes more than eight characters of one: HEX does. */
 	return 8 * l->sum > usual && !call_is(x, "SHA2 PASSWORD") ? 8 * l->sum : usual;
 }
@@ -61,5 +59,5 @@ void call_length(const struct ast *x, const struct call_lengths *l, struct typed
 	if (result->type.base != MY_VARCHAR && result->type.base != MY_VARBINARY)
 		return;
 	uint64_t n = length_of(x, l, result->type.length);
-	result->type.length = (uint32_t)(n < LENGTH_MAX ? n : LENGTH_MAX);
+	result->type.length = (uint32_t)(n < CALL_LENGTH_MAX ? n : CALL_LENGTH_MAX);
 }

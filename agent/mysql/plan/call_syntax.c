@@ -75,7 +75,7 @@ static struct typed trim(struct emit *m, const struct ast *x)
 		emit_shown(m, x->first->next);
 	}
 	emit_put(m, ")");
-	struct typed r = typed_of(MY_VARCHAR);
+	struct typed r = collate_text(m);
 	typed_joins(&r, t);
 	return r;
 }
@@ -99,7 +99,7 @@ static struct typed position(struct emit *m, const struct ast *x)
 
 static struct typed substring(struct emit *m, const struct ast *x)
 {
-	struct typed r = typed_of(MY_VARCHAR);
+	struct typed r = collate_text(m);
 
 	emit_put(m, "my_substring(");
 	typed_joins(&r, emit_shown(m, x->first));

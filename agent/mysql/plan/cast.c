@@ -50,7 +50,7 @@ static struct typed decimal(struct emit *m, size_t at, const struct ast *type)
 
 static struct typed characters(struct emit *m, size_t at, const struct ast *type, bool binary)
 {
-	struct typed t = typed_of(binary ? MY_VARBINARY : MY_VARCHAR);
+	struct typed t = binary ? typed_of(MY_VARBINARY) : collate_text(m);
 
 	emit_insert(m, at, binary ? "my_as_binary(" : "my_as_char(");
 	t.type.length = width(type, 0, 65535);

@@ -172,7 +172,7 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 	emit_put(m, ",");
 	call_put_value(m, format);
 	emit_put(m, ")");
-	return typed_of(MY_VARCHAR);
+	return collate_text(m);
 }
 
 /* UNIX_TIMESTAMP([x]) */

@@ -28,6 +28,16 @@ static struct slice connection_charset(const struct emit *m)
 	return slice_str("utf8mb4");
 }
 
+struct typed collate_text(const struct emit *m)
+{
+	struct typed t = typed_of(MY_VARCHAR);
+
+	/* A view has the same rows for every session. */
+	if (!m->plain && !m->views)
+		t.type.collation = m->c->session->variables->collation;
+	return t;
+}
+
 static bool is_same(struct slice charset, const char *other)
 {
 	return slice_eq(charset, slice_str(other));
@@ -171,6 +181,14 @@ const char *collate_of(struct typed a, struct typed b)
 	return folds(c) ? folding(c) : pads(c) ? " COLLATE RTRIM" : " COLLATE BINARY";
 }
 
+const char *collate_of_range(struct typed a, struct typed b)
+{
+	const char *name = collate_of(a, b);
+
+	/* RTRIM cuts blanks off, where MySQL fills up with them: a tab comes before ''. */
+	return strcmp(name, " COLLATE RTRIM") == 0 ? " COLLATE my_bin" : name;
+}
+
 void collate_join(struct typed *all, struct typed part)
 {
 	if (!typed_is_text(part))
@@ -246,7 +264,7 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 		emit_printf(m, "%s')", name);
 	r.type.length = t.type.length;
 	r.coercion = 2;
-	if (name)
+	if (c)
 		r.type.collation = c->id;
 	return r;
 }

@@ -183,9 +183,11 @@ static struct typed shared(struct emit *m, struct typed left, const struct ast *
 	for (const struct ast *x = list; x && emit_ok(m); x = x->next) {
 		bool number =
 			x->kind == AST_INTEGER || x->kind == AST_DECIMAL || x->kind == AST_FLOAT;
-		if (x->kind == AST_COLUMN) {
+		if (x->kind == AST_COLUMN || x->kind == AST_PARAM) {
 			size_t at = m->out->len;
 			struct typed t = operand_raw(m, x);
+			if (x->kind == AST_PARAM)
+				t = parameter_beside(m, at, x, t, left);
 			buf_cut(m->out, at);
 			number = my_type_number(t.type);
 			if (compare_holds_moments(t) && compare_holds_moments(all) &&

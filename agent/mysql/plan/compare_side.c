@@ -361,11 +361,13 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 		return typed_of(MY_BIGINT);
 	}
 	if ((x->kind == AST_TEXT || x->kind == AST_INTEGER) && emit_ok(m) && literal(m, x, with)) {
-		struct typed t = typed_of(x->kind == AST_TEXT ? MY_VARCHAR : MY_BIGINT);
+		struct typed t = x->kind == AST_TEXT ? collate_text(m) : typed_of(MY_BIGINT);
 		t.literal = t.plain = t.not_null = true;
 		return t;
 	}
 	struct typed t = operand_raw(m, x);
+	if (t.param && x->kind == AST_PARAM)
+		t = parameter_beside(m, at, x, t, with);
 	if (with.settled)
 		typed_settle(m, at, &t);
 	if (has_places(t, with))
@@ -374,14 +376,18 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 	return t;
 }
 
+static bool orders(const char *operation)
+{
+	return (strchr("<>", *operation) && strcmp(operation, "<>") != 0) ||
+	       strcmp(operation, "between") == 0;
+}
+
 /* Equal times have equal texts, so that an index serves for those. */
 static bool orders_times(struct typed a, struct typed b, const char *operation)
 {
 	bool a_time = a.type.base == MY_TIME, b_time = b.type.base == MY_TIME;
-	bool orders = (strchr("<>", *operation) && strcmp(operation, "<>") != 0) ||
-		      strcmp(operation, "between") == 0;
 
-	return orders && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
+	return orders(operation) && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
 	       (b_time || !my_type_moment(b.type));
 }
 
@@ -390,9 +396,12 @@ void compare_left(struct emit *m, size_t at, size_t end, struct typed left, stru
 {
 	bool converts = has_places(left, right) || conversion(m, left, right).before[0];
 
-	if (compare_way(left, right) == AS_TEXTS) {
+	if (compare_way(left, right) == AS_TEXTS ||
+	    (left.param && right.param && collate_folds(left, right))) {
 		collate_mix(m, left, right, operation);
-		emit_insert(m, end, collate_of(left, right));
+		emit_insert(m, end,
+			    orders(operation) && !m->plain ? collate_of_range(left, right)
+							   : collate_of(left, right));
 	}
 	if (orders_times(left, right, operation))
 		emit_insert(m, end, COLLATE_TIMES);

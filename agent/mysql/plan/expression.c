@@ -4,6 +4,7 @@
 #include "agent/mysql/plan/select.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
+#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -77,8 +78,9 @@ struct typed operand_negative(struct emit *m, const struct ast *x)
 
 static struct typed text(struct emit *m, const struct ast *x)
 {
-	struct typed t = typed_constant(MY_VARCHAR, x->text.n);
+	struct typed t = typed_constant(MY_VARCHAR, (size_t)text_length(x->text, false));
 
+	t.type.collation = collate_text(m).type.collation;
 	emit_text(m, x->text);
 	return t;
 }
@@ -120,8 +122,11 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 		emit_blob(m, value->text);
 		return typed_constant(MY_VARBINARY, value->text.n);
 	}
-	if (value->kind == AST_TEXT)
-		return text(m, value);
+	if (value->kind == AST_TEXT) {
+		struct typed t = text(m, value);
+		t.type.collation = COLLATION_UTF8MB4_BIN; /* its bytes are UTF-8's in any case */
+		return t;
+	}
 	size_t at = m->out->len;
 	struct typed t = operand_write(m, value), as = t;
 	if (slice_eq(x->text, slice_str("binary")))

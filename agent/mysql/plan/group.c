@@ -196,6 +196,8 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	struct typed t = typed_of(json ? MY_JSON : MY_MEDIUMTEXT);
 	unsigned keys = 0;
 
+	if (!json)
+		t.type.collation = collate_text(m).type.collation;
 	emit_put(m, json ? "my_group_concat('j" : "my_group_concat('");
 	size_t how = m->out->len;
 	emit_put(m, x->flags & AST_F_DISTINCT ? "d" : "");

@@ -80,6 +80,9 @@ struct typed assigned_write(struct emit *m, const struct ast *x);
 
 /* --- parameter.c --- */
 struct typed parameter_write(struct emit *m, const struct ast *x);
+/* What the parameter that was written from `at` on is in a comparison with `with`. */
+struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, struct typed t,
+			      struct typed with);
 
 /* --- variable.c --- */
 struct typed variable_write(struct emit *m, const struct ast *x);
@@ -183,10 +186,14 @@ struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
 
 /* --- collate.c --- */
 #define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
+/* What a text is that takes its collation from no other: a literal, DAYNAME(x). */
+struct typed collate_text(const struct emit *m);
 /* x COLLATE name */
 struct typed collate_write(struct emit *m, const struct ast *x);
 /* What SQLite has to be told for a comparison of two texts: " COLLATE my_ci", or "". */
 const char *collate_of(struct typed a, struct typed b);
+/* The same for <, > and BETWEEN. */
+const char *collate_of_range(struct typed a, struct typed b);
 bool collate_folds(struct typed a, struct typed b);
 /* MySQL's error 1267 if neither collation goes before the other. */
 void collate_mix(struct emit *m, struct typed a, struct typed b, const char *operation);
@@ -231,6 +238,7 @@ struct typed call_put_number(struct emit *m, const struct ast *x);
 struct typed call_put_json(struct emit *m, const struct ast *x);
 
 /* --- call_length.c --- */
+#define CALL_LENGTH_MAX 16777216 /* where only the values will tell, as in MariaDB */
 /* Of a call's arguments, as texts. Begins as {0}. */
 struct call_lengths {
 	uint32_t of[4], n;

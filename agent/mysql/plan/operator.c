@@ -221,7 +221,7 @@ static struct typed shifted(struct emit *m, const struct ast *x)
 
 static struct typed joined(struct emit *m, const struct ast *x)
 {
-	struct typed all = typed_of(MY_VARCHAR);
+	struct typed all = collate_text(m);
 
 	all.not_null = true;
 	emit_put(m, "my_concat(");

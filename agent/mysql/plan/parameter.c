@@ -2,7 +2,8 @@
  *
  * A plan mostly serves values of any type. In what a query returns, the type that the client has
  * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
- * a query is planned for each execution. */
+ * a query is planned for each execution, and so is one that compares a text with a parameter that
+ * is none. */
 #include "agent/mysql/params.h"
 #include "agent/mysql/plan/operand.h"
 #include "common/mysql/decimal.h"
@@ -83,5 +84,27 @@ struct typed parameter_write(struct emit *m, const struct ast *x)
 			return t;
 	}
 	t.param = t.plain = true;
+	t.type.collation = collate_text(m).type.collation;
+	return t;
+}
+
+struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, struct typed t,
+			      struct typed with)
+{
+	const struct dialect_context *s = m->c->session;
+
+	/* SQLite's tables hold values as they were sent. */
+	if (!typed_is_text(with) || (with.column && with.column->flags & MY_FREE))
+		return t;
+	m->d->text_params |= dialect_param_bit(x->number);
+	if (x->number >= s->params_n || params_is_text(&s->params[x->number]))
+		return t;
+	const struct param *p = &s->params[x->number];
+	m->d->fleeting = true;
+	if (p->value.type != VALUE_BLOB)
+		return typed_of(p->value.type == VALUE_INT ? MY_BIGINT : MY_DOUBLE);
+	if ((p->type & 0xff) == TYPE_LONGLONG && as_sent(m, at, p, &t))
+		return t;
+	emit_wrap(m, at, "CAST(", " AS TEXT)"); /* it has a NUL */
 	return t;
 }

@@ -46,7 +46,7 @@ static bool plain_like(struct emit *m, const struct ast *x)
 	if (x->first->kind != AST_COLUMN || x->first->next->kind != AST_TEXT ||
 	    x->first->next->next || m->modes & PARSE_NO_BACKSLASH_ESCAPES)
 		return false;
-	struct typed t = operand_raw(m, x->first), with = typed_of(MY_VARCHAR);
+	struct typed t = operand_raw(m, x->first), with = collate_text(m);
 	if (!t.plain || !typed_is_text(t) || collate_folds(t, with)) {
 		buf_cut(m->out, at);
 		return false;

@@ -415,7 +415,11 @@ static void write_rest(struct select *s)
 	}
 	if (s->wish->rolled || sort_has_ties(s))
 		return;
-	sort_order(s, sort_wanted(s->x));
+	const struct ast *order = sort_wanted(s->x);
+	/* The groups are sorted afterwards, so that the key's index still makes them. */
+	if (!order && s->by_texts && (s->x == s->m->statement || ast_find(s->x, AST_LIMIT)))
+		order = ast_find(s->x, AST_GROUP);
+	sort_order(s, order);
 	if (!first_ends_order(s->m, &s->first) && !s->wish->unlimited)
 		sort_limit(s->m, ast_find(s->x, AST_LIMIT));
 }

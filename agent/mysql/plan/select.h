@@ -40,7 +40,8 @@ struct select {
 	struct typed *values;
 	struct dialect_column *columns;
 	uint32_t n, room;
-	bool apart; /* ORDER BY stands in a query without the items */
+	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
+	bool apart;    /* ORDER BY stands in a query without the items */
 	struct first first;
 };
 

@@ -33,13 +33,15 @@ static bool item(struct select *s, const struct ast *x, uint32_t *ret_at)
 	return *ret_at < s->n;
 }
 
+static bool sorts_as_number(struct my_type t)
+{
+	return t.base == MY_ENUM || t.base == MY_SET || t.base == MY_TIME;
+}
+
 /* What is sorted by another value than it shows. */
 static bool sorts_apart(const struct select *s, uint32_t i)
 {
-	struct my_type t = s->items[i].type;
-
-	return t.base == MY_ENUM || t.base == MY_SET || t.base == MY_TIME ||
-	       (s->values && typed_is_long(s->values[i]));
+	return sorts_as_number(s->items[i].type) || (s->values && typed_is_long(s->values[i]));
 }
 
 static void by(struct select *s, const struct ast *x, const char *clause, bool order)
@@ -57,6 +59,7 @@ static void by(struct select *s, const struct ast *x, const char *clause, bool o
 			emit_sorted(m, s->items[i].x);
 			return;
 		}
+		s->by_texts |= sorts_apart(s, i);
 		emit_printf(m, "%u", i + 1);
 		struct typed t = s->values
 					 ? s->values[i]
@@ -67,6 +70,7 @@ static void by(struct select *s, const struct ast *x, const char *clause, bool o
 		emit_sorted(m, x);
 	} else {
 		struct typed t = emit_value(m, x);
+		s->by_texts |= sorts_as_number(t.type) || typed_is_long(t);
 		if (typed_is_text(t))
 			emit_put(m, collate_order(t));
 	}

@@ -66,5 +66,11 @@ struct typed variable_write(struct emit *m, const struct ast *x)
 		emit_blob(m, v.s);
 	}
 	t.coercion = x->kind == AST_SYSTEM ? 3 : 2;
+	/* Which collation its value had is not kept, so a column's goes first. */
+	uint16_t collation = collate_text(m).type.collation;
+	if (own && typed_is_text(t) && collation != t.type.collation) {
+		t.type.collation = collation;
+		t.coercion = 3;
+	}
 	return t;
 }

@@ -40,7 +40,7 @@ int functions_register_time(sqlite3 *db, struct err *e);
 int functions_register_schema(sqlite3 *db, struct err *e);
 
 /* The `my_` functions, and the collations my_ci, my_unicode_ci and my_swedish_ci, which ignore case
- * and accents (common/mysql/letters.h). */
+ * and accents (common/mysql/letters.h), and my_bin (text_compare). */
 int functions_register_my(sqlite3 *db, struct err *e);
 int functions_register_number(sqlite3 *db, struct err *e);
 int functions_register_cast(sqlite3 *db, struct err *e);

@@ -1,6 +1,7 @@
 /* Functions of texts, by MySQL's rules: functions.h, common/mysql/text.h. */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "agent/store/sqlite/warned.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/text.h"
@@ -240,6 +241,12 @@ static void insert(sqlite3_context *c, int n, sqlite3_value **values)
 	finish(c, n, values, &b);
 }
 
+static void warn_too_long(const char *function)
+{
+	warned_add(1301, "Result of %s() was larger than max_allowed_packet (%d) - truncated",
+		   function, PACKET_BYTES);
+}
+
 /* my_repeat(text, n), my_space(n) */
 static void repeat(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -250,8 +257,10 @@ static void repeat(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	int64_t times = argument_int(values[n - 1]);
 	struct slice text = n > 1 ? argument_text(values[0], room) : slice_str(" ");
-	if (text.n > 0 && times > (int64_t)(PACKET_BYTES / text.n))
+	if (text.n > 0 && times > (int64_t)(PACKET_BYTES / text.n)) {
+		warn_too_long(n > 1 ? "repeat" : "space");
 		return;
+	}
 	result_init(c, &b);
 	for (; times > 0 && text.n > 0 && buf_ok(&b); times--)
 		buf_append(&b, text.p, text.n);
@@ -268,6 +277,8 @@ static void pad(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values))
 		return;
 	int64_t wanted = argument_int(values[1]);
+	if (wanted > PACKET_BYTES)
+		warn_too_long(left ? "lpad" : "rpad");
 	if (wanted < 0 || wanted > PACKET_BYTES)
 		return;
 	result_init(c, &b);
@@ -351,12 +362,8 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (argument_any_null(n, values))
 		return;
-	struct slice a = text_trim(argument_text(values[0], room), slice_str(" "), false, true);
-	struct slice b = text_trim(argument_text(values[1], other), slice_str(" "), false, true);
-	size_t least = a.n < b.n ? a.n : b.n;
-	int order = least ? memcmp(a.p, b.p, least) : 0;
-	order = order ? order : (a.n > b.n) - (a.n < b.n);
-	sqlite3_result_int(c, (order > 0) - (order < 0));
+	sqlite3_result_int(
+		c, text_compare(argument_text(values[0], room), argument_text(values[1], other)));
 }
 
 static const struct function_row rows[] = {
