@@ -76,6 +76,9 @@ enum dialect_kind {
 	DIALECT_DATABASE, /* CREATE, DROP or list databases; runs in none */
 };
 
+#define DIALECT_LENGTH_MAX \
+	16777216 /* of a text of which only the values will tell, as in MariaDB */
+
 /* A result's column as the planner (plan/plan.h) describes it to the client. */
 struct dialect_column {
 	struct slice name;     /* the alias, if it has one */
@@ -158,9 +161,10 @@ struct dialect {
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
 	bool fleeting;
-	uint64_t text_params; /* those that it takes for texts, by dialect_param_bit */
-	uint64_t schema;      /* the entry whose definitions it was planned with; 0: none */
-	struct buf sql;	      /* the translated statements, one after another */
+	/* Those that it takes for texts, and for numbers, by dialect_param_bit. */
+	uint64_t text_params, number_params;
+	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
+	struct buf sql;	 /* the translated statements, one after another */
 	size_t ends[DIALECT_STATEMENTS_MAX];
 	unsigned statements_n;
 	uint32_t params_n;

@@ -129,9 +129,16 @@ static void decode(struct rd *r, struct param *p)
 	}
 }
 
-bool params_is_text(const struct param *p)
+bool params_suits_text(const struct param *p)
 {
-	return p->value.type == VALUE_TEXT || p->value.type == VALUE_NULL;
+	return p->value.type == VALUE_NULL ||
+	       (p->value.type == VALUE_TEXT && (p->type & 0xff) != TYPE_NEWDECIMAL);
+}
+
+bool params_suits_number(const struct param *p)
+{
+	return p->value.type != VALUE_TEXT ||
+	       (p->value.s.n > 0 && number_length(p->value.s) == p->value.s.n);
 }
 
 bool params_decode(struct rd *r, struct param *params, uint32_t n)

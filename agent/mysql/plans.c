@@ -61,8 +61,11 @@ static bool is_good(const struct plan *p, struct slice sql, const struct plan_co
 	if (!slice_eq(p->text, sql) || strcmp(p->database, s->database) != 0 ||
 	    !slice_eq(p->settings, buf_slice(&s->variables->settings)))
 		return false;
-	for (uint32_t i = 0; i < s->params_n && p->d.text_params; i++)
-		if (p->d.text_params & dialect_param_bit(i) && !params_is_text(&s->params[i]))
+	for (uint32_t i = 0; i < s->params_n; i++)
+		if ((p->d.text_params & dialect_param_bit(i) &&
+		     !params_suits_text(&s->params[i])) ||
+		    (p->d.number_params & dialect_param_bit(i) &&
+		     !params_suits_number(&s->params[i])))
 			return false;
 	if (!o->database[0])
 		return true;

@@ -4,7 +4,7 @@
  * A plan is used again only where planning would give the same:
  *   - the text, the session's database and all its settings are the same, byte by byte;
  *   - the definitions that it was resolved with are still the newest ones known (catalogs.h);
- *   - nothing in it is `fleeting` (dialect.h), and its `text_params` are texts again;
+ *   - nothing in it is `fleeting` (dialect.h), and the parameters are what it took them for;
  *   - the session has no temporary tables, which its names could mean, and has locked none.
  * A plan owns what it tells, and a copy of it is given out.
  *

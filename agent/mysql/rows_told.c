@@ -145,6 +145,8 @@ static uint32_t length_of(struct my_type t)
 
 	if (t.base == MY_GEOMETRY)
 		return types[t.base].length;
+	if (!t.length && (t.base == MY_VARCHAR || t.base == MY_VARBINARY))
+		return 0;
 	if (t.base == MY_DECIMAL)
 		return length + fraction + !t.is_unsigned;
 	if (my_type_moment(t))
@@ -198,6 +200,18 @@ static uint16_t column_flags(const struct dialect_column *c)
 							    : 0));
 }
 
+/* A text that is calculated has the type of the least column that would hold it. Where its length
+ * is left to its values, as a parameter's, these are short, mostly. */
+static enum packet_type type_by_length(const struct dialect_column *c, enum packet_type type)
+{
+	uint32_t bytes = length_of(c->type);
+
+	if (c->original.n || type != TYPE_VAR_STRING || bytes <= UINT16_MAX ||
+	    c->type.length == DIALECT_LENGTH_MAX)
+		return type;
+	return bytes < 1u << 24 ? TYPE_MEDIUM_BLOB : TYPE_LONG_BLOB;
+}
+
 /* A column of which nothing is known but its values. */
 static void describe_guessed(const struct rows_column *c, struct packet_column *p)
 {
@@ -238,6 +252,7 @@ void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_c
 	}
 	if (told && c->sure) {
 		p.length = length_of(told->type);
+		p.type = type_by_length(told, c->type);
 		p.flags = column_flags(told);
 		if (c->is_unsigned && c->type == TYPE_LONGLONG)
 			p.flags |= COLUMN_UNSIGNED;

@@ -361,3 +361,68 @@ bool moment_scan(struct slice text, struct slice format, struct moment *ret)
 	*ret = s.m;
 	return true;
 }
+
+/* --- TO_CHAR --- */
+
+/* Writes the element that the format begins with, and returns its length; 0: it is none. */
+static size_t put_element(const struct moment *m, struct slice format, struct buf *b)
+{
+	const char *month = m->month ? moment_month_name(m->month) : "00";
+	const char *day = m->date ? moment_weekday_name(moment_weekday(m)) : "00";
+	bool late = m->hour >= 12;
+	/* Each stands before those that it begins with. */
+	const struct {
+		const char *names[2], *text;
+		int number, width;
+	} elements[] = {
+		{{"YYYY", "RRRR"}, NULL, m->year, 4},
+		{{"YYY"}, NULL, m->year % 1000, 3},
+		{{"YY", "RR"}, NULL, m->year % 100, 2},
+		{{"Y"}, NULL, m->year % 10, 1},
+		{{"MM"}, NULL, m->month, 2},
+		{{"MONTH"}, month, 0, m->month ? 9 : 2},
+		{{"MON"}, month, 0, m->month ? 3 : 2},
+		{{"DD"}, NULL, m->day, 2},
+		{{"DAY"}, day, 0, m->date ? 9 : 2},
+		{{"DY"}, day, 0, m->date ? 3 : 2},
+		{{"HH24"}, NULL, m->hour, 2},
+		{{"HH12", "HH"}, NULL, (m->hour + 11) % 12 + 1, 2},
+		{{"MI"}, NULL, m->minute, 2},
+		{{"SS"}, NULL, m->second, 2},
+		{{"AM", "PM"}, late ? "PM" : "AM", 0, 2},
+		{{"A.M.", "P.M."}, late ? "P.M." : "A.M.", 0, 4},
+		{{"AD", "BC"}, m->year ? "AD" : "BC", 0, 2},
+		{{"A.D.", "B.C."}, m->year ? "A.D." : "B.C.", 0, 4},
+	};
+
+	for (size_t i = 0; i < 2 * (sizeof elements / sizeof elements[0]); i++) {
+		const char *name = elements[i / 2].names[i % 2], *text = elements[i / 2].text;
+		int width = elements[i / 2].width;
+		size_t n = name ? strlen(name) : 0;
+		if (!n || n > format.n || strncasecmp((const char *)format.p, name, n) != 0)
+			continue;
+		if (text)
+			buf_printf(b, "%-*.*s", width, width, text);
+		else
+			buf_printf(b, "%0*d", width, elements[i / 2].number);
+		return n;
+	}
+	return 0;
+}
+
+size_t moment_format_oracle(const struct moment *m, struct slice format, struct buf *b)
+{
+	bool quoted = false;
+
+	for (size_t at = 0, n; at < format.n; at += n) {
+		uint8_t c = format.p[at];
+		n = 1;
+		if (c == '"')
+			quoted = !quoted;
+		else if (quoted || (c < 0x80 && !isalnum(c)))
+			buf_append(b, &c, c != '|' || quoted); /* a bar only separates elements */
+		else if (!(n = put_element(m, slice_of(format.p + at, format.n - at), b)))
+			return at;
+	}
+	return format.n;
+}

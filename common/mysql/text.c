@@ -4,6 +4,7 @@
 #include "common/utf8.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 #define LIKE_STEPS_MAX 1000000000ull /* some seconds */
@@ -232,6 +233,28 @@ void text_quote(struct slice text, struct buf *b)
 			buf_append(b, &c, 1);
 	}
 	buf_append(b, "'", 1);
+}
+
+void text_natural_key(struct slice text, struct buf *b)
+{
+	for (size_t at = 0, end; at < text.n; at = end) {
+		for (end = at; end < text.n && text.p[end] >= '0' && text.p[end] <= '9';)
+			end++;
+		if (end == at) {
+			buf_append(b, text.p + end++, 1);
+			continue;
+		}
+		while (at + 1 < end && text.p[at] == '0')
+			at++;
+		/* A 9 stands for nine digits more; behind three of them, the length has a length.
+		 */
+		size_t more = end - at - 1;
+		if (more < 27)
+			buf_printf(b, "%.*s%zu", (int)(more / 9), "99", more % 9);
+		else
+			buf_printf(b, "9990%d%zu", snprintf(NULL, 0, "%zu", more) - 1, more);
+		buf_append(b, text.p + at, end - at);
+	}
 }
 
 int text_compare(struct slice a, struct slice b)

@@ -28,6 +28,8 @@ void text_reverse(struct slice text, bool bytes, struct buf *b);
 bool text_pad(struct slice text, int64_t length, struct slice with, bool left, struct buf *b);
 void text_soundex(struct slice text, struct buf *b);
 void text_quote(struct slice text, struct buf *b);
+/* NATURAL_SORT_KEY: each number gets its length in front, so that a9 comes before a10. */
+void text_natural_key(struct slice text, struct buf *b);
 
 /* By their bytes, the shorter one filled up with blanks, as the _bin collations do: -1, 0, 1. */
 int text_compare(struct slice a, struct slice b);

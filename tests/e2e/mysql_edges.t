@@ -32,5 +32,17 @@ like "$(client $((base + 3)) -e 'BEGIN NOT ATOMIC END' 2>&1)" 'ERROR 1235' \
 	'a block outside of a procedure begins no transaction'
 is "$(client $((base + 3)) -B -e "SELECT GET_LOCK('a', 0), IS_USED_LOCK('b')" | head -n 1)" \
 	"GET_LOCK('a', 0)	IS_USED_LOCK('b')" 'the columns of lock functions are named after the calls'
+like "$(client $((base + 3)) -e 'SELECT PERCENTILE_CONT(0.5) OVER ()' 2>&1)" 'ERROR 1064' \
+	'a percentile needs WITHIN GROUP'
+
+# MariaDB lacks these.
+mysql8() { client $((base + 3)) -N -B main -e "$1" 2>&1; }
+uuid=6ccd780c-baba-1026-9564-5b8c656024db
+is "$(mysql8 "SELECT HEX(UUID_TO_BIN('$uuid', 1)), BIN_TO_UUID(UUID_TO_BIN('{$uuid}', 1), 1),
+	IS_UUID('${uuid//-/}'), IS_UUID('${uuid}0')")" \
+	"1026BABA6CCD780C95645B8C656024DB	$uuid	1	0" "UUIDs have MySQL 8's bytes"
+like "$(mysql8 "SELECT UUID_TO_BIN('x')")" 'ERROR 1411' 'a text that is no UUID has none'
+is "$(mysql8 'SELECT GROUPING(p.i), GROUPING(g, i), COUNT(*) FROM p WHERE g = 2 GROUP BY g, i WITH ROLLUP' |
+	tr '\t\n' ' ,')" '0 0 1,1 1 1,1 3 1,' 'GROUPING tells the NULL of a sum from that of a row'
 
 finish

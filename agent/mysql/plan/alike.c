@@ -42,6 +42,8 @@ static void convert(struct emit *m, size_t at, struct typed t, struct typed all)
 {
 	const char *function = conversion(t, all);
 
+	if (typed_is_double(all) && (t.hex || t.type.base == MY_ENUM || t.type.base == MY_SET))
+		typed_as_number(m, at, &t);
 	if (shows(t, all)) {
 		typed_as_text(m, at, &t);
 		if (!my_type_binary(t.type))

@@ -2,7 +2,9 @@
  *
  * Our functions see SQLite's values, in which an ENUM and a TIME are texts like any other. What
  * only the type tells is settled here. */
+#include "agent/mysql/params.h"
 #include "agent/mysql/plan/operand.h"
+#include "common/mysql/number.h"
 
 #include <string.h>
 
@@ -29,6 +31,31 @@ struct typed argument_amount(struct emit *m, const struct ast *x)
 	return t;
 }
 
+bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
+{
+	const struct dialect_context *s = m->c->session;
+	struct value v = value_null();
+	const struct variable *own;
+
+	if (x->kind == AST_OP && x->word == S_MINUS && !x->first->next &&
+	    x->first->kind == AST_INTEGER) {
+		*ret = -number_read_int(x->first->text);
+		return true;
+	}
+	m->d->fleeting |= x->kind == AST_PARAM || x->kind == AST_VARIABLE;
+	if (x->kind == AST_INTEGER || x->kind == AST_TEXT)
+		v = value_text(x->text);
+	else if (x->kind == AST_PARAM && x->number < s->params_n)
+		v = s->params[x->number].value;
+	else if (x->kind == AST_VARIABLE && !m->assigned_n &&
+		 (own = variables_own(s->variables, x->text)) && own->type == VALUE_INT)
+		v = value_text(buf_slice(&own->text));
+	if (v.type != VALUE_INT && v.type != VALUE_TEXT)
+		return false;
+	*ret = v.type == VALUE_INT ? v.i : number_read_int(v.s);
+	return true;
+}
+
 struct typed argument_moment(struct emit *m, const struct ast *x)
 {
 	size_t at = m->out->len;
@@ -53,7 +80,7 @@ bool argument_counts(const struct ast *call, unsigned place)
 		unsigned places; /* a bit for each */
 	} counts[] = {
 		{"ELT MAKE_SET EXPORT_SET SPACE FROM_DAYS", 1},
-		{"LEFT RIGHT REPEAT LPAD RPAD WEEK YEARWEEK ADD_MONTHS", 2},
+		{"LEFT RIGHT REPEAT LPAD RPAD WEEK YEARWEEK", 2},
 		{"MAKEDATE PERIOD_ADD PERIOD_DIFF", 1 | 2},
 		{"LOCATE SUBSTRING_INDEX", 4},
 		{"INSERT CONV", 2 | 4},

@@ -23,6 +23,7 @@ struct call {
 
 #define TRUTH -1
 #define UNSIGNED -2
+#define UNSIGNED_INT -3
 
 static const struct call calls[] = {
 	{"SIGN", "my_sign", MY_INT, AS_NUMBER, 1, 1},
@@ -50,7 +51,8 @@ static const struct call calls[] = {
 	{"OCT", "my_oct", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"HEX", "my_hex", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"UNHEX", "my_unhex", MY_VARBINARY, AS_THEY_ARE, 1, 1},
-	{"CRC32", "my_crc32", MY_BIGINT, AS_TEXT, 1, 2},
+	{"CRC32", "my_crc32", UNSIGNED_INT, AS_TEXT, 1, 2},
+	{"CRC32C", "my_crc32c", UNSIGNED_INT, AS_TEXT, 1, 2},
 	{"BIT_COUNT", "my_bit_count", MY_INT, AS_NUMBER, 1, 1},
 	{"UUID", "uuid", MY_VARCHAR, AS_THEY_ARE, 0, 0},
 	{"UUID_SHORT", "uuid_short", UNSIGNED, AS_THEY_ARE, 0, 0},
@@ -62,7 +64,7 @@ static const struct call calls[] = {
 	{"LENGTH", "my_length", MY_INT, AS_TEXT, 1, 1},
 	{"LENGTHB", "my_length", MY_INT, AS_TEXT, 1, 1},
 	{"OCTET_LENGTH", "my_length", MY_INT, AS_TEXT, 1, 1},
-	{"BIT_LENGTH", "my_bit_length", MY_INT, AS_TEXT, 1, 1},
+	{"BIT_LENGTH", "my_bit_length", MY_BIGINT, AS_TEXT, 1, 1},
 	{"CHAR_LENGTH", "my_char_length", MY_INT, AS_TEXT, 1, 1},
 	{"CHARACTER_LENGTH", "my_char_length", MY_INT, AS_TEXT, 1, 1},
 	{"LEFT", "my_left", MY_VARCHAR, AS_TEXT, 2, 2},
@@ -102,6 +104,8 @@ static const struct call calls[] = {
 	{"SHA1", "my_sha1", MY_VARCHAR, AS_TEXT, 1, 1},
 	{"SHA2", "my_sha2", MY_VARCHAR, AS_TEXT, 2, 2},
 	{"PASSWORD", "my_password", MY_VARCHAR, AS_TEXT, 1, 1},
+	{"OLD_PASSWORD", "my_old_password", MY_VARCHAR, AS_TEXT, 1, 1},
+	{"NATURAL_SORT_KEY", "my_natural_sort_key", MY_VARCHAR, AS_TEXT, 1, 1},
 	{"AES_ENCRYPT", "my_aes_encrypt", MY_VARBINARY, AS_TEXT, 2, 4},
 	{"AES_DECRYPT", "my_aes_decrypt", MY_VARBINARY, AS_TEXT, 2, 4},
 	{"COMPRESS", "my_compress", MY_VARBINARY, AS_TEXT, 1, 1},
@@ -110,7 +114,7 @@ static const struct call calls[] = {
 	{"TO_BASE64", "my_to_base64", MY_VARCHAR, AS_TEXT, 1, 1},
 	{"FROM_BASE64", "my_from_base64", MY_VARBINARY, AS_TEXT, 1, 1},
 	{"RANDOM_BYTES", "my_random_bytes", MY_VARBINARY, AS_THEY_ARE, 1, 1},
-	{"INET_ATON", "my_inet_aton", MY_BIGINT, AS_TEXT, 1, 1},
+	{"INET_ATON", "my_inet_aton", UNSIGNED, AS_TEXT, 1, 1},
 	{"INET_NTOA", "my_inet_ntoa", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"INET6_ATON", "my_inet6_aton", MY_VARBINARY, AS_TEXT, 1, 1},
 	{"INET6_NTOA", "my_inet6_ntoa", MY_VARCHAR, AS_THEY_ARE, 1, 1},
@@ -155,7 +159,6 @@ static const struct call calls[] = {
 	{"TIMEDIFF", "my_timediff", MY_TIME, AS_THEY_ARE, 2, 2},
 	{"ADDTIME", "my_addtime", MY_DATETIME, AS_THEY_ARE, 2, 2},
 	{"SUBTIME", "my_subtime", MY_DATETIME, AS_THEY_ARE, 2, 2},
-	{"ADD_MONTHS", "my_add_months", MY_VARCHAR, AS_THEY_ARE, 2, 2},
 	{"CONVERT_TZ", "my_convert_tz", MY_DATETIME, AS_THEY_ARE, 3, 3},
 	{"JSON_ARRAY", "my_json_array", MY_JSON, AS_JSON, 0, -1},
 	{"JSON_OBJECT", "my_json_object", MY_JSON, AS_JSON, 0, -1},
@@ -193,6 +196,13 @@ static const struct call calls[] = {
 	{"BIT_AND", "my_bit_and_all", UNSIGNED, AS_NUMBER, 1, 1},
 	{"BIT_OR", "my_bit_or_all", UNSIGNED, AS_NUMBER, 1, 1},
 	{"BIT_XOR", "my_bit_xor_all", UNSIGNED, AS_NUMBER, 1, 1},
+};
+
+/* MySQL 8's. Users of MariaDB have stored functions of these names, which go first. */
+static const struct call newer_calls[] = {
+	{"UUID_TO_BIN", "my_uuid_to_bin", MY_VARBINARY, AS_TEXT, 1, 2},
+	{"BIN_TO_UUID", "my_bin_to_uuid", MY_VARCHAR, AS_TEXT, 1, 2},
+	{"IS_UUID", "my_is_uuid", TRUTH, AS_TEXT, 1, 1},
 };
 
 struct typed call_put_value(struct emit *m, const struct ast *x)
@@ -262,9 +272,11 @@ static struct typed result_of(const struct emit *m, const struct call *c, struct
 		return all;
 	if (c->base == TRUTH)
 		return typed_truth();
-	struct typed t = typed_of(c->base == UNSIGNED ? MY_BIGINT : (enum my_base)c->base);
-	t.type.is_unsigned = c->base == UNSIGNED;
-	t.type.length = length_of(c->base);
+	struct typed t = typed_of(c->base == UNSIGNED	    ? MY_BIGINT
+				  : c->base == UNSIGNED_INT ? MY_INT
+							    : (enum my_base)c->base);
+	t.type.is_unsigned = c->base == UNSIGNED || c->base == UNSIGNED_INT;
+	t.type.length = length_of(t.type.base);
 	t.marked = c->base == MY_DOUBLE;
 	if (c->most == 0 && t.marked) {
 		t.type.scale = 6; /* PI() */
@@ -331,7 +343,7 @@ bool call_of_sqlite(struct emit *m, const struct ast *x)
 /* What depends on a text's bytes, not on its letters. */
 static const char of_bytes[] =
 	"LENGTH LENGTHB OCTET_LENGTH BIT_LENGTH HEX ASCII ORD MD5 SHA SHA1 SHA2 "
-	"CRC32 TO_BASE64 AES_ENCRYPT COMPRESS";
+	"CRC32 CRC32C TO_BASE64 AES_ENCRYPT COMPRESS";
 
 static const char of_dates[] =
 	"DATE YEAR QUARTER MONTH DAY DAYOFMONTH DAYOFYEAR DAYOFWEEK WEEKDAY WEEKOFYEAR WEEK "
@@ -396,8 +408,9 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	emit_put(m, ")");
 	collate_call(m, x, &places, texts);
 	struct typed result = result_of(m, c, all, texts);
-	call_length(x, &lengths, &result);
-	m->warns |= result.type.length == CALL_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
+	call_length(m, from, x, &lengths, &result);
+	m->warns |=
+		result.type.length == DIALECT_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
 	typed_unmix(m, from, &result);
 	return result;
 }
@@ -440,7 +453,12 @@ struct typed call_write(struct emit *m, const struct ast *x)
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))
 			return by_table(m, x, &calls[i]);
-	if (!call_of_sqlite(m, x) && !function_write(m, x, &t) && !call_lacks(m, x))
+	if (call_of_sqlite(m, x) || function_write(m, x, &t))
+		return t;
+	for (size_t i = 0; i < sizeof newer_calls / sizeof newer_calls[0]; i++)
+		if (call_is(x, newer_calls[i].name))
+			return by_table(m, x, &newer_calls[i]);
+	if (!call_lacks(m, x))
 		emit_uncovered(m); /* a group's, or one that is nobody's */
 	return t;
 }

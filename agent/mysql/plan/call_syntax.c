@@ -19,13 +19,14 @@ static void rest(struct emit *m, const struct ast *a, const struct ast *end)
 	emit_put(m, ")");
 }
 
-/* DATE_ADD(x, INTERVAL 1 DAY), ADDDATE(x, 1) */
+/* DATE_ADD(x, INTERVAL 1 DAY), ADDDATE(x, 1), ADD_MONTHS(x, 1) */
 static struct typed date_add(struct emit *m, const struct ast *x)
 {
 	const struct ast *by = x->first->next;
 	bool interval = by->kind == AST_INTERVAL;
+	unsigned unit = call_is(x, "ADD_MONTHS") ? W_MONTH : W_DAY;
 
-	return times_shift(m, x->first, interval ? by->first : by, interval ? by->word : W_DAY,
+	return times_shift(m, x->first, interval ? by->first : by, interval ? by->word : unit,
 			   call_is(x, "DATE_SUB SUBDATE"));
 }
 
@@ -52,7 +53,11 @@ static struct typed extract(struct emit *m, const struct ast *x)
 	emit_printf(m, "my_extract('%s',", word_text(x->first->word));
 	argument_moment(m, x->first->next);
 	emit_put(m, ")");
-	return typed_of(MY_BIGINT);
+	unsigned unit = x->first->word;
+	return typed_of(unit == W_DAY_MICROSECOND || unit == W_HOUR_MICROSECOND ||
+					unit == W_MINUTE_MICROSECOND
+				? MY_BIGINT
+				: MY_INT);
 }
 
 static struct typed get_format(struct emit *m, const struct ast *x)
@@ -63,9 +68,23 @@ static struct typed get_format(struct emit *m, const struct ast *x)
 	return typed_of(MY_VARCHAR);
 }
 
+/* What the call from `at` on returns, which is a part of `whole`. */
+static struct typed part_of(struct emit *m, size_t at, const struct ast *x, struct typed whole)
+{
+	struct typed t = collate_text(m);
+	struct call_lengths lengths = {.n = 0};
+
+	collate_join(&t, whole);
+	call_length_add(&lengths, whole);
+	call_length(m, at, x, &lengths, &t);
+	return t;
+}
+
 /* TRIM(x, [what]) */
 static struct typed trim(struct emit *m, const struct ast *x)
 {
+	size_t at = m->out->len;
+
 	emit_put(m, x->word == W_LEADING    ? "my_ltrim("
 		    : x->word == W_TRAILING ? "my_rtrim("
 					    : "my_trim(");
@@ -75,9 +94,7 @@ static struct typed trim(struct emit *m, const struct ast *x)
 		emit_shown(m, x->first->next);
 	}
 	emit_put(m, ")");
-	struct typed r = collate_text(m);
-	typed_joins(&r, t);
-	return r;
+	return part_of(m, at, x, t);
 }
 
 static struct typed position(struct emit *m, const struct ast *x)
@@ -94,17 +111,19 @@ static struct typed position(struct emit *m, const struct ast *x)
 	places.end[1] = m->out->len;
 	emit_put(m, ")");
 	collate_call(m, x, &places, texts);
-	return typed_of(MY_BIGINT);
+	return typed_of(MY_INT);
 }
 
 static struct typed substring(struct emit *m, const struct ast *x)
 {
-	struct typed r = collate_text(m);
+	size_t at = m->out->len;
 
 	emit_put(m, "my_substring(");
-	typed_joins(&r, emit_shown(m, x->first));
+	struct typed t = emit_shown(m, x->first);
+	if (t.type.collation == COLLATION_BINARY)
+		collate_bytes(m, at + strlen("my_substring("), &t);
 	rest(m, x->first->next, NULL);
-	return r;
+	return part_of(m, at, x, t);
 }
 
 /* CHAR(77, 121 USING utf8mb4) */
@@ -121,6 +140,8 @@ static struct typed chars(struct emit *m, const struct ast *x)
 	}
 	emit_put(m, ")");
 	struct typed bytes = typed_of(MY_VARBINARY);
+	if (!using && call_is(x, "CHR"))
+		return collate_convert(m, begin, bytes, slice_str("utf8mb4"));
 	return using ? collate_convert(m, begin, bytes, using->text) : bytes;
 }
 
@@ -136,18 +157,6 @@ static struct typed convert(struct emit *m, const struct ast *x)
 
 /* --- numbers --- */
 
-/* The digits that a literal asks for; false: it is none. */
-static bool literal_digits(const struct ast *x, int64_t *ret)
-{
-	bool minus = x && x->kind == AST_OP && x->word == S_MINUS && !x->first->next;
-	const struct ast *number = minus ? x->first : x;
-
-	if (number && number->kind != AST_INTEGER)
-		return false;
-	*ret = !number ? 0 : minus ? -number_read_int(number->text) : number_read_int(number->text);
-	return true;
-}
-
 /* Rounded, it is still a time. */
 static bool has_clock(struct typed t)
 {
@@ -161,7 +170,7 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 
 	size_t at = m->out->len;
 	struct typed t = operand_write(m, x->first);
-	bool known = literal_digits(x->first->next, &digits);
+	bool known = !x->first->next || argument_known(m, x->first->next, &digits);
 
 	if (has_clock(t) && known)
 		return times_round(m, at, t, call_is(x, "ROUND") ? "round" : "truncate", digits);
@@ -320,7 +329,8 @@ static struct typed absolute(struct emit *m, const struct ast *x)
 	emit_put(m, "my_abs(");
 	struct typed t = call_put_number(m, x->first);
 	emit_put(m, ")");
-	t.not_null = false;
+	if (t.type.base == MY_INT && t.type.length >= 10)
+		t.type.base = MY_BIGINT; /* -2147483648 */
 	return typed_result(t);
 }
 
@@ -358,7 +368,7 @@ static struct typed charset(struct emit *m, const struct ast *x)
 				       : call_is(x, "CHARSET") ? c->charset
 							       : c->name));
 	emit_put(m, ")");
-	return typed_of(call_is(x, "COERCIBILITY") ? MY_BIGINT : MY_VARCHAR);
+	return typed_of(call_is(x, "COERCIBILITY") ? MY_INT : MY_VARCHAR);
 }
 
 struct syntax {
@@ -370,7 +380,7 @@ struct syntax {
 bool call_special(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	static const struct syntax all[] = {
-		{"DATE_ADD DATE_SUB ADDDATE SUBDATE", date_add, 2, 2},
+		{"DATE_ADD DATE_SUB ADDDATE SUBDATE ADD_MONTHS", date_add, 2, 2},
 		{"TIMESTAMPADD TIMESTAMPDIFF", unit_first, 3, 3},
 		{"EXTRACT", extract, 2, 2},
 		{"GET_FORMAT", get_format, 2, 2},

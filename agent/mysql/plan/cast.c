@@ -48,12 +48,14 @@ static struct typed decimal(struct emit *m, size_t at, const struct ast *type)
 	return t;
 }
 
-static struct typed characters(struct emit *m, size_t at, const struct ast *type, bool binary)
+/* `most`: how long the value may be. */
+static struct typed characters(struct emit *m, size_t at, const struct ast *type, bool binary,
+			       uint32_t most)
 {
 	struct typed t = binary ? typed_of(MY_VARBINARY) : collate_text(m);
 
 	emit_insert(m, at, binary ? "my_as_binary(" : "my_as_char(");
-	t.type.length = width(type, 0, 65535);
+	t.type.length = width(type, 0, most);
 	if (type->first && type->first->kind == AST_INTEGER)
 		emit_printf(m, ",%u", t.type.length);
 	emit_put(m, ")");
@@ -79,21 +81,75 @@ static struct typed simple(struct emit *m, size_t at, enum my_base base, const c
 	return typed_of(base);
 }
 
+/* SIGNED, UNSIGNED; `t` is what has been made of `given` so far. */
+static struct typed whole(struct emit *m, size_t at, const struct ast *type, struct typed given,
+			  struct typed t)
+{
+	bool is_unsigned = type->flags & AST_F_UNSIGNED;
+
+	if (my_type_moment(given.type) && t.type.base == MY_DECIMAL)
+		emit_wrap(m, at, "my_truncate(", ",0)");
+	if ((t.type.base == MY_DECIMAL || typed_is_double(given)) && is_unsigned)
+		emit_wrap(m, at, "my_greatest(0,", ")");
+	if (m->strict)
+		emit_put(m, ",1");
+	t = simple(m, at, MY_BIGINT, is_unsigned ? "my_unsigned(" : "my_signed(");
+	t.type.is_unsigned = is_unsigned;
+	t.not_null = given.not_null;
+	return t;
+}
+
 static bool is_number(unsigned word)
 {
 	return word == W_BIGINT || word == W_INT || word == W_DECIMAL || word == W_DOUBLE ||
 	       word == W_FLOAT;
 }
 
+static uint32_t longest(struct typed t, bool in_bytes)
+{
+	uint64_t n = t.type.base == MY_UNKNOWN ? DIALECT_LENGTH_MAX : typed_length(t);
+
+	n *= in_bytes && typed_is_text(t) ? 4 : 1;
+	return (uint32_t)(n < DIALECT_LENGTH_MAX ? n : DIALECT_LENGTH_MAX);
+}
+
+/* DOUBLE, DOUBLE(5, 2) */
+static struct typed real(struct emit *m, size_t at, const struct ast *type)
+{
+	struct typed t = simple(m, at, MY_DOUBLE, "my_double(");
+	uint32_t scale = width(type, 1, MY_SCALE_NONE);
+
+	t.marked = true;
+	if (scale >= MY_SCALE_NONE)
+		return t;
+	decimal(m, at, type);
+	emit_wrap(m, at, "my_double(", ")");
+	t.type.scale = (uint8_t)scale;
+	return t;
+}
+
+/* UUID, INET4, INET6: texts in the one form that MariaDB shows them in, or NULL. */
+static struct typed normal_text(struct emit *m, size_t at, unsigned word)
+{
+	emit_wrap(m, at,
+		  word == W_UUID    ? "my_as_uuid("
+		  : word == W_INET4 ? "my_as_inet4("
+				    : "my_as_inet6(",
+		  ")");
+	struct typed t = typed_of(MY_CHAR);
+	t.type.length = word == W_UUID ? 36 : word == W_INET4 ? 15 : 39;
+	t.type.collation = COLLATION_GENERAL_CI;
+	t.coercion = 3;
+	return t;
+}
+
 struct typed cast_write(struct emit *m, const struct ast *x)
 {
 	const struct ast *type = x->first->next;
 	size_t at = m->out->len;
-	struct typed t = operand_write(m, x->first);
-
-	bool bytes = type->word == W_BINARY || type->word == W_VARBINARY,
-	     was_moment = my_type_moment(t.type), was_double = typed_is_double(t),
-	     not_null = t.not_null;
+	struct typed given = operand_write(m, x->first), t = given;
+	bool bytes = type->word == W_BINARY || type->word == W_VARBINARY;
+	uint32_t most = longest(t, bytes);
 
 	if (bytes || type->word == W_CHAR || type->word == W_VARCHAR || type->word == W_JSON)
 		typed_as_text(m, at, &t);
@@ -112,25 +168,15 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 	switch (type->word) {
 	case W_BIGINT:
 	case W_INT:
-		if (was_moment && t.type.base == MY_DECIMAL)
-			emit_wrap(m, at, "my_truncate(", ",0)");
-		if ((t.type.base == MY_DECIMAL || was_double) && type->flags & AST_F_UNSIGNED)
-			emit_wrap(m, at, "my_greatest(0,", ")");
-		if (m->strict)
-			emit_put(m, ",1");
-		t = simple(m, at, MY_BIGINT,
-			   type->flags & AST_F_UNSIGNED ? "my_unsigned(" : "my_signed(");
-		t.type.is_unsigned = type->flags & AST_F_UNSIGNED;
-		t.not_null = not_null;
-		return t;
+		return whole(m, at, type, given, t);
 	case W_DECIMAL:
 		return decimal(m, at, type);
 	case W_CHAR:
 	case W_VARCHAR:
-		return in_charset(m, at, type, characters(m, at, type, false));
+		return in_charset(m, at, type, characters(m, at, type, false, most));
 	case W_BINARY:
 	case W_VARBINARY:
-		return characters(m, at, type, true);
+		return characters(m, at, type, true, most);
 	case W_DATE:
 		return simple(m, at, MY_DATE, "my_date(");
 	case W_TIME:
@@ -139,9 +185,11 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 	case W_TIMESTAMP:
 		return moment(m, at, MY_DATETIME, width(type, 0, 0));
 	case W_DOUBLE:
-		t = simple(m, at, MY_DOUBLE, "my_double(");
-		t.marked = true;
-		return t;
+		return real(m, at, type);
+	case W_UUID:
+	case W_INET4:
+	case W_INET6:
+		return normal_text(m, at, type->word);
 	case W_FLOAT:
 		t = simple(m, at, MY_FLOAT, "my_single(");
 		t.marked = true;

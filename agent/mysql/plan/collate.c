@@ -249,9 +249,17 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 	const char *name = other_charset(charset);
 	struct typed r = typed_of(MY_VARCHAR);
 
-	if (!c && !slice_eq(charset, slice_str("binary")))
+	if (!c && !my_name_eq(charset, slice_str("binary")))
 		emit_fail(m, 1115, "42000", "Unknown character set: '%.*s'",
 			  (int)(charset.n < 64 ? charset.n : 64), (const char *)charset.p);
+	if (!c || c->id == COLLATION_BINARY) {
+		uint64_t most = 4ull * typed_length(t);
+		collate_bytes(m, at, &t);
+		emit_wrap(m, at, "my_as_binary(", ")");
+		r = typed_of(MY_VARBINARY);
+		r.type.length = (uint32_t)(most < DIALECT_LENGTH_MAX ? most : DIALECT_LENGTH_MAX);
+		return r;
+	}
 	if (t.type.collation == COLLATION_BINARY)
 		collate_bytes(m, at, &t);
 	if (name && !my_type_binary(t.type)) {
@@ -262,9 +270,8 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 	emit_put(m, name ? ",'" : ")");
 	if (name)
 		emit_printf(m, "%s')", name);
-	r.type.length = t.type.length;
+	r.type.length = typed_length(t);
 	r.coercion = 2;
-	if (c)
-		r.type.collation = c->id;
+	r.type.collation = c->id;
 	return r;
 }

@@ -200,13 +200,25 @@ static struct typed shared(struct emit *m, struct typed left, const struct ast *
 	return all;
 }
 
+/* What stands before BETWEEN or IN; `next` is the first one behind. */
+static struct typed put_first(struct emit *m, const struct ast *x, const struct ast *next)
+{
+	size_t at = m->out->len;
+
+	if (x->kind != AST_PARAM || next->kind != AST_COLUMN)
+		return operand_raw(m, x);
+	struct typed with = operand_raw(m, next);
+	buf_cut(m->out, at);
+	return parameter_beside(m, at, x, operand_raw(m, x), with);
+}
+
 static void between(struct emit *m, const struct ast *x)
 {
 	const struct ast *least = x->first->next;
 
 	emit_put(m, "(");
 	size_t at = m->out->len;
-	struct typed left = operand_raw(m, x->first);
+	struct typed left = put_first(m, x->first, least);
 	if (typed_is_single(left) &&
 	    left.column) { /* each may have to be compared in another way */
 		buf_cut(m->out, at);
@@ -237,10 +249,10 @@ struct searched {
 	bool named;
 };
 
-static struct typed put_searched(struct emit *m, const struct searched *s)
+static struct typed put_searched(struct emit *m, const struct searched *s, const struct ast *list)
 {
 	if (!s->named)
-		return operand_raw(m, s->x);
+		return put_first(m, s->x, list->first);
 	emit_put(m, "c");
 	return s->as;
 }
@@ -254,7 +266,7 @@ static unsigned in_part(struct emit *m, const struct searched *x, const struct a
 	unsigned n = 0, seen = 0;
 
 	size_t at = m->out->len;
-	struct typed left = put_searched(m, x);
+	struct typed left = put_searched(m, x, list);
 	size_t end = m->out->len;
 	emit_put(m, " IN (");
 	struct typed all = my_type_moment(left.type) ? shared(m, left, list->first, false) : left;

@@ -63,6 +63,13 @@ static enum way way_of_numbers(struct typed a, struct typed b)
 				    : AS_NUMBERS;
 }
 
+/* Bytes that are made of literals, CONCAT('a', CHAR(10)), take a column's collation. */
+static bool yields(struct typed bytes, struct typed text)
+{
+	return my_type_binary(bytes.type) && bytes.coercion == 4 && typed_is_text(text) &&
+	       text.coercion < 4;
+}
+
 unsigned compare_way(struct typed a, struct typed b)
 {
 	enum way x = way_alone(a), y = way_alone(b);
@@ -79,6 +86,8 @@ unsigned compare_way(struct typed a, struct typed b)
 		return AS_MOMENTS;
 	if (x == AS_NUMBERS || y == AS_NUMBERS)
 		return way_of_numbers(a, b);
+	if (yields(a, b) || yields(b, a))
+		return AS_TEXTS;
 	if (a.hex != b.hex && (x == AS_TEXTS || y == AS_TEXTS))
 		return AS_TEXTS;
 	return x == AS_BYTES ? x : y;
@@ -324,7 +333,7 @@ static struct around conversion(const struct emit *m, struct typed t, struct typ
 			a.before = "my_json_unquote(";
 			strcpy(a.after, ")");
 		}
-		if (!t.hex && !(t.param && !with.column))
+		if (!my_type_binary(t.type) && !(t.param && !with.column))
 			return a;
 		a.before = "CAST(";
 		strcpy(a.after, " AS TEXT)");
@@ -339,6 +348,8 @@ bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed wit
 	struct around a = conversion(m, t, with);
 
 	m->warns |= my_type_text(t.type) && my_type_number(with.type);
+	if (my_type_number(with.type))
+		typed_unquote(m, at, t);
 	if (a.utc)
 		clock_utc(m, at);
 	if (a.before[0])
@@ -366,7 +377,7 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 		return t;
 	}
 	struct typed t = operand_raw(m, x);
-	if (t.param && x->kind == AST_PARAM)
+	if (x->kind == AST_PARAM)
 		t = parameter_beside(m, at, x, t, with);
 	if (with.settled)
 		typed_settle(m, at, &t);

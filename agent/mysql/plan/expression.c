@@ -315,7 +315,9 @@ static struct typed exists(struct emit *m, const struct ast *x)
 	emit_put(m, "EXISTS(");
 	emit_query(m, x->first, NULL);
 	emit_put(m, ")");
-	return typed_truth();
+	struct typed t = typed_truth();
+	t.not_null = true;
+	return t;
 }
 
 static struct typed call(struct emit *m, const struct ast *x)
@@ -359,7 +361,7 @@ static bool is_plain(const struct emit *m, const struct ast *x)
 	       (x->kind < AST_ASSIGN && x->kind != AST_MOMENT && x->kind != AST_BITS);
 }
 
-struct typed operand_raw(struct emit *m, const struct ast *x)
+static struct typed by_kind(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_of(MY_UNKNOWN);
 
@@ -437,6 +439,18 @@ struct typed operand_raw(struct emit *m, const struct ast *x)
 	}
 }
 
+struct typed operand_raw(struct emit *m, const struct ast *x)
+{
+	unsigned before = m->nullable;
+	struct typed t = by_kind(m, x);
+
+	/* A condition is NULL only if one of its operands is. */
+	if (x->kind == AST_OP && x->word != W_MEMBER && t.truth && m->nullable == before)
+		t.not_null = true;
+	m->nullable = before + !t.not_null;
+	return t;
+}
+
 struct typed operand_write(struct emit *m, const struct ast *x)
 {
 	size_t at = m->out->len;
@@ -463,7 +477,7 @@ void emit_truth(struct emit *m, const struct ast *x)
 
 	/* '00:00:01' begins with 0 and is true all the same. */
 	if (t.hex || t.digits || t.type.base == MY_TIME || t.type.base == MY_ENUM ||
-	    t.type.base == MY_SET || (m->strict && typed_is_text(t)))
+	    t.type.base == MY_SET || t.type.base == MY_JSON || (m->strict && typed_is_text(t)))
 		typed_as_number(m, at, &t);
 	else if (typed_is_large(t)) /* bytes are false */
 		emit_wrap(m, at, "(", "<>0)");

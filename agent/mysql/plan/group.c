@@ -215,10 +215,11 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	for (const struct ast *a = x->first; is_expression(a); a = a->next) {
 		if (a != x->first)
 			emit_put(m, ",");
-		if (json)
-			call_put_json(m, a);
-		else
-			typed_joins(&t, emit_shown(m, a));
+		struct typed part = json ? call_put_json(m, a) : emit_shown(m, a);
+		if (!json && my_type_binary(part.type) && !part.hex)
+			t = typed_of(MY_MEDIUMBLOB);
+		else if (!json && typed_is_text(t))
+			collate_join(&t, part);
 	}
 	emit_put(m, several ? ")" : "");
 	if (x->flags & AST_F_DISTINCT && !json && collate_folds(t, t) && buf_ok(m->out))

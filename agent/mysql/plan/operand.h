@@ -37,6 +37,9 @@ bool clock_write(struct emit *m, const struct ast *x, struct typed *ret);
 /* --- argument.c --- */
 /* A count, a place in a text, or so many units of time. */
 struct typed argument_amount(struct emit *m, const struct ast *x);
+/* The value of a count that is known before the statement runs: a literal, a parameter or a user's
+ * variable. false: it is not. */
+bool argument_known(struct emit *m, const struct ast *x, int64_t *ret);
 /* Is that argument, from 0, one of these? */
 bool argument_counts(const struct ast *call, unsigned place);
 /* A date or time; of a YEAR it is 2024-00-00, which argument_year makes of what has been written.
@@ -125,8 +128,8 @@ bool typed_is_single(struct typed t);
 bool typed_is_large(struct typed t);
 /* x + INTERVAL n unit */
 struct typed typed_shifted(struct typed t, unsigned unit);
-/* Adds what one part of a joined text contributes. */
-void typed_joins(struct typed *all, struct typed part);
+/* What a JSON function has returned is 5 for "5" and 1 for true, where a number belongs. */
+void typed_unquote(struct emit *m, size_t at, struct typed t);
 /* Makes a number of a decimal that is written as its column stores it. */
 void typed_unkey(struct emit *m, size_t at, struct typed *t);
 /* For calculating with it, for joining it to texts, for showing or keeping it. */
@@ -238,15 +241,18 @@ struct typed call_put_number(struct emit *m, const struct ast *x);
 struct typed call_put_json(struct emit *m, const struct ast *x);
 
 /* --- call_length.c --- */
-#define CALL_LENGTH_MAX 16777216 /* where only the values will tell, as in MariaDB */
 /* Of a call's arguments, as texts. Begins as {0}. */
 struct call_lengths {
 	uint32_t of[4], n;
 	uint64_t sum;
+	/* How firmly the firmest one holds to being bytes, and to being letters; 0: none is. */
+	uint8_t bytes, letters;
 };
 void call_length_add(struct call_lengths *l, struct typed t);
-/* Gives the result its length, if it is a text. */
-void call_length(const struct ast *x, const struct call_lengths *l, struct typed *result);
+/* Gives the result its length, if it is a text; one that is made of bytes becomes bytes. The call
+ * has been written from `at` on. */
+void call_length(struct emit *m, size_t at, const struct ast *x, const struct call_lengths *l,
+		 struct typed *result);
 
 /* --- outer.c --- */
 /* Does a subquery's clause call it for the groups of a query around? */
@@ -262,6 +268,8 @@ bool call_rare(struct emit *m, const struct ast *x, struct typed *ret);
 bool call_lacks(struct emit *m, const struct ast *x);
 /* group.c: of groups and windows */
 bool group_write(struct emit *m, const struct ast *x, struct typed *ret);
+/* rollup.c: GROUPING(a, b) has a bit for each key that the row is a sum over */
+struct typed rollup_grouping(struct emit *m, const struct ast *x);
 /* session.c: the session's values */
 struct typed session_id(struct emit *m); /* LAST_INSERT_ID(), before the statement */
 bool session_write(struct emit *m, const struct ast *x, struct typed *ret);

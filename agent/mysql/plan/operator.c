@@ -106,7 +106,8 @@ static struct typed calculated(const struct emit *m, unsigned word, struct typed
 
 	if (word == W_DIV) {
 		t = calculated_whole(m, word, a, b);
-	} else if (typed_is_double(a) || typed_is_double(b)) {
+	} else if (typed_is_double(a) || typed_is_double(b) || typed_is_null(a) ||
+		   typed_is_null(b)) {
 		t = calculated_double(m, word, a, b);
 	} else if (word != S_SLASH &&
 		   ((a.param && my_type_whole(b.type)) || (b.param && my_type_whole(a.type)))) {
@@ -222,6 +223,8 @@ static struct typed shifted(struct emit *m, const struct ast *x)
 static struct typed joined(struct emit *m, const struct ast *x)
 {
 	struct typed all = collate_text(m);
+	struct call_lengths lengths = {.n = 0};
+	size_t from = m->out->len;
 
 	all.not_null = true;
 	emit_put(m, "my_concat(");
@@ -229,9 +232,12 @@ static struct typed joined(struct emit *m, const struct ast *x)
 		size_t at = m->out->len;
 		struct typed t = operand_write(m, part);
 		typed_as_text(m, at, &t);
-		typed_joins(&all, t);
+		all.not_null &= t.not_null;
+		collate_join(&all, t);
+		call_length_add(&lengths, t);
 		emit_put(m, part->next ? "," : ")");
 	}
+	call_length(m, from, x, &lengths, &all);
 	return all;
 }
 

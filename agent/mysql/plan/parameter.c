@@ -2,8 +2,8 @@
  *
  * A plan mostly serves values of any type. In what a query returns, the type that the client has
  * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
- * a query is planned for each execution, and so is one that compares a text with a parameter that
- * is none. */
+ * a query is planned for each execution, and so is one that compares a text or a column of
+ * numbers with a parameter that is something else. */
 #include "agent/mysql/params.h"
 #include "agent/mysql/plan/operand.h"
 #include "common/mysql/decimal.h"
@@ -31,12 +31,22 @@ static bool as_sent(struct emit *m, size_t at, const struct param *p, struct typ
 	struct decimal d;
 
 	switch (p->type & 0xff) {
+	case TYPE_TINY:
+	case TYPE_SHORT:
+	case TYPE_LONG:
 	case TYPE_LONGLONG:
-		/* From 2^63 on it is eight bytes. */
-		if (p->value.type != VALUE_BLOB || p->long_data)
+		if (p->value.type == VALUE_NULL || p->long_data)
 			return false;
 		*ret = typed_of(MY_BIGINT);
-		ret->type.is_unsigned = true;
+		ret->type.is_unsigned = p->value.type == VALUE_BLOB; /* from 2^63 on */
+		return true;
+	case TYPE_VARCHAR:
+	case TYPE_VAR_STRING:
+	case TYPE_STRING:
+		if (!is_text)
+			return false;
+		*ret = collate_text(m);
+		ret->type.length = (uint32_t)p->value.s.n;
 		return true;
 	case TYPE_DOUBLE:
 		emit_wrap(m, at, "CAST(", " AS REAL)");
@@ -88,23 +98,40 @@ struct typed parameter_write(struct emit *m, const struct ast *x)
 	return t;
 }
 
+/* It is a number, or bytes. */
+static struct typed beside_text(struct emit *m, size_t at, const struct param *p, struct typed t)
+{
+	unsigned type = p->type & 0xff;
+
+	if (p->value.type == VALUE_INT || p->value.type == VALUE_REAL)
+		return typed_of(p->value.type == VALUE_INT ? MY_BIGINT : MY_DOUBLE);
+	if ((type != TYPE_LONGLONG && type != TYPE_NEWDECIMAL) || !as_sent(m, at, p, &t))
+		emit_wrap(m, at, "CAST(", " AS TEXT)"); /* a text with a NUL comes as bytes */
+	return t;
+}
+
 struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, struct typed t,
 			      struct typed with)
 {
 	const struct dialect_context *s = m->c->session;
+	const struct param *p = x->number < s->params_n ? &s->params[x->number] : NULL;
 
 	/* SQLite's tables hold values as they were sent. */
-	if (!typed_is_text(with) || (with.column && with.column->flags & MY_FREE))
+	if (!t.param || (with.column && with.column->flags & MY_FREE))
 		return t;
-	m->d->text_params |= dialect_param_bit(x->number);
-	if (x->number >= s->params_n || params_is_text(&s->params[x->number]))
+	if (typed_is_text(with)) {
+		m->d->text_params |= dialect_param_bit(x->number);
+		if (!p || params_suits_text(p))
+			return t;
+		t = beside_text(m, at, p, t);
+	} else if (with.column && my_type_number(with.type)) {
+		m->d->number_params |= dialect_param_bit(x->number);
+		if (!p || params_suits_number(p))
+			return t;
+		t = collate_text(m);
+	} else {
 		return t;
-	const struct param *p = &s->params[x->number];
+	}
 	m->d->fleeting = true;
-	if (p->value.type != VALUE_BLOB)
-		return typed_of(p->value.type == VALUE_INT ? MY_BIGINT : MY_DOUBLE);
-	if ((p->type & 0xff) == TYPE_LONGLONG && as_sent(m, at, p, &t))
-		return t;
-	emit_wrap(m, at, "CAST(", " AS TEXT)"); /* it has a NUL */
 	return t;
 }

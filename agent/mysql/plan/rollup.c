@@ -1,5 +1,6 @@
 /* GROUP BY … WITH ROLLUP: one SELECT for each number of keys, put together in the order in which
  * MySQL has them, each sum behind its parts. */
+#include "agent/mysql/plan/operand.h"
 #include "agent/mysql/plan/select.h"
 #include "common/mysql/number.h"
 
@@ -19,6 +20,44 @@ bool rollup_is_total(const struct select *s, const struct ast *x, struct slice n
 			return true;
 	}
 	return false;
+}
+
+/* Is x the key, or the column that it is under another spelling: t.a for a? */
+static bool is_key(struct emit *m, const struct ast *key, const struct ast *x)
+{
+	const struct scope_table *of_key = NULL, *of_x = NULL;
+	const struct scope_column *c = key->kind == AST_COLUMN && x->kind == AST_COLUMN
+					       ? scope_column(m, m->scope, key, &of_key)
+					       : NULL;
+
+	return c ? c == scope_column(m, m->scope, x, &of_x) && of_key == of_x
+		 : full_group_is_same(key, x);
+}
+
+struct typed rollup_grouping(struct emit *m, const struct ast *x)
+{
+	const struct ast *group = ast_find(m->scope->grouped, AST_GROUP);
+	struct typed t = typed_whole(21, false);
+	uint64_t bits = 0;
+	unsigned place = 1;
+
+	if (!group || !(group->flags & AST_F_ROLLUP)) {
+		emit_fail(m, 1111, "HY000", "Invalid use of group function");
+		return t;
+	}
+	for (const struct ast *a = x->first; a; a = a->next, place++) {
+		const struct ast *by = group->first;
+		uint32_t i = 0;
+		for (; by && !is_key(m, by->first, a); by = by->next)
+			i++;
+		if (!by)
+			emit_fail(m, 3602, "HY000",
+				  "Argument #%u of GROUPING function is not in GROUP BY", place);
+		bits = bits << 1 | (i >= m->scope->keys_n);
+	}
+	emit_printf(m, "(%lld)", (long long)bits);
+	t.not_null = true;
+	return t;
 }
 
 void rollup_keys(struct select *s)

@@ -524,6 +524,7 @@ void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 		outer_hide_keys(&s, start, keys_n);
 	m->scope = outer;
 	m->select = around;
+	m->nullable++; /* whatever its items are, it may have no row */
 	m->beside = beside;
 	m->view_rows = around_rows;
 	*ret_columns = (struct plan_columns){s.columns, s.n};

@@ -92,7 +92,7 @@ bool session_write(struct emit *m, const struct ast *x, struct typed *ret)
 	else if (call_is(x, "ROW_COUNT"))
 		*ret = put_whole(m, s->changes, false);
 	else if (call_is(x, "FOUND_ROWS"))
-		*ret = put_whole(m, s->found_rows, true);
+		*ret = put_whole(m, s->found_rows, false);
 	else
 		return false;
 	m->d->fleeting = true;

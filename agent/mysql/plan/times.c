@@ -17,6 +17,8 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 	size_t at = m->out->len;
 	struct typed from = argument_moment(m, x);
 	clock_sure(m, at, from);
+	if (typed_is_text(from)) /* only a TIME is one: '10:11:12' is a day in 2010 */
+		emit_wrap(m, at, "my_as_date(", ")");
 	emit_put(m, ",");
 	at = m->out->len;
 	struct typed n = argument_amount(m, by);
@@ -46,7 +48,7 @@ struct typed times_round(struct emit *m, size_t at, struct typed t, const char *
 /* TIME_TO_SEC() has a fraction if its time may have one. */
 static struct typed seconds(int digits)
 {
-	struct typed t = typed_of(digits > 0 ? MY_DECIMAL : MY_INT);
+	struct typed t = typed_of(digits > 0 ? MY_DECIMAL : MY_BIGINT);
 
 	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
 	t.type.length = 10u + t.type.scale;

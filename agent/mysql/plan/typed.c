@@ -121,7 +121,14 @@ uint32_t typed_length(struct typed t)
 	case MY_DATETIME:
 	case MY_TIMESTAMP:
 		return 19 + fraction + t.type.scale;
+	case MY_ENUM:
+	case MY_SET:
+		return emit_values_length(t.type);
 	default:
+		/* The width of INT(2) bounds nothing. */
+		if (t.column && t.type.base <= MY_BIGINT &&
+		    t.type.length < my_type(t.type.base).length - 1)
+			return my_type(t.type.base).length;
 		return t.type.length;
 	}
 }
@@ -200,6 +207,7 @@ struct typed typed_result(struct typed t)
 		t.type.length = length;
 	}
 	if (t.type.base == MY_ENUM || t.type.base == MY_SET) { /* only a column has places */
+		t.type.length = emit_values_length(t.type);
 		t.type.base = MY_VARCHAR;
 		t.type.values_n = 0;
 		t.type.values = NULL;
@@ -237,13 +245,10 @@ struct typed typed_shifted(struct typed t, unsigned unit)
 	return r;
 }
 
-void typed_joins(struct typed *all, struct typed part)
+void typed_unquote(struct emit *m, size_t at, struct typed t)
 {
-	all->not_null &= part.not_null;
-	all->type.length += part.type.length;
-	if (my_type_binary(part.type) && !part.hex)
-		all->type.base = MY_VARBINARY;
-	collate_join(all, part);
+	if (t.type.base == MY_JSON && !t.column)
+		emit_wrap(m, at, "my_json_number(", ")");
 }
 
 void typed_unkey(struct emit *m, size_t at, struct typed *t)
@@ -300,6 +305,7 @@ void typed_as_number(struct emit *m, size_t at, struct typed *t)
 	} else if (typed_is_text(*t) || my_type_binary(t->type) ||
 		   (typed_is_double(*t) && !t->marked)) {
 		m->warns |= typed_is_text(*t);
+		typed_unquote(m, at, *t);
 		emit_wrap(m, at, "my_double(", m->strict && typed_is_text(*t) ? ",1)" : ")");
 		bool has_scale = typed_is_double(*t);
 		*t = typed_of(MY_DOUBLE);
@@ -327,6 +333,7 @@ void typed_as_text(struct emit *m, size_t at, struct typed *t)
 		snprintf(after, sizeof after, ",%u)", (t->type.length + 7) / 8);
 		emit_wrap(m, at, "my_bytes(", after);
 		*t = typed_of(MY_VARBINARY);
+		t->coercion = 2;
 	} else if (typed_is_large(*t)) {
 		emit_wrap(m, at, "my_digits(", ")");
 	}

@@ -136,12 +136,11 @@ static void number_key(struct emit *m, const struct ast *x)
 	}
 }
 
-void emit_window(struct emit *m, const struct ast *window)
+/* A window up to its order. */
+static void begin(struct emit *m, const struct ast *window)
 {
 	const struct ast *base = ast_find(window, AST_BASE);
 	const struct ast *partition = ast_find(window, AST_PARTITION);
-	const struct ast *order = ast_find(window, AST_ORDER);
-	const struct ast *limits = ast_find(window, AST_FRAME);
 
 	emit_put(m, "(");
 	if (base)
@@ -150,6 +149,14 @@ void emit_window(struct emit *m, const struct ast *window)
 		emit_put(m, x == partition->first ? " PARTITION BY " : ",");
 		emit_sorted(m, x);
 	}
+}
+
+void emit_window(struct emit *m, const struct ast *window)
+{
+	const struct ast *order = ast_find(window, AST_ORDER);
+	const struct ast *limits = ast_find(window, AST_FRAME);
+
+	begin(m, window);
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, by == order->first ? " ORDER BY " : ",");
 		if (calculates(limits))
@@ -163,11 +170,68 @@ void emit_window(struct emit *m, const struct ast *window)
 	emit_put(m, ")");
 }
 
+/* The share that is asked for; NULL: the median's. */
+static void put_share(struct emit *m, const struct ast *share, const char *name)
+{
+	if (!share) {
+		emit_put(m, "0.5");
+		return;
+	}
+	size_t at = m->out->len;
+	struct typed t = operand_write(m, share);
+	if (!my_type_number(t.type) && t.type.base != MY_UNKNOWN)
+		emit_fail(m, 4104, "HY000",
+			  "%s function only accepts arguments that can be converted to numerical "
+			  "types",
+			  name);
+	typed_as_number(m, at, &t);
+}
+
+/* MEDIAN(x), PERCENTILE_CONT(share) WITHIN GROUP (ORDER BY x), PERCENTILE_DISC: our functions get
+ * all rows of the partition, in that order. */
+static struct typed percentile(struct emit *m, const struct ast *call, const struct ast *window)
+{
+	const struct ast *order = ast_find(call, AST_ORDER), *first = call->first;
+	bool median = call_is(call, "MEDIAN"), between = !call_is(call, "PERCENTILE_DISC");
+	const char *name = between ? "percentile_cont" : "percentile_disc";
+
+	if (!first || !window || ast_find(window, AST_ORDER) || ast_find(window, AST_FRAME) ||
+	    first->next != order || (!median && (!order || order->first->next))) {
+		emit_fail(m, 1064, "42000",
+			  "You have an error in your SQL syntax: a percentile is of one value, and "
+			  "its window has PARTITION BY only");
+		return typed_of(MY_UNKNOWN);
+	}
+	const struct ast *x = median ? first : order->first->first;
+	emit_printf(m, "my_%s(", name);
+	size_t at = m->out->len;
+	struct typed t = emit_value(m, x);
+	if (between && !my_type_number(t.type) && t.type.base != MY_UNKNOWN)
+		emit_fail(m, 4101, "HY000", "Numeric datatype is required for %s function", name);
+	if (between) {
+		typed_as_number(m, at, &t);
+		emit_wrap(m, at, "my_double(", ")");
+		t = typed_of(MY_DOUBLE);
+		t.type.scale = SHARE_DIGITS;
+	}
+	emit_put(m, ",");
+	put_share(m, median ? NULL : first, name);
+	emit_put(m, ") OVER ");
+	begin(m, window);
+	emit_put(m, " ORDER BY ");
+	emit_sorted(m, x);
+	emit_put(m, !median && order->first->flags & AST_F_DESC ? " DESC" : "");
+	emit_put(m, " ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)");
+	return typed_common(typed_of(MY_NULL), t);
+}
+
 struct typed window_write(struct emit *m, const struct ast *x)
 {
 	const struct ast *window = ast_find(x, AST_WINDOW);
-	struct typed t = call(m, x->first);
 
+	if (call_is(x->first, "MEDIAN PERCENTILE_CONT PERCENTILE_DISC"))
+		return percentile(m, x->first, window);
+	struct typed t = call(m, x->first);
 	if (x->flags & AST_F_IGNORE_NULLS)
 		emit_uncovered(m);
 	emit_put(m, " OVER ");

@@ -57,6 +57,9 @@ int functions_register_json_change(sqlite3 *db, struct err *e);
 int functions_register_json_table(sqlite3 *db, struct err *e);
 int functions_register_aggregate(sqlite3 *db, struct err *e);
 int functions_register_group(sqlite3 *db, struct err *e);
+int functions_register_percentile(sqlite3 *db, struct err *e);
+int functions_register_identifier(sqlite3 *db, struct err *e);
+int functions_register_sformat(sqlite3 *db, struct err *e);
 /* my_store(value, type, column, row): the value as a column of that type stores
  * it, or MySQL's error. `type`: 'int(10) unsigned', 'varchar(20)',
  * 'enum(''a'',''b'') ci' as common/mysql/stored.h has it; with `ignore` behind

@@ -59,17 +59,6 @@ static void date_add(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-static void add_months(sqlite3_context *c, int n, sqlite3_value **values)
-{
-	struct moment m;
-
-	if (argument_any_null(n, values) || !argument_date(values[0], &m))
-		return;
-	struct interval by = {.months = argument_int(values[1])};
-	if (by.months > -200000 && by.months < 200000 && interval_add(&m, &by, &m))
-		result_moment(c, &m);
-}
-
 static void timestampdiff(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *unit = (const char *)sqlite3_value_text(values[0]);
@@ -353,7 +342,6 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"my_date_add", 3, date_add, "add", false},
 	{"my_date_sub", 3, date_add, "sub", false},
-	{"my_add_months", 2, add_months, NULL, false},
 	{"my_timestampdiff", 3, timestampdiff, NULL, false},
 	{"my_datediff", 2, datediff, NULL, false},
 	{"my_timediff", 2, timediff, NULL, false},

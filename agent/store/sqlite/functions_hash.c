@@ -1,6 +1,7 @@
 /* Hashes, encryption, compression, Base64 and addresses, by MySQL's rules: functions.h. */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "common/crc32c.h"
 #include "common/sha1.h"
 
 #include <arpa/inet.h>
@@ -91,14 +92,42 @@ static void password(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(text, sizeof text), false);
 }
 
+/* The form in which MySQL 3.23 kept them; blanks and tabs do not count. */
+static void old_password(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	uint32_t first = 1345345333, second = 0x12345671, sum = 7;
+	char room[NUMBER_TEXT_MAX];
+	struct buf b;
+
+	if (argument_any_null(n, values))
+		return;
+	struct slice secret = argument_text(values[0], room);
+	for (size_t i = 0; i < secret.n; i++) {
+		if (secret.p[i] == ' ' || secret.p[i] == '\t')
+			continue;
+		first ^= ((first & 63) + sum) * secret.p[i] + (first << 8);
+		second += second << 8 ^ first;
+		sum += secret.p[i];
+	}
+	result_init(c, &b);
+	if (secret.n)
+		buf_printf(&b, "%08x%08x", first & INT32_MAX, second & INT32_MAX);
+	result_text(c, &b);
+}
+
+/* my_crc32, my_crc32c([checksum so far,] text) */
 static void checksum(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
 
 	if (argument_any_null(n, values))
 		return;
-	struct slice text = argument_text(values[0], room);
-	sqlite3_result_int64(c, (int64_t)crc32_z(0, text.p, text.n));
+	struct slice text = argument_text(values[n - 1], room);
+	uint32_t crc = n > 1 ? (uint32_t)argument_int(values[0]) : 0;
+	if (text.n)
+		crc = sqlite3_user_data(c) ? crc32c(crc, text.p, text.n)
+					   : (uint32_t)crc32_z(crc, text.p, text.n);
+	sqlite3_result_int64(c, crc);
 }
 
 /* --- AES: 128 bits, each block by itself; longer keys are folded --- */
@@ -443,6 +472,10 @@ static const struct function_row rows[] = {
 	{"my_sha2", 2, sha_2, NULL, false},
 	{"my_password", 1, password, NULL, false},
 	{"my_crc32", 1, checksum, NULL, false},
+	{"my_crc32", 2, checksum, NULL, false},
+	{"my_crc32c", 1, checksum, "c", false},
+	{"my_crc32c", 2, checksum, "c", false},
+	{"my_old_password", 1, old_password, NULL, false},
 	{"my_aes_encrypt", 2, encrypt_aes, NULL, false},
 	{"my_aes_decrypt", 2, decrypt_aes, NULL, false},
 	{"my_compress", 1, compress_bytes, NULL, false},

@@ -79,6 +79,20 @@ static void unquote(sqlite3_context *c, int n, sqlite3_value **values)
 		put_unquoted(c, argument_text(values[0], room));
 }
 
+/* my_json_number(x): what is read as a number for it: a string's content, 1 for true */
+static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+
+	if (argument_any_null(n, values))
+		return;
+	struct slice text = argument_text(values[0], room);
+	if (slice_eq(text, slice_str("true")) || slice_eq(text, slice_str("false")))
+		sqlite3_result_int(c, *text.p == 't');
+	else
+		put_unquoted(c, text);
+}
+
 /* my_json(x): marks a text as JSON; my_json_bool(x): true or false */
 static void as_json(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -478,6 +492,7 @@ static const struct function_row rows[] = {
 	{"my_json_array", -1, make, NULL, false},
 	{"my_json_object", -1, make, "object", false},
 	{"my_json_quote", 1, quote, NULL, false},
+	{"my_json_number", 1, as_number, NULL, false},
 	{"my_json_unquote", 1, unquote, NULL, false},
 	{"my_json", 1, as_json, NULL, false},
 	{"my_json_bool", 1, as_json, "bool", false},

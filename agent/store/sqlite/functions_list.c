@@ -3,6 +3,7 @@
 #include "agent/store/sqlite/functions.h"
 #include "common/mysql/text.h"
 
+#include <math.h>
 #include <string.h>
 
 #define BITS 64
@@ -165,6 +166,12 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 		d = decimal_of_int(0);
 	int64_t digits = argument_int(values[1]);
 	digits = digits < 0 ? 0 : digits > DECIMAL_SCALE_MAX ? DECIMAL_SCALE_MAX : digits;
+	/* Of a double, halves go to the even number. */
+	double scaled = argument_double(values[0]) * pow(10, (double)digits);
+	if (sqlite3_value_subtype(values[0]) == SUBTYPE_DOUBLE && fabs(scaled) < 1e15) {
+		d = decimal_of_int((int64_t)nearbyint(scaled));
+		d.scale = (unsigned)digits;
+	}
 	if (!decimal_rescale(&d, (int)digits, DECIMAL_ROUND, &r))
 		return;
 	const struct grouping *g =

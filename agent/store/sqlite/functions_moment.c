@@ -4,6 +4,7 @@
 #include "common/clock.h"
 #include "common/mysql/interval.h"
 #include "common/mysql/moment_format.h"
+#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,6 +34,16 @@ static void cut_fraction(struct moment *m, int digits)
 		unit /= 10;
 	m->micro -= m->micro % unit;
 	m->digits = digits;
+}
+
+/* my_as_date(x): a date, with its time if it has one */
+static void as_date(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct moment m;
+
+	(void)n;
+	if (argument_date(values[0], &m))
+		result_moment(c, &m);
 }
 
 /* my_date, my_datetime(x[, digits]), my_time(x[, digits]); without `digits` the fraction stays as
@@ -288,12 +299,45 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values) ||
 	    (of_time ? !argument_time(values[0], &m) : !argument_date(values[0], &m)))
 		return;
+	const char *locale = n > 2 ? (const char *)sqlite3_value_text(values[2]) : NULL;
+	if (locale && strncasecmp(locale, "en_", strlen("en_")) != 0) {
+		sqlite3_result_error(c,
+				     "#1235/42000 This version of drover doesn't yet support "
+				     "'dates in other languages than English'",
+				     -1);
+		return;
+	}
 	struct slice text = argument_text(values[1], room);
 	result_init(c, &b);
 	if (text.n > 0 && moment_format(&m, text, &b))
 		result_text(c, &b);
 	else
 		buf_done(&b);
+}
+
+/* my_to_char(x, format) */
+static void to_char(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX], message[SHOWN_MAX];
+	struct moment m;
+	struct buf b;
+
+	if (argument_any_null(n, values) || !argument_any(values[0], &m))
+		return;
+	struct slice text = argument_text(values[1], room);
+	result_init(c, &b);
+	size_t good = moment_format_oracle(&m, text, &b);
+	if (good == text.n) {
+		result_text(c, &b);
+		return;
+	}
+	buf_done(&b);
+	struct slice rest = text_left(slice_of(text.p + good, text.n - good), 8, false);
+	snprintf(message, sizeof message,
+		 "#3047/HY000 Invalid argument error: date format not recognized at %.*s in "
+		 "function to_char.",
+		 (int)rest.n, (const char *)rest.p);
+	sqlite3_result_error(c, message, -1);
 }
 
 static void refuse(sqlite3_context *c, const char *error, struct slice text, const char *behind)
@@ -373,6 +417,7 @@ static const struct function_row rows[] = {
 	{"my_time", 1, form, "time", false},
 	{"my_time", 2, form, "time", false},
 	{"my_fit", 3, fit, NULL, false},
+	{"my_as_date", 1, as_date, NULL, false},
 	{"my_dated", 1, dated, NULL, false},
 	{"my_round_moment", 3, round_moment, NULL, false},
 	{"my_moment_number", 1, as_number, NULL, false},
@@ -396,6 +441,8 @@ static const struct function_row rows[] = {
 	{"my_dayname", 1, name, NULL, false},
 	{"my_monthname", 1, name, "month", false},
 	{"my_date_format", 2, format, NULL, false},
+	{"my_date_format", 3, format, NULL, false},
+	{"my_to_char", 2, to_char, NULL, false},
 	{"my_time_format", 2, format, "time", false},
 	{"my_str_to_date", 2, str_to_date, NULL, false},
 	{"my_str_to_date", 3, str_to_date, NULL, false},

@@ -34,6 +34,8 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		functions_register_json_table, functions_register_numbering,
 		functions_register_spelling,   functions_register_warned,
 		functions_register_cast,       functions_register_walk,
+		functions_register_percentile, functions_register_identifier,
+		functions_register_sformat,
 	};
 
 	for (size_t i = 0; i < sizeof registers / sizeof registers[0]; i++) {

@@ -313,6 +313,8 @@ static void change(sqlite3_context *c, int n, sqlite3_value **values)
 		text_reverse(text, binary, &b);
 	else if (which == 's')
 		text_soundex(text, &b);
+	else if (which == 'n')
+		text_natural_key(text, &b);
 	else
 		text_quote(text, &b);
 	finish(c, n, values, &b);
@@ -362,8 +364,14 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (argument_any_null(n, values))
 		return;
-	sqlite3_result_int(
-		c, text_compare(argument_text(values[0], room), argument_text(values[1], other)));
+	struct slice a = argument_text(values[0], room), b = argument_text(values[1], other);
+	size_t least = a.n < b.n ? a.n : b.n;
+	int order = text_compare(a, b);
+	/* Bytes are not filled up. */
+	if ((argument_is_binary(values[0]) || argument_is_binary(values[1])) &&
+	    slice_eq(slice_of(a.p, least), slice_of(b.p, least)))
+		order = (a.n > b.n) - (a.n < b.n);
+	sqlite3_result_int(c, order);
 }
 
 static const struct function_row rows[] = {
@@ -406,6 +414,7 @@ static const struct function_row rows[] = {
 	{"my_reverse", 1, change, "reverse", false},
 	{"my_soundex", 1, change, "soundex", false},
 	{"my_quote", 1, change, "quote", false},
+	{"my_natural_sort_key", 1, change, "natural", false},
 	{"my_ascii", 1, code, NULL, false},
 	{"my_ord", 1, code, "all", false},
 	{"my_char", -1, chars, NULL, false},

@@ -1,4 +1,5 @@
 /* Functions: most take expressions, some have a syntax of their own. */
+#include "common/mysql/collation.h"
 #include "common/mysql/parse/state.h"
 
 enum word parse_unit(struct parser *p)
@@ -344,6 +345,24 @@ static struct ast *over(struct parser *p, struct ast *call)
 	return parse_end(p, &b);
 }
 
+/* Behind other calls, WITHIN is an alias. */
+static bool is_percentile(struct slice name)
+{
+	return my_name_eq(name, slice_str("PERCENTILE_CONT")) ||
+	       my_name_eq(name, slice_str("PERCENTILE_DISC"));
+}
+
+/* WITHIN GROUP (ORDER BY x): the ORDER is the call's last part. */
+static void within_group(struct parser *p, struct builder *b)
+{
+	parse_take_both(p, W_WITHIN, W_GROUP);
+	parse_expect(p, S_OPEN);
+	if (p->tok.word != W_ORDER)
+		parse_wrong(p);
+	parse_add(p, b, parse_order(p));
+	parse_expect(p, S_CLOSE);
+}
+
 struct ast *parse_call(struct parser *p, struct ast *name)
 {
 	struct builder b = parse_begin(p, AST_CALL);
@@ -362,6 +381,8 @@ struct ast *parse_call(struct parser *p, struct ast *name)
 	if (parse != trim)
 		b.node->word = 0;
 	parse_expect(p, S_CLOSE);
+	if (p->tok.word == W_WITHIN && is_percentile(name->text))
+		within_group(p, &b);
 	struct ast *call = parse_end(p, &b);
 	enum word next = p->tok.word;
 	if (next == W_OVER || next == W_RESPECT || (next == W_IGNORE && parse_peek(p) == W_NULLS))

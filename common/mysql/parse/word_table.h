@@ -520,6 +520,7 @@
 	X(WHILE, RESERVED)                     \
 	X(WINDOW, ENDS)                        \
 	X(WITH, RESERVED)                      \
+	X(WITHIN, 0)                           \
 	X(WITHOUT, 0)                          \
 	X(WORK, 0)                             \
 	X(WRITE, RESERVED)                     \
