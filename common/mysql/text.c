@@ -172,12 +172,13 @@ void text_reverse(struct slice text, bool bytes, struct buf *b)
 	}
 }
 
-bool text_pad(struct slice text, int64_t length, struct slice with, bool left, struct buf *b)
+bool text_pad(struct slice text, int64_t length, struct slice with, bool left, bool bytes,
+	      struct buf *b)
 {
-	int64_t missing = length - text_length(text, false), unit = text_length(with, false);
+	int64_t missing = length - text_length(text, bytes), unit = text_length(with, bytes);
 
 	if (missing <= 0) {
-		struct slice s = text_left(text, length, false);
+		struct slice s = text_left(text, length, bytes);
 		buf_append(b, s.p, s.n);
 		return true;
 	}
@@ -187,7 +188,7 @@ bool text_pad(struct slice text, int64_t length, struct slice with, bool left, s
 		buf_append(b, text.p, text.n);
 	for (; missing >= unit && buf_ok(b); missing -= unit)
 		buf_append(b, with.p, with.n);
-	buf_append(b, with.p, bytes_of(with, missing, false));
+	buf_append(b, with.p, bytes_of(with, missing, bytes));
 	if (left)
 		buf_append(b, text.p, text.n);
 	return true;

@@ -25,7 +25,8 @@ void text_insert(struct slice text, int64_t from, int64_t length, struct slice w
 		 struct buf *b);
 void text_reverse(struct slice text, bool bytes, struct buf *b);
 /* false: there is nothing to fill up with. `length` is not negative. */
-bool text_pad(struct slice text, int64_t length, struct slice with, bool left, struct buf *b);
+bool text_pad(struct slice text, int64_t length, struct slice with, bool left, bool bytes,
+	      struct buf *b);
 void text_soundex(struct slice text, struct buf *b);
 void text_quote(struct slice text, struct buf *b);
 /* NATURAL_SORT_KEY: each number gets its length in front, so that a9 comes before a10. */

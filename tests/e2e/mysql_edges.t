@@ -44,5 +44,7 @@ is "$(mysql8 "SELECT HEX(UUID_TO_BIN('$uuid', 1)), BIN_TO_UUID(UUID_TO_BIN('{$uu
 like "$(mysql8 "SELECT UUID_TO_BIN('x')")" 'ERROR 1411' 'a text that is no UUID has none'
 is "$(mysql8 'SELECT GROUPING(p.i), GROUPING(g, i), COUNT(*) FROM p WHERE g = 2 GROUP BY g, i WITH ROLLUP' |
 	tr '\t\n' ' ,')" '0 0 1,1 1 1,1 3 1,' 'GROUPING tells the NULL of a sum from that of a row'
+is "$(mysql8 "CREATE TABLE eight (a CHAR(1) COLLATE utf8mb4_0900_ai_ci); INSERT INTO eight VALUES ('a');
+	SELECT a = CONVERT('A' USING utf8mb4) FROM eight")" 1 "a converted text goes with MySQL 8's collations"
 
 finish

@@ -260,6 +260,8 @@ static uint32_t length_of(int base)
 		return 21;
 	case MY_DOUBLE:
 		return 23;
+	case MY_JSON:
+		return my_type(MY_JSON).length;
 	default:
 		return 0;
 	}

@@ -157,6 +157,8 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 		 (is_number(type->word) &&
 		  (t.type.base == MY_ENUM || t.type.base == MY_SET || my_type_moment(t.type))))
 		typed_as_number(m, at, &t);
+	else if (type->word == W_DECIMAL || type->word == W_DOUBLE || type->word == W_FLOAT)
+		typed_unquote(m, at, t);
 	if (bytes)
 		collate_bytes(m, at, &t);
 	if (type->word == W_DATE || type->word == W_DATETIME || type->word == W_TIMESTAMP) {

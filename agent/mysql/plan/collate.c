@@ -158,6 +158,10 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 	    !x || !y || x == y || strcmp(x->charset, y->charset) != 0 ||
 	    (a.coercion && (!x->folds || !y->folds)))
 		return;
+	/* In MySQL 8, which alone has these, CONVERT(x USING utf8mb4) has one of them, too. */
+	if (a.coercion && (!a.column || !b.column) &&
+	    (strstr(x->name, "_0900_") || strstr(y->name, "_0900_")))
+		return;
 	const char *how = a.coercion ? "IMPLICIT" : "EXPLICIT";
 	emit_fail(m, 1267, "HY000",
 		  "Illegal mix of collations (%s,%s) and (%s,%s) for operation '%s'", x->name, how,

@@ -307,7 +307,9 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	emit_put(m, ",");
 	operand_write(m, x->first->next);
 	emit_put(m, ")");
-	return typed_of(MY_VARCHAR);
+	struct typed t = typed_of(MY_VARCHAR);
+	t.type.length = DIALECT_LENGTH_MAX;
+	return t;
 }
 
 static struct typed exists(struct emit *m, const struct ast *x)

@@ -238,6 +238,8 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		struct typed compared = t;
 		if (s->wish->compared && s->n < s->wish->types_n)
 			compared.type.collation = s->wish->types[s->n].collation;
+		if (compared.type.collation != t.type.collation)
+			compared.coercion = 0; /* whatever its column is declared with */
 		emit_put(m, collate_order(compared));
 	}
 	add_item(s, x, &t, name);

@@ -178,10 +178,9 @@ struct typed typed_common(struct typed a, struct typed b)
 	t.mixed =
 		typed_is_text(t) && (a.mixed || b.mixed || typed_is_large(a) || typed_is_large(b));
 	if (typed_is_text(t)) {
-		t.type.collation = typed_is_text(a) && a.coercion == t.coercion ? a.type.collation
-				   : typed_is_text(b) && b.coercion == t.coercion
-					   ? b.type.collation
-					   : t.type.collation;
+		struct typed text = typed_is_text(a) ? a : b;
+		if (typed_is_text(text) && text.coercion == t.coercion)
+			t.type.collation = text.type.collation; /* a literal's: the session's */
 		collate_join(&t, a);
 		collate_join(&t, b);
 	}

@@ -283,7 +283,8 @@ static void pad(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	result_init(c, &b);
 	if (text_pad(argument_text(values[0], room), wanted,
-		     n > 2 ? argument_text(values[2], other) : slice_str(" "), left, &b))
+		     n > 2 ? argument_text(values[2], other) : slice_str(" "), left,
+		     argument_is_binary(values[0]), &b))
 		finish(c, n, values, &b);
 	else
 		buf_done(&b);
