@@ -4,6 +4,7 @@
 #include "common/utf8.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 #define LIKE_STEPS_MAX 1000000000ull /* some seconds */
@@ -171,12 +172,13 @@ void text_reverse(struct slice text, bool bytes, struct buf *b)
 	}
 }
 
-bool text_pad(struct slice text, int64_t length, struct slice with, bool left, struct buf *b)
+bool text_pad(struct slice text, int64_t length, struct slice with, bool left, bool bytes,
+	      struct buf *b)
 {
-	int64_t missing = length - text_length(text, false), unit = text_length(with, false);
+	int64_t missing = length - text_length(text, bytes), unit = text_length(with, bytes);
 
 	if (missing <= 0) {
-		struct slice s = text_left(text, length, false);
+		struct slice s = text_left(text, length, bytes);
 		buf_append(b, s.p, s.n);
 		return true;
 	}
@@ -186,7 +188,7 @@ bool text_pad(struct slice text, int64_t length, struct slice with, bool left, s
 		buf_append(b, text.p, text.n);
 	for (; missing >= unit && buf_ok(b); missing -= unit)
 		buf_append(b, with.p, with.n);
-	buf_append(b, with.p, bytes_of(with, missing, false));
+	buf_append(b, with.p, bytes_of(with, missing, bytes));
 	if (left)
 		buf_append(b, text.p, text.n);
 	return true;
@@ -232,6 +234,40 @@ void text_quote(struct slice text, struct buf *b)
 			buf_append(b, &c, 1);
 	}
 	buf_append(b, "'", 1);
+}
+
+void text_natural_key(struct slice text, struct buf *b)
+{
+	for (size_t at = 0, end; at < text.n; at = end) {
+		for (end = at; end < text.n && text.p[end] >= '0' && text.p[end] <= '9';)
+			end++;
+		if (end == at) {
+			buf_append(b, text.p + end++, 1);
+			continue;
+		}
+		while (at + 1 < end && text.p[at] == '0')
+			at++;
+		/* A 9 stands for nine digits more; behind three of them, the length has a length.
+		 */
+		size_t more = end - at - 1;
+		if (more < 27)
+			buf_printf(b, "%.*s%zu", (int)(more / 9), "99", more % 9);
+		else
+			buf_printf(b, "9990%d%zu", snprintf(NULL, 0, "%zu", more) - 1, more);
+		buf_append(b, text.p + at, end - at);
+	}
+}
+
+int text_compare(struct slice a, struct slice b)
+{
+	size_t least = a.n < b.n ? a.n : b.n;
+	int order = least ? memcmp(a.p, b.p, least) : 0;
+
+	for (size_t i = least; i < a.n && !order; i++)
+		order = a.p[i] - ' ';
+	for (size_t i = least; i < b.n && !order; i++)
+		order = ' ' - b.p[i];
+	return (order > 0) - (order < 0);
 }
 
 int64_t text_in_list(struct slice what, struct slice list)

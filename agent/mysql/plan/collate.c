@@ -28,6 +28,16 @@ static struct slice connection_charset(const struct emit *m)
 	return slice_str("utf8mb4");
 }
 
+struct typed collate_text(const struct emit *m)
+{
+	struct typed t = typed_of(MY_VARCHAR);
+
+	/* A view has the same rows for every session. */
+	if (!m->plain && !m->views)
+		t.type.collation = m->c->session->variables->collation;
+	return t;
+}
+
 static bool is_same(struct slice charset, const char *other)
 {
 	return slice_eq(charset, slice_str(other));
@@ -148,6 +158,10 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 	    !x || !y || x == y || strcmp(x->charset, y->charset) != 0 ||
 	    (a.coercion && (!x->folds || !y->folds)))
 		return;
+	/* In MySQL 8, which alone has these, CONVERT(x USING utf8mb4) has one of them, too. */
+	if (a.coercion && (!a.column || !b.column) &&
+	    (strstr(x->name, "_0900_") || strstr(y->name, "_0900_")))
+		return;
 	const char *how = a.coercion ? "IMPLICIT" : "EXPLICIT";
 	emit_fail(m, 1267, "HY000",
 		  "Illegal mix of collations (%s,%s) and (%s,%s) for operation '%s'", x->name, how,
@@ -169,6 +183,14 @@ const char *collate_of(struct typed a, struct typed b)
 	if (keeps_index(a, folds(c)) || keeps_index(b, folds(c)))
 		return folds(c) ? " COLLATE NOCASE" : " COLLATE BINARY";
 	return folds(c) ? folding(c) : pads(c) ? " COLLATE RTRIM" : " COLLATE BINARY";
+}
+
+const char *collate_of_range(struct typed a, struct typed b)
+{
+	const char *name = collate_of(a, b);
+
+	/* RTRIM cuts blanks off, where MySQL fills up with them: a tab comes before ''. */
+	return strcmp(name, " COLLATE RTRIM") == 0 ? " COLLATE my_bin" : name;
 }
 
 void collate_join(struct typed *all, struct typed part)
@@ -231,9 +253,17 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 	const char *name = other_charset(charset);
 	struct typed r = typed_of(MY_VARCHAR);
 
-	if (!c && !slice_eq(charset, slice_str("binary")))
+	if (!c && !my_name_eq(charset, slice_str("binary")))
 		emit_fail(m, 1115, "42000", "Unknown character set: '%.*s'",
 			  (int)(charset.n < 64 ? charset.n : 64), (const char *)charset.p);
+	if (!c || c->id == COLLATION_BINARY) {
+		uint64_t most = 4ull * typed_length(t);
+		collate_bytes(m, at, &t);
+		emit_wrap(m, at, "my_as_binary(", ")");
+		r = typed_of(MY_VARBINARY);
+		r.type.length = (uint32_t)(most < DIALECT_LENGTH_MAX ? most : DIALECT_LENGTH_MAX);
+		return r;
+	}
 	if (t.type.collation == COLLATION_BINARY)
 		collate_bytes(m, at, &t);
 	if (name && !my_type_binary(t.type)) {
@@ -244,9 +274,8 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 	emit_put(m, name ? ",'" : ")");
 	if (name)
 		emit_printf(m, "%s')", name);
-	r.type.length = t.type.length;
+	r.type.length = typed_length(t);
 	r.coercion = 2;
-	if (name)
-		r.type.collation = c->id;
+	r.type.collation = c->id;
 	return r;
 }

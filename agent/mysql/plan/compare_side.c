@@ -63,6 +63,13 @@ static enum way way_of_numbers(struct typed a, struct typed b)
 				    : AS_NUMBERS;
 }
 
+/* Bytes that are made of literals, CONCAT('a', CHAR(10)), take a column's collation. */
+static bool yields(struct typed bytes, struct typed text)
+{
+	return my_type_binary(bytes.type) && bytes.coercion == 4 && typed_is_text(text) &&
+	       text.coercion < 4;
+}
+
 unsigned compare_way(struct typed a, struct typed b)
 {
 	enum way x = way_alone(a), y = way_alone(b);
@@ -79,6 +86,8 @@ unsigned compare_way(struct typed a, struct typed b)
 		return AS_MOMENTS;
 	if (x == AS_NUMBERS || y == AS_NUMBERS)
 		return way_of_numbers(a, b);
+	if (yields(a, b) || yields(b, a))
+		return AS_TEXTS;
 	if (a.hex != b.hex && (x == AS_TEXTS || y == AS_TEXTS))
 		return AS_TEXTS;
 	return x == AS_BYTES ? x : y;
@@ -324,7 +333,7 @@ static struct around conversion(const struct emit *m, struct typed t, struct typ
 			a.before = "my_json_unquote(";
 			strcpy(a.after, ")");
 		}
-		if (!t.hex && !(t.param && !with.column))
+		if (!my_type_binary(t.type) && !(t.param && !with.column))
 			return a;
 		a.before = "CAST(";
 		strcpy(a.after, " AS TEXT)");
@@ -339,6 +348,8 @@ bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed wit
 	struct around a = conversion(m, t, with);
 
 	m->warns |= my_type_text(t.type) && my_type_number(with.type);
+	if (my_type_number(with.type))
+		typed_unquote(m, at, t);
 	if (a.utc)
 		clock_utc(m, at);
 	if (a.before[0])
@@ -361,11 +372,13 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 		return typed_of(MY_BIGINT);
 	}
 	if ((x->kind == AST_TEXT || x->kind == AST_INTEGER) && emit_ok(m) && literal(m, x, with)) {
-		struct typed t = typed_of(x->kind == AST_TEXT ? MY_VARCHAR : MY_BIGINT);
+		struct typed t = x->kind == AST_TEXT ? collate_text(m) : typed_of(MY_BIGINT);
 		t.literal = t.plain = t.not_null = true;
 		return t;
 	}
 	struct typed t = operand_raw(m, x);
+	if (x->kind == AST_PARAM)
+		t = parameter_beside(m, at, x, t, with);
 	if (with.settled)
 		typed_settle(m, at, &t);
 	if (has_places(t, with))
@@ -374,14 +387,18 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 	return t;
 }
 
+static bool orders(const char *operation)
+{
+	return (strchr("<>", *operation) && strcmp(operation, "<>") != 0) ||
+	       strcmp(operation, "between") == 0;
+}
+
 /* Equal times have equal texts, so that an index serves for those. */
 static bool orders_times(struct typed a, struct typed b, const char *operation)
 {
 	bool a_time = a.type.base == MY_TIME, b_time = b.type.base == MY_TIME;
-	bool orders = (strchr("<>", *operation) && strcmp(operation, "<>") != 0) ||
-		      strcmp(operation, "between") == 0;
 
-	return orders && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
+	return orders(operation) && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
 	       (b_time || !my_type_moment(b.type));
 }
 
@@ -390,9 +407,12 @@ void compare_left(struct emit *m, size_t at, size_t end, struct typed left, stru
 {
 	bool converts = has_places(left, right) || conversion(m, left, right).before[0];
 
-	if (compare_way(left, right) == AS_TEXTS) {
+	if (compare_way(left, right) == AS_TEXTS ||
+	    (left.param && right.param && collate_folds(left, right))) {
 		collate_mix(m, left, right, operation);
-		emit_insert(m, end, collate_of(left, right));
+		emit_insert(m, end,
+			    orders(operation) && !m->plain ? collate_of_range(left, right)
+							   : collate_of(left, right));
 	}
 	if (orders_times(left, right, operation))
 		emit_insert(m, end, COLLATE_TIMES);

@@ -4,6 +4,7 @@
 #include "agent/mysql/plan/select.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
+#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -77,8 +78,9 @@ struct typed operand_negative(struct emit *m, const struct ast *x)
 
 static struct typed text(struct emit *m, const struct ast *x)
 {
-	struct typed t = typed_constant(MY_VARCHAR, x->text.n);
+	struct typed t = typed_constant(MY_VARCHAR, (size_t)text_length(x->text, false));
 
+	t.type.collation = collate_text(m).type.collation;
 	emit_text(m, x->text);
 	return t;
 }
@@ -120,8 +122,11 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 		emit_blob(m, value->text);
 		return typed_constant(MY_VARBINARY, value->text.n);
 	}
-	if (value->kind == AST_TEXT)
-		return text(m, value);
+	if (value->kind == AST_TEXT) {
+		struct typed t = text(m, value);
+		t.type.collation = COLLATION_UTF8MB4_BIN; /* its bytes are UTF-8's in any case */
+		return t;
+	}
 	size_t at = m->out->len;
 	struct typed t = operand_write(m, value), as = t;
 	if (slice_eq(x->text, slice_str("binary")))
@@ -302,7 +307,9 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	emit_put(m, ",");
 	operand_write(m, x->first->next);
 	emit_put(m, ")");
-	return typed_of(MY_VARCHAR);
+	struct typed t = typed_of(MY_VARCHAR);
+	t.type.length = DIALECT_LENGTH_MAX;
+	return t;
 }
 
 static struct typed exists(struct emit *m, const struct ast *x)
@@ -310,7 +317,9 @@ static struct typed exists(struct emit *m, const struct ast *x)
 	emit_put(m, "EXISTS(");
 	emit_query(m, x->first, NULL);
 	emit_put(m, ")");
-	return typed_truth();
+	struct typed t = typed_truth();
+	t.not_null = true;
+	return t;
 }
 
 static struct typed call(struct emit *m, const struct ast *x)
@@ -354,7 +363,7 @@ static bool is_plain(const struct emit *m, const struct ast *x)
 	       (x->kind < AST_ASSIGN && x->kind != AST_MOMENT && x->kind != AST_BITS);
 }
 
-struct typed operand_raw(struct emit *m, const struct ast *x)
+static struct typed by_kind(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_of(MY_UNKNOWN);
 
@@ -432,6 +441,18 @@ struct typed operand_raw(struct emit *m, const struct ast *x)
 	}
 }
 
+struct typed operand_raw(struct emit *m, const struct ast *x)
+{
+	unsigned before = m->nullable;
+	struct typed t = by_kind(m, x);
+
+	/* A condition is NULL only if one of its operands is. */
+	if (x->kind == AST_OP && x->word != W_MEMBER && t.truth && m->nullable == before)
+		t.not_null = true;
+	m->nullable = before + !t.not_null;
+	return t;
+}
+
 struct typed operand_write(struct emit *m, const struct ast *x)
 {
 	size_t at = m->out->len;
@@ -458,7 +479,7 @@ void emit_truth(struct emit *m, const struct ast *x)
 
 	/* '00:00:01' begins with 0 and is true all the same. */
 	if (t.hex || t.digits || t.type.base == MY_TIME || t.type.base == MY_ENUM ||
-	    t.type.base == MY_SET || (m->strict && typed_is_text(t)))
+	    t.type.base == MY_SET || t.type.base == MY_JSON || (m->strict && typed_is_text(t)))
 		typed_as_number(m, at, &t);
 	else if (typed_is_large(t)) /* bytes are false */
 		emit_wrap(m, at, "(", "<>0)");

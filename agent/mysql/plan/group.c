@@ -196,6 +196,8 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	struct typed t = typed_of(json ? MY_JSON : MY_MEDIUMTEXT);
 	unsigned keys = 0;
 
+	if (!json)
+		t.type.collation = collate_text(m).type.collation;
 	emit_put(m, json ? "my_group_concat('j" : "my_group_concat('");
 	size_t how = m->out->len;
 	emit_put(m, x->flags & AST_F_DISTINCT ? "d" : "");
@@ -213,10 +215,11 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	for (const struct ast *a = x->first; is_expression(a); a = a->next) {
 		if (a != x->first)
 			emit_put(m, ",");
-		if (json)
-			call_put_json(m, a);
-		else
-			typed_joins(&t, emit_shown(m, a));
+		struct typed part = json ? call_put_json(m, a) : emit_shown(m, a);
+		if (!json && my_type_binary(part.type) && !part.hex)
+			t = typed_of(MY_MEDIUMBLOB);
+		else if (!json && typed_is_text(t))
+			collate_join(&t, part);
 	}
 	emit_put(m, several ? ")" : "");
 	if (x->flags & AST_F_DISTINCT && !json && collate_folds(t, t) && buf_ok(m->out))

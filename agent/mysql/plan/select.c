@@ -238,6 +238,8 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		struct typed compared = t;
 		if (s->wish->compared && s->n < s->wish->types_n)
 			compared.type.collation = s->wish->types[s->n].collation;
+		if (compared.type.collation != t.type.collation)
+			compared.coercion = 0; /* whatever its column is declared with */
 		emit_put(m, collate_order(compared));
 	}
 	add_item(s, x, &t, name);
@@ -415,7 +417,11 @@ static void write_rest(struct select *s)
 	}
 	if (s->wish->rolled || sort_has_ties(s))
 		return;
-	sort_order(s, sort_wanted(s->x));
+	const struct ast *order = sort_wanted(s->x);
+	/* The groups are sorted afterwards, so that the key's index still makes them. */
+	if (!order && s->by_texts && (s->x == s->m->statement || ast_find(s->x, AST_LIMIT)))
+		order = ast_find(s->x, AST_GROUP);
+	sort_order(s, order);
 	if (!first_ends_order(s->m, &s->first) && !s->wish->unlimited)
 		sort_limit(s->m, ast_find(s->x, AST_LIMIT));
 }
@@ -520,6 +526,7 @@ void select_write(struct emit *m, const struct ast *x, const struct wish *w,
 		outer_hide_keys(&s, start, keys_n);
 	m->scope = outer;
 	m->select = around;
+	m->nullable++; /* whatever its items are, it may have no row */
 	m->beside = beside;
 	m->view_rows = around_rows;
 	*ret_columns = (struct plan_columns){s.columns, s.n};
