@@ -2,6 +2,7 @@
  * whole partition, in the order of x. Its values are kept, in as many bytes as one value may have.
  */
 #include "agent/store/sqlite/argument.h"
+#include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/functions.h"
 #include "common/value.h"
 
@@ -25,19 +26,6 @@ static void refuse(sqlite3_context *c, unsigned number, const char *why)
 	sqlite3_result_error(c, message, -1);
 }
 
-static struct value value_of(sqlite3_value *v)
-{
-	int type = sqlite3_value_type(v);
-
-	if (type == SQLITE_INTEGER)
-		return value_int(sqlite3_value_int64(v));
-	if (type == SQLITE_FLOAT)
-		return value_real(sqlite3_value_double(v));
-	const void *p = sqlite3_value_blob(v);
-	struct slice bytes = slice_of(p, (size_t)sqlite3_value_bytes(v));
-	return type == SQLITE_TEXT ? value_text(bytes) : value_blob(bytes);
-}
-
 static void step(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct percentile *p = sqlite3_aggregate_context(c, sizeof *p);
@@ -58,7 +46,7 @@ static void step(sqlite3_context *c, int n, sqlite3_value **values)
 	} else if (share != p->share) {
 		refuse(c, 4102, "is not a constant for a partition");
 	} else if (!argument_null(values[0])) {
-		struct value v = value_of(values[0]);
+		struct value v = connection_value(values[0]);
 		value_put(&p->values, &v);
 		p->n++;
 		p->found = false;
