@@ -43,6 +43,9 @@ is "$(q "SELECT value FROM json_each('[3,4]'); SELECT rowid, typeof(v) FROM kv W
 	SELECT date('2024-01-31', '+1 day'), max(1, 2), printf('%03d', 7)")" \
 	$'3\n4\n5\tinteger\n2024-02-01\t2\t007' 'functions and tables of SQLite'
 is "$(q "SELECT \"k\" FROM \"kv\" WHERE [v] == 1 AND k = 'a'; PRAGMA user_version")" $'a\n0' 'names in its quotes, PRAGMA'
+is "$(q "SET NAMES utf8mb4 COLLATE utf8mb4_unicode_ci; SELECT 'a' = 'A';
+	SELECT SUBSTR(k, 1, 1) = 'A', CONCAT(k, '') = 'a' FROM kv WHERE k = 'a'")" $'1\n0\t1' \
+	"the session's collation does not take the place of their columns'"
 
 run_is 0 'SQLite takes any names' d sql -e \
 	"CREATE TABLE imported(\"\" TEXT, \"$(printf 'x%.0s' {1..80})\" TEXT, \"n \" INT)"

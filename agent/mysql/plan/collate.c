@@ -32,8 +32,9 @@ struct typed collate_text(const struct emit *m)
 {
 	struct typed t = typed_of(MY_VARCHAR);
 
-	/* A view has the same rows for every session. */
-	if (!m->plain && !m->views)
+	/* A view has the same rows for every session. What is made of an older table's columns has
+	 * no type by which its collation could go first. */
+	if (!m->plain && !m->views && !m->older)
 		t.type.collation = m->c->session->variables->collation;
 	return t;
 }

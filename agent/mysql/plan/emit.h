@@ -102,6 +102,7 @@ struct emit {
 	unsigned views_n;     /* written so far */
 	unsigned again;	      /* queries that had to be written twice */
 	unsigned nullable;    /* values written so far that may be NULL */
+	bool older;	      /* a table with SQLite's rules has been named */
 	bool beside;	      /* the scope's functions of groups stand in a subquery: outer.c */
 	bool constant;	      /* no table is at hand: in VALUES of INSERT, in SET */
 	/* The SELECT whose FROM is being written (emit_query sets it, and puts the outer one back):

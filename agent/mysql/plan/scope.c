@@ -43,8 +43,10 @@ struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t
 
 	if (!s || !columns)
 		return NULL;
-	for (uint32_t i = 0; i < table->columns_n; i++)
+	for (uint32_t i = 0; i < table->columns_n; i++) {
 		columns[i] = scope_column_of(table, &table->columns[i]);
+		m->older |= columns[i].flags & MY_FREE;
+	}
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 	*s = (struct scope_table){.name = alias.n ? alias : table->name,
 				  .database = slice_str(database),
