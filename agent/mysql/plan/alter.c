@@ -128,22 +128,12 @@ static bool same_touches(const struct alteration *a)
 	return true;
 }
 
-static bool is_touch(const struct my_table *t, struct slice name)
-{
-	static const char end[] = ".touch";
-	size_t n = sizeof end - 1;
-
-	return name.n > t->name.n + n && name.p[t->name.n] == '.' &&
-	       my_name_eq(slice_of(name.p, t->name.n), t->name) &&
-	       memcmp(name.p + name.n - n, end, n) == 0;
-}
-
 /* The clients' triggers went with the old table. */
 static void restore_triggers(struct emit *m, const struct alteration *a)
 {
 	for (uint32_t i = 0; i < a->catalog->triggers_n; i++) {
 		const struct catalog_trigger *t = &a->catalog->triggers[i];
-		if (!my_name_eq(t->table, a->was->name) || is_touch(a->was, t->name))
+		if (!my_name_eq(t->table, a->was->name) || define_is_touch(a->was, t->name))
 			continue;
 		emit_slice(m, t->sql);
 		emit_end_statement(m);

@@ -5,8 +5,6 @@
  * behind it tells the session the new ones. */
 #include "agent/mysql/plan/operand.h"
 
-#define ASSIGNED_MAX 32 /* places that my_variable has */
-
 struct assigned {
 	const struct ast *variable; /* or a call of LAST_INSERT_ID */
 	struct typed before;	    /* what is known of the session's value */

@@ -62,6 +62,7 @@ void define_drop_index(struct emit *m, const struct my_table *t, const struct my
 void define_drop_indexes(struct emit *m, const struct my_table *t);
 /* Triggers that set a column to the current time in each UPDATE that does not set it. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
+bool define_is_touch(const struct my_table *t, struct slice name);
 void define_drop_touches(struct emit *m, const struct my_table *t);
 /* The table and, if it is to be whole, all that belongs to it, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);

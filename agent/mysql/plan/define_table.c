@@ -254,6 +254,16 @@ void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists
 			define_touch(m, t, &t->columns[i], if_not_exists);
 }
 
+bool define_is_touch(const struct my_table *t, struct slice name)
+{
+	static const char end[] = ".touch";
+	size_t n = sizeof end - 1;
+
+	return name.n > t->name.n + n && name.p[t->name.n] == '.' &&
+	       my_name_eq(slice_of(name.p, t->name.n), t->name) &&
+	       memcmp(name.p + name.n - n, end, n) == 0;
+}
+
 void define_drop_touches(struct emit *m, const struct my_table *t)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++) {

@@ -82,6 +82,8 @@ enum plain {
 	PLAIN_RELEASED, /* also those of release 0.1.0, of which some nodes are still */
 };
 
+#define ASSIGNED_MAX 32 /* places that my_variable has */
+
 struct emit {
 	const struct plan_context *c;
 	struct slice sql; /* MySQL's text */

@@ -9,6 +9,8 @@
 
 #include "agent/mysql/plan/change.h"
 
+#define INSERT_NAMED_MAX 1000 /* further names of the query's tables are unknown */
+
 struct insert {
 	const struct ast *x;
 	const struct my_table *table;
@@ -25,6 +27,7 @@ struct insert {
 	bool closes_up;		    /* rows that stay out leave their numbers to the next ones */
 	uint32_t before;	    /* rows in the statements before this one */
 	struct scope_table *source; /* of its query: what ON DUPLICATE KEY UPDATE may name */
+	uint32_t named_n;	    /* columns of the query behind the listed ones, for the same */
 	struct changed row;	    /* for values that name columns; row.table NULL: not made yet */
 	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
 };
@@ -65,6 +68,19 @@ size_t insert_put_spelled(struct emit *m, struct insert *in, size_t start, const
 /* --- insert_query.c --- */
 /* INSERT … SELECT: its columns become those of a table ` new`. */
 void insert_put_query(struct emit *m, struct insert *in, const struct ast *query);
+
+/* --- insert_source.c --- */
+/* Adds the columns of its tables that ON DUPLICATE KEY UPDATE names to the query's items. */
+void insert_select_named(struct emit *m, struct insert *in, const struct ast *query);
+/* From now on the name of a query's column means `as`, unless it has a meaning already. */
+void insert_add_source(struct emit *m, struct insert *in, const struct dialect_column *from,
+		       struct scope_column as);
+/* Does SQLite insert each row of the query, in its SQL, before it takes the next one? Not if that
+ * reads the table, or if there is a trigger. */
+bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice query);
+/* Gives the added columns a meaning, if they have none. Returns what keeps their values for the
+ * row, to stand behind the WHERE of ` new`; empty: none needs it. */
+struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all);
 
 /* --- replace.c --- */
 /* Does a DELETE of its own stand before the statement? */
