@@ -5,6 +5,8 @@
 #include "agent/mysql/lexer.h"
 #include "common/mysql/number.h"
 #include "common/mysql/parse/parse.h"
+#include "common/mysql/prefix.h"
+#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -295,6 +297,8 @@ void mysql_error_duplicate(struct mysql_error *e, struct slice message, const st
 		name = key->name;
 	else if (comma) /* a key without a name has that of its first column */
 		name.n = (size_t)(comma - name.p);
+	if (name.n > sizeof PREFIX_SUFFIX && name.p[name.n - 1] == '\'') /* index 't.k.prefix' */
+		name.n -= sizeof PREFIX_SUFFIX;
 	/* Only the primary key is a part of the table that ALTER TABLE makes. */
 	if (name.n > 4 && memcmp(name.p, "new.", 4) == 0)
 		name = slice_str("PRIMARY");
@@ -313,6 +317,8 @@ void mysql_error_duplicate(struct mysql_error *e, struct slice message, const st
 			value = slice_of(text, (size_t)snprintf(text, sizeof text, "%lld",
 								number + DIALECT_DEPTH));
 	}
+	if (type && key->parts[0].length && my_type_text(*type))
+		value = text_left(value, key->parts[0].length, false);
 	bool long_one = value.n > DUPLICATE_BYTES_MAX;
 	snprintf(e->text, sizeof e->text, "Duplicate entry '%.*s%s' for key '%.*s'",
 		 (int)(long_one ? DUPLICATE_BYTES_MAX - 3 : value.n),
@@ -326,7 +332,7 @@ void mysql_error_define(struct mysql_error *e)
 	const char *at = strstr(e->text, " at row ");
 	unsigned row = at ? (unsigned)strtoul(at + 8, NULL, 10) : 1;
 
-	if (e->number == 1366) {
+	if (e->number == 1366 && !strstr(e->text, "Incorrect string value")) {
 		e->number = 1292;
 	} else if ((e->number == 1406 || e->number == 1048) &&
 		   sscanf(e->text, "%*[^']'%255[^']", column) == 1) {

@@ -1,5 +1,6 @@
 #include "agent/store/duplicate.h"
 
+#include "common/mysql/prefix.h"
 #include "common/mysql/readable.h"
 
 #include <stdio.h>
@@ -125,6 +126,33 @@ static char *replacing(struct statement *st)
 	return made;
 }
 
+/* Of "index 't.k.prefix'" SQLite names no columns. They are those of the key's other index, or of
+ * the primary key. */
+static void name_columns(struct run *run, struct err *e)
+{
+	static const char begin[] = FAILED "index '", end[] = PREFIX_SUFFIX "'";
+	static const char sql[] =
+		"SELECT group_concat(m.tbl_name||'.'||i.name,', ') FROM sqlite_schema m,"
+		"pragma_index_list(m.tbl_name) l,pragma_index_info(l.name) i WHERE "
+		"m.name=?1||'" PREFIX_SUFFIX "' AND (l.name=?1 OR l.origin<>'c' AND "
+		"?1=m.tbl_name||'.PRIMARY')";
+	size_t n = strlen(e->text), around = sizeof begin + sizeof end - 2;
+	bool internal = run->c->internal;
+	sqlite3_stmt *stmt = NULL;
+
+	if (n <= around || strncmp(e->text, begin, sizeof begin - 1) != 0 ||
+	    strcmp(e->text + n - (sizeof end - 1), end) != 0)
+		return;
+	run->c->internal = true;
+	if (sqlite3_prepare_v2(run->c->db, sql, -1, &stmt, NULL) == SQLITE_OK &&
+	    sqlite3_bind_text(stmt, 1, e->text + sizeof begin - 1, (int)(n - around),
+			      SQLITE_TRANSIENT) == SQLITE_OK &&
+	    sqlite3_step(stmt) == SQLITE_ROW && sqlite3_column_text(stmt, 0))
+		snprintf(e->text, sizeof e->text, FAILED "%s", sqlite3_column_text(stmt, 0));
+	sqlite3_finalize(stmt);
+	run->c->internal = internal;
+}
+
 void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 {
 	struct search s = {.n = 0};
@@ -134,6 +162,7 @@ void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 	if (strncmp(e->text, FAILED, strlen(FAILED)) != 0 || !(sql = replacing(st)))
 		return;
 	sqlite3_reset(st->stmt);
+	name_columns(run, e);
 	if (read_columns(run, e->text + strlen(FAILED), &s) &&
 	    !connection_exec(c, "SAVEPOINT drover_duplicate", NULL)) {
 		sqlite3_preupdate_hook(c->db, on_row, &s);

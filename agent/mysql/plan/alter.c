@@ -15,7 +15,7 @@ static bool same_parts(const struct alteration *a, const struct my_key *was,
 	for (uint32_t i = 0; i < was->parts_n; i++) {
 		const struct my_part *b = &was->parts[i], *c = &now->parts[i];
 		uint32_t from = c->column == UINT32_MAX ? UINT32_MAX : a->from[c->column];
-		if (b->column != from || b->desc != c->desc ||
+		if (b->column != from || b->desc != c->desc || b->length != c->length ||
 		    !slice_eq(b->expression, c->expression))
 			return false;
 	}
@@ -49,8 +49,11 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 
 	for (uint32_t i = 0; i < was->keys_n && !anew; i++) {
 		const struct my_key *key = my_table_key(now, was->keys[i].name);
-		if (define_has_index(&was->keys[i]) && (!key || !same_parts(a, &was->keys[i], key)))
+		if (key && same_parts(a, &was->keys[i], key))
+			continue;
+		if (define_has_index(&was->keys[i]))
 			define_drop_index(m, was, &was->keys[i]);
+		define_drop_prefix(m, was, &was->keys[i]);
 	}
 	for (uint32_t i = 0; i < now->keys_n; i++) {
 		const struct my_key *key = my_table_key(was, now->keys[i].name);
@@ -58,6 +61,7 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 			continue;
 		if (define_has_index(&now->keys[i]))
 			define_index(m, now, &now->keys[i], false);
+		define_prefix(m, now, &now->keys[i], false);
 		spelling_check_rows(m, now, &now->keys[i]);
 	}
 	change_spellings(m, a, anew);

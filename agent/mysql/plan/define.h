@@ -57,6 +57,10 @@ struct slice define_joined(struct emit *m, struct slice table, struct slice name
 bool define_has_index(const struct my_key *key);
 void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
 		  bool if_not_exists);
+/* The second index of UNIQUE (a(10)), if it is such a key: common/mysql/prefix.h. */
+void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
+		   bool if_not_exists);
+void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
 void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_drop_indexes(struct emit *m, const struct my_table *t);

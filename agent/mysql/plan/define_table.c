@@ -1,6 +1,7 @@
 /* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
 #include "agent/mysql/plan/define.h"
 #include "agent/mysql/plan/spelling.h"
+#include "common/mysql/prefix.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ static void put_part(struct emit *m, const struct my_table *t, const struct my_p
 	emit_put(m, p->desc ? " DESC" : "");
 }
 
-/* Lengths of parts are dropped, since SQLite indexes whole values. */
+/* Whole values, which SQLite can search by; define_prefix is for the lengths of parts. */
 static void put_parts(struct emit *m, const struct my_table *t, const struct my_key *key)
 {
 	for (uint32_t i = 0; i < key->parts_n; i++) {
@@ -156,6 +157,63 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 	emit_end_statement(m);
 }
 
+/* 0: all of the value counts. */
+static uint32_t prefix_length(const struct my_table *t, const struct my_part *p)
+{
+	const struct my_column *c = p->column < t->columns_n ? &t->columns[p->column] : NULL;
+
+	return c && !(c->flags & MY_FREE) ? p->length : 0;
+}
+
+static bool has_prefix(const struct my_table *t, const struct my_key *key)
+{
+	for (uint32_t i = 0; i < key->parts_n && key->kind <= MY_UNIQUE; i++)
+		if (prefix_length(t, &key->parts[i]))
+			return true;
+	return false;
+}
+
+void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
+		   bool if_not_exists)
+{
+	const char *between = ") WHERE length(CAST(";
+
+	if (!has_prefix(t, key) || m->plain == PLAIN_RELEASED)
+		return;
+	emit_put(m, if_not_exists ? "CREATE UNIQUE INDEX IF NOT EXISTS " : "CREATE UNIQUE INDEX ");
+	emit_name(m, define_joined(m, t->name, key->name, PREFIX_SUFFIX));
+	emit_put(m, " ON ");
+	emit_name(m, t->name);
+	for (uint32_t i = 0; i < key->parts_n && emit_ok(m); i++) {
+		const struct my_column *c = &t->columns[key->parts[i].column];
+		const struct my_collation *collation = collation_of(c->type.collation);
+		emit_put(m, i ? "," : "(");
+		emit_put(m, key->parts[i].length ? "substr(" : "");
+		emit_name(m, c->name);
+		if (key->parts[i].length)
+			emit_printf(m, ",1,%u)%s", key->parts[i].length,
+				    collation && collation->folds ? " COLLATE NOCASE" : "");
+	}
+	for (uint32_t i = 0; i < key->parts_n && emit_ok(m); i++) {
+		if (!key->parts[i].length)
+			continue;
+		emit_put(m, between);
+		emit_name(m, t->columns[key->parts[i].column].name);
+		emit_printf(m, " AS BLOB))>=%u", key->parts[i].length);
+		between = " OR length(CAST(";
+	}
+	emit_end_statement(m);
+}
+
+void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	if (!has_prefix(t, key))
+		return;
+	emit_put(m, "DROP INDEX IF EXISTS ");
+	emit_name(m, define_joined(m, t->name, key->name, PREFIX_SUFFIX));
+	emit_end_statement(m);
+}
+
 static bool counts(const struct my_column *c)
 {
 	return !(c->flags & (MY_NOW_ON_UPDATE | MY_STORED | MY_VIRTUAL));
@@ -222,9 +280,11 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
-	for (uint32_t i = 0; i < t->keys_n; i++)
+	for (uint32_t i = 0; i < t->keys_n; i++) {
 		if (define_has_index(&t->keys[i]))
 			define_index(m, t, &t->keys[i], if_not_exists);
+		define_prefix(m, t, &t->keys[i], if_not_exists);
+	}
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		if (spelling_has_index(t, &t->columns[i]))
 			spelling_index(m, t, &t->columns[i], if_not_exists);
@@ -239,9 +299,11 @@ void define_drop_index(struct emit *m, const struct my_table *t, const struct my
 
 void define_drop_indexes(struct emit *m, const struct my_table *t)
 {
-	for (uint32_t i = 0; i < t->keys_n; i++)
+	for (uint32_t i = 0; i < t->keys_n; i++) {
 		if (define_has_index(&t->keys[i]))
 			define_drop_index(m, t, &t->keys[i]);
+		define_drop_prefix(m, t, &t->keys[i]);
+	}
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		if (spelling_has_index(t, &t->columns[i]))
 			spelling_drop_index(m, t, &t->columns[i]);
