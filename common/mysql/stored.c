@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define SHOWN_MAX 128 /* of a value in an error */
+#define ESCAPED_MAX 6
 
 struct value stored_value(const struct my_type *type, struct value in, bool number,
 			  struct buf *room, struct stored_fault *ret_fault)
@@ -45,12 +46,14 @@ static struct stored_fault as_warning(struct stored_fault fault)
 	return fault;
 }
 
-/* As MySQL shows what may be no text: \xFF. */
-static size_t escape(struct slice s, char *to)
+/* As MySQL shows the first bytes of what may be no text: \xFF. */
+static size_t escape(struct slice s, size_t from, char *to)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < s.n && n + 5 < SHOWN_MAX; i++) {
+	for (size_t i = from; i < s.n; i++) {
+		if (i == from + ESCAPED_MAX)
+			return n + (size_t)snprintf(to + n, 4, "...");
 		if (s.p[i] >= 0x80)
 			n += (size_t)snprintf(to + n, 5, "\\x%02X", s.p[i]);
 		else
@@ -101,7 +104,7 @@ void stored_message(struct stored_fault fault, struct value in, struct slice col
 		break;
 	default: {
 		bool text = strcmp(fault.kind, "string") == 0;
-		int n = (int)(text		    ? escape(shown, value)
+		int n = (int)(text		    ? escape(shown, fault.at, value)
 			      : shown.n < SHOWN_MAX ? shown.n
 						    : SHOWN_MAX);
 		snprintf(ret_text, size,

@@ -16,7 +16,14 @@ struct stored_fault {
 	bool cut;	  /* a decimal lost digits behind the point or a date its time: no error */
 	const char *kind; /* 1366, 1292: what the value is not: "integer", "datetime" */
 	bool beyond;	  /* 1292: it is a time, but too long or too early for the column */
+	size_t at;	  /* 1366, "string": the first byte that is wrong */
 };
+
+/* Which characters a column of texts takes; each has those behind it. Other character sets than
+ * these take all, since what they have is known to iconv only, which may differ among the nodes. */
+enum stored_letters { STORED_ALL, STORED_UTF8MB3, STORED_LATIN1, STORED_ASCII };
+enum stored_letters stored_letters_of(const struct my_type *type);
+bool stored_takes(const struct my_type *type, struct slice text); /* all of its characters */
 
 /* `number`: a text that stands for a number, like 1.50 in a statement. The result may point into
  * `in`, into the type's values, or into *room, which is overwritten. NULL stays NULL. */
@@ -43,7 +50,8 @@ unsigned stored_warning(struct stored_fault fault, struct value in, struct slice
 
 /* A column as SQL functions are told of it: my_type_print's text, and behind it `ci` for an ENUM or
  * SET that ignores case, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone`
- * if NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…. */
+ * if NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `collate 8` for a collation
+ * whose character set lacks characters. */
 struct stored_column {
 	struct my_type type;
 	bool required, ignores, alone;

@@ -83,15 +83,90 @@ static struct slice limited(const struct my_type *t, struct slice text, struct s
 	return t->base == MY_CHAR ? slice_of(text.p, without_blanks(text)) : text;
 }
 
+enum stored_letters stored_letters_of(const struct my_type *type)
+{
+	if (type->collation == COLLATION_UTF8MB4_BIN || type->base < MY_CHAR ||
+	    type->base > MY_LONGTEXT)
+		return STORED_ALL;
+	const struct my_collation *c = collation_of(type->collation);
+	const char *set = c ? c->charset : "";
+
+	return strcmp(set, "utf8mb3") == 0 || strcmp(set, "ucs2") == 0 ? STORED_UTF8MB3
+	       : strcmp(set, "latin1") == 0			       ? STORED_LATIN1
+	       : strcmp(set, "ascii") == 0			       ? STORED_ASCII
+								       : STORED_ALL;
+}
+
+static bool has_letter(enum stored_letters letters, uint32_t c)
+{
+	/* What MySQL's latin1 has from 0x80 to 0x9f. */
+	static const uint16_t windows[] = {0x20ac, 0x81,   0x201a, 0x192,  0x201e, 0x2026, 0x2020,
+					   0x2021, 0x2c6,  0x2030, 0x160,  0x2039, 0x152,  0x8d,
+					   0x17d,  0x8f,   0x90,   0x2018, 0x2019, 0x201c, 0x201d,
+					   0x2022, 0x2013, 0x2014, 0x2dc,  0x2122, 0x161,  0x203a,
+					   0x153,  0x9d,   0x17e,  0x178};
+
+	if (letters != STORED_LATIN1)
+		return c <= (letters == STORED_ASCII ? 0x7f : 0xffff);
+	bool has = c < 0x80 || (c >= 0xa0 && c <= 0xff);
+	for (size_t i = 0; !has && i < sizeof windows / sizeof windows[0]; i++)
+		has = windows[i] == c;
+	return has;
+}
+
+/* How many bytes at the beginning are characters that the column takes. */
+static size_t taken(enum stored_letters letters, struct slice text)
+{
+	size_t at = 0, n;
+	uint32_t c;
+
+	if (letters == STORED_ALL)
+		return utf8_sound(text);
+	for (; at < text.n; at += n) {
+		n = 1;
+		if (text.p[at] >= 0x80 &&
+		    (!(n = utf8_next(slice_of(text.p + at, text.n - at), &c)) ||
+		     !has_letter(letters, c)))
+			break;
+	}
+	return at;
+}
+
+bool stored_takes(const struct my_type *type, struct slice text)
+{
+	enum stored_letters letters = stored_letters_of(type);
+
+	return letters == STORED_ALL || taken(letters, text) == text.n;
+}
+
+/* Each other character, and each byte that is none, becomes a question mark. */
+static struct slice replaced(enum stored_letters letters, struct slice text, struct buf *room)
+{
+	uint32_t c;
+
+	buf_clear(room);
+	for (size_t n; (n = taken(letters, text)) < text.n;) {
+		size_t wrong = utf8_next(slice_of(text.p + n, text.n - n), &c);
+		buf_append(room, text.p, n);
+		buf_append(room, "?", 1);
+		n += wrong ? wrong : 1;
+		text = slice_of(text.p + n, text.n - n);
+	}
+	buf_append(room, text.p, text.n);
+	return buf_slice(room);
+}
+
 struct value stored_text(const struct my_type *type, struct value in, struct buf *room,
 			 struct stored_fault *f)
 {
 	struct slice text = text_of(in, room);
-	size_t sound = utf8_sound(text);
+	enum stored_letters letters = stored_letters_of(type);
+	size_t good = taken(letters, text);
 
-	if (sound < text.n) {
+	if (good < text.n) {
 		stored_wrong(f, 1366, "string");
-		text.n = sound;
+		f->at = good;
+		text = replaced(letters, text, room);
 	}
 	if (type->base == MY_JSON) {
 		struct json_tree tree;

@@ -1,5 +1,6 @@
 /* Which changes leave a table's rows as they are. */
 #include "agent/mysql/plan/alter.h"
+#include "common/mysql/stored.h"
 
 #include <string.h>
 
@@ -34,6 +35,8 @@ static uint64_t bytes_max(struct my_type t)
 
 bool alter_keeps_value(struct my_type was, struct my_type now)
 {
+	if (stored_letters_of(&was) < stored_letters_of(&now))
+		return false;
 	if (was.base == now.base && was.length == now.length && was.scale == now.scale &&
 	    was.is_unsigned == now.is_unsigned && was.values_n == now.values_n &&
 	    folds(was) == folds(now))

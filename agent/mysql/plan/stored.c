@@ -260,7 +260,8 @@ static bool fits(const struct typed *v, const struct my_column *to)
 	if (!v->column || my_type_keyed(*b) || (to->flags & MY_NOT_NULL && !v->not_null))
 		return false;
 	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
-	       a->length <= b->length && a->values == b->values;
+	       a->length <= b->length && a->values == b->values &&
+	       stored_letters_of(a) >= stored_letters_of(b);
 }
 
 void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
@@ -293,6 +294,8 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 	unsigned unwanted = my_type_moment(column->type) ? unwanted_dates(m) : 0;
 	buf_printf(&type, "%s%s", unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
 		   unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "");
+	if (stored_letters_of(&column->type) != STORED_ALL)
+		buf_printf(&type, " collate %u", column->type.collation);
 	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
 	m->warns |=
 		m->lax ||

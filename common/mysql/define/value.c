@@ -3,6 +3,7 @@
 #include "common/mysql/define/draft.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
+#include "common/mysql/stored.h"
 #include "common/mysql/text.h"
 
 #include <stdio.h>
@@ -250,7 +251,8 @@ static bool as_text(struct draft *d, struct slice text, struct my_type t, struct
 			memcpy(full, text.p, text.n);
 		*ret = slice_of(full, full ? t.length : 0);
 	}
-	return !limited || text_length(text, my_type_binary(t)) <= t.length;
+	return stored_takes(&t, text) &&
+	       (!limited || text_length(text, my_type_binary(t)) <= t.length);
 }
 
 /* CURRENT_TIMESTAMP and its other names. */
