@@ -335,8 +335,9 @@ void session_use(struct mysql_conn *c, const char *database);
 uint32_t counts_flags(const struct dialect *d, bool found);
 /* The id that an OK tells, from the answer; LAST_INSERT_ID() is set if it is to change. */
 uint64_t counts_id(struct mysql_conn *c, uint64_t changes, int64_t last_rowid);
-/* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. */
-void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same);
+/* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. `told`: the
+ * row of my_warned(). */
+void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct rd told);
 
 /* --- transaction.c --- */
 /* Which step of a transaction the current statement is. ERR_UNSUPPORTED, ERR_REFUSED. */

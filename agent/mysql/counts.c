@@ -14,18 +14,49 @@ uint32_t counts_flags(const struct dialect *d, bool found)
 	       (d->ids == IDS_NUMBERED || d->ids == IDS_PARAM ? SQL_FIRST_ID : 0);
 }
 
-void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same)
+static void warn_skipped(struct mysql_conn *c, uint64_t changes)
+{
+	const struct dialect *d = &c->run.d;
+	const char *text = d->skips == 1062   ? "Duplicate entry, or another constraint fails"
+			   : d->skips == 1452 ? "Cannot add or update a child row: a foreign key "
+						"constraint fails"
+					      : "A constraint fails";
+
+	for (uint64_t i = changes; i < d->records; i++)
+		warnings_add(&c->session.warnings, WARNING_WARNING, d->skips, slice_str(text));
+}
+
+/* An upsert's duplicates are the rows that it has changed, or found; those of REPLACE are gone. */
+static void tell_tallied(struct mysql_conn *c, uint64_t changes, struct rd told)
+{
+	bool found = c->capabilities & CAN_FOUND_ROWS;
+
+	value_get(&told);
+	uint64_t inserted = (uint64_t)value_get(&told).i, changed = (uint64_t)value_get(&told).i,
+		 same = (uint64_t)value_get(&told).i;
+	snprintf(c->ok_text, sizeof c->ok_text,
+		 "Records: %" PRIu64 "  Duplicates: %" PRIu64 "  Warnings: %u",
+		 c->run.d.records ? c->run.d.records : inserted + changed + same,
+		 changed + same > 0 ? changed + (found ? same : 0) : changes - inserted,
+		 conn_warnings(c));
+}
+
+void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct rd told)
 {
 	const struct dialect *d = &c->run.d;
 	bool found = c->capabilities & CAN_FOUND_ROWS;
-	unsigned warnings = conn_warnings(c);
 	uint64_t rows = d->info == INFO_GIVEN ? d->records : changes;
 
+	if (d->skips)
+		warn_skipped(c, changes);
 	if (d->info == INFO_NONE || c->load)
 		return;
+	unsigned warnings = conn_warnings(c);
 	if (d->ids != IDS_NONE)
 		same = 0;
-	if (d->info == INFO_FOUND)
+	if (d->info == INFO_TALLIED)
+		tell_tallied(c, changes, told);
+	else if (d->info == INFO_FOUND)
 		snprintf(c->ok_text, sizeof c->ok_text,
 			 "Rows matched: %" PRIu64 "  Changed: %" PRIu64 "  Warnings: %u",
 			 found ? changes : changes + same, found ? changes - same : changes,

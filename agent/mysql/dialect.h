@@ -108,9 +108,10 @@ enum dialect_ids {
 /* What an OK says in words, too: mysql_info(), and changedRows in npm's clients. */
 enum dialect_info {
 	INFO_NONE,
-	INFO_FOUND, /* an UPDATE: rows found, and changed */
-	INFO_GIVEN, /* an INSERT of `records` rows */
-	INFO_TAKEN, /* … of a query's rows; ALTER TABLE: of those that were copied */
+	INFO_FOUND,   /* an UPDATE: rows found, and changed */
+	INFO_GIVEN,   /* an INSERT of `records` rows */
+	INFO_TAKEN,   /* … of a query's rows; ALTER TABLE: of those that were copied */
+	INFO_TALLIED, /* … of rows that may meet others: my_tally() stands behind my_warned() */
 };
 
 /* What a statement does with temporary tables (temporary.h). */
@@ -149,6 +150,8 @@ struct dialect {
 	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */
 	enum dialect_info info;
 	uint32_t records;
+	/* INSERT IGNORE of `records` rows: the warning for each one that stays out; 0: none. */
+	unsigned skips;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
 			   before it has changed and counted; 0: none (plan/shift.c) */
 	bool parents;	/* a foreign key that fails is another table's */
@@ -173,6 +176,10 @@ struct dialect {
 	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */
 	bool only_query;
+	bool full; /* SHOW FULL PROCESSLIST */
+	/* SET STATEMENT … FOR: these hold instead of the session's. */
+	bool has_settings, foreign_key_checks;
+	uint32_t timeout_ms;
 	uint64_t id;
 	bool drops;	    /* the database `database` */
 	uint16_t collation; /* of a database that is made: catalog_defaults(); 0: none is given */

@@ -158,6 +158,7 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 	struct sql_result r, rows = {.kind = SQL_DONE};
 	uint64_t changes = 0, same = 0;
 	int64_t last_rowid = 0, found = -1;
+	struct rd told = {0};
 	int got;
 	unsigned at = 0;
 
@@ -166,6 +167,7 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 		at++;
 		if (at == c->run.d.warned) {
 			warnings_take(&c->session.warnings, &r);
+			told = r.values;
 			continue;
 		}
 		if (c->run.d.assigned_n && (at == 1 || at == c->run.d.statements_n)) {
@@ -220,7 +222,7 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 		memcpy(c->session.database, c->run.database, sizeof c->session.database);
 		track_database(&c->session.track);
 	}
-	counts_info(c, changes, same);
+	counts_info(c, changes, same, told);
 	query_succeed(c, changes, counts_id(c, changes, last_rowid));
 }
 

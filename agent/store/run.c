@@ -187,6 +187,7 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 	if (flags & SQL_COUNT_CHANGED) {
 		run->changed = tally_changes(&k->tally, sqlite3_sql(st->stmt), flags);
 		run->inserted = tally_id(&k->tally, run->inserted, flags);
+		warned_tally(k->tally.inserted, k->tally.changed, k->tally.same);
 	}
 	return code;
 }

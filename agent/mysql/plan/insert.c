@@ -48,18 +48,34 @@ static const struct ast *query_of(const struct ast *x)
 	return NULL;
 }
 
-/* Not where the number of changes does not tell how many rows there were. */
-static void tell_rows(struct emit *m, const struct ast *x, const struct ast *rows)
+/* Why IGNORE leaves rows out. SQLite does not tell, so it is the likeliest reason. */
+static unsigned skip_reason(const struct insert *in)
 {
-	uint32_t n = rows ? insert_count(rows) : 0;
+	const struct my_table *t = in->table;
 
-	if (ast_find(x, AST_UPSERT) || ast_find(x, AST_SET) || n == 1)
-		return;
-	if (n > 1)
-		m->d->info = INFO_GIVEN;
-	else if (!(x->flags & AST_F_IGNORE) && x->word != W_REPLACE)
-		m->d->info = INFO_TAKEN;
+	for (uint32_t i = 0; i < t->keys_n && t->keys[i].kind <= MY_UNIQUE; i++)
+		if (t->keys[i].parts_n > 1 || t->keys[i].parts[0].column != my_table_numbered(t) ||
+		    in->numbered != UINT32_MAX)
+			return 1062;
+	return t->foreigns_n ? 1452 : 4025;
+}
+
+/* How many rows IGNORE leaves out of a query's is not known. */
+static void tell_rows(struct emit *m, const struct insert *in, const struct ast *rows)
+{
+	const struct ast *x = in->x;
+	bool upserts = ast_find(x, AST_UPSERT), ignores = x->flags & AST_F_IGNORE;
+	uint32_t n = rows ? insert_count(rows) : ast_find(x, AST_SET) != NULL;
+
 	m->d->records = n;
+	if (ignores && !upserts && n && !m->plain)
+		m->d->skips = skip_reason(in);
+	if (n == 1 || (ignores && !n))
+		return;
+	if (!upserts && (n || x->word != W_REPLACE))
+		m->d->info = n ? INFO_GIVEN : INFO_TAKEN;
+	else if (!m->plain && !m->checked && !ast_find(x, AST_RETURNING))
+		m->d->info = INFO_TALLIED;
 }
 
 /* VALUES (…), or the query. */
@@ -113,7 +129,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 	in.checks = !(x->flags & AST_F_IGNORE) && check_needed(m, in.table);
 	if (!emit_ok(m))
 		return;
-	tell_rows(m, x, rows);
+	tell_rows(m, &in, rows);
 	bool checks = x->flags & AST_F_IGNORE && t->table.foreigns_n;
 	in.closes_up = insert_closes_up(m, &in, rows, checks);
 	in.deletes = replace_deletes(m, c, &in);

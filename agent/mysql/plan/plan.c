@@ -112,7 +112,7 @@ static void explain(struct emit *m, const struct ast *x)
 	d->columns_n = 0;
 	d->ids = IDS_NONE;
 	d->counts = d->finds_rows = d->locks = false;
-	d->lifts = 0;
+	d->lifts = d->skips = 0;
 	d->explains = !format;
 }
 
@@ -274,13 +274,14 @@ static void ask_for_missing(struct emit *m)
 static void ask_warnings(struct emit *m, const struct ast *x)
 {
 	uint32_t params_n = plan_params(x);
+	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
 
-	if (!m->warns || !m->d->statements_n || !(is_on_rows(x) || x->kind == AST_SET))
+	if (!(m->warns || tallies) || !m->d->statements_n || !(is_on_rows(x) || x->kind == AST_SET))
 		return;
 	emit_put(m, "SELECT my_warned(");
 	if (params_n) /* each statement is given all of them */
 		emit_printf(m, "?%u", params_n);
-	emit_put(m, ")");
+	emit_put(m, tallies ? "),my_tally(0),my_tally(1),my_tally(2)" : ")");
 	emit_end_statement(m);
 	m->d->warned = m->d->statements_n;
 }

@@ -14,6 +14,7 @@
 static _Thread_local struct {
 	uint32_t n;
 	size_t bytes_n;
+	int64_t tally[3];
 	uint8_t bytes[WARNED_BYTES_MAX];
 } told;
 
@@ -77,9 +78,23 @@ static void warned(sqlite3_context *c, int n, sqlite3_value **values)
 	warned_forget();
 }
 
+void warned_tally(int64_t inserted, int64_t changed, int64_t same)
+{
+	told.tally[0] = inserted;
+	told.tally[1] = changed;
+	told.tally[2] = same;
+}
+
+static void tally(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n;
+	sqlite3_result_int64(c, told.tally[(uint64_t)sqlite3_value_int64(values[0]) % 3]);
+}
+
 int functions_register_warned(sqlite3 *db, struct err *e)
 {
-	static const struct function_row rows[] = {{"my_warned", -1, warned, NULL, true}};
+	static const struct function_row rows[] = {{"my_warned", -1, warned, NULL, true},
+						   {"my_tally", 1, tally, NULL, true}};
 
-	return functions_add(db, rows, 1, e);
+	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
 }

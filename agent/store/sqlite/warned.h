@@ -11,6 +11,7 @@
 #include "common/err.h"
 
 #include <sqlite3.h>
+#include <stdint.h>
 
 #define WARNED_MAX 64
 #define WARNED_BYTES_MAX 16384
@@ -20,6 +21,9 @@ void warned_forget(void);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* What the last statement that wrote has done with rows. my_tally(0), (1) and (2) return these. */
+void warned_tally(int64_t inserted, int64_t changed, int64_t same);
 
 int functions_register_warned(sqlite3 *db, struct err *e);
 
