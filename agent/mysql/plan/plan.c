@@ -249,7 +249,11 @@ static void ask_for_missing(struct emit *m)
 	struct dialect *d = m->d;
 	struct buf sql = d->sql, names = d->names;
 	struct ast_memory memory = d->memory;
-	struct dialect none = {.kind = d->kind == DIALECT_READ ? DIALECT_READ : DIALECT_WRITE,
+	/* Only queries are asked about when they are prepared. */
+	bool reads =
+		d->kind == DIALECT_READ || (m->c->session->describes && is_on_rows(m->statement));
+	struct dialect none = {.kind = reads ? DIALECT_READ : DIALECT_WRITE,
+			       .fleeting = true,
 			       .schema = d->schema,
 			       .temporary = d->temporary,
 			       .needs_database = d->needs_database,
