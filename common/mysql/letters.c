@@ -187,6 +187,18 @@ static uint32_t lower(uint32_t c)
 	return shifted(to_lower, sizeof to_lower / sizeof to_lower[0], c);
 }
 
+bool letters_alike(struct slice a, struct slice b)
+{
+	uint32_t x, y;
+
+	for (size_t at = 0, n; at < a.n && a.n == b.n; at += n) {
+		n = utf8_next(slice_of(a.p + at, a.n - at), &x);
+		if (!n || utf8_next(slice_of(b.p + at, b.n - at), &y) != n || lower(x) != lower(y))
+			return false;
+	}
+	return a.n == b.n;
+}
+
 uint32_t letters_fold(uint32_t c)
 {
 	size_t from = 0, to = sizeof folded / sizeof folded[0];

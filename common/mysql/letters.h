@@ -15,6 +15,8 @@ enum letters_order {
 
 void letters_upper(struct slice text, struct buf *b);
 void letters_lower(struct slice text, struct buf *b);
+/* Do they differ in nothing but case? */
+bool letters_alike(struct slice a, struct slice b);
 
 /* The character that stands for all that are equal to it: E for é. In LETTERS_GENERAL. */
 uint32_t letters_fold(uint32_t c);

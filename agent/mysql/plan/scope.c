@@ -128,7 +128,7 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 		return NULL;
 	for (uint32_t i = 0; i < s->items_n; i++) {
 		const struct scope_item *item = &s->items[i];
-		if (!scope_same_name(item->name, column->text))
+		if (!letters_alike(item->name, column->text))
 			continue;
 		/* The same column twice is one. */
 		if (found && (found->x->kind != AST_COLUMN || item->x->kind != AST_COLUMN ||
@@ -145,12 +145,13 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 
 static const struct scope_column *find_seen(struct emit *m, const struct scope *s,
 					    const struct ast *column,
+					    bool (*same)(struct slice, struct slice),
 					    const struct scope_table **ret_table)
 {
 	const struct scope_seen *found = NULL;
 
 	for (uint32_t i = 0; i < s->seen_n; i++) {
-		if (!scope_same_name(s->seen[i].column->name, column->text))
+		if (!same(s->seen[i].column->name, column->text))
 			continue;
 		if (found)
 			return ambiguous(m, s, column);
@@ -161,20 +162,21 @@ static const struct scope_column *find_seen(struct emit *m, const struct scope *
 	return found ? found->column : NULL;
 }
 
-const struct scope_column *scope_column(struct emit *m, const struct scope *s,
-					const struct ast *column,
-					const struct scope_table **ret_table)
+static const struct scope_column *find_column(struct emit *m, const struct scope *s,
+					      const struct ast *column,
+					      bool (*same)(struct slice, struct slice),
+					      const struct scope_table **ret_table)
 {
 	const struct ast *qualifier = ast_find(column, AST_QUALIFIER);
 	const struct scope_column *found = NULL;
 
 	if (s->seen && !qualifier)
-		return find_seen(m, s, column, ret_table);
+		return find_seen(m, s, column, same, ret_table);
 	for (const struct scope_table *t = s->tables; t; t = t->next) {
 		if (qualifier && !is_table(t, qualifier))
 			continue;
 		for (uint32_t i = 0; i < t->columns_n; i++) {
-			if (!scope_same_name(t->columns[i].name, column->text))
+			if (!same(t->columns[i].name, column->text))
 				continue;
 			if (found)
 				return ambiguous(m, s, column);
@@ -183,6 +185,17 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 		}
 	}
 	return found;
+}
+
+/* The case of other letters than A to Z is ignored only if need be, since SQLite's tables may have
+ * both ä and Ä. */
+const struct scope_column *scope_column(struct emit *m, const struct scope *s,
+					const struct ast *column,
+					const struct scope_table **ret_table)
+{
+	const struct scope_column *found = find_column(m, s, column, scope_same_name, ret_table);
+
+	return found ? found : find_column(m, s, column, letters_alike, ret_table);
 }
 
 bool scope_has(const struct scope *s, const struct ast *column)

@@ -51,7 +51,7 @@ static struct slice old_name(const struct ast *action)
 static bool is_there(const struct draft *d, const struct ast *add, struct slice name)
 {
 	for (uint32_t i = 0; i < d->order_n && add->flags & AST_F_IF_NOT_EXISTS; i++) {
-		if (d->order[i] < d->old_n && my_name_eq(d->t.columns[d->order[i]].name, name))
+		if (d->order[i] < d->old_n && letters_alike(d->t.columns[d->order[i]].name, name))
 			return true;
 	}
 	return false;

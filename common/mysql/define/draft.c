@@ -44,7 +44,7 @@ static void *grown(struct draft *d, void *items, uint32_t n, uint32_t *room, siz
 uint32_t draft_column(const struct draft *d, struct slice name)
 {
 	for (uint32_t i = 0; i < d->order_n; i++) {
-		if (my_name_eq(d->t.columns[d->order[i]].name, name))
+		if (letters_alike(d->t.columns[d->order[i]].name, name))
 			return d->order[i];
 	}
 	return NO_COLUMN;

@@ -11,6 +11,11 @@ uint32_t my_table_column(const struct my_table *t, struct slice name)
 		if (my_name_eq(t->columns[i].name, name))
 			return i;
 	}
+	/* Only then, since SQLite's tables may have both ä and Ä. */
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (letters_alike(t->columns[i].name, name))
+			return i;
+	}
 	return UINT32_MAX;
 }
 
