@@ -179,7 +179,7 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 		.done = on_answer,
 		.ctx = c,
 	};
-	session_begin(c->listed, buf_slice(&run->sql));
+	session_begin(c->listed, query_text(c));
 	c->asked = c->submits = true;
 }
 

@@ -309,6 +309,8 @@ const struct catalog *query_catalog(void *conn, const char *database);
 const char *query_database(const struct mysql_conn *c);
 /* The one in which run.d runs. */
 void query_choose_database(struct mysql_conn *c);
+/* What the client has sent, or prepared. */
+struct slice query_text(const struct mysql_conn *c);
 /* May the user write in the database where the current statement runs? */
 bool query_may_write(const struct mysql_conn *c);
 

@@ -57,6 +57,15 @@ void query_choose_database(struct mysql_conn *c)
 	run->database[n] = 0;
 }
 
+struct slice query_text(const struct mysql_conn *c)
+{
+	const struct mysql_prepared *p = c->run.prepared;
+
+	if (p)
+		return slice_of(p->text, p->text_n);
+	return c->run.binary ? slice_str("") : buf_slice(&c->run.sql);
+}
+
 /* Who may write may do all that there is. */
 static const char *grants_of(enum link_role role)
 {

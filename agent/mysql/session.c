@@ -78,12 +78,24 @@ static bool concerns(const struct mysql_conn *c, const struct mysql_conn *other)
 	       (n == strcspn(theirs, "@") && memcmp(user, theirs, n) == 0);
 }
 
+/* From the node's list of sessions, since another thread may have the connection. */
+static void put_info(struct buf *b, struct session *listed, bool full)
+{
+	char text[SESSION_STATEMENT_MAX + 1];
+
+	session_statement(listed, text);
+	buf_printf(b, "nullif(substr(");
+	put_quoted(b, text);
+	buf_printf(b, ",1,%d),''))", full ? SESSION_STATEMENT_MAX : 100);
+}
+
 void session_processes(struct mysql_conn *c)
 {
 	uint64_t now_ms = clock_mono_ms();
 	const char *between = "";
 	struct buf b;
 
+	session_begin(c->listed, query_text(c));
 	buf_init(&b, SQL_REQUEST_BYTES_MAX);
 	buf_printf(&b,
 		   "SELECT column1 AS Id, column2 AS User, column3 AS Host, column4 AS db, "
@@ -105,8 +117,9 @@ void session_processes(struct mysql_conn *c)
 			put_quoted(&b, at->session.database);
 		else
 			buf_printf(&b, "NULL");
-		buf_printf(&b, ",'%s',%" PRIu64 ",'',NULL)", runs ? "Query" : "Sleep",
+		buf_printf(&b, ",'%s',%" PRIu64 ",'',", runs ? "Query" : "Sleep",
 			   conn_waited_ms(at, now_ms) / 1000);
+		put_info(&b, runs ? at->listed : NULL, c->run.d.full);
 		between = ",";
 	}
 	buf_printf(&b, ")");

@@ -3,6 +3,7 @@
 #include "agent/members/users.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/utf8.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -201,6 +202,18 @@ size_t session_shown(const char *text, size_t n)
 	while (n > 0 && ((uint8_t)text[n - 1] & 0xc0) == 0x80) /* no partial characters */
 		n--;
 	return n;
+}
+
+void session_statement(struct session *s, char *ret_text)
+{
+	*ret_text = 0;
+	if (!s)
+		return;
+	pthread_mutex_lock(&s->lock);
+	size_t n =
+		utf8_sound(slice_of(s->statement, without_password(s->statement, s->statement_n)));
+	snprintf(ret_text, SESSION_STATEMENT_MAX + 1, "%.*s", (int)n, s->statement);
+	pthread_mutex_unlock(&s->lock);
 }
 
 /* Cut at a character boundary, since JSON needs valid UTF-8. */

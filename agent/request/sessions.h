@@ -34,6 +34,9 @@ bool session_admit(struct session *s, struct users *users);
 void session_leave(struct session *s);
 void session_begin(struct session *s, struct slice statement);
 void session_end(struct session *s); /* the statement has ended */
+/* Copies what may be shown of the last statement, and a NUL, into SESSION_STATEMENT_MAX + 1 bytes.
+ */
+void session_statement(struct session *s, char *ret_text);
 /* After it returns, `kill` is not called any more. */
 void session_close(struct session *s);
 

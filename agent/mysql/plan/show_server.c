@@ -22,6 +22,7 @@ void show_server(struct emit *m, const struct ast *x)
 {
 	if (x->word == W_PROCESSLIST) {
 		m->d->kind = DIALECT_PROCESSES;
+		m->d->full = x->flags & AST_F_FULL;
 		return;
 	}
 	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
