@@ -187,6 +187,8 @@ void conn_error(struct mysql_conn *c, unsigned number, const char *state, const 
 	if (routine_failed(c, number, state, text))
 		return;
 	warnings_add(&c->session.warnings, WARNING_ERROR, number, slice_str(text));
+	snprintf(c->session.warnings.error_state, sizeof c->session.warnings.error_state, "%s",
+		 state);
 	if (load_refused(c, number, state, text))
 		return;
 	if (!c->session.charsets.results) {

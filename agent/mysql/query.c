@@ -108,6 +108,7 @@ int query_translate(struct mysql_conn *c, struct err *e)
 	c->session.variables.errors_n = c->session.warnings.errors_n;
 	c->session.variables.connection = c->id;
 	c->session.variables.last_id = c->session.last_id;
+	c->session.variables.in_transaction = c->session.in_transaction;
 	c->session.variables.hostname = server_conf(c->server)->name;
 	run->left = (size_t)(run->at.end - run->at.p);
 	struct plan_context planning = {.session = &context,

@@ -211,6 +211,9 @@ void session_run(struct mysql_conn *c)
 	case AST_INVOKE:
 		routine_call(c, x);
 		break;
+	case AST_BLOCK:
+		routine_block(c, x);
+		break;
 	case AST_SHOW:
 		session_warnings(c, x);
 		break;

@@ -60,6 +60,7 @@ static const struct setting settings[] = {
 	{"hostname", "", SETTING_FIXED, NULL},
 	{"identity", "0", SETTING_FIXED, NULL},
 	{"in_predicate_conversion_threshold", "1000", SETTING_WHOLE, "0 4294967295"},
+	{"in_transaction", "0", SETTING_FIXED, NULL},
 	{"information_schema_stats_expiry", "0", SETTING_WHOLE, "0 31536000"},
 	{"init_connect", "", SETTING_FIXED, NULL},
 	{"innodb_autoinc_lock_mode", "1", SETTING_FIXED, NULL},

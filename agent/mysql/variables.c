@@ -105,6 +105,7 @@ static struct value system_value(const struct variables *v, const struct setting
 		{"pseudo_thread_id", v->connection},
 		{"last_insert_id", v->last_id},
 		{"identity", v->last_id},
+		{"in_transaction", v->in_transaction},
 	};
 	struct slice text = text_of(v, s);
 	bool number = text.n > 0 && text.n < 19;

@@ -30,9 +30,10 @@ struct variables {
 	uint32_t n, cap;
 	struct variables *global; /* what SET GLOBAL has set; NULL: there is no such thing */
 	/* What is told and not set: @@warning_count, @@error_count, @@pseudo_thread_id,
-	 * @@last_insert_id, @@hostname (NULL: not known). */
+	 * @@last_insert_id, @@in_transaction, @@hostname (NULL: not known). */
 	uint32_t warnings_n, errors_n, connection;
 	uint64_t last_id;
+	bool in_transaction;
 	const char *hostname;
 	/* What the settings mean for every statement; 0: no limit. */
 	uint64_t select_limit; /* sql_select_limit */

@@ -97,6 +97,43 @@ bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice
 	return false;
 }
 
+/* Functions tell their warnings by number only. */
+static const char *state_of(unsigned number)
+{
+	static const struct {
+		unsigned number;
+		char state[6];
+	} states[] = {{1048, "23000"}, {1050, "42S01"}, {1051, "42S02"}, {1054, "42S22"},
+		      {1060, "42S21"}, {1061, "42000"}, {1062, "23000"}, {1091, "42000"},
+		      {1146, "42S02"}, {1264, "22003"}, {1265, "01000"}, {1292, "22007"},
+		      {1304, "42000"}, {1305, "42000"}, {1329, "02000"}, {1365, "22012"},
+		      {1366, "22007"}, {1452, "23000"}, {1642, "01000"}, {4025, "23000"}};
+
+	for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
+		if (states[i].number == number)
+			return states[i].state;
+	return "HY000";
+}
+
+bool warnings_at(const struct warnings *w, uint64_t place, unsigned *ret_number,
+		 const char **ret_state, struct slice *ret_text)
+{
+	struct rd r = rd_of(buf_slice(&w->kept));
+
+	while (rd_left(&r) > 0) {
+		uint8_t level = rd_u8(&r);
+		uint16_t number = rd_u16(&r);
+		struct slice text = rd_bytes(&r);
+		if (place-- > 0)
+			continue;
+		*ret_number = number;
+		*ret_state = level == WARNING_ERROR ? w->error_state : state_of(number);
+		*ret_text = text;
+		return true;
+	}
+	return false;
+}
+
 static void put_quoted(struct buf *b, struct slice text)
 {
 	buf_append(b, "'", 1);

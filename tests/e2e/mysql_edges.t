@@ -28,7 +28,7 @@ done
 
 like "$(client $((base + 3)) -e 'SELECT CRC32(1), ST_X(1)' 2>&1)" "ERROR 1235 .*'ST_X\(\)'" \
 	'a function that is missing is named, and no other'
-like "$(client $((base + 3)) -e 'BEGIN NOT ATOMIC END' 2>&1)" 'ERROR 1235' \
+is "$(client $((base + 3)) -N -e 'BEGIN NOT ATOMIC END; SELECT @@in_transaction' 2>&1)" 0 \
 	'a block outside of a procedure begins no transaction'
 is "$(client $((base + 3)) -B -e "SELECT GET_LOCK('a', 0), IS_USED_LOCK('b')" | head -n 1)" \
 	"GET_LOCK('a', 0)	IS_USED_LOCK('b')" 'the columns of lock functions are named after the calls'

@@ -295,6 +295,9 @@ bool function_changes(const struct ast *x);
 void plan_create_routine(struct emit *m, const struct ast *x);
 void plan_drop_routine(struct emit *m, const struct ast *x);
 void plan_invoke(struct emit *m, const struct ast *x);
+/* BEGIN NOT ATOMIC, IF, SIGNAL …: d->tree is a BLOCK whose text defines a procedure with this body.
+ */
+void plan_compound(struct emit *m, const struct ast *x);
 void plan_show(struct emit *m, const struct ast *x);
 void plan_describe(struct emit *m, const struct ast *x);
 void plan_set(struct emit *m, const struct ast *x);

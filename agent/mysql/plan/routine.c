@@ -150,6 +150,24 @@ void plan_invoke(struct emit *m, const struct ast *x)
 	refuse_missing(m, "SELECT 1 FROM ", W_PROCEDURE, x->text, "");
 }
 
+void plan_compound(struct emit *m, const struct ast *x)
+{
+	static const char head[] = "CREATE PROCEDURE block() ";
+	struct ast *block = emit_memory(m, sizeof *block);
+	size_t n = sizeof head - 1;
+	uint8_t *text = emit_memory(m, n + x->n);
+
+	if (plan_params(x))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'parameters in compound "
+			  "statements'; put them into @variables");
+	if (!emit_ok(m))
+		return;
+	memcpy(mempcpy(text, head, n), m->sql.p + x->at, x->n);
+	*block = (struct ast){.kind = AST_BLOCK, .text = slice_of(text, n + x->n)};
+	m->d->tree = block;
+}
+
 void show_routine(struct emit *m, enum word word, const struct ast *name)
 {
 	const struct catalog *c = emit_catalog(m, name);

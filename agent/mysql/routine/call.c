@@ -324,24 +324,12 @@ static bool begin(struct mysql_conn *c)
 	return true;
 }
 
-static void start(struct mysql_conn *c, const struct ast *x, enum word word)
+static void push(struct mysql_conn *c, const struct ast *x, const struct definition *d,
+		 const char *database)
 {
-	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
-	char database[SQL_NAMESPACE_MAX];
 	struct frame *f;
 	struct err e;
 
-	if (qualifier)
-		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
-			 (const char *)qualifier->text.p);
-	else
-		snprintf(database, sizeof database, "%s", query_database(c));
-	const struct catalog *catalog = query_catalog(c, database);
-	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
-	if (!d) { /* the planner has just seen it */
-		query_read_catalog(c);
-		return;
-	}
 	if (!may_nest(c, d))
 		return;
 	int rc = frame_new(&f, d, &e);
@@ -367,6 +355,25 @@ static void start(struct mysql_conn *c, const struct ast *x, enum word word)
 	c->run.again = true;
 }
 
+static void start(struct mysql_conn *c, const struct ast *x, enum word word)
+{
+	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
+	char database[SQL_NAMESPACE_MAX];
+
+	if (qualifier)
+		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
+			 (const char *)qualifier->text.p);
+	else
+		snprintf(database, sizeof database, "%s", query_database(c));
+	const struct catalog *catalog = query_catalog(c, database);
+	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
+	if (!d) { /* the planner has just seen it */
+		query_read_catalog(c);
+		return;
+	}
+	push(c, x, d, database);
+}
+
 void routine_call(struct mysql_conn *c, const struct ast *x)
 {
 	start(c, x, W_PROCEDURE);
@@ -375,4 +382,16 @@ void routine_call(struct mysql_conn *c, const struct ast *x)
 void routine_function(struct mysql_conn *c, const struct ast *x)
 {
 	start(c, x, W_FUNCTION);
+}
+
+void routine_block(struct mysql_conn *c, const struct ast *x)
+{
+	const struct definition d = {.word = W_PROCEDURE,
+				     .name = slice_str("block"),
+				     .sql = x->text,
+				     .modes = c->session.variables.modes};
+	char database[SQL_NAMESPACE_MAX];
+
+	snprintf(database, sizeof database, "%s", query_database(c));
+	push(c, x, &d, database);
 }

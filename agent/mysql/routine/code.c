@@ -95,7 +95,7 @@ static void check_names(struct making *a, const struct ast *list)
 static struct code_name *declare(struct making *a, enum code_what what, struct slice name,
 				 uint32_t first)
 {
-	static const char *const kinds[] = {"variable", "cursor", "condition"};
+	static const char *const kinds[] = {"variable", "cursor", "condition", "variable"};
 	static _Thread_local struct code_name lost;
 	struct code *c = a->c;
 
@@ -329,6 +329,77 @@ static void loop(struct making *a, const struct ast *x)
 	close_label(a, label);
 }
 
+/* A name that only steps know. */
+static uint32_t hidden(struct making *a, enum code_what what, const struct ast *x)
+{
+	uint32_t i = a->c->names_n;
+	struct code_name *new = declare(a, what, slice_str(""), i);
+
+	new->type = my_type(MY_BIGINT);
+	new->x = x;
+	return i;
+}
+
+/* The bounds are calculated once. Returns the step that ends the loop. */
+static uint32_t for_range(struct making *a, const struct ast *x, uint32_t label)
+{
+	const struct ast *low = x->first->next, *high = low->next;
+	bool down = x->flags & AST_F_DESC;
+	uint32_t bound = hidden(a, CODE_VARIABLE, NULL), i = hidden(a, CODE_VARIABLE, NULL);
+
+	add(a, CODE_SET, down ? high : low)->to = i;
+	add(a, CODE_SET, down ? low : high)->to = bound;
+	uint32_t test = a->c->steps_n + 2;
+	add(a, CODE_JUMP, NULL)->to = test;
+	a->labels[label].begin = a->c->steps_n;
+	add(a, CODE_COUNT, x)->name = i;
+	add(a, CODE_BEYOND, x)->name = i;
+	return test;
+}
+
+/* The same for a cursor, which the loop opens, or a query. */
+static uint32_t for_rows(struct making *a, const struct ast *x, uint32_t label)
+{
+	const struct ast *rows = x->first->next;
+	uint32_t named = rows->kind == AST_COLUMN ? find(a, CODE_CURSOR, rows->text) : CODE_NONE;
+
+	if (rows->kind == AST_COLUMN && named == CODE_NONE)
+		refuse(a, 1327, "42000", "Undeclared variable: %.*s", NAME(rows->text));
+	uint32_t cursor = named != CODE_NONE ? named : hidden(a, CODE_CURSOR, rows->first);
+	uint32_t record = hidden(a, CODE_RECORD, NULL);
+	/* LEAVE of an outer label may have left it open. */
+	if (named == CODE_NONE)
+		add(a, CODE_FORGET, NULL)->to = cursor;
+	add(a, CODE_OPEN, x)->to = cursor;
+	uint32_t test = a->labels[label].begin = a->c->steps_n;
+	add(a, CODE_NEXT, x)->name = record;
+	if (!a->rc)
+		a->c->names[record].cursor = cursor;
+	return test;
+}
+
+static void for_loop(struct making *a, const struct ast *x)
+{
+	const struct ast *third = x->first->next->next, *inside = third->next ? third->next : third;
+	struct code *c = a->c;
+	uint32_t label = open_label(a, x->text, true), first = c->steps_n;
+	uint32_t test = inside != third ? for_range(a, x, label) : for_rows(a, x, label);
+
+	if (a->rc)
+		return;
+	struct code_name *own = &c->names[c->steps[test].name];
+	own->name = x->first->text;
+	own->from = test + 1;
+	list(a, inside->first);
+	add(a, CODE_JUMP, NULL)->to = a->labels[label].begin;
+	own->end = c->steps[test].to = c->steps_n;
+	for (uint32_t i = first; i <= test; i++)
+		c->steps[i].after = c->steps_n;
+	close_label(a, label);
+	if (inside == third)
+		add(a, CODE_FORGET, NULL)->to = own->cursor;
+}
+
 static void jump(struct making *a, const struct ast *x)
 {
 	if (x->word == W_RETURN) {
@@ -429,7 +500,7 @@ static void body(struct making *a, const struct ast *x)
 		choice(a, x);
 		break;
 	case AST_LOOP:
-		loop(a, x);
+		(x->word == W_FOR ? for_loop : loop)(a, x);
 		break;
 	case AST_JUMP:
 		jump(a, x);

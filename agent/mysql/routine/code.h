@@ -29,6 +29,9 @@ enum code_kind {
 	CODE_FETCH,  /* x has the variables' names */
 	CODE_CLOSE,
 	CODE_FORGET,   /* the same, if it is open */
+	CODE_COUNT,    /* FOR, the LOOP x: names[name] gets its next value */
+	CODE_BEYOND,   /* to, if names[name] is beyond the bound in the name before it */
+	CODE_NEXT,     /* the record names[name] is its cursor's next row; to, if there is none */
 	CODE_SIGNAL,   /* x; also RESIGNAL */
 	CODE_DIAGNOSE, /* x: a DIAGNOSTICS */
 	CODE_RETURN,   /* x */
@@ -38,19 +41,20 @@ enum code_kind {
 
 struct code_step {
 	enum code_kind kind;
-	uint32_t to;
+	uint32_t to, name;
 	uint32_t after; /* where a CONTINUE handler goes on: behind the IF, CASE or loop */
 	const struct ast *x, *with;
 	bool leaves; /* while it is being made: `to` is a label */
 };
 
-enum code_what { CODE_VARIABLE, CODE_CURSOR, CODE_CONDITION };
+enum code_what { CODE_VARIABLE, CODE_CURSOR, CODE_CONDITION, CODE_RECORD };
 
 struct code_name {
 	enum code_what what;
 	struct slice name;
 	uint32_t from, end;  /* it is there from the step `from` on, up to before `end` */
 	struct my_type type; /* of a variable */
+	uint32_t cursor;     /* of a record */
 	const struct ast *x; /* a cursor's query; what a condition's name stands for */
 };
 

@@ -39,6 +39,8 @@ struct opened {
 	uint64_t left;
 	uint32_t columns_n;
 	struct my_type *types; /* of the columns; NULL: not known */
+	struct slice *names;   /* NULL: as the types */
+	struct rd row;	       /* the one that FOR has */
 	bool open;
 };
 

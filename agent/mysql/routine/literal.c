@@ -121,6 +121,39 @@ static uint32_t variable_of(const struct frame *f, const struct ast *x)
 		       : CODE_NONE;
 }
 
+/* r.a in FOR r IN …: the cursor that has the row, and the column's place. NULL: it is none. */
+static const struct opened *field_of(const struct frame *f, const struct ast *x,
+				     uint32_t *ret_place)
+{
+	uint32_t record = x->kind == AST_COLUMN && x->first && !x->first->first
+				  ? code_find(&f->code, CODE_RECORD, x->first->text, f->at)
+				  : CODE_NONE;
+	const struct opened *o =
+		record == CODE_NONE ? NULL : &f->cursors[f->code.names[record].cursor];
+
+	for (uint32_t i = 0; o && o->names && i < o->columns_n; i++)
+		if (my_name_eq(o->names[i], x->text)) {
+			*ret_place = i;
+			return o;
+		}
+	return NULL;
+}
+
+static void put_field(const struct frame *f, struct ast *x, struct ast_memory *memory)
+{
+	uint32_t place;
+	const struct opened *o = field_of(f, x, &place);
+
+	if (!o)
+		return;
+	struct rd row = o->row;
+	struct value v = value_get(&row);
+	for (uint32_t i = 0; i < place; i++)
+		v = value_get(&row);
+	x->first = NULL;
+	literal_put(x, &o->types[place], &v, memory);
+}
+
 /* A column of the result has the variable's name. */
 static void name_items(const struct frame *f, struct ast *items, struct ast_memory *memory)
 {
@@ -148,6 +181,8 @@ static void put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 	case AST_COLUMN:
 		if (i != CODE_NONE)
 			literal_put(x, &f->code.names[i].type, &f->locals[i].value, memory);
+		else
+			put_field(f, x, memory);
 		return;
 	case AST_NAMES: /* columns of a table; so are the next ones */
 	case AST_INSERTED:

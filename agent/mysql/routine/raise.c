@@ -1,5 +1,7 @@
 /* Errors and warnings in routines, and who handles them. */
 #include "agent/mysql/routine/state.h"
+#include "common/mysql/number.h"
+#include "common/mysql/stored.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -173,17 +175,28 @@ void routine_signalled(struct mysql_conn *c, const struct sql_result *r)
 	const struct ast *signal = f->code.steps[f->at].x;
 	struct rd values = r->values;
 	struct slice text = {0};
-	unsigned number = 0;
+	char room[STORED_SHOWN_MAX], digits[STORED_SHOWN_MAX];
+	int64_t number = 0;
 
 	for (const struct ast *x = signal->first; x; x = x->next) {
 		struct value v = value_get(&values);
-		if (my_name_eq(x->first->text, slice_str("MYSQL_ERRNO")) && v.type == VALUE_INT)
-			number = (unsigned)v.i;
-		else if (my_name_eq(x->first->text, slice_str("MESSAGE_TEXT")) &&
-			 v.type == VALUE_TEXT)
-			text = v.s;
+		struct slice item = x->first->text;
+		bool is_number = my_name_eq(item, slice_str("MYSQL_ERRNO"));
+		if (my_name_eq(item, slice_str("MESSAGE_TEXT")))
+			text = stored_shown(v, room);
+		else if (is_number && v.type != VALUE_NULL)
+			number = v.type == VALUE_INT ? v.i
+						     : number_read_int(stored_shown(v, digits));
+		if (v.type != VALUE_NULL && (!is_number || (number > 0 && number < UINT16_MAX)))
+			continue;
+		struct slice shown =
+			v.type == VALUE_NULL ? slice_str("NULL") : stored_shown(v, digits);
+		query_refuse(c, 1231, "42000",
+			     "Variable '%.*s' can't be set to the value of '%.*s'", (int)item.n,
+			     (const char *)item.p, (int)shown.n, (const char *)shown.p);
+		return;
 	}
-	raise(c, signal, number, text);
+	raise(c, signal, (unsigned)number, text);
 }
 
 /* --- GET DIAGNOSTICS --- */
@@ -191,7 +204,7 @@ void routine_signalled(struct mysql_conn *c, const struct sql_result *r)
 static struct value told(const struct mysql_conn *c, const struct raised *now, struct slice item)
 {
 	if (my_name_eq(item, slice_str("NUMBER")))
-		return value_int(now != NULL);
+		return value_int(now ? 1 : c->session.warnings.n);
 	if (my_name_eq(item, slice_str("ROW_COUNT")))
 		return value_int(c->session.changes);
 	if (my_name_eq(item, slice_str("MYSQL_ERRNO")))
@@ -201,15 +214,35 @@ static struct value told(const struct mysql_conn *c, const struct raised *now, s
 										       : ""));
 }
 
-/* Of the error that is being handled. */
+/* CONDITION x of the last statement. NULL: it has none such. */
+static const struct raised *warning_of(const struct mysql_conn *c, const struct ast *x,
+				       struct raised *ret)
+{
+	struct value place =
+		x->kind == AST_VARIABLE ? session_variable(&c->session, x->text) : value_int(0);
+	const char *state;
+	struct slice text;
+
+	if (x->kind != AST_VARIABLE && !routine_simple(c->routines->top, x, &place.i))
+		return NULL;
+	if (place.type != VALUE_INT || place.i < 1 ||
+	    !warnings_at(&c->session.warnings, (uint64_t)place.i - 1, &ret->number, &state, &text))
+		return NULL;
+	snprintf(ret->state, sizeof ret->state, "%s", state);
+	snprintf(ret->text, sizeof ret->text, "%.*s", (int)text.n, (const char *)text.p);
+	return ret;
+}
+
+/* Of the error that is being handled, else of the last statement. */
 void routine_diagnose(struct mysql_conn *c, const struct ast *x)
 {
 	struct frame *f = c->routines->top;
 	const struct raised *now = f->handlings_n ? &f->handlings[f->handlings_n - 1].raised : NULL;
 	const struct ast *one = x->first;
+	struct raised kept;
 
 	if (one->kind != AST_ASSIGN) {
-		if (!now) {
+		if (!now && !(now = warning_of(c, one, &kept))) {
 			query_refuse(c, 1758, "35000", "Invalid condition number");
 			return;
 		}

@@ -32,6 +32,8 @@ struct routines; /* the calls in progress; a connection without one has NULL */
 
 /* Begins a CALL, an INVOKE node. */
 void routine_call(struct mysql_conn *c, const struct ast *x);
+/* The same for a compound statement outside of routines: plan_compound. */
+void routine_block(struct mysql_conn *c, const struct ast *x);
 /* Calls a stored function for the statement that has the CALL node, which then begins again. */
 void routine_function(struct mysql_conn *c, const struct ast *x);
 /* Goes on until a statement is under way, or the call is over and the client has its answer. */

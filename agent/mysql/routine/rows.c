@@ -114,6 +114,23 @@ void routine_into(struct mysql_conn *c, const struct ast *into, const struct sql
 
 /* --- cursors --- */
 
+/* With their texts, in one piece of memory. */
+static struct slice *names_of(const struct dialect *d)
+{
+	size_t size = d->columns_n * sizeof(struct slice);
+
+	for (uint32_t i = 0; i < d->columns_n; i++)
+		size += d->columns[i].name.n;
+	struct slice *names = malloc(size + 1);
+	uint8_t *text = names ? (uint8_t *)(names + d->columns_n) : NULL;
+	for (uint32_t i = 0; names && i < d->columns_n; text += names[i++].n) {
+		names[i] = slice_of(text, d->columns[i].name.n);
+		if (names[i].n)
+			memcpy(text, d->columns[i].name.p, names[i].n);
+	}
+	return names;
+}
+
 void routine_open(struct mysql_conn *c, struct opened *to, const struct sql_result *r)
 {
 	struct run *run = &c->run;
@@ -123,6 +140,7 @@ void routine_open(struct mysql_conn *c, struct opened *to, const struct sql_resu
 		d->columns_n == r->columns_n ? calloc(r->columns_n + 1, sizeof *to->types) : NULL;
 	for (uint32_t i = 0; to->types && i < r->columns_n; i++)
 		to->types[i] = d->columns[i].type;
+	to->names = to->types ? names_of(d) : NULL;
 	to->answer = run->answer;
 	to->held_bytes = run->held_bytes;
 	to->values = r->values;
@@ -142,6 +160,7 @@ void routine_close(struct mysql_conn *c, struct opened *o)
 	server_release(c->server, o->held_bytes);
 	buf_done(&o->answer);
 	free(o->types);
+	free(o->names);
 	*o = (struct opened){.open = false};
 }
 
@@ -169,4 +188,23 @@ void routine_fetch(struct mysql_conn *c, const struct code_step *s)
 			return;
 	f->at++;
 	c->run.again = true;
+}
+
+void routine_next_row(struct mysql_conn *c, const struct code_step *s)
+{
+	struct frame *f = c->routines->top;
+	struct opened *o = &f->cursors[f->code.names[s->name].cursor];
+
+	if (!o->open) {
+		query_refuse(c, 1326, "24000", "Cursor is not open");
+		return;
+	}
+	frame_go(f, o->left ? f->at + 1 : s->to);
+	c->run.again = true;
+	if (!o->left)
+		return;
+	o->left--;
+	o->row = o->values;
+	for (uint32_t i = 0; i < o->columns_n; i++)
+		value_get(&o->values);
 }

@@ -151,6 +151,26 @@ static void test(struct mysql_conn *c, const struct code_step *s)
 	}
 }
 
+/* CODE_COUNT and CODE_BEYOND. */
+static void count(struct mysql_conn *c, const struct code_step *s)
+{
+	struct frame *f = c->routines->top;
+	struct value *i = &f->locals[s->name].value, bound = f->locals[s->name - 1].value;
+	bool down = s->x->flags & AST_F_DESC;
+
+	if (i->type != VALUE_INT || bound.type != VALUE_INT) {
+		query_refuse(c, 1048, "23000", "A bound of FOR cannot be null");
+		return;
+	}
+	if (s->kind == CODE_COUNT && __builtin_add_overflow(i->i, down ? -1 : 1, &i->i)) {
+		query_refuse(c, 1690, "22003", "BIGINT value is out of range");
+		return;
+	}
+	bool ends = s->kind == CODE_BEYOND && (down ? i->i < bound.i : i->i > bound.i);
+	frame_go(f, ends ? s->to : f->at + 1);
+	c->run.again = true;
+}
+
 /* The end of a handler. */
 static void resume(struct frame *f, const struct code_step *s)
 {
@@ -187,6 +207,13 @@ static void step(struct mysql_conn *c, const struct code_step *s)
 	case CODE_CLOSE:
 	case CODE_FORGET:
 		close_cursor(c, s);
+		break;
+	case CODE_COUNT:
+	case CODE_BEYOND:
+		count(c, s);
+		break;
+	case CODE_NEXT:
+		routine_next_row(c, s);
 		break;
 	case CODE_SIGNAL:
 		routine_signal(c, s);

@@ -64,6 +64,7 @@ bool routine_put(struct mysql_conn *c, const struct ast *to, struct value v,
 		 const struct my_type *type);
 void routine_open(struct mysql_conn *c, struct opened *to, const struct sql_result *r);
 void routine_fetch(struct mysql_conn *c, const struct code_step *s);
+void routine_next_row(struct mysql_conn *c, const struct code_step *s); /* CODE_NEXT */
 void routine_close(struct mysql_conn *c, struct opened *o);
 void routine_into(struct mysql_conn *c, const struct ast *into, const struct sql_result *r);
 

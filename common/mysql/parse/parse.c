@@ -179,7 +179,7 @@ int parse_statement(struct slice sql, const struct parse_options *o, size_t *at,
 		*at = sql.n;
 		return 0;
 	}
-	struct ast *statement = parse_any(&p);
+	struct ast *statement = parse_at_compound(&p) ? parse_body(&p) : parse_any(&p);
 	if (p.tok.word != S_SEMICOLON && p.tok.word != S_END)
 		parse_wrong(&p);
 	if (p.rc)

@@ -170,7 +170,7 @@ static enum word number(struct parts *s)
 		return S_NAME;
 	}
 	skip(s, DIGIT);
-	if (ahead(s, 0) == '.') {
+	if (ahead(s, 0) == '.' && ahead(s, 1) != '.') {
 		s->p++;
 		skip(s, DIGIT);
 		word = S_DECIMAL;
@@ -296,6 +296,8 @@ struct part parts_next(struct parts *s)
 		t.word = variable(s);
 	else if (c == '\\' && ahead(s, 1) == 'N')
 		t.word = (s->p += 2, W_NULL);
+	else if (c == '.' && ahead(s, 1) == '.')
+		t.word = (s->p += 2, S_DOTS);
 	else
 		t.word = symbol(s);
 	t.at = (uint32_t)(begin - s->begin);

@@ -264,9 +264,6 @@ struct ast *parse_session(struct parser *p)
 	case W_CLONE:
 	case W_IMPORT:
 	case W_HELP:
-	case W_SIGNAL:
-	case W_RESIGNAL:
-	case W_GET:
 	case W_BACKUP:
 		return parse_other(p);
 	default:

@@ -146,7 +146,8 @@ struct ast *parse_rename(struct parser *p);
 struct ast *parse_truncate(struct parser *p);
 unsigned parse_if_exists(struct parser *p); /* IF [NOT] EXISTS, as a flag */
 struct ast *parse_create_trigger(struct parser *p, unsigned flags, struct ast *definer);
-struct ast *parse_body(struct parser *p); /* a statement inside of a trigger or routine */
+struct ast *parse_body(struct parser *p);	/* a statement inside of a trigger or routine */
+bool parse_at_compound(const struct parser *p); /* such a one that may stand alone, too */
 
 /* --- routine.c --- */
 /* At PROCEDURE or FUNCTION. */

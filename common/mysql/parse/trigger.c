@@ -136,10 +136,40 @@ static struct ast *loop(struct parser *p, struct slice label)
 	return parse_end(p, &b);
 }
 
+/* FOR i IN [REVERSE] 1..9, FOR r IN c or FOR r IN (SELECT …), then DO … END FOR */
+static struct ast *for_loop(struct parser *p, struct slice label)
+{
+	struct builder b = parse_begin(p, AST_LOOP);
+
+	b.node->word = W_FOR;
+	b.node->text = label;
+	parse_take(p);
+	parse_add(p, &b, parse_named(p, AST_NAME));
+	parse_expect(p, W_IN);
+	if (parse_take_if(p, W_REVERSE))
+		b.node->flags = AST_F_DESC;
+	struct ast *first = parse_expression(p);
+	parse_add(p, &b, first);
+	if (parse_take_if(p, S_DOTS))
+		parse_add(p, &b, parse_expression(p));
+	else if (b.node->flags ||
+		 (first->kind != AST_SUBQUERY && (first->kind != AST_COLUMN || first->first)))
+		parse_wrong(p);
+	parse_expect(p, W_DO);
+	parse_add(p, &b, block(p));
+	parse_expect(p, W_END);
+	parse_expect(p, W_FOR);
+	if (label.p && parse_is_name(p))
+		parse_name(p);
+	return parse_end(p, &b);
+}
+
 static struct ast *labelled(struct parser *p, struct slice label)
 {
 	if (p->tok.word == W_LOOP || p->tok.word == W_WHILE || p->tok.word == W_REPEAT)
 		return loop(p, label);
+	if (p->tok.word == W_FOR)
+		return for_loop(p, label);
 	if (p->tok.word != W_BEGIN)
 		parse_wrong(p);
 	struct ast *n = block_until_end(p);
@@ -154,6 +184,7 @@ static struct ast *block_until_end(struct parser *p)
 	uint32_t at = p->tok.at;
 
 	parse_take(p);
+	parse_take_both(p, W_NOT, W_ATOMIC);
 	struct ast *n = block(p);
 	parse_expect(p, W_END);
 	n->at = at;
@@ -298,6 +329,7 @@ static struct ast *statement(struct parser *p)
 	}
 	switch (p->tok.word) {
 	case W_BEGIN:
+	case W_FOR:
 	case W_LOOP:
 	case W_WHILE:
 	case W_REPEAT:
@@ -337,4 +369,24 @@ struct ast *parse_body(struct parser *p)
 	parse_leave(p);
 	p->body = outer;
 	return n;
+}
+
+bool parse_at_compound(const struct parser *p)
+{
+	switch (p->tok.word) {
+	case W_BEGIN:
+		return parse_peek(p) == W_NOT;
+	case W_IF:
+	case W_CASE:
+	case W_FOR:
+	case W_LOOP:
+	case W_WHILE:
+	case W_REPEAT:
+	case W_SIGNAL:
+	case W_RESIGNAL:
+	case W_GET:
+		return true;
+	default:
+		return false;
+	}
 }

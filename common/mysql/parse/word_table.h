@@ -23,6 +23,7 @@
 	X(ASC, RESERVED)                       \
 	X(ASCII, 0)                            \
 	X(ASENSITIVE, RESERVED)                \
+	X(ATOMIC, 0)                           \
 	X(AUTHORS, 0)                          \
 	X(AUTOEXTEND_SIZE, 0)                  \
 	X(AUTO_INCREMENT, 0)                   \
@@ -376,6 +377,7 @@
 	X(RETURN, RESERVED)                    \
 	X(RETURNS, 0)                          \
 	X(RETURNING, ENDS)                     \
+	X(REVERSE, 0)                          \
 	X(REVOKE, RESERVED)                    \
 	X(RIGHT, RESERVED | FUNCTION)          \
 	X(RLIKE, RESERVED)                     \

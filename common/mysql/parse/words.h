@@ -32,6 +32,7 @@ enum word {
 	S_CLOSE,
 	S_COMMA,
 	S_DOT,
+	S_DOTS, /* 1..9 */
 	S_SEMICOLON,
 	S_COLON,
 	S_BRACE,
