@@ -301,7 +301,8 @@ void query_run_sql(struct mysql_conn *c)
 	} else if (rc < 0) {
 		query_fail(c, rc, e.text);
 	} else {
-		bool checks = c->session.variables.foreign_key_checks;
+		bool checks = run->d.has_settings ? run->d.foreign_key_checks
+						  : c->session.variables.foreign_key_checks;
 		if (run->d.kind == DIALECT_DATABASE)
 			snprintf(run->database, sizeof run->database, "main");
 		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (takes_locks(c) ? SQL_LOCK : 0) |

@@ -44,7 +44,9 @@ uint32_t time_limit_ms(const struct mysql_conn *c)
 {
 	uint32_t ms = c->routines || c->load ? 0 : hinted_ms(&c->run);
 
-	return ms ? ms : c->session.variables.timeout_ms;
+	if (ms)
+		return ms;
+	return c->run.d.has_settings ? c->run.d.timeout_ms : c->session.variables.timeout_ms;
 }
 
 void time_limit_refuse(struct mysql_conn *c)
@@ -52,7 +54,7 @@ void time_limit_refuse(struct mysql_conn *c)
 	struct value s;
 
 	variables_get(&c->session.variables, slice_str("max_statement_time"), &s);
-	if (s.type != VALUE_INT || s.i > 0)
+	if (s.type != VALUE_INT || s.i > 0 || c->run.d.has_settings)
 		query_refuse(c, 1969, "70100",
 			     "Query execution was interrupted (max_statement_time exceeded)");
 	else

@@ -293,6 +293,24 @@ void variables_begin(struct variables *v, struct variables *global)
 	settle(v);
 }
 
+int variables_copy(struct variables *to, const struct variables *from, struct err *e)
+{
+	struct buf settings = to->settings;
+	int rc = 0;
+
+	*to = *from;
+	to->items = NULL;
+	to->n = to->cap = 0;
+	to->settings = settings;
+	for (uint32_t i = 0; i < from->n && !rc; i++) {
+		const struct variable *one = &from->items[i];
+		if (!(rc = keep(to, one->name, one->type, buf_slice(&one->text), e)))
+			to->items[i].as = one->as;
+	}
+	settle(to);
+	return rc;
+}
+
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e)
 {
 	char plain[VARIABLE_NAME_MAX] = "";

@@ -52,6 +52,8 @@ void variables_init(struct variables *v);
 void variables_done(struct variables *v);
 /* A session begins with what is set for all. */
 void variables_begin(struct variables *v, struct variables *global);
+/* Into variables that were just initialized. Fails as variables_set. */
+int variables_copy(struct variables *to, const struct variables *from, struct err *e);
 
 /* `name` as written: "@mine", "@@autocommit", "@@session.sql_mode", "autocommit". A user's variable
  * that was never set is NULL, and a decimal with more digits than a real has is a text. false: no

@@ -355,30 +355,31 @@ static bool is_of_sqlite(const struct ast *x)
 	return false;
 }
 
-int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan_context *c,
-	      struct err *e)
+/* `x`: NULL if the text does not parse. */
+static int plan_tree(struct dialect *d, struct slice sql, unsigned modes, struct ast *x,
+		     const struct plan_context *c, struct err *e)
 {
 	const struct dialect_context *s = c->session;
-	struct emit m = {.c = c, .sql = sql, .d = d, .out = &d->sql, .memory = &d->memory, .e = e};
-	struct parse_options o = {.version = LEXER_VERSION};
-	struct ast *x = NULL;
-	size_t end = *at;
+	struct emit m = {.c = c,
+			 .sql = sql,
+			 .d = d,
+			 .out = &d->sql,
+			 .memory = &d->memory,
+			 .e = e,
+			 .modes = modes};
+	const struct planner *p = x ? planner_of(x) : NULL;
+	int rc;
 
-	dialect_clear(d);
-	o.modes = m.modes = dialect_modes(s->variables->modes);
-	/* What does not parse may be SQLite's own SQL. */
-	int rc = parse_statement(sql, &o, &end, &d->memory, &x, e);
-	const struct planner *p = rc == 1 ? planner_of(x) : NULL;
 	if (p && (is_on_rows(x) || p->becomes == DIALECT_WRITE) &&
 	    (dialect_has_mode(s->variables, "SQLITE") || is_of_sqlite(x)))
 		p = NULL;
 
-	if (rc == 1 && s->frame)
+	if (x && s->frame)
 		frame_put(s->frame, x, &d->memory);
 	if (p)
 		temporary_resolve(&m, x);
-	uint32_t answered = 0, params_n = rc == 1 ? plan_params(x) : 0;
-	struct ast *call = rc == 1 && may_call(x) ? answer_calls(&m, x, &answered) : NULL;
+	uint32_t answered = 0, params_n = x ? plan_params(x) : 0;
+	struct ast *call = x && may_call(x) ? answer_calls(&m, x, &answered) : NULL;
 	if (call) {
 		d->kind = DIALECT_SESSION;
 		d->tree = call;
@@ -402,11 +403,68 @@ int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan
 	if (d->temporary)
 		temporary_tell(&m);
 	bool fleeting = d->fleeting;
-	if (rc == PLAN_DONE)
-		*at = end;
-	else if (rc == PLAN_NOT)
+	if (rc == PLAN_NOT)
 		dialect_clear(d);
 	d->params_n = params_n;
 	d->fleeting = fleeting;
+	return rc;
+}
+
+/* What stands behind SET STATEMENT … FOR; NULL: it is another statement. */
+static struct ast *statement_for(const struct ast *x)
+{
+	struct ast *last = x && x->kind == AST_SET ? x->first : NULL;
+
+	while (last && last->next)
+		last = last->next;
+	return last && last->kind != AST_ASSIGN && last->kind != AST_OPTION &&
+			       last->kind != AST_ISOLATION
+		       ? last
+		       : NULL;
+}
+
+/* The statement is planned with a copy of the session's settings. Those that the session carries
+ * out itself, as CALL, would not see it. */
+static int plan_for(struct dialect *d, struct slice sql, const struct ast *x,
+		    const struct plan_context *c, struct err *e)
+{
+	struct dialect_context session = *c->session;
+	struct plan_context own = *c;
+	struct variables v;
+
+	variables_init(&v);
+	own.session = &session;
+	session.variables = &v;
+	int rc = variables_copy(&v, c->session->variables, e);
+	if (!rc)
+		rc = set_for_statement(x, &v, e);
+	if (!rc)
+		rc = plan_tree(d, sql, dialect_modes(v.modes), statement_for(x), &own, e);
+	if (rc == PLAN_NOT || (rc == PLAN_DONE && d->kind == DIALECT_SESSION &&
+			       d->tree->kind != AST_CALL && d->tree->kind != AST_SHOW))
+		rc = my_refuse(e, 1235, "42000",
+			       "This version of drover doesn't yet support 'SET STATEMENT for this "
+			       "statement'");
+	d->has_settings = d->fleeting = true;
+	d->foreign_key_checks = v.foreign_key_checks;
+	d->timeout_ms = v.timeout_ms;
+	variables_done(&v);
+	return rc;
+}
+
+int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan_context *c,
+	      struct err *e)
+{
+	struct parse_options o = {.version = LEXER_VERSION,
+				  .modes = dialect_modes(c->session->variables->modes)};
+	struct ast *x = NULL;
+	size_t end = *at;
+
+	dialect_clear(d);
+	/* What does not parse may be SQLite's own SQL. */
+	parse_statement(sql, &o, &end, &d->memory, &x, e);
+	int rc = statement_for(x) ? plan_for(d, sql, x, c, e) : plan_tree(d, sql, o.modes, x, c, e);
+	if (rc == PLAN_DONE)
+		*at = end;
 	return rc;
 }

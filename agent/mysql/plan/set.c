@@ -2,6 +2,7 @@
 #include "agent/mysql/plan/emit.h"
 
 #include "common/mysql/collation.h"
+#include "common/mysql/number.h"
 
 #include <string.h>
 
@@ -144,7 +145,61 @@ void plan_set(struct emit *m, const struct ast *x)
 			isolation(m, one);
 		else
 			emit_fail(m, 1235, "42000",
-				  "This version of drover doesn't yet support 'SET STATEMENT'");
+				  "This version of drover doesn't yet support 'SET STATEMENT in "
+				  "another one'");
 	}
 	emit_end_statement(m);
+}
+
+/* false: it would have to be calculated. */
+static bool plain_value(const struct variables *v, const struct ast *x, struct value *ret)
+{
+	const struct variable *own = x->kind == AST_VARIABLE ? variables_own(v, x->text) : NULL;
+
+	if (x->kind == AST_DEFAULT)
+		*ret = value_null();
+	else if (x->kind == AST_TRUE || x->kind == AST_FALSE)
+		*ret = value_int(x->kind == AST_TRUE);
+	else if (x->kind == AST_INTEGER && x->text.n <= 18)
+		*ret = value_int(number_read_int(x->text));
+	else if (x->kind == AST_INTEGER || x->kind == AST_DECIMAL || x->kind == AST_FLOAT)
+		*ret = value_real(number_of_text(x->text));
+	else if (x->kind == AST_TEXT || x->kind == AST_NAME || (x->kind == AST_COLUMN && !x->first))
+		*ret = value_text(x->text);
+	else
+		return own && variables_get(v, slice_str(own->name), ret);
+	return true;
+}
+
+int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
+{
+	static const char *const of_session[] = {"autocommit",
+						 "character_set_client",
+						 "character_set_connection",
+						 "character_set_results",
+						 "collation_connection",
+						 "wait_timeout"};
+	int rc = 0;
+
+	for (const struct ast *one = x->first; one->next && !rc; one = one->next) {
+		struct value value;
+		if (one->kind != AST_ASSIGN || one->first->kind == AST_VARIABLE ||
+		    one->first->word || one->first->first)
+			return my_refuse(e, 1064, "42000",
+					 "You have an error in your SQL syntax: SET STATEMENT "
+					 "takes the names of settings");
+		struct slice name = one->first->text;
+		for (size_t i = 0; i < sizeof of_session / sizeof of_session[0]; i++)
+			if (my_name_eq(name, slice_str(of_session[i])))
+				return my_refuse(
+					e, 1971, "42000",
+					"The system variable %s cannot be set in SET STATEMENT.",
+					of_session[i]);
+		if (!plain_value(v, one->first->next, &value))
+			return my_refuse(e, 1235, "42000",
+					 "This version of drover doesn't yet support 'expressions "
+					 "in SET STATEMENT'");
+		rc = variables_set(v, name, &value, e);
+	}
+	return rc;
 }
