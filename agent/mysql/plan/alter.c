@@ -214,6 +214,52 @@ static bool converts(const struct alteration *a, const struct ast *x)
 	return asked && a->now.collation != a->was->collation;
 }
 
+static void count_rows(struct emit *m, const struct my_table *t)
+{
+	emit_put(m, "SELECT count(*) FROM ");
+	emit_name(m, t->name);
+	emit_end_statement(m);
+}
+
+static bool is_referenced(const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->catalog->tables_n; i++) {
+		const struct my_table *t = &a->catalog->tables[i].table;
+		for (uint32_t k = 0; k < t->foreigns_n; k++)
+			if (my_name_eq(t->foreigns[k].table, a->was->name))
+				return true;
+	}
+	return false;
+}
+
+static bool keeps_key(const struct alteration *a, const struct my_key *key)
+{
+	const struct my_key *was = my_table_key(a->was, key->name);
+	bool keeps = was && same_parts(a, was, key);
+
+	for (uint32_t i = 0; keeps && i < key->parts_n; i++)
+		keeps = alter_keeps_value(a->was->columns[was->parts[i].column].type,
+					  a->now.columns[key->parts[i].column].type);
+	return keeps;
+}
+
+/* ALTER IGNORE. With a second new key, which rows stay depends on both at once; and rows of other
+ * tables must not lose their parents. Duplicates are an error there, as without IGNORE. true: the
+ * rows are counted. */
+static bool ignore_duplicates(struct emit *m, const struct alteration *a)
+{
+	if (m->c->session->variables->foreign_key_checks && is_referenced(a))
+		return false;
+	for (uint32_t i = 0; i < a->now.keys_n; i++) {
+		if (a->now.keys[i].kind > MY_UNIQUE || keeps_key(a, &a->now.keys[i]))
+			continue;
+		count_rows(m, a->was);
+		alter_drop_duplicates(m, a, &a->now.keys[i]);
+		return true;
+	}
+	return false;
+}
+
 /* MySQL tells how many rows there are when it has to copy them. */
 static void tell_rows(struct emit *m, const struct alteration *a, const struct ast *x)
 {
@@ -238,11 +284,8 @@ static void tell_rows(struct emit *m, const struct alteration *a, const struct a
 		copies |= !same_type(was->type, now->type) ||
 			  (now->flags & ~was->flags & MY_AUTO_INCREMENT);
 	}
-	if (!copies)
-		return;
-	emit_put(m, "SELECT count(*) FROM ");
-	emit_name(m, a->now.name);
-	emit_end_statement(m);
+	if (copies)
+		count_rows(m, &a->now);
 }
 
 static void refuse_move(struct emit *m, const struct catalog *c, const struct ast *x)
@@ -319,12 +362,13 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	define_check_foreign(m, a.catalog, &a.now);
 	m->d->defines = true;
 	m->d->info = INFO_TAKEN;
+	m->lax = stored_lax(m, x);
+	bool counted = x->flags & AST_F_IGNORE && ignore_duplicates(m, &a);
 	bool keeps = a.old->ours && alter_keeps_rows(&a);
 	if (keeps) {
 		rename_columns(m, &a);
 		alter_text(m, &a.now, a.old->sql);
 	} else {
-		m->lax = stored_lax(m, x);
 		alter_rows(m, &a);
 		restore_triggers(m, &a);
 	}
@@ -336,7 +380,8 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	alter_foreigns(m, &a, true);
 	check_rows(m, &a);
 	set_next(m, &a.now, x);
-	tell_rows(m, &a, x);
+	if (!counted)
+		tell_rows(m, &a, x);
 	if (!slice_eq(to, a.was->name))
 		alter_name(m, a.catalog, &a.now, to);
 	if (emit_ok(m) && !m->d->statements_n)

@@ -33,6 +33,8 @@ bool alter_keeps_rows(const struct alteration *a);
 bool alter_keeps_value(struct my_type was, struct my_type now);
 /* Makes the table anew, with its rows but without its indexes and triggers. */
 void alter_rows(struct emit *m, const struct alteration *a);
+/* Of the old rows that will be the same in a unique key, removes all but the first one. */
+void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key);
 /* Replaces SQLite's text of a table, if it is another one than `old`. */
 void alter_text(struct emit *m, const struct my_table *t, struct slice old);
 /* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new

@@ -1,6 +1,7 @@
 /* A table made anew by ALTER TABLE, and its rows in the new form. */
 #include "agent/mysql/plan/alter.h"
 #include "agent/mysql/plan/change.h"
+#include "agent/mysql/plan/operand.h"
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
@@ -122,7 +123,9 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 
 	column.next = places ? &nothing : NULL;
 
-	if (!(was->flags & MY_FREE) && alter_keeps_value(was->type, now->type)) {
+	/* SQLite would give a number to a NULL in a key of whole numbers. */
+	bool required = now->flags & ~was->flags & MY_NOT_NULL && !(now->flags & MY_AUTO_INCREMENT);
+	if (!(was->flags & MY_FREE) && !required && alter_keeps_value(was->type, now->type)) {
 		emit_name(m, was->name);
 	} else if (shows) {
 		struct typed shown = emit_shown(m, places ? &sum : &column);
@@ -231,4 +234,67 @@ void alter_rows(struct emit *m, const struct alteration *a)
 	emit_put(m, " RENAME TO ");
 	emit_name(m, a->was->name);
 	emit_end_statement(m);
+}
+
+/* The rows in the order in which MySQL copies them. */
+static void put_order(struct emit *m, const struct my_table *t, const char *rowid)
+{
+	const struct my_key *primary = t->keys_n && t->keys[0].kind == MY_PRIMARY ? t->keys : NULL;
+
+	emit_put(m, " ORDER BY ");
+	for (uint32_t i = 0; primary && i < primary->parts_n; i++) {
+		emit_name(m, t->columns[primary->parts[i].column].name);
+		emit_put(m, ",");
+	}
+	emit_put(m, rowid);
+}
+
+/* What the key will have of an old row. */
+static void put_key_part(struct emit *m, const struct alteration *a, const struct my_part *part)
+{
+	const struct my_column *c = &a->now.columns[part->column];
+	size_t at = m->out->len;
+
+	put_old(m, a, part->column);
+	if (part->length) {
+		emit_insert(m, at, "substr(");
+		emit_printf(m, ",1,%u)", part->length);
+	}
+	emit_wrap(m, at, "(", ") COLLATE BINARY");
+	if (my_type_text(c->type))
+		emit_put(m, collate_order((struct typed){.type = c->type}));
+}
+
+void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key)
+{
+	const char *rowid = a->old->keyed ? NULL : rowid_name(a->was);
+	const struct scope *before = m->scope;
+	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
+
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column == UINT32_MAX ||
+		    a->from[key->parts[i].column] == UINT32_MAX)
+			return;
+	if (!rowid)
+		return;
+	m->scope = &old;
+	emit_put(m, "DELETE FROM ");
+	emit_name(m, a->was->name);
+	emit_printf(m, " WHERE %s IN (SELECT r FROM (SELECT %s AS r,row_number() OVER (", rowid,
+		    rowid);
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? "," : "PARTITION BY ");
+		put_key_part(m, a, &key->parts[i]);
+	}
+	put_order(m, a->was, rowid);
+	emit_put(m, ") AS n FROM ");
+	emit_name(m, a->was->name);
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? " AND " : " WHERE ");
+		put_key_part(m, a, &key->parts[i]);
+		emit_put(m, " IS NOT NULL");
+	}
+	emit_put(m, ") WHERE n>1)");
+	emit_end_statement(m);
+	m->scope = before;
 }
