@@ -400,6 +400,8 @@ void cursor_close(struct mysql_prepared *p);
 /* --- named.c: PREPARE, EXECUTE and DEALLOCATE PREPARE --- */
 void named_prepare(struct mysql_conn *c, const struct ast *x);
 void named_execute(struct mysql_conn *c, const struct ast *x);
+/* `r` has the values of their expressions; the statement begins again. */
+void named_evaluated(struct mysql_conn *c, const struct sql_result *r);
 void named_deallocate(struct mysql_conn *c, const struct ast *x);
 
 /* --- ask.c --- */

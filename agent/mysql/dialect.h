@@ -176,7 +176,8 @@ struct dialect {
 	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */
 	bool only_query;
-	bool full; /* SHOW FULL PROCESSLIST */
+	bool evaluates; /* DIALECT_SET: the row has the values that PREPARE or EXECUTE waits for */
+	bool full;	/* SHOW FULL PROCESSLIST */
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
 	bool has_settings, foreign_key_checks;
 	uint32_t timeout_ms;

@@ -36,9 +36,8 @@ static struct mysql_prepared *find_or_refuse(struct mysql_conn *c, struct slice 
 /* Statements that cannot be inside of one. */
 static bool may_be_prepared(const struct dialect *d)
 {
-	return d->kind != DIALECT_SESSION ||
-	       (d->tree->kind != AST_PREPARE && d->tree->kind != AST_EXECUTE &&
-		d->tree->kind != AST_DEALLOCATE);
+	return !d->tree || (d->tree->kind != AST_PREPARE && d->tree->kind != AST_EXECUTE &&
+			    d->tree->kind != AST_DEALLOCATE);
 }
 
 /* Like query_translate, which replaces c->run.d. */
@@ -69,6 +68,49 @@ static int translate(struct mysql_conn *c, struct mysql_prepared *p, struct err 
 	return rc;
 }
 
+void named_evaluated(struct mysql_conn *c, const struct sql_result *r)
+{
+	const struct my_type unknown = my_type(MY_UNKNOWN);
+	struct run *run = &c->run;
+	struct rd values = r->values;
+
+	run->results.n = 0; /* those of functions have served */
+	for (uint32_t i = 0; i < r->columns_n; i++) {
+		if (results_keep(&run->results, RESULTS_EVALUATED, &unknown, value_get(&values)))
+			continue;
+		query_refuse(
+			c, 1235, "42000",
+			"This version of drover doesn't yet support 'expressions among more than "
+			"%d values of EXECUTE'; put them into @variables",
+			RESULTS_MAX);
+		return;
+	}
+	run->at.p = run->at.end - run->left;
+	run->again = run->repeats = true;
+}
+
+/* The statement's i-th expression, which is a literal or a variable unless it was calculated. */
+static struct value value_of(const struct mysql_conn *c, const struct ast *x, uint32_t i)
+{
+	const struct returned *evaluated = results_evaluated(&c->run.results);
+
+	if (evaluated && i < c->run.results.n)
+		return evaluated[i].value;
+	if (x->kind == AST_VARIABLE)
+		return session_variable(&c->session, x->text);
+	if (x->kind == AST_INTEGER)
+		return value_int(number_read_int(x->text));
+	return x->kind == AST_TEXT ? value_text(x->text) : value_null();
+}
+
+/* What is no text is no statement either. */
+static struct slice statement_of(const struct mysql_conn *c, const struct ast *x)
+{
+	struct value v = value_of(c, x->first, 0);
+
+	return v.type == VALUE_TEXT || v.type == VALUE_BLOB ? v.s : slice_str("NULL");
+}
+
 void named_prepare(struct mysql_conn *c, const struct ast *x)
 {
 	struct run *run = &c->run;
@@ -82,14 +124,9 @@ void named_prepare(struct mysql_conn *c, const struct ast *x)
 		return;
 	}
 	snprintf(name, sizeof name, "%.*s", (int)x->text.n, (const char *)x->text.p);
-	struct value from = x->first->kind == AST_VARIABLE
-				    ? session_variable(&c->session, x->first->text)
-				    : value_text(x->first->text);
-	if (from.type != VALUE_TEXT && from.type != VALUE_BLOB)
-		from = value_text(slice_str("NULL")); /* no statement either */
 	if (old)
 		prepared_remove(&c->session, old->id);
-	p = prepared_keep(c, from.s);
+	p = prepared_keep(c, statement_of(c, x));
 	if (!p)
 		return;
 	memcpy(p->name, name, sizeof name);
@@ -106,27 +143,6 @@ void named_prepare(struct mysql_conn *c, const struct ast *x)
 		query_fail(c, ERR_NOMEM, "Out of memory for parameters");
 	else
 		prepared_describe(c);
-}
-
-/* A value of EXECUTE … USING; false: it is more than a variable or a literal. */
-static bool used_value(struct mysql_conn *c, const struct ast *x, struct value *ret)
-{
-	bool minus = x->kind == AST_OP && x->word == S_MINUS && !x->first->next;
-
-	x = minus ? x->first : x;
-	if (x->kind == AST_INTEGER && x->text.n <= 18)
-		*ret = value_int((minus ? -1 : 1) * number_read_int(x->text));
-	else if (x->kind == AST_FLOAT || (x->kind == AST_DECIMAL && x->text.n <= 16))
-		*ret = value_real((minus ? -1 : 1) * number_of_text(x->text));
-	else if (x->kind == AST_VARIABLE && !minus)
-		*ret = session_variable(&c->session, x->text);
-	else if (x->kind == AST_TEXT && !minus)
-		*ret = value_text(x->text);
-	else if (x->kind == AST_NULL)
-		*ret = value_null();
-	else
-		return false;
-	return true;
 }
 
 static bool has_text(const struct value *v)
@@ -170,20 +186,13 @@ static bool keep_values(struct run *run, const struct mysql_prepared *p)
 static struct mysql_prepared *keep_immediate(struct mysql_conn *c, const struct ast *x)
 {
 	struct mysql_prepared *p = c->session.prepared;
-	struct value text;
 	uint32_t n = 0;
 
-	if (!used_value(c, x->first, &text) || !has_text(&text)) {
-		query_refuse(c, 1235, "42000",
-			     "This version of drover doesn't yet support 'EXECUTE IMMEDIATE of an "
-			     "expression'; put it into a @variable");
-		return NULL;
-	}
 	while (p && strcmp(p->name, IMMEDIATE) != 0)
 		p = p->next;
 	if (p)
 		prepared_remove(&c->session, p->id);
-	if (!(p = prepared_keep(c, text.s)))
+	if (!(p = prepared_keep(c, statement_of(c, x))))
 		return NULL;
 	strcpy(p->name, IMMEDIATE);
 	for (const struct ast *from = x->first->next; from; from = from->next)
@@ -206,16 +215,9 @@ void named_execute(struct mysql_conn *c, const struct ast *x)
 		return;
 	for (const struct ast *from = immediate ? x->first->next : x->first; from;
 	     from = from->next, n++) {
-		struct value v;
-		if (!used_value(c, from, &v)) {
-			query_refuse(c, 1235, "42000",
-				     "This version of drover doesn't yet support 'expressions in "
-				     "EXECUTE ... USING'; put them into @variables");
-			return;
-		}
 		if (n >= p->params_n)
 			continue;
-		p->params[n].value = v;
+		p->params[n].value = value_of(c, from, n + immediate);
 		p->params[n].variable = from->kind == AST_VARIABLE ? from->text : (struct slice){0};
 	}
 	if (n != p->params_n) {

@@ -64,6 +64,10 @@ void set_answered(struct mysql_conn *c, const struct sql_result *r)
 	struct err e;
 	int rc = 0;
 
+	if (run->d.evaluates) {
+		named_evaluated(c, r);
+		return;
+	}
 	if (run->d.names_n && c->session.in_transaction && strncmp(name, "next ", 5) == 0) {
 		query_refuse(c, 1568, "25001",
 			     "Transaction characteristics can't be changed while a transaction is "

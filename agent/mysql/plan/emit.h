@@ -304,6 +304,8 @@ void plan_set(struct emit *m, const struct ast *x);
 /* Changes `v` as SET STATEMENT … FOR says. */
 int set_for_statement(const struct ast *x, struct variables *v, struct err *e);
 void plan_do(struct emit *m, const struct ast *x);
+/* PREPARE and EXECUTE, or first the query for their expressions. */
+void plan_dynamic(struct emit *m, const struct ast *x);
 /* control.c */
 void plan_use(struct emit *m, const struct ast *x);
 void plan_begin(struct emit *m, const struct ast *x);

@@ -1,5 +1,6 @@
 /* SET: the statement becomes a SELECT of the new values, whose names are in d->names. */
 #include "agent/mysql/plan/emit.h"
+#include "agent/mysql/routine/results.h"
 
 #include "common/mysql/collation.h"
 #include "common/mysql/number.h"
@@ -130,6 +131,26 @@ void plan_do(struct emit *m, const struct ast *x)
 		emit_value(m, one);
 	}
 	emit_end_statement(m);
+}
+
+static bool is_plain(const struct ast *x)
+{
+	return x->kind == AST_VARIABLE || x->kind == AST_TEXT || x->kind == AST_NULL ||
+	       (x->kind == AST_INTEGER && x->text.n <= 18);
+}
+
+void plan_dynamic(struct emit *m, const struct ast *x)
+{
+	const struct ast *one = x->first;
+
+	while (one && is_plain(one))
+		one = one->next;
+	m->d->tree = x;
+	if (!one || results_evaluated(m->c->session->results))
+		return;
+	m->d->kind = DIALECT_SET;
+	m->d->evaluates = true;
+	plan_do(m, x);
 }
 
 /* In SET @a = 1, @b = @a the second one gets the first one's value from before the statement. */

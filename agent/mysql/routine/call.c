@@ -232,27 +232,6 @@ bool routine_return(struct mysql_conn *c)
 
 /* --- functions --- */
 
-/* The text lives as long as the statement that has called. */
-static bool keep_result(struct results *to, uint32_t at, const struct my_type *type, struct value v)
-{
-	if (!to->n)
-		to->all = ast_allocate(&to->memory, RESULTS_MAX * sizeof *to->all);
-	if (!to->all || to->n == RESULTS_MAX)
-		return false;
-	if (v.type == VALUE_TEXT || v.type == VALUE_BLOB) {
-		uint8_t *text = ast_allocate(&to->memory, v.s.n + 1);
-		if (!text)
-			return false;
-		if (v.s.n)
-			memcpy(text, v.s.p, v.s.n);
-		v.s = slice_of(text, v.s.n);
-	}
-	to->all[to->n] = (struct returned){.at = at, .type = *type, .value = v};
-	to->all[to->n].type.values = NULL; /* they go with the function */
-	to->all[to->n++].type.values_n = 0;
-	return true;
-}
-
 void routine_returned(struct mysql_conn *c, const struct sql_result *r)
 {
 	struct frame *f = c->routines->top;
@@ -264,7 +243,7 @@ void routine_returned(struct mysql_conn *c, const struct sql_result *r)
 
 	if (!routine_store(c, f, i, v, d->columns_n ? &d->columns[0].type : NULL))
 		return;
-	if (!keep_result(&f->results, f->call_at, &f->code.names[i].type, f->locals[i].value)) {
+	if (!results_keep(&f->results, f->call_at, &f->code.names[i].type, f->locals[i].value)) {
 		query_refuse(c, 1235, "42000",
 			     "This version of drover doesn't yet support 'more than %d stored "
 			     "functions in a statement'",

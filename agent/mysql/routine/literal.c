@@ -218,7 +218,7 @@ void frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 {
 	bool rows = is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
 		    x->kind == AST_DELETE || x->kind == AST_SET || x->kind == AST_DO ||
-		    x->kind == AST_EXPLAIN;
+		    x->kind == AST_EXPLAIN || x->kind == AST_PREPARE || x->kind == AST_EXECUTE;
 
 	take_into_out(x);
 	if (rows) {

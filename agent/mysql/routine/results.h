@@ -24,4 +24,12 @@ struct results {
 	struct ast_memory memory;
 };
 
+/* The text is copied. false: there are too many, or there is no memory. */
+bool results_keep(struct results *to, uint32_t at, const struct my_type *type, struct value v);
+
+/* The expressions of PREPARE and EXECUTE are calculated before in the same way, all at once. Their
+ * values come first, and have this place. NULL: they have none yet. */
+#define RESULTS_EVALUATED UINT32_MAX
+const struct returned *results_evaluated(const struct results *all);
+
 #endif

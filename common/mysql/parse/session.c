@@ -169,9 +169,7 @@ static struct ast *prepare(struct parser *p)
 	parse_take(p);
 	b.node->text = parse_name(p);
 	parse_expect(p, W_FROM);
-	if (p->tok.word != S_TEXT && p->tok.word != S_VARIABLE)
-		parse_wrong(p);
-	parse_add(p, &b, parse_operand(p));
+	parse_add(p, &b, parse_expression(p));
 	return parse_end(p, &b);
 }
 

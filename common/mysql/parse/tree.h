@@ -218,7 +218,7 @@
 	X(EXPLAIN)    /* [OPTION FORMAT], a statement; +ANALYZE, EXTENDED */                         \
 	X(KILL)	      /* word: CONNECTION, QUERY; x */                                               \
 	X(MAINTAIN)   /* word: ANALYZE, OPTIMIZE, CHECK, REPAIR, CHECKSUM; TABLE… */               \
-	X(PREPARE)    /* text: its name; TEXT or VARIABLE */                                         \
+	X(PREPARE)    /* text: its name; x */                                                        \
 	X(EXECUTE)    /* text; x… */                                                               \
 	X(DEALLOCATE) /* text */                                                                     \
 	/* A statement that is known by its first words only: GRANT, CREATE USER, … word:          \
