@@ -123,7 +123,10 @@ void transaction_ended(struct mysql_conn *c)
 
 	run->after = AFTER_OK;
 	run->purpose = FOR_QUERY;
-	c->session.read_only = c->session.next_read_only = c->session.next_serializable = false;
+	c->session.next_read_only = false;
+	/* AND CHAIN begins a transaction of the same kind. */
+	if (after != AFTER_OK || !run->d.chain)
+		c->session.read_only = c->session.next_serializable = false;
 	switch (after) {
 	case AFTER_OK:
 		c->session.in_transaction = run->d.chain;
