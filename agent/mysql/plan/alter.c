@@ -328,6 +328,48 @@ static bool passes_over(struct emit *m, const struct ast *x, const struct ast *n
 	return true;
 }
 
+#define NAME(s) (int)((s).n < 192 ? (s).n : 192), (const char *)(s).p
+
+/* What IF EXISTS and IF NOT EXISTS pass over, of columns and keys. */
+static void note_action(struct emit *m, const struct my_table *was, const struct ast *x)
+{
+	bool adds = x->kind == AST_ADD || x->kind == AST_CREATE_INDEX;
+	bool drops_key = x->kind == AST_DROP_INDEX || (x->kind == AST_DROP && x->word == W_KEY);
+
+	for (const struct ast *new = x->first; adds &&new; new = new->next) {
+		if (!((x->flags | new->flags) & AST_F_IF_NOT_EXISTS))
+			continue;
+		if (new->kind == AST_COLUMN_DEF && my_table_column(was, new->text) != UINT32_MAX)
+			emit_note(m, 1060, "Duplicate column name '%.*s'", NAME(new->text));
+		else if (new->kind == AST_KEY && my_table_key(was, new->text))
+			emit_note(m, 1061, "Duplicate key name '%.*s'", NAME(new->text));
+	}
+	if (!(x->flags & AST_F_IF_EXISTS))
+		return;
+	struct slice name = x->kind == AST_MODIFY ? x->first->text : x->text;
+	if (drops_key && !my_table_key(was, name))
+		emit_note(m, 1091, "Can't DROP INDEX `%.*s`; check that it exists", NAME(name));
+	if (my_table_column(was, name) != UINT32_MAX)
+		return;
+	if (x->kind == AST_DROP && x->word == W_COLUMN)
+		emit_note(m, 1091, "Can't DROP COLUMN `%.*s`; check that it exists", NAME(name));
+	else if (x->kind == AST_MODIFY || x->kind == AST_CHANGE)
+		emit_note(m, 1054, "Unknown column '%.*s' in '%.*s'", NAME(name), NAME(was->name));
+}
+
+static void note_actions(struct emit *m, const struct my_table *was, const struct ast *x)
+{
+	if (x->kind != AST_ALTER_TABLE) {
+		note_action(m, was, x);
+		return;
+	}
+	/* MariaDB tells of what is dropped last. */
+	for (int drops = 0; drops < 2; drops++)
+		for (const struct ast *action = x->first; action; action = action->next)
+			if ((action->kind == AST_DROP) == drops)
+				note_action(m, was, action);
+}
+
 static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 {
 	if (passes_over(m, x, name))
@@ -349,6 +391,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	m->rc = my_table_alter(a.was, x, m->sql, m->memory, &a.now, &a.from, m->e);
 	if (m->rc)
 		return;
+	note_actions(m, a.was, x);
 	struct slice to = a.now.name;
 	a.now.name = a.was->name;
 	if (!a.old->ours && !alter_adopts(x)) {

@@ -342,6 +342,9 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 	a.triggers = c ? emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers) : NULL;
 	if (!a.triggers)
 		return;
+	if (a.t->is_view)
+		emit_fail(m, 1347, "HY000", "'%s.%.*s' is not of type 'BASE TABLE'", c->database,
+			  (int)a.t->name.n, (const char *)a.t->name.p);
 	while (body->next)
 		body = body->next;
 	const struct trigger new = {.name = x->text,

@@ -130,6 +130,33 @@ static void refuse_twice(struct emit *m, const struct ast *table)
 				  (int)table->text.n, (const char *)table->text.p);
 }
 
+/* MariaDB drops the others, and then tells what is missing. false: the statement ends here. */
+static bool tell_missing(struct emit *m, const struct catalog *c, const struct ast *x,
+			 const char *names)
+{
+	bool several = x->first->next && !m->d->temporary && !m->plain;
+	bool views = x->word == W_VIEW;
+	struct slice name = x->first->text;
+
+	if (x->flags & AST_F_IF_EXISTS) {
+		if (several && !views)
+			emit_note(m, 1051, "Unknown table '%s'", names);
+	} else if (several) {
+		char text[NAMES_BYTES_MAX + 40];
+		snprintf(text, sizeof text,
+			 views ? "#4092/42S02 Unknown VIEW: '%s'"
+			       : "#1051/42S02 Unknown table '%s'",
+			 names);
+		m->d->refusal = (const char *)emit_keep(m, slice_of(text, strlen(text) + 1)).p;
+	} else if (!views && !x->first->next && catalog_table(c, name)) {
+		emit_fail(m, 1965, "42S02", "'%s' is a view", names);
+	} else {
+		refuse_missing(m, x, names);
+		return false;
+	}
+	return true;
+}
+
 void plan_drop(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = NULL;
@@ -159,10 +186,8 @@ void plan_drop(struct emit *m, const struct ast *x)
 		refuse_parent(m, c, at->text, x);
 	}
 	m->d->defines = x->word == W_VIEW || all_ours(c, x);
-	if (!(x->flags & AST_F_IF_EXISTS) && missing(c, x, names, sizeof names)) {
-		refuse_missing(m, x, names);
+	if (missing(c, x, names, sizeof names) && !tell_missing(m, c, x, names))
 		return;
-	}
 	for (const struct ast *at = x->first; at; at = at->next) {
 		const struct catalog_table *t = catalog_table(c, at->text);
 		if (t && t->table.is_view != (x->word == W_VIEW))
@@ -170,6 +195,8 @@ void plan_drop(struct emit *m, const struct ast *x)
 		drop(m, x->word == W_VIEW ? "DROP VIEW IF EXISTS " : "DROP TABLE IF EXISTS ",
 		     at->text);
 	}
+	if (m->d->refusal && !m->d->statements_n)
+		refuse_missing(m, x, names);
 	if (emit_ok(m) && !m->d->statements_n)
 		m->d->kind = DIALECT_DONE;
 }
@@ -199,6 +226,9 @@ void plan_truncate(struct emit *m, const struct ast *x)
 	if (!t)
 		return;
 	const struct catalog *c = emit_catalog(m, x->first);
+	if (t->table.is_view && t->ours)
+		emit_fail(m, 1146, "42S02", "Table '%s.%.*s' doesn't exist", c->database,
+			  (int)t->table.name.n, (const char *)t->table.name.p);
 	const struct my_table *child = child_of(c, t->table.name, NULL, &key);
 	if (child && m->c->session->variables->foreign_key_checks)
 		refuse_truncate(m, c, child, key);

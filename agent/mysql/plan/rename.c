@@ -80,7 +80,7 @@ static bool rename_one(struct emit *m, struct renaming *r, struct slice was, str
 
 	if (!t)
 		return true;
-	if (find(r, now) && find(r, now) != t) {
+	if (find(r, now) && (find(r, now) != t || slice_eq(was, now))) {
 		emit_fail(m, 1050, "42S01", "Table '%.*s' already exists", (int)now.n,
 			  (const char *)now.p);
 		return false;

@@ -328,6 +328,8 @@ static void put_select(struct body *b, const struct ast *x, struct slice when)
 	const struct ast *into = ast_find(x, AST_INTO), *items = ast_find(x, AST_ITEMS),
 			 *item = items->first, *left_out[64];
 
+	if (!into)
+		emit_fail(b->m, 1415, "0A000", "Not allowed to return a result set from a trigger");
 	if (!into || !into->first || into->first->kind != AST_NAME) {
 		refuse(b->m, "this SELECT");
 		return;
@@ -488,6 +490,12 @@ static void put_statement(struct body *b, const struct ast *x, struct slice when
 	case AST_UPDATE:
 	case AST_DELETE:
 		put_change(b, x, when);
+		break;
+	case AST_BEGIN:
+	case AST_END:
+		emit_fail(
+			b->m, 1422, "HY000",
+			"Explicit or implicit commit is not allowed in stored function or trigger");
 		break;
 	default:
 		refuse(b->m, "this statement");
