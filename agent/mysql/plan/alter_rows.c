@@ -106,6 +106,16 @@ static void put_new(struct emit *m, const struct my_table *t, const struct my_co
 	}
 }
 
+/* Has a NULL to be looked at on its way into a column that takes none? SQLite would refuse it where
+ * it is to become 0, and give it a number in a key of whole numbers. */
+static bool fills(const struct emit *m, const struct alteration *a, uint32_t i)
+{
+	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
+
+	return now->flags & ~was->flags & MY_NOT_NULL && !(now->flags & MY_AUTO_INCREMENT) &&
+	       (m->lax || define_rowid(&a->now) == i);
+}
+
 static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 {
 	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
@@ -119,19 +129,27 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 			      ? shows
 			      : (was->type.base == MY_ENUM || was->type.base == MY_SET) &&
 					my_type_number(now->type);
+	/* A NULL becomes the current time there, which must be the same on all nodes. */
+	bool stamps = now->type.base == MY_TIMESTAMP && now->flags & MY_NOT_NULL;
+	struct my_column to = *now;
 	size_t at = m->out->len;
 
 	column.next = places ? &nothing : NULL;
+	if (stamps)
+		to.flags &= ~(uint32_t)MY_NOT_NULL;
 
-	/* SQLite would give a number to a NULL in a key of whole numbers. */
-	bool required = now->flags & ~was->flags & MY_NOT_NULL && !(now->flags & MY_AUTO_INCREMENT);
-	if (!(was->flags & MY_FREE) && !required && alter_keeps_value(was->type, now->type)) {
+	if (!(was->flags & MY_FREE) && !fills(m, a, i) && alter_keeps_value(was->type, now->type)) {
 		emit_name(m, was->name);
 	} else if (shows) {
 		struct typed shown = emit_shown(m, places ? &sum : &column);
 		stored_convert(m, at, &shown, &a->now, now, 0);
 	} else {
-		emit_stored(m, places ? &sum : &column, &a->now, now, 0);
+		emit_stored(m, places ? &sum : &column, &a->now, &to, 0);
+	}
+	if (stamps) {
+		emit_wrap(m, at, "ifnull(", ",");
+		put_now(m, now->type);
+		emit_put(m, ")");
 	}
 	if (now->flags & ~was->flags & MY_AUTO_INCREMENT &&
 	    !dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
