@@ -61,7 +61,8 @@ struct slice query_text(const struct mysql_conn *c)
 {
 	const struct mysql_prepared *p = c->run.prepared;
 
-	if (p)
+	/* A request for another purpose may come after the statement was closed. */
+	if (p && (c->run.purpose == FOR_QUERY || c->run.purpose == FOR_SET))
 		return slice_of(p->text, p->text_n);
 	return c->run.binary ? slice_str("") : buf_slice(&c->run.sql);
 }
