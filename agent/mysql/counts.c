@@ -26,7 +26,8 @@ static void warn_skipped(struct mysql_conn *c, uint64_t changes)
 		warnings_add(&c->session.warnings, WARNING_WARNING, d->skips, slice_str(text));
 }
 
-/* An upsert's duplicates are the rows that it has changed, or found; those of REPLACE are gone. */
+/* An upsert's duplicates are the rows that it has changed, with VALUES also found; those of REPLACE
+ * are gone. */
 static void tell_tallied(struct mysql_conn *c, uint64_t changes, struct rd told)
 {
 	bool found = c->capabilities & CAN_FOUND_ROWS;
@@ -37,7 +38,8 @@ static void tell_tallied(struct mysql_conn *c, uint64_t changes, struct rd told)
 	snprintf(c->ok_text, sizeof c->ok_text,
 		 "Records: %" PRIu64 "  Duplicates: %" PRIu64 "  Warnings: %u",
 		 c->run.d.records ? c->run.d.records : inserted + changed + same,
-		 changed + same > 0 ? changed + (found ? same : 0) : changes - inserted,
+		 changed + same > 0 ? changed + (found && c->run.d.records ? same : 0)
+				    : changes - inserted,
 		 conn_warnings(c));
 }
 

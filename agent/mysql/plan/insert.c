@@ -53,9 +53,11 @@ static unsigned skip_reason(const struct insert *in)
 {
 	const struct my_table *t = in->table;
 
-	for (uint32_t i = 0; i < t->keys_n && t->keys[i].kind <= MY_UNIQUE; i++)
-		if (t->keys[i].parts_n > 1 || t->keys[i].parts[0].column != my_table_numbered(t) ||
-		    in->numbered != UINT32_MAX)
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		if (t->keys[i].kind <= MY_UNIQUE &&
+		    (t->keys[i].parts_n != 1 ||
+		     t->keys[i].parts[0].column != my_table_numbered(t) ||
+		     in->numbered != UINT32_MAX))
 			return 1062;
 	return t->foreigns_n ? 1452 : 4025;
 }
