@@ -43,11 +43,15 @@ static void *grown(struct draft *d, void *items, uint32_t n, uint32_t *room, siz
 
 uint32_t draft_column(const struct draft *d, struct slice name)
 {
+	uint32_t alike = NO_COLUMN; /* SQLite's tables may have both ä and Ä */
+
 	for (uint32_t i = 0; i < d->order_n; i++) {
-		if (letters_alike(d->t.columns[d->order[i]].name, name))
+		if (my_name_eq(d->t.columns[d->order[i]].name, name))
 			return d->order[i];
+		if (letters_alike(d->t.columns[d->order[i]].name, name))
+			alike = d->order[i];
 	}
-	return NO_COLUMN;
+	return alike;
 }
 
 struct slice draft_renamed(const struct draft *d, struct slice name)
