@@ -64,6 +64,9 @@ uint32_t code_find(const struct code *c, enum code_what what, struct slice name,
 
 const struct ast *code_into(const struct ast *x)
 {
+	if (x->kind == AST_SET) /* SET STATEMENT … FOR SELECT */
+		for (x = x->first; x->next;)
+			x = x->next;
 	const struct ast *into = x->kind == AST_SELECT || x->kind == AST_COMPOUND ||
 						 x->kind == AST_TABLE_QUERY || x->kind == AST_VALUES
 					 ? ast_find(x, AST_INTO)
