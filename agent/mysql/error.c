@@ -297,8 +297,9 @@ void mysql_error_duplicate(struct mysql_error *e, struct slice message, const st
 		name = key->name;
 	else if (comma) /* a key without a name has that of its first column */
 		name.n = (size_t)(comma - name.p);
-	if (name.n > sizeof PREFIX_SUFFIX && name.p[name.n - 1] == '\'') /* index 't.k.prefix' */
-		name.n -= sizeof PREFIX_SUFFIX;
+	const uint8_t *suffix = memmem(name.p, name.n, PREFIX_SUFFIX "'", sizeof PREFIX_SUFFIX);
+	if (suffix) /* index 't.k.prefix' */
+		name.n = (size_t)(suffix - name.p);
 	/* Only the primary key is a part of the table that ALTER TABLE makes. */
 	if (name.n > 4 && memcmp(name.p, "new.", 4) == 0)
 		name = slice_str("PRIMARY");
