@@ -363,10 +363,10 @@ static void note_actions(struct emit *m, const struct my_table *was, const struc
 		note_action(m, was, x);
 		return;
 	}
-	/* MariaDB tells of what is dropped last. */
-	for (int drops = 0; drops < 2; drops++)
+	/* MariaDB tells of columns, then of what is dropped, then of new keys. */
+	for (int turn = 0; turn < 3; turn++)
 		for (const struct ast *action = x->first; action; action = action->next)
-			if ((action->kind == AST_DROP) == drops)
+			if (turn == (ast_find(action, AST_KEY) ? 2 : action->kind == AST_DROP))
 				note_action(m, was, action);
 }
 

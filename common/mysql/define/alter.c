@@ -184,9 +184,14 @@ static void change_columns(struct draft *d, const struct ast *alter)
 			alter_column(d, n);
 	}
 	for (uint32_t i = 0; i < d->order_n && !d->rc; i++) {
-		struct slice name = d->t.columns[d->order[i]].name;
-		if (draft_column(d, name) != d->order[i])
-			draft_refuse(d, 1060, "42S21", "Duplicate column name '%.*s'", SLICE(name));
+		const struct my_column *c = &d->t.columns[d->order[i]];
+		for (uint32_t k = 0; k < i; k++) {
+			const struct my_column *other = &d->t.columns[d->order[k]];
+			if (c->flags & other->flags & MY_FREE ? my_name_eq(c->name, other->name)
+							      : letters_alike(c->name, other->name))
+				draft_refuse(d, 1060, "42S21", "Duplicate column name '%.*s'",
+					     SLICE(c->name));
+		}
 	}
 }
 
