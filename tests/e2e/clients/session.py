@@ -468,6 +468,7 @@ def kills():
         fails(own, 1095, f'{what} {c.thread_id()}')
     assert {row[1] for row in rows(own, 'SHOW PROCESSLIST')} == {'kills'}
     assert {row[1] for row in rows(c, 'SHOW PROCESSLIST')} >= {'kills', 'root'}
+    assert {row[7] for row in rows(own, 'SHOW PROCESSLIST')} == {'SHOW PROCESSLIST', None}
     assert value(own, 'SHOW GRANTS').startswith('GRANT SELECT ON *.*')
     assert value(c, 'SHOW GRANTS').startswith('GRANT ALL PRIVILEGES ON *.*')
     rows(own, f'KILL {second.thread_id()}')
