@@ -145,7 +145,6 @@ struct dialect {
 	struct ast_memory memory;
 	const struct ast *tree; /* DIALECT_SESSION; it points into the text */
 	struct dialect_note *notes;
-	const char *refusal; /* the error that is told once it is done; NULL: none */
 	enum dialect_ids ids;
 	uint32_t id_param;     /* from 0 */
 	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */

@@ -214,10 +214,6 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 	}
 	if (c->run.d.kind == DIALECT_SAVEPOINT && c->run.d.tree)
 		savepoint_done(c);
-	if (c->run.d.refusal) {
-		query_fail(c, ERR_REFUSED, c->run.d.refusal);
-		return;
-	}
 	if (changes && keeps_collation(c))
 		return;
 	forget_database(c);

@@ -130,31 +130,22 @@ static void refuse_twice(struct emit *m, const struct ast *table)
 				  (int)table->text.n, (const char *)table->text.p);
 }
 
-/* MariaDB drops the others, and then tells what is missing. false: the statement ends here. */
+/* Nothing is dropped if one is missing, as in MySQL 8. false: the statement ends here. */
 static bool tell_missing(struct emit *m, const struct catalog *c, const struct ast *x,
 			 const char *names)
 {
-	bool several = x->first->next && !m->d->temporary && !m->plain;
-	bool views = x->word == W_VIEW;
-	struct slice name = x->first->text;
+	bool tables = x->word == W_TABLE && !m->d->temporary;
 
 	if (x->flags & AST_F_IF_EXISTS) {
-		if (several && !views)
+		if (tables && x->first->next)
 			emit_note(m, 1051, "Unknown table '%s'", names);
-	} else if (several) {
-		char text[NAMES_BYTES_MAX + 40];
-		snprintf(text, sizeof text,
-			 views ? "#4092/42S02 Unknown VIEW: '%s'"
-			       : "#1051/42S02 Unknown table '%s'",
-			 names);
-		m->d->refusal = (const char *)emit_keep(m, slice_of(text, strlen(text) + 1)).p;
-	} else if (!views && !x->first->next && catalog_table(c, name)) {
-		emit_fail(m, 1965, "42S02", "'%s' is a view", names);
-	} else {
-		refuse_missing(m, x, names);
-		return false;
+		return true;
 	}
-	return true;
+	if (tables && !x->first->next && catalog_table(c, x->first->text))
+		emit_fail(m, 1965, "42S02", "'%s' is a view", names);
+	else
+		refuse_missing(m, x, names);
+	return false;
 }
 
 void plan_drop(struct emit *m, const struct ast *x)
@@ -195,8 +186,6 @@ void plan_drop(struct emit *m, const struct ast *x)
 		drop(m, x->word == W_VIEW ? "DROP VIEW IF EXISTS " : "DROP TABLE IF EXISTS ",
 		     at->text);
 	}
-	if (m->d->refusal && !m->d->statements_n)
-		refuse_missing(m, x, names);
 	if (emit_ok(m) && !m->d->statements_n)
 		m->d->kind = DIALECT_DONE;
 }
