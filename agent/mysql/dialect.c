@@ -359,7 +359,7 @@ static bool refuses(struct copy *t, const struct token *second)
 	static const char kinds[] = "TEMP TEMPORARY USER ROLE EVENT SERVER "
 				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
 
-	if (!token_in(&t->tok, "GRANT REVOKE BEGIN") &&
+	if (!token_in(&t->tok, "GRANT REVOKE") &&
 	    !(token_in(&t->tok, "CREATE ALTER DROP") && token_in(second, kinds)) &&
 	    !(token_is(&t->tok, "ALTER") && token_in(second, "FUNCTION PROCEDURE")))
 		return false;
