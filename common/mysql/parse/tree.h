@@ -191,9 +191,8 @@
 	/* --- what a trigger's or routine's body has besides other statements --- */                \
 	X(BLOCK) /* text: its label; a statement… */                                               \
 	X(IF)	 /* WHEN…, [ELSE], with BLOCK */                                                   \
-	/* word: LOOP, WHILE, REPEAT; text: its label; [x], BLOCK. With the word FOR: NAME, then     \
-	 * two bounds (+DESC), a cursor's COLUMN or a SUBQUERY, BLOCK */                                           \
-	X(LOOP)                                                                                      \
+	/* With the word FOR: NAME, two bounds (+DESC) or a COLUMN or SUBQUERY, BLOCK */             \
+	X(LOOP)	   /* word: LOOP, WHILE, REPEAT; text: its label; [x], BLOCK */                      \
 	X(JUMP)	   /* word: LEAVE, ITERATE, RETURN; text or x */                                     \
 	X(DECLARE) /* word: 0, CURSOR, HANDLER, CONDITION; NAMES, …  */                            \
 	X(CURSOR)  /* word: OPEN, FETCH, CLOSE; text; NAME… */                                     \
