@@ -309,6 +309,8 @@ const struct catalog *query_catalog(void *conn, const char *database);
 const char *query_database(const struct mysql_conn *c);
 /* The one in which run.d runs. */
 void query_choose_database(struct mysql_conn *c);
+/* What the client has sent, or prepared. */
+struct slice query_text(const struct mysql_conn *c);
 /* May the user write in the database where the current statement runs? */
 bool query_may_write(const struct mysql_conn *c);
 
@@ -335,8 +337,9 @@ void session_use(struct mysql_conn *c, const char *database);
 uint32_t counts_flags(const struct dialect *d, bool found);
 /* The id that an OK tells, from the answer; LAST_INSERT_ID() is set if it is to change. */
 uint64_t counts_id(struct mysql_conn *c, uint64_t changes, int64_t last_rowid);
-/* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. */
-void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same);
+/* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. `told`: the
+ * row of my_warned(). */
+void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct rd told);
 
 /* --- transaction.c --- */
 /* Which step of a transaction the current statement is. ERR_UNSUPPORTED, ERR_REFUSED. */
@@ -397,6 +400,8 @@ void cursor_close(struct mysql_prepared *p);
 /* --- named.c: PREPARE, EXECUTE and DEALLOCATE PREPARE --- */
 void named_prepare(struct mysql_conn *c, const struct ast *x);
 void named_execute(struct mysql_conn *c, const struct ast *x);
+/* `r` has the values of their expressions; the statement begins again. */
+void named_evaluated(struct mysql_conn *c, const struct sql_result *r);
 void named_deallocate(struct mysql_conn *c, const struct ast *x);
 
 /* --- ask.c --- */

@@ -57,6 +57,16 @@ void query_choose_database(struct mysql_conn *c)
 	run->database[n] = 0;
 }
 
+struct slice query_text(const struct mysql_conn *c)
+{
+	const struct mysql_prepared *p = c->run.prepared;
+
+	/* A request for another purpose may come after the statement was closed. */
+	if (p && (c->run.purpose == FOR_QUERY || c->run.purpose == FOR_SET))
+		return slice_of(p->text, p->text_n);
+	return c->run.binary ? slice_str("") : buf_slice(&c->run.sql);
+}
+
 /* Who may write may do all that there is. */
 static const char *grants_of(enum link_role role)
 {
@@ -99,6 +109,7 @@ int query_translate(struct mysql_conn *c, struct err *e)
 	c->session.variables.errors_n = c->session.warnings.errors_n;
 	c->session.variables.connection = c->id;
 	c->session.variables.last_id = c->session.last_id;
+	c->session.variables.in_transaction = c->session.in_transaction;
 	c->session.variables.hostname = server_conf(c->server)->name;
 	run->left = (size_t)(run->at.end - run->at.p);
 	struct plan_context planning = {.session = &context,
@@ -291,7 +302,8 @@ void query_run_sql(struct mysql_conn *c)
 	} else if (rc < 0) {
 		query_fail(c, rc, e.text);
 	} else {
-		bool checks = c->session.variables.foreign_key_checks;
+		bool checks = run->d.has_settings ? run->d.foreign_key_checks
+						  : c->session.variables.foreign_key_checks;
 		if (run->d.kind == DIALECT_DATABASE)
 			snprintf(run->database, sizeof run->database, "main");
 		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (takes_locks(c) ? SQL_LOCK : 0) |

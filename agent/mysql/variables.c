@@ -105,6 +105,7 @@ static struct value system_value(const struct variables *v, const struct setting
 		{"pseudo_thread_id", v->connection},
 		{"last_insert_id", v->last_id},
 		{"identity", v->last_id},
+		{"in_transaction", v->in_transaction},
 	};
 	struct slice text = text_of(v, s);
 	bool number = text.n > 0 && text.n < 19;
@@ -297,6 +298,24 @@ void variables_begin(struct variables *v, struct variables *global)
 		keep(v, global->items[i].name, VALUE_TEXT, buf_slice(&global->items[i].text),
 		     &ignored);
 	settle(v);
+}
+
+int variables_copy(struct variables *to, const struct variables *from, struct err *e)
+{
+	struct buf settings = to->settings;
+	int rc = 0;
+
+	*to = *from;
+	to->items = NULL;
+	to->n = to->cap = 0;
+	to->settings = settings;
+	for (uint32_t i = 0; i < from->n && !rc; i++) {
+		const struct variable *one = &from->items[i];
+		if (!(rc = keep(to, one->name, one->type, buf_slice(&one->text), e)))
+			to->items[i].as = one->as;
+	}
+	settle(to);
+	return rc;
 }
 
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e)

@@ -30,9 +30,10 @@ struct variables {
 	uint32_t n, cap;
 	struct variables *global; /* what SET GLOBAL has set; NULL: there is no such thing */
 	/* What is told and not set: @@warning_count, @@error_count, @@pseudo_thread_id,
-	 * @@last_insert_id, @@hostname (NULL: not known). */
+	 * @@last_insert_id, @@in_transaction, @@hostname (NULL: not known). */
 	uint32_t warnings_n, errors_n, connection;
 	uint64_t last_id;
+	bool in_transaction;
 	const char *hostname;
 	/* What the settings mean for every statement; 0: no limit. */
 	uint64_t select_limit; /* sql_select_limit */
@@ -54,6 +55,8 @@ void variables_init(struct variables *v);
 void variables_done(struct variables *v);
 /* A session begins with what is set for all. */
 void variables_begin(struct variables *v, struct variables *global);
+/* Into variables that were just initialized. Fails as variables_set. */
+int variables_copy(struct variables *to, const struct variables *from, struct err *e);
 
 /* `name` as written: "@mine", "@@autocommit", "@@session.sql_mode", "autocommit". A user's variable
  * that was never set is NULL, and a decimal with more digits than a real has is a text. false: no

@@ -15,7 +15,7 @@ static bool same_parts(const struct alteration *a, const struct my_key *was,
 	for (uint32_t i = 0; i < was->parts_n; i++) {
 		const struct my_part *b = &was->parts[i], *c = &now->parts[i];
 		uint32_t from = c->column == UINT32_MAX ? UINT32_MAX : a->from[c->column];
-		if (b->column != from || b->desc != c->desc ||
+		if (b->column != from || b->desc != c->desc || b->length != c->length ||
 		    !slice_eq(b->expression, c->expression))
 			return false;
 	}
@@ -49,8 +49,11 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 
 	for (uint32_t i = 0; i < was->keys_n && !anew; i++) {
 		const struct my_key *key = my_table_key(now, was->keys[i].name);
-		if (define_has_index(&was->keys[i]) && (!key || !same_parts(a, &was->keys[i], key)))
+		if (key && same_parts(a, &was->keys[i], key))
+			continue;
+		if (define_has_index(&was->keys[i]))
 			define_drop_index(m, was, &was->keys[i]);
+		define_drop_prefix(m, was, &was->keys[i]);
 	}
 	for (uint32_t i = 0; i < now->keys_n; i++) {
 		const struct my_key *key = my_table_key(was, now->keys[i].name);
@@ -58,6 +61,7 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 			continue;
 		if (define_has_index(&now->keys[i]))
 			define_index(m, now, &now->keys[i], false);
+		define_prefix(m, now, &now->keys[i], false);
 		spelling_check_rows(m, now, &now->keys[i]);
 	}
 	change_spellings(m, a, anew);
@@ -128,22 +132,12 @@ static bool same_touches(const struct alteration *a)
 	return true;
 }
 
-static bool is_touch(const struct my_table *t, struct slice name)
-{
-	static const char end[] = ".touch";
-	size_t n = sizeof end - 1;
-
-	return name.n > t->name.n + n && name.p[t->name.n] == '.' &&
-	       my_name_eq(slice_of(name.p, t->name.n), t->name) &&
-	       memcmp(name.p + name.n - n, end, n) == 0;
-}
-
 /* The clients' triggers went with the old table. */
 static void restore_triggers(struct emit *m, const struct alteration *a)
 {
 	for (uint32_t i = 0; i < a->catalog->triggers_n; i++) {
 		const struct catalog_trigger *t = &a->catalog->triggers[i];
-		if (!my_name_eq(t->table, a->was->name) || is_touch(a->was, t->name))
+		if (!my_name_eq(t->table, a->was->name) || define_is_touch(a->was, t->name))
 			continue;
 		emit_slice(m, t->sql);
 		emit_end_statement(m);
@@ -220,6 +214,52 @@ static bool converts(const struct alteration *a, const struct ast *x)
 	return asked && a->now.collation != a->was->collation;
 }
 
+static void count_rows(struct emit *m, const struct my_table *t)
+{
+	emit_put(m, "SELECT count(*) FROM ");
+	emit_name(m, t->name);
+	emit_end_statement(m);
+}
+
+static bool is_referenced(const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->catalog->tables_n; i++) {
+		const struct my_table *t = &a->catalog->tables[i].table;
+		for (uint32_t k = 0; k < t->foreigns_n; k++)
+			if (my_name_eq(t->foreigns[k].table, a->was->name))
+				return true;
+	}
+	return false;
+}
+
+static bool keeps_key(const struct alteration *a, const struct my_key *key)
+{
+	const struct my_key *was = my_table_key(a->was, key->name);
+	bool keeps = was && same_parts(a, was, key);
+
+	for (uint32_t i = 0; keeps && i < key->parts_n; i++)
+		keeps = alter_keeps_value(a->was->columns[was->parts[i].column].type,
+					  a->now.columns[key->parts[i].column].type);
+	return keeps;
+}
+
+/* ALTER IGNORE. With a second new key, which rows stay depends on both at once; and rows of other
+ * tables must not lose their parents. Duplicates are an error there, as without IGNORE. true: the
+ * rows are counted. */
+static bool ignore_duplicates(struct emit *m, const struct alteration *a)
+{
+	if (m->c->session->variables->foreign_key_checks && is_referenced(a))
+		return false;
+	for (uint32_t i = 0; i < a->now.keys_n; i++) {
+		if (a->now.keys[i].kind > MY_UNIQUE || keeps_key(a, &a->now.keys[i]))
+			continue;
+		count_rows(m, a->was);
+		alter_drop_duplicates(m, a, &a->now.keys[i]);
+		return true;
+	}
+	return false;
+}
+
 /* MySQL tells how many rows there are when it has to copy them. */
 static void tell_rows(struct emit *m, const struct alteration *a, const struct ast *x)
 {
@@ -244,11 +284,8 @@ static void tell_rows(struct emit *m, const struct alteration *a, const struct a
 		copies |= !same_type(was->type, now->type) ||
 			  (now->flags & ~was->flags & MY_AUTO_INCREMENT);
 	}
-	if (!copies)
-		return;
-	emit_put(m, "SELECT count(*) FROM ");
-	emit_name(m, a->now.name);
-	emit_end_statement(m);
+	if (copies)
+		count_rows(m, &a->now);
 }
 
 static void refuse_move(struct emit *m, const struct catalog *c, const struct ast *x)
@@ -291,6 +328,48 @@ static bool passes_over(struct emit *m, const struct ast *x, const struct ast *n
 	return true;
 }
 
+#define NAME(s) (int)((s).n < 192 ? (s).n : 192), (const char *)(s).p
+
+/* What IF EXISTS and IF NOT EXISTS pass over, of columns and keys. */
+static void note_action(struct emit *m, const struct my_table *was, const struct ast *x)
+{
+	bool adds = x->kind == AST_ADD || x->kind == AST_CREATE_INDEX;
+	bool drops_key = x->kind == AST_DROP_INDEX || (x->kind == AST_DROP && x->word == W_KEY);
+
+	for (const struct ast *new = x->first; adds &&new; new = new->next) {
+		if (!((x->flags | new->flags) & AST_F_IF_NOT_EXISTS))
+			continue;
+		if (new->kind == AST_COLUMN_DEF && my_table_column(was, new->text) != UINT32_MAX)
+			emit_note(m, 1060, "Duplicate column name '%.*s'", NAME(new->text));
+		else if (new->kind == AST_KEY && my_table_key(was, new->text))
+			emit_note(m, 1061, "Duplicate key name '%.*s'", NAME(new->text));
+	}
+	if (!(x->flags & AST_F_IF_EXISTS))
+		return;
+	struct slice name = x->kind == AST_MODIFY ? x->first->text : x->text;
+	if (drops_key && !my_table_key(was, name))
+		emit_note(m, 1091, "Can't DROP INDEX `%.*s`; check that it exists", NAME(name));
+	if (my_table_column(was, name) != UINT32_MAX)
+		return;
+	if (x->kind == AST_DROP && x->word == W_COLUMN)
+		emit_note(m, 1091, "Can't DROP COLUMN `%.*s`; check that it exists", NAME(name));
+	else if (x->kind == AST_MODIFY || x->kind == AST_CHANGE)
+		emit_note(m, 1054, "Unknown column '%.*s' in '%.*s'", NAME(name), NAME(was->name));
+}
+
+static void note_actions(struct emit *m, const struct my_table *was, const struct ast *x)
+{
+	if (x->kind != AST_ALTER_TABLE) {
+		note_action(m, was, x);
+		return;
+	}
+	/* MariaDB tells of columns, then of what is dropped, then of new keys. */
+	for (int turn = 0; turn < 3; turn++)
+		for (const struct ast *action = x->first; action; action = action->next)
+			if (turn == (ast_find(action, AST_KEY) ? 2 : action->kind == AST_DROP))
+				note_action(m, was, action);
+}
+
 static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 {
 	if (passes_over(m, x, name))
@@ -312,6 +391,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	m->rc = my_table_alter(a.was, x, m->sql, m->memory, &a.now, &a.from, m->e);
 	if (m->rc)
 		return;
+	note_actions(m, a.was, x);
 	struct slice to = a.now.name;
 	a.now.name = a.was->name;
 	if (!a.old->ours && !alter_adopts(x)) {
@@ -325,12 +405,13 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	define_check_foreign(m, a.catalog, &a.now);
 	m->d->defines = true;
 	m->d->info = INFO_TAKEN;
+	m->lax = stored_lax(m, x);
+	bool counted = x->flags & AST_F_IGNORE && ignore_duplicates(m, &a);
 	bool keeps = a.old->ours && alter_keeps_rows(&a);
 	if (keeps) {
 		rename_columns(m, &a);
 		alter_text(m, &a.now, a.old->sql);
 	} else {
-		m->lax = stored_lax(m, x);
 		alter_rows(m, &a);
 		restore_triggers(m, &a);
 	}
@@ -342,7 +423,8 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	alter_foreigns(m, &a, true);
 	check_rows(m, &a);
 	set_next(m, &a.now, x);
-	tell_rows(m, &a, x);
+	if (!counted)
+		tell_rows(m, &a, x);
 	if (!slice_eq(to, a.was->name))
 		alter_name(m, a.catalog, &a.now, to);
 	if (emit_ok(m) && !m->d->statements_n)

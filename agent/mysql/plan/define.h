@@ -57,11 +57,16 @@ struct slice define_joined(struct emit *m, struct slice table, struct slice name
 bool define_has_index(const struct my_key *key);
 void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
 		  bool if_not_exists);
+/* The second index of UNIQUE (a(10)), if it is such a key: common/mysql/prefix.h. */
+void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
+		   bool if_not_exists);
+void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
 void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_drop_indexes(struct emit *m, const struct my_table *t);
 /* Triggers that set a column to the current time in each UPDATE that does not set it. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
+bool define_is_touch(const struct my_table *t, struct slice name);
 void define_drop_touches(struct emit *m, const struct my_table *t);
 /* The table and, if it is to be whole, all that belongs to it, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);

@@ -130,6 +130,24 @@ static void refuse_twice(struct emit *m, const struct ast *table)
 				  (int)table->text.n, (const char *)table->text.p);
 }
 
+/* Nothing is dropped if one is missing, as in MySQL 8. false: the statement ends here. */
+static bool tell_missing(struct emit *m, const struct catalog *c, const struct ast *x,
+			 const char *names)
+{
+	bool tables = x->word == W_TABLE && !m->d->temporary;
+
+	if (x->flags & AST_F_IF_EXISTS) {
+		if (tables && x->first->next)
+			emit_note(m, 1051, "Unknown table '%s'", names);
+		return true;
+	}
+	if (tables && !x->first->next && catalog_table(c, x->first->text))
+		emit_fail(m, 1965, "42S02", "'%s' is a view", names);
+	else
+		refuse_missing(m, x, names);
+	return false;
+}
+
 void plan_drop(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = NULL;
@@ -159,10 +177,8 @@ void plan_drop(struct emit *m, const struct ast *x)
 		refuse_parent(m, c, at->text, x);
 	}
 	m->d->defines = x->word == W_VIEW || all_ours(c, x);
-	if (!(x->flags & AST_F_IF_EXISTS) && missing(c, x, names, sizeof names)) {
-		refuse_missing(m, x, names);
+	if (missing(c, x, names, sizeof names) && !tell_missing(m, c, x, names))
 		return;
-	}
 	for (const struct ast *at = x->first; at; at = at->next) {
 		const struct catalog_table *t = catalog_table(c, at->text);
 		if (t && t->table.is_view != (x->word == W_VIEW))
@@ -199,6 +215,9 @@ void plan_truncate(struct emit *m, const struct ast *x)
 	if (!t)
 		return;
 	const struct catalog *c = emit_catalog(m, x->first);
+	if (t->table.is_view && t->ours)
+		emit_fail(m, 1146, "42S02", "Table '%s.%.*s' doesn't exist", c->database,
+			  (int)t->table.name.n, (const char *)t->table.name.p);
 	const struct my_table *child = child_of(c, t->table.name, NULL, &key);
 	if (child && m->c->session->variables->foreign_key_checks)
 		refuse_truncate(m, c, child, key);

@@ -82,6 +82,8 @@ enum plain {
 	PLAIN_RELEASED, /* also those of release 0.1.0, of which some nodes are still */
 };
 
+#define ASSIGNED_MAX 32 /* places that my_variable has */
+
 struct emit {
 	const struct plan_context *c;
 	struct slice sql; /* MySQL's text */
@@ -295,10 +297,17 @@ bool function_changes(const struct ast *x);
 void plan_create_routine(struct emit *m, const struct ast *x);
 void plan_drop_routine(struct emit *m, const struct ast *x);
 void plan_invoke(struct emit *m, const struct ast *x);
+/* BEGIN NOT ATOMIC, IF, SIGNAL …: d->tree is a BLOCK whose text defines a procedure with this body.
+ */
+void plan_compound(struct emit *m, const struct ast *x);
 void plan_show(struct emit *m, const struct ast *x);
 void plan_describe(struct emit *m, const struct ast *x);
 void plan_set(struct emit *m, const struct ast *x);
+/* Changes `v` as SET STATEMENT … FOR says. */
+int set_for_statement(const struct ast *x, struct variables *v, struct err *e);
 void plan_do(struct emit *m, const struct ast *x);
+/* PREPARE and EXECUTE, or first the query for their expressions. */
+void plan_dynamic(struct emit *m, const struct ast *x);
 /* control.c */
 void plan_use(struct emit *m, const struct ast *x);
 void plan_begin(struct emit *m, const struct ast *x);

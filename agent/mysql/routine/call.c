@@ -232,27 +232,6 @@ bool routine_return(struct mysql_conn *c)
 
 /* --- functions --- */
 
-/* The text lives as long as the statement that has called. */
-static bool keep_result(struct results *to, uint32_t at, const struct my_type *type, struct value v)
-{
-	if (!to->n)
-		to->all = ast_allocate(&to->memory, RESULTS_MAX * sizeof *to->all);
-	if (!to->all || to->n == RESULTS_MAX)
-		return false;
-	if (v.type == VALUE_TEXT || v.type == VALUE_BLOB) {
-		uint8_t *text = ast_allocate(&to->memory, v.s.n + 1);
-		if (!text)
-			return false;
-		if (v.s.n)
-			memcpy(text, v.s.p, v.s.n);
-		v.s = slice_of(text, v.s.n);
-	}
-	to->all[to->n] = (struct returned){.at = at, .type = *type, .value = v};
-	to->all[to->n].type.values = NULL; /* they go with the function */
-	to->all[to->n++].type.values_n = 0;
-	return true;
-}
-
 void routine_returned(struct mysql_conn *c, const struct sql_result *r)
 {
 	struct frame *f = c->routines->top;
@@ -264,7 +243,7 @@ void routine_returned(struct mysql_conn *c, const struct sql_result *r)
 
 	if (!routine_store(c, f, i, v, d->columns_n ? &d->columns[0].type : NULL))
 		return;
-	if (!keep_result(&f->results, f->call_at, &f->code.names[i].type, f->locals[i].value)) {
+	if (!results_keep(&f->results, f->call_at, &f->code.names[i].type, f->locals[i].value)) {
 		query_refuse(c, 1235, "42000",
 			     "This version of drover doesn't yet support 'more than %d stored "
 			     "functions in a statement'",
@@ -324,24 +303,12 @@ static bool begin(struct mysql_conn *c)
 	return true;
 }
 
-static void start(struct mysql_conn *c, const struct ast *x, enum word word)
+static void push(struct mysql_conn *c, const struct ast *x, const struct definition *d,
+		 const char *database)
 {
-	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
-	char database[SQL_NAMESPACE_MAX];
 	struct frame *f;
 	struct err e;
 
-	if (qualifier)
-		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
-			 (const char *)qualifier->text.p);
-	else
-		snprintf(database, sizeof database, "%s", query_database(c));
-	const struct catalog *catalog = query_catalog(c, database);
-	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
-	if (!d) { /* the planner has just seen it */
-		query_read_catalog(c);
-		return;
-	}
 	if (!may_nest(c, d))
 		return;
 	int rc = frame_new(&f, d, &e);
@@ -367,6 +334,25 @@ static void start(struct mysql_conn *c, const struct ast *x, enum word word)
 	c->run.again = true;
 }
 
+static void start(struct mysql_conn *c, const struct ast *x, enum word word)
+{
+	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
+	char database[SQL_NAMESPACE_MAX];
+
+	if (qualifier)
+		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
+			 (const char *)qualifier->text.p);
+	else
+		snprintf(database, sizeof database, "%s", query_database(c));
+	const struct catalog *catalog = query_catalog(c, database);
+	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
+	if (!d) { /* the planner has just seen it */
+		query_read_catalog(c);
+		return;
+	}
+	push(c, x, d, database);
+}
+
 void routine_call(struct mysql_conn *c, const struct ast *x)
 {
 	start(c, x, W_PROCEDURE);
@@ -375,4 +361,16 @@ void routine_call(struct mysql_conn *c, const struct ast *x)
 void routine_function(struct mysql_conn *c, const struct ast *x)
 {
 	start(c, x, W_FUNCTION);
+}
+
+void routine_block(struct mysql_conn *c, const struct ast *x)
+{
+	const struct definition d = {.word = W_PROCEDURE,
+				     .name = slice_str("block"),
+				     .sql = x->text,
+				     .modes = c->session.variables.modes};
+	char database[SQL_NAMESPACE_MAX];
+
+	snprintf(database, sizeof database, "%s", query_database(c));
+	push(c, x, &d, database);
 }

@@ -189,8 +189,9 @@
 	X(RENAME_TABLES) /* TABLE, TABLE…: from, to */                                             \
 	X(TRUNCATE)	 /* TABLE */                                                                 \
 	/* --- what a trigger's or routine's body has besides other statements --- */                \
-	X(BLOCK)   /* text: its label; a statement… */                                             \
-	X(IF)	   /* WHEN…, [ELSE], with BLOCK */                                                 \
+	X(BLOCK) /* text: its label; a statement… */                                               \
+	X(IF)	 /* WHEN…, [ELSE], with BLOCK */                                                   \
+	/* With the word FOR: NAME, two bounds (+DESC) or a COLUMN or SUBQUERY, BLOCK */             \
 	X(LOOP)	   /* word: LOOP, WHILE, REPEAT; text: its label; [x], BLOCK */                      \
 	X(JUMP)	   /* word: LEAVE, ITERATE, RETURN; text or x */                                     \
 	X(DECLARE) /* word: 0, CURSOR, HANDLER, CONDITION; NAMES, …  */                            \
@@ -216,7 +217,7 @@
 	X(EXPLAIN)    /* [OPTION FORMAT], a statement; +ANALYZE, EXTENDED */                         \
 	X(KILL)	      /* word: CONNECTION, QUERY; x */                                               \
 	X(MAINTAIN)   /* word: ANALYZE, OPTIMIZE, CHECK, REPAIR, CHECKSUM; TABLE… */               \
-	X(PREPARE)    /* text: its name; TEXT or VARIABLE */                                         \
+	X(PREPARE)    /* text: its name; x */                                                        \
 	X(EXECUTE)    /* text; x… */                                                               \
 	X(DEALLOCATE) /* text */                                                                     \
 	/* A statement that is known by its first words only: GRANT, CREATE USER, … word:          \
