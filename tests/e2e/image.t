@@ -16,6 +16,10 @@ if [ -n "${IMAGE_FROM_SOURCE:-}" ]; then
 	[ "$code" = 0 ] || give_up 'make image builds it from the sources'
 fi
 
+mkdir "$WORK/sent"
+sed -n 's/^!//p' "$ROOT/.dockerignore" | xargs tar -c -C "$ROOT" | tar -x -C "$WORK/sent"
+run_is 0 '.dockerignore lets through all that the programs are made of' make -n -C "$WORK/sent" all
+
 run podman run --rm --no-healthcheck $image drover --version
 is "$out" "$("$DROVER" --version)" 'the command line runs'
 run podman run --rm --no-healthcheck $image
