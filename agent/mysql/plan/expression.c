@@ -212,7 +212,8 @@ static struct typed table_column(struct emit *m, const struct scope_table *table
 	t.column = c;
 	t.table = table;
 	t.coercion = c->inner && c->inner->coercible ? 4 : 2;
-	t.utc = t.type.base == MY_TIMESTAMP && clock_zone(m).n > 0;
+	/* A view, or a query within, has told it in the session's zone already. */
+	t.utc = t.type.base == MY_TIMESTAMP && !c->inner && !is_view && clock_zone(m).n > 0;
 	t.quotient = c->inner && c->inner->quotient;
 	t.keyed = c->column && !is_view && !(c->flags & MY_FREE) && my_type_keyed(c->type);
 	if (m->plain) { /* nothing is converted */

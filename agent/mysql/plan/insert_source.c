@@ -150,8 +150,6 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 	emit_put(m, ")))");
 	if (my_type_keyed(c.type))
 		emit_wrap(m, at, "my_exact(", ")");
-	if (c.type.base == MY_TIMESTAMP) /* the query has told it in the session's zone */
-		c.type.base = MY_DATETIME;
 	c.as = take(m, at);
 	return c;
 }
