@@ -53,6 +53,8 @@ enum sql_flag {
 #define SQL_COUNT_FOUND 128u
 #define SQL_FIRST_ID 256u
 #define SQL_COUNT_SAME 512u
+/* A statement that runs for limit_ms ends with ERR_TIMEOUT, as after the agent's own limit. */
+#define SQL_LIMITED 1024u
 
 enum sql_step {
 	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
@@ -75,6 +77,7 @@ struct sql_request {
 	enum sql_step step;
 	uint64_t transaction; /* not ALONE: its number, from 1 */
 	uint64_t schema;      /* only with SQL_SCHEMA */
+	uint32_t limit_ms;    /* only with SQL_LIMITED */
 	uint32_t statements_n;
 	struct slice statements; /* encoded; read with sql_statement_next */
 };

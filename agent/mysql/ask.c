@@ -138,14 +138,15 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 	identify(c);
 	if (run->d.schema && statements_n)
 		flags |= SQL_SCHEMA;
+	run->limit_ms = time_limit_of_request(c);
+	if (run->limit_ms)
+		flags |= SQL_LIMITED;
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
 		.mode = mode_of(c),
 		.level = SQL_SESSION,
 		.flags = flags,
-		.timeout_ms = run->d.kind == DIALECT_READ && run->purpose == FOR_QUERY
-				      ? time_limit_ms(c)
-				      : 0,
+		.limit_ms = run->limit_ms,
 		.schema = run->d.schema,
 		.min_index = run->d.schema > run->least ? run->d.schema : run->least,
 		.client = run->identity.client,
@@ -218,6 +219,7 @@ void query_ask_leader(struct mysql_conn *c, uint32_t flags)
 		.mode = mode_of(c),
 		.flags = flags,
 		.schema = run->d.schema,
+		.limit_ms = run->limit_ms,
 		.as = &run->identity,
 		.step = run->step,
 		.maybe_done = is_unknown(run),

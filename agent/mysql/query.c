@@ -6,6 +6,7 @@
 #include "agent/mysql/foreign.h"
 #include "agent/mysql/leftovers.h"
 #include "agent/mysql/plans.h"
+#include "agent/mysql/time_limit.h"
 #include "common/mysql/parse/parse.h"
 
 #include <stdarg.h>
@@ -220,6 +221,8 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 		prepared_failed(c);
 	if (status == ERR_TIMEOUT && atomic_load(&c->stop))
 		conn_error(c, 1317, "70100", "Query execution was interrupted");
+	else if (status == ERR_TIMEOUT && time_limit_reached(c, error.text))
+		time_limit_refuse(c);
 	else
 		conn_error(c, error.number, error.state, error.text);
 }

@@ -3,6 +3,7 @@
 #include "agent/mysql/conn.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -47,6 +48,23 @@ uint32_t time_limit_ms(const struct mysql_conn *c)
 	if (ms)
 		return ms;
 	return c->run.d.has_settings ? c->run.d.timeout_ms : c->session.variables.timeout_ms;
+}
+
+uint32_t time_limit_of_request(const struct mysql_conn *c)
+{
+	bool is_query = c->run.d.kind == DIALECT_READ && c->run.purpose == FOR_QUERY;
+	uint32_t ms = is_query ? time_limit_ms(c) : 0;
+
+	/* The leader may still be of a release that could not read it. */
+	return ms && local_feature_on(server_service(c->server), FEATURE_MYSQL_FUNCTIONS) ? ms : 0;
+}
+
+bool time_limit_reached(const struct mysql_conn *c, const char *message)
+{
+	char told[40];
+
+	snprintf(told, sizeof told, "ran longer than %u ms", c->run.limit_ms);
+	return strstr(message, told) != NULL;
 }
 
 void time_limit_refuse(struct mysql_conn *c)

@@ -410,6 +410,9 @@ int run_request(struct run *run)
 	int got = 0, code = 0;
 
 	uint64_t began_us = clock_mono_us();
+	uint32_t own_ms_max = run->c->statement_ms_max;
+	if (r->sql->limit_ms && r->sql->limit_ms < own_ms_max)
+		run->c->statement_ms_max = r->sql->limit_ms;
 	run->c->stop = r->stop;
 	r->statement = 0;
 	r->offset = -1;
@@ -444,6 +447,7 @@ int run_request(struct run *run)
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;
 	run->c->stop = NULL;
+	run->c->statement_ms_max = own_ms_max;
 	return code;
 }
 

@@ -346,6 +346,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		.level = r->level,
 		.flags = r->flags,
 		.schema = r->schema,
+		.limit_ms = r->limit_ms,
 		.timeout_ms = k->timeout_ms,
 		.max_rows = r->max_rows,
 		.step = r->step,
@@ -374,6 +375,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		const struct sql_request *q = r->passed_on;
 		head.flags = q->flags;
 		head.schema = q->schema;
+		head.limit_ms = q->limit_ms;
 		head.max_rows = q->max_rows;
 		head.min_index = q->min_index;
 		if (q->client) {

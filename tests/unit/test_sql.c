@@ -33,10 +33,12 @@ static void encode_request(struct buf *b)
 	assert_true(buf_ok(b));
 }
 
-static void the_entry_of_the_definitions_needs_its_flag(void **state)
+static void the_entry_of_the_definitions_and_the_limit_need_their_flags(void **state)
 {
-	const struct sql_request with = {.flags = SQL_SCHEMA, .schema = 300},
-				 without = {.schema = 300};
+	const struct sql_request with = {.flags = SQL_SCHEMA | SQL_LIMITED,
+					 .schema = 300,
+					 .limit_ms = 20},
+				 without = {.schema = 300, .limit_ms = 20};
 	struct sql_request q;
 	struct sql_writer w;
 	struct buf b;
@@ -46,12 +48,13 @@ static void the_entry_of_the_definitions_needs_its_flag(void **state)
 	sql_request_begin(&w, &b, &with, 0);
 	assert_true(sql_request_decode(buf_slice(&b), &q));
 	assert_int_equal(q.schema, 300);
+	assert_int_equal(q.limit_ms, 20);
 	size_t n = b.len;
 	buf_clear(&b);
 	sql_request_begin(&w, &b, &without, 0);
 	assert_true(sql_request_decode(buf_slice(&b), &q));
-	assert_int_equal(q.schema, 0);
-	assert_int_equal(b.len, n - 2);
+	assert_int_equal(q.schema + q.limit_ms, 0);
+	assert_int_equal(b.len, n - 4);
 	buf_done(&b);
 }
 
@@ -282,7 +285,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_comes_back),
-		cmocka_unit_test(the_entry_of_the_definitions_needs_its_flag),
+		cmocka_unit_test(the_entry_of_the_definitions_and_the_limit_need_their_flags),
 		cmocka_unit_test(a_request_cut_anywhere_is_refused),
 		cmocka_unit_test(heads_out_of_bounds_are_refused),
 		cmocka_unit_test(an_answer_comes_back),

@@ -111,6 +111,17 @@ def limited():
     assert value(c, 'SELECT /*+ BKA(t) */ SLEEP(0.01) /* MAX_EXECUTION_TIME(1) */') == 0
     rows(c, 'SET max_statement_time = 0.02')
     fails(c, 1969, 'SELECT SLEEP(60)')
+    # The node's own limit would end it with 3024.
+    fails(c, 1969, 'SELECT ' + endless)
+    rows(connect(), 'CREATE TABLE limited (a INT)')
+    for node in range(len(PORTS)):
+        c = connect(node)
+        rows(c, 'BEGIN')
+        for sql in 'SELECT * FROM limited', 'INSERT INTO limited VALUES (1)':
+            rows(c, sql)
+            fails(c, 1969, 'SET STATEMENT max_statement_time = 0.02 FOR SELECT ' + endless)
+        rows(c, 'COMMIT')
+    assert value(c, 'SELECT COUNT(*) FROM limited') == len(PORTS)
 
 
 @shows('an empty name is no database')
