@@ -54,9 +54,9 @@ static void keep(void *ctx, int status, struct slice body)
 
 static void fill(struct blob *b, uint64_t *seed)
 {
-	for (uint32_t i = 0; i + 8 <= b->size_bytes; i += 8) {
+	for (uint32_t i = 0; i < b->size_bytes; i += 8) {
 		uint64_t x = *seed += 0x9e3779b97f4a7c15u;
-		memcpy(b->data + i, &x, 8);
+		memcpy(b->data + i, &x, b->size_bytes - i < 8 ? b->size_bytes - i : 8);
 	}
 }
 

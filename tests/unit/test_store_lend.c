@@ -85,7 +85,7 @@ static int64_t value_of(struct reading *r)
 
 static void tune(struct store_options *o)
 {
-	o->statement_ms_max = 60000;
+	o->statement_ms_max = 3600000; /* valgrind takes minutes */
 }
 
 static void open_rig(struct rig *g)

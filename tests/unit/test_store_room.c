@@ -187,7 +187,7 @@ int main(void)
 
 	snprintf(disk, sizeof disk, "/tmp/test_store_room.XXXXXX");
 	if (!mkdtemp(disk) || unshare(CLONE_NEWNS) != 0 ||
-	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+	    mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) != 0 ||
 	    mount("none", disk, "tmpfs", 0, "size=2m") != 0) {
 		rmdir(disk);
 		puts("1..0 # SKIP a small disk takes a root");
