@@ -84,3 +84,14 @@ SH
 		give_up 'MariaDB starts'
 	MARIADB=mysql://root@127.0.0.1:$port
 }
+
+# A cluster c whose first node plans MySQL's statements, and a MariaDB with the same database main.
+start_beside_mariadb() { # FLAG...
+	install_mariadb &
+	local installs=$!
+	start_cluster c "$@"
+	start_mariadb "$installs"
+	mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e \
+		'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
+	until_true 20 log_has 1 'feature level [2-9]' >/dev/null
+}

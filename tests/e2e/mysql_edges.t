@@ -5,15 +5,10 @@
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/load_servers.sh"
 
-install_mariadb &
-installs=$!
-start_cluster c --nodes 1
-start_mariadb "$installs"
+start_beside_mariadb --nodes 1
 client() { # PORT…
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -u root --default-character-set=utf8mb4 -P "$@"
 }
-client "${MARIADB##*:}" -e 'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
-until_true 20 log_has 1 'feature level [2-9]' >/dev/null
 
 answers() { # PORT FILE: each statement with its rows, and behind them the numbers of all errors
 	client "$1" -N -B -v --force main <"$2" 2>"$WORK/errors"

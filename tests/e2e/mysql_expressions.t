@@ -6,13 +6,7 @@
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/load_servers.sh"
 
-install_mariadb &
-installs=$!
-start_cluster c --nodes 1
-start_mariadb "$installs"
-mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e \
-	'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
-until_true 20 log_has 1 'feature level [2-9]' >/dev/null
+start_beside_mariadb --nodes 1
 
 data=$(dirname "$0")/../data/mysql
 values() { # PORT: each statement with its rows, and behind them all errors

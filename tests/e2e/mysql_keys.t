@@ -6,13 +6,7 @@
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/load_servers.sh"
 
-install_mariadb &
-installs=$!
-start_cluster c --nodes 1
-start_mariadb "$installs"
-mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e \
-	'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
-until_true 20 log_has 1 'feature level [2-9]' >/dev/null
+start_beside_mariadb --nodes 1
 
 for what in utf8mb4_general_ci utf8mb4_unicode_ci utf8mb4_general_nopad_ci plans; do
 	said=$(/usr/bin/python3 "$ROOT/tests/e2e/clients/ordered.py" $((base + 3)) "${MARIADB##*:}" \

@@ -7,12 +7,8 @@
 . "$(dirname "$0")/load_servers.sh"
 
 data=$ROOT/tests/data/mysql
-install_mariadb &
-installs=$!
-start_cluster c --nodes 1
-until_true 20 log_has 1 'feature level [2-9]' >/dev/null
+start_beside_mariadb --nodes 1
 run_is 0 'tables are made in SQLite'\''s SQL' d sql -f "$data/older.sql"
-start_mariadb "$installs"
 m() { # PORT [ARGUMENT...]
 	local port=$1
 	shift
@@ -21,7 +17,6 @@ m() { # PORT [ARGUMENT...]
 q() { # SQL: its rows, or its error
 	m $((base + 3)) -N -B main -e "$1" 2>&1
 }
-m "${MARIADB##*:}" -e 'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
 m "${MARIADB##*:}" main <"$data/older_tables.txt"
 
 answers() { # PORT: each statement with its rows; errors by their numbers

@@ -5,12 +5,7 @@
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/load_servers.sh"
 
-install_mariadb &
-installs=$!
-start_cluster c --nodes 3
-start_mariadb "$installs"
-mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e \
-	'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
+start_beside_mariadb --nodes 3
 for n in 1 2 3; do
 	until_true 20 log_has $n 'feature level [2-9]' >/dev/null
 done
