@@ -132,6 +132,8 @@ static struct ast *copy(struct turning *a, const struct ast *x, const struct kno
 
 	if (k)
 		return use(a, k);
+	if (x->kind == AST_WITH && names)
+		return NULL; /* its queries do not see the rows around them */
 	new = emit_memory(a->m, sizeof *new);
 	if (!new)
 		return NULL;
@@ -185,70 +187,152 @@ static struct ast *item(struct turning *a, struct slice name, struct ast *value)
 	return x;
 }
 
-/* The rest of the statements with a new value for a name. */
-static struct ast *with(struct turning *a, struct slice name, const struct ast *type,
-			struct ast *value, const struct rest *rest, const struct known *names)
-{
-	char row[16];
-	struct known k = {.outer = names, .name = name, .type = type};
+/* Names that get new values at the same time: the columns of one row. */
+struct assigning {
+	const struct known *names;
+	struct ast *items, *last;
+	struct slice row;
+	bool failed;
+};
 
-	if (!value)
-		return NULL;
+static void assign(struct turning *a, struct assigning *all, struct slice name,
+		   const struct ast *type, struct ast *value)
+{
+	struct known *k = emit_memory(a->m, sizeof *k);
+	struct ast *set = k && value ? item(a, name, cast(a->m, value, type)) : NULL;
+	char row[16];
+
+	all->failed |= !set;
+	if (!set)
+		return;
 	snprintf(row, sizeof row, "f%u()", a->parts);
-	k.row = emit_keep(a->m, slice_str(row));
-	struct ast *set = item(a, name, cast(a->m, value, type));
-	return set ? on_row(a, set, k.row, express(a, NULL, rest, &k)) : NULL;
+	all->row = emit_keep(a->m, slice_str(row));
+	*k = (struct known){.outer = all->names, .name = name, .row = all->row, .type = type};
+	all->names = k;
+	*(all->last ? &all->last->next : &all->items) = set;
+	all->last = set;
 }
 
-static struct ast *declare(struct turning *a, const struct ast *x, const struct ast *name,
-			   const struct rest *rest, const struct known *names)
+/* The rest of the statements with these values. */
+static struct ast *with(struct turning *a, const struct assigning *all, const struct rest *rest)
+{
+	if (all->failed)
+		return NULL;
+	struct ast *value = express(a, NULL, rest, all->names);
+	return all->items ? on_row(a, all->items, all->row, value) : value;
+}
+
+static struct ast *declare(struct turning *a, const struct ast *x, const struct rest *rest,
+			   const struct known *names)
 {
 	const struct ast *type = ast_find(x, AST_TYPE);
+	struct assigning all = {.names = names};
 
-	if (!name)
-		return express(a, NULL, rest, names);
-	if (x->word || name->next || find(names, name->text))
-		return NULL; /* a cursor, a handler; or the other one would be hidden for ever */
-	if (type->next)
-		return with(a, name->text, type, copy(a, type->next, names), rest, names);
-	struct known k = {.outer = names,
-			  .name = name->text,
-			  .type = type,
-			  .value = node(a->m, AST_NULL, a->call, NULL),
-			  .unset = true};
-	return k.value ? express(a, NULL, rest, &k) : NULL;
+	if (x->word)
+		return NULL; /* a cursor, a handler */
+	for (const struct ast *name = x->first->first; name; name = name->next) {
+		struct known *k = emit_memory(a->m, sizeof *k);
+		struct ast *null = node(a->m, AST_NULL, a->call, NULL);
+		if (!k || !null || find(names, name->text))
+			return NULL; /* the other one would be hidden for ever */
+		if (type->next) {
+			assign(a, &all, name->text, type, copy(a, type->next, names));
+			continue;
+		}
+		*k = (struct known){.outer = all.names,
+				    .name = name->text,
+				    .type = type,
+				    .value = null,
+				    .unset = true};
+		all.names = k;
+	}
+	return with(a, &all, rest);
 }
 
-static struct ast *set(struct turning *a, const struct ast *x, const struct rest *rest,
+/* `one`: an assignment of a SET. Those behind it see its value. */
+static struct ast *set(struct turning *a, const struct ast *one, const struct rest *rest,
 		       const struct known *names)
 {
-	const struct ast *one = x->first;
-	const struct known *k = one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN &&
-						!one->first->first && !one->next
-					? find(names, one->first->text)
-					: NULL;
+	const struct known *k =
+		one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN && !one->first->first
+			? find(names, one->first->text)
+			: NULL;
+	const struct rest others = {one->next, rest};
+	struct assigning all = {.names = names};
 
-	return k ? with(a, k->name, k->type, copy(a, one->first->next, names), rest, names) : NULL;
+	if (!k)
+		return NULL;
+	assign(a, &all, k->name, k->type, copy(a, one->first->next, names));
+	return with(a, &all, &others);
 }
 
-/* SELECT a INTO b: without a row, b stays as it is, so it must be NULL. */
+/* (SELECT …) with only the item at this place. */
+static struct ast *one_item(struct turning *a, const struct ast *x, unsigned place,
+			    const struct known *names)
+{
+	struct ast *query = copy(a, x, names), *items = query ? ast_find(query, AST_ITEMS) : NULL;
+
+	for (; items && items->first && place > 0; place--)
+		items->first = items->first->next;
+	if (!items || !items->first || items->first->kind == AST_STAR)
+		return NULL;
+	items->first->next = NULL;
+	return select_is_grouped(query) == select_is_grouped(x)
+		       ? node(a->m, AST_SUBQUERY, a->call, query)
+		       : NULL;
+}
+
+/* CASE WHEN EXISTS (x) THEN value ELSE what the name has END */
+static struct ast *if_found(struct turning *a, const struct ast *x, struct ast *value,
+			    const struct known *k, const struct known *names)
+{
+	struct ast *query = value ? copy(a, x, names) : NULL, *old = use(a, k),
+		   *found = query && old ? node(a->m, AST_EXISTS, a->call, query) : NULL;
+
+	if (!found)
+		return NULL;
+	found->next = value;
+	old->next = NULL;
+	struct ast *when = node(a->m, AST_WHEN, a->call, found);
+	if (!when || !(when->next = node(a->m, AST_ELSE, a->call, old)))
+		return NULL;
+	return node(a->m, AST_CASE, a->call, when);
+}
+
+/* Does it name one of those before `end`? */
+static bool names_any(const struct ast *x, const struct known *names, const struct known *end)
+{
+	bool any = x->kind == AST_COLUMN && find(names, x->text) != find(end, x->text);
+
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = names_any(child, names, end);
+	return any;
+}
+
+/* SELECT a, b INTO c, d: without a row, they stay as they are. */
 static struct ast *into(struct turning *a, const struct ast *x, const struct rest *rest,
 			const struct known *names)
 {
 	const struct ast *to = code_into(x), *items = ast_find(x, AST_ITEMS);
-	const struct known *k = to && to->first->kind == AST_NAME && !to->first->next
-					? find(names, to->first->text)
-					: NULL;
-	const struct ast *value = items ? items->first : NULL;
+	const struct ast *name = to ? to->first : NULL, *value = items ? items->first : NULL;
+	struct assigning all = {.names = names};
 
-	if (!k || !value || value->next)
+	/* Other clauses could name the items that are left out, or depend on them. */
+	if (!name || !value ||
+	    (value->next && (ast_find(x, AST_GROUP) || ast_find(x, AST_HAVING) ||
+			     ast_find(x, AST_ORDER) || x->flags & AST_F_DISTINCT)))
 		return NULL;
-	bool counts =
-		value->kind == AST_CALL && scope_is_aggregate(value) && !ast_find(x, AST_GROUP);
-	struct ast *query = k->unset || counts ? copy(a, x, names) : NULL;
-	return query ? with(a, k->name, k->type, node(a->m, AST_SUBQUERY, a->call, query), rest,
-			    names)
-		     : NULL;
+	bool has_row =
+		select_aggregates(items) && !ast_find(x, AST_GROUP) && !ast_find(x, AST_HAVING);
+	for (unsigned i = 0; name && value; name = name->next, value = value->next, i++) {
+		const struct known *k = name->kind == AST_NAME ? find(names, name->text) : NULL;
+		struct ast *query = k ? one_item(a, x, i, names) : NULL;
+		if (!query || names_any(value, all.names, names)) /* it would see its new value */
+			return NULL;
+		assign(a, &all, k->name, k->type,
+		       k->unset || has_row ? query : if_found(a, x, query, k, names));
+	}
+	return name || value ? NULL : with(a, &all, rest);
 }
 
 /* IF, and CASE as a statement. */
@@ -302,9 +386,11 @@ static struct ast *express(struct turning *a, const struct ast *s, const struct 
 	case AST_CASE:
 		return choice(a, s, &behind, names);
 	case AST_DECLARE:
-		return declare(a, s, s->first->first, &behind, names);
+		return declare(a, s, &behind, names);
 	case AST_SET:
-		return set(a, s, &behind, names);
+		return express(a, s->first, &behind, names);
+	case AST_ASSIGN:
+		return set(a, s, rest, names);
 	case AST_SELECT:
 		return into(a, s, &behind, names);
 	default:

@@ -100,14 +100,29 @@ bool scope_is_aggregate(const struct ast *call)
 	return false;
 }
 
-static bool in_aggregate(const struct ast *having, const struct ast *x)
+/* The calls of a stored function's body have no place in the text: all of it stands where the
+ * function is called (function_body.c). */
+static bool in_placeless_aggregate(const struct ast *whole, const struct ast *x, bool inside)
 {
-	while (having && having != x) {
-		if (having->kind == AST_CALL && scope_is_aggregate(having))
+	if (whole == x)
+		return inside;
+	inside |= whole->kind == AST_CALL && scope_is_aggregate(whole);
+	for (const struct ast *child = whole->first; child; child = child->next)
+		if (child->at == x->at && in_placeless_aggregate(child, x, inside))
 			return true;
-		having = having->first;
-		while (having && !contains(having, x))
-			having = having->next;
+	return false;
+}
+
+static bool in_aggregate(const struct ast *whole, const struct ast *x)
+{
+	if (whole && whole->at == x->at && in_placeless_aggregate(whole, x, false))
+		return true;
+	while (whole && whole != x) {
+		if (whole->kind == AST_CALL && scope_is_aggregate(whole))
+			return true;
+		whole = whole->first;
+		while (whole && !contains(whole, x))
+			whole = whole->next;
 	}
 	return false;
 }
