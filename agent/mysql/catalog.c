@@ -176,6 +176,8 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 	qsort(c->tables, c->tables_n, sizeof *c->tables, by_name);
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		take_touch(c, &c->triggers[i]);
+	for (uint32_t i = 0; i < c->routines_n; i++)
+		c->routines[i].collation = c->collation;
 	*ret_catalog = c;
 	return 0;
 }

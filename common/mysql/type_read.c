@@ -178,7 +178,11 @@ static int read_second(struct reading *r)
 static int read_collation(struct reading *r, uint16_t collation)
 {
 	const struct my_collation *c = collation_of(collation);
-	const struct ast *set = ast_find(r->type, AST_OPTION);
+	const struct ast *set = ast_find(r->type, AST_OPTION), *own = set;
+
+	while (own && own->word != W_COLLATE)
+		own = own->next;
+	set = set == own ? NULL : set;
 	bool binary = r->type->flags & AST_F_BINARY;
 	struct slice name = set ? set->first->text : slice_str("utf8");
 
@@ -192,6 +196,9 @@ static int read_collation(struct reading *r, uint16_t collation)
 	} else if (binary && c) {
 		c = collation_of_charset(slice_str(c->charset), true);
 	}
+	if (own && !(c = collation_named(own->first->text)))
+		return my_refuse(r->e, 1273, "HY000", "Unknown collation: '%.*s'",
+				 NAME(own->first->text));
 	r->t.collation = c ? c->id : COLLATION_UTF8MB4_BIN;
 	if (r->t.collation == COLLATION_BINARY && r->t.base <= MY_LONGTEXT)
 		r->t.base = (uint8_t)(MY_BINARY + (r->t.base - MY_CHAR));

@@ -39,6 +39,17 @@ struct typed collate_text(const struct emit *m)
 	return t;
 }
 
+struct typed collate_literal(const struct emit *m, const struct ast *x)
+{
+	struct typed t = collate_text(m);
+
+	if (x->word) { /* it goes before a literal's, and yields to a column's */
+		t.type.collation = x->word;
+		t.coercion = 3;
+	}
+	return t;
+}
+
 static bool is_same(struct slice charset, const char *other)
 {
 	return slice_eq(charset, slice_str(other));

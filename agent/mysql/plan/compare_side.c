@@ -372,7 +372,7 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 		return typed_of(MY_BIGINT);
 	}
 	if ((x->kind == AST_TEXT || x->kind == AST_INTEGER) && emit_ok(m) && literal(m, x, with)) {
-		struct typed t = x->kind == AST_TEXT ? collate_text(m) : typed_of(MY_BIGINT);
+		struct typed t = x->kind == AST_TEXT ? collate_literal(m, x) : typed_of(MY_BIGINT);
 		t.literal = t.plain = t.not_null = true;
 		return t;
 	}

@@ -79,8 +79,10 @@ struct typed operand_negative(struct emit *m, const struct ast *x)
 static struct typed text(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_constant(MY_VARCHAR, (size_t)text_length(x->text, false));
+	struct typed own = collate_literal(m, x);
 
-	t.type.collation = collate_text(m).type.collation;
+	t.type.collation = own.type.collation;
+	t.coercion = own.coercion;
 	emit_text(m, x->text);
 	return t;
 }

@@ -191,6 +191,8 @@ struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
 #define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
 /* What a text is that takes its collation from no other: a literal, DAYNAME(x). */
 struct typed collate_text(const struct emit *m);
+/* The same of a TEXT, which may stand for a routine's variable: then its word is the collation. */
+struct typed collate_literal(const struct emit *m, const struct ast *x);
 /* x COLLATE name */
 struct typed collate_write(struct emit *m, const struct ast *x);
 /* What SQLite has to be told for a comparison of two texts: " COLLATE my_ci", or "". */

@@ -80,7 +80,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	struct code code;
 	struct buf text;
 
-	if (!c || (m->rc = code_new(&code, x, c->database, m->memory, m->e)))
+	if (!c || (m->rc = code_new(&code, x, c->database, c->collation, m->memory, m->e)))
 		return;
 	if (x->text.n > 64) {
 		emit_fail(m, 1059, "42000", "Identifier name '%.*s' is too long", NAME(x->text));

@@ -368,7 +368,8 @@ void routine_block(struct mysql_conn *c, const struct ast *x)
 	const struct definition d = {.word = W_PROCEDURE,
 				     .name = slice_str("block"),
 				     .sql = x->text,
-				     .modes = c->session.variables.modes};
+				     .modes = c->session.variables.modes,
+				     .collation = COLLATION_UTF8MB4_BIN};
 	char database[SQL_NAMESPACE_MAX];
 
 	snprintf(database, sizeof database, "%s", query_database(c));

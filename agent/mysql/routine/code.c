@@ -16,6 +16,7 @@ struct making {
 	struct ast_memory *memory;
 	struct err *e;
 	int rc;
+	uint16_t collation; /* of variables that name none */
 	struct label *labels;
 	uint32_t labels_n;
 	/* The labels that can be named here: a handler knows none of those around it. */
@@ -123,7 +124,7 @@ static void read_type(struct making *a, const struct ast *type, struct slice nam
 		      struct my_type *ret)
 {
 	if (!a->rc)
-		a->rc = my_type_read(type, COLLATION_UTF8MB4_BIN, name, a->memory, ret, a->e);
+		a->rc = my_type_read(type, a->collation, name, a->memory, ret, a->e);
 }
 
 /* A default value may be that of another variable with the same name. */
@@ -587,9 +588,9 @@ static void parameters(struct making *a, const struct ast *create)
 }
 
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
-	     struct ast_memory *memory, struct err *e)
+	     uint16_t collation, struct ast_memory *memory, struct err *e)
 {
-	struct making a = {.c = ret_code, .memory = memory, .e = e};
+	struct making a = {.c = ret_code, .memory = memory, .e = e, .collation = collation};
 	const struct ast *statement = create->first;
 	uint32_t n = count(create), steps_n = 3 * n + 8;
 

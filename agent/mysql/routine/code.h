@@ -74,7 +74,7 @@ struct code {
 
 /* `create`: a CREATE_ROUTINE of that database. Errors are MySQL's: "#1308/42000 LEAVE with …". */
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
-	     struct ast_memory *memory, struct err *e);
+	     uint16_t collation, struct ast_memory *memory, struct err *e);
 
 /* What a name means at a step; CODE_NONE: nothing. */
 uint32_t code_find(const struct code *c, enum code_what what, struct slice name, uint32_t step);

@@ -18,6 +18,7 @@ struct definition {
 	struct slice sql;     /* CREATE PROCEDURE `p`(…) …, without its database and definer */
 	struct slice modes;   /* the sql_mode that it was made with, which it runs with */
 	struct slice created; /* 2024-01-05 10:11:12, in UTC */
+	uint16_t collation;   /* its database's */
 };
 
 /* Reads a view's name and SQL. false: it is one. */

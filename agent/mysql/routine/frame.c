@@ -31,7 +31,7 @@ static int parse(struct frame *f, const struct definition *d, struct err *e)
 	int rc = parse_statement(f->sql, &o, &at, &f->memory, &x, e);
 	if (rc == 1 && x->kind != AST_CREATE_ROUTINE)
 		rc = 0;
-	return rc == 1	? code_new(&f->code, x, "", &f->memory, e)
+	return rc == 1	? code_new(&f->code, x, "", d->collation, &f->memory, e)
 	       : rc < 0 ? rc
 			: err_set(e, ERR_CORRUPT, "the routine's definition cannot be read");
 }

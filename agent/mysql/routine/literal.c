@@ -69,6 +69,7 @@ static void put_text(struct ast *x, const struct my_type *type, struct slice tex
 
 	x->text = text;
 	x->kind = AST_TEXT;
+	x->word = my_type_text(*type) ? type->collation : 0;
 	if (!my_type_moment(*type) ||
 	    !(type->base == MY_TIME ? moment_read_time(text, &read) : moment_read(text, &read)))
 		return;

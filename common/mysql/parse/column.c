@@ -226,6 +226,25 @@ struct ast *parse_type(struct parser *p)
 	return parse_end(p, &b);
 }
 
+struct ast *parse_variable_type(struct parser *p)
+{
+	struct ast *type = parse_type(p), **last = &type->first;
+	uint32_t at = p->tok.at;
+
+	if (!parse_take_if(p, W_COLLATE))
+		return type;
+	struct ast *option = named_option(p, W_COLLATE, at);
+	if (p->rc)
+		return type;
+	while (*last)
+		last = &(*last)->next;
+	*last = option;
+	type->n = option->at + option->n - type->at;
+	if (type->height <= option->height)
+		type->height = (uint16_t)(option->height + 1);
+	return type;
+}
+
 /* What CAST takes: also SIGNED [INTEGER], UNSIGNED [INTEGER]. */
 struct ast *parse_cast_type(struct parser *p)
 {

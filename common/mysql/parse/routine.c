@@ -13,7 +13,7 @@ static struct ast *parameter(struct parser *p, bool procedure)
 		parse_take(p);
 	}
 	b.node->text = parse_name(p);
-	parse_add(p, &b, parse_type(p));
+	parse_add(p, &b, parse_variable_type(p));
 	return parse_end(p, &b);
 }
 
@@ -83,7 +83,7 @@ struct ast *parse_create_routine(struct parser *p, unsigned flags, struct ast *d
 	parse_expect(p, S_CLOSE);
 	if (b.node->word == W_FUNCTION) {
 		parse_expect(p, W_RETURNS);
-		parse_add(p, &b, parse_type(p));
+		parse_add(p, &b, parse_variable_type(p));
 	}
 	while ((one = characteristic(p)) && !p->rc)
 		parse_add(p, &b, one);

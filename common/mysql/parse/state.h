@@ -119,6 +119,7 @@ struct ast *parse_assignments(struct parser *p, enum ast_kind kind);
 
 /* --- column.c --- */
 struct ast *parse_type(struct parser *p);
+struct ast *parse_variable_type(struct parser *p); /* in routines: it may end in COLLATE */
 struct ast *parse_cast_type(struct parser *p);
 struct ast *parse_column(struct parser *p);
 struct ast *parse_references(struct parser *p);

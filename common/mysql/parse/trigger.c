@@ -260,7 +260,7 @@ static struct ast *declare(struct parser *p)
 			parse_wrong(p);
 		parse_add(p, &b, condition(p));
 	} else {
-		parse_add(p, &b, parse_type(p));
+		parse_add(p, &b, parse_variable_type(p));
 		if (parse_take_if(p, W_DEFAULT))
 			parse_add(p, &b, parse_expression(p));
 	}
