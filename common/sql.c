@@ -30,6 +30,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 		wire_varint(b, head->schema);
 	if (head->flags & SQL_LIMITED)
 		wire_varint(b, head->limit_ms);
+	if (head->flags & SQL_WAITS)
+		wire_varint(b, head->wait_ms);
 	wire_bytes(b, head->namespace);
 	wire_varint(b, statements_n);
 }
@@ -98,13 +100,15 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	if (flags & SQL_SCHEMA)
 		q.schema = rd_varint(&r);
 	uint64_t limit_ms = flags & SQL_LIMITED ? rd_varint(&r) : 0;
+	uint64_t wait_ms = flags & SQL_WAITS ? rd_varint(&r) : 0;
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);
 	if (!rd_ok(&r) || mode > SQL_WRITE || level > SQL_LINEARIZABLE || flags > UINT32_MAX ||
 	    timeout_ms > UINT32_MAX || max_rows > UINT32_MAX || n > UINT32_MAX ||
-	    limit_ms > UINT32_MAX || q.namespace.n >= SQL_NAMESPACE_MAX)
+	    limit_ms > UINT32_MAX || wait_ms > UINT32_MAX || q.namespace.n >= SQL_NAMESPACE_MAX)
 		return false;
 	q.limit_ms = (uint32_t)limit_ms;
+	q.wait_ms = (uint32_t)wait_ms;
 	q.mode = (enum sql_mode)mode;
 	q.level = (enum sql_level)level;
 	q.flags = (uint32_t)flags;

@@ -55,6 +55,8 @@ enum sql_flag {
 #define SQL_COUNT_SAME 512u
 /* A statement that runs for limit_ms ends with ERR_TIMEOUT, as after the agent's own limit. */
 #define SQL_LIMITED 1024u
+/* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
+#define SQL_WAITS 2048u
 
 enum sql_step {
 	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
@@ -78,6 +80,7 @@ struct sql_request {
 	uint64_t transaction; /* not ALONE: its number, from 1 */
 	uint64_t schema;      /* only with SQL_SCHEMA */
 	uint32_t limit_ms;    /* only with SQL_LIMITED */
+	uint32_t wait_ms;     /* only with SQL_WAITS */
 	uint32_t statements_n;
 	struct slice statements; /* encoded; read with sql_statement_next */
 };

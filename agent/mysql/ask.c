@@ -141,12 +141,15 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 	run->limit_ms = time_limit_of_request(c);
 	if (run->limit_ms)
 		flags |= SQL_LIMITED;
+	if (time_limit_of_locks(c, &run->wait_ms))
+		flags |= SQL_WAITS;
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
 		.mode = mode_of(c),
 		.level = SQL_SESSION,
 		.flags = flags,
 		.limit_ms = run->limit_ms,
+		.wait_ms = run->wait_ms,
 		.schema = run->d.schema,
 		.min_index = run->d.schema > run->least ? run->d.schema : run->least,
 		.client = run->identity.client,
@@ -220,6 +223,7 @@ void query_ask_leader(struct mysql_conn *c, uint32_t flags)
 		.flags = flags,
 		.schema = run->d.schema,
 		.limit_ms = run->limit_ms,
+		.wait_ms = run->wait_ms,
 		.as = &run->identity,
 		.step = run->step,
 		.maybe_done = is_unknown(run),

@@ -95,7 +95,7 @@ struct run {
 	enum sql_step step;
 	struct client_identity identity;
 	enum after after; /* what follows the end of a transaction */
-	uint32_t flags, limit_ms;
+	uint32_t flags, limit_ms, wait_ms;
 	struct buf answer;
 	size_t held_bytes; /* counted by server_hold */
 	int status;	   /* of the transport, not of SQL; its text is in `answer` */

@@ -183,6 +183,8 @@ struct dialect {
 	bool only_query;
 	bool evaluates; /* DIALECT_SET: the row has the values that PREPARE or EXECUTE waits for */
 	bool full;	/* SHOW FULL PROCESSLIST */
+	bool waits;	/* for locks as long as it says itself: */
+	uint32_t wait_s;
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
 	bool has_settings, foreign_key_checks;
 	uint32_t timeout_ms;

@@ -50,13 +50,27 @@ uint32_t time_limit_ms(const struct mysql_conn *c)
 	return c->run.d.has_settings ? c->run.d.timeout_ms : c->session.variables.timeout_ms;
 }
 
+/* Else the leader may still be of a release that could not read the request. */
+static bool is_understood(const struct mysql_conn *c)
+{
+	return local_feature_on(server_service(c->server), FEATURE_MYSQL_FUNCTIONS);
+}
+
 uint32_t time_limit_of_request(const struct mysql_conn *c)
 {
 	bool is_query = c->run.d.kind == DIALECT_READ && c->run.purpose == FOR_QUERY;
 	uint32_t ms = is_query ? time_limit_ms(c) : 0;
 
-	/* The leader may still be of a release that could not read it. */
-	return ms && local_feature_on(server_service(c->server), FEATURE_MYSQL_FUNCTIONS) ? ms : 0;
+	return ms && is_understood(c) ? ms : 0;
+}
+
+bool time_limit_of_locks(const struct mysql_conn *c, uint32_t *ret_ms)
+{
+	const struct dialect *d = &c->run.d;
+	uint64_t s = d->waits ? d->wait_s : c->session.variables.lock_wait_s;
+
+	*ret_ms = s < UINT32_MAX / 1000 ? (uint32_t)s * 1000 : UINT32_MAX;
+	return (d->waits || s > 0) && is_understood(c);
 }
 
 bool time_limit_reached(const struct mysql_conn *c, const char *message)

@@ -243,6 +243,7 @@ static void settle(struct variables *v)
 
 	variables_get(v, slice_str("sql_mode"), &modes);
 	v->modes = modes.type == VALUE_TEXT ? modes.s : slice_str("");
+	v->lock_wait_s = 0;
 	buf_clear(&v->settings);
 	if (v->collation != COLLATION_UTF8MB4_BIN)
 		buf_printf(&v->settings, "%u ", v->collation);
@@ -252,6 +253,8 @@ static void settle(struct variables *v)
 			continue;
 		buf_printf(&v->settings, "%s %zu ", one->name, one->text.len);
 		buf_append(&v->settings, one->text.data, one->text.len);
+		if (strcmp(one->name, "innodb_lock_wait_timeout") == 0)
+			v->lock_wait_s = (uint32_t)number_read_int(buf_slice(&one->text));
 	}
 
 	variables_get(v, slice_str("sql_select_limit"), &limit);

@@ -37,6 +37,7 @@ struct variables {
 	const char *hostname;
 	/* What the settings mean for every statement; 0: no limit. */
 	uint64_t select_limit; /* sql_select_limit */
+	uint32_t lock_wait_s;  /* innodb_lock_wait_timeout, if it was set */
 	uint32_t timeout_ms;   /* max_execution_time, max_statement_time */
 	bool safe_updates;     /* sql_safe_updates */
 	bool autocommit, foreign_key_checks;

@@ -11,7 +11,8 @@ void shard_wait_unlocked(struct shard *s, struct job *job)
 	if (job->locked_until_ms == 0) {
 		/* Answer before the client gives up. */
 		uint64_t left_ms = job->deadline_ms > now_ms ? job->deadline_ms - now_ms : 0;
-		uint32_t wait_ms = s->all->conf->lock_wait_ms;
+		uint32_t wait_ms =
+			job->sql.flags & SQL_WAITS ? job->sql.wait_ms : s->all->conf->lock_wait_ms;
 		job->locked_until_ms =
 			now_ms + (wait_ms < left_ms * 3 / 4 ? wait_ms : left_ms * 3 / 4);
 	}

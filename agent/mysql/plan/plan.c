@@ -448,6 +448,10 @@ static int plan_for(struct dialect *d, struct slice sql, const struct ast *x,
 	d->has_settings = d->fleeting = true;
 	d->foreign_key_checks = v.foreign_key_checks;
 	d->timeout_ms = v.timeout_ms;
+	if (!d->waits && v.lock_wait_s) {
+		d->waits = true;
+		d->wait_s = v.lock_wait_s;
+	}
 	variables_done(&v);
 	return rc;
 }

@@ -1,4 +1,5 @@
 /* Queries: WITH, VALUES, TABLE, and what a whole statement has besides. */
+#include "agent/mysql/plan/operand.h"
 #include "agent/mysql/plan/select.h"
 
 #include <string.h>
@@ -221,6 +222,10 @@ static void lock(struct emit *m, const struct ast *x)
 		return;
 	m->d->locks = true;
 	m->d->shares = lock->word == W_SHARE;
+	const struct ast *wait = ast_find(lock, AST_WAIT);
+	int64_t s = 0;
+	m->d->waits = wait ? argument_known(m, wait->first, &s) : lock->flags & AST_F_NOWAIT;
+	m->d->wait_s = s < 0 ? 0 : s < UINT32_MAX ? (uint32_t)s : UINT32_MAX;
 }
 
 /* SELECT … INTO @a, @b: the session takes the values, as of SET. */

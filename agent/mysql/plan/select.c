@@ -369,6 +369,22 @@ static void write_having(struct select *s, const struct ast *having, const char 
 	s->scope.having = NULL;
 }
 
+/* FOR UPDATE SKIP LOCKED: the one table whose locked rows are left out. NULL: there is none, or
+ * whole tables are locked (agent/store/transaction/locking.h). */
+static const struct catalog_table *skipping(struct select *s)
+{
+	const struct ast *lock = ast_find(s->x, AST_LOCK), *from = ast_find(s->x, AST_FROM);
+
+	if (!lock || !(lock->flags & AST_F_SKIP_LOCKED) || s->m->plain || s->x != s->m->statement ||
+	    !from || !from->first || from->first->kind != AST_TABLE || from->first->next)
+		return NULL;
+	const struct scope_table *t = s->scope.tables;
+	const struct catalog *c =
+		t && t->columns_n && t->columns->table ? emit_catalog(s->m, from->first) : NULL;
+	const struct catalog_table *table = c ? catalog_table(c, t->columns->table->name) : NULL;
+	return table && !table->keyed && !table->table.is_view ? table : NULL;
+}
+
 static void write_conditions(struct select *s)
 {
 	const struct ast *where = ast_find(s->x, AST_WHERE), *having = ast_find(s->x, AST_HAVING);
@@ -379,7 +395,8 @@ static void write_conditions(struct select *s)
 
 	s->scope.grouped = NULL;
 	s->scope.clause = "where clause";
-	s->first = first_of_select(s);
+	const struct catalog_table *skips = skipping(s);
+	s->first = skips ? (struct first){0} : first_of_select(s);
 	if (s->first.key.table)
 		first_write(m, &s->scope, &s->first, where);
 	else if (where)
@@ -394,7 +411,14 @@ static void write_conditions(struct select *s)
 		write_having(s, having, "");
 		emit_put(m, where ? ")" : "");
 	}
-	if (where || second || s->first.key.table)
+	if (skips) {
+		if (where || second)
+			emit_wrap(m, at, "(", ") AND ");
+		emit_put(m, "my_unlocked(");
+		emit_text(m, skips->table.name);
+		emit_put(m, ",_rowid_)");
+	}
+	if (where || second || s->first.key.table || skips)
 		emit_insert(m, at, " WHERE ");
 	s->scope.items_first = false;
 	sort_group(s, ast_find(s->x, AST_GROUP));

@@ -20,6 +20,7 @@
 #include <sqlite3.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #ifndef SQLITE_RESULT_SUBTYPE
 #define SQLITE_RESULT_SUBTYPE 0 /* only newer versions want to be told */
@@ -60,6 +61,10 @@ int functions_register_group(sqlite3 *db, struct err *e);
 int functions_register_percentile(sqlite3 *db, struct err *e);
 int functions_register_identifier(sqlite3 *db, struct err *e);
 int functions_register_sformat(sqlite3 *db, struct err *e);
+/* my_unlocked(table, rowid) is what `ask` says, in the calling thread; without one, 1. */
+typedef bool functions_is_unlocked(void *ctx, const char *table, int64_t rowid);
+void functions_ask_locks(functions_is_unlocked *ask, void *ctx);
+int functions_register_lock(sqlite3 *db, struct err *e);
 /* my_store(value, type, column, row): the value as a column of that type stores
  * it, or MySQL's error. `type`: 'int(10) unsigned', 'varchar(20)',
  * 'enum(''a'',''b'') ci' as common/mysql/stored.h has it; with `ignore` behind

@@ -35,7 +35,7 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		functions_register_spelling,   functions_register_warned,
 		functions_register_cast,       functions_register_walk,
 		functions_register_percentile, functions_register_identifier,
-		functions_register_sformat,
+		functions_register_sformat,    functions_register_lock,
 	};
 
 	for (size_t i = 0; i < sizeof registers / sizeof registers[0]; i++) {

@@ -1,5 +1,6 @@
 #include "agent/store/transaction/locking.h"
 
+#include "agent/store/sqlite/functions.h"
 #include "agent/store/transaction/held.h"
 #include "agent/store/transaction/relations.h"
 #include "agent/store/transaction/steps.h"
@@ -198,6 +199,31 @@ static int take_query(struct transaction *t, uint64_t client, const struct sql_s
 	}
 	write_set_done(&rows);
 	return code;
+}
+
+static bool is_unlocked(void *ctx, const char *name, int64_t rowid)
+{
+	struct transaction *t = ctx;
+	struct namespace *ns = t->ns;
+	bool internal = ns->connection.internal;
+	struct schema_table *table = NULL;
+	struct lock_owner *owner = NULL;
+	struct write_set row = {0};
+	struct err ignored; /* locking_take meets it again */
+
+	ns->connection.internal = true;
+	if (!schema_table(&ns->schema, name, &table, &ignored) && table && table->rowid &&
+	    !table->refusal && !relations_load(&ns->schema, table, &ignored))
+		write_set_rowid(&row, table, rowid);
+	ns->connection.internal = internal;
+	int code = locks_check(&ns->transactions.locks, &row, &t->owner, UINT64_MAX, &owner);
+	write_set_done(&row);
+	return code != ERR_LOCKED;
+}
+
+void locking_watch(struct transaction *t)
+{
+	functions_ask_locks(t ? is_unlocked : NULL, t);
 }
 
 int locking_take(struct transaction *t, const struct sql_request *q, struct err *e)

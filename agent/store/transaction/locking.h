@@ -14,4 +14,8 @@
 /* Runs on the writer, right after the request. ERR_LOCKED: another transaction holds some rows. */
 int locking_take(struct transaction *t, const struct sql_request *q, struct err *e);
 
+/* Call around the request: in between, my_unlocked(table, rowid) is 0 for rows that transactions
+ * other than `t` hold. NULL: it is always 1, as on other connections. */
+void locking_watch(struct transaction *t);
+
 #endif

@@ -341,11 +341,13 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	connection_limit(&ns->connection,
 			 r->aside || (r->sql->flags & SQL_LOCK) ? 0 : ns->store->o.busy_ms_max);
+	locking_watch(r->sql->flags & SQL_LOCK ? t : NULL);
 	ns->connection.internal = false;
 	int code = run_request(&run);
 	ns->connection.internal = true;
 	if (!code && (r->sql->flags & SQL_LOCK))
 		code = r->status = locking_take(t, r->sql, &r->err);
+	locking_watch(NULL);
 	if (!code)
 		code = r->status = settle(t, &run, &r->err);
 	if (!code) {
@@ -414,6 +416,8 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 		}
 		r->status = code;
 		code = code ? 0 : write_one(t, r, first, now_us, e);
+		if (r->sql->flags & SQL_WAITS && r->sql->wait_ms == 0)
+			t->waits_for = NULL;
 		if (!code && r->status == ERR_DISK_FULL)
 			r->status = r->err.code = ERR_SQL;
 		if (!code && (r->status == ERR_IO || r->status == ERR_CORRUPT)) {

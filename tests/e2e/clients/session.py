@@ -124,6 +124,28 @@ def limited():
     assert value(c, 'SELECT COUNT(*) FROM limited') == len(PORTS)
 
 
+@shows('workers take different rows of a queue, and wait for locks only as long as they say')
+def queue():
+    a, b, c = [connect(node) for node in range(3)]
+    rows(a, 'CREATE TABLE jobs (id INT PRIMARY KEY, name VARCHAR(9) COLLATE utf8mb4_general_ci, KEY (name))')
+    rows(a, "INSERT INTO jobs VALUES (1, 'a'), (2, 'B'), (3, 'c'), (4, 'd')")
+    take = 'SELECT id FROM jobs j WHERE id < 4 OR id > 9 ORDER BY name LIMIT 1 FOR UPDATE SKIP LOCKED'
+    for wanted, worker in enumerate((a, b, c), 1):
+        rows(worker, 'BEGIN')
+        assert value(worker, take) == wanted
+    assert rows(b, 'SELECT id FROM jobs FOR UPDATE SKIP LOCKED') == [[2], [4]]
+    # Whoever has given up does not wait any more, so these are no deadlock.
+    fails(a, 1205, 'SELECT * FROM jobs WHERE id = 2 FOR UPDATE NOWAIT')
+    fails(b, 1205, 'SELECT * FROM jobs WHERE id = 1 FOR UPDATE WAIT 0')
+    rows(c, 'SET innodb_lock_wait_timeout = 1')
+    fails(c, 1205, 'DELETE FROM jobs WHERE id = 1')
+    rows(a, 'DELETE FROM jobs WHERE id = 1')
+    rows(a, 'COMMIT')
+    rows(b, 'ROLLBACK')
+    assert value(c, take) == 2
+    rows(c, 'COMMIT')
+
+
 @shows('an empty name is no database')
 def nameless():
     c = connect()
