@@ -160,6 +160,9 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 	if (ns->capture.write_set && ns->transactions.open_n)
 		locks_changed(&ns->transactions.locks, ns->capture.write_set,
 			      ns->transactions.version);
+	/* No transaction has rows then, so no rowid stays reserved: TRUNCATE numbers from 1 again.
+	 */
+	ns->transactions.age += ns->capture.write_set && ns->capture.write_set->all;
 	ns->rows += records - run->start.records;
 	return code;
 }

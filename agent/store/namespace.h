@@ -62,8 +62,8 @@ struct retained {
 /* A namespace's open transactions (transact.h). */
 struct transactions {
 	unsigned open_n;
-	unsigned aside_n;	  /* of these, the ones with a write that runs aside (aside.h) */
-	uint64_t age;		  /* rises when the last one ends: older row information is void */
+	unsigned aside_n; /* of these, the ones with a write that runs aside (aside.h) */
+	uint64_t age;	  /* rises when none has rows any more: what is known of those is void */
 	struct transaction *live; /* has its writes in SQLite, on top of all others; or NULL */
 	uint64_t version;	  /* counts requests and entries that changed something */
 	uint64_t flushed;	  /* the version that is committed in SQLite */

@@ -146,6 +146,18 @@ def queue():
     rows(c, 'COMMIT')
 
 
+@shows('TRUNCATE numbers from 1 again, also beside a transaction that reads')
+def truncated():
+    c, reader = connect(), connect(1, autocommit=False)
+    rows(c, 'CREATE TABLE emptied (id INT AUTO_INCREMENT PRIMARY KEY)')
+    rows(reader, 'SELECT * FROM limited')
+    for sql in 'BEGIN', 'INSERT INTO emptied VALUES (), ()', 'COMMIT', 'TRUNCATE emptied':
+        rows(c, sql)
+    rows(c, 'INSERT INTO emptied VALUES ()')
+    assert value(c, 'SELECT id FROM emptied') == 1
+    reader.rollback()
+
+
 @shows('an empty name is no database')
 def nameless():
     c = connect()
