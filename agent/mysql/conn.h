@@ -125,7 +125,8 @@ struct mysql_session {
 	/* Identifies the session to the cluster, so that a repeated request is executed once. */
 	struct client_identity identity;
 	bool in_transaction;
-	bool open; /* the cluster has a transaction, since there was a statement */
+	bool open;  /* the cluster has a transaction, since there was a statement */
+	bool tried; /* not open, but the leader keeps it: its first statement has failed */
 	bool read_only;
 	bool next_read_only, next_serializable; /* SET TRANSACTION: for one transaction */
 	char transaction_database[SQL_NAMESPACE_MAX];

@@ -84,7 +84,7 @@ bool transaction_ends_first(struct mysql_conn *c)
 	if (!s->in_transaction || (!defines && d->kind != DIALECT_BEGIN) ||
 	    (defines && s->read_only)) /* it will be refused */
 		return false;
-	if (!s->open) {
+	if (!s->open && !s->tried) {
 		s->in_transaction = false;
 		return false;
 	}
@@ -106,8 +106,8 @@ void transaction_end(struct mysql_conn *c, enum sql_step step)
 	struct mysql_session *s = &c->session;
 
 	c->run.purpose = FOR_END;
-	c->run.step = step;
-	if (!s->open) {
+	c->run.step = s->tried ? SQL_STEP_ROLLBACK : step;
+	if (!s->open && !s->tried) {
 		s->in_transaction = false;
 		transaction_ended(c);
 		return;
@@ -160,6 +160,7 @@ int transaction_stepped(struct mysql_conn *c, int status)
 		/* A failed first statement changed nothing: the next statement counts as the first
 		 * again. */
 		s->open = status == 0;
+		s->tried = status == ERR_SQL || status == ERR_LOCKED || status == ERR_TIMEOUT;
 		if (status == ERR_CONFLICT)
 			s->in_transaction = false;
 		return status;
@@ -177,7 +178,7 @@ int transaction_stepped(struct mysql_conn *c, int status)
 			c->run.after = AFTER_OK;
 		return status;
 	case SQL_STEP_ROLLBACK:
-		s->open = s->in_transaction = false;
+		s->open = s->tried = s->in_transaction = false;
 		return 0;
 	}
 	return status;
@@ -185,11 +186,11 @@ int transaction_stepped(struct mysql_conn *c, int status)
 
 bool transaction_abandon(struct mysql_conn *c)
 {
-	if (!c->session.open)
+	if (!c->session.open && !c->session.tried)
 		return false;
 	atomic_store(&c->stop, false); /* it was about the client's statements */
 	transaction_end(c, SQL_STEP_ROLLBACK);
 	c->run.purpose = FOR_NOBODY;
-	c->session.open = false;
+	c->session.open = c->session.tried = false;
 	return c->asked;
 }

@@ -23,6 +23,17 @@ is "$(m "$(leader)" 'UPDATE stops SET b = b + 1; SELECT b FROM stops')" 2 \
 run d start n$stops
 wait_health healthy || give_up 'the cluster becomes healthy again'
 
+none_open() {
+	run d status -o json
+	[ "$(jq '[.nodes[].groups[].open_transactions] | add' <<<"$out")" = 0 ]
+}
+for ending in '' ROLLBACK COMMIT 'CREATE TABLE IF NOT EXISTS stops (a INT)'; do
+	echo "BEGIN; INSERT INTO stops SELECT * FROM stops; $ending" | tr ';' '\n' | sed 's/$/;/' |
+		mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root --force main 2>&1
+done >"$WORK/failed"
+is "$(grep -c '^ERROR' "$WORK/failed") $(grep -c '^ERROR 1062' "$WORK/failed")" '4 4' 'first statements of transactions fail'
+holds 'and the leader does not keep these open' until_true 20 none_open
+
 timeout -k 10 $((90 * ${E2E_PATIENCE:-1})) /usr/bin/python3 "$ROOT/tests/e2e/clients/session.py" $((base + 3)) \
 	$((base + 7)) $((base + 11)) "$(pid_of 1)" "$(pid_of 2)" "$(pid_of 3)" $(($(leader) - 1)) >"$WORK/shown" 2>&1
 said=$(tail -n 20 "$WORK/shown")
