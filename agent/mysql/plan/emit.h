@@ -163,6 +163,8 @@ void emit_end_statement(struct emit *m);
 /* Memory of the statement; NULL: there is none, which is in rc then. Zeroed. */
 void *emit_memory(struct emit *m, size_t size_bytes);
 struct slice emit_keep(struct emit *m, struct slice text); /* a copy there */
+/* Moves what was written from `at` on out of the output, and there. */
+struct slice emit_take(struct emit *m, size_t at);
 
 /* The tables of the database that a name is in; NULL: an error, uncovered, or they are awaited. It
  * sets the statement's database. */

@@ -126,17 +126,6 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
 	return c && !has_table(query, in->table->name);
 }
 
-/* Takes what was written from `at` on out of the output. */
-static struct slice take(struct emit *m, size_t at)
-{
-	struct slice text = {0};
-
-	if (emit_ok(m) && buf_ok(m->out))
-		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_cut(m->out, at);
-	return text;
-}
-
 static struct scope_column carried(struct emit *m, const struct insert *in,
 				   const struct dialect_column *from, uint32_t place)
 {
@@ -150,7 +139,7 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 	emit_put(m, ")))");
 	if (my_type_keyed(c.type))
 		emit_wrap(m, at, "my_exact(", ")");
-	c.as = take(m, at);
+	c.as = emit_take(m, at);
 	return c;
 }
 
@@ -172,5 +161,5 @@ struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_c
 		insert_add_source(m, in, from, carried(m, in, from, place));
 		emit_printf(m, " AND typeof(my_variable(%u,` %u`))>''", place++, i);
 	}
-	return take(m, at);
+	return emit_take(m, at);
 }

@@ -223,6 +223,16 @@ struct slice emit_keep(struct emit *m, struct slice text)
 	return slice_of(p, p ? text.n : 0);
 }
 
+struct slice emit_take(struct emit *m, size_t at)
+{
+	struct slice text = {0};
+
+	if (emit_ok(m) && buf_ok(m->out))
+		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+	buf_cut(m->out, at);
+	return text;
+}
+
 static void refuse_two(struct emit *m)
 {
 	emit_fail(m, 1235, "42000",

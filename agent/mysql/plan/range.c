@@ -5,17 +5,6 @@
 #define PARTS_MAX 8  /* of AND and OR, whose bounds are put together */
 #define HEIGHT_MAX 6 /* of an OR that is looked into */
 
-/* What was written from `at` on, out of the output. */
-static struct slice take(struct emit *m, size_t at)
-{
-	struct slice text = {0};
-
-	if (emit_ok(m) && buf_ok(m->out))
-		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_cut(m->out, at);
-	return text;
-}
-
 /* --- keys --- */
 
 static bool begins_index(const struct my_table *t, const struct my_column *c)
@@ -38,7 +27,7 @@ static bool key_of(struct emit *m, const struct scope_table *table, const struct
 	if (m->plain || !(c->flags & MY_FIRST_IN_KEY) || !my_type_text(c->type))
 		return false;
 	k.typed = emit_column(m, table, c);
-	k.sql = take(m, at);
+	k.sql = emit_take(m, at);
 	if (!spelling_place(m, k.typed, &k.place) || !begins_index(k.place.table, k.place.column) ||
 	    my_table_column(k.place.table, slice_str("rowid")) != UINT32_MAX)
 		return false;
@@ -104,7 +93,7 @@ static struct slice bound(struct emit *m, struct slice value, bool most)
 		return value;
 	emit_slice(m, value);
 	emit_put(m, most ? "||' '" : "||''");
-	return take(m, at);
+	return emit_take(m, at);
 }
 
 static bool begins_open(const struct ast *pattern)
@@ -129,7 +118,7 @@ static struct slice pattern_of(struct emit *m, const struct range_key *k, const 
 		emit_put(m, ",");
 		operand_write(m, escape);
 	}
-	return take(m, at);
+	return emit_take(m, at);
 }
 
 static struct range_bounds of_pattern(struct emit *m, struct slice pattern)
@@ -140,7 +129,7 @@ static struct range_bounds of_pattern(struct emit *m, struct slice pattern)
 		return (struct range_bounds){0};
 	emit_slice(m, pattern);
 	emit_wrap(m, at, "my_like_start(", ")");
-	struct slice start = take(m, at);
+	struct slice start = emit_take(m, at);
 	return (struct range_bounds){start, start, true};
 }
 
@@ -177,7 +166,7 @@ static struct slice choose(struct emit *m, const struct range_key *k, const char
 	emit_printf(m, ")%s,", collate_order(k->typed));
 	emit_slice(m, b);
 	emit_put(m, ")");
-	return take(m, at);
+	return emit_take(m, at);
 }
 
 /* AND: each part's bounds hold, and the closest are taken. */

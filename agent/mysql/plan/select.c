@@ -396,7 +396,8 @@ static void write_conditions(struct select *s)
 	s->scope.grouped = NULL;
 	s->scope.clause = "where clause";
 	const struct catalog_table *skips = skipping(s);
-	s->first = skips ? (struct first){0} : first_of_select(s);
+	if (!skips) /* it would count the locked rows among the first ones */
+		s->first = first_of_select(s);
 	if (s->first.key.table)
 		first_write(m, &s->scope, &s->first, where);
 	else if (where)
