@@ -1,5 +1,7 @@
 /* Appends to a real file, past the system's cache and through it. */
 #include "agent/wal/append.h"
+#include "agent/wal/wal.h"
+#include "console/control/cleanup.h"
 #include "common/prng.h"
 
 #include <errno.h>
@@ -112,12 +114,68 @@ static void so_does_one_that_refuses_the_write(void **state)
 	assert_int_equal(seen.past_n, 0);
 }
 
+static uint64_t draw(void *ctx)
+{
+	return prng_next(ctx);
+}
+
+static void its_spare_segments_are_filled_through_the_cache_too(void **state)
+{
+	char dir[] = "/tmp/drover-append.XXXXXX";
+	struct disk disk = *disk_real();
+	struct prng r = {7};
+	struct wal_options o = {.dir = mkdtemp(dir),
+				.disk = &disk,
+				.random = draw,
+				.random_ctx = &r,
+				.segment_bytes = 128 << 10};
+	struct wal *w;
+	struct err e;
+
+	(void)state;
+	disk.past_cache = watch_past_cache;
+	disk.pwritev = watch_pwritev;
+	memset(&seen, 0, sizeof seen);
+	seen.can = true;
+	assert_int_equal(wal_open(&w, &o, &e), 0);
+	assert_int_equal(wal_prepare(w, &e), 0);
+	assert_false(wal_wants_prepare(w));
+	assert_int_equal(seen.past_n, 0);
+	wal_free(w);
+	cleanup_remove(dir);
+}
+
+static void a_file_that_has_become_shorter_is_not_filled_up(void **state)
+{
+	char path[] = "/tmp/drover-append.XXXXXX";
+	struct disk disk = *disk_real();
+	struct iovec part = {path, 10};
+	struct disk_file *file;
+	struct append a;
+	struct err e;
+
+	(void)state;
+	disk.past_cache = watch_past_cache;
+	seen.can = true;
+	close(mkstemp(path));
+	assert_int_equal(disk.open(NULL, path, DISK_WRITE, &file, &e), 0);
+	unlink(path);
+	append_init(&a, &disk);
+	append_to(&a, file);
+	assert_int_equal(append_write(&a, &part, 1, 100, &e), ERR_IO);
+	assert_non_null(strstr(e.text, "shorter"));
+	append_done(&a);
+	disk.close(file);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(small_appends_go_past_the_cache_and_large_ones_through_it),
 		cmocka_unit_test(a_file_system_without_it_gets_all_through_the_cache),
 		cmocka_unit_test(so_does_one_that_refuses_the_write),
+		cmocka_unit_test(its_spare_segments_are_filled_through_the_cache_too),
+		cmocka_unit_test(a_file_that_has_become_shorter_is_not_filled_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
