@@ -300,18 +300,25 @@ int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct er
 	return code;
 }
 
-int namespace_begin(struct namespace *ns, struct err *e)
+/* A checkpoint that wants to restart the WAL needs the time between two transactions. Waits for it,
+ * and counts `views` more snapshots before the next one can come. */
+static void pass_gate(struct namespace *ns, unsigned views)
 {
 	struct store *s = ns->store;
 
-	if (ns->in_transaction)
-		return 0;
-	state_before_write(s, ns);
-	/* A checkpoint that wants to restart the WAL needs the time between two transactions. */
 	pthread_mutex_lock(&s->lock);
 	while (ns->gate)
 		pthread_cond_wait(&s->gate, &s->lock);
+	ns->views += views;
 	pthread_mutex_unlock(&s->lock);
+}
+
+int namespace_begin(struct namespace *ns, struct err *e)
+{
+	if (ns->in_transaction)
+		return 0;
+	state_before_write(ns->store, ns);
+	pass_gate(ns, 0);
 	int code = namespace_run(ns, SQL_BEGIN, e);
 	if (!code)
 		ns->in_transaction = true;
@@ -329,13 +336,7 @@ bool namespace_view_begins(struct namespace *ns)
 
 void namespace_view_begins_soon(struct namespace *ns)
 {
-	struct store *s = ns->store;
-
-	pthread_mutex_lock(&s->lock);
-	while (ns->gate)
-		pthread_cond_wait(&s->gate, &s->lock);
-	ns->views++;
-	pthread_mutex_unlock(&s->lock);
+	pass_gate(ns, 1);
 }
 
 void namespace_view_ends(struct namespace *ns)

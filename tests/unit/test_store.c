@@ -366,34 +366,53 @@ static void a_full_disk_is_told_and_overcome(void **state)
 	buf_done(&payload);
 }
 
-/* A transaction that begins with a query has the entries before it flushed. When that fails they
- * are gone, and nobody may write upon what is left. */
+/* Executes a statement alone. `client`, unless 0, begins a transaction with it. */
+static int execute_as(struct rig *g, uint64_t client, const char *text, struct buf *payload)
+{
+	struct store_request *r = &g->request;
+	struct err e;
+
+	g->sql = (struct sql_request){0};
+	rig_prepare_one(g, text, NULL, 0);
+	if (client) {
+		g->sql.client = client;
+		g->sql.step = SQL_STEP_FIRST;
+		g->sql.transaction = 1;
+	}
+	r->sql = &g->sql;
+	return store_execute(g->leader, RIG_NS, &r, 1, ++g->now_us, payload, &e);
+}
+
+/* A transaction that has read gets its snapshot when another client comes, and the entries before
+ * it are flushed for that. When this fails they are gone, and nobody may write upon what is left. */
 static void a_full_disk_under_a_snapshot_takes_the_batch_back(void **state)
 {
+	static const struct {
+		uint64_t client;
+		const char *text;
+	} others[] = {{101, "SELECT a FROM t"}, {0, "UPDATE t SET a = a + 100"}};
 	struct rig *g = *state;
-	struct store_request *r = &g->request;
 	struct buf payload;
 	struct err e;
 
+	buf_init(&payload, 64 << 20);
 	rig_must(g, "CREATE TABLE t(a)");
 	rig_must(g, "INSERT INTO t VALUES(1)");
-	rig_prepare_one(g, "SELECT a FROM t", NULL, 0);
-	g->sql.client = 100;
-	g->sql.step = SQL_STEP_FIRST;
-	g->sql.transaction = 1;
-	r->sql = &g->sql;
-	buf_init(&payload, 64 << 20);
-	store_vfs_fail_writes("leader/ns-7.db", SQLITE_FULL);
-	assert_int_equal(store_execute(g->leader, RIG_NS, &r, 1, ++g->now_us, &payload, &e),
-			 ERR_DISK_FULL);
-	store_vfs_fail_writes("", 0);
-	assert_int_equal(payload.len, 0);
-	assert_int_equal(store_rewind(g->leader, &e), 0);
-	rig_replay(g, g->leader, store_applied(g->leader) + 1, g->log_n);
-	g->sql = (struct sql_request){0};
-	rig_must(g, "UPDATE t SET a = a + 1");
+	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+		store_vfs_fail_writes("leader/ns-7.db", SQLITE_FULL);
+		assert_int_equal(execute_as(g, 200 + i, "SELECT a FROM t", &payload), 0);
+		assert_int_equal(g->request.status, 0);
+		assert_int_equal(execute_as(g, others[i].client, others[i].text, &payload),
+				 ERR_DISK_FULL);
+		store_vfs_fail_writes("", 0);
+		assert_int_equal(payload.len, 0);
+		assert_int_equal(store_rewind(g->leader, &e), 0);
+		rig_replay(g, g->leader, store_applied(g->leader) + 1, g->log_n);
+		g->sql = (struct sql_request){0};
+		rig_must(g, "UPDATE t SET a = a + 1");
+	}
 	rig_must(g, "SELECT a FROM t");
-	assert_int_equal(rig_value(g).i, 2);
+	assert_int_equal(rig_value(g).i, 3);
 	rig_same(g);
 	buf_done(&payload);
 }
