@@ -57,6 +57,9 @@ static const struct sqlite_message messages[] = {
 	{"ORDER BY term out of range", 1054, "42S22", NULL},
 	{"datatype mismatch", 1366, "HY000", "Incorrect integer value for a key"},
 	{"string or blob too big", 1406, "22001", "Data too long for column"},
+	{"parser stack overflow", 1104, "42000",
+	 "The statement is too complex: its queries, calls and stored functions are nested too "
+	 "deeply for SQLite. Put inner queries into a WITH, or split it"},
 	{"syntax error", 1064, "42000", NULL},
 	{"incomplete input", 1064, "42000", NULL},
 	{"unrecognized token", 1064, "42000", NULL},

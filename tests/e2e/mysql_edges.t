@@ -29,6 +29,19 @@ is "$(client $((base + 3)) -B -e "SELECT GET_LOCK('a', 0), IS_USED_LOCK('b')" | 
 	"GET_LOCK('a', 0)	IS_USED_LOCK('b')" 'the columns of lock functions are named after the calls'
 like "$(client $((base + 3)) -e 'SELECT PERCENTILE_CONT(0.5) OVER ()' 2>&1)" 'ERROR 1064' \
 	'a percentile needs WITHIN GROUP'
+doubled=$(printf 'SET a = a + a; %.0s' {1..40})
+like "$(client $((base + 3)) --force main 2>&1 <<EOF | tr '\n' ' '
+DELIMITER //
+CREATE FUNCTION reading(a INT) RETURNS INT RETURN (SELECT COUNT(*) FROM p WHERE i = a)//
+CREATE FUNCTION doubling(a INT) RETURNS INT BEGIN $doubled RETURN a; END//
+SELECT reading(MAX(i)) FROM p//
+SELECT doubling(MAX(i)) FROM p//
+EOF
+)" "ERROR 1235 .*'FUNCTION reading for each group'.*ERROR 1235 .*'FUNCTION doubling for each group'" \
+	'a function that cannot take an aggregate is named'
+like "$(client $((base + 3)) main -e "$(printf 'SELECT i FROM (%.0s' {1..30}) SELECT i FROM p
+	$(printf ') x %.0s' {1..30})" 2>&1)" 'ERROR 1104 .*nested too deeply .*WITH' \
+	'what is too deep for SQLite is refused, with a way out'
 
 # MariaDB lacks these.
 mysql8() { client $((base + 3)) -N -B main -e "$1" 2>&1; }

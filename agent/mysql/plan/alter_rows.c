@@ -1,7 +1,7 @@
 /* A table made anew by ALTER TABLE, and its rows in the new form. */
 #include "agent/mysql/plan/alter.h"
 #include "agent/mysql/plan/change.h"
-#include "agent/mysql/plan/operand.h"
+#include "agent/mysql/plan/function.h"
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
@@ -37,17 +37,6 @@ static bool is_uuid(const struct ast *x)
 	return x->kind == AST_CALL && !x->first && my_name_eq(x->text, slice_str("UUID"));
 }
 
-static bool is_random(const struct ast *x)
-{
-	if (x->kind == AST_CALL &&
-	    (my_name_eq(x->text, slice_str("UUID")) || my_name_eq(x->text, slice_str("RAND"))))
-		return true;
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (is_random(child))
-			return true;
-	return false;
-}
-
 /* Each row gets its own, and the same one on every node. */
 static void put_uuid(struct emit *m, const char *rowid)
 {
@@ -71,7 +60,7 @@ static void put_calculated(struct emit *m, const struct my_table *t, const struc
 
 	if (x && is_uuid(x))
 		put_uuid(m, rowid);
-	else if (x && is_random(x))
+	else if (x && function_is_random(x))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'new columns with random "
 			  "values', as '%.*s' has",

@@ -6,8 +6,9 @@
 #include <string.h>
 
 #define DIGITS_MAX 65
-#define SCALE_MAX 38 /* of a decimal */
-#define HEIGHT_MAX 4 /* of what may be written twice */
+#define SCALE_MAX 38  /* of a decimal */
+#define CHAINED_MAX 8 /* IFs inside of each other that get their types one by one */
+#define HEIGHT_MAX 4  /* of what may be written twice */
 
 /* The arguments from `a` on, which are counts, and the closing parenthesis. */
 static void rest(struct emit *m, const struct ast *a, const struct ast *end)
@@ -233,12 +234,53 @@ static struct typed random_number(struct emit *m, const struct ast *x)
 
 /* --- choices --- */
 
+static void put_alike(struct emit *m, const struct ast *x, struct alike *values)
+{
+	size_t at = m->out->len;
+	struct typed t = call_put_value(m, x);
+
+	alike_add(values, at, m->out->len, t);
+}
+
+/* The b of IF(x, a, b); NULL for anything else. */
+static const struct ast *else_of(const struct ast *x)
+{
+	const struct ast *b = x->kind == AST_CALL && call_is(x, "IF") ? x->first : NULL;
+
+	for (int i = 0; i < 2 && b; i++)
+		b = b->next;
+	return b && !b->next && x->first->kind != AST_QUALIFIER ? b : NULL;
+}
+
+/* IF(x, a, IF(y, b, …)) as one CASE, whose length costs SQLite's parser no depth. */
+static struct typed choose_in_turn(struct emit *m, const struct ast *x)
+{
+	struct alike values = {0};
+
+	emit_put(m, "CASE");
+	for (; else_of(x); x = else_of(x)) {
+		emit_put(m, " WHEN ");
+		emit_truth(m, x->first);
+		emit_put(m, " THEN ");
+		put_alike(m, x->first->next, &values);
+	}
+	emit_put(m, " ELSE ");
+	put_alike(m, x, &values);
+	emit_put(m, " END");
+	return alike_end(m, &values);
+}
+
 /* IF(x, a, b), NVL2(x, a, b) */
 static struct typed choose(struct emit *m, const struct ast *x)
 {
 	const struct ast *a = x->first->next;
 	struct alike values = {0};
+	unsigned chained = 0;
 
+	for (const struct ast *b = else_of(x); b; b = else_of(b))
+		chained++;
+	if (chained > CHAINED_MAX)
+		return choose_in_turn(m, x);
 	emit_put(m, "iif(");
 	if (call_is(x, "NVL2")) {
 		operand_write(m, x->first);
@@ -248,9 +290,7 @@ static struct typed choose(struct emit *m, const struct ast *x)
 	}
 	for (; a; a = a->next) {
 		emit_put(m, ",");
-		size_t at = m->out->len;
-		struct typed t = call_put_value(m, a);
-		alike_add(&values, at, m->out->len, t);
+		put_alike(m, a, &values);
 	}
 	emit_put(m, ")");
 	return alike_end(m, &values);
@@ -280,9 +320,7 @@ static struct typed null_if(struct emit *m, const struct ast *x)
 static void put_arguments(struct emit *m, const struct ast *x, struct alike *values)
 {
 	for (const struct ast *a = x->first; a; a = a->next) {
-		size_t at = m->out->len;
-		struct typed t = call_put_value(m, a);
-		alike_add(values, at, m->out->len, t);
+		put_alike(m, a, values);
 		emit_put(m, a->next ? "," : "");
 	}
 }

@@ -76,7 +76,7 @@ static bool write_result(struct emit *m, const struct ast *x, struct typed *ret)
 /* Would one call before the statement do? */
 static bool is_once(const struct emit *m, const struct ast *x, const struct ast *create)
 {
-	bool rows = false, columns = false;
+	bool rows = false, columns = function_gets_groups(x);
 
 	for (const struct scope *s = m->scope; s; s = s->outer)
 		rows |= s->tables != NULL;
@@ -166,8 +166,8 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 		else if (!here || !write_expression(m, x, create, ret))
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'FUNCTION %.*s for "
-				  "each row'",
-				  NAME(x->text));
+				  "each %s'",
+				  NAME(x->text), function_gets_groups(x) ? "group" : "row");
 	}
 	return true;
 }

@@ -2,7 +2,8 @@
  *
  * IF and CASE become a CASE, what follows them stands in each of its branches. A variable is a
  * column of a row around the statements that use it: SET b = a + 1; RETURN b * b is (SELECT b * b
- * FROM (SELECT a + 1 AS b) AS `f1()`). */
+ * FROM (SELECT a + 1 AS b) AS `f1()`). SQLite takes no SUM() of the caller's query in such a row,
+ * so with one among the arguments each use of a variable is a copy of its value. */
 #include "agent/mysql/plan/function.h"
 
 #include "agent/mysql/plan/define.h"
@@ -14,6 +15,7 @@
 
 #define PARTS_MAX 200 /* statements, with those that stand in several branches */
 #define AGGREGATES_DEPTH_MAX 4
+#define COPIED_NODES_MAX 4096 /* in a variable's value; each SET a = a + a doubles them */
 
 static struct ast *node(struct emit *m, enum ast_kind kind, const struct ast *place,
 			struct ast *first)
@@ -31,10 +33,21 @@ static struct ast *node(struct emit *m, enum ast_kind kind, const struct ast *pl
 
 bool function_reads(const struct ast *x)
 {
-	bool any = x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY;
+	bool any = x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY ||
+		   x->kind == AST_SELECT;
 
 	for (const struct ast *child = x->first; child && !any; child = child->next)
 		any = function_reads(child);
+	return any;
+}
+
+bool function_is_random(const struct ast *x)
+{
+	bool any = x->kind == AST_CALL && (my_name_eq(x->text, slice_str("UUID")) ||
+					   my_name_eq(x->text, slice_str("RAND")));
+
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = function_is_random(child);
 	return any;
 }
 
@@ -85,12 +98,14 @@ struct known {
 struct rest {
 	const struct ast *next;
 	const struct rest *outer;
+	const struct ast *not_found; /* the block's handler of that: its DECLARE */
 };
 
 struct turning {
 	struct emit *m;
 	const struct ast *call;
 	unsigned parts;
+	bool copies; /* there are no rows */
 };
 
 static struct ast *express(struct turning *a, const struct ast *s, const struct rest *rest,
@@ -195,20 +210,33 @@ struct assigning {
 	bool failed;
 };
 
+/* Takes the nodes of x from *room. false: they are more. */
+static bool fits(const struct ast *x, unsigned *room)
+{
+	bool ok = (*room)-- > 0;
+
+	for (const struct ast *child = x->first; child && ok; child = child->next)
+		ok = fits(child, room);
+	return ok;
+}
+
 static void assign(struct turning *a, struct assigning *all, struct slice name,
 		   const struct ast *type, struct ast *value)
 {
 	struct known *k = emit_memory(a->m, sizeof *k);
 	struct ast *set = k && value ? item(a, name, cast(a->m, value, type)) : NULL;
+	unsigned room = COPIED_NODES_MAX;
 	char row[16];
 
-	all->failed |= !set;
-	if (!set)
+	all->failed |= !set || (a->copies && !fits(set, &room));
+	if (all->failed)
+		return;
+	*k = (struct known){.outer = all->names, .name = name, .value = set->first, .type = type};
+	all->names = k;
+	if (a->copies)
 		return;
 	snprintf(row, sizeof row, "f%u()", a->parts);
-	all->row = emit_keep(a->m, slice_str(row));
-	*k = (struct known){.outer = all->names, .name = name, .row = all->row, .type = type};
-	all->names = k;
+	k->row = all->row = emit_keep(a->m, slice_str(row));
 	*(all->last ? &all->last->next : &all->items) = set;
 	all->last = set;
 }
@@ -222,14 +250,38 @@ static struct ast *with(struct turning *a, const struct assigning *all, const st
 	return all->items ? on_row(a, all->items, all->row, value) : value;
 }
 
+static bool is_not_found(const struct ast *condition)
+{
+	if (condition->kind == AST_INTEGER)
+		return slice_eq(condition->text, slice_str("1329"));
+	return condition->kind == AST_UNIT &&
+	       (condition->word == W_NOT ||
+		(condition->word == W_SQLSTATE && slice_eq(condition->text, slice_str("02000"))));
+}
+
+/* An expression can tell that a query has no row, but it cannot catch errors. */
+static struct ast *handler(struct turning *a, const struct ast *x, const struct rest *rest,
+			   const struct known *names)
+{
+	const struct rest block = {.outer = rest->outer, .not_found = x};
+
+	for (const struct ast *condition = x->first->next; condition->next;
+	     condition = condition->next)
+		if (!is_not_found(condition))
+			return NULL;
+	return express(a, rest->next, &block, names);
+}
+
 static struct ast *declare(struct turning *a, const struct ast *x, const struct rest *rest,
 			   const struct known *names)
 {
 	const struct ast *type = ast_find(x, AST_TYPE);
 	struct assigning all = {.names = names};
 
+	if (x->word == W_HANDLER)
+		return handler(a, x, rest, names);
 	if (x->word)
-		return NULL; /* a cursor, a handler */
+		return NULL; /* a cursor, a condition */
 	for (const struct ast *name = x->first->first; name; name = name->next) {
 		struct known *k = emit_memory(a->m, sizeof *k);
 		struct ast *null = node(a->m, AST_NULL, a->call, NULL);
@@ -257,7 +309,7 @@ static struct ast *set(struct turning *a, const struct ast *one, const struct re
 		one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN && !one->first->first
 			? find(names, one->first->text)
 			: NULL;
-	const struct rest others = {one->next, rest};
+	const struct rest others = {.next = one->next, .outer = rest};
 	struct assigning all = {.names = names};
 
 	if (!k)
@@ -282,19 +334,19 @@ static struct ast *one_item(struct turning *a, const struct ast *x, unsigned pla
 		       : NULL;
 }
 
-/* CASE WHEN EXISTS (x) THEN value ELSE what the name has END */
+/* CASE WHEN EXISTS (x) THEN value ELSE other END */
 static struct ast *if_found(struct turning *a, const struct ast *x, struct ast *value,
-			    const struct known *k, const struct known *names)
+			    struct ast *other, const struct known *names)
 {
-	struct ast *query = value ? copy(a, x, names) : NULL, *old = use(a, k),
-		   *found = query && old ? node(a->m, AST_EXISTS, a->call, query) : NULL;
+	struct ast *query = value && other ? copy(a, x, names) : NULL,
+		   *found = query ? node(a->m, AST_EXISTS, a->call, query) : NULL;
 
 	if (!found)
 		return NULL;
 	found->next = value;
-	old->next = NULL;
+	other->next = NULL;
 	struct ast *when = node(a->m, AST_WHEN, a->call, found);
-	if (!when || !(when->next = node(a->m, AST_ELSE, a->call, old)))
+	if (!when || !(when->next = node(a->m, AST_ELSE, a->call, other)))
 		return NULL;
 	return node(a->m, AST_CASE, a->call, when);
 }
@@ -309,6 +361,19 @@ static bool names_any(const struct ast *x, const struct known *names, const stru
 	return any;
 }
 
+/* The handler's statement, and what follows it. Its own queries would have other handlers. */
+static struct ast *handled(struct turning *a, const struct rest *block, const struct rest *rest,
+			   const struct known *names)
+{
+	const struct ast *how = block->not_found->first, *statement = how;
+
+	while (statement->next)
+		statement = statement->next;
+	if (function_reads(statement))
+		return NULL;
+	return express(a, statement, how->word == W_EXIT ? block->outer : rest, names);
+}
+
 /* SELECT a, b INTO c, d: without a row, they stay as they are. */
 static struct ast *into(struct turning *a, const struct ast *x, const struct rest *rest,
 			const struct known *names)
@@ -316,6 +381,7 @@ static struct ast *into(struct turning *a, const struct ast *x, const struct res
 	const struct ast *to = code_into(x), *items = ast_find(x, AST_ITEMS);
 	const struct ast *name = to ? to->first : NULL, *value = items ? items->first : NULL;
 	struct assigning all = {.names = names};
+	const struct rest *block = rest;
 
 	/* Other clauses could name the items that are left out, or depend on them. */
 	if (!name || !value ||
@@ -324,15 +390,19 @@ static struct ast *into(struct turning *a, const struct ast *x, const struct res
 		return NULL;
 	bool has_row =
 		select_aggregates(items) && !ast_find(x, AST_GROUP) && !ast_find(x, AST_HAVING);
+	while (block && (has_row || !block->not_found))
+		block = block->outer;
 	for (unsigned i = 0; name && value; name = name->next, value = value->next, i++) {
 		const struct known *k = name->kind == AST_NAME ? find(names, name->text) : NULL;
 		struct ast *query = k ? one_item(a, x, i, names) : NULL;
 		if (!query || names_any(value, all.names, names)) /* it would see its new value */
 			return NULL;
 		assign(a, &all, k->name, k->type,
-		       k->unset || has_row ? query : if_found(a, x, query, k, names));
+		       k->unset || has_row || block ? query
+						    : if_found(a, x, query, use(a, k), names));
 	}
-	return name || value ? NULL : with(a, &all, rest);
+	struct ast *found = name || value ? NULL : with(a, &all, rest);
+	return block ? if_found(a, x, found, handled(a, block, rest, names), names) : found;
 }
 
 /* IF, and CASE as a statement. */
@@ -376,7 +446,7 @@ static struct ast *express(struct turning *a, const struct ast *s, const struct 
 	}
 	if (!s || ++a->parts > PARTS_MAX || !emit_ok(a->m))
 		return NULL;
-	const struct rest behind = {s->next, rest};
+	const struct rest behind = {.next = s->next, .outer = rest};
 	switch (s->kind) {
 	case AST_JUMP:
 		return s->word == W_RETURN ? copy(a, s->first, names) : NULL;
@@ -398,12 +468,14 @@ static struct ast *express(struct turning *a, const struct ast *s, const struct 
 	}
 }
 
-static bool has_window(const struct ast *x)
+bool function_gets_groups(const struct ast *x)
 {
-	bool any = x->kind == AST_OVER;
+	bool any = x->kind == AST_OVER || (x->kind == AST_CALL && scope_is_aggregate(x));
 
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
+		return false;
 	for (const struct ast *child = x->first; child && !any; child = child->next)
-		any = has_window(child);
+		any = function_gets_groups(child);
 	return any;
 }
 
@@ -418,7 +490,7 @@ static bool needs_row(struct turning *a, const struct known *k)
 		x = x->first;
 	if (*k->uses < 2 || x->kind == AST_COLUMN || (!x->first && x->kind != AST_CALL))
 		return false;
-	if (!select_aggregates(x) && !has_window(x))
+	if (!a->copies)
 		return true;
 	if (a->m->inlined >= AGGREGATES_DEPTH_MAX)
 		emit_fail(a->m, 1235, "42000",
@@ -475,11 +547,13 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create)
 {
 	const struct ast *only = function_value(create);
-	struct turning a = {.m = m, .call = call};
+	struct turning a = {.m = m, .call = call, .copies = function_gets_groups(call)};
 	struct slice row = slice_str("f()");
-	bool copies = only && !function_reads(only), again = false;
-	struct ast *value = turn(&a, create, copies ? slice_of(NULL, 0) : row, &again);
+	bool copies = a.copies || (only && !function_reads(only)), again = false;
 
+	if (a.copies && (function_reads(create) || (!only && function_is_random(create))))
+		return NULL;
+	struct ast *value = turn(&a, create, copies ? slice_of(NULL, 0) : row, &again);
 	a.parts = 0;
 	return value && again ? turn(&a, create, row, &again) : value;
 }
