@@ -1,37 +1,8 @@
 #include "agent/mysql/routine/code.h"
 
-#include "common/mysql/define/table.h"
+#include "agent/mysql/routine/making.h"
 
-#include <ctype.h>
-#include <string.h>
-
-struct label {
-	struct slice name; /* .p NULL: none */
-	bool loop;
-	uint32_t begin, end;
-};
-
-struct making {
-	struct code *c;
-	struct ast_memory *memory;
-	struct err *e;
-	int rc;
-	uint16_t collation; /* of variables that name none */
-	struct label *labels;
-	uint32_t labels_n;
-	/* The labels that can be named here: a handler knows none of those around it. */
-	uint32_t open[CODE_NAMES_MAX], open_n, open_from;
-	bool returns;
-};
-
-static void body(struct making *a, const struct ast *x);
-
-#define refuse(a, number, state, ...) \
-	((a)->rc = (a)->rc ? (a)->rc : my_refuse((a)->e, number, state, __VA_ARGS__))
-
-#define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
-
-static struct code_step *add(struct making *a, enum code_kind kind, const struct ast *x)
+struct code_step *making_add(struct making *a, enum code_kind kind, const struct ast *x)
 {
 	static _Thread_local struct code_step lost;
 
@@ -45,22 +16,11 @@ static struct code_step *add(struct making *a, enum code_kind kind, const struct
 	return s;
 }
 
-static bool has_room(struct making *a, uint32_t n)
+bool making_has_room(struct making *a, uint32_t n)
 {
 	if (n == CODE_NAMES_MAX && !a->rc)
 		a->rc = err_set(a->e, ERR_LIMIT, "the routine declares too much");
 	return !a->rc;
-}
-
-/* --- names --- */
-
-uint32_t code_find(const struct code *c, enum code_what what, struct slice name, uint32_t step)
-{
-	for (uint32_t i = c->names_n; i-- > 0;)
-		if (c->names[i].what == what && c->names[i].from <= step &&
-		    step < c->names[i].end && my_name_eq(c->names[i].name, name))
-			return i;
-	return CODE_NONE;
 }
 
 const struct ast *code_into(const struct ast *x)
@@ -76,153 +36,6 @@ const struct ast *code_into(const struct ast *x)
 	return into && !into->word ? into : NULL;
 }
 
-static uint32_t find(const struct making *a, enum code_what what, struct slice name)
-{
-	return code_find(a->c, what, name, a->c->steps_n);
-}
-
-static void check_name(struct making *a, const struct ast *x)
-{
-	if (x->kind == AST_NAME && find(a, CODE_VARIABLE, x->text) == CODE_NONE)
-		refuse(a, 1327, "42000", "Undeclared variable: %.*s", NAME(x->text));
-}
-
-static void check_names(struct making *a, const struct ast *list)
-{
-	for (const struct ast *x = list ? list->first : NULL; x; x = x->next)
-		check_name(a, x);
-}
-
-/* --- declarations --- */
-
-/* `first`: the first declaration of this block. It is there from the next step on. */
-static struct code_name *declare(struct making *a, enum code_what what, struct slice name,
-				 uint32_t first)
-{
-	static const char *const kinds[] = {"variable", "cursor", "condition", "variable"};
-	static _Thread_local struct code_name lost;
-	struct code *c = a->c;
-
-	for (uint32_t i = first; i < c->names_n; i++) {
-		if (c->names[i].what != what || !my_name_eq(c->names[i].name, name))
-			continue;
-		if (what == CODE_VARIABLE)
-			refuse(a, 1331, "42000", "Duplicate %s: %.*s", kinds[what], NAME(name));
-		else if (what == CODE_CURSOR)
-			refuse(a, 1333, "42000", "Duplicate %s: %.*s", kinds[what], NAME(name));
-		else
-			refuse(a, 1332, "42000", "Duplicate %s: %.*s", kinds[what], NAME(name));
-	}
-	if (!has_room(a, c->names_n))
-		return &lost;
-	struct code_name *new = &c->names[c->names_n++];
-	*new = (struct code_name){.what = what, .name = name, .from = c->steps_n, .end = CODE_NONE};
-	return new;
-}
-
-static void read_type(struct making *a, const struct ast *type, struct slice name,
-		      struct my_type *ret)
-{
-	if (!a->rc)
-		a->rc = my_type_read(type, a->collation, name, a->memory, ret, a->e);
-}
-
-/* A default value may be that of another variable with the same name. */
-static void variables(struct making *a, const struct ast *x, uint32_t first)
-{
-	const struct ast *type = ast_find(x, AST_TYPE);
-	struct code *c = a->c;
-	uint32_t from = c->names_n;
-
-	for (const struct ast *name = x->first->first; name; name = name->next) {
-		struct code_name *new = declare(a, CODE_VARIABLE, name->text, first);
-		read_type(a, type, name->text, &new->type);
-		new->from = CODE_NONE;
-	}
-	for (uint32_t i = from; i < c->names_n; i++)
-		add(a, CODE_SET, type->next)->to = i;
-	for (uint32_t i = from; i < c->names_n; i++)
-		c->names[i].from = c->steps_n;
-}
-
-static void cursor(struct making *a, const struct ast *x, uint32_t first)
-{
-	add(a, CODE_FORGET, NULL)->to = a->c->names_n;
-	declare(a, CODE_CURSOR, x->first->first->text, first)->x = x->first->next;
-}
-
-/* Five digits or capitals; those of success are none. */
-static void check_state(struct making *a, struct slice state)
-{
-	bool good = state.n == 5 && memcmp(state.p, "00", 2) != 0;
-
-	for (size_t i = 0; good && i < state.n; i++)
-		good = isdigit(state.p[i]) || isupper(state.p[i]);
-	if (!good)
-		refuse(a, 1407, "42000", "Bad SQLSTATE: '%.*s'", NAME(state));
-}
-
-static void check_condition(struct making *a, const struct ast *x)
-{
-	if (x->kind == AST_NAME && find(a, CODE_CONDITION, x->text) == CODE_NONE)
-		refuse(a, 1319, "42000", "Undefined CONDITION: %.*s", NAME(x->text));
-	else if (x->kind == AST_UNIT && x->word == W_SQLSTATE)
-		check_state(a, x->text);
-}
-
-static void handler(struct making *a, const struct ast *x)
-{
-	const struct ast *statement = x->first;
-	struct code *c = a->c;
-	uint32_t outer = a->open_from, i = c->handlers_n;
-
-	for (; statement->next; statement = statement->next)
-		check_condition(a, statement);
-	if (!has_room(a, i))
-		return;
-	c->handlers_n++;
-	struct code_step *over = add(a, CODE_JUMP, NULL);
-	c->handlers[i] = (struct code_handler){.x = x, .first = c->steps_n, .from = CODE_NONE};
-	a->open_from = a->open_n;
-	body(a, statement);
-	a->open_from = outer;
-	add(a, CODE_RESUME, NULL);
-	over->to = c->handlers[i].behind = c->steps_n;
-}
-
-static void condition(struct making *a, const struct ast *x, uint32_t first)
-{
-	check_condition(a, x->first->next);
-	declare(a, CODE_CONDITION, x->first->first->text, first)->x = x->first->next;
-}
-
-/* Variables and conditions come first, then cursors, then handlers. */
-static const struct ast *declarations(struct making *a, const struct ast *x)
-{
-	uint32_t first = a->c->names_n;
-	unsigned order = 0;
-
-	for (; x && x->kind == AST_DECLARE && !a->rc; x = x->next) {
-		unsigned rank = x->word == W_HANDLER ? 2 : x->word == W_CURSOR;
-		if (rank < order && rank == 0)
-			refuse(a, 1337, "42000",
-			       "Variable or condition declaration after cursor or handler "
-			       "declaration");
-		else if (rank < order)
-			refuse(a, 1338, "42000", "Cursor declaration after handler declaration");
-		order = rank;
-		if (x->word == W_HANDLER)
-			handler(a, x);
-		else if (x->word == W_CURSOR)
-			cursor(a, x, first);
-		else if (x->word == W_CONDITION)
-			condition(a, x, first);
-		else
-			variables(a, x, first);
-	}
-	return x;
-}
-
 /* --- statements --- */
 
 static uint32_t open_label(struct making *a, struct slice name, bool loop)
@@ -231,7 +44,7 @@ static uint32_t open_label(struct making *a, struct slice name, bool loop)
 		if (my_name_eq(a->labels[a->open[i]].name, name))
 			refuse(a, 1309, "42000", "Redefining label %.*s", NAME(name));
 	if (a->open_n == CODE_NAMES_MAX || a->labels_n == CODE_STEPS_MAX)
-		has_room(a, CODE_NAMES_MAX);
+		making_has_room(a, CODE_NAMES_MAX);
 	if (a->rc)
 		return 0;
 	a->labels[a->labels_n] = (struct label){.name = name, .loop = loop, .begin = a->c->steps_n};
@@ -249,14 +62,14 @@ static void close_label(struct making *a, uint32_t label)
 static void list(struct making *a, const struct ast *x)
 {
 	for (; x && !a->rc; x = x->next)
-		body(a, x);
+		making_body(a, x);
 }
 
 static void block(struct making *a, const struct ast *x)
 {
 	const struct code before = *a->c;
 	uint32_t label = open_label(a, x->text, false);
-	const struct ast *statements = declarations(a, x->first);
+	const struct ast *statements = making_declarations(a, x->first);
 	struct code *c = a->c;
 	uint32_t from = c->steps_n, handlers_n = c->handlers_n;
 
@@ -286,12 +99,12 @@ static void choice(struct making *a, const struct ast *x)
 		if (when->kind != AST_WHEN)
 			continue;
 		uint32_t test = a->c->steps_n;
-		struct code_step *s = add(a, CODE_UNLESS, when->first);
+		struct code_step *s = making_add(a, CODE_UNLESS, when->first);
 		s->with = with ? with->first : NULL;
 		s->after = last; /* the one before, as long as the end is not known */
 		last = test;
 		list(a, when->first->next->first);
-		struct code_step *leave = add(a, CODE_JUMP, NULL);
+		struct code_step *leave = making_add(a, CODE_JUMP, NULL);
 		leave->to = end;
 		leave->leaves = true;
 		if (!a->rc)
@@ -300,7 +113,7 @@ static void choice(struct making *a, const struct ast *x)
 	if (otherwise)
 		list(a, otherwise->first->first);
 	else if (x->kind == AST_CASE)
-		add(a, CODE_NO_CASE, NULL);
+		making_add(a, CODE_NO_CASE, NULL);
 	while (last != CODE_NONE && !a->rc) {
 		struct code_step *test = &a->c->steps[last];
 		last = test->after;
@@ -317,13 +130,13 @@ static void loop(struct making *a, const struct ast *x)
 	while (inside->next)
 		inside = inside->next;
 	if (x->word == W_WHILE)
-		add(a, CODE_UNLESS, test);
+		making_add(a, CODE_UNLESS, test);
 	list(a, inside->first);
 	if (x->word == W_REPEAT) {
 		at = a->c->steps_n;
-		add(a, CODE_UNLESS, test)->to = begin;
+		making_add(a, CODE_UNLESS, test)->to = begin;
 	} else {
-		add(a, CODE_JUMP, NULL)->to = begin;
+		making_add(a, CODE_JUMP, NULL)->to = begin;
 	}
 	if (test && !a->rc) {
 		a->c->steps[at].after = a->c->steps_n;
@@ -337,7 +150,7 @@ static void loop(struct making *a, const struct ast *x)
 static uint32_t hidden(struct making *a, enum code_what what, const struct ast *x)
 {
 	uint32_t i = a->c->names_n;
-	struct code_name *new = declare(a, what, slice_str(""), i);
+	struct code_name *new = making_declare(a, what, slice_str(""), i);
 
 	new->type = my_type(MY_BIGINT);
 	new->x = x;
@@ -351,13 +164,13 @@ static uint32_t for_range(struct making *a, const struct ast *x, uint32_t label)
 	bool down = x->flags & AST_F_DESC;
 	uint32_t bound = hidden(a, CODE_VARIABLE, NULL), i = hidden(a, CODE_VARIABLE, NULL);
 
-	add(a, CODE_SET, down ? high : low)->to = i;
-	add(a, CODE_SET, down ? low : high)->to = bound;
+	making_add(a, CODE_SET, down ? high : low)->to = i;
+	making_add(a, CODE_SET, down ? low : high)->to = bound;
 	uint32_t test = a->c->steps_n + 2;
-	add(a, CODE_JUMP, NULL)->to = test;
+	making_add(a, CODE_JUMP, NULL)->to = test;
 	a->labels[label].begin = a->c->steps_n;
-	add(a, CODE_COUNT, x)->name = i;
-	add(a, CODE_BEYOND, x)->name = i;
+	making_add(a, CODE_COUNT, x)->name = i;
+	making_add(a, CODE_BEYOND, x)->name = i;
 	return test;
 }
 
@@ -365,7 +178,8 @@ static uint32_t for_range(struct making *a, const struct ast *x, uint32_t label)
 static uint32_t for_rows(struct making *a, const struct ast *x, uint32_t label)
 {
 	const struct ast *rows = x->first->next;
-	uint32_t named = rows->kind == AST_COLUMN ? find(a, CODE_CURSOR, rows->text) : CODE_NONE;
+	uint32_t named =
+		rows->kind == AST_COLUMN ? making_find(a, CODE_CURSOR, rows->text) : CODE_NONE;
 
 	if (rows->kind == AST_COLUMN && named == CODE_NONE)
 		refuse(a, 1327, "42000", "Undeclared variable: %.*s", NAME(rows->text));
@@ -373,10 +187,10 @@ static uint32_t for_rows(struct making *a, const struct ast *x, uint32_t label)
 	uint32_t record = hidden(a, CODE_RECORD, NULL);
 	/* LEAVE of an outer label may have left it open. */
 	if (named == CODE_NONE)
-		add(a, CODE_FORGET, NULL)->to = cursor;
-	add(a, CODE_OPEN, x)->to = cursor;
+		making_add(a, CODE_FORGET, NULL)->to = cursor;
+	making_add(a, CODE_OPEN, x)->to = cursor;
 	uint32_t test = a->labels[label].begin = a->c->steps_n;
-	add(a, CODE_NEXT, x)->name = record;
+	making_add(a, CODE_NEXT, x)->name = record;
 	if (!a->rc)
 		a->c->names[record].cursor = cursor;
 	return test;
@@ -395,13 +209,13 @@ static void for_loop(struct making *a, const struct ast *x)
 	own->name = x->first->text;
 	own->from = test + 1;
 	list(a, inside->first);
-	add(a, CODE_JUMP, NULL)->to = a->labels[label].begin;
+	making_add(a, CODE_JUMP, NULL)->to = a->labels[label].begin;
 	own->end = c->steps[test].to = c->steps_n;
 	for (uint32_t i = first; i <= test; i++)
 		c->steps[i].after = c->steps_n;
 	close_label(a, label);
 	if (inside == third)
-		add(a, CODE_FORGET, NULL)->to = own->cursor;
+		making_add(a, CODE_FORGET, NULL)->to = own->cursor;
 }
 
 static void jump(struct making *a, const struct ast *x)
@@ -410,7 +224,7 @@ static void jump(struct making *a, const struct ast *x)
 		if (a->c->create->word != W_FUNCTION)
 			refuse(a, 1313, "42000", "RETURN is only allowed in a FUNCTION");
 		a->returns = true;
-		add(a, CODE_RETURN, x->first);
+		making_add(a, CODE_RETURN, x->first);
 		return;
 	}
 	for (uint32_t i = a->open_n; i-- > a->open_from;) {
@@ -418,7 +232,7 @@ static void jump(struct making *a, const struct ast *x)
 		if (!l->name.p || !my_name_eq(l->name, x->text) ||
 		    (x->word == W_ITERATE && !l->loop))
 			continue;
-		struct code_step *s = add(a, CODE_JUMP, NULL);
+		struct code_step *s = making_add(a, CODE_JUMP, NULL);
 		s->leaves = x->word == W_LEAVE;
 		s->to = s->leaves ? a->open[i] : l->begin;
 		return;
@@ -433,35 +247,37 @@ static void set(struct making *a, const struct ast *x)
 
 	for (const struct ast *one = x->first; one; one = one->next)
 		any |= one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN &&
-		       !one->first->first && find(a, CODE_VARIABLE, one->first->text) != CODE_NONE;
+		       !one->first->first &&
+		       making_find(a, CODE_VARIABLE, one->first->text) != CODE_NONE;
 	if (!any) {
-		add(a, CODE_RUN, x);
+		making_add(a, CODE_RUN, x);
 		return;
 	}
 	for (const struct ast *one = x->first; one && !a->rc; one = one->next) {
 		uint32_t i = one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN &&
 					     !one->first->first
-				     ? find(a, CODE_VARIABLE, one->first->text)
+				     ? making_find(a, CODE_VARIABLE, one->first->text)
 				     : CODE_NONE;
-		add(a, i == CODE_NONE ? CODE_ASSIGN : CODE_SET,
-		    i == CODE_NONE ? one : one->first->next)
+		making_add(a, i == CODE_NONE ? CODE_ASSIGN : CODE_SET,
+			   i == CODE_NONE ? one : one->first->next)
 			->to = i;
 	}
 }
 
 static void signal(struct making *a, const struct ast *x)
 {
-	uint32_t i = x->text.n && !(x->flags & AST_F_QUOTED) ? find(a, CODE_CONDITION, x->text)
-							     : CODE_NONE;
+	uint32_t i = x->text.n && !(x->flags & AST_F_QUOTED)
+			     ? making_find(a, CODE_CONDITION, x->text)
+			     : CODE_NONE;
 
 	if (x->flags & AST_F_QUOTED)
-		check_state(a, x->text);
+		making_check_state(a, x->text);
 	else if (x->text.n && i == CODE_NONE)
 		refuse(a, 1319, "42000", "Undefined CONDITION: %.*s", NAME(x->text));
 	else if (i != CODE_NONE && a->c->names[i].x->kind == AST_INTEGER)
 		refuse(a, 1646, "HY000",
 		       "SIGNAL/RESIGNAL can only use a CONDITION defined with SQLSTATE");
-	add(a, CODE_SIGNAL, x);
+	making_add(a, CODE_SIGNAL, x);
 }
 
 static void plain(struct making *a, const struct ast *x)
@@ -489,11 +305,11 @@ static void plain(struct making *a, const struct ast *x)
 	else if (function && !code_into(x) &&
 		 (x->kind == AST_SELECT || x->kind == AST_COMPOUND || x->kind == AST_SHOW))
 		refuse(a, 1415, "0A000", "Not allowed to return a result set from a function");
-	check_names(a, code_into(x));
-	add(a, CODE_RUN, x);
+	making_check_names(a, code_into(x));
+	making_add(a, CODE_RUN, x);
 }
 
-static void body(struct making *a, const struct ast *x)
+void making_body(struct making *a, const struct ast *x)
 {
 	switch (x->kind) {
 	case AST_BLOCK:
@@ -510,15 +326,15 @@ static void body(struct making *a, const struct ast *x)
 		jump(a, x);
 		break;
 	case AST_CURSOR: {
-		uint32_t i = find(a, CODE_CURSOR, x->text);
+		uint32_t i = making_find(a, CODE_CURSOR, x->text);
 		if (i == CODE_NONE)
 			refuse(a, 1324, "42000", "Undefined CURSOR: %.*s", NAME(x->text));
-		check_names(a, x);
-		add(a,
-		    x->word == W_OPEN	 ? CODE_OPEN
-		    : x->word == W_FETCH ? CODE_FETCH
-					 : CODE_CLOSE,
-		    x)
+		making_check_names(a, x);
+		making_add(a,
+			   x->word == W_OPEN	? CODE_OPEN
+			   : x->word == W_FETCH ? CODE_FETCH
+						: CODE_CLOSE,
+			   x)
 			->to = i;
 		break;
 	}
@@ -528,8 +344,8 @@ static void body(struct making *a, const struct ast *x)
 	case AST_DIAGNOSTICS:
 		for (const struct ast *one = x->first; one; one = one->next)
 			if (one->kind == AST_ASSIGN)
-				check_name(a, one->first);
-		add(a, CODE_DIAGNOSE, x);
+				making_check_name(a, one->first);
+		making_add(a, CODE_DIAGNOSE, x);
 		break;
 	case AST_SET:
 		set(a, x);
@@ -578,13 +394,15 @@ static void parameters(struct making *a, const struct ast *create)
 			if (my_name_eq(c->names[i].name, x->text))
 				refuse(a, 1330, "42000", "Duplicate parameter: %.*s",
 				       NAME(x->text));
-		read_type(a, x->first, x->text, &declare(a, CODE_VARIABLE, x->text, 0)->type);
+		making_read_type(a, x->first, x->text,
+				 &making_declare(a, CODE_VARIABLE, x->text, 0)->type);
 	}
 	c->params_n = c->names_n;
 	/* The value that a function returns has no name. */
 	if (type)
-		read_type(a, type, create->text,
-			  &declare(a, CODE_VARIABLE, slice_str(""), c->names_n)->type);
+		making_read_type(
+			a, type, create->text,
+			&making_declare(a, CODE_VARIABLE, slice_str(""), c->names_n)->type);
 }
 
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
@@ -607,7 +425,7 @@ int code_new(struct code *ret_code, const struct ast *create, const char *databa
 		return a.rc;
 	parameters(&a, create);
 	if (!a.rc)
-		body(&a, statement);
+		making_body(&a, statement);
 	if (create->word == W_FUNCTION && !a.returns)
 		refuse(&a, 1320, "42000", "No RETURN found in FUNCTION %s.%.*s", database,
 		       NAME(create->text));

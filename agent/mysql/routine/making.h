@@ -1,0 +1,54 @@
+/* Private to code.c and declare.c: a routine's code while it is being made.
+ *
+ * The first error stays in `rc`. Behind it steps and names are written to a place where they are
+ * lost, so that no caller has to ask. */
+#ifndef DROVER_AGENT_MYSQL_ROUTINE_MAKING_H
+#define DROVER_AGENT_MYSQL_ROUTINE_MAKING_H
+
+#include "agent/mysql/routine/code.h"
+#include "common/mysql/define/table.h"
+
+struct label {
+	struct slice name; /* .p NULL: none */
+	bool loop;
+	uint32_t begin, end;
+};
+
+struct making {
+	struct code *c;
+	struct ast_memory *memory;
+	struct err *e;
+	int rc;
+	uint16_t collation; /* of variables that name none */
+	struct label *labels;
+	uint32_t labels_n;
+	/* The labels that can be named here: a handler knows none of those around it. */
+	uint32_t open[CODE_NAMES_MAX], open_n, open_from;
+	bool returns;
+};
+
+#define refuse(a, number, state, ...) \
+	((a)->rc = (a)->rc ? (a)->rc : my_refuse((a)->e, number, state, __VA_ARGS__))
+
+#define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
+
+/* code.c */
+struct code_step *making_add(struct making *a, enum code_kind kind, const struct ast *x);
+/* `n`: so many there are of something that CODE_NAMES_MAX bounds. */
+bool making_has_room(struct making *a, uint32_t n);
+void making_body(struct making *a, const struct ast *x);
+
+/* declare.c */
+uint32_t making_find(const struct making *a, enum code_what what, struct slice name);
+/* Refuse a NAME, or those in a list, that is no variable. */
+void making_check_name(struct making *a, const struct ast *x);
+void making_check_names(struct making *a, const struct ast *list);
+void making_check_state(struct making *a, struct slice state);
+struct code_name *making_declare(struct making *a, enum code_what what, struct slice name,
+				 uint32_t first);
+void making_read_type(struct making *a, const struct ast *type, struct slice name,
+		      struct my_type *ret);
+/* Those at the beginning of a block. Returns the statement behind them. */
+const struct ast *making_declarations(struct making *a, const struct ast *x);
+
+#endif
