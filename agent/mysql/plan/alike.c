@@ -3,16 +3,23 @@
 
 #include <string.h>
 
-void alike_add(struct alike *a, size_t at, size_t end, struct typed t)
+struct alike_part {
+	struct alike_part *next;
+	size_t at, end;
+	struct typed type;
+};
+
+void alike_add(struct emit *m, struct alike *a, size_t at, struct typed t)
 {
-	a->all = a->n ? typed_common(a->all, t) : typed_common(typed_of(MY_NULL), t);
+	struct alike_part *p = emit_memory(m, sizeof *p);
+
+	a->all = typed_common(a->first ? a->all : typed_of(MY_NULL), t);
 	a->has_value |= t.not_null;
-	if (a->n < ALIKE_MAX) {
-		a->parts[a->n].at = at;
-		a->parts[a->n].end = end;
-		a->parts[a->n].type = t;
-	}
-	a->n++;
+	if (!p)
+		return;
+	*p = (struct alike_part){.at = at, .end = m->out->len, .type = t};
+	*(a->last ? &a->last->next : &a->first) = p;
+	a->last = p;
 }
 
 /* Written around a value, it becomes one of the type that all have together; NULL: it is one. */
@@ -68,8 +75,8 @@ static struct typed compared(const struct alike *a)
 	struct typed moment = typed_of(MY_NULL);
 	bool number = false;
 
-	for (unsigned i = 0; i < a->n && i < ALIKE_MAX; i++) {
-		struct typed t = a->parts[i].type;
+	for (const struct alike_part *p = a->first; p; p = p->next) {
+		struct typed t = p->type;
 		number |= my_type_number(t.type);
 		if (my_type_moment(t.type))
 			moment = typed_common(moment, t);
@@ -83,26 +90,42 @@ static struct typed compared(const struct alike *a)
 	return t;
 }
 
+static bool differs(struct typed t, struct typed all)
+{
+	return shows(t, all) || conversion(t, all);
+}
+
+/* Writes all from this value on again. */
+static void convert_from(struct emit *m, const struct alike_part *p, struct typed all)
+{
+	size_t from = p->at, done = 0;
+	struct slice was = emit_keep(m, slice_of(m->out->data + from, m->out->len - from));
+
+	buf_cut(m->out, from);
+	for (; p && emit_ok(m); p = p->next) {
+		emit_slice(m, slice_of(was.p + done, p->end - from - done));
+		done = p->end - from;
+		if (differs(p->type, all) && emit_ok(m))
+			convert(m, m->out->len - (p->end - p->at), p->type, all);
+	}
+	if (emit_ok(m))
+		emit_slice(m, slice_of(was.p + done, was.n - done));
+}
+
 struct typed alike_end(struct emit *m, struct alike *a)
 {
 	struct typed all = a->compares ? compared(a) : a->all;
+	const struct alike_part *other = NULL;
 	uint32_t length = 0;
 
-	if (a->n > ALIKE_MAX)
-		return all;
-	/* From the last one on, so that the places before stay where they are. */
-	for (unsigned i = a->n; i > 0 && emit_ok(m); i--) {
-		struct alike_part *p = &a->parts[i - 1];
+	for (const struct alike_part *p = a->first; p; p = p->next) {
 		uint32_t n = typed_length(p->type);
 		length = n > length ? n : length;
-		if (!shows(p->type, all) && !conversion(p->type, all))
-			continue;
-		struct slice behind =
-			emit_keep(m, slice_of(m->out->data + p->end, m->out->len - p->end));
-		buf_cut(m->out, p->end);
-		convert(m, p->at, p->type, all);
-		emit_slice(m, behind);
+		if (!other && differs(p->type, all))
+			other = p;
 	}
+	if (other && emit_ok(m))
+		convert_from(m, other, all);
 	if (typed_is_text(all) && all.type.base == MY_VARCHAR)
 		all.type.length = length;
 	all.mixed = false;

@@ -93,7 +93,7 @@ static struct typed decode(struct emit *m, const struct ast *x)
 		}
 		size_t at = m->out->len;
 		struct typed t = emit_value(m, a);
-		alike_add(&values, at, m->out->len, t);
+		alike_add(m, &values, at, t);
 	}
 	emit_put(m, " END");
 	struct typed all = alike_end(m, &values);

@@ -239,7 +239,7 @@ static void put_alike(struct emit *m, const struct ast *x, struct alike *values)
 	size_t at = m->out->len;
 	struct typed t = call_put_value(m, x);
 
-	alike_add(values, at, m->out->len, t);
+	alike_add(m, values, at, t);
 }
 
 /* The b of IF(x, a, b); NULL for anything else. */

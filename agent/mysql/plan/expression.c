@@ -282,7 +282,7 @@ static struct typed choice(struct emit *m, const struct ast *x)
 		size_t at = m->out->len;
 		struct typed t = operand_write(m, result);
 		typed_settle(m, at, &t);
-		alike_add(&values, at, m->out->len, t);
+		alike_add(m, &values, at, t);
 	}
 	emit_put(m, " END");
 	struct typed all = alike_end(m, &values);

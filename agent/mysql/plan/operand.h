@@ -141,20 +141,15 @@ void typed_settle(struct emit *m, size_t at, struct typed *t);
 void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct my_type *column);
 
 /* --- alike.c: values of which an expression is one --- */
-/* Begins as {0}. Each value is added when it has been written, from `at` to `end`; alike_end then
+/* Begins as {0}. Each value is added when it has been written, from `at` on; alike_end then
  * converts those that are of another type than all have together, and tells that one. */
-#define ALIKE_MAX 32 /* further ones stay as they are */
 struct alike {
-	struct alike_part {
-		size_t at, end;
-		struct typed type;
-	} parts[ALIKE_MAX];
-	unsigned n;
+	struct alike_part *first, *last;
 	bool has_value; /* one of them is never NULL */
 	bool compares;	/* GREATEST, LEAST */
 	struct typed all;
 };
-void alike_add(struct alike *a, size_t at, size_t end, struct typed t);
+void alike_add(struct emit *m, struct alike *a, size_t at, struct typed t);
 struct typed alike_end(struct emit *m, struct alike *a);
 
 /* --- operator.c, compare.c --- */
