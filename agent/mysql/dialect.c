@@ -66,6 +66,8 @@ unsigned dialect_modes(struct slice modes)
 
 /* --- copying --- */
 
+#define CASTS_MAX 100 /* inside of each other; SQLite takes fewer */
+
 struct copy {
 	struct lexer l;
 	struct token tok, last; /* tok is not taken yet */
@@ -74,6 +76,7 @@ struct copy {
 	struct err *e;
 	int rc;
 	unsigned blocks; /* open ones in a trigger, whose semicolons end nothing */
+	unsigned casts;	 /* open ones */
 	bool values;	 /* behind VALUES, where there are no names */
 	bool tables;	 /* it names one without its database */
 };
@@ -205,6 +208,86 @@ static bool session_value(const struct copy *t, struct value *ret)
 	return true;
 }
 
+static void put_one(struct copy *t);
+
+/* Takes a type and tells its digits behind the point: the 2 of DECIMAL(5, 2). */
+static struct slice take_type(struct copy *t)
+{
+	struct slice scale = slice_str("0");
+	bool open = false;
+
+	for (; !ends(t) && (open || !token_is_symbol(&t->tok, ")")); take(t)) {
+		if (token_is_symbol(&t->last, ","))
+			scale = t->tok.text;
+		open = token_is_symbol(&t->tok, "(") || (open && !token_is_symbol(&t->tok, ")"));
+	}
+	return scale;
+}
+
+/* Puts a function in the place of the word CAST that was written at `at`. */
+static void cast_becomes(struct copy *t, size_t at, const char *function)
+{
+	struct buf *b = &t->d->sql;
+	size_t n = strlen(function), was = strlen("CAST");
+
+	if (!buf_reserve(b, n))
+		return;
+	memmove(b->data + at + n, b->data + at + was, b->len - at - was);
+	memcpy(b->data + at, function, n);
+	b->len += n - was;
+}
+
+/* SQLite takes every name as a type, and would make a number of all that is cast to one of these.
+ * Call at the AS. */
+static void put_cast_type(struct copy *t, size_t at)
+{
+	static const char *const functions[] = {"date", "time", "datetime", "json"};
+	struct token type = lexer_peek(&t->l);
+
+	if (token_in(&type, "INTERVAL UUID INET4 INET6")) {
+		fail(t, ERR_UNSUPPORTED, "This version of drover doesn't yet support a CAST to",
+		     type.text);
+	} else if (token_in(&type, "SIGNED UNSIGNED BINARY")) {
+		put(t, slice_str(token_is(&type, "BINARY") ? "AS BLOB" : "AS INTEGER"));
+		take_type(t);
+	} else if (token_in(&type, "DECIMAL DEC")) {
+		cast_becomes(t, at, "round");
+		put(t, slice_str(","));
+		put(t, take_type(t));
+	}
+	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
+		if (!token_is(&type, functions[i]))
+			continue;
+		cast_becomes(t, at, functions[i]);
+		take_type(t);
+	}
+}
+
+/* All of it but its last token, which is put and not taken. */
+static void put_cast(struct copy *t)
+{
+	unsigned depth = 0;
+
+	put(t, t->tok.text);
+	size_t at = t->d->sql.len - t->tok.text.n;
+	if (++t->casts > CASTS_MAX)
+		fail(t, ERR_LIMIT, "the statement is too complex: it is nested too deeply near",
+		     t->tok.text);
+	for (take(t); !ends(t); put_one(t)) {
+		if (depth == 1 && token_is(&t->tok, "AS") && buf_ok(&t->d->sql))
+			put_cast_type(t, at);
+		depth += token_is_symbol(&t->tok, "(");
+		if (ends(t) || (token_is_symbol(&t->tok, ")") && --depth == 0))
+			break;
+	}
+	t->casts--;
+	if (ends(t))
+		fail(t, ERR_INVALID,
+		     "You have an error in your SQL syntax: a CAST does not end near",
+		     t->last.text);
+	put(t, t->tok.text);
+}
+
 /* A call that SQLite cannot have under this name; false: it is none. */
 static bool put_call(struct copy *t)
 {
@@ -223,6 +306,10 @@ static bool put_call(struct copy *t)
 
 	if (!token_is_symbol(&open, "(") || token_is_symbol(&t->last, "."))
 		return false;
+	if (token_is(&t->tok, "CAST") && !dialect_has_mode(t->c->variables, "SQLITE")) {
+		put_cast(t);
+		return true;
+	}
 	if (token_is_symbol(&first, ")") && session_value(t, &v)) {
 		t->d->fleeting = true;
 		put_value(t, v);

@@ -50,6 +50,7 @@ static const struct sqlite_message messages[] = {
 	{"sub-select returns ", 1241, "21000", NULL},
 	{"integer overflow", 1690, "22003", "BIGINT value is out of range"},
 	{"value is out of range", 1690, "22003", NULL},
+	{"Index out of bounds in regular expression", 3686, "HY000", NULL},
 	{"Regex error", 1139, "42000", NULL},
 	{"non-deterministic functions prohibited in generated columns", 1901, "HY000",
 	 "Functions of time and chance cannot be used in the GENERATED ALWAYS AS clause"},

@@ -379,6 +379,12 @@ static int take_charset(const struct setting *s, struct slice text, struct buf *
 	return 0;
 }
 
+/* May the one value of a setting be given as this number? */
+static bool is_number_of(const char *word, int64_t n)
+{
+	return strcmp(word, n ? "ON" : "OFF") == 0 || (n == 0 && strcmp(word, "NO_CHAIN") == 0);
+}
+
 static int take_text(const struct setting *s, const struct value *v, struct slice text,
 		     struct buf *to, struct err *e)
 {
@@ -400,7 +406,7 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 		return n ? 0 : wrong(s, text, e);
 	case SETTING_ONLY:
 		if (!is_word(text, s->fallback, strlen(s->fallback)) &&
-		    !(v->type == VALUE_INT && strcmp(s->fallback, v->i ? "ON" : "OFF") == 0))
+		    !(v->type == VALUE_INT && is_number_of(s->fallback, v->i)))
 			return err_set(e, ERR_REFUSED,
 				       "#1235/42000 This version of drover doesn't yet support "
 				       "another %s than '%s'",

@@ -94,24 +94,45 @@ static void put_with(const struct pattern *p, struct slice text, struct slice wi
 	}
 }
 
-int pattern_replace(struct pattern *p, struct slice text, struct slice with, struct buf *b)
+/* Where the search goes on: behind the match, or behind an empty one at the next character. */
+static size_t behind(struct slice text, size_t begin, size_t end)
 {
-	size_t done = 0, from = 0, begin, end;
+	if (end > begin)
+		return end;
+	do
+		begin++;
+	while (begin < text.n && (text.p[begin] & 0xc0) == 0x80);
+	return begin;
+}
+
+int pattern_search_nth(struct pattern *p, struct slice text, size_t from, int64_t n,
+		       size_t *ret_begin, size_t *ret_end)
+{
+	for (; from <= text.n; from = behind(text, *ret_begin, *ret_end), n--) {
+		int rc = pattern_search(p, text, from, ret_begin, ret_end);
+		if (rc <= 0 || n <= 1)
+			return rc;
+	}
+	return 0;
+}
+
+int pattern_replace(struct pattern *p, struct slice text, size_t from, int64_t n, struct slice with,
+		    struct buf *b)
+{
+	size_t done = 0, begin, end;
+	int64_t seen = 0;
 	int rc;
 
 	while (from <= text.n && buf_ok(b) &&
 	       (rc = pattern_search(p, text, from, &begin, &end)) != 0) {
 		if (rc < 0)
 			return rc;
-		if (end <= begin) {
-			from = begin + 1;
-			while (from < text.n && (text.p[from] & 0xc0) == 0x80)
-				from++;
+		from = behind(text, begin, end);
+		if (end <= begin || (n > 0 && ++seen != n))
 			continue;
-		}
 		buf_append(b, text.p + done, begin - done);
 		put_with(p, text, with, b);
-		from = done = end;
+		done = end;
 	}
 	buf_append(b, text.p + done, text.n - done);
 	return 0;

@@ -19,7 +19,12 @@ void pattern_free(struct pattern *p);
 /* Finds the first match that begins at byte `from` or later: 1, 0, or ERR_LIMIT. */
 int pattern_search(struct pattern *p, struct slice text, size_t from, size_t *ret_begin,
 		   size_t *ret_end);
-/* Replaces every match that is not empty; \1 to \9 in `with` stand for groups, \0 for all of it. */
-int pattern_replace(struct pattern *p, struct slice text, struct slice with, struct buf *b);
+/* The same for the n-th match from there on; less than 1 means the first. */
+int pattern_search_nth(struct pattern *p, struct slice text, size_t from, int64_t n,
+		       size_t *ret_begin, size_t *ret_end);
+/* Replaces the n-th match that is not empty, or with less than 1 all of them; \1 to \9 in `with`
+ * stand for groups, \0 for all of the match. */
+int pattern_replace(struct pattern *p, struct slice text, size_t from, int64_t n, struct slice with,
+		    struct buf *b);
 
 #endif

@@ -54,5 +54,25 @@ is "$(mysql8 'SELECT GROUPING(p.i), GROUPING(g, i), COUNT(*) FROM p WHERE g = 2 
 	tr '\t\n' ' ,')" '0 0 1,1 1 1,1 3 1,' 'GROUPING tells the NULL of a sum from that of a row'
 is "$(mysql8 "CREATE TABLE eight (a CHAR(1) COLLATE utf8mb4_0900_ai_ci); INSERT INTO eight VALUES ('a');
 	SELECT a = CONVERT('A' USING utf8mb4) FROM eight")" 1 "a converted text goes with MySQL 8's collations"
+is "$(mysql8 "SELECT CAST(69 AS YEAR), CAST('70' AS YEAR), CAST(DATE '2024-05-06' AS YEAR), CAST(1900 AS YEAR),
+	CAST('[1]' AS JSON)")" '2069	1970	2024	NULL	[1]' 'a value is cast to a YEAR'
+is "$(mysql8 "SELECT JSON_VALUE('{\"a\": \"9.5\"}', '\$.a' RETURNING DECIMAL(4, 2) NULL ON EMPTY),
+	JSON_VALUE('{\"a\": [1]}', '\$.a' RETURNING JSON)")" '9.50	[1]' 'JSON_VALUE returns the type that is asked for'
+like "$(mysql8 "SELECT JSON_VALUE('{}', '\$.a' ERROR ON EMPTY)")" 'ERROR 1235 .*ERROR ON EMPTY' \
+	'its other ways to end are refused by name'
+is "$(mysql8 "SELECT REGEXP_INSTR('äb ab Ab', '.b', 2), REGEXP_INSTR('äb ab Ab', 'ab', 1, 2, 1, 'i'),
+	REGEXP_SUBSTR('abc def ghi', '[a-z]+', 1, 3), REGEXP_SUBSTR('abc', 'x', 1),
+	REGEXP_REPLACE('abc def ghi', '[a-z]+', 'X', 1, 3), REGEXP_REPLACE('a A a', 'a', 'X', 2, 0, 'i')")" \
+	'4	9	ghi	NULL	abc def X	a X X' 'regular expressions take a place, an occurrence and flags'
+like "$(mysql8 "SELECT REGEXP_INSTR('a', 'a', 0)")" 'ERROR 3686' 'a place outside of the text is an error'
+is "$(mysql8 'SET completion_type = 0; SELECT @@completion_type')" NO_CHAIN \
+	'a setting is given its value as a number'
+
+# GLOB makes it SQLite's statement.
+is "$(mysql8 "SELECT CAST(CAST('2024-05-06 07:08:09' AS DATETIME(0)) AS DATE), CAST(1.5 AS SIGNED INTEGER),
+	CAST(1.256 AS DECIMAL(5, 2)), CAST('ab' AS BINARY), CAST((SELECT 1 AS date) AS TEXT) WHERE 'a' GLOB '*'")" \
+	'2024-05-06	1	1.26	ab	1' "casts to MySQL's types keep their meaning among SQLite's syntax"
+like "$(mysql8 'SELECT CAST(1.5 AS INTERVAL DAY_SECOND(2))')" 'ERROR 1235 .*INTERVAL' \
+	'a cast that neither knows is refused'
 
 finish

@@ -96,9 +96,9 @@ static const struct call calls[] = {
 	{"ELT", "my_elt", MY_VARCHAR, AS_TEXT, 2, -1},
 	{"MAKE_SET", "my_make_set", MY_VARCHAR, AS_TEXT, 2, -1},
 	{"EXPORT_SET", "my_export_set", MY_VARCHAR, AS_TEXT, 3, 5},
-	{"REGEXP_INSTR", "my_regexp_instr", MY_INT, AS_TEXT, 2, 2},
-	{"REGEXP_SUBSTR", "my_regexp_substr", MY_VARCHAR, AS_TEXT, 2, 2},
-	{"REGEXP_REPLACE", "my_regexp_replace", MY_VARCHAR, AS_TEXT, 3, 3},
+	{"REGEXP_INSTR", "my_regexp_instr", MY_INT, AS_TEXT, 2, 5},
+	{"REGEXP_SUBSTR", "my_regexp_substr", MY_VARCHAR, AS_TEXT, 2, 4},
+	{"REGEXP_REPLACE", "my_regexp_replace", MY_VARCHAR, AS_TEXT, 3, 5},
 	{"MD5", "my_md5", MY_VARCHAR, AS_TEXT, 1, 1},
 	{"SHA", "my_sha1", MY_VARCHAR, AS_TEXT, 1, 1},
 	{"SHA1", "my_sha1", MY_VARCHAR, AS_TEXT, 1, 1},
@@ -450,7 +450,7 @@ struct typed call_write(struct emit *m, const struct ast *x)
 	}
 	if ((!is_now(x) && times_write(m, x, &t)) || call_special(m, x, &t) ||
 	    clock_write(m, x, &t) || group_write(m, x, &t) || session_write(m, x, &t) ||
-	    call_rare(m, x, &t))
+	    call_rare(m, x, &t) || pattern_regexp_told(m, x, &t))
 		return t;
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))

@@ -143,11 +143,25 @@ static struct typed normal_text(struct emit *m, size_t at, unsigned word)
 	return t;
 }
 
+static struct typed year(struct emit *m, size_t at, struct typed given, struct typed t)
+{
+	if (my_type_moment(given.type)) {
+		clock_date(m, at, &t);
+		return simple(m, at, MY_YEAR, "my_year(");
+	}
+	return simple(m, at, MY_YEAR, "my_as_year(");
+}
+
 struct typed cast_write(struct emit *m, const struct ast *x)
 {
-	const struct ast *type = x->first->next;
 	size_t at = m->out->len;
-	struct typed given = operand_write(m, x->first), t = given;
+
+	return cast_written(m, at, operand_write(m, x->first), x->first->next);
+}
+
+struct typed cast_written(struct emit *m, size_t at, struct typed given, const struct ast *type)
+{
+	struct typed t = given;
 	bool bytes = type->word == W_BINARY || type->word == W_VARBINARY;
 	uint32_t most = longest(t, bytes);
 
@@ -186,6 +200,8 @@ struct typed cast_write(struct emit *m, const struct ast *x)
 	case W_DATETIME:
 	case W_TIMESTAMP:
 		return moment(m, at, MY_DATETIME, width(type, 0, 0));
+	case W_YEAR:
+		return year(m, at, given, t);
 	case W_DOUBLE:
 		return real(m, at, type);
 	case W_UUID:

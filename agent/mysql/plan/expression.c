@@ -300,19 +300,27 @@ static struct typed row(struct emit *m, const struct ast *x)
 	return typed_of(MY_UNKNOWN);
 }
 
-/* JSON_VALUE(x, path) */
+/* JSON_VALUE(x, path [RETURNING type] [NULL ON EMPTY] [NULL ON ERROR]) */
 static struct typed json_value(struct emit *m, const struct ast *x)
 {
-	if (x->first->next->next)
-		emit_uncovered(m);
-	emit_put(m, "my_json_value(");
+	const struct ast *type = ast_find(x, AST_TYPE);
+	size_t at = m->out->len;
+
+	for (const struct ast *on = type ? type->next : x->first->next->next; on; on = on->next)
+		if (on->word != W_NULL)
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'JSON_VALUE with %s "
+				  "ON %s'",
+				  word_text(on->word),
+				  on->kind == AST_ON_EMPTY ? "EMPTY" : "ERROR");
+	emit_put(m, type && type->word == W_JSON ? "my_json_extract(" : "my_json_value(");
 	operand_write(m, x->first);
 	emit_put(m, ",");
 	operand_write(m, x->first->next);
 	emit_put(m, ")");
 	struct typed t = typed_of(MY_VARCHAR);
 	t.type.length = DIALECT_LENGTH_MAX;
-	return t;
+	return type ? cast_written(m, at, t, type) : t;
 }
 
 static struct typed exists(struct emit *m, const struct ast *x)

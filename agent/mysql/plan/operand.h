@@ -181,6 +181,9 @@ bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed wit
 /* --- pattern.c --- */
 struct typed pattern_write(struct emit *m, const struct ast *x);
 struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
+/* REGEXP_INSTR, _SUBSTR and _REPLACE with a match type as their last argument; false: it is none.
+ */
+bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret);
 
 /* --- collate.c --- */
 #define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
@@ -273,5 +276,7 @@ bool session_write(struct emit *m, const struct ast *x, struct typed *ret);
 uint64_t session_number(const struct emit *m, const char *setting);
 /* cast.c */
 struct typed cast_write(struct emit *m, const struct ast *x);
+/* The same for a value that has been written from `at` on. */
+struct typed cast_written(struct emit *m, size_t at, struct typed given, const struct ast *type);
 
 #endif

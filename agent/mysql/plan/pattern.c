@@ -84,28 +84,74 @@ static void regexp(struct emit *m, const struct ast *x)
 	emit_put(m, collate_folds(text, pattern) ? ",1)" : ",0)");
 }
 
-/* REGEXP_LIKE(text, pattern[, how]): "c" and "i" tell whether case matters, the last one counts. */
-struct typed pattern_regexp_like(struct emit *m, const struct ast *x)
+/* Writes a text and the pattern behind it, in the way that `how` (or NULL) tells: "m" for lines,
+ * "n" for a dot that takes their ends, "c" and "i" for whether case matters, of which the last one
+ * counts. Returns the text's type. */
+static struct typed put_pair(struct emit *m, const struct ast *call, const struct ast *how,
+			     bool *ret_folds)
 {
-	const struct ast *pattern = x->first->next, *how = pattern->next;
 	bool told = false, folds = false, lines = false, all = false;
 
+	if (how && how->kind != AST_TEXT)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'a match type that is no "
+			  "literal'");
 	for (size_t i = 0; how && i < how->text.n; i++) {
 		uint8_t c = how->text.p[i];
-		if (how->kind != AST_TEXT || !strchr("cimnu", c))
-			emit_fail(m, 1210, "HY000", "Incorrect arguments to regexp_like");
+		if (!c || !strchr("cimnu", c))
+			emit_fail(m, 1210, "HY000", "Incorrect arguments to %.*s",
+				  (int)call->text.n, (const char *)call->text.p);
 		told = told || c == 'c' || c == 'i';
 		folds = c == 'i' || (folds && c != 'c');
 		lines = lines || c == 'm';
 		all = all || c == 'n';
 	}
-	emit_put(m, "my_regexp(");
-	struct typed text = text_operand(m, x->first);
+	struct typed text = text_operand(m, call->first);
 	emit_put(m, lines ? ",'(?m)'||" : ",");
 	emit_put(m, all ? "'(?s)'||" : "");
-	struct typed t = text_operand(m, pattern);
-	emit_put(m, (told ? folds : collate_folds(text, t)) ? ",1)" : ",0)");
+	size_t at = m->out->len;
+	struct typed pattern = text_operand(m, call->first->next);
+	folds = told ? folds : collate_folds(text, pattern);
+	if (ret_folds)
+		*ret_folds = folds;
+	else
+		emit_wrap(m, at, folds ? "'(?i)'||(" : "(", ")");
+	return text;
+}
+
+/* REGEXP_LIKE(text, pattern[, how]) */
+struct typed pattern_regexp_like(struct emit *m, const struct ast *x)
+{
+	bool folds;
+
+	emit_put(m, "my_regexp(");
+	put_pair(m, x, x->first->next->next, &folds);
+	emit_put(m, folds ? ",1)" : ",0)");
 	return typed_truth();
+}
+
+bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
+{
+	bool instr = call_is(x, "REGEXP_INSTR"), substr = call_is(x, "REGEXP_SUBSTR");
+	const struct ast *how = instr || substr || call_is(x, "REGEXP_REPLACE") ? x->first : NULL;
+
+	for (int i = substr ? 4 : 5; i > 0 && how; i--)
+		how = how->next;
+	if (!how || how->next)
+		return false;
+	emit_printf(m, "my_regexp_%s(", instr ? "instr" : substr ? "substr" : "replace");
+	struct typed text = put_pair(m, x, how, NULL);
+	for (const struct ast *a = x->first->next->next; a != how; a = a->next) {
+		emit_put(m, ",");
+		emit_shown(m, a);
+	}
+	emit_put(m, ")");
+	*ret = typed_of(instr ? MY_INT : MY_VARCHAR);
+	if (!instr)
+		ret->type.length = DIALECT_LENGTH_MAX;
+	if (!instr && typed_is_text(text))
+		ret->type.collation = text.type.collation;
+	return true;
 }
 
 static void sounds(struct emit *m, const struct ast *x)

@@ -324,6 +324,18 @@ static void bytes(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(text + sizeof text - length, (size_t)length), true);
 }
 
+/* my_as_year: two digits mean 1970 to 2069, and what no YEAR holds is NULL. */
+static void cast_year(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	if (argument_any_null(n, values))
+		return;
+	int64_t year = argument_int(values[0]);
+	if (year > 0 && year < 100)
+		year += year < 70 ? 2000 : 1900;
+	if (year == 0 || (year >= 1901 && year <= 2155))
+		sqlite3_result_int64(c, year);
+}
+
 static const struct function_row rows[] = {
 	{"my_digits", 1, digits, NULL, false},
 	{"my_digits", 2, digits, NULL, false},
@@ -344,6 +356,7 @@ static const struct function_row rows[] = {
 	{"my_signed", 2, cast_int, NULL, false},
 	{"my_unsigned", 1, cast_int, "unsigned", false},
 	{"my_unsigned", 2, cast_int, "unsigned", false},
+	{"my_as_year", 1, cast_year, NULL, false},
 	{"my_as_decimal", 3, cast_decimal, NULL, false},
 	{"my_as_decimal", 4, cast_decimal, NULL, false},
 };

@@ -83,44 +83,67 @@ static void matches(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_int(c, rc);
 }
 
-/* my_regexp_instr, my_regexp_substr(text, pattern) */
+/* What MySQL 8's further arguments say. */
+struct search {
+	struct pattern *pattern;
+	struct slice text;
+	size_t from;	    /* a byte of it */
+	int64_t occurrence; /* from 1 on */
+	char room[NUMBER_TEXT_MAX];
+};
+
+/* `place`: the argument that tells where to begin; the occurrence follows it. false: the result has
+ * been returned. */
+static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int place,
+			 struct search *s)
+{
+	if (argument_missing(c, n, place) || argument_any_null(n, values))
+		return false;
+	bool binary = argument_is_binary(values[0]);
+	int64_t first = n > place ? argument_int(values[place]) : 1;
+	s->text = argument_text(values[0], s->room);
+	if (first < 1 || first - 1 > text_length(s->text, binary)) {
+		sqlite3_result_error(c, "Index out of bounds in regular expression search.", -1);
+		return false;
+	}
+	s->from = text_left(s->text, first - 1, binary).n;
+	s->occurrence = n > place + 1 ? argument_int(values[place + 1]) : 0;
+	s->pattern = pattern_of(c, values, 1, false);
+	return s->pattern != NULL;
+}
+
+/* my_regexp_instr(text, pattern[, place[, occurrence[, its end]]]), and my_regexp_substr, which
+ * gives MariaDB's empty text for no match, and with a place MySQL's NULL. */
 static void find(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	bool place = sqlite3_user_data(c) != NULL;
-	char room[NUMBER_TEXT_MAX];
 	size_t begin = 0, end = 0;
+	struct search s;
 
-	if (argument_any_null(n, values))
+	if (!search_begin(c, n, values, 2, &s))
 		return;
-	struct pattern *p = pattern_of(c, values, 1, false);
-	if (!p)
-		return;
-	struct slice text = argument_text(values[0], room);
-	int rc = pattern_search(p, text, 0, &begin, &end);
+	int rc = pattern_search_nth(s.pattern, s.text, s.from, s.occurrence, &begin, &end);
+	struct slice before = slice_of(s.text.p, n > 4 && argument_int(values[4]) ? end : begin);
 	if (rc < 0)
 		took_too_long(c);
-	else if (place)
-		sqlite3_result_int64(
-			c,
-			rc ? text_length(slice_of(text.p, begin), argument_is_binary(values[0])) + 1
-			   : 0);
-	else
-		result_slice(c, slice_of(text.p + begin, rc && end > begin ? end - begin : 0),
+	else if (sqlite3_user_data(c))
+		sqlite3_result_int64(c, rc ? text_length(before, argument_is_binary(values[0])) + 1
+					   : 0);
+	else if (rc || n == 2)
+		result_slice(c, slice_of(s.text.p + begin, rc && end > begin ? end - begin : 0),
 			     false);
 }
 
+/* my_regexp_replace(text, pattern, with[, place[, occurrence]]) */
 static void replace(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX];
+	char room[NUMBER_TEXT_MAX];
+	struct search s;
 	struct buf b;
 
-	if (argument_any_null(n, values))
-		return;
-	struct pattern *p = pattern_of(c, values, 1, false);
-	if (!p)
+	if (!search_begin(c, n, values, 3, &s))
 		return;
 	result_init(c, &b);
-	if (pattern_replace(p, argument_text(values[0], room), argument_text(values[2], other),
+	if (pattern_replace(s.pattern, s.text, s.from, s.occurrence, argument_text(values[2], room),
 			    &b)) {
 		buf_done(&b);
 		took_too_long(c);
@@ -130,10 +153,14 @@ static void replace(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 static const struct function_row rows[] = {
-	{"my_like", 2, like, NULL, false},	    {"my_like", 3, like, NULL, false},
-	{"my_like_ci", 2, like, "fold", false},	    {"my_like_ci", 3, like, "fold", false},
-	{"my_regexp", 3, matches, NULL, false},	    {"my_regexp_instr", 2, find, "place", false},
-	{"my_regexp_substr", 2, find, NULL, false}, {"my_regexp_replace", 3, replace, NULL, false},
+	{"my_like", 2, like, NULL, false},
+	{"my_like", 3, like, NULL, false},
+	{"my_like_ci", 2, like, "fold", false},
+	{"my_like_ci", 3, like, "fold", false},
+	{"my_regexp", 3, matches, NULL, false},
+	{"my_regexp_instr", -1, find, "place", false},
+	{"my_regexp_substr", -1, find, NULL, false},
+	{"my_regexp_replace", -1, replace, NULL, false},
 };
 
 int functions_register_pattern(sqlite3 *db, struct err *e)
