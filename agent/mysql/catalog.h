@@ -48,9 +48,9 @@ struct catalog {
 };
 
 /* The query whose answer makes a catalogue: a row for each column of the tables, and for those
- * without a definition of MySQL's one for each column of a key, too (catalog_older.c). A trigger
- * has its table's name for a column. A view has none, since SQLite fails at one whose tables are
- * gone: its columns are in its definition only. */
+ * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
+ * first has the table's text. A trigger has its table's name for a column. A view has none, since
+ * SQLite fails at one whose tables are gone: its columns are in its definition only. */
 #define CATALOG_CLIENTS \
 	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'"
 #define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND" CATALOG_CLIENTS
@@ -58,7 +58,8 @@ struct catalog {
 #define CATALOG_BEGIN                                                                          \
 	"SELECT type,name,sql,a,b,c,d,e,f,g FROM (SELECT m.rowid*(m.type='trigger') o,0 p,"    \
 	"x.cid n,0 k,"                                                                         \
-	"m.type,m.name,m.sql,iif(m.type='trigger',m.tbl_name,x.name) a,mysql_type(x.type)||"   \
+	"m.type,m.name,iif(x.cid>0,'',m.sql) sql,"                                             \
+	"iif(m.type='trigger',m.tbl_name,x.name) a,mysql_type(x.type)||"                       \
 	"iif(column_collation(m.name,x.name)='utf8mb4_bin','',' COLLATE utf8mb4_general_ci') " \
 	"b,x.hidden c,x.\"notnull\" d,x.dflt_value e,x.pk f,iif(instr(m.sql,'/*my1 '),0,"      \
 	"(m.sql LIKE '%AUTOINCREMENT%')+(SELECT 2*wr FROM pragma_table_list(m.name))+4*"       \
