@@ -61,6 +61,12 @@ static const struct sqlite_message messages[] = {
 	{"parser stack overflow", 1104, "42000",
 	 "The statement is too complex: its queries, calls and stored functions are nested too "
 	 "deeply for SQLite. Put inner queries into a WITH, or split it"},
+	{"too many arguments on function ", 1104, "42000",
+	 "The statement is too complex: %s has more than 127 arguments"},
+	{"Expression tree is too large", 1104, "42000", NULL},
+	{"too many terms in compound SELECT", 1104, "42000",
+	 "The statement is too complex: it has more than 500 queries side by side"},
+	{"too many columns ", 1117, "HY000", "Too many columns %s: there may be 2000"},
 	{"syntax error", 1064, "42000", NULL},
 	{"incomplete input", 1064, "42000", NULL},
 	{"unrecognized token", 1064, "42000", NULL},

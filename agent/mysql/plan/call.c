@@ -18,12 +18,13 @@ struct call {
 	const char *name, *becomes;
 	int base; /* enum my_base, or: */
 	enum arguments arguments;
-	int least, most; /* arguments; -1: any number */
+	int least, most; /* arguments; -1: as many as SQLite takes, or: */
 };
 
 #define TRUTH -1
 #define UNSIGNED -2
 #define UNSIGNED_INT -3
+#define MANY -2 /* more than that: call_many.c */
 
 static const struct call calls[] = {
 	{"SIGN", "my_sign", MY_INT, AS_NUMBER, 1, 1},
@@ -56,11 +57,11 @@ static const struct call calls[] = {
 	{"BIT_COUNT", "my_bit_count", MY_INT, AS_NUMBER, 1, 1},
 	{"UUID", "uuid", MY_VARCHAR, AS_THEY_ARE, 0, 0},
 	{"UUID_SHORT", "uuid_short", UNSIGNED, AS_THEY_ARE, 0, 0},
-	{"INTERVAL", "my_interval", MY_INT, AS_THEY_ARE, 2, -1},
+	{"INTERVAL", "my_interval", MY_INT, AS_THEY_ARE, 2, MANY},
 	{"ISNULL", "is_null", TRUTH, AS_THEY_ARE, 1, 1},
 	{"ANY_VALUE", "max", MY_UNKNOWN, ALIKE, 1, 1},
-	{"CONCAT", "my_concat", MY_VARCHAR, AS_TEXT, 1, -1},
-	{"CONCAT_WS", "my_concat_ws", MY_VARCHAR, AS_TEXT, 2, -1},
+	{"CONCAT", "my_concat", MY_VARCHAR, AS_TEXT, 1, MANY},
+	{"CONCAT_WS", "my_concat_ws", MY_VARCHAR, AS_TEXT, 2, MANY},
 	{"LENGTH", "my_length", MY_INT, AS_TEXT, 1, 1},
 	{"LENGTHB", "my_length", MY_INT, AS_TEXT, 1, 1},
 	{"OCTET_LENGTH", "my_length", MY_INT, AS_TEXT, 1, 1},
@@ -91,9 +92,9 @@ static const struct call calls[] = {
 	{"ORD", "my_ord", MY_INT, AS_TEXT, 1, 1},
 	{"STRCMP", "my_strcmp", MY_INT, AS_TEXT, 2, 2},
 	{"LOAD_FILE", "my_elt", MY_NULL, AS_TEXT, 1, 1},
-	{"FIELD", "my_field", MY_INT, AS_THEY_ARE, 2, -1},
+	{"FIELD", "my_field", MY_INT, AS_THEY_ARE, 2, MANY},
 	{"FIND_IN_SET", "my_find_in_set", MY_INT, AS_TEXT, 2, 2},
-	{"ELT", "my_elt", MY_VARCHAR, AS_TEXT, 2, -1},
+	{"ELT", "my_elt", MY_VARCHAR, AS_TEXT, 2, MANY},
 	{"MAKE_SET", "my_make_set", MY_VARCHAR, AS_TEXT, 2, -1},
 	{"EXPORT_SET", "my_export_set", MY_VARCHAR, AS_TEXT, 3, 5},
 	{"REGEXP_INSTR", "my_regexp_instr", MY_INT, AS_TEXT, 2, 5},
@@ -160,8 +161,8 @@ static const struct call calls[] = {
 	{"ADDTIME", "my_addtime", MY_DATETIME, AS_THEY_ARE, 2, 2},
 	{"SUBTIME", "my_subtime", MY_DATETIME, AS_THEY_ARE, 2, 2},
 	{"CONVERT_TZ", "my_convert_tz", MY_DATETIME, AS_THEY_ARE, 3, 3},
-	{"JSON_ARRAY", "my_json_array", MY_JSON, AS_JSON, 0, -1},
-	{"JSON_OBJECT", "my_json_object", MY_JSON, AS_JSON, 0, -1},
+	{"JSON_ARRAY", "my_json_array", MY_JSON, AS_JSON, 0, MANY},
+	{"JSON_OBJECT", "my_json_object", MY_JSON, AS_JSON, 0, MANY},
 	{"JSON_QUOTE", "my_json_quote", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"JSON_UNQUOTE", "my_json_unquote", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"JSON_EXTRACT", "my_json_extract", MY_JSON, AS_THEY_ARE, 2, -1},
@@ -178,9 +179,9 @@ static const struct call calls[] = {
 	{"JSON_EQUALS", "my_json_equals", TRUTH, AS_THEY_ARE, 2, 2},
 	{"JSON_CONTAINS_PATH", "my_json_contains_path", TRUTH, AS_THEY_ARE, 3, -1},
 	{"JSON_SEARCH", "my_json_search", MY_JSON, AS_THEY_ARE, 3, -1},
-	{"JSON_SET", "my_json_set", MY_JSON, AS_JSON, 3, -1},
-	{"JSON_INSERT", "my_json_insert", MY_JSON, AS_JSON, 3, -1},
-	{"JSON_REPLACE", "my_json_replace", MY_JSON, AS_JSON, 3, -1},
+	{"JSON_SET", "my_json_set", MY_JSON, AS_JSON, 3, MANY},
+	{"JSON_INSERT", "my_json_insert", MY_JSON, AS_JSON, 3, MANY},
+	{"JSON_REPLACE", "my_json_replace", MY_JSON, AS_JSON, 3, MANY},
 	{"JSON_REMOVE", "my_json_remove", MY_JSON, AS_THEY_ARE, 2, -1},
 	{"JSON_ARRAY_APPEND", "my_json_array_append", MY_JSON, AS_JSON, 3, -1},
 	{"JSON_ARRAY_INSERT", "my_json_array_insert", MY_JSON, AS_JSON, 3, -1},
@@ -361,7 +362,6 @@ static bool is_now(const struct ast *x)
 static struct typed by_table(struct emit *m, const struct ast *x, const struct call *c)
 {
 	struct typed all = typed_of(MY_NULL), texts = all;
-	struct collate_arguments places = {.n = 0};
 	struct call_lengths lengths = {.n = 0};
 	int n = 0;
 
@@ -372,13 +372,17 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 			call_wrong_count(m, x);
 		return typed_of(MY_UNKNOWN);
 	}
+	struct collate_argument *places = emit_memory(m, (size_t)(n + 1) * sizeof *places);
+	unsigned place = 0, many = c->most == MANY ? (unsigned)n : 0;
 	size_t from = m->out->len;
-	unsigned place = 0;
+	if (!places)
+		return typed_of(MY_UNKNOWN);
 	emit_put(m, c->becomes);
 	emit_put(m, "(");
-	for (const struct ast *a = x->first; a; a = a->next) {
+	for (const struct ast *a = x->first; a; a = a->next, place++) {
+		call_many_before(m, place, many);
 		size_t at = m->out->len;
-		struct typed t = argument_counts(x, place++) ? argument_amount(m, a)
+		struct typed t = argument_counts(x, place)   ? argument_amount(m, a)
 				 : c->arguments == AS_TEXT   ? emit_shown(m, a)
 				 : c->arguments == AS_JSON   ? call_put_json(m, a)
 				 : c->arguments == AS_NUMBER ? call_put_number(m, a)
@@ -397,18 +401,13 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		if (typed_is_null(texts) && typed_is_text(t))
 			texts = t;
 		collate_join(&texts, t);
-		if (places.n < COLLATE_ARGUMENTS_MAX) {
-			places.begin[places.n] = at;
-			places.end[places.n] = m->out->len;
-			places.text[places.n++] = typed_is_text(t);
-		}
-		if (a->next)
-			emit_put(m, ",");
+		places[place] = (struct collate_argument){at, m->out->len, typed_is_text(t)};
 	}
+	call_many_end(m, many);
 	if (n == 1 && call_is(x, "WEEK"))
 		emit_printf(m, ",%u", (unsigned)session_number(m, "default_week_format"));
 	emit_put(m, ")");
-	collate_call(m, x, &places, texts);
+	collate_call(m, x, places, place, texts);
 	struct typed result = result_of(m, c, all, texts);
 	call_length(m, from, x, &lengths, &result);
 	m->warns |=
@@ -437,6 +436,7 @@ bool call_is(const struct ast *x, const char *names)
 
 struct typed call_write(struct emit *m, const struct ast *x)
 {
+	static const struct call replaces = {"REPLACE", "my_replace", MY_VARCHAR, AS_TEXT, 3, MANY};
 	struct typed t = typed_of(MY_UNKNOWN);
 
 	if (x->kind == AST_CAST)
@@ -452,6 +452,9 @@ struct typed call_write(struct emit *m, const struct ast *x)
 	    clock_write(m, x, &t) || group_write(m, x, &t) || session_write(m, x, &t) ||
 	    call_rare(m, x, &t) || pattern_regexp_told(m, x, &t))
 		return t;
+	const struct ast *chain = call_many_replaces(m, x);
+	if (chain)
+		return by_table(m, chain, &replaces);
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))
 			return by_table(m, x, &calls[i]);

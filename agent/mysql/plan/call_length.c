@@ -53,6 +53,8 @@ static uint64_t length_of(const struct ast *x, const struct call_lengths *l, uin
 		return count_at(x, 1);
 	if (call_is(x, "REPEAT"))
 		return first * count_at(x, 1);
+	if (call_is(x, "REPLACE") && l->n > 3)
+		return DIALECT_LENGTH_MAX;
 	if (call_is(x, "REPLACE") && l->of[1] > 0)
 		return l->of[2] > l->of[1] ? first + first / l->of[1] * (l->of[2] - l->of[1])
 					   : first;

@@ -100,18 +100,18 @@ static struct typed trim(struct emit *m, const struct ast *x)
 
 static struct typed position(struct emit *m, const struct ast *x)
 {
-	struct collate_arguments places = {.n = 2, .text = {true, true}};
+	struct collate_argument places[] = {{.text = true}, {.text = true}};
 
 	emit_put(m, "my_locate(");
-	places.begin[0] = m->out->len;
+	places[0].begin = m->out->len;
 	struct typed texts = emit_shown(m, x->first);
-	places.end[0] = m->out->len;
+	places[0].end = m->out->len;
 	emit_put(m, ",");
-	places.begin[1] = m->out->len;
+	places[1].begin = m->out->len;
 	collate_join(&texts, emit_shown(m, x->first->next));
-	places.end[1] = m->out->len;
+	places[1].end = m->out->len;
 	emit_put(m, ")");
-	collate_call(m, x, &places, texts);
+	collate_call(m, x, places, 2, texts);
 	return typed_of(MY_INT);
 }
 

@@ -218,19 +218,19 @@ void collate_join(struct typed *all, struct typed part)
 	all->type.collation = part.type.collation;
 }
 
-void collate_call(struct emit *m, const struct ast *call, const struct collate_arguments *a,
-		  struct typed texts)
+void collate_call(struct emit *m, const struct ast *call, const struct collate_argument *a,
+		  unsigned n, struct typed texts)
 {
 	bool pattern = call_is(call, "REGEXP_INSTR REGEXP_SUBSTR REGEXP_REPLACE");
 
 	if (!typed_is_text(texts) || !folds(texts.type.collation) ||
 	    (!pattern && !call_is(call, "LOCATE INSTR POSITION FIND_IN_SET FIELD STRCMP")))
 		return;
-	for (unsigned i = a->n; i-- > 0;) {
-		if (pattern ? i != 1 : !a->text[i])
+	for (unsigned i = n; i-- > 0;) {
+		if (pattern ? i != 1 : !a[i].text)
 			continue;
-		emit_insert(m, a->end[i], pattern ? "" : ")");
-		emit_insert(m, a->begin[i], pattern ? "'(?i)'||" : "my_fold(");
+		emit_insert(m, a[i].end, pattern ? "" : ")");
+		emit_insert(m, a[i].begin, pattern ? "'(?i)'||" : "my_fold(");
 	}
 }
 

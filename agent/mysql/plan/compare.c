@@ -372,16 +372,12 @@ static bool is_zero_date(struct emit *m, const struct ast *x)
 
 void compare_where(struct emit *m, const struct ast *x)
 {
-	if (x->kind != AST_OP || m->plain || (x->word != W_AND && x->word != W_OR)) {
-		if (x->kind != AST_OP || m->plain || !is_zero_date(m, x))
-			emit_truth(m, x);
-		return;
-	}
-	emit_put(m, "(");
-	for (const struct ast *part = x->first; part; part = part->next) {
-		compare_where(m, part);
-		emit_put(m, !part->next ? ")" : x->word == W_AND ? " AND " : " OR ");
-	}
+	bool ours = x->kind == AST_OP && !m->plain;
+
+	if (ours && (x->word == W_AND || x->word == W_OR))
+		operator_logic(m, x, compare_where);
+	else if (!ours || !is_zero_date(m, x))
+		emit_truth(m, x);
 }
 
 struct typed compare_write(struct emit *m, const struct ast *x)

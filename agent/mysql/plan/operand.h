@@ -140,6 +140,14 @@ void typed_settle(struct emit *m, size_t at, struct typed *t);
  * shows, and a time today's. */
 void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct my_type *column);
 
+/* --- call_many.c: calls that SQLite would not take as they are --- */
+/* Write what stands before the argument at `place`, and behind the last of n. With n = 0 the
+ * function does not know agent/store/sqlite/many.h, and gets commas only. */
+void call_many_before(struct emit *m, unsigned place, unsigned n);
+void call_many_end(struct emit *m, unsigned n);
+/* Many REPLACEs inside of each other as one, with all their pairs; NULL: it is no such chain. */
+const struct ast *call_many_replaces(struct emit *m, const struct ast *x);
+
 /* --- alike.c: values of which an expression is one --- */
 /* Begins as {0}. Each value is added when it has been written, from `at` on; alike_end then
  * converts those that are of another type than all have together, and tells that one. */
@@ -154,6 +162,9 @@ struct typed alike_end(struct emit *m, struct alike *a);
 
 /* --- operator.c, compare.c --- */
 struct typed operator_write(struct emit *m, const struct ast *x);
+/* a AND b AND c …, a OR b: `put` writes each of them. */
+typedef void operator_put(struct emit *m, const struct ast *x);
+void operator_logic(struct emit *m, const struct ast *x, operator_put *put);
 /* How many digits a quotient has more than what is divided: div_precision_increment. */
 unsigned operator_more_digits(const struct emit *m);
 /* x = y, BETWEEN, IN, LIKE, IS … */
@@ -212,14 +223,12 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 void collate_join(struct typed *all, struct typed part);
 /* LOCATE, FIELD, REGEXP_SUBSTR … ignore case and accents if their texts' collation does. The call
  * has been written, its arguments from `begin` to `end`. */
-#define COLLATE_ARGUMENTS_MAX 64
-struct collate_arguments {
-	size_t begin[COLLATE_ARGUMENTS_MAX], end[COLLATE_ARGUMENTS_MAX];
-	bool text[COLLATE_ARGUMENTS_MAX];
-	unsigned n;
+struct collate_argument {
+	size_t begin, end;
+	bool text;
 };
-void collate_call(struct emit *m, const struct ast *call, const struct collate_arguments *a,
-		  struct typed texts);
+void collate_call(struct emit *m, const struct ast *call, const struct collate_argument *a,
+		  unsigned n, struct typed texts);
 /* The same for sorting. */
 const char *collate_order(struct typed t);
 /* Is it a column whose index a comparison can use? */

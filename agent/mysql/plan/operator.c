@@ -7,8 +7,9 @@
 
 #define DIGITS_MAX 65
 #define SCALE_MAX 38
-#define SUM_PARTS_MAX 100 /* SQLite's functions have up to 127 arguments */
-#define WHAT_MAX 200	  /* of an expression in an error */
+#define SUM_PARTS_MAX 100  /* SQLite's functions have up to 127 arguments */
+#define CONDITIONS_MAX 250 /* in a group; SQLite's trees are up to 1000 high */
+#define WHAT_MAX 200	   /* of an expression in an error */
 
 struct operation {
 	uint16_t word;
@@ -225,35 +226,53 @@ static struct typed joined(struct emit *m, const struct ast *x)
 	struct typed all = collate_text(m);
 	struct call_lengths lengths = {.n = 0};
 	size_t from = m->out->len;
+	unsigned n = 0;
 
 	all.not_null = true;
+	for (const struct ast *part = x->first; part; part = part->next)
+		n++;
 	emit_put(m, "my_concat(");
 	for (const struct ast *part = x->first; part; part = part->next) {
+		call_many_before(m, lengths.n, n);
 		size_t at = m->out->len;
 		struct typed t = operand_write(m, part);
 		typed_as_text(m, at, &t);
 		all.not_null &= t.not_null;
 		collate_join(&all, t);
 		call_length_add(&lengths, t);
-		emit_put(m, part->next ? "," : ")");
 	}
+	call_many_end(m, n);
+	emit_put(m, ")");
 	call_length(m, from, x, &lengths, &all);
 	return all;
 }
 
-/* a AND b AND c …, a OR b */
-static struct typed logic(struct emit *m, const struct ast *x)
+/* The conditions of x, without the parentheses of (a OR b) OR c, which cost SQLite's parser depth.
+ * A tree that is too high it refuses, too: so they stand in groups. *n counts them. */
+static void put_conditions(struct emit *m, const struct ast *x, operator_put *put, unsigned *n)
 {
-	struct typed t = typed_truth();
+	for (const struct ast *part = x->first; part; part = part->next) {
+		if (part->kind == AST_OP && part->word == x->word) {
+			put_conditions(m, part, put, n);
+			continue;
+		}
+		bool full = *n && *n % CONDITIONS_MAX == 0;
+		if ((*n)++)
+			emit_printf(m, full ? ") %s (" : " %s ", x->word == W_AND ? "AND" : "OR");
+		put(m, part);
+	}
+}
+
+void operator_logic(struct emit *m, const struct ast *x, operator_put *put)
+{
+	size_t at = m->out->len;
+	unsigned n = 0;
 
 	emit_put(m, "(");
-	for (const struct ast *part = x->first; part; part = part->next) {
-		emit_truth(m, part);
-		if (part->next)
-			emit_put(m, x->word == W_AND ? " AND " : " OR ");
-	}
+	put_conditions(m, x, put, &n);
 	emit_put(m, ")");
-	return t;
+	if (n > CONDITIONS_MAX)
+		emit_wrap(m, at, "(", ")");
 }
 
 static struct typed exclusive(struct emit *m, const struct ast *x)
@@ -349,7 +368,8 @@ struct typed operator_write(struct emit *m, const struct ast *x)
 	switch (x->word) {
 	case W_AND:
 	case W_OR:
-		return logic(m, x);
+		operator_logic(m, x, emit_truth);
+		return typed_truth();
 	case W_XOR:
 		return exclusive(m, x);
 	case S_CONCAT:

@@ -3,6 +3,7 @@
 #include "agent/mysql/plan/select.h"
 
 #define AGAIN_MAX 1000 /* UNIONs whose parts are converted to one type; they may nest */
+#define PARTS_MAX 400  /* side by side; SQLite takes 500 */
 
 static bool has_clauses(const struct ast *x)
 {
@@ -146,6 +147,20 @@ static const struct ast *last_distinct(const struct emit *m, const struct ast *c
 	return last;
 }
 
+/* Behind PARTS_MAX parts of a UNION ALL, further ones are packed into queries of so many each. `n`
+ * have been written. Returns what stands before the next one. */
+static const char *pack_between(unsigned n)
+{
+	return n % PARTS_MAX	? " UNION ALL "
+	       : n == PARTS_MAX ? " UNION ALL SELECT * FROM ("
+				: ") UNION ALL SELECT * FROM (";
+}
+
+static void pack_end(struct emit *m, unsigned n)
+{
+	emit_put(m, n > PARTS_MAX ? ")" : "");
+}
+
 /* Writes all parts. true: they have to be written again, with the types in *all. */
 static bool write_parts(struct emit *m, const struct ast *x, const struct wish *w,
 			struct plan_columns *all)
@@ -154,8 +169,9 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 	const struct ast *first = queries_within(x);
 	const struct ast *last = cte ? NULL : last_distinct(m, x);
 	struct wish left = *w;
-	bool converts = false;
+	bool converts = false, packs = !cte && (last || !compares(x));
 	size_t at = m->out->len;
+	unsigned parts = 1; /* of the UNION ALL that is being written */
 
 	emit_put(m, last ? "SELECT DISTINCT * FROM (" : "");
 
@@ -174,12 +190,17 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 		if (b->flags & AST_F_ALL && b->word != W_UNION) {
 			write_all(m, b, at, all, &part);
 		} else {
-			emit_put(m, last ? " UNION ALL " : operator_of(b));
+			emit_put(m, packs ? pack_between(parts++) : operator_of(b));
 			write_part(m, b->first, &same, &part);
-			emit_put(m, b == last ? ")" : "");
+			if (b == last) {
+				pack_end(m, parts);
+				emit_put(m, ")");
+				parts = 1;
+			}
 		}
 		converts |= unite(m, all, &part);
 	}
+	pack_end(m, parts);
 	return converts && !w->types && !cte;
 }
 

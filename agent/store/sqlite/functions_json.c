@@ -2,6 +2,7 @@
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
 #include "agent/store/sqlite/json_call.h"
+#include "agent/store/sqlite/many.h"
 #include "common/mysql/json_compare.h"
 #include "common/mysql/json_path.h"
 #include "common/mysql/text.h"
@@ -20,6 +21,8 @@ static void make(sqlite3_context *c, int n, sqlite3_value **values)
 	struct json_call j = {.c = c};
 	char room[NUMBER_TEXT_MAX];
 
+	if (many_spread(c, n, values, make))
+		return;
 	if (object && n % 2) {
 		sqlite3_result_error(c, "wrong number of arguments to function json_object", -1);
 		return;

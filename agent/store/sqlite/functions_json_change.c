@@ -1,6 +1,7 @@
 /* JSON functions that change a document, by MariaDB's rules: functions.h, json_call.h. */
 #include "agent/store/sqlite/functions.h"
 #include "agent/store/sqlite/json_call.h"
+#include "agent/store/sqlite/many.h"
 
 #include <string.h>
 
@@ -50,6 +51,8 @@ static void set(sqlite3_context *c, int n, sqlite3_value **values)
 	struct json_path path;
 	struct json_call j;
 
+	if (many_spread(c, n, values, set))
+		return;
 	if (n < 3 || n % 2 == 0) {
 		sqlite3_result_error(c, "wrong number of arguments to function json_set", -1);
 		return;

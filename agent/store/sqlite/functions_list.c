@@ -1,6 +1,7 @@
 /* Functions that choose from lists or make them, and FORMAT, by MySQL's rules: functions.h. */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "agent/store/sqlite/many.h"
 #include "common/mysql/text.h"
 
 #include <math.h>
@@ -29,6 +30,8 @@ static void field(sqlite3_context *c, int n, sqlite3_value **values)
 	bool texts = true;
 	int found = 0;
 
+	if (many_spread(c, n, values, field))
+		return;
 	if (n < 2) {
 		sqlite3_result_error(c, "wrong number of arguments to function field", -1);
 		return;
@@ -59,6 +62,8 @@ static void elt(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int64_t at = n > 0 ? argument_int(values[0]) : 0;
 
+	if (many_spread(c, n, values, elt))
+		return;
 	if (at >= 1 && at < n)
 		sqlite3_result_value(c, values[at]);
 }

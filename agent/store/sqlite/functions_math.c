@@ -2,6 +2,7 @@
  */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "agent/store/sqlite/many.h"
 #include "common/mysql/letters.h"
 
 #include <math.h>
@@ -276,6 +277,8 @@ static void place(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int at = 1;
 
+	if (many_spread(c, n, values, place))
+		return;
 	if (n > 0 && argument_any_null(1, values)) {
 		sqlite3_result_int(c, -1);
 		return;

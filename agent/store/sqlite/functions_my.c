@@ -1,5 +1,6 @@
 /* Registers the functions of MySQL, and the order of its texts: functions.h. */
 #include "agent/store/sqlite/functions.h"
+#include "agent/store/sqlite/many.h"
 #include "agent/store/sqlite/warned.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/text.h"
@@ -23,19 +24,33 @@ static int compare_bytes(void *unused, int a_n, const void *a, int b_n, const vo
 int functions_register_my(sqlite3 *db, struct err *e)
 {
 	static int (*const registers[])(sqlite3 * db, struct err * e) = {
-		functions_register_number,     functions_register_math,
-		functions_register_text,       functions_register_list,
-		functions_register_pattern,    functions_register_hash,
-		functions_register_moment,     functions_register_calendar,
-		functions_register_json,       functions_register_json_change,
-		functions_register_aggregate,  functions_register_group,
-		functions_register_store,      functions_register_keep,
-		functions_register_variable,   functions_register_match,
-		functions_register_json_table, functions_register_numbering,
-		functions_register_spelling,   functions_register_warned,
-		functions_register_cast,       functions_register_walk,
-		functions_register_percentile, functions_register_identifier,
-		functions_register_sformat,    functions_register_lock,
+		functions_register_number,
+		functions_register_math,
+		functions_register_text,
+		functions_register_list,
+		functions_register_pattern,
+		functions_register_hash,
+		functions_register_moment,
+		functions_register_calendar,
+		functions_register_json,
+		functions_register_json_change,
+		functions_register_aggregate,
+		functions_register_group,
+		functions_register_store,
+		functions_register_keep,
+		functions_register_variable,
+		functions_register_match,
+		functions_register_json_table,
+		functions_register_numbering,
+		functions_register_spelling,
+		functions_register_warned,
+		functions_register_cast,
+		functions_register_walk,
+		functions_register_percentile,
+		functions_register_identifier,
+		functions_register_sformat,
+		functions_register_lock,
+		many_register,
 	};
 
 	for (size_t i = 0; i < sizeof registers / sizeof registers[0]; i++) {

@@ -1,6 +1,7 @@
 /* Functions of texts, by MySQL's rules: functions.h, common/mysql/text.h. */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "agent/store/sqlite/many.h"
 #include "agent/store/sqlite/warned.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/letters.h"
@@ -41,6 +42,8 @@ static void concat(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct buf b;
 
+	if (many_spread(c, n, values, concat))
+		return;
 	if (n == 0) {
 		sqlite3_result_error(c, "wrong number of arguments to function concat", -1);
 		return;
@@ -125,6 +128,8 @@ static void concat_ws(sqlite3_context *c, int n, sqlite3_value **values)
 	bool first = true;
 	struct buf b;
 
+	if (many_spread(c, n, values, concat_ws))
+		return;
 	if (n < 2) {
 		sqlite3_result_error(c, "wrong number of arguments to function concat_ws", -1);
 		return;
@@ -214,16 +219,25 @@ static void trim(sqlite3_context *c, int n, sqlite3_value **values)
 		     argument_is_binary(values[0]));
 }
 
+/* my_replace(text, what, with[, what, with …]): one after the other */
 static void replace(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char rooms[3][NUMBER_TEXT_MAX];
 	struct buf b;
 
-	if (argument_any_null(n, values))
+	if (many_spread(c, n, values, replace))
+		return;
+	if (argument_missing(c, n, 3) || argument_any_null(n, values))
 		return;
 	result_init(c, &b);
-	text_replace(argument_text(values[0], rooms[0]), argument_text(values[1], rooms[1]),
-		     argument_text(values[2], rooms[2]), &b);
+	for (int i = 1; i + 1 < n && buf_ok(&b); i += 2) {
+		struct buf was = b;
+		result_init(c, &b);
+		text_replace(i == 1 ? argument_text(values[0], rooms[0]) : buf_slice(&was),
+			     argument_text(values[i], rooms[1]),
+			     argument_text(values[i + 1], rooms[2]), &b);
+		buf_done(&was);
+	}
 	finish(c, n, values, &b);
 }
 
@@ -402,7 +416,7 @@ static const struct function_row rows[] = {
 	{"my_ltrim", 2, trim, "left", false},
 	{"my_rtrim", 1, trim, "right", false},
 	{"my_rtrim", 2, trim, "right", false},
-	{"my_replace", 3, replace, NULL, false},
+	{"my_replace", -1, replace, NULL, false},
 	{"my_insert", 4, insert, NULL, false},
 	{"my_repeat", 2, repeat, NULL, false},
 	{"my_space", 1, repeat, NULL, false},
