@@ -384,7 +384,7 @@ static int execute_as(struct rig *g, uint64_t client, const char *text, struct b
 }
 
 /* A transaction that has read gets its snapshot when another client comes, and the entries before
- * it are flushed for that. When this fails they are gone, and nobody may write upon what is left. */
+ * it are flushed for that. If this fails they are gone, and nobody may write upon what is left. */
 static void a_full_disk_under_a_snapshot_takes_the_batch_back(void **state)
 {
 	static const struct {
