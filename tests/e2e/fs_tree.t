@@ -134,6 +134,9 @@ is "$code" 1 'files do not fit on a disk here'
 like "$err" 'No space left on device' 'which is said'
 is "$(find "$WORK/small" -type f)" '' 'and no half file is left'
 
+# With the damaged copies, those that are hidden next would be the last of some files.
+run_is 0 'the file system is dropped' d fs drop docs --yes
+run_is 0 'and made anew' d fs create docs
 run_is 0 'a node ends' d stop 3
 # Less than what a node keeps free in any case.
 small_disk "$C/node3/data/chunks" 64
