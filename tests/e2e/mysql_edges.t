@@ -43,6 +43,14 @@ SELECT doubling(MAX(i)) FROM p//
 EOF
 )" "ERROR 1235 .*'FUNCTION reading for each group'.*ERROR 1235 .*'FUNCTION doubling for each group'" \
 	'a function that cannot take an aggregate is named'
+is "$(client $((base + 3)) --force main 2>&1 <<'EOF' | grep -c "ERROR 1235 .*for each group"
+DELIMITER //
+CREATE FUNCTION twice(a INT, r DOUBLE) RETURNS DOUBLE RETURN a + r - r//
+CREATE FUNCTION kept(a INT, r DOUBLE) RETURNS DOUBLE BEGIN DECLARE b DOUBLE DEFAULT r; RETURN a + b - b; END//
+SELECT twice(MAX(i), RAND()) FROM p//
+SELECT kept(MAX(i), RAND()) FROM p//
+EOF
+)" 2 'beside an aggregate, a random argument does not get several values'
 like "$(client $((base + 3)) main -e "$(printf 'SELECT i FROM (%.0s' {1..30}) SELECT i FROM p
 	$(printf ') x %.0s' {1..30})" 2>&1)" 'ERROR 1104 .*nested too deeply .*WITH' \
 	'what is too deep for SQLite is refused, with a way out'

@@ -490,7 +490,7 @@ static bool needs_row(struct turning *a, const struct known *k)
 		x = x->first;
 	if (*k->uses < 2 || x->kind == AST_COLUMN || (!x->first && x->kind != AST_CALL))
 		return false;
-	if (!a->copies)
+	if (!a->copies || (function_is_random(x) && !function_gets_groups(x)))
 		return true;
 	if (a->m->inlined >= AGGREGATES_DEPTH_MAX)
 		emit_fail(a->m, 1235, "42000",
@@ -551,9 +551,12 @@ struct ast *function_expression(struct emit *m, const struct ast *call, const st
 	struct slice row = slice_str("f()");
 	bool copies = a.copies || (only && !function_reads(only)), again = false;
 
-	if (a.copies && (function_reads(create) || (!only && function_is_random(create))))
+	if (a.copies && (function_reads(create) ||
+			 (!only && (function_is_random(create) || function_is_random(call)))))
 		return NULL;
 	struct ast *value = turn(&a, create, copies ? slice_of(NULL, 0) : row, &again);
+	if (again && a.copies)
+		return NULL;
 	a.parts = 0;
 	return value && again ? turn(&a, create, row, &again) : value;
 }

@@ -102,7 +102,7 @@ static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int 
 	bool binary = argument_is_binary(values[0]);
 	int64_t first = n > place ? argument_int(values[place]) : 1;
 	s->text = argument_text(values[0], s->room);
-	if (first < 1 || first - 1 > text_length(s->text, binary)) {
+	if (first < 1 || (first > 1 && first - 1 > text_length(s->text, binary))) {
 		sqlite3_result_error(c, "Index out of bounds in regular expression search.", -1);
 		return false;
 	}
