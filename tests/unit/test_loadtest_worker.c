@@ -172,7 +172,9 @@ static int db_create(struct source *s, const struct data_table *t, struct err *e
 {
 	(void)s;
 	(void)e;
+	pthread_mutex_lock(&db.lock);
 	db.exists[index_of(t)] = true;
+	pthread_mutex_unlock(&db.lock);
 	return 0;
 }
 
@@ -182,9 +184,11 @@ static int db_drop(struct source *s, const struct data_table *t, struct err *e)
 
 	(void)s;
 	(void)e;
+	pthread_mutex_lock(&db.lock);
 	db.exists[table] = false;
 	memset(db.there[table], 0, sizeof db.there[table]);
 	memset(db.version[table], 0, sizeof db.version[table]);
+	pthread_mutex_unlock(&db.lock);
 	return 0;
 }
 
