@@ -10,7 +10,8 @@
 
 #define BODY_KEEP_BYTES (64u << 10)
 #define FULL_US 2000000u
-#define HOPS_MAX 3 /* redirects followed without a pause */
+#define HOPS_MAX 3	/* redirects followed without a pause */
+#define LAST_TRY_MS 100 /* at least left for a write that is tried again; or a quarter of all */
 #define TRY_MIN_MS 1000
 #define TRY_MAX_MS 5000
 
@@ -118,6 +119,16 @@ static void later(struct caller *k)
 	hub_timer_set(&c->hub->timers, &k->retry, due_us);
 }
 
+/* A write that has only been refused is known to be undone. Another try just before the deadline
+ * would get no answer in time, and make its outcome unknown. */
+static bool is_too_late_to_try(const struct caller *k)
+{
+	uint64_t needs_ms = k->timeout_ms / 4 < LAST_TRY_MS ? k->timeout_ms / 4 : LAST_TRY_MS;
+
+	return k->mode != SQL_READ && !k->maybe_done &&
+	       clock_mono_us() + needs_ms * 1000 > k->deadline_us;
+}
+
 void request_retry(void *ctx)
 {
 	struct caller *k = ctx;
@@ -128,6 +139,8 @@ void request_retry(void *ctx)
 		finish_failed(k, k->last_status, k->last_text);
 	else if (clock_mono_us() >= k->deadline_us)
 		finish_late(k);
+	else if (is_too_late_to_try(k))
+		later(k);
 	else
 		request_try(k);
 }

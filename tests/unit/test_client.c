@@ -12,6 +12,7 @@
 static struct hub *hub;
 static struct client *client;
 static struct caller *caller;
+static uint32_t retry_ms; /* of the next client; 0: as usual */
 
 static void client_open(bool with_ids, uint32_t connections)
 {
@@ -21,9 +22,12 @@ static void client_open(bool with_ids, uint32_t connections)
 		.nodes_n = FAKE_NODES,
 		.connections = connections,
 		.timeout_ms = FIXTURE_WAIT_MS,
+		.retry_min_ms = retry_ms,
+		.retry_max_ms = retry_ms,
 	};
 	struct err e;
 
+	retry_ms = 0;
 	hub = fixture_hub(LINK_USER, 7);
 	o.hub = hub;
 	for (unsigned i = 0; i < FAKE_NODES; i++)
@@ -248,6 +252,44 @@ static void a_write_that_is_never_answered_is_unknown_at_its_deadline(void **sta
 	fake_stop();
 }
 
+/* The outcome of a run in which each try was answered. On a busy machine the deadline may come
+ * first, and then it is unknown indeed. */
+static int run_answered(const struct client_request *r)
+{
+	int rc = 0;
+
+	for (unsigned runs = 0; runs < 10; runs++) {
+		uint64_t unanswered = client_counts().resends;
+		rc = run(r);
+		if (client_counts().resends == unanswered)
+			break;
+	}
+	return rc;
+}
+
+static void a_refused_write_is_not_tried_just_before_its_deadline(void **state)
+{
+	struct background b = {.r = write_request()};
+
+	(void)state;
+	fake_start();
+	retry_ms = 2;
+	client_open(true, 1);
+	fake_always(1, SAY_BUSY);
+	b.r.timeout_ms = 400;
+	background_start(&b);
+	for (unsigned ms = 0; ms < FIXTURE_WAIT_MS && fake_requests(1) == 0; ms++)
+		fixture_sleep_ms(1);
+	fixture_sleep_ms(300);
+	unsigned in_time = fake_requests(1);
+	pthread_join(b.thread, NULL);
+	/* However late this thread is, only a try that was under way may still arrive. */
+	assert_in_range(fake_requests(1), in_time, in_time + 1);
+	assert_int_equal(b.rc, client_counts().resends ? ERR_UNKNOWN_OUTCOME : ERR_BUSY);
+	client_close();
+	fake_stop();
+}
+
 static void at_the_deadline_the_last_failure_is_told_if_nothing_was_done(void **state)
 {
 	struct client_request r = write_request();
@@ -257,11 +299,11 @@ static void at_the_deadline_the_last_failure_is_told_if_nothing_was_done(void **
 	client_open(true, 1);
 	r.timeout_ms = 150;
 	fake_always(1, SAY_BUSY);
-	assert_int_equal(run(&r), ERR_BUSY);
+	assert_int_equal(run_answered(&r), ERR_BUSY);
 	fake_always(1, SAY_NO_QUORUM);
 	fake_always(2, SAY_NO_QUORUM);
 	fake_always(3, SAY_NO_QUORUM);
-	assert_int_equal(run(&r), ERR_NO_QUORUM);
+	assert_int_equal(run_answered(&r), ERR_NO_QUORUM);
 	for (unsigned i = 0; i < FAKE_NODES; i++)
 		fake_node_down(&fake.nodes[i]);
 	/* The first may still have caught a link on its way down: then it was sent. */
@@ -630,6 +672,7 @@ int main(void)
 		cmocka_unit_test(an_unknown_outcome_is_asked_for_again_with_the_same_sequence),
 		cmocka_unit_test(without_a_sequence_an_unknown_outcome_is_told),
 		cmocka_unit_test(a_write_that_is_never_answered_is_unknown_at_its_deadline),
+		cmocka_unit_test(a_refused_write_is_not_tried_just_before_its_deadline),
 		cmocka_unit_test(at_the_deadline_the_last_failure_is_told_if_nothing_was_done),
 		cmocka_unit_test(answers_about_the_statement_are_final),
 		cmocka_unit_test(a_failure_after_a_try_that_may_have_worked_stays_unknown),
