@@ -178,7 +178,8 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 		.user = c->session.user,
 		.role = c->session.role,
 		.body = buf_slice(&run->body),
-		.here = run->d.kind == DIALECT_READ,
+		/* For the catalogue, SQLite has to read all definitions: that is no short read. */
+		.here = run->d.kind == DIALECT_READ && run->purpose != FOR_CATALOG,
 		.stop = &c->stop,
 		.done = on_answer,
 		.ctx = c,
