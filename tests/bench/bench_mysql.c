@@ -10,21 +10,22 @@
 struct workload {
 	const char *name, *what, *options;
 	unsigned threads;
-	double goal;
+	double goal;  /* times the rate of Galera */
+	double per_s; /* the goal of the rate itself; 0: none */
 };
 
 static const struct workload workloads[] = {
 	{"sysbench_point_select", "sysbench point_select, Galera's times", "oltp_point_select",
-	 CLIENTS, 1.5},
+	 CLIENTS, 1.5, 0},
 	{"sysbench_read_write", "sysbench read_write, Galera's times", "oltp_read_write", CLIENTS,
-	 2},
+	 2, 0},
 	{"sysbench_write_only", "sysbench write_only, Galera's times", "oltp_write_only", CLIENTS,
-	 3},
-	{"sysbench_insert", "sysbench insert, Galera's times", "oltp_insert", CLIENTS, 4},
+	 3, 0},
+	{"sysbench_insert", "sysbench insert, Galera's times", "oltp_insert", CLIENTS, 4, 0},
 	{"mysql_one_client", "one client's transactions, Galera's times",
 	 "--db-ps-mode=disable --range_selects=off --point_selects=3 --index_updates=1 "
 	 "--non_index_updates=1 --delete_inserts=0 oltp_read_write",
-	 1, 1},
+	 1, 1, 800},
 };
 #define WORKLOADS (sizeof workloads / sizeof workloads[0])
 
@@ -119,6 +120,8 @@ static int compare(struct bench *b, const struct workload *w, const struct galer
 	comparison_begin(&rate, w->name, w->what, "transactions/s");
 	comparison_begin(&cpu, cpu_name, "  processor time of a statement, Galera's times", "us");
 	rate.ratio.goal = w->goal;
+	rate.each[0].goal = w->per_s;
+	rate.each[0].no_goal = w->per_s == 0;
 	cpu.ratio.goal = 0.5;
 	cpu.ratio.at_most = cpu.each[0].at_most = cpu.each[1].at_most = true;
 	for (unsigned run = 0; run <= b->runs && !rc; run++) {
