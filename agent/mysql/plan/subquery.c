@@ -8,10 +8,7 @@
 
 static bool is_aggregate(const struct ast *x)
 {
-	return x->kind == AST_CALL &&
-	       call_is(x, "COUNT SUM MIN MAX AVG GROUP_CONCAT BIT_AND BIT_OR BIT_XOR STD STDDEV "
-			  "STDDEV_POP STDDEV_SAMP VAR_POP VAR_SAMP VARIANCE JSON_ARRAYAGG "
-			  "JSON_OBJECTAGG");
+	return x->kind == AST_CALL && scope_is_aggregate(x);
 }
 
 /* Can the text alone tell that there is at most one row? */

@@ -1,5 +1,6 @@
 /* The statements of a trigger's body: trigger.h. A statement is written in MySQL's SQL first, with
  * values in the place of variables, and read again. */
+#include "agent/mysql/plan/function.h"
 #include "agent/mysql/plan/select.h"
 #include "agent/mysql/plan/trigger.h"
 
@@ -211,14 +212,7 @@ static void put_expression(struct body *b, struct slice text)
 /* Would it be another value when it is read again? */
 static bool changes(const struct ast *x)
 {
-	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS ||
-	    (x->kind == AST_CALL &&
-	     (my_name_eq(x->text, slice_str("UUID")) || my_name_eq(x->text, slice_str("RAND")))))
-		return true;
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (changes(child))
-			return true;
-	return false;
+	return function_reads(x) || function_is_random(x);
 }
 
 /* Takes the value as it is now. Returns what stands for it. */
