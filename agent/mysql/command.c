@@ -153,6 +153,7 @@ void mysql_command(struct mysql_conn *c, struct slice payload)
 	c->run.step = SQL_STEP_NONE;
 	c->run.after = AFTER_OK; /* what should have followed a COMMIT that was not even sent */
 	c->run.tries = 0;
+	c->run.seeks_duplicate = false;
 	c->run.cursor = false;
 	atomic_store(&c->stop, false);
 	switch (payload.p[0]) {

@@ -79,6 +79,7 @@ struct run {
 	uint64_t waits_namespace; /* the database's id */
 	uint64_t least;		  /* the answer must include this entry */
 	unsigned tries;		  /* how often the statement has begun again */
+	bool seeks_duplicate;	  /* it has failed once: dialect.hides_duplicate */
 	struct buf sql;		  /* the command's text */
 	struct buf texts;	  /* its parameters', if they had to be converted */
 	struct lexer at;	  /* after the current statement */

@@ -160,6 +160,8 @@ struct dialect {
 	bool parents;	/* a foreign key that fails is another table's */
 	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
+	/* If it fails at a unique key, it can be planned again to name value and key. */
+	bool hides_duplicate;
 	enum dialect_temporary temporary;
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */

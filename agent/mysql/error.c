@@ -13,6 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
+#define DUPLICATE_SAYS "UNIQUE constraint failed: "
 #define DUPLICATE_BYTES_MAX 64 /* of the value that an error tells, as in MariaDB */
 
 /* Maps SQLite's messages that contain `says` to MySQL's. `text` is MySQL's wording, where %s is
@@ -24,7 +25,7 @@ struct sqlite_message {
 };
 
 static const struct sqlite_message messages[] = {
-	{"UNIQUE constraint failed: ", 1062, "23000", "Duplicate entry for key '%s'"},
+	{DUPLICATE_SAYS, 1062, "23000", "Duplicate entry for key '%s'"},
 	{"NOT NULL constraint failed: ", 1048, "23000", "Column '%s' cannot be null"},
 	{"FOREIGN KEY constraint failed", 1452, "23000",
 	 "Cannot add or update a child row: a foreign key constraint fails"},
@@ -81,6 +82,8 @@ static const struct sqlite_message messages[] = {
 	{"no such window: ", 4009, "HY000", "Window specification with name %s is not defined"},
 	{"unsupported frame specification", 4014, "HY000",
 	 "Unacceptable combination of window frame bound specifications"},
+	{"RANGE with offset PRECEDING", 4019, "HY000",
+	 "RANGE-type frame requires ORDER BY clause with single sort key"},
 	{"misuse of window function", 4015, "HY000",
 	 "Window function is allowed only in SELECT list and ORDER BY clause"},
 	{"argument of ntile", 4024, "HY000", "Argument of NTILE must be greater than 0"},
@@ -283,9 +286,14 @@ static const struct my_key *failed_key(const struct my_table *t, struct slice na
 	return NULL;
 }
 
+bool mysql_error_is_duplicate(struct slice message)
+{
+	return message.n && memmem(message.p, message.n, DUPLICATE_SAYS, strlen(DUPLICATE_SAYS));
+}
+
 void mysql_error_duplicate(struct mysql_error *e, struct slice message, const struct catalog *c)
 {
-	static const char says[] = "UNIQUE constraint failed: ", divides[] = " = ";
+	static const char says[] = DUPLICATE_SAYS, divides[] = " = ";
 	const uint8_t *at = memmem(message.p, message.n, says, sizeof says - 1), *end, *dot;
 
 	if (!at)

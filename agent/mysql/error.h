@@ -22,6 +22,9 @@ struct mysql_error {
 void mysql_error_of(int status, struct slice message, struct slice statement, const char *database,
 		    struct mysql_error *ret_error);
 
+/* Is it SQLite's message of a unique key that has failed? */
+bool mysql_error_is_duplicate(struct slice message);
+
 /* For a duplicate entry (1062): the text names the value and the key. `message`: as above. The
  * table is one of these; NULL: they are not known. */
 struct catalog;

@@ -248,11 +248,9 @@ int plans_next(struct plans *all, struct dialect *d, struct lexer *l, const stru
 		return 1;
 	}
 	struct watch w = {.c = c};
-	struct plan_context watched = {.session = c->session,
-				       .catalog = watch,
-				       .temporaries = c->temporaries,
-				       .locked = c->locked,
-				       .ctx = &w};
+	struct plan_context watched = *c;
+	watched.catalog = watch;
+	watched.ctx = &w;
 	int rc = translate(d, l, &watched, e);
 	if (rc != 1 || w.several || l->executable || !lasts(d) || !seen_before(all, hash) ||
 	    !(p = plan_new(d, text, c->session)))

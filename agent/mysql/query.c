@@ -117,6 +117,7 @@ int query_translate(struct mysql_conn *c, struct err *e)
 					.catalog = query_catalog,
 					.temporaries = &c->session.temporaries,
 					.locked = &c->session.locked,
+					.seeks_duplicate = run->seeks_duplicate,
 					.ctx = c};
 	int rc = plans_next(server_plans(c->server), &run->d, &run->at, &planning, e);
 	if (rc == 1)
@@ -436,6 +437,7 @@ void query_go_on(struct mysql_conn *c)
 	while (run->again && !c->asked && !run->writing) {
 		run->again = false;
 		run->tries = 0;
+		run->seeks_duplicate = false;
 		if (!run->repeats) {
 			run->answers_n = run->results.n = 0;
 			ast_clear(&run->results.memory);

@@ -1,5 +1,6 @@
 /* What becomes of the answers to a client's statements. */
 #include "agent/mysql/catalogs.h"
+#include "agent/mysql/error.h"
 #include "agent/mysql/explain.h"
 #include "agent/mysql/query.h"
 
@@ -266,6 +267,10 @@ void query_answered(struct mysql_conn *c)
 	}
 	if (a.status == ERR_OUTDATED) {
 		plan_again(c, &a);
+	} else if (a.status == ERR_SQL && run->d.hides_duplicate &&
+		   mysql_error_is_duplicate(a.message)) {
+		run->seeks_duplicate = true;
+		begin_again(c);
 	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
 		   run->d.kind == DIALECT_AUTO) {
 		prepared_described(c, NULL); /* it writes */

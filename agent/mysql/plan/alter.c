@@ -260,6 +260,16 @@ static bool ignore_duplicates(struct emit *m, const struct alteration *a)
 	return false;
 }
 
+/* SQLite refuses duplicates without naming their value or the key. To find them costs as much as
+ * the key itself, so that is done only after it has. */
+static void seek_duplicates(struct emit *m, const struct alteration *a)
+{
+	m->d->hides_duplicate = !m->c->seeks_duplicate;
+	for (uint32_t i = 0; i < a->now.keys_n && m->c->seeks_duplicate; i++)
+		if (a->now.keys[i].kind <= MY_UNIQUE && !keeps_key(a, &a->now.keys[i]))
+			alter_name_duplicate(m, a, &a->now.keys[i]);
+}
+
 /* MySQL tells how many rows there are when it has to copy them. */
 static void tell_rows(struct emit *m, const struct alteration *a, const struct ast *x)
 {
@@ -407,6 +417,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	m->d->info = INFO_TAKEN;
 	m->lax = stored_lax(m, x);
 	bool counted = x->flags & AST_F_IGNORE && ignore_duplicates(m, &a);
+	seek_duplicates(m, &a);
 	bool keeps = a.old->ours && alter_keeps_rows(&a);
 	if (keeps) {
 		rename_columns(m, &a);

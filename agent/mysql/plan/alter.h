@@ -33,6 +33,8 @@ bool alter_keeps_rows(const struct alteration *a);
 bool alter_keeps_value(struct my_type was, struct my_type now);
 /* Makes the table anew, with its rows but without its indexes and triggers. */
 void alter_rows(struct emit *m, const struct alteration *a);
+/* Ends the statement with MySQL's error if two old rows will be the same in a unique key. */
+void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key);
 /* Of the old rows that will be the same in a unique key, removes all but the first one. */
 void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key);
 /* Replaces SQLite's text of a table, if it is another one than `old`. */

@@ -272,35 +272,76 @@ static void put_key_part(struct emit *m, const struct alteration *a, const struc
 		emit_put(m, collate_order((struct typed){.type = c->type}));
 }
 
+/* Has it only columns that the old rows have? */
+static bool is_of_old(const struct alteration *a, const struct my_key *key)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column == UINT32_MAX ||
+		    a->from[key->parts[i].column] == UINT32_MAX)
+			return false;
+	return true;
+}
+
+static void put_key_parts(struct emit *m, const struct alteration *a, const struct my_key *key,
+			  const char *between)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? between : "");
+		put_key_part(m, a, &key->parts[i]);
+	}
+}
+
+/* A row with a NULL in the key is like no other. */
+static void put_without_nulls(struct emit *m, const struct alteration *a, const struct my_key *key)
+{
+	emit_put(m, " WHERE ");
+	put_key_parts(m, a, key, " IS NOT NULL AND ");
+	emit_put(m, " IS NOT NULL");
+}
+
+void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key)
+{
+	const struct scope *before = m->scope;
+	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
+	size_t begin = m->out->len;
+
+	if (!is_of_old(a, key))
+		return;
+	m->scope = &old;
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? "," : "");
+		size_t at = m->out->len;
+		put_key_part(m, a, &key->parts[i]);
+		define_show(m, at, &a->now.columns[key->parts[i].column]);
+	}
+	define_duplicates(m, begin, key, a->was->name);
+	put_without_nulls(m, a, key);
+	emit_put(m, " GROUP BY ");
+	put_key_parts(m, a, key, ",");
+	emit_put(m, " HAVING count(*)>1)");
+	emit_end_statement(m);
+	m->scope = before;
+}
+
 void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key)
 {
 	const char *rowid = a->old->keyed ? NULL : rowid_name(a->was);
 	const struct scope *before = m->scope;
 	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
 
-	for (uint32_t i = 0; i < key->parts_n; i++)
-		if (key->parts[i].column == UINT32_MAX ||
-		    a->from[key->parts[i].column] == UINT32_MAX)
-			return;
-	if (!rowid)
+	if (!rowid || !is_of_old(a, key))
 		return;
 	m->scope = &old;
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, a->was->name);
 	emit_printf(m, " WHERE %s IN (SELECT r FROM (SELECT %s AS r,row_number() OVER (", rowid,
 		    rowid);
-	for (uint32_t i = 0; i < key->parts_n; i++) {
-		emit_put(m, i ? "," : "PARTITION BY ");
-		put_key_part(m, a, &key->parts[i]);
-	}
+	emit_put(m, "PARTITION BY ");
+	put_key_parts(m, a, key, ",");
 	put_order(m, a->was, rowid);
 	emit_put(m, ") AS n FROM ");
 	emit_name(m, a->was->name);
-	for (uint32_t i = 0; i < key->parts_n; i++) {
-		emit_put(m, i ? " AND " : " WHERE ");
-		put_key_part(m, a, &key->parts[i]);
-		emit_put(m, " IS NOT NULL");
-	}
+	put_without_nulls(m, a, key);
 	emit_put(m, ") WHERE n>1)");
 	emit_end_statement(m);
 	m->scope = before;

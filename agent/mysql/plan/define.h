@@ -60,6 +60,11 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 /* The second index of UNIQUE (a(10)), if it is such a key: common/mysql/prefix.h. */
 void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
 		   bool if_not_exists);
+/* Makes the column's stored value, written since `at`, a text for an error. */
+void define_show(struct emit *m, size_t at, const struct my_column *c);
+/* Makes the values written since `at` the beginning of a statement that fails with MySQL's error of
+ * a duplicate in the key, if it finds a row of the table. Its WHERE and a parenthesis follow. */
+void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table);
 void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
 void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);

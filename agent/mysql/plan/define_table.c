@@ -1,5 +1,6 @@
 /* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
 #include "agent/mysql/plan/define.h"
+#include "agent/mysql/plan/operand.h"
 #include "agent/mysql/plan/spelling.h"
 #include "common/mysql/prefix.h"
 
@@ -155,6 +156,28 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 	emit_name(m, t->name);
 	put_parts(m, t, key);
 	emit_end_statement(m);
+}
+
+void define_show(struct emit *m, size_t at, const struct my_column *c)
+{
+	struct typed t = {.type = c->type, .keyed = my_type_keyed(c->type)};
+
+	typed_unkey(m, at, &t);
+	typed_as_text(m, at, &t);
+	if (my_type_binary(t.type))
+		emit_wrap(m, at, "'0x'||hex(", ")");
+}
+
+void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table)
+{
+	/* The only form of SELECT that a definition may have (agent/store/define/define.h). */
+	emit_wrap(m, at,
+		  "SELECT count(my_fail(told)) FROM (SELECT '#1062/23000 Duplicate entry "
+		  "'''||substr(my_concat_ws('-',",
+		  "),1,64)||''' for key '''||");
+	emit_text(m, key->kind == MY_PRIMARY ? slice_str("PRIMARY") : key->name);
+	emit_put(m, "||'''' AS told FROM ");
+	emit_name(m, table);
 }
 
 /* 0: all of the value counts. */

@@ -20,6 +20,7 @@ struct plan_context {
 	/* The session's own; NULL: it cannot have any. */
 	const struct temporaries *temporaries;
 	const struct locked *locked; /* by LOCK TABLES; NULL: nothing */
+	bool seeks_duplicate;	     /* see dialect.hides_duplicate */
 	void *ctx;
 };
 

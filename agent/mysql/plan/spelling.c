@@ -351,9 +351,9 @@ static void put_parts(struct emit *m, const struct my_table *t, const struct my_
 			emit_insert(m, at, "substr(");
 			emit_printf(m, ",1,%u)", part->length);
 		}
-		if (told && my_type_keyed(c->type))
-			emit_wrap(m, at, "my_exact(", ")");
-		else if (!told && is_text(c))
+		if (told)
+			define_show(m, at, c);
+		else if (is_text(c))
 			emit_put(m, collate_order((struct typed){.type = c->type}));
 		emit_put(m, i + 1 < key->parts_n ? "," : "");
 	}
@@ -370,14 +370,9 @@ void spelling_check_rows(struct emit *m, const struct my_table *t, const struct 
 	}
 	if (!is_unique(key) || !texts)
 		return;
-	/* The only form of SELECT that a definition may have (agent/store/define/define.h). */
-	emit_put(m, "SELECT count(my_fail(told)) FROM (SELECT '#1062/23000 Duplicate entry "
-		    "'''||substr(my_concat_ws('-',");
+	size_t at = m->out->len;
 	put_parts(m, t, key, true);
-	emit_put(m, "),1,64)||''' for key '''||");
-	emit_text(m, key->kind == MY_PRIMARY ? slice_str("PRIMARY") : key->name);
-	emit_put(m, "||'''' AS told FROM ");
-	emit_name(m, t->name);
+	define_duplicates(m, at, key, t->name);
 	emit_put(m, " WHERE ");
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		emit_name(m, t->columns[key->parts[i].column].name);

@@ -119,11 +119,28 @@ static bool calculates(const struct ast *frame)
 	return false;
 }
 
-static void number_key(struct emit *m, const struct ast *x)
+/* Dates and times are an INTERVAL apart, numbers a number. */
+static void check_distances(struct emit *m, const struct ast *frame, struct my_type key)
+{
+	for (const struct ast *x = frame->first; x; x = x->next) {
+		bool interval = x->first && x->first->kind == AST_INTERVAL;
+		if (x->first && !interval && (key.base == MY_TIME || my_type_moment(key)))
+			emit_fail(m, 4021, "HY000",
+				  "Numeric datatype is required for RANGE-type frame");
+		else if (interval && my_type_number(key))
+			emit_fail(
+				m, 3589, "HY000",
+				"Window with RANGE frame has ORDER BY expression of numeric type, "
+				"INTERVAL bound value not allowed.");
+	}
+}
+
+static void number_key(struct emit *m, const struct ast *x, const struct ast *frame)
 {
 	size_t at = m->out->len;
 	struct typed t = operand_raw(m, x);
 
+	check_distances(m, frame, t.type);
 	if (t.type.base == MY_TIME) {
 		emit_wrap(m, at, "1000000*my_time_to_sec(", ")");
 	} else if (my_type_moment(t.type)) {
@@ -160,7 +177,7 @@ void emit_window(struct emit *m, const struct ast *window)
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, by == order->first ? " ORDER BY " : ",");
 		if (calculates(limits))
-			number_key(m, by->first);
+			number_key(m, by->first, limits);
 		else
 			emit_sorted(m, by->first);
 		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");

@@ -46,6 +46,7 @@ void routine_ask(struct mysql_conn *c, struct slice text, enum wants wants)
 	c->routines->asked_ms = clock_mono_ms();
 	run->at = lexer_of(text, false);
 	run->tries = 0;
+	run->seeks_duplicate = false;
 	run->cursor = false;
 	if (wants != WANTS_ARGUMENTS)
 		run->prepared = NULL;

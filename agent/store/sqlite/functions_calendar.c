@@ -99,7 +99,8 @@ static void timediff(sqlite3_context *c, int n, sqlite3_value **values)
 	(void)n;
 	if (!argument_clock(values[0], &a) || !argument_clock(values[1], &b))
 		return;
-	if (a.date != b.date || (a.date && (moment_days(&a) < 0 || moment_days(&b) < 0)))
+	if (a.date != b.date ||
+	    (a.date && (a.time != b.time || moment_days(&a) < 0 || moment_days(&b) < 0)))
 		return;
 	struct moment m = moment_time_of_us(moment_us(&a) - moment_us(&b));
 	m.digits = a.digits > b.digits ? a.digits : b.digits;
