@@ -236,7 +236,7 @@ free_base() {
 	local base port taken tries
 	for ((tries = 0; tries < 200; tries++)); do
 		base=$((10000 + (RANDOM * 32768 + RANDOM) % 22000 / PORTS * PORTS))
-		if ! ln -s "$WORK" "$CLAIM-$base" 2>/dev/null; then
+		if ! ln -sT "$WORK" "$CLAIM-$base" 2>/dev/null; then
 			[ -e "$CLAIM-$base" ] || rm -f "$CLAIM-$base" # whose it was is gone
 			continue
 		fi
