@@ -237,6 +237,13 @@ static bool goes_on(const struct run *run, int status)
 		(status == ERR_UNKNOWN_OUTCOME && run->identity.sequence));
 }
 
+/* The statement itself, and not the COMMIT that it has waited for. */
+static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer *a)
+{
+	return run->purpose == FOR_QUERY && run->d.hides_duplicate && a->status == ERR_SQL &&
+	       mysql_error_is_duplicate(a->message);
+}
+
 void query_answered(struct mysql_conn *c)
 {
 	struct run *run = &c->run;
@@ -267,8 +274,7 @@ void query_answered(struct mysql_conn *c)
 	}
 	if (a.status == ERR_OUTDATED) {
 		plan_again(c, &a);
-	} else if (a.status == ERR_SQL && run->d.hides_duplicate &&
-		   mysql_error_is_duplicate(a.message)) {
+	} else if (met_unnamed_duplicate(run, &a)) {
 		run->seeks_duplicate = true;
 		begin_again(c);
 	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
