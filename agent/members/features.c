@@ -19,9 +19,8 @@
 #define HOLDS_MS 5000 /* problems are reported again every second */
 
 static const unsigned levels[FEATURES_END] = {
-	[FEATURE_ANNOUNCED] = 2,
-	[FEATURE_FS] = 2,
-	[FEATURE_MYSQL_FUNCTIONS] = 2,
+	[FEATURE_ANNOUNCED] = 2,   [FEATURE_FS] = 2,	     [FEATURE_MYSQL_FUNCTIONS] = 2,
+	[FEATURE_INCARNATION] = 3, [FEATURE_PRIVILEGES] = 3, [FEATURE_ZONE_RULES] = 3,
 };
 
 struct features {

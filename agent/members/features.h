@@ -50,6 +50,12 @@ enum feature {
 	/* The store has MySQL's functions (agent/store/sqlite/functions.h), for statements that
 	 * another node sends. */
 	FEATURE_MYSQL_FUNCTIONS,
+	/* Group 0 holds the id of the cluster's incarnation. */
+	FEATURE_INCARNATION,
+	/* Accounts have a host, and single privileges on each database. */
+	FEATURE_PRIVILEGES,
+	/* A schema change carries the time zone rules that it depends on. */
+	FEATURE_ZONE_RULES,
 	FEATURES_END
 };
 
