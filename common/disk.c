@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,9 @@
 
 struct disk_file {
 	int fd;
+	/* Linux reports a failed writeback once for each open file and drops the data, so the first
+	 * such errno is kept here for every later sync. */
+	atomic_int writeback_errno;
 	char path[];
 };
 
@@ -40,6 +44,7 @@ static int real_open(void *ctx, const char *path, enum disk_mode mode, struct di
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory to open %s", path);
 	memcpy(f->path, path, n);
+	atomic_init(&f->writeback_errno, 0);
 	do
 		f->fd = open(path, flags[mode] | O_CLOEXEC, 0640);
 	while (f->fd < 0 && errno == EINTR);
@@ -115,8 +120,9 @@ static int real_pwritev(struct disk_file *f, const struct iovec *iov, int iov_n,
 static int real_sync(struct disk_file *f, struct err *e)
 {
 	if (fdatasync(f->fd) != 0)
-		return err_sys(e, ERR_IO, errno, "cannot sync %s to the disk", f->path);
-	return 0;
+		atomic_store(&f->writeback_errno, errno);
+	int sys = atomic_load(&f->writeback_errno);
+	return sys ? err_sys(e, ERR_IO, sys, "cannot sync %s to the disk", f->path) : 0;
 }
 
 static int real_size(struct disk_file *f, uint64_t *ret_bytes, struct err *e)
@@ -151,9 +157,14 @@ static void real_will_read(struct disk_file *f, uint64_t offset, uint64_t n)
 static void real_write_out(struct disk_file *f, uint64_t offset, uint64_t n)
 {
 	/* Not fsync, which would make the file system write its journal and delay others. */
-	(void)sync_file_range(f->fd, (off_t)offset, (off_t)n,
-			      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
-				      SYNC_FILE_RANGE_WAIT_AFTER);
+	int rc = sync_file_range(f->fd, (off_t)offset, (off_t)n,
+				 SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+					 SYNC_FILE_RANGE_WAIT_AFTER);
+
+	/* A kernel or sandbox that does not offer the call has consumed no error. */
+	if (rc != 0 && errno != ENOSYS && errno != EPERM && errno != EOPNOTSUPP &&
+	    errno != EINVAL && errno != ESPIPE)
+		atomic_store(&f->writeback_errno, errno);
 }
 
 static bool real_past_cache(struct disk_file *f, bool past)

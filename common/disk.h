@@ -65,7 +65,8 @@ struct disk {
 	/* A hint that n bytes from offset on will soon be read in order. */
 	void (*will_read)(struct disk_file *f, uint64_t offset, uint64_t n);
 	/* Starts writing n bytes from offset on to the disk and waits until this has begun, so that
-	 * unwritten data does not pile up and delay another thread's sync. Guarantees nothing. */
+	 * unwritten data does not pile up and delay another thread's sync. Guarantees nothing.
+	 * If the write fails, every later sync of the file fails. */
 	void (*write_out)(struct disk_file *f, uint64_t offset, uint64_t n);
 
 	int (*sync_dir)(void *ctx, const char *dir, struct err *e);
