@@ -237,7 +237,8 @@ static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushe
 		if (rc != SQLITE_OK && rc != SQLITE_BUSY)
 			code = checkpoint_failed(&c, e);
 	}
-	if (!code && moved < frames) {
+	/* Both numbers are -1 if another connection held the checkpoint lock. */
+	if (!code && (moved < frames || frames < 0)) {
 		MARK(checkpoint_kept_back_by_readers);
 		code = sync_wal(&c, e);
 	}

@@ -19,6 +19,13 @@
 #define TABLES_MAX 8
 #define METHODS_VERSION 3 /* the newest version that this file supports */
 
+/* Locks of the WAL's index: https://sqlite.org/walformat.html#wal_locks. To reset the WAL, SQLite
+ * takes all read locks but the first in one exclusive request. Apart from that, only a RESTART or
+ * TRUNCATE checkpoint makes this request. */
+#define LOCK_CHECKPOINT 1
+#define LOCK_RESET_FIRST 4
+#define LOCK_RESET_COUNT (SQLITE_SHM_NLOCK - LOCK_RESET_FIRST)
+
 /* A file's original methods, and ours. */
 struct table {
 	sqlite3_io_methods here; /* must be first, since files point to it */
@@ -33,6 +40,8 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct table tables[TABLES_MAX];
 static unsigned tables_n;
 static _Thread_local size_t sync_every, unsynced;
+/* The file whose checkpoint lock SQLite itself holds. It keeps the lock only within one call. */
+static _Thread_local const sqlite3_file *checkpointing;
 
 static const sqlite3_io_methods *before(const sqlite3_file *f)
 {
@@ -103,6 +112,32 @@ static int on_shm_map(sqlite3_file *f, int page, int size, int extend, void vola
 	return failed && errors_no_room(errno) ? SQLITE_FULL : rc;
 }
 
+/* Takes or releases the locks for a reset of the WAL, and the checkpoint lock with them. */
+static int lock_reset(sqlite3_file *f, int flags)
+{
+	int (*shm_lock)(sqlite3_file *, int, int, int) = before(f)->xShmLock;
+	bool takes = flags & SQLITE_SHM_LOCK;
+	int rc = takes ? shm_lock(f, LOCK_CHECKPOINT, 1, flags) : SQLITE_OK;
+
+	if (rc != SQLITE_OK)
+		return rc;
+	rc = shm_lock(f, LOCK_RESET_FIRST, LOCK_RESET_COUNT, flags);
+	if (takes && rc == SQLITE_OK)
+		return rc;
+	int released = shm_lock(f, LOCK_CHECKPOINT, 1, SQLITE_SHM_UNLOCK | SQLITE_SHM_EXCLUSIVE);
+	return released != SQLITE_OK ? released : rc;
+}
+
+static int on_shm_lock(sqlite3_file *f, int first, int count, int flags)
+{
+	if (first == LOCK_RESET_FIRST && count == LOCK_RESET_COUNT && f != checkpointing)
+		return lock_reset(f, flags);
+	int rc = before(f)->xShmLock(f, first, count, flags);
+	if (first == LOCK_CHECKPOINT)
+		checkpointing = rc == SQLITE_OK && (flags & SQLITE_SHM_LOCK) ? f : NULL;
+	return rc;
+}
+
 /* Returns our method table for one of the system's; NULL: there are too many kinds. */
 static const sqlite3_io_methods *table_for(const sqlite3_io_methods *methods)
 {
@@ -121,8 +156,10 @@ static const sqlite3_io_methods *table_for(const sqlite3_io_methods *methods)
 		t->here.xClose = on_close;
 		t->here.xWrite = on_write;
 		t->here.xTruncate = on_truncate;
-		if (methods->iVersion >= 2 && methods->xShmMap)
+		if (methods->iVersion >= 2 && methods->xShmMap) {
 			t->here.xShmMap = on_shm_map;
+			t->here.xShmLock = on_shm_lock;
+		}
 	}
 	pthread_mutex_unlock(&lock);
 	return t ? &t->here : NULL;

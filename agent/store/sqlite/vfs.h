@@ -1,5 +1,5 @@
 /* The VFS that drover's agents use: the system's own, with exact reports of a full disk, a count of
- * open files, and a way to simulate a full disk.
+ * open files, a way to simulate a full disk, and a guard against SQLite's WAL-reset bug.
  *
  * The system's VFS loses the cause of a failure when the WAL's index cannot grow, when a quota or
  * file size limit is reached, and when a file cannot be created. This VFS reports each of these as
@@ -10,6 +10,16 @@
  *
  * It counts the files that SQLite has open, so that owners of idle connections can close some
  * before the process runs out of file descriptors.
+ *
+ * The WAL-reset bug (https://sqlite.org/wal.html#walresetbug, in 3.7.0 to 3.51.2) loses committed
+ * transactions. A checkpoint reads the header of the WAL's index, a writer then resets the WAL, and
+ * the checkpoint records the old length as the number of frames copied, so the new frames are never
+ * read or copied. Upstream compares the salt again before copying. This VFS rules the interleaving
+ * out instead: a checkpoint holds the checkpoint lock from before it reads the header until it is
+ * done, and here a writer must hold the same lock to reset the WAL. If it cannot get the lock, it
+ * appends to the WAL, as it does when readers prevent a reset. The lock is SQLite's own, so this
+ * also covers checkpoints by other programs. Every connection that writes a WAL database while
+ * another may checkpoint it must use this VFS.
  *
  * Threads: any.
  */
