@@ -300,10 +300,9 @@ check: deps clients
 	@$(MAKE) $(ALL_CORES) --no-print-directory progs
 	@$(MAKE) $(ALL_CORES) --no-print-directory check-all
 
-# The newest release, which tests/e2e/upgrade.t runs beside this version. Where it cannot be had that
-# test says so.
+# The releases that the upgrade tests run beside this version. Where one cannot be had, they say so.
 released:
-	@scripts/released >/dev/null || :
+	@for version in 0.1.0 0.2.0; do scripts/released $$version >/dev/null || :; done
 
 check-all: progs released
 	@B=$(B) DROVER=$(abspath $(B)/drover) CMOCKA_MESSAGE_OUTPUT=tap scripts/check unit sim e2e torture

@@ -6,7 +6,7 @@
 #   localhost/debian:12       the base: scripts/container/base
 #   localhost/drover:latest   this version: scripts/container/Dockerfile, of the programs under test
 #
-# `released_image` adds localhost/drover:released, the newest release. It has no `droverd --health`
+# `released_image` adds localhost/drover:released, release 0.1.0. It has no `droverd --health`
 # (podman run --no-healthcheck). `docker_socket` lets docker and docker-compose work with podman.
 #
 # With NETWORK=netavark containers also find each other by their names.
@@ -113,7 +113,7 @@ keep_drover() { # FOLDER TAG
 
 released_image() {
 	local programs
-	programs=$("$ROOT/scripts/released" 2>"$WORK/why") || no_containers "$(<"$WORK/why")"
+	programs=$("$ROOT/scripts/released" 0.1.0 2>"$WORK/why") || no_containers "$(<"$WORK/why")"
 	fill_images keep_drover "$programs" released
 }
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data of the newest release open whole: of a node that was stopped in order, and of one that was
+# Data of release 0.1.0 open whole: of a node that was stopped in order, and of one that was
 # killed. tests/data/make_released has made them. Data of more shards than agent.ini says do not open.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -1,10 +1,10 @@
 #!/bin/bash
-# From the newest release to this version, one node after the other, with clients that write all the
+# From release 0.1.0 to this version, one node after the other, with clients that write all the
 # while. Nodes that cannot work together say so and change nothing.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-if ! OLD=$("$ROOT/scripts/released" 2>"$WORK/why"); then
+if ! OLD=$("$ROOT/scripts/released" 0.1.0 2>"$WORK/why"); then
 	echo "1..0 # SKIP without the release there is no upgrade: $(<"$WORK/why")"
 	exit 0
 fi
