@@ -10,6 +10,7 @@
 #include "agent/node/disk_watch.h"
 #include "agent/node/node.h"
 #include "agent/probe.h"
+#include "agent/replay.h"
 #include "agent/request/forward.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -32,6 +33,7 @@ static const char help[] =
 	"       droverd --join HOST:PORT --token FILE|- [--dir DIR] [--name NAME]\n"
 	"               [--peer HOST:PORT] [--rpc HOST:PORT] [--learner|--replica] [--insecure]\n"
 	"       droverd recover -c FILE --force-new-cluster [--yes]\n"
+	"       droverd replay\n"
 	"\n"
 	"The agent of one node of a drover cluster: stores data, agrees on writes with its\n"
 	"peers, serves clients. Runs in the foreground and logs to stderr; `drover start`\n"
@@ -60,6 +62,9 @@ static const char help[] =
 	"      recover --force-new-cluster  make this node alone the cluster; tells what may be\n"
 	"                         lost, and asks\n"
 	"      --yes              do not ask\n"
+	"\n"
+	"Started by `drover restore` and `drover backup`, not by hand:\n"
+	"      replay             apply changes to a copy of a backup, or check a backup\n"
 	"\n"
 	"SIGTERM ends it in order: leadership is handed over, what is acknowledged is kept.\n"
 	"See droverd(8), drover-members(7), drover.ini(5).\n";
@@ -409,11 +414,23 @@ static int parse(int argc, char **argv, struct arguments *a)
 	return -1;
 }
 
+static int replay(void)
+{
+	struct stat st;
+
+	if (fstat(STDIN_FILENO, &st) == 0 && S_ISSOCK(st.st_mode))
+		return replay_serve(STDIN_FILENO);
+	fputs("droverd: replay is started by drover; use drover restore --until or --changes\n",
+	      stderr);
+	return 2;
+}
+
 int main(int argc, char **argv)
 {
 	struct arguments a = {.path = getenv("DROVER_AGENT_CONFIG"), .join = {.dir = "."}};
 	static struct agent_conf conf;
-	int rc = parse(argc, argv, &a);
+	bool replays = argc == 2 && strcmp(argv[1], "replay") == 0;
+	int rc = replays ? -1 : parse(argc, argv, &a);
 
 	if (rc >= 0)
 		return rc;
@@ -422,6 +439,8 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	umask(077);
+	if (replays)
+		return replay();
 	if (a.join.address)
 		return join_and_run(&a.join);
 	if (load(a.path, &conf))

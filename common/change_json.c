@@ -174,6 +174,12 @@ void change_json_line(struct buf *b, const struct change_line *l)
 	put_named(b, "op", slice_str(l->op));
 	if (l->sql.n)
 		put_named(b, "sql", l->sql);
+	/* A binary default, for example: `sql` has replacement characters instead. */
+	if (utf8_sound(l->sql) != l->sql.n) {
+		put(b, ",\"sql_hex\":\"");
+		buf_put_hex(b, l->sql);
+		put(b, "\"");
+	}
 	if (l->record && l->record->kind == RECORD_SEQUENCE) {
 		put(b, ",\"after\":");
 		if (l->record->present) {

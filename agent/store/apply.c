@@ -31,6 +31,17 @@ struct apply_table {
 	uint32_t masked_n, masked_last;
 };
 
+int applier_set_rules(struct connection *c, bool on, struct err *e)
+{
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_TRIGGER, on, NULL);
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_FKEY, on, NULL);
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, on, NULL);
+	return connection_exec(c,
+			       on ? "PRAGMA ignore_check_constraints=OFF"
+				  : "PRAGMA ignore_check_constraints=ON",
+			       e);
+}
+
 int applier_init(struct applier *a, struct connection *c, uint32_t statements_max, struct err *e)
 {
 	memset(a, 0, sizeof *a);

@@ -3,7 +3,7 @@
  *
  * Records are applied one by one in the order of execution, with a prepared statement for each
  * (table, operation, set of columns). Triggers, foreign keys and CHECKs are off meanwhile
- * (namespace.h), because the records include their effects. If a row is not where the record
+ * (applier_set_rules), because the records include their effects. If a row is not where the record
  * expects it, this node's data differs from the log: that is ERR_CORRUPT and never ignored.
  *
  * Statements are cached by the table definition in the payload, so a statement is never reused
@@ -32,6 +32,10 @@ struct applier {
 	 * the owner clears both. */
 	bool schema_changed, defines;
 };
+
+/* Switches triggers, foreign keys, CHECKs and the protection of shadow tables on or off. They must
+ * be off while committed entries are applied. */
+int applier_set_rules(struct connection *c, bool on, struct err *e);
 
 int applier_init(struct applier *a, struct connection *c, uint32_t statements_max, struct err *e);
 /* Finalizes all statements. Call it before the connection is closed. */

@@ -242,19 +242,12 @@ void namespace_schema_changed(struct namespace *ns)
 
 static int set_flags(struct namespace *ns, enum namespace_mode mode, struct err *e)
 {
-	sqlite3 *db = ns->connection.db;
 	bool execute = mode == MODE_EXECUTE;
 
 	/* Set the hook first: changing the flags makes SQLite prepare every statement again, which
 	 * must happen with the hook set. */
 	capture_hook(&ns->capture, execute);
-	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, execute, NULL);
-	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FKEY, execute, NULL);
-	sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, execute, NULL);
-	return connection_exec(&ns->connection,
-			       execute ? "PRAGMA ignore_check_constraints=OFF"
-				       : "PRAGMA ignore_check_constraints=ON",
-			       e);
+	return applier_set_rules(&ns->connection, execute, e);
 }
 
 void namespace_quiet(struct namespace *ns, bool quiet)

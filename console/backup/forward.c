@@ -49,8 +49,8 @@ void forward_done(struct forward *f)
 
 /* Uses SQLite's backup function, so that the copy is complete even if the file is in use or has a
  * WAL. */
-static int copy(const char *from_path, const char *to_path, sqlite3 **ret_to,
-		bool (*interrupted)(void), struct err *e)
+static int copy(const char *from_path, const char *to_path, bool (*interrupted)(void),
+		struct err *e)
 {
 	sqlite3 *from = NULL, *to = NULL;
 	int rc = db_open_read(from_path, &from, e), step = SQLITE_OK;
@@ -68,10 +68,7 @@ static int copy(const char *from_path, const char *to_path, sqlite3 **ret_to,
 	if (!rc && interrupted())
 		rc = err_set(e, ERR_CLOSED, "interrupted");
 	sqlite3_close(from);
-	if (rc)
-		sqlite3_close(to);
-	else
-		*ret_to = to;
+	sqlite3_close(to);
 	return rc;
 }
 
@@ -269,16 +266,19 @@ int forward_make(const struct forward_options *o, struct forward *ret_forward, s
 {
 	struct forward f = {.dir = ""};
 	struct replay *r = NULL;
-	sqlite3 *db = NULL;
+	struct local_agent *agent = NULL;
+	const struct local_agent_options ao = {f.path, true, o->interrupted};
 	int rc = check_until(o, e);
 
 	if (rc)
 		return rc;
 	rc = make_dir(&f, e);
 	if (!rc)
-		rc = copy(o->path, f.path, &db, o->interrupted, e);
+		rc = copy(o->path, f.path, o->interrupted, e);
+	if (!rc && (rc = local_agent_start(&agent, &ao, e)) != 0)
+		err_wrap(e, "cannot apply changes to the backup");
 	if (!rc)
-		rc = replay_new(&r, db, o->stamp, &o->until, e);
+		rc = replay_new(&r, agent, o->stamp, &o->until, e);
 	if (!rc)
 		rc = o->changes ? apply_file(o, r, e) : apply_log(o, r, e);
 	if (!rc)
@@ -286,7 +286,7 @@ int forward_make(const struct forward_options *o, struct forward *ret_forward, s
 	if (!rc)
 		replay_state(r, &f.state);
 	replay_free(r);
-	sqlite3_close(db);
+	local_agent_free(agent);
 	if (rc)
 		forward_done(&f);
 	else

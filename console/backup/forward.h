@@ -1,5 +1,5 @@
-/* Brings a backup forward to a later point in time: copies it into a temporary folder and applies
- * the changes since then, from a saved feed or from a cluster's own log.
+/* Brings a backup forward to a later point in time: copies it into a temporary directory and has
+ * an agent apply the changes since then, from a saved feed or from a cluster's own log.
  *
  * Threads: one.
  */

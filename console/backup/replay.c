@@ -1,9 +1,11 @@
 #include "console/backup/replay.h"
 
 #include "common/clock.h"
-#include "console/backup/replay_row.h"
+#include "common/replay_wire.h"
+#include "console/feed/feed_record.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -11,8 +13,8 @@
 #define COMMIT_CHANGES 20000
 
 struct replay {
-	sqlite3 *db;
-	struct replay_rows *rows;
+	struct local_agent *agent;
+	struct buf payload; /* of the current change */
 	struct stamp backup;
 	struct until until;
 	struct replay_state state;
@@ -30,27 +32,26 @@ struct replay {
 	struct replay_state sure; /* the state before them */
 };
 
-int replay_new(struct replay **ret_replay, sqlite3 *db, const struct stamp *backup,
+int replay_new(struct replay **ret_replay, struct local_agent *agent, const struct stamp *backup,
 	       const struct until *until, struct err *e)
 {
 	struct replay *r = calloc(1, sizeof *r);
 
 	if (!r)
 		return err_set(e, ERR_NOMEM, "no memory to apply changes");
-	r->db = db;
+	r->agent = agent;
 	r->backup = *backup;
 	r->until = *until;
 	r->horizon = (struct horizon){.time_us = until->time_us, .now_us = clock_wall_us()};
 	r->seq = r->state.covered = backup->seq;
 	r->n = UINT64_MAX;
-	int rc = replay_rows_new(&r->rows, db, e);
-	if (!rc)
-		rc = db_exec(db,
-			     "PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF;"
-			     "PRAGMA foreign_keys=OFF; BEGIN",
-			     e);
-	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
-	sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
+	buf_init(&r->payload, REPLAY_WIRE_BYTES_MAX);
+	/* The changes may use sqlite_sequence although the backup lacks it: a temporary table,
+	 * which the feed leaves out, may have created it. */
+	int rc = local_agent_execute(agent,
+				     "BEGIN; CREATE TABLE drover_counter(id INTEGER PRIMARY KEY "
+				     "AUTOINCREMENT); DROP TABLE drover_counter",
+				     e);
 	if (rc)
 		replay_free(r);
 	else
@@ -62,7 +63,7 @@ void replay_free(struct replay *r)
 {
 	if (!r)
 		return;
-	replay_rows_free(r->rows);
+	buf_done(&r->payload);
 	free(r);
 }
 
@@ -76,13 +77,12 @@ static int take_back(struct replay *r, struct err *e)
 	if (!r->open)
 		return 0;
 	r->open = false;
-	replay_rows_forget(r->rows);
-	return db_exec(r->db, "ROLLBACK TO change; RELEASE change", e);
+	return local_agent_execute(r->agent, "ROLLBACK TO change; RELEASE change", e);
 }
 
 static int finish_transaction(struct replay *r, struct err *e)
 {
-	int rc = db_exec(r->db, "RELEASE change", e);
+	int rc = local_agent_execute(r->agent, "RELEASE change", e);
 
 	r->open = false;
 	r->seq = r->state.seq = r->open_seq;
@@ -94,7 +94,7 @@ static int finish_transaction(struct replay *r, struct err *e)
 	if (rc || r->perhaps || r->uncommitted < COMMIT_CHANGES)
 		return rc;
 	r->uncommitted = 0;
-	return db_exec(r->db, "COMMIT; BEGIN", e);
+	return local_agent_execute(r->agent, "COMMIT; BEGIN", e);
 }
 
 /* Keeps or discards the changes since the savepoint. */
@@ -104,10 +104,9 @@ static int settle(struct replay *r, bool in, struct err *e)
 		return 0;
 	r->perhaps = false;
 	if (in)
-		return db_exec(r->db, "RELEASE perhaps", e);
+		return local_agent_execute(r->agent, "RELEASE perhaps", e);
 	r->state = r->sure;
-	replay_rows_forget(r->rows);
-	return db_exec(r->db, "ROLLBACK TO perhaps; RELEASE perhaps", e);
+	return local_agent_execute(r->agent, "ROLLBACK TO perhaps; RELEASE perhaps", e);
 }
 
 /* Called before a transaction begins: checks whether its time is after the end. */
@@ -122,7 +121,7 @@ static int look_at_time(struct replay *r, const struct feed_line *l, struct err 
 		r->sure = r->state;
 		r->perhaps = true;
 		r->perhaps_seq = l->seq;
-		rc = db_exec(r->db, "SAVEPOINT perhaps", e);
+		rc = local_agent_execute(r->agent, "SAVEPOINT perhaps", e);
 	} else if (side == HORIZON_BEFORE) {
 		if (!r->state.doubt_first)
 			r->state.doubt_first = r->perhaps ? r->perhaps_seq : l->seq;
@@ -183,7 +182,23 @@ static int begin_or_go_on(struct replay *r, const struct feed_line *l, struct er
 	r->open_seq = l->seq;
 	r->open_time_us = l->time_us;
 	r->open_changes = 0;
-	return db_exec(r->db, "SAVEPOINT change", e);
+	return local_agent_execute(r->agent, "SAVEPOINT change", e);
+}
+
+static int apply(struct replay *r, const struct feed_line *l, struct err *e)
+{
+	char label[200];
+
+	snprintf(label, sizeof label, "change %" PRIu64 " of seq %" PRIu64 "%s%.80s%s", l->n,
+		 l->seq, l->table ? ", in table " : "", l->table ? l->table : "",
+		 l->table ? "," : "");
+	buf_clear(&r->payload);
+	int rc = feed_record_put(&r->payload, l, e);
+	if (rc) {
+		err_wrap(e, "change %" PRIu64 " of seq %" PRIu64, l->n, l->seq);
+		return rc;
+	}
+	return local_agent_apply(r->agent, label, buf_slice(&r->payload), e);
 }
 
 static int take_change(struct replay *r, const struct feed_line *l, struct err *e)
@@ -200,7 +215,7 @@ static int take_change(struct replay *r, const struct feed_line *l, struct err *
 	if (!rc && r->past)
 		return 0;
 	if (!rc)
-		rc = replay_rows_apply(r->rows, l, e);
+		rc = apply(r, l, e);
 	if (rc)
 		return rc;
 	r->open_n = l->n;
@@ -270,7 +285,7 @@ int replay_finish(struct replay *r, struct err *e)
 	if (!rc)
 		rc = settle(r, false, e);
 	if (!rc)
-		rc = db_exec(r->db, "COMMIT", e);
+		rc = local_agent_query(r->agent, "COMMIT", NULL, e);
 	if (!rc && r->until.seq && !r->past && r->state.covered < r->until.seq)
 		rc = err_set(e, ERR_REFUSED,
 			     "the changes are complete only up to seq %" PRIu64

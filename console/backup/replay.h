@@ -1,4 +1,5 @@
-/* Applies lines of the change feed to a copy of a backup, up to a point in time.
+/* Selects the lines of the change feed that bring a copy of a backup to a point in time, and passes
+ * them to an agent, which applies them as a follower does (local_agent.h).
  *
  * Changes are delivered at least once: a feed that was resumed may repeat earlier ones. Changes
  * that were already applied are recognised by (seq, n) and skipped. Each transaction is applied
@@ -6,10 +7,9 @@
  * groups are ignored, and so are lines up to the backup's own seq.
  *
  * No change may be missing. The feed says where it begins (op "start"); if that is after the last
- * seq covered so far, there is a gap: ERR_REFUSED. Rows are written by key, as on a follower, with
- * triggers and foreign keys off; shadow tables of full-text indexes are treated like any other
- * table. If a change refers to a row that does not exist, the backup and the changes do not belong
- * together: ERR_CORRUPT.
+ * seq covered so far, there is a gap: ERR_REFUSED. If a change refers to a row that does not exist,
+ * the backup and the changes do not belong together: ERR_CORRUPT, from a later replay_line() or
+ * from replay_finish().
  *
  * Threads: one.
  */
@@ -17,13 +17,14 @@
 #define DROVER_CONSOLE_BACKUP_REPLAY_H
 
 #include "console/backup/horizon.h"
+#include "console/backup/local_agent.h"
 #include "console/backup/stamp.h"
 #include "console/feed/feed_line.h"
 
 struct replay;
 
-/* db: a disposable copy that nobody else uses. until: if it is all zero, everything is applied. */
-int replay_new(struct replay **ret_replay, sqlite3 *db, const struct stamp *backup,
+/* agent: has the copy open for writing. until: if it is all zero, everything is applied. */
+int replay_new(struct replay **ret_replay, struct local_agent *agent, const struct stamp *backup,
 	       const struct until *until, struct err *e);
 void replay_free(struct replay *r);
 

@@ -94,8 +94,7 @@ static int hex_digit(char c)
 	return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-static int hex_value(const json_t *json, struct buf *scratch, struct slice *ret_bytes,
-		     struct err *e)
+int feed_hex(const json_t *json, struct buf *scratch, struct slice *ret_bytes, struct err *e)
 {
 	const char *text = json_string_value(json);
 	size_t n = json_string_length(json) / 2, at = scratch->len;
@@ -130,11 +129,11 @@ static int object_value(const json_t *json, struct buf *scratch, struct value *r
 	} else if (real && strcmp(real, "-Infinity") == 0) {
 		*ret_value = value_real(-INFINITY);
 	} else if (json_is_string(blob)) {
-		rc = hex_value(blob, scratch, &bytes, e);
+		rc = feed_hex(blob, scratch, &bytes, e);
 		if (!rc)
 			*ret_value = value_blob(bytes);
 	} else if (json_is_string(text)) {
-		rc = hex_value(text, scratch, &bytes, e);
+		rc = feed_hex(text, scratch, &bytes, e);
 		if (!rc)
 			*ret_value = value_text(bytes);
 	} else {

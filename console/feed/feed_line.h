@@ -44,5 +44,7 @@ void feed_line_done(struct feed_line *l);
 /* Reads a column's value. Bytes written in hex are appended to *scratch; the value then points
  * there and is valid until *scratch changes. ERR_INVALID */
 int feed_value(const json_t *json, struct buf *scratch, struct value *ret_value, struct err *e);
+/* The same for a string of hex digits. */
+int feed_hex(const json_t *json, struct buf *scratch, struct slice *ret_bytes, struct err *e);
 
 #endif

@@ -1,16 +1,19 @@
 /* What a SQLite file is made of and in which order; changes applied to a copy of a backup; a
  * fetched file made a plain one. */
+#include "agent/replay.h"
 #include "console/backup/content.h"
 #include "console/backup/finish.h"
 #include "console/backup/layout.h"
 #include "console/backup/replay.h"
 #include "console/backup/topological_sort.h"
 
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 #include <cmocka.h>
 
@@ -214,15 +217,33 @@ static const struct stamp backup = {
 
 struct run {
 	sqlite3 *db;
+	char path[32];
+	pthread_t thread; /* stands in for the process */
+	struct local_agent *agent;
 	struct replay *r;
 	bool past;
 };
 
+static void *serve(void *fd)
+{
+	replay_serve((int)(intptr_t)fd);
+	return NULL;
+}
+
 static struct run begin(const char *sql, struct until until)
 {
-	struct run run = {.db = memory(sql)};
+	struct run run = {.path = "/tmp/drover-unit-XXXXXX"};
+	const struct local_agent_options o = {.path = run.path, .writable = true};
+	int fds[2];
 
-	assert_int_equal(replay_new(&run.r, run.db, &backup, &until, &e), 0);
+	assert_int_equal(close(mkstemp(run.path)), 0);
+	assert_int_equal(db_open_write(run.path, &run.db, &e), 0);
+	assert_int_equal(db_exec(run.db, "PRAGMA synchronous = OFF", &e), 0);
+	assert_int_equal(db_exec(run.db, sql, &e), 0);
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+	assert_int_equal(pthread_create(&run.thread, NULL, serve, (void *)(intptr_t)fds[1]), 0);
+	assert_int_equal(local_agent_attach(&run.agent, fds[0], &o, &e), 0);
+	assert_int_equal(replay_new(&run.r, run.agent, &backup, &until, &e), 0);
 	return run;
 }
 
@@ -275,7 +296,10 @@ static void holds(struct run *run, const char *sql, const char *want)
 static void end(struct run *run)
 {
 	replay_free(run->r);
+	local_agent_free(run->agent);
+	pthread_join(run->thread, NULL);
 	sqlite3_close(run->db);
+	unlink(run->path);
 }
 
 #define T "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, v);"
@@ -448,10 +472,19 @@ static void a_change_that_does_not_fit_is_told(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		struct run run = begin(T "INSERT INTO t VALUES(1, 2);", (struct until){0});
-		assert_int_equal(change(&run, 101, 1, 1, true, wrong[i]), ERR_CORRUPT);
+		assert_int_equal(change(&run, 101, 1, 1, true, wrong[i]), 0);
+		assert_int_equal(replay_finish(run.r, &e), ERR_CORRUPT);
 		assert_non_null(strstr(e.text, "change 1 of seq 101"));
 		end(&run);
 	}
+	/* The agent's failure also arrives while more changes are being sent. */
+	struct run run = begin(T "INSERT INTO t VALUES(1, 2);", (struct until){0});
+	int rc = 0;
+	for (unsigned i = 1; i < 1000000 && !rc; i++)
+		rc = insert(&run, 100 + i, 1, 1, true, (int)i);
+	assert_int_equal(rc, ERR_CORRUPT);
+	assert_non_null(strstr(e.text, "change 1 of seq 101, in table t"));
+	end(&run);
 }
 
 static void a_fetched_file_becomes_a_plain_one(void **state)
