@@ -1,0 +1,32 @@
+USE shop;
+SELECT id, t, tu, s, m, z, b, bu, flag, bits + 0, y, money, wide, f, fixed, d FROM numbers ORDER BY id;
+SELECT id FROM numbers WHERE bu = 18446744073709551615;
+SELECT id FROM numbers WHERE wide = -123456789012345678901234567890.0123456789;
+SET time_zone = '+00:00';
+SELECT * FROM times ORDER BY id;
+SELECT id FROM times WHERE ts = '2024-07-01 10:00:00.25';
+SELECT id, c, v, tt, t, mt, MD5(lt), e, e + 0, s, s + 0, j, HEX(b), HEX(vb), HEX(tb), HEX(bl), HEX(mb),
+	MD5(lb), HEX(g) FROM strings ORDER BY id;
+SELECT id FROM strings WHERE v = 'CAFE';
+SELECT id FROM strings WHERE MATCH (t) AGAINST ('dogs');
+SELECT * FROM customers ORDER BY id;
+SELECT * FROM orders ORDER BY id;
+SELECT * FROM audit ORDER BY id;
+SELECT name, spent, with_tax(spent) FROM spending ORDER BY name;
+SHOW CREATE TABLE numbers;
+SHOW CREATE TABLE times;
+SHOW CREATE TABLE strings;
+SHOW CREATE TABLE customers;
+SHOW CREATE TABLE orders;
+-- The stored keys, constraints, counters, triggers and routines still act. Four statements fail.
+INSERT INTO customers (name) VALUES ('ANN');
+INSERT INTO strings (id, v) VALUES (3, 'cafe');
+INSERT INTO orders (customer, quantity) VALUES (100, 0);
+INSERT INTO orders (customer) VALUES (7);
+INSERT INTO customers (name) VALUES ('  Cy');
+SELECT id > 102, name, city FROM customers WHERE name = 'cy';
+CALL reorder(101, 1);
+SELECT COUNT(*) FROM audit;
+DELETE FROM customers WHERE id = 100;
+ALTER TABLE orders MODIFY price DECIMAL(9, 3);
+SELECT customer, quantity, price, total, doubled FROM orders ORDER BY id;
