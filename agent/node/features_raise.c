@@ -11,6 +11,7 @@
 
 #define ANSWER_MS 5000
 #define ANSWER_GOOD_MS 30000 /* for a replica's answer; then its source knows (agent/stream) */
+#define ASK_AGAIN_MS 2500 /* for a replica that holds the level back: it may be upgraded by now */
 #define WRITE_AGAIN_MS 5000
 
 struct raise {
@@ -107,13 +108,19 @@ static void take_answer(struct raise *r, uint64_t now_ms)
  * its level. */
 static unsigned replica_understands(struct raise *r, const struct member_row *row, uint64_t now_ms)
 {
+	unsigned known = 0;
+	bool ask = true;
+
 	for (size_t i = 0; i < r->next; i++) {
-		if (r->replicas[i].id == row->id && now_ms < r->replicas[i].at_ms + ANSWER_GOOD_MS)
-			return r->replicas[i].understands;
+		uint64_t age_ms = now_ms - r->replicas[i].at_ms;
+		if (r->replicas[i].id == row->id && age_ms < ANSWER_GOOD_MS) {
+			known = r->replicas[i].understands;
+			ask = known < VERSION_FEATURES && age_ms >= ASK_AGAIN_MS;
+		}
 	}
-	if (!atomic_load(&r->asking))
+	if (ask && !atomic_load(&r->asking))
 		ask_replica(r, row);
-	return 0;
+	return known;
 }
 
 static unsigned understands(struct raise *r, const struct member_row *row, uint64_t now_ms)
