@@ -180,6 +180,8 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 		.body = buf_slice(&run->body),
 		/* For the catalogue, SQLite has to read all definitions: that is no short read. */
 		.here = run->d.kind == DIALECT_READ && run->purpose != FOR_CATALOG,
+		.own_tables = run->d.per_user,
+		.temporary = run->d.temporary ? c->session.temporaries.prefix : NULL,
 		.stop = &c->stop,
 		.done = on_answer,
 		.ctx = c,

@@ -32,6 +32,7 @@ struct dialect_context {
 	const char *user;     /* "name@host" */
 	const char *grants;   /* for all databases, in MySQL's words */
 	const char *cipher;   /* "": not encrypted */
+	bool admin;
 	uint32_t connection;
 	uint64_t last_id;
 	int64_t changes;
@@ -163,6 +164,9 @@ struct dialect {
 	/* If it fails at a unique key, it can be planned again to name value and key. */
 	bool hides_duplicate;
 	enum dialect_temporary temporary;
+	/* It names the caller's per-user tables as they are stored (plan/per_user.h). */
+	bool per_user;
+	struct slice first_use; /* PLAN_WAITS: the per-user table to create for the caller */
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
 	bool fleeting;

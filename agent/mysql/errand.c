@@ -1,11 +1,14 @@
 #include "agent/mysql/errand.h"
 
+#include "common/mysql/temporary.h"
+
 void errand_init(struct errand *x, struct service *service, size_t bytes_max, uint32_t timeout_ms,
 		 rpc_done *done, void *ctx)
 {
 	*x = (struct errand){.service = service,
 			     .request = {.user = "mysql",
 					 .role = LINK_ROLE_ADMIN,
+					 .temporary = TEMPORARY_PREFIX,
 					 .timeout_ms = timeout_ms,
 					 .done = done,
 					 .ctx = ctx}};

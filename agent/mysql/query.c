@@ -82,6 +82,7 @@ int query_translate(struct mysql_conn *c, struct err *e)
 		.database = query_database(c),
 		.user = c->session.user,
 		.grants = grants_of(c->session.role),
+		.admin = c->session.role == LINK_ROLE_ADMIN,
 		.cipher = c->secure ? secure_cipher(c->secure) : "",
 		.connection = c->id,
 		.last_id = c->session.last_id,
@@ -228,9 +229,20 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 		conn_error(c, error.number, error.state, error.text);
 }
 
+/* Adds a query of a per-user table to the request, so that the node creates the caller's table
+ * before it reads the definitions (agent/request/own_tables.h). */
+static void add_first_use(struct dialect *d, struct slice table)
+{
+	buf_printf(&d->sql, "SELECT 1 FROM ");
+	my_name_print(table, &d->sql);
+	buf_printf(&d->sql, " WHERE 0");
+	d->ends[d->statements_n++] = d->sql.len;
+}
+
 void query_read_catalog(struct mysql_conn *c)
 {
 	struct run *run = &c->run;
+	char first_use[256];
 
 	if (++run->tries > QUERY_TRIES_MAX) {
 		query_fail(c, ERR_CONFLICT, "the tables' definitions change all the time");
@@ -242,11 +254,15 @@ void query_read_catalog(struct mysql_conn *c)
 	run->prepared = NULL;
 	run->step = SQL_STEP_NONE;
 	snprintf(run->database, sizeof run->database, "%s", run->d.database);
+	snprintf(first_use, sizeof first_use, "%.*s", (int)run->d.first_use.n,
+		 run->d.first_use.n ? (const char *)run->d.first_use.p : "");
 	dialect_clear(&run->d);
 	session_replace(c, CATALOG_SQL);
 	catalogs_ask(server_catalogs(c->server), server_service(c->server), run->database,
 		     &run->waits_namespace, &run->least);
 	run->waits_temporary = temporaries_ask(c);
+	if (first_use[0])
+		add_first_use(&run->d, slice_str(first_use));
 	query_ask(c, 0);
 	run->least = 0;
 }

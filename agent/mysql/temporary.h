@@ -12,8 +12,8 @@
  *   - DROP only makes the session forget the name, since the open transaction may have rows in the
  *     table. leftovers.h removes what nobody has any more.
  *
- * After each change the session's definitions are read back, like all others (catalog.h). Whoever
- * may read a database and finds out a hidden name can read such a table.
+ * After each change the session's definitions are read back, like all others (catalog.h). Only the
+ * session's own planned statements may use a hidden name (local_request.temporary).
  *
  * Bounds: TEMPORARIES_MAX tables of a session, TEMPORARIES_NODE_MAX of all sessions of a node.
  *

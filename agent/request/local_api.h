@@ -31,6 +31,11 @@ struct local_request {
 	/* A read for the node's own upkeep. It sees what SQLite has committed, which may be
 	 * flush_ms old, and never makes a busy store commit for it. */
 	bool in_passing;
+	/* Hidden tables that the protocol itself has put into the statements: the user's own
+	 * per-user tables (own_tables.h), and the temporary tables whose names have this prefix, if
+	 * not NULL. */
+	bool own_tables;
+	const char *temporary;
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */
 	const atomic_bool *stop;

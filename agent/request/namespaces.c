@@ -1,10 +1,13 @@
 #include "agent/request/namespaces.h"
 
 #include "agent/request/answer.h"
+#include "agent/request/local_api.h"
 #include "agent/request/service.h"
 #include "agent/sql/names.h"
+#include "agent/sql/private.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 
 /* Replaces the client's statement by another one, for group 0. */
@@ -105,16 +108,39 @@ bool namespaces_are_named(const struct sql_request *q)
 
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
-		if (names_may_change(s.text, plain))
+		if (names_may_change(s.text, plain) || private_may_be_temporary(s.text))
 			return true;
 	}
 	return false;
 }
 
+static bool is_others(void *ctx, struct slice table)
+{
+	return private_is_others(job_user(ctx), table);
+}
+
+/* Which hidden tables the statement may name. A node has checked this for the requests that it
+ * forwards. *ret_any: those with an @ in their names. */
+static int check_hidden(struct job *job, struct slice sql, bool *ret_any, struct err *e)
+{
+	const struct local_request *local = job->local;
+
+	if (job_role(job) != LINK_ROLE_NODE &&
+	    private_temporary(sql, local ? local->temporary : NULL))
+		return err_set(
+			e, ERR_AUTH,
+			"a temporary table can only be used by the MySQL session that created "
+			"it, under the name that it gave");
+	*ret_any = job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE ||
+		   (local && local->own_tables && !private_named(sql, is_others, job));
+	return 0;
+}
+
 int namespaces_resolve(struct job *job, struct err *e)
 {
 	struct known known = {.catalogue = job->service->catalogue};
-	bool any = job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE;
+	struct slice home = job->sql.namespace.n ? job->sql.namespace : slice_str("main");
+	bool any = false, writes_home = false;
 	char namespace[SQL_NAMESPACE_MAX] = "";
 	struct sql_request head = job->sql;
 	struct sql_cursor cursor;
@@ -127,11 +153,22 @@ int namespaces_resolve(struct job *job, struct err *e)
 	sql_cursor_init(&cursor, &job->sql);
 	while (rc == 0 && (more = sql_cursor_next(&cursor, &s)) == 1) {
 		buf_clear(&texts);
-		rc = names_resolve(s.text, is_namespace, &known, any, namespace, &texts, e);
+		writes_home |= !namespace[0] && names_target_is_unqualified(s.text);
+		rc = check_hidden(job, s.text, &any, e);
+		if (rc == 0)
+			rc = names_resolve(s.text, is_namespace, &known, any, namespace, &texts, e);
 		sql_request_put(&body, buf_slice(&texts), s.params_n, s.params);
 	}
 	if (rc == 0 && more < 0)
 		rc = err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
+	if (rc == 0 && writes_home && namespace[0] &&
+	    (strlen(namespace) != home.n ||
+	     strncasecmp(namespace, (const char *)home.p, home.n) != 0))
+		rc = err_set(
+			e, ERR_INVALID,
+			"a transaction stays inside one namespace: this changes a table of %.*s "
+			"and names %s; qualify the table if it is in %s",
+			(int)home.n, (const char *)home.p, namespace, namespace);
 	if (rc == 0 && known.missing && !job->resolved)
 		rc = 1;
 	if (rc == 0) {

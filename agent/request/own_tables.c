@@ -4,7 +4,6 @@
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
 #include "agent/sql/names.h"
-#include "common/sql_token.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,44 +62,82 @@ static void ask_node(struct trial *t, enum sql_mode mode, rpc_done *done, struct
 	local_sql(t->job->service, &t->ask);
 }
 
-/* Runs the request again, with the user's table instead of the missing one. */
-static void run_again(struct trial *t, uint64_t index)
+/* Fails the request with another error than the original one. */
+static void refuse(struct trial *t, const struct err *e)
 {
 	struct job *job = t->job;
-	struct sql_request head = job->sql;
-	struct sql_cursor cursor;
-	struct sql_statement s;
-	struct sql_writer w;
-	struct buf body, text;
-	bool ok = true;
 
-	buf_init(&body, SQL_REQUEST_BYTES_MAX);
-	buf_init(&text, SQL_REQUEST_BYTES_MAX);
-	head.min_index = index > head.min_index ? index : head.min_index;
-	sql_request_begin(&w, &body, &head, head.statements_n);
-	sql_cursor_init(&cursor, &job->sql);
-	while (ok && sql_cursor_next(&cursor, &s) == 1) {
-		buf_clear(&text);
-		ok = names_own(s.text, t->table, t->user, &text, NULL) == 0;
-		sql_request_put(&body, buf_slice(&text), s.params_n, s.params);
-	}
-	buf_done(&text);
-	if (!ok || !buf_ok(&body)) {
-		buf_done(&body);
-		give_up(t);
-		return;
-	}
+	trial_free(t);
+	job_fail_finally(job, e->code, e->text);
+}
+
+/* Runs this request instead, with the user's own rights. */
+static void replace(struct trial *t, struct buf *take_body)
+{
+	struct job *job = t->job;
+
 	buf_done(&job->own);
-	job->own = body;
+	job->own = *take_body;
 	trial_free(t);
 	buf_clear(&job->request.results);
 	job->request = (struct store_request){
 		.sql = &job->sql, .owner = job, .offset = -1, .results = job->request.results};
 	job->index = 0;
-	if (sql_request_decode(buf_slice(&job->own), &job->sql))
+	if (buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql))
 		service_route(job);
 	else
-		job_fail(job, ERR_NOMEM, "no memory for the request");
+		job_fail_finally(job, ERR_NOMEM, "no memory for the request");
+}
+
+/* Runs the request again, with the user's table instead of the missing one. */
+static void run_again(struct trial *t, uint64_t index)
+{
+	struct sql_request head = t->job->sql;
+	struct sql_cursor cursor;
+	struct sql_statement s;
+	struct sql_writer w;
+	struct buf body, text;
+	struct err e;
+	bool changed = false;
+	int rc = 0;
+
+	buf_init(&body, SQL_REQUEST_BYTES_MAX);
+	buf_init(&text, SQL_REQUEST_BYTES_MAX);
+	head.min_index = index > head.min_index ? index : head.min_index;
+	sql_request_begin(&w, &body, &head, head.statements_n);
+	sql_cursor_init(&cursor, &t->job->sql);
+	while (rc == 0 && sql_cursor_next(&cursor, &s) == 1) {
+		buf_clear(&text);
+		rc = names_own(s.text, t->table, t->user, &text, &e);
+		changed |= text.len != s.text.n;
+		sql_request_put(&body, buf_slice(&text), s.params_n, s.params);
+	}
+	buf_done(&text);
+	if (rc == 0 && !changed)
+		rc = err_set(&e, ERR_SQL,
+			     "'%s' is a per-user table, which views, the bodies of triggers and "
+			     "foreign keys cannot use; name it in the statement itself",
+			     t->table);
+	if (rc == 0) {
+		replace(t, &body);
+		return;
+	}
+	buf_done(&body);
+	refuse(t, &e);
+}
+
+/* Runs `sql`, which drops the definition and all users' tables, as the request's only statement. */
+static void drop_all(struct trial *t, struct slice sql)
+{
+	struct sql_request head = t->job->sql;
+	struct sql_writer w;
+	struct buf body;
+
+	head.flags |= SQL_BRIEF;
+	buf_init(&body, SQL_REQUEST_BYTES_MAX);
+	sql_request_begin(&w, &body, &head, 1);
+	sql_request_add(&w, sql, NULL, 0);
+	replace(t, &body);
 }
 
 static bool take_answer(int status, struct slice body, struct sql_answer *ret_answer)
@@ -111,37 +148,19 @@ static bool take_answer(int status, struct slice body, struct sql_answer *ret_an
 static void made(void *ctx, int status, struct slice body)
 {
 	struct trial *t = ctx;
-	struct sql_answer a;
+	struct sql_answer a = {.status = status ? status : ERR_PROTOCOL, .message = body};
+	struct err e;
 
-	if (take_answer(status, body, &a))
+	if (take_answer(status, body, &a)) {
 		run_again(t, a.index);
-	else
-		give_up(t);
-}
-
-static void dropped(void *ctx, int status, struct slice body)
-{
-	struct trial *t = ctx;
-	struct job *job = t->job;
-	struct sql_answer a = {.status = status};
-
-	if (!take_answer(status, body, &a)) {
-		/* The tables may or may not be dropped. */
-		if (a.status == ERR_UNKNOWN_OUTCOME) {
-			trial_free(t);
-			job_fail_finally(job, a.status,
-					 "leadership was lost with this write under way");
-		} else {
-			give_up(t);
-		}
 		return;
 	}
-	trial_free(t);
-	job->request.status = 0;
-	buf_clear(&job->request.results);
-	sql_result_done(&job->request.results, 0, 0);
-	job->request.results_n = 1;
-	job_reply_sql(job, a.index);
+	/* Whatever became of the table, the request itself was not executed. */
+	err_set(&e, a.status == ERR_UNKNOWN_OUTCOME ? ERR_BUSY : a.status,
+		"cannot create the per-user table '%s' at its first use (try again outside a "
+		"transaction): %.*s",
+		t->table, (int)a.message.n, (const char *)a.message.p);
+	refuse(t, &e);
 }
 
 static void put_name(struct buf *b, struct slice name)
@@ -186,10 +205,10 @@ static void looked(void *ctx, int status, struct slice body)
 		}
 	}
 	const uint8_t *columns = definition.n ? memchr(definition.p, '(', definition.n) : NULL;
-	if (!columns) {
+	if (!columns || !buf_ok(&sql)) {
 		give_up(t);
 	} else if (t->drops) {
-		ask_node(t, SQL_WRITE, dropped, buf_slice(&sql), NULL);
+		drop_all(t, buf_slice(&sql));
 	} else if (there) {
 		run_again(t, a.index);
 	} else {
@@ -201,15 +220,15 @@ static void looked(void *ctx, int status, struct slice body)
 	buf_done(&sql);
 }
 
-static bool is_drop(const struct job *job)
+static bool is_drop(const struct job *job, const char *table)
 {
 	struct sql_cursor cursor;
 	struct sql_statement s;
-	size_t at = 0;
+	char name[NAME_MAX_BYTES];
 
 	sql_cursor_init(&cursor, &job->sql);
 	return job->sql.statements_n == 1 && sql_cursor_next(&cursor, &s) == 1 &&
-	       token_is_word(token_next(s.text, &at), "drop");
+	       names_dropped(s.text, name, sizeof name) && strcasecmp(name, table) == 0;
 }
 
 bool own_tables_try(struct job *take_job)
@@ -230,7 +249,7 @@ bool own_tables_try(struct job *take_job)
 	}
 	job->own_tables++;
 	t->job = job;
-	t->drops = is_drop(job);
+	t->drops = is_drop(job, missing);
 	strcpy(t->table, missing);
 	snprintf(t->user, sizeof t->user, "%.*s", (int)strcspn(job_user(job), "@"), job_user(job));
 	snprintf(t->namespace, sizeof t->namespace, "%.*s", (int)job->sql.namespace.n,

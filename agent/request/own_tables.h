@@ -6,7 +6,12 @@
  * a request fails because a table is missing and there is such a definition, it runs again with the
  * user's table instead. DROP TABLE notes drops the definition and the tables of all users.
  *
- * Only admins may use names with an @.
+ * A request runs again with its user's rights, also a DROP. Only the user's table is created with
+ * the node's. Statements that would give others access to it are rejected (agent/sql/names.h), and
+ * the store lets no shared table or view take its name.
+ *
+ * Only admins may use names with an @. The MySQL planner puts in the user's own names itself
+ * (agent/mysql/plan/per_user.h).
  *
  * Threads: any.
  */

@@ -3,6 +3,7 @@
 #include "agent/request/service.h"
 #include "agent/sql/private.h"
 #include "agent/stream/filter.h"
+#include "common/mysql/temporary.h"
 #include "common/record.h"
 
 #include <sodium.h>
@@ -34,23 +35,13 @@ bool sight_namespace(const struct sight *s, struct slice name)
 	return sight_role(s, &role) && users_role(s->service->users, s->user, name, role) != 0;
 }
 
-/* Is it a table like notes@alice of another user? notes@ belongs to nobody. */
-static bool is_others(const char *user, struct slice table)
-{
-	const uint8_t *at = table.n ? memrchr(table.p, '@', table.n) : NULL;
-	size_t owner_n = at ? (size_t)(table.p + table.n - at - 1) : 0;
-
-	return owner_n > 0 && !(owner_n == strcspn(user, "@") &&
-				strncasecmp((const char *)at + 1, user, owner_n) == 0);
-}
-
 bool sight_table(const struct sight *s, uint32_t group, struct slice table)
 {
 	/* These tables of group 0, without SQLite's own. */
 	if (group == CATALOGUE_META_GROUP)
 		return slice_eq(table, slice_str("namespaces")) ||
 		       slice_eq(table, slice_str("members"));
-	return !is_others(s->user, table);
+	return !private_is_others(s->user, table) && !temporary_is(table);
 }
 
 /* --- a log entry --- */
@@ -77,7 +68,10 @@ static enum filter_outcome sees_text(void *ctx, struct slice sql, struct buf *ow
 {
 	(void)own;
 	*ret_sql = sql;
-	return private_named(sql, hides_table, ctx) ? FILTER_NOTHING : FILTER_WHOLE;
+	return private_named(sql, hides_table, ctx) || temporary_is_defined(sql) ||
+			       private_temporary(sql, NULL)
+		       ? FILTER_NOTHING
+		       : FILTER_WHOLE;
 }
 
 static uint64_t other_name(void *ctx, uint64_t client)

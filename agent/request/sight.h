@@ -6,7 +6,8 @@
  *   - Other users see the namespaces in which they have a role, either for all namespaces or by a
  *     grant.
  *   - There they see the tables without an @ in their names. Of the tables kept per user
- *     (own_tables.h) they see the definition `notes@` and their own, `notes@alice`.
+ *     (own_tables.h) they see the definition `notes@` and their own, `notes@alice`. They see no
+ *     temporary tables of MySQL sessions.
  *   - Of group 0 they see namespaces and members, but not users, grants, keys and tokens.
  *
  * Of a log entry they see their visible rows, and the definitions that name no other user's table.

@@ -16,7 +16,9 @@ struct reading {
 	names_is_namespace *is_namespace;
 	void *ctx;
 	char *namespace;
-	bool create;   /* the statement begins with CREATE: ON names a table */
+	bool create; /* the statement begins with CREATE or DROP */
+	bool drop, view, trigger;
+	bool on;       /* CREATE INDEX, CREATE TRIGGER: the next ON names a table */
 	bool per_user; /* the table to create is kept per user; known after the first pass */
 	const char *own_table, *own_user; /* names_own */
 	struct token by;		  /* the keyword that introduced the current table */
@@ -82,16 +84,37 @@ static void put_own(struct reading *r, struct token t, const char *name, const c
 		buf_printf(r->out, " AS \"%s\"", name);
 }
 
+/* Why the user's own table cannot be put in this place; NULL: it can. */
+static const char *own_refusal(const struct reading *r)
+{
+	size_t at = r->at;
+
+	if (r->drop)
+		return "needs a request of its own to be dropped";
+	if (r->view || (r->trigger && !token_is_word(r->by, "on")))
+		return "a view or the body of a trigger cannot use";
+	if (token_is_word(r->by, "references"))
+		return "a foreign key cannot reference";
+	if (token_is_word(r->by, "table") && token_is_word(token_next(r->sql, &at), "rename") &&
+	    token_is_word(token_next(r->sql, &at), "to"))
+		return "cannot be renamed";
+	return NULL;
+}
+
 static int own_table(struct reading *r, struct token t)
 {
 	char name[200];
 
 	if (!token_name(t, false, name, sizeof name))
 		return 0;
-	if (r->own_table && strcasecmp(name, r->own_table) == 0)
+	if (r->own_table && strcasecmp(name, r->own_table) == 0) {
+		if (own_refusal(r))
+			return err_set(r->e, ERR_UNSUPPORTED, "'%s' is a per-user table, which %s",
+				       name, own_refusal(r));
 		put_own(r, t, r->own_table, r->own_user);
-	else if (r->per_user && token_is_word(r->by, "table"))
+	} else if (r->per_user && token_is_word(r->by, "table")) {
 		put_own(r, t, name, "");
+	}
 	return 0;
 }
 
@@ -158,38 +181,67 @@ static int with(struct reading *r, struct token with)
 static bool introduces(const struct reading *r, struct token t, struct token before, bool *ret_from)
 {
 	static const char *const always[] = {"join", "into", "update", "table", "references", NULL};
-	static const char *const create[] = {"index", "view", "trigger", "on", NULL};
+	static const char *const create[] = {"index", "view", "trigger", NULL};
 
 	*ret_from = token_is_word(t, "from") && !token_is_word(before, "distinct");
-	return *ret_from || one_of(t, always) || (r->create && one_of(t, create));
+	return *ret_from || one_of(t, always) || (r->create && one_of(t, create)) ||
+	       (r->on && token_is_word(t, "on"));
 }
 
 static void note_depth(struct reading *r, struct token t)
 {
-	static const char *const ends[] = {"where", "group",	 "order",  "limit", "having",
-					   "union", "intersect", "except", "set",   NULL};
+	static const char *const ends[] = {"where",	"group",     "order",  "limit", "having",
+					   "union",	"intersect", "except", "set",	"select",
+					   "returning", "window",    NULL};
 
 	if (token_is_char(t, '(') && ++r->depth < DEPTH_MAX)
 		r->in_from[r->depth] = false;
 	else if (token_is_char(t, ')') && r->depth > 0)
 		r->depth--;
-	else if (r->depth < DEPTH_MAX && one_of(t, ends))
+	else if (r->depth < DEPTH_MAX && (one_of(t, ends) || token_is_char(t, ';')))
 		r->in_from[r->depth] = false;
+}
+
+/* `first`: the statement's first token, which has just been read. */
+static void begin_statement(struct reading *r, struct token first)
+{
+	static const char *const skipped[] = {"temp", "temporary", "unique", NULL};
+	size_t at = r->at;
+	struct token what = token_next(r->sql, &at);
+	bool create = token_is_word(first, "create");
+
+	if (one_of(what, skipped))
+		what = token_next(r->sql, &at);
+	r->drop = token_is_word(first, "drop");
+	r->create = create || r->drop;
+	r->view = create && token_is_word(what, "view");
+	r->trigger = create && token_is_word(what, "trigger");
+	r->on = r->trigger || (create && token_is_word(what, "index"));
+}
+
+/* Tokens between the keyword that announces a table and its name. */
+static bool is_between(struct token t, struct token before)
+{
+	static const char *const words[] = {"if", "not", "exists", "or", NULL};
+
+	return one_of(t, words) || token_is_word(before, "or");
 }
 
 static int read_all(struct reading *r)
 {
-	static const char *const between[] = {"if", "not", "exists", "or", NULL};
 	struct token t, before = {0};
 	bool expected = false, from;
 	int rc = 0;
 
 	while (rc == 0 && (t = token_next(r->sql, &r->at)).kind != TOKEN_END) {
 		bool named = t.kind == TOKEN_WORD || t.kind == TOKEN_QUOTED;
-		if (before.kind == TOKEN_END)
-			r->create = token_is_word(t, "create") || token_is_word(t, "drop");
+		/* In a trigger, semicolons end the statements of the body. */
+		if (before.kind == TOKEN_END ||
+		    (token_is_char(before, ';') && (!r->trigger || token_is_word(t, "end"))))
+			begin_statement(r, t);
 		if (introduces(r, t, before, &from)) {
 			expected = true;
+			r->on &= !token_is_word(t, "on");
 			r->by = t;
 			if (from && r->depth < DEPTH_MAX)
 				r->in_from[r->depth] = true;
@@ -198,7 +250,7 @@ static int read_all(struct reading *r)
 		} else if (token_is_char(t, ',') && r->depth < DEPTH_MAX && r->in_from[r->depth]) {
 			expected = true;
 			r->by = t;
-		} else if (expected && named && !one_of(t, between)) {
+		} else if (expected && named && !is_between(t, before)) {
 			rc = table(r, t);
 			expected = false;
 		} else if (named && !expected) {
@@ -246,6 +298,49 @@ int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx,
 	buf_append(out, sql.p + r.kept, sql.n - r.kept);
 	memcpy(namespace, found, sizeof found);
 	return buf_ok(out) ? 0 : err_set(e, ERR_NOMEM, "no memory for the statement");
+}
+
+bool names_target_is_unqualified(struct slice sql)
+{
+	struct reading r = {.sql = sql};
+	struct token t, before = {0};
+	bool expected = false, from;
+
+	for (; (t = token_next(sql, &r.at)).kind != TOKEN_END; before = t) {
+		if (before.kind == TOKEN_END)
+			begin_statement(&r, t);
+		note_depth(&r, t);
+		if (r.depth > 0)
+			continue;
+		if (token_is_word(t, "select"))
+			return false;
+		if (introduces(&r, t, before, &from)) {
+			expected = true;
+			r.on &= !token_is_word(t, "on");
+		} else if (expected && !is_between(t, before)) {
+			if (token_is_char(token_peek(sql, r.at), '.'))
+				return false;
+			/* An index or trigger is where its table is. */
+			if (!r.on)
+				return true;
+			expected = false;
+		}
+	}
+	return false;
+}
+
+bool names_dropped(struct slice sql, char *ret_name, size_t size)
+{
+	struct reading r = {.sql = sql};
+
+	if (!token_is_word(token_next(sql, &r.at), "drop") ||
+	    !token_is_word(token_next(sql, &r.at), "table"))
+		return false;
+	struct token t = token_next(sql, &r.at);
+	if (token_is_word(t, "if") && token_is_word(token_next(sql, &r.at), "exists"))
+		t = token_next(sql, &r.at);
+	take_char(&r, ';');
+	return token_name(t, true, ret_name, size) && token_next(sql, &r.at).kind == TOKEN_END;
 }
 
 int names_own(struct slice sql, const char *table, const char *user, struct buf *out, struct err *e)

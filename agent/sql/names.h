@@ -28,8 +28,17 @@ bool names_may_change(struct slice sql, bool plain);
 int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx, bool any,
 		  char namespace[SQL_NAMESPACE_MAX], struct buf *out, struct err *e);
 
-/* Appends the statement with table@user instead of the table, whose name is kept as an alias. */
+/* Does the statement change or create something without naming its namespace? Such a statement must
+ * not be moved to a namespace that is only named later. */
+bool names_target_is_unqualified(struct slice sql);
+
+/* Appends the statement with table@user instead of the table, whose name is kept as an alias.
+ * ERR_UNSUPPORTED: it would give other users access to that table (through a view, the body of a
+ * trigger, a foreign key or a new name), or drop only this user's. */
 int names_own(struct slice sql, const char *table, const char *user, struct buf *out,
 	      struct err *e);
+
+/* Is it exactly DROP TABLE [IF EXISTS] name? */
+bool names_dropped(struct slice sql, char *ret_name, size_t size);
 
 #endif

@@ -1,5 +1,6 @@
 #include "agent/sql/private.h"
 
+#include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 
 #include <string.h>
@@ -100,42 +101,92 @@ static bool is_content(struct looking *l, struct token t)
 	return l->content;
 }
 
-/* The name without quotes; false: the token is not a name, or has no @. */
-static bool private_name(struct token t, struct slice *ret_name)
+static struct slice unquoted(struct token t)
 {
-	bool quoted = t.kind == TOKEN_QUOTED || t.kind == TOKEN_STRING;
+	if (t.kind != TOKEN_QUOTED && t.kind != TOKEN_STRING)
+		return t.text;
+	return slice_of(t.text.p + 1, t.text.n > 2 ? t.text.n - 2 : 0);
+}
 
-	*ret_name = t.text;
-	if (quoted)
-		*ret_name = slice_of(t.text.p + 1, t.text.n > 2 ? t.text.n - 2 : 0);
-	return ret_name->n > 0 && memchr(ret_name->p, '@', ret_name->n);
+/* The next token; *ret_table: it is in the place of a table's name. */
+static struct token next(struct looking *l, bool *ret_table)
+{
+	struct token t = token_next(l->sql, &l->at);
+	bool named = t.kind != TOKEN_OTHER && t.kind != TOKEN_PARAM;
+
+	*ret_table = false;
+	l->module |= l->is_virtual && token_is_word(t, "using");
+	if (token_is_char(t, ';')) {
+		*l = (struct looking){.sql = l->sql, .at = l->at};
+	} else if (l->module) {
+		*ret_table = is_content(l, t);
+	} else if (l->expected && named && !is_between(l, t)) {
+		/* schema.name */
+		*ret_table = true;
+		l->expected = token_is_char(token_peek(l->sql, l->at), '.');
+		if (t.kind == TOKEN_WORD)
+			follow(l, t);
+	} else if (!l->expected || !token_is_char(t, '.')) {
+		follow(l, t);
+	}
+	l->before = t;
+	return t;
 }
 
 bool private_named(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx)
 {
 	struct looking l = {.sql = sql};
-	struct slice name;
 	struct token t;
+	bool table;
 
 	if (sql.n == 0 || !memchr(sql.p, '@', sql.n))
 		return false;
-	for (; (t = token_next(sql, &l.at)).kind != TOKEN_END; l.before = t) {
-		bool here = false, named = t.kind != TOKEN_OTHER && t.kind != TOKEN_PARAM;
-		l.module |= l.is_virtual && token_is_word(t, "using");
-		if (token_is_char(t, ';')) {
-			l = (struct looking){.sql = sql, .at = l.at};
-		} else if (l.module) {
-			here = is_content(&l, t);
-		} else if (l.expected && named && !is_between(&l, t)) {
-			/* schema.name */
-			here = true;
-			l.expected = token_is_char(token_peek(sql, l.at), '.');
-			if (t.kind == TOKEN_WORD)
-				follow(&l, t);
-		} else if (!l.expected || !token_is_char(t, '.')) {
-			follow(&l, t);
-		}
-		if (here && private_name(t, &name) && (!take || take(ctx, name)))
+	while ((t = next(&l, &table)).kind != TOKEN_END) {
+		struct slice name = unquoted(t);
+		if (table && memchr(name.p, '@', name.n) && (!take || take(ctx, name)))
+			return true;
+	}
+	return false;
+}
+
+bool private_is_others(const char *user, struct slice table)
+{
+	const uint8_t *at = table.n ? memrchr(table.p, '@', table.n) : NULL;
+	size_t owner_n = at ? (size_t)(table.p + table.n - at - 1) : 0;
+
+	return owner_n > 0 && !(owner_n == strcspn(user, "@") &&
+				strncasecmp((const char *)at + 1, user, owner_n) == 0);
+}
+
+bool private_may_be_temporary(struct slice sql)
+{
+	size_t before = strlen("drover");
+
+	for (size_t i = before; i < sql.n; i++) {
+		const uint8_t *line = memchr(sql.p + i, '_', sql.n - i);
+		if (!line)
+			break;
+		i = (size_t)(line - sql.p);
+		if ((line[-1] | 0x20) == 'r' &&
+		    temporary_is(slice_of(line - before, sql.n - i + before)))
+			return true;
+	}
+	return false;
+}
+
+bool private_temporary(struct slice sql, const char *own)
+{
+	struct looking l = {.sql = sql};
+	struct token t;
+	bool table, drops = false;
+
+	if (!private_may_be_temporary(sql))
+		return false;
+	while ((t = next(&l, &table)).kind != TOKEN_END) {
+		struct slice name = unquoted(t);
+		drops = token_is_word(t, "drop") || (drops && !token_is_char(t, ';'));
+		if (temporary_is(name) && (table || drops || t.kind != TOKEN_STRING) &&
+		    !(own && name.n >= strlen(own) && memcmp(name.p, own, strlen(own)) == 0))
 			return true;
 	}
 	return false;

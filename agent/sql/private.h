@@ -16,4 +16,15 @@
  * are any. The name is passed without quotes. */
 bool private_named(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx);
 
+/* Is it a table like notes@alice of another user? notes@ belongs to nobody. Of MySQL's name@host,
+ * only the name counts. */
+bool private_is_others(const char *user, struct slice table);
+
+/* A cheap check: false if the statement certainly names no temporary table of a MySQL session
+ * (common/mysql/temporary.h). */
+bool private_may_be_temporary(struct slice sql);
+/* Does it name such a table, or its index or trigger, other than those that begin with `own`? NULL:
+ * none is allowed. */
+bool private_temporary(struct slice sql, const char *own);
+
 #endif

@@ -2,6 +2,7 @@
 #include "agent/store/increment.h"
 #include "agent/store/run.h"
 #include "common/mysql/temporary.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 
@@ -60,6 +61,40 @@ static int check_names(struct run *run, struct err *e)
 	if (!code && temp)
 		code = err_set(e, ERR_UNSUPPORTED, "TEMP triggers are not offered");
 	return code;
+}
+
+/* How many tables and views hide a per-user table of the same name, whose definition is `name@`:
+ * all users' rows would go to the shared one. Older versions allowed that, so only a rise is an
+ * error, and not in a restore. */
+static int count_hidden(struct run *run, int64_t *ret_n, struct err *e)
+{
+	if (run->r->sql->flags & SQL_BRIEF)
+		return 0;
+	return connection_int(
+		run->c,
+		"SELECT count(*) FROM sqlite_schema d WHERE d.type = 'table' AND "
+		"d.name GLOB '*@' AND EXISTS(SELECT 1 FROM sqlite_schema WHERE type IN "
+		"('table', 'view') AND name || '@' = d.name COLLATE NOCASE)",
+		0, ret_n, e);
+}
+
+int run_check_drop(struct run *run, const struct statement *st, struct err *e)
+{
+	struct slice sql = slice_str(sqlite3_sql(st->stmt));
+	struct schema_table *t = NULL;
+	char name[256];
+	size_t at = 0;
+
+	if (!token_is_word(token_next(sql, &at), "drop") ||
+	    !token_is_word(token_next(sql, &at), "table") ||
+	    !token_is_word(token_next(sql, &at), "if") ||
+	    !token_is_word(token_next(sql, &at), "exists") ||
+	    !token_name(token_next(sql, &at), true, name, sizeof name - 1))
+		return 0;
+	size_t n = strlen(name);
+	memcpy(name + n, "@", 2);
+	int code = schema_table(&run->ns->schema, name, &t, e);
+	return code || !t ? code : err_set(e, ERR_SQL, "no such table: %.*s", (int)n, name);
 }
 
 static int schema_version(struct run *run, int64_t *ret_version, struct err *e)
@@ -121,7 +156,7 @@ static int reword(struct run *run, struct statement *st, struct err *e)
 int run_schema(struct run *run, struct statement *st, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
-	int64_t before = 0, after = 0;
+	int64_t before = 0, after = 0, hidden_before = 0, hidden_after = 0;
 	int code = run_write_ready(run, e);
 
 	/* All earlier changes must be in the records before the statement. */
@@ -131,6 +166,8 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 		code = sequences_after(&run->ns->sequences, k, e);
 	if (!code)
 		code = schema_version(run, &before, e);
+	if (!code)
+		code = count_hidden(run, &hidden_before, e);
 	if (!code)
 		code = reword(run, st, e);
 	if (code)
@@ -143,6 +180,12 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 		code = schema_version(run, &after, e);
 	if (!code)
 		code = check_names(run, e);
+	if (!code)
+		code = count_hidden(run, &hidden_after, e);
+	if (!code && hidden_after > hidden_before)
+		code = err_set(e, ERR_SQL,
+			       "a per-user table and a shared table or view cannot have the same "
+			       "name; drop the existing one or choose another name");
 	/* Also after a failure, which may have left part of the change. */
 	run_schema_changed(run, slice_str(sqlite3_sql(st->stmt)));
 	if (code || (before == after && !st->always))

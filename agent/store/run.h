@@ -74,5 +74,8 @@ void run_schema_changed(struct run *run, struct slice sql);
 int run_control(struct run *run, struct statement *st, struct err *e);
 /* ddl.c: CREATE, ALTER, DROP, ANALYZE, REINDEX. */
 int run_schema(struct run *run, struct statement *st, struct err *e);
+/* For a write that touches no table. DROP TABLE IF EXISTS of a per-user table is one, and must fail
+ * like DROP TABLE, for agent/request/own_tables.h to carry it out. */
+int run_check_drop(struct run *run, const struct statement *st, struct err *e);
 
 #endif

@@ -2,6 +2,7 @@
 #include "agent/mysql/plan/alter.h"
 #include "agent/mysql/plan/change.h"
 #include "agent/mysql/plan/spelling.h"
+#include "agent/mysql/plan/per_user.h"
 
 #include <string.h>
 
@@ -330,7 +331,7 @@ static bool passes_over(struct emit *m, const struct ast *x, const struct ast *n
 					  ? emit_catalog(m, name)
 					  : NULL;
 
-	if (!c || catalog_table(c, name->text))
+	if (!c || catalog_table(c, name->text) || per_user_is(c, name->text))
 		return false;
 	emit_note(m, 1146, "Table '%s.%.*s' doesn't exist", c->database, (int)name->text.n,
 		  (const char *)name->text.p);

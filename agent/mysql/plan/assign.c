@@ -63,7 +63,7 @@ void changed_check_table(struct emit *m, const struct ast *column, struct slice 
 {
 	const struct ast *of = ast_find(column, AST_QUALIFIER);
 
-	if (of && !scope_same_name(temporary_shown(of->text), temporary_shown(table)))
+	if (of && !scope_same_table(table, of->text))
 		emit_fail(m, 1054, "42S22", "Unknown column '%.*s.%.*s' in '%s'", (int)of->text.n,
 			  (const char *)of->text.p, (int)column->text.n,
 			  (const char *)column->text.p, where);

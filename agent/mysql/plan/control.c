@@ -2,6 +2,7 @@
  * does not have. */
 #include "agent/mysql/plan/emit.h"
 #include "common/mysql/number.h"
+#include "agent/mysql/plan/per_user.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -90,7 +91,7 @@ void plan_maintain(struct emit *m, const struct ast *x)
 		emit_put(m, t == x->first ? "SELECT " : " UNION ALL SELECT ");
 		emit_text(m, slice_str(name));
 		const struct catalog *c = emit_catalog(m, t);
-		bool known = c && catalog_table(c, t->text);
+		bool known = c && (catalog_table(c, t->text) || per_user_is(c, t->text));
 		emit_printf(m, " AS `Table`,'%s' AS Op,'%s' AS Msg_type,", what,
 			    known ? "status" : "Error");
 		if (known)

@@ -3,6 +3,7 @@
 #include "agent/mysql/plan/operand.h"
 #include "agent/mysql/plan/spelling.h"
 #include "common/mysql/prefix.h"
+#include "agent/mysql/plan/per_user.h"
 
 #include <string.h>
 
@@ -385,12 +386,12 @@ bool define_finds(struct emit *m, const struct ast *name)
 {
 	const struct catalog *c = emit_catalog(m, name);
 
-	if (!c || catalog_table(c, name->text))
+	if (!c || catalog_table(c, name->text) || per_user_is(c, name->text))
 		return c;
 	emit_put(m, "ALTER TABLE ");
-	emit_name(m, name->text);
+	emit_no_table(m, name->text);
 	emit_put(m, " RENAME TO ");
-	emit_name(m, name->text);
+	emit_no_table(m, name->text);
 	emit_end_statement(m);
 	return false;
 }

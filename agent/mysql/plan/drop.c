@@ -75,12 +75,13 @@ void define_drop(struct emit *m, const struct catalog *c, struct slice name)
 /* The leader tells this error, if it knows the same tables. */
 static void refuse_missing(struct emit *m, const struct ast *x, const char *names)
 {
-	emit_put(m, x->word == W_VIEW ? "DROP VIEW " : "DROP TABLE ");
-	emit_printf(m,
-		    x->word == W_VIEW ? "`#4092/42S02 Unknown VIEW: '%s'`"
-				      : "`#1051/42S02 Unknown table '%s'`",
-		    names);
-	emit_end_statement(m);
+	char text[NAMES_BYTES_MAX + 32];
+
+	snprintf(text, sizeof text,
+		 x->word == W_VIEW ? "#4092/42S02 Unknown VIEW: '%s'"
+				   : "#1051/42S02 Unknown table '%s'",
+		 names);
+	drop(m, x->word == W_VIEW ? "DROP VIEW " : "DROP TABLE ", slice_str(text));
 }
 
 static void drop_triggers(struct emit *m, const struct ast *x)

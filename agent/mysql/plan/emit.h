@@ -170,6 +170,12 @@ struct slice emit_take(struct emit *m, size_t at);
  * sets the statement's database. */
 const struct catalog *emit_catalog(struct emit *m, const struct ast *name);
 
+/* For a stand-in: a statement that is sent instead of the client's, to be planned again if there
+ * are newer definitions, and else to fail. Writes a table name that is MySQL's error for the
+ * missing table. Never use the name itself: SQLite or own_tables.h may know it, and the stand-in
+ * succeed. */
+void emit_no_table(struct emit *m, struct slice name);
+
 /* A TABLE node's table; NULL: an error, or uncovered. It sets the statement's database. */
 const struct catalog_table *emit_table(struct emit *m, const struct ast *table);
 
@@ -246,6 +252,8 @@ bool scope_has(const struct scope *s, const struct ast *column);
 bool scope_is_aggregate(const struct ast *call);
 /* Without regard to case, as columns are. */
 bool scope_same_name(struct slice a, struct slice b);
+/* May a statement call the table so? Temporary and per-user tables are stored under other names. */
+bool scope_same_table(struct slice stored, struct slice called);
 /* Does x, or a part of it, name a column so? */
 bool scope_uses_name(const struct ast *x, struct slice name);
 

@@ -28,7 +28,7 @@ static bool is_of_source(const struct insert *in, const struct ast *from, const 
 	if (!column->first)
 		return !within && my_table_column(in->table, column->text) == UINT32_MAX;
 	struct slice table = temporary_shown(column->first->text);
-	return !scope_same_name(table, temporary_shown(in->table->name)) && is_in_from(from, table);
+	return !scope_same_table(in->table->name, table) && is_in_from(from, table);
 }
 
 /* Behind the last item. Its name must not be one that ORDER BY means. */

@@ -408,7 +408,7 @@ static void take_targets(struct emit *m, const struct ast *x, struct scope *scop
 		add_target(m, t, scope->tables); /* DELETE FROM a view */
 	for (const struct ast *n = targets ? targets->first : NULL; n && emit_ok(m); n = n->next) {
 		struct scope_table *table = scope->tables;
-		while (table && !scope_same_name(table->name, n->text))
+		while (table && !scope_same_table(table->name, n->text))
 			table = table->next;
 		if (table)
 			add_target(m, t, table);

@@ -1,6 +1,7 @@
 /* Writing SQLite's SQL, and the errors. */
 #include "agent/mysql/plan/emit.h"
 #include "common/mysql/number.h"
+#include "agent/mysql/plan/per_user.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -270,6 +271,14 @@ static bool choose(struct emit *m, struct slice database)
 	return true;
 }
 
+static void refuse_partial(struct emit *m, const struct catalog *c)
+{
+	emit_fail(m, 1104, "42000",
+		  "The tables of database '%s' have more columns and keys than rows in agent.ini "
+		  "allows to read; raise that limit",
+		  c->database);
+}
+
 const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 {
 	const struct ast *qualifier = ast_find(name, AST_QUALIFIER);
@@ -297,12 +306,36 @@ const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 		return NULL;
 	}
 	m->d->schema = c->index;
+	/* These rewrite triggers and foreign keys, and would lose those that were not read. */
+	if (c->partial && m->statement &&
+	    (m->statement->kind == AST_ALTER_TABLE || m->statement->kind == AST_RENAME_TABLES)) {
+		refuse_partial(m, c);
+		return NULL;
+	}
 	return c;
+}
+
+void emit_no_table(struct emit *m, struct slice name)
+{
+	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+	const struct catalog *c = m->c->catalog(m->c->ctx, database);
+	char text[320];
+
+	if (c && c->partial)
+		refuse_partial(m, c);
+	snprintf(text, sizeof text, "#1146/42S02 Table '%.64s.%.*s' doesn't exist", database,
+		 (int)(name.n < 200 ? name.n : 200), (const char *)name.p);
+	emit_name(m, slice_str(text));
 }
 
 /* sqlite_schema, pragma_table_info: SQLite has them, and no catalogue. */
 static bool is_of_sqlite(struct slice name)
 {
+	static const char *const modules[] = {"dbstat", "json_each", "json_tree", "fts3tokenize"};
+
+	for (size_t i = 0; i < sizeof modules / sizeof modules[0]; i++)
+		if (my_name_eq(name, slice_str(modules[i])))
+			return true;
 	return (name.n > 7 && strncasecmp((const char *)name.p, "sqlite_", 7) == 0) ||
 	       (name.n > 7 && strncasecmp((const char *)name.p, "pragma_", 7) == 0) ||
 	       (name.n > 7 && strncasecmp((const char *)name.p, "drover_", 7) == 0);
@@ -311,8 +344,10 @@ static bool is_of_sqlite(struct slice name)
 const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 {
 	const struct catalog *c = emit_catalog(m, table);
-	const struct catalog_table *t = c ? catalog_table(c, table->text) : NULL;
+	const struct catalog_table *t = c ? per_user_table(m, c, table->text) : NULL;
 
+	if (m->waits)
+		return NULL;
 	if (t)
 		t = emit_known(m, c, t);
 	if (c && !t && !is_of_sqlite(table->text))

@@ -5,6 +5,7 @@
 #include "agent/mysql/plan/operand.h"
 #include "agent/mysql/routine/frame.h"
 #include "common/mysql/parse/parse.h"
+#include "agent/mysql/plan/per_user.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -275,8 +276,22 @@ static void ask_for_missing(struct emit *m)
 	m->uncovered = false;
 	m->out = &d->sql;
 	emit_put(m, d->kind == DIALECT_READ ? "SELECT 1 FROM " : "DELETE FROM ");
-	emit_name(m, m->missing);
+	emit_no_table(m, m->missing);
 	emit_put(m, " WHERE 0");
+	emit_end_statement(m);
+}
+
+/* IF EXISTS or IF NOT EXISTS left nothing to do, judging by this node's definitions, which may be
+ * outdated. A statement without effect lets the leader check them. */
+static void confirm_skipped(struct emit *m)
+{
+	struct dialect *d = m->d;
+
+	if (!emit_ok(m) || d->kind != DIALECT_DONE || !d->notes || !d->schema || d->temporary)
+		return;
+	d->kind = DIALECT_WRITE;
+	d->defines = false;
+	emit_put(m, "DROP VIEW IF EXISTS `#none`");
 	emit_end_statement(m);
 }
 
@@ -309,8 +324,9 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 		assigned_begin(m, x);
 	if (x->kind == AST_INSERT)
 		view_insert(m, x);
-	if (emit_ok(m))
+	if (emit_ok(m) && per_user_check(m, x))
 		p->plan(m, x);
+	confirm_skipped(m);
 	view_check(m, x);
 	if (!m->plain)
 		ask_warnings(m, x);

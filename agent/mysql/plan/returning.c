@@ -17,8 +17,9 @@ static void put_items(struct emit *m, const struct ast *items, const struct ast 
 	list.next = &from;
 	emit_query(m, &select, ret_columns);
 	size_t end = m->out->len;
+	const struct catalog_table *t = emit_table(m, table);
 	emit_put(m, " FROM ");
-	emit_name(m, table->text);
+	emit_name(m, t ? t->table.name : table->text);
 	if (alias) {
 		emit_put(m, " AS ");
 		emit_name(m, alias->text);

@@ -1,5 +1,6 @@
 /* Writes information_schema's tables as subqueries. */
 #include "agent/mysql/plan/schema.h"
+#include "agent/mysql/plan/per_user.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -178,7 +179,7 @@ static void put_database(struct schema_rows *r)
 
 	for (uint32_t i = 0; r->source->of_table && i < c->tables_n && emit_ok(r->m); i++) {
 		const struct catalog_table *t = &c->tables[i];
-		if (wants_table(r, t->table.name))
+		if (wants_table(r, t->table.name) && !per_user_hides(r->m, t->table.name))
 			r->source->of_table(r, emit_known(r->m, r->catalog, t));
 	}
 	for (uint32_t i = 0; r->source->of_routine && i < r->catalog->routines_n; i++)

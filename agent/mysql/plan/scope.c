@@ -72,11 +72,18 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 	return s;
 }
 
+bool scope_same_table(struct slice stored, struct slice called)
+{
+	if (stored.n > called.n + 1 && stored.p[called.n] == '@')
+		stored.n = called.n;
+	return scope_same_name(temporary_shown(stored), temporary_shown(called));
+}
+
 static bool is_table(const struct scope_table *t, const struct ast *qualifier)
 {
 	const struct ast *database = ast_find(qualifier, AST_QUALIFIER);
 
-	return scope_same_name(temporary_shown(t->name), temporary_shown(qualifier->text)) &&
+	return scope_same_table(t->name, qualifier->text) &&
 	       (!database || scope_same_name(t->database, database->text));
 }
 

@@ -282,7 +282,7 @@ static void write_star(struct select *s, const struct ast *x)
 	if (s->scope.seen && !of)
 		return;
 	for (const struct scope_table *t = s->scope.tables; t; t = t->next) {
-		if (of && !scope_same_name(of->text, temporary_shown(t->name)))
+		if (of && !scope_same_table(t->name, of->text))
 			continue;
 		found = true;
 		for (uint32_t i = 0; i < t->columns_n; i++)
