@@ -24,7 +24,8 @@ static const struct flag flags[] = {
 	 "the containers' addresses; free ones are chosen"},
 	{"kubernetes", 0, FLAG_BOOL, NULL, NULL,
 	 "nodes that run on Kubernetes: writes kubernetes.yaml for 'kubectl apply'"},
-	{"namespace", 0, FLAG_TEXT, "NAME", NULL, "of Kubernetes, made if it is not there"},
+	{"namespace", 0, FLAG_TEXT, "NAME", NULL,
+	 "of Kubernetes; create it before 'kubectl apply'"},
 	{"storage", 0, FLAG_TEXT, "SIZE", "10Gi", "of each node's volume on Kubernetes"},
 	{0},
 };
@@ -64,6 +65,9 @@ static void print_made(const struct cli *cli, const struct cluster_conf *conf)
 
 static void print_next(const struct cli *cli, const struct cluster_conf *conf)
 {
+	if (cli->output != OUTPUT_JSON && cli_given(cli, "namespace"))
+		printf("'kubectl create namespace %s' creates the namespace if it does not exist\n",
+		       cli_text(cli, "namespace"));
 	if (cli->output != OUTPUT_JSON)
 		printf("'kubectl apply -f %s/kubernetes.yaml' starts it; drover-kubernetes(7)\n",
 		       conf->dir);

@@ -106,6 +106,8 @@ static void print_kubernetes(const char *dir, const struct plan *p)
 
 	buf_init(&b, 1u << 18);
 	buf_printf(&b, "\nOn Kubernetes:\n  begin   kubectl apply -f ");
+	put_path(&b, dir, PLAN_NAMESPACE_FILE);
+	buf_printf(&b, " -f ");
 	put_path(&b, dir, PLAN_KUBERNETES_FILE);
 	if (p->secret) {
 		buf_printf(&b, " -f ");
@@ -118,7 +120,9 @@ static void print_kubernetes(const char *dir, const struct plan *p)
 		put_path(&b, dir, "kubernetes/verify-job.yaml");
 		buf_printf(&b, "\n");
 	}
-	printf("%s  remove  kubectl delete namespace " PLAN_NAME "\n", buf_str(&b));
+	printf("%s  remove  kubectl delete -n " PLAN_NAME " -l app.kubernetes.io/name=" PLAN_NAME
+	       " job,statefulset,service,configmap,secret,pvc\n",
+	       buf_str(&b));
 	buf_done(&b);
 }
 

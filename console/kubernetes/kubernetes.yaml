@@ -3,7 +3,9 @@
 #   kubectl apply -f kubernetes.yaml
 #
 # This file holds the cluster's secret keys: keep it as you keep passwords.
-@namespaces@
+#
+# The namespace is not part of it, because 'kubectl delete -f' would then delete everything in the
+# namespace, including the volume claims. If it does not exist: kubectl create namespace @namespace@
 ---
 # Only the container 'enter' gets it, which prepares a Pod's volume.
 apiVersion: v1

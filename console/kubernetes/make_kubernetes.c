@@ -277,24 +277,16 @@ static int put_word(FILE *f, const char *word, size_t n, const struct kubernetes
 		fputs(c->id, f);
 	else if (strncmp(word, "namespace", n) == 0)
 		fputs(namespace, f);
-	else if (strncmp(word, "namespaces", n) == 0 && o->namespace)
-		fprintf(f,
-			"---\n"
-			"apiVersion: v1\n"
-			"kind: Namespace\n"
-			"metadata:\n"
-			"  name: \"%s\"\n",
-			namespace);
 	else if (strncmp(word, "nodes", n) == 0)
 		fprintf(f, "%u", c->nodes_n);
 	else if (strncmp(word, "storage", n) == 0)
 		fputs(o->storage, f);
 	else if (strncmp(word, "image", n) == 0)
 		fprintf(f, "\"%s\"", o->cluster.image);
-	else if (strncmp(word, "keys", n) == 0)
+	else {
+		assert(strncmp(word, "keys", n) == 0);
 		return put_keys(f, c, e);
-	else
-		assert(strncmp(word, "namespaces", n) == 0);
+	}
 	return 0;
 }
 

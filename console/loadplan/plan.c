@@ -253,7 +253,9 @@ static struct plan_service *add_database(struct plan *p, const struct database *
 		data.kind = PLAN_MEMORY;
 		data.size_bytes = o->tmpfs_bytes;
 	} else {
-		data.source = plan_text(p, "%s_data", d->name);
+		/* Compose shares volumes by name with other files in the same directory, and
+		 * 'down --volumes' must not delete their "mysql_data". */
+		data.source = plan_text(p, PLAN_NAME "_%s_data", d->name);
 		add_volume(p,
 			   (struct plan_volume){.name = data.source, .size_bytes = o->disk_bytes});
 	}

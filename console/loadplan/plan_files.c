@@ -128,7 +128,8 @@ static int add_kubernetes(struct files *f, const struct plan *p, struct err *e)
 	if (rc)
 		return rc;
 	buf_printf(&all->text,
-		   "#\n#   kubectl apply -f " PLAN_KUBERNETES_FILE "%s\n#\n"
+		   "#\n#   kubectl apply -f " PLAN_NAMESPACE_FILE " -f " PLAN_KUBERNETES_FILE
+		   "%s\n#\n"
 		   "# drover-load(7)\n",
 		   p->secret ? " -f kubernetes/secret.yaml" : "");
 	for (size_t i = 0; i < d.n; i++) {

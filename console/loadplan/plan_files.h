@@ -1,7 +1,7 @@
 /* The folder of a load test in containers:
  *
  *	docker-compose.loadtest.yml   for Compose
- *	loadtest.yaml                 for Kubernetes, all but the password and the verification
+ *	loadtest.yaml                 for Kubernetes, all but namespace, password and verification
  *	kubernetes/                   the same in single files, and these two
  *	config/schema.yaml            a copy
  *	secrets/password              made once, for its owner only
@@ -18,6 +18,7 @@
 
 #define PLAN_COMPOSE_FILE "docker-compose.loadtest.yml"
 #define PLAN_KUBERNETES_FILE "loadtest.yaml"
+#define PLAN_NAMESPACE_FILE "kubernetes/namespace.yaml"
 
 enum plan_platform { PLAN_COMPOSE = 1, PLAN_KUBERNETES = 2 };
 

@@ -522,6 +522,8 @@ int kubernetes_write_plan(const struct plan *p, const char *password,
 		return err_set(e, ERR_NOMEM, "no memory for the files");
 	begin(&y, document(&d, "", "namespace"), "v1", "Namespace", PLAN_NAME, NULL);
 	int rc = end(&y, e);
+	/* Kept apart: deleting it would also delete what others have put into it. */
+	d.p[d.n - 1].on_demand = true;
 	if (rc == 0 && p->secret) {
 		rc = write_secret(password, document(&d, "", "secret"), e);
 		d.p[d.n - 1].secret = true;

@@ -28,6 +28,9 @@ holds 'nothing was made for it' test ! -e "$WORK/refused"
 
 run_is 0 'a cluster with everything' "$DROVER" init "$WORK/shop" --kubernetes --nodes 5 --shards 2 --namespace on \
 	--storage 1.5Ti --image registry.example:5000/tools/drover@sha256:0123456789abcdef
+like "$out" "'kubectl create namespace on'" 'the output says how to create the namespace'
+unlike "$(grep '^kind:' "$WORK/shop/kubernetes.yaml")" 'Namespace|PersistentVolume' \
+	'kubectl delete -f leaves the namespace and the volumes'
 is "$(stat -c %a "$WORK/shop/kubernetes.yaml" "$WORK"/shop/keys/*.key | sort -u)" 600 'its keys are for its owner only'
 run "$DROVER" init "$WORK/shop" --kubernetes
 is "$code" 8 'nothing is overwritten'

@@ -89,11 +89,11 @@ mistake() { # NAME FILE SED-EXPRESSION
 	sed -i -E "$3" "$WORK/mistakes/$1/$2"
 }
 mkdir "$WORK/mistakes"
-mistake volume kubernetes/mysql-statefulset.yaml 's/name: mysql-data, m/name: mysql-date, m/'
+mistake volume kubernetes/mysql-statefulset.yaml 's/mysql-data, m/mysql-date, m/'
 mistake life kubernetes/populate-job.yaml 's/OnFailure/Always/'
 mistake unit docker-compose.loadtest.yml 's/"512m"/"512Mi"/'
 seen=$(node "$ROOT/tests/e2e/kubernetes/load.js" "$WORK/check" "$WORK"/mistakes/*)
-like "$seen" '^not ok - volume: .*mounts mysql-date' 'a volume that is not there is seen'
+like "$seen" '^not ok - volume: .*mounts loadtest-mysql-date' 'a volume that is not there is seen'
 like "$seen" '^not ok - life: .*restarts always' 'and a Job that restarts always'
 like "$seen" '^not ok - unit: .*512' 'and a unit that only docker-compose takes'
 

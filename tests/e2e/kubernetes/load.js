@@ -122,8 +122,13 @@ async function check(dir) {
 	checkSecrets(dir);
 	for (const d of whole)
 		assert(singles.some((s) => JSON.stringify(s) === JSON.stringify(d)), `${d.kind} ${d.metadata.name}`);
-	const apart = byKind(singles, 'Secret').length + (verifies(singles) ? 1 : 0);
-	assert.strictEqual(singles.length - whole.length, apart, 'all but Secret and verification are in one file');
+	assert.strictEqual(byKind(whole, 'Namespace').length, 0, 'deleting the file keeps the namespace');
+	for (const d of singles)
+		assert.strictEqual(d.metadata.labels['app.kubernetes.io/name'], 'loadtest', 'removal selects it');
+	for (const name of Object.keys(compose.volumes || {}).filter((n) => !compose.volumes[n].driver_opts))
+		assert(name.startsWith('loadtest_'), `the volume ${name} may belong to another Compose file`);
+	const apart = 1 + byKind(singles, 'Secret').length + (verifies(singles) ? 1 : 0);
+	assert.strictEqual(singles.length - whole.length, apart, 'all but Namespace, Secret and verification are in one file');
 	for (const d of singles)
 		await model(d);
 	return singles;
