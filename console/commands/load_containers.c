@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 /* Flags that only workers know, and a plan therefore does not. */
-static const char *const names[] = {"tables",	   "timeout", "warm-up",
-				    "concurrency", "replace", "append"};
+static const char *const names[] = {"tables",  "timeout", "warm-up",	    "concurrency",
+				    "replace", "append",  "update-existing"};
 #define NAMES_N (sizeof names / sizeof names[0])
 
 static int make_flags(const struct cli *cli, char *ret_flags[NAMES_N + 1], struct err *e)

@@ -66,6 +66,8 @@ static int pass_all(struct load_run *r, struct err *e)
 		rc = add(r, strdup("--replace"), e);
 	if (!rc && cli_flag(r->cli, "append"))
 		rc = add(r, strdup("--append"), e);
+	if (!rc && cli_flag(r->cli, "update-existing"))
+		rc = add(r, strdup("--update-existing"), e);
 	return rc;
 }
 
@@ -98,8 +100,12 @@ static int look_at_target(struct load_run *r, struct err *e)
 	}
 	if (!rc && r->plan.duration)
 		rc = source_kind_check_mixed(t->kind, e);
-	if (!rc && !cli_flag(cli, "append") && !cli_flag(cli, "replace"))
-		rc = prepare_look(t->kind, &t->source, t->schema, t->tables, t->tables_n, e);
+	bool appends = cli_flag(cli, "append");
+	bool must_be_empty = appends ? r->plan.duration && !cli_flag(cli, "update-existing")
+				     : !cli_flag(cli, "replace");
+	if (!rc && must_be_empty)
+		rc = prepare_look(t->kind, &t->source, t->schema, t->tables, t->tables_n, appends,
+				  e);
 	if (rc == ERR_EXISTS)
 		rc = e->code = ERR_REFUSED;
 	complete(cli, "row-count", NULL);
@@ -125,6 +131,9 @@ static int read_options(struct load_run *r, struct err *e)
 		rc = limits_add(&r->limits, limit, e);
 	if (!rc && cli_duration_ms(cli, "report-interval") < 100)
 		rc = err_set(e, ERR_INVALID, "--report-interval is 100ms or longer");
+	if (!rc && cli_flag(cli, "update-existing") &&
+	    !(cli_flag(cli, "append") && r->plan.duration))
+		rc = err_set(e, ERR_INVALID, "--update-existing needs --append and --duration");
 	return rc;
 }
 
@@ -229,6 +238,8 @@ static const struct flag run_flags[] = {
 	{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these, with commas between"},
 	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop tables that are there already"},
 	{"append", 0, FLAG_BOOL, NULL, NULL, "keep their rows, and write those that are missing"},
+	{"update-existing", 0, FLAG_BOOL, NULL, NULL,
+	 "with --append: allow --duration to overwrite the rows that were there"},
 	{"timeout", 0, FLAG_DURATION, "TIME", "30s", "for one batch or operation"},
 	{"warm-up", 0, FLAG_DURATION, "TIME", NULL, "before that, not counted"},
 	{"concurrency", 0, FLAG_NUMBER, "N", NULL, "connections of each worker"},

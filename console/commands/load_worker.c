@@ -87,6 +87,9 @@ static int read_sizes(struct load_worker *w, struct err *e)
 		rc = err_set(e, ERR_INVALID, "--report-interval is 10ms or longer");
 	if (!rc && cli_flag(cli, "replace") && cli_flag(cli, "append"))
 		rc = err_set(e, ERR_INVALID, "--replace and --append contradict each other");
+	o->update_existing = cli_flag(cli, "update-existing");
+	if (!rc && o->update_existing && !(cli_flag(cli, "append") && o->mix.duration_ms))
+		rc = err_set(e, ERR_INVALID, "--update-existing needs --append and --duration");
 	o->existing = cli_flag(cli, "replace")	? TABLES_REPLACE
 		      : cli_flag(cli, "append") ? TABLES_APPEND
 						: TABLES_NEW;
@@ -224,6 +227,8 @@ static const struct flag worker_flags[] = {
 	{"concurrency", 0, FLAG_NUMBER, "N", "8", "connections, each with one request under way"},
 	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop tables that are there already"},
 	{"append", 0, FLAG_BOOL, NULL, NULL, "keep their rows, and write those that are missing"},
+	{"update-existing", 0, FLAG_BOOL, NULL, NULL,
+	 "with --append: allow --duration to overwrite the rows that were there"},
 	{"duration", 0, FLAG_DURATION, "TIME", "0", "then read and update rows for so long"},
 	{"warm-up", 0, FLAG_DURATION, "TIME", "0", "before that, not counted"},
 	{"rate", 0, FLAG_REAL, "N", "0",

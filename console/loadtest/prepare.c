@@ -170,8 +170,45 @@ static int refuse(const struct tables_found *f, struct err *e)
 		       f->n == 1 ? "a table is" : "tables are", f->text, f->n == 1 ? "it" : "them");
 }
 
+static int refuse_updates(const struct tables_found *f, struct err *e)
+{
+	return err_set(e, ERR_EXISTS,
+		       "--append keeps the rows of %s, but --duration would overwrite them with "
+		       "generated values; leave out --duration, or allow it with --update-existing",
+		       f->text);
+}
+
+/* Refuses a mixed phase that could overwrite rows which this run has not written. */
+static int check_updates(const struct prepare *p, struct err *e)
+{
+	const struct worker_options *o = p->options;
+	struct tables_found have_rows = {0};
+	bool appends = progress_state(p->progress) == PROGRESS_UNFINISHED
+			       ? progress_is_appending(p->progress)
+			       : o->existing == TABLES_APPEND;
+
+	if (!appends || !o->mix.duration_ms || o->update_existing)
+		return 0;
+	for (size_t i = 0; i < p->ranges_n; i++) {
+		struct source_found found = {0};
+		int rc = insist(p, i, look, &found, e);
+		if (rc)
+			return rc;
+		if (found.rows)
+			add_found(&have_rows, table_of(p, i)->name, found.rows);
+	}
+	return have_rows.n ? refuse_updates(&have_rows, e) : 0;
+}
+
+/* Whether the tables may hold older rows, given that check_updates has passed. */
+static bool may_have_older_rows(const struct worker_options *o)
+{
+	return o->existing == TABLES_APPEND && (!o->mix.duration_ms || o->update_existing);
+}
+
 int prepare_look(const struct source_kind *kind, const struct source_options *source,
-		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, struct err *e)
+		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
+		 struct err *e)
 {
 	struct tables_found have_rows = {0};
 	struct source *connection;
@@ -186,7 +223,9 @@ int prepare_look(const struct source_kind *kind, const struct source_options *so
 			add_found(&have_rows, s->tables[tables[i]].name, found.rows);
 	}
 	kind->close(connection);
-	return !rc && have_rows.n ? refuse(&have_rows, e) : rc;
+	if (rc || !have_rows.n)
+		return rc;
+	return appends ? refuse_updates(&have_rows, e) : refuse(&have_rows, e);
 }
 
 /* The progress is noted last: a worker that is killed before begins here again. */
@@ -203,6 +242,8 @@ static int begin_anew(const struct prepare *p, const bool *again, struct err *e)
 	}
 	if (!rc)
 		rc = progress_begin(p->progress, e);
+	if (!rc && may_have_older_rows(p->options))
+		rc = progress_note_appending(p->progress, e);
 	for (size_t i = 0; i < p->ranges_n && !rc; i++) {
 		if (again[i])
 			rc = progress_reset(p->progress, i, true, e);
@@ -215,8 +256,10 @@ int prepare_tables(const struct prepare *p, struct err *e)
 	bool again[DEAL_TABLES_MAX];
 	struct tables_found found = {0};
 	enum progress_state state = progress_state(p->progress);
-	int rc = 0;
+	int rc = check_updates(p, e);
 
+	if (rc)
+		return rc;
 	if (state == PROGRESS_UNFINISHED) {
 		fprintf(p->options->log, "Going on with the run that was interrupted\n");
 		return resume(p, e);

@@ -8,6 +8,10 @@
  *     rows. The one that has its first row drops and makes it.
  *   - Without a coordinator, this is what the worker does that has the whole table. Who shares one
  *     looks for the first row of its own part.
+ *
+ * Rows that were there before a run that appends are never changed. The mixed phase updates rows by
+ * their generated keys, whoever wrote them, so it is refused for such tables unless
+ * `update_existing` is set. That also holds when an interrupted run is resumed with other flags.
  */
 #ifndef DROVER_CONSOLE_LOADTEST_PREPARE_H
 #define DROVER_CONSOLE_LOADTEST_PREPARE_H
@@ -17,9 +21,11 @@
 #include "console/loadtest/worker.h"
 
 /* For `drover load run`, before it starts any worker: tells at once, and once, that the server does
- * not answer or that tables have rows. Changes nothing. */
+ * not answer or that tables have rows. Changes nothing. appends: the error is worded for
+ * --append with --duration. */
 int prepare_look(const struct source_kind *kind, const struct source_options *source,
-		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, struct err *e);
+		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
+		 struct err *e);
 
 struct prepare {
 	const struct worker_options *options;

@@ -15,6 +15,7 @@
 #define FIRST_LINE "drover load progress 1 +\n"
 #define STATE_AT (sizeof FIRST_LINE - 3)
 #define UNFINISHED '+'
+#define APPENDING '*'
 #define FINISHED '='
 /* States of a batch: */
 #define TO_DO '.'
@@ -32,6 +33,7 @@ struct progress {
 	size_t ranges_n;
 	uint64_t batches_n;
 	enum progress_state state;
+	bool appending;
 	pthread_mutex_t lock; /* protects all below */
 	char *states;
 	uint64_t *left; /* of each range: number of batches that are not done */
@@ -114,10 +116,11 @@ static void adopt(struct progress *p)
 	head[STATE_AT] = UNFINISHED;
 	if (memcmp(head, FIRST_LINE, first) == 0 &&
 	    memcmp(head + first, p->title, strlen(p->title)) == 0 &&
-	    (state == UNFINISHED || state == FINISHED) &&
+	    (state == UNFINISHED || state == APPENDING || state == FINISHED) &&
 	    (p->batches_n == 0 ||
 	     pread(p->fd, p->states, p->batches_n, (off_t)p->head_bytes) == (ssize_t)p->batches_n))
 		p->state = state == FINISHED ? PROGRESS_FINISHED : PROGRESS_UNFINISHED;
+	p->appending = p->state == PROGRESS_UNFINISHED && state == APPENDING;
 	free(head);
 }
 
@@ -210,6 +213,18 @@ int progress_begin(struct progress *p, struct err *e)
 	if (!rc)
 		rc = write_at(p, "\n", 1, p->head_bytes - 1, e);
 	return rc ? rc : write_at(p, p->states, p->batches_n, p->head_bytes, e);
+}
+
+int progress_note_appending(struct progress *p, struct err *e)
+{
+	const char state = APPENDING;
+
+	return write_at(p, &state, 1, STATE_AT, e);
+}
+
+bool progress_is_appending(const struct progress *p)
+{
+	return p->appending;
 }
 
 int progress_reset(struct progress *p, size_t range, bool again, struct err *e)

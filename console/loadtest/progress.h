@@ -4,7 +4,8 @@
  * was killed goes on with what is not done; what was begun may be there already and is written with
  * `again`, so that no row is there twice and none is missing.
  *
- * File: a line with its version and the state of the run ('+' unfinished, '=' finished), a line
+ * File: a line with its version and the state of the run ('+' unfinished, '*' unfinished
+ * and appending to rows that were there before, '=' finished), a line
  * that says what is being written, and one character for each batch: '.' to do, '-' begun, '#'
  * done. It survives the process, not the failure of the machine.
  *
@@ -44,6 +45,10 @@ enum progress_state progress_state(const struct progress *p);
 
 /* Begins anew: nothing is written yet. */
 int progress_begin(struct progress *p, struct err *e);
+/* Notes that the tables may hold rows that this run has not written. Call after progress_begin. */
+int progress_note_appending(struct progress *p, struct err *e);
+/* Whether the unfinished run has noted that. */
+bool progress_is_appending(const struct progress *p);
 /* One range begins anew. `again`: some of its rows may be there. */
 int progress_reset(struct progress *p, size_t range, bool again, struct err *e);
 /* Everything is done. */

@@ -50,6 +50,7 @@ struct worker_options {
 	const struct source_kind *kind;
 	struct source_options source;
 	enum worker_tables existing;
+	bool update_existing; /* the mixed phase may overwrite rows that TABLES_APPEND found */
 	uint32_t batch;
 	uint32_t concurrency;
 	struct worker_mix mix;

@@ -262,9 +262,10 @@ static int finish(struct source *s, const struct data_table *t, struct err *e)
 
 /* --- batches --- */
 
+/* OR ABORT overrides a constraint's ON CONFLICT REPLACE, which would delete an existing row. */
 static void make_insert(struct drover *d, const struct data_table *t, bool again)
 {
-	struct buf *b = statement(d, "INSERT INTO ");
+	struct buf *b = statement(d, again ? "INSERT OR ABORT INTO " : "INSERT INTO ");
 
 	sql_put_name(b, SQL_OF_DROVER, t->name);
 	put(b, " (");

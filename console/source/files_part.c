@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -64,6 +65,31 @@ static int survey(struct files_part *p, struct files_reader *r, struct rows *row
 	return rc < 0 ? rc : 0;
 }
 
+/* Checks that the bytes from `end` on are the beginning of the line that is written next. Otherwise
+ * they are another program's last line, which only lacks its newline. */
+static int check_tail(struct files_part *p, const struct source_batch *b, uint64_t end,
+		      struct err *e)
+{
+	uint64_t n = p->size_bytes - end, row = p->to ? p->to : b->first;
+	struct buf *line = p->buf;
+
+	buf_clear(line);
+	if (end == 0 && p->format->put_head)
+		p->format->put_head(line, p->table);
+	else if (row < p->table_rows)
+		p->format->put(line, &p->names, rows_make(b->rows, row, 0));
+	char *tail = n <= line->len ? malloc(n) : NULL;
+	bool ours = tail && pread(p->fd, tail, n, (off_t)end) == (ssize_t)n &&
+		    memcmp(tail, line->data, n) == 0;
+	free(tail);
+	if (ours)
+		return 0;
+	return err_set(e, ERR_EXISTS,
+		       "the last line of %s has no newline and is not from this test; end it with "
+		       "a newline or remove it",
+		       p->name);
+}
+
 static int resume(struct files_part *p, const struct source_batch *b, struct err *e)
 {
 	struct files_reader r;
@@ -74,6 +100,9 @@ static int resume(struct files_part *p, const struct source_batch *b, struct err
 		rc = survey(p, &r, b->rows, &end, e);
 	files_reader_done(&r);
 	if (rc < 0 || end == p->size_bytes)
+		return rc;
+	rc = check_tail(p, b, end, e);
+	if (rc)
 		return rc;
 	if (ftruncate(p->fd, (off_t)end) < 0)
 		return err_sys(e, ERR_IO, errno, "%s ends within a line, which cannot be cut off",

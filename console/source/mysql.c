@@ -23,6 +23,7 @@ struct mysql_table {
 	void *statements[PREPARED_N];
 	uint32_t rows_n[PREPARED_N]; /* for which an INSERT was prepared */
 	struct mysql_batch batch;
+	enum mysql_duplicate duplicate; /* of INSERT_MISSING; _FAILS: not chosen yet */
 };
 
 struct mysql {
@@ -183,7 +184,7 @@ static int prepare(struct mysql *m, struct mysql_table *t, enum prepared which, 
 		mysql_put_update(statement(m, ""), m->dialect, t->table);
 	else
 		mysql_put_insert(statement(m, ""), m->dialect, t->table, rows_n,
-				 which == INSERT_MISSING);
+				 which == INSERT_MISSING ? t->duplicate : MYSQL_DUPLICATE_FAILS);
 	if (t->statements[which])
 		maria.stmt_close(t->statements[which]);
 	void *s = t->statements[which] =
@@ -359,6 +360,34 @@ static uint32_t portion_of(const struct mysql *m, const struct data_table *t, ui
 	return n < most ? n : most;
 }
 
+/* Chooses how existing rows are skipped: an UPDATE trigger must not get to change them. */
+static int choose_duplicate(struct mysql *m, struct mysql_table *t, struct err *e)
+{
+	enum { EVENT = 1, TABLE = 2 }; /* columns of the result */
+	enum mysql_duplicate chosen = MYSQL_DUPLICATE_STAYS;
+	unsigned long *lengths;
+	void *result;
+	char **row;
+	int rc = mysql_ask(&m->link, slice_str("SHOW TRIGGERS"), &result, e);
+
+	/* Not every server has the statement. */
+	if (rc && rc != ERR_CLOSED)
+		t->duplicate = chosen;
+	if (rc)
+		return rc == ERR_CLOSED ? rc : 0;
+	while ((rc = mysql_next(&m->link, result, &row, &lengths, e)) == 0 && row) {
+		/* drover names no event for a trigger that was written in SQLite's dialect. */
+		bool harmless = row[EVENT] && (strcmp(row[EVENT], "INSERT") == 0 ||
+					       strcmp(row[EVENT], "DELETE") == 0);
+		if (!harmless && row[TABLE] && strcasecmp(row[TABLE], t->table->name) == 0)
+			chosen = MYSQL_DUPLICATE_IGNORED;
+	}
+	maria.free_result(result);
+	if (rc == 0)
+		t->duplicate = chosen;
+	return rc;
+}
+
 static int write_rows(struct mysql *m, struct mysql_table *t, const struct source_batch *batch,
 		      uint64_t *bytes, struct err *e)
 {
@@ -367,6 +396,8 @@ static int write_rows(struct mysql *m, struct mysql_table *t, const struct sourc
 	bool whole = m->dialect == SQL_OF_MYSQL, begun = false, written = false;
 	int rc = make_room(t, portion, e);
 
+	if (rc == 0 && batch->again && t->duplicate == MYSQL_DUPLICATE_FAILS)
+		rc = choose_duplicate(m, t, e);
 	for (uint32_t i = 0; i < batch->n && !rc; i++) {
 		const struct cell *cells = rows_make(batch->rows, batch->first + i, 0);
 		for (uint32_t k = 0; k < t->table->columns_n; k++)

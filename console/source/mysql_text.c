@@ -18,9 +18,9 @@ static void put_value(struct buf *b, enum sql_dialect d, const struct data_colum
 }
 
 void mysql_put_insert(struct buf *b, enum sql_dialect d, const struct data_table *t,
-		      uint32_t rows_n, bool missing)
+		      uint32_t rows_n, enum mysql_duplicate duplicate)
 {
-	put(b, "INSERT INTO ");
+	put(b, duplicate == MYSQL_DUPLICATE_IGNORED ? "INSERT IGNORE INTO " : "INSERT INTO ");
 	sql_put_name(b, d, t->name);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		put(b, i ? "," : " (");
@@ -34,9 +34,8 @@ void mysql_put_insert(struct buf *b, enum sql_dialect d, const struct data_table
 		}
 		put(b, ")");
 	}
-	if (!missing)
+	if (duplicate != MYSQL_DUPLICATE_STAYS)
 		return;
-	/* Unlike INSERT IGNORE it ignores nothing else. */
 	put(b, " ON DUPLICATE KEY UPDATE ");
 	sql_put_name(b, d, t->columns[t->key].name);
 	put(b, " = ");

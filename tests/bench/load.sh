@@ -94,7 +94,8 @@ mixed() {
 	mariadb -h 127.0.0.1 -P "${MARIADB##*:}" -u root \
 		-e 'CREATE TABLE theirs.sbtest1 LIKE ours.sbtest1; INSERT INTO theirs.sbtest1 SELECT * FROM ours.sbtest1'
 	spent && before=$seconds
-	worker "$MARIADB/ours" --row-count $rows --append --concurrency $CALLERS --duration ${SECONDS_EACH}s
+	worker "$MARIADB/ours" --row-count $rows --append --update-existing --concurrency $CALLERS \
+		--duration ${SECONDS_EACH}s
 	spent
 	ours=$(from_result '$_->{mixed}{metrics}{operations_per_second}')
 	ours_cpu=$(perl -e "print 1e6 * ($seconds - $before) / ($ours * $SECONDS_EACH)")

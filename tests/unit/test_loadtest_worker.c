@@ -526,6 +526,8 @@ static void updates_are_known_exactly_though_some_come_late(void **state)
 	assert_right();
 	/* Another run of updates goes on from there, if it is about the same rows. */
 	options.existing = TABLES_APPEND;
+	assert_int_equal(run(NULL), ERR_EXISTS);
+	options.update_existing = true;
 	options.mix.hot_keys = 6;
 	unsigned writes = db.writes;
 	assert_int_equal(worker_run(&options, &r, &e), ERR_INVALID);
