@@ -45,6 +45,11 @@ enum chunk_verb {
 	CHUNK_SPACE = 3,  /* -> chunk_space */
 	CHUNK_FETCH = 4,  /* length, sum, node -> "": gets a copy from that node and keeps it */
 	CHUNK_VERIFY = 5, /* length, sum -> "": reads the copy and checks it; ERR_CORRUPT */
+	/* node, length -> "": for `length` ms that node is about to be removed (0: no longer). It
+	 * then reports no free space and refuses chunks with ERR_DISK_FULL, and the receiver
+	 * rejects an FS_WRITE of a new chunk that no other node has. Agents of 0.2.0 answer
+	 * ERR_PROTOCOL. */
+	CHUNK_DRAIN = 6,
 };
 
 struct chunk_request {

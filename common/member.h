@@ -22,13 +22,14 @@
 #define MEMBER_REQUEST_BYTES_MAX 1024
 #define MEMBER_TOKEN_TEXT_MAX (CONF_ID_MAX + 1 + 2 * 32 + 1 + 3 * CERT_PEM_MAX)
 #define MEMBER_TOKEN_S_MAX (30u * 24 * 3600)
+#define MEMBER_FORCE 1 /* remove the node even if files are lost */
 
 enum member_op {
 	MEMBER_LIST = 1,  /* any node answers with what it knows */
 	MEMBER_ADD,	  /* key, peer, rpc, role; optionally id and name */
 	MEMBER_PROMOTE,	  /* id */
 	MEMBER_DEMOTE,	  /* id */
-	MEMBER_REMOVE,	  /* id: by an admin, or by that node itself */
+	MEMBER_REMOVE,	  /* id, for_s (0 or MEMBER_FORCE): by an admin, or by that node itself */
 	MEMBER_ADDRESS,	  /* id, peer, rpc: by an admin, or by that node itself */
 	MEMBER_TOKEN,	  /* key, for_s: the public key of a join token */
 	MEMBER_KEY,	  /* id, key: that node has a new key */

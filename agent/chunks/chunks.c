@@ -3,8 +3,10 @@
 #include "agent/chunks/care.h"
 #include "agent/chunks/chunk_file.h"
 #include "agent/chunks/decide.h"
+#include "agent/chunks/last_copies.h"
 #include "agent/chunks/leader.h"
 #include "agent/chunks/workers.h"
+#include "agent/request/leaving.h"
 #include "agent/request/metrics_text.h"
 #include "agent/request/service.h"
 
@@ -27,6 +29,8 @@ struct chunks {
 	struct chunk_cluster *cluster;
 	struct chunk_leader *leader;
 	struct chunk_care *care;
+	struct leaving *leaving;
+	struct last_copies *last_copies;
 	atomic_uint_fast64_t read_bytes, written_bytes;
 };
 
@@ -59,10 +63,18 @@ static int get(struct chunks *c, const struct chunk_request *r, struct answer *a
 	return rc;
 }
 
+static bool is_leaving(struct chunks *c)
+{
+	return leaving_has(c->leaving, c->service->conf->id);
+}
+
 static int put(struct chunks *c, const struct chunk_request *r, struct err *e)
 {
+	/* Clients of every version go to another node after this error. */
+	if (is_leaving(c))
+		return err_set(e, ERR_DISK_FULL, "%s is being removed and accepts no chunks",
+			       c->service->conf->name);
 	int rc = chunk_folder_put(c->folder, r, e);
-
 	if (rc == 0)
 		atomic_fetch_add(&c->written_bytes, r->length);
 	return rc;
@@ -100,12 +112,16 @@ static int run(struct chunks *c, const struct chunk_request *r, struct answer *a
 		return get(c, r, a, e);
 	case CHUNK_SPACE:
 		chunk_folder_space(c->folder, &space);
+		if (is_leaving(c))
+			space.free_bytes = 0;
 		chunk_space_put(a->head, &space);
 		return 0;
 	case CHUNK_FETCH:
 		return fetch(c, r, a->head, e);
 	case CHUNK_VERIFY:
 		return chunk_folder_verify(c->folder, &r->id, r->length, r->sum, e);
+	case CHUNK_DRAIN:
+		return leaving_announce(c->leaving, r->node, r->length, e);
 	}
 	return err_set(e, ERR_UNSUPPORTED, "this agent does not know the request for chunks");
 }
@@ -141,6 +157,7 @@ static bool may(enum link_role role, enum chunk_verb verb)
 	case CHUNK_PUT:
 		return role != LINK_ROLE_READER;
 	case CHUNK_FETCH:
+	case CHUNK_DRAIN:
 		return role == LINK_ROLE_NODE || role == LINK_ROLE_ADMIN;
 	case CHUNK_GET:
 	case CHUNK_SPACE:
@@ -156,13 +173,20 @@ static void take(void *ctx, struct rpc_call *call)
 	struct chunks *c = ctx;
 	struct slice body = rpc_call_body(call);
 	enum chunk_verb verb = body.n ? (enum chunk_verb)body.p[0] : 0;
-	bool reads = verb == CHUNK_GET || verb == CHUNK_SPACE;
+	bool reads = verb == CHUNK_GET || verb == CHUNK_SPACE || verb == CHUNK_DRAIN;
 
 	if (!may(rpc_call_peer(call)->role, verb))
 		rpc_reply(call, ERR_AUTH, slice_str("this user may only read files"));
 	else if (!chunk_workers_take(reads ? c->readers : c->writers, call))
 		rpc_reply(call, ERR_BUSY,
 			  slice_str("too many requests for chunks wait on this node; try again"));
+}
+
+static void check_removal(void *ctx, struct job *take_job, uint64_t members_us)
+{
+	struct chunks *c = ctx;
+
+	last_copies_check(c->last_copies, take_job, members_us);
 }
 
 /* --- what people see --- */
@@ -254,6 +278,10 @@ static int start(struct chunks *c, struct err *e)
 	if (rc == 0)
 		rc = chunk_cluster_new(&c->cluster, c->service, e);
 	if (rc == 0)
+		rc = leaving_new(&c->leaving, c->service->members, e);
+	if (rc == 0)
+		rc = last_copies_new(&c->last_copies, c->service, c->cluster, e);
+	if (rc == 0)
 		rc = chunk_care_run(&c->care, c->service, c->cluster, c->folder, e);
 	if (rc == 0)
 		rc = chunk_leader_run(&c->leader, c->service, c->cluster, e);
@@ -273,7 +301,7 @@ int chunks_start(struct chunks **ret_chunks, struct service *service, struct err
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for chunks");
 	c->service = service;
-	c->ports = (struct service_chunks){take, status, c};
+	c->ports = (struct service_chunks){take, status, check_removal, c};
 	c->reserve_bytes = find_reserve(service->conf);
 	int rc = start(c, e);
 	if (rc < 0)

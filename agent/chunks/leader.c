@@ -14,7 +14,8 @@
 
 #define EXPIRE_MS 10000
 #define SELDOM_MS 3600000
-#define ASKS_MAX 16 /* namespaces that may have become file systems, in one round */
+#define WATCH_MS 100 /* how soon a change of members or leaders is noticed */
+#define ASKS_MAX 16  /* namespaces that may have become file systems, in one round */
 
 /* A namespace whose group this node leads. */
 struct led {
@@ -202,7 +203,8 @@ static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t
 	return led->asked_ms == 0 || now_ms - led->asked_ms >= every_ms;
 }
 
-static bool go_round(struct chunk_leader *l)
+/* `afresh`: file systems are asked even if they are not due. */
+static bool go_round(struct chunk_leader *l, bool afresh)
 {
 	uint64_t now_ms = clock_mono_ms();
 	unsigned asks = 0;
@@ -212,7 +214,7 @@ static bool go_round(struct chunk_leader *l)
 	chunk_nodes_look(&l->nodes, l->service);
 	for (size_t i = 0; i < l->led_n; i++) {
 		struct led *led = &l->led[i];
-		if (is_due(l, led, now_ms)) {
+		if (is_due(l, led, now_ms) || (afresh && led->plain_at != defined(l, led))) {
 			if (!led->is_files && asks++ >= ASKS_MAX)
 				continue;
 			uint64_t before = defined(l, led);
@@ -230,14 +232,37 @@ static bool go_round(struct chunk_leader *l)
 	return busy;
 }
 
+/* Changes when the members do, or the groups that this node leads. */
+static uint64_t situation(struct service *svc)
+{
+	uint64_t hash = member_list_version(svc->members);
+
+	for (uint32_t g = 0; g < svc->groups_n; g++)
+		hash = hash * 1000003 + is_led(svc, g);
+	return hash;
+}
+
+/* Ends early after such a change: chunks may have been lost, and the status must say so. */
+static void rest(struct chunk_leader *l, uint64_t seen)
+{
+	for (uint64_t ms = 0; ms < l->round_ms / 2; ms += WATCH_MS) {
+		if (atomic_load(l->service->stopping) || situation(l->service) != seen)
+			return;
+		usleep(WATCH_MS * 1000);
+	}
+}
+
 static void *run(void *arg)
 {
 	struct chunk_leader *l = arg;
+	uint64_t seen = 0;
 
 	thread_priority_lower();
 	while (!atomic_load(l->service->stopping)) {
-		if (!go_round(l))
-			usleep((useconds_t)(l->round_ms * 1000 / 2));
+		uint64_t before = seen;
+		seen = situation(l->service);
+		if (!go_round(l, seen != before))
+			rest(l, seen);
 	}
 	return NULL;
 }

@@ -362,8 +362,23 @@ static bool may_join(struct job *job)
 	return false;
 }
 
-static void change(struct job *job)
+/* Could the change lose contents of files? A join that is taken back never had any. */
+static bool endangers_files(const struct job *job)
 {
+	const struct member_request *r = job->member;
+	struct member_row row;
+
+	return r->op == MEMBER_REMOVE && r->for_s != MEMBER_FORCE && job->kind == JOB_MEMBER &&
+	       features_on(job->service->features, FEATURE_FS) &&
+	       member_list_find(job->service->members, r->id, &row) && row.role != MEMBER_REPLICA;
+}
+
+#define UNCHECKED UINT64_MAX
+
+/* checked_us: as for member_checked(), or UNCHECKED. */
+static void change(struct job *job, uint64_t checked_us)
+{
+	const struct service_chunks *chunks = atomic_load(&job->service->chunks);
 	struct ground g;
 	struct err e;
 
@@ -381,14 +396,21 @@ static void change(struct job *job)
 		reply_done(job);
 		break;
 	case MEMBER_GO:
-		if (write_change(job, &g, job->member,
-				 job->kind == JOB_JOIN ? rpc_call_peer(job->call)->key : NULL))
+		if (chunks && checked_us != g.newest_us && endangers_files(job))
+			chunks->check_removal(chunks->ctx, job, g.newest_us);
+		else if (write_change(job, &g, job->member,
+				      job->kind == JOB_JOIN ? rpc_call_peer(job->call)->key : NULL))
 			submit(job);
 		else
 			job_fail(job, ERR_NOMEM, "no memory for the request");
 		break;
 	}
 	ground_done(&g);
+}
+
+void member_checked(struct job *take_job, uint64_t members_us)
+{
+	change(take_job, members_us);
 }
 
 static void change_user(struct job *job)
@@ -436,7 +458,7 @@ void member_call(struct job *take_job)
 	else if (is_about_users(job->member))
 		change_user(job);
 	else if (job->member->op != MEMBER_TOKEN)
-		change(job);
+		change(job, UNCHECKED);
 	else if (write_token(job, job->member))
 		submit(job);
 	else
@@ -500,7 +522,7 @@ void member_moved(struct service *svc)
 	snprintf(r.rpc, sizeof r.rpc, "%s", agent_conf_rpc(svc->conf));
 	struct job *job = own_job(svc, &r);
 	if (job)
-		change(job);
+		change(job, UNCHECKED);
 }
 
 /* --- the list --- */

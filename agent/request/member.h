@@ -7,8 +7,8 @@
  * Refused, with the reason: a change while another is in progress in some group (except removing
  * the node that is being changed, which reverts that change); one after which too few voters would
  * answer to commit anything; an id, name or key that ever belonged to another node; more members
- * than a group can have; removing the last voter. A change that is already in effect is answered as
- * done.
+ * than a group can have; removing the last voter; without MEMBER_FORCE, removing a node that has
+ * the last available copy of a chunk. A change that is already in effect is answered as done.
  *
  * Concurrent changes: each write names the newest change that it was checked against, and fails if
  * there is a newer one.
@@ -47,6 +47,9 @@ struct svc;
 
 /* Handles the job of an RPC_MEMBER or RPC_JOIN. */
 void member_call(struct job *take_job);
+/* Continues a removal whose chunks were checked (service_chunks). `members_us` identifies the
+ * member list at the start of that check; if it has changed since, they are checked again. */
+void member_checked(struct job *take_job, uint64_t members_us);
 /* Answers after the write was committed or has failed. Frees the job. */
 void member_done(struct job *take_job);
 /* Answers LIST; called by a worker of the pool. */

@@ -50,10 +50,15 @@ struct metrics_source {
 typedef void service_pass_on(struct service *svc, struct job *take_job, int status,
 			     const char *why);
 
+struct job;
+
 /* The contents of files (agent/chunks/). Any thread; `take` must not wait. */
 struct service_chunks {
 	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_CHUNK */
 	json_t *(*status)(void *ctx);			     /* for RPC_STATUS */
+	/* Fails a MEMBER_REMOVE that would lose files, else calls member_checked(). Does not wait.
+	 */
+	void (*check_removal)(void *ctx, struct job *take_job, uint64_t members_us);
 	void *ctx;
 };
 

@@ -1,5 +1,6 @@
 #include "common/clock.h"
 #include "console/commands/add_node.h"
+#include "console/commands/member_remove.h"
 #include "console/cluster/boot.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/compose.h"
@@ -25,8 +26,10 @@ static const struct flag flags[] = {
 	{"for", 0, FLAG_DURATION, "TIME", "1h", "token: how long it is good"},
 	{"certify", 0, FLAG_TEXT, "KEYS", NULL,
 	 "token: with a certificate for the node of which 'droverd --join' said this"},
+	{"force", 0, FLAG_BOOL, NULL, NULL, "remove: even if files or copies of them are lost"},
 	{"no-wait", 0, FLAG_BOOL, NULL, NULL, "do not wait until every group has done it"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "10m", "wait at most this long"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "10m",
+	 "wait at most this long; limits the moving of chunks only if given"},
 	{0},
 };
 
@@ -212,8 +215,10 @@ static int member_change(struct cli *cli, enum member_op op, const char *wanted,
 	if (cli->dry_run) {
 		printf(op == MEMBER_REMOVE ? "would remove %s\n" : "would make %s a %s\n", name,
 		       wanted);
+		fflush(stdout);
+		code = op == MEMBER_REMOVE ? member_remove(cli, list, m) : EXIT_DONE;
 		json_decref(list);
-		return EXIT_DONE;
+		return code;
 	}
 	if (op == MEMBER_REMOVE &&
 	    !cli_confirm(cli,
@@ -223,7 +228,10 @@ static int member_change(struct cli *cli, enum member_op op, const char *wanted,
 		json_decref(list);
 		return EXIT_REFUSED;
 	}
-	code = change(cli, op, m, &e) ? cli_fail(cli, &e) : EXIT_DONE;
+	if (op == MEMBER_REMOVE)
+		code = member_remove(cli, list, m);
+	else
+		code = change(cli, op, m, &e) ? cli_fail(cli, &e) : EXIT_DONE;
 	json_decref(list);
 	if (code == EXIT_DONE)
 		code = wait_for(cli, id, name, wanted);
@@ -339,6 +347,8 @@ static int run_member(struct cli *cli)
 
 	if (alone && cli->argc == 2)
 		return cli_usage(cli, "member %s takes no node", what);
+	if (cli_flag(cli, "force") && strcmp(what, "remove") != 0)
+		return cli_usage(cli, "--force is only for member remove");
 	if (strcmp(what, "list") == 0)
 		return member_answer_list(cli);
 	if (strcmp(what, "token") == 0)
@@ -368,9 +378,11 @@ const struct command command_member = {
 	.details =
 		"add NODE makes a new node on this machine, or with --ssh on another host, "
 		"starts it, and waits until it has caught up and is a voter of every group (a "
-		"learner with --learner, a read replica with --replica). remove NODE waits until "
+		"learner with --learner, a read replica with --replica). remove NODE moves its "
+		"chunks of files to other nodes, waits until "
 		"it is out of every group, stops its agent, and comments its section in "
-		"cluster.ini out; its data stay. One change at a time. token prints a secret for "
+		"cluster.ini out; its data stay. If files would be lost, it lists them and "
+		"requires --force. One change at a time. token prints a secret for "
 		"'droverd --join' on a host that ssh does not reach. To replace a dead node: add "
 		"the new one, then remove the dead one; see drover-members(7).",
 	.flags = flags,

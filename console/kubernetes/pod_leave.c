@@ -1,5 +1,8 @@
 #include "console/kubernetes/pod_leave.h"
 
+#include "common/clock.h"
+#include "console/cluster/members.h"
+#include "console/fs/drain.h"
 #include "console/kubernetes/pod_scale.h"
 
 #include <errno.h>
@@ -9,6 +12,7 @@
 #include <unistd.h>
 
 #define TRY_MS 150000 /* less than terminationGracePeriodSeconds in kubernetes.yaml */
+#define AGAIN_MS 1000
 
 /* Makes the cluster as the command line sees it from the node's agent.ini. */
 static int load(struct pod *p, const struct agent_conf *a, struct err *e)
@@ -41,19 +45,62 @@ static int mark_left(const struct pod *p, struct err *e)
 	return 0;
 }
 
+static bool has_time(void *ctx, const struct drain_progress *progress)
+{
+	const uint64_t *until_ms = ctx;
+
+	(void)progress;
+	return clock_mono_ms() < *until_ms && !cli_interrupted();
+}
+
+static int drain_and_remove(struct pod *p, uint32_t id, uint64_t until_ms, struct err *e)
+{
+	const struct member_request r = {.op = MEMBER_REMOVE, .id = id};
+	const struct drain_result *result;
+	json_t *list = NULL, *answer = NULL;
+	struct drain *d = NULL;
+	int rc = members_list(p->cli, &list, e);
+	const struct drain_options o = {.client = p->cli->client,
+					.members = json_object_get(list, "members"),
+					.node = id,
+					.progress = has_time,
+					.ctx = &until_ms};
+
+	if (rc == 0)
+		rc = drain_new(&d, &o, e);
+	if (rc == 0)
+		rc = drain_run(d, &result, e);
+	/* Too few copies are accepted: the Pod ends anyway, and the others make more. */
+	if (rc == 0 && result->lost > 0)
+		rc = err_set(e, ERR_REFUSED, "%llu chunks of files could not be moved: %.300s",
+			     (unsigned long long)result->lost,
+			     result->why.code ? result->why.text : "a node does not answer");
+	if (rc == 0)
+		rc = members_change(p->cli, &r, &answer, e);
+	drain_free(d, rc == 0);
+	json_decref(answer);
+	json_decref(list);
+	return rc;
+}
+
 static int leave(struct pod *p, const struct agent_conf *a, struct err *e)
 {
-	struct member_request r = {.op = MEMBER_REMOVE, .id = a->id};
-	json_t *answer = NULL;
+	uint64_t until_ms = clock_mono_ms() + TRY_MS;
 	int rc = load(p, a, e);
 
 	if (rc == 0)
 		rc = pod_hub(p, a->id, a->name, &p->cli->hub, e);
 	if (rc)
 		return rc;
-	rc = pod_change(p, &r, TRY_MS, &answer, e);
-	json_decref(answer);
-	return rc ? rc : mark_left(p, e);
+	while ((rc = drain_and_remove(p, a->id, until_ms, e)) != 0 && has_time(&until_ms, NULL)) {
+		fprintf(stderr, "%s; trying again\n", e->text);
+		cli_sleep_ms(AGAIN_MS);
+	}
+	if (rc)
+		return err_wrap(
+			e, "%s stays a member; scale up again and run 'drover member remove %s'",
+			a->name, a->name);
+	return mark_left(p, e);
 }
 
 int pod_leave(struct pod *p, char *ret_text, size_t size, struct err *e)

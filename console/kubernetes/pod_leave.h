@@ -9,7 +9,8 @@
 #include "console/kubernetes/pod.h"
 
 /* p->cli has no cluster yet. The node asks with its own key: a node may remove itself, and nothing
- * more. Tries for as long as other changes are under way. */
+ * more. It first moves its chunks of files to the others, and stays a member if that is not
+ * finished within the grace period. Tries for as long as other changes are under way. */
 int pod_leave(struct pod *p, char *ret_text, size_t size, struct err *e);
 
 #endif

@@ -1,4 +1,5 @@
 /* Contents of files: pieces, inline bytes and holes, against a model of bytes. */
+#include "agent/store/fs/holders.h"
 #include "common/prng.h"
 #include "tests/unit/files_kit.h"
 
@@ -331,6 +332,29 @@ static void chunks_are_deleted_only_when_nothing_can_name_them(void **state)
 	assert_int_equal(known(k.session, 3, 1), FS_CHUNK_DEAD);
 }
 
+static enum holder_state holder_of(void *ctx, uint32_t node)
+{
+	return node == 1 ? *(enum holder_state *)ctx : HOLDER_MEMBER;
+}
+
+/* Such a write would be acknowledged and then lost with the node. */
+static void a_new_chunk_needs_a_copy_on_a_node_that_stays(void **state)
+{
+	static enum holder_state node_1;
+	static const struct holders holders = {holder_of, &node_1};
+
+	(void)state;
+	holders_set(&holders);
+	assert_int_equal(write_chunk(k.session, k.session, 1, 0), 0);
+	node_1 = HOLDER_LEAVING;
+	assert_int_equal(write_chunk(k.session, k.session, 2, 10), EHOSTDOWN);
+	node_1 = HOLDER_REMOVED;
+	assert_int_equal(write_chunk(k.session, k.session, 2, 10), EHOSTDOWN);
+	/* A known chunk may have been moved since the writer saw it. */
+	assert_int_equal(write_chunk(k.session, k.session, 1, 10), 0);
+	holders_set(NULL);
+}
+
 /* 0: no node. Returns how many changes were made. */
 static uint64_t move_copy(uint32_t from, uint32_t to)
 {
@@ -405,6 +429,7 @@ int main(void)
 		TEST(every_change_of_a_file_leaves_the_bytes_that_it_should),
 		TEST(writes_that_cannot_be_are_refused),
 		TEST(chunks_are_deleted_only_when_nothing_can_name_them),
+		TEST(a_new_chunk_needs_a_copy_on_a_node_that_stays),
 		TEST(a_copy_is_only_given_up_if_enough_others_are_good),
 		TEST(a_file_with_many_pieces_is_deleted_bit_by_bit),
 	};

@@ -1,5 +1,6 @@
 #include "agent/store/fs/chunk_row.h"
 
+#include "agent/store/fs/holders.h"
 #include "agent/store/fs/session.h"
 
 #include <errno.h>
@@ -89,6 +90,15 @@ static int trash_ns(struct fsdb_work *w, int64_t *ret_ns)
 	return code;
 }
 
+static bool has_staying_copy(const struct fs_piece *p)
+{
+	for (uint32_t i = 0; i < p->nodes_n; i++) {
+		if (holders_state(p->nodes[i]) == HOLDER_MEMBER)
+			return true;
+	}
+	return false;
+}
+
 int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_piece *p)
 {
 	struct row row;
@@ -97,8 +107,10 @@ int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_pi
 
 	if (got < 0)
 		return got;
+	if (!got && (p->session != session || !p->session || !p->nodes_n))
+		return EINVAL;
 	if (!got)
-		return p->session == session && p->session && p->nodes_n ? 0 : EINVAL;
+		return has_staying_copy(p) ? 0 : EHOSTDOWN;
 	if (row.refs == 0 && row.length == 0) /* given up */
 		return ENODATA;
 	if (row.length != p->chunk_length || row.sum != p->sum)

@@ -1,6 +1,7 @@
 #include "agent/store/fs/info.h"
 
 #include "agent/store/fs/chunk_row.h"
+#include "agent/store/fs/holders.h"
 #include "common/clock.h"
 
 static int count_chunks(struct fsdb_work *w, struct fs_info *info)
@@ -17,7 +18,8 @@ static int count_chunks(struct fsdb_work *w, struct fs_info *info)
 		}
 		chunk_copies_read(fsdb_blob(stmt, 2), &copies);
 		for (uint32_t i = 0; i < copies.n; i++)
-			good += copies.of[i].state == FS_COPY_GOOD;
+			good += copies.of[i].state == FS_COPY_GOOD &&
+				holders_state(copies.of[i].node) != HOLDER_REMOVED;
 		info->chunks++;
 		info->chunk_bytes += (uint64_t)sqlite3_column_int64(stmt, 0);
 		info->missing += good < info->copies;

@@ -45,6 +45,8 @@ static const char *reason(int error)
 		return "there is a file of this name there, which no folder replaces";
 	case ENOENT:
 		return "its folder, or the file itself, does not exist there any more";
+	case EHOSTDOWN:
+		return "a part of it was stored only on a node that is being removed; put it again";
 	default:
 		return strerror(error);
 	}

@@ -1,0 +1,29 @@
+/* Which nodes may hold copies of chunks. The metadata name nodes by id, and the store knows nothing
+ * of the cluster's members, so the agent supplies a function that tells.
+ *
+ * Only the node that runs an operation asks; the others apply the resulting rows. The answers need
+ * therefore not be the same on all nodes.
+ *
+ * Threads: any. One function for the whole process; without one every node is a member.
+ */
+#ifndef DROVER_AGENT_STORE_FS_HOLDERS_H
+#define DROVER_AGENT_STORE_FS_HOLDERS_H
+
+#include <stdint.h>
+
+enum holder_state {
+	HOLDER_MEMBER,
+	HOLDER_LEAVING, /* its copies count, but a new chunk must have one elsewhere */
+	HOLDER_REMOVED, /* its copies do not count */
+};
+
+struct holders {
+	enum holder_state (*state)(void *ctx, uint32_t node);
+	void *ctx;
+};
+
+/* `h` must exist until the process ends. */
+void holders_set(const struct holders *h);
+enum holder_state holders_state(uint32_t node);
+
+#endif
