@@ -23,6 +23,8 @@ static int take_option(struct arguments *a, const char *option, bool lenient, st
 					     "norelatime", "atime",    "remount", NULL};
 	size_t used = strlen(a->flags);
 
+	if (strcmp(option, "allow_suid") == 0 || strcmp(option, "allow_dev") == 0)
+		option += strlen("allow_");
 	if (strncmp(option, "config=", 7) == 0) {
 		if (strlen(option + 7) >= sizeof a->config)
 			return err_set(e, ERR_INVALID, "the path in -o config= is too long");
@@ -59,6 +61,40 @@ static int take_options(struct arguments *a, const char *list, bool lenient, str
 	return rc;
 }
 
+static bool has_option(const char *list, const char *option)
+{
+	size_t n = strlen(option);
+
+	for (const char *at = list; (at = strstr(at, option)); at++) {
+		if ((at == list || at[-1] == ',') && (at[n] == ',' || at[n] == 0))
+			return true;
+	}
+	return false;
+}
+
+/* mount.fuse runs exactly "PROGRAM NAME DIR -o LIST", and ends LIST with "dev" unless it has
+ * "nodev", then with "suid" unless it has "nosuid". Cuts these off. Nothing tells such a call from
+ * the same words typed by hand, except that mount(8) always passes "rw" or "ro". */
+static void drop_helper_defaults(int argc, char **argv)
+{
+	if (argc != 5 || strcmp(argv[3], "-o") != 0 || argv[1][0] == '-')
+		return;
+	char *list = argv[4];
+	bool dev = !has_option(list, "nodev"), suid = !has_option(list, "nosuid");
+	const char *added = dev && suid ? "dev,suid" : dev ? "dev" : suid ? "suid" : "";
+	size_t n = strlen(list), added_n = strlen(added);
+
+	if (added_n == 0 || n < added_n || strcmp(list + n - added_n, added) != 0 ||
+	    (n > added_n && list[n - added_n - 1] != ','))
+		return;
+	list[n - added_n] = 0;
+	if (!has_option(list, "rw") && !has_option(list, "ro"))
+		fprintf(stderr,
+			"drover-mount: ignoring the final \"%s\", which mount.fuse adds by itself; "
+			"use -o allow_dev or allow_suid\n",
+			added);
+}
+
 int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, struct err *e)
 {
 	static const struct option longs[] = {{"config", required_argument, NULL, 'c'},
@@ -69,9 +105,10 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 	struct arguments a = {0};
 	const char *lists[8];
 	size_t lists_n = 0;
-	bool lenient = false;
+	bool lenient = false, read_only = false;
 	int rc = 0, c;
 
+	drop_helper_defaults(argc, argv);
 	opterr = 0;
 	while ((c = getopt_long(argc, argv, "c:o:t:N:sfnvrwhV", longs, NULL)) != -1) {
 		if (c == '?')
@@ -84,8 +121,7 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 			lists[lists_n++] = optarg;
 		if (c == 'c')
 			snprintf(a.config, sizeof a.config, "%s", optarg);
-		if (c == 'r')
-			lists[0] = lists_n ? lists[0] : "ro", lists_n += lists_n == 0;
+		read_only |= c == 'r';
 		lenient |= c == 's';
 		a.pretend |= c == 'f';
 		a.foreground |= c == 'F';
@@ -94,6 +130,8 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 	}
 	for (size_t n = 0; n < lists_n && rc == 0; n++)
 		rc = take_options(&a, lists[n], lenient, e);
+	if (rc == 0 && read_only)
+		rc = take_option(&a, "ro", false, e);
 	if (rc == 0 && !a.help && !a.version && argc - optind != 2)
 		return err_set(
 			e, ERR_INVALID,

@@ -5,6 +5,11 @@
  *
  * Options that mean something to mount(8) or systemd only (_netdev, nofail, x-…) are left out, the
  * kernel's are passed on. One that nobody knows is an error, unless -s asks to be lenient.
+ *
+ * Mounts are nosuid and nodev unless the administrator asks otherwise. mount(8) does not pass
+ * "suid" and "dev" on, since they are its defaults, and libfuse's mount.fuse appends both whether
+ * or not they were given. So what mount.fuse appends is ignored, and /etc/fstab says allow_suid,
+ * allow_dev.
  */
 #ifndef DROVER_CONSOLE_MOUNT_ARGUMENTS_H
 #define DROVER_CONSOLE_MOUNT_ARGUMENTS_H

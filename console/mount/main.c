@@ -51,7 +51,7 @@ static void print_help(void)
 	     "it.\n"
 	     "\n"
 	     "  -c, --config FILE   the cluster's cluster.ini; also -o config=FILE\n"
-	     "  -o OPTION,...       ro, noexec, dev, suid, allow_other, own_user, ...\n"
+	     "  -o OPTION,...       ro, noexec, allow_dev, allow_suid, allow_other, own_user, ...\n"
 	     "      --foreground    stay, and write messages to stderr\n"
 	     "  -h, --help          this text\n"
 	     "      --version\n"

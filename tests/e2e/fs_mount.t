@@ -87,6 +87,28 @@ holds 'nothing is mounted then' until_true 10 eval "! is_mounted '$one'"
 mount_files "$one"
 is "$(cat "$one/last")" unsaved 'and what was unsaved has been saved'
 holds 'umount once more' in_time 20 umount "$one"
+
+# --- suid and dev ---
+
+# Which of nosuid and nodev a mount has after this command.
+restrictions() { # COMMAND...
+	run in_time 60 env PATH="$(dirname "$MOUNT"):$PATH" "$@"
+	[ "$code" = 0 ] || echo "exit code $code: $err"
+	awk -v dir="$one" '$2 == dir { print $4 }' /proc/self/mounts | grep -Eo 'nosuid|nodev' | xargs
+	in_time 20 umount "$one"
+}
+# What mount(8) runs for the type fuse.drover-mount. It would not pass PATH on.
+helper() { # OPTIONS
+	restrictions mount.fuse3 files "$one" -o "rw,config=$C/cluster.ini$1" -t fuse.drover-mount
+}
+is "$(helper '')" 'nosuid nodev' 'the type fuse.drover-mount is nosuid and nodev'
+is "$(helper ,nosuid)" 'nosuid nodev' 'also if only nosuid is given'
+is "$(helper ,nodev)" 'nosuid nodev' 'or only nodev'
+is "$(helper ,allow_suid)" nodev 'allow_suid enables suid'
+is "$(helper ,allow_dev)" nosuid 'allow_dev enables dev'
+is "$(restrictions "$DROVER" -c "$C/cluster.ini" fs mount files "$one" -o dev,suid)" '' \
+	'fs mount takes dev and suid as they are'
+
 run_is 0 'the end' d stop all --yes
 
 finish
