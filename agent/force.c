@@ -2,6 +2,8 @@
 
 #include "agent/consensus/recover.h"
 #include "agent/lock.h"
+#include "agent/members/identity_files.h"
+#include "agent/other_nodes.h"
 #include "common/clock.h"
 
 #include <stdio.h>
@@ -83,15 +85,20 @@ static void explain(const struct agent_conf *conf, const struct recover *r, bool
 	printf("The other nodes must never run with their old data again: they would be a second "
 	       "cluster\nof the same name. If several nodes survive, take the one whose logs go "
 	       "furthest.\n");
+	printf("The cluster will get a new incarnation id, so saved feed positions become "
+	       "invalid.\n");
 }
 
 int force_new_cluster(const struct agent_conf *conf, bool yes)
 {
+	struct identity_label label;
 	struct recover *r;
 	struct err e;
 	bool behind;
-	int rc = lock_data(conf, &e);
+	int rc = identity_files_check(conf, &label, &e);
 
+	if (rc == 0)
+		rc = lock_data(conf, &e);
 	if (rc == 0)
 		rc = recover_open(&r, conf, &behind, &e);
 	if (rc < 0) {
@@ -99,6 +106,13 @@ int force_new_cluster(const struct agent_conf *conf, bool yes)
 		return rc == ERR_REFUSED ? EXIT_REFUSED : 1;
 	}
 	explain(conf, r, behind);
+	rc = other_nodes_check_recover(conf, &e);
+	if (rc < 0) {
+		fflush(stdout);
+		fprintf(stderr, "droverd: %s\n", e.text);
+		recover_free(r);
+		return rc == ERR_REFUSED ? EXIT_REFUSED : 1;
+	}
 	if (!confirmed(yes)) {
 		recover_free(r);
 		return EXIT_REFUSED;

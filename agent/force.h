@@ -5,7 +5,8 @@
 
 #include "common/conf.h"
 
-/* Returns the exit code: 0 done, 1 failed, 8 refused (not confirmed). */
+/* Returns the exit code: 0 done, 1 failed, 8 refused (not confirmed, other nodes still run, or the
+ * data belong to another cluster). */
 int force_new_cluster(const struct agent_conf *conf, bool yes);
 
 #endif

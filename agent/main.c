@@ -9,6 +9,7 @@
 #include "agent/mysql/server.h"
 #include "agent/node/disk_watch.h"
 #include "agent/node/node.h"
+#include "agent/other_nodes.h"
 #include "agent/probe.h"
 #include "agent/replay.h"
 #include "agent/request/forward.h"
@@ -60,7 +61,7 @@ static const char help[] =
 	"\n"
 	"A cluster whose majority is lost for good, from one survivor, its agent stopped:\n"
 	"      recover --force-new-cluster  make this node alone the cluster; tells what may be\n"
-	"                         lost, and asks\n"
+	"                         lost, and asks; refuses while other nodes still run\n"
 	"      --yes              do not ask\n"
 	"\n"
 	"Started by `drover restore` and `drover backup`, not by hand:\n"
@@ -225,7 +226,7 @@ static int serve(struct agent_conf *conf)
 		forbid_core_dumps();
 	log_info("main", "droverd %s, node %u (%s) of cluster %s, pid %d", DROVER_VERSION, conf->id,
 		 conf->name, conf->cluster_id, (int)getpid());
-	if (descriptors_share(conf, &e) < 0) {
+	if (descriptors_share(conf, &e) < 0 || other_nodes_check_start(conf, &e) < 0) {
 		log_error("main", "%s", e.text);
 		return 1;
 	}

@@ -30,8 +30,8 @@ static bool trust_nobody(void *ctx, struct link_identity *claimed, enum link_pur
 	return false;
 }
 
-static int open_hub(const struct agent_conf *conf, struct hub **ret_hub,
-		    struct link_identity *ret_self, struct err *e)
+int probe_open_hub(const struct agent_conf *conf, struct hub **ret_hub,
+		   struct link_identity *ret_self, struct err *e)
 {
 	char authority[CERT_CHAIN_MAX], certificate[CERT_CHAIN_MAX];
 	struct hub_options o = {.cluster_id = conf->cluster_id,
@@ -60,7 +60,7 @@ static int ask(const struct agent_conf *conf, struct buf *ret_status, struct err
 	struct link_identity self;
 	struct rpc_conn *conn;
 	struct hub *hub;
-	int rc = open_hub(conf, &hub, &self, e);
+	int rc = probe_open_hub(conf, &hub, &self, e);
 
 	if (rc)
 		return rc;

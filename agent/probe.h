@@ -11,6 +11,11 @@
 #define DROVER_AGENT_PROBE_H
 
 #include "common/conf.h"
+#include "common/link.h"
+
+/* Makes a hub that dials with this node's key and certificate, and accepts no links. */
+int probe_open_hub(const struct agent_conf *conf, struct hub **ret_hub,
+		   struct link_identity *ret_self, struct err *e);
 
 /* Prints one line, and returns the exit code: 0 when requests may be sent to this node, else 1. */
 int probe_health(const struct agent_conf *conf);

@@ -35,6 +35,7 @@ struct change_scope {
 	uint64_t namespace_id; /* instead of the name */
 	const char *table;
 	const char *cluster_id; /* reported in "start"; NULL: not reported */
+	uint64_t incarnation;	/* the same; 0: not reported */
 };
 
 struct change_line {

@@ -204,6 +204,8 @@ void change_json_position(struct buf *b, const char *op, uint64_t seq, const str
 		   o->group);
 	if (o->cluster_id)
 		put_named(b, "cluster_id", slice_str(o->cluster_id));
+	if (o->incarnation)
+		buf_printf(b, ",\"incarnation\":\"%" PRIu64 "\"", o->incarnation);
 	if (o->namespace)
 		put_named(b, "namespace", slice_str(o->namespace));
 	if (o->namespace_id)

@@ -83,6 +83,9 @@ struct exchange {
 	struct buf answer;
 	struct MHD_Response *response; /* used instead of `answer` */
 	struct http_sql *sql;	       /* owned by sql.c */
+	/* feed.c: the read that finds the end of the log. */
+	struct local_request end_read;
+	uint64_t log_end; /* 0: not known */
 };
 
 #define HTTP_LINGERING_MAX 16 /* each uses a descriptor */

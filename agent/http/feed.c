@@ -10,11 +10,20 @@
  *   05   after entry 5: the id of its last change; older agents read it the same way
  *   5    entry 5 from its beginning: older agents gave this id to all its changes
  *
+ * An index means nothing in another incarnation of the cluster (common/incarnation.h), so ids name
+ * theirs once there is one:
+ *
+ *   05.ID   replaces 05. Clients and agents that know only the forms above read it as "after a huge
+ *           number of changes of entry 5", which is the same position.
+ *   5.2.ID  follows the event 5.2, as an id without data. Clients remember it for reconnecting, and
+ *           those that parse the ids of events never see it.
+ *
  * While the cluster may still have older agents, all but the last change of entry 5 have the id 04,
  * and a client that resumes there receives the whole entry again.
  */
 #include "agent/http/exchange.h"
 #include "agent/request/sight.h"
+#include "agent/request/status.h"
 #include "common/clock.h"
 
 #include <inttypes.h>
@@ -42,6 +51,7 @@ struct feed {
 	struct buf seen;     /* what the user may see of the current entry */
 	uint64_t next_seq;
 	uint64_t skip_seq, skip_n; /* skip_n changes of entry skip_seq were sent before */
+	uint64_t incarnation;	   /* of the position; 0: not known */
 	uint64_t told_ms;
 	bool waits; /* guarded by the server's lock */
 	bool ended;
@@ -56,6 +66,15 @@ static const char *namespace_name(void *ctx, uint64_t id)
 	return local_namespace_name(f->server->service, id, f->name) ? f->name : NULL;
 }
 
+/* Appends the id of the position after an entry. */
+static void put_id_after(struct feed *f, uint64_t seq)
+{
+	buf_printf(&f->out, "id: 0%" PRIu64, seq);
+	if (f->incarnation)
+		buf_printf(&f->out, ".%" PRIu64, f->incarnation);
+	buf_printf(&f->out, "\n");
+}
+
 static int put_line(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct feed *f = ctx;
@@ -63,12 +82,17 @@ static int put_line(void *ctx, const struct change_line *l, struct err *e)
 	if (l->entry->index == f->skip_seq && l->n <= f->skip_n)
 		return 0;
 	/* Agents that have this feature understand ids with points. */
-	if (l->final || !local_feature_on(f->server->service, FEATURE_ANNOUNCED))
-		buf_printf(&f->out, "id: 0%" PRIu64 "\ndata: ", l->entry->index - !l->final);
+	bool within = !l->final && local_feature_on(f->server->service, FEATURE_ANNOUNCED);
+	if (within)
+		buf_printf(&f->out, "id: %" PRIu64 ".%" PRIu64 "\n", l->entry->index, l->n);
 	else
-		buf_printf(&f->out, "id: %" PRIu64 ".%" PRIu64 "\ndata: ", l->entry->index, l->n);
+		put_id_after(f, l->entry->index - !l->final);
+	buf_printf(&f->out, "data: ");
 	change_json_line(&f->out, l);
 	buf_printf(&f->out, "\n");
+	if (within && f->incarnation)
+		buf_printf(&f->out, "id: %" PRIu64 ".%" PRIu64 ".%" PRIu64 "\n\n", l->entry->index,
+			   l->n, f->incarnation);
 	return buf_ok(&f->out) ? 0 : err_set(e, ERR_NOMEM, "no memory for a feed");
 }
 
@@ -113,6 +137,7 @@ static void fill(struct feed *f)
 
 	buf_clear(&f->out);
 	f->sent = 0;
+	f->incarnation = status_incarnation(f->server->service).id;
 	if (!is_allowed(f)) {
 		err_set(&e, ERR_AUTH, "the user or his rights have changed: log in again");
 		put_error(f, &e);
@@ -130,7 +155,7 @@ static void fill(struct feed *f)
 	if (f->out.len == 0 && now_ms - f->told_ms >= QUIET_MS) {
 		buf_printf(&f->out, ": at %" PRIu64 "\n", f->next_seq - 1);
 		if (f->next_seq > f->skip_seq)
-			buf_printf(&f->out, "id: 0%" PRIu64 "\n", f->next_seq - 1);
+			put_id_after(f, f->next_seq - 1);
 		buf_printf(&f->out, "\n");
 	}
 	if (f->out.len)
@@ -220,7 +245,7 @@ static const char *argument(const struct exchange *x, const char *name)
 	return MHD_lookup_connection_value(x->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
-/* Parses an event id (5, 5.2 or 05, see above). */
+/* Parses an event id (see above). */
 static bool take_point(const char *text, bool is_id, struct feed *f)
 {
 	bool zero = text[0] == '0' && text[1] != 0;
@@ -229,9 +254,15 @@ static bool take_point(const char *text, bool is_id, struct feed *f)
 	if (*text < '0' || *text > '9')
 		return false;
 	f->next_seq = strtoull(text, &end, 10);
+	if (zero && *end == '.' && (f->incarnation = incarnation_parse_id(end + 1))) {
+		f->next_seq++;
+		return true;
+	}
 	if (*end == '.' && end[1] >= '0' && end[1] <= '9') {
 		f->skip_seq = f->next_seq;
 		f->skip_n = strtoull(end + 1, &end, 10);
+		if (*end == '.')
+			return (f->incarnation = incarnation_parse_id(end + 1)) != 0;
 	} else if (is_id && (zero || f->next_seq == 0)) {
 		f->next_seq++;
 	}
@@ -250,6 +281,100 @@ static bool take_from(struct exchange *x, struct feed *f)
 	exchange_fail(x, 400, "INVALID_REQUEST",
 		      last ? "Last-Event-ID is no event's id"
 			   : "from is an entry's number, or an event's id");
+	return false;
+}
+
+/* Checks the incarnation that the position or ?incarnation= names. */
+static bool check_incarnation(struct exchange *x, struct feed *f)
+{
+	const char *given = argument(x, "incarnation");
+	uint64_t own = status_incarnation(x->server->service).id;
+	uint64_t named = given ? incarnation_parse_id(given) : 0;
+	char text[ERR_TEXT_MAX];
+
+	if (given && !named) {
+		exchange_fail(x, 400, "INVALID_REQUEST",
+			      "incarnation is the 18-digit id that drover status shows");
+		return false;
+	}
+	if (!f->incarnation || (named && named != own))
+		f->incarnation = named;
+	if (!f->incarnation || f->incarnation == own)
+		return true;
+	if (!own) {
+		exchange_fail(x, 503, "UNAVAILABLE",
+			      "the position names an incarnation, and this node does not know its "
+			      "cluster's yet; try again, or use another node");
+		return false;
+	}
+	snprintf(text, sizeof text,
+		 "the position belongs to incarnation %" PRIu64
+		 ", but this cluster is incarnation %" PRIu64
+		 ": it is another cluster, or was rebuilt or recovered. Copy the data again and "
+		 "start a new feed",
+		 f->incarnation, own);
+	exchange_fail(x, 410, "GONE", text);
+	return false;
+}
+
+/* An rpc_done. */
+static void on_end_read(void *ctx, int status, struct slice body)
+{
+	struct exchange *x = ctx;
+	struct sql_answer a;
+
+	if (status == 0 && sql_answer_decode(body, &a) && a.status == 0)
+		x->log_end = a.index;
+	exchange_resume(x);
+}
+
+/* Pauses the exchange for a linearizable read, whose index covers every entry that a client can
+ * have seen. Then http_feed runs again. */
+static void read_end(struct exchange *x, struct slice namespace)
+{
+	struct sql_request head = {
+		.namespace = namespace, .mode = SQL_READ, .level = SQL_LINEARIZABLE};
+	struct sql_writer w;
+
+	buf_clear(&x->body);
+	sql_request_begin(&w, &x->body, &head, 1);
+	sql_request_add(&w, slice_str("SELECT 1"), NULL, 0);
+	x->end_read = (struct local_request){.user = x->user.name,
+					     .role = x->user.role,
+					     .body = buf_slice(&x->body),
+					     .stop = &x->conn->ended,
+					     .done = on_end_read,
+					     .ctx = x};
+	x->next_step = http_feed;
+	exchange_pause(x);
+	local_sql(x->server->service, &x->end_read);
+}
+
+/* A position beyond the end of the log comes from another history, and waiting for it would skip
+ * changes. But this node may just be behind. false: the exchange is answered or paused. */
+static bool check_end(struct exchange *x, const struct feed *f, struct slice namespace)
+{
+	uint64_t end = local_applied(x->server->service, f->scope.group);
+	uint64_t seen = f->skip_n ? f->skip_seq : f->next_seq - 1;
+	char text[ERR_TEXT_MAX];
+
+	end = x->log_end > end ? x->log_end : end;
+	if (f->next_seq == 0 || seen <= end)
+		return true;
+	if (!x->end_read.done) {
+		read_end(x, namespace);
+		return false;
+	}
+	if (!x->log_end && f->incarnation)
+		return true;
+	snprintf(text, sizeof text,
+		 "the position is after entry %" PRIu64 ", but the log ends at %" PRIu64 "%s", seen,
+		 end,
+		 x->log_end
+			 ? ": the cluster was rebuilt or recovered, or is another one. Copy the "
+			   "data again and start a new feed"
+			 : " on this node, and no leader confirms that it goes further; try again");
+	exchange_fail(x, x->log_end ? 410 : 503, x->log_end ? "GONE" : "UNAVAILABLE", text);
 	return false;
 }
 
@@ -281,7 +406,7 @@ static bool prepare(struct exchange *x, struct feed *f)
 		snprintf(f->table, sizeof f->table, "%s", table);
 		f->scope.table = f->table;
 	}
-	if (!take_from(x, f))
+	if (!take_from(x, f) || !check_incarnation(x, f) || !check_end(x, f, namespace))
 		return false;
 	if (local_log(svc, f->scope.group, f->next_seq, nothing, NULL, &first, &e) ==
 	    ERR_NOT_FOUND) {
@@ -318,7 +443,7 @@ void http_feed(struct exchange *x)
 	/* A row may be as large as an entry, and its JSON six times as large. */
 	buf_init(&f->out, 256u << 20);
 	if (!prepare(x, f) || change_walk_new(&f->walk, &f->scope, &e)) {
-		if (!x->answered)
+		if (!x->answered && !x->paused)
 			exchange_fail(x, 500, "INTERNAL_ERROR", e.text);
 		free_feed(f);
 		return;

@@ -1,5 +1,7 @@
 #include "agent/members/announcement.h"
 
+#include "agent/members/identity.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,6 +30,8 @@ void announcement_put(struct buf *b, const struct announcement *a)
 		wire_str(b, announced_keys[i]);
 		wire_str(b, value);
 	}
+	if (a->incarnation.id)
+		identity_put(b, &a->incarnation);
 }
 
 static void take_setting(struct announcement *a, struct slice key, struct slice value)
@@ -70,9 +74,13 @@ bool announcement_get(struct announcement *ret_said, struct slice body)
 		struct slice key = rd_bytes(&r);
 		take_setting(&a, key, rd_bytes(&r));
 	}
-	if (rd_ok(&r))
-		*ret_said = a;
-	return rd_ok(&r);
+	if (!rd_ok(&r))
+		return false;
+	a.incarnation = identity_take(&r);
+	if (!rd_ok(&r))
+		a.incarnation = (struct incarnation){0};
+	*ret_said = a;
+	return true;
 }
 
 const char *announcement_since(unsigned level)
@@ -95,6 +103,8 @@ static enum announcement_verdict judge(const struct announcement *mine,
 		return ANNOUNCED_SELF_OLD;
 	if (mine->level > theirs->understands)
 		return ANNOUNCED_PEER_OLD;
+	if (incarnation_is_foreign(&mine->incarnation, &theirs->incarnation))
+		return ANNOUNCED_FOREIGN;
 	if (differs(mine, theirs, ANNOUNCED_SHARDS))
 		return ANNOUNCED_APART;
 	if (differs(mine, theirs, ANNOUNCED_SESSIONS))
@@ -128,6 +138,17 @@ enum announcement_verdict announcement_judge(const struct announcement *mine,
 			 name, mine->level, theirs->version, theirs->understands);
 		snprintf(ret_remedy, size, "install drover %s or later there: drover upgrade %s",
 			 announcement_since(mine->level), name);
+		break;
+	case ANNOUNCED_FOREIGN:
+		snprintf(
+			ret_detail, size,
+			"%s has the data of incarnation %llu, this node those of %llu; they belong "
+			"to different clusters and do not replicate",
+			name, (unsigned long long)theirs->incarnation.id,
+			(unsigned long long)mine->incarnation.id);
+		snprintf(ret_remedy, size,
+			 "stop the node that has the wrong data directory, and put its own back or "
+			 "empty it");
 		break;
 	case ANNOUNCED_APART:
 	case ANNOUNCED_DIFFERS:

@@ -2,8 +2,8 @@
  * version, the feature level it understands, and the settings that must be the same on every node.
  *
  * On the wire: varint understands, varint level, byte string version, varint n, then n times {byte
- * strings key, value}. Readers ignore what follows and settings they do not know, so that later
- * versions can add more.
+ * strings key, value}, then the incarnation (identity_put) if the node has one. Readers ignore what
+ * follows and settings they do not know, so that later versions can add more.
  *
  * Threads: no state.
  */
@@ -11,6 +11,7 @@
 #define DROVER_AGENT_MEMBERS_ANNOUNCEMENT_H
 
 #include "common/conf.h"
+#include "common/incarnation.h"
 #include "common/version.h"
 #include "common/wire.h"
 
@@ -29,6 +30,7 @@ struct announcement {
 	uint32_t level;	      /* the cluster's level, as far as this node knows */
 	char version[VERSION_TEXT_MAX];
 	uint64_t settings[ANNOUNCED_SETTINGS]; /* 0: not announced */
+	struct incarnation incarnation;
 };
 
 void announcement_put(struct buf *b, const struct announcement *a);
@@ -39,6 +41,7 @@ bool announcement_get(struct announcement *ret_said, struct slice body);
 enum announcement_verdict {
 	ANNOUNCED_SELF_OLD, /* this node does not understand the cluster's feature level */
 	ANNOUNCED_PEER_OLD, /* the other node does not */
+	ANNOUNCED_FOREIGN,  /* the data of the two belong to different clusters */
 	ANNOUNCED_APART,    /* a setting differs that must be equal for the two to work together */
 	ANNOUNCED_DIFFERS,  /* another setting differs that should be equal */
 	ANNOUNCED_MIXED,    /* only the versions differ: an upgrade is under way */

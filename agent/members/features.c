@@ -4,6 +4,7 @@
 #include "agent/base/problems.h"
 #include "agent/members/announcement.h"
 #include "agent/members/features_note.h"
+#include "agent/members/identity.h"
 #include "agent/members/member_list.h"
 #include "agent/net/peers.h"
 #include "common/clock.h"
@@ -45,6 +46,11 @@ struct features {
 bool features_on(const struct features *f, enum feature feature)
 {
 	return features_level(f) >= levels[feature];
+}
+
+unsigned features_level_of(enum feature feature)
+{
+	return levels[feature];
 }
 
 unsigned features_level(const struct features *f)
@@ -142,6 +148,7 @@ static struct announcement own(const struct features *f)
 		.understands = VERSION_FEATURES,
 		.level = features_level(f),
 		.version = DROVER_VERSION,
+		.incarnation = identity_get(f->o.identity),
 		.settings = {[ANNOUNCED_SHARDS] = f->o.conf->shards,
 			     [ANNOUNCED_SESSIONS] = f->o.conf->sessions},
 	};
@@ -198,6 +205,7 @@ static void judge_peer(struct features *f, const struct member_row *row, unsigne
 	static const enum problem_kind kinds[] = {
 		[ANNOUNCED_SELF_OLD] = PROBLEM_INCOMPATIBLE,
 		[ANNOUNCED_PEER_OLD] = PROBLEM_INCOMPATIBLE,
+		[ANNOUNCED_FOREIGN] = PROBLEM_INCOMPATIBLE,
 		[ANNOUNCED_APART] = PROBLEM_SETTING,
 		[ANNOUNCED_DIFFERS] = PROBLEM_SETTING,
 		[ANNOUNCED_MIXED] = PROBLEM_VERSION,

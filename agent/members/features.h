@@ -67,6 +67,8 @@ bool features_on(const struct features *f, enum feature feature);
  * program is too old; ERR_BUSY: the members have not all met yet. `what` they are: "file systems".
  * Any thread. */
 int features_missing(struct features *f, enum feature feature, const char *what, struct err *e);
+/* The level that enables a feature. */
+unsigned features_level_of(enum feature feature);
 /* The cluster's level, as far as this node knows. */
 unsigned features_level(const struct features *f);
 /* {"level":1,"understands":2,"waits_for":"n3 (it says nothing: drover 0.1.0)"}; waits_for only on
@@ -84,6 +86,7 @@ struct value;
 struct peers;
 struct member_list;
 struct problems;
+struct identity;
 
 /* They must outlive the features. */
 struct features_options {
@@ -91,6 +94,7 @@ struct features_options {
 	const struct environment *env;
 	struct member_list *members;
 	struct problems *problems;
+	struct identity *identity; /* is announced too */
 };
 
 /* ERR_UNSUPPORTED: the data folder belongs to a later version; it was not changed. */

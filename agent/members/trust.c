@@ -1,6 +1,7 @@
 #include "agent/members/trust.h"
 
 #include "agent/base/problems.h"
+#include "agent/members/identity.h"
 #include "agent/members/member_list.h"
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
@@ -55,8 +56,10 @@ static void tell_wrong_key(const struct trust *t, const struct link_identity *cl
 
 /* A removed node is accepted until every group has removed it. A node that was recovered as a
  * cluster of its own accepts nobody until its member list names it alone: the others still consider
- * it a member, and a leader with a later term would make it follow them again. */
-static bool trust_node(const struct trust *t, struct link_identity *claimed)
+ * it a member, and a leader with a later term would make it follow them again. After
+ * that they get RPC links without a role, on which they learn only the new incarnation. */
+static bool trust_node(const struct trust *t, struct link_identity *claimed,
+		       enum link_purpose purpose)
 {
 	static struct log_limit limit, limit_recovered;
 	uint64_t left_out;
@@ -86,7 +89,8 @@ static bool trust_node(const struct trust *t, struct link_identity *claimed)
 			 (unsigned long long)left_out);
 	if (!removed)
 		tell_wrong_key(t, claimed);
-	return false;
+	claimed->role = 0;
+	return removed && purpose == LINK_RPC && identity_get(t->o.identity).generation > 1;
 }
 
 static bool trust_user(const struct trust *t, struct link_identity *claimed)
@@ -114,7 +118,7 @@ static bool judge(void *ctx, struct link_identity *claimed, enum link_purpose pu
 	struct token_row token;
 
 	if (claimed->kind == LINK_NODE)
-		return trust_node(t, claimed);
+		return trust_node(t, claimed, purpose);
 	if (purpose != LINK_RPC)
 		return false;
 	if (strcmp(claimed->name, MEMBER_JOIN_USER) == 0) {

@@ -325,6 +325,24 @@ void peers_ask_terms(struct peers *p)
 	ask_all(p, false);
 }
 
+void peers_announce(struct peers *p)
+{
+	struct link *links[2 * CONF_NODES_MAX];
+	uint32_t n = 0;
+
+	pthread_mutex_lock(&p->lock);
+	for (uint32_t i = 0; i < 2 * p->n; i++) {
+		const struct lane *lane = i % 2 ? &p->row[i / 2]->bulk : &p->row[i / 2]->fast;
+		if (lane->up && lane->link)
+			links[n++] = link_ref(lane->link);
+	}
+	pthread_mutex_unlock(&p->lock);
+	for (uint32_t i = 0; i < n; i++) {
+		announce(p, links[i]);
+		link_unref(links[i]);
+	}
+}
+
 void peers_ping(struct peers *p)
 {
 	ask_all(p, true);

@@ -71,6 +71,8 @@ bool peers_send(struct peers *p, uint32_t group, const struct raft_message *m,
 /* Sends a frame PEER_SNAPSHOT_*; large ones use the bulk link. false: it was not accepted. */
 bool peers_send_snapshot(struct peers *p, uint32_t peer, uint8_t type, struct slice body);
 void peers_ask_terms(struct peers *p);
+/* Repeats the announcement on all open links, after its content has changed. Any thread. */
+void peers_announce(struct peers *p);
 
 /* Dials links that are down and due, and lets faults expire; call about ten times a second. */
 void peers_tick(struct peers *p, uint64_t now_ms);

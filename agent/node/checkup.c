@@ -1,6 +1,8 @@
 #include "agent/node/checkup.h"
 
+#include "agent/base/fatal.h"
 #include "agent/base/flag_file.h"
+#include "agent/members/identity.h"
 #include "agent/request/lag.h"
 #include "agent/request/neighbours.h"
 #include "agent/request/service.h"
@@ -278,6 +280,36 @@ static void look_at_certificates(struct checkup *c)
 	json_decref(cert);
 }
 
+/* Ends a node that started with foreign data while the others could not be asked, so that it does
+ * not go on serving them. */
+static void look_at_incarnations(struct service *svc)
+{
+	struct neighbour list[NEIGHBOURS_MAX];
+	size_t told = neighbours_list(svc->neighbours, list), rows_n;
+	unsigned voters = 0, foreign = 0;
+	struct member_row *rows;
+	uint64_t theirs = 0;
+	struct err e;
+
+	if (member_list_all(svc->members, &rows, &rows_n) < 0)
+		return;
+	for (size_t i = 0; i < rows_n; i++) {
+		if (rows[i].role != MEMBER_VOTER)
+			continue;
+		voters++;
+		for (size_t k = 0; k < told; k++) {
+			if (list[k].id == rows[i].id && list[k].foreign) {
+				foreign++;
+				theirs = list[k].foreign;
+			}
+		}
+	}
+	free(rows);
+	if (identity_outvoted(svc->conf, identity_get(svc->shards->identity).id, theirs, foreign,
+			      voters, &e) < 0)
+		agent_fatal("members", &e);
+}
+
 /* A replica hears the cluster through its source. */
 static void listen_to_source(struct service *svc)
 {
@@ -297,6 +329,7 @@ void checkup(struct checkup *c)
 
 	if (c->service->replica)
 		listen_to_source(c->service);
+	look_at_incarnations(c->service);
 	look_at_room(c->service);
 	if (c->at_ms)
 		look_at_syncs(c, now_ms - c->at_ms);

@@ -1,6 +1,7 @@
 /* Checkup: looks for problems of this node once a second, for the list in problems.h: space and
  * speed of its disk, leaders it does not hear, entries it is behind, data it has lost, its clock,
- * its certificate.
+ * its certificate. It ends the process if most voters belong to another cluster
+ * (members/identity.h).
  *
  * Problems that other parts detect during their work (a different setting, a wrong key) are
  * reported by them.

@@ -41,7 +41,7 @@ int raise_new(struct raise **ret_raise, struct service *svc, struct err *e)
 	return 0;
 }
 
-static bool leads_meta(struct service *svc)
+bool raise_leads_meta(struct service *svc)
 {
 	struct core_view v;
 
@@ -165,7 +165,7 @@ void raise_step(struct raise *r, uint64_t now_ms)
 	unsigned level = features_level(svc->features);
 
 	take_answer(r, now_ms);
-	if (level >= VERSION_FEATURES || atomic_load(svc->recovered) || !leads_meta(svc)) {
+	if (level >= VERSION_FEATURES || atomic_load(svc->recovered) || !raise_leads_meta(svc)) {
 		features_wait_for(svc->features, "");
 		return;
 	}

@@ -13,6 +13,7 @@
 
 #include "common/err.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct svc;
@@ -20,6 +21,8 @@ struct raise;
 struct service;
 
 int raise_new(struct raise **ret_raise, struct service *svc, struct err *e);
+/* Does this node lead group 0, and has it applied all that is committed there? */
+bool raise_leads_meta(struct service *svc);
 /* Call about once a second. */
 void raise_step(struct raise *r, uint64_t now_ms);
 

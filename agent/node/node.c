@@ -3,6 +3,7 @@
 #include "agent/base/fatal.h"
 #include "agent/consensus/recover.h"
 #include "agent/consensus/rejoin.h"
+#include "agent/members/identity.h"
 #include "agent/node/background.h"
 #include "agent/node/disk_faults.h"
 #include "agent/node/disk_watch.h"
@@ -258,8 +259,9 @@ static int open_parts(struct node *n, struct err *e)
 }
 
 /* What this node knows of the cluster: from agent.ini until group 0's tables are read. */
-static int open_knowledge(struct service *svc, struct err *e)
+static int open_knowledge(struct node *n, struct err *e)
 {
+	struct service *svc = &n->service;
 	const struct agent_conf *conf = svc->conf;
 	int rc = catalogue_new(&svc->catalogue, conf->shards, e);
 
@@ -276,8 +278,11 @@ static int open_knowledge(struct service *svc, struct err *e)
 	if (rc < 0)
 		return rc;
 	/* First of all that reads what was stored: data of a later version stay as they are. */
-	const struct features_options features = {conf, svc->env, svc->members, svc->problems};
-	rc = features_new(&svc->features, &features, e);
+	rc = identity_new(&n->identity, conf, svc->env, e);
+	const struct features_options features = {conf, svc->env, svc->members, svc->problems,
+						  n->identity};
+	if (rc == 0)
+		rc = features_new(&svc->features, &features, e);
 	if (rc == 0 && conf->dir[0])
 		member_list_load(svc->members, conf);
 	return rc;
@@ -297,7 +302,7 @@ int node_open(struct node **ret_node, const struct agent_conf *conf, const struc
 	n->service.started_ms = clock_mono_ms();
 	ports_of_service(n, &n->service);
 	*ret_node = n;
-	int rc = open_knowledge(&n->service, e);
+	int rc = open_knowledge(n, e);
 	if (rc == 0)
 		rc = recover_pending(conf, env->disk, &recovered, e);
 	n->recovered = recovered;
@@ -358,10 +363,11 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct err
 		rc = make_folders(conf, e);
 	if (rc == 0)
 		rc = node_open(&n, conf, &env, e);
-	if (rc == 0)
+	if (rc == 0) {
+		identity_save(n->identity);
 		faults_guard(n->service.faults, n->service.hub);
-	if (rc == 0)
 		rc = run_parts(n, e);
+	}
 	if (rc == 0)
 		rc = disk_watch_run(&n->service, e);
 	/* After a failure the process ends, so nothing is cleaned up. */
@@ -406,6 +412,7 @@ void node_end(struct node *n)
 	pool_stop(n->service.pool);
 	loop_stop(n->service.loop);
 	wal_writer_stop(n->writer);
+	identity_save(n->identity);
 }
 
 void node_stop(struct node *n)

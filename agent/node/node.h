@@ -27,6 +27,7 @@ struct node {
 	struct environment env;
 	struct service service; /* what requests are served from: all rooms below */
 	struct shards shards;
+	struct identity *identity;
 	struct wal_writer *writer;
 	struct rpc_server *_Atomic rpc; /* NULL until clients are served */
 	struct background *background;

@@ -1,6 +1,7 @@
 #include "agent/node/ports.h"
 
 #include "agent/consensus/rejoin.h"
+#include "agent/members/identity.h"
 #include "agent/node/background.h"
 #include "agent/node/live_stats.h"
 #include "agent/node/metrics.h"
@@ -111,6 +112,7 @@ void ports_of_trust(struct node *n, struct trust_options *ret_options)
 					      .members = n->service.members,
 					      .users = n->service.users,
 					      .problems = n->service.problems,
+					      .identity = n->identity,
 					      .recovered = &n->recovered,
 					      .is_up = is_up,
 					      .is_in_use = is_in_use,
@@ -244,6 +246,13 @@ static void pin(void *ctx, uint32_t group)
 	shard_pin(n->shards.of[group]);
 }
 
+static uint64_t origin(void *ctx)
+{
+	struct node *n = ctx;
+
+	return identity_get(n->identity).origin;
+}
+
 static int install(void *ctx, uint32_t group, const char *dir, const struct manifest *m,
 		   struct err *e)
 {
@@ -260,6 +269,7 @@ void ports_of_snapshots(struct node *n, struct snapshots_options *ret_options)
 						  .wal = n->service.wal,
 						  .peers = n->service.peers,
 						  .pin = pin,
+						  .origin = origin,
 						  .install = install,
 						  .ctx = n};
 }
@@ -293,6 +303,7 @@ void ports_of_shards(struct node *n, struct shards *ret_shards)
 				      .members = n->service.members,
 				      .users = n->service.users,
 				      .features = n->service.features,
+				      .identity = n->identity,
 				      .applied = has_applied,
 				      .moved = has_moved,
 				      .ctx = n};

@@ -2,6 +2,7 @@
 
 #include "agent/consensus/recover.h"
 #include "agent/members/features.h"
+#include "agent/members/identity.h"
 #include "agent/node/features_raise.h"
 #include "agent/node/node.h"
 #include "agent/request/member.h"
@@ -26,6 +27,7 @@ struct registration {
 	atomic_bool answered;
 	uint64_t saved; /* member_list_version that the file contains */
 	bool said;
+	struct incarnation renewed; /* that a recovery starts; none until it is drawn */
 };
 
 int registration_new(struct registration **ret_registration, struct node *node, struct err *e)
@@ -189,15 +191,24 @@ static bool is_alone(struct node *n)
 	return kept && others == 0;
 }
 
-static void tell_alone(struct node *n)
+/* After a crash before the flag file is removed, yet another incarnation is started. That is
+ * harmless, since no client was told the one in between. */
+static void tell_alone(struct registration *h)
 {
+	struct node *n = h->node;
 	struct err e;
 
-	if (!is_alone(n)) {
-		if (leads_meta(n))
-			member_alone(&n->service);
+	if (!raise_leads_meta(&n->service))
+		return;
+	/* A cluster without an incarnation gets its first one when the feature level rises. */
+	struct incarnation own = identity_get(n->identity);
+	if (own.id && !h->renewed.id)
+		h->renewed = incarnation_next(&own, n->env.random(n->env.random_ctx));
+	if (!is_alone(n) || own.id != h->renewed.id) {
+		member_alone(&n->service);
 		return;
 	}
+	identity_save(n->identity);
 	if (recover_done(n->service.conf, n->env.disk, &e) < 0) {
 		log_error("members", "%s", e.text);
 		return;
@@ -224,13 +235,15 @@ static void save(struct registration *h)
 void registration_step(struct registration *h, uint64_t now_ms)
 {
 	save(h);
+	if (identity_save(h->node->identity))
+		peers_announce(h->node->service.peers);
 	features_step(h->node->service.features, now_ms);
 	raise_step(h->raise, now_ms);
 	if (now_ms < h->at_ms || atomic_load(&h->asking))
 		return;
 	/* Do this first: until then, others get a list with voters that no longer exist. */
 	if (h->node->recovered) {
-		tell_alone(h->node);
+		tell_alone(h);
 		return;
 	}
 	h->at_ms = now_ms + TELL_MS;

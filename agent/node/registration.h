@@ -4,10 +4,11 @@
  * addresses to the leader of group 0, with its own identity. It asks one member after another,
  * since it may have no links to the others before they know its address. - An expiring certificate:
  * a member that has the authority's key signs a new one (trust.h). - That it is alone: after
- * `droverd recover` (recover.h), once the node leads, it updates the member list, and then removes
- * the flag file.
+ * `droverd recover` (recover.h), once the node leads, it updates the member list and starts a new
+ * incarnation, and then removes the flag file.
  *
- * It also keeps the file of members beside agent.ini up to date (member_list_save).
+ * It also keeps the file of members beside agent.ini (member_list_save) and the labels of the data
+ * (identity_save) up to date.
  *
  * Threads: one, the background's.
  */

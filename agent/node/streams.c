@@ -2,6 +2,7 @@
 
 #include "agent/base/fatal.h"
 #include "agent/members/announcement.h"
+#include "agent/members/identity.h"
 #include "agent/node/node.h"
 #include "agent/snapshot/source.h"
 #include "agent/store/keep.h"
@@ -13,6 +14,13 @@
 #include <string.h>
 
 #define REPLICAS_SHOWN_MAX 64
+
+static struct incarnation incarnation(void *ctx)
+{
+	struct node *n = ctx;
+
+	return identity_get(n->identity);
+}
 
 /* --- source --- */
 
@@ -104,6 +112,7 @@ int streams_new_source(struct node *n, struct err *e)
 					  .view = view,
 					  .passes = passes,
 					  .may_follow = may_follow,
+					  .incarnation = incarnation,
 					  .snapshot = snapshot,
 					  .ctx = n};
 
@@ -225,6 +234,7 @@ int streams_new_replica(struct node *n, struct err *e)
 				    .applied = applied,
 				    .wants = wants,
 				    .install = install,
+				    .incarnation = incarnation,
 				    .fatal = fatal,
 				    .ctx = n};
 

@@ -1,5 +1,6 @@
 #include "agent/request/neighbours.h"
 
+#include "agent/members/identity.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/rpc.h"
@@ -99,13 +100,20 @@ static void on_answer(void *ctx, int status, struct slice body)
 	uint64_t wall_us = s->asked_wall_us + took_us / 2;
 	json_t *said = status == 0 ? json_loadb((const char *)body.p, body.n, 0, NULL) : NULL;
 	json_int_t time_us = json_integer_value(json_object_get(said, "time_us"));
+	struct incarnation own = identity_get(s->all->service->shards->identity);
+	struct incarnation its = incarnation_of_status(said);
+	bool foreign = incarnation_is_foreign(&own, &its);
 
-	if (said)
+	if (said && !foreign)
 		take_commits(s->all->service, json_object_get(said, "groups"));
 	pthread_mutex_lock(&s->all->lock);
 	s->asking = false;
-	if (said && time_us > 0) {
+	if (foreign) {
 		s->told_ms = clock_mono_ms();
+		s->said = (struct neighbour){.id = s->said.id, .foreign = its.id};
+	} else if (said && time_us > 0) {
+		s->told_ms = clock_mono_ms();
+		s->said.foreign = 0;
 		s->said.clock_ahead_us = (int64_t)time_us - (int64_t)wall_us;
 		s->said.unsure_us = took_us / 2;
 		neighbour_read(said, &s->said);

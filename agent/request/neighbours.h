@@ -33,6 +33,8 @@ struct neighbour {
 	uint64_t unsure_us;
 	/* Number of problems that stop it, and of those that degrade the cluster. */
 	unsigned stops, warns;
+	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
+	uint64_t foreign;
 	/* For people who look at the cluster. */
 	uint64_t lag_entries; /* of the group that is worst off */
 	double lag_ms, writes_per_s, reads_per_s;

@@ -510,6 +510,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	struct service *svc = ctx;
 	unsigned method = rpc_call_method(call);
 
+	if (rpc_call_peer(call)->role == 0) {
+		status_answer_removed(svc, call);
+		return;
+	}
 	if (!may_call(call))
 		return;
 	if (method == RPC_FAULT) {

@@ -1,5 +1,6 @@
 #include "agent/request/status.h"
 
+#include "agent/members/identity.h"
 #include "agent/request/answer.h"
 #include "agent/request/health.h"
 #include "agent/request/lag.h"
@@ -256,6 +257,26 @@ static json_t *service_address(const struct agent_conf *conf, const char *addres
 	return json_sprintf("%.*s%s", (int)(strrchr(rpc, ':') - rpc), rpc, strrchr(address, ':'));
 }
 
+struct incarnation status_incarnation(struct service *svc)
+{
+	return atomic_load(svc->recovered) ? (struct incarnation){0}
+					   : identity_get(svc->shards->identity);
+}
+
+void status_answer_removed(struct service *svc, struct rpc_call *take_call)
+{
+	struct incarnation now = status_incarnation(svc);
+	json_t *o = json_pack("{s:b,s:o}", "removed", 1, "incarnation", incarnation_json(&now));
+	char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
+
+	if (text && rpc_call_method(take_call) == RPC_STATUS)
+		rpc_reply(take_call, 0, slice_str(text));
+	else
+		rpc_reply(take_call, ERR_AUTH, slice_str("this node was removed from the cluster"));
+	free(text);
+	json_decref(o);
+}
+
 /* Adds values that seldom change. */
 static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *root)
 {
@@ -277,6 +298,8 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	json_object_set_new(root, "serving", json_boolean(atomic_load(&svc->serving)));
 	json_object_set_new(root, "health", health_json(svc));
 	json_object_set_new(root, "features", features_json(svc->features));
+	struct incarnation incarnation = status_incarnation(svc);
+	json_object_set_new(root, "incarnation", incarnation_json(&incarnation));
 	const struct service_chunks *chunks = atomic_load(&svc->chunks);
 	if (chunks)
 		json_object_set_new(root, "files", chunks->status(chunks->ctx));
@@ -423,6 +446,7 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 		wire_u8(&b, seen.kind);
 		wire_bytes(&b, seen.payload);
 	}
+	wire_varint(&b, status_incarnation(svc).id);
 	buf_done(&scratch);
 	if (got)
 		wal_entries_unref(entries, got);

@@ -5,6 +5,8 @@
 
 #include "agent/shard/job.h"
 
+#include "common/incarnation.h"
+
 #include <jansson.h>
 
 /* The active faults, in the form of the status. */
@@ -22,5 +24,12 @@ enum status_part {
 };
 /* Appends the status as JSON. */
 void status_json(struct service *svc, enum status_part part, struct buf *b);
+
+/* The incarnation that clients are told: none until a recovery has started its new one. */
+struct incarnation status_incarnation(struct service *svc);
+/* Answers a former member (members/trust.c): RPC_STATUS with {"removed":true,"incarnation":…},
+ * everything else with ERR_AUTH. */
+struct rpc_call;
+void status_answer_removed(struct service *svc, struct rpc_call *take_call);
 
 #endif

@@ -29,6 +29,7 @@
 #include "common/conf.h"
 #include "common/hist.h"
 
+struct identity;
 struct shard;
 struct users;
 
@@ -44,6 +45,7 @@ struct shards {
 	struct member_list *members;
 	struct users *users;
 	struct features *features;
+	struct identity *identity;
 	struct shard *of[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t writes; /* writing requests executed as leader */
 	/* Called in a shard's strand; they only enqueue. applied: entries were applied. moved: a

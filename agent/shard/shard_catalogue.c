@@ -3,6 +3,7 @@
 #include "agent/base/fatal.h"
 #include "agent/members/catalogue.h"
 #include "agent/members/features.h"
+#include "agent/members/identity.h"
 #include "common/log.h"
 
 #include <assert.h>
@@ -181,14 +182,19 @@ static bool speculates(const struct shard *s)
 		(s->inflight && (s->inflight->next || s->inflight->index > s->applied)));
 }
 
-/* A level is permanent, so it must be committed. On a leader whose own batches hide it here,
- * features_agreed reports it when they are answered. */
+/* Level and incarnation are permanent, so they must be committed. On a leader whose own batches
+ * hide them here, features_agreed reports the level when they are answered, and the incarnation is
+ * read after the last of them. */
 static void load_features(struct shard *s)
 {
 	struct err e = {0};
 
-	if (!speculates(s) && store_select(s->store, CATALOGUE_META_NS, FEATURES_SELECT,
-					   features_row, s->all->features, &e) < 0)
+	if (speculates(s))
+		return;
+	if (store_select(s->store, CATALOGUE_META_NS, IDENTITY_SELECT, identity_row,
+			 s->all->identity, &e) < 0 ||
+	    store_select(s->store, CATALOGUE_META_NS, FEATURES_SELECT, features_row,
+			 s->all->features, &e) < 0)
 		cannot_read(s, &e);
 }
 

@@ -344,6 +344,7 @@ int snapshots_new(struct snapshots **ret_snapshots, const struct snapshots_optio
 		.random = s->o.env->random,
 		.random_ctx = s->o.env->random_ctx,
 		.pin = s->o.pin,
+		.origin = s->o.origin,
 		.ctx = s->o.ctx,
 	};
 	int rc = snapshot_source_new(&s->source, &o, e);

@@ -48,6 +48,7 @@ struct snapshots_options {
 	void (*pin)(void *ctx, uint32_t group);
 	int (*install)(void *ctx, uint32_t group, const char *dir, const struct manifest *m,
 		       struct err *e);
+	uint64_t (*origin)(void *ctx); /* for manifests; may be NULL */
 	void *ctx;
 };
 

@@ -42,6 +42,7 @@ struct snapshot_source_options {
 	/* Pins the group's state as soon as possible; answered by exactly one
 	 * snapshot_source_pinned. */
 	void (*pin)(void *ctx, uint32_t group);
+	uint64_t (*origin)(void *ctx); /* for manifests; may be NULL */
 	void *ctx;
 };
 

@@ -184,6 +184,7 @@ static int write_copy(struct snapshot_source *s, struct work *w, struct copy *c,
 	if (rc < 0)
 		return rc;
 	c->m.term = w->term;
+	c->m.origin = s->o.origin ? s->o.origin(s->o.ctx) : 0;
 	c->m.config_index = w->config.index;
 	c->m.members_n = w->config.n;
 	for (unsigned i = 0; i < w->config.n; i++)

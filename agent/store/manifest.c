@@ -85,7 +85,7 @@ static bool fits(const struct manifest *m)
 	bool ok = m->files_n <= MANIFEST_FILES_MAX && m->dropped_n <= MANIFEST_DROPPED_MAX &&
 		  m->members_n <= MANIFEST_MEMBERS_MAX && m->index <= NUMBER_MAX &&
 		  m->term <= NUMBER_MAX && m->config_index <= NUMBER_MAX &&
-		  m->made_us <= NUMBER_MAX;
+		  m->made_us <= NUMBER_MAX && m->origin <= NUMBER_MAX;
 
 	for (size_t i = 0; i < m->files_n && ok; i++)
 		ok = m->files[i].ns <= NUMBER_MAX && m->files[i].bytes <= NUMBER_MAX &&
@@ -99,10 +99,13 @@ static void put_parts(const struct manifest *m, struct buf *b)
 {
 	buf_printf(b,
 		   "{\"manifest\":%d,\"id\":\"%s\",\"group\":%u,\"index\":%llu,\"term\":%llu,"
-		   "\"config_index\":%llu,\"made_us\":%llu,\"members\":[",
+		   "\"config_index\":%llu,\"made_us\":%llu,",
 		   VERSION_MANIFEST, m->id, m->group, (unsigned long long)m->index,
 		   (unsigned long long)m->term, (unsigned long long)m->config_index,
 		   (unsigned long long)m->made_us);
+	if (m->origin)
+		buf_printf(b, "\"origin\":%llu,", (unsigned long long)m->origin);
+	buf_printf(b, "\"members\":[");
 	for (unsigned i = 0; i < m->members_n; i++)
 		buf_printf(b, "%s{\"id\":%u,\"role\":%u}", i ? "," : "", m->members[i].id,
 			   m->members[i].role);
@@ -185,7 +188,8 @@ static bool take_head(struct manifest *m, const json_t *root)
 	    !take_number(root, "group", &group) || group > UINT32_MAX ||
 	    !take_number(root, "index", &m->index) || !take_number(root, "term", &m->term) ||
 	    !take_number(root, "config_index", &m->config_index) ||
-	    !take_number(root, "made_us", &m->made_us))
+	    !take_number(root, "made_us", &m->made_us) ||
+	    (json_object_get(root, "origin") && !take_number(root, "origin", &m->origin)))
 		return false;
 	m->group = (uint32_t)group;
 	return true;

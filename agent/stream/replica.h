@@ -58,6 +58,7 @@ struct replica_options {
 	/* Installs a complete snapshot as the group's data; the log was already restarted after
 	 * it. */
 	void (*install)(void *ctx, uint32_t group, const char *dir, const struct manifest *m);
+	struct incarnation (*incarnation)(void *ctx); /* of this node's data; may be NULL */
 	/* Going on would damage the data: ends the process. */
 	void (*fatal)(void *ctx, const struct err *e);
 	void *ctx;

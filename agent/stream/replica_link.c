@@ -143,6 +143,8 @@ void replica_subscribe(struct replica *r, uint32_t group)
 					.compress = r->o.conf->replica_compress,
 					.understands = VERSION_FEATURES};
 	want.filter = r->filter;
+	if (r->o.incarnation)
+		want.incarnation = r->o.incarnation(r->o.ctx);
 	buf_clear(&r->out);
 	stream_put_subscribe(&r->out, &want);
 	replica_send(r, STREAM_SUBSCRIBE);

@@ -273,6 +273,8 @@ static void subscribe(struct stream_source *s, struct follower *f, struct slice 
 
 	if (rc == 0 && want->group >= s->o.groups_n)
 		rc = err_set(&e, ERR_INVALID, "there is no group %u here", want->group);
+	if (rc == 0)
+		rc = source_check_incarnation(s, &want->incarnation, &e);
 	if (rc == 0 && s->o.may_follow)
 		rc = s->o.may_follow(s->o.ctx, f->id, want->understands, &want->filter, &e);
 	if (rc < 0) {
@@ -282,6 +284,7 @@ static void subscribe(struct stream_source *s, struct follower *f, struct slice 
 	}
 	struct subscription *sub = &f->subs[want->group];
 	f->understands = want->understands;
+	f->incarnation = want->incarnation;
 	*sub = (struct subscription){
 		.active = true,
 		.epoch = want->epoch,

@@ -62,6 +62,20 @@ size_t stream_source_list(struct stream_source *s, struct stream_replica *ret_li
 	return n;
 }
 
+int source_check_incarnation(struct stream_source *s, const struct incarnation *its, struct err *e)
+{
+	struct incarnation own =
+		s->o.incarnation ? s->o.incarnation(s->o.ctx) : (struct incarnation){0};
+
+	if (!incarnation_is_foreign(its, &own))
+		return 0;
+	return err_set(
+		e, ERR_REFUSED,
+		"the replica's data belong to another cluster (incarnation %llu, its source's "
+		"is %llu); move its data directory away to let it copy everything",
+		(unsigned long long)its->id, (unsigned long long)own.id);
+}
+
 bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_ms)
 {
 	struct err e;
@@ -69,7 +83,8 @@ bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_m
 	if (!s->o.may_follow || now_ms < f->looked_at_ms + FOLLOWERS_LOOKED_AT_MS)
 		return true;
 	f->looked_at_ms = now_ms;
-	if (s->o.may_follow(s->o.ctx, f->id, f->understands, NULL, &e) == 0)
+	if (source_check_incarnation(s, &f->incarnation, &e) == 0 &&
+	    s->o.may_follow(s->o.ctx, f->id, f->understands, NULL, &e) == 0)
 		return true;
 	log_warn("stream", "%s is served no longer: %s", f->name, e.text);
 	for (uint32_t g = 0; g < s->o.groups_n; g++)

@@ -55,9 +55,10 @@ struct follower {
 	struct link *link;
 	uint32_t id;
 	char name[LINK_NAME_MAX];
-	atomic_uint waiting;   /* number of its frames in the inbox */
-	unsigned understands;  /* feature level in its newest subscription; 0: none yet */
-	uint64_t looked_at_ms; /* when its permission to follow was last checked */
+	atomic_uint waiting;		/* number of its frames in the inbox */
+	unsigned understands;		/* feature level in its newest subscription; 0: none yet */
+	struct incarnation incarnation; /* in its newest subscription */
+	uint64_t looked_at_ms;		/* when its permission to follow was last checked */
 	uint64_t sent_bytes, raw_bytes;
 	struct stream_replica shown; /* guarded by source.lock */
 	struct subscription subs[];
@@ -110,5 +111,7 @@ void source_batches_drop(struct stream_source *s);
 void source_show(struct stream_source *s);
 /* false: the node was removed since it connected, and is no longer served. */
 bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_ms);
+/* ERR_REFUSED: a replica of this incarnation belongs to another cluster. */
+int source_check_incarnation(struct stream_source *s, const struct incarnation *its, struct err *e);
 
 #endif

@@ -1,5 +1,6 @@
 #include "agent/stream/wire.h"
 
+#include "agent/members/identity.h"
 #include "agent/raft/raft.h"
 #include "common/conf.h"
 
@@ -55,6 +56,8 @@ void stream_put_subscribe(struct buf *b, const struct stream_subscribe *s)
 			     more << SUBSCRIBE_UNDERSTANDS_AT));
 	put_names(b, &s->filter.namespaces);
 	put_names(b, &s->filter.tables);
+	if (s->incarnation.id)
+		identity_put(b, &s->incarnation);
 }
 
 int stream_get_subscribe(struct stream_subscribe *ret, struct slice body, struct err *e)
@@ -75,6 +78,7 @@ int stream_get_subscribe(struct stream_subscribe *ret, struct slice body, struct
 	ret->understands = (flags >> SUBSCRIBE_UNDERSTANDS_AT) + VERSION_FEATURES_FIRST;
 	get_names(&r, &ret->filter.namespaces);
 	get_names(&r, &ret->filter.tables);
+	ret->incarnation = rd_left(&r) > 0 ? identity_take(&r) : (struct incarnation){0};
 	return rd_end(&r) && ret->from > 0 ? 0 : malformed(e, "subscription");
 }
 

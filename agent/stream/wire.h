@@ -21,6 +21,7 @@
 #define DROVER_AGENT_STREAM_WIRE_H
 
 #include "agent/wal/wal.h"
+#include "common/incarnation.h"
 #include "common/version.h"
 #include "common/wire.h"
 
@@ -63,6 +64,9 @@ struct stream_subscribe {
 	bool compress;
 	unsigned understands; /* feature level of the replica's program (common/version.h) */
 	struct stream_filter filter;
+	/* Of the replica's data. Sent only if there is one; then its cluster has no older sources.
+	 */
+	struct incarnation incarnation;
 };
 
 struct stream_grant {

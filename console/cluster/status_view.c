@@ -1,5 +1,6 @@
 #include "console/cluster/status_view.h"
 
+#include "common/incarnation.h"
 #include "common/cert.h"
 #include "console/cluster/absent.h"
 #include "console/cluster/problems.h"
@@ -288,6 +289,28 @@ static void print_addresses(const struct cluster_view *view, FILE *f, const char
 	}
 }
 
+/* One line if the nodes agree, else one for each node. */
+static void print_incarnation(const struct cluster_view *view, FILE *f, const char *eol)
+{
+	uint64_t first = 0;
+	bool differ = false;
+
+	for (uint32_t i = 0; i < view->n; i++) {
+		uint64_t id = incarnation_of_status(view->nodes[i].status).id;
+		differ |= first && id && id != first;
+		first = first ? first : id;
+	}
+	if (first && !differ)
+		fprintf(f, "cluster %s, incarnation %llu%s", view->conf->id,
+			(unsigned long long)first, eol);
+	for (uint32_t i = 0; differ && i < view->n; i++) {
+		uint64_t id = incarnation_of_status(view->nodes[i].status).id;
+		if (id)
+			fprintf(f, "%s has incarnation %llu%s", view->nodes[i].conf->name,
+				(unsigned long long)id, eol);
+	}
+}
+
 static void print_verdict(const struct cluster_view *view, FILE *f, bool color, const char *eol)
 {
 	static const enum tint tints[] = {TINT_GOOD, TINT_WARN, TINT_BAD};
@@ -339,6 +362,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 		return;
 	}
 	status_replicas_print(view, groups, f, cli->color, eol);
+	print_incarnation(view, f, eol);
 	if (!wide && !groups)
 		print_addresses(view, f, eol);
 	print_verdict(view, f, cli->color, eol);

@@ -1,5 +1,6 @@
 /* drover wal */
 #include "common/clock.h"
+#include "common/incarnation.h"
 #include "console/cluster/cluster.h"
 #include "console/cli/command.h"
 #include "console/feed/log_reader.h"
@@ -14,6 +15,7 @@
 
 #define LAST_SHOWN "20"
 #define FOLLOW_MS 1000
+#define STATUS_MS 1000
 #define POSITION_MS 1000 /* a feed without new changes reports its position this often */
 #define NAMESPACES_BYTES (1u << 20)
 #define RENEW_MS 5000	    /* a feed of all nodes without new entries checks the members */
@@ -162,12 +164,42 @@ static int find_begin(struct wal_run *run, uint64_t first, uint64_t end, uint64_
 	return rc;
 }
 
+/* Refuses a position beyond the end of the log: it comes from another history, and waiting for it
+ * would skip changes. The page's node may just be behind, so the leader decides. */
+static int check_end(struct wal_run *run, const struct log_page *page, uint64_t next, struct err *e)
+{
+	uint32_t group = run->options.scope.group;
+	uint64_t end = page->committed;
+	int rc = 0;
+
+	if (next - 1 <= end)
+		return 0;
+	struct cluster_view *view = cluster_look(run->cli, STATUS_MS, e);
+	if (!view)
+		return e->code;
+	for (uint32_t i = 0; i < view->n; i++) {
+		const struct group_status *g = node_group(&view->nodes[i], group);
+		if (g && g->last > end)
+			end = g->last;
+	}
+	if (next - 1 > end && view->health != HEALTH_NO_QUORUM && cluster_leader(view, group))
+		rc = err_set(e, ERR_REFUSED,
+			     "the position is after entry %" PRIu64
+			     ", but the log of group %u ends at %" PRIu64
+			     ": the cluster was rebuilt or recovered, or is another one. Take a "
+			     "new backup and go on from its seq",
+			     next - 1, group, end);
+	cluster_view_free(view);
+	return rc;
+}
+
 /* Determines the first entry and the number of entries to show. */
 static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n, struct err *e)
 {
 	struct cli *cli = run->cli;
 	int64_t from = cli_number(cli, "from"), n = cli_number(cli, "number");
 	int64_t until = cli_number(cli, "until");
+	const char *incarnation = cli_text(cli, "incarnation");
 	struct log_page page;
 	int rc;
 
@@ -177,6 +209,9 @@ static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n
 		return err_set(e, ERR_INVALID, "--until is an index, 1 or more");
 	if (n < 0)
 		return err_set(e, ERR_INVALID, "-n is a number of entries");
+	if (incarnation && !(run->reader.incarnation = incarnation_parse_id(incarnation)))
+		return err_set(e, ERR_INVALID,
+			       "--incarnation is the 18-digit id that drover status shows");
 	rc = log_reader_fetch(&run->reader, UINT64_MAX, 0, 0, &page, e);
 	if (rc)
 		return rc;
@@ -184,7 +219,7 @@ static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n
 	*ret_n = cli_given(cli, "from") && !cli_given(cli, "number") ? UINT64_MAX : (uint64_t)n;
 	if (cli_given(cli, "from")) {
 		*ret_from = (uint64_t)from;
-		return 0;
+		return check_end(run, &page, *ret_from, e);
 	}
 	uint64_t end = page.committed < run->until ? page.committed : run->until;
 	if (is_restricted(run))
@@ -218,6 +253,12 @@ static int print_range(struct wal_run *run, uint64_t *next, uint64_t n, struct e
 	return 0;
 }
 
+static int print_position(struct wal_run *run, const char *op, uint64_t seq, struct err *e)
+{
+	change_printer_set_incarnation(run->printer, run->reader.incarnation);
+	return change_print_position(run->printer, op, seq, e);
+}
+
 /* Reports the position of a feed with few changes. Its reader must know how far it has come,
  * because the log is truncated later. */
 static int tell_position(struct wal_run *run, uint64_t next, struct err *e)
@@ -228,7 +269,7 @@ static int tell_position(struct wal_run *run, uint64_t next, struct err *e)
 	if (next <= 1 || printed >= next - 1 || now_ms - run->told_ms < POSITION_MS)
 		return 0;
 	run->told_ms = now_ms;
-	rc = change_print_position(run->printer, "position", next - 1, e);
+	rc = print_position(run, "position", next - 1, e);
 	return rc ? rc : flush(e);
 }
 
@@ -260,6 +301,8 @@ static int follow(struct wal_run *run, uint64_t *next, struct err *e)
 			continue;
 		}
 		told = told && rc;
+		if (!rc)
+			rc = check_end(run, &page, *next, e);
 		if (!rc && *next < page.first_index)
 			rc = skip_gone(run, &page, next, e);
 		else if (!rc)
@@ -347,14 +390,14 @@ static int show(struct wal_run *run, struct err *e)
 		return rc;
 	change_print_heads(run->printer);
 	if (cli_given(run->cli, "from"))
-		rc = change_print_position(run->printer, "start", from - 1, e);
+		rc = print_position(run, "start", from - 1, e);
 	if (!rc)
 		rc = print_range(run, &from, n, e);
 	if (!rc && cli_flag(run->cli, "follow"))
 		rc = follow(run, &from, e);
 	/* Confirms that the last entry was printed completely. */
 	if (!rc && cli_given(run->cli, "from"))
-		rc = change_print_position(run->printer, "position", from - 1, e);
+		rc = print_position(run, "position", from - 1, e);
 	return rc;
 }
 
@@ -394,6 +437,8 @@ static const struct flag wal_flags[] = {
 	 "only changes of this namespace, from its group's log (default: of all in the group)"},
 	{"table", 't', FLAG_TEXT, "TABLE", NULL, "only changes of this table, and definitions"},
 	{"from", 0, FLAG_NUMBER, "SEQ", NULL, "begin at this entry (default: the last ones)"},
+	{"incarnation", 0, FLAG_TEXT, "ID", NULL,
+	 "refuse a cluster of another incarnation, in which --from means something else"},
 	{"until", 0, FLAG_NUMBER, "SEQ", NULL, "end behind this entry"},
 	{"number", 'n', FLAG_NUMBER, "N", LAST_SHOWN,
 	 "show so many entries of what is asked for (with --from: all there are)"},
@@ -415,7 +460,8 @@ const struct command command_wal = {
 		   "goes away the next one is read, from the same entry on.\n\nWith -o json, "
 		   "--from and -f this is the change feed: drover-backup(7) tells its keys and "
 		   "how to go on after a break. When entries are no longer in the log it ends "
-		   "with 8 instead of leaving them out.",
+		   "with 8 instead of leaving them out, and also when the cluster is of another "
+		   "incarnation or its log ends before --from.",
 	.flags = wal_flags,
 	.run = run_wal,
 };

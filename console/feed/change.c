@@ -78,6 +78,11 @@ static int put_line(struct change_printer *p, struct err *e)
 	return 0;
 }
 
+void change_printer_set_incarnation(struct change_printer *p, uint64_t incarnation)
+{
+	p->o.scope.incarnation = incarnation;
+}
+
 int change_print_position(struct change_printer *p, const char *op, uint64_t seq, struct err *e)
 {
 	if (p->o.form != PRINT_JSON)

@@ -41,6 +41,9 @@ int change_print(struct change_printer *p, const struct log_entry *entry, struct
  * or has reached it (op "position"). Other forms print nothing. */
 int change_print_position(struct change_printer *p, const char *op, uint64_t seq, struct err *e);
 
+/* Sets the incarnation id that these lines report. */
+void change_printer_set_incarnation(struct change_printer *p, uint64_t incarnation);
+
 /* The index of the newest entry of which a line was printed. */
 uint64_t change_printed(const struct change_printer *p);
 

@@ -1,5 +1,6 @@
 #include "console/feed/feed_line.h"
 
+#include "common/incarnation.h"
 #include "common/json.h"
 #include "console/feed/moment.h"
 
@@ -61,6 +62,7 @@ int feed_line_parse(struct slice text, struct feed_line *ret_line, struct err *e
 		.seq = json_field_count(o, "seq"),
 		.group = (uint32_t)json_field_count(o, "group"),
 		.cluster_id = json_string_value(json_object_get(o, "cluster_id")),
+		.incarnation = incarnation_parse_id(json_field_text(o, "incarnation")),
 		.tx = json_field_count(o, "tx"),
 		.n = json_field_count(o, "n"),
 		.last = json_is_true(json_object_get(o, "last")),

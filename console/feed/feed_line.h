@@ -26,6 +26,7 @@ struct feed_line {
 	uint64_t seq;
 	uint32_t group;
 	const char *cluster_id; /* START; NULL: unknown */
+	uint64_t incarnation;	/* START, POSITION; 0: unknown */
 	uint64_t tx, n;		/* changes */
 	bool last;
 	uint64_t time_us; /* 0: unknown */

@@ -8,6 +8,16 @@
 #define TRIES 5
 #define PAUSE_MS 50
 
+/* It follows the entries; older agents send none. */
+static uint64_t read_incarnation(struct log_page p)
+{
+	struct log_entry entry;
+
+	while (log_page_next(&p, &entry, NULL) == 1)
+		;
+	return p.left == 0 && rd_left(&p.rd) > 0 ? rd_varint(&p.rd) : 0;
+}
+
 int log_page_decode(struct slice answer, struct log_page *ret_page, struct err *e)
 {
 	struct log_page p = {.rd = rd_of(answer)};
@@ -18,6 +28,7 @@ int log_page_decode(struct slice answer, struct log_page *ret_page, struct err *
 	p.count = p.left = rd_count(&p.rd, 4);
 	if (!rd_ok(&p.rd))
 		return err_set(e, ERR_PROTOCOL, "the page of the log does not decode");
+	p.incarnation = read_incarnation(p);
 	*ret_page = p;
 	return 0;
 }

@@ -11,7 +11,8 @@
 struct log_page {
 	uint64_t first_index; /* the first one that this node still has */
 	uint64_t committed;
-	uint64_t count; /* entries in this page; 0: there is no entry at `from` yet */
+	uint64_t count;	      /* entries in this page; 0: there is no entry at `from` yet */
+	uint64_t incarnation; /* the id that the node reports; 0: none */
 	/* Private: */
 	struct rd rd;
 	uint64_t left;

@@ -107,6 +107,24 @@ bool log_reader_may_return(int code)
 	       code == ERR_TIMEOUT || code == ERR_BUSY;
 }
 
+static int check_incarnation(struct log_reader *r, const struct log_page *page, struct err *e)
+{
+	if (!r->incarnation)
+		r->incarnation = page->incarnation;
+	if (page->incarnation == r->incarnation)
+		return 0;
+	if (!page->incarnation)
+		return err_set(e, ERR_BUSY, "%s does not know its cluster's incarnation yet",
+			       log_reader_node(r)->name);
+	return err_set(e, ERR_REFUSED,
+		       "the position belongs to incarnation %" PRIu64
+		       ", but %s runs incarnation %" PRIu64
+		       ": it is another cluster, or was rebuilt or recovered, and its log does not "
+		       "continue "
+		       "from there. Take a new backup and go on from its seq",
+		       r->incarnation, log_reader_node(r)->name, page->incarnation);
+}
+
 int log_reader_fetch(struct log_reader *r, uint64_t from, uint64_t n, uint32_t wait_ms,
 		     struct log_page *ret_page, struct err *e)
 {
@@ -117,19 +135,26 @@ int log_reader_fetch(struct log_reader *r, uint64_t from, uint64_t n, uint32_t w
 		.wait_ms = wait_ms,
 	};
 	struct log_page gone = {0};
+	struct err foreign = {0};
 	int rc = 0;
 
 	for (uint32_t tries = 0; tries < r->nodes_n; tries++) {
 		request.node = r->nodes[r->at]->id;
 		rc = log_page_fetch(r->client, &request, &r->body, ret_page, e);
+		if (rc && !log_reader_may_return(rc))
+			return rc;
+		if (rc == 0)
+			rc = check_incarnation(r, ret_page, e);
+		if (rc == ERR_REFUSED)
+			check_incarnation(r, ret_page, &foreign);
 		if (rc == 0 && (from == UINT64_MAX || from >= ret_page->first_index))
 			return 0;
 		if (rc == 0 && (!gone.first_index || ret_page->first_index < gone.first_index))
 			gone = *ret_page;
-		if (rc && !log_reader_may_return(rc))
-			return rc;
 		r->at = (r->at + 1) % r->nodes_n;
 	}
+	if (!gone.first_index && foreign.code)
+		return err_set(e, foreign.code, "%s", foreign.text);
 	if (!gone.first_index)
 		return rc;
 	gone.count = gone.left = 0;

@@ -1,6 +1,9 @@
 /* Reads a group's log from several nodes. All of them hold the same committed entries, so if one
  * fails, hangs, or has already truncated the wanted entries, the next one is asked.
  *
+ * All pages come from one incarnation of the cluster (common/incarnation.h); nodes of another one
+ * are skipped.
+ *
  * Threads: one.
  */
 #ifndef DROVER_CONSOLE_FEED_LOG_READER_H
@@ -14,6 +17,9 @@ struct log_reader {
 	uint32_t group;
 	uint32_t nodes_n;
 	const struct conf_node *nodes[CONF_NODES_MAX];
+	/* The incarnation id that pages must have. If the caller leaves it 0, the first page that
+	 * has one sets it. */
+	uint64_t incarnation;
 	/* Private: */
 	struct conf_node *members; /* set by log_reader_renew; NULL: not yet */
 	uint32_t at;		   /* the node that is read now */
@@ -33,7 +39,8 @@ const struct conf_node *log_reader_node(const struct log_reader *r);
 
 /* Like log_page_fetch, from the current node or else from another one. If none answers, the error
  * is that of the last one. If the page's first_index is greater than `from`, no node that answers
- * still has that entry. With `from` UINT64_MAX it only finds out where the log begins and ends. */
+ * still has that entry. With `from` UINT64_MAX it only finds out where the log begins and ends.
+ * ERR_REFUSED: the nodes that answer belong to another incarnation. */
 int log_reader_fetch(struct log_reader *r, uint64_t from, uint64_t n, uint32_t wait_ms,
 		     struct log_page *ret_page, struct err *e);
 

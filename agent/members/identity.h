@@ -1,0 +1,61 @@
+/* The incarnation (common/incarnation.h) that this node's data belong to.
+ *
+ * The cluster's incarnation is a row of group 0. The leader writes it in the entry that raises the
+ * feature level to FEATURE_INCARNATION, and replaces it in the entry that completes a recovery
+ * (request/member.h). Each node takes it from there once it is committed, and only ever moves on to
+ * a later generation.
+ *
+ * Data of different clusters are kept apart in three places:
+ *
+ *   1. at the start, by the labels on this node's disk (identity_files.h);
+ *   2. by the other members: a node that a majority of the voters contradicts does not start
+ *      (agent/other_nodes.h), or ends (node/checkup.h). This catches a node whose labels came along
+ *      with its data;
+ *   3. on links: peers (announcement.h) and replicas (stream/wire.h) of an unrelated incarnation
+ * are refused, so no entries or snapshots pass between them.
+ *
+ * A node that knows no incarnation passes the last two checks.
+ *
+ * Threads: identity_get: any; the others as noted.
+ */
+#ifndef DROVER_AGENT_MEMBERS_IDENTITY_H
+#define DROVER_AGENT_MEMBERS_IDENTITY_H
+
+#include "agent/base/environment.h"
+#include "common/buf.h"
+#include "common/conf.h"
+#include "common/incarnation.h"
+
+#define IDENTITY_SELECT "SELECT value FROM secrets WHERE name = 'incarnation'"
+#define IDENTITY_BYTES_MAX 32 /* of identity_put */
+
+struct identity;
+struct rd;
+struct value;
+
+/* Reads and checks the labels, and writes nothing; errors as identity_files_check. A node without a
+ * directory of its own (conf->dir, in the simulator) has no labels. conf must outlive it. */
+int identity_new(struct identity **ret_identity, const struct agent_conf *conf,
+		 const struct environment *env, struct err *e);
+
+struct incarnation identity_get(struct identity *id);
+
+/* Takes a row of IDENTITY_SELECT that group 0 has committed; group 0's thread. ctx: the identity.
+ * Ends the process if the row is of another cluster. An int for store_select. */
+int identity_row(void *ctx, const struct value *v, unsigned n);
+
+/* Brings the labels up to date. A failure is logged, and the next call tries again. Returns true
+ * if the incarnation has changed since the last call. One thread at a time. */
+bool identity_save(struct identity *id);
+
+/* The encoding in the row and in messages: varint id, origin, generation. identity_take marks the
+ * reader as bad if it finds no valid incarnation. */
+void identity_put(struct buf *b, const struct incarnation *i);
+struct incarnation identity_take(struct rd *r);
+
+/* The error for a node of incarnation `own` that `others` of the `voters` contradict; 0 unless they
+ * are a majority. `theirs`: the id of one of them, or 0 if their cluster has none. */
+int identity_outvoted(const struct agent_conf *conf, uint64_t own, uint64_t theirs, unsigned others,
+		      unsigned voters, struct err *e);
+
+#endif

@@ -1,0 +1,275 @@
+#include "agent/other_nodes.h"
+
+#include "agent/members/identity.h"
+#include "agent/members/identity_files.h"
+#include "agent/members/member_list.h"
+#include "agent/probe.h"
+#include "common/json.h"
+#include "common/rpc.h"
+
+#include <inttypes.h>
+#include <semaphore.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define START_MS 1000 /* a member that does not answer delays the start by this much */
+#define RECOVER_MS 3000
+#define OTHERS_MAX (2 * CONF_NODES_MAX)
+
+/* One address of a member, and its answer. */
+struct other {
+	struct member_row row;
+	struct rpc_conn *conn;
+	sem_t *answered;
+	json_t *status; /* NULL: none */
+	struct err why; /* there is none */
+};
+
+struct others {
+	unsigned voters; /* with this node */
+	unsigned n;
+	struct other of[OTHERS_MAX];
+};
+
+static void others_free(struct others *all)
+{
+	for (unsigned i = 0; all && i < all->n; i++)
+		json_decref(all->of[i].status);
+	free(all);
+}
+
+/* Adds the voters and learners. A member whose address in agent.ini differs from that in the member
+ * list appears twice, since either may be the newer one. */
+static int list_members(const struct agent_conf *conf, struct others *all, struct err *e)
+{
+	struct member_list *members;
+	struct member_row *rows;
+	size_t n;
+	int rc = member_list_new(&members, conf, e);
+
+	if (rc < 0)
+		return rc;
+	member_list_load(members, conf);
+	rc = member_list_all(members, &rows, &n);
+	member_list_free(members);
+	if (rc < 0)
+		return err_set(e, rc, "no memory for the list of members");
+	for (size_t i = 0; i < n && all->n + 2 <= OTHERS_MAX; i++) {
+		all->voters += rows[i].role == MEMBER_VOTER;
+		if (rows[i].id == conf->id ||
+		    (rows[i].role != MEMBER_VOTER && rows[i].role != MEMBER_LEARNER))
+			continue;
+		all->of[all->n++].row = rows[i];
+		for (uint32_t k = 0; k < conf->peers_n; k++) {
+			const struct conf_node *peer = &conf->peers[k];
+			if (peer->id != rows[i].id || strcmp(peer->rpc, rows[i].rpc) == 0)
+				continue;
+			all->of[all->n].row = rows[i];
+			memcpy(all->of[all->n++].row.rpc, peer->rpc, sizeof peer->rpc);
+			break;
+		}
+	}
+	free(rows);
+	return 0;
+}
+
+static void on_status(void *ctx, int status, struct slice body)
+{
+	struct other *o = ctx;
+
+	if (status == 0)
+		o->status = json_loadb((const char *)body.p, body.n, 0, NULL);
+	if (!o->status)
+		err_set(&o->why, status ? status : ERR_PROTOCOL, "%.*s", status ? (int)body.n : 0,
+			(const char *)body.p);
+	sem_post(o->answered);
+}
+
+static void ask_all(struct hub *hub, struct others *all, uint32_t timeout_ms)
+{
+	unsigned asked = 0;
+	sem_t answered;
+
+	sem_init(&answered, 0, 0);
+	for (unsigned i = 0; i < all->n; i++) {
+		struct other *o = &all->of[i];
+		struct link_identity expect = {
+			.kind = LINK_NODE, .node_id = o->row.id, .role = LINK_ROLE_NODE};
+		struct err e;
+		memcpy(expect.key, o->row.key, sizeof expect.key);
+		memcpy(expect.name, o->row.name, sizeof expect.name);
+		o->answered = &answered;
+		if (rpc_conn_new(&o->conn, hub, o->row.rpc, &expect, NULL, NULL, &e) == 0 &&
+		    rpc_start(o->conn, RPC_STATUS, NULL, 0, timeout_ms, on_status, o, &e) == 0)
+			asked++;
+		else
+			o->why = e;
+	}
+	while (asked > 0)
+		asked -= sem_wait(&answered) == 0;
+	for (unsigned i = 0; i < all->n; i++) {
+		if (all->of[i].conn)
+			rpc_conn_free(all->of[i].conn);
+	}
+	sem_destroy(&answered);
+}
+
+/* Keeps one entry for each member, preferably one with an answer. */
+static void merge_addresses(struct others *all)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < all->n; i++) {
+		if (n == 0 || all->of[n - 1].row.id != all->of[i].row.id)
+			all->of[n++] = all->of[i];
+		else if (all->of[n - 1].status)
+			json_decref(all->of[i].status);
+		else if (all->of[i].status)
+			all->of[n - 1] = all->of[i];
+	}
+	all->n = n;
+}
+
+static int ask(const struct agent_conf *conf, uint32_t timeout_ms, struct others **ret_all,
+	       struct err *e)
+{
+	struct others *all = calloc(1, sizeof *all);
+	struct link_identity self;
+	struct hub *hub = NULL;
+
+	if (!all)
+		return err_set(e, ERR_NOMEM, "no memory to ask the other members");
+	int rc = list_members(conf, all, e);
+	if (rc == 0 && all->n > 0)
+		rc = probe_open_hub(conf, &hub, &self, e);
+	if (rc < 0) {
+		others_free(all);
+		return rc;
+	}
+	if (hub) {
+		ask_all(hub, all, timeout_ms);
+		hub_free(hub);
+	}
+	merge_addresses(all);
+	*ret_all = all;
+	return 0;
+}
+
+static const json_t *group_of(const struct other *o, size_t group)
+{
+	return json_array_get(json_object_get(o->status, "groups"), group);
+}
+
+/* --- before a start --- */
+
+/* The term of a leader of group 0 that has applied its whole log and has no incarnation; 0: there
+ * is none. If a majority is in this term, their cluster has never had an incarnation. */
+static uint64_t term_without_incarnation(const struct others *all)
+{
+	for (unsigned i = 0; i < all->n; i++) {
+		const json_t *meta = group_of(&all->of[i], 0);
+		if (strcmp(json_field_text(meta, "role"), "leader") == 0 &&
+		    json_field_count(meta, "applied") >= json_field_count(meta, "last_index") &&
+		    incarnation_of_status(all->of[i].status).id == 0)
+			return json_field_count(meta, "term");
+	}
+	return 0;
+}
+
+static int judge_start(const struct agent_conf *conf, const struct incarnation *own,
+		       const struct others *all, struct err *e)
+{
+	uint64_t term = term_without_incarnation(all), theirs = 0;
+	unsigned foreign = 0, without = 0;
+
+	for (unsigned i = 0; i < all->n; i++) {
+		const struct other *o = &all->of[i];
+		struct incarnation its = incarnation_of_status(o->status);
+		if (json_is_true(json_object_get(o->status, "removed")) &&
+		    its.origin == own->origin && its.generation > own->generation)
+			return err_set(e, ERR_REFUSED,
+				       "%s belongs to incarnation %" PRIu64 ", which has ended: "
+				       "droverd recover has started incarnation %" PRIu64
+				       " without this node, and %s runs it. Nothing was changed. "
+				       "Add this machine as a new node with an empty directory "
+				       "(drover member add); see droverd(8), Incarnations",
+				       conf->data, own->id, its.id, o->row.name);
+		if (o->row.role != MEMBER_VOTER)
+			continue;
+		if (incarnation_is_foreign(&its, own)) {
+			foreign++;
+			theirs = its.id;
+		}
+		without += term && !its.id && json_field_count(group_of(o, 0), "term") == term;
+	}
+	int rc = identity_outvoted(conf, own->id, theirs, foreign, all->voters, e);
+	return rc ? rc : identity_outvoted(conf, own->id, 0, without, all->voters, e);
+}
+
+int other_nodes_check_start(const struct agent_conf *conf, struct err *e)
+{
+	struct identity_label label;
+	struct others *all;
+	int rc = identity_files_check(conf, &label, e);
+
+	/* If nobody can be asked, the start itself reports the reason, such as a missing key. */
+	if (rc < 0 || !label.incarnation.id || ask(conf, START_MS, &all, NULL) < 0)
+		return rc;
+	rc = judge_start(conf, &label.incarnation, all, e);
+	others_free(all);
+	return rc;
+}
+
+/* --- before a recovery --- */
+
+/* Prints the member's state. true: it must be stopped first. */
+static bool report(const struct other *o)
+{
+	bool has_data = false, has_leader = false;
+	const char *state = "runs without data";
+	const json_t *group;
+
+	if (!o->status) {
+		printf("  %-8s does not answer: %s\n", o->row.name, o->why.text);
+		return false;
+	}
+	for (size_t g = 0; (group = group_of(o, g)); g++) {
+		has_data |= json_field_count(group, "last_index") > 0;
+		has_leader |= json_field_count(group, "leader_id") > 0;
+	}
+	bool recovered = json_is_true(json_object_get(o->status, "removed"));
+	if (recovered)
+		state = "is serving a cluster that was already recovered without this node";
+	else if (has_leader)
+		state = "is still serving";
+	else if (has_data)
+		state = "still runs with its data, and has no leader";
+	printf("  %-8s %s\n", o->row.name, state);
+	return recovered || has_leader || has_data;
+}
+
+int other_nodes_check_recover(const struct agent_conf *conf, struct err *e)
+{
+	char names[160] = "";
+	struct others *all;
+	size_t n = 0;
+
+	if (ask(conf, RECOVER_MS, &all, e) < 0)
+		return err_wrap(e, "cannot check whether the other nodes are still serving");
+	if (all->n > 0)
+		printf("The other nodes:\n");
+	for (unsigned i = 0; i < all->n; i++) {
+		if (report(&all->of[i]) && n < sizeof names)
+			n += (size_t)snprintf(names + n, sizeof names - n, "%s%s", n ? ", " : "",
+					      all->of[i].row.name);
+	}
+	others_free(all);
+	if (n == 0)
+		return 0;
+	return err_set(e, ERR_REFUSED,
+		       "other nodes are still running (%s), so a recovery could leave two writable "
+		       "clusters. Nothing was changed. If a majority of the voters can run, start "
+		       "this node instead; otherwise stop those nodes and run this command again",
+		       names);
+}

@@ -1,0 +1,22 @@
+/* Checks that ask the other members for their status before this node touches its data.
+ *
+ * A member that does not answer in time counts for nothing, so neither check can block a cluster
+ * whose other nodes are gone.
+ *
+ * Threads: the main thread, before the node starts.
+ */
+#ifndef DROVER_AGENT_OTHER_NODES_H
+#define DROVER_AGENT_OTHER_NODES_H
+
+#include "common/conf.h"
+
+/* Before a start: checks the data directory's labels (members/identity_files.h), and then that the
+ * other members run the same incarnation. Only reads. ERR_REFUSED: the data belong to another
+ * cluster, or `droverd recover` has given this node up. */
+int other_nodes_check_start(const struct agent_conf *conf, struct err *e);
+
+/* Before a recovery: prints a line about each other member. ERR_REFUSED: one still runs with its
+ * data, so a recovery could leave two writable clusters. Replicas and emptied nodes may run. */
+int other_nodes_check_recover(const struct agent_conf *conf, struct err *e);
+
+#endif
