@@ -1,6 +1,7 @@
 /* SQL of SQLite's own, and drover's statements: dialect.h. */
 #include "agent/mysql/dialect.h"
 #include "agent/sql/command.h"
+#include "agent/sql/names.h"
 #include "common/mysql/parse/parse.h"
 
 #include <ctype.h>
@@ -328,24 +329,24 @@ static bool put_call(struct copy *t)
 
 /* --- names --- */
 
-static void take_database(struct copy *t)
+/* shop.t runs in the database shop; the node removes the qualifier (agent/sql/names.h). */
+static void choose_database(struct copy *t)
 {
-	char name[SQL_NAMESPACE_MAX];
+	struct slice sql = buf_slice(&t->d->sql);
+	const char *own = t->c->database, *named = t->d->database;
+	bool unqualified = false;
 
-	if (!token_copy(&t->tok, name, sizeof name) ||
-	    (t->d->database[0] && strcasecmp(t->d->database, name) != 0)) {
-		t->rc = err_set(t->e, ERR_UNSUPPORTED,
-				"This version of drover doesn't yet support 'one statement on "
-				"tables of two databases'");
-		t->tok = (struct token){.kind = TOKEN_END};
+	if (t->rc || !sql.n || !memchr(sql.p, '.', sql.n))
 		return;
-	}
-	memcpy(t->d->database, name, sizeof name);
-	take(t);
-	take(t); /* the point */
+	int rc = names_survey(sql, t->d->database, &unqualified, t->e);
+	if (rc == ERR_INVALID || (unqualified && named[0] && own[0] && strcasecmp(named, own) != 0))
+		rc = err_set(t->e, ERR_UNSUPPORTED,
+			     "This version of drover doesn't yet support 'one statement on tables "
+			     "of two databases'");
+	t->rc = rc;
 }
 
-/* Behind a word that a table's name follows: shop.t runs in the database shop. */
+/* After a word that a table's name follows. */
 static void put_table(struct copy *t)
 {
 	struct token next = lexer_peek(&t->l);
@@ -354,10 +355,7 @@ static void put_table(struct copy *t)
 	if (!token_names(&t->tok) || token_is_symbol(&next, "(") ||
 	    token_in(&t->tok, "IF INTO SELECT SET VALUES"))
 		return;
-	if (token_is_symbol(&next, "."))
-		take_database(t);
-	else
-		t->tables |= !own;
+	t->tables |= !own && !token_is_symbol(&next, ".");
 }
 
 static void put_one(struct copy *t)
@@ -474,6 +472,7 @@ static void copy_statement(struct copy *t)
 		t->blocks += trigger && token_is(&t->tok, "BEGIN");
 		put_one(t);
 	}
+	choose_database(t);
 	t->d->needs_database = t->tables && !t->d->database[0];
 	t->d->names_tables = t->tables || t->d->database[0] || t->d->kind == DIALECT_AUTO;
 }

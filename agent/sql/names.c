@@ -22,6 +22,7 @@ struct reading {
 	bool per_user; /* the table to create is kept per user; known after the first pass */
 	const char *own_table, *own_user; /* names_own */
 	struct token by;		  /* the keyword that introduced the current table */
+	bool surveys, unqualified;	  /* names_survey */
 	unsigned depth;
 	bool in_from[DEPTH_MAX]; /* a comma there is followed by another table */
 	struct err *e;
@@ -118,12 +119,57 @@ static int own_table(struct reading *r, struct token t)
 	return 0;
 }
 
+/* Is it the name of a WITH query: name [(columns)] AS [NOT] [MATERIALIZED] ( ? */
+static bool is_query_name(struct slice sql, const char *name)
+{
+	static const char *const before_name[] = {"with", "recursive", NULL};
+	static const char *const hints[] = {"not", "materialized", NULL};
+	struct token t, before = {0};
+	char other[200];
+
+	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END; before = t) {
+		if (!(one_of(before, before_name) || token_is_char(before, ',')) ||
+		    !token_name(t, false, other, sizeof other) || strcasecmp(name, other) != 0)
+			continue;
+		size_t ahead = at;
+		struct token next = token_next(sql, &ahead);
+		if (token_is_char(next, '(')) {
+			while (next.kind != TOKEN_END && !token_is_char(next, ')'))
+				next = token_next(sql, &ahead);
+			next = token_next(sql, &ahead);
+		}
+		if (token_is_word(next, "as") && (token_is_char(token_peek(sql, ahead), '(') ||
+						  one_of(token_peek(sql, ahead), hints)))
+			return true;
+	}
+	return false;
+}
+
+/* Is the name without a qualifier that of a stored table, in a place where it could have one? */
+static bool is_unqualified(const struct reading *r, struct token t)
+{
+	static const char *const keywords[] = {"select",  "values",   "with", "set",
+					       "cascade", "restrict", "no",   NULL};
+	char name[200];
+
+	if (r->trigger || r->on || token_is_word(r->by, "on") ||
+	    token_is_word(r->by, "references") || one_of(t, keywords) ||
+	    !token_name(t, false, name, sizeof name) || strncasecmp(name, "sqlite_", 7) == 0)
+		return false;
+	if (token_is_char(token_peek(r->sql, r->at), '(') && !r->create &&
+	    !token_is_word(r->by, "into"))
+		return false; /* a table-valued function */
+	return !is_query_name(r->sql, name);
+}
+
 /* Handles a name where a table is expected. */
 static int table(struct reading *r, struct token t)
 {
 	char name[SQL_NAMESPACE_MAX];
 	size_t at = r->at;
 
+	if (r->surveys && !r->unqualified && !token_is_char(token_peek(r->sql, at), '.'))
+		r->unqualified = is_unqualified(r, t);
 	if (!token_is_char(token_next(r->sql, &at), '.') || !r->is_namespace ||
 	    !token_name(t, false, name, sizeof name) || !r->is_namespace(r->ctx, slice_str(name)))
 		return own_table(r, t);
@@ -327,6 +373,35 @@ bool names_target_is_unqualified(struct slice sql)
 		}
 	}
 	return false;
+}
+
+static bool is_any(void *ctx, struct slice name)
+{
+	(void)ctx;
+	(void)name;
+	return true;
+}
+
+int names_survey(struct slice sql, char ret_namespace[SQL_NAMESPACE_MAX], bool *ret_unqualified,
+		 struct err *e)
+{
+	char found[SQL_NAMESPACE_MAX] = "";
+	struct buf unused;
+	struct reading r = {.sql = sql,
+			    .out = &unused,
+			    .is_namespace = is_any,
+			    .namespace = found,
+			    .surveys = true,
+			    .e = e};
+
+	buf_init(&unused, 2 * sql.n + 64);
+	int rc = read_all(&r);
+	buf_done(&unused);
+	if (rc)
+		return rc;
+	memcpy(ret_namespace, found, sizeof found);
+	*ret_unqualified = r.unqualified || names_target_is_unqualified(sql);
+	return 0;
 }
 
 bool names_dropped(struct slice sql, char *ret_name, size_t size)

@@ -32,6 +32,12 @@ int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx,
  * not be moved to a namespace that is only named later. */
 bool names_target_is_unqualified(struct slice sql);
 
+/* For MySQL's clients, to whom a table without a qualifier is one of the session's database: finds
+ * the namespace that the statement names, or "", whether it exists or not. *ret_unqualified: it
+ * also has tables without one. ERR_INVALID: it names two. */
+int names_survey(struct slice sql, char ret_namespace[SQL_NAMESPACE_MAX], bool *ret_unqualified,
+		 struct err *e);
+
 /* Appends the statement with table@user instead of the table, whose name is kept as an alias.
  * ERR_UNSUPPORTED: it would give other users access to that table (through a view, the body of a
  * trigger, a foreign key or a new name), or drop only this user's. */

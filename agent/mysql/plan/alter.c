@@ -304,10 +304,12 @@ static void refuse_move(struct emit *m, const struct catalog *c, const struct as
 	for (const struct ast *to = x->first; to; to = to->next) {
 		const struct ast *table = to->kind == AST_RENAME ? ast_find(to, AST_TABLE) : NULL,
 				 *other = table ? ast_find(table, AST_QUALIFIER) : NULL;
-		if (other && !my_name_eq(other->text, slice_str(c->database)))
+		struct slice database = other ? other->text : slice_str(m->c->session->database);
+		if (table && database.n && !my_name_eq(database, slice_str(c->database)))
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'moving a table to "
-				  "another database'");
+				  "another database': give the new name as %s.%.*s",
+				  c->database, (int)table->text.n, (const char *)table->text.p);
 	}
 }
 

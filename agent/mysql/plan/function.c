@@ -117,6 +117,18 @@ bool function_changes(const struct ast *x)
 	return false;
 }
 
+/* Does the expression mean something else in another database than that of `c`? */
+static bool needs_own_database(const struct catalog *c, const struct ast *x)
+{
+	if (x->kind == AST_CALL && !ast_find(x, AST_QUALIFIER) &&
+	    (catalog_routine(c, W_FUNCTION, x->text) || call_is(x, "DATABASE SCHEMA")))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (needs_own_database(c, x))
+			return true;
+	return false;
+}
+
 bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
@@ -128,7 +140,11 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!in.n || in.n >= sizeof database || m->plain)
 		return false;
 	snprintf(database, sizeof database, "%.*s", (int)in.n, (const char *)in.p);
+	uint64_t schema = m->d->schema;
 	const struct catalog *c = m->c->catalog(m->c->ctx, database);
+	/* The statement is checked against the definitions of the database in which it runs. */
+	if (!my_name_eq(in, m->d->database[0] ? slice_str(m->d->database) : own))
+		m->d->schema = schema;
 	if (!c) {
 		m->waits = true;
 		memcpy(m->d->database, database, sizeof database);
@@ -149,7 +165,8 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 		wanted_n += one->kind == AST_PARAMETER;
 	const struct ast *value = function_value(create);
 	/* Tables are those of the function's own database. */
-	bool here = my_name_eq(in, own) || (value && !function_reads(value));
+	bool here = my_name_eq(in, own) ||
+		    (value && !function_reads(value) && !needs_own_database(c, value));
 	bool once = is_once(m, x, create);
 	if (given_n != wanted_n)
 		emit_fail(m, 1318, "42000",

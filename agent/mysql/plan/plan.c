@@ -6,6 +6,7 @@
 #include "agent/mysql/routine/frame.h"
 #include "common/mysql/parse/parse.h"
 #include "agent/mysql/plan/per_user.h"
+#include "agent/mysql/plan/qualifier.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -326,6 +327,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 		view_insert(m, x);
 	if (emit_ok(m) && per_user_check(m, x))
 		p->plan(m, x);
+	qualifier_check(m, x);
 	confirm_skipped(m);
 	view_check(m, x);
 	if (!m->plain)
