@@ -22,6 +22,7 @@ bool temporary_is_defined(struct slice sql)
 	static const char *const others[] = {
 		"UPDATE sqlite_schema SET sql = 'CREATE TABLE `" TEMPORARY_PREFIX,
 		"DELETE FROM sqlite_sequence WHERE name = '" TEMPORARY_PREFIX,
+		"UPDATE sqlite_sequence SET name = '" TEMPORARY_PREFIX,
 		"INSERT INTO sqlite_sequence(name,seq) SELECT '" TEMPORARY_PREFIX,
 	};
 	static const char mark[] = "/* as written */ ";

@@ -1,5 +1,7 @@
 #include "console/backup/db.h"
 
+#include "common/mysql/sqlite_collations.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -75,25 +77,6 @@ int db_int(sqlite3 *db, const char *sql, int64_t *ret_number, struct err *e)
 	return rc;
 }
 
-int db_check(sqlite3 *db, const char *pragma, const char *what, struct err *e)
-{
-	sqlite3_stmt *stmt = NULL;
-	char sql[64];
-
-	snprintf(sql, sizeof sql, "PRAGMA %s", pragma);
-	int rc = db_prepare(db, sql, &stmt, e);
-	if (!rc)
-		rc = db_step(stmt, e);
-	if (rc == 1) {
-		const char *text = (const char *)sqlite3_column_text(stmt, 0);
-		rc = text && strcmp(text, "ok") == 0
-			     ? 0
-			     : err_set(e, ERR_CORRUPT, "%s: %.300s", what, text ? text : "");
-	}
-	sqlite3_finalize(stmt);
-	return rc;
-}
-
 struct value db_column(sqlite3_stmt *stmt, int column)
 {
 	const void *p;
@@ -159,6 +142,8 @@ static int open_at(const char *name, int flags, sqlite3 **ret_db, struct err *e)
 
 	if (sqlite3_open_v2(name, &db, flags, NULL) != SQLITE_OK)
 		rc = db ? db_error(db, e) : err_set(e, ERR_NOMEM, "no memory to open %s", name);
+	if (!rc)
+		rc = sqlite_collations_register(db, e);
 	if (!rc) {
 		sqlite3_extended_result_codes(db, 1);
 		sqlite3_busy_timeout(db, 5000);

@@ -1,4 +1,5 @@
-/* Opens and reads SQLite files on this machine, for backup and restore.
+/* Opens and reads SQLite files on this machine, for backup and restore. A handle has drover's
+ * collations, but not its SQL functions.
  *
  * Errors: ERR_NOT_FOUND, ERR_CORRUPT (also if the file is not a SQLite database), ERR_DISK_FULL,
  * ERR_IO, ERR_NOMEM, ERR_SQL. The message contains the file's name.
@@ -25,10 +26,6 @@ int db_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **ret_stmt, struct err
 int db_step(sqlite3_stmt *stmt, struct err *e);
 /* Returns the first value of the first row. If there is no row, *ret_number stays as it is. */
 int db_int(sqlite3 *db, const char *sql, int64_t *ret_number, struct err *e);
-
-/* pragma: "integrity_check(1)" or "quick_check(1)". ERR_CORRUPT: the text is `what` followed by
- * SQLite's finding. */
-int db_check(sqlite3 *db, const char *pragma, const char *what, struct err *e);
 
 /* The value points into the statement and is valid until the next step. */
 struct value db_column(sqlite3_stmt *stmt, int column);

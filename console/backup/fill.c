@@ -1,7 +1,5 @@
 #include "console/backup/fill.h"
 
-#include "console/backup/topological_sort.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +17,7 @@ struct pipe {
 	sqlite3_stmt *select;
 };
 
-static int pipe_open(struct pipe *p, struct fill *f, size_t table, bool by_rowid, struct err *e)
+static int pipe_open(struct pipe *p, struct fill *f, size_t table, struct err *e)
 {
 	struct buf sql;
 	int rc;
@@ -35,8 +33,6 @@ static int pipe_open(struct pipe *p, struct fill *f, size_t table, bool by_rowid
 	buf_init(&sql, SQL_BYTES_MAX);
 	layout_insert(p->t, &p->insert);
 	layout_select(p->t, &sql);
-	if (by_rowid)
-		buf_printf(&sql, " WHERE %s = ?", p->t->row_name);
 	rc = !p->values || !buf_ok(&p->insert) || !buf_ok(&sql)
 		     ? err_set(e, ERR_NOMEM, "no memory to send table %s", p->t->name)
 		     : db_prepare(f->db, buf_str(&sql), &p->select, e);
@@ -77,7 +73,7 @@ static int pipe_row(struct pipe *p, struct err *e)
 static int fill_table(struct fill *f, size_t table, struct err *e)
 {
 	struct pipe p;
-	int rc = pipe_open(&p, f, table, false, e), more;
+	int rc = pipe_open(&p, f, table, e), more;
 
 	while (!rc && (more = db_step(p.select, e)) != 0)
 		rc = more < 0 ? more : pipe_row(&p, e);
@@ -87,60 +83,25 @@ static int fill_table(struct fill *f, size_t table, struct err *e)
 	return rc ? rc : sent;
 }
 
-/* Sends rows in the order of topological_sort.h. Rows that form a cycle come at the end,
- * together. */
-static int fill_rows_sorted(struct fill *f, const struct toposort *k, struct pipe *pipes,
-			    struct err *e)
+/* Options such as `rank` are not in the CREATE statement but in a shadow table. */
+static int fill_fts5_options(struct fill *f, const struct layout_table *t, struct err *e)
 {
-	static const char defer[] = "PRAGMA defer_foreign_keys = ON";
-	int rc = 0;
+	char *select =
+		sqlite3_mprintf("SELECT k, v FROM \"%w_config\" WHERE k <> 'version'", t->name);
+	char *insert =
+		sqlite3_mprintf("INSERT INTO \"%w\"(\"%w\", rank) VALUES(?, ?)", t->name, t->name);
+	sqlite3_stmt *stmt = NULL;
+	int rc = select && insert ? db_prepare(f->db, select, &stmt, e)
+				  : err_set(e, ERR_NOMEM, "no memory to send table %s", t->name);
 
-	for (size_t i = 0; i < k->rows_n && !rc; i++) {
-		struct pipe *p = &pipes[k->rows[i].table];
-		if (i == k->ringed_from) {
-			rc = sender_finish(f->sender, e);
-			sender_hold(f->sender);
-			if (!rc)
-				rc = sender_add(f->sender, slice_str(defer), NULL, 0, e);
-		}
-		struct value rowid = value_int(k->rows[i].rowid);
-		if (!rc)
-			rc = db_bind(p->select, 1, &rowid, e);
-		if (!rc)
-			rc = db_step(p->select, e);
-		if (rc == 1)
-			rc = pipe_row(p, e);
-		sqlite3_reset(p->select);
+	while (!rc && (rc = db_step(stmt, e)) == 1) {
+		const struct value option[] = {db_column(stmt, 0), db_column(stmt, 1)};
+		rc = sender_add(f->sender, slice_str(insert), option, 2, e);
 	}
-	if (!rc && k->ringed_from < k->rows_n)
-		rc = sender_release(f->sender, e);
-	return rc;
-}
-
-/* Fills the tables order[first..end), which refer to one another. */
-static int fill_cyclic(struct fill *f, size_t first, size_t end, struct err *e)
-{
-	const size_t *tables = f->layout->order + first;
-	struct pipe *pipes = calloc(end - first, sizeof *pipes);
-	size_t open = 0;
-	struct toposort k = {0};
-	int rc = pipes ? toposort_rows(f->db, f->layout, tables, end - first, &k, e)
-		       : err_set(e, ERR_NOMEM, "no memory for the order of rows");
-
-	while (!rc && open < end - first) {
-		rc = pipe_open(&pipes[open], f, tables[open], true, e);
-		open++;
-	}
-	/* With one request at a time, a row arrives after the rows that it refers to. */
-	sender_set_window(f->sender, 1);
-	if (!rc)
-		rc = fill_rows_sorted(f, &k, pipes, e);
 	int sent = sender_finish(f->sender, rc ? NULL : e);
-	sender_set_window(f->sender, f->window);
-	while (open > 0)
-		pipe_close(&pipes[--open]);
-	free(pipes);
-	toposort_done(&k);
+	sqlite3_finalize(stmt);
+	sqlite3_free(select);
+	sqlite3_free(insert);
 	return rc ? rc : sent;
 }
 
@@ -149,19 +110,12 @@ int fill_tables(struct fill *f, struct err *e)
 	const struct layout *l = f->layout;
 	int rc = 0;
 
-	for (size_t i = 0; i < l->tables_n && !rc;) {
+	for (size_t i = 0; i < l->tables_n && !rc; i++) {
 		const struct layout_table *t = &l->tables[l->order[i]];
-		size_t end = i + 1;
-		if (!t->cyclic) {
-			if (t->filled)
-				rc = fill_table(f, l->order[i], e);
-			i = end;
-			continue;
-		}
-		while (end < l->tables_n && l->tables[l->order[end]].sorted == t->sorted)
-			end++;
-		rc = fill_cyclic(f, i, end, e);
-		i = end;
+		if (t->fts5)
+			rc = fill_fts5_options(f, t, e);
+		if (!rc && t->filled)
+			rc = fill_table(f, l->order[i], e);
 	}
 	return rc;
 }

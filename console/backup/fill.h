@@ -15,14 +15,12 @@ struct fill {
 	sqlite3 *db;
 	const struct layout *layout;
 	struct sender *sender;
-	unsigned window;
 	fill_told *told;
 	void *ctx;
 	struct content *contents; /* one for each table of the layout, summed during sending */
 };
 
-/* Sends all rows; a row goes after the rows that it refers to. Rows that refer to one another in a
- * cycle go together in one request. */
+/* Sends all rows, and the options of full-text tables. The sender must switch foreign keys off. */
 int fill_tables(struct fill *f, struct err *e);
 
 #endif

@@ -1,6 +1,7 @@
 #include "console/backup/finish.h"
 
 #include "common/disk.h"
+#include "console/backup/integrity.h"
 
 #include <libgen.h>
 #include <stdio.h>
@@ -56,10 +57,11 @@ int finish_file(const char *path, const struct stamp *stamp, bool check, struct 
 	if (!rc)
 		rc = db_exec(db, "COMMIT", e);
 	if (!rc && check)
-		rc = db_check(db, "integrity_check(1)",
-			      "the namespace's data is damaged on that node, take the backup from "
-			      "another one",
-			      e);
+		rc = integrity_check(
+			db, "integrity_check(1)",
+			"the namespace's data is damaged on that node, take the backup from "
+			"another one",
+			e);
 	if (sqlite3_close(db) != SQLITE_OK && !rc)
 		rc = err_set(e, ERR_IO, "%s cannot be closed", path);
 	return rc;

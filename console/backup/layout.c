@@ -138,22 +138,6 @@ static int read_columns(sqlite3 *db, struct layout_table *t, struct key_column *
 	return rc;
 }
 
-static int name_rows(struct layout_table *t, bool without_rowid, struct err *e)
-{
-	struct buf name;
-
-	if (without_rowid)
-		return 0;
-	buf_init(&name, SQL_BYTES_MAX);
-	if (t->rowid)
-		buf_printf(&name, "%s", t->rowid);
-	else
-		db_quote(&name, t->columns[t->keys[0]]);
-	t->row_name = strdup(buf_str(&name));
-	buf_done(&name);
-	return t->row_name ? 0 : no_memory(e);
-}
-
 static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, struct err *e)
 {
 	static const char *const names[] = {"rowid", "_rowid_", "oid"};
@@ -178,7 +162,7 @@ static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, str
 				     t->name);
 	}
 	free(keys);
-	return rc ? rc : name_rows(t, without_rowid, e);
+	return rc;
 }
 
 /* Finds content='' or content="" among the arguments of a full-text table. */
@@ -211,6 +195,7 @@ static int look_at_virtual(struct layout_table *t, struct err *e)
 	while (module.kind != TOKEN_END && !token_is_word(module, "USING"));
 	module = token_next(sql, &at);
 	t->filled = true;
+	t->fts5 = token_is_word(module, "fts5");
 	for (size_t i = 0; i < sizeof empty / sizeof empty[0]; i++) {
 		if (token_is_word(module, empty[i]))
 			t->filled = false;
@@ -279,14 +264,11 @@ static int read_objects(sqlite3 *db, struct layout *l, struct err *e)
 {
 	static const char *const kinds[] = {"index", "view", "trigger"};
 	sqlite3_stmt *stmt = NULL;
-	int rc = db_prepare(
-		    db,
-		    "SELECT s.type, s.name, s.tbl_name, s.sql,"
-		    " s.type = 'index' AND EXISTS(SELECT 1 FROM pragma_index_list(s.tbl_name)"
-		    "  i WHERE i.name = s.name AND i.\"unique\" AND NOT i.partial)"
-		    " FROM sqlite_schema s WHERE s.type IN ('index', 'view', 'trigger')"
-		    " AND s.sql IS NOT NULL ORDER BY s.rowid",
-		    &stmt, e),
+	int rc = db_prepare(db,
+			    "SELECT s.type, s.name, s.tbl_name, s.sql"
+			    " FROM sqlite_schema s WHERE s.type IN ('index', 'view', 'trigger')"
+			    " AND s.sql IS NOT NULL ORDER BY s.rowid",
+			    &stmt, e),
 	    more;
 
 	while (!rc && (more = db_step(stmt, e)) != 0) {
@@ -308,7 +290,6 @@ static int read_objects(sqlite3 *db, struct layout *l, struct err *e)
 			.name = text_of(stmt, 1),
 			.table = text_of(stmt, 2),
 			.sql = text_of(stmt, 3),
-			.unique = sqlite3_column_int(stmt, 4) != 0,
 		};
 		while (strcmp(kinds[o->kind], (const char *)sqlite3_column_text(stmt, 0)) != 0)
 			o->kind++;
@@ -397,7 +378,6 @@ void layout_done(struct layout *l)
 		free(t->columns);
 		free(t->keys);
 		free(t->parents);
-		free(t->row_name);
 		free(t->name);
 		free(t->sql);
 	}
@@ -410,6 +390,16 @@ void layout_done(struct layout *l)
 	free(l->objects);
 	free(l->order);
 	*l = (struct layout){0};
+}
+
+const char *const layout_make_counters[] = {
+	"CREATE TABLE \"#restore\"(id INTEGER PRIMARY KEY AUTOINCREMENT)",
+	"DROP TABLE \"#restore\"",
+};
+
+bool layout_needs_counters(const char *sql)
+{
+	return strncmp(sql, "CREATE TRIGGER", 14) == 0 && strcasestr(sql, "sqlite_sequence");
 }
 
 size_t layout_width(const struct layout_table *t)

@@ -1,5 +1,5 @@
 /* Lists the contents of a SQLite file in the order in which they can be recreated elsewhere:
- * tables, their rows (a row after those that it refers to), indexes, views, triggers.
+ * tables, their rows, indexes, views, triggers.
  *
  * Left out are the objects that SQLite makes itself (sqlite_*, automatic indexes), shadow tables of
  * virtual tables, and tables whose names start with drover_.
@@ -18,16 +18,15 @@ struct layout_object {
 	char *name;
 	char *table; /* the table that it belongs to */
 	char *sql;
-	bool unique; /* an index that foreign keys may rely on */
 };
 
 struct layout_table {
 	char *name;
 	char *sql;
 	bool is_virtual;
+	bool fts5;
 	bool filled;	   /* has rows of its own to copy */
 	const char *rowid; /* a name for the rowid that no column has; NULL: none */
-	char *row_name;	   /* SQL name of the rowid or of the column that is it; NULL: none */
 	char **columns;	   /* columns for INSERT, without generated ones */
 	size_t columns_n;
 	size_t *keys; /* positions in columns; none if the rowid is the key */
@@ -52,6 +51,13 @@ struct layout {
 /* ERR_UNSUPPORTED names the object that could not be copied completely. */
 int layout_read(sqlite3 *db, struct layout *ret_layout, struct err *e);
 void layout_done(struct layout *l);
+
+/* Whether a trigger uses sqlite_sequence, as MySQL's `SET NEW.column` does. SQLite creates that
+ * table only for an AUTOINCREMENT column; layout_make_counters are statements that have it do so.
+ */
+bool layout_needs_counters(const char *sql);
+#define LAYOUT_MAKE_COUNTERS_N 2
+extern const char *const layout_make_counters[LAYOUT_MAKE_COUNTERS_N];
 
 /* Fills `order` and `cyclic` from `parents`. */
 int layout_sort(struct layout *l, struct err *e);

@@ -199,13 +199,17 @@ static int put_sequence(const struct merge *m, const struct merge_table *t, stru
 static int frame_table(const struct merge *m, const struct merge_table *t, struct frame *f,
 		       struct err *e)
 {
-	bool off = t->is_gone || !m->o.run_triggers;
+	bool off = t->is_gone || !m->o.run_triggers, counters = false;
 	int rc = 0;
 
 	for (size_t i = 0; t->is_gone && i < t->makes.n && !rc; i++)
 		rc = put_text(&f->before, t->makes.at[i], NULL, e);
 	for (size_t i = 0; !t->is_gone && off && i < t->triggers.n && !rc; i++)
 		rc = put_text(&f->before, "DROP TRIGGER ", t->trigger_names.at[i], e);
+	for (size_t i = 0; t->is_gone && i < t->triggers.n; i++)
+		counters |= layout_needs_counters(t->triggers.at[i]);
+	for (size_t i = 0; counters && i < LAYOUT_MAKE_COUNTERS_N && !rc; i++)
+		rc = put_text(&f->before, layout_make_counters[i], NULL, e);
 	if (!rc && t->is_gone)
 		rc = put_sequence(m, t, f, e);
 	for (size_t i = 0; off && i < t->triggers.n && !rc; i++)

@@ -22,6 +22,7 @@
 
 #include "common/client.h"
 #include "console/backup/layout.h"
+#include "console/backup/retype.h"
 
 /* Size of the encoded rows. Writing them blocks all other writers, for about 0.4 s on two busy
  * cores. */
@@ -45,8 +46,9 @@ struct merge_table {
 	struct texts columns; /* columns that both sides have, without generated ones */
 	size_t *keys;	      /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
-	struct texts added;   /* only the namespace has them: rows get their default */
-	struct texts dropped; /* columns that only the file has: their values are left out */
+	struct texts added;    /* only the namespace has them: rows get their default */
+	struct texts dropped;  /* columns that only the file has: their values are left out */
+	struct retype *retype; /* NULL: no column has changed its type */
 	struct texts triggers, trigger_names;
 	struct texts makes; /* if is_gone: statements that create the table and its indexes */
 	struct merge_reference *references;
@@ -85,7 +87,8 @@ struct merge {
 int merge_open(struct merge *m, const struct merge_options *o, struct err *e);
 void merge_done(struct merge *m);
 
-/* Counts the missing and different rows. */
+/* Counts the missing and different rows. ERR_REFUSED: one that is to be written has a value that
+ * cannot be converted to the current type of its column. */
 int merge_compare(struct merge *m, struct err *e);
 /* Writes the rows that the last merge_compare found. Call merge_compare again to see what is still
  * missing or different. *ret_once: all were written in one transaction. */

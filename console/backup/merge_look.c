@@ -22,6 +22,7 @@ struct look {
 	struct buf rows;
 	size_t at[BATCH_ROWS + 1];
 	enum merge_state state[BATCH_ROWS];
+	const char *unfit[BATCH_ROWS]; /* a column whose value cannot be converted, or NULL */
 	size_t n, n_max;
 	struct buf sql;
 	size_t sql_rows; /* number of rows for which `sql` was written */
@@ -132,6 +133,34 @@ static int ask(struct look *l, size_t from, size_t to, struct err *e)
 	return rc ? rc : take_answer(l, &rows, e);
 }
 
+/* Appends the current row of the file to l->rows. Returns a column whose value cannot be converted,
+ * or NULL. */
+static const char *read_row(struct look *l, sqlite3_stmt *stmt)
+{
+	const char *unfit = NULL;
+
+	for (size_t i = 0; i < l->t->columns.n; i++) {
+		struct value v = db_column(stmt, (int)i);
+		if (!retype_value(l->t->retype, i, &v))
+			unfit = l->t->columns.at[i];
+		value_put(&l->rows, &v);
+	}
+	return unfit;
+}
+
+static int pass_row(struct look *l, enum merge_state state, struct slice row, const char *unfit,
+		    struct err *e)
+{
+	if (unfit && (state == MERGE_MISSING || (state == MERGE_DIFFERENT && l->m->o.overwrite)))
+		return err_set(
+			e, ERR_REFUSED,
+			"table %s: the type of column %s has changed, and a value in the file "
+			"cannot be converted to it; restore the file into a new namespace "
+			"with -d, alter the table there, and use a backup of that with --into",
+			l->t->name, unfit);
+	return l->take(l->ctx, l->t, state, row, e);
+}
+
 static int finish_batch(struct look *l, struct err *e)
 {
 	int rc = 0;
@@ -141,7 +170,7 @@ static int finish_batch(struct look *l, struct err *e)
 	if (l->n && !l->t->is_gone)
 		rc = ask(l, 0, l->n, e);
 	for (size_t i = 0; i < l->n && !rc; i++)
-		rc = l->take(l->ctx, l->t, l->state[i], row_at(l, i), e);
+		rc = pass_row(l, l->state[i], row_at(l, i), l->unfit[i], e);
 	l->done += l->n;
 	l->n = 0;
 	buf_clear(&l->rows);
@@ -153,10 +182,7 @@ static int finish_batch(struct look *l, struct err *e)
 static int add_row(struct look *l, sqlite3_stmt *stmt, struct err *e)
 {
 	l->at[l->n] = l->rows.len;
-	for (size_t i = 0; i < l->t->columns.n; i++) {
-		struct value v = db_column(stmt, (int)i);
-		value_put(&l->rows, &v);
-	}
+	l->unfit[l->n] = read_row(l, stmt);
 	l->at[++l->n] = l->rows.len;
 	if (!buf_ok(&l->rows))
 		return err_set(e, ERR_LIMIT,
@@ -272,18 +298,14 @@ static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
 			break;
 		}
 		buf_clear(&l->rows);
-		for (size_t i = 0; i < l->t->columns.n; i++) {
-			struct value v = db_column(stmt, (int)i);
-			value_put(&l->rows, &v);
-		}
+		const char *unfit = read_row(l, stmt);
 		if (!buf_ok(&l->rows))
 			rc = err_set(e, ERR_LIMIT, "table %s: a row is too large", l->t->name);
 		if (!rc)
 			rc = bag_run(b.take, buf_slice(&l->rows), e);
 		if (!rc)
-			rc = l->take(l->ctx, l->t,
-				     sqlite3_changes(b.db) ? MERGE_SAME : MERGE_MISSING,
-				     buf_slice(&l->rows), e);
+			rc = pass_row(l, sqlite3_changes(b.db) ? MERGE_SAME : MERGE_MISSING,
+				      buf_slice(&l->rows), unfit, e);
 		if (!rc && l->m->o.interrupted && l->m->o.interrupted())
 			rc = err_set(e, ERR_CLOSED, "interrupted");
 	}

@@ -228,6 +228,22 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 	return 0;
 }
 
+#define DEFINITION "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE"
+
+static int match_types(struct merge *m, struct merge_table *t, struct err *e)
+{
+	struct value name = value_text(slice_str(t->name));
+	struct texts sql = {0};
+	int rc = each_local(m, DEFINITION, &name, take_text, &sql, e);
+
+	if (!rc)
+		rc = each_live(m, DEFINITION, &name, take_text, &sql, e);
+	if (!rc && sql.n == 2)
+		rc = retype_new(&t->retype, sql.at[0], sql.at[1], t->columns.at, t->columns.n, e);
+	texts_done(&sql);
+	return rc;
+}
+
 static int define(struct merge *m, struct merge_table *t, struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
@@ -239,6 +255,8 @@ static int define(struct merge *m, struct merge_table *t, struct err *e)
 			     m->o.namespace);
 	if (!rc)
 		rc = match_columns(m, t, e);
+	if (!rc && !t->is_gone)
+		rc = match_types(m, t, e);
 	if (!rc)
 		rc = each(m, t, REFERENCES, take_reference, t, e);
 	if (!rc)
@@ -399,6 +417,7 @@ void merge_done(struct merge *m)
 			texts_done(&t->references[k].to);
 			free(t->references[k].parent);
 		}
+		retype_free(t->retype);
 		free(t->references);
 		free(t->keys);
 		free(t->name);

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/backup/fill.h"
+#include "console/backup/integrity.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -33,23 +34,9 @@ static void tell(const struct restore *r, const char *what, const char *name, ui
 
 int restore_check(sqlite3 *db, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
-	int rc = db_check(db, "quick_check(1)", "the file is damaged", e);
+	int rc = integrity_check(db, "quick_check(1)", "the file is damaged", e);
 
-	if (!rc)
-		rc = db_prepare(db, "PRAGMA foreign_key_check", &stmt, e);
-	if (!rc)
-		rc = db_step(stmt, e);
-	if (rc == 1)
-		rc = err_set(e, ERR_REFUSED,
-			     "table %s: row %" PRId64
-			     " refers to a row of %s that is not there; drover keeps foreign keys: "
-			     "mend the file first ('PRAGMA foreign_key_check' lists all)",
-			     (const char *)sqlite3_column_text(stmt, 0),
-			     (int64_t)sqlite3_column_int64(stmt, 1),
-			     (const char *)sqlite3_column_text(stmt, 2));
-	sqlite3_finalize(stmt);
-	return rc;
+	return rc ? rc : integrity_check_references(db, e);
 }
 
 static int run_one(struct restore *r, const char *what, const char *name, const char *sql,
@@ -80,6 +67,11 @@ static int make_tables(struct restore *r, struct err *e)
 	/* In the original order: a virtual table may depend on an earlier table. */
 	for (size_t i = 0; i < r->l->tables_n && !rc; i++)
 		rc = run_one(r, "table", r->l->tables[i].name, r->l->tables[i].sql, e);
+	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
+		if (layout_needs_counters(r->l->objects[i].sql))
+			return sender_run(r->sender, layout_make_counters, LAYOUT_MAKE_COUNTERS_N,
+					  e);
+	}
 	return rc;
 }
 
@@ -99,16 +91,14 @@ static bool is_large(const struct restore *r, const char *table)
 	return large;
 }
 
-/* First creates the indexes that foreign keys may need and those of large tables; after the rows,
- * the others. */
+/* First creates the indexes of large tables; after the rows, the others. */
 static int make_indexes(struct restore *r, bool first, struct err *e)
 {
 	int rc = 0;
 
 	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
 		const struct layout_object *o = &r->l->objects[i];
-		if (o->kind != LAYOUT_INDEX || r->made[i] ||
-		    (first && !o->unique && !is_large(r, o->table)))
+		if (o->kind != LAYOUT_INDEX || r->made[i] || (first && !is_large(r, o->table)))
 			continue;
 		rc = run_one(r, "index", o->name, o->sql, e);
 		r->made[i] = true;
@@ -191,13 +181,11 @@ static int compare(struct restore *r, const struct layout_table *t, const struct
 
 static int verify(struct restore *r, struct err *e)
 {
-	static char name[] = "name", seq[] = "seq", sequences[] = "sqlite_sequence",
-		    rowid[] = "rowid";
+	static char name[] = "name", seq[] = "seq", sequences[] = "sqlite_sequence";
 	char *columns[] = {name, seq};
 	size_t keys[] = {0};
 	struct layout_table t = {
 		.name = sequences,
-		.row_name = rowid,
 		.columns = columns,
 		.columns_n = 2,
 		.keys = keys,
@@ -221,7 +209,6 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 		.db = r->db,
 		.layout = r->l,
 		.sender = r->sender,
-		.window = WINDOW,
 		.told = told_rows,
 		.ctx = r,
 		.contents = r->contents,
@@ -266,6 +253,7 @@ int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_optio
 		.client = o->client,
 		.namespace = o->namespace,
 		.window = WINDOW,
+		.flags = SQL_NO_FOREIGN_KEYS,
 		.timeout_ms = TIMEOUT_MS,
 		.interrupted = o->interrupted,
 	};

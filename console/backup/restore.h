@@ -26,7 +26,8 @@ struct restore_result {
  * refer to missing rows. ERR_CORRUPT, ERR_REFUSED. */
 int restore_check(sqlite3 *db, struct err *e);
 
-/* ERR_CORRUPT: the restored data differ from the file. */
+/* Foreign keys are off meanwhile, so restore_check must have passed. ERR_CORRUPT: the restored data
+ * differ from the file. */
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,
 		 struct restore_result *ret_result, struct err *e);
 

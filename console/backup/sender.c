@@ -163,7 +163,7 @@ static int send(struct sender *s, struct err *e)
 	struct client_request r = {
 		.namespace = s->o.namespace,
 		.mode = SQL_WRITE,
-		.flags = SQL_BRIEF,
+		.flags = SQL_BRIEF | s->o.flags,
 		.timeout_ms = s->o.timeout_ms,
 	};
 	int rc = failed(s, e);
@@ -280,12 +280,6 @@ int sender_finish(struct sender *s, struct err *e)
 
 	wait_for_room(s, 0);
 	return rc ? rc : failed(s, e);
-}
-
-void sender_set_window(struct sender *s, unsigned window)
-{
-	assert(window >= 1 && window <= SENDER_WINDOW_MAX);
-	s->o.window = window;
 }
 
 int sender_run(struct sender *s, const char *const *texts, size_t n, struct err *e)

@@ -19,6 +19,7 @@ struct sender_options {
 	struct client *client;
 	const char *namespace; /* must outlive the sender */
 	unsigned window;       /* maximum number of requests in flight, 1 to SENDER_WINDOW_MAX */
+	uint32_t flags;	       /* of each request (common/sql.h), besides SQL_BRIEF */
 	uint32_t timeout_ms;   /* for one request, including all retries */
 	bool (*interrupted)(void);
 };
@@ -44,8 +45,6 @@ void sender_hold(struct sender *s);
 int sender_release(struct sender *s, struct err *e);
 /* Sends all added statements and waits for all answers. */
 int sender_finish(struct sender *s, struct err *e);
-/* Changes the maximum number of requests in flight. */
-void sender_set_window(struct sender *s, unsigned window);
 
 /* Sends these statements in a request of their own and waits for the answer. */
 int sender_run(struct sender *s, const char *const *texts, size_t n, struct err *e);

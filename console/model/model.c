@@ -199,7 +199,7 @@ static void look_take(struct model *m, struct track *t, const json_t *look)
 	/* The process's faults and links ended with it. */
 	if (state == NODE_DOWN)
 		d->said.links_n = d->said.faults_n = 0;
-	draft_keep(m, t);
+	keep_draft(m, t);
 	if (pid)
 		t->pid = pid;
 }

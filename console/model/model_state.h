@@ -83,7 +83,7 @@ struct draft *draft_begin(struct model *m, const struct track *t, uint64_t at_us
 /* Makes a status from a sample. */
 void sample_said(const struct sample *s, struct node_status *ret_said);
 /* Stores the draft as the node's newest sample, and reports events. */
-void draft_keep(struct model *m, struct track *t);
+void keep_draft(struct model *m, struct track *t);
 /* Adds a sample for each node that has become silent, at the time when it did. */
 void samples_age(struct model *m, uint64_t now_us);
 void track_free(struct track *t);

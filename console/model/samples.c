@@ -248,7 +248,7 @@ static struct sample *copy_of(const struct draft *d)
 	return s;
 }
 
-void draft_keep(struct model *m, struct track *t)
+void keep_draft(struct model *m, struct track *t)
 {
 	size_t most = samples_max(m, &m->draft);
 	const struct sample *before = track_last(t);
@@ -277,7 +277,7 @@ void samples_age(struct model *m, uint64_t now_us)
 			continue;
 		draft_begin(m, t, silent_us > last->at_us ? silent_us : last->at_us)->s.told =
 			false;
-		draft_keep(m, t);
+		keep_draft(m, t);
 	}
 }
 

@@ -111,5 +111,5 @@ void status_take(struct model *m, struct track *t, const json_t *status)
 	for (uint32_t i = 0; i < d->said.groups_n; i++)
 		settle_lag(m, t, &d->said.groups[i]);
 	t->word_us = m->end_us;
-	draft_keep(m, t);
+	keep_draft(m, t);
 }

@@ -5,7 +5,6 @@
 #include "console/backup/finish.h"
 #include "console/backup/layout.h"
 #include "console/backup/replay.h"
-#include "console/backup/topological_sort.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -132,8 +131,7 @@ static void what_others_refer_to_comes_first(void **state)
 	assert_int_equal(table(&l, "r1")->sorted, table(&l, "r3")->sorted);
 	assert_int_not_equal(table(&l, "r1")->sorted, table(&l, "c")->sorted);
 	assert_int_equal(l.objects_n, 4);
-	assert_true(l.objects[0].unique);
-	assert_false(l.objects[1].unique);
+	assert_int_equal(l.objects[0].kind, LAYOUT_INDEX);
 	assert_int_equal(l.objects[2].kind, LAYOUT_VIEW);
 	assert_int_equal(l.objects[3].kind, LAYOUT_TRIGGER);
 	layout_done(&l);
@@ -160,47 +158,6 @@ static void what_cannot_be_carried_over_is_refused(void **state)
 	sqlite3 *db = memory("CREATE TABLE t(a, mycontent); CREATE VIRTUAL TABLE f USING"
 			     " fts5(a, mycontent, content='t')");
 	assert_int_equal(layout_read(db, &l, &e), 0);
-	layout_done(&l);
-	sqlite3_close(db);
-}
-
-/* Every row comes behind those that it refers to, but for the ring at the end. */
-static void rows_of_a_knot_are_sorted(void **state)
-{
-	sqlite3 *db = memory(
-		"CREATE TABLE t(id INTEGER PRIMARY KEY, up REFERENCES t);"
-		"CREATE TABLE a(id INTEGER PRIMARY KEY, b REFERENCES b);"
-		"CREATE TABLE b(id INTEGER PRIMARY KEY, a REFERENCES a);"
-		"WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 500)"
-		" INSERT INTO t SELECT i, iif(i < 500, i + 1, NULL) FROM c;"
-		"INSERT INTO t VALUES(-3, -3), (1000, 7), (1001, NULL);"
-		"INSERT INTO a VALUES(1, NULL), (2, 11), (3, 10), (4, 12), (5, 12);"
-		"INSERT INTO b VALUES(10, 1), (11, 3), (12, 4);");
-	struct layout l;
-	struct toposort k;
-
-	(void)state;
-	assert_int_equal(layout_read(db, &l, &e), 0);
-	assert_int_equal(toposort_rows(db, &l, (size_t[]){0}, 1, &k, &e), 0);
-	assert_int_equal(k.rows_n, 503);
-	assert_int_equal(k.ringed_from, 503);
-	size_t at[1002] = {0};
-	for (size_t i = 0; i < k.rows_n; i++) {
-		if (k.rows[i].rowid > 0)
-			at[k.rows[i].rowid] = i;
-	}
-	for (size_t id = 1; id < 500; id++)
-		assert_true(at[id] > at[id + 1]);
-	assert_true(at[1000] > at[7]);
-	toposort_done(&k);
-	/* a1, b10, a3, b11, a2; a4 and b12 are a ring, on which a5 depends. */
-	assert_int_equal(toposort_rows(db, &l, (size_t[]){1, 2}, 2, &k, &e), 0);
-	static const int64_t order[] = {1, 10, 3, 11, 2};
-	assert_int_equal(k.ringed_from, 5);
-	for (size_t i = 0; i < 5; i++)
-		assert_int_equal(k.rows[i].rowid, order[i]);
-	assert_int_equal(k.rows_n, 8);
-	toposort_done(&k);
 	layout_done(&l);
 	sqlite3_close(db);
 }
@@ -610,7 +567,6 @@ int main(void)
 		cmocka_unit_test(rows_are_named_as_each_table_needs_it),
 		cmocka_unit_test(what_others_refer_to_comes_first),
 		cmocka_unit_test(what_cannot_be_carried_over_is_refused),
-		cmocka_unit_test(rows_of_a_knot_are_sorted),
 		cmocka_unit_test(every_change_is_applied),
 		cmocka_unit_test(what_was_told_before_is_skipped),
 		cmocka_unit_test(a_clock_that_ran_ahead_hides_nothing),

@@ -450,15 +450,7 @@ static const struct function_row rows[] = {
 	{"my_get_format", 2, get_format, NULL, false},
 };
 
-static int compare_times(void *unused, int a_n, const void *a, int b_n, const void *b)
-{
-	(void)unused;
-	return moment_compare_times(slice_of(a, (size_t)a_n), slice_of(b, (size_t)b_n));
-}
-
 int functions_register_moment(sqlite3 *db, struct err *e)
 {
-	if (sqlite3_create_collation_v2(db, "my_times", SQLITE_UTF8, NULL, compare_times, NULL))
-		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
 	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
 }

@@ -2,20 +2,7 @@
 #include "agent/store/sqlite/functions.h"
 #include "agent/store/sqlite/many.h"
 #include "agent/store/sqlite/warned.h"
-#include "common/mysql/letters.h"
-#include "common/mysql/text.h"
-
-static int compare(void *order, int a_n, const void *a, int b_n, const void *b)
-{
-	return letters_compare_by((enum letters_order)(uintptr_t)order, slice_of(a, (size_t)a_n),
-				  slice_of(b, (size_t)b_n));
-}
-
-static int compare_bytes(void *unused, int a_n, const void *a, int b_n, const void *b)
-{
-	(void)unused;
-	return text_compare(slice_of(a, (size_t)a_n), slice_of(b, (size_t)b_n));
-}
+#include "common/mysql/sqlite_collations.h"
 
 /* SQLite 3.40 puts a Bloom filter before the indexes that it makes for a join. It takes texts of
  * other lengths for different, and so misses 'the' for 'thé'. Newer versions have mended that. */
@@ -51,6 +38,7 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		functions_register_sformat,
 		functions_register_lock,
 		many_register,
+		sqlite_collations_register,
 	};
 
 	for (size_t i = 0; i < sizeof registers / sizeof registers[0]; i++) {
@@ -58,13 +46,6 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		if (rc)
 			return rc;
 	}
-	for (unsigned i = 0; i < 2 * LETTERS_NO_PAD; i++)
-		if (letters_collation(i) &&
-		    sqlite3_create_collation_v2(db, letters_collation(i), SQLITE_UTF8,
-						(void *)(uintptr_t)i, compare, NULL))
-			return err_set(e, ERR_NOMEM, "no memory for SQL functions");
-	if (sqlite3_create_collation_v2(db, "my_bin", SQLITE_UTF8, NULL, compare_bytes, NULL))
-		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
 	sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db, BLOOM_FILTER);
 	return 0;
 }

@@ -1,0 +1,21 @@
+/* Runs SQLite's consistency checks on a file.
+ *
+ * They evaluate indexes, generated columns and CHECKs. If those call drover's SQL functions, an
+ * agent runs the check instead (local_agent.h); ERR_NOT_FOUND: this machine has none. The handle
+ * must have no uncommitted changes.
+ *
+ * Threads: those of the database handle.
+ */
+#ifndef DROVER_CONSOLE_BACKUP_INTEGRITY_H
+#define DROVER_CONSOLE_BACKUP_INTEGRITY_H
+
+#include "console/backup/db.h"
+
+/* pragma: "integrity_check(1)" or "quick_check(1)". ERR_CORRUPT: the message is `what` followed by
+ * SQLite's finding. */
+int integrity_check(sqlite3 *db, const char *pragma, const char *what, struct err *e);
+
+/* ERR_REFUSED: a row refers to one that does not exist. */
+int integrity_check_references(sqlite3 *db, struct err *e);
+
+#endif
