@@ -16,7 +16,7 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_u8(b, head->step == SQL_STEP_NONE ? REQUEST_VERSION : REQUEST_VERSION_STEP);
 	wire_u8(b, (uint8_t)head->mode);
 	wire_u8(b, (uint8_t)head->level);
-	wire_varint(b, head->flags);
+	wire_varint(b, (head->flags & ~SQL_RESTRICTED) | (head->denied ? SQL_RESTRICTED : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
 	wire_u64(b, head->client);
@@ -32,6 +32,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 		wire_varint(b, head->limit_ms);
 	if (head->flags & SQL_WAITS)
 		wire_varint(b, head->wait_ms);
+	if (head->denied)
+		wire_varint(b, head->denied);
 	wire_bytes(b, head->namespace);
 	wire_varint(b, statements_n);
 }
@@ -101,17 +103,20 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 		q.schema = rd_varint(&r);
 	uint64_t limit_ms = flags & SQL_LIMITED ? rd_varint(&r) : 0;
 	uint64_t wait_ms = flags & SQL_WAITS ? rd_varint(&r) : 0;
+	uint64_t denied = flags & SQL_RESTRICTED ? rd_varint(&r) : 0;
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);
 	if (!rd_ok(&r) || mode > SQL_WRITE || level > SQL_LINEARIZABLE || flags > UINT32_MAX ||
 	    timeout_ms > UINT32_MAX || max_rows > UINT32_MAX || n > UINT32_MAX ||
-	    limit_ms > UINT32_MAX || wait_ms > UINT32_MAX || q.namespace.n >= SQL_NAMESPACE_MAX)
+	    limit_ms > UINT32_MAX || wait_ms > UINT32_MAX || denied > UINT32_MAX ||
+	    q.namespace.n >= SQL_NAMESPACE_MAX)
 		return false;
 	q.limit_ms = (uint32_t)limit_ms;
 	q.wait_ms = (uint32_t)wait_ms;
 	q.mode = (enum sql_mode)mode;
 	q.level = (enum sql_level)level;
-	q.flags = (uint32_t)flags;
+	q.flags = (uint32_t)flags & ~SQL_RESTRICTED;
+	q.denied = (uint32_t)denied;
 	q.timeout_ms = (uint32_t)timeout_ms;
 	q.max_rows = (uint32_t)max_rows;
 	q.statements_n = (uint32_t)n;

@@ -58,6 +58,9 @@ enum sql_flag {
 /* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
 #define SQL_WAITS 2048u
 
+/* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
+#define SQL_RESTRICTED (1u << 20)
+
 enum sql_step {
 	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
 	SQL_STEP_FIRST = 1, /* begins a transaction; may contain its first statements */
@@ -81,6 +84,9 @@ struct sql_request {
 	uint64_t schema;      /* only with SQL_SCHEMA */
 	uint32_t limit_ms;    /* only with SQL_LIMITED */
 	uint32_t wait_ms;     /* only with SQL_WAITS */
+	/* Privileges (common/privileges.h) that its statements must do without, besides those that
+	 * the sender lacks. */
+	uint32_t denied;
 	uint32_t statements_n;
 	struct slice statements; /* encoded; read with sql_statement_next */
 };

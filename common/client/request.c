@@ -361,6 +361,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		.schema = r->schema,
 		.limit_ms = r->limit_ms,
 		.wait_ms = r->wait_ms,
+		.denied = r->denied,
 		.timeout_ms = k->timeout_ms,
 		.max_rows = r->max_rows,
 		.step = r->step,
@@ -391,6 +392,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		head.schema = q->schema;
 		head.limit_ms = q->limit_ms;
 		head.wait_ms = q->wait_ms;
+		head.denied = q->denied;
 		head.max_rows = q->max_rows;
 		head.min_index = q->min_index;
 		if (q->client) {

@@ -9,6 +9,8 @@
 #include "agent/store/fs/lock.h"
 #include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
+#include "agent/store/sqlite/needs.h"
+#include "common/privileges.h"
 #include "common/clock.h"
 
 #include <errno.h>
@@ -128,6 +130,10 @@ static int format(struct run *run, struct fsdb_work *w, const struct fs_op *op)
 /* --- requests --- */
 
 /* Reads all operations once, before any is done. */
+#define FILES_WRITING                                                                \
+	(PRIVILEGE_SELECT | PRIVILEGE_INSERT | PRIVILEGE_UPDATE | PRIVILEGE_DELETE | \
+	 PRIVILEGE_CREATE)
+
 static int check_ops(struct slice ops, bool *ret_writes, struct err *e)
 {
 	struct rd r = rd_of(ops);
@@ -249,6 +255,9 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 			       "FILES is how programs of drover ask for file operations, and takes "
 			       "a blob (drover-protocol(7)); see 'drover fs'");
 	int code = check_ops(ops.s, &writes, e);
+	/* Operations on files insert, change and delete rows, and some create tables. */
+	if (!code)
+		code = needs_refuse(writes ? FILES_WRITING : PRIVILEGE_SELECT, sql->denied, e);
 	if (code)
 		return code;
 	if (writes && !run->ns) {

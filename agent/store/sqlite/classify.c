@@ -2,6 +2,7 @@
 
 #include "agent/store/schema.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/needs.h"
 #include "agent/store/transaction/relations.h"
 #include "common/mysql/temporary.h"
 
@@ -98,6 +99,8 @@ static int authorize_pragma(struct connection *c, const char *name, const char *
 		"max_page_count", "query_only",	  "busy_timeout", NULL};
 	static const char *const stored[] = {"user_version", "application_id", NULL};
 
+	if (c->collect && strcasestr(name, "_check"))
+		c->collect->reads_rows = true;
 	if (one_of(name, asking))
 		return SQLITE_OK;
 	if (one_of(name, stored)) {
@@ -271,8 +274,10 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 		return SQLITE_OK;
 	switch (action) {
 	case SQLITE_SELECT:
-		if (c->collect)
+		if (c->collect) {
 			c->collect->select = true;
+			c->collect->reads_rows |= within != NULL; /* of a view */
+		}
 		return SQLITE_OK;
 	case SQLITE_READ:
 		if (classify_reserved(a))
@@ -280,6 +285,7 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 		if (strcasecmp(a, "sqlite_stmt") == 0)
 			return deny(c, ERR_REFUSED, "sqlite_stmt shows other clients' statements");
 		if (c->collect) {
+			c->collect->reads_rows = c->collect->reads_rows || needs_select(a);
 			note_insert(c->collect, action, a, within);
 			note_read(&c->collect->reads, a);
 		}
@@ -419,6 +425,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 	st->params_n = (uint32_t)sqlite3_bind_parameter_count(st->stmt);
 	st->columns_n = (uint32_t)sqlite3_column_count(st->stmt);
 	st->reads = k->reads;
+	st->reads_rows = k->reads_rows;
 	if (sqlite3_stmt_isexplain(st->stmt)) {
 		st->kind = STATEMENT_READ;
 		return 0;

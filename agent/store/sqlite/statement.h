@@ -51,6 +51,9 @@ struct statement {
 	bool alter;
 	bool always; /* SCHEMA: has an effect even if the schema stays the same: ANALYZE, REINDEX */
 	bool cached;
+	bool reads_rows;  /* the authorizer saw it, or a trigger, read more than definitions */
+	bool needs_known; /* needs.h has computed `needs` */
+	uint32_t needs;
 	char *object; /* SCHEMA: the table created, altered or dropped; SAVEPOINT…: its name; DEFER:
 			 the value; WRITE: the table that it inserts into, if it does nothing else
 			 and does not read that table; or NULL */
