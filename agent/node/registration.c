@@ -205,7 +205,7 @@ static void tell_alone(struct registration *h)
 	if (own.id && !h->renewed.id)
 		h->renewed = incarnation_next(&own, n->env.random(n->env.random_ctx));
 	if (!is_alone(n) || own.id != h->renewed.id) {
-		member_alone(&n->service);
+		member_alone(&n->service, &h->renewed);
 		return;
 	}
 	identity_save(n->identity);

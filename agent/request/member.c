@@ -2,6 +2,7 @@
 
 #include "agent/consensus/reconcile.h"
 #include "agent/members/announcement.h"
+#include "agent/members/identity.h"
 #include "agent/members/roles.h"
 #include "agent/request/answer.h"
 #include "agent/request/join_token.h"
@@ -91,6 +92,8 @@ static void ground_done(struct ground *g)
 #define RAISE                                                                               \
 	"INSERT INTO secrets(name, value) VALUES('features', " GUARD ") ON CONFLICT(name) " \
 	"DO UPDATE SET value = max(value, excluded.value)"
+#define FIRST_INCARNATION "INSERT OR IGNORE INTO secrets(name, value) VALUES('incarnation', ?1)"
+#define NEXT_INCARNATION "UPDATE secrets SET value = ?1 WHERE name = 'incarnation'"
 #define USE_TOKEN "UPDATE tokens SET name = ?2 WHERE key = ?1"
 #define FORGET_TOKENS                                                                          \
 	"DELETE FROM tokens WHERE expires_us < ?1 OR key IN (SELECT key FROM tokens ORDER BY " \
@@ -151,19 +154,32 @@ static void put_change(struct sql_writer *w, const struct ground *g, const struc
 	}
 }
 
-/* Writes the statements to job->own; token_key: the join token that is used up by the change, NULL:
- * none. */
+static void put_incarnation(struct sql_writer *w, const char *sql, const struct incarnation *i)
+{
+	uint8_t bytes[IDENTITY_BYTES_MAX];
+	struct buf b = {.data = bytes, .cap = sizeof bytes, .max = sizeof bytes};
+
+	identity_put(&b, i);
+	struct value v = value_blob(buf_slice(&b));
+	sql_request_add(w, slice_str(sql), &v, 1);
+}
+
+/* Writes the statements to job->own. token_key: the join token that is used up by the change;
+ * renewed: the incarnation that it starts. Both may be NULL. */
 static bool write_change(struct job *job, const struct ground *g, const struct member_request *r,
-			 const uint8_t *token_key)
+			 const uint8_t *token_key, const struct incarnation *renewed)
 {
 	size_t fill = g->view.kept ? 0 : g->view.rows_n;
 	struct sql_request head = {.mode = SQL_WRITE, .level = SQL_LINEARIZABLE};
 	struct sql_writer w;
 
-	sql_request_begin(&w, &job->own, &head, (uint32_t)(fill + 1 + (token_key != NULL)));
+	sql_request_begin(&w, &job->own, &head,
+			  (uint32_t)(fill + 1 + (token_key != NULL) + (renewed != NULL)));
 	for (size_t i = 0; i < fill; i++)
 		put_row(&w, &g->rows[i]);
 	put_change(&w, g, r);
+	if (renewed)
+		put_incarnation(&w, NEXT_INCARNATION, renewed);
 	if (token_key) {
 		struct value v[] = {value_blob(slice_of(token_key, LINK_KEY_BYTES)),
 				    value_text(slice_str(r->name))};
@@ -191,10 +207,16 @@ static bool write_level(struct job *job, const struct ground *g, uint8_t level)
 {
 	struct sql_request head = {.mode = SQL_WRITE, .level = SQL_LINEARIZABLE};
 	struct value v[] = {value_int((int64_t)g->newest_us), value_blob(slice_of(&level, 1))};
+	const struct environment *env = job->service->env;
+	struct incarnation first =
+		incarnation_next(&(struct incarnation){0}, env->random(env->random_ctx));
+	bool has_id = level >= features_level_of(FEATURE_INCARNATION);
 	struct sql_writer w;
 
-	sql_request_begin(&w, &job->own, &head, 1);
+	sql_request_begin(&w, &job->own, &head, 1u + has_id);
 	sql_request_add(&w, slice_str(RAISE), v, 2);
+	if (has_id)
+		put_incarnation(&w, FIRST_INCARNATION, &first);
 	return buf_ok(&job->own);
 }
 
@@ -399,7 +421,8 @@ static void change(struct job *job, uint64_t checked_us)
 		if (chunks && checked_us != g.newest_us && endangers_files(job))
 			chunks->check_removal(chunks->ctx, job, g.newest_us);
 		else if (write_change(job, &g, job->member,
-				      job->kind == JOB_JOIN ? rpc_call_peer(job->call)->key : NULL))
+				      job->kind == JOB_JOIN ? rpc_call_peer(job->call)->key : NULL,
+				      NULL))
 			submit(job);
 		else
 			job_fail(job, ERR_NOMEM, "no memory for the request");
@@ -485,7 +508,7 @@ static struct job *own_job(struct service *svc, const struct member_request *r)
 }
 
 /* Changes that only the node itself can request: to be alone, or (for_s) a feature level. */
-static void change_own(struct service *svc, uint32_t level)
+static void change_own(struct service *svc, uint32_t level, const struct incarnation *renewed)
 {
 	struct member_request r = {.op = MEMBER_OPS_END, .id = svc->conf->id, .for_s = level};
 	struct job *job = own_job(svc, &r);
@@ -497,21 +520,21 @@ static void change_own(struct service *svc, uint32_t level)
 		job_fail(job, ERR_NOMEM, "no memory");
 		return;
 	}
-	if (level ? write_level(job, &g, (uint8_t)level) : write_change(job, &g, &r, NULL))
+	if (level ? write_level(job, &g, (uint8_t)level) : write_change(job, &g, &r, NULL, renewed))
 		submit(job);
 	else
 		job_fail(job, ERR_NOMEM, "no memory");
 	ground_done(&g);
 }
 
-void member_alone(struct service *svc)
+void member_alone(struct service *svc, const struct incarnation *renewed)
 {
-	change_own(svc, 0);
+	change_own(svc, 0, renewed->id ? renewed : NULL);
 }
 
 void member_raise(struct service *svc, uint32_t level)
 {
-	change_own(svc, level);
+	change_own(svc, level, NULL);
 }
 
 void member_moved(struct service *svc)

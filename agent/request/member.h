@@ -20,6 +20,7 @@
 
 #include "agent/consensus/core.h"
 #include "agent/members/member_list.h"
+#include "common/incarnation.h"
 #include "common/member.h"
 
 /* The state that a change is checked against. */
@@ -56,12 +57,12 @@ void member_done(struct job *take_job);
 void member_answer_list(struct service *svc, struct job *take_job);
 
 /* Changes by the node itself, without a client. member_alone: the member list becomes this node
- * alone (recover.h). member_moved: this node's addresses become those of agent.ini. They do nothing
- * unless this node leads group 0. */
-void member_alone(struct service *svc);
+ * alone (recover.h), and `renewed`, unless it is none, the incarnation. member_moved: this node's
+ * addresses become those of agent.ini. They do nothing unless this node leads group 0. */
+void member_alone(struct service *svc, const struct incarnation *renewed);
 void member_moved(struct service *svc);
 /* Raises the feature level (features.h), if the members are still those that were found to
- * understand it. */
+ * understand it. The entry that enables FEATURE_INCARNATION also gives the cluster its id. */
 void member_raise(struct service *svc, uint32_t level);
 
 #endif

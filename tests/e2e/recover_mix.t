@@ -19,7 +19,12 @@ for to in n2 n3 n2 n3 n2 n3 n2 n3; do
 done
 must_write 'INSERT INTO t VALUES(3)'
 run timeout 20 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
-is "$code" 0 'it is recovered, though no majority was lost'
+is "$code" 8 'it is not recovered while the others serve'
+like "$out" 'n2 +is still serving' 'and says who does'
+run d pause 2 3 --yes
+run timeout 20 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
+is "$code" 0 'while they do not answer it is, though no majority was lost'
+run_is 0 'they come back' d resume 2 3
 # The others try it too, but may pause just when it would tell them this.
 knock() { # as node 2
 	until log_has 1 'recovered: this node alone'; do
