@@ -4,6 +4,7 @@
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
 #include "agent/sql/names.h"
+#include "common/sql_token.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,11 @@
 
 #define NAME_MAX_BYTES 200
 #define MISSING "no such table: "
+/* The definition and the users' tables, then the definition's indexes. */
+#define LOOK                                                                                  \
+	"SELECT type = 'index', name, sql FROM sqlite_schema WHERE (type = 'table' AND "      \
+	"substr(name, 1, length(?1) + 1) = ?1 || '@' COLLATE NOCASE) OR (type = 'index' AND " \
+	"sql NOT NULL AND tbl_name = ?1 || '@' COLLATE NOCASE) ORDER BY 1"
 
 struct trial {
 	struct job *job;
@@ -69,6 +75,18 @@ static void refuse(struct trial *t, const struct err *e)
 
 	trial_free(t);
 	job_fail_finally(job, e->code, e->text);
+}
+
+/* A step of an interactive transaction cannot simply run again. */
+static void refuse_step(struct trial *t)
+{
+	struct err e;
+
+	err_set(&e, ERR_SQL,
+		"'%s' is a per-user table, which only MySQL's syntax can use in an interactive "
+		"transaction; send the statements in one request",
+		t->table);
+	refuse(t, &e);
 }
 
 /* Runs this request instead, with the user's own rights. */
@@ -172,18 +190,52 @@ static void put_name(struct buf *b, struct slice name)
 	buf_append(b, "\"", 1);
 }
 
-/* Takes the tables whose names begin with the missing one: do the definition and the user's table
- * exist? */
+/* What follows the name in CREATE TABLE, or the table's name in CREATE INDEX. */
+static struct slice from_columns(struct slice sql)
+{
+	struct token t;
+
+	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (token_is_char(t, '('))
+			return slice_of(t.text.p, (size_t)(sql.p + sql.n - t.text.p));
+	return slice_str("");
+}
+
+/* Writes the statement that gives the table `own` an index of the definition. A definition has some
+ * after it was restored from a MySQL dump, where UNIQUE keys become indexes. */
+static void put_index(struct buf *b, const char *own, size_t definition_n, struct slice name,
+		      struct slice sql)
+{
+	struct slice columns = from_columns(sql);
+	bool prefixed = name.n > definition_n && memcmp(name.p, own, definition_n) == 0;
+	size_t at = 0, skipped = prefixed ? definition_n : 0;
+	struct buf own_name;
+
+	token_next(sql, &at);
+	buf_printf(b, ";CREATE %sINDEX IF NOT EXISTS ",
+		   token_is_word(token_next(sql, &at), "unique") ? "UNIQUE " : "");
+	buf_init(&own_name, SQL_REQUEST_BYTES_MAX);
+	buf_printf(&own_name, "%s%s", own, prefixed ? "" : ".");
+	buf_append(&own_name, name.p + skipped, name.n - skipped);
+	put_name(b, buf_slice(&own_name));
+	b->failed |= !buf_ok(&own_name);
+	buf_done(&own_name);
+	buf_printf(b, " ON ");
+	put_name(b, slice_str(own));
+	buf_append(b, columns.p, columns.n);
+}
+
+/* Takes the answer to LOOK: do the definition and the user's table exist? */
 static void looked(void *ctx, int status, struct slice body)
 {
 	struct trial *t = ctx;
 	char own[NAME_MAX_BYTES + LINK_NAME_MAX + 1];
+	size_t definition_n = strlen(t->table) + 1;
 	struct sql_result_cursor cursor;
-	struct slice definition = {0};
 	struct sql_answer a;
 	struct sql_result r = {0};
 	struct buf sql;
-	bool there = false;
+	bool defined = false, there = false;
 
 	snprintf(own, sizeof own, "%s@%s", t->table, t->user);
 	buf_init(&sql, SQL_REQUEST_BYTES_MAX);
@@ -193,30 +245,34 @@ static void looked(void *ctx, int status, struct slice body)
 			r.rows_n = 0;
 	}
 	for (uint64_t i = 0; i < r.rows_n; i++) {
-		struct value name = value_get(&r.values), text = value_get(&r.values);
-		if (name.s.n == strlen(t->table) + 1)
-			definition = text.s;
-		there |= name.s.n == strlen(own) &&
-			 strncasecmp((const char *)name.s.p, own, name.s.n) == 0;
-		if (t->drops) {
-			buf_printf(&sql, "DROP TABLE ");
-			put_name(&sql, name.s);
+		bool index = value_get(&r.values).i;
+		struct slice name = value_get(&r.values).s, text = value_get(&r.values).s;
+		bool definition = !index && name.n == definition_n;
+		defined |= definition;
+		there |= !index && name.n == strlen(own) &&
+			 strncasecmp((const char *)name.p, own, name.n) == 0;
+		if (t->drops && !index) {
+			buf_printf(&sql, "DROP TABLE IF EXISTS ");
+			put_name(&sql, name);
 			buf_printf(&sql, ";");
+		} else if (definition) {
+			buf_printf(&sql, "CREATE TABLE IF NOT EXISTS ");
+			put_name(&sql, slice_str(own));
+			buf_append(&sql, from_columns(text).p, from_columns(text).n);
+		} else if (index && !t->drops) {
+			put_index(&sql, own, definition_n, name, text);
 		}
 	}
-	const uint8_t *columns = definition.n ? memchr(definition.p, '(', definition.n) : NULL;
-	if (!columns || !buf_ok(&sql)) {
+	if (!defined || !buf_ok(&sql))
 		give_up(t);
-	} else if (t->drops) {
+	else if (t->job->sql.step != SQL_STEP_NONE)
+		refuse_step(t);
+	else if (t->drops)
 		drop_all(t, buf_slice(&sql));
-	} else if (there) {
+	else if (there)
 		run_again(t, a.index);
-	} else {
-		buf_printf(&sql, "CREATE TABLE IF NOT EXISTS ");
-		put_name(&sql, slice_str(own));
-		buf_append(&sql, columns, (size_t)(definition.p + definition.n - columns));
+	else
 		ask_node(t, SQL_WRITE, made, buf_slice(&sql), NULL);
-	}
 	buf_done(&sql);
 }
 
@@ -236,8 +292,8 @@ bool own_tables_try(struct job *take_job)
 	struct job *job = take_job;
 	const char *missing = strstr(job->request.err.text, MISSING);
 
-	if (!missing || job->own_tables >= OWN_TABLES_MAX || job->sql.step != SQL_STEP_NONE ||
-	    job_role(job) == LINK_ROLE_NODE || strchr(missing, '@'))
+	if (!missing || job->own_tables >= OWN_TABLES_MAX || job_role(job) == LINK_ROLE_NODE ||
+	    strchr(missing, '@'))
 		return false;
 	missing += strlen(MISSING);
 	if (strncmp(missing, "main.", 5) == 0)
@@ -256,9 +312,6 @@ bool own_tables_try(struct job *take_job)
 		 job->sql.namespace.n ? (const char *)job->sql.namespace.p : "");
 	buf_init(&t->body, SQL_REQUEST_BYTES_MAX);
 	struct value table = value_text(slice_str(t->table));
-	ask_node(t, SQL_READ, looked,
-		 slice_str("SELECT name, sql FROM sqlite_schema WHERE type = 'table' AND "
-			   "substr(name, 1, length(?1) + 1) = ?1 || '@' COLLATE NOCASE"),
-		 &table);
+	ask_node(t, SQL_READ, looked, slice_str(LOOK), &table);
 	return true;
 }

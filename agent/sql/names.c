@@ -18,6 +18,7 @@ struct reading {
 	char *namespace;
 	bool create; /* the statement begins with CREATE or DROP */
 	bool drop, view, trigger;
+	bool derived;  /* CREATE VIRTUAL TABLE, CREATE TABLE … AS */
 	bool on;       /* CREATE INDEX, CREATE TRIGGER: the next ON names a table */
 	bool per_user; /* the table to create is kept per user; known after the first pass */
 	const char *own_table, *own_user; /* names_own */
@@ -219,6 +220,10 @@ static int with(struct reading *r, struct token with)
 	r->per_user = strcasecmp(type, "user") == 0;
 	if (!r->per_user && strcasecmp(type, "shared") != 0)
 		return err_set(r->e, ERR_UNSUPPORTED, "tables of type '%s' are not offered", type);
+	if (r->per_user && r->derived)
+		return err_set(r->e, ERR_UNSUPPORTED,
+			       "a per-user table needs a list of columns: it cannot be a virtual "
+			       "table or be created from a query");
 	leave_out(r, with.text.p, r->sql.p + r->at);
 	return 0;
 }
@@ -260,6 +265,7 @@ static void begin_statement(struct reading *r, struct token first)
 		what = token_next(r->sql, &at);
 	r->drop = token_is_word(first, "drop");
 	r->create = create || r->drop;
+	r->derived = token_is_word(what, "virtual");
 	r->view = create && token_is_word(what, "view");
 	r->trigger = create && token_is_word(what, "trigger");
 	r->on = r->trigger || (create && token_is_word(what, "index"));
@@ -302,6 +308,7 @@ static int read_all(struct reading *r)
 		} else if (named && !expected) {
 			column(r, t);
 		}
+		r->derived |= r->create && r->depth == 0 && token_is_word(t, "as");
 		note_depth(r, t);
 		before = t;
 	}

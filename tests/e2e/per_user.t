@@ -93,6 +93,7 @@ for node in "$lead" "$far"; do
 			like "$(my "$user" "$text")" '^ERROR.*per-user table' "$at, $user, MySQL: $text"
 		done <<-EOF
 			CREATE VIEW v AS SELECT * FROM notes
+			CREATE VIEW v AS SELECT notes_n()
 			CREATE TRIGGER t AFTER INSERT ON tags FOR EACH ROW UPDATE tags SET tag = (SELECT body FROM notes)
 			CREATE TRIGGER t AFTER INSERT ON tags FOR EACH ROW INSERT INTO notes(body) VALUES(NEW.tag)
 			CREATE TABLE c(id INT, FOREIGN KEY(id) REFERENCES notes(id))
@@ -117,6 +118,7 @@ for node in "$lead" "$far"; do
 			CREATE TABLE IF NOT EXISTS Notes(id)
 			CREATE VIEW notes AS SELECT 1
 			CREATE TABLE IF NOT EXISTS tags(id) WITH (TYPE = 'USER')
+			CREATE VIRTUAL TABLE f USING fts5(a) WITH (TYPE = 'USER')
 			SELECT 1; DROP TABLE notes
 		EOF
 	done
@@ -159,6 +161,29 @@ for node in "$lead" "$far"; do
 	is "$(my root 'DROP TABLE tags; DROP PROCEDURE note; DROP FUNCTION notes_n; SHOW TABLES')" '' "$at: drops it for all users"
 	like "$(my ann "INSERT INTO notes VALUES(1,'x')")" "^ERROR 1146.*'main.notes' doesn't exist" "$at: and it is unknown"
 done
+
+# --- the log, as a plain user reads it ---
+
+run_is 0 'a reader gets a key' d user add carol --role reader
+reads_log() {
+	run timeout 60 "$DROVER" -c "$C/carol.ini" wal "$lead" --from 1 -o json
+	[ "$code" = 0 ]
+}
+holds 'and reads the log' until_true 60 reads_log
+unlike "$out" 'private|secret bob|drover_temp' "without other users' tables"
+
+# --- an admin's dump, restored ---
+
+node=$lead
+must_write "CREATE TABLE codes(code TEXT UNIQUE) WITH (TYPE = 'USER')"
+is "$(my ann "INSERT INTO codes VALUES('a')")$(my root 'CREATE DATABASE copy')" '' 'a table with a unique key'
+like "$(my ann 'BEGIN; SELECT * FROM codes WHERE 1 == 1')" '^ERROR.*per-user table' \
+	"which SQLite's syntax cannot use in a transaction"
+is "$(my root "USE copy; $(mariadb-dump --no-defaults -h 127.0.0.1 -P "$(port "$node" mysql)" -u root main)")" '' \
+	'is dumped and restored'
+is "$(my ann 'SELECT * FROM copy.codes')" a 'with the rows of its users'
+like "$(my bob "INSERT INTO copy.codes VALUES('a'); INSERT INTO copy.codes VALUES('b'),('b')")" \
+	"^ERROR 1062.*'b'" "and the key, also in a new user's table"
 
 verify_ok 'all nodes hold the same'
 finish

@@ -40,6 +40,12 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 		d->per_user = d->fleeting = true;
 	if (t || !stored(c, name, ""))
 		return t;
+	/* per_user_check() does not see the tables of a function that the view calls. */
+	if (m->statement && m->statement->kind == AST_CREATE_VIEW) {
+		emit_fail(m, 1235, "42000", "'%.*s' is a per-user table, which a view cannot use",
+			  NAME(name));
+		return NULL;
+	}
 	d->per_user = d->fleeting = true;
 	t = stored(c, name, m->c->session->user);
 	if (!t) {
