@@ -74,7 +74,7 @@ shown() { # FILE-OF-TEXT [keys]
 		$want =~ s/\n +//g;
 		for ($want, $have) {
 			s/("(?:took|seq|index|term|\w+_(?:ms|us)|ms)":)[\d.]+/$1N/g;
-			s/^id: \d+/id: N/mg;
+			s/^id: [\d.]+/id: N/mg;
 			s/\bseq \d+/seq N/g;
 			s/\bn\d+ leads/nN leads/g;
 			s/\d+/N/g if $ARGV[2];
