@@ -14,6 +14,7 @@
 #include "agent/replay.h"
 #include "agent/request/forward.h"
 #include "common/clock.h"
+#include "common/durable.h"
 #include "common/log.h"
 #include "common/version.h"
 
@@ -426,7 +427,7 @@ static int replay(void)
 	return 2;
 }
 
-int main(int argc, char **argv)
+static int run_main(int argc, char **argv)
 {
 	struct arguments a = {.path = getenv("DROVER_AGENT_CONFIG"), .join = {.dir = "."}};
 	static struct agent_conf conf;
@@ -452,10 +453,15 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if (a.health)
-		rc = probe_health(&conf);
+		rc = durable_exit_code("droverd", probe_health(&conf));
 	else
 		rc = a.recover ? force_new_cluster(&conf, a.yes) : serve(&conf);
 	/* NNG's own shutdown can hang after peers have failed under load. */
 	fflush(NULL);
 	_exit(rc);
+}
+
+int main(int argc, char **argv)
+{
+	return durable_exit_code("droverd", run_main(argc, argv));
 }

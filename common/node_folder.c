@@ -1,10 +1,10 @@
 #include "common/node_folder.h"
 
+#include "common/durable.h"
 #include "common/owner.h"
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,7 +14,9 @@
 
 int node_folder_make(const char *dir, struct err *e)
 {
-	if (mkdir(dir, 0700) == 0 || errno == EEXIST)
+	if (mkdir(dir, 0700) == 0)
+		return durable_name(dir, e);
+	if (errno == EEXIST)
 		return 0;
 	return err_sys(e, ERR_IO, errno, "cannot make the folder %s", dir);
 }
@@ -77,11 +79,7 @@ static int mark_joining(const char *dir, struct err *e)
 	if (rc)
 		return rc;
 	snprintf(path, sizeof path, "%s/data/joining", dir);
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "%s", path);
-	close(fd);
-	return 0;
+	return durable_mark(path, e);
 }
 
 int node_folder_finish(const char *dir, const struct agent_conf *c, char *ret_path, size_t size,
@@ -98,13 +96,5 @@ int node_folder_finish(const char *dir, const struct agent_conf *c, char *ret_pa
 	if (!f)
 		return err_sys(e, ERR_IO, errno, "%s", temporary);
 	owner_as_folder(fileno(f), ret_path);
-	rc = agent_conf_write(f, c, e);
-	if (rc == 0 && (fflush(f) || fsync(fileno(f))))
-		rc = err_sys(e, ERR_IO, errno, "%s", temporary);
-	fclose(f);
-	if (rc == 0 && rename(temporary, ret_path) < 0)
-		rc = err_sys(e, ERR_IO, errno, "%s", ret_path);
-	if (rc)
-		unlink(temporary);
-	return rc;
+	return durable_replace(f, agent_conf_write(f, c, e), temporary, ret_path, e);
 }

@@ -1,9 +1,9 @@
 /* The main function of drover. Everything else is in the library, so that tests can use it. */
 #include "console/cli/command.h"
 
+#include "common/durable.h"
+
 #include <locale.h>
-#include <string.h>
-#include <errno.h>
 #include <unistd.h>
 
 int main(int argc, char **argv)
@@ -13,12 +13,7 @@ int main(int argc, char **argv)
 	/* The kernel keeps SIGTERM from a container's first process if it does not catch it. */
 	if (getpid() == 1)
 		cli_catch_end();
-	int code = command_main(argc, argv);
-	/* Fail if the output could not be written completely. */
-	if ((fflush(stdout) || ferror(stdout)) && code == EXIT_DONE) {
-		fprintf(stderr, "drover: writing the output failed: %s\n", strerror(errno));
-		code = EXIT_FAILED;
-	}
+	int code = durable_exit_code("drover", command_main(argc, argv));
 	/* Skips the exit handlers of the network library, which can hang. */
 	_exit(code);
 }

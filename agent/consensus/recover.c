@@ -3,6 +3,7 @@
 #include "agent/base/flag_file.h"
 #include "agent/consensus/core_config.h"
 #include "agent/wal/wal.h"
+#include "common/durable.h"
 #include "common/record.h"
 
 #include <errno.h>
@@ -227,12 +228,8 @@ static int write_abandoned(const struct recover *r, struct err *e)
 			if (r->groups[g].members[i] != r->conf->id)
 				fprintf(f, "%u\n", r->groups[g].members[i]);
 	}
-	int rc = f && !fflush(f) && !ferror(f) && !fsync(fileno(f))
-			 ? 0
-			 : err_sys(e, ERR_IO, errno, "cannot write %s", path);
-	if (f)
-		fclose(f);
-	return rc;
+	return f ? durable_close(f, 0, path, e)
+		 : err_sys(e, ERR_IO, errno, "cannot write %s", path);
 }
 
 int recover_force(struct recover *r, struct err *e)

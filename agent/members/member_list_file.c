@@ -2,6 +2,7 @@
  * data folder is emptied. */
 #include "agent/members/member_list.h"
 
+#include "common/durable.h"
 #include "common/log.h"
 #include "common/version.h"
 
@@ -72,12 +73,10 @@ int member_list_save(struct member_list *r, const struct agent_conf *conf, struc
 	wire_str(&b, conf->cluster_id);
 	member_list_put(&b, r);
 	FILE *f = buf_ok(&b) ? fopen(temporary, "we") : NULL;
-	if (!f || fwrite(b.data, 1, b.len, f) != b.len || fflush(f) || fsync(fileno(f)))
+	if (!f || fwrite(b.data, 1, b.len, f) != b.len)
 		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
 	if (f)
-		fclose(f);
-	if (rc == 0 && rename(temporary, path) < 0)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", path);
+		rc = durable_replace(f, rc, temporary, path, e);
 	buf_done(&b);
 	return rc;
 }

@@ -73,6 +73,18 @@ bool sink_same_copy(struct snapshot_sink *s, const char *id)
 	return same;
 }
 
+/* After a failed sync the page cache may hold bytes that the disk lacks, and another sync would
+ * succeed. So the file is removed, and the next attempt cannot resume from it. */
+static int sync_or_remove(struct snapshot_sink *s, struct disk_file *f, const char *path,
+			  struct err *e)
+{
+	int rc = s->disk->sync(f, e);
+
+	if (rc < 0 && s->disk->unlink(s->disk->ctx, path, NULL) < 0)
+		s->disk->truncate(f, 0, NULL);
+	return rc;
+}
+
 int sink_write_manifest_in(struct snapshot_sink *s, struct slice bytes, struct err *e)
 {
 	char path[SINK_PATH_MAX];
@@ -84,7 +96,7 @@ int sink_write_manifest_in(struct snapshot_sink *s, struct slice bytes, struct e
 		return rc;
 	rc = disk_pwrite(s->disk, f, bytes.p, bytes.n, 0, e);
 	if (rc == 0)
-		rc = s->disk->sync(f, e);
+		rc = sync_or_remove(s, f, path, e);
 	s->disk->close(f);
 	if (rc == 0)
 		rc = s->disk->sync_dir(s->disk->ctx, s->in, e);
@@ -108,10 +120,12 @@ int sink_open_file(struct snapshot_sink *s, size_t i, struct err *e)
 int sink_finish_file(struct snapshot_sink *s, size_t i, struct err *e)
 {
 	struct fetched *f = &s->files[i];
+	char path[SINK_PATH_MAX];
 	int rc = sink_open_file(s, i, e);
 
+	file_path(s, i, path);
 	if (rc == 0)
-		rc = s->disk->sync(f->file, e);
+		rc = sync_or_remove(s, f->file, path, e);
 	s->disk->close(f->file);
 	f->file = NULL;
 	if (rc == 0)

@@ -1,5 +1,6 @@
 #include "common/link.h"
 
+#include "common/durable.h"
 #include "common/owner.h"
 
 #include <assert.h>
@@ -76,7 +77,10 @@ int key_save(const char *path, const uint8_t *secret, struct err *e)
 		unlink(path);
 		return err_sys(e, ERR_IO, sys, "cannot write the key file %s", path);
 	}
-	return 0;
+	rc = durable_name(path, e);
+	if (rc)
+		unlink(path);
+	return rc;
 }
 
 static int key_read(const char *path, char *text, size_t size, size_t *ret_n, struct err *e)

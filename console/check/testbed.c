@@ -78,7 +78,8 @@ static int add_settings(struct testbed *t, const char *settings, struct err *e)
 		}
 		if (in)
 			fclose(in);
-		if (!in || !out || fclose(out) || rename(temp, path))
+		bool failed = !in || !out || ferror(out);
+		if ((out && fclose(out)) || failed || rename(temp, path))
 			return err_sys(e, ERR_IO, errno, "%s", path);
 	}
 	return 0;

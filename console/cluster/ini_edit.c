@@ -1,5 +1,6 @@
 #include "console/cluster/ini_edit.h"
 
+#include "common/durable.h"
 #include "common/owner.h"
 
 #include <assert.h>
@@ -46,17 +47,13 @@ int ini_edit_write(const char *path, struct buf *b, struct err *e)
 	FILE *f = fopen(temporary, "we");
 	if (!f)
 		return err_sys(e, ERR_IO, errno, "%s", temporary);
-	if (stat(path, &was) == 0)
-		fchmod(fileno(f), was.st_mode & 07777);
-	owner_as_folder(fileno(f), path);
-	if (fwrite(b->data, 1, b->len, f) != b->len || fflush(f) || fsync(fileno(f)))
+	/* EPERM: the file system has no modes. */
+	if (stat(path, &was) == 0 && fchmod(fileno(f), was.st_mode & 07777) && errno != EPERM)
 		rc = err_sys(e, ERR_IO, errno, "%s", temporary);
-	fclose(f);
-	if (rc == 0 && rename(temporary, path) < 0)
-		rc = err_sys(e, ERR_IO, errno, "%s", path);
-	if (rc)
-		unlink(temporary);
-	return rc;
+	owner_as_folder(fileno(f), path);
+	if (rc == 0 && fwrite(b->data, 1, b->len, f) != b->len)
+		rc = err_sys(e, ERR_IO, errno, "%s", temporary);
+	return durable_replace(f, rc, temporary, path, e);
 }
 
 bool ini_edit_is_section(struct slice line)

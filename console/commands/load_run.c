@@ -166,10 +166,11 @@ static int conclude(struct load_run *r, struct aggregate *a)
 	}
 	aggregate_print(stdout, a, &r->limits, r->form);
 	snprintf(path, sizeof path, "%s/report.html", dir);
-	if (aggregate_write_page(path, a, &r->limits, &e))
+	if (aggregate_write_page(path, a, &r->limits, &e)) {
 		fprintf(stderr, "drover load run: %s\n", e.text);
-	else
-		fprintf(stderr, "\nThe report with graphs: %s\n", path);
+		return EXIT_FAILED;
+	}
+	fprintf(stderr, "\nThe report with graphs: %s\n", path);
 	return aggregate_succeeded(a) && limits_crossed(&r->limits, a) == 0 ? EXIT_DONE
 									    : EXIT_FAILED;
 }

@@ -1,5 +1,6 @@
 /* drover wal */
 #include "common/clock.h"
+#include "common/durable.h"
 #include "common/incarnation.h"
 #include "console/cluster/cluster.h"
 #include "console/cli/command.h"
@@ -12,11 +13,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define LAST_SHOWN "20"
 #define FOLLOW_MS 1000
 #define STATUS_MS 1000
 #define POSITION_MS 1000 /* a feed without new changes reports its position this often */
+#define SYNC_MS 1000	 /* between syncs of a feed that goes into a file */
 #define NAMESPACES_BYTES (1u << 20)
 #define RENEW_MS 5000	    /* a feed of all nodes without new entries checks the members */
 #define LOOKED_AT_ONCE 1000 /* number of entries read at once, if few are to be shown */
@@ -59,13 +63,28 @@ static const char *namespace_name(void *ctx, uint64_t id)
 	return name;
 }
 
+/* A failing disk shows itself only when a saved feed is synced. */
+static int sync_output(struct err *e)
+{
+	struct stat st;
+	bool is_file = fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode);
+	int sys = is_file ? durable_sync(STDOUT_FILENO) : 0;
+
+	return sys ? err_sys(e, ERR_IO, sys, "the output cannot be written") : 0;
+}
+
 /* Fails if the output cannot be written, so that a feed into a full disk stops. */
 static int flush(struct err *e)
 {
+	static uint64_t synced_ms;
+
 	errno = 0;
 	if (fflush(stdout) != 0 || ferror(stdout))
 		return err_sys(e, ERR_IO, errno ? errno : EIO, "the output cannot be written");
-	return 0;
+	if (clock_mono_ms() < synced_ms + SYNC_MS)
+		return 0;
+	synced_ms = clock_mono_ms();
+	return sync_output(e);
 }
 
 /* Whether only one namespace or table is shown. Other entries are not counted then. */
@@ -422,6 +441,8 @@ static int run_wal(struct cli *cli)
 		rc = show(&run, &e);
 	if (!rc)
 		rc = flush(&e);
+	if (!rc)
+		rc = sync_output(&e);
 	change_printer_free(run.printer);
 	json_decref(run.namespaces);
 	buf_done(&run.list);

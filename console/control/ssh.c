@@ -357,6 +357,9 @@ int ssh_holds(const struct conf_node *node, int fd, const char *name, unsigned m
 	return rc;
 }
 
+/* Replaces $f by $f.new, or ends the script with a failure and leaves no $f.new. */
+#define INSTALL "sync $f.new && mv -f $f.new $f && sync . || { rm -f $f.new; exit 1; }\n"
+
 int ssh_put(const struct conf_node *node, int fd, const char *name, unsigned mode, const char *then,
 	    struct err *e)
 {
@@ -374,7 +377,7 @@ int ssh_put(const struct conf_node *node, int fd, const char *name, unsigned mod
 	buf_printf(&script,
 		   "f=%s; case $(sha256sum <$f.new) in %s*) ;;\n"
 		   "*) rm -f $f.new; echo \"$f has arrived damaged; try again\"; exit 1 ;; esac\n"
-		   "chmod %o $f.new && mv -f $f.new $f || exit\n%s",
+		   "chmod %o $f.new && " INSTALL "%s",
 		   name, hash, mode, then);
 	rc = ssh_run(node, buf_str(&script), NULL, e);
 	buf_done(&script);
@@ -401,9 +404,7 @@ int ssh_put_text(const struct conf_node *node, int fd, const char *name, unsigne
 		   "umask 077; printf %%s ",
 		   name, mode, hash, dry_run);
 	quote_word(&script, text);
-	buf_printf(&script,
-		   " >$f.new && chmod %o $f.new && { sync $f.new 2>/dev/null; mv -f $f.new $f; }\n",
-		   mode);
+	buf_printf(&script, " >$f.new && chmod %o $f.new && " INSTALL, mode);
 	rc = ssh_run(node, buf_str(&script), &said, e);
 	*ret_changed = rc == 0 && said.len > 0;
 	explicit_bzero(text, sizeof text);

@@ -447,8 +447,12 @@ static int native_put(struct ssh_link *l, int fd, const char *path, struct err *
 	if (rc)
 		return rc;
 	uint64_t deadline_ms = clock_mono_ms() + SSH_SILENCE_MS;
-	/* A server without this extension returns an error, which does no harm. */
 	REPEAT(rc, waited, n, deadline_ms, e, libssh2_sftp_fsync(file));
+	/* A server without this extension says so, which does no harm. A failure is reported only
+	 * once: a later sync of the file would succeed. */
+	if (!waited && rc == LIBSSH2_ERROR_SFTP_PROTOCOL &&
+	    libssh2_sftp_last_error(sftp) != LIBSSH2_FX_OP_UNSUPPORTED)
+		return err_set(e, ERR_IO, "%s cannot be written to the host's disk", path);
 	if (!waited)
 		REPEAT(rc, waited, n, deadline_ms, e, libssh2_sftp_close(file));
 	if (!waited && rc)

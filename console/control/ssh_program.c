@@ -167,7 +167,7 @@ static int program_put(struct ssh_link *l, int fd, const char *path, struct err 
 	buf_init(&command, 65536);
 	buf_printf(&script, "umask 077; f=");
 	quote_word(&script, path);
-	buf_printf(&script, "; cat >\"$f\" && { sync \"$f\" 2>/dev/null; echo ok; }");
+	buf_printf(&script, "; cat >\"$f\" && sync \"$f\" && echo ok");
 	buf_printf(&command, "exec /bin/sh -c ");
 	quote_word(&command, buf_str(&script));
 	int rc = buf_ok(&command) ? begin(&p, buf_str(&command), e)

@@ -1,6 +1,7 @@
 #include "console/kubernetes/make_kubernetes.h"
 
 #include "common/cert.h"
+#include "common/durable.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -312,10 +313,7 @@ static int write_yaml(const struct kubernetes_options *o, const struct cluster_c
 		rc = put_word(f, at, n, o, c, e);
 		at += n + 1;
 	}
-	if (rc == 0 && (fflush(f) || fsync(fd)))
-		rc = err_sys(e, ERR_IO, errno, "%s", path);
-	fclose(f);
-	return rc;
+	return durable_close(f, rc, path, e);
 }
 
 int make_kubernetes(const struct kubernetes_options *o, struct cluster_conf *ret_conf,

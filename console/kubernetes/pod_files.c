@@ -1,6 +1,7 @@
 #include "console/kubernetes/pod_files.h"
 
 #include "common/cert_key.h"
+#include "common/durable.h"
 #include "console/cluster/ini_edit.h"
 #include "console/kubernetes/make_kubernetes.h"
 
@@ -176,8 +177,8 @@ static int replace(const struct pod *p, struct buf *text, struct err *e)
 		if (rc)
 			err_wrap(e, "settings.ini makes an agent.ini that is wrong");
 	}
-	if (rc == 0 && rename(next, path) < 0)
-		rc = err_sys(e, ERR_IO, errno, "%s", path);
+	if (rc == 0)
+		rc = durable_rename(next, path, e);
 	if (rc)
 		unlink(next);
 	free(check);

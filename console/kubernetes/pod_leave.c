@@ -1,15 +1,13 @@
 #include "console/kubernetes/pod_leave.h"
 
 #include "common/clock.h"
+#include "common/durable.h"
 #include "console/cluster/members.h"
 #include "console/fs/drain.h"
 #include "console/kubernetes/pod_scale.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define TRY_MS 150000 /* less than terminationGracePeriodSeconds in kubernetes.yaml */
 #define AGAIN_MS 1000
@@ -38,11 +36,7 @@ static int mark_left(const struct pod *p, struct err *e)
 	char path[CONF_PATH_MAX + 16];
 
 	snprintf(path, sizeof path, "%s/" POD_LEFT_FILE, p->dir);
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "%s", path);
-	close(fd);
-	return 0;
+	return durable_mark(path, e);
 }
 
 static bool has_time(void *ctx, const struct drain_progress *progress)

@@ -1,5 +1,6 @@
 #include "console/loadplan/plan_files.h"
 
+#include "common/durable.h"
 #include "console/control/engine.h"
 #include "console/loadplan/write.h"
 
@@ -236,13 +237,15 @@ static int write_file(const struct files *f, const struct file *file, struct err
 		return err_sys(e, ERR_IO, errno, "%s", new);
 	ssize_t n = write(fd, file->text.data, file->text.len);
 	int failed = n < 0 ? errno : (size_t)n < file->text.len ? ENOSPC : 0;
+	if (!failed)
+		failed = durable_sync(fd);
 	if (close(fd) < 0 && !failed)
 		failed = errno;
 	if (!failed && rename(new, path) < 0)
 		failed = errno;
 	if (failed)
 		unlink(new);
-	return failed ? err_sys(e, ERR_IO, failed, "%s", path) : 0;
+	return failed ? err_sys(e, ERR_IO, failed, "%s", path) : durable_name(path, e);
 }
 
 /* Those of another source would be applied with the new ones. */

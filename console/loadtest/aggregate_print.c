@@ -1,5 +1,6 @@
 #include "console/loadtest/aggregate_print.h"
 
+#include "common/durable.h"
 #include "console/loadtest/aggregate_page.h"
 #include "console/loadtest/aggregate_show.h"
 
@@ -69,20 +70,11 @@ int aggregate_write_page(const char *path, const struct aggregate *a, const stru
 {
 	char next[4096];
 	FILE *f = NULL;
-	int rc = 0;
 
 	if (snprintf(next, sizeof next, "%s.%ld.next", path, (long)getpid()) >= (int)sizeof next)
 		return err_set(e, ERR_INVALID, "the path %.100s… is too long", path);
 	if (!(f = fopen(next, "we")))
 		return err_sys(e, ERR_IO, errno, "cannot write %s", next);
 	aggregate_print(f, a, l, AGGREGATE_HTML);
-	if (ferror(f))
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", next);
-	if (fclose(f) && !rc)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", next);
-	if (!rc && rename(next, path))
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", path);
-	if (rc)
-		unlink(next);
-	return rc;
+	return durable_replace(f, 0, next, path, e);
 }

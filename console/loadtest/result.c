@@ -1,6 +1,7 @@
 #include "console/loadtest/result.h"
 
 #include "common/clock.h"
+#include "common/durable.h"
 #include "common/json.h"
 #include "common/utf8.h"
 
@@ -490,15 +491,11 @@ int result_write(const struct result *r, const char *path, struct err *e)
 		rc = err_set(e, ERR_INVALID, "the path %.100s… is too long", path);
 	if (!rc && !(f = fopen(next, "we")))
 		rc = err_sys(e, ERR_IO, errno, "cannot write %s", next);
-	if (!rc && (json_dumpf(json, f, JSON_INDENT(1) | JSON_REAL_PRECISION(12)) ||
-		    fputs("\n", f) < 0 || fflush(f) || fsync(fileno(f))))
+	if (!rc &&
+	    (json_dumpf(json, f, JSON_INDENT(1) | JSON_REAL_PRECISION(12)) || fputs("\n", f) < 0))
 		rc = err_sys(e, ERR_IO, errno, "cannot write %s", next);
-	if (f && fclose(f) && !rc)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", next);
-	if (!rc && rename(next, path) < 0)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", path);
-	if (rc && f)
-		unlink(next);
+	if (f)
+		rc = durable_replace(f, rc, next, path, e);
 	json_decref(json);
 	return rc;
 }

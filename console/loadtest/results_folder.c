@@ -1,6 +1,7 @@
 #include "console/loadtest/results_folder.h"
 
 #include "common/clock.h"
+#include "common/durable.h"
 #include "common/json.h"
 #include "console/loadtest/aggregate.h"
 
@@ -117,8 +118,11 @@ static int note_run(const char *dir, uint32_t workers_n, const char *source, str
 	snprintf(path, sizeof path, "%s/run.json", dir);
 	if (!run)
 		return err_set(e, ERR_NOMEM, "no memory for %s", path);
-	if (json_dump_file(run, path, JSON_INDENT(1)))
+	FILE *f = fopen(path, "we");
+	if (!f || json_dumpf(run, f, JSON_INDENT(1)))
 		rc = err_sys(e, ERR_IO, errno, "cannot write %s", path);
+	if (f)
+		rc = durable_close(f, rc, path, e);
 	json_decref(run);
 	return rc;
 }

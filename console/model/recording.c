@@ -2,6 +2,7 @@
 
 #include "common/buf.h"
 #include "common/clock.h"
+#include "common/durable.h"
 #include "common/version.h"
 
 #include <errno.h>
@@ -149,8 +150,11 @@ int recorder_end(struct recorder *r, struct err *e)
 		return 0;
 	if (!r->failed)
 		rc = put(r, NULL, 0, ZSTD_e_end, e);
-	if (close(r->fd) && rc == 0 && !r->failed)
-		rc = err_sys(e, ERR_IO, errno, "the recording %s may lack its end", r->path);
+	int sys = durable_sync(r->fd);
+	if (close(r->fd) && !sys)
+		sys = errno;
+	if (sys && rc == 0 && !r->failed)
+		rc = err_sys(e, ERR_IO, sys, "the recording %s may lack its end", r->path);
 	r->fd = -1;
 	recorder_free(r);
 	return rc;

@@ -3,6 +3,7 @@
  * The first process waits until the mount works, or until it is known why it does not, and then
  * ends with 0, or with 32 as mount(8) wants it. The network's threads must not live through a
  * fork, so it forks before there are any. */
+#include "common/durable.h"
 #include "common/version.h"
 #include "console/cli/command.h"
 #include "console/cluster/members.h"
@@ -165,7 +166,7 @@ int main(int argc, char **argv)
 			print_help();
 		else
 			puts("drover-mount " DROVER_VERSION);
-		return 0;
+		return durable_exit_code("drover-mount", 0);
 	}
 	if (a.pretend)
 		return 0;

@@ -1,5 +1,7 @@
 #include "console/ui/save.h"
 
+#include "common/durable.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -26,10 +28,11 @@ int save_begin(const char *path, FILE **ret_file, struct err *e)
 
 int save_end(const char *path, FILE *take_file, struct err *e)
 {
-	bool failed = ferror(take_file) != 0;
-
 	errno = 0;
-	if (fclose(take_file) != 0 || failed)
-		return err_sys(e, ERR_IO, errno ? errno : EIO, "%s is not complete", path);
-	return 0;
+	int sys = fflush(take_file) != 0 || ferror(take_file) ? (errno ? errno : EIO)
+							      : durable_sync(fileno(take_file));
+
+	if (fclose(take_file) != 0 && !sys)
+		sys = errno;
+	return sys ? err_sys(e, ERR_IO, sys, "%s is not complete", path) : 0;
 }

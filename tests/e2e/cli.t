@@ -12,6 +12,10 @@ done
 run_is 0 '--version' "$DROVER" --version
 like "$out" '^drover [0-9]+\.[0-9]+' 'tells name and number'
 run_is 0 'droverd --help' "$DROVERD" --help
+for program in "$DROVER" "$DROVERD"; do
+	"$program" --help >/dev/full 2>"$WORK/full"
+	like "$? $(<"$WORK/full")" '^1 .*writing the output failed' "${program##*/} fails if its output is lost"
+done
 run_is 0 'droverd --version' "$DROVERD" --version
 run_is 2 'droverd with an unknown flag' "$DROVERD" --frobnicate
 run "$DROVER"

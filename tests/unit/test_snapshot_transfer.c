@@ -299,6 +299,26 @@ static void after_a_power_cut_it_is_whole_all_the_same(void **state)
 }
 
 /* The source lost its copy, or made a later one: nothing of the two is mixed. */
+/* What a failed sync has dropped can still be read, and the next sync succeeds. */
+static void a_file_whose_sync_failed_is_fetched_again(void **state)
+{
+	for (unsigned nth = 0; nth <= FILES; nth++) {
+		open_sink(INDEX, NULL);
+		faulty_fail(disk, FAULTY_SYNC, nth, EIO);
+		go(1000);
+		assert_int_equal(snapshot_sink_state(sink, NULL), SINK_FAILED);
+		snapshot_sink_free(sink);
+		open_sink(INDEX, NULL);
+		go(1000);
+		close_source();
+		faulty_crash(disk);
+		open_source();
+		is_whole(0, FILES);
+		teardown(state);
+		setup(state);
+	}
+}
+
 static void another_copy_is_begun_anew(void **state)
 {
 	struct err e;
@@ -488,6 +508,7 @@ int main(void)
 		T(a_damaged_chunk_is_asked_for_again),
 		T(a_sink_that_died_goes_on_where_it_was),
 		T(after_a_power_cut_it_is_whole_all_the_same),
+		T(a_file_whose_sync_failed_is_fetched_again),
 		T(another_copy_is_begun_anew),
 		T(a_copy_that_rots_gives_way_to_another),
 		T(a_file_that_stays_damaged_fails),

@@ -192,6 +192,18 @@ static int count_sources(struct get *g, const char *const *from, size_t n, struc
 	return rc;
 }
 
+/* A disk reports a failed write only when it is synced. One call for the whole file system is much
+ * faster than one for each file, and reports every failure since g->base was opened. */
+static void sync_all(struct get *g, const char *to)
+{
+	struct err why = {0};
+
+	if (!fstree_ok(&g->run) || syncfs(g->base) == 0 || errno == ENOSYS)
+		return;
+	err_sys(&why, ERR_IO, errno, "%s: the files may not be on the disk", to);
+	fstree_fail(&g->run, &why);
+}
+
 int fstree_get(const struct fstree *t, const char *const *from, size_t n, const char *to,
 	       struct fstree_count *ret_count, struct err *e)
 {
@@ -214,6 +226,7 @@ int fstree_get(const struct fstree *t, const char *const *from, size_t n, const 
 		get_files_flush(&g);
 		get_links_finish(&g);
 		get_folders_finish(&g);
+		sync_all(&g, to);
 	}
 	int code = fstree_end(&g.run, ret_count, e);
 	get_requests_free(&g);

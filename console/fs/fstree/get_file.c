@@ -1,5 +1,7 @@
 #include "console/fs/fstree/get_state.h"
 
+#include "common/durable.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -175,6 +177,13 @@ static int settle(struct get_file *f)
 	get_attributes(g, f->fd, f->attr.ino, buf_slice(&f->attributes), f->path);
 	if (fchmod(f->fd, f->attr.mode & 07777) != 0 || futimens(f->fd, times) != 0)
 		return errno;
+	/* An existing file is replaced only by one that is on the disk. New files are synced
+	 * together at the end. */
+	if (faccessat(f->folder->fd, f->name, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
+		int error = durable_sync(f->fd);
+		if (error)
+			return error;
+	}
 	int fd = f->fd;
 	f->fd = -1;
 	if (close(fd) != 0) {
