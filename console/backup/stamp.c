@@ -10,6 +10,21 @@ static void take_text(sqlite3_stmt *stmt, int column, char *ret_text, size_t siz
 	snprintf(ret_text, size, "%s", text ? text : "");
 }
 
+/* Backups of releases before 0.3.0 lack the column. */
+static int read_incarnation(sqlite3 *db, struct stamp *s, struct err *e)
+{
+	int64_t there = 0, id = 0;
+	int rc = db_int(db,
+			"SELECT count(*) FROM pragma_table_info('drover_backup') WHERE name = "
+			"'incarnation'",
+			&there, e);
+
+	if (!rc && there)
+		rc = db_int(db, "SELECT incarnation FROM drover_backup", &id, e);
+	s->incarnation = (uint64_t)id;
+	return rc;
+}
+
 int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
@@ -37,9 +52,10 @@ int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err
 		s.seq = (uint64_t)sqlite3_column_int64(stmt, 4);
 		s.term = (uint64_t)sqlite3_column_int64(stmt, 5);
 		take_text(stmt, 6, s.made_at, sizeof s.made_at);
-		*ret_stamp = s;
-		*ret_there = true;
-		rc = 0;
+		rc = read_incarnation(db, &s, e);
+		*ret_there = rc == 0;
+		if (*ret_there)
+			*ret_stamp = s;
 	}
 	sqlite3_finalize(stmt);
 	return rc;
@@ -48,14 +64,18 @@ int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err
 static int bind_all(sqlite3_stmt *stmt, const struct stamp *s, struct err *e)
 {
 	const struct value values[] = {
-		value_text(slice_str(s->cluster_id)), value_text(slice_str(s->namespace)),
-		value_int((int64_t)s->namespace_id),  value_int(s->group),
-		value_int((int64_t)s->seq),	      value_int((int64_t)s->term),
+		value_text(slice_str(s->cluster_id)),
+		value_text(slice_str(s->namespace)),
+		value_int((int64_t)s->namespace_id),
+		value_int(s->group),
+		value_int((int64_t)s->seq),
+		value_int((int64_t)s->term),
 		value_text(slice_str(s->made_at)),
+		s->incarnation ? value_int((int64_t)s->incarnation) : value_null(),
 	};
 	int rc = 0;
 
-	for (int i = 0; i < 7 && !rc; i++)
+	for (int i = 0; i < 8 && !rc; i++)
 		rc = db_bind(stmt, i + 1, &values[i], e);
 	return rc;
 }
@@ -66,11 +86,11 @@ int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e)
 	int rc = db_exec(db,
 			 "CREATE TABLE drover_backup(cluster_id TEXT, namespace TEXT,"
 			 " namespace_id INTEGER, group_id INTEGER, seq INTEGER, term INTEGER,"
-			 " made_at TEXT)",
+			 " made_at TEXT, incarnation INTEGER)",
 			 e);
 
 	if (!rc)
-		rc = db_prepare(db, "INSERT INTO drover_backup VALUES(?,?,?,?,?,?,?)", &stmt, e);
+		rc = db_prepare(db, "INSERT INTO drover_backup VALUES(?,?,?,?,?,?,?,?)", &stmt, e);
 	if (!rc)
 		rc = bind_all(stmt, s, e);
 	if (!rc)

@@ -1,5 +1,6 @@
 /* drover backup */
 #include "common/clock.h"
+#include "common/incarnation.h"
 #include "console/backup/fetch.h"
 #include "console/backup/filters.h"
 #include "console/backup/finish.h"
@@ -25,6 +26,7 @@ struct saving {
 	struct cli *cli;
 	char path[PATH_BYTES];
 	char part[PATH_BYTES + 8];
+	const struct cluster_view *view;
 	struct stamp stamp;
 	const struct conf_node *nodes[CONF_NODES_MAX]; /* in the order in which they are tried */
 	uint32_t nodes_n;
@@ -172,6 +174,15 @@ static int fetch(struct saving *s, struct err *e)
 	return rc;
 }
 
+static uint64_t incarnation_of_source(const struct saving *s)
+{
+	for (uint32_t i = 0; i < s->view->n; i++) {
+		if (s->view->nodes[i].conf->id == s->node->id)
+			return incarnation_of_status(s->view->nodes[i].status).id;
+	}
+	return 0;
+}
+
 static int save(struct saving *s, struct err *e)
 {
 	struct stat st;
@@ -183,6 +194,7 @@ static int save(struct saving *s, struct err *e)
 	if (!rc) {
 		s->stamp.seq = s->fetched.index;
 		s->stamp.term = s->fetched.term;
+		s->stamp.incarnation = incarnation_of_source(s);
 		clock_format_us(s->fetched.made_us ? s->fetched.made_us : clock_wall_us(),
 				s->stamp.made_at);
 		progress_step(&s->progress, "%s: making it a plain file and checking it",
@@ -206,11 +218,14 @@ static void print_saved(const struct saving *s)
 
 	if (s->cli->output == OUTPUT_JSON)
 		output_json(stdout,
-			    json_pack("{s:s,s:s,s:i,s:I,s:I,s:I,s:f,s:s}", "namespace",
+			    json_pack("{s:s,s:s,s:i,s:I,s:I,s:I,s:f,s:s,s:o}", "namespace",
 				      s->stamp.namespace, "file", s->path, "group",
 				      (int)s->stamp.group, "seq", (json_int_t)s->stamp.seq, "term",
 				      (json_int_t)s->stamp.term, "bytes", (json_int_t)s->bytes,
-				      "ms", ms, "node", s->node->name));
+				      "ms", ms, "node", s->node->name, "incarnation",
+				      s->stamp.incarnation
+					      ? json_sprintf("%" PRIu64, s->stamp.incarnation)
+					      : json_null()));
 	else if (s->cli->output == OUTPUT_TSV)
 		printf("%s\t%s\t%" PRIu64 "\t%" PRIu64 "\t%.0f\n", s->stamp.namespace, s->path,
 		       s->stamp.seq, s->bytes, ms);
@@ -249,6 +264,7 @@ static int save_one(struct cli *cli, const struct cluster_view *view, const json
 	s.stamp.namespace_id = (uint64_t)json_field_int(namespace, "id");
 	s.stamp.group = (uint32_t)json_field_int(namespace, "group");
 	s.min_index = committed_now(view, s.stamp.group);
+	s.view = view;
 	rc = check_path(path, &there, &e);
 	if (!rc && there && !cli->dry_run &&
 	    !cli_confirm(cli, "%s is there already and would be replaced.", path))
