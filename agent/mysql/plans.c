@@ -1,6 +1,7 @@
 #include "agent/mysql/plans.h"
 
 #include "agent/mysql/params.h"
+#include "common/mysql/zone_notes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -207,6 +208,35 @@ static bool seen_before(struct plans *all, uint64_t hash)
 	return seen;
 }
 
+/* Appends this node's rules to the statements that use named time zones. The session's writes and
+ * reads then agree, whichever node executes them. Definitions that are stored as text get none. */
+static int carry_zones(struct dialect *d, struct err *e)
+{
+	struct buf sql;
+	size_t from = 0;
+
+	if (!d->sql.len || !memmem(d->sql.data, d->sql.len, "_tz(", 4))
+		return 1;
+	buf_init(&sql, DIALECT_BYTES_MAX);
+	for (unsigned i = 0; i < d->statements_n; i++) {
+		struct slice one = slice_of(d->sql.data + from, d->ends[i] - from);
+		struct lexer l = lexer_of(one, true);
+		struct token verb = lexer_next(&l);
+		if (token_in(&verb, "CREATE ALTER"))
+			buf_append(&sql, one.p, one.n);
+		else
+			zone_notes_add(one, &sql);
+		from = d->ends[i];
+		d->ends[i] = sql.len;
+	}
+	buf_done(&d->sql);
+	d->sql = sql;
+	if (buf_ok(&sql))
+		return 1;
+	d->statements_n = 0;
+	return err_set(e, ERR_LIMIT, "the statement is too large");
+}
+
 static int translate(struct dialect *d, struct lexer *l, const struct plan_context *c,
 		     struct err *e)
 {
@@ -219,7 +249,7 @@ static int translate(struct dialect *d, struct lexer *l, const struct plan_conte
 		d->fleeting |= fleeting;
 	}
 	l->p += end;
-	return rc;
+	return rc == 1 ? carry_zones(d, e) : rc;
 }
 
 /* Is it worth keeping, and does it mean the same next time? */

@@ -16,6 +16,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>
@@ -329,6 +330,23 @@ static void route_named(struct job *job)
 	}
 }
 
+/* An older node would ignore the rules in the entry, and use its own zone files. */
+static int check_zones(const struct job *job, struct err *e)
+{
+	struct features *features = job->service->features;
+	struct sql_cursor cursor;
+	struct sql_statement s;
+
+	if (!(job->sql.flags & SQL_DEFINE) || features_on(features, FEATURE_ZONE_RULES))
+		return 0;
+	sql_cursor_init(&cursor, &job->sql);
+	while (sql_cursor_next(&cursor, &s) == 1)
+		if (zone_notes_uses(s.text))
+			return features_missing(features, FEATURE_ZONE_RULES,
+						"schema changes in a named time zone", e);
+	return 0;
+}
+
 void service_sql(struct job *job)
 {
 	struct sql_cursor cursor;
@@ -354,6 +372,8 @@ void service_sql(struct job *job)
 	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT)) &&
 	    !features_on(job->service->features, FEATURE_FS))
 		rc = features_missing(job->service->features, FEATURE_FS, "file systems", &e);
+	if (rc == 0)
+		rc = check_zones(job, &e);
 	if (rc < 0)
 		job_fail_err(job, &e);
 	else if (ns.verb != NAMESPACE_NONE && job->sql.step != SQL_STEP_NONE)

@@ -1,10 +1,12 @@
 #include "agent/store/run.h"
 
 #include "agent/store/define/define.h"
+#include "agent/store/define/portable.h"
 #include "agent/store/define/text.h"
 #include "agent/store/duplicate.h"
 #include "agent/store/fs/run_files.h"
 #include "agent/store/sqlite/warned.h"
+#include "agent/store/sqlite/zones.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
@@ -263,6 +265,7 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 	int code;
 
 	connection_start_clock(run->c);
+	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
 	if (run->ns && (++run->statements % LOOK_EVERY == 0 || run->c->late) &&
 	    connection_is_late(run->c))
 		return err_set(e, ERR_TIMEOUT, "it keeps the writer for too long");
@@ -299,7 +302,10 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 		if (st->kind == STATEMENT_SETTING)
 			return run_setting(run, st, e);
 		connection_limit(run->c, 0); /* schema changes cannot run aside */
-		code = run_schema(run, st, e);
+		/* A restore must accept the tables that earlier releases allowed. */
+		code = brief(run) ? 0 : portable_check_schema(slice_str(sqlite3_sql(st->stmt)), e);
+		if (!code)
+			code = run_schema(run, st, e);
 		break;
 	case STATEMENT_DEFER:
 		return run_defer(run, st, e);
@@ -444,6 +450,7 @@ int run_request(struct run *run)
 		code = e->code = ERR_SQL;
 	if (!code && !buf_ok(&r->results))
 		code = err_set(e, ERR_LIMIT, "the answer is larger than %zu bytes", r->results.max);
+	zones_end();
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;
 	run->c->stop = NULL;

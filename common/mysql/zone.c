@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #define FOLDER "/usr/share/zoneinfo/"
-#define NAME_MAX_BYTES 64
 #define FILE_MAX 65536
 #define HEADER_BYTES 44
 #define EPOCH_DAYS 719528 /* of 1970-01-01, as moment_days counts */
@@ -214,11 +213,22 @@ static struct zone *fixed(int32_t offset)
 	return z;
 }
 
+static bool is_word(struct slice name, const char *word)
+{
+	return name.n == strlen(word) && strncasecmp((const char *)name.p, word, name.n) == 0;
+}
+
+bool zone_needs_file(struct slice name)
+{
+	return name.n && name.p[0] != '+' && name.p[0] != '-' && !is_word(name, "SYSTEM") &&
+	       !is_word(name, "UTC");
+}
+
 struct zone *zone_find(struct slice name)
 {
-	char path[sizeof FOLDER + NAME_MAX_BYTES] = FOLDER, *text = path + strlen(FOLDER);
+	char path[sizeof FOLDER + ZONE_NAME_MAX] = FOLDER, *text = path + strlen(FOLDER);
 
-	if (name.n == 0 || name.n >= NAME_MAX_BYTES)
+	if (name.n == 0 || name.n >= ZONE_NAME_MAX)
 		return NULL;
 	memcpy(text, name.p, name.n);
 	text[name.n] = 0;
@@ -228,7 +238,7 @@ struct zone *zone_find(struct slice name)
 		bool sound = !*p && strchr(text, ':') && offset > -13 * 3600 && offset <= 13 * 3600;
 		return sound ? fixed(offset) : NULL;
 	}
-	if (strcasecmp(text, "SYSTEM") == 0 || strcasecmp(text, "UTC") == 0)
+	if (!zone_needs_file(name))
 		return fixed(0);
 	/* Names have no way out of the folder. */
 	for (const char *p = text; *p; p++)
@@ -266,4 +276,109 @@ int64_t zone_to_utc(const struct zone *z, int64_t local)
 	if (zone_offset(z, local - before) == before)
 		return local - before;
 	return local - after;
+}
+
+/* --- rules as text --- */
+
+#define HEAD_NUMBERS 11
+#define EARLIEST (-3 * 86400) /* conversions begin with 1970, in any zone */
+#define OFFSET_MAX (2 * 86400)
+#define SWITCH_MAX (7 * 86400) /* RFC 8536, 3.3.1 */
+
+/* Does the rule for later years produce this transition, and none since the one before it? */
+static bool follows_rule(const struct zone *z, const struct transition *t)
+{
+	return t->utc - t[-1].utc < 360 * 86400 && t->offset != t[-1].offset &&
+	       offset_by_rule(z, t[-1].utc) == t[-1].offset &&
+	       offset_by_rule(z, t->utc - 1) == t[-1].offset &&
+	       offset_by_rule(z, t->utc) == t->offset;
+}
+
+void zone_write(const struct zone *z, struct buf *out)
+{
+	const struct switch_day none = {0};
+	uint32_t from = 0, to = z->n;
+	int64_t previous = 0;
+
+	while (from < to && z->transitions[from].utc < EARLIEST)
+		from++;
+	/* Many files end with an entry at the limit of 32 bits that changes nothing. */
+	if (to > from + 1 && z->transitions[to - 1].utc == INT32_MAX &&
+	    z->transitions[to - 1].offset == z->transitions[to - 2].offset)
+		to--;
+	while (to > from + 1 && follows_rule(z, &z->transitions[to - 1]))
+		to--;
+	buf_printf(out, "%d,%d,%d", from ? z->transitions[from - 1].offset : z->first, z->standard,
+		   z->summer);
+	for (int i = 0; i < 2; i++) {
+		const struct switch_day *s = !z->has_summer ? &none : i ? &z->end : &z->begin;
+		buf_printf(out, ",%d,%d,%d,%d", s->month, s->week, s->weekday, s->second);
+	}
+	for (uint32_t i = from; i < to; previous = z->transitions[i++].utc)
+		buf_printf(out, ",%lld,%d", (long long)(z->transitions[i].utc - previous),
+			   z->transitions[i].offset);
+}
+
+struct numbers {
+	struct slice text;
+	size_t at;
+	bool bad;
+};
+
+static int64_t next_number(struct numbers *r, int64_t least, int64_t most)
+{
+	bool minus = r->at < r->text.n && r->text.p[r->at] == '-';
+	size_t from = r->at += minus;
+	int64_t v = 0;
+
+	while (r->at < r->text.n && r->at - from < 12 && isdigit(r->text.p[r->at]))
+		v = v * 10 + (r->text.p[r->at++] - '0');
+	v = minus ? -v : v;
+	r->bad |= r->at == from || v < least || v > most ||
+		  (r->at < r->text.n && r->text.p[r->at++] != ',');
+	return r->bad ? 0 : v;
+}
+
+static int32_t next_offset(struct numbers *r)
+{
+	return (int32_t)next_number(r, -OFFSET_MAX, OFFSET_MAX);
+}
+
+static bool next_switch(struct numbers *r, struct switch_day *ret)
+{
+	ret->month = (int)next_number(r, 0, 12);
+	ret->week = (int)next_number(r, 0, 5);
+	ret->weekday = (int)next_number(r, 0, 6);
+	ret->second = (int32_t)next_number(r, -SWITCH_MAX, SWITCH_MAX);
+	return ret->month && ret->week;
+}
+
+struct zone *zone_read(struct slice rules)
+{
+	struct numbers r = {.text = rules};
+	size_t n = 1;
+	int64_t utc = 0;
+
+	for (size_t i = 0; i < rules.n; i++)
+		n += rules.p[i] == ',';
+	if (n < HEAD_NUMBERS || n > FILE_MAX || (n - HEAD_NUMBERS) % 2)
+		return NULL;
+	n = (n - HEAD_NUMBERS) / 2;
+	struct zone *z = calloc(1, sizeof *z + n * sizeof z->transitions[0]);
+	if (!z)
+		return NULL;
+	z->n = (uint32_t)n;
+	z->first = next_offset(&r);
+	z->standard = next_offset(&r);
+	z->summer = next_offset(&r);
+	z->has_summer = next_switch(&r, &z->begin);
+	z->has_summer &= next_switch(&r, &z->end);
+	for (size_t i = 0; i < n; i++) {
+		utc += next_number(&r, i ? 0 : EARLIEST, INT64_MAX);
+		z->transitions[i] = (struct transition){utc, next_offset(&r)};
+	}
+	if (!r.bad)
+		return z;
+	free(z);
+	return NULL;
 }

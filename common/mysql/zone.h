@@ -7,11 +7,25 @@
 
 #include "common/buf.h"
 
+#define ZONE_NAME_MAX 64
+
 struct zone;
 
 /* NULL: there is none of that name, or no memory. */
 struct zone *zone_find(struct slice name);
 void zone_free(struct zone *z);
+/* false for offsets, UTC and SYSTEM, which mean the same on every host. */
+bool zone_needs_file(struct slice name);
+
+/* Appends the zone's rules from 1970 on as integers separated by commas. The text is stored in log
+ * entries and change feeds, so its format must not change:
+ *   - the offset before the first transition, and the standard and summer offsets after the last;
+ *   - month, week, weekday and second at which summer time then begins, and the same for its end;
+ *     all 0 if there is none;
+ *   - for each transition, the seconds since the previous one (or since 1970), and the offset. */
+void zone_write(const struct zone *z, struct buf *out);
+/* NULL: the text is malformed, or there is no memory. */
+struct zone *zone_read(struct slice rules);
 
 /* Seconds east of UTC at that second since 1970. */
 int32_t zone_offset(const struct zone *z, int64_t utc);

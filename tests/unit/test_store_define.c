@@ -1,4 +1,5 @@
 /* Definitions that each node carries out itself (agent/store/define/define.h). */
+#include "common/record.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>
@@ -292,6 +293,36 @@ static void locked_tables_are_for_one_client(void **state)
 	rig_same(g);
 }
 
+/* The leader logs the rules that it used. An entry of 0.2.0 has none, and applies regardless. */
+static void an_entry_carries_its_time_zones(void **state)
+{
+	static const uint8_t none = RECORD_ANSWER_NONE;
+	static const char note[] = "/* zones Asia/Tokyo=32400,";
+	struct rig *g = *state;
+	struct buf old;
+
+	rig_must(g, "CREATE TABLE t(id INTEGER PRIMARY KEY, at)");
+	rig_must(g, "INSERT INTO t VALUES(1, '2024-07-01 12:00:00')");
+	must(g, DEFINE("UPDATE t SET at=my_shift_tz(at,'+00:00','Asia/Tokyo');"));
+	struct slice entry = buf_slice(&g->log[g->log_n - 1].payload);
+	assert_non_null(memmem(entry.p, entry.n, note, sizeof note - 1));
+	must(g, DEFINE("UPDATE t SET at=my_shift_tz(at,'+00:00','No/Such')"
+		       "\n/* zones No/Such=60,60,0,0,0,0,0,0,0,0,0 */"));
+	refused(g, DEFINE("UPDATE t SET at=my_shift_tz(at,'+00:00','No/Such')"), "#1298");
+	refused(g, DEFINE("UPDATE t SET at=unix_timestamp()"), "unix_timestamp");
+
+	buf_init(&old, 4096);
+	record_put_batch(&old, RIG_NS, g->now_us + 1);
+	record_put_begin(&old, 0, 0, 0);
+	record_put_text(&old, slice_str("UPDATE t SET at=my_shift_tz(at,'+00:00','No/Such')"));
+	record_put_end(&old, slice_of(&none, 1));
+	rig_append(g, buf_slice(&old));
+	buf_done(&old);
+	rig_same(g);
+	assert_int_equal(
+		rig_look(g->follower_dir, RIG_NS, "SELECT at='2024-07-01 21:01:00' FROM t"), 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -301,6 +332,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(what_fails_changes_nothing, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(only_what_is_the_same_everywhere_is_allowed, set_up,
 						tear_down),
+		cmocka_unit_test_setup_teardown(an_entry_carries_its_time_zones, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_table_gets_another_text, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(what_was_written_for_older_definitions_is_refused,
 						set_up, tear_down),

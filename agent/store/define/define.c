@@ -1,9 +1,12 @@
 #include "agent/store/define/define.h"
 
+#include "agent/store/define/portable.h"
 #include "agent/store/define/repeatable.h"
 #include "agent/store/define/replace.h"
 #include "agent/store/define/text.h"
 #include "agent/store/sqlite/classify.h"
+#include "agent/store/sqlite/zones.h"
+#include "common/mysql/zone_notes.h"
 
 #include <string.h>
 #include <strings.h>
@@ -81,6 +84,29 @@ static int run_schema_text(struct run *run, struct statement *st, struct err *e)
 	return run_schema(run, st, e);
 }
 
+/* Executes the statement and logs it, both with the same rules for its time zones. */
+static int run_with_zones(struct run *run, struct statement *st, struct err *e)
+{
+	struct buf text;
+	int code = 0;
+
+	buf_init(&text, SQL_REQUEST_BYTES_MAX);
+	zone_notes_add(slice_str(sqlite3_sql(st->stmt)), &text);
+	if (!buf_ok(&text))
+		code = err_set(e, ERR_NOMEM, "no memory for a definition");
+	zones_begin(buf_slice(&text), ZONES_WRITE);
+	if (!code)
+		code = run_step_all(run, st->stmt, CAPTURE_OFF, e);
+	zones_end();
+	/* In an empty table nothing was computed that could differ. */
+	if (!code && sqlite3_changes64(run->c->db) > 0)
+		code = portable_check_rows(buf_slice(&text), e);
+	if (!code)
+		capture_text(&run->ns->capture, buf_slice(&text));
+	buf_done(&text);
+	return code;
+}
+
 static int run_rows(struct run *run, struct statement *st, struct err *e)
 {
 	int code = repeatable_check(run, st, e);
@@ -92,13 +118,10 @@ static int run_rows(struct run *run, struct statement *st, struct err *e)
 	if (!code)
 		code = sequences_after(&run->ns->sequences, &run->ns->capture, e);
 	if (!code)
-		code = run_step_all(run, st->stmt, CAPTURE_OFF, e);
+		code = run_with_zones(run, st, e);
 	sequences_forget(&run->ns->sequences);
 	numbering_forget(&run->ns->numbering);
-	if (code)
-		return code;
-	capture_text(&run->ns->capture, slice_str(sqlite3_sql(st->stmt)));
-	return capture_check(&run->ns->capture, e);
+	return code ? code : capture_check(&run->ns->capture, e);
 }
 
 /* SELECT count(*) FROM t: what the client is told. */

@@ -8,7 +8,8 @@
  *     All nodes must do the same, so their functions may only depend on their arguments: none that
  *     is not deterministic, no date functions of SQLite's, no aggregates but row_number(). An
  *     INSERT into a table with rowid names the rowid or the INTEGER PRIMARY KEY. No OR, ON
- *     CONFLICT or RETURNING, and no virtual tables;
+ *     CONFLICT or RETURNING, and no virtual tables. Nor may they depend on the host (portable.h):
+ *     the entry carries the rules of named time zones (common/mysql/zone_notes.h);
  *   - PRAGMA foreign_key_check(TABLE): the request fails if a row of that table has no parent;
  *   - SELECT count(…) FROM …: so many rows are told as changed, and no others;
  *   - UPDATE sqlite_schema SET sql = 'TEXT' WHERE type = 'table' AND name = 'NAME', written exactly

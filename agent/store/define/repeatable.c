@@ -3,6 +3,7 @@
 #include "agent/store/sqlite/classify.h"
 #include "common/record.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -30,9 +31,12 @@ static int check_function(struct run *run, const char *call, bool pure, struct e
 	for (size_t i = 0; i < sizeof dates / sizeof dates[0] && !pure; i++)
 		if (strcasecmp(name, dates[i]) == 0)
 			return refuse_function(name, e);
-	char *sql = sqlite3_mprintf("SELECT count(*) FROM pragma_function_list WHERE name=%Q "
-				    "COLLATE NOCASE AND type='s' AND flags & %d",
-				    name, SQLITE_DETERMINISTIC);
+	/* unix_timestamp(x) is deterministic, but unix_timestamp() is not. */
+	const char *arguments = strchr(call, '(');
+	char *sql =
+		sqlite3_mprintf("SELECT count(*) FROM pragma_function_list WHERE name=%Q "
+				"COLLATE NOCASE AND type='s' AND flags & %d AND narg=%d",
+				name, SQLITE_DETERMINISTIC, arguments ? atoi(arguments + 1) : 0);
 	if (!sql)
 		return err_set(e, ERR_NOMEM, "no memory to check a definition");
 	int code = connection_int(run->c, sql, 0, &known, e);

@@ -1,5 +1,7 @@
 #include "agent/store/define/text.h"
 
+#include "agent/store/sqlite/zones.h"
+
 #include <string.h>
 
 static bool begins(struct slice text, const char *with)
@@ -19,6 +21,7 @@ struct define_settings define_settings_begin(struct connection *c, struct slice 
 	struct define_settings s = {.renames = begins(text, DEFINE_MARK),
 				    .replaces = define_replaces(text)};
 
+	zones_begin(text, ZONES_APPLY);
 	if (s.renames)
 		sqlite3_db_config(c->db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 1, NULL);
 	if (s.replaces) {
@@ -46,6 +49,7 @@ static int raise_version(struct connection *c, struct err *e)
 int define_settings_end(struct connection *c, const struct define_settings *s, int code,
 			struct err *e)
 {
+	zones_end();
 	if (s->renames)
 		sqlite3_db_config(c->db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 0, NULL);
 	if (s->replaces) {

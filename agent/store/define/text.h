@@ -5,6 +5,8 @@
  *     views and triggers say stays as it is written, since they mean the name.
  *   - DEFINE_REPLACE: the text of a table in sqlite_schema is replaced. Its rows stay as they are.
  *
+ * A text may end with the rules of the time zones that it uses (common/mysql/zone_notes.h).
+ *
  * Threads: the connection's.
  */
 #ifndef DROVER_AGENT_STORE_DEFINE_TEXT_H

@@ -1,8 +1,8 @@
 /* Arithmetic of dates and times, by MySQL's rules: functions.h, common/mysql/interval.h. */
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/functions.h"
+#include "agent/store/sqlite/zones.h"
 #include "common/mysql/interval.h"
-#include "common/mysql/zone.h"
 
 #include <math.h>
 #include <string.h>
@@ -292,38 +292,37 @@ static void from_unixtime(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-static void free_zone(void *p)
+/* Returns NULL for an unknown zone, and fails the statement where that is an error. */
+static const struct zone *zone_of(sqlite3_context *c, sqlite3_value *v, bool *ret_failed)
 {
-	zone_free(p);
-}
+	char room[NUMBER_TEXT_MAX], text[ZONE_NAME_MAX + 128];
+	struct slice name = argument_text(v, room);
+	const struct zone *z = zones_find(name);
 
-/* The zone in argument `at`; it is kept for the next row if it is a constant. */
-static const struct zone *zone_of(sqlite3_context *c, sqlite3_value **values, int at)
-{
-	struct zone *z = sqlite3_get_auxdata(c, at);
-	char room[NUMBER_TEXT_MAX];
-
-	if (z)
+	if (z || zones_mode() == ZONES_APPLY ||
+	    (zones_mode() == ZONES_READ && !sqlite3_user_data(c)))
 		return z;
-	z = zone_find(argument_text(values[at], room));
-	if (!z)
-		return NULL;
-	sqlite3_set_auxdata(c, at, z, free_zone);
-	return sqlite3_get_auxdata(c, at);
+	sqlite3_snprintf(sizeof text, text, "#1298/HY000 Unknown or incorrect time zone: '%.*s'",
+			 (int)(name.n < ZONE_NAME_MAX ? name.n : ZONE_NAME_MAX),
+			 name.n ? (const char *)name.p : "");
+	sqlite3_result_error(c, text, -1);
+	*ret_failed = true;
+	return NULL;
 }
 
 /* my_shift_tz leaves what is no date as it is: 0000-00-00. */
 static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	bool stays = sqlite3_user_data(c) != NULL;
+	bool stays = sqlite3_user_data(c) != NULL, failed = false;
 	struct moment m;
 
 	if (argument_any_null(n, values))
 		return;
 	bool date = argument_date(values[0], &m) && moment_days(&m) >= 0;
-	const struct zone *from = zone_of(c, values, 1), *to = zone_of(c, values, 2);
+	const struct zone *from = zone_of(c, values[1], &failed);
+	const struct zone *to = zone_of(c, values[2], &failed);
 	if (!date || !from || !to) {
-		if (stays)
+		if (stays && !failed)
 			sqlite3_result_value(c, values[0]);
 		return;
 	}
