@@ -22,6 +22,7 @@
 static const unsigned levels[FEATURES_END] = {
 	[FEATURE_ANNOUNCED] = 2,   [FEATURE_FS] = 2,	     [FEATURE_MYSQL_FUNCTIONS] = 2,
 	[FEATURE_INCARNATION] = 3, [FEATURE_PRIVILEGES] = 3, [FEATURE_ZONE_RULES] = 3,
+	[FEATURE_READ_LOCK] = 3,
 };
 
 struct features {

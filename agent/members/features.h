@@ -56,6 +56,8 @@ enum feature {
 	FEATURE_PRIVILEGES,
 	/* A schema change carries the time zone rules that it depends on. */
 	FEATURE_ZONE_RULES,
+	/* A hidden table can lock all tables of a database (FLUSH TABLES WITH READ LOCK). */
+	FEATURE_READ_LOCK,
 	FEATURES_END
 };
 

@@ -122,12 +122,15 @@ static void identify(struct mysql_conn *c)
 
 	own->sequence += once;
 	run->identity = (struct client_identity){0};
-	if (once || run->step != SQL_STEP_NONE)
+	if (once) {
 		run->identity.client = own->client;
-	if (once)
 		run->identity.sequence = own->sequence;
-	if (run->step != SQL_STEP_NONE)
+	}
+	if (run->step != SQL_STEP_NONE) {
+		run->identity.client =
+			run->snapshot_client ? run->snapshot_client : c->session.transaction_client;
 		run->identity.transaction = own->transaction;
+	}
 }
 
 void query_ask(struct mysql_conn *c, uint32_t flags)

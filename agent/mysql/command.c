@@ -97,7 +97,7 @@ void mysql_reset(struct mysql_conn *c)
 {
 	struct mysql_session *s = &c->session;
 
-	if (s->open) {
+	if (s->open || s->read_views.first) {
 		c->run.after = AFTER_RESET;
 		transaction_end(c, SQL_STEP_ROLLBACK);
 		return;

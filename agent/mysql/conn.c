@@ -20,6 +20,7 @@ void mysql_session_init(struct mysql_session *s)
 	variables_init(&s->variables);
 	warnings_init(&s->warnings);
 	locked_init(&s->locked);
+	read_lock_init(&s->read_lock);
 	randombytes_buf(&s->identity.client, sizeof s->identity.client);
 	s->identity.client |= 1; /* never 0, which means no client */
 }
@@ -39,6 +40,9 @@ void mysql_session_done(struct mysql_session *s)
 	savepoints_done(s);
 	temporaries_done(&s->temporaries);
 	locked_done(&s->locked);
+	read_lock_done(&s->read_lock);
+	read_views_done(&s->read_views);
+	detour_done(&s->detour);
 	caller_free(s->caller);
 }
 

@@ -16,13 +16,16 @@
 #include "agent/mysql/catalog.h"
 #include "agent/mysql/charset.h"
 #include "agent/mysql/compress.h"
+#include "agent/mysql/detour.h"
 #include "agent/mysql/dialect.h"
 #include "agent/mysql/locked.h"
 #include "agent/mysql/params.h"
+#include "agent/mysql/read_lock.h"
 #include "agent/mysql/routine/routine.h"
 #include "agent/mysql/rows.h"
 #include "agent/mysql/secure.h"
 #include "agent/mysql/server.h"
+#include "agent/mysql/read_views.h"
 #include "agent/mysql/temporary.h"
 #include "agent/mysql/track.h"
 #include "agent/mysql/warnings.h"
@@ -60,6 +63,7 @@ enum purpose {
 	FOR_FIELDS,   /* COM_FIELD_LIST: only the columns */
 	FOR_PREPARED, /* COM_STMT_PREPARE: only the columns */
 	FOR_END,      /* a transaction's COMMIT or ROLLBACK */
+	FOR_DETOUR,   /* a request of the server's own: detour.h */
 	FOR_NOBODY,   /* the ROLLBACK for a client that has disconnected */
 };
 
@@ -79,6 +83,7 @@ struct run {
 	uint64_t waits_namespace; /* the database's id */
 	uint64_t least;		  /* the answer must include this entry */
 	unsigned tries;		  /* how often the statement has begun again */
+	bool plans_newest;	  /* not with the definitions of a snapshot (read_views.h) */
 	bool seeks_duplicate;	  /* it has failed once: dialect.hides_duplicate */
 	struct buf sql;		  /* the command's text */
 	struct buf texts;	  /* its parameters', if they had to be converted */
@@ -94,6 +99,7 @@ struct run {
 	struct local_request local;
 	bool sent_on; /* forwarded to the leader */
 	enum sql_step step;
+	uint64_t snapshot_client; /* the step is a snapshot's (read_views.h); 0: the session's */
 	struct client_identity identity;
 	enum after after; /* what follows the end of a transaction */
 	uint32_t flags, limit_ms, wait_ms;
@@ -131,9 +137,13 @@ struct mysql_session {
 	bool read_only;
 	bool next_read_only, next_serializable; /* SET TRANSACTION: for one transaction */
 	char transaction_database[SQL_NAMESPACE_MAX];
+	uint64_t transaction_client; /* of the open transaction */
+	struct read_views read_views;
+	struct detour detour;
 	struct savepoint *savepoints; /* the newest one; those of this transaction */
 	uint64_t savepoint_ids;
 	struct locked locked; /* by LOCK TABLES */
+	struct read_lock read_lock;
 	struct temporaries temporaries;
 	struct caller *caller; /* made when the first request is forwarded */
 	struct warnings warnings;
@@ -356,7 +366,7 @@ bool transaction_defines(const struct dialect *d);
 void transaction_begin(struct mysql_conn *c);
 void transaction_end(struct mysql_conn *c, enum sql_step step);
 /* Applies the result of a step to the transaction; returns the status for the client. */
-int transaction_stepped(struct mysql_conn *c, int status);
+int transaction_stepped(struct mysql_conn *c, const struct sql_answer *a);
 void transaction_ended(struct mysql_conn *c);
 /* Call it when the session ends; true: an open transaction is being rolled back. */
 bool transaction_abandon(struct mysql_conn *c);

@@ -186,6 +186,7 @@ struct dialect {
 	bool chain;			  /* COMMIT AND CHAIN */
 	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */
+	bool consistent;		  /* START TRANSACTION WITH CONSISTENT SNAPSHOT */
 	bool only_query;
 	bool evaluates; /* DIALECT_SET: the row has the values that PREPARE or EXECUTE waits for */
 	bool full;	/* SHOW FULL PROCESSLIST */

@@ -170,18 +170,32 @@ void locked_run(struct mysql_conn *c, const struct ast *x)
 		transaction_end(c, SQL_STEP_COMMIT);
 		return;
 	}
+	if (locks && !x->first) {
+		read_lock_run(c);
+		return;
+	}
 	if (locks && !choose_database(c, x)) {
 		query_refuse(c, 1235, "42000",
 			     "This version of drover doesn't yet support 'LOCK TABLES in several "
 			     "databases'");
 		return;
 	}
+	if (locks && !query_may_write(c)) {
+		query_refuse(
+			c, 1044, "42000",
+			"Access denied: LOCK TABLES needs the right to write in database '%s'. "
+			"For a dump, use --single-transaction",
+			c->run.database);
+		return;
+	}
 	if (locks) {
 		memcpy(database, c->run.database, sizeof database);
 		locked_leave(c);
+	} else {
+		read_lock_leave(c);
 	}
 	unlock(c);
-	if (locks && query_may_write(c)) {
+	if (locks) {
 		memcpy(c->run.database, database, sizeof database);
 		lock(c, x);
 	}

@@ -200,7 +200,7 @@ void login_change_user(struct mysql_conn *c, struct slice payload)
 	bool multi_statements = c->session.multi_statements;
 	struct packet_login l;
 
-	if (c->session.open) {
+	if (c->session.open || c->session.read_views.first) {
 		buf_clear(&c->run.sql);
 		buf_append(&c->run.sql, payload.p, payload.n);
 		c->run.after = AFTER_LOGIN;

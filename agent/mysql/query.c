@@ -30,7 +30,10 @@ const struct catalog *query_catalog(void *ctx, const char *database)
 {
 	struct mysql_conn *c = ctx;
 	const struct temporary_database *own = temporaries_in(&c->session.temporaries, database);
-	struct catalog *found = own && own->stale ? NULL : known_catalog(c, database);
+	const struct read_view *snapshot = read_views_for_plan(c, database);
+	struct catalog *found = snapshot	    ? snapshot->catalog
+				: own && own->stale ? NULL
+						    : known_catalog(c, database);
 
 	if (!found)
 		return NULL;
@@ -252,7 +255,6 @@ void query_read_catalog(struct mysql_conn *c)
 	run->waits_prepared = run->prepared;
 	run->purpose = FOR_CATALOG;
 	run->prepared = NULL;
-	run->step = SQL_STEP_NONE;
 	snprintf(run->database, sizeof run->database, "%s", run->d.database);
 	snprintf(first_use, sizeof first_use, "%.*s", (int)run->d.first_use.n,
 		 run->d.first_use.n ? (const char *)run->d.first_use.p : "");
@@ -261,6 +263,10 @@ void query_read_catalog(struct mysql_conn *c)
 	catalogs_ask(server_catalogs(c->server), server_service(c->server), run->database,
 		     &run->waits_namespace, &run->least);
 	run->waits_temporary = temporaries_ask(c);
+	run->plans_newest |= first_use[0] != 0; /* no snapshot has the table that this creates */
+	const struct read_view *snapshot = read_views_for_plan(c, run->database);
+	run->snapshot_client = snapshot ? snapshot->client : 0;
+	run->step = snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE;
 	if (first_use[0])
 		add_first_use(&run->d, slice_str(first_use));
 	query_ask(c, 0);
@@ -297,8 +303,6 @@ static bool takes_locks(const struct mysql_conn *c)
 {
 	const struct run *run = &c->run;
 
-	if (run->step == SQL_STEP_NONE)
-		return false;
 	if (!run->d.locks)
 		return run->d.kind == DIALECT_READ && is_serializable(c) && query_may_write(c);
 	return !(run->d.shares && !query_may_write(c));
@@ -316,6 +320,9 @@ void query_run_sql(struct mysql_conn *c)
 		conn_error(c, 1046, "3D000", "No database selected");
 	} else if (writes && !query_may_write(c)) {
 		query_fail(c, ERR_AUTH, "this user may only read");
+	} else if (read_lock_refuses(c) ||
+		   read_views_route(c, read_views_active(c) && takes_locks(c))) {
+		return;
 	} else if ((rc = transaction_step(c, &run->step, &e)) == ERR_REFUSED) {
 		run->again = false;
 		conn_error(c, 1792, "25006", e.text);
@@ -324,9 +331,10 @@ void query_run_sql(struct mysql_conn *c)
 	} else {
 		bool checks = run->d.has_settings ? run->d.foreign_key_checks
 						  : c->session.variables.foreign_key_checks;
+		bool locks = run->step != SQL_STEP_NONE && takes_locks(c);
 		if (run->d.kind == DIALECT_DATABASE)
 			snprintf(run->database, sizeof run->database, "main");
-		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (takes_locks(c) ? SQL_LOCK : 0) |
+		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (locks ? SQL_LOCK : 0) |
 				     (run->d.defines ? SQL_DEFINE : 0) |
 				     counts_flags(&run->d, c->capabilities & CAN_FOUND_ROWS));
 	}
@@ -378,7 +386,10 @@ void query_run(struct mysql_conn *c)
 		break;
 	case DIALECT_BEGIN:
 		transaction_begin(c);
-		query_succeed(c, 0, 0);
+		if (run->d.consistent)
+			read_views_begin(c);
+		else
+			query_succeed(c, 0, 0);
 		break;
 	case DIALECT_COMMIT:
 		transaction_end(c, SQL_STEP_COMMIT);
@@ -453,7 +464,7 @@ void query_go_on(struct mysql_conn *c)
 	while (run->again && !c->asked && !run->writing) {
 		run->again = false;
 		run->tries = 0;
-		run->seeks_duplicate = false;
+		run->seeks_duplicate = run->plans_newest = false;
 		if (!run->repeats) {
 			run->answers_n = run->results.n = 0;
 			ast_clear(&run->results.memory);

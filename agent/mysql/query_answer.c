@@ -86,6 +86,7 @@ static void plan_again(struct mysql_conn *c, const struct sql_answer *a)
 	struct run *run = &c->run;
 
 	catalogs_defined(server_catalogs(c->server), run->database, a->group, a->index);
+	run->plans_newest = true;
 	if (++run->tries > QUERY_TRIES_MAX)
 		query_fail(c, ERR_CONFLICT, "the tables' definitions change all the time");
 	else
@@ -106,7 +107,10 @@ static void take_catalog(struct mysql_conn *c, const struct sql_answer *a)
 		return;
 	}
 	catalog->namespace = run->waits_namespace;
-	if (run->waits_temporary)
+	struct read_view *snapshot = read_views_for_plan(c, run->database);
+	if (snapshot)
+		read_views_take_catalog(snapshot, catalog);
+	else if (run->waits_temporary)
 		temporaries_take(&c->session.temporaries, catalog);
 	else
 		catalogs_keep(server_catalogs(c->server), catalog);
@@ -265,14 +269,16 @@ void query_answered(struct mysql_conn *c)
 		return;
 	}
 	if (run->step != SQL_STEP_NONE)
-		a.status = transaction_stepped(c, a.status);
+		a.status = transaction_stepped(c, &a);
 	if (run->purpose == FOR_NOBODY)
 		return;
 	if (a.status && run->purpose == FOR_CATALOG) {
 		run->purpose = run->waits;
 		run->prepared = run->waits_prepared;
 	}
-	if (a.status == ERR_OUTDATED) {
+	if (run->purpose == FOR_DETOUR) {
+		detour_answered(c, &a);
+	} else if (a.status == ERR_OUTDATED) {
 		plan_again(c, &a);
 	} else if (met_unnamed_duplicate(run, &a)) {
 		run->seeks_duplicate = true;
@@ -319,7 +325,7 @@ bool query_answer_here(struct mysql_conn *c)
 	    !sql_answer_decode(buf_slice(&run->answer), &a) || a.status)
 		return false;
 	c->asked = false;
-	transaction_stepped(c, 0);
+	transaction_stepped(c, &a);
 	if (run->purpose == FOR_END)
 		transaction_ended(c);
 	else

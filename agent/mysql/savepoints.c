@@ -1,5 +1,6 @@
 /* SAVEPOINT, ROLLBACK TO, RELEASE. In MySQL a savepoint takes the place of an older one of its
- * name; in SQLite both stay. So each gets a name of its own. */
+ * name; in SQLite both stay. So each gets a name of its own. Those that are set while there are
+ * only snapshots have the id 0 (read_views.h). */
 #include "agent/mysql/conn.h"
 
 #include <inttypes.h>
@@ -50,15 +51,25 @@ static void ask(struct mysql_conn *c, const char *verb, uint64_t id)
 	query_run_sql(c);
 }
 
+static void succeed_locally(struct mysql_conn *c)
+{
+	savepoint_done(c);
+	query_succeed(c, 0, 0);
+}
+
 void savepoint_run(struct mysql_conn *c, const struct ast *x)
 {
 	struct mysql_session *s = &c->session;
+	bool local = read_views_active(c) && !s->open;
 
 	/* An earlier transaction's are gone. */
-	if (!s->open || (s->savepoints && s->savepoints->transaction != s->identity.transaction))
+	if ((!s->open && !local) ||
+	    (s->savepoints && s->savepoints->transaction != s->identity.transaction))
 		forget(s, NULL);
 	if (x->word == W_SAVEPOINT) {
-		if (s->in_transaction || !s->variables.autocommit)
+		if (local)
+			succeed_locally(c);
+		else if (s->in_transaction || !s->variables.autocommit)
 			ask(c, "SAVEPOINT", ++s->savepoint_ids);
 		else
 			query_succeed(c, 0, 0);
@@ -68,6 +79,8 @@ void savepoint_run(struct mysql_conn *c, const struct ast *x)
 	if (!p)
 		query_refuse(c, 1305, "42000", "SAVEPOINT %.*s does not exist",
 			     (int)(x->text.n < 256 ? x->text.n : 256), (const char *)x->text.p);
+	else if (local || (p->id == 0 && x->word == W_RELEASE))
+		succeed_locally(c);
 	else
 		ask(c, x->word == W_RELEASE ? "RELEASE" : "ROLLBACK TO", p->id);
 }
@@ -87,7 +100,7 @@ void savepoint_done(struct mysql_conn *c)
 		if (!p)
 			return; /* ROLLBACK TO then says that there is none */
 		p->below = s->savepoints;
-		p->id = s->savepoint_ids;
+		p->id = s->open ? s->savepoint_ids : 0;
 		p->transaction = s->identity.transaction;
 		p->name_n = x->text.n;
 		memcpy(p->name, x->text.p, x->text.n);

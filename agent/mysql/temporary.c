@@ -23,9 +23,10 @@ void temporaries_init(struct temporaries *t, uint64_t process, uint32_t connecti
 
 void temporaries_leave(struct mysql_conn *c)
 {
-	locked_leave(c);
 	struct temporaries *t = &c->session.temporaries;
 
+	locked_leave(c);
+	read_lock_leave(c);
 	for (const struct temporary_database *d = t->first; d; d = d->next)
 		leftovers_note(server_leftovers(c->server), d->name);
 	t->from_n = t->made_n += t->first != NULL;
@@ -92,7 +93,7 @@ bool temporaries_live(const struct mysql_conn *c)
 	const struct mysql_session *s = &c->session;
 
 	/* An open transaction may have rows in those that were dropped. */
-	return temporaries_any(&s->temporaries) || s->locked.database[0] ||
+	return temporaries_any(&s->temporaries) || s->locked.database[0] || s->read_lock.asked ||
 	       (s->temporaries.gone && s->in_transaction);
 }
 
@@ -322,7 +323,7 @@ bool temporaries_defined(struct mysql_conn *c, uint64_t index)
 	t->made_n++;
 	if (d->temporary != TEMPORARY_MADE)
 		return false;
-	t->made_in = s->open ? s->identity.transaction : 0;
+	t->made_in = s->open || read_views_active(c) ? s->identity.transaction : 0;
 	if (t->rows.len == 0)
 		return false;
 	buf_clear(&d->sql);

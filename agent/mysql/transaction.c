@@ -46,6 +46,10 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 	if (transaction_forbids(c))
 		return err_set(e, ERR_REFUSED,
 			       "Cannot execute statement in a READ ONLY transaction.");
+	if (c->run.snapshot_client) {
+		*ret_step = SQL_STEP_NEXT;
+		return 0;
+	}
 	if ((!d->names_tables && !savepoint) || d->kind == DIALECT_DATABASE ||
 	    transaction_defines(d))
 		return 0;
@@ -53,10 +57,12 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 		if (s->variables.autocommit)
 			return 0;
 		s->in_transaction = true;
+		s->read_views.on = false;
 		s->read_only = s->variables.read_only;
 	}
 	if (!s->open) {
 		s->identity.transaction++;
+		s->transaction_client = s->identity.client;
 		memcpy(s->transaction_database, c->run.database, sizeof c->run.database);
 		*ret_step = SQL_STEP_FIRST;
 		return 0;
@@ -65,7 +71,7 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 		memcpy(c->run.database, s->transaction_database, sizeof c->run.database);
 	if (strcasecmp(s->transaction_database, c->run.database) == 0)
 		*ret_step = SQL_STEP_NEXT;
-	else if (d->kind != DIALECT_READ)
+	else if (d->kind != DIALECT_READ || d->locks)
 		return err_set(e, ERR_UNSUPPORTED,
 			       "This version of drover doesn't yet support 'one transaction in two "
 			       "databases' (%s and %s)",
@@ -84,7 +90,7 @@ bool transaction_ends_first(struct mysql_conn *c)
 	if (!s->in_transaction || (!defines && d->kind != DIALECT_BEGIN) ||
 	    (defines && s->read_only)) /* it will be refused */
 		return false;
-	if (!s->open && !s->tried) {
+	if (!s->open && !s->tried && !s->read_views.first) {
 		s->in_transaction = false;
 		return false;
 	}
@@ -97,6 +103,7 @@ void transaction_begin(struct mysql_conn *c)
 {
 	locked_leave(c);
 	c->session.in_transaction = true;
+	c->session.read_views.on = false;
 	c->session.read_only =
 		c->run.d.read_only || c->session.next_read_only || c->session.variables.read_only;
 }
@@ -105,7 +112,10 @@ void transaction_end(struct mysql_conn *c, enum sql_step step)
 {
 	struct mysql_session *s = &c->session;
 
+	if (read_views_release(c, step))
+		return;
 	c->run.purpose = FOR_END;
+	c->run.snapshot_client = 0;
 	c->run.step = s->tried ? SQL_STEP_ROLLBACK : step;
 	if (!s->open && !s->tried) {
 		s->in_transaction = false;
@@ -149,10 +159,13 @@ void transaction_ended(struct mysql_conn *c)
 	}
 }
 
-int transaction_stepped(struct mysql_conn *c, int status)
+int transaction_stepped(struct mysql_conn *c, const struct sql_answer *a)
 {
 	struct mysql_session *s = &c->session;
+	int status = a->status;
 
+	if (c->run.step != SQL_STEP_NONE && c->run.snapshot_client)
+		return read_views_stepped(c, a);
 	switch (c->run.step) {
 	case SQL_STEP_NONE:
 		return status;
@@ -186,9 +199,15 @@ int transaction_stepped(struct mysql_conn *c, int status)
 
 bool transaction_abandon(struct mysql_conn *c)
 {
-	if (!c->session.open && !c->session.tried)
+	if (!c->session.open && !c->session.tried && !c->session.read_views.first)
 		return false;
 	atomic_store(&c->stop, false); /* it was about the client's statements */
+	if (read_views_release(c, SQL_STEP_ROLLBACK)) {
+		c->run.purpose = FOR_NOBODY;
+		return c->asked;
+	}
+	if (!c->session.open && !c->session.tried)
+		return false;
 	transaction_end(c, SQL_STEP_ROLLBACK);
 	c->run.purpose = FOR_NOBODY;
 	c->session.open = c->session.tried = false;

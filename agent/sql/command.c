@@ -263,7 +263,7 @@ static int parse_cluster(struct reading *r)
 	return finish(r);
 }
 
-/* TABLES a, b WITH READ LOCK, as MySQL's tools send it; no lock is taken. */
+/* TABLES a, b. A lock needs a session, which only the MySQL protocol has. */
 static int parse_flush(struct reading *r)
 {
 	char name[512];
@@ -274,12 +274,14 @@ static int parse_flush(struct reading *r)
 	else if (!take(r, "table") && !take(r, "tables"))
 		return expected(r, "TABLE");
 	size_t from = r->at;
-	for (bool names = true; token_name(token_peek(r->sql, r->at), false, name, sizeof name);) {
+	while (token_name(token_peek(r->sql, r->at), false, name, sizeof name)) {
 		struct token t = token_peek(r->sql, r->at);
-		names &= !token_is_word(t, "with") && !token_is_word(t, "for");
+		if (token_is_word(t, "with") || token_is_word(t, "for"))
+			return err_set(r->e, ERR_INVALID,
+				       "FLUSH TABLES can take a lock only over the MySQL protocol; "
+				       "for a consistent copy, use 'drover backup'");
 		next(r);
-		if (names)
-			r->c->tables = slice_of(r->sql.p + from, r->at - from);
+		r->c->tables = slice_of(r->sql.p + from, r->at - from);
 		take_char(r, '.');
 		take_char(r, ',');
 	}

@@ -222,7 +222,7 @@ static void users_and_rights_are_statements(void **state)
 	assert_string_equal(c.namespace, "*");
 	c = parse("CLUSTER TRANSFER LEADER 3");
 	assert_string_equal(c.node, "3");
-	c = parse("FLUSH TABLES a, shop.b WITH READ LOCK");
+	c = parse("FLUSH TABLES a, shop.b");
 	assert_true(slice_eq(c.tables, slice_str(" a, shop.b")));
 	assert_int_equal(parse("SELECT 1, 2 FROM a, system.users").verb, COMMAND_SYSTEM);
 	assert_int_equal(parse("SELECT system.a FROM t AS system").verb, COMMAND_NONE);
@@ -239,6 +239,7 @@ static void what_is_not_well_formed_says_what_was_expected(void **state)
 		{"CLUSTER DANCE", "LIST"},
 		{"DROP USER a b", "nothing more"},
 		{"KILL x", "number"},
+		{"FLUSH TABLES a WITH READ LOCK", "MySQL protocol"},
 	};
 	struct command c;
 	struct err e;

@@ -28,8 +28,10 @@ void plan_use(struct emit *m, const struct ast *x)
 
 void plan_begin(struct emit *m, const struct ast *x)
 {
-	for (const struct ast *o = x->first; o; o = o->next)
+	for (const struct ast *o = x->first; o; o = o->next) {
 		m->d->read_only |= o->word == W_READ;
+		m->d->consistent |= o->word == W_SNAPSHOT;
+	}
 }
 
 void plan_end(struct emit *m, const struct ast *x)

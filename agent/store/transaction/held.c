@@ -10,16 +10,39 @@
 #include <string.h>
 #include <strings.h>
 
-/* The first column is the client, the others are "r table" or "w table". */
+/* The first column is the client, the others are "r table", "w table" or "a *" (all tables). */
 #define LIST                                                                                \
 	"SELECT x.cid, x.name FROM sqlite_schema m JOIN pragma_table_info(m.name) x WHERE " \
 	"m.type='table' AND m.name>='" TEMPORARY_PREFIX "' AND m.name<'drover_temp`' AND "  \
 	"substr(m.name,-" TEMPORARY_LOCK_LENGTH ")='" TEMPORARY_LOCK "' ORDER BY m.name, x.cid"
 
-static int add(struct schema *s, const char *column, uint64_t client, struct err *e)
+/* All tables and views that clients can name. Views and virtual tables have no root page. */
+#define OBJECTS                                                                                \
+	"SELECT name, sql, type='view' FROM sqlite_schema WHERE type IN ('table','view') AND " \
+	"name NOT LIKE 'drover\\_%' ESCAPE '\\' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
+
+static bool is_part(uint8_t byte)
+{
+	return isalnum(byte) || byte == '_' || byte == '$' || byte >= 0x80;
+}
+
+static bool names(struct slice sql, const char *table)
+{
+	size_t n = strlen(table);
+
+	for (size_t i = 0; i + n <= sql.n; i++)
+		if (strncasecmp((const char *)sql.p + i, table, n) == 0 &&
+		    (i == 0 || !is_part(sql.p[i - 1])) &&
+		    (i + n == sql.n || !is_part(sql.p[i + n])))
+			return true;
+	return false;
+}
+
+/* `kind`: 'r', 'w' or 'a'. */
+static int add(struct schema *s, char kind, const char *table, uint64_t client, struct err *e)
 {
 	struct held *more = realloc(s->held, (s->held_n + 1) * sizeof *more);
-	char *name = strlen(column) > 2 ? strdup(column + 2) : NULL;
+	char *name = *table ? strdup(table) : NULL;
 
 	if (more)
 		s->held = more;
@@ -30,8 +53,81 @@ static int add(struct schema *s, const char *column, uint64_t client, struct err
 	s->held[s->held_n++] = (struct held){.name = name,
 					     .table = relations_hash(name),
 					     .client = client,
-					     .alone = column[0] == 'w'};
+					     .alone = kind == 'w',
+					     .all = kind == 'a'};
 	return 0;
+}
+
+static bool is_held(const struct schema *s, const char *table, const struct held *like)
+{
+	uint64_t hash = relations_hash(table);
+
+	for (uint32_t i = 0; i < s->held_n; i++)
+		if (s->held[i].table == hash && s->held[i].client == like->client &&
+		    !s->held[i].all && s->held[i].alone >= like->alone)
+			return true;
+	return false;
+}
+
+static const char *text_at(sqlite3_stmt *stmt, int column)
+{
+	const char *text = (const char *)sqlite3_column_text(stmt, column);
+
+	return text ? text : "";
+}
+
+/* Extends a lock to the tables that hold its rows: all of them, those that a view's text names, or
+ * the shadow tables of a virtual table. `view`: that text, or NULL. */
+static int add_parts(struct schema *s, struct held h, const char *view, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	size_t n = strlen(h.name);
+	int rc = SQLITE_DONE, code = connection_prepare(s->connection, OBJECTS, &stmt, e);
+
+	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+		const char *name = text_at(stmt, 0);
+		bool part = h.all || (view ? names(slice_str(view), name)
+					   : strncasecmp(name, h.name, n) == 0 && name[n] == '_');
+		if (part && !is_held(s, name, &h))
+			code = add(s, h.alone ? 'w' : 'r', name, h.client, e);
+	}
+	if (!code && rc != SQLITE_DONE)
+		code = connection_error(s->connection, e);
+	sqlite3_finalize(stmt);
+	return code;
+}
+
+/* Extends the locks from `from` to before `to` that are on views and virtual tables. */
+static int extend(struct schema *s, uint32_t from, uint32_t to, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	int rc = SQLITE_DONE;
+	int code = connection_prepare(s->connection, OBJECTS " AND rootpage=0", &stmt, e);
+
+	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+		uint64_t hash = relations_hash(text_at(stmt, 0));
+		const char *view = sqlite3_column_int(stmt, 2) ? text_at(stmt, 1) : NULL;
+		for (uint32_t i = from; i < to && !code; i++)
+			if (s->held[i].table == hash)
+				code = add_parts(s, s->held[i], view, e);
+	}
+	if (!code && rc != SQLITE_DONE)
+		code = connection_error(s->connection, e);
+	sqlite3_finalize(stmt);
+	return code;
+}
+
+static int extend_all(struct schema *s, struct err *e)
+{
+	int code = 0;
+
+	/* A view may name another view. */
+	for (uint32_t from = 0, to; !code && from < (to = s->held_n); from = to)
+		code = extend(s, from, to, e);
+	for (uint32_t i = 0; i < s->held_n && !code; i++)
+		if (s->held[i].all)
+			code = add_parts(s, s->held[i], NULL, e);
+	return code;
 }
 
 int held_load(struct schema *s, struct err *e)
@@ -46,15 +142,17 @@ int held_load(struct schema *s, struct err *e)
 	c->internal = true;
 	code = connection_prepare(c, LIST, &stmt, e);
 	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		const char *name = (const char *)sqlite3_column_text(stmt, 1);
+		const char *name = text_at(stmt, 1);
 		if (sqlite3_column_int(stmt, 0) == 0)
-			client = strtoull(name ? name : "", NULL, 16);
+			client = strtoull(name, NULL, 16);
 		else
-			code = add(s, name ? name : "", client, e);
+			code = add(s, name[0], strlen(name) > 2 ? name + 2 : "", client, e);
 	}
 	if (!code && rc != SQLITE_DONE)
 		code = connection_error(c, e);
 	sqlite3_finalize(stmt);
+	if (!code)
+		code = extend_all(s, e);
 	c->internal = before;
 	return code;
 }
@@ -70,6 +168,8 @@ void held_forget(struct schema *s)
 
 static int refuse(const struct held *h, struct err *e)
 {
+	if (h->all)
+		return err_set(e, ERR_LOCKED, "another client has locked all tables");
 	return err_set(e, ERR_LOCKED, "another client has locked table %s", h->name);
 }
 
@@ -77,6 +177,9 @@ int held_check(const struct schema *s, const struct write_set *t, uint64_t clien
 {
 	uint64_t table = 0;
 
+	/* The rows beyond the limit are not listed, so they may be in any table. */
+	if (t->n == WRITE_SET_MAX && held_by_others(s, client))
+		return err_set(e, ERR_LOCKED, "another client has locked tables");
 	for (size_t i = 0; i < t->n && s->held_n; i++) {
 		/* Rows of the same table are usually adjacent. */
 		if (t->items[i].kind != WRITE_SET_ROW || t->items[i].table == table)
@@ -109,27 +212,10 @@ bool held_by_others(const struct schema *s, uint64_t client)
 	return i < s->held_n;
 }
 
-static bool is_part(uint8_t byte)
-{
-	return isalnum(byte) || byte == '_' || byte == '$' || byte >= 0x80;
-}
-
-static bool names(struct slice sql, const char *table)
-{
-	size_t n = strlen(table);
-
-	for (size_t i = 0; i + n <= sql.n; i++)
-		if (strncasecmp((const char *)sql.p + i, table, n) == 0 &&
-		    (i == 0 || !is_part(sql.p[i - 1])) &&
-		    (i + n == sql.n || !is_part(sql.p[i + n])))
-			return true;
-	return false;
-}
-
 int held_check_text(const struct schema *s, struct slice sql, uint64_t client, struct err *e)
 {
 	for (uint32_t i = 0; i < s->held_n; i++)
-		if (s->held[i].client != client && names(sql, s->held[i].name))
+		if (s->held[i].client != client && (s->held[i].all || names(sql, s->held[i].name)))
 			return refuse(&s->held[i], e);
 	return 0;
 }
@@ -156,7 +242,7 @@ int held_check_new(struct schema *s, const struct locks *l, uint64_t client, str
 		const struct held *h = &s->held[i];
 		if (h->client != client)
 			continue;
-		if ((code = check_known(s, h->name, e)))
+		if (!h->all && (code = check_known(s, h->name, e)))
 			return code;
 		for (uint32_t k = 0; k < s->held_n; k++)
 			if (s->held[k].client != client && s->held[k].table == h->table &&

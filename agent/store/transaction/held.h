@@ -6,6 +6,8 @@
  * are admitted (ERR_LOCKED): they wait as for open transactions. So do queries that lock what they
  * read, for a WRITE lock; others never wait.
  *
+ * A lock on a view or a virtual table also locks the tables that hold its rows.
+ *
  * Threads: the store's.
  */
 #ifndef DROVER_AGENT_STORE_TRANSACTION_HELD_H
@@ -20,6 +22,7 @@ struct held {
 	char *name;
 	uint64_t table;	 /* relations_hash */
 	uint64_t client; /* who has it */
+	bool all;	 /* FLUSH TABLES WITH READ LOCK: no definition may change */
 	bool alone;	 /* a WRITE lock, beside which there is no other */
 };
 

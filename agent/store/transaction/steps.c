@@ -131,17 +131,20 @@ void steps_fail(struct transaction *t, struct store_request *r)
 enum place { ON_WRITER, ON_SNAPSHOT, NOWHERE };
 
 /* The first statement decides this; the writer's statement cache usually knows its kind. If it
- * cannot be prepared, the error is reported when the request runs. A savepoint in a transaction
- * that only reads has no effect, so it must not occupy the writer. */
-static enum place place_of(struct namespace *ns, const struct sql_request *q)
+ * cannot be prepared, the error is reported when the request runs, which must not end a snapshot.
+ * Nor must a savepoint: until the first write it is only recorded, and the step is answered here.
+ */
+static enum place place_of(struct transaction *t, struct store_request *r)
 {
+	struct namespace *ns = t->ns;
+	const struct sql_request *q = r->sql;
 	struct statement_script script;
 	struct statement *st = NULL;
 	struct sql_cursor cursor;
 	struct sql_statement first;
 	struct err ignored;
 	int32_t offset;
-	enum place place = ON_WRITER;
+	enum place place = t->dated ? ON_SNAPSHOT : ON_WRITER;
 
 	if (q->mode == SQL_WRITE || (q->flags & SQL_LOCK))
 		return ON_WRITER;
@@ -151,11 +154,12 @@ static enum place place_of(struct namespace *ns, const struct sql_request *q)
 	statement_script_init(&script, first.text);
 	ns->connection.internal = false;
 	if (!statement_next(&ns->connection, &script, &st, &offset, &ignored) && st) {
-		if (st->kind == STATEMENT_READ)
-			place = ON_SNAPSHOT;
-		else if (st->kind >= STATEMENT_SAVEPOINT && q->mode == SQL_READ &&
-			 q->statements_n == 1)
+		place = st->kind == STATEMENT_READ ? ON_SNAPSHOT : ON_WRITER;
+		if (st->kind >= STATEMENT_SAVEPOINT && st->kind <= STATEMENT_ROLLBACK_TO &&
+		    q->statements_n == 1 && script.ended) {
 			place = NOWHERE;
+			r->status = transact_savepoint(t, st, &r->err);
+		}
 		statement_release(st);
 	}
 	ns->connection.internal = true;
@@ -163,16 +167,18 @@ static enum place place_of(struct namespace *ns, const struct sql_request *q)
 	return place;
 }
 
-static void read_one(struct namespace *ns, struct store_request *r, struct transaction *t)
+static void read_one(struct store_request *r, struct transaction *t)
 {
-	enum place place = t->wrote ? ON_WRITER : place_of(ns, r->sql);
+	enum place place = t->wrote ? ON_WRITER : place_of(t, r);
 	bool writes = false;
 	struct err e;
 
 	if (place == NOWHERE) {
-		sql_result_done(&r->results, 0, 0);
-		r->results_n = 1;
-		r->settled = t->answered = true;
+		if (!r->status)
+			sql_result_done(&r->results, 0, 0);
+		r->results_n = !r->status;
+		r->settled = true;
+		t->answered |= !r->status;
 		return;
 	}
 	if (place == ON_WRITER) {
@@ -233,7 +239,7 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 		} else if (r->sql->statements_n == 0) {
 			r->settled = t->answered = true;
 		} else {
-			read_one(ns, r, t);
+			read_one(r, t);
 			code = steps_lost(ns, r, e);
 		}
 	}

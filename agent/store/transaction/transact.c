@@ -392,12 +392,22 @@ static int set_savepoint(struct transaction *t, const char *name, struct err *e)
 	return 0;
 }
 
+int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e)
+{
+	const char *name = st->object ? st->object : "";
+	uint32_t at = 0;
+
+	if (st->kind == STATEMENT_SAVEPOINT)
+		return set_savepoint(t, name, e);
+	int code = find_savepoint(t, name, &at, e);
+	if (!code)
+		forget_savepoints(t, st->kind == STATEMENT_ROLLBACK_TO ? at + 1 : at);
+	return code;
+}
+
 int transact_control(struct run *run, struct statement *st, struct err *e)
 {
 	struct transaction *t = run->ns->transactions.live;
-	const char *name = st->object ? st->object : "";
-	uint32_t at = 0;
-	int code = 0;
 
 	if (!t)
 		return err_set(e, ERR_IO, "the transaction is not here");
@@ -415,17 +425,14 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 			       : st->kind == STATEMENT_RELEASE ? "RELEASE"
 							       : "ROLLBACK TO");
 	run->controlled = true;
-	if (st->kind == STATEMENT_SAVEPOINT)
-		return set_savepoint(t, name, e);
-	code = find_savepoint(t, name, &at, e);
-	if (code)
-		return code;
-	if (st->kind == STATEMENT_ROLLBACK_TO) {
-		run->cut = t->savepoints[at].len;
-		run->cut_rows = t->savepoints[at].rows;
+	int code = transact_savepoint(t, st, e);
+	if (!code && st->kind == STATEMENT_ROLLBACK_TO) {
+		const struct transaction_savepoint *p = &t->savepoints[t->savepoints_n - 1];
+		/* One that was set before the first write precedes the records' head. */
+		run->cut = p->len ? p->len : t->items_at;
+		run->cut_rows = p->rows;
 	}
-	forget_savepoints(t, st->kind == STATEMENT_ROLLBACK_TO ? at + 1 : at);
-	return 0;
+	return code;
 }
 
 /* If a transaction waits for a checkpoint, it can be tried again when that has ended, as if a

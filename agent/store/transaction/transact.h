@@ -90,6 +90,8 @@ void transact_lost(struct namespace *ns);
 /* Applies its records with the hook on, into the current payload, under the request's savepoint. */
 int transact_replay(struct transaction *t, struct err *e);
 
+/* Updates the list of savepoints for SAVEPOINT, RELEASE or ROLLBACK TO; undoes no write. */
+int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e);
 /* Executes SAVEPOINT, RELEASE and ROLLBACK TO as a step. ERR_IO: the step runs aside, where these
  * are not possible. */
 int transact_control(struct run *run, struct statement *st, struct err *e);

@@ -39,7 +39,7 @@
  *     they keep state of their own in the connection. ERR_UNSUPPORTED.
  *
  * Savepoints work between steps (each command in a request of its own). A rollback to a savepoint
- * keeps the locks taken since.
+ * keeps the locks taken since. Neither savepoints nor failed queries end the snapshot.
  *
  * A transaction ends without effect when its client is idle or takes too long, when the node stops
  * being leader, and when its namespace is dropped; its next step then gets ERR_CONFLICT. COMMIT

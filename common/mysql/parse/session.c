@@ -1,4 +1,5 @@
 /* Transactions, locks, prepared statements, and what is known by its name only. */
+#include "common/mysql/collation.h"
 #include "common/mysql/parse/state.h"
 
 static struct ast *begin(struct parser *p)
@@ -93,6 +94,46 @@ static struct ast *lock(struct parser *p)
 		if (!parse_take_if(p, W_LOCAL))
 			parse_take_if(p, W_CONCURRENT);
 	} while (parse_take_if(p, S_COMMA));
+	return parse_end(p, &b);
+}
+
+/* Does the FLUSH end in WITH READ LOCK or FOR EXPORT? */
+static bool flush_locks(const struct parser *p)
+{
+	struct parser ahead = *p;
+
+	while (ahead.tok.word != S_SEMICOLON && ahead.tok.word != S_END &&
+	       ahead.tok.word != S_BAD && ahead.tok.word != W_WITH && ahead.tok.word != W_FOR)
+		parse_take(&ahead);
+	return ahead.tok.word == W_WITH ||
+	       (ahead.tok.word == W_FOR && parse_take_if(&ahead, W_FOR) &&
+		my_name_eq(parse_content(&ahead), slice_str("EXPORT")));
+}
+
+/* FLUSH [LOCAL] TABLES [a, b] WITH READ LOCK [AND DISABLE CHECKPOINT], FLUSH TABLES a FOR EXPORT */
+static struct ast *flush(struct parser *p)
+{
+	struct builder b = parse_begin(p, AST_LOCK_TABLES);
+
+	b.node->word = W_FLUSH;
+	parse_take(p);
+	if (!parse_take_if(p, W_LOCAL))
+		parse_take_if(p, W_NO_WRITE_TO_BINLOG);
+	if (!parse_take_if(p, W_TABLES))
+		parse_expect(p, W_TABLE);
+	bool lists = p->tok.word != W_WITH;
+	for (bool more = lists; more; more = parse_take_if(p, S_COMMA))
+		parse_add(p, &b, parse_qualified(p, AST_TABLE, false));
+	if (lists && parse_take_if(p, W_FOR)) {
+		parse_name(p); /* EXPORT */
+		return parse_end(p, &b);
+	}
+	parse_expect(p, W_WITH);
+	parse_expect(p, W_READ);
+	parse_expect(p, W_LOCK);
+	if (parse_take_both(p, W_AND, W_DISABLE) &&
+	    !my_name_eq(parse_name(p), slice_str("CHECKPOINT")))
+		parse_wrong(p);
 	return parse_end(p, &b);
 }
 
@@ -236,6 +277,8 @@ struct ast *parse_session(struct parser *p)
 	case W_REPAIR:
 	case W_CHECKSUM:
 		return maintain(p);
+	case W_FLUSH:
+		return flush_locks(p) ? flush(p) : parse_other(p);
 	case W_PREPARE:
 		return prepare(p);
 	case W_EXECUTE:
@@ -247,7 +290,6 @@ struct ast *parse_session(struct parser *p)
 	case W_HANDLER:
 	case W_GRANT:
 	case W_REVOKE:
-	case W_FLUSH:
 	case W_RESET:
 	case W_PURGE:
 	case W_INSTALL:
