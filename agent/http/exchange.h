@@ -45,6 +45,7 @@ struct http_conn {
 	atomic_uint_fast64_t since_ms;
 	struct session *session;
 	char host[64];
+	bool loopback;
 };
 
 struct http_route {
@@ -71,6 +72,7 @@ struct exchange {
 	/* Queue of passwords to check (login.c). */
 	struct exchange *next_check;
 	char name[LINK_NAME_MAX];
+	char account[ACCOUNT_MAX]; /* of that name, for the client's address; "": none */
 	char password[LOGIN_PASSWORD_MAX + 1];
 	int check_rc;
 	/* The answer. */

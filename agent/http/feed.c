@@ -398,7 +398,8 @@ static bool prepare(struct exchange *x, struct feed *f)
 		return false;
 	}
 	if (!sight_namespace(&f->sight, namespace)) {
-		exchange_fail(x, 403, "PERMISSION_DENIED", "no rights in this namespace");
+		exchange_fail(x, 403, "PERMISSION_DENIED",
+			      "the change feed needs the privilege SELECT in this namespace");
 		return false;
 	}
 	f->scope.namespace_id = id;
@@ -434,7 +435,7 @@ void http_feed(struct exchange *x)
 	f->scope.ctx = f;
 	f->user = x->user;
 	f->sight = (struct sight){.service = s->service,
-				  .user = f->user.name,
+				  .user = f->user.account,
 				  .role = f->user.role,
 				  .version = f->user.version};
 	buf_init(&f->seen, SIGHT_BYTES_MAX);

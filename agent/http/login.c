@@ -19,6 +19,24 @@
 #define CHECKS_MAX 64
 #define CHANGED "the user's password or role has changed since: log in again"
 
+static bool is_proxied(const struct exchange *x)
+{
+	static const char *const headers[] = {"Forwarded", "X-Forwarded-For", "X-Real-IP", "Via"};
+
+	for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++)
+		if (exchange_header(x, headers[i]))
+			return true;
+	return false;
+}
+
+/* The client of a proxy on this machine may be anywhere, so it gets no account for localhost. */
+static void choose_account(struct exchange *x, const char *name)
+{
+	const char *address = x->conn->loopback && is_proxied(x) ? "" : x->conn->host;
+
+	users_match(local_users(x->server->service), name, address, x->account);
+}
+
 /* --- passwords --- */
 
 static void *check(void *arg)
@@ -35,7 +53,7 @@ static void *check(void *arg)
 			s->checks_last = &s->checks;
 		s->checks_n--;
 		pthread_mutex_unlock(&s->check_lock);
-		x->check_rc = local_login_check(s->service, slice_str(x->name),
+		x->check_rc = local_login_check(s->service, slice_str(x->account),
 						slice_str(x->password), &x->user, NULL);
 		exchange_resume(x);
 	}
@@ -59,7 +77,7 @@ int http_checker_start(struct http_server *s, struct err *e)
 static void check_password(struct exchange *x, exchange_step *then)
 {
 	struct http_server *s = x->server;
-	struct slice name = slice_str(x->name), password = slice_str(x->password);
+	struct slice name = slice_str(x->account), password = slice_str(x->password);
 
 	x->next_step = then;
 	if (local_login_remembers(s->service, name, password)) {
@@ -153,15 +171,17 @@ static bool take_token(struct exchange *x, const char *token, const char *kind)
 	const char *name = ok ? jwt_get_grant(jwt, "sub") : NULL;
 
 	sodium_memzero(key, sizeof key);
-	if (name)
-		session_claim(x->conn->session, local_users(x->server->service), name);
+	if (name) {
+		choose_account(x, name);
+		session_claim(x->conn->session, local_users(x->server->service), x->account);
+	}
 	if (!name) {
 		deny(x, "INVALID_CREDENTIALS", "this is no token of this cluster's for this");
 	} else if (jwt_get_grant_int(jwt, "exp") <= (long)(clock_wall_us() / 1000000)) {
 		deny(x, "TOKEN_EXPIRED",
 		     "the token has expired: POST /v1/api/auth/refresh or /v1/api/auth/login gives "
 		     "another");
-	} else if (!local_login_find(x->server->service, slice_str(name), &x->user) ||
+	} else if (!local_login_find(x->server->service, slice_str(x->account), &x->user) ||
 		   (long)x->user.version != jwt_get_grant_int(jwt, "ver")) {
 		deny(x, "INVALID_CREDENTIALS", CHANGED);
 	}
@@ -221,11 +241,13 @@ void http_login(struct exchange *x)
 		  take_text(root, "password", x->password, sizeof x->password);
 
 	json_decref(root);
-	if (ok)
-		check_password(x, logged_in);
-	else
+	if (!ok) {
 		exchange_fail(x, 400, "INVALID_REQUEST",
 			      "the body is {\"user\":\"…\",\"password\":\"…\"}");
+		return;
+	}
+	choose_account(x, x->name);
+	check_password(x, logged_in);
 }
 
 void http_refresh(struct exchange *x)
@@ -265,19 +287,31 @@ static bool take_basic(struct exchange *x, const char *text)
 	return ok;
 }
 
+/* Has a browser sent it for a page of another origin? Sec-Fetch-Site is right even behind a proxy
+ * that changes Host, but browsers send it only to HTTPS and localhost. Other clients send neither
+ * header. The status page changes nothing, and links to it must work. */
+static bool is_cross_origin(const struct exchange *x)
+{
+	const char *site = exchange_header(x, "Sec-Fetch-Site"),
+		   *origin = exchange_header(x, "Origin"), *host = exchange_header(x, "Host");
+
+	if (x->route->open)
+		return false;
+	if (site)
+		return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;
+	const char *authority = origin ? strstr(origin, "://") : NULL;
+	return origin && !(authority && host && strcasecmp(authority + 3, host) == 0);
+}
+
 /* A request from this machine may have been caused by somebody else: by another site's page in a
  * local browser, which then sends Origin or names the site in Host, or by a client behind a local
  * proxy. */
 bool http_is_anonymous(const struct exchange *x)
 {
-	static const char *const others[] = {"Origin", "Forwarded", "X-Forwarded-For", "X-Real-IP",
-					     "Via"};
 	const char *host = exchange_header(x, "Host");
 
-	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-		if (exchange_header(x, others[i]))
-			return false;
-	return x->conn->anonymous && (!host || host_is_loopback(host));
+	return x->conn->anonymous && (!host || host_is_loopback(host)) &&
+	       !exchange_header(x, "Origin") && !is_proxied(x) && !is_cross_origin(x);
 }
 
 void http_authorise(struct exchange *x)
@@ -285,7 +319,8 @@ void http_authorise(struct exchange *x)
 	const char *how = exchange_header(x, "Authorization");
 
 	if (!how && http_is_anonymous(x)) {
-		x->user = (struct login){.name = "anonymous", .role = LINK_ROLE_ADMIN};
+		x->user = (struct login){
+			.name = "anonymous", .account = "anonymous", .role = LINK_ROLE_ADMIN};
 		session_claim(x->conn->session, NULL, x->user.name);
 		admit(x);
 	} else if (!how) {
@@ -295,8 +330,14 @@ void http_authorise(struct exchange *x)
 	} else if (strncasecmp(how, "Bearer ", 7) == 0) {
 		if (take_token(x, how + 7, "access"))
 			admit(x);
+	} else if (is_cross_origin(x)) {
+		/* A browser adds a remembered password by itself, but never a token. */
+		exchange_fail(x, 403, "PERMISSION_DENIED",
+			      "Basic authentication is not accepted from a page of another origin; "
+			      "send a Bearer token from /v1/api/auth/login");
 	} else if (strncasecmp(how, "Basic ", 6) == 0 && take_basic(x, how + 6)) {
-		session_claim(x->conn->session, local_users(x->server->service), x->name);
+		choose_account(x, x->name);
+		session_claim(x->conn->session, local_users(x->server->service), x->account);
 		check_password(x, checked);
 	} else {
 		deny(x, "INVALID_CREDENTIALS", "Authorization is neither Basic nor Bearer");

@@ -362,9 +362,9 @@ struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon
 	c->fd = fd;
 	setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
 	if (getpeername(c->fd, (struct sockaddr *)&address, &n) == 0) {
-		c->anonymous = s->conf->anonymous_loopback &&
-			       host_address_is_loopback((struct sockaddr *)&address) &&
-			       local_peer_is_person(c->fd);
+		c->loopback = host_address_is_loopback((struct sockaddr *)&address);
+		c->anonymous =
+			s->conf->anonymous_loopback && c->loopback && local_peer_is_person(c->fd);
 		getnameinfo((struct sockaddr *)&address, n, c->host, sizeof c->host, NULL, 0,
 			    NI_NUMERICHOST);
 	}

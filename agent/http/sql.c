@@ -79,7 +79,8 @@ static uint64_t client_of_key(const struct exchange *x)
 	uint64_t client;
 
 	crypto_generichash_init(&state, NULL, 0, 16);
-	crypto_generichash_update(&state, (const uint8_t *)x->user.name, strlen(x->user.name) + 1);
+	crypto_generichash_update(&state, (const uint8_t *)x->user.account,
+				  strlen(x->user.account) + 1);
 	crypto_generichash_update(&state, (const uint8_t *)q->key, strlen(q->key) + 1);
 	crypto_generichash_update(&state, (const uint8_t *)&q->at, sizeof q->at);
 	uint8_t hash[16];
@@ -248,7 +249,7 @@ static void ask(struct exchange *x)
 		return;
 	}
 	q->local = (struct local_request){
-		.user = x->user.name,
+		.user = x->user.account,
 		.role = x->user.role,
 		.body = buf_slice(&q->encoded),
 		.stop = &x->conn->ended,

@@ -1,5 +1,7 @@
 #include "agent/members/roles.h"
 
+#include "common/privileges.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -58,10 +60,11 @@ enum link_role roles_parse(struct slice name, bool *ret_known)
 	return 0;
 }
 
-enum link_role roles_higher(enum link_role a, enum link_role b)
+uint32_t roles_privileges(enum link_role role)
 {
-	/* Roles with fewer rights have higher numbers. */
-	return !a || (b && b < a) ? b : a;
+	return BIT(role) & (WRITER | NODE) ? PRIVILEGES_ALL
+	       : BIT(role) & READER	   ? PRIVILEGES_READER
+					   : 0;
 }
 
 bool roles_may_call(enum link_role role, unsigned method)

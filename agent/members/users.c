@@ -2,6 +2,7 @@
 
 #include "agent/members/roles.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -70,7 +71,7 @@ static bool copy_name(char *to, size_t size, const struct value *v)
 struct row *users_row_of(struct content *c, struct slice name)
 {
 	for (size_t i = 0; i < c->rows_n; i++) {
-		const char *known = c->rows[i].login.name;
+		const char *known = c->rows[i].login.account;
 		if (strlen(known) == name.n &&
 		    strncasecmp(known, (const char *)name.p, name.n) == 0)
 			return &c->rows[i];
@@ -86,9 +87,11 @@ static int add_user(struct content *c, const struct value *v)
 	if (c->rows_n == USERS_MAX)
 		return 0;
 	row.login.role = roles_parse(v[2].s, &known);
-	if (!known || !copy_name(row.login.name, sizeof row.login.name, &v[1]) ||
+	if (!known || !copy_name(row.login.account, sizeof row.login.account, &v[1]) ||
 	    v[3].s.n != LOGIN_SECRET_BYTES || v[3].s.p[0] != SECRET_VERSION)
 		return ERR_CORRUPT;
+	snprintf(row.login.name, sizeof row.login.name, "%.*s",
+		 (int)account_name(row.login.account).n, row.login.account);
 	memcpy(row.login.native, v[3].s.p + 1, sizeof row.login.native);
 	memcpy(row.login.sha2, v[3].s.p + 21, sizeof row.login.sha2);
 	memcpy(row.argon, v[3].s.p + 53, sizeof row.argon);
@@ -123,12 +126,10 @@ static int add_keyed(struct content *c, const struct value *v)
 static int add_grant(struct content *c, const struct value *v)
 {
 	struct grant g = {0};
-	bool known;
 
 	if (c->grants_n == USERS_MAX)
 		return 0;
-	g.role = roles_parse(v[2].s, &known);
-	if (!known || !copy_name(g.user, sizeof g.user, &v[1]) ||
+	if (!privileges_load(v[2].s, &g.set) || !copy_name(g.user, sizeof g.user, &v[1]) ||
 	    !copy_name(g.namespace, sizeof g.namespace, &v[4]))
 		return ERR_CORRUPT;
 	struct grant *grants = room(c->grants, c->grants_n, &c->grants_max, sizeof g);
@@ -158,13 +159,12 @@ int users_row(void *users, const struct value *v, unsigned n)
 	return 0;
 }
 
-static enum link_role granted(const struct content *c, const struct grant *like)
+static uint32_t granted(const struct content *c, const char *account, const char *namespace)
 {
 	for (size_t i = 0; i < c->grants_n; i++) {
 		const struct grant *g = &c->grants[i];
-		if (strcasecmp(g->user, like->user) == 0 &&
-		    strcasecmp(g->namespace, like->namespace) == 0)
-			return g->role;
+		if (strcasecmp(g->user, account) == 0 && strcasecmp(g->namespace, namespace) == 0)
+			return g->set;
 	}
 	return 0;
 }
@@ -174,8 +174,9 @@ static bool has_lost(const struct content *before, const struct content *now, co
 {
 	for (size_t i = 0; i < before->grants_n; i++) {
 		const struct grant *g = &before->grants[i];
-		enum link_role role = strcasecmp(g->user, name) == 0 ? granted(now, g) : g->role;
-		if (roles_higher(role, g->role) != role)
+		if (strcasecmp(g->user, name) == 0 &&
+		    privileges_effective(g->set) &
+			    ~privileges_effective(granted(now, name, g->namespace)))
 			return true;
 	}
 	return false;
@@ -235,13 +236,14 @@ void users_end(struct users *u, uint64_t index)
 	bool granted_as_before = same_grants(&u->now, &u->next);
 	for (size_t i = 0; i < u->next.rows_n; i++) {
 		struct row *row = &u->next.rows[i];
-		const struct row *old = users_row_of(&u->now, slice_str(row->login.name));
+		const struct row *old = users_row_of(&u->now, slice_str(row->login.account));
 		bool same = old && old->login.version == row->login.version;
 		if (same && old->remembered) {
 			row->remembered = true;
 			memcpy(row->proof, old->proof, sizeof row->proof);
 		}
-		if (same && (granted_as_before || !has_lost(&u->now, &u->next, row->login.name))) {
+		if (same &&
+		    (granted_as_before || !has_lost(&u->now, &u->next, row->login.account))) {
 			row->stamp = old->stamp;
 			kept++;
 		} else {
@@ -269,6 +271,30 @@ uint64_t users_stamp(struct users *u, const char *name)
 uint64_t users_changes(struct users *u)
 {
 	return atomic_load(&u->changes);
+}
+
+bool users_match(struct users *u, const char *name, const char *address, char *ret_account)
+{
+	unsigned best = 0;
+	bool named = false;
+
+	ret_account[0] = 0;
+	pthread_mutex_lock(&u->lock);
+	for (size_t i = 0; i < u->now.rows_n; i++) {
+		const struct login *who = &u->now.rows[i].login;
+		if (strcasecmp(who->name, name) != 0)
+			continue;
+		named = true;
+		unsigned rank = account_rank(who->account, address);
+		/* All nodes must choose the same one, whatever the order of their rows. */
+		if (rank > best ||
+		    (rank && rank == best && strcasecmp(who->account, ret_account) < 0)) {
+			best = rank;
+			memcpy(ret_account, who->account, ACCOUNT_MAX);
+		}
+	}
+	pthread_mutex_unlock(&u->lock);
+	return named;
 }
 
 bool users_login(struct users *u, struct slice name, struct login *ret_login)
@@ -312,24 +338,54 @@ size_t users_list(struct users *u, struct conf_user *ret_rows)
 	return n;
 }
 
-enum link_role users_role(struct users *u, const char *name, struct slice namespace,
+uint32_t users_privileges(struct users *u, const char *account, struct slice namespace,
 			  enum link_role role)
 {
-	/* MySQL clients send name@host. */
-	size_t name_n = strcspn(name, "@");
+	uint32_t set = roles_privileges(role);
 
-	if (!atomic_load(&u->any_grants) || role == LINK_ROLE_ADMIN || role == LINK_ROLE_NODE)
-		return role;
+	if (set == PRIVILEGES_ALL || !atomic_load(&u->any_grants))
+		return privileges_effective(set);
 	pthread_mutex_lock(&u->lock);
 	for (size_t i = 0; i < u->now.grants_n; i++) {
 		const struct grant *g = &u->now.grants[i];
-		if (strlen(g->namespace) == namespace.n && strlen(g->user) == name_n &&
-		    strncasecmp(g->user, name, name_n) == 0 &&
-		    strncasecmp(g->namespace, (const char *)namespace.p, namespace.n) == 0)
-			role = roles_higher(role, g->role);
+		bool here =
+			strcmp(g->namespace, USERS_EVERYWHERE) == 0 ||
+			(strlen(g->namespace) == namespace.n &&
+			 strncasecmp(g->namespace, (const char *)namespace.p, namespace.n) == 0);
+		if (here && strcasecmp(g->user, account) == 0)
+			set |= g->set;
 	}
 	pthread_mutex_unlock(&u->lock);
-	return role;
+	return privileges_effective(set);
+}
+
+uint32_t users_granted(struct users *u, const char *account, const char *namespace)
+{
+	pthread_mutex_lock(&u->lock);
+	uint32_t set = granted(&u->now, account, namespace);
+	pthread_mutex_unlock(&u->lock);
+	return set;
+}
+
+size_t users_grants_n(struct users *u)
+{
+	pthread_mutex_lock(&u->lock);
+	size_t n = u->now.grants_n;
+	pthread_mutex_unlock(&u->lock);
+	return n;
+}
+
+void users_each_grant(struct users *u, const char *account,
+		      void (*take)(void *ctx, const char *namespace, uint32_t set), void *ctx)
+{
+	pthread_mutex_lock(&u->lock);
+	for (size_t i = 0; i < u->now.grants_n; i++) {
+		const struct grant *g = &u->now.grants[i];
+		if (strcasecmp(g->user, account) == 0 &&
+		    strcmp(g->namespace, USERS_EVERYWHERE) != 0)
+			take(ctx, g->namespace, g->set);
+	}
+	pthread_mutex_unlock(&u->lock);
 }
 
 bool users_token_key(struct users *u, uint8_t *ret_key)
@@ -350,20 +406,37 @@ json_t *users_json(struct users *u, const char *only)
 	pthread_mutex_lock(&u->lock);
 	for (size_t i = 0; i < u->now.rows_n; i++) {
 		const struct login *who = &u->now.rows[i].login;
-		if (only && strcasecmp(only, who->name) != 0)
+		if (only && strcasecmp(only, who->account) != 0)
 			continue;
 		buf_clear(&grants);
 		for (size_t k = 0; k < u->now.grants_n; k++) {
 			const struct grant *g = &u->now.grants[k];
-			if (strcasecmp(g->user, who->name) == 0)
-				buf_printf(&grants, "%s%s=%s", grants.len ? " " : "", g->namespace,
-					   roles_name(g->role));
+			if (strcasecmp(g->user, who->account) != 0)
+				continue;
+			buf_printf(&grants, "%s%s=", grants.len ? " " : "", g->namespace);
+			if (privileges_role(g->set))
+				buf_printf(&grants, "%s", privileges_role(g->set));
+			else
+				privileges_print(g->set, ",", &grants);
 		}
-		json_array_append_new(list, json_pack("{s:s,s:s,s:i,s:s}", "name", who->name,
-						      "role", roles_name(who->role), "has_password",
-						      1, "grants", buf_str(&grants)));
+		json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:i,s:s}", "name", who->name,
+						      "host", account_host(who->account), "role",
+						      roles_name(who->role), "has_password", 1,
+						      "grants", buf_str(&grants)));
 	}
 	pthread_mutex_unlock(&u->lock);
 	buf_done(&grants);
 	return list;
+}
+
+enum link_role users_role(struct users *u, const char *name, struct slice namespace,
+			  enum link_role role)
+{
+	char account[ACCOUNT_MAX];
+
+	snprintf(account, sizeof account, "%.*s", (int)account_name(name).n, name);
+	uint32_t set = users_privileges(u, account, namespace, role);
+	if (roles_privileges(role) == PRIVILEGES_ALL)
+		return role;
+	return set & PRIVILEGES_WRITING ? LINK_ROLE_WRITER : set ? LINK_ROLE_READER : 0;
 }

@@ -10,8 +10,13 @@
  * SHA1(SHA1(password)) and SHA256(SHA256(password)), which MySQL's authentication needs. Neither
  * the password itself nor the statement that sets it is stored anywhere: the log holds rows.
  *
- * A user has one role for all namespaces, which may be `none`, and may have others for single
- * namespaces (grants); the higher one counts.
+ * `users.name` and `grants.user` hold accounts (common/account.h), and so do the names in this
+ * interface. A user with a key, and any user of a version without hosts, has the host %.
+ *
+ * An account has one role for all namespaces, which may be `none`. Each row of `grants` adds a set
+ * of privileges (common/privileges.h) in one namespace, or in all of them (USERS_EVERYWHERE).
+ * Hosts, rows for all namespaces and sets other than roles are written only with
+ * FEATURE_PRIVILEGES.
  *
  * users_check takes about 50 ms of CPU when a password is wrong, and the first time it is right. A
  * right password is then remembered in memory, hashed with a key of this process, until the user
@@ -22,15 +27,18 @@
 #ifndef DROVER_AGENT_MEMBERS_USERS_H
 #define DROVER_AGENT_MEMBERS_USERS_H
 
+#include "common/account.h"
 #include "common/conf.h"
 #include "common/err.h"
 #include "common/link.h"
+#include "common/privileges.h"
 #include "common/sql.h"
 #include "common/value.h"
 
 #include <jansson.h>
 
 #define USERS_MAX 4096 /* each for users and for grants */
+#define USERS_EVERYWHERE "*"
 #define LOGIN_PASSWORD_MAX 256
 #define LOGIN_SECRET_BYTES (1 + 20 + 32 + 128) /* version, SHA1, SHA256, Argon2id's text */
 #define LOGIN_TOKEN_KEY_BYTES 32
@@ -81,11 +89,15 @@ uint64_t users_changes(struct users *u);
 
 struct login {
 	char name[LINK_NAME_MAX]; /* in the spelling it was created with */
-	enum link_role role;	  /* for all namespaces; 0: none */
-	uint64_t version;	  /* changes with role or password */
-	uint8_t native[20];	  /* SHA1(SHA1(password)) */
-	uint8_t sha2[32];	  /* SHA256(SHA256(password)) */
+	char account[ACCOUNT_MAX];
+	enum link_role role; /* for all namespaces; 0: none */
+	uint64_t version;    /* changes with role or password */
+	uint8_t native[20];  /* SHA1(SHA1(password)) */
+	uint8_t sha2[32];    /* SHA256(SHA256(password)) */
 };
+/* Chooses the account for a client that logs in with this name from this numeric address. If there
+ * is none, ret_account is empty. Returns whether the name has an account for any host. */
+bool users_match(struct users *u, const char *name, const char *address, char *ret_account);
 /* Finds the user of this name, if one with a password exists. */
 bool users_login(struct users *u, struct slice name, struct login *ret_login);
 /* Also checks the password. ERR_AUTH: no such user or a wrong password; the error does not say
@@ -94,13 +106,24 @@ int users_check(struct users *u, struct slice name, struct slice password, struc
 		struct err *e);
 /* Is users_check cheap for this name and password? */
 bool users_remembers(struct users *u, struct slice name, struct slice password);
-/* What the user may do in a namespace; `role` is the user's role for all namespaces. */
-enum link_role users_role(struct users *u, const char *name, struct slice namespace,
-			  enum link_role role);
 bool users_token_key(struct users *u, uint8_t *ret_key); /* false: no user has a password */
 
-/* [{"name":"alice","role":"writer","has_password":1,"grants":"app=reader …"}]; only the user
- * `only`, or all if it is NULL. */
+/* --- privileges --- */
+
+/* The effective privileges in a namespace; `role` is the account's role for all namespaces. */
+uint32_t users_privileges(struct users *u, const char *account, struct slice namespace,
+			  enum link_role role);
+/* The set in one row of `grants`; 0: there is no such row. */
+uint32_t users_granted(struct users *u, const char *account, const char *namespace);
+size_t users_grants_n(struct users *u);
+enum link_role users_role(struct users *u, const char *name, struct slice namespace,
+			  enum link_role role);
+/* Calls take() for the account's grants on single namespaces. It must not use `u`. */
+void users_each_grant(struct users *u, const char *account,
+		      void (*take)(void *ctx, const char *namespace, uint32_t set), void *ctx);
+
+/* [{"name":"alice","host":"%","role":"writer","has_password":1,"grants":"app=reader
+ * log=SELECT,INSERT"}]; only the account `only`, or all if it is NULL. */
 json_t *users_json(struct users *u, const char *only);
 
 /* Makes the stored form of a password. ERR_INVALID: too short or long; ERR_NOMEM. */

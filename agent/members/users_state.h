@@ -19,9 +19,9 @@ struct row {
 };
 
 struct grant {
-	char user[LINK_NAME_MAX];
+	char user[ACCOUNT_MAX];
 	char namespace[SQL_NAMESPACE_MAX];
-	enum link_role role;
+	uint32_t set;
 };
 
 /* The content of the tables at one time. */

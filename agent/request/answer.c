@@ -37,6 +37,11 @@ const char *job_user(const struct job *job)
 	return job->local ? job->local->user : rpc_call_peer(job->call)->name;
 }
 
+uint32_t job_privileges(const struct job *job)
+{
+	return local_privileges(job->service, job_user(job), job->sql.namespace, job_role(job));
+}
+
 static void job_free(struct job *job)
 {
 	store_aside_leave(&job->request);
@@ -101,9 +106,9 @@ static void reply_sql(struct job *job, uint64_t index)
 	}
 	if (job->create_or_drop)
 		word_namespace_error(job);
-	if (job->command)
-		command_word_error(job->command, r);
-	else if (r->status == ERR_SQL && own_tables_try(job))
+	if (job->command && command_written(job))
+		return;
+	if (!job->command && r->status == ERR_SQL && own_tables_try(job))
 		return;
 	if (r->status == 0 && !buf_ok(&r->results))
 		r->status = err_set(&r->err, ERR_LIMIT,

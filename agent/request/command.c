@@ -3,12 +3,14 @@
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
 #include "agent/request/answer.h"
+#include "agent/request/grants.h"
 #include "agent/request/lock_rows.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/snapshot_copies.h"
 #include "agent/request/system.h"
+#include "common/clock.h"
 #include "common/sql_token.h"
 #include "common/log.h"
 
@@ -17,8 +19,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
-/* Makes the request fail if the condition holds; command_word_error gives the reason. */
+#define TRIES_MAX 200 /* of a GRANT or REVOKE that meets others for the same account */
+#define FEATURE_WAIT_MS 5000
+#define FEATURE_LOOK_MS 10
+
+/* Makes the request fail if the condition holds; command_written gives the reason. */
 #define FAIL_IF(condition) "CASE WHEN " condition " THEN abs(-9223372036854775808) ELSE ?2 END"
 #define IS_THERE \
 	"EXISTS(SELECT 1 FROM users WHERE name = ?1 AND role <> 'dropped' AND secret IS NOT NULL)"
@@ -37,8 +44,6 @@
 #define DROP "DELETE FROM users WHERE name = ?1 AND key IS NULL"
 #define DROP_PASSWORD "UPDATE users SET secret = NULL WHERE name = ?1"
 #define DROP_GRANTS "DELETE FROM grants WHERE user = ?1"
-#define GRANT "INSERT OR REPLACE INTO grants(user, role, namespace) VALUES(?1, ?2, ?3)"
-#define REVOKE "DELETE FROM grants WHERE user = ?1 AND namespace = ?3 AND ?2 IS NOT NULL"
 #define TOKEN_KEY "INSERT OR IGNORE INTO secrets(name, value) VALUES('tokens', ?1)"
 
 /* The user's role for all namespaces. */
@@ -72,6 +77,8 @@ static bool may(const struct job *job)
 	case COMMAND_CLUSTER_STATUS:
 	case COMMAND_CLUSTER_LOCK:
 		return true;
+	case COMMAND_SHOW_GRANTS:
+		return is_admin(job) || !c->user[0] || strcasecmp(c->user, job_user(job)) == 0;
 	case COMMAND_ALTER_USER:
 		return is_admin(job) || (!c->has_role && !c->password_is_hash &&
 					 strcasecmp(c->user, job_user(job)) == 0);
@@ -108,39 +115,49 @@ static void put_user_change(struct sql_writer *w, const struct command *c, const
 	}
 }
 
-static bool write_change(struct job *job, const struct command *c, const uint8_t *secret)
+static bool is_grant(const struct command *c)
 {
+	return c->verb == COMMAND_GRANT || c->verb == COMMAND_REVOKE;
+}
+
+static int write_change(struct job *job, const uint8_t *secret, struct err *e)
+{
+	const struct command *c = job->command;
 	struct sql_request head = job->sql;
-	struct value namespace = value_text(slice_str(c->namespace));
 	struct sql_writer w;
-	uint32_t n = 1;
+	int rc = 0;
 
 	head.mode = SQL_WRITE;
 	head.flags = SQL_BRIEF;
+	head.denied = 0;
 	head.namespace = slice_str("");
-	if (c->verb == COMMAND_DROP_USER)
-		n = 3;
-	else if (c->verb == COMMAND_CREATE_USER || c->verb == COMMAND_ALTER_USER)
-		n = 2u * c->has_password + (c->verb == COMMAND_ALTER_USER && c->has_role);
-	sql_request_begin(&w, &job->own, &head, n);
-	switch (c->verb) {
-	case COMMAND_DROP_USER:
+	buf_clear(&job->own);
+	if (is_grant(c)) {
+		rc = grants_write(job, &head, e);
+	} else if (c->verb == COMMAND_DROP_USER) {
+		sql_request_begin(&w, &job->own, &head, 3);
 		add(&w, c, DROP, value_null());
 		add(&w, c, DROP_PASSWORD, value_null());
 		add(&w, c, DROP_GRANTS, value_null());
-		break;
-	case COMMAND_GRANT:
-	case COMMAND_REVOKE:
-		if (strcmp(c->namespace, "*") == 0)
-			add(&w, c, SET_ROLE, value_null());
-		else
-			add(&w, c, c->verb == COMMAND_GRANT ? GRANT : REVOKE, namespace);
-		break;
-	default:
+	} else {
+		sql_request_begin(&w, &job->own, &head,
+				  2u * c->has_password +
+					  (c->verb == COMMAND_ALTER_USER && c->has_role));
 		put_user_change(&w, c, secret);
-		break;
 	}
-	return buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql);
+	if (rc == 0 && !(buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql)))
+		rc = err_set(e, ERR_NOMEM, "no memory for the request");
+	return rc;
+}
+
+static int no_user(const struct command *c, struct err *e)
+{
+	struct slice name = account_name(c->user);
+
+	return err_set(e, ERR_NOT_FOUND,
+		       "there is no user '%.*s' with the host '%s'; 'drover user list' shows the "
+		       "users and their hosts",
+		       (int)name.n, (const char *)name.p, account_host(c->user));
 }
 
 /* 0: go on; 1: there is nothing to do. */
@@ -149,34 +166,64 @@ static int check_user(struct job *job, struct err *e)
 	struct command *c = job->command;
 	struct catalogue_row row;
 	enum link_role role;
+	struct conf_user keyed;
 	struct login login;
 	bool there = find_user(job->service, c->user, &role);
+	bool has_password = users_login(job->service->users, slice_str(c->user), &login);
 
+	if (c->verb == COMMAND_CREATE_USER && has_password)
+		return c->if_clause;
+	if ((c->verb == COMMAND_CREATE_USER || (c->verb == COMMAND_ALTER_USER && c->has_role)) &&
+	    !c->role && users_find(job->service->users, c->user, &keyed))
+		return err_set(
+			e, ERR_REFUSED,
+			"'%s' has a key, and needs a role for all namespaces: admin, writer or "
+			"reader",
+			c->user);
 	if (c->verb == COMMAND_CREATE_USER)
-		return c->if_clause && users_login(job->service->users, slice_str(c->user), &login);
-	if (!there && c->if_clause)
-		return 1;
+		return 0;
 	if (!there)
-		return err_set(e, ERR_NOT_FOUND,
-			       "there is no user '%s' (drover user list shows who there is)",
-			       c->user);
-	if (!users_login(job->service->users, slice_str(c->user), &login) && !c->has_password &&
-	    (c->verb == COMMAND_DROP_USER || c->has_role) && c->verb != COMMAND_GRANT)
+		return c->if_clause ? 1 : no_user(c, e);
+	if (!has_password && !c->has_password && !is_grant(c))
 		return c->if_clause ? 1
 				    : err_set(e, ERR_REFUSED,
 					      "'%s' has a key and no password: that is for drover "
 					      "user",
 					      c->user);
-	if ((c->verb == COMMAND_GRANT || c->verb == COMMAND_REVOKE) &&
-	    strcmp(c->namespace, "*") != 0 &&
-	    !catalogue_find(job->service->catalogue, slice_str(c->namespace), &row))
+	/* Grants outlast their namespace, and can still be revoked. */
+	if (is_grant(c) && strcmp(c->namespace, USERS_EVERYWHERE) != 0 &&
+	    !catalogue_find(job->service->catalogue, slice_str(c->namespace), &row) &&
+	    !users_granted(job->service->users, c->user, c->namespace))
 		return err_set(e, ERR_NOT_FOUND, "no namespace '%s' (SHOW NAMESPACES lists them)",
 			       c->namespace);
-	if (c->verb == COMMAND_REVOKE)
-		c->role = 0;
 	/* Setting a first password does not change the role. */
 	if (c->verb == COMMAND_ALTER_USER && !c->has_role)
 		c->role = role;
+	return 0;
+}
+
+/* Every node checks this before it forwards the statement, since an older leader would ignore hosts
+ * and widen privileges. A new cluster has the feature a moment after it starts, which is waited
+ * for. Returns as check_user() does. */
+static int check_feature(struct job *job, struct err *e)
+{
+	const struct command *c = job->command;
+	struct features *f = job->service->features;
+	uint64_t until_ms = job->arrived_us / 1000 + FEATURE_WAIT_MS;
+
+	if (!c->has_privileges && !strchr(c->user, '@'))
+		return 0;
+	while (!features_on(f, FEATURE_PRIVILEGES)) {
+		int rc = features_missing(
+			f, FEATURE_PRIVILEGES,
+			"hosts other than % and privileges other than SELECT or ALL", e);
+		uint64_t now_ms = clock_mono_ms();
+		if (rc != ERR_BUSY || now_ms >= until_ms || now_ms >= job->deadline_ms) {
+			rc = grants_as_roles(job);
+			return rc < 0 ? (e->code = rc) : rc;
+		}
+		usleep(FEATURE_LOOK_MS * 1000);
+	}
 	return 0;
 }
 
@@ -194,18 +241,20 @@ static void work_user(struct job *job)
 	struct core_view v;
 	struct err e;
 
+	int rc = check_feature(job, &e);
 	service_view(job->service, CATALOGUE_META_GROUP, &v);
-	if (v.role != RAFT_LEADER) {
+	if (rc == 0 && v.role != RAFT_LEADER) {
 		job_fail_not_leader(job);
 		return;
 	}
-	int rc = check_user(job, &e);
+	if (rc == 0)
+		rc = check_user(job, &e);
 	if (rc == 0 && c->password_is_hash)
 		rc = login_hash_take(c->password, secret, &e);
 	else if (rc == 0 && c->has_password)
 		rc = login_hash(slice_str(c->password), secret, &e);
-	if (rc == 0 && !write_change(job, c, secret))
-		rc = err_set(&e, ERR_NOMEM, "no memory for the request");
+	if (rc == 0)
+		rc = write_change(job, secret, &e);
 	sodium_memzero(secret, sizeof secret);
 	sodium_memzero(c->password, sizeof c->password);
 	if (rc < 0) {
@@ -219,11 +268,63 @@ static void work_user(struct job *job)
 	}
 }
 
-void command_word_error(const struct command *c, struct store_request *r)
+bool command_written(struct job *job)
 {
-	if (r->status == ERR_SQL && strstr(r->err.text, "integer overflow"))
-		r->status = err_set(&r->err, ERR_EXISTS,
-				    "user '%s' exists already (ALTER USER changes him)", c->user);
+	struct store_request *r = &job->request;
+	struct command *c = job->command;
+
+	if (r->status != ERR_SQL || !strstr(r->err.text, "integer overflow") ||
+	    (c->verb != COMMAND_CREATE_USER && !is_grant(c)))
+		return false;
+	if (c->verb == COMMAND_CREATE_USER) {
+		r->status =
+			err_set(&r->err, ERR_EXISTS,
+				"user '%s' already exists; use ALTER USER to change it", c->user);
+		return false;
+	}
+	if (++c->tries == TRIES_MAX) {
+		r->status = err_set(&r->err, ERR_CONFLICT,
+				    "the privileges of '%s' keep changing; try again", c->user);
+		return false;
+	}
+	buf_clear(&r->results);
+	*r = (struct store_request){.sql = &job->sql,
+				    .owner = job,
+				    .offset = -1,
+				    .stop = r->stop,
+				    .results = r->results};
+	job->index = 0;
+	job->next = JOB_TO_POOL;
+	pool_submit(job->service->pool, job);
+	return true;
+}
+
+static void show_grants(struct job *job)
+{
+	struct err e;
+
+	/* A forwarded request comes from a node, which has no account. */
+	if (job_role(job) == LINK_ROLE_NODE && !job->command->user[0])
+		job_fail(job, ERR_BUSY, "this node is behind with the users; try again");
+	else if (grants_show(job, &e))
+		job_fail_err(job, &e);
+	else
+		job_reply_sql(job, 0);
+}
+
+/* It must see the changes that its client has made, also through another node. */
+static void begin_show_grants(struct job *job)
+{
+	struct shard *meta = job->service->shards->of[CATALOGUE_META_GROUP];
+
+	job->ns = CATALOGUE_META_NS;
+	job->index = shard_seen(meta);
+	if (!job->local)
+		loop_read(job->service->loop, job->group, &job->read);
+	else if (shard_applied(meta) < job->index)
+		shard_wait(meta, job);
+	else
+		pool_submit(job->service->pool, job);
 }
 
 /* --- the cluster --- */
@@ -315,6 +416,9 @@ void command_work(struct job *take_job, system_read *read, void *reader)
 		break;
 	case COMMAND_CLUSTER_LOCK:
 		lock_rows_work(take_job);
+		break;
+	case COMMAND_SHOW_GRANTS:
+		show_grants(take_job);
 		break;
 	default:
 		work_user(take_job);
@@ -422,6 +526,8 @@ bool command_begin(struct job *take_job, const struct sql_statement *s)
 		flush(job);
 	else if (job->command->verb == COMMAND_CLUSTER_TRANSFER)
 		transfer(job);
+	else if (job->command->verb == COMMAND_SHOW_GRANTS)
+		begin_show_grants(job);
 	else if (job->command->verb == COMMAND_KILL)
 		end_session(job);
 	else if (job->command->verb == COMMAND_CLUSTER_SNAPSHOT)

@@ -16,8 +16,9 @@
 /* false: the statement is no command, and the caller keeps the job. */
 bool command_begin(struct job *take_job, const struct sql_statement *s);
 void command_work(struct job *take_job, system_read *read, void *reader);
-/* Replaces the error of a failed write by one that fits the command. */
-void command_word_error(const struct command *c, struct store_request *r);
+/* Call it when the command's write has ended. true: it was computed from outdated privileges
+ * (grants.h), and the job was taken to try again. Otherwise an error now fits the command. */
+bool command_written(struct job *job);
 /* Turns the JSON answer of another part into an SQL answer. */
 void command_reply_json(struct job *take_job, struct slice json);
 

@@ -174,6 +174,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		stay(job, maybe_done, rc, e.text);
 		return;
 	}
+	q.denied = local_denied_elsewhere(svc, job_privileges(job), job->sql.denied);
 	snprintf(namespace, sizeof namespace, "%.*s", (int)q.namespace.n,
 		 q.namespace.n ? (const char *)q.namespace.p : "");
 	struct client_request r = {

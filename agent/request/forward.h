@@ -4,7 +4,7 @@
  * because another node leads, or because leadership was lost in the meantime, a cluster client
  * (common/client.h) takes over and looks for the leader until the request's deadline. The client
  * logs in as this node, so the user's rights are checked here first: a reader's request is
- * forwarded as one that must not write.
+ * forwarded as one that must not write, and every request names the privileges that its user lacks.
  *
  * A write that had started here is sent again only if it has (client, sequence), so that it is
  * executed once. As it may have been executed already, any later failure is answered with "outcome

@@ -173,10 +173,18 @@ bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name)
 	return catalogue_name(svc->catalogue, id, ret_name, SQL_NAMESPACE_MAX);
 }
 
-enum link_role local_role(struct service *svc, const char *user, struct slice namespace,
+uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,
 			  enum link_role role)
 {
-	return users_role(svc->users, user, namespace.n ? namespace : slice_str("main"), role);
+	return users_privileges(svc->users, account, namespace.n ? namespace : slice_str("main"),
+				role);
+}
+
+uint32_t local_denied_elsewhere(struct service *svc, uint32_t privileges, uint32_t denied)
+{
+	bool role = !privileges || privileges == privileges_effective(PRIVILEGES_READER);
+
+	return role && !features_on(svc->features, FEATURE_PRIVILEGES) ? 0 : denied;
 }
 
 uint64_t local_defined(struct service *svc, struct slice namespace)
@@ -226,4 +234,10 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 	if (got)
 		wal_entries_unref(entries, got);
 	return rc;
+}
+
+enum link_role local_role(struct service *svc, const char *user, struct slice namespace,
+			  enum link_role role)
+{
+	return users_role(svc->users, user, namespace.n ? namespace : slice_str("main"), role);
 }

@@ -23,7 +23,8 @@ struct service;
 struct sessions;
 
 struct local_request {
-	const char *user;    /* borrowed until `done` is called, like the body */
+	const char *user; /* the account (common/account.h); borrowed until `done` is called, like
+			     the body */
 	enum link_role role; /* ADMIN, WRITER or READER */
 	struct slice body;   /* an encoded sql_request */
 	uint32_t timeout_ms; /* 0: the node's default */
@@ -36,6 +37,9 @@ struct local_request {
 	 * not NULL. */
 	bool own_tables;
 	const char *temporary;
+	/* The protocol has checked the privileges for these statements, which are its own or a
+	 * translation that does more than the client's statement. */
+	bool authorized;
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */
 	const atomic_bool *stop;
@@ -87,7 +91,12 @@ bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member
 /* Id and group of a namespace; false: there is none of this name. An empty name means "main". */
 bool local_namespace(struct service *svc, struct slice name, uint64_t *ret_id, uint32_t *ret_group);
 bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name); /* SQL_NAMESPACE_MAX */
-/* What a user may do in the namespace; `role` is the user's role for all namespaces. 0: nothing. */
+/* As users_privileges. An empty name means "main". */
+uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,
+			  enum link_role role);
+/* What to send as `denied` when a request of a user with these privileges is forwarded. An older
+ * node cannot decode it, but then there are only roles, and SQL_READ restricts a reader. */
+uint32_t local_denied_elsewhere(struct service *svc, uint32_t privileges, uint32_t denied);
 enum link_role local_role(struct service *svc, const char *user, struct slice namespace,
 			  enum link_role role);
 /* The newest entry that this node has applied and that changed definitions in the namespace, or may

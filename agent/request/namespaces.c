@@ -18,6 +18,7 @@ static bool rewrite(struct job *job, const char *text, const char *name, enum sq
 	struct value param = value_text(slice_str(name));
 
 	head.mode = mode;
+	head.denied = 0;
 	head.level = SQL_LINEARIZABLE;
 	head.namespace = slice_str("");
 	sql_request_begin(&w, &job->own, &head, 1);
@@ -38,11 +39,29 @@ static bool rewrite(struct job *job, const char *text, const char *name, enum sq
 		CATALOGUE_MAX) " OR EXISTS(SELECT 1 FROM namespaces WHERE name = ?1) THEN ?1 " \
 			       "ELSE abs(-9223372036854775808) END"
 
+static bool may(const struct job *job, const struct namespace_statement *s)
+{
+	uint32_t needed =
+		s->verb == NAMESPACE_CREATE ? PRIVILEGE_CREATE_NAMESPACE : PRIVILEGE_DROP_NAMESPACE;
+
+	return s->verb == NAMESPACE_SHOW ||
+	       local_privileges(job->service, job_user(job), slice_str(s->name), job_role(job)) &
+		       needed;
+}
+
 void namespaces_run(struct job *job, const struct namespace_statement *s)
 {
 	struct catalogue_row row;
 	bool ok = true;
 
+	if (!may(job, s)) {
+		job_fail(job, ERR_AUTH,
+			 "user '%s' may not create or drop namespace %s: that needs the privilege "
+			 "%s "
+			 "on it, or the role writer for all namespaces",
+			 job_user(job), s->name, s->verb == NAMESPACE_CREATE ? "CREATE" : "DROP");
+		return;
+	}
 	snprintf(job->name, sizeof job->name, "%s", s->name);
 	switch (s->verb) {
 	case NAMESPACE_SHOW:

@@ -22,7 +22,7 @@ struct session {
 	void (*kill)(void *ctx);
 	void *ctx;
 	pthread_mutex_t lock; /* guards the following fields */
-	char user[LINK_NAME_MAX];
+	char user[ACCOUNT_MAX];
 	uint64_t stamp; /* users_stamp() when the login began; 0: no login is needed */
 	bool admitted;
 	bool proved;		     /* has authenticated since the user was named */
@@ -233,8 +233,8 @@ static json_t *session_json(struct session *s)
 	uint64_t now_ms = clock_mono_ms(); /* later than all that it is compared with */
 	bool runs = s->statement_since_ms != 0;
 	json_t *o = json_pack(
-		"{s:I,s:s,s:s,s:s,s:f,s:I,s:o,s:o}", "id", (json_int_t)s->id, "protocol",
-		s->protocol, "user", s->user, "host", s->host, "seconds",
+		"{s:I,s:s,s:s%,s:s,s:f,s:I,s:o,s:o}", "id", (json_int_t)s->id, "protocol",
+		s->protocol, "user", s->user, account_name(s->user).n, "host", s->host, "seconds",
 		(double)(now_ms - s->since_ms) / 1000.0, "statements", (json_int_t)s->statements,
 		"statement", runs ? statement_json(s) : json_null(), "running_ms",
 		runs ? json_integer((json_int_t)(now_ms - s->statement_since_ms)) : json_null());

@@ -32,7 +32,8 @@ bool sight_namespace(const struct sight *s, struct slice name)
 {
 	enum link_role role;
 
-	return sight_role(s, &role) && users_role(s->service->users, s->user, name, role) != 0;
+	return sight_role(s, &role) &&
+	       users_privileges(s->service->users, s->user, name, role) & PRIVILEGE_SELECT;
 }
 
 bool sight_table(const struct sight *s, uint32_t group, struct slice table)

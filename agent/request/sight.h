@@ -3,8 +3,7 @@
  *
  *   - Admins and nodes see everything: a replica holds all data that pass its filters, and applies
  *     these same rules to its own users.
- *   - Other users see the namespaces in which they have a role, either for all namespaces or by a
- *     grant.
+ *   - Other users see the namespaces in which they have the privilege SELECT.
  *   - There they see the tables without an @ in their names. Of the tables kept per user
  *     (own_tables.h) they see the definition `notes@` and their own, `notes@alice`. They see no
  *     temporary tables of MySQL sessions.
@@ -34,7 +33,7 @@ struct svc;
 
 struct sight {
 	struct service *service;
-	const char *user;    /* for MySQL's name@host, only the name */
+	const char *user;    /* the account (common/account.h) */
 	enum link_role role; /* for all namespaces, at login */
 	uint64_t version;    /* of the login (users.h); 0: logged in by key, or anonymous */
 };

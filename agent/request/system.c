@@ -3,7 +3,6 @@
 #include "agent/members/roles.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
-#include "agent/request/sight.h"
 #include "agent/request/status.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/stream/own_filters.h"
@@ -84,8 +83,6 @@ static void add_tables(struct asking *a, const struct catalogue_row *ns, json_t 
 
 static json_t *list_tables(struct asking *a)
 {
-	const struct sight sight = {
-		.service = a->service, .user = a->who->user, .role = a->who->role};
 	struct catalogue_row *rows;
 	json_t *list = json_array();
 	size_t n;
@@ -94,7 +91,8 @@ static json_t *list_tables(struct asking *a)
 		return list;
 	for (size_t i = 0; i < n; i++) {
 		if (own_filters_pass(a->service->conf, slice_str(rows[i].name)) &&
-		    sight_namespace(&sight, slice_str(rows[i].name)))
+		    users_privileges(a->service->users, a->who->user, slice_str(rows[i].name),
+				     a->who->role))
 			add_tables(a, &rows[i], list);
 	}
 	free(rows);
@@ -105,7 +103,8 @@ static json_t *user_of(const json_t *list, const char *name)
 {
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		json_t *o = json_array_get(list, i);
-		if (strcasecmp(json_string_value(json_object_get(o, "name")), name) == 0)
+		if (strcasecmp(json_string_value(json_object_get(o, "name")), name) == 0 &&
+		    strcmp(json_string_value(json_object_get(o, "host")), "%") == 0)
 			return o;
 	}
 	return NULL;
@@ -120,8 +119,9 @@ static json_t *list_users(struct asking *a)
 	for (size_t i = 0; i < n; i++) {
 		json_t *o = user_of(list, keyed[i].name);
 		if (!o) {
-			o = json_pack("{s:s,s:s,s:i,s:s}", "name", keyed[i].name, "role",
-				      roles_name(keyed[i].role), "has_password", 0, "grants", "");
+			o = json_pack("{s:s,s:s,s:s,s:i,s:s}", "name", keyed[i].name, "host", "%",
+				      "role", roles_name(keyed[i].role), "has_password", 0,
+				      "grants", "");
 			json_array_append_new(list, o);
 		}
 		json_object_set_new(o, "has_key", json_integer(1));
@@ -309,7 +309,7 @@ static const struct {
 } tables[] = {
 	{"namespaces", "id INTEGER,name TEXT,group_id INTEGER,leader_id INTEGER", list_namespaces},
 	{"tables", "namespace TEXT,name TEXT,type TEXT,sql TEXT", list_tables},
-	{"users", "name TEXT,role TEXT,has_key INTEGER,has_password INTEGER,grants TEXT",
+	{"users", "name TEXT,role TEXT,has_key INTEGER,has_password INTEGER,grants TEXT,host TEXT",
 	 list_users},
 	{"cluster_groups",
 	 "group_id INTEGER,name TEXT,role TEXT,leader_id INTEGER,term INTEGER,first_index INTEGER,"

@@ -42,6 +42,7 @@ void user_changes_list(struct job *take_job)
 	"CONFLICT(name) DO UPDATE SET role = excluded.role, key = excluded.key, since_us " \
 	"= excluded.since_us"
 #define DROP "UPDATE users SET role = 'dropped', since_us = ?2 WHERE name = ?1"
+#define DROP_GRANTS "DELETE FROM grants WHERE user = ?1"
 /* Makes the request fail if no admin would be left. */
 #define GUARD                                                                            \
 	"UPDATE users SET since_us = CASE WHEN EXISTS(SELECT 1 FROM users WHERE role = " \
@@ -79,13 +80,16 @@ int user_changes_write(struct job *job, struct err *e)
 		struct conf_user user = {.role = r->user_role};
 		memcpy(user.name, r->name, sizeof user.name);
 		memcpy(user.key, r->key, sizeof user.key);
-		sql_request_begin(&w, &job->own, &head, (uint32_t)n + 2);
+		sql_request_begin(&w, &job->own, &head,
+				  (uint32_t)n + 2 + (r->op != MEMBER_USER_SET));
 		for (size_t i = 0; i < n; i++)
 			put_user(&w, FILL, &rows[i], 0);
-		if (r->op == MEMBER_USER_SET)
+		if (r->op == MEMBER_USER_SET) {
 			put_user(&w, SET, &user, now_us);
-		else
+		} else {
 			sql_request_add(&w, slice_str(DROP), v, 2);
+			sql_request_add(&w, slice_str(DROP_GRANTS), v, 1);
+		}
 		sql_request_add(&w, slice_str(GUARD), v, 1);
 		if (!buf_ok(&job->own))
 			rc = err_set(e, ERR_NOMEM, "no memory for the request");

@@ -1,11 +1,14 @@
 /* drover's own statements, about users, the cluster and the node's state.
  *
- *   CREATE USER [IF NOT EXISTS] name [IDENTIFIED BY|PASSWORD] 'text' [ROLE role]
- *   ALTER USER name [IDENTIFIED BY|PASSWORD 'text'] [ROLE role]
+ *   CREATE USER [IF NOT EXISTS] account [IDENTIFIED BY|PASSWORD] 'text' [ROLE role]
+ *   ALTER USER account [IDENTIFIED BY|PASSWORD 'text'] [ROLE role]
  *   … PASSWORD HASH 'text'                 what 'drover user export' has kept of one
- *   DROP USER [IF EXISTS] name
- *   GRANT role ON namespace TO name        also GRANT ALL|SELECT|… ON namespace.* TO name
- *   REVOKE [role] ON namespace FROM name
+ *   DROP USER [IF EXISTS] account
+ *   GRANT role ON namespace TO account
+ *   GRANT privilege, … ON namespace.* TO account      also ON *.*
+ *   REVOKE [role | privilege, …] ON namespace.* FROM account
+ *   REVOKE ALL [PRIVILEGES], GRANT OPTION FROM account
+ *   SHOW GRANTS [FOR account]
  *   FLUSH TABLE [name]
  *   CLUSTER LIST | STATUS | SNAPSHOT | STEPDOWN | TRIGGER ELECTION | TRANSFER LEADER node
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
@@ -15,13 +18,15 @@
  *
  * (CREATE, DROP and SHOW NAMESPACE: agent/members/catalogue.h.) The service parses every request of
  * one statement with this module, so that RPC, HTTP and MySQL support the same statements. A role
- * is admin, writer, reader or none.
+ * is admin, writer, reader or none; an account is name or name@host (common/account.h). MySQL's
+ * other clauses are refused, since nothing would enforce them.
  *
  * Threads: pure.
  */
 #ifndef DROVER_AGENT_SQL_COMMAND_H
 #define DROVER_AGENT_SQL_COMMAND_H
 
+#include "common/account.h"
 #include "common/err.h"
 #include "common/link.h"
 #include "common/sql.h"
@@ -33,6 +38,7 @@ enum command_verb {
 	COMMAND_DROP_USER,
 	COMMAND_GRANT,
 	COMMAND_REVOKE,
+	COMMAND_SHOW_GRANTS,
 	COMMAND_FLUSH,
 	COMMAND_CLUSTER_LIST,
 	COMMAND_CLUSTER_STATUS,
@@ -48,7 +54,7 @@ enum command_lock { LOCK_TAKE, LOCK_GIVE, LOCK_SEE, LOCK_RENEW, LOCK_LIST, LOCK_
 struct command {
 	enum command_verb verb;
 	bool if_clause;
-	char user[LINK_NAME_MAX];
+	char user[ACCOUNT_MAX]; /* SHOW GRANTS: empty for the own account */
 	bool has_password;
 	bool password_is_param; /* it is the statement's only parameter */
 	bool password_is_hash;
@@ -56,13 +62,19 @@ struct command {
 	bool has_role;
 	enum link_role role;		   /* 0: none */
 	char namespace[SQL_NAMESPACE_MAX]; /* GRANT, REVOKE; "*": everywhere */
+	bool has_privileges;		   /* the statement lists some, instead of a role */
+	uint32_t privileges;		   /* common/privileges.h */
+	bool revokes_everything;	   /* in every namespace */
+	bool bare;			   /* ON name, without .* */
+	unsigned tries;			   /* for whoever executes it */
 	char node[LINK_NAME_MAX];	   /* TRANSFER: an id or a name */
 	uint64_t session;		   /* KILL */
 	enum command_lock lock;		   /* CLUSTER LOCK */
 	struct slice tables;		   /* FLUSH: "a, shop.b", in the statement's text */
 };
 
-/* Cheap for other SQL. ERR_INVALID: the statement is drover's own, but malformed. */
+/* Cheap for other SQL. ERR_INVALID: the statement is drover's own, but malformed. ERR_UNSUPPORTED:
+ * it asks for something that cannot be enforced. */
 int command_parse(struct slice sql, struct command *ret_command, struct err *e);
 
 #endif

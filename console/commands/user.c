@@ -1,3 +1,4 @@
+#include "common/privileges.h"
 #include "console/cluster/keys.h"
 #include "console/commands/user_export.h"
 #include "console/sql/query.h"
@@ -6,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,10 +23,13 @@ static const struct flag flags[] = {
 /* Makes the data of one user, for the table and for JSON. */
 static json_t *user_row(const json_t *row, const json_t *keyed)
 {
-	const json_t *there = keys_user(keyed, json_field_text(row, "name"));
+	const char *host = json_field_text(row, "host");
+	/* Older agents report no host. */
+	bool any = !host[0] || strcmp(host, "%") == 0;
+	const json_t *there = any ? keys_user(keyed, json_field_text(row, "name")) : NULL;
 
-	return json_pack("{s:s,s:s,s:b,s:s,s:s}", "name", json_field_text(row, "name"), "role",
-			 json_field_text(row, "role"), "password",
+	return json_pack("{s:s,s:s,s:s,s:b,s:s,s:s}", "name", json_field_text(row, "name"), "host",
+			 any ? "%" : host, "role", json_field_text(row, "role"), "password",
 			 json_field_int(row, "has_password") != 0, "grants",
 			 json_field_text(row, "grants"), "key",
 			 there ? json_field_text(there, "key") : "");
@@ -56,7 +61,10 @@ static int user_list(struct cli *cli)
 	for (size_t i = 0; t && i < json_array_size(list); i++) {
 		const json_t *u = json_array_get(list, i);
 		bool password = json_is_true(json_object_get(u, "password"));
-		table_cell(t, TINT_PLAIN, "%s", json_field_text(u, "name"));
+		const char *host = json_field_text(u, "host");
+		bool any = strcmp(host, "%") == 0;
+		table_cell(t, TINT_PLAIN, "%s%s%s", json_field_text(u, "name"), any ? "" : "@",
+			   any ? "" : host);
 		table_cell(t, TINT_PLAIN, "%s", json_field_text(u, "role"));
 		table_cell(t, password ? TINT_PLAIN : TINT_DIM, "%s", password ? "yes" : "no");
 		table_cell(t, TINT_PLAIN, "%s", json_field_text(u, "grants"));
@@ -181,15 +189,19 @@ static int user_add(struct cli *cli, const char *name, struct err *e)
 	return rc;
 }
 
-/* Runs a statement about a user, whose name replaces %s. */
-static int change(struct cli *cli, const char *fmt, const char *name, const char *password,
+/* Runs a statement about a user, given as NAME or NAME@HOST, which replaces '%s'. */
+static int change(struct cli *cli, const char *fmt, const char *account, const char *password,
 		  struct err *e)
 {
 	struct value v = value_text(slice_str(password ? password : ""));
-	char sql[300];
+	const char *host = strchr(account, '@');
+	char name[200], sql[800];
 
-	if (!conf_user_is_valid(name))
-		return err_set(e, ERR_INVALID, "'%s' cannot be a user's name", name);
+	snprintf(name, sizeof name, "%.*s", (int)strcspn(account, "@"), account);
+	if (!conf_user_is_valid(name) || (host && (strchr(host, '\'') || strlen(host) > 100)))
+		return err_set(e, ERR_INVALID, "'%s' cannot be a user's name", account);
+	if (host)
+		snprintf(name + strlen(name), sizeof name - strlen(name), "'@'%s", host + 1);
 	snprintf(sql, sizeof sql, fmt, name);
 	return query_run(cli,
 			 &(struct query){.sql = sql, .params = &v, .params_n = password != NULL},
@@ -241,25 +253,36 @@ static int set_password(struct cli *cli, const char *fmt, const char *name, cons
 	return rc;
 }
 
+/* Is it a role, or a list like "select,insert"? The agent checks the privileges' names. */
+static bool is_grantable(const char *text)
+{
+	enum link_role role;
+	char first[32];
+
+	snprintf(first, sizeof first, "%.*s", (int)strcspn(text, ","), text);
+	return keys_role_parse(text, &role) ||
+	       ((privileges_named(first) || strcasecmp(first, "all") == 0) && strlen(text) < 300 &&
+		!strpbrk(text, "%;'\"`*/-"));
+}
+
 static int user_grant(struct cli *cli, bool grant, struct err *e)
 {
 	const char *name = cli->argv[1], *namespace = cli->argv[2];
-	const char *role = grant ? cli->argv[3] : "";
-	enum link_role known;
-	char fmt[200];
+	const char *what = cli->argc > 3 ? cli->argv[3] : "";
+	char fmt[500], text[500];
 
-	if (!conf_name_is_valid(namespace) || (grant && !keys_role_parse(role, &known)))
+	if (!conf_name_is_valid(namespace) || (cli->argc > 3 && !is_grantable(what)))
 		return err_set(
 			e, ERR_INVALID,
-			"it is user grant NAME NAMESPACE admin|writer|reader, and user revoke "
-			"NAME NAMESPACE");
-	snprintf(fmt, sizeof fmt,
-		 grant ? "GRANT %s ON \"%s\" TO '%%s'" : "REVOKE%s ON \"%s\" FROM '%%s'", role,
-		 namespace);
+			"it is user grant NAME NAMESPACE admin|writer|reader|PRIVILEGE,..., and "
+			"user revoke NAME NAMESPACE [PRIVILEGE,...]");
+	snprintf(fmt, sizeof fmt, "%s %s ON \"%s\".* %s '%%s'", grant ? "GRANT" : "REVOKE", what,
+		 namespace, grant ? "TO" : "FROM");
+	snprintf(text, sizeof text, "%s %s on %s", grant ? "granted" : "revoked",
+		 what[0] ? what : "everything that was granted", namespace);
 	int rc = change(cli, fmt, name, NULL, e);
 	if (rc == 0)
-		say(cli, name, role, grant ? "granted" : "revoked",
-		    grant ? "may do more there now" : "may do there what he may do everywhere");
+		say(cli, name, what, grant ? "granted" : "revoked", text);
 	return rc;
 }
 
@@ -320,8 +343,8 @@ static int run_user(struct cli *cli)
 	} verbs[] = {
 		{"add", "NAME", 2},
 		{"passwd", "NAME", 2},
-		{"grant", "NAME NAMESPACE admin|writer|reader", 4},
-		{"revoke", "NAME NAMESPACE", 3},
+		{"grant", "NAME NAMESPACE admin|writer|reader|PRIVILEGE,...", 4},
+		{"revoke", "NAME NAMESPACE [PRIVILEGE,...]", 3},
 		{"drop", "NAME", 2},
 		{"export", "FILE", 2},
 	};
@@ -340,7 +363,7 @@ static int run_user(struct cli *cli)
 		return cli_usage(cli,
 				 "'%s' is none of list, add, passwd, grant, revoke, drop, export",
 				 what);
-	if (cli->argc != verbs[i].arguments)
+	if (cli->argc != verbs[i].arguments && !(i == 3 && cli->argc == 4))
 		return cli_usage(cli, "it is: user %s %s", what, verbs[i].usage);
 	if (i == 0 && cli_flag(cli, "password"))
 		rc = set_password(cli, create_format(cli), cli->argv[1], "added", &e);
@@ -368,7 +391,8 @@ const struct command command_user = {
 		"A reader sees everything and changes nothing, a writer changes data, an admin "
 		"also the cluster. 'add' makes a key, readable by you only; of a user who is "
 		"there it changes the role. HTTP and MySQL ask for passwords: 'add --password' and "
-		"'passwd' set them; 'grant' gives a role in one namespace. 'export FILE' writes "
+		"'passwd' set them; 'grant' gives a role in one namespace, or privileges such as "
+		"'select,insert'. A user with a password may be NAME@HOST. 'export FILE' writes "
 		"those who have a password, with its hash, as a script for another cluster: no "
 		"backup holds them.",
 	.flags = flags,

@@ -2,6 +2,8 @@
  * group. */
 #include "console/commands/user_export.h"
 
+#include "common/account.h"
+#include "common/privileges.h"
 #include "console/backup/db.h"
 #include "console/backup/fetch.h"
 #include "console/cluster/cluster.h"
@@ -56,6 +58,21 @@ static int fetch(struct cli *cli, const char *part, struct err *e)
 	return rc;
 }
 
+/* 'name' for the host %, which older versions read too; else 'name'@'host'. */
+struct quoted {
+	char text[ACCOUNT_MAX + 8];
+};
+
+static struct quoted quote(const unsigned char *stored)
+{
+	const char *account = (const char *)stored, *host = strchr(account, '@');
+	struct quoted q;
+
+	snprintf(q.text, sizeof q.text, "'%.*s%s%s'", (int)account_name(account).n, account,
+		 host ? "'@'" : "", host ? host + 1 : "");
+	return q;
+}
+
 /* Writes statements that also set the password and role of users who exist already. */
 static int put_users(sqlite3 *db, FILE *f, unsigned *ret_users, struct err *e)
 {
@@ -72,19 +89,50 @@ static int put_users(sqlite3 *db, FILE *f, unsigned *ret_users, struct err *e)
 			rc = more < 0 ? more : err_set(e, ERR_CORRUPT, "the users do not decode");
 			break;
 		}
-		const char *name = (const char *)sqlite3_column_text(stmt, 0);
+		struct quoted name = quote(sqlite3_column_text(stmt, 0));
 		const char *role = (const char *)sqlite3_column_text(stmt, 1);
 		sodium_bin2base64(hash, sizeof hash, sqlite3_column_blob(stmt, 2),
 				  (size_t)sqlite3_column_bytes(stmt, 2),
 				  sodium_base64_VARIANT_ORIGINAL);
-		fprintf(f, "CREATE USER IF NOT EXISTS '%s' PASSWORD HASH '%s' ROLE %s;\n", name,
+		fprintf(f, "CREATE USER IF NOT EXISTS %s PASSWORD HASH '%s' ROLE %s;\n", name.text,
 			hash, role);
-		fprintf(f, "ALTER USER '%s' PASSWORD HASH '%s' ROLE %s;\n", name, hash, role);
+		fprintf(f, "ALTER USER %s PASSWORD HASH '%s' ROLE %s;\n", name.text, hash, role);
 		++*ret_users;
 	}
 	explicit_bzero(hash, sizeof hash);
 	sqlite3_finalize(stmt);
 	return rc;
+}
+
+static void put_privileges(FILE *f, const char *verb, uint32_t set, const char *on, const char *to)
+{
+	struct buf names;
+
+	buf_init(&names, 1024);
+	privileges_print(set, ", ", &names);
+	if (set & PRIVILEGES_ALL)
+		fprintf(f, "%s %s ON %s.* %s %s;\n", verb, buf_str(&names), on,
+			verb[0] == 'G' ? "TO" : "FROM", to);
+	buf_done(&names);
+}
+
+/* A set that began as a role is made in the same way, since no list of privileges gives it. */
+static void put_grant(FILE *f, uint32_t set, const char *namespace, const char *to)
+{
+	bool everywhere = strcmp(namespace, "*") == 0;
+	bool writer = (set & PRIVILEGE_CREATE && !(set & PRIVILEGE_CREATE_NAMESPACE)) ||
+		      (set & PRIVILEGE_DROP && !(set & PRIVILEGE_DROP_NAMESPACE));
+	uint32_t role = privileges_role(set)	    ? set
+			: writer		    ? PRIVILEGES_WRITER
+			: set & PRIVILEGE_AS_READER ? PRIVILEGES_READER
+						    : 0;
+	char on[SQL_NAMESPACE_MAX + 2];
+
+	snprintf(on, sizeof on, everywhere ? "%s" : "\"%s\"", namespace);
+	if (role)
+		fprintf(f, "GRANT %s ON %s TO %s;\n", privileges_role(role), on, to);
+	put_privileges(f, "REVOKE", role & ~set, on, to);
+	put_privileges(f, "GRANT", set & ~role, on, to);
 }
 
 static int put_grants(sqlite3 *db, FILE *f, struct err *e)
@@ -99,11 +147,15 @@ static int put_grants(sqlite3 *db, FILE *f, struct err *e)
 	    more;
 
 	while (!rc && (more = db_step(stmt, e)) != 0) {
+		uint32_t set;
 		if (more < 0)
 			rc = more;
+		else if (!privileges_load(slice_str((const char *)sqlite3_column_text(stmt, 0)),
+					  &set))
+			rc = err_set(e, ERR_CORRUPT, "the grants do not decode");
 		else
-			fprintf(f, "GRANT %s ON \"%s\" TO '%s';\n", sqlite3_column_text(stmt, 0),
-				sqlite3_column_text(stmt, 1), sqlite3_column_text(stmt, 2));
+			put_grant(f, set, (const char *)sqlite3_column_text(stmt, 1),
+				  quote(sqlite3_column_text(stmt, 2)).text);
 	}
 	sqlite3_finalize(stmt);
 	return rc;

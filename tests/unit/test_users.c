@@ -188,19 +188,60 @@ static void a_password_is_carried_to_another_cluster_by_its_hash(void **state)
 	assert_int_equal(login_hash_take("password", taken, NULL), ERR_INVALID);
 }
 
+static void the_most_specific_host_is_chosen(void **state)
+{
+	/* A host as typed, and an address for which it is the best one. */
+	static const char *const hosts[][2] = {
+		{"%", "fd00::2"},
+		{"10.%", "10.2.0.1"},
+		{"10.3._.%", "10.3.4.1"},
+		{"10.1.0.0/255.255.0.0", "10.1.9.9"},
+		{"10.1.2.0/24", "10.1.2.4"},
+		{"10.1.2.3", "::ffff:10.1.2.3"},
+		{"FD00:0::1", "fd00::1"},
+		{"LocalHost", "::1"},
+		{"127.0.0.1", "127.0.0.1"},
+	};
+	static const char *const wrong[] = {"db.example.com", "%.example.com", "10.1.2.3/8",
+					    "10.0.0.0/33", "10.1"};
+	enum { N = sizeof hosts / sizeof hosts[0] };
+	char accounts[N][ACCOUNT_MAX], chosen[ACCOUNT_MAX];
+	struct users *l = make("reader");
+
+	(void)state;
+	users_begin(l);
+	for (size_t i = 0; i < N; i++) {
+		assert_int_equal(account_make("al", hosts[i][0], accounts[i], NULL), 0);
+		put(l, 0, accounts[i], "none", value_blob(slice_of(secret, sizeof secret)), "");
+	}
+	put(l, 0, "bo@localhost", "none", value_blob(slice_of(secret, sizeof secret)), "");
+	users_end(l, ++index_now);
+	for (size_t i = 0; i < N; i++) {
+		assert_true(users_match(l, "AL", hosts[i][1], chosen));
+		assert_string_equal(chosen, accounts[i]);
+	}
+	assert_true(users_match(l, "bo", "127.0.0.2", chosen));
+	assert_string_equal(chosen, "");
+	assert_false(users_match(l, "bo@localhost", "127.0.0.1", chosen));
+	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+		assert_int_equal(account_make("al", wrong[i], chosen, NULL), ERR_UNSUPPORTED);
+	users_free(l);
+}
+
 static void the_higher_role_counts_where_it_is_granted(void **state)
 {
 	struct users *l = make("reader");
 
 	(void)state;
-	assert_int_equal(users_role(l, "alice", slice_str("shop"), LINK_ROLE_READER),
-			 LINK_ROLE_WRITER);
-	assert_int_equal(users_role(l, "alice@10.0.0.1", slice_str("SHOP"), 0), LINK_ROLE_WRITER);
-	assert_int_equal(users_role(l, "alice", slice_str("main"), LINK_ROLE_READER),
-			 LINK_ROLE_READER);
-	assert_int_equal(users_role(l, "alicea", slice_str("shop"), 0), 0);
-	assert_int_equal(users_role(l, "alice", slice_str("shop"), LINK_ROLE_ADMIN),
-			 LINK_ROLE_ADMIN);
+	assert_int_equal(users_privileges(l, "alice", slice_str("shop"), LINK_ROLE_READER),
+			 PRIVILEGES_WRITER);
+	assert_int_equal(users_privileges(l, "ALICE", slice_str("SHOP"), 0), PRIVILEGES_WRITER);
+	assert_int_equal(users_privileges(l, "alice@10.0.0.1", slice_str("shop"), 0), 0);
+	assert_int_equal(users_privileges(l, "alice", slice_str("main"), LINK_ROLE_READER),
+			 privileges_effective(PRIVILEGES_READER));
+	assert_int_equal(users_privileges(l, "alicea", slice_str("shop"), 0), 0);
+	assert_int_equal(users_privileges(l, "alice", slice_str("shop"), LINK_ROLE_ADMIN),
+			 PRIVILEGES_ALL);
 	users_free(l);
 }
 
@@ -228,6 +269,7 @@ int main(void)
 		cmocka_unit_test(keys_are_agent_inis_until_the_table_has_some),
 		cmocka_unit_test(what_mysql_checks_is_the_hash_of_the_hash),
 		cmocka_unit_test(a_password_is_carried_to_another_cluster_by_its_hash),
+		cmocka_unit_test(the_most_specific_host_is_chosen),
 		cmocka_unit_test(the_higher_role_counts_where_it_is_granted),
 		cmocka_unit_test(another_role_makes_old_tokens_worthless),
 	};
