@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define SETTINGS_MAX 64 /* in one announcement */
+#define FOUNDER_KEY "founder"
 
 static const char *const since[] = VERSION_SINCE;
 _Static_assert(sizeof since / sizeof since[0] == VERSION_FEATURES - VERSION_FEATURES_FIRST + 1,
@@ -17,19 +18,25 @@ const char *const announced_keys[ANNOUNCED_SETTINGS] = {
 	[ANNOUNCED_SESSIONS] = "[store] sessions",
 };
 
+static void put_setting(struct buf *b, const char *key, uint64_t value)
+{
+	char text[24];
+
+	snprintf(text, sizeof text, "%llu", (unsigned long long)value);
+	wire_str(b, key);
+	wire_str(b, text);
+}
+
 void announcement_put(struct buf *b, const struct announcement *a)
 {
-	char value[24];
-
 	wire_varint(b, a->understands);
 	wire_varint(b, a->level);
 	wire_str(b, a->version);
-	wire_varint(b, ANNOUNCED_SETTINGS);
-	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++) {
-		snprintf(value, sizeof value, "%llu", (unsigned long long)a->settings[i]);
-		wire_str(b, announced_keys[i]);
-		wire_str(b, value);
-	}
+	wire_varint(b, ANNOUNCED_SETTINGS + (a->founder ? 1u : 0u));
+	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++)
+		put_setting(b, announced_keys[i], a->settings[i]);
+	if (a->founder)
+		put_setting(b, FOUNDER_KEY, a->founder);
 	if (a->incarnation.id)
 		identity_put(b, &a->incarnation);
 }
@@ -42,6 +49,8 @@ static void take_setting(struct announcement *a, struct slice key, struct slice 
 		return;
 	memcpy(text, value.p, value.n);
 	text[value.n] = 0;
+	if (slice_eq(key, slice_str(FOUNDER_KEY)))
+		a->founder = strtoull(text, NULL, 10);
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++) {
 		if (slice_eq(key, slice_str(announced_keys[i])))
 			a->settings[i] = strtoull(text, NULL, 10);
@@ -103,7 +112,7 @@ static enum announcement_verdict judge(const struct announcement *mine,
 		return ANNOUNCED_SELF_OLD;
 	if (mine->level > theirs->understands)
 		return ANNOUNCED_PEER_OLD;
-	if (incarnation_is_foreign(&mine->incarnation, &theirs->incarnation))
+	if (theirs->stranger || incarnation_is_foreign(&mine->incarnation, &theirs->incarnation))
 		return ANNOUNCED_FOREIGN;
 	if (differs(mine, theirs, ANNOUNCED_SHARDS))
 		return ANNOUNCED_APART;
@@ -140,12 +149,18 @@ enum announcement_verdict announcement_judge(const struct announcement *mine,
 			 announcement_since(mine->level), name);
 		break;
 	case ANNOUNCED_FOREIGN:
-		snprintf(
-			ret_detail, size,
-			"%s has the data of incarnation %llu, this node those of %llu; they belong "
-			"to different clusters and do not replicate",
-			name, (unsigned long long)theirs->incarnation.id,
-			(unsigned long long)mine->incarnation.id);
+		if (theirs->stranger)
+			snprintf(ret_detail, size,
+				 "%s is founding a new cluster, and this node has the data of "
+				 "incarnation %llu; they do not replicate",
+				 name, (unsigned long long)mine->incarnation.id);
+		else
+			snprintf(ret_detail, size,
+				 "%s has the data of incarnation %llu, this node those of %llu; "
+				 "they belong "
+				 "to different clusters and do not replicate",
+				 name, (unsigned long long)theirs->incarnation.id,
+				 (unsigned long long)mine->incarnation.id);
 		snprintf(ret_remedy, size,
 			 "stop the node that has the wrong data directory, and put its own back or "
 			 "empty it");

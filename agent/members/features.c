@@ -150,6 +150,7 @@ static struct announcement own(const struct features *f)
 		.level = features_level(f),
 		.version = DROVER_VERSION,
 		.incarnation = identity_get(f->o.identity),
+		.founder = identity_founder(f->o.identity),
 		.settings = {[ANNOUNCED_SHARDS] = f->o.conf->shards,
 			     [ANNOUNCED_SESSIONS] = f->o.conf->sessions},
 	};
@@ -170,6 +171,7 @@ unsigned features_announced(struct features *f, uint32_t peer, struct slice body
 	/* An unreadable announcement comes from an unknown version. */
 	if (!announcement_get(&theirs, body))
 		return 0;
+	theirs.stranger = identity_is_stranger(f->o.identity, theirs.founder);
 	pthread_mutex_lock(&f->lock);
 	while (at < f->said_n && f->said[at].id != peer)
 		at++;
@@ -182,6 +184,20 @@ unsigned features_announced(struct features *f, uint32_t peer, struct slice body
 	return announcement_judge(&mine, &theirs, "", NULL, NULL, 0) <= ANNOUNCED_APART
 		       ? 0
 		       : theirs.understands;
+}
+
+void features_put_founders(struct features *f, struct buf *b)
+{
+	uint64_t self = identity_founder(f->o.identity);
+
+	if (self)
+		wire_varint(b, self);
+	pthread_mutex_lock(&f->lock);
+	for (size_t i = 0; i < f->said_n; i++) {
+		if (f->said[i].said.founder)
+			wire_varint(b, f->said[i].said.founder);
+	}
+	pthread_mutex_unlock(&f->lock);
 }
 
 /* A peer that announces nothing now may have announced something before it was downgraded. */

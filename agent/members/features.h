@@ -116,6 +116,8 @@ void features_agreed(struct features *f, unsigned level);
  * Any thread. */
 void features_announce(struct features *f, struct buf *b);
 unsigned features_announced(struct features *f, uint32_t peer, struct slice body);
+/* Appends the tokens of this node and its peers that are founders (identity.h). Any thread. */
+void features_put_founders(struct features *f, struct buf *b);
 /* Says which members hold back a higher level; "": none. Any thread. */
 void features_wait_for(struct features *f, const char *whom);
 /* Applies an agreed level, and logs which peers are refused. Called by the background thread about

@@ -16,8 +16,12 @@
 
 struct identity {
 	const struct agent_conf *conf;
-	pthread_mutex_t lock; /* guards `now` */
+	pthread_mutex_t lock; /* guards the fields up to `founders` */
 	struct incarnation now;
+	uint64_t founder; /* this node's token, once it is recorded */
+	bool has_row;
+	unsigned founders_n;
+	uint64_t founders[CONF_NODES_MAX + 1];
 	/* Used by identity_save. */
 	struct identity_label label;
 	bool saved;
@@ -52,6 +56,24 @@ struct incarnation identity_get(struct identity *id)
 	struct incarnation now = id->now;
 	pthread_mutex_unlock(&id->lock);
 	return now;
+}
+
+uint64_t identity_founder(struct identity *id)
+{
+	pthread_mutex_lock(&id->lock);
+	uint64_t founder = id->now.id ? 0 : id->founder;
+	pthread_mutex_unlock(&id->lock);
+	return founder;
+}
+
+bool identity_is_stranger(struct identity *id, uint64_t founder)
+{
+	pthread_mutex_lock(&id->lock);
+	bool stranger = founder != 0 && id->has_row;
+	for (unsigned i = 0; i < id->founders_n; i++)
+		stranger &= id->founders[i] != founder;
+	pthread_mutex_unlock(&id->lock);
+	return stranger;
 }
 
 void identity_put(struct buf *b, const struct incarnation *i)
@@ -92,12 +114,16 @@ int identity_row(void *ctx, const struct value *v, unsigned n)
 			id->conf->data, row.id, own.id);
 		agent_fatal("members", &e);
 	}
-	if (row.generation <= own.generation)
+	if (row.generation < own.generation)
 		return 0;
 	pthread_mutex_lock(&id->lock);
 	id->now = row;
+	id->has_row = true;
+	for (id->founders_n = 0; rd_ok(&r) && rd_left(&r) > 0 && id->founders_n <= CONF_NODES_MAX;)
+		id->founders[id->founders_n++] = rd_varint(&r);
 	pthread_mutex_unlock(&id->lock);
-	log_info("members", "the cluster's incarnation is %" PRIu64, row.id);
+	if (row.id != own.id)
+		log_info("members", "the cluster's incarnation is %" PRIu64, row.id);
 	return 0;
 }
 
@@ -121,10 +147,16 @@ bool identity_save(struct identity *id)
 	struct err e;
 
 	id->label.incarnation = now;
+	id->label.founder &= now.id == 0;
 	if (!id->conf->dir[0] || !(data_has_changed(id) || changed || !id->saved))
 		return changed;
 	id->saved = identity_files_label(id->conf, &id->label, &e) == 0 &&
 		    identity_files_expect(id->conf, &id->label, &e) == 0;
+	/* A token that is not announced from the start might be missing from the row. */
+	id->label.founder &= id->saved;
+	pthread_mutex_lock(&id->lock);
+	id->founder = id->label.founder ? id->label.token : 0;
+	pthread_mutex_unlock(&id->lock);
 	if (!id->saved && log_allowed_every(&id->limit, WARN_MS, &left_out))
 		log_warn("members", "cannot record which cluster this node's data belong to: %s",
 			 e.text);

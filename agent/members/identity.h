@@ -14,9 +14,12 @@
  *   3. on links: peers (announcement.h) and replicas (stream/wire.h) of an unrelated incarnation
  * are refused, so no entries or snapshots pass between them.
  *
- * A node that knows no incarnation passes the last two checks.
+ * A node that knows no incarnation passes the last two checks, since it may be emptied or behind.
+ * But it may also be founding a new cluster, which a node left over from the old one could take
+ * over. So founders announce their tokens, the row lists those that took part in its cluster, and
+ * other founders are refused. The row is identity_put, followed by the tokens as varints.
  *
- * Threads: identity_get: any; the others as noted.
+ * Threads: any, unless noted.
  */
 #ifndef DROVER_AGENT_MEMBERS_IDENTITY_H
 #define DROVER_AGENT_MEMBERS_IDENTITY_H
@@ -27,7 +30,7 @@
 #include "common/incarnation.h"
 
 #define IDENTITY_SELECT "SELECT value FROM secrets WHERE name = 'incarnation'"
-#define IDENTITY_BYTES_MAX 32 /* of identity_put */
+#define IDENTITY_BYTES_MAX (32 + 10 * (CONF_NODES_MAX + 1)) /* of the row */
 
 struct identity;
 struct rd;
@@ -39,6 +42,10 @@ int identity_new(struct identity **ret_identity, const struct agent_conf *conf,
 		 const struct environment *env, struct err *e);
 
 struct incarnation identity_get(struct identity *id);
+/* The token that this node announces as a founder; 0: it is none, or knows its incarnation. */
+uint64_t identity_founder(struct identity *id);
+/* Is this the token of a founder of another cluster? */
+bool identity_is_stranger(struct identity *id, uint64_t founder);
 
 /* Takes a row of IDENTITY_SELECT that group 0 has committed; group 0's thread. ctx: the identity.
  * Ends the process if the row is of another cluster. An int for store_select. */

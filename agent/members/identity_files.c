@@ -21,15 +21,16 @@
 static bool parse(const char *line, struct identity_label *l)
 {
 	struct incarnation *i = &l->incarnation;
-	int at = 0;
+	int at = 0, founder = 0;
 
-	if (sscanf(line, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNx64 " %" SCNu32 " %n", &i->id,
-		   &i->origin, &i->generation, &l->token, &l->node, &at) != 5)
+	if (sscanf(line, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNx64 " %d %" SCNu32 " %n",
+		   &i->id, &i->origin, &i->generation, &l->token, &founder, &l->node, &at) != 6)
 		return false;
 	size_t n = strcspn(line + at, "\n");
 	if (n == 0 || n >= sizeof l->cluster || line[(size_t)at + n] != '\n')
 		return false;
 	memcpy(l->cluster, line + at, n);
+	l->founder = founder != 0;
 	return l->token != 0 && (incarnation_is_valid(i) || !(i->id | i->origin | i->generation));
 }
 
@@ -60,7 +61,8 @@ static int read_label(const char *dir, const char *name, struct identity_label *
 static bool is_equal(const struct identity_label *a, const struct identity_label *b)
 {
 	return a->incarnation.id == b->incarnation.id && a->token == b->token &&
-	       a->node == b->node && strcmp(a->cluster, b->cluster) == 0;
+	       a->founder == b->founder && a->node == b->node &&
+	       strcmp(a->cluster, b->cluster) == 0;
 }
 
 /* Without `durable`, a crash may leave an unreadable file. */
@@ -78,8 +80,9 @@ static int write_label(const char *dir, const char *name, const struct identity_
 	snprintf(path, sizeof path, "%s/%s", dir, name);
 	snprintf(temporary, sizeof temporary, "%s.new", path);
 	int n = snprintf(line, sizeof line,
-			 "%" PRIu64 " %" PRIu64 " %" PRIu64 " %016" PRIx64 " %" PRIu32 " %s\n",
-			 i->id, i->origin, i->generation, l->token, l->node, l->cluster);
+			 "%" PRIu64 " %" PRIu64 " %" PRIu64 " %016" PRIx64 " %d %" PRIu32 " %s\n",
+			 i->id, i->origin, i->generation, l->token, l->founder, l->node,
+			 l->cluster);
 	int rc = d->unlink(d->ctx, temporary, e);
 	if (rc == 0 || rc == ERR_NOT_FOUND)
 		rc = d->open(d->ctx, temporary, DISK_CREATE, &f, e);
@@ -262,10 +265,14 @@ int identity_files_check(const struct agent_conf *conf, struct identity_label *r
 		own = expected;
 	/* A node without data belongs to whichever incarnation it copies from, or founds. */
 	bool empty = each_entry(conf->data, find_history, NULL, e) == 0;
-	if (empty && (has_flag(conf, "founding") || has_flag(conf, "joining"))) {
-		own.token = 0;
+	own.founder = empty && has_flag(conf, "founding");
+	if (own.founder || (empty && has_flag(conf, "joining"))) {
+		/* An earlier start may have announced its token already. */
+		if (read_label(conf->data, IDENTITY_FILE, &found, NULL) < 0 || !found.founder ||
+		    found.token != own.token)
+			own.token = 0;
+		own.incarnation = (struct incarnation){0};
 		*ret_label = own;
-		ret_label->incarnation = (struct incarnation){0};
 		return 0;
 	}
 	int rc = empty ? ERR_NOT_FOUND : read_label(conf->data, IDENTITY_FILE, &found, e);
@@ -274,6 +281,7 @@ int identity_files_check(const struct agent_conf *conf, struct identity_label *r
 	if (rc == 0) {
 		own.incarnation = found.incarnation;
 		own.token = found.token;
+		own.founder = found.founder;
 	} else if (rc != ERR_NOT_FOUND) {
 		return rc;
 	}

@@ -5,8 +5,9 @@
  *   expected-incarnation, beside agent.ini      a copy that stays when the directory is swapped
  *
  * A label is one line: id, origin and generation of the incarnation (zeros while there is none),
- * token, node id, cluster name. The token is a random number that a node draws when it founds or
- * joins a cluster. It identifies data that were written before the cluster had an id.
+ * token, 1 for a founder or 0, node id, cluster name. The token is a random number that a node
+ * draws when it founds or joins a cluster. It identifies data that were written before the cluster
+ * had an id.
  *
  * Data without a label are accepted, since releases before 0.3.0 wrote none, and so is an emptied
  * directory. Data whose label equals expected-incarnation are always accepted; an administrator
@@ -27,6 +28,7 @@
 struct identity_label {
 	struct incarnation incarnation;
 	uint64_t token;
+	bool founder; /* these data began with the file `founding`, and have no incarnation yet */
 	uint32_t node;
 	char cluster[CONF_ID_MAX];
 };

@@ -154,12 +154,14 @@ static void put_change(struct sql_writer *w, const struct ground *g, const struc
 	}
 }
 
-static void put_incarnation(struct sql_writer *w, const char *sql, const struct incarnation *i)
+static void put_incarnation(struct sql_writer *w, const struct job *job, const char *sql,
+			    const struct incarnation *i)
 {
 	uint8_t bytes[IDENTITY_BYTES_MAX];
 	struct buf b = {.data = bytes, .cap = sizeof bytes, .max = sizeof bytes};
 
 	identity_put(&b, i);
+	features_put_founders(job->service->features, &b);
 	struct value v = value_blob(buf_slice(&b));
 	sql_request_add(w, slice_str(sql), &v, 1);
 }
@@ -179,7 +181,7 @@ static bool write_change(struct job *job, const struct ground *g, const struct m
 		put_row(&w, &g->rows[i]);
 	put_change(&w, g, r);
 	if (renewed)
-		put_incarnation(&w, NEXT_INCARNATION, renewed);
+		put_incarnation(&w, job, NEXT_INCARNATION, renewed);
 	if (token_key) {
 		struct value v[] = {value_blob(slice_of(token_key, LINK_KEY_BYTES)),
 				    value_text(slice_str(r->name))};
@@ -216,7 +218,7 @@ static bool write_level(struct job *job, const struct ground *g, uint8_t level)
 	sql_request_begin(&w, &job->own, &head, 1u + has_id);
 	sql_request_add(&w, slice_str(RAISE), v, 2);
 	if (has_id)
-		put_incarnation(&w, FIRST_INCARNATION, &first);
+		put_incarnation(&w, job, FIRST_INCARNATION, &first);
 	return buf_ok(&job->own);
 }
 

@@ -65,6 +65,40 @@ static void what_a_later_version_adds_is_passed_over(void **state)
 	buf_done(&b);
 }
 
+static void nodes_of_unrelated_incarnations_are_foreign(void **state)
+{
+	const struct incarnation none = {0}, first = incarnation_next(&none, 1);
+	const struct incarnation second = incarnation_next(&first, 2);
+	const struct {
+		struct incarnation theirs;
+		enum announcement_verdict verdict;
+	} cases[] = {
+		{none, ANNOUNCED_SAME},
+		{second, ANNOUNCED_SAME},
+		{first, ANNOUNCED_SAME}, /* it replays the log from before the recovery */
+		{incarnation_next(&first, 3), ANNOUNCED_FOREIGN}, /* another survivor's */
+		{incarnation_next(&none, 4), ANNOUNCED_FOREIGN},
+	};
+	struct announcement mine = own, sent = own, got;
+	struct buf b;
+
+	(void)state;
+	mine.incarnation = second;
+	buf_init(&b, ANNOUNCEMENT_BYTES_MAX);
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		sent.incarnation = cases[i].theirs;
+		sent.founder = cases[i].theirs.id ? 0 : UINT64_MAX;
+		buf_clear(&b);
+		announcement_put(&b, &sent);
+		assert_true(announcement_get(&got, buf_slice(&b)));
+		assert_int_equal(got.founder, sent.founder);
+		assert_memory_equal(&got.incarnation, &sent.incarnation, sizeof got.incarnation);
+		assert_int_equal(announcement_judge(&mine, &got, "n3", NULL, NULL, 0),
+				 cases[i].verdict);
+	}
+	buf_done(&b);
+}
+
 static void the_gravest_difference_is_told_with_its_remedy(void **state)
 {
 	struct announcement a = own;
@@ -99,6 +133,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_comes_back_as_it_was),
 		cmocka_unit_test(what_a_later_version_adds_is_passed_over),
+		cmocka_unit_test(nodes_of_unrelated_incarnations_are_foreign),
 		cmocka_unit_test(the_gravest_difference_is_told_with_its_remedy),
 	};
 
