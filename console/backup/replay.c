@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #define COMMIT_CHANGES 20000
+#define REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
 
 struct replay {
 	struct local_agent *agent;
@@ -192,6 +193,10 @@ static int apply(struct replay *r, const struct feed_line *l, struct err *e)
 	snprintf(label, sizeof label, "change %" PRIu64 " of seq %" PRIu64 "%s%.80s%s", l->n,
 		 l->seq, l->table ? ", in table " : "", l->table ? l->table : "",
 		 l->table ? "," : "");
+	if (l->op == FEED_DDL && !r->state.inexact_seq &&
+	    !json_object_get(l->document, "sql_hex") &&
+	    memmem(l->sql.p, l->sql.n, REPLACEMENT, sizeof REPLACEMENT - 1))
+		r->state.inexact_seq = l->seq;
 	buf_clear(&r->payload);
 	int rc = feed_record_put(&r->payload, l, e);
 	if (rc) {

@@ -40,6 +40,9 @@ struct replay_state {
 	uint64_t seq, time_us; /* of the last transaction applied; 0: none */
 	/* Transactions applied despite a time later than until.time_us (horizon.h); 0: none. */
 	uint64_t doubt_first, doubt_last;
+	/* The first schema change from which an older feed may have lost bytes that are not UTF-8.
+	 */
+	uint64_t inexact_seq;
 };
 void replay_state(const struct replay *r, struct replay_state *ret_state);
 

@@ -88,6 +88,13 @@ static int go_forward(struct restoring *r, struct err *e)
 	log_reader_init(&reader, r->cli->client, r->stamp.group, nodes, conf->nodes_n);
 	int rc = forward_make(&o, &r->forward, e);
 	log_reader_done(&reader);
+	if (!rc && r->changes && r->forward.state.inexact_seq)
+		fprintf(stderr,
+			"drover restore: the schema change at seq %" PRIu64
+			" contains U+FFFD, which feeds of drover 0.2.0 and older have in place of "
+			"bytes that are not UTF-8; check the binary defaults of the restored "
+			"tables\n",
+			r->forward.state.inexact_seq);
 	return rc;
 }
 

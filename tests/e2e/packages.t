@@ -70,6 +70,10 @@ holds 'its agents run as the user drover' wait_health healthy
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY); INSERT INTO t VALUES(42)'
 in_root drover -c "$C/cluster.ini" sql 3 --read linearizable -o tsv -e 'SELECT x FROM t'
 like "$out" '^42$' 'and serve'
+in_root sh -c "drover -c $C/cluster.ini backup /debs/b.db && mv /usr/sbin/droverd /debs/droverd &&
+	drover -c $C/cluster.ini restore /debs/b.db --changes /dev/null -d copy"
+is "$code" 0 'a point-in-time restore does not need the droverd package'
+mv "$root/debs/droverd" "$root/usr/sbin/droverd"
 in_root drover up "$WORK/up" --nodes 1
 is "$code" 0 'drover up finds the packaged agent'
 

@@ -13,4 +13,14 @@ run "$DROVERD" replay
 is "$code" 2 'droverd replay is not for use by hand'
 like "$err" 'use drover restore' 'and says what is'
 
+for release in 0.1.0 0.2.0; do
+	OLD=$("$ROOT/scripts/released" $release) || give_up "release $release is built"
+	DROVER=$OLD/drover DROVER_AGENT=$OLD/droverd start_cluster "old$release" --nodes 1
+	if [ $release != 0.1.0 ]; then
+		until_true 60 log_has 1 'feature level 2' || give_up 'the feature level rises'
+	fi
+	diag "release $release"
+	DROVER_AGENT=$OLD/droverd python_checks restore.py "$OLD/drover"
+done
+
 finish

@@ -1,12 +1,15 @@
 """Restores to every point of a history and compares the result with what the source held there.
 
-Usage: restore.py DROVER CLUSTER_INI BASE_PORT DIRECTORY
+Usage: restore.py DROVER CLUSTER_INI BASE_PORT DIRECTORY [OLD_DROVER]
 
 The reference for each point is a backup taken at that point, which is a copy of the source's pages
-and involves no replay. Plain SQLite reads both sides.
+and involves no replay. Plain SQLite reads both sides. With OLD_DROVER, the cluster runs that
+release, and its command line writes the backups and the feed.
 """
 import os
+import re
 import shutil
+import subprocess
 import sys
 
 from cluster import Cluster, Rejected, attempt, check, content, differences, eventually
@@ -216,6 +219,12 @@ def failures(points):
     cluster.backup("copy", "after.db", "--fast")
     check("the target is unchanged", differences(content("after.db"), content("before.db")), [])
 
+    with open("feed") as feed, open("inexact", "w") as inexact:
+        inexact.writelines(re.sub(',"sql_hex":"[0-9a-f]*"', "", line) for line in feed)
+    said = subprocess.run([cluster.drover, "-c", cluster.ini, "restore", "-n", "first.db", "--changes",
+                           "inexact"], capture_output=True, text=True, check=True).stderr
+    check("a feed without sql_hex gets a warning", "check the binary defaults" in said, True)
+
     os.makedirs("alone/bin")
     drover = shutil.copy(cluster.drover, "alone/bin")
     alone = {"drover": drover, "env": {**os.environ, "PATH": "/nonexistent", "DROVER_AGENT": ""}}
@@ -229,7 +238,35 @@ def failures(points):
     check("no temporary copy is left", os.listdir(os.environ["TMPDIR"]), [])
 
 
-positions = every_point()
-single_tables(positions)
-changed_columns()
-failures(positions)
+def old_release(old):
+    """A short history in SQL that every release accepts."""
+    session = make_namespace("source")
+    session("CREATE TABLE t(id INT PRIMARY KEY, name VARCHAR(20), b BLOB)")
+    cluster.backup("source", "first.db", drover=old)
+    session("INSERT INTO t VALUES(1, '10', x'00ff'), (2, '20', NULL)")
+    cluster.native("CREATE TABLE n(id INTEGER PRIMARY KEY AUTOINCREMENT, up REFERENCES n, r REAL);"
+                   "INSERT INTO n VALUES(1, 2, 0.1), (2, 1, 1e300), (9, NULL, 0); DELETE FROM n WHERE id = 9;"
+                   "CREATE VIRTUAL TABLE w USING fts5(v); INSERT INTO w VALUES('a b')", "source")
+    session("ALTER TABLE t ADD COLUMN more INT DEFAULT 4")
+    if "0.1.0" not in cluster.run("--version", drover=old):
+        # The feed of this release has a statement about the temporary table.
+        session("CREATE TEMPORARY TABLE tmp(id INT AUTO_INCREMENT PRIMARY KEY, v CHAR(3))")
+        session("ALTER TABLE tmp MODIFY v INT")
+        session("ALTER TABLE t MODIFY name DECIMAL(30,2)")
+        session("ALTER TABLE t MODIFY more BIGINT")
+    session("UPDATE t SET more = 5 WHERE id = 2")
+    point = cluster.backup("source", "point.db", drover=old)
+    session("DELETE FROM t")
+    save_feed("feed", drover=old)
+    for name, source in (("log", []), ("saved feed", ["--changes", "feed"])):
+        check(f"an old backup and the old {name}, into the old cluster",
+              attempt(restored, "point.db", "first.db", "--until", point, *source), [])
+
+
+if len(sys.argv) > 5:
+    old_release(sys.argv[5])
+else:
+    positions = every_point()
+    single_tables(positions)
+    changed_columns()
+    failures(positions)
