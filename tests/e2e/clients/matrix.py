@@ -90,6 +90,7 @@ def create():
     for user in USERS:
         cluster.run("user", "add", user, "--role", "writer")
         cluster.native(f"ALTER USER {user} PASSWORD '{PASSWORD}'")
+    wait_for(1)
     for kind, (definition, creator) in KINDS.items():
         for protocol in PROTOCOLS:
             sql = definition.format(t=f"{kind}_{protocol}")
@@ -203,7 +204,8 @@ wait_for(2)
 read("replica", "later", node=2)
 restore("backup", "backup", "plain")
 restore("point-in-time restore from the log", "point", "from_log", "--until", point)
-restore("point-in-time restore from a saved feed", "point", "from_feed", "--until", point, "--changes", "feed")
+restore("point-in-time restore from a saved feed", "point", "from_feed", "--until", point,
+        "--changes", "feed")
 start_from_snapshot()
 write("last")
 wait_for(3)

@@ -63,7 +63,8 @@ HISTORY = [
         "SET time_zone = '+00:00'",
         "INSERT INTO times VALUES(1, '2024-01-15 12:00', '2024-01-15 12:00'),"
         " (2, '2024-07-15 12:00', '2024-07-15 12:00')",
-        "SET time_zone = 'Europe/Berlin'", "ALTER TABLE times MODIFY at DATETIME, MODIFY local TIMESTAMP NULL",
+        "SET time_zone = 'Europe/Berlin'",
+        "ALTER TABLE times MODIFY at DATETIME, MODIFY local TIMESTAMP NULL",
         "SET time_zone = '+00:00'"]),
     ("views, routines, RENAME, TRUNCATE and counters", "mysql", [
         "CREATE VIEW hashed AS SELECT id, MD5(name) AS h FROM t", "CREATE VIEW plain AS SELECT id FROM t",
