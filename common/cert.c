@@ -20,7 +20,6 @@
 #include <unistd.h>
 
 #define SERIAL_BYTES 16
-#define SKEW_S 86400 /* clocks may differ, and a certificate is used at once */
 #define SUBJECT_MAX 200
 #define HOST_MAX 100
 #define NAMES_MAX 1024
@@ -73,21 +72,24 @@ int cert_key_derive(const uint8_t *secret, mbedtls_pk_context *key, struct err *
 	return rv ? fail(e, "no TLS key can be derived", rv) : 0;
 }
 
+static int write_tls_key(const mbedtls_pk_context *key, uint8_t *ret_tls_key, struct err *e)
+{
+	const mbedtls_ecp_keypair *pair = mbedtls_pk_ec(*key);
+	size_t n = 0;
+	int rv = mbedtls_ecp_point_write_binary(&pair->grp, &pair->Q, MBEDTLS_ECP_PF_UNCOMPRESSED,
+						&n, ret_tls_key, CERT_TLS_KEY_BYTES);
+
+	return rv || n != CERT_TLS_KEY_BYTES ? fail(e, "the TLS key cannot be written", rv) : 0;
+}
+
 int cert_tls_key(const uint8_t *secret, uint8_t *ret_tls_key, struct err *e)
 {
 	mbedtls_pk_context key;
-	size_t n = 0;
 
 	mbedtls_pk_init(&key);
 	int rc = cert_key_derive(secret, &key, e);
-	if (rc == 0) {
-		mbedtls_ecp_keypair *pair = mbedtls_pk_ec(key);
-		int rv = mbedtls_ecp_point_write_binary(&pair->grp, &pair->Q,
-							MBEDTLS_ECP_PF_UNCOMPRESSED, &n,
-							ret_tls_key, CERT_TLS_KEY_BYTES);
-		if (rv || n != CERT_TLS_KEY_BYTES)
-			rc = fail(e, "the TLS key cannot be written", rv);
-	}
+	if (rc == 0)
+		rc = write_tls_key(&key, ret_tls_key, e);
 	mbedtls_pk_free(&key);
 	return rc;
 }
@@ -105,7 +107,7 @@ struct draft {
 	const char *issuer, *subject;
 	mbedtls_pk_context *subject_key, *issuer_key;
 	bool authority;
-	uint64_t for_s;
+	uint64_t start_s, for_s;
 	const char *const *hosts; /* NULL: none */
 };
 
@@ -172,16 +174,30 @@ static int put_hosts(mbedtls_x509write_cert *crt, const char *const *addresses)
 						   0, p, (size_t)(names + sizeof names - p));
 }
 
+bool cert_names_hosts(const mbedtls_x509_crt *crt, const char *const *addresses)
+{
+	char host[1][HOST_MAX + 1];
+	uint8_t name[HOST_MAX + 8];
+
+	for (size_t i = 0; i < CERT_HOSTS; i++) {
+		uint8_t *end = name + sizeof name, *p = end;
+		if (add_host(host, 0, addresses[i]) &&
+		    (put_host(&p, name, host[0]) < 0 ||
+		     !memmem(crt->v3_ext.p, crt->v3_ext.len, p, (size_t)(end - p))))
+			return false;
+	}
+	return true;
+}
+
 static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
 {
-	uint64_t now_s = clock_wall_us() / 1000000;
 	char from[16], until[16];
 	uint8_t serial[SERIAL_BYTES];
 	mbedtls_x509write_cert crt;
 	mbedtls_mpi number;
 
-	put_time(now_s - SKEW_S, from);
-	put_time(now_s + d->for_s, until);
+	put_time(d->start_s - CERT_SKEW_S, from);
+	put_time(d->start_s + d->for_s, until);
 	randombytes_buf(serial, sizeof serial);
 	serial[0] = (uint8_t)(serial[0] & 0x7f) | 1;
 	mbedtls_mpi_init(&number);
@@ -237,6 +253,7 @@ int cert_authority(const char *cluster_id, const uint8_t *authority_secret, uint
 				  .subject_key = &key,
 				  .issuer_key = &key,
 				  .authority = true,
+				  .start_s = clock_wall_us() / 1000000,
 				  .for_s = days * UINT64_C(86400)};
 		rc = write_pem(&d, ret_pem, e);
 	}
@@ -244,7 +261,7 @@ int cert_authority(const char *cluster_id, const uint8_t *authority_secret, uint
 	return rc;
 }
 
-/* Whether the text is a certificate of this key without a key identifier. */
+/* Whether the text is a certificate of this key that lacks a key identifier or expires soon. */
 static bool is_incomplete(struct slice pem, mbedtls_pk_context *key)
 {
 	static const uint8_t identifier[] = {0x06, 0x03, 0x55, 0x1d, 0x0e}; /* RFC 5280, 4.2.1.2 */
@@ -253,10 +270,12 @@ static bool is_incomplete(struct slice pem, mbedtls_pk_context *key)
 
 	snprintf(text, sizeof text, "%.*s", (int)pem.n, (const char *)pem.p);
 	mbedtls_x509_crt_init(&crt);
+	struct cert_info info;
 	bool incomplete =
 		mbedtls_x509_crt_parse(&crt, (const unsigned char *)text, strlen(text) + 1) == 0 &&
 		mbedtls_pk_check_pair(&crt.pk, key) == 0 &&
-		!memmem(crt.v3_ext.p, crt.v3_ext.len, identifier, sizeof identifier);
+		(!memmem(crt.v3_ext.p, crt.v3_ext.len, identifier, sizeof identifier) ||
+		 (cert_describe(&crt, &info, NULL) == 0 && cert_days_left(&info) < CERT_WARN_DAYS));
 	mbedtls_x509_crt_free(&crt);
 	return incomplete;
 }
@@ -311,6 +330,13 @@ static int take_tls_key(const uint8_t *tls_key, mbedtls_pk_context *key, struct 
 int cert_issue(const char *cluster_id, const uint8_t *authority_secret,
 	       const struct cert_request *r, char *ret_pem, struct err *e)
 {
+	return cert_issue_at(cluster_id, authority_secret, r, clock_wall_us() / 1000000, ret_pem,
+			     e);
+}
+
+int cert_issue_at(const char *cluster_id, const uint8_t *authority_secret,
+		  const struct cert_request *r, uint64_t start_s, char *ret_pem, struct err *e)
+{
 	char issuer[SUBJECT_MAX], subject[SUBJECT_MAX], hex[2 * LINK_KEY_BYTES + 1];
 	mbedtls_pk_context authority, own;
 
@@ -328,6 +354,7 @@ int cert_issue(const char *cluster_id, const uint8_t *authority_secret,
 				  .subject = subject,
 				  .subject_key = &own,
 				  .issuer_key = &authority,
+				  .start_s = start_s,
 				  .for_s = r->for_s,
 				  .hosts = r->kind == LINK_NODE ? r->hosts : NULL};
 		rc = write_pem(&d, ret_pem, e);
@@ -366,6 +393,7 @@ static uint64_t seconds_of(const mbedtls_x509_time *t)
 int cert_describe(const mbedtls_x509_crt *crt, struct cert_info *ret_info, struct err *e)
 {
 	struct cert_info info = {.authority = crt->ca_istrue,
+				 .from_s = seconds_of(&crt->valid_from),
 				 .until_s = seconds_of(&crt->valid_to)};
 	char hex[2 * LINK_KEY_BYTES + 1], kind[8];
 
@@ -394,6 +422,19 @@ int cert_read(const char *pem, struct cert_info *ret_info, struct err *e)
 	int rv = mbedtls_x509_crt_parse(&crt, (const unsigned char *)pem, strlen(pem) + 1);
 	int rc = rv ? err_set(e, ERR_INVALID, "this is no certificate")
 		    : cert_describe(&crt, ret_info, e);
+	mbedtls_x509_crt_free(&crt);
+	return rc;
+}
+
+int cert_read_tls_key(const char *pem, uint8_t *ret_tls_key, struct err *e)
+{
+	mbedtls_x509_crt crt;
+
+	mbedtls_x509_crt_init(&crt);
+	int rv = mbedtls_x509_crt_parse(&crt, (const unsigned char *)pem, strlen(pem) + 1);
+	int rc = rv || mbedtls_pk_get_type(&crt.pk) != MBEDTLS_PK_ECKEY
+			 ? err_set(e, ERR_INVALID, "this is not a certificate of drover")
+			 : write_tls_key(&crt.pk, ret_tls_key, e);
 	mbedtls_x509_crt_free(&crt);
 	return rc;
 }

@@ -21,6 +21,7 @@
 #define CERT_CHAIN_MAX 16384  /* a file with several, such as two authorities during a change */
 #define CERT_TLS_KEY_BYTES 65 /* a public TLS key: an uncompressed point of P-256 */
 #define CERT_S (UINT64_C(365) * 86400) /* default validity of an issued certificate */
+#define CERT_SKEW_S 86400 /* certificates are backdated by this, because clocks may differ */
 #define CERT_AUTHORITY_DAYS 3650
 #define CERT_WARN_DAYS 30 /* warnings begin so many days before the end */
 
@@ -32,8 +33,8 @@ int cert_authority(const char *cluster_id, const uint8_t *authority_secret, uint
 		   char *ret_pem, struct err *e);
 
 /* Replaces this authority's certificate in the file `path`, if it was made without the key
- * identifiers that strict verifiers require. Key and name stay the same, so everything that it has
- * signed stays valid. */
+ * identifiers that strict verifiers require, or expires within CERT_WARN_DAYS. Key and name stay
+ * the same, so everything that it has signed stays valid. */
 int cert_authority_complete(const char *path, const char *cluster_id,
 			    const uint8_t *authority_secret, struct err *e);
 
@@ -54,6 +55,10 @@ struct cert_request {
 int cert_issue(const char *cluster_id, const uint8_t *authority_secret,
 	       const struct cert_request *r, char *ret_pem, struct err *e);
 
+/* The same for a certificate whose r->for_s begin at the wall time start_s. */
+int cert_issue_at(const char *cluster_id, const uint8_t *authority_secret,
+		  const struct cert_request *r, uint64_t start_s, char *ret_pem, struct err *e);
+
 /* Issues a certificate into a file, from the key files of the authority and of the subject; r's
  * keys are ignored. */
 int cert_issue_file(const char *cluster_id, const char *authority_key_path,
@@ -65,10 +70,12 @@ struct cert_info {
 	char name[LINK_NAME_MAX];
 	uint8_t key[LINK_KEY_BYTES]; /* zeroes: the authority's */
 	bool authority;
-	uint64_t until_s; /* wall time, seconds since 1970 */
+	uint64_t from_s, until_s; /* wall time, seconds since 1970 */
 };
 /* Reads the first certificate in the text. ERR_INVALID. */
 int cert_read(const char *pem, struct cert_info *ret_info, struct err *e);
+/* Reads the public TLS key of the first certificate in the text. ERR_INVALID. */
+int cert_read_tls_key(const char *pem, uint8_t *ret_tls_key, struct err *e);
 /* Days until it expires, rounded down; negative: it has expired. */
 int64_t cert_days_left(const struct cert_info *info);
 

@@ -5,7 +5,7 @@
 #include "agent/members/member_list.h"
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
-#include "common/cert.h"
+#include "common/cert_renewal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/member.h"
@@ -21,6 +21,7 @@
 /* Renews a day before the warning is due, so that nobody is warned of an automatic renewal. */
 #define RENEW_DAYS (CERT_WARN_DAYS + 1)
 #define WARN_MS 3600000
+#define RETRY_MS 10000	   /* between attempts to renew */
 #define READERS 4	   /* threads for links; all but one may be busy with what they have read */
 #define WRONG_KEY_MS 15000 /* how long it stays a problem after the last attempt */
 
@@ -32,6 +33,7 @@ struct trust {
 	bool tls;
 	uint64_t until_s, authority_until_s;
 	char tls_key[2 * CERT_TLS_KEY_BYTES + 1]; /* public, hex */
+	uint64_t renew_at_ms;
 	uint64_t member_list_version;
 	char authority[CERT_CHAIN_MAX], certificate[CERT_CHAIN_MAX];
 };
@@ -181,6 +183,62 @@ static int note_tls_key(struct trust *t, const uint8_t *secret, struct err *e)
 	return rc;
 }
 
+/* r then points into *ret_row. */
+static void say_hosts(const struct trust *t, struct cert_request *r, struct member_row *ret_row)
+{
+	if (r->kind == LINK_NODE && member_list_find_name(t->o.members, r->name, ret_row)) {
+		r->hosts[0] = ret_row->peer;
+		r->hosts[1] = ret_row->rpc;
+	}
+}
+
+static int sign_own(const struct trust *t)
+{
+	const struct agent_conf *conf = t->o.conf;
+	struct cert_request r = {.kind = LINK_NODE,
+				 .for_s = CERT_S,
+				 .hosts = {[2] = agent_conf_peer(conf),
+					   agent_conf_rpc(conf),
+					   conf->http,
+					   conf->mysql}};
+	struct member_row self;
+
+	memcpy(r.name, conf->name, sizeof r.name);
+	say_hosts(t, &r, &self);
+	return cert_issue_file(conf->cluster_id, conf->tls.ca_key, &r, conf->secret, conf->tls.cert,
+			       NULL);
+}
+
+static int take_renewal(const struct trust *t)
+{
+	const struct agent_conf *conf = t->o.conf;
+	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	const struct cert_demand d = {
+		.authorities = t->authority, .key = key, .at_s = clock_wall_us() / 1000000};
+	char pem[CERT_PEM_MAX];
+	struct err e = {0};
+	int rc = key_load(conf->secret, secret, key, &e);
+
+	sodium_memzero(secret, sizeof secret);
+	if (rc == 0)
+		rc = cert_renewals_pick(conf->tls.cert, &d, t->until_s, pem, &e);
+	if (rc == 0)
+		rc = cert_save(conf->tls.cert, pem, &e);
+	if (rc && rc != ERR_NOT_FOUND)
+		log_warn("net", "the certificate cannot be renewed: %s", e.text);
+	return rc;
+}
+
+/* Replaces the certificate's file with a newer one, if that is possible without another node. */
+static bool renew_file(const struct trust *t)
+{
+	if (sign_own(t) && take_renewal(t))
+		return false;
+	log_info("net", "renewed the certificate, which was good for %lld days more",
+		 (long long)cert_days_left(&(struct cert_info){.until_s = t->until_s}));
+	return true;
+}
+
 int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trust_options *options,
 	       struct err *e)
 {
@@ -210,6 +268,10 @@ int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trus
 	t->tls = conf_tls_on(&conf->tls);
 	if (t->tls) {
 		rc = read_certificates(t, conf, e);
+		/* It may have expired while the node was down. */
+		if (rc == 0 && cert_days_left(&(struct cert_info){.until_s = t->until_s}) < 1 &&
+		    renew_file(t))
+			rc = read_certificates(t, conf, e);
 		o.authority = t->authority;
 		o.certificate = t->certificate;
 	}
@@ -274,38 +336,37 @@ void trust_take_certificate(struct trust *t, struct slice pem)
 		log_warn("net", "the renewed certificate cannot be used: %s", e.text);
 }
 
-/* r then points into *ret_row. */
-static void say_hosts(const struct trust *t, struct cert_request *r, struct member_row *ret_row)
+static void read_if_changed(struct trust *t, bool always)
 {
-	if (r->kind == LINK_NODE && member_list_find_name(t->o.members, r->name, ret_row)) {
-		r->hosts[0] = ret_row->peer;
-		r->hosts[1] = ret_row->rpc;
-	}
+	struct timespec stamps[3];
+	uint64_t until_s = t->until_s;
+	struct err e = {0};
+
+	stamp(t->o.conf, stamps);
+	if (!always && memcmp(stamps, t->stamps, sizeof stamps) == 0)
+		return;
+	memcpy(t->stamps, stamps, sizeof stamps);
+	if (renew(t, &e) == 0)
+		log_info("net", "read key%s again", t->tls ? " and certificate" : "");
+	else
+		log_error("net", "key and certificate stay as they were: %s", e.text);
+	if (t->until_s != until_s)
+		t->renew_at_ms = 0;
 }
 
 /* Renews the certificate in time, or warns. */
 static void watch_end(struct trust *t)
 {
-	static struct log_limit renewed, warned;
-	const struct cert_info info = {.until_s = t->until_s};
-	struct cert_request r = {.kind = LINK_NODE, .for_s = CERT_S};
-	struct member_row self;
-	int64_t days = cert_days_left(&info);
+	static struct log_limit warned;
+	int64_t days = cert_days_left(&(struct cert_info){.until_s = t->until_s});
 	uint64_t left_out;
-	struct err e = {0};
 
-	if (days >= RENEW_DAYS)
+	if (days >= RENEW_DAYS || clock_mono_ms() < t->renew_at_ms)
 		return;
-	memcpy(r.name, t->o.conf->name, sizeof r.name);
-	say_hosts(t, &r, &self);
-	if (log_allowed_every(&renewed, WARN_MS, &left_out) &&
-	    cert_issue_file(t->o.conf->cluster_id, t->o.conf->tls.ca_key, &r, t->o.conf->secret,
-			    t->o.conf->tls.cert, &e) == 0) {
-		log_info("net", "renewed the certificate, which was good for %lld days more",
-			 (long long)days);
-		return;
-	}
-	if (days < CERT_WARN_DAYS && log_allowed_every(&warned, WARN_MS, &left_out))
+	t->renew_at_ms = clock_mono_ms() + RETRY_MS;
+	if (renew_file(t))
+		read_if_changed(t, true);
+	else if (days < CERT_WARN_DAYS && log_allowed_every(&warned, WARN_MS, &left_out))
 		log_warn("net",
 			 "the certificate %s ends in %lld days, then nobody talks to this node: "
 			 "drover cert renew %s",
@@ -314,20 +375,11 @@ static void watch_end(struct trust *t)
 
 void trust_look(struct trust *t, bool now)
 {
-	struct timespec stamps[3];
-	struct err e = {0};
-
 	pthread_mutex_lock(&t->lock);
+	/* Read first, so that a certificate that has just arrived is not replaced. */
+	read_if_changed(t, now);
 	if (t->tls)
 		watch_end(t);
-	stamp(t->o.conf, stamps);
-	if (now || memcmp(stamps, t->stamps, sizeof stamps) != 0) {
-		memcpy(t->stamps, stamps, sizeof stamps);
-		if (renew(t, &e) == 0)
-			log_info("net", "read key%s again", t->tls ? " and certificate" : "");
-		else
-			log_error("net", "key and certificate stay as they were: %s", e.text);
-	}
 	uint64_t members = member_list_version(t->o.members);
 	bool changed = members != t->member_list_version;
 	t->member_list_version = members;
@@ -401,23 +453,28 @@ int trust_issue(struct trust *t, const struct link_identity *who, struct slice r
 	return rc;
 }
 
-/* The new certificate is verified when it is read again; until then the old one is in use. */
+/* Certificates are verified when they are about to be used; until then the old one is in use. */
 int trust_replace(struct trust *t, struct slice pem, struct err *e)
 {
+	const struct agent_conf *conf = t->o.conf;
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
 	struct cert_info info = {0};
-	char text[CERT_PEM_MAX];
-	int rc = pem.n < sizeof text && t->tls
-			 ? key_load(t->o.conf->secret, secret, key, e)
-			 : err_set(e, ERR_INVALID, "no certificate, or no TLS here");
 
+	if (pem.n == 0 || pem.n > CERT_RENEWALS_BYTES_MAX || !t->tls)
+		return err_set(e, ERR_INVALID, "no certificate, or no TLS here");
+	char *text = strndup((const char *)pem.p, pem.n);
+	if (!text)
+		return err_set(e, ERR_NOMEM, "no memory for certificates");
+	int rc = key_load(conf->secret, secret, key, e);
 	sodium_memzero(secret, sizeof secret);
-	if (rc == 0) {
-		snprintf(text, sizeof text, "%.*s", (int)pem.n, (const char *)pem.p);
+	if (rc == 0)
 		rc = cert_read(text, &info, e);
-	}
 	if (rc == 0 && memcmp(info.key, key, sizeof key) != 0)
 		rc = err_set(e, ERR_INVALID, "the certificate is for another key than that of %s",
-			     t->o.conf->name);
-	return rc == 0 ? cert_save(t->o.conf->tls.cert, text, e) : rc;
+			     conf->name);
+	if (rc == 0)
+		rc = pem.n < CERT_PEM_MAX ? cert_save(conf->tls.cert, text, e)
+					  : cert_renewals_save(conf->tls.cert, text, e);
+	free(text);
+	return rc;
 }

@@ -2,8 +2,8 @@
  *
  * Key and certificate are read again whenever one of their files has changed, and at SIGHUP. New
  * connections use the new ones; open connections stay. The node renews its own certificate in time,
- * with the authority's key or by asking members that have it (registration.h). If that fails, it
- * warns.
+ * and at its start if it has expired: with the authority's key, from the renewals beside it
+ * (cert_renewal.h), or by asking members that have the key (registration.h). If all fail, it warns.
  *
  * When the members have changed, every open link is checked again, and closed if its key is no
  * longer trusted or has another role. For changes of users, revoke.h does the same.
@@ -58,7 +58,7 @@ void trust_take_certificate(struct trust *t, struct slice pem);
  * has CERT_PEM_MAX bytes. */
 int trust_issue(struct trust *t, const struct link_identity *who, struct slice request,
 		char *ret_pem, struct err *e);
-/* RPC_CERT_SET: installs a certificate that was signed elsewhere. */
+/* RPC_CERT_SET: installs a certificate that was signed elsewhere, or several as its renewals. */
 int trust_replace(struct trust *t, struct slice pem, struct err *e);
 
 /* Implements rpc_guard. */

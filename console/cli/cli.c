@@ -174,6 +174,20 @@ static bool trust_nodes(void *ctx, struct link_identity *claimed, enum link_purp
 	return false;
 }
 
+/* Whoever has the authority's key is not locked out by an expired certificate. */
+static bool renew_own_certificate(const struct cli *cli)
+{
+	const struct cluster_conf *conf = cli->conf;
+	struct cert_request r = {.kind = LINK_USER, .for_s = CERT_S};
+
+	memcpy(r.name, conf->user, sizeof r.name);
+	if (cert_issue_file(conf->id, conf->tls.ca_key, &r, conf->user_key, conf->tls.cert, NULL))
+		return false;
+	fprintf(stderr, "drover %s: the certificate of user %s had expired and was renewed\n",
+		cli->command->name, conf->user);
+	return true;
+}
+
 /* Loads the user's certificate if the cluster uses TLS. Otherwise both stay NULL. */
 static int load_certificates(struct cli *cli, char *ca, char *cert, struct hub_options *o,
 			     struct err *e)
@@ -190,7 +204,9 @@ static int load_certificates(struct cli *cli, char *ca, char *cert, struct hub_o
 		rc = cert_read(cert, &info, e);
 	if (rc)
 		return rc;
-	if (cert_days_left(&info) < CERT_WARN_DAYS)
+	if (cert_days_left(&info) < 0 && renew_own_certificate(cli))
+		rc = cert_load(tls->cert, cert, e);
+	else if (cert_days_left(&info) < CERT_WARN_DAYS)
 		fprintf(stderr,
 			"drover %s: the certificate of user %s ends in %lld days (drover cert "
 			"renew %s)\n",
@@ -198,7 +214,7 @@ static int load_certificates(struct cli *cli, char *ca, char *cert, struct hub_o
 			cli->conf->user);
 	o->authority = ca;
 	o->certificate = cert;
-	return 0;
+	return rc;
 }
 
 static int make_hub(struct cli *cli, struct err *e)

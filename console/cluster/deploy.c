@@ -1,6 +1,7 @@
 #include "console/cluster/deploy.h"
 
 #include "common/buf.h"
+#include "console/cluster/far_certificates.h"
 #include "console/cluster/ini_edit.h"
 #include "console/control/quote.h"
 #include "console/control/ssh.h"
@@ -287,13 +288,17 @@ static int check_folder(const struct conf_node *node, const char *key_path, stru
 	return rc;
 }
 
-static int put_certificates(const struct conf_node *node, const struct agent_conf *a,
-			    const struct deploy_options *o, struct err *e)
+static int put_certificates(const struct cluster_conf *conf, const struct conf_node *node,
+			    const struct agent_conf *a, const struct deploy_options *o,
+			    struct err *e)
 {
-	if (!conf_tls_on(&a->tls))
-		return 0;
-	int rc = put_path(node, a->tls.ca, "ca.crt", 0644, o, e);
-	return rc ? rc : put_path(node, a->tls.cert, "node.crt", 0644, o, e);
+	const struct far_update u = {.purpose = FAR_DEPLOY, .dry_run = o->dry_run};
+	bool changed = false;
+	int rc = conf_tls_on(&a->tls) ? far_certificates_update(conf, node, &u, &changed, e) : 0;
+
+	if (changed)
+		note(o, "keys");
+	return rc;
 }
 
 /* *ret_there false: the folder does not exist, and a dry run does not make it. */
@@ -333,7 +338,7 @@ int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 	if (rc == 0)
 		rc = put_path(node, key, "node.key", 0600, o, e);
 	if (rc == 0)
-		rc = put_certificates(node, a, o, e);
+		rc = put_certificates(conf, node, a, o, e);
 	if (rc == 0 && !o->dry_run)
 		rc = move_founding(node, a, o, e);
 	/* Copied last and in one step: the node exists as soon as it is there. */

@@ -1,6 +1,7 @@
 /* Copies a node's files to its host, for `deploy` and `upgrade`: the agent's program, agent.ini,
  * the secret key, certificates, and the file that makes it a founding member. Each file arrives
- * whole or not at all, and a file that is already there is not copied again.
+ * whole or not at all, and a file that is already there is not copied again. Certificates
+ * are never replaced by older ones (far_certificates.h).
  *
  * Threads: any; different nodes at the same time.
  */

@@ -100,7 +100,7 @@ static const char stop_unit[] = "[ ! -s droverd.unit ] || systemctl stop \"$(cat
 				"exit 0\n";
 
 static const char remove_files[] =
-	"for file in agent.ini node.key node.crt ca.crt members droverd; do\n"
+	"for file in agent.ini node.key node.crt node.crt.renewals ca.crt members droverd; do\n"
 	"	rm -f \"$file\" \"$file.new\"\n"
 	"done\n"
 	"rm -rf data\n"

@@ -129,9 +129,11 @@ static void stop_here(const struct conf_node *node)
 /* If the folder existed before, its other files stay. */
 static void remove_files(const struct half_added *h)
 {
-	static const char *const names[] = {"data",	   "agent.ini",	  "node.crt", "ca.crt",
-					    "droverd.log", "droverd.pid", "members",  MARK_FILE};
-	char path[CONF_PATH_MAX + 16];
+	static const char *const names[] = {
+		"data",	  "agent.ini",	 "node.crt",	"node.crt.renewals",
+		"ca.crt", "droverd.log", "droverd.pid", "members",
+		MARK_FILE};
+	char path[CONF_PATH_MAX + 32];
 
 	for (size_t i = 0; h->was_there && i < sizeof names / sizeof names[0]; i++) {
 		snprintf(path, sizeof path, "%s/%s", h->files, names[i]);

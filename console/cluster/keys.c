@@ -2,10 +2,10 @@
 
 #include "common/clock.h"
 #include "console/cluster/cluster_edit.h"
+#include "console/cluster/far_certificates.h"
 #include "console/cluster/make_cluster.h"
 
 #include <errno.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,41 +57,30 @@ int keys_find(struct cli *cli, const char *word, struct keys_owner *ret_owner, s
 	return 0;
 }
 
-/* The node's agent sends the request to be signed and receives the certificate. */
-static int issue_far(struct cli *cli, const struct conf_node *node, uint64_t for_s, struct err *e)
+/* Tries ssh, which works whatever has expired, and then the agent. */
+static int issue_far(struct cli *cli, const struct keys_owner *o, uint64_t for_s,
+		     const char **ret_where, struct err *e)
 {
-	struct cert_request r = {
-		.kind = LINK_NODE, .for_s = for_s, .hosts = {node->peer, node->rpc}};
-	uint8_t authority[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
-	char why[1][160], pem[CERT_PEM_MAX];
-	json_t *status = NULL;
-	size_t got = 0;
-	struct buf b;
-	int rc = cluster_ask_nodes(cli, &node, 1, ASK_MS, &status, why, e);
+	const struct far_update u = {.purpose = FAR_RENEW, .for_s = for_s};
+	const struct conf_node *node = o->node;
+	bool ssh = node->control == CONF_CONTROL_SSH, changed;
+	struct err unsent = {0};
+	int rc = ssh ? far_certificates_update(cli->conf, node, &u, &changed, e) : 0;
 
-	if (rc)
-		return rc;
-	const char *hex = json_field_text(json_object_get(status, "certificate"), "tls_key");
-	if (!status)
-		rc = err_set(e, ERR_UNREACHABLE, "%s does not answer: %s", node->name, why[0]);
-	else if (sodium_hex2bin(r.tls_key, sizeof r.tls_key, hex, strlen(hex), NULL, &got, NULL) ||
-		 got != sizeof r.tls_key)
-		rc = err_set(e, ERR_REFUSED, "%s does not use TLS (drover-security(7))",
-			     node->name);
-	json_decref(status);
-	memcpy(r.name, node->name, sizeof r.name);
-	memcpy(r.key, node->key, sizeof r.key);
-	if (rc == 0)
-		rc = key_load(cli->conf->tls.ca_key, authority, key, e);
-	if (rc == 0)
-		rc = cert_issue(cli->conf->id, authority, &r, pem, e);
-	explicit_bzero(authority, sizeof authority);
-	if (rc)
-		return rc;
-	buf_init(&b, 4096);
-	rc = client_rpc(cli->client, node->id, RPC_CERT_SET, slice_str(pem), ASK_MS, &b, e);
-	buf_done(&b);
-	return rc;
+	*ret_where = "installed on its host";
+	if (ssh && rc == 0)
+		return 0;
+	*ret_where = "sent to its agent";
+	int sent = far_certificates_send(cli, node, for_s, ssh ? &unsent : e);
+	if (sent == 0)
+		return 0;
+	*ret_where = "saved for 'drover deploy'";
+	if (ssh)
+		return rc == ERR_NOT_FOUND ? far_certificates_stage(cli->conf, node, for_s, e) : rc;
+	if (sent == ERR_UNREACHABLE && far_certificates_stage(cli->conf, node, for_s, NULL) == 0)
+		err_wrap(e, "copy ca.crt and the new node.crt* from %s/node%u to the node's host",
+			 cli->conf->dir, node->id);
+	return sent;
 }
 
 /* For a machine without the authority's key: a member that has the key signs. */
@@ -131,7 +120,7 @@ static int issue_by_member(struct cli *cli, const struct keys_owner *o, struct e
 }
 
 /* An older version of drover may have made the authority's certificate without fields that strict
- * verifiers require. */
+ * verifiers require. It is also renewed here when it is about to expire. */
 static int complete_authority(const struct cluster_conf *conf, struct err *e)
 {
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
@@ -145,8 +134,17 @@ static int complete_authority(const struct cluster_conf *conf, struct err *e)
 
 int keys_issue(struct cli *cli, const struct keys_owner *o, uint64_t for_s, struct err *e)
 {
+	const char *where;
+
+	return keys_issue_where(cli, o, for_s, &where, e);
+}
+
+int keys_issue_where(struct cli *cli, const struct keys_owner *o, uint64_t for_s,
+		     const char **ret_where, struct err *e)
+{
 	int rc = make_authority(cli->conf, e);
 
+	*ret_where = o->cert;
 	if (rc == 0)
 		rc = complete_authority(cli->conf, e);
 	if (rc == ERR_NOT_FOUND && (!o->node || conf_is_here(o->node)))
@@ -154,7 +152,7 @@ int keys_issue(struct cli *cli, const struct keys_owner *o, uint64_t for_s, stru
 	if (rc)
 		return rc;
 	if (o->node && !conf_is_here(o->node))
-		return issue_far(cli, o->node, for_s, e);
+		return issue_far(cli, o, for_s, ret_where, e);
 	if (o->node)
 		return make_node_certificate(cli->conf, o->node, for_s, e);
 	struct cert_request r = {.kind = LINK_USER, .for_s = for_s};
@@ -310,8 +308,13 @@ static int write_down(struct cli *cli, const struct keys_owner *o, const uint8_t
 		rc = cluster_edit_key(conf->path, "node", id, key, e);
 	}
 	for (uint32_t i = 0; i < conf->nodes_n && rc == 0; i++) {
-		snprintf(path, sizeof path, "%s/agent.ini", conf->nodes[i].dir);
-		if (conf_is_here(&conf->nodes[i]) && access(path, F_OK) == 0)
+		/* Of a node on another host, the copy that deploy installs. */
+		if (conf_is_here(&conf->nodes[i]))
+			snprintf(path, sizeof path, "%s/agent.ini", conf->nodes[i].dir);
+		else
+			snprintf(path, sizeof path, "%s/node%u/agent.ini", conf->dir,
+				 conf->nodes[i].id);
+		if (access(path, F_OK) == 0)
 			rc = cluster_edit_key(path, o->node ? "peer" : "user",
 					      o->node ? id : o->name, key, e);
 	}

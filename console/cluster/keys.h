@@ -20,9 +20,12 @@ struct keys_owner {
 /* Finds a node by name or id, or else a user by name. ERR_INVALID. */
 int keys_find(struct cli *cli, const char *word, struct keys_owner *ret_owner, struct err *e);
 /* Makes a new certificate for the existing key, and the authority if there is none. A node on
- * another host is sent its certificate. If a member signs instead of this machine, the certificate
- * is valid for CERT_S. */
+ * another host gets it with its renewals (far_certificates.h). If a member signs instead of this
+ * machine, the certificate is valid for CERT_S. */
 int keys_issue(struct cli *cli, const struct keys_owner *o, uint64_t for_s, struct err *e);
+/* The same; *ret_where is the certificate's path, or says how it got to another host. */
+int keys_issue_where(struct cli *cli, const struct keys_owner *o, uint64_t for_s,
+		     const char **ret_where, struct err *e);
 /* Makes a new key and, with TLS, a certificate. When this returns, the old ones are worthless and
  * every running node knows the new key. May be repeated after a failure. ERR_REFUSED: the node is
  * on another host. */

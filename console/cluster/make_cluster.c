@@ -67,15 +67,16 @@ static void fill_node(struct conf_node *node, uint32_t id, enum conf_role role, 
 	snprintf(node->dir, sizeof node->dir, "%.1000s/node%u", dir, id);
 }
 
-#define FILES_OF_NODE 5
+#define FILES_OF_NODE 6
 #define FILES_OF_CLUSTER 6
 
 /* Returns the i-th file in order of creation. cluster.ini is the last one, because with it the
  * cluster exists. */
 static void path_of(const struct cluster_conf *c, uint32_t i, char *ret_path)
 {
-	static const char *const names[FILES_OF_NODE] = {"node.key", "data/founding", "node.crt",
-							 "ca.crt", "agent.ini"};
+	static const char *const names[FILES_OF_NODE] = {
+		"node.key", "data/founding", "node.crt.renewals",
+		"node.crt", "ca.crt",	     "agent.ini"};
 	char compose[PATH_ROOM];
 	const char *const own[FILES_OF_CLUSTER] = {c->tls.ca_key, c->tls.ca, c->tls.cert,
 						   c->user_key,	  compose,   c->path};

@@ -1,9 +1,10 @@
 /* Makes the files of one additional node: see make_cluster.h. */
-#include "common/cert.h"
+#include "common/cert_renewal.h"
 #include "common/member.h"
 #include "common/node_folder.h"
 #include "console/cluster/make_cluster.h"
 #include "console/cluster/make_containers.h"
+#include "console/control/ssh_settings.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -91,22 +92,73 @@ int make_authority(const struct cluster_conf *c, struct err *e)
 	return rc;
 }
 
+void make_node_request(const struct conf_node *node, const struct agent_conf *a,
+		       struct make_hosts *ret_hosts, struct cert_request *ret_request)
+{
+	struct cert_request r = {
+		.kind = LINK_NODE, .for_s = CERT_S, .hosts = {node->peer, node->rpc}};
+	size_t n = 2;
+
+	memcpy(r.name, node->name, sizeof r.name);
+	if (a) {
+		r.hosts[n++] = a->http;
+		r.hosts[n++] = a->mysql;
+	}
+	if (node->control == CONF_CONTROL_SSH) {
+		struct ssh_place place;
+		ssh_place_of(node, &place);
+		snprintf(ret_hosts->ssh, sizeof ret_hosts->ssh, "%s:0", place.host);
+		r.hosts[n] = ret_hosts->ssh;
+	}
+	*ret_request = r;
+}
+
+/* A container does not see the authority's key. r's keys are ignored. */
+static int make_renewals(const struct cluster_conf *c, struct cert_request r, const char *ca,
+			 const char *key_path, const char *cert_path, struct err *e)
+{
+	uint8_t secret[LINK_SECRET_BYTES], authority[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	struct buf renewals;
+	int rc = key_load(c->tls.ca_key, authority, key, e);
+
+	buf_init(&renewals, CERT_RENEWALS_BYTES_MAX);
+	if (rc == 0)
+		rc = key_load(key_path, secret, r.key, e);
+	if (rc == 0)
+		rc = cert_tls_key(secret, r.tls_key, e);
+	if (rc == 0)
+		rc = cert_renewals_issue(c->id, authority, ca, &r, &renewals, e);
+	if (rc == 0)
+		rc = cert_renewals_save(cert_path, buf_str(&renewals), e);
+	explicit_bzero(secret, sizeof secret);
+	explicit_bzero(authority, sizeof authority);
+	buf_done(&renewals);
+	return rc;
+}
+
 int make_node_certificate(const struct cluster_conf *c, const struct conf_node *node,
 			  uint64_t for_s, struct err *e)
 {
 	char path[CONF_PATH_MAX + 32], key[CONF_PATH_MAX + 32], pem[CERT_CHAIN_MAX];
-	struct cert_request r = {
-		.kind = LINK_NODE, .for_s = for_s, .hosts = {node->peer, node->rpc}};
-	int rc = cert_load(c->tls.ca, pem, e);
+	struct agent_conf *a = malloc(sizeof *a);
+	struct make_hosts hosts;
+	struct cert_request r;
 
-	memcpy(r.name, node->name, sizeof r.name);
+	/* A new node has no agent.ini yet. */
+	snprintf(path, sizeof path, "%s/agent.ini", node->dir);
+	make_node_request(node, a && agent_conf_load(path, a, NULL) == 0 ? a : NULL, &hosts, &r);
+	r.for_s = for_s;
+	int rc = cert_load(c->tls.ca, pem, e);
 	snprintf(path, sizeof path, "%s/ca.crt", node->dir);
 	if (rc == 0)
 		rc = cert_save(path, pem, e);
 	snprintf(path, sizeof path, "%s/node.crt", node->dir);
 	snprintf(key, sizeof key, "%s/node.key", node->dir);
+	if (rc == 0 && node->control == CONF_CONTROL_CONTAINER && for_s >= CERT_S)
+		rc = make_renewals(c, r, pem, key, path, e);
 	if (rc == 0)
 		rc = cert_issue_file(c->id, c->tls.ca_key, &r, key, path, e);
+	free(a);
 	return rc;
 }
 

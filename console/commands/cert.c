@@ -137,7 +137,7 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 {
 	uint64_t for_s = cli_duration_ms(cli, "for") / 1000;
 	struct keys_owner o;
-	char text[KEYS_PATH_MAX + 100];
+	const char *where = NULL;
 	int rc = keys_find(cli, word, &o, e);
 
 	bool far = rc == 0 && o.node && !conf_is_here(o.node);
@@ -150,22 +150,29 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 			     "add %s' makes a user",
 			     o.name, o.name);
 	if (rc == 0)
-		rc = keys_issue(cli, &o, for_s, e);
+		rc = keys_issue_where(cli, &o, for_s, &where, e);
 	if (rc)
 		return rc;
-	snprintf(text, sizeof text, "%s", far ? "sent to its agent" : o.cert);
-	say(cli, o.name, renew ? "renewed" : "issued", text);
+	say(cli, o.name, renew ? "renewed" : "issued", where);
 	return 0;
 }
 
-/* Issues certificates for every node and for the user of cluster.ini. */
-static int issue_all(struct cli *cli, bool renew, struct err *e)
+/* Issues certificates for every node and for the user of cluster.ini. A host that is down does not
+ * keep the others from getting theirs. Returns the exit code of the first failure. */
+static int issue_all(struct cli *cli, bool renew)
 {
-	int rc = 0;
+	const struct cluster_conf *conf = cli->conf;
+	int code = EXIT_DONE;
 
-	for (uint32_t i = 0; i < cli->conf->nodes_n && rc == 0; i++)
-		rc = issue(cli, cli->conf->nodes[i].name, renew, e);
-	return rc ? rc : issue(cli, cli->conf->user, renew, e);
+	for (uint32_t i = 0; i <= conf->nodes_n && !cli_interrupted(); i++) {
+		struct err e = {0};
+		if (issue(cli, i < conf->nodes_n ? conf->nodes[i].name : conf->user, renew, &e) ==
+		    0)
+			continue;
+		int failed = cli_fail(cli, &e);
+		code = code ? code : failed;
+	}
+	return code;
 }
 
 static int must_be_user(struct cli *cli, const char *name, struct err *e)
@@ -221,7 +228,7 @@ static int run_cert(struct cli *cli)
 	if (strcmp(what, "revoke") == 0)
 		rc = take_back(cli, word, &e);
 	else if (strcmp(word, "all") == 0)
-		rc = issue_all(cli, renew, &e);
+		return issue_all(cli, renew);
 	else
 		rc = issue(cli, word, renew, &e);
 	return rc ? cli_fail(cli, &e) : EXIT_DONE;

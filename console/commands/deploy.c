@@ -2,6 +2,7 @@
 #include "common/version.h"
 #include "console/cluster/admin_lock.h"
 #include "console/cluster/deploy.h"
+#include "console/cluster/far_certificates.h"
 #include "console/commands/restart_nodes.h"
 #include "console/commands/upgrade_containers.h"
 #include "console/cluster/standing.h"
@@ -38,7 +39,7 @@ struct deploying {
 };
 
 /* The files that a running agent reads only at its start. */
-static const char unread[] = "unread droverd agent.ini node.key ca.crt node.crt\n";
+static const char unread[] = "unread droverd agent.ini node.key ca.crt\n";
 
 static void deploy_one(void *ctx, size_t i)
 {
@@ -304,6 +305,26 @@ static int show_upgrade(struct cli *cli, const struct node_set *set)
 	return EXIT_NO_QUORUM;
 }
 
+struct upgrading {
+	const struct cluster_conf *conf;
+	const struct node_set *set;
+};
+
+/* A node that an older version has deployed lacks the renewals of its certificate. The upgrade
+ * itself does not depend on them. */
+static void update_certificates(void *ctx, size_t i)
+{
+	const struct upgrading *u = ctx;
+	const struct conf_node *node = u->set->nodes[i];
+	struct err e = {0};
+	bool changed;
+
+	if (far_certificates_update(u->conf, node, &(struct far_update){.purpose = FAR_UPGRADE},
+				    &changed, &e))
+		fprintf(stderr, "drover upgrade: the certificates of %s were not updated: %s\n",
+			node->name, e.text);
+}
+
 static int run_upgrade(struct cli *cli)
 {
 	struct node_set set;
@@ -317,6 +338,9 @@ static int run_upgrade(struct cli *cli)
 		return cli_fail(cli, &e);
 	if (cli->dry_run)
 		return show_upgrade(cli, &set);
+	if (conf_tls_on(&cli->conf->tls))
+		control_each(set.nodes, set.n, update_certificates,
+			     &(struct upgrading){cli->conf, &set});
 	return restart_nodes(cli, &set, "upgrade", true);
 }
 

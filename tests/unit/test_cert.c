@@ -1,5 +1,7 @@
 /* Certificates, as clients of other protocols look at them. */
 #include "common/cert_key.h"
+#include "common/cert_renewal.h"
+#include "common/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -145,12 +147,67 @@ static void an_authority_of_before_is_completed(void **state)
 	rmdir(folder);
 }
 
+static void renewals_cover_the_life_of_the_authority(void **state)
+{
+	const uint64_t day_s = 86400, now_s = clock_wall_us() / 1000000;
+	uint8_t root[LINK_SECRET_BYTES], secret[LINK_SECRET_BYTES], other[LINK_KEY_BYTES];
+	char ca[CERT_PEM_MAX], foreign[CERT_PEM_MAX], pem[CERT_PEM_MAX];
+	char dir[] = "/tmp/drover-cert-XXXXXX", path[64];
+	struct cert_request r = {.kind = LINK_NODE, .name = "n1", .hosts = {"db1:1", "10.0.0.1:1"}};
+	struct cert_demand d = {.authorities = ca, .key = r.key, .hosts = r.hosts, .at_s = now_s};
+	struct cert_info info = {0};
+	struct buf renewals;
+	struct err e = {0};
+
+	(void)state;
+	assert_non_null(mkdtemp(dir));
+	snprintf(path, sizeof path, "%s/node.crt", dir);
+	assert_int_equal(key_generate(root, other, &e), 0);
+	assert_int_equal(key_generate(secret, r.key, &e), 0);
+	assert_int_equal(cert_tls_key(secret, r.tls_key, &e), 0);
+	assert_int_equal(cert_authority("demo", root, CERT_AUTHORITY_DAYS, ca, &e), 0);
+	assert_int_equal(cert_authority("demo", secret, CERT_AUTHORITY_DAYS, foreign, &e), 0);
+	assert_int_equal(cert_renewals_pick(path, &d, 0, pem, &e), ERR_NOT_FOUND);
+	buf_init(&renewals, CERT_RENEWALS_BYTES_MAX);
+	assert_int_equal(cert_renewals_issue("demo", root, ca, &r, &renewals, &e), 0);
+	assert_int_equal(cert_renewals_save(path, buf_str(&renewals), &e), 0);
+	buf_done(&renewals);
+
+	/* As an agent does: whenever the certificate is about to expire. */
+	for (; d.at_s < now_s + CERT_AUTHORITY_DAYS * day_s;
+	     d.at_s = info.until_s - CERT_WARN_DAYS * day_s) {
+		assert_int_equal(cert_renewals_pick(path, &d, info.until_s, pem, &e), 0);
+		assert_int_equal(cert_read(pem, &info, &e), 0);
+		assert_false(info.authority);
+		assert_true(info.from_s + CERT_SKEW_S / 2 <= d.at_s);
+		assert_in_range(info.until_s - d.at_s, 300 * day_s, 367 * day_s);
+		assert_int_equal(cert_renewals_pick(path, &d, info.until_s, pem, &e),
+				 ERR_NOT_FOUND);
+	}
+
+	/* Renewals that a new key, authority or address has outdated are not used. */
+	const struct cert_demand outdated[] = {
+		{.authorities = ca, .key = other, .at_s = now_s},
+		{.authorities = foreign, .key = r.key, .at_s = now_s},
+		{.authorities = ca,
+		 .key = r.key,
+		 .at_s = now_s,
+		 .hosts = (const char *[CERT_HOSTS]){"db:1"}},
+	};
+	for (size_t i = 0; i < sizeof outdated / sizeof outdated[0]; i++)
+		assert_int_equal(cert_renewals_pick(path, &outdated[i], 0, pem, &e), ERR_NOT_FOUND);
+	strcat(path, CERT_RENEWALS_SUFFIX);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(rmdir(dir), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_node_s_certificate_names_where_it_is_reached),
 		cmocka_unit_test(a_user_s_certificate_names_no_host),
 		cmocka_unit_test(an_authority_of_before_is_completed),
+		cmocka_unit_test(renewals_cover_the_life_of_the_authority),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
