@@ -41,10 +41,14 @@ int durable_mark(const char *path, struct err *e)
 	return durable_name(path, e);
 }
 
-/* Returns 0 or an errno. That of an earlier write is not known any more. */
+/* Returns 0 or an errno. That of an earlier write is used only if errno may still be it. */
 static int flush(FILE *f)
 {
-	return fflush(f) != 0 ? errno : ferror(f) ? EIO : 0;
+	if (fflush(f) != 0)
+		return errno;
+	if (!ferror(f))
+		return 0;
+	return errno == ENOSPC || errno == EDQUOT || errno == EFBIG || errno == EPIPE ? errno : EIO;
 }
 
 static int close_synced(FILE *f, int rc, const char *path, struct err *e)

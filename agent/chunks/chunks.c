@@ -284,7 +284,7 @@ static int start(struct chunks *c, struct err *e)
 	if (rc == 0)
 		rc = chunk_care_run(&c->care, c->service, c->cluster, c->folder, e);
 	if (rc == 0)
-		rc = chunk_leader_run(&c->leader, c->service, c->cluster, e);
+		rc = chunk_leader_run(&c->leader, c->service, c->cluster, c->leaving, e);
 	if (rc == 0)
 		rc = chunk_workers_new(&c->readers, &readers, e);
 	if (rc == 0)

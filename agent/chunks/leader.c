@@ -1,6 +1,7 @@
 #include "agent/chunks/leader.h"
 
 #include "agent/chunks/balance.h"
+#include "agent/request/leaving.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -33,6 +34,7 @@ struct led {
 struct chunk_leader {
 	struct service *service;
 	struct chunk_cluster *cluster;
+	struct leaving *leaving;
 	struct chunk_asker asker;
 	struct chunk_nodes nodes;
 	uint64_t round_ms;
@@ -203,6 +205,20 @@ static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t
 	return led->asked_ms == 0 || now_ms - led->asked_ms >= every_ms;
 }
 
+/* FS_INFO leaves out the copies on lost nodes, so that it agrees with the status. */
+static void look_at_nodes(struct chunk_leader *l)
+{
+	uint32_t lost[CONF_NODES_MAX] = {0};
+	size_t n = 0;
+
+	chunk_nodes_look(&l->nodes, l->service);
+	for (size_t i = 0; i < l->nodes.n; i++) {
+		if (l->nodes.list[i].state == DECIDE_LOST)
+			lost[n++] = l->nodes.list[i].id;
+	}
+	leaving_set_lost(l->leaving, lost, n);
+}
+
 /* `afresh`: file systems are asked even if they are not due. */
 static bool go_round(struct chunk_leader *l, bool afresh)
 {
@@ -211,7 +227,7 @@ static bool go_round(struct chunk_leader *l, bool afresh)
 	bool busy = false;
 
 	look_at_catalogue(l);
-	chunk_nodes_look(&l->nodes, l->service);
+	look_at_nodes(l);
 	for (size_t i = 0; i < l->led_n; i++) {
 		struct led *led = &l->led[i];
 		if (is_due(l, led, now_ms) || (afresh && led->plain_at != defined(l, led))) {
@@ -285,7 +301,7 @@ void chunk_leader_volumes(struct chunk_leader *l,
 }
 
 int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
-		     struct chunk_cluster *cluster, struct err *e)
+		     struct chunk_cluster *cluster, struct leaving *leaving, struct err *e)
 {
 	struct chunk_leader *l = calloc(1, sizeof *l);
 	uint64_t round_ms = (uint64_t)service->conf->files_away_s * 100;
@@ -295,6 +311,7 @@ int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
 		return err_set(e, ERR_NOMEM, "no memory to look after files");
 	l->service = service;
 	l->cluster = cluster;
+	l->leaving = leaving;
 	l->round_ms = round_ms < 500 ? 500 : round_ms > 10000 ? 10000 : round_ms;
 	pthread_mutex_init(&l->lock, NULL);
 	int rc = chunk_asker_init(&l->asker, cluster, e);

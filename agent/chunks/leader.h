@@ -13,10 +13,11 @@
 #include "agent/chunks/cluster.h"
 
 struct chunk_leader;
+struct leaving;
 
 /* Starts the thread, which runs until the process ends. */
 int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
-		     struct chunk_cluster *cluster, struct err *e);
+		     struct chunk_cluster *cluster, struct leaving *leaving, struct err *e);
 
 struct chunk_volume {
 	char name[SQL_NAMESPACE_MAX];

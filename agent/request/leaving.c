@@ -10,7 +10,9 @@
 struct leaving {
 	struct holders holders;
 	struct member_list *members;
-	pthread_mutex_t lock; /* guards the leases */
+	pthread_mutex_t lock; /* guards the rest */
+	size_t lost_n;
+	uint32_t lost[CONF_NODES_MAX];
 	size_t leases_n;
 	struct lease {
 		uint32_t node;
@@ -40,9 +42,11 @@ static enum holder_state state_of(void *ctx, uint32_t node)
 	if (member_list_find(l->members, node, &row) && row.role == MEMBER_REMOVED)
 		return HOLDER_REMOVED;
 	pthread_mutex_lock(&l->lock);
-	bool leased = find(l, node) != NULL;
+	enum holder_state state = find(l, node) ? HOLDER_LEAVING : HOLDER_MEMBER;
+	for (size_t i = 0; i < l->lost_n && state == HOLDER_MEMBER; i++)
+		state = l->lost[i] == node ? HOLDER_LOST : state;
 	pthread_mutex_unlock(&l->lock);
-	return leased ? HOLDER_LEAVING : HOLDER_MEMBER;
+	return state;
 }
 
 int leaving_new(struct leaving **ret_leaving, struct member_list *members, struct err *e)
@@ -71,7 +75,17 @@ int leaving_announce(struct leaving *l, uint32_t node, uint32_t lease_ms, struct
 	return lease ? 0 : err_set(e, ERR_LIMIT, "too many nodes are being removed at once");
 }
 
+void leaving_set_lost(struct leaving *l, const uint32_t *nodes, size_t n)
+{
+	pthread_mutex_lock(&l->lock);
+	for (l->lost_n = 0; l->lost_n < n; l->lost_n++)
+		l->lost[l->lost_n] = nodes[l->lost_n];
+	pthread_mutex_unlock(&l->lock);
+}
+
 bool leaving_has(struct leaving *l, uint32_t node)
 {
-	return state_of(l, node) != HOLDER_MEMBER;
+	enum holder_state state = state_of(l, node);
+
+	return state == HOLDER_LEAVING || state == HOLDER_REMOVED;
 }

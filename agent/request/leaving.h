@@ -12,6 +12,7 @@
 #include "common/err.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct leaving;
@@ -21,6 +22,8 @@ struct member_list;
 int leaving_new(struct leaving **ret_leaving, struct member_list *members, struct err *e);
 /* Starts or renews a node's lease; 0 ends it. ERR_LIMIT: CONF_NODES_MAX others have one. */
 int leaving_announce(struct leaving *l, uint32_t node, uint32_t lease_ms, struct err *e);
+/* Sets the members that have been away for longer than files_away_s; at most CONF_NODES_MAX. */
+void leaving_set_lost(struct leaving *l, const uint32_t *nodes, size_t n);
 /* Is the node being removed, or removed already? */
 bool leaving_has(struct leaving *l, uint32_t node);
 

@@ -306,8 +306,9 @@ const struct command command_fs_list = {
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "the file systems, what is in them and who has mounted them",
-	.details =
-		"MISSING are pieces of files of which a copy is missing, LOST those without any.",
+	.details = "MISSING are pieces of files of which a copy is missing, LOST those without "
+		   "any. Copies on nodes that were removed, or have been away for longer than "
+		   "files_away_s, do not count.",
 	.run = run_list,
 };
 

@@ -171,6 +171,19 @@ for replicas in 0 5; do
 	echo $replicas >"$WORK/replicas"
 	like "$(leave 3)" "$third stays a member.* $replicas Pods" "and with $replicas Pods"
 done
+cp -a "$keys" "$WORK/admin" && install -m 644 "$C/keys/admin.crt" "$WORK/admin"
+inside() { # SCRIPT: runs where all Pods can be reached, with the administrator's keys
+	local ordinal hosts=() service
+	service=$(sed -n 's/^ *serviceName: "\?\([^"]*\).*/\1/p' "$C/kubernetes.yaml")
+	for ordinal in 0 1 2 3 4; do
+		hosts+=(--add-host "shop-$ordinal.$service:$NET.1$ordinal")
+	done
+	podman run --rm --no-healthcheck --network shop "${hosts[@]}" --volume "$WORK/admin:/etc/drover:ro" \
+		--env DROVER_CONFIG=/etc/drover/cluster.ini localhost/drover sh -ec "$1"
+}
+# shellcheck disable=SC2016
+run_is 0 'files with a single copy are spread over the Pods' inside 'drover fs create f --copies 1
+	head -c 20000 /dev/urandom >/tmp/f; for n in $(seq 16); do drover fs put /tmp/f f:/$n; done'
 echo 3 >"$WORK/replicas"
 leave 3 >"$WORK/left3" &
 leave 4 >"$WORK/left4"
@@ -179,6 +192,7 @@ like "$(<"$WORK/left3")" "$third is no member any more" 'scaled down to three, t
 like "$(<"$WORK/left4")" "$fourth is no member any more" 'and the fifth'
 delete 3 4
 holds 'the others are healthy' until_true $PATIENCE is_well 3
+run_is 0 'and have all the files' inside 'drover fs check f'
 create 3
 holds 'a later Pod of the same name and volume is a new node' until_true $PATIENCE is_member 3 "$third"
 

@@ -179,7 +179,7 @@ static void an_earlier_failure_of_a_stream_is_reported(void **state)
 	assert_non_null(f);
 	fputs("lost", f);
 	assert_int_equal(fflush(f), EOF);
-	assert_int_equal(durable_close(f, 0, path, NULL), ERR_IO);
+	assert_int_equal(durable_close(f, 0, path, NULL), ERR_DISK_FULL);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)

@@ -93,7 +93,8 @@ static int trash_ns(struct fsdb_work *w, int64_t *ret_ns)
 static bool has_staying_copy(const struct fs_piece *p)
 {
 	for (uint32_t i = 0; i < p->nodes_n; i++) {
-		if (holders_state(p->nodes[i]) == HOLDER_MEMBER)
+		enum holder_state state = holders_state(p->nodes[i]);
+		if (state == HOLDER_MEMBER || state == HOLDER_LOST)
 			return true;
 	}
 	return false;

@@ -4,6 +4,13 @@
 #include "agent/store/fs/holders.h"
 #include "common/clock.h"
 
+static bool counts(uint32_t node)
+{
+	enum holder_state state = holders_state(node);
+
+	return state == HOLDER_MEMBER || state == HOLDER_LEAVING;
+}
+
 static int count_chunks(struct fsdb_work *w, struct fs_info *info)
 {
 	sqlite3_stmt *stmt;
@@ -18,8 +25,7 @@ static int count_chunks(struct fsdb_work *w, struct fs_info *info)
 		}
 		chunk_copies_read(fsdb_blob(stmt, 2), &copies);
 		for (uint32_t i = 0; i < copies.n; i++)
-			good += copies.of[i].state == FS_COPY_GOOD &&
-				holders_state(copies.of[i].node) != HOLDER_REMOVED;
+			good += copies.of[i].state == FS_COPY_GOOD && counts(copies.of[i].node);
 		info->chunks++;
 		info->chunk_bytes += (uint64_t)sqlite3_column_int64(stmt, 0);
 		info->missing += good < info->copies;
