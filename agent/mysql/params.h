@@ -18,8 +18,7 @@ struct param {
 /* *r must be at the bitmap of NULLs. The values point into the packet, or into the params. false:
  * malformed. */
 bool params_decode(struct rd *r, struct param *params, uint32_t n);
-/* Does SQLite compare it as MySQL does, with a text or with a column of numbers? NULL suits both.
- */
+/* Does SQLite compare it as MySQL does, with a text or with a number? NULL suits both. */
 bool params_suits_text(const struct param *p);
 bool params_suits_number(const struct param *p);
 

@@ -188,6 +188,8 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 		t.type.scale = scale;
 	} else if (typed_is_double(t)) {
 		t.type.scale = known && scale < MY_SCALE_NONE ? scale : MY_SCALE_NONE;
+	} else if (t.type.base == MY_UNKNOWN) {
+		t = typed_any_number();
 	}
 	return t;
 }
@@ -214,6 +216,8 @@ static struct typed whole_number(struct emit *m, const struct ast *x)
 	} else if (t.type.base == MY_DECIMAL) {
 		t = typed_whole(digits + 2, false);
 		t.type.base = digits < 9 ? MY_INT : MY_BIGINT;
+	} else if (t.type.base == MY_UNKNOWN) {
+		t = typed_any_number();
 	}
 	t.not_null = t.truth = t.quotient = false;
 	t.column = NULL;
@@ -239,6 +243,8 @@ static void put_alike(struct emit *m, const struct ast *x, struct alike *values)
 	size_t at = m->out->len;
 	struct typed t = call_put_value(m, x);
 
+	if (x->kind == AST_PARAM && values->compares)
+		t = parameter_beside(m, at, x, t, typed_any_number());
 	alike_add(m, values, at, t);
 }
 
@@ -299,13 +305,16 @@ static struct typed choose(struct emit *m, const struct ast *x)
 /* NULLIF(a, b) is CASE WHEN a = b THEN NULL ELSE a END. */
 static struct typed null_if(struct emit *m, const struct ast *x)
 {
+	size_t at = m->out->len;
+
 	if (x->first->height > HEIGHT_MAX) {
 		emit_put(m, "nullif(");
 		struct typed a = call_put_value(m, x->first);
 		emit_put(m, ",");
-		compare_side(m, x->first->next, a);
+		struct typed b = compare_side(m, x->first->next, a);
 		emit_put(m, ")");
-		return typed_common(typed_of(MY_NULL), a);
+		if (!typed_is_number(a) || !compare_converts(m, a, b) || !compare_again(m, at))
+			return typed_common(typed_of(MY_NULL), a);
 	}
 	emit_put(m, "iif("); /* with all conversions of a comparison */
 	compare_pair(m, S_EQ, x->first, x->first->next);
@@ -369,7 +378,7 @@ static struct typed absolute(struct emit *m, const struct ast *x)
 	emit_put(m, ")");
 	if (t.type.base == MY_INT && t.type.length >= 10)
 		t.type.base = MY_BIGINT; /* -2147483648 */
-	return typed_result(t);
+	return t.type.base == MY_UNKNOWN ? typed_any_number() : typed_result(t);
 }
 
 static struct typed modulo(struct emit *m, const struct ast *x)

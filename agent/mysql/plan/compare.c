@@ -8,6 +8,7 @@
 
 #define ROWS_FEW 32  /* … of which each can use an index */
 #define HEIGHT_MAX 4 /* of what may be written twice */
+#define AGAIN_MAX 10000
 
 /* --- the comparisons --- */
 
@@ -31,6 +32,15 @@ const char *compare_sign(unsigned word)
 	default:
 		return NULL;
 	}
+}
+
+bool compare_again(struct emit *m, size_t at)
+{
+	if (emit_ok(m) && m->again++ >= AGAIN_MAX)
+		m->rc = err_set(m->e, ERR_LIMIT,
+				"the statement has too many comparisons of different types");
+	buf_cut(m->out, at);
+	return emit_ok(m);
 }
 
 static unsigned mirrored(unsigned word)
@@ -91,8 +101,8 @@ static void rows_in(struct emit *m, const struct ast *x, const struct ast *list)
 			emit_fail(m, 1241, "21000", "Operand should contain %u column(s)", 2);
 			return;
 		}
-	if (x->height > HEIGHT_MAX)
-		emit_uncovered(m);
+	if (x->height > HEIGHT_MAX && !compare_again(m, m->out->len))
+		return;
 	bool few = n <= ROWS_FEW;
 	emit_put(m, "(");
 	if (!few) {
@@ -115,8 +125,8 @@ static void rows(struct emit *m, unsigned word, const struct ast *a, const struc
 {
 	const struct ast *x = a->first, *y = b->first;
 
-	if (a->height > HEIGHT_MAX)
-		emit_uncovered(m); /* it would double at each level */
+	if (a->height > HEIGHT_MAX && !compare_again(m, m->out->len))
+		return; /* it doubles at each level */
 	if (word != S_EQ && word != S_NE && word != S_NULL_SAFE) {
 		emit_put(m, "(");
 		row_beside(m, a, b);
@@ -165,6 +175,7 @@ void compare_pair(struct emit *m, unsigned word, const struct ast *a, const stru
 	/* 1/3*3 = 1, but it is not in (1), nor between 1 and 2. */
 	typed_settle(m, at, &left);
 	left.settled = true;
+	left.equated = word == S_EQ || word == S_NULL_SAFE;
 	size_t end = m->out->len;
 	emit_put(m, compare_sign(word));
 	struct typed right = compare_side(m, b, left);
@@ -212,7 +223,13 @@ static struct typed put_first(struct emit *m, const struct ast *x, const struct 
 	return parameter_beside(m, at, x, operand_raw(m, x), with);
 }
 
-static void between(struct emit *m, const struct ast *x)
+static unsigned way_bit(struct typed left, struct typed right)
+{
+	return typed_is_null(right) ? 0 : 1u << compare_way(left, right);
+}
+
+/* `way`: 0, or the one for both bounds. */
+static void between(struct emit *m, const struct ast *x, uint8_t way)
 {
 	const struct ast *least = x->first->next;
 
@@ -232,9 +249,16 @@ static void between(struct emit *m, const struct ast *x)
 	size_t end = m->out->len;
 	emit_put(m, x->flags & AST_F_NOT ? " NOT BETWEEN " : " BETWEEN ");
 	struct typed all = shared(m, left, least, true);
+	all.way = left.way = way;
 	struct typed right = compare_side(m, least, all);
 	emit_put(m, " AND ");
 	struct typed most = compare_side(m, least->next, all);
+	uint8_t common = compare_common_way(way_bit(all, right) | way_bit(all, most));
+	if (common) {
+		if (compare_again(m, at - 1))
+			between(m, x, common);
+		return;
+	}
 	right = typed_is_null(right) ? most : right;
 	compare_left(m, at, end, left,
 		     all.type.base == left.type.base && all.column == left.column ? right : all,
@@ -247,6 +271,7 @@ struct searched {
 	const struct ast *x;
 	struct typed as; /* if it has been written already, and is called `c` now */
 	bool named;
+	uint8_t way; /* 0, or the one for all of the list */
 };
 
 static struct typed put_searched(struct emit *m, const struct searched *s, const struct ast *list)
@@ -268,6 +293,8 @@ static unsigned in_part(struct emit *m, const struct searched *x, const struct a
 	size_t at = m->out->len;
 	struct typed left = put_searched(m, x, list);
 	size_t end = m->out->len;
+	left.equated = true;
+	left.way = x->way;
 	emit_put(m, " IN (");
 	struct typed all = my_type_moment(left.type) ? shared(m, left, list->first, false) : left;
 	for (const struct ast *one = list->first; one && emit_ok(m); one = one->next) {
@@ -277,7 +304,7 @@ static unsigned in_part(struct emit *m, const struct searched *x, const struct a
 		m->strict = strict && one->kind != AST_TEXT;
 		struct typed t = compare_side(m, one, all);
 		m->strict = strict;
-		unsigned way = typed_is_null(t) ? 0 : 1u << compare_way(left, t);
+		unsigned way = way_bit(left, t);
 		seen |= way;
 		if (way && !(way & ways)) {
 			buf_cut(m->out, begin);
@@ -332,9 +359,12 @@ static void in(struct emit *m, const struct ast *x)
 	emit_put(m, "(");
 	size_t at = m->out->len;
 	unsigned ways = in_part(m, &(struct searched){.x = x->first}, list, ~0u);
-	if (ways & (ways - 1) && emit_ok(m)) {
-		buf_cut(m->out, at);
-		in_parts(m, x->first, list, ways);
+	uint8_t common = x->first->kind == AST_COLUMN ? 0 : compare_common_way(ways);
+	if (ways & (ways - 1) && compare_again(m, at)) {
+		if (common)
+			in_part(m, &(struct searched){.x = x->first, .way = common}, list, ~0u);
+		else
+			in_parts(m, x->first, list, ways);
 	}
 	emit_put(m, "))");
 }
@@ -386,7 +416,7 @@ struct typed compare_write(struct emit *m, const struct ast *x)
 
 	switch (x->word) {
 	case W_BETWEEN:
-		between(m, x);
+		between(m, x, 0);
 		return t;
 	case W_IN:
 		in(m, x);

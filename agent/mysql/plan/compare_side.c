@@ -5,8 +5,11 @@
 #include "common/mysql/number.h"
 #include "common/mysql/zone.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
+
+#define DIGITS_OF_REAL 15
 
 enum way {
 	AS_THEY_ARE,
@@ -19,21 +22,72 @@ enum way {
 	AS_MOMENTS
 };
 
+static bool is_free(struct typed t)
+{
+	return typed_is_kept(t) && t.column->flags & MY_FREE;
+}
+
 static enum way way_alone(struct typed t)
 {
-	return my_type_number(t.type)	? AS_NUMBERS
+	if (t.type.base == MY_UNKNOWN && is_free(t))
+		return AS_THEY_ARE; /* the column's affinity converts the other side */
+	return typed_is_number(t)	? AS_NUMBERS
 	       : my_type_moment(t.type) ? AS_MOMENTS
 	       : my_type_text(t.type)	? AS_TEXTS
 	       : my_type_binary(t.type) ? AS_BYTES
 					: AS_THEY_ARE;
 }
 
-/* SQLite's numbers and the texts of longer ones have no common order but my_order's. A column of
- * numbers is compared with numbers, so that its index serves. */
+/* Of an exact number, before the point. */
+static bool has_few_digits(struct typed t)
+{
+	return t.type.base != MY_UNKNOWN && typed_digits(t) <= DIGITS_OF_REAL;
+}
+
+/* A column of 16 to 20 digits holds the real that is nearest to a fraction. The same fraction has
+ * to find it again. */
+static bool rounds(struct typed t)
+{
+	return typed_is_kept(t) && t.type.base == MY_DECIMAL && t.type.length > DIGITS_OF_REAL &&
+	       t.type.scale > 0;
+}
+
+/* Does my_number(x) compare with all of the column's values as the long number x does? Then the
+ * column stays as it is, so that its index serves. */
+static bool stands_in(struct typed column, struct typed x)
+{
+	if (is_free(column))
+		return !typed_is_number(column) || x.type.base != MY_DECIMAL || x.type.scale == 0 ||
+		       has_few_digits(x) || !my_type_whole(column.column->column->type);
+	if (!typed_is_kept(column) || typed_is_large(column))
+		return false;
+	/* From 2^52 on no real lies between two whole numbers. */
+	return rounds(column) || has_few_digits(column) || has_few_digits(x) ||
+	       (column.type.base == MY_BIGINT && x.type.scale == 0);
+}
+
+/* May one be bytes, which SQLite puts after all numbers, and the other a real from 2^63 on? */
+static bool may_pass(struct typed bytes, struct typed real)
+{
+	if (!typed_is_large(bytes) || real.small || real.hex || my_type_whole(real.type))
+		return false;
+	if (real.type.base == MY_DECIMAL)
+		return !has_few_digits(real);
+	/* The index serves for =, as my_number() makes the same bytes of a text. It does not find a
+	 * computed double from 2^63 on, which stands for a thousand keys. */
+	return !(bytes.equated || real.equated) || !typed_is_kept(bytes) ||
+	       !(bytes.column->flags & (MY_FIRST_IN_KEY | MY_IN_PRIMARY)) ||
+	       (real.literal && typed_is_double(real));
+}
+
+/* SQLite's numbers, large integers and the texts of long decimals have no common order but
+ * my_order's. */
 static bool is_ordered(struct typed a, struct typed b)
 {
-	return (typed_is_long(a) && (!typed_is_kept(b) || typed_is_large(b))) ||
-	       (typed_is_long(b) && (!typed_is_kept(a) || typed_is_large(a)));
+	return (typed_is_long(a) && !stands_in(b, a)) || may_pass(a, b) ||
+	       (way_alone(a) != AS_NUMBERS && a.type.base != MY_UNKNOWN && !a.small && !a.hex &&
+		!rounds(b) && (b.type.base == MY_DECIMAL || b.type.base == MY_UNKNOWN) &&
+		!has_few_digits(b));
 }
 
 /* Decimals that are stored as keys are compared as such, unless their keys differ in form. */
@@ -51,16 +105,40 @@ static bool is_inexact(struct typed a, struct typed b)
 	bool exact = (a.literal && my_type_whole(a.type)) || (b.literal && my_type_whole(b.type));
 
 	return (typed_is_double(a) || typed_is_double(b)) &&
-	       (a.keyed || b.keyed || typed_is_long(a) || typed_is_long(b) ||
+	       (a.keyed || b.keyed || typed_is_long(a) || typed_is_long(b) || may_pass(a, b) ||
+		may_pass(b, a) || way_alone(a) != way_alone(b) ||
 		(typed_is_single(a) != typed_is_single(b) && !exact));
+}
+
+static struct typed as_compared(struct typed t)
+{
+	return t.type.base == MY_ENUM || t.type.base == MY_SET ? typed_of(MY_BIGINT) : t;
 }
 
 static enum way way_of_numbers(struct typed a, struct typed b)
 {
-	return is_inexact(a, b)	    ? AS_DOUBLES
-	       : a.keyed || b.keyed ? way_of_keys(a, b)
-	       : is_ordered(a, b)   ? AS_ORDERED
-				    : AS_NUMBERS;
+	a = as_compared(a);
+	b = as_compared(b);
+	return is_inexact(a, b)			      ? AS_DOUBLES
+	       : a.keyed || b.keyed		      ? way_of_keys(a, b)
+	       : is_ordered(a, b) || is_ordered(b, a) ? AS_ORDERED
+						      : AS_NUMBERS;
+}
+
+/* One of them is a parameter, or of a table with SQLite's rules. */
+static enum way way_of_unknown(struct typed unknown, struct typed b)
+{
+	if (typed_is_single(b))
+		return AS_DOUBLES;
+	if (b.keyed)
+		return AS_KEYS;
+	if (unknown.param)
+		return typed_is_long(b) ? AS_ORDERED : way_alone(b);
+	if (b.param)
+		return AS_THEY_ARE;
+	if (typed_is_kept(unknown))
+		return typed_is_long(b) ? AS_NUMBERS : AS_THEY_ARE;
+	return typed_is_long(b) || typed_is_large(b) ? AS_ORDERED : AS_THEY_ARE;
 }
 
 /* Bytes that are made of literals, CONCAT('a', CHAR(10)), take a column's collation. */
@@ -76,12 +154,10 @@ unsigned compare_way(struct typed a, struct typed b)
 
 	if (typed_is_null(a) || typed_is_null(b))
 		return AS_THEY_ARE;
+	if (a.way || b.way)
+		return a.way ? a.way : b.way;
 	if (x == AS_THEY_ARE || y == AS_THEY_ARE)
-		return typed_is_single(a) || typed_is_single(b) ? AS_DOUBLES
-		       : a.keyed || b.keyed			? way_of_keys(a, b)
-		       : a.param				? y
-		       : b.param				? x
-								: AS_THEY_ARE;
+		return x == AS_THEY_ARE ? way_of_unknown(a, b) : way_of_unknown(b, a);
 	if (x == AS_MOMENTS || y == AS_MOMENTS)
 		return AS_MOMENTS;
 	if (x == AS_NUMBERS || y == AS_NUMBERS)
@@ -91,6 +167,16 @@ unsigned compare_way(struct typed a, struct typed b)
 	if (a.hex != b.hex && (x == AS_TEXTS || y == AS_TEXTS))
 		return AS_TEXTS;
 	return x == AS_BYTES ? x : y;
+}
+
+uint8_t compare_common_way(unsigned ways)
+{
+	const unsigned of_numbers = 1u << AS_THEY_ARE | 1u << AS_NUMBERS | 1u << AS_DOUBLES |
+				    1u << AS_KEYS | 1u << AS_ORDERED;
+
+	if (ways & ~of_numbers || !(ways & (ways - 1)) || ways < 1u << AS_DOUBLES)
+		return 0;
+	return ways & 1u << AS_DOUBLES ? AS_DOUBLES : AS_ORDERED;
 }
 
 /* --- literals, converted while the statement is written --- */
@@ -170,6 +256,21 @@ static bool literal_year(struct emit *m, const struct ast *x)
 	return true;
 }
 
+static bool is_small(struct slice text)
+{
+	return fabs(number_of_text(text)) < TYPED_SMALL;
+}
+
+/* '9007199254740993' beside an integer: literal_number keeps its digits. */
+static bool is_whole(struct slice text, struct typed with)
+{
+	double v = number_of_text(text);
+
+	return my_type_whole(with.type) && v > -9.2e18 && v <= 0x1p64 &&
+	       (v < 9.2e18 || (v >= 0x1p63 && !memchr(text.p, '.', text.n) &&
+			       !memchr(text.p, 'e', text.n) && !memchr(text.p, 'E', text.n)));
+}
+
 static bool literal(struct emit *m, const struct ast *x, struct typed with)
 {
 	if (with.hex)
@@ -178,7 +279,8 @@ static bool literal(struct emit *m, const struct ast *x, struct typed with)
 	case AS_NUMBERS:
 		if (with.type.base == MY_YEAR && literal_year(m, x))
 			return true;
-		if (x->kind != AST_TEXT || typed_is_long(with) || with.keyed)
+		if (x->kind != AST_TEXT || typed_is_long(with) || with.keyed ||
+		    (!is_small(x->text) && !is_whole(x->text, with)))
 			return false;
 		literal_number(m, x->text);
 		return true;
@@ -251,12 +353,22 @@ static struct around as_number(const struct emit *m, struct typed t, struct type
 {
 	struct around a = {.before = ""};
 
-	if (t.param && with.column && with.plain && my_type_number(with.type) &&
-	    !typed_is_large(with))
+	if (t.param && typed_is_kept(with) && my_type_number(with.type) && !typed_is_large(with))
 		return a; /* SQLite's own conversion */
+	if (typed_is_long(t) && rounds(with) && t.type.scale > 0) {
+		a.before = "my_double(";
+		strcpy(a.after, ")");
+		return a;
+	}
+	if (typed_is_long(t)) {
+		/* A subquery loses the mark by which my_number() knows a decimal. */
+		a.before = t.digits ? "my_number(my_exact('" : "my_number(my_exact(";
+		strcpy(a.after, t.digits ? "'))" : "))");
+		return a;
+	}
 	if (t.hex)
 		a.before = "my_bits(";
-	else if (t.param || typed_is_long(t) || my_type_text(t.type) || my_type_binary(t.type))
+	else if (t.param || my_type_text(t.type) || my_type_binary(t.type))
 		a.before = m->strict && my_type_text(t.type) ? "my_sure_number(" : "my_number(";
 	if (a.before[0])
 		strcpy(a.after, ")");
@@ -269,14 +381,16 @@ static struct around as_double(const struct emit *m, struct typed t)
 	struct around a = {.before = typed_is_single(t)	 ? "my_single("
 				     : t.keyed		 ? "my_double(my_exact("
 				     : t.hex		 ? "my_bits("
-				     : text && m->strict ? "my_sure_number("
-				     : text || t.param	 ? "my_number("
-				     : t.digits		 ? ""
-				     : typed_is_long(t)	 ? "my_double("
-							 : ""};
+				     : text && m->strict ? "my_double(my_sure_number("
+				     : text || t.param	 ? "my_double(my_number("
+				     : t.digits		 ? "my_double('"
+				     : typed_is_long(t) || typed_is_large(t) ? "my_double("
+									     : ""};
 
 	if (a.before[0])
-		strcpy(a.after, t.keyed ? "))" : ")");
+		strcpy(a.after, t.digits				   ? "')"
+				: t.keyed || ((text || t.param) && !t.hex) ? "))"
+									   : ")");
 	return a;
 }
 
@@ -285,7 +399,7 @@ static struct around as_ordered(struct typed t)
 	bool text = my_type_text(t.type) || my_type_binary(t.type);
 	struct around a = {.before = t.digits ? "my_order('"
 				     : t.hex  ? "my_order(my_bits("
-				     : text   ? "my_order(my_double("
+				     : text   ? "my_order(my_number("
 					      : "my_order("};
 
 	strcpy(a.after, t.digits ? "')" : t.hex || text ? "))" : ")");
@@ -357,6 +471,14 @@ bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed wit
 	return a.before[0] || a.utc;
 }
 
+void compare_with_any(struct emit *m, size_t at, struct typed *t)
+{
+	if (!typed_is_number(*t) || m->plain)
+		return;
+	t->way = typed_is_double(*t) ? AS_DOUBLES : AS_ORDERED;
+	compare_convert(m, at, *t, *t);
+}
+
 /* ENUM and SET are numbers beside a number. */
 static bool has_places(struct typed t, struct typed with)
 {
@@ -367,13 +489,19 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 {
 	size_t at = m->out->len;
 
-	if (x->kind == AST_INTEGER && with.column && with.column->flags & MY_FREE) {
+	if (x->kind == AST_INTEGER && with.column && with.column->flags & MY_FREE && !with.way &&
+	    !typed_is_long(with)) {
 		emit_slice(m, x->text); /* also a large one is SQLite's number there */
-		return typed_of(MY_BIGINT);
+		struct typed t = typed_of(MY_BIGINT);
+		t.small = true;
+		return t;
 	}
 	if ((x->kind == AST_TEXT || x->kind == AST_INTEGER) && emit_ok(m) && literal(m, x, with)) {
 		struct typed t = x->kind == AST_TEXT ? collate_literal(m, x) : typed_of(MY_BIGINT);
-		t.literal = t.plain = t.not_null = true;
+		t.literal = t.plain = t.not_null = t.small = true;
+		if (!with.way)
+			return t;
+		compare_convert(m, at, typed_of(MY_BIGINT), with);
 		return t;
 	}
 	struct typed t = operand_raw(m, x);
@@ -402,10 +530,15 @@ static bool orders_times(struct typed a, struct typed b, const char *operation)
 	       (b_time || !my_type_moment(b.type));
 }
 
+bool compare_converts(const struct emit *m, struct typed left, struct typed right)
+{
+	return has_places(left, right) || conversion(m, left, right).before[0];
+}
+
 void compare_left(struct emit *m, size_t at, size_t end, struct typed left, struct typed right,
 		  const char *operation)
 {
-	bool converts = has_places(left, right) || conversion(m, left, right).before[0];
+	bool converts = compare_converts(m, left, right);
 
 	if (compare_way(left, right) == AS_TEXTS ||
 	    (left.param && right.param && collate_folds(left, right))) {

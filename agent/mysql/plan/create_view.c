@@ -196,10 +196,9 @@ static void refuse_view(struct emit *m, const struct catalog *c, const struct my
 		  c->database, (int)view->name.n, (const char *)view->name.p);
 }
 
-void emit_view(struct emit *m, const struct my_table *view)
+void emit_view(struct emit *m, const struct my_table *view, struct plan_columns *ret_columns)
 {
 	struct slice sql = m->sql, text;
-	struct plan_columns columns;
 	const char *check;
 	const struct ast *query = define_parse(m, view_query(view, &check), &text),
 			 name = {.kind = AST_TABLE, .text = view->name};
@@ -219,7 +218,7 @@ void emit_view(struct emit *m, const struct my_table *view)
 	m->sql = text;
 	m->views++;
 	bool right = emit_ok(m);
-	queries_write_apart(m, query, names_of(m, view), NULL, false, &columns);
+	queries_write_apart(m, query, names_of(m, view), NULL, false, ret_columns);
 	if (right && m->rc == ERR_REFUSED &&
 	    (strncmp(m->e->text, "#1054/", 6) == 0 || strncmp(m->e->text, "#1356/", 6) == 0))
 		refuse_view(m, c, view);

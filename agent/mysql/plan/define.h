@@ -29,7 +29,9 @@ const struct ast *define_parse_expression(struct emit *m, struct slice text, str
 /* Writes an expression with SQLite's own functions. It may name columns of `t`; NULL: those that
  * the statement knows there. false: it cannot be said so, and nothing was written. */
 bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x);
-/* The same for what becomes a text: a DECIMAL has all its digits. */
+/* For that: the operator x, if it compares a BIGINT UNSIGNED or a wide DECIMAL with literals. */
+bool define_plain_compare(struct emit *m, const struct my_table *t, const struct ast *x);
+/* The same as define_plain for what becomes a text: a DECIMAL has all its digits. */
 bool define_plain_shown(struct emit *m, const struct ast *x);
 /* The same for a query. */
 bool define_plain_query(struct emit *m, const struct ast *query);

@@ -198,6 +198,9 @@ struct typed {
 	bool keyed;    /* a decimal column as it is stored: my_type_keyed */
 	bool mixed;    /* a text, or a BIGINT UNSIGNED as it is stored: typed_unmix */
 	bool utc;      /* a TIMESTAMP as it is stored, while the session's zone is another */
+	bool small;    /* a literal that is no real beyond TYPED_SMALL */
+	bool equated;  /* the left side of = or IN */
+	uint8_t way;   /* of a comparison's left side: compare_common_way(); 0: as the types say */
 	uint8_t coercion; /* MySQL's COERCIBILITY(): the lower one's collation compares */
 	/* A column itself. Results are described by it, and indexes serve it. */
 	const struct scope_column *column;
@@ -225,7 +228,7 @@ void emit_query(struct emit *m, const struct ast *query, struct plan_columns *re
 /* Writes the tables behind FROM and puts them into *ret_scope, whose `outer` is set. */
 void emit_from(struct emit *m, const struct ast *from, struct scope *ret_scope);
 /* Writes a view's query as a table in FROM, without a name. */
-void emit_view(struct emit *m, const struct my_table *view);
+void emit_view(struct emit *m, const struct my_table *view, struct plan_columns *ret_columns);
 /* The table itself, or a view without MySQL's definition with the columns that its query has as far
  * as it is MySQL's SQL, too; they are MY_FREE. */
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
@@ -239,6 +242,8 @@ struct scope_column scope_column_of(const struct my_table *t, const struct my_co
 /* `alias`: empty, if it has none. */
 struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
 				   struct slice alias);
+/* A view's definition has VARCHAR for a number of unknown type. `selected`: by the view's query. */
+void scope_keep_numbers(struct scope_table *view, const struct plan_columns *selected);
 /* For a subquery in FROM. */
 struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *columns,
 				     struct slice alias);

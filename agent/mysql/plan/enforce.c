@@ -3,14 +3,30 @@
 #include "agent/mysql/plan/change.h"
 #include "agent/mysql/plan/define.h"
 
-/* Does the stored table have it itself? */
+static bool names_keyed(const struct my_table *t, const struct ast *x)
+{
+	uint32_t i = x->kind == AST_COLUMN ? my_table_column(t, x->text) : UINT32_MAX;
+
+	if (i != UINT32_MAX && my_type_keyed(t->columns[i].type))
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (names_keyed(t, child))
+			return true;
+	return false;
+}
+
+/* Does the stored table have it itself? Release 0.2.0 left out those on wide decimals. */
 static bool is_stored(struct emit *m, const struct my_table *t, struct slice expression)
 {
 	size_t at = m->out->len;
-	bool stored = define_expression(m, t, expression, true);
+	bool stored = define_expression(m, t, expression, true), keyed = false;
+	struct slice sql;
 
 	buf_cut(m->out, at);
-	return stored;
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		keyed |= my_type_keyed(t->columns[i].type);
+	const struct ast *x = stored && keyed ? define_parse_expression(m, expression, &sql) : NULL;
+	return stored && !(x && names_keyed(t, x));
 }
 
 /* What a generated column will have is not known before. */

@@ -47,6 +47,7 @@ static struct typed number(struct emit *m, const struct ast *x)
 		emit_fail(m, 1367, "22007", "Illegal double '%.*s' value found during parsing",
 			  (int)(s.n < 64 ? s.n : 64), (const char *)s.p);
 	t.digits = t.type.base == MY_DECIMAL && t.type.length > EXACT_DIGITS;
+	t.small = x->kind == AST_FLOAT && number_of_text(s) < TYPED_SMALL;
 	if (t.type.base == MY_BIGINT && beyond(s, "9223372036854775807")) {
 		bool negative;
 		t.type.is_unsigned = true;
@@ -264,7 +265,9 @@ static struct typed choice(struct emit *m, const struct ast *x)
 	struct typed of = typed_of(MY_UNKNOWN);
 	if (once) {
 		emit_put(m, " ");
+		size_t at = m->out->len;
 		of = operand_write(m, subject->first);
+		compare_with_any(m, at, &of);
 	}
 	for (const struct ast *part = subject ? subject->next : x->first; part; part = part->next) {
 		const struct ast *result = part->first;

@@ -134,10 +134,11 @@ static struct part table(struct from *f, const struct ast *x)
 	const struct catalog_table *t = emit_table(m, x);
 	if (!t)
 		return (struct part){0};
+	struct plan_columns selected = {0};
 	if (t->table.is_view && t->ours) {
 		const struct scope_cte *ctes = m->ctes;
 		m->ctes = NULL; /* a view does not know the statement's own queries */
-		emit_view(m, &t->table);
+		emit_view(m, &t->table, &selected);
 		m->ctes = ctes;
 		emit_put(m, " AS ");
 		emit_name(m, alias ? name : t->table.name);
@@ -149,7 +150,9 @@ static struct part table(struct from *f, const struct ast *x)
 		emit_name(m, t->table.name);
 		write_alias(m, alias);
 	}
-	return add(f, scope_of_table(m, t, name));
+	struct scope_table *table = scope_of_table(m, t, name);
+	scope_keep_numbers(table, &selected);
+	return add(f, table);
 }
 
 static struct part derived(struct from *f, const struct ast *x)

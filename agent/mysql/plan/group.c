@@ -76,7 +76,7 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 	else
 		outer_tie(m);
 	if (a.type.base == MY_UNKNOWN)
-		return typed_of(MY_UNKNOWN);
+		return typed_any_number();
 	if (typed_is_double(a) && average) {
 		unsigned scale = a.type.scale + operator_more_digits(m);
 		a.type.scale = (uint8_t)(scale < MY_SCALE_NONE ? scale : MY_SCALE_NONE);
@@ -107,7 +107,9 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 	bool keyed = t.keyed;
 	if (!keyed)
 		clock_local(m, begin, &t);
-	if (!keyed && typed_is_long(t)) {
+	if (t.type.base == MY_UNKNOWN && typed_is_long(t)) {
+		emit_wrap(m, begin, "my_number(", ")"); /* a key needs a known scale */
+	} else if (!keyed && typed_is_long(t)) {
 		snprintf(after, sizeof after, ",%d,%d)", DIGITS_MAX - t.type.scale, t.type.scale);
 		typed_as_number(m, begin, &t);
 		emit_wrap(m, begin, "my_key(", after);

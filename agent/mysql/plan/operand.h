@@ -10,6 +10,8 @@
 
 #include "agent/mysql/plan/emit.h"
 
+#define TYPED_SMALL 0x1p52 /* below it, reals have all whole numbers and their halves */
+
 /* --- expression.c --- */
 struct typed operand_write(struct emit *m, const struct ast *x);
 /* -1.5: a number with a minus before it */
@@ -118,7 +120,13 @@ uint32_t typed_digits(struct typed t);
 uint32_t typed_length(struct typed t);
 /* A whole number of so many characters: an INT if it has few. */
 struct typed typed_whole(uint32_t length, bool is_unsigned);
-/* A decimal that may have more digits than SQLite's numbers, and then is a text. */
+/* The result of a calculation with parameters, or with columns that have SQLite's rules: a number
+ * of which only the value tells the type. */
+struct typed typed_any_number(void);
+/* The value of such a column that is declared as a number: one of SQLite's, as a rule. */
+struct typed typed_declared_number(void);
+bool typed_is_number(struct typed t); /* one of these, or of a numeric type */
+/* A number that may have more digits than SQLite's have, and then is a text. */
 bool typed_is_long(struct typed t);
 /* A column of a table, as it is. */
 bool typed_is_kept(struct typed t);
@@ -173,10 +181,18 @@ struct typed compare_write(struct emit *m, const struct ast *x);
 void compare_where(struct emit *m, const struct ast *x);
 /* SQLite's "=" for S_EQ …; NULL: it compares nothing. */
 const char *compare_sign(unsigned word);
+/* Takes back what was written from `at` on, to write it in another way. false: the statement has
+ * failed, perhaps since that happens too often in expressions inside of each other. */
+bool compare_again(struct emit *m, size_t at);
 /* (a = b); `word` is the operator. */
 void compare_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b);
 /* The way in which two values are compared: a small number. */
 unsigned compare_way(struct typed a, struct typed b);
+/* One way for a number that is written once and compared with several others, for typed.way. `ways`
+ * has a bit for each of theirs. 0: none is needed. */
+uint8_t compare_common_way(unsigned ways);
+/* Converts a number, written from `at` on, for comparisons with values that are not known yet. */
+void compare_with_any(struct emit *m, size_t at, struct typed *t);
 /* Is it a column of dates and times? Of two, the other one gets the form of that which holds more.
  */
 bool compare_holds_moments(struct typed t);
@@ -186,7 +202,10 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 /* Converts the left side, from `at` to `end`, now that both are known. */
 void compare_left(struct emit *m, size_t at, size_t end, struct typed left, struct typed right,
 		  const char *operation);
-/* The same for what ends the output, without collation. true: it had to be converted. */
+/* Would it change the left side's value? */
+bool compare_converts(const struct emit *m, struct typed left, struct typed right);
+/* The same as compare_left for what ends the output, without collation. true: it had to be
+ * converted. */
 bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed with);
 
 /* --- pattern.c --- */

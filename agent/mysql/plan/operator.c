@@ -114,7 +114,7 @@ static struct typed calculated(const struct emit *m, unsigned word, struct typed
 		   ((a.param && my_type_whole(b.type)) || (b.param && my_type_whole(a.type)))) {
 		t = typed_whole(21, is_natural(a.param ? b : a)); /* mostly */
 	} else if (a.type.base == MY_UNKNOWN || b.type.base == MY_UNKNOWN) {
-		t = typed_of(MY_UNKNOWN);
+		t = typed_any_number();
 		t.type.scale = (uint8_t)operator_more_digits(m);
 		t.quotient = word == S_SLASH && (a.param || b.param);
 	} else if (word == S_SLASH || a.type.base == MY_DECIMAL || b.type.base == MY_DECIMAL) {

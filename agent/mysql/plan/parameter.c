@@ -2,8 +2,8 @@
  *
  * A plan mostly serves values of any type. In what a query returns, the type that the client has
  * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
- * a query is planned for each execution, and so is one that compares a text or a column of
- * numbers with a parameter that is something else. */
+ * a query is planned for each execution, and so is one that compares a text or a number with a
+ * parameter that is something else, or a number that SQLite does not hold exactly. */
 #include "agent/mysql/params.h"
 #include "agent/mysql/plan/operand.h"
 #include "common/mysql/decimal.h"
@@ -117,18 +117,20 @@ struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, st
 	const struct param *p = x->number < s->params_n ? &s->params[x->number] : NULL;
 
 	/* SQLite's tables hold values as they were sent. */
-	if (!t.param || (with.column && with.column->flags & MY_FREE))
+	if (!t.param || (with.column && with.column->flags & MY_FREE && !typed_is_number(with)))
 		return t;
 	if (typed_is_text(with)) {
 		m->d->text_params |= dialect_param_bit(x->number);
 		if (!p || params_suits_text(p))
 			return t;
 		t = beside_text(m, at, p, t);
-	} else if (with.column && my_type_number(with.type)) {
+	} else if (typed_is_number(with)) {
 		m->d->number_params |= dialect_param_bit(x->number);
 		if (!p || params_suits_number(p))
 			return t;
-		t = collate_text(m);
+		if (!as_sent(m, at, p, &t))
+			t = p->value.type == VALUE_REAL ? typed_of(MY_DOUBLE) : collate_text(m);
+		t.literal = typed_is_double(t);
 	} else {
 		return t;
 	}

@@ -571,7 +571,7 @@ static bool put(struct plain_text *p, const struct ast *x)
 	case AST_COLUMN:
 		return put_column(p, x);
 	case AST_OP:
-		return put_operator(p, x);
+		return define_plain_compare(p->m, p->t, x) || put_operator(p, x);
 	case AST_CASE:
 		return put_case(p, x);
 	case AST_CALL:

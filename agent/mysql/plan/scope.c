@@ -1,4 +1,5 @@
 /* Which column a name means. */
+#include "agent/mysql/plan/operand.h"
 #include "agent/mysql/plan/select.h"
 
 #include <string.h>
@@ -25,6 +26,8 @@ static struct my_type known_type(const struct my_column *c)
 {
 	if (!(c->flags & MY_FREE) || c->type.base == MY_DECIMAL)
 		return c->type;
+	if (my_type_number(c->type))
+		return typed_declared_number().type;
 	return (struct my_type){.base = MY_UNKNOWN, .collation = c->type.collation};
 }
 
@@ -53,6 +56,15 @@ struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t
 				  .columns = columns,
 				  .columns_n = table->columns_n};
 	return s;
+}
+
+void scope_keep_numbers(struct scope_table *view, const struct plan_columns *selected)
+{
+	for (uint32_t i = 0; view && i < view->columns_n && i < selected->n; i++) {
+		struct typed t = {.type = selected->columns[i].type};
+		if (t.type.base == MY_UNKNOWN && typed_is_number(t))
+			((struct scope_column *)view->columns)[i].type = t.type;
+	}
 }
 
 struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *all,

@@ -152,6 +152,21 @@ static bool becomes_double(const struct select *s, struct my_type t)
 	return s->n < s->wish->types_n && union_widens(t, s->wish->types[s->n]);
 }
 
+/* Equal decimals can be an integer, a real, bytes or texts of different scales. Where SQLite looks
+ * for equal rows they need one form. */
+static void put_one_form(struct select *s, size_t at, struct typed *t)
+{
+	bool united = s->wish->compared && s->n < s->wish->types_n;
+	struct my_type all = united ? s->wish->types[s->n] : t->type;
+
+	if (s->m->plain || !union_has_forms(all) ||
+	    !(united || (s->x->flags & AST_F_DISTINCT && typed_is_long(*t))))
+		return;
+	emit_insert(s->m, at, "my_exact(my_fixed(");
+	emit_printf(s->m, ",%u))", all.scale);
+	t->plain = false;
+}
+
 static bool becomes_moment(const struct select *s, struct my_type t)
 {
 	struct my_type wanted = s->n < s->wish->types_n ? s->wish->types[s->n] : t;
@@ -218,8 +233,11 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		if (my_type_number(t.type))
 			emit_wrap(m, at, "my_concat(", ")");
 	}
-	if (becomes_double(s, t.type))
+	if (becomes_double(s, t.type)) {
 		emit_wrap(m, at, typed_is_single(t) ? "my_single(" : "my_double(", ")");
+		t.plain = false;
+	}
+	put_one_form(s, at, &t);
 	if (s->wish->rolled && rollup_is_total(s, x, name)) {
 		buf_cut(m->out, at);
 		emit_put(m, "NULL");

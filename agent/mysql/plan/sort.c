@@ -41,7 +41,16 @@ static bool sorts_as_number(struct my_type t)
 /* What is sorted by another value than it shows. */
 static bool sorts_apart(const struct select *s, uint32_t i)
 {
-	return sorts_as_number(s->items[i].type) || (s->values && typed_is_long(s->values[i]));
+	return sorts_as_number(s->items[i].type) ||
+	       typed_is_long(s->values ? s->values[i] : (struct typed){.type = s->items[i].type});
+}
+
+static bool is_first_of_name(const struct select *s, uint32_t i)
+{
+	for (uint32_t k = 0; k < i; k++)
+		if (scope_same_name(s->items[k].name, s->items[i].name))
+			return false;
+	return true;
 }
 
 static void by(struct select *s, const struct ast *x, const char *clause, bool order)
@@ -60,6 +69,18 @@ static void by(struct select *s, const struct ast *x, const char *clause, bool o
 			return;
 		}
 		s->by_texts |= sorts_apart(s, i);
+		if (order && !s->values && !m->plain && !sorts_as_number(s->items[i].type) &&
+		    sorts_apart(s, i) && is_first_of_name(s, i)) { /* of a UNION */
+			emit_put(m, "my_order(");
+			emit_name(m, s->items[i].name);
+			emit_put(m, ")");
+			return;
+		}
+		if (!order && s->items[i].x && s->values && typed_is_long(s->values[i]) &&
+		    !assigned_within(s->items[i].x)) {
+			emit_sorted(m, s->items[i].x);
+			return;
+		}
 		emit_printf(m, "%u", i + 1);
 		struct typed t = s->values
 					 ? s->values[i]
@@ -69,8 +90,11 @@ static void by(struct select *s, const struct ast *x, const char *clause, bool o
 	} else if (order) {
 		emit_sorted(m, x);
 	} else {
+		size_t at = m->out->len;
 		struct typed t = emit_value(m, x);
 		s->by_texts |= sorts_as_number(t.type) || typed_is_long(t);
+		if (typed_is_long(t))
+			emit_wrap(m, at, "my_order(", ")");
 		if (typed_is_text(t))
 			emit_put(m, collate_order(t));
 	}

@@ -26,6 +26,11 @@ static bool has_one_row(const struct ast *query)
 	       is_aggregate(item->kind == AST_ALIAS ? item->first : item);
 }
 
+static struct typed column_type(const struct dialect_column *c)
+{
+	return (struct typed){.type = c->type, .coercion = c->coercible ? 4 : 2};
+}
+
 static struct typed type_of(struct emit *m, const struct plan_columns *columns)
 {
 	struct typed t = typed_of(MY_UNKNOWN);
@@ -42,6 +47,7 @@ struct typed subquery_write(struct emit *m, const struct ast *x)
 {
 	struct plan_columns columns = {0};
 	bool one = has_one_row(x->first);
+	size_t at = m->out->len;
 	unsigned name = m->names++;
 
 	if (one)
@@ -53,40 +59,104 @@ struct typed subquery_write(struct emit *m, const struct ast *x)
 		emit_put(m, ")");
 	else /* MySQL's error if there are more */
 		emit_printf(m, ") SELECT my_only(c) FROM my_%u)", name);
-	return typed_result(type_of(m, &columns));
+	struct typed t = typed_result(type_of(m, &columns));
+	if (t.type.base == MY_DECIMAL && typed_is_long(t) && !m->plain)
+		emit_wrap(m, at, "my_exact(", ")"); /* its mark is lost on the way */
+	return t;
+}
+
+/* A row in a comparison, as it has been written. */
+struct row {
+	struct row_value {
+		struct typed t;
+		size_t at, end;
+	} * values;
+	uint32_t n;
+};
+
+static struct row row_new(struct emit *m, uint32_t n)
+{
+	struct row_value *values = emit_memory(m, n * sizeof *values);
+
+	return (struct row){values, values ? n : 0};
+}
+
+/* (a, b), or a single value */
+static struct row row_write(struct emit *m, const struct ast *x)
+{
+	const struct ast *one = x->kind == AST_ROW ? x->first : x;
+	uint32_t n = 1;
+
+	for (const struct ast *more = one->next; more && x->kind == AST_ROW; more = more->next)
+		n++;
+	struct row r = row_new(m, n);
+	for (uint32_t i = 0; i < r.n; i++, one = one->next) {
+		emit_put(m, i ? "," : "(");
+		r.values[i].at = m->out->len;
+		r.values[i].t = emit_value(m, one);
+		r.values[i].end = m->out->len;
+	}
+	emit_put(m, ")");
+	return r;
+}
+
+/* (SELECT …); `only`: it must not have several rows. */
+static struct row row_of_query(struct emit *m, const struct ast *query, bool only)
+{
+	struct plan_columns columns = {0};
+	size_t at = m->out->len;
+	unsigned name = m->names++;
+
+	emit_query(m, query, &columns);
+	size_t middle = m->out->len;
+	emit_printf(m, "(WITH my_%u(", name);
+	for (uint32_t i = 0; i < columns.n; i++)
+		emit_printf(m, "%sc%u", i ? "," : "", i);
+	emit_put(m, ") AS (");
+	emit_turn(m, at, middle);
+	struct row r = row_new(m, columns.n);
+	for (uint32_t i = 0; i < r.n; i++) {
+		emit_put(m, i ? "," : ") SELECT ");
+		r.values[i] = (struct row_value){column_type(&columns.columns[i]), m->out->len, 0};
+		emit_printf(m, only ? "my_only(c%u)" : "c%u", i);
+		r.values[i].end = m->out->len;
+	}
+	emit_printf(m, " FROM my_%u)", name);
+	return r;
+}
+
+/* From the last value to the first, so that the places of those before it hold. */
+static void row_convert(struct emit *m, struct row r, struct row with, bool collates)
+{
+	for (uint32_t i = r.n; i-- > 0 && emit_ok(m);) {
+		const struct row_value *v = &r.values[i];
+		struct typed other = with.values[i].t;
+		if (typed_is_number(v->t) || typed_is_number(other))
+			compare_left(m, v->at, v->end, v->t, other, "=");
+		else if (collates && typed_is_text(v->t) && typed_is_text(other))
+			emit_insert(m, v->end, collate_of(v->t, other));
+	}
+}
+
+static void rows_convert(struct emit *m, struct row left, struct row right, bool collates)
+{
+	if (emit_ok(m) && left.n != right.n)
+		emit_fail(m, 1241, "21000", "Operand should contain %u column(s)", left.n);
+	row_convert(m, right, left, false);
+	row_convert(m, left, right, collates);
 }
 
 /* (a, b) IN (SELECT …) */
 static void row_in(struct emit *m, const struct ast *x, const struct ast *query, bool negated)
 {
-	struct plan_columns columns = {0};
-	struct part {
-		struct typed t;
-		size_t end;
-	} * parts;
-	uint32_t n = 0;
-
-	for (const struct ast *one = x->first; one; one = one->next)
-		n++;
-	parts = emit_memory(m, n * sizeof *parts);
-	emit_put(m, "((");
-	for (const struct ast *one = x->first; one && parts; one = one->next, parts++) {
-		parts->t = emit_value(m, one);
-		parts->end = m->out->len;
-		emit_put(m, one->next ? "," : ")");
-	}
-	emit_put(m, negated ? " NOT IN (" : " IN (");
-	emit_query(m, query, &columns);
-	emit_put(m, "))");
-	if (emit_ok(m) && columns.n != n)
-		emit_fail(m, 1241, "21000", "Operand should contain %u column(s)", n);
-	while (n-- > 0 && emit_ok(m)) {
-		struct typed right = {.type = columns.columns[n].type,
-				      .coercion = columns.columns[n].coercible ? 4 : 2};
-		parts--;
-		if (typed_is_text(parts->t) && typed_is_text(right))
-			emit_insert(m, parts->end, collate_of(parts->t, right));
-	}
+	emit_put(m, "(");
+	struct row left = row_write(m, x);
+	emit_put(m, negated ? " NOT IN " : " IN ");
+	struct row right = row_of_query(m, query, false);
+	emit_put(m, ")");
+	for (uint32_t i = 0; i < left.n; i++)
+		left.values[i].t.equated = true;
+	rows_convert(m, left, right, true);
 }
 
 void subquery_in(struct emit *m, const struct ast *x, const struct ast *query, bool negated)
@@ -101,6 +171,7 @@ void subquery_in(struct emit *m, const struct ast *x, const struct ast *query, b
 	size_t at = m->out->len;
 	struct typed left = operand_write(m, x);
 	size_t end = m->out->len;
+	left.equated = true;
 	emit_put(m, negated ? " NOT IN (" : " IN (");
 	size_t inner = m->out->len;
 	emit_query(m, query, &columns);
@@ -172,42 +243,17 @@ bool subquery_is_row(const struct ast *x)
 	return items && items->first && items->first->next;
 }
 
-/* Writes a side of the comparison, and returns how many values it has. */
-static uint32_t row_side(struct emit *m, const struct ast *x)
+static struct row row_side(struct emit *m, const struct ast *x)
 {
-	struct plan_columns columns = {0};
-	uint32_t n = 0;
-
-	if (x->kind != AST_SUBQUERY) {
-		operand_write(m, x);
-		for (const struct ast *one = x->kind == AST_ROW ? x->first : NULL; one;
-		     one = one->next)
-			n++;
-		return n ? n : 1;
-	}
-	size_t at = m->out->len;
-	unsigned name = m->names++;
-	emit_query(m, x->first, &columns);
-	emit_put(m, ") SELECT ");
-	for (uint32_t i = 0; i < columns.n; i++)
-		emit_printf(m, "%smy_only(c%u)", i ? "," : "", i);
-	emit_printf(m, " FROM my_%u)", name);
-	size_t middle = m->out->len;
-	emit_printf(m, "(WITH my_%u(", name);
-	for (uint32_t i = 0; i < columns.n; i++)
-		emit_printf(m, "%sc%u", i ? "," : "", i);
-	emit_put(m, ") AS (");
-	emit_turn(m, at, middle);
-	return columns.n;
+	return x->kind == AST_SUBQUERY ? row_of_query(m, x->first, true) : row_write(m, x);
 }
 
 void subquery_rows(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
 {
 	emit_put(m, "(");
-	uint32_t left = row_side(m, a);
+	struct row left = row_side(m, a);
 	emit_put(m, compare_sign(word));
-	uint32_t right = row_side(m, b);
+	struct row right = row_side(m, b);
 	emit_put(m, ")");
-	if (emit_ok(m) && left != right)
-		emit_fail(m, 1241, "21000", "Operand should contain %u column(s)", left);
+	rows_convert(m, left, right, false);
 }

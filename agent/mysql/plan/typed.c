@@ -82,10 +82,39 @@ bool typed_is_kept(struct typed t)
 	return c && c->column && !(c->table && c->table->is_view);
 }
 
+/* These two are marked by their length, which stays with a column of a subquery. */
+struct typed typed_any_number(void)
+{
+	struct typed t = typed_of(MY_UNKNOWN);
+
+	t.type.length = DIGITS_MAX;
+	return t;
+}
+
+struct typed typed_declared_number(void)
+{
+	struct typed t = typed_of(MY_UNKNOWN);
+
+	t.type.length = DIGITS_KEPT;
+	return t;
+}
+
+static bool is_any_number(struct typed t)
+{
+	return t.type.base == MY_UNKNOWN && t.type.length == DIGITS_MAX;
+}
+
+bool typed_is_number(struct typed t)
+{
+	return my_type_number(t.type) || is_any_number(t) ||
+	       (t.type.base == MY_UNKNOWN && t.type.length == DIGITS_KEPT);
+}
+
 bool typed_is_long(struct typed t)
 {
-	return t.digits || (t.type.base == MY_DECIMAL && !t.literal && !t.keyed &&
-			    !typed_is_kept(t) && (t.quotient || t.type.length > DIGITS_KEPT));
+	return t.digits || is_any_number(t) ||
+	       (t.type.base == MY_DECIMAL && !t.literal && !t.keyed && !typed_is_kept(t) &&
+		(t.quotient || t.type.length > DIGITS_KEPT));
 }
 
 bool typed_is_large(struct typed t)
@@ -153,6 +182,13 @@ static struct typed common_number(struct typed a, struct typed b)
 	return t;
 }
 
+/* Is a value that is one of these two a number that SQLite cannot compare? */
+static bool may_be_long(struct typed a, struct typed b)
+{
+	return (typed_is_long(a) || typed_is_large(a) || (a.param && typed_is_number(b))) &&
+	       (my_type_number(b.type) || b.type.base <= MY_NULL);
+}
+
 struct typed typed_common(struct typed a, struct typed b)
 {
 	struct typed t = a;
@@ -186,11 +222,17 @@ struct typed typed_common(struct typed a, struct typed b)
 	}
 	if (!numbers)
 		t.type.scale = a.type.scale > b.type.scale ? a.type.scale : b.type.scale;
-	if (!numbers && (t.type.length < a.type.length || t.type.length < b.type.length))
+	if (t.type.base == MY_UNKNOWN)
+		t.type.length = may_be_long(a, b) || may_be_long(b, a) ? DIGITS_MAX
+				: (typed_is_number(a) || typed_is_null(a)) &&
+						(typed_is_number(b) || typed_is_null(b))
+					? DIGITS_KEPT
+					: 0;
+	else if (!numbers && (t.type.length < a.type.length || t.type.length < b.type.length))
 		t.type.length = a.type.length > b.type.length ? a.type.length : b.type.length;
 	t.not_null = a.not_null && b.not_null;
-	t.quotient = my_type_number(t.type) && (a.quotient || b.quotient);
-	t.literal = t.plain = t.param = t.digits = t.hex = t.truth = t.marked = false;
+	t.quotient = t.type.base == MY_DECIMAL && (a.quotient || b.quotient);
+	t.literal = t.plain = t.param = t.digits = t.hex = t.truth = t.marked = t.small = false;
 	t.column = NULL;
 	t.table = NULL;
 	t.utc = t.keyed = false;
@@ -212,7 +254,7 @@ struct typed typed_result(struct typed t)
 		t.type.values = NULL;
 	}
 	t.type.zerofill = false;
-	t.literal = t.plain = t.param = t.truth = false;
+	t.literal = t.plain = t.param = t.truth = t.small = false;
 	t.column = NULL;
 	t.table = NULL;
 	return t;
@@ -312,7 +354,7 @@ void typed_as_number(struct emit *m, size_t at, struct typed *t)
 		t->marked = true;
 	}
 	t->not_null = not_null;
-	t->digits = t->plain = t->literal = false;
+	t->digits = t->plain = t->literal = t->small = false;
 }
 
 void typed_as_text(struct emit *m, size_t at, struct typed *t)
@@ -349,10 +391,13 @@ void typed_settle(struct emit *m, size_t at, struct typed *t)
 
 	if (t->digits) {
 		emit_wrap(m, at, "my_exact('", "')");
+		t->literal = false;
 	} else if (t->quotient && t->type.base == MY_UNKNOWN) {
 		emit_wrap(m, at, "my_settled(", ")");
 	} else if (t->quotient) {
 		snprintf(after, sizeof after, ",%u)", t->type.scale);
+		if (t->column) /* of a subquery, where it has lost its mark */
+			emit_wrap(m, at, "my_exact(", ")");
 		emit_wrap(m, at, "my_round(", after);
 	}
 	t->digits = t->quotient = false;

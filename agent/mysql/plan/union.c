@@ -41,11 +41,29 @@ static void unite_collations(struct dialect_column *all, const struct dialect_co
 bool union_widens(struct my_type part, struct my_type all)
 {
 	return all.base == MY_DOUBLE && (part.base == MY_FLOAT || part.base == MY_DECIMAL ||
+					 typed_is_long((struct typed){.type = part}) ||
 					 (part.base == MY_BIGINT && part.is_unsigned));
 }
 
+/* A number of unknown type may be long, whatever the other part has. */
+static void unite_unknown(struct my_type *all, struct my_type a, struct my_type b)
+{
+	struct typed common = typed_common((struct typed){.type = a}, (struct typed){.type = b});
+
+	if (typed_is_long(common) && (all->base == MY_UNKNOWN || my_type_whole(*all)))
+		*all = common.type;
+	else if (typed_is_long(common) && all->base == MY_DECIMAL)
+		all->length = common.type.length;
+}
+
+bool union_has_forms(struct my_type t)
+{
+	return t.base == MY_DECIMAL && typed_is_long((struct typed){.type = t});
+}
+
 /* The columns get the type that suits the parts so far. true: some have to be converted to it. */
-static bool unite(struct emit *m, struct plan_columns *all, const struct plan_columns *part)
+static bool unite(struct emit *m, struct plan_columns *all, const struct plan_columns *part,
+		  bool compared)
 {
 	bool converts = false;
 
@@ -59,6 +77,9 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		unite_collations(&all->columns[i], &part->columns[i]);
 		uint16_t collation = all->columns[i].type.collation;
 		all->columns[i].type = my_type_common(a, b);
+		if (a.base == MY_UNKNOWN || b.base == MY_UNKNOWN)
+			unite_unknown(&all->columns[i].type, a, b);
+		converts |= compared && union_has_forms(all->columns[i].type);
 		if (my_type_text(a) && my_type_text(b)) {
 			all->columns[i].type.collation = collation;
 			/* SQLite compares by the first part's. */
@@ -198,7 +219,7 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 				parts = 1;
 			}
 		}
-		converts |= unite(m, all, &part);
+		converts |= unite(m, all, &part, left.compared);
 	}
 	pack_end(m, parts);
 	return converts && !w->types && !cte;
@@ -222,7 +243,7 @@ static void write_union(struct emit *m, const struct ast *x, const struct wish *
 
 	bool converts = write_parts(m, x, w, all);
 
-	if (converts && emit_ok(m) && m->again++ == AGAIN_MAX)
+	if (converts && emit_ok(m) && m->again++ >= AGAIN_MAX)
 		m->rc = err_set(m->e, ERR_LIMIT,
 				"the statement has too many UNIONs of other types");
 	else if (converts && emit_ok(m)) {

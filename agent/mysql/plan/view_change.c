@@ -219,7 +219,7 @@ void view_check(struct emit *m, const struct ast *statement)
 		VIEW_LIST);
 	emit_put(m, "SELECT ` row` FROM ");
 	m->view_rows = true;
-	emit_view(m, view);
+	emit_view(m, view, &(struct plan_columns){0});
 	m->view_rows = false;
 	emit_put(m, ") AND my_fail(");
 	struct buf text;

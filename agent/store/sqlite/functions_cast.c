@@ -46,6 +46,26 @@ static bool is_plain_text(sqlite3_value *v)
 	return sqlite3_value_type(v) == SQLITE_TEXT && !argument_is_exact(v);
 }
 
+/* One of SQLite's numbers that is on the same side as `d` of each decimal of up to 15 digits. A
+ * whole number of 64 bits stays exact. */
+static void result_comparable(sqlite3_context *c, const struct decimal *d)
+{
+	struct decimal near, whole;
+	bool cut = true, cut_unsigned = true;
+
+	if (decimal_rescale(d, 0, DECIMAL_CUT, &whole) && decimal_compare(&whole, d) == 0) {
+		decimal_int(&whole, &cut);
+		decimal_unsigned(&whole, &cut_unsigned);
+	}
+	if (!cut || !cut_unsigned) {
+		result_decimal(c, &whole, 0);
+		return;
+	}
+	double v = decimal_double(d);
+	int side = decimal_of_double(v, &near) ? decimal_compare(d, &near) : 0;
+	result_double(c, side ? nextafter(v, side * HUGE_VAL) : v);
+}
+
 /* my_number(x): the number that a text is worth, for comparisons; my_sure_number(x) refuses a text
  * that is none */
 static void number(sqlite3_context *c, int n, sqlite3_value **values)
@@ -65,8 +85,9 @@ static void number(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	if ((type != SQLITE_TEXT && type != SQLITE_BLOB) || argument_large(values[0], &large))
 		sqlite3_result_value(c, values[0]);
-	else if (text.n > DIGITS_OF_REAL && decimal_read(text, &d) == text.n && d.scale == 0)
-		result_decimal(c, &d, 0);
+	else if (text.n > DIGITS_OF_REAL && decimal_read(text, &d) == text.n &&
+		 (argument_is_exact(values[0]) || fabs(number_of_text(text)) >= 0x1p53))
+		result_comparable(c, &d);
 	else
 		result_double(c, argument_double(values[0]));
 }

@@ -69,8 +69,11 @@ static void calculate(sqlite3_context *c, int n, sqlite3_value **values)
 		bool over = operation == '+'   ? __builtin_add_overflow(i, k, &whole)
 			    : operation == '-' ? __builtin_sub_overflow(i, k, &whole)
 					       : __builtin_mul_overflow(i, k, &whole);
-		result_whole(c, whole, over, what_of(n, values, 2));
-		return;
+		/* Without `what` they may be decimals that have no fraction. */
+		if (n > 2 || (!over && whole >= INT64_MIN && whole <= UINT64_MAX)) {
+			result_whole(c, whole, over, what_of(n, values, 2));
+			return;
+		}
 	}
 	if (argument_decimal(values[0], &a) && argument_decimal(values[1], &b) &&
 	    (operation == '+'	? decimal_add(&a, &b, &r)
@@ -115,7 +118,7 @@ static void total(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	if (!decimals) {
 		result_double(c, reals);
-	} else if (!whole) {
+	} else if (!whole || !*what) {
 		result_decimal(c, &sum, scale);
 	} else {
 		bool cut;

@@ -1,0 +1,31 @@
+#!/bin/bash
+# Numbers of different stored forms (long decimals, large unsigned integers, doubles, strings) select
+# the same rows as in MariaDB. SEED=n tries other statements, COMPARISONS=n more of them.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/load_servers.sh
+. "$(dirname "$0")/load_servers.sh"
+
+start_beside_mariadb --nodes 1
+
+q() { # SQL: its rows, or its error
+	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root -N -B main -e "$1" 2>&1
+}
+
+is "$(q 'CREATE TABLE t(x DOUBLE); INSERT INTO t VALUES (0.1), (5), (900);
+	DELETE FROM t WHERE x * 2 < 0.3333333333333333; SELECT x FROM t')" $'5\n900' \
+	'DELETE compares a computed number with a long literal by their values'
+
+q 'CREATE TABLE k(i INT, b BIGINT, u BIGINT UNSIGNED, d DOUBLE, s VARCHAR(20), KEY(i), KEY(b), KEY(u), KEY(d))'
+for where in 'k.i > 0.3333333333333333' 'k.d = 0.3333333333333333' 'k.b = (SELECT SUM(i) FROM k)' \
+	"k.u = '18446744073709551615'" 'k.u = (SELECT MAX(s) FROM k)' 'k.u > 5e0' '(k.i, k.b) IN (SELECT 1, 2)'; do
+	like "$(q "EXPLAIN FORMAT=JSON SELECT s FROM k WHERE $where")" 'SEARCH k USING INDEX' "an index serves $where"
+done
+
+seed=${SEED:-1} count=${COMPARISONS:-2000}
+echo "# SEED=$seed"
+run /usr/bin/python3 "$ROOT/tests/e2e/clients/comparisons.py" "${MARIADB##*:}" $((base + 3)) "$seed" "$count"
+is "$code $(grep -v '^compared' <<<"$out" | head -n 30)" '0 ' 'random comparisons have the same results'
+holds 'MariaDB answered most of them' test "${out##*compared }" -gt $((count * 9 / 10))
+
+finish
