@@ -4,26 +4,29 @@
 #include "agent/members/identity_files.h"
 #include "agent/members/member_list.h"
 #include "agent/probe.h"
+#include "common/clock.h"
 #include "common/json.h"
 #include "common/rpc.h"
 
 #include <inttypes.h>
-#include <semaphore.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#define START_MS 1000 /* a member that does not answer delays the start by this much */
-#define RECOVER_MS 3000
+#define ANSWER_MS 3000
+#define CONFIRMED_MS 300 /* for the remaining members, once a majority has the same incarnation */
+#define POLL_US 1000
 #define OTHERS_MAX (2 * CONF_NODES_MAX)
 
 /* One address of a member, and its answer. */
 struct other {
 	struct member_row row;
 	struct rpc_conn *conn;
-	sem_t *answered;
-	json_t *status; /* NULL: none */
-	struct err why; /* there is none */
+	atomic_bool done; /* then the fields below are set */
+	json_t *status;	  /* NULL: none */
+	struct err why;	  /* there is none */
 };
 
 struct others {
@@ -83,15 +86,27 @@ static void on_status(void *ctx, int status, struct slice body)
 	if (!o->status)
 		err_set(&o->why, status ? status : ERR_PROTOCOL, "%.*s", status ? (int)body.n : 0,
 			(const char *)body.p);
-	sem_post(o->answered);
+	atomic_store(&o->done, true);
 }
 
-static void ask_all(struct hub *hub, struct others *all, uint32_t timeout_ms)
+static bool has_enough(const struct others *all, uint64_t own, uint64_t waited_ms)
 {
-	unsigned asked = 0;
-	sem_t answered;
+	unsigned done = 0, same = 1;
 
-	sem_init(&answered, 0, 0);
+	for (unsigned i = 0; i < all->n; i++) {
+		const struct other *o = &all->of[i];
+		if (!atomic_load(&o->done))
+			continue;
+		done++;
+		same += o->row.role == MEMBER_VOTER && incarnation_of_status(o->status).id == own;
+	}
+	return done == all->n || (own && same > all->voters / 2 && waited_ms >= CONFIRMED_MS);
+}
+
+static void ask_all(struct hub *hub, struct others *all, uint64_t own)
+{
+	uint64_t begun_ms = clock_mono_ms();
+
 	for (unsigned i = 0; i < all->n; i++) {
 		struct other *o = &all->of[i];
 		struct link_identity expect = {
@@ -99,20 +114,18 @@ static void ask_all(struct hub *hub, struct others *all, uint32_t timeout_ms)
 		struct err e;
 		memcpy(expect.key, o->row.key, sizeof expect.key);
 		memcpy(expect.name, o->row.name, sizeof expect.name);
-		o->answered = &answered;
 		if (rpc_conn_new(&o->conn, hub, o->row.rpc, &expect, NULL, NULL, &e) == 0 &&
-		    rpc_start(o->conn, RPC_STATUS, NULL, 0, timeout_ms, on_status, o, &e) == 0)
-			asked++;
-		else
-			o->why = e;
+		    rpc_start(o->conn, RPC_STATUS, NULL, 0, ANSWER_MS, on_status, o, &e) == 0)
+			continue;
+		o->why = e;
+		atomic_store(&o->done, true);
 	}
-	while (asked > 0)
-		asked -= sem_wait(&answered) == 0;
+	while (!has_enough(all, own, clock_mono_ms() - begun_ms))
+		usleep(POLL_US);
 	for (unsigned i = 0; i < all->n; i++) {
 		if (all->of[i].conn)
 			rpc_conn_free(all->of[i].conn);
 	}
-	sem_destroy(&answered);
 }
 
 /* Keeps one entry for each member, preferably one with an answer. */
@@ -131,8 +144,8 @@ static void merge_addresses(struct others *all)
 	all->n = n;
 }
 
-static int ask(const struct agent_conf *conf, uint32_t timeout_ms, struct others **ret_all,
-	       struct err *e)
+/* own: this node's incarnation id; 0: wait for all members in any case. */
+static int ask(const struct agent_conf *conf, uint64_t own, struct others **ret_all, struct err *e)
 {
 	struct others *all = calloc(1, sizeof *all);
 	struct link_identity self;
@@ -148,7 +161,7 @@ static int ask(const struct agent_conf *conf, uint32_t timeout_ms, struct others
 		return rc;
 	}
 	if (hub) {
-		ask_all(hub, all, timeout_ms);
+		ask_all(hub, all, own);
 		hub_free(hub);
 	}
 	merge_addresses(all);
@@ -214,7 +227,7 @@ int other_nodes_check_start(const struct agent_conf *conf, struct err *e)
 	int rc = identity_files_check(conf, &label, e);
 
 	/* If nobody can be asked, the start itself reports the reason, such as a missing key. */
-	if (rc < 0 || !label.incarnation.id || ask(conf, START_MS, &all, NULL) < 0)
+	if (rc < 0 || !label.incarnation.id || ask(conf, label.incarnation.id, &all, NULL) < 0)
 		return rc;
 	rc = judge_start(conf, &label.incarnation, all, e);
 	others_free(all);
@@ -255,7 +268,7 @@ int other_nodes_check_recover(const struct agent_conf *conf, struct err *e)
 	struct others *all;
 	size_t n = 0;
 
-	if (ask(conf, RECOVER_MS, &all, e) < 0)
+	if (ask(conf, 0, &all, e) < 0)
 		return err_wrap(e, "cannot check whether the other nodes are still serving");
 	if (all->n > 0)
 		printf("The other nodes:\n");

@@ -93,6 +93,17 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 	snprintf(nb->http, sizeof nb->http, "%s", http ? http : "");
 }
 
+/* Ending this node would be wrong if the recovery was a mistake, so the operator decides. */
+static void report_recovery(struct service *svc, uint32_t by, uint64_t incarnation)
+{
+	problem_found(svc->problems, PROBLEM_INCOMPATIBLE, by, FRESH_MS,
+		      "stop this node and the others that were given up; if the recovery was a "
+		      "mistake, stop the recovered node instead",
+		      "droverd recover has made node %u a separate cluster (incarnation %llu), "
+		      "which does not get the writes of this one",
+		      by, (unsigned long long)incarnation);
+}
+
 static void on_answer(void *ctx, int status, struct slice body)
 {
 	struct slot *s = ctx;
@@ -107,6 +118,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 	if (said && !foreign)
 		take_commits(s->all->service, json_object_get(said, "groups"));
 	pthread_mutex_lock(&s->all->lock);
+	uint32_t id = s->said.id;
 	s->asking = false;
 	if (foreign) {
 		s->told_ms = clock_mono_ms();
@@ -119,6 +131,9 @@ static void on_answer(void *ctx, int status, struct slice body)
 		neighbour_read(said, &s->said);
 	}
 	pthread_mutex_unlock(&s->all->lock);
+	if (json_is_true(json_object_get(said, "removed")) && its.origin == own.origin &&
+	    its.generation > own.generation)
+		report_recovery(s->all->service, id, its.id);
 	json_decref(said);
 }
 

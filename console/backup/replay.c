@@ -237,6 +237,13 @@ static int start(struct replay *r, const struct feed_line *l, struct err *e)
 	if (!rc && l->cluster_id && strcmp(l->cluster_id, r->backup.cluster_id) != 0)
 		rc = err_set(e, ERR_REFUSED, "the feed is of cluster %.80s, the backup of %s",
 			     l->cluster_id, r->backup.cluster_id);
+	if (!rc && l->incarnation && r->backup.incarnation &&
+	    l->incarnation != r->backup.incarnation)
+		rc = err_set(e, ERR_REFUSED,
+			     "the feed belongs to incarnation %" PRIu64 " of the cluster, the "
+			     "backup to %" PRIu64 ": the cluster was rebuilt or recovered in "
+			     "between; use a backup and a feed of the same incarnation",
+			     l->incarnation, r->backup.incarnation);
 	r->foreign = (l->namespace || l->namespace_id) && !is_of_backup(r, l);
 	if (rc || r->foreign)
 		return rc;

@@ -86,6 +86,7 @@ static int go_forward(struct restoring *r, struct err *e)
 	for (uint32_t i = 0; i < conf->nodes_n; i++)
 		nodes[i] = &conf->nodes[i];
 	log_reader_init(&reader, r->cli->client, r->stamp.group, nodes, conf->nodes_n);
+	reader.incarnation = r->stamp.incarnation;
 	int rc = forward_make(&o, &r->forward, e);
 	log_reader_done(&reader);
 	if (!rc && r->changes && r->forward.state.inexact_seq)

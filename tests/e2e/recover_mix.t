@@ -41,6 +41,7 @@ holds 'they hold what they had' until_true 30 sql_gives 3 'SELECT count(*) FROM 
 # Somebody who knows all three may write to either cluster.
 awk '/^\[/ { out = /^\[node 1\]/ } !out' "$C/cluster.ini" >"$C/others.ini"
 run_is 0 'those who know only them write there' "$DROVER" -c "$C/others.ini" sql -e 'INSERT INTO t VALUES(4)'
+holds 'and are warned' until_true 30 log_has 2 'recover has made node 1 a separate cluster'
 holds 'each goes on by itself' until_true 30 sql_gives 4 'SELECT count(*) FROM t' 3 --read stale
 is "$(sql 'SELECT count(*) FROM t' 1 --read stale && echo "$value")" 1 'and nothing is mixed'
 
