@@ -339,7 +339,7 @@ static void read_end(struct exchange *x, struct slice namespace)
 	buf_clear(&x->body);
 	sql_request_begin(&w, &x->body, &head, 1);
 	sql_request_add(&w, slice_str("SELECT 1"), NULL, 0);
-	x->end_read = (struct local_request){.user = x->user.name,
+	x->end_read = (struct local_request){.user = x->user.account,
 					     .role = x->user.role,
 					     .body = buf_slice(&x->body),
 					     .stop = &x->conn->ended,

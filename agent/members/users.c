@@ -428,15 +428,3 @@ json_t *users_json(struct users *u, const char *only)
 	buf_done(&grants);
 	return list;
 }
-
-enum link_role users_role(struct users *u, const char *name, struct slice namespace,
-			  enum link_role role)
-{
-	char account[ACCOUNT_MAX];
-
-	snprintf(account, sizeof account, "%.*s", (int)account_name(name).n, name);
-	uint32_t set = users_privileges(u, account, namespace, role);
-	if (roles_privileges(role) == PRIVILEGES_ALL)
-		return role;
-	return set & PRIVILEGES_WRITING ? LINK_ROLE_WRITER : set ? LINK_ROLE_READER : 0;
-}

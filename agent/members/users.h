@@ -116,8 +116,6 @@ uint32_t users_privileges(struct users *u, const char *account, struct slice nam
 /* The set in one row of `grants`; 0: there is no such row. */
 uint32_t users_granted(struct users *u, const char *account, const char *namespace);
 size_t users_grants_n(struct users *u);
-enum link_role users_role(struct users *u, const char *name, struct slice namespace,
-			  enum link_role role);
 /* Calls take() for the account's grants on single namespaces. It must not use `u`. */
 void users_each_grant(struct users *u, const char *account,
 		      void (*take)(void *ctx, const char *namespace, uint32_t set), void *ctx);

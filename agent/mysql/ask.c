@@ -1,4 +1,5 @@
 /* Sends statements to the node, or on to the leader, and receives their answers. */
+#include "agent/mysql/access.h"
 #include "agent/mysql/conn.h"
 #include "agent/mysql/time_limit.h"
 
@@ -178,7 +179,8 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 		return;
 	}
 	run->local = (struct local_request){
-		.user = c->session.user,
+		.user = c->account,
+		.authorized = run->d.authorized,
 		.role = c->session.role,
 		.body = buf_slice(&run->body),
 		/* For the catalogue, SQLite has to read all definitions: that is no short read. */
@@ -223,6 +225,8 @@ void query_ask_leader(struct mysql_conn *c, uint32_t flags)
 	struct run *run = &c->run;
 	struct client_statement statements[DIALECT_STATEMENTS_MAX];
 	uint32_t params_n = params_of(run);
+	uint32_t privileges = access_privileges(c, run->database);
+	uint32_t denied = run->d.authorized ? 0 : PRIVILEGES_OF_SQL & ~privileges;
 	struct client_request r = {
 		.namespace = run->database,
 		.mode = mode_of(c),
@@ -230,6 +234,7 @@ void query_ask_leader(struct mysql_conn *c, uint32_t flags)
 		.schema = run->d.schema,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
+		.denied = local_denied_elsewhere(server_service(c->server), privileges, denied),
 		.as = &run->identity,
 		.step = run->step,
 		.maybe_done = is_unknown(run),

@@ -24,6 +24,7 @@ void detour_ask(struct mysql_conn *c, const struct detour_request *r)
 	memcpy(t->database, run->database, sizeof t->database);
 
 	dialect_init(&run->d);
+	run->d.authorized = true;
 	if (r->sql.n) {
 		buf_append(&run->d.sql, r->sql.p, r->sql.n);
 		run->d.ends[run->d.statements_n++] = run->d.sql.len;

@@ -429,6 +429,10 @@ static bool take_command(struct copy *t)
 	}
 	if (rc == 0 && (at.rc || (c.verb == COMMAND_NONE && !space)))
 		return false;
+	if (rc == 0 && c.has_privileges && c.bare && t->c->database[0])
+		rc = err_set(
+			t->e, ERR_UNSUPPORTED,
+			"privileges are granted on whole databases: write ON name.* or ON *.*");
 	bool reads = token_is(&t->tok, "SHOW") || c.verb == COMMAND_SYSTEM ||
 		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
 	*t = at;

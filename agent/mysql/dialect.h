@@ -30,7 +30,7 @@ struct dialect_status {
 struct dialect_context {
 	const char *database; /* "": none chosen */
 	const char *user;     /* "name@host" */
-	const char *grants;   /* for all databases, in MySQL's words */
+	const char *account;  /* common/account.h; NULL: as `user` */
 	const char *cipher;   /* "": not encrypted */
 	bool admin;
 	uint32_t connection;
@@ -56,8 +56,15 @@ struct dialect_context {
 	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
 	/* The i-th database's name; NULL after the last. */
 	const char *(*databases)(void *ctx, size_t i);
+	/* The user's in a database (common/privileges.h); NULL: all. */
+	uint32_t (*privileges)(void *ctx, const char *database);
 	void *ctx;
 };
+
+static inline uint32_t dialect_denied(const struct dialect_context *c, const char *database)
+{
+	return c->privileges ? ~c->privileges(c->ctx, database) : 0;
+}
 
 enum dialect_kind {
 	DIALECT_READ,  /* only reads */
@@ -170,6 +177,11 @@ struct dialect {
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
 	bool fleeting;
+	/* The privileges that planning has required, and where (plan/authorize.h). `authorized`:
+	 * the store need not check `sql` again. */
+	uint32_t needs;
+	char needs_in[SQL_NAMESPACE_MAX];
+	bool authorized;
 	/* Those that it takes for texts, and for numbers, by dialect_param_bit. */
 	uint64_t text_params, number_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */

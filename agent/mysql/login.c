@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/local_peer.h"
 
+#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -43,6 +44,8 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 	}
 	snprintf(user, sizeof user, "%s", name);
 	snprintf(c->session.user, sizeof c->session.user, "%s@%s", user, c->host);
+	if (!c->account[0])
+		snprintf(c->account, sizeof c->account, "%.63s@localhost", user);
 	c->session.role = role;
 	c->phase = PHASE_READY;
 	c->changing = false;
@@ -81,7 +84,7 @@ static bool find_user(struct mysql_conn *c, struct auth_user *ret_user)
 {
 	const struct auth_users *users = server_users(c->server);
 
-	return users->find && users->find(users->ctx, c->session.user, ret_user);
+	return users->find && users->find(users->ctx, c->account, ret_user);
 }
 
 _Static_assert(AUTH_VOUCH_MAX <= OK_TEXT_MAX, "the next OK has room for it");
@@ -92,8 +95,9 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	struct auth_user user;
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
 
-	if (!known && c->loopback && server_conf(c->server)->anonymous_loopback &&
-	    local_peer_is_person(c->fd)) {
+	/* A name whose accounts are all for other hosts is not anonymous. */
+	if (!known && !c->name_is_taken && c->loopback &&
+	    server_conf(c->server)->anonymous_loopback && local_peer_is_person(c->fd)) {
 		session_claim(c->listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
 	} else if (!auth_is_proof(c->plugin, proof)) {
@@ -129,6 +133,22 @@ static bool copy(struct slice s, char *ret_text, size_t size)
 	return true;
 }
 
+static void choose_account(struct mysql_conn *c, const char *name)
+{
+	struct users *users = local_users(server_service(c->server));
+	struct sockaddr_storage from;
+	socklen_t n = sizeof from;
+	char address[64];
+
+	/* c->host is "localhost" for every loopback address. */
+	if (getpeername(c->fd, (struct sockaddr *)&from, &n) != 0 ||
+	    getnameinfo((struct sockaddr *)&from, n, address, sizeof address, NULL, 0,
+			NI_NUMERICHOST) != 0)
+		address[0] = 0;
+	c->name_is_taken = users_match(users, name, address, c->account);
+	session_claim(c->listed, users, c->account[0] ? c->account : name);
+}
+
 static void begin(struct mysql_conn *c, const struct packet_login *l)
 {
 	char name[USER_MAX];
@@ -142,7 +162,7 @@ static void begin(struct mysql_conn *c, const struct packet_login *l)
 	c->collation = l->charset;
 	mysql_session_greet(c);
 	snprintf(c->session.user, sizeof c->session.user, "%s", name);
-	session_claim(c->listed, local_users(server_service(c->server)), name);
+	choose_account(c, name);
 	bool known = slice_eq(l->plugin, slice_str(AUTH_NATIVE)) ||
 		     slice_eq(l->plugin, slice_str(AUTH_SHA2)) || l->plugin.n == 0;
 	if (known && l->plugin.n)

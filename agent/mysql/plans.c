@@ -62,6 +62,8 @@ static bool is_good(const struct plan *p, struct slice sql, const struct plan_co
 	if (!slice_eq(p->text, sql) || strcmp(p->database, s->database) != 0 ||
 	    !slice_eq(p->settings, buf_slice(&s->variables->settings)))
 		return false;
+	if (p->d.needs && p->d.needs & dialect_denied(s, p->d.needs_in))
+		return false;
 	for (uint32_t i = 0; i < s->params_n; i++)
 		if ((p->d.text_params & dialect_param_bit(i) &&
 		     !params_suits_text(&s->params[i])) ||

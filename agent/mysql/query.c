@@ -1,6 +1,7 @@
 /* Runs statements one after the other: translates and sends them. */
 #include "agent/mysql/query.h"
 
+#include "agent/mysql/access.h"
 #include "agent/mysql/catalogs.h"
 #include "agent/mysql/error.h"
 #include "agent/mysql/foreign.h"
@@ -35,7 +36,8 @@ const struct catalog *query_catalog(void *ctx, const char *database)
 				: own && own->stale ? NULL
 						    : known_catalog(c, database);
 
-	if (!found)
+	/* It may have been read for another user; this one's own request for it is refused. */
+	if (!found || !access_privileges(c, database))
 		return NULL;
 	c->run.d.schema = found->index;
 	return found;
@@ -71,20 +73,12 @@ struct slice query_text(const struct mysql_conn *c)
 	return c->run.binary ? slice_str("") : buf_slice(&c->run.sql);
 }
 
-/* Who may write may do all that there is. */
-static const char *grants_of(enum link_role role)
-{
-	return role == LINK_ROLE_ADMIN || role == LINK_ROLE_WRITER ? "ALL PRIVILEGES"
-	       : role == LINK_ROLE_READER			   ? "SELECT"
-								   : "USAGE";
-}
-
 int query_translate(struct mysql_conn *c, struct err *e)
 {
 	struct dialect_context context = {
 		.database = query_database(c),
 		.user = c->session.user,
-		.grants = grants_of(c->session.role),
+		.account = c->account,
 		.admin = c->session.role == LINK_ROLE_ADMIN,
 		.cipher = c->secure ? secure_cipher(c->secure) : "",
 		.connection = c->id,
@@ -100,8 +94,9 @@ int query_translate(struct mysql_conn *c, struct err *e)
 		.describes = c->run.purpose == FOR_PREPARED,
 		.results = &c->run.results,
 		.frame = routine_frame(c->routines),
-		.databases = server_database,
-		.ctx = c->server,
+		.databases = access_database,
+		.privileges = access_privileges,
+		.ctx = c,
 	};
 	struct run *run = &c->run;
 
@@ -278,13 +273,12 @@ void query_read_catalog(struct mysql_conn *c)
 bool query_may_write(const struct mysql_conn *c)
 {
 	const struct run *run = &c->run;
-	enum link_role role = c->session.role;
 
-	/* Statements that concern no single namespace need the right to write everywhere. */
-	if (run->d.kind != DIALECT_DATABASE)
-		role = local_role(server_service(c->server), c->session.user,
-				  slice_str(run->database), role);
-	return role == LINK_ROLE_ADMIN || role == LINK_ROLE_WRITER;
+	/* The service checks statements on users and databases. */
+	return run->d.kind == DIALECT_DATABASE ||
+	       local_privileges(server_service(c->server), c->account, slice_str(run->database),
+				c->session.role) &
+		       PRIVILEGES_WRITING;
 }
 
 /* In InnoDB, too, SERIALIZABLE makes every query of a transaction lock what it reads. */

@@ -1,5 +1,6 @@
 #include "agent/mysql/read_lock.h"
 
+#include "agent/mysql/access.h"
 #include "agent/mysql/conn.h"
 
 #include <inttypes.h>
@@ -84,12 +85,12 @@ static bool list_databases(struct mysql_conn *c)
 	const char *name;
 
 	for (size_t i = 0; (name = server_database(c->server, i)); i++) {
-		snprintf(c->run.database, sizeof c->run.database, "%s", name);
-		if (!query_may_write(c)) {
+		if (!(access_privileges(c, name) & PRIVILEGE_LOCK_TABLES)) {
 			query_refuse(
 				c, 1227, "42000",
-				"Access denied; FLUSH TABLES WITH READ LOCK needs the right to "
-				"write in all databases. For a dump, use --single-transaction");
+				"Access denied; FLUSH TABLES WITH READ LOCK needs the privilege "
+				"LOCK TABLES in all databases. For a dump, use "
+				"--single-transaction");
 			return false;
 		}
 		buf_append(&l->databases, name, strlen(name) + 1);

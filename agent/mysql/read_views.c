@@ -116,8 +116,8 @@ static void take_next(struct mysql_conn *c, const struct sql_answer *a)
 
 static bool may_read(const struct mysql_conn *c, const char *database)
 {
-	return local_role(server_service(c->server), c->session.user, slice_str(database),
-			  c->session.role) != 0;
+	return local_privileges(server_service(c->server), c->account, slice_str(database),
+				c->session.role) != 0;
 }
 
 void read_views_begin(struct mysql_conn *c)

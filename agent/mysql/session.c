@@ -17,6 +17,7 @@ void session_replace(struct mysql_conn *c, const char *sql)
 	d->ends[0] = d->sql.len;
 	d->statements_n = 1;
 	d->kind = DIALECT_READ;
+	d->authorized = true;
 	d->schema = 0; /* it is not about the client's tables */
 }
 

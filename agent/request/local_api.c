@@ -235,9 +235,3 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 		wal_entries_unref(entries, got);
 	return rc;
 }
-
-enum link_role local_role(struct service *svc, const char *user, struct slice namespace,
-			  enum link_role role)
-{
-	return users_role(svc->users, user, namespace.n ? namespace : slice_str("main"), role);
-}

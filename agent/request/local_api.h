@@ -97,8 +97,6 @@ uint32_t local_privileges(struct service *svc, const char *account, struct slice
 /* What to send as `denied` when a request of a user with these privileges is forwarded. An older
  * node cannot decode it, but then there are only roles, and SQL_READ restricts a reader. */
 uint32_t local_denied_elsewhere(struct service *svc, uint32_t privileges, uint32_t denied);
-enum link_role local_role(struct service *svc, const char *user, struct slice namespace,
-			  enum link_role role);
 /* The newest entry that this node has applied and that changed definitions in the namespace, or may
  * have. 0: there was none since its start, or no such namespace is known. Cheap. */
 uint64_t local_defined(struct service *svc, struct slice namespace);

@@ -28,14 +28,8 @@
 
 bool service_may_write(const struct job *job)
 {
-	enum link_role role = job_role(job);
-
-	/* CREATE NAMESPACE runs in no namespace. */
-	if (!job->create_or_drop)
-		role = users_role(job->service->users, job_user(job),
-				  job->sql.namespace.n ? job->sql.namespace : slice_str("main"),
-				  role);
-	return role == LINK_ROLE_ADMIN || role == LINK_ROLE_WRITER || role == LINK_ROLE_NODE;
+	/* namespaces_run() has checked CREATE and DROP NAMESPACE. */
+	return job->create_or_drop || job_privileges(job) & PRIVILEGES_WRITING;
 }
 
 void service_write(struct job *take_job)
@@ -303,8 +297,10 @@ void service_route(struct job *job)
 		job_fail_not_leader(job);
 		return;
 	}
-	if (!users_role(job->service->users, job_user(job), slice_str(row.name), job_role(job)) &&
-	    !reads_nothing(job))
+	uint32_t privileges = job_privileges(job);
+	if (!job->local || !job->local->authorized)
+		job->sql.denied |= PRIVILEGES_OF_SQL & ~privileges;
+	if (!privileges && !reads_nothing(job))
 		job_fail(job, ERR_AUTH, "user '%s' has no rights in namespace %s", job_user(job),
 			 row.name);
 	else if (job->sql.step != SQL_STEP_NONE)

@@ -1,7 +1,9 @@
 #include "agent/sql/command.h"
 
+#include "common/privileges.h"
 #include "common/sql_token.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,20 +51,63 @@ static int expected(struct reading *r, const char *what)
 		       (int)(t.text.n < 60 ? t.text.n : 60), (const char *)t.text.p);
 }
 
+static int unsupported(struct reading *r, const char *what, const char *instead)
+{
+	return err_set(r->e, ERR_UNSUPPORTED, "%s is not supported, and nothing was changed; %s",
+		       what, instead);
+}
+
 static int finish(struct reading *r)
 {
 	take_char(r, ';');
 	return token_peek(r->sql, r->at).kind == TOKEN_END ? 0 : expected(r, "nothing more");
 }
 
-/* 'alice', "alice" or alice. MySQL's clients add a host, which is ignored. */
+/* The end of a statement on an account, where MySQL has more clauses. */
+static int finish_account(struct reading *r)
+{
+	if (take_char(r, ','))
+		return unsupported(r, "a list of accounts", "use one statement for each");
+	if (take(r, "require"))
+		return unsupported(r, "REQUIRE",
+				   "MySQL clients on other machines must use TLS unless agent.ini "
+				   "allows insecure connections");
+	if (take(r, "account"))
+		return unsupported(r, "locking an account", "change its password or drop it");
+	if (take(r, "identified"))
+		return unsupported(r, "IDENTIFIED in this statement",
+				   "use CREATE USER or ALTER USER");
+	if (take(r, "with"))
+		return take(r, "grant")
+			       ? unsupported(r, "WITH GRANT OPTION",
+					     "only users with the role admin grant privileges")
+			       : unsupported(r, "a limit on resources", "leave the clause out");
+	return finish(r);
+}
+
+/* After the @: 'host', or a bare localhost, % or 10.1.2.3. */
+static bool take_host(struct reading *r, char *ret_host, size_t size)
+{
+	size_t n = 0;
+
+	while (r->at + n < r->sql.n &&
+	       (isalnum(r->sql.p[r->at + n]) || memchr("._%-", r->sql.p[r->at + n], 4)))
+		n++;
+	if (n == 0)
+		return token_name(next(r), true, ret_host, size);
+	snprintf(ret_host, size, "%.*s", (int)n, (const char *)r->sql.p + r->at);
+	r->at += n;
+	return n < size;
+}
+
+/* 'alice', "alice" or alice, perhaps with a host. */
 static int take_user(struct reading *r)
 {
 	size_t at = r->at;
 	struct token t = token_next(r->sql, &at);
-	char *name = r->c->user;
+	char name[LINK_NAME_MAX], host[256] = "%";
 
-	if (!token_name(t, true, name, sizeof r->c->user) || !name[0])
+	if (!token_name(t, true, name, sizeof name) || !name[0])
 		return expected(r, "a user's name of at most 63 bytes");
 	for (const char *p = name; *p; p++) {
 		if ((unsigned char)*p <= ' ' || *p == ':' || *p == '\'' || *p == '"' || *p == '@' ||
@@ -70,17 +115,16 @@ static int take_user(struct reading *r)
 			return err_set(r->e, ERR_INVALID,
 				       "a user's name has no spaces, colons or quotes");
 	}
-	r->at = at;
-	t = token_peek(r->sql, r->at);
-	if (t.kind == TOKEN_PARAM && t.text.p[0] == '@') {
-		next(r);
-		if (t.text.n == 1)
-			next(r);
+	r->at = token_skip_space(r->sql, at);
+	if (r->at < r->sql.n && r->sql.p[r->at] == '@') {
+		r->at++;
+		if (!take_host(r, host, sizeof host))
+			return err_set(r->e, ERR_INVALID, "expected a host after the @");
 	}
-	return 0;
+	return account_make(name, host, r->c->user, r->e);
 }
 
-static enum link_role role_of(struct token t, bool *ret_known)
+static int take_role(struct reading *r)
 {
 	static const struct {
 		const char *word;
@@ -90,47 +134,57 @@ static enum link_role role_of(struct token t, bool *ret_known)
 		{"writer", LINK_ROLE_WRITER},
 		{"reader", LINK_ROLE_READER},
 		{"none", 0},
-		{"select", LINK_ROLE_READER},
-		{"all", LINK_ROLE_WRITER},
-		{"insert", LINK_ROLE_WRITER},
-		{"update", LINK_ROLE_WRITER},
-		{"delete", LINK_ROLE_WRITER},
-		{"create", LINK_ROLE_WRITER},
-		{"alter", LINK_ROLE_WRITER},
-		{"drop", LINK_ROLE_WRITER},
-		{"index", LINK_ROLE_WRITER},
-		{"references", LINK_ROLE_WRITER},
-		{"usage", 0},
 	};
 	char name[16];
 
-	*ret_known = false;
-	if (!token_name(t, true, name, sizeof name))
-		return 0;
+	if (!token_name(token_peek(r->sql, r->at), true, name, sizeof name))
+		name[0] = 0;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
 		if (strcasecmp(name, words[i].word) == 0) {
-			*ret_known = true;
-			return words[i].role;
+			next(r);
+			r->c->role = words[i].role;
+			r->c->has_role = true;
+			return 0;
 		}
 	}
-	return 0;
+	return expected(r, "a role: admin, writer, reader or none");
 }
 
-/* One role, or a list of privileges: then the role that the strongest of them needs. */
-static int take_role(struct reading *r)
+/* One privilege, whose name may have several words. */
+static int take_privilege(struct reading *r)
 {
-	bool known;
+	static const char others[] =
+		",GRANT OPTION,SUPER,PROCESS,RELOAD,FILE,SHUTDOWN,PROXY,CREATE USER,SHOW DATABASES,"
+		"REPLICATION SLAVE,REPLICATION CLIENT,CREATE TABLESPACE,DELETE HISTORY,";
+	struct command *c = r->c;
+	char name[64] = "", listed[sizeof name + 2];
+	size_t n = 0;
 
-	do {
-		enum link_role role = role_of(token_peek(r->sql, r->at), &known);
-		if (!known)
-			return expected(r, "a role: admin, writer, reader or none");
-		next(r);
-		take(r, "privileges");
-		if (role && (!r->c->role || role < r->c->role))
-			r->c->role = role;
-		r->c->has_role = true;
-	} while (take_char(r, ','));
+	for (struct token t;
+	     (t = token_peek(r->sql, r->at)).kind == TOKEN_WORD && !token_is_word(t, "on") &&
+	     !token_is_word(t, "from") && !token_is_word(t, "to") && n + t.text.n + 1 < sizeof name;
+	     next(r))
+		n += (size_t)snprintf(name + n, sizeof name - n, "%s%.*s", n ? " " : "",
+				      (int)t.text.n, (const char *)t.text.p);
+	snprintf(listed, sizeof listed, ",%s,", name);
+	c->has_privileges = true;
+	if (take_char(r, '('))
+		return unsupported(r, "a privilege on columns",
+				   "privileges are for whole namespaces");
+	if (strcasestr(",ALL,ALL PRIVILEGES,", listed))
+		c->privileges |= PRIVILEGES_ALL;
+	else if (privileges_named(name))
+		c->privileges |= privileges_named(name);
+	else if (c->verb == COMMAND_REVOKE && strcasecmp(name, "GRANT OPTION") == 0)
+		return 0; /* nobody has it */
+	else if (strcasestr(others, listed))
+		return unsupported(r, name, "administration needs the role admin");
+	else if (strcasecmp(name, "USAGE") != 0)
+		return err_set(
+			r->e, ERR_INVALID,
+			"expected a privilege such as SELECT, or a role: admin, writer, reader "
+			"or none, not '%s'",
+			name);
 	return 0;
 }
 
@@ -156,6 +210,7 @@ static int user_clauses(struct reading *r)
 	int rc = 0;
 
 	while (rc == 0 && token_peek(r->sql, r->at).kind != TOKEN_END && !take_char(r, ';')) {
+		size_t at = r->at;
 		take(r, "with");
 		take(r, "set");
 		if (take(r, "identified")) {
@@ -167,7 +222,9 @@ static int user_clauses(struct reading *r)
 		} else if (take(r, "role")) {
 			rc = take_role(r);
 		} else {
-			rc = expected(r, "PASSWORD or ROLE");
+			r->at = at;
+			rc = finish_account(r);
+			return rc == ERR_INVALID ? expected(r, "PASSWORD or ROLE") : rc;
 		}
 	}
 	return rc ? rc : finish(r);
@@ -187,37 +244,80 @@ static int parse_user(struct reading *r, enum command_verb verb)
 	}
 	int rc = take_user(r);
 	if (rc == 0)
-		rc = verb == COMMAND_DROP_USER ? finish(r) : user_clauses(r);
+		rc = verb == COMMAND_DROP_USER ? finish_account(r) : user_clauses(r);
 	if (rc == 0 && verb == COMMAND_CREATE_USER && !c->has_password)
 		return err_set(r->e, ERR_INVALID,
-			       "a user needs a password: CREATE USER %s PASSWORD '…'", c->user);
+			       "a user needs a password: CREATE USER … PASSWORD '…'");
 	if (rc == 0 && verb == COMMAND_ALTER_USER && !c->has_password && !c->has_role)
 		return expected(r, "PASSWORD or ROLE");
 	return rc;
 }
 
-static int parse_grant(struct reading *r, enum command_verb verb)
+/* MySQL's tools write my\_shop, since _ and % are wildcards there. Here they never are. */
+static void unescape(char *name)
+{
+	for (char *p = name; (p = strstr(p, "\\_"));)
+		memmove(p, p + 1, strlen(p));
+}
+
+static int take_place(struct reading *r)
 {
 	struct command *c = r->c;
-	int rc = 0;
 
-	c->verb = verb;
-	if (verb == COMMAND_GRANT || !token_is_word(token_peek(r->sql, r->at), "on"))
-		rc = take_role(r);
-	if (rc)
-		return rc;
 	if (!take(r, "on"))
 		return expected(r, "ON and a namespace");
 	if (take_char(r, '*'))
 		snprintf(c->namespace, sizeof c->namespace, "*");
-	else if (!token_name(next(r), false, c->namespace, sizeof c->namespace))
+	else if (!token_name(next(r), false, c->namespace, sizeof c->namespace) ||
+		 strcmp(c->namespace, "*") == 0)
 		return err_set(r->e, ERR_INVALID, "expected a namespace's name, or * for all");
-	if (take_char(r, '.') && !take_char(r, '*'))
-		return err_set(r->e, ERR_INVALID, "rights are given for whole namespaces: %s.*",
-			       c->namespace);
-	if (!take(r, verb == COMMAND_GRANT ? "to" : "from"))
-		return expected(r, verb == COMMAND_GRANT ? "TO" : "FROM");
+	unescape(c->namespace);
+	c->bare = !take_char(r, '.');
+	if (c->bare ? token_peek(r->sql, r->at).kind == TOKEN_QUOTED : !take_char(r, '*'))
+		return err_set(r->e, ERR_INVALID,
+			       "privileges are granted on whole namespaces (ON name.*), not on "
+			       "tables or routines");
+	return 0;
+}
+
+static int parse_grant(struct reading *r, enum command_verb verb)
+{
+	struct command *c = r->c;
+	bool grants = verb == COMMAND_GRANT;
+	int rc = 0;
+
+	c->verb = verb;
+	if ((grants || !token_is_word(token_peek(r->sql, r->at), "on")) && take_role(r) != 0) {
+		do
+			rc = take_privilege(r);
+		while (rc == 0 && take_char(r, ','));
+	}
+	if (rc)
+		return rc;
+	if (!grants && c->privileges == PRIVILEGES_ALL &&
+	    token_is_word(token_peek(r->sql, r->at), "from")) {
+		c->revokes_everything = true;
+		snprintf(c->namespace, sizeof c->namespace, "*");
+	} else if ((rc = take_place(r))) {
+		return rc;
+	}
+	if (!take(r, grants ? "to" : "from"))
+		return expected(r, grants ? "TO" : "FROM");
 	rc = take_user(r);
+	return rc ? rc : finish_account(r);
+}
+
+static int parse_show_grants(struct reading *r)
+{
+	int rc = 0;
+
+	r->c->verb = COMMAND_SHOW_GRANTS;
+	if (!take(r, "for"))
+		return finish(r);
+	if (!take(r, "current_user"))
+		rc = take_user(r);
+	else if (take_char(r, '(') && !take_char(r, ')'))
+		rc = expected(r, ")");
 	return rc ? rc : finish(r);
 }
 
@@ -327,6 +427,8 @@ int command_parse(struct slice sql, struct command *ret_command, struct err *e)
 	switch (first.text.p[0] | 0x20) {
 	case 's':
 	case 'w':
+		if (token_is_word(first, "show") && take(&r, "grants"))
+			return parse_show_grants(&r);
 		if ((token_is_word(first, "select") || token_is_word(first, "with")) &&
 		    reads_system(r))
 			ret_command->verb = COMMAND_SYSTEM;

@@ -5,11 +5,13 @@
 #include "agent/store/define/text.h"
 #include "agent/store/duplicate.h"
 #include "agent/store/fs/run_files.h"
+#include "agent/store/sqlite/needs.h"
 #include "agent/store/sqlite/warned.h"
 #include "agent/store/sqlite/zones.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
+#include "common/privileges.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -264,6 +266,8 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 {
 	int code;
 
+	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
+		return code;
 	connection_start_clock(run->c);
 	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
 	if (run->ns && (++run->statements % LOOK_EVERY == 0 || run->c->late) &&
@@ -385,8 +389,11 @@ static int run_files(struct run *run, const struct sql_statement *q, struct err 
 static int run_definition(struct run *run, const struct sql_statement *q, int32_t *ret_offset,
 			  struct err *e)
 {
-	int code;
+	/* They bypass triggers and foreign keys, and may replace the text of a table. */
+	int code = needs_refuse(PRIVILEGES_OF_SQL, run->r->sql->denied, e);
 
+	if (code)
+		return code;
 	if (!run->ns) {
 		run->writes = true;
 		return 0;

@@ -70,6 +70,8 @@ until_true 60 log_has 3 'feature level 2 now' || give_up 'the old cluster reache
 until_true 60 old_drover fs create docs >/dev/null 2>&1 || give_up 'a file system is created'
 must_write "CREATE TABLE plain(id INTEGER PRIMARY KEY); CREATE TABLE notes(id INTEGER PRIMARY KEY) WITH (TYPE = 'USER')"
 must_write "CREATE USER ann PASSWORD 'ann-password' ROLE writer"
+must_write "CREATE USER old@localhost PASSWORD 'p'"
+must_write 'GRANT INSERT ON main.* TO old'
 is "$(my 1 "CREATE TABLE accounts (id INT PRIMARY KEY, balance DECIMAL(10, 2));
 	INSERT INTO accounts VALUES $(seq -s, -f '(%g, 100)' 0 19);
 	CREATE TABLE transfers (id INT PRIMARY KEY, source INT, target INT, KEY (source));
@@ -84,6 +86,10 @@ background native_writer
 restart_with "$NEW" 3
 lead 1
 still_serves 'an old leader'
+for statement in 'GRANT INSERT ON main.* TO old' 'REVOKE DELETE ON main.* FROM old' "CREATE USER far@'10.9.9.9' PASSWORD 'p'"; do
+	like "$(my 3 "$statement")" 'ERROR 1235.* need drover 0.3.0' "it does not get to widen: $statement"
+done
+is "$(my 3 'GRANT SELECT ON main.* TO old; SHOW GRANTS FOR old' | grep -c 'ALL PRIVILEGES ON .main')" 1 'nor to take rights away'
 lead 3
 still_serves 'a new leader'
 restart_with "$OLD" 3
@@ -98,6 +104,8 @@ for n in 1 2 3 4; do
 	holds "node $n raises the feature level" until_true 60 log_has $n "$RISEN"
 done
 still_serves 'all new'
+like "$(my 3 "REVOKE DELETE ON main.* FROM old@'%'; SHOW GRANTS FOR old")" 'SELECT, INSERT, UPDATE, CREATE, .*@.%' \
+	'a stored role keeps its meaning and has the host %'
 
 touch "$LOAD/stop"
 wait "${children[@]}"

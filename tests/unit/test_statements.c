@@ -1,6 +1,7 @@
 #include "agent/sql/batch.h"
 #include "agent/sql/command.h"
 #include "agent/sql/names.h"
+#include "common/privileges.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -217,7 +218,11 @@ static void users_and_rights_are_statements(void **state)
 	assert_string_equal(c.password, "QUJD");
 	c = parse("GRANT SELECT, INSERT ON shop.* TO al");
 	assert_string_equal(c.namespace, "shop");
-	assert_int_equal(c.role, LINK_ROLE_WRITER);
+	assert_int_equal(c.privileges, PRIVILEGE_SELECT | PRIVILEGE_INSERT);
+	c = parse("GRANT create view, LOCK TABLES ON `my\\_shop`.* TO al@LOCALHOST");
+	assert_int_equal(c.privileges, PRIVILEGE_CREATE_VIEW | PRIVILEGE_LOCK_TABLES);
+	assert_string_equal(c.namespace, "my_shop");
+	assert_string_equal(c.user, "al@localhost");
 	c = parse("REVOKE ALL PRIVILEGES ON *.* FROM al");
 	assert_string_equal(c.namespace, "*");
 	c = parse("CLUSTER TRANSFER LEADER 3");

@@ -5,6 +5,7 @@
  * row of a table, those that only read and choose become an expression, too (function.h). */
 #include "agent/mysql/plan/function.h"
 
+#include "agent/mysql/plan/authorize.h"
 #include "agent/mysql/plan/define.h"
 #include "agent/mysql/routine/frame.h"
 #include "agent/mysql/routine/results.h"
@@ -159,6 +160,9 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 	m->modes = modes;
 	if (!create || create->kind != AST_CREATE_ROUTINE)
 		return false;
+	authorize_function(m, database, create);
+	if (!emit_ok(m))
+		return true;
 	for (const struct ast *one = x->first; one; one = one->next)
 		given_n += one->kind != AST_QUALIFIER;
 	for (const struct ast *one = create->first; one; one = one->next)

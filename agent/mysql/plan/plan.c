@@ -1,5 +1,6 @@
 #include "agent/mysql/plan/plan.h"
 
+#include "agent/mysql/plan/authorize.h"
 #include "agent/mysql/calls.h"
 #include "agent/mysql/plan/change.h"
 #include "agent/mysql/plan/operand.h"
@@ -276,6 +277,7 @@ static void ask_for_missing(struct emit *m)
 	d->memory = memory;
 	m->uncovered = false;
 	m->out = &d->sql;
+	d->authorized = true; /* it touches no row */
 	emit_put(m, d->kind == DIALECT_READ ? "SELECT 1 FROM " : "DELETE FROM ");
 	emit_no_table(m, m->missing);
 	emit_put(m, " WHERE 0");
@@ -321,13 +323,15 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	m->statement = x;
 	d->kind = p->becomes;
 	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE) && !stored_lax(m, x);
+	d->authorized = authorize_statement(m, x);
 	if (assigns)
 		assigned_begin(m, x);
-	if (x->kind == AST_INSERT)
+	if (x->kind == AST_INSERT && emit_ok(m))
 		view_insert(m, x);
 	if (emit_ok(m) && per_user_check(m, x))
 		p->plan(m, x);
 	qualifier_check(m, x);
+	authorize_planned(m, x);
 	confirm_skipped(m);
 	view_check(m, x);
 	if (!m->plain)

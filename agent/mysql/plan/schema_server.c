@@ -1,6 +1,8 @@
 /* The rows about the server, its databases and the session. */
 #include "agent/mysql/plan/schema.h"
 
+#include "common/privileges.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -191,7 +193,8 @@ void schema_status(struct schema_rows *r)
 /* 'name'@'host' of name@host */
 static void put_grantee(struct schema_rows *r)
 {
-	const char *user = r->m->c->session->user, *at = strrchr(user, '@');
+	const struct dialect_context *s = r->m->c->session;
+	const char *user = s->account ? s->account : s->user, *at = strrchr(user, '@');
 	struct buf text;
 
 	buf_init(&text, 1024);
@@ -208,7 +211,13 @@ void schema_privileges(struct schema_rows *r)
 		"DROP",	       "REFERENCES",  "INDEX",	   "ALTER",  "SHOW DATABASES",
 		"LOCK TABLES", "CREATE VIEW", "SHOW VIEW", "TRIGGER"};
 
+	uint32_t denied = dialect_denied(r->m->c->session, "*");
+
+	r->m->d->fleeting = true;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		uint32_t named = privileges_named(names[i]);
+		if (denied & (named ? named : PRIVILEGE_SELECT))
+			continue;
 		schema_row(r);
 		put_grantee(r);
 		schema_word(r, "def");

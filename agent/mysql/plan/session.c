@@ -1,7 +1,10 @@
 /* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …: operand.h. */
 #include "agent/mysql/plan/operand.h"
 
+#include "common/account.h"
 #include "common/mysql/number.h"
+
+#include <stdio.h>
 
 static struct typed put_text(struct emit *m, const char *text)
 {
@@ -69,12 +72,24 @@ static struct typed put_told(struct emit *m, const struct ast *x)
 	return t;
 }
 
+static struct typed put_account(struct emit *m, const char *account)
+{
+	struct slice name = account_name(account);
+	char text[ACCOUNT_MAX + 2];
+
+	snprintf(text, sizeof text, "%.*s@%s", (int)name.n, (const char *)name.p,
+		 account_host(account));
+	return put_text(m, text);
+}
+
 bool session_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct dialect_context *s = m->c->session;
 
 	if (call_is(x, "DATABASE SCHEMA"))
 		*ret = put_text(m, s->database);
+	else if (call_is(x, "CURRENT_USER") && s->account)
+		*ret = put_account(m, s->account);
 	else if (call_is(x, "USER CURRENT_USER SESSION_USER SYSTEM_USER"))
 		*ret = put_text(m, s->user);
 	else if (call_is(x, "CURRENT_ROLE"))

@@ -257,51 +257,6 @@ static void show_of_table(struct emit *m, const struct ast *x, const struct ast 
 	put_listing(m, x, listing_of(x), &wish);
 }
 
-/* Whom SHOW GRANTS FOR names, as 'u'@'h'; empty: nobody, or the session's own user. */
-static struct slice grants_for(const struct emit *m, const struct ast *show)
-{
-	struct slice text = slice_of(m->sql.p + show->at, show->n);
-	size_t i = 0, n;
-
-	while (i + 4 < text.n && strncasecmp((const char *)text.p + i, " for", 4) != 0)
-		i++;
-	for (i += 4; i < text.n && strchr(" \t\n'`\"", text.p[i]);)
-		i++;
-	for (n = i; n < text.n && !strchr("'`\"@ (", text.p[n]);)
-		n++;
-	struct slice name = i < text.n ? slice_of(text.p + i, n - i) : slice_str("");
-	return my_name_eq(name, slice_str("CURRENT_USER")) ? slice_str("") : name;
-}
-
-static void show_grants(struct emit *m, const struct ast *x)
-{
-	const char *user = m->c->session->user, *at = strrchr(user, '@');
-	struct slice name = slice_of(user, at ? (size_t)(at - user) : strlen(user)),
-		     host = slice_str(at ? at + 1 : "%"), whom = grants_for(m, x);
-	struct buf text;
-
-	if (whom.n && !slice_eq(whom, name)) {
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'SHOW GRANTS FOR' another "
-			  "user: 'drover user list' tells who may do what");
-		return;
-	}
-	buf_init(&text, DIALECT_BYTES_MAX);
-	buf_printf(&text, "GRANT %s ON *.* TO ", m->c->session->grants);
-	my_name_print(name, &text);
-	buf_printf(&text, "@");
-	my_name_print(host, &text);
-	emit_put(m, "SELECT ");
-	emit_text(m, buf_slice(&text));
-	buf_clear(&text);
-	buf_printf(&text, "Grants for %.*s@%.*s", (int)name.n, (const char *)name.p, (int)host.n,
-		   (const char *)host.p);
-	emit_put(m, " AS ");
-	emit_name(m, buf_slice(&text));
-	emit_end_statement(m);
-	buf_done(&text);
-}
-
 /* --- statements --- */
 
 void plan_show(struct emit *m, const struct ast *x)
@@ -316,7 +271,8 @@ void plan_show(struct emit *m, const struct ast *x)
 	if (x->word == W_CREATE) {
 		show_create(m, x);
 	} else if (x->word == W_GRANTS) {
-		show_grants(m, x);
+		m->d->fleeting = true;
+		emit_uncovered(m); /* it is one of drover's own statements */
 	} else if (x->word == W_TABLES) {
 		show_tables(m, x);
 	} else if (x->word == W_COLUMNS || x->word == W_KEY) {

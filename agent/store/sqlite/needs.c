@@ -124,7 +124,7 @@ static bool names_column(struct scan s)
 	const char *const *reserved = WORDS(
 		"VALUES", "DEFAULT", "SELECT", "UNION", "ALL", "WHERE", "LIMIT", "SET", "NULL",
 		"TRUE", "FALSE", "AND", "OR", "NOT", "IS", "IN", "BETWEEN", "CASE", "WHEN", "THEN",
-		"ELSE", "NOTHING", "UPDATE", "CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP");
+		"ELSE", "NOTHING", "CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP");
 	bool assigns = false, target = false;
 	int depth = 0;
 
@@ -163,8 +163,9 @@ static bool names_table(struct scan s)
 static uint32_t of_change(struct scan s, bool reads_rows)
 {
 	uint32_t needs = of_verbs(s);
+	bool upsert = needs & PRIVILEGE_INSERT && needs & PRIVILEGE_UPDATE;
 
-	if (token_is_word(s.t, "WITH") || has(s, WORDS("RETURNING")))
+	if (upsert || token_is_word(s.t, "WITH") || has(s, WORDS("RETURNING")))
 		return needs | PRIVILEGE_SELECT;
 	skip_target(&s);
 	return names_table(s) || (reads_rows && names_column(s)) ? needs | PRIVILEGE_SELECT : needs;
