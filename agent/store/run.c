@@ -201,6 +201,8 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 	struct namespace *ns = run->ns;
 	int code = run_write_ready(run, e);
 
+	if (!code && !st->inserts && !st->reads.n)
+		code = run_check_drop(run, st, e);
 	if (!code && st->sequence)
 		code = sequences_before(&ns->sequences, run->c, e);
 	if (code)
