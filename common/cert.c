@@ -2,6 +2,7 @@
 
 #include "common/cert_key.h"
 #include "common/clock.h"
+#include "common/durable.h"
 #include "common/owner.h"
 
 #include <arpa/inet.h>
@@ -470,15 +471,12 @@ int cert_save(const char *path, const char *pem, struct err *e)
 
 	snprintf(temporary, sizeof temporary, "%s.new", path);
 	FILE *f = fopen(temporary, "we");
-	if (!f || fputs(pem, f) < 0 || fflush(f) || fsync(fileno(f)))
+	if (!f)
+		return err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
+	owner_as_folder(fileno(f), path);
+	if (fputs(pem, f) < 0)
 		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
-	if (f)
-		owner_as_folder(fileno(f), path);
-	if (f)
-		fclose(f);
-	if (rc == 0 && rename(temporary, path) < 0)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", path);
-	return rc;
+	return durable_replace(f, rc, temporary, path, e);
 }
 
 int cert_issue_file(const char *cluster_id, const char *authority_key_path,

@@ -1,5 +1,6 @@
 #include "console/cluster/half_added.h"
 
+#include "common/durable.h"
 #include "common/node_folder.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/cluster_edit.h"
@@ -40,8 +41,11 @@ int half_added_begin(const struct half_added *h, struct err *e)
 	json_t *o = json_pack("{s:i,s:i,s:s,s:s,s:s,s:b}", "process", (int)getpid(), "id",
 			      (int)h->node.id, "name", h->node.name, "ssh", h->node.ssh, "dir",
 			      h->node.dir, "was_there", h->was_there);
-	if (!o || json_dump_file(o, path, JSON_INDENT(1)))
+	FILE *f = o ? fopen(path, "we") : NULL;
+	if (!f || json_dumpf(o, f, JSON_INDENT(1)))
 		rc = err_sys(e, ERR_IO, errno, "%s", path);
+	if (f)
+		rc = durable_close(f, rc, path, e);
 	json_decref(o);
 	return rc;
 }

@@ -1,6 +1,7 @@
 #include "console/cluster/keys.h"
 
 #include "common/clock.h"
+#include "common/durable.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/far_certificates.h"
 #include "console/cluster/make_cluster.h"
@@ -346,9 +347,8 @@ int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e)
 		rc = tell_cluster(cli, o, key, e);
 	if (rc)
 		return rc;
-	if (rename(next, o->key) < 0)
-		return err_sys(e, ERR_IO, errno, "%s", o->key);
-	if (tls)
+	rc = durable_rename(next, o->key, e);
+	if (rc == 0 && tls)
 		rc = keys_issue(cli, o, CERT_S, e);
 	if (rc == 0)
 		rc = write_down(cli, o, key, e);

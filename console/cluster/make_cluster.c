@@ -1,6 +1,7 @@
 #include "console/cluster/make_cluster.h"
 
 #include "common/cert.h"
+#include "common/durable.h"
 #include "console/cluster/compose.h"
 #include "console/cluster/make_containers.h"
 #include "console/control/ports.h"
@@ -161,7 +162,7 @@ int make_founding(const char *data, struct err *e)
 	if (fd < 0)
 		return err_sys(e, ERR_IO, errno, "%s", path);
 	close(fd);
-	return 0;
+	return durable_name(path, e);
 }
 
 static int make_keys(struct cluster_conf *c, uint8_t *ret_user_key, struct err *e)
@@ -201,12 +202,9 @@ static int make_certificates(const struct cluster_conf *c, struct err *e)
 
 static int close_written(FILE *f, int rc, const char *path, struct err *e)
 {
-	if (rc == 0 && fsync(fileno(f)))
-		rc = err_sys(e, ERR_IO, errno, "it cannot be written");
-	fclose(f);
 	if (rc)
 		err_wrap(e, "%s", path);
-	return rc;
+	return durable_close(f, rc, path, e);
 }
 
 /* Chooses the ports after the others; with a base port, the last two of the node's four. */

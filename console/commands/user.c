@@ -1,3 +1,4 @@
+#include "common/durable.h"
 #include "common/privileges.h"
 #include "console/cluster/keys.h"
 #include "console/commands/user_export.h"
@@ -95,7 +96,7 @@ static int write_ini(const struct cluster_conf *conf, const struct keys_owner *o
 	FILE *f = fopen(ret_path, "we");
 	int rc = f ? cluster_conf_write(f, c, e) : err_sys(e, ERR_IO, errno, "%s", ret_path);
 	if (f)
-		fclose(f);
+		rc = durable_close(f, rc, ret_path, e);
 	free(c);
 	return rc;
 }

@@ -3,6 +3,7 @@
 #include "console/commands/user_export.h"
 
 #include "common/account.h"
+#include "common/durable.h"
 #include "common/privileges.h"
 #include "console/backup/db.h"
 #include "console/backup/fetch.h"
@@ -178,10 +179,7 @@ static int write_script(sqlite3 *db, const char *path, unsigned *ret_users, stru
 	int rc = put_users(db, f, ret_users, e);
 	if (!rc)
 		rc = put_grants(db, f, e);
-	bool failed = ferror(f) != 0;
-	if ((fclose(f) != 0 || failed) && !rc)
-		rc = err_sys(e, ERR_IO, errno, "%s cannot be written", path);
-	return rc;
+	return durable_close(f, rc, path, e);
 }
 
 int user_export(struct cli *cli, const char *path, unsigned *ret_users, struct err *e)
