@@ -1,16 +1,19 @@
 #include "agent/replay.h"
 
 #include "agent/store/apply.h"
+#include "agent/store/sqlite/zones.h"
 #include "common/replay_wire.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #define CACHE_KIB 65536
 #define STATEMENTS_MAX 1024
+#define UNKNOWN_ZONE "#1298/HY000 " /* how that error begins */
 
 struct session {
 	FILE *in;
@@ -89,7 +92,15 @@ static int apply(struct session *s, struct rd *rd, struct err *e)
 	struct applied applied;
 
 	s->label = rd_bytes(rd);
-	return applier_run(&s->applier, rd_take(rd, rd_left(rd)), 0, NULL, &applied, e);
+	int rc = applier_run(&s->applier, rd_take(rd, rd_left(rd)), 0, NULL, &applied, e);
+	if (rc != ERR_CORRUPT || strncmp(e->text, UNKNOWN_ZONE, strlen(UNKNOWN_ZONE)) != 0)
+		return rc;
+	/* Entries of 0.2.0 name time zones without carrying their rules. */
+	const struct err why = *e;
+	return err_set(e, ERR_NOT_FOUND,
+		       "%.*s needs a time zone that this machine lacks (%.200s); install tzdata "
+		       "and try again",
+		       (int)s->label.n, (const char *)s->label.p, why.text + strlen(UNKNOWN_ZONE));
 }
 
 static int query(struct session *s, const char *sql, struct err *e)
@@ -142,6 +153,7 @@ int replay_serve(int take_fd)
 		close(take_fd);
 		return 1;
 	}
+	zones_be_strict();
 	buf_init(&s->request, REPLAY_WIRE_BYTES_MAX);
 	buf_init(&s->body, REPLAY_WIRE_BYTES_MAX);
 	while ((rc = receive(s, &e)) == 1 && (rc = serve_request(s, &e)) == 0)

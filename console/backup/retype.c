@@ -25,7 +25,9 @@ static struct my_type type_of(const struct my_table *t, const char *name)
 {
 	uint32_t at = my_table_column(t, slice_str(name));
 
-	return at == UINT32_MAX ? (struct my_type){0} : t->columns[at].type;
+	if (at == UINT32_MAX)
+		return (struct my_type){.base = MY_UNKNOWN};
+	return t->columns[at].type;
 }
 
 static bool is_same(const struct my_type *a, const struct my_type *b)

@@ -15,6 +15,7 @@ struct cached {
 static _Thread_local struct {
 	struct slice sql;
 	enum zones_mode mode;
+	bool strict;
 	unsigned cached_n;
 	struct cached cached[CACHED_MAX]; /* the most recently used is last */
 } current;
@@ -34,7 +35,12 @@ void zones_end(void)
 
 enum zones_mode zones_mode(void)
 {
-	return current.mode;
+	return current.strict && current.mode == ZONES_APPLY ? ZONES_WRITE : current.mode;
+}
+
+void zones_be_strict(void)
+{
+	current.strict = true;
 }
 
 static struct cached take_out(unsigned i)

@@ -23,6 +23,9 @@ enum zones_mode {
 void zones_begin(struct slice sql, enum zones_mode mode);
 void zones_end(void);
 enum zones_mode zones_mode(void);
+/* From now on, ZONES_APPLY is as strict as ZONES_WRITE in this thread. Unlike a follower, a restore
+ * can fail and be repeated. */
+void zones_be_strict(void);
 
 /* NULL: the zone is unknown. The result stays valid through the next call. */
 const struct zone *zones_find(struct slice name);

@@ -6,6 +6,7 @@ The reference for each point is a backup taken at that point, which is a copy of
 and involves no replay. Plain SQLite reads both sides. With OLD_DROVER, the cluster runs that
 release, and its command line writes the backups and the feed.
 """
+import json
 import os
 import re
 import shutil
@@ -211,6 +212,23 @@ def changed_columns():
           attempt(execute, "mysql", ["INSERT INTO s VALUES(4, 0)", "SELECT v FROM s"], "other"), [(8,)])
 
 
+def time_zones(points):
+    """Renames the zone in the feed to one that no machine has."""
+    with open("feed") as feed:
+        lines = [json.loads(line.replace("Europe/Berlin", "Nowhere/Known")) for line in feed]
+    until = ["5.db", "4.db", "--changes", "zones", "--until", points[5]]
+    with open("zones", "w") as feed:
+        feed.writelines(json.dumps(line) + "\n" for line in lines)
+    check("the feed carries the rules of a time zone", attempt(restored, *until), [])
+    for line in lines:
+        if "Nowhere/Known" in line.get("sql", ""):
+            line["sql"] = line["sql"].rsplit("\n", 1)[0]
+    with open("zones", "w") as feed:
+        feed.writelines(json.dumps(line) + "\n" for line in lines)
+    check("without them, an unknown zone is an error", "install tzdata" in str(attempt(restored, *until)),
+          True)
+
+
 def failures(points):
     with open("feed") as feed, open("broken", "w") as broken:
         broken.writelines(line for line in feed if "CREATE TABLE `child`(" not in line[:400])
@@ -270,4 +288,5 @@ else:
     positions = every_point()
     single_tables(positions)
     changed_columns()
+    time_zones(positions)
     failures(positions)
