@@ -234,8 +234,12 @@ static bool renew_file(const struct trust *t)
 {
 	if (sign_own(t) && take_renewal(t))
 		return false;
-	log_info("net", "renewed the certificate, which was good for %lld days more",
-		 (long long)cert_days_left(&(struct cert_info){.until_s = t->until_s}));
+	int64_t days = cert_days_left(&(struct cert_info){.until_s = t->until_s});
+	if (days < 0)
+		log_info("net", "renewed the certificate, which had expired");
+	else
+		log_info("net", "renewed the certificate, which was good for %lld days more",
+			 (long long)days);
 	return true;
 }
 

@@ -1,3 +1,4 @@
+#include "common/cert_renewal.h"
 #include "common/clock.h"
 #include "console/commands/add_node.h"
 #include "console/commands/member_remove.h"
@@ -286,6 +287,7 @@ static int certify_node(struct cli *cli, struct member_token *token, struct err 
 {
 	const struct cluster_conf *conf = cli->conf;
 	uint8_t authority[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	char ca[CERT_CHAIN_MAX];
 	struct cert_request r;
 	int rc = conf_tls_on(&conf->tls)
 			 ? cert_wish_parse(cli_text(cli, "certify"), &r, e)
@@ -293,9 +295,14 @@ static int certify_node(struct cli *cli, struct member_token *token, struct err 
 				   "this cluster has no certificates: its connections are not "
 				   "encrypted (drover-security(7))");
 
+	if (rc == 0)
+		rc = cert_load(conf->tls.ca, ca, e);
 	if (rc)
 		return rc;
-	r.for_s = CERT_S;
+	/* No member can renew it, and a token is too small for renewals, so it lasts as long as
+	 * they would. */
+	uint64_t now_s = clock_wall_us() / 1000000, end_s = cert_bundle_read(ca).last_until_s;
+	r.for_s = end_s > now_s + CERT_S ? end_s - now_s : CERT_S;
 	r.hosts[0] = cli_text(cli, "peer");
 	r.hosts[1] = cli_text(cli, "rpc");
 	snprintf(r.name, sizeof r.name, "joined");

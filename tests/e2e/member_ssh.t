@@ -83,6 +83,7 @@ break_off
 
 run_is 0 'a node is added' d member add n2 --ssh "$host" -o json
 is "$(j '"$_->{id} $_->{name} $_->{did}"')" '2 n2 added' 'which a script is told'
+holds 'it can renew its certificate' test -s "$FAR/node2/node.crt.renewals"
 run d member list -o json
 is "$(j '$_->{groups}[1]{members}[1]{role}')" voter 'it votes'
 like "$(cat "$C/cluster.ini")" "^ssh = $host\$" 'cluster.ini tells where it is'
@@ -139,6 +140,8 @@ has_joined() {
 	[ "$(members)" = "$before,n5:removed,n6:voter" ] && has_health healthy
 }
 holds 'with its certificate it joins' until_true 60 has_joined
+run_is 0 'which lasts for years, because no member can renew it' \
+	openssl x509 -in "$joined/node.crt" -noout -checkend $((9 * 365 * 86400))
 
 # --- and is managed from here, with a section that lacks its key ---
 
