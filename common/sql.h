@@ -57,6 +57,8 @@ enum sql_flag {
 #define SQL_LIMITED 1024u
 /* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
 #define SQL_WAITS 2048u
+/* A step: if it fails or changes no row, a transaction that has not written keeps its snapshot. */
+#define SQL_REPEATABLE 4096u
 
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)

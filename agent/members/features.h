@@ -58,6 +58,8 @@ enum feature {
 	FEATURE_ZONE_RULES,
 	/* A hidden table can lock all tables of a database (FLUSH TABLES WITH READ LOCK). */
 	FEATURE_READ_LOCK,
+	/* Steps of a transaction may have SQL_REPEATABLE. */
+	FEATURE_REPEATABLE,
 	FEATURES_END
 };
 

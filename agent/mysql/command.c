@@ -102,7 +102,7 @@ void mysql_reset(struct mysql_conn *c)
 		transaction_end(c, SQL_STEP_ROLLBACK);
 		return;
 	}
-	s->in_transaction = s->next_read_only = s->next_serializable = false;
+	s->in_transaction = s->next_read_only = s->next_serializable = s->next_committed = false;
 	variables_done(&s->variables);
 	variables_init(&s->variables);
 	mysql_session_greet(c);

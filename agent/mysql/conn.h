@@ -136,6 +136,7 @@ struct mysql_session {
 	bool tried; /* not open, but the leader keeps it: its first statement has failed */
 	bool read_only;
 	bool next_read_only, next_serializable; /* SET TRANSACTION: for one transaction */
+	bool next_committed;			/* READ COMMITTED or lower */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	uint64_t transaction_client; /* of the open transaction */
 	struct read_views read_views;
@@ -365,6 +366,8 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 bool transaction_ends_first(struct mysql_conn *c);
 /* Is it a write, and the transaction READ ONLY? */
 bool transaction_forbids(const struct mysql_conn *c);
+/* SQL_REPEATABLE, if the current step is a write at that isolation level; else 0. */
+uint32_t transaction_flags(const struct mysql_conn *c);
 /* Does the statement change definitions? */
 bool transaction_defines(const struct dialect *d);
 void transaction_begin(struct mysql_conn *c);

@@ -328,7 +328,8 @@ void query_run_sql(struct mysql_conn *c)
 		bool locks = run->step != SQL_STEP_NONE && takes_locks(c);
 		if (run->d.kind == DIALECT_DATABASE)
 			snprintf(run->database, sizeof run->database, "main");
-		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (locks ? SQL_LOCK : 0) |
+		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
+				     (locks ? SQL_LOCK : transaction_flags(c)) |
 				     (run->d.defines ? SQL_DEFINE : 0) |
 				     counts_flags(&run->d, c->capabilities & CAN_FOUND_ROWS));
 	}

@@ -56,6 +56,20 @@ static bool has_no_tables(const struct sql_answer *a)
 		memmem(a->message.p, a->message.n, files, sizeof files - 1));
 }
 
+/* Removes the database that was asked last from the list. */
+static void forget_last(struct mysql_conn *c)
+{
+	struct read_lock *l = &c->session.read_lock;
+	size_t from = l->asked - 1;
+
+	while (from && l->databases.data[from - 1])
+		from--;
+	memmove(l->databases.data + from, l->databases.data + l->asked,
+		l->databases.len - l->asked);
+	buf_cut(&l->databases, l->databases.len - (l->asked - from));
+	l->asked = from;
+}
+
 static void lock_next(struct mysql_conn *c, const struct sql_answer *a)
 {
 	struct read_lock *l = &c->session.read_lock;
@@ -66,6 +80,8 @@ static void lock_next(struct mysql_conn *c, const struct sql_answer *a)
 		detour_fail(c, a);
 		return;
 	}
+	if (a && a->status)
+		forget_last(c);
 	if (l->asked == l->databases.len) {
 		query_succeed(c, 0, 0);
 		return;
@@ -143,10 +159,9 @@ bool read_lock_refuses(struct mysql_conn *c)
 		at += strlen(database_at(l, at)) + 1;
 	if (at < l->databases.len || !d->names_tables)
 		return false;
-	query_refuse(
-		c, 1100, "HY000",
-		"Database '%s' was created after FLUSH TABLES WITH READ LOCK and is not locked; "
-		"unlock and try again",
-		c->run.database);
+	query_refuse(c, 1100, "HY000",
+		     "Database '%s' is not locked: it is a file system, or was created after FLUSH "
+		     "TABLES WITH READ LOCK",
+		     c->run.database);
 	return true;
 }

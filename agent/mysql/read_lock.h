@@ -3,8 +3,8 @@
  *
  * The databases are locked one after the other, each by a hidden table like those of LOCK TABLES
  * (locked.h). If one cannot be locked, the others are released and the statement fails. File
- * systems are left out. The session cannot use a database that was created after the statement,
- * since that is not locked; nor can it write, except to temporary tables.
+ * systems and databases that are created later are not locked, so the session cannot use them;
+ * nor can it write, except to temporary tables.
  *
  * It needs the right to write in every database, and FEATURE_READ_LOCK.
  *

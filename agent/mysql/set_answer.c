@@ -12,11 +12,14 @@ static bool set_next(struct mysql_conn *c, const char *name, const struct value 
 
 	if (strncmp(name, "next ", 5) != 0)
 		return false;
-	if (strcmp(name + 5, "transaction_read_only") == 0)
+	if (strcmp(name + 5, "transaction_read_only") == 0) {
 		s->next_read_only = v->type == VALUE_INT && v->i;
-	else
-		s->next_serializable =
-			v->type == VALUE_TEXT && slice_eq(v->s, slice_str("SERIALIZABLE"));
+		return true;
+	}
+	struct slice level = v->type == VALUE_TEXT ? v->s : slice_str("");
+	s->next_serializable = slice_eq(level, slice_str("SERIALIZABLE"));
+	s->next_committed = slice_eq(level, slice_str("READ-COMMITTED")) ||
+			    slice_eq(level, slice_str("READ-UNCOMMITTED"));
 	return true;
 }
 

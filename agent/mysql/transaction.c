@@ -79,6 +79,23 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 	return 0;
 }
 
+/* At the lower levels, clients repeat a query after a write without effect to see the newer rows.
+ * Temporary tables may be newer than the snapshot. */
+uint32_t transaction_flags(const struct mysql_conn *c)
+{
+	const struct mysql_session *s = &c->session;
+	struct value level;
+
+	if (c->run.step != SQL_STEP_NEXT || c->run.d.kind != DIALECT_WRITE || c->run.d.temporary ||
+	    s->next_committed || !local_feature_on(server_service(c->server), FEATURE_REPEATABLE))
+		return 0;
+	return variables_get(&s->variables, slice_str("transaction_isolation"), &level) &&
+			       level.type == VALUE_TEXT &&
+			       slice_eq(level.s, slice_str("REPEATABLE-READ"))
+		       ? SQL_REPEATABLE
+		       : 0;
+}
+
 bool transaction_ends_first(struct mysql_conn *c)
 {
 	const struct dialect *d = &c->run.d;
@@ -136,7 +153,8 @@ void transaction_ended(struct mysql_conn *c)
 	c->session.next_read_only = false;
 	/* AND CHAIN begins a transaction of the same kind. */
 	if (after != AFTER_OK || !run->d.chain)
-		c->session.read_only = c->session.next_serializable = false;
+		c->session.read_only = c->session.next_serializable = c->session.next_committed =
+			false;
 	switch (after) {
 	case AFTER_OK:
 		c->session.in_transaction = run->d.chain;

@@ -92,6 +92,9 @@ done
 is "$(my 3 'GRANT SELECT ON main.* TO old; SHOW GRANTS FOR old' | grep -c 'ALL PRIVILEGES ON .main')" 1 'nor to take rights away'
 lead 3
 still_serves 'a new leader'
+like "$(my 1 "CREATE TABLE stamps (at TIMESTAMP NULL); SET time_zone = 'Asia/Tokyo'; ALTER TABLE stamps MODIFY at DATETIME")" \
+	'named time zone need drover 0.3.0' 'an ALTER that old nodes would compute from their zone files is rejected'
+like "$(my 3 'FLUSH TABLES WITH READ LOCK')" 'nodes of an older version' 'and so is a lock that they would ignore'
 restart_with "$OLD" 3
 still_serves 'after going back'
 restart_with "$NEW" 3

@@ -390,6 +390,12 @@ static int resume(struct transaction *t, struct store_request *r)
 	return code;
 }
 
+static bool may_keep_view(const struct transaction *t, const struct sql_request *q)
+{
+	return (q->flags & (SQL_REPEATABLE | SQL_LOCK)) == SQL_REPEATABLE && !t->wrote &&
+	       (t->view || t->ns->transactions.put_off == t);
+}
+
 int steps_write(struct namespace *ns, struct store_request *const *requests, size_t n,
 		uint64_t now_us, struct err *e)
 {
@@ -415,13 +421,20 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 		if (r->status)
 			continue;
 		bool first = !t->wrote && !t->dated;
+		t->keeps_view = may_keep_view(t, r->sql);
 		code = resume(t, r);
 		if (code && code != ERR_CONFLICT) {
+			t->keeps_view = false;
 			*e = r->err;
 			return code;
 		}
 		r->status = code;
 		code = code ? 0 : write_one(t, r, first, now_us, e);
+		if (t->keeps_view) {
+			bool wrote = code || r->aside || t->records.len > t->items_at;
+			int lost = transact_settle_view(t, wrote, e);
+			code = code ? code : lost;
+		}
 		if (r->sql->flags & SQL_WAITS && r->sql->wait_ms == 0)
 			t->waits_for = NULL;
 		if (!code && r->status == ERR_DISK_FULL)

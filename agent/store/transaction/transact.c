@@ -57,7 +57,8 @@ static void begin_to_write(struct transaction *t)
 	if (!t->dated)
 		t->since = x->version;
 	t->wrote = t->dated = true;
-	view_end(t);
+	if (!t->keeps_view)
+		view_end(t);
 }
 
 void transact_goes_aside(struct transaction *t, struct aside *a)
@@ -83,6 +84,20 @@ void transact_wrote_nothing(struct transaction *t)
 	if (t->wrote)
 		atomic_fetch_sub(&t->ns->store->transactions_parked, 1);
 	t->wrote = t->dated = false;
+}
+
+int transact_settle_view(struct transaction *t, bool wrote, struct err *e)
+{
+	t->keeps_view = false;
+	if (wrote) {
+		view_end(t);
+		return 0;
+	}
+	int code = t->ns->transactions.live == t ? transact_park(t->ns, e) : 0;
+	if (t->wrote)
+		atomic_fetch_sub(&t->ns->store->transactions_parked, 1);
+	t->wrote = false;
+	return code;
 }
 
 bool transact_is_away(struct transaction *t, const struct aside *a)

@@ -44,6 +44,7 @@ struct transaction {
 	bool dated;	    /* since is set */
 	uint64_t defined;   /* the newest entry that changed definitions, in its snapshot */
 	bool wrote;	    /* it uses the writer from now on */
+	bool keeps_view;    /* until it is known whether the running step writes anything */
 	bool answered;	    /* a step was executed */
 	uint64_t first;	    /* version at its first write */
 	struct buf records; /* head, BEGIN, items; no END */
@@ -72,6 +73,9 @@ void transact_goes_aside(struct transaction *t, struct aside *a);
 void transact_is_back(struct transaction *t);
 /* Call when that was its first write and nothing of it is left: the transaction starts afresh. */
 void transact_wrote_nothing(struct transaction *t);
+/* Call after a step with keeps_view: ends the snapshot, or returns to it if nothing was written. An
+ * error leaves the namespace broken. */
+int transact_settle_view(struct transaction *t, bool wrote, struct err *e);
 /* Whether a write of this transaction other than `a` is running aside. */
 bool transact_is_away(struct transaction *t, const struct aside *a);
 /* Releases everything it holds. `why` NULL: it is forgotten; else its client will be told.

@@ -39,7 +39,8 @@
  *     they keep state of their own in the connection. ERR_UNSUPPORTED.
  *
  * Savepoints work between steps (each command in a request of its own). A rollback to a savepoint
- * keeps the locks taken since. Neither savepoints nor failed queries end the snapshot.
+ * keeps the locks taken since. Neither savepoints nor failed queries end the snapshot; with
+ * SQL_REPEATABLE, nor does a write that fails or changes no row, unless it runs aside (aside.h).
  *
  * A transaction ends without effect when its client is idle or takes too long, when the node stops
  * being leader, and when its namespace is dropped; its next step then gets ERR_CONFLICT. COMMIT

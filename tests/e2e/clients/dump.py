@@ -108,7 +108,7 @@ def prepare():
         until(lambda: knows(node))
 
 
-@shows('savepoints and failed queries do not end a snapshot, and still undo writes')
+@shows('statements that write nothing do not end a snapshot, and savepoints still undo writes')
 def savepoints():
     other = connect()
     for node, begin in ((LEADER, 'BEGIN'), (FOLLOWER, 'BEGIN'),
@@ -116,16 +116,23 @@ def savepoints():
         c = connect(node)
         before = value(c, begin, 'SELECT n FROM t')
         for sql in ('SAVEPOINT a', 'SAVEPOINT b', 'ROLLBACK TO b', 'RELEASE SAVEPOINT b', 'SET @x = 1',
-                    'UNLOCK TABLES', 'SHOW TABLES', 'DO 1', 'FLUSH TABLES'):
+                    'UNLOCK TABLES', 'SHOW TABLES', 'DO 1', 'FLUSH TABLES',
+                    'DELETE FROM t WHERE n < 0', 'INSERT INTO t SELECT * FROM t WHERE 0'):
             rows(other, 'UPDATE t SET n = n + 1')
             assert value(c, sql, 'SELECT n FROM t') == before, (begin, sql)
         fails(c, 1146, 'SELECT * FROM missing')
         fails(c, 1305, 'ROLLBACK TO b')
+        fails(c, 1264, 'INSERT INTO t VALUES (0), (1 << 40)')
         assert value(c, 'SELECT n FROM t') == before, begin
         rows(c, 'INSERT INTO t VALUES (-1)', 'SAVEPOINT c', 'INSERT INTO t VALUES (-2)', 'ROLLBACK TO c')
         assert rows(c, 'SELECT n FROM t WHERE n < 0') == [[-1]]
         rows(c, 'ROLLBACK TO a', 'INSERT INTO t VALUES (-3)', 'COMMIT')
         assert rows(other, 'DELETE FROM t WHERE n < 0 RETURNING n') == [[-3]]
+    for level in ('SET TRANSACTION', 'SET SESSION TRANSACTION'):
+        before = value(c, f'{level} ISOLATION LEVEL READ COMMITTED', 'BEGIN', 'SELECT n FROM t')
+        rows(other, 'UPDATE t SET n = n + 1')
+        assert value(c, f'UPDATE t SET n = 0 WHERE n = {before}', 'SELECT n FROM t') == before + 1
+        rows(c, 'COMMIT')
 
 
 @shows('WITH CONSISTENT SNAPSHOT fixes the rows and the schema of every database at once')
