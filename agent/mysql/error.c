@@ -211,6 +211,21 @@ static bool of_database(int status, const char *message, struct slice statement,
 	return false;
 }
 
+static bool of_account(int status, const char *message, struct slice statement,
+		       struct mysql_error *e)
+{
+	if (status == ERR_NOT_FOUND && strncmp(message, "there is no such grant", 22) == 0)
+		set(e, 1141, "42000", message);
+	else if (status == ERR_NOT_FOUND && strncmp(message, "there is no user", 16) == 0)
+		set(e, begins(statement, "GRANT") ? 1133 : 1396,
+		    begins(statement, "GRANT") ? "28000" : "HY000", message);
+	else if (status == ERR_EXISTS && strncmp(message, "user '", 6) == 0)
+		set(e, 1396, "HY000", message);
+	else
+		return false;
+	return true;
+}
+
 struct code_number {
 	int code;
 	unsigned number;
@@ -237,7 +252,8 @@ void mysql_error_of(int status, struct slice message, struct slice statement, co
 	snprintf(text, sizeof text, "%.*s",
 		 (int)(message.n < sizeof text ? message.n : sizeof text),
 		 message.n ? (const char *)message.p : "");
-	if (of_mysql(text, ret_error) || of_database(status, text, statement, ret_error))
+	if (of_mysql(text, ret_error) || of_database(status, text, statement, ret_error) ||
+	    of_account(status, text, statement, ret_error))
 		return;
 	if (status == ERR_SQL) {
 		of_sqlite(text, statement, database, ret_error);

@@ -56,8 +56,12 @@ void query_choose_database(struct mysql_conn *c)
 	const char *name = run->d.database[0] ? run->d.database : query_database(c);
 
 	/* What information_schema tells is asked for in any database. */
-	if (!name[0] || strcasecmp(name, "information_schema") == 0)
-		name = "main";
+	if (!name[0] || strcasecmp(name, "information_schema") == 0) {
+		bool elsewhere = run->d.kind == DIALECT_READ && run->d.authorized &&
+				 !access_privileges(c, "main");
+		name = elsewhere ? access_database(c, 0) : NULL;
+		name = name ? name : "main";
+	}
 	size_t n = strnlen(name, sizeof run->database - 1);
 	memcpy(run->database, name, n);
 	run->database[n] = 0;
@@ -201,8 +205,9 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 		mysql_error_define(&error);
 	if (status == ERR_NOT_FOUND && strstr(text, "system variable"))
 		error.number = 1193;
-	else if (error.number == 1049 && strncmp(text, "no namespace", 12) == 0)
-		snprintf(error.text, sizeof error.text, "Unknown database '%s'", run->database);
+	else if (error.number == 1049 && strncmp(text, "no namespace '", 14) == 0)
+		snprintf(error.text, sizeof error.text, "Unknown database '%.*s'",
+			 (int)strcspn(text + 14, "'"), text + 14);
 	temporary_show(error.text);
 	temporaries_failed(c);
 	if (status == ERR_LOCKED)

@@ -14,6 +14,7 @@
 #include "common/sql_token.h"
 #include "common/log.h"
 
+#include <ctype.h>
 #include <jansson.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -160,6 +161,15 @@ static int no_user(const struct command *c, struct err *e)
 		       (int)name.n, (const char *)name.p, account_host(c->user));
 }
 
+static bool is_namespace_name(const char *name)
+{
+	const char *p = name;
+
+	while (isalnum((unsigned char)*p) || *p == '_' || *p == '-')
+		p++;
+	return !*p && isalpha((unsigned char)name[0]);
+}
+
 /* 0: go on; 1: there is nothing to do. */
 static int check_user(struct job *job, struct err *e)
 {
@@ -190,8 +200,11 @@ static int check_user(struct job *job, struct err *e)
 					      "'%s' has a key and no password: that is for drover "
 					      "user",
 					      c->user);
-	/* Grants outlast their namespace, and can still be revoked. */
-	if (is_grant(c) && strcmp(c->namespace, USERS_EVERYWHERE) != 0 &&
+	/* As in MySQL, privileges may be granted before the namespace is created, and outlast it.
+	 */
+	bool ahead = c->has_privileges && !c->bare && is_namespace_name(c->namespace) &&
+		     features_on(job->service->features, FEATURE_PRIVILEGES);
+	if (is_grant(c) && !ahead && strcmp(c->namespace, USERS_EVERYWHERE) != 0 &&
 	    !catalogue_find(job->service->catalogue, slice_str(c->namespace), &row) &&
 	    !users_granted(job->service->users, c->user, c->namespace))
 		return err_set(e, ERR_NOT_FOUND, "no namespace '%s' (SHOW NAMESPACES lists them)",
@@ -209,7 +222,7 @@ static int check_feature(struct job *job, struct err *e)
 {
 	const struct command *c = job->command;
 	struct features *f = job->service->features;
-	uint64_t until_ms = job->arrived_us / 1000 + FEATURE_WAIT_MS;
+	uint64_t since_ms = job->arrived_us / 1000;
 
 	if (!c->has_privileges && !strchr(c->user, '@'))
 		return 0;
@@ -218,9 +231,11 @@ static int check_feature(struct job *job, struct err *e)
 			f, FEATURE_PRIVILEGES,
 			"hosts other than % and privileges other than SELECT or ALL", e);
 		uint64_t now_ms = clock_mono_ms();
-		if (rc != ERR_BUSY || now_ms >= until_ms || now_ms >= job->deadline_ms) {
-			rc = grants_as_roles(job);
-			return rc < 0 ? (e->code = rc) : rc;
+		/* Half of the time is left for executing it. */
+		if (rc != ERR_BUSY || now_ms >= since_ms + FEATURE_WAIT_MS ||
+		    2 * now_ms >= since_ms + job->deadline_ms) {
+			int as_roles = grants_as_roles(job);
+			return as_roles < 0 ? rc : as_roles;
 		}
 		usleep(FEATURE_LOOK_MS * 1000);
 	}

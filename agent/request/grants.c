@@ -124,7 +124,7 @@ static int check(const struct job *job, const struct held *old, const struct hel
 
 	if (revokes && !is_global(c) && !old->set)
 		return err_set(e, ERR_NOT_FOUND,
-			       "#1141/42000 There is no such grant defined for user '%s' on %s.*; "
+			       "there is no such grant defined for user '%s' on %s.*; "
 			       "SHOW GRANTS FOR lists the user's grants",
 			       c->user, c->namespace);
 	if (revokes && old->role == LINK_ROLE_ADMIN && next->role != old->role && next->set)
@@ -233,7 +233,7 @@ int grants_show(struct job *job, struct err *e)
 
 	if (!find(u, l.account, USERS_EVERYWHERE, &h) && named[0])
 		return err_set(e, ERR_NOT_FOUND,
-			       "#1141/42000 There is no such grant defined for user '%.*s' on host "
+			       "there is no such grant defined for user '%.*s' on host "
 			       "'%s'",
 			       (int)name.n, (const char *)name.p, account_host(l.account));
 	buf_init(&l.line, 1024);

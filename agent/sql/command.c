@@ -9,6 +9,9 @@
 #include <string.h>
 #include <strings.h>
 
+#define WHOLE_NAMESPACES \
+	"privileges are granted on whole namespaces (ON name.*), not on tables or routines"
+
 struct reading {
 	struct slice sql;
 	size_t at;
@@ -266,6 +269,8 @@ static int take_place(struct reading *r)
 
 	if (!take(r, "on"))
 		return expected(r, "ON and a namespace");
+	if (take(r, "table") || take(r, "procedure") || take(r, "function"))
+		return err_set(r->e, ERR_INVALID, WHOLE_NAMESPACES);
 	if (take_char(r, '*'))
 		snprintf(c->namespace, sizeof c->namespace, "*");
 	else if (!token_name(next(r), false, c->namespace, sizeof c->namespace) ||
@@ -273,10 +278,8 @@ static int take_place(struct reading *r)
 		return err_set(r->e, ERR_INVALID, "expected a namespace's name, or * for all");
 	unescape(c->namespace);
 	c->bare = !take_char(r, '.');
-	if (c->bare ? token_peek(r->sql, r->at).kind == TOKEN_QUOTED : !take_char(r, '*'))
-		return err_set(r->e, ERR_INVALID,
-			       "privileges are granted on whole namespaces (ON name.*), not on "
-			       "tables or routines");
+	if (!c->bare && !take_char(r, '*'))
+		return err_set(r->e, ERR_INVALID, WHOLE_NAMESPACES);
 	return 0;
 }
 

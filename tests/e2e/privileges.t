@@ -50,7 +50,7 @@ like "$(web app 'SELECT 1' -H 'X-Forwarded-For: 10.1.1.1')" INVALID_CREDENTIALS 
 token=$(curl -s "$url/v1/api/auth/login" -d '{"user":"app","password":"pw"}' | sed 's/.*"access_token":"\([^"]*\).*/\1/')
 bearer=(-H "Authorization: Bearer $token" "$url/v1/api/sql" -d '{"sql":"SELECT 1"}')
 is "$(status "${bearer[@]}") $(status "${bearer[@]}" --interface 127.0.0.2)" '200 401' 'a token is for one account'
-is "$(as app 'SHOW DATABASES' | grep -v _schema)" shop 'databases without privileges are not listed'
+is "$(my 'SHOW DATABASES' -u app -ppw | grep -v _schema)" shop 'databases without privileges are not listed'
 like "$(as app 'SHOW CREATE TABLE lite.t')" 'ERROR 1142' 'nor are their definitions shown'
 like "$(as app "SHOW GRANTS FOR 'app'@'127.0.0.%'")" 'ERROR 1142' "nor are other accounts' grants"
 
@@ -67,7 +67,7 @@ is "$(status "${basic[@]}") $(status "${basic[@]}" -H "Origin: $url") $(status "
 
 admin "CREATE USER ann IDENTIFIED BY 'pw'; GRANT INSERT ON shop.* TO ann"
 while read -r statement; do
-	like "$(my "$statement" shop)" '^ERROR (1235|1064|1141|1049)' "refused: $statement"
+	like "$(my "$statement" shop)" '^ERROR (1235|1064|1141|1133|1049)' "refused: $statement"
 done <<'SQL'
 GRANT SELECT ON shop.t TO ann
 GRANT SELECT ON lite TO ann
@@ -111,10 +111,10 @@ like "$(web ann "$trigger BEGIN DELETE FROM t; END")" PERMISSION_DENIED 'over HT
 # --- all databases, roles, and the command line ---
 
 admin "REVOKE ALL PRIVILEGES, GRANT OPTION FROM ann; GRANT SELECT ON *.* TO ann; GRANT writer ON lite TO ann;
-	GRANT SELECT ON lite.* TO ann; REVOKE DELETE ON lite.* FROM ann; CREATE DATABASE own; GRANT CREATE, DROP ON own.* TO ann"
+	GRANT SELECT ON lite.* TO ann; REVOKE DELETE ON lite.* FROM ann; GRANT CREATE, DROP ON own.* TO ann"
 like "$(as ann 'SELECT count(*) FROM t; DELETE FROM t')" 'ERROR 1142' 'SELECT ON *.* does not write'
 like "$(as ann 'DROP DATABASE lite')" 'ERROR 1142' 'a writer of one database still cannot drop it'
-is "$(as ann 'DROP DATABASE own; CREATE DATABASE own')" '' 'DROP and CREATE on it can'
+is "$(as ann 'CREATE DATABASE own; DROP DATABASE own; CREATE DATABASE own')" '' 'DROP and CREATE on it can'
 pids=()
 for privilege in SELECT INSERT UPDATE DELETE INDEX ALTER; do
 	my "GRANT $privilege ON own.* TO ann" &

@@ -86,7 +86,7 @@ background native_writer
 restart_with "$NEW" 3
 lead 1
 still_serves 'an old leader'
-for statement in 'GRANT INSERT ON main.* TO old' 'REVOKE DELETE ON main.* FROM old' "CREATE USER far@'10.9.9.9' PASSWORD 'p'"; do
+for statement in 'GRANT INSERT ON docs.* TO old' 'REVOKE DELETE ON main.* FROM old' "CREATE USER far@'10.9.9.9' PASSWORD 'p'"; do
 	like "$(my 3 "$statement")" 'ERROR 1235.* need drover 0.3.0' "it does not get to widen: $statement"
 done
 is "$(my 3 'GRANT SELECT ON main.* TO old; SHOW GRANTS FOR old' | grep -c 'ALL PRIVILEGES ON .main')" 1 'nor to take rights away'
