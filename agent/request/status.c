@@ -259,8 +259,9 @@ static json_t *service_address(const struct agent_conf *conf, const char *addres
 
 struct incarnation status_incarnation(struct service *svc)
 {
-	return atomic_load(svc->recovered) ? (struct incarnation){0}
-					   : identity_get(svc->shards->identity);
+	const struct incarnation none = {0};
+
+	return atomic_load(svc->recovered) ? none : identity_get(svc->shards->identity);
 }
 
 void status_answer_removed(struct service *svc, struct rpc_call *take_call)
