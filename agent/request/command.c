@@ -175,7 +175,7 @@ static int check_user(struct job *job, struct err *e)
 {
 	struct command *c = job->command;
 	struct catalogue_row row;
-	enum link_role role;
+	enum link_role role = 0;
 	struct conf_user keyed;
 	struct login login;
 	bool there = find_user(job->service, c->user, &role);
