@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 start_cluster c --nodes 3
+until_true 60 log_has 1 'feature level 3' || give_up 'the feature level rises'
 lead=$(leader)
 far=$(follower)
 port() { # NODE http|mysql
@@ -184,6 +185,22 @@ is "$(my root "USE copy; $(mariadb-dump --no-defaults -h 127.0.0.1 -P "$(port "$
 is "$(my ann 'SELECT * FROM copy.codes')" a 'with the rows of its users'
 like "$(my bob "INSERT INTO copy.codes VALUES('a'); INSERT INTO copy.codes VALUES('b'),('b')")" \
 	"^ERROR 1062.*'b'" "and the key, also in a new user's table"
+
+# --- privileges hold for a user's own table, too ---
+
+must_write "CREATE USER ivy PASSWORD 'ivy-pass-1' ROLE none"
+must_write 'GRANT SELECT, INSERT ON main.* TO ivy'
+ivy_reads() {
+	[ "$(my ivy 'SELECT COUNT(*) >= 0 FROM codes')" = 1 ]
+}
+for node in "$far" "$lead"; do
+	holds 'the first use needs no privilege to create tables' until_true 60 ivy_reads
+	is "$(my ivy "INSERT INTO codes VALUES('$node')")" '' 'INSERT is granted'
+	for text in 'DELETE FROM codes' 'DROP TABLE codes' 'DROP TABLE IF EXISTS codes'; do
+		like "$(my ivy "$text")" '^ERROR 1142' "MySQL: $text is not"
+		like "$(web ivy "$text")" PERMISSION_DENIED "HTTP: $text is not"
+	done
+done
 
 verify_ok 'all nodes hold the same'
 finish
