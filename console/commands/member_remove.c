@@ -111,7 +111,7 @@ static void print_summary(const struct removal *r, const struct drain_result *re
 			fprintf(r->cli->dry_run ? stdout : stderr,
 				"warning: file system %s keeps %u copies, but only %u %s without "
 				"%s; "
-				"until you add a node, it is degraded and files over %u KiB cannot "
+				"until you add a node, it is degraded and files over %d KiB cannot "
 				"be "
 				"written\n",
 				v->name, v->copies, result->remaining,
