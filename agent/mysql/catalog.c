@@ -60,6 +60,10 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 		c->triggers[c->triggers_n++] = (struct catalog_trigger){name, p->names[0], t.sql};
 		return 0;
 	}
+	if (slice_eq(p->kind, slice_str("index"))) {
+		c->indexes[c->indexes_n++] = (struct catalog_index){name, p->names[0], t.sql};
+		return 0;
+	}
 	bool view = slice_eq(p->kind, slice_str("view"));
 	if (view && definition_read(name, t.sql, &c->memory, &c->routines[c->routines_n])) {
 		c->routines_n++;
@@ -94,7 +98,8 @@ static int take_rows(struct catalog *c, const struct sql_result *r, struct err *
 	c->tables = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->tables);
 	c->triggers = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->triggers);
 	c->routines = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->routines);
-	if (!p.names || !c->tables || !c->triggers || !c->routines) {
+	c->indexes = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->indexes);
+	if (!p.names || !c->tables || !c->indexes || !c->triggers || !c->routines) {
 		free(p.names);
 		return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
 	}
@@ -195,6 +200,14 @@ const struct definition *catalog_routine(const struct catalog *c, enum word word
 	for (uint32_t i = 0; i < c->routines_n; i++)
 		if (c->routines[i].word == word && my_name_eq(c->routines[i].name, name))
 			return &c->routines[i];
+	return NULL;
+}
+
+const struct catalog_index *catalog_index(const struct catalog *c, struct slice name)
+{
+	for (uint32_t i = 0; i < c->indexes_n; i++)
+		if (my_name_eq(c->indexes[i].name, name))
+			return &c->indexes[i];
 	return NULL;
 }
 

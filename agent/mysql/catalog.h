@@ -30,6 +30,11 @@ struct catalog_trigger {
 	struct slice name, table, sql;
 };
 
+/* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it. */
+struct catalog_index {
+	struct slice name, table, sql;
+};
+
 struct catalog {
 	struct ast_memory memory;
 	char database[SQL_NAMESPACE_MAX];
@@ -39,6 +44,8 @@ struct catalog {
 	uint32_t tables_n;
 	struct catalog_trigger *triggers; /* the oldest first */
 	uint32_t triggers_n;
+	struct catalog_index *indexes;
+	uint32_t indexes_n;
 	struct definition *routines; /* sorted as the tables are */
 	uint32_t routines_n;
 	uint16_t collation; /* of tables that are made without one */
@@ -49,8 +56,8 @@ struct catalog {
 
 /* The query whose answer makes a catalogue: a row for each column of the tables, and for those
  * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
- * first has the table's text. A trigger has its table's name for a column. A view has none, since
- * SQLite fails at one whose tables are gone: its columns are in its definition only. */
+ * first has the table's text. A trigger or index has its table's name for a column. A view has
+ * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
 #define CATALOG_CLIENTS \
 	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'"
 #define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND" CATALOG_CLIENTS
@@ -66,17 +73,20 @@ struct catalog {
 	"(m.rootpage=0)) g FROM sqlite_schema m LEFT JOIN pragma_table_xinfo(iif(m.type="      \
 	"'table',m.name,'')) x WHERE m.type IN ('table','view','trigger') AND"
 #define CATALOG_END ") ORDER BY o,name,p,n,k"
-#define CATALOG_SQL                                                                   \
-	CATALOG_BEGIN CATALOG_CLIENTS                                                 \
-		" UNION ALL SELECT "                                                  \
-		"0,1,-i.seq,x.seqno,'table',m.name,1,x.name,x.\"desc\",i.\"unique\"," \
-		"i.origin,i.name,x.seqno,i.partial FROM sqlite_schema m JOIN "        \
-		"pragma_index_list(m.name)"                                           \
-		" i JOIN pragma_index_xinfo(i.name) x" CATALOG_OLDER " AND x.key"     \
-		" UNION ALL SELECT "                                                  \
-		"0,2,-x.id,x.seq,'table',m.name,2,x.\"from\",x.\"table\",x.\"to\","   \
-		"x.on_delete,x.on_update,x.seq,0 FROM sqlite_schema m JOIN "          \
-		"pragma_foreign_key_list(m.name) x" CATALOG_OLDER CATALOG_END
+#define CATALOG_SQL                                                                                \
+	CATALOG_BEGIN CATALOG_CLIENTS                                                              \
+		" UNION ALL SELECT "                                                               \
+		"0,1,-i.seq,x.seqno,'table',m.name,1,x.name,x.\"desc\",i.\"unique\","              \
+		"i.origin,i.name,x.seqno,i.partial FROM sqlite_schema m JOIN "                     \
+		"pragma_index_list(m.name)"                                                        \
+		" i JOIN pragma_index_xinfo(i.name) x" CATALOG_OLDER " AND x.key"                  \
+		" UNION ALL SELECT "                                                               \
+		"0,2,-x.id,x.seq,'table',m.name,2,x.\"from\",x.\"table\",x.\"to\","                \
+		"x.on_delete,x.on_update,x.seq,0 FROM sqlite_schema m JOIN "                       \
+		"pragma_foreign_key_list(m.name) x" CATALOG_OLDER                                  \
+		" UNION ALL SELECT 0,0,0,0,m.type,m.name,m.sql,m.tbl_name,0,0,0,0,0,0 FROM "       \
+		"sqlite_schema m WHERE m.type='index' AND instr(m.name,'.')=0 AND" CATALOG_CLIENTS \
+			CATALOG_END
 
 /* A database keeps the collation that CREATE or ALTER DATABASE gave it in the view
  * CATALOG_DEFAULTS. Without one it is COLLATION_UTF8MB4_BIN. */
@@ -93,6 +103,8 @@ void catalog_free(struct catalog *c);
 
 /* NULL: there is none. Regardless of case. A temporary table has its stored name. */
 const struct catalog_table *catalog_table(const struct catalog *c, struct slice name);
+/* NULL: there is none. */
+const struct catalog_index *catalog_index(const struct catalog *c, struct slice name);
 /* `word`: PROCEDURE, FUNCTION. NULL: there is none. */
 const struct definition *catalog_routine(const struct catalog *c, enum word word,
 					 struct slice name);

@@ -146,6 +146,7 @@ static int read_column(const struct row *r, struct slice sql, struct ast_memory 
 	c->flags |= (c->type.base == MY_ENUM ? 0 : MY_FREE) | (r->v[3].i ? MY_NOT_NULL : 0) |
 		    (r->v[2].i == 2   ? MY_VIRTUAL
 		     : r->v[2].i == 3 ? MY_STORED
+		     : r->v[2].i == 1 ? MY_INVISIBLE /* of a virtual table */
 				      : 0);
 	if (c->flags & MY_NOT_NULL && !c->value.p)
 		c->flags &= ~(unsigned)MY_HAS_DEFAULT;

@@ -1,5 +1,6 @@
 #include "agent/mysql/plans.h"
 
+#include "agent/mysql/fallback/fallback.h"
 #include "agent/mysql/params.h"
 #include "common/mysql/zone_notes.h"
 
@@ -245,11 +246,8 @@ static int translate(struct dialect *d, struct lexer *l, const struct plan_conte
 	size_t end = 0;
 	int rc = plan_next(d, slice_of(l->p, (size_t)(l->end - l->p)), &end, c, e);
 
-	if (rc == PLAN_NOT) {
-		bool fleeting = d->fleeting;
-		rc = dialect_next(d, l, c->session, e);
-		d->fleeting |= fleeting;
-	}
+	if (rc == PLAN_NOT || rc < 0)
+		rc = fallback_next(d, l, c, rc, e);
 	l->p += end;
 	return rc == 1 ? carry_zones(d, e) : rc;
 }

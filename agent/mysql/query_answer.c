@@ -2,6 +2,7 @@
 #include "agent/mysql/catalogs.h"
 #include "agent/mysql/error.h"
 #include "agent/mysql/explain.h"
+#include "agent/mysql/fallback/fallback.h"
 #include "agent/mysql/query.h"
 
 #include <stdio.h>
@@ -286,6 +287,8 @@ void query_answered(struct mysql_conn *c)
 	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
 		   run->d.kind == DIALECT_AUTO) {
 		prepared_described(c, NULL); /* it writes */
+	} else if (fallback_was_rejected(&run->d, a.status, a.message)) {
+		query_fail(c, ERR_REFUSED, run->d.refusal);
 	} else if (a.status) {
 		snprintf(text, sizeof text, "%.*s", (int)a.message.n, (const char *)a.message.p);
 		query_fail(c, a.status, text);

@@ -133,9 +133,15 @@ static bool same_touches(const struct alteration *a)
 	return true;
 }
 
-/* The clients' triggers went with the old table. */
-static void restore_triggers(struct emit *m, const struct alteration *a)
+/* The clients' triggers, and their indexes in SQLite's SQL, went with the old table. */
+static void restore_dependents(struct emit *m, const struct alteration *a)
 {
+	for (uint32_t i = 0; i < a->catalog->indexes_n && a->old->ours; i++) {
+		if (!my_name_eq(a->catalog->indexes[i].table, a->was->name))
+			continue;
+		emit_slice(m, a->catalog->indexes[i].sql);
+		emit_end_statement(m);
+	}
 	for (uint32_t i = 0; i < a->catalog->triggers_n; i++) {
 		const struct catalog_trigger *t = &a->catalog->triggers[i];
 		if (!my_name_eq(t->table, a->was->name) || define_is_touch(a->was, t->name))
@@ -383,6 +389,35 @@ static void note_actions(struct emit *m, const struct my_table *was, const struc
 				note_action(m, was, action);
 }
 
+/* The statement only drops an index that the table's definition does not list. */
+static bool drop_unlisted(struct emit *m, const struct alteration *a, const struct ast *x)
+{
+	const struct ast *action = x->kind == AST_ALTER_TABLE ? x->first->next : x;
+
+	if (x->kind != AST_DROP_INDEX &&
+	    (!action || action->next || action->kind != AST_DROP || action->word != W_KEY))
+		return false;
+	const struct catalog_index *index = catalog_index(a->catalog, action->text);
+	if (!index || !my_name_eq(index->table, a->was->name) || my_table_key(a->was, action->text))
+		return false;
+	emit_put(m, "DROP INDEX ");
+	emit_name(m, index->name);
+	emit_end_statement(m);
+	return true;
+}
+
+/* ADD FOREIGN KEY has MySQL's restrictions. */
+static void check_added_foreigns(struct emit *m, const struct alteration *a, const struct ast *x)
+{
+	bool strict = false;
+
+	for (const struct ast *action = x->first; action; action = action->next)
+		strict |= action->kind == AST_ADD && ast_find(action, AST_FOREIGN);
+	for (uint32_t i = 0; i < a->now.foreigns_n; i++)
+		define_check_foreign(m, a->catalog, &a->now, &a->now.foreigns[i],
+				     strict && !had_foreign(a, &a->now.foreigns[i]));
+}
+
 static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 {
 	if (passes_over(m, x, name))
@@ -399,8 +434,9 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	}
 	refuse_move(m, a.catalog, x);
 	refuse_partitions(m, x);
-	if (!emit_ok(m))
+	if (!emit_ok(m) || drop_unlisted(m, &a, x))
 		return;
+	define_complete_references(m, a.catalog, x);
 	m->rc = my_table_alter(a.was, x, m->sql, m->memory, &a.now, &a.from, m->e);
 	if (m->rc)
 		return;
@@ -415,7 +451,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	if (!a.old->ours)
 		alter_adopt(m, &a);
 	alter_foreigns(m, &a, false);
-	define_check_foreign(m, a.catalog, &a.now);
+	check_added_foreigns(m, &a, x);
 	m->d->defines = true;
 	m->d->info = INFO_TAKEN;
 	m->lax = stored_lax(m, x);
@@ -427,7 +463,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 		alter_text(m, &a.now, a.old->sql);
 	} else {
 		alter_rows(m, &a);
-		restore_triggers(m, &a);
+		restore_dependents(m, &a);
 	}
 	change_indexes(m, &a, !keeps);
 	if (!keeps || !same_touches(&a)) {

@@ -82,11 +82,25 @@ static bool is_left(const struct alteration *a, uint32_t column)
 	return false;
 }
 
+/* Such a table knows the type REAL by that name only. */
+static bool is_strict(struct slice sql)
+{
+	struct lexer l = lexer_of(sql, true);
+	bool strict = false;
+
+	for (struct token t = lexer_next(&l); t.kind != TOKEN_END && t.kind != TOKEN_BAD;
+	     t = lexer_next(&l))
+		strict = token_is(&t, "STRICT") || (strict && !token_is_symbol(&t, ")"));
+	return strict;
+}
+
 static void add_column(struct emit *m, const struct alteration *a, uint32_t i)
 {
 	const struct my_column *c = &a->now.columns[i];
 	bool empty = c->flags & MY_NOT_NULL && !(c->flags & MY_HAS_DEFAULT);
 
+	if (c->type.base == MY_DOUBLE && is_strict(a->old->sql))
+		refuse(m, "a DOUBLE among the STRICT columns");
 	begin(m, a, " ADD COLUMN ");
 	define_column(m, &a->now, c);
 	/* What MySQL gives the rows that are there. */

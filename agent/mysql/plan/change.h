@@ -78,6 +78,8 @@ struct view_base {
 /* false: its rows cannot be changed. */
 bool view_base(struct emit *m, const struct catalog *c, const struct my_table *view,
 	       struct view_base *ret_base);
+/* Is it a view of MySQL's, and do no INSTEAD OF triggers take its changes? */
+bool view_is_planned(const struct catalog *c, const struct catalog_table *t);
 /* Makes an INSERT into a view one into its table. */
 void view_insert(struct emit *m, struct ast *insert);
 /* With m->checked, rows that a statement changes are remembered by my_keep(VIEW_LIST, rowid). These

@@ -55,6 +55,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 		if (!like(m, other, name->text, &t))
 			return;
 	} else if (!define_query(x)) {
+		define_complete_references(m, c, x);
 		m->rc = my_table_create(x, m->sql, c->collation, m->memory, &t, m->e);
 		if (m->rc)
 			return;
@@ -74,8 +75,8 @@ void plan_create_table(struct emit *m, const struct ast *x)
 		define_filled(m, x, c, creates);
 		return;
 	}
-	if (creates)
-		define_check_foreign(m, c, &t);
+	for (uint32_t i = 0; i < t.foreigns_n && creates; i++)
+		define_check_foreign(m, c, &t, &t.foreigns[i], false);
 	m->d->defines = true;
 	define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, creates);
 }

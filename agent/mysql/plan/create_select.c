@@ -145,8 +145,8 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	m->out = out;
 	if (emit_ok(m))
 		make_table(m, x, c, &columns, &t);
-	if (emit_ok(m) && fills)
-		define_check_foreign(m, c, &t);
+	for (uint32_t i = 0; i < t.foreigns_n && emit_ok(m) && fills; i++)
+		define_check_foreign(m, c, &t, &t.foreigns[i], true);
 	if (emit_ok(m))
 		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
 	if (emit_ok(m) && fills) {

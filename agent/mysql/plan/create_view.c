@@ -258,7 +258,8 @@ void plan_create_view(struct emit *m, const struct ast *x)
 	}
 	const struct ast *missing = lacking(c, query);
 	if (missing) {
-		define_finds(m, missing);
+		emit_fail(m, 1146, "42S02", "Table '%s.%.*s' doesn't exist", c->database,
+			  (int)missing->text.n, (const char *)missing->text.p);
 		return;
 	}
 	buf_init(&sql, DIALECT_BYTES_MAX);

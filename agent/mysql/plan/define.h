@@ -95,7 +95,11 @@ bool define_finds(struct emit *m, const struct ast *name);
 
 /* Has the table a unique key of the columns that the foreign key refers to? */
 bool define_has_parent_key(const struct my_table *parent, const struct my_foreign *f);
-/* Refuses foreign keys to tables or columns that cannot be referenced. */
-void define_check_foreign(struct emit *m, const struct catalog *c, const struct my_table *t);
+/* Adds the parent's primary key to each REFERENCES in the tree that names no columns. */
+void define_complete_references(struct emit *m, const struct catalog *c, const struct ast *x);
+/* Rejects a foreign key of `t` to columns that cannot be referenced. Only if `strict` must the
+ * other table exist already and have the same types, which release 0.1.0 did not require. */
+void define_check_foreign(struct emit *m, const struct catalog *c, const struct my_table *t,
+			  const struct my_foreign *f, bool strict);
 
 #endif

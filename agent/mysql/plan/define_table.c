@@ -82,8 +82,7 @@ static void put_end(struct emit *m, const struct my_column *c)
 		[MY_TINYINT] = 8, [MY_SMALLINT] = 16, [MY_MEDIUMINT] = 24, [MY_INT] = 32};
 
 	/* Tables of the release are no MySQL's, and their numbers have 64 bits. */
-	if (m->plain == PLAIN_RELEASED || !(c->flags & MY_AUTO_INCREMENT) ||
-	    c->type.base >= sizeof bits || !bits[c->type.base])
+	if (m->plain == PLAIN_RELEASED || c->type.base >= sizeof bits || !bits[c->type.base])
 		return;
 	emit_put(m, " CONSTRAINT ");
 	emit_name(m, define_joined(m, slice_str("auto_increment"), c->name, ""));

@@ -14,22 +14,15 @@ static bool is_listed(const struct ast *list, struct slice name)
 	return false;
 }
 
-/* A table that would be left without what it refers to. `list`: goes, too. */
-static const struct my_table *child_of(const struct catalog *c, struct slice name,
-				       const struct ast *list, const struct my_foreign **ret_key)
+static bool has_child(const struct catalog *c, struct slice name)
 {
 	for (uint32_t i = 0; i < c->tables_n; i++) {
 		const struct my_table *t = &c->tables[i].table;
-		if (my_name_eq(t->name, name) || (list && is_listed(list, t->name)))
-			continue;
-		for (uint32_t k = 0; k < t->foreigns_n; k++) {
-			if (my_name_eq(t->foreigns[k].table, name)) {
-				*ret_key = &t->foreigns[k];
-				return t;
-			}
-		}
+		for (uint32_t k = 0; k < t->foreigns_n && !my_name_eq(t->name, name); k++)
+			if (my_name_eq(t->foreigns[k].table, name))
+				return true;
 	}
-	return NULL;
+	return false;
 }
 
 /* What is missing, as a list; false: nothing. A view is no table, and the other way round. */
@@ -49,14 +42,77 @@ static bool missing(const struct catalog *c, const struct ast *x, char *ret_name
 	return n > 0;
 }
 
-static void refuse_parent(struct emit *m, const struct catalog *c, struct slice name,
-			  const struct ast *list)
-{
-	const struct my_foreign *key;
+static const char parent_error[] =
+	"Cannot delete or update a parent row: a foreign key constraint fails";
 
-	if (m->c->session->variables->foreign_key_checks && child_of(c, name, list, &key))
-		emit_fail(m, 1451, "23000",
-			  "Cannot delete or update a parent row: a foreign key constraint fails");
+/* Writes a statement that fails with `error` if a row of `child` refers to another by that key.
+ * MySQL rejects an empty child, too, but release 0.1.0 did not. */
+static void guard(struct emit *m, const struct my_table *child, const struct my_foreign *key,
+		  const char *error)
+{
+	/* The first is the only SELECT that a definition may have; the second returns no rows. */
+	emit_put(m, m->d->defines ? "SELECT count(my_fail(told)) FROM (SELECT " : "DELETE FROM ");
+	if (m->d->defines) {
+		emit_text(m, slice_str(error));
+		emit_put(m, " AS told FROM ");
+	}
+	emit_name(m, child->name);
+	emit_put(m, m->d->defines ? " WHERE " : " WHERE CASE WHEN ");
+	for (uint32_t i = 0; i < key->columns_n; i++) {
+		emit_put(m, i ? " AND " : "");
+		emit_name(m, child->columns[key->columns[i]].name);
+		emit_put(m, " IS NOT NULL");
+	}
+	if (!m->d->defines) {
+		emit_put(m, " THEN my_fail(");
+		emit_text(m, slice_str(error));
+	}
+	emit_put(m, m->d->defines ? ")" : ") END");
+	emit_end_statement(m);
+}
+
+static void truncate_error(const struct catalog *c, const struct my_table *child,
+			   const struct my_foreign *key, struct buf *ret_text)
+{
+	struct my_foreign named = *key;
+
+	named.database = slice_str(c->database);
+	buf_printf(ret_text,
+		   "#1701/42000 Cannot truncate a table referenced in a foreign key constraint "
+		   "(`%s`.`%.*s`, ",
+		   c->database, (int)child->name.n, (const char *)child->name.p);
+	my_foreign_print(child, &named, ret_text);
+	buf_printf(ret_text, ")");
+}
+
+/* `list`: the tables that are dropped; NULL: this one is truncated. */
+static void guard_children(struct emit *m, const struct catalog *c, struct slice name,
+			   const struct ast *list)
+{
+	struct buf error;
+
+	if (!m->c->session->variables->foreign_key_checks || !catalog_table(c, name))
+		return;
+	buf_init(&error, DIALECT_BYTES_MAX);
+	for (uint32_t i = 0; i < c->tables_n; i++) {
+		const struct my_table *t = &c->tables[i].table;
+		if (my_name_eq(t->name, name) || (list && is_listed(list, t->name)))
+			continue;
+		for (uint32_t k = 0; k < t->foreigns_n && emit_ok(m); k++) {
+			if (!my_name_eq(t->foreigns[k].table, name))
+				continue;
+			buf_clear(&error);
+			if (list)
+				buf_printf(&error, "#1451/23000 %s", parent_error);
+			else
+				truncate_error(c, t, &t->foreigns[k], &error);
+			/* Nodes of release 0.1.0 cannot run the guard, and a request holds few. */
+			if (m->plain || m->d->statements_n > DIALECT_STATEMENTS_MAX / 2)
+				m->rc = err_set(m->e, ERR_REFUSED, "%s", buf_str(&error));
+			guard(m, t, &t->foreigns[k], buf_str(&error));
+		}
+	}
+	buf_done(&error);
 }
 
 static void drop(struct emit *m, const char *what, struct slice name)
@@ -68,7 +124,8 @@ static void drop(struct emit *m, const char *what, struct slice name)
 
 void define_drop(struct emit *m, const struct catalog *c, struct slice name)
 {
-	refuse_parent(m, c, name, NULL);
+	if (m->c->session->variables->foreign_key_checks && has_child(c, name))
+		emit_fail(m, 1451, "23000", "%s", parent_error);
 	drop(m, "DROP TABLE ", name);
 }
 
@@ -173,11 +230,11 @@ void plan_drop(struct emit *m, const struct ast *x)
 	for (const struct ast *at = x->first; at; at = at->next)
 		if (!(c = emit_catalog(m, at)))
 			return;
+	m->d->defines = x->word == W_VIEW || all_ours(c, x);
 	for (const struct ast *at = x->first; at; at = at->next) {
 		refuse_twice(m, at);
-		refuse_parent(m, c, at->text, x);
+		guard_children(m, c, at->text, x);
 	}
-	m->d->defines = x->word == W_VIEW || all_ours(c, x);
 	if (missing(c, x, names, sizeof names) && !tell_missing(m, c, x, names))
 		return;
 	for (const struct ast *at = x->first; at; at = at->next) {
@@ -191,27 +248,9 @@ void plan_drop(struct emit *m, const struct ast *x)
 		m->d->kind = DIALECT_DONE;
 }
 
-static void refuse_truncate(struct emit *m, const struct catalog *c, const struct my_table *child,
-			    const struct my_foreign *key)
-{
-	struct my_foreign named = *key;
-	struct buf text;
-
-	named.database = slice_str(c->database);
-	buf_init(&text, NAMES_BYTES_MAX);
-	my_foreign_print(child, &named, &text);
-	emit_fail(m, 1701, "42000",
-		  "Cannot truncate a table referenced in a foreign key constraint (`%s`.`%.*s`, "
-		  "%.*s)",
-		  c->database, (int)child->name.n, (const char *)child->name.p, (int)text.len,
-		  (const char *)text.data);
-	buf_done(&text);
-}
-
 void plan_truncate(struct emit *m, const struct ast *x)
 {
 	const struct catalog_table *t = emit_table(m, x->first);
-	const struct my_foreign *key;
 
 	if (!t)
 		return;
@@ -219,10 +258,8 @@ void plan_truncate(struct emit *m, const struct ast *x)
 	if (t->table.is_view && t->ours)
 		emit_fail(m, 1146, "42S02", "Table '%s.%.*s' doesn't exist", c->database,
 			  (int)t->table.name.n, (const char *)t->table.name.p);
-	const struct my_table *child = child_of(c, t->table.name, NULL, &key);
-	if (child && m->c->session->variables->foreign_key_checks)
-		refuse_truncate(m, c, child, key);
 	m->d->defines = t->ours;
+	guard_children(m, c, t->table.name, NULL);
 	drop(m, "DELETE FROM ", t->table.name);
 	if (my_table_numbered(&t->table) == UINT32_MAX)
 		return;

@@ -377,10 +377,33 @@ static bool is_plain(const struct emit *m, const struct ast *x)
 	       (x->kind < AST_ASSIGN && x->kind != AST_MOMENT && x->kind != AST_BITS);
 }
 
+/* What has a meaning in SQLite only: j ->> 'a', the path '$[#]', format('%d', a). */
+static bool is_of_sqlite(const struct ast *x)
+{
+	bool arrow = x->kind == AST_OP && (x->word == S_ARROW || x->word == S_ARROW_TEXT);
+
+	if (x->kind == AST_CALL && call_is(x, "FORMAT"))
+		return x->first && x->first->kind == AST_TEXT && x->first->text.n &&
+		       memchr(x->first->text.p, '%', x->first->text.n);
+	if (!arrow && (x->kind != AST_CALL || !x->first ||
+		       !call_is(x, "JSON_EXTRACT JSON_INSERT JSON_SET JSON_REPLACE JSON_REMOVE")))
+		return false;
+	for (const struct ast *path = x->first->next; path; path = path->next) {
+		if (path->kind != AST_TEXT || !path->text.n)
+			continue;
+		if (*path->text.p == '$' ? memmem(path->text.p, path->text.n, "[#", 2) != NULL
+					 : arrow)
+			return true;
+	}
+	return false;
+}
+
 static struct typed by_kind(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_of(MY_UNKNOWN);
 
+	if (is_of_sqlite(x))
+		emit_uncovered(m);
 	if (!emit_ok(m))
 		return t;
 	if (m->plain && !is_plain(m, x)) {

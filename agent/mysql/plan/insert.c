@@ -1,7 +1,10 @@
 /* INSERT and REPLACE. */
 #include "agent/mysql/plan/insert.h"
+#include "agent/mysql/plan/define.h"
 #include "agent/mysql/plan/spelling.h"
 #include "agent/mysql/plan/trigger.h"
+
+#include <string.h>
 
 void insert_begin(struct emit *m, const struct insert *in)
 {
@@ -106,6 +109,28 @@ static void delete_first(struct emit *m, const struct insert *in, size_t start, 
 	emit_slice(m, insert);
 }
 
+/* An integer primary key numbers a row that has none also without AUTO_INCREMENT, as in SQLite and
+ * release 0.1.0. So the statement is written for a table in which that column may be NULL. */
+static void let_key_number(struct emit *m, struct insert *in)
+{
+	const struct my_table *t = in->table;
+	uint32_t key = define_rowid(t);
+
+	if (key == UINT32_MAX ||
+	    t->columns[key].flags & (MY_AUTO_INCREMENT | MY_FREE | MY_HAS_DEFAULT) ||
+	    (in->given && in->given[key]))
+		return;
+	struct my_table *copy = emit_memory(m, sizeof *copy);
+	struct my_column *columns = emit_memory(m, t->columns_n * sizeof *columns);
+	if (!copy || !columns)
+		return;
+	*copy = *t;
+	copy->columns = memcpy(columns, t->columns, t->columns_n * sizeof *columns);
+	columns[key].flags &= ~(uint32_t)MY_NOT_NULL;
+	in->table = copy;
+	in->numbers = true;
+}
+
 void plan_insert(struct emit *m, const struct ast *x)
 {
 	const struct ast *rows = ast_find(x, AST_ROWS), *set = ast_find(x, AST_SET);
@@ -121,6 +146,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 	in.table = &t->table;
 	in.numbers = t->numbers;
 	in.given = c ? trigger_gives(m, c, in.table) : NULL;
+	let_key_number(m, &in);
 	m->lax = stored_lax(m, x);
 	m->alone =
 		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));

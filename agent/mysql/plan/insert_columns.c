@@ -31,11 +31,31 @@ static void take_columns(struct emit *m, struct insert *in, const struct ast *na
 	}
 }
 
-static void take_all(struct insert *in)
+static void take_all(struct insert *in, uint32_t but_flags)
 {
+	in->columns_n = 0;
 	for (uint32_t i = 0; i < in->table->columns_n; i++)
-		if (!(in->table->columns[i].flags & MY_INVISIBLE))
+		if (!(in->table->columns[i].flags & but_flags))
 			in->columns[in->columns_n++] = i;
+}
+
+/* Rows without a list of columns may leave out the generated ones, as in SQLite. */
+static void take_unnamed(struct insert *in, const struct ast *row)
+{
+	take_all(in, MY_INVISIBLE | MY_STORED | MY_VIRTUAL);
+	if (!row || insert_count(row) != in->columns_n)
+		take_all(in, MY_INVISIBLE);
+}
+
+/* Does the first row leave the column to the table? */
+static bool is_left_open(const struct insert *in, const struct ast *rows, uint32_t column)
+{
+	const struct ast *x = rows && rows->first ? rows->first->first : NULL;
+
+	for (uint32_t i = 0; i < in->listed_n; i++, x = x ? x->next : NULL)
+		if (in->columns[i] == column)
+			return x && (x->kind == AST_NULL || x->kind == AST_DEFAULT);
+	return true;
 }
 
 static bool is_listed(const struct insert *in, uint32_t column)
@@ -189,14 +209,14 @@ void insert_choose_columns(struct emit *m, struct insert *in)
 	if (names || set)
 		take_columns(m, in, names ? names : set);
 	else if (!rows || !rows->first || rows->first->first)
-		take_all(in);
+		take_unnamed(in, rows ? rows->first : NULL);
 	in->listed_n = in->columns_n;
 	in->numbered = UINT32_MAX;
 	for (uint32_t i = 0; i < in->listed_n; i++)
 		if (in->columns[i] == numbered)
 			in->numbered = i;
 	/* SQLite numbers its rows by a whole key also if the definition does not ask for it. */
-	bool numbers = in->numbers && !is_listed(in, define_rowid(in->table));
+	bool numbers = in->numbers && is_left_open(in, rows, define_rowid(in->table));
 	m->d->ids = numbered != UINT32_MAX || numbers ? IDS_NUMBERED : IDS_NONE;
 	add_defaults(m, in);
 }

@@ -341,6 +341,17 @@ static bool is_of_sqlite(struct slice name)
 	       (name.n > 7 && strncasecmp((const char *)name.p, "drover_", 7) == 0);
 }
 
+/* In SQLite a query of WITH may name a later one, or itself without RECURSIVE. */
+static bool names_query(const struct ast *x, struct slice name)
+{
+	if (x && x->kind == AST_CTE && my_name_eq(x->text, name))
+		return true;
+	for (x = x ? x->first : NULL; x; x = x->next)
+		if (names_query(x, name))
+			return true;
+	return false;
+}
+
 const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 {
 	const struct catalog *c = emit_catalog(m, table);
@@ -350,7 +361,7 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 		return NULL;
 	if (t)
 		t = emit_known(m, c, t);
-	if (c && !t && !is_of_sqlite(table->text))
+	if (c && !t && !is_of_sqlite(table->text) && !names_query(m->statement, table->text))
 		m->missing = table->text;
 	if (c && (!t || !t->table.columns_n))
 		emit_uncovered(m);

@@ -48,6 +48,16 @@ static struct slice name_in_sqlite(struct emit *m, struct slice name)
 	return slice_of(text, text ? n : 0);
 }
 
+static bool names_table(const struct ast *x, struct slice name)
+{
+	if (x->kind == AST_TABLE && scope_same_name(x->text, name))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (names_table(x, name))
+			return true;
+	return false;
+}
+
 /* Its queries are known to those behind them, and with RECURSIVE to themselves. */
 static void write_with(struct emit *m, const struct ast *with)
 {
@@ -65,6 +75,10 @@ static void write_with(struct emit *m, const struct ast *with)
 					.names = ast_find(x, AST_NAMES)};
 		if (recursive)
 			m->ctes = c;
+		/* In SQLite these steer the recursion itself. */
+		if (recursive && c->query->kind == AST_COMPOUND && names_table(c->query, c->name) &&
+		    (ast_find(c->query, AST_ORDER) || ast_find(c->query, AST_LIMIT)))
+			emit_uncovered(m);
 		if (x != with->first)
 			emit_put(m, ", ");
 		emit_name(m, c->as);

@@ -108,15 +108,33 @@ static bool contains(const struct ast *whole, const struct ast *x)
 bool scope_is_aggregate(const struct ast *call)
 {
 	static const char *const names[] = {
-		"COUNT",       "SUM",	  "MIN",      "MAX",	  "AVG",	   "GROUP_CONCAT",
-		"BIT_AND",     "BIT_OR",  "BIT_XOR",  "STD",	  "STDDEV",	   "STDDEV_POP",
-		"STDDEV_SAMP", "VAR_POP", "VAR_SAMP", "VARIANCE", "JSON_ARRAYAGG", "JSON_OBJECTAGG",
+		"COUNT",
+		"SUM",
+		"MIN",
+		"MAX",
+		"AVG",
+		"GROUP_CONCAT",
+		"BIT_AND",
+		"BIT_OR",
+		"BIT_XOR",
+		"STD",
+		"STDDEV",
+		"STDDEV_POP",
+		"STDDEV_SAMP",
+		"VAR_POP",
+		"VAR_SAMP",
+		"VARIANCE",
+		"JSON_ARRAYAGG",
+		"JSON_OBJECTAGG",
+		"JSON_GROUP_ARRAY",
+		"JSON_GROUP_OBJECT",
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (scope_same_name(call->text, slice_str(names[i])))
 			return true;
-	return false;
+	/* SQLite's; with other arguments it may be a stored function. */
+	return scope_same_name(call->text, slice_str("TOTAL")) && call->first && !call->first->next;
 }
 
 /* The calls of a stored function's body have no place in the text: all of it stands where the

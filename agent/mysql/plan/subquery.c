@@ -11,13 +11,14 @@ static bool is_aggregate(const struct ast *x)
 	return x->kind == AST_CALL && scope_is_aggregate(x);
 }
 
-/* Can the text alone tell that there is at most one row? */
+/* Can the text alone tell that at most one row counts? */
 static bool has_one_row(const struct ast *query)
 {
 	if (query->kind != AST_SELECT)
 		return false;
 	const struct ast *limit = ast_find(query, AST_LIMIT), *items = ast_find(query, AST_ITEMS);
-	if (!ast_find(query, AST_FROM) ||
+	/* With ORDER BY alone it means the first row, as in SQLite. */
+	if (!ast_find(query, AST_FROM) || (!limit && ast_find(query, AST_ORDER)) ||
 	    (limit && limit->first->kind == AST_INTEGER && limit->first->text.n == 1 &&
 	     *limit->first->text.p <= '1'))
 		return true;

@@ -10,7 +10,7 @@ static bool is_joined(struct emit *m, const struct ast *from)
 		return true;
 	const struct catalog *c = emit_catalog(m, from->first);
 	const struct catalog_table *t = c ? catalog_table(c, from->first->text) : NULL;
-	return t && t->ours && t->table.is_view;
+	return t && view_is_planned(c, t);
 }
 
 /* `t` AS `alias` */

@@ -156,6 +156,16 @@ static void name_all(struct emit *m, struct ast *table, const struct my_table *v
 	}
 }
 
+bool view_is_planned(const struct catalog *c, const struct catalog_table *t)
+{
+	if (!t->ours || !t->table.is_view)
+		return false;
+	for (uint32_t i = 0; i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].table, t->table.name))
+			return false;
+	return true;
+}
+
 void view_insert(struct emit *m, struct ast *insert)
 {
 	struct ast *table = ast_find(insert, AST_TABLE), *names = ast_find(insert, AST_NAMES),
@@ -165,7 +175,7 @@ void view_insert(struct emit *m, struct ast *insert)
 	const struct catalog_table *t = c ? catalog_table(c, table->text) : NULL;
 	struct view_base base;
 
-	if (!t || !t->ours || !t->table.is_view)
+	if (!t || !view_is_planned(c, t))
 		return;
 	if (!view_base(m, c, &t->table, &base)) {
 		emit_fail(m, 1471, "HY000",
