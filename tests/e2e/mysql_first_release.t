@@ -35,6 +35,7 @@ like "$(q 'CREATE TABLE tiny(id TINYINT PRIMARY KEY); INSERT INTO tiny VALUES (1
 	'ERROR 167 ' 'nor beyond the end of its type'
 is "$(q "SELECT GREATEST(id, 2) FROM numbered WHERE id == 1 ORDER BY id NULLS LAST")" 2 \
 	"MySQL's functions in SQLite's syntax"
+like "$(q 'INSERT INTO numbered SET id, v')" 'ERROR 1064 ' 'and wrong syntax stays wrong'
 
 if [ -n "${RELEASED:-}" ]; then
 	old=$("$ROOT/scripts/released" 0.1.0) || give_up 'release 0.1.0 builds'

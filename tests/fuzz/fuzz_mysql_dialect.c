@@ -1,5 +1,5 @@
 /* Any text as MySQL's SQL, without tables: it is translated or refused. */
-#include "agent/mysql/plan/plan.h"
+#include "agent/mysql/fallback/fallback.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -25,7 +25,7 @@ static int next(struct dialect *d, struct lexer *l, const struct plan_context *c
 	int rc = plan_next(d, slice_of(l->p, (size_t)(l->end - l->p)), &end, c, &e);
 
 	l->p += end;
-	return rc == PLAN_NOT ? dialect_next(d, l, c->session, &e) : rc;
+	return rc == PLAN_NOT || rc < 0 ? fallback_next(d, l, c, rc, &e) : rc;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -250,7 +250,7 @@ static void assignments(struct rewrite *r)
 		rewrite_skip(r);
 		r->failed |= !rewrite_skip_if(r, "=");
 		rewrite_until(r, true, "ON RETURNING");
-	} while (token_is_symbol(&r->tok, ",") && (rewrite_same(r), true));
+	} while (!r->failed && token_is_symbol(&r->tok, ",") && (rewrite_same(r), true));
 	rewrite_put(r, ")");
 	buf_append(&names, ")", 1);
 	rewrite_insert(r, at, buf_str(&names));

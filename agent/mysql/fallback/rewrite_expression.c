@@ -4,7 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define LABEL_BYTES_MAX 256 /* of a result column's name */
+#define LABEL_BYTES_MAX 256    /* of a result column's name */
+#define SHIFTED_BYTES_MAX 4096 /* of an operand of INTERVAL, which is moved for each one */
 
 /* Words that stand between or before operands. */
 static const char operators[] =
@@ -366,6 +367,7 @@ void rewrite_until(struct rewrite *r, bool comma, const char *words)
 		if ((minus || token_is_symbol(&r->tok, "+")) && token_is(&next, "INTERVAL")) {
 			struct token n = rewrite_peek(r, 2);
 			if (begins_operand(&n)) {
+				r->failed |= r->out.len - operand > SHIFTED_BYTES_MAX;
 				rewrite_insert(r, operand, " date_shift(");
 				rewrite_skip(r);
 				amount(r, minus);
