@@ -47,6 +47,7 @@ like "$err" 'tables are there already: .*--replace' 'which is said, with what to
 
 # Batches of one row take their time.
 start() { # ROWS: leaves its pid in $pid
+	: >long.err # or the output of the previous run ends the wait before this one catches signals
 	"$DROVER" "${args[@]}" --workers 2 --row-count "$1" --batch-size 1 --replace >long.out 2>long.err </dev/null &
 	pid=$!
 	children+=("$pid")
