@@ -150,8 +150,7 @@ bool identity_save(struct identity *id)
 	id->label.founder &= now.id == 0;
 	if (!id->conf->dir[0] || !(data_has_changed(id) || changed || !id->saved))
 		return changed;
-	id->saved = identity_files_label(id->conf, &id->label, &e) == 0 &&
-		    identity_files_expect(id->conf, &id->label, &e) == 0;
+	id->saved = identity_files_write(id->conf, &id->label, &e) == 0;
 	/* A token that is not announced from the start might be missing from the row. */
 	id->label.founder &= id->saved;
 	pthread_mutex_lock(&id->lock);

@@ -148,18 +148,18 @@ static int label_part(const void *ctx, const char *path, const char *name, struc
 	return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-int identity_files_label(const struct agent_conf *conf, const struct identity_label *label,
+int identity_files_write(const struct agent_conf *conf, const struct identity_label *label,
 			 struct err *e)
 {
-	int rc = write_label(conf->data, IDENTITY_FILE, label, true, e);
+	int rc = 0;
 
-	return rc ? rc : each_entry(conf->data, label_part, label, e);
-}
-
-int identity_files_expect(const struct agent_conf *conf, const struct identity_label *label,
-			  struct err *e)
-{
-	return write_label(conf->dir, IDENTITY_EXPECTED_FILE, label, true, e);
+	if (!label->incarnation.id)
+		rc = write_label(conf->dir, IDENTITY_EXPECTED_FILE, label, true, e);
+	if (rc == 0)
+		rc = write_label(conf->data, IDENTITY_FILE, label, true, e);
+	if (rc == 0)
+		rc = each_entry(conf->data, label_part, label, e);
+	return rc ? rc : write_label(conf->dir, IDENTITY_EXPECTED_FILE, label, true, e);
 }
 
 /* --- checking --- */

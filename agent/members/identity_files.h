@@ -11,8 +11,7 @@
  *
  * Data without a label are accepted, since releases before 0.3.0 wrote none, and so is an emptied
  * directory. Data whose label equals expected-incarnation are always accepted; an administrator
- * copies the file to move data deliberately. DATA/incarnation is written before
- * expected-incarnation, so after a crash it is never the older of the two.
+ * copies the file to move data deliberately.
  *
  * Threads: no state.
  */
@@ -40,11 +39,9 @@ struct identity_label {
 int identity_files_check(const struct agent_conf *conf, struct identity_label *ret_label,
 			 struct err *e);
 
-/* Writes the files in the data directory that differ from the label. */
-int identity_files_label(const struct agent_conf *conf, const struct identity_label *label,
+/* Writes the files that differ from the label. The order keeps the data acceptable after a crash at
+ * any point: a new token goes into expected-incarnation first, a new incarnation last. */
+int identity_files_write(const struct agent_conf *conf, const struct identity_label *label,
 			 struct err *e);
-/* Writes expected-incarnation if it differs. */
-int identity_files_expect(const struct agent_conf *conf, const struct identity_label *label,
-			  struct err *e);
 
 #endif
