@@ -265,10 +265,11 @@ int needs_refuse(uint32_t needed, uint32_t denied, struct err *e)
 		return 0;
 	buf_init(&names, ERR_TEXT_MAX);
 	privileges_print(needed & denied, ", ", &names);
-	err_set(e, ERR_AUTH,
-		"%s command denied to this user in this namespace; SHOW GRANTS lists the user's "
-		"privileges",
-		buf_str(&names));
+	bool reader = denied == (PRIVILEGES_OF_SQL & ~(uint32_t)PRIVILEGE_SELECT);
+	err_set(e, ERR_AUTH, "%s command denied%s; SHOW GRANTS lists the user's privileges",
+		buf_str(&names),
+		reader ? ": this user may only read this namespace"
+		       : " to this user in this namespace");
 	buf_done(&names);
 	return ERR_AUTH;
 }
