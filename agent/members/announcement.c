@@ -8,6 +8,7 @@
 
 #define SETTINGS_MAX 64 /* in one announcement */
 #define FOUNDER_KEY "founder"
+#define LIBRARIES_KEY "libraries"
 
 static const char *const since[] = VERSION_SINCE;
 _Static_assert(sizeof since / sizeof since[0] == VERSION_FEATURES - VERSION_FEATURES_FIRST + 1,
@@ -32,11 +33,13 @@ void announcement_put(struct buf *b, const struct announcement *a)
 	wire_varint(b, a->understands);
 	wire_varint(b, a->level);
 	wire_str(b, a->version);
-	wire_varint(b, ANNOUNCED_SETTINGS + (a->founder ? 1u : 0u));
+	wire_varint(b, ANNOUNCED_SETTINGS + (a->founder ? 1u : 0u) + (a->libraries ? 1u : 0u));
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++)
 		put_setting(b, announced_keys[i], a->settings[i]);
 	if (a->founder)
 		put_setting(b, FOUNDER_KEY, a->founder);
+	if (a->libraries)
+		put_setting(b, LIBRARIES_KEY, a->libraries);
 	if (a->incarnation.id)
 		identity_put(b, &a->incarnation);
 }
@@ -51,6 +54,8 @@ static void take_setting(struct announcement *a, struct slice key, struct slice 
 	text[value.n] = 0;
 	if (slice_eq(key, slice_str(FOUNDER_KEY)))
 		a->founder = strtoull(text, NULL, 10);
+	if (slice_eq(key, slice_str(LIBRARIES_KEY)))
+		a->libraries = strtoull(text, NULL, 10);
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++) {
 		if (slice_eq(key, slice_str(announced_keys[i])))
 			a->settings[i] = strtoull(text, NULL, 10);
@@ -157,8 +162,7 @@ enum announcement_verdict announcement_judge(const struct announcement *mine,
 		else
 			snprintf(ret_detail, size,
 				 "%s has the data of incarnation %llu, this node those of %llu; "
-				 "they belong "
-				 "to different clusters and do not replicate",
+				 "they belong to different clusters and do not replicate",
 				 name, (unsigned long long)theirs->incarnation.id,
 				 (unsigned long long)mine->incarnation.id);
 		snprintf(ret_remedy, size,

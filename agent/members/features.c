@@ -5,6 +5,7 @@
 #include "agent/members/announcement.h"
 #include "agent/members/features_note.h"
 #include "agent/members/identity.h"
+#include "agent/members/libraries.h"
 #include "agent/members/member_list.h"
 #include "agent/net/peers.h"
 #include "common/clock.h"
@@ -30,6 +31,8 @@ struct features {
 	struct peers *peers;
 	atomic_uint level;
 	atomic_uint agreed; /* committed in group 0, perhaps not recorded in the data folder yet */
+	uint64_t libraries; /* this node's fingerprint */
+	atomic_bool mixed_libraries;
 	/* For each row of the member list: what was logged last, and when it may be repeated. */
 	struct told {
 		enum announcement_verdict verdict;
@@ -59,6 +62,11 @@ unsigned features_level(const struct features *f)
 	return atomic_load_explicit(&f->level, memory_order_acquire);
 }
 
+const atomic_bool *features_mixed_libraries(const struct features *f)
+{
+	return &f->mixed_libraries;
+}
+
 int features_new(struct features **ret_features, const struct features_options *o, struct err *e)
 {
 	struct features *f = calloc(1, sizeof *f);
@@ -79,6 +87,7 @@ int features_new(struct features **ret_features, const struct features_options *
 		return rc;
 	}
 	f->o = *o;
+	f->libraries = libraries_fingerprint();
 	pthread_mutex_init(&f->lock, NULL);
 	if (o->env->features > noted)
 		noted = o->env->features;
@@ -151,9 +160,15 @@ static struct announcement own(const struct features *f)
 		.version = DROVER_VERSION,
 		.incarnation = identity_get(f->o.identity),
 		.founder = identity_founder(f->o.identity),
+		.libraries = f->libraries,
 		.settings = {[ANNOUNCED_SHARDS] = f->o.conf->shards,
 			     [ANNOUNCED_SESSIONS] = f->o.conf->sessions},
 	};
+}
+
+static bool has_other_libraries(const struct features *f, const struct announcement *theirs)
+{
+	return theirs->libraries && theirs->libraries != f->libraries;
 }
 
 void features_announce(struct features *f, struct buf *b)
@@ -172,6 +187,8 @@ unsigned features_announced(struct features *f, uint32_t peer, struct slice body
 	if (!announcement_get(&theirs, body))
 		return 0;
 	theirs.stranger = identity_is_stranger(f->o.identity, theirs.founder);
+	if (has_other_libraries(f, &theirs))
+		atomic_store(&f->mixed_libraries, true);
 	pthread_mutex_lock(&f->lock);
 	while (at < f->said_n && f->said[at].id != peer)
 		at++;
@@ -242,21 +259,26 @@ static void judge_peer(struct features *f, const struct member_row *row, unsigne
 	log_warn("members", "%s; %s", detail, remedy);
 }
 
-/* Checks only connected peers; the others report their problems themselves. */
+/* Reports only connected peers; the others report their problems themselves. */
 static void judge_peers(struct features *f, uint64_t now_ms)
 {
 	struct member_row *rows;
 	unsigned standing;
+	bool mixed = false;
 	size_t n;
 
 	if (member_list_all(f->o.members, &rows, &n) < 0)
 		return;
 	for (size_t i = 0; i < n; i++) {
-		if (rows[i].role == MEMBER_REMOVED || rows[i].id == f->o.conf->id ||
-		    !peers_standing(f->peers, rows[i].id, &standing))
+		if (rows[i].role == MEMBER_REMOVED || rows[i].id == f->o.conf->id)
 			continue;
-		judge_peer(f, &rows[i], standing, now_ms, &f->told[i % CONF_NODES_MAX]);
+		struct announcement last = said_by(f, rows[i].id, VERSION_FEATURES);
+
+		mixed |= has_other_libraries(f, &last);
+		if (peers_standing(f->peers, rows[i].id, &standing))
+			judge_peer(f, &rows[i], standing, now_ms, &f->told[i % CONF_NODES_MAX]);
 	}
+	atomic_store(&f->mixed_libraries, mixed);
 	free(rows);
 }
 

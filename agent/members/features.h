@@ -38,6 +38,7 @@
 #include "common/version.h"
 
 #include <jansson.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -75,6 +76,8 @@ int features_missing(struct features *f, enum feature feature, const char *what,
 unsigned features_level_of(enum feature feature);
 /* The cluster's level, as far as this node knows. */
 unsigned features_level(const struct features *f);
+/* True while a member's last announcement has other libraries than this node (libraries.h). */
+const atomic_bool *features_mixed_libraries(const struct features *f);
 /* {"level":1,"understands":2,"waits_for":"n3 (it says nothing: drover 0.1.0)"}; waits_for only on
  * group 0's leader while the level could be higher. */
 json_t *features_json(struct features *f);

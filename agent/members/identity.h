@@ -11,8 +11,8 @@
  *   2. by the other members: a node that a majority of the voters contradicts does not start
  *      (agent/other_nodes.h), or ends (node/checkup.h). This catches a node whose labels came along
  *      with its data;
- *   3. on links: peers (announcement.h) and replicas (stream/wire.h) of an unrelated incarnation
- * are refused, so no entries or snapshots pass between them.
+ *   3. on links: peers (announcement.h) and replicas (stream/wire.h) of an unrelated
+ *      incarnation are refused, so no entries or snapshots pass between them.
  *
  * A node that knows no incarnation passes the last two checks, since it may be emptied or behind.
  * But it may also be founding a new cluster, which a node left over from the old one could take

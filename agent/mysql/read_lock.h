@@ -6,7 +6,7 @@
  * systems and databases that are created later are not locked, so the session cannot use them;
  * nor can it write, except to temporary tables.
  *
- * It needs the right to write in every database, and FEATURE_READ_LOCK.
+ * It needs the privilege LOCK TABLES in every database, and FEATURE_READ_LOCK.
  *
  * Threads: the MySQL server's.
  */

@@ -9,7 +9,7 @@
  *   - The first write or locking read promotes its database's snapshot to the session's ordinary
  *     transaction (transaction.c). Until then savepoints exist only in the session.
  *   - A snapshot is lost when its leader changes or transactions.total_ms passes. From then on
- * every statement on that database fails until the transaction is ended; none reads newer data.
+ *     every statement on that database fails until the transaction ends; none reads newer data.
  *   - While the session is active, it keeps the snapshots that it does not use from going idle.
  *
  * The snapshots are taken one after the other. Of two writes to different databases that both

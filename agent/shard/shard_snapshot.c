@@ -2,6 +2,7 @@
 
 #include "agent/base/fatal.h"
 #include "agent/members/catalogue.h"
+#include "agent/members/features.h"
 #include "agent/snapshot/place.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -34,6 +35,7 @@ void shard_store_options(const struct shard *s, struct store_options *ret_option
 		.busy_ms_max = s->group == CATALOGUE_META_GROUP ? 0 : conf->busy_ms,
 		.late = all->env->late,
 		.late_ctx = all->env->late_ctx,
+		.mixed_libraries = all->features ? features_mixed_libraries(all->features) : NULL,
 		.rows_max = conf->rows,
 		.answer_bytes_max = conf->answer_bytes,
 		.entry_bytes_max = wal_entry_bytes_max(all->wal),

@@ -70,7 +70,8 @@ struct store_options {
 				      (lent); 0: never */
 	bool (*late)(void *ctx);   /* decides that instead; called at each statement; or NULL */
 	void *late_ctx;
-	uint32_t rows_max; /* rows in an answer */
+	const atomic_bool *mixed_libraries; /* see define/portable.h; NULL: never */
+	uint32_t rows_max;		    /* rows in an answer */
 	uint64_t answer_bytes_max;
 	uint64_t entry_bytes_max; /* a request whose records would not fit into an entry fails */
 	/* Transactions over several requests (transaction.h); 0: the default. */

@@ -3,10 +3,10 @@
  * drain_run() goes through these steps:
  *   1. The node is told to refuse new chunks (CHUNK_DRAIN), so clients store them elsewhere.
  *   2. For each chunk on the node, the copies on other members are verified, and more are made
- * until there are as many as the file system wants, or one on every remaining member that answers.
- *      Chunks in the trash are moved too, but never hold a removal up.
+ *      until there are as many as the file system wants, or one on every remaining member that
+ *      answers. Chunks in the trash are moved too, but never hold a removal up.
  *   3. All members are told that the node is leaving. From then on their leaders reject a write
- * that names a new chunk with no copy elsewhere, so no acknowledged write can slip past step 4.
+ *      that names a new chunk with no copy elsewhere, so no acknowledged write escapes step 4.
  *   4. Step 2 is repeated for the chunks that were named in the meantime.
  * Of a node that does not answer nothing is copied: the steps only find out what would be lost.
  *

@@ -9,10 +9,10 @@
  * table together.
  *
  * A batch is written as a whole, or taken back when the disk is full. After a crash the file
- * may end within a line: the next writer looks which row is the last one, cuts off the beginning of
- *the row after it, and continues. Any other unterminated line is left alone, and is an error. This
- *relies on a worker's rows being written in the order of their numbers. finish() waits until
- *everything is on the disk.
+ * may end within a line: the next writer finds the last complete row, cuts off the beginning of
+ * the row after it, and continues. Any other unterminated line is left alone, and is an error.
+ * This relies on a worker's rows being written in the order of their numbers. finish() waits
+ * until everything is on the disk.
  */
 #ifndef DROVER_CONSOLE_SOURCE_FILES_H
 #define DROVER_CONSOLE_SOURCE_FILES_H

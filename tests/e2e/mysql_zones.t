@@ -26,11 +26,15 @@ everywhere() { # QUERY WANTED NAME
 	is "$n: $(m "$n" "$1")" "4: $2" "$3"
 }
 
+# A math library whose sine differs.
+echo 'double sin(double x) { return x; }' | cc -shared -fPIC -fno-builtin -x c -o "$WORK/other.so" - ||
+	give_up 'a library is compiled'
+
 # Node 1 has the real rules. The leader, 2, has none; 3 and the replica have other ones.
 make_cluster c --nodes 3 --replicas 1
 start_with_zones 1 $ZONES
 start_with_zones 2 "$WORK/none"
-start_with_zones 3 "$WORK/other"
+LD_PRELOAD=$WORK/other.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 start_with_zones 3 "$WORK/other"
 start_with_zones 4 "$WORK/other"
 wait_health healthy || give_up 'the cluster becomes healthy'
 run_is 0 'the node without zone files leads' d transfer 2
@@ -73,5 +77,15 @@ done
 run_is 0 'exact functions, defaults and checks are accepted' d sql -e \
 	'CREATE TABLE log (a DEFAULT (sin(1)) CHECK (exp(a) > 0), b AS (sqrt(a))); CREATE INDEX j ON log (abs(a))'
 verify_ok 'all nodes hold the same'
+
+run_is 0 'the node with the other library stops' d stop 3
+start_with_zones 3 "$WORK/other"
+creates_index() { d sql -e 'CREATE INDEX i ON e (sin(a))' >/dev/null 2>&1; }
+holds 'with the same libraries everywhere, their functions are accepted in an index' until_true 20 creates_index
+run_is 0 'in a generated column' d sql -e 'CREATE TABLE circle (r, area AS (pi() * pow(r, 2)) STORED)'
+is "$(m 1 'ALTER TABLE t ADD x DOUBLE DEFAULT (EXP(id))')" '' 'and in a default'
+run d sql -e "CREATE TABLE g (a, b AS (my_convert_tz(a, 'UTC', 'Asia/Tokyo')) STORED)"
+like "$err" 'can differ between hosts' 'time zones are still rejected'
+verify_ok 'all nodes hold the same in the end'
 
 finish

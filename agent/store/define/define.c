@@ -100,7 +100,7 @@ static int run_with_zones(struct run *run, struct statement *st, struct err *e)
 	zones_end();
 	/* In an empty table nothing was computed that could differ. */
 	if (!code && sqlite3_changes64(run->c->db) > 0)
-		code = portable_check_rows(buf_slice(&text), e);
+		code = portable_check_rows(run->ns->store, buf_slice(&text), e);
 	if (!code)
 		capture_text(&run->ns->capture, buf_slice(&text));
 	buf_done(&text);

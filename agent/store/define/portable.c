@@ -1,5 +1,6 @@
 #include "agent/store/define/portable.h"
 
+#include "agent/store/state.h"
 #include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
 
@@ -8,6 +9,7 @@
 #include <strings.h>
 
 #define NAME_BYTES 32
+#define MIXED ", and the nodes have different system libraries"
 
 /* Each also with the prefix my_. IEEE 754 defines the results of sqrt() and the operators exactly,
  * but not of these. */
@@ -43,29 +45,30 @@ static bool calls_host(struct slice sql, struct token t, size_t at, char *ret_na
 	return false;
 }
 
-/* Returns the name of the first such function in the text, or NULL. */
-static const char *host_function(struct slice sql, char *name)
+/* Returns the name of the first such function in the text if the members' libraries differ. */
+static const char *host_function(const struct store *s, struct slice sql, char *name)
 {
 	struct token t, before = {0};
 
+	if (!s->o.mixed_libraries || !atomic_load(s->o.mixed_libraries))
+		return NULL;
 	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END; before = t)
 		if (!token_is_word(before, "INTO") && calls_host(sql, t, at, name))
 			return name;
 	return NULL;
 }
 
-static int check_expression(struct slice sql, struct err *e)
+static int check_expression(const struct store *s, struct slice sql, struct err *e)
 {
-	char name[NAME_BYTES];
+	char name[NAME_BYTES] = "convert_tz";
+	bool zones = zone_notes_uses(sql);
 
-	if (zone_notes_uses(sql))
-		snprintf(name, sizeof name, "convert_tz");
-	else if (!host_function(sql, name))
+	if (!zones && !host_function(s, sql, name))
 		return 0;
 	return err_set(e, ERR_UNSUPPORTED,
 		       "a generated column or an index cannot call %s(): its result can differ "
-		       "between hosts; store the value in an ordinary column instead",
-		       name);
+		       "between hosts%s; store the value in an ordinary column instead",
+		       name, zones ? "" : MIXED);
 }
 
 /* Returns the text up to the parenthesis that closes the one before *at, and moves past it. */
@@ -81,7 +84,7 @@ static struct slice take_group(struct slice sql, size_t *at)
 	return slice_of(sql.p + from, *at - from);
 }
 
-int portable_check_schema(struct slice sql, struct err *e)
+int portable_check_schema(const struct store *s, struct slice sql, struct err *e)
 {
 	size_t at = 0;
 	struct token before = token_next(sql, &at), t = token_next(sql, &at);
@@ -94,23 +97,22 @@ int portable_check_schema(struct slice sql, struct err *e)
 		if (token_is_word(t, "SELECT")) /* CREATE TABLE ... AS is replicated as rows */
 			return 0;
 		if (index && token_is_char(t, '('))
-			return check_expression(slice_of(sql.p + at, sql.n - at), e);
+			return check_expression(s, slice_of(sql.p + at, sql.n - at), e);
 		if (token_is_word(before, "AS") && token_is_char(t, '('))
-			code = check_expression(take_group(sql, &at), e);
+			code = check_expression(s, take_group(sql, &at), e);
 	}
 	return code;
 }
 
-int portable_check_rows(struct slice sql, struct err *e)
+int portable_check_rows(const struct store *s, struct slice sql, struct err *e)
 {
-	char name[NAME_BYTES];
+	char name[NAME_BYTES] = "convert_tz";
+	bool zones = zone_notes_uses(sql) & ZONE_COMPUTED;
 
-	if (zone_notes_uses(sql) & ZONE_COMPUTED)
-		snprintf(name, sizeof name, "convert_tz");
-	else if (!host_function(sql, name))
+	if (!zones && !host_function(s, sql, name))
 		return 0;
 	return err_set(e, ERR_UNSUPPORTED,
 		       "a schema change cannot fill existing rows with %s(): its result can differ "
-		       "between hosts; add the column without this default, then use UPDATE",
-		       name);
+		       "between hosts%s; add the column without this default, then use UPDATE",
+		       name, zones ? "" : MIXED);
 }
