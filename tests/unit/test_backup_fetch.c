@@ -433,8 +433,9 @@ static void statements_are_packed_and_none_is_lost(void **state)
 	assert_int_equal(cluster.text_bytes, bytes);
 	assert_true(cluster.requests > 2 && cluster.requests < 20);
 	assert_true(cluster.busy_max <= 3);
-	/* A large row goes by itself; one after the other when the window says so. */
-	sender_set_window(s, 1);
+	/* A large row goes by itself; one after the other with a window of 1. */
+	sender_free(s);
+	s = sender(1);
 	cluster.busy_max = 0;
 	for (int i = 0; i < 6; i++)
 		assert_int_equal(add(s, i, 600000), 0);
