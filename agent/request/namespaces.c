@@ -57,8 +57,7 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	if (!may(job, s)) {
 		job_fail(job, ERR_AUTH,
 			 "user '%s' may not create or drop namespace %s: that needs the privilege "
-			 "%s "
-			 "on it, or the role writer for all namespaces",
+			 "%s on it, or the role writer for all namespaces",
 			 job_user(job), s->name, s->verb == NAMESPACE_CREATE ? "CREATE" : "DROP");
 		return;
 	}

@@ -383,15 +383,14 @@ const struct command command_member = {
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "who belongs to the cluster: list, add, promote, remove nodes",
 	.details =
-		"add NODE makes a new node on this machine, or with --ssh on another host, "
-		"starts it, and waits until it has caught up and is a voter of every group (a "
-		"learner with --learner, a read replica with --replica). remove NODE moves its "
-		"chunks of files to other nodes, waits until "
-		"it is out of every group, stops its agent, and comments its section in "
-		"cluster.ini out; its data stay. If files would be lost, it lists them and "
-		"requires --force. One change at a time. token prints a secret for "
-		"'droverd --join' on a host that ssh does not reach. To replace a dead node: add "
-		"the new one, then remove the dead one; see drover-members(7).",
+		"add NODE makes a new node on this machine, or with --ssh on another host, starts "
+		"it, and waits until it has caught up and is a voter of every group (a learner "
+		"with --learner, a read replica with --replica). remove NODE moves its chunks of "
+		"files to other nodes, waits until it is out of every group, stops its agent, and "
+		"comments its section in cluster.ini out; its data stay. If files would be lost, "
+		"it lists them and requires --force. One change at a time. token prints a secret "
+		"for 'droverd --join' on a host that ssh does not reach. To replace a dead node: "
+		"add the new one, then remove the dead one; see drover-members(7).",
 	.flags = flags,
 	.reads = "list",
 	.run = run_member,

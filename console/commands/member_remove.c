@@ -110,10 +110,8 @@ static void print_summary(const struct removal *r, const struct drain_result *re
 		if (v->copies > result->remaining)
 			fprintf(r->cli->dry_run ? stdout : stderr,
 				"warning: file system %s keeps %u copies, but only %u %s without "
-				"%s; "
-				"until you add a node, it is degraded and files over %d KiB cannot "
-				"be "
-				"written\n",
+				"%s; until you add a node, it is degraded and files over %d KiB "
+				"cannot be written\n",
 				v->name, v->copies, result->remaining,
 				result->remaining == 1 ? "node remains" : "nodes remain", r->name,
 				FS_INLINE_MAX / 1024);

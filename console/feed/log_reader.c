@@ -120,8 +120,7 @@ static int check_incarnation(struct log_reader *r, const struct log_page *page, 
 		       "the position belongs to incarnation %" PRIu64
 		       ", but %s runs incarnation %" PRIu64
 		       ": it is another cluster, or was rebuilt or recovered, and its log does not "
-		       "continue "
-		       "from there. Take a new backup and go on from its seq",
+		       "continue from there. Take a new backup and go on from its seq",
 		       r->incarnation, log_reader_node(r)->name, page->incarnation);
 }
 
