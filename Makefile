@@ -15,7 +15,7 @@ DESTDIR ?=
 DEBS_BUILD := gcc make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-dev libxxhash-dev \
 	libjansson-dev libsodium-dev libmbedtls-dev libmicrohttpd-dev libjwt-dev libedit-dev \
 	libssh2-1-dev libyaml-dev libfuse3-dev libpcre2-dev zlib1g-dev
-DEBS_CHECK = libcmocka-dev perl sqlite3 tmux locales procps iproute2 patch valgrind curl prometheus logrotate \
+DEBS_CHECK = libcmocka-dev perl sqlite3 tmux locales tzdata procps iproute2 patch valgrind curl prometheus logrotate \
 	nginx-light mariadb-client sysbench openssh-server openssh-client openssl libmariadb-dev golang-go \
 	golang-github-go-sql-driver-mysql-dev chromium podman catatonit runc containernetworking-plugins \
 	netavark aardvark-dns \
@@ -369,6 +369,8 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 long: deps clients
 	@$(MAKE) $(ALL_CORES) --no-print-directory progs
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
+	@DUMP_ROUNDS=20 COMPARISONS=40000 PRIVILEGE_SETS=200 SEED=$${SEED:-$$RANDOM} \
+		$(MAKE) --no-print-directory check-e2e E2E="mysql_dump mysql_numbers privileges"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) $(ALL_CORES) --no-print-directory SAN=address,undefined progs
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
@@ -398,7 +400,7 @@ bench: deps
 ALL_C := $(wildcard common/*.[ch] common/*/*.[ch] common/*/*/*.[ch] agent/*.[ch] agent/*/*.[ch] agent/*/*/*.[ch] console/*.[ch] \
 	console/*/*.[ch] console/*/*/*.[ch] tests/*/*.[ch])
 SCRIPTS := $(wildcard scripts/check scripts/bench scripts/check_arrows \
-	scripts/check_docs scripts/screens scripts/deps scripts/install scripts/up scripts/deb/build scripts/deb/*.p* scripts/container/* scripts/testbed scripts/mutants scripts/valgrind scripts/*.sh console/control/*.sh tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t .ci/run)
+	scripts/check_docs scripts/screens scripts/deps scripts/install scripts/up scripts/deb/build scripts/deb/*.p* scripts/container/* scripts/testbed scripts/mutants scripts/valgrind scripts/released tests/data/0.2.0/make tests/data/0.2.0/contents.sh scripts/*.sh console/control/*.sh tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t .ci/run)
 SHELL_SCRIPTS := $(shell grep -lE '^\#!.*(bash|/sh)' $(SCRIPTS) /dev/null)
 
 lint: all build/lint/package-lock.json
