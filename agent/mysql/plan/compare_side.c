@@ -136,6 +136,9 @@ static enum way way_of_unknown(struct typed unknown, struct typed b)
 		return typed_is_long(b) ? AS_ORDERED : way_alone(b);
 	if (b.param)
 		return AS_THEY_ARE;
+	if (is_free(unknown) && unknown.column->column->type.base == MY_DOUBLE &&
+	    (typed_is_long(b) || typed_is_large(b)))
+		return AS_DOUBLES;
 	if (typed_is_kept(unknown))
 		return typed_is_long(b) ? AS_NUMBERS : AS_THEY_ARE;
 	return typed_is_long(b) || typed_is_large(b) ? AS_ORDERED : AS_THEY_ARE;

@@ -48,7 +48,9 @@ bool union_widens(struct my_type part, struct my_type all)
 /* A number of unknown type may be long, whatever the other part has. */
 static void unite_unknown(struct my_type *all, struct my_type a, struct my_type b)
 {
-	struct typed common = typed_common((struct typed){.type = a}, (struct typed){.type = b});
+	struct typed x = {.type = a};
+	struct typed y = {.type = b};
+	struct typed common = typed_common(x, y);
 
 	if (typed_is_long(common) && (all->base == MY_UNKNOWN || my_type_whole(*all)))
 		*all = common.type;
