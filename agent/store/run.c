@@ -309,9 +309,9 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 			return run_setting(run, st, e);
 		connection_limit(run->c, 0); /* schema changes cannot run aside */
 		/* A restore must accept the tables that earlier releases allowed. */
-		if (!brief(run))
-			code = portable_check_schema(run->ns->store,
-						     slice_str(sqlite3_sql(st->stmt)), e);
+		code = brief(run) ? 0
+				  : portable_check_schema(run->ns->store,
+							  slice_str(sqlite3_sql(st->stmt)), e);
 		if (!code)
 			code = run_schema(run, st, e);
 		break;
