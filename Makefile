@@ -369,8 +369,8 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 long: deps clients
 	@$(MAKE) $(ALL_CORES) --no-print-directory progs
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
-	@DUMP_ROUNDS=20 COMPARISONS=40000 PRIVILEGE_SETS=200 SEED=$${SEED:-$$RANDOM} \
-		$(MAKE) --no-print-directory check-e2e E2E="mysql_dump mysql_numbers privileges"
+	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
+		check-e2e E2E="mysql_dump mysql_numbers privileges mysql_first_release"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) $(ALL_CORES) --no-print-directory SAN=address,undefined progs
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \

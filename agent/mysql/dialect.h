@@ -156,8 +156,8 @@ struct dialect {
 	struct ast_memory memory;
 	const struct ast *tree; /* DIALECT_SESSION; it points into the text */
 	struct dialect_note *notes;
-	const char
-		*refusal; /* the planner's error, if SQLite tries it anyway: fallback/fallback.h */
+	/* The planner's error, if SQLite tries the statement anyway (fallback/fallback.h). */
+	const char *refusal;
 	enum dialect_ids ids;
 	uint32_t id_param;     /* from 0 */
 	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */

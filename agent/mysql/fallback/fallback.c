@@ -38,8 +38,7 @@ static bool has_known_calls(const struct ast *x)
 		"json_replace json_set json_type json_valid julianday last_insert_rowid length ln "
 		"log10 log2 lower ltrim max min nullif pi pow power printf quote radians random "
 		"randomblob replace round rtrim sign sin sqrt strftime substr substring sum tan "
-		"time "
-		"total trim trunc typeof unicode unixepoch upper";
+		"time total trim trunc typeof unicode unixepoch upper";
 
 	if ((x->kind == AST_CALL && !call_is(x, known)) || x->kind == AST_VARIABLE)
 		return false;

@@ -20,8 +20,7 @@
 int fallback_next(struct dialect *d, struct lexer *l, const struct plan_context *c, int planned,
 		  struct err *e);
 
-/* Does the answer to d say that SQLite could not compile it, either? Then d->refusal is its error.
- */
+/* Did SQLite fail to compile d, too? Then d->refusal is its error. */
 bool fallback_was_rejected(const struct dialect *d, int status, struct slice message);
 
 #endif

@@ -365,8 +365,7 @@ static void options(struct rewrite *r, const struct table *t)
 		if (numbers && !r->failed) {
 			buf_printf(&r->more,
 				   "INSERT INTO sqlite_sequence(name,seq) SELECT '%s',%.*s-1 WHERE "
-				   "NOT "
-				   "EXISTS(SELECT 1 FROM sqlite_sequence WHERE name='%s')",
+				   "NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name='%s')",
 				   t->name, (int)r->tok.text.n, (const char *)r->tok.text.p,
 				   t->name);
 			buf_append(&r->more, "", 1);
