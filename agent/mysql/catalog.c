@@ -1,5 +1,6 @@
 #include "agent/mysql/catalog.h"
 
+#include "agent/mysql/catalog_added.h"
 #include "agent/mysql/catalog_older.h"
 #include "common/mysql/temporary.h"
 
@@ -77,6 +78,8 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 				  &t.table, e);
 
 	t.ours = rc == 1;
+	if (t.ours && !view)
+		catalog_added_find(&t);
 	if (rc == 0 && !view)
 		rc = catalog_older(&t, p->rows, p->rows_n, &c->memory, e);
 	if (rc < 0)

@@ -71,4 +71,21 @@ is "$(q 'ALTER TABLE orders FORCE; ALTER TABLE users FORCE; ALTER TABLE wr2 FORC
 is "$(q "INSERT INTO orders(user_id, total) VALUES (2, '1.5'); SELECT id, total FROM orders WHERE id > 3")" \
 	$'4\t1.50' 'rows are numbered on'
 
+# --- columns that SQLite's SQL adds to a table of MySQL's ---
+q 'CREATE TABLE mixed (id INT PRIMARY KEY, a INT, CHECK (a > 0)); INSERT INTO mixed VALUES (1, 1)'
+must_write "ALTER TABLE mixed ADD n INTEGER NOT NULL DEFAULT 3 CHECK (n IN (3, 4)); ALTER TABLE mixed ADD free;
+	ALTER TABLE mixed ADD [t,] TEXT DEFAULT 'a,)'"
+id=1
+for change in 'ADD KEY (a)' "COMMENT 'c'" 'ADD z INT FIRST' 'MODIFY a BIGINT' 'DROP z' 'RENAME COLUMN free TO f' \
+	'CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci' FORCE; do
+	id=$((id + 1))
+	is "$(q "ALTER TABLE mixed $change; INSERT INTO mixed (id) VALUES ($id);
+		SELECT COUNT(*), n, typeof(n), \`t,\` FROM mixed GROUP BY 2, 3, 4")" "$id"$'\t3\tinteger\ta,)' \
+		"their values, types and defaults outlast $change"
+done
+like "$(q 'UPDATE mixed SET n = 5')" '4025 ' 'and so do their checks'
+like "$(q "ALTER TABLE mixed ALTER n SET DEFAULT '4'")" '1235 .*MODIFY' 'a change that would not take effect is rejected'
+is "$(q 'ALTER TABLE mixed MODIFY n SMALLINT DEFAULT 5; INSERT INTO mixed (id) VALUES (99); SELECT DISTINCT n FROM mixed ORDER BY n')" \
+	$'3\n5' 'MODIFY gives them a MySQL definition'
+
 finish

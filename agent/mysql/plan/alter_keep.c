@@ -78,7 +78,7 @@ static bool same_column(const struct my_column *was, const struct my_column *now
 {
 	const uint32_t flags = MY_AUTO_INCREMENT | MY_STORED | MY_VIRTUAL;
 
-	return alter_keeps_value(was->type, now->type) &&
+	return alter_keeps_value(was->type, now->type) && was->sqlite.p == now->sqlite.p &&
 	       (was->flags & flags) == (now->flags & flags) &&
 	       (was->flags & MY_NOT_NULL || !(now->flags & MY_NOT_NULL)) &&
 	       slice_eq(was->generated, now->generated) &&

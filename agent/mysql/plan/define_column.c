@@ -1,6 +1,7 @@
 /* A table's columns in SQLite's SQL. */
 #include "agent/mysql/plan/define.h"
 
+#include "agent/mysql/catalog_added.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 
@@ -220,11 +221,26 @@ static void put_generated(struct emit *m, const struct my_table *t, const struct
 	emit_put(m, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");
 }
 
+static void put_as_in_sqlite(struct emit *m, const struct my_column *c)
+{
+	if (!catalog_added_is_plain(c))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'this change of a column "
+			  "that was added in SQLite's SQL'; give '%.*s' a MySQL definition with "
+			  "MODIFY first",
+			  (int)c->name.n, (const char *)c->name.p);
+	emit_slice(m, c->sqlite);
+}
+
 void define_column(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	const struct my_collation *collation = collation_of(c->type.collation);
 
 	emit_name(m, c->name);
+	if (c->sqlite.p) {
+		put_as_in_sqlite(m, c);
+		return;
+	}
 	emit_put(m, " ");
 	put_type(m, c);
 	if (my_type_text(c->type) && collation && collation->folds)

@@ -45,6 +45,9 @@ struct my_column {
 	struct slice generated;
 	struct slice check; /* of the column itself */
 	struct slice comment;
+	/* If p is set, SQLite's definition after the name, which replaces all of the above
+	 * (agent/mysql/catalog_added.h). */
+	struct slice sqlite;
 };
 
 enum my_key_kind { MY_PRIMARY, MY_UNIQUE, MY_KEY, MY_FULLTEXT, MY_SPATIAL };
