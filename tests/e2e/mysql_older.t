@@ -71,6 +71,14 @@ is "$(q 'ALTER TABLE orders FORCE; ALTER TABLE users FORCE; ALTER TABLE wr2 FORC
 is "$(q "INSERT INTO orders(user_id, total) VALUES (2, '1.5'); SELECT id, total FROM orders WHERE id > 3")" \
 	$'4\t1.50' 'rows are numbered on'
 
+must_write "CREATE TABLE loose(id INTEGER, r REAL, s TEXT); INSERT INTO loose VALUES (2, 9.5, 'a'), (10000000000, 10.25, 'b')"
+is "$(q 'CREATE TABLE copied AS SELECT * FROM loose; SELECT MAX(id), MAX(r), MAX(s) FROM copied')" \
+	$'10000000000\t10.25\tb' 'in a copy of such a table, numbers stay numbers'
+must_write 'CREATE TABLE huge(n NUMERIC); INSERT INTO huge VALUES (9007199254740993)'
+like "$(q 'CREATE TABLE rounded AS SELECT * FROM huge')" '1264 .*CAST' 'and none is rounded'
+is "$(q 'CREATE TABLE rounded AS SELECT CAST(n AS SIGNED) n FROM huge; SELECT * FROM rounded')" 9007199254740993 \
+	'the remedy works'
+
 # --- columns that SQLite's SQL adds to a table of MySQL's ---
 q 'CREATE TABLE mixed (id INT PRIMARY KEY, a INT, CHECK (a > 0)); INSERT INTO mixed VALUES (1, 1)'
 must_write "ALTER TABLE mixed ADD n INTEGER NOT NULL DEFAULT 3 CHECK (n IN (3, 4)); ALTER TABLE mixed ADD free;

@@ -26,6 +26,19 @@ static struct my_type storable(struct my_type t)
 	return large;
 }
 
+/* For values whose type is not known, such as those of a table with SQLite's rules. `declared`:
+ * their column there, or NULL. Numbers get the widest type, since the declared one did not limit
+ * them. */
+static struct my_type type_of_unknown(const struct my_column *declared)
+{
+	if (!declared || !my_type_number(declared->type))
+		return my_type(MY_VARCHAR);
+	bool whole = my_type_whole(declared->type) ||
+		     (declared->type.base == MY_DECIMAL && !declared->type.scale);
+
+	return my_type(whole ? MY_BIGINT : MY_DOUBLE);
+}
+
 struct my_column define_column_of(struct emit *m, const struct catalog *c,
 				  const struct dialect_column *from)
 {
@@ -34,10 +47,10 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 				   .flags = from->flags & MY_NOT_NULL};
 	const struct catalog_table *t =
 		from->original.n ? catalog_table(c, from->original_table) : NULL;
-	uint32_t i = t && t->ours ? my_table_column(&t->table, from->original) : UINT32_MAX;
+	uint32_t i = t ? my_table_column(&t->table, from->original) : UINT32_MAX;
+	const struct my_column *old = i == UINT32_MAX ? NULL : &t->table.columns[i];
 
-	if (i != UINT32_MAX) {
-		const struct my_column *old = &t->table.columns[i];
+	if (old && t->ours) {
 		column.type = old->type;
 		column.flags = old->flags & (MY_NOT_NULL | MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL |
 					     MY_NOW_ON_UPDATE);
@@ -48,7 +61,7 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 			column.value = slice_str("0");
 		}
 	} else if (column.type.base == MY_NULL || column.type.base == MY_UNKNOWN) {
-		column.type = my_type(MY_VARCHAR);
+		column.type = type_of_unknown(old);
 	}
 	return column;
 }
@@ -65,6 +78,21 @@ static void make_table(struct emit *m, const struct ast *x, const struct catalog
 					       ret_table, m->e);
 }
 
+/* SQLite's NUMERIC counts as a DOUBLE, but also holds integers that a double does not. */
+static void put_exact_double(struct emit *m, struct slice name)
+{
+	emit_put(m, "CASE WHEN typeof(");
+	emit_name(m, name);
+	emit_put(m, ")='integer' AND ");
+	emit_name(m, name);
+	emit_put(m, "<>");
+	emit_name(m, name);
+	emit_put(m, "*1.0 THEN my_fail('#1264/22003 An integer is too large for a DOUBLE column; "
+		    "select it with a CAST') ELSE ");
+	emit_name(m, name);
+	emit_put(m, " END");
+}
+
 /* The query's value in the form of the column, which the statement may have defined otherwise. */
 static void put_value(struct emit *m, const struct my_table *t, const struct dialect_column *from)
 {
@@ -74,6 +102,10 @@ static void put_value(struct emit *m, const struct my_table *t, const struct dia
 		.type = from->type, .not_null = from->flags & MY_NOT_NULL, .column = &same};
 	size_t at = m->out->len;
 
+	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE) {
+		put_exact_double(m, from->name);
+		return;
+	}
 	emit_name(m, from->name);
 	/* Of a table under SQLite's rules, the values are anything, and stay so. */
 	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type)))
