@@ -8,32 +8,23 @@
 #include <xxhash.h>
 #include <zlib.h>
 
-#define SAMPLES 2000
+#define SAMPLES 1000
+
+/* Called through pointers, or the compiler would combine sin() and cos() into sincos(). */
+static double (*const volatile functions[])(double) = {acos, acosh, asin, asinh, atan,	atanh,
+						       cos,  cosh,  exp,  log,	 log10, log2,
+						       sin,  sinh,  tan,  tanh};
+
+static uint64_t add_result(uint64_t hash, double result)
+{
+	return isnan(result) ? hash : XXH64(&result, sizeof result, hash);
+}
 
 static uint64_t sample_math(double x, uint64_t hash)
 {
-	const double results[] = {
-		acos(1 / (1 + x)),
-		acosh(1 + x),
-		asin(1 / (1 + x)),
-		asinh(x),
-		atan(x),
-		atan2(x, 3),
-		atanh(1 / (2 + x)),
-		cos(x),
-		cosh(x),
-		exp(x),
-		log(x),
-		log10(x),
-		log2(x),
-		pow(x, 0.3),
-		sin(x),
-		sinh(x),
-		tan(x),
-		tanh(x),
-	};
-
-	return XXH64(results, sizeof results, hash);
+	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++)
+		hash = add_result(add_result(hash, functions[i](x)), functions[i](1 / x));
+	return add_result(add_result(hash, pow(x, 0.3)), atan2(x, 3));
 }
 
 uint64_t libraries_fingerprint(void)
