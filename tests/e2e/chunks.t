@@ -111,6 +111,9 @@ holds 'all files are as they were' diff -r "$WORK/src" "$WORK/got"
 
 # --- and go when nobody needs them ---
 
+# The new node has the default settings, with which it would keep a spare copy for up to an hour.
+set_key 5 store files_away_s 1
+run_is 0 'the new node restarts' d restart n5 --yes
 run d fs rm -r docs:/src/large
 heals 'the others stay when a file is removed'
 gone() {
