@@ -116,7 +116,8 @@ holds 'and all is there' gets /killed "$WORK/large"
 run_is 0 'the node starts again' d start "$victim"
 holds 'the cluster is healthy' wait_health healthy
 
-chunks_of 1 | while read -r file; do
+# Not on the node that was killed: it may have no copies of these files.
+chunks_of $((victim % 3 + 1)) | while read -r file; do
 	printf damaged | dd of="$file" bs=1 seek=70000 conv=notrunc status=none
 done
 reported() {
