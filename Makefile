@@ -4,6 +4,10 @@
 #   make SAN=address,undefined  or  make SAN=thread     builds in build/asan, build/tsan
 #   make DEBUG=1    build/debug, unoptimised
 #   make COV=1      build/cov, counts branches: see coverage
+#   make WERROR=1   warnings are errors, as in CI
+#
+# CC, CPPFLAGS, CFLAGS and LDFLAGS are honoured, from the environment or the command line. They come
+# after the project's own flags. B=DIRECTORY builds somewhere else.
 
 SHELL := /bin/bash
 
@@ -15,22 +19,17 @@ DESTDIR ?=
 DEBS_BUILD := gcc make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-dev libxxhash-dev \
 	libjansson-dev libsodium-dev libmbedtls-dev libmicrohttpd-dev libjwt-dev libedit-dev \
 	libssh2-1-dev libyaml-dev libfuse3-dev libpcre2-dev zlib1g-dev
-DEBS_CHECK = libcmocka-dev perl sqlite3 tmux locales tzdata procps iproute2 patch valgrind curl prometheus logrotate \
-	nginx-light mariadb-client sysbench openssh-server openssh-client openssl libmariadb-dev golang-go \
-	golang-github-go-sql-driver-mysql-dev chromium podman catatonit runc containernetworking-plugins \
-	netavark aardvark-dns \
-	fuse3 fio rsync git docker-compose mariadb-server-core postgresql-15 libpq-dev libcurl4 librdkafka1 protobuf-compiler \
-	python3-kafka python3-pymysql python3-django python3-sqlalchemy python3-alembic libmongoc-1.0-0 \
-	python3-mockupdb jq php-cli php-mysql odbc-mariadb python3-pyodbc $(NODE) $(JAVA)
-# Only where there is none: it may have come from elsewhere, and Debian's would take its place.
-NODE = $(shell type node >/dev/null 2>&1 || echo nodejs; type npm >/dev/null 2>&1 || echo npm)
-JAVA = $(shell type java >/dev/null 2>&1 || echo default-jre-headless)
-DEBS_LINT := clang-format cppcheck shellcheck flake8 mandoc lintian $(NODE)
+# The tests declare their own packages: tests/needs.
+DEBS_CHECK = $(shell scripts/check --packages full)
+DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm patch
 DEBS_DEB := debhelper
 DEBS_FUZZ := clang libclang-rt-14-dev
 # Those that figures are compared with: only 'make bench' installs them.
 DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server
-DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT) $(DEBS_FUZZ) $(DEBS_DEB)
+DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
+# These may have been installed from elsewhere, and Debian's would replace them.
+DEBS_PRESENT = $(shell type node >/dev/null 2>&1 && echo nodejs; type npm >/dev/null 2>&1 && echo npm; \
+	type java >/dev/null 2>&1 && echo default-jre-headless)
 
 PKGS := sqlite3 libzstd inih libxxhash jansson libsodium libmicrohttpd libjwt libpcre2-8 zlib
 PKGS_CONSOLE := libedit ncursesw libssh2 yaml-0.1
@@ -57,13 +56,12 @@ V ?=
 Q := $(if $(V),,@)
 say = $(if $(V),,@echo '  $(1)')
 
-CC := gcc
 CSTD := -std=c11 -D_GNU_SOURCE -DSQLITE_ENABLE_PREUPDATE_HOOK
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
-	-Wwrite-strings -Wvla -Wundef -Werror
+	-Wwrite-strings -Wvla -Wundef $(if $(WERROR),-Werror)
 HARDEN := -fstack-protector-strong -fstack-clash-protection -fPIE -fno-strict-aliasing
 ifeq ($(VARIANT),release)
-OPT := -O2 -g -D_FORTIFY_SOURCE=2
+OPT := -O2 -g $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 else ifeq ($(VARIANT),debug)
 OPT := -O0 -g3
 else ifeq ($(VARIANT),cov)
@@ -71,16 +69,18 @@ OPT := -O1 -g
 LDSAN := --coverage
 else
 # The sanitizers' own code makes gcc see overlaps that are not there.
-OPT := -O1 -g -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all -Wno-restrict
+OPT := -O1 -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all -Wno-restrict
 LDSAN := -fsanitize=$(SAN)
 endif
-HAVE_PKGS := $(shell pkg-config --exists $(PKGS) 2>/dev/null && echo yes)
-CFLAGS += $(CSTD) $(WARN) $(HARDEN) $(OPT) -I. -pthread $(if $(HAVE_PKGS),$(shell pkg-config --cflags $(PKGS)))
-LDFLAGS += $(LDSAN) -pthread -pie -Wl,--as-needed -Wl,-z,relro,-z,now -Wl,-z,noexecstack
-LDLIBS = $(if $(HAVE_PKGS),$(shell pkg-config --libs $(PKGS))) -lnng -lmbedtls -lmbedx509 -lmbedcrypto -lm
-LDLIBS_CONSOLE = $(shell pkg-config --libs $(PKGS_CONSOLE) 2>/dev/null)
-LDLIBS_MOUNT = $(shell pkg-config --libs fuse3 2>/dev/null)
-LDLIBS_TEST = $(shell pkg-config --libs $(PKGS_TEST) 2>/dev/null)
+PKG_CONFIG ?= pkg-config
+HAVE_PKGS := $(shell $(PKG_CONFIG) --exists $(PKGS) 2>/dev/null && echo yes)
+PKG_CFLAGS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --cflags $(PKGS)))
+ALL_CFLAGS = $(CSTD) $(WARN) $(HARDEN) $(OPT) -I. -pthread $(PKG_CFLAGS) $(CPPFLAGS) $(CFLAGS)
+ALL_LDFLAGS = $(LDSAN) -pthread -pie -Wl,--as-needed -Wl,-z,relro,-z,now -Wl,-z,noexecstack $(LDFLAGS)
+LDLIBS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --libs $(PKGS))) -lnng -lmbedtls -lmbedx509 -lmbedcrypto -lm
+LDLIBS_CONSOLE := $(shell $(PKG_CONFIG) --libs $(PKGS_CONSOLE) 2>/dev/null)
+LDLIBS_MOUNT = $(shell $(PKG_CONFIG) --libs fuse3 2>/dev/null)
+LDLIBS_TEST := $(shell $(PKG_CONFIG) --libs $(PKGS_TEST) 2>/dev/null)
 
 # A folder's sources all go into its library; a program is its main.c and the libraries.
 COMMON_SRC := $(wildcard common/*.c common/*/*.c common/*/*/*.c)
@@ -106,9 +106,9 @@ PROG_BIN := $(patsubst tests/%.c,$(B)/%,$(PROG_SRC))
 SIM_BIN := $(B)/sim/sim
 TORTURE_BIN := $(B)/torture/torture
 
-.PHONY: all help deps clients up released image image-load screens docs check check-all check-unit check-sim check-e2e \
+.PHONY: all help deps up image image-load screens docs test check check-full check-rest check-unit check-sim check-e2e \
 	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint fuzz fuzz-run install \
-	uninstall deb clean progs peers single
+	uninstall deb clean progs peers single FORCE
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -117,7 +117,9 @@ all: $(B)/drover $(B)/droverd $(B)/drover-mount
 
 help:
 	@echo 'make up        install dependencies, build, start a three-node cluster in ./demo'
-	@echo 'make check     install dependencies, build, run all tests'
+	@echo 'make check     install a few small packages, build, and run the tests that need no more'
+	@echo 'make check-full  all tests: also with containers, database servers and earlier releases'
+	@echo 'make test      TESTS="kill test_wal": these tests, building only what they need'
 	@echo 'make           build only          make bench   the figures, as a table and JSON'
 	@echo 'make sim       SEEDS=1000000 (FROM=1 LAYER= JOBS=) simulated clusters, on all cores'
 	@echo 'make torture   kill -9 under load, ROUNDS times (200); what was acknowledged must be there'
@@ -137,27 +139,17 @@ help:
 	@echo 'make clean     remove build/'
 
 deps:
-	@scripts/deps $(DEBS)
+	@scripts/deps $(sort $(filter-out $(DEBS_PRESENT),$(DEBS)))
 
-clients: deps
-	@cmp -s $(CLIENTS)/package-lock.json build/clients/package-lock.json && exit 0; \
-	echo 'clients: installing mysql2 for the tests, into build/clients'; \
-	rm -rf build/clients && mkdir -p build/clients && \
-	cp $(CLIENTS)/package.json $(CLIENTS)/package-lock.json build/clients && \
-	(cd build/clients && npm ci --omit=peer --ignore-scripts --no-audit --no-fund \
-		--prefer-offline --loglevel=error) || { rm -rf build/clients; exit 1; }
-
-# What reads and checks the files of `drover init --kubernetes`, the only Neo4j that a registry has, ORMs,
-# and what `make lint` reads the tests' JavaScript with.
-OF_TESTS := $(patsubst %,build/%/package-lock.json,kubernetes neo4j orms)
-clients: $(OF_TESTS)
-$(OF_TESTS) build/lint/package-lock.json: \
-		build/%/package-lock.json: tests/e2e/%/package-lock.json | deps
+# The npm packages of the tests and of `make lint`, each set in a directory of its own.
+NPM_LOCKS := $(patsubst %,build/%/package-lock.json,clients kubernetes neo4j orms lint)
+$(NPM_LOCKS): build/%/package-lock.json: tests/e2e/%/package-lock.json
 	@cmp -s $< $@ && touch $@ && exit 0; \
-	echo 'clients: installing what the tests of $* need, into $(@D)'; \
+	echo 'npm: installing what the tests of $* need, into $(@D)'; \
 	rm -rf $(@D) && mkdir -p $(@D) && cp $(<D)/package.json $< $(@D) && \
-	(cd $(@D) && npm ci --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel=error) || \
+	(cd $(@D) && npm ci $(NPM_FLAGS) --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel=error) || \
 		{ rm -rf $(@D); exit 1; }
+build/clients/package-lock.json: NPM_FLAGS := --omit=peer
 
 # Asks the compiler for all libraries at once, so that a machine without them is told which packages
 # to install, and not one header after the other.
@@ -166,19 +158,28 @@ HEADERS := sqlite3.h zstd.h nng/nng.h ini.h xxhash.h jansson.h sodium.h mbedtls/
 $(B)/libraries:
 	@mkdir -p $(@D)
 	@{ printf '#include <%s>\n' $(HEADERS); echo 'int main(void) { return 0; }'; } >$@.c
-	@$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $@.c $(LDLIBS) $(LDLIBS_CONSOLE) 2>$@.log || { \
+	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $@.c $(LDLIBS) $(LDLIBS_CONSOLE) 2>$@.log || { \
 		scripts/deps --tell $(DEBS_BUILD) && cat $@.log; exit 1; } >&2
 	@rm -f $@.c $@.log
 
-$(B)/obj/%.o: %.c Makefile | $(B)/libraries
+# Rewritten only when the compiler or its flags change, so that the objects are rebuilt exactly then.
+FLAGS_NOW := $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
+ifneq ($(strip $(FLAGS_NOW)),$(strip $(file <$(B)/flags)))
+$(B)/flags: FORCE
+endif
+$(B)/flags:
+	@mkdir -p $(@D)
+	@printf '%s\n' '$(subst ','\'',$(FLAGS_NOW))' >$@
+
+$(B)/obj/%.o: %.c $(B)/flags | $(B)/libraries
 	@mkdir -p $(@D)
 	$(call say,CC    $<)
-	$(Q)$(CC) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 
 # Branches are counted where it matters; see coverage.
 COUNTED := agent/raft agent/wal
 ifeq ($(VARIANT),cov)
-$(foreach d,$(COUNTED),$(B)/obj/$(d)/%.o $(B)/simobj/$(d)/%.o): CFLAGS += -O0 --coverage
+$(foreach d,$(COUNTED),$(B)/obj/$(d)/%.o $(B)/simobj/$(d)/%.o): ALL_CFLAGS += -O0 --coverage
 endif
 
 # They hold the text of other files.
@@ -198,17 +199,17 @@ $(LIBS):
 
 $(B)/droverd: $(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS)
 
 $(B)/drover: $(call obj,console/main.c) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
 
 # The only program that needs FUSE.
-$(call obj,$(MOUNT_SRC)): CFLAGS += $(shell pkg-config --cflags fuse3 2>/dev/null)
+$(call obj,$(MOUNT_SRC)): ALL_CFLAGS += $(shell $(PKG_CONFIG) --cflags fuse3 2>/dev/null)
 $(B)/drover-mount: $(call obj,$(MOUNT_SRC)) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_MOUNT)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_MOUNT)
 
 # So that unit tests can let memory run out: tests/unit/alloc_failure.h.
 WRAP_ALLOC := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
@@ -223,7 +224,7 @@ $(TEST_LIB): $(call obj,$(TESTLIB_SRC))
 $(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) -Wl,--start-group $(TEST_LIB) $(LIBS) \
+	$(Q)$(CC) $(ALL_LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) -Wl,--start-group $(TEST_LIB) $(LIBS) \
 		-Wl,--end-group $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
 
 # They drive what figures are compared with, where that is installed.
@@ -235,7 +236,7 @@ PEER_BIN := $(if $(wildcard /usr/include/dqlite.h),$(DQLITE_BIN)) \
 $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
 		$(LDLIBS) $(LDLIBS_CONSOLE)
 $(B)/bench/bench_console: $(B)/obj/tests/unit/model_kit.o
 $(B)/e2e/connector_c: LDLIBS += -lmariadb
@@ -252,10 +253,10 @@ $(GO_BIN) $(ETCD_BIN):
 
 # Where there are marks (common/mark.h) the simulator has objects of its own, in which they count.
 # What it brings itself (clock, RPC, peers …) stands in for the archive's members of the same names.
-$(B)/simobj/%.o: %.c Makefile | $(B)/libraries
+$(B)/simobj/%.o: %.c $(B)/flags | $(B)/libraries
 	@mkdir -p $(@D)
 	$(call say,CC    $< (marks))
-	$(Q)$(CC) $(CFLAGS) -DDROVER_MARKS -MMD -MP -c -o $@ $<
+	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_MARKS -MMD -MP -c -o $@ $<
 
 SIM_LIB := $(B)/libsim.a
 LIB_SRC := $(COMMON_SRC) $(AGENT_SRC) $(CONSOLE_SRC)
@@ -271,12 +272,12 @@ SIM_WRAP := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free,--wrap=st
 $(SIM_BIN): $(patsubst %.c,$(B)/simobj/%.o,$(SIM_SRC) tests/unit/disk_faulty.c tests/unit/disk_names.c) $(SIM_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) $(SIM_WRAP) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAP) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
 
 $(TORTURE_BIN): $(call obj,$(TORTURE_SRC)) $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
 		$(LDLIBS) $(LDLIBS_CONSOLE)
 
 # For whoever did not say -j.
@@ -295,23 +296,23 @@ up: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory all
 	@B=$(B) scripts/up
 
-# One prove run over unit tests (cmocka speaks TAP) and end-to-end scripts.
-check: deps clients
-	@$(MAKE) $(ALL_CORES) --no-print-directory progs
-	@$(MAKE) $(ALL_CORES) --no-print-directory check-all
+# Installs and builds what the selected tests need, and runs them: scripts/check --help.
+check: TESTS = quick
+check-rest: TESTS = rest
+check-full: TESTS = full
+check-unit: TESTS = unit
+check-sim: TESTS = sim
+check-e2e: TESTS = $(or $(E2E),e2e)
+test check check-rest check-full check-unit check-sim check-e2e:
+	@packages=$$(scripts/check --packages $(TESTS)) && \
+		$(MAKE) --no-print-directory deps DEBS="$(DEBS_BUILD) $$(echo $$packages)"
+	@$(MAKE) $(ALL_CORES) --no-print-directory -s $$(B=$(B) scripts/check --targets $(TESTS))
+	@B=$(B) scripts/check $(TESTS)
 
-# The releases that the upgrade tests run beside this version. Where one cannot be had, they say so.
-released:
-	@for version in 0.1.0 0.2.0; do scripts/released $$version >/dev/null || :; done
-
-check-all: progs released
-	@B=$(B) DROVER=$(abspath $(B)/drover) CMOCKA_MESSAGE_OUTPUT=tap scripts/check unit sim e2e torture
-
-check-unit: $(UNIT_BIN)
-	@B=$(B) CMOCKA_MESSAGE_OUTPUT=tap scripts/check unit
-
-check-sim: $(SIM_BIN)
-	@B=$(B) scripts/check sim
+# The releases that the upgrade tests run beside this version.
+released-%:
+	$(call say,BUILD release $*)
+	@scripts/released $* >/dev/null
 
 # The console's screens as they are now, into tests/screens and README.md: to be looked at as a diff.
 screens: all $(B)/unit/test_screens
@@ -333,9 +334,6 @@ LAYER ?=
 sim: $(SIM_BIN)
 	@$(SIM_BIN) $(LAYER) --seeds $(SEEDS) --from $(FROM) $(if $(JOBS),--jobs $(JOBS))
 
-check-e2e: progs released
-	@B=$(B) DROVER=$(abspath $(B)/drover) CMOCKA_MESSAGE_OUTPUT=tap scripts/check e2e
-
 # kill -9 at random moments under load; SEED=0x… repeats one campaign's decisions.
 ROUNDS ?= 200
 torture: DEBS = $(DEBS_BUILD)
@@ -352,6 +350,7 @@ coverage-run: $(patsubst tests/unit/%.c,$(B)/unit/%,$(COV_TESTS)) $(SIM_BIN)
 	@B=$(B) scripts/coverage $(COUNTED)
 
 # Memory that is used wrongly or never given back: scripts/valgrind.
+valgrind: DEBS += valgrind
 valgrind: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory valgrind-run
 
@@ -366,16 +365,16 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 
 # What takes longer than a change can wait for: administrators who are cut off, real clusters under the
 # sanitizers, then the above.
-long: deps clients
-	@$(MAKE) $(ALL_CORES) --no-print-directory progs
+long:
+	@$(MAKE) --no-print-directory check-sim CONSENSUS_SEEDS=20000 AGENT_SEEDS=600
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
-		check-e2e E2E="mysql_dump mysql_numbers privileges mysql_first_release"
+		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges mysql_first_release"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
-	@$(MAKE) $(ALL_CORES) --no-print-directory SAN=address,undefined progs
+	@$(MAKE) --no-print-directory SAN=address,undefined check-sim CONSENSUS_SEEDS=2000 AGENT_SEEDS=60
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
 		snapshot_kill partition tls http mysql console faults"
-	@$(MAKE) $(ALL_CORES) --no-print-directory SAN=thread progs
+	@$(MAKE) --no-print-directory SAN=thread check-sim CONSENSUS_SEEDS=300 AGENT_SEEDS=20
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults mysql"
 	@$(MAKE) --no-print-directory coverage
 	@$(MAKE) --no-print-directory fuzz
@@ -399,7 +398,7 @@ bench: deps
 
 ALL_C := $(wildcard common/*.[ch] common/*/*.[ch] common/*/*/*.[ch] agent/*.[ch] agent/*/*.[ch] agent/*/*/*.[ch] console/*.[ch] \
 	console/*/*.[ch] console/*/*/*.[ch] tests/*/*.[ch])
-SCRIPTS := $(wildcard scripts/check scripts/bench scripts/check_arrows \
+SCRIPTS := $(wildcard scripts/bench scripts/check_arrows \
 	scripts/check_docs scripts/screens scripts/deps scripts/install scripts/up scripts/deb/build scripts/deb/*.p* scripts/container/* scripts/testbed scripts/mutants scripts/valgrind scripts/released tests/data/0.2.0/make tests/data/0.2.0/contents.sh scripts/*.sh console/control/*.sh tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t .ci/run)
 SHELL_SCRIPTS := $(shell grep -lE '^\#!.*(bash|/sh)' $(SCRIPTS) /dev/null)
 
@@ -429,7 +428,7 @@ lint: all build/lint/package-lock.json
 F := build/fuzz
 FUZZ_SECONDS ?= 60
 FUZZ_CFLAGS = $(CSTD) -Wall -O1 -g -I. -pthread -fsanitize=fuzzer-no-link,address,undefined \
-	-fno-sanitize-recover=all $(if $(HAVE_PKGS),$(shell pkg-config --cflags $(PKGS)))
+	-fno-sanitize-recover=all $(PKG_CFLAGS)
 FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/data/*.c))
 FUZZ_BIN := $(patsubst tests/fuzz/%.c,$(F)/%,$(FUZZ_SRC))
 

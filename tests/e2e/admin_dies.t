@@ -5,6 +5,7 @@
 # acknowledged to a client meanwhile.
 #
 #   BREAKS  how often (3); SEED  which moments
+# Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

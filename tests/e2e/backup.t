@@ -1,6 +1,7 @@
 #!/bin/bash
 # Backup while it is being written, restore into a new namespace and into a new cluster, and to a
 # point in time.
+# Needs: curl sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Where a backup comes from: replicas, with and without filters; nodes that are killed in the middle.
+# Needs: sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Garbage, oversized and truncated bytes, strangers and liars on every port: refused and counted,
 # and the agents live.
+# Needs: e2e/stranger
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

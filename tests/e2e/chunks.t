@@ -1,6 +1,7 @@
 #!/bin/bash
 # Contents of files on the agents' disks: what was acknowledged survives a killed agent, and copies
 # that are damaged, deleted, emptied or gone with their node are made again. A new node gets its share.
+# Needs: e2e/chunk_client
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The command line: help, wrong usage, forms of results, colour, nodes that are not there.
+# Needs: sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

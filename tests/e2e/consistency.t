@@ -1,6 +1,7 @@
 #!/bin/bash
 # drover test on clusters that are in use: it proves what it says, harms nothing, leaves nothing, and
 # says what is missing when it cannot.
+# Needs: sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

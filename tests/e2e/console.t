@@ -1,6 +1,7 @@
 #!/bin/bash
 # The full-screen console on a real cluster, in a terminal of its own (tmux): what a user does by
 # keys, what the screen then says, and how the terminal is left.
+# Needs: tmux
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export TERM=screen-256color

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster of containers: made by the release's image and by Compose, taken over by drover, upgraded one
 # by one, and then killed, paused and cut off from its network under load, of which nothing may be lost.
+# Needs: containers compose 0.1.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh

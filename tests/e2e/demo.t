@@ -1,5 +1,6 @@
 #!/bin/bash
 # drover demo: a cluster to try, in the console and at the SQL prompt, and gone however it is left.
+# Needs: tmux
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export TERM=screen-256color TMPDIR=$WORK/tmp

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A full disk: the node refuses writes, stays up for reads, and goes on when there is space.
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 
 # A small disk is a mount, so this wants a root, be it one in a namespace of its own.

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Faults that the hosts' kernels make. First with stand-ins for nft, tc, ip and unshare, which keep
 # what they are told in files; then with this machine's own kernel, which can do it or says why not.
+# Needs: sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What is committed can be read everywhere, whatever the level of the read and however long
 # SQLite's commit may be put off: over HTTP and MySQL, also by who never stops reading.
+# Needs: curl mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

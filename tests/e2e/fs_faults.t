@@ -1,6 +1,7 @@
 #!/bin/bash
 # Agents die, stop and come back while files are written: what close or fsync has acknowledged is there,
 # byte for byte; nothing hangs; a mount can be ended when its cluster is gone.
+# Needs: fuse
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A mounted file system keeps what Linux promises of a folder, on one machine and between two mounts, and
 # ends whenever it is told to.
+# Needs: fuse e2e/fs_semantics
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Programs that people use on a mounted file system: git, make, rsync, tar, sqlite, fio.
+# Needs: fuse fio git rsync sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh

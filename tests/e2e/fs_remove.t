@@ -1,6 +1,7 @@
 #!/bin/bash
 # Removing nodes that hold chunks of files: a node that answers is drained first, also while files are
 # written and while another node is removed; a dead one needs --force exactly if files would be lost.
+# Needs: 0.2.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

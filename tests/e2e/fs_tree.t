@@ -1,6 +1,7 @@
 #!/bin/bash
 # Whole trees of files, into a file system and out of it: everything that files have, and what must not
 # matter: nodes that are killed, full or have damaged copies, and commands that are interrupted.
+# Needs: pymysql e2e/fs_volume
 # shellcheck source=tests/e2e/lib.sh
 
 # A small disk is a mount, so this wants a root, be it one in a namespace of its own.

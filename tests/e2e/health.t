@@ -1,5 +1,6 @@
 #!/bin/bash
 # droverd --health: the exit code and one line, from the running agent itself.
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Statements that take for ever: others are answered beside them, people see whose they are and end
 # them, and the log names them.
+# Needs: curl mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

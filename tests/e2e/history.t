@@ -1,5 +1,6 @@
 #!/bin/bash
 # Histories: what drover check --history says about recorded ones, and workloads that record them.
+# Needs: e2e/workloads
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # HTTP: metrics, and what clients do that are slow, wrong, or ask a node that is not the leader. The
 # examples of drover-http(7) are run by manual.t.
+# Needs: curl prometheus
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -4,6 +4,7 @@
 #
 # IMAGE_FROM_SOURCE=1 compiles the image's programs as users do, with `make image`. That takes minutes and
 # the network, so it is for `make long`.
+# Needs: containers
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh

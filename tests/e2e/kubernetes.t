@@ -1,6 +1,7 @@
 #!/bin/bash
 # drover init --kubernetes: what it refuses, and whether Kubernetes would take its file, as far as can be
 # said without an API server (tests/e2e/kubernetes/check.js). Pods run in pods.t.
+# Needs: kubernetes
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export NODE_PATH=$ROOT/build/kubernetes/node_modules

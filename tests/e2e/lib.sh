@@ -204,6 +204,11 @@ until_true() { # SECONDS COMMAND...
 	done
 }
 
+# The same for a step that the rest of the test depends on: the test ends if it never succeeds.
+wait_for() { # SECONDS COMMAND...
+	until_true "$@" || give_up "within $1 s this succeeds: ${*:2}"
+}
+
 # --- JSON ---
 
 # What a Perl expression makes of the JSON document in $out, as text. $_ is the document, $N{2} the
@@ -231,7 +236,7 @@ j() { # EXPRESSION
 # A port from which on PORTS are free, below those that the system gives to outgoing connections.
 # A link to this test's folder keeps them from tests that run at the same time, while no node does.
 PORTS=40
-CLAIM=${TMPDIR:-/tmp}/drover-e2e-port
+CLAIM=/tmp/drover-e2e-port
 free_base() {
 	local base port taken tries
 	for ((tries = 0; tries < 200; tries++)); do
@@ -347,9 +352,20 @@ sql_gives() { # WANTED STATEMENTS [ARGUMENT...]
 	sql "$@" && [ "$value" = "$want" ]
 }
 
-# A write that may have to wait for an election.
+# A write that must succeed at the first attempt.
 must_write() { # STATEMENTS [ARGUMENT...]
-	until_true 60 sql "$@" || give_up "this is written: $1"
+	sql "$@" || give_up "this is written: $1"
+}
+
+# A write while the cluster may still be recovering from a fault that the test has caused. It is repeated
+# only while there is no quorum, a node is unreachable or the request times out (exit codes 4, 5, 6).
+write_after_fault() { # STATEMENTS [ARGUMENT...]
+	wait_for 60 write_is_answered "$@"
+	[ "$code" = 0 ] || give_up "this is written: $1"
+}
+
+write_is_answered() {
+	sql "$@" || [[ $code != [456] ]]
 }
 
 verified() {

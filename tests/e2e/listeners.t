@@ -1,6 +1,7 @@
 #!/bin/bash
 # Who may come in and who is let go: a web server in front of a node is nobody at the keyboard, whatever
 # it says; and whoever loses a right loses his open connections, of every kind and on every node.
+# Needs: curl mariadb nginx openssl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

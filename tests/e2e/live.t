@@ -1,6 +1,7 @@
 #!/bin/bash
 # What the console learns of a running cluster, as records: nodes that die, hang, come back and are
 # added, their logs and the newest entries. Nobody who is silent holds it up.
+# Needs: e2e/live_dump
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # drover load run in containers: a real PostgreSQL is filled by three workers, of which one is killed in the
 # middle, and no row is missing or there twice.
+# Needs: containers postgresql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh

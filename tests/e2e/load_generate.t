@@ -1,6 +1,7 @@
 #!/bin/bash
 # drover load generate: what it refuses, and whether Compose and Kubernetes would take its files, as far as
 # can be said without an engine and an API server (tests/e2e/kubernetes/load.js). load_compose.t runs them.
+# Needs: compose git kubernetes
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export NODE_PATH=$ROOT/build/kubernetes/node_modules

@@ -1,5 +1,6 @@
 #!/bin/bash
 # drover load run on this machine: workers that are killed, ^C, a browser's look, results of two runs.
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 cd "$WORK" || exit 1

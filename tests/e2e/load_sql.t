@@ -1,6 +1,7 @@
 #!/bin/bash
 # Real SQL databases as sources of a load test: each takes every type of a schema, names and texts
 # that need quoting, and loses no row when its connections are cut or it crashes.
+# Needs: mariadbd postgresql e2e/source_test
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Workers of a load test that are killed, started again and share a table: every row is there once, and
 # after reading and updating it holds what was written last.
+# Needs: postgresql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

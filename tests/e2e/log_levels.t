@@ -1,5 +1,6 @@
 #!/bin/bash
 # What an agent logs can be changed while it runs, also for one part of it.
+# Needs: logrotate
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -5,6 +5,7 @@
 #   PAGES="drover-http.7"   only these
 #   CONTAINERS=1            on a cluster of containers, which ask everybody for a password
 #   E2E_TIMES=1             tells when each was done
+# Needs: curl jq logrotate mariadb sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Every kind of table through every protocol, followed by the change feed, a replica, a snapshot, and
 # backup with point-in-time restore. The table of cells is in clients/matrix.py.
+# Needs: pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/python.sh

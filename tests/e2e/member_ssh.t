@@ -1,6 +1,7 @@
 #!/bin/bash
 # A node is added on another host from the administrator's machine, by one command; what fails on
 # the way is taken back.
+# Needs: sshd openssl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Clients that others wrote, on all three nodes: the mariadb shell, mariadb-slap, mariadb-dump.
+# Needs: mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

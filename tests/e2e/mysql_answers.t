@@ -1,5 +1,6 @@
 #!/bin/bash
 # MySQL's functions and operators answer what MariaDB answers: the same statements for both.
+# Needs: mariadbd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

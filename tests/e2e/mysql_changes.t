@@ -1,5 +1,6 @@
 #!/bin/bash
 # MySQL's INSERT, UPDATE and DELETE do what they do at MariaDB: the same statements for both.
+# Needs: mariadbd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Clients that others wrote, with passwords, once in the clear and once over TLS: npm's mysql2, the
 # Go driver, MariaDB's Connector/C and ODBC, PHP's. Each of their programs says what it has shown.
+# Needs: mariadb connector-c go mysql2 odbc php pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export NODE_PATH=$ROOT/build/clients/node_modules

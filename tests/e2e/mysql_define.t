@@ -1,5 +1,6 @@
 #!/bin/bash
 # MySQL's definitions on three nodes: given back as they were said, and changed under use.
+# Needs: mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # mariadb-dump gives a consistent dump of a bank under transfers or fails, and locks do lock.
 # DUMP_ROUNDS=20 makes more dumps.
+# Needs: mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

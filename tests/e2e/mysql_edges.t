@@ -1,5 +1,6 @@
 #!/bin/bash
 # Legal but unusual statements have MariaDB's answers, too; what drover lacks is refused by its name.
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Functions, operators and types: MariaDB and drover give the same values of the same types, and find
 # the same rows by random expressions over random rows of typed columns. SEED=n tries others.
+# Needs: mariadbd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

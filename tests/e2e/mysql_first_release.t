@@ -1,6 +1,7 @@
 #!/bin/bash
 # What release 0.1.0 accepted over the MySQL protocol is still accepted, with the same results except
 # for corrections. With RELEASED=1 that release confirms the recorded results, too.
+# Needs: mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Keys of texts that ignore accents serve ranges, MIN, MAX and ORDER BY, with MariaDB's answers.
 # SEED=n gives other rows and bounds.
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

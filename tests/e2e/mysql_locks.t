@@ -1,5 +1,6 @@
 #!/bin/bash
 # What MySQL's GET_LOCK leaves when a node dies: nothing, and nobody else loses a lock for it.
+# Needs: mariadb sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

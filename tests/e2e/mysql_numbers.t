@@ -1,6 +1,7 @@
 #!/bin/bash
 # Numbers of different stored forms (long decimals, large unsigned integers, doubles, strings) select
 # the same rows as in MariaDB. SEED=n tries other statements, COMPARISONS=n more of them.
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

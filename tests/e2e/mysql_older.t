@@ -1,6 +1,7 @@
 #!/bin/bash
 # Tables without MySQL's definition, as earlier releases and SQLite's clients make them: what MariaDB
 # answers, SQLite's own SQL beside it, and how they get such a definition.
+# Needs: mariadbd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

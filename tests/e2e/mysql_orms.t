@@ -1,6 +1,7 @@
 #!/bin/bash
 # Programs with an ORM work as with MySQL: they make their tables, find them as they made them, change
 # them, and work with rows. Django, SQLAlchemy with Alembic, TypeORM, Drizzle, each at another node.
+# Needs: mariadb mysql2 orms
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export NODE_PATH=$ROOT/build/orms/node_modules PYTHONDONTWRITEBYTECODE=1

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Queries answer what MariaDB answers, and tell the same of their columns: the same statements for both.
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

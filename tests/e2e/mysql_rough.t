@@ -1,6 +1,7 @@
 #!/bin/bash
 # Rough clients of the MySQL protocol: many that say nothing, packets that lie, one that asks for
 # much and takes nothing. The others are served meanwhile.
+# Needs: mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Stored procedures do what they do at MariaDB, at any node, and go there and back in dumps.
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # What a session of MySQL's keeps beside its queries: Python's PyMySQL at three nodes.
+# Needs: jq mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

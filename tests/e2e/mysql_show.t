@@ -1,5 +1,6 @@
 #!/bin/bash
 # What clients ask about tables has MariaDB's answers, and a dump loads into either server.
+# Needs: mariadbd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

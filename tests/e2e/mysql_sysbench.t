@@ -1,6 +1,7 @@
 #!/bin/bash
 # sysbench's own workloads over the MySQL protocol, in short, at a node that leads and one that
 # follows; large transactions side by side; and what the leader's death does to a client.
+# Needs: curl mariadb sysbench
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

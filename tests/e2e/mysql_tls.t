@@ -1,6 +1,7 @@
 #!/bin/bash
 # TLS on the MySQL port: who is let in how, certificates, and clients that shake hands badly. In a
 # network of its own, where this machine has an address that is not loopback.
+# Needs: mariadb mysql2 openssl
 # shellcheck source=tests/e2e/lib.sh
 if [ -z "${E2E_UNSHARED:-}" ]; then
 	[ "$(id -u)" = 0 ] || map='--user --map-root-user'

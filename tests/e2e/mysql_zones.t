@@ -1,6 +1,7 @@
 #!/bin/bash
 # Nodes with different zone files store the same data, and what would depend on the host is rejected.
 # Needs a mount namespace.
+# Needs: mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

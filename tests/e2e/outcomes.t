@@ -2,6 +2,7 @@
 # Writes that are in the log when their leader loses the majority, by every protocol at once: none may be told
 # as "not done" and be there after all. The leader cannot pass its entries on; then every node is alone,
 # until all have been answered; then the leader comes back with them, and they are committed.
+# Needs: curl mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

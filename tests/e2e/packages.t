@@ -1,6 +1,7 @@
 #!/bin/bash
 # The Debian packages, installed for real: a cluster of three runs from them, they are upgraded, removed
 # and purged. All of that on a copy of this machine's own root that is thrown away, an overlay in memory.
+# Needs: root debian-tools
 if [ "$(id -u)" = 0 ] && [ -z "${E2E_UNSHARED:-}" ]; then
 	E2E_UNSHARED=1 exec unshare --mount "$0" "$@"
 fi

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What a browser shows at a node's HTTP address: the cluster as it is, live, as far as the visitor may
 # see it.
+# Needs: chromium curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The network between nodes is cut: the side with the majority goes on, the other cannot write;
 # healing, or the end of the lease, brings all together again.
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

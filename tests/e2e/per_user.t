@@ -1,6 +1,7 @@
 #!/bin/bash
 # Tables that belong to one user or session: per-user tables with every kind of statement, and
 # temporary tables seen from outside. Nobody else may reach their rows.
+# Needs: curl mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

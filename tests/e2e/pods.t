@@ -2,6 +2,7 @@
 # The Pods of 'drover init --kubernetes', run by podman: they found the cluster, come back with their
 # volumes and without, join and leave. What podman lacks, this test does in its place: it makes the Pods of
 # the StatefulSet, runs the hook before a Pod ends, and answers for the API server (tests/e2e/kubernetes).
+# Needs: containers curl mariadb openssl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A GRANT gives exactly what it names, to the account that it names, over every protocol and at
 # every node. PRIVILEGE_SETS=200 compares more sets with MariaDB; SEED chooses them.
+# Needs: curl mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

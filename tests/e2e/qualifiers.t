@@ -1,6 +1,7 @@
 #!/bin/bash
 # A name reaches the database that it is qualified with, or the statement is rejected. And what the
 # MySQL planner cannot resolve is never reported as done.
+# Needs: curl mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

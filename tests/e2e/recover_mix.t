@@ -1,5 +1,6 @@
 #!/bin/bash
 # A survivor that was made a cluster of its own, while those that it gave up are still there.
+# Needs: e2e/stranger
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Restores of what only an agent can run or read: MySQL's ALTER TABLE, types, triggers and routines,
 # and schemas that use drover's functions and collations. The history is in clients/restore.py.
+# Needs: pymysql 0.1.0 0.2.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/python.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What users see of each other's rows in every feed, on a member and on a replica; a feed over HTTP
 # that is cut anywhere, goes on from the id that its client saw last, and passes nginx as it comes.
+# Needs: curl nginx
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # How another host is reached: keys, known hosts, what only the program ssh can do, and hosts that
 # do not answer. What is asked for is a log, since that needs no agent.
+# Needs: sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

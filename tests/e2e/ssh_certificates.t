@@ -1,6 +1,7 @@
 #!/bin/bash
 # Certificates of nodes on other hosts: they renew themselves without the authority's key, can be
 # renewed after they have expired, name the real addresses, and are never replaced by older ones.
+# Needs: sshd openssl e2e/expired_cert
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A cluster whose three nodes are on other hosts, from its deployment to its end.
+# Needs: sshd e2e/live_dump
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

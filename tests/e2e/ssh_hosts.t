@@ -1,6 +1,7 @@
 #!/bin/bash
 # Hosts are restarted, lose their disks, move, and never come back: for each there is one command,
 # which `drover status` names (drover-members(7)).
+# Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Nine hosts at once.
+# Needs: sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

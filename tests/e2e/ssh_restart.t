@@ -1,5 +1,6 @@
 #!/bin/bash
 # An agent on another host is stopped and started in one step there, which nobody needs to wait for.
+# Needs: sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A host whose systemd is to run the agent. The unit files are real, systemctl is a stand-in that
 # runs what they say; /etc/systemd and /run/systemd are this test's own, in a mount namespace.
+# Needs: sshd
 if [ "$(id -u)" = 0 ] && [ -z "${E2E_UNSHARED:-}" ]; then
 	E2E_UNSHARED=1 exec unshare --mount "$0" "$@"
 fi

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A connection that breaks in the middle of an upload leaves nothing half done behind.
+# Needs: sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/ssh.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What is the matter with a node is told by every way, with its cause and what to do: status,
 # /health, the metrics. Lag is told against the leader, whatever a node can know by itself.
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The terminal is given back, whatever ends or stops the console or the SQL prompt there; numbers are
 # C's in every language.
+# Needs: locales tmux
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 export TERM=screen-256color

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three hosts with addresses and cables of their own: cut off by the agents' filter, and by pulling a
 # cable. The minority refuses, the majority goes on, and nothing that was acknowledged is lost.
+# Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster whose connections are encrypted: the same as any other, certificates and keys renewed
 # while it is written to, and nobody in who should not be.
+# Needs: openssl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Transactions over several requests: what two clients see of each other, transfers while leaders are
 # killed, and what the shell and status say of them.
+# Needs: e2e/transactions
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # From release 0.1.0 to this version, one node after the other, with clients that write all the
 # while. Nodes that cannot work together say so and change nothing.
+# Needs: mariadb 0.1.0 e2e/files_client
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

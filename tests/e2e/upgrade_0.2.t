@@ -1,6 +1,7 @@
 #!/bin/bash
 # A rolling upgrade from release 0.2.0 under load through MySQL, HTTP and the native protocol, with old
 # and new leaders. Nothing that was acknowledged is lost, and the nodes never differ.
+# Needs: mariadb pymysql 0.2.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # drover verify compares a replica with filters by the tables that it has, and names what differs.
+# Needs: sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -1,0 +1,74 @@
+# Finds the tests and what each one needs.
+#
+# A test is a program that prints TAP: a unit test, a script in tests/sim or one in tests/e2e. It
+# declares its needs in comment lines that begin with "Needs:"; tests/needs defines the names. An
+# unknown name or selection is an error, so that a typing mistake cannot leave a test out.
+package Catalog;
+use strict;
+use warnings;
+
+my $build = $ENV{B} || 'build/release';
+
+sub lines_of {
+	my ($path) = @_;
+	open my $file, '<', $path or die "cannot read $path: $!\n";
+	return <$file>;
+}
+
+my %meaning;
+for (grep { !/^(#|$)/ } lines_of('tests/needs')) {
+	my ($name, @words) = split;
+	push @{ $meaning{$name} }, @words;
+}
+
+sub expand {
+	my ($need, $source) = @_;
+	return map { expand($_, $source) } @{ $meaning{$need} } if $meaning{$need};
+	return "make:$build/$need" if $need =~ m{^e2e/};
+	return $need =~ s/\$B/$build/r if $need =~ /^(full|root|alone|(apt|make|lock):.+)$/;
+	die "$source needs \"$need\", which tests/needs does not define\n";
+}
+
+sub describe {
+	my ($source) = @_;
+	my ($kind, $name) = $source =~ m{^tests/(\w+)/(.+)\.[ct]$};
+	my $command = $kind eq 'unit' ? "$build/unit/$name" : $source;
+	my @needs = ('always', map { m{^(?:#| \*) Needs: (.*?)(?: \*/)?$} ? split ' ', $1 : () } lines_of($source));
+	push @needs, "make:$command" if $kind eq 'unit';
+	push @needs, "make:$build/sim/sim" if $kind eq 'sim';
+	push @needs, 'make:all' if $kind eq 'e2e';
+	return {
+		kind => $kind,
+		name => $name,
+		command => $command,
+		needs => { map { $_ => 1 } map { expand($_, $source) } @needs },
+	};
+}
+
+sub is_in {
+	my ($test, $selection) = @_;
+	return 1 if $selection eq 'full';
+	return !$test->{needs}{full} if $selection eq 'quick';
+	return $test->{needs}{full} if $selection eq 'rest';
+	return $test->{kind} eq $selection || $test->{name} eq $selection;
+}
+
+# The tests that any of the selections names. End-to-end tests come first, because they take longest.
+sub select_tests {
+	my @selections = @_;
+	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/sim/*.t tests/unit/test_*.c';
+	for my $selection (@selections) {
+		grep { is_in($_, $selection) } @all or die "there is no test \"$selection\"; see scripts/check --help\n";
+	}
+	return grep { my $test = $_; grep { is_in($test, $_) } @selections } @all;
+}
+
+# What follows "PREFIX:" in the needs of these tests, each once.
+sub needed {
+	my ($prefix, @tests) = @_;
+	my %found = map { /^$prefix:(.*)/ ? ($1 => 1) : () } map { keys %{ $_->{needs} } } @tests;
+	my @sorted = sort keys %found;
+	return @sorted;
+}
+
+1;
