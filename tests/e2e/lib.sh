@@ -100,6 +100,17 @@ fail() { # NAME [WHY...]
 	printf '%s\n' "$@" | sed 's|^|#   |'
 }
 
+# For checks that need what this machine cannot offer, such as root. In CI a skip is a failure.
+skip() { # NAME REASON
+	pass "$1 # SKIP $2"
+}
+
+# The same for a whole test, before its first check.
+skip_all() { # REASON
+	echo "1..0 # SKIP $1"
+	exit 0
+}
+
 is() { # GOT WANTED NAME
 	if [ "$1" = "$2" ]; then
 		pass "$3"
