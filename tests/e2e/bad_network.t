@@ -21,9 +21,9 @@ peer=$(j '$N{1}{addresses}{peer}')
 user_key=$(find "$C" -name 'admin.key')
 pids="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
 
-unhurt() { # NAME
+unhurt() { # NAME [write_after_fault]
 	is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$pids" "after $1 the agents are the same"
-	must_write 'SELECT x FROM t' 1 --read linearizable
+	"${2:-must_write}" 'SELECT x FROM t' 1 --read linearizable
 	is "$value" 42 'and serve'
 }
 count() { # COUNTER: of node 1
@@ -131,7 +131,7 @@ for purpose in 1 2; do
 	is "$code" 0 "a peer sends garbage on links of purpose $purpose"
 	[ "$code" = 0 ] || diag "$said"
 done
-unhurt 'garbage from a peer'
+unhurt 'garbage from a peer' write_after_fault
 holds 'the log tells of it' log_has 1 'dropped a message from n3'
 holds 'but not each time' test "$(wc -l <"$C/node1/droverd.log")" -lt 3000
 run_is 0 'node 3 is started' d start 3

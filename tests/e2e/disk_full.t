@@ -132,10 +132,10 @@ verify_ok 'all nodes hold the same'
 
 # Full before the start: it serves what it has, and nothing is lost.
 must_write 'CREATE NAMESPACE later'
-must_write 'CREATE TABLE t(x)' -d later
+must_write 'CREATE TABLE t(x UNIQUE)' -d later
 for end in stop kill; do
 	run_is 0 "node 2 ends: $end" d "$end" 2
-	must_write "INSERT INTO t VALUES('$end')" -d later
+	write_after_fault "REPLACE INTO t VALUES('$end')" -d later
 	fill 2
 	run_is 0 'it starts on a full disk' d start 2
 	sql 'SELECT count(*) FROM t WHERE x = 1' 2 --read stale

@@ -14,7 +14,7 @@ holds 'founding is over on every node' until_true 60 founded
 
 run_is 0 'node 3 is stopped' d stop 3
 rm -rf "$C/node3/data"
-must_write "UPDATE t SET v = 'new' WHERE x = 7"
+write_after_fault "UPDATE t SET v = 'new' WHERE x = 7"
 run_is 0 'it starts with an empty data folder' d start 3
 holds 'and the cluster is healthy again' wait_health healthy
 holds 'it has every row' until_true 60 sql_gives 2000 'SELECT count(*) FROM t' 3 --read stale

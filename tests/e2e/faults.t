@@ -39,7 +39,7 @@ must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY)'
 run_is 0 'bad lines between all' d fault add all delay 20±10ms loss 5% duplicate 10% reorder 10% \
 	replay 5% --for 10m --seed 5
 for x in 1 2 3 4 5; do
-	must_write "INSERT OR IGNORE INTO t VALUES($x)"
+	write_after_fault "INSERT OR IGNORE INTO t VALUES($x)"
 done
 pass 'writes get through'
 for kind in delay loss duplicate reorder replay; do
@@ -84,7 +84,7 @@ status_says() { # REGEX
 	grep -Eq -- "$1" <<<"$out"
 }
 holds 'and status says why' until_true 60 status_says "n$full: .*disk.*full"
-must_write 'INSERT INTO big VALUES(1)'
+write_after_fault 'INSERT INTO big VALUES(1)'
 pass 'which takes writes'
 run_is 0 'all disks are full' d fault add all disk-full --for 10m --yes
 holds 'and status says that nothing can be written' until_true 60 status_says 'NO QUORUM: .*disks? of n1, n2, n3'
@@ -107,7 +107,7 @@ holds 'is ahead of the others after a while' until_true 60 seconds_ahead "$victi
 run d heal
 pid=$(pid_of "$victim")
 run_is 0 'a sync that fails' d fault add "$victim" fsync-error --for 10m
-must_write 'INSERT INTO t VALUES(11)'
+write_after_fault 'REPLACE INTO t VALUES(11)'
 holds 'ends the agent, as it must' until_true 60 is_gone "$pid"
 holds 'which says why' log_has "$victim" 'a fault made to order \(fsync-error\)'
 run_is 0 'it is started' d start "$victim"

@@ -253,7 +253,7 @@ run d start 1
 holds 'an old node refuses the founder of a new cluster' until_true 60 log_has 3 'n1 is founding a new cluster'
 run d kill 3 --yes
 run d start 2
-must_write 'CREATE TABLE t(v)'
+write_after_fault 'CREATE TABLE IF NOT EXISTS t(v)'
 refuses 3 'another cluster.*no incarnation id yet' 'and does not start once they have a leader'
 run d kill all --yes
 

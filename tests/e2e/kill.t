@@ -48,8 +48,8 @@ verify_ok 'all nodes hold the same'
 # A follower: killed, misses writes, returns.
 f=$(follower)
 run_is 0 'a follower is killed' d kill "$f"
-must_write "INSERT INTO before WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n
-	WHERE i < 500) SELECT i FROM n"
+write_after_fault "REPLACE INTO before(rowid, x) WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n
+	WHERE i < 500) SELECT 2 + i, i FROM n"
 run_is 0 'and started' d start "$f"
 holds 'it gets what it missed' \
 	until_true 60 sql_gives 502 'SELECT count(*) FROM before' "$f" --read stale
@@ -59,7 +59,7 @@ run_is 0 'all are killed' d kill all --yes
 run_is 4 'no quorum' d status
 run_is 0 'all are started' d start all
 holds 'a leader is elected' wait_leader
-must_write 'SELECT count(*) FROM before' --read linearizable
+write_after_fault 'SELECT count(*) FROM before' --read linearizable
 is "$value" 502 'every acknowledged row is there'
 verify_ok 'and all nodes hold the same'
 

@@ -63,6 +63,7 @@ is "$(looks 1 | uniq -d)" '' 'where nothing is new there is no record'
 is "$(count '"is":"entry"')" 0 'entries that nobody wants are not read'
 ends 'it ends though a node hangs'
 run_is 0 'the node goes on' d resume 3
+wait_health healthy || give_up 'the cluster is healthy again'
 
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(41)'
 watch_cluster entries
