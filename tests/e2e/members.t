@@ -106,7 +106,7 @@ kill -KILL "$old"
 
 run_is 0 'node 3 is killed' d kill 3
 rm -rf "$C/node3/data"
-must_write "UPDATE t SET v = 'new' WHERE x = 7"
+write_after_fault "UPDATE t SET v = 'new' WHERE x = 7"
 run d member remove n2 --yes
 is "$code" 8 'with one dead, another does not go'
 like "$err" 'no quorum' 'with the reason'

@@ -77,7 +77,7 @@ wait
 # With one of the others, so that it is the one who leads.
 run_is 0 'one node is stopped' d kill "${others[1]}" --yes
 run d fault clear
-must_write 'CREATE TABLE after(x)'
+write_after_fault 'CREATE TABLE after(x)'
 pass 'the leader has a majority again'
 for door in keyed http relayed mysql commit shell; do
 	sql "SELECT count(*) FROM t WHERE door = '$door'" --read linearizable || give_up 'the data can be read'

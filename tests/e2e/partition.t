@@ -47,7 +47,7 @@ run_is 3 'status exits with 3: degraded' d status
 like "$out" "the network is cut for [0-9]+ s more: .*n$old.*'drover heal' ends it" \
 	'status shows the cut, how long, and what ends it'
 holds 'the others elect a leader' until_true 60 leads_with_others "$old"
-must_write 'INSERT INTO t VALUES(2)'
+write_after_fault 'INSERT INTO t VALUES(2)'
 pass 'the majority goes on'
 old_leads_no_more() {
 	run d status -o json
@@ -117,7 +117,7 @@ old=$(j '$_->{cuts}[0]{from}')
 is "$(j '$_->{quorum} ? 1 : 0')" 1 'the followers still make a quorum'
 is "$(j "join ' ', map { \"\$_->{from}\" } @{\$_->{cuts}}")" "$old $old" 'only its sending is cut'
 holds 'another node is elected' until_true 60 leads_with_others "$old"
-must_write 'INSERT INTO t VALUES(4)'
+write_after_fault 'INSERT INTO t VALUES(4)'
 pass 'and takes writes'
 run d status -o json
 is "$(j "join ' ', map { \$_->{direction} } @{\$N{$old}{faults}}")" 'out out' \
@@ -129,7 +129,7 @@ verify_ok 'all nodes hold the same'
 
 # --- a bridge and a ring, of three ---
 run_is 0 'a bridge leaves a quorum to each node' d partition bridge 1
-must_write 'INSERT INTO t VALUES(5)'
+write_after_fault 'INSERT INTO t VALUES(5)'
 pass 'so writes go on'
 run_is 8 'a ring of three has no quorum, so it asks' d partition ring
 run d heal
@@ -146,7 +146,7 @@ run_is 5 'with a node down, partition exits with 5' d partition 3 --for 10m
 like "$err" 'n3: could not be told to cut: .*; its peers keep to the cut all the same' \
 	'says so, and what that means'
 run_is 0 'the node comes up' d start 3
-must_write 'INSERT INTO t VALUES(6)'
+write_after_fault 'INSERT INTO t VALUES(6)'
 is_cut_off() { # until then it may only be slow to begin
 	run on 3 sql --timeout 2s -e 'INSERT INTO t VALUES(667)'
 	[ "$code" = 4 ]

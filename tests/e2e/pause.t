@@ -12,7 +12,7 @@ wait_leader "$old" || give_up 'another leader is elected'
 pass 'another leader is elected'
 run_is 3 'status exits with 3: degraded' d status -o json
 is "$(j "\$N{$old}{state}")" paused 'the node is shown as paused'
-must_write 'INSERT INTO t VALUES(2)'
+write_after_fault 'INSERT INTO t VALUES(2)'
 pass 'writes go on'
 gave_up() { # what it had passed on, or would
 	log_has 1 "$1" || log_has 2 "$1" || log_has 3 "$1"

@@ -14,11 +14,11 @@ cluster=$(j '$_->{cluster_id}')
 peer=$(j '$N{1}{addresses}{peer}')
 run_is 0 'node 1 is stopped' d stop 1
 # The others go on, in later terms than the one that node 1 makes itself.
-must_write 'INSERT INTO t VALUES(2)'
+write_after_fault 'INSERT INTO t VALUES(2)'
 for to in n2 n3 n2 n3 n2 n3 n2 n3; do
 	run d transfer "$to"
 done
-must_write 'INSERT INTO t VALUES(3)'
+write_after_fault 'INSERT INTO t VALUES(3)'
 run timeout 20 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
 is "$code" 8 'it is not recovered while the others serve'
 like "$out" 'n2 +is still serving' 'and says who does'

@@ -92,7 +92,7 @@ for ((i = 0; i < 4; i++)); do
 	wait_health healthy || give_up 'the cluster recovers'
 	run d stop "$away"
 	rm -rf "$C/node$away/data"
-	must_write "INSERT INTO t VALUES($((50000 + i)), 'while it was away')"
+	write_after_fault "INSERT INTO t VALUES($((50000 + i)), 'while it was away')"
 done
 run d start "$away"
 holds 'all are well' wait_health healthy

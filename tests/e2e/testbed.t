@@ -42,7 +42,7 @@ acknowledged=0
 write_some() { # what is acknowledged must be there in the end
 	local x
 	for x in 1 2 3; do
-		must_write "INSERT INTO t VALUES($((acknowledged + 1)))"
+		write_after_fault "INSERT INTO t VALUES($((acknowledged + 1)))"
 		acknowledged=$((acknowledged + 1))
 	done
 }

@@ -15,7 +15,7 @@ for n in 1 2 3; do
 	is "$value" one "node $n reads what was written"
 done
 kill -KILL "$(pid_of 2)"
-must_write "INSERT INTO t VALUES(2, 'two')"
+write_after_fault "INSERT INTO t VALUES(2, 'two')"
 run_is 0 'a killed node starts again' d start 2
 wait_health healthy || give_up 'the cluster becomes healthy again'
 

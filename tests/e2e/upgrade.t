@@ -116,7 +116,7 @@ run d restart 3 --yes
 holds 'an old program is kept out' until_true 60 log_has "$(leader)" 'n3 is kept out.*drover upgrade n3'
 run d status -o json
 before=$(j '$G{3}{term} . " " . $G{3}{last_index}')
-must_write "UPDATE t SET v = 'new' WHERE x = 7"
+write_after_fault "UPDATE t SET v = 'new' WHERE x = 7"
 run d status -o json
 is "$(j '$G{3}{term} . " " . $G{3}{last_index}')" "$before" 'and nothing changes there'
 run d restart 4 --yes
@@ -158,7 +158,7 @@ holds 'a node that puts namespaces elsewhere is kept apart' until_true 60 log_ha
 run d status -o json
 like "$(j "join '; ', map { \"\$_->{kind}: \$_->{detail}\" } @{\$N{$lead}{problems}}")" \
 	'setting: n3 has .node. shards = 2' 'status says so'
-must_write 'CREATE NAMESPACE elsewhere'
+write_after_fault 'CREATE NAMESPACE elsewhere'
 must_write 'CREATE TABLE e(x)' -d elsewhere
 run d stop 3 --yes
 set_key 3 node shards 1
