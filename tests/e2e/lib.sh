@@ -51,18 +51,19 @@ show_logs() {
 }
 
 clean_up() {
-	local pid mount
+	local pids=() pid mount
 	trap - EXIT INT TERM HUP
-	# With what they have started themselves, as nginx its workers: that may bear another name.
 	for pid in ${children[@]+"${children[@]}"} $(own_pids); do
-		[ "$pid" = $$ ] || kill -KILL "$pid" $(pgrep -P "$pid") 2>/dev/null
+		[ "$pid" = $$ ] || pids+=("$pid")
 	done
+	# Their children too: those may have another command line, like the workers of nginx.
+	[ ${#pids[@]} = 0 ] || kill -KILL "${pids[@]}" $(IFS=,; pgrep -P "${pids[*]}") 2>/dev/null
 	wait 2>/dev/null
-	until_true 20 no_own_pids
+	until_true 20 no_own_pids || diag "still running: $(own_pids | paste -sd ' ')"
 	for mount in ${mounts[@]+"${mounts[@]}"}; do
 		umount "$mount" || umount -l "$mount"
 	done
-	find "$(dirname "$CLAIM")" -maxdepth 1 -name "$(basename "$CLAIM")-*" -lname "$WORK" -delete
+	find "${CLAIM%/*}" -maxdepth 1 -name "${CLAIM##*/}-*" -lname "$WORK" -delete
 	if [ -n "${E2E_KEEP:-}" ]; then
 		diag "kept: $WORK"
 	else
@@ -147,7 +148,7 @@ holds() { # NAME COMMAND...
 }
 
 # What only a bug can leave in a log.
-CRASHES='Sanitizer|runtime error:|Assertion .* failed|stack smashing|buffer overflow'
+CRASHES='Sanitizer|runtime error:|Assertion .* failed|stack smashing|buffer overflow|crashed with signal'
 
 finish() {
 	local log crashed=
@@ -155,6 +156,7 @@ finish() {
 		grep -Eq "$CRASHES" "$log" && crashed="$crashed$(grep -E -A 30 "$CRASHES" "$log")"
 	done
 	[ -z "$crashed" ] || fail 'no agent has crashed' "$crashed"
+	[ ! -e "$WORK/crashes" ] || fail 'no command has crashed' "$(<"$WORK/crashes")"
 	[ "$failed" = 0 ] || show_logs
 	echo "1..$tests"
 	[ "$failed" = 0 ]
@@ -169,18 +171,28 @@ give_up() { # WHY
 
 # --- running and waiting ---
 
+# Returns the exit code. If that means a crash (SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV or a sanitizer's
+# finding), `finish` fails the test, even if the caller drops the code or tries again.
+note_crash() { # CODE COMMAND...
+	case $1 in
+	99 | 132 | 134 | 135 | 136 | 139) echo "exit code $1: ${*:2}" >>"$WORK/crashes" ;;
+	esac
+	return "$1"
+}
+
 # Runs a command; out, err and code are what came of it.
 run() {
 	out=
 	err=
 	code=0
 	"$@" >"$WORK/out" 2>"$WORK/err" </dev/null || code=$?
-	out=$(tr -d '\0' <"$WORK/out")
-	err=$(tr -d '\0' <"$WORK/err")
-	said="\$ $(basename "$1") ${*:2}
+	# Bash drops NUL bytes, with a warning.
+	{ out=$(<"$WORK/out") err=$(<"$WORK/err"); } 2>/dev/null
+	said="\$ ${1##*/} ${*:2}
 exit code $code
-$(head -c 2000 "$WORK/out")
-$(head -c 2000 "$WORK/err")"
+${out:0:2000}
+${err:0:2000}"
+	[ "$1" = d ] || note_crash "$code" "$@" || :
 }
 
 # The same, and its exit code is a test.
@@ -197,7 +209,7 @@ run_agent() { # INI
 }
 
 d() { # drover, on the cluster at hand; bounded, so that a hang is a failure
-	timeout -k 10 $((240 * ${E2E_PATIENCE:-1})) "$DROVER" -c "$C/cluster.ini" "$@"
+	timeout -k 10 $((240 * ${E2E_PATIENCE:-1})) "$DROVER" -c "$C/cluster.ini" "$@" || note_crash $? drover "$@"
 }
 
 background() { # COMMAND...: leaves its pid in $!
@@ -205,13 +217,15 @@ background() { # COMMAND...: leaves its pid in $!
 	children+=($!)
 }
 
-# Waits until a command succeeds. false: it did not, for that many seconds.
+# Waits until a command succeeds. false: it did not, for that many seconds. The pauses grow from 50
+# to 300 ms, so a state that lasts only a moment may be missed.
 until_true() { # SECONDS COMMAND...
-	local end=$((SECONDS + $1 * ${E2E_PATIENCE:-1}))
+	local end=$((SECONDS + $1 * ${E2E_PATIENCE:-1})) pause_ms=50
 	shift
 	until "$@"; do
 		[ $SECONDS -lt $end ] || return 1
-		sleep 0.1
+		sleep "${pause_ms}e-3"
+		pause_ms=$((pause_ms < 200 ? pause_ms * 3 / 2 : 300))
 	done
 }
 
@@ -225,21 +239,7 @@ wait_for() { # SECONDS COMMAND...
 # What a Perl expression makes of the JSON document in $out, as text. $_ is the document, $N{2} the
 # node with id 2 of a status, $G{2} its group 1.
 j() { # EXPRESSION
-	perl -MJSON::PP -e '
-		my ($text, $code) = @ARGV;
-		$_ = eval { JSON::PP->new->utf8->allow_nonref->decode($text) };
-		if ($@) { print "no JSON: $@"; exit 1 }
-		our (%N, %G);
-		if (ref eq "HASH" && ref $_->{nodes} eq "ARRAY") {
-			%N = map { $_->{id} => $_ } @{$_->{nodes}};
-			for my $n (values %N) {
-				($G{$n->{id}}) = grep { $_->{group} == 1 } @{$n->{groups} || []};
-			}
-		}
-		my $value = eval $code;
-		die $@ if $@;
-		print defined $value ? $value : "null";
-	' "$out" "$1"
+	perl "$ROOT/tests/e2e/json.pl" "$1" <<<"$out"
 }
 
 # --- clusters ---
@@ -249,16 +249,17 @@ j() { # EXPRESSION
 PORTS=40
 CLAIM=/tmp/drover-e2e-port
 free_base() {
-	local base port taken tries
+	local base port hex taken tries
 	for ((tries = 0; tries < 200; tries++)); do
 		base=$((10000 + (RANDOM * 32768 + RANDOM) % 22000 / PORTS * PORTS))
 		if ! ln -sT "$WORK" "$CLAIM-$base" 2>/dev/null; then
 			[ -e "$CLAIM-$base" ] || rm -f "$CLAIM-$base" # whose it was is gone
 			continue
 		fi
-		taken=$(awk 'NR > 1 { split($2, a, ":"); print a[2] }' /proc/net/tcp /proc/net/tcp6)
+		taken=$(awk 'FNR > 1 { split($2, a, ":"); printf " %s", a[2] }' /proc/net/tcp /proc/net/tcp6)
 		for ((port = base; port < base + PORTS; port++)); do
-			grep -qix "$(printf '%04X' "$port")" <<<"$taken" && continue 2
+			printf -v hex %04X "$port"
+			[[ $taken != *" $hex"* ]] || continue 2
 		done
 		echo "$base"
 		return
@@ -353,7 +354,7 @@ sql() { # STATEMENTS [ARGUMENT...]
 	shift
 	run d sql -o json -e "$text" "$@"
 	[ "$code" = 0 ] || return 1
-	out=$(tail -n 1 <<<"$out")
+	[[ $out != *$'\n'* ]] || out=$(tail -n 1 <<<"$out")
 	value=$(j 'ref eq "ARRAY" && @$_ ? (values %{$_->[0]})[0] : ""')
 }
 
