@@ -1,4 +1,5 @@
 /* droverd: the agent of one node. */
+#include "agent/base/fatal.h"
 #include "agent/base/pauses.h"
 #include "agent/chunks/chunks.h"
 #include "agent/descriptors.h"
@@ -215,6 +216,7 @@ static int serve(struct agent_conf *conf)
 	sigaddset(&set, SIGPIPE);
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
 	signal(SIGXFSZ, SIG_IGN);
+	agent_report_crashes();
 	/* As a container's first process it inherits what others leave behind. */
 	if (getpid() == 1)
 		signal(SIGCHLD, SIG_IGN);
