@@ -135,6 +135,36 @@ void job_reply_encoded(struct job *job, struct slice answer)
 	job_free(job);
 }
 
+static void reply_held(struct job *job)
+{
+	job_reply_encoded(job, buf_slice(&job->own));
+}
+
+static void reply_held_anyway(struct job *job, int status, const char *text)
+{
+	(void)status;
+	(void)text;
+	reply_held(job);
+}
+
+void job_reply_when_applied(struct job *job, struct slice answer, uint32_t group, uint64_t index)
+{
+	static const struct job_ports held = {.ready = reply_held, .fail = reply_held_anyway};
+	uint64_t now_ms = clock_mono_ms();
+
+	buf_clear(&job->own);
+	buf_append(&job->own, answer.p, answer.n);
+	if (!buf_ok(&job->own) || now_ms >= job->deadline_ms) {
+		job_reply_encoded(job, answer);
+		return;
+	}
+	job->ports = &held;
+	job->next = JOB_TO_ANSWER;
+	job->index = index;
+	job->deadline_ms = now_ms + (job->deadline_ms - now_ms) / 2;
+	shard_wait(job->service->shards->of[group], job);
+}
+
 static void reply_body(struct job *job, struct slice body)
 {
 	if (job->command)

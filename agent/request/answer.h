@@ -24,6 +24,11 @@ uint32_t job_privileges(const struct job *job);
 
 /* Answers with an encoded sql_answer from another part. Frees the job. */
 void job_reply_encoded(struct job *job, struct slice answer);
+/* The same for a write that another node has committed, once this node has applied `index` too. The
+ * write is done in any case, so the result is also sent if the wait fails or takes half the time
+ * that is left. */
+void job_reply_when_applied(struct job *take_job, struct slice answer, uint32_t group,
+			    uint64_t index);
 /* Like job_fail, but never forwards the request to another node (forward.h). */
 void job_fail_finally(struct job *job, int status, const char *text);
 

@@ -353,8 +353,11 @@ static void transfer(struct job *job)
 	char *end;
 
 	if (!catalogue_find(job->service->catalogue, name, &row)) {
-		job_fail(job, ERR_NOT_FOUND, "no namespace '%.*s'", (int)name.n,
-			 (const char *)name.p);
+		if (job->resolved)
+			job_fail(job, ERR_NOT_FOUND, "no namespace '%.*s'", (int)name.n,
+				 (const char *)name.p);
+		else
+			service_resolve(job, transfer);
 		return;
 	}
 	unsigned long id = strtoul(c->node, &end, 10);

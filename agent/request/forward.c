@@ -1,6 +1,7 @@
 #include "agent/request/forward.h"
 
 #include "agent/request/answer.h"
+#include "agent/request/command.h"
 #include "agent/request/local_api.h"
 #include "agent/request/own_tables.h"
 #include "agent/request/service.h"
@@ -106,6 +107,14 @@ static void give_back(struct relay *p)
 	pthread_mutex_unlock(&f->lock);
 }
 
+/* Namespaces, users and grants are looked up in this node's own copy of group 0. Locks are not. */
+static bool changes_lookups(const struct job *job, const struct sql_answer *answer)
+{
+	return answer->group == CATALOGUE_META_GROUP &&
+	       (job->create_or_drop ||
+		(job->command && job->command->verb != COMMAND_CLUSTER_LOCK));
+}
+
 static void on_answer(void *ctx, const struct sql_answer *answer)
 {
 	struct relay *p = ctx;
@@ -129,7 +138,9 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 			return;
 		}
 	}
-	if (buf_ok(&b))
+	if (buf_ok(&b) && done && changes_lookups(job, answer))
+		job_reply_when_applied(job, buf_slice(&b), answer->group, answer->index);
+	else if (buf_ok(&b))
 		job_reply_encoded(job, buf_slice(&b));
 	else
 		job_fail_finally(job, done ? ERR_UNKNOWN_OUTCOME : ERR_NOMEM,

@@ -10,6 +10,9 @@
  * executed once. As it may have been executed already, any later failure is answered with "outcome
  * unknown".
  *
+ * The result of a change to namespaces, users or grants is held until this node has applied it, so
+ * that the client's next statement here sees it.
+ *
  * If the requester no longer waits (local_request.stop), the request is also ended on the other
  * node, a moment later (forward_watch).
  *

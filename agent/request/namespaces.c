@@ -87,7 +87,10 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 		}
 		if (!s->if_clause &&
 		    !catalogue_find(job->service->catalogue, slice_str(s->name), &row)) {
-			job_fail(job, ERR_NOT_FOUND, "no namespace '%s'", s->name);
+			if (job->resolved)
+				job_fail(job, ERR_NOT_FOUND, "no namespace '%s'", s->name);
+			else
+				service_resolve(job, service_sql);
 			return;
 		}
 		ok = rewrite(job, "DELETE FROM namespaces WHERE name = ?", s->name, SQL_WRITE);

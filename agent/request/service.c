@@ -47,14 +47,12 @@ void service_write(struct job *take_job)
 		shard_submit(take_job->service->shards->of[take_job->group], take_job);
 }
 
-static void route_named(struct job *job);
-
-/* Looks the namespace up again once the catalogue here is certainly up to date (service_ready). */
-static void resolve_again(struct job *job)
+void service_resolve(struct job *take_job, void (*again)(struct job *take_job))
 {
-	job->next = JOB_TO_RESOLVE;
-	job->group = CATALOGUE_META_GROUP;
-	loop_read(job->service->loop, job->group, &job->read);
+	take_job->next = JOB_TO_RESOLVE;
+	take_job->again = again;
+	take_job->group = CATALOGUE_META_GROUP;
+	loop_read(take_job->service->loop, take_job->group, &take_job->read);
 }
 
 static bool is_readable(const struct job *job)
@@ -195,10 +193,7 @@ void service_ready(struct job *take_job)
 	if (take_job->next == JOB_TO_RESOLVE) {
 		take_job->next = JOB_TO_POOL;
 		take_job->resolved = true;
-		if (take_job->names_again)
-			route_named(take_job);
-		else
-			service_route(take_job);
+		take_job->again(take_job);
 		return;
 	}
 	pool_submit(take_job->service->pool, take_job);
@@ -288,7 +283,7 @@ void service_route(struct job *job)
 			return;
 		}
 		MARK(namespace_looked_up_again);
-		resolve_again(job);
+		service_resolve(job, service_route);
 		return;
 	}
 	job->ns = row.id;
@@ -319,8 +314,7 @@ static void route_named(struct job *job)
 	if (rc < 0) {
 		job_fail_err(job, &e);
 	} else if (rc > 0) {
-		job->names_again = true;
-		resolve_again(job);
+		service_resolve(job, route_named);
 	} else {
 		service_route(job);
 	}

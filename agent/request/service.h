@@ -123,6 +123,9 @@ void service_saw(struct service *svc, uint64_t group, uint64_t index);
 
 /* Finds the namespace of a job's SQL and routes the job. */
 void service_route(struct job *take_job);
+/* For a namespace that is not known here, since another node may have just created it: calls
+ * `again` with job->resolved set, once this node's catalogue is certainly up to date. */
+void service_resolve(struct job *take_job, void (*again)(struct job *take_job));
 /* Decodes the request of a new SQL job and routes it. */
 void service_sql(struct job *take_job);
 /* Routes a job whose namespace is known. */

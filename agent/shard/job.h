@@ -65,8 +65,8 @@ struct job {
 	uint64_t index;	     /* must be applied (WAL: committed) before the job continues */
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
-	bool resolved;	  /* the namespace was looked up in an up-to-date catalogue */
-	bool names_again; /* look it up again, for namespaces that statements name */
+	bool resolved; /* the namespace was looked up in an up-to-date catalogue */
+	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
 	struct buf own;	     /* holds a rewritten request; sql points into it */
 	bool create_or_drop; /* rewritten CREATE or DROP NAMESPACE: errors are translated back */

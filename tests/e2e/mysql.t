@@ -56,6 +56,21 @@ is "$(q 2 "BEGIN; INSERT INTO t (name) VALUES ('gone'); ROLLBACK; SELECT COUNT(*
 is "$(q 3 "SET autocommit = 0; INSERT INTO t (name) VALUES ('kept'); SAVEPOINT s; DELETE FROM t;
 	ROLLBACK TO s; COMMIT; SELECT COUNT(*) FROM t")" 4 'COMMIT keeps, but for what a savepoint undid'
 
+# --- a follower that is behind ---
+
+behind=$(follower)
+run_is 0 "a follower's disk is slow" d fault add "$behind" fsync-stall 150ms --for 10m --yes
+is "$(q "$behind" "CREATE DATABASE a; SHOW DATABASES LIKE 'a'; DROP DATABASE a; SHOW DATABASES LIKE 'a'")" a \
+	'a session there sees the databases that it creates and drops'
+like "$(q "$behind" 'CREATE DATABASE b; USE b; CREATE TABLE old (a INT); DROP DATABASE b; CREATE DATABASE b;
+	USE b; SELECT * FROM old')" '^ERROR 1146 ' 'and no table of a dropped database with the same name'
+is "$(q "$behind" "CREATE USER ann IDENTIFIED BY 'pw'; GRANT SELECT ON main.* TO ann"
+	m "$behind" -u ann -ppw -N main -e 'SELECT COUNT(*) > 0 FROM t')" 1 'a user created there can log in at once'
+is "$(q $((behind % 3 + 1)) 'CREATE DATABASE c'; q "$behind" 'DROP DATABASE c')" '' \
+	'it drops a database that another node has just created'
+like "$(q "$behind" 'DROP DATABASE c')" '^ERROR 1008 ' 'but not one that does not exist'
+run_is 0 'the fault is cleared' d fault clear
+
 # --- mariadb-slap ---
 
 slap() { # NODE ARGUMENT...
