@@ -21,7 +21,8 @@ DEBS_BUILD := gcc make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-
 	libssh2-1-dev libyaml-dev libfuse3-dev libpcre2-dev zlib1g-dev
 # The tests declare their own packages: tests/needs.
 DEBS_CHECK = $(shell scripts/check --packages full)
-DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm patch
+DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm patch git \
+	libperl-critic-perl
 DEBS_DEB := debhelper
 DEBS_FUZZ := clang libclang-rt-14-dev
 # Those that figures are compared with: only 'make bench' installs them.
@@ -107,7 +108,7 @@ SIM_BIN := $(B)/sim/sim
 TORTURE_BIN := $(B)/torture/torture
 
 .PHONY: all help deps up image image-load screens docs test check check-full check-rest check-unit check-sim check-e2e \
-	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint fuzz fuzz-run install \
+	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint lint-cppcheck lint-rest fuzz fuzz-run install \
 	uninstall deb clean progs peers single FORCE
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
@@ -221,11 +222,14 @@ $(TEST_LIB): $(call obj,$(TESTLIB_SRC))
 	$(call say,AR    $@)
 	$(Q)$(AR) rcs $@ $^
 
+# Where there is gold, it links the 200 unit tests, in a third of the time.
+FAST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
+
 $(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) -Wl,--start-group $(TEST_LIB) $(LIBS) \
-		-Wl,--end-group $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
+	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) \
+		-Wl,--start-group $(TEST_LIB) $(LIBS) -Wl,--end-group $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
 
 # They drive what figures are compared with, where that is installed.
 DQLITE_BIN := $(B)/bench/dqlite_load
@@ -366,15 +370,15 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 # What takes longer than a change can wait for: administrators who are cut off, real clusters under the
 # sanitizers, then the above.
 long:
-	@$(MAKE) --no-print-directory check-sim CONSENSUS_SEEDS=20000 AGENT_SEEDS=600
+	@$(MAKE) --no-print-directory THOROUGH=1 check-sim
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges mysql_first_release"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
-	@$(MAKE) --no-print-directory SAN=address,undefined check-sim CONSENSUS_SEEDS=2000 AGENT_SEEDS=60
+	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
 		snapshot_kill partition tls http mysql console faults"
-	@$(MAKE) --no-print-directory SAN=thread check-sim CONSENSUS_SEEDS=300 AGENT_SEEDS=20
+	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults mysql"
 	@$(MAKE) --no-print-directory coverage
 	@$(MAKE) --no-print-directory fuzz
@@ -398,19 +402,27 @@ bench: deps
 
 ALL_C := $(wildcard common/*.[ch] common/*/*.[ch] common/*/*/*.[ch] agent/*.[ch] agent/*/*.[ch] agent/*/*/*.[ch] console/*.[ch] \
 	console/*/*.[ch] console/*/*/*.[ch] tests/*/*.[ch])
-SCRIPTS := $(wildcard scripts/bench scripts/check_arrows \
-	scripts/check_docs scripts/screens scripts/deps scripts/install scripts/up scripts/deb/build scripts/deb/*.p* scripts/container/* scripts/testbed scripts/mutants scripts/valgrind scripts/released tests/data/0.2.0/make tests/data/0.2.0/contents.sh scripts/*.sh console/control/*.sh tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t .ci/run)
-SHELL_SCRIPTS := $(shell grep -lE '^\#!.*(bash|/sh)' $(SCRIPTS) /dev/null)
+SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/0.2.0/make tests/data/0.2.0/contents.sh console/control/*.sh \
+	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t .ci/run)
+SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
+# The C tests of release 0.2.0 are older than their check.
+CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c))
 
-lint: all build/lint/package-lock.json
-	$(call say,FORMAT)
-	$(Q)clang-format --dry-run -Werror $(ALL_C)
+lint: lint-cppcheck lint-rest
+
+lint-cppcheck:
 	$(call say,CPPCHECK)
 	$(Q)cppcheck --quiet --std=c11 --enable=warning,performance,portability --inline-suppr \
 		--suppressions-list=tests/cppcheck.supp --error-exitcode=1 -D_GNU_SOURCE -I. \
-		common agent console
+		common agent console $(CPPCHECK_TESTS)
+
+lint-rest: all build/lint/package-lock.json
+	$(call say,FORMAT)
+	$(Q)clang-format --dry-run -Werror $(ALL_C)
 	$(call say,SHELLCHECK)
 	$(Q)shellcheck -x $(SHELL_SCRIPTS)
+	$(call say,PERLCRITIC)
+	$(Q)perlcritic --quiet scripts/check tests/runner
 	$(call say,FLAKE8)
 	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py)
 	$(call say,GOFMT)

@@ -25,7 +25,7 @@ sub expand {
 	my ($need, $source) = @_;
 	return map { expand($_, $source) } @{ $meaning{$need} } if $meaning{$need};
 	return "make:$build/$need" if $need =~ m{^e2e/};
-	return $need =~ s/\$B/$build/r if $need =~ /^(full|root|alone|(apt|make|lock):.+)$/;
+	return $need =~ s/\$B/$build/r if $need =~ /^(full|root|alone|early|(apt|make|lock):.+)$/;
 	die "$source needs \"$need\", which tests/needs does not define\n";
 }
 

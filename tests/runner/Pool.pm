@@ -103,8 +103,8 @@ sub run {
 	my ($running, $sampled, $interrupted) = ($pool->{running}, time);
 	local @SIG{qw(INT TERM HUP)} = (sub { $interrupted = 1 }) x 3;
 
-	# Tests that wait for a lock start early, so that they do not run one by one at the end.
-	my $rank = sub { $_[0]{needs}{alone} ? 2 : (any { /^lock:/ } keys %{ $_[0]{needs} }) ? 0 : 1 };
+	# Long tests and those that share a lock start first, so that they do not run by themselves at the end.
+	my $rank = sub { $_[0]{needs}{alone} ? 2 : (any { /^(early|lock:)/ } keys %{ $_[0]{needs} }) ? 0 : 1 };
 	$pool->{waiting} = [map { my $r = $_; grep { $rank->($_) == $r } @$tests } 0 .. 2];
 	spare_share($pool);
 	while (%$running || @{ $pool->{waiting} }) {

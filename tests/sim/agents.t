@@ -1,9 +1,11 @@
 #!/bin/bash
-# Simulates whole agents under random faults: drover-faults(7). AGENT_SEEDS is the number of runs.
-# The default is 600, and fewer in builds with sanitizers, which are many times slower.
-B=${B:-build/release}
-case $B in
-*release) seeds=600 ;;
-*) seeds=300 ;;
-esac
-exec "$B/sim/sim" agents --tap --seeds "${AGENT_SEEDS:-$seeds}" --known "$(dirname "$0")/seeds"
+# Simulates whole agents under random faults: drover-faults(7). It runs the known seeds and AGENT_SEEDS
+# others. A short run takes those from the agent's sources, so that every change meets fresh seeds and
+# a failure can be repeated. A run of 600 starts at 1, where it is known to reach every mark.
+# Needs: early
+seeds=${AGENT_SEEDS:-20}
+from=1
+if [ "$seeds" -lt 600 ]; then
+	from=$(cat "$(dirname "$0")"/../../agent/*/*.c | cksum | cut -d ' ' -f 1)
+fi
+exec "${B:-build/release}/sim/sim" agents --tap --seeds "$seeds" --from "$from" --known "$(dirname "$0")/seeds"

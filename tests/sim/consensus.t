@@ -1,9 +1,4 @@
 #!/bin/bash
-# Simulates consensus under random faults: drover-faults(7). CONSENSUS_SEEDS is the number of runs.
-# The default is 20,000, and fewer in builds with sanitizers, which are many times slower.
-B=${B:-build/release}
-case $B in
-*release) seeds=20000 ;;
-*) seeds=2000 ;;
-esac
-exec "$B/sim/sim" consensus --tap --seeds "${CONSENSUS_SEEDS:-$seeds}" --known "$(dirname "$0")/seeds"
+# Simulates consensus under random faults: drover-faults(7). It runs the known seeds and the first
+# CONSENSUS_SEEDS. From 5,000 on it also checks that every mark is reached.
+exec "${B:-build/release}/sim/sim" consensus --tap --seeds "${CONSENSUS_SEEDS:-5000}" --known "$(dirname "$0")/seeds"

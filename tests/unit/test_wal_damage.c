@@ -1,11 +1,14 @@
 /* Every kind of damage to a small log, everywhere: the outcome is exactly the right first part of
- * it, or a refusal that names file and offset and changes nothing; see wal_specimen.h for which. */
+ * it, or a refusal that names file and offset and changes nothing; see wal_specimen.h for which.
+ *
+ * Needs: early */
 #include "agent/wal/wal.h"
 
 #include "agent/wal/segment.h"
 #include "tests/unit/wal_specimen.h"
 
 #include <inttypes.h>
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -407,6 +410,10 @@ int main(void)
 		cmocka_unit_test(a_missing_segment_is_missed),
 		cmocka_unit_test(a_doubled_segment_is_refused),
 	};
+	/* Each case copies the whole disk. Returning that memory to the kernel every time would
+	 * take a third of the run. */
+	mallopt(M_TRIM_THRESHOLD, 256 << 20);
+	mallopt(M_MMAP_THRESHOLD, 32 << 20);
 	if (text && atoi(text) > 0)
 		step = (unsigned)atoi(text);
 	return cmocka_run_group_tests(tests, NULL, NULL);

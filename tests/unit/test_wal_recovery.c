@@ -20,6 +20,9 @@
 #define SEGMENT_BYTES (64u << 10)
 #define FIRST "/log/0000000000000001.seg"
 
+/* The distance between the bytes that are damaged: DROVER_RECOVERY_STEP, for slow builds. */
+static uint32_t step = 1;
+
 static uint64_t prng = 1;
 
 static uint64_t draw(void *ctx)
@@ -186,7 +189,7 @@ static void a_batch_cut_at_any_byte_leaves_a_first_part(void **state)
 	(void)state;
 	for (unsigned segments = 0; segments < 2; segments++) {
 		make_small(&s, segments, 10);
-		for (uint32_t at = s.last_at; at <= s.end; at++) {
+		for (uint32_t at = s.last_at; at <= s.end; at += step) {
 			struct faulty *d = faulty_copy(s.killed);
 			uint8_t zeros[SEGMENT_BYTES] = {0};
 			assert_true(faulty_poke(d, s.path, at, zeros, s.end - at));
@@ -216,6 +219,8 @@ static void a_log_cut_at_any_byte_is_a_first_part_of_it(void **state)
 		uint8_t zero = 0;
 		struct faulty *copy;
 		assert_true(faulty_poke(d, FIRST, at, &zero, 1));
+		if (at % step != 0)
+			continue;
 		copy = faulty_copy(d);
 		struct wal_model *part = wal_model_copy(m);
 		w = open_log(copy);
@@ -235,7 +240,7 @@ static void any_flipped_byte_that_was_vouched_for_is_refused(void **state)
 	(void)state;
 	for (unsigned segments = 0; segments < 2; segments++) {
 		make_small(&s, segments, 8);
-		for (uint32_t at = 0; at < s.end; at++) {
+		for (uint32_t at = 0; at < s.end; at += step) {
 			struct faulty *d = faulty_copy(s.closed);
 			flip(d, s.path, at, (uint8_t)(1 << at % 8));
 			refused(d, s.path);
@@ -259,13 +264,13 @@ static void a_flipped_byte_in_the_last_batch_cuts_there(void **state)
 
 	(void)state;
 	make_small(&s, 0, 8);
-	for (uint32_t at = 0; at < s.last_at; at += 3) {
+	for (uint32_t at = 0; at < s.last_at; at += 3 * step) {
 		struct faulty *d = faulty_copy(s.killed);
 		flip(d, s.path, at, 0x10);
 		refused(d, s.path);
 		faulty_free(d);
 	}
-	for (uint32_t at = s.last_at; at < s.end; at++) {
+	for (uint32_t at = s.last_at; at < s.end; at += step) {
 		struct faulty *d = faulty_copy(s.killed);
 		struct wal_stats stats;
 		flip(d, s.path, at, 0x10);
@@ -655,6 +660,7 @@ static void a_read_tells_damage_that_came_after_the_start(void **state)
 
 int main(void)
 {
+	const char *text = getenv("DROVER_RECOVERY_STEP");
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_batch_cut_at_any_byte_leaves_a_first_part),
 		cmocka_unit_test(a_log_cut_at_any_byte_is_a_first_part_of_it),
@@ -672,5 +678,7 @@ int main(void)
 		cmocka_unit_test(what_a_failed_sync_left_in_memory_is_written_again),
 		cmocka_unit_test(a_read_tells_damage_that_came_after_the_start),
 	};
+	if (text && atoi(text) > 0)
+		step = (uint32_t)atoi(text);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

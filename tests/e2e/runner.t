@@ -1,0 +1,100 @@
+#!/bin/bash
+# The test runner, on a source tree of made-up tests: every way to fail is a failure, a skip is visible
+# and fails in CI, and the declared needs select tiers, packages and what may run at the same time.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+tree=$WORK/tree
+mkdir -p "$tree"/{scripts,tests/e2e,build/release}
+cp "$ROOT/scripts/check" "$tree/scripts"
+cp -r "$ROOT"/tests/{runner,needs,allowed_skips} "$tree/tests"
+
+add() { # NAME LINE...
+	printf '%s\n' '#!/bin/bash' "${@:2}" >"$tree/tests/e2e/$1.t"
+	chmod +x "$tree/tests/e2e/$1.t"
+}
+check() { # [VARIABLE=VALUE...] SELECTION...
+	local settings=()
+	while [[ $1 = *=* ]]; do
+		settings+=("$1")
+		shift
+	done
+	env -u CI -u B -u JOBS "${settings[@]}" "$tree/scripts/check" "$@"
+}
+PASSES='echo 1..1; echo ok 1'
+
+# --- verdicts ---
+
+add good "$PASSES"
+run_is 0 'a test that passes' check good
+like "$out" '^1 passed, 0 failed, 0 skipped$' 'is counted'
+while IFS='|' read -r name message script; do
+	add "$name" "$script"
+	run_is 1 "a failure: $name" check good "$name"
+	like "$out" "^  $message" 'with its reason'
+done <<'END'
+failed_check|not ok 1 - wrong|echo 1..1; echo not ok 1 - wrong
+todo|not ok 1|echo 1..1; echo 'not ok 1 # TODO later'
+exit_code|exit code 3|echo 1..1; echo ok 1; exit 3
+crash|[a-z ]+ (9\b.*)?(137)?$|echo 1..1; echo ok 1; kill -KILL $$
+short|Bad plan|echo 1..2; echo ok 1
+no_plan|No plan|echo ok 1
+silent|no check was run|true
+empty_plan|no check was run|echo 1..0
+bail_out|Bail out|echo 1..1; echo ok 1; echo 'Bail out! no disk'
+END
+
+# --- skips ---
+
+add skips_all "echo '1..0 # SKIP no FUSE'"
+add skips_one 'echo 1..2; echo ok 1; echo "ok 2 - mounting # SKIP no FUSE"'
+run_is 0 'skips pass outside CI' check skips_all skips_one
+is "$(grep -c '^  skips_.*no FUSE' <<<"$out")" 2 'and are listed'
+run_is 1 'in CI they fail' check CI=true skips_all skips_one
+like "$out" '^0 passed, 2 failed' 'both kinds'
+echo 'skips_one | no FUSE | this machine has none' >>"$tree/tests/allowed_skips"
+run_is 1 'an entry in the list of allowed skips' check CI=true skips_all skips_one
+like "$out" '^1 passed, 1 failed' 'excuses only its own test'
+
+add privileged '# Needs: root' "$PASSES"
+as_user=()
+if [ "$(id -u)" = 0 ]; then
+	chmod 711 "$WORK" && chown -R 65534 "$tree"
+	as_user=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+fi
+run_is 0 'an ordinary user runs the tests' env -u CI -u B "${as_user[@]}" "$tree/scripts/check" good privileged
+like "$out" '^  privileged: needs root$' 'and is told which need root'
+
+# --- needs ---
+
+add large '# Needs: mariadbd e2e/stranger' "$PASSES"
+run check --list rest
+is "$out" large 'a database server puts a test into the second tier'
+run check --list quick
+unlike "$out" large 'and takes it out of the first'
+run check --packages large
+like "$out" '^mariadb-server-core$' 'its packages are named'
+run check --targets large
+is "$(xargs <<<"$out")" 'all build/release/e2e/stranger' 'and only its own programs'
+run_is 2 'an unknown test is an error' check good goood
+add mistyped '# Needs: mariabd' "$PASSES"
+run_is 2 'so is an unknown need' check good
+like "$err" 'mistyped.t needs "mariabd"' 'which is named'
+rm "$tree/tests/e2e/mistyped.t"
+
+run_is 0 'the packages of make check are listed' "$ROOT/scripts/check" --packages quick
+holds 'and are at most 15' [ "$(wc -l <<<"$out")" -le 15 ]
+
+# --- running at the same time ---
+
+meet="touch $WORK/\${0##*/}; for _ in {1..600}; do [ -e $WORK/one.t -a -e $WORK/two.t ] && { $PASSES; exit; }; sleep 0.1; done"
+add one "$meet"
+add two "$meet"
+run_is 0 'two tests run at the same time' check JOBS=2 one two
+inside="mkdir $WORK/inside && sleep 0.3 && rmdir $WORK/inside && { $PASSES; }"
+add locked1 '# Needs: lock:x' "$inside"
+add locked2 '# Needs: lock:x' "$inside"
+add lonely '# Needs: alone' "$inside"
+run_is 0 'unless they share a lock, or one needs the machine' check JOBS=3 locked1 locked2 lonely
+
+finish
