@@ -17,7 +17,7 @@ DESTDIR ?=
 # What a fresh Debian 12 needs to build and run: libc6-dev comes with the libraries, libncurses-dev with
 # libedit-dev. NNG and mbedTLS ship no pkg-config file; all others do.
 DEBS_BUILD := gcc make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-dev libxxhash-dev \
-	libjansson-dev libsodium-dev libmbedtls-dev libmicrohttpd-dev libjwt-dev libedit-dev \
+	libjansson-dev libsodium-dev libmbedtls-dev libmicrohttpd-dev libedit-dev \
 	libssh2-1-dev libyaml-dev libfuse3-dev libpcre2-dev zlib1g-dev
 # The tests declare their own packages: tests/needs.
 DEBS_CHECK = $(shell scripts/check --packages full)
@@ -32,7 +32,7 @@ DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
 DEBS_PRESENT = $(shell type node >/dev/null 2>&1 && echo nodejs; type npm >/dev/null 2>&1 && echo npm; \
 	type java >/dev/null 2>&1 && echo default-jre-headless)
 
-PKGS := sqlite3 libzstd inih libxxhash jansson libsodium libmicrohttpd libjwt libpcre2-8 zlib
+PKGS := sqlite3 libzstd inih libxxhash jansson libsodium libmicrohttpd libpcre2-8 zlib
 PKGS_CONSOLE := libedit ncursesw libssh2 yaml-0.1
 PKGS_TEST := cmocka
 
@@ -155,7 +155,7 @@ build/clients/package-lock.json: NPM_FLAGS := --omit=peer
 # Asks the compiler for all libraries at once, so that a machine without them is told which packages
 # to install, and not one header after the other.
 HEADERS := sqlite3.h zstd.h nng/nng.h ini.h xxhash.h jansson.h sodium.h mbedtls/ssl.h microhttpd.h \
-	jwt.h histedit.h curses.h libssh2.h yaml.h
+	histedit.h curses.h libssh2.h yaml.h
 $(B)/libraries:
 	@mkdir -p $(@D)
 	@{ printf '#include <%s>\n' $(HEADERS); echo 'int main(void) { return 0; }'; } >$@.c

@@ -1,5 +1,6 @@
 /* Authentication: Basic, Bearer, or anonymous on this machine; and the tokens. */
 #include "agent/http/exchange.h"
+#include "agent/http/token.h"
 #include "common/clock.h"
 #include "common/host.h"
 #include "common/json.h"
@@ -7,7 +8,6 @@
 
 #include <errno.h>
 #include <jansson.h>
-#include <jwt.h>
 #include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -135,40 +135,32 @@ static void checked(struct exchange *x)
 static bool make_token(struct exchange *x, const char *kind, long for_s, char **ret_token)
 {
 	uint8_t key[LOGIN_TOKEN_KEY_BYTES];
-	long now_s = (long)(clock_wall_us() / 1000000);
-	jwt_t *jwt = NULL;
-	bool ok = local_token_key(x->server->service, key) && jwt_new(&jwt) == 0 &&
-		  jwt_add_grant(jwt, "iss", x->server->conf->cluster_id) == 0 &&
-		  jwt_add_grant(jwt, "sub", x->user.name) == 0 &&
-		  jwt_add_grant(jwt, "use", kind) == 0 &&
-		  jwt_add_grant_int(jwt, "ver", (long)x->user.version) == 0 &&
-		  jwt_add_grant_int(jwt, "iat", now_s) == 0 &&
-		  jwt_add_grant_int(jwt, "exp", now_s + for_s) == 0 &&
-		  jwt_set_alg(jwt, JWT_ALG_HS256, key, sizeof key) == 0;
+	json_int_t now_s = (json_int_t)(clock_wall_us() / 1000000);
+	json_t *claims = json_pack("{ss ss ss sI sI sI}", "iss", x->server->conf->cluster_id, "sub",
+				   x->user.name, "use", kind, "ver", (json_int_t)x->user.version,
+				   "iat", now_s, "exp", now_s + for_s);
+	bool ok = claims && local_token_key(x->server->service, key);
 
-	*ret_token = ok ? jwt_encode_str(jwt) : NULL;
-	jwt_free(jwt);
+	*ret_token = ok ? token_sign(claims, (struct slice){key, sizeof key}) : NULL;
+	json_decref(claims);
 	sodium_memzero(key, sizeof key);
 	return *ret_token != NULL;
-}
-
-static bool is_grant(jwt_t *jwt, const char *grant, const char *wanted)
-{
-	const char *value = jwt_get_grant(jwt, grant);
-
-	return value && strcmp(value, wanted) == 0;
 }
 
 /* Returns false after answering with the reason. */
 static bool take_token(struct exchange *x, const char *token, const char *kind)
 {
 	uint8_t key[LOGIN_TOKEN_KEY_BYTES];
-	jwt_t *jwt = NULL;
-	bool ok = local_token_key(x->server->service, key) &&
-		  jwt_decode(&jwt, token, key, sizeof key) == 0 &&
-		  jwt_get_alg(jwt) == JWT_ALG_HS256 &&
-		  is_grant(jwt, "iss", x->server->conf->cluster_id) && is_grant(jwt, "use", kind);
-	const char *name = ok ? jwt_get_grant(jwt, "sub") : NULL;
+	const char *issuer, *use, *subject;
+	json_int_t version = 0, expires_s = 0;
+	json_t *claims = local_token_key(x->server->service, key)
+				 ? token_verify(token, (struct slice){key, sizeof key})
+				 : NULL;
+	bool ok = claims &&
+		  json_unpack(claims, "{ss ss ss sI sI}", "iss", &issuer, "use", &use, "sub",
+			      &subject, "ver", &version, "exp", &expires_s) == 0 &&
+		  strcmp(issuer, x->server->conf->cluster_id) == 0 && strcmp(use, kind) == 0;
+	const char *name = ok ? subject : NULL;
 
 	sodium_memzero(key, sizeof key);
 	if (name) {
@@ -177,15 +169,15 @@ static bool take_token(struct exchange *x, const char *token, const char *kind)
 	}
 	if (!name) {
 		deny(x, "INVALID_CREDENTIALS", "this is no token of this cluster's for this");
-	} else if (jwt_get_grant_int(jwt, "exp") <= (long)(clock_wall_us() / 1000000)) {
+	} else if (expires_s <= (json_int_t)(clock_wall_us() / 1000000)) {
 		deny(x, "TOKEN_EXPIRED",
 		     "the token has expired: POST /v1/api/auth/refresh or /v1/api/auth/login gives "
 		     "another");
 	} else if (!local_login_find(x->server->service, slice_str(x->account), &x->user) ||
-		   (long)x->user.version != jwt_get_grant_int(jwt, "ver")) {
+		   (json_int_t)x->user.version != version) {
 		deny(x, "INVALID_CREDENTIALS", CHANGED);
 	}
-	jwt_free(jwt);
+	json_decref(claims);
 	return !x->answered;
 }
 
