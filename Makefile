@@ -24,6 +24,8 @@ DEBS_CHECK = $(shell scripts/check --packages full)
 DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm patch git \
 	libperl-critic-perl
 DEBS_DEB := debhelper
+# The only static archive that the packages of the build do not depend on.
+DEBS_DIST := libunistring-dev
 DEBS_FUZZ := clang libclang-rt-14-dev
 # Those that figures are compared with: only 'make bench' installs them.
 DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server
@@ -109,7 +111,7 @@ TORTURE_BIN := $(B)/torture/torture
 
 .PHONY: all help deps up image image-load screens docs test check check-full check-rest check-unit check-sim check-e2e \
 	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint lint-cppcheck lint-rest fuzz fuzz-run install \
-	uninstall deb clean progs peers single FORCE
+	uninstall deb dist clean progs peers single FORCE
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -135,6 +137,7 @@ help:
 	@echo 'make fuzz      fuzz every decoder, FUZZ_SECONDS each (60)'
 	@echo 'make install   PREFIX=$(PREFIX) DESTDIR=$(DESTDIR); make uninstall takes it away again'
 	@echo 'make deb       Debian packages of it, into build/deb'
+	@echo 'make dist      an archive with programs that need only glibc, into build/dist'
 	@echo 'make image     a container image, with docker or podman (BASE= IMAGE= ENGINE= FLAGS=)'
 	@echo 'make image-load  the same, and another one for the workers of load tests'
 	@echo 'make clean     remove build/'
@@ -484,6 +487,11 @@ deb: DEBS = $(DEBS_BUILD) $(DEBS_DEB)
 deb: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory all
 	@B=$(B) scripts/deb/build
+
+dist: DEBS = $(DEBS_BUILD) $(DEBS_DIST)
+dist: deps
+	@$(MAKE) $(ALL_CORES) --no-print-directory all
+	@B=$(B) CC='$(CC)' scripts/dist
 
 # It is built in containers, so nothing is needed here but docker or podman: drover-containers(7).
 image:
