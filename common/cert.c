@@ -30,13 +30,6 @@
 
 static const char key_context[] = "drover tls key 1";
 
-int cert_random(void *ctx, unsigned char *to, size_t n)
-{
-	(void)ctx;
-	randombytes_buf(to, n);
-	return 0;
-}
-
 static int fail(struct err *e, const char *what, int rv)
 {
 	char text[100];
@@ -51,23 +44,15 @@ int cert_key_derive(const uint8_t *secret, mbedtls_pk_context *key, struct err *
 {
 	uint8_t seed[crypto_sign_SEEDBYTES], scalar[32];
 	uint8_t text[sizeof key_context + 1];
-	int rv = mbedtls_pk_setup(key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
+	int rv = MBEDTLS_ERR_ECP_INVALID_KEY;
 
-	if (rv)
-		return fail(e, "no TLS key", rv);
 	crypto_sign_ed25519_sk_to_seed(seed, secret);
 	memcpy(text, key_context, sizeof key_context);
-	rv = MBEDTLS_ERR_ECP_INVALID_KEY;
 	for (unsigned i = 0; i < 4 && rv == MBEDTLS_ERR_ECP_INVALID_KEY; i++) {
 		text[sizeof key_context] = (uint8_t)i;
 		crypto_generichash(scalar, sizeof scalar, text, sizeof text, seed, sizeof seed);
-		rv = mbedtls_ecp_read_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(*key), scalar,
-					  sizeof scalar);
+		rv = mbed_key_from_scalar(key, scalar, sizeof scalar);
 	}
-	mbedtls_ecp_keypair *pair = mbedtls_pk_ec(*key);
-	if (rv == 0)
-		rv = mbedtls_ecp_mul(&pair->grp, &pair->Q, &pair->d, &pair->grp.G, cert_random,
-				     NULL);
 	sodium_memzero(seed, sizeof seed);
 	sodium_memzero(scalar, sizeof scalar);
 	return rv ? fail(e, "no TLS key can be derived", rv) : 0;
@@ -75,10 +60,8 @@ int cert_key_derive(const uint8_t *secret, mbedtls_pk_context *key, struct err *
 
 static int write_tls_key(const mbedtls_pk_context *key, uint8_t *ret_tls_key, struct err *e)
 {
-	const mbedtls_ecp_keypair *pair = mbedtls_pk_ec(*key);
 	size_t n = 0;
-	int rv = mbedtls_ecp_point_write_binary(&pair->grp, &pair->Q, MBEDTLS_ECP_PF_UNCOMPRESSED,
-						&n, ret_tls_key, CERT_TLS_KEY_BYTES);
+	int rv = mbed_key_point(key, ret_tls_key, CERT_TLS_KEY_BYTES, &n);
 
 	return rv || n != CERT_TLS_KEY_BYTES ? fail(e, "the TLS key cannot be written", rv) : 0;
 }
@@ -195,21 +178,17 @@ static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
 	char from[16], until[16];
 	uint8_t serial[SERIAL_BYTES];
 	mbedtls_x509write_cert crt;
-	mbedtls_mpi number;
 
 	put_time(d->start_s - CERT_SKEW_S, from);
 	put_time(d->start_s + d->for_s, until);
 	randombytes_buf(serial, sizeof serial);
 	serial[0] = (uint8_t)(serial[0] & 0x7f) | 1;
-	mbedtls_mpi_init(&number);
 	mbedtls_x509write_crt_init(&crt);
 	mbedtls_x509write_crt_set_version(&crt, MBEDTLS_X509_CRT_VERSION_3);
 	mbedtls_x509write_crt_set_md_alg(&crt, MBEDTLS_MD_SHA256);
 	mbedtls_x509write_crt_set_subject_key(&crt, d->subject_key);
 	mbedtls_x509write_crt_set_issuer_key(&crt, d->issuer_key);
-	int rv = mbedtls_mpi_read_binary(&number, serial, sizeof serial);
-	if (!rv)
-		rv = mbedtls_x509write_crt_set_serial(&crt, &number);
+	int rv = mbed_cert_set_serial(&crt, serial, sizeof serial);
 	if (!rv)
 		rv = mbedtls_x509write_crt_set_validity(&crt, from, until);
 	if (!rv)
@@ -233,9 +212,8 @@ static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
 		rv = put_hosts(&crt, d->hosts);
 	if (!rv)
 		rv = mbedtls_x509write_crt_pem(&crt, (unsigned char *)ret_pem, CERT_PEM_MAX,
-					       cert_random, NULL);
+					       mbed_random, NULL);
 	mbedtls_x509write_crt_free(&crt);
-	mbedtls_mpi_free(&number);
 	return rv ? fail(e, "the certificate cannot be made", rv) : 0;
 }
 
@@ -274,7 +252,7 @@ static bool is_incomplete(struct slice pem, mbedtls_pk_context *key)
 	struct cert_info info;
 	bool incomplete =
 		mbedtls_x509_crt_parse(&crt, (const unsigned char *)text, strlen(text) + 1) == 0 &&
-		mbedtls_pk_check_pair(&crt.pk, key) == 0 &&
+		mbed_key_matches(&crt, key) &&
 		(!memmem(crt.v3_ext.p, crt.v3_ext.len, identifier, sizeof identifier) ||
 		 (cert_describe(&crt, &info, NULL) == 0 && cert_days_left(&info) < CERT_WARN_DAYS));
 	mbedtls_x509_crt_free(&crt);
@@ -314,17 +292,8 @@ int cert_authority_complete(const char *path, const char *cluster_id,
 
 static int take_tls_key(const uint8_t *tls_key, mbedtls_pk_context *key, struct err *e)
 {
-	int rv = mbedtls_pk_setup(key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
+	int rv = mbed_key_from_point(key, tls_key, CERT_TLS_KEY_BYTES);
 
-	if (!rv) {
-		mbedtls_ecp_keypair *pair = mbedtls_pk_ec(*key);
-		rv = mbedtls_ecp_group_load(&pair->grp, MBEDTLS_ECP_DP_SECP256R1);
-		if (!rv)
-			rv = mbedtls_ecp_point_read_binary(&pair->grp, &pair->Q, tls_key,
-							   CERT_TLS_KEY_BYTES);
-		if (!rv)
-			rv = mbedtls_ecp_check_pubkey(&pair->grp, &pair->Q);
-	}
 	return rv ? fail(e, "this is no public TLS key", rv) : 0;
 }
 
@@ -393,7 +362,7 @@ static uint64_t seconds_of(const mbedtls_x509_time *t)
 
 int cert_describe(const mbedtls_x509_crt *crt, struct cert_info *ret_info, struct err *e)
 {
-	struct cert_info info = {.authority = crt->ca_istrue,
+	struct cert_info info = {.authority = mbed_cert_is_authority(crt),
 				 .from_s = seconds_of(&crt->valid_from),
 				 .until_s = seconds_of(&crt->valid_to)};
 	char hex[2 * LINK_KEY_BYTES + 1], kind[8];

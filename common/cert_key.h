@@ -3,16 +3,12 @@
 #define DROVER_COMMON_CERT_KEY_H
 
 #include "common/cert.h"
-
-#include <mbedtls/pk.h>
-#include <mbedtls/x509_crt.h>
+#include "common/mbed.h"
 
 /* Derives the TLS key from a secret key, into an initialised context. */
 int cert_key_derive(const uint8_t *secret, mbedtls_pk_context *key, struct err *e);
 int cert_describe(const mbedtls_x509_crt *crt, struct cert_info *ret_info, struct err *e);
 /* Whether the certificate names the hosts of all these addresses (cert_request.hosts). */
 bool cert_names_hosts(const mbedtls_x509_crt *crt, const char *const *addresses);
-/* libsodium's random numbers, as a callback for mbedTLS. */
-int cert_random(void *ctx, unsigned char *to, size_t n);
 
 #endif

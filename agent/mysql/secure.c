@@ -118,27 +118,16 @@ static int take_own_certificate(struct credentials *c, const char *cert, const c
 	c->certified = true;
 	if (rc == 0)
 		rc = parse(c, pem, cert, e);
-	if (rc == 0 && mbedtls_pk_parse_keyfile(&c->key, key, NULL) != 0)
+	if (rc == 0 && mbed_key_load(&c->key, key) != 0)
 		rc = err_set(e, ERR_INVALID, "%s holds no secret key, or one with a password", key);
 	return rc;
 }
 
 static int configure(struct credentials *c, struct err *e)
 {
-	/* The first one that the client supports is used. mbedTLS' own order begins with P-521,
-	 * which is several times slower. */
-	static const mbedtls_ecp_group_id curves[] = {
-		MBEDTLS_ECP_DP_SECP256R1, MBEDTLS_ECP_DP_CURVE25519, MBEDTLS_ECP_DP_SECP384R1,
-		MBEDTLS_ECP_DP_SECP521R1, MBEDTLS_ECP_DP_NONE};
-	int rv = mbedtls_ssl_config_defaults(&c->config, MBEDTLS_SSL_IS_SERVER,
-					     MBEDTLS_SSL_TRANSPORT_STREAM,
-					     MBEDTLS_SSL_PRESET_DEFAULT);
+	int rv = mbed_configure(&c->config, MBEDTLS_SSL_IS_SERVER);
 
-	mbedtls_ssl_conf_rng(&c->config, cert_random, NULL);
 	mbedtls_ssl_conf_authmode(&c->config, MBEDTLS_SSL_VERIFY_NONE);
-	mbedtls_ssl_conf_min_version(&c->config, MBEDTLS_SSL_MAJOR_VERSION_3,
-				     MBEDTLS_SSL_MINOR_VERSION_3);
-	mbedtls_ssl_conf_curves(&c->config, curves);
 	if (rv == 0)
 		rv = mbedtls_ssl_conf_own_cert(&c->config, &c->chain, &c->key);
 	crypto_hash_sha256(c->print, c->chain.raw.p, c->chain.raw.len);
@@ -160,7 +149,7 @@ static int credentials_new(struct credentials **ret_credentials, const struct se
 	int rc = access(cert, F_OK) == 0 && access(key, F_OK) == 0
 			 ? take_own_certificate(c, cert, key, e)
 			 : take_node_certificate(c, p->conf, e);
-	if (rc == 0 && mbedtls_pk_check_pair(&c->chain.pk, &c->key) != 0)
+	if (rc == 0 && !mbed_key_matches(&c->chain, &c->key))
 		rc = err_set(e, ERR_AUTH, "the certificate for MySQL clients is for another key");
 	if (rc == 0)
 		rc = configure(c, e);
@@ -216,14 +205,12 @@ static const char *explain(int rv)
 	case MBEDTLS_ERR_NET_SEND_FAILED:
 		return "the client closed the connection, perhaps since it does not trust the "
 		       "certificate";
-	case MBEDTLS_ERR_SSL_NO_CIPHER_CHOSEN:
-	case MBEDTLS_ERR_SSL_NO_USABLE_CIPHERSUITE:
-	case MBEDTLS_ERR_SSL_BAD_HS_PROTOCOL_VERSION:
-		return "the client knows no TLS 1.2 or none of its ciphers";
 	case MBEDTLS_ERR_SSL_ALLOC_FAILED:
 		return "there is no memory";
 	default:
-		return "this is no TLS handshake";
+		return mbed_error_is_mismatch(rv)
+			       ? "the client has no TLS version or cipher in common with the server"
+			       : "this is no TLS handshake";
 	}
 }
 

@@ -165,11 +165,6 @@ static void note_failure(nng_tls_engine_conn *c, int rv)
 		text = "it refused our certificate, and its log says why (drover cert list shows "
 		       "when certificates end)";
 		break;
-	case MBEDTLS_ERR_SSL_BAD_HS_CLIENT_HELLO:
-	case MBEDTLS_ERR_SSL_INVALID_RECORD:
-	case MBEDTLS_ERR_SSL_UNEXPECTED_MESSAGE:
-		text = "it does not speak TLS, and this end does ([tls] in the ini files)";
-		break;
 	case MBEDTLS_ERR_SSL_CONN_EOF:
 	case MBEDTLS_ERR_NET_CONN_RESET:
 	case MBEDTLS_ERR_NET_SEND_FAILED:
@@ -177,7 +172,9 @@ static void note_failure(nng_tls_engine_conn *c, int rv)
 		       "or refused our certificate (its log says)";
 		break;
 	default:
-		text = "the TLS handshake failed";
+		text = mbed_error_is_not_tls(rv)
+			       ? "it does not speak TLS, and this end does ([tls] in the ini files)"
+			       : "the TLS handshake failed";
 	}
 	pthread_mutex_lock(&list_lock);
 	if (!c->why[0])
@@ -227,7 +224,13 @@ static int result(int rv, size_t *ret_n)
 
 static int conn_recv(nng_tls_engine_conn *c, uint8_t *p, size_t *n)
 {
-	return result(mbedtls_ssl_read(&c->ssl, p, *n), n);
+	int rv = mbedtls_ssl_read(&c->ssl, p, *n);
+
+	/* In TLS 1.3 the client's handshake is complete before the server has checked the client's
+	 * certificate, so a refusal arrives in place of the first data. */
+	if (mbed_error_is_alert(rv))
+		note_failure(c, MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE);
+	return result(rv, n);
 }
 
 static int conn_send(nng_tls_engine_conn *c, const uint8_t *p, size_t *n)
@@ -321,14 +324,11 @@ static const nng_tls_engine engine = {
 
 static int configure(struct credentials *c, mbedtls_ssl_config *to, int side)
 {
-	int rv = mbedtls_ssl_config_defaults(to, side, MBEDTLS_SSL_TRANSPORT_STREAM,
-					     MBEDTLS_SSL_PRESET_DEFAULT);
+	int rv = mbed_configure(to, side);
 
 	if (rv)
 		return rv;
-	mbedtls_ssl_conf_rng(to, cert_random, NULL);
 	mbedtls_ssl_conf_authmode(to, MBEDTLS_SSL_VERIFY_REQUIRED);
-	mbedtls_ssl_conf_min_version(to, MBEDTLS_SSL_MAJOR_VERSION_3, MBEDTLS_SSL_MINOR_VERSION_3);
 	mbedtls_ssl_conf_ca_chain(to, &c->authorities, NULL);
 	return mbedtls_ssl_conf_own_cert(to, &c->own, &c->key);
 }
@@ -344,18 +344,15 @@ static int parse(mbedtls_x509_crt *to, const char *pem, const char *what, struct
  * it does at the first use, before threads share them. */
 static int check(struct credentials *c, struct err *e)
 {
-	uint8_t hash[32] = {0}, signature[MBEDTLS_PK_SIGNATURE_MAX_SIZE];
 	uint32_t flags = 0;
-	size_t n;
 
-	if (mbedtls_pk_check_pair(&c->own.pk, &c->key) != 0)
+	if (!mbed_key_matches(&c->own, &c->key))
 		return err_set(e, ERR_AUTH,
 			       "the certificate is for another key than ours; drover cert issue "
 			       "makes a new one");
 	if (mbedtls_x509_crt_verify(&c->own, &c->authorities, NULL, NULL, &flags, NULL, NULL) != 0)
 		return err_set(e, ERR_AUTH, "our certificate would be refused: %s", refusal(flags));
-	if (mbedtls_pk_sign(&c->key, MBEDTLS_MD_SHA256, hash, sizeof hash, signature, &n,
-			    cert_random, NULL) != 0)
+	if (mbed_key_try_signing(&c->key) != 0)
 		return err_set(e, ERR_INVALID, "the TLS key cannot sign");
 	return 0;
 }

@@ -5,8 +5,9 @@
  * mbedTLS, keeps both, so that the link can compare the certificate's key with the hello's and log
  * what is wrong.
  *
- * TLS is always mutual: without a certificate from the authority the handshake fails. TLS 1.2,
- * ECDHE with ECDSA. Sessions are never resumed, since a resumed one has no certificate.
+ * TLS is always mutual: without a certificate from the authority the handshake fails. TLS 1.3
+ * if both ends have it (mbed.h), else 1.2; ECDHE with ECDSA. Sessions are never resumed, since a
+ * resumed one has no certificate.
  *
  * struct tls holds a hub's credentials. They can be replaced while links are open: each connection
  * keeps those with which it began.

@@ -28,6 +28,20 @@ raw() { # WHAT
 		'a sheep' "$1"
 }
 
+# --- protocol versions; first, because failed handshakes are logged only now and then ---
+
+negotiated() { # [FLAG OF s_client...]
+	openssl s_client -starttls mysql -connect "127.0.0.1:$port" -brief "$@" </dev/null 2>&1 |
+		sed -n 's/^Protocol version: //p'
+}
+# Of the supported versions of mbedTLS, only 3.6 has TLS 1.3, and only it has this function.
+newest=TLSv1.2
+grep -qa mbedtls_ssl_conf_groups "$DROVERD" && newest=TLSv1.3
+is "$(negotiated)" $newest "the newest version that the library has is preferred ($newest)"
+is "$(negotiated -tls1_2)" TLSv1.2 'TLS 1.2 is accepted'
+is "$(negotiated -tls1_1 -cipher DEFAULT@SECLEVEL=0)" '' 'TLS 1.1 is refused'
+holds 'and the log says why' until_true 30 log_has 1 'no TLS version or cipher in common'
+
 # --- who is let in how ---
 
 verified=(--ssl-ca="$C/keys/ca.crt" --ssl-verify-server-cert)

@@ -7,9 +7,7 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <mbedtls/aes.h>
-#include <mbedtls/md5.h>
-#include <mbedtls/sha256.h>
-#include <mbedtls/sha512.h>
+#include <mbedtls/md.h>
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
@@ -34,7 +32,7 @@ static void md5(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values))
 		return;
 	struct slice text = argument_text(values[0], room);
-	mbedtls_md5_ret(text.p, text.n, hash);
+	mbedtls_md(mbedtls_md_info_from_type(MBEDTLS_MD_MD5), text.p, text.n, hash);
 	put_hex(c, hash, sizeof hash);
 }
 
@@ -61,12 +59,14 @@ static void sha_2(sqlite3_context *c, int n, sqlite3_value **values)
 	struct slice text = argument_text(values[0], room);
 	int64_t bits = argument_int(values[1]);
 	bits = bits ? bits : 256;
-	if (bits == 224 || bits == 256)
-		mbedtls_sha256_ret(text.p, text.n, hash, bits == 224);
-	else if (bits == 384 || bits == 512)
-		mbedtls_sha512_ret(text.p, text.n, hash, bits == 384);
-	else
+	mbedtls_md_type_t type = bits == 224   ? MBEDTLS_MD_SHA224
+				 : bits == 256 ? MBEDTLS_MD_SHA256
+				 : bits == 384 ? MBEDTLS_MD_SHA384
+				 : bits == 512 ? MBEDTLS_MD_SHA512
+					       : MBEDTLS_MD_NONE;
+	if (type == MBEDTLS_MD_NONE)
 		return;
+	mbedtls_md(mbedtls_md_info_from_type(type), text.p, text.n, hash);
 	put_hex(c, hash, (size_t)bits / 8);
 }
 
