@@ -140,7 +140,7 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 			recent_listed(l->mount, l->ino, entry.name, &entry.attr, l->asked_ms);
 	}
 	if (!p->places)
-		p->places = malloc(1);
+		p->places = malloc(sizeof *p->places);
 	if (rd.bad || !buf_ok(&p->data) || !p->places)
 		return EIO;
 	p->n = newest || n < p[1].first - p->first ? n : (uint32_t)(p[1].first - p->first);

@@ -123,8 +123,8 @@ static void every_text_stays_the_text_it_is(void **state)
 		snprintf(index, sizeof index, "%zu", i);
 		yaml_node_t *one = step(&r, root, odd[i]);
 		yaml_node_t *item = step(&r, step(&r, root, "short"), index);
-		assert_string_equal(one->data.scalar.value, odd[i]);
-		assert_string_equal(item->data.scalar.value, odd[i]);
+		assert_string_equal((const char *)one->data.scalar.value, odd[i]);
+		assert_string_equal((const char *)item->data.scalar.value, odd[i]);
 		/* A reader that guesses types must not guess here. */
 		if (i < 9)
 			assert_int_not_equal(one->data.scalar.style, YAML_PLAIN_SCALAR_STYLE);
