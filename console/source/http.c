@@ -38,12 +38,23 @@ enum {
 	INFO_RESPONSE_CODE = 0x200000 + 2,
 	INFO_REQUEST_SIZE = 0x200000 + 12,
 
+	/* From this version on, INFO_REQUEST_SIZE includes the body. */
+	VERSION_COUNTS_BODY = 0x080800,
+
 	CURL_WRITE_ERROR = 23,
 	CURL_ERROR_SIZE = 256,
 };
 
+struct curl_version {
+	int age;
+	const char *text;
+	unsigned number;
+};
+
 static struct {
+	const struct curl_version *(*version_info)(int age);
 	void *(*easy_init)(void);
+	void *(*easy_duphandle)(void *easy);
 	int (*easy_setopt)(void *easy, int option, ...);
 	int (*easy_getinfo)(void *easy, int info, ...);
 	int (*easy_perform)(void *easy);
@@ -59,7 +70,8 @@ static const struct library_symbol symbols[] = {
 	{"curl_easy_getinfo", &curl.easy_getinfo},   {"curl_easy_perform", &curl.easy_perform},
 	{"curl_easy_cleanup", &curl.easy_cleanup},   {"curl_global_init", &curl.global_init},
 	{"curl_slist_append", &curl.slist_append},   {"curl_slist_free_all", &curl.slist_free_all},
-	{"curl_easy_strerror", &curl.easy_strerror}, {0},
+	{"curl_easy_strerror", &curl.easy_strerror}, {"curl_easy_duphandle", &curl.easy_duphandle},
+	{"curl_version_info", &curl.version_info},   {0},
 };
 
 static struct library library = {
@@ -170,11 +182,23 @@ static int explain(struct http *h, int code, uint64_t sent, struct err *e)
 	return err_set(e, ERR_UNKNOWN_OUTCOME, "%s has not answered: %s", h->server, why);
 }
 
+/* libcurl 8.14 remembers that it could not rewind a body, and fails the next request for that too.
+ * A copy of the handle has its options but not its state. */
+static void renew_handle(struct http *h)
+{
+	void *fresh = curl.easy_duphandle(h->easy);
+
+	if (!fresh)
+		return;
+	curl.easy_cleanup(h->easy);
+	h->easy = fresh;
+}
+
 int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
 	     unsigned *ret_status, uint64_t *ret_sent, struct err *e)
 {
 	struct buf url;
-	long status = 0, head_bytes = 0;
+	long status = 0, request_bytes = 0;
 	void *headers = make_headers(r);
 
 	buf_init(&url, 8192);
@@ -197,16 +221,21 @@ int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
 		curl.easy_setopt(h->easy, OPT_HTTPGET, 1L);
 	}
 	int code = curl.easy_perform(h->easy);
-	curl.easy_getinfo(h->easy, INFO_REQUEST_SIZE, &head_bytes);
+	curl.easy_getinfo(h->easy, INFO_REQUEST_SIZE, &request_bytes);
 	curl.easy_getinfo(h->easy, INFO_RESPONSE_CODE, &status);
 	curl.easy_setopt(h->easy, OPT_HTTPHEADER, NULL);
 	curl.slist_free_all(headers);
 	buf_done(&url);
-	uint64_t sent = (uint64_t)head_bytes + (r->body.n - h->unsent.n);
+	uint64_t sent = (uint64_t)request_bytes;
+	if (curl.version_info(0)->number < VERSION_COUNTS_BODY)
+		sent += r->body.n - h->unsent.n;
 	if (ret_sent)
 		*ret_sent = sent;
-	if (code)
-		return explain(h, code, sent, e);
+	if (code) {
+		int rc = explain(h, code, sent, e);
+		renew_handle(h);
+		return rc;
+	}
 	*ret_status = (unsigned)status;
 	return 0;
 }
