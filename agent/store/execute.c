@@ -79,11 +79,8 @@ int execute_undo(struct namespace *ns, struct run *run, struct slice payload, st
 		return code;
 	}
 	if (run->began) {
-		code = namespace_run(ns, SQL_ROLLBACK_TO, e);
-		if (!code)
-			code = namespace_run(ns, SQL_RELEASE, e);
-	}
-	if (!code && run->schema_changed) {
+		code = namespace_undo(ns, SQL_ROLLBACK_TO, SQL_RELEASE, run->schema_changed, e);
+	} else if (run->schema_changed) {
 		namespace_schema_changed(ns);
 		code = schema_load(&ns->schema, e);
 	}

@@ -1,5 +1,6 @@
 #include "agent/store/namespace.h"
 
+#include "agent/store/automerge.h"
 #include "agent/store/reader.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
@@ -232,12 +233,45 @@ int namespace_run_watched(struct namespace *ns, enum namespace_sql which, struct
 	return code;
 }
 
+/* The watched savepoint reports pending changes of virtual tables, which automerge_suspend() would
+ * otherwise write unnoticed. */
+static int suspend_automerge(struct namespace *ns, struct err *e)
+{
+	int code = schema_load(&ns->schema, e);
+
+	if (code || ns->schema.fts4_n == 0)
+		return code;
+	code = namespace_run_watched(ns, SQL_SAVEPOINT, e);
+	if (!code)
+		code = automerge_suspend(&ns->schema, e);
+	return code ? code : namespace_run_watched(ns, SQL_RELEASE, e);
+}
+
 void namespace_schema_changed(struct namespace *ns)
 {
 	statement_cache_clear(&ns->connection.cache);
 	capture_forget_tables(&ns->capture);
 	schema_forget(&ns->schema);
 	sequences_forget(&ns->sequences);
+}
+
+int namespace_undo(struct namespace *ns, enum namespace_sql rollback, enum namespace_sql release,
+		   bool schema_changed, struct err *e)
+{
+	int code = namespace_run(ns, rollback, e);
+
+	if (!code && schema_changed) {
+		namespace_schema_changed(ns);
+		code = schema_load(&ns->schema, e);
+	}
+	/* An automerge setting that was just rolled back would still act at the next savepoint,
+	 * even that of automerge_suspend(). Hence the second rollback. */
+	if (!code && ns->schema.fts4_n) {
+		code = automerge_suspend(&ns->schema, e);
+		if (!code)
+			code = namespace_run(ns, rollback, e);
+	}
+	return code ? code : namespace_run(ns, release, e);
 }
 
 static int set_flags(struct namespace *ns, enum namespace_mode mode, struct err *e)
@@ -369,6 +403,8 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	if (!code && ns->changed)
 		code = dedup_flush(&ns->dedup, &ns->connection, ns->sql[SQL_REMEMBER],
 				   ns->sql[SQL_FORGET], e);
+	if (!code && ns->mode == MODE_EXECUTE)
+		code = suspend_automerge(ns, e);
 	if (!code)
 		code = namespace_run_watched(ns, SQL_COMMIT, e);
 	if (code) {

@@ -144,6 +144,10 @@ int namespace_begin(struct namespace *ns, struct err *e);
 /* Call this when the schema has changed, or a schema change was rolled back. */
 void namespace_schema_changed(struct namespace *ns);
 
+/* Rolls back to a savepoint and releases it. `schema_changed`: this undoes a schema change. */
+int namespace_undo(struct namespace *ns, enum namespace_sql rollback, enum namespace_sql release,
+		   bool schema_changed, struct err *e);
+
 int namespace_flush(struct namespace *ns, struct err *e);
 /* Rolls back the open transaction and forgets everything read from it. */
 void namespace_rollback(struct namespace *ns);

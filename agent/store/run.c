@@ -1,5 +1,6 @@
 #include "agent/store/run.h"
 
+#include "agent/store/automerge.h"
 #include "agent/store/define/define.h"
 #include "agent/store/define/portable.h"
 #include "agent/store/define/text.h"
@@ -62,6 +63,8 @@ static int flush_virtual_once(struct run *run, struct err *e)
 	int code = connection_exec(run->c, "SAVEPOINT drover_flush", e);
 	if (!code)
 		code = connection_exec(run->c, "RELEASE drover_flush", e);
+	if (!code)
+		code = automerge_run(&run->ns->schema, e);
 	k->mode = CAPTURE_OFF;
 	if (!code)
 		code = capture_settle(k, e);
@@ -76,9 +79,8 @@ int run_flush_virtual(struct run *run, struct err *e)
 
 	if (!run->began || !ns->schema.virtual_tables)
 		return 0;
-	/* At each savepoint and at the commit, an FTS4 table with automerge does some more merging.
-	 * At the commit that would be too late to capture, so repeat until there is nothing left to
-	 * merge. */
+	/* A savepoint may itself merge FTS4 tables (automerge.h), so repeat until nothing changes.
+	 */
 	do {
 		before = ns->capture.records;
 		int code = flush_virtual_once(run, e);

@@ -47,6 +47,15 @@ static void table_free(struct schema_table *t)
 	free(t);
 }
 
+static void forget_names(char ***names, size_t *n)
+{
+	for (size_t i = 0; i < *n; i++)
+		free((*names)[i]);
+	free(*names);
+	*names = NULL;
+	*n = 0;
+}
+
 void schema_forget(struct schema *s)
 {
 	for (uint32_t i = 0; i < s->slots_n; i++) {
@@ -56,11 +65,8 @@ void schema_forget(struct schema *s)
 			table_free(t);
 		}
 	}
-	for (size_t i = 0; i < s->autoincrement_n; i++)
-		free(s->autoincrement[i]);
-	free(s->autoincrement);
-	s->autoincrement = NULL;
-	s->autoincrement_n = 0;
+	forget_names(&s->autoincrement, &s->autoincrement_n);
+	forget_names(&s->fts4, &s->fts4_n);
 	s->tables_n = 0;
 	s->loaded = s->virtual_tables = s->keeps = s->deferrable = false;
 	s->triggers = s->references = s->replaces = s->files = false;
@@ -83,17 +89,17 @@ bool schema_autoincrements(const struct schema *s, const char *table)
 	return false;
 }
 
-static int add_autoincrement(struct schema *s, const char *name, struct err *e)
+static int add_name(char ***names, size_t *n, const char *name, struct err *e)
 {
-	char **more = realloc(s->autoincrement, (s->autoincrement_n + 1) * sizeof *more);
+	char **more = realloc(*names, (*n + 1) * sizeof *more);
 
 	if (!more)
 		return err_set(e, ERR_NOMEM, "no memory for table names");
-	s->autoincrement = more;
-	more[s->autoincrement_n] = strdup(name);
-	if (!more[s->autoincrement_n])
+	*names = more;
+	more[*n] = strdup(name);
+	if (!more[*n])
 		return err_set(e, ERR_NOMEM, "no memory for table names");
-	s->autoincrement_n++;
+	++*n;
 	return 0;
 }
 
@@ -113,14 +119,16 @@ int schema_load(struct schema *s, struct err *e)
 		s->slots_n = SLOTS;
 	}
 	/* The words may also be in a comment or a name; that only costs some speed. */
-	code = connection_prepare(c,
-				  "SELECT name, sql LIKE 'create virtual%', "
-				  "type='table' AND sql LIKE '%autoincrement%', "
-				  "sql LIKE '%fail%', sql LIKE '%defer%', type='trigger', "
-				  "sql LIKE '%references%', sql LIKE '%replace%', sql='" FSDB_VIEW
-				  "' FROM "
-				  "sqlite_schema",
-				  &stmt, e);
+	code = connection_prepare(
+		c,
+		"SELECT name, sql LIKE 'create virtual%', "
+		"type='table' AND sql LIKE '%autoincrement%', "
+		"sql LIKE '%fail%', sql LIKE '%defer%', type='trigger', "
+		"sql LIKE '%references%', sql LIKE '%replace%', sql='" FSDB_VIEW
+		"', sql LIKE 'create virtual%' AND sql GLOB '*[Ff][Tt][Ss][34]*' AND "
+		"name||'_segdir' IN (SELECT name FROM sqlite_schema) "
+		"FROM sqlite_schema",
+		&stmt, e);
 	if (code)
 		return code;
 	c->internal = true;
@@ -132,8 +140,11 @@ int schema_load(struct schema *s, struct err *e)
 		s->references |= sqlite3_column_int(stmt, 6) != 0;
 		s->replaces |= sqlite3_column_int(stmt, 7) != 0;
 		s->files |= sqlite3_column_int(stmt, 8) != 0;
+		const char *name = (const char *)sqlite3_column_text(stmt, 0);
 		if (sqlite3_column_int(stmt, 2))
-			code = add_autoincrement(s, (const char *)sqlite3_column_text(stmt, 0), e);
+			code = add_name(&s->autoincrement, &s->autoincrement_n, name, e);
+		if (!code && sqlite3_column_int(stmt, 9))
+			code = add_name(&s->fts4, &s->fts4_n, name, e);
 	}
 	if (!code && rc != SQLITE_DONE)
 		code = connection_error(c, e);

@@ -80,6 +80,8 @@ struct schema {
 	bool files;	      /* it is a file system (fs/fsdb.h) */
 	char **autoincrement; /* names */
 	size_t autoincrement_n;
+	char **fts4; /* names of the FTS3 and FTS4 tables */
+	size_t fts4_n;
 	/* Locked tables (transaction/held.h). They stay while the rest is forgotten, since a
 	 * request that changes definitions is checked against them. */
 	struct held *held;

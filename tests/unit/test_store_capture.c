@@ -203,6 +203,21 @@ static void a_failed_full_text_request_is_forgotten(void **state)
 	rig_same(g);
 }
 
+static void an_automerge_setting_that_was_rolled_back_merges_nothing(void **state)
+{
+	struct rig *g = *state;
+	struct err e;
+
+	rig_must(g, "CREATE VIRTUAL TABLE f4 USING fts4(a); CREATE TABLE t(a UNIQUE)");
+	assert_int_equal(store_flush(g->leader, 0, &e), 0);
+	for (int i = 0; i < 40; i++)
+		rig_must(g, "INSERT INTO f4 SELECT hex(randomblob(2000)) FROM (VALUES(1),(2),(3))");
+	rig_refused(g, "INSERT INTO f4(f4) VALUES('automerge=2'); INSERT INTO t VALUES(1),(1)",
+		    ERR_SQL, "UNIQUE");
+	assert_int_equal(store_flush(g->leader, 0, &e), 0);
+	rig_same(g);
+}
+
 static void full_text_tables_that_merge_by_themselves_arrive(void **state)
 {
 	struct rig *g = *state;
@@ -515,6 +530,7 @@ int main(void)
 		TEST(full_text_and_rtree_arrive_by_their_shadow_tables),
 		TEST(a_failed_full_text_request_is_forgotten),
 		TEST(full_text_tables_that_merge_by_themselves_arrive),
+		TEST(an_automerge_setting_that_was_rolled_back_merges_nothing),
 		TEST(created_as_select_sends_what_came_out),
 		TEST(settings_of_the_file_travel),
 		TEST(statistics_travel_as_text),

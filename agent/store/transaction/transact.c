@@ -279,14 +279,9 @@ int transact_park(struct namespace *ns, struct err *e)
 		return 0;
 	transact_lost(ns);
 	ns->capture.mode = CAPTURE_OFF;
-	int code = namespace_run(ns, SQL_TRANSACTION_ROLLBACK_TO, e);
-	if (!code)
-		code = namespace_run(ns, SQL_TRANSACTION_RELEASE, e);
 	sequences_forget(&ns->sequences);
-	if (!code && ns->transactions.locks.everything == &t->owner) {
-		namespace_schema_changed(ns);
-		code = schema_load(&ns->schema, e);
-	}
+	int code = namespace_undo(ns, SQL_TRANSACTION_ROLLBACK_TO, SQL_TRANSACTION_RELEASE,
+				  ns->transactions.locks.everything == &t->owner, e);
 	if (code)
 		ns->broken = true;
 	return code;
