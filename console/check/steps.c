@@ -19,7 +19,8 @@
 
 int check_begin(struct check *c, const struct act *act, struct err *e)
 {
-	struct testbed_options o = {.command = c->command, .nodes = c->nodes, .shards = 1};
+	struct testbed_options o = {
+		.command = c->command, .nodes = c->nodes, .shards = 1, .tls = c->tls};
 
 	if (act->faults) {
 		o.replicas = 1;

@@ -19,6 +19,7 @@ struct check {
 	uint64_t entries;
 	uint32_t clients;
 	uint32_t batch;
+	bool tls;
 	uint32_t shards; /* this and the next three are for a fault run */
 	uint64_t seed;
 	uint32_t duration_ms;

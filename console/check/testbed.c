@@ -89,7 +89,7 @@ int testbed_new(struct testbed **ret_testbed, const struct testbed_options *o, s
 {
 	struct testbed *t = calloc(1, sizeof *t);
 	struct make_options make = {
-		.nodes = o->nodes, .replicas = o->replicas, .shards = o->shards};
+		.nodes = o->nodes, .replicas = o->replicas, .shards = o->shards, .tls = o->tls};
 	int rc;
 
 	if (!t)

@@ -23,6 +23,7 @@ struct testbed_options {
 	uint32_t nodes;		       /* voters */
 	uint32_t replicas;	       /* their ids follow the voters' */
 	uint32_t shards;
+	bool tls;
 	const char *settings; /* NULL, or sections with settings to add to each agent.ini */
 };
 

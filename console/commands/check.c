@@ -103,6 +103,7 @@ static int read_flags(struct check_run *run, struct err *e)
 	run->check.entries = (uint64_t)entries;
 	run->check.clients = (uint32_t)clients;
 	run->check.batch = (uint32_t)batch;
+	run->check.tls = cli_flag(cli, "tls");
 	if (cli_given(cli, "faults"))
 		return read_fault_flags(run, e);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
@@ -182,6 +183,7 @@ static const struct flag check_flags[] = {
 	{"entries", 0, FLAG_NUMBER, "N", "50000", "entries to write in each cluster"},
 	{"clients", 0, FLAG_NUMBER, "N", "4", "clients that write at once"},
 	{"batch", 0, FLAG_NUMBER, "N", "1000", "entries in one transaction"},
+	{"tls", 0, FLAG_BOOL, NULL, NULL, "use TLS between the nodes and to the clients"},
 	{"keep", 0, FLAG_BOOL, NULL, NULL, "leave the clusters' files there"},
 	{"faults", 0, FLAG_NUMBER, "SEED", NULL,
 	 "instead: work while nodes are killed, paused, restarted and cut off, as the seed says"},
