@@ -51,13 +51,13 @@ show_logs() {
 }
 
 clean_up() {
-	local pids=() pid mount
+	local ending=() pid mount
 	trap - EXIT INT TERM HUP
 	for pid in ${children[@]+"${children[@]}"} $(own_pids); do
-		[ "$pid" = $$ ] || pids+=("$pid")
+		[ "$pid" = $$ ] || ending+=("$pid")
 	done
 	# Their children too: those may have another command line, like the workers of nginx.
-	[ ${#pids[@]} = 0 ] || kill -KILL "${pids[@]}" $(IFS=,; pgrep -P "${pids[*]}") 2>/dev/null
+	[ ${#ending[@]} = 0 ] || kill -KILL "${ending[@]}" $(IFS=,; pgrep -P "${ending[*]}") 2>/dev/null
 	wait 2>/dev/null
 	until_true 20 no_own_pids || diag "still running: $(own_pids | paste -sd ' ')"
 	for mount in ${mounts[@]+"${mounts[@]}"}; do
@@ -169,6 +169,19 @@ give_up() { # WHY
 	finish
 }
 
+# Starts the test again in new namespaces, or skips it if the machine offers none. Call it first. An
+# ordinary user is root there; E2E_UNSHARED holds the real user id.
+unshare_test() { # FLAG...: of unshare
+	if [ -z "${E2E_UNSHARED:-}" ]; then
+		[ "$EUID" = 0 ] || set -- "$@" --user --map-root-user
+		run unshare "$@" true
+		[ "$code" = 0 ] || skip_all "namespaces cannot be created: $err"
+		rm -rf "$WORK"
+		E2E_UNSHARED=$EUID exec unshare "$@" "$0"
+	fi
+	[[ " $* " != *' --net '* ]] || ip link set lo up || give_up 'the loopback interface comes up'
+}
+
 # --- running and waiting ---
 
 # Returns the exit code. If that means a crash (SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV or a sanitizer's
@@ -201,6 +214,12 @@ run_is() { # CODE NAME COMMAND...
 	shift 2
 	run "$@"
 	is "$code" "$want" "$name"
+}
+
+# The same as a condition, to wait for.
+exits_with() { # CODE COMMAND...
+	run "${@:2}"
+	[ "$code" = "$1" ]
 }
 
 # An agent in the foreground, which is to refuse to start; if it does start it is ended.

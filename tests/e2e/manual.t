@@ -5,7 +5,7 @@
 #   PAGES="drover-http.7"   only these
 #   CONTAINERS=1            on a cluster of containers, which ask everybody for a password
 #   E2E_TIMES=1             tells when each was done
-# Needs: curl jq logrotate mariadb sqlite3
+# Needs: curl jq mariadb sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -120,8 +120,8 @@ try() { # COMMAND [keys]
 	: >"$WORK/missing"
 	look "$@" && return
 	case $1 in
-	*'drover status'* | *'drover logs'*) until_true 30 look "$@" ;;
-	*) grep -q INVALID_CREDENTIALS "$WORK/seen" && until_true 30 look "$@" ;;
+	*'drover status'* | *'drover logs'*) until_true 60 look "$@" ;;
+	*) grep -q INVALID_CREDENTIALS "$WORK/seen" && until_true 60 look "$@" ;;
 	esac
 }
 
@@ -129,7 +129,7 @@ try() { # COMMAND [keys]
 try_for_ever() { # COMMAND CONDITION
 	background bash -c "cd '$(cat "$WORK/place")' && $1" >"$WORK/seen" 2>&1
 	said=
-	(cd "$C" && until_true 30 bash -c "$2")
+	(cd "$C" && until_true 60 bash -c "$2")
 	code=$?
 	kill "$!" $(pgrep -P "$!") 2>/dev/null
 	return "$code"
@@ -167,6 +167,7 @@ while IFS= read -r -d '' kind && IFS= read -r -d '' command && IFS= read -r -d '
 		;;
 	prints) judge "$name" try "$command" keys ;;
 	'given to')
+		[[ $command != promtool* ]] || continue # manual_prometheus.t runs these
 		type_it "$command" "$WORK/text"
 		is "$code" 0 "$name"
 		;;

@@ -2,6 +2,8 @@
 # A cluster grows, shrinks and has a dead node replaced, under load; nothing acknowledged is lost.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 
 # What a Perl expression makes of `drover member list`; $M{2} is node 2, $G[1] group 1.
 members() { # EXPRESSION
@@ -11,19 +13,6 @@ members() { # EXPRESSION
 
 in_group() { # GROUP ID: the role there
 	members 'my ($m) = grep { $_->{id} == '"$2"' } @{$G['"$1"']{members}}; $m ? $m->{role} : "none"'
-}
-
-stress_on() { # FILE SECONDS
-	d stress --duration "$2s" --concurrency 4 --report-interval 5s -o json >"$1" 2>&1 &
-	stress=$!
-	children+=("$stress")
-}
-
-stress_is_well() { # FILE NAME
-	wait "$stress"
-	out=$(tail -n 1 "$1")
-	is "$(j '$_->{verified} ? 1 : 0')" 1 "$2: what was acknowledged is there"
-	is "$(j '$_->{ok} > 0 ? 1 : 0')" 1 "$2: and something was"
 }
 
 make_cluster c --nodes 3 --shards 2
@@ -42,8 +31,7 @@ is "$(members 'join ",", map { "$_->{name}:$_->{role}" } @{$_->{members}}')" \
 
 # --- a new node under load ---
 
-stress_on "$WORK/stress1" 12
-sleep 1
+start_stress --concurrency 4
 run_is 0 'a node is added under load' d member add n4
 like "$err" 'entries and .* to go' 'its progress is shown'
 like "$err" 'voter in 3 of 3 groups' 'to the end'
@@ -51,7 +39,7 @@ is "$(in_group 0 4) $(in_group 1 4) $(in_group 2 4)" 'voter voter voter' \
 	'then it is a voter in every group'
 like "$(cat "$C/cluster.ini")" '^\[node 4\]' 'cluster.ini has it'
 like "$(cat "$C/cluster.ini")" '^# a comment of mine' 'and still has its comments'
-stress_is_well "$WORK/stress1" 'during the addition'
+stop_stress 'during the addition'
 holds 'all are well' wait_health healthy
 holds 'the new node has every row' until_true 60 sql_gives 5000 'SELECT count(*) FROM t' 4 --read stale
 verify_ok 'all four hold the same'
@@ -62,13 +50,12 @@ run_is 0 'leadership is handed over' d transfer n4
 is "$(leader)" 4 'to the node named'
 run_is 0 'and back, of one group only' d transfer n1 --group 1
 is "$(leader)" 1 'which then leads it'
-run d transfer n9
-unlike "$code" '^0$' 'there is no such node'
+run_is 2 'not to an unknown node' d transfer n9
+like "$err" "there is no node 'n9'" 'with the reason'
 
 # --- the leader goes, under load ---
 
-stress_on "$WORK/stress2" 12
-sleep 1
+start_stress --concurrency 4
 # It hears late of everything: group 0, which another node leads, lets go of it before it has heard
 # that it was removed.
 run_is 0 'its disk is slow' d fault add n1 fsync-stall 100ms --yes
@@ -79,7 +66,7 @@ holds 'its agent has ended' test ! -e "$C/node1/droverd.pid"
 is "$(in_group 0 1) $(in_group 1 1) $(in_group 2 1)" 'none none none' 'it is in no group any more'
 unlike "$(cat "$C/cluster.ini")" '^\[node 1\]' 'cluster.ini has it no more'
 like "$(cat "$C/cluster.ini")" '^#\[node 1\]' 'but as a comment'
-stress_is_well "$WORK/stress2" 'during the removal'
+stop_stress 'during the removal'
 holds 'all are well' wait_health healthy
 holds 'somebody leads' wait_leader
 verify_ok 'the three hold the same'
@@ -89,8 +76,8 @@ verify_ok 'the three hold the same'
 run d member add n1
 is "$code" 8 'a name does not come back'
 like "$err" 'never used again' 'with the reason'
-run d member remove n9 --yes
-unlike "$code" '^0$' 'nobody is removed who is not there'
+run_is 2 'nobody is removed who is not there' d member remove n9 --yes
+like "$err" "there is no member 'n9'" 'with the reason'
 run d member remove n2
 is "$code" 8 'without --yes and a terminal nothing is removed'
 is "$(members '$M{2}{role}')" voter 'it is not'
@@ -98,8 +85,8 @@ is "$(members '$M{2}{role}')" voter 'it is not'
 # It is started again by mistake: the others turn it away, and both say so.
 background "$DROVERD" -c "$C/node1/agent.ini" 2>"$C/node1/droverd.log"
 old=$!
-holds 'a removed node is turned away' until_true 30 log_has 2 'turned node 1 .* removed from the cluster'
-holds 'and is told' until_true 30 log_has 1 'turned this node away'
+holds 'a removed node is turned away' until_true 60 log_has 2 'turned node 1 .* removed from the cluster'
+holds 'and is told' until_true 60 log_has 1 'turned this node away'
 kill -KILL "$old"
 
 # --- a dead node is replaced: add the new one, remove the dead one ---

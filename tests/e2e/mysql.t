@@ -110,6 +110,6 @@ holds 'and dumped again it is the same' cmp "$WORK/first.sql" "$WORK/second.sql"
 copied() {
 	[ "$(m 3 -N copy -e 'SELECT HEX(data) FROM users WHERE id = 1; SELECT COUNT(*) FROM v')" = $'00FF27\n2' ]
 }
-holds 'bytes and views are there' until_true 30 copied
+holds 'bytes and views are there' until_true 60 copied
 
 finish

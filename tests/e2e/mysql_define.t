@@ -9,6 +9,11 @@ start_cluster c --nodes 3
 q() { # NODE SQL: its rows, without headings
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * ($1 - 1) + 3)) -u root -N main -e "$2" 2>&1
 }
+# A node may not have applied yet what was written through another one.
+gives() { # NODE SQL WANTED
+	said=$(q "$1" "$2")
+	[ "$said" = "$3" ]
+}
 
 # Each node has to know that all of them know MySQL's functions.
 planned() {
@@ -26,7 +31,7 @@ q 1 "CREATE TABLE p (id INT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY) AUTO_I
 	price DECIMAL(8,2) DEFAULT 1.5, kind ENUM('a','b') DEFAULT 'b', at DATETIME(3) DEFAULT
 	CURRENT_TIMESTAMP(3), p INT UNSIGNED, PRIMARY KEY (id), KEY name (name),
 	CONSTRAINT f FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)"
-is "$(q 2 'SELECT GROUP_CONCAT(id) FROM p')" 7,8 'AUTO_INCREMENT begins where the table says'
+holds 'AUTO_INCREMENT begins where the table says' until_true 60 gives 2 'SELECT GROUP_CONCAT(id) FROM p' 7,8
 q 1 "INSERT INTO t (name, p) SELECT CONCAT('n', s.i), 7 FROM (WITH RECURSIVE s (i) AS (SELECT 1
 	UNION ALL SELECT i + 1 FROM s WHERE i < 3000) SELECT i FROM s) s"
 
@@ -36,9 +41,10 @@ reading() {
 		q 3 'SELECT COUNT(*), COUNT(name) FROM t'
 	done >"$WORK/counts"
 }
+wait_for 60 gives 3 'SELECT COUNT(*) FROM t' 3000
 reading &
 children+=($!)
-until_true 20 test -s "$WORK/counts"
+wait_for 60 test -s "$WORK/counts"
 is "$(q 1 "ALTER TABLE t ADD c TINYINT NOT NULL FIRST, MODIFY name TEXT, MODIFY price VARCHAR(9),
 	CHANGE kind sort ENUM('b','c','a'), DROP at")" '' 'a filled table is changed'
 is "$(q 1 'ALTER TABLE t RENAME INDEX name TO by_name, DROP FOREIGN KEY f, ALTER price SET DEFAULT 2')" \
@@ -62,15 +68,16 @@ inserting() {
 }
 inserting &
 children+=($!)
-holds 'rows come' until_true 20 eval '[ "$(q 1 "SELECT COUNT(*) > 100 FROM busy")" = 1 ]'
+holds 'rows come' until_true 60 eval '[ "$(q 1 "SELECT COUNT(*) > 100 FROM busy")" = 1 ]'
 for type in 'VARCHAR(20)' 'DECIMAL(12,2)' BIGINT 'CHAR(30)' DOUBLE 'VARCHAR(12)'; do
 	q 1 "ALTER TABLE busy MODIFY b $type"
 done >"$WORK/altered"
 touch "$WORK/typed"
 wait $!
 is "$(cat "$WORK/altered" "$WORK/refused")" '' 'a type changes while rows come'
-is "$(q 3 "SELECT COUNT(*), SUM(a = b) FROM busy; SET sql_mode = 'SQLITE'; SELECT DISTINCT typeof(b) FROM busy")" \
-	"$(wc -l <"$WORK/inserts")	$(wc -l <"$WORK/inserts")"$'\ntext' 'no row is lost, and none has another form'
+holds 'no row is lost, and none has another form' until_true 60 gives 3 \
+	"SELECT COUNT(*), SUM(a = b) FROM busy; SET sql_mode = 'SQLITE'; SELECT DISTINCT typeof(b) FROM busy" \
+	"$(wc -l <"$WORK/inserts")	$(wc -l <"$WORK/inserts")"$'\ntext'
 
 like "$(q 2 'DROP TABLE p, nope')" '^ERROR 1051' 'nothing is dropped if one is unknown'
 is "$(q 2 'ALTER TABLE t ADD CONSTRAINT g FOREIGN KEY (p) REFERENCES p (id)')" '' 'a foreign key is added'

@@ -12,7 +12,7 @@ done
 run d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
 for n in 1 2 3 4; do
-	until_true 20 log_has $n 'feature level [2-9]' >/dev/null
+	wait_for 60 log_has $n 'feature level [2-9]'
 done
 
 timeout -k 10 $((100 * ${E2E_PATIENCE:-1} * ${DUMP_ROUNDS:-1})) /usr/bin/python3 "$ROOT/tests/e2e/clients/dump.py" \
@@ -28,6 +28,6 @@ done <"$WORK/shown"
 is "$(tail -n 1 "$WORK/shown")" end 'the client comes to its end'
 
 run d sql -e 'FLUSH TABLES WITH READ LOCK'
-like "$code $err" '^[1-9].*only over the MySQL protocol' 'a protocol without sessions rejects the lock'
+like "$code $err" '^1 .*only over the MySQL protocol' 'a protocol without sessions rejects the lock'
 
 finish

@@ -16,7 +16,7 @@ q() { # SQL: its rows, or its error
 }
 
 start_cluster c --nodes 3
-until_true 20 log_has 1 'feature level [2-9]' || give_up 'the feature level rises'
+until_true 60 log_has 1 'feature level [2-9]' || give_up 'the feature level rises'
 corpus new 'the statements have their results'
 verify_ok 'and all nodes hold the same'
 

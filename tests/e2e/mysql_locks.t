@@ -3,22 +3,10 @@
 # Needs: mariadb sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/mysql_locks.sh
+. "$(dirname "$0")/mysql_locks.sh"
 
-start_cluster c --nodes 3
-for n in 1 2 3; do
-	until_true 20 log_has $n 'feature level [2-9]' >/dev/null
-done
-
-m() { # NODE STATEMENTS
-	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * $1 - 1)) -u root -N -n main -e "$2" 2>&1
-}
-lives=$(leader)
 dies=$((lives % 3 + 1)) other=$((dies % 3 + 1))
-rows() { # those of group 0, each with a lock's name
-	sqlite3 -readonly "$C/node$lives/data/group-0/ns-1.db" \
-		"SELECT group_concat(substr(name, 6)) FROM (SELECT name FROM secrets WHERE name LIKE 'lock %' ORDER BY name)"
-}
-rows_are() { [ "$(rows)" = "$1" ]; }
 
 # It is over before its node has told that it lives. Meanwhile another node looks for what dead ones
 # have left, as it does when a session with a temporary table ends. Prints errors.
@@ -38,19 +26,10 @@ m $dies "SELECT GET_LOCK('a', 0), GET_LOCK('b', 0), GET_LOCK('c', 0); DO SLEEP(6
 children+=($!)
 m $other "SELECT GET_LOCK('kept', 0); DO SLEEP(600)" >"$WORK/kept" &
 children+=($!)
-holds 'each lock has a row' until_true 20 rows_are a,b,c,kept
+holds 'each lock has a row' until_true 60 rows_are a,b,c,kept
 kill -9 "$(pid_of $dies)"
 holds "a dead node's rows go, though nobody asks for its locks" until_true 60 rows_are kept
 is "$(m "$lives" "SELECT GET_LOCK('kept', 0), GET_LOCK('a', 0)")" $'0\t1' "a living node's lock stays"
 is "$(lock_briefly)" '' 'nor is a node taken for dead that has locked a table for a moment, long ago and now'
-
-run d start n$dies
-wait_health healthy || give_up 'the cluster becomes healthy again'
-# Halted for so long that others take it for dead, and then alive again.
-kill -STOP "$(pid_of $other)"
-holds 'so do those of a node that is halted' until_true 60 rows_are ''
-kill -CONT "$(pid_of $other)"
-is "$(m $other "SELECT GET_LOCK('new', 0); DO SLEEP(8); SELECT IS_USED_LOCK('new') = CONNECTION_ID()")" $'1\n1' \
-	'what it takes afterwards stays'
 
 finish

@@ -24,7 +24,7 @@ for file in "$(dirname "$0")"/../data/mysql/queries*.txt; do
 done
 
 # An answer that was left for the server's next round came a second late.
-took=$(python3 "$ROOT/tests/e2e/clients/pipelined.py" $((base + 3)))
-is "$((took < 4))" 1 'requests that are sent together are answered at once'
+took=$(/usr/bin/python3 "$ROOT/tests/e2e/clients/pipelined.py" $((base + 3)))
+like "$took" '^[0-3]$' 'requests that are sent together are answered at once'
 
 finish

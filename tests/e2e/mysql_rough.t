@@ -100,7 +100,7 @@ is "$(rough killed)" 'ok 1317 ok' 'KILL QUERY ends one statement, not the next a
 m 'CREATE TABLE t (a INT)' >/dev/null
 perl "$WORK/rough.pl" "$port" greedy "$(pid_of 1)" >"$WORK/greedy" &
 children+=($!)
-until_true 30 grep -qs asked "$WORK/greedy"
+wait_for 60 grep -qs asked "$WORK/greedy"
 is "$(m 'INSERT INTO t VALUES (1); SELECT COUNT(*) FROM t')" 1 \
 	'one that takes nothing of what it asked for does not hold up others'
 like "$(m 'SHOW PROCESSLIST')" 'localhost' 'it is listed'

@@ -8,7 +8,7 @@
 
 start_beside_mariadb --nodes 3
 for n in 1 2 3; do
-	until_true 20 log_has $n 'feature level [2-9]' >/dev/null
+	wait_for 60 log_has $n 'feature level [2-9]'
 done
 
 answers() { # PORT FILE: each statement with its rows, and behind them all errors
@@ -31,9 +31,12 @@ is "$(out_values $((base + 3)) | diff -U3 "$WORK/wanted" - | head -n 40)" '' 'so
 m() { # NODE SQL
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * $1 - 1)) -u root -N -n main -e "$2" 2>&1
 }
+runs_them() { # NODE
+	said=$(m "$1" 'CALL kind_of(1); CALL total(50, @a, @b); SELECT @a')
+	[ "$said" = $'one\n5.00' ]
+}
 for n in 2 3; do
-	until_true 20 eval "m $n 'SHOW CREATE PROCEDURE kind_of' | grep -q many"
-	is "$(m $n "CALL kind_of(1); CALL total(50, @a, @b); SELECT @a")" $'one\n5.00' "node $n runs them, too"
+	holds "node $n runs them, too" until_true 60 runs_them $n
 done
 
 dump() { # PORT
@@ -60,13 +63,13 @@ CREATE PROCEDURE for_ever() l: LOOP ITERATE l; END LOOP//'
 m 1 "SELECT CONNECTION_ID(); CALL for_ever()" >"$WORK/ever" &
 ends=$!
 children+=("$ends")
-until_true 20 test -s "$WORK/ever"
+wait_for 60 test -s "$WORK/ever"
 is "$(m 1 "SELECT 'others go on'")" 'others go on' 'a loop does not stop the others'
 killed() { # the first KILL may come before the CALL
 	m 1 "KILL QUERY $(head -n 1 "$WORK/ever")" >"$WORK/kill"
 	grep -q ERROR "$WORK/ever"
 }
-until_true 20 killed
+wait_for 60 killed
 wait $ends
 is "$(grep -o 'ERROR [^)]*)' "$WORK/ever")" 'ERROR 1317 (70100)' 'KILL ends an endless loop'
 said=$(m 1 'SET max_statement_time = 0.3; CALL for_ever()')
@@ -76,10 +79,9 @@ mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root main 
 leaves=$!
 children+=("$leaves")
 calls() { m 1 'SHOW PROCESSLIST' | grep -c Query; } # with this one
-until_true 20 eval '[ "$(calls)" = 2 ]'
+wait_for 60 eval '[ "$(calls)" = 2 ]'
 kill -KILL "$leaves"
-until_true 20 eval '[ "$(calls)" = 1 ]'
-is "$(calls)" 1 'a loop ends when its client has gone'
+holds 'a loop ends when its client has gone' until_true 60 eval '[ "$(calls)" = 1 ]'
 
 said=$(m 1 'DELIMITER //
 CREATE PROCEDURE named() BEGIN DECLARE c CONDITION FOR c; SELECT 1; END//')

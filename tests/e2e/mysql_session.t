@@ -7,7 +7,7 @@
 start_cluster c --nodes 3
 # Older nodes would not know the functions and flags.
 for n in 1 2 3; do
-	until_true 20 log_has $n 'feature level [2-9]' >/dev/null
+	wait_for 60 log_has $n 'feature level [2-9]'
 done
 
 m() {
@@ -17,7 +17,7 @@ stops=$(($(leader) % 3 + 1))
 m $stops 'CREATE TABLE stops (a INT PRIMARY KEY, b INT); INSERT INTO stops VALUES (1, 1)'
 m $stops "BEGIN; UPDATE stops SET b = 5; SELECT 'open'; DO SLEEP(60)" >"$WORK/open" &
 children+=($!)
-until_true 20 grep -qs open "$WORK/open"
+wait_for 60 grep -qs open "$WORK/open"
 run d stop n$stops
 is "$(m "$(leader)" 'UPDATE stops SET b = b + 1; SELECT b FROM stops')" 2 \
 	'nobody waits for the open transaction of a node that was stopped'
@@ -33,7 +33,7 @@ for ending in '' ROLLBACK COMMIT 'CREATE TABLE IF NOT EXISTS stops (a INT)'; do
 		mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root --force main 2>&1
 done >"$WORK/failed"
 is "$(grep -c '^ERROR' "$WORK/failed") $(grep -c '^ERROR 1062' "$WORK/failed")" '4 4' 'first statements of transactions fail'
-holds 'and the leader does not keep these open' until_true 20 none_open
+holds 'and the leader does not keep these open' until_true 60 none_open
 
 timeout -k 10 $((90 * ${E2E_PATIENCE:-1})) /usr/bin/python3 "$ROOT/tests/e2e/clients/session.py" $((base + 3)) \
 	$((base + 7)) $((base + 11)) "$(pid_of 1)" "$(pid_of 2)" "$(pid_of 3)" $(($(leader) - 1)) >"$WORK/shown" 2>&1

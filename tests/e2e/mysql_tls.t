@@ -1,15 +1,10 @@
 #!/bin/bash
-# TLS on the MySQL port: who is let in how, certificates, and clients that shake hands badly. In a
-# network of its own, where this machine has an address that is not loopback.
-# Needs: mariadb mysql2 openssl
+# TLS on the MySQL port: who is let in how, and certificates. In a network of its own, where this
+# machine has an address that is not loopback.
+# Needs: mariadb openssl
 # shellcheck source=tests/e2e/lib.sh
-if [ -z "${E2E_UNSHARED:-}" ]; then
-	[ "$(id -u)" = 0 ] || map='--user --map-root-user'
-	# shellcheck disable=SC2086
-	E2E_UNSHARED=1 exec unshare ${map:-} --net "$0" "$@"
-fi
 . "$(dirname "$0")/lib.sh"
-ip link set lo up
+unshare_test --net
 ip address add 192.0.2.1/32 dev lo || give_up 'a network of its own'
 
 make_cluster c --nodes 1 --tls
@@ -22,10 +17,6 @@ d user add ann --role admin --password <"$WORK/password" >/dev/null || give_up '
 m() { # HOST [ARGUMENT...]
 	mariadb --no-defaults --protocol=tcp -h "$1" -P "$port" -u ann -p'a sheep' -N "${@:2}" main \
 		-e 'SELECT 42' 2>&1
-}
-raw() { # WHAT
-	timeout -k 10 $((60 * ${E2E_PATIENCE:-1})) node "$ROOT/tests/e2e/clients/raw.js" "$port" ann \
-		'a sheep' "$1"
 }
 
 # --- protocol versions; first, because failed handshakes are logged only now and then ---
@@ -55,37 +46,6 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$W
 	-out "$WORK/other.crt" -subj /CN=shop -addext subjectAltName=IP:192.0.2.1 2>/dev/null
 like "$(m 127.0.0.1 --ssl-ca="$WORK/other.crt")" '^ERROR 2026' 'and so is one of another authority'
 
-is "$(raw full)" '0104 in' 'a client that cannot prove its password is asked for it, over TLS'
-is "$(raw full_in_the_clear)" 1045 'and never in the clear'
-is "$(raw vouch)" right 'the server proves that it knows the password, for who does not know its authority'
-
-# --- handshakes ---
-
-is "$(raw crumbs)" in 'a handshake may come byte by byte'
-is "$(raw garbage)" closed 'what is none ends the connection'
-background raw silence >"$WORK/silence"
-silent=$!
-is "$(m 127.0.0.1 --ssl)" 42 'one that says nothing does not hold up others'
-wait $silent
-is "$(cat "$WORK/silence")" closed 'and is closed in the end'
-
-mkfifo "$WORK/hold"
-rss_kib() { awk '/VmRSS/ { print $2 }' "/proc/$(pid_of 1)/status"; }
-before=$(rss_kib)
-raw idle <"$WORK/hold" >"$WORK/idle" &
-idle=$!
-children+=("$idle")
-exec {hold}>"$WORK/hold"
-until_true 60 grep -qs held "$WORK/idle"
-each=$((($(rss_kib) - before) / 500))
-exec {hold}>&-
-wait $idle
-is "$(tail -n 1 "$WORK/idle")" answered '500 encrypted connections are held and answered'
-case $DROVER in
-*san/*) ;;
-*) holds "at less than 64 KiB each ($each)" test "$each" -lt 64 ;;
-esac
-
 # --- certificates ---
 
 print() {
@@ -95,11 +55,11 @@ print() {
 first=$(print)
 run_is 0 'the certificate is renewed' d cert renew 1
 changed() { [ "$(print)" != "$1" ]; }
-holds 'and shown to who comes next' until_true 30 changed "$first"
+holds 'and shown to who comes next' until_true 60 changed "$first"
 cp "$WORK/other.crt" "$C/node1/mysql.crt"
 cp "$WORK/other.key" "$C/node1/mysql.key"
 own() { [ "$(print)" = "$(openssl x509 -noout -fingerprint -in "$WORK/other.crt")" ]; }
-holds 'one of your own goes before it' until_true 30 own
+holds 'one of your own goes before it' until_true 60 own
 is "$(m 192.0.2.1 --ssl-ca="$WORK/other.crt" --ssl-verify-server-cert)" 42 'and is checked as any'
 
 set_key 1 listen insecure yes

@@ -4,6 +4,7 @@
 # Needs: mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+unshare_test --mount
 
 ZONES=/usr/share/zoneinfo
 mkdir -p "$WORK/other/America" "$WORK/none"
@@ -11,7 +12,7 @@ cp -L $ZONES/America/Chicago "$WORK/other/America/Mexico_City" || give_up 'tzdat
 
 start_with_zones() { # NODE DIRECTORY
 	# shellcheck disable=SC2016
-	background unshare --user --map-root-user --mount \
+	background unshare --mount \
 		sh -c 'mount --bind "$1" "$2" && exec "$3" -c "$4"' - "$2" $ZONES "$DROVERD" "$C/node$1/agent.ini" \
 		>"$C/node$1/droverd.log" 2>&1
 }
@@ -22,7 +23,7 @@ gives() { [ "$(m "$1" "$2")" = "$3" ]; }
 everywhere() { # QUERY WANTED NAME
 	local n
 	for n in 1 2 3 4; do
-		until_true 10 gives $n "$1" "$2" || break
+		until_true 60 gives $n "$1" "$2" || break
 	done
 	is "$n: $(m "$n" "$1")" "4: $2" "$3"
 }
@@ -40,7 +41,7 @@ start_with_zones 4 "$WORK/other"
 wait_health healthy || give_up 'the cluster becomes healthy'
 run_is 0 'the node without zone files leads' d transfer 2
 for n in 1 2 3 4; do
-	until_true 20 log_has $n 'feature level [2-9]' >/dev/null
+	wait_for 60 log_has $n 'feature level [2-9]'
 done
 
 mexico="SET time_zone = 'America/Mexico_City'"
@@ -82,7 +83,7 @@ verify_ok 'all nodes hold the same'
 run_is 0 'the node with the other library stops' d stop 3
 start_with_zones 3 "$WORK/other"
 creates_index() { d sql -e 'CREATE INDEX i ON e (sin(a))' >/dev/null 2>&1; }
-holds 'with the same libraries everywhere, their functions are accepted in an index' until_true 20 creates_index
+holds 'with the same libraries everywhere, their functions are accepted in an index' until_true 60 creates_index
 run_is 0 'in a generated column' d sql -e 'CREATE TABLE circle (r, area AS (pi() * pow(r, 2)) STORED)'
 is "$(m 1 'ALTER TABLE t ADD x DOUBLE DEFAULT (EXP(id))')" '' 'and in a default'
 run d sql -e "CREATE TABLE g (a, b AS (my_convert_tz(a, 'UTC', 'Asia/Tokyo')) STORED)"

@@ -1,23 +1,14 @@
 #!/bin/bash
 # A host name with several addresses: whichever the node listens on, it is found.
 # shellcheck source=tests/e2e/lib.sh
-
-# Names of the test's own are a file laid over /etc/hosts, where nobody else sees it.
-if [ -z "${E2E_UNSHARED:-}" ]; then
-	own=()
-	[ "$(id -u)" = 0 ] || own=(--user --map-root-user)
-	if unshare "${own[@]}" --mount true 2>/dev/null; then
-		E2E_UNSHARED=1 exec unshare "${own[@]}" --mount "$0" "$@"
-	fi
-fi
 . "$(dirname "$0")/lib.sh"
 
+# Names of the test's own are a file laid over /etc/hosts, where nobody else sees it. No query for an
+# unknown name leaves its network.
+unshare_test --mount --net
 printf '%s\n' '127.0.0.1 localhost' '::1 both.test' '127.0.0.9 both.test' '127.0.0.1 both.test' \
 	>"$WORK/hosts"
-if ! mount --bind "$WORK/hosts" /etc/hosts 2>/dev/null; then
-	echo '1..0 # SKIP cannot give this machine other names'
-	exit 0
-fi
+mount --bind "$WORK/hosts" /etc/hosts || give_up '/etc/hosts is replaced'
 mounts+=(/etc/hosts)
 is "$(getent ahosts both.test | awk '{ print $1 }' | sort -u | wc -l)" 3 'a name has three addresses'
 

@@ -23,25 +23,24 @@ for ns in main shop a b c; do
 done
 for ns in main shop a b c; do
 	for n in 1 2 3; do
-		sql 'SELECT group_concat(v) FROM t' "$n" -d "$ns" --read linearizable
-		[ "$value" = "$ns" ] || fail "node $n reads $ns" "$value" "$said"
+		holds "node $n reads the rows of $ns" \
+			sql_gives "$ns" 'SELECT group_concat(v) FROM t' "$n" -d "$ns" --read linearizable
 	done
 done
-pass 'each namespace holds its own, read on each node'
 run d sql -d nowhere -e 'SELECT 1'
 is "$code" 1 'an unknown namespace is refused'
 like "$err" "no namespace 'nowhere'" 'by name'
-run d sql -e 'CREATE NAMESPACE 1x'
-unlike "$code" '^0$' 'so is a wrong name'
-run d sql -e 'DROP NAMESPACE main'
-unlike "$code" '^0$' 'main cannot be dropped'
+run_is 1 'so is a wrong name' d sql -e 'CREATE NAMESPACE 1x'
+like "$err" 'beginning with a letter' 'with the rule'
+run_is 8 'main cannot be dropped' d sql -e 'DROP NAMESPACE main'
+like "$err" "'main' is always there" 'with the reason'
 
 run_is 0 'one is dropped' d sql -e 'DROP NAMESPACE b'
 is_dropped() {
 	run d sql -d b -e 'SELECT 1'
 	[ "$code" = 1 ] && [[ $err = *"no namespace 'b'"* ]]
 }
-holds 'and gone' until_true 30 is_dropped
+holds 'and gone' until_true 60 is_dropped
 run_is 0 'its name can be used again' d sql -e 'CREATE NAMESPACE b'
 must_write 'CREATE TABLE t(v TEXT)' -d b
 sql 'SELECT count(*) FROM t' -d b --read linearizable

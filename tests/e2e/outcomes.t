@@ -38,7 +38,7 @@ commit() {
 	{
 		echo "BEGIN; INSERT INTO t VALUES('commit');"
 		echo "SELECT 'inserted';"
-		until [ -e "$WORK/held" ]; do sleep 0.02; done
+		until_true 120 test -e "$WORK/held" || return
 		echo 'COMMIT;'
 	} | mysql "$lead" -N --unbuffered
 }
@@ -58,12 +58,12 @@ told() { # DOOR: done, not done or unknown
 }
 
 commit >"$WORK/commit" 2>&1 &
-holds 'a transaction is open' until_true 20 grep -q inserted "$WORK/commit"
+holds 'a transaction is open' until_true 60 grep -q inserted "$WORK/commit"
 run_is 0 'entries do not leave the leader' d fault add "n$lead>n${others[0]}" "n$lead>n${others[1]}" cut \
 	types append --for 10m --yes
 end=$(log_end)
 http "$lead" keyed -H 'Idempotency-Key: one' >"$WORK/keyed" &
-holds 'a write is in its log' until_true 20 holds_more "$end"
+holds 'a write is in its log' until_true 60 holds_more "$end"
 touch "$WORK/held"
 http "$lead" http >"$WORK/http" &
 http "${others[0]}" relayed >"$WORK/relayed" &

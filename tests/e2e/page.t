@@ -5,10 +5,6 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-browser=$(command -v chromium) || {
-	echo '1..0 # SKIP there is no chromium'
-	exit 0
-}
 start_cluster c --nodes 3
 url=http://127.0.0.1:$((base + 2))/
 
@@ -60,14 +56,14 @@ while (1) {
 }
 PERL
 touch "$WORK/complaints"
-background perl "$WORK/browse" "$url" "$WORK/seen" "$WORK/complaints" "$browser" --headless --no-sandbox \
+background perl "$WORK/browse" "$url" "$WORK/seen" "$WORK/complaints" chromium --headless --no-sandbox \
 	--disable-gpu --disable-dev-shm-usage --remote-debugging-pipe --user-data-dir="$WORK/chromium" \
 	2>"$WORK/browser.err"
 shows() {
 	grep -Eq -- "$1" "$WORK/seen" 2>/dev/null
 }
 holds 'a browser shows the cluster' until_true 60 shows 'Healthy: all nodes are up'
-holds 'with all members' until_true 20 shows '^n3.*(leader|follower)'
+holds 'with all members' until_true 60 shows '^n3.*(leader|follower)'
 run_is 0 'a node is killed' d kill 3 --yes
 holds 'which the page tells by itself' until_true 60 shows '1 of 3 nodes is down'
 holds 'of that node' shows '^n3.*down'

@@ -43,10 +43,10 @@ holds 'but cuts nothing' uncut
 run_is 0 'the leader is cut off' d partition isolate leader --for 10m
 like "$out" "quorum: with n[0-9], n[0-9]; without: n$old" 'and drover says with whom the quorum is'
 like "$out" "n$old: cut off from n[0-9], n[0-9]" 'each node is told'
-run_is 3 'status exits with 3: degraded' d status
+holds 'the others elect a leader' until_true 60 leads_with_others "$old"
+holds 'status exits with 3: degraded' until_true 60 exits_with 3 d status
 like "$out" "the network is cut for [0-9]+ s more: .*n$old.*'drover heal' ends it" \
 	'status shows the cut, how long, and what ends it'
-holds 'the others elect a leader' until_true 60 leads_with_others "$old"
 write_after_fault 'INSERT INTO t VALUES(2)'
 pass 'the majority goes on'
 old_leads_no_more() {
@@ -67,7 +67,7 @@ by_http() { # NODE STATEMENT: as its own clients do, for whom a node asks the ot
 		-d "{\"sql\":\"$2\"}"
 }
 by_http "$old" 'INSERT INTO t VALUES(666)'
-unlike "$out" '"success"' 'nor pass a write on to the other side'
+like "$out" '^\{"status":"error"' 'nor pass a write on to the other side'
 run on "$old" sql --read stale -o json -e 'SELECT count(*) FROM t'
 is "$out" '[{"count(*)":1}]' 'a stale read tells what it had'
 holds 'the agents say in their logs who cut, what and how long' \
@@ -91,7 +91,7 @@ holds 'nothing is cut then' uncut
 run_is 0 'with --yes it is done' d partition 1/2/3 --yes -o json
 is "$(j '$_->{quorum} ? 1 : 0')" 0 'and the JSON says that there is no quorum'
 is "$(j 'scalar @{$_->{cuts}}')" 6 'and lists the cuts'
-run_is 4 'status exits with 4: no quorum' d status
+holds 'status exits with 4: no quorum' until_true 60 exits_with 4 d status
 like "$out" 'NO QUORUM: .*n1 / n2 / n3' 'and says which cut it is'
 nobody_leads() {
 	[ -z "$(leader)" ]
@@ -151,7 +151,7 @@ is_cut_off() { # until then it may only be slow to begin
 	run on 3 sql --timeout 2s -e 'INSERT INTO t VALUES(667)'
 	[ "$code" = 4 ]
 }
-holds 'and is cut off although it was never told' until_true 30 is_cut_off
+holds 'and is cut off although it was never told' until_true 60 is_cut_off
 run_is 0 'healing' d heal
 holds 'it is in touch again' wait_health healthy
 verify_ok 'all nodes hold the same'

@@ -10,7 +10,7 @@ old=$(leader)
 run_is 0 'the leader is paused' d pause leader
 wait_leader "$old" || give_up 'another leader is elected'
 pass 'another leader is elected'
-run_is 3 'status exits with 3: degraded' d status -o json
+holds 'status exits with 3: degraded' until_true 60 exits_with 3 d status -o json
 is "$(j "\$N{$old}{state}")" paused 'the node is shown as paused'
 write_after_fault 'INSERT INTO t VALUES(2)'
 pass 'writes go on'

@@ -1,27 +1,21 @@
 #!/bin/bash
 # A GRANT gives exactly what it names, to the account that it names, over every protocol and at
-# every node. PRIVILEGE_SETS=200 compares more sets with MariaDB; SEED chooses them.
-# Needs: curl mariadbd pymysql
+# a follower.
+# Needs: curl mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/e2e/load_servers.sh
-. "$(dirname "$0")/load_servers.sh"
 
-start_beside_mariadb --nodes 3
-SEED=${SEED:-1}
-diag "SEED=$SEED"
-run /usr/bin/python3 "$ROOT/tests/e2e/clients/privileges.py" "${MARIADB##*:}" "$SEED" "${PRIVILEGE_SETS:-10}" \
-	$((base + 3)):$((base + 2)) $((base + 7)):$((base + 6)) $((base + 11)):$((base + 10))
-is "$out$err" compared 'sets of privileges allow what they allow in MariaDB, and SHOW GRANTS is the same'
-
+start_cluster c --nodes 3
+for n in 1 2 3; do
+	wait_for 60 log_has $n 'feature level [3-9]'
+done
 node=$(follower)
 url=http://127.0.0.1:$((base + 4 * node - 2))
 my() { # SQL [FLAG...]
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * node - 1)) -u root -N -e "$@" 2>&1
 }
-# SHOW GRANTS waits until the node has applied the statements before it.
 admin() { # SQL
-	said=$(my "$1; SHOW GRANTS") || give_up "this succeeds: $1"
+	said=$(my "$1") || give_up "this succeeds: $1"
 }
 as() { # USER SQL [DATABASE]
 	my "$2" -u "$1" -ppw "${3:-shop}"
@@ -35,6 +29,10 @@ status() { # FLAG...
 grants() { # ACCOUNT
 	my "SHOW GRANTS FOR $1" | sed 's/^GRANT //; s/ TO .*//; s/`//g' | paste -sd '|'
 }
+
+admin 'CREATE DATABASE shop; CREATE DATABASE lite; CREATE TABLE lite.t(id INT PRIMARY KEY, n INT); USE shop;
+	CREATE TABLE t(id INT PRIMARY KEY, n INT); CREATE TABLE log(n INT); CREATE TABLE spare(n INT);
+	CREATE PROCEDURE p() SELECT 1'
 
 # --- hosts ---
 

@@ -16,14 +16,14 @@ run_is 0 'node 1 is stopped' d stop 1
 # The others go on, in later terms than the one that node 1 makes itself.
 write_after_fault 'INSERT INTO t VALUES(2)'
 for to in n2 n3 n2 n3 n2 n3 n2 n3; do
-	run d transfer "$to"
+	wait_for 60 exits_with 0 d transfer "$to"
 done
 write_after_fault 'INSERT INTO t VALUES(3)'
-run timeout 20 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
+run timeout 60 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
 is "$code" 8 'it is not recovered while the others serve'
 like "$out" 'n2 +is still serving' 'and says who does'
-run d pause 2 3 --yes
-run timeout 20 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
+run_is 0 'they are paused' d pause 2 3 --yes
+run timeout 60 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
 is "$code" 0 'while they do not answer it is, though no majority was lost'
 run_is 0 'they come back' d resume 2 3
 # The others try it too, but may pause just when it would tell them this.
@@ -34,16 +34,16 @@ knock() { # as node 2
 }
 background knock
 run d start 1
-holds 'it alone is the cluster to itself' until_true 30 log_has 1 'recovered: this node alone'
+holds 'it alone is the cluster to itself' until_true 60 log_has 1 'recovered: this node alone'
 holds 'the others were turned away until then' log_has 1 'turned node [23] .* away: this node was made a cluster of its own'
-holds 'and are afterwards' until_true 30 log_has 1 'turned node [23] .* away: it was removed'
+holds 'and are afterwards' until_true 60 log_has 1 'turned node [23] .* away: it was removed'
 is "$(sql 'SELECT count(*) FROM t' 1 --read stale && echo "$value")" 1 'it holds what it had'
-holds 'they hold what they had' until_true 30 sql_gives 3 'SELECT count(*) FROM t' 2 --read stale
+holds 'they hold what they had' until_true 60 sql_gives 3 'SELECT count(*) FROM t' 2 --read stale
 # Somebody who knows all three may write to either cluster.
 awk '/^\[/ { out = /^\[node 1\]/ } !out' "$C/cluster.ini" >"$C/others.ini"
 run_is 0 'those who know only them write there' "$DROVER" -c "$C/others.ini" sql -e 'INSERT INTO t VALUES(4)'
-holds 'and are warned' until_true 30 log_has 2 'recover has made node 1 a separate cluster'
-holds 'each goes on by itself' until_true 30 sql_gives 4 'SELECT count(*) FROM t' 3 --read stale
+holds 'and are warned' until_true 60 log_has 2 'recover has made node 1 a separate cluster'
+holds 'each goes on by itself' until_true 60 sql_gives 4 'SELECT count(*) FROM t' 3 --read stale
 is "$(sql 'SELECT count(*) FROM t' 1 --read stale && echo "$value")" 1 'and nothing is mixed'
 
 finish

@@ -2,7 +2,7 @@
 # Clusters written by release 0.2.0 open whole: one that was stopped, and one that was killed. They hold
 # every column type and collation, triggers, routines, per-user tables, users, and files with chunks.
 # tests/data/0.2.0/make wrote them, and recorded what 0.2.0 reads from them.
-# Needs: mariadb
+# Needs: curl jq mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/data/0.2.0/contents.sh

@@ -4,6 +4,8 @@
 # writes on to the leader.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 
 # A session's first read is the leader's, since nothing is known of what it must see; the next ones
 # are answered by the node that is named, once it has what the first one saw.
@@ -35,17 +37,8 @@ caught_up() { # NODE
 		\$N{$1}{sync_state} eq 'synced' && \$G{$1}{applied} >= \$top ? 1 : 0")" = 1 ]
 }
 
-load() { # SECONDS: in the background
-	background timeout 120 "$DROVER" -c "$C/cluster.ini" stress --duration "$1s" \
-		--concurrency 4 --batch 5 --hot-keys 10 -o json >"$WORK/stress.out" 2>"$WORK/stress.err"
-	stress=$!
-}
-
-load_ends() {
-	wait "$stress"
-	code=$?
-	said=$(cat "$WORK/stress.out" "$WORK/stress.err")
-	is "$code" 0 "$1"
+load() {
+	start_stress --concurrency 4 --batch 5 --hot-keys 10
 }
 
 # n4 follows n1; n5 follows n4; n6 follows anybody.
@@ -90,9 +83,9 @@ must_write 'CREATE TABLE seen(x INTEGER PRIMARY KEY)'
 holds 'after a reader has waited, the next write is there without one' until_true 60 seen_unasked
 
 # --- under load ---
-load 5
+load
 holds 'replicas follow under load' until_true 60 state_is 5 synced
-load_ends 'a load with replicas is verified'
+stop_stress 'a load with replicas'
 for n in 4 5 6; do
 	holds "n$n has all of it" until_true 60 caught_up "$n"
 done
@@ -108,6 +101,7 @@ kill -INT "$follower_pid"
 
 # --- the network to a replica is cut ---
 must_write "INSERT INTO t VALUES(5, 'before')"
+wait_for 60 caught_up 6
 run_is 0 'a replica is cut off' d partition isolate 6 --for 10m --yes
 holds 'it says that it is' until_true 60 state_is 6 disconnected
 must_write "INSERT INTO t VALUES(6, 'meanwhile')"
@@ -118,10 +112,10 @@ holds 'it comes back by itself' until_true 120 caught_up 6
 holds 'and has what it missed' sql_gives meanwhile 'SELECT 1; SELECT v FROM t WHERE x = 6' 6
 
 # --- the source dies ---
-load 6
+load
 run_is 0 'the source is killed' d kill 1 --yes
 holds 'its replica goes to another' until_true 60 source_is_not 4 1
-load_ends 'the load goes on and is verified'
+stop_stress 'without the source'
 run_is 0 'the source comes back' d start 1
 holds 'all are well' wait_health healthy
 holds 'the replica has all' until_true 60 caught_up 4
@@ -131,10 +125,10 @@ verify_ok 'nothing was missed or repeated'
 # --- leadership changes at the source ---
 must_write "INSERT INTO t VALUES(7, 'seven')"
 old=$(leader)
-load 6
+load
 run_is 0 'the leader is killed' d kill "$old" --yes
 holds 'another leads' wait_leader "$old"
-load_ends 'the load goes on and is verified'
+stop_stress 'with another leader'
 run_is 0 'the old leader comes back' d start "$old"
 holds 'all are well again' wait_health healthy
 for n in 4 5 6; do
@@ -143,11 +137,11 @@ done
 verify_ok 'and nothing was missed or repeated'
 
 # --- a replica dies ---
-load 6
+load
 run_is 0 'two replicas are killed, one of them a source' d kill 4 6 --yes
 must_write "INSERT INTO t VALUES(8, 'eight')"
 run_is 0 'they are started' d start 4 6
-load_ends 'the load does not notice'
+stop_stress 'after the replicas were killed'
 for n in 4 5 6; do
 	holds "n$n is whole" until_true 120 caught_up "$n"
 done
@@ -174,7 +168,7 @@ holds 'and still serves what it has' sql_gives eight 'SELECT v FROM t WHERE x = 
 
 # --- it cannot be the cluster ---
 run_is 0 'a replica is stopped once more' d stop 5
-run timeout 20 "$DROVERD" recover -c "$C/node5/agent.ini" --force-new-cluster --yes
+run timeout 60 "$DROVERD" recover -c "$C/node5/agent.ini" --force-new-cluster --yes
 is "$code" 8 'a replica is not made a cluster of its own'
 like "$err" 'is a replica: it never had a vote' 'with the reason'
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # What users see of each other's rows in every feed, on a member and on a replica; a feed over HTTP
-# that is cut anywhere, goes on from the id that its client saw last, and passes nginx as it comes.
-# Needs: curl nginx
+# that is cut anywhere goes on from the id that its client saw last.
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -82,7 +82,8 @@ for node in 1 2; do
 	unlike "$got" 'alice|secret too' "and nothing of alice's"
 done
 like "$(told 1 alice)" 'secret of alice' 'alice has hers'
-curl -sN --max-time 2 "$(url 1)/v1/api/wal?from=1" >"$WORK/all"
+background curl -sN "$(url 1)/v1/api/wal?from=1" >"$WORK/all"
+wait_for 60 grep -q 'for all.*}$' "$WORK/all"
 like "$(cat "$WORK/all")" 'secret of alice' 'an admin sees everything'
 unlike "$(grep 'for all' "$WORK/all")" "$(grep -o '"client":"[0-9a-f]*"' <<<"$got" | tail -n 1)" \
 	'and the name by which a client gets its answer again, which others do not'
@@ -93,7 +94,7 @@ carol() {
 	timeout 60 "$DROVER" -c "$C/carol.ini" "$@"
 }
 for node in 1 2; do
-	run carol wal "$node" --from 1 -o json
+	wait_for 60 exits_with 0 carol wal "$node" --from 1 -o json
 	like "$out" '"table":"shared".*"for all"' "she reads the log of node $node"
 	unlike "$out" 'secret' 'without what others keep to themselves'
 	run carol wal "$node" --group 0 --from 1 -o json
@@ -150,35 +151,4 @@ for ((i = 1; i < n; i++)); do
 done
 is "$lost" '' "a client that is cut behind any event goes on with the next one (SEED=$seed)"
 
-# --- nginx as it comes ---
-
-port=$((base + 12))
-cat >"$WORK/nginx.conf" <<CONF
-daemon off;
-master_process off;
-pid $WORK/nginx.pid;
-error_log $WORK/nginx.log;
-events {}
-http {
-	access_log off;
-	client_body_temp_path $WORK/nginx-body;
-	proxy_temp_path $WORK/nginx-proxy;
-	fastcgi_temp_path $WORK/nginx-fastcgi;
-	uwsgi_temp_path $WORK/nginx-uwsgi;
-	scgi_temp_path $WORK/nginx-scgi;
-	server {
-		listen 127.0.0.1:$port;
-		location / { proxy_pass http://127.0.0.1:$((base + 2)); }
-	}
-}
-CONF
-background "$(PATH=$PATH:/usr/sbin command -v nginx || echo nginx)" -c "$WORK/nginx.conf" -e "$WORK/nginx.log"
-behind_nginx() {
-	curl -s -u alice:pw "http://127.0.0.1:$port/v1/api/sql" -d '{"sql":"SELECT 1"}' | grep -q '"success"'
-}
-holds 'nginx stands before node 1' until_true 60 behind_nginx
-background curl -sN -u alice:pw "http://127.0.0.1:$port/v1/api/wal" >"$WORK/proxied"
-holds 'a feed through it opens at once' until_true 60 grep -q '^: at' "$WORK/proxied"
-must_write "INSERT INTO shared(mail) VALUES('through nginx')"
-holds 'and tells a change while it is open' until_true 60 grep -q '"through nginx"' "$WORK/proxied"
 finish

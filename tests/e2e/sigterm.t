@@ -19,6 +19,7 @@ writer() {
 	for ((i = 1; ; i++)); do
 		[ -e "$WORK/enough" ] && return
 		d sql -e "INSERT INTO t VALUES($i)" >>"$WORK/writer.log" 2>&1 && echo "$i" >>"$WORK/acked"
+		sleep 0.05
 	done
 }
 background writer

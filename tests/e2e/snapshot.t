@@ -40,8 +40,8 @@ log_small() {
 away=$(follower)
 run_is 0 'a follower is stopped' d stop "$away"
 rm -rf "$C/node$away/data"
-run_is 0 'the others are written to' d stress --duration 8s --concurrency 8 --batch 5 \
-	--value-bytes 200 -d main --keep --hot-keys 4
+run_is 0 'the others are written to' d stress --fill --keys 60000 --duration 500ms --concurrency 8 \
+	--batch 5 --value-bytes 200 -d main --keep --hot-keys 4
 must_write "UPDATE t SET v = 'new' WHERE x = 7"
 lead=$(leader)
 holds 'the log was cut behind the data' until_true 60 was_cut "$lead"

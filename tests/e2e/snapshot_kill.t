@@ -73,7 +73,7 @@ left() {
 nothing_left() {
 	[ -z "$(left)" ]
 }
-holds 'nothing is left of what was received' until_true 30 nothing_left
+holds 'nothing is left of what was received' until_true 60 nothing_left
 
 # --- the one who sends dies ---
 

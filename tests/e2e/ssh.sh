@@ -67,7 +67,7 @@ start_sshd() { # NAME PORT [LINE...]
 	END
 	background "$SSHD" -D -e -f "$S/$name.conf" 2>"$S/$name.log"
 	sshd_pid=$!
-	until_true 30 can_connect 127.0.0.1 "$port" || give_up "sshd listens: $(cat "$S/$name.log")"
+	until_true 60 can_connect 127.0.0.1 "$port" || give_up "sshd listens: $(cat "$S/$name.log")"
 }
 
 know() { # PORT [HOST...]: writes known_hosts anew

@@ -27,7 +27,7 @@ is "$err" '' 'and there is nothing to say about it'
 
 ssh-keygen -q -t rsa -N '' -f "$S/rsa"
 background ssh-agent -D -a "$S/agent.sock" >/dev/null
-until_true 30 test -S "$S/agent.sock"
+wait_for 60 test -S "$S/agent.sock"
 SSH_AUTH_SOCK=$S/agent.sock ssh-add -q "$S/rsa" "$S/other" "$S/id"
 cp "$S/config" "$S/config.plain"
 printf 'IdentityFile none\nIdentityAgent %s\n' "$S/agent.sock" |
@@ -152,7 +152,7 @@ background perl -MIO::Socket::INET -e '
 	my $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ARGV[0]", Listen => 9) or die;
 	my @kept;
 	push @kept, $s->accept while 1;' $((port + 4))
-until_true 30 can_connect 127.0.0.1 $((port + 4))
+wait_for 60 can_connect 127.0.0.1 $((port + 4))
 know $((port + 4))
 sed -i "s/^ssh = .*/ssh = 127.0.0.1:$((port + 4))/" "$C/cluster.ini"
 run_is 5 'one that never says a word is given up' d start n1

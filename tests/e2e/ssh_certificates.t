@@ -46,7 +46,7 @@ is "$code" 0 'a MySQL client can verify chain and address'
 is "$(cd "$FAR/node1" && echo ./*.key)" ./node.key "the host has no key but the node's"
 
 run_is 0 'a node gets a certificate for a day' d cert renew n1 --for 24h
-holds 'and renews it by itself, with its addresses' until_true 30 is_good 1 -verify_ip 127.0.0.3
+holds 'and renews it by itself, with its addresses' until_true 60 is_good 1 -verify_ip 127.0.0.3
 before=$(certificates 1)
 run_is 0 'deploy is repeated' d deploy n1 --no-systemd
 is "$(certificates 1)" "$before" 'the renewed certificate stays'
@@ -82,7 +82,7 @@ cp "$C/cluster.ini" "$WORK/cluster.ini"
 sed -i 's/^control = ssh/control = none/; /^ssh = /d' "$C/cluster.ini"
 run_is 0 'without ssh the agent is sent its renewals' d cert renew n2
 run_is 0 'and a certificate for a day' d cert renew n2 --for 24h
-holds 'which it renews' until_true 30 is_good 2
+holds 'which it renews' until_true 60 is_good 2
 cp "$WORK/cluster.ini" "$C/cluster.ini"
 
 # --- a host that is down, and a new authority ---
@@ -90,7 +90,7 @@ cp "$WORK/cluster.ini" "$C/cluster.ini"
 sed -i "0,/^ssh = .*/s//ssh = 127.0.0.1:$((port + 1))/" "$C/cluster.ini"
 kill -KILL "$(cat "$FAR/node1/droverd.pid")"
 run d cert renew all
-like "$code $(tr '\n' ' ' <<<"$out")" '^[1-9] n2: .* admin: ' 'a host that is down fails alone'
+like "$code $(tr '\n' ' ' <<<"$out")" '^5 n2: .* admin: ' 'a host that is down fails alone'
 cp "$WORK/cluster.ini" "$C/cluster.ini"
 
 run "$DROVER" init "$WORK/next/prod" --nodes 1 --tls --base-port $((base + 20))

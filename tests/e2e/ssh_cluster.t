@@ -68,10 +68,10 @@ run d logs n1 -n 1 --until 2020-02-01
 like "$out" 'long ago$' 'an older part of it is read, too'
 
 background "$DROVER" -c "$C/cluster.ini" logs -f n1 -n 1 >"$WORK/followed"
-until_true 30 test -s "$WORK/followed"
+wait_for 60 test -s "$WORK/followed"
 echo '2099-01-31T23:59:59.123Z info  test  something new' >>"$FAR/node1/droverd.log"
 holds 'logs -f shows what is written there from now on' \
-	until_true 30 grep -q 'something new' "$WORK/followed"
+	until_true 60 grep -q 'something new' "$WORK/followed"
 
 # --- another program ---
 

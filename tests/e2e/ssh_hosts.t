@@ -4,27 +4,11 @@
 # Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/hosts.sh
+. "$(dirname "$0")/hosts.sh"
 
-testbed() {
-	TMPDIR=$WORK TESTBED=drover-e2e-$$ DROVER=$DROVER "$ROOT/scripts/testbed" "$@"
-}
-clean_testbed() {
-	testbed down
-	clean_up
-}
-trap clean_testbed EXIT
-
-d() { # from the operator's desk
-	testbed run timeout -k 10 $((240 * ${E2E_PATIENCE:-1})) drover "$@"
-}
-
-run testbed up 3 ssh
-if [ "$code" = 3 ]; then
-	echo "1..0 # SKIP no hosts can be made here: ${err#testbed: }"
-	exit 0
-fi
-T=$WORK/drover-e2e-$$
-C=$T/cluster
+make_hosts 3 ssh
+T=$WORK/$BED
 run_is 0 'a cluster is deployed' d deploy all
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(1)'
 

@@ -11,7 +11,15 @@ make_cluster one --nodes 1
 start_sshd main "$port"
 know "$port"
 put_far 1 "127.0.0.1:$port"
-run_is 0 'a node on another host runs' d deploy n1
+# While the file "hold" exists the agent does not come up, so that a restart cannot finish.
+cat >"$WORK/held" <<END
+#!/bin/sh
+case " \$* " in *' --version '* | *' --check '*) exec $DROVERD "\$@" ;; esac
+while [ -e $WORK/hold ]; do sleep 0.05; done
+exec $DROVERD "\$@"
+END
+chmod +x "$WORK/held"
+DROVER_AGENT=$WORK/held run_is 0 'a node on another host runs' d deploy n1
 
 log=$FAR/node1/droverd.log
 stops() { # how often it was told to
@@ -31,23 +39,26 @@ runs_anew() { # PID: of before
 begin_restart() {
 	local before
 	before=$(stops)
+	touch "$WORK/hold"
 	pid=$(cat "$FAR/node1/droverd.pid")
 	background "$DROVER" -c "$C/cluster.ini" restart n1 --yes >"$WORK/said" 2>&1
 	restart=$!
-	until_true 30 has_been_stopped $((before + 1)) || give_up 'the agent is told to stop'
+	until_true 60 has_been_stopped $((before + 1)) || give_up 'the agent is told to stop'
 }
 
 begin_restart
 kill -KILL "$restart"
-holds 'the agent comes back although drover was killed' until_true 30 runs_anew "$pid"
+rm "$WORK/hold"
+holds 'the agent comes back although drover was killed' until_true 60 runs_anew "$pid"
 wait "$restart" 2>/dev/null
 
 begin_restart
 kill $(pgrep -P "$sshd_pid")
+rm "$WORK/hold"
 wait "$restart"
 is "$?" 5 'a lost connection is told'
 like "$(cat "$WORK/said")" '^n1: it is stopped and started there all the same' 'with what becomes of the agent'
-holds 'which comes back too' until_true 30 runs_anew "$pid"
+holds 'which comes back too' until_true 60 runs_anew "$pid"
 holds 'and serves' wait_health healthy
 
 run_is 0 'a restart that is waited for' d restart n1 --yes

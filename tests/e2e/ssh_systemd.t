@@ -2,11 +2,9 @@
 # A host whose systemd is to run the agent. The unit files are real, systemctl is a stand-in that
 # runs what they say; /etc/systemd and /run/systemd are this test's own, in a mount namespace.
 # Needs: sshd
-if [ "$(id -u)" = 0 ] && [ -z "${E2E_UNSHARED:-}" ]; then
-	E2E_UNSHARED=1 exec unshare --mount "$0" "$@"
-fi
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+[ "$EUID" != 0 ] || unshare_test --mount
 # shellcheck source=tests/e2e/ssh.sh
 . "$(dirname "$0")/ssh.sh"
 
@@ -36,6 +34,7 @@ start_sshd main "$port" "SetEnv PATH=$WORK/bin:$PATH"
 if [ "$(id -u)" != 0 ]; then
 	run_is 0 'who is not root gets a plain process' d deploy n1
 	is "$(cat "$WORK/asked" 2>/dev/null)" '' 'and systemd is left alone'
+	skip 'systemd, cron and the journal' 'needs root'
 	finish
 fi
 

@@ -33,7 +33,7 @@ background perl -MIO::Socket::INET -MIO::Select -e '
 		close $c;
 		close $s;
 	}' $((port + 1)) "$port" 1000000
-until_true 30 can_connect 127.0.0.1 $((port + 1))
+wait_for 60 can_connect 127.0.0.1 $((port + 1))
 
 put_far 1 "127.0.0.1:$((port + 1))"
 run_is 5 'a broken upload is a failure' d deploy n1 --no-start
@@ -60,7 +60,7 @@ begin_slow() {
 	echo '# another one' >>"$WORK/slow"
 	DROVER_AGENT=$WORK/slow background "$DROVER" -c "$C/cluster.ini" deploy n1 --no-start >/dev/null
 	slow=$!
-	until_true 30 is_tried || give_up 'a program is tried'
+	until_true 60 is_tried || give_up 'a program is tried'
 }
 begin_slow
 run_is 8 'while one deploys another is refused' d deploy n1 --no-start

@@ -58,7 +58,7 @@ run_is 0 'a disk is full, another is slow, a clock is wrong' \
 	d fault add "$one" disk-full --for 10m --yes
 run d fault add "$other" fsync-stall 400 --for 10m --yes
 run d fault add "$lead" clock 1h --for 10m --yes
-background bash -c "while :; do '$DROVER' -c '$C/cluster.ini' sql -e \"INSERT INTO t(b) VALUES('x')\"; done" \
+background bash -c "while :; do '$DROVER' -c '$C/cluster.ini' sql -e \"INSERT INTO t(b) VALUES('x')\"; sleep 0.05; done" \
 	>/dev/null 2>&1
 writer=$!
 holds 'a full disk is told' until_true 60 has_problem "$one" disk_full

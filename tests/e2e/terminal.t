@@ -129,7 +129,7 @@ for signal in QUIT TERM HUP; do
 	kill -"$signal" "$(pid_of_program)"
 	is_restored "after SIG$signal at the SQL prompt the terminal is as before"
 	type_line clear
-	until_true 60 is_cleared
+	wait_for 60 is_cleared
 done
 
 finish

@@ -4,19 +4,9 @@
 # Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/hosts.sh
+. "$(dirname "$0")/hosts.sh"
 
-testbed() {
-	TMPDIR=$WORK TESTBED=drover-e2e-$$ DROVER=$DROVER "$ROOT/scripts/testbed" "$@"
-}
-clean_testbed() {
-	testbed down
-	clean_up
-}
-trap clean_testbed EXIT
-
-d() { # from the operator's desk
-	testbed run timeout -k 10 $((240 * ${E2E_PATIENCE:-1})) drover "$@"
-}
 on() { # HOST ARGUMENT...: from there, as a client that knows of this host only
 	local id=$1
 	shift
@@ -25,13 +15,7 @@ on() { # HOST ARGUMENT...: from there, as a client that knows of this host only
 	testbed on "$id" timeout -k 10 $((240 * ${E2E_PATIENCE:-1})) drover -c "$C/only$id.ini" "$@"
 }
 
-run testbed up 3
-if [ "$code" = 3 ]; then
-	echo "1..0 # SKIP no hosts can be made here: ${err#testbed: }"
-	exit 0
-fi
-is "$code" 0 'three hosts are made'
-C=$WORK/drover-e2e-$$/cluster
+make_hosts 3
 run_is 0 'a cluster starts on them' d start all
 holds 'and is healthy' wait_health healthy
 run testbed run ssh "10.99.0.2" 'cat /proc/net/fib_trie'
@@ -83,6 +67,6 @@ holds 'each node has all that was acknowledged, and nothing else' \
 	until_true 60 sql_gives "$acknowledged" 'SELECT count(*) FROM t' "$old" --read linearizable
 verify_ok 'all nodes hold the same'
 run_is 0 'all is removed' testbed down
-is "$(ip netns list | grep -c "^drover-e2e-$$")" 0 'no namespace is left'
+is "$(ip netns list | grep -c "^$BED")" 0 'no namespace is left'
 
 finish

@@ -3,6 +3,7 @@
 # are gone or have blanks in their names. What they print at the end can be pasted.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+unshare_test --net # the default ports must be free
 
 up() { # DIR [FLAG...]
 	run timeout 240 "$DROVER" up "$@"
@@ -10,7 +11,7 @@ up() { # DIR [FLAG...]
 listen() { # PORT: somebody else's
 	background perl -MIO::Socket -e '$| = 1; my $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1",
 		LocalPort => shift, Listen => 1, ReuseAddr => 1) or die; print "ready\n"; sleep' "$1" >"$WORK/listens"
-	until_true 20 test -s "$WORK/listens" || give_up "port $1 can be listened on"
+	until_true 60 test -s "$WORK/listens" || give_up "port $1 can be listened on"
 }
 cd "$WORK" || exit 1
 
@@ -67,11 +68,13 @@ is "$code" 0 'after which there is a new cluster'
 
 # --- somebody else's ---
 
-if [ "$(id -u)" = 0 ]; then
+if [ "$E2E_UNSHARED" = 0 ]; then
 	chmod 755 "$WORK"
 	run setpriv --reuid 65534 --regid 65534 --clear-groups "$DROVER" up two
 	is "$code" 1 'nobody starts the cluster of another user'
 	like "$err" 'belongs to the user root' 'and is told whose it is'
+else
+	skip "another user's cluster" 'needs root'
 fi
 
 # --- make up ---

@@ -5,10 +5,7 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-if ! OLD=$("$ROOT/scripts/released" 0.1.0 2>"$WORK/why"); then
-	echo "1..0 # SKIP without the release there is no upgrade: $(<"$WORK/why")"
-	exit 0
-fi
+OLD=$("$ROOT/scripts/released" 0.1.0) || give_up 'release 0.1.0 is built'
 NEW=$(dirname "$DROVERD")
 
 # Agents that are started from now on are of this version.
@@ -34,7 +31,7 @@ writer() { # NUMBER
 	for ((i = $1; ; i += 2)); do
 		"$DROVER" -c "$C/cluster.ini" sql -e "INSERT INTO w VALUES($i)" >/dev/null 2>&1 &&
 			echo "$i" >>"$WORK/written$1"
-		sleep 0.05
+		sleep 0.1
 	done
 }
 

@@ -5,10 +5,7 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-if ! OLD=$("$ROOT/scripts/released" 0.2.0 2>"$WORK/why"); then
-	echo "1..0 # SKIP without the release there is no upgrade: $(<"$WORK/why")"
-	exit 0
-fi
+OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
 NEW=$(dirname "$DROVERD")
 RISEN='feature level 3 now'
 
@@ -25,7 +22,7 @@ native_writer() {
 	for ((i = 1; i <= 20000; i++)); do
 		[ ! -e "$LOAD/stop" ] || return 0
 		old_drover sql -e "INSERT INTO plain VALUES($i)" >/dev/null 2>&1 && echo "$i" >>"$LOAD/native"
-		sleep 0.05
+		sleep 0.1
 	done
 }
 
