@@ -36,12 +36,15 @@ static void put_service(struct buf *b, const struct conf_node *node)
 	uid_t uid = geteuid() ? geteuid() : CONTAINER_UID;
 	gid_t gid = geteuid() ? getegid() : CONTAINER_UID;
 	char name[CONTAINER_NAME_MAX], http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
+	char mac[CONTAINER_MAC_MAX];
 	unsigned rpc = conf_address_port(node->rpc);
 
 	container_name(node, name);
 	make_cluster_listeners(node, http, mysql);
 	buf_printf(b, "  %s:\n", node->name);
 	put_image(b, node->image);
+	if (container_mac(node, mac)[0])
+		buf_printf(b, "    mac_address: \"%s\"\n", mac);
 	buf_printf(b,
 		   "    container_name: %s\n"
 		   "    hostname: %s\n"

@@ -303,8 +303,9 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 
 int container_connect(const struct conf_node *node, bool *ret_was, struct err *e)
 {
-	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], option[INET_ADDRSTRLEN + 8];
-	const char *args[] = {"network", "connect", option, node->network, name, NULL};
+	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
+	const char *args[9] = {"network", "connect"};
+	size_t n = 2;
 	struct seen s;
 	int rc = see(node, &s, e);
 
@@ -316,12 +317,17 @@ int container_connect(const struct conf_node *node, bool *ret_was, struct err *e
 			       node->name, node->name);
 	if (rc || !*ret_was)
 		return rc;
-	snprintf(option, sizeof option, "--ip=%s", container_ip(node, ip));
-	if (!ip[0]) {
-		args[2] = node->network;
-		args[3] = name;
-		args[4] = NULL;
+	if (container_ip(node, ip)[0]) {
+		args[n++] = "--ip";
+		args[n++] = ip;
 	}
+	/* docker has no such flag here. */
+	if (engine_is_podman() && container_mac(node, mac)[0]) {
+		args[n++] = "--mac-address";
+		args[n++] = mac;
+	}
+	args[n++] = node->network;
+	args[n] = name;
 	return engine_run(args, NULL, e);
 }
 

@@ -16,12 +16,19 @@
 #define CONTAINER_FOLDER "/var/lib/drover" /* where the image expects the node's folder */
 #define CONTAINER_UID 10001		   /* the image's own user, for clusters made by root */
 #define CONTAINER_NAME_MAX (CONF_ID_MAX + LINK_NAME_MAX)
+#define CONTAINER_MAC_MAX 18
 
 extern const struct control_ops control_container;
 
 void container_name(const struct conf_node *node, char ret_name[CONTAINER_NAME_MAX]);
 /* The network's addresses, "10.201.7.0/24"; "" if `peer` is no IPv4 address: the engine chooses. */
 void container_subnet(const struct conf_node *node, char ret_subnet[32]);
+/* The container's MAC address, derived from its IP address; "" if `peer` is no IPv4 address.
+ *
+ * An engine would choose a new one at each start. If this machine then misses the container's one
+ * ARP announcement, it sends to the old address until its cache entry expires, and the published
+ * ports are unreachable for up to a minute. */
+const char *container_mac(const struct conf_node *node, char ret_mac[CONTAINER_MAC_MAX]);
 
 /* Connects a container that was cut off from the cluster's network. Returns 0 also if it is not cut
  * off; *ret_was says which. ERR_NOT_FOUND: there is no such container. */

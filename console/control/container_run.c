@@ -46,6 +46,19 @@ void container_subnet(const struct conf_node *node, char ret_subnet[32])
 		snprintf(ret_subnet, 32, "%.*s.0/24", (int)(strrchr(ip, '.') - ip), ip);
 }
 
+const char *container_mac(const struct conf_node *node, char ret_mac[CONTAINER_MAC_MAX])
+{
+	char ip[INET_ADDRSTRLEN];
+	uint8_t bytes[4];
+
+	ret_mac[0] = 0;
+	/* The prefix is locally administered, and the one that Docker has used for this purpose. */
+	if (inet_pton(AF_INET, container_ip(node, ip), bytes) == 1)
+		snprintf(ret_mac, CONTAINER_MAC_MAX, "02:42:%02x:%02x:%02x:%02x", bytes[0],
+			 bytes[1], bytes[2], bytes[3]);
+	return ret_mac;
+}
+
 /* One cluster's nodes are started at once, and all need the network. */
 static int make_network(const struct conf_node *node, struct err *e)
 {
@@ -169,7 +182,7 @@ static void add_labels(struct words *w, const struct conf_node *node)
 static void add_run(struct words *w, const struct conf_node *node, const struct agent_conf *a,
 		    const struct stat *folder)
 {
-	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN];
+	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
 	const char *image = image_of(node);
 
 	container_name(node, name);
@@ -178,8 +191,10 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 	add_made(w, "--name=%s", name);
 	add_made(w, "--hostname=%s", node->name);
 	add_made(w, "--network=%s", node->network);
-	if (container_ip(node, ip)[0])
+	if (container_ip(node, ip)[0]) {
 		add_made(w, "--ip=%s", ip);
+		add_made(w, "--mac-address=%s", container_mac(node, mac));
+	}
 	add(w, "--restart=unless-stopped");
 	if (engine_is_rootless())
 		add(w, "--userns=keep-id");

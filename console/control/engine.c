@@ -21,7 +21,7 @@ extern char **environ;
 static struct {
 	pthread_once_t once;
 	const char *program; /* NULL: none works */
-	bool rootless;
+	bool is_podman;
 	struct err why;
 } chosen = {.once = PTHREAD_ONCE_INIT};
 
@@ -189,7 +189,7 @@ static void choose(void)
 	}
 	const char *name = chosen.program ? strrchr(chosen.program, '/') : NULL;
 	name = name ? name + 1 : chosen.program;
-	chosen.rootless = name && strcmp(name, "podman") == 0 && geteuid() != 0;
+	chosen.is_podman = name && strcmp(name, "podman") == 0;
 }
 
 int engine_choose(const char **ret_program, struct err *e)
@@ -199,10 +199,15 @@ int engine_choose(const char **ret_program, struct err *e)
 	return chosen.program ? 0 : err_set(e, chosen.why.code, "%s", chosen.why.text);
 }
 
-bool engine_is_rootless(void)
+bool engine_is_podman(void)
 {
 	pthread_once(&chosen.once, choose);
-	return chosen.rootless;
+	return chosen.is_podman;
+}
+
+bool engine_is_rootless(void)
+{
+	return engine_is_podman() && geteuid() != 0;
 }
 
 int engine_run(const char *const *args, struct buf *ret_said, struct err *e)

@@ -16,6 +16,7 @@
 
 /* "docker", "podman" */
 int engine_choose(const char **ret_program, struct err *e);
+bool engine_is_podman(void);
 /* Whether it runs containers as the calling user, who is root inside of them: podman without
  * root. */
 bool engine_is_rootless(void);
