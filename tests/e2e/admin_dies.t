@@ -9,8 +9,9 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+bed=$(basename "$WORK") # unlike a process id, it is unique across namespaces
 testbed() {
-	TMPDIR=$WORK TESTBED=drover-e2e-$$ DROVER=$DROVER "$ROOT/scripts/testbed" "$@"
+	TMPDIR=$WORK TESTBED=$bed DROVER=$DROVER "$ROOT/scripts/testbed" "$@"
 }
 clean_testbed() {
 	testbed down
@@ -23,11 +24,9 @@ d() { # from the operator's desk
 }
 
 run testbed up 3 ssh
-if [ "$code" = 3 ]; then
-	echo "1..0 # SKIP no hosts can be made here: ${err#testbed: }"
-	exit 0
-fi
-T=$WORK/drover-e2e-$$
+[ "$code" != 3 ] || skip_all "no hosts can be made here: ${err#testbed: }"
+[ "$code" = 0 ] || give_up 'three hosts are made'
+T=$WORK/$bed
 C=$T/cluster
 testbed add >/dev/null || give_up 'there is a fourth host'
 begun_ms=$(date +%s%3N)
@@ -43,6 +42,7 @@ write_on() {
 		x=$((x + 1))
 		testbed on 1 timeout 20 drover sql --timeout 3s -e "INSERT INTO t VALUES($x)" >/dev/null 2>&1 &&
 			echo "$x" >>"$WORK/acknowledged"
+		sleep 0.1
 	done
 }
 : >"$WORK/acknowledged"
@@ -102,7 +102,7 @@ break_off() { # WHAT
 	local cable=$1
 	# By exec all the way, so that the process is drover itself.
 	(
-		export TMPDIR=$WORK TESTBED=drover-e2e-$$
+		export TMPDIR=$WORK TESTBED=$bed
 		exec "$ROOT/scripts/testbed" run env DROVER_AGENT="$newer" drover "${words[@]}"
 	) >"$WORK/broken" 2>&1 </dev/null &
 	local drover=$!
@@ -152,10 +152,10 @@ for ((i = 0; i < ${BREAKS:-3}; i++)); do
 	pick program program desk 1 2 4
 	how=$picked
 	moment_ms=$((RANDOM % (whole_ms + 1)))
-	name="$kind, broken off by its $how after $moment_ms ms"
+	what="$kind, broken off by its $how after $moment_ms ms"
 	prepare "$kind"
 	break_off "$how"
-	holds "$name: the cluster is well, or one command away" is_healthy_again
+	holds "$what: the cluster is well, or one command away" is_healthy_again
 	holds 'the same command does it now' do_again
 	wait_health healthy || give_up 'the cluster is healthy then'
 done

@@ -4,6 +4,8 @@
 # Needs: curl sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 
 B=$WORK/backups
 mkdir "$B"
@@ -91,7 +93,8 @@ is "$(sqlite3 "$B/again.db" "$objects")" "$(sqlite3 "$B/plain.db" "$objects")" '
 is "$(sqlite3 "$B/again.db" 'PRAGMA user_version; SELECT rowid FROM odd' | tr '\n' ' ')" \
 	"$(sqlite3 "$B/plain.db" 'PRAGMA user_version; SELECT rowid FROM odd' | tr '\n' ' ')" 'user_version too'
 is "$(sqlite3 "$B/again.db" "SELECT title FROM words WHERE words MATCH 'world'")" hello 'full text is found'
-sql "INSERT INTO firm VALUES(1, 't')" -d shop && sql "SELECT z FROM parent WHERE k = 'k1'" -d shop
+must_write "INSERT INTO firm VALUES(1, 't')" -d shop
+sql "SELECT z FROM parent WHERE k = 'k1'" -d shop
 is "$value" 3 'triggers fire, but did not for the rows that were restored'
 verify_ok 'all nodes hold the same'
 
@@ -99,20 +102,16 @@ verify_ok 'all nodes hold the same'
 must_write 'CREATE NAMESPACE stress'
 backup "$B/before.db" -d stress
 before=$seq
-background d stress --duration 7s --concurrency 8 --hot-keys 5 --keys 2000 --batch 2 --keep -o json \
-	>"$WORK/stress.out" 2>"$WORK/stress.err"
-stress=$!
+start_stress --concurrency 8 --hot-keys 5 --keys 2000 --batch 2 --keep
 written() {
 	[ "$(committed)" -gt $((before + $1)) ]
 }
-until_true 60 written 100
+wait_for 60 written 100
 backup "$B/during.db" -d stress
 during=$seq
 backup "$B/leader.db" -d stress --node leader
 is "$(sqlite3 "$B/during.db" 'PRAGMA integrity_check')" ok 'a backup under load is sound'
-holds 'the load ends well' wait "$stress"
-out=$(tail -n 1 "$WORK/stress.out")
-is "$(j '$_->{verified} ? 1 : 0')" 1 'with nothing lost'
+stop_stress 'during the backups'
 backup "$B/after.db" -d stress
 after=$seq
 [ "$before" -lt "$during" ] && [ "$during" -lt "$after" ]
@@ -137,7 +136,7 @@ same_content 'gives the same' "$B/during.db" "$B/copy.db"
 must_write 'CREATE TABLE notes(id INTEGER PRIMARY KEY, v)'
 must_write "INSERT INTO notes(v) VALUES('first')"
 backup "$B/notes.db"
-sql "INSERT INTO firm VALUES(2, 'of another namespace, the first entry behind the backup')" -d shop
+must_write "INSERT INTO firm VALUES(2, 'of another namespace, the first entry behind the backup')" -d shop
 must_write "INSERT INTO notes(v) VALUES('good')"
 must_write "ALTER TABLE notes ADD COLUMN more DEFAULT 'x'; UPDATE notes SET v = 'better' WHERE id = 2"
 out=$(d wal leader -o json -n 1 -d main | tail -n 1)
@@ -204,8 +203,8 @@ sqlite3 "$B/broken.db" "CREATE TABLE p(id INTEGER PRIMARY KEY); CREATE TABLE q(p
 run_is 8 'rows that refer to nothing' d restore "$B/broken.db" -d x
 like "$err" 'table q: row 1' 'are named'
 sqlite3 "$B/fts.db" "CREATE VIRTUAL TABLE f USING fts5(a, content='')"
-run d restore "$B/fts.db" -d x
-like "$err" 'full-text table f keeps no content' 'a full-text table without content is named'
+run_is 1 'a full-text table without content' d restore "$B/fts.db" -d x
+like "$err" 'full-text table f keeps no content' 'is named'
 sqlite3 "$B/damaged.db" "CREATE TABLE d(a); INSERT INTO d SELECT randomblob(500) FROM generate_series(1, 100)"
 dd if=/dev/zero of="$B/damaged.db" bs=4096 seek=3 count=4 conv=notrunc 2>/dev/null
 run d restore "$B/damaged.db" -d x
@@ -302,12 +301,15 @@ C=$WORK/new
 run_is 0 'another cluster takes them' d sql -f "$B/users.sql"
 run_is 0 'also when they are there' d sql -f "$B/users.sql"
 port=$(sed -n 's/^http = .*://p' "$C/node1/agent.ini")
-like "$(curl -s -u alice:wonder "http://127.0.0.1:$port/v1/api/sql?namespace=shop" -d '{"sql":"SELECT 7"}')" '"7"' \
-	'the password is good there'
+logs_in() {
+	run curl -s -u alice:wonder "http://127.0.0.1:$port/v1/api/sql?namespace=shop" -d '{"sql":"SELECT 7"}'
+	[[ $out = *'"7"'* ]]
+}
+holds 'the password is good there' until_true 60 logs_in
 like "$(curl -s -u alice:other "http://127.0.0.1:$port/v1/api/sql?namespace=shop" -d '{"sql":"SELECT 7"}')" 'password' \
 	'and no other'
 run d sql -e "CREATE USER eve PASSWORD HASH '$(head -c 181 /dev/zero | base64 -w 0)'"
-like "$code $err" '^[128] .*drover user export' 'a hash that is none is refused'
+like "$code $err" '^1 .*drover user export' 'a hash that is none is refused'
 C=$old
 
 # --- a clock that runs ahead for a while: all that was acknowledged before a moment is there ---
@@ -322,9 +324,11 @@ like "$err" "a clock ran ahead: what seq $((seq + 1)) to [0-9]+ hold" 'with a wo
 sql 'SELECT group_concat(v) FROM leapt' -d leapt --read linearizable
 is "$value" before,during,after 'nothing is missing'
 
+verify_ok 'all nodes hold the same'
+backup "$B/three.db" -d shop
 run_is 0 'two nodes are killed' d kill 1 2 --yes
 backup "$B/one.db" -d shop
-same_content 'one node alone still gives a backup' "$B/one.db" "$B/one.db"
+same_content 'one node alone still gives a backup' "$B/one.db" "$B/three.db"
 run d restore "$B/notes.db" -d late
 is "$code" 4 'but nothing can be restored without a quorum'
 

@@ -6,11 +6,6 @@
 . "$(dirname "$0")/lib.sh"
 
 stranger=$(dirname "$DROVER")/e2e/stranger
-if [ ! -x "$stranger" ]; then
-	stranger=$WORK/stranger
-	cc -std=c11 -D_GNU_SOURCE -I"$ROOT" -o "$stranger" "$ROOT/tests/e2e/stranger.c" -lsodium ||
-		give_up 'tests/e2e/stranger.c is built'
-fi
 
 start_cluster c --nodes 3
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(42)'
@@ -19,10 +14,10 @@ cluster=$(j '$_->{cluster_id}')
 rpc=$(j '$N{1}{addresses}{rpc}')
 peer=$(j '$N{1}{addresses}{peer}')
 user_key=$(find "$C" -name 'admin.key')
-pids="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
+agents="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
 
 unhurt() { # NAME [write_after_fault]
-	is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$pids" "after $1 the agents are the same"
+	is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$agents" "after $1 the agents are the same"
 	"${2:-must_write}" 'SELECT x FROM t' 1 --read linearizable
 	is "$value" 42 'and serve'
 }
@@ -125,7 +120,7 @@ holds 'and have counted it' test "$(count bad_frames)" -gt "$bad"
 
 # A peer gone mad: node 3's key, while node 3 is away.
 run_is 0 'node 3 is stopped' d stop 3
-pids="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
+agents="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
 for purpose in 1 2; do
 	run "$stranger" "$peer" "$cluster" 3:n3 "$C/node3/node.key" "$purpose" garbage
 	is "$code" 0 "a peer sends garbage on links of purpose $purpose"

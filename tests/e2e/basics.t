@@ -13,8 +13,8 @@ is "$(find "$C" -name '*.key' | wc -l)" 4 'init makes a key for each node and on
 is "$(find "$C" -name '*.key' ! -perm 600)" '' 'keys are readable by their owner only'
 
 before=$(find "$C" -type f -exec cksum {} + | sort)
-run "$DROVER" init "$C" --base-port "$base"
-unlike "$code" '^0$' 'a second init of the same folder is refused'
+run_is 8 'a second init of the same folder is refused' "$DROVER" init "$C" --base-port "$base"
+like "$err" 'is there already; nothing was changed' 'with the reason'
 is "$(find "$C" -type f -exec cksum {} + | sort)" "$before" 'and leaves every file as it was'
 
 run_is 4 'status of a cluster that was not started exits with 4' d status -o json
@@ -96,7 +96,7 @@ wait_health healthy || give_up 'the cluster becomes healthy again'
 must_write 'SELECT count(*) FROM t' --read linearizable
 is "$value" 1 'the data are still there'
 run_is 0 'restart --rolling' d restart --rolling all
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 must_write 'SELECT v FROM t' --read linearizable
 is "$value" TWO 'and still'
 

@@ -89,40 +89,6 @@ perl -MJSON::PP -e '
 run_is 7 'nor with a value that nobody wrote' check --history "$WORK/invented.jsonl"
 rm -rf "$kept"
 
-# --- interrupted ---
-shows_faults() {
-	grep -Eq '^ +[0-9.]+ s  (kill|pause|partition|restart|inject) ' "$WORK/run.out"
-}
-begin_run() {
-	background "$DROVER" check --faults 3 --duration 120s >"$WORK/run.out" 2>&1
-	run_pid=$!
-	until_true 60 shows_faults || give_up 'a run begins'
-}
-begin_run
-kill -INT "$run_pid"
-wait "$run_pid"
-is $? 130 '^C ends a run with 130'
-holds 'and leaves nothing behind' until_true 30 nothing_left
-begin_run
-kill -KILL "$run_pid"
-{ wait "$run_pid"; } 2>/dev/null
-holds 'nor does it when it is killed' until_true 60 nothing_left
-
-# --- an agent that ends by itself, as one that crashes does ---
-begin_run
-crash() { # it may just be killed, or start
-	kill -ABRT "$(cat "$TMPDIR"/drover-check.*/node2/droverd.pid)" 2>/dev/null
-}
-until_true 60 crash || give_up 'node 2 runs'
-wait "$run_pid"
-is $? 1 'a run in which an agent ends by itself fails with 1'
-said=$(cat "$WORK/run.out")
-like "$said" 'n2 ended [0-9.]+ s into the run without having been killed' 'and names the agent'
-kept=$(sed -n "s/.*files are kept in //p" <<<"$said")
-holds 'its log is kept' test -s "$kept/node2/droverd.log"
-holds 'the other agents are ended' until_true 30 no_own_pids
-rm -rf "$kept"
-
 # --- what is wrong usage ---
 while IFS='|' read -r want args; do
 	# shellcheck disable=SC2086

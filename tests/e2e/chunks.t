@@ -48,19 +48,20 @@ kill -KILL "$(pid_of 2)"
 wait $! 2>/dev/null
 last=$(tail -n 1 "$WORK/acknowledged")
 run d start n2
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 run_is 0 'what was acknowledged before kill -9 is there' client 2 get 77 1 1 700000 "$last"
 run client 2 get 77 1 $((last + 50)) 700000
-like "$err" 'NOT_FOUND$' 'and nothing else'
+like "$code $err" '^1 .*NOT_FOUND$' 'and nothing else'
 
 run d fault add n2 disk-full
 run client 2 put 77 1 9999 700000
-like "$err" 'DISK_FULL$' 'a full disk takes no chunk'
+like "$code $err" '^1 .*DISK_FULL$' 'a full disk takes no chunk'
 run d heal
+wait_health healthy || give_up 'the cluster is healthy again'
 
 # --- copies are made again ---
 
-run d fs create docs --trash 0h
+run_is 0 'a file system is made' d fs create docs --trash 0h
 mkdir "$WORK/src"
 for i in {1..12}; do
 	head -c 200000 /dev/urandom >"$WORK/src/$i"

@@ -4,6 +4,8 @@
 # the same. What happens is drawn from a seed; DROVER_SEED repeats it, as far as processes can.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 
 CHANGES=10
 MEMBERS_MAX=6
@@ -20,15 +22,7 @@ seed=${DROVER_SEED:-$(od -An -N2 -tu2 /dev/urandom | tr -d ' ')}
 diag "DROVER_SEED=$seed"
 RANDOM=$seed
 
-timeout --foreground -k 10 $((240 * ${E2E_PATIENCE:-1})) "$DROVER" -c "$C/cluster.ini" stress \
-	--duration 200s --concurrency 6 --keys 3000 --hot-keys 5 --read-ratio 0.2 --batch 3 --timeout 30s \
-	--read linearizable --report-interval 1s -o json </dev/null >"$WORK/stress.out" 2>"$WORK/stress.err" &
-stress=$!
-children+=("$stress")
-has_lines() {
-	[ "$(wc -l <"$WORK/stress.err")" -ge "$1" ]
-}
-holds 'the work has begun' until_true 60 has_lines 2
+start_stress --concurrency 6 --keys 3000 --hot-keys 5 --read-ratio 0.2 --batch 3 --timeout 30s --read linearizable
 
 # --- what there is ---
 
@@ -164,13 +158,8 @@ is "$(j 'my $doc = $_; my @wrong; for my $g (@{$doc->{groups}}) { my %at = map {
 	'' 'in the roles that it says, and no others'
 run d member list
 unlike "$out" 'coming|going' 'all are in place'
-lines=$(wc -l <"$WORK/stress.err")
-holds 'the work goes on' until_true 60 has_lines $((lines + 3))
-kill -INT "$stress"
-wait "$stress"
-out=$(tail -n 1 "$WORK/stress.out")
-said=$(tail -n 20 "$WORK/stress.err" "$WORK/stress.out")
-is "$(j '$_->{verified} ? 1 : 0')" 1 'what was acknowledged is there, and nothing else'
+holds 'the work goes on' stress_goes_on 500
+stop_stress 'through all changes'
 is "$(j '$_->{ok} > 500 ? 1 : 0')" 1 'and it was a lot'
 verify_ok 'all hold the same'
 

@@ -20,7 +20,7 @@ done
 run_is 0 'droverd --version' "$DROVERD" --version
 run_is 2 'droverd with an unknown flag' "$DROVERD" --frobnicate
 run "$DROVER"
-like "$code" '^[02]$' 'drover alone does not hang without a terminal'
+is "$code" 2 'drover alone does not hang without a terminal'
 
 make_cluster c --nodes 3
 for c in $commands; do
@@ -53,12 +53,10 @@ run_is 2 'a level of reads that is none' d sql --read perhaps -e 'SELECT 1'
 
 run_is 4 'status while nothing runs' d status -o json
 is "$(j 'scalar @{$_->{nodes}}')" 3 'has a row for each node'
-run d sql -e 'SELECT 1' --timeout 2s
-like "$code" '^[456]$' 'SQL while nothing runs fails'
+run_is 5 'SQL while nothing runs fails' d sql -e 'SELECT 1' --timeout 1s
 is "$out" '' 'with nothing on stdout'
-run d verify --timeout 2s
-run d stop all --yes
-like "$code" '^[018]$' 'stopping what does not run does not hang'
+run_is 4 'so does verify' d verify --timeout 1s
+run_is 0 'stopping what does not run does not hang' d stop all --yes
 run d kill 1
 is "$code" 0 'killing what does not run is done'
 like "$out" 'not running' 'and told'
@@ -102,7 +100,7 @@ run d status
 is "$(j '$_->{health}')" healthy "a person's drover.ini chooses it too"
 printf '[console]\noutptu = json\n' >"$XDG_CONFIG_HOME/drover/drover.ini"
 run d status
-unlike "$code" '^0$' 'a wrong key in it is told'
+is "$code" 2 'a wrong key in it is told'
 like "$err" 'drover\.ini:2: .*outptu' 'with file and line'
 rm "$XDG_CONFIG_HOME/drover/drover.ini"
 cd "$C/node1" && run "$DROVER" status -o json
@@ -172,7 +170,7 @@ run d sql all -e 'SELECT 1'
 is "$code" 2 'SQL wants one node'
 
 # Load on the nodes that are asked for, and on no others.
-short='--duration 300ms --concurrency 2 --keys 10'
+short='--duration 1s --rate 300 --concurrency 2 --keys 10'
 mysql=$(sed -n 's/^mysql = //p' "$C/node2/agent.ini")
 # shellcheck disable=SC2086
 run d stress $short --hosts "$mysql"

@@ -63,15 +63,15 @@ is "$(own_pids)" '' 'none of these runs'
 
 # cluster.ini, for the command line.
 run "$DROVER" -c "$WORK/none.ini" status
-unlike "$code" '^0$' 'a missing cluster.ini is an error'
+is "$code" 1 'a missing cluster.ini is an error'
 like "$err" 'none\.ini' 'that names it'
 sed 's/^\[cluster\]/[cluster]\nclour = red/' "$C/cluster.ini" >"$C/bad.ini"
 line=$(grep -n clour "$C/bad.ini" | cut -d: -f1)
 run "$DROVER" -c "$C/bad.ini" status
-unlike "$code" '^[034]$' 'an unknown key in cluster.ini is an error'
+is "$code" 2 'an unknown key in cluster.ini is an error'
 like "$err" "bad\.ini:$line: .*clour.*allowed are .*shards" 'with file, line and what is allowed'
 (cd "$WORK" && "$DROVER" status) >"$WORK/out" 2>"$WORK/err"
-like "$(cat "$WORK/err")" 'no cluster\.ini' 'without a cluster.ini anywhere it says so'
+like "$? $(cat "$WORK/err")" '^1 .*no cluster\.ini' 'without a cluster.ini anywhere it says so'
 
 # Things that are in the way.
 run_is 0 'a sound node starts' d start 1
@@ -79,7 +79,7 @@ run_agent "$C/node1/agent.ini"
 is "$code" 1 'a second agent on the same data is refused'
 like "$err" "another agent \(pid $(pid_of 1)\)" 'with the pid of the first'
 run d start 1
-like "$code" '^[08]$' 'drover start of a node that runs does no harm'
+is "$code" 0 'drover start of a node that runs does no harm'
 pid=$(pid_of 1)
 holds 'the first runs on' kill -0 "$pid"
 
@@ -92,15 +92,13 @@ is "$code" 1 'drover start waits until all ports are open, and tells when one ca
 like "$err$out" "n2: ended .*$mysql.*in use" "with the agent's own last word"
 cp "$WORK/sound.ini" "$C/node2/agent.ini"
 
-sed "s/^rpc = .*/$(sed -n '/^\[listen\]/,/^\[/s/^\(rpc = .*\)/\1/p' "$C/node1/agent.ini" | head -n 1)/" \
-	"$C/node2/agent.ini" >"$WORK/x"
 port=$(sed -n '/^\[listen\]/,/^\[raft/s/^rpc = .*:\([0-9]*\)$/\1/p' "$C/node1/agent.ini")
 set_key 2 listen rpc "127.0.0.1:$port"
 run_agent "$C/node2/agent.ini"
 is "$code" 1 'a port in use is an error'
 like "$err" "127\.0\.0\.1:$port.*in use" 'that names the address'
 run d start 2
-unlike "$code" '^0$' 'drover start tells that the agent ended'
+is "$code" 1 'drover start tells that the agent ended'
 like "$err" 'in use' 'and why'
 holds 'it left no pid file' test ! -e "$C/node2/droverd.pid"
 

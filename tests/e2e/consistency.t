@@ -84,7 +84,7 @@ run_is 0 'which does not disturb the next run' d test
 drop_leftovers
 
 run d fault add all delay 100ms --for 10m
-begin_slowly --timeout 2s
+begin_slowly --timeout 4s
 run_is 0 'the majority is killed on its way' d kill 2 3 --yes
 wait "$slow"
 like "$?" '^[456]$' 'then it says what is missing'

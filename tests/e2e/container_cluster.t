@@ -6,6 +6,8 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh
 . "$(dirname "$0")/containers.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 containers
 released_image
 
@@ -14,6 +16,21 @@ container() { # NODE
 }
 state() { # NODE
 	podman inspect --format '{{.State.Status}}' "$(container "$1")"
+}
+# A container that has ended is "stopped" until podman has cleaned up after it.
+has_exited() { # NODE...
+	local node
+	for node; do
+		[ "$(state "$node")" = exited ] || return 1
+	done
+}
+# With another address after a restart, this machine's ARP cache could hide the node for a minute.
+has_fixed_mac() { # NODE NAME
+	local ip
+	ip=$(sed -n "/^\[node $1\]/,/^peer/s/^peer = \(.*\):.*/\1/p" "$C/cluster.ini")
+	# shellcheck disable=SC2086 # four numbers
+	is "$(podman exec "$(container "$1")" sh -c 'cat /sys/class/net/eth*/address')" \
+		"$(printf '02:42:%02x:%02x:%02x:%02x' ${ip//./ })" "$2"
 }
 status_says() { # REGEX
 	run d status
@@ -29,6 +46,10 @@ run_is 0 'docker-compose starts the file as drover has written it' \
 unset DOCKER_HOST
 holds 'and the nodes are a cluster' wait_health healthy
 is "$(podman exec "$(container 1)" id -u)" 10001 'whose agents are not root'
+is "$(grep -c '^    mac_address: "02:42:0a:' "$C/compose.yaml")" 3 'the file gives them MAC addresses'
+# podman ignores those, so they change with the upgrade. Let this network's ARP entries expire soon.
+bridge=$(podman network inspect --format '{{.NetworkInterface}}' boxes)
+ip ntable change name arp_cache dev "$bridge" base_reachable 2000 delay_probe 1000 || give_up 'the bridge is tuned'
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY); INSERT INTO t VALUES(1), (2), (3)'
 
 # --- the release's image gives way to this version's ---
@@ -42,26 +63,24 @@ is "$(grep -c 'drover:latest' "$C/compose.yaml")" 3 'Compose will start the new 
 
 # --- verbs and faults, under load ---
 
-background "$DROVER" -c "$C/cluster.ini" stress --duration 30s --concurrency 4 -o json >"$WORK/stress" 2>"$WORK/stress.err"
-stress=$!
+start_stress --rate 200 --concurrency 4
 run_is 0 'a container is killed' d kill 2
-is "$(state 2)" exited 'and stays down'
+holds 'and stays down' until_true 60 has_exited 2
 run_is 0 'another one is paused' d pause 3 --yes
 is "$(state 3)" paused 'with all that is in it'
 run_is 0 'it goes on' d resume 3
 run_is 0 'and the first one is started' d start 2
+has_fixed_mac 2 'with the MAC address that it had'
 holds 'all is well' wait_health healthy
 
 podman network disconnect "$(basename "$C")" "$(container 1)"
 holds 'one is cut off from the network, and status says so' until_true 60 status_says \
 	"n1: its container runs, but is cut off from the network boxes: 'drover heal n1'"
 run_is 0 'which connects it again' d heal n1
+has_fixed_mac 1 'with the MAC address that it had'
 holds 'all is well again' wait_health healthy
 run_is 0 'they are restarted without an interruption' d restart --rolling all
-wait "$stress"
-is $? 0 'nothing that was acknowledged is lost'
-out=$(tail -n 1 "$WORK/stress")
-is "$(j '$_->{verified} ? 1 : 0')" 1 'says the load'
+stop_stress 'through these faults'
 verify_ok 'and all nodes hold the same'
 
 run_is 8 'an upgrade that costs the quorum asks' d upgrade all --image localhost/drover:released
@@ -81,25 +100,25 @@ is "$(podman ps --all --quiet | wc -l)" 3 'without leaving a container'
 # --- what is in the way ---
 
 run_is 0 'all are stopped' d stop all --yes
-is "$(state 1) $(state 2) $(state 3)" 'exited exited exited' 'and stay so'
+holds 'and stay so' until_true 60 has_exited 1 2 3
 background perl -MIO::Socket -e '$| = 1; my $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1",
 	LocalPort => shift, Listen => 1, ReuseAddr => 1) or die; print "ready\n"; sleep' "$((base + 2))" >"$WORK/listens"
-until_true 20 test -s "$WORK/listens"
+wait_for 20 test -s "$WORK/listens"
 run d start 1
 is "$code" 1 'a port that somebody else has'
 like "$out$err" "127.0.0.1:$((base + 2)) is in use on this machine" 'is named'
 kill "${children[-1]}"
 run d upgrade 1 --image localhost/debian:12 --yes
-like "$err" 'localhost/debian:12 holds no droverd' 'an image of something else changes nothing'
+like "$code $err" '^2 .*localhost/debian:12 holds no droverd' 'an image of something else changes nothing'
 run d upgrade 1 --image localhost/nothing:1 --yes
-like "$err" "no image localhost/nothing:1 here: 'make image'" 'nor does one that is not there'
+like "$code $err" "^1 .*no image localhost/nothing:1 here: 'make image'" 'nor does one that is not there'
 mkdir "$WORK/other"
 run "$DROVER" init "$WORK/other/boxes" --containers --base-port "$base"
 run "$DROVER" -c "$WORK/other/boxes/cluster.ini" up
-like "$err" "container boxes-n1 already, of the cluster in $C/node1" 'a second cluster of the same name leaves the first alone'
+like "$code $err" "^1 .*container boxes-n1 already, of the cluster in $C/node1" 'a second cluster of the same name leaves the first alone'
 run env DROVER_ENGINE=nothing "$DROVER" -c "$C/cluster.ini" up
 is "$(wc -l <<<"$err")" 1 'without an engine there is one line'
-like "$err" 'nothing is not installed' 'that says so'
+like "$code $err" '^1 .*nothing is not installed' 'that says so'
 
 run_is 0 'clean' d clean --yes
 is "$(podman ps --all --quiet | wc -l)" 0 'leaves no container'

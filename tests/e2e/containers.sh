@@ -1,7 +1,7 @@
 # What the tests of containers share; source it after lib.sh. Real containers, without a Docker engine.
 #
-# `containers` lets podman, and all that calls it, work in this test's folder alone, or says why there can
-# be none and ends the test as skipped. Then these images are there:
+# `containers` lets podman, and all that calls it, work in this test's folder alone. For users other than
+# root it skips the test. Then these images are there:
 #
 #   localhost/debian:12       the base: scripts/container/base
 #   localhost/drover:latest   this version: scripts/container/Dockerfile, of the programs under test
@@ -19,18 +19,12 @@
 IMAGES=$ROOT/build/containers
 PODS=$WORK/containers
 
-no_containers() { # WHY
-	echo "1..0 # SKIP there are no containers here: $1"
-	exit 0
-}
-
 containers() {
-	local program base
-	[ "$(id -u)" = 0 ] || no_containers 'only root can make their images'
-	for program in podman runc; do
-		command -v $program >/dev/null || no_containers "there is no $program on this machine"
-	done
-	base=$(B=$(dirname "$DROVER") "$ROOT/scripts/container/base" 2>"$WORK/why") || no_containers "$(<"$WORK/why")"
+	local base
+	[ "$(id -u)" = 0 ] || skip_all 'only root can make container images'
+	run env B="$(dirname "$DROVER")" "$ROOT/scripts/container/base"
+	[ "$code" = 0 ] || give_up 'the base image is made'
+	base=$out
 	mkdir -p "$HOME/.config/containers" "$PODS"
 	echo '{"default":[{"type":"insecureAcceptAnything"}]}' >"$HOME/.config/containers/policy.json"
 	# Podman's own limits are higher than those of many a machine, which only its kernel may raise. runc
@@ -86,7 +80,7 @@ keep_base() { # TAR
 	rm -f "$IMAGES"/*.of
 	run podman import --quiet "$1" localhost/debian:12
 	[ "$code" = 0 ] && run podman run --rm localhost/debian:12 true
-	[ "$code" = 0 ] || no_containers "$(tail -n 1 <<<"$err")"
+	[ "$code" = 0 ] || give_up 'a container runs from the base image'
 	echo "$made_of" >"$IMAGES/12.of"
 }
 
@@ -113,7 +107,7 @@ keep_drover() { # FOLDER TAG
 
 released_image() {
 	local programs
-	programs=$("$ROOT/scripts/released" 0.1.0 2>"$WORK/why") || no_containers "$(<"$WORK/why")"
+	programs=$("$ROOT/scripts/released" 0.1.0) || give_up 'release 0.1.0 is built'
 	fill_images keep_drover "$programs" released
 }
 

@@ -32,15 +32,15 @@ type_line() { # TEXT
 	press C-j
 }
 
-# A shell in a new terminal, of 80 columns and 24 lines.
-open_terminal() {
+# A shell in a new terminal, of 24 lines.
+open_terminal() { # [COLUMNS]
 	tm kill-session -t demo 2>/dev/null
-	tm new-session -d -s demo -x 80 -y 24 "env PS1='shell> ' bash --norc --noprofile -i" ||
+	tm new-session -d -s demo -x "${1:-80}" -y 24 "env PS1='shell> ' bash --norc --noprofile -i" ||
 		give_up 'tmux gives a terminal'
 	until_true 60 shows 'shell>' || give_up 'there is a shell in it'
 }
 demo_pid() {
-	pgrep -f -- "^$DROVER demo" | head -n 1
+	pgrep -P "$(tm display-message -p -t demo '#{pane_pid}')"
 }
 cluster() { # the cluster file of the demo that runs
 	echo "$TMPDIR"/drover-demo.*/cluster.ini
@@ -52,7 +52,9 @@ is_gone_after() { # WHAT
 	holds "after $1 no file and no process is left" until_true 60 nothing_is_left
 }
 
-open_terminal
+# Keeps the server running: one that is just exiting would refuse the next terminal.
+tm new-session -d -s idle 'sleep infinity' || give_up 'tmux starts'
+open_terminal $((${#TMPDIR} + 60)) # wide enough for the path of the cluster
 type_line "$DROVER demo"
 sees 'the console opens' 'Dashboard'
 sees 'and says what to do in it' ':stress'

@@ -35,8 +35,7 @@ for n in 1 2 3; do
 done
 # Several times what is written below: the room that a node keeps for its next start must fit, too.
 if ! small_disk 1 64 || ! small_disk 2 64 || ! small_disk 3 64; then
-	echo '1..0 # SKIP cannot mount a small disk here'
-	exit 0
+	skip_all 'a small disk cannot be mounted here'
 fi
 run_is 0 'three nodes with small disks start' d start all
 holds 'the cluster is healthy' wait_health healthy
@@ -47,7 +46,7 @@ for n in 1 2 3; do
 	sql 'SELECT count(*) FROM t WHERE x = 1' "$n" --read linearizable
 	is "$value" 1 "node $n has the first row"
 done
-pids="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
+agents="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
 
 http() { # NODE PATH
 	curl -s "http://127.0.0.1:$((base + 4 * ($1 - 1) + 2))$2"
@@ -76,7 +75,7 @@ write_on() { # until the log needs its next segment
 }
 holds 'the leader on the full disk hands over' until_true 60 write_on
 holds 'and the cluster writes on' until_true 60 big 5000
-is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$pids" 'every agent lives'
+is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$agents" 'every agent lives'
 holds 'the full node asks for no more requests' until_true 30 says "$full" failing
 falls_behind() { # once its log has used up the room that it had kept
 	big 5000 && lags "$full"
@@ -101,10 +100,10 @@ next=10000
 refused() {
 	run big "$next"
 	next=$((next + 20))
-	[ "$code" != 0 ]
+	[ "$code" = 1 ] && grep -q 'disk .* is full' <<<"$err"
 }
 holds 'with all disks full writes are refused' until_true 60 refused
-is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$pids" 'every agent lives'
+is "$(pid_of 1) $(pid_of 2) $(pid_of 3)" "$agents" 'every agent lives'
 some_says() { # STATUS
 	says 1 "$1" || says 2 "$1" || says 3 "$1"
 }
@@ -112,7 +111,7 @@ holds 'where no node is better off, requests still come for what can be read' \
 	until_true 30 some_says read_only
 alive() {
 	local pid
-	for pid in $pids; do
+	for pid in $agents; do
 		kill -0 "$pid" 2>/dev/null || return 1
 	done
 }

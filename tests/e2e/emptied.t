@@ -32,8 +32,7 @@ run_is 0 'nodes 2 and 3 are killed' d kill 2 3 --yes
 rm -rf "$C/node3/data"
 run d start 3
 holds 'with a voter away it waits' until_true 30 log_has 3 'waiting to hear from .*n2'
-run d sql --timeout 3s -e 'INSERT INTO t VALUES(100000, 0)'
-unlike "$code" '^0$' 'and nothing is acknowledged meanwhile'
+run_is 4 'and nothing is acknowledged meanwhile' d sql --timeout 3s -e 'INSERT INTO t VALUES(100000, 0)'
 run_is 0 'the voter is started' d start 2
 holds 'now all are well' wait_health healthy
 holds 'nothing was lost' until_true 60 sql_gives 2000 'SELECT count(*) FROM t WHERE x <= 2000' 3 --read stale
@@ -47,8 +46,7 @@ run_agent "$C/node2/agent.ini"
 [ "$code" = 1 ] || give_up 'with its log deleted alone a node does not start'
 pass 'with its log deleted alone a node does not start'
 like "$err" 'remove its whole data folder' 'and says what to do'
-run d start 2
-unlike "$code" '^0$' 'drover start says so too'
+run_is 1 'drover start says so too' d start 2
 like "$err" 'data folder' 'in the words of the agent'
 rm -rf "$C/node2/data"
 run_is 0 'with the whole folder removed it starts' d start 2

@@ -65,7 +65,7 @@ listed() { # what the kernels do, in words
 	j 'join "; ", map { "$_->{node} $_->{direction} $_->{peer_id} $_->{text}" } @$_'
 }
 
-start_cluster "os$$" --nodes 3 # tables and files of the host are named after it
+start_cluster "os${WORK##*.}" --nodes 3 # tables and files of the host are named after it
 run_is 8 'nodes that share an address are refused' d fault add 1:2 cut --how os
 like "$err" 'share the address 127.0.0.1' 'with the reason'
 for n in 1 2 3; do

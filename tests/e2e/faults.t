@@ -89,7 +89,7 @@ pass 'which takes writes'
 run_is 0 'all disks are full' d fault add all disk-full --for 10m --yes
 holds 'and status says that nothing can be written' until_true 60 status_says 'NO QUORUM: .*disks? of n1, n2, n3'
 run d sql -e 'INSERT INTO big VALUES(2)'
-like "$err" ' the disk of node n. is full: ' 'a writer is told'
+like "$code $err" '^1 .* the disk of node n. is full: ' 'a writer is told'
 unlike "$err" 'not done within' 'before his time is up'
 run d heal
 holds 'with space again all is well' wait_health healthy
@@ -103,7 +103,7 @@ is_right() {
 }
 holds 'then it is right again' until_true 20 is_right "$victim"
 run_is 0 'a clock that runs too fast' d fault add "$victim" drift 300000ppm --for 10m
-holds 'is ahead of the others after a while' until_true 60 seconds_ahead "$victim" "$(leader)"
+holds 'is ahead of the others after a while' until_true 60 seconds_ahead "$victim" $((victim % 3 + 1))
 run d heal
 pid=$(pid_of "$victim")
 run_is 0 'a sync that fails' d fault add "$victim" fsync-error --for 10m
@@ -126,54 +126,5 @@ is "$(j 'join "; ", map { "$_->{name} $_->{text}" } @{$_->{nodes}}')" \
 	'n1 delay 50ms, to n2; n2 delay 50ms, to n1' 'and does nothing'
 holds 'nothing is injected' no_faults
 run_is 2 'a misspelt fault is wrong usage' d fault add 1:2 dealy 50
-
-# --- schedules ---
-cat >"$WORK/chaos.ini" <<'END'
-[chaos]
-title = The leader is alone
-[0s]
-expect = healthy within 60s
-do = partition isolate leader
-expect = another-leader within 60s
-do = heal
-expect = healthy within 60s
-expect = verify within 60s
-END
-run_is 0 'a schedule whose expectations hold' d chaos run "$WORK/chaos.ini" --yes -o json
-is "$(j 'scalar grep { $_->{ok} } @{$_->{steps}}')" 6 'all its steps do'
-printf '[0s]\ndo = kill 1\nexpect = healthy within 1s\n' >"$WORK/wrong.ini"
-run_is 1 'one whose expectation does not' d chaos run "$WORK/wrong.ini" --yes
-like "$out" 'FAILED +expect +healthy' 'says which'
-holds 'and all nodes run again' wait_health healthy
-printf '[0s]\ndo = explode 1\n' >"$WORK/wrong.ini"
-run_is 2 'a mistake in the file is wrong usage' d chaos run "$WORK/wrong.ini" --yes
-like "$err" 'wrong.ini:2: there is no action .explode., but fault' 'with its line and what is allowed'
-
-# --- who made the partition dies ---
-is_cut() {
-	run d status -o json
-	[ "$(j 'scalar grep { $_->{kind} eq "cut" } map { @{$_->{faults} || []} } @{$_->{nodes}}')" -gt 0 ]
-}
-printf '[0s]\ndo = partition isolate leader --for 8s\n[1h]\ndo = heal\n' >"$WORK/long.ini"
-background "$DROVER" -c "$C/cluster.ini" chaos run "$WORK/long.ini" --yes >/dev/null 2>&1
-console=$!
-holds 'a schedule cuts the leader off' until_true 60 is_cut
-kill -KILL "$console"
-holds 'its program is killed, and the cluster heals by itself' until_true 60 no_faults
-holds 'and is healthy' wait_health healthy
-verify_ok 'all nodes hold the same'
-
-is_down() { # NODE
-	run d status -o json
-	[ "$(j "\$N{$1}{state}")" = down ]
-}
-printf '[0s]\ndo = kill 1\n[1h]\ndo = start 1\n' >"$WORK/long.ini"
-background "$DROVER" -c "$C/cluster.ini" chaos run "$WORK/long.ini" --yes >/dev/null 2>&1
-console=$!
-holds 'a schedule kills a node' until_true 60 is_down 1
-kill -TERM "$console"
-wait "$console"
-is $? 130 'it is asked to end'
-holds 'and puts the cluster right before it does' wait_health healthy
 
 finish

@@ -3,6 +3,8 @@
 # makes the tables anew.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 
 # What the feed's lines in these files add up to: each table's rows as "key<TAB>columns", both JSON
 # with sorted names, lines sorted. Repeated changes are told by (seq, n).
@@ -109,9 +111,7 @@ done
 # Under load, read from node 1 first; that one is killed and comes back.
 background "$DROVER" -c "$C/cluster.ini" wal 1 2 3 -o json -f --from 1 >"$WORK/feed1" 2>"$WORK/feed1.err"
 feed=$!
-background d stress --duration 8s --concurrency 8 --hot-keys 5 --batch 3 --keys 3000 --keep -o json \
-	>"$WORK/stress.out" 2>"$WORK/stress.err"
-stress=$!
+start_stress --rate 200 --concurrency 8 --hot-keys 5 --batch 3 --keys 3000 --keep
 grows() {
 	[ "$(last_seq "$WORK/feed1")" -gt "$1" ]
 }
@@ -126,7 +126,7 @@ at=$(last_seq "$WORK/feed1")
 run_is 0 'node 1 is started again' d start 1
 background "$DROVER" -c "$C/cluster.ini" wal 1 2 3 -o json -f --from "$at" >"$WORK/feed2" 2>"$WORK/feed2.err"
 feed=$!
-holds 'the load ends well' wait "$stress"
+stop_stress 'while the feed is read'
 wait_health healthy || fail 'the cluster is healthy again' "$said"
 end=$(committed)
 reached() {
@@ -163,14 +163,13 @@ kill -INT "$feed"
 wait "$feed"
 
 # --- what is no longer there is never passed over ---
-d stop all --yes >/dev/null
+run_is 0 'the cluster is stopped' d stop all --yes
 for n in 1 2 3; do
 	set_key "$n" wal keep_entries 0
 	set_key "$n" wal keep_mb 1
 done
 run_is 0 'the cluster keeps little of its log' d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
-until_true 60 sql 'SELECT 1'
 is_cut() {
 	must_write "INSERT INTO auto(v) VALUES(hex(randomblob(700000)))" -d shop
 	run d status -o json
@@ -199,18 +198,16 @@ is "$code" 2 'so is a number that is none'
 run d wal 1 --until 0
 is "$code" 2 'and an end before the beginning'
 # The log may be cut to nothing at any moment: the feed is there before what it is to tell.
-if [ -w /dev/full ]; then
-	background d wal 1 -o json -f >/dev/full 2>"$WORK/full.err"
-	feed=$!
-	has_ended() {
-		must_write "INSERT INTO auto(v) VALUES('something')" -d shop
-		is_gone "$feed"
-	}
-	holds 'a feed that cannot be written ends' until_true 60 has_ended
-	wait "$feed"
-	is $? 1 'with an error'
-	like "$(cat "$WORK/full.err")" 'No space left' 'that says so'
-fi
+background d wal 1 -o json -f >/dev/full 2>"$WORK/full.err"
+feed=$!
+has_ended() {
+	must_write "INSERT INTO auto(v) VALUES('something')" -d shop
+	is_gone "$feed"
+}
+holds 'a feed that cannot be written ends' until_true 60 has_ended
+wait "$feed"
+is $? 1 'with an error'
+like "$(cat "$WORK/full.err")" 'No space left' 'that says so'
 run d sql -d shop -e 'FLUSH TABLE nowhere'
 like "$code $err" '^1 .*no such table: nowhere' 'a table that is not there is not flushed'
 run_is 0 'others are' d sql -d shop -e 'FLUSH TABLES pairs, shop.auto'

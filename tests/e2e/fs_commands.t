@@ -131,11 +131,13 @@ like "$err" 'NAME:/folder/file' 'is explained'
 
 # --- damage ---
 
-for chunk in "$C"/node1/data/chunks/*/*/*; do
+run fs where docs:/mine/large -o json
+holder=$(j '(grep { $_->{held_bytes} } @$_)[0]{node}')
+for chunk in "$C/node${holder#n}"/data/chunks/*/*/*; do
 	printf damage | dd of="$chunk" bs=1 seek=100000 conv=notrunc status=none
 done
 run_is 7 'check finds damage' fs check
-like "$out" 'docs:/mine/large: a copy is damaged, another one is good; damaged on n1' 'and names the files'
+like "$out" "docs:/mine/large: a copy is damaged, another one is good; damaged on $holder" 'and names the files'
 
 run_is 0 'check --repair mends it' fs check --repair
 run_is 0 'so that nothing is left' fs check

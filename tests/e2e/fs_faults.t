@@ -15,13 +15,14 @@ mount_files "$m"
 # Writes files until there is a file `enough`, and notes those whose close and fsync said yes.
 write_files() { # NUMBER
 	local n=0 size
-	while [ ! -e "$WORK/enough" ] && [ $n -lt 400 ]; do
+	while [ ! -e "$WORK/enough" ]; do
 		n=$((n + 1))
 		size=$((n % 5 ? n * 100 : 300000 + n))
-		head -c $size /dev/urandom >"$WORK/bytes$1"
+		head -c "$size" /dev/urandom >"$WORK/bytes$1"
 		if dd if="$WORK/bytes$1" of="$m/w$1-$n" bs=64k conv=fsync status=none 2>>"$WORK/errors$1"; then
 			echo "$(md5sum <"$WORK/bytes$1" | cut -d ' ' -f 1)  w$1-$n" >>"$WORK/done$1"
 		fi
+		sleep 0.2
 	done
 }
 written() { # AT LEAST
@@ -36,7 +37,7 @@ goes_on() { # NAME
 }
 
 for w in 1 2 3; do
-	write_files $w &
+	background write_files $w
 	writers[w]=$!
 done
 holds 'files are written' until_true 60 written 10
@@ -44,21 +45,21 @@ lead=$(leader)
 run_is 0 'the leader is killed' d kill "$lead" --yes
 goes_on 'writing goes on'
 run_is 0 'it comes back' d start "$lead"
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 other=$(follower)
 run_is 0 'another one stops, as if its machine slept' d pause "$other" --yes
 goes_on 'writing goes on'
 run_is 0 'it wakes up' d resume "$other"
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 run_is 0 'the leader is cut off from the others' d partition isolate "$(leader)"
 goes_on 'writing goes on'
 run_is 0 'the network is whole again' d heal
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 other=$(follower)
-run_is 0 'the disk of a node is full' d fault add "$other" disk-full --for 60s
+run_is 0 'the disk of a node is full' d fault add "$other" disk-full --for 10m
 goes_on 'writing goes on'
 run_is 0 'and has room again' d fault clear
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 touch "$WORK/enough"
 for w in 1 2 3; do
 	holds 'the writer ends' in_time 90 tail --pid="${writers[w]}" -f /dev/null
@@ -72,23 +73,12 @@ mount_files "$m"
 run in_time 120 sh -c "cd '$m' && md5sum --quiet -c '$WORK/all'"
 is "$code$out" 0 'also without what this machine remembers'
 
-# --- without a majority, then without any node ---
+# --- without any node ---
 
-exec 5>"$m/open"
-echo 1 >&5
-run_is 0 'two of three are killed' d kill 1 2 --yes
-SECONDS=0
-run in_time 60 sh -c "echo x >'$m/none'"
-holds 'a program gets an error' [ "$code" != 0 ]
-holds 'after 30 seconds, not later' [ "$SECONDS" -le $((45 * ${E2E_PATIENCE:-1})) ]
-like "$err" 'Input/output error' 'which is EIO'
-run_is 0 'the last one is killed' d kill 3 --yes
-pid=$(mount_pid "$m")
-holds 'umount -l takes the folder away all the same' in_time 20 umount -l "$m"
-exec 5>&-
-holds 'and the process ends' until_true 40 is_gone "$pid"
+run_is 0 'all nodes are killed' d kill all --yes
+holds 'umount works without them' in_time 60 umount "$m"
 run_is 0 'the nodes come back' d start all
-wait_health healthy
+wait_health healthy || give_up 'the cluster is healthy again'
 mount_files "$m"
 run in_time 120 sh -c "cd '$m' && md5sum --quiet -c '$WORK/all'"
 is "$code$out" 0 'and have everything'

@@ -13,7 +13,7 @@ run "$MOUNT" files
 is "$code" 1 'a folder is needed'
 like "$err" 'drover-mount NAME DIR' 'and it says so'
 run "$MOUNT" -o nonsense files "$WORK"
-like "$err" '-o nonsense is no option' 'an option that is none'
+like "$code $err" '^1 .*-o nonsense is no option' 'an option that is none'
 start_files
 run "$MOUNT" -c "$C/cluster.ini" nothing "$WORK"
 is "$code" 32 'a file system that is not there is not mounted'
@@ -66,7 +66,7 @@ count_up() { # FOLDER
 	done
 }
 echo 0 >"$one/count"
-until_true 20 sees "$two/count" 0
+wait_for 20 sees "$two/count" 0
 count_up "$one" &
 first=$!
 count_up "$two"
@@ -102,13 +102,17 @@ restrictions() { # COMMAND...
 helper() { # OPTIONS
 	restrictions mount.fuse3 files "$one" -o "rw,config=$C/cluster.ini$1" -t fuse.drover-mount
 }
-is "$(helper '')" 'nosuid nodev' 'the type fuse.drover-mount is nosuid and nodev'
-is "$(helper ,nosuid)" 'nosuid nodev' 'also if only nosuid is given'
-is "$(helper ,nodev)" 'nosuid nodev' 'or only nodev'
-is "$(helper ,allow_suid)" nodev 'allow_suid enables suid'
-is "$(helper ,allow_dev)" nosuid 'allow_dev enables dev'
-is "$(restrictions "$DROVER" -c "$C/cluster.ini" fs mount files "$one" -o dev,suid)" '' \
-	'fs mount takes dev and suid as they are'
+if [ "$(id -u)" = 0 ]; then
+	is "$(helper '')" 'nosuid nodev' 'the type fuse.drover-mount is nosuid and nodev'
+	is "$(helper ,nosuid)" 'nosuid nodev' 'also if only nosuid is given'
+	is "$(helper ,nodev)" 'nosuid nodev' 'or only nodev'
+	is "$(helper ,allow_suid)" nodev 'allow_suid enables suid'
+	is "$(helper ,allow_dev)" nosuid 'allow_dev enables dev'
+	is "$(restrictions "$DROVER" -c "$C/cluster.ini" fs mount files "$one" -o dev,suid)" '' \
+		'fs mount takes dev and suid as they are'
+else
+	skip 'suid and dev' 'only root can enable them'
+fi
 
 run_is 0 'the end' d stop all --yes
 

@@ -79,12 +79,8 @@ done
 
 # --- fio ---
 
-if command -v fio >/dev/null; then
-	run_is 0 'fio reads what it has written' in_time 60 fio --name=v --directory="$m" --size=8m --rw=randwrite \
-		--bs=4k --ioengine=psync --verify=crc32c --do_verify=1 --verify_fatal=1 --fsync=200
-else
-	fail 'fio is installed'
-fi
+run_is 0 'fio reads what it has written' in_time 60 fio --name=v --directory="$m" --size=8m --rw=randwrite \
+	--bs=4k --ioengine=psync --verify=crc32c --do_verify=1 --verify_fatal=1 --fsync=200
 
 holds 'umount' in_time 20 umount "$m"
 run_is 0 'the end' d stop all --yes

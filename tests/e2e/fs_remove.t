@@ -1,11 +1,8 @@
 #!/bin/bash
 # Removing nodes that hold chunks of files: a node that answers is drained first, also while files are
 # written and while another node is removed; a dead one needs --force exactly if files would be lost.
-# Needs: 0.2.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
-
-OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
 
 mkdir "$WORK/files" "$WORK/late"
 for n in $(seq 20); do
@@ -50,9 +47,6 @@ run_is 0 'some files go to the trash' d fs rm -r one:/trash
 # --- removals that do not happen ---
 
 node=$(fullest)
-run_is 8 'the command line of 0.2.0, which moves nothing, is refused' \
-	"$OLD/drover" -c "$C/cluster.ini" member remove "n$node" --yes
-like "$err" 'last available copy of [0-9]+ chunks of file system one' 'with the reason'
 before=$(files_on "$node")
 run_is 0 'a dry run' d member remove "n$node" --dry-run
 like "$out" "would move [0-9]+ chunks from n$node" 'tells what would be moved'
@@ -67,11 +61,12 @@ run_is 0 'that file system is dropped' d fs drop all --yes
 # --- two nodes at once, while files are written ---
 
 write_files() {
-	local n
-	for ((n = 0; n < 200; n++)); do
-		[ ! -e "$WORK/enough" ] || break
+	local n=0
+	until [ -e "$WORK/enough" ]; do
+		n=$((n + 1))
 		head -c 20000 /dev/urandom >"$WORK/next"
 		d fs put "$WORK/next" "one:/late/w$n" 2>/dev/null && mv "$WORK/next" "$WORK/late/w$n"
+		sleep 0.05
 	done
 }
 remove() { # NODE
@@ -80,6 +75,7 @@ remove() { # NODE
 d fs mkdir one:/late
 background write_files
 writer=$!
+wait_for 60 test -e "$WORK/late/w1"
 # Another administrator's copy of cluster.ini, so that the two do not edit the same file.
 cp "$C/cluster.ini" "$C/other.ini"
 remove_other() {

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Makes a tree of files with all that trees have (make DIR), or tells everything about one (tell DIR)."""
-import hashlib
 import os
 import random
 import socket
 import stat
 import sys
+import zlib
 
 MIB = 1 << 20
 
@@ -90,6 +90,14 @@ def make(root):
     os.utime('.', ns=(1, 123456789))
 
 
+def checksum(path):
+    crc = 0
+    with open(path, 'rb', buffering=0) as file:
+        while block := file.read(MIB):
+            crc = zlib.crc32(block, crc)
+    return crc
+
+
 def tell_file(path, status, first_names):
     line = [status.st_nlink]
     if stat.S_ISLNK(status.st_mode):
@@ -97,8 +105,7 @@ def tell_file(path, status, first_names):
     if status.st_nlink > 1:
         line.append(first_names.setdefault(status.st_ino, path))
     if stat.S_ISREG(status.st_mode):
-        with open(path, 'rb') as file:
-            line.append(hashlib.md5(file.read()).hexdigest())
+        line.append(checksum(path))
         line.append(status.st_size)
         line.append('holes' if status.st_blocks * 512 < status.st_size // 2 else 'full')
     if stat.S_ISCHR(status.st_mode):

@@ -20,9 +20,9 @@ gets() { # PATH DIR
 	rm -rf "$WORK/got"
 	run d fs get -r "docs:$1" "$WORK/got"
 	[ "$code" = 0 ] || return 1
-	tree tell "$2" >"$WORK/wanted"
+	[ -s "$2.listing" ] || tree tell "$2" >"$2.listing"
 	tree tell "$WORK/got" >"$WORK/told"
-	run diff "$WORK/wanted" "$WORK/told"
+	run diff "$2.listing" "$WORK/told"
 	[ "$code" = 0 ]
 }
 small_disk() { # DIR MIB
@@ -32,9 +32,6 @@ small_disk() { # DIR MIB
 }
 chunks_of() { # NODE
 	find "$C/node$1/data/chunks" -type f -size +100k 2>/dev/null
-}
-has_chunks() { # NODE
-	[ -n "$(chunks_of "$1")" ]
 }
 
 start_cluster c --nodes 3
@@ -50,7 +47,7 @@ volume close <"$WORK/go" >"$WORK/closed" &
 closing=$!
 children+=("$closing")
 exec 5>"$WORK/go"
-until_true 60 grep -q ready "$WORK/closed"
+wait_for 60 grep -q ready "$WORK/closed"
 for n in 1 2 3; do
 	kill -STOP "$(pid_of $n)"
 done
@@ -94,7 +91,7 @@ start_copy() { # PATH
 	before=$(chunks_of 1 | wc -l)
 	background "$DROVER" -c "$C/cluster.ini" fs put -r "$WORK/large/." "docs:$1"
 	copy=$!
-	until_true 60 more_chunks
+	wait_for 60 more_chunks
 }
 more_chunks() {
 	[ "$(chunks_of 1 | wc -l)" -gt "$before" ]
@@ -118,17 +115,24 @@ run_is 0 'the node starts again' d start "$victim"
 holds 'the cluster is healthy' wait_health healthy
 
 # Not on the node that was killed: it may have no copies of these files.
-chunks_of $((victim % 3 + 1)) | while read -r file; do
+mapfile -t damaged < <(chunks_of $((victim % 3 + 1)))
+for file in "${damaged[@]}"; do
 	printf damaged | dd of="$file" bs=1 seek=70000 conv=notrunc status=none
 done
-reported() {
-	gets /killed "$WORK/large" && sql "SELECT count(*) > 0 FROM fs_chunk WHERE copies LIKE '%-1%'" -d docs &&
-		[ "$value" = 1 ]
+# The mark of a damaged copy disappears when the copy is replaced, which may happen before we look.
+is_reported() {
+	local file
+	sql_gives 1 "SELECT count(*) > 0 FROM fs_chunk WHERE copies LIKE '%-1%'" -d docs && return
+	for file in "${damaged[@]}"; do
+		cmp -s -n 7 -i 70000:0 "$file" - <<<damaged || return 0
+	done
+	return 1
 }
-holds 'all copies on a node are damaged: others are read, and the cluster learns of it' until_true 60 reported
+holds 'all copies on a node are damaged: others are read' gets /killed "$WORK/large"
+holds 'and the cluster learns of it' until_true 60 is_reported
 
 if ! small_disk "$WORK/small" 5; then
-	diag 'no small disk can be mounted here: what a full one does is not tested'
+	skip 'full disks' 'a small disk cannot be mounted here'
 	finish
 fi
 run d fs get -r docs:/killed "$WORK/small"
@@ -141,7 +145,7 @@ run_is 0 'the file system is dropped' d fs drop docs --yes
 run_is 0 'and made anew' d fs create docs
 run_is 0 'a node ends' d stop 3
 # Less than what a node keeps free in any case.
-small_disk "$C/node3/data/chunks" 64
+small_disk "$C/node3/data/chunks" 64 || give_up 'it gets a small disk'
 run_is 0 'and is back with a full disk' d start 3
 holds 'the cluster is healthy' wait_health healthy
 run_is 0 'a tree is put' d fs put -r "$WORK/all/." docs:/full

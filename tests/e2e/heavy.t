@@ -13,6 +13,8 @@ for id in 1 2 3; do
 	set_key "$id" limits statement_ms 600000
 	set_key "$id" limits request_ms 600000
 	set_key "$id" limits slow_ms 100
+	# The endless statements load the machine; that must not cause an election.
+	set_key "$id" raft election_ms 2000
 done
 run_is 0 'a cluster starts' d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
@@ -95,7 +97,7 @@ holds 'and so where it runs' until_true 60 beside 0
 # --- MySQL's own way: the connection stays ---
 
 mysql_client() {
-	mariadb --protocol=tcp -h 127.0.0.1 -P "$mysql" -u root --skip-ssl "$@"
+	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P "$mysql" -u root --skip-ssl "$@"
 }
 at_the_leader
 printf '%s;\nSELECT 7 AS still_there;\n' "$endless" >"$WORK/script.sql"
@@ -128,8 +130,11 @@ client=$!
 exec 9>"$WORK/in"
 echo 'SELECT 41 + 1;' >&9
 holds 'a short query is answered' until_true 60 grep -q 42 "$WORK/mysql.out"
-run d sessions -o tsv
-is "$(awk -F'\t' '$3 == "mysql" { print $7 }' <<<"$out")" - 'and does not seem to run on'
+is_idle() {
+	run d sessions -o tsv
+	[ "$(awk -F'\t' '$3 == "mysql" { print $7 }' <<<"$out")" = - ]
+}
+holds 'and does not seem to run on' until_true 60 is_idle
 exec 9>&-
 wait "$client"
 

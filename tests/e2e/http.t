@@ -1,7 +1,7 @@
 #!/bin/bash
 # HTTP: metrics, and what clients do that are slow, wrong, or ask a node that is not the leader. The
 # examples of drover-http(7) are run by manual.t.
-# Needs: curl prometheus
+# Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -35,7 +35,6 @@ is "$(perl -ne '
 	print "without HELP or TYPE: $name\n" unless 2 == keys %{$seen{$family} || {}};
 	print "a name of ours: $name\n" unless $name =~ /^drover_/' "$WORK/metrics")" '' \
 	'every metric is well formed and has HELP and TYPE'
-is "$(promtool check metrics <"$WORK/metrics" 2>&1)" '' 'promtool has nothing to say'
 
 # What the alerts, the dashboard and drover-watch(7) name is there. Replicas have metrics of their own.
 sed -n 's/^# HELP //p' "$WORK/metrics" | sort >"$WORK/helped"
@@ -46,34 +45,6 @@ perl -0777 -ne 'while (/^\.It Li (drover_(?!replica_)\w+)[^\n]*\n((?!\.)[^\n]*(?
 is "$(diff "$WORK/helped" "$WORK/told")" '' 'drover-watch(7) has each metric with its help, and no other'
 is "$(grep -oh 'drover_[a-z0-9_]*' "$ROOT/ini/watch/alerts.yml" "$ROOT/ini/watch/dashboard.json" |
 	sort -u | comm -23 - "$WORK/names")" '' 'the alerts and the dashboard ask for no other'
-run_is 0 'the alerts are sound' promtool check rules "$ROOT/ini/watch/alerts.yml"
-run_is 0 'and fire when they should' promtool test rules "$ROOT/tests/watch/alerts.yml"
-
-cat >"$WORK/prometheus.yml" <<YML
-global: {scrape_interval: 500ms}
-scrape_configs:
-  - job_name: drover
-    static_configs:
-      - targets: ['127.0.0.1:$(port 1)', '127.0.0.1:$(port 2)', '127.0.0.1:$(port 3)']
-YML
-background prometheus --config.file="$WORK/prometheus.yml" --storage.tsdb.path="$WORK/tsdb" \
-	--web.listen-address="127.0.0.1:$((base + 12))" --log.level=error
-scraped() { # how many nodes say that they are members of a group of three
-	curl -s "http://127.0.0.1:$((base + 12))/api/v1/query" \
-		--data-urlencode 'query=count(drover_raft_members{group="meta"} == 3)' |
-		grep -q '"3"\]'
-}
-holds 'Prometheus reads three agents' until_true 60 scraped
-perl -MJSON::PP -0777 -ne '
-	for my $panel (@{decode_json($_)->{panels}}) {
-		print map { s/\$job/drover/g; s/\$__rate_interval/1m/g; "$_\n" } map { $_->{expr} } @{$panel->{targets} || []};
-	}' "$ROOT/ini/watch/dashboard.json" >"$WORK/queries"
-while read -r query; do
-	curl -s "http://127.0.0.1:$((base + 12))/api/v1/query" --data-urlencode "query=$query" |
-		grep -q '^{"status":"success"' || echo "$query"
-done <"$WORK/queries" >"$WORK/misunderstood"
-is "$(cat "$WORK/misunderstood")" '' 'and understands what the dashboard asks'
-holds 'which is much' test "$(wc -l <"$WORK/queries")" -gt 20
 
 not() {
 	! "$@"

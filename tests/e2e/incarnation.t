@@ -113,7 +113,7 @@ run_is 8 'nor with a feed saved from it' d restore "$WORK/old.db" --changes "$WO
 like "$err" "incarnation $new.*$old" 'with the reason'
 run_is 0 'a feed of its own incarnation applies' d restore "$WORK/old.db" --changes "$WORK/feed" -d later --yes
 
-until_true 60 is_gone "$follower" || kill "$follower"
+wait_for 60 is_gone "$follower"
 wait "$follower"
 is "$?" 8 'a feed that was running ends'
 like "$(<"$WORK/feed.err")" "incarnation $old.*rebuilt" 'with the reason'

@@ -25,7 +25,7 @@ on_bare() { # ARGUMENT OF scripts/deps...
 # shellcheck disable=SC2016 # make's variable
 read -ra need < <(make -n deps DEBS='$(DEBS_BUILD)' | sed 's/.*scripts.deps //')
 if ! type dpkg-query apt-get >/dev/null 2>&1; then
-	pass 'packages # SKIP this is no Debian'
+	skip packages 'this is no Debian'
 else
 	holds 'building needs at most 19 packages by name' [ "${#need[@]}" -le 19 ]
 	on_bare "${need[@]}"
@@ -37,6 +37,8 @@ else
 			'and how much that is'
 		all=$(sed -nE 's/.*need ([0-9]+) packages.*/\1/p' <<<"$out")
 		holds 'which is at most 150 packages, with those that every Debian has' [ "${all:-999}" -le 150 ]
+	else
+		skip 'the size of the packages' 'apt has no package lists'
 	fi
 	printf 'Package: %s\nStatus: install ok installed\nVersion: 1\nArchitecture: all\n\n' gcc make \
 		>"$bare/dpkg/status"

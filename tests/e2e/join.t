@@ -100,8 +100,8 @@ run_is 0 'who will survive does not lead' d transfer n1
 pid4=$(pid_of 4)
 run_is 0 'three of four are lost' d kill 1 3 --yes
 kill -KILL "$pid4"
-run d sql --timeout 2s -e 'INSERT INTO t VALUES(2000)'
-unlike "$code" '^0$' 'nothing goes on'
+wait_health no_quorum || give_up 'the quorum is lost'
+run_is 4 'nothing goes on' d sql --timeout 2s -e 'INSERT INTO t VALUES(2000)'
 run timeout 20 "$DROVERD" recover -c "$C/node2/agent.ini" --force-new-cluster --yes
 is "$code" 8 'a node that runs is not recovered'
 run d stop 2 --yes

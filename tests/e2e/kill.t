@@ -2,25 +2,21 @@
 # The leader is killed while clients write; nothing acknowledged is lost, and it comes back.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/stress.sh
+. "$(dirname "$0")/stress.sh"
 
 start_cluster c --nodes 3
 run_is 0 'the cluster takes writes' d sql -e 'CREATE TABLE before(x); INSERT INTO before VALUES(1)'
 
-background d stress --duration 12s --concurrency 8 --hot-keys 10 --read-ratio 0.2 -o json \
-	>"$WORK/stress.out" 2>"$WORK/stress.err"
-stress=$!
-wrote() {
-	run d status -o json
-	[ "$(j '($G{1}{committed} || $G{2}{committed}) > 50 ? 1 : 0')" = 1 ]
-}
-until_true 30 wrote
+start_stress --concurrency 8 --hot-keys 10 --read-ratio 0.2
 
 old=$(leader)
 pid=$(pid_of "$old")
-run_is 0 'the leader is killed in the middle of it' d kill leader
+run_is 0 'the leader is killed in the middle of it' d kill "$old"
 holds 'its process is gone' until_true 20 is_gone "$pid"
 wait_leader "$old" || give_up 'another leader is elected'
 pass 'another leader is elected'
+wait_health degraded || give_up 'every group has a leader again'
 run_is 3 'status exits with 3: degraded' d status -o json
 is "$(j "\$N{$old}{state}")" down 'the killed node is down'
 run_is 0 'writes go on' d sql -e 'INSERT INTO before VALUES(2)'
@@ -30,10 +26,7 @@ holds 'the log tells why there was an election' until_true 60 story_has \
 run_is 0 'the killed node is started again' d start "$old"
 holds 'and says that it had not ended in order' until_true 60 story_has \
 	"^n$old .* event n$old starts; its last run did not end in order"
-holds 'stress comes to its end' wait "$stress"
-out=$(tail -n 1 "$WORK/stress.out")
-said=$(tail -n 20 "$WORK/stress.err")
-is "$(j '$_->{verified} ? 1 : 0')" 1 'and finds what was acknowledged, and nothing else'
+stop_stress 'with the leader killed'
 is "$(j '$_->{ok} > 0 ? 1 : 0')" 1 'something was acknowledged'
 wait_health healthy || fail 'the cluster is healthy again' "$said"
 caught_up() {

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Who may come in and who is let go: a web server in front of a node is nobody at the keyboard, whatever
-# it says; and whoever loses a right loses his open connections, of every kind and on every node.
-# Needs: curl mariadb nginx openssl
+# Who may connect, and who is disconnected: a user who loses a right loses the open connections, of every
+# kind and on every node. Proxies are in listeners_proxy.t.
+# Needs: curl mariadb openssl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -58,62 +58,9 @@ done
 run d start 2
 wait_health healthy || give_up 'the cluster is healthy again'
 
-# --- a proxy ---
+# --- the first user ---
 
 add_user ann writer
-# The page's configuration as it stands there, but for the ports.
-perl -0777 -ne 'print $1 if /^\.Bd -literal -offset indent\n(server \{.*?)^\.Ed$/ms' \
-	"$ROOT/man/drover-http.7" >"$WORK/page.conf"
-like "$(cat "$WORK/page.conf")" 'proxy_buffering off' 'drover-http(7) has a configuration for nginx'
-sed -i "s/listen 80;/listen 127.0.0.1:$((base + 30));/; s/127\.0\.0\.1:8001/127.0.0.1:$((base + 2))/" \
-	"$WORK/page.conf"
-mkdir "$WORK/nginx"
-cat >"$WORK/nginx.conf" <<CONF
-daemon off;
-user www-data;
-worker_processes 1;
-pid $WORK/nginx/pid;
-error_log $WORK/nginx/error.log;
-events {}
-http {
-	access_log off;
-	client_body_temp_path $WORK/nginx/body;
-	proxy_temp_path $WORK/nginx/proxy;
-	fastcgi_temp_path $WORK/nginx/fastcgi;
-	uwsgi_temp_path $WORK/nginx/uwsgi;
-	scgi_temp_path $WORK/nginx/scgi;
-	include $WORK/page.conf;
-	server {
-		listen 127.0.0.1:$((base + 31));
-		location / {
-			proxy_pass http://127.0.0.1:$((base + 2));
-		}
-	}
-}
-CONF
-page=http://127.0.0.1:$((base + 30))
-bare=http://127.0.0.1:$((base + 31))
-if [ "$(id -u)" = 0 ]; then
-	background nginx -p "$WORK/nginx" -c "$WORK/nginx.conf"
-	serves() { [ "$(status "$1/health")" = 200 ]; }
-	until_true 60 serves "$bare" || give_up "nginx serves: $(cat "$WORK/nginx/error.log")"
-	for proxy in "$bare" "$page"; do
-		name=$([ "$proxy" = "$bare" ] && echo 'nginx as it comes' || echo "the page's nginx")
-		like "$(ask "$proxy" 'SELECT * FROM t')" MISSING_AUTHORIZATION "behind $name one has to log in"
-		is "$(status "$proxy/v1/api/wal?from=1")" 401 'also for the change feed'
-		like "$(ask "$proxy" 'SELECT * FROM t' -u ann:one)" '\["1",1\]' 'and then gets in'
-	done
-	background curl -sN -u ann:one "$page/v1/api/wal?table=t" >"$WORK/feed"
-	feeds() { grep -q '"v":41' "$WORK/feed" || { ask "$(http 1)" 'UPDATE t SET v = 41 - (v = 41)' >/dev/null && false; }; }
-	holds 'the change feed comes through it as things happen' until_true 60 feeds
-	kill "${children[-1]}"
-	must_write 'UPDATE t SET v = 1'
-	like "$(setpriv --reuid www-data --regid www-data --clear-groups mariadb --no-defaults -h 127.0.0.1 \
-		-P "$(mysql_port 1)" -u root -e 'SELECT 1' main 2>&1)" 'ERROR 1045' \
-		"a service's account has to log in over MySQL too"
-else
-	pass 'behind a proxy one has to log in # SKIP only root can run one under another account'
-fi
 like "$(ask "$(http 1)" 'SELECT * FROM t')" success 'at the shell one still needs no login'
 is "$(mysql 1 root -N -e 'SELECT 42' 2>&1)" 42 'nor over MySQL'
 
@@ -171,7 +118,7 @@ for user in ann ben cat; do
 	done
 	holds 'and over HTTP' until_true 60 has $user 4
 done
-kim() { timeout 60 "$DROVER" -c "$C/kim.ini" "$@"; }
+kim() { timeout 240 "$DROVER" -c "$C/kim.ini" "$@"; }
 kim_reads() { kim sql 1 -e 'SELECT 1' >/dev/null 2>&1 && kim sql 2 -e 'SELECT 1' >/dev/null 2>&1; }
 holds 'with which kim gets in' until_true 60 kim_reads
 background kim wal all -f >"$WORK/kim.out" 2>&1
@@ -215,7 +162,8 @@ run d stop 2 --yes
 cp "$WORK/first.crt" "$C/node2/http.crt"
 cp "$WORK/second.key" "$C/node2/http.key"
 run_agent "$C/node2/agent.ini"
-like "$err" 'http\.crt and the key http\.key .*(match|mismatch)' 'a key that does not fit its certificate is named'
+is "$code" 1 'a node whose key does not fit its certificate does not start'
+like "$err" 'http\.crt and the key http\.key .*(match|mismatch)' 'and names both'
 cp "$WORK/first.key" "$C/node2/http.key"
 run_is 0 'with its own key the node starts' d start 2
 secure=https://127.0.0.1:$((base + 6))

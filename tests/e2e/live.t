@@ -6,7 +6,6 @@
 . "$(dirname "$0")/lib.sh"
 
 dump=$(dirname "$DROVER")/e2e/live_dump
-[ -x "$dump" ] || { echo "Bail out! there is no $dump; build first" && exit 1; }
 
 watch_cluster() { # [entries]
 	background "$dump" "$C/cluster.ini" "$@" >"$WORK/records" 2>"$WORK/dump.err"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # drover load --append never changes or deletes a row that was there: it adds rows, or is refused.
+# Needs: mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -60,7 +61,8 @@ run_is 0 'a table is generated' load worker unique_notes "$native"
 must_write "CREATE TABLE copy(id INTEGER PRIMARY KEY, note TEXT UNIQUE ON CONFLICT REPLACE);
 	INSERT INTO copy SELECT 1000, note FROM unique_notes WHERE id = 5;
 	DROP TABLE unique_notes; ALTER TABLE copy RENAME TO unique_notes"
-run load worker unique_notes "$native" --append --metrics-output again/worker-1.json
+run_is 8 'a row that conflicts with another one is refused' \
+	load worker unique_notes "$native" --append --metrics-output again/worker-1.json
 holds 'ON CONFLICT REPLACE deletes no row' sql_gives 1 'SELECT count(*) FROM unique_notes WHERE id = 1000'
 
 # --- files ---

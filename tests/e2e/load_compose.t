@@ -10,9 +10,7 @@
 . "$(dirname "$0")/postgresql.sh"
 ROWS=200000
 
-# Services are found by their names, which podman does with these only.
-command -v /usr/lib/podman/netavark /usr/lib/podman/aardvark-dns >/dev/null ||
-	no_containers 'there is no netavark or aardvark-dns on this machine'
+# Services are found by their names, which podman supports only with netavark.
 NETWORK=netavark containers
 postgresql_image docker.io/library/postgres:16
 mkdir "$WORK/empty"

@@ -125,7 +125,7 @@ generate nothing --source csv --dry-run
 is "$code" 0 'a dry run'
 holds 'makes nothing' test ! -e "$WORK/nothing"
 run env DROVER_ENGINE=nothing "$DROVER" load run --source csv --schema "$WORK/schema.yaml" --results-dir "$WORK/nothing"
-like "$err" 'nothing is not installed. Without containers, --connection-string' \
+like "$code $err" '^1 .*nothing is not installed. Without containers, --connection-string' \
 	'load run without an engine says what is possible without'
 holds 'and makes nothing either' test ! -e "$WORK/nothing"
 finish

@@ -1,21 +1,35 @@
-# Kafka, MongoDB and Neo4j for the tests of drover load: a test sources this behind lib.sh, and starts
-# what it needs. Each is on 127.0.0.1 and ends with the test. Of the first two there is no real server
-# to be had from Debian, so they are mocks; Neo4j is real, but old.
+# What the tests of drover load's sources share: the driver source_test.c, two schemas, and
+# servers. Source it after lib.sh. Each server is on 127.0.0.1 and ends with the test. Debian has no Kafka
+# or MongoDB, so they are mocks; Neo4j is real, but old.
 #
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the addresses are for the tests
 
-# Waits for the first line that a server writes into its log.
-first_line() { # FILE
-	until_true 30 test -s "$1" || give_up "a line comes into $1"
-	head -n 1 "$1"
+source_test() { # KIND ADDRESS SCHEMA [ROWS [BATCH [BREAK]]]
+	timeout $((100 * ${E2E_PATIENCE:-1})) "$(dirname "$DROVER")/e2e/source_test" "$@"
 }
+
+# The same, killed after so many seconds; the shell's message about that is not wanted.
+killed_source_test() { # SECONDS KIND ADDRESS SCHEMA ROWS BATCH
+	(timeout -s KILL "$1" "$(dirname "$DROVER")/e2e/source_test" "${@:2}") >"$WORK/out" 2>&1
+} 2>/dev/null
+
+types=$ROOT/tests/data/load_types.yaml
+cat >"$WORK/users.yaml" <<'YAML'
+tables:
+  - name: users
+    columns:
+      - {name: id, data_type: integer, primary_key: true}
+      - {name: name, data_type: name, nulls: 0.1}
+      - {name: created_at, data_type: timestamp}
+YAML
 
 start_kafka() { # sets KAFKA, its address
 	local log
 	log=$(mktemp "$WORK/kafka.XXXXXX")
 	background "$(dirname "$DROVER")/e2e/kafka_mock" >"$log"
-	KAFKA=kafka://$(first_line "$log")
+	wait_for 30 test -s "$log"
+	KAFKA=kafka://$(head -n 1 "$log")
 }
 
 start_mongodb() { # sets MONGODB, an address without a database
@@ -23,7 +37,7 @@ start_mongodb() { # sets MONGODB, an address without a database
 	port=$(free_base) || give_up 'no free port for MongoDB'
 	# Debian's Python, which is the one that has Debian's modules.
 	background /usr/bin/python3 "$ROOT/tests/e2e/mongodb_mock.py" "$port" >"$WORK/mongodb"
-	first_line "$WORK/mongodb" >/dev/null
+	wait_for 30 test -s "$WORK/mongodb"
 	MONGODB=mongodb://127.0.0.1:$port
 }
 

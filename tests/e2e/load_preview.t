@@ -1,5 +1,6 @@
 #!/bin/bash
 # drover load preview: rows of a schema without any database.
+# Needs: jq
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -12,9 +13,7 @@ is "$(grep -c '@example\.' <<<"$out")" 10 'and ten rows'
 
 run "$DROVER" load preview --schema "$ROOT/share/load/shop-long.yaml" -o json
 is "$code" 0 'the long example is read'
-is "$(/usr/bin/python3 -c 'import json, sys
-tables = json.load(sys.stdin)
-print(*(f"{name} {len(rows)}" for name, rows in tables.items()), sep=", ")' <<<"$out")" \
+is "$(jq -r 'to_entries | map("\(.key) \(.value | length)") | join(", ")' <<<"$out")" \
 	'users 10, products 10, stores 10, orders 10' 'and its values are JSON'
 
 cat >mine.yaml <<'END'
@@ -34,8 +33,8 @@ is "$err" "drover load preview: wrong.yaml:5: a column has no 'data_typ'; perhap
 	'and is named with its line'
 is "$out" '' 'before anything is shown'
 run "$DROVER" load preview --schema nothing.yaml
-like "$err" 'nothing.yaml.*No such file' 'so is a file that is missing'
+like "$code $err" '^1 .*nothing.yaml.*No such file' 'so is a file that is missing'
 run "$DROVER" load preview --table usres
-like "$err" "no table 'usres'; perhaps users" 'and a table'
+like "$code $err" "^2 .*no table 'usres'; perhaps users" 'and a table'
 
 finish

@@ -52,7 +52,7 @@ aggregate nowhere
 is "$code" 1 'no folder, no success'
 mkdir "$WORK/empty"
 aggregate empty
-like "$err" 'has no results' 'nor in an empty one'
+like "$code $err" '^1 .*has no results' 'nor in an empty one'
 
 put_worker bad 1 100 1000
 put_worker bad 2 100 1000

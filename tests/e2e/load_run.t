@@ -52,7 +52,7 @@ start() { # ROWS: leaves its pid in $pid
 	"$DROVER" "${args[@]}" --workers 2 --row-count "$1" --batch-size 1 --replace >long.out 2>long.err </dev/null &
 	pid=$!
 	children+=("$pid")
-	until_true 20 grep -q 'rows/s' long.err || give_up 'the test does not begin'
+	until_true 60 grep -q 'rows/s' long.err || give_up 'the test does not begin'
 }
 
 worker() { # NUMBER: its pid
@@ -60,6 +60,8 @@ worker() { # NUMBER: its pid
 }
 
 start 400000
+held=$(worker 2)
+kill -STOP "$held" # so that the test outlasts these steps
 kill -KILL "$(worker 1)"
 url=$(grep -o 'http://[0-9.:]*' long.err)
 like "$(curl -s "$url/")" 'running' 'a browser sees the test'
@@ -68,6 +70,7 @@ is "$(j 'scalar @{$_->{workers}}')" 2 'and programs how fast each worker is'
 run load --workers 1 --row-count 10 --replace
 is "$code" 8 'another test does not write into its results'
 like "$err" 'a load test is running that writes its results to results' 'and says why'
+kill -CONT "$held"
 wait "$pid"
 is $? 0 'a worker that was killed does not spoil it'
 like "$(cat long.err)" 'worker-1: it was ended by signal 9 .*started again' 'it is started again'
@@ -88,7 +91,7 @@ holds 'no worker outlives drover' until_true 20 gone
 # --- workers that somebody else starts, as in containers ---
 
 base=$(free_base) || give_up 'no free ports'
-"$DROVER" load aggregate --listen "127.0.0.1:$base" --workers 3 --missing-after 2s --results-dir gathered \
+"$DROVER" load aggregate --listen "127.0.0.1:$base" --workers 3 --missing-after 5s --results-dir gathered \
 	>gathered.out 2>gathered.err </dev/null &
 pid=$!
 children+=("$pid")
@@ -99,7 +102,7 @@ for i in 1 2; do
 done
 wait "$pid"
 is $? 1 'of three workers one never comes'
-like "$(cat gathered.out)" 'worker-3 missing: it has not come for 2 s' 'which is named'
+like "$(cat gathered.out)" 'worker-3 missing: it has not come for 5 s' 'which is named'
 like "$(cat gathered.out)" 'TOTAL +3 workers +400 ' 'the others have done their part'
 run_is 1 'their results are written where they are gathered' \
 	"$DROVER" load aggregate --results-dir gathered --workers 3
@@ -110,9 +113,9 @@ like "$out" 'TOTAL +3 workers +400 ' 'and are the same'
 run load --workers 0
 is "$code" 2 'no workers'
 run load --fail-if 'speed>9'
-like "$err" "there is no 'speed'" 'an unknown limit'
+like "$code $err" "^2 .*there is no 'speed'" 'an unknown limit'
 run "$DROVER" load run --local --source csv --schema schema.yaml
-like "$err" '--connection-string is missing' 'no place to write to'
+like "$code $err" '^2 .*--connection-string is missing' 'no place to write to'
 run load --schema nowhere.yaml
 is "$code" 1 'no schema'
 finish

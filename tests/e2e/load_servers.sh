@@ -26,7 +26,7 @@ write_restart() { # FOLDER PID-COMMAND
 pid=\$($2)
 kill -KILL "\$pid" \$(pgrep -P "\$pid")
 while kill -0 "\$pid" 2>/dev/null; do sleep 0.02; done
-exec setsid $1/start </dev/null >>$1/log 2>&1
+exec setsid --fork $1/start </dev/null >>$1/log 2>&1
 SH
 	chmod 755 "$1/restart"
 }
@@ -48,16 +48,17 @@ SH
 	write_restart "$folder" "head -n 1 $folder/data/postmaster.pid"
 	background "$folder/start" >>"$folder/log" 2>&1
 	disown # it may be killed, which the shell would tell
-	until_true 30 "$bin/pg_isready" -q -h 127.0.0.1 -p "$port" || give_up 'PostgreSQL starts'
+	until_true 60 "$bin/pg_isready" -q -h 127.0.0.1 -p "$port" || give_up 'PostgreSQL starts'
 	POSTGRESQL=postgresql://postgres@127.0.0.1:$port
 }
 
-# Takes seconds; a test may call it in the background before it does other things.
+# Takes a second; a test may call it in the background before it does other things.
 install_mariadb() {
 	local folder
 	folder=$(server_folder mariadb nobody)
 	mariadb-install-db --no-defaults "$([ "$(id -u)" = 0 ] && echo --user=nobody || echo --force)" \
 		--datadir="$folder/data" --auth-root-authentication-method=normal --skip-test-db \
+		--innodb-log-file-size=16M --innodb-buffer-pool-size=8M --innodb-flush-method=nosync \
 		>"$folder/log" 2>&1
 }
 
@@ -80,7 +81,7 @@ SH
 	write_restart "$folder" "cat $folder/pid"
 	background "$folder/start" >>"$folder/log" 2>&1
 	disown
-	until_true 30 mariadb-admin -h 127.0.0.1 -P "$port" -u root --silent ping >/dev/null 2>&1 ||
+	until_true 60 mariadb-admin --no-defaults -h 127.0.0.1 -P "$port" -u root --silent ping >/dev/null 2>&1 ||
 		give_up 'MariaDB starts'
 	MARIADB=mysql://root@127.0.0.1:$port
 }
@@ -92,6 +93,6 @@ start_beside_mariadb() { # FLAG...
 	start_cluster c "$@"
 	start_mariadb "$installs"
 	mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e \
-		'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin'
-	until_true 20 log_has 1 'feature level [2-9]' >/dev/null
+		'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin' || give_up 'MariaDB has a database'
+	wait_for 60 log_has 1 'feature level [2-9]'
 }

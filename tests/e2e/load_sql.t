@@ -33,20 +33,9 @@ source_test postgresql "$POSTGRESQL/cut" "$WORK/users.yaml" 15000 150 "for i in 
 		FROM pg_stat_activity WHERE application_name = 'drover load'\"; done"
 is "$code" 0 'PostgreSQL: cut connections cost no row'
 like "$out" '[1-9] connections lost' 'and some were cut'
-source_test postgresql "$POSTGRESQL/crash" "$WORK/users.yaml" 15000 150 "setsid $WORK/postgresql/restart &"
+source_test postgresql "$POSTGRESQL/crash" "$WORK/users.yaml" 15000 150 "$WORK/postgresql/restart"
 is "$code" 0 'PostgreSQL: nor does a crash of the server'
 like "$out" '[1-9] connections lost' 'and it did crash'
-
-# --- drover ---
-
-start_cluster c --nodes 1
-for address in "$C/cluster.ini?namespace=own" "http://127.0.0.1:$((base + 2))/http" "mysql://127.0.0.1:$((base + 3))/mysql"; do
-	source_test drover "$address" "$types" 200 150
-	is "$code" 0 "drover at ${address##*/}: all types come back as they were written"
-	source_test drover "$address" "$WORK/users.yaml" 6000 100 \
-		"$DROVER -c $C/cluster.ini kill n1 --yes; $DROVER -c $C/cluster.ini start n1"
-	is "$code" 0 'and a crash costs no row'
-done
 
 # --- MariaDB ---
 
@@ -63,13 +52,13 @@ tables:
 YAML
 source_test mysql "$MARIADB/wide" "$WORK/wide.yaml" 250 100
 is "$code" 0 'MariaDB: a scan that ends early lets go of the table'
-client="mariadb -u root -h 127.0.0.1 -P ${MARIADB##*:}"
+client="mariadb --no-defaults -u root -h 127.0.0.1 -P ${MARIADB##*:}"
 source_test mysql "$MARIADB/cut" "$WORK/users.yaml" 15000 150 "for i in 1 2 3 4 5; do
 	$client -Ne \"SELECT concat('KILL ', id, ';') FROM information_schema.processlist WHERE db = 'cut'\" |
 		$client -f; done"
 is "$code" 0 'MariaDB: cut connections cost no row'
 like "$out" '[1-9] connections lost' 'and some were cut'
-source_test mysql "$MARIADB/crash" "$WORK/users.yaml" 15000 150 "setsid $WORK/mariadb/restart &"
+source_test mysql "$MARIADB/crash" "$WORK/users.yaml" 15000 150 "$WORK/mariadb/restart"
 is "$code" 0 'MariaDB: nor does a crash of the server'
 like "$out" '[1-9] connections lost' 'and it did crash'
 

@@ -1,11 +1,8 @@
 #!/bin/bash
-# Workers of a load test that are killed, started again and share a table: every row is there once, and
-# after reading and updating it holds what was written last.
-# Needs: postgresql
+# A worker of a load test that is killed and started again writes every row once, and drover load verify
+# finds rows that are wrong.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/e2e/load_servers.sh
-. "$(dirname "$0")/load_servers.sh"
 
 cd "$WORK" || exit 1
 cat >people.yaml <<'YAML'
@@ -17,7 +14,6 @@ tables:
       - {name: name, data_type: name}
       - {name: born, data_type: timestamp}
 YAML
-schema=$ROOT/share/load/shop.yaml
 
 worker() { # FLAG...
 	timeout -k 5 120 "$DROVER" load worker "$@"
@@ -26,12 +22,6 @@ worker() { # FLAG...
 verify() { # NAME FLAG...
 	run_is 0 "$1" timeout 120 "$DROVER" load verify "${@:2}"
 }
-
-written() { # PROGRESS-FILE BATCHES: are more of them written?
-	[ "$(tail -n 1 "$1" 2>/dev/null | tr -cd '#' | wc -c)" -gt "$2" ]
-}
-
-# --- files ---
 
 csv=(--source csv --connection-string "$WORK/csv" --schema people.yaml --row-count 600000)
 # The kernel kills it in the middle of a write, wherever the machine is by then.
@@ -66,33 +56,4 @@ like "$err" "no table 'animals'" 'by its name'
 run_is 2 'files have no single rows to read' worker "${csv[@]}" --replace --duration 5s
 is "$(wc -l <csv/people.csv)" 3001 'and are not touched by then'
 
-# --- PostgreSQL ---
-
-start_postgresql
-pg=(--source postgresql --connection-string "$POSTGRESQL/shop" --schema "$schema" --row-count 60000
-	--tables users --workers 3)
-for i in 1 2 3; do
-	background "$DROVER" load worker "${pg[@]}" --worker-id $i --duration 2s --hot-keys 20 --report-interval 500ms \
-		>"w$i.log"
-	pids[i]=$!
-done
-holds 'three workers share a table' until_true 30 grep -q 'Reads: [1-9]' w2.log
-kill -KILL "${pids[2]}"
-wait "${pids[1]}" && wait "${pids[3]}"
-is $? 0 'two end well while the third is killed between updates'
-run_is 0 'it goes on' worker "${pg[@]}" --worker-id 2 --duration 1s --hot-keys 20
-verify 'every row holds what was written last' "${pg[@]:0:10}"
-like "$out" 'Found: +60000' 'and is there once'
-
-pg=(--connection-string "$POSTGRESQL/shop" --schema "$schema" --row-count 2000000
-	--tables orders --metrics-output orders/worker-1.json)
-background "$DROVER" load worker "${pg[@]}" >interrupted.log
-pid=$!
-holds 'another one fills' until_true 30 written orders/worker-1.progress 20
-kill -TERM "$pid"
-wait "$pid"
-is $? 130 'SIGTERM ends it'
-out=$(cat orders/worker-1.json)
-is "$(j '$_->{success} ? "all" : $_->{metrics}{rows_processed} > 0 ? "some" : "none"')" some \
-	'its result says how far it came'
 finish

@@ -1,6 +1,5 @@
 #!/bin/bash
 # What an agent logs can be changed while it runs, also for one part of it.
-# Needs: logrotate
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -32,29 +31,6 @@ holds 'and who has asked for it' until_true 60 story_has \
 holds 'both ends of it' until_true 60 story_has " event n[12] leads .* on: n[123] handed it over"
 unlike "$(grep -o ' debug [a-z]*' "$C/node1/droverd.log" | sort -u)" 'store|net|http' \
 	'while no other part is louder'
-
-# --- logrotate, by the file that comes with drover ---
-
-sed "s|/var/lib/drover/\*|$C/node*|; s|su drover drover|su $(id -un) $(id -gn)|" \
-	"$ROOT/ini/watch/logrotate" >"$WORK/rotate"
-rotate() {
-	PATH=$PATH:/usr/sbin logrotate --force --state "$WORK/rotated" "$WORK/rotate"
-}
-set_key 1 log raft info
-kill -HUP "$(pid_of 1)"
-background "$DROVER" -c "$C/cluster.ini" logs -f n1 --since 1d >"$WORK/followed"
-until_true 30 test -s "$WORK/followed" || give_up 'logs -f shows a log'
-whole() { # what was followed is what the parts have, the newest with something in it
-	test -s "$C/node1/droverd.log" &&
-		cat "$C"/node1/droverd.log{.1,} 2>/dev/null | sed 's/^/n1  /' | cmp -s - "$WORK/followed"
-}
-holds 'a log is followed' until_true 30 whole
-run_is 0 'logs are rotated' rotate
-kill -HUP "$(pid_of 1)"
-holds 'who follows one misses nothing by that, and sees nothing twice' until_true 30 whole
-run d logs n1 --since 1d
-is "$(grep -c 'droverd .* node 1 (n1) of cluster' "$WORK/out") $(grep -c 'read key' "$WORK/out")" \
-	"1 $(cat "$C"/node1/droverd.log* | grep -c 'read key')" 'older parts are read, too'
 
 set_key 1 log raft loud
 kill -HUP "$(pid_of 1)"

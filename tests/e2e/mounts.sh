@@ -17,10 +17,7 @@ mounting() {
 	elif [ "$(id -u)" != 0 ] && ! command -v fusermount3 >/dev/null; then
 		why='only root can mount without fusermount3'
 	fi
-	if [ -n "$why" ]; then
-		echo "1..0 # SKIP nothing can be mounted here: $why"
-		exit 0
-	fi
+	[ -z "$why" ] || skip_all "nothing can be mounted here: $why"
 	[ -x "$MOUNT" ] || give_up "there is $MOUNT"
 }
 

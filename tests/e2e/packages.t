@@ -8,22 +8,15 @@ fi
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-skip() { # WHY
-	echo "1..0 # SKIP $1"
-	exit 0
-}
-for program in dh dpkg adduser lintian; do
-	type $program >/dev/null 2>&1 || skip "there is no $program on this machine"
-done
-[ "$(id -u)" = 0 ] || skip 'only root can install packages'
+[ "$(id -u)" = 0 ] || skip_all 'only root can install packages'
 top=$WORK/top
 root=$top/root
 mkdir "$top"
-mount -t tmpfs drover-e2e "$top" || skip 'nothing can be mounted here'
+mount -t tmpfs drover-e2e "$top" || skip_all 'nothing can be mounted here'
 mounts+=("$top")
 mkdir "$top/upper" "$top/work" "$root"
 mount -t overlay drover-e2e -o "lowerdir=/,upperdir=$top/upper,workdir=$top/work" "$root" ||
-	skip 'the kernel lays nothing over this root'
+	skip_all 'the kernel lays nothing over this root'
 mounts=("$root" "$top")
 mount -t proc drover-e2e "$root/proc" || give_up 'it has a /proc'
 mounts=("$root/proc" "${mounts[@]}")
@@ -45,7 +38,8 @@ traces() {
 }
 traces_before=$(traces)
 
-run env B="$(dirname "$DROVER")" "$ROOT/scripts/deb/build" "$root/debs"
+# The lowest level of compression takes a fraction of the time.
+run env B="$(dirname "$DROVER")" DPKG_DEB_COMPRESSOR_LEVEL=0 "$ROOT/scripts/deb/build" "$root/debs"
 is "$code" 0 'the packages are built'
 run lintian --allow-root --fail-on error,warning "$root"/debs/*.deb
 is "$code$out" 0 'lintian finds nothing'
@@ -99,19 +93,19 @@ like "$asked" ' restart droverd@n1.service$' 'restarts the agents that run'
 unlike "$asked" '(^| )stop ' 'and stops none before'
 
 rm "$root/debs/asked"
-in_root dpkg --force-unsafe-io --remove droverd drover-mount drover
+in_root dpkg --no-triggers --force-unsafe-io --remove droverd drover-mount drover
 is "$code" 0 'they are removed'
 like "$(cat "$root/debs/asked")" '^stop droverd@\*\.service$' 'which stops the agents'
 holds 'configuration and data stay' test -s "$root/var/lib/drover/n1/agent.ini" -a -d "$root/var/lib/drover/n1/data"
 kill "${children[@]}"
 wait "${children[@]}" # their user is only removed when nothing runs as him
-in_root dpkg --force-unsafe-io --purge droverd drover-mount drover
+in_root dpkg --no-triggers --force-unsafe-io --purge droverd drover-mount drover
 is "$code" 0 'they are purged, without a question'
 like "$err" '/var/lib/drover holds nodes, so it stays' 'which leaves data alone'
 holds 'as it says' test -s "$root/var/lib/drover/n1/agent.ini" -a -d "$root/var/lib/drover/n1/data"
 in_root sh -c 'dpkg --no-triggers --force-unsafe-io -i /debs/droverd_*.deb && rm -r /var/lib/drover/n?'
 is "$code" 0 'without nodes'
-in_root dpkg --force-unsafe-io --purge droverd
+in_root dpkg --no-triggers --force-unsafe-io --purge droverd
 is "$code" 0 'it is purged again'
 is "$(traces)" "$traces_before" 'and nothing is left'
 

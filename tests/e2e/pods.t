@@ -2,7 +2,7 @@
 # The Pods of 'drover init --kubernetes', run by podman: they found the cluster, come back with their
 # volumes and without, join and leave. What podman lacks, this test does in its place: it makes the Pods of
 # the StatefulSet, runs the hook before a Pod ends, and answers for the API server (tests/e2e/kubernetes).
-# Needs: containers curl mariadb openssl
+# Needs: containers curl kubernetes mariadb openssl
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh
@@ -41,7 +41,9 @@ podman network create --disable-dns --subnet "$NET.0/24" shop >/dev/null || give
 
 create() { # ORDINAL
 	node "$TOOLS/pod.js" "$C/kubernetes.yaml" "$1" "$keys" "$account" $((base + 1 + $1)) "$NET".1{0..4} >"$WORK/pod$1.yaml"
-	podman play kube --network shop --ip "$NET.1$1" "$WORK/pod$1.yaml" >"$WORK/play$1" 2>&1
+	# A Pod gets its IP address again, so it needs the same MAC address, or ARP caches would hide it.
+	podman play kube --network shop --ip "$NET.1$1" --mac-address "02:42:00:00:00:1$1" "$WORK/pod$1.yaml" \
+		>"$WORK/play$1" 2>&1
 }
 create_all() { # ORDINAL...
 	local ordinal jobs=()

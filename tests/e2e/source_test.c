@@ -122,12 +122,13 @@ static void fill(struct run *r)
 			breaking = begin_breaking(r);
 		if (breaking) /* so that there are rows left to write when it breaks */
 			usleep(5000);
+		/* However slow the command is, it takes effect before the last batch. */
+		if (breaking && left <= r->batch)
+			waitpid(breaking, NULL, 0);
 		write_batch(r, first, left < r->batch ? (uint32_t)left : r->batch, false);
 	}
-	if (breaking) {
-		waitpid(breaking, NULL, 0);
+	if (breaking)
 		reopen(r, &e);
-	}
 }
 
 /* Half of the rows are there already, from an attempt whose answer was lost. */
