@@ -14,7 +14,7 @@ SHELL := /bin/bash
 PREFIX ?= /usr/local
 DESTDIR ?=
 
-# What a fresh Debian 12 needs to build and run: libc6-dev comes with the libraries, libncurses-dev with
+# What a fresh Debian 12 or 13 needs to build and run: libc6-dev comes with the libraries, libncurses-dev with
 # libedit-dev. NNG and mbedTLS ship no pkg-config file; all others do.
 DEBS_BUILD := gcc make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-dev libxxhash-dev \
 	libjansson-dev libsodium-dev libmbedtls-dev libmicrohttpd-dev libedit-dev \
@@ -26,7 +26,7 @@ DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm
 DEBS_DEB := debhelper
 # The only static archive that the packages of the build do not depend on.
 DEBS_DIST := libunistring-dev
-DEBS_FUZZ := clang libclang-rt-14-dev
+DEBS_FUZZ := clang libclang-rt-dev
 # Those that figures are compared with: only 'make bench' installs them.
 DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server
 DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
@@ -155,16 +155,15 @@ $(NPM_LOCKS): build/%/package-lock.json: tests/e2e/%/package-lock.json
 		{ rm -rf $(@D); exit 1; }
 build/clients/package-lock.json: NPM_FLAGS := --omit=peer
 
-# Asks the compiler for all libraries at once, so that a machine without them is told which packages
-# to install, and not one header after the other.
-HEADERS := sqlite3.h zstd.h nng/nng.h ini.h xxhash.h jansson.h sodium.h mbedtls/ssl.h microhttpd.h \
-	histedit.h curses.h libssh2.h yaml.h
-$(B)/libraries:
-	@mkdir -p $(@D)
-	@{ printf '#include <%s>\n' $(HEADERS); echo 'int main(void) { return 0; }'; } >$@.c
-	@$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) -o $@ $@.c $(LDLIBS) $(LDLIBS_CONSOLE) 2>$@.log || { \
-		scripts/deps --tell $(DEBS_BUILD) && cat $@.log; exit 1; } >&2
-	@rm -f $@.c $@.log
+# Checks all libraries at once, so that a machine without them is told what to install, and not one header
+# after the other. Only drover-mount needs FUSE.
+$(B)/libraries: LIBRARIES = $(PKGS) $(PKGS_CONSOLE) nng mbedtls
+$(B)/libraries-mount: LIBRARIES = fuse3
+$(B)/libraries-mount: | $(B)/libraries
+$(B)/libraries $(B)/libraries-mount:
+	@PKG_CONFIG='$(PKG_CONFIG)' scripts/deps --libraries '$(LIBRARIES)' $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) >&2 || \
+		{ scripts/deps --tell $(DEBS_BUILD) >&2; exit 1; }
+	@mkdir -p $(@D) && touch $@
 
 # Rewritten only when the compiler or its flags change, so that the objects are rebuilt exactly then.
 FLAGS_NOW := $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
@@ -210,6 +209,7 @@ $(B)/drover: $(call obj,console/main.c) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
 
 # The only program that needs FUSE.
+$(call obj,$(MOUNT_SRC)): | $(B)/libraries-mount
 $(call obj,$(MOUNT_SRC)): ALL_CFLAGS += $(shell $(PKG_CONFIG) --cflags fuse3 2>/dev/null)
 $(B)/drover-mount: $(call obj,$(MOUNT_SRC)) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
@@ -383,6 +383,7 @@ long:
 		snapshot_kill partition tls http mysql console faults"
 	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults mysql"
+	@scripts/portable all
 	@$(MAKE) --no-print-directory coverage
 	@$(MAKE) --no-print-directory fuzz
 	@$(MAKE) --no-print-directory mutants
@@ -406,7 +407,7 @@ bench: deps
 ALL_C := $(wildcard common/*.[ch] common/*/*.[ch] common/*/*/*.[ch] agent/*.[ch] agent/*/*.[ch] agent/*/*/*.[ch] console/*.[ch] \
 	console/*/*.[ch] console/*/*/*.[ch] tests/*/*.[ch])
 SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/0.2.0/make tests/data/0.2.0/contents.sh console/control/*.sh \
-	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t .ci/run)
+	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
 CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c))

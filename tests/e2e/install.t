@@ -46,7 +46,25 @@ else
 	like "$out" '^  apt-get .* --no-install-recommends libnng-dev$' 'only what is missing is named'
 	on_bare gcc make
 	is "$code$out" 0 'nothing is said where nothing is missing'
+	printf 'Package: libcurl4t64\nStatus: install ok installed\nVersion: 1\nArchitecture: all\n\n' \
+		>"$bare/dpkg/status"
+	on_bare libcurl4
+	is "$code$out" 0 'a library is found under the name that Debian 13 gave it'
 fi
+
+# --- another distribution, which lacks three libraries ---
+
+rm -f "$bare"/bin/{dpkg-query,apt-get,pkg-config}
+cat >"$bare/bin/pkg-config" <<END
+#!/bin/bash
+[[ " \$* " != *' libsodium '* && " \$* " != *' yaml-0.1 '* ]] && exec $(type -P pkg-config) "\$@"
+END
+chmod +x "$bare/bin/pkg-config"
+mkdir -p "$WORK/include/mbedtls"
+echo '#error not installed' >"$WORK/include/mbedtls/ssl.h"
+run env -u MAKEFLAGS PATH="$bare/bin" make B="$WORK/build" CPPFLAGS="-I$WORK/include"
+is "$code" 2 'the build stops'
+like "$err" 'are missing: libsodium yaml-0.1 mbedtls$' 'and names each missing library'
 
 # --- install and uninstall ---
 

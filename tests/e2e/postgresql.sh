@@ -1,12 +1,13 @@
 # A container image of PostgreSQL for tests, in place of the official one, which they cannot download. Source
 # it after containers.sh.
 #
-# `postgresql_image NAME` makes it of the postgresql-15 that is installed on this machine. What drover asks of
+# `postgresql_image NAME` makes it of the PostgreSQL that is installed on this machine. What drover asks of
 # the official image it does as well: it takes POSTGRES_PASSWORD_FILE, POSTGRES_DB and PGDATA, begins as root,
 # and makes its first data with a server that no other machine can reach.
 #
 # shellcheck shell=bash
-POSTGRESQL=/usr/lib/postgresql/15
+POSTGRESQL=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)
+POSTGRESQL=${POSTGRESQL%/bin/postgres}
 
 write_entrypoint() { # FILE
 	cat >"$1" <<'END'
@@ -36,7 +37,7 @@ END
 # The programs, and the libraries that they need: the packages would bring a compiler with them.
 list_postgresql() {
 	local programs=("$POSTGRESQL"/bin/{postgres,initdb,pg_ctl,pg_isready,psql})
-	printf '%s\n' "${programs[@]}" "$POSTGRESQL"/lib/*.so /usr/share/postgresql/15 /usr/share/zoneinfo
+	printf '%s\n' "${programs[@]}" "$POSTGRESQL"/lib/*.so "/usr/share/postgresql/${POSTGRESQL##*/}" /usr/share/zoneinfo
 	ldd "${programs[@]}" | awk '$2 == "=>" { sub("^/lib", "/usr/lib", $3); print $3 }' | sort -u
 }
 
