@@ -115,21 +115,14 @@ run_is 0 'the node starts again' d start "$victim"
 holds 'the cluster is healthy' wait_health healthy
 
 # Not on the node that was killed: it may have no copies of these files.
-mapfile -t damaged < <(chunks_of $((victim % 3 + 1)))
-for file in "${damaged[@]}"; do
+damaged=$((victim % 3 + 1))
+chunks_of "$damaged" | while read -r file; do
 	printf damaged | dd of="$file" bs=1 seek=70000 conv=notrunc status=none
 done
-# The mark of a damaged copy disappears when the copy is replaced, which may happen before we look.
-is_reported() {
-	local file
-	sql_gives 1 "SELECT count(*) > 0 FROM fs_chunk WHERE copies LIKE '%-1%'" -d docs && return
-	for file in "${damaged[@]}"; do
-		cmp -s -n 7 -i 70000:0 "$file" - <<<damaged || return 0
-	done
-	return 1
-}
 holds 'all copies on a node are damaged: others are read' gets /killed "$WORK/large"
-holds 'and the cluster learns of it' until_true 60 is_reported
+# The list of a chunk's copies has a minus before the id of a node whose copy is damaged.
+holds 'and the cluster learns of it' until_true 60 sql_gives 1 \
+	"SELECT count(*) > 0 FROM fs_chunk WHERE copies LIKE '%-$damaged%'" -d docs
 
 if ! small_disk "$WORK/small" 5; then
 	skip 'full disks' 'a small disk cannot be mounted here'
