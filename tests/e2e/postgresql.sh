@@ -43,7 +43,7 @@ list_postgresql() {
 
 postgresql_image() { # NAME
 	local context=$PODS/postgresql
-	[ -x "$POSTGRESQL/bin/postgres" ] || give_up 'PostgreSQL 15 is installed'
+	[ -x "$POSTGRESQL/bin/postgres" ] || give_up 'PostgreSQL is installed'
 	mkdir -p "$context"
 	list_postgresql | grep -v llvmjit | tar -C / -ch -T - -f "$context/files.tar" 2>/dev/null
 	write_entrypoint "$context/entrypoint"
