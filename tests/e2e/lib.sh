@@ -363,8 +363,12 @@ pid_of() { # NODE
 	cat "$C/node$1/droverd.pid" 2>/dev/null
 }
 
+# A zombie counts once its last thread has ended: not every init process reaps orphans promptly.
 is_gone() { # PID
-	! kill -0 "$1" 2>/dev/null
+	local status=
+	kill -0 "$1" 2>/dev/null || return 0
+	{ read -r -d '' status <"/proc/$1/status"; } 2>/dev/null
+	[[ $status = *$'\nState:\tZ'*$'\nThreads:\t1\n'* ]]
 }
 
 # Runs SQL and leaves the only value of its only row in $value. More arguments go to drover sql.

@@ -77,7 +77,7 @@ run d status
 like "$out" "^n2: 'drover member add' broke off .*'drover member remove n2' clears" 'status tells, with the command'
 run_is 0 'which does so' d member remove n2 --yes
 nothing_changed 'after that'
-holds 'and no agent is left' is_gone "$left"
+holds 'and no agent is left' until_true 60 is_gone "$left"
 break_off
 
 # --- done, in spite of what is left ---

@@ -122,7 +122,7 @@ is "$code" 6 'a program that does not serve ends the upgrade too'
 like "$err" 'the new program does not serve within 4 s; the one of before runs again; it said: nothing to say' \
 	'and gives its place back'
 holds 'so that all nodes are there' wait_health healthy
-holds 'and nothing is left of it' is_gone "$(cat "$WORK/mute.pid")"
+holds 'and nothing is left of it' until_true 60 is_gone "$(cat "$WORK/mute.pid")"
 is "$(find "$FAR" -name 'droverd.next' -o -name 'droverd.old')" '' 'on no host'
 
 # --- folders are not mixed up ---
