@@ -193,6 +193,7 @@ static void nobody_is_met_who_is_known_by_another_address(void **state)
 	assert_int_equal(caller_new(&caller, client, NULL), 0);
 	for (unsigned ms = 0; ms < FIXTURE_WAIT_MS && !rpc_conn_is_up(client_conn(client, 2)); ms++)
 		fixture_sleep_ms(1);
+	assert_true(rpc_conn_is_up(client_conn(client, 2)));
 	fake_lead(2);
 	for (unsigned i = 0; i < 3; i++)
 		assert_int_equal(write_within(FIXTURE_WAIT_MS), 0);

@@ -581,7 +581,8 @@ static int be_a_peer(const char *where)
 
 static void a_stopped_process_is_noticed_by_its_silence(void **state)
 {
-	char self[] = "/proc/self/exe", flag[] = "--peer";
+	/* Not /proc/self/exe, which under an emulator is a program that the kernel cannot run. */
+	char *self = program_invocation_name, flag[] = "--peer";
 	char *argv[] = {self, flag, address, NULL};
 	pid_t pid;
 	int status;
