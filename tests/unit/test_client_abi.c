@@ -1,5 +1,6 @@
 /* What drover declares of the client libraries that it loads, compared with their own headers: the
- * compiler does nearly all of this test. */
+ * compiler does nearly all of this test.
+ * Needs: client-headers */
 #include "console/source/libmariadb.h"
 #include "console/source/libpq.h"
 

@@ -1,4 +1,5 @@
-/* HTTP requests to databases, against a server that does what a test tells it to. */
+/* HTTP requests to databases, against a server that does what a test tells it to.
+ * Needs: curl */
 #include "console/source/http.h"
 
 #include <arpa/inet.h>

@@ -1,5 +1,6 @@
 /* Kafka as a source, against the cluster that librdkafka has for tests. That one does not notice
- * when a message is sent twice, as real ones do: here the client must not do it. */
+ * when a message is sent twice, as real ones do: here the client must not do it.
+ * Needs: librdkafka */
 #include "console/source/kafka.h"
 #include "console/source/library.h"
 
