@@ -40,7 +40,8 @@ podman network create --disable-dns --subnet "$NET.0/24" shop >/dev/null || give
 # --- what Kubernetes does ---
 
 create() { # ORDINAL
-	node "$TOOLS/pod.js" "$C/kubernetes.yaml" "$1" "$keys" "$account" $((base + 1 + $1)) "$NET".1{0..4} >"$WORK/pod$1.yaml"
+	[ -s "$WORK/pod$1.yaml" ] || node "$TOOLS/pod.js" "$C/kubernetes.yaml" "$1" "$keys" "$account" \
+		$((base + 1 + $1)) "$NET".1{0..4} >"$WORK/pod$1.yaml"
 	# A Pod gets its IP address again, so it needs the same MAC address, or ARP caches would hide it.
 	podman play kube --network shop --ip "$NET.1$1" --mac-address "02:42:00:00:00:1$1" "$WORK/pod$1.yaml" \
 		>"$WORK/play$1" 2>&1
