@@ -374,7 +374,8 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 # sanitizers, then the above.
 long:
 	@$(MAKE) --no-print-directory THOROUGH=1 check-sim
-	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
+	@BREAKS=20 LINK_KILLS=2000 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e \
+		E2E="admin_dies link_kill"
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
