@@ -1,7 +1,7 @@
 #!/bin/bash
 # Kafka, MongoDB and Neo4j as sources of a load test: each takes every type of a schema, other
 # programs read what was written, and nothing is lost or there twice after a failure.
-# Needs: curl kafka mongodb neo4j protoc e2e/source_test
+# Needs: curl kafka mongodb neo4j e2e/source_test
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_others.sh

@@ -1,3 +1,5 @@
+/* The Protocol Buffers messages that drover load writes to Kafka, compared with what protoc reads.
+ * Needs: protoc */
 #include "console/source/kafka_proto.h"
 
 #include <setjmp.h>
