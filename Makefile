@@ -378,10 +378,11 @@ long:
 		E2E="admin_dies link_kill"
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
+	@TORTURE_ROUNDS=40 $(MAKE) --no-print-directory check-e2e E2E=torture
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
-		snapshot_kill partition tls http mysql console faults"
+		snapshot_kill partition tls tls_keys tls_authority http mysql console faults"
 	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults mysql"
 	@scripts/portable all

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Twenty rounds of kill -9 under load: tests/torture. `make torture` runs more.
+# Ten rounds of kill -9 under load: tests/torture. TORTURE_ROUNDS=40 or `make torture` runs more.
 # Needs: make:$B/torture/torture
-exec "${B:-build/release}/torture/torture"
+exec "${B:-build/release}/torture/torture" --rounds "${TORTURE_ROUNDS:-10}"
