@@ -19,6 +19,7 @@ if [ ! -x "$DROVER" ] || [ ! -x "$DROVERD" ]; then
 	exit 1
 fi
 export DROVER_AGENT=$DROVERD
+! grep -qsa "insecure passwordless login" "$(type -P mariadb)" || PATH=$ROOT/tests/e2e/clients/bin:$PATH
 
 WORK=$(mktemp -d "${TMPDIR:-/tmp}/drover-e2e.XXXXXX") || exit 1
 # Nothing of the person who runs the tests gets in or is touched.

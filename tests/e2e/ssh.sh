@@ -65,6 +65,10 @@ start_sshd() { # NAME PORT [LINE...]
 		KbdInteractiveAuthentication no
 		AuthorizedKeysFile $S/authorized_keys
 	END
+	# From OpenSSH 9.8 on, the failed logins that the tests provoke would lock their address out.
+	if "$SSHD" -G -f /dev/null 2>/dev/null | grep -q '^persourcepenalties '; then
+		echo 'PerSourcePenalties no' >>"$S/$name.conf"
+	fi
 	background "$SSHD" -D -e -f "$S/$name.conf" 2>"$S/$name.log"
 	sshd_pid=$!
 	until_true 60 can_connect 127.0.0.1 "$port" || give_up "sshd listens: $(cat "$S/$name.log")"
