@@ -8,6 +8,18 @@ bool catalog_added_is_plain(const struct my_column *c)
 	       !c->check.n;
 }
 
+bool catalog_added_is_number(const struct my_column *c)
+{
+	static const char *const types[] = {"INT",  "INTEGER", "BIGINT", "SMALLINT", "TINYINT",
+					    "REAL", "DOUBLE",  "FLOAT",	 "NUMERIC",  "DECIMAL"};
+	struct token type = token_peek(c->sqlite, 0);
+
+	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+		if (token_is_word(type, types[i]))
+			return true;
+	return false;
+}
+
 /* Takes a column and the comma after it. Returns what follows its name. */
 static struct slice take_column(struct slice sql, size_t *at)
 {

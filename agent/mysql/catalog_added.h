@@ -14,5 +14,7 @@
 void catalog_added_find(struct catalog_table *t);
 /* Is the column defined like those stand-ins? */
 bool catalog_added_is_plain(const struct my_column *c);
+/* Does SQLite's text declare it with one of the usual numeric types? */
+bool catalog_added_is_number(const struct my_column *c);
 
 #endif

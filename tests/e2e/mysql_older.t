@@ -79,6 +79,8 @@ must_write 'CREATE TABLE huge(n NUMERIC); INSERT INTO huge VALUES (9007199254740
 like "$(q 'CREATE TABLE rounded AS SELECT * FROM huge')" '1264 .*CAST' 'and none is rounded'
 is "$(q 'CREATE TABLE rounded AS SELECT CAST(n AS SIGNED) n FROM huge; SELECT * FROM rounded')" 9007199254740993 \
 	'the remedy works'
+is "$(q 'CREATE TABLE declared (n DOUBLE) SELECT n FROM huge; SELECT n = 9007199254740992e0 FROM declared')" 1 \
+	'a column that is declared DOUBLE rounds, as in MySQL'
 
 # --- columns that SQLite's SQL adds to a table of MySQL's ---
 q 'CREATE TABLE mixed (id INT PRIMARY KEY, a INT, CHECK (a > 0)); INSERT INTO mixed VALUES (1, 1)'
@@ -86,7 +88,7 @@ must_write "ALTER TABLE mixed ADD n INTEGER NOT NULL DEFAULT 3 CHECK (n IN (3, 4
 	ALTER TABLE mixed ADD [t,] TEXT DEFAULT 'a,)'"
 id=1
 for change in 'ADD KEY (a)' "COMMENT 'c'" 'ADD z INT FIRST' 'MODIFY a BIGINT' 'DROP z' 'RENAME COLUMN free TO f' \
-	'CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci' FORCE; do
+	FORCE; do
 	id=$((id + 1))
 	is "$(q "ALTER TABLE mixed $change; INSERT INTO mixed (id) VALUES ($id);
 		SELECT COUNT(*), n, typeof(n), \`t,\` FROM mixed GROUP BY 2, 3, 4")" "$id"$'\t3\tinteger\ta,)' \
@@ -94,6 +96,11 @@ for change in 'ADD KEY (a)' "COMMENT 'c'" 'ADD z INT FIRST' 'MODIFY a BIGINT' 'D
 done
 like "$(q 'UPDATE mixed SET n = 5')" '4025 ' 'and so do their checks'
 like "$(q "ALTER TABLE mixed ALTER n SET DEFAULT '4'")" '1235 .*MODIFY' 'a change that would not take effect is rejected'
+convert='ALTER TABLE mixed CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci'
+like "$(q "$convert")" "1235 .*'f'.*MODIFY" 'so is a new collation for those that hold text'
+is "$(q "ALTER TABLE mixed MODIFY f TEXT, MODIFY \`t,\` VARCHAR(9) DEFAULT 'a,)'; $convert;
+	SELECT COUNT(*), n, typeof(n) FROM mixed WHERE \`t,\` = 'A,)' GROUP BY 2, 3")" "$id"$'\t3\tinteger' \
+	'after MODIFY it takes effect, and leaves the numbers alone'
 is "$(q 'ALTER TABLE mixed MODIFY n SMALLINT DEFAULT 5; INSERT INTO mixed (id) VALUES (99); SELECT DISTINCT n FROM mixed ORDER BY n')" \
 	$'3\n5' 'MODIFY gives them a MySQL definition'
 

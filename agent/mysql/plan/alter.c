@@ -1,5 +1,6 @@
 /* ALTER TABLE, CREATE INDEX and DROP INDEX. */
 #include "agent/mysql/plan/alter.h"
+#include "agent/mysql/catalog_added.h"
 #include "agent/mysql/plan/change.h"
 #include "agent/mysql/plan/spelling.h"
 #include "agent/mysql/plan/per_user.h"
@@ -219,6 +220,18 @@ static bool converts(const struct alteration *a, const struct ast *x)
 	for (const struct ast *o = x->first; o; o = o->next)
 		asked |= o->kind == AST_OPTION && o->word == W_CONVERT;
 	return asked && a->now.collation != a->was->collation;
+}
+
+/* A column that was added in SQLite's SQL keeps its text, and so its collation. */
+static void refuse_converting_added(struct emit *m, const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		const struct my_column *c = &a->now.columns[i];
+
+		if (c->sqlite.p && !catalog_added_is_number(c) &&
+		    c->type.collation != a->was->columns[a->from[i]].type.collation)
+			define_refuse_added(m, c);
+	}
 }
 
 static void count_rows(struct emit *m, const struct my_table *t)
@@ -450,6 +463,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	}
 	if (!a.old->ours)
 		alter_adopt(m, &a);
+	refuse_converting_added(m, &a);
 	alter_foreigns(m, &a, false);
 	check_added_foreigns(m, &a, x);
 	m->d->defines = true;

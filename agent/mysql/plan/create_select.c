@@ -94,7 +94,8 @@ static void put_exact_double(struct emit *m, struct slice name)
 }
 
 /* The query's value in the form of the column, which the statement may have defined otherwise. */
-static void put_value(struct emit *m, const struct my_table *t, const struct dialect_column *from)
+static void put_value(struct emit *m, const struct ast *create, const struct my_table *t,
+		      const struct dialect_column *from)
 {
 	const struct my_column *to = &t->columns[my_table_column(t, from->name)];
 	const struct scope_column same = {.name = from->name};
@@ -102,7 +103,8 @@ static void put_value(struct emit *m, const struct my_table *t, const struct dia
 		.type = from->type, .not_null = from->flags & MY_NOT_NULL, .column = &same};
 	size_t at = m->out->len;
 
-	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE) {
+	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE &&
+	    !my_table_declaration(create, from->name)) {
 		put_exact_double(m, from->name);
 		return;
 	}
@@ -134,8 +136,8 @@ static bool lacks_value(const struct plan_columns *columns, const struct my_colu
 }
 
 /* (a, b) SELECT … */
-static void put_rows(struct emit *m, const struct my_table *t, const struct plan_columns *columns,
-		     struct slice query)
+static void put_rows(struct emit *m, const struct ast *create, const struct my_table *t,
+		     const struct plan_columns *columns, struct slice query)
 {
 	for (uint32_t i = 0; i < columns->n; i++) {
 		emit_put(m, i ? "," : "(");
@@ -149,7 +151,7 @@ static void put_rows(struct emit *m, const struct my_table *t, const struct plan
 	}
 	for (uint32_t i = 0; i < columns->n; i++) {
 		emit_put(m, i ? "," : ") SELECT ");
-		put_value(m, t, &columns->columns[i]);
+		put_value(m, create, t, &columns->columns[i]);
 	}
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct my_column *c = &t->columns[i];
@@ -193,7 +195,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 						       : "INSERT INTO ");
 		emit_name(m, t.name);
 		m->lax = stored_lax(m, x);
-		put_rows(m, &t, &columns, buf_slice(&query));
+		put_rows(m, x, &t, &columns, buf_slice(&query));
 		emit_end_statement(m);
 	}
 	if (!buf_ok(&query) && !m->rc)

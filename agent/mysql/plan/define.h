@@ -20,6 +20,8 @@ bool define_is_now(const struct my_column *c);
 void define_default(struct emit *m, const struct my_column *c);
 void define_literal(struct emit *m, struct value v);
 void define_column(struct emit *m, const struct my_table *t, const struct my_column *c);
+/* Rejects a change to a column that keeps SQLite's definition (catalog_added.h). */
+void define_refuse_added(struct emit *m, const struct my_column *c);
 /* Does SQLite's text use nothing but SQLite's own functions? */
 bool define_is_plain(struct slice sql);
 /* Parses a client's text that was kept: a statement, or an expression. The tree has its places in

@@ -221,14 +221,18 @@ static void put_generated(struct emit *m, const struct my_table *t, const struct
 	emit_put(m, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");
 }
 
+void define_refuse_added(struct emit *m, const struct my_column *c)
+{
+	emit_fail(m, 1235, "42000",
+		  "This version of drover doesn't yet support 'this change of a column that was "
+		  "added in SQLite's SQL'; give '%.*s' a MySQL definition with MODIFY first",
+		  (int)c->name.n, (const char *)c->name.p);
+}
+
 static void put_as_in_sqlite(struct emit *m, const struct my_column *c)
 {
 	if (!catalog_added_is_plain(c))
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'this change of a column "
-			  "that was added in SQLite's SQL'; give '%.*s' a MySQL definition with "
-			  "MODIFY first",
-			  (int)c->name.n, (const char *)c->name.p);
+		define_refuse_added(m, c);
 	emit_slice(m, c->sqlite);
 }
 

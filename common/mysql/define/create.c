@@ -22,7 +22,7 @@ static void read_keys(struct draft *d, const struct ast *create)
 	}
 }
 
-static const struct ast *definition_of(const struct ast *create, struct slice name)
+const struct ast *my_table_declaration(const struct ast *create, struct slice name)
 {
 	for (const struct ast *n = create->first; n; n = n->next)
 		if (n->kind == AST_COLUMN_DEF && my_name_eq(n->text, name))
@@ -62,7 +62,7 @@ int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t 
 	}
 	for (uint32_t i = 0; i < selected->columns_n && !d.rc; i++) {
 		const struct my_column *c = &selected->columns[i];
-		add_column(&d, c->name, definition_of(create, c->name), c);
+		add_column(&d, c->name, my_table_declaration(create, c->name), c);
 	}
 	if (!d.rc && d.order_n == 0)
 		draft_refuse(&d, 1113, "42000", "A table must have at least 1 column");

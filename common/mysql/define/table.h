@@ -113,6 +113,8 @@ int my_table_create(const struct ast *create, struct slice sql, uint16_t collati
 int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t collation,
 			   const struct my_table *selected, struct ast_memory *memory,
 			   struct my_table *ret_table, struct err *e);
+/* The AST_COLUMN_DEF of that name in a CREATE TABLE, or NULL. */
+const struct ast *my_table_declaration(const struct ast *create, struct slice name);
 /* What CREATE_DATABASE or ALTER_DATABASE says of tables without a character set; 0: nothing. */
 int my_database_collation(const struct ast *define, uint16_t *ret_collation, struct err *e);
 /* The table as ALTER_TABLE, CREATE_INDEX or DROP_INDEX leaves it; `old` stays as it is. *ret_from
