@@ -129,7 +129,7 @@ help:
 	@echo 'make coverage  branches of agent/raft and agent/wal that the tests take'
 	@echo 'make valgrind  memcheck over the unit tests and simulated seeds (TESTS=...)'
 	@echo 'make mutants   classic mistakes put in one at a time (MUTANT=NN); the tests must see each'
-	@echo 'make long      all that takes long: clusters under sanitizers, coverage, fuzz, mutants, valgrind, scale'
+	@echo 'make long      all that takes long: more seeds, sanitizers, other systems, coverage, fuzz, mutants, valgrind, scale'
 	@echo 'make scale     5,000 clients, 1,000 namespaces, 100 million rows (ROWS=1000000 NAMESPACES=100)'
 	@echo 'make screens   draws the console'"'"'s screens anew, into tests/screens; git diff shows what changed'
 	@echo 'make docs      writes the reference parts of the man pages from the programs'"'"' tables'
@@ -370,22 +370,24 @@ mutants: deps
 
 SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 
-# What takes longer than a change can wait for: administrators who are cut off, real clusters under the
-# sanitizers, then the above.
+# What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
+# other systems, then the above. It needs root.
 long:
-	@$(MAKE) --no-print-directory THOROUGH=1 check-sim
-	@BREAKS=20 LINK_KILLS=2000 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e \
-		E2E="admin_dies link_kill"
+	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="sim link_kill torture"
+	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
-	@TORTURE_ROUNDS=40 $(MAKE) --no-print-directory check-e2e E2E=torture
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
-		snapshot_kill partition tls tls_keys tls_authority http mysql console faults"
+		snapshot_kill partition tls tls_keys tls_authority http mysql console faults chaos"
 	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
-	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults mysql"
+	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults \
+		check_faults_end mysql"
 	@scripts/portable all
+	@for suite in bookworm trixie; do \
+		scripts/debian-root $$suite && DIST_SUITE=$$suite $(MAKE) --no-print-directory test TESTS=dist || exit 1; \
+	done
 	@$(MAKE) --no-print-directory coverage
 	@$(MAKE) --no-print-directory fuzz
 	@$(MAKE) --no-print-directory mutants
@@ -428,7 +430,7 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,SHELLCHECK)
 	$(Q)shellcheck -x $(SHELL_SCRIPTS)
 	$(call say,PERLCRITIC)
-	$(Q)perlcritic --quiet scripts/check tests/runner
+	$(Q)perlcritic --quiet scripts/check scripts/lint_e2e tests/runner
 	$(call say,FLAKE8)
 	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py)
 	$(call say,GOFMT)
@@ -439,6 +441,7 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,MANDOC)
 	$(Q)mandoc -Tlint -Wwarning man/*.[1-8]
 	$(Q)scripts/check_arrows
+	$(Q)scripts/lint_e2e
 	$(Q)for p in tests/mutants/*.patch; do patch --dry-run -sfp1 <$$p || { echo "$$p does not fit its file any more" >&2; exit 1; }; done
 	$(Q)B=$(B) scripts/check_docs
 
