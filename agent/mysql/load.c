@@ -5,6 +5,7 @@
  * After an error the client still sends the rest, which is passed over; then it gets the error. */
 #include "agent/mysql/conn.h"
 #include "agent/mysql/load_file.h"
+#include "common/mysql/number.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -244,7 +245,7 @@ void load_begin(struct mysql_conn *c, const struct ast *x)
 	buf_init(&l->converted, bytes);
 	l->encoding = encoding;
 	l->escapes = !c->session.variables.plain_backslash;
-	l->skip = skip ? strtoull((const char *)skip->first->text.p, NULL, 10) : 0;
+	l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
 	bool named = run->prepared && run->prepared->name[0];
 	read_statement(l, named ? run->prepared->text : (const char *)run->at.end - run->left, x);
 	for (uint32_t i = 0; i < columns_n; i++)

@@ -265,7 +265,7 @@ static void settle(struct variables *v)
 	if (s.type == VALUE_INT && s.i > 0 && s.i < 1000000)
 		v->timeout_ms = (uint32_t)s.i * 1000;
 	else if (s.type == VALUE_TEXT && s.s.n > 0) /* 0.5 */
-		v->timeout_ms = (uint32_t)(strtod((const char *)s.s.p, NULL) * 1000) + 1;
+		v->timeout_ms = (uint32_t)(number_of_text(s.s) * 1000) + 1;
 	v->safe_updates = variables_on(v, "sql_safe_updates");
 	v->autocommit = variables_on(v, "autocommit");
 	v->foreign_key_checks = variables_on(v, "foreign_key_checks");

@@ -393,14 +393,16 @@ static int parse_flush(struct reading *r)
 
 static int parse_kill(struct reading *r)
 {
-	char *end;
+	char digits[24], *end;
 
 	r->c->verb = COMMAND_KILL;
 	if (!take(r, "session") && !take(r, "connection"))
 		take(r, "query");
 	struct token t = next(r);
-	r->c->session = t.text.n ? strtoull((const char *)t.text.p, &end, 10) : 0;
-	if (t.text.n == 0 || end != (const char *)t.text.p + t.text.n)
+	snprintf(digits, sizeof digits, "%.*s", (int)t.text.n,
+		 t.text.n ? (const char *)t.text.p : "");
+	r->c->session = strtoull(digits, &end, 10);
+	if (t.text.n == 0 || (size_t)(end - digits) != t.text.n)
 		return err_set(r->e, ERR_INVALID, "expected a session's number (system.sessions)");
 	return finish(r);
 }

@@ -337,6 +337,18 @@ static enum dialect_kind kind(struct session *s, const char *sql, struct dialect
 	return d->kind;
 }
 
+static void a_number_ends_with_its_statement(void **state)
+{
+	struct lexer l = lexer_of(slice_of("KILL 448", 7), false);
+	struct dialect d;
+	struct err e;
+
+	dialect_init(&d);
+	assert_int_equal(translate(*state, &d, &l, &e), 1);
+	assert_int_equal(d.id, 44);
+	dialect_done(&d);
+}
+
 static void what_is_not_sql_is_told_apart(void **state)
 {
 	struct dialect d;
@@ -423,6 +435,7 @@ int main(void)
 		TEST(a_quoted_value_is_never_taken_for_a_column),
 		TEST(bytes_stay_bytes),
 		TEST(what_is_not_offered_is_named),
+		TEST(a_number_ends_with_its_statement),
 		TEST(what_is_not_sql_is_told_apart),
 		TEST(definitions_use_no_functions_of_ours),
 	};

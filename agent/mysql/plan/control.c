@@ -55,7 +55,7 @@ void plan_kill(struct emit *m, const struct ast *x)
 		emit_fail(m, 1094, "HY000", "Unknown thread id: %.*s", (int)x->first->n,
 			  (const char *)m->sql.p + x->first->at);
 	else
-		m->d->id = strtoull((const char *)x->first->text.p, NULL, 10);
+		m->d->id = (uint64_t)number_read_int(x->first->text);
 	m->d->only_query = x->word == W_QUERY;
 }
 
