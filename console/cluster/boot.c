@@ -17,6 +17,7 @@ __asm__(".pushsection .rodata\n"
 /* See boot.sh. */
 extern const char boot_script[];
 __asm__(".pushsection .rodata\n"
+	".global boot_script\n"
 	"boot_script: .incbin \"console/control/boot.sh\"\n"
 	".byte 0\n"
 	".popsection\n");

@@ -14,6 +14,7 @@
 
 extern const char shop_yaml[];
 __asm__(".pushsection .rodata\n"
+	".global shop_yaml\n"
 	"shop_yaml: .incbin \"share/load/shop.yaml\"\n"
 	".byte 0\n"
 	".popsection\n");

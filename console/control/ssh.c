@@ -20,10 +20,10 @@
 #define NOT_FOUND_CODE 3
 
 /* The scripts are in files beside this one, each with a description. */
-#define SCRIPT(name, path)                                                \
-	extern const char name[];                                         \
-	__asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n" \
-		".byte 0\n"                                               \
+#define SCRIPT(name, path)                                                                   \
+	extern const char name[];                                                            \
+	__asm__(".pushsection .rodata\n.global " #name "\n" #name ": .incbin \"" path "\"\n" \
+		".byte 0\n"                                                                  \
 		".popsection\n")
 
 SCRIPT(agent_script, "console/control/agent.sh");

@@ -18,6 +18,7 @@
 
 extern const char kubernetes_yaml[];
 __asm__(".pushsection .rodata\n"
+	".global kubernetes_yaml\n"
 	"kubernetes_yaml: .incbin \"console/kubernetes/kubernetes.yaml\"\n"
 	".byte 0\n"
 	".popsection\n");
