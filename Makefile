@@ -62,6 +62,10 @@ say = $(if $(V),,@echo '  $(1)')
 CSTD := -std=c11 -D_GNU_SOURCE -DSQLITE_ENABLE_PREUPDATE_HOOK
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
 	-Wwrite-strings -Wvla -Wundef $(if $(WERROR),-Werror)
+# clang takes a string that is continued on the next line of an array for a missing comma.
+ifneq ($(findstring clang,$(CC)),)
+WARN += -Wno-string-concatenation
+endif
 HARDEN := -fstack-protector-strong -fstack-clash-protection -fPIE -fno-strict-aliasing
 ifeq ($(VARIANT),release)
 OPT := -O2 -g $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)

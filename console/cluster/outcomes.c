@@ -59,7 +59,8 @@ static void print_tsv(const struct outcomes *o)
 		table_cell(t, TINT_PLAIN, "%u", at->node->id);
 		table_cell(t, TINT_PLAIN, "%s", at->node->name);
 		table_cell(t, TINT_PLAIN, "%s", at->did);
-		table_cell(t, TINT_PLAIN, at->pid ? "%d" : "", (int)at->pid);
+		/* With a precision of 0, the number 0 prints nothing. */
+		table_cell(t, TINT_PLAIN, "%.0d", (int)at->pid);
 		table_cell(t, TINT_PLAIN, "%llu", (unsigned long long)at->ms);
 		table_cell(t, TINT_PLAIN, "%s", at->text);
 	}
