@@ -10,6 +10,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -332,6 +333,15 @@ static void a_shell_runs_in_the_nodes_folder(void **state)
 	assert_int_equal(code, 42);
 	assert_int_equal(s->ops->shell(&s->node, dies, &code, &e), 0);
 	assert_int_equal(code, 128 + SIGTERM);
+	/* POSIX also allows a missing program to be reported as exit code 127, as under qemu-user.
+	 */
+	pid_t pid;
+	if (posix_spawnp(&pid, none[0], NULL, NULL, none, environ) == 0) {
+		assert_int_equal(waitpid(pid, NULL, 0), pid);
+		assert_int_equal(s->ops->shell(&s->node, none, &code, &e), 0);
+		assert_int_equal(code, 127);
+		return;
+	}
 	assert_int_equal(s->ops->shell(&s->node, none, &code, &e), ERR_NOT_FOUND);
 	assert_non_null(strstr(e.text, "no-such-program"));
 }
