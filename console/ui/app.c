@@ -92,6 +92,7 @@ static void take_all(struct app *a)
 		live_want_entries(a->live, a->recorder || ui_shows(a->ui, &view_wal));
 	if (a->player)
 		load(a);
+	a->ui->scrub.loading = a->player != NULL;
 	keep(a, NULL);
 	while (ui_next_news(a->ui, &r))
 		take(a, &r);

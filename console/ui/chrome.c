@@ -145,7 +145,11 @@ static void draw_scrub(struct ui *ui, struct pane p)
 		return;
 	time_of_day(s->begin_us, begin, sizeof begin);
 	time_of_day(s->end_us, end, sizeof end);
-	snprintf(state, sizeof state, s->playing ? " plays %gx " : " stands still ", s->speed);
+	if (s->loading)
+		snprintf(state, sizeof state, " loading ");
+	else
+		snprintf(state, sizeof state, s->playing ? " plays %gx " : " stands still ",
+			 s->speed);
 	int x = pane_put(p, 0, 1, STYLE_WARN, state);
 	x = pane_put(p, 0, x, STYLE_DIM, begin) + 1;
 	struct pane bar = pane_part(p, 0, x, 1, p.w - x - 10);

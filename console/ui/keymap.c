@@ -104,10 +104,12 @@ static void faster(struct ui *ui, void *state)
 static void go_to_now(struct ui *ui, void *state)
 {
 	(void)state;
-	if (ui->replay)
-		scrub_go(&ui->scrub, ui->scrub.end_us);
-	else
+	if (!ui->replay) {
 		scrub_init(&ui->scrub, false);
+		return;
+	}
+	scrub_go(&ui->scrub, ui->scrub.end_us);
+	ui->scrub.at_end = true;
 }
 
 static bool is_past(const struct ui *ui, const void *state)

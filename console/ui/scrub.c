@@ -23,7 +23,7 @@ uint64_t scrub_tick(struct scrub *s, uint64_t wall_us, uint64_t begin_us, uint64
 	s->told_us = wall_us;
 	s->begin_us = begin_us;
 	s->end_us = end_us;
-	if (s->live)
+	if (s->live || s->at_end)
 		s->at_us = end_us;
 	else if (s->playing)
 		s->at_us += (uint64_t)((double)passed_us * s->speed);
@@ -33,7 +33,7 @@ uint64_t scrub_tick(struct scrub *s, uint64_t wall_us, uint64_t begin_us, uint64
 
 void scrub_go(struct scrub *s, uint64_t at_us)
 {
-	s->live = false;
+	s->live = s->at_end = false;
 	s->at_us = at_us;
 	hold_inside(s);
 }

@@ -15,6 +15,8 @@ struct scrub {
 	double speed;	/* 1: original speed */
 	uint64_t at_us; /* if not live */
 	uint64_t begin_us, end_us;
+	bool loading;	  /* the recording is still being read, so its end moves */
+	bool at_end;	  /* stays at the end of a recording, also while that moves */
 	uint64_t told_us; /* the wall clock at the last scrub_tick */
 };
 

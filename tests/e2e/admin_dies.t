@@ -8,26 +8,11 @@
 # Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/hosts.sh
+. "$(dirname "$0")/hosts.sh"
 
-bed=$(basename "$WORK") # unlike a process id, it is unique across namespaces
-testbed() {
-	TMPDIR=$WORK TESTBED=$bed DROVER=$DROVER "$ROOT/scripts/testbed" "$@"
-}
-clean_testbed() {
-	testbed down
-	clean_up
-}
-trap clean_testbed EXIT
-
-d() { # from the operator's desk
-	testbed run timeout -k 10 $((240 * ${E2E_PATIENCE:-1})) drover "$@"
-}
-
-run testbed up 3 ssh
-[ "$code" != 3 ] || skip_all "no hosts can be made here: ${err#testbed: }"
-[ "$code" = 0 ] || give_up 'three hosts are made'
-T=$WORK/$bed
-C=$T/cluster
+make_hosts 3 ssh
+T=$WORK/$BED
 testbed add >/dev/null || give_up 'there is a fourth host'
 begun_ms=$(date +%s%3N)
 run_is 0 'a cluster is deployed' d deploy all
@@ -102,7 +87,7 @@ break_off() { # WHAT
 	local cable=$1
 	# By exec all the way, so that the process is drover itself.
 	(
-		export TMPDIR=$WORK TESTBED=$bed
+		export TMPDIR=$WORK TESTBED=$BED
 		exec "$ROOT/scripts/testbed" run env DROVER_AGENT="$newer" drover "${words[@]}"
 	) >"$WORK/broken" 2>&1 </dev/null &
 	local drover=$!

@@ -124,7 +124,8 @@ is_restored 'after q the terminal is as before'
 type_line "$drover replay $WORK/session --view events"
 sees 'the session is played again' "kill n$first"
 press '='
-sees 'to its end' 'heal'
+sees 'to its end' 'drover heal'
+sees 'all of it is loaded' '^ +plays 1x'
 # Time stands still there, so that nothing changes by itself.
 for view in 1 2 3 4 6; do
 	press "$view"
@@ -139,7 +140,7 @@ printf '\033[5;5Hsomebody else writes here' >"$(tm display-message -p -t console
 until_true 60 shows 'somebody else' || give_up 'another program can write to the terminal'
 press C-l
 is_drawn_anew() {
-	[ "$(screen)" = "$left" ]
+	said=$(diff - <(printf "%s\n" "$(screen)") <<<"$left")
 }
 holds 'drawn anew it is what many small changes had left' until_true 60 is_drawn_anew
 press q
