@@ -252,8 +252,11 @@ static int await_starting(struct cli *cli, struct starting *pending, size_t n, u
 
 	while ((n = drop_dead(pending, n)) > 0 && !cli_interrupted()) {
 		uint64_t left_ms = begun_ms + timeout_ms - now_ms;
+		/* Each attempt connects anew, so a slow host or link needs ever longer ones. */
+		uint64_t attempt_ms = 300 + (now_ms - begun_ms) / 2;
 		int rc = drop_answering(cli, pending, &n, begun_ms,
-					left_ms < 300 ? (uint32_t)left_ms + 1 : 300, e);
+					(uint32_t)(left_ms < attempt_ms ? left_ms + 1 : attempt_ms),
+					e);
 		if (rc)
 			return rc;
 		now_ms = clock_mono_ms();

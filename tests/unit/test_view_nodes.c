@@ -208,6 +208,21 @@ static void nothing_is_done_to_a_recording(void **state)
 	assert_true(shows(rig, "this is a recording"));
 }
 
+static void the_end_of_a_recording_is_followed_while_it_loads(void **state)
+{
+	struct rig *rig = *state;
+	struct scrub *s = &rig->ui->scrub;
+	const uint64_t second_us = 1000000;
+
+	rig->ui->replay = true;
+	scrub_init(s, true);
+	scrub_tick(s, 1, second_us, 10 * second_us);
+	ui_press(rig->ui, '=');
+	assert_int_equal(scrub_tick(s, 1, second_us, 60 * second_us), 60 * second_us);
+	ui_press(rig->ui, '[');
+	assert_int_equal(scrub_tick(s, 1, second_us, 90 * second_us), 59 * second_us);
+}
+
 static void a_double_click_opens_a_node_and_escape_closes_it(void **state)
 {
 	struct rig *rig = *state;
@@ -334,6 +349,7 @@ int main(void)
 		WITH_SCREEN(selected_nodes_are_acted_on_together),
 		WITH_SCREEN(keys_do_what_the_nodes_are_ready_for),
 		WITH_SCREEN(nothing_is_done_to_a_recording),
+		WITH_SCREEN(the_end_of_a_recording_is_followed_while_it_loads),
 		WITH_SCREEN(a_double_click_opens_a_node_and_escape_closes_it),
 		WITH_SCREEN(a_replica_tells_whom_it_follows),
 		WITH_SCREEN(what_is_chosen_stays_chosen_when_nodes_come),
