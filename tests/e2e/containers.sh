@@ -18,10 +18,13 @@
 # shellcheck shell=bash
 IMAGES=$ROOT/build/containers
 PODS=$WORK/containers
+RUNROOT=$WORK/run
 
 containers() {
 	local base
 	[ "$(id -u)" = 0 ] || skip_all 'only root can make container images'
+	# With a longer path, podman silently fails to clean up after containers and to restart them.
+	[ ${#RUNROOT} -le 50 ] || give_up "podman needs a shorter TMPDIR: $RUNROOT has more than 50 characters"
 	run env B="$(dirname "$DROVER")" "$ROOT/scripts/container/base"
 	[ "$code" = 0 ] || give_up 'the base image is made'
 	base=$out
@@ -64,7 +67,7 @@ fill_images() { # COMMAND...
 	mkdir -p "$IMAGES/store" && exec 8>"$IMAGES/store.lock" && flock 8 || exit 1
 	use_storage "$IMAGES/store" "$IMAGES/run"
 	"$@"
-	use_storage "$PODS/store" "$PODS/run"
+	use_storage "$PODS/store" "$RUNROOT"
 	exec 8>&-
 }
 
@@ -135,5 +138,5 @@ remove_containers() {
 	} >/dev/null 2>&1
 	while read -r mount; do
 		umount "$mount" || umount -l "$mount"
-	done < <(findmnt -rno TARGET | grep -F -e "$PODS/" -e "$IMAGES/" | sort -r)
+	done < <(findmnt -rno TARGET | grep -F -e "$PODS/" -e "$RUNROOT/" -e "$IMAGES/" | sort -r)
 }

@@ -4,9 +4,9 @@
 # runs, and more are started one by one while the processors have time to spare. Overloading them would
 # make nodes miss their heartbeats.
 #
-# For root each test also gets its own process, network and mount namespaces: no process or mount
-# outlives it, and no signal or packet leaves it. Other users' tests share the loopback interface and
-# claim their ports (tests/e2e/lib.sh).
+# For root each test also gets its own process, network, mount and IPC namespaces: no process, mount or
+# shared memory outlives it, and no signal or packet leaves it. Other users' tests share the loopback
+# interface and claim their ports (tests/e2e/lib.sh).
 package Pool;
 use strict;
 use warnings;
@@ -21,8 +21,8 @@ my $SPARE_MIN = 0.25;    # the share of processor time that must be unused befor
 my $GRACE_SECONDS = 30;    # for a test to clean up after SIGTERM
 
 # Bash, as the first process of the namespace, reaps the orphans.
-my @ISOLATE = (qw(setpriv --pdeathsig KILL unshare --pid --fork --mount-proc --kill-child --net),
-	'bash', '-c', 'ip link set lo up && "$@"; exit $?', '-');
+my @ISOLATE = (qw(setpriv --pdeathsig KILL unshare --pid --fork --mount-proc --kill-child --net --ipc),
+	'bash', '-c', 'ip link set lo up && mount -t tmpfs shm /dev/shm && "$@"; exit $?', '-');
 
 sub can_isolate {
 	return $> == 0 && system('sh', '-c', '"$@" 2>/dev/null', '-', @ISOLATE, 'true') == 0;
