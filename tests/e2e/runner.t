@@ -50,6 +50,9 @@ add skips_all "echo '1..0 # SKIP no FUSE'"
 add skips_one 'echo 1..2; echo ok 1; echo "ok 2 - mounting # SKIP no FUSE"'
 run_is 0 'skips pass outside CI' check skips_all skips_one
 is "$(grep -c '^  skips_.*no FUSE' <<<"$out")" 2 'and are listed'
+add skips_cmocka 'echo 1..1; echo "not ok 1 # SKIP needs_root"'
+run_is 0 "also in cmocka's spelling" check skips_cmocka
+run_is 1 'which CI does not miss' check CI=true skips_cmocka
 run_is 1 'in CI they fail' check CI=true skips_all skips_one
 like "$out" '^0 passed, 2 failed' 'both kinds'
 echo 'skips_one | no FUSE | this machine has none' >>"$tree/tests/allowed_skips"

@@ -32,8 +32,12 @@ sub judge {
 	my $parser = TAP::Parser->new({ tap => join('', Catalog::lines_of($test->{log})) . "\n" });
 	my $problems = $test->{problems} = [];
 	while (my $line = $parser->next) {
-		push @$problems, $line->raw if $line->is_bailout || $line->is_test && !$line->is_actual_ok;
-		skip($test, $line->raw) if $line->is_test && $line->has_skip;
+		# cmocka 1.1.5 reports a skipped check as "not ok".
+		if ($line->is_test && $line->has_skip) {
+			skip($test, $line->raw =~ s/^(not )?ok /check /r);
+		} elsif ($line->is_bailout || $line->is_test && !$line->is_actual_ok) {
+			push @$problems, $line->raw;
+		}
 	}
 	$test->{checks} = $parser->tests_run;
 	if ($parser->skip_all && $parser->skip_all ne '(no reason given)') {
