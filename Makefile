@@ -6,8 +6,8 @@
 #   make COV=1      build/cov, counts branches: see coverage
 #   make WERROR=1   warnings are errors, as in CI
 #
-# CC, CPPFLAGS, CFLAGS and LDFLAGS are honoured, from the environment or the command line. They come
-# after the project's own flags. B=DIRECTORY builds somewhere else.
+# CC, CPPFLAGS, CFLAGS, LDFLAGS and LDLIBS are honoured, from the environment or the command line. They
+# come after the project's own flags. B=DIRECTORY builds somewhere else.
 
 SHELL := /bin/bash
 
@@ -61,7 +61,7 @@ say = $(if $(V),,@echo '  $(1)')
 
 CSTD := -std=c11 -D_GNU_SOURCE -DSQLITE_ENABLE_PREUPDATE_HOOK
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
-	-Wwrite-strings -Wvla -Wundef $(if $(WERROR),-Werror)
+	-Wwrite-strings -Wvla -Wundef $(if $(filter-out 0 no,$(WERROR)),-Werror)
 # clang takes a string that is continued on the next line of an array for a missing comma.
 ifneq ($(findstring clang,$(CC)),)
 WARN += -Wno-string-concatenation
@@ -84,7 +84,8 @@ HAVE_PKGS := $(shell $(PKG_CONFIG) --exists $(PKGS) 2>/dev/null && echo yes)
 PKG_CFLAGS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --cflags $(PKGS)))
 ALL_CFLAGS = $(CSTD) $(WARN) $(HARDEN) $(OPT) -I. -pthread $(PKG_CFLAGS) $(CPPFLAGS) $(CFLAGS)
 ALL_LDFLAGS = $(LDSAN) -pthread -pie -Wl,--as-needed -Wl,-z,relro,-z,now -Wl,-z,noexecstack $(LDFLAGS)
-LDLIBS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --libs $(PKGS))) -lnng -lmbedtls -lmbedx509 -lmbedcrypto -lm
+ALL_LDLIBS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --libs $(PKGS))) -lnng -lmbedtls -lmbedx509 -lmbedcrypto -lm \
+	$(LDLIBS)
 LDLIBS_CONSOLE := $(shell $(PKG_CONFIG) --libs $(PKGS_CONSOLE) 2>/dev/null)
 LDLIBS_MOUNT = $(shell $(PKG_CONFIG) --libs fuse3 2>/dev/null)
 LDLIBS_TEST := $(shell $(PKG_CONFIG) --libs $(PKGS_TEST) 2>/dev/null)
@@ -128,6 +129,7 @@ help:
 	@echo 'make check-full  all tests: also with containers, database servers and earlier releases'
 	@echo 'make test      TESTS="kill test_wal": these tests, building only what they need'
 	@echo 'make           build only          make bench   the figures, as a table and JSON'
+	@echo '               CC, CPPFLAGS, CFLAGS, LDFLAGS, LDLIBS, WERROR=1 and B=DIRECTORY: drover-hacking(7)'
 	@echo 'make sim       SEEDS=1000000 (FROM=1 LAYER= JOBS=) simulated clusters, on all cores'
 	@echo 'make torture   kill -9 under load, ROUNDS times (200); what was acknowledged must be there'
 	@echo 'make coverage  branches of agent/raft and agent/wal that the tests take'
@@ -170,7 +172,7 @@ $(B)/libraries $(B)/libraries-mount:
 	@mkdir -p $(@D) && touch $@
 
 # Rewritten only when the compiler or its flags change, so that the objects are rebuilt exactly then.
-FLAGS_NOW := $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
+FLAGS_NOW := $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(LDLIBS)
 ifneq ($(strip $(FLAGS_NOW)),$(strip $(file <$(B)/flags)))
 $(B)/flags: FORCE
 endif
@@ -206,18 +208,18 @@ $(LIBS):
 
 $(B)/droverd: $(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
 
 $(B)/drover: $(call obj,console/main.c) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 
 # The only program that needs FUSE.
 $(call obj,$(MOUNT_SRC)): | $(B)/libraries-mount
 $(call obj,$(MOUNT_SRC)): ALL_CFLAGS += $(shell $(PKG_CONFIG) --cflags fuse3 2>/dev/null)
 $(B)/drover-mount: $(call obj,$(MOUNT_SRC)) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_MOUNT)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_MOUNT)
 
 # So that unit tests can let memory run out: tests/unit/alloc_failure.h.
 WRAP_ALLOC := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
@@ -236,7 +238,7 @@ $(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TE
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) \
-		-Wl,--start-group $(TEST_LIB) $(LIBS) -Wl,--end-group $(LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
+		-Wl,--start-group $(TEST_LIB) $(LIBS) -Wl,--end-group $(ALL_LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
 
 # They drive what figures are compared with, where that is installed.
 DQLITE_BIN := $(B)/bench/dqlite_load
@@ -248,10 +250,10 @@ $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
-		$(LDLIBS) $(LDLIBS_CONSOLE)
+		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 $(B)/bench/bench_console: $(B)/obj/tests/unit/model_kit.o
-$(B)/e2e/connector_c: LDLIBS += -lmariadb
-$(DQLITE_BIN): LDLIBS += -ldqlite
+$(B)/e2e/connector_c: ALL_LDLIBS += -lmariadb
+$(DQLITE_BIN): ALL_LDLIBS += -ldqlite
 
 # With the libraries as Debian has them, and nothing from elsewhere.
 GO_BIN := $(B)/e2e/go_driver
@@ -283,13 +285,13 @@ SIM_WRAP := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free,--wrap=st
 $(SIM_BIN): $(patsubst %.c,$(B)/simobj/%.o,$(SIM_SRC) tests/unit/disk_faulty.c tests/unit/disk_names.c) $(SIM_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAP) -o $@ $^ $(LDLIBS) $(LDLIBS_CONSOLE)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAP) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 
 $(TORTURE_BIN): $(call obj,$(TORTURE_SRC)) $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
-		$(LDLIBS) $(LDLIBS_CONSOLE)
+		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 
 # For whoever did not say -j.
 ALL_CORES = $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$(shell nproc))
@@ -468,7 +470,7 @@ $(F)/libdrover.a: $(FUZZ_OBJ)
 
 $(F)/fuzz_%: $(F)/obj/tests/fuzz/fuzz_%.o $(F)/libdrover.a
 	$(call say,LINK  $@)
-	$(Q)clang -fsanitize=fuzzer,address,undefined -pthread -o $@ $^ $(LDLIBS) -lyaml
+	$(Q)clang -fsanitize=fuzzer,address,undefined -pthread -o $@ $^ $(ALL_LDLIBS) -lyaml
 
 fuzz: DEBS = $(DEBS_BUILD) $(DEBS_FUZZ)
 fuzz: deps

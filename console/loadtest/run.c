@@ -52,8 +52,12 @@ static void become(char *const *arguments, int input, int log, pid_t parent)
 	/* ^C on the terminal reaches only drover, which ends the workers in order. */
 	setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if (getppid() == parent && dup2(input, 0) >= 0 && dup2(log, 1) >= 0 && dup2(log, 2) >= 0)
+	if (getppid() == parent && dup2(input, 0) >= 0 && dup2(log, 1) >= 0 && dup2(log, 2) >= 0) {
 		execv("/proc/self/exe", arguments);
+		/* Under an emulator, the kernel may be unable to run that file. */
+		if (errno == ENOEXEC)
+			execvp(program_invocation_name, arguments);
+	}
 	_exit(127);
 }
 

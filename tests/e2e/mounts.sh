@@ -12,6 +12,8 @@ mounting() {
 	[ -e /dev/fuse ] || modprobe fuse 2>/dev/null || mknod -m 666 /dev/fuse c 10 229 2>/dev/null
 	if [ ! -e /dev/fuse ]; then
 		why='this machine has no /dev/fuse, and none can be made'
+	elif [ ! -w /dev/fuse ]; then
+		why='needs root, or permission to write to /dev/fuse'
 	elif ! (exec 3<>/dev/fuse) 2>/dev/null; then
 		why='/dev/fuse cannot be opened: the kernel has no FUSE, or this container may not use it'
 	elif [ "$(id -u)" != 0 ] && ! command -v fusermount3 >/dev/null; then

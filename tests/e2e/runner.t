@@ -80,6 +80,9 @@ like "$out" '^mariadb-server-core$' 'its packages are named'
 run check --targets large
 is "$(xargs <<<"$out")" 'all build/release/e2e/stranger' 'and only its own programs'
 run_is 2 'an unknown test is an error' check good goood
+run_is 2 'also a part of a name' check goo
+like "$err" 'perhaps good$' 'which gets a suggestion'
+run_is 0 'a test can be named by its file' check tests/e2e/good.t
 add mistyped '# Needs: mariabd' "$PASSES"
 run_is 2 'so is an unknown need' check good
 like "$err" 'mistyped.t needs "mariabd"' 'which is named'

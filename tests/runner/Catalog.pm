@@ -55,10 +55,13 @@ sub is_in {
 
 # The tests that any of the selections names. End-to-end tests come first, because they take longest.
 sub select_tests {
-	my @selections = @_;
+	my @selections = map { s{.*/}{}r =~ s/\.[ct]$//r } @_;
 	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/sim/*.t tests/unit/test_*.c';
 	for my $selection (@selections) {
-		grep { is_in($_, $selection) } @all or die "there is no test \"$selection\"; see scripts/check --help\n";
+		next if grep { is_in($_, $selection) } @all;
+		my @similar = grep { index($_, $selection) >= 0 } map { $_->{name} } @all;
+		die "there is no test \"$selection\"; ",
+			@similar ? "perhaps @similar\n" : "'scripts/check --list full' names them all\n";
 	}
 	return grep { my $test = $_; grep { is_in($test, $_) } @selections } @all;
 }

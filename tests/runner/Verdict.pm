@@ -19,7 +19,7 @@ sub is_allowed {
 # Records a skip, for the summary or as a problem.
 sub skip {
 	my ($test, $why) = @_;
-	if ($ENV{CI} && !is_allowed($test, $why)) {
+	if ($ENV{CI} && $ENV{CI} ne 'false' && !is_allowed($test, $why)) {
 		push @{ $test->{problems} }, "skipped, but not listed in tests/allowed_skips: $why";
 	} else {
 		push @{ $test->{skips} }, $why;

@@ -16,6 +16,7 @@
 #include "common/cond.h"
 #include "common/link.h"
 
+#include <errno.h>
 #include <dirent.h>
 #include <pthread.h>
 #include <signal.h>
@@ -272,7 +273,8 @@ static bool lane_wait(struct kill_lane *lane, unsigned n)
 
 static bool lane_round(struct kill_lane *lane)
 {
-	char self[] = "/proc/self/exe", flag[] = "--victim", number[12];
+	/* Not /proc/self/exe, which under an emulator is a program that the kernel cannot run. */
+	char *self = program_invocation_name, flag[] = "--victim", number[12];
 	char *argv[] = {self, flag, lane->loop->address, number, NULL};
 	pid_t pid;
 

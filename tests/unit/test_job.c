@@ -2,11 +2,13 @@
 #include "tests/unit/fake_drover.h"
 
 #include <setjmp.h>
+#include <spawn.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include <cmocka.h>
 
@@ -141,13 +143,27 @@ static void only_so_many_run_at_once(void **state)
 			 ERR_BUSY);
 }
 
+/* POSIX also allows a missing program to be reported only by exit code 127, as under qemu-user. */
+static bool spawning_reports_missing_programs(void)
+{
+	char path[] = "/nowhere/drover", *argv[] = {path, NULL}, *none[] = {NULL};
+	pid_t pid;
+
+	if (posix_spawn(&pid, path, NULL, NULL, argv, none) != 0)
+		return true;
+	waitpid(pid, NULL, 0);
+	return false;
+}
+
 static void a_program_that_is_not_there_is_an_error(void **state)
 {
-	struct jobs *none = jobs_new("/nowhere/drover", "");
 	const char *argv[] = {"status"};
 	struct err e = {0};
 
 	(void)state;
+	if (!spawning_reports_missing_programs())
+		skip();
+	struct jobs *none = jobs_new("/nowhere/drover", "");
 	assert_int_equal(jobs_start(none, 1, argv, "status", NULL, take_end, NULL, NULL, &e),
 			 ERR_IO);
 	assert_non_null(strstr(e.text, "/nowhere/drover cannot be started"));

@@ -22,8 +22,6 @@ static void a_key_for_somebodys_node_can_be_read_by_its_agent(void **state)
 	struct stat st;
 
 	(void)state;
-	if (geteuid() != 0)
-		skip(); /* only root may give files away */
 	assert_non_null(mkdtemp(dir));
 	assert_int_equal(chown(dir, SOMEBODY, SOMEBODY), 0);
 	snprintf(path, sizeof path, "%s/node.key", dir);
@@ -43,5 +41,7 @@ int main(void)
 		cmocka_unit_test(a_key_for_somebodys_node_can_be_read_by_its_agent),
 	};
 
+	if (geteuid() != 0)
+		return puts("1..0 # SKIP giving files to another user needs root") < 0;
 	return cmocka_run_group_tests_name("owner", tests, NULL, NULL);
 }

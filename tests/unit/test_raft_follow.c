@@ -361,7 +361,7 @@ static void no_message_trips_an_assert(void **state)
 	(void)state;
 	random_state = seed ? strtoull(seed, NULL, 10) : 1;
 	print_message("DROVER_SEED=%lu\n", random_state);
-	for (unsigned i = 0; i < 400000; i++) {
+	for (unsigned i = 0; i < 2000000; i++) {
 		if (i % 2000 == 0)
 			lone_start(l, 1 + (unsigned)below(5), 0);
 		l->random = below(1000);

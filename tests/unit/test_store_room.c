@@ -190,7 +190,7 @@ int main(void)
 	    mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) != 0 ||
 	    mount("none", disk, "tmpfs", 0, "size=2m") != 0) {
 		rmdir(disk);
-		puts("1..0 # SKIP a small disk takes a root");
+		puts("1..0 # SKIP mounting a small disk needs root");
 		return 0;
 	}
 	if (!store_vfs(is_told_full))

@@ -330,7 +330,7 @@ static void a_sync_without_memory_ends_the_log_and_loses_nothing(void **state)
 		size_t n;
 		int rc = 0;
 		alloc_failure_at(after);
-		for (int i = 0; i < 60 && rc == 0; i++) {
+		for (int i = 0; i < 240 && rc == 0; i++) {
 			alloc_failure_pause();
 			for (int k = 0; k < 8; k++)
 				assert_int_equal(wal_model_act(m, w, &e), 0);
