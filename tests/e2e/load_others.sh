@@ -9,9 +9,10 @@ source_test() { # KIND ADDRESS SCHEMA [ROWS [BATCH [BREAK]]]
 	timeout $((100 * ${E2E_PATIENCE:-1})) "$(dirname "$DROVER")/e2e/source_test" "$@"
 }
 
-# The same, killed after so many seconds; the shell's message about that is not wanted.
+# The same, killed after so many seconds; the shell's message about that is not wanted. Without
+# --foreground, timeout kills itself too and returns while the writer still holds its lock.
 killed_source_test() { # SECONDS KIND ADDRESS SCHEMA ROWS BATCH
-	(timeout -s KILL "$1" "$(dirname "$DROVER")/e2e/source_test" "${@:2}") >"$WORK/out" 2>&1
+	(timeout --foreground -s KILL "$1" "$(dirname "$DROVER")/e2e/source_test" "${@:2}") >"$WORK/out" 2>&1
 } 2>/dev/null
 
 types=$ROOT/tests/data/load_types.yaml

@@ -17,6 +17,12 @@ write_much() { # TAG
 	done
 }
 
+# The entry that a replica stopped by now needs next, or a later one. A log that still has it sends no snapshot.
+next_entry() {
+	run d status -o json
+	j 'my ($top) = sort { $b <=> $a } map { $G{$_}{committed} } 1..3; $top + 1'
+}
+
 # All nodes of these have cut their log beyond entry INDEX.
 cut_beyond() { # INDEX NODE...
 	local index=$1 id

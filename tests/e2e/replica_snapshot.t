@@ -7,8 +7,7 @@
 . "$(dirname "$0")/replica_snapshot.sh"
 
 run_is 0 'the replicas are stopped' d stop 4 5
-run d status -o json
-was=$(j '$G{1}{committed}')
+was=$(next_entry)
 write_much b
 write_much c
 holds 'the log goes on without them and is cut' until_true 90 cut_beyond "$was" 1 2 3

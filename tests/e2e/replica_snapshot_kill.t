@@ -6,8 +6,7 @@
 . "$(dirname "$0")/replica_snapshot.sh"
 
 run_is 0 'a replica is stopped' d stop 4
-run d status -o json
-was=$(j '$G{1}{committed}')
+was=$(next_entry)
 write_much d
 write_much e
 holds 'the log is cut' until_true 90 cut_beyond "$was" 1 2 3

@@ -42,6 +42,9 @@ run_is 0 'a follower is stopped' d stop "$away"
 rm -rf "$C/node$away/data"
 run_is 0 'the others are written to' d stress --fill --keys 60000 --duration 500ms --concurrency 8 \
 	--batch 5 --value-bytes 200 -d main --keep --hot-keys 4
+# How many entries that makes depends on the machine; these make sure of enough.
+must_write 'CREATE TABLE filler(v)'
+must_write "$(for _ in {1..250}; do echo 'INSERT INTO filler VALUES(randomblob(30000));'; done)"
 must_write "UPDATE t SET v = 'new' WHERE x = 7"
 lead=$(leader)
 holds 'the log was cut behind the data' until_true 60 was_cut "$lead"
