@@ -301,7 +301,7 @@ static void follow_members(struct wal_run *run)
 	run->renew_ms = clock_mono_ms() + RENEW_MS;
 }
 
-/* Follows the log until ^C. If a node fails, it waits. */
+/* Follows the log until ^C. If no node answers it waits, also while it is still catching up. */
 static int follow(struct wal_run *run, uint64_t *next, struct err *e)
 {
 	struct log_page page;
@@ -410,10 +410,10 @@ static int show(struct wal_run *run, struct err *e)
 	change_print_heads(run->printer);
 	if (cli_given(run->cli, "from"))
 		rc = print_position(run, "start", from - 1, e);
-	if (!rc)
-		rc = print_range(run, &from, n, e);
 	if (!rc && cli_flag(run->cli, "follow"))
 		rc = follow(run, &from, e);
+	else if (!rc)
+		rc = print_range(run, &from, n, e);
 	/* Confirms that the last entry was printed completely. */
 	if (!rc && cli_given(run->cli, "from"))
 		rc = print_position(run, "position", from - 1, e);

@@ -162,8 +162,20 @@ holds 'a feed with nothing to show tells its position' until_true 60 quiet_reach
 kill -INT "$feed"
 wait "$feed"
 
-# --- what is no longer there is never passed over ---
+# The cluster stops while a feed is still catching up. A full pipe holds the feed back until then.
+mkfifo "$WORK/pipe"
+exec {pipe}<>"$WORK/pipe"
+background "$DROVER" -c "$C/cluster.ini" wal all -o json -f --from 1 >"$WORK/pipe" 2>"$WORK/behind.err"
+feed=$!
+read -r -t 60 -u "$pipe" || give_up 'a feed begins'
 run_is 0 'the cluster is stopped' d stop all --yes
+background cat "$WORK/pipe" >"$WORK/behind"
+holds 'a feed that was catching up waits for it' until_true 60 grep -q 'waiting for it' "$WORK/behind.err"
+kill -INT "$feed"
+wait "$feed"
+is $? 130 'until it is interrupted'
+
+# --- what is no longer there is never passed over ---
 for n in 1 2 3; do
 	set_key "$n" wal keep_entries 0
 	set_key "$n" wal keep_mb 1
