@@ -16,6 +16,7 @@ added() {
 	} | xargs du -cbL | tail -n 1 | cut -f 1'
 }
 containers
+SEGMENT_MB=64 # the default
 make_cluster c --containers --image localhost/drover:latest
 begun=$(date +%s%N)
 run d up

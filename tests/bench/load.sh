@@ -12,6 +12,7 @@ set -u
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/../e2e/load_servers.sh"
 cd "$WORK" || exit 1
+SEGMENT_MB=64 # the default
 
 ROWS=2000000 # of a filling
 CALLERS=64

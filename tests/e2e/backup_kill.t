@@ -11,7 +11,7 @@ content() { # FILE
 	sqlite3 "$1" .dump | grep -v -e drover_backup | cksum
 }
 
-make_cluster c --nodes 3
+SEGMENT_MB=64 make_cluster c --nodes 3
 # A backup comes from a follower, so no election may change the roles meanwhile.
 for n in 1 2 3; do
 	set_key "$n" raft election_ms 2000

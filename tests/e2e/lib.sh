@@ -287,6 +287,10 @@ free_base() {
 	return 1
 }
 
+# The size of the clusters' log segments; a log entry may take a quarter of it. A new node fills two
+# segments with zeros, and at the default of 64 that delays the fsyncs of all tests that are running.
+SEGMENT_MB=8
+
 # Makes a cluster in $WORK/NAME and takes it in hand (C); more arguments go to drover init.
 make_cluster() { # NAME [FLAG...]
 	C=$WORK/$1
@@ -294,6 +298,7 @@ make_cluster() { # NAME [FLAG...]
 	base=$(free_base) || give_up 'no free ports'
 	run "$DROVER" init "$C" --base-port "$base" "$@"
 	[ "$code" = 0 ] || give_up 'drover init makes a cluster'
+	find "$C" -name agent.ini -exec sed -i "s/^#segment_mb = .*/segment_mb = $SEGMENT_MB/" {} +
 }
 
 # Makes and starts one.
