@@ -36,13 +36,16 @@ done <<'END'
 failed_check|not ok 1 - wrong|echo 1..1; echo not ok 1 - wrong
 todo|not ok 1|echo 1..1; echo 'not ok 1 # TODO later'
 exit_code|exit code 3|echo 1..1; echo ok 1; exit 3
-crash|[a-z ]+ (9\b.*)?(137)?$|echo 1..1; echo ok 1; kill -KILL $$
 short|Bad plan|echo 1..2; echo ok 1
 no_plan|No plan|echo ok 1
 silent|no check was run|true
 empty_plan|no check was run|echo 1..0
 bail_out|Bail out|echo 1..1; echo ok 1; echo 'Bail out! no disk'
 END
+add crash "$PASSES; kill -KILL \$\$"
+run_is 1 'a failure: crash' check good crash
+# In a namespace of its own the test runs below a shell, which turns the signal into an exit code.
+like "$out" '^  (killed by signal 9|exit code 137)$' 'with its reason'
 
 # --- skips ---
 
@@ -50,6 +53,8 @@ add skips_all "echo '1..0 # SKIP no FUSE'"
 add skips_one 'echo 1..2; echo ok 1; echo "ok 2 - mounting # SKIP no FUSE"'
 run_is 0 'skips pass outside CI' check skips_all skips_one
 is "$(grep -c '^  skips_.*no FUSE' <<<"$out")" 2 'and are listed'
+run_is 1 'but not if nothing else was run' check skips_all
+like "$out" '^every test was skipped$' 'which is said'
 add skips_cmocka 'echo 1..1; echo "not ok 1 # SKIP needs_root"'
 run_is 0 "also in cmocka's spelling" check skips_cmocka
 run_is 1 'which CI does not miss' check CI=true skips_cmocka
