@@ -51,6 +51,8 @@ CREATE TABLE bare(k TEXT, n INT, v, PRIMARY KEY(n, k)) WITHOUT ROWID;
 CREATE TABLE odd(a, "we""ird", rowid TEXT);
 CREATE TABLE firm(x INT, t TEXT) STRICT;
 CREATE VIRTUAL TABLE words USING fts5(title, body);
+CREATE VIRTUAL TABLE notes USING fts4(title, body);
+INSERT INTO notes(notes) VALUES('automerge=2');
 CREATE VIRTUAL TABLE boxes USING rtree(id, x0, x1, +note);
 CREATE VIEW few AS SELECT id, v FROM auto WHERE id < 10;
 CREATE TRIGGER count_firm AFTER INSERT ON firm BEGIN UPDATE parent SET z = z + 1 WHERE k = 'k1'; END;
@@ -68,6 +70,7 @@ INSERT INTO bare SELECT 'K' || value, value % 10, NULL FROM generate_series(1, 1
 INSERT INTO odd(_rowid_, a, "we""ird", rowid) VALUES(-5, 1e300, x'', ''), (99, 9e999, CAST(x'ff00fe' AS TEXT), 'n' || char(0) || 'l');
 INSERT INTO firm VALUES(9223372036854775807, 'ü');
 INSERT INTO words VALUES('hello', 'world of text'), ('second', 'row');
+INSERT INTO notes SELECT 'note ' || value, hex(randomblob(100)) FROM generate_series(1, 200);
 INSERT INTO boxes VALUES(1, 0.1, 2.5, 'note'), (77, -3, 4, NULL);
 ANALYZE;
 SQL
@@ -81,7 +84,7 @@ is "$(sqlite3 "$B/again.db" "SELECT group_concat(name) FROM sqlite_schema WHERE 
 is "$(sqlite3 "$B/again.db" 'SELECT cluster_id || namespace || group_id || (seq > 0) FROM drover_backup')" cshop11 \
 	'which says what it is'
 is "$(stat -c %a "$B/again.db")" 600 'and for its owner only'
-for t in child parent tree egg hen auto bare odd firm sqlite_sequence words boxes few; do
+for t in child parent tree egg hen auto bare odd firm sqlite_sequence words notes boxes few; do
 	a=$(sqlite3 "$B/plain.db" "SELECT * FROM $t ORDER BY 1, 2" | md5sum)
 	b=$(sqlite3 "$B/again.db" "SELECT * FROM $t ORDER BY 1, 2" | md5sum)
 	[ "$a" = "$b" ] || fail "$t is the same" "$a" "$b"

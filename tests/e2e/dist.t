@@ -5,10 +5,8 @@
 #
 # Needs: full root curl fuse mariadb openssl sshd tmux apt:libunistring-dev
 # shellcheck source=tests/e2e/lib.sh
-if [ -z "${E2E_UNSHARED:-}" ]; then
-	E2E_UNSHARED=1 exec unshare --mount --propagation private "$0" "$@"
-fi
 . "$(dirname "$0")/lib.sh"
+unshare_test --mount --propagation private
 # sshd wants a chroot below directories that only root can write to. There, too, removing $WORK cannot
 # reach what is mounted in the chroot.
 mount -t tmpfs -o mode=755 none /run || give_up 'the test has its own /run'

@@ -9,9 +9,8 @@ MOUNT=$(dirname "$DROVER")/drover-mount
 
 mounting() {
 	local why=
-	[ -e /dev/fuse ] || modprobe fuse 2>/dev/null || mknod -m 666 /dev/fuse c 10 229 2>/dev/null
 	if [ ! -e /dev/fuse ]; then
-		why='this machine has no /dev/fuse, and none can be made'
+		why='this machine has no /dev/fuse; try modprobe fuse'
 	elif [ ! -w /dev/fuse ]; then
 		why='needs root, or permission to write to /dev/fuse'
 	elif ! (exec 3<>/dev/fuse) 2>/dev/null; then

@@ -23,8 +23,7 @@ for file in "$(dirname "$0")"/../data/mysql/queries*.txt; do
 		"the answers are the same: $(basename "$file" .txt)"
 done
 
-# An answer that was left for the server's next round came a second late.
-took=$(/usr/bin/python3 "$ROOT/tests/e2e/clients/pipelined.py" $((base + 3)))
-like "$took" '^[0-3]$' 'requests that are sent together are answered at once'
+run timeout 60 /usr/bin/python3 "$ROOT/tests/e2e/clients/pipelined.py" $((base + 3))
+is "$out" 1000 'requests that are sent together are answered without a pause'
 
 finish

@@ -84,11 +84,20 @@ background native_writer
 restart_with "$NEW" 3
 lead 1
 still_serves 'an old leader'
+is "$(my 3 "CREATE DATABASE a; SHOW DATABASES LIKE 'a'; DROP DATABASE a; SHOW DATABASES LIKE 'a'")" a \
+	'a session on the new follower sees the databases that it creates and drops'
 for statement in 'GRANT INSERT ON docs.* TO old' 'REVOKE DELETE ON main.* FROM old' "CREATE USER far@'10.9.9.9' PASSWORD 'p'"; do
 	like "$(my 3 "$statement")" 'ERROR 1235.* need drover 0.3.0' "it does not get to widen: $statement"
 done
 is "$(my 3 'GRANT SELECT ON main.* TO old; SHOW GRANTS FOR old' | grep -c 'ALL PRIVILEGES ON .main')" 1 'nor to take rights away'
 lead 3
+# The leader merges a full-text index by its own rules; the old nodes must get the same index.
+must_write "CREATE VIRTUAL TABLE words USING fts4(s); INSERT INTO words(words) VALUES('automerge=2')"
+for _ in {1..10}; do
+	must_write "INSERT INTO words VALUES('common ' || hex(randomblob(3000)))"
+done
+holds 'an old node finds words in a merged index' until_true 60 \
+	sql_gives 10 "SELECT count(*) FROM words WHERE words MATCH 'common'" 1 --read stale
 still_serves 'a new leader'
 like "$(my 1 "CREATE TABLE stamps (at TIMESTAMP NULL); SET time_zone = 'Asia/Tokyo'; ALTER TABLE stamps MODIFY at DATETIME")" \
 	'named time zone need drover 0.3.0' 'an ALTER that old nodes would compute from their zone files is rejected'

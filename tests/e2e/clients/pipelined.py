@@ -1,10 +1,10 @@
 """Sends requests without waiting for the answers to those before: pipelined.py PORT.
 
-Tells after how many seconds all of them were answered."""
+Prints the number of answers. A server that leaves a request for its next round needs a second for each
+pair, so it runs into the caller's deadline."""
 import socket
 import struct
 import sys
-import time
 
 
 def packet(number, body):
@@ -21,9 +21,9 @@ f = s.makefile('rb')
 read(f)
 s.sendall(packet(1, struct.pack('<IIB23x', 0x88201, 1 << 24, 45) + b'root\0\0mysql_native_password\0'))
 assert read(f)[0] == 0, 'root cannot log in'
-began = time.monotonic()
-for _ in range(8):
+answers = 0
+for _ in range(500):
     s.sendall(packet(0, b'\3SELECT 1') * 2)
     for _ in range(2 * 5):  # columns, a column, the end of them, a row, the end of these
-        read(f)
-print(int(time.monotonic() - began))
+        answers += read(f) == b'\0011'
+print(answers)
