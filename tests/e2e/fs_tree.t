@@ -37,8 +37,8 @@ chunks_of() { # NODE
 start_cluster c --nodes 3
 run_is 0 'a file system is made' d fs create docs
 
-volume() { # CASE
-	timeout -k 10 $((120 * ${E2E_PATIENCE:-1})) "$(dirname "$DROVERD")/e2e/fs_volume" "$C/cluster.ini" docs "$1"
+volume() { # CASE [FILE...]
+	timeout -k 10 $((120 * ${E2E_PATIENCE:-1})) "$(dirname "$DROVERD")/e2e/fs_volume" "$C/cluster.ini" docs "$@"
 }
 run_is 0 'who changes something sees it at once' volume own
 run_is 0 'a session that has ended is replaced' volume ended
@@ -81,6 +81,10 @@ none2" 'and the folder is as it was'
 run_is 0 'a tree is removed' d fs rm -r docs:/new
 run d fs ls docs:/
 is "$out" all 'and nothing else'
+
+# The last chunk of the first file is confirmed while its earlier pieces are being recorded.
+run_is 0 'a file of many pieces is put slowly' volume put "$WORK/all/sieve" "$WORK/all/inline"
+holds 'and has all of them' cmp "$WORK/all/sieve" <(d fs cat docs:/sieve)
 
 mkdir "$WORK/large"
 for n in 1 2 3 4 5 6 7 8 9; do

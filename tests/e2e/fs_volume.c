@@ -4,11 +4,14 @@
  *   fs_volume CLUSTER_INI NAME ended   a session that has ended: ESTALE, and then a new one
  *   fs_volume CLUSTER_INI NAME close   says "ready" and waits for a line; then starts more than can
  *                                      be under way, and closes everything without an answer
+ *   fs_volume CLUSTER_INI NAME put FILE...
+ *                                      copies the files into the root, so slowly that all stored
+ *                                      chunks are confirmed whenever the copy looks for answers
  *
  * Ends with 0 if all is well, and otherwise says what is not.
  */
 #include "console/cli/command.h"
-#include "console/fs/content.h"
+#include "console/fs/fstree.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -89,6 +92,29 @@ static void ended(void)
 		fail("a write in the name of the new session", strerror(reply.error));
 }
 
+/* --- a slow copy --- */
+
+static bool pause_copy(void *ctx, const struct fstree_count *count)
+{
+	(void)ctx, (void)count;
+	cli_sleep_ms(4 * FSTREE_PROGRESS_MS);
+	return true;
+}
+
+static void put_slowly(char **files, int n)
+{
+	struct fstree tree = {.volume = volume, .progress = pause_copy};
+	struct fstree_count count;
+	struct err e = {0};
+
+	check("the contents", content_new(&tree.content, volume, &e), &e);
+	check("the copy", fstree_put(&tree, (const char *const *)files, (size_t)n, "/", &count, &e),
+	      &e);
+	if (count.problems)
+		fail("the copy", "has left out files");
+	content_free(tree.content);
+}
+
 /* --- closing --- */
 
 static atomic_uint started, answered;
@@ -137,7 +163,7 @@ int main(int argc, char **argv)
 {
 	struct err e = {0};
 
-	if (argc != 4)
+	if (argc < 4)
 		return 2;
 	cli.config = argv[1];
 	check("the cluster file", cli_load(&cli, &e), &e);
@@ -148,6 +174,8 @@ int main(int argc, char **argv)
 		own();
 	else if (strcmp(argv[3], "ended") == 0)
 		ended();
+	else if (strcmp(argv[3], "put") == 0)
+		put_slowly(argv + 4, argc - 4);
 	else
 		close_all();
 	volume_close(volume, 2000);

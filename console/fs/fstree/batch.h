@@ -25,8 +25,9 @@ struct fstree_batch {
 void fstree_batch_init(struct fstree_batch *b, struct fstree_run *r);
 void fstree_batch_done(struct fstree_batch *b);
 
-/* Adds n operations, which are encoded at once, with all their flags but FS_BRIEF. `pieces`: how
- * many are in them. May wait for earlier ones. */
+/* Adds n operations, which are encoded in this call, with all their flags but FS_BRIEF. `pieces`:
+ * how many are in them. May wait for earlier ones. Answers to any request of the run are handled
+ * before the operations are encoded, so they must not point to anything that an answer changes. */
 void fstree_change(struct fstree_batch *b, struct fs_op *ops, unsigned n, unsigned pieces,
 		   fstree_changed *done, void *item);
 /* Sends what was added, if nothing is under way. */

@@ -6,6 +6,9 @@
 #include <unistd.h>
 
 #define PARTS_MAX 1024 /* of files in one chunk */
+/* Parts of one file that are on their way. They may all arrive at once, and must then fit into one
+ * request. */
+#define UPLOAD_PARTS_MAX (2 * FSTREE_PIECES_MAX)
 
 /* A file of which some contents are not stored yet, or not read. */
 struct put_upload {
@@ -20,8 +23,8 @@ struct put_upload {
 	struct stat st;
 	struct buf attributes, pieces;
 	unsigned pieces_n;
-	unsigned parts; /* that are not stored yet */
-	bool read;	/* to its end */
+	unsigned pending; /* parts that are not stored yet, and unanswered early writes */
+	bool read;	  /* to its end */
 	bool broken;
 };
 
@@ -112,13 +115,39 @@ static struct fs_op write_op(const struct put_upload *u)
 	};
 }
 
+static void be_ready(struct put_upload *u)
+{
+	if (u->is_ready)
+		return;
+	u->is_ready = true;
+	u->next_ready = u->put->ready;
+	u->put->ready = u;
+}
+
+/* A file that lacks the pieces of a failed write must not get its name. */
+static void written_early(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
+{
+	struct put_upload *u = ctx;
+
+	if (!r || !errors)
+		return;
+	for (unsigned i = 0; i < n && !u->broken; i++) {
+		u->broken = errors[i] != 0;
+		if (u->broken)
+			fstree_problem(r, u->path, "%s", put_reason(errors[i]));
+	}
+	if (--u->pending == 0 && u->read)
+		be_ready(u);
+}
+
 /* Names the pieces so far, so that a huge file needs neither much memory nor a huge request. */
 static void write_early(struct put_upload *u)
 {
 	struct fs_op ops[2] = {put_make_op(u->put, &u->st, u->ino)};
-	unsigned n = 0;
+	struct buf pieces = u->pieces;
+	unsigned n = 0, pieces_n = u->pieces_n;
 
-	if (u->pieces_n == 0)
+	if (pieces_n == 0)
 		return;
 	if (!u->temp[0]) {
 		fstree_temp_name(&u->put->run, u->temp);
@@ -129,9 +158,12 @@ static void write_early(struct put_upload *u)
 	}
 	ops[n] = write_op(u);
 	ops[n].flags |= n ? FS_AFTER : 0;
-	put_more(u->put, ops, n + 1, u->pieces_n, u->path);
-	buf_clear(&u->pieces);
+	/* fstree_change takes in answers, which may bring further pieces. They need a new list. */
+	buf_init(&u->pieces, pieces.max);
 	u->pieces_n = 0;
+	u->pending++;
+	fstree_change(&u->put->batch, ops, n + 1, pieces_n, written_early, u);
+	buf_done(&pieces);
 }
 
 static void remove_temp(struct put_upload *u)
@@ -159,22 +191,13 @@ static void upload_finish(struct put_upload *u)
 	upload_free(u);
 }
 
-static void be_ready(struct put_upload *u)
-{
-	if (u->is_ready)
-		return;
-	u->is_ready = true;
-	u->next_ready = u->put->ready;
-	u->put->ready = u;
-}
-
 void put_content_settle(struct put *p)
 {
 	while (p->ready && fstree_ok(&p->run)) {
 		struct put_upload *u = p->ready;
 		p->ready = u->next_ready;
 		u->is_ready = false;
-		if (u->read && u->parts == 0)
+		if (u->read && u->pending == 0)
 			upload_finish(u);
 		else
 			write_early(u);
@@ -184,9 +207,9 @@ void put_content_settle(struct put *p)
 void put_upload_end(struct put_upload *u, uint64_t size, bool broken)
 {
 	u->size = size;
-	u->broken = broken;
+	u->broken |= broken;
 	u->read = true;
-	if (u->parts == 0)
+	if (u->pending == 0)
 		be_ready(u);
 	put_content_settle(u->put);
 }
@@ -201,11 +224,10 @@ static void part_stored(const struct part *part, const struct put_parcel *parcel
 	piece.offset = part->offset;
 	piece.length = part->length;
 	piece.chunk_offset = part->chunk_offset;
-	/* Pieces may come faster than they are named, but not by more than are under way. */
 	fs_piece_put(&u->pieces, &piece);
 	u->pieces_n++;
-	u->parts--;
-	if ((u->parts == 0 && u->read) || u->pieces_n >= FSTREE_PIECES_MAX)
+	u->pending--;
+	if ((u->pending == 0 && u->read) || u->pieces_n >= FSTREE_PIECES_MAX)
 		be_ready(u);
 }
 
@@ -263,10 +285,20 @@ static void send_open(struct put *p)
 	send(p, parcel, blob_new(p->open_bytes, parcel->n));
 }
 
-/* Waits until there is room for n more bytes on their way. */
-static void make_room(struct put *p, size_t n)
+static bool has_room(const struct put_upload *u, size_t n)
 {
-	while ((p->bytes + n > PUT_BYTES_MAX || p->files > PUT_FILES_MAX) && fstree_ok(&p->run)) {
+	const struct put *p = u->put;
+
+	return p->bytes + n <= PUT_BYTES_MAX && p->files <= PUT_FILES_MAX &&
+	       u->pending < UPLOAD_PARTS_MAX;
+}
+
+/* Waits until there is room for n more bytes of this file on their way. */
+static void make_room(struct put_upload *u, size_t n)
+{
+	struct put *p = u->put;
+
+	while (!has_room(u, n) && fstree_ok(&p->run)) {
 		if (p->parcels == 0)
 			send_open(p);
 		fstree_batch_push(&p->batch);
@@ -296,7 +328,7 @@ static void add_part(struct put_parcel *parcel, struct put_upload *u, uint64_t o
 {
 	parcel->parts[parcel->parts_n++] = (struct part){u, offset, (uint32_t)n, parcel->n};
 	parcel->n += (uint32_t)n;
-	u->parts++;
+	u->pending++;
 }
 
 static ssize_t read_small(struct put_upload *u, int fd, uint64_t offset, size_t n)
@@ -346,7 +378,7 @@ ssize_t put_upload_part(struct put_upload *u, int fd, uint64_t offset, size_t n)
 	bool small =
 		n <= PUT_SMALL_BYTES && (has_holes || (uint64_t)u->st.st_size <= PUT_SMALL_BYTES);
 
-	make_room(u->put, n);
+	make_room(u, n);
 	if (!fstree_ok(&u->put->run))
 		return -ECANCELED;
 	return small ? read_small(u, fd, offset, n) : read_large(u, fd, offset, n);

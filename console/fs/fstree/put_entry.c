@@ -34,7 +34,7 @@ struct item {
 	char path[];
 };
 
-static const char *reason(int error)
+const char *put_reason(int error)
 {
 	switch (error) {
 	case EEXIST:
@@ -60,7 +60,7 @@ static void made(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 	for (unsigned i = 0; errors && i < n - item->temporary && !error; i++)
 		error = errors[i];
 	if (r && errors && error) {
-		fstree_problem(r, item->path, "%s", reason(error));
+		fstree_problem(r, item->path, "%s", put_reason(error));
 	} else if (r && errors) {
 		r->count.files += item->kind == ITEM_FILE;
 		r->count.folders += item->kind == ITEM_FOLDER;
@@ -122,7 +122,7 @@ void put_at(struct put *p, const struct put_place *at, struct fs_op *ops, unsign
 	char temp[FSTREE_TEMP_MAX];
 
 	if (S_ISDIR(at->exists)) {
-		fstree_problem(&p->run, path, "%s", reason(EISDIR));
+		fstree_problem(&p->run, path, "%s", put_reason(EISDIR));
 		return;
 	}
 	if (!at->fresh)
@@ -191,7 +191,7 @@ uint64_t put_folder(struct put *p, const struct stat *st, const struct put_place
 		return at->ino;
 	}
 	if (at->exists) {
-		fstree_problem(&p->run, path, "%s", reason(ENOTDIR));
+		fstree_problem(&p->run, path, "%s", put_reason(ENOTDIR));
 		return 0;
 	}
 	struct item *item = item_new(p, ITEM_FOLDER, path);

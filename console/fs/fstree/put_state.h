@@ -61,6 +61,8 @@ void put_at(struct put *p, const struct put_place *at, struct fs_op *ops, unsign
 /* The same for what was made before, under the name `temp`; NULL: ops[0] has its place. */
 void put_made_at(struct put *p, const struct put_place *at, const char *temp, struct fs_op *ops,
 		 unsigned n, unsigned pieces, uint64_t bytes, const char *path);
+/* The message for the errno of a failed change. */
+const char *put_reason(int error);
 /* Changes that count nothing. */
 void put_more(struct put *p, struct fs_op *ops, unsigned n, unsigned pieces, const char *path);
 /* Everything but folders and regular files. */
