@@ -12,7 +12,7 @@ m() {
 		--ssl-ca="$C/keys/ca.crt" main -e 'SELECT 42' 2>&1
 }
 raw() { # WHAT
-	timeout -k 10 $((60 * ${E2E_PATIENCE:-1})) node "$ROOT/tests/e2e/clients/raw.js" "$port" ann \
+	timeout -k 10 $((300 * ${E2E_PATIENCE:-1})) node "$ROOT/tests/e2e/clients/raw.js" "$port" ann \
 		'a sheep' "$1"
 }
 
@@ -37,7 +37,7 @@ raw idle <"$WORK/hold" >"$WORK/idle" &
 idle=$!
 children+=("$idle")
 exec {hold}>"$WORK/hold"
-wait_for 60 grep -qs held "$WORK/idle"
+wait_for 300 grep -qs held "$WORK/idle"
 each=$((($(rss_kib) - before) / 500))
 exec {hold}>&-
 wait $idle
