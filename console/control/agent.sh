@@ -6,7 +6,7 @@
 
 # Is one of the process's arguments this folder's agent.ini?
 is_agent() { # PID
-	tr '\0' '\n' <"/proc/$1/cmdline" 2>/dev/null | {
+	tr '\0' '\n' 2>/dev/null <"/proc/$1/cmdline" | {
 		while IFS= read -r arg; do
 			case $arg in --config=*) arg=${arg#--config=} ;; -c?*) arg=${arg#-c} ;; esac
 			[ "$arg" = "$PWD/agent.ini" ] && exit 0
@@ -17,15 +17,17 @@ is_agent() { # PID
 	}
 }
 
-# Sets $state to running, paused, ending or nothing.
+# Sets $state to running, paused, ending or nothing. The command line is read before the state: a
+# process loses it when it begins to exit, while it still holds its locks and ports.
 state_of() { # PID
-	state=''
+	state='' ours=''
+	! is_agent "$1" || ours=1
 	stat=$(cat "/proc/$1/stat" 2>/dev/null)
 	[ "$stat" ] || return
 	set -- "$1" ${stat##*) }
 	case $2 in Z | X) [ "${19}" -gt 1 ] && state=ending; return ;; esac
 	[ $(($8 & 4)) = 0 ] || { state=ending; return; }
-	is_agent "$1" || return
+	[ "$ours" ] || return
 	case $2 in T | t) state=paused ;; *) state=running ;; esac
 }
 

@@ -124,10 +124,11 @@ static bool is_agent_of(pid_t pid, const struct conf_node *node)
 static char agent_state(pid_t pid, const struct conf_node *node)
 {
 	waitpid(pid, NULL, WNOHANG);
+	/* In this order, so that a process that begins to exit meanwhile is seen as ending. */
+	bool is_agent = is_agent_of(pid, node);
 	char state = process_state(pid);
-	if (state == 0 || state == STATE_ENDING)
-		return state;
-	return is_agent_of(pid, node) ? state : 0;
+
+	return is_agent || state == STATE_ENDING ? state : 0;
 }
 
 static bool local_lives(const struct conf_node *node, pid_t pid)

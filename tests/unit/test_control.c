@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -270,6 +271,55 @@ static void another_nodes_agent_is_not_taken_for_this_one(void **state)
 	assert_int_equal(look.state, CONTROL_RUNNING);
 }
 
+/* Locks agent.ini and exits soon. Freeing its memory prolongs the time in which it has no command
+ * line any more but still holds the lock. */
+static const char exiting_agent[] =
+	"#!/usr/bin/perl\n"
+	"open my $ini, '<', $ARGV[1] or die; flock $ini, 2 or die;\n"
+	"my $memory = 'x' x 30e6;\n"
+	"open my $pid, '>', 'droverd.pid' or die; syswrite $pid, \"$$\\n\";\n"
+	"select undef, undef, undef, 0.05; kill KILL => $$;\n";
+
+static void watch_here(struct scene *s, pid_t pid)
+{
+	while (s->ops->lives(&s->node, pid))
+		;
+}
+
+static void watch_as_over_ssh(struct scene *s, pid_t pid)
+{
+	char line[256];
+
+	snprintf(line, sizeof line,
+		 ". console/control/agent.sh; cd %s && while state_of %d; [ \"$state\" ]; do :; "
+		 "done",
+		 s->dir, (int)pid);
+	assert_int_equal(system(line), 0);
+}
+
+static void a_process_is_gone_only_when_it_has_released_its_lock(void **state)
+{
+	struct scene *s = *state;
+	char ini[128], pid_file[128];
+
+	put_file(s->dir, "agent.sh", exiting_agent, 0755);
+	snprintf(ini, sizeof ini, "%s/agent.ini", s->dir);
+	snprintf(pid_file, sizeof pid_file, "%s/droverd.pid", s->dir);
+	for (int round = 0; round < 20; round++) {
+		struct control_started started;
+		unlink(pid_file);
+		assert_int_equal(s->ops->start(&s->node, &started, NULL), 0);
+		for (int i = 0; access(pid_file, F_OK) != 0; i++) {
+			assert_in_range(i, 0, 60000);
+			usleep(1000);
+		}
+		(round % 2 ? watch_here : watch_as_over_ssh)(s, started.pid);
+		int fd = open(ini, O_RDONLY);
+		assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
+		close(fd);
+	}
+}
+
 static void a_process_that_ends_at_once_is_noticed(void **state)
 {
 	struct scene *s = *state;
@@ -404,6 +454,7 @@ int main(void)
 		TEST(a_process_that_does_not_stop_is_told_after_the_timeout),
 		TEST(the_pid_of_another_process_is_never_signalled),
 		TEST(another_nodes_agent_is_not_taken_for_this_one),
+		TEST(a_process_is_gone_only_when_it_has_released_its_lock),
 		TEST(a_process_that_ends_at_once_is_noticed),
 		TEST(what_hinders_a_start_is_told),
 		TEST(a_shell_runs_in_the_nodes_folder),
