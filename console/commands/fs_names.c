@@ -1,5 +1,7 @@
 #include "console/commands/fs_names.h"
 
+#include "console/commands/fs_pieces.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,6 +17,7 @@ struct walk {
 	fs_names_wanted *wanted;
 	fs_names_found *found;
 	void *ctx;
+	bool is_wanted; /* the current file */
 };
 
 static void push(struct walk *w, uint64_t ino, struct slice path)
@@ -42,18 +45,36 @@ static bool pop(struct walk *w, uint64_t *ret_ino, struct buf *path)
 	return true;
 }
 
-static void look_at_map(struct walk *w, const struct fs_reply *map, struct slice path)
+/* Implements fs_piece_taken. */
+static int look_at_piece(void *ctx, const struct fs_piece *piece, struct slice inside,
+			 struct err *e)
+{
+	struct walk *w = ctx;
+
+	(void)inside, (void)e;
+	w->is_wanted |= piece && w->wanted(w->ctx, piece);
+	return 0;
+}
+
+static int look_at_map(struct walk *w, const struct fs_reply *map, struct slice path, struct err *e)
 {
 	struct rd rd = rd_of(map->data);
 	struct fs_piece piece;
-	bool is_wanted = false;
+	struct fs_attr attr;
+	int rc = 0;
 
 	if (map->error || (map->attr.flags & FS_INLINE))
-		return;
-	while (fs_piece_next(&rd, &piece))
-		is_wanted |= w->wanted(w->ctx, &piece);
-	if (is_wanted)
+		return 0;
+	w->is_wanted = false;
+	if (map->more) /* the answer had no room for all pieces */
+		rc = fs_pieces_each(w->run, map->attr.ino, &attr, look_at_piece, w, e);
+	while (!map->more && fs_piece_next(&rd, &piece))
+		look_at_piece(w, &piece, (struct slice){0}, e);
+	if (rc)
+		return rc == ERR_NOT_FOUND ? 0 : rc; /* removed meanwhile */
+	if (w->is_wanted)
 		w->found(w->ctx, path);
+	return 0;
 }
 
 /* Reads the maps of a page's files with one request. */
@@ -84,7 +105,7 @@ static int look_at_page(struct walk *w, struct slice folder, const struct fs_ent
 		if (S_ISDIR(entries[i].type))
 			push(w, entries[i].ino, buf_slice(&path));
 		else if (S_ISREG(entries[i].type))
-			look_at_map(w, &maps[k++], buf_slice(&path));
+			rc = look_at_map(w, &maps[k++], buf_slice(&path), e);
 	}
 	buf_done(&path);
 	buf_done(&body);

@@ -1,65 +1,11 @@
 /* drover fs cat, where: the contents of single files, and where they are. */
-#include "console/commands/fs_run.h"
+#include "console/commands/fs_pieces.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define WINDOW (1ull << 30) /* bytes of a file whose pieces one request asks for */
-
-typedef int piece_taken(void *ctx, const struct fs_piece *piece, struct slice inside,
-			struct err *e);
-
-static int take_all(const struct fs_reply *reply, uint64_t from, piece_taken *take, void *ctx,
-		    struct err *e)
-{
-	struct rd rd = rd_of(reply->data);
-	struct fs_piece piece;
-	int rc = 0;
-
-	while (!rc && fs_piece_next(&rd, &piece)) {
-		/* One that reaches over the border has come already. */
-		if (piece.offset >= from)
-			rc = take(ctx, &piece, (struct slice){0}, e);
-	}
-	if (!rc && rd.bad)
-		rc = err_set(e, ERR_PROTOCOL, "the map of a file does not decode");
-	return rc;
-}
-
-/* What a small file has inside the metadata comes as `inside`, with piece NULL; otherwise the
- * pieces come in their order. Anything but 0 ends it. *ret_attr is set before the first piece. */
-static int pieces_each(struct fs_run *r, uint64_t ino, struct fs_attr *ret_attr, piece_taken *take,
-		       void *ctx, struct err *e)
-{
-	struct fs_reply reply = {0};
-	struct buf body;
-	uint64_t from = 0;
-	int rc;
-
-	/* Its own, so that `take` may send requests. */
-	buf_init(&body, SQL_ANSWER_BYTES_MAX);
-	do {
-		const struct fs_op op = {
-			.verb = FS_MAP, .ino = ino, .offset = from, .length = WINDOW};
-		buf_clear(&body);
-		rc = volume_ask(r->volume, &op, 1, from ? 0 : VOLUME_NEWEST, &body, &reply, e);
-		if (!rc && reply.error)
-			rc = fs_run_errno(e, reply.error, "");
-		if (rc)
-			break;
-		*ret_attr = reply.attr;
-		if (reply.attr.flags & FS_INLINE)
-			rc = take(ctx, NULL, reply.data, e);
-		else
-			rc = take_all(&reply, from, take, ctx, e);
-		from += WINDOW;
-	} while (!rc && !(reply.attr.flags & FS_INLINE) && from < reply.attr.size);
-	buf_done(&body);
-	return rc;
-}
 
 static int find_file(struct fs_run *r, const struct place *p, struct fs_attr *ret_attr,
 		     struct err *e)
@@ -140,7 +86,7 @@ static int run_cat(struct cli *cli)
 		p.at = 0;
 		int rc = find_file(&r, &place, &a, &e);
 		if (!rc)
-			rc = pieces_each(&r, a.ino, &a, print_piece, &p, &e);
+			rc = fs_pieces_each(&r, a.ino, &a, print_piece, &p, &e);
 		if (!rc)
 			rc = print_hole(&p, a.size, &e);
 		if (rc)
@@ -280,7 +226,7 @@ static int run_where(struct cli *cli)
 		struct holders h = {.copies = volume_copies(r.volume)};
 		int rc = find_file(&r, &place, &a, &e);
 		if (!rc)
-			rc = pieces_each(&r, a.ino, &a, take_piece, &h, &e);
+			rc = fs_pieces_each(&r, a.ino, &a, take_piece, &h, &e);
 		if (rc) {
 			fs_run_failed(&r, &e, "look at", &place, NULL);
 			continue;

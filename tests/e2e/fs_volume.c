@@ -7,9 +7,12 @@
  *   fs_volume CLUSTER_INI NAME put FILE...
  *                                      copies the files into the root, so slowly that all stored
  *                                      chunks are confirmed whenever the copy looks for answers
+ *   fs_volume CLUSTER_INI NAME pieces  makes the file /pieces, with more pieces than one answer
+ * lists: an x at every even offset, and at the end "the last chunk"
  *
  * Ends with 0 if all is well, and otherwise says what is not.
  */
+#include "common/latch.h"
 #include "console/cli/command.h"
 #include "console/fs/fstree.h"
 
@@ -22,6 +25,8 @@
 #define ROUNDS 500
 #define REQUESTS 300 /* more than a volume sends at once */
 #define STORES 20
+#define PIECES 60000
+#define PIECES_AT_ONCE 4000
 
 static struct cli cli;
 static struct volume *volume;
@@ -44,7 +49,7 @@ static int ask(struct volume *v, struct fs_op op, struct fs_reply *ret_reply)
 	struct err e = {0};
 	struct buf body;
 
-	buf_init(&body, 1 << 20);
+	buf_init(&body, 2 << 20);
 	check("a request", volume_ask(v, &op, 1, 0, &body, ret_reply, &e), &e);
 	buf_done(&body);
 	return ret_reply->error;
@@ -115,6 +120,71 @@ static void put_slowly(char **files, int n)
 	content_free(tree.content);
 }
 
+/* --- a long list of pieces --- */
+
+struct storing {
+	struct latch latch;
+	struct fs_piece piece;
+};
+
+static void on_piece(void *ctx, int status, const struct fs_piece *piece, const struct err *why)
+{
+	struct storing *s = ctx;
+
+	check("a chunk", status, why);
+	s->piece = *piece;
+	latch_done(&s->latch);
+}
+
+/* Stores the text as one chunk and puts it n times into the file, at every second offset. */
+static void write_pieces(struct content *content, struct fs_op write, const char *text,
+			 uint64_t from, unsigned n)
+{
+	struct storing s = {.latch = LATCH(1)};
+	struct blob *bytes = blob_new(text, (uint32_t)strlen(text));
+	struct fs_reply reply;
+	struct err e = {0};
+	struct buf pieces;
+
+	check("a chunk", content_start_store(content, write.session, bytes, on_piece, &s, &e), &e);
+	latch_wait(&s.latch);
+	blob_unref(bytes);
+	buf_init(&pieces, FS_REQUEST_BYTES_MAX);
+	for (unsigned i = 0; i < n; i++) {
+		s.piece.offset = from + 2 * i;
+		fs_piece_put(&pieces, &s.piece);
+	}
+	write.data = buf_slice(&pieces);
+	if (ask(volume, write, &reply))
+		fail("a write", strerror(reply.error));
+	buf_done(&pieces);
+}
+
+static void many_pieces(void)
+{
+	struct fs_op make = {.verb = FS_MAKE,
+			     .ino = FS_ROOT,
+			     .name = slice_str("pieces"),
+			     .mode = S_IFREG | 0644};
+	struct fs_op write = {.verb = FS_WRITE};
+	struct content *content;
+	struct fs_reply reply;
+	struct err e = {0};
+
+	check("a session", volume_session(volume, &write.session, &e), &e);
+	check("the contents", content_new(&content, volume, &e), &e);
+	if (ask(volume, make, &reply))
+		fail("a new file", strerror(reply.error));
+	write.ino = reply.attr.ino;
+	for (unsigned i = 0; i < PIECES; i += PIECES_AT_ONCE)
+		write_pieces(content, write, "x", 2 * i, PIECES_AT_ONCE);
+	write_pieces(content, write, "the last chunk", 2 * PIECES, 1);
+	content_free(content);
+	ask(volume, (struct fs_op){.verb = FS_MAP, .ino = write.ino}, &reply);
+	if (!reply.more)
+		fail("the file's pieces", "fit into one answer");
+}
+
 /* --- closing --- */
 
 static atomic_uint started, answered;
@@ -176,6 +246,8 @@ int main(int argc, char **argv)
 		ended();
 	else if (strcmp(argv[3], "put") == 0)
 		put_slowly(argv + 4, argc - 4);
+	else if (strcmp(argv[3], "pieces") == 0)
+		many_pieces();
 	else
 		close_all();
 	volume_close(volume, 2000);
