@@ -90,11 +90,12 @@ LDLIBS_CONSOLE := $(shell $(PKG_CONFIG) --libs $(PKGS_CONSOLE) 2>/dev/null)
 LDLIBS_MOUNT = $(shell $(PKG_CONFIG) --libs fuse3 2>/dev/null)
 LDLIBS_TEST := $(shell $(PKG_CONFIG) --libs $(PKGS_TEST) 2>/dev/null)
 
-# A folder's sources all go into its library; a program is its main.c and the libraries.
-COMMON_SRC := $(wildcard common/*.c common/*/*.c common/*/*/*.c)
-AGENT_SRC := $(filter-out agent/main.c,$(wildcard agent/*.c agent/*/*.c agent/*/*/*.c))
+# All sources below a top-level directory go into its library; a program is its main.c and the libraries.
+below = $(wildcard $(1)/$(2) $(1)/*/$(2) $(1)/*/*/$(2) $(1)/*/*/*/$(2))
+COMMON_SRC := $(call below,common,*.c)
+AGENT_SRC := $(filter-out agent/main.c,$(call below,agent,*.c))
 MOUNT_SRC := $(wildcard console/mount/*.c)
-CONSOLE_SRC := $(filter-out console/main.c $(MOUNT_SRC),$(wildcard console/*.c console/*/*.c console/*/*/*.c))
+CONSOLE_SRC := $(filter-out console/main.c $(MOUNT_SRC),$(call below,console,*.c))
 UNIT_SRC := $(wildcard tests/unit/test_*.c)
 TESTLIB_SRC := $(filter-out $(UNIT_SRC) tests/unit/alloc_failure.c,$(wildcard tests/unit/*.c))
 DQLITE_SRC := tests/bench/dqlite_load.c
@@ -414,8 +415,7 @@ bench: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers
 	@B=$(B) scripts/bench $(BENCH)
 
-ALL_C := $(wildcard common/*.[ch] common/*/*.[ch] common/*/*/*.[ch] agent/*.[ch] agent/*/*.[ch] agent/*/*/*.[ch] console/*.[ch] \
-	console/*/*.[ch] console/*/*/*.[ch] tests/*/*.[ch])
+ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch])
 SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/0.2.0/make tests/data/0.2.0/contents.sh console/control/*.sh \
 	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))

@@ -14,7 +14,7 @@
 #ifndef DROVER_AGENT_DESCRIPTORS_H
 #define DROVER_AGENT_DESCRIPTORS_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Lowers connections, http_connections and mysql_connections to what is available, and logs it.
  * ERR_LIMIT: too few; the message says what to do. */

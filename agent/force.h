@@ -3,7 +3,7 @@
 #ifndef DROVER_AGENT_FORCE_H
 #define DROVER_AGENT_FORCE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Returns the exit code: 0 done, 1 failed, 8 refused (not confirmed, other nodes still run, or the
  * data belong to another cluster). */

@@ -1,7 +1,7 @@
 #include "agent/join.h"
 
 #include "common/clock.h"
-#include "common/member.h"
+#include "common/proto/member.h"
 #include "common/node_folder.h"
 #include "common/rpc.h"
 

@@ -19,7 +19,7 @@
 #ifndef DROVER_AGENT_JOIN_H
 #define DROVER_AGENT_JOIN_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #define JOIN_TOKEN_ENV "DROVER_JOIN_TOKEN"
 

@@ -3,7 +3,7 @@
 #ifndef DROVER_AGENT_LOCK_H
 #define DROVER_AGENT_LOCK_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Makes the folder if it is missing. ERR_REFUSED: another process holds the lock; the message has
  * its pid. */

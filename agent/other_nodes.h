@@ -8,7 +8,7 @@
 #ifndef DROVER_AGENT_OTHER_NODES_H
 #define DROVER_AGENT_OTHER_NODES_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Before a start: checks the data directory's labels (members/identity_files.h), and then that the
  * other members run the same incarnation. Only reads. ERR_REFUSED: the data belong to another

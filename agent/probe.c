@@ -1,6 +1,6 @@
 #include "agent/probe.h"
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/rpc.h"
 
 #include <jansson.h>

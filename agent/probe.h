@@ -10,7 +10,7 @@
 #ifndef DROVER_AGENT_PROBE_H
 #define DROVER_AGENT_PROBE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/link.h"
 
 /* Makes a hub that dials with this node's key and certificate, and accepts no links. */

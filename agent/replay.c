@@ -2,7 +2,7 @@
 
 #include "agent/store/apply.h"
 #include "agent/store/sqlite/zones.h"
-#include "common/replay_wire.h"
+#include "common/proto/replay_wire.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* `droverd replay`: works on a SQLite file outside any cluster, for `drover restore` and `drover
  * backup`. It applies changes as a follower does, and has the store's SQL functions and collations.
- * The protocol is in common/replay_wire.h.
+ * The protocol is in common/proto/replay_wire.h.
  *
  * It needs no configuration and listens on no port. A writable file is a disposable copy: nothing
  * is synced, and its content is undefined after a failure.

@@ -27,10 +27,10 @@
  * and per group the newest index seen (session reads). It can have one pending request at a time;
  * use many callers for concurrency, since they are small.
  *
- * A caller may have a transaction over several requests open (common/sql.h): its steps are requests
- * with `step` set. Steps go to the leader and are sent once, except COMMIT, which is sent again
- * until its outcome is known. CONFLICT means that the transaction has ended without effect, for
- * whatever reason, including a lost link; after other failures it is still open. The next FIRST
+ * A caller may have a transaction over several requests open (common/proto/sql.h): its steps are
+ * requests with `step` set. Steps go to the leader and are sent once, except COMMIT, which is sent
+ * again until its outcome is known. CONFLICT means that the transaction has ended without effect,
+ * for whatever reason, including a lost link; after other failures it is still open. The next FIRST
  * abandons one that was left open.
  *
  * Threads: any for different callers. `done` is called on a hub's or NNG's thread, never inside
@@ -40,7 +40,7 @@
 #define DROVER_COMMON_CLIENT_H
 
 #include "common/rpc.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define CLIENT_NODES_MAX 64 /* including those that it discovers; more are ignored */
 

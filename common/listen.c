@@ -1,6 +1,6 @@
 #include "common/listen.h"
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -10,7 +10,7 @@
 #ifndef DROVER_COMMON_NODE_FOLDER_H
 #define DROVER_COMMON_NODE_FOLDER_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Creates the folder if it does not exist. */
 int node_folder_make(const char *dir, struct err *e);

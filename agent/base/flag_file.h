@@ -6,7 +6,7 @@
 #ifndef DROVER_AGENT_BASE_FLAG_FILE_H
 #define DROVER_AGENT_BASE_FLAG_FILE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/disk.h"
 
 /* Succeeds if the file exists already. */

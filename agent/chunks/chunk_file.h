@@ -8,7 +8,7 @@
 #ifndef DROVER_AGENT_CHUNKS_CHUNK_FILE_H
 #define DROVER_AGENT_CHUNKS_CHUNK_FILE_H
 
-#include "common/chunk.h"
+#include "common/proto/chunk.h"
 #include "common/disk.h"
 
 #define CHUNK_HEAD_BYTES 4096u

@@ -10,7 +10,7 @@
 #define DROVER_AGENT_CHUNKS_CLUSTER_H
 
 #include "common/client.h"
-#include "common/fs.h"
+#include "common/proto/fs.h"
 
 struct chunk_cluster;
 struct service;

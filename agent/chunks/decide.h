@@ -16,8 +16,8 @@
 #ifndef DROVER_AGENT_CHUNKS_DECIDE_H
 #define DROVER_AGENT_CHUNKS_DECIDE_H
 
-#include "common/conf.h"
-#include "common/fs.h"
+#include "common/config/conf.h"
+#include "common/proto/fs.h"
 
 enum decide_state {
 	DECIDE_UP,

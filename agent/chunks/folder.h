@@ -1,4 +1,4 @@
-/* The chunks of files (common/chunk.h) on a node's disk.
+/* The chunks of files (common/proto/chunk.h) on a node's disk.
  *
  *   chunks/new/<name>            being written, or complete and not yet moved
  *   chunks/<volume>/<xx>/<name>  complete
@@ -27,7 +27,7 @@
 #ifndef DROVER_AGENT_CHUNKS_FOLDER_H
 #define DROVER_AGENT_CHUNKS_FOLDER_H
 
-#include "common/chunk.h"
+#include "common/proto/chunk.h"
 #include "common/disk.h"
 
 #define CHUNK_FOLDER_PARTS 256

@@ -7,7 +7,7 @@
 
 #include "agent/chunks/cluster.h"
 #include "agent/chunks/decide.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 struct chunk_nodes {
 	struct decide_node list[CONF_NODES_MAX];

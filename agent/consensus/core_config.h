@@ -24,7 +24,7 @@
 #define DROVER_AGENT_CONSENSUS_CORE_CONFIG_H
 
 #include "agent/consensus/core.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 /* Maximum size of one configuration: a count, then id and role of each member. */
 #define CONFIG_BYTES_MAX (1 + RAFT_PEERS_MAX * (10 + 1))

@@ -4,7 +4,7 @@
 #include "agent/consensus/core_config.h"
 #include "agent/wal/wal.h"
 #include "common/durable.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <errno.h>
 #include <sodium.h>

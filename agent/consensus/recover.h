@@ -22,7 +22,7 @@
 #define DROVER_AGENT_CONSENSUS_RECOVER_H
 
 #include "agent/consensus/core.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/disk.h"
 
 struct recover_group {

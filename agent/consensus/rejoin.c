@@ -2,7 +2,7 @@
 
 #include "agent/base/flag_file.h"
 #include "common/mark.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -40,7 +40,7 @@
 
 #include "agent/consensus/core.h"
 #include "agent/members/member_list.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/disk.h"
 
 #include <stdatomic.h>

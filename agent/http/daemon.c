@@ -7,7 +7,7 @@
  * that it does not serve itself.
  */
 #include "agent/http/exchange.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/log.h"
 
 #include <sodium.h>

@@ -10,8 +10,8 @@
  *   05   after entry 5: the id of its last change; older agents read it the same way
  *   5    entry 5 from its beginning: older agents gave this id to all its changes
  *
- * An index means nothing in another incarnation of the cluster (common/incarnation.h), so ids name
- * theirs once there is one:
+ * An index means nothing in another incarnation of the cluster (common/proto/incarnation.h), so ids
+ * name theirs once there is one:
  *
  *   05.ID   replaces 05. Clients and agents that know only the forms above read it as "after a huge
  *           number of changes of entry 5", which is the same position.

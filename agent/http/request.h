@@ -12,7 +12,7 @@
 #define DROVER_AGENT_HTTP_REQUEST_H
 
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define HTTP_STATEMENTS_MAX 10000 /* per body */
 

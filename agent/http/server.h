@@ -12,7 +12,7 @@
 #ifndef DROVER_AGENT_HTTP_SERVER_H
 #define DROVER_AGENT_HTTP_SERVER_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #define HTTP_HELD_BYTES_MAX (256u << 20)
 #define HTTP_REQUEST_MS 30000 /* from the last answer, or the first byte, to a whole request */

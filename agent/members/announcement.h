@@ -10,10 +10,10 @@
 #ifndef DROVER_AGENT_MEMBERS_ANNOUNCEMENT_H
 #define DROVER_AGENT_MEMBERS_ANNOUNCEMENT_H
 
-#include "common/conf.h"
-#include "common/incarnation.h"
+#include "common/config/conf.h"
+#include "common/proto/incarnation.h"
 #include "common/version.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #define ANNOUNCEMENT_BYTES_MAX 1024
 

@@ -13,7 +13,7 @@
 #include "agent/members/users.h"
 #include "common/buf.h"
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define CATALOGUE_META_GROUP 0
 #define CATALOGUE_META_NS 1 /* group 0 has one namespace, which clients cannot name */

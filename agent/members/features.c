@@ -10,7 +10,7 @@
 #include "agent/net/peers.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 #include "common/version.h"
 
 #include <pthread.h>

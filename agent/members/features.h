@@ -33,7 +33,7 @@
 
 #include "agent/base/environment.h"
 #include "common/buf.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/err.h"
 #include "common/version.h"
 
@@ -46,7 +46,7 @@
 enum feature {
 	/* Members announce what they understand; a node that announces nothing is refused. */
 	FEATURE_ANNOUNCED,
-	/* Requests with operations on files (common/fs.h). */
+	/* Requests with operations on files (common/proto/fs.h). */
 	FEATURE_FS,
 	/* The store has MySQL's functions (agent/store/sqlite/functions.h), for statements that
 	 * another node sends. */

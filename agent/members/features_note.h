@@ -6,7 +6,7 @@
 #ifndef DROVER_AGENT_MEMBERS_FEATURES_NOTE_H
 #define DROVER_AGENT_MEMBERS_FEATURES_NOTE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/disk.h"
 
 /* *ret_level is 0 if there is no such file. ERR_CORRUPT: it cannot be read. */

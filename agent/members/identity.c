@@ -3,8 +3,8 @@
 #include "agent/base/fatal.h"
 #include "agent/members/identity_files.h"
 #include "common/log.h"
-#include "common/value.h"
-#include "common/wire.h"
+#include "common/proto/value.h"
+#include "common/proto/wire.h"
 
 #include <inttypes.h>
 #include <pthread.h>

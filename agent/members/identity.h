@@ -1,4 +1,4 @@
-/* The incarnation (common/incarnation.h) that this node's data belong to.
+/* The incarnation (common/proto/incarnation.h) that this node's data belong to.
  *
  * The cluster's incarnation is a row of group 0. The leader writes it in the entry that raises the
  * feature level to FEATURE_INCARNATION, and replaces it in the entry that completes a recovery
@@ -26,8 +26,8 @@
 
 #include "agent/base/environment.h"
 #include "common/buf.h"
-#include "common/conf.h"
-#include "common/incarnation.h"
+#include "common/config/conf.h"
+#include "common/proto/incarnation.h"
 
 #define IDENTITY_SELECT "SELECT value FROM secrets WHERE name = 'incarnation'"
 #define IDENTITY_BYTES_MAX (32 + 10 * (CONF_NODES_MAX + 1)) /* of the row */

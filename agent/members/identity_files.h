@@ -18,8 +18,8 @@
 #ifndef DROVER_AGENT_MEMBERS_IDENTITY_FILES_H
 #define DROVER_AGENT_MEMBERS_IDENTITY_FILES_H
 
-#include "common/conf.h"
-#include "common/incarnation.h"
+#include "common/config/conf.h"
+#include "common/proto/incarnation.h"
 
 #define IDENTITY_FILE "incarnation"
 #define IDENTITY_EXPECTED_FILE "expected-incarnation"

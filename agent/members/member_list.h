@@ -14,8 +14,8 @@
 #ifndef DROVER_AGENT_MEMBERS_MEMBER_LIST_H
 #define DROVER_AGENT_MEMBERS_MEMBER_LIST_H
 
-#include "common/conf.h"
-#include "common/wire.h"
+#include "common/config/conf.h"
+#include "common/proto/wire.h"
 
 #define MEMBER_ROWS_MAX 1024 /* removed ones included */
 #define MEMBER_TOKENS_MAX 64

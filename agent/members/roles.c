@@ -1,6 +1,6 @@
 #include "agent/members/roles.h"
 
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 
 #include <string.h>
 #include <strings.h>

@@ -14,7 +14,7 @@
 const char *roles_name(enum link_role role); /* "admin"; 0: "none" */
 /* Parses the role of a user, spelled as roles_name() returns it. */
 enum link_role roles_parse(struct slice name, bool *ret_known);
-/* What a role for all namespaces allows there (common/privileges.h). */
+/* What a role for all namespaces allows there (common/proto/privileges.h). */
 uint32_t roles_privileges(enum link_role role);
 /* Also false for an unknown method. */
 bool roles_may_call(enum link_role role, unsigned method);

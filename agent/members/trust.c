@@ -5,10 +5,10 @@
 #include "agent/members/member_list.h"
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
-#include "common/cert_renewal.h"
+#include "common/tls/cert_renewal.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/member.h"
+#include "common/proto/member.h"
 #include "common/strand.h"
 
 #include <pthread.h>

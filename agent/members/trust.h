@@ -13,7 +13,7 @@
 #ifndef DROVER_AGENT_MEMBERS_TRUST_H
 #define DROVER_AGENT_MEMBERS_TRUST_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/link.h"
 
 #include <jansson.h>

@@ -10,11 +10,11 @@
  * SHA1(SHA1(password)) and SHA256(SHA256(password)), which MySQL's authentication needs. Neither
  * the password itself nor the statement that sets it is stored anywhere: the log holds rows.
  *
- * `users.name` and `grants.user` hold accounts (common/account.h), and so do the names in this
- * interface. A user with a key, and any user of a version without hosts, has the host %.
+ * `users.name` and `grants.user` hold accounts (common/proto/account.h), and so do the names in
+ * this interface. A user with a key, and any user of a version without hosts, has the host %.
  *
  * An account has one role for all namespaces, which may be `none`. Each row of `grants` adds a set
- * of privileges (common/privileges.h) in one namespace, or in all of them (USERS_EVERYWHERE).
+ * of privileges (common/proto/privileges.h) in one namespace, or in all of them (USERS_EVERYWHERE).
  * Hosts, rows for all namespaces and sets other than roles are written only with
  * FEATURE_PRIVILEGES.
  *
@@ -27,13 +27,13 @@
 #ifndef DROVER_AGENT_MEMBERS_USERS_H
 #define DROVER_AGENT_MEMBERS_USERS_H
 
-#include "common/account.h"
-#include "common/conf.h"
+#include "common/proto/account.h"
+#include "common/config/conf.h"
 #include "common/err.h"
 #include "common/link.h"
-#include "common/privileges.h"
-#include "common/sql.h"
-#include "common/value.h"
+#include "common/proto/privileges.h"
+#include "common/proto/sql.h"
+#include "common/proto/value.h"
 
 #include <jansson.h>
 

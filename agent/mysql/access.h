@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* common/privileges.h; "*": those for all databases. */
+/* common/proto/privileges.h; "*": those for all databases. */
 uint32_t access_privileges(void *conn, const char *database);
 /* The i-th database in which the account has any privilege; NULL after the last. */
 const char *access_database(void *conn, size_t i);

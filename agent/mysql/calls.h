@@ -14,7 +14,7 @@
 
 #include "agent/mysql/advisory.h"
 #include "common/mysql/parse/tree.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #define CALLS_MAX 16 /* in a statement */
 

@@ -11,7 +11,7 @@
 
 #include "agent/mysql/routine/definition.h"
 #include "common/mysql/define/table.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 struct catalog_table {
 	struct my_table table;

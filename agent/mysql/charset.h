@@ -12,7 +12,7 @@
 #include "agent/mysql/params.h"
 #include "agent/mysql/variables.h"
 #include "common/mysql/encoding.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 /* encoding.h's names; NULL: UTF-8, or bytes. */
 struct charsets {

@@ -173,8 +173,8 @@ struct mysql_conn {
 	int fd;
 	uint32_t id;
 	char host[64];
-	/* Whose password and privileges apply (common/account.h). During the login it is empty if
-	 * the name has none for this client, and name_is_taken says whether it has any. */
+	/* Whose password and privileges apply (common/proto/account.h). During the login it is
+	 * empty if the name has none for this client, and name_is_taken says whether it has any. */
 	char account[ACCOUNT_MAX];
 	bool name_is_taken;
 	struct session *listed; /* in the node's list; NULL once the connection is lost */

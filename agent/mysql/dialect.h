@@ -15,7 +15,7 @@
 #include "agent/mysql/lexer.h"
 #include "agent/mysql/variables.h"
 #include "common/mysql/type.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define DIALECT_BYTES_MAX SQL_REQUEST_BYTES_MAX
 #define DIALECT_STATEMENTS_MAX 64
@@ -30,7 +30,7 @@ struct dialect_status {
 struct dialect_context {
 	const char *database; /* "": none chosen */
 	const char *user;     /* "name@host" */
-	const char *account;  /* common/account.h; NULL: as `user` */
+	const char *account;  /* common/proto/account.h; NULL: as `user` */
 	const char *cipher;   /* "": not encrypted */
 	bool admin;
 	uint32_t connection;
@@ -56,7 +56,7 @@ struct dialect_context {
 	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
 	/* The i-th database's name; NULL after the last. */
 	const char *(*databases)(void *ctx, size_t i);
-	/* The user's in a database (common/privileges.h); NULL: all. */
+	/* The user's in a database (common/proto/privileges.h); NULL: all. */
 	uint32_t (*privileges)(void *ctx, const char *database);
 	void *ctx;
 };

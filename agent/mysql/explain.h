@@ -6,7 +6,7 @@
 #ifndef DROVER_AGENT_MYSQL_EXPLAIN_H
 #define DROVER_AGENT_MYSQL_EXPLAIN_H
 
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 /* *r has the rows of EXPLAIN QUERY PLAN, and becomes the new ones, which are in `to`. The caller
  * checks `to`. */

@@ -19,7 +19,7 @@
 #define DROVER_AGENT_MYSQL_LOCKED_H
 
 #include "common/mysql/parse/tree.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define LOCKED_MAX 10000
 #define LOCKED_IN_TABLE_MAX 1000 /* a hidden table has at most 2000 columns */

@@ -4,8 +4,8 @@
  * A packet is a payload in frames of {u24 length, u8 number}; a frame of 0xffffff bytes is followed
  * by another one, which may be empty. Numbers start at 0 in each exchange. Integers are
  * little-endian; "length-encoded" ones take 1, 3, 4 or 9 bytes. Packets are read with struct rd of
- * common/wire.h and written to a struct buf; failures of both are sticky. Only the buffers allocate
- * memory, each up to its limit.
+ * common/proto/wire.h and written to a struct buf; failures of both are sticky. Only the buffers
+ * allocate memory, each up to its limit.
  *
  * Described in MySQL's "Client/Server Protocol" and MariaDB's knowledge base under the same name.
  */
@@ -13,7 +13,7 @@
 #define DROVER_AGENT_MYSQL_PACKET_H
 
 #include "common/err.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #define PACKET_FRAME_MAX 0xffffffu
 #define PACKET_SALT_BYTES 20

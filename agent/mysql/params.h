@@ -3,7 +3,7 @@
 #define DROVER_AGENT_MYSQL_PARAMS_H
 
 #include "agent/mysql/packet.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #define PARAM_TEXT_MAX 32 /* for a date or time */
 

@@ -14,7 +14,7 @@
 #include "agent/mysql/charset.h"
 #include "agent/mysql/dialect.h"
 #include "agent/mysql/packet.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 /* How values are shown. */
 enum rows_form {

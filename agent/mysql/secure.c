@@ -1,6 +1,6 @@
 #include "agent/mysql/secure.h"
 
-#include "common/cert_key.h"
+#include "common/tls/cert_key.h"
 #include "common/log.h"
 
 #include <errno.h>

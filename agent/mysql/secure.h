@@ -10,12 +10,12 @@
  * A handshake takes milliseconds of CPU, so a thread of the port does it, step by step as data
  * arrive. Otherwise a session belongs to the thread that has its connection (conn.h).
  *
- * TLS 1.2 or 1.3 (common/mbed.h). A session takes 40 KiB, however much is sent.
+ * TLS 1.2 or 1.3 (common/tls/mbed.h). A session takes 40 KiB, however much is sent.
  */
 #ifndef DROVER_AGENT_MYSQL_SECURE_H
 #define DROVER_AGENT_MYSQL_SECURE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <sys/types.h>
 

@@ -13,7 +13,7 @@
 #define DROVER_AGENT_MYSQL_SERVER_H
 
 #include "agent/mysql/auth.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 struct service;
 struct mysql_server;

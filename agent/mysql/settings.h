@@ -9,7 +9,7 @@
 #define DROVER_AGENT_MYSQL_SETTINGS_H
 
 #include "common/err.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #define SETTINGS_MAX 256
 

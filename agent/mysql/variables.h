@@ -12,7 +12,7 @@
 
 #include "common/err.h"
 #include "common/mysql/type.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #define VARIABLES_MAX 128
 #define VARIABLE_BYTES_MAX 65536

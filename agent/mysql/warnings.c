@@ -1,8 +1,8 @@
 #include "agent/mysql/warnings.h"
 
 #include "common/err.h"
-#include "common/value.h"
-#include "common/wire.h"
+#include "common/proto/value.h"
+#include "common/proto/wire.h"
 
 #include <ctype.h>
 #include <inttypes.h>

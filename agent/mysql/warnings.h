@@ -9,7 +9,7 @@
 #define DROVER_AGENT_MYSQL_WARNINGS_H
 
 #include "common/buf.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define WARNINGS_MAX 64
 #define WARNINGS_BYTES_MAX 32768

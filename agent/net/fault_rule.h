@@ -10,7 +10,7 @@
 #ifndef DROVER_AGENT_NET_FAULT_RULE_H
 #define DROVER_AGENT_NET_FAULT_RULE_H
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "common/prng.h"
 
 #define PASSAGE_COPIES_MAX 3

@@ -28,7 +28,7 @@
 #define DROVER_AGENT_NET_FAULTS_H
 
 #include "agent/net/fault_rule.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #define FAULT_RULES_MAX 256
 

@@ -9,8 +9,8 @@
 
 #include "agent/raft/raft.h"
 #include "agent/wal/wal.h"
-#include "common/fault.h"
-#include "common/wire.h"
+#include "common/proto/fault.h"
+#include "common/proto/wire.h"
 
 enum peer_frame {
 	PEER_RAFT = 1,
@@ -25,7 +25,7 @@ enum peer_frame {
 	/* Snapshots (agent/snapshot/snapshots.h). OFFER and DONE: varint group, varint term of the
 	 * leader that offers, varint index: in OFFER the lowest useful index; in DONE that of the
 	 * complete snapshot, or 0 if the transfer failed. ASK and TELL: a body of
-	 * common/snapshot_wire.h. */
+	 * common/proto/snapshot_wire.h. */
 	PEER_SNAPSHOT_OFFER = 4,
 	PEER_SNAPSHOT_ASK = 5,
 	PEER_SNAPSHOT_TELL = 6,

@@ -29,7 +29,7 @@
 
 #include "agent/net/faults.h"
 #include "agent/net/message.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/link.h"
 
 #define PEER_STANDING_SILENT 1

@@ -6,7 +6,7 @@
 #include "agent/request/lag.h"
 #include "agent/request/neighbours.h"
 #include "agent/request/service.h"
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/clock.h"
 
 #include <stdio.h>

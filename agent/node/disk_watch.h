@@ -16,7 +16,7 @@
 #ifndef DROVER_AGENT_NODE_DISK_WATCH_H
 #define DROVER_AGENT_NODE_DISK_WATCH_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #define DISK_LOW_BYTES (8u << 20)
 #define DISK_BALLAST_BYTES (4u << 20)

@@ -18,8 +18,8 @@ struct job *job_new(struct service *svc, struct rpc_call *call, enum job_kind ki
 /* For a job with a client: the request's bytes, and the client's role and user. */
 struct slice job_body(const struct job *job);
 enum link_role job_role(const struct job *job);
-const char *job_user(const struct job *job); /* the account (common/account.h) */
-/* Those of the user in the namespace of job->sql (common/privileges.h). */
+const char *job_user(const struct job *job); /* the account (common/proto/account.h) */
+/* Those of the user in the namespace of job->sql (common/proto/privileges.h). */
 uint32_t job_privileges(const struct job *job);
 
 /* Answers with an encoded sql_answer from another part. Frees the job. */

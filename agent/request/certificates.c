@@ -1,7 +1,7 @@
 #include "agent/request/certificates.h"
 
 #include "agent/request/service.h"
-#include "common/cert.h"
+#include "common/tls/cert.h"
 
 void certificates_answer(struct job *take_job)
 {

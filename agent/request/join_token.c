@@ -3,7 +3,7 @@
 #include "agent/request/service.h"
 #include "agent/shard/job.h"
 #include "common/clock.h"
-#include "common/member.h"
+#include "common/proto/member.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* Nodes that are about to be removed, as announced by CHUNK_DRAIN (common/chunk.h).
+/* Nodes that are about to be removed, as announced by CHUNK_DRAIN (common/proto/chunk.h).
  *
  * An announcement is a lease in memory: if the removal is interrupted, it expires and the node is
  * an ordinary member again. Together with the member list it answers the store's questions about

@@ -1,8 +1,8 @@
 /* The local API: how protocols that the agent itself speaks (MySQL, HTTP) send requests to their
  * node.
  *
- * A request is encoded as in common/sql.h, and is answered with a sql_answer, as an RPC of the same
- * content would be. The same service routes it, so a node that cannot serve it returns
+ * A request is encoded as in common/proto/sql.h, and is answered with a sql_answer, as an RPC of
+ * the same content would be. The same service routes it, so a node that cannot serve it returns
  * ERR_NOT_LEADER inside the answer. The protocol has authenticated the user, and passes name and
  * role.
  *
@@ -16,15 +16,15 @@
 #include "agent/members/features.h"
 #include "agent/members/users.h"
 #include "agent/request/neighbours.h"
-#include "common/change.h"
+#include "common/proto/change.h"
 #include "common/client.h"
 
 struct service;
 struct sessions;
 
 struct local_request {
-	const char *user; /* the account (common/account.h); borrowed until `done` is called, like
-			     the body */
+	const char *user; /* the account (common/proto/account.h); borrowed until `done` is called,
+			     like the body */
 	enum link_role role; /* ADMIN, WRITER or READER */
 	struct slice body;   /* an encoded sql_request */
 	uint32_t timeout_ms; /* 0: the node's default */

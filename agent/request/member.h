@@ -20,8 +20,8 @@
 
 #include "agent/consensus/core.h"
 #include "agent/members/member_list.h"
-#include "common/incarnation.h"
-#include "common/member.h"
+#include "common/proto/incarnation.h"
+#include "common/proto/member.h"
 
 /* The state that a change is checked against. */
 struct member_view {

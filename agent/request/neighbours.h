@@ -10,7 +10,7 @@
 #ifndef DROVER_AGENT_REQUEST_NEIGHBOURS_H
 #define DROVER_AGENT_REQUEST_NEIGHBOURS_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/err.h"
 
 #include <jansson.h>

@@ -13,7 +13,7 @@
 #include "agent/store/transaction/transaction.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
-#include "common/fs.h"
+#include "common/proto/fs.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/mysql/zone_notes.h"

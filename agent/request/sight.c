@@ -4,7 +4,7 @@
 #include "agent/sql/private.h"
 #include "agent/stream/filter.h"
 #include "common/mysql/temporary.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <sodium.h>
 #include <string.h>

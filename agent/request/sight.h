@@ -24,7 +24,7 @@
 #ifndef DROVER_AGENT_REQUEST_SIGHT_H
 #define DROVER_AGENT_REQUEST_SIGHT_H
 
-#include "common/change.h"
+#include "common/proto/change.h"
 #include "common/link.h"
 
 struct svc;
@@ -33,7 +33,7 @@ struct svc;
 
 struct sight {
 	struct service *service;
-	const char *user;    /* the account (common/account.h) */
+	const char *user;    /* the account (common/proto/account.h) */
 	enum link_role role; /* for all namespaces, at login */
 	uint64_t version;    /* of the login (users.h); 0: logged in by key, or anonymous */
 };

@@ -5,7 +5,7 @@
 
 #include "agent/shard/job.h"
 
-#include "common/incarnation.h"
+#include "common/proto/incarnation.h"
 
 #include <jansson.h>
 

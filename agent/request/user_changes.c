@@ -4,7 +4,7 @@
 #include "agent/members/users.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
-#include "common/member.h"
+#include "common/proto/member.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -26,7 +26,7 @@
 #include "agent/consensus/loop.h"
 #include "agent/shard/job.h"
 #include "agent/store/manifest.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/hist.h"
 
 struct identity;

@@ -5,7 +5,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <assert.h>
 

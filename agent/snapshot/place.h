@@ -17,7 +17,7 @@
 
 #include "agent/store/snapshot.h"
 #include "agent/wal/wal.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Where a node's data are stored. */
 struct snapshot_home {

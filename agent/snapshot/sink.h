@@ -21,7 +21,7 @@
 
 #include "agent/store/manifest.h"
 #include "common/disk.h"
-#include "common/snapshot_wire.h"
+#include "common/proto/snapshot_wire.h"
 
 #define SINK_WINDOW 8
 #define SINK_RETRY_MS 2000  /* repeats a request without an answer */

@@ -2,7 +2,7 @@
  * them.
  *
  * A leader's Raft orders a snapshot for a peer (core.h, `snapshot`). The leader offers one to the
- * peer, which then fetches it (common/snapshot_wire.h):
+ * peer, which then fetches it (common/proto/snapshot_wire.h):
  *
  *   leader: order -> OFFER ... ASK -> source -> TELL ... DONE -> core_snapshot_sent
  *   peer:   OFFER -> sink: ASK, TELL ... whole -> core_snapshot_received

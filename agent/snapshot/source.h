@@ -13,7 +13,8 @@
  * less, every copy is removed SNAPSHOT_LEFT_MS after its last read. A copy is removed at once if a
  * file of it cannot be read, or a receiver reports it as bad.
  *
- * Independent of the transport: requests and answers are the messages of common/snapshot_wire.h.
+ * Independent of the transport: requests and answers are the messages of
+ * common/proto/snapshot_wire.h.
  *
  * Threads: one that answers ("snapshots") and one that copies ("copies"), or the simulator, which
  * calls the step functions. snapshot_source_ask, _pins, _make and _pinned: any thread.
@@ -23,7 +24,7 @@
 
 #include "agent/raft/raft.h"
 #include "common/disk.h"
-#include "common/snapshot_wire.h"
+#include "common/proto/snapshot_wire.h"
 
 #define SNAPSHOT_IDLE_MS 600000
 #define SNAPSHOT_LEFT_MS 30000

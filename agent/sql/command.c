@@ -1,6 +1,6 @@
 #include "agent/sql/command.h"
 
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>

@@ -18,18 +18,18 @@
  *
  * (CREATE, DROP and SHOW NAMESPACE: agent/members/catalogue.h.) The service parses every request of
  * one statement with this module, so that RPC, HTTP and MySQL support the same statements. A role
- * is admin, writer, reader or none; an account is name or name@host (common/account.h). MySQL's
- * other clauses are refused, since nothing would enforce them.
+ * is admin, writer, reader or none; an account is name or name@host (common/proto/account.h).
+ * MySQL's other clauses are refused, since nothing would enforce them.
  *
  * Threads: pure.
  */
 #ifndef DROVER_AGENT_SQL_COMMAND_H
 #define DROVER_AGENT_SQL_COMMAND_H
 
-#include "common/account.h"
+#include "common/proto/account.h"
 #include "common/err.h"
 #include "common/link.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 enum command_verb {
 	COMMAND_NONE, /* some other SQL */
@@ -63,7 +63,7 @@ struct command {
 	enum link_role role;		   /* 0: none */
 	char namespace[SQL_NAMESPACE_MAX]; /* GRANT, REVOKE; "*": everywhere */
 	bool has_privileges;		   /* the statement lists some, instead of a role */
-	uint32_t privileges;		   /* common/privileges.h */
+	uint32_t privileges;		   /* common/proto/privileges.h */
 	bool revokes_everything;	   /* in every namespace */
 	bool bare;			   /* ON name, without .* */
 	unsigned tries;			   /* for whoever executes it */

@@ -15,7 +15,7 @@
 #define DROVER_AGENT_SQL_NAMES_H
 
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 typedef bool names_is_namespace(void *ctx, struct slice name);
 

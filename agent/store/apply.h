@@ -14,7 +14,7 @@
 
 #include "agent/store/dedup.h"
 #include "agent/store/sqlite/connection.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 struct apply_table;
 

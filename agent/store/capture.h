@@ -29,7 +29,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/tally.h"
 #include "agent/store/transaction/write_set.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 enum capture_mode {
 	CAPTURE_OFF,

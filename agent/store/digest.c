@@ -2,7 +2,7 @@
 
 #include "agent/store/schema.h"
 #include "common/clock.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -52,8 +52,9 @@ struct manifest {
 	size_t dropped_n;
 	uint64_t *dropped; /* ids of dropped namespaces, ascending */
 	uint64_t made_us;  /* wall clock */
-	uint64_t origin;   /* of its cluster (common/incarnation.h); 0, and left out: not known */
-	char id[17];	   /* random hex; pieces of different copies are never mixed */
+	uint64_t origin; /* of its cluster (common/proto/incarnation.h); 0, and left out: not known
+			  */
+	char id[17];	 /* random hex; pieces of different copies are never mixed */
 };
 
 /* A manifest of all zeros is empty and may be given to manifest_done(). */

@@ -12,7 +12,7 @@
 #include "agent/store/transaction/reserve.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/transaction/held.h"
 #include "agent/store/transaction/relations.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <stdio.h>
 #include <ctype.h>

@@ -8,7 +8,7 @@
 #include "agent/store/transaction/transact.h"
 #include "common/clock.h"
 #include "common/mark.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <assert.h>
 #include <stdio.h>

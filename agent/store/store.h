@@ -48,7 +48,7 @@
 #include "common/buf.h"
 #include "common/disk.h"
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #include <stdatomic.h>
 
@@ -110,10 +110,10 @@ struct store_request {
 	/* NULL, or a flag that another thread sets to stop the running statement, which then fails
 	 * with ERR_TIMEOUT. Borrowed. */
 	const atomic_bool *stop;
-	/* Out: 0, with `results_n` results (common/sql.h) in `results`, or the error. ERR_BUSY: the
-	 * request did not fit into this entry after the others; put it into the next batch.
-	 * ERR_LOCKED: an open transaction holds rows that it would change (transaction.h); try
-	 * again later. */
+	/* Out: 0, with `results_n` results (common/proto/sql.h) in `results`, or the error.
+	 * ERR_BUSY: the request did not fit into this entry after the others; put it into the next
+	 * batch. ERR_LOCKED: an open transaction holds rows that it would change (transaction.h);
+	 * try again later. */
 	int status;
 	struct err err;
 	uint32_t statement; /* of the error, from 0 */

@@ -1,6 +1,6 @@
 #include "agent/store/tally.h"
 
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #include <strings.h>
 

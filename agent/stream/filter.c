@@ -1,6 +1,6 @@
 #include "agent/stream/filter.h"
 
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <stdlib.h>
 #include <string.h>

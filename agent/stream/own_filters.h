@@ -9,7 +9,7 @@
 
 #include "agent/store/store.h"
 #include "agent/wal/wal.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Does this node hold the namespace ("": main)? */
 bool own_filters_pass(const struct agent_conf *conf, struct slice namespace);

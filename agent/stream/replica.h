@@ -31,7 +31,7 @@
 #include "agent/net/faults.h"
 #include "agent/stream/sync.h"
 #include "agent/stream/wire.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/link.h"
 
 struct replica;

@@ -2,7 +2,7 @@
 
 #include "agent/raft/raft.h"
 #include "agent/stream/filter.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <string.h>
 

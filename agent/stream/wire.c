@@ -2,7 +2,7 @@
 
 #include "agent/members/identity.h"
 #include "agent/raft/raft.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <stdio.h>
 #include <stdlib.h>

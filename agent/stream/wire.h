@@ -21,9 +21,9 @@
 #define DROVER_AGENT_STREAM_WIRE_H
 
 #include "agent/wal/wal.h"
-#include "common/incarnation.h"
+#include "common/proto/incarnation.h"
 #include "common/version.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 enum stream_frame {
 	STREAM_SUBSCRIBE = 1,
@@ -31,7 +31,7 @@ enum stream_frame {
 	STREAM_GRANT = 3,
 	STREAM_GONE = 4,
 	STREAM_REFUSED = 5,
-	STREAM_SNAPSHOT_ASK = 6,  /* body: see common/snapshot_wire.h */
+	STREAM_SNAPSHOT_ASK = 6,  /* body: see common/proto/snapshot_wire.h */
 	STREAM_SNAPSHOT_TELL = 7, /* the same */
 };
 

@@ -1,7 +1,7 @@
 #include "common/link/hello.h"
 
 #include "common/version.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #include <assert.h>
 #include <endian.h>

@@ -1,6 +1,6 @@
 #include "common/link/tls.h"
 
-#include "common/cert_key.h"
+#include "common/tls/cert_key.h"
 
 #include <mbedtls/net_sockets.h>
 #include <mbedtls/ssl.h>

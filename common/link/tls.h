@@ -17,7 +17,7 @@
 #ifndef DROVER_COMMON_LINK_TLS_H
 #define DROVER_COMMON_LINK_TLS_H
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 
 #include <nng/nng.h>
 

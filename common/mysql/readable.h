@@ -4,7 +4,7 @@
 #define DROVER_COMMON_MYSQL_READABLE_H
 
 #include "common/mysql/decimal.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 /* The number as a text in *ret_room, of DECIMAL_TEXT_MAX bytes; any other value as it is.
  * `declared`: the column's type. */

@@ -9,7 +9,7 @@
 
 #include "common/mysql/decimal.h"
 #include "common/mysql/type.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 struct stored_fault {
 	unsigned number;  /* 0: none */

@@ -9,7 +9,7 @@
 #ifndef DROVER_COMMON_RPC_FRAMES_H
 #define DROVER_COMMON_RPC_FRAMES_H
 
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #define RPC_FRAME_REQUEST 0x10
 #define RPC_FRAME_REPLY 0x11

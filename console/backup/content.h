@@ -15,7 +15,7 @@ struct content {
 	uint64_t low, high; /* sum of the rows' XXH3-128 hashes, each half summed separately */
 };
 
-/* Adds one row, given as its encoded values (common/value.h) one after the other. */
+/* Adds one row, given as its encoded values (common/proto/value.h) one after the other. */
 void content_add(struct content *c, struct slice row);
 bool content_eq(const struct content *a, const struct content *b);
 

@@ -9,7 +9,7 @@
 #define DROVER_CONSOLE_BACKUP_DB_H
 
 #include "common/err.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <sqlite3.h>
 

@@ -2,7 +2,7 @@
 
 #include "common/json.h"
 #include "common/clock.h"
-#include "common/snapshot_wire.h"
+#include "common/proto/snapshot_wire.h"
 
 #include <errno.h>
 #include <fcntl.h>

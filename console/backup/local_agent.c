@@ -1,6 +1,6 @@
 #include "console/backup/local_agent.h"
 
-#include "common/replay_wire.h"
+#include "common/proto/replay_wire.h"
 #include "common/version.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* Has an agent work on a SQLite file of this machine: starts `droverd replay` as a child process
- * and sends it requests (common/replay_wire.h). Only an agent can apply the changes of a log, or
- * evaluate a schema that calls drover's SQL functions.
+ * and sends it requests (common/proto/replay_wire.h). Only an agent can apply the changes of a log,
+ * or evaluate a schema that calls drover's SQL functions.
  *
  * The program is the first of these that supports `replay`: droverd beside this program, in
  * ../libexec/drover (the copy in the drover package), in ../sbin, DROVER_AGENT, droverd in PATH.
@@ -15,7 +15,7 @@
 #define DROVER_CONSOLE_BACKUP_LOCAL_AGENT_H
 
 #include "common/err.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 struct local_agent;
 
@@ -35,7 +35,7 @@ int local_agent_attach(struct local_agent **ret_agent, int take_fd,
 void local_agent_free(struct local_agent *a);
 
 int local_agent_execute(struct local_agent *a, const char *sql, struct err *e);
-/* Applies a BATCH (common/record.h). `label` names it in an error message. */
+/* Applies a BATCH (common/proto/record.h). `label` names it in an error message. */
 int local_agent_apply(struct local_agent *a, const char *label, struct slice payload,
 		      struct err *e);
 /* Runs one statement and waits for it. *ret_row, if not NULL, reads the values of its first row

@@ -94,7 +94,7 @@ int merge_compare(struct merge *m, struct err *e);
  * missing or different. *ret_once: all were written in one transaction. */
 int merge_write(struct merge *m, bool *ret_once, struct err *e);
 
-/* Private: passes on each missing or different row of a table, encoded (common/value.h). */
+/* Private: passes on each missing or different row of a table, encoded (common/proto/value.h). */
 enum merge_state { MERGE_MISSING, MERGE_DIFFERENT, MERGE_SAME };
 typedef int merge_take(void *ctx, struct merge_table *t, enum merge_state state, struct slice row,
 		       struct err *e);

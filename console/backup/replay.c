@@ -1,7 +1,7 @@
 #include "console/backup/replay.h"
 
 #include "common/clock.h"
-#include "common/replay_wire.h"
+#include "common/proto/replay_wire.h"
 #include "console/feed/feed_record.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #include "common/mysql/define/table.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #define DROVER_CONSOLE_BACKUP_RETYPE_H
 
 #include "common/err.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 struct retype;
 

@@ -19,7 +19,7 @@ struct sender_options {
 	struct client *client;
 	const char *namespace; /* must outlive the sender */
 	unsigned window;       /* maximum number of requests in flight, 1 to SENDER_WINDOW_MAX */
-	uint32_t flags;	       /* of each request (common/sql.h), besides SQL_BRIEF */
+	uint32_t flags;	       /* of each request (common/proto/sql.h), besides SQL_BRIEF */
 	uint32_t timeout_ms;   /* for one request, including all retries */
 	bool (*interrupted)(void);
 };

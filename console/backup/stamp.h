@@ -5,8 +5,8 @@
 #ifndef DROVER_CONSOLE_BACKUP_STAMP_H
 #define DROVER_CONSOLE_BACKUP_STAMP_H
 
-#include "common/conf.h"
-#include "common/sql.h"
+#include "common/config/conf.h"
+#include "common/proto/sql.h"
 #include "console/backup/db.h"
 #include "console/feed/moment.h"
 

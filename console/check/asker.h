@@ -10,7 +10,7 @@
 #define DROVER_CONSOLE_CHECK_ASKER_H
 
 #include "common/client.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <pthread.h>
 
@@ -39,7 +39,8 @@ int asker_write(struct asker *a, const char *sql, struct err *e);
 int asker_read(struct asker *a, const struct conf_node *node, enum sql_level level, const char *sql,
 	       char *ret_text, size_t size, struct err *e);
 
-/* Sends a step of the asker's transaction (common/sql.h). sql: NULL for COMMIT and ROLLBACK. */
+/* Sends a step of the asker's transaction (common/proto/sql.h). sql: NULL for COMMIT and ROLLBACK.
+ */
 int asker_step(struct asker *a, enum sql_step step, const char *sql, struct err *e);
 
 #endif

@@ -1,6 +1,6 @@
 #include "console/check/audit.h"
 
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -13,7 +13,7 @@
 #ifndef DROVER_CONSOLE_CHECK_FAULT_PLAN_H
 #define DROVER_CONSOLE_CHECK_FAULT_PLAN_H
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/cluster/partition.h"
 
 enum plan_kind {

@@ -1,7 +1,7 @@
 #include "console/check/nemesis.h"
 
 #include "common/clock.h"
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/control/control.h"
 #include "console/faults/fault_tell.h"
 #include "console/text/text.h"

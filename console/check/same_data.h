@@ -6,7 +6,7 @@
 #define DROVER_CONSOLE_CHECK_SAME_DATA_H
 
 #include "common/client.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Returns 0 if all of them do. ERR_CORRUPT: they differ. ERR_AUTH: the user is no admin. Other
  * errors: some node told no digest. */

@@ -3,7 +3,7 @@
 #include "console/cli/home.h"
 #include "console/cli/command.h"
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -13,7 +13,7 @@
 #define DROVER_CONSOLE_CLI_COMMAND_H
 
 #include "common/client.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "console/text/output.h"
 
 enum exit_code {

@@ -1,6 +1,6 @@
 #include "console/cli/complete.h"
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 
 #include <string.h>
 

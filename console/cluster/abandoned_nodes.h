@@ -5,7 +5,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_ABANDONED_NODES_H
 #define DROVER_CONSOLE_CLUSTER_ABANDONED_NODES_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 struct abandoned_nodes {
 	uint32_t n;

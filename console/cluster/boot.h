@@ -3,7 +3,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_BOOT_H
 #define DROVER_CONSOLE_CLUSTER_BOOT_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 enum boot_by { BOOT_NOBODY, BOOT_SYSTEMD, BOOT_CRON };
 

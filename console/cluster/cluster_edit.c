@@ -1,6 +1,6 @@
 #include "console/cluster/cluster_edit.h"
 
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_CLUSTER_EDIT_H
 #define DROVER_CONSOLE_CLUSTER_CLUSTER_EDIT_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 /* Appends a [node N] section with all values that differ from the defaults. ERR_EXISTS: there is
  * one. */

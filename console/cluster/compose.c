@@ -1,6 +1,6 @@
 #include "console/cluster/compose.h"
 
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/container.h"
 #include "console/control/engine.h"

@@ -5,7 +5,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_COMPOSE_H
 #define DROVER_CONSOLE_CLUSTER_COMPOSE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 int compose_write(const struct cluster_conf *c, struct err *e);
 

@@ -2,7 +2,7 @@
 
 #include "common/buf.h"
 #include "console/cluster/far_certificates.h"
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 #include "console/control/quote.h"
 #include "console/control/ssh.h"
 

@@ -1,6 +1,6 @@
 #include "console/cluster/far_certificates.h"
 
-#include "common/cert_renewal.h"
+#include "common/tls/cert_renewal.h"
 #include "common/clock.h"
 #include "console/cluster/make_cluster.h"
 #include "console/cluster/members.h"

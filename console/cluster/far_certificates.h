@@ -10,7 +10,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_FAR_CERTIFICATES_H
 #define DROVER_CONSOLE_CLUSTER_FAR_CERTIFICATES_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 enum far_purpose {
 	/* The host has just got the key from nodeN. Signs only what is missing, has expired or

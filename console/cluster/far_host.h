@@ -7,7 +7,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_FAR_HOST_H
 #define DROVER_CONSOLE_CLUSTER_FAR_HOST_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 struct far_host {
 	/* The host's own address on the network that ssh used; IPv6 in brackets. */

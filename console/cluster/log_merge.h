@@ -8,7 +8,7 @@
 #define DROVER_CONSOLE_CLUSTER_LOG_MERGE_H
 
 #include "common/buf.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <regex.h>
 

@@ -1,6 +1,6 @@
 #include "console/cluster/make_cluster.h"
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/durable.h"
 #include "console/cluster/compose.h"
 #include "console/cluster/make_containers.h"

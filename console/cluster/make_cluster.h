@@ -3,7 +3,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_MAKE_CLUSTER_H
 #define DROVER_CONSOLE_CLUSTER_MAKE_CLUSTER_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 struct make_options {
 	const char *dir;   /* created if missing, with its parent folders */

@@ -7,7 +7,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_MAKE_CONTAINERS_H
 #define DROVER_CONSOLE_CLUSTER_MAKE_CONTAINERS_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #define CONTAINERS_PREFIX_MAX 12 /* "255.255.255" */
 

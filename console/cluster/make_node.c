@@ -1,6 +1,6 @@
 /* Makes the files of one additional node: see make_cluster.h. */
-#include "common/cert_renewal.h"
-#include "common/member.h"
+#include "common/tls/cert_renewal.h"
+#include "common/proto/member.h"
 #include "common/node_folder.h"
 #include "console/cluster/make_cluster.h"
 #include "console/cluster/make_containers.h"

@@ -7,7 +7,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_MEMBERS_H
 #define DROVER_CONSOLE_CLUSTER_MEMBERS_H
 
-#include "common/member.h"
+#include "common/proto/member.h"
 #include "console/cluster/cluster.h"
 
 /* Merges an array of {id, name, role, peer, rpc, key} into the configuration. *ret_more: there are

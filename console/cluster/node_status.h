@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_CLUSTER_NODE_STATUS_H
 #define DROVER_CONSOLE_CLUSTER_NODE_STATUS_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "common/json.h"
 
 #define STATUS_GROUPS_MAX 33  /* meta and 32 data groups */

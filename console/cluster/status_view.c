@@ -1,7 +1,7 @@
 #include "console/cluster/status_view.h"
 
-#include "common/incarnation.h"
-#include "common/cert.h"
+#include "common/proto/incarnation.h"
+#include "common/tls/cert.h"
 #include "console/cluster/absent.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/status_replicas.h"

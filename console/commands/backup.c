@@ -1,6 +1,6 @@
 /* drover backup */
 #include "common/clock.h"
-#include "common/incarnation.h"
+#include "common/proto/incarnation.h"
 #include "console/backup/fetch.h"
 #include "console/backup/filters.h"
 #include "console/backup/finish.h"

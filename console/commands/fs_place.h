@@ -6,8 +6,8 @@
 #define DROVER_CONSOLE_COMMANDS_FS_PLACE_H
 
 #include "common/err.h"
-#include "common/fs.h"
-#include "common/sql.h"
+#include "common/proto/fs.h"
+#include "common/proto/sql.h"
 
 struct place {
 	char volume[SQL_NAMESPACE_MAX]; /* the file system's name */

@@ -1,4 +1,4 @@
-#include "common/cert_renewal.h"
+#include "common/tls/cert_renewal.h"
 #include "common/clock.h"
 #include "console/commands/add_node.h"
 #include "console/commands/member_remove.h"

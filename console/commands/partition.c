@@ -1,5 +1,5 @@
 /* partition, heal */
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/faults/reconnect.h"
 #include "console/faults/fault_tell.h"
 #include "console/text/output.h"

@@ -1,5 +1,5 @@
 /* drover snapshot */
-#include "common/wire.h"
+#include "common/proto/wire.h"
 #include "console/cluster/cluster.h"
 #include "console/text/output.h"
 #include "console/text/progress.h"

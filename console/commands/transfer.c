@@ -1,5 +1,5 @@
 #include "common/clock.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/members.h"
 #include "console/text/output.h"

@@ -1,7 +1,7 @@
 #include "console/commands/upgrade_containers.h"
 
 #include "console/cluster/compose.h"
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 #include "console/commands/restart_nodes.h"
 #include "console/control/container_run.h"
 

@@ -1,5 +1,5 @@
 #include "common/durable.h"
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 #include "console/cluster/keys.h"
 #include "console/commands/user_export.h"
 #include "console/sql/query.h"

@@ -2,9 +2,9 @@
  * group. */
 #include "console/commands/user_export.h"
 
-#include "common/account.h"
+#include "common/proto/account.h"
 #include "common/durable.h"
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 #include "console/backup/db.h"
 #include "console/backup/fetch.h"
 #include "console/cluster/cluster.h"

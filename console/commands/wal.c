@@ -1,7 +1,7 @@
 /* drover wal */
 #include "common/clock.h"
 #include "common/durable.h"
-#include "common/incarnation.h"
+#include "common/proto/incarnation.h"
 #include "console/cluster/cluster.h"
 #include "console/cli/command.h"
 #include "console/feed/log_reader.h"

@@ -2,7 +2,7 @@
 #ifndef DROVER_CONSOLE_CONTROL_CONTAINER_RUN_H
 #define DROVER_CONSOLE_CONTROL_CONTAINER_RUN_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <arpa/inet.h>
 #include <sys/stat.h>

@@ -14,7 +14,7 @@
 #ifndef DROVER_CONSOLE_CONTROL_CONTROL_H
 #define DROVER_CONSOLE_CONTROL_CONTROL_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <pthread.h>
 #include <sys/types.h>

@@ -1,6 +1,6 @@
 #include "console/control/ports.h"
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_CONTROL_SSH_SETTINGS_H
 #define DROVER_CONSOLE_CONTROL_SSH_SETTINGS_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <spawn.h>
 

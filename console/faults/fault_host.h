@@ -8,7 +8,7 @@
 #ifndef DROVER_CONSOLE_FAULTS_FAULT_HOST_H
 #define DROVER_CONSOLE_FAULTS_FAULT_HOST_H
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/cluster/lifecycle.h"
 
 /* Sets the faults of requests[i] on the host of node i. Nodes without a fault are left alone; with

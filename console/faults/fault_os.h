@@ -18,7 +18,7 @@
 #ifndef DROVER_CONSOLE_FAULTS_FAULT_OS_H
 #define DROVER_CONSOLE_FAULTS_FAULT_OS_H
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/cluster/cluster.h"
 
 #include <netinet/in.h>

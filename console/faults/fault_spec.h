@@ -17,7 +17,7 @@
 #ifndef DROVER_CONSOLE_FAULTS_FAULT_SPEC_H
 #define DROVER_CONSOLE_FAULTS_FAULT_SPEC_H
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/cluster/partition.h"
 
 #define FAULT_SPEC_FAULTS_MAX 8

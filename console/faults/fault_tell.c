@@ -1,6 +1,6 @@
 #include "console/faults/fault_tell.h"
 
-#include "common/fault.h"
+#include "common/proto/fault.h"
 #include "console/faults/fault_host.h"
 
 #include <stdlib.h>

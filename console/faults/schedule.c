@@ -1,6 +1,6 @@
 #include "console/faults/schedule.h"
 
-#include "common/conf_line.h"
+#include "common/config/conf_line.h"
 #include "console/cli/command.h"
 #include "console/text/words.h"
 

@@ -13,7 +13,7 @@
 #ifndef DROVER_CONSOLE_FAULTS_SCHEDULE_H
 #define DROVER_CONSOLE_FAULTS_SCHEDULE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #define SCHEDULE_STEPS_MAX 512
 #define SCHEDULE_WORDS_MAX 40 /* of a command */

@@ -2,7 +2,7 @@
 
 #include "common/json.h"
 #include "common/clock.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 #include "console/text/display.h"
 
 #include <errno.h>

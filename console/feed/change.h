@@ -7,7 +7,7 @@
 #ifndef DROVER_CONSOLE_FEED_CHANGE_H
 #define DROVER_CONSOLE_FEED_CHANGE_H
 
-#include "common/change.h"
+#include "common/proto/change.h"
 #include "common/err.h"
 #include "console/feed/log_page.h"
 #include "console/sql/print.h"

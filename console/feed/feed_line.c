@@ -1,6 +1,6 @@
 #include "console/feed/feed_line.h"
 
-#include "common/incarnation.h"
+#include "common/proto/incarnation.h"
 #include "common/json.h"
 #include "console/feed/moment.h"
 

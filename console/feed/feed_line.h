@@ -6,7 +6,7 @@
 #define DROVER_CONSOLE_FEED_FEED_LINE_H
 
 #include "common/err.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <jansson.h>
 

@@ -1,6 +1,6 @@
 #include "console/feed/feed_record.h"
 
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
-/* Converts a change of the feed back to the records of a log entry (common/record.h), which an
- * agent can apply.
+/* Converts a change of the feed back to the records of a log entry (common/proto/record.h), which
+ * an agent can apply.
  *
  * The feed names columns and does not describe tables. The record's table therefore consists of the
  * columns that the line names, and the rowid is a key column like any other.

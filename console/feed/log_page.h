@@ -5,7 +5,7 @@
 #ifndef DROVER_CONSOLE_FEED_LOG_PAGE_H
 #define DROVER_CONSOLE_FEED_LOG_PAGE_H
 
-#include "common/change.h"
+#include "common/proto/change.h"
 #include "common/client.h"
 
 struct log_page {

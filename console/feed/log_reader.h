@@ -1,15 +1,15 @@
 /* Reads a group's log from several nodes. All of them hold the same committed entries, so if one
  * fails, hangs, or has already truncated the wanted entries, the next one is asked.
  *
- * All pages come from one incarnation of the cluster (common/incarnation.h); nodes of another one
- * are skipped.
+ * All pages come from one incarnation of the cluster (common/proto/incarnation.h); nodes of another
+ * one are skipped.
  *
  * Threads: one.
  */
 #ifndef DROVER_CONSOLE_FEED_LOG_READER_H
 #define DROVER_CONSOLE_FEED_LOG_READER_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "console/feed/log_page.h"
 
 struct log_reader {

@@ -6,7 +6,7 @@
 #define DROVER_CONSOLE_FEED_NAMESPACES_H
 
 #include "common/client.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <jansson.h>
 

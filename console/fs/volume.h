@@ -1,8 +1,8 @@
 /* A file system, as commands and mounts use it: its metadata.
  *
- * volume_start and volume_ask send operations (common/fs.h) to the cluster, which repeats them
- * safely until they are done or their time is up. What one volume has changed, its later reads see;
- * what others have changed, only those with VOLUME_NEWEST do for certain.
+ * volume_start and volume_ask send operations (common/proto/fs.h) to the cluster, which repeats
+ * them safely until they are done or their time is up. What one volume has changed, its later reads
+ * see; what others have changed, only those with VOLUME_NEWEST do for certain.
  *
  * The volume joins the file system as a session when one is first needed, and tells it every
  * FS_SILENCE_MS / 3 that it is alive. If the session ends all the same (this machine slept, or was
@@ -16,7 +16,7 @@
 #define DROVER_CONSOLE_FS_VOLUME_H
 
 #include "common/client.h"
-#include "common/fs.h"
+#include "common/proto/fs.h"
 
 struct volume;
 

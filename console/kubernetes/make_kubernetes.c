@@ -1,6 +1,6 @@
 #include "console/kubernetes/make_kubernetes.h"
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/durable.h"
 
 #include <assert.h>

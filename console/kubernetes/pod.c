@@ -1,6 +1,6 @@
 #include "console/kubernetes/pod.h"
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/clock.h"
 #include "console/kubernetes/make_kubernetes.h"
 

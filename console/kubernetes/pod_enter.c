@@ -1,6 +1,6 @@
 #include "console/kubernetes/pod_enter.h"
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/node_folder.h"
 #include "console/cluster/make_cluster.h"
 #include "console/kubernetes/make_kubernetes.h"

@@ -1,8 +1,8 @@
 #include "console/kubernetes/pod_files.h"
 
-#include "common/cert_key.h"
+#include "common/tls/cert_key.h"
 #include "common/durable.h"
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 #include "console/kubernetes/make_kubernetes.h"
 
 #include <errno.h>

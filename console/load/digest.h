@@ -7,7 +7,7 @@
 #define DROVER_CONSOLE_LOAD_DIGEST_H
 
 #include "common/client.h"
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <jansson.h>
 

@@ -14,7 +14,7 @@
 #ifndef DROVER_CONSOLE_MOUNT_ARGUMENTS_H
 #define DROVER_CONSOLE_MOUNT_ARGUMENTS_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <stdbool.h>
 

@@ -15,7 +15,7 @@
 #ifndef DROVER_CONSOLE_MOUNT_EXTENTS_H
 #define DROVER_CONSOLE_MOUNT_EXTENTS_H
 
-#include "common/fs.h"
+#include "common/proto/fs.h"
 #include "console/mount/budget.h"
 
 #include <stdatomic.h>

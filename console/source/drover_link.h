@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_SOURCE_DROVER_LINK_H
 #define DROVER_CONSOLE_SOURCE_DROVER_LINK_H
 
-#include "common/value.h"
+#include "common/proto/value.h"
 #include "console/source/source.h"
 
 /* What fits into one request of any node that has not lowered request_mb, which is 16. */

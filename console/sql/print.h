@@ -16,7 +16,7 @@
 #define DROVER_CONSOLE_SQL_PRINT_H
 
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #include <stdio.h>
 

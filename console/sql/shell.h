@@ -3,8 +3,8 @@
  * Each statement is a request of its own. In a script, however, the statements from BEGIN to COMMIT
  * are collected and sent as one request, which is executed completely or not at all; their results
  * are printed at COMMIT. ROLLBACK discards them. At the prompt, statements between BEGIN and COMMIT
- * are sent and answered at once, as steps of a transaction (common/sql.h), unless `collects` is
- * set.
+ * are sent and answered at once, as steps of a transaction (common/proto/sql.h), unless `collects`
+ * is set.
  *
  * A script that stops half-way reports how far it has been executed. Text that is not UTF-8 is
  * refused before any of it is sent. The shell itself implements PRAGMA foreign_keys=OFF, with which

@@ -1,7 +1,7 @@
 #include "console/ui/remember.h"
 
 #include "console/cli/home.h"
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #ifndef DROVER_CONSOLE_UI_REMEMBER_H
 #define DROVER_CONSOLE_UI_REMEMBER_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "console/ui/edit.h"
 
 struct remember {

@@ -6,7 +6,7 @@
  * With COUNT it goes on with the next numbers, and prints each that was done at once. The exit code
  * is 0 if all were done; otherwise the error's name is the last word of stderr's line.
  */
-#include "common/chunk.h"
+#include "common/proto/chunk.h"
 #include "common/clock.h"
 #include "common/prng.h"
 #include "console/cli/command.h"

@@ -1,7 +1,7 @@
 /* Writes a certificate that expired yesterday, so that a test need not wait for one.
  *
  * Usage: expired_cert CLUSTER-ID AUTHORITY-KEY node|user NAME KEY CERTIFICATE */
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/clock.h"
 
 #include <sodium.h>

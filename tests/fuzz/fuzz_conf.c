@@ -1,6 +1,6 @@
 /* The parser of ini files. Any input must give either a configuration that is the same after
  * writing and reading it, or an error message. */
-#include "common/conf.h"
+#include "common/config/conf.h"
 
 #include <assert.h>
 #include <stdlib.h>

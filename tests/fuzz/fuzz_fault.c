@@ -1,5 +1,5 @@
 /* Any bytes as a fault request. An accepted one must be the same after encoding it again. */
-#include "common/fault.h"
+#include "common/proto/fault.h"
 
 #include <stdlib.h>
 #include <string.h>

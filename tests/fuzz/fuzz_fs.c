@@ -1,7 +1,7 @@
 /* Any bytes as file operations: read by every decoder, and executed in a file system, which must
  * stay usable. */
 #include "agent/store/store.h"
-#include "common/fs.h"
+#include "common/proto/fs.h"
 
 #include <stdio.h>
 #include <stdlib.h>

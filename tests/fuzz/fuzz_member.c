@@ -1,7 +1,7 @@
 /* Any bytes as membership requests, join tokens, welcomes, configurations and member lists. */
 #include "agent/consensus/core_config.h"
 #include "agent/members/member_list.h"
-#include "common/member.h"
+#include "common/proto/member.h"
 
 #include <stdlib.h>
 #include <string.h>

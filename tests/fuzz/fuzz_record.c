@@ -1,7 +1,7 @@
 /* Any bytes as a log entry's payload. It is read as `drover wal` does and applied to a store, which
  * must stay usable. */
 #include "agent/store/store.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <stdio.h>
 #include <stdlib.h>

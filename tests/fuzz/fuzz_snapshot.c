@@ -1,6 +1,6 @@
 /* Any bytes as the body of a snapshot message. An accepted one must be the same after encoding it
  * again, and a chunk must unpack to exactly the size that it states. */
-#include "common/snapshot_wire.h"
+#include "common/proto/snapshot_wire.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Any bytes as an SQL request and as an answer. */
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
 /* Injects faults. Each seed has its own selection of fault kinds and its own network conditions. */
-#include "common/member.h"
+#include "common/proto/member.h"
 #include "tests/sim/agent_world.h"
 
 #include <errno.h>

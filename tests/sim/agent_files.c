@@ -1,5 +1,5 @@
-/* File operations (common/fs.h), in some of the worlds: clients make, rename and remove files in
- * one folder, with names that each uses once, and join, leave and end sessions.
+/* File operations (common/proto/fs.h), in some of the worlds: clients make, rename and remove files
+ * in one folder, with names that each uses once, and join, leave and end sessions.
  *
  *   - Each request is executed at most once, however often it is sent: a second time, its name
  * would exist already, or be missing.
@@ -10,7 +10,7 @@
  */
 #include "tests/sim/agent_session.h"
 
-#include "common/fs.h"
+#include "common/proto/fs.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -15,7 +15,7 @@
 #include "agent/shard/shard_state.h"
 #include "agent/stream/filter.h"
 #include "common/crc32c.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <assert.h>
 #include <inttypes.h>

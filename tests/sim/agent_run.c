@@ -35,7 +35,7 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 	const sqlite3_value *absent;
 
 	*w = (struct world){.seed = seed, .trace = trace, .prng = {seed ^ 0xa9e475a9e475a9e4u}};
-	/* The numbers of nodes and groups are within the limits of common/conf.h. */
+	/* The numbers of nodes and groups are within the limits of common/config/conf.h. */
 	w->nodes_n = world_chance(w, 250) ? 5 : world_chance(w, 100) ? 4 : 3;
 	w->groups_n = 2 + (unsigned)world_random(w, 2);
 	w->end_us = world_between(w, 4000000, 12000000);

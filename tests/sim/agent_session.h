@@ -4,7 +4,7 @@
 #ifndef DROVER_TESTS_SIM_AGENT_SESSION_H
 #define DROVER_TESTS_SIM_AGENT_SESSION_H
 
-#include "common/sql.h"
+#include "common/proto/sql.h"
 #include "tests/sim/agent_world.h"
 
 struct session {
@@ -13,7 +13,7 @@ struct session {
 	uint64_t min_index; /* newest index read or written, in its only namespace */
 	uint32_t node;	    /* the next node to ask */
 	bool pinned;	    /* use only this node */
-	/* For the following requests: a transaction over several of them (common/sql.h). */
+	/* For the following requests: a transaction over several of them (common/proto/sql.h). */
 	enum sql_step step;
 	uint64_t transaction;
 	uint32_t flags;

@@ -6,7 +6,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/store.h"
 #include "agent/wal/wal.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 #include "console/control/cleanup.h"
 
 #include <dirent.h>

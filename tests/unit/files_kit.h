@@ -3,7 +3,7 @@
 #ifndef DROVER_TESTS_UNIT_FILES_KIT_H
 #define DROVER_TESTS_UNIT_FILES_KIT_H
 
-#include "common/fs.h"
+#include "common/proto/fs.h"
 #include "tests/unit/store_rig.h"
 
 #include <sys/stat.h>

@@ -11,7 +11,7 @@
 #ifndef DROVER_TESTS_UNIT_KILL_LOOP_H
 #define DROVER_TESTS_UNIT_KILL_LOOP_H
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/link.h"

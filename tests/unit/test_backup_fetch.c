@@ -1,7 +1,7 @@
 /* Fetching a snapshot from a node that loses chunks, lets go of its copy, or sends what is wrong;
  * and sending statements to a cluster. The client's functions are this file's own. */
 #include "common/clock.h"
-#include "common/snapshot_wire.h"
+#include "common/proto/snapshot_wire.h"
 #include "console/backup/fetch.h"
 #include "console/backup/sender.h"
 

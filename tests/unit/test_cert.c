@@ -1,6 +1,6 @@
 /* Certificates, as clients of other protocols look at them. */
-#include "common/cert_key.h"
-#include "common/cert_renewal.h"
+#include "common/tls/cert_key.h"
+#include "common/tls/cert_renewal.h"
 #include "common/clock.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* A log held against what was sent: what passes, and each kind of fault. */
-#include "common/record.h"
+#include "common/proto/record.h"
 #include "console/check/audit.h"
 
 #include <setjmp.h>

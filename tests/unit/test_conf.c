@@ -1,5 +1,5 @@
-#include "common/conf.h"
-#include "common/conf_parse.h"
+#include "common/config/conf.h"
+#include "common/config/conf_parse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

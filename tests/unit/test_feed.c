@@ -1,6 +1,6 @@
 /* The change feed's lines: each kind of value and change written and read back, filters, moments
  * and the end that --until names. */
-#include "common/record.h"
+#include "common/proto/record.h"
 #include "console/feed/feed_line.h"
 #include "console/feed/moment.h"
 #include "console/feed/change.h"

@@ -1,5 +1,5 @@
 /* Entries of the log as `drover wal` prints them, pages of it, and the comparison of digests. */
-#include "common/record.h"
+#include "common/proto/record.h"
 #include "console/feed/change.h"
 #include "console/load/digest.h"
 

@@ -1,5 +1,5 @@
 /* File operations and their replies on the wire: what was sent arrives, and garbage is refused. */
-#include "common/fs.h"
+#include "common/proto/fs.h"
 #include "common/prng.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 #include "common/json_read.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <jansson.h>
 #include <setjmp.h>

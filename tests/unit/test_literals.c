@@ -1,5 +1,5 @@
 #include "agent/store/sqlite/literals.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The payload of log entries: what is written is what is read, and nothing else is. */
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

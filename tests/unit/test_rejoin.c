@@ -1,6 +1,6 @@
 /* A node whose data was emptied takes part again only when that is safe. */
 #include "agent/consensus/rejoin.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* What the console keeps between sessions, in files that people write in too. */
 #include "console/cli/home.h"
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 #include "console/ui/remember.h"
 #include "console/ui/ui.h"
 

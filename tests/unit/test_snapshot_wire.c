@@ -1,5 +1,5 @@
 /* Bodies about snapshots: what is put comes out again, and what is damaged is refused. */
-#include "common/snapshot_wire.h"
+#include "common/proto/snapshot_wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Requests and answers over the wire. */
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

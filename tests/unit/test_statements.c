@@ -1,7 +1,7 @@
 #include "agent/sql/batch.h"
 #include "agent/sql/command.h"
 #include "agent/sql/names.h"
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

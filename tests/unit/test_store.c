@@ -1,7 +1,7 @@
 /* The store's life: flush, readable, rewind, restart, drop, checkpoints, failing disks. */
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Definitions that each node carries out itself (agent/store/define/define.h). */
-#include "common/record.h"
+#include "common/proto/record.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>

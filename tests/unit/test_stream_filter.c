@@ -1,6 +1,6 @@
 /* agent/stream/filter.h: what a replica with filters is sent. */
 #include "agent/stream/filter.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

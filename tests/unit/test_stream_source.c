@@ -1,7 +1,7 @@
 /* agent/stream/source.h, with the test as the replica at the other end of the link. */
 #include "agent/raft/raft.h"
 #include "agent/stream/source.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include "tests/unit/stream_ear.h"
 

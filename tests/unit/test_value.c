@@ -1,5 +1,5 @@
 /* SQL values and their encoding. */
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Buffers and the wire codec. */
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 #include "common/disk.h"
 #include "common/durable.h"
 #include "common/link.h"
-#include "console/cluster/ini_edit.h"
+#include "common/config/ini_edit.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #ifndef DROVER_TESTS_UNIT_TLS_KIT_H
 #define DROVER_TESTS_UNIT_TLS_KIT_H
 
-#include "common/cert.h"
+#include "common/tls/cert.h"
 #include "tests/unit/link_fixture.h"
 
 struct tls_kit {

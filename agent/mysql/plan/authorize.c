@@ -1,7 +1,7 @@
 #include "agent/mysql/plan/authorize.h"
 
 #include "common/mysql/temporary.h"
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* The privileges (common/privileges.h) that MySQL's statements need, by MariaDB's rules.
+/* The privileges (common/proto/privileges.h) that MySQL's statements need, by MariaDB's rules.
  *
  * The planner writes statements that do more than the client's: ALTER TABLE copies rows and drops a
  * table, an upsert looks for the duplicate. So the client's own statement is checked here, before

@@ -7,7 +7,7 @@
 #define DROVER_AGENT_MYSQL_PLAN_DEFINE_H
 
 #include "agent/mysql/plan/emit.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 /* The column that SQLite numbers the rows by: one with AUTO_INCREMENT, or a whole number that is
  * the primary key alone, but no BIGINT UNSIGNED, which may be larger. UINT32_MAX: none. */

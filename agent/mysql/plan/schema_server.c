@@ -1,7 +1,7 @@
 /* The rows about the server, its databases and the session. */
 #include "agent/mysql/plan/schema.h"
 
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …: operand.h. */
 #include "agent/mysql/plan/operand.h"
 
-#include "common/account.h"
+#include "common/proto/account.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>

@@ -15,7 +15,7 @@
 #include "agent/mysql/routine/definition.h"
 #include "agent/mysql/routine/results.h"
 #include "common/mysql/decimal.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #define FRAME_HANDLERS_MAX 16 /* that run at once, one inside of the other */
 

@@ -8,7 +8,7 @@
 #define DROVER_AGENT_MYSQL_ROUTINE_RESULTS_H
 
 #include "common/mysql/type.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #define RESULTS_MAX 64
 

@@ -6,7 +6,7 @@
 #define DROVER_AGENT_STORE_DEFINE_PLANNED_H
 
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 /* `defined`: the newest entry that changed definitions, of those that the request would see. */
 static inline int planned_check(const struct sql_request *q, uint64_t defined, struct err *e)

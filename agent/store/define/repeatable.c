@@ -1,7 +1,7 @@
 #include "agent/store/define/repeatable.h"
 
 #include "agent/store/sqlite/classify.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* The tables of a file system (common/fs.h), and what all its operations need.
+/* The tables of a file system (common/proto/fs.h), and what all its operations need.
  *
  * A namespace is a file system if it has the tables below and the view fs_volume, which is made
  * last: from then on SQL may only read there (schema.files). Restoring a backup makes views after
@@ -30,7 +30,7 @@
 #define DROVER_AGENT_STORE_FS_FSDB_H
 
 #include "agent/store/sqlite/connection.h"
-#include "common/fs.h"
+#include "common/proto/fs.h"
 
 #define FSDB_SIZE_MAX INT64_MAX /* of a file: SQLite's largest integer */
 #define FSDB_LINKS_MAX 65000	/* names of a file, as in ext4 */

@@ -10,7 +10,7 @@
 #include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
 #include "agent/store/sqlite/needs.h"
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 #include "common/clock.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Runs the file operations of a request (common/fs.h), as a part of running its SQL (run.h).
+/* Runs the file operations of a request (common/proto/fs.h), as a part of running its SQL (run.h).
  *
  * A reader that meets an operation that writes does nothing and sets run->writes. On the writer,
  * the rows that the operations change are captured as those of SQL are, so followers, snapshots,
@@ -13,7 +13,7 @@
 #define DROVER_AGENT_STORE_FS_RUN_FILES_H
 
 #include "agent/store/run.h"
-#include "common/fs.h"
+#include "common/proto/fs.h"
 
 /* Whether the statement is FS_STATEMENT. */
 bool files_is(struct slice text);

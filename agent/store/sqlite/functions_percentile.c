@@ -4,7 +4,7 @@
 #include "agent/store/sqlite/argument.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/functions.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <math.h>
 #include <stdio.h>

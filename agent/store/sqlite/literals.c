@@ -1,7 +1,7 @@
 #include "agent/store/sqlite/literals.h"
 
 #include "common/sql_token.h"
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <errno.h>
 #include <stdlib.h>

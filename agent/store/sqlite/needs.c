@@ -1,6 +1,6 @@
 #include "agent/store/sqlite/needs.h"
 
-#include "common/privileges.h"
+#include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* The privileges (common/privileges.h) that a statement in SQLite's SQL needs.
+/* The privileges (common/proto/privileges.h) that a statement in SQLite's SQL needs.
  *
  * The rules are MariaDB's. A change needs the privilege of its verb, and SELECT if the statement
  * reads a column or another table. What triggers and foreign keys do on its behalf needs nothing;

@@ -12,7 +12,7 @@
 #define DROVER_AGENT_STORE_SQLITE_STATEMENT_H
 
 #include "common/err.h"
-#include "common/sql.h"
+#include "common/proto/sql.h"
 
 #include <sqlite3.h>
 

@@ -1,7 +1,7 @@
 #include "agent/store/sqlite/warned.h"
 
 #include "agent/store/sqlite/functions.h"
-#include "common/wire.h"
+#include "common/proto/wire.h"
 
 #include <stdarg.h>
 #include <stdio.h>

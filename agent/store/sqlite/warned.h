@@ -1,7 +1,7 @@
 /* What MySQL's functions have to tell beside their results: that a text is no number, that a value
  * was cut. The statement `SELECT my_warned()`, the last one of a request, returns it for SHOW
- * WARNINGS: how many there are, then level, number and text of the first ones (common/wire.h); NULL
- * if there is nothing.
+ * WARNINGS: how many there are, then level, number and text of the first ones
+ * (common/proto/wire.h); NULL if there is nothing.
  *
  * It is kept for the thread that runs the request. Bounds: WARNED_MAX of them, WARNED_BYTES_MAX.
  */

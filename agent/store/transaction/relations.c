@@ -1,7 +1,7 @@
 #include "agent/store/transaction/relations.h"
 
 #include "agent/store/sqlite/connection.h"
-#include "common/record.h"
+#include "common/proto/record.h"
 
 #include <ctype.h>
 #include <stdlib.h>

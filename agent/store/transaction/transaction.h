@@ -1,8 +1,8 @@
 /* Transactions over several requests: BEGIN … COMMIT, where the client may take its time in
  * between.
  *
- * A transaction is identified by (client, number) and consists of steps (common/sql.h): requests
- * that come through store_execute() like all others. Isolation:
+ * A transaction is identified by (client, number) and consists of steps (common/proto/sql.h):
+ * requests that come through store_execute() like all others. Isolation:
  *
  *   - Until its first write a transaction reads one snapshot: what was committed when it first
  *     read. The same query gets the same answer.

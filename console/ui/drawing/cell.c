@@ -1,6 +1,6 @@
 #include "console/ui/drawing/cell.h"
 
-#include "common/value.h"
+#include "common/proto/value.h"
 
 #include <string.h>
 

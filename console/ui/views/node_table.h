@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_UI_VIEWS_NODE_TABLE_H
 #define DROVER_CONSOLE_UI_VIEWS_NODE_TABLE_H
 
-#include "common/conf.h"
+#include "common/config/conf.h"
 #include "console/model/model.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/pane.h"

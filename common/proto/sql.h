@@ -1,0 +1,175 @@
+/* SQL over the wire: a request and its answer (drover-protocol(7), "SQL").
+ *
+ * A request is atomic: its statements run in order inside one transaction of one namespace.
+ * (client, sequence) identifies a write for ever: a request sent again with the same pair is
+ * executed only once, and the second one gets the first one's answer. A client has one pending
+ * write at a time and raises its sequence by one for each. A program with many concurrent callers
+ * uses many client ids.
+ *
+ * Decoding allocates nothing: slices point into the message. Statements and results are read with a
+ * cursor. Encoders have sticky failures, as in buf.h.
+ */
+#ifndef DROVER_COMMON_PROTO_SQL_H
+#define DROVER_COMMON_PROTO_SQL_H
+
+#include "common/proto/value.h"
+
+#define SQL_NAMESPACE_MAX 64 /* bytes of a namespace's name, NUL included */
+#define SQL_PARAMS_MAX 32766 /* of one statement; SQLite's own limit */
+#define SQL_REQUEST_BYTES_MAX (16u << 20)
+#define SQL_ANSWER_BYTES_MAX (64u << 20)
+
+enum sql_mode {
+	SQL_AUTO = 0,  /* the agent finds out whether the request writes */
+	SQL_READ = 1,  /* refuse if it would write */
+	SQL_WRITE = 2, /* directly to the leader's writer, e.g. for INSERT … RETURNING */
+};
+
+enum sql_level {
+	SQL_SESSION = 0,      /* at least the state that this client has seen: min_index */
+	SQL_STALE = 1,	      /* this node's current data, which may be old */
+	SQL_LINEARIZABLE = 2, /* ReadIndex */
+};
+
+enum sql_flag {
+	SQL_BRIEF = 1,		 /* one DONE result with the sums, instead of one per statement */
+	SQL_LOCK = 2,		 /* a step: rows that its queries return are locked until the
+				    transaction ends */
+	SQL_DESCRIBE = 4,	 /* return only the columns of queries, without running them */
+	SQL_NO_FOREIGN_KEYS = 8, /* foreign keys are neither checked nor cascaded: for restoring */
+	SQL_DEFINE = 16, /* definitions, which each node carries out itself: for the statements that
+			    agent/store/define/define.h lists */
+	SQL_SCHEMA = 32, /* refuse with ERR_OUTDATED, before anything is done, if there are newer
+			    definitions than those of entry `schema`; a statement on rows that was
+			    resolved with these names no namespace */
+};
+
+/* More flags: changes are counted as MySQL does. An INSERT counts 2 for a row that it changes (ON
+ * CONFLICT) or replaces, and rows that stay as they were count nothing, or 1 with SQL_COUNT_FOUND.
+ * last_rowid is that of the last row that was inserted, with SQL_FIRST_ID of the first one; the
+ * last changed one's, as a negative number, if none was; or what my_last_id() was told; or with
+ * SQL_COUNT_SAME how many rows an UPDATE left as they were. */
+#define SQL_COUNT_CHANGED 64u
+#define SQL_COUNT_FOUND 128u
+#define SQL_FIRST_ID 256u
+#define SQL_COUNT_SAME 512u
+/* A statement that runs for limit_ms ends with ERR_TIMEOUT, as after the agent's own limit. */
+#define SQL_LIMITED 1024u
+/* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
+#define SQL_WAITS 2048u
+/* A step: if it fails or changes no row, a transaction that has not written keeps its snapshot. */
+#define SQL_REPEATABLE 4096u
+
+/* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
+#define SQL_RESTRICTED (1u << 20)
+
+enum sql_step {
+	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
+	SQL_STEP_FIRST = 1, /* begins a transaction; may contain its first statements */
+	SQL_STEP_NEXT = 2,
+	SQL_STEP_COMMIT = 3,
+	SQL_STEP_ROLLBACK = 4,
+};
+
+struct sql_request {
+	struct slice namespace;
+	enum sql_mode mode;
+	enum sql_level level;
+	uint32_t flags;
+	uint32_t timeout_ms; /* 0: the agent's default */
+	uint32_t max_rows;   /* 0: the agent's limit */
+	uint64_t client;     /* 0: none, then a retry may be executed twice */
+	uint64_t sequence;   /* from 1 */
+	uint64_t min_index;  /* SESSION: the namespace's group must have applied this */
+	enum sql_step step;
+	uint64_t transaction; /* not ALONE: its number, from 1 */
+	uint64_t schema;      /* only with SQL_SCHEMA */
+	uint32_t limit_ms;    /* only with SQL_LIMITED */
+	uint32_t wait_ms;     /* only with SQL_WAITS */
+	/* Privileges (common/proto/privileges.h) that its statements must do without, besides those
+	 * that the sender lacks. */
+	uint32_t denied;
+	uint32_t statements_n;
+	struct slice statements; /* encoded; read with sql_statement_next */
+};
+
+/* Writing: begin, then each statement with its parameters. Repeating a text costs one byte. */
+struct sql_writer {
+	struct buf *b;
+	struct slice last; /* the previous statement's text; the caller keeps it valid */
+	uint32_t n;
+};
+void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
+		       uint32_t statements_n);
+void sql_request_add(struct sql_writer *w, struct slice text, const struct value *params,
+		     uint32_t params_n);
+
+/* Adds a statement whose parameters are already encoded (as in sql_statement). */
+void sql_request_put(struct buf *b, struct slice text, uint32_t params_n, struct rd params);
+
+/* false: not a valid request. Checks only the head; statements are checked as they are read. */
+bool sql_request_decode(struct slice in, struct sql_request *ret_request);
+
+struct sql_statement {
+	struct slice text;
+	uint32_t params_n;
+	struct rd params; /* value_get() params_n times */
+};
+struct sql_cursor {
+	struct rd rd;
+	struct slice last;
+	uint32_t left;
+};
+void sql_cursor_init(struct sql_cursor *c, const struct sql_request *r);
+/* 1: *ret_statement is the next one; 0: no more; -1: malformed. */
+int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement);
+
+/* An answer: a head, then results. On failure there are no results. */
+struct sql_answer {
+	int status;	      /* 0 or ERR_* */
+	struct slice message; /* of a failure */
+	uint32_t statement;   /* of a failure: the number of the statement, from 0 */
+	int32_t offset;	      /* of a failure: byte in that statement's text, -1: not known */
+	uint64_t group;
+	uint64_t index;	    /* the newest index that this answer has seen or written: the client's
+			       next min_index */
+	uint32_t leader_id; /* NOT_LEADER: the leader's id, 0: not known */
+	struct slice leader_rpc; /* NOT_LEADER: its "host:port", or empty */
+	uint32_t results_n;
+	struct slice results;
+};
+void sql_answer_encode(struct buf *b, const struct sql_answer *a);
+bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer);
+
+enum sql_result_kind { SQL_DONE = 0, SQL_ROWS = 1 };
+
+struct sql_result {
+	enum sql_result_kind kind;
+	int64_t changes;    /* DONE */
+	int64_t last_rowid; /* DONE */
+	uint32_t columns_n; /* ROWS */
+	struct rd names;    /* ROWS: for each column rd_bytes() its name, rd_bytes() its type */
+	uint64_t rows_n;    /* ROWS */
+	bool truncated;	    /* ROWS: cut off at the row limit */
+	struct rd values;   /* ROWS: value_get() columns_n * rows_n times */
+};
+void sql_result_done(struct buf *b, int64_t changes, int64_t last_rowid);
+/* ROWS: begin writes names and declared types and reserves space for the count; then add the values
+ * row by row; end fills in the count. */
+struct sql_rows_writer {
+	struct buf *b;
+	size_t at;
+};
+void sql_rows_begin(struct sql_rows_writer *w, struct buf *b, uint32_t columns_n);
+void sql_rows_column(struct sql_rows_writer *w, const char *name, const char *declared_type);
+void sql_rows_end(struct sql_rows_writer *w, uint64_t rows_n, bool truncated);
+
+struct sql_result_cursor {
+	struct rd rd;
+	uint32_t left;
+};
+void sql_result_cursor_init(struct sql_result_cursor *c, const struct sql_answer *a);
+/* Returns 1, 0, -1 like sql_cursor_next. */
+int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result);
+
+#endif

@@ -1,0 +1,146 @@
+#include "common/proto/value.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct value value_null(void)
+{
+	return (struct value){.type = VALUE_NULL};
+}
+
+struct value value_int(int64_t i)
+{
+	return (struct value){.type = VALUE_INT, .i = i};
+}
+
+struct value value_real(double r)
+{
+	return (struct value){.type = VALUE_REAL, .r = r};
+}
+
+struct value value_text(struct slice s)
+{
+	return (struct value){.type = VALUE_TEXT, .s = s};
+}
+
+struct value value_blob(struct slice s)
+{
+	return (struct value){.type = VALUE_BLOB, .s = s};
+}
+
+static bool is_text(struct slice s)
+{
+	uint64_t eight;
+
+	for (size_t i = 0; i < s.n;) {
+		if (s.n - i >= sizeof eight) {
+			memcpy(&eight, s.p + i, sizeof eight);
+			/* True if no byte has its high bit set and none is zero. */
+			if (((eight | (eight - 0x0101010101010101u)) & 0x8080808080808080u) == 0) {
+				i += sizeof eight;
+				continue;
+			}
+		}
+		uint8_t c = s.p[i];
+		size_t more = c < 0x80 ? 0 : c < 0xe0 ? 1 : c < 0xf0 ? 2 : 3;
+		if (c == 0 || (c >= 0x80 && c < 0xc2) || c > 0xf4 || i + more >= s.n)
+			return false;
+		for (size_t k = 1; k <= more; k++)
+			if ((s.p[i + k] & 0xc0) != 0x80)
+				return false;
+		i += more + 1;
+	}
+	return true;
+}
+
+struct value value_bytes(struct slice s)
+{
+	return is_text(s) ? value_text(s) : value_blob(s);
+}
+
+bool value_eq(const struct value *a, const struct value *b)
+{
+	if (a->type != b->type)
+		return false;
+	switch (a->type) {
+	case VALUE_NULL:
+		return true;
+	case VALUE_INT:
+		return a->i == b->i;
+	case VALUE_REAL:
+		return memcmp(&a->r, &b->r, sizeof a->r) == 0;
+	case VALUE_TEXT:
+	case VALUE_BLOB:
+		return slice_eq(a->s, b->s);
+	}
+	return false;
+}
+
+void value_put(struct buf *b, const struct value *v)
+{
+	uint64_t bits;
+
+	wire_u8(b, (uint8_t)v->type);
+	switch (v->type) {
+	case VALUE_NULL:
+		break;
+	case VALUE_INT:
+		wire_svarint(b, v->i);
+		break;
+	case VALUE_REAL:
+		memcpy(&bits, &v->r, sizeof bits);
+		wire_u64(b, bits);
+		break;
+	case VALUE_TEXT:
+	case VALUE_BLOB:
+		wire_bytes(b, v->s);
+		break;
+	}
+}
+
+struct value value_get(struct rd *r)
+{
+	uint8_t type = rd_u8(r);
+	struct value v = {.type = VALUE_NULL};
+	uint64_t bits;
+
+	switch (type) {
+	case VALUE_NULL:
+		break;
+	case VALUE_INT:
+		v.i = rd_svarint(r);
+		break;
+	case VALUE_REAL:
+		bits = rd_u64(r);
+		memcpy(&v.r, &bits, sizeof v.r);
+		break;
+	case VALUE_TEXT:
+	case VALUE_BLOB:
+		v.s = rd_bytes(r);
+		break;
+	default:
+		r->bad = true;
+	}
+	if (r->bad)
+		return value_null();
+	v.type = (enum value_type)type;
+	return v;
+}
+
+void value_real_text(double r, char *ret_text, size_t size)
+{
+	if (isnan(r) || isinf(r)) {
+		snprintf(ret_text, size, "%s", isnan(r) ? "NaN" : r > 0 ? "Inf" : "-Inf");
+		return;
+	}
+	for (int digits = 15; digits <= 17; digits++) {
+		snprintf(ret_text, size, "%.*g", digits, r);
+		if (strtod(ret_text, NULL) == r)
+			break;
+	}
+	size_t n = strlen(ret_text);
+	if (!strpbrk(ret_text, ".e") && n + 3 <= size)
+		memcpy(ret_text + n, ".0", 3);
+}

@@ -1,0 +1,14 @@
+/* mbedTLS helpers shared by the certificates' code (cert.h) and the links' TLS. */
+#ifndef DROVER_COMMON_TLS_CERT_KEY_H
+#define DROVER_COMMON_TLS_CERT_KEY_H
+
+#include "common/tls/cert.h"
+#include "common/tls/mbed.h"
+
+/* Derives the TLS key from a secret key, into an initialised context. */
+int cert_key_derive(const uint8_t *secret, mbedtls_pk_context *key, struct err *e);
+int cert_describe(const mbedtls_x509_crt *crt, struct cert_info *ret_info, struct err *e);
+/* Whether the certificate names the hosts of all these addresses (cert_request.hosts). */
+bool cert_names_hosts(const mbedtls_x509_crt *crt, const char *const *addresses);
+
+#endif
