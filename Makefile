@@ -195,7 +195,7 @@ endif
 # They hold the text of other files.
 $(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/control/boot.sh
 $(B)/obj/console/kubernetes/make_kubernetes.o $(B)/simobj/console/kubernetes/make_kubernetes.o: console/kubernetes/kubernetes.yaml
-$(B)/obj/console/commands/load_preview.o $(B)/simobj/console/commands/load_preview.o: share/load/shop.yaml
+$(B)/obj/console/commands/load_preview.o $(B)/simobj/console/commands/load_preview.o: ini/load/shop.yaml
 $(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard console/control/*.sh)
 
 $(COMMON_LIB): $(call obj,$(COMMON_SRC))
@@ -456,7 +456,7 @@ F := build/fuzz
 FUZZ_SECONDS ?= 60
 FUZZ_CFLAGS = $(CSTD) -Wall -O1 -g -I. -pthread -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=all $(PKG_CFLAGS)
-FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/data/*.c))
+FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/load/datagen/*.c))
 FUZZ_BIN := $(patsubst tests/fuzz/%.c,$(F)/%,$(FUZZ_SRC))
 
 $(F)/obj/%.o: %.c Makefile

@@ -4,7 +4,7 @@
 #include "common/prng.h"
 #include "common/version.h"
 #include "console/check/fault_show.h"
-#include "console/load/digest.h"
+#include "console/stress/digest.h"
 #include "console/text/output.h"
 
 #include <errno.h>

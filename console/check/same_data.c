@@ -1,7 +1,7 @@
 #include "console/check/same_data.h"
 
 #include "console/cli/command.h"
-#include "console/load/digest.h"
+#include "console/stress/digest.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

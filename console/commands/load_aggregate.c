@@ -1,8 +1,8 @@
 /* drover load aggregate: the workers' results as one, from their files or from a running test. */
 #include "console/cli/command.h"
 #include "console/cli/running_load.h"
-#include "console/loadtest/aggregate_print.h"
-#include "console/loadtest/watch.h"
+#include "console/load/run/report/aggregate_print.h"
+#include "console/load/run/watch.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -1,6 +1,6 @@
 /* drover load compare */
 #include "console/cli/command.h"
-#include "console/loadtest/compare.h"
+#include "console/load/run/report/compare.h"
 
 #include <stdlib.h>
 

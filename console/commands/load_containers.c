@@ -1,7 +1,7 @@
 #include "console/commands/load_containers.h"
 
-#include "console/loadplan/plan_run.h"
-#include "console/loadtest/results_folder.h"
+#include "console/load/deploy/plan_run.h"
+#include "console/load/run/results_folder.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #define DROVER_CONSOLE_COMMANDS_LOAD_CONTAINERS_H
 
 #include "console/cli/command.h"
-#include "console/loadplan/plan.h"
-#include "console/loadtest/aggregate.h"
+#include "console/load/deploy/plan.h"
+#include "console/load/run/aggregate.h"
 
 /* `cli` has the flags of `load run`; results go to its --results-dir. As run_local. */
 int load_in_containers(struct cli *cli, const struct plan_options *plan,

@@ -1,7 +1,7 @@
 /* drover load generate */
 #include "console/control/quote.h"
-#include "console/loadplan/plan_files.h"
-#include "console/loadplan/plan_flags.h"
+#include "console/load/deploy/plan_files.h"
+#include "console/load/deploy/plan_flags.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* drover load preview: the first rows that a schema gives. */
 #include "common/utf8.h"
 #include "console/cli/command.h"
-#include "console/data/rows.h"
-#include "console/data/tree.h"
+#include "console/load/datagen/rows.h"
+#include "console/load/datagen/tree.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 extern const char shop_yaml[];
 __asm__(".pushsection .rodata\n"
 	".global shop_yaml\n"
-	"shop_yaml: .incbin \"share/load/shop.yaml\"\n"
+	"shop_yaml: .incbin \"ini/load/shop.yaml\"\n"
 	".byte 0\n"
 	".popsection\n");
 

@@ -1,11 +1,11 @@
 /* drover load run */
 #include "console/commands/load_containers.h"
-#include "console/loadplan/plan_flags.h"
-#include "console/loadtest/aggregate_print.h"
-#include "console/loadtest/prepare.h"
-#include "console/loadtest/run.h"
-#include "console/loadtest/target.h"
-#include "console/source/source.h"
+#include "console/load/deploy/plan_flags.h"
+#include "console/load/run/report/aggregate_print.h"
+#include "console/load/run/prepare.h"
+#include "console/load/run/run.h"
+#include "console/load/run/target.h"
+#include "console/load/drivers/source.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* drover load verify */
-#include "console/loadtest/target.h"
-#include "console/loadtest/verify.h"
+#include "console/load/run/target.h"
+#include "console/load/run/verify.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* drover load worker */
-#include "console/loadtest/target.h"
-#include "console/loadtest/worker.h"
+#include "console/load/run/target.h"
+#include "console/load/run/worker.h"
 
 #include <errno.h>
 #include <inttypes.h>

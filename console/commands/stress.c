@@ -1,7 +1,7 @@
 /* drover stress */
 #include "console/cli/command.h"
-#include "console/load/hosts.h"
-#include "console/load/report.h"
+#include "console/stress/hosts.h"
+#include "console/stress/report.h"
 
 #include <errno.h>
 #include <stdlib.h>

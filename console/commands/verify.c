@@ -1,7 +1,7 @@
 /* drover verify */
 #include "console/cluster/members.h"
 #include "console/cli/command.h"
-#include "console/load/digest.h"
+#include "console/stress/digest.h"
 #include "console/text/output.h"
 
 #include <inttypes.h>

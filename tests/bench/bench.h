@@ -7,8 +7,8 @@
 #include "console/control/cleanup.h"
 #include "console/check/testbed.h"
 #include "console/control/control.h"
-#include "console/load/figure.h"
-#include "console/load/load.h"
+#include "console/stress/figure.h"
+#include "console/stress/load.h"
 
 #include <errno.h>
 #include <fcntl.h>

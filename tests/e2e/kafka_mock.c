@@ -5,7 +5,7 @@
  *
  * Prints its address, and runs until it is ended.
  */
-#include "console/source/library.h"
+#include "console/load/drivers/library.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -11,7 +11,7 @@ is "$code" 0 'there is an example without a file'
 like "$out" '^users: 10 of 10000 rows$' 'each table has its heading'
 is "$(grep -c '@example\.' <<<"$out")" 10 'and ten rows'
 
-run "$DROVER" load preview --schema "$ROOT/share/load/shop-long.yaml" -o json
+run "$DROVER" load preview --schema "$ROOT/ini/load/shop-long.yaml" -o json
 is "$code" 0 'the long example is read'
 is "$(jq -r 'to_entries | map("\(.key) \(.value | length)") | join(", ")' <<<"$out")" \
 	'users 10, products 10, stores 10, orders 10' 'and its values are JSON'

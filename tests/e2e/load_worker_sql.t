@@ -8,7 +8,7 @@
 . "$(dirname "$0")/load_servers.sh"
 
 cd "$WORK" || exit 1
-schema=$ROOT/share/load/shop.yaml
+schema=$ROOT/ini/load/shop.yaml
 
 written() { # PROGRESS-FILE BATCHES: are more of them written?
 	[ "$(tail -n 1 "$1" 2>/dev/null | tr -cd '#' | wc -c)" -gt "$2" ]

@@ -42,7 +42,7 @@ ln -s . "$C/demo" # for the manual's reader 'drover up demo' made this cluster
 here() {
 	sed -E -e "s,:8001,:$((base + 2)),g; s,:8002,:$((base + 6)),g; s,:8003,:$((base + 10)),g" \
 		-e "s,-P 3307,-P $((base + 3)),g; s,drover (up copy|init [a-z]*),& --base-port $copy_base,g" \
-		-e "s,/usr/local/share/drover/load,$ROOT/share/load,g; s,/usr/local/share/drover,$ROOT/ini,g" \
+		-e "s,/usr/local/share/drover/load,$ROOT/ini/load,g; s,/usr/local/share/drover,$ROOT/ini,g" \
 		-e "s,/usr/local/bin,$WORK/bin,g; s,/etc/drover/,$C/,g" \
 		-e "s,/(etc/cron.d|etc/logrotate.d|var/lib)/,$WORK/,g; s,/srv/n1/,$C/node1/,g" \
 		-e "s,/backups,$WORK/backups,g; s,/feed/,$WORK/feed/,g" \

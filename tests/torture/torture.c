@@ -19,8 +19,8 @@
 #include "console/control/cleanup.h"
 #include "console/check/testbed.h"
 #include "console/control/control.h"
-#include "console/load/digest.h"
-#include "console/load/load.h"
+#include "console/stress/digest.h"
+#include "console/stress/load.h"
 #include "tests/torture/files.h"
 #include "tests/torture/restless.h"
 

@@ -1,5 +1,5 @@
 /* Addresses of databases. */
-#include "console/source/address.h"
+#include "console/load/drivers/address.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
-#include "console/loadtest/aggregate_page.h"
-#include "console/loadtest/aggregate_print.h"
-#include "console/loadtest/aggregate_show.h"
-#include "console/loadtest/roll.h"
+#include "console/load/run/report/aggregate_page.h"
+#include "console/load/run/report/aggregate_print.h"
+#include "console/load/run/report/aggregate_show.h"
+#include "console/load/run/roll.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "console/data/cell.h"
+#include "console/load/datagen/cell.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,9 +1,9 @@
 /* The coordinator and its workers over real sockets, on loopback. */
-#include "console/loadtest/coordinator.h"
+#include "console/load/run/coordinator.h"
 
 #include "common/clock.h"
 #include "console/cli/running_load.h"
-#include "console/loadtest/join.h"
+#include "console/load/run/join.h"
 #include "console/model/load_watch.h"
 
 #include <arpa/inet.h>

@@ -1,4 +1,4 @@
-#include "console/loadtest/deal.h"
+#include "console/load/run/deal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

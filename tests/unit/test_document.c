@@ -1,4 +1,4 @@
-#include "console/source/document.h"
+#include "console/load/drivers/document.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

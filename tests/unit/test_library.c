@@ -1,5 +1,5 @@
 /* Libraries that are loaded when they are needed. */
-#include "console/source/library.h"
+#include "console/load/drivers/library.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
-#include "console/loadtest/limits.h"
+#include "console/load/run/limits.h"
 
-#include "console/loadtest/compare.h"
+#include "console/load/run/report/compare.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

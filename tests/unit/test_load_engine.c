@@ -1,6 +1,6 @@
 /* The load engine against a client of this test's own: tables in memory, answers from two threads,
  * and lies on demand. It takes the place of common/client.c when this program is linked. */
-#include "console/load/load.h"
+#include "console/stress/load.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-#include "console/load/ledger.h"
+#include "console/stress/ledger.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

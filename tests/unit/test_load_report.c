@@ -1,5 +1,5 @@
-#include "console/load/figure.h"
-#include "console/load/report.h"
+#include "console/stress/figure.h"
+#include "console/stress/report.h"
 
 #include <jansson.h>
 #include <setjmp.h>

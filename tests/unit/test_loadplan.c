@@ -1,6 +1,6 @@
-#include "console/loadplan/databases.h"
-#include "console/loadplan/write.h"
-#include "console/loadplan/yaml_out.h"
+#include "console/load/deploy/databases.h"
+#include "console/load/deploy/write.h"
+#include "console/load/deploy/yaml_out.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
  * does things late. Rows are this test's own too: an id, and a value that follows from row and
  * version. */
 #include "console/load/versions.h"
-#include "console/loadtest/progress.h"
-#include "console/loadtest/verify.h"
-#include "console/loadtest/worker.h"
+#include "console/load/run/progress.h"
+#include "console/load/run/verify.h"
+#include "console/load/run/worker.h"
 
 #include <dirent.h>
 #include <pthread.h>

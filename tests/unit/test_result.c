@@ -1,4 +1,4 @@
-#include "console/loadtest/result.h"
+#include "console/load/run/result.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "console/data/number.h"
+#include "console/load/datagen/number.h"
 #include "tests/unit/schema_kit.h"
 
 #include <setjmp.h>
@@ -39,7 +39,7 @@ static void rows_stay_as_they_were(void **state)
 	struct schema *s;
 
 	(void)state;
-	assert_int_equal(schema_read(&s, "share/load/shop.yaml", NULL), 0);
+	assert_int_equal(schema_read(&s, "ini/load/shop.yaml", NULL), 0);
 	struct rows *r = rows_of(s, "users", 42, 1000);
 	for (uint64_t i = 0; i < 3; i++)
 		assert_string_equal(row_text(r, i, 0), rows[i]);

@@ -1,4 +1,4 @@
-#include "console/data/generator.h"
+#include "console/load/datagen/generator.h"
 #include "tests/unit/alloc_failure.h"
 #include "tests/unit/schema_kit.h"
 
@@ -255,10 +255,10 @@ static void the_examples_have_every_type(void **state)
 	struct err e = {0};
 
 	(void)state;
-	if (schema_read(&s, "share/load/shop.yaml", &e))
+	if (schema_read(&s, "ini/load/shop.yaml", &e))
 		fail_msg("%s", e.text);
 	schema_free(s);
-	if (schema_read(&s, "share/load/shop-long.yaml", &e))
+	if (schema_read(&s, "ini/load/shop-long.yaml", &e))
 		fail_msg("%s", e.text);
 	for (uint32_t i = 0; i < s->tables_n; i++) {
 		for (uint32_t k = 0; k < s->tables[i].columns_n; k++)

@@ -1,5 +1,5 @@
-#include "console/source/csv.h"
-#include "console/source/jsonl.h"
+#include "console/load/drivers/files/csv.h"
+#include "console/load/drivers/files/jsonl.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -1,6 +1,6 @@
 /* HTTP requests to databases, against a server that does what a test tells it to.
  * Needs: curl */
-#include "console/source/http.h"
+#include "console/load/drivers/http.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,8 +1,8 @@
 /* Kafka as a source, against the cluster that librdkafka has for tests. That one does not notice
  * when a message is sent twice, as real ones do: here the client must not do it.
  * Needs: librdkafka */
-#include "console/source/kafka.h"
-#include "console/source/library.h"
+#include "console/load/drivers/kafka.h"
+#include "console/load/drivers/library.h"
 
 #include <pthread.h>
 #include <setjmp.h>

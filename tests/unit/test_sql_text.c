@@ -1,7 +1,7 @@
 /* SQL for the tables of a load test, and values as PostgreSQL writes them. */
-#include "console/data/rows.h"
-#include "console/source/postgresql_text.h"
-#include "console/source/sql_text.h"
+#include "console/load/datagen/rows.h"
+#include "console/load/drivers/postgresql/postgresql_text.h"
+#include "console/load/drivers/sql_text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

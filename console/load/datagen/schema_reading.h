@@ -1,0 +1,75 @@
+/* What the files that read a schema share: one schema while it is read. */
+#ifndef DROVER_CONSOLE_LOAD_DATAGEN_SCHEMA_READING_H
+#define DROVER_CONSOLE_LOAD_DATAGEN_SCHEMA_READING_H
+
+#include "console/load/datagen/generator.h"
+#include "console/load/datagen/tree.h"
+#include "console/load/datagen/type_words.h"
+#include "console/load/datagen/zipf.h"
+
+/* A column whose other table may not have been read yet. */
+struct draft {
+	const struct tree *node;
+	const struct tree *generator;
+	const char *references; /* NULL: none */
+	bool typed;		/* the file names its type */
+	struct type_hint hint;
+};
+
+struct schema_reading {
+	const char *path;
+	struct pool *pool;
+	struct schema *schema;
+	struct draft **drafts; /* by table and column */
+	struct err *e;
+};
+
+/* Sets the error "PATH:LINE: ..." and returns ERR_INVALID. */
+int schema_refuse(const struct schema_reading *r, const struct tree *at, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+int schema_no_memory(const struct schema_reading *r);
+
+/* Refuses keys of a mapping that are not in `known`, which ends with NULL. `of` says what the
+ * mapping is: "a table". */
+int schema_check_keys(const struct schema_reading *r, const struct tree *map,
+		      const char *const *known, const char *of);
+/* The text of a value; refuses mappings, lists and nothing. `what`: "the name of a table". */
+int schema_text(const struct schema_reading *r, const struct tree *t, const char *what,
+		const char **ret_text);
+/* Whole numbers, between quotes or not. */
+int schema_count(const struct schema_reading *r, const struct tree *t, const char *what,
+		 uint64_t least, uint64_t most, uint64_t *ret_number);
+/* A number from 0 to `most`. */
+int schema_real(const struct schema_reading *r, const struct tree *t, const char *what, double most,
+		double *ret_number);
+int schema_truth(const struct schema_reading *r, const struct tree *t, const char *what,
+		 bool *ret_value);
+
+/* Parameters of types that may stand beside a column's type. */
+extern const char *const schema_type_parameters[];
+/* Reads a type: a word, "varchar(100)", {type: var_char, length: 100} or {enum: [a, b]}. Parameters
+ * may also stand in `beside`, which may be NULL. */
+int schema_read_type(const struct schema_reading *r, const struct tree *t,
+		     const struct tree *beside, unsigned depth, struct data_type *ret_type,
+		     struct type_hint *ret_hint);
+
+/* The least and the greatest number of an integer type or a decimal (as a multiple of 10^-scale).
+ */
+void schema_bounds(const struct data_type *type, int64_t *ret_least, int64_t *ret_most);
+/* Reads a value of a column. */
+int schema_read_value(const struct schema_reading *r, const struct tree *t,
+		      const struct data_type *type, bool nullable, struct cell *ret_cell);
+
+/* Reads a generator that the file names: a word or {type: int_range, min: 1, max: 9}. */
+int schema_read_named_generator(const struct schema_reading *r, const struct data_column *c,
+				const struct tree *t, struct generator *g);
+/* Makes a generator of realistic values for a type. The column's name and `hint` tell what is
+ * realistic. */
+int schema_default_generator(const struct schema_reading *r, const struct data_table *t,
+			     const struct data_column *c, const struct data_type *type,
+			     const struct type_hint *hint, struct generator *g);
+
+/* Resolves references and makes the generators of all columns. */
+int schema_relate(const struct schema_reading *r);
+
+#endif

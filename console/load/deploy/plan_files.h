@@ -1,0 +1,30 @@
+/* The folder of a load test in containers:
+ *
+ *	docker-compose.loadtest.yml   for Compose
+ *	loadtest.yaml                 for Kubernetes, all but namespace, password and verification
+ *	kubernetes/                   the same in single files, and these two
+ *	config/schema.yaml            a copy
+ *	secrets/password              made once, for its owner only
+ *	results/, data/               what workers write
+ *
+ * A second call for the same folder writes the files anew, but for the password, which a database's
+ * volume may already have. Files of these names that somebody else has made are refused. Each file
+ * with the password has a .gitignore beside it.
+ */
+#ifndef DROVER_CONSOLE_LOAD_DEPLOY_PLAN_FILES_H
+#define DROVER_CONSOLE_LOAD_DEPLOY_PLAN_FILES_H
+
+#include "console/load/deploy/plan.h"
+
+#define PLAN_COMPOSE_FILE "docker-compose.loadtest.yml"
+#define PLAN_KUBERNETES_FILE "loadtest.yaml"
+#define PLAN_NAMESPACE_FILE "kubernetes/namespace.yaml"
+
+enum plan_platform { PLAN_COMPOSE = 1, PLAN_KUBERNETES = 2 };
+
+/* Makes the folder, too. ret_names gets the files' names, relative to it, each with a newline. With
+ * dry_run all is checked and nothing written. ERR_EXISTS, ERR_IO, ERR_LIMIT. */
+int plan_files_write(const struct plan *p, const char *dir, unsigned platforms, bool dry_run,
+		     struct buf *ret_names, struct err *e);
+
+#endif

@@ -1,0 +1,119 @@
+#include "console/load/deploy/plan_flags.h"
+
+#include "console/load/drivers/source.h"
+
+static int read_size(const struct cli *cli, const char *name, uint64_t *bytes, struct err *e)
+{
+	const char *text = cli_text(cli, name);
+
+	if (!text || plan_parse_bytes(text, bytes))
+		return 0;
+	return err_set(e, ERR_INVALID, "--%s is of the form 512Mi or 2Gi, not '%.80s'", name, text);
+}
+
+static int read_count(const struct cli *cli, const char *name, int64_t most, uint64_t *n,
+		      struct err *e)
+{
+	if (!cli_given(cli, name))
+		return 0;
+	int64_t given = cli_number(cli, name);
+	if (given < 1 || given > most)
+		return err_set(e, ERR_INVALID, "--%s is 1 to %lld", name, (long long)most);
+	*n = (uint64_t)given;
+	return 0;
+}
+
+static int read_limits(const struct cli *cli, struct plan_options *o, struct err *e)
+{
+	const char *cpu = cli_text(cli, "cpu-limit");
+	int rc = read_size(cli, "memory-limit", &o->memory_bytes, e);
+
+	if (rc == 0)
+		rc = read_size(cli, "tmpfs-size", &o->tmpfs_bytes, e);
+	if (rc == 0 && cpu && !plan_parse_cpu(cpu, &o->cpu_milli))
+		rc = err_set(e, ERR_INVALID, "--cpu-limit is of the form 0.5 or 2, not '%.80s'",
+			     cpu);
+	o->tmpfs = cli_flag(cli, "tmpfs") || cli_given(cli, "tmpfs-size");
+	return rc;
+}
+
+static int read_counts(const struct cli *cli, struct plan_options *o, struct err *e)
+{
+	uint64_t workers = o->workers, batch = o->batch;
+	int rc = read_count(cli, "workers", PLAN_WORKERS_MAX, &workers, e);
+
+	if (rc == 0)
+		rc = read_count(cli, "row-count", (int64_t)ROWS_MAX, &o->rows, e);
+	if (rc == 0)
+		rc = read_count(cli, "batch-size", SOURCE_BATCH_MAX, &batch, e);
+	if (rc == 0 && cli_number(cli, "seed") < 0)
+		rc = err_set(e, ERR_INVALID, "--seed is not negative");
+	o->workers = (uint32_t)workers;
+	o->batch = (uint32_t)batch;
+	o->seed = (uint64_t)cli_number(cli, "seed");
+	return rc;
+}
+
+static int check_mix(const struct cli *cli, struct err *e)
+{
+	static const char *const belonging[] = {"rate", "read-ratio", "hot-keys"};
+
+	for (size_t i = 0; !cli_duration_ms(cli, "duration") && i < 3; i++) {
+		if (cli_given(cli, belonging[i]))
+			return err_set(e, ERR_INVALID,
+				       "--%s is about reading and updating: say with --duration "
+				       "for how long",
+				       belonging[i]);
+	}
+	if (cli_given(cli, "rate") && !(cli_real(cli, "rate") >= 0))
+		return err_set(e, ERR_INVALID, "--rate is operations a second, 0 for no limit");
+	if (cli_given(cli, "read-ratio") &&
+	    !(cli_real(cli, "read-ratio") >= 0 && cli_real(cli, "read-ratio") <= 1))
+		return err_set(e, ERR_INVALID, "--read-ratio is a share from 0 to 1");
+	if (cli_given(cli, "hot-keys") &&
+	    (cli_number(cli, "hot-keys") < 0 || cli_number(cli, "hot-keys") > 1000000))
+		return err_set(e, ERR_INVALID, "--hot-keys is 0 to 1000000");
+	return 0;
+}
+
+int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, struct err *e)
+{
+	const struct plan_preset *preset = plan_preset_find(cli_text(cli, "preset"));
+
+	if (!cli_text(cli, "source"))
+		return err_set(e, ERR_INVALID,
+			       "--source is missing: mysql, postgresql, mongodb, neo4j, kafka, "
+			       "csv, jsonl or drover");
+	if (!cli_text(cli, "schema"))
+		return err_set(e, ERR_INVALID,
+			       "--schema is missing: a file that describes the tables; 'drover "
+			       "load preview' shows an example");
+	if (!preset)
+		return err_set(e, ERR_INVALID, "--preset is small, medium or large, not '%.80s'",
+			       cli_text(cli, "preset"));
+	struct plan_options o = {
+		.source = cli_text(cli, "source"),
+		.schema = cli_text(cli, "schema"),
+		.image = cli_text(cli, "image"),
+		.workers = preset->workers,
+		.cpu_milli = preset->cpu_milli,
+		.memory_bytes = preset->memory_bytes,
+		.tmpfs_bytes = preset->tmpfs_bytes,
+		.disk_bytes = preset->disk_bytes,
+		.rows = preset->rows,
+		.batch = preset->batch,
+		.duration = cli_duration_ms(cli, "duration") ? cli_text(cli, "duration") : NULL,
+		.rate = cli_text(cli, "rate"),
+		.read_ratio = cli_text(cli, "read-ratio"),
+		.hot_keys = cli_text(cli, "hot-keys"),
+		.port = PLAN_AGGREGATOR_PORT,
+	};
+	int rc = read_limits(cli, &o, e);
+	if (rc == 0)
+		rc = read_counts(cli, &o, e);
+	if (rc == 0)
+		rc = check_mix(cli, e);
+	if (rc == 0)
+		*ret_options = o;
+	return rc;
+}

@@ -1,0 +1,525 @@
+#include "console/load/drivers/drover.h"
+
+#include "console/load/drivers/drover_link.h"
+#include "console/load/drivers/mysql/mysql.h"
+#include "console/load/drivers/sql_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define STATEMENT_BYTES_MAX (1u << 20)
+#define PAGE_VALUES 10000 /* of a scan */
+#define PAGE_ROWS_MAX 1000
+
+struct drover {
+	struct source base;
+	struct source *mysql; /* does everything, if the address is MySQL's */
+	struct drover_link *link;
+	struct buf statement;
+	struct value *values;
+	size_t values_n, values_max;
+	struct buf text; /* what they point to */
+};
+
+static struct drover *of(struct source *s)
+{
+	return (struct drover *)s;
+}
+
+static int fail(const struct data_table *t, int rc, struct err *e)
+{
+	return e ? err_wrap(e, "table '%s'", t->name) : rc;
+}
+
+/* --- connection --- */
+
+static void drover_close(struct source *s)
+{
+	struct drover *d = of(s);
+
+	if (d->mysql)
+		d->mysql->kind->close(d->mysql);
+	if (d->link)
+		d->link->protocol->close(d->link);
+	buf_done(&d->statement);
+	buf_done(&d->text);
+	free(d->values);
+	free(d);
+}
+
+static bool begins(const char *address, const char *scheme)
+{
+	return strncasecmp(address, scheme, strlen(scheme)) == 0;
+}
+
+static int open_link(struct drover *d, const struct source_options *o, struct err *e)
+{
+	const char *address = o->address ? o->address : "";
+
+	if (begins(address, "mysql://"))
+		return source_drover_mysql.open(&d->mysql, o, e);
+	if (begins(address, "http://") || begins(address, "https://"))
+		return drover_http.open(&d->link, o, e);
+	if (address[strspn(address, " ")] && !strstr(address, "://"))
+		return drover_native.open(&d->link, o, e);
+	return err_set(e, ERR_INVALID,
+		       "the address of drover is the path of a cluster.ini, "
+		       "http://127.0.0.1:8001 or mysql://127.0.0.1:3307");
+}
+
+static int drover_open(struct source **ret_source, const struct source_options *o, struct err *e)
+{
+	struct drover *d = calloc(1, sizeof *d);
+
+	if (!d)
+		return err_set(e, ERR_NOMEM, "no memory for a connection");
+	d->base.kind = &source_drover;
+	buf_init(&d->statement, STATEMENT_BYTES_MAX);
+	buf_init(&d->text, 1u << 30);
+	int rc = open_link(d, o, e);
+	if (rc) {
+		drover_close(&d->base);
+		return rc;
+	}
+	*ret_source = &d->base;
+	return 0;
+}
+
+static void version(struct source *s, char *ret_text, size_t size)
+{
+	struct drover *d = of(s);
+
+	if (d->mysql)
+		d->mysql->kind->version(d->mysql, ret_text, size);
+	else
+		d->link->protocol->version(d->link, ret_text, size);
+}
+
+/* --- values --- */
+
+static void clear_values(struct drover *d)
+{
+	d->values_n = 0;
+	buf_clear(&d->text);
+}
+
+static int make_room(struct drover *d, size_t values_n, struct err *e)
+{
+	clear_values(d);
+	if (values_n <= d->values_max)
+		return 0;
+	free(d->values);
+	d->values = malloc(values_n * sizeof *d->values);
+	d->values_max = d->values ? values_n : 0;
+	return d->values ? 0 : err_set(e, ERR_NOMEM, "no memory for a batch");
+}
+
+/* Texts are copied one after the other; end_values sets their addresses when all are there. */
+static void add_value(struct drover *d, const struct data_type *type, const struct cell *c)
+{
+	struct value *v = &d->values[d->values_n++];
+	size_t at = d->text.len;
+
+	switch (c->kind) {
+	case CELL_NULL:
+		*v = value_null();
+		return;
+	case CELL_BOOL:
+	case CELL_INT:
+		*v = value_int(c->i);
+		return;
+	case CELL_REAL:
+		*v = value_real(c->r);
+		return;
+	case CELL_BYTES:
+		buf_append(&d->text, c->s.p, c->s.n);
+		break;
+	default:
+		cell_sql(&d->text, type, c);
+	}
+	struct slice s = {(const uint8_t *)(uintptr_t)at, d->text.len - at};
+	*v = c->kind == CELL_BYTES ? value_blob(s) : value_text(s);
+}
+
+static int end_values(struct drover *d, struct err *e)
+{
+	if (!buf_ok(&d->text))
+		return err_set(e, ERR_NOMEM, "no memory for a batch");
+	for (size_t i = 0; i < d->values_n; i++) {
+		if (d->values[i].type >= VALUE_TEXT)
+			d->values[i].s.p = d->text.data + (uintptr_t)d->values[i].s.p;
+	}
+	return 0;
+}
+
+/* --- statements --- */
+
+static void put(struct buf *b, const char *words)
+{
+	buf_append(b, words, strlen(words));
+}
+
+static struct buf *statement(struct drover *d, const char *words)
+{
+	buf_clear(&d->statement);
+	put(&d->statement, words);
+	return &d->statement;
+}
+
+static void put_columns(struct buf *b, const struct data_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		put(b, i ? ", " : "");
+		sql_put_name(b, SQL_OF_DROVER, t->columns[i].name);
+	}
+}
+
+/* Runs the statement in d->statement, with the values. */
+static int run(struct drover *d, bool writes, struct drover_answer *ret_answer, struct err *e)
+{
+	struct drover_statement s = {
+		.text = buf_str(&d->statement),
+		.values = d->values,
+		.values_n = (uint32_t)d->values_n,
+		.rows_n = d->values_n ? 1 : 0,
+		.writes = writes,
+	};
+
+	return d->link->protocol->run(d->link, &s, ret_answer, NULL, e);
+}
+
+/* --- tables --- */
+
+static int check(const struct data_table *t, uint32_t batch, struct err *e)
+{
+	(void)batch;
+	return sql_check(SQL_OF_DROVER, t, e);
+}
+
+static int look(struct source *s, const struct data_table *t, struct source_found *ret_found,
+		struct err *e)
+{
+	struct drover *d = of(s);
+	struct drover_answer a;
+
+	if (d->mysql)
+		return d->mysql->kind->look(d->mysql, t, ret_found, e);
+	clear_values(d);
+	sql_put_name(statement(d, "SELECT count(*) FROM "), SQL_OF_DROVER, t->name);
+	int rc = run(d, false, &a, e);
+	if (rc && rc != ERR_NOT_FOUND)
+		return fail(t, rc, e);
+	*ret_found = (struct source_found){.exists = rc == 0};
+	if (rc == 0 && a.rows_n)
+		ret_found->rows = a.values[0].type == VALUE_TEXT
+					  ? strtoull((const char *)a.values[0].s.p, NULL, 10)
+					  : (uint64_t)a.values[0].i;
+	return 0;
+}
+
+static int create(struct source *s, const struct data_table *t, struct err *e)
+{
+	struct drover *d = of(s);
+	struct drover_answer a;
+
+	if (d->mysql)
+		return d->mysql->kind->create(d->mysql, t, e);
+	const char *namespace = d->link->protocol->namespace(d->link);
+	int rc = 0;
+	clear_values(d);
+	if (strcmp(namespace, "main") != 0) {
+		sql_put_name(statement(d, "CREATE NAMESPACE IF NOT EXISTS "), SQL_OF_DROVER,
+			     namespace);
+		rc = run(d, true, &a, e);
+		if (rc)
+			return e ? err_wrap(e, "namespace '%s'", namespace) : rc;
+	}
+	sql_put_create(statement(d, ""), SQL_OF_DROVER, t, true);
+	rc = run(d, true, &a, e);
+	return rc ? fail(t, rc, e) : 0;
+}
+
+static int drop(struct source *s, const struct data_table *t, struct err *e)
+{
+	struct drover *d = of(s);
+	struct drover_answer a;
+
+	if (d->mysql)
+		return d->mysql->kind->drop(d->mysql, t, e);
+	clear_values(d);
+	sql_put_name(statement(d, "DROP TABLE IF EXISTS "), SQL_OF_DROVER, t->name);
+	int rc = run(d, true, &a, e);
+	return rc && rc != ERR_NOT_FOUND ? fail(t, rc, e) : 0;
+}
+
+static int finish(struct source *s, const struct data_table *t, struct err *e)
+{
+	(void)s, (void)t, (void)e;
+	return 0; /* every batch was committed */
+}
+
+/* --- batches --- */
+
+/* OR ABORT overrides a constraint's ON CONFLICT REPLACE, which would delete an existing row. */
+static void make_insert(struct drover *d, const struct data_table *t, bool again)
+{
+	struct buf *b = statement(d, again ? "INSERT OR ABORT INTO " : "INSERT INTO ");
+
+	sql_put_name(b, SQL_OF_DROVER, t->name);
+	put(b, " (");
+	put_columns(b, t);
+	put(b, ") VALUES ");
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		put(b, i ? ",?" : "(?");
+	put(b, ")");
+	if (!again)
+		return;
+	put(b, " ON CONFLICT (");
+	sql_put_name(b, SQL_OF_DROVER, t->columns[t->key].name);
+	put(b, ") DO NOTHING");
+}
+
+static int insert(struct drover *d, const struct data_table *t, uint32_t rows_n, uint64_t *bytes,
+		  struct err *e)
+{
+	const struct drover_statement s = {buf_str(&d->statement), d->values, t->columns_n, rows_n,
+					   true};
+	struct drover_answer a;
+	int rc = end_values(d, e);
+
+	return rc ? rc : d->link->protocol->run(d->link, &s, &a, bytes, e);
+}
+
+/* About; in JSON it may be twice as much. */
+static size_t request_bytes(const struct drover *d, uint32_t rows_n)
+{
+	bool repeated = d->link->protocol == &drover_http;
+
+	return d->text.len + 10 * d->values_n + (repeated ? rows_n * d->statement.len : 0);
+}
+
+static int drover_write(struct source *s, const struct source_batch *batch, uint64_t *bytes,
+			struct err *e)
+{
+	const struct data_table *t = rows_table(batch->rows);
+	struct drover *d = of(s);
+	uint32_t most = DROVER_VALUES_MAX / t->columns_n, rows_n = 0;
+	uint64_t failed = UINT64_MAX;
+	bool written = false;
+
+	if (d->mysql)
+		return d->mysql->kind->write(d->mysql, batch, bytes, e);
+	if (d->link->protocol == &drover_native)
+		most = SOURCE_BATCH_MAX;
+	else if (most > DROVER_STATEMENTS_MAX)
+		most = DROVER_STATEMENTS_MAX;
+	int rc = make_room(d, (size_t)(batch->n < most ? batch->n : most) * t->columns_n, e);
+	make_insert(d, t, batch->again);
+	for (uint32_t i = 0; i < batch->n && !rc; i++) {
+		const struct cell *cells = rows_make(batch->rows, batch->first + i, 0);
+		for (uint32_t k = 0; k < t->columns_n; k++)
+			add_value(d, &t->columns[k].type, &cells[k]);
+		if (++rows_n < most && i + 1 < batch->n &&
+		    request_bytes(d, rows_n) < DROVER_REQUEST_BYTES_MAX)
+			continue;
+		rc = insert(d, t, rows_n, bytes, e);
+		written |= rc == 0;
+		if (rc && d->link->failed_row)
+			failed = batch->first + i + d->link->failed_row - rows_n;
+		rows_n = 0;
+		clear_values(d);
+	}
+	if (rc == 0)
+		return 0;
+	if (e && failed != UINT64_MAX)
+		err_wrap(e, "row %llu", (unsigned long long)failed);
+	fail(t, rc, e);
+	/* Only writing again helps then; whoever does so already must see the error. */
+	if (!written || batch->again)
+		return rc;
+	if (e)
+		e->code = ERR_UNKNOWN_OUTCOME;
+	return ERR_UNKNOWN_OUTCOME;
+}
+
+/* --- single rows --- */
+
+static int no_row(const struct data_table *t, uint64_t row, struct err *e)
+{
+	return err_set(e, ERR_NOT_FOUND, "table '%s' has no row %llu", t->name,
+		       (unsigned long long)row);
+}
+
+static void put_where_key(struct buf *b, const struct data_table *t, const char *compare)
+{
+	put(b, " WHERE ");
+	sql_put_name(b, SQL_OF_DROVER, t->columns[t->key].name);
+	put(b, compare);
+}
+
+static void make_select(struct drover *d, const struct data_table *t)
+{
+	struct buf *b = statement(d, "SELECT ");
+
+	put_columns(b, t);
+	put(b, " FROM ");
+	sql_put_name(b, SQL_OF_DROVER, t->name);
+}
+
+static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
+{
+	const struct data_table *t = rows_table(rows);
+	struct drover *d = of(s);
+	struct drover_answer a;
+
+	if (d->mysql)
+		return d->mysql->kind->get(d->mysql, rows, row, e);
+	int rc = make_room(d, t->columns_n, e);
+	if (rc)
+		return rc;
+	make_select(d, t);
+	put_where_key(&d->statement, t, " = ?");
+	add_value(d, &t->columns[t->key].type, rows_key(rows, row));
+	rc = end_values(d, e);
+	if (rc == 0)
+		rc = run(d, false, &a, e);
+	return rc ? fail(t, rc, e) : a.rows_n ? 0 : no_row(t, row, e);
+}
+
+static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t version_n,
+		   struct err *e)
+{
+	const struct data_table *t = rows_table(rows);
+	struct drover *d = of(s);
+	struct drover_answer a;
+
+	if (d->mysql)
+		return d->mysql->kind->put(d->mysql, rows, row, version_n, e);
+	if (t->columns_n == 1)
+		return get(s, rows, row, e);
+	int rc = make_room(d, t->columns_n, e);
+	if (rc)
+		return rc;
+	const struct cell *cells = rows_make(rows, row, version_n);
+	const char *between = " SET ";
+	sql_put_name(statement(d, "UPDATE "), SQL_OF_DROVER, t->name);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (i == t->key)
+			continue;
+		put(&d->statement, between);
+		sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[i].name);
+		put(&d->statement, " = ?");
+		add_value(d, &t->columns[i].type, &cells[i]);
+		between = ", ";
+	}
+	put_where_key(&d->statement, t, " = ?");
+	add_value(d, &t->columns[t->key].type, &cells[t->key]);
+	rc = end_values(d, e);
+	if (rc == 0)
+		rc = run(d, true, &a, e);
+	return rc ? fail(t, rc, e) : a.changes ? 0 : no_row(t, row, e);
+}
+
+/* --- the whole table --- */
+
+static int parse_value(const struct data_type *type, const struct value *v, struct pool *space,
+		       struct cell *ret_cell, struct err *e)
+{
+	char number[40];
+	struct slice text = v->type >= VALUE_TEXT ? v->s : (struct slice){0};
+
+	if (v->type == VALUE_BLOB) {
+		*ret_cell = (struct cell){.kind = CELL_BYTES, .s = v->s};
+		return 0;
+	}
+	if (v->type == VALUE_INT)
+		snprintf(number, sizeof number, "%lld", (long long)v->i);
+	else if (v->type == VALUE_REAL)
+		value_real_text(v->r, number, sizeof number);
+	if (v->type == VALUE_INT || v->type == VALUE_REAL)
+		text = slice_str(number);
+	int rc = cell_parse(type, text, space, ret_cell, e);
+	if (rc != ERR_INVALID)
+		return rc;
+	static const struct data_type as_text = {.kind = DATA_TEXT};
+	return cell_parse(&as_text, text, space, ret_cell, e);
+}
+
+/* Reads one page, from behind the last key on, and keeps the key of its last row. */
+static int read_page(struct drover *d, const struct data_table *t, bool first, uint32_t rows_n,
+		     struct drover_answer *ret_page, struct err *e)
+{
+	make_select(d, t);
+	if (!first)
+		put_where_key(&d->statement, t, " > ?");
+	put(&d->statement, " ORDER BY ");
+	sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[t->key].name);
+	buf_printf(&d->statement, " LIMIT %u", rows_n);
+	int rc = run(d, false, ret_page, e);
+	if (rc || ret_page->rows_n == 0)
+		return rc;
+	const struct value *last =
+		ret_page->values + (ret_page->rows_n - 1) * t->columns_n + t->key;
+	clear_values(d);
+	d->values[d->values_n++] = *last;
+	if (last->type < VALUE_TEXT)
+		return 0;
+	buf_append(&d->text, last->s.p, last->s.n);
+	d->values[0].s.p = d->text.data;
+	return buf_ok(&d->text) ? 0 : err_set(e, ERR_NOMEM, "no memory for a key");
+}
+
+static int scan(struct source *s, const struct data_table *t,
+		int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
+{
+	uint32_t rows_n = PAGE_VALUES / t->columns_n;
+	struct cell cells[SCHEMA_COLUMNS_MAX];
+	struct drover *d = of(s);
+	struct drover_answer page = {0};
+	struct pool space = {0};
+
+	if (d->mysql)
+		return d->mysql->kind->scan(d->mysql, t, each, ctx, e);
+	rows_n = rows_n > PAGE_ROWS_MAX ? PAGE_ROWS_MAX : rows_n;
+	int rc = make_room(d, t->columns_n, e);
+	for (bool first = true; !rc; first = false) {
+		/* Of wide rows fewer fit into an answer. */
+		while ((rc = read_page(d, t, first, rows_n, &page, e)) == ERR_LIMIT && rows_n > 1)
+			rows_n = (rows_n + 3) / 4;
+		if (rc)
+			fail(t, rc, e);
+		for (size_t i = 0; i < page.rows_n && !rc; i++) {
+			const struct value *v = page.values + i * t->columns_n;
+			for (uint32_t k = 0; k < t->columns_n && !rc; k++)
+				rc = parse_value(&t->columns[k].type, &v[k], &space, &cells[k], e);
+			if (rc == 0)
+				rc = each(ctx, cells);
+			pool_clear(&space);
+		}
+		if (rc || page.rows_n < rows_n)
+			break;
+	}
+	pool_done(&space);
+	return rc;
+}
+
+const struct source_kind source_drover = {
+	.name = "drover",
+	.text = "drover",
+	.address = "/path/cluster.ini",
+	.traits = SOURCE_SINGLE_ROWS,
+	.check = check,
+	.open = drover_open,
+	.close = drover_close,
+	.version = version,
+	.look = look,
+	.create = create,
+	.drop = drop,
+	.write = drover_write,
+	.finish = finish,
+	.get = get,
+	.put = put_row,
+	.scan = scan,
+};

@@ -1,0 +1,252 @@
+#include "console/load/drivers/http.h"
+
+#include "console/load/drivers/library.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* libcurl's ABI, as far as it is used here (curl/curl.h). */
+typedef size_t curl_transfer(char *p, size_t size, size_t n, void *ctx);
+
+enum {
+	CURL_LONG = 0,
+	CURL_POINTER = 10000,
+	CURL_FUNCTION = 20000,
+	CURL_INT64 = 30000,
+
+	OPT_WRITEDATA = CURL_POINTER + 1,
+	OPT_URL = CURL_POINTER + 2,
+	OPT_PROXY = CURL_POINTER + 4,
+	OPT_READDATA = CURL_POINTER + 9,
+	OPT_ERRORBUFFER = CURL_POINTER + 10,
+	OPT_WRITEFUNCTION = CURL_FUNCTION + 11,
+	OPT_READFUNCTION = CURL_FUNCTION + 12,
+	OPT_HTTPHEADER = CURL_POINTER + 23,
+	OPT_POST = CURL_LONG + 47,
+	OPT_HTTPGET = CURL_LONG + 80,
+	OPT_NOSIGNAL = CURL_LONG + 99,
+	OPT_POSTFIELDSIZE_LARGE = CURL_INT64 + 120,
+	OPT_TIMEOUT_MS = CURL_LONG + 155,
+	OPT_USERNAME = CURL_POINTER + 173,
+	OPT_PASSWORD = CURL_POINTER + 174,
+	OPT_PROTOCOLS = CURL_LONG + 181,
+
+	PROTOCOL_HTTP = 1,
+	PROTOCOL_HTTPS = 2,
+
+	INFO_RESPONSE_CODE = 0x200000 + 2,
+	INFO_REQUEST_SIZE = 0x200000 + 12,
+
+	/* From this version on, INFO_REQUEST_SIZE includes the body. */
+	VERSION_COUNTS_BODY = 0x080800,
+
+	CURL_WRITE_ERROR = 23,
+	CURL_ERROR_SIZE = 256,
+};
+
+struct curl_version {
+	int age;
+	const char *text;
+	unsigned number;
+};
+
+static struct {
+	const struct curl_version *(*version_info)(int age);
+	void *(*easy_init)(void);
+	void *(*easy_duphandle)(void *easy);
+	int (*easy_setopt)(void *easy, int option, ...);
+	int (*easy_getinfo)(void *easy, int info, ...);
+	int (*easy_perform)(void *easy);
+	void (*easy_cleanup)(void *easy);
+	int (*global_init)(long flags);
+	void *(*slist_append)(void *list, const char *text);
+	void (*slist_free_all)(void *list);
+	const char *(*easy_strerror)(int code);
+} curl;
+
+static const struct library_symbol symbols[] = {
+	{"curl_easy_init", &curl.easy_init},	     {"curl_easy_setopt", &curl.easy_setopt},
+	{"curl_easy_getinfo", &curl.easy_getinfo},   {"curl_easy_perform", &curl.easy_perform},
+	{"curl_easy_cleanup", &curl.easy_cleanup},   {"curl_global_init", &curl.global_init},
+	{"curl_slist_append", &curl.slist_append},   {"curl_slist_free_all", &curl.slist_free_all},
+	{"curl_easy_strerror", &curl.easy_strerror}, {"curl_easy_duphandle", &curl.easy_duphandle},
+	{"curl_version_info", &curl.version_info},   {0},
+};
+
+static struct library library = {
+	.text = "the HTTP library curl",
+	.file = "libcurl.so.4",
+	.package = HTTP_PACKAGE,
+	.symbols = symbols,
+};
+
+struct http {
+	void *easy;
+	char server[512];
+	char why[CURL_ERROR_SIZE];
+	struct slice unsent; /* rest of the request's body */
+	struct buf *answer;
+};
+
+static size_t take_answer(char *p, size_t size, size_t n, void *ctx)
+{
+	struct http *h = ctx;
+
+	buf_append(h->answer, p, size * n);
+	return buf_ok(h->answer) ? size * n : 0;
+}
+
+/* With the body as a whole (CURLOPT_POSTFIELDS) libcurl would send it a second time when a kept
+ * connection ends before the answer. */
+static size_t give_body(char *p, size_t size, size_t n, void *ctx)
+{
+	struct http *h = ctx;
+	size_t take = size * n < h->unsent.n ? size * n : h->unsent.n;
+
+	memcpy(p, h->unsent.p, take);
+	h->unsent.p += take;
+	h->unsent.n -= take;
+	return take;
+}
+
+static void init_once(void)
+{
+	curl.global_init(3 /* CURL_GLOBAL_ALL */);
+}
+
+int http_open(struct http **ret_http, const struct http_options *o, struct err *e)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	int rc = library_load(&library, e);
+
+	if (rc)
+		return rc;
+	pthread_once(&once, init_once);
+	if (!o->server[0] || strlen(o->server) >= sizeof((struct http *)0)->server)
+		return err_set(e, ERR_INVALID, "the HTTP server's address is empty or too long");
+	struct http *h = calloc(1, sizeof *h);
+	if (h)
+		h->easy = curl.easy_init();
+	if (!h || !h->easy) {
+		free(h);
+		return err_set(e, ERR_NOMEM, "no memory for an HTTP connection");
+	}
+	strcpy(h->server, o->server);
+	curl.easy_setopt(h->easy, OPT_NOSIGNAL, 1L);
+	curl.easy_setopt(h->easy, OPT_PROXY, "");
+	curl.easy_setopt(h->easy, OPT_PROTOCOLS, (long)(PROTOCOL_HTTP | PROTOCOL_HTTPS));
+	curl.easy_setopt(h->easy, OPT_TIMEOUT_MS, (long)o->timeout_ms);
+	curl.easy_setopt(h->easy, OPT_ERRORBUFFER, h->why);
+	curl.easy_setopt(h->easy, OPT_WRITEFUNCTION, take_answer);
+	curl.easy_setopt(h->easy, OPT_WRITEDATA, h);
+	curl.easy_setopt(h->easy, OPT_READFUNCTION, give_body);
+	curl.easy_setopt(h->easy, OPT_READDATA, h);
+	if (o->user && o->user[0]) {
+		curl.easy_setopt(h->easy, OPT_USERNAME, o->user);
+		curl.easy_setopt(h->easy, OPT_PASSWORD, o->password ? o->password : "");
+	}
+	*ret_http = h;
+	return 0;
+}
+
+void http_close(struct http *h)
+{
+	if (!h)
+		return;
+	curl.easy_cleanup(h->easy);
+	free(h);
+}
+
+static void *make_headers(const struct http_request *r)
+{
+	/* Without the wait for "100 Continue" that libcurl begins large requests with. */
+	void *list = curl.slist_append(NULL, "Expect:");
+
+	if (r->body.p)
+		list = curl.slist_append(list, "Content-Type: application/json");
+	for (size_t i = 0; i < HTTP_HEADERS_MAX && r->headers[i]; i++)
+		list = curl.slist_append(list, r->headers[i]);
+	return list;
+}
+
+static int explain(struct http *h, int code, uint64_t sent, struct err *e)
+{
+	const char *why = h->why[0] ? h->why : curl.easy_strerror(code);
+
+	if (code == CURL_WRITE_ERROR)
+		return err_set(e, ERR_LIMIT, "%s: the answer is larger than %zu bytes", h->server,
+			       h->answer->max);
+	if (sent == 0)
+		return err_set(e, ERR_UNREACHABLE, "%s: %s", h->server, why);
+	return err_set(e, ERR_UNKNOWN_OUTCOME, "%s has not answered: %s", h->server, why);
+}
+
+/* libcurl 8.14 remembers that it could not rewind a body, and fails the next request for that too.
+ * A copy of the handle has its options but not its state. */
+static void renew_handle(struct http *h)
+{
+	void *fresh = curl.easy_duphandle(h->easy);
+
+	if (!fresh)
+		return;
+	curl.easy_cleanup(h->easy);
+	h->easy = fresh;
+}
+
+int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
+	     unsigned *ret_status, uint64_t *ret_sent, struct err *e)
+{
+	struct buf url;
+	long status = 0, request_bytes = 0;
+	void *headers = make_headers(r);
+
+	buf_init(&url, 8192);
+	buf_printf(&url, "%s%s", h->server, r->path);
+	if (!headers || !buf_ok(&url)) {
+		curl.slist_free_all(headers);
+		buf_done(&url);
+		return err_set(e, ERR_NOMEM, "no memory for an HTTP request");
+	}
+	buf_clear(ret_body);
+	h->answer = ret_body;
+	h->unsent = r->body;
+	h->why[0] = 0;
+	curl.easy_setopt(h->easy, OPT_URL, buf_str(&url));
+	curl.easy_setopt(h->easy, OPT_HTTPHEADER, headers);
+	if (r->body.p) {
+		curl.easy_setopt(h->easy, OPT_POST, 1L);
+		curl.easy_setopt(h->easy, OPT_POSTFIELDSIZE_LARGE, (int64_t)r->body.n);
+	} else {
+		curl.easy_setopt(h->easy, OPT_HTTPGET, 1L);
+	}
+	int code = curl.easy_perform(h->easy);
+	curl.easy_getinfo(h->easy, INFO_REQUEST_SIZE, &request_bytes);
+	curl.easy_getinfo(h->easy, INFO_RESPONSE_CODE, &status);
+	curl.easy_setopt(h->easy, OPT_HTTPHEADER, NULL);
+	curl.slist_free_all(headers);
+	buf_done(&url);
+	uint64_t sent = (uint64_t)request_bytes;
+	if (curl.version_info(0)->number < VERSION_COUNTS_BODY)
+		sent += r->body.n - h->unsent.n;
+	if (ret_sent)
+		*ret_sent = sent;
+	if (code) {
+		int rc = explain(h, code, sent, e);
+		renew_handle(h);
+		return rc;
+	}
+	*ret_status = (unsigned)status;
+	return 0;
+}
+
+void http_encode(struct buf *b, const char *text)
+{
+	for (const char *c = text; *c; c++) {
+		if ((*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
+		    (*c >= '0' && *c <= '9') || strchr("-._~", *c))
+			buf_append(b, c, 1);
+		else
+			buf_printf(b, "%%%02X", (unsigned char)*c);
+	}
+}

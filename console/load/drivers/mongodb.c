@@ -1,0 +1,570 @@
+#include "console/load/drivers/mongodb.h"
+
+#include "console/load/drivers/address.h"
+#include "console/load/drivers/document.h"
+#include "console/load/drivers/http.h"
+#include "console/load/drivers/mongodb_client.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BATCH_BYTES_MAX ((size_t)1 << 30)
+#define DUPLICATE_KEY 11000
+
+struct mongodb {
+	struct source source;
+	struct address address;
+	char place[300];
+	struct mongo_client *client;
+	struct buf buf; /* documents on their way to the server */
+	struct mongo_document *documents;
+	const struct mongo_document **pointers;
+	size_t documents_max;
+	size_t *ends;
+	struct parsed_row row;
+};
+
+static const struct address_form form = {
+	.schemes = {"mongodb"},
+	.example = "mongodb://127.0.0.1:27017/loadtest",
+	.port = 27017,
+	.options = {"replicaSet", "authSource", "tls", "tlsCAFile"},
+};
+
+/* --- errors --- */
+
+static int tell(struct mongodb *m, const struct mongo_error *error, bool writing, const char *what,
+		struct err *e)
+{
+	int code = ERR_REFUSED;
+
+	if (error->domain == MONGO_SERVER_SELECTION)
+		code = ERR_UNREACHABLE;
+	else if (error->domain == MONGO_STREAM || error->domain == MONGO_PROTOCOL ||
+		 error->domain == MONGO_WRITE_CONCERN)
+		code = writing ? ERR_UNKNOWN_OUTCOME : ERR_CLOSED;
+	else if (error->domain != MONGO_SERVER)
+		code = ERR_INVALID;
+	else if (error->code == 112 || error->code == 251) /* WriteConflict, NoSuchTransaction */
+		code = ERR_CONFLICT;
+	else if (error->code == 18 || error->code == 13) /* AuthenticationFailed, Unauthorized */
+		code = ERR_AUTH;
+	else if (error->code == 91 || error->code == 189 || error->code == 10107 ||
+		 error->code == 11600 || error->code == 11602 || error->code == 13435)
+		code = writing ? ERR_UNKNOWN_OUTCOME : ERR_CLOSED; /* shutting down, not primary */
+	return err_set(e, code, "MongoDB at %s, %s: %s", m->place, what, error->text);
+}
+
+/* --- opening --- */
+
+static void put_option(struct buf *b, const char *name, const char *value)
+{
+	if (!value[0])
+		return;
+	buf_printf(b, "&%s=", name);
+	http_encode(b, value);
+}
+
+/* The address in the library's form. */
+static void put_uri(struct buf *b, const struct address *a, uint32_t timeout_ms)
+{
+	buf_printf(b, "mongodb://");
+	if (a->user[0]) {
+		http_encode(b, a->user);
+		buf_append(b, ":", 1);
+		http_encode(b, a->password);
+		buf_append(b, "@", 1);
+	}
+	buf_printf(b, strchr(a->host, ':') ? "[%s]:%u/" : "%s:%u/", a->host, a->port);
+	http_encode(b, a->path);
+	buf_printf(b, "?connectTimeoutMS=%u&socketTimeoutMS=%u&serverSelectionTimeoutMS=%u",
+		   timeout_ms, timeout_ms, timeout_ms);
+	for (size_t i = 0; form.options[i]; i++)
+		put_option(b, form.options[i], a->options[i]);
+}
+
+static void mongodb_close(struct source *s)
+{
+	struct mongodb *m = (struct mongodb *)s;
+
+	if (m->client)
+		mongo.client_destroy(m->client);
+	parsed_row_done(&m->row);
+	buf_done(&m->buf);
+	free(m->documents);
+	free(m->pointers);
+	free(m->ends);
+	free(m);
+}
+
+static int connect_to(struct mongodb *m, const struct source_options *o, struct err *e)
+{
+	struct mongo_error error = {0};
+	struct buf uri;
+	int rc = address_parse(&m->address, o->address, &form, e);
+
+	if (rc == 0 && !m->address.path[0])
+		rc = err_set(e, ERR_INVALID, "the address names no database; it looks like %s",
+			     form.example);
+	if (rc == 0)
+		rc = mongo_library_load(e);
+	if (rc < 0)
+		return rc;
+	address_place(&m->address, m->place, sizeof(m->place));
+	if (o->password)
+		snprintf(m->address.password, sizeof(m->address.password), "%s", o->password);
+	buf_init(&uri, 8192);
+	put_uri(&uri, &m->address, o->timeout_ms);
+	void *parsed = mongo.uri_new_with_error(buf_str(&uri), &error);
+	m->client = parsed ? mongo.client_new(parsed, &error) : NULL;
+	if (parsed)
+		mongo.uri_destroy(parsed);
+	buf_done(&uri);
+	if (!m->client)
+		return err_set(e, ERR_INVALID, "MongoDB's client library refuses the address: %s",
+			       error.text);
+	mongo.client_set_error_api(m->client, 2);
+	mongo.client_set_appname(m->client, "drover");
+	return 0;
+}
+
+/* --- commands --- */
+
+/* Runs the command that is in m->buf, a document. *ret_reply (may be NULL) is to be destroyed after
+ * success. */
+static int command(struct mongodb *m, const char *what, struct mongo_document *ret_reply,
+		   struct mongo_error *ret_error, struct err *e)
+{
+	struct mongo_document document, own = {0};
+	/* It has pointers into itself, so it cannot be copied. */
+	struct mongo_document *reply = ret_reply ? ret_reply : &own;
+	struct mongo_error error = {0};
+
+	if (!buf_ok(&m->buf) || !mongo.document_init_static(&document, m->buf.data, m->buf.len))
+		return err_set(e, ERR_NOMEM, "out of memory for a command");
+	bool ok = mongo.command(m->client, m->address.path, &document, NULL, reply, &error);
+	if (ok && ret_reply)
+		return 0;
+	mongo.document_destroy(reply);
+	if (ret_error)
+		*ret_error = error;
+	return ok ? 0 : tell(m, &error, false, what, e);
+}
+
+static struct slice bytes_of(const struct mongo_document *d)
+{
+	return slice_of(mongo.document_data(d), d->len);
+}
+
+/* A command with one argument, such as {drop: "users"}. */
+static size_t begin_command(struct mongodb *m, const char *name, const char *collection)
+{
+	buf_clear(&m->buf);
+	size_t begin = document_begin(&m->buf);
+	if (collection)
+		document_text(&m->buf, name, collection);
+	else
+		document_int(&m->buf, name, 1);
+	return begin;
+}
+
+static int mongodb_open(struct source **ret_source, const struct source_options *o, struct err *e)
+{
+	struct mongodb *m = calloc(1, sizeof(*m));
+
+	if (!m)
+		return err_set(e, ERR_NOMEM, "out of memory for a source");
+	m->source.kind = &source_mongodb;
+	buf_init(&m->buf, BATCH_BYTES_MAX);
+	int rc = connect_to(m, o, e);
+	if (rc == 0) {
+		document_end(&m->buf, begin_command(m, "ping", NULL));
+		rc = command(m, "connecting", NULL, NULL, e);
+	}
+	if (rc < 0) {
+		mongodb_close(&m->source);
+		return rc;
+	}
+	*ret_source = &m->source;
+	return 0;
+}
+
+static void mongodb_version(struct source *s, char *ret_text, size_t size)
+{
+	struct mongodb *m = (struct mongodb *)s;
+	struct mongo_document reply;
+	struct document_item version;
+
+	snprintf(ret_text, size, "MongoDB");
+	document_end(&m->buf, begin_command(m, "buildInfo", NULL));
+	if (command(m, "asking for its version", &reply, NULL, NULL) < 0)
+		return;
+	if (document_find(bytes_of(&reply), "version", &version) && version.type == DOCUMENT_TEXT)
+		snprintf(ret_text, size, "MongoDB %.*s", (int)version.s.n, version.s.p);
+	mongo.document_destroy(&reply);
+}
+
+static int mongodb_check(const struct data_table *t, uint32_t batch, struct err *e)
+{
+	(void)batch;
+	if (strchr(t->name, '$') || strncmp(t->name, "system.", 7) == 0)
+		return err_set(
+			e, ERR_INVALID,
+			"table '%s' cannot be a collection: MongoDB allows no '$' in its name "
+			"and no 'system.' before it",
+			t->name);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		const char *name = t->columns[i].name;
+		if (name[0] == '$' || strchr(name, '.'))
+			return err_set(
+				e, ERR_INVALID,
+				"table %s, column '%s': MongoDB takes a field's name with a "
+				"dot, or '$' before it, for something else; rename the column",
+				t->name, name);
+		if (strcmp(name, "_id") == 0 && i != t->key)
+			return err_set(e, ERR_INVALID,
+				       "table %s: column _id must be the primary key, because "
+				       "MongoDB uses this name for it",
+				       t->name);
+	}
+	return 0;
+}
+
+/* Whether a reply to listCollections has any. */
+static bool has_collection(struct slice reply)
+{
+	struct document_item cursor, batch;
+
+	return document_find(reply, "cursor", &cursor) && cursor.type == DOCUMENT_OBJECT &&
+	       document_find(cursor.s, "firstBatch", &batch) && document_items(batch.s).n;
+}
+
+static int mongodb_look(struct source *s, const struct data_table *t,
+			struct source_found *ret_found, struct err *e)
+{
+	struct mongodb *m = (struct mongodb *)s;
+	struct source_found found = {0};
+	struct mongo_document reply;
+	struct document_item n;
+
+	size_t begin = begin_command(m, "listCollections", NULL);
+	size_t filter = document_begin_in(&m->buf, "filter", DOCUMENT_OBJECT);
+	document_text(&m->buf, "name", t->name);
+	document_end(&m->buf, filter);
+	document_bool(&m->buf, "nameOnly", true);
+	document_end(&m->buf, begin);
+	int rc = command(m, t->name, &reply, NULL, e);
+	if (rc < 0)
+		return rc;
+	found.exists = has_collection(bytes_of(&reply));
+	mongo.document_destroy(&reply);
+	if (found.exists) {
+		document_end(&m->buf, begin_command(m, "count", t->name));
+		rc = command(m, t->name, &reply, NULL, e);
+		if (rc < 0)
+			return rc;
+		if (document_find(bytes_of(&reply), "n", &n))
+			found.rows = n.type == DOCUMENT_DOUBLE ? (uint64_t)n.r : (uint64_t)n.i;
+		mongo.document_destroy(&reply);
+	}
+	*ret_found = found;
+	return 0;
+}
+
+/* A command of which one error means that it was done before. */
+static int change_collection(struct mongodb *m, const char *name, const char *collection,
+			     uint32_t done_before, struct err *e)
+{
+	struct mongo_error error = {0};
+	struct err own;
+
+	document_end(&m->buf, begin_command(m, name, collection));
+	int rc = command(m, collection, NULL, &error, &own);
+	if (rc == 0 || (error.domain == MONGO_SERVER && error.code == done_before))
+		return 0;
+	if (e)
+		*e = own;
+	return rc;
+}
+
+static int mongodb_create(struct source *s, const struct data_table *t, struct err *e)
+{
+	int rc = mongodb_check(t, 0, e);
+
+	return rc < 0 ? rc : change_collection((struct mongodb *)s, "create", t->name, 48, e);
+}
+
+static int mongodb_drop(struct source *s, const struct data_table *t, struct err *e)
+{
+	return change_collection((struct mongodb *)s, "drop", t->name, 26, e);
+}
+
+/* --- batches --- */
+
+static int reserve_documents(struct mongodb *m, size_t n, struct err *e)
+{
+	if (n <= m->documents_max)
+		return 0;
+	free(m->documents);
+	free(m->pointers);
+	free(m->ends);
+	m->documents_max = 0;
+	m->documents = aligned_alloc(sizeof(*m->documents), n * sizeof(*m->documents));
+	m->pointers = calloc(n, sizeof(*m->pointers));
+	m->ends = calloc(n, sizeof(*m->ends));
+	if (!m->documents || !m->pointers || !m->ends)
+		return err_set(e, ERR_NOMEM, "out of memory for a batch of %zu rows", n);
+	m->documents_max = n;
+	return 0;
+}
+
+/* What a reply says of single documents. */
+struct refusal {
+	uint32_t n;	   /* all of them */
+	uint32_t others;   /* that are no duplicates */
+	uint64_t position; /* in the batch, of the first of `others`, or of all */
+	char text[256];
+};
+
+static void find_refusals(struct slice reply, struct refusal *r)
+{
+	struct document_item errors, item, code, index, text;
+
+	*r = (struct refusal){0};
+	if (!document_find(reply, "writeErrors", &errors) || errors.type != DOCUMENT_ARRAY)
+		return;
+	struct slice items = document_items(errors.s);
+	while (document_next(&items, &item)) {
+		if (item.type != DOCUMENT_OBJECT || !document_find(item.s, "code", &code) ||
+		    !document_find(item.s, "index", &index))
+			continue;
+		bool duplicate = code.i == DUPLICATE_KEY;
+		if (r->n++ == 0 || (!duplicate && !r->others)) {
+			r->position = (uint64_t)index.i;
+			if (document_find(item.s, "errmsg", &text) && text.type == DOCUMENT_TEXT)
+				snprintf(r->text, sizeof(r->text), "%.*s", (int)text.s.n, text.s.p);
+		}
+		r->others += !duplicate;
+	}
+}
+
+static int insert(struct mongodb *m, const struct source_batch *b, struct err *e)
+{
+	const struct data_table *t = rows_table(b->rows);
+	struct mongo_document options, reply;
+	struct mongo_error error = {0};
+	struct document_item inserted;
+	struct refusal refusal;
+	uint8_t option_bytes[32];
+	struct buf option = {
+		.data = option_bytes, .cap = sizeof(option_bytes), .max = sizeof(option_bytes)};
+
+	size_t begin = document_begin(&option);
+	document_bool(&option, "ordered", !b->again);
+	document_end(&option, begin);
+	mongo.document_init_static(&options, option.data, option.len);
+	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
+	bool ok = mongo.insert_many(c, m->pointers, b->n, &options, &reply, &error);
+	mongo.collection_destroy(c);
+	find_refusals(bytes_of(&reply), &refusal);
+	bool some = document_find(bytes_of(&reply), "insertedCount", &inserted) && inserted.i > 0;
+	mongo.document_destroy(&reply);
+	if (refusal.n && (refusal.others || !b->again))
+		return err_set(e, refusal.others ? ERR_REFUSED : ERR_EXISTS,
+			       "MongoDB at %s, table %s, row %llu: %s", m->place, t->name,
+			       (unsigned long long)(b->first + refusal.position), refusal.text);
+	if (ok || (refusal.n && error.domain == MONGO_SERVER && error.code == DUPLICATE_KEY))
+		return 0;
+	int rc = tell(m, &error, true, t->name, e);
+	/* The library sends a large batch in parts. */
+	if (rc == ERR_UNREACHABLE && some)
+		rc = ERR_UNKNOWN_OUTCOME;
+	if (e)
+		e->code = rc;
+	return rc;
+}
+
+static int mongodb_write(struct source *s, const struct source_batch *b, uint64_t *bytes,
+			 struct err *e)
+{
+	struct mongodb *m = (struct mongodb *)s;
+	const struct data_table *t = rows_table(b->rows);
+	int rc = reserve_documents(m, b->n, e);
+
+	if (rc < 0)
+		return rc;
+	buf_clear(&m->buf);
+	for (uint32_t i = 0; i < b->n; i++) {
+		document_row(&m->buf, t, rows_make(b->rows, b->first + i, 0));
+		m->ends[i] = m->buf.len;
+	}
+	if (!buf_ok(&m->buf))
+		return err_set(
+			e, ERR_LIMIT,
+			"table %s: a batch of %u rows has more than %zu MiB; choose a smaller "
+			"--batch-size",
+			t->name, b->n, BATCH_BYTES_MAX >> 20);
+	size_t from = 0;
+	for (uint32_t i = 0; i < b->n; i++) {
+		mongo.document_init_static(&m->documents[i], m->buf.data + from, m->ends[i] - from);
+		m->pointers[i] = &m->documents[i];
+		from = m->ends[i];
+	}
+	*bytes += m->buf.len;
+	return insert(m, b, e);
+}
+
+static int mongodb_finish(struct source *s, const struct data_table *t, struct err *e)
+{
+	(void)s, (void)t, (void)e; /* the server has answered for each batch */
+	return 0;
+}
+
+/* --- single rows --- */
+
+/* {_id: KEY}; ends the document too. */
+static void put_selector(struct buf *b, const struct data_table *t, const struct cell *key)
+{
+	size_t begin = document_begin(b);
+
+	document_cell(b, "_id", &t->columns[t->key].type, key);
+	document_end(b, begin);
+}
+
+static int take_table(struct mongodb *m, const struct data_table *t, struct err *e)
+{
+	if (m->row.table == t) {
+		parsed_row_clear(&m->row);
+		return 0;
+	}
+	parsed_row_done(&m->row);
+	return parsed_row_init(&m->row, t, e);
+}
+
+/* Gives the documents that m->buf selects to `each`, up to a limit if it is not 0. */
+static int find(struct mongodb *m, const struct data_table *t, int32_t limit,
+		int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
+{
+	struct mongo_document filter, options;
+	const struct mongo_document *found;
+	struct mongo_error error = {0};
+	size_t at = m->buf.len;
+
+	size_t begin = document_begin(&m->buf);
+	if (limit)
+		document_int(&m->buf, "limit", limit);
+	document_end(&m->buf, begin);
+	int rc = take_table(m, t, e);
+	if (rc < 0)
+		return rc;
+	if (!buf_ok(&m->buf))
+		return err_set(e, ERR_NOMEM, "out of memory for a query");
+	mongo.document_init_static(&filter, m->buf.data, at);
+	mongo.document_init_static(&options, m->buf.data + at, m->buf.len - at);
+	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
+	struct mongo_cursor *cursor = mongo.find(c, &filter, &options, NULL);
+	while (rc == 0 && mongo.cursor_next(cursor, &found)) {
+		parsed_row_clear(&m->row);
+		document_parse(&m->row, bytes_of(found));
+		rc = each(ctx, m->row.cells);
+	}
+	if (rc == 0 && mongo.cursor_error(cursor, &error))
+		rc = tell(m, &error, false, t->name, e);
+	mongo.cursor_destroy(cursor);
+	mongo.collection_destroy(c);
+	return rc;
+}
+
+static int count_row(void *ctx, const struct cell *cells)
+{
+	(void)cells;
+	++*(unsigned *)ctx;
+	return 0;
+}
+
+static int mongodb_get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
+{
+	struct mongodb *m = (struct mongodb *)s;
+	const struct data_table *t = rows_table(rows);
+	unsigned n = 0;
+
+	buf_clear(&m->buf);
+	put_selector(&m->buf, t, rows_key(rows, row));
+	int rc = find(m, t, 1, count_row, &n, e);
+	if (rc == 0 && n == 0)
+		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is not there",
+			       m->place, t->name, (unsigned long long)row);
+	return rc;
+}
+
+static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32_t version,
+		       struct err *e)
+{
+	struct mongodb *m = (struct mongodb *)s;
+	const struct data_table *t = rows_table(rows);
+	const struct cell *cells = rows_make(rows, row, version);
+	struct mongo_document selector, update, reply;
+	struct mongo_error error = {0};
+	struct document_item matched;
+
+	if (t->columns_n == 1)
+		return mongodb_get(s, rows, row, e);
+	buf_clear(&m->buf);
+	put_selector(&m->buf, t, &cells[t->key]);
+	size_t at = m->buf.len;
+	size_t begin = document_begin(&m->buf);
+	size_t set = document_begin_in(&m->buf, "$set", DOCUMENT_OBJECT);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (i != t->key)
+			document_cell(&m->buf, t->columns[i].name, &t->columns[i].type, &cells[i]);
+	}
+	document_end(&m->buf, set);
+	document_end(&m->buf, begin);
+	if (!buf_ok(&m->buf))
+		return err_set(e, ERR_NOMEM, "out of memory for an update");
+	mongo.document_init_static(&selector, m->buf.data, at);
+	mongo.document_init_static(&update, m->buf.data + at, m->buf.len - at);
+	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
+	bool ok = mongo.update_one(c, &selector, &update, NULL, &reply, &error);
+	bool found = document_find(bytes_of(&reply), "matchedCount", &matched) && matched.i > 0;
+	mongo.document_destroy(&reply);
+	mongo.collection_destroy(c);
+	if (!ok)
+		return tell(m, &error, true, t->name, e);
+	if (!found)
+		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is not there",
+			       m->place, t->name, (unsigned long long)row);
+	return 0;
+}
+
+static int mongodb_scan(struct source *s, const struct data_table *t,
+			int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
+{
+	struct mongodb *m = (struct mongodb *)s;
+
+	buf_clear(&m->buf);
+	document_end(&m->buf, document_begin(&m->buf));
+	return find(m, t, 0, each, ctx, e);
+}
+
+const struct source_kind source_mongodb = {
+	.name = "mongodb",
+	.other = "mongo",
+	.text = "MongoDB",
+	.address = "mongodb://127.0.0.1:27017/loadtest",
+	.package = "libmongoc-1.0-0",
+	.traits = SOURCE_SINGLE_ROWS,
+	.check = mongodb_check,
+	.open = mongodb_open,
+	.close = mongodb_close,
+	.version = mongodb_version,
+	.look = mongodb_look,
+	.create = mongodb_create,
+	.drop = mongodb_drop,
+	.write = mongodb_write,
+	.finish = mongodb_finish,
+	.get = mongodb_get,
+	.put = mongodb_put,
+	.scan = mongodb_scan,
+};

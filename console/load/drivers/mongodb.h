@@ -1,0 +1,15 @@
+/* MongoDB: a collection for each table, a document for each row (document.h).
+ *
+ * mongodb://user:password@host:27017/database?replicaSet=rs0&authSource=admin&tls=true&tlsCAFile=…
+ *
+ * The row's key is the document's _id, so a batch can be written again: what is there is refused by
+ * the server as a duplicate, which is then no error.
+ */
+#ifndef DROVER_CONSOLE_LOAD_DRIVERS_MONGODB_H
+#define DROVER_CONSOLE_LOAD_DRIVERS_MONGODB_H
+
+#include "console/load/drivers/source.h"
+
+extern const struct source_kind source_mongodb;
+
+#endif

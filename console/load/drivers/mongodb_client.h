@@ -1,0 +1,75 @@
+/* What mongodb.c needs of libmongoc and libbson: https://mongoc.org/libmongoc/1.23.1/ */
+#ifndef DROVER_CONSOLE_LOAD_DRIVERS_MONGODB_CLIENT_H
+#define DROVER_CONSOLE_LOAD_DRIVERS_MONGODB_CLIENT_H
+
+#include "common/err.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* A document's bytes as the library wants to have them: its bson_t. */
+struct mongo_document {
+	uint32_t flags;
+	uint32_t len;
+	uint8_t rest[120];
+} __attribute__((aligned(128)));
+
+struct mongo_error {
+	uint32_t domain;
+	uint32_t code;
+	char text[504];
+} __attribute__((aligned(8)));
+
+/* Domains of errors that are not the server's answer. */
+enum {
+	MONGO_STREAM = 2,
+	MONGO_PROTOCOL = 3,
+	MONGO_SERVER_SELECTION = 15,
+	MONGO_WRITE_CONCERN = 16,
+	MONGO_SERVER = 17, /* with error version 2: all of the server's own */
+};
+
+struct mongo_client;
+struct mongo_collection;
+struct mongo_cursor;
+
+struct mongo_library {
+	void (*init)(void);
+	void (*log_set_handler)(void *f, void *ctx);
+	const char *(*get_version)(void);
+	void *(*uri_new_with_error)(const char *uri, struct mongo_error *error);
+	void (*uri_destroy)(void *uri);
+	struct mongo_client *(*client_new)(const void *uri, struct mongo_error *error);
+	void (*client_destroy)(struct mongo_client *c);
+	bool (*client_set_error_api)(struct mongo_client *c, int32_t version);
+	bool (*client_set_appname)(struct mongo_client *c, const char *name);
+	bool (*command)(struct mongo_client *c, const char *db,
+			const struct mongo_document *command, const void *read_prefs,
+			struct mongo_document *ret_reply, struct mongo_error *error);
+	struct mongo_collection *(*get_collection)(struct mongo_client *c, const char *db,
+						   const char *name);
+	void (*collection_destroy)(struct mongo_collection *c);
+	bool (*insert_many)(struct mongo_collection *c, const struct mongo_document **documents,
+			    size_t n, const struct mongo_document *options,
+			    struct mongo_document *ret_reply, struct mongo_error *error);
+	bool (*update_one)(struct mongo_collection *c, const struct mongo_document *selector,
+			   const struct mongo_document *update,
+			   const struct mongo_document *options, struct mongo_document *ret_reply,
+			   struct mongo_error *error);
+	struct mongo_cursor *(*find)(struct mongo_collection *c,
+				     const struct mongo_document *filter,
+				     const struct mongo_document *options, const void *read_prefs);
+	bool (*cursor_next)(struct mongo_cursor *c, const struct mongo_document **ret);
+	bool (*cursor_error)(struct mongo_cursor *c, struct mongo_error *error);
+	void (*cursor_destroy)(struct mongo_cursor *c);
+	bool (*document_init_static)(struct mongo_document *d, const uint8_t *data, size_t n);
+	const uint8_t *(*document_data)(const struct mongo_document *d);
+	void (*document_destroy)(struct mongo_document *d);
+};
+
+extern struct mongo_library mongo; /* after mongo_library_load */
+
+int mongo_library_load(struct err *e);
+
+#endif

@@ -1,0 +1,96 @@
+/* The part of the ABI of MariaDB's client library that is used to reach MySQL and MariaDB
+ * (mariadb/mysql.h), loaded when it is first needed (library.h). tests/unit/test_client_abi.c
+ * compares it with the real header. */
+#ifndef DROVER_CONSOLE_LOAD_DRIVERS_MYSQL_LIBMARIADB_H
+#define DROVER_CONSOLE_LOAD_DRIVERS_MYSQL_LIBMARIADB_H
+
+#include "common/err.h"
+
+#include <stdint.h>
+
+#define MARIA_PACKAGE "libmariadb3"
+
+enum maria_type {
+	MARIA_LONG = 3,
+	MARIA_DOUBLE = 5,
+	MARIA_LONGLONG = 8,
+	MARIA_BLOB = 252,
+	MARIA_STRING = 254,
+};
+
+/* A parameter of a prepared statement, or the parameters of many rows. */
+struct maria_bind {
+	unsigned long *length;
+	char *is_null;
+	void *buffer; /* of strings in an array: array of pointers */
+	char *error;
+	char *indicator; /* in an array: 1 for a null */
+	void (*private_functions[3])(void);
+	unsigned long buffer_length;
+	unsigned long offset, length_value;
+	unsigned flags, pack_length;
+	int buffer_type;
+	char error_value, is_unsigned, long_data_used, is_null_value;
+	void *extension;
+};
+
+enum maria_option {
+	MARIA_CONNECT_TIMEOUT = 0, /* unsigned, seconds */
+	MARIA_CHARSET = 7,
+	MARIA_LOCAL_INFILE = 8,
+	MARIA_PROTOCOL = 9,
+	MARIA_READ_TIMEOUT = 11,
+	MARIA_WRITE_TIMEOUT = 12,
+	MARIA_TLS_VERIFY = 21,
+	MARIA_TLS_CA = 27,
+	MARIA_TLS_ENFORCE = 38,
+};
+
+enum {
+	MARIA_FOUND_ROWS = 2, /* of connect: an UPDATE counts rows that had the values already */
+	MARIA_PROTOCOL_TCP = 1,
+	MARIA_PROTOCOL_SOCKET = 2,
+	MARIA_ARRAY_SIZE = 201, /* attribute of a statement: unsigned, rows */
+	MARIA_NO_DATA = 100,	/* of stmt_fetch */
+};
+
+/* name of the member, of the function, its type */
+#define MARIA_FUNCTIONS(X)                                                                         \
+	X(library_init, mysql_server_init, int, (int, char **, char **))                           \
+	X(init, mysql_init, void *, (void *))                                                      \
+	X(options, mysql_options, int, (void *, int, const void *))                                \
+	X(connect, mysql_real_connect, void *,                                                     \
+	  (void *, const char *, const char *, const char *, const char *, unsigned, const char *, \
+	   unsigned long))                                                                         \
+	X(close, mysql_close, void, (void *))                                                      \
+	X(number, mysql_errno, unsigned, (void *))                                                 \
+	X(error, mysql_error, const char *, (void *))                                              \
+	X(server_info, mysql_get_server_info, char *, (void *))                                    \
+	X(socket, mysql_get_socket, int, (void *))                                                 \
+	X(select_database, mysql_select_db, int, (void *, const char *))                           \
+	X(query, mysql_real_query, int, (void *, const char *, unsigned long))                     \
+	X(use_result, mysql_use_result, void *, (void *))                                          \
+	X(fetch_row, mysql_fetch_row, char **, (void *))                                           \
+	X(fetch_lengths, mysql_fetch_lengths, unsigned long *, (void *))                           \
+	X(free_result, mysql_free_result, void, (void *))                                          \
+	X(stmt_init, mysql_stmt_init, void *, (void *))                                            \
+	X(stmt_prepare, mysql_stmt_prepare, int, (void *, const char *, unsigned long))            \
+	X(stmt_set, mysql_stmt_attr_set, char, (void *, int, const void *))                        \
+	X(stmt_bind, mysql_stmt_bind_param, char, (void *, struct maria_bind *))                   \
+	X(stmt_execute, mysql_stmt_execute, int, (void *))                                         \
+	X(stmt_fetch, mysql_stmt_fetch, int, (void *))                                             \
+	X(stmt_free_result, mysql_stmt_free_result, char, (void *))                                \
+	X(stmt_changes, mysql_stmt_affected_rows, unsigned long long, (void *))                    \
+	X(stmt_number, mysql_stmt_errno, unsigned, (void *))                                       \
+	X(stmt_error, mysql_stmt_error, const char *, (void *))                                    \
+	X(stmt_close, mysql_stmt_close, char, (void *))
+
+extern struct maria {
+#define X(member, function, type, parameters) type(*member) parameters;
+	MARIA_FUNCTIONS(X)
+#undef X
+} maria;
+
+int maria_load(struct err *e);
+
+#endif

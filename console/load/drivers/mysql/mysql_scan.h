@@ -1,0 +1,16 @@
+/* Reads a whole table from a server that speaks MySQL's protocol, in bounded memory.
+ *
+ * MySQL sends it as one stream. drover's answers have a limited number of rows and bytes, so it is
+ * asked for one page after the other. */
+#ifndef DROVER_CONSOLE_LOAD_DRIVERS_MYSQL_MYSQL_SCAN_H
+#define DROVER_CONSOLE_LOAD_DRIVERS_MYSQL_MYSQL_SCAN_H
+
+#include "console/load/datagen/cell.h"
+#include "console/load/drivers/mysql/mysql_link.h"
+#include "console/load/drivers/sql_text.h"
+
+/* As scan in source.h. Afterwards only closing the link is possible. */
+int mysql_scan(struct mysql_link *l, enum sql_dialect d, const struct data_table *t,
+	       int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e);
+
+#endif

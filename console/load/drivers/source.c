@@ -1,0 +1,35 @@
+#include "console/load/drivers/source.h"
+
+#include "console/load/drivers/files/csv.h"
+#include "console/load/drivers/drover.h"
+#include "console/load/drivers/files/jsonl.h"
+#include "console/load/drivers/kafka.h"
+#include "console/load/drivers/mongodb.h"
+#include "console/load/drivers/mysql/mysql.h"
+#include "console/load/drivers/neo4j.h"
+#include "console/load/drivers/postgresql/postgresql.h"
+
+#include <strings.h>
+
+const struct source_kind *const source_kinds[] = {
+	&source_mysql, &source_postgresql, &source_mongodb, &source_neo4j, &source_kafka,
+	&source_csv,   &source_jsonl,	   &source_drover,  NULL,
+};
+
+const struct source_kind *source_kind_find(const char *name)
+{
+	for (size_t i = 0; source_kinds[i]; i++) {
+		const struct source_kind *k = source_kinds[i];
+		if (strcasecmp(k->name, name) == 0 || (k->other && strcasecmp(k->other, name) == 0))
+			return k;
+	}
+	return NULL;
+}
+
+int source_kind_check_mixed(const struct source_kind *k, struct err *e)
+{
+	if (k->traits & SOURCE_SINGLE_ROWS)
+		return 0;
+	return err_set(e, ERR_INVALID,
+		       "%s cannot read and update single rows: leave out --duration", k->text);
+}

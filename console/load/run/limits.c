@@ -1,0 +1,168 @@
+#include "console/load/run/limits.h"
+
+#include "console/text/text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Reads the number and its unit; both are all that is left of the text. */
+static int read_value(struct limit *l, const char *p, struct err *e)
+{
+	const struct metric *m = &metrics[l->metric];
+	size_t digits = strspn(p, "0123456789.");
+	char *end;
+
+	l->value = strtod(p, &end);
+	/* strtod also takes "inf", "0x10" and "1e9". */
+	if (digits == 0 || end != p + digits)
+		return err_set(e, ERR_INVALID, "'%s': after the operator comes a number, not '%s'",
+			       l->text, p);
+	while (*end == ' ')
+		end++;
+	if (m->unit == METRIC_MS) {
+		if (strcmp(end, "us") == 0)
+			l->value /= 1000;
+		else if (strcmp(end, "s") == 0)
+			l->value *= 1000;
+		else if (strcmp(end, "ms") != 0)
+			return err_set(e, ERR_INVALID,
+				       "'%s': %s is a time with its unit, as 20ms, 500us or 1.5s",
+				       l->text, m->name);
+		return 0;
+	}
+	l->percent = l->metric == METRIC_ERRORS && strcmp(end, "%") == 0;
+	if (*end && !l->percent)
+		return err_set(e, ERR_INVALID, "'%s': %s is a plain number%s; '%s' is too much",
+			       l->text, m->name,
+			       l->metric == METRIC_ERRORS ? " or a share, as 1%" : "", end);
+	return 0;
+}
+
+static int read_metric(struct limit *l, const char *name, size_t n, struct err *e)
+{
+	char known[128];
+	struct text t = text_in(known, sizeof known);
+	int id = metric_find(name, n);
+
+	for (int i = 0; i < METRICS_N; i++)
+		text_put(&t, "%s%s", i ? ", " : "", metrics[i].name);
+	if (id < 0)
+		return err_set(e, ERR_INVALID, "'%s': there is no '%.*s'; it may be %s", l->text,
+			       (int)n, name, known);
+	l->metric = (enum metric_id)id;
+	return 0;
+}
+
+static int read_limit(struct limit *l, struct err *e)
+{
+	const char *p = l->text + strspn(l->text, " ");
+	const char *colon = strchr(p, ':');
+
+	if (colon && strncmp(p, "populate:", 9) == 0)
+		l->phase = LIMIT_POPULATE;
+	else if (colon && strncmp(p, "mixed:", 6) == 0)
+		l->phase = LIMIT_MIXED;
+	else if (colon)
+		return err_set(e, ERR_INVALID,
+			       "'%s': '%.*s' is no phase; there are populate and mixed", l->text,
+			       (int)(colon - p), p);
+	if (colon)
+		p = colon + 1 + strspn(colon + 1, " ");
+	size_t n = strcspn(p, "<>= ");
+	const char *op = p + n + strspn(p + n, " ");
+	if (n == 0 || (*op != '<' && *op != '>'))
+		return err_set(e, ERR_INVALID,
+			       "'%s' is no limit; write it as 'p99>20ms' or 'rows/s<1000'",
+			       l->text);
+	int rc = read_metric(l, p, n, e);
+	if (rc)
+		return rc;
+	l->less = *op++ == '<';
+	l->or_equal = *op == '=';
+	op += l->or_equal;
+	return read_value(l, op + strspn(op, " "), e);
+}
+
+int limits_add(struct limits *l, const char *text, struct err *e)
+{
+	struct limit limit = {0};
+
+	if (l->n == LIMITS_MAX)
+		return err_set(e, ERR_LIMIT, "there are at most %d limits", LIMITS_MAX);
+	if (strlen(text) >= sizeof limit.text)
+		return err_set(e, ERR_INVALID, "'%.40s…' is too long for a limit", text);
+	snprintf(limit.text, sizeof limit.text, "%s", text);
+	int rc = read_limit(&limit, e);
+	if (!rc)
+		l->items[l->n++] = limit;
+	return rc;
+}
+
+static bool crosses(const struct limit *l, double value)
+{
+	if (l->or_equal && value == l->value)
+		return true;
+	return l->less ? value < l->value : value > l->value;
+}
+
+/* Errors of both phases together, or of one. */
+static bool errors_cross(const struct limit *l, const struct result_phase *const *phases, size_t n,
+			 struct text *t)
+{
+	uint64_t errors = 0, requests = 0;
+	char count[METRIC_TEXT_MAX];
+
+	for (size_t i = 0; i < n; i++) {
+		errors += phases[i]->counts.errors;
+		requests += phases[i]->counts.ops + phases[i]->counts.errors;
+	}
+	double percent = requests ? 100 * (double)errors / (double)requests : 0;
+	count_text(errors, count);
+	text_put(t, "%s", count);
+	if (l->percent)
+		text_put(t, " (%.2f%%)", percent);
+	return crosses(l, l->percent ? percent : (double)errors);
+}
+
+bool limit_crossed(const struct limit *l, const struct aggregate *a, char *ret_text, size_t size)
+{
+	const struct result_phase *phases[2];
+	struct text t = text_in(ret_text, size);
+	bool crossed = false, rows = l->metric == METRIC_ROWS;
+	size_t n = 0;
+
+	if (a->populate.present && l->phase != LIMIT_MIXED)
+		phases[n++] = &a->populate;
+	if (a->mixed.present && (l->phase == LIMIT_MIXED || (l->phase == LIMIT_EVERY && !rows)))
+		phases[n++] = &a->mixed;
+	if (n > 0 && l->metric == METRIC_ERRORS)
+		return errors_cross(l, phases, n, &t);
+	for (size_t i = 0; i < n; i++) {
+		char value_text[METRIC_TEXT_MAX];
+		double value;
+		text_put(&t, "%s%s: ", i ? ", " : "",
+			 phases[i] == &a->populate ? "populate" : "mixed");
+		if (!metric_value(phases[i], l->metric, &value)) {
+			text_put(&t, "not measured");
+			crossed = true;
+			continue;
+		}
+		metric_text(l->metric, value, value_text);
+		text_put(&t, "%s", value_text);
+		crossed = crossed || crosses(l, value);
+	}
+	if (n == 0)
+		text_put(&t, "not measured: there was no such phase");
+	return crossed || n == 0;
+}
+
+size_t limits_crossed(const struct limits *l, const struct aggregate *a)
+{
+	char text[200];
+	size_t n = 0;
+
+	for (size_t i = 0; i < l->n; i++)
+		n += limit_crossed(&l->items[i], a, text, sizeof text);
+	return n;
+}
