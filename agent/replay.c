@@ -1,7 +1,7 @@
 #include "agent/replay.h"
 
 #include "agent/store/apply.h"
-#include "agent/store/sqlite/zones.h"
+#include "agent/store/functions/zones.h"
 #include "common/proto/replay_wire.h"
 
 #include <errno.h>

@@ -48,7 +48,7 @@ enum feature {
 	FEATURE_ANNOUNCED,
 	/* Requests with operations on files (common/proto/fs.h). */
 	FEATURE_FS,
-	/* The store has MySQL's functions (agent/store/sqlite/functions.h), for statements that
+	/* The store has MySQL's functions (agent/store/functions/functions.h), for statements that
 	 * another node sends. */
 	FEATURE_MYSQL_FUNCTIONS,
 	/* Group 0 holds the id of the cluster's incarnation. */

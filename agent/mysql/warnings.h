@@ -30,7 +30,7 @@ void warnings_clear(struct warnings *w);
 void warnings_add(struct warnings *w, enum warning_level level, unsigned number, struct slice text);
 
 /* Takes what SQL functions had to tell: the result of the statement that asks for it
- * (agent/store/sqlite/warned.h). */
+ * (agent/store/functions/warned.h). */
 void warnings_take(struct warnings *w, const struct sql_result *r);
 
 /* The first one that is no note; false: there is none. The text is valid until the next change. */

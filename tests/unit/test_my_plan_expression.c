@@ -1,7 +1,7 @@
 /* MySQL's expressions, planned with the types of a table's columns: what they say in SQLite, and
  * what they answer there. tests/e2e/mysql_expressions.t compares more with a MariaDB. */
 #include "agent/mysql/plan/plan.h"
-#include "agent/store/sqlite/functions.h"
+#include "agent/store/functions/functions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Walks through a NOCASE index in the order of MySQL's collations. */
-#include "agent/store/sqlite/functions.h"
+#include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/walk.h"
 
 #include <setjmp.h>

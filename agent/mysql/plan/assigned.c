@@ -1,8 +1,8 @@
 /* @a := x in expressions, and LAST_INSERT_ID(x) in queries: operand.h.
  *
  * While such a statement runs, its variables live in the connection that runs it (my_variable,
- * agent/store/sqlite/functions.h): a statement before it gives them the session's values, and one
- * behind it tells the session the new ones. */
+ * agent/store/functions/functions.h): a statement before it gives them the session's values, and
+ * one behind it tells the session the new ones. */
 #include "agent/mysql/plan/operand.h"
 
 struct assigned {

@@ -1,5 +1,5 @@
-/* Calls of MySQL's functions become calls of ours (agent/store/sqlite/functions.h). Those that only
- * change their name are in this table; call_syntax.c has the others. */
+/* Calls of MySQL's functions become calls of ours (agent/store/functions/functions.h). Those that
+ * only change their name are in this table; call_syntax.c has the others. */
 #include "agent/mysql/plan/operand.h"
 
 #include <string.h>

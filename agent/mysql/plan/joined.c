@@ -449,7 +449,7 @@ static void begin_delete(struct emit *m, const struct scope_table *t)
 }
 
 /* What the first DELETE takes away is missing when the next one looks for its
- * rows, so my_keep() remembers them all (agent/store/sqlite/functions.h). */
+ * rows, so my_keep() remembers them all (agent/store/functions/functions.h). */
 void joined_delete(struct emit *m, const struct ast *x)
 {
 	struct targets t = {.n = 0};

@@ -150,7 +150,7 @@ void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct m
 
 /* --- call_many.c: calls that SQLite would not take as they are --- */
 /* Write what stands before the argument at `place`, and behind the last of n. With n = 0 the
- * function does not know agent/store/sqlite/many.h, and gets commas only. */
+ * function does not know agent/store/functions/many.h, and gets commas only. */
 void call_many_before(struct emit *m, unsigned place, unsigned n);
 void call_many_end(struct emit *m, unsigned n);
 /* Many REPLACEs inside of each other as one, with all their pairs; NULL: it is no such chain. */

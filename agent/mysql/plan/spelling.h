@@ -12,7 +12,7 @@
  *     functions define. So whoever writes a row keeps it up, and in a table of plain texts it is
  *     empty. It sorts texts by a number that equal ones have in common.
  *   - a = 'x' becomes a comparison by the key with x as the table spells it, which my_spelling
- * finds in the small index (agent/store/sqlite/functions.h). A few microseconds more.
+ * finds in the small index (agent/store/functions/functions.h). A few microseconds more.
  *   - A value for a unique key is written as the table spells it already. Then the key itself finds
  *     the duplicate, with all that IGNORE, REPLACE and ON DUPLICATE KEY UPDATE make of it.
  *

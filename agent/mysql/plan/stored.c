@@ -1,5 +1,5 @@
 /* Values as columns store them: literals are converted here and become plain literals, what is only
- * known when the statement runs goes through my_store (agent/store/sqlite/functions.h). */
+ * known when the statement runs goes through my_store (agent/store/functions/functions.h). */
 #include "agent/mysql/plan/change.h"
 #include "agent/mysql/plan/define.h"
 #include "agent/mysql/plan/operand.h"

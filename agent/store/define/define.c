@@ -5,7 +5,7 @@
 #include "agent/store/define/replace.h"
 #include "agent/store/define/text.h"
 #include "agent/store/sqlite/classify.h"
-#include "agent/store/sqlite/zones.h"
+#include "agent/store/functions/zones.h"
 #include "common/mysql/zone_notes.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "agent/store/define/text.h"
 
-#include "agent/store/sqlite/zones.h"
+#include "agent/store/functions/zones.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "agent/store/fs/fsdb.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/errors.h"
-#include "agent/store/sqlite/functions.h"
+#include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/gather.h"
 #include "agent/store/sqlite/pages.h"
 #include "common/clock.h"

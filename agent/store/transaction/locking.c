@@ -1,6 +1,6 @@
 #include "agent/store/transaction/locking.h"
 
-#include "agent/store/sqlite/functions.h"
+#include "agent/store/functions/functions.h"
 #include "agent/store/transaction/held.h"
 #include "agent/store/transaction/relations.h"
 #include "agent/store/transaction/steps.h"

@@ -1,0 +1,351 @@
+/* SUM, AVG and the like, by MySQL's rules: functions.h. Sums of decimals are exact. */
+#include "agent/store/functions/argument.h"
+#include "agent/store/functions/functions.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#define MORE_DIGITS 4 /* of an average, behind the point, unless my_avg is told of more */
+#define LEAST_SCALE 2 /* see functions_number.c */
+#define SCALE_MAX 15
+#define EXACT_MAX 1e15 /* a real's digits, without the point */
+#define TOTAL_MAX 1e36 /* of a sum's digits */
+
+static const double powers[SCALE_MAX + 1] = {1e0, 1e1, 1e2,  1e3,  1e4,	 1e5,  1e6,  1e7,
+					     1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+
+/* SQLite's memory for a group is aligned to 8 bytes only. */
+typedef __int128 wide __attribute__((aligned(8)));
+
+struct sum {
+	int64_t n;
+	wide total; /* with `scale` digits behind the point, unless `real` */
+	int scale;
+	bool real, reals; /* `reals`: not all values were integers */
+	int more_digits;
+	struct decimal more; /* of values, and of the total, that have more digits */
+	double real_total;
+	double mean, squares; /* Welford's, for the variance */
+};
+
+static struct decimal total_of(const struct sum *s)
+{
+	struct decimal high = decimal_of_int((int64_t)(s->total / 1000000000000000000));
+	struct decimal low = decimal_of_int((int64_t)(s->total % 1000000000000000000));
+	struct decimal unit = decimal_of_int(1000000000000000000);
+
+	/* Neither can be too large for a decimal. */
+	decimal_multiply(&high, &unit, &high);
+	decimal_add(&high, &low, &high);
+	high.scale = (unsigned)s->scale;
+	decimal_add(&high, &s->more, &high);
+	return high;
+}
+
+static void count_real(struct sum *s, double v)
+{
+	struct decimal d = total_of(s);
+
+	if (!s->real)
+		s->real_total = decimal_double(&d);
+	s->real = true;
+	s->real_total += v;
+}
+
+/* Finds how many digits a real has behind its point; the sum gets as many. */
+static void count_decimal(struct sum *s, double v)
+{
+	int scale = s->scale;
+	double whole = nearbyint(v * powers[scale]);
+
+	while (whole / powers[scale] != v && fabs(whole) < EXACT_MAX && scale < SCALE_MAX)
+		whole = nearbyint(v * powers[++scale]);
+	double total = fabs((double)s->total) * powers[scale - s->scale];
+	if (whole / powers[scale] != v || fabs(whole) >= EXACT_MAX) {
+		char text[NUMBER_TEXT_MAX];
+		struct decimal d;
+		if (!decimal_read(slice_of(text, number_text(v, text)), &d) ||
+		    !decimal_add(&s->more, &d, &s->more))
+			count_real(s, v);
+		return;
+	}
+	if (total > TOTAL_MAX) {
+		s->more = total_of(s);
+		s->total = 0;
+	}
+	s->total = s->total * (int64_t)powers[scale - s->scale] + (int64_t)whole;
+	s->scale = scale;
+}
+
+/* A decimal of a column with more digits than count_decimal takes. */
+static bool is_long(sqlite3_value *v)
+{
+	return sqlite3_value_type(v) == SQLITE_FLOAT &&
+	       sqlite3_value_subtype(v) != SUBTYPE_DOUBLE &&
+	       !decimal_of_double(sqlite3_value_double(v), &(struct decimal){0});
+}
+
+/* Is it a decimal as text, or a large integer? Then the sum takes it. */
+static bool count_exact(struct sum *s, sqlite3_value *v, bool leaves)
+{
+	uint64_t large;
+	struct decimal d;
+
+	if (s->real ||
+	    !(argument_is_exact(v) || argument_large(v, &large) || (leaves && is_long(v))) ||
+	    !argument_decimal(v, &d))
+		return false;
+	return leaves ? decimal_subtract(&s->more, &d, &s->more)
+		      : decimal_add(&s->more, &d, &s->more);
+}
+
+static void sum_step(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct sum *s = sqlite3_aggregate_context(c, sizeof *s);
+
+	if (!s || argument_any_null(n, values))
+		return;
+	int type = sqlite3_value_type(values[0]);
+	double v = argument_double(values[0]), away = v - s->mean;
+	s->n++;
+	s->mean += away / (double)s->n;
+	s->squares += away * (v - s->mean);
+	s->reals |= type == SQLITE_FLOAT;
+	s->more_digits = n > 1 ? sqlite3_value_int(values[1]) : MORE_DIGITS;
+	if (count_exact(s, values[0], false))
+		return;
+	if (s->real || type == SQLITE_TEXT || type == SQLITE_BLOB ||
+	    sqlite3_value_subtype(values[0]) == SUBTYPE_DOUBLE)
+		count_real(s, v);
+	else if (type == SQLITE_INTEGER && s->scale == 0 && fabs((double)s->total) < TOTAL_MAX)
+		s->total += sqlite3_value_int64(values[0]);
+	else
+		count_decimal(s, v);
+}
+
+/* A row leaves the window. */
+static void sum_inverse(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct sum *s = sqlite3_aggregate_context(c, sizeof *s);
+
+	if (!s || argument_any_null(n, values) || s->n == 0)
+		return;
+	double v = argument_double(values[0]), mean = s->mean;
+	s->n--;
+	s->mean = s->n ? (mean * (double)(s->n + 1) - v) / (double)s->n : 0;
+	s->squares = s->n ? s->squares - (v - mean) * (v - s->mean) : 0;
+	if (s->real)
+		s->real_total -= v;
+	else if (count_exact(s, values[0], true))
+		return;
+	else if (sqlite3_value_type(values[0]) == SQLITE_INTEGER)
+		s->total -= (wide)sqlite3_value_int64(values[0]) * (int64_t)powers[s->scale];
+	else
+		s->total -= (int64_t)nearbyint(v * powers[s->scale]);
+}
+
+static unsigned scale_of(const struct sum *s)
+{
+	return s->more.scale > (unsigned)s->scale   ? s->more.scale
+	       : s->reals && s->scale < LEAST_SCALE ? LEAST_SCALE
+						    : (unsigned)s->scale;
+}
+
+static void sum_final(sqlite3_context *c)
+{
+	struct sum *s = sqlite3_aggregate_context(c, 0);
+
+	if (!s || s->n == 0)
+		return;
+	struct decimal d = total_of(s);
+	if (s->real)
+		result_double(c, s->real_total);
+	else
+		result_decimal(c, &d, scale_of(s));
+}
+
+static void average_final(sqlite3_context *c)
+{
+	struct sum *s = sqlite3_aggregate_context(c, 0);
+
+	if (!s || s->n == 0)
+		return;
+	struct decimal d = total_of(s), n = decimal_of_int(s->n);
+	unsigned scale = scale_of(s) + (unsigned)s->more_digits;
+	if (!s->real && decimal_divide(&d, &n, scale, &d))
+		result_decimal(c, &d, scale);
+	else
+		result_double(c, s->real_total / (double)s->n);
+}
+
+/* my_variance, my_var_samp, my_std, my_stddev_samp */
+static void variance_final(sqlite3_context *c)
+{
+	const char *which = sqlite3_user_data(c);
+	struct sum *s = sqlite3_aggregate_context(c, 0);
+	bool sample = strstr(which, "samp") != NULL, root = strstr(which, "std") != NULL;
+
+	if (!s || s->n <= sample)
+		return;
+	double v = s->squares / (double)(s->n - sample);
+	v = root ? sqrt(v) : v;
+	unsigned scale = scale_of(s) + MORE_DIGITS;
+	if (!s->real && scale <= SCALE_MAX && v * powers[scale] < EXACT_MAX)
+		v = nearbyint(v * powers[scale]) / powers[scale];
+	result_double(c, v);
+}
+
+/* Counted, so that rows can leave a window. */
+struct bits {
+	int64_t rows_n, ones_n[64];
+};
+
+static void count_bits(sqlite3_context *c, sqlite3_value *value, int by)
+{
+	struct bits *b = sqlite3_aggregate_context(c, sizeof *b);
+
+	if (!b || argument_null(value))
+		return;
+	b->rows_n += by;
+	for (uint64_t v = argument_bits(value); v; v &= v - 1)
+		b->ones_n[__builtin_ctzll(v)] += by;
+}
+
+/* my_bit_and_all, my_bit_or_all, my_bit_xor_all */
+static void bits_step(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n;
+	count_bits(c, values[0], 1);
+}
+
+static void bits_inverse(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n;
+	count_bits(c, values[0], -1);
+}
+
+static void bits_final(sqlite3_context *c)
+{
+	static const struct bits none;
+	const struct bits *b = sqlite3_aggregate_context(c, 0);
+	char operation = *(const char *)sqlite3_user_data(c);
+	uint64_t v = 0;
+
+	b = b ? b : &none;
+	for (int i = 0; i < 64; i++) {
+		int64_t n = b->ones_n[i];
+		v |= (uint64_t)(operation == '&'   ? n == b->rows_n
+				: operation == '|' ? n > 0
+						   : n & 1)
+		     << i;
+	}
+	result_unsigned(c, v);
+}
+
+/* my_tuple(a, b …): one value for each combination, for COUNT(DISTINCT a, b); NULL if one is NULL
+ */
+static void tuple(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+	struct buf b;
+
+	if (argument_any_null(n, values))
+		return;
+	result_init(c, &b);
+	for (int i = 0; i < n; i++) {
+		struct slice text = argument_text(values[i], room);
+		buf_printf(&b, "%zu:", text.n);
+		buf_append(&b, text.p, text.n);
+	}
+	result_blob(c, &b);
+}
+
+struct only {
+	sqlite3_value *value;
+	bool any;
+};
+
+/* my_only(x): the value of a subquery, which has at most one row */
+static void only_step(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct only *o = sqlite3_aggregate_context(c, sizeof *o);
+
+	(void)n;
+	if (o && o->any)
+		sqlite3_result_error(c, "#1242/21000 Subquery returns more than 1 row", -1);
+	else if (o)
+		o->value = sqlite3_value_dup(values[0]);
+	if (o)
+		o->any = true;
+}
+
+static void only_final(sqlite3_context *c)
+{
+	struct only *o = sqlite3_aggregate_context(c, 0);
+
+	if (o && o->value)
+		sqlite3_result_value(c, o->value);
+	if (o)
+		sqlite3_value_free(o->value);
+}
+
+/* --- the first row's value --- */
+
+static void first_step(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	sqlite3_value **first = sqlite3_aggregate_context(c, sizeof *first);
+
+	if (n == 1 && first && !*first)
+		*first = sqlite3_value_dup(values[0]);
+}
+
+static void first_final(sqlite3_context *c)
+{
+	sqlite3_value **first = sqlite3_aggregate_context(c, 0);
+
+	if (!first || !*first)
+		return;
+	sqlite3_result_value(c, *first);
+	sqlite3_value_free(*first);
+	*first = NULL;
+}
+
+struct aggregate {
+	const char *name;
+	void (*step)(sqlite3_context *c, int n, sqlite3_value **values);
+	void (*final)(sqlite3_context *c);
+	const char *word;
+	void (*inverse)(sqlite3_context *c, int n, sqlite3_value **values); /* NULL: no window */
+};
+
+static const struct aggregate aggregates[] = {
+	{"my_sum", sum_step, sum_final, NULL, sum_inverse},
+	{"my_avg", sum_step, average_final, NULL, sum_inverse},
+	{"my_avg", sum_step, average_final, "2", sum_inverse}, /* (x, digits) */
+	{"my_variance", sum_step, variance_final, "var", sum_inverse},
+	{"my_var_samp", sum_step, variance_final, "var samp", sum_inverse},
+	{"my_std", sum_step, variance_final, "std", sum_inverse},
+	{"my_stddev_samp", sum_step, variance_final, "std samp", sum_inverse},
+	{"my_first", first_step, first_final, NULL, NULL},
+	{"my_only", only_step, only_final, NULL, NULL},
+	{"my_bit_and_all", bits_step, bits_final, "&", bits_inverse},
+	{"my_bit_or_all", bits_step, bits_final, "|", bits_inverse},
+	{"my_bit_xor_all", bits_step, bits_final, "^", bits_inverse},
+};
+
+int functions_register_aggregate(sqlite3 *db, struct err *e)
+{
+	static const struct function_row tuples[] = {{"my_tuple", -1, tuple, NULL, false}};
+	int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_SUBTYPE | SQLITE_RESULT_SUBTYPE;
+
+	for (size_t i = 0; i < sizeof aggregates / sizeof aggregates[0]; i++) {
+		const struct aggregate *a = &aggregates[i];
+		int arguments = a->word && strcmp(a->word, "2") == 0 ? 2 : 1;
+		if (sqlite3_create_window_function(
+			    db, a->name, arguments, flags, (void *)(uintptr_t)a->word, a->step,
+			    a->final, a->inverse ? a->final : NULL, a->inverse, NULL) != SQLITE_OK)
+			return err_set(e, ERR_NOMEM, "no memory for SQL functions");
+	}
+	return functions_add(db, tuples, 1, e);
+}

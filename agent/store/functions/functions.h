@@ -1,0 +1,105 @@
+/* The SQL functions of every connection of the store, beside SQLite's own.
+ *
+ * Those whose names begin with `my_` do what MySQL's functions and operators do
+ * (argument.h); agent/mysql puts them into the statements of MySQL's clients.
+ * The others are older, for all clients: functions that MySQL has and SQLite
+ * lacks.
+ *
+ * Other nodes may be older and open the same tables: definitions that are
+ * stored (defaults, checks, views, triggers) must not use any of them. They may
+ * return the time or random values, because drover replicates rows, not
+ * statements. Times are UTC, like SQLite's own CURRENT_TIMESTAMP.
+ *
+ * Threads: as the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_FUNCTIONS_H
+#define DROVER_AGENT_STORE_FUNCTIONS_FUNCTIONS_H
+
+#include "common/err.h"
+
+#include <sqlite3.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifndef SQLITE_RESULT_SUBTYPE
+#define SQLITE_RESULT_SUBTYPE 0 /* only newer versions want to be told */
+#endif
+
+int functions_register(sqlite3 *db, struct err *e);
+
+/* One function in the tables of the source files. */
+struct function_row {
+	const char *name;
+	int arguments; /* -1: any number */
+	void (*call)(sqlite3_context *c, int n, sqlite3_value **values);
+	const char *word; /* tells apart functions that share an implementation */
+	bool changes;	  /* not deterministic */
+};
+int functions_add(sqlite3 *db, const struct function_row *rows, size_t n, struct err *e);
+int functions_register_time(sqlite3 *db, struct err *e);
+int functions_register_schema(sqlite3 *db, struct err *e);
+
+/* The `my_` functions, and the collations my_ci, my_unicode_ci and my_swedish_ci, which ignore case
+ * and accents (common/mysql/letters.h), and my_bin (text_compare). */
+int functions_register_my(sqlite3 *db, struct err *e);
+int functions_register_number(sqlite3 *db, struct err *e);
+int functions_register_cast(sqlite3 *db, struct err *e);
+int functions_register_math(sqlite3 *db, struct err *e);
+int functions_register_text(sqlite3 *db, struct err *e);
+int functions_register_list(sqlite3 *db, struct err *e);
+int functions_register_pattern(sqlite3 *db, struct err *e);
+int functions_register_match(sqlite3 *db, struct err *e);
+int functions_register_hash(sqlite3 *db, struct err *e);
+int functions_register_moment(sqlite3 *db, struct err *e);
+int functions_register_calendar(sqlite3 *db, struct err *e);
+int functions_register_json(sqlite3 *db, struct err *e);
+int functions_register_json_change(sqlite3 *db, struct err *e);
+int functions_register_json_table(sqlite3 *db, struct err *e);
+int functions_register_aggregate(sqlite3 *db, struct err *e);
+int functions_register_group(sqlite3 *db, struct err *e);
+int functions_register_percentile(sqlite3 *db, struct err *e);
+int functions_register_identifier(sqlite3 *db, struct err *e);
+int functions_register_sformat(sqlite3 *db, struct err *e);
+/* my_unlocked(table, rowid) is what `ask` says, in the calling thread; without one, 1. */
+typedef bool functions_is_unlocked(void *ctx, const char *table, int64_t rowid);
+void functions_ask_locks(functions_is_unlocked *ask, void *ctx);
+int functions_register_lock(sqlite3 *db, struct err *e);
+/* my_store(value, type, column, row): the value as a column of that type stores
+ * it, or MySQL's error. `type`: 'int(10) unsigned', 'varchar(20)',
+ * 'enum(''a'',''b'') ci' as common/mysql/stored.h has it; with `ignore` behind
+ * it, values are cut to the nearest, with `required` NULL becomes 0 or
+ * ''. `column`: '`main`.`t`.`a`', and `row`, from 1, are told in errors; 0: the
+ * rows are counted.
+ */
+int functions_register_store(sqlite3 *db, struct err *e);
+/* Beside it, my_check(value, condition, message): the value, or the error if the condition is
+ * false.
+ */
+/* my_keep(list, rowid) is true and remembers the row for a later statement of
+ * the request, where my_kept(list) is '[1,2]', once. my_keep(list) forgets what
+ * a failed request has left, and is NULL. There are eight lists.
+ * my_fail(text) ends the statement with that error. */
+int functions_register_keep(sqlite3 *db, struct err *e);
+/* my_number(row, table): the next number of an AUTOINCREMENT table for the row, from 1, of an
+ * INSERT … VALUES. A row that was ignored, or changed another one, leaves its number to the next.
+ * NULL if the table has triggers: SQLite then numbers the rows. */
+int functions_register_numbering(sqlite3 *db, struct err *e);
+/* my_variable(place, value) gives one of so many places a value, and is that value;
+ * my_variable(place) is the last one. A request begins by filling the places that it uses. */
+#define VARIABLES_ASSIGNED_MAX 32
+int functions_register_variable(sqlite3 *db, struct err *e);
+/* Texts as a table's column spells them, for collations that ignore accents: my_spelling and
+ * my_spellings. They have statements of their own, which functions_end_spelling ends: without it
+ * the connection cannot be closed. The functions must not run any more. */
+int functions_register_spelling(sqlite3 *db, struct err *e);
+void functions_end_spelling(sqlite3 *db);
+/* The table ` walk`(table, column, order, way, least, most[, wanted]) has the rows of walk.h, as
+ * `id` and `value`; `way` is 'up', 'down' or 'rest'. `taken` is the id, too, and counts the rows
+ * for which it is read: behind `wanted` of them come only those that are equal to the last one.
+ * If too many are not taken before, the ids of all rows follow instead, without values.
+ * my_span_from(order, least) and my_span_to(order, most) are walk_span's.
+ * my_like_start(pattern[, escape]) is what all texts that match begin with. */
+int functions_register_walk(sqlite3 *db, struct err *e);
+
+#endif

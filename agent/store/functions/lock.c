@@ -1,0 +1,30 @@
+/* my_unlocked(table, rowid), for SKIP LOCKED: functions.h. */
+#include "agent/store/functions/argument.h"
+#include "agent/store/functions/functions.h"
+
+static _Thread_local struct {
+	functions_is_unlocked *ask;
+	void *ctx;
+} locks;
+
+void functions_ask_locks(functions_is_unlocked *ask, void *ctx)
+{
+	locks.ask = ask;
+	locks.ctx = ctx;
+}
+
+static void unlocked(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	const char *table = (const char *)sqlite3_value_text(values[0]);
+
+	(void)n;
+	sqlite3_result_int(c, !locks.ask || !table ||
+				      locks.ask(locks.ctx, table, sqlite3_value_int64(values[1])));
+}
+
+int functions_register_lock(sqlite3 *db, struct err *e)
+{
+	static const struct function_row rows[] = {{"my_unlocked", 2, unlocked, NULL, true}};
+
+	return functions_add(db, rows, 1, e);
+}

@@ -1,0 +1,177 @@
+/* Converts values to what MySQL's columns store: functions.h. */
+#include "agent/store/functions/argument.h"
+#include "agent/store/functions/functions.h"
+#include "agent/store/functions/warned.h"
+#include "common/err.h"
+#include "common/mysql/stored.h"
+
+#include <stdlib.h>
+
+/* What is kept of a call from row to row. */
+struct target {
+	struct stored_column *column;
+	uint64_t rows;
+};
+
+static void target_free(void *p)
+{
+	struct target *t = p;
+
+	free(t->column);
+	free(t);
+}
+
+static struct target *target_of(sqlite3_context *c, sqlite3_value *type)
+{
+	struct target *t = sqlite3_get_auxdata(c, 1);
+	char room[NUMBER_TEXT_MAX];
+
+	if (t)
+		return t;
+	t = calloc(1, sizeof *t);
+	if (t && (t->column = stored_column_new(argument_text(type, room)))) {
+		sqlite3_set_auxdata(c, 1, t, target_free);
+		return sqlite3_get_auxdata(c, 1);
+	}
+	free(t);
+	return NULL;
+}
+
+/* A decimal that becomes a text keeps the zeros at its end, which only its subtype knows. */
+static struct value value_of(sqlite3_value *v, const struct my_type *t, struct buf *room)
+{
+	struct decimal d;
+	char text[DECIMAL_TEXT_MAX];
+	uint64_t large;
+
+	switch (sqlite3_value_type(v)) {
+	case SQLITE_INTEGER:
+	case SQLITE_FLOAT:
+		if (!(my_type_text(*t) || my_type_binary(*t)) ||
+		    !(sqlite3_value_subtype(v) & SUBTYPE_SCALE) || !argument_decimal(v, &d) ||
+		    !decimal_rescale(&d, (int)argument_scale(v, &d), DECIMAL_ROUND, &d))
+			return sqlite3_value_type(v) == SQLITE_INTEGER
+				       ? value_int(sqlite3_value_int64(v))
+				       : value_real(sqlite3_value_double(v));
+		buf_append(room, text, decimal_text(&d, text));
+		return value_text(buf_slice(room));
+	case SQLITE_NULL:
+		return value_null();
+	case SQLITE_BLOB:
+		/* A large whole number that a client sent as such. */
+		if (!my_type_text(*t) || !argument_large(v, &large))
+			return value_blob(argument_text(v, text));
+		buf_append(room, text, number_in_base(large, 10, text));
+		return value_text(buf_slice(room));
+	default:
+		return value_text(argument_text(v, text));
+	}
+}
+
+static void answer(sqlite3_context *c, struct value v)
+{
+	switch (v.type) {
+	case VALUE_NULL:
+		sqlite3_result_null(c);
+		break;
+	case VALUE_INT:
+		sqlite3_result_int64(c, v.i);
+		break;
+	case VALUE_REAL:
+		sqlite3_result_double(c, v.r);
+		break;
+	default:
+		result_slice(c, slice_of(v.s.n ? (const void *)v.s.p : "", v.s.n),
+			     v.type == VALUE_BLOB);
+	}
+}
+
+/* my_store(value, type, column, row) */
+static void store(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct target *t = target_of(c, values[1]);
+	struct stored_fault fault = {0};
+	char message[ERR_TEXT_MAX], room_of_name[NUMBER_TEXT_MAX];
+	struct buf room, shown;
+	struct value v;
+
+	(void)n;
+	if (!t) {
+		sqlite3_result_error_nomem(c);
+		return;
+	}
+	if (!t->column->sound) {
+		sqlite3_result_error(c, "my_store: the second argument is no type of a column", -1);
+		return;
+	}
+	t->rows++;
+	result_init(c, &room);
+	result_init(c, &shown);
+	struct value in = value_of(values[0], &t->column->type, &shown);
+	if (in.type == VALUE_NULL && t->column->required) {
+		stored_wrong(&fault, 1048, NULL);
+		v = stored_nothing(&t->column->type, &room);
+	} else {
+		v = stored_value(&t->column->type, in, argument_is_exact(values[0]), &room, &fault);
+		v = stored_wanted(&t->column->type, v, t->column->unwanted, &fault);
+	}
+	uint64_t row = (uint64_t)sqlite3_value_int64(values[3]);
+	bool refuses = !t->column->ignores || (fault.number == 1048 && t->column->alone);
+	if (fault.number && !refuses) {
+		unsigned number = stored_warning(fault, in, argument_text(values[2], room_of_name),
+						 row ? row : t->rows, message, sizeof message);
+		warned_add(number, "%s", message);
+	} else if (fault.cut) {
+		fault.number = 1265;
+		stored_warning(fault, in, argument_text(values[2], room_of_name),
+			       row ? row : t->rows, message, sizeof message);
+		warned_note(1265, "%s", message);
+		fault.number = 0;
+	}
+	if (fault.number && refuses) {
+		stored_message(fault, in, argument_text(values[2], room_of_name),
+			       row ? row : t->rows, message, sizeof message);
+		sqlite3_result_error(c, message, -1);
+	} else if (!buf_ok(&room) || !buf_ok(&shown)) {
+		sqlite3_result_error_toobig(c);
+	} else {
+		answer(c, v);
+	}
+	buf_done(&room);
+	buf_done(&shown);
+}
+
+/* my_last_id(x): the id that the client is told of the statement. */
+static void last_id(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	int64_t id = argument_int(values[0]);
+
+	(void)n;
+	sqlite3_set_last_insert_rowid(sqlite3_context_db_handle(c), id);
+	sqlite3_result_int64(c, id);
+}
+
+/* my_check(value, condition, message): the value, or the error if the condition is false. */
+static void check(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+
+	(void)n;
+	if (argument_null(values[1]) || sqlite3_value_double(values[1]) != 0) {
+		sqlite3_result_value(c, values[0]);
+		return;
+	}
+	struct slice message = argument_text(values[2], room);
+	sqlite3_result_error(c, (const char *)message.p, (int)message.n);
+}
+
+static const struct function_row rows[] = {
+	{"my_check", 3, check, NULL, false},
+	{"my_last_id", 1, last_id, NULL, true},
+	{"my_store", 4, store, NULL, false},
+};
+
+int functions_register_store(sqlite3 *db, struct err *e)
+{
+	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
+}

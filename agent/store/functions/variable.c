@@ -1,0 +1,63 @@
+/* The user variables that a statement of MySQL assigns while it runs: functions.h. */
+#include "agent/store/functions/argument.h"
+#include "agent/store/functions/functions.h"
+
+#include <stdlib.h>
+
+struct assigned {
+	sqlite3_value *values[VARIABLES_ASSIGNED_MAX]; /* NULL: it is NULL */
+};
+
+static void assigned_free(void *p)
+{
+	struct assigned *a = p;
+
+	for (size_t i = 0; i < VARIABLES_ASSIGNED_MAX; i++)
+		sqlite3_value_free(a->values[i]);
+	free(a);
+}
+
+static sqlite3_value **place_of(sqlite3_context *c, sqlite3_value *i)
+{
+	struct assigned *a = sqlite3_user_data(c);
+
+	return &a->values[(uint64_t)sqlite3_value_int64(i) % VARIABLES_ASSIGNED_MAX];
+}
+
+static void answer(sqlite3_context *c, sqlite3_value *v)
+{
+	if (!v)
+		return;
+	sqlite3_result_value(c, v);
+	sqlite3_result_subtype(c, sqlite3_value_subtype(v));
+}
+
+/* my_variable(place) is its value; my_variable(place, value) changes it first. */
+static void variable(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	sqlite3_value **at = place_of(c, values[0]), *new = NULL;
+
+	if (n == 2 && !argument_null(values[1]) && !(new = sqlite3_value_dup(values[1]))) {
+		sqlite3_result_error_nomem(c);
+		return;
+	}
+	if (n == 2) {
+		sqlite3_value_free(*at);
+		*at = new;
+	}
+	answer(c, *at);
+}
+
+int functions_register_variable(sqlite3 *db, struct err *e)
+{
+	struct assigned *a = calloc(1, sizeof *a);
+	int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_SUBTYPE | SQLITE_RESULT_SUBTYPE;
+
+	/* The first one frees the values, also when it cannot be made. */
+	if (!a ||
+	    sqlite3_create_function_v2(db, "my_variable", 1, flags, a, variable, NULL, NULL,
+				       assigned_free) ||
+	    sqlite3_create_function_v2(db, "my_variable", 2, flags, a, variable, NULL, NULL, NULL))
+		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
+	return 0;
+}

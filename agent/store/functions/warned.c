@@ -1,0 +1,100 @@
+#include "agent/store/functions/warned.h"
+
+#include "agent/store/functions/functions.h"
+#include "common/proto/wire.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* enum warning_level of agent/mysql/warnings.h */
+#define LEVEL_NOTE 0
+#define LEVEL_WARNING 1
+
+static _Thread_local struct {
+	uint32_t n;
+	size_t bytes_n;
+	int64_t tally[3];
+	uint8_t bytes[WARNED_BYTES_MAX];
+} told;
+
+void warned_forget(void)
+{
+	told.n = 0;
+	told.bytes_n = 0;
+}
+
+static void add(uint8_t level, unsigned number, const char *fmt, va_list ap)
+{
+	char text[ERR_TEXT_MAX];
+	struct buf b;
+
+	if (++told.n > WARNED_MAX)
+		return;
+	vsnprintf(text, sizeof text, fmt, ap);
+	buf_init(&b, 2 * sizeof text);
+	wire_u8(&b, level);
+	wire_u16(&b, (uint16_t)number);
+	wire_str(&b, text);
+	if (buf_ok(&b) && b.len <= sizeof told.bytes - told.bytes_n) {
+		memcpy(told.bytes + told.bytes_n, b.data, b.len);
+		told.bytes_n += b.len;
+	}
+	buf_done(&b);
+}
+
+void warned_add(unsigned number, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add(LEVEL_WARNING, number, fmt, ap);
+	va_end(ap);
+}
+
+void warned_note(unsigned number, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add(LEVEL_NOTE, number, fmt, ap);
+	va_end(ap);
+}
+
+/* my_warned(…): what it is given does not matter */
+static void warned(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct buf b;
+
+	(void)n;
+	(void)values;
+	if (!told.n)
+		return;
+	buf_init(&b, sizeof told.bytes + sizeof told.n);
+	wire_u32(&b, told.n);
+	buf_append(&b, told.bytes, told.bytes_n);
+	sqlite3_result_blob64(c, b.data, buf_ok(&b) ? b.len : 0, SQLITE_TRANSIENT);
+	buf_done(&b);
+	warned_forget();
+}
+
+void warned_tally(int64_t inserted, int64_t changed, int64_t same)
+{
+	told.tally[0] = inserted;
+	told.tally[1] = changed;
+	told.tally[2] = same;
+}
+
+static void tally(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n;
+	sqlite3_result_int64(c, told.tally[(uint64_t)sqlite3_value_int64(values[0]) % 3]);
+}
+
+int functions_register_warned(sqlite3 *db, struct err *e)
+{
+	static const struct function_row rows[] = {{"my_warned", -1, warned, NULL, true},
+						   {"my_tally", 1, tally, NULL, true}};
+
+	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
+}

@@ -1,0 +1,30 @@
+/* What MySQL's functions have to tell beside their results: that a text is no number, that a value
+ * was cut. The statement `SELECT my_warned()`, the last one of a request, returns it for SHOW
+ * WARNINGS: how many there are, then level, number and text of the first ones
+ * (common/proto/wire.h); NULL if there is nothing.
+ *
+ * It is kept for the thread that runs the request. Bounds: WARNED_MAX of them, WARNED_BYTES_MAX.
+ */
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
+#define DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
+
+#include "common/err.h"
+
+#include <sqlite3.h>
+#include <stdint.h>
+
+#define WARNED_MAX 64
+#define WARNED_BYTES_MAX 16384
+
+/* A request begins. */
+void warned_forget(void);
+void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The same as a note: nothing is wrong. */
+void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* What the last statement that wrote has done with rows. my_tally(0), (1) and (2) return these. */
+void warned_tally(int64_t inserted, int64_t changed, int64_t same);
+
+int functions_register_warned(sqlite3 *db, struct err *e);
+
+#endif
