@@ -7,7 +7,7 @@
 #include "agent/http/server.h"
 #include "agent/join.h"
 #include "agent/lock.h"
-#include "agent/mysql/server.h"
+#include "agent/mysql/wire/server.h"
 #include "agent/node/disk_watch.h"
 #include "agent/node/node.h"
 #include "agent/other_nodes.h"

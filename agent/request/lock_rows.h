@@ -1,5 +1,5 @@
 /* CLUSTER LOCK: the rows of group 0 that stand for the named locks of MySQL's clients
- * (agent/mysql/advisory.h tells how they are used).
+ * (agent/mysql/session/advisory.h tells how they are used).
  *
  *   CLUSTER LOCK TAKE   name, row, dead row    answers with the row that is there then
  *   CLUSTER LOCK GIVE   name, holder           deletes it if the row begins so

@@ -11,7 +11,7 @@
  * the store lets no shared table or view take its name.
  *
  * Only admins may use names with an @. The MySQL planner puts in the user's own names itself
- * (agent/mysql/plan/per_user.h).
+ * (agent/planner/per_user.h).
  *
  * Threads: any.
  */

@@ -1,5 +1,5 @@
 /* The small indexes of texts that SQLite's NOCASE does not take for equal to all that their
- * collation does (agent/mysql/plan/spelling.h): what stands in their definitions, and so in the
+ * collation does (agent/planner/query/spelling.h): what stands in their definitions, and so in the
  * searches that they serve. It is made of SQLite's own functions. Pure. */
 #ifndef DROVER_COMMON_MYSQL_SPELLING_H
 #define DROVER_COMMON_MYSQL_SPELLING_H

@@ -4,7 +4,8 @@
  * the node's process, its connection, and how many the session has made before. Nothing lists names
  * that begin with drover_, backups leave them out, and the feed of changes does not tell of them.
  * Making and dropping such a table disturbs no other client: it needs no lock, ends no transaction
- * and makes nobody read definitions again. agent/mysql/temporary.h tells how long they live.
+ * and makes nobody read definitions again. agent/mysql/session/temporary.h tells how long they
+ * live.
  *
  * Pure.
  */

@@ -11,7 +11,7 @@
 
 #include "common/err.h"
 #include "common/mysql/collation.h"
-#include "common/mysql/parse/tree.h"
+#include "agent/planner/parse/tree.h"
 
 /* In the order in which MySQL widens them, within each kind. */
 enum my_base {

@@ -1,6 +1,6 @@
 #include "console/backup/retype.h"
 
-#include "common/mysql/define/table.h"
+#include "agent/planner/schema/table.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 #include "common/proto/sql.h"

@@ -1,5 +1,5 @@
 /* Any text as MySQL's SQL, without tables: it is translated or refused. */
-#include "agent/mysql/fallback/fallback.h"
+#include "agent/planner/translate/fallback.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
 /* Any bytes as packets of a MySQL client: frames, logins, parameters. */
-#include "agent/mysql/params.h"
+#include "agent/mysql/wire/params.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* MySQL's expressions, planned with the types of a table's columns: what they say in SQLite, and
  * what they answer there. tests/e2e/mysql_expressions.t compares more with a MariaDB. */
-#include "agent/mysql/plan/plan.h"
+#include "agent/planner/planner.h"
 #include "agent/store/functions/functions.h"
 
 #include <setjmp.h>

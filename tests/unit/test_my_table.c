@@ -7,8 +7,8 @@
  * MySQL wants; expressions keep the functions and operators that they were written with; partitions
  * and the KEY_BLOCK_SIZE of a key change no answer and are not kept; UUID and INET6 are texts;
  * where only MariaDB's storage refuses a key or a reference, it is taken. */
-#include "common/mysql/define/table.h"
-#include "common/mysql/parse/parse.h"
+#include "agent/planner/schema/table.h"
+#include "agent/planner/parse/parse.h"
 #include "common/prng.h"
 
 #include <setjmp.h>

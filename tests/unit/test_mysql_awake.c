@@ -1,5 +1,5 @@
 /* When the thread that serves MySQL's clients waits for them without sleeping. */
-#include "agent/mysql/awake.h"
+#include "agent/mysql/wire/awake.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

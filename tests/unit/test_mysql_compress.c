@@ -1,5 +1,5 @@
 /* Compressed connections: packets become frames, and frames packets. */
-#include "agent/mysql/compress.h"
+#include "agent/mysql/wire/compress.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

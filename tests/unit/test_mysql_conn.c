@@ -1,5 +1,5 @@
 /* A MySQL client's connection. */
-#include "agent/mysql/conn.h"
+#include "agent/mysql/wire/conn.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SQLite's plan in the columns of MySQL's EXPLAIN. */
-#include "agent/mysql/explain.h"
+#include "agent/mysql/session/explain.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

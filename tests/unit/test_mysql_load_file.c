@@ -1,5 +1,5 @@
 /* The files of LOAD DATA, row by row. */
-#include "agent/mysql/load_file.h"
+#include "agent/mysql/session/load_file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

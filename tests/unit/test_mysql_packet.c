@@ -1,7 +1,7 @@
 /* Packets of the MySQL protocol, passwords' proofs, parameters and rows. */
-#include "agent/mysql/auth.h"
-#include "agent/mysql/params.h"
-#include "agent/mysql/rows.h"
+#include "agent/mysql/wire/auth.h"
+#include "agent/mysql/wire/params.h"
+#include "agent/mysql/wire/rows.h"
 #include "common/sha1.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* System variables and character sets of MySQL's sessions. */
-#include "agent/mysql/charset.h"
+#include "agent/mysql/wire/charset.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "agent/mysql/turns.h"
+#include "agent/mysql/wire/turns.h"
 #include "common/clock.h"
 
 #include <setjmp.h>

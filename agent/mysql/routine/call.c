@@ -1,5 +1,5 @@
 /* Begins and ends calls. */
-#include "agent/mysql/query.h"
+#include "agent/mysql/session/query.h"
 #include "agent/mysql/routine/state.h"
 #include "common/clock.h"
 

@@ -10,7 +10,7 @@
 #define DROVER_AGENT_MYSQL_ROUTINE_DEFINITION_H
 
 #include "common/mysql/own_views.h"
-#include "common/mysql/parse/tree.h"
+#include "agent/planner/parse/tree.h"
 
 struct definition {
 	enum word word; /* PROCEDURE, FUNCTION */

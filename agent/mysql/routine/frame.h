@@ -9,8 +9,8 @@
 #ifndef DROVER_AGENT_MYSQL_ROUTINE_FRAME_H
 #define DROVER_AGENT_MYSQL_ROUTINE_FRAME_H
 
-#include "agent/mysql/calls.h"
-#include "agent/mysql/lexer.h"
+#include "agent/mysql/session/calls.h"
+#include "agent/planner/translate/lexer.h"
 #include "agent/mysql/routine/code.h"
 #include "agent/mysql/routine/definition.h"
 #include "agent/mysql/routine/results.h"

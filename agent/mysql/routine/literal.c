@@ -1,6 +1,6 @@
 /* Variables in statements: frame.h. */
 #include "agent/mysql/routine/frame.h"
-#include "common/mysql/define/table.h"
+#include "agent/planner/schema/table.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"

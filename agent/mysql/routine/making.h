@@ -6,7 +6,7 @@
 #define DROVER_AGENT_MYSQL_ROUTINE_MAKING_H
 
 #include "agent/mysql/routine/code.h"
-#include "common/mysql/define/table.h"
+#include "agent/planner/schema/table.h"
 
 struct label {
 	struct slice name; /* .p NULL: none */

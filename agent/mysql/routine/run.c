@@ -1,4 +1,4 @@
-#include "agent/mysql/query.h"
+#include "agent/mysql/session/query.h"
 #include "agent/mysql/routine/state.h"
 #include "common/clock.h"
 

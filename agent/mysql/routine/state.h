@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_MYSQL_ROUTINE_STATE_H
 #define DROVER_AGENT_MYSQL_ROUTINE_STATE_H
 
-#include "agent/mysql/conn.h"
+#include "agent/mysql/wire/conn.h"
 #include "agent/mysql/routine/routine.h"
 
 /* What the rows of the current statement are for. */

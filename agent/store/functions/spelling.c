@@ -1,6 +1,6 @@
 /* Other spellings of a text in a table's column, which its collation takes for equal and SQLite's
- * NOCASE does not: functions.h, agent/mysql/plan/spelling.h. The searches are statements of their
- * own on the same connection, which keeps the last ones. */
+ * NOCASE does not: functions.h, agent/planner/query/spelling.h. The searches are statements of
+ * their own on the same connection, which keeps the last ones. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "common/mysql/json_tree.h"

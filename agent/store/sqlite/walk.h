@@ -1,5 +1,5 @@
 /* Goes through a table's rows in the order of a collation that ignores case and accents, by an
- * index that has another order: SQLite's NOCASE (agent/mysql/plan/spelling.h tells why).
+ * index that has another order: SQLite's NOCASE (agent/planner/query/spelling.h tells why).
  *
  * In both orders, texts that begin with the same characters stand together. So the index is taken
  * for a tree, whose branches are such beginnings: "m", "mu", "mü". No text of a branch comes before

@@ -1,0 +1,19 @@
+/* What a connection's account may do, and which databases it sees.
+ *
+ * Privileges are looked up for every statement, so a GRANT applies to open connections at once.
+ * `conn` is the connection: these are also callbacks of dialect_context.
+ *
+ * Threads: the one that has the connection; access_database: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_ACCESS_H
+#define DROVER_AGENT_MYSQL_SESSION_ACCESS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* common/proto/privileges.h; "*": those for all databases. */
+uint32_t access_privileges(void *conn, const char *database);
+/* The i-th database in which the account has any privilege; NULL after the last. */
+const char *access_database(void *conn, size_t i);
+
+#endif

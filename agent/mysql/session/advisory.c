@@ -1,0 +1,284 @@
+#include "agent/mysql/session/advisory.h"
+
+#include "agent/mysql/wire/conn.h"
+#include "common/clock.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAMES_BYTES_MAX (LOCKS_MAX * (2 * LOCK_NAME_MAX + 1) + 2)
+#define REQUEST_MS 5000
+#define TAKE_MS 200 /* between two attempts */
+
+/* The answer of CLUSTER LOCK RENEW: rows deleted, rows renewed. TAKE answers with a row, too. */
+static void on_answer(void *ctx, int status, struct slice body)
+{
+	struct advisory *all = ctx;
+	struct sql_result_cursor cursor;
+	struct sql_result r = {.changes = 0};
+	struct sql_answer a;
+
+	all->failed = status || !sql_answer_decode(body, &a) || a.status;
+	if (!all->failed) {
+		sql_result_cursor_init(&cursor, &a);
+		while (sql_result_next(&cursor, &r) == 1)
+			all->found = r.kind == SQL_ROWS ? r.rows_n : (uint64_t)r.changes;
+	}
+	atomic_store(&all->errand.answered, true);
+}
+
+void advisory_init(struct advisory *all, struct mysql_server *server)
+{
+	*all = (struct advisory){.server = server};
+	randombytes_buf(&all->process, sizeof all->process);
+	buf_init(&all->names, NAMES_BYTES_MAX);
+	errand_init(&all->errand, server_service(server), NAMES_BYTES_MAX + 1024, REQUEST_MS,
+		    on_answer, all);
+}
+
+/* --- the sessions' locks --- */
+
+struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_conn *c,
+				  const char *name)
+{
+	struct advisory_lock *l = all->first;
+
+	while (l && (l->conn != c || strcmp(l->name, name) != 0))
+		l = l->next;
+	return l;
+}
+
+struct advisory_lock *advisory_held(const struct advisory *all, const char *name)
+{
+	struct advisory_lock *l = all->first;
+
+	while (l && (l->times == 0 || strcmp(l->name, name) != 0))
+		l = l->next;
+	return l;
+}
+
+struct advisory_lock *advisory_want(struct advisory *all, struct mysql_conn *c, const char *name)
+{
+	struct advisory_lock *l = all->n < LOCKS_MAX ? calloc(1, sizeof *l) : NULL;
+
+	if (!l)
+		return NULL;
+	all->used_ms = clock_mono_ms();
+	l->conn = c;
+	snprintf(l->name, sizeof l->name, "%s", name);
+	l->next = all->first;
+	all->first = l;
+	all->n++;
+	return l;
+}
+
+static bool any_held(const struct advisory *all)
+{
+	const struct advisory_lock *l = all->first;
+
+	while (l && l->times == 0)
+		l = l->next;
+	return l != NULL;
+}
+
+void advisory_got(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms)
+{
+	if (!any_held(all))
+		all->renewed_ms = asked_ms;
+	lock->times = 1;
+}
+
+void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted)
+{
+	struct advisory_lock **at = &all->first;
+
+	while (*at != take_lock)
+		at = &(*at)->next;
+	*at = take_lock->next;
+	all->n--;
+	all->dirty |= !deleted;
+	/* A renewal that is under way may not find it. */
+	if (all->expected > 0 && take_lock->times > 0)
+		all->expected--;
+	free(take_lock);
+}
+
+void advisory_leave(struct advisory *all, const struct mysql_conn *c)
+{
+	struct advisory_lock *next;
+
+	for (struct advisory_lock *l = all->first; l; l = next) {
+		next = l->next;
+		if (l->conn == c)
+			advisory_drop(all, l, false);
+	}
+}
+
+/* --- rows --- */
+
+static void put_row(const struct advisory *all, const struct mysql_conn *c, char *ret_row)
+{
+	snprintf(ret_row, LOCK_ROW_MAX, "%016" PRIx64 " %010" PRIu32 " %016" PRIx64, all->process,
+		 c ? c->id : 0, all->number);
+}
+
+void advisory_row(struct advisory *all, const struct mysql_conn *c, char *ret_row)
+{
+	all->number++;
+	put_row(all, c, ret_row);
+}
+
+static const char *holder_process(const struct advisory *all, char *ret_text)
+{
+	snprintf(ret_text, LOCK_ROW_MAX, "%016" PRIx64, all->process);
+	return ret_text;
+}
+
+static struct advisory_seen *seen_of(struct advisory *all, const char *name)
+{
+	for (unsigned i = 0; i < LOCKS_SEEN_MAX; i++)
+		if (strcmp(all->seen[i].name, name) == 0)
+			return &all->seen[i];
+	struct advisory_seen *s = &all->seen[all->seen_next++ % LOCKS_SEEN_MAX];
+	snprintf(s->name, sizeof s->name, "%s", name);
+	s->row[0] = 0;
+	return s;
+}
+
+bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, uint64_t now_ms)
+{
+	char text[LOCK_ROW_MAX], holder[LOCK_ROW_MAX];
+
+	snprintf(text, sizeof text, "%.*s", (int)row.n, (const char *)row.p);
+	for (const struct advisory_lock *l = all->first; l; l = l->next) {
+		put_row(all, l->conn, holder);
+		if (strcmp(l->name, name) == 0 && strncmp(text, holder, LOCK_HOLDER_BYTES) == 0)
+			return false;
+	}
+	if (strncmp(text, holder_process(all, holder), 16) == 0)
+		return true;
+	struct advisory_seen *s = seen_of(all, name);
+	if (strcmp(s->row, text) != 0) {
+		memcpy(s->row, text, sizeof text);
+		s->since_ms = now_ms;
+	}
+	return now_ms - s->since_ms > LOCKS_DEAD_MS;
+}
+
+/* --- renewal --- */
+
+static void ask(struct advisory *all, const char *sql, const struct value *values, uint64_t now_ms)
+{
+	all->asks = true;
+	all->asked_ms = now_ms;
+	all->found = 0;
+	errand_lock(&all->errand, sql, values, 3);
+}
+
+static void renew(struct advisory *all, uint64_t now_ms)
+{
+	char process[LOCK_ROW_MAX], number[17];
+
+	snprintf(number, sizeof number, "%016" PRIx64, ++all->number);
+	buf_clear(&all->names);
+	buf_append(&all->names, ",", 1);
+	all->expected = 0;
+	for (const struct advisory_lock *l = all->first; l; l = l->next) {
+		buf_put_hex(&all->names, slice_str(l->name));
+		buf_append(&all->names, ",", 1);
+		all->expected += l->times > 0;
+	}
+	struct value values[] = {value_text(slice_str(holder_process(all, process))),
+				 value_text(slice_str(number)), value_text(buf_slice(&all->names))};
+	all->dirty = false;
+	ask(all, "CLUSTER LOCK RENEW", values, now_ms);
+}
+
+static void end_sessions(struct advisory *all, const char *why)
+{
+	log_warn("mysql", "connections that have locks or temporary tables are ended: %s", why);
+	for (struct advisory_lock *l = all->first; l; l = l->next)
+		if (l->times > 0 && l->conn)
+			server_kill(l->conn);
+	for (struct mysql_conn *c = server_connections(all->server); c; c = c->next)
+		if (temporaries_live(c))
+			server_kill(c);
+}
+
+/* --- the node's own lock --- */
+
+void advisory_process_lock(const char *process, char *ret_name)
+{
+	/* Those of GET_LOCK have no capitals. */
+	snprintf(ret_name, LOCK_NAME_MAX, "Process %.16s", process);
+}
+
+static void take_own(struct advisory *all, struct advisory_lock *own, uint64_t now_ms)
+{
+	char row[LOCK_ROW_MAX];
+
+	advisory_row(all, NULL, row);
+	struct value values[] = {value_text(slice_str(own->name)), value_text(slice_str(row)),
+				 value_text(slice_str(""))};
+	all->takes = true;
+	ask(all, "CLUSTER LOCK TAKE", values, now_ms);
+}
+
+static struct advisory_lock *own_lock(const struct advisory *all)
+{
+	struct advisory_lock *l = all->first;
+
+	while (l && l->conn)
+		l = l->next;
+	return l;
+}
+
+void advisory_live(struct advisory *all, bool lives, uint64_t now_ms)
+{
+	struct advisory_lock *own = own_lock(all);
+	char process[LOCK_ROW_MAX], name[LOCK_NAME_MAX];
+
+	if (own && !lives && !all->takes) {
+		advisory_drop(all, own, false);
+	} else if (!own && lives) {
+		advisory_process_lock(holder_process(all, process), name);
+		advisory_want(all, NULL, name);
+		all->wanted_ms = now_ms;
+	} else if (own && own->times == 0 && now_ms - all->wanted_ms > LOCKS_LOST_MS) {
+		end_sessions(all, "no leader has heard of them");
+		all->wanted_ms = now_ms;
+	}
+}
+
+void advisory_turn(struct advisory *all, uint64_t now_ms)
+{
+	struct advisory_lock *own = all->first ? own_lock(all) : NULL;
+
+	if (all->takes && atomic_load(&all->errand.answered)) {
+		all->asks = all->takes = false;
+		if (own && !all->failed && all->found == 1)
+			advisory_got(all, own, all->asked_ms);
+	}
+	if (all->asks && atomic_load(&all->errand.answered)) {
+		all->asks = false;
+		all->dirty |= all->failed;
+		if (!all->failed)
+			all->renewed_ms = all->asked_ms;
+		if (!all->failed && all->found < all->expected)
+			end_sessions(all, "others have taken them");
+	}
+	if (!all->first && !all->dirty)
+		return;
+	if (own && own->times == 0 && !all->asks && now_ms - all->asked_ms > TAKE_MS)
+		take_own(all, own, now_ms);
+	if (now_ms - all->renewed_ms > LOCKS_LOST_MS && any_held(all)) {
+		end_sessions(all, "no leader has renewed them for too long");
+		all->renewed_ms = now_ms; /* once */
+	}
+	if (!all->asks && (all->dirty ? now_ms - all->asked_ms > (all->failed ? 1000 : 0)
+				      : now_ms - all->asked_ms > LOCKS_RENEW_MS))
+		renew(all, now_ms);
+}

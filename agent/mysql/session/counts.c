@@ -1,0 +1,111 @@
+/* How many rows a client is told of, and which id. */
+#include "agent/mysql/wire/conn.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+
+uint32_t counts_flags(const struct dialect *d, bool found)
+{
+	if (!d->counts)
+		return 0;
+	return SQL_COUNT_CHANGED | (found ? SQL_COUNT_FOUND : 0) |
+	       (d->info == INFO_FOUND && d->ids == IDS_NONE ? SQL_COUNT_SAME : 0) |
+	       (d->ids == IDS_NUMBERED || d->ids == IDS_PARAM ? SQL_FIRST_ID : 0);
+}
+
+static void warn_skipped(struct mysql_conn *c, uint64_t changes)
+{
+	const struct dialect *d = &c->run.d;
+	const char *text = d->skips == 1062   ? "Duplicate entry, or another constraint fails"
+			   : d->skips == 1452 ? "Cannot add or update a child row: a foreign key "
+						"constraint fails"
+					      : "A constraint fails";
+
+	for (uint64_t i = changes; i < d->records; i++)
+		warnings_add(&c->session.warnings, WARNING_WARNING, d->skips, slice_str(text));
+}
+
+/* An upsert's duplicates are the rows that it has changed, with VALUES also found; those of REPLACE
+ * are gone. */
+static void tell_tallied(struct mysql_conn *c, uint64_t changes, struct rd told)
+{
+	bool found = c->capabilities & CAN_FOUND_ROWS;
+
+	value_get(&told);
+	uint64_t inserted = (uint64_t)value_get(&told).i, changed = (uint64_t)value_get(&told).i,
+		 same = (uint64_t)value_get(&told).i;
+	snprintf(c->ok_text, sizeof c->ok_text,
+		 "Records: %" PRIu64 "  Duplicates: %" PRIu64 "  Warnings: %u",
+		 c->run.d.records ? c->run.d.records : inserted + changed + same,
+		 changed + same > 0 ? changed + (found && c->run.d.records ? same : 0)
+				    : changes - inserted,
+		 conn_warnings(c));
+}
+
+void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct rd told)
+{
+	const struct dialect *d = &c->run.d;
+	bool found = c->capabilities & CAN_FOUND_ROWS;
+	uint64_t rows = d->info == INFO_GIVEN ? d->records : changes;
+
+	if (d->skips)
+		warn_skipped(c, changes);
+	if (d->info == INFO_NONE || c->load)
+		return;
+	unsigned warnings = conn_warnings(c);
+	if (d->ids != IDS_NONE)
+		same = 0;
+	if (d->info == INFO_TALLIED)
+		tell_tallied(c, changes, told);
+	else if (d->info == INFO_FOUND)
+		snprintf(c->ok_text, sizeof c->ok_text,
+			 "Rows matched: %" PRIu64 "  Changed: %" PRIu64 "  Warnings: %u",
+			 found ? changes : changes + same, found ? changes - same : changes,
+			 warnings);
+	else
+		snprintf(c->ok_text, sizeof c->ok_text,
+			 "Records: %" PRIu64 "  Duplicates: %" PRIu64 "  Warnings: %u", rows,
+			 rows > changes ? rows - changes : changes - rows, warnings);
+}
+
+/* SQLite's own statements: the rows are numbered consecutively, and MySQL reports the id
+ * of the first one. */
+static uint64_t guess(struct mysql_conn *c, uint64_t changes, uint64_t last_rowid)
+{
+	struct slice sql = c->run.d.statements_n ? dialect_statement(&c->run.d, 0) : slice_str("");
+	bool inserts = sql.n > 7 && (strncasecmp((const char *)sql.p, "INSERT", 6) == 0 ||
+				     strncasecmp((const char *)sql.p, "REPLACE", 7) == 0);
+	uint64_t id =
+		inserts && changes > 0 && last_rowid >= changes ? last_rowid - changes + 1 : 0;
+
+	if (id)
+		c->session.last_id = id;
+	return id;
+}
+
+/* Did the client leave the number to the table? */
+static bool is_numbered(const struct run *run)
+{
+	const struct mysql_prepared *p = run->prepared;
+
+	if (run->d.ids != IDS_PARAM || !p || run->d.id_param >= p->params_n)
+		return run->d.ids == IDS_NUMBERED;
+	const struct value *v = &p->params[run->d.id_param].value;
+	return v->type == VALUE_NULL || (v->type == VALUE_INT && v->i == 0) ||
+	       (v->type == VALUE_TEXT && slice_eq(v->s, slice_str("0")));
+}
+
+uint64_t counts_id(struct mysql_conn *c, uint64_t changes, int64_t last_rowid)
+{
+	const struct run *run = &c->run;
+
+	if (run->d.ids == IDS_GUESSED)
+		return guess(c, changes, (uint64_t)last_rowid);
+	if (run->d.ids == IDS_NONE)
+		return 0;
+	if (last_rowid > 0 && (run->d.ids == IDS_TOLD || is_numbered(run)))
+		c->session.last_id = (uint64_t)last_rowid;
+	/* A single row that was inserted may have a negative number, too. */
+	return (uint64_t)(last_rowid < 0 && changes != 1 ? -last_rowid : last_rowid);
+}

@@ -1,0 +1,65 @@
+#include "agent/mysql/session/detour.h"
+
+#include "agent/mysql/wire/conn.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void detour_done(struct detour *t)
+{
+	if (t->then)
+		dialect_done(&t->d);
+	t->then = NULL;
+}
+
+void detour_ask(struct mysql_conn *c, const struct detour_request *r)
+{
+	struct detour *t = &c->session.detour;
+	struct run *run = &c->run;
+
+	detour_done(t);
+	t->then = r->then;
+	t->d = run->d;
+	t->purpose = (int)run->purpose;
+	memcpy(t->database, run->database, sizeof t->database);
+
+	dialect_init(&run->d);
+	run->d.authorized = true;
+	if (r->sql.n) {
+		buf_append(&run->d.sql, r->sql.p, r->sql.n);
+		run->d.ends[run->d.statements_n++] = run->d.sql.len;
+	}
+	if (r->locks) {
+		run->d.kind = DIALECT_WRITE;
+		run->d.temporary = TEMPORARY_LOCKED;
+	}
+	snprintf(run->database, sizeof run->database, "%s", r->database);
+	run->purpose = FOR_DETOUR;
+	run->step = r->step;
+	run->snapshot_client = r->client;
+	query_ask(c, r->locks ? SQL_DEFINE : 0);
+}
+
+void detour_answered(struct mysql_conn *c, const struct sql_answer *a)
+{
+	struct detour *t = &c->session.detour;
+	struct run *run = &c->run;
+	void (*then)(struct mysql_conn *, const struct sql_answer *) = t->then;
+
+	dialect_done(&run->d);
+	run->d = t->d;
+	run->purpose = (enum purpose)t->purpose;
+	run->step = SQL_STEP_NONE;
+	memcpy(run->database, t->database, sizeof run->database);
+	t->then = NULL;
+	then(c, a);
+}
+
+void detour_fail(struct mysql_conn *c, const struct sql_answer *a)
+{
+	char text[ERR_TEXT_MAX];
+
+	snprintf(text, sizeof text, "%.*s", (int)a->message.n,
+		 a->message.n ? (const char *)a->message.p : "");
+	query_fail(c, a->status, text);
+}

@@ -1,0 +1,38 @@
+/* A request that the server makes on its own before a client's statement goes on.
+ *
+ * The statement's plan, database and purpose are set aside, and are back in place when the answer
+ * is passed on. The request goes the same way as the session's others, to the leader if necessary.
+ * If the connection is lost meanwhile, `then` is not called.
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_DETOUR_H
+#define DROVER_AGENT_MYSQL_SESSION_DETOUR_H
+
+#include "agent/planner/plan.h"
+
+struct mysql_conn;
+
+struct detour_request {
+	const char *database;
+	struct slice sql;   /* empty: no statement */
+	bool locks;	    /* it creates the hidden table of a lock (locked.h) */
+	enum sql_step step; /* of the transaction of */
+	uint64_t client;    /* this client */
+	void (*then)(struct mysql_conn *c, const struct sql_answer *a);
+};
+
+struct detour {
+	void (*then)(struct mysql_conn *c, const struct sql_answer *a); /* NULL: none is running */
+	struct dialect d;
+	char database[SQL_NAMESPACE_MAX];
+	int purpose;
+};
+
+void detour_ask(struct mysql_conn *c, const struct detour_request *r);
+void detour_answered(struct mysql_conn *c, const struct sql_answer *a);
+/* Fails the client's statement with the answer's error. */
+void detour_fail(struct mysql_conn *c, const struct sql_answer *a);
+void detour_done(struct detour *t);
+
+#endif

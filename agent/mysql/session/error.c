@@ -1,0 +1,393 @@
+#include "agent/mysql/session/error.h"
+
+#include "agent/planner/schema/catalog.h"
+#include "agent/planner/plan.h"
+#include "agent/planner/translate/lexer.h"
+#include "common/mysql/number.h"
+#include "agent/planner/parse/parse.h"
+#include "common/mysql/prefix.h"
+#include "common/mysql/text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define DUPLICATE_SAYS "UNIQUE constraint failed: "
+#define DUPLICATE_BYTES_MAX 64 /* of the value that an error tells, as in MariaDB */
+
+/* Maps SQLite's messages that contain `says` to MySQL's. `text` is MySQL's wording, where %s is
+ * what follows `says`; if it is NULL, SQLite's own wording is better. */
+struct sqlite_message {
+	const char *says;
+	unsigned number;
+	const char *state, *text;
+};
+
+static const struct sqlite_message messages[] = {
+	{DUPLICATE_SAYS, 1062, "23000", "Duplicate entry for key '%s'"},
+	{"NOT NULL constraint failed: ", 1048, "23000", "Column '%s' cannot be null"},
+	{"FOREIGN KEY constraint failed", 1452, "23000",
+	 "Cannot add or update a child row: a foreign key constraint fails"},
+	{"CHECK constraint failed: auto_increment.", 167, "22003",
+	 "Out of range value for column '%s' at row 1"},
+	{"CHECK constraint failed: ", 4025, "23000", "CONSTRAINT `%s` failed"},
+	{"no such table: ", 1146, "42S02", NULL},
+	{"because it is a view", 1471, "HY000", "The target table is not insertable-into"},
+	{"no such trigger: ", 1360, "HY000", "Trigger does not exist"},
+	{"no such view: ", 1051, "42S02", "Unknown table '%s'"},
+	{"no such column: ", 1054, "42S22", "Unknown column '%s' in 'field list'"},
+	{" has no column named ", 1054, "42S22", "Unknown column '%s' in 'field list'"},
+	{"ambiguous column name: ", 1052, "23000", "Column '%s' is ambiguous"},
+	{"no such function: ", 1305, "42000", "FUNCTION %s does not exist"},
+	{"wrong number of arguments to function ", 1582, "42000",
+	 "Incorrect parameter count in the call to native function '%s'"},
+	{"duplicate column name: ", 1060, "42S21", "Duplicate column name '%s'"},
+	{"no such index: ", 1091, "42000", "Can't DROP '%s'; check that it exists"},
+	{"no such savepoint: ", 1305, "42000", "SAVEPOINT %s does not exist"},
+	{" values for ", 1136, "21S01", "Column count doesn't match value count"},
+	{" values were supplied", 1136, "21S01", "Column count doesn't match value count"},
+	{"misuse of aggregate", 1111, "HY000", "Invalid use of group function"},
+	{"sub-select returns ", 1241, "21000", NULL},
+	{"integer overflow", 1690, "22003", "BIGINT value is out of range"},
+	{"value is out of range", 1690, "22003", NULL},
+	{"Index out of bounds in regular expression", 3686, "HY000", NULL},
+	{"Regex error", 1139, "42000", NULL},
+	{"non-deterministic functions prohibited in generated columns", 1901, "HY000",
+	 "Functions of time and chance cannot be used in the GENERATED ALWAYS AS clause"},
+	{"Incorrect arguments to ESCAPE", 1210, "HY000", NULL},
+	{"ORDER BY term out of range", 1054, "42S22", NULL},
+	{"datatype mismatch", 1366, "HY000", "Incorrect integer value for a key"},
+	{"string or blob too big", 1406, "22001", "Data too long for column"},
+	{"parser stack overflow", 1104, "42000",
+	 "The statement is too complex: its queries, calls and stored functions are nested too "
+	 "deeply for SQLite. Put inner queries into a WITH, or split it"},
+	{"too many arguments on function ", 1104, "42000",
+	 "The statement is too complex: %s has more than 127 arguments"},
+	{"Expression tree is too large", 1104, "42000", NULL},
+	{"too many terms in compound SELECT", 1104, "42000",
+	 "The statement is too complex: it has more than 500 queries side by side"},
+	{"too many columns ", 1117, "HY000", "Too many columns %s: there may be 2000"},
+	{"syntax error", 1064, "42000", NULL},
+	{"incomplete input", 1064, "42000", NULL},
+	{"unrecognized token", 1064, "42000", NULL},
+	{"not allowed in the GROUP BY clause", 1111, "HY000", "Invalid use of group function"},
+	{"row value misused", 1241, "21000", "Operand should contain 1 column(s)"},
+	{"clause should come after ", 1064, "42000", NULL},
+	{"duplicate WITH table name: with ", 4004, "HY000",
+	 "Duplicate query name `%s` in WITH clause"},
+	{"circular reference: ", 4005, "HY000", "No anchors for recursive WITH element '%s'"},
+	{"recursive aggregate queries", 4008, "HY000", NULL},
+	{"multiple recursive references", 4008, "HY000", NULL},
+	{"no such window: ", 4009, "HY000", "Window specification with name %s is not defined"},
+	{"unsupported frame specification", 4014, "HY000",
+	 "Unacceptable combination of window frame bound specifications"},
+	{"RANGE with offset PRECEDING", 4019, "HY000",
+	 "RANGE-type frame requires ORDER BY clause with single sort key"},
+	{"misuse of window function", 4015, "HY000",
+	 "Window function is allowed only in SELECT list and ORDER BY clause"},
+	{"argument of ntile", 4024, "HY000", "Argument of NTILE must be greater than 0"},
+	{"DISTINCT is not supported for window", 1235, "42000", NULL},
+	{"may not be used as a window function", 1235, "42000", NULL},
+	{"has more than one primary key", 1068, "42000", "Multiple primary key defined"},
+};
+
+static void set(struct mysql_error *e, unsigned number, const char *state, const char *text)
+{
+	e->number = number;
+	memcpy(e->state, state, sizeof e->state);
+	snprintf(e->text, sizeof e->text, "%s", text);
+}
+
+static bool begins(struct slice statement, const char *word)
+{
+	return statement.n > strlen(word) &&
+	       strncasecmp((const char *)statement.p, word, strlen(word)) == 0;
+}
+
+/* "table x already exists", and the same of views, indexes and triggers */
+static bool exists_already(const char *message, struct mysql_error *e)
+{
+	char name[256];
+
+	if (strstr(message, " already exists") &&
+	    (sscanf(message, "table %*[`\"]%255[^`\"]", name) == 1 ||
+	     sscanf(message, "table %255s", name) == 1 ||
+	     sscanf(message, "view %*[`\"]%255[^`\"]", name) == 1 ||
+	     sscanf(message, "view %255s", name) == 1)) {
+		set(e, 1050, "42S01", "");
+		snprintf(e->text, sizeof e->text, "Table '%s' already exists", name);
+	} else if (strncmp(message, "index ", 6) == 0 && strstr(message, " already exists")) {
+		set(e, 1061, "42000", "");
+		snprintf(e->text, sizeof e->text, "Duplicate key name '%.*s'",
+			 (int)(strstr(message, " already exists") - message - 6), message + 6);
+	} else if (strncmp(message, "trigger ", 8) == 0 && strstr(message, " already exists")) {
+		set(e, 1359, "HY000", "Trigger already exists");
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static void of_sqlite(const char *message, struct slice statement, const char *database,
+		      struct mysql_error *e)
+{
+	if (exists_already(message, e))
+		return;
+	for (size_t i = 0; i < sizeof messages / sizeof messages[0]; i++) {
+		const struct sqlite_message *m = &messages[i];
+		const char *found = strstr(message, m->says), *rest;
+		if (!found)
+			continue;
+		rest = found + strlen(m->says);
+		if (m->number == 1146 && strncmp(rest, "main.", 5) == 0)
+			rest += 5; /* SQLite's name for the database file itself */
+		set(e, m->number, m->state, message);
+		if (m->number == 1146 && begins(statement, "DROP")) {
+			set(e, 1051, "42S02", "");
+			snprintf(e->text, sizeof e->text, "Unknown table '%.64s.%.200s'", database,
+				 rest);
+		} else if (m->number == 1146) {
+			snprintf(e->text, sizeof e->text, "Table '%.64s.%.200s' doesn't exist",
+				 database, rest);
+		} else if (m->number == 1452 &&
+			   (begins(statement, "DELETE") || begins(statement, "DROP"))) {
+			set(e, 1451, "23000",
+			    "Cannot delete or update a parent row: a foreign key constraint fails");
+		} else if (m->number == 1048) {
+			const char *column = strrchr(rest, '.');
+			snprintf(e->text, sizeof e->text, m->text, column ? column + 1 : rest);
+		} else if (m->number == 1064) {
+			snprintf(e->text, sizeof e->text,
+				 "You have an error in your SQL syntax: %.400s", message);
+		} else if (m->text) {
+			/* `text` is ours and has at most one %s. */
+			const char *at = strstr(m->text, "%s");
+			if (at)
+				snprintf(e->text, sizeof e->text, "%.*s%.300s%s",
+					 (int)(at - m->text), m->text, rest, at + 2);
+			else
+				snprintf(e->text, sizeof e->text, "%s", m->text);
+		}
+		return;
+	}
+	set(e, 1105, "HY000", message);
+}
+
+/* "#1264/22003 Out of range value for column 'a' at row 1": the planner and our SQL functions have
+ * MySQL's errors already. SQLite may put words before it. */
+static bool of_mysql(const char *message, struct mysql_error *e)
+{
+	const char *at = strchr(message, '#');
+	char state[6];
+	unsigned number;
+	int n = 0;
+
+	if (!at || sscanf(at, "#%4u/%5[0-9A-Z] %n", &number, state, &n) != 2 || n == 0)
+		return false;
+	set(e, number, state, at + n);
+	return true;
+}
+
+/* CREATE and DROP of a database, which drover calls a namespace. */
+static bool of_database(int status, const char *message, struct slice statement,
+			struct mysql_error *e)
+{
+	char name[256];
+
+	if (status == ERR_EXISTS && sscanf(message, "namespace '%255[^']", name) == 1) {
+		set(e, 1007, "HY000", "");
+		snprintf(e->text, sizeof e->text, "Can't create database '%s'; database exists",
+			 name);
+		return true;
+	}
+	if (status == ERR_NOT_FOUND && begins(statement, "DROP") &&
+	    sscanf(message, "no namespace '%255[^']", name) == 1) {
+		set(e, 1008, "HY000", "");
+		snprintf(e->text, sizeof e->text,
+			 "Can't drop database '%s'; database doesn't exist", name);
+		return true;
+	}
+	return false;
+}
+
+static bool of_account(int status, const char *message, struct slice statement,
+		       struct mysql_error *e)
+{
+	if (status == ERR_NOT_FOUND && strncmp(message, "there is no such grant", 22) == 0)
+		set(e, 1141, "42000", message);
+	else if (status == ERR_NOT_FOUND && strncmp(message, "there is no user", 16) == 0)
+		set(e, begins(statement, "GRANT") ? 1133 : 1396,
+		    begins(statement, "GRANT") ? "28000" : "HY000", message);
+	else if (status == ERR_EXISTS && strncmp(message, "user '", 6) == 0)
+		set(e, 1396, "HY000", message);
+	else
+		return false;
+	return true;
+}
+
+struct code_number {
+	int code;
+	unsigned number;
+	const char *state;
+};
+
+void mysql_error_of(int status, struct slice message, struct slice statement, const char *database,
+		    struct mysql_error *ret_error)
+{
+	static const struct code_number numbers[] = {
+		{ERR_CONFLICT, 1213, "40001"},	  {ERR_BUSY, 1205, "HY000"},
+		{ERR_LOCKED, 1205, "HY000"},	  {ERR_TIMEOUT, 3024, "HY000"},
+		{ERR_UNSUPPORTED, 1235, "42000"}, {ERR_INVALID, 1064, "42000"},
+		{ERR_NOT_FOUND, 1049, "42000"},	  {ERR_EXISTS, 1007, "HY000"},
+		{ERR_NOT_LEADER, 1290, "HY000"},  {ERR_NO_QUORUM, 1290, "HY000"},
+		{ERR_UNREACHABLE, 1290, "HY000"}, {ERR_STALE, 1290, "HY000"},
+		{ERR_AUTH, 1142, "42000"},	  {ERR_REFUSED, 1227, "42000"},
+		{ERR_LIMIT, 1104, "42000"},	  {ERR_DISK_FULL, 1021, "HY000"},
+		{ERR_NOMEM, 1037, "HY001"},	  {ERR_IO, 1030, "HY000"},
+		{ERR_CORRUPT, 1030, "HY000"},	  {ERR_UNKNOWN_OUTCOME, 1105, "HY000"},
+	};
+	char text[ERR_TEXT_MAX];
+
+	snprintf(text, sizeof text, "%.*s",
+		 (int)(message.n < sizeof text ? message.n : sizeof text),
+		 message.n ? (const char *)message.p : "");
+	if (of_mysql(text, ret_error) || of_database(status, text, statement, ret_error) ||
+	    of_account(status, text, statement, ret_error))
+		return;
+	if (status == ERR_SQL) {
+		of_sqlite(text, statement, database, ret_error);
+		return;
+	}
+	/* An unknown outcome does not matter for a query. */
+	if (status == ERR_UNKNOWN_OUTCOME && begins(statement, "SELECT"))
+		status = ERR_TIMEOUT;
+	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+		if (numbers[i].code != status)
+			continue;
+		set(ret_error, numbers[i].number, numbers[i].state, text);
+		if (status == ERR_UNKNOWN_OUTCOME)
+			snprintf(ret_error->text, sizeof ret_error->text,
+				 "Outcome unknown: it may have been committed. Look at the data "
+				 "before running it again. (%.300s)",
+				 text);
+		return;
+	}
+	set(ret_error, 1105, "HY000", text);
+}
+
+/* Are these the key's columns? "t.a, t.b" */
+static bool has_columns(const struct my_table *t, const struct my_key *key, struct slice names)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		struct slice name = key->parts[i].column < t->columns_n
+					    ? t->columns[key->parts[i].column].name
+					    : slice_str("");
+		size_t n = t->name.n + 1 + name.n;
+		if (names.n < n || !my_name_eq(slice_of(names.p + n - name.n, name.n), name))
+			return false;
+		names = slice_of(names.p + n, names.n - n);
+		if (names.n > 2 && i + 1 < key->parts_n)
+			names = slice_of(names.p + 2, names.n - 2);
+	}
+	return names.n == 0;
+}
+
+/* The key that has failed; NULL: it is not known. */
+static const struct my_key *failed_key(const struct my_table *t, struct slice names)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		if (t->keys[i].kind <= MY_UNIQUE && has_columns(t, &t->keys[i], names))
+			return &t->keys[i];
+	return NULL;
+}
+
+bool mysql_error_is_duplicate(struct slice message)
+{
+	return message.n && memmem(message.p, message.n, DUPLICATE_SAYS, strlen(DUPLICATE_SAYS));
+}
+
+void mysql_error_duplicate(struct mysql_error *e, struct slice message, const struct catalog *c)
+{
+	static const char says[] = DUPLICATE_SAYS, divides[] = " = ";
+	const uint8_t *at = memmem(message.p, message.n, says, sizeof says - 1), *end, *dot;
+
+	if (!at)
+		return;
+	at += sizeof says - 1;
+	size_t n = (size_t)(message.p + message.n - at);
+	end = memmem(at, n, divides, sizeof divides - 1);
+	struct slice names = slice_of(at, end ? (size_t)(end - at) : n), value = {0};
+	if (end)
+		value = slice_of(end + 3, n - names.n - 3);
+	if (!(dot = memchr(names.p, '.', names.n)))
+		return;
+	const struct catalog_table *t =
+		c ? catalog_table(c, slice_of(names.p, (size_t)(dot - names.p))) : NULL;
+	const struct my_key *key = t ? failed_key(&t->table, names) : NULL;
+	struct slice name = slice_of(dot + 1, names.n - (size_t)(dot + 1 - names.p));
+	const uint8_t *comma = memchr(name.p, ',', name.n);
+	if (key)
+		name = key->name;
+	else if (comma) /* a key without a name has that of its first column */
+		name.n = (size_t)(comma - name.p);
+	const uint8_t *suffix = memmem(name.p, name.n, PREFIX_SUFFIX "'", sizeof PREFIX_SUFFIX);
+	if (suffix) /* index 't.k.prefix' */
+		name.n = (size_t)(suffix - name.p);
+	/* Only the primary key is a part of the table that ALTER TABLE makes. */
+	if (name.n > 4 && memcmp(name.p, "new.", 4) == 0)
+		name = slice_str("PRIMARY");
+	char text[64];
+	const struct my_type *type =
+		key && key->parts_n == 1 ? &t->table.columns[key->parts[0].column].type : NULL;
+	if (type && type->base == MY_DECIMAL && type->length < 40 && value.n < 40) {
+		double number = number_of_text(value);
+		value = slice_of(text,
+				 (size_t)snprintf(text, sizeof text, "%.*f", type->scale, number));
+	}
+	if (type && my_type_whole(*type) && value.n < 40) {
+		snprintf(text, sizeof text, "%.*s", (int)value.n, (const char *)value.p);
+		long long number = strtoll(text, NULL, 10);
+		if (number < -(DIALECT_DEPTH / 2))
+			value = slice_of(text, (size_t)snprintf(text, sizeof text, "%lld",
+								number + DIALECT_DEPTH));
+	}
+	if (type && key->parts[0].length && my_type_text(*type))
+		value = text_left(value, key->parts[0].length, false);
+	bool long_one = value.n > DUPLICATE_BYTES_MAX;
+	snprintf(e->text, sizeof e->text, "Duplicate entry '%.*s%s' for key '%.*s'",
+		 (int)(long_one ? DUPLICATE_BYTES_MAX - 3 : value.n),
+		 value.n ? (const char *)value.p : "", long_one ? "..." : "",
+		 (int)(name.n < 192 ? name.n : 192), (const char *)name.p);
+}
+
+void mysql_error_define(struct mysql_error *e)
+{
+	char column[256] = "";
+	const char *at = strstr(e->text, " at row ");
+	unsigned row = at ? (unsigned)strtoul(at + 8, NULL, 10) : 1;
+
+	if (e->number == 1366 && !strstr(e->text, "Incorrect string value")) {
+		e->number = 1292;
+	} else if ((e->number == 1406 || e->number == 1048) &&
+		   sscanf(e->text, "%*[^']'%255[^']", column) == 1) {
+		set(e, 1265, "01000", "");
+		snprintf(e->text, sizeof e->text, "Data truncated for column '%s' at row %u",
+			 column, row);
+	}
+}
+
+void mysql_error_place(struct slice sql, unsigned modes, struct mysql_error *e)
+{
+	struct parse_options o = {.modes = modes, .version = LEXER_VERSION};
+	struct ast_memory memory = {0};
+	struct ast *statement;
+	struct err wrong;
+	size_t at = 0;
+
+	if (sql.n > ERROR_PLACE_BYTES_MAX)
+		return;
+	if (parse_statement(sql, &o, &at, &memory, &statement, &wrong) == ERR_INVALID)
+		snprintf(e->text, sizeof e->text, "%s", wrong.text);
+	ast_release(&memory);
+}

@@ -1,0 +1,165 @@
+#include "agent/mysql/session/explain.h"
+
+#include "common/mysql/temporary.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct step {
+	struct slice table, key;
+	const char *type; /* NULL: it reads no table */
+};
+
+/* Takes `word` from the front of the text. */
+static bool take_word(struct slice *text, const char *word)
+{
+	size_t n = strlen(word);
+
+	if (text->n < n || memcmp(text->p, word, n) != 0)
+		return false;
+	*text = slice_of(text->p + n, text->n - n);
+	return true;
+}
+
+/* The text up to `end`, or all of it. */
+static struct slice take_until(struct slice *text, const char *end)
+{
+	const uint8_t *at = memmem(text->p, text->n, end, strlen(end));
+	struct slice part = slice_of(text->p, at ? (size_t)(at - text->p) : text->n);
+
+	*text = slice_of(text->p + part.n, text->n - part.n);
+	return part;
+}
+
+static bool has(struct slice text, const char *what)
+{
+	return memmem(text.p, text.n, what, strlen(what)) != NULL;
+}
+
+static struct step step_of(struct slice detail)
+{
+	struct step s = {.table = {0}};
+	bool searches = take_word(&detail, "SEARCH ");
+
+	if ((!searches && !take_word(&detail, "SCAN ")) || take_word(&detail, "CONSTANT ROW"))
+		return s;
+	if (take_word(&detail, " walk VIRTUAL TABLE")) /* through a key: plan/range.h */
+		return (struct step){.type = "range"};
+	s.table = take_until(&detail, " USING ");
+	s.type = searches ? "ref" : "ALL";
+	if (!take_word(&detail, " USING "))
+		return s;
+	if (take_word(&detail, "INTEGER PRIMARY KEY")) {
+		s.key = slice_str("PRIMARY");
+		s.type = has(detail, "=?") ? "eq_ref" : "range";
+		return s;
+	}
+	take_word(&detail, "AUTOMATIC ");
+	take_word(&detail, "PARTIAL ");
+	take_word(&detail, "COVERING ");
+	if (take_word(&detail, "INDEX ")) {
+		s.key = take_until(&detail, " (");
+		/* Indexes are stored as table.index. */
+		const uint8_t *dot = s.key.n ? memrchr(s.key.p, '.', s.key.n) : NULL;
+		if (dot)
+			s.key = slice_of(dot + 1, s.key.n - (size_t)(dot + 1 - s.key.p));
+	}
+	if (!searches)
+		s.type = "index";
+	else if (has(detail, ">?") || has(detail, "<?"))
+		s.type = "range";
+	return s;
+}
+
+static void put_text(struct buf *to, struct slice text)
+{
+	struct value v = text.n ? value_text(text) : value_null();
+
+	value_put(to, &v);
+}
+
+static void put_step(struct buf *to, struct slice detail)
+{
+	struct step s = step_of(detail);
+	struct value id = value_int(1);
+	char extra[1024];
+
+	snprintf(extra, sizeof extra, "%.*s", (int)detail.n, (const char *)detail.p);
+	temporary_show(extra);
+
+	value_put(to, &id);
+	put_text(to, slice_str("SIMPLE"));
+	put_text(to, temporary_shown(s.table));
+	put_text(to, slice_str(s.type ? s.type : ""));
+	put_text(to, s.key); /* possible_keys */
+	put_text(to, s.key);
+	for (int i = 0; i < 3; i++) /* key_len, ref, rows */
+		put_text(to, slice_str(""));
+	put_text(to, slice_str(extra));
+}
+
+struct row {
+	int64_t id, parent;
+	struct slice detail;
+};
+
+static struct row take_row(struct rd *values)
+{
+	struct row r = {.id = value_get(values).i, .parent = value_get(values).i};
+
+	value_get(values);
+	r.detail = value_get(values).s;
+	return r;
+}
+
+/* How many of the next rows belong to a subquery that looks up other spellings of a text
+ * (plan/spelling.h). The client has written none. */
+static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
+{
+	struct row first = take_row(&values), row = first;
+	bool found = false;
+	uint64_t n = 1;
+
+	if (!has(first.detail, " SUBQUERY "))
+		return 0;
+	for (; n < rows_n; n++) {
+		row = take_row(&values);
+		if (row.parent < first.id)
+			break;
+		found |= row.parent == first.id && has(row.detail, "SCAN json_each VIRTUAL TABLE");
+	}
+	return found ? n : 0;
+}
+
+void explain_rows(struct sql_result *r, struct buf *to)
+{
+	static const char *const names[][2] = {
+		{"id", "INTEGER"},   {"select_type", "TEXT"},	{"table", "TEXT"},
+		{"type", "TEXT"},    {"possible_keys", "TEXT"}, {"key", "TEXT"},
+		{"key_len", "TEXT"}, {"ref", "TEXT"},		{"rows", "INTEGER"},
+		{"Extra", "TEXT"},
+	};
+	struct rd values = r->values;
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		wire_str(to, names[i][0]);
+		wire_str(to, names[i][1]);
+	}
+	size_t middle = to->len;
+	uint64_t told = 0;
+	for (uint64_t i = 0; i < r->rows_n && buf_ok(to); i++) {
+		uint64_t skipped = lookup_rows(values, r->rows_n - i);
+		struct row row = take_row(&values);
+		for (uint64_t k = 1; k < skipped; k++)
+			take_row(&values);
+		i += skipped ? skipped - 1 : 0;
+		if (skipped)
+			continue;
+		put_step(to, row.detail);
+		told++;
+	}
+	r->rows_n = told;
+	r->columns_n = sizeof names / sizeof names[0];
+	r->names = rd_of(slice_of(to->data, middle));
+	r->values = rd_of(slice_of(to->data + middle, to->len - middle));
+}

@@ -1,0 +1,108 @@
+#include "agent/mysql/session/foreign.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+struct found {
+	const struct my_table *t;
+	const struct my_foreign *f;
+	unsigned n;
+};
+
+static bool begins(struct slice statement, const char *word)
+{
+	return statement.n > strlen(word) &&
+	       strncasecmp((const char *)statement.p, word, strlen(word)) == 0;
+}
+
+/* The first name in the statement: `t` */
+static struct slice changed_table(struct slice statement)
+{
+	const uint8_t *from = memchr(statement.p, '`', statement.n), *to;
+
+	if (!from)
+		return (struct slice){0};
+	from++;
+	to = memchr(from, '`', (size_t)(statement.p + statement.n - from));
+	return slice_of(from, to ? (size_t)(to - from) : 0);
+}
+
+static void find_own(const struct catalog *c, struct slice name, struct found *ret)
+{
+	const struct catalog_table *t = catalog_table(c, name);
+
+	if (!t)
+		return;
+	ret->n = t->table.foreigns_n;
+	ret->t = &t->table;
+	ret->f = t->table.foreigns;
+}
+
+static void find_children(const struct catalog *c, struct slice name, bool deletes,
+			  struct found *ret)
+{
+	for (uint32_t i = 0; i < c->tables_n; i++) {
+		const struct my_table *t = &c->tables[i].table;
+		for (uint32_t k = 0; k < t->foreigns_n; k++) {
+			const struct my_foreign *f = &t->foreigns[k];
+			enum my_action action = deletes ? f->on_delete : f->on_update;
+			if (!my_name_eq(f->table, name) ||
+			    (action != MY_RESTRICT && action != MY_NO_ACTION))
+				continue;
+			ret->n++;
+			ret->t = t;
+			ret->f = f;
+		}
+	}
+}
+
+/* "CONSTRAINT `ck` failed for `main`.`t`". A column's own check has the column's name, too. */
+static void name_check(const struct catalog *c, struct slice table, struct mysql_error *e)
+{
+	const struct catalog_table *t = catalog_table(c, table);
+	char name[256], full[sizeof e->text];
+
+	if (!t || sscanf(e->text, "CONSTRAINT `%255[^`]` failed", name) != 1)
+		return;
+	uint32_t own = my_table_column(&t->table, slice_str(name));
+	int n = (int)t->table.name.n;
+	const char *p = (const char *)t->table.name.p;
+	if (own == UINT32_MAX || !t->table.columns[own].check.n)
+		snprintf(full, sizeof full, "CONSTRAINT `%s` failed for `%s`.`%.*s`", name,
+			 c->database, n, p);
+	else
+		snprintf(full, sizeof full, "CONSTRAINT `%.*s.%s` failed for `%s`.`%.*s`", n, p,
+			 name, c->database, n, p);
+	memcpy(e->text, full, sizeof full);
+}
+
+void foreign_name(const struct catalog *c, struct slice statement, struct mysql_error *e)
+{
+	struct slice name = changed_table(statement);
+	struct found found = {0};
+	struct buf b;
+
+	if (!c || !name.n || strchr(e->text, '('))
+		return;
+	if (e->number == 4025) {
+		name_check(c, name, e);
+		return;
+	}
+	if (e->number == 1452)
+		find_own(c, name, &found);
+	else
+		find_children(c, name, !begins(statement, "UPDATE"), &found);
+	if (found.n != 1)
+		return;
+	buf_init(&b, sizeof e->text - 1);
+	buf_printf(&b, "%s (`%s`.`%.*s`, ", e->text, c->database, (int)found.t->name.n,
+		   (const char *)found.t->name.p);
+	my_foreign_print(found.t, found.f, &b);
+	buf_printf(&b, ")");
+	if (buf_ok(&b)) {
+		memcpy(e->text, b.data, b.len);
+		e->text[b.len] = 0;
+	}
+	buf_done(&b);
+}

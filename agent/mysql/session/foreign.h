@@ -1,0 +1,16 @@
+/* Error 4025 names the table, and errors 1451 and 1452 the constraint, as far as it is known:
+ * SQLite does not tell which one failed, so it must be the only one that the statement can have
+ * met.
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_FOREIGN_H
+#define DROVER_AGENT_MYSQL_SESSION_FOREIGN_H
+
+#include "agent/planner/schema/catalog.h"
+#include "agent/mysql/session/error.h"
+
+/* `c`: the tables; NULL: they are not known now. `statement`: in SQLite's SQL, from the planner. */
+void foreign_name(const struct catalog *c, struct slice statement, struct mysql_error *e);
+
+#endif

@@ -1,0 +1,217 @@
+#include "agent/mysql/session/locked.h"
+
+#include "agent/mysql/wire/conn.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define BYTES_MAX (4u << 20)
+
+void locked_init(struct locked *l)
+{
+	l->database[0] = 0;
+	buf_init(&l->names, BYTES_MAX);
+	buf_init(&l->unlocks, BYTES_MAX);
+}
+
+void locked_done(struct locked *l)
+{
+	l->database[0] = 0;
+	buf_done(&l->names);
+	buf_done(&l->unlocks);
+}
+
+char locked_as(const struct locked *l, struct slice name)
+{
+	const char *at = (const char *)l->names.data, *end = at + l->names.len;
+
+	while (at < end && !my_name_eq(slice_str(at + 1), name))
+		at += strlen(at) + 1;
+	return at < end ? *at : 0;
+}
+
+static void put_statement(struct dialect *d, const char *text, size_t n)
+{
+	buf_append(&d->sql, text, n);
+	if (d->statements_n == DIALECT_STATEMENTS_MAX)
+		d->sql.failed = true;
+	else
+		d->ends[d->statements_n++] = d->sql.len;
+}
+
+/* Begins run.d, with the statements that end the locks, if there are any. */
+static void unlock(struct mysql_conn *c)
+{
+	struct locked *l = &c->session.locked;
+	struct dialect *d = &c->run.d;
+	const char *at = (const char *)l->unlocks.data, *end = at + l->unlocks.len;
+
+	buf_clear(&d->sql);
+	d->statements_n = 0;
+	d->kind = DIALECT_WRITE;
+	d->defines = d->authorized = true;
+	d->temporary = TEMPORARY_LOCKED;
+	d->tree = NULL;
+	d->schema = 0;
+	for (; at < end; at += strlen(at) + 1)
+		put_statement(d, at, strlen(at));
+	if (l->database[0])
+		snprintf(c->run.database, sizeof c->run.database, "%s", l->database);
+	buf_clear(&l->names);
+	buf_clear(&l->unlocks);
+	l->database[0] = 0;
+}
+
+/* The word behind a table: READ, WRITE. */
+static bool writes(const struct ast *table)
+{
+	return table->next && table->next->kind == AST_UNIT && table->next->word == W_WRITE;
+}
+
+static void put_name(struct buf *b, struct slice name)
+{
+	for (size_t i = 0; i < name.n; i++)
+		buf_append(b, name.p[i] == '`' ? "``" : (const char *)&name.p[i],
+			   name.p[i] == '`' ? 2 : 1);
+}
+
+/* A table has one lock, however many aliases it has here. */
+static bool is_first(const struct ast *x, const struct ast *table, bool *ret_writes)
+{
+	bool first = true, before = true;
+
+	*ret_writes = false;
+	for (const struct ast *t = x->first; t; t = t->next) {
+		before &= t != table;
+		if (t->kind != AST_TABLE || !my_name_eq(t->text, table->text))
+			continue;
+		first &= !before;
+		*ret_writes |= writes(t);
+	}
+	return first;
+}
+
+/* Writes CREATE TABLE `… lock`(client,`r table`,…), and the DROP for later. */
+static void lock(struct mysql_conn *c, const struct ast *x)
+{
+	const struct temporaries *own = &c->session.temporaries;
+	struct locked *l = &c->session.locked;
+	struct dialect *d = &c->run.d;
+	unsigned n = 0, tables_n = 0;
+	struct buf sql;
+	char name[128];
+
+	buf_init(&sql, BYTES_MAX);
+	for (const struct ast *t = x->first; t; t = t->next) {
+		const struct ast *alias = t->kind == AST_TABLE ? ast_find(t, AST_ALIAS) : NULL;
+		struct slice called = alias ? alias->text : t->text;
+		bool alone;
+		if (t->kind != AST_TABLE || temporary_is(t->text))
+			continue;
+		buf_append(&l->names, writes(t) ? "w" : "r", 1);
+		buf_append(&l->names, called.p, called.n);
+		buf_append(&l->names, "", 1);
+		if (!is_first(x, t, &alone))
+			continue;
+		if (n++ % LOCKED_IN_TABLE_MAX == 0) {
+			if (n > 1) {
+				buf_append(&sql, ")", 1);
+				put_statement(d, (const char *)sql.data, sql.len);
+			}
+			snprintf(name, sizeof name, "%s%06x_" TEMPORARY_LOCK, own->prefix,
+				 (own->made_n + tables_n++) & 0xffffff);
+			buf_clear(&sql);
+			buf_printf(&sql, "CREATE TABLE `%s`(`%016" PRIx64 "`", name,
+				   c->session.identity.client);
+			buf_printf(&l->unlocks, "DROP TABLE `%s`", name);
+			buf_append(&l->unlocks, "", 1);
+		}
+		buf_printf(&sql, ",`%c ", alone ? 'w' : 'r');
+		put_name(&sql, t->text);
+		buf_append(&sql, "`", 1);
+	}
+	buf_append(&sql, ")", 1);
+	if (n > 0)
+		put_statement(d, (const char *)sql.data, sql.len);
+	d->sql.failed |=
+		!buf_ok(&sql) || !buf_ok(&l->names) || !buf_ok(&l->unlocks) || n > LOCKED_MAX;
+	c->session.temporaries.made_n += tables_n;
+	buf_done(&sql);
+}
+
+/* The one database that they are in; false: there are several. */
+static bool choose_database(struct mysql_conn *c, const struct ast *x)
+{
+	char *name = c->run.database;
+
+	name[0] = 0;
+	for (const struct ast *t = x->first; t; t = t->next) {
+		const struct ast *of = t->kind == AST_TABLE ? ast_find(t, AST_QUALIFIER) : NULL;
+		struct slice database = of ? of->text : slice_str(c->session.database);
+		if (t->kind != AST_TABLE)
+			continue;
+		if (name[0] && !my_name_eq(slice_str(name), database))
+			return false;
+		snprintf(name, SQL_NAMESPACE_MAX, "%.*s", (int)database.n,
+			 (const char *)database.p);
+	}
+	return true;
+}
+
+void locked_run(struct mysql_conn *c, const struct ast *x)
+{
+	struct locked *l = &c->session.locked;
+	bool locks = x->kind == AST_LOCK_TABLES;
+	char database[SQL_NAMESPACE_MAX] = "";
+
+	if (c->session.in_transaction && (locks || l->database[0])) {
+		c->run.after = AFTER_STATEMENT;
+		transaction_end(c, SQL_STEP_COMMIT);
+		return;
+	}
+	if (locks && !x->first) {
+		read_lock_run(c);
+		return;
+	}
+	if (locks && !choose_database(c, x)) {
+		query_refuse(c, 1235, "42000",
+			     "This version of drover doesn't yet support 'LOCK TABLES in several "
+			     "databases'");
+		return;
+	}
+	if (locks) {
+		memcpy(database, c->run.database, sizeof database);
+		locked_leave(c);
+	} else {
+		read_lock_leave(c);
+	}
+	unlock(c);
+	if (locks) {
+		memcpy(c->run.database, database, sizeof database);
+		lock(c, x);
+	}
+	if (!buf_ok(&c->run.d.sql)) {
+		locked_leave(c);
+		query_refuse(c, 1206, "HY000", "More than %d tables cannot be locked at once",
+			     LOCKED_MAX);
+	} else if (c->run.d.statements_n == 0) {
+		query_succeed(c, 0, 0);
+	} else {
+		if (l->names.len && temporaries_note(c))
+			memcpy(l->database, database, sizeof database);
+		query_run_sql(c);
+	}
+}
+
+void locked_leave(struct mysql_conn *c)
+{
+	struct locked *l = &c->session.locked;
+	const char *at = (const char *)l->unlocks.data, *end = at + l->unlocks.len;
+
+	for (; at < end; at += strlen(at) + 1)
+		temporaries_drop(c, l->database, slice_str(at));
+	buf_clear(&l->names);
+	buf_clear(&l->unlocks);
+	l->database[0] = 0;
+}

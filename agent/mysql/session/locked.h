@@ -1,0 +1,44 @@
+/* LOCK TABLES and UNLOCK TABLES. FLUSH TABLES with a list and a lock is LOCK TABLES ... READ;
+ * without a list it is read_lock.h.
+ *
+ * The locks are replicated (agent/store/transaction/held.h): others' writes to these tables wait
+ * for lock_wait_ms, whichever node they are sent to, and then get 1205. So do queries that lock
+ * rows, for a WRITE lock. Others' plain reads go on, as MySQL's do not: they see what is committed.
+ * The session itself may use only the tables that it has locked (1100), and write to those with a
+ * WRITE lock (1099); the planner sees to that.
+ *
+ * Locks end with UNLOCK TABLES, the next LOCK TABLES, START TRANSACTION and the session. The last
+ * two leave it to leftovers.h, like a dead node. A user who may only read gets 1044, since the lock
+ * would block writers.
+ *
+ * Bounds: LOCKED_MAX tables at once, all in one database.
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_LOCKED_H
+#define DROVER_AGENT_MYSQL_SESSION_LOCKED_H
+
+#include "agent/planner/parse/tree.h"
+#include "common/proto/sql.h"
+
+#define LOCKED_MAX 10000
+#define LOCKED_IN_TABLE_MAX 1000 /* a hidden table has at most 2000 columns */
+
+struct locked {
+	char database[SQL_NAMESPACE_MAX]; /* "": nothing is locked */
+	struct buf names;   /* "r" or "w" and how the statement calls the table, ended by a NUL */
+	struct buf unlocks; /* the statements that end the locks, each ended by a NUL */
+};
+
+void locked_init(struct locked *l);
+void locked_done(struct locked *l);
+
+/* How the session has locked the table: 'r', 'w', or 0. */
+char locked_as(const struct locked *l, struct slice name);
+
+struct mysql_conn;
+void locked_run(struct mysql_conn *c, const struct ast *x); /* LOCK_TABLES or UNLOCK */
+/* The locks end soon, without a request for it. */
+void locked_leave(struct mysql_conn *c);
+
+#endif

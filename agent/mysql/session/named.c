@@ -1,0 +1,250 @@
+/* Prepared statements with a name: PREPARE, EXECUTE, DEALLOCATE PREPARE.
+ *
+ * Their text takes the place of the client's while it is translated. What has to be done again, as
+ * when the tables' definitions were missing, begins with the client's statement. */
+#include "agent/mysql/wire/conn.h"
+#include "common/mysql/number.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define IMMEDIATE "\xff" /* no UTF-8 */
+
+static struct mysql_prepared *find(const struct mysql_session *s, struct slice name)
+{
+	struct mysql_prepared *p = s->prepared;
+
+	while (p && (strlen(p->name) != name.n ||
+		     strncasecmp(p->name, (const char *)name.p, name.n) != 0))
+		p = p->next;
+	return p;
+}
+
+static struct mysql_prepared *find_or_refuse(struct mysql_conn *c, struct slice name,
+					     const char *to)
+{
+	struct mysql_prepared *p = name.n ? find(&c->session, name) : NULL;
+
+	if (!p)
+		query_refuse(c, 1243, "HY000",
+			     "Unknown prepared statement handler (%.*s) given to %s", (int)name.n,
+			     (const char *)name.p, to);
+	return p;
+}
+
+/* Statements that cannot be inside of one. */
+static bool may_be_prepared(const struct dialect *d)
+{
+	return !d->tree || (d->tree->kind != AST_PREPARE && d->tree->kind != AST_EXECUTE &&
+			    d->tree->kind != AST_DEALLOCATE);
+}
+
+/* Like query_translate, which replaces c->run.d. */
+static int translate(struct mysql_conn *c, struct mysql_prepared *p, struct err *e)
+{
+	struct run *run = &c->run;
+	struct lexer at = run->at;
+	size_t left = run->left;
+
+	run->prepared = p;
+	run->at = lexer_of(slice_of(p->text, p->text_n), false);
+	int rc = query_translate(c, e);
+	struct token next = lexer_peek(&run->at);
+	run->at = at;
+	run->left = left;
+	if (rc == 0)
+		return err_set(e, ERR_INVALID, "#1065/42000 Query was empty");
+	if (rc == 1 && next.kind != TOKEN_END)
+		return err_set(e, ERR_INVALID,
+			       "#1064/42000 You have an error in your SQL syntax: one statement "
+			       "can be prepared at a time");
+	if (rc == 1 && !may_be_prepared(&run->d))
+		return err_set(e, ERR_REFUSED,
+			       "#1295/HY000 This command is not supported in the prepared "
+			       "statement protocol yet");
+	if (rc == 1 && run->d.params_n > SQL_PARAMS_MAX)
+		return err_set(e, ERR_LIMIT, PREPARED_TOO_MANY_PARAMS);
+	return rc;
+}
+
+void named_evaluated(struct mysql_conn *c, const struct sql_result *r)
+{
+	const struct my_type unknown = my_type(MY_UNKNOWN);
+	struct run *run = &c->run;
+	struct rd values = r->values;
+
+	run->results.n = 0; /* those of functions have served */
+	for (uint32_t i = 0; i < r->columns_n; i++) {
+		if (results_keep(&run->results, RESULTS_EVALUATED, &unknown, value_get(&values)))
+			continue;
+		query_refuse(
+			c, 1235, "42000",
+			"This version of drover doesn't yet support 'expressions among more than "
+			"%d values of EXECUTE'; put them into @variables",
+			RESULTS_MAX);
+		return;
+	}
+	run->at.p = run->at.end - run->left;
+	run->again = run->repeats = true;
+}
+
+/* The statement's i-th expression, which is a literal or a variable unless it was calculated. */
+static struct value value_of(const struct mysql_conn *c, const struct ast *x, uint32_t i)
+{
+	const struct returned *evaluated = results_evaluated(&c->run.results);
+
+	if (evaluated && i < c->run.results.n)
+		return evaluated[i].value;
+	if (x->kind == AST_VARIABLE)
+		return session_variable(&c->session, x->text);
+	if (x->kind == AST_INTEGER)
+		return value_int(number_read_int(x->text));
+	return x->kind == AST_TEXT ? value_text(x->text) : value_null();
+}
+
+/* What is no text is no statement either. */
+static struct slice statement_of(const struct mysql_conn *c, const struct ast *x)
+{
+	struct value v = value_of(c, x->first, 0);
+
+	return v.type == VALUE_TEXT || v.type == VALUE_BLOB ? v.s : slice_str("NULL");
+}
+
+void named_prepare(struct mysql_conn *c, const struct ast *x)
+{
+	struct run *run = &c->run;
+	struct mysql_prepared *old = find(&c->session, x->text), *p;
+	char name[sizeof p->name];
+	struct err e;
+
+	if (x->text.n == 0 || x->text.n >= sizeof name) {
+		query_refuse(c, 1059, "42000", "Identifier name '%.*s' is too long", 64,
+			     x->text.n ? (const char *)x->text.p : "");
+		return;
+	}
+	snprintf(name, sizeof name, "%.*s", (int)x->text.n, (const char *)x->text.p);
+	if (old)
+		prepared_remove(&c->session, old->id);
+	p = prepared_keep(c, statement_of(c, x));
+	if (!p)
+		return;
+	memcpy(p->name, name, sizeof name);
+	run->purpose = FOR_PREPARED;
+	int rc = translate(c, p, &e);
+	if (rc == 2) {
+		run->purpose = FOR_QUERY;
+		query_read_catalog(c);
+		return;
+	}
+	if (rc < 0)
+		query_fail(c, rc, e.text);
+	else if (!prepared_expect(p, run->d.params_n))
+		query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+	else
+		prepared_describe(c);
+}
+
+static bool has_text(const struct value *v)
+{
+	return v->type == VALUE_TEXT || v->type == VALUE_BLOB;
+}
+
+static void keep_text(struct buf *to, struct slice *text)
+{
+	size_t from = to->len;
+
+	buf_append(to, text->p, text->n);
+	*text = slice_of(to->data + from, text->n);
+}
+
+/* The variables may change before the statement ends: a function that it calls may do so. Their
+ * names go with the tree of EXECUTE. */
+static bool keep_values(struct run *run, const struct mysql_prepared *p)
+{
+	struct buf *to = &run->texts;
+	size_t bytes = 0;
+
+	for (uint32_t i = 0; i < p->params_n; i++)
+		bytes += (has_text(&p->params[i].value) ? p->params[i].value.s.n : 0) +
+			 p->params[i].variable.n;
+	buf_clear(to);
+	if (bytes && !buf_reserve(to, bytes)) /* it must not move */
+		return false;
+	for (uint32_t i = 0; i < p->params_n; i++) {
+		struct param *one = &p->params[i];
+		if (has_text(&one->value))
+			keep_text(to, &one->value.s);
+		if (one->variable.p)
+			keep_text(to, &one->variable);
+	}
+	return true;
+}
+
+/* EXECUTE IMMEDIATE: a statement that is kept until the next such one, under a name that PREPARE
+ * cannot be given. NULL: it has been refused. */
+static struct mysql_prepared *keep_immediate(struct mysql_conn *c, const struct ast *x)
+{
+	struct mysql_prepared *p = c->session.prepared;
+	uint32_t n = 0;
+
+	while (p && strcmp(p->name, IMMEDIATE) != 0)
+		p = p->next;
+	if (p)
+		prepared_remove(&c->session, p->id);
+	if (!(p = prepared_keep(c, statement_of(c, x))))
+		return NULL;
+	strcpy(p->name, IMMEDIATE);
+	for (const struct ast *from = x->first->next; from; from = from->next)
+		n++;
+	if (prepared_expect(p, n))
+		return p;
+	query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+	return NULL;
+}
+
+void named_execute(struct mysql_conn *c, const struct ast *x)
+{
+	bool immediate = !x->text.p;
+	struct mysql_prepared *p =
+		immediate ? keep_immediate(c, x) : find_or_refuse(c, x->text, "EXECUTE");
+	uint32_t n = 0;
+	struct err e;
+
+	if (!p)
+		return;
+	for (const struct ast *from = immediate ? x->first->next : x->first; from;
+	     from = from->next, n++) {
+		if (n >= p->params_n)
+			continue;
+		p->params[n].value = value_of(c, from, n + immediate);
+		p->params[n].variable = from->kind == AST_VARIABLE ? from->text : (struct slice){0};
+	}
+	if (n != p->params_n) {
+		query_refuse(c, 1210, "HY000", "Incorrect arguments to EXECUTE");
+		return;
+	}
+	if (!keep_values(&c->run, p)) {
+		query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+		return;
+	}
+	int rc = translate(c, p, &e);
+	if (rc == 2)
+		query_read_catalog(c);
+	else if (rc < 0)
+		query_fail(c, rc, e.text);
+	else if (immediate && c->run.d.params_n != n)
+		query_refuse(c, 1210, "HY000", "Incorrect arguments to EXECUTE");
+	else
+		query_run(c);
+}
+
+void named_deallocate(struct mysql_conn *c, const struct ast *x)
+{
+	struct mysql_prepared *p = find_or_refuse(c, x->text, "DEALLOCATE PREPARE");
+
+	if (!p)
+		return;
+	prepared_remove(&c->session, p->id);
+	query_succeed(c, 0, 0);
+}

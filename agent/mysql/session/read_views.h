@@ -1,0 +1,74 @@
+/* START TRANSACTION WITH CONSISTENT SNAPSHOT.
+ *
+ * A transaction of the cluster belongs to one database, and the statement does not say which will
+ * be read: mariadb-dump chooses it afterwards. So the statement begins one transaction in each
+ * database that the user may read, under a client id of its own, and makes it take its snapshot.
+ *
+ *   - Queries run on the snapshot of their database and are planned with its table definitions, so
+ *     later schema changes are as invisible as later rows.
+ *   - The first write or locking read promotes its database's snapshot to the session's ordinary
+ *     transaction (transaction.c). Until then savepoints exist only in the session.
+ *   - A snapshot is lost when its leader changes or transactions.total_ms passes. From then on
+ *     every statement on that database fails until the transaction ends; none reads newer data.
+ *   - While the session is active, it keeps the snapshots that it does not use from going idle.
+ *
+ * The snapshots are taken one after the other. Of two writes to different databases that both
+ * commit during the statement, the later may be visible without the earlier. Taking them under
+ * FLUSH TABLES WITH READ LOCK (read_lock.h) excludes that.
+ *
+ * Bounds: the statement takes READ_VIEWS_AT_START_MAX snapshots, the current database's first, and
+ * warns if there are more databases. The others get theirs when they are first used.
+ *
+ * Threads: the MySQL server's; read_views_stepped() the one that has the connection.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H
+#define DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H
+
+#include "agent/planner/schema/catalog.h"
+
+#define READ_VIEWS_AT_START_MAX 16
+
+/* The index of a snapshot's catalog. It precedes every schema change, so a write that was planned
+ * with it is planned again with the newest definitions (ERR_OUTDATED). */
+#define READ_VIEWS_SCHEMA 1
+
+enum read_view_state { READ_VIEW_WANTED, READ_VIEW_OPEN, READ_VIEW_PROMOTED, READ_VIEW_LOST };
+
+struct read_view {
+	struct read_view *next;
+	char database[SQL_NAMESPACE_MAX];
+	enum read_view_state state;
+	uint64_t client, used_ms;
+	struct catalog *catalog; /* NULL: not read yet */
+	bool has_savepoint;	 /* s0, which stands for all that were set before the promotion */
+	char why[200];		 /* it was lost */
+};
+
+struct read_views {
+	struct read_view *first;
+	bool on;	   /* the session's latest transaction began with them */
+	uint64_t round_ms; /* when it began to refresh idle ones; 0: it does not */
+	enum sql_step end; /* the step that follows read_views_release() */
+};
+
+struct mysql_conn;
+
+void read_views_done(struct read_views *all);
+/* Is the session in such a transaction? */
+bool read_views_active(const struct mysql_conn *c);
+
+/* Takes the snapshots and answers the client. */
+void read_views_begin(struct mysql_conn *c);
+/* Call before run.d is sent; `locks`: it is a locking read. Sets run.snapshot_client if it reads a
+ * snapshot. true: the statement has failed, or query_run_sql() will be called again. */
+bool read_views_route(struct mysql_conn *c, bool locks);
+/* Takes the answer to a request with run.snapshot_client; returns the status for the client. */
+int read_views_stepped(struct mysql_conn *c, const struct sql_answer *a);
+/* Ends one snapshot, and then calls transaction_end(c, step). false: none is left. */
+bool read_views_release(struct mysql_conn *c, enum sql_step step);
+
+/* The snapshot with whose definitions the current statement is planned; NULL: with the newest. */
+struct read_view *read_views_for_plan(const struct mysql_conn *c, const char *database);
+void read_views_take_catalog(struct read_view *p, struct catalog *take_catalog);
+
+#endif

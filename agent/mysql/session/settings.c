@@ -1,0 +1,461 @@
+#include "agent/mysql/session/settings.h"
+
+#include "agent/mysql/wire/charset.h"
+#include "common/mysql/collation.h"
+#include "common/mysql/zone.h"
+#include "common/version.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define LEVELS "READ-UNCOMMITTED READ-COMMITTED REPEATABLE-READ SERIALIZABLE"
+#define SIZE "0 18446744073709551615"
+
+/* Sorted by name. */
+static const struct setting settings[] = {
+	{"auto_increment_increment", "1", SETTING_ONLY, NULL},
+	{"auto_increment_offset", "1", SETTING_ONLY, NULL},
+	{"autocommit", "ON", SETTING_SWITCH, NULL},
+	{"big_tables", "OFF", SETTING_SWITCH, NULL},
+	{"binlog_format", "ROW", SETTING_FIXED, NULL},
+	{"binlog_row_image", "FULL", SETTING_FIXED, NULL},
+	{"bulk_insert_buffer_size", "8388608", SETTING_WHOLE, SIZE},
+	{"character_set_client", "utf8mb4", SETTING_CHARSET, NULL},
+	{"character_set_connection", "utf8mb4", SETTING_CHARSET, NULL},
+	{"character_set_database", "utf8mb4", SETTING_CHARSET, NULL},
+	{"character_set_filesystem", "binary", SETTING_CHARSET, NULL},
+	{"character_set_results", "utf8mb4", SETTING_CHARSET, NULL},
+	{"character_set_server", "utf8mb4", SETTING_CHARSET, NULL},
+	{"character_set_system", "utf8mb3", SETTING_FIXED, NULL},
+	{"check_constraint_checks", "ON", SETTING_ONLY, NULL},
+	{"collation_connection", "utf8mb4_bin", SETTING_COLLATION, NULL},
+	{"collation_database", "utf8mb4_bin", SETTING_COLLATION, NULL},
+	{"collation_server", "utf8mb4_bin", SETTING_COLLATION, NULL},
+	{"completion_type", "NO_CHAIN", SETTING_ONLY, NULL},
+	{"concurrent_insert", "AUTO", SETTING_TEXT, NULL},
+	{"connect_timeout", "10", SETTING_FIXED, NULL},
+	{"date_format", "%Y-%m-%d", SETTING_FIXED, NULL},
+	{"datetime_format", "%Y-%m-%d %H:%i:%s", SETTING_FIXED, NULL},
+	{"default_storage_engine", "InnoDB", SETTING_TEXT, NULL},
+	{"default_tmp_storage_engine", "InnoDB", SETTING_TEXT, NULL},
+	{"default_week_format", "0", SETTING_WHOLE, "0 7"},
+	{"div_precision_increment", "4", SETTING_WHOLE, "0 30"},
+	{"eq_range_index_dive_limit", "200", SETTING_WHOLE, "0 4294967295"},
+	{"error_count", "0", SETTING_FIXED, NULL},
+	{"event_scheduler", "OFF", SETTING_FIXED, NULL},
+	{"expensive_subquery_limit", "100", SETTING_WHOLE, SIZE},
+	{"explicit_defaults_for_timestamp", "ON", SETTING_SWITCH, NULL},
+	{"foreign_key_checks", "ON", SETTING_SWITCH, NULL},
+	{"general_log", "OFF", SETTING_FIXED, NULL},
+	{"group_concat_max_len", "1048576", SETTING_WHOLE, "4 18446744073709551615"},
+	{"gtid_mode", "OFF", SETTING_FIXED, NULL},
+	{"have_openssl", "YES", SETTING_FIXED, NULL},
+	{"have_profiling", "NO", SETTING_FIXED, NULL},
+	{"have_query_cache", "NO", SETTING_FIXED, NULL},
+	{"have_ssl", "YES", SETTING_FIXED, NULL},
+	{"histogram_size", "254", SETTING_WHOLE, "0 255"},
+	{"histogram_type", "DOUBLE_PREC_HB", SETTING_WORD, "SINGLE_PREC_HB DOUBLE_PREC_HB JSON_HB"},
+	{"hostname", "", SETTING_FIXED, NULL},
+	{"identity", "0", SETTING_FIXED, NULL},
+	{"in_predicate_conversion_threshold", "1000", SETTING_WHOLE, "0 4294967295"},
+	{"in_transaction", "0", SETTING_FIXED, NULL},
+	{"information_schema_stats_expiry", "0", SETTING_WHOLE, "0 31536000"},
+	{"init_connect", "", SETTING_FIXED, NULL},
+	{"innodb_autoinc_lock_mode", "1", SETTING_FIXED, NULL},
+	{"innodb_default_row_format", "dynamic", SETTING_FIXED, NULL},
+	{"innodb_file_format", "Barracuda", SETTING_FIXED, NULL},
+	{"innodb_file_per_table", "ON", SETTING_FIXED, NULL},
+	{"innodb_flush_log_at_trx_commit", "1", SETTING_FIXED, NULL},
+	{"innodb_large_prefix", "ON", SETTING_FIXED, NULL},
+	{"innodb_lock_wait_timeout", "50", SETTING_WHOLE, "1 1073741824"},
+	{"innodb_page_size", "16384", SETTING_FIXED, NULL},
+	{"innodb_read_only", "OFF", SETTING_FIXED, NULL},
+	{"innodb_strict_mode", "ON", SETTING_SWITCH, NULL},
+	{"innodb_table_locks", "ON", SETTING_SWITCH, NULL},
+	{"innodb_version", "8.0.36", SETTING_FIXED, NULL},
+	{"interactive_timeout", "28800", SETTING_WHOLE, "1 31536000"},
+	{"join_buffer_size", "262144", SETTING_WHOLE, SIZE},
+	{"join_buffer_space_limit", "2097152", SETTING_WHOLE, SIZE},
+	{"join_cache_level", "2", SETTING_WHOLE, "0 8"},
+	{"key_buffer_size", "8388608", SETTING_WHOLE, SIZE},
+	{"last_insert_id", "0", SETTING_FIXED, NULL},
+	{"lc_messages", "en_US", SETTING_TEXT, NULL},
+	{"lc_time_names", "en_US", SETTING_ONLY, NULL},
+	{"license", "MIT", SETTING_FIXED, NULL},
+	{"local_infile", "ON", SETTING_SWITCH, NULL},
+	{"lock_wait_timeout", "50", SETTING_WHOLE, "1 31536000"},
+	{"log_bin", "OFF", SETTING_FIXED, NULL},
+	{"log_bin_trust_function_creators", "ON", SETTING_SWITCH, NULL},
+	{"long_query_time", "10", SETTING_REAL, NULL},
+	{"low_priority_updates", "OFF", SETTING_SWITCH, NULL},
+	{"lower_case_file_system", "OFF", SETTING_FIXED, NULL},
+	{"lower_case_table_names", "2", SETTING_FIXED, NULL},
+	{"max_allowed_packet", "16711680", SETTING_WHOLE, "1024 1073741824"},
+	{"max_connections", "2000", SETTING_FIXED, NULL},
+	{"max_error_count", "64", SETTING_WHOLE, "0 65535"},
+	{"max_execution_time", "0", SETTING_WHOLE, "0 4294967295"},
+	{"max_heap_table_size", "16777216", SETTING_WHOLE, SIZE},
+	{"max_join_size", "18446744073709551615", SETTING_WHOLE, SIZE},
+	{"max_length_for_sort_data", "1024", SETTING_WHOLE, "4 8388608"},
+	{"max_seeks_for_key", "4294967295", SETTING_WHOLE, "1 4294967295"},
+	{"max_sort_length", "1024", SETTING_WHOLE, "4 8388608"},
+	{"max_sp_recursion_depth", "0", SETTING_WHOLE, "0 255"},
+	{"max_statement_time", "0", SETTING_REAL, NULL},
+	{"max_user_connections", "0", SETTING_FIXED, NULL},
+	{"min_examined_row_limit", "0", SETTING_WHOLE, "0 4294967295"},
+	{"mrr_buffer_size", "262144", SETTING_WHOLE, SIZE},
+	{"myisam_sort_buffer_size", "8388608", SETTING_WHOLE, SIZE},
+	{"net_buffer_length", "16384", SETTING_WHOLE, "1024 1048576"},
+	{"net_read_timeout", "30", SETTING_WHOLE, "1 31536000"},
+	{"net_write_timeout", "60", SETTING_WHOLE, "1 31536000"},
+	{"old_passwords", "OFF", SETTING_ONLY, NULL},
+	{"optimizer_prune_level", "1", SETTING_WHOLE, "0 2"},
+	{"optimizer_search_depth", "62", SETTING_WHOLE, "0 62"},
+	{"optimizer_selectivity_sampling_limit", "100", SETTING_WHOLE, "10 4294967295"},
+	{"optimizer_switch", "", SETTING_TEXT, NULL},
+	{"optimizer_trace", "enabled=off", SETTING_ONLY, NULL},
+	{"optimizer_use_condition_selectivity", "4", SETTING_WHOLE, "1 5"},
+	{"performance_schema", "OFF", SETTING_FIXED, NULL},
+	{"preload_buffer_size", "32768", SETTING_WHOLE, SIZE},
+	{"profiling", "OFF", SETTING_ONLY, NULL},
+	{"protocol_version", "10", SETTING_FIXED, NULL},
+	{"pseudo_thread_id", "0", SETTING_FIXED, NULL},
+	{"query_alloc_block_size", "16384", SETTING_WHOLE, SIZE},
+	{"query_cache_size", "0", SETTING_FIXED, NULL},
+	{"query_cache_type", "OFF", SETTING_FIXED, NULL},
+	{"query_prealloc_size", "24576", SETTING_WHOLE, SIZE},
+	{"range_alloc_block_size", "4096", SETTING_WHOLE, SIZE},
+	{"read_buffer_size", "131072", SETTING_WHOLE, SIZE},
+	{"read_only", "OFF", SETTING_FIXED, NULL},
+	{"read_rnd_buffer_size", "262144", SETTING_WHOLE, SIZE},
+	{"rowid_merge_buff_size", "8388608", SETTING_WHOLE, SIZE},
+	{"secure_file_priv", "", SETTING_FIXED, NULL},
+	{"server_id", "1", SETTING_FIXED, NULL},
+	{"session_track_gtids", "OFF", SETTING_ONLY, NULL},
+	{"session_track_schema", "ON", SETTING_SWITCH, NULL},
+	{"session_track_state_change", "OFF", SETTING_SWITCH, NULL},
+	{"session_track_system_variables",
+	 "time_zone,autocommit,character_set_client,character_set_results,"
+	 "character_set_connection",
+	 SETTING_TEXT, NULL},
+	{"session_track_transaction_info", "OFF", SETTING_TEXT, NULL},
+	{"skip_name_resolve", "ON", SETTING_FIXED, NULL},
+	{"skip_networking", "OFF", SETTING_FIXED, NULL},
+	{"slow_query_log", "OFF", SETTING_FIXED, NULL},
+	{"sort_buffer_size", "262144", SETTING_WHOLE, SIZE},
+	{"sql_auto_is_null", "OFF", SETTING_ONLY, NULL},
+	{"sql_big_selects", "ON", SETTING_SWITCH, NULL},
+	{"sql_buffer_result", "OFF", SETTING_SWITCH, NULL},
+	{"sql_log_bin", "ON", SETTING_SWITCH, NULL},
+	{"sql_log_off", "OFF", SETTING_SWITCH, NULL},
+	{"sql_mode", "PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION", SETTING_MODES,
+	 NULL},
+	{"sql_notes", "ON", SETTING_SWITCH, NULL},
+	{"sql_quote_show_create", "ON", SETTING_ONLY, NULL},
+	{"sql_require_primary_key", "OFF", SETTING_SWITCH, NULL},
+	{"sql_safe_updates", "OFF", SETTING_SWITCH, NULL},
+	{"sql_select_limit", "18446744073709551615", SETTING_WHOLE, SIZE},
+	{"sql_warnings", "OFF", SETTING_SWITCH, NULL},
+	{"storage_engine", "InnoDB", SETTING_TEXT, NULL},
+	{"super_read_only", "OFF", SETTING_FIXED, NULL},
+	{"system_time_zone", "UTC", SETTING_FIXED, NULL},
+	{"time_format", "%H:%i:%s", SETTING_FIXED, NULL},
+	{"time_zone", "+00:00", SETTING_ZONE, NULL},
+	{"timestamp", "0", SETTING_REAL, NULL},
+	{"tmp_disk_table_size", "18446744073709551615", SETTING_WHOLE, SIZE},
+	{"tmp_memory_table_size", "16777216", SETTING_WHOLE, SIZE},
+	{"tmp_table_size", "16777216", SETTING_WHOLE, SIZE},
+	{"transaction_alloc_block_size", "8192", SETTING_WHOLE, SIZE},
+	{"transaction_isolation", "REPEATABLE-READ", SETTING_WORD, LEVELS},
+	{"transaction_prealloc_size", "4096", SETTING_WHOLE, SIZE},
+	{"transaction_read_only", "OFF", SETTING_SWITCH, NULL},
+	{"tx_isolation", "REPEATABLE-READ", SETTING_WORD, LEVELS},
+	{"tx_read_only", "OFF", SETTING_SWITCH, NULL},
+	{"unique_checks", "ON", SETTING_SWITCH, NULL},
+	{"updatable_views_with_limit", "YES", SETTING_TEXT, NULL},
+	{"use_stat_tables", "PREFERABLY_FOR_QUERIES", SETTING_WORD,
+	 "NEVER COMPLEMENTARY PREFERABLY COMPLEMENTARY_FOR_QUERIES PREFERABLY_FOR_QUERIES"},
+	{"version", "8.0.36-drover-" DROVER_VERSION, SETTING_FIXED, NULL},
+	{"version_comment", "drover " DROVER_VERSION, SETTING_FIXED, NULL},
+	{"version_compile_machine", "x86_64", SETTING_FIXED, NULL},
+	{"version_compile_os", "Linux", SETTING_FIXED, NULL},
+	{"wait_timeout", "28800", SETTING_WHOLE, "1 31536000"},
+	{"warning_count", "0", SETTING_FIXED, NULL},
+};
+#define SETTINGS_N (sizeof settings / sizeof settings[0])
+_Static_assert(SETTINGS_N <= SETTINGS_MAX, "track.h has a bit for each");
+
+/* In the order in which MySQL tells them. */
+static const char *const modes[] = {
+	"REAL_AS_FLOAT",
+	"PIPES_AS_CONCAT",
+	"ANSI_QUOTES",
+	"IGNORE_SPACE",
+	"ONLY_FULL_GROUP_BY",
+	"NO_UNSIGNED_SUBTRACTION",
+	"NO_DIR_IN_CREATE",
+	"ANSI",
+	"NO_AUTO_VALUE_ON_ZERO",
+	"NO_BACKSLASH_ESCAPES",
+	"STRICT_TRANS_TABLES",
+	"STRICT_ALL_TABLES",
+	"NO_ZERO_IN_DATE",
+	"NO_ZERO_DATE",
+	"ALLOW_INVALID_DATES",
+	"ERROR_FOR_DIVISION_BY_ZERO",
+	"TRADITIONAL",
+	"NO_AUTO_CREATE_USER",
+	"HIGH_NOT_PRECEDENCE",
+	"NO_ENGINE_SUBSTITUTION",
+	"PAD_CHAR_TO_FULL_LENGTH",
+	"SIMULTANEOUS_ASSIGNMENT",
+	"TIME_TRUNCATE_FRACTIONAL",
+	"SQLITE", /* drover's own: drover-mysql(7) */
+};
+#define MODES_N (sizeof modes / sizeof modes[0])
+
+struct combination {
+	const char *name, *modes;
+};
+
+static const struct combination combinations[] = {
+	{"ANSI", "REAL_AS_FLOAT,PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE"},
+	{"TRADITIONAL", "STRICT_TRANS_TABLES,STRICT_ALL_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,"
+			"ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION"},
+};
+
+const struct setting *setting_find(const char *name)
+{
+	size_t from = 0, to = SETTINGS_N;
+
+	while (from < to) {
+		size_t middle = (from + to) / 2;
+		int order = strcmp(name, settings[middle].name);
+		if (order == 0)
+			return &settings[middle];
+		if (order < 0)
+			to = middle;
+		else
+			from = middle + 1;
+	}
+	return NULL;
+}
+
+const struct setting *setting_at(size_t i)
+{
+	return i < SETTINGS_N ? &settings[i] : NULL;
+}
+
+/* --- values --- */
+
+static int wrong(const struct setting *s, struct slice text, struct err *e)
+{
+	return err_set(e, ERR_REFUSED,
+		       "#1231/42000 Variable '%s' can't be set to the value of '%.*s'", s->name,
+		       (int)(text.n < 100 ? text.n : 100), text.n ? (const char *)text.p : "");
+}
+
+static bool is_word(struct slice text, const char *word, size_t n)
+{
+	return text.n == n && strncasecmp((const char *)text.p, word, n) == 0;
+}
+
+/* The word of `list` that `text` is; 0: none. */
+static size_t find_word(const char *list, struct slice text, const char **ret_word)
+{
+	for (; *list; list += strspn(list, " ,")) {
+		size_t n = strcspn(list, " ,");
+		*ret_word = list;
+		if (is_word(text, list, n))
+			return n;
+		list += n;
+	}
+	return 0;
+}
+
+static int take_switch(const struct setting *s, struct slice text, struct buf *to, struct err *e)
+{
+	const char *word;
+
+	if (find_word("ON TRUE 1", text, &word))
+		buf_printf(to, "ON");
+	else if (find_word("OFF FALSE 0", text, &word))
+		buf_printf(to, "OFF");
+	else
+		return wrong(s, text, e);
+	return 0;
+}
+
+/* Beyond the bounds MySQL takes the nearest value. */
+static int take_whole(const struct setting *s, const struct value *v, struct slice text,
+		      struct buf *to, struct err *e)
+{
+	char copy[32], *end;
+
+	if (v->type != VALUE_INT && !(text.n > 18 && text.n < sizeof copy))
+		return err_set(e, ERR_REFUSED,
+			       "#1232/42000 Incorrect argument type to variable '%s'", s->name);
+	snprintf(copy, sizeof copy, "%.*s", (int)text.n, (const char *)text.p);
+	unsigned long long least = strtoull(s->values, &end, 10), most = strtoull(end, NULL, 10),
+			   n = copy[0] == '-' ? 0 : strtoull(copy, &end, 10);
+	if (copy[0] != '-' && *end)
+		return wrong(s, text, e);
+	buf_printf(to, "%llu", n < least ? least : n > most ? most : n);
+	return 0;
+}
+
+static int take_modes(const struct setting *s, const struct value *v, struct slice text,
+		      struct buf *to, struct err *e)
+{
+	bool has[MODES_N] = {false};
+	const char *p = (const char *)text.p, *end = p + text.n, *word, *between = "";
+
+	if (v->type == VALUE_INT && v->i == 0)
+		return 0;
+	while (p < end) {
+		const char *comma = memchr(p, ',', (size_t)(end - p));
+		struct slice one = slice_of(p, (size_t)((comma ? comma : end) - p));
+		size_t i = 0;
+		while (i < MODES_N && !is_word(one, modes[i], strlen(modes[i])))
+			i++;
+		if (i == MODES_N && one.n > 0)
+			return wrong(s, one, e);
+		if (i < MODES_N)
+			has[i] = true;
+		p = comma ? comma + 1 : end;
+	}
+	for (size_t k = 0; k < sizeof combinations / sizeof combinations[0]; k++) {
+		size_t i = 0;
+		while (strcmp(modes[i], combinations[k].name) != 0)
+			i++;
+		for (size_t m = 0; has[i] && m < MODES_N; m++)
+			has[m] |= find_word(combinations[k].modes, slice_str(modes[m]), &word) != 0;
+	}
+	for (size_t i = 0; i < MODES_N; i++) {
+		if (!has[i])
+			continue;
+		buf_printf(to, "%s%s", between, modes[i]);
+		between = ",";
+	}
+	return 0;
+}
+
+static int take_zone(const struct setting *s, struct slice text, struct buf *to, struct err *e)
+{
+	bool is_system = is_word(text, "SYSTEM", 6);
+	struct zone *zone = is_system ? NULL : zone_find(text);
+
+	(void)s;
+	if (!is_system && !zone)
+		return err_set(e, ERR_REFUSED, "#1298/HY000 Unknown or incorrect time zone: '%.*s'",
+			       (int)(text.n < 100 ? text.n : 100), (const char *)text.p);
+	zone_free(zone);
+	buf_append(to, text.p, text.n);
+	return 0;
+}
+
+static int take_charset(const struct setting *s, struct slice text, struct buf *to, struct err *e)
+{
+	const struct my_collation *c =
+		collation_of_charset(is_word(text, "utf8", 4) ? slice_str("utf8mb3") : text, false);
+
+	if (!c)
+		return err_set(e, ERR_REFUSED, "#1115/42000 Unknown character set: '%.*s'",
+			       (int)(text.n < 64 ? text.n : 64), (const char *)text.p);
+	const char *encoding;
+	if (!encoding_named(slice_str(c->charset), &encoding))
+		return err_set(e, ERR_REFUSED,
+			       "#1235/42000 This version of drover doesn't yet support 'character "
+			       "set %s'",
+			       c->charset);
+	/* No client can send its statements in them. */
+	if (strcmp(s->name, "character_set_client") == 0 &&
+	    (strncmp(c->charset, "utf16", 5) == 0 || strcmp(c->charset, "utf32") == 0 ||
+	     strcmp(c->charset, "ucs2") == 0))
+		return wrong(s, text, e);
+	buf_printf(to, "%s", c->charset);
+	return 0;
+}
+
+/* May the one value of a setting be given as this number? */
+static bool is_number_of(const char *word, int64_t n)
+{
+	return strcmp(word, n ? "ON" : "OFF") == 0 || (n == 0 && strcmp(word, "NO_CHAIN") == 0);
+}
+
+static int take_text(const struct setting *s, const struct value *v, struct slice text,
+		     struct buf *to, struct err *e)
+{
+	const struct my_collation *c;
+	const char *word;
+	size_t n;
+
+	switch (s->kind) {
+	case SETTING_FIXED:
+		return err_set(e, ERR_REFUSED, "#1238/HY000 Variable '%s' is a read only variable",
+			       s->name);
+	case SETTING_SWITCH:
+		return take_switch(s, text, to, e);
+	case SETTING_WHOLE:
+		return take_whole(s, v, text, to, e);
+	case SETTING_WORD:
+		n = find_word(s->values, text, &word);
+		buf_append(to, word, n);
+		return n ? 0 : wrong(s, text, e);
+	case SETTING_ONLY:
+		if (!is_word(text, s->fallback, strlen(s->fallback)) &&
+		    !(v->type == VALUE_INT && is_number_of(s->fallback, v->i)))
+			return err_set(e, ERR_REFUSED,
+				       "#1235/42000 This version of drover doesn't yet support "
+				       "another %s than '%s'",
+				       s->name, s->fallback);
+		buf_printf(to, "%s", s->fallback);
+		return 0;
+	case SETTING_MODES:
+		return take_modes(s, v, text, to, e);
+	case SETTING_ZONE:
+		return take_zone(s, text, to, e);
+	case SETTING_CHARSET:
+		return take_charset(s, text, to, e);
+	case SETTING_COLLATION:
+		c = collation_named(text);
+		if (!c)
+			return err_set(e, ERR_REFUSED, "#1273/HY000 Unknown collation: '%.*s'",
+				       (int)(text.n < 64 ? text.n : 64), (const char *)text.p);
+		buf_printf(to, "%s", c->name);
+		return 0;
+	case SETTING_REAL:
+		if (v->type != VALUE_INT && v->type != VALUE_REAL)
+			return err_set(e, ERR_REFUSED,
+				       "#1232/42000 Incorrect argument type to variable '%s'",
+				       s->name);
+		break;
+	case SETTING_TEXT:
+		break;
+	}
+	buf_append(to, text.p, text.n);
+	return 0;
+}
+
+int setting_take(const struct setting *s, const struct value *value, struct buf *ret_text,
+		 struct err *e)
+{
+	struct slice text = slice_str("");
+	char number[32];
+
+	if (value->type == VALUE_NULL && s->kind != SETTING_FIXED) {
+		buf_printf(ret_text, "%s", s->fallback);
+		return 0;
+	}
+	if (value->type == VALUE_INT)
+		snprintf(number, sizeof number, "%lld", (long long)value->i);
+	else if (value->type == VALUE_REAL)
+		snprintf(number, sizeof number, "%.15g", value->r);
+	if (value->type == VALUE_INT || value->type == VALUE_REAL)
+		text = slice_str(number);
+	else if (value->type != VALUE_NULL)
+		text = value->s;
+	return take_text(s, value, text, ret_text, e);
+}

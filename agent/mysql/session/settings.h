@@ -1,0 +1,45 @@
+/* The system variables: their defaults, and the values that they may have.
+ *
+ * A setting that is accepted has its effect, or has none in MySQL's answers either, as a buffer's
+ * size. What would change answers and does not here is refused by its name (1235).
+ *
+ * Pure.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_SETTINGS_H
+#define DROVER_AGENT_MYSQL_SESSION_SETTINGS_H
+
+#include "common/err.h"
+#include "common/proto/value.h"
+
+#define SETTINGS_MAX 256
+
+enum setting_kind {
+	SETTING_FIXED, /* read-only */
+	SETTING_SWITCH,
+	SETTING_WHOLE, /* `values`: the least and the greatest one */
+	SETTING_REAL,
+	SETTING_WORD, /* one of `values` */
+	SETTING_TEXT,
+	SETTING_ONLY, /* only the default, so far */
+	SETTING_MODES,
+	SETTING_ZONE,
+	SETTING_CHARSET,   /* the client's: texts are converted */
+	SETTING_COLLATION, /* collation_connection */
+};
+
+struct setting {
+	const char *name, *fallback;
+	enum setting_kind kind;
+	const char *values;
+};
+
+/* NULL: there is none of that name, which is in lower case. */
+const struct setting *setting_find(const char *name);
+/* The i-th, sorted by name; NULL after the last. */
+const struct setting *setting_at(size_t i);
+/* Writes the value as it is kept: ON, utf8mb4, modes in MySQL's order. ERR_REFUSED with MySQL's
+ * error: 1231, 1232, 1235, 1238, 1298 … NULL is the default. */
+int setting_take(const struct setting *s, const struct value *value, struct buf *ret_text,
+		 struct err *e);
+
+#endif

@@ -1,0 +1,124 @@
+#include "agent/mysql/session/stale_locks.h"
+
+#include "agent/mysql/session/advisory.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define REQUEST_MS 10000
+#define ANSWER_BYTES_MAX 16384
+
+static void on_answer(void *ctx, int status, struct slice body)
+{
+	struct dead_locks *all = ctx;
+
+	buf_clear(&all->answer);
+	if (!status)
+		buf_append(&all->answer, body.p, body.n);
+	atomic_store(&all->errand.answered, true);
+}
+
+void dead_locks_init(struct dead_locks *all, struct service *service,
+		     const struct advisory *advisory)
+{
+	*all = (struct dead_locks){.advisory = advisory};
+	errand_init(&all->errand, service, 1024, REQUEST_MS, on_answer, all);
+	buf_init(&all->answer, ANSWER_BYTES_MAX);
+}
+
+/* --- who is dead --- */
+
+static bool take_text(struct rd *row, char *ret_text)
+{
+	struct value v = value_get(row);
+	bool good = v.type == VALUE_TEXT && v.s.n == 16;
+
+	if (good)
+		snprintf(ret_text, 17, "%.16s", (const char *)v.s.p);
+	return good;
+}
+
+static uint64_t since(const struct dead_locks *all, const struct dead_locks_process *p,
+		      uint64_t now_ms)
+{
+	for (uint32_t i = 0; i < all->n; i++)
+		if (strcmp(all->seen[i].id, p->id) == 0 &&
+		    strcmp(all->seen[i].number, p->number) == 0)
+			return all->seen[i].since_ms;
+	return now_ms;
+}
+
+void dead_locks_note(struct dead_locks *all, const struct sql_answer *a, uint64_t now_ms)
+{
+	struct dead_locks_process now[DEAD_LOCKS_PROCESSES_MAX];
+	struct sql_result_cursor cursor;
+	struct sql_result r;
+	uint32_t n = 0;
+
+	sql_result_cursor_init(&cursor, a);
+	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.columns_n != 2)
+		return;
+	for (uint64_t i = 0; i < r.rows_n && n < DEAD_LOCKS_PROCESSES_MAX; i++) {
+		struct dead_locks_process *p = &now[n];
+		bool id = take_text(&r.values, p->id), number = take_text(&r.values, p->number);
+		if (!id || !number)
+			continue;
+		p->since_ms = since(all, p, now_ms);
+		n++;
+	}
+	memcpy(all->seen, now, n * sizeof *now);
+	all->n = n;
+}
+
+struct dead_locks_process *dead_locks_find(struct dead_locks *all, uint64_t now_ms)
+{
+	char own[17];
+
+	snprintf(own, sizeof own, "%016" PRIx64, all->advisory->process);
+	for (uint32_t i = 0; i < all->n; i++)
+		if (now_ms - all->seen[i].since_ms > LOCKS_DEAD_MS &&
+		    strcmp(all->seen[i].id, own) != 0)
+			return &all->seen[i];
+	return NULL;
+}
+
+/* --- requests --- */
+
+static void clear(struct dead_locks *all, struct dead_locks_process *p)
+{
+	struct value params[] = {value_text(slice_str(p->id)), value_text(slice_str(p->number))};
+
+	all->clears = true;
+	errand_lock(&all->errand, "CLUSTER LOCK CLEAR", params, 2);
+	*p = all->seen[--all->n]; /* if that fails, it is found again */
+}
+
+static void take_answer(struct dead_locks *all, uint64_t now_ms)
+{
+	struct sql_answer a;
+
+	if (all->lists && sql_answer_decode(buf_slice(&all->answer), &a) && a.status == 0)
+		dead_locks_note(all, &a, now_ms);
+	all->lists = all->clears = false;
+}
+
+void dead_locks_turn(struct dead_locks *all, uint64_t now_ms)
+{
+	struct dead_locks_process *dead;
+
+	if (all->lists || all->clears) {
+		if (!atomic_load(&all->errand.answered))
+			return;
+		take_answer(all, now_ms);
+	}
+	if (now_ms - all->looked_ms < DEAD_LOCKS_LOOK_MS)
+		return;
+	if ((dead = dead_locks_find(all, now_ms))) {
+		clear(all, dead);
+	} else if (all->advisory->used_ms && now_ms - all->advisory->used_ms < DEAD_LOCKS_USED_MS) {
+		all->looked_ms = now_ms;
+		all->lists = true;
+		errand_lock(&all->errand, "CLUSTER LOCK LIST", NULL, 0);
+	}
+}

@@ -1,0 +1,362 @@
+#include "agent/mysql/session/temporary.h"
+
+#include "agent/mysql/session/catalogs.h"
+#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/leftovers.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* What the planner writes for DROP TABLE (plan/drop.c). */
+#define DROP "DROP TABLE IF EXISTS `"
+
+void temporaries_init(struct temporaries *t, uint64_t process, uint32_t connection)
+{
+	*t = (struct temporaries){0};
+	snprintf(t->prefix, sizeof t->prefix, TEMPORARY_PREFIX "%016" PRIx64 "_%08" PRIx32 "_",
+		 process, connection);
+	buf_init(&t->rows, DIALECT_BYTES_MAX);
+}
+
+void temporaries_leave(struct mysql_conn *c)
+{
+	struct temporaries *t = &c->session.temporaries;
+
+	locked_leave(c);
+	read_lock_leave(c);
+	for (const struct temporary_database *d = t->first; d; d = d->next)
+		leftovers_note(server_leftovers(c->server), d->name);
+	t->from_n = t->made_n += t->first != NULL;
+	temporaries_done(t);
+}
+
+void temporaries_done(struct temporaries *t)
+{
+	struct temporary_database *next;
+
+	for (struct temporary_database *d = t->first; d; d = next) {
+		next = d->next;
+		catalog_free(d->tables);
+		free(d);
+	}
+	for (struct temporary_gone *g = t->gone, *after; g; g = after) {
+		after = g->next;
+		free(g);
+	}
+	t->first = NULL;
+	t->gone = NULL;
+	buf_done(&t->rows);
+}
+
+/* --- what there is --- */
+
+bool temporaries_any(const struct temporaries *t)
+{
+	const struct temporary_database *d = t ? t->first : NULL;
+
+	while (d && !d->stale && !(d->tables && d->tables->tables_n))
+		d = d->next;
+	return d != NULL;
+}
+
+struct temporary_database *temporaries_in(const struct temporaries *t, const char *database)
+{
+	struct temporary_database *d = t->first;
+
+	while (d && strcasecmp(d->name, database) != 0)
+		d = d->next;
+	return d;
+}
+
+const struct catalog_table *temporaries_find(const struct temporary_database *in, struct slice name)
+{
+	for (uint32_t i = 0; in && in->tables && i < in->tables->tables_n; i++)
+		if (my_name_eq(temporary_shown(in->tables->tables[i].table.name), name))
+			return &in->tables->tables[i];
+	return NULL;
+}
+
+uint32_t temporaries_count(const struct temporaries *t)
+{
+	uint32_t n = 0;
+
+	for (const struct temporary_database *d = t->first; d; d = d->next)
+		n += d->tables ? d->tables->tables_n : 0;
+	return n;
+}
+
+bool temporaries_live(const struct mysql_conn *c)
+{
+	const struct mysql_session *s = &c->session;
+
+	/* An open transaction may have rows in those that were dropped. */
+	return temporaries_any(&s->temporaries) || s->locked.database[0] || s->read_lock.asked ||
+	       (s->temporaries.gone && s->in_transaction);
+}
+
+bool temporaries_dropped(const struct temporaries *t, struct slice stored)
+{
+	const struct temporary_gone *g = t->gone;
+	char number[TEMPORARY_NAME_AT - TEMPORARY_NUMBER_AT];
+
+	snprintf(number, sizeof number, "%.*s", (int)sizeof number - 1,
+		 (const char *)stored.p + TEMPORARY_NUMBER_AT);
+	if (strtoul(number, NULL, 16) < t->from_n)
+		return true;
+	while (g && !my_name_eq(slice_of(g->name, g->n), stored))
+		g = g->next;
+	return g != NULL;
+}
+
+/* Without memory it stays until the session ends. */
+static void drop(struct temporaries *t, const struct temporary_database *in, struct slice stored)
+{
+	struct temporary_gone *g = malloc(sizeof *g + stored.n);
+
+	if (!g)
+		return;
+	g->in = in;
+	g->n = stored.n;
+	memcpy(g->name, stored.p, stored.n);
+	g->next = t->gone;
+	t->gone = g;
+}
+
+/* Forgets the dropped ones that are not there any more. */
+static void forget(struct temporaries *t, const struct temporary_database *in,
+		   const struct catalog *c)
+{
+	struct temporary_gone **at = &t->gone, *g;
+
+	while ((g = *at)) {
+		bool stays = g->in != in || c->partial;
+		for (uint32_t i = 0; i < c->tables_n && !stays; i++)
+			stays = my_name_eq(c->tables[i].table.name, slice_of(g->name, g->n));
+		if (stays) {
+			at = &g->next;
+		} else {
+			*at = g->next;
+			free(g);
+		}
+	}
+}
+
+/* --- definitions --- */
+
+bool temporaries_ask(struct mysql_conn *c)
+{
+	const struct temporaries *t = &c->session.temporaries;
+	const struct temporary_database *in = temporaries_in(t, c->run.database);
+	char sql[sizeof CATALOG_SQL + 2 * sizeof t->prefix];
+
+	if (!in || !in->stale ||
+	    !catalogs_find(server_catalogs(c->server), server_service(c->server), c->run.database))
+		return false;
+	/* '`' comes behind '_'. */
+	snprintf(sql, sizeof sql, "%s m.name >= '%s' AND m.name < '%.*s`'%s", CATALOG_BEGIN,
+		 t->prefix, (int)strlen(t->prefix) - 1, t->prefix, CATALOG_END);
+	session_replace(c, sql);
+	if (c->run.least < in->least)
+		c->run.least = in->least;
+	return true;
+}
+
+/* CREATE OR REPLACE leaves the older one of that name. */
+static bool is_replaced(const struct catalog *c, uint32_t i)
+{
+	struct slice name = c->tables[i].table.name;
+
+	for (uint32_t k = 0; k < c->tables_n; k++) {
+		struct slice other = c->tables[k].table.name;
+		if (my_name_eq(temporary_shown(other), temporary_shown(name)) &&
+		    memcmp(other.p, name.p, TEMPORARY_NAME_AT) > 0)
+			return true;
+	}
+	return false;
+}
+
+void temporaries_take(struct temporaries *t, struct catalog *take_catalog)
+{
+	struct temporary_database *d = temporaries_in(t, take_catalog->database);
+	struct catalog *c = take_catalog;
+	uint32_t kept = 0;
+
+	if (!d) {
+		catalog_free(c);
+		return;
+	}
+	forget(t, d, c);
+	for (uint32_t i = 0; i < c->tables_n; i++)
+		if (is_replaced(c, i) && !temporaries_dropped(t, c->tables[i].table.name))
+			drop(t, d, c->tables[i].table.name);
+	for (uint32_t i = 0; i < c->tables_n; i++)
+		if (!temporaries_dropped(t, c->tables[i].table.name) &&
+		    !slice_eq(temporary_shown(c->tables[i].table.name), slice_str(TEMPORARY_LOCK)))
+			c->tables[kept++] = c->tables[i];
+	c->tables_n = kept;
+	catalog_free(d->tables);
+	d->tables = c;
+	d->stale = false;
+}
+
+/* --- statements that make and drop them --- */
+
+bool temporaries_note(struct mysql_conn *c)
+{
+	struct temporaries *t = &c->session.temporaries;
+	struct temporary_database *d = temporaries_in(t, c->run.database);
+
+	if (!d && (d = calloc(1, sizeof *d))) {
+		snprintf(d->name, sizeof d->name, "%s", c->run.database);
+		d->next = t->first;
+		t->first = d;
+	}
+	return d != NULL;
+}
+
+/* The table whose name is the first one in the text. */
+static void drop_named(struct temporaries *t, const struct temporary_database *in, struct slice sql)
+{
+	const uint8_t *from = memchr(sql.p, '`', sql.n), *end = sql.p + sql.n;
+	struct buf name;
+
+	buf_init(&name, sql.n);
+	for (const uint8_t *p = from ? from + 1 : end; p < end; p++) {
+		if (*p == '`' && (++p == end || *p != '`'))
+			break;
+		buf_append(&name, p, 1);
+	}
+	if (buf_ok(&name))
+		drop(t, in, buf_slice(&name));
+	buf_done(&name);
+}
+
+/* Takes the DROPs of temporary tables out of the statement. */
+static void take_drops(struct mysql_conn *c)
+{
+	struct temporaries *t = &c->session.temporaries;
+	const struct temporary_database *in = temporaries_in(t, c->run.database);
+	struct dialect *d = &c->run.d;
+	size_t head = sizeof DROP - 1, kept = 0, end = 0;
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < d->statements_n; i++) {
+		struct slice sql = slice_of(d->sql.data + end, d->ends[i] - end);
+		end = d->ends[i];
+		if (sql.n > head && memcmp(sql.p, DROP, head) == 0 && temporary_is_defined(sql)) {
+			if (in)
+				drop_named(t, in, sql);
+			continue;
+		}
+		memmove(d->sql.data + kept, sql.p, sql.n);
+		kept += sql.n;
+		d->ends[n++] = kept;
+	}
+	d->statements_n = n;
+	buf_cut(&d->sql, kept);
+}
+
+/* In a transaction the rows of CREATE … SELECT come as a step of it. */
+static void take_rows(struct mysql_conn *c)
+{
+	const struct mysql_session *s = &c->session;
+	struct dialect *d = &c->run.d;
+	struct buf *rows = &c->session.temporaries.rows;
+	struct slice last = dialect_statement(d, d->statements_n - 1);
+
+	buf_clear(rows);
+	if (d->defines || last.n < 6 || memcmp(last.p, "INSERT", 6) != 0 ||
+	    (!s->in_transaction && s->variables.autocommit))
+		return;
+	buf_append(rows, last.p, last.n);
+	buf_cut(&d->sql, d->sql.len - last.n);
+	d->statements_n--;
+	d->defines = true;
+}
+
+bool temporaries_run(struct mysql_conn *c)
+{
+	struct temporaries *t = &c->session.temporaries;
+	struct dialect *d = &c->run.d;
+
+	if (d->temporary < TEMPORARY_CHANGED || !transaction_defines(d) || transaction_forbids(c))
+		return false;
+	take_drops(c);
+	if (d->statements_n == 0) {
+		struct temporary_database *in = temporaries_in(t, c->run.database);
+		if (in)
+			in->stale = true;
+		leftovers_note(server_leftovers(c->server), c->run.database);
+		query_succeed(c, 0, 0);
+		return true;
+	}
+	if (d->temporary != TEMPORARY_MADE)
+		return false;
+	if (!temporaries_note(c) || temporaries_count(t) >= TEMPORARIES_MAX ||
+	    leftovers_tables(server_leftovers(c->server)) >= TEMPORARIES_NODE_MAX) {
+		query_refuse(c, 1005, "HY000",
+			     "Can't create a temporary table: a session has at most %d of them, "
+			     "and all sessions of this node %d",
+			     TEMPORARIES_MAX, TEMPORARIES_NODE_MAX);
+		return true;
+	}
+	take_rows(c);
+	return false;
+}
+
+bool temporaries_defined(struct mysql_conn *c, uint64_t index)
+{
+	struct mysql_session *s = &c->session;
+	struct temporaries *t = &s->temporaries;
+	struct dialect *d = &c->run.d;
+	struct temporary_database *in = temporaries_in(t, c->run.database);
+
+	if (d->temporary == TEMPORARY_LOCKED)
+		return false;
+	if (in) {
+		in->stale = true;
+		in->least = index;
+	}
+	t->made_n++;
+	if (d->temporary != TEMPORARY_MADE)
+		return false;
+	t->made_in = s->open || read_views_active(c) ? s->identity.transaction : 0;
+	if (t->rows.len == 0)
+		return false;
+	buf_clear(&d->sql);
+	buf_append(&d->sql, t->rows.data, t->rows.len);
+	buf_clear(&t->rows);
+	d->ends[0] = d->sql.len;
+	d->statements_n = 1;
+	d->defines = false;
+	d->temporary = TEMPORARY_FILLED;
+	query_run_sql(c);
+	return true;
+}
+
+void temporaries_drop(struct mysql_conn *c, const char *database, struct slice sql)
+{
+	struct temporary_database *in = temporaries_in(&c->session.temporaries, database);
+
+	/* A definition whose outcome is unknown may still come, so it is not forgotten. */
+	drop_named(&c->session.temporaries, NULL, sql);
+	if (in)
+		in->stale = true;
+	leftovers_note(server_leftovers(c->server), database);
+}
+
+void temporaries_failed(struct mysql_conn *c)
+{
+	const struct dialect *d = &c->run.d;
+
+	if (d->temporary == TEMPORARY_FILLED && d->statements_n == 1)
+		temporaries_drop(c, c->run.database, dialect_statement(d, 0));
+	if (d->temporary != TEMPORARY_LOCKED)
+		return;
+	for (unsigned i = 0; i < d->statements_n; i++)
+		temporaries_drop(c, c->run.database, dialect_statement(d, i));
+	locked_leave(c);
+}

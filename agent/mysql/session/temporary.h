@@ -1,0 +1,95 @@
+/* The temporary tables of a session.
+ *
+ * They are ordinary, replicated tables under hidden names (common/mysql/temporary.h), which the
+ * planner puts in the place of the session's names for them (plan/temporary.c). So they take part
+ * in transactions, savepoints and joins as all tables do, serve the session on whichever node its
+ * statements run, and outlast a change of the leader, as the session does. The price is that their
+ * rows go through every node's log. Tables in the leader's memory would be cheaper, but gone when
+ * another node leads, in the middle of a session that notices nothing else of it.
+ *
+ *   - CREATE TEMPORARY TABLE is carried out beside the open transaction, which goes on, and no
+ *     ROLLBACK undoes it. The rows of its SELECT belong to the transaction.
+ *   - DROP only makes the session forget the name, since the open transaction may have rows in the
+ *     table. leftovers.h removes what nobody has any more.
+ *
+ * After each change the session's definitions are read back, like all others (catalog.h). Only the
+ * session's own planned statements may use a hidden name (local_request.temporary).
+ *
+ * Bounds: TEMPORARIES_MAX tables of a session, TEMPORARIES_NODE_MAX of all sessions of a node.
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_TEMPORARY_H
+#define DROVER_AGENT_MYSQL_SESSION_TEMPORARY_H
+
+#include "agent/planner/schema/catalog.h"
+#include "common/mysql/temporary.h"
+
+#define TEMPORARIES_MAX 256
+#define TEMPORARIES_NODE_MAX 4096
+
+/* The session's tables in one database. */
+struct temporary_database {
+	struct temporary_database *next;
+	char name[SQL_NAMESPACE_MAX];
+	struct catalog *tables; /* by their stored names; NULL: none yet */
+	bool stale;		/* they have to be read again, */
+	uint64_t least;		/* as of this entry */
+};
+
+/* A table that the session has dropped, and that may still be there. */
+struct temporary_gone {
+	struct temporary_gone *next;
+	/* Once it is not there any more, it is forgotten. NULL: only when the session ends. */
+	const struct temporary_database *in;
+	size_t n;
+	uint8_t name[]; /* as stored */
+};
+
+struct temporaries {
+	char prefix[TEMPORARY_NUMBER_AT + 1]; /* of the stored names */
+	uint32_t made_n;		      /* or renamed so far; the next one's number */
+	uint32_t from_n;		      /* all those before are gone */
+	uint64_t made_in;		      /* the transaction in which the newest was made */
+	struct temporary_database *first;
+	struct temporary_gone *gone;
+	struct buf rows; /* an INSERT … SELECT that follows the definition */
+};
+
+struct mysql_conn;
+
+void temporaries_init(struct temporaries *t, uint64_t process, uint32_t connection);
+void temporaries_done(struct temporaries *t);
+/* The session ends, or begins afresh: it has none any more. */
+void temporaries_leave(struct mysql_conn *c);
+
+/* Has the session any, or may it have? `t` may be NULL. */
+bool temporaries_any(const struct temporaries *t);
+/* NULL: the session has had none in that database. */
+struct temporary_database *temporaries_in(const struct temporaries *t, const char *database);
+/* The table that the session calls so; NULL: none. */
+const struct catalog_table *temporaries_find(const struct temporary_database *in,
+					     struct slice name);
+uint32_t temporaries_count(const struct temporaries *t);
+/* Would others harm the session if they took it for dead? */
+bool temporaries_live(const struct mysql_conn *c);
+/* Has the session dropped this one? */
+bool temporaries_dropped(const struct temporaries *t, struct slice stored);
+
+/* The session has, or may have, hidden tables in run.database. false: no memory. */
+bool temporaries_note(struct mysql_conn *c);
+/* Drops the hidden table that is named first in `sql`, soon. */
+void temporaries_drop(struct mysql_conn *c, const char *database, struct slice sql);
+
+/* Begins run.d, which makes or drops some. false: it goes on like any statement. */
+bool temporaries_run(struct mysql_conn *c);
+/* run.d has changed definitions at entry `index`. true: more of it is under way. */
+bool temporaries_defined(struct mysql_conn *c, uint64_t index);
+/* run.d has failed. */
+void temporaries_failed(struct mysql_conn *c);
+
+/* Does the statement wait for the session's own tables in run.database? If so, run.d reads them. */
+bool temporaries_ask(struct mysql_conn *c);
+void temporaries_take(struct temporaries *t, struct catalog *take_catalog);
+
+#endif

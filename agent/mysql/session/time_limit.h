@@ -1,0 +1,25 @@
+/* How long a query may take: max_statement_time, max_execution_time, and the hint
+ * MAX_EXECUTION_TIME(ms) behind SELECT, by which drivers limit a single one.
+ *
+ * Threads: the session's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_TIME_LIMIT_H
+#define DROVER_AGENT_MYSQL_SESSION_TIME_LIMIT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct mysql_conn;
+/* Of the current statement; 0: there is none. */
+uint32_t time_limit_ms(const struct mysql_conn *c);
+/* The same for the request that is about to be sent: 0 unless it is a query. */
+uint32_t time_limit_of_request(const struct mysql_conn *c);
+/* How long it may wait for locked rows: NOWAIT, WAIT n, innodb_lock_wait_timeout. false: the client
+ * has not said so. */
+bool time_limit_of_locks(const struct mysql_conn *c, uint32_t *ret_ms);
+/* Is this the message of the request's own limit, and not of the agent's? */
+bool time_limit_reached(const struct mysql_conn *c, const char *message);
+/* Ends the statement with the error of the server whose setting it has exceeded. */
+void time_limit_refuse(struct mysql_conn *c);
+
+#endif

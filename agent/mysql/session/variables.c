@@ -1,0 +1,420 @@
+#include "agent/mysql/session/variables.h"
+
+#include "agent/mysql/session/settings.h"
+#include "common/mysql/collation.h"
+#include "common/mysql/decimal.h"
+#include "common/mysql/number.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define SETTINGS_BYTES_MAX 4096
+#define REAL_DIGITS 15 /* that a real holds */
+
+void variables_done(struct variables *v)
+{
+	for (uint32_t i = 0; i < v->n; i++)
+		buf_done(&v->items[i].text);
+	free(v->items);
+	buf_done(&v->settings);
+	*v = (struct variables){0};
+}
+
+/* Converts to lower case without quotes and scope. Returns false if the name is too long. */
+static bool plain_name(struct slice name, char *ret_name)
+{
+	static const char *const scopes[] = {"session.", "local.", "global.", "persist_only.",
+					     "persist."};
+	const char *p = (const char *)name.p, *end = p + name.n;
+	size_t n = 0;
+	bool own = name.n > 0 && p[0] == '@' && (name.n == 1 || p[1] != '@');
+
+	while (p < end && *p == '@')
+		p++;
+	for (size_t i = 0; !own && i < sizeof scopes / sizeof scopes[0]; i++) {
+		size_t len = strlen(scopes[i]);
+		if ((size_t)(end - p) > len && strncasecmp(p, scopes[i], len) == 0) {
+			p += len;
+			break;
+		}
+	}
+	if (own)
+		ret_name[n++] = '@';
+	for (; p < end; p++) {
+		if (*p == '`' || *p == '"' || *p == '\'')
+			continue;
+		if (n + 1 >= VARIABLE_NAME_MAX)
+			return false;
+		ret_name[n++] = (char)tolower((unsigned char)*p);
+	}
+	ret_name[n] = 0;
+	return true;
+}
+
+/* @@global.autocommit */
+static bool is_global(struct slice name)
+{
+	while (name.n > 0 && *name.p == '@')
+		name = slice_of(name.p + 1, name.n - 1);
+	return name.n > 7 && (strncasecmp((const char *)name.p, "global.", 7) == 0 ||
+			      strncasecmp((const char *)name.p, "persist", 7) == 0);
+}
+
+static struct variable *find(const struct variables *v, const char *name)
+{
+	for (uint32_t i = 0; i < v->n; i++)
+		if (strcmp(v->items[i].name, name) == 0)
+			return &v->items[i];
+	return NULL;
+}
+
+static struct value typed(enum value_type type, struct slice text)
+{
+	char number[32];
+
+	if (type == VALUE_NULL)
+		return value_null();
+	if (type == VALUE_TEXT || type == VALUE_BLOB || text.n >= sizeof number)
+		return value_text(text);
+	memcpy(number, text.p, text.n);
+	number[text.n] = 0;
+	return type == VALUE_INT ? value_int(strtoll(number, NULL, 10))
+				 : value_real(strtod(number, NULL));
+}
+
+static struct slice text_of(const struct variables *v, const struct setting *s)
+{
+	const struct variable *set = find(v, s->name);
+
+	if (v->hostname && strcmp(s->name, "hostname") == 0)
+		return slice_str(v->hostname);
+	return set ? buf_slice(&set->text) : slice_str(s->fallback);
+}
+
+static struct value system_value(const struct variables *v, const struct setting *s)
+{
+	const struct {
+		const char *name;
+		uint64_t n;
+	} counts[] = {
+		{"warning_count", v->warnings_n},
+		{"error_count", v->errors_n},
+		{"pseudo_thread_id", v->connection},
+		{"last_insert_id", v->last_id},
+		{"identity", v->last_id},
+		{"in_transaction", v->in_transaction},
+	};
+	struct slice text = text_of(v, s);
+	bool number = text.n > 0 && text.n < 19;
+
+	for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
+		if (strcmp(s->name, counts[i].name) == 0)
+			return value_int((int64_t)counts[i].n);
+	if (text.n == 2 && strncasecmp((const char *)text.p, "on", 2) == 0)
+		return value_int(1);
+	if (text.n == 3 && strncasecmp((const char *)text.p, "off", 3) == 0)
+		return value_int(0);
+	for (size_t i = 0; i < text.n; i++)
+		number &= isdigit(text.p[i]) != 0;
+	return typed(number ? VALUE_INT : VALUE_TEXT, text);
+}
+
+bool variables_get(const struct variables *v, struct slice name, struct value *ret_value)
+{
+	char plain[VARIABLE_NAME_MAX];
+
+	if (!plain_name(name, plain))
+		return false;
+	if (plain[0] == '@') {
+		const struct variable *own = find(v, plain);
+		bool is_long = own && own->as.base != MY_UNKNOWN && own->text.len > REAL_DIGITS;
+		*ret_value = own ? typed(is_long ? VALUE_TEXT : own->type, buf_slice(&own->text))
+				 : value_null();
+		return true;
+	}
+	const struct setting *s = setting_find(plain);
+	if (s)
+		*ret_value = system_value(v->global && is_global(name) ? v->global : v, s);
+	return s != NULL;
+}
+
+bool variables_on(const struct variables *v, const char *name)
+{
+	const struct setting *s = setting_find(name);
+	struct value value = s ? system_value(v, s) : value_null();
+
+	return value.type == VALUE_INT && value.i;
+}
+
+static struct variable *add(struct variables *v, const char *name)
+{
+	if (v->n == v->cap) {
+		uint32_t cap = v->cap ? v->cap * 2 : 8;
+		struct variable *items =
+			v->n < VARIABLES_MAX ? realloc(v->items, cap * sizeof *items) : NULL;
+		if (!items)
+			return NULL;
+		v->items = items;
+		v->cap = cap;
+	}
+	struct variable *one = &v->items[v->n++];
+	snprintf(one->name, sizeof one->name, "%s", name);
+	buf_init(&one->text, VARIABLE_BYTES_MAX);
+	return one;
+}
+
+static void put_text(struct buf *b, const struct value *value)
+{
+	switch (value->type) {
+	case VALUE_INT:
+		buf_printf(b, "%lld", (long long)value->i);
+		break;
+	case VALUE_REAL:
+		buf_printf(b, "%.17g", value->r);
+		break;
+	case VALUE_TEXT:
+	case VALUE_BLOB:
+		buf_append(b, value->s.p, value->s.n);
+		break;
+	case VALUE_NULL:
+		break;
+	}
+}
+
+static int too_long(struct err *e)
+{
+	return err_set(e, ERR_LIMIT, "#1105/HY000 a variable's value has at most %d bytes",
+		       VARIABLE_BYTES_MAX);
+}
+
+/* Keeps a copy, since the new value may point to the variable's old one. */
+static int keep(struct variables *v, const char *name, enum value_type type, struct slice value,
+		struct err *e)
+{
+	struct variable *one = find(v, name);
+	struct buf text;
+
+	if (!one && !(one = add(v, name)))
+		return err_set(e, ERR_LIMIT, "#1105/HY000 a session has at most %d variables",
+			       VARIABLES_MAX);
+	buf_init(&text, VARIABLE_BYTES_MAX);
+	buf_append(&text, value.p, value.n);
+	if (!buf_ok(&text)) {
+		buf_done(&text);
+		return too_long(e);
+	}
+	buf_done(&one->text);
+	one->text = text;
+	one->type = type;
+	one->as = my_type(MY_UNKNOWN);
+	return 0;
+}
+
+/* Variables that tell the same, or a part of it. */
+static int keep_in_step(struct variables *v, const char *name, struct slice text, struct err *e)
+{
+	static const char *const pairs[][2] = {{"tx_isolation", "transaction_isolation"},
+					       {"tx_read_only", "transaction_read_only"}};
+	const struct my_collation *c = NULL;
+
+	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
+		for (size_t k = 0; k < 2; k++)
+			if (strcmp(name, pairs[i][k]) == 0)
+				return keep(v, pairs[i][!k], VALUE_TEXT, text, e);
+	if (strcmp(name, "character_set_connection") == 0 &&
+	    (c = collation_of_charset(text, false))) {
+		v->collation = COLLATION_UTF8MB4_BIN;
+		return keep(v, "collation_connection", VALUE_TEXT, slice_str(c->name), e);
+	}
+	if (strcmp(name, "collation_connection") == 0 && (c = collation_named(text))) {
+		v->collation = c->id == COLLATION_BINARY ? COLLATION_UTF8MB4_BIN : c->id;
+		return keep(v, "character_set_connection", VALUE_TEXT, slice_str(c->charset), e);
+	}
+	return 0;
+}
+
+/* So that not every statement has to look. */
+static void settle(struct variables *v)
+{
+	struct value limit, ms, s, modes;
+
+	variables_get(v, slice_str("sql_mode"), &modes);
+	v->modes = modes.type == VALUE_TEXT ? modes.s : slice_str("");
+	v->lock_wait_s = 0;
+	buf_clear(&v->settings);
+	if (v->collation != COLLATION_UTF8MB4_BIN)
+		buf_printf(&v->settings, "%u ", v->collation);
+	for (uint32_t i = 0; i < v->n; i++) {
+		const struct variable *one = &v->items[i];
+		if (one->name[0] == '@')
+			continue;
+		buf_printf(&v->settings, "%s %zu ", one->name, one->text.len);
+		buf_append(&v->settings, one->text.data, one->text.len);
+		if (strcmp(one->name, "innodb_lock_wait_timeout") == 0)
+			v->lock_wait_s = (uint32_t)number_read_int(buf_slice(&one->text));
+	}
+
+	variables_get(v, slice_str("sql_select_limit"), &limit);
+	variables_get(v, slice_str("max_execution_time"), &ms);
+	variables_get(v, slice_str("max_statement_time"), &s);
+	v->select_limit = limit.type == VALUE_INT ? (uint64_t)limit.i : 0;
+	v->timeout_ms = ms.type == VALUE_INT ? (uint32_t)ms.i : 0;
+	if (s.type == VALUE_INT && s.i > 0 && s.i < 1000000)
+		v->timeout_ms = (uint32_t)s.i * 1000;
+	else if (s.type == VALUE_TEXT && s.s.n > 0) /* 0.5 */
+		v->timeout_ms = (uint32_t)(number_of_text(s.s) * 1000) + 1;
+	v->safe_updates = variables_on(v, "sql_safe_updates");
+	v->autocommit = variables_on(v, "autocommit");
+	v->foreign_key_checks = variables_on(v, "foreign_key_checks");
+	v->read_only = variables_on(v, "transaction_read_only");
+	v->plain_backslash = v->modes.n && memmem(v->modes.p, v->modes.n, "NO_BACKSLASH_ESCAPES",
+						  strlen("NO_BACKSLASH_ESCAPES")) != NULL;
+}
+
+void variables_init(struct variables *v)
+{
+	*v = (struct variables){.collation = COLLATION_UTF8MB4_BIN};
+	buf_init(&v->settings, SETTINGS_BYTES_MAX);
+	settle(v);
+}
+
+static int take(struct variables *v, const char *name, struct slice text, struct err *e)
+{
+	int rc = keep(v, name, VALUE_TEXT, text, e);
+
+	if (!rc)
+		rc = keep_in_step(v, name, text, e);
+	settle(v);
+	return rc;
+}
+
+void variables_begin(struct variables *v, struct variables *global)
+{
+	struct err ignored; /* there is room for as many */
+
+	v->global = global;
+	v->collation = global->collation;
+	for (uint32_t i = 0; i < global->n; i++)
+		keep(v, global->items[i].name, VALUE_TEXT, buf_slice(&global->items[i].text),
+		     &ignored);
+	settle(v);
+}
+
+int variables_copy(struct variables *to, const struct variables *from, struct err *e)
+{
+	struct buf settings = to->settings;
+	int rc = 0;
+
+	*to = *from;
+	to->items = NULL;
+	to->n = to->cap = 0;
+	to->settings = settings;
+	for (uint32_t i = 0; i < from->n && !rc; i++) {
+		const struct variable *one = &from->items[i];
+		if (!(rc = keep(to, one->name, one->type, buf_slice(&one->text), e)))
+			to->items[i].as = one->as;
+	}
+	settle(to);
+	return rc;
+}
+
+int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e)
+{
+	char plain[VARIABLE_NAME_MAX] = "";
+	const struct setting *s = NULL;
+	struct buf text;
+	int rc;
+
+	if (!plain_name(name, plain) || (plain[0] != '@' && !(s = setting_find(plain))))
+		return err_set(e, ERR_NOT_FOUND, "#1193/HY000 Unknown system variable '%s'", plain);
+	buf_init(&text, VARIABLE_BYTES_MAX);
+	if (!s) {
+		put_text(&text, value);
+		rc = buf_ok(&text) ? keep(v, plain, value->type, buf_slice(&text), e) : too_long(e);
+	} else {
+		rc = setting_take(s, value, &text, e);
+		if (rc == 0)
+			rc = take(v->global && is_global(name) ? v->global : v, plain,
+				  buf_slice(&text), e);
+	}
+	buf_done(&text);
+	return rc;
+}
+
+void variables_disown_collation(struct variables *v)
+{
+	v->collation = COLLATION_UTF8MB4_BIN;
+	settle(v);
+}
+
+const struct variable *variables_own(const struct variables *v, struct slice name)
+{
+	char text[VARIABLE_NAME_MAX + 2], plain[VARIABLE_NAME_MAX];
+
+	snprintf(text, sizeof text, "@%.*s", (int)(name.n < 256 ? name.n : 256), name.p);
+	return plain_name(slice_str(text), plain) ? find(v, plain) : NULL;
+}
+
+/* false: it is no such number. */
+static bool number_of(const struct value *value, struct my_type type, struct decimal *ret)
+{
+	uint64_t large;
+
+	switch (value->type) {
+	case VALUE_INT:
+		*ret = type.is_unsigned ? decimal_of_unsigned((uint64_t)value->i)
+					: decimal_of_int(value->i);
+		break;
+	case VALUE_REAL:
+		if (!decimal_of_double(value->r, ret))
+			return false;
+		break;
+	case VALUE_TEXT:
+		if (decimal_read(value->s, ret) != value->s.n)
+			return false;
+		break;
+	case VALUE_BLOB:
+		if (!number_read_large(value->s, &large))
+			return false;
+		*ret = decimal_of_unsigned(large);
+		break;
+	case VALUE_NULL:
+		return false;
+	}
+	return decimal_rescale(ret, type.base == MY_DECIMAL ? type.scale : 0, DECIMAL_ROUND, ret);
+}
+
+int variables_assign(struct variables *v, struct slice name, const struct value *value,
+		     struct my_type type, struct err *e)
+{
+	char full[VARIABLE_NAME_MAX + 2], digits[DECIMAL_TEXT_MAX];
+	struct decimal d;
+
+	snprintf(full, sizeof full, "@%.*s", (int)(name.n < 256 ? name.n : 256), name.p);
+	if ((type.base != MY_DECIMAL && !(type.base == MY_BIGINT && type.is_unsigned)) ||
+	    !number_of(value, type, &d))
+		return variables_set(v, slice_str(full), value, e);
+	struct value text = value_text(slice_of(digits, decimal_text(&d, digits)));
+	int rc = variables_set(v, slice_str(full), &text, e);
+	struct variable *one = rc == 0 ? (struct variable *)variables_own(v, name) : NULL;
+	if (one) {
+		one->type = VALUE_REAL;
+		one->as = type;
+	}
+	return rc;
+}
+
+bool variables_list(const struct variables *v, size_t i, const char **ret_name,
+		    struct value *ret_value)
+{
+	const struct setting *s = setting_at(i);
+
+	if (!s)
+		return false;
+	*ret_name = s->name;
+	*ret_value = value_text(text_of(v, s));
+	return true;
+}

@@ -1,0 +1,84 @@
+/* The variables of a session: system variables that differ from their default, and the user's
+ * @variables.
+ *
+ * Values are stored as text; numbers are returned as numbers. Decimals and large unsigned numbers
+ * of the user's keep all their digits, which variables_own has. Bounds: VARIABLES_MAX variables of
+ * both kinds together, VARIABLE_BYTES_MAX per value.
+ *
+ * Threads: the session's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_VARIABLES_H
+#define DROVER_AGENT_MYSQL_SESSION_VARIABLES_H
+
+#include "common/err.h"
+#include "common/mysql/type.h"
+#include "common/proto/value.h"
+
+#define VARIABLES_MAX 128
+#define VARIABLE_BYTES_MAX 65536
+#define VARIABLE_NAME_MAX 65
+
+struct variable {
+	char name[VARIABLE_NAME_MAX]; /* lower case; the user's begin with @ */
+	enum value_type type;
+	struct buf text;
+	struct my_type as; /* a DECIMAL, or a BIGINT UNSIGNED; MY_UNKNOWN: as `type` says */
+};
+
+struct variables {
+	struct variable *items;
+	uint32_t n, cap;
+	struct variables *global; /* what SET GLOBAL has set; NULL: there is no such thing */
+	/* What is told and not set: @@warning_count, @@error_count, @@pseudo_thread_id,
+	 * @@last_insert_id, @@in_transaction, @@hostname (NULL: not known). */
+	uint32_t warnings_n, errors_n, connection;
+	uint64_t last_id;
+	bool in_transaction;
+	const char *hostname;
+	/* What the settings mean for every statement; 0: no limit. */
+	uint64_t select_limit; /* sql_select_limit */
+	uint32_t lock_wait_s;  /* innodb_lock_wait_timeout, if it was set */
+	uint32_t timeout_ms;   /* max_execution_time, max_statement_time */
+	bool safe_updates;     /* sql_safe_updates */
+	bool autocommit, foreign_key_checks;
+	bool read_only;	      /* transaction_read_only */
+	bool plain_backslash; /* NO_BACKSLASH_ESCAPES in: */
+	struct slice modes;   /* sql_mode */
+	/* By which literals compare: collation_connection if it was named, and the default if it
+	 * only came with a character set. */
+	uint16_t collation;
+	/* All system variables that were set, with their values: where it is the same, statements
+	 * mean the same (plans.h). */
+	struct buf settings;
+};
+
+void variables_init(struct variables *v);
+void variables_done(struct variables *v);
+/* A session begins with what is set for all. */
+void variables_begin(struct variables *v, struct variables *global);
+/* Into variables that were just initialized. Fails as variables_set. */
+int variables_copy(struct variables *to, const struct variables *from, struct err *e);
+
+/* `name` as written: "@mine", "@@autocommit", "@@session.sql_mode", "autocommit". A user's variable
+ * that was never set is NULL, and a decimal with more digits than a real has is a text. false: no
+ * such system variable. The value is valid until the next change. */
+bool variables_get(const struct variables *v, struct slice name, struct value *ret_value);
+/* Is it on? For variables that are switches. */
+bool variables_on(const struct variables *v, const char *name);
+/* ERR_NOT_FOUND: no such system variable; ERR_REFUSED: it cannot be set, or not so; ERR_LIMIT. The
+ * texts are MySQL's errors. NULL sets a system variable to its default (settings.h). */
+int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e);
+/* The collation that a login has set is its driver's choice: `collation` becomes the default. */
+void variables_disown_collation(struct variables *v);
+
+/* A user's variable without its @; NULL: it was never set. */
+const struct variable *variables_own(const struct variables *v, struct slice name);
+/* Gives it a value of that type, MY_UNKNOWN if there is none. Fails as variables_set. */
+int variables_assign(struct variables *v, struct slice name, const struct value *value,
+		     struct my_type type, struct err *e);
+
+/* The i-th system variable, sorted by name; false after the last. */
+bool variables_list(const struct variables *v, size_t i, const char **ret_name,
+		    struct value *ret_value);
+
+#endif

@@ -1,0 +1,47 @@
+/* What a session's last statement had to say, beside its answer: SHOW WARNINGS, SHOW ERRORS.
+ *
+ * It stays until a statement uses tables or says something itself. Bounds: WARNINGS_MAX of them,
+ * WARNINGS_BYTES_MAX of text; further ones are only counted.
+ *
+ * Threads: the session's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_WARNINGS_H
+#define DROVER_AGENT_MYSQL_SESSION_WARNINGS_H
+
+#include "common/buf.h"
+#include "common/proto/sql.h"
+
+#define WARNINGS_MAX 64
+#define WARNINGS_BYTES_MAX 32768
+
+enum warning_level { WARNING_NOTE, WARNING_WARNING, WARNING_ERROR };
+
+struct warnings {
+	struct buf kept;
+	uint32_t n, errors_n;
+	char error_state[6]; /* the SQLSTATE of the last error */
+	bool old; /* of the statement before: the next one that is added takes their place */
+	uint64_t rows_before; /* LOAD DATA: "at row 1" means the row behind these */
+};
+
+void warnings_init(struct warnings *w);
+void warnings_done(struct warnings *w);
+void warnings_clear(struct warnings *w);
+void warnings_add(struct warnings *w, enum warning_level level, unsigned number, struct slice text);
+
+/* Takes what SQL functions had to tell: the result of the statement that asks for it
+ * (agent/store/functions/warned.h). */
+void warnings_take(struct warnings *w, const struct sql_result *r);
+
+/* The first one that is no note; false: there is none. The text is valid until the next change. */
+bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice *ret_text);
+
+/* The one at a place, from 0; false: it is not kept. *ret_state lives as long as the text. */
+bool warnings_at(const struct warnings *w, uint64_t place, unsigned *ret_number,
+		 const char **ret_state, struct slice *ret_text);
+
+/* Writes SQLite's SELECT of Level, Code and Message. */
+void warnings_select(const struct warnings *w, bool only_errors, uint64_t offset, uint64_t limit,
+		     struct buf *ret_sql);
+
+#endif

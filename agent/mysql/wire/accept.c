@@ -1,0 +1,115 @@
+/* Takes new clients of the MySQL server. */
+#include "agent/mysql/wire/server_state.h"
+#include "common/clock.h"
+#include "common/host.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static void describe(const struct sockaddr_storage *from, char *ret_host, size_t size,
+		     bool *ret_loopback)
+{
+	const struct sockaddr_in *v4 = (const struct sockaddr_in *)from;
+	const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)from;
+
+	snprintf(ret_host, size, "?");
+	if (from->ss_family == AF_INET)
+		inet_ntop(AF_INET, &v4->sin_addr, ret_host, (socklen_t)size);
+	else
+		inet_ntop(AF_INET6, &v6->sin6_addr, ret_host, (socklen_t)size);
+	*ret_loopback = host_address_is_loopback((const struct sockaddr *)from);
+	if (*ret_loopback)
+		snprintf(ret_host, size, "localhost");
+}
+
+static void refuse(int fd)
+{
+	struct buf b;
+	struct packet_out o = {.b = &b};
+
+	buf_init(&b, 256);
+	packet_error(&o, 1040, "08004", "Too many connections");
+	if (buf_ok(&b) && write(fd, b.data, b.len) < 0)
+		log_debug("mysql", "cannot tell a client that there are too many");
+	buf_done(&b);
+	close(fd);
+}
+
+static void add_client(struct mysql_server *s, int fd, const struct sockaddr_storage *from)
+{
+	static struct log_limit limit;
+	uint64_t left_out;
+	int on = 1, dead_ms = SERVER_WRITE_MS;
+	bool loopback = false;
+	char host[64];
+
+	if (s->conns_n >= s->o.conf->mysql_connections) {
+		if (log_allowed(&limit, &left_out))
+			log_warn("mysql",
+				 "a client was turned away: there are %u connections, as many as "
+				 "mysql_connections in agent.ini allows (%llu more like it)",
+				 s->conns_n, (unsigned long long)left_out);
+		refuse(fd);
+		return;
+	}
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof dead_ms);
+	describe(from, host, sizeof host, &loopback);
+	struct mysql_conn *c = conn_new(s, fd, ++s->next_id, host, loopback);
+	struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
+				    .data.ptr = c};
+	if (!c || epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) < 0) {
+		conn_free(c);
+		close(fd);
+		return;
+	}
+	c->next = s->first;
+	if (c->next)
+		c->next->previous = c;
+	s->first = c;
+	if (++s->conns_n > s->conns_most)
+		s->conns_most = s->conns_n;
+	login_greet(c);
+	server_serve(c);
+}
+
+static void hear(struct mysql_server *s, bool listens)
+{
+	struct epoll_event event = {.events = listens ? EPOLLIN : 0, .data.ptr = s};
+
+	s->deaf = !listens;
+	epoll_ctl(s->epoll, EPOLL_CTL_MOD, s->listener, &event);
+}
+
+void server_listen_again(struct mysql_server *s)
+{
+	hear(s, true);
+}
+
+void server_accept(struct mysql_server *s)
+{
+	for (int i = 0; i < SERVER_EVENTS_MAX; i++) {
+		struct sockaddr_storage from = {0};
+		socklen_t n = sizeof from;
+		int fd = accept4(s->listener, (struct sockaddr *)&from, &n,
+				 SOCK_NONBLOCK | SOCK_CLOEXEC);
+		if (fd >= 0) {
+			add_client(s, fd, &from);
+		} else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
+			   errno == ENOMEM) {
+			log_warn("mysql", "no client can be taken for now: %s", strerror(errno));
+			hear(s, false);
+			return;
+		} else if (errno != EINTR && errno != ECONNABORTED) {
+			return;
+		}
+	}
+}

@@ -1,0 +1,47 @@
+/* Authentication over the MySQL protocol: its two password exchanges. They do not send the
+ * password, except when a client of caching_sha2_password cannot prove it otherwise.
+ *
+ * The stored form of a password is a hash of its hash, as in MySQL; the client proves that it knows
+ * the inner hash. `auth_users` hides where the users are kept.
+ */
+#ifndef DROVER_AGENT_MYSQL_WIRE_AUTH_H
+#define DROVER_AGENT_MYSQL_WIRE_AUTH_H
+
+#include "agent/mysql/wire/packet.h"
+#include "common/link.h"
+
+#define AUTH_NATIVE "mysql_native_password"
+#define AUTH_SHA2 "caching_sha2_password"
+
+struct auth_user {
+	enum link_role role;
+	bool has_native, has_sha2;
+	uint8_t native[20]; /* SHA1(SHA1(password)) */
+	uint8_t sha2[32];   /* SHA256(SHA256(password)) */
+};
+
+struct auth_users {
+	/* false: there is no such user. Any thread. */
+	bool (*find)(void *ctx, const char *name, struct auth_user *ret_user);
+	void *ctx;
+};
+
+/* Does the proof, made with this salt, match the user's password? An empty proof means an empty
+ * password, which no user has. */
+bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t *salt,
+		struct slice proof);
+
+/* Does `proof` have the form that the plugin uses? */
+bool auth_is_proof(const char *plugin, struct slice proof);
+/* Checks the password itself, which may only be sent encrypted. */
+bool auth_check_password(const struct auth_user *user, struct slice password);
+
+/* For clients that do not know the authority of the server's certificate (MariaDB's from 11.4 on):
+ * makes the text of the login's OK packet. Only a server that knows the password's hash can write
+ * it, and only for this certificate. Clients check it after a login with AUTH_NATIVE. print:
+ * SHA-256 of the certificate. */
+#define AUTH_VOUCH_MAX 66
+void auth_vouch(const struct auth_user *user, const uint8_t *salt, const uint8_t *print,
+		char *ret_text);
+
+#endif

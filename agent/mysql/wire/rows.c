@@ -1,0 +1,103 @@
+#include "agent/mysql/wire/rows.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct dialect *d,
+	      bool binary, struct err *e)
+{
+	struct rows rows = {.columns_n = r->columns_n,
+			    .left = r->rows_n,
+			    .values = r->values,
+			    .binary = binary};
+	struct rd names = r->names;
+	bool sure = true;
+	int rc = 0;
+
+	rows.columns = calloc(rows.columns_n + 1, sizeof *rows.columns);
+	if (!rows.columns)
+		return err_set(e, ERR_NOMEM, "no memory for a result");
+	for (uint32_t i = 0; i < rows.columns_n; i++) {
+		rows.columns[i].name = rd_bytes(&names);
+		rd_bytes(&names);
+	}
+	if (d && d->columns && d->columns_n == r->columns_n) {
+		rows.told = d->columns;
+		rows_take_told(&rows);
+	}
+	for (uint32_t i = 0; i < rows.columns_n; i++)
+		sure &= rows.columns[i].sure;
+	if (!rd_ok(&names))
+		rc = err_set(e, ERR_PROTOCOL, "a result cannot be read");
+	else if (!sure)
+		rc = rows_guess(&rows, r, e);
+	if (rc)
+		free(rows.columns);
+	else
+		*ret_rows = rows;
+	return rc;
+}
+
+void rows_done(struct rows *r)
+{
+	free(r->columns);
+	*r = (struct rows){.columns_n = 0};
+}
+
+void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_default)
+{
+	for (uint32_t i = 0; i < r->columns_n; i++) {
+		struct packet_column p;
+		rows_describe(r, i, &p);
+		charset_write_column(&r->charsets, p, o, with_default);
+	}
+}
+
+void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status)
+{
+	packet_begin(o);
+	packet_put_lenenc(o->b, r->columns_n);
+	packet_end(o);
+	rows_put_columns(r, o, false);
+	packet_eof(o, status, 0);
+}
+
+static void put_binary_row(struct rows *r, struct packet_out *o)
+{
+	size_t nulls = (r->columns_n + 7 + 2) / 8, at;
+
+	wire_u8(o->b, 0);
+	at = o->b->len;
+	uint8_t *bits = buf_reserve(o->b, nulls);
+	if (!bits)
+		return;
+	memset(bits, 0, nulls);
+	o->b->len += nulls;
+	for (uint32_t i = 0; i < r->columns_n; i++) {
+		struct value v = value_get(&r->values);
+		if (v.type == VALUE_NULL)
+			o->b->data[at + (i + 2) / 8] |= (uint8_t)(1u << (i + 2) % 8);
+		else
+			rows_put_binary(o->b, &r->columns[i], &v);
+		if (!buf_ok(o->b))
+			return;
+	}
+}
+
+bool rows_put(struct rows *r, struct packet_out *o, size_t enough)
+{
+	while (r->left > 0 && o->b->len < enough && buf_ok(o->b)) {
+		packet_begin(o);
+		if (r->binary) {
+			put_binary_row(r, o);
+		} else {
+			for (uint32_t i = 0; i < r->columns_n; i++) {
+				struct value v = value_get(&r->values);
+				rows_put_text(o->b, &r->columns[i], &v);
+			}
+		}
+		packet_end(o);
+		r->left--;
+	}
+	return r->left == 0;
+}

@@ -1,0 +1,78 @@
+/* Result sets: writes the rows of an answer as packets, as text or in the binary format of prepared
+ * statements.
+ *
+ * In SQLite, a column's values may have different types; in MySQL, all have the type of the column.
+ * The planner tells the columns (dialect_column, rows_told.c). A column whose values do not fit
+ * what is told, or of which nothing is known, is sent with a type that fits all its values in this
+ * answer (rows_guess.c). So the values are checked before the first packet.
+ *
+ * The rows are written in portions, so that a slow client costs one buffer, not two.
+ */
+#ifndef DROVER_AGENT_MYSQL_WIRE_ROWS_H
+#define DROVER_AGENT_MYSQL_WIRE_ROWS_H
+
+#include "agent/mysql/wire/charset.h"
+#include "agent/planner/plan.h"
+#include "agent/mysql/wire/packet.h"
+#include "common/proto/sql.h"
+
+/* How values are shown. */
+enum rows_form {
+	ROWS_PLAIN, /* as they are */
+	ROWS_UNSIGNED,
+	ROWS_ZEROS,   /* in front, up to the width */
+	ROWS_BITS,    /* as bytes */
+	ROWS_DECIMAL, /* with all digits of the scale */
+	ROWS_FLOAT,   /* with six digits */
+};
+
+struct rows_column {
+	struct slice name;
+	enum packet_type type;
+	enum rows_form form;
+	uint8_t scale;
+	uint32_t width;
+	bool is_unsigned, binary;
+	bool zeros; /* a DECIMAL with ZEROFILL */
+	bool sure;  /* all values have this type */
+};
+
+struct rows {
+	struct rows_column *columns;
+	/* What the planner told; NULL: nothing. Only until the columns are written. */
+	const struct dialect_column *told;
+	uint32_t columns_n;
+	uint64_t left; /* rows to write */
+	struct rd values;
+	bool binary;		  /* the format of prepared statements */
+	struct charsets charsets; /* the client's */
+};
+
+/* `r` must be of kind ROWS, and its bytes must outlive *ret_rows. `d` tells the columns; NULL: not
+ * known. ERR_PROTOCOL: malformed. */
+int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct dialect *d,
+	      bool binary, struct err *e);
+void rows_done(struct rows *r);
+/* Writes the number of columns, their descriptions and the packet that ends them. */
+void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status);
+/* with_default: as COM_FIELD_LIST is answered. */
+void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_default);
+/* Writes rows until the buffer has `enough` bytes. true: all are written. */
+bool rows_put(struct rows *r, struct packet_out *o, size_t enough);
+
+/* Writes "2024-05-01 12:00:00.5", "12:00:00" … in the binary format; false: the text is no date or
+ * time. */
+bool rows_put_moment(struct buf *b, struct slice text, enum packet_type type);
+
+/* --- between the files of rows --- */
+
+/* Finds a type for the columns that are not sure yet. */
+int rows_guess(struct rows *rows, const struct sql_result *r, struct err *e);
+/* Gives the columns the types that rows->told has, and makes those sure whose values have them. */
+void rows_take_told(struct rows *rows);
+void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_column);
+void rows_put_text(struct buf *b, const struct rows_column *c, const struct value *v);
+/* The value is not NULL. */
+void rows_put_binary(struct buf *b, const struct rows_column *c, const struct value *v);
+
+#endif

@@ -1,0 +1,431 @@
+#include "agent/mysql/wire/secure.h"
+
+#include "common/tls/cert_key.h"
+#include "common/log.h"
+
+#include <errno.h>
+#include <mbedtls/net_sockets.h>
+#include <mbedtls/ssl.h>
+#include <pthread.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define READ_BYTES 17408 /* a complete TLS record with its frame */
+#define FILES 4
+#define SELF_SIGNED_S (UINT64_C(3650) * 86400)
+#define FAILURES_TOLD 3 /* failures before a warning: key and certificate change one by one */
+
+struct credentials {
+	unsigned refs;
+	mbedtls_x509_crt chain;
+	mbedtls_pk_context key;
+	mbedtls_ssl_config config;
+	uint8_t print[SECURE_PRINT_BYTES];
+	bool certified;
+};
+
+struct secure_port {
+	const struct agent_conf *conf;
+	char paths[FILES][CONF_PATH_MAX + 16]; /* mysql.crt, mysql.key, and the node's two */
+	struct timespec stamps[FILES];
+	unsigned failures;
+	struct credentials *now;
+	pthread_mutex_t lock; /* guards the queue, which holds each session at most once */
+	pthread_cond_t filled;
+	struct secure *first, **last;
+};
+
+struct secure {
+	struct secure_port *port;
+	struct credentials *credentials;
+	mbedtls_ssl_context ssl;
+	int fd;
+	enum secure_state state;
+	const char *why;
+	struct buf raw; /* read from the socket, not yet consumed by mbedTLS */
+	size_t raw_at;
+	bool drained; /* the socket is empty; epoll reports new data */
+	size_t owed;  /* mbedTLS must be called again with the same bytes; 0: no */
+	/* Used by the queue. */
+	struct secure *next;
+	void (*done)(void *ctx);
+	void *ctx;
+};
+
+/* --- certificates --- */
+
+static void unref(struct credentials *c)
+{
+	if (!c || --c->refs > 0)
+		return;
+	mbedtls_ssl_config_free(&c->config);
+	mbedtls_pk_free(&c->key);
+	mbedtls_x509_crt_free(&c->chain);
+	free(c);
+}
+
+static int parse(struct credentials *c, const char *pem, const char *path, struct err *e)
+{
+	if (mbedtls_x509_crt_parse(&c->chain, (const unsigned char *)pem, strlen(pem) + 1) == 0)
+		return 0;
+	return err_set(e, ERR_INVALID, "%s holds no certificate", path);
+}
+
+/* Makes a self-signed certificate. */
+static int make_certificate(const struct agent_conf *conf, const uint8_t *secret,
+			    const uint8_t *key, char *ret_pem, struct err *e)
+{
+	struct cert_request r = {.kind = LINK_NODE,
+				 .for_s = SELF_SIGNED_S,
+				 .hosts = {conf->mysql, agent_conf_rpc(conf)}};
+
+	memcpy(r.name, conf->name, sizeof r.name);
+	memcpy(r.key, key, sizeof r.key);
+	int rc = cert_tls_key(secret, r.tls_key, e);
+	return rc ? rc : cert_issue(conf->cluster_id, secret, &r, ret_pem, e);
+}
+
+static int take_node_certificate(struct credentials *c, const struct agent_conf *conf,
+				 struct err *e)
+{
+	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	char pem[CERT_CHAIN_MAX];
+
+	c->certified = conf_tls_on(&conf->tls);
+	int rc = key_load(conf->secret, secret, key, e);
+	if (rc == 0)
+		rc = c->certified ? cert_load(conf->tls.cert, pem, e)
+				  : make_certificate(conf, secret, key, pem, e);
+	if (rc == 0)
+		rc = parse(c, pem, conf->tls.cert, e);
+	if (rc == 0)
+		rc = cert_key_derive(secret, &c->key, e);
+	sodium_memzero(secret, sizeof secret);
+	return rc;
+}
+
+static int take_own_certificate(struct credentials *c, const char *cert, const char *key,
+				struct err *e)
+{
+	char pem[CERT_CHAIN_MAX];
+	int rc = cert_load(cert, pem, e);
+
+	c->certified = true;
+	if (rc == 0)
+		rc = parse(c, pem, cert, e);
+	if (rc == 0 && mbed_key_load(&c->key, key) != 0)
+		rc = err_set(e, ERR_INVALID, "%s holds no secret key, or one with a password", key);
+	return rc;
+}
+
+static int configure(struct credentials *c, struct err *e)
+{
+	int rv = mbed_configure(&c->config, MBEDTLS_SSL_IS_SERVER);
+
+	mbedtls_ssl_conf_authmode(&c->config, MBEDTLS_SSL_VERIFY_NONE);
+	if (rv == 0)
+		rv = mbedtls_ssl_conf_own_cert(&c->config, &c->chain, &c->key);
+	crypto_hash_sha256(c->print, c->chain.raw.p, c->chain.raw.len);
+	return rv ? err_set(e, ERR_NOMEM, "no memory for TLS") : 0;
+}
+
+static int credentials_new(struct credentials **ret_credentials, const struct secure_port *p,
+			   struct err *e)
+{
+	struct credentials *c = calloc(1, sizeof *c);
+	const char *cert = p->paths[0], *key = p->paths[1];
+
+	if (!c)
+		return err_set(e, ERR_NOMEM, "no memory for certificates");
+	c->refs = 1;
+	mbedtls_x509_crt_init(&c->chain);
+	mbedtls_pk_init(&c->key);
+	mbedtls_ssl_config_init(&c->config);
+	int rc = access(cert, F_OK) == 0 && access(key, F_OK) == 0
+			 ? take_own_certificate(c, cert, key, e)
+			 : take_node_certificate(c, p->conf, e);
+	if (rc == 0 && !mbed_key_matches(&c->chain, &c->key))
+		rc = err_set(e, ERR_AUTH, "the certificate for MySQL clients is for another key");
+	if (rc == 0)
+		rc = configure(c, e);
+	if (rc)
+		unref(c);
+	else
+		*ret_credentials = c;
+	return rc;
+}
+
+static void stamp(const struct secure_port *p, struct timespec *ret_stamps)
+{
+	struct stat st;
+
+	for (size_t i = 0; i < FILES; i++)
+		ret_stamps[i] = stat(p->paths[i], &st) == 0 ? st.st_mtim : (struct timespec){0};
+}
+
+void secure_port_look(struct secure_port *p)
+{
+	struct timespec stamps[FILES];
+	struct credentials *next;
+	struct err e;
+
+	stamp(p, stamps);
+	if (memcmp(stamps, p->stamps, sizeof stamps) == 0)
+		return;
+	if (credentials_new(&next, p, &e) == 0) {
+		memcpy(p->stamps, stamps, sizeof stamps);
+		p->failures = 0;
+		unref(p->now);
+		p->now = next;
+		log_info("mysql", "read key and certificate for TLS again");
+	} else if (++p->failures == FAILURES_TOLD) {
+		log_warn("mysql", "TLS goes on with the certificate of before: %s", e.text);
+	}
+}
+
+bool secure_port_certified(const struct secure_port *p)
+{
+	return p->now->certified;
+}
+
+/* --- handshakes --- */
+
+static const char *explain(int rv)
+{
+	switch (rv) {
+	case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
+		return "the client refused the certificate, or what else was offered";
+	case MBEDTLS_ERR_SSL_CONN_EOF:
+	case MBEDTLS_ERR_NET_CONN_RESET:
+	case MBEDTLS_ERR_NET_SEND_FAILED:
+		return "the client closed the connection, perhaps since it does not trust the "
+		       "certificate";
+	case MBEDTLS_ERR_SSL_ALLOC_FAILED:
+		return "there is no memory";
+	default:
+		return mbed_error_is_mismatch(rv)
+			       ? "the client has no TLS version or cipher in common with the server"
+			       : "this is no TLS handshake";
+	}
+}
+
+static void shake(struct secure *s)
+{
+	s->drained = false;
+	int rv = mbedtls_ssl_handshake(&s->ssl);
+	if (rv == 0) {
+		s->state = SECURE_OPEN;
+	} else if (rv != MBEDTLS_ERR_SSL_WANT_READ && rv != MBEDTLS_ERR_SSL_WANT_WRITE) {
+		s->state = SECURE_FAILED;
+		s->why = explain(rv);
+	}
+}
+
+static void *run(void *port)
+{
+	struct secure_port *p = port;
+
+	for (;;) {
+		pthread_mutex_lock(&p->lock);
+		while (!p->first)
+			pthread_cond_wait(&p->filled, &p->lock);
+		struct secure *s = p->first;
+		p->first = s->next;
+		if (!p->first)
+			p->last = &p->first;
+		pthread_mutex_unlock(&p->lock);
+		shake(s);
+		s->done(s->ctx);
+	}
+	return NULL;
+}
+
+void secure_shake(struct secure *s, void (*done)(void *ctx), void *ctx)
+{
+	struct secure_port *p = s->port;
+
+	s->done = done;
+	s->ctx = ctx;
+	s->next = NULL;
+	pthread_mutex_lock(&p->lock);
+	*p->last = s;
+	p->last = &s->next;
+	pthread_cond_signal(&p->filled);
+	pthread_mutex_unlock(&p->lock);
+}
+
+int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf, struct err *e)
+{
+	struct secure_port *p = calloc(1, sizeof *p);
+	pthread_t thread;
+
+	if (!p)
+		return err_set(e, ERR_NOMEM, "no memory for TLS");
+	p->conf = conf;
+	p->last = &p->first;
+	pthread_mutex_init(&p->lock, NULL);
+	pthread_cond_init(&p->filled, NULL);
+	snprintf(p->paths[0], sizeof p->paths[0], "%s/mysql.crt", conf->dir);
+	snprintf(p->paths[1], sizeof p->paths[1], "%s/mysql.key", conf->dir);
+	snprintf(p->paths[2], sizeof p->paths[2], "%s", conf->tls.cert);
+	snprintf(p->paths[3], sizeof p->paths[3], "%s", conf->secret);
+	stamp(p, p->stamps);
+	int rc = credentials_new(&p->now, p, e);
+	if (rc == 0) {
+		int failed = pthread_create(&thread, NULL, run, p);
+		if (failed)
+			rc = err_sys(e, ERR_IO, failed, "cannot start a thread for TLS");
+	}
+	if (rc)
+		return rc; /* the process exits */
+	pthread_setname_np(thread, "mysql-tls");
+	pthread_detach(thread);
+	*ret_port = p;
+	return 0;
+}
+
+/* --- sessions --- */
+
+static int take(void *session, unsigned char *to, size_t n)
+{
+	struct secure *s = session;
+
+	if (s->raw_at == s->raw.len) {
+		s->raw_at = 0;
+		buf_clear(&s->raw);
+		if (s->drained)
+			return MBEDTLS_ERR_SSL_WANT_READ;
+		uint8_t *room = buf_reserve(&s->raw, READ_BYTES);
+		if (!room)
+			return MBEDTLS_ERR_SSL_ALLOC_FAILED;
+		ssize_t got;
+		do {
+			got = recv(s->fd, room, READ_BYTES, 0);
+		} while (got < 0 && errno == EINTR);
+		s->drained = got < READ_BYTES;
+		if (got < 0)
+			return errno == EAGAIN ? MBEDTLS_ERR_SSL_WANT_READ
+					       : MBEDTLS_ERR_NET_CONN_RESET;
+		s->raw.len = (size_t)got;
+	}
+	size_t left = s->raw.len - s->raw_at;
+	if (n > left)
+		n = left;
+	if (n)
+		memcpy(to, s->raw.data + s->raw_at, n);
+	s->raw_at += n;
+	return (int)n;
+}
+
+static int give(void *session, const unsigned char *p, size_t n)
+{
+	const struct secure *s = session;
+	ssize_t sent;
+
+	do {
+		sent = send(s->fd, p, n, MSG_NOSIGNAL);
+	} while (sent < 0 && errno == EINTR);
+	if (sent >= 0)
+		return (int)sent;
+	return errno == EAGAIN ? MBEDTLS_ERR_SSL_WANT_WRITE : MBEDTLS_ERR_NET_SEND_FAILED;
+}
+
+struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead)
+{
+	struct secure *s = calloc(1, sizeof *s);
+
+	if (!s)
+		return NULL;
+	s->port = p;
+	s->fd = fd;
+	s->credentials = p->now;
+	s->credentials->refs++;
+	buf_init(&s->raw, READ_BYTES + ahead.n);
+	buf_append(&s->raw, ahead.p, ahead.n);
+	mbedtls_ssl_init(&s->ssl);
+	if (!buf_ok(&s->raw) || mbedtls_ssl_setup(&s->ssl, &s->credentials->config) != 0) {
+		secure_free(s);
+		return NULL;
+	}
+	mbedtls_ssl_set_bio(&s->ssl, s, give, take, NULL);
+	return s;
+}
+
+void secure_free(struct secure *s)
+{
+	if (!s)
+		return;
+	mbedtls_ssl_free(&s->ssl);
+	unref(s->credentials);
+	buf_done(&s->raw);
+	free(s);
+}
+
+enum secure_state secure_state(const struct secure *s)
+{
+	return s->state;
+}
+
+const char *secure_why(const struct secure *s)
+{
+	return s->why;
+}
+
+/* Converts the result to that of recv() or send(). */
+static ssize_t result(int rv)
+{
+	if (rv >= 0)
+		return rv;
+	if (rv == MBEDTLS_ERR_SSL_PEER_CLOSE_NOTIFY || rv == MBEDTLS_ERR_SSL_CONN_EOF)
+		return 0;
+	errno = rv == MBEDTLS_ERR_SSL_WANT_READ || rv == MBEDTLS_ERR_SSL_WANT_WRITE ? EAGAIN
+										    : ECONNRESET;
+	return -1;
+}
+
+ssize_t secure_recv(struct secure *s, void *to, size_t n, bool *ret_more)
+{
+	s->drained = false;
+	int rv = mbedtls_ssl_read(&s->ssl, to, n);
+	*ret_more =
+		!s->drained || s->raw_at < s->raw.len || mbedtls_ssl_get_bytes_avail(&s->ssl) > 0;
+	return result(rv);
+}
+
+ssize_t secure_send(struct secure *s, const void *p, size_t n)
+{
+	if (s->owed)
+		n = s->owed;
+	int rv = mbedtls_ssl_write(&s->ssl, p, n);
+	s->owed = rv == MBEDTLS_ERR_SSL_WANT_WRITE ? n : 0;
+	return result(rv);
+}
+
+void secure_end(struct secure *s)
+{
+	if (s->state == SECURE_OPEN && !s->owed)
+		mbedtls_ssl_close_notify(&s->ssl);
+}
+
+void secure_rest(struct secure *s)
+{
+	if (s->raw_at == s->raw.len) {
+		buf_done(&s->raw);
+		s->raw_at = 0;
+	}
+}
+
+const char *secure_cipher(const struct secure *s)
+{
+	return mbedtls_ssl_get_ciphersuite(&s->ssl);
+}
+
+const uint8_t *secure_print(const struct secure *s)
+{
+	return s->credentials->print;
+}

@@ -1,0 +1,35 @@
+/* The MySQL server: serves clients of the MySQL protocol on any node (drover-mysql(7)).
+ *
+ * One thread at a time serves all connections with epoll (turns.h). It reads packets, translates
+ * SQL (dialect.h) and passes it to the node (agent/request/local_api.h); requests that need the
+ * leader are forwarded to it over common/client. Answers arrive on other threads, which only store
+ * them and wake this one.
+ *
+ * Bounds: the number of connections, the size of a packet, the time for a login, a packet and a
+ * result, and the bytes of answers that clients have not fetched. A client that exceeds one is
+ * disconnected, with the reason where the protocol allows it.
+ */
+#ifndef DROVER_AGENT_MYSQL_WIRE_SERVER_H
+#define DROVER_AGENT_MYSQL_WIRE_SERVER_H
+
+#include "agent/mysql/wire/auth.h"
+#include "common/config/conf.h"
+
+struct service;
+struct mysql_server;
+
+struct mysql_options {
+	struct service *service;
+	const struct agent_conf *conf;
+	struct auth_users users; /* find NULL: there are no users */
+};
+
+/* Listens on conf->mysql and serves clients. */
+int mysql_server_new(struct mysql_server **ret_server, const struct mysql_options *o,
+		     struct err *e);
+/* Call it before the node stops: closes the connections, gives the sessions a second to roll their
+ * transactions back and to give up their locks, and ends the threads. Requests in progress get no
+ * answer, and the memory is not freed, since the process ends. NULL is fine. */
+void mysql_server_stop(struct mysql_server *s);
+
+#endif

@@ -1,0 +1,124 @@
+/* Statements that name no rows: transactions, databases, other connections, and those that drover
+ * does not have. */
+#include "agent/planner/emit.h"
+#include "common/mysql/number.h"
+#include "agent/planner/per_user.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void take_database(struct emit *m, struct slice name)
+{
+	struct dialect *d = m->d;
+
+	if (name.n >= sizeof d->database) {
+		emit_fail(m, 1102, "42000", "Incorrect database name '%.64s'",
+			  (const char *)name.p);
+		return;
+	}
+	memcpy(d->database, name.p, name.n);
+	d->database[name.n] = 0;
+}
+
+void plan_use(struct emit *m, const struct ast *x)
+{
+	take_database(m, x->text);
+}
+
+void plan_begin(struct emit *m, const struct ast *x)
+{
+	for (const struct ast *o = x->first; o; o = o->next) {
+		m->d->read_only |= o->word == W_READ;
+		m->d->consistent |= o->word == W_SNAPSHOT;
+	}
+}
+
+void plan_end(struct emit *m, const struct ast *x)
+{
+	m->d->kind = x->word == W_COMMIT ? DIALECT_COMMIT : DIALECT_ROLLBACK;
+	m->d->chain = x->flags & AST_F_CHAIN;
+	m->d->release = x->flags & AST_F_RELEASE;
+}
+
+void plan_kill(struct emit *m, const struct ast *x)
+{
+	const struct dialect_context *s = m->c->session;
+	const struct variable *v =
+		x->first->kind == AST_VARIABLE ? variables_own(s->variables, x->first->text) : NULL;
+
+	if (x->first->kind == AST_CALL && my_name_eq(x->first->text, slice_str("CONNECTION_ID")))
+		m->d->id = s->connection;
+	else if (v)
+		m->d->id = (uint64_t)number_read_int(buf_slice(&v->text));
+	else if (x->first->kind != AST_INTEGER)
+		emit_fail(m, 1094, "HY000", "Unknown thread id: %.*s", (int)x->first->n,
+			  (const char *)m->sql.p + x->first->at);
+	else
+		m->d->id = (uint64_t)number_read_int(x->first->text);
+	m->d->only_query = x->word == W_QUERY;
+}
+
+static struct slice missing_text(struct emit *m, struct slice name)
+{
+	char text[2 * SQL_NAMESPACE_MAX + 32];
+
+	snprintf(text, sizeof text, "Table '%.*s' doesn't exist", (int)name.n,
+		 (const char *)name.p);
+	return emit_keep(m, slice_str(text));
+}
+
+/* ANALYZE, OPTIMIZE, CHECK, REPAIR TABLE: there is nothing to do, and MySQL says so of each. */
+void plan_maintain(struct emit *m, const struct ast *x)
+{
+	const char *database = m->c->session->database, *verb = word_text(x->word);
+	char what[16] = "";
+
+	if (x->word == W_CHECKSUM) {
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'CHECKSUM TABLE': 'drover "
+			  "verify' compares the nodes' data");
+		return;
+	}
+	for (size_t i = 0; verb[i] && i + 1 < sizeof what; i++)
+		what[i] = (char)(verb[i] | 0x20);
+	for (const struct ast *t = ast_find(x, AST_TABLE); t && emit_ok(m); t = t->next) {
+		const struct ast *q = ast_find(t, AST_QUALIFIER);
+		struct slice in = q ? q->text : slice_str(database);
+		char name[2 * SQL_NAMESPACE_MAX];
+		if (t->kind != AST_TABLE)
+			break;
+		snprintf(name, sizeof name, "%.*s.%.*s", (int)in.n, (const char *)in.p,
+			 (int)t->text.n, (const char *)t->text.p);
+		emit_put(m, t == x->first ? "SELECT " : " UNION ALL SELECT ");
+		emit_text(m, slice_str(name));
+		const struct catalog *c = emit_catalog(m, t);
+		bool known = c && (catalog_table(c, t->text) || per_user_is(c, t->text));
+		emit_printf(m, " AS `Table`,'%s' AS Op,'%s' AS Msg_type,", what,
+			    known ? "status" : "Error");
+		if (known)
+			emit_put(m, "'OK'");
+		else
+			emit_text(m, missing_text(m, slice_str(name)));
+		emit_put(m, " AS Msg_text");
+		if (known)
+			continue;
+		emit_put(m, " UNION ALL SELECT ");
+		emit_text(m, slice_str(name));
+		emit_printf(m, ",'%s','status','Operation failed'", what);
+	}
+	emit_end_statement(m);
+}
+
+/* CREATE USER, GRANT and others may be drover's own; there are no caches to flush. */
+void plan_other(struct emit *m, const struct ast *x)
+{
+	if (x->word == W_FLUSH)
+		m->d->kind = DIALECT_DONE;
+	else if (x->word == W_CREATE || x->word == W_ALTER || x->word == W_DROP ||
+		 x->word == W_GRANT || x->word == W_REVOKE)
+		emit_uncovered(m);
+	else
+		emit_fail(m, 1235, "42000", "This version of drover doesn't yet support '%s'",
+			  word_text((enum word)x->word));
+}

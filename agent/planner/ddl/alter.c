@@ -1,0 +1,511 @@
+/* ALTER TABLE, CREATE INDEX and DROP INDEX. */
+#include "agent/planner/ddl/alter.h"
+#include "agent/planner/schema/catalog_added.h"
+#include "agent/planner/dml/change.h"
+#include "agent/planner/query/spelling.h"
+#include "agent/planner/per_user.h"
+
+#include <string.h>
+
+/* --- keys --- */
+
+static bool same_parts(const struct alteration *a, const struct my_key *was,
+		       const struct my_key *now)
+{
+	if (was->kind != now->kind || was->parts_n != now->parts_n)
+		return false;
+	for (uint32_t i = 0; i < was->parts_n; i++) {
+		const struct my_part *b = &was->parts[i], *c = &now->parts[i];
+		uint32_t from = c->column == UINT32_MAX ? UINT32_MAX : a->from[c->column];
+		if (b->column != from || b->desc != c->desc || b->length != c->length ||
+		    !slice_eq(b->expression, c->expression))
+			return false;
+	}
+	return true;
+}
+
+/* Indexes of other spellings: spelling.h. */
+static void change_spellings(struct emit *m, const struct alteration *a, bool anew)
+{
+	const struct my_table *was = a->was, *now = &a->now;
+
+	for (uint32_t i = 0; i < now->columns_n; i++) {
+		const struct my_column *to = &now->columns[i],
+				       *from = a->from[i] < was->columns_n && !anew
+						       ? &was->columns[a->from[i]]
+						       : NULL;
+		bool had = from && spelling_has_index(was, from), has = spelling_has_index(now, to);
+		if (had && has && slice_eq(from->name, to->name))
+			continue;
+		if (had)
+			spelling_drop_index(m, was, from);
+		if (has)
+			spelling_index(m, now, to, false);
+	}
+}
+
+/* `anew`: the table has no indexes yet. */
+static void change_indexes(struct emit *m, const struct alteration *a, bool anew)
+{
+	const struct my_table *was = a->was, *now = &a->now;
+
+	for (uint32_t i = 0; i < was->keys_n && !anew; i++) {
+		const struct my_key *key = my_table_key(now, was->keys[i].name);
+		if (key && same_parts(a, &was->keys[i], key))
+			continue;
+		if (define_has_index(&was->keys[i]))
+			define_drop_index(m, was, &was->keys[i]);
+		define_drop_prefix(m, was, &was->keys[i]);
+	}
+	for (uint32_t i = 0; i < now->keys_n; i++) {
+		const struct my_key *key = my_table_key(was, now->keys[i].name);
+		if (!anew && key && same_parts(a, key, &now->keys[i]))
+			continue;
+		if (define_has_index(&now->keys[i]))
+			define_index(m, now, &now->keys[i], false);
+		define_prefix(m, now, &now->keys[i], false);
+		spelling_check_rows(m, now, &now->keys[i]);
+	}
+	change_spellings(m, a, anew);
+}
+
+/* --- the table --- */
+
+static void rename_columns(struct emit *m, const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		struct slice was = a->was->columns[i].name, now = a->now.columns[i].name;
+		if (slice_eq(was, now))
+			continue;
+		emit_put(m, "ALTER TABLE ");
+		emit_name(m, a->was->name);
+		emit_put(m, " RENAME COLUMN ");
+		emit_name(m, was);
+		emit_put(m, " TO ");
+		emit_name(m, now);
+		emit_end_statement(m);
+	}
+}
+
+void alter_text(struct emit *m, const struct my_table *t, struct slice old)
+{
+	struct buf *out = m->out, text;
+
+	buf_init(&text, DIALECT_BYTES_MAX);
+	m->out = &text;
+	emit_put(m, "CREATE TABLE ");
+	emit_name(m, t->name);
+	define_columns(m, t);
+	m->out = out;
+	if (!buf_ok(&text) && !m->rc)
+		m->rc = err_set(m->e, ERR_LIMIT, "the definition is too large");
+	if (!slice_eq(buf_slice(&text), old)) {
+		emit_put(m, "UPDATE sqlite_schema SET sql = ");
+		emit_text(m, buf_slice(&text));
+		emit_put(m, " WHERE type = 'table' AND name = ");
+		emit_text(m, t->name);
+		emit_end_statement(m);
+	}
+	buf_done(&text);
+}
+
+static bool had_foreign(const struct alteration *a, const struct my_foreign *now)
+{
+	for (uint32_t i = 0; i < a->was->foreigns_n; i++) {
+		const struct my_foreign *was = &a->was->foreigns[i];
+		bool same = was->columns_n == now->columns_n && my_name_eq(was->table, now->table);
+		for (uint32_t k = 0; k < now->columns_n && same; k++)
+			same = was->columns[k] == a->from[now->columns[k]] &&
+			       my_name_eq(was->to[k], now->to[k]);
+		if (same)
+			return true;
+	}
+	return false;
+}
+
+/* Their triggers name all columns. */
+static bool same_touches(const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		const struct my_column *was = &a->was->columns[i], *now = &a->now.columns[i];
+		if ((was->flags ^ now->flags) & MY_NOW_ON_UPDATE || !slice_eq(was->name, now->name))
+			return false;
+	}
+	return true;
+}
+
+/* The clients' triggers, and their indexes in SQLite's SQL, went with the old table. */
+static void restore_dependents(struct emit *m, const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->catalog->indexes_n && a->old->ours; i++) {
+		if (!my_name_eq(a->catalog->indexes[i].table, a->was->name))
+			continue;
+		emit_slice(m, a->catalog->indexes[i].sql);
+		emit_end_statement(m);
+	}
+	for (uint32_t i = 0; i < a->catalog->triggers_n; i++) {
+		const struct catalog_trigger *t = &a->catalog->triggers[i];
+		if (!my_name_eq(t->table, a->was->name) || define_is_touch(a->was, t->name))
+			continue;
+		emit_slice(m, t->sql);
+		emit_end_statement(m);
+	}
+}
+
+/* New foreign keys hold for the rows that are there. */
+static void check_rows(struct emit *m, const struct alteration *a)
+{
+	bool checks = m->c->session->variables->foreign_key_checks, added = false;
+
+	for (uint32_t i = 0; i < a->now.foreigns_n; i++)
+		added |= !had_foreign(a, &a->now.foreigns[i]);
+	if (!checks || !added)
+		return;
+	emit_put(m, "PRAGMA foreign_key_check(");
+	emit_name(m, a->now.name);
+	emit_put(m, ")");
+	emit_end_statement(m);
+}
+
+/* AUTO_INCREMENT = n: the next number, unless rows have higher ones. */
+static void set_next(struct emit *m, const struct my_table *t, const struct ast *x)
+{
+	uint32_t numbered = my_table_numbered(t);
+	bool asked = false;
+
+	for (const struct ast *o = x->first; o; o = o->next)
+		asked |= o->kind == AST_OPTION && o->word == W_AUTO_INCREMENT;
+	if (!asked || numbered == UINT32_MAX || !t->auto_increment)
+		return;
+	emit_put(m, "DELETE FROM sqlite_sequence WHERE name = ");
+	emit_text(m, t->name);
+	emit_end_statement(m);
+	emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
+	emit_text(m, t->name);
+	emit_printf(m, ",max(%llu,ifnull((SELECT ", (unsigned long long)t->auto_increment - 1);
+	emit_name(m, t->columns[numbered].name);
+	emit_put(m, " FROM ");
+	emit_name(m, t->name);
+	emit_put(m, " ORDER BY 1 DESC LIMIT 1),0))");
+	emit_end_statement(m);
+}
+
+static bool same_charset(struct my_type was, struct my_type now)
+{
+	const struct my_collation *a = collation_of(was.collation),
+				  *b = collation_of(now.collation);
+
+	return a == b || (a && b && strcmp(a->charset, b->charset) == 0);
+}
+
+static bool same_type(struct my_type was, struct my_type now)
+{
+	bool grows = was.base == MY_VARCHAR && now.length >= was.length;
+
+	if (was.base != now.base || (was.length != now.length && !grows) ||
+	    was.scale != now.scale || was.is_unsigned != now.is_unsigned ||
+	    !same_charset(was, now) || was.values_n > now.values_n)
+		return false;
+	for (uint32_t i = 0; i < was.values_n; i++)
+		if (!slice_eq(was.values[i], now.values[i]))
+			return false;
+	return true;
+}
+
+/* CONVERT TO CHARACTER SET, of texts with another collation. */
+static bool converts(const struct alteration *a, const struct ast *x)
+{
+	bool asked = false;
+
+	for (const struct ast *o = x->first; o; o = o->next)
+		asked |= o->kind == AST_OPTION && o->word == W_CONVERT;
+	return asked && a->now.collation != a->was->collation;
+}
+
+/* A column that was added in SQLite's SQL keeps its text, and so its collation. */
+static void refuse_converting_added(struct emit *m, const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		const struct my_column *c = &a->now.columns[i];
+
+		if (c->sqlite.p && !catalog_added_is_number(c) &&
+		    c->type.collation != a->was->columns[a->from[i]].type.collation)
+			define_refuse_added(m, c);
+	}
+}
+
+static void count_rows(struct emit *m, const struct my_table *t)
+{
+	emit_put(m, "SELECT count(*) FROM ");
+	emit_name(m, t->name);
+	emit_end_statement(m);
+}
+
+static bool is_referenced(const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->catalog->tables_n; i++) {
+		const struct my_table *t = &a->catalog->tables[i].table;
+		for (uint32_t k = 0; k < t->foreigns_n; k++)
+			if (my_name_eq(t->foreigns[k].table, a->was->name))
+				return true;
+	}
+	return false;
+}
+
+static bool keeps_key(const struct alteration *a, const struct my_key *key)
+{
+	const struct my_key *was = my_table_key(a->was, key->name);
+	bool keeps = was && same_parts(a, was, key);
+
+	for (uint32_t i = 0; keeps && i < key->parts_n; i++)
+		keeps = alter_keeps_value(a->was->columns[was->parts[i].column].type,
+					  a->now.columns[key->parts[i].column].type);
+	return keeps;
+}
+
+/* ALTER IGNORE. With a second new key, which rows stay depends on both at once; and rows of other
+ * tables must not lose their parents. Duplicates are an error there, as without IGNORE. true: the
+ * rows are counted. */
+static bool ignore_duplicates(struct emit *m, const struct alteration *a)
+{
+	if (m->c->session->variables->foreign_key_checks && is_referenced(a))
+		return false;
+	for (uint32_t i = 0; i < a->now.keys_n; i++) {
+		if (a->now.keys[i].kind > MY_UNIQUE || keeps_key(a, &a->now.keys[i]))
+			continue;
+		count_rows(m, a->was);
+		alter_drop_duplicates(m, a, &a->now.keys[i]);
+		return true;
+	}
+	return false;
+}
+
+/* SQLite refuses duplicates without naming their value or the key. To find them costs as much as
+ * the key itself, so that is done only after it has. */
+static void seek_duplicates(struct emit *m, const struct alteration *a)
+{
+	m->d->hides_duplicate = !m->c->seeks_duplicate;
+	for (uint32_t i = 0; i < a->now.keys_n && m->c->seeks_duplicate; i++)
+		if (a->now.keys[i].kind <= MY_UNIQUE && !keeps_key(a, &a->now.keys[i]))
+			alter_name_duplicate(m, a, &a->now.keys[i]);
+}
+
+/* MySQL tells how many rows there are when it has to copy them. */
+static void tell_rows(struct emit *m, const struct alteration *a, const struct ast *x)
+{
+	bool only_renames = ast_find(x, AST_RENAME) && !x->first->next->next;
+	bool primary = a->now.keys_n && a->now.keys[0].kind == MY_PRIMARY,
+	     had_primary = a->was->keys_n && a->was->keys[0].kind == MY_PRIMARY;
+	bool copies = (temporary_is(a->now.name) && !only_renames) || ast_find(x, AST_ORDER) ||
+		      ast_find(x, AST_PARTITIONED) || (had_primary && !primary) || converts(a, x) ||
+		      !slice_eq(a->now.engine, a->was->engine) ||
+		      a->now.checks_n > a->was->checks_n ||
+		      (a->now.foreigns_n > a->was->foreigns_n &&
+		       m->c->session->variables->foreign_key_checks);
+
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		const struct my_column *now = &a->now.columns[i], *was;
+		if (a->from[i] == UINT32_MAX) {
+			copies |= now->flags & MY_STORED ||
+				  (now->flags & MY_DEFAULT_IS_SQL && !define_is_now(now));
+			continue;
+		}
+		was = &a->was->columns[a->from[i]];
+		copies |= !same_type(was->type, now->type) ||
+			  (now->flags & ~was->flags & MY_AUTO_INCREMENT);
+	}
+	if (copies)
+		count_rows(m, &a->now);
+}
+
+static void refuse_move(struct emit *m, const struct catalog *c, const struct ast *x)
+{
+	for (const struct ast *to = x->first; to; to = to->next) {
+		const struct ast *table = to->kind == AST_RENAME ? ast_find(to, AST_TABLE) : NULL,
+				 *other = table ? ast_find(table, AST_QUALIFIER) : NULL;
+		struct slice database = other ? other->text : slice_str(m->c->session->database);
+		if (table && database.n && !my_name_eq(database, slice_str(c->database)))
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'moving a table to "
+				  "another database': give the new name as %s.%.*s",
+				  c->database, (int)table->text.n, (const char *)table->text.p);
+	}
+}
+
+/* PARTITION BY is taken and changes nothing. What would remove rows must not be. */
+static void refuse_partitions(struct emit *m, const struct ast *x)
+{
+	for (const struct ast *o = x->first; o; o = o->next) {
+		bool drops = o->kind == AST_DROP && o->word == W_PARTITION;
+		if (drops ||
+		    (o->kind == AST_OPTION && (o->word == W_TRUNCATE || o->word == W_EXCHANGE)))
+			emit_fail(
+				m, 1505, "HY000",
+				"Partition management on a not partitioned table is not possible");
+	}
+}
+
+/* ALTER TABLE IF EXISTS, and there is none. */
+static bool passes_over(struct emit *m, const struct ast *x, const struct ast *name)
+{
+	const struct catalog *c = x->kind == AST_ALTER_TABLE && x->flags & AST_F_IF_EXISTS
+					  ? emit_catalog(m, name)
+					  : NULL;
+
+	if (!c || catalog_table(c, name->text) || per_user_is(c, name->text))
+		return false;
+	emit_note(m, 1146, "Table '%s.%.*s' doesn't exist", c->database, (int)name->text.n,
+		  (const char *)name->text.p);
+	m->d->kind = DIALECT_DONE;
+	return true;
+}
+
+#define NAME(s) (int)((s).n < 192 ? (s).n : 192), (const char *)(s).p
+
+/* What IF EXISTS and IF NOT EXISTS pass over, of columns and keys. */
+static void note_action(struct emit *m, const struct my_table *was, const struct ast *x)
+{
+	bool adds = x->kind == AST_ADD || x->kind == AST_CREATE_INDEX;
+	bool drops_key = x->kind == AST_DROP_INDEX || (x->kind == AST_DROP && x->word == W_KEY);
+
+	for (const struct ast *new = x->first; adds &&new; new = new->next) {
+		if (!((x->flags | new->flags) & AST_F_IF_NOT_EXISTS))
+			continue;
+		if (new->kind == AST_COLUMN_DEF && my_table_column(was, new->text) != UINT32_MAX)
+			emit_note(m, 1060, "Duplicate column name '%.*s'", NAME(new->text));
+		else if (new->kind == AST_KEY && my_table_key(was, new->text))
+			emit_note(m, 1061, "Duplicate key name '%.*s'", NAME(new->text));
+	}
+	if (!(x->flags & AST_F_IF_EXISTS))
+		return;
+	struct slice name = x->kind == AST_MODIFY ? x->first->text : x->text;
+	if (drops_key && !my_table_key(was, name))
+		emit_note(m, 1091, "Can't DROP INDEX `%.*s`; check that it exists", NAME(name));
+	if (my_table_column(was, name) != UINT32_MAX)
+		return;
+	if (x->kind == AST_DROP && x->word == W_COLUMN)
+		emit_note(m, 1091, "Can't DROP COLUMN `%.*s`; check that it exists", NAME(name));
+	else if (x->kind == AST_MODIFY || x->kind == AST_CHANGE)
+		emit_note(m, 1054, "Unknown column '%.*s' in '%.*s'", NAME(name), NAME(was->name));
+}
+
+static void note_actions(struct emit *m, const struct my_table *was, const struct ast *x)
+{
+	if (x->kind != AST_ALTER_TABLE) {
+		note_action(m, was, x);
+		return;
+	}
+	/* MariaDB tells of columns, then of what is dropped, then of new keys. */
+	for (int turn = 0; turn < 3; turn++)
+		for (const struct ast *action = x->first; action; action = action->next)
+			if (turn == (ast_find(action, AST_KEY) ? 2 : action->kind == AST_DROP))
+				note_action(m, was, action);
+}
+
+/* The statement only drops an index that the table's definition does not list. */
+static bool drop_unlisted(struct emit *m, const struct alteration *a, const struct ast *x)
+{
+	const struct ast *action = x->kind == AST_ALTER_TABLE ? x->first->next : x;
+
+	if (x->kind != AST_DROP_INDEX &&
+	    (!action || action->next || action->kind != AST_DROP || action->word != W_KEY))
+		return false;
+	const struct catalog_index *index = catalog_index(a->catalog, action->text);
+	if (!index || !my_name_eq(index->table, a->was->name) || my_table_key(a->was, action->text))
+		return false;
+	emit_put(m, "DROP INDEX ");
+	emit_name(m, index->name);
+	emit_end_statement(m);
+	return true;
+}
+
+/* ADD FOREIGN KEY has MySQL's restrictions. */
+static void check_added_foreigns(struct emit *m, const struct alteration *a, const struct ast *x)
+{
+	bool strict = false;
+
+	for (const struct ast *action = x->first; action; action = action->next)
+		strict |= action->kind == AST_ADD && ast_find(action, AST_FOREIGN);
+	for (uint32_t i = 0; i < a->now.foreigns_n; i++)
+		define_check_foreign(m, a->catalog, &a->now, &a->now.foreigns[i],
+				     strict && !had_foreign(a, &a->now.foreigns[i]));
+}
+
+static void alter(struct emit *m, const struct ast *x, const struct ast *name)
+{
+	if (passes_over(m, x, name))
+		return;
+	struct alteration a = {.old = define_finds(m, name) ? emit_table(m, name) : NULL};
+
+	if (!a.old || !(a.catalog = emit_catalog(m, name)))
+		return;
+	a.was = &a.old->table;
+	if (a.was->is_view) {
+		emit_fail(m, 1347, "HY000", "'%s.%.*s' is not of type 'BASE TABLE'",
+			  a.catalog->database, (int)name->text.n, (const char *)name->text.p);
+		return;
+	}
+	refuse_move(m, a.catalog, x);
+	refuse_partitions(m, x);
+	if (!emit_ok(m) || drop_unlisted(m, &a, x))
+		return;
+	define_complete_references(m, a.catalog, x);
+	m->rc = my_table_alter(a.was, x, m->sql, m->memory, &a.now, &a.from, m->e);
+	if (m->rc)
+		return;
+	note_actions(m, a.was, x);
+	struct slice to = a.now.name;
+	a.now.name = a.was->name;
+	if (!a.old->ours && !alter_adopts(x)) {
+		alter_in_place(m, &a, to);
+		m->d->kind = emit_ok(m) && !m->d->statements_n ? DIALECT_DONE : m->d->kind;
+		return;
+	}
+	if (!a.old->ours)
+		alter_adopt(m, &a);
+	refuse_converting_added(m, &a);
+	alter_foreigns(m, &a, false);
+	check_added_foreigns(m, &a, x);
+	m->d->defines = true;
+	m->d->info = INFO_TAKEN;
+	m->lax = stored_lax(m, x);
+	bool counted = x->flags & AST_F_IGNORE && ignore_duplicates(m, &a);
+	seek_duplicates(m, &a);
+	bool keeps = a.old->ours && alter_keeps_rows(&a);
+	if (keeps) {
+		rename_columns(m, &a);
+		alter_text(m, &a.now, a.old->sql);
+	} else {
+		alter_rows(m, &a);
+		restore_dependents(m, &a);
+	}
+	change_indexes(m, &a, !keeps);
+	if (!keeps || !same_touches(&a)) {
+		define_drop_touches(m, a.was);
+		define_touches(m, &a.now, false);
+	}
+	alter_foreigns(m, &a, true);
+	check_rows(m, &a);
+	set_next(m, &a.now, x);
+	if (!counted)
+		tell_rows(m, &a, x);
+	if (!slice_eq(to, a.was->name))
+		alter_name(m, a.catalog, &a.now, to);
+	if (emit_ok(m) && !m->d->statements_n)
+		m->d->kind = DIALECT_DONE;
+}
+
+void plan_alter_table(struct emit *m, const struct ast *x)
+{
+	alter(m, x, ast_find(x, AST_TABLE));
+}
+
+void plan_create_index(struct emit *m, const struct ast *x)
+{
+	alter(m, x, ast_find(x, AST_TABLE));
+}
+
+void plan_drop_index(struct emit *m, const struct ast *x)
+{
+	alter(m, x, ast_find(x, AST_TABLE));
+}

@@ -1,0 +1,48 @@
+/* Private to ALTER TABLE: the table as it was and as it is to be, and what lies between them.
+ *
+ * Two ways lead there, both one operation that every node carries out itself (SQL_DEFINE). Where
+ * the stored rows already are what the new definition says, only SQLite's text of the table is
+ * replaced. Else a new table is made, filled with the converted rows, and put into the old one's
+ * place.
+ */
+#ifndef DROVER_AGENT_PLANNER_DDL_ALTER_H
+#define DROVER_AGENT_PLANNER_DDL_ALTER_H
+
+#include "agent/planner/ddl/define.h"
+
+struct alteration {
+	const struct catalog *catalog;
+	const struct catalog_table *old;
+	const struct my_table *was; /* old->table */
+	struct my_table now;	    /* still with the old name */
+	uint32_t *from;		    /* for each new column its place in the old table */
+};
+
+/* Does the statement ask for the table to be made anew? */
+bool alter_adopts(const struct ast *alter);
+/* Makes a->now a definition of MySQL's, if the old one was SQLite's. */
+void alter_adopt(struct emit *m, struct alteration *a);
+
+/* The same changes by SQLite's own ALTER TABLE, which leaves the table as it is otherwise. `to`:
+ * its name from then on. */
+void alter_in_place(struct emit *m, const struct alteration *a, struct slice to);
+
+/* May the rows stay as they are? */
+bool alter_keeps_rows(const struct alteration *a);
+/* Is each value of the one type a value of the other, in the same form? */
+bool alter_keeps_value(struct my_type was, struct my_type now);
+/* Makes the table anew, with its rows but without its indexes and triggers. */
+void alter_rows(struct emit *m, const struct alteration *a);
+/* Ends the statement with MySQL's error if two old rows will be the same in a unique key. */
+void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key);
+/* Of the old rows that will be the same in a unique key, removes all but the first one. */
+void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key);
+/* Replaces SQLite's text of a table, if it is another one than `old`. */
+void alter_text(struct emit *m, const struct my_table *t, struct slice old);
+/* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new
+ * names instead. */
+void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);
+/* Renames a table of the catalogue that has become *t by now. */
+void alter_name(struct emit *m, const struct catalog *c, const struct my_table *t, struct slice to);
+
+#endif

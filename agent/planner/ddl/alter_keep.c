@@ -1,0 +1,129 @@
+/* Which changes leave a table's rows as they are. */
+#include "agent/planner/ddl/alter.h"
+#include "common/mysql/stored.h"
+
+#include <string.h>
+
+static bool folds(struct my_type t)
+{
+	const struct my_collation *c = collation_of(t.collation);
+
+	return my_type_text(t) && c && c->folds;
+}
+
+/* Are the old values a part of the new ones? */
+static bool has_values(struct my_type was, struct my_type now)
+{
+	for (uint32_t i = 0; i < was.values_n; i++) {
+		bool found = false;
+		/* The order counts in a SET. */
+		uint32_t first = was.base == MY_SET ? i : 0,
+			 end = was.base == MY_SET ? i + 1 : now.values_n;
+		for (uint32_t k = first; k < end && k < now.values_n && !found; k++)
+			found = slice_eq(was.values[i], now.values[k]);
+		if (!found)
+			return false;
+	}
+	return true;
+}
+
+/* How many bytes a text may have. */
+static uint64_t bytes_max(struct my_type t)
+{
+	return t.base == MY_CHAR || t.base == MY_VARCHAR ? 4 * (uint64_t)t.length : t.length;
+}
+
+bool alter_keeps_value(struct my_type was, struct my_type now)
+{
+	if (stored_letters_of(&was) < stored_letters_of(&now))
+		return false;
+	if (was.base == now.base && was.length == now.length && was.scale == now.scale &&
+	    was.is_unsigned == now.is_unsigned && was.values_n == now.values_n &&
+	    folds(was) == folds(now))
+		return has_values(was, now);
+	if (folds(was) != folds(now))
+		return false;
+	if (was.base >= MY_TINYINT && was.base <= MY_BIGINT && now.base <= MY_BIGINT)
+		return now.base >= was.base && was.is_unsigned == now.is_unsigned;
+	if (was.base == MY_DECIMAL)
+		return now.base == was.base && now.scale == was.scale && now.length >= was.length &&
+		       !my_type_keyed(now) && (was.is_unsigned || !now.is_unsigned);
+	if (was.base == MY_ENUM || was.base == MY_SET)
+		return now.base == was.base && has_values(was, now);
+	if (was.base >= MY_CHAR && was.base <= MY_LONGTEXT)
+		return now.base >= MY_VARCHAR && now.base <= MY_LONGTEXT &&
+		       (now.base == MY_VARCHAR ? was.base <= MY_VARCHAR && now.length >= was.length
+					       : bytes_max(now) >= bytes_max(was));
+	if (was.base >= MY_VARBINARY && was.base <= MY_LONGBLOB)
+		return now.base >= MY_VARBINARY && now.base <= MY_LONGBLOB &&
+		       now.length >= was.length;
+	return false;
+}
+
+static bool same_primary(const struct my_table *was, const struct my_table *now)
+{
+	const struct my_key *a = was->keys_n && was->keys[0].kind == MY_PRIMARY ? was->keys : NULL,
+			    *b = now->keys_n && now->keys[0].kind == MY_PRIMARY ? now->keys : NULL;
+
+	if (!a || !b || a->parts_n != b->parts_n)
+		return a == b;
+	for (uint32_t i = 0; i < a->parts_n; i++)
+		if (a->parts[i].column != b->parts[i].column ||
+		    a->parts[i].desc != b->parts[i].desc)
+			return false;
+	return true;
+}
+
+static bool same_column(const struct my_column *was, const struct my_column *now)
+{
+	const uint32_t flags = MY_AUTO_INCREMENT | MY_STORED | MY_VIRTUAL;
+
+	return alter_keeps_value(was->type, now->type) && was->sqlite.p == now->sqlite.p &&
+	       (was->flags & flags) == (now->flags & flags) &&
+	       (was->flags & MY_NOT_NULL || !(now->flags & MY_NOT_NULL)) &&
+	       slice_eq(was->generated, now->generated) &&
+	       (!now->check.n || slice_eq(was->check, now->check));
+}
+
+static bool had_check(const struct my_table *was, const struct my_check *check)
+{
+	for (uint32_t i = 0; i < was->checks_n; i++)
+		if (slice_eq(was->checks[i].expression, check->expression) &&
+		    was->checks[i].ignored <= check->ignored)
+			return true;
+	return check->ignored;
+}
+
+/* SQLite can rename a column, too, if nothing else in the database might stand in its way: it reads
+ * all views and triggers, which need not be right. */
+static bool may_rename(const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->catalog->tables_n; i++)
+		if (a->catalog->tables[i].table.is_view)
+			return false;
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		uint32_t had = my_table_column(a->was, a->now.columns[i].name);
+		if (had != UINT32_MAX && had != i)
+			return false;
+	}
+	return true;
+}
+
+bool alter_keeps_rows(const struct alteration *a)
+{
+	const struct my_table *was = a->was, *now = &a->now;
+	bool renames = false;
+
+	if (was->columns_n != now->columns_n || define_rowid(was) != define_rowid(now) ||
+	    !same_primary(was, now))
+		return false;
+	for (uint32_t i = 0; i < now->columns_n; i++) {
+		if (a->from[i] != i || !same_column(&was->columns[i], &now->columns[i]))
+			return false;
+		renames |= !slice_eq(was->columns[i].name, now->columns[i].name);
+	}
+	for (uint32_t i = 0; i < now->checks_n; i++)
+		if (!had_check(was, &now->checks[i]))
+			return false;
+	return !renames || may_rename(a);
+}

@@ -1,0 +1,348 @@
+/* A table made anew by ALTER TABLE, and its rows in the new form. */
+#include "agent/planner/ddl/alter.h"
+#include "agent/planner/dml/change.h"
+#include "agent/planner/expr/function.h"
+#include "common/clock.h"
+#include "common/mysql/moment.h"
+#include "common/mysql/stored.h"
+
+#include <sodium.h>
+#include <string.h>
+
+/* The name that SQLite's row numbers have beside these columns; NULL: all are taken. */
+static const char *rowid_name(const struct my_table *t)
+{
+	static const char *const names[] = {"rowid", "_rowid_", "oid"};
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (my_table_column(t, slice_str(names[i])) == UINT32_MAX)
+			return names[i];
+	return NULL;
+}
+
+/* All rows get the same time, on every node. */
+static void put_now(struct emit *m, struct my_type t)
+{
+	struct moment now = moment_of_us(
+		(int64_t)clock_wall_us() +
+		moment_days(&(struct moment){.year = 1970, .month = 1, .day = 1}) * MOMENT_DAY_US);
+	char text[MOMENT_TEXT_MAX];
+
+	now.digits = t.scale;
+	emit_text(m, slice_of(text, moment_text(&now, text)));
+}
+
+static bool is_uuid(const struct ast *x)
+{
+	return x->kind == AST_CALL && !x->first && my_name_eq(x->text, slice_str("UUID"));
+}
+
+/* Each row gets its own, and the same one on every node. */
+static void put_uuid(struct emit *m, const char *rowid)
+{
+	static const char *const parts[] = {"1,8)||'-'||", "9,4)||'-4'||", "13,3)||'-a'||",
+					    "16,3)||'-'||", "19,12)"};
+	uint8_t seed[16];
+	char text[2 * sizeof seed + 1];
+
+	randombytes_buf(seed, sizeof seed);
+	sodium_bin2hex(text, sizeof text, seed, sizeof seed);
+	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+		emit_printf(m, "substr(my_md5('%s'||%s),%s", text, rowid ? rowid : "''", parts[i]);
+}
+
+/* A default value that is an expression, which may name the row's old columns. */
+static void put_calculated(struct emit *m, const struct my_table *t, const struct my_column *c,
+			   const char *rowid)
+{
+	struct slice sql;
+	const struct ast *x = define_parse_expression(m, c->value, &sql);
+
+	if (x && is_uuid(x))
+		put_uuid(m, rowid);
+	else if (x && function_is_random(x))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'new columns with random "
+			  "values', as '%.*s' has",
+			  (int)c->name.n, (const char *)c->name.p);
+	else
+		emit_default(m, t, c);
+}
+
+/* What the old rows have in a new column. */
+static void put_new(struct emit *m, const struct my_table *t, const struct my_column *c,
+		    const char *rowid)
+{
+	struct buf room;
+
+	if (c->flags & MY_AUTO_INCREMENT) {
+		emit_put(m, "row_number() OVER (ORDER BY ");
+		emit_put(m, rowid ? rowid : "1");
+		emit_put(m, ")");
+	} else if (c->flags & MY_HAS_DEFAULT && c->value.p) {
+		if (define_is_now(c))
+			put_now(m, c->type);
+		else if (c->flags & MY_DEFAULT_IS_SQL)
+			put_calculated(m, t, c, rowid);
+		else
+			define_default(m, c);
+	} else if (c->flags & MY_NOT_NULL) {
+		buf_init(&room, DIALECT_BYTES_MAX);
+		define_literal(m, stored_nothing(&c->type, &room));
+		buf_done(&room);
+	} else {
+		emit_put(m, "NULL");
+	}
+}
+
+/* Has a NULL to be looked at on its way into a column that takes none? SQLite would refuse it where
+ * it is to become 0, and give it a number in a key of whole numbers. */
+static bool fills(const struct emit *m, const struct alteration *a, uint32_t i)
+{
+	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
+
+	return now->flags & ~was->flags & MY_NOT_NULL && !(now->flags & MY_AUTO_INCREMENT) &&
+	       (m->lax || define_rowid(&a->now) == i);
+}
+
+static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
+{
+	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
+	struct ast nothing = {.kind = AST_INTEGER, .text = slice_str("0"), .height = 1};
+	struct ast column = {.kind = AST_COLUMN, .text = was->name, .height = 1};
+	struct ast sum = {.kind = AST_OP, .word = S_PLUS, .first = &column, .height = 2};
+	bool shows =
+		my_type_text(now->type) || (my_type_binary(now->type) && now->type.base != MY_BIT);
+	/* Of an ENUM a number gets the value's place, and of a BIT a text gets the digits. */
+	bool places = was->type.base == MY_BIT
+			      ? shows
+			      : (was->type.base == MY_ENUM || was->type.base == MY_SET) &&
+					my_type_number(now->type);
+	/* A NULL becomes the current time there, which must be the same on all nodes. */
+	bool stamps = now->type.base == MY_TIMESTAMP && now->flags & MY_NOT_NULL;
+	struct my_column to = *now;
+	size_t at = m->out->len;
+
+	column.next = places ? &nothing : NULL;
+	if (stamps)
+		to.flags &= ~(uint32_t)MY_NOT_NULL;
+
+	if (!(was->flags & MY_FREE) && !fills(m, a, i) && alter_keeps_value(was->type, now->type)) {
+		emit_name(m, was->name);
+	} else if (shows) {
+		struct typed shown = emit_shown(m, places ? &sum : &column);
+		stored_convert(m, at, &shown, &a->now, now, 0);
+	} else {
+		emit_stored(m, places ? &sum : &column, &a->now, &to, 0);
+	}
+	if (stamps) {
+		emit_wrap(m, at, "ifnull(", ",");
+		put_now(m, now->type);
+		emit_put(m, ")");
+	}
+	if (now->flags & ~was->flags & MY_AUTO_INCREMENT &&
+	    !dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
+		emit_wrap(m, at, "nullif(", ",0)");
+}
+
+/* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */
+static void put_rowid(struct emit *m, const struct alteration *a, const char *name)
+{
+	const struct my_key *key = a->was->keys;
+
+	if (!a->old->keyed) {
+		emit_put(m, name);
+		return;
+	}
+	emit_put(m, "row_number() OVER (ORDER BY ");
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? "," : "");
+		emit_name(m, a->was->columns[key->parts[i].column].name);
+	}
+	emit_put(m, ")");
+}
+
+static void copy(struct emit *m, const struct alteration *a, struct slice to)
+{
+	const char *theirs = define_rowid(&a->now) == UINT32_MAX ? rowid_name(&a->now) : NULL,
+		   *ours = rowid_name(a->was);
+	const char *between = "(";
+
+	emit_put(m, "INSERT INTO ");
+	emit_name(m, to);
+	if (theirs && ours) {
+		emit_printf(m, "(%s", theirs);
+		between = ",";
+	}
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL))
+			continue;
+		emit_put(m, between);
+		emit_name(m, a->now.columns[i].name);
+		between = ",";
+	}
+	emit_put(m, ") SELECT ");
+	between = "";
+	if (theirs && ours) {
+		put_rowid(m, a, ours);
+		between = ",";
+	}
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL))
+			continue;
+		emit_put(m, between);
+		if (a->from[i] == UINT32_MAX)
+			put_new(m, &a->now, &a->now.columns[i], ours);
+		else
+			put_old(m, a, i);
+		between = ",";
+	}
+	emit_put(m, " FROM ");
+	emit_name(m, a->was->name);
+	if (ours && !a->old->keyed)
+		emit_printf(m, " ORDER BY %s", ours);
+	emit_end_statement(m);
+}
+
+/* The new table goes on numbering where the old one was. */
+static void keep_numbers(struct emit *m, const struct alteration *a, struct slice to)
+{
+	if (my_table_numbered(a->was) == UINT32_MAX || my_table_numbered(&a->now) == UINT32_MAX)
+		return;
+	emit_put(m, "DELETE FROM sqlite_sequence WHERE name = ");
+	emit_text(m, to);
+	emit_end_statement(m);
+	emit_put(m, "UPDATE sqlite_sequence SET name = ");
+	emit_text(m, to);
+	emit_put(m, " WHERE name = ");
+	emit_text(m, a->was->name);
+	emit_end_statement(m);
+}
+
+void alter_rows(struct emit *m, const struct alteration *a)
+{
+	struct slice to = define_joined(m, a->was->name, slice_str("new"), "");
+	const struct scope *before = m->scope;
+	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
+
+	emit_put(m, "CREATE TABLE ");
+	emit_name(m, to);
+	define_columns(m, &a->now);
+	emit_end_statement(m);
+	m->scope = &old;
+	copy(m, a, to);
+	m->scope = before;
+	keep_numbers(m, a, to);
+	emit_put(m, "DROP TABLE ");
+	emit_name(m, a->was->name);
+	emit_end_statement(m);
+	emit_put(m, "ALTER TABLE ");
+	emit_name(m, to);
+	emit_put(m, " RENAME TO ");
+	emit_name(m, a->was->name);
+	emit_end_statement(m);
+}
+
+/* The rows in the order in which MySQL copies them. */
+static void put_order(struct emit *m, const struct my_table *t, const char *rowid)
+{
+	const struct my_key *primary = t->keys_n && t->keys[0].kind == MY_PRIMARY ? t->keys : NULL;
+
+	emit_put(m, " ORDER BY ");
+	for (uint32_t i = 0; primary && i < primary->parts_n; i++) {
+		emit_name(m, t->columns[primary->parts[i].column].name);
+		emit_put(m, ",");
+	}
+	emit_put(m, rowid);
+}
+
+/* What the key will have of an old row. */
+static void put_key_part(struct emit *m, const struct alteration *a, const struct my_part *part)
+{
+	const struct my_column *c = &a->now.columns[part->column];
+	size_t at = m->out->len;
+
+	put_old(m, a, part->column);
+	if (part->length) {
+		emit_insert(m, at, "substr(");
+		emit_printf(m, ",1,%u)", part->length);
+	}
+	emit_wrap(m, at, "(", ") COLLATE BINARY");
+	if (my_type_text(c->type))
+		emit_put(m, collate_order((struct typed){.type = c->type}));
+}
+
+/* Has it only columns that the old rows have? */
+static bool is_of_old(const struct alteration *a, const struct my_key *key)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column == UINT32_MAX ||
+		    a->from[key->parts[i].column] == UINT32_MAX)
+			return false;
+	return true;
+}
+
+static void put_key_parts(struct emit *m, const struct alteration *a, const struct my_key *key,
+			  const char *between)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? between : "");
+		put_key_part(m, a, &key->parts[i]);
+	}
+}
+
+/* A row with a NULL in the key is like no other. */
+static void put_without_nulls(struct emit *m, const struct alteration *a, const struct my_key *key)
+{
+	emit_put(m, " WHERE ");
+	put_key_parts(m, a, key, " IS NOT NULL AND ");
+	emit_put(m, " IS NOT NULL");
+}
+
+void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key)
+{
+	const struct scope *before = m->scope;
+	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
+	size_t begin = m->out->len;
+
+	if (!is_of_old(a, key))
+		return;
+	m->scope = &old;
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? "," : "");
+		size_t at = m->out->len;
+		put_key_part(m, a, &key->parts[i]);
+		define_show(m, at, &a->now.columns[key->parts[i].column]);
+	}
+	define_duplicates(m, begin, key, a->was->name);
+	put_without_nulls(m, a, key);
+	emit_put(m, " GROUP BY ");
+	put_key_parts(m, a, key, ",");
+	emit_put(m, " HAVING count(*)>1)");
+	emit_end_statement(m);
+	m->scope = before;
+}
+
+void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key)
+{
+	const char *rowid = a->old->keyed ? NULL : rowid_name(a->was);
+	const struct scope *before = m->scope;
+	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
+
+	if (!rowid || !is_of_old(a, key))
+		return;
+	m->scope = &old;
+	emit_put(m, "DELETE FROM ");
+	emit_name(m, a->was->name);
+	emit_printf(m, " WHERE %s IN (SELECT r FROM (SELECT %s AS r,row_number() OVER (", rowid,
+		    rowid);
+	emit_put(m, "PARTITION BY ");
+	put_key_parts(m, a, key, ",");
+	put_order(m, a->was, rowid);
+	emit_put(m, ") AS n FROM ");
+	emit_name(m, a->was->name);
+	put_without_nulls(m, a, key);
+	emit_put(m, ") WHERE n>1)");
+	emit_end_statement(m);
+	m->scope = before;
+}

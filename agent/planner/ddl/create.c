@@ -1,0 +1,82 @@
+/* CREATE TABLE, also as another table, and with the rows of a query. */
+#include "agent/planner/ddl/define.h"
+
+#include <string.h>
+
+/* As the other table, but without its foreign keys and numbers. */
+static bool like(struct emit *m, const struct ast *x, struct slice name, struct my_table *ret_table)
+{
+	const struct catalog_table *old =
+		define_finds(m, x->first) ? emit_table(m, x->first) : NULL;
+
+	if (!old)
+		return false;
+	if (old->table.is_view) {
+		emit_fail(m, 1347, "HY000", "'%.*s' is not of type 'BASE TABLE'",
+			  (int)old->table.name.n, (const char *)old->table.name.p);
+		return false;
+	}
+	*ret_table = old->table;
+	ret_table->columns = emit_memory(m, old->table.columns_n * sizeof *ret_table->columns);
+	for (uint32_t i = 0; i < old->table.columns_n && ret_table->columns; i++) {
+		ret_table->columns[i] = old->table.columns[i];
+		ret_table->columns[i].flags &= ~(unsigned)MY_FREE;
+	}
+	ret_table->name = name;
+	ret_table->foreigns_n = 0;
+	ret_table->auto_increment = 0;
+	return emit_ok(m);
+}
+
+/* The table would be gone before its rows are read. */
+static bool reads(const struct ast *x, struct slice table)
+{
+	if (x->kind == AST_TABLE && my_name_eq(x->text, table))
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (reads(child, table))
+			return true;
+	return false;
+}
+
+void plan_create_table(struct emit *m, const struct ast *x)
+{
+	const struct ast *name = ast_find(x, AST_TABLE), *other = ast_find(x, AST_LIKE_TABLE);
+	const struct catalog *c;
+	struct my_table t = {.name = name->text};
+
+	if (!name->text.n || name->text.p[name->text.n - 1] == ' ')
+		emit_fail(m, 1103, "42000", "Incorrect table name '%.*s'", (int)name->text.n,
+			  (const char *)name->text.p);
+	if (!emit_ok(m) || !(c = emit_catalog(m, name)))
+		return;
+	t.collation = c->collation;
+	if (other) {
+		if (!like(m, other, name->text, &t))
+			return;
+	} else if (!define_query(x)) {
+		define_complete_references(m, c, x);
+		m->rc = my_table_create(x, m->sql, c->collation, m->memory, &t, m->e);
+		if (m->rc)
+			return;
+	}
+	const struct catalog_table *old = catalog_table(c, name->text);
+	if (old && x->flags & AST_F_OR_REPLACE) {
+		if (define_query(x) && reads(define_query(x), name->text))
+			emit_fail(m, 1093, "HY000",
+				  "Table '%.*s' is specified twice, both as a target for 'CREATE' "
+				  "and as a separate source for data",
+				  (int)name->text.n, (const char *)name->text.p);
+		define_drop(m, c, old->table.name);
+		old = NULL;
+	}
+	bool creates = !old || !(x->flags & AST_F_IF_NOT_EXISTS);
+	if (define_query(x)) {
+		define_filled(m, x, c, creates);
+		return;
+	}
+	for (uint32_t i = 0; i < t.foreigns_n && creates; i++)
+		define_check_foreign(m, c, &t, &t.foreigns[i], false);
+	m->d->defines = true;
+	define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, creates);
+}

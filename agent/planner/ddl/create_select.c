@@ -1,0 +1,204 @@
+/* CREATE TABLE … SELECT: the query's columns, then its rows. */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/operand.h"
+
+#include <string.h>
+
+const struct ast *define_query(const struct ast *x)
+{
+	for (const struct ast *at = x->first; at; at = at->next)
+		if (at->kind == AST_SELECT || at->kind == AST_COMPOUND || at->kind == AST_VALUES ||
+		    at->kind == AST_TABLE_QUERY)
+			return at;
+	return NULL;
+}
+
+/* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
+static struct my_type storable(struct my_type t)
+{
+	bool text = t.base == MY_VARCHAR && t.length > 16383;
+	struct my_type large = my_type(text ? MY_LONGTEXT : MY_LONGBLOB);
+
+	if (!text && (t.base != MY_VARBINARY || t.length < 65535))
+		return t;
+	large.collation = t.collation;
+	return large;
+}
+
+/* For values whose type is not known, such as those of a table with SQLite's rules. `declared`:
+ * their column there, or NULL. Numbers get the widest type, since the declared one did not limit
+ * them. */
+static struct my_type type_of_unknown(const struct my_column *declared)
+{
+	if (!declared || !my_type_number(declared->type))
+		return my_type(MY_VARCHAR);
+	bool whole = my_type_whole(declared->type) ||
+		     (declared->type.base == MY_DECIMAL && !declared->type.scale);
+
+	return my_type(whole ? MY_BIGINT : MY_DOUBLE);
+}
+
+struct my_column define_column_of(struct emit *m, const struct catalog *c,
+				  const struct dialect_column *from)
+{
+	struct my_column column = {.name = emit_keep(m, from->name),
+				   .type = storable(from->type),
+				   .flags = from->flags & MY_NOT_NULL};
+	const struct catalog_table *t =
+		from->original.n ? catalog_table(c, from->original_table) : NULL;
+	uint32_t i = t ? my_table_column(&t->table, from->original) : UINT32_MAX;
+	const struct my_column *old = i == UINT32_MAX ? NULL : &t->table.columns[i];
+
+	if (old && t->ours) {
+		column.type = old->type;
+		column.flags = old->flags & (MY_NOT_NULL | MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL |
+					     MY_NOW_ON_UPDATE);
+		column.value = old->value;
+		column.comment = old->comment;
+		if (old->flags & MY_AUTO_INCREMENT) {
+			column.flags |= MY_HAS_DEFAULT;
+			column.value = slice_str("0");
+		}
+	} else if (column.type.base == MY_NULL || column.type.base == MY_UNKNOWN) {
+		column.type = type_of_unknown(old);
+	}
+	return column;
+}
+
+static void make_table(struct emit *m, const struct ast *x, const struct catalog *c,
+		       const struct plan_columns *from, struct my_table *ret_table)
+{
+	struct my_table selected = {.columns = emit_memory(m, from->n * sizeof(struct my_column))};
+
+	for (uint32_t i = 0; selected.columns && i < from->n; i++)
+		selected.columns[selected.columns_n++] = define_column_of(m, c, &from->columns[i]);
+	if (emit_ok(m))
+		m->rc = my_table_create_filled(x, m->sql, c->collation, &selected, m->memory,
+					       ret_table, m->e);
+}
+
+/* SQLite's NUMERIC counts as a DOUBLE, but also holds integers that a double does not. */
+static void put_exact_double(struct emit *m, struct slice name)
+{
+	emit_put(m, "CASE WHEN typeof(");
+	emit_name(m, name);
+	emit_put(m, ")='integer' AND ");
+	emit_name(m, name);
+	emit_put(m, "<>");
+	emit_name(m, name);
+	emit_put(m, "*1.0 THEN my_fail('#1264/22003 An integer is too large for a DOUBLE column; "
+		    "select it with a CAST') ELSE ");
+	emit_name(m, name);
+	emit_put(m, " END");
+}
+
+/* The query's value in the form of the column, which the statement may have defined otherwise. */
+static void put_value(struct emit *m, const struct ast *create, const struct my_table *t,
+		      const struct dialect_column *from)
+{
+	const struct my_column *to = &t->columns[my_table_column(t, from->name)];
+	const struct scope_column same = {.name = from->name};
+	struct typed v = {
+		.type = from->type, .not_null = from->flags & MY_NOT_NULL, .column = &same};
+	size_t at = m->out->len;
+
+	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE &&
+	    !my_table_declaration(create, from->name)) {
+		put_exact_double(m, from->name);
+		return;
+	}
+	emit_name(m, from->name);
+	/* Of a table under SQLite's rules, the values are anything, and stay so. */
+	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type)))
+		return;
+
+	typed_for_column(m, at, &v, &to->type);
+	stored_convert(m, at, &v, t, to, 0);
+	if (to->flags & MY_AUTO_INCREMENT)
+		emit_wrap(m, at, "nullif(", ",0)");
+}
+
+static bool selects(const struct plan_columns *columns, struct slice name)
+{
+	for (uint32_t i = 0; i < columns->n; i++)
+		if (scope_same_name(columns->columns[i].name, name))
+			return true;
+	return false;
+}
+
+/* Columns that the query leaves out, and for which SQLite has no value. */
+static bool lacks_value(const struct plan_columns *columns, const struct my_column *c)
+{
+	return c->flags & MY_NOT_NULL &&
+	       !(c->flags & (MY_HAS_DEFAULT | MY_AUTO_INCREMENT | MY_STORED | MY_VIRTUAL)) &&
+	       !selects(columns, c->name);
+}
+
+/* (a, b) SELECT … */
+static void put_rows(struct emit *m, const struct ast *create, const struct my_table *t,
+		     const struct plan_columns *columns, struct slice query)
+{
+	for (uint32_t i = 0; i < columns->n; i++) {
+		emit_put(m, i ? "," : "(");
+		emit_name(m, columns->columns[i].name);
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!lacks_value(columns, &t->columns[i]))
+			continue;
+		emit_put(m, ",");
+		emit_name(m, t->columns[i].name);
+	}
+	for (uint32_t i = 0; i < columns->n; i++) {
+		emit_put(m, i ? "," : ") SELECT ");
+		put_value(m, create, t, &columns->columns[i]);
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		const struct my_column *c = &t->columns[i];
+		if (!lacks_value(columns, c))
+			continue;
+		emit_put(m, ",");
+		if (!emit_default(m, t, c))
+			emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
+				  (int)c->name.n, (const char *)c->name.p);
+	}
+	emit_put(m, " FROM (");
+	emit_slice(m, query);
+	emit_put(m, ")");
+}
+
+void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills)
+{
+	struct my_table t = {0};
+	struct plan_columns columns = {0};
+	struct buf *out = m->out, query;
+
+	buf_init(&query, DIALECT_BYTES_MAX);
+	m->out = &query;
+	emit_query(m, define_query(x), &columns);
+	m->out = out;
+	if (emit_ok(m))
+		make_table(m, x, c, &columns, &t);
+	for (uint32_t i = 0; i < t.foreigns_n && emit_ok(m) && fills; i++)
+		define_check_foreign(m, c, &t, &t.foreigns[i], true);
+	if (emit_ok(m))
+		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
+	if (emit_ok(m) && fills) {
+		uint32_t numbered = my_table_numbered(&t);
+		if (numbered != UINT32_MAX && !selects(&columns, t.columns[numbered].name)) {
+			m->d->ids = IDS_NUMBERED;
+			m->d->counts = true;
+		}
+		m->d->info = INFO_TAKEN;
+		emit_put(m, x->flags & AST_F_IGNORE    ? "INSERT OR IGNORE INTO "
+			    : x->flags & AST_F_REPLACE ? "INSERT OR REPLACE INTO "
+						       : "INSERT INTO ");
+		emit_name(m, t.name);
+		m->lax = stored_lax(m, x);
+		put_rows(m, x, &t, &columns, buf_slice(&query));
+		emit_end_statement(m);
+	}
+	if (!buf_ok(&query) && !m->rc)
+		m->rc = err_set(m->e, ERR_LIMIT, "the statement is too large");
+	buf_done(&query);
+}

@@ -1,0 +1,363 @@
+/* CREATE TRIGGER: trigger.h. */
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/ddl/trigger.h"
+
+#include <string.h>
+
+static const char note[] = "/*my1 ";
+
+/* --- definitions that are there --- */
+
+static enum word word_behind(struct slice *text)
+{
+	static const enum word words[] = {W_BEFORE, W_AFTER, W_INSERT, W_UPDATE, W_DELETE};
+
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+		size_t n = strlen(word_text(words[i]));
+		if (text->n > n && memcmp(text->p, word_text(words[i]), n) == 0) {
+			*text = slice_of(text->p + n + 1, text->n - n - 1);
+			return words[i];
+		}
+	}
+	return 0;
+}
+
+/* %25 is a %, %2f a /: put_note. */
+static struct slice decoded(struct emit *m, struct slice text)
+{
+	uint8_t *to = emit_memory(m, text.n + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; to && i < text.n; i++) {
+		bool coded = text.p[i] == '%' && i + 2 < text.n;
+		to[n++] = !coded ? text.p[i] : text.p[i + 2] == '5' ? '%' : '/';
+		i += coded ? 2 : 0;
+	}
+	return slice_of(to, n);
+}
+
+/* The body's text behind CREATE TRIGGER, so that it parses by itself. */
+static const struct ast *parse_body_of(struct emit *m, struct slice text, struct slice *ret_sql)
+{
+	static const char before[] = "CREATE TRIGGER x BEFORE INSERT ON x FOR EACH ROW ";
+	struct buf sql;
+
+	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_append(&sql, before, sizeof before - 1);
+	buf_append(&sql, text.p, text.n);
+	const struct ast *x = define_parse(m, buf_slice(&sql), ret_sql);
+	buf_done(&sql);
+	for (x = x ? x->first : NULL; x && x->next;)
+		x = x->next;
+	return x;
+}
+
+bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret)
+{
+	const uint8_t *at = memmem(from->sql.p, from->sql.n, note, sizeof note - 1);
+	const uint8_t *end =
+		at ? memmem(at, (size_t)(from->sql.p + from->sql.n - at), "*/", 2) : NULL;
+
+	if (!end)
+		return false;
+	at += sizeof note - 1;
+	struct slice text = slice_of(at, (size_t)(end - at));
+	*ret = (struct trigger){.name = from->name};
+	ret->time = word_behind(&text);
+	ret->event = word_behind(&text);
+	ret->body = parse_body_of(m, decoded(m, text), &ret->sql);
+	ret->sets = ret->body && ret->time == W_BEFORE && trigger_sets(NULL, ret->body, NULL);
+	return ret->time && ret->event && ret->body;
+}
+
+bool trigger_sets(const struct my_table *t, const struct ast *body, bool *ret_columns)
+{
+	const struct ast *column = body->kind == AST_ASSIGN ? body->first : NULL;
+	const struct ast *row = column ? ast_find(column, AST_QUALIFIER) : NULL;
+	bool any = row && my_name_eq(row->text, slice_str("NEW"));
+	uint32_t i = any && t ? my_table_column(t, column->text) : UINT32_MAX;
+
+	if (i != UINT32_MAX && ret_columns)
+		ret_columns[i] = true;
+	for (const struct ast *child = body->first; child; child = child->next)
+		any |= trigger_sets(t, child, ret_columns);
+	return any;
+}
+
+bool trigger_keeps_null(const struct my_column *c)
+{
+	return c->flags & MY_NOT_NULL && !(c->flags & (MY_HAS_DEFAULT | MY_AUTO_INCREMENT)) &&
+	       !my_type_binary(c->type) && c->type.base != MY_ENUM && c->type.base != MY_GEOMETRY &&
+	       c->type.base != MY_BIT;
+}
+
+const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct my_table *t)
+{
+	bool *columns = c->triggers_n ? emit_memory(m, t->columns_n + 1) : NULL;
+	struct trigger trigger;
+
+	for (uint32_t i = 0; columns && i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].table, t->name) &&
+		    trigger_read(m, &c->triggers[i], &trigger) && trigger.time == W_BEFORE &&
+		    trigger.event == W_INSERT)
+			trigger_sets(t, trigger.body, columns);
+	return columns;
+}
+
+/* --- writing --- */
+
+struct making {
+	struct emit *m;
+	const struct catalog *c;
+	const struct my_table *t;
+	struct trigger
+		*triggers; /* the new one, and the table's others: those that fire last first */
+	uint32_t triggers_n;
+	bool sets; /* some set columns of NEW */
+};
+
+/* Does it fire when the row has been written, though it is a BEFORE trigger? So do those that set
+ * something, and all others of this event, which may read what was set. */
+static bool is_behind(const struct making *a, const struct trigger *trigger)
+{
+	for (uint32_t i = 0; i < a->triggers_n; i++)
+		if (a->triggers[i].sets && a->triggers[i].event == trigger->event)
+			return trigger->time == W_BEFORE;
+	return false;
+}
+
+/* The columns that others have set when it fires. */
+static bool *stored_before(const struct making *a, const struct trigger *trigger)
+{
+	bool *columns = emit_memory(a->m, a->t->columns_n + 1);
+
+	for (uint32_t i = 0; columns && i < a->triggers_n; i++)
+		if (&a->triggers[i] != trigger && a->triggers[i].sets &&
+		    a->triggers[i].event == trigger->event)
+			trigger_sets(a->t, a->triggers[i].body, columns);
+	return columns;
+}
+
+/* MySQL's text as a comment, in the form of a table's (agent/planner/schema/note.c): for SHOW, and
+ * for dumps. */
+static void put_note(struct emit *m, const struct trigger *trigger)
+{
+	const uint8_t *p = trigger->sql.p + trigger->body->at;
+
+	emit_printf(m, "%s%s %s ", note, word_text(trigger->time), word_text(trigger->event));
+	for (size_t i = 0; i < trigger->body->n; i++) {
+		if (p[i] == '%')
+			emit_put(m, "%25");
+		else if (p[i] == '/' && i && p[i - 1] == '*')
+			emit_put(m, "%2f");
+		else
+			emit_slice(m, slice_of(&p[i], 1));
+	}
+	emit_put(m, "*/ ");
+}
+
+static void put_trigger(const struct making *a, const struct trigger *trigger, bool if_not_exists)
+{
+	struct emit *m = a->m;
+	bool behind = is_behind(a, trigger), before = trigger->time == W_BEFORE && !behind;
+
+	emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
+	emit_name(m, trigger->name);
+	emit_printf(m, " %s %s ON ", before ? "BEFORE" : "AFTER", word_text(trigger->event));
+	emit_name(m, a->t->name);
+	emit_put(m, " FOR EACH ROW ");
+	if (a->sets && trigger->event == W_UPDATE) {
+		emit_put(m, "WHEN NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=");
+		emit_text(m, define_joined(m, a->t->name, slice_str(""), "#set"));
+		emit_put(m, ") ");
+	}
+	emit_put(m, "BEGIN ");
+	put_note(m, trigger);
+	m->plain = PLAIN_SQLITE;
+	m->row = a->t;
+	m->unborn = behind && trigger->event == W_INSERT;
+	trigger_put_body(m, a->c, a->t, trigger, before ? NULL : stored_before(a, trigger));
+	m->plain = PLAIN_NONE;
+	m->row = NULL;
+	m->unborn = false;
+	/* What is not covered is SQLite's own, if SQLite will not miss a function in it when the
+	 * trigger fires. */
+	if (m->uncovered &&
+	    !define_is_plain(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n))) {
+		m->uncovered = false;
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'functions that SQLite lacks "
+			  "in triggers'");
+	}
+	emit_put(m, "END");
+	emit_end_statement(m);
+}
+
+static void put_drop(struct emit *m, struct slice name)
+{
+	emit_put(m, "DROP TRIGGER IF EXISTS ");
+	emit_name(m, name);
+	emit_end_statement(m);
+}
+
+/* Makes the table's triggers in the order in which SQLite begins with the one that is to be first:
+ * it takes the newest. `new`: one that is not there yet, by CREATE TRIGGER `x`. */
+static void put_all(const struct making *a, const struct trigger *new, const struct ast *x)
+{
+	for (uint32_t i = 0; i < 2 * a->triggers_n && emit_ok(a->m); i++) {
+		const struct trigger *trigger = &a->triggers[i % a->triggers_n];
+		if (is_behind(a, trigger) != (i >= a->triggers_n))
+			continue;
+		if (trigger == new) {
+			if (x->flags & AST_F_OR_REPLACE)
+				put_drop(a->m, trigger->name);
+			put_trigger(a, trigger, x->flags & AST_F_IF_NOT_EXISTS);
+		} else if (!new || a->sets ||
+			   (trigger->time == new->time && trigger->event == new->event)) {
+			put_drop(a->m, trigger->name);
+			put_trigger(a, trigger, false);
+		}
+	}
+}
+
+/* It comes into being with the first table that numbers its rows. */
+static void put_sequence(struct emit *m, const struct catalog *c)
+{
+	for (uint32_t i = 0; i < c->tables_n; i++)
+		if (c->tables[i].ours && my_table_numbered(&c->tables[i].table) != UINT32_MAX &&
+		    define_rowid(&c->tables[i].table) == my_table_numbered(&c->tables[i].table))
+			return;
+	emit_put(m, "CREATE TABLE `#set`(a INTEGER PRIMARY KEY AUTOINCREMENT)");
+	emit_end_statement(m);
+	emit_put(m, "DROP TABLE `#set`");
+	emit_end_statement(m);
+}
+
+/* NEW.a and OLD.a, wherever they stand: else each change of the table would fail. */
+static void check_column(struct emit *m, const struct trigger *trigger, const struct my_table *t,
+			 const struct ast *column)
+{
+	const struct ast *row = ast_find(column, AST_QUALIFIER);
+	bool new = row &&my_name_eq(row->text, slice_str("NEW")),
+	     old = row &&my_name_eq(row->text, slice_str("OLD"));
+
+	if (new && trigger->event == W_DELETE)
+		emit_fail(m, 1363, "HY000", "There is no NEW row in on DELETE trigger");
+	else if (old && trigger->event == W_INSERT)
+		emit_fail(m, 1363, "HY000", "There is no OLD row in on INSERT trigger");
+	else if ((new || old) && my_table_column(t, column->text) == UINT32_MAX)
+		emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in '%s'", (int)column->text.n,
+			  (const char *)column->text.p, new ? "NEW" : "OLD");
+}
+
+static void check(struct emit *m, const struct trigger *trigger, const struct my_table *t,
+		  const struct ast *x)
+{
+	const struct ast *column = x->kind == AST_ASSIGN ? x->first : NULL;
+	const struct ast *row = column ? ast_find(column, AST_QUALIFIER) : NULL;
+
+	if (row && my_name_eq(row->text, slice_str("OLD")))
+		emit_fail(m, 1362, "HY000", "Updating of OLD row is not allowed in trigger");
+	else if (row && my_name_eq(row->text, slice_str("NEW")) && trigger->time == W_AFTER &&
+		 trigger->event != W_DELETE)
+		emit_fail(m, 1362, "HY000", "Updating of NEW row is not allowed in after trigger");
+	if (x->kind == AST_COLUMN)
+		check_column(m, trigger, t, x);
+	/* Their values would be those of the client that makes the trigger. */
+	if (x->kind == AST_SYSTEM ||
+	    (x->kind == AST_CALL && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID "
+					       "LAST_INSERT_ID ROW_COUNT FOUND_ROWS")))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support '%.*s in triggers'",
+			  (int)(x->n < 60 ? x->n : 60), (const char *)m->sql.p + x->at);
+	for (const struct ast *child = x->first; child; child = child->next)
+		check(m, trigger, t, child);
+}
+
+static void add_others(struct making *a, struct slice table, struct slice but)
+{
+	for (uint32_t i = 0; i < a->c->triggers_n; i++) {
+		struct trigger *other = &a->triggers[a->triggers_n];
+		if (my_name_eq(a->c->triggers[i].table, table) &&
+		    !my_name_eq(a->c->triggers[i].name, but) &&
+		    trigger_read(a->m, &a->c->triggers[i], other)) {
+			a->triggers_n++;
+			a->sets |= other->sets;
+		}
+	}
+}
+
+void trigger_renamed(struct emit *m, const struct catalog *c, struct slice was,
+		     const struct my_table *t)
+{
+	struct making a = {.m = m, .c = c, .t = t};
+
+	a.triggers = emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers);
+	if (!a.triggers)
+		return;
+	add_others(&a, was, (struct slice){0});
+	put_all(&a, NULL, NULL);
+}
+
+/* It fires last, unless FOLLOWS or PRECEDES tells its place. */
+static struct trigger *place(struct making *a, const struct trigger *new, const struct ast *beside)
+{
+	uint32_t at = 0;
+
+	if (beside) {
+		while (at < a->triggers_n && !my_name_eq(a->triggers[at].name, beside->text))
+			at++;
+		if (at == a->triggers_n || a->triggers[at].time != new->time ||
+		    a->triggers[at].event != new->event) {
+			emit_fail(a->m, 4031, "HY000",
+				  "Referenced trigger '%.*s' for the given action time and event "
+				  "type does not exist",
+				  (int)beside->text.n, (const char *)beside->text.p);
+			return NULL;
+		}
+		at += beside->word == W_PRECEDES;
+	}
+	for (uint32_t i = a->triggers_n++; i > at; i--)
+		a->triggers[i] = a->triggers[i - 1];
+	a->triggers[at] = *new;
+	a->sets |= new->sets;
+	return &a->triggers[at];
+}
+
+static bool is_there(const struct catalog *c, struct slice name)
+{
+	for (uint32_t i = 0; i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].name, name))
+			return true;
+	return false;
+}
+
+void plan_create_trigger(struct emit *m, const struct ast *x)
+{
+	const struct ast *table = ast_find(x, AST_TABLE), *body = x->first;
+	const struct catalog_table *t = define_finds(m, table) ? emit_table(m, table) : NULL;
+	const struct catalog *c = t ? emit_catalog(m, table) : NULL;
+	struct making a = {.m = m, .c = c, .t = t ? &t->table : NULL};
+
+	a.triggers = c ? emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers) : NULL;
+	if (!a.triggers)
+		return;
+	if (a.t->is_view)
+		emit_fail(m, 1347, "HY000", "'%s.%.*s' is not of type 'BASE TABLE'", c->database,
+			  (int)a.t->name.n, (const char *)a.t->name.p);
+	while (body->next)
+		body = body->next;
+	const struct trigger new = {.name = x->text,
+				    .time = x->word,
+				    .event = ast_find(x, AST_UNIT)->word,
+				    .body = body,
+				    .sql = m->sql,
+				    .sets = trigger_sets(NULL, body, NULL)};
+	check(m, &new, a.t, body);
+	if (!(x->flags & AST_F_IF_NOT_EXISTS) || !is_there(c, new.name))
+		add_others(&a, a.t->name, new.name);
+	const struct trigger *placed = place(&a, &new, ast_find(x, AST_PLACE));
+	put_sequence(m, c);
+	if (placed)
+		put_all(&a, placed, x);
+}

@@ -1,0 +1,288 @@
+/* CREATE VIEW and ALTER VIEW, and views in FROM. MySQL's clients get what the view's own text means
+ * to them; SQLite's definition serves all others, as far as its functions go. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/query/select.h"
+
+#include <string.h>
+
+#define VIEWS_ALL_MAX 1000 /* in a statement: views that name others twice double at each level */
+
+/* `t`.`a`,`t`.`b` */
+static void put_star(struct emit *m, const struct dialect_column *columns, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		emit_put(m, i ? "," : "");
+		if (columns[i].table.n) {
+			emit_name(m, columns[i].table);
+			emit_put(m, ".");
+		}
+		emit_name(m, columns[i].original.n ? columns[i].original : columns[i].name);
+	}
+}
+
+/* The query's text, where * stands for the columns that there are today: a view does not get those
+ * that its tables get later. */
+static struct slice text_of(struct emit *m, const struct ast *query,
+			    const struct plan_columns *columns)
+{
+	const struct ast *items = query->kind == AST_SELECT ? ast_find(query, AST_ITEMS) : NULL;
+	const struct ast *star = items ? ast_find(items, AST_STAR) : NULL;
+	uint32_t at = query->at, before = 0, behind = 0;
+	struct buf *out = m->out, text;
+
+	for (const struct ast *x = star ? items->first : NULL; x && x != star; x = x->next)
+		before++;
+	for (const struct ast *x = star ? star->next : NULL; x; x = x->next)
+		behind += x->kind == AST_STAR ? columns->n : 1;
+	if (!star || before + behind > columns->n)
+		return slice_of(m->sql.p + query->at, query->n);
+	buf_init(&text, DIALECT_BYTES_MAX);
+	m->out = &text;
+	emit_slice(m, slice_of(m->sql.p + at, star->at - at));
+	put_star(m, columns->columns + before, columns->n - before - behind);
+	at = star->at + star->n;
+	emit_slice(m, slice_of(m->sql.p + at, query->at + query->n - at));
+	m->out = out;
+	struct slice kept = emit_keep(m, buf_slice(&text));
+	buf_done(&text);
+	return kept;
+}
+
+/* As the view calls them. */
+static void name_columns(struct emit *m, const struct ast *names, struct my_column *columns,
+			 uint32_t n)
+{
+	const struct ast *name = names ? names->first : NULL;
+	uint32_t i = 0;
+
+	for (; name && i < n; name = name->next)
+		columns[i++].name = name->text;
+	if (name || (names && i < n))
+		emit_fail(m, 1353, "HY000",
+			  "View's SELECT and view's field list have different column counts");
+	for (i = 0; i < n; i++)
+		for (uint32_t k = 0; k < i; k++)
+			if (my_name_eq(columns[i].name, columns[k].name))
+				emit_fail(m, 1060, "42S21", "Duplicate column name '%.*s'",
+					  (int)columns[i].name.n, (const char *)columns[i].name.p);
+}
+
+static struct slice comment_of(struct emit *m, const struct ast *x,
+			       const struct plan_columns *columns)
+{
+	struct slice query = text_of(m, define_query(x), columns), option = view_option(x);
+	uint8_t *text = option.n ? emit_memory(m, query.n + option.n) : NULL;
+
+	if (!text)
+		return query;
+	memcpy(mempcpy(text, query.p, query.n), option.p, option.n);
+	return slice_of(text, query.n + option.n);
+}
+
+/* The columns, with MySQL's types and the client's query in a comment, as tables have it. */
+static void put_columns(struct emit *m, const struct catalog *c, const struct ast *x,
+			const struct plan_columns *columns)
+{
+	struct my_column *all = emit_memory(m, columns->n * sizeof *all);
+	struct my_table t = {.name = ast_find(x, AST_TABLE)->text,
+			     .columns = all,
+			     .columns_n = columns->n,
+			     .collation = COLLATION_UTF8MB4_BIN,
+			     .comment = comment_of(m, x, columns)};
+
+	for (uint32_t i = 0; i < columns->n && emit_ok(m); i++)
+		all[i] = define_column_of(m, c, &columns->columns[i]);
+	if (emit_ok(m))
+		name_columns(m, ast_find(x, AST_NAMES), all, columns->n);
+	if (!emit_ok(m))
+		return;
+	emit_put(m, "(");
+	my_table_note(&t, m->out);
+	for (uint32_t i = 0; i < t.columns_n; i++) {
+		emit_put(m, i ? "," : "");
+		emit_name(m, all[i].name);
+	}
+	emit_put(m, ")");
+}
+
+/* A query of so many columns that fails, and says why. */
+static void put_apology(struct emit *m, uint32_t columns_n)
+{
+	emit_put(m, "SELECT json_extract('{}','this view uses functions of MySQL: read it over "
+		    "MySQL''s protocol')");
+	for (uint32_t i = 1; i < columns_n; i++)
+		emit_put(m, ",NULL");
+}
+
+/* A table that the query names and the database lacks; NULL: there is none, or it may be a name
+ * that WITH gives. */
+static const struct ast *lacking(const struct catalog *c, const struct ast *x)
+{
+	const struct ast *found = NULL;
+
+	if (x->kind == AST_TABLE)
+		return ast_find(x, AST_QUALIFIER) || catalog_table(c, x->text) || c->partial ? NULL
+											     : x;
+	if (ast_find(x, AST_WITH))
+		return NULL;
+	for (x = x->first; x && !found; x = x->next)
+		found = lacking(c, x);
+	return found;
+}
+
+static const struct ast *names_of(struct emit *m, const struct my_table *view)
+{
+	struct ast *names = emit_memory(m, (view->columns_n + 1) * sizeof *names), **last;
+
+	if (!names)
+		return NULL;
+	names->kind = AST_NAMES;
+	last = &names->first;
+	for (uint32_t i = 0; i < view->columns_n; i++) {
+		struct ast *name = &names[i + 1];
+		name->kind = AST_NAME;
+		name->text = view->columns[i].name;
+		*last = name;
+		last = &name->next;
+	}
+	return names;
+}
+
+const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
+				       const struct catalog_table *t)
+{
+	struct slice text;
+	const struct ast *create = t->table.is_view && !t->ours ? define_parse(m, t->sql, &text)
+								: NULL,
+			 *query = create && create->kind == AST_CREATE_VIEW ? define_query(create)
+									    : NULL,
+			 *names = create ? ast_find(create, AST_NAMES) : NULL;
+	struct plan_columns columns = {0};
+	struct emit inner = *m;
+	struct err ignored;
+	struct buf sql;
+
+	if (!query || m->views >= VIEWS_MAX || lacking(c, query))
+		return t;
+	buf_init(&sql, DIALECT_BYTES_MAX);
+	inner.out = &sql;
+	inner.sql = text;
+	inner.e = &ignored;
+	inner.views++;
+	queries_write_apart(&inner, query, names, NULL, false, &columns);
+	buf_done(&sql);
+	struct catalog_table *known = emit_memory(m, sizeof *known);
+	struct my_column *all = emit_memory(m, (columns.n + 1) * sizeof *all);
+	if (!known || !all || !emit_ok(&inner))
+		return t;
+	for (uint32_t i = 0; i < columns.n; i++)
+		all[i] = (struct my_column){.name = columns.columns[i].name,
+					    .type = my_type(MY_LONGTEXT),
+					    .flags = MY_FREE};
+	*known = *t;
+	known->table.columns = all;
+	known->table.columns_n = columns.n;
+	known->table.collation = COLLATION_UTF8MB4_BIN;
+	return known;
+}
+
+/* What the view selects from is gone, or has other columns now. */
+static void refuse_view(struct emit *m, const struct catalog *c, const struct my_table *view)
+{
+	m->rc = 0;
+	emit_fail(m, 1356, "HY000",
+		  "View '%s.%.*s' references invalid table(s) or column(s) or function(s) or "
+		  "definer/invoker of view lack rights to use them",
+		  c->database, (int)view->name.n, (const char *)view->name.p);
+}
+
+void emit_view(struct emit *m, const struct my_table *view, struct plan_columns *ret_columns)
+{
+	struct slice sql = m->sql, text;
+	const char *check;
+	const struct ast *query = define_parse(m, view_query(view, &check), &text),
+			 name = {.kind = AST_TABLE, .text = view->name};
+	const struct catalog *c = emit_catalog(m, &name);
+
+	if (!c)
+		return;
+	if (!query || m->views == VIEWS_MAX || lacking(c, query)) {
+		refuse_view(m, c, view);
+		return;
+	}
+	if (m->views_n++ == VIEWS_ALL_MAX) {
+		m->rc = err_set(m->e, ERR_LIMIT, "the statement's views name too many others");
+		return;
+	}
+	emit_put(m, "(");
+	m->sql = text;
+	m->views++;
+	bool right = emit_ok(m);
+	queries_write_apart(m, query, names_of(m, view), NULL, false, ret_columns);
+	if (right && m->rc == ERR_REFUSED &&
+	    (strncmp(m->e->text, "#1054/", 6) == 0 || strncmp(m->e->text, "#1356/", 6) == 0))
+		refuse_view(m, c, view);
+	m->views--;
+	m->sql = sql;
+	emit_put(m, ")");
+}
+
+static bool has_variable(const struct ast *x)
+{
+	if (x->kind == AST_VARIABLE || x->kind == AST_SYSTEM || x->kind == AST_PARAM)
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (has_variable(x))
+			return true;
+	return false;
+}
+
+void plan_create_view(struct emit *m, const struct ast *x)
+{
+	const struct ast *name = ast_find(x, AST_TABLE), *query = define_query(x);
+	const struct catalog *c = emit_catalog(m, name);
+	const struct catalog_table *old = c ? catalog_table(c, name->text) : NULL;
+	struct plan_columns columns = {0};
+	struct buf *out = m->out, sql;
+
+	if (!c)
+		return;
+	if (old && !old->table.is_view && x->flags & (AST_F_OR_REPLACE | AST_F_ALTER)) {
+		emit_fail(m, 1347, "HY000", "'%s.%.*s' is not of type 'VIEW'", c->database,
+			  (int)name->text.n, (const char *)name->text.p);
+		return;
+	}
+	if (has_variable(query)) {
+		emit_fail(m, 1351, "HY000", "View's SELECT contains a variable or parameter");
+		return;
+	}
+	const struct ast *missing = lacking(c, query);
+	if (missing) {
+		emit_fail(m, 1146, "42S02", "Table '%s.%.*s' doesn't exist", c->database,
+			  (int)missing->text.n, (const char *)missing->text.p);
+		return;
+	}
+	buf_init(&sql, DIALECT_BYTES_MAX);
+	m->out = &sql;
+	emit_query(m, query, &columns);
+	m->out = out;
+	if (emit_ok(m) && (!buf_ok(&sql) || !define_is_plain(buf_slice(&sql)))) {
+		buf_clear(&sql);
+		m->out = &sql;
+		if (!define_plain_query(m, query))
+			put_apology(m, columns.n);
+		m->out = out;
+	}
+	if (x->flags & (AST_F_OR_REPLACE | AST_F_ALTER)) {
+		emit_put(m, x->flags & AST_F_ALTER ? "DROP VIEW " : "DROP VIEW IF EXISTS ");
+		emit_name(m, name->text);
+		emit_end_statement(m);
+	}
+	emit_put(m, x->flags & AST_F_IF_NOT_EXISTS ? "CREATE VIEW IF NOT EXISTS " : "CREATE VIEW ");
+	emit_name(m, name->text);
+	put_columns(m, c, x, &columns);
+	emit_put(m, " AS ");
+	emit_slice(m, buf_slice(&sql));
+	emit_end_statement(m);
+	buf_done(&sql);
+}

@@ -1,0 +1,107 @@
+/* Private to the planner's definitions: writes tables, as MySQL has them, in SQLite's SQL.
+ *
+ * Stored definitions use SQLite's own functions only, so that older nodes and sqlite3 open them.
+ * Declared types are those of release 0.1.0.
+ */
+#ifndef DROVER_AGENT_PLANNER_DDL_DEFINE_H
+#define DROVER_AGENT_PLANNER_DDL_DEFINE_H
+
+#include "agent/planner/emit.h"
+#include "common/proto/value.h"
+
+/* The column that SQLite numbers the rows by: one with AUTO_INCREMENT, or a whole number that is
+ * the primary key alone, but no BIGINT UNSIGNED, which may be larger. UINT32_MAX: none. */
+uint32_t define_rowid(const struct my_table *t);
+/* The current time as a column of that type has it. */
+const char *define_now(struct my_type t);
+/* Is the column's default value the current time? */
+bool define_is_now(const struct my_column *c);
+/* A plain default value as the column stores it. */
+void define_default(struct emit *m, const struct my_column *c);
+void define_literal(struct emit *m, struct value v);
+void define_column(struct emit *m, const struct my_table *t, const struct my_column *c);
+/* Rejects a change to a column that keeps SQLite's definition (catalog_added.h). */
+void define_refuse_added(struct emit *m, const struct my_column *c);
+/* Does SQLite's text use nothing but SQLite's own functions? */
+bool define_is_plain(struct slice sql);
+/* Parses a client's text that was kept: a statement, or an expression. The tree has its places in
+ * *ret_sql. NULL: it does not parse. */
+const struct ast *define_parse(struct emit *m, struct slice text, struct slice *ret_sql);
+const struct ast *define_parse_expression(struct emit *m, struct slice text, struct slice *ret_sql);
+/* Writes an expression with SQLite's own functions. It may name columns of `t`; NULL: those that
+ * the statement knows there. false: it cannot be said so, and nothing was written. */
+bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x);
+/* For that: the operator x, if it compares a BIGINT UNSIGNED or a wide DECIMAL with literals. */
+bool define_plain_compare(struct emit *m, const struct my_table *t, const struct ast *x);
+/* The same as define_plain for what becomes a text: a DECIMAL has all its digits. */
+bool define_plain_shown(struct emit *m, const struct ast *x);
+/* The same for a query. */
+bool define_plain_query(struct emit *m, const struct ast *query);
+/* Writes MySQL's expression on the table's columns, or on none if it is NULL. false: it needs more
+ * than SQLite has, and nothing was written. */
+bool define_expression(struct emit *m, const struct my_table *t, struct slice text, bool condition);
+/* define_expression as a constraint. What SQLite cannot check is left out. */
+void define_check(struct emit *m, const struct my_table *t, struct slice name,
+		  struct slice expression, const char *before);
+
+#define VIEWS_MAX 20 /* one inside the other */
+/* A view's comment is the client's query, and behind it its WITH CHECK OPTION. */
+struct slice view_option(const struct ast *create); /* empty: it has none */
+/* *ret_check: "CASCADED", "LOCAL" or NULL. */
+struct slice view_query(const struct my_table *view, const char **ret_check);
+
+/* The table's columns and constraints in parentheses, with MySQL's definition as a comment. */
+void define_columns(struct emit *m, const struct my_table *t);
+
+/* "table.name": SQLite's names of indexes and triggers are unique in a database, MySQL's in a
+ * table. */
+struct slice define_joined(struct emit *m, struct slice table, struct slice name,
+			   const char *suffix);
+/* Full-text and spatial keys are known to MySQL's definition only. */
+bool define_has_index(const struct my_key *key);
+void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
+		  bool if_not_exists);
+/* The second index of UNIQUE (a(10)), if it is such a key: common/mysql/prefix.h. */
+void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
+		   bool if_not_exists);
+/* Makes the column's stored value, written since `at`, a text for an error. */
+void define_show(struct emit *m, size_t at, const struct my_column *c);
+/* Makes the values written since `at` the beginning of a statement that fails with MySQL's error of
+ * a duplicate in the key, if it finds a row of the table. Its WHERE and a parenthesis follow. */
+void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table);
+void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key);
+void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
+void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
+void define_drop_indexes(struct emit *m, const struct my_table *t);
+/* Triggers that set a column to the current time in each UPDATE that does not set it. */
+void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
+bool define_is_touch(const struct my_table *t, struct slice name);
+void define_drop_touches(struct emit *m, const struct my_table *t);
+/* The table and, if it is to be whole, all that belongs to it, in several statements. */
+void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);
+
+/* CREATE TABLE … SELECT. `fills`: it does not exist yet. */
+void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills);
+/* A column for what a query returns. One of a table keeps its default value and its comment. */
+struct my_column define_column_of(struct emit *m, const struct catalog *c,
+				  const struct dialect_column *from);
+/* The query in a definition; NULL: it has none. */
+const struct ast *define_query(const struct ast *x);
+
+/* Drops a table or view of the catalogue, unless others refer to it. */
+void define_drop(struct emit *m, const struct catalog *c, struct slice name);
+
+/* Is there such a table? If not, a statement is written at which the leader finds out, and tells.
+ */
+bool define_finds(struct emit *m, const struct ast *name);
+
+/* Has the table a unique key of the columns that the foreign key refers to? */
+bool define_has_parent_key(const struct my_table *parent, const struct my_foreign *f);
+/* Adds the parent's primary key to each REFERENCES in the tree that names no columns. */
+void define_complete_references(struct emit *m, const struct catalog *c, const struct ast *x);
+/* Rejects a foreign key of `t` to columns that cannot be referenced. Only if `strict` must the
+ * other table exist already and have the same types, which release 0.1.0 did not require. */
+void define_check_foreign(struct emit *m, const struct catalog *c, const struct my_table *t,
+			  const struct my_foreign *f, bool strict);
+
+#endif

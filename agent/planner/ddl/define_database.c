@@ -1,0 +1,104 @@
+/* CREATE, ALTER and DROP DATABASE. */
+#include "agent/planner/ddl/define.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* information_schema is there, and nobody's to change. */
+static bool take_name(struct emit *m, struct slice name)
+{
+	struct dialect *d = m->d;
+
+	if (name.n >= sizeof d->database) {
+		emit_fail(m, 1102, "42000", "Incorrect database name '%.*s'", (int)name.n,
+			  (const char *)name.p);
+		return false;
+	}
+	if (my_name_eq(name, slice_str("information_schema"))) {
+		emit_fail(m, 1044, "42000", "Access denied for user to database '%.*s'",
+			  (int)name.n, (const char *)name.p);
+		return false;
+	}
+	memcpy(d->database, name.p, name.n);
+	d->database[name.n] = 0;
+	return true;
+}
+
+/* drover's own statements, which have no quoted names, call a database a namespace. */
+static void put_namespace(struct emit *m, const char *verb, struct slice name)
+{
+	m->d->kind = DIALECT_DATABASE;
+	emit_put(m, verb);
+	emit_slice(m, name);
+	emit_end_statement(m);
+}
+
+/* 0: the statement tells none. */
+static uint16_t collation_in(struct emit *m, const struct ast *x)
+{
+	uint16_t collation = 0;
+
+	if (emit_ok(m))
+		m->rc = my_database_collation(x, &collation, m->e);
+	return collation;
+}
+
+static bool is_known(const struct emit *m, struct slice name)
+{
+	const struct dialect_context *s = m->c->session;
+	const char *known;
+
+	for (size_t i = 0; (known = s->databases(s->ctx, i)); i++)
+		if (my_name_eq(slice_str(known), name))
+			return true;
+	return false;
+}
+
+void plan_create_database(struct emit *m, const struct ast *x)
+{
+	if (!take_name(m, x->text))
+		return;
+	m->d->collation = collation_in(m, x);
+	if (x->flags & AST_F_IF_NOT_EXISTS && is_known(m, x->text))
+		emit_note(m, 1007, "Can't create database '%s'; database exists", m->d->database);
+	put_namespace(m,
+		      x->flags & AST_F_IF_NOT_EXISTS ? "CREATE NAMESPACE IF NOT EXISTS "
+						     : "CREATE NAMESPACE ",
+		      x->text);
+}
+
+void plan_drop_database(struct emit *m, const struct ast *x)
+{
+	bool if_exists = x->flags & AST_F_IF_EXISTS;
+	struct slice name = x->first->text;
+
+	m->d->drops = true;
+	if (!take_name(m, name))
+		return;
+	if (if_exists && !is_known(m, name))
+		emit_note(m, 1008, "Can't drop database '%s'; database doesn't exist",
+			  m->d->database);
+	put_namespace(m, if_exists ? "DROP NAMESPACE IF EXISTS " : "DROP NAMESPACE ", name);
+}
+
+void plan_alter_database(struct emit *m, const struct ast *x)
+{
+	const char *own = m->c->session->database;
+	struct slice name = x->text.n ? x->text : slice_str(own);
+	uint16_t collation = collation_in(m, x);
+
+	if (!name.n)
+		emit_fail(m, 1046, "3D000", "No database selected");
+	if (!emit_ok(m) || !take_name(m, name))
+		return;
+	if (!m->c->catalog(m->c->ctx, m->d->database)) {
+		m->waits = true;
+		return;
+	}
+	m->d->kind = DIALECT_WRITE;
+	emit_put(m, "DROP VIEW IF EXISTS `" CATALOG_DEFAULTS "`");
+	emit_end_statement(m);
+	emit_put(m, catalog_defaults(collation).text);
+	emit_end_statement(m);
+}

@@ -1,0 +1,170 @@
+/* What other definitions store: expressions and queries that need nothing but SQLite. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/parse/parse.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+
+/* SQLite's functions, and its words that may stand before a parenthesis. */
+static const char known[] =
+	" abs all and as avg between by case cast char check coalesce collate count cume_dist date "
+	"datetime dense_rank distinct else end escape except exists filter first_value format from "
+	"glob group group_concat having hex ifnull iif in instr intersect is isnull join json "
+	"json_array json_array_length json_extract json_group_array json_group_object json_insert "
+	"json_object json_patch json_quote json_remove json_replace json_set json_type json_valid "
+	"julianday lag last_value lead length like limit lower ltrim materialized max min not "
+	"ntile "
+	"nth_value null nullif offset on or order over partition percent_rank printf quote raise "
+	"rank "
+	"replace round row_number rtrim select set sign strftime substr substring sum then time "
+	"total "
+	"trim typeof unicode union unixepoch upper using values when where with ";
+
+static bool is_known(const uint8_t *word, size_t n)
+{
+	for (const char *at = known; (at = strchr(at, ' ')) && at[1];) {
+		at++;
+		if (strncasecmp(at, (const char *)word, n) == 0 && at[n] == ' ')
+			return true;
+	}
+	return false;
+}
+
+bool define_is_plain(struct slice sql)
+{
+	const uint8_t *p = sql.p, *end = sql.p + sql.n;
+
+	while (p < end) {
+		const uint8_t *begin = p;
+		if (*p == '\'' || *p == '`' || *p == '"') {
+			for (p++; p < end && *p != *begin;)
+				p++;
+			p += p < end;
+			continue;
+		}
+		while (p < end && (isalnum(*p) || *p == '_' || *p >= 0x80))
+			p++;
+		size_t n = (size_t)(p - begin);
+		if (n == 0)
+			p++;
+		else if ((n > 3 && strncasecmp((const char *)begin, "my_", 3) == 0) ||
+			 (p < end && *p == '(' && !isdigit(*begin) && !is_known(begin, n)))
+			return false;
+	}
+	return true;
+}
+
+const struct ast *define_parse(struct emit *m, struct slice text, struct slice *ret_sql)
+{
+	struct parse_options o = {.modes = m->modes, .version = LEXER_VERSION};
+	struct ast *x = NULL;
+	struct err ignored;
+	size_t at = 0;
+
+	*ret_sql = emit_keep(m, text);
+	return emit_ok(m) && parse_statement(*ret_sql, &o, &at, m->memory, &x, &ignored) == 1
+		       ? x
+		       : NULL;
+}
+
+const struct ast *define_parse_expression(struct emit *m, struct slice text, struct slice *ret_sql)
+{
+	struct buf query;
+
+	buf_init(&query, DIALECT_BYTES_MAX);
+	buf_append(&query, "SELECT ", 7);
+	buf_append(&query, text.p, text.n);
+	const struct ast *x = define_parse(m, buf_slice(&query), ret_sql),
+			 *items = x ? ast_find(x, AST_ITEMS) : NULL;
+	buf_done(&query);
+	return items ? items->first : NULL;
+}
+
+/* The table's own columns, without its name before them. */
+static struct scope_table *own_columns(struct emit *m, const struct my_table *t)
+{
+	struct scope_table *own = emit_memory(m, sizeof *own);
+	struct scope_column *columns = emit_memory(m, t->columns_n * sizeof *columns);
+	struct buf *out = m->out, name;
+
+	if (!own || !columns)
+		return NULL;
+	buf_init(&name, 4096);
+	m->out = &name;
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		buf_clear(&name);
+		emit_name(m, t->columns[i].name);
+		columns[i] = (struct scope_column){.name = t->columns[i].name,
+						   .type = t->columns[i].type,
+						   .flags = t->columns[i].flags,
+						   .table = t,
+						   .column = &t->columns[i],
+						   .as = emit_keep(m, buf_slice(&name))};
+	}
+	m->out = out;
+	buf_done(&name);
+	*own = (struct scope_table){.name = t->name, .columns = columns, .columns_n = t->columns_n};
+	return own;
+}
+
+bool define_expression(struct emit *m, const struct my_table *t, struct slice text, bool condition)
+{
+	struct scope scope = {.tables = t ? own_columns(m, t) : NULL};
+	struct emit inner = *m;
+	const struct ast *x = define_parse_expression(m, text, &inner.sql);
+	struct err ignored;
+	struct buf sql;
+
+	if (!x || !emit_ok(m))
+		return false;
+	buf_init(&sql, DIALECT_BYTES_MAX);
+	inner.out = &sql;
+	inner.scope = &scope;
+	inner.e = &ignored;
+	if (condition)
+		emit_truth(&inner, x);
+	else
+		emit_value(&inner, x);
+	bool plain = emit_ok(&inner) && buf_ok(&sql) && define_is_plain(buf_slice(&sql));
+	if (plain)
+		emit_slice(m, buf_slice(&sql));
+	buf_done(&sql);
+	return plain || define_plain(m, t, x);
+}
+
+void define_check(struct emit *m, const struct my_table *t, struct slice name,
+		  struct slice expression, const char *before)
+{
+	size_t at = m->out->len;
+
+	emit_put(m, before);
+	if (name.n) {
+		emit_put(m, "CONSTRAINT ");
+		emit_name(m, name);
+		emit_put(m, " ");
+	}
+	emit_put(m, "CHECK(");
+	if (define_expression(m, t, expression, true))
+		emit_put(m, ")");
+	else
+		buf_cut(m->out, at);
+}
+
+bool define_plain_query(struct emit *m, const struct ast *query)
+{
+	struct emit inner = *m;
+	struct err ignored;
+	struct buf sql;
+
+	buf_init(&sql, DIALECT_BYTES_MAX);
+	inner.out = &sql;
+	inner.e = &ignored;
+	inner.plain = PLAIN_SQLITE;
+	emit_query(&inner, query, NULL);
+	bool plain = emit_ok(&inner) && buf_ok(&sql) && define_is_plain(buf_slice(&sql));
+	if (plain)
+		emit_slice(m, buf_slice(&sql));
+	buf_done(&sql);
+	return plain;
+}

@@ -1,0 +1,122 @@
+/* Foreign keys: what they may refer to. */
+#include "agent/planner/ddl/define.h"
+
+static void refuse(struct emit *m, const struct my_table *t)
+{
+	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+
+	emit_fail(m, 1005, "HY000",
+		  "Can't create table `%s`.`%.*s` (errno: 150 \"Foreign key constraint is "
+		  "incorrectly formed\")",
+		  database, (int)t->name.n, (const char *)t->name.p);
+}
+
+/* Does the key begin with these columns, and is it made of nothing else? */
+static bool begins(const struct my_table *parent, const struct my_key *key,
+		   const struct my_foreign *f, bool *ret_whole)
+{
+	if (key->parts_n < f->columns_n || key->kind > MY_KEY)
+		return false;
+	for (uint32_t i = 0; i < f->columns_n; i++)
+		if (key->parts[i].column == UINT32_MAX ||
+		    !my_name_eq(parent->columns[key->parts[i].column].name, f->to[i]))
+			return false;
+	*ret_whole = key->parts_n == f->columns_n;
+	return true;
+}
+
+/* For MySQL numbers of different sizes cannot refer to each other, texts of different lengths can.
+ * SQLite needs only equal values to have the same stored form. */
+static bool fits(struct my_type a, struct my_type b, bool strict)
+{
+	if (!strict &&
+	    ((my_type_whole(a) && my_type_whole(b)) || (my_type_text(a) && my_type_text(b))))
+		return true;
+	if (my_type_whole(a) || my_type_whole(b))
+		return a.base == b.base && a.is_unsigned == b.is_unsigned;
+	return my_type_number(a) == my_type_number(b) && my_type_moment(a) == my_type_moment(b) &&
+	       my_type_binary(a) == my_type_binary(b) &&
+	       (!my_type_text(a) || a.collation == b.collation);
+}
+
+bool define_has_parent_key(const struct my_table *parent, const struct my_foreign *f)
+{
+	bool found = false, whole;
+
+	for (uint32_t i = 0; i < parent->keys_n; i++)
+		found |= begins(parent, &parent->keys[i], f, &whole) && whole &&
+			 parent->keys[i].kind <= MY_UNIQUE;
+	return found;
+}
+
+static void check(struct emit *m, const struct my_table *t, const struct my_table *parent,
+		  const struct my_foreign *f, bool strict)
+{
+	bool found = false, unique = false;
+
+	for (uint32_t i = 0; i < f->columns_n; i++) {
+		uint32_t to = my_table_column(parent, f->to[i]);
+		if (to == UINT32_MAX ||
+		    !fits(t->columns[f->columns[i]].type, parent->columns[to].type, strict)) {
+			refuse(m, t);
+			return;
+		}
+	}
+	for (uint32_t i = 0; i < parent->keys_n; i++) {
+		bool whole = false;
+		found |= begins(parent, &parent->keys[i], f, &whole);
+		unique |= whole && parent->keys[i].kind <= MY_UNIQUE;
+	}
+	if (!found)
+		refuse(m, t);
+	else if (!unique)
+		emit_fail(
+			m, 1235, "42000",
+			"This version of drover doesn't yet support 'foreign keys to columns that "
+			"are not unique': make a unique key of them in '%.*s'",
+			(int)f->table.n, (const char *)f->table.p);
+}
+
+void define_complete_references(struct emit *m, const struct catalog *c, const struct ast *x)
+{
+	for (const struct ast *child = x->first; child; child = child->next)
+		define_complete_references(m, c, child);
+	if (x->kind != AST_REFERENCES || ast_find(x, AST_NAMES))
+		return;
+	const struct catalog_table *parent = catalog_table(c, x->first->text);
+	const struct my_key *key = parent && parent->table.keys_n ? parent->table.keys : NULL;
+	struct ast *names = key && key->kind == MY_PRIMARY
+				    ? emit_memory(m, (key->parts_n + 1) * sizeof *names)
+				    : NULL;
+	if (!names)
+		return;
+	names[0] = (struct ast){.kind = AST_NAMES, .first = &names[1], .next = x->first->next};
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		names[i + 1] =
+			(struct ast){.kind = AST_NAME,
+				     .text = parent->table.columns[key->parts[i].column].name,
+				     .next = i + 1 < key->parts_n ? &names[i + 2] : NULL};
+	x->first->next = names;
+}
+
+void define_check_foreign(struct emit *m, const struct catalog *c, const struct my_table *t,
+			  const struct my_foreign *f, bool strict)
+{
+	bool own = my_name_eq(f->table, t->name);
+	const struct catalog_table *parent = own ? NULL : catalog_table(c, f->table);
+
+	if (f->database.p && !my_name_eq(f->database, slice_str(c->database)))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'foreign keys to other "
+			  "databases'");
+	else if (own || (parent && parent->ours))
+		check(m, t, own ? t : &parent->table, f, strict);
+	else if (parent || !m->c->session->variables->foreign_key_checks)
+		return;
+	else if (strict)
+		refuse(m, t);
+	else
+		emit_warning(m, 1005,
+			     "Table '%.*s' doesn't exist yet; no row can refer to it until it does",
+			     (int)f->table.n, (const char *)f->table.p);
+}

@@ -1,0 +1,396 @@
+/* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/spelling.h"
+#include "common/mysql/prefix.h"
+#include "agent/planner/per_user.h"
+
+#include <string.h>
+
+static void put_part(struct emit *m, const struct my_table *t, const struct my_part *p)
+{
+	emit_name(m, t->columns[p->column].name);
+	emit_put(m, p->desc ? " DESC" : "");
+}
+
+/* Whole values, which SQLite can search by; define_prefix is for the lengths of parts. */
+static void put_parts(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_put(m, i ? "," : "(");
+		if (key->parts[i].column == UINT32_MAX)
+			emit_fail(
+				m, 1235, "42000",
+				"This version of drover doesn't yet support 'keys on expressions', "
+				"as in '%.*s'",
+				(int)key->name.n, (const char *)key->name.p);
+		else
+			put_part(m, t, &key->parts[i]);
+	}
+	emit_put(m, ")");
+}
+
+static const char *action_text(enum my_action action)
+{
+	switch (action) {
+	case MY_CASCADE:
+		return "CASCADE";
+	case MY_SET_NULL:
+		return "SET NULL";
+	case MY_SET_DEFAULT:
+		return "SET DEFAULT";
+	case MY_NO_ACTION:
+		return "NO ACTION";
+	case MY_RESTRICT:
+		break;
+	}
+	return NULL;
+}
+
+static void put_foreign(struct emit *m, const struct my_table *t, const struct my_foreign *f)
+{
+	const char *deletes = action_text(f->on_delete), *updates = action_text(f->on_update);
+
+	if (f->name.n) {
+		emit_put(m, ",CONSTRAINT ");
+		emit_name(m, f->name);
+		emit_put(m, " FOREIGN KEY");
+	} else {
+		emit_put(m, ",FOREIGN KEY");
+	}
+	for (uint32_t i = 0; i < f->columns_n; i++) {
+		emit_put(m, i ? "," : "(");
+		emit_name(m, t->columns[f->columns[i]].name);
+	}
+	emit_put(m, ") REFERENCES ");
+	emit_name(m, f->table);
+	for (uint32_t i = 0; i < f->columns_n; i++) {
+		emit_put(m, i ? "," : "(");
+		emit_name(m, f->to[i]);
+	}
+	emit_put(m, ")");
+	if (deletes)
+		emit_printf(m, " ON DELETE %s", deletes);
+	if (updates)
+		emit_printf(m, " ON UPDATE %s", updates);
+}
+
+/* SQLite would count on where the type ends. error.c knows the name. */
+static void put_end(struct emit *m, const struct my_column *c)
+{
+	static const uint8_t bits[] = {
+		[MY_TINYINT] = 8, [MY_SMALLINT] = 16, [MY_MEDIUMINT] = 24, [MY_INT] = 32};
+
+	/* Tables of the release are no MySQL's, and their numbers have 64 bits. */
+	if (m->plain == PLAIN_RELEASED || c->type.base >= sizeof bits || !bits[c->type.base])
+		return;
+	emit_put(m, " CONSTRAINT ");
+	emit_name(m, define_joined(m, slice_str("auto_increment"), c->name, ""));
+	emit_put(m, " CHECK(");
+	emit_name(m, c->name);
+	emit_printf(m, "<=%lld)", (1ll << (bits[c->type.base] - !c->type.is_unsigned)) - 1);
+}
+
+void define_columns(struct emit *m, const struct my_table *t)
+{
+	uint32_t rowid = define_rowid(t);
+	const struct my_key *primary = t->keys_n && t->keys[0].kind == MY_PRIMARY ? t->keys : NULL;
+	bool said = primary && primary->parts_n == 1 && primary->parts[0].column == rowid;
+
+	emit_put(m, "(");
+	/* Nodes of the release would not keep to it. */
+	if (emit_ok(m) && m->plain != PLAIN_RELEASED)
+		my_table_note(t, m->out);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		const struct my_column *c = &t->columns[i];
+		emit_put(m, i ? "," : "");
+		if (i == rowid) {
+			emit_name(m, c->name);
+			emit_put(m, " INTEGER PRIMARY KEY");
+			emit_put(m, c->flags & MY_AUTO_INCREMENT ? " AUTOINCREMENT" : "");
+			emit_put(m, c->flags & MY_NOT_NULL ? " NOT NULL" : "");
+			put_end(m, c);
+		} else {
+			define_column(m, t, c);
+		}
+	}
+	if (primary && !said) {
+		emit_put(m, rowid == UINT32_MAX ? ",PRIMARY KEY" : ",UNIQUE");
+		put_parts(m, t, primary);
+	}
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		put_foreign(m, t, &t->foreigns[i]);
+	for (uint32_t i = 0; i < t->checks_n; i++)
+		if (!t->checks[i].ignored)
+			define_check(m, t, t->checks[i].name, t->checks[i].expression, ",");
+	emit_put(m, ")");
+}
+
+struct slice define_joined(struct emit *m, struct slice table, struct slice name,
+			   const char *suffix)
+{
+	size_t end = strlen(suffix), n = table.n + 1 + name.n + end;
+	uint8_t *p = emit_memory(m, n);
+
+	if (!p)
+		return slice_str("");
+	memcpy(p, table.p, table.n);
+	p[table.n] = '.';
+	memcpy(p + table.n + 1, name.p, name.n);
+	memcpy(p + n - end, suffix, end);
+	return slice_of(p, n);
+}
+
+bool define_has_index(const struct my_key *key)
+{
+	return key->kind == MY_UNIQUE || key->kind == MY_KEY;
+}
+
+void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
+		  bool if_not_exists)
+{
+	emit_put(m, key->kind == MY_UNIQUE ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
+	emit_put(m, if_not_exists ? "IF NOT EXISTS " : "");
+	emit_name(m, define_joined(m, t->name, key->name, ""));
+	emit_put(m, " ON ");
+	emit_name(m, t->name);
+	put_parts(m, t, key);
+	emit_end_statement(m);
+}
+
+void define_show(struct emit *m, size_t at, const struct my_column *c)
+{
+	struct typed t = {.type = c->type, .keyed = my_type_keyed(c->type)};
+
+	typed_unkey(m, at, &t);
+	typed_as_text(m, at, &t);
+	if (my_type_binary(t.type))
+		emit_wrap(m, at, "'0x'||hex(", ")");
+}
+
+void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table)
+{
+	/* The only form of SELECT that a definition may have (agent/store/define/define.h). */
+	emit_wrap(m, at,
+		  "SELECT count(my_fail(told)) FROM (SELECT '#1062/23000 Duplicate entry "
+		  "'''||substr(my_concat_ws('-',",
+		  "),1,64)||''' for key '''||");
+	emit_text(m, key->kind == MY_PRIMARY ? slice_str("PRIMARY") : key->name);
+	emit_put(m, "||'''' AS told FROM ");
+	emit_name(m, table);
+}
+
+/* 0: all of the value counts. */
+static uint32_t prefix_length(const struct my_table *t, const struct my_part *p)
+{
+	const struct my_column *c = p->column < t->columns_n ? &t->columns[p->column] : NULL;
+
+	return c && !(c->flags & MY_FREE) ? p->length : 0;
+}
+
+static bool has_prefix(const struct my_table *t, const struct my_key *key)
+{
+	for (uint32_t i = 0; i < key->parts_n && key->kind <= MY_UNIQUE; i++)
+		if (prefix_length(t, &key->parts[i]))
+			return true;
+	return false;
+}
+
+void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
+		   bool if_not_exists)
+{
+	const char *between = ") WHERE length(CAST(";
+
+	if (!has_prefix(t, key) || m->plain == PLAIN_RELEASED)
+		return;
+	emit_put(m, if_not_exists ? "CREATE UNIQUE INDEX IF NOT EXISTS " : "CREATE UNIQUE INDEX ");
+	emit_name(m, define_joined(m, t->name, key->name, PREFIX_SUFFIX));
+	emit_put(m, " ON ");
+	emit_name(m, t->name);
+	for (uint32_t i = 0; i < key->parts_n && emit_ok(m); i++) {
+		const struct my_column *c = &t->columns[key->parts[i].column];
+		const struct my_collation *collation = collation_of(c->type.collation);
+		emit_put(m, i ? "," : "(");
+		emit_put(m, key->parts[i].length ? "substr(" : "");
+		emit_name(m, c->name);
+		if (key->parts[i].length)
+			emit_printf(m, ",1,%u)%s", key->parts[i].length,
+				    collation && collation->folds ? " COLLATE NOCASE" : "");
+	}
+	for (uint32_t i = 0; i < key->parts_n && emit_ok(m); i++) {
+		if (!key->parts[i].length)
+			continue;
+		emit_put(m, between);
+		emit_name(m, t->columns[key->parts[i].column].name);
+		emit_printf(m, " AS BLOB))>=%u", key->parts[i].length);
+		between = " OR length(CAST(";
+	}
+	emit_end_statement(m);
+}
+
+void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	if (!has_prefix(t, key))
+		return;
+	emit_put(m, "DROP INDEX IF EXISTS ");
+	emit_name(m, define_joined(m, t->name, key->name, PREFIX_SUFFIX));
+	emit_end_statement(m);
+}
+
+static bool counts(const struct my_column *c)
+{
+	return !(c->flags & (MY_NOW_ON_UPDATE | MY_STORED | MY_VIRTUAL));
+}
+
+static void put_row(struct emit *m, const struct my_table *t, const char *row)
+{
+	const char *between = "(";
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!counts(&t->columns[i]))
+			continue;
+		emit_printf(m, "%s%s.", between, row);
+		emit_name(m, t->columns[i].name);
+		emit_put(m, my_type_text(t->columns[i].type) ? " COLLATE BINARY" : "");
+		between = ",";
+	}
+	emit_put(m, ")");
+}
+
+/* MySQL keeps the time of a row that an UPDATE leaves as it was. */
+static void put_if_changed(struct emit *m, const struct my_table *t)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		any |= counts(&t->columns[i]);
+	if (!any)
+		return;
+	emit_put(m, " AND ");
+	put_row(m, t, "NEW");
+	emit_put(m, " IS NOT ");
+	put_row(m, t, "OLD");
+}
+
+/* Sets a column to the current time in each UPDATE that does not set it. */
+static void define_touch(struct emit *m, const struct my_table *t, const struct my_column *c,
+			 bool if_not_exists)
+{
+	const char *now = define_now(c->type);
+
+	emit_put(m, "CREATE TRIGGER ");
+	emit_put(m, if_not_exists ? "IF NOT EXISTS " : "");
+	emit_name(m, define_joined(m, t->name, c->name, ".touch"));
+	emit_put(m, " AFTER UPDATE ON ");
+	emit_name(m, t->name);
+	emit_put(m, " WHEN NEW.");
+	emit_name(m, c->name);
+	emit_put(m, " IS OLD.");
+	emit_name(m, c->name);
+	emit_put(m, " AND NEW.");
+	emit_name(m, c->name);
+	emit_printf(m, " IS NOT %s", now);
+	/* The release could then drop none of these columns. */
+	if (m->plain != PLAIN_RELEASED)
+		put_if_changed(m, t);
+	emit_put(m, " BEGIN UPDATE ");
+	emit_name(m, t->name);
+	emit_put(m, " SET ");
+	emit_name(m, c->name);
+	emit_printf(m, " = %s WHERE _rowid_ = NEW._rowid_; END", now);
+	emit_end_statement(m);
+}
+
+void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		if (define_has_index(&t->keys[i]))
+			define_index(m, t, &t->keys[i], if_not_exists);
+		define_prefix(m, t, &t->keys[i], if_not_exists);
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (spelling_has_index(t, &t->columns[i]))
+			spelling_index(m, t, &t->columns[i], if_not_exists);
+}
+
+void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	emit_put(m, "DROP INDEX IF EXISTS ");
+	emit_name(m, define_joined(m, t->name, key->name, ""));
+	emit_end_statement(m);
+}
+
+void define_drop_indexes(struct emit *m, const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		if (define_has_index(&t->keys[i]))
+			define_drop_index(m, t, &t->keys[i]);
+		define_drop_prefix(m, t, &t->keys[i]);
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (spelling_has_index(t, &t->columns[i]))
+			spelling_drop_index(m, t, &t->columns[i]);
+}
+
+void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (t->columns[i].flags & MY_NOW_ON_UPDATE)
+			define_touch(m, t, &t->columns[i], if_not_exists);
+}
+
+bool define_is_touch(const struct my_table *t, struct slice name)
+{
+	static const char end[] = ".touch";
+	size_t n = sizeof end - 1;
+
+	return name.n > t->name.n + n && name.p[t->name.n] == '.' &&
+	       my_name_eq(slice_of(name.p, t->name.n), t->name) &&
+	       memcmp(name.p + name.n - n, end, n) == 0;
+}
+
+void define_drop_touches(struct emit *m, const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE))
+			continue;
+		emit_put(m, "DROP TRIGGER IF EXISTS ");
+		emit_name(m, define_joined(m, t->name, t->columns[i].name, ".touch"));
+		emit_end_statement(m);
+	}
+}
+
+void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole)
+{
+	emit_put(m, if_not_exists ? "CREATE TABLE IF NOT EXISTS " : "CREATE TABLE ");
+	emit_name(m, t->name);
+	define_columns(m, t);
+	emit_end_statement(m);
+	if (!whole)
+		return;
+	define_indexes(m, t, if_not_exists);
+	define_touches(m, t, if_not_exists);
+	if (t->auto_increment > 1 && my_table_numbered(t) != UINT32_MAX) {
+		emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
+		emit_text(m, t->name);
+		emit_printf(m, ",%llu WHERE NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name = ",
+			    (unsigned long long)t->auto_increment - 1);
+		emit_text(m, t->name);
+		emit_put(m, ")");
+		emit_end_statement(m);
+	}
+}
+
+bool define_finds(struct emit *m, const struct ast *name)
+{
+	const struct catalog *c = emit_catalog(m, name);
+
+	if (!c || catalog_table(c, name->text) || per_user_is(c, name->text))
+		return c;
+	emit_put(m, "ALTER TABLE ");
+	emit_no_table(m, name->text);
+	emit_put(m, " RENAME TO ");
+	emit_no_table(m, name->text);
+	emit_end_statement(m);
+	return false;
+}

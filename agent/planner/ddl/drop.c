@@ -1,0 +1,269 @@
+/* DROP TABLE, VIEW and TRIGGER, and TRUNCATE. */
+#include "agent/planner/ddl/define.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NAMES_BYTES_MAX 400 /* of those that an error lists */
+
+static bool is_listed(const struct ast *list, struct slice name)
+{
+	for (const struct ast *at = list->first; at; at = at->next)
+		if (my_name_eq(at->text, name))
+			return true;
+	return false;
+}
+
+static bool has_child(const struct catalog *c, struct slice name)
+{
+	for (uint32_t i = 0; i < c->tables_n; i++) {
+		const struct my_table *t = &c->tables[i].table;
+		for (uint32_t k = 0; k < t->foreigns_n && !my_name_eq(t->name, name); k++)
+			if (my_name_eq(t->foreigns[k].table, name))
+				return true;
+	}
+	return false;
+}
+
+/* What is missing, as a list; false: nothing. A view is no table, and the other way round. */
+static bool missing(const struct catalog *c, const struct ast *x, char *ret_names, size_t size)
+{
+	size_t n = 0;
+
+	*ret_names = 0;
+	for (const struct ast *at = x->first; at; at = at->next) {
+		const struct catalog_table *t = catalog_table(c, at->text);
+		if ((t && t->table.is_view == (x->word == W_VIEW)) || n + 1 >= size)
+			continue;
+		int more = snprintf(ret_names + n, size - n, "%s%s.%.*s", n ? "," : "", c->database,
+				    (int)at->text.n, (const char *)at->text.p);
+		n += more > 0 ? (size_t)more : 0;
+	}
+	return n > 0;
+}
+
+static const char parent_error[] =
+	"Cannot delete or update a parent row: a foreign key constraint fails";
+
+/* Writes a statement that fails with `error` if a row of `child` refers to another by that key.
+ * MySQL rejects an empty child, too, but release 0.1.0 did not. */
+static void guard(struct emit *m, const struct my_table *child, const struct my_foreign *key,
+		  const char *error)
+{
+	/* The first is the only SELECT that a definition may have; the second returns no rows. */
+	emit_put(m, m->d->defines ? "SELECT count(my_fail(told)) FROM (SELECT " : "DELETE FROM ");
+	if (m->d->defines) {
+		emit_text(m, slice_str(error));
+		emit_put(m, " AS told FROM ");
+	}
+	emit_name(m, child->name);
+	emit_put(m, m->d->defines ? " WHERE " : " WHERE CASE WHEN ");
+	for (uint32_t i = 0; i < key->columns_n; i++) {
+		emit_put(m, i ? " AND " : "");
+		emit_name(m, child->columns[key->columns[i]].name);
+		emit_put(m, " IS NOT NULL");
+	}
+	if (!m->d->defines) {
+		emit_put(m, " THEN my_fail(");
+		emit_text(m, slice_str(error));
+	}
+	emit_put(m, m->d->defines ? ")" : ") END");
+	emit_end_statement(m);
+}
+
+static void truncate_error(const struct catalog *c, const struct my_table *child,
+			   const struct my_foreign *key, struct buf *ret_text)
+{
+	struct my_foreign named = *key;
+
+	named.database = slice_str(c->database);
+	buf_printf(ret_text,
+		   "#1701/42000 Cannot truncate a table referenced in a foreign key constraint "
+		   "(`%s`.`%.*s`, ",
+		   c->database, (int)child->name.n, (const char *)child->name.p);
+	my_foreign_print(child, &named, ret_text);
+	buf_printf(ret_text, ")");
+}
+
+/* `list`: the tables that are dropped; NULL: this one is truncated. */
+static void guard_children(struct emit *m, const struct catalog *c, struct slice name,
+			   const struct ast *list)
+{
+	struct buf error;
+
+	if (!m->c->session->variables->foreign_key_checks || !catalog_table(c, name))
+		return;
+	buf_init(&error, DIALECT_BYTES_MAX);
+	for (uint32_t i = 0; i < c->tables_n; i++) {
+		const struct my_table *t = &c->tables[i].table;
+		if (my_name_eq(t->name, name) || (list && is_listed(list, t->name)))
+			continue;
+		for (uint32_t k = 0; k < t->foreigns_n && emit_ok(m); k++) {
+			if (!my_name_eq(t->foreigns[k].table, name))
+				continue;
+			buf_clear(&error);
+			if (list)
+				buf_printf(&error, "#1451/23000 %s", parent_error);
+			else
+				truncate_error(c, t, &t->foreigns[k], &error);
+			/* Nodes of release 0.1.0 cannot run the guard, and a request holds few. */
+			if (m->plain || m->d->statements_n > DIALECT_STATEMENTS_MAX / 2)
+				m->rc = err_set(m->e, ERR_REFUSED, "%s", buf_str(&error));
+			guard(m, t, &t->foreigns[k], buf_str(&error));
+		}
+	}
+	buf_done(&error);
+}
+
+static void drop(struct emit *m, const char *what, struct slice name)
+{
+	emit_put(m, what);
+	emit_name(m, name);
+	emit_end_statement(m);
+}
+
+void define_drop(struct emit *m, const struct catalog *c, struct slice name)
+{
+	if (m->c->session->variables->foreign_key_checks && has_child(c, name))
+		emit_fail(m, 1451, "23000", "%s", parent_error);
+	drop(m, "DROP TABLE ", name);
+}
+
+/* The leader tells this error, if it knows the same tables. */
+static void refuse_missing(struct emit *m, const struct ast *x, const char *names)
+{
+	char text[NAMES_BYTES_MAX + 32];
+
+	snprintf(text, sizeof text,
+		 x->word == W_VIEW ? "#4092/42S02 Unknown VIEW: '%s'"
+				   : "#1051/42S02 Unknown table '%s'",
+		 names);
+	drop(m, x->word == W_VIEW ? "DROP VIEW " : "DROP TABLE ", slice_str(text));
+}
+
+static void drop_triggers(struct emit *m, const struct ast *x)
+{
+	const struct catalog *c = emit_catalog(m, x->first);
+	bool known = false;
+
+	if (!c)
+		return;
+	for (uint32_t i = 0; i < c->triggers_n; i++)
+		known |= my_name_eq(c->triggers[i].name, x->first->text);
+	if (!known && x->flags & AST_F_IF_EXISTS)
+		emit_note(m, 1360, "Trigger does not exist");
+	drop(m, x->flags & AST_F_IF_EXISTS ? "DROP TRIGGER IF EXISTS " : "DROP TRIGGER ",
+	     x->first->text);
+}
+
+/* There are none. */
+static void drop_event(struct emit *m, const struct ast *x)
+{
+	struct slice name = x->first->text;
+
+	if (x->flags & AST_F_IF_EXISTS)
+		emit_note(m, 1305, "Event %.*s does not exist", (int)name.n, (const char *)name.p);
+	else
+		emit_fail(m, 1539, "HY000", "Unknown event '%.*s'", (int)name.n,
+			  (const char *)name.p);
+	m->d->kind = DIALECT_DONE;
+}
+
+/* Others may be virtual tables, or parents of tables whose keys are not known. */
+static bool all_ours(const struct catalog *c, const struct ast *x)
+{
+	for (const struct ast *at = x->first; at; at = at->next) {
+		const struct catalog_table *t = catalog_table(c, at->text);
+		if (t && !t->ours)
+			return false;
+	}
+	return true;
+}
+
+static void refuse_twice(struct emit *m, const struct ast *table)
+{
+	for (const struct ast *other = table->next; other; other = other->next)
+		if (slice_eq(other->text, table->text))
+			emit_fail(m, 1066, "42000", "Not unique table/alias: '%.*s'",
+				  (int)table->text.n, (const char *)table->text.p);
+}
+
+/* Nothing is dropped if one is missing, as in MySQL 8. false: the statement ends here. */
+static bool tell_missing(struct emit *m, const struct catalog *c, const struct ast *x,
+			 const char *names)
+{
+	bool tables = x->word == W_TABLE && !m->d->temporary;
+
+	if (x->flags & AST_F_IF_EXISTS) {
+		if (tables && x->first->next)
+			emit_note(m, 1051, "Unknown table '%s'", names);
+		return true;
+	}
+	if (tables && !x->first->next && catalog_table(c, x->first->text))
+		emit_fail(m, 1965, "42S02", "'%s' is a view", names);
+	else
+		refuse_missing(m, x, names);
+	return false;
+}
+
+void plan_drop(struct emit *m, const struct ast *x)
+{
+	const struct catalog *c = NULL;
+	char names[NAMES_BYTES_MAX];
+
+	if (x->word == W_TRIGGER) {
+		drop_triggers(m, x);
+		return;
+	}
+	if (x->word == W_EVENT) {
+		drop_event(m, x);
+		return;
+	}
+	if (x->word == W_PROCEDURE || x->word == W_FUNCTION) {
+		plan_drop_routine(m, x);
+		return;
+	}
+	if (x->word == W_DATABASE) {
+		plan_drop_database(m, x);
+		return;
+	}
+	for (const struct ast *at = x->first; at; at = at->next)
+		if (!(c = emit_catalog(m, at)))
+			return;
+	m->d->defines = x->word == W_VIEW || all_ours(c, x);
+	for (const struct ast *at = x->first; at; at = at->next) {
+		refuse_twice(m, at);
+		guard_children(m, c, at->text, x);
+	}
+	if (missing(c, x, names, sizeof names) && !tell_missing(m, c, x, names))
+		return;
+	for (const struct ast *at = x->first; at; at = at->next) {
+		const struct catalog_table *t = catalog_table(c, at->text);
+		if (t && t->table.is_view != (x->word == W_VIEW))
+			continue;
+		drop(m, x->word == W_VIEW ? "DROP VIEW IF EXISTS " : "DROP TABLE IF EXISTS ",
+		     at->text);
+	}
+	if (emit_ok(m) && !m->d->statements_n)
+		m->d->kind = DIALECT_DONE;
+}
+
+void plan_truncate(struct emit *m, const struct ast *x)
+{
+	const struct catalog_table *t = emit_table(m, x->first);
+
+	if (!t)
+		return;
+	const struct catalog *c = emit_catalog(m, x->first);
+	if (t->table.is_view && t->ours)
+		emit_fail(m, 1146, "42S02", "Table '%s.%.*s' doesn't exist", c->database,
+			  (int)t->table.name.n, (const char *)t->table.name.p);
+	m->d->defines = t->ours;
+	guard_children(m, c, t->table.name, NULL);
+	drop(m, "DELETE FROM ", t->table.name);
+	if (my_table_numbered(&t->table) == UINT32_MAX)
+		return;
+	emit_put(m, "DELETE FROM sqlite_sequence WHERE name = ");
+	emit_text(m, t->table.name);
+	emit_end_statement(m);
+}

@@ -1,0 +1,194 @@
+/* RENAME TABLE, also as a part of ALTER TABLE. The new names are in the names of the indexes and
+ * triggers, and in the definitions of the tables that refer to them. */
+#include "agent/planner/ddl/alter.h"
+#include "agent/planner/ddl/trigger.h"
+
+#include <string.h>
+
+struct renaming {
+	struct my_table *tables; /* of the catalogue, as they become */
+	struct slice *were;	 /* the names of those that change theirs */
+	bool *refer;		 /* to another name than before */
+	uint32_t n;
+};
+
+/* SQLite changes the names in such a table's definition itself. */
+static bool follows_sqlite(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (t->columns[i].flags & MY_FREE)
+			return true;
+	return false;
+}
+
+static bool prepare(struct emit *m, const struct catalog *c, struct renaming *r)
+{
+	r->n = c->tables_n;
+	r->tables = emit_memory(m, r->n * sizeof *r->tables);
+	r->were = emit_memory(m, r->n * sizeof *r->were);
+	r->refer = emit_memory(m, r->n * sizeof *r->refer);
+	if (!emit_ok(m))
+		return false;
+	for (uint32_t i = 0; i < r->n; i++) {
+		struct my_table *t = &r->tables[i];
+		*t = c->tables[i].table;
+		struct my_foreign *own = emit_memory(m, t->foreigns_n * sizeof *own);
+		if (!own)
+			return false;
+		if (t->foreigns_n)
+			memcpy(own, t->foreigns, t->foreigns_n * sizeof *own);
+		t->foreigns = own;
+	}
+	return true;
+}
+
+static struct my_table *find(const struct renaming *r, struct slice name)
+{
+	for (uint32_t i = 0; i < r->n; i++)
+		if (my_name_eq(r->tables[i].name, name))
+			return &r->tables[i];
+	return NULL;
+}
+
+static void refer_to(struct renaming *r, struct slice was, struct slice now)
+{
+	for (uint32_t i = 0; i < r->n; i++) {
+		for (uint32_t k = 0; k < r->tables[i].foreigns_n; k++) {
+			struct my_foreign *f = &r->tables[i].foreigns[k];
+			if (my_name_eq(f->table, was)) {
+				f->table = now;
+				r->refer[i] = true;
+			}
+		}
+	}
+}
+
+static void put_rename(struct emit *m, struct slice was, struct slice now)
+{
+	emit_put(m, "ALTER TABLE ");
+	emit_name(m, was);
+	emit_put(m, " RENAME TO ");
+	emit_name(m, now);
+	emit_end_statement(m);
+}
+
+/* Returns whether SQLite is to rename it. One that is not known here may be known to the leader,
+ * who tells if not. */
+static bool rename_one(struct emit *m, struct renaming *r, struct slice was, struct slice now)
+{
+	struct my_table *t = find(r, was);
+
+	if (!t)
+		return true;
+	if (find(r, now) && (find(r, now) != t || slice_eq(was, now))) {
+		emit_fail(m, 1050, "42S01", "Table '%.*s' already exists", (int)now.n,
+			  (const char *)now.p);
+		return false;
+	}
+	if (!r->were[t - r->tables].n)
+		r->were[t - r->tables] = t->name;
+	t->name = now;
+	refer_to(r, was, now);
+	return !t->is_view;
+}
+
+/* What has the old names has to go before others take them. */
+static void drop_named(struct emit *m, const struct renaming *r)
+{
+	for (uint32_t i = 0; i < r->n; i++) {
+		struct my_table was = r->tables[i];
+		if (!r->were[i].n || follows_sqlite(&r->tables[i]))
+			continue;
+		was.name = r->were[i];
+		if (was.is_view) {
+			emit_put(m, "DROP VIEW ");
+			emit_name(m, was.name);
+			emit_end_statement(m);
+			continue;
+		}
+		define_drop_indexes(m, &was);
+		define_drop_touches(m, &was);
+	}
+}
+
+/* SQLite cannot rename a view: the same one again, with another name. */
+static void put_view(struct emit *m, const struct catalog_table *old, struct slice name)
+{
+	const char *begin = "CREATE VIEW `";
+	size_t n = strlen(begin) + old->table.name.n + 1;
+
+	if (old->sql.n < n || memcmp(old->sql.p, begin, strlen(begin)) != 0 ||
+	    old->sql.p[n - 1] != '`') {
+		emit_uncovered(m);
+		return;
+	}
+	emit_put(m, "CREATE VIEW ");
+	emit_name(m, name);
+	emit_slice(m, slice_of(old->sql.p + n, old->sql.n - n));
+	emit_end_statement(m);
+}
+
+static void make_named(struct emit *m, const struct catalog *c, const struct renaming *r)
+{
+	for (uint32_t i = 0; i < r->n; i++) {
+		const struct my_table *t = &r->tables[i];
+		if (follows_sqlite(&r->tables[i]))
+			continue; /* SQLite itself follows the names there */
+		if (r->refer[i])
+			alter_text(m, t, slice_str(""));
+		if (!r->were[i].n)
+			continue;
+		if (t->is_view) {
+			put_view(m, &c->tables[i], t->name);
+			continue;
+		}
+		define_indexes(m, t, false);
+		define_touches(m, t, false);
+		trigger_renamed(m, c, r->were[i], t);
+	}
+}
+
+void alter_name(struct emit *m, const struct catalog *c, const struct my_table *t, struct slice to)
+{
+	struct renaming r;
+
+	if (!prepare(m, catalog_with(c, t->name), &r))
+		return;
+	*find(&r, t->name) = *t;
+	rename_one(m, &r, t->name, to);
+	drop_named(m, &r);
+	put_rename(m, t->name, to);
+	make_named(m, c, &r);
+}
+
+void plan_rename(struct emit *m, const struct ast *x)
+{
+	const struct catalog *c = NULL;
+	struct renaming r;
+	uint32_t n = 0;
+
+	for (const struct ast *at = x->first; at; at = at->next, n++)
+		if (!(c = emit_catalog(m, at)))
+			return;
+	m->d->defines = true;
+	bool *renames = emit_memory(m, n * sizeof *renames);
+	if (!renames || !prepare(m, catalog_with(c, x->first->text), &r))
+		return;
+	n = 0;
+	for (const struct ast *at = x->first; at; at = at->next->next, n++) {
+		renames[n] = rename_one(m, &r, at->text, at->next->text);
+		if (x->flags & AST_F_IF_EXISTS && !find(&r, at->next->text)) {
+			renames[n] = false;
+			emit_note(m, 1146, "Table '%s.%.*s' doesn't exist", c->database,
+				  (int)at->text.n, (const char *)at->text.p);
+		}
+	}
+	drop_named(m, &r);
+	n = 0;
+	for (const struct ast *at = x->first; at; at = at->next->next, n++)
+		if (renames[n])
+			put_rename(m, at->text, at->next->text);
+	make_named(m, c, &r);
+	if (emit_ok(m) && !m->d->statements_n)
+		m->d->kind = DIALECT_DONE;
+}

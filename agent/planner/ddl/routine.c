@@ -1,0 +1,195 @@
+/* CREATE, DROP and SHOW CREATE of procedures and functions, and CALL, which the session carries
+ * out: agent/mysql/routine/. */
+#include "agent/planner/show/schema.h"
+#include "agent/mysql/routine/code.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
+
+/* The name of its view. */
+static void put_view(struct emit *m, enum word word, struct slice name)
+{
+	struct buf text;
+
+	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_printf(&text, "%s ", word_text(word));
+	buf_append(&text, name.p, name.n);
+	emit_name(m, buf_slice(&text));
+	buf_done(&text);
+}
+
+/* This node may not know the newest definitions: so the leader tells the error, if it knows the
+ * same ones. */
+static void refuse_missing(struct emit *m, const char *begin, enum word word, struct slice name,
+			   const char *end)
+{
+	char text[400];
+
+	snprintf(text, sizeof text, "#1305/42000 %s %s.%.*s does not exist", word_text(word),
+		 m->d->database[0] ? m->d->database : m->c->session->database, NAME(name));
+	emit_put(m, begin);
+	emit_name(m, slice_str(text));
+	emit_put(m, end);
+	emit_end_statement(m);
+}
+
+static struct slice text_of(const struct emit *m, const struct ast *x)
+{
+	return slice_of(m->sql.p + x->at, x->n);
+}
+
+static void add(struct buf *b, struct slice text)
+{
+	buf_append(b, text.p, text.n);
+}
+
+/* In MariaDB's form: parameters and body as they were written. */
+static void print(const struct emit *m, const struct ast *x, struct buf *b)
+{
+	const struct ast *first = ast_find(x, AST_PARAMETER), *last = first;
+
+	buf_printf(b, "CREATE %s ", word_text((enum word)x->word));
+	my_name_print(x->text, b);
+	buf_printf(b, "(");
+	while (last && last->next && last->next->kind == AST_PARAMETER)
+		last = last->next;
+	if (first)
+		add(b, slice_of(m->sql.p + first->at, last->at + last->n - first->at));
+	buf_printf(b, ")");
+	for (const struct ast *part = last ? last->next : x->first; part; part = part->next) {
+		if (part->kind == AST_QUALIFIER ||
+		    (part->kind == AST_OPTION && part->word == W_DEFINER))
+			continue;
+		buf_printf(b, part->kind == AST_TYPE	 ? " RETURNS "
+			      : part->kind == AST_OPTION ? "\n    "
+							 : "\n");
+		add(b, text_of(m, part));
+	}
+}
+
+void plan_create_routine(struct emit *m, const struct ast *x)
+{
+	const struct catalog *c = emit_catalog(m, x);
+	const struct definition *old = c ? catalog_routine(c, (enum word)x->word, x->text) : NULL;
+	char now[32];
+	struct tm tm;
+	time_t s = time(NULL);
+	struct code code;
+	struct buf text;
+
+	if (!c || (m->rc = code_new(&code, x, c->database, c->collation, m->memory, m->e)))
+		return;
+	if (x->text.n > 64) {
+		emit_fail(m, 1059, "42000", "Identifier name '%.*s' is too long", NAME(x->text));
+	} else if (old && x->flags & AST_F_IF_NOT_EXISTS) {
+		emit_note(m, 1304, "%s %.*s already exists", word_text((enum word)x->word),
+			  NAME(x->text));
+		m->d->kind = DIALECT_DONE;
+		return;
+	} else if (old && !(x->flags & AST_F_OR_REPLACE)) {
+		emit_fail(m, 1304, "42000", "%s %.*s already exists", word_text((enum word)x->word),
+			  NAME(x->text));
+	}
+	m->d->defines = true;
+	if (x->flags & AST_F_OR_REPLACE) {
+		emit_put(m, "DROP VIEW IF EXISTS ");
+		put_view(m, (enum word)x->word, x->text);
+		emit_end_statement(m);
+	}
+	emit_put(m, "CREATE VIEW ");
+	put_view(m, (enum word)x->word, x->text);
+	emit_put(m, " AS SELECT " DEFINITION_MARK);
+	buf_init(&text, DIALECT_BYTES_MAX);
+	print(m, x, &text);
+	emit_text(m, buf_slice(&text));
+	buf_done(&text);
+	emit_put(m, " AS definition,");
+	emit_text(m, m->c->session->variables->modes);
+	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
+	emit_printf(m, " AS sql_mode,'%s' AS created", now);
+	emit_end_statement(m);
+}
+
+void plan_drop_routine(struct emit *m, const struct ast *x)
+{
+	const struct ast *name = x->first;
+	enum word word = (enum word)x->word;
+	const struct catalog *c = emit_catalog(m, name);
+
+	if (!c)
+		return;
+	m->d->defines = true;
+	if (catalog_routine(c, word, name->text)) {
+		emit_put(m, "DROP VIEW ");
+		put_view(m, word, name->text);
+		emit_end_statement(m);
+	} else if (x->flags & AST_F_IF_EXISTS) {
+		emit_note(m, 1305, "%s %s.%.*s does not exist", word_text(word), c->database,
+			  NAME(name->text));
+		emit_put(m, "DROP VIEW IF EXISTS ");
+		put_view(m, word, name->text);
+		emit_end_statement(m);
+	} else {
+		refuse_missing(m, "DROP VIEW ", word, name->text, "");
+	}
+}
+
+void plan_invoke(struct emit *m, const struct ast *x)
+{
+	const struct catalog *c = emit_catalog(m, x);
+
+	if (!c)
+		return;
+	m->d->tree = x;
+	if (catalog_routine(c, W_PROCEDURE, x->text))
+		return;
+	m->d->kind = DIALECT_READ;
+	refuse_missing(m, "SELECT 1 FROM ", W_PROCEDURE, x->text, "");
+}
+
+void plan_compound(struct emit *m, const struct ast *x)
+{
+	static const char head[] = "CREATE PROCEDURE block() ";
+	struct ast *block = emit_memory(m, sizeof *block);
+	size_t n = sizeof head - 1;
+	uint8_t *text = emit_memory(m, n + x->n);
+
+	if (plan_params(x))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'parameters in compound "
+			  "statements'; put them into @variables");
+	if (!emit_ok(m))
+		return;
+	memcpy(mempcpy(text, head, n), m->sql.p + x->at, x->n);
+	*block = (struct ast){.kind = AST_BLOCK, .text = slice_of(text, n + x->n)};
+	m->d->tree = block;
+}
+
+void show_routine(struct emit *m, enum word word, const struct ast *name)
+{
+	const struct catalog *c = emit_catalog(m, name);
+	const struct definition *d = c ? catalog_routine(c, word, name->text) : NULL;
+	const char *title = word == W_PROCEDURE ? "Procedure" : "Function";
+
+	if (!c)
+		return;
+	if (!d) {
+		emit_fail(m, 1305, "42000", "%s %.*s does not exist", word_text(word),
+			  NAME(name->text));
+		return;
+	}
+	emit_put(m, "SELECT ");
+	emit_text(m, d->name);
+	emit_printf(m, " AS `%s`,", title);
+	emit_text(m, d->modes);
+	emit_put(m, " AS sql_mode,");
+	emit_text(m, d->sql);
+	emit_printf(m,
+		    " AS `Create %s`,'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
+		    "collation_connection,'utf8mb4_bin' AS `Database Collation`",
+		    title);
+	emit_end_statement(m);
+}

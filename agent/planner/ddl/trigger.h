@@ -1,0 +1,61 @@
+/* Private to the planner's triggers.
+ *
+ * SQLite's triggers have statements on rows and nothing else. So an IF becomes a condition in each
+ * statement, and a variable is replaced by what it was set to. What is read from tables is read
+ * when MySQL would, and kept in a row of sqlite_sequence until the trigger ends: that table takes
+ * any value, and logs and locks nothing that is gone at the end of a statement (sequence.h).
+ *
+ * SET NEW.a changes the row behind the change. Meanwhile a row `TABLE#set` in sqlite_sequence tells
+ * the table's other triggers that this is no UPDATE of a client's. They read what the row has by
+ * now, and so have to fire later: SQLite begins with the newest trigger. So a table's triggers are
+ * made again, in order, when one is added to those that set something.
+ */
+#ifndef DROVER_AGENT_PLANNER_DDL_TRIGGER_H
+#define DROVER_AGENT_PLANNER_DDL_TRIGGER_H
+
+#include "agent/planner/ddl/define.h"
+
+/* What stands in a body for a value that was kept, TRIGGER_KEPT('name'), for a column that a
+ * BEFORE trigger has set, TRIGGER_STORED('table', 'column'), and for one that may still be NULL,
+ * TRIGGER_GIVEN('column'). */
+#define TRIGGER_KEPT "DROVER_KEPT"
+#define TRIGGER_STORED "DROVER_STORED"
+#define TRIGGER_GIVEN "DROVER_GIVEN"
+
+struct trigger {
+	struct slice name;
+	enum word time, event;	/* BEFORE, AFTER; INSERT, UPDATE, DELETE */
+	const struct ast *body; /* a statement */
+	struct slice sql;	/* the text that its places are in */
+	bool sets;		/* it has SET NEW.a */
+};
+
+/* Reads a trigger's definition by MySQL's text in it. false: it has none. */
+bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret);
+/* Marks the columns that it sets. NULL: only asks whether there are some. */
+bool trigger_sets(const struct my_table *t, const struct ast *body, bool *ret_columns);
+/* Which columns do the table's BEFORE INSERT triggers set? NULL: the database has no triggers. */
+const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct my_table *t);
+/* Such a column may be NULL until the trigger has set it, also if it is NOT NULL. It holds x'' in
+ * the meantime, which no value of its type is. */
+bool trigger_keeps_null(const struct my_column *c);
+
+/* Makes the triggers of a table that was renamed again: they name it. */
+void trigger_renamed(struct emit *m, const struct catalog *c, struct slice was,
+		     const struct my_table *t);
+
+/* Writes the statements between BEGIN and END. `stored`: the columns that others have set
+ * before; NULL: none. */
+void trigger_put_body(struct emit *m, const struct catalog *c, const struct my_table *t,
+		      const struct trigger *trigger, const bool *stored);
+
+/* For the body: an expression of MySQL's in SQLite's SQL, and an INSERT, UPDATE or DELETE that
+ * happens if `when` is true or empty. false: it cannot be said so. */
+bool trigger_put_expression(struct emit *m, struct slice text);
+/* A value as the column stores it, as far as SQLite's functions can. */
+bool trigger_put_stored(struct emit *m, const struct my_table *t, const struct my_column *column,
+			const struct ast *x);
+bool trigger_put_change(struct emit *m, const struct catalog *c, const struct ast *x,
+			struct slice when);
+
+#endif

@@ -1,0 +1,142 @@
+/* Assignments from left to right: change.h. */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/query/spelling.h"
+
+#include <string.h>
+
+bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, struct slice alias)
+{
+	*c = (struct changed){.table = t};
+	c->columns = emit_memory(m, t->columns_n * sizeof *c->columns);
+	c->values = emit_memory(m, t->columns_n * sizeof *c->values);
+	if (!c->columns || !c->values)
+		return false;
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		c->columns[i] = scope_column_of(t, &t->columns[i]);
+	c->scope = (struct scope_table){
+		.name = alias,
+		.database = slice_str(m->d->database[0] ? m->d->database : m->c->session->database),
+		.columns = c->columns,
+		.columns_n = t->columns_n};
+	return true;
+}
+
+void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at)
+{
+	if (!emit_ok(m) || !buf_ok(m->out))
+		return;
+	emit_put(m, ")");
+	emit_insert(m, at, "(");
+	struct slice text =
+		emit_keep(m, slice_of(m->out->data + at, buf_ok(m->out) ? m->out->len - at : 0));
+	buf_cut(m->out, at);
+	c->values[column] = c->columns[column].as = text;
+}
+
+void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column)
+{
+	struct slice name = t->columns[column].name;
+
+	emit_fail(m, 1906, "HY000",
+		  "The value specified for generated column '%.*s' in table '%.*s' has been "
+		  "ignored",
+		  (int)name.n, (const char *)name.p, (int)t->name.n, (const char *)t->name.p);
+}
+
+uint32_t changed_column(struct emit *m, const struct my_table *t, const struct ast *name,
+			const char *where)
+{
+	uint32_t i = my_table_column(t, name->text);
+
+	if (i == UINT32_MAX)
+		emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in '%s'", (int)name->text.n,
+			  (const char *)name->text.p, where);
+	else if (t->columns[i].flags & (MY_STORED | MY_VIRTUAL))
+		changed_refuse(m, t, i);
+	else
+		return i;
+	return UINT32_MAX;
+}
+
+void changed_check_table(struct emit *m, const struct ast *column, struct slice table,
+			 const char *where)
+{
+	const struct ast *of = ast_find(column, AST_QUALIFIER);
+
+	if (of && !scope_same_table(table, of->text))
+		emit_fail(m, 1054, "42S22", "Unknown column '%.*s.%.*s' in '%s'", (int)of->text.n,
+			  (const char *)of->text.p, (int)column->text.n,
+			  (const char *)column->text.p, where);
+}
+
+static bool is_generated(const struct my_table *t, const struct ast *name)
+{
+	uint32_t i = my_table_column(t, name->text);
+
+	return i != UINT32_MAX && t->columns[i].flags & (MY_STORED | MY_VIRTUAL);
+}
+
+/* What goes into such a key may be written into queries, too: spelling_row. */
+static bool is_spelled(const struct my_table *t, uint32_t column)
+{
+	for (uint32_t i = 0; i < t->keys_n && spelling_checks(t); i++)
+		for (uint32_t k = 0; k < t->keys[i].parts_n; k++)
+			if (t->keys[i].kind <= MY_UNIQUE && t->keys[i].parts[k].column == column)
+				return true;
+	return false;
+}
+
+void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row)
+{
+	bool simultaneous = dialect_has_mode(m->c->session->variables, "SIMULTANEOUS_ASSIGNMENT");
+
+	for (const struct ast *a = assignments->first; a && emit_ok(m); a = a->next) {
+		if (a->first->next->kind == AST_DEFAULT && is_generated(c->table, a->first))
+			continue;
+		changed_check_table(m, a->first, c->scope.name, "SET");
+		uint32_t i = changed_column(m, c->table, a->first, "SET");
+		size_t at = m->out->len;
+		if (i == UINT32_MAX)
+			return;
+		m->by_row = by_row && !is_spelled(c->table, i);
+		emit_stored(m, a->first->next, c->table, &c->table->columns[i], 0);
+		m->by_row = false;
+		changed_take(m, c, i, at);
+		if (simultaneous)
+			c->columns[i].as = (struct slice){0};
+	}
+	for (uint32_t i = 0; simultaneous && i < c->table->columns_n; i++)
+		c->columns[i].as = c->values[i];
+}
+
+void changed_put(struct emit *m, const struct changed *c)
+{
+	const char *between = "";
+
+	for (uint32_t i = 0; i < c->table->columns_n && emit_ok(m); i++) {
+		struct slice v = c->values[i];
+		if (!v.p)
+			continue;
+		emit_put(m, between);
+		emit_name(m, c->table->columns[i].name);
+		emit_put(m, "=");
+		emit_slice(m, slice_of(v.p + 1, v.n - 2)); /* without parentheses */
+		between = ",";
+	}
+	for (uint32_t i = 0; i < c->table->columns_n && !*between && emit_ok(m); i++) {
+		if (c->table->columns[i].flags & (MY_STORED | MY_VIRTUAL))
+			continue;
+		emit_name(m, c->table->columns[i].name);
+		emit_put(m, "=");
+		emit_name(m, c->table->columns[i].name);
+		between = ",";
+	}
+}
+
+void changed_name_params(struct emit *m, const struct ast *statement)
+{
+	uint32_t n = plan_params(statement);
+
+	if (n)
+		emit_printf(m, " AND ?%u IS ?%u", n, n);
+}

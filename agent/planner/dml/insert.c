@@ -1,0 +1,178 @@
+/* INSERT and REPLACE. */
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/query/spelling.h"
+#include "agent/planner/ddl/trigger.h"
+
+#include <string.h>
+
+void insert_begin(struct emit *m, const struct insert *in)
+{
+	emit_put(m, in->x->word == W_REPLACE	  ? "REPLACE INTO "
+		    : in->x->flags & AST_F_IGNORE ? "INSERT OR IGNORE INTO "
+						  : "INSERT INTO ");
+	emit_name(m, in->table->name);
+	insert_put_columns(m, in);
+}
+
+/* With IGNORE, rows without their parents are left out. */
+static void put_parents(struct emit *m, const struct insert *in)
+{
+	const struct my_table *t = in->table;
+
+	emit_put(m, ") SELECT * FROM ` rows` WHERE 1");
+	for (uint32_t i = 0; i < t->foreigns_n; i++) {
+		const struct my_foreign *f = &t->foreigns[i];
+		bool whole = !scope_same_name(f->table, t->name);
+		for (uint32_t k = 0; k < f->columns_n; k++)
+			whole &= insert_place_of(in, f->columns[k]) > 0;
+		if (!whole)
+			continue;
+		emit_put(m, " AND (");
+		for (uint32_t k = 0; k < f->columns_n; k++)
+			emit_printf(m, "column%u IS NULL OR ", insert_place_of(in, f->columns[k]));
+		emit_put(m, "EXISTS(SELECT 1 FROM ");
+		emit_name(m, f->table);
+		for (uint32_t k = 0; k < f->columns_n; k++) {
+			emit_put(m, k ? " AND " : " WHERE ");
+			emit_name(m, f->to[k]);
+			emit_printf(m, "=column%u", insert_place_of(in, f->columns[k]));
+		}
+		emit_put(m, "))");
+	}
+}
+
+static const struct ast *query_of(const struct ast *x)
+{
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (child->kind == AST_SELECT || child->kind == AST_COMPOUND ||
+		    child->kind == AST_VALUES || child->kind == AST_TABLE_QUERY)
+			return child;
+	return NULL;
+}
+
+/* Why IGNORE leaves rows out. SQLite does not tell, so it is the likeliest reason. */
+static unsigned skip_reason(const struct insert *in)
+{
+	const struct my_table *t = in->table;
+
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		if (t->keys[i].kind <= MY_UNIQUE &&
+		    (t->keys[i].parts_n != 1 ||
+		     t->keys[i].parts[0].column != my_table_numbered(t) ||
+		     in->numbered != UINT32_MAX))
+			return 1062;
+	return t->foreigns_n ? 1452 : 4025;
+}
+
+/* How many rows IGNORE leaves out of a query's is not known. */
+static void tell_rows(struct emit *m, const struct insert *in, const struct ast *rows)
+{
+	const struct ast *x = in->x;
+	bool upserts = ast_find(x, AST_UPSERT), ignores = x->flags & AST_F_IGNORE;
+	uint32_t n = rows ? insert_count(rows) : ast_find(x, AST_SET) != NULL;
+
+	m->d->records = n;
+	if (ignores && !upserts && n && !m->plain)
+		m->d->skips = skip_reason(in);
+	if (n == 1 || (ignores && !n))
+		return;
+	if (!upserts && (n || x->word != W_REPLACE))
+		m->d->info = n ? INFO_GIVEN : INFO_TAKEN;
+	else if (!m->plain && !m->checked && !ast_find(x, AST_RETURNING))
+		m->d->info = INFO_TALLIED;
+}
+
+/* VALUES (…), or the query. */
+static void put_source(struct emit *m, struct insert *in)
+{
+	const struct ast *rows = ast_find(in->x, AST_ROWS), *set = ast_find(in->x, AST_SET);
+
+	if (rows) {
+		insert_put_rows(m, in, rows);
+	} else if (set) {
+		emit_put(m, "VALUES");
+		insert_put_row(m, in, set, 1);
+	} else {
+		insert_put_query(m, in, query_of(in->x));
+	}
+}
+
+/* Puts the DELETE in front of what was written from `start` on; its rows begin at `rows`. */
+static void delete_first(struct emit *m, const struct insert *in, size_t start, size_t rows)
+{
+	if (!emit_ok(m) || !buf_ok(m->out))
+		return;
+	struct slice insert = emit_keep(m, slice_of(m->out->data + start, m->out->len - start));
+	buf_cut(m->out, start);
+	replace_put_delete(m, in, slice_of(insert.p + (rows - start), insert.n - (rows - start)));
+	emit_slice(m, insert);
+}
+
+/* An integer primary key numbers a row that has none also without AUTO_INCREMENT, as in SQLite and
+ * release 0.1.0. So the statement is written for a table in which that column may be NULL. */
+static void let_key_number(struct emit *m, struct insert *in)
+{
+	const struct my_table *t = in->table;
+	uint32_t key = define_rowid(t);
+
+	if (key == UINT32_MAX ||
+	    t->columns[key].flags & (MY_AUTO_INCREMENT | MY_FREE | MY_HAS_DEFAULT) ||
+	    (in->given && in->given[key]))
+		return;
+	struct my_table *copy = emit_memory(m, sizeof *copy);
+	struct my_column *columns = emit_memory(m, t->columns_n * sizeof *columns);
+	if (!copy || !columns)
+		return;
+	*copy = *t;
+	copy->columns = memcpy(columns, t->columns, t->columns_n * sizeof *columns);
+	columns[key].flags &= ~(uint32_t)MY_NOT_NULL;
+	in->table = copy;
+	in->numbers = true;
+}
+
+void plan_insert(struct emit *m, const struct ast *x)
+{
+	const struct ast *rows = ast_find(x, AST_ROWS), *set = ast_find(x, AST_SET);
+	const struct ast *table = ast_find(x, AST_TABLE);
+	const struct catalog_table *t = emit_table(m, table);
+	const struct catalog *c = t ? emit_catalog(m, table) : NULL;
+	struct insert in = {.x = x};
+
+	if (!t || t->table.is_view || ast_find(table, AST_PARTITIONS)) {
+		emit_uncovered(m);
+		return;
+	}
+	in.table = &t->table;
+	in.numbers = t->numbers;
+	in.given = c ? trigger_gives(m, c, in.table) : NULL;
+	let_key_number(m, &in);
+	m->lax = stored_lax(m, x);
+	m->alone =
+		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));
+	m->d->counts = true;
+	insert_choose_columns(m, &in);
+	if (spelling_checks(in.table))
+		in.spelled = emit_memory(m, in.table->columns_n * sizeof *in.spelled);
+	in.checks = !(x->flags & AST_F_IGNORE) && check_needed(m, in.table);
+	if (!emit_ok(m))
+		return;
+	tell_rows(m, &in, rows);
+	bool checks = x->flags & AST_F_IGNORE && t->table.foreigns_n;
+	in.closes_up = insert_closes_up(m, &in, rows, checks);
+	in.deletes = replace_deletes(m, c, &in);
+	size_t start = m->out->len;
+	insert_begin(m, &in);
+	if (checks)
+		insert_name_rows(m, &in);
+	size_t source = m->out->len;
+	put_source(m, &in);
+	if (checks)
+		put_parents(m, &in);
+	if (in.deletes)
+		delete_first(m, &in, start, source);
+	if (ast_find(x, AST_UPSERT))
+		upsert_put(m, x, in.table, in.source);
+	returning_put(m, x, table);
+	emit_end_statement(m);
+}

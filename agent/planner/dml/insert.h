@@ -1,0 +1,91 @@
+/* Private to the planner's INSERT and REPLACE.
+ *
+ * A row's values stand in the order of `columns`: first those that the statement lists, then those
+ * whose defaults SQLite's definition of the table does not have, last those whose defaults name
+ * other columns, so that these are known by then.
+ */
+#ifndef DROVER_AGENT_PLANNER_DML_INSERT_H
+#define DROVER_AGENT_PLANNER_DML_INSERT_H
+
+#include "agent/planner/dml/change.h"
+
+#define INSERT_NAMED_MAX 1000 /* further names of the query's tables are unknown */
+
+struct insert {
+	const struct ast *x;
+	const struct my_table *table;
+	bool numbers;	   /* catalog.h */
+	uint32_t *columns; /* as the statement lists them, then those that get a
+			      default here */
+	uint32_t listed_n, columns_n;
+	uint32_t numbered;	    /* in `columns`: UINT32_MAX if the statement leaves it out */
+	struct slice defaults;	    /* the values behind those of the statement: ",1,'a'" */
+	uint32_t late_n;	    /* the last of `columns`: their defaults name other columns */
+	const bool *given;	    /* columns that a trigger sets; NULL: none */
+	bool checks;		    /* enforce.c */
+	bool deletes;		    /* replace.c */
+	bool closes_up;		    /* rows that stay out leave their numbers to the next ones */
+	uint32_t before;	    /* rows in the statements before this one */
+	struct scope_table *source; /* of its query: what ON DUPLICATE KEY UPDATE may name */
+	uint32_t named_n;	    /* columns of the query behind the listed ones, for the same */
+	struct changed row;	    /* for values that name columns; row.table NULL: not made yet */
+	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
+};
+
+/* --- insert.c --- */
+void insert_begin(struct emit *m, const struct insert *in); /* INSERT INTO `t`(`a`,…) */
+
+/* --- insert_columns.c --- */
+void insert_choose_columns(struct emit *m, struct insert *in);
+void insert_put_columns(struct emit *m, const struct insert *in);
+/* The place of a column among SQLite's: column1, column2 … of VALUES. 0: it is left out. */
+uint32_t insert_place_of(const struct insert *in, uint32_t column);
+bool insert_is_generated(const struct my_column *c);
+bool insert_names_columns(const struct ast *x);
+/* Does its default value depend on the row's other ones? */
+bool insert_is_late(struct emit *m, const struct my_column *c);
+/* Will a trigger set it, so that it may be NULL until then? */
+bool insert_is_given(const struct insert *in, uint32_t column);
+
+/* WITH ` rows`(column1,column2,…) AS ( */
+void insert_name_rows(struct emit *m, const struct insert *in);
+
+/* --- insert_rows.c --- */
+uint32_t insert_count(const struct ast *parent); /* its children */
+void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows);
+void insert_put_row(struct emit *m, struct insert *in, const struct ast *values, uint32_t row);
+/* InnoDB numbers the rows that it keeps without a gap, and leaves the gap behind them. SQLite does
+ * not, so they get their numbers one by one. */
+bool insert_closes_up(const struct emit *m, const struct insert *in, const struct ast *rows,
+		      bool checks);
+/* Before its own value, a column has its default. */
+void insert_begin_row(struct emit *m, struct insert *in);
+/* Writes the defaults that name other columns, for a row whose values are in in->row. */
+void insert_put_late(struct emit *m, struct insert *in);
+/* The row's values again, as unique keys want them. Returns where the last one begins. */
+size_t insert_put_spelled(struct emit *m, struct insert *in, size_t start, const char *between);
+
+/* --- insert_query.c --- */
+/* INSERT … SELECT: its columns become those of a table ` new`. */
+void insert_put_query(struct emit *m, struct insert *in, const struct ast *query);
+
+/* --- insert_source.c --- */
+/* Adds the columns of its tables that ON DUPLICATE KEY UPDATE names to the query's items. */
+void insert_select_named(struct emit *m, struct insert *in, const struct ast *query);
+/* From now on the name of a query's column means `as`, unless it has a meaning already. */
+void insert_add_source(struct emit *m, struct insert *in, const struct dialect_column *from,
+		       struct scope_column as);
+/* Does SQLite insert each row of the query, in its SQL, before it takes the next one? Not if that
+ * reads the table, or if there is a trigger. */
+bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice query);
+/* Gives the added columns a meaning, if they have none. Returns what keeps their values for the
+ * row, to stand behind the WHERE of ` new`; empty: none needs it. */
+struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all);
+
+/* --- replace.c --- */
+/* Does a DELETE of its own stand before the statement? */
+bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in);
+/* `rows`: VALUES (…), or the query. */
+void replace_put_delete(struct emit *m, const struct insert *in, struct slice rows);
+
+#endif

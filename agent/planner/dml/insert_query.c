@@ -1,0 +1,119 @@
+/* INSERT … SELECT: insert.h. */
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/expr/operand.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Makes the query that was written from `start` on the table ` new`. */
+static void name_query(struct emit *m, size_t start, uint32_t columns_n, bool apart)
+{
+	emit_insert(m, start, apart ? ") AS MATERIALIZED (" : ") AS (");
+	for (uint32_t i = columns_n; i-- > 0;) {
+		char name[32];
+		snprintf(name, sizeof name, "%s` %u`", i ? "," : "WITH ` new`(", i);
+		emit_insert(m, start, name);
+	}
+	emit_put(m, ")");
+}
+
+/* The i-th column of ` new` as the table stores it. Returns where it begins. */
+static size_t put_value(struct emit *m, struct insert *in, const struct dialect_column *c,
+			uint32_t i)
+{
+	const struct my_column *to = &in->table->columns[in->columns[i]];
+	struct my_column optional = *to;
+	const struct scope_column from = {.name = to->name};
+	struct typed v = {.type = c->type,
+			  .not_null = c->flags & MY_NOT_NULL,
+			  .column = c->original.n ? &from : NULL};
+	size_t at = m->out->len;
+
+	if (insert_is_generated(to))
+		changed_refuse(m, in->table, in->columns[i]);
+	emit_printf(m, "` %u`", i);
+	if (!m->plain && !(to->flags & MY_FREE))
+		typed_for_column(m, at, &v, &to->type);
+	if (insert_is_given(in, in->columns[i])) {
+		optional.flags &= ~(uint32_t)MY_NOT_NULL;
+		stored_convert(m, at, &v, in->table, &optional, 0);
+		emit_wrap(m, at, "ifnull(", ",x'')");
+	} else {
+		stored_convert(m, at, &v, in->table, to, 0);
+	}
+	if (i == in->numbered)
+		emit_wrap(m, at, "nullif(", ",0)");
+	if (ast_find(in->x, AST_UPSERT)) {
+		struct scope_column inserted = scope_column_of(in->table, to);
+		inserted.as = upsert_excluded(m, to);
+		insert_add_source(m, in, c, inserted);
+	}
+	if (in->late_n || in->checks) {
+		changed_take(m, &in->row, in->columns[i], at);
+		emit_slice(m, in->row.values[in->columns[i]]);
+	}
+	return at;
+}
+
+static void put_values(struct emit *m, struct insert *in, const struct plan_columns *c)
+{
+	size_t values = m->out->len, last = 0;
+	bool spelled = in->spelled && !in->late_n;
+
+	if (spelled)
+		memset(in->spelled, 0, in->table->columns_n * sizeof *in->spelled);
+	for (uint32_t i = 0; i < in->listed_n && emit_ok(m); i++) {
+		emit_put(m, i ? "," : "");
+		last = put_value(m, in, &c->columns[i], i);
+		if (spelled && emit_ok(m) && buf_ok(m->out))
+			in->spelled[in->columns[i]] =
+				emit_keep(m, slice_of(m->out->data + last, m->out->len - last));
+	}
+	if (spelled && emit_ok(m))
+		last = insert_put_spelled(m, in, values, "");
+	if (in->checks && last && !in->late_n) {
+		const struct scope scope = {.tables = &in->row.scope};
+		m->scope = &scope;
+		check_put(m, in->table, last);
+		m->scope = NULL;
+	}
+	emit_slice(m, in->defaults);
+	insert_put_late(m, in);
+}
+
+void insert_put_query(struct emit *m, struct insert *in, const struct ast *query)
+{
+	struct plan_columns c = {0};
+
+	if (in->late_n || in->checks)
+		insert_begin_row(m, in);
+	size_t start = m->out->len;
+	insert_select_named(m, in, query);
+	emit_query(m, query, &c);
+	if (emit_ok(m) && c.n != in->listed_n + in->named_n)
+		emit_fail(m, 1136, "21S01", "Column count doesn't match value count at row 1");
+	if (!emit_ok(m) || !buf_ok(m->out))
+		return;
+	bool in_step =
+		in->named_n &&
+		insert_is_in_step(m, in, slice_of(m->out->data + start, m->out->len - start));
+	/* Merged with a query that sorts, the places would be filled before that. */
+	name_query(m, start, c.n, in->named_n > 0);
+	emit_put(m, " SELECT ");
+	/* A value that is carried is the query's own, not the one that the table makes of it. */
+	bool all = in_step && m->assigned_n + in->named_n <= ASSIGNED_MAX;
+	struct slice carry = all ? insert_carry(m, in, &c) : slice_str("");
+	put_values(m, in, &c);
+	if (!all)
+		carry = insert_carry(m, in, &c);
+	/* Without WHERE, ON CONFLICT would be read as a part of a join. */
+	emit_put(m, " FROM ` new` WHERE 1");
+	emit_slice(m, carry);
+	if (carry.n && !in_step)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'columns in ON DUPLICATE KEY "
+			  "UPDATE that are not selected, if the query reads the table that is "
+			  "changed or that has a trigger for INSERT'");
+	if (in->numbered < in->listed_n && c.columns[in->numbered].type.base != MY_NULL)
+		m->d->ids = IDS_GIVEN;
+}

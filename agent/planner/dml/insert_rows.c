@@ -1,0 +1,294 @@
+/* The rows of VALUES and SET: insert.h. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/query/spelling.h"
+
+#include <string.h>
+
+void insert_begin_row(struct emit *m, struct insert *in)
+{
+	const struct scope scope = {.tables = &in->row.scope};
+	const struct my_table *t = in->table;
+
+	if (!in->row.table && !changed_init(m, &in->row, t, t->name))
+		return;
+	m->scope = &scope;
+	for (uint32_t i = 0; i < t->columns_n && emit_ok(m); i++) {
+		size_t at = m->out->len;
+		if (insert_is_generated(&t->columns[i]) || !emit_default(m, t, &t->columns[i]))
+			emit_put(m, "NULL");
+		changed_take(m, &in->row, i, at);
+	}
+	m->scope = NULL;
+}
+
+void insert_put_late(struct emit *m, struct insert *in)
+{
+	const struct scope scope = {.tables = &in->row.scope};
+	size_t last = 0;
+
+	m->scope = in->late_n ? &scope : NULL;
+	for (uint32_t i = in->columns_n - in->late_n; i < in->columns_n && emit_ok(m); i++) {
+		uint32_t column = in->columns[i];
+		emit_put(m, ",");
+		size_t at = m->out->len;
+		emit_default(m, in->table, &in->table->columns[column]);
+		changed_take(m, &in->row, column, at);
+		emit_slice(m, in->row.values[column]);
+		last = at;
+	}
+	if (in->checks && last)
+		check_put(m, in->table, last);
+	m->scope = NULL;
+}
+
+static void put_number(struct emit *m, const struct insert *in, uint32_t row)
+{
+	emit_printf(m, "my_number(%u,", row - in->before);
+	emit_text(m, in->table->name);
+	emit_put(m, ")");
+}
+
+static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint32_t at,
+		    uint32_t row)
+{
+	const struct my_column *c = &in->table->columns[in->columns[at]];
+
+	if (at == in->numbered && in->closes_up) {
+		put_number(m, in, row);
+	} else if (at == in->numbered) {
+		enum dialect_ids ids = stored_numbered(m, x, in->table, c, row);
+		if (row == 1 || ids == IDS_NUMBERED)
+			m->d->ids = ids;
+		m->d->id_param = ids == IDS_PARAM ? (uint32_t)x->number : 0;
+	} else if (insert_is_given(in, in->columns[at]) && x->kind != AST_DEFAULT) {
+		struct my_column optional = *c;
+		size_t start = m->out->len;
+		optional.flags &= ~(uint32_t)MY_NOT_NULL;
+		emit_stored(m, x, in->table, &optional, row);
+		emit_wrap(m, start, "ifnull(", ",x'')");
+	} else {
+		emit_stored(m, x, in->table, c, row);
+	}
+}
+
+/* Of a = x in SET it is x. */
+static const struct ast *value_of(const struct ast *x)
+{
+	return x->kind == AST_ASSIGN && x->first->kind == AST_COLUMN ? x->first->next : x;
+}
+
+/* Does a value name a column? Then it means the values before it. */
+static bool row_names(struct emit *m, const struct insert *in, const struct ast *values)
+{
+	uint32_t i = 0;
+
+	for (const struct ast *x = values->first; x && i < in->listed_n; x = x->next, i++) {
+		const struct ast *value = value_of(x);
+		if (value->kind == AST_DEFAULT
+			    ? insert_is_late(m, &in->table->columns[in->columns[i]])
+			    : insert_names_columns(value))
+			return true;
+	}
+	return in->late_n > 0 || in->checks;
+}
+
+size_t insert_put_spelled(struct emit *m, struct insert *in, size_t start, const char *between)
+{
+	size_t last = 0;
+
+	buf_cut(m->out, start);
+	spelling_row(m, in->table, in->spelled, (struct slice){0});
+	for (uint32_t i = 0; i < in->listed_n; i++) {
+		if (!in->spelled[in->columns[i]].p)
+			continue;
+		emit_put(m, between);
+		last = m->out->len;
+		emit_slice(m, in->spelled[in->columns[i]]);
+		between = ",";
+	}
+	return last;
+}
+
+void insert_put_row(struct emit *m, struct insert *in, const struct ast *values, uint32_t row)
+{
+	const struct scope scope = {.tables = &in->row.scope};
+	bool names = row_names(m, in, values);
+	const char *between = "(";
+	size_t start = m->out->len;
+	size_t last = 0;
+	uint32_t i = 0;
+
+	if (in->spelled)
+		memset(in->spelled, 0, in->table->columns_n * sizeof *in->spelled);
+	if (names)
+		insert_begin_row(m, in);
+	m->scope = names ? &scope : NULL;
+	m->constant = !names;
+	for (const struct ast *x = values->first; x && i < in->listed_n && emit_ok(m);
+	     x = x->next, i++) {
+		const struct ast *value = value_of(x);
+		uint32_t column = in->columns[i];
+		if (insert_is_generated(&in->table->columns[column])) {
+			/* Dumps have values for them, and no strict mode. */
+			if (value->kind != AST_DEFAULT && value->kind != AST_NULL && !m->lax)
+				changed_refuse(m, in->table, column);
+			continue;
+		}
+		emit_put(m, between);
+		between = ",";
+		size_t at = m->out->len;
+		put_one(m, in, value, i, row);
+		if (names) {
+			changed_take(m, &in->row, column, at);
+			emit_slice(m, in->row.values[column]);
+		}
+		if (in->spelled && emit_ok(m) && buf_ok(m->out))
+			in->spelled[column] =
+				emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+		last = at;
+	}
+	if (in->spelled && *between == ',')
+		last = insert_put_spelled(m, in, start, "(");
+	/* Any value of the row can carry them. */
+	if (in->checks && last && !in->late_n)
+		check_put(m, in->table, last);
+	m->scope = NULL;
+	if (*between == '(' && in->defaults.n) {
+		emit_put(m, between);
+		emit_slice(m, slice_of(in->defaults.p + 1, in->defaults.n - 1));
+	} else {
+		emit_slice(m, in->defaults);
+	}
+	insert_put_late(m, in);
+	if (in->closes_up && in->numbered == UINT32_MAX) {
+		emit_put(m, ",");
+		put_number(m, in, row);
+	}
+	emit_put(m, ")");
+	m->constant = false;
+}
+
+uint32_t insert_count(const struct ast *parent)
+{
+	uint32_t n = 0;
+
+	for (const struct ast *x = parent->first; x; x = x->next)
+		n++;
+	return n;
+}
+
+static bool has_query(const struct ast *x)
+{
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (has_query(child))
+			return true;
+	return false;
+}
+
+static bool calculates(const struct ast *row)
+{
+	for (const struct ast *x = row->first; x; x = x->next)
+		if (x->kind > AST_PARAM && x->kind != AST_DEFAULT)
+			return true;
+	return false;
+}
+
+static bool may_divide(const struct insert *in)
+{
+	return !in->deletes && !ast_find(in->x, AST_UPSERT) && !ast_find(in->x, AST_RETURNING) &&
+	       !plan_params(in->x);
+}
+
+/* SQLite compares each constant expression of a statement with all others. So that many rows with
+ * expressions stay quick, they are divided among several statements: how many are in each. */
+static uint32_t share_of(const struct insert *in, const struct ast *rows)
+{
+	uint32_t n = insert_count(rows);
+	bool whole =
+		n < 1000 || in->table->foreigns_n || !calculates(rows->first) || !may_divide(in);
+
+	return whole ? UINT32_MAX : n / (DIALECT_STATEMENTS_MAX - 5) + 100;
+}
+
+static bool is_numbered(const struct emit *m, const struct ast *x)
+{
+	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
+	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
+		!dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"));
+}
+
+/* The client is told the first number that the table gives. Where rows before it have their own, a
+ * new statement begins with this row; 0: none does. */
+static uint32_t first_numbered_row(const struct emit *m, const struct insert *in,
+				   const struct ast *rows)
+{
+	uint32_t row = 1;
+
+	if (in->numbered == UINT32_MAX || !may_divide(in) || m->plain ||
+	    in->x->flags & AST_F_IGNORE)
+		return 0;
+	for (const struct ast *r = rows->first; r; r = r->next, row++) {
+		const struct ast *x = r->first;
+		for (uint32_t i = 0; x && i < in->numbered; i++)
+			x = x->next;
+		if (x && is_numbered(m, x))
+			return row;
+	}
+	return 0;
+}
+
+void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
+{
+	uint32_t row = 1, share = share_of(in, rows),
+		 first_numbered = first_numbered_row(m, in, rows);
+
+	emit_put(m, "VALUES");
+	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
+		/* () stands for defaults only. */
+		if (insert_count(r) != in->listed_n &&
+		    !(insert_count(r) == 0 && !ast_find(in->x, AST_NAMES)))
+			emit_fail(m, 1136, "21S01",
+				  "Column count doesn't match value count at row %u", row);
+		if (row > 1 && (row % share == 0 || row == first_numbered)) {
+			emit_end_statement(m);
+			if (row == first_numbered)
+				m->d->numbers_from = m->d->statements_n + 1;
+			in->before = row - 1;
+			insert_begin(m, in);
+			emit_put(m, "VALUES");
+		} else {
+			emit_put(m, row > 1 ? "," : "");
+		}
+		insert_put_row(m, in, r, row);
+	}
+}
+
+/* Does the row leave its number to the table, and have no queries? */
+static bool is_numbered_row(const struct emit *m, const struct insert *in, const struct ast *row)
+{
+	uint32_t i = 0;
+
+	for (const struct ast *x = row->first; x; x = x->next, i++)
+		if (has_query(x) || (i == in->numbered && !is_numbered(m, x)))
+			return false;
+	return i > 0;
+}
+
+bool insert_closes_up(const struct emit *m, const struct insert *in, const struct ast *rows,
+		      bool checks)
+{
+	uint32_t numbered = my_table_numbered(in->table);
+
+	if (m->plain || numbered == UINT32_MAX || define_rowid(in->table) != numbered || checks ||
+	    !rows || !rows->first || !rows->first->next || in->x->word != W_INSERT ||
+	    ast_find(in->x, AST_RETURNING) || in->columns_n == 0 ||
+	    !(in->x->flags & AST_F_IGNORE || ast_find(in->x, AST_UPSERT)))
+		return false;
+	for (const struct ast *row = rows->first; row; row = row->next)
+		if (!is_numbered_row(m, in, row))
+			return false;
+	return true;
+}

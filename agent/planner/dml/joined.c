@@ -1,0 +1,495 @@
+/* UPDATE and DELETE of joined tables: a statement for each table that changes. */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/query/range.h"
+
+#include <stdio.h>
+
+#define TARGETS_MAX 8
+
+/* They may be views (view_change.c): then the rows are those of `base.table`. */
+struct targets {
+	struct scope_table *tables[TARGETS_MAX];
+	unsigned n;
+};
+
+static const struct my_table *base_of(struct emit *m, const struct scope_table *t, bool deletes,
+				      struct view_base *ret_base)
+{
+	const struct my_table *table = t->columns[0].table;
+
+	*ret_base = (struct view_base){.table = table};
+	const struct ast name = {.kind = AST_TABLE, .text = table->name};
+	if (table->is_view && !view_base(m, emit_catalog(m, &name), table, ret_base) && emit_ok(m))
+		emit_fail(m, 1288, "HY000", "The target table %.*s of the %s is not updatable",
+			  (int)t->name.n, (const char *)t->name.p, deletes ? "DELETE" : "UPDATE");
+	return ret_base->table;
+}
+
+static void add_target(struct emit *m, struct targets *t, struct scope_table *table)
+{
+	for (unsigned i = 0; i < t->n; i++)
+		if (t->tables[i] == table)
+			return;
+	if (table && table->columns_n && table->columns[0].inner)
+		emit_fail(m, 1288, "HY000", "The target table %.*s of the %s is not updatable",
+			  (int)table->name.n, (const char *)table->name.p,
+			  m->d->info == INFO_FOUND ? "UPDATE" : "DELETE");
+	else if (!table || !table->columns_n || !table->columns[0].column)
+		emit_uncovered(m); /* no table of ours */
+	else if (t->n == TARGETS_MAX)
+		m->rc = err_set(m->e, ERR_LIMIT, "a statement changes at most %d tables",
+				TARGETS_MAX);
+	else
+		t->tables[t->n++] = table;
+}
+
+static void put_rowid(struct emit *m, const struct scope_table *t)
+{
+	emit_name(m, t->name);
+	emit_put(m, t->columns[0].table->is_view ? ".` row`" : "._rowid_");
+}
+
+/* " FROM … WHERE …"; the scope is the statement's from then on. */
+static void put_from(struct emit *m, const struct ast *x, struct scope *scope)
+{
+	const struct ast *where = ast_find(x, AST_WHERE), *order = ast_find(x, AST_ORDER),
+			 *limit = ast_find(x, AST_LIMIT);
+
+	*scope = (struct scope){.clause = "where clause"};
+	emit_put(m, " FROM ");
+	m->view_rows = true;
+	emit_from(m, ast_find(x, AST_FROM), scope);
+	m->view_rows = false;
+	m->scope = scope;
+	if (where) {
+		emit_put(m, " WHERE ");
+		range_where(m, scope, where->first);
+	}
+
+	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
+		scope->clause = "order clause";
+		emit_put(m, by == order->first ? " ORDER BY " : ",");
+		emit_sorted(m, by->first);
+		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
+	}
+	if (limit) {
+		emit_put(m, " LIMIT ");
+		emit_value(m, limit->first);
+	}
+	scope->clause = NULL;
+}
+
+/* Else it changes a view. */
+static bool has_several(const struct ast *x)
+{
+	const struct ast *from = ast_find(x, AST_FROM)->first;
+
+	return from->next || from->kind != AST_TABLE;
+}
+
+static bool is_limited(const struct ast *x)
+{
+	return ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT);
+}
+
+static bool begin(struct emit *m, const struct ast *x)
+{
+	if (ast_find(x, AST_WITH) || ast_find(x, AST_RETURNING) ||
+	    (has_several(x) && x->kind == AST_DELETE && is_limited(x))) {
+		emit_uncovered(m);
+		return false;
+	}
+	m->lax = stored_lax(m, x);
+	m->d->ids = IDS_NONE;
+	m->d->counts = true;
+	return true;
+}
+
+/* --- UPDATE --- */
+
+static struct scope_table *table_of(struct emit *m, const struct ast *column, struct scope *scope)
+{
+	const struct scope_table *found = NULL;
+	const struct scope_item *item;
+	struct scope_table *t = scope->tables;
+
+	scope_find(m, column, &found, &item);
+	while (t && t != found)
+		t = t->next;
+	return t;
+}
+
+/* Does the tree name a column that the statement sets in `t`? */
+static bool names_changed(struct emit *m, const struct ast *x, const struct ast *set,
+			  struct scope *scope, const struct scope_table *t)
+{
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_DERIVED)
+		return false;
+	if (x->kind == AST_COLUMN && table_of(m, x, scope) == t)
+		for (const struct ast *a = set->first; a; a = a->next)
+			if (scope_same_name(a->first->text, x->text) &&
+			    table_of(m, a->first, scope) == t)
+				return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (names_changed(m, child, set, scope, t))
+			return true;
+	return false;
+}
+
+/* What is written for `t` must not depend on what was changed in `before`
+ * already. */
+static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
+		    const struct scope_table *t, const struct scope_table *before)
+{
+	const struct ast *set = ast_find(x, AST_SET), *where = ast_find(x, AST_WHERE);
+
+	if (names_changed(m, ast_find(x, AST_FROM), set, scope, before) ||
+	    (where && names_changed(m, where, set, scope, before)))
+		return true;
+	for (const struct ast *a = set->first; a; a = a->next)
+		if (table_of(m, a->first, scope) == t &&
+		    names_changed(m, a->first->next, set, scope, before))
+			return true;
+	return false;
+}
+
+/* The new values come from the rows as they were, also those of columns that are set before.
+ * UPDATE `t` SET `x`=q.`x` FROM (SELECT `t`.rowid AS ` row`,… AS `x` FROM …) AS
+ * q WHERE … */
+static void update_one(struct emit *m, const struct ast *x, struct slice name)
+{
+	struct scope scope;
+	const char *between = "";
+	size_t start = m->out->len;
+
+	put_from(m, x, &scope);
+	struct scope_table *t = scope.tables;
+	while (t && !scope_same_name(t->name, name))
+		t = t->next;
+	if (!t || !emit_ok(m))
+		return;
+	struct view_base base;
+	const struct my_table *seen = t->columns[0].table, *table = base_of(m, t, false, &base);
+	size_t middle = m->out->len;
+	put_rowid(m, t);
+	emit_put(m, " AS ` row`");
+	bool *set = emit_memory(m, table->columns_n);
+	for (const struct ast *a = ast_find(x, AST_SET)->first; a && set && emit_ok(m);
+	     a = a->next) {
+		if (table_of(m, a->first, &scope) != t)
+			continue;
+		uint32_t i = changed_column(m, seen, a->first, "SET");
+		if (i != UINT32_MAX && base.columns && (i = base.columns[i]) == UINT32_MAX)
+			emit_fail(m, 1348, "HY000", "Column '%.*s' is not updatable",
+				  (int)a->first->text.n, (const char *)a->first->text.p);
+		if (i != UINT32_MAX && set[i])
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'setting a column "
+				  "twice in an UPDATE of joined tables or views'");
+		if (!emit_ok(m))
+			return;
+		set[i] = true;
+		emit_put(m, ",");
+		emit_stored(m, a->first->next, table, &table->columns[i], 0);
+		emit_put(m, " AS ");
+		emit_name(m, table->columns[i].name);
+	}
+	emit_turn(m, start, middle);
+	emit_insert(m, start, "(SELECT ");
+	if (has_several(x) && is_limited(x))
+		emit_wrap(m, start, "(SELECT * FROM ", ")");
+	/* The first row that is joined counts. */
+	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new` WHERE " : ") AS ` new` WHERE ");
+	emit_name(m, table->name);
+	emit_put(m, "._rowid_=` new`.` row`");
+	if (base.checked)
+		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
+	changed_name_params(m, x);
+	middle = m->out->len;
+	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
+	emit_name(m, table->name);
+	emit_put(m, " SET ");
+	for (uint32_t i = 0; set && i < table->columns_n; i++) {
+		if (!set[i])
+			continue;
+		emit_put(m, between);
+		emit_name(m, table->columns[i].name);
+		emit_put(m, "=` new`.");
+		emit_name(m, table->columns[i].name);
+		between = ",";
+	}
+	emit_put(m, " FROM ");
+	emit_turn(m, start, middle);
+	emit_end_statement(m);
+	m->scope = NULL;
+	m->checked = base.checked;
+	view_check(m, x);
+	m->checked = NULL;
+}
+
+/* --- UPDATE of tables that depend on each other: all new values are made first --- */
+
+#define KEPT "my_variable(31" /* rows as JSON; their texts begin with a letter for the type */
+
+static struct scope_table *table_called(const struct scope *scope, struct slice name)
+{
+	struct scope_table *t = scope->tables;
+
+	while (t && !scope_same_name(t->name, name))
+		t = t->next;
+	return t;
+}
+
+/* Writes what one table gets, and returns how many values there are. */
+static unsigned put_new(struct emit *m, const struct ast *set, struct scope *scope,
+			const struct scope_table *t, unsigned n)
+{
+	const struct my_table *table = t->columns[0].table;
+
+	emit_put(m, n ? "," : "");
+	put_rowid(m, t);
+	emit_printf(m, " AS ` %u`", n++);
+	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
+		if (table_of(m, a->first, scope) != t)
+			continue;
+		uint32_t i = changed_column(m, table, a->first, "SET");
+		if (i == UINT32_MAX)
+			return n;
+		emit_put(m, ",");
+		emit_stored(m, a->first->next, table, &table->columns[i], 0);
+		emit_printf(m, " AS ` %u`", n++);
+	}
+	return n;
+}
+
+static void put_kept(struct emit *m, unsigned i)
+{
+	emit_printf(m,
+		    "(SELECT CASE WHEN typeof(v)<>'text' THEN v WHEN v LIKE 'r%%' THEN "
+		    "CAST(substr(v,2) AS REAL) WHEN v LIKE 'b%%' THEN my_unhex(substr(v,2)) WHEN v "
+		    "LIKE 'h%%' THEN CAST(my_unhex(substr(v,2)) AS TEXT) ELSE substr(v,2) END FROM "
+		    "(SELECT json_extract(value,'$[%u]') AS v))",
+		    i);
+}
+
+static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *scope,
+			    const struct scope_table *t, unsigned n)
+{
+	const struct my_table *table = t->columns[0].table;
+	const struct ast *set = ast_find(x, AST_SET);
+	const char *between = " SET ";
+	unsigned row = n++;
+
+	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
+	emit_name(m, table->name);
+	size_t middle = m->out->len;
+	emit_printf(m, " FROM (SELECT json_extract(value,'$[%u]') AS ` row`", row);
+	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
+		if (table_of(m, a->first, scope) != t)
+			continue;
+		emit_put(m, ",");
+		put_kept(m, n);
+		emit_printf(m, " AS ` %u`", n++);
+	}
+	emit_put(m,
+		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
+	emit_name(m, table->name);
+	emit_put(m, "._rowid_=` new`.` row`");
+	changed_name_params(m, x);
+	size_t end = m->out->len;
+	n = row + 1;
+	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
+		if (table_of(m, a->first, scope) != t)
+			continue;
+		emit_put(m, between);
+		emit_name(m, a->first->text);
+		emit_printf(m, "=` new`.` %u`", n++);
+		between = ",";
+	}
+	emit_turn(m, middle, end);
+	emit_end_statement(m);
+	return n;
+}
+
+static void update_together(struct emit *m, const struct ast *x, const struct targets *targets)
+{
+	const struct ast *set = ast_find(x, AST_SET);
+	const struct my_table *first = targets->tables[0]->columns[0].table;
+	struct scope_table *tables[TARGETS_MAX];
+	size_t start = m->out->len;
+	struct scope scope;
+	unsigned n = 0;
+
+	put_from(m, x, &scope);
+	size_t middle = m->out->len;
+	for (unsigned i = 0; i < targets->n && emit_ok(m); i++) {
+		tables[i] = table_called(&scope, targets->tables[i]->name);
+		if (!tables[i] || tables[i]->columns[0].table->is_view)
+			emit_fail(
+				m, 1235, "42000",
+				"This version of drover doesn't yet support 'UPDATE of views whose "
+				"new values depend on each other'");
+		else
+			n = put_new(m, set, &scope, tables[i], n);
+	}
+	if (!emit_ok(m))
+		return;
+	emit_turn(m, start, middle);
+	emit_insert(m, start, ")) FROM (SELECT ");
+	while (n-- > 0) {
+		char value[320];
+		/* JSON's texts would end at a NUL. */
+		snprintf(value, sizeof value,
+			 "%sCASE typeof(` %u`) WHEN 'real' THEN 'r'||printf('%%!.17g',` %u`) WHEN "
+			 "'blob' THEN 'b'||hex(` %u`) WHEN 'text' THEN iif(instr(` %u`,char(0)),"
+			 "'h'||hex(` %u`),'t'||` %u`) ELSE ` %u` END",
+			 n ? "," : "", n, n, n, n, n, n, n);
+		emit_insert(m, start, value);
+	}
+	emit_insert(m, start, " WHERE _rowid_=iif(" KEPT ",(SELECT json_group_array(json_array(");
+	size_t at = m->out->len;
+	emit_put(m, "DELETE FROM ");
+	emit_name(m, first->name);
+	emit_turn(m, start, at);
+	emit_put(m, "))) IS NULL,NULL,NULL)");
+	changed_name_params(m, x);
+	emit_end_statement(m);
+	for (unsigned i = 0, k = 0; i < targets->n && emit_ok(m); i++)
+		k = update_kept(m, x, &scope, tables[i], k);
+	emit_put(m, "DELETE FROM ");
+	emit_name(m, first->name);
+	emit_put(m, " WHERE _rowid_=" KEPT ",NULL)");
+	changed_name_params(m, x);
+	emit_end_statement(m);
+	m->scope = NULL;
+}
+
+void joined_update(struct emit *m, const struct ast *x)
+{
+	struct targets t = {.n = 0};
+	struct scope scope;
+	size_t at = m->out->len;
+
+	if (!begin(m, x))
+		return;
+	m->d->info = INFO_FOUND;
+	put_from(m, x, &scope);
+	buf_cut(m->out, at);
+	for (const struct ast *a = ast_find(x, AST_SET)->first; a && emit_ok(m); a = a->next)
+		add_target(m, &t, table_of(m, a->first, &scope));
+	if (!emit_ok(m))
+		return;
+	bool turned = t.n == 2 && depends(m, x, &scope, t.tables[1], t.tables[0]);
+	if (t.n > 2 || (t.n == 2 && is_limited(x)) ||
+	    (turned && depends(m, x, &scope, t.tables[0], t.tables[1]))) {
+		update_together(m, x, &t);
+		return;
+	}
+	for (unsigned i = 0; i < t.n && emit_ok(m); i++) {
+		struct view_base base;
+		base_of(m, t.tables[i], false, &base);
+		m->checked = base.checked;
+		view_forget(m, base.table, x);
+		m->checked = NULL;
+	}
+	for (unsigned i = 0; i < t.n && emit_ok(m); i++)
+		update_one(m, x, t.tables[turned ? t.n - 1 - i : i]->name);
+	m->scope = NULL;
+}
+
+/* --- DELETE --- */
+
+static void take_targets(struct emit *m, const struct ast *x, struct scope *scope,
+			 struct targets *t)
+{
+	const struct ast *targets = ast_find(x, AST_TARGETS);
+
+	if (!targets)
+		add_target(m, t, scope->tables); /* DELETE FROM a view */
+	for (const struct ast *n = targets ? targets->first : NULL; n && emit_ok(m); n = n->next) {
+		struct scope_table *table = scope->tables;
+		while (table && !scope_same_table(table->name, n->text))
+			table = table->next;
+		if (table)
+			add_target(m, t, table);
+		else
+			emit_fail(m, 1109, "42S02", "Unknown table '%.*s' in MULTI DELETE",
+				  (int)n->text.n, (const char *)n->text.p);
+	}
+}
+
+static bool refers(const struct my_table *t, const struct my_table *to)
+{
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		if (t != to && scope_same_name(t->foreigns[i].table, to->name))
+			return true;
+	return false;
+}
+
+/* Rows that refer to others go first. */
+static void order_targets(struct targets *t)
+{
+	for (unsigned i = 0; i < t->n; i++)
+		for (unsigned k = i + 1; k < t->n; k++) {
+			struct scope_table *a = t->tables[i], *b = t->tables[k];
+			if (!refers(b->columns[0].table, a->columns[0].table))
+				continue;
+			t->tables[i] = b;
+			t->tables[k] = a;
+		}
+}
+
+static void begin_delete(struct emit *m, const struct scope_table *t)
+{
+	struct view_base base;
+
+	emit_put(m, "DELETE FROM ");
+	emit_name(m, base_of(m, t, true, &base)->name);
+	emit_put(m, " WHERE _rowid_");
+}
+
+/* What the first DELETE takes away is missing when the next one looks for its
+ * rows, so my_keep() remembers them all (agent/store/functions/functions.h). */
+void joined_delete(struct emit *m, const struct ast *x)
+{
+	struct targets t = {.n = 0};
+	struct scope scope;
+	size_t at = m->out->len;
+
+	if (!begin(m, x))
+		return;
+	put_from(m, x, &scope);
+	if (emit_ok(m))
+		take_targets(m, x, &scope, &t);
+	m->scope = NULL;
+	if (!emit_ok(m) || !buf_ok(m->out))
+		return;
+	order_targets(&t);
+	struct slice from = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+	buf_cut(m->out, at);
+	for (unsigned i = 1; i < t.n; i++) {
+		begin_delete(m, t.tables[i]);
+		emit_printf(m, "=my_keep(%u)", i);
+		changed_name_params(m, x);
+		emit_end_statement(m);
+	}
+	begin_delete(m, t.tables[0]);
+	emit_put(m, " IN (SELECT ");
+	for (unsigned i = 1; i < t.n; i++) {
+		emit_printf(m, "iif(my_keep(%u,", i);
+		put_rowid(m, t.tables[i]);
+		emit_put(m, "),");
+	}
+	put_rowid(m, t.tables[0]);
+	for (unsigned i = 1; i < t.n; i++)
+		emit_put(m, ",NULL)");
+	emit_slice(m, from);
+	emit_put(m, ")");
+	emit_end_statement(m);
+	for (unsigned i = 1; i < t.n; i++) {
+		begin_delete(m, t.tables[i]);
+		emit_printf(m, " IN (SELECT value FROM json_each(my_kept(%u)))", i);
+		changed_name_params(m, x);
+		emit_end_statement(m);
+	}
+}

@@ -1,0 +1,102 @@
+/* What REPLACE removes.
+ *
+ * SQLite removes the rows whose keys the new ones have, but fires no trigger for it, and lets go of
+ * a row that others refer to if the new one has its key. So where somebody would notice, a DELETE
+ * of these rows stands before the INSERT. */
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/ddl/trigger.h"
+
+static bool has_trigger(struct emit *m, const struct catalog *c, const struct my_table *t)
+{
+	struct trigger trigger;
+
+	for (uint32_t i = 0; i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].table, t->name) &&
+		    trigger_read(m, &c->triggers[i], &trigger) && trigger.event == W_DELETE)
+			return true;
+	return false;
+}
+
+/* With keys of its own, an error could not tell which ones failed. */
+static bool is_parent(const struct catalog *c, const struct my_table *t)
+{
+	for (uint32_t i = 0; i < c->tables_n && t->foreigns_n == 0; i++)
+		for (uint32_t k = 0; k < c->tables[i].table.foreigns_n; k++) {
+			const struct my_foreign *f = &c->tables[i].table.foreigns[k];
+			if (my_name_eq(f->table, t->name) &&
+			    (f->on_delete == MY_RESTRICT || f->on_delete == MY_NO_ACTION))
+				return true;
+		}
+	return false;
+}
+
+/* Does the statement read the table? Then its rows must still be there. */
+static bool reads(const struct ast *x, const struct my_table *t, const struct ast *target)
+{
+	if (x->kind == AST_TABLE && x != target && my_name_eq(x->text, t->name))
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (reads(child, t, target))
+			return true;
+	return false;
+}
+
+bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in)
+{
+	return in->x->word == W_REPLACE && c && in->columns_n > 0 &&
+	       !reads(in->x, in->table, ast_find(in->x, AST_TABLE)) &&
+	       (has_trigger(m, c, in->table) || is_parent(c, in->table));
+}
+
+/* Can new rows meet others in this key? */
+static bool is_met(const struct insert *in, const struct my_key *key)
+{
+	if (key->kind != MY_PRIMARY && key->kind != MY_UNIQUE)
+		return false;
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		uint32_t column = key->parts[i].column;
+		if (column == UINT32_MAX)
+			return false;
+		const struct my_column *c = &in->table->columns[column];
+		if (insert_place_of(in, column) == 0 &&
+		    (insert_is_generated(c) || !(c->flags & MY_HAS_DEFAULT) || !c->value.p))
+			return false;
+	}
+	return true;
+}
+
+void replace_put_delete(struct emit *m, const struct insert *in, struct slice rows)
+{
+	const struct my_table *t = in->table;
+	const char *between = "";
+
+	emit_put(m, "DELETE FROM ");
+	emit_name(m, t->name);
+	emit_put(m, " WHERE _rowid_ IN (");
+	insert_name_rows(m, in);
+	emit_slice(m, rows);
+	emit_put(m, ") ");
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		if (!is_met(in, &t->keys[i]))
+			continue;
+		emit_put(m, between);
+		emit_put(m, "SELECT ` old`._rowid_ FROM ` rows` CROSS JOIN ");
+		emit_name(m, t->name);
+		emit_put(m, " AS ` old` WHERE ");
+		for (uint32_t k = 0; k < t->keys[i].parts_n; k++) {
+			uint32_t column = t->keys[i].parts[k].column;
+			uint32_t place = insert_place_of(in, column);
+			emit_put(m, k ? " AND ` old`." : "` old`.");
+			emit_name(m, t->columns[column].name);
+			emit_put(m, "=");
+			if (place)
+				emit_printf(m, "column%u", place);
+			else
+				emit_default(m, t, &t->columns[column]);
+		}
+		between = " UNION ";
+	}
+	emit_put(m, *between ? ")" : "SELECT 1 WHERE 0)");
+	changed_name_params(m, in->x);
+	emit_end_statement(m);
+}

@@ -1,0 +1,478 @@
+/* Values as columns store them: literals are converted here and become plain literals, what is only
+ * known when the statement runs goes through my_store (agent/store/functions/functions.h). */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/operand.h"
+#include "common/mysql/number.h"
+#include "agent/planner/parse/parse.h"
+#include "common/mysql/stored.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define ROOM_BYTES_MAX DIALECT_BYTES_MAX
+
+static struct slice own_database(const struct emit *m)
+{
+	return slice_str(m->d->database[0] ? m->d->database : m->c->session->database);
+}
+
+/* `main`.`t`.`a` */
+static struct slice full_name(struct emit *m, const struct my_table *t,
+			      const struct my_column *column)
+{
+	struct slice parts[] = {own_database(m), t->name, column->name};
+	uint8_t *to = emit_memory(m, parts[0].n + parts[1].n + parts[2].n + 8), *at = to;
+
+	for (size_t i = 0; to && i < 3; i++) {
+		if (i)
+			*at++ = '.';
+		*at++ = '`';
+		at = mempcpy(at, parts[i].p, parts[i].n);
+		*at++ = '`';
+	}
+	return slice_of(to, (size_t)(at - to));
+}
+
+/* --- literals --- */
+
+static struct value hex_value(struct emit *m, struct slice digits, unsigned bits)
+{
+	size_t n = (digits.n * bits + 7) / 8;
+	uint8_t *to = emit_memory(m, n);
+
+	for (size_t i = 0; to && i < digits.n; i++) {
+		size_t at = (digits.n - 1 - i) * bits;
+		uint8_t c = digits.p[i];
+		unsigned digit = c <= '9' ? c - (unsigned)'0' : (c | 0x20) - (unsigned)'a' + 10;
+		to[n - 1 - at / 8] |= (uint8_t)(digit << at % 8);
+	}
+	return value_blob(slice_of(to, n));
+}
+
+/* 0x41 and b'101' are numbers where a number is wanted; x'41' is a text. */
+static struct value bits_value(struct emit *m, const struct ast *x, const struct my_type *t)
+{
+	struct value v = hex_value(m, x->text, x->kind == AST_HEX ? 4 : 1);
+	bool text = x->kind == AST_HEX && x->flags & AST_F_QUOTED;
+	int64_t number = 0;
+	uint64_t large;
+
+	if (!my_type_number(*t) || t->base == MY_BIT || text || v.s.n > 8 ||
+	    number_read_large(v.s, &large))
+		return v;
+	for (size_t i = 0; i < v.s.n; i++)
+		number = (int64_t)((uint64_t)number << 8 | v.s.p[i]);
+	return value_int(number);
+}
+
+static struct value whole_value(struct slice digits, bool negative)
+{
+	int64_t v = 0;
+
+	for (size_t i = 0; i < digits.n; i++)
+		v = v * 10 + (digits.p[i] - '0');
+	return value_int(negative ? -v : v);
+}
+
+static struct value number_value(struct emit *m, const struct ast *x, bool negative, bool *number)
+{
+	char text[400];
+
+	*number = true;
+	if (x->kind == AST_INTEGER && x->text.n <= 18)
+		return whole_value(x->text, negative);
+	if (x->kind == AST_FLOAT && x->text.n < sizeof text) {
+		memcpy(text, x->text.p, x->text.n);
+		text[x->text.n] = 0;
+		double v = strtod(text, NULL);
+		return value_real(negative ? -v : v);
+	}
+	if (!negative)
+		return value_text(x->text);
+	uint8_t *to = emit_memory(m, x->text.n + 1);
+	if (to) {
+		*to = '-';
+		memcpy(to + 1, x->text.p, x->text.n);
+	}
+	return value_text(slice_of(to, to ? x->text.n + 1 : 0));
+}
+
+static bool is_number(const struct ast *x)
+{
+	return x->kind == AST_INTEGER || x->kind == AST_DECIMAL || x->kind == AST_FLOAT;
+}
+
+static bool is_minus(const struct ast *x)
+{
+	return x->kind == AST_OP && x->word == S_MINUS && x->first && !x->first->next &&
+	       is_number(x->first);
+}
+
+/* false: it is more than a literal. */
+static bool literal_value(struct emit *m, const struct ast *x, const struct my_type *t,
+			  struct value *ret, bool *ret_number)
+{
+	*ret_number = false;
+	switch (x->kind) {
+	case AST_NULL:
+		*ret = value_null();
+		return true;
+	case AST_TRUE:
+	case AST_FALSE:
+		*ret = value_int(x->kind == AST_TRUE);
+		return true;
+	case AST_MOMENT:
+		if (!my_type_text(*t) && (x->word == W_TIME || t->base != MY_DATETIME))
+			return false;
+		/* fall through */
+	case AST_TEXT:
+		*ret = value_text(x->text);
+		return true;
+	case AST_HEX:
+	case AST_BITS:
+		*ret = bits_value(m, x, t);
+		return true;
+	case AST_INTEGER:
+	case AST_DECIMAL:
+	case AST_FLOAT:
+		*ret = number_value(m, x, false, ret_number);
+		if (ret->type == VALUE_REAL && my_type_whole(*t))
+			ret->r = nearbyint(ret->r); /* halves go to the even number */
+		return true;
+	default:
+		if (!is_minus(x))
+			return false;
+		*ret = number_value(m, x->first, true, ret_number);
+		return true;
+	}
+}
+
+static void put_value(struct emit *m, const struct value *v)
+{
+	char number[40];
+
+	switch (v->type) {
+	case VALUE_NULL:
+		emit_put(m, "NULL");
+		break;
+	case VALUE_INT:
+		emit_printf(m, "%" PRId64, v->i);
+		break;
+	case VALUE_REAL:
+		value_real_text(v->r, number, sizeof number);
+		emit_put(m, isfinite(v->r) ? number : "NULL");
+		break;
+	case VALUE_TEXT:
+		emit_text(m, v->s);
+		break;
+	case VALUE_BLOB:
+		emit_blob(m, v->s);
+		break;
+	}
+}
+
+static void refuse(struct emit *m, struct stored_fault fault, struct value in,
+		   const struct my_table *t, const struct my_column *column, uint32_t row)
+{
+	char text[ERR_TEXT_MAX];
+
+	if (!emit_ok(m))
+		return;
+	stored_message(fault, in, full_name(m, t, column), row ? row : 1, text, sizeof text);
+	m->rc = err_set(m->e, ERR_REFUSED, "%s", text);
+}
+
+static void warn(struct emit *m, struct stored_fault fault, struct value in,
+		 const struct my_table *t, const struct my_column *column, uint32_t row)
+{
+	char text[ERR_TEXT_MAX];
+
+	if (!emit_ok(m))
+		return;
+	if (fault.cut)
+		fault.number = 1265;
+	unsigned number = stored_warning(fault, in, full_name(m, t, column), row ? row : 1, text,
+					 sizeof text);
+	if (fault.cut)
+		emit_note(m, number, "%s", text);
+	else
+		emit_warning(m, number, "%s", text);
+}
+
+/* NULL in such a column is the current time. */
+static bool is_stamp(const struct my_column *c)
+{
+	return c->type.base == MY_TIMESTAMP && c->flags & MY_NOT_NULL;
+}
+
+static unsigned unwanted_dates(const struct emit *m)
+{
+	const struct variables *v = m->c->session->variables;
+	bool all = dialect_has_mode(v, "TRADITIONAL");
+
+	return (all || dialect_has_mode(v, "NO_ZERO_DATE") ? STORED_NO_ZERO_DATE : 0) |
+	       (all || dialect_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
+}
+
+static void put_literal(struct emit *m, struct value in, bool number, const struct my_table *t,
+			const struct my_column *column, uint32_t row)
+{
+	struct stored_fault fault = {0};
+	struct value v = in;
+	struct buf room;
+
+	if (in.type == VALUE_NULL && is_stamp(column)) {
+		emit_put(m, define_now(column->type));
+		return;
+	}
+	buf_init(&room, ROOM_BYTES_MAX);
+	if (in.type != VALUE_NULL) {
+		v = stored_value(&column->type, in, number, &room, &fault);
+		v = stored_wanted(&column->type, v, unwanted_dates(m), &fault);
+	} else if (column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT)) {
+		stored_wrong(&fault, 1048, NULL);
+		v = stored_nothing(&column->type, &room);
+	}
+	bool refuses = !m->lax || (fault.number == 1048 && m->alone);
+	if (fault.cut || (fault.number && !refuses))
+		warn(m, fault, in, t, column, row);
+	if (fault.number && refuses)
+		refuse(m, fault, in, t, column, row);
+	else if (!buf_ok(&room))
+		m->rc = m->rc ? m->rc : err_set(m->e, ERR_LIMIT, "a value is too large");
+	else
+		put_value(m, &v);
+	buf_done(&room);
+}
+
+/* --- what is known later --- */
+
+/* A column's value needs no conversion for another one of the same type. */
+static bool fits(const struct typed *v, const struct my_column *to)
+{
+	const struct my_type *a = &v->type, *b = &to->type;
+
+	if (!v->column || my_type_keyed(*b) || (to->flags & MY_NOT_NULL && !v->not_null))
+		return false;
+	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
+	       a->length <= b->length && a->values == b->values &&
+	       stored_letters_of(a) >= stored_letters_of(b);
+}
+
+void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
+		    const struct my_column *column, uint32_t row)
+{
+	const struct my_collation *c = collation_of(column->type.collation);
+	bool chosen = column->type.base == MY_ENUM || column->type.base == MY_SET;
+	bool shifts = clock_shifts(m, column) && !v->utc;
+	struct buf type;
+
+	if (!emit_ok(m) || column->flags & MY_FREE || (fits(v, column) && !shifts))
+		return;
+	if (is_stamp(column) && !v->not_null) {
+		struct typed now = {.utc = shifts};
+		emit_insert(m, at, "ifnull(");
+		emit_put(m, ",");
+		size_t middle = m->out->len;
+		emit_put(m, define_now(column->type));
+		clock_local(m, middle, &now);
+		emit_put(m, ")");
+	}
+	buf_init(&type, DIALECT_BYTES_MAX);
+	my_type_print(column->type, &type);
+	buf_printf(&type, "%s%s%s", chosen && c && c->folds ? " ci" : "",
+		   column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT) ? " required"
+										       : "",
+		   !m->lax    ? ""
+		   : m->alone ? " ignore alone"
+			      : " ignore");
+	unsigned unwanted = my_type_moment(column->type) ? unwanted_dates(m) : 0;
+	buf_printf(&type, "%s%s", unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
+		   unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "");
+	if (stored_letters_of(&column->type) != STORED_ALL)
+		buf_printf(&type, " collate %u", column->type.collation);
+	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
+	m->warns |=
+		m->lax ||
+		(column->type.base == MY_DECIMAL &&
+		 (is_long || (v->type.base == MY_DECIMAL && v->type.scale > column->type.scale)));
+	emit_insert(m, at, "my_store(");
+	emit_put(m, ",");
+	emit_text(m, buf_slice(&type));
+	emit_put(m, ",");
+	emit_text(m, full_name(m, t, column));
+	/* SQLite calculates what names no column before it looks for rows. */
+	if (m->by_row)
+		emit_put(m, ",_rowid_*0)");
+	else
+		emit_printf(m, ",%u)", row);
+	if (shifts)
+		clock_store(m, at);
+	buf_done(&type);
+}
+
+/* Is the literal one that an UPDATE refuses or cuts if it finds a row? */
+static bool is_late(struct emit *m, struct value in, bool number, const struct my_column *column)
+{
+	struct stored_fault fault = {0};
+	struct buf room;
+
+	if (!m->by_row || !m->c->session->functions || is_stamp(column))
+		return false;
+	if (in.type == VALUE_NULL)
+		return column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT);
+	buf_init(&room, ROOM_BYTES_MAX);
+	struct value v = stored_value(&column->type, in, number, &room, &fault);
+	stored_wanted(&column->type, v, unwanted_dates(m), &fault);
+	buf_done(&room);
+	return fault.number || fault.cut;
+}
+
+/* SQLite's rules take values as they are. */
+static void put_free(struct emit *m, const struct ast *x, const struct my_column *column)
+{
+	size_t at = m->out->len;
+	struct value v;
+	bool number;
+
+	if ((x->kind == AST_HEX || x->kind == AST_BITS) &&
+	    literal_value(m, x, &column->type, &v, &number)) {
+		if (v.type == VALUE_BLOB && my_type_text(column->type))
+			v.type = VALUE_TEXT;
+		put_value(m, &v);
+		return;
+	}
+	if (x->kind == AST_INTEGER) { /* also a large one is SQLite's number */
+		emit_slice(m, x->text);
+		return;
+	}
+	if (x->kind == AST_TEXT && value_bytes(x->text).type == VALUE_BLOB) {
+		emit_blob(m, x->text); /* bytes that are no letters */
+		return;
+	}
+	struct typed t = operand_write(m, x);
+	if (!t.digits)
+		typed_settle(m, at, &t);
+}
+
+void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
+		 const struct my_column *column, uint32_t row)
+{
+	size_t at = m->out->len;
+	struct value v;
+	bool number, shifts = clock_shifts(m, column);
+
+	if (x->kind == AST_DEFAULT) {
+		const struct my_column *from = column;
+		if (x->first) {
+			uint32_t i = my_table_column(t, x->first->text);
+			from = i < t->columns_n ? &t->columns[i] : NULL;
+		}
+		if (!from)
+			emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'VALUES'",
+				  (int)x->first->text.n, (const char *)x->first->text.p);
+		else if (!emit_default(m, t, from))
+			emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
+				  (int)from->name.n, (const char *)from->name.p);
+	} else if (column->flags & MY_FREE) {
+		put_free(m, x, column);
+	} else if (literal_value(m, x, &column->type, &v, &number) &&
+		   !is_late(m, v, number, column)) {
+		put_literal(m, v, number, t, column, row);
+		if (shifts && v.type != VALUE_NULL)
+			clock_store(m, at);
+	} else {
+		struct typed typed = shifts ? operand_raw(m, x) : operand_write(m, x);
+		/* A quotient keeps the digits that it does not show. */
+		if (!typed.quotient || typed.type.base != MY_DECIMAL)
+			typed_settle(m, at, &typed);
+		typed_for_column(m, at, &typed, &column->type);
+		if (typed_is_large(typed) && !my_type_number(column->type))
+			typed_as_text(m, at, &typed);
+		stored_convert(m, at, &typed, t, column, row);
+	}
+}
+
+bool stored_lax(const struct emit *m, const struct ast *statement)
+{
+	const struct variables *v = m->c->session->variables;
+
+	return statement->flags & AST_F_IGNORE ||
+	       !(dialect_has_mode(v, "STRICT_") || dialect_has_mode(v, "TRADITIONAL"));
+}
+
+enum dialect_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
+				 const struct my_column *column, uint32_t row)
+{
+	bool zero = dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO");
+	size_t at = m->out->len;
+	struct value v;
+	bool number, literal = literal_value(m, x, &column->type, &v, &number);
+
+	if (x->kind == AST_DEFAULT) {
+		emit_put(m, "NULL");
+		return IDS_NUMBERED;
+	}
+	emit_stored(m, x, t, column, row);
+	if (!literal) {
+		if (!zero)
+			emit_wrap(m, at, "nullif(", ",0)");
+		return x->kind == AST_PARAM ? IDS_PARAM : IDS_GIVEN;
+	}
+	bool is_zero = emit_ok(m) && m->out->len == at + 1 && m->out->data[at] == '0';
+	if (is_zero && !zero) {
+		buf_cut(m->out, at);
+		emit_put(m, "NULL");
+	}
+	return v.type == VALUE_NULL || (is_zero && !zero) ? IDS_NUMBERED : IDS_GIVEN;
+}
+
+/* An expression of the definition, as the client wrote it. */
+static void put_expression(struct emit *m, const struct my_table *t, const struct my_column *column)
+{
+	struct parse_options o = {.version = LEXER_VERSION, .modes = m->modes};
+	size_t n = column->value.n, at = 0;
+	uint8_t *text = emit_memory(m, n + 7);
+	struct ast *x;
+
+	if (!text)
+		return;
+	memcpy(mempcpy(text, "SELECT ", 7), column->value.p, n);
+	int rc = parse_statement(slice_of(text, n + 7), &o, &at, m->memory, &x, m->e);
+	const struct ast *items = rc == 1 ? ast_find(x, AST_ITEMS) : NULL;
+	if (!items || !items->first)
+		m->rc = rc < 0 ? rc : err_set(m->e, ERR_CORRUPT, "a default value is not sound");
+	else
+		emit_stored(m, items->first, t, column, 0);
+}
+
+bool emit_default(struct emit *m, const struct my_table *t, const struct my_column *column)
+{
+	struct buf room;
+
+	if (column->flags & MY_AUTO_INCREMENT) {
+		emit_put(m, "NULL");
+	} else if (column->flags & MY_HAS_DEFAULT && column->value.p) {
+		if (column->flags & MY_DEFAULT_IS_SQL)
+			put_expression(m, t, column);
+		else if (column->type.base == MY_BIT)
+			define_default(m, column); /* its text would be bytes */
+		else
+			put_literal(m, value_text(column->value), false, t, column, 0);
+	} else if (!(column->flags & MY_NOT_NULL)) {
+		emit_put(m, "NULL");
+	} else if (column->type.base == MY_ENUM || m->lax) {
+		buf_init(&room, ROOM_BYTES_MAX);
+		struct value v = stored_nothing(&column->type, &room);
+		put_value(m, &v);
+		buf_done(&room);
+	} else {
+		return false;
+	}
+	return true;
+}

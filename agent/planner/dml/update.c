@@ -1,0 +1,188 @@
+/* UPDATE and DELETE of one table; joined.c has those of several. */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/query/first.h"
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/spelling.h"
+
+static bool is_joined(struct emit *m, const struct ast *from)
+{
+	if (from->first->next || from->first->kind != AST_TABLE)
+		return true;
+	const struct catalog *c = emit_catalog(m, from->first);
+	const struct catalog_table *t = c ? catalog_table(c, from->first->text) : NULL;
+	return t && view_is_planned(c, t);
+}
+
+/* `t` AS `alias` */
+static struct slice put_table(struct emit *m, const struct my_table *t, const struct ast *table)
+{
+	const struct ast *alias = ast_find(table, AST_ALIAS);
+
+	emit_name(m, t->name);
+	if (!alias)
+		return t->name;
+	emit_put(m, " AS ");
+	emit_name(m, alias->text);
+	return alias->text;
+}
+
+/* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
+static void put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
+{
+	const struct ast *where = ast_find(x, AST_WHERE), *order = ast_find(x, AST_ORDER),
+			 *limit = ast_find(x, AST_LIMIT);
+
+	scope->clause = "where clause";
+	struct first first = first_of_change(m, scope, x);
+	emit_put(m, where || first.key.table ? " WHERE " : "");
+	if (first.key.table)
+		first_write(m, scope, &first, where);
+	else if (where)
+		range_where(m, scope, where->first);
+	scope->clause = "order clause";
+	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
+		emit_put(m, by == order->first ? " ORDER BY " : ",");
+		emit_sorted(m, by->first);
+		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
+	}
+	if (limit || order)
+		emit_put(m, " LIMIT ");
+	if (limit)
+		emit_value(m, limit->first);
+	else if (order)
+		emit_put(m, "-1");
+}
+
+static const struct catalog_table *begin(struct emit *m, const struct ast *x)
+{
+	const struct catalog_table *t = emit_table(m, ast_find(x, AST_FROM)->first);
+
+	if (!t || t->table.is_view || ast_find(x, AST_WITH)) {
+		emit_uncovered(m);
+		return NULL;
+	}
+	m->lax = stored_lax(m, x);
+	m->d->ids = IDS_NONE;
+	m->d->counts = true;
+	return t;
+}
+
+/* Does it leave all columns that refer to other tables as they are? */
+static bool keeps_parents(const struct changed *c)
+{
+	const struct my_table *t = c->table;
+
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		for (uint32_t k = 0; k < t->foreigns[i].columns_n; k++)
+			if (c->values[t->foreigns[i].columns[k]].p)
+				return false;
+	return true;
+}
+
+/* @n := @n + 1 counts the rows in their order, for which SQLite's UPDATE has no regard: the new
+ * values are made first. */
+static void update_in_order(struct emit *m, const struct ast *x, const struct catalog_table *t,
+			    const struct changed *row, struct scope *scope)
+{
+	const struct ast *from = ast_find(x, AST_FROM);
+	const char *between = "";
+
+	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
+	emit_name(m, t->table.name);
+	emit_put(m, " SET ");
+	for (uint32_t i = 0; i < t->table.columns_n; i++) {
+		if (!row->values[i].p)
+			continue;
+		emit_put(m, between);
+		emit_name(m, t->table.columns[i].name);
+		emit_put(m, "=` new`.");
+		emit_name(m, t->table.columns[i].name);
+		between = ",";
+	}
+	emit_put(m, " FROM (WITH ` rows` AS MATERIALIZED (SELECT _rowid_ AS ` row`,* FROM ");
+	struct slice name = put_table(m, &t->table, from->first);
+	scope->tables = scope_of_table(m, t, name);
+	put_conditions(m, x, scope);
+	emit_put(m, "),` values` AS MATERIALIZED (SELECT ` row`");
+	for (uint32_t i = 0; i < t->table.columns_n; i++) {
+		if (!row->values[i].p)
+			continue;
+		emit_put(m, ",");
+		emit_slice(m, row->values[i]);
+		emit_put(m, " AS ");
+		emit_name(m, t->table.columns[i].name);
+	}
+	emit_put(m, " FROM ` rows` AS ");
+	emit_name(m, name);
+	emit_put(m, ") SELECT * FROM ` values`) AS ` new` WHERE ");
+	emit_name(m, t->table.name);
+	emit_put(m, "._rowid_=` new`.` row`");
+	emit_end_statement(m);
+}
+
+void plan_update(struct emit *m, const struct ast *x)
+{
+	const struct ast *from = ast_find(x, AST_FROM);
+	struct changed row;
+	struct scope scope = {.tables = &row.scope, .clause = "SET"};
+
+	if (is_joined(m, from)) {
+		joined_update(m, x);
+		return;
+	}
+	const struct catalog_table *t = begin(m, x);
+	if (!t)
+		return;
+	const struct ast *alias = ast_find(from->first, AST_ALIAS);
+	if (!changed_init(m, &row, &t->table, alias ? alias->text : t->table.name))
+		return;
+	m->scope = &scope;
+	m->d->info = INFO_FOUND;
+	bool in_order = ast_find(x, AST_ORDER) && assigned_within(ast_find(x, AST_SET));
+	changed_assign(m, &row, ast_find(x, AST_SET), !in_order);
+	if (!(x->flags & AST_F_IGNORE))
+		check_changed(m, &row);
+	if (in_order) {
+		update_in_order(m, x, t, &row, &scope);
+		m->scope = NULL;
+		return;
+	}
+	if (spelling_checks(&t->table))
+		spelling_row(m, &t->table, row.values, row.scope.name);
+	uint32_t shifted = m->plain ? UINT32_MAX : shift_column(&row, x);
+	if (shifted != UINT32_MAX)
+		shift_begin(m, &row, shifted, x);
+	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
+	struct slice name = put_table(m, &t->table, from->first);
+	emit_put(m, " SET ");
+	changed_put(m, &row);
+	m->d->parents = keeps_parents(&row);
+	/* Conditions see the row as it was. */
+	scope.tables = scope_of_table(m, t, name);
+	put_conditions(m, x, &scope);
+	m->scope = NULL;
+	emit_end_statement(m);
+	if (shifted != UINT32_MAX)
+		shift_end(m, &row, shifted, x);
+}
+
+void plan_delete(struct emit *m, const struct ast *x)
+{
+	const struct ast *from = ast_find(x, AST_FROM);
+	struct scope scope = {.tables = NULL};
+
+	if (is_joined(m, from) || ast_find(x, AST_TARGETS)) {
+		joined_delete(m, x);
+		return;
+	}
+	const struct catalog_table *t = begin(m, x);
+	if (!t)
+		return;
+	emit_put(m, "DELETE FROM ");
+	scope.tables = scope_of_table(m, t, put_table(m, &t->table, from->first));
+	m->scope = &scope;
+	put_conditions(m, x, &scope);
+	m->scope = NULL;
+	returning_put(m, x, ast_find(x, AST_FROM)->first);
+	emit_end_statement(m);
+}

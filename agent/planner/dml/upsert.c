@@ -1,0 +1,122 @@
+/* ON DUPLICATE KEY UPDATE: the row that the first matching key names is changed, in MySQL's order
+ * of keys. SQLite takes the first ON CONFLICT that matches, too. */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/expr/operand.h"
+
+static bool is_unique(const struct my_key *key)
+{
+	return key->kind == MY_PRIMARY || key->kind == MY_UNIQUE;
+}
+
+static uint32_t unique_keys(const struct my_table *t)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		n += is_unique(&t->keys[i]);
+	return n;
+}
+
+static void put_target(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	emit_put(m, " ON CONFLICT");
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		uint32_t column = key->parts[i].column;
+		emit_put(m, i ? "," : "(");
+		if (column == UINT32_MAX)
+			emit_uncovered(m);
+		else
+			emit_name(m, t->columns[column].name);
+	}
+	emit_put(m, ")");
+}
+
+struct slice upsert_excluded(struct emit *m, const struct my_column *column)
+{
+	struct slice text = {0};
+	size_t at = m->out->len;
+
+	emit_put(m, "excluded.");
+	emit_name(m, column->name);
+	if (emit_ok(m) && buf_ok(m->out))
+		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+	buf_cut(m->out, at);
+	return text;
+}
+
+/* The row that was to be inserted. VALUES (…) AS new(a, b) may name its columns, too. */
+static bool inserted(struct emit *m, const struct ast *insert, const struct my_table *t,
+		     struct changed *ret)
+{
+	const struct ast *alias = ast_find(insert, AST_ALIAS);
+	const struct ast *names = alias ? ast_find(alias, AST_NAMES) : NULL;
+
+	if (!changed_init(m, ret, t, alias ? alias->text : slice_str("")))
+		return false;
+	for (uint32_t i = 0; i < t->columns_n && emit_ok(m); i++)
+		ret->columns[i].as = upsert_excluded(m, &t->columns[i]);
+	uint32_t i = 0;
+	for (const struct ast *n = names ? names->first : NULL; n && i < t->columns_n; n = n->next)
+		ret->columns[i++].name = n->text;
+	return emit_ok(m);
+}
+
+struct typed emit_inserted(struct emit *m, const struct ast *x)
+{
+	const struct scope_table *t = m->inserted;
+	struct slice name = x->first ? x->first->text : slice_str("");
+	uint32_t i = t ? my_table_column(t->columns[0].table, name) : UINT32_MAX;
+
+	if (i == UINT32_MAX) {
+		emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'UPDATE'", (int)name.n,
+			  (const char *)name.p);
+		return (struct typed){.type.base = MY_NULL};
+	}
+	const struct scope_column *c = &t->columns[i];
+	emit_slice(m, c->as);
+	return (struct typed){.type = c->type,
+			      .not_null = c->flags & MY_NOT_NULL,
+			      .coercion = 2,
+			      .utc = clock_shifts(m, c->column),
+			      .keyed = my_type_keyed(c->type),
+			      .column = c,
+			      .table = t};
+}
+
+void upsert_put(struct emit *m, const struct ast *insert, const struct my_table *t,
+		struct scope_table *source)
+{
+	struct changed row, new;
+	struct scope other = {.tables = &new.scope};
+	struct scope scope = {.tables = &row.scope, .clause = "UPDATE"};
+	struct slice assignments;
+
+	if (!changed_init(m, &row, t, t->name) || !inserted(m, insert, t, &new))
+		return;
+	if (new.scope.name.n)
+		scope.outer = &other;
+	row.scope.next = source;
+	m->scope = &scope;
+	m->inserted = &new.scope;
+	changed_assign(m, &row, ast_find(insert, AST_UPSERT), true);
+	check_changed(m, &row);
+	m->scope = NULL;
+	m->inserted = NULL;
+	size_t at = m->out->len;
+	changed_put(m, &row);
+	if (!emit_ok(m) || !buf_ok(m->out))
+		return;
+	assignments = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+	buf_cut(m->out, at);
+	/* The last one has no target, and so is for all that is left. */
+	for (uint32_t i = 0, left = unique_keys(t); i < t->keys_n && left > 1; i++) {
+		if (!is_unique(&t->keys[i]))
+			continue;
+		put_target(m, t, &t->keys[i]);
+		emit_put(m, " DO UPDATE SET ");
+		emit_slice(m, assignments);
+		left--;
+	}
+	emit_put(m, " ON CONFLICT DO UPDATE SET ");
+	emit_slice(m, assignments);
+}

@@ -1,0 +1,131 @@
+/* Arguments that a function takes as a count, as seconds or as a date: operand.h.
+ *
+ * Our functions see SQLite's values, in which an ENUM and a TIME are texts like any other. What
+ * only the type tells is settled here. */
+#include "agent/mysql/wire/params.h"
+#include "agent/planner/expr/operand.h"
+#include "common/mysql/number.h"
+
+#include <string.h>
+
+#define SECOND_DIGITS_MAX 6
+
+/* As a number, it is another one than its text begins with. */
+static bool has_own_number(struct typed t)
+{
+	return t.hex || t.type.base == MY_ENUM || t.type.base == MY_SET || my_type_moment(t.type);
+}
+
+struct typed argument_amount(struct emit *m, const struct ast *x)
+{
+	size_t at = m->out->len;
+	struct typed t = call_put_value(m, x);
+
+	if (has_own_number(t)) {
+		typed_as_number(m, at, &t);
+	} else if (typed_is_large(t)) {
+		/* From 2^63 on, it would pass for a negative number. */
+		emit_wrap(m, at, "my_least(", ",9223372036854775807)");
+		t = typed_of(MY_BIGINT);
+	}
+	return t;
+}
+
+bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
+{
+	const struct dialect_context *s = m->c->session;
+	struct value v = value_null();
+	const struct variable *own;
+
+	if (x->kind == AST_OP && x->word == S_MINUS && !x->first->next &&
+	    x->first->kind == AST_INTEGER) {
+		*ret = -number_read_int(x->first->text);
+		return true;
+	}
+	m->d->fleeting |= x->kind == AST_PARAM || x->kind == AST_VARIABLE;
+	if (x->kind == AST_INTEGER || x->kind == AST_TEXT)
+		v = value_text(x->text);
+	else if (x->kind == AST_PARAM && x->number < s->params_n)
+		v = s->params[x->number].value;
+	else if (x->kind == AST_VARIABLE && !m->assigned_n &&
+		 (own = variables_own(s->variables, x->text)) && own->type == VALUE_INT)
+		v = value_text(buf_slice(&own->text));
+	if (v.type != VALUE_INT && v.type != VALUE_TEXT)
+		return false;
+	*ret = v.type == VALUE_INT ? v.i : number_read_int(v.s);
+	return true;
+}
+
+struct typed argument_moment(struct emit *m, const struct ast *x)
+{
+	size_t at = m->out->len;
+	struct typed t = call_put_value(m, x);
+
+	argument_year(m, at, &t);
+	return t;
+}
+
+void argument_year(struct emit *m, size_t at, struct typed *t)
+{
+	if (t->type.base != MY_YEAR)
+		return;
+	emit_wrap(m, at, "(my_digits(", ",4)||'-00-00')");
+	*t = typed_of(MY_DATE);
+}
+
+bool argument_counts(const struct ast *call, unsigned place)
+{
+	static const struct {
+		const char *names;
+		unsigned places; /* a bit for each */
+	} counts[] = {
+		{"ELT MAKE_SET EXPORT_SET SPACE FROM_DAYS", 1},
+		{"LEFT RIGHT REPEAT LPAD RPAD WEEK YEARWEEK", 2},
+		{"MAKEDATE PERIOD_ADD PERIOD_DIFF", 1 | 2},
+		{"LOCATE SUBSTRING_INDEX", 4},
+		{"INSERT CONV", 2 | 4},
+	};
+
+	if (call_is(call, "INTERVAL"))
+		return true;
+	for (size_t i = 0; i < sizeof counts / sizeof counts[0] && place < 3; i++)
+		if (counts[i].places >> place & 1 && call_is(call, counts[i].names))
+			return true;
+	return false;
+}
+
+/* Of a literal, those that it is written with. */
+static size_t written_digits(struct slice text)
+{
+	const uint8_t *point = text.n ? memrchr(text.p, '.', text.n) : NULL;
+	size_t n = 0;
+
+	while (point && point + 1 + n < text.p + text.n && point[1 + n] >= '0' &&
+	       point[1 + n] <= '9')
+		n++;
+	return n;
+}
+
+int argument_digits(const struct ast *x, struct typed t, bool of_moment)
+{
+	size_t n = t.type.scale;
+
+	if (t.type.base == MY_UNKNOWN)
+		return -1;
+	if (x->kind == AST_TEXT && of_moment)
+		n = written_digits(x->text);
+	else if (typed_is_text(t) && of_moment && !t.column)
+		return -1;
+	else if (typed_is_text(t) || my_type_binary(t.type))
+		n = SECOND_DIGITS_MAX;
+	return n < SECOND_DIGITS_MAX ? (int)n : SECOND_DIGITS_MAX;
+}
+
+void argument_show_digits(struct emit *m, size_t at, struct typed *t, int digits)
+{
+	if (digits < 0 || t->type.base == MY_DATE || !my_type_moment(t->type))
+		return;
+	t->type.scale = (uint8_t)digits;
+	emit_insert(m, at, t->type.base == MY_TIME ? "my_time(" : "my_datetime(");
+	emit_printf(m, ",%d)", digits);
+}

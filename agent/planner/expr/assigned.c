@@ -1,0 +1,167 @@
+/* @a := x in expressions, and LAST_INSERT_ID(x) in queries: operand.h.
+ *
+ * While such a statement runs, its variables live in the connection that runs it (my_variable,
+ * agent/store/functions/functions.h): a statement before it gives them the session's values, and
+ * one behind it tells the session the new ones. */
+#include "agent/planner/expr/operand.h"
+
+struct assigned {
+	const struct ast *variable; /* or a call of LAST_INSERT_ID */
+	struct typed before;	    /* what is known of the session's value */
+	struct typed after;	    /* … and of what was last assigned; MY_NULL: nothing yet */
+};
+
+static bool is_id(const struct ast *x)
+{
+	return x->kind == AST_CALL && call_is(x, "LAST_INSERT_ID");
+}
+
+/* Where rows change, the client is told the id instead: IDS_TOLD. */
+static bool is_statement_of_ids(const struct emit *m)
+{
+	return m->d->kind != DIALECT_WRITE;
+}
+
+/* What an expression assigns: a variable, a call with an argument; NULL: nothing. */
+static const struct ast *target_of(const struct ast *x)
+{
+	if (x->kind == AST_ASSIGN && x->first->kind == AST_VARIABLE)
+		return x->first;
+	return is_id(x) && x->first ? x : NULL;
+}
+
+/* SET @a = x is no expression, but x is one. */
+static const struct ast *expression_of(const struct ast *parent, const struct ast *child)
+{
+	return parent->kind != AST_SET	   ? child
+	       : child->kind == AST_ASSIGN ? child->first->next
+					   : NULL;
+}
+
+bool assigned_within(const struct ast *x)
+{
+	if (target_of(x))
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next) {
+		const struct ast *part = expression_of(x, child);
+		if (part && assigned_within(part))
+			return true;
+	}
+	return false;
+}
+
+/* UINT32_MAX: the statement does not assign it. */
+static uint32_t place_of(const struct emit *m, const struct ast *x)
+{
+	for (uint32_t i = 0; i < m->assigned_n; i++)
+		if (m->assigned[i].variable->kind == x->kind &&
+		    scope_same_name(m->assigned[i].variable->text, x->text))
+			return i;
+	return UINT32_MAX;
+}
+
+static void find(struct emit *m, const struct ast *x)
+{
+	const struct ast *target = target_of(x);
+
+	if (target && !(is_id(target) && !is_statement_of_ids(m)) &&
+	    place_of(m, target) == UINT32_MAX) {
+		if (m->assigned_n == ASSIGNED_MAX) {
+			m->rc = err_set(m->e, ERR_LIMIT, "a statement assigns at most %d variables",
+					ASSIGNED_MAX);
+			return;
+		}
+		m->assigned[m->assigned_n].variable = target;
+		m->assigned[m->assigned_n++].after = typed_of(MY_NULL);
+	}
+	for (const struct ast *child = x->first; child && emit_ok(m); child = child->next) {
+		const struct ast *part = expression_of(x, child);
+		if (part)
+			find(m, part);
+	}
+}
+
+/* Each statement of a request is given all parameters. */
+static void end(struct emit *m, const struct ast *x)
+{
+	uint32_t params_n = plan_params(x);
+
+	if (params_n)
+		emit_printf(m, ",?%u", params_n);
+	emit_end_statement(m);
+}
+
+void assigned_begin(struct emit *m, const struct ast *x)
+{
+	if (!assigned_within(x))
+		return;
+	m->assigned = emit_memory(m, ASSIGNED_MAX * sizeof *m->assigned);
+	if (m->assigned)
+		find(m, x);
+	uint32_t n = m->assigned_n;
+	m->assigned_n = 0; /* these are the session's values */
+	for (uint32_t i = 0; i < n && emit_ok(m); i++) {
+		emit_printf(m, "%smy_variable(%u,", i ? "," : "SELECT ", i);
+		m->assigned[i].before = is_id(m->assigned[i].variable)
+						? session_id(m)
+						: emit_value(m, m->assigned[i].variable);
+		emit_put(m, ")");
+	}
+	m->assigned_n = n;
+	if (n)
+		end(m, x);
+}
+
+void assigned_end(struct emit *m, const struct ast *x)
+{
+	struct dialect *d = m->d;
+
+	if (!m->assigned_n)
+		return;
+	d->assigned = emit_memory(m, m->assigned_n * sizeof *d->assigned);
+	for (uint32_t i = 0; i < m->assigned_n && emit_ok(m); i++) {
+		emit_printf(m, "%smy_variable(%u)", i ? "," : "SELECT ", i);
+		d->assigned[i] = (struct dialect_assigned){
+			.name = emit_keep(m, m->assigned[i].variable->text),
+			.is_id = is_id(m->assigned[i].variable),
+			.type = m->assigned[i].after.type,
+		};
+		d->assigned[i].type.values = NULL;
+	}
+	end(m, x);
+	d->assigned_n = m->assigned_n;
+	d->fleeting = true;
+}
+
+bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
+{
+	uint32_t i = place_of(m, x);
+
+	if (i == UINT32_MAX)
+		return false;
+	/* As in MySQL, a variable's type is that of its value before the statement. */
+	struct my_type before = m->assigned[i].before.type, after = m->assigned[i].after.type;
+	bool exact = after.base == MY_DECIMAL || (after.base == MY_BIGINT && after.is_unsigned);
+	*ret = typed_of(before.base == MY_BIGINT ? MY_BIGINT : MY_UNKNOWN);
+	if (ret->type.base == MY_UNKNOWN && (exact || before.base == MY_DECIMAL))
+		ret->type = exact ? after : before;
+	ret->coercion = 2;
+	emit_printf(m, "my_variable(%u)", i);
+	return true;
+}
+
+struct typed assigned_write(struct emit *m, const struct ast *x)
+{
+	const struct ast *target = target_of(x);
+	uint32_t i = target ? place_of(m, target) : UINT32_MAX;
+
+	if (i == UINT32_MAX) {
+		emit_uncovered(m);
+		return typed_of(MY_UNKNOWN);
+	}
+	emit_printf(m, "my_variable(%u,", i);
+	struct typed t = emit_value(m, is_id(x) ? x->first : x->first->next);
+	emit_put(m, ")");
+	m->assigned[i].after = t;
+	return (struct typed){.type = t.type, .not_null = t.not_null, .coercion = 2};
+}

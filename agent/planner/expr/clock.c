@@ -1,0 +1,296 @@
+/* The session's time: its zone, NOW() and the functions that depend on them: operand.h.
+ *
+ * TIMESTAMP columns hold UTC. The variable `timestamp` stops the session's clock. */
+#include "agent/planner/expr/operand.h"
+#include "common/mysql/moment.h"
+#include "common/mysql/number.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define EPOCH_DAYS 719528 /* of 1970-01-01 */
+
+/* Names of zones need no quotes inside; anything else is no zone. */
+static bool is_name(struct slice s)
+{
+	for (size_t i = 0; i < s.n; i++)
+		if (!isalnum(s.p[i]) && !memchr("+-:/_", s.p[i], 5))
+			return false;
+	return s.n > 0 && s.n <= 64;
+}
+
+struct slice clock_zone(const struct emit *m)
+{
+	static const char *const utc[] = {"+00:00", "SYSTEM", "UTC", "-00:00"};
+	struct value v;
+
+	if (!variables_get(m->c->session->variables, slice_str("@@time_zone"), &v) ||
+	    v.type != VALUE_TEXT || !is_name(v.s))
+		return slice_str("");
+	for (size_t i = 0; i < sizeof utc / sizeof utc[0]; i++)
+		if (slice_eq(v.s, slice_str(utc[i])))
+			return slice_str("");
+	return v.s;
+}
+
+void clock_local(struct emit *m, size_t at, struct typed *t)
+{
+	if (!t->utc)
+		return;
+	emit_insert(m, at, "my_shift_tz(");
+	emit_put(m, ",'+00:00',");
+	emit_text(m, clock_zone(m));
+	emit_put(m, ")");
+	t->utc = t->plain = false;
+}
+
+void clock_utc(struct emit *m, size_t at)
+{
+	emit_insert(m, at, "my_convert_tz(");
+	emit_put(m, ",");
+	emit_text(m, clock_zone(m));
+	emit_put(m, ",'+00:00')");
+}
+
+bool clock_shifts(const struct emit *m, const struct my_column *to)
+{
+	return to->type.base == MY_TIMESTAMP && clock_zone(m).n > 0;
+}
+
+void clock_store(struct emit *m, size_t at)
+{
+	emit_insert(m, at, "my_shift_tz(");
+	emit_put(m, ",");
+	emit_text(m, clock_zone(m));
+	emit_put(m, ",'+00:00')");
+}
+
+/* The time at which the session's clock stands; 0: it goes. */
+static double stopped(const struct emit *m)
+{
+	struct value v;
+
+	if (!variables_get(m->c->session->variables, slice_str("@@timestamp"), &v))
+		return 0;
+	return v.type == VALUE_INT    ? (double)v.i
+	       : v.type == VALUE_REAL ? v.r
+	       : v.type == VALUE_TEXT ? number_of_text(v.s)
+				      : 0;
+}
+
+static void put_stopped(struct emit *m, double at, int digits)
+{
+	char text[MOMENT_TEXT_MAX];
+	struct moment v = moment_of_us((int64_t)(at * 1e6) + EPOCH_DAYS * MOMENT_DAY_US);
+
+	v.digits = digits;
+	emit_text(m, slice_of(text, moment_text(&v, text)));
+}
+
+/* NOW([digits]) and its other names. SQLite's own stay the same within a statement. */
+static struct typed now(struct emit *m, const struct ast *x)
+{
+	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE");
+	bool time = call_is(x, "CURTIME CURRENT_TIME UTC_TIME");
+	bool utc = call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") || !clock_zone(m).n;
+	int64_t digits = x->first ? number_read_int(x->first->text) : 0;
+	double stands = stopped(m);
+	struct typed t = typed_of(date ? MY_DATE : time ? MY_TIME : MY_DATETIME);
+	size_t at = m->out->len;
+
+	t.not_null = true;
+	if (digits < 0 || digits > 6) {
+		emit_fail(m, 1426, "42000", "Too big precision specified for '%.*s'. Maximum is 6",
+			  (int)x->text.n, (const char *)x->text.p);
+		return t;
+	}
+	t.type.scale = (uint8_t)digits;
+	if (stands > 0)
+		put_stopped(m, stands, (int)digits);
+	else if (digits > 0)
+		emit_printf(m, "my_now(%d)", (int)digits);
+	else
+		emit_put(m, utc && date	  ? "CURRENT_DATE"
+			    : utc && time ? "CURRENT_TIME"
+					  : "CURRENT_TIMESTAMP");
+	t.utc = !utc;
+	clock_local(m, at, &t);
+	if ((date || time) && (!utc || stands > 0 || digits > 0)) {
+		emit_insert(m, at, date ? "my_date(" : "my_time(");
+		emit_put(m, ")");
+	}
+	return t;
+}
+
+void clock_date(struct emit *m, size_t at, struct typed *t)
+{
+	struct ast today = {.kind = AST_CALL, .text = slice_str("CURDATE")};
+	size_t end = m->out->len;
+
+	if (t->type.base != MY_TIME)
+		return;
+	emit_put(m, "my_timestamp(");
+	now(m, &today);
+	emit_put(m, ",");
+	emit_turn(m, at, end);
+	emit_put(m, ")");
+	uint8_t scale = t->type.scale;
+	*t = typed_of(MY_DATETIME);
+	t->type.scale = scale;
+}
+
+void clock_sure(struct emit *m, size_t at, struct typed t)
+{
+	/* A literal in WHERE is only told. */
+	const char *clause = m->scope ? m->scope->clause : NULL;
+	bool tests = clause && strstr(clause, " clause");
+
+	if (m->strict && typed_is_text(t) && !(t.literal && tests))
+		emit_wrap(m, at, "my_sure_date(", ")");
+}
+
+/* FROM_UNIXTIME(x[, format]) */
+static struct typed from_unix(struct emit *m, const struct ast *x)
+{
+	const struct ast *format = x->first->next;
+	size_t at = m->out->len;
+
+	emit_put(m, "my_from_unixtime(");
+	struct typed a = argument_amount(m, x->first);
+	emit_put(m, ")");
+	struct typed t = typed_of(MY_DATETIME);
+	int digits = argument_digits(x->first, a, false);
+	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
+	if (digits > 0 && my_type_number(a.type) && a.type.scale != MY_SCALE_NONE)
+		argument_show_digits(m, at, &t, digits);
+	t.utc = clock_zone(m).n > 0;
+	clock_local(m, at, &t);
+	if (!format)
+		return t;
+	emit_insert(m, at, "my_date_format(");
+	emit_put(m, ",");
+	call_put_value(m, format);
+	emit_put(m, ")");
+	return collate_text(m);
+}
+
+/* UNIX_TIMESTAMP([x]) */
+static struct typed to_unix(struct emit *m, const struct ast *x)
+{
+	double stands = stopped(m);
+
+	if (!x->first && stands > 0)
+		emit_printf(m, "%lld", (long long)stands);
+	else if (!x->first)
+		emit_put(m, "unix_timestamp()");
+	if (!x->first)
+		return typed_of(MY_BIGINT);
+	emit_put(m, "my_unix_timestamp(");
+	size_t at = m->out->len;
+	struct typed a = operand_raw(m, x->first);
+	clock_date(m, at, &a);
+	clock_sure(m, at, a);
+	if (!a.utc && clock_zone(m).n)
+		clock_utc(m, at);
+	/* A TIMESTAMP of zeros is second 0. */
+	emit_put(m, a.type.base == MY_TIMESTAMP ? ",1)" : ")");
+	const uint8_t *point = a.literal && a.plain && x->first->text.p
+				       ? memchr(x->first->text.p, '.', x->first->text.n)
+				       : NULL;
+	size_t digits = point	    ? (size_t)(x->first->text.p + x->first->text.n - point) - 1
+			: a.literal ? 0
+			: typed_is_text(a) ? 6
+					   : a.type.scale;
+	struct typed t = typed_of(digits ? MY_DECIMAL : MY_BIGINT);
+	t.type.scale = digits < 6 ? (uint8_t)digits : 6;
+	return t;
+}
+
+/* STR_TO_DATE(x, format): the format decides whether it is a date, a time or both. */
+static struct typed from_text(struct emit *m, const struct ast *x)
+{
+	const struct ast *format = x->first->next;
+	bool known = format->kind == AST_TEXT, date = !known, time = !known;
+	struct typed t;
+
+	emit_put(m, "my_str_to_date(");
+	emit_shown(m, x->first);
+	emit_put(m, ",");
+	emit_shown(m, format);
+	emit_put(m, m->strict ? ",1)" : ")");
+	for (size_t i = 0; known && i + 1 < format->text.n; i++) {
+		if (format->text.p[i] != '%')
+			continue;
+		i++;
+		bool clock = memchr("fHhIiklprSsT", format->text.p[i], 12) != NULL;
+		time |= clock;
+		date |= !clock && format->text.p[i] != '%';
+	}
+	t = typed_of(time && date ? MY_DATETIME : time ? MY_TIME : MY_DATE);
+	if (time && known && memmem(format->text.p, format->text.n, "%f", 2))
+		t.type.scale = 6;
+	return t;
+}
+
+/* How many digits of the second a value shows. */
+static unsigned digits_of(const struct ast *x, struct typed t)
+{
+	const uint8_t *point =
+		x->kind == AST_TEXT && x->text.n ? memchr(x->text.p, '.', x->text.n) : NULL;
+	size_t n = x->kind == AST_TEXT ? point ? (size_t)(x->text.p + x->text.n - point) - 1 : 0
+		   : my_type_moment(t.type) ? t.type.scale
+		   : my_type_whole(t.type)  ? 0
+					    : 6;
+
+	return n < 6 ? (unsigned)n : 6;
+}
+
+/* ADDTIME(x, time), SUBTIME: of a date or time it is one, of a text a text */
+static struct typed add_time(struct emit *m, const struct ast *x)
+{
+	size_t at = m->out->len;
+
+	emit_put(m, call_is(x, "ADDTIME") ? "my_addtime(" : "my_subtime(");
+	struct typed a = operand_write(m, x->first);
+	emit_put(m, ",");
+	struct typed b = operand_write(m, x->first->next);
+	emit_put(m, ")");
+	if (!my_type_moment(a.type))
+		return typed_of(MY_VARCHAR);
+	struct typed t = typed_of(a.type.base == MY_TIME ? MY_TIME : MY_DATETIME);
+	unsigned x_digits = digits_of(x->first, a), y_digits = digits_of(x->first->next, b);
+	t.type.scale = (uint8_t)(x_digits > y_digits ? x_digits : y_digits);
+	if (t.type.scale > 0) {
+		emit_insert(m, at, t.type.base == MY_TIME ? "my_time(" : "my_datetime(");
+		emit_printf(m, ",%u)", t.type.scale);
+	}
+	return t;
+}
+
+bool clock_write(struct emit *m, const struct ast *x, struct typed *ret)
+{
+	bool from = call_is(x, "FROM_UNIXTIME"), to = call_is(x, "UNIX_TIMESTAMP");
+	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE"), text = call_is(x, "STR_TO_DATE");
+	unsigned n = 0;
+
+	if (text && x->first && x->first->next && !x->first->next->next) {
+		*ret = from_text(m, x);
+		return true;
+	}
+	if (call_is(x, "ADDTIME SUBTIME") && x->first && x->first->next && !x->first->next->next) {
+		*ret = add_time(m, x);
+		return true;
+	}
+	if (!from && !to && !date &&
+	    !call_is(x, "NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP UTC_TIMESTAMP SYSDATE "
+			"CURTIME CURRENT_TIME UTC_TIME"))
+		return false;
+	for (const struct ast *a = x->first; a; a = a->next)
+		n++;
+	if (n > (from ? 2 : !date) || (from && n == 0))
+		call_wrong_count(m, x);
+	else
+		*ret = from ? from_unix(m, x) : to ? to_unix(m, x) : now(m, x);
+	return true;
+}

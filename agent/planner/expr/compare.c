@@ -1,0 +1,439 @@
+/* Comparisons: =, BETWEEN, IN, IS.
+ *
+ * MySQL converts both sides by their types; SQLite by the types of columns only. What is compared
+ * with a column gets the form in which the column keeps its values, while the statement is written
+ * or by a function around the other side, so that the column's index serves. */
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/spelling.h"
+
+#define ROWS_FEW 32  /* … of which each can use an index */
+#define HEIGHT_MAX 4 /* of what may be written twice */
+#define AGAIN_MAX 10000
+
+/* --- the comparisons --- */
+
+const char *compare_sign(unsigned word)
+{
+	switch (word) {
+	case S_EQ:
+		return "=";
+	case S_NULL_SAFE:
+		return " IS ";
+	case S_NE:
+		return "<>";
+	case S_LT:
+		return "<";
+	case S_LE:
+		return "<=";
+	case S_GT:
+		return ">";
+	case S_GE:
+		return ">=";
+	default:
+		return NULL;
+	}
+}
+
+bool compare_again(struct emit *m, size_t at)
+{
+	if (emit_ok(m) && m->again++ >= AGAIN_MAX)
+		m->rc = err_set(m->e, ERR_LIMIT,
+				"the statement has too many comparisons of different types");
+	buf_cut(m->out, at);
+	return emit_ok(m);
+}
+
+static unsigned mirrored(unsigned word)
+{
+	return word == S_LT   ? S_GT
+	       : word == S_LE ? S_GE
+	       : word == S_GT ? S_LT
+	       : word == S_GE ? S_LE
+			      : word;
+}
+
+static bool is_constant(const struct ast *x)
+{
+	return x->kind == AST_PARAM || (x->height == 0 && x->kind != AST_COLUMN);
+}
+
+/* The row b, for a comparison with a: of columns, mostly. */
+static void row_like(struct emit *m, const struct ast *a, const struct ast *b)
+{
+	const struct ast *x = a->first, *y = b->first;
+
+	emit_put(m, "(");
+	for (; x && y; x = x->next, y = y->next) {
+		size_t at = m->out->len;
+		struct typed with = operand_raw(m, x);
+		buf_cut(m->out, at);
+		compare_side(m, y, with);
+		emit_put(m, y->next ? "," : "");
+	}
+	emit_put(m, ")");
+	if (x || y)
+		emit_fail(m, 1241, "21000", "Operand should contain 1 column(s)");
+}
+
+/* The row a, for a comparison with b. */
+static void row_beside(struct emit *m, const struct ast *a, const struct ast *b)
+{
+	emit_put(m, "(");
+	for (const struct ast *x = a->first, *y = b->first; x && y; x = x->next, y = y->next) {
+		size_t at = m->out->len;
+		struct typed left = operand_raw(m, x);
+		size_t end = m->out->len;
+		struct typed right = compare_side(m, y, left);
+		buf_cut(m->out, end);
+		compare_left(m, at, end, left, right, "<");
+		emit_put(m, x->next ? "," : "");
+	}
+	emit_put(m, ")");
+}
+
+/* (a, b) IN ((1, 2), (3, 4)) */
+static void rows_in(struct emit *m, const struct ast *x, const struct ast *list)
+{
+	unsigned n = 0;
+
+	for (const struct ast *one = list->first; one; one = one->next, n++)
+		if (one->kind != AST_ROW) {
+			emit_fail(m, 1241, "21000", "Operand should contain %u column(s)", 2);
+			return;
+		}
+	if (x->height > HEIGHT_MAX && !compare_again(m, m->out->len))
+		return;
+	bool few = n <= ROWS_FEW;
+	emit_put(m, "(");
+	if (!few) {
+		row_beside(m, x, list->first);
+		emit_put(m, " IN (VALUES ");
+	}
+	for (const struct ast *one = list->first; one && emit_ok(m); one = one->next) {
+		if (few)
+			compare_pair(m, S_EQ, x, one);
+		else
+			row_like(m, x, one);
+		if (one->next)
+			emit_put(m, few ? " OR " : ",");
+	}
+	emit_put(m, few ? ")" : "))");
+}
+
+/* (a, b) = (c, d) */
+static void rows(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
+{
+	const struct ast *x = a->first, *y = b->first;
+
+	if (a->height > HEIGHT_MAX && !compare_again(m, m->out->len))
+		return; /* it doubles at each level */
+	if (word != S_EQ && word != S_NE && word != S_NULL_SAFE) {
+		emit_put(m, "(");
+		row_beside(m, a, b);
+		emit_put(m, compare_sign(word));
+		row_like(m, a, b);
+		emit_put(m, ")");
+		return;
+	}
+	emit_put(m, word == S_NE ? "(NOT (" : "(");
+	for (; x && y; x = x->next, y = y->next) {
+		compare_pair(m, word == S_NE ? S_EQ : word, x, y);
+		if (x->next)
+			emit_put(m, " AND ");
+	}
+	emit_put(m, word == S_NE ? "))" : ")");
+	if (x || y)
+		emit_fail(m, 1241, "21000", "Operand should contain 1 column(s)");
+}
+
+void compare_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
+{
+	if (a->kind == AST_ROW && b->kind == AST_ROW) {
+		rows(m, word, a, b);
+		return;
+	}
+	if (subquery_is_row(a) || subquery_is_row(b) ||
+	    (a->kind == AST_ROW && b->kind == AST_SUBQUERY) ||
+	    (a->kind == AST_SUBQUERY && b->kind == AST_ROW)) {
+		subquery_rows(m, word, a, b);
+		return;
+	}
+	if (is_constant(a) && !is_constant(b)) {
+		const struct ast *other = a;
+		a = b;
+		b = other;
+		word = mirrored(word);
+	}
+	emit_put(m, word == S_NE ? "(NOT " : "(");
+	if ((word == S_EQ || word == S_NE) && spelling_equal(m, a, b, false)) {
+		emit_put(m, ")");
+		return;
+	}
+	buf_cut(m->out, word == S_NE ? m->out->len - 4 : m->out->len);
+	size_t at = m->out->len;
+	struct typed left = operand_raw(m, a);
+	/* 1/3*3 = 1, but it is not in (1), nor between 1 and 2. */
+	typed_settle(m, at, &left);
+	left.settled = true;
+	left.equated = word == S_EQ || word == S_NULL_SAFE;
+	size_t end = m->out->len;
+	emit_put(m, compare_sign(word));
+	struct typed right = compare_side(m, b, left);
+	compare_left(m, at, end, left, right, compare_sign(word));
+	if (word == S_EQ)
+		spelling_search(m, a, left, b, right);
+	emit_put(m, ")");
+}
+
+/* What `left` and all of these are compared as: like `left`, unless one is a column that holds more
+ * of a date and time; with `numbers`, one number makes numbers of all texts. */
+static struct typed shared(struct emit *m, struct typed left, const struct ast *list, bool numbers)
+{
+	struct typed all = left;
+
+	for (const struct ast *x = list; x && emit_ok(m); x = x->next) {
+		bool number =
+			x->kind == AST_INTEGER || x->kind == AST_DECIMAL || x->kind == AST_FLOAT;
+		if (x->kind == AST_COLUMN || x->kind == AST_PARAM) {
+			size_t at = m->out->len;
+			struct typed t = operand_raw(m, x);
+			if (x->kind == AST_PARAM)
+				t = parameter_beside(m, at, x, t, left);
+			buf_cut(m->out, at);
+			number = my_type_number(t.type);
+			if (compare_holds_moments(t) && compare_holds_moments(all) &&
+			    !compare_holds_more(all, t))
+				all = t;
+		}
+		if (number && numbers && typed_is_text(left))
+			return typed_of(MY_DOUBLE);
+	}
+	return all;
+}
+
+/* What stands before BETWEEN or IN; `next` is the first one behind. */
+static struct typed put_first(struct emit *m, const struct ast *x, const struct ast *next)
+{
+	size_t at = m->out->len;
+
+	if (x->kind != AST_PARAM || next->kind != AST_COLUMN)
+		return operand_raw(m, x);
+	struct typed with = operand_raw(m, next);
+	buf_cut(m->out, at);
+	return parameter_beside(m, at, x, operand_raw(m, x), with);
+}
+
+static unsigned way_bit(struct typed left, struct typed right)
+{
+	return typed_is_null(right) ? 0 : 1u << compare_way(left, right);
+}
+
+/* `way`: 0, or the one for both bounds. */
+static void between(struct emit *m, const struct ast *x, uint8_t way)
+{
+	const struct ast *least = x->first->next;
+
+	emit_put(m, "(");
+	size_t at = m->out->len;
+	struct typed left = put_first(m, x->first, least);
+	if (typed_is_single(left) &&
+	    left.column) { /* each may have to be compared in another way */
+		buf_cut(m->out, at);
+		emit_put(m, x->flags & AST_F_NOT ? "NOT(" : "(");
+		compare_pair(m, S_GE, x->first, least);
+		emit_put(m, " AND ");
+		compare_pair(m, S_LE, x->first, least->next);
+		emit_put(m, "))");
+		return;
+	}
+	size_t end = m->out->len;
+	emit_put(m, x->flags & AST_F_NOT ? " NOT BETWEEN " : " BETWEEN ");
+	struct typed all = shared(m, left, least, true);
+	all.way = left.way = way;
+	struct typed right = compare_side(m, least, all);
+	emit_put(m, " AND ");
+	struct typed most = compare_side(m, least->next, all);
+	uint8_t common = compare_common_way(way_bit(all, right) | way_bit(all, most));
+	if (common) {
+		if (compare_again(m, at - 1))
+			between(m, x, common);
+		return;
+	}
+	right = typed_is_null(right) ? most : right;
+	compare_left(m, at, end, left,
+		     all.type.base == left.type.base && all.column == left.column ? right : all,
+		     "between");
+	emit_put(m, ")");
+}
+
+/* What stands before IN. */
+struct searched {
+	const struct ast *x;
+	struct typed as; /* if it has been written already, and is called `c` now */
+	bool named;
+	uint8_t way; /* 0, or the one for all of the list */
+};
+
+static struct typed put_searched(struct emit *m, const struct searched *s, const struct ast *list)
+{
+	if (!s->named)
+		return put_first(m, s->x, list->first);
+	emit_put(m, "c");
+	return s->as;
+}
+
+/* x IN (…) with those of the list that are compared in one of these ways, which are bits; NULL goes
+ * with all. Returns the ways that the list has. */
+static unsigned in_part(struct emit *m, const struct searched *x, const struct ast *list,
+			unsigned ways)
+{
+	struct typed shown = typed_of(MY_NULL);
+	unsigned n = 0, seen = 0;
+
+	size_t at = m->out->len;
+	struct typed left = put_searched(m, x, list);
+	size_t end = m->out->len;
+	left.equated = true;
+	left.way = x->way;
+	emit_put(m, " IN (");
+	struct typed all = my_type_moment(left.type) ? shared(m, left, list->first, false) : left;
+	for (const struct ast *one = list->first; one && emit_ok(m); one = one->next) {
+		size_t begin = m->out->len;
+		emit_put(m, n ? "," : "");
+		bool strict = m->strict; /* a text among them that is no number is only told */
+		m->strict = strict && one->kind != AST_TEXT;
+		struct typed t = compare_side(m, one, all);
+		m->strict = strict;
+		unsigned way = way_bit(left, t);
+		seen |= way;
+		if (way && !(way & ways)) {
+			buf_cut(m->out, begin);
+			continue;
+		}
+		shown = typed_is_null(shown) ? t : shown;
+		n++;
+	}
+	emit_put(m, ")");
+	compare_left(m, at, end, left, all.column == left.column ? shown : all, "in");
+	return seen;
+}
+
+/* Several ways: each of its own, and x is written once if it is long. */
+static void in_parts(struct emit *m, const struct ast *x, const struct ast *list, unsigned ways)
+{
+	struct searched s = {.x = x, .named = x->height > HEIGHT_MAX};
+	size_t at = m->out->len;
+
+	if (s.named) {
+		emit_put(m, " FROM (SELECT ");
+		s.as = operand_raw(m, x);
+		emit_put(m, " AS c))");
+	}
+	size_t middle = m->out->len;
+	emit_put(m, s.named ? "(SELECT " : "");
+	for (; ways && emit_ok(m); ways &= ways - 1) {
+		in_part(m, &s, list, ways & -ways);
+		emit_put(m, ways & (ways - 1) ? " OR " : "");
+	}
+	emit_turn(m, at, middle);
+}
+
+static void in(struct emit *m, const struct ast *x)
+{
+	const struct ast *list = x->first->next;
+
+	if (list->kind == AST_SUBQUERY) {
+		subquery_in(m, x->first, list->first, x->flags & AST_F_NOT);
+		return;
+	}
+	emit_put(m, x->flags & AST_F_NOT ? "(NOT " : "(");
+	if (x->first->kind == AST_ROW) {
+		rows_in(m, x->first, list);
+		emit_put(m, ")");
+		return;
+	}
+	if (spelling_equal(m, x->first, list->first, true)) {
+		emit_put(m, ")");
+		return;
+	}
+	emit_put(m, "(");
+	size_t at = m->out->len;
+	unsigned ways = in_part(m, &(struct searched){.x = x->first}, list, ~0u);
+	uint8_t common = x->first->kind == AST_COLUMN ? 0 : compare_common_way(ways);
+	if (ways & (ways - 1) && compare_again(m, at)) {
+		if (common)
+			in_part(m, &(struct searched){.x = x->first, .way = common}, list, ~0u);
+		else
+			in_parts(m, x->first, list, ways);
+	}
+	emit_put(m, "))");
+}
+
+/* x IS [NOT] NULL, TRUE or FALSE */
+static void is(struct emit *m, const struct ast *x)
+{
+	const struct ast *what = x->first->next;
+
+	emit_put(m, "(");
+	if (what->kind == AST_NULL)
+		operand_write(m, x->first);
+	else
+		emit_truth(m, x->first);
+	emit_put(m, x->flags & AST_F_NOT ? " IS NOT " : " IS ");
+	emit_put(m, what->kind == AST_NULL ? "NULL)" : what->kind == AST_TRUE ? "TRUE)" : "FALSE)");
+}
+
+/* In WHERE, 0000-00-00 is NULL for a column that cannot be. */
+static bool is_zero_date(struct emit *m, const struct ast *x)
+{
+	if (x->word != W_IS || x->flags & AST_F_NOT || x->first->kind != AST_COLUMN ||
+	    x->first->next->kind != AST_NULL)
+		return false;
+	size_t at = m->out->len;
+	struct typed t = operand_raw(m, x->first);
+	if (!typed_is_kept(t) || !(t.column->column->flags & MY_NOT_NULL) ||
+	    (t.type.base != MY_DATE && t.type.base != MY_DATETIME)) {
+		buf_cut(m->out, at);
+		return false;
+	}
+	emit_wrap(m, at, "(ifnull(my_moment_number(", "),0)=0)");
+	return true;
+}
+
+void compare_where(struct emit *m, const struct ast *x)
+{
+	bool ours = x->kind == AST_OP && !m->plain;
+
+	if (ours && (x->word == W_AND || x->word == W_OR))
+		operator_logic(m, x, compare_where);
+	else if (!ours || !is_zero_date(m, x))
+		emit_truth(m, x);
+}
+
+struct typed compare_write(struct emit *m, const struct ast *x)
+{
+	struct typed t = typed_truth();
+
+	switch (x->word) {
+	case W_BETWEEN:
+		between(m, x, 0);
+		return t;
+	case W_IN:
+		in(m, x);
+		return t;
+	case W_IS:
+		is(m, x);
+		t.not_null = true;
+		return t;
+	default:
+		if (!compare_sign(x->word))
+			return pattern_write(m, x);
+		if (x->first->next->kind == AST_ANY) {
+			subquery_any(m, x);
+			return t;
+		}
+		compare_pair(m, x->word, x->first, x->first->next);
+		t.not_null = x->word == S_NULL_SAFE;
+		return t;
+	}
+}

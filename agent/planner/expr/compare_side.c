@@ -1,0 +1,565 @@
+/* The sides of a comparison: how MySQL compares values of their types, and the conversions that
+ * makes SQLite compare so. compare.c has the comparisons. */
+#include "agent/planner/expr/operand.h"
+#include "common/mysql/moment.h"
+#include "common/mysql/number.h"
+#include "common/mysql/zone.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#define DIGITS_OF_REAL 15
+
+enum way {
+	AS_THEY_ARE,
+	AS_NUMBERS,
+	AS_DOUBLES,
+	AS_KEYS,
+	AS_ORDERED,
+	AS_TEXTS,
+	AS_BYTES,
+	AS_MOMENTS
+};
+
+static bool is_free(struct typed t)
+{
+	return typed_is_kept(t) && t.column->flags & MY_FREE;
+}
+
+static enum way way_alone(struct typed t)
+{
+	if (t.type.base == MY_UNKNOWN && is_free(t))
+		return AS_THEY_ARE; /* the column's affinity converts the other side */
+	return typed_is_number(t)	? AS_NUMBERS
+	       : my_type_moment(t.type) ? AS_MOMENTS
+	       : my_type_text(t.type)	? AS_TEXTS
+	       : my_type_binary(t.type) ? AS_BYTES
+					: AS_THEY_ARE;
+}
+
+/* Of an exact number, before the point. */
+static bool has_few_digits(struct typed t)
+{
+	return t.type.base != MY_UNKNOWN && typed_digits(t) <= DIGITS_OF_REAL;
+}
+
+/* A column of 16 to 20 digits holds the real that is nearest to a fraction. The same fraction has
+ * to find it again. */
+static bool rounds(struct typed t)
+{
+	return typed_is_kept(t) && t.type.base == MY_DECIMAL && t.type.length > DIGITS_OF_REAL &&
+	       t.type.scale > 0;
+}
+
+/* Does my_number(x) compare with all of the column's values as the long number x does? Then the
+ * column stays as it is, so that its index serves. */
+static bool stands_in(struct typed column, struct typed x)
+{
+	if (is_free(column))
+		return !typed_is_number(column) || x.type.base != MY_DECIMAL || x.type.scale == 0 ||
+		       has_few_digits(x) || !my_type_whole(column.column->column->type);
+	if (!typed_is_kept(column) || typed_is_large(column))
+		return false;
+	/* From 2^52 on no real lies between two whole numbers. */
+	return rounds(column) || has_few_digits(column) || has_few_digits(x) ||
+	       (column.type.base == MY_BIGINT && x.type.scale == 0);
+}
+
+/* May one be bytes, which SQLite puts after all numbers, and the other a real from 2^63 on? */
+static bool may_pass(struct typed bytes, struct typed real)
+{
+	if (!typed_is_large(bytes) || real.small || real.hex || my_type_whole(real.type))
+		return false;
+	if (real.type.base == MY_DECIMAL)
+		return !has_few_digits(real);
+	/* The index serves for =, as my_number() makes the same bytes of a text. It does not find a
+	 * computed double from 2^63 on, which stands for a thousand keys. */
+	return !(bytes.equated || real.equated) || !typed_is_kept(bytes) ||
+	       !(bytes.column->flags & (MY_FIRST_IN_KEY | MY_IN_PRIMARY)) ||
+	       (real.literal && typed_is_double(real));
+}
+
+/* SQLite's numbers, large integers and the texts of long decimals have no common order but
+ * my_order's. */
+static bool is_ordered(struct typed a, struct typed b)
+{
+	return (typed_is_long(a) && !stands_in(b, a)) || may_pass(a, b) ||
+	       (way_alone(a) != AS_NUMBERS && a.type.base != MY_UNKNOWN && !a.small && !a.hex &&
+		!rounds(b) && (b.type.base == MY_DECIMAL || b.type.base == MY_UNKNOWN) &&
+		!has_few_digits(b));
+}
+
+/* Decimals that are stored as keys are compared as such, unless their keys differ in form. */
+static enum way way_of_keys(struct typed a, struct typed b)
+{
+	return a.keyed && b.keyed &&
+			       (a.type.scale != b.type.scale || a.type.length != b.type.length)
+		       ? AS_ORDERED
+		       : AS_KEYS;
+}
+
+/* MySQL compares with a double as doubles; most numbers are compared so by SQLite, too. */
+static bool is_inexact(struct typed a, struct typed b)
+{
+	bool exact = (a.literal && my_type_whole(a.type)) || (b.literal && my_type_whole(b.type));
+
+	return (typed_is_double(a) || typed_is_double(b)) &&
+	       (a.keyed || b.keyed || typed_is_long(a) || typed_is_long(b) || may_pass(a, b) ||
+		may_pass(b, a) || way_alone(a) != way_alone(b) ||
+		(typed_is_single(a) != typed_is_single(b) && !exact));
+}
+
+static struct typed as_compared(struct typed t)
+{
+	return t.type.base == MY_ENUM || t.type.base == MY_SET ? typed_of(MY_BIGINT) : t;
+}
+
+static enum way way_of_numbers(struct typed a, struct typed b)
+{
+	a = as_compared(a);
+	b = as_compared(b);
+	return is_inexact(a, b)			      ? AS_DOUBLES
+	       : a.keyed || b.keyed		      ? way_of_keys(a, b)
+	       : is_ordered(a, b) || is_ordered(b, a) ? AS_ORDERED
+						      : AS_NUMBERS;
+}
+
+/* One of them is a parameter, or of a table with SQLite's rules. */
+static enum way way_of_unknown(struct typed unknown, struct typed b)
+{
+	if (typed_is_single(b))
+		return AS_DOUBLES;
+	if (b.keyed)
+		return AS_KEYS;
+	if (unknown.param)
+		return typed_is_long(b) ? AS_ORDERED : way_alone(b);
+	if (b.param)
+		return AS_THEY_ARE;
+	if (is_free(unknown) && unknown.column->column->type.base == MY_DOUBLE &&
+	    (typed_is_long(b) || typed_is_large(b)))
+		return AS_DOUBLES;
+	if (typed_is_kept(unknown))
+		return typed_is_long(b) ? AS_NUMBERS : AS_THEY_ARE;
+	return typed_is_long(b) || typed_is_large(b) ? AS_ORDERED : AS_THEY_ARE;
+}
+
+/* Bytes that are made of literals, CONCAT('a', CHAR(10)), take a column's collation. */
+static bool yields(struct typed bytes, struct typed text)
+{
+	return my_type_binary(bytes.type) && bytes.coercion == 4 && typed_is_text(text) &&
+	       text.coercion < 4;
+}
+
+unsigned compare_way(struct typed a, struct typed b)
+{
+	enum way x = way_alone(a), y = way_alone(b);
+
+	if (typed_is_null(a) || typed_is_null(b))
+		return AS_THEY_ARE;
+	if (a.way || b.way)
+		return a.way ? a.way : b.way;
+	if (x == AS_THEY_ARE || y == AS_THEY_ARE)
+		return x == AS_THEY_ARE ? way_of_unknown(a, b) : way_of_unknown(b, a);
+	if (x == AS_MOMENTS || y == AS_MOMENTS)
+		return AS_MOMENTS;
+	if (x == AS_NUMBERS || y == AS_NUMBERS)
+		return way_of_numbers(a, b);
+	if (yields(a, b) || yields(b, a))
+		return AS_TEXTS;
+	if (a.hex != b.hex && (x == AS_TEXTS || y == AS_TEXTS))
+		return AS_TEXTS;
+	return x == AS_BYTES ? x : y;
+}
+
+uint8_t compare_common_way(unsigned ways)
+{
+	const unsigned of_numbers = 1u << AS_THEY_ARE | 1u << AS_NUMBERS | 1u << AS_DOUBLES |
+				    1u << AS_KEYS | 1u << AS_ORDERED;
+
+	if (ways & ~of_numbers || !(ways & (ways - 1)) || ways < 1u << AS_DOUBLES)
+		return 0;
+	return ways & 1u << AS_DOUBLES ? AS_DOUBLES : AS_ORDERED;
+}
+
+/* --- literals, converted while the statement is written --- */
+
+/* The form of a column's dates and times: "d" for DATE, "t" for TIME, "s" for both. */
+static char form_of(struct typed t)
+{
+	return t.type.base == MY_DATE ? 'd' : t.type.base == MY_TIME ? 't' : 's';
+}
+
+static void to_utc(const struct emit *m, struct moment *v)
+{
+	struct zone *z = zone_find(clock_zone(m));
+	int64_t epoch = 719528 * MOMENT_DAY_US; /* days until 1970 */
+
+	if (!z)
+		return;
+	int64_t us = moment_us(v) - epoch, second = us / MOMENT_SECOND_US;
+	second -= us % MOMENT_SECOND_US < 0;
+	int64_t micro = us - second * MOMENT_SECOND_US;
+	*v = moment_of_us(epoch + zone_to_utc(z, second) * MOMENT_SECOND_US + micro);
+	zone_free(z);
+}
+
+static bool literal_moment(struct emit *m, const struct ast *x, struct typed with)
+{
+	char text[MOMENT_TEXT_MAX], form = form_of(with);
+	struct moment v;
+	bool number = x->kind == AST_INTEGER, ok;
+
+	if (number) {
+		int64_t n = number_read_int(x->text);
+		ok = form == 't' ? moment_time_of_number(n, &v) : moment_of_number(n, &v);
+	} else {
+		ok = form == 't' ? moment_read_time(x->text, &v) : moment_read_bound(x->text, &v);
+	}
+	if (!ok && (number || form == 't'))
+		return false;
+	/* What is no date is 0000-00-00 to a date. */
+	if (!ok)
+		v = (struct moment){.date = true};
+	else if (with.utc)
+		to_utc(m, &v);
+	moment_fit(&v, form, with.column ? with.type.scale : 0);
+	emit_text(m, slice_of(text, moment_text(&v, text)));
+	return true;
+}
+
+/* The number that a text is worth. Whole ones keep all their digits. */
+static void literal_number(struct emit *m, struct slice text)
+{
+	char digits[NUMBER_TEXT_MAX];
+	double v = number_of_text(text);
+	bool negative;
+
+	typed_warn_text(m, text);
+	if (v >= 0x1p63 && v <= 0x1p64 && !memchr(text.p, '.', text.n) &&
+	    !memchr(text.p, 'e', text.n) && !memchr(text.p, 'E', text.n))
+		emit_whole(m, number_from_base(text, 10, &negative));
+	else if (v > -9.2e18 && v < 9.2e18 && v == (double)(int64_t)v)
+		emit_printf(m, "%lld",
+			    memchr(text.p, 'e', text.n) || memchr(text.p, 'E', text.n)
+				    ? (long long)v
+				    : (long long)number_read_int(text));
+	else
+		emit_slice(m, slice_of(digits, number_text(v, digits)));
+}
+
+/* YEAR columns: 24 is 2024. */
+static bool literal_year(struct emit *m, const struct ast *x)
+{
+	int64_t v = number_read_int(x->text);
+
+	if (v < 1 || v > 99)
+		return false;
+	emit_printf(m, "%d", (int)v + (v < 70 ? 2000 : 1900));
+	return true;
+}
+
+static bool is_small(struct slice text)
+{
+	return fabs(number_of_text(text)) < TYPED_SMALL;
+}
+
+/* '9007199254740993' beside an integer: literal_number keeps its digits. */
+static bool is_whole(struct slice text, struct typed with)
+{
+	double v = number_of_text(text);
+
+	return my_type_whole(with.type) && v > -9.2e18 && v <= 0x1p64 &&
+	       (v < 9.2e18 || (v >= 0x1p63 && !memchr(text.p, '.', text.n) &&
+			       !memchr(text.p, 'e', text.n) && !memchr(text.p, 'E', text.n)));
+}
+
+static bool literal(struct emit *m, const struct ast *x, struct typed with)
+{
+	if (with.hex)
+		return false;
+	switch (way_alone(with)) {
+	case AS_NUMBERS:
+		if (with.type.base == MY_YEAR && literal_year(m, x))
+			return true;
+		if (x->kind != AST_TEXT || typed_is_long(with) || with.keyed ||
+		    (!is_small(x->text) && !is_whole(x->text, with)))
+			return false;
+		literal_number(m, x->text);
+		return true;
+	case AS_MOMENTS:
+		return literal_moment(m, x, with);
+	case AS_BYTES:
+		if (x->kind == AST_TEXT)
+			emit_blob(m, x->text);
+		return x->kind == AST_TEXT;
+	case AS_TEXTS:
+		if (x->kind != AST_TEXT)
+			return false;
+		if (!collation_of(with.type.collation) ||
+		    !collation_of(with.type.collation)->pads) {
+			emit_text(m, x->text);
+			return true;
+		}
+		/* What is stored seldom ends with a blank, and in comparisons none counts. */
+		for (size_t n = x->text.n;; n--) {
+			if (n > 0 && x->text.p[n - 1] == ' ')
+				continue;
+			emit_text(m, slice_of(x->text.p, n));
+			return true;
+		}
+	default:
+		return false;
+	}
+}
+
+/* --- conversions around a side --- */
+
+struct around {
+	const char *before;
+	char after[24];
+	bool utc; /* … and to UTC first */
+};
+
+bool compare_holds_moments(struct typed t)
+{
+	return t.column && t.plain && my_type_moment(t.type);
+}
+
+/* Of two columns, the other one gets the form of that which holds more. */
+bool compare_holds_more(struct typed t, struct typed with)
+{
+	return t.type.base == MY_DATE || with.type.base == MY_DATE
+		       ? t.type.base != MY_DATE || with.type.base == MY_DATE
+		       : t.type.scale >= with.type.scale;
+}
+
+static struct around as_moment(struct typed t, struct typed with)
+{
+	struct around a = {.before = "", .utc = with.utc && !t.utc};
+
+	if (compare_holds_moments(t) && !a.utc &&
+	    (!compare_holds_moments(with) || compare_holds_more(t, with)))
+		return a;
+	a.before = "my_fit(";
+	/* A date beside a date with a time is its midnight. */
+	bool less = !t.column && t.type.base == MY_DATE && with.type.base != MY_DATE;
+	struct typed form =
+		my_type_moment(with.type) && (with.column || !my_type_moment(t.type) || less) ? with
+											      : t;
+	snprintf(a.after, sizeof a.after, ",'%c',%u)", form_of(form),
+		 form.column && form.plain ? (unsigned)form.type.scale : 0);
+	return a;
+}
+
+static struct around as_number(const struct emit *m, struct typed t, struct typed with)
+{
+	struct around a = {.before = ""};
+
+	if (t.param && typed_is_kept(with) && my_type_number(with.type) && !typed_is_large(with))
+		return a; /* SQLite's own conversion */
+	if (typed_is_long(t) && rounds(with) && t.type.scale > 0) {
+		a.before = "my_double(";
+		strcpy(a.after, ")");
+		return a;
+	}
+	if (typed_is_long(t)) {
+		/* A subquery loses the mark by which my_number() knows a decimal. */
+		a.before = t.digits ? "my_number(my_exact('" : "my_number(my_exact(";
+		strcpy(a.after, t.digits ? "'))" : "))");
+		return a;
+	}
+	if (t.hex)
+		a.before = "my_bits(";
+	else if (t.param || my_type_text(t.type) || my_type_binary(t.type))
+		a.before = m->strict && my_type_text(t.type) ? "my_sure_number(" : "my_number(";
+	if (a.before[0])
+		strcpy(a.after, ")");
+	return a;
+}
+
+static struct around as_double(const struct emit *m, struct typed t)
+{
+	bool text = my_type_text(t.type) || my_type_binary(t.type);
+	struct around a = {.before = typed_is_single(t)	 ? "my_single("
+				     : t.keyed		 ? "my_double(my_exact("
+				     : t.hex		 ? "my_bits("
+				     : text && m->strict ? "my_double(my_sure_number("
+				     : text || t.param	 ? "my_double(my_number("
+				     : t.digits		 ? "my_double('"
+				     : typed_is_long(t) || typed_is_large(t) ? "my_double("
+									     : ""};
+
+	if (a.before[0])
+		strcpy(a.after, t.digits				   ? "')"
+				: t.keyed || ((text || t.param) && !t.hex) ? "))"
+									   : ")");
+	return a;
+}
+
+static struct around as_ordered(struct typed t)
+{
+	bool text = my_type_text(t.type) || my_type_binary(t.type);
+	struct around a = {.before = t.digits ? "my_order('"
+				     : t.hex  ? "my_order(my_bits("
+				     : text   ? "my_order(my_number("
+					      : "my_order("};
+
+	strcpy(a.after, t.digits ? "')" : t.hex || text ? "))" : ")");
+	return a;
+}
+
+static struct around as_key(struct typed t, struct typed with)
+{
+	struct around a = {.before = ""};
+
+	if (t.keyed)
+		return a;
+	a.before = t.digits ? "my_key('" : t.hex ? "my_key(my_bits(" : "my_key(";
+	snprintf(a.after, sizeof a.after, "%s,%u,%u)",
+		 t.digits ? "'"
+		 : t.hex  ? ")"
+			  : "",
+		 with.type.length - with.type.scale, with.type.scale);
+	return a;
+}
+
+static struct around conversion(const struct emit *m, struct typed t, struct typed with)
+{
+	struct around a = {.before = ""};
+
+	switch (compare_way(t, with)) {
+	case AS_NUMBERS:
+		return as_number(m, t, with);
+	case AS_DOUBLES:
+		return as_double(m, t);
+	case AS_KEYS:
+		return as_key(t, with);
+	case AS_ORDERED:
+		return as_ordered(t);
+	case AS_MOMENTS:
+		return as_moment(t, with);
+	case AS_BYTES:
+		if (t.column && my_type_binary(t.type))
+			return a;
+		a.before = "CAST(";
+		strcpy(a.after, " AS BLOB)");
+		return a;
+	case AS_TEXTS:
+		if (t.type.base == MY_JSON && !t.column) {
+			a.before = "my_json_unquote(";
+			strcpy(a.after, ")");
+		}
+		if (!my_type_binary(t.type) && !(t.param && !with.column))
+			return a;
+		a.before = "CAST(";
+		strcpy(a.after, " AS TEXT)");
+		return a;
+	default:
+		return a;
+	}
+}
+
+bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed with)
+{
+	struct around a = conversion(m, t, with);
+
+	m->warns |= my_type_text(t.type) && my_type_number(with.type);
+	if (my_type_number(with.type))
+		typed_unquote(m, at, t);
+	if (a.utc)
+		clock_utc(m, at);
+	if (a.before[0])
+		emit_wrap(m, at, a.before, a.after);
+	return a.before[0] || a.utc;
+}
+
+void compare_with_any(struct emit *m, size_t at, struct typed *t)
+{
+	if (!typed_is_number(*t) || m->plain)
+		return;
+	t->way = typed_is_double(*t) ? AS_DOUBLES : AS_ORDERED;
+	compare_convert(m, at, *t, *t);
+}
+
+/* ENUM and SET are numbers beside a number. */
+static bool has_places(struct typed t, struct typed with)
+{
+	return (t.type.base == MY_ENUM || t.type.base == MY_SET) && my_type_number(with.type);
+}
+
+struct typed compare_side(struct emit *m, const struct ast *x, struct typed with)
+{
+	size_t at = m->out->len;
+
+	if (x->kind == AST_INTEGER && with.column && with.column->flags & MY_FREE && !with.way &&
+	    !typed_is_long(with)) {
+		emit_slice(m, x->text); /* also a large one is SQLite's number there */
+		struct typed t = typed_of(MY_BIGINT);
+		t.small = true;
+		return t;
+	}
+	if ((x->kind == AST_TEXT || x->kind == AST_INTEGER) && emit_ok(m) && literal(m, x, with)) {
+		struct typed t = x->kind == AST_TEXT ? collate_literal(m, x) : typed_of(MY_BIGINT);
+		t.literal = t.plain = t.not_null = t.small = true;
+		if (!with.way)
+			return t;
+		compare_convert(m, at, typed_of(MY_BIGINT), with);
+		return t;
+	}
+	struct typed t = operand_raw(m, x);
+	if (x->kind == AST_PARAM)
+		t = parameter_beside(m, at, x, t, with);
+	if (with.settled)
+		typed_settle(m, at, &t);
+	if (has_places(t, with))
+		typed_as_number(m, at, &t);
+	compare_convert(m, at, t, with);
+	return t;
+}
+
+static bool orders(const char *operation)
+{
+	return (strchr("<>", *operation) && strcmp(operation, "<>") != 0) ||
+	       strcmp(operation, "between") == 0;
+}
+
+/* Equal times have equal texts, so that an index serves for those. */
+static bool orders_times(struct typed a, struct typed b, const char *operation)
+{
+	bool a_time = a.type.base == MY_TIME, b_time = b.type.base == MY_TIME;
+
+	return orders(operation) && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
+	       (b_time || !my_type_moment(b.type));
+}
+
+bool compare_converts(const struct emit *m, struct typed left, struct typed right)
+{
+	return has_places(left, right) || conversion(m, left, right).before[0];
+}
+
+void compare_left(struct emit *m, size_t at, size_t end, struct typed left, struct typed right,
+		  const char *operation)
+{
+	bool converts = compare_converts(m, left, right);
+
+	if (compare_way(left, right) == AS_TEXTS ||
+	    (left.param && right.param && collate_folds(left, right))) {
+		collate_mix(m, left, right, operation);
+		emit_insert(m, end,
+			    orders(operation) && !m->plain ? collate_of_range(left, right)
+							   : collate_of(left, right));
+	}
+	if (orders_times(left, right, operation))
+		emit_insert(m, end, COLLATE_TIMES);
+	if (!converts || !emit_ok(m))
+		return;
+	/* The conversion writes at the end, and what stands there goes back behind it. */
+	size_t behind = m->out->len - end;
+	emit_turn(m, at, end);
+	at += behind;
+	if (has_places(left, right))
+		typed_as_number(m, at, &left);
+	compare_convert(m, at, left, right);
+	emit_turn(m, at - behind, at);
+}

@@ -1,0 +1,194 @@
+/* Calls of stored functions.
+ *
+ * One whose body is a single RETURN takes the place of its call, wherever that stands. The session
+ * calls others before the statement runs (routine/results.h). Where they would be called for each
+ * row of a table, those that only read and choose become an expression, too (function.h). */
+#include "agent/planner/expr/function.h"
+
+#include "agent/planner/authorize.h"
+#include "agent/planner/ddl/define.h"
+#include "agent/mysql/routine/frame.h"
+#include "agent/mysql/routine/results.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define INLINED_MAX 20 /* one inside the other */
+#define INLINED_FEW 2  /* SQLite's parser may take no more */
+#define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
+
+static bool has_column(const struct ast *x)
+{
+	if (x->kind == AST_COLUMN)
+		return true;
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS)
+		return false;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (has_column(child))
+			return true;
+	return false;
+}
+
+/* From here on the call is what it has become: a CALL without a name. So a parameter that is not in
+ * there is none of the statement's. */
+static struct typed become(struct emit *m, const struct ast *x, struct ast *written)
+{
+	struct ast *call = (struct ast *)x;
+
+	call->text = slice_str("");
+	call->first = written;
+	return operand_write(m, written);
+}
+
+/* false: it is no expression. */
+static bool write_expression(struct emit *m, const struct ast *x, const struct ast *create,
+			     struct typed *ret)
+{
+	struct ast *written = function_expression(m, x, create);
+
+	if (!written)
+		return false;
+	m->inlined++;
+	*ret = become(m, x, written);
+	m->inlined--;
+	return true;
+}
+
+/* What the session has got for this call; false: nothing yet. */
+static bool write_result(struct emit *m, const struct ast *x, struct typed *ret)
+{
+	const struct results *r = m->c->session->results;
+
+	for (uint32_t i = 0; r && i < r->n; i++) {
+		struct ast *literal =
+			r->all[i].at == x->at ? emit_memory(m, sizeof *literal) : NULL;
+		if (!literal)
+			continue;
+		literal->at = x->at;
+		literal->n = x->n;
+		literal_put(literal, &r->all[i].type, &r->all[i].value, m->memory);
+		m->d->fleeting = true;
+		*ret = become(m, x, literal);
+		return true;
+	}
+	return false;
+}
+
+/* Would one call before the statement do? */
+static bool is_once(const struct emit *m, const struct ast *x, const struct ast *create)
+{
+	bool rows = false, columns = function_gets_groups(x);
+
+	for (const struct scope *s = m->scope; s; s = s->outer)
+		rows |= s->tables != NULL;
+	for (const struct ast *argument = x->first; argument; argument = argument->next)
+		columns |= has_column(argument);
+	return !m->views && x->n && !columns && !(rows && function_changes(create));
+}
+
+/* Leaves the call to the session. */
+static struct typed ask(struct emit *m, const struct ast *x, const struct ast *create)
+{
+	const struct ast *type = ast_find(create, AST_TYPE);
+	struct typed t = typed_of(MY_NULL);
+	struct ast *none = emit_memory(m, sizeof *none);
+	struct my_type returns;
+
+	m->d->fleeting = true;
+	if (none && m->c->session->describes) {
+		none->kind = AST_NULL;
+		become(m, x, none);
+	} else {
+		m->wanted = m->wanted ? m->wanted : x;
+		emit_put(m, "NULL");
+	}
+	if (my_type_read(type, COLLATION_UTF8MB4_BIN, x->text, m->memory, &returns, m->e) == 0)
+		t.type = returns;
+	return t;
+}
+
+bool function_changes(const struct ast *x)
+{
+	if (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE ||
+	    x->kind == AST_INVOKE)
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (function_changes(child))
+			return true;
+	return false;
+}
+
+/* Does the expression mean something else in another database than that of `c`? */
+static bool needs_own_database(const struct catalog *c, const struct ast *x)
+{
+	if (x->kind == AST_CALL && !ast_find(x, AST_QUALIFIER) &&
+	    (catalog_routine(c, W_FUNCTION, x->text) || call_is(x, "DATABASE SCHEMA")))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (needs_own_database(c, x))
+			return true;
+	return false;
+}
+
+bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
+{
+	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
+	struct slice own = slice_str(m->c->session->database), sql,
+		     in = qualifier ? qualifier->text : own;
+	char database[SQL_NAMESPACE_MAX];
+	uint32_t given_n = 0, wanted_n = 0;
+
+	if (!in.n || in.n >= sizeof database || m->plain)
+		return false;
+	snprintf(database, sizeof database, "%.*s", (int)in.n, (const char *)in.p);
+	uint64_t schema = m->d->schema;
+	const struct catalog *c = m->c->catalog(m->c->ctx, database);
+	/* The statement is checked against the definitions of the database in which it runs. */
+	if (!my_name_eq(in, m->d->database[0] ? slice_str(m->d->database) : own))
+		m->d->schema = schema;
+	if (!c) {
+		m->waits = true;
+		memcpy(m->d->database, database, sizeof database);
+		return true;
+	}
+	const struct definition *d = catalog_routine(c, W_FUNCTION, x->text);
+	if (!d)
+		return false;
+	unsigned modes = m->modes;
+	m->modes = dialect_modes(d->modes);
+	const struct ast *create = define_parse(m, d->sql, &sql);
+	m->modes = modes;
+	if (!create || create->kind != AST_CREATE_ROUTINE)
+		return false;
+	authorize_function(m, database, create);
+	if (!emit_ok(m))
+		return true;
+	for (const struct ast *one = x->first; one; one = one->next)
+		given_n += one->kind != AST_QUALIFIER;
+	for (const struct ast *one = create->first; one; one = one->next)
+		wanted_n += one->kind == AST_PARAMETER;
+	const struct ast *value = function_value(create);
+	/* Tables are those of the function's own database. */
+	bool here = my_name_eq(in, own) ||
+		    (value && !function_reads(value) && !needs_own_database(c, value));
+	bool once = is_once(m, x, create);
+	if (given_n != wanted_n)
+		emit_fail(m, 1318, "42000",
+			  "Incorrect number of arguments for FUNCTION %s.%.*s; expected %u, got %u",
+			  database, NAME(d->name), wanted_n, given_n);
+	else if (m->inlined == INLINED_MAX)
+		emit_fail(m, 1424, "HY000",
+			  "Recursive stored functions and triggers are not allowed.");
+	else if (!(value && here && (m->inlined < INLINED_FEW || !once) &&
+		   write_expression(m, x, create, ret)) &&
+		 !write_result(m, x, ret)) {
+		if (once)
+			*ret = ask(m, x, create);
+		else if (!here || !write_expression(m, x, create, ret))
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'FUNCTION %.*s for "
+				  "each %s'",
+				  NAME(x->text), function_gets_groups(x) ? "group" : "row");
+	}
+	return true;
+}

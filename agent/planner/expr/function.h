@@ -1,0 +1,20 @@
+/* Private to the planner: stored functions, and what an expression calls. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
+#define DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
+
+#include "agent/planner/expr/operand.h"
+
+/* What the body returns, if it does nothing else; or NULL. */
+const struct ast *function_value(const struct ast *create);
+/* Has it a query in it? */
+bool function_reads(const struct ast *x);
+/* Does it call RAND() or UUID()? */
+bool function_is_random(const struct ast *x);
+/* Is an aggregate or a window's function of the caller's query among the arguments? */
+bool function_gets_groups(const struct ast *call);
+/* The call's value as an expression in the client's statement, with the arguments in it. NULL: the
+ * body does more than read and choose (loops, changes, SIGNAL), or its end may be reached, or it
+ * reads and gets groups. */
+struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create);
+
+#endif

@@ -1,0 +1,573 @@
+/* A stored function as one expression: function.h.
+ *
+ * IF and CASE become a CASE, what follows them stands in each of its branches. A variable is a
+ * column of a row around the statements that use it: SET b = a + 1; RETURN b * b is (SELECT b * b
+ * FROM (SELECT a + 1 AS b) AS `f1()`). SQLite takes no SUM() of the caller's query in such a row,
+ * so with one among the arguments each use of a variable is a copy of its value. */
+#include "agent/planner/expr/function.h"
+
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/query/select.h"
+#include "agent/mysql/routine/code.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PARTS_MAX 200 /* statements, with those that stand in several branches */
+#define AGGREGATES_DEPTH_MAX 4
+#define COPIED_NODES_MAX 4096 /* in a variable's value; each SET a = a + a doubles them */
+
+static struct ast *node(struct emit *m, enum ast_kind kind, const struct ast *place,
+			struct ast *first)
+{
+	struct ast *x = emit_memory(m, sizeof *x);
+
+	if (!x)
+		return NULL;
+	*x = (struct ast){.kind = kind, .at = place->at, .n = place->n, .first = first};
+	for (const struct ast *child = first; child; child = child->next)
+		if (child->height >= x->height)
+			x->height = child->height + 1;
+	return x;
+}
+
+bool function_reads(const struct ast *x)
+{
+	bool any = x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY ||
+		   x->kind == AST_SELECT;
+
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = function_reads(child);
+	return any;
+}
+
+bool function_is_random(const struct ast *x)
+{
+	bool any = x->kind == AST_CALL && (my_name_eq(x->text, slice_str("UUID")) ||
+					   my_name_eq(x->text, slice_str("RAND")));
+
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = function_is_random(child);
+	return any;
+}
+
+/* CAST(x AS the parameter's type), as far as there is such a cast. */
+static struct ast *cast(struct emit *m, struct ast *x, const struct ast *type)
+{
+	static const uint16_t becomes[][2] = {
+		{W_TINYINT, W_BIGINT},	 {W_SMALLINT, W_BIGINT}, {W_MEDIUMINT, W_BIGINT},
+		{W_INT, W_BIGINT},	 {W_BIGINT, W_BIGINT},	 {W_DECIMAL, W_DECIMAL},
+		{W_FLOAT, W_FLOAT},	 {W_DOUBLE, W_DOUBLE},	 {W_CHAR, W_CHAR},
+		{W_VARCHAR, W_CHAR},	 {W_DATE, W_DATE},	 {W_TIME, W_TIME},
+		{W_DATETIME, W_DATETIME}};
+	struct ast *as = NULL, *size;
+
+	for (size_t i = 0; i < sizeof becomes / sizeof becomes[0]; i++) {
+		if (becomes[i][0] != type->word)
+			continue;
+		as = node(m, AST_TYPE, x, NULL);
+		if (!as)
+			return x;
+		as->word = becomes[i][1];
+		as->flags = type->flags & AST_F_UNSIGNED;
+	}
+	if (!as)
+		return x;
+	struct ast **last = &as->first;
+	for (const struct ast *one = type->first; one && as->word != W_BIGINT; one = one->next) {
+		if (one->kind != AST_INTEGER || !(size = node(m, AST_INTEGER, x, NULL)))
+			continue;
+		size->text = one->text;
+		*last = size;
+		last = &size->next;
+	}
+	x->next = as;
+	return node(m, AST_CAST, x, x);
+}
+
+/* What a name of the function stands for: a column of `row`, or a value. */
+struct known {
+	const struct known *outer;
+	struct slice name, row; /* row.p NULL: … */
+	const struct ast *value, *type;
+	bool unset;	/* it is NULL, since nothing was put into it */
+	unsigned *uses; /* of the value; NULL: nobody counts */
+};
+
+/* What follows behind the end of a block. */
+struct rest {
+	const struct ast *next;
+	const struct rest *outer;
+	const struct ast *not_found; /* the block's handler of that: its DECLARE */
+};
+
+struct turning {
+	struct emit *m;
+	const struct ast *call;
+	unsigned parts;
+	bool copies; /* there are no rows */
+};
+
+static struct ast *express(struct turning *a, const struct ast *s, const struct rest *rest,
+			   const struct known *names);
+
+static const struct known *find(const struct known *names, struct slice name)
+{
+	while (names && !my_name_eq(names->name, name))
+		names = names->outer;
+	return names;
+}
+
+static struct ast *use(struct turning *a, const struct known *k)
+{
+	struct ast *new, *row;
+
+	if (!k->row.p) {
+		if (k->uses)
+			++*k->uses;
+		new = emit_memory(a->m, sizeof *new);
+		if (new)
+			*new = *k->value;
+		return new;
+	}
+	row = node(a->m, AST_QUALIFIER, a->call, NULL);
+	new = row ? node(a->m, AST_COLUMN, a->call, row) : NULL;
+	if (!new)
+		return NULL;
+	row->text = k->row;
+	new->text = k->name;
+	return new;
+}
+
+/* Copies a part of the body. All of it stands where the call does. */
+static struct ast *copy(struct turning *a, const struct ast *x, const struct known *names)
+{
+	const struct known *k = x->kind == AST_COLUMN && !x->first ? find(names, x->text) : NULL;
+	struct ast *new, **last;
+
+	if (k)
+		return use(a, k);
+	if (x->kind == AST_WITH && names)
+		return NULL; /* its queries do not see the rows around them */
+	new = emit_memory(a->m, sizeof *new);
+	if (!new)
+		return NULL;
+	*new = *x;
+	new->next = new->first = NULL;
+	new->height = 0;
+	new->at = a->call->at;
+	new->n = x->kind == AST_CALL ? 0 : a->call->n; /* it is not in the client's text */
+	last = &new->first;
+	for (const struct ast *child = x->first; child; child = child->next) {
+		if (child->kind == AST_INTO)
+			continue;
+		if (!(*last = copy(a, child, names)))
+			return NULL;
+		(*last)->next = NULL;
+		if ((*last)->height >= new->height)
+			new->height = (*last)->height + 1;
+		last = &(*last)->next;
+	}
+	return new;
+}
+
+/* (SELECT value FROM (SELECT …) AS row); `items`: ALIAS… */
+static struct ast *on_row(struct turning *a, struct ast *items, struct slice row, struct ast *value)
+{
+	struct emit *m = a->m;
+	struct ast *list = value ? node(m, AST_ITEMS, a->call, items) : NULL;
+	struct ast *select = list ? node(m, AST_SELECT, a->call, list) : NULL,
+		   *alias = select ? node(m, AST_ALIAS, a->call, NULL) : NULL;
+
+	if (!alias)
+		return NULL;
+	alias->text = row;
+	select->next = alias;
+	struct ast *derived = node(m, AST_DERIVED, a->call, select),
+		   *from = derived ? node(m, AST_FROM, a->call, derived) : NULL,
+		   *shown = from ? node(m, AST_ITEMS, a->call, value) : NULL;
+	if (!shown)
+		return NULL;
+	shown->next = from;
+	struct ast *whole = node(m, AST_SELECT, a->call, shown);
+	return whole ? node(m, AST_SUBQUERY, a->call, whole) : NULL;
+}
+
+static struct ast *item(struct turning *a, struct slice name, struct ast *value)
+{
+	struct ast *x = value ? node(a->m, AST_ALIAS, a->call, value) : NULL;
+
+	if (x)
+		x->text = name;
+	return x;
+}
+
+/* Names that get new values at the same time: the columns of one row. */
+struct assigning {
+	const struct known *names;
+	struct ast *items, *last;
+	struct slice row;
+	bool failed;
+};
+
+/* Takes the nodes of x from *room. false: they are more. */
+static bool fits(const struct ast *x, unsigned *room)
+{
+	bool ok = (*room)-- > 0;
+
+	for (const struct ast *child = x->first; child && ok; child = child->next)
+		ok = fits(child, room);
+	return ok;
+}
+
+static void assign(struct turning *a, struct assigning *all, struct slice name,
+		   const struct ast *type, struct ast *value)
+{
+	struct known *k = emit_memory(a->m, sizeof *k);
+	struct ast *set = k && value ? item(a, name, cast(a->m, value, type)) : NULL;
+	unsigned room = COPIED_NODES_MAX;
+	char row[16];
+
+	all->failed |= !set || (a->copies && !fits(set, &room));
+	if (all->failed)
+		return;
+	*k = (struct known){.outer = all->names, .name = name, .value = set->first, .type = type};
+	all->names = k;
+	if (a->copies)
+		return;
+	snprintf(row, sizeof row, "f%u()", a->parts);
+	k->row = all->row = emit_keep(a->m, slice_str(row));
+	*(all->last ? &all->last->next : &all->items) = set;
+	all->last = set;
+}
+
+/* The rest of the statements with these values. */
+static struct ast *with(struct turning *a, const struct assigning *all, const struct rest *rest)
+{
+	if (all->failed)
+		return NULL;
+	struct ast *value = express(a, NULL, rest, all->names);
+	return all->items ? on_row(a, all->items, all->row, value) : value;
+}
+
+static bool is_not_found(const struct ast *condition)
+{
+	if (condition->kind == AST_INTEGER)
+		return slice_eq(condition->text, slice_str("1329"));
+	return condition->kind == AST_UNIT &&
+	       (condition->word == W_NOT ||
+		(condition->word == W_SQLSTATE && slice_eq(condition->text, slice_str("02000"))));
+}
+
+/* An expression can tell that a query has no row, but it cannot catch errors. */
+static struct ast *handler(struct turning *a, const struct ast *x, const struct rest *rest,
+			   const struct known *names)
+{
+	const struct rest block = {.outer = rest->outer, .not_found = x};
+
+	for (const struct ast *condition = x->first->next; condition->next;
+	     condition = condition->next)
+		if (!is_not_found(condition))
+			return NULL;
+	return express(a, rest->next, &block, names);
+}
+
+static struct ast *declare(struct turning *a, const struct ast *x, const struct rest *rest,
+			   const struct known *names)
+{
+	const struct ast *type = ast_find(x, AST_TYPE);
+	struct assigning all = {.names = names};
+
+	if (x->word == W_HANDLER)
+		return handler(a, x, rest, names);
+	if (x->word)
+		return NULL; /* a cursor, a condition */
+	for (const struct ast *name = x->first->first; name; name = name->next) {
+		struct known *k = emit_memory(a->m, sizeof *k);
+		struct ast *null = node(a->m, AST_NULL, a->call, NULL);
+		if (!k || !null || find(names, name->text))
+			return NULL; /* the other one would be hidden for ever */
+		if (type->next) {
+			assign(a, &all, name->text, type, copy(a, type->next, names));
+			continue;
+		}
+		*k = (struct known){.outer = all.names,
+				    .name = name->text,
+				    .type = type,
+				    .value = null,
+				    .unset = true};
+		all.names = k;
+	}
+	return with(a, &all, rest);
+}
+
+/* `one`: an assignment of a SET. Those behind it see its value. */
+static struct ast *set(struct turning *a, const struct ast *one, const struct rest *rest,
+		       const struct known *names)
+{
+	const struct known *k =
+		one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN && !one->first->first
+			? find(names, one->first->text)
+			: NULL;
+	const struct rest others = {.next = one->next, .outer = rest};
+	struct assigning all = {.names = names};
+
+	if (!k)
+		return NULL;
+	assign(a, &all, k->name, k->type, copy(a, one->first->next, names));
+	return with(a, &all, &others);
+}
+
+/* (SELECT …) with only the item at this place. */
+static struct ast *one_item(struct turning *a, const struct ast *x, unsigned place,
+			    const struct known *names)
+{
+	struct ast *query = copy(a, x, names), *items = query ? ast_find(query, AST_ITEMS) : NULL;
+
+	for (; items && items->first && place > 0; place--)
+		items->first = items->first->next;
+	if (!items || !items->first || items->first->kind == AST_STAR)
+		return NULL;
+	items->first->next = NULL;
+	return select_is_grouped(query) == select_is_grouped(x)
+		       ? node(a->m, AST_SUBQUERY, a->call, query)
+		       : NULL;
+}
+
+/* CASE WHEN EXISTS (x) THEN value ELSE other END */
+static struct ast *if_found(struct turning *a, const struct ast *x, struct ast *value,
+			    struct ast *other, const struct known *names)
+{
+	struct ast *query = value && other ? copy(a, x, names) : NULL,
+		   *found = query ? node(a->m, AST_EXISTS, a->call, query) : NULL;
+
+	if (!found)
+		return NULL;
+	found->next = value;
+	other->next = NULL;
+	struct ast *when = node(a->m, AST_WHEN, a->call, found);
+	if (!when || !(when->next = node(a->m, AST_ELSE, a->call, other)))
+		return NULL;
+	return node(a->m, AST_CASE, a->call, when);
+}
+
+/* Does it name one of those before `end`? */
+static bool names_any(const struct ast *x, const struct known *names, const struct known *end)
+{
+	bool any = x->kind == AST_COLUMN && find(names, x->text) != find(end, x->text);
+
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = names_any(child, names, end);
+	return any;
+}
+
+/* The handler's statement, and what follows it. Its own queries would have other handlers. */
+static struct ast *handled(struct turning *a, const struct rest *block, const struct rest *rest,
+			   const struct known *names)
+{
+	const struct ast *how = block->not_found->first, *statement = how;
+
+	while (statement->next)
+		statement = statement->next;
+	if (function_reads(statement))
+		return NULL;
+	return express(a, statement, how->word == W_EXIT ? block->outer : rest, names);
+}
+
+/* SELECT a, b INTO c, d: without a row, they stay as they are. */
+static struct ast *into(struct turning *a, const struct ast *x, const struct rest *rest,
+			const struct known *names)
+{
+	const struct ast *to = code_into(x), *items = ast_find(x, AST_ITEMS);
+	const struct ast *name = to ? to->first : NULL, *value = items ? items->first : NULL;
+	struct assigning all = {.names = names};
+	const struct rest *block = rest;
+
+	/* Other clauses could name the items that are left out, or depend on them. */
+	if (!name || !value ||
+	    (value->next && (ast_find(x, AST_GROUP) || ast_find(x, AST_HAVING) ||
+			     ast_find(x, AST_ORDER) || x->flags & AST_F_DISTINCT)))
+		return NULL;
+	bool has_row =
+		select_aggregates(items) && !ast_find(x, AST_GROUP) && !ast_find(x, AST_HAVING);
+	while (block && (has_row || !block->not_found))
+		block = block->outer;
+	for (unsigned i = 0; name && value; name = name->next, value = value->next, i++) {
+		const struct known *k = name->kind == AST_NAME ? find(names, name->text) : NULL;
+		struct ast *query = k ? one_item(a, x, i, names) : NULL;
+		if (!query || names_any(value, all.names, names)) /* it would see its new value */
+			return NULL;
+		assign(a, &all, k->name, k->type,
+		       k->unset || has_row || block ? query
+						    : if_found(a, x, query, use(a, k), names));
+	}
+	struct ast *found = name || value ? NULL : with(a, &all, rest);
+	return block ? if_found(a, x, found, handled(a, block, rest, names), names) : found;
+}
+
+/* IF, and CASE as a statement. */
+static struct ast *choice(struct turning *a, const struct ast *x, const struct rest *rest,
+			  const struct known *names)
+{
+	struct ast *parts = NULL, **last = &parts;
+	bool otherwise = false;
+
+	for (const struct ast *part = x->first; part; part = part->next) {
+		const struct ast *block = part->kind == AST_WHEN ? part->first->next : part->first;
+		struct ast *test = part->kind == AST_ELSE ? NULL : copy(a, part->first, names),
+			   *result = part->kind == AST_OPERAND
+					     ? NULL
+					     : express(a, block->first, rest, names);
+		if ((part->kind != AST_ELSE && !test) || (part->kind != AST_OPERAND && !result))
+			return NULL;
+		if (test)
+			test->next = result;
+		*last = node(a->m, part->kind, a->call, test ? test : result);
+		if (!*last)
+			return NULL;
+		last = &(*last)->next;
+		otherwise |= part->kind == AST_ELSE;
+	}
+	if (!otherwise && x->kind == AST_CASE)
+		return NULL; /* an error, if nothing fits */
+	struct ast *result = otherwise ? NULL : express(a, NULL, rest, names);
+	if (!otherwise && (!result || !(*last = node(a->m, AST_ELSE, a->call, result))))
+		return NULL;
+	return node(a->m, AST_CASE, a->call, parts);
+}
+
+/* The value that is returned from this statement on. NULL: that is no expression. */
+static struct ast *express(struct turning *a, const struct ast *s, const struct rest *rest,
+			   const struct known *names)
+{
+	while (!s && rest) {
+		s = rest->next;
+		rest = rest->outer;
+	}
+	if (!s || ++a->parts > PARTS_MAX || !emit_ok(a->m))
+		return NULL;
+	const struct rest behind = {.next = s->next, .outer = rest};
+	switch (s->kind) {
+	case AST_JUMP:
+		return s->word == W_RETURN ? copy(a, s->first, names) : NULL;
+	case AST_BLOCK:
+		return express(a, s->first, &behind, names);
+	case AST_IF:
+	case AST_CASE:
+		return choice(a, s, &behind, names);
+	case AST_DECLARE:
+		return declare(a, s, &behind, names);
+	case AST_SET:
+		return express(a, s->first, &behind, names);
+	case AST_ASSIGN:
+		return set(a, s, rest, names);
+	case AST_SELECT:
+		return into(a, s, &behind, names);
+	default:
+		return NULL;
+	}
+}
+
+bool function_gets_groups(const struct ast *x)
+{
+	bool any = x->kind == AST_OVER || (x->kind == AST_CALL && scope_is_aggregate(x));
+
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
+		return false;
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = function_gets_groups(child);
+	return any;
+}
+
+/* An argument that stands several times in the body, and is more than a name or a number: copies of
+ * copies would have no end in f(f(f(…))), and RAND() several values. So it gets a row; but SQLite
+ * takes no SUM() there. */
+static bool needs_row(struct turning *a, const struct known *k)
+{
+	const struct ast *x = k->value;
+
+	while (x->kind == AST_CAST)
+		x = x->first;
+	if (*k->uses < 2 || x->kind == AST_COLUMN || (!x->first && x->kind != AST_CALL))
+		return false;
+	if (!a->copies || (function_is_random(x) && !function_gets_groups(x)))
+		return true;
+	if (a->m->inlined >= AGGREGATES_DEPTH_MAX)
+		emit_fail(a->m, 1235, "42000",
+			  "This version of drover doesn't yet support 'aggregates in so many "
+			  "functions'");
+	return false;
+}
+
+/* `row`: the arguments are its columns; .p NULL: they are copied. *ret_again: a row is needed. */
+static struct ast *turn(struct turning *a, const struct ast *create, struct slice row,
+			bool *ret_again)
+{
+	const struct ast *parameter = ast_find(create, AST_PARAMETER), *body = create->first;
+	const struct known *names = NULL;
+	struct ast *items = NULL, **last = &items;
+	struct emit *m = a->m;
+
+	while (body->next)
+		body = body->next;
+	for (const struct ast *x = a->call->first; x; x = x->next) {
+		struct ast *argument = emit_memory(m, sizeof *argument);
+		struct known *one = emit_memory(m, sizeof *one);
+		unsigned *uses = emit_memory(m, sizeof *uses);
+		if (!argument || !one || !uses)
+			return NULL;
+		if (x->kind == AST_QUALIFIER)
+			continue;
+		*argument = *x;
+		argument->next = NULL;
+		*one = (struct known){.outer = names,
+				      .name = parameter->text,
+				      .row = row,
+				      .value = argument,
+				      .type = parameter->first,
+				      .uses = uses};
+		names = one;
+		struct ast *value = cast(m, argument, parameter->first);
+		if (!row.p)
+			one->value = value;
+		else if (!(*last = item(a, parameter->text, value)))
+			return NULL;
+		last = row.p ? &(*last)->next : last;
+		parameter = parameter->next;
+	}
+	const struct rest none = {0};
+	struct ast *value = express(a, body, &none, names);
+	for (; names && !row.p; names = names->outer)
+		*ret_again |= needs_row(a, names);
+	if (value && items)
+		value = on_row(a, items, row, value);
+	return value ? cast(m, value, ast_find(create, AST_TYPE)) : NULL;
+}
+
+struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create)
+{
+	const struct ast *only = function_value(create);
+	struct turning a = {.m = m, .call = call, .copies = function_gets_groups(call)};
+	struct slice row = slice_str("f()");
+	bool copies = a.copies || (only && !function_reads(only)), again = false;
+
+	if (a.copies && (function_reads(create) ||
+			 (!only && (function_is_random(create) || function_is_random(call)))))
+		return NULL;
+	struct ast *value = turn(&a, create, copies ? slice_of(NULL, 0) : row, &again);
+	if (again && a.copies)
+		return NULL;
+	a.parts = 0;
+	return value && again ? turn(&a, create, row, &again) : value;
+}
+
+const struct ast *function_value(const struct ast *create)
+{
+	const struct ast *body = create->first;
+
+	while (body->next)
+		body = body->next;
+	while (body && body->kind == AST_BLOCK && body->first && !body->first->next)
+		body = body->first;
+	return body && body->kind == AST_JUMP && body->word == W_RETURN ? body->first : NULL;
+}

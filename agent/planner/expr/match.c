@@ -1,0 +1,58 @@
+/* MATCH (a, b) AGAINST ('words' IN BOOLEAN MODE): operand.h. All rows are read; FULLTEXT indexes
+ * are definitions only. */
+#include "agent/planner/expr/operand.h"
+
+static bool has_column(const struct my_table *t, const struct my_key *key,
+		       const struct my_column *column)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column < t->columns_n &&
+		    &t->columns[key->parts[i].column] == column)
+			return true;
+	return false;
+}
+
+/* Has the table an index of exactly these columns? */
+static bool has_index(const struct my_table *t, const struct my_column *const *columns, uint32_t n)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		const struct my_key *key = &t->keys[i];
+		uint32_t found = 0;
+		while (found < n && has_column(t, key, columns[found]))
+			found++;
+		if (key->kind == MY_FULLTEXT && key->parts_n == n && found == n)
+			return true;
+	}
+	return false;
+}
+
+struct typed match_write(struct emit *m, const struct ast *x)
+{
+	const struct my_column *columns[16]; /* MySQL's bound for an index */
+	const struct my_table *table = NULL;
+	struct typed t = typed_of(MY_DOUBLE);
+	bool folds = true, known = true;
+	uint32_t n = 0;
+
+	emit_put(m, "my_match('");
+	size_t mode = m->out->len;
+	emit_put(m, "',");
+	emit_shown(m, x->first->next);
+	for (const struct ast *column = x->first->first; column; column = column->next) {
+		emit_put(m, ",");
+		struct typed text = emit_shown(m, column);
+		folds &= collate_folds(text, text);
+		known &= text.column && text.column->column && n < 16 &&
+			 (!table || table == text.column->table);
+		if (!known)
+			continue;
+		table = text.column->table;
+		columns[n++] = text.column->column;
+	}
+	emit_put(m, ")");
+	emit_insert(m, mode, x->word == W_BOOLEAN ? folds ? "b" : "B" : folds ? "n" : "N");
+	if (known && table && !has_index(table, columns, n))
+		emit_fail(m, 1191, "HY000", "Can't find FULLTEXT index matching the column list");
+	t.marked = t.not_null = true;
+	return t;
+}

@@ -1,0 +1,414 @@
+/* Which column a name means. */
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/select.h"
+
+#include <string.h>
+#include <strings.h>
+
+bool scope_same_name(struct slice a, struct slice b)
+{
+	return a.n == b.n && (!a.n || strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0);
+}
+
+bool scope_uses_name(const struct ast *x, struct slice name)
+{
+	if (x->kind == AST_COLUMN && scope_same_name(x->text, name))
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (scope_uses_name(child, name))
+			return true;
+	return false;
+}
+
+/* What is known of a column's values. Those of a DECIMAL under SQLite's rules are numbers, too, as
+ * a rule, and are shown with its digits. */
+static struct my_type known_type(const struct my_column *c)
+{
+	if (!(c->flags & MY_FREE) || c->type.base == MY_DECIMAL)
+		return c->type;
+	if (my_type_number(c->type))
+		return typed_declared_number().type;
+	return (struct my_type){.base = MY_UNKNOWN, .collation = c->type.collation};
+}
+
+struct scope_column scope_column_of(const struct my_table *t, const struct my_column *c)
+{
+	return (struct scope_column){
+		.name = c->name, .type = known_type(c), .flags = c->flags, .table = t, .column = c};
+}
+
+struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
+				   struct slice alias)
+{
+	const struct my_table *table = &t->table;
+	struct scope_table *s = emit_memory(m, sizeof *s);
+	struct scope_column *columns = emit_memory(m, table->columns_n * sizeof *columns);
+
+	if (!s || !columns)
+		return NULL;
+	for (uint32_t i = 0; i < table->columns_n; i++) {
+		columns[i] = scope_column_of(table, &table->columns[i]);
+		m->older |= columns[i].flags & MY_FREE;
+	}
+	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+	*s = (struct scope_table){.name = alias.n ? alias : table->name,
+				  .database = slice_str(database),
+				  .columns = columns,
+				  .columns_n = table->columns_n};
+	return s;
+}
+
+void scope_keep_numbers(struct scope_table *view, const struct plan_columns *selected)
+{
+	for (uint32_t i = 0; view && i < view->columns_n && i < selected->n; i++) {
+		struct typed t = {.type = selected->columns[i].type};
+		if (t.type.base == MY_UNKNOWN && typed_is_number(t))
+			((struct scope_column *)view->columns)[i].type = t.type;
+	}
+}
+
+struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *all,
+				     struct slice alias)
+{
+	struct scope_table *s = emit_memory(m, sizeof *s);
+	struct scope_column *columns = emit_memory(m, all->n * sizeof *columns);
+
+	if (!s || !columns)
+		return NULL;
+	for (uint32_t i = 0; i < all->n; i++) {
+		const struct dialect_column *c = &all->columns[i];
+		columns[i] = (struct scope_column){
+			.name = c->name, .type = c->type, .flags = c->flags, .inner = c};
+	}
+	*s = (struct scope_table){.name = alias, .columns = columns, .columns_n = all->n};
+	return s;
+}
+
+bool scope_same_table(struct slice stored, struct slice called)
+{
+	if (stored.n > called.n + 1 && stored.p[called.n] == '@')
+		stored.n = called.n;
+	return scope_same_name(temporary_shown(stored), temporary_shown(called));
+}
+
+static bool is_table(const struct scope_table *t, const struct ast *qualifier)
+{
+	const struct ast *database = ast_find(qualifier, AST_QUALIFIER);
+
+	return scope_same_table(t->name, qualifier->text) &&
+	       (!database || scope_same_name(t->database, database->text));
+}
+
+/* Places in the text tell whether `x` is a part of `whole`. */
+static bool contains(const struct ast *whole, const struct ast *x)
+{
+	return whole && x->at >= whole->at && x->at < whole->at + whole->n;
+}
+
+bool scope_is_aggregate(const struct ast *call)
+{
+	static const char *const names[] = {
+		"COUNT",
+		"SUM",
+		"MIN",
+		"MAX",
+		"AVG",
+		"GROUP_CONCAT",
+		"BIT_AND",
+		"BIT_OR",
+		"BIT_XOR",
+		"STD",
+		"STDDEV",
+		"STDDEV_POP",
+		"STDDEV_SAMP",
+		"VAR_POP",
+		"VAR_SAMP",
+		"VARIANCE",
+		"JSON_ARRAYAGG",
+		"JSON_OBJECTAGG",
+		"JSON_GROUP_ARRAY",
+		"JSON_GROUP_OBJECT",
+	};
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (scope_same_name(call->text, slice_str(names[i])))
+			return true;
+	/* SQLite's; with other arguments it may be a stored function. */
+	return scope_same_name(call->text, slice_str("TOTAL")) && call->first && !call->first->next;
+}
+
+/* The calls of a stored function's body have no place in the text: all of it stands where the
+ * function is called (function_body.c). */
+static bool in_placeless_aggregate(const struct ast *whole, const struct ast *x, bool inside)
+{
+	if (whole == x)
+		return inside;
+	inside |= whole->kind == AST_CALL && scope_is_aggregate(whole);
+	for (const struct ast *child = whole->first; child; child = child->next)
+		if (child->at == x->at && in_placeless_aggregate(child, x, inside))
+			return true;
+	return false;
+}
+
+static bool in_aggregate(const struct ast *whole, const struct ast *x)
+{
+	if (whole && whole->at == x->at && in_placeless_aggregate(whole, x, false))
+		return true;
+	while (whole && whole != x) {
+		if (whole->kind == AST_CALL && scope_is_aggregate(whole))
+			return true;
+		whole = whole->first;
+		while (whole && !contains(whole, x))
+			whole = whole->next;
+	}
+	return false;
+}
+
+static const struct scope_column *ambiguous(struct emit *m, const struct scope *s,
+					    const struct ast *column)
+{
+	emit_fail(m, 1052, "23000", "Column '%.*s' in %s is ambiguous", (int)column->text.n,
+		  (const char *)column->text.p, s->clause ? s->clause : "field list");
+	return NULL;
+}
+
+static const struct scope_item *find_item(struct emit *m, const struct scope *s,
+					  const struct ast *column)
+{
+	const struct scope_item *found = NULL;
+
+	if (!s->items_n || contains(s->list, column) || in_aggregate(s->having, column) ||
+	    (s->listing && s == m->scope))
+		return NULL;
+	for (uint32_t i = 0; i < s->items_n; i++) {
+		const struct scope_item *item = &s->items[i];
+		if (!letters_alike(item->name, column->text))
+			continue;
+		/* The same column twice is one. */
+		if (found && (found->x->kind != AST_COLUMN || item->x->kind != AST_COLUMN ||
+			      !scope_same_name(found->x->text, item->x->text)))
+			ambiguous(m, s, column);
+		found = item;
+	}
+	if (found && s->listing && found->x && select_aggregates(found->x))
+		emit_fail(m, 1247, "42S22",
+			  "Reference '%.*s' not supported (reference to group function)",
+			  (int)column->text.n, (const char *)column->text.p);
+	return found;
+}
+
+static const struct scope_column *find_seen(struct emit *m, const struct scope *s,
+					    const struct ast *column,
+					    bool (*same)(struct slice, struct slice),
+					    const struct scope_table **ret_table)
+{
+	const struct scope_seen *found = NULL;
+
+	for (uint32_t i = 0; i < s->seen_n; i++) {
+		if (!same(s->seen[i].column->name, column->text))
+			continue;
+		if (found)
+			return ambiguous(m, s, column);
+		found = &s->seen[i];
+	}
+	if (found)
+		*ret_table = found->table;
+	return found ? found->column : NULL;
+}
+
+static const struct scope_column *find_column(struct emit *m, const struct scope *s,
+					      const struct ast *column,
+					      bool (*same)(struct slice, struct slice),
+					      const struct scope_table **ret_table)
+{
+	const struct ast *qualifier = ast_find(column, AST_QUALIFIER);
+	const struct scope_column *found = NULL;
+
+	if (s->seen && !qualifier)
+		return find_seen(m, s, column, same, ret_table);
+	for (const struct scope_table *t = s->tables; t; t = t->next) {
+		if (qualifier && !is_table(t, qualifier))
+			continue;
+		for (uint32_t i = 0; i < t->columns_n; i++) {
+			if (!same(t->columns[i].name, column->text))
+				continue;
+			if (found)
+				return ambiguous(m, s, column);
+			found = &t->columns[i];
+			*ret_table = t;
+		}
+	}
+	return found;
+}
+
+/* The case of other letters than A to Z is ignored only if need be, since SQLite's tables may have
+ * both ä and Ä. */
+const struct scope_column *scope_column(struct emit *m, const struct scope *s,
+					const struct ast *column,
+					const struct scope_table **ret_table)
+{
+	const struct scope_column *found = find_column(m, s, column, scope_same_name, ret_table);
+
+	return found ? found : find_column(m, s, column, letters_alike, ret_table);
+}
+
+bool scope_has(const struct scope *s, const struct ast *column)
+{
+	for (const struct scope_table *t = s->tables; t; t = t->next)
+		for (uint32_t i = 0; i < t->columns_n; i++)
+			if (scope_same_name(t->columns[i].name, column->text))
+				return true;
+	return false;
+}
+
+/* The column's place among the keys of GROUP BY; UINT32_MAX: it is none. */
+static uint32_t key_of(struct emit *m, const struct scope *s, const struct scope_column *c)
+{
+	const struct ast *group = ast_find(s->grouped, AST_GROUP);
+	const struct scope_table *table;
+	uint32_t i = 0;
+
+	for (const struct ast *by = group ? group->first : NULL; by; by = by->next, i++)
+		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, c->name) &&
+		    scope_column(m, s, by->first, &table) == c)
+			return i;
+	return UINT32_MAX;
+}
+
+/* As the column is seen in a group. */
+static const struct scope_column *in_group(struct emit *m, const struct scope *s,
+					   const struct ast *column, const struct scope_table *t,
+					   const struct scope_column *found)
+{
+	uint32_t key = key_of(m, s, found);
+	struct scope_column *c;
+	struct buf as;
+
+	if (key < s->keys_n || (key == UINT32_MAX && !s->firsts) ||
+	    in_aggregate(s->grouped, column))
+		return found;
+	if (!(c = emit_memory(m, sizeof *c)))
+		return NULL;
+	*c = *found;
+	c->flags &= ~(uint32_t)MY_NOT_NULL;
+	if (key != UINT32_MAX) {
+		c->as = slice_str("NULL");
+		return c;
+	}
+	struct emit name = *m;
+	buf_init(&as, DIALECT_BYTES_MAX);
+	name.out = &as;
+	emit_put(&name, "my_first(");
+	if (found->as.n) {
+		emit_slice(&name, found->as);
+	} else {
+		emit_name(&name, t->name);
+		emit_put(&name, ".");
+		emit_name(&name, found->name);
+	}
+	emit_put(&name, ")");
+	c->as = emit_keep(m, buf_slice(&as));
+	buf_done(&as);
+	return c;
+}
+
+/* SQLite's tables have a column for the number of the row, which no definition tells. */
+static const struct scope_column *row_number(struct emit *m, const struct ast *column,
+					     const struct scope_table **ret_table)
+{
+	const struct ast *qualifier = ast_find(column, AST_QUALIFIER);
+	const struct scope_table *t = m->scope ? m->scope->tables : NULL;
+
+	if (!scope_same_name(column->text, slice_str("rowid")) &&
+	    !scope_same_name(column->text, slice_str("_rowid_")))
+		return NULL;
+	while (t && (!t->columns_n || !t->columns[0].table || t->columns[0].table->is_view ||
+		     (qualifier && !is_table(t, qualifier))))
+		t = t->next;
+	struct scope_column *c = t ? emit_memory(m, sizeof *c) : NULL;
+	if (!c)
+		return NULL;
+	c->name = column->text;
+	*ret_table = t;
+	return c;
+}
+
+/* Of the columns of tables, HAVING sees those that are selected or grouped by. */
+static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *column,
+		      const struct scope_column *found)
+{
+	const struct scope_table *table;
+
+	if (!s->having || !contains(s->having, column) || in_aggregate(s->having, column) ||
+	    found->flags & MY_FREE)
+		return false;
+	for (uint32_t i = 0; i < s->items_n; i++)
+		if (s->items[i].x && s->items[i].x->kind == AST_COLUMN &&
+		    scope_same_name(s->items[i].x->text, found->name) &&
+		    scope_column(m, s, s->items[i].x, &table) == found)
+			return false;
+	for (const struct ast *by = s->keys ? s->keys->first : NULL; by; by = by->next)
+		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, found->name))
+			return false;
+	return true;
+}
+
+/* In HAVING, a column of GROUP BY goes before an item of its name. */
+static bool is_having_key(const struct scope *s, const struct ast *column)
+{
+	if (!s->keys || !contains(s->having, column) || !scope_has(s, column))
+		return false;
+	for (uint32_t i = 0; i < s->items_n; i++)
+		if (scope_same_name(s->items[i].name, column->text) &&
+		    s->items[i].x->kind == AST_COLUMN &&
+		    scope_same_name(s->items[i].x->text, column->text))
+			return false; /* which also tells the table */
+	for (const struct ast *by = s->keys->first; by; by = by->next)
+		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, column->text))
+			return true;
+	return false;
+}
+
+static void unknown(struct emit *m, const struct ast *column)
+{
+	const struct ast *table = ast_find(column, AST_QUALIFIER),
+			 *database = table ? ast_find(table, AST_QUALIFIER) : NULL;
+	struct slice none = slice_str(""), t = table ? table->text : none,
+		     d = database ? database->text : none;
+	const char *clause = m->scope && m->scope->clause ? m->scope->clause : "field list";
+
+	emit_fail(m, 1054, "42S22", "Unknown column '%.*s%s%.*s%s%.*s' in '%s'", (int)d.n,
+		  (const char *)d.p, d.n ? "." : "", (int)t.n, (const char *)t.p, t.n ? "." : "",
+		  (int)column->text.n, (const char *)column->text.p, clause);
+}
+
+const struct scope_column *scope_find(struct emit *m, const struct ast *column,
+				      const struct scope_table **ret_table,
+				      const struct scope_item **ret_item)
+{
+	bool qualified = ast_find(column, AST_QUALIFIER) != NULL;
+
+	*ret_table = NULL;
+	*ret_item = NULL;
+	for (const struct scope *s = m->scope; s && emit_ok(m); s = s->outer) {
+		if (s->items_first && !qualified && !is_having_key(s, column))
+			*ret_item = find_item(m, s, column);
+		if (*ret_item)
+			return NULL;
+		const struct scope_column *found = scope_column(m, s, column, ret_table);
+		if (found && is_hidden(m, s, column, found))
+			break;
+		if (found && s->grouped && !m->plain)
+			return in_group(m, s, column, *ret_table, found);
+		if (found || !emit_ok(m))
+			return found;
+		if (!s->items_first && !qualified)
+			*ret_item = find_item(m, s, column);
+		if (*ret_item)
+			return NULL;
+	}
+	const struct scope_column *number = row_number(m, column, ret_table);
+	if (!number)
+		unknown(m, column);
+	return number;
+}

@@ -1,0 +1,369 @@
+/* Writing SQLite's SQL, and the errors. */
+#include "agent/planner/emit.h"
+#include "common/mysql/number.h"
+#include "agent/planner/per_user.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define NOTES_MAX 64 /* as many as a session keeps: warnings.h */
+
+uint32_t emit_values_length(struct my_type t)
+{
+	uint32_t n = t.base == MY_SET && t.values_n ? t.values_n - 1 : 0;
+
+	for (uint32_t i = 0; i < t.values_n; i++) {
+		uint32_t one = 0;
+		for (size_t k = 0; k < t.values[i].n; k++)
+			one += (t.values[i].p[k] & 0xc0) != 0x80;
+		n = t.base == MY_SET ? n + one : one > n ? one : n;
+	}
+	return n;
+}
+
+bool emit_ok(const struct emit *m)
+{
+	return !m->rc && !m->uncovered && !m->waits;
+}
+
+void emit_uncovered(struct emit *m)
+{
+	m->uncovered |= !m->rc;
+}
+
+void emit_fail(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
+{
+	char text[ERR_TEXT_MAX - 16];
+	va_list ap;
+
+	if (!emit_ok(m))
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	m->rc = err_set(m->e, ERR_REFUSED, "#%u/%s %s", number, state, text);
+}
+
+static void note(struct emit *m, bool warning, unsigned number, const char *text)
+{
+	struct dialect_note **last = &m->d->notes, *new;
+	unsigned n = 0;
+
+	for (; *last; last = &(*last)->next)
+		n++;
+	if (n == NOTES_MAX || !(new = emit_memory(m, sizeof *new)))
+		return;
+	new->number = number;
+	new->text = emit_keep(m, slice_str(text));
+	new->warning = warning;
+	*last = new;
+}
+
+void emit_note(struct emit *m, unsigned number, const char *fmt, ...)
+{
+	char text[ERR_TEXT_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	if (variables_on(m->c->session->variables, "sql_notes"))
+		note(m, false, number, text);
+}
+
+void emit_warning(struct emit *m, unsigned number, const char *fmt, ...)
+{
+	char text[ERR_TEXT_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	note(m, true, number, text);
+}
+
+void emit_slice(struct emit *m, struct slice text)
+{
+	if (!emit_ok(m))
+		return;
+	buf_append(m->out, text.p, text.n);
+	if (!buf_ok(m->out))
+		m->rc = err_set(m->e, ERR_LIMIT, "the statement is too large");
+}
+
+void emit_put(struct emit *m, const char *text)
+{
+	emit_slice(m, slice_str(text));
+}
+
+void emit_printf(struct emit *m, const char *fmt, ...)
+{
+	char text[512];
+	va_list ap;
+
+	va_start(ap, fmt);
+	int n = vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	emit_slice(m, slice_of(text, n < (int)sizeof text ? (size_t)n : sizeof text - 1));
+}
+
+static void quoted(struct emit *m, struct slice text, char quote)
+{
+	emit_slice(m, slice_of(&quote, 1));
+	while (text.n > 0) {
+		const uint8_t *at = memchr(text.p, quote, text.n);
+		size_t n = at ? (size_t)(at - text.p) + 1 : text.n;
+		emit_slice(m, slice_of(text.p, n));
+		if (at)
+			emit_slice(m, slice_of(&quote, 1));
+		text = slice_of(text.p + n, text.n - n);
+	}
+	emit_slice(m, slice_of(&quote, 1));
+}
+
+void emit_name(struct emit *m, struct slice name)
+{
+	quoted(m, name, '`');
+}
+
+void emit_text(struct emit *m, struct slice text)
+{
+	/* SQLite's texts end at a NUL. */
+	if (text.n && memchr(text.p, 0, text.n)) {
+		emit_put(m, "CAST(");
+		emit_blob(m, text);
+		emit_put(m, " AS TEXT)");
+	} else {
+		quoted(m, text, '\'');
+	}
+}
+
+void emit_blob(struct emit *m, struct slice bytes)
+{
+	static const char digits[] = "0123456789abcdef";
+
+	emit_put(m, "x'");
+	for (size_t i = 0; i < bytes.n; i++) {
+		char hex[2] = {digits[bytes.p[i] >> 4], digits[bytes.p[i] & 15]};
+		emit_slice(m, slice_of(hex, 2));
+	}
+	emit_put(m, "'");
+}
+
+void emit_whole(struct emit *m, uint64_t v)
+{
+	uint8_t bytes[NUMBER_LARGE_BYTES];
+
+	if (v <= INT64_MAX) {
+		emit_printf(m, "%llu", (unsigned long long)v);
+		return;
+	}
+	number_write_large(v, bytes);
+	emit_blob(m, slice_of(bytes, sizeof bytes));
+}
+
+void emit_insert(struct emit *m, size_t at, const char *text)
+{
+	size_t n = strlen(text), behind = m->out->len - at;
+
+	if (!emit_ok(m) || !buf_reserve(m->out, n))
+		return;
+	memmove(m->out->data + at + n, m->out->data + at, behind);
+	memcpy(m->out->data + at, text, n);
+	m->out->len += n;
+}
+
+void emit_wrap(struct emit *m, size_t at, const char *before, const char *after)
+{
+	emit_insert(m, at, before);
+	emit_put(m, after);
+}
+
+void emit_turn(struct emit *m, size_t at, size_t middle)
+{
+	size_t n = middle - at;
+
+	if (!emit_ok(m) || !buf_reserve(m->out, n))
+		return;
+	uint8_t *p = m->out->data;
+	memcpy(p + m->out->len, p + at, n);
+	memmove(p + at, p + middle, m->out->len - at);
+}
+
+void emit_end_statement(struct emit *m)
+{
+	struct dialect *d = m->d;
+
+	if (!emit_ok(m))
+		return;
+	if (d->statements_n == DIALECT_STATEMENTS_MAX)
+		m->rc = err_set(m->e, ERR_LIMIT, "the statement has too many parts");
+	else
+		d->ends[d->statements_n++] = m->out->len;
+}
+
+void *emit_memory(struct emit *m, size_t size_bytes)
+{
+	void *p = ast_allocate(m->memory, size_bytes ? size_bytes : 1);
+
+	if (p)
+		memset(p, 0, size_bytes);
+	else if (!m->rc)
+		m->rc = err_set(m->e, ERR_NOMEM, "no memory for the statement");
+	return p;
+}
+
+struct slice emit_keep(struct emit *m, struct slice text)
+{
+	uint8_t *p = emit_memory(m, text.n);
+
+	if (p && text.n)
+		memcpy(p, text.p, text.n);
+	return slice_of(p, p ? text.n : 0);
+}
+
+struct slice emit_take(struct emit *m, size_t at)
+{
+	struct slice text = {0};
+
+	if (emit_ok(m) && buf_ok(m->out))
+		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+	buf_cut(m->out, at);
+	return text;
+}
+
+static void refuse_two(struct emit *m)
+{
+	emit_fail(m, 1235, "42000",
+		  "This version of drover doesn't yet support 'one statement on tables of two "
+		  "databases'");
+}
+
+/* A statement runs in one database. */
+static bool choose(struct emit *m, struct slice database)
+{
+	struct dialect *d = m->d;
+	const char *own = m->c->session->database;
+
+	if (!database.n) {
+		if (d->database[0] && strcasecmp(d->database, own) != 0) {
+			refuse_two(m);
+			return false;
+		}
+		d->needs_database = true;
+	} else if (database.n >= sizeof d->database) {
+		emit_fail(m, 1102, "42000", "Incorrect database name '%.*s'", 64, database.p);
+		return false;
+	} else if ((d->database[0] || d->needs_database) &&
+		   (strlen(d->database[0] ? d->database : own) != database.n ||
+		    strncasecmp(d->database[0] ? d->database : own, (const char *)database.p,
+				database.n) != 0)) {
+		refuse_two(m);
+		return false;
+	} else {
+		memcpy(d->database, database.p, database.n);
+		d->database[database.n] = 0;
+		d->needs_database = false;
+	}
+	d->names_tables = true;
+	return true;
+}
+
+static void refuse_partial(struct emit *m, const struct catalog *c)
+{
+	emit_fail(m, 1104, "42000",
+		  "The tables of database '%s' have more columns and keys than rows in agent.ini "
+		  "allows to read; raise that limit",
+		  c->database);
+}
+
+const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
+{
+	const struct ast *qualifier = ast_find(name, AST_QUALIFIER);
+
+	if (!emit_ok(m) || !choose(m, qualifier ? qualifier->text : slice_str("")))
+		return NULL;
+	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+	if (strcasecmp(database, "system") == 0) {
+		emit_uncovered(m); /* the node's state: agent/sql/command.h */
+		return NULL;
+	}
+	const struct catalog *c = database[0] ? m->c->catalog(m->c->ctx, database) : NULL;
+	if (!database[0]) {
+		emit_fail(m, 1046, "3D000", "No database selected");
+		return NULL;
+	}
+	if (strcasecmp(database, "information_schema") == 0) {
+		emit_fail(m, 1044, "42000", "Access denied for user to database '%s'", database);
+		return NULL;
+	}
+	if (!c) {
+		m->waits = true;
+		if (!m->d->database[0])
+			snprintf(m->d->database, sizeof m->d->database, "%s", database);
+		return NULL;
+	}
+	m->d->schema = c->index;
+	/* These rewrite triggers and foreign keys, and would lose those that were not read. */
+	if (c->partial && m->statement &&
+	    (m->statement->kind == AST_ALTER_TABLE || m->statement->kind == AST_RENAME_TABLES)) {
+		refuse_partial(m, c);
+		return NULL;
+	}
+	return c;
+}
+
+void emit_no_table(struct emit *m, struct slice name)
+{
+	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+	const struct catalog *c = m->c->catalog(m->c->ctx, database);
+	char text[320];
+
+	if (c && c->partial)
+		refuse_partial(m, c);
+	snprintf(text, sizeof text, "#1146/42S02 Table '%.64s.%.*s' doesn't exist", database,
+		 (int)(name.n < 200 ? name.n : 200), (const char *)name.p);
+	emit_name(m, slice_str(text));
+}
+
+/* sqlite_schema, pragma_table_info: SQLite has them, and no catalogue. */
+static bool is_of_sqlite(struct slice name)
+{
+	static const char *const modules[] = {"dbstat", "json_each", "json_tree", "fts3tokenize"};
+
+	for (size_t i = 0; i < sizeof modules / sizeof modules[0]; i++)
+		if (my_name_eq(name, slice_str(modules[i])))
+			return true;
+	return (name.n > 7 && strncasecmp((const char *)name.p, "sqlite_", 7) == 0) ||
+	       (name.n > 7 && strncasecmp((const char *)name.p, "pragma_", 7) == 0) ||
+	       (name.n > 7 && strncasecmp((const char *)name.p, "drover_", 7) == 0);
+}
+
+/* In SQLite a query of WITH may name a later one, or itself without RECURSIVE. */
+static bool names_query(const struct ast *x, struct slice name)
+{
+	if (x && x->kind == AST_CTE && my_name_eq(x->text, name))
+		return true;
+	for (x = x ? x->first : NULL; x; x = x->next)
+		if (names_query(x, name))
+			return true;
+	return false;
+}
+
+const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
+{
+	const struct catalog *c = emit_catalog(m, table);
+	const struct catalog_table *t = c ? per_user_table(m, c, table->text) : NULL;
+
+	if (m->waits)
+		return NULL;
+	if (t)
+		t = emit_known(m, c, t);
+	if (c && !t && !is_of_sqlite(table->text) && !names_query(m->statement, table->text))
+		m->missing = table->text;
+	if (c && (!t || !t->table.columns_n))
+		emit_uncovered(m);
+	return t && emit_ok(m) ? t : NULL;
+}

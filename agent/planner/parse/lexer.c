@@ -1,0 +1,377 @@
+#include "agent/planner/parse/lexer.h"
+
+#include <string.h>
+
+enum {
+	NAME = 1, /* may be in a bare name */
+	DIGIT = 2,
+	HEX = 4,
+	SPACE = 8,
+};
+
+static const uint8_t classes[256] = {
+	['\t' ... '\r'] = SPACE,
+	[' '] = SPACE,
+	['$'] = NAME,
+	['_'] = NAME,
+	['0' ... '9'] = NAME | DIGIT | HEX,
+	['a' ... 'f'] = NAME | HEX,
+	['A' ... 'F'] = NAME | HEX,
+	['g' ... 'z'] = NAME,
+	['G' ... 'Z'] = NAME,
+	[0x80 ... 0xff] = NAME,
+};
+
+/* The byte `i` places on, 0 behind the end. */
+static uint8_t ahead(const struct parts *s, size_t i)
+{
+	return (size_t)(s->end - s->p) > i ? s->p[i] : 0;
+}
+
+static bool is(uint8_t c, unsigned class)
+{
+	return classes[c] & class;
+}
+
+static void skip(struct parts *s, unsigned class)
+{
+	while (s->p < s->end && is(*s->p, class))
+		s->p++;
+}
+
+static bool skip_comment(struct parts *s)
+{
+	const uint8_t *end = memmem(s->p + 2, (size_t)(s->end - s->p) - 2, "*/", 2);
+
+	if (!end)
+		return false;
+	s->p = end + 2;
+	return true;
+}
+
+/* An executable comment that is not for this version may have others inside. */
+static bool skip_executable(struct parts *s)
+{
+	const uint8_t *begin = s->p;
+
+	for (s->p += 2; s->end - s->p >= 2; s->p++) {
+		if (memcmp(s->p, "*/", 2) == 0) {
+			s->p += 2;
+			return true;
+		}
+		if (memcmp(s->p, "/*", 2) == 0) {
+			if (!skip_comment(s))
+				break;
+			s->p--;
+		}
+	}
+	s->p = begin;
+	return false;
+}
+
+/* MySQL reads five or six digits as the version; others belong to the text. */
+static bool enter_comment(struct parts *s)
+{
+	bool mariadb = ahead(s, 2) == 'M' && ahead(s, 3) == '!';
+	const uint8_t *p = s->p + (mariadb ? 4 : 3);
+	uint32_t version = 0, digits = 0;
+
+	if (!mariadb && ahead(s, 2) != '!')
+		return skip_comment(s);
+	while (digits < 6 && p + digits < s->end && is(p[digits], DIGIT))
+		version = version * 10 + (uint32_t)(p[digits++] - '0');
+	if (digits < 5)
+		version = digits = 0;
+	if (mariadb && !s->o->mariadb_version)
+		return skip_comment(s);
+	if (version > (mariadb ? s->o->mariadb_version : s->o->version))
+		return skip_executable(s);
+	s->p = p + digits;
+	s->executable = true;
+	return true;
+}
+
+/* Returns false at a comment without end. */
+static bool skip_space(struct parts *s)
+{
+	for (;;) {
+		uint8_t c = ahead(s, 0), next = ahead(s, 1);
+		if (is(c, SPACE)) {
+			s->p++;
+		} else if (c == '#' || (c == '-' && next == '-' &&
+					(s->end - s->p == 2 || ahead(s, 2) <= ' '))) {
+			const uint8_t *end = memchr(s->p, '\n', (size_t)(s->end - s->p));
+			s->p = end ? end + 1 : s->end;
+		} else if (c == '/' && next == '*') {
+			if (!enter_comment(s))
+				return false;
+		} else if (s->executable && c == '*' && next == '/') {
+			s->executable = false;
+			s->p += 2;
+		} else {
+			return true;
+		}
+	}
+}
+
+static bool escapes(const struct parts *s, uint8_t quote)
+{
+	return quote != '`' && !(s->o->modes & PARSE_NO_BACKSLASH_ESCAPES);
+}
+
+/* Takes what is quoted; s->p is at the first quote. */
+static enum word quoted(struct parts *s, enum word word)
+{
+	uint8_t quote = *s->p++;
+	bool escaping = escapes(s, quote);
+
+	for (; s->p < s->end; s->p++) {
+		if (*s->p == quote) {
+			if (ahead(s, 1) != quote) {
+				s->p++;
+				return word;
+			}
+			s->p++;
+		} else if (*s->p == '\\' && escaping) {
+			s->p++;
+		}
+	}
+	s->p = s->end;
+	return S_BAD;
+}
+
+/* x'1f', b'101': S_BAD with other digits in it. */
+static enum word quoted_digits(struct parts *s, enum word word)
+{
+	const uint8_t *p = s->p += 2;
+
+	while (s->p < s->end && (word == S_HEX ? is(*s->p, HEX) : *s->p == '0' || *s->p == '1'))
+		s->p++;
+	if (ahead(s, 0) != '\'' || (word == S_HEX && (s->p - p) % 2))
+		return S_BAD;
+	s->p++;
+	return word;
+}
+
+static enum word number(struct parts *s)
+{
+	const uint8_t *begin = s->p;
+	enum word word = S_INTEGER;
+
+	if (*s->p == '0' && (ahead(s, 1) == 'x' || ahead(s, 1) == 'b')) {
+		enum word radix = s->p[1] == 'x' ? S_HEX : S_BITS;
+		s->p += 2;
+		while (s->p < s->end &&
+		       (radix == S_HEX ? is(*s->p, HEX) : *s->p == '0' || *s->p == '1'))
+			s->p++;
+		if (s->p - begin > 2 && !is(ahead(s, 0), NAME))
+			return radix;
+		skip(s, NAME);
+		return S_NAME;
+	}
+	skip(s, DIGIT);
+	if (ahead(s, 0) == '.' && ahead(s, 1) != '.') {
+		s->p++;
+		skip(s, DIGIT);
+		word = S_DECIMAL;
+	}
+	if ((ahead(s, 0) | 0x20) == 'e') {
+		size_t sign = ahead(s, 1) == '+' || ahead(s, 1) == '-';
+		if (is(ahead(s, 1 + sign), DIGIT)) {
+			s->p += 1 + sign;
+			skip(s, DIGIT);
+			return S_FLOAT;
+		}
+	}
+	if (word == S_INTEGER && is(ahead(s, 0), NAME)) {
+		skip(s, NAME);
+		return S_NAME; /* a name may begin with digits */
+	}
+	return word;
+}
+
+/* @name, @'name', also a host behind a user's name; "@@" alone, its name comes next. */
+static enum word variable(struct parts *s)
+{
+	s->p++;
+	uint8_t c = ahead(s, 0);
+	if (c == '@') {
+		s->p++;
+		return S_SYSTEM;
+	}
+	if (c == '`' || c == '\'' || c == '"')
+		return quoted(s, S_VARIABLE);
+	while (s->p < s->end && (is(*s->p, NAME) || *s->p == '.'))
+		s->p++;
+	return S_VARIABLE;
+}
+
+struct symbol {
+	char text[4];
+	uint16_t n, word;
+};
+
+/* Those of several bytes, longer ones first. */
+static const struct symbol symbols[] = {
+	{"<=>", 3, S_NULL_SAFE}, {"->>", 3, S_ARROW_TEXT}, {"<=", 2, S_LE},	{">=", 2, S_GE},
+	{"<>", 2, S_NE},	 {"!=", 2, S_NE},	   {"<<", 2, S_LEFT},	{">>", 2, S_RIGHT},
+	{"||", 2, S_PIPES},	 {"&&", 2, W_AND},	   {":=", 2, S_ASSIGN}, {"->", 2, S_ARROW},
+};
+
+static const uint16_t single[128] = {
+	['='] = S_EQ,	 ['<'] = S_LT,	  ['>'] = S_GT,	       ['+'] = S_PLUS,	['-'] = S_MINUS,
+	['*'] = S_STAR,	 ['/'] = S_SLASH, ['%'] = W_MOD,       ['|'] = S_OR,	['&'] = S_AND,
+	['^'] = S_XOR,	 ['~'] = S_TILDE, ['!'] = S_BANG,      ['('] = S_OPEN,	[')'] = S_CLOSE,
+	[','] = S_COMMA, ['.'] = S_DOT,	  [';'] = S_SEMICOLON, ['{'] = S_BRACE, ['}'] = S_BRACE_END,
+	[':'] = S_COLON, ['?'] = S_PARAM,
+};
+
+static enum word symbol(struct parts *s)
+{
+	uint8_t c = *s->p;
+	size_t left = (size_t)(s->end - s->p);
+	/* Only before one of these there is more to it. */
+	bool longer = left > 1 && memchr("=<>|&", s->p[1], 5);
+
+	for (size_t i = 0; longer && i < sizeof symbols / sizeof symbols[0]; i++) {
+		const struct symbol *y = &symbols[i];
+		if (c == (uint8_t)y->text[0] && left >= y->n && memcmp(s->p, y->text, y->n) == 0) {
+			s->p += y->n;
+			return y->word;
+		}
+	}
+	s->p++;
+	return c < sizeof single / sizeof single[0] && single[c] ? single[c] : S_BAD;
+}
+
+static enum word name(struct parts *s)
+{
+	const uint8_t *begin = s->p;
+	uint8_t next = ahead(s, 1);
+
+	if (next == '\'' && (*begin | 0x20) == 'x')
+		return quoted_digits(s, S_HEX);
+	if (next == '\'' && (*begin | 0x20) == 'b')
+		return quoted_digits(s, S_BITS);
+	if (next == '\'' && (*begin | 0x20) == 'n') {
+		s->p++;
+		return quoted(s, S_NATIONAL);
+	}
+	skip(s, NAME);
+	return word_of(begin, (size_t)(s->p - begin));
+}
+
+/* Directly behind a name a dot belongs to the name: a.1b is no .1 */
+static bool begins_fraction(const struct parts *s)
+{
+	return ahead(s, 0) == '.' && is(ahead(s, 1), DIGIT) &&
+	       !(s->p > s->begin && (is(s->p[-1], NAME) || s->p[-1] == '`'));
+}
+
+struct part parts_next(struct parts *s)
+{
+	struct part t = {.word = S_BAD, .at = 0};
+
+	if (!skip_space(s)) {
+		t.at = (uint32_t)(s->p - s->begin);
+		t.n = (uint32_t)(s->end - s->p);
+		s->p = s->end;
+		return t;
+	}
+	const uint8_t *begin = s->p;
+	uint8_t c = ahead(s, 0);
+	if (s->p == s->end)
+		t.word = S_END;
+	else if (is(c, DIGIT) || begins_fraction(s))
+		t.word = number(s);
+	else if (is(c, NAME))
+		t.word = name(s);
+	else if (c == '`')
+		t.word = quoted(s, S_QUOTED);
+	else if (c == '\'')
+		t.word = quoted(s, S_TEXT);
+	else if (c == '"')
+		t.word = quoted(s, s->o->modes & PARSE_ANSI_QUOTES ? S_QUOTED : S_TEXT);
+	else if (c == '@')
+		t.word = variable(s);
+	else if (c == '\\' && ahead(s, 1) == 'N')
+		t.word = (s->p += 2, W_NULL);
+	else if (c == '.' && ahead(s, 1) == '.')
+		t.word = (s->p += 2, S_DOTS);
+	else
+		t.word = symbol(s);
+	t.at = (uint32_t)(begin - s->begin);
+	t.n = (uint32_t)(s->p - begin);
+	return t;
+}
+
+/* Without quotes, @, and the letter before them. */
+static struct slice inside(const struct parts *s, const struct part *t, uint8_t *ret_quote)
+{
+	const uint8_t *p = s->begin + t->at, *end = p + t->n;
+	bool digits = t->word == S_HEX || t->word == S_BITS;
+
+	*ret_quote = 0;
+	if (t->word == S_VARIABLE || t->word == S_NATIONAL)
+		p++;
+	else if (digits)
+		p += 1 + (*p == '0');
+	if (p < end && (*p == '\'' || *p == '"' || *p == '`')) {
+		*ret_quote = *p++;
+		end--;
+	}
+	return slice_of(p, (size_t)(end - p));
+}
+
+struct slice parts_content(const struct parts *s, const struct part *t, bool *ret_escaped)
+{
+	uint8_t quote;
+	struct slice text = inside(s, t, &quote);
+
+	*ret_escaped = quote && text.n &&
+		       (memchr(text.p, quote, text.n) ||
+			(escapes(s, quote) && memchr(text.p, '\\', text.n)));
+	return text;
+}
+
+static uint8_t meant(uint8_t c)
+{
+	switch (c) {
+	case '0':
+		return 0;
+	case 'n':
+		return '\n';
+	case 'r':
+		return '\r';
+	case 't':
+		return '\t';
+	case 'b':
+		return '\b';
+	case 'Z':
+		return 0x1a;
+	default:
+		return c;
+	}
+}
+
+size_t parts_unescape(const struct parts *s, const struct part *t, uint8_t *ret_text)
+{
+	uint8_t quote, *to = ret_text;
+	struct slice text = inside(s, t, &quote);
+	bool escaping = escapes(s, quote);
+
+	for (const uint8_t *p = text.p, *end = p + text.n; p < end; p++) {
+		if (*p == quote && p + 1 < end) {
+			p++;
+			*to++ = quote;
+		} else if (*p == '\\' && escaping && p + 1 < end) {
+			p++;
+			if (*p == '%' || *p == '_')
+				*to++ = '\\';
+			*to++ = meant(*p);
+		} else {
+			*to++ = *p;
+		}
+	}
+	return (size_t)(to - ret_text);
+}

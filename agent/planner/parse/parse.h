@@ -1,0 +1,43 @@
+/* Parses MySQL's SQL, one statement at a time, into a tree (tree.h).
+ *
+ * What it knows is MySQL 8.0's grammar and those parts of MariaDB's that do not contradict it. It
+ * knows no names, types or rights: what is refused here is a syntax error in MySQL too. A word that
+ * only one of the two reserves may be a name.
+ *
+ * Bounds: the text has at most PARSE_BYTES_MAX, parentheses, subqueries and blocks nest at most
+ * PARSE_DEPTH_MAX deep, trees are bounded in tree.h. Beyond them it is ERR_LIMIT, at once.
+ *
+ * Pure; any thread.
+ */
+#ifndef DROVER_AGENT_PLANNER_PARSE_PARSE_H
+#define DROVER_AGENT_PLANNER_PARSE_PARSE_H
+
+#include "common/err.h"
+#include "agent/planner/parse/tree.h"
+
+#define PARSE_BYTES_MAX (1u << 30)
+#define PARSE_DEPTH_MAX 200
+
+/* What the text means depends on these parts of sql_mode. */
+enum parse_mode {
+	PARSE_ANSI_QUOTES = 1,	   /* "a" is a name */
+	PARSE_PIPES_AS_CONCAT = 2, /* || joins texts */
+	PARSE_NO_BACKSLASH_ESCAPES = 4,
+	PARSE_HIGH_NOT_PRECEDENCE = 8, /* NOT binds as ! does */
+	PARSE_REAL_AS_FLOAT = 16,
+};
+
+struct parse_options {
+	unsigned modes;
+	/* Executable comments up to these versions are read. */
+	uint32_t version;	  /* 80036 for 8.0.36 */
+	uint32_t mariadb_version; /* 0: MariaDB's are comments */
+};
+
+/* Parses the statement that begins at *at and moves *at behind it and its semicolon. Returns 1, or
+ * 0 if there is none; ERR_INVALID with MySQL's text, which tells the place; ERR_LIMIT; ERR_NOMEM.
+ * The tree is in `memory`, and needs `sql`, until ast_release. */
+int parse_statement(struct slice sql, const struct parse_options *o, size_t *at,
+		    struct ast_memory *memory, struct ast **ret_statement, struct err *e);
+
+#endif

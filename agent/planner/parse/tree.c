@@ -1,0 +1,101 @@
+#include "agent/planner/parse/tree.h"
+
+#include <stdalign.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#define CHUNK_BYTES_MIN (4u << 10)
+#define CHUNK_BYTES_MAX (2u << 20) /* a large page of the processor's */
+
+struct ast_chunk {
+	struct ast_chunk *next;
+	size_t size_bytes;
+	alignas(max_align_t) uint8_t data[];
+};
+
+/* Long statements take whole large pages: the kernel needs more time to give out the same memory in
+ * small ones than the parser to fill it. */
+static struct ast_chunk *new_chunk(size_t size_bytes)
+{
+	if (size_bytes != CHUNK_BYTES_MAX)
+		return malloc(size_bytes);
+	void *p = aligned_alloc(size_bytes, size_bytes);
+	if (p)
+		madvise(p, size_bytes, MADV_HUGEPAGE);
+	return p;
+}
+
+/* Chunks double, so that a short statement takes little and a long one few calls of malloc. */
+static bool grow(struct ast_memory *m, size_t least)
+{
+	size_t size = m->chunks ? m->chunks->size_bytes * 2 : CHUNK_BYTES_MIN;
+
+	if (size > CHUNK_BYTES_MAX)
+		size = CHUNK_BYTES_MAX;
+	if (size < sizeof(struct ast_chunk) + least)
+		size = sizeof(struct ast_chunk) + least;
+	struct ast_chunk *c = new_chunk(size);
+	if (!c)
+		return false;
+	c->next = m->chunks;
+	c->size_bytes = size;
+	m->chunks = c;
+	m->p = c->data;
+	m->end = (uint8_t *)c + size;
+	return true;
+}
+
+void *ast_allocate(struct ast_memory *m, size_t size_bytes)
+{
+	size_bytes = (size_bytes + alignof(struct ast) - 1) & ~(alignof(struct ast) - 1);
+	if ((size_t)(m->end - m->p) < size_bytes && !grow(m, size_bytes))
+		return NULL;
+	void *p = m->p;
+	m->p += size_bytes;
+	return p;
+}
+
+static void free_newest(struct ast_memory *m)
+{
+	struct ast_chunk *c = m->chunks;
+
+	m->chunks = c->next;
+	free(c);
+}
+
+size_t ast_bytes(const struct ast_memory *m)
+{
+	size_t n = 0;
+
+	for (const struct ast_chunk *c = m->chunks; c; c = c->next)
+		n += c->size_bytes;
+	return n;
+}
+
+void ast_release(struct ast_memory *m)
+{
+	while (m->chunks)
+		free_newest(m);
+	*m = (struct ast_memory){0};
+}
+
+void ast_clear(struct ast_memory *m)
+{
+	while (m->chunks && (m->chunks->next || m->chunks->size_bytes > CHUNK_BYTES_MIN))
+		free_newest(m);
+	struct ast_chunk *first = m->chunks;
+	*m = (struct ast_memory){.chunks = first};
+	if (first) {
+		m->p = first->data;
+		m->end = (uint8_t *)first + first->size_bytes;
+	}
+}
+
+struct ast *ast_find(const struct ast *parent, enum ast_kind kind)
+{
+	struct ast *n = parent->first;
+
+	while (n && n->kind != kind)
+		n = n->next;
+	return n;
+}

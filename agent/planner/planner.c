@@ -1,0 +1,496 @@
+#include "agent/planner/planner.h"
+
+#include "agent/planner/authorize.h"
+#include "agent/mysql/session/calls.h"
+#include "agent/planner/dml/change.h"
+#include "agent/planner/expr/operand.h"
+#include "agent/mysql/routine/frame.h"
+#include "agent/planner/parse/parse.h"
+#include "agent/planner/per_user.h"
+#include "agent/planner/qualifier.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* For agent/mysql/session/session.c. */
+static void leave(struct emit *m, const struct ast *x)
+{
+	m->d->tree = x;
+}
+
+static bool is_query(const struct ast *x)
+{
+	return x->kind == AST_SELECT || x->kind == AST_VALUES || x->kind == AST_TABLE_QUERY ||
+	       x->kind == AST_COMPOUND;
+}
+
+#define CALLS_TEXT_MAX 65536 /* of a statement in which calls are looked for */
+
+struct planner {
+	enum ast_kind kind;
+	void (*plan)(struct emit *m, const struct ast *x);
+	enum dialect_kind becomes;
+};
+
+static void explain(struct emit *m, const struct ast *x);
+
+static const struct planner planners[] = {
+	{AST_SELECT, plan_query, DIALECT_READ},
+	{AST_VALUES, plan_query, DIALECT_READ},
+	{AST_TABLE_QUERY, plan_query, DIALECT_READ},
+	{AST_COMPOUND, plan_query, DIALECT_READ},
+	{AST_INSERT, plan_insert, DIALECT_WRITE},
+	{AST_UPDATE, plan_update, DIALECT_WRITE},
+	{AST_DELETE, plan_delete, DIALECT_WRITE},
+	{AST_CREATE_TABLE, plan_create_table, DIALECT_WRITE},
+	{AST_ALTER_TABLE, plan_alter_table, DIALECT_WRITE},
+	{AST_CREATE_INDEX, plan_create_index, DIALECT_WRITE},
+	{AST_DROP_INDEX, plan_drop_index, DIALECT_WRITE},
+	{AST_CREATE_VIEW, plan_create_view, DIALECT_WRITE},
+	{AST_CREATE_TRIGGER, plan_create_trigger, DIALECT_WRITE},
+	{AST_CREATE_ROUTINE, plan_create_routine, DIALECT_WRITE},
+	{AST_INVOKE, plan_invoke, DIALECT_SESSION},
+	{AST_BLOCK, plan_compound, DIALECT_SESSION},
+	{AST_IF, plan_compound, DIALECT_SESSION},
+	{AST_CASE, plan_compound, DIALECT_SESSION},
+	{AST_LOOP, plan_compound, DIALECT_SESSION},
+	{AST_SIGNAL, plan_compound, DIALECT_SESSION},
+	{AST_DIAGNOSTICS, plan_compound, DIALECT_SESSION},
+	{AST_DROP_OBJECTS, plan_drop, DIALECT_WRITE},
+	{AST_RENAME_TABLES, plan_rename, DIALECT_WRITE},
+	{AST_TRUNCATE, plan_truncate, DIALECT_WRITE},
+	{AST_SHOW, plan_show, DIALECT_READ},
+	{AST_DESCRIBE, plan_describe, DIALECT_READ},
+	{AST_EXPLAIN, explain, DIALECT_READ},
+	{AST_SET, plan_set, DIALECT_SET},
+	{AST_DO, plan_do, DIALECT_SET},
+	{AST_PREPARE, plan_dynamic, DIALECT_SESSION},
+	{AST_EXECUTE, plan_dynamic, DIALECT_SESSION},
+	{AST_DEALLOCATE, leave, DIALECT_SESSION},
+	{AST_SAVEPOINT, leave, DIALECT_SESSION},
+	{AST_LOAD, leave, DIALECT_SESSION},
+	{AST_LOCK_TABLES, leave, DIALECT_SESSION},
+	{AST_UNLOCK, leave, DIALECT_SESSION},
+	{AST_USE, plan_use, DIALECT_USE},
+	{AST_BEGIN, plan_begin, DIALECT_BEGIN},
+	{AST_END, plan_end, DIALECT_COMMIT},
+	{AST_KILL, plan_kill, DIALECT_KILL},
+	{AST_MAINTAIN, plan_maintain, DIALECT_READ},
+	{AST_CREATE_DATABASE, plan_create_database, DIALECT_DATABASE},
+	{AST_ALTER_DATABASE, plan_alter_database, DIALECT_DONE},
+	{AST_OTHER, plan_other, DIALECT_DONE},
+};
+
+static const struct planner *planner_of(const struct ast *x)
+{
+	static const struct planner diagnostics = {AST_SHOW, leave, DIALECT_SESSION};
+
+	if (x->kind == AST_SHOW && (x->word == W_WARNINGS || x->word == W_ERRORS))
+		return &diagnostics;
+	for (size_t i = 0; i < sizeof planners / sizeof planners[0]; i++)
+		if (planners[i].kind == x->kind)
+			return &planners[i];
+	return NULL;
+}
+
+static bool is_on_rows(const struct ast *x)
+{
+	return is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
+	       x->kind == AST_DELETE;
+}
+
+/* The plan of the first statement that it becomes. With a FORMAT, SQLite's own columns tell it. */
+static void explain(struct emit *m, const struct ast *x)
+{
+	const struct ast *format = ast_find(x, AST_OPTION), *statement = x->first;
+	struct dialect *d = m->d;
+
+	while (statement && statement->kind == AST_OPTION)
+		statement = statement->next;
+	if (!statement || !is_on_rows(statement)) {
+		emit_uncovered(m);
+		return;
+	}
+	emit_put(m, "EXPLAIN QUERY PLAN ");
+	planner_of(statement)->plan(m, statement);
+	if (!emit_ok(m) || !d->statements_n)
+		return;
+	buf_cut(&d->sql, d->ends[0]);
+	d->statements_n = 1;
+	d->columns = NULL;
+	d->columns_n = 0;
+	d->ids = IDS_NONE;
+	d->counts = d->finds_rows = d->locks = false;
+	d->lifts = d->skips = 0;
+	d->explains = !format;
+}
+
+/* How many parameters the text has so far: the parser counts them from 0. */
+uint32_t plan_params(const struct ast *x)
+{
+	uint32_t n = x->kind == AST_PARAM ? (uint32_t)x->number + 1 : 0;
+
+	for (const struct ast *child = x->first; child; child = child->next) {
+		uint32_t m = plan_params(child);
+		n = m > n ? m : n;
+	}
+	return n;
+}
+
+/* What IF EXISTS and IF NOT EXISTS pass over in silence. */
+static void note_existence(struct emit *m, const struct ast *x)
+{
+	bool drops = x->kind == AST_DROP_OBJECTS && x->flags & AST_F_IF_EXISTS && !m->d->notes &&
+		     (x->word == W_TABLE || x->word == W_VIEW),
+	     creates = (x->kind == AST_CREATE_TABLE || x->kind == AST_CREATE_VIEW) &&
+		       x->flags & AST_F_IF_NOT_EXISTS;
+	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+	uint64_t schema = m->d->schema; /* 0 for the release, which knows nothing of it */
+	const struct catalog *c =
+		(drops || creates) && database[0] ? m->c->catalog(m->c->ctx, database) : NULL;
+	m->d->schema = schema;
+
+	for (const struct ast *t = c ? ast_find(x, AST_TABLE) : NULL; t; t = t->next) {
+		bool known = t->kind != AST_TABLE || catalog_table(c, t->text);
+		struct slice name = temporary_shown(t->text);
+		int n = (int)(name.n < 256 ? name.n : 256);
+		if (drops && !known && x->word == W_VIEW)
+			emit_note(m, 4092, "Unknown VIEW: '%s.%.*s'", database, n, name.p);
+		else if (drops && !known)
+			emit_note(m, 1051, "Unknown table '%s.%.*s'", database, n, name.p);
+		else if (creates && t->kind == AST_TABLE && known)
+			emit_note(m, 1050, "Table '%.*s' already exists", n, name.p);
+	}
+}
+
+/* Puts the session's answers in the place of its functions (calls.h), and returns the first call
+ * that has none yet. */
+static struct ast *answer_calls(struct emit *m, struct ast *x, uint32_t *at)
+{
+	const struct dialect_context *s = m->c->session;
+	struct ast *found = NULL;
+
+	for (struct ast *child = x->first; child && !found; child = child->next)
+		found = answer_calls(m, child, at);
+	if (found || x->kind != AST_CALL || call_of(x->text) == CALL_NONE)
+		return found;
+	if (!s->describes && *at == s->answers_n)
+		return x;
+	m->d->fleeting = true;
+	const struct value *v = s->describes ? NULL : &s->answers[(*at)++];
+	char text[24];
+	snprintf(text, sizeof text, "%lld", v && v->type == VALUE_INT ? (long long)v->i : 1);
+	x->kind = v && v->type == VALUE_NULL ? AST_NULL : AST_INTEGER;
+	x->flags |= AST_F_QUOTED; /* its column keeps the name of the call */
+	x->text = emit_keep(m, slice_str(text));
+	x->first = NULL;
+	return NULL;
+}
+
+/* sql_safe_updates and sql_select_limit, which mariadb --safe-updates sets. */
+static void keep_safe(struct emit *m, struct ast *x)
+{
+	const struct variables *v = m->c->session->variables;
+	bool changes = x->kind == AST_UPDATE || x->kind == AST_DELETE;
+	char text[24];
+
+	if (ast_find(x, AST_LIMIT))
+		return;
+	if (v->safe_updates && changes && !ast_find(x, AST_WHERE))
+		emit_fail(m, 1175, "HY000",
+			  "You are using safe update mode and you tried to update a table without "
+			  "a WHERE that uses a KEY column");
+	if (!v->select_limit || (x->kind != AST_SELECT && x->kind != AST_COMPOUND))
+		return;
+	struct ast *limit = emit_memory(m, 2 * sizeof *limit), **last = &x->first;
+	if (!limit)
+		return;
+	snprintf(text, sizeof text, "%llu", (unsigned long long)v->select_limit);
+	limit[0].kind = AST_LIMIT;
+	limit[0].height = 1;
+	limit[0].first = &limit[1];
+	limit[1].kind = AST_INTEGER;
+	limit[1].text = emit_keep(m, slice_str(text));
+	while (*last)
+		last = &(*last)->next;
+	*last = limit;
+}
+
+static bool may_call(const struct ast *x)
+{
+	return x->n < CALLS_TEXT_MAX &&
+	       (x->kind == AST_SELECT || x->kind == AST_DO || x->kind == AST_SET);
+}
+
+/* Is there a call of one of our functions? */
+static bool has_ours(struct slice sql)
+{
+	for (size_t i = 0; i + 3 < sql.n; i++) {
+		if (sql.p[i] == '\'' || sql.p[i] == '`') {
+			const uint8_t *end = memchr(sql.p + i + 1, sql.p[i], sql.n - i - 1);
+			i = end ? (size_t)(end - sql.p) : sql.n;
+		} else if (memcmp(sql.p + i, "my_", 3) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* What nodes of the release understand. */
+static void suit_release(struct emit *m)
+{
+	struct dialect *d = m->d;
+
+	d->counts = d->defines = false;
+	d->lifts = 0;
+	d->ids = IDS_GUESSED;
+	d->schema = 0;
+	if (m->plain && has_ours(buf_slice(&d->sql)))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'this statement while there "
+			  "are nodes of an older version': upgrade them");
+}
+
+/* The leader may know a table that this node does not have yet: then it finds these definitions
+ * outdated, and the statement is planned again. Else it tells that there is none. */
+static void ask_for_missing(struct emit *m)
+{
+	struct dialect *d = m->d;
+	struct buf sql = d->sql, names = d->names;
+	struct ast_memory memory = d->memory;
+	/* Only queries are asked about when they are prepared. */
+	bool reads =
+		d->kind == DIALECT_READ || (m->c->session->describes && is_on_rows(m->statement));
+	struct dialect none = {.kind = reads ? DIALECT_READ : DIALECT_WRITE,
+			       .fleeting = true,
+			       .schema = d->schema,
+			       .temporary = d->temporary,
+			       .needs_database = d->needs_database,
+			       .names_tables = true};
+
+	memcpy(none.database, d->database, sizeof none.database);
+	buf_clear(&sql);
+	buf_clear(&names);
+	*d = none;
+	d->sql = sql;
+	d->names = names;
+	d->memory = memory;
+	m->uncovered = false;
+	m->out = &d->sql;
+	d->authorized = true; /* it touches no row */
+	emit_put(m, d->kind == DIALECT_READ ? "SELECT 1 FROM " : "DELETE FROM ");
+	emit_no_table(m, m->missing);
+	emit_put(m, " WHERE 0");
+	emit_end_statement(m);
+}
+
+/* IF EXISTS or IF NOT EXISTS left nothing to do, judging by this node's definitions, which may be
+ * outdated. A statement without effect lets the leader check them. */
+static void confirm_skipped(struct emit *m)
+{
+	struct dialect *d = m->d;
+
+	if (!emit_ok(m) || d->kind != DIALECT_DONE || !d->notes || !d->schema || d->temporary)
+		return;
+	d->kind = DIALECT_WRITE;
+	d->defines = false;
+	emit_put(m, "DROP VIEW IF EXISTS `#none`");
+	emit_end_statement(m);
+}
+
+/* The request's last statement asks what functions had to tell. */
+static void ask_warnings(struct emit *m, const struct ast *x)
+{
+	uint32_t params_n = plan_params(x);
+	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
+
+	if (!(m->warns || tallies) || !m->d->statements_n || !(is_on_rows(x) || x->kind == AST_SET))
+		return;
+	emit_put(m, "SELECT my_warned(");
+	if (params_n) /* each statement is given all of them */
+		emit_printf(m, "?%u", params_n);
+	emit_put(m, tallies ? "),my_tally(0),my_tally(1),my_tally(2)" : ")");
+	emit_end_statement(m);
+	m->d->warned = m->d->statements_n;
+}
+
+static int run(struct emit *m, const struct planner *p, struct ast *x)
+{
+	struct dialect *d = m->d;
+
+	bool assigns = is_on_rows(x) || x->kind == AST_DO || x->kind == AST_SET;
+
+	m->statement = x;
+	d->kind = p->becomes;
+	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE) && !stored_lax(m, x);
+	d->authorized = authorize_statement(m, x);
+	if (assigns)
+		assigned_begin(m, x);
+	if (x->kind == AST_INSERT && emit_ok(m))
+		view_insert(m, x);
+	if (emit_ok(m) && per_user_check(m, x))
+		p->plan(m, x);
+	qualifier_check(m, x);
+	authorize_planned(m, x);
+	confirm_skipped(m);
+	view_check(m, x);
+	if (!m->plain)
+		ask_warnings(m, x);
+	if (assigns)
+		assigned_end(m, x);
+	if (m->uncovered && m->missing.n && !m->rc)
+		ask_for_missing(m);
+	if (!m->c->session->functions && emit_ok(m))
+		suit_release(m);
+	d->fleeting |= !is_on_rows(x) || d->names_n || d->notes;
+	if (m->waits)
+		return PLAN_WAITS;
+	if (m->wanted && emit_ok(m)) {
+		d->kind = DIALECT_SESSION;
+		d->tree = m->wanted;
+		return PLAN_DONE;
+	}
+	if (m->uncovered)
+		return PLAN_NOT;
+	if (!m->rc && (!buf_ok(&d->sql) || !buf_ok(&d->names)))
+		m->rc = err_set(m->e, ERR_LIMIT, "the statement is too large");
+	if (m->rc)
+		return m->rc;
+	note_existence(m, x);
+	d->bound_n = plan_params(x);
+	return PLAN_DONE;
+}
+
+/* COLLATE NOCASE and RTRIM are SQLite's, and so is the whole statement. */
+static bool is_of_sqlite(const struct ast *x)
+{
+	struct slice name = x->kind == AST_COLLATE ? x->text
+			    : x->kind == AST_OPTION && x->word == W_COLLATE && x->first
+				    ? x->first->text
+				    : slice_str("");
+
+	if (my_name_eq(name, slice_str("NOCASE")) || my_name_eq(name, slice_str("RTRIM")))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (is_of_sqlite(x))
+			return true;
+	return false;
+}
+
+/* `x`: NULL if the text does not parse. */
+static int plan_tree(struct dialect *d, struct slice sql, unsigned modes, struct ast *x,
+		     const struct plan_context *c, struct err *e)
+{
+	const struct dialect_context *s = c->session;
+	struct emit m = {.c = c,
+			 .sql = sql,
+			 .d = d,
+			 .out = &d->sql,
+			 .memory = &d->memory,
+			 .e = e,
+			 .modes = modes};
+	const struct planner *p = x ? planner_of(x) : NULL;
+	int rc;
+
+	if (p && (is_on_rows(x) || p->becomes == DIALECT_WRITE) &&
+	    (dialect_has_mode(s->variables, "SQLITE") || is_of_sqlite(x)))
+		p = NULL;
+
+	if (x && s->frame)
+		frame_put(s->frame, x, &d->memory);
+	if (p)
+		temporary_resolve(&m, x);
+	uint32_t answered = 0, params_n = x ? plan_params(x) : 0;
+	struct ast *call = x && may_call(x) ? answer_calls(&m, x, &answered) : NULL;
+	if (call) {
+		d->kind = DIALECT_SESSION;
+		d->tree = call;
+		d->fleeting = true;
+		rc = PLAN_DONE;
+	} else if (p) {
+		keep_safe(&m, x);
+		if (!s->functions && !(s->reads_here && is_query(x)))
+			m.plain = PLAIN_RELEASED;
+		rc = run(&m, p, x);
+	} else {
+		rc = PLAN_NOT;
+	}
+	/* ANALYZE and CHECK TABLE have nothing to do for any table. */
+	if (rc == PLAN_NOT && !(x && x->kind == AST_MAINTAIN) &&
+	    (d->temporary ||
+	     (temporaries_any(c->temporaries) && temporary_is_named(c->temporaries, sql))))
+		rc = m.rc = err_set(e, ERR_REFUSED,
+				    "#1235/42000 This version of drover doesn't yet support 'this "
+				    "statement on a temporary table'");
+	if (d->temporary)
+		temporary_tell(&m);
+	bool fleeting = d->fleeting;
+	if (rc == PLAN_NOT)
+		dialect_clear(d);
+	d->params_n = params_n;
+	d->fleeting = fleeting;
+	return rc;
+}
+
+/* What stands behind SET STATEMENT … FOR; NULL: it is another statement. */
+static struct ast *statement_for(const struct ast *x)
+{
+	struct ast *last = x && x->kind == AST_SET ? x->first : NULL;
+
+	while (last && last->next)
+		last = last->next;
+	return last && last->kind != AST_ASSIGN && last->kind != AST_OPTION &&
+			       last->kind != AST_ISOLATION
+		       ? last
+		       : NULL;
+}
+
+/* The statement is planned with a copy of the session's settings. Those that the session carries
+ * out itself, as CALL, would not see it. */
+static int plan_for(struct dialect *d, struct slice sql, const struct ast *x,
+		    const struct plan_context *c, struct err *e)
+{
+	struct dialect_context session = *c->session;
+	struct plan_context own = *c;
+	struct variables v;
+
+	variables_init(&v);
+	own.session = &session;
+	session.variables = &v;
+	int rc = variables_copy(&v, c->session->variables, e);
+	if (!rc)
+		rc = set_for_statement(x, &v, e);
+	if (!rc)
+		rc = plan_tree(d, sql, dialect_modes(v.modes), statement_for(x), &own, e);
+	if (rc == PLAN_NOT || (rc == PLAN_DONE && d->kind == DIALECT_SESSION &&
+			       d->tree->kind != AST_CALL && d->tree->kind != AST_SHOW))
+		rc = my_refuse(e, 1235, "42000",
+			       "This version of drover doesn't yet support 'SET STATEMENT for this "
+			       "statement'");
+	d->has_settings = d->fleeting = true;
+	d->foreign_key_checks = v.foreign_key_checks;
+	d->timeout_ms = v.timeout_ms;
+	if (!d->waits && v.lock_wait_s) {
+		d->waits = true;
+		d->wait_s = v.lock_wait_s;
+	}
+	variables_done(&v);
+	return rc;
+}
+
+int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan_context *c,
+	      struct err *e)
+{
+	struct parse_options o = {.version = LEXER_VERSION,
+				  .modes = dialect_modes(c->session->variables->modes)};
+	struct ast *x = NULL;
+	size_t end = *at;
+
+	dialect_clear(d);
+	/* What does not parse may be SQLite's own SQL. */
+	parse_statement(sql, &o, &end, &d->memory, &x, e);
+	int rc = statement_for(x) ? plan_for(d, sql, x, c, e) : plan_tree(d, sql, o.modes, x, c, e);
+	if (rc == PLAN_DONE)
+		*at = end;
+	return rc;
+}

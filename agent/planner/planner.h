@@ -1,0 +1,37 @@
+/* Plans MySQL's statements: parses them (agent/planner/parse), resolves names and types against the
+ * tables' definitions (catalog.h), and writes SQLite's SQL.
+ *
+ * What it does not cover is taken as SQLite's own SQL, or drover's (dialect.h).
+ *
+ * Threads: the MySQL server's. Bounds: those of parse.h and dialect.h.
+ */
+#ifndef DROVER_AGENT_PLANNER_PLANNER_H
+#define DROVER_AGENT_PLANNER_PLANNER_H
+
+#include "agent/planner/schema/catalog.h"
+#include "agent/planner/plan.h"
+#include "agent/mysql/session/locked.h"
+#include "agent/mysql/session/temporary.h"
+
+struct plan_context {
+	const struct dialect_context *session;
+	/* A database's tables. NULL: they have to be read first. */
+	const struct catalog *(*catalog)(void *ctx, const char *database);
+	/* The session's own; NULL: it cannot have any. */
+	const struct temporaries *temporaries;
+	const struct locked *locked; /* by LOCK TABLES; NULL: nothing */
+	bool seeks_duplicate;	     /* see dialect.hides_duplicate */
+	void *ctx;
+};
+
+enum plan_result {
+	PLAN_NOT = 0,	/* not covered; nothing was taken */
+	PLAN_DONE = 1,	/* *d has the statement, and *at is behind it and its semicolon */
+	PLAN_WAITS = 2, /* read the tables of d->database, then try again */
+};
+
+/* Plans the statement that begins at *at. Errors are the client's, and final. */
+int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan_context *c,
+	      struct err *e);
+
+#endif

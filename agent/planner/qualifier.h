@@ -1,0 +1,14 @@
+/* A statement runs in one database (emit_catalog), and SQLite's SQL is written without database
+ * names. Many places of the planner take a name without looking at its qualifier: the tables that a
+ * trigger changes, the targets of DELETE, assigned columns. This check of the whole tree makes sure
+ * that none of them names another database.
+ */
+#ifndef DROVER_AGENT_PLANNER_QUALIFIER_H
+#define DROVER_AGENT_PLANNER_QUALIFIER_H
+
+#include "agent/planner/emit.h"
+
+/* Call it after planning, when the database is known; also if the statement was not covered. */
+void qualifier_check(struct emit *m, const struct ast *x);
+
+#endif

@@ -1,0 +1,227 @@
+#include "agent/planner/query/first.h"
+
+#include "agent/planner/query/select.h"
+#include "common/mysql/number.h"
+
+#define LIMIT_DIGITS_MAX 4 /* for more rows, sorting all is as quick */
+#define TWICE_HEIGHT_MAX 8 /* of a WHERE that is written for MIN and for MAX */
+
+/* --- which statements --- */
+
+static bool names_others(struct emit *m, const struct ast *x)
+{
+	const struct scope_table *first = m->scope->tables;
+
+	if (x->kind == AST_COLUMN && x->first && scope_same_name(x->first->text, first->name))
+		return false;
+	if (x->kind == AST_COLUMN)
+		return x->first || scope_has(&(struct scope){.tables = first->next}, x);
+	for (x = x->first; x; x = x->next)
+		if (names_others(m, x))
+			return true;
+	return false;
+}
+
+/* Has it nothing but bounds of the column? Then hardly a row of the walk is tried in vain. */
+static bool only_bounds(struct emit *m, const struct range_key *k, const struct ast *x)
+{
+	if (x->kind == AST_OP && x->word == W_AND) {
+		for (x = x->first; x; x = x->next)
+			if (!only_bounds(m, k, x))
+				return false;
+		return true;
+	}
+	struct range_bounds b = range_bounds_of(m, k, x);
+	return b.least.p || b.most.p;
+}
+
+/* Is `by` a column of the first table, and does each of its rows that WHERE lets pass give one of
+ * the statement's at least? */
+static bool find_key(struct emit *m, const struct ast *x, const struct ast *by, struct first *f)
+{
+	const struct ast *from = ast_find(x, AST_FROM), *where = ast_find(x, AST_WHERE);
+	const struct ast *table = from ? from->first : NULL;
+	struct range_key k;
+
+	if (!table || table->next || m->assigned_n || !range_key_of(m, by, &k) ||
+	    k.table != m->scope->tables || k.column->inner)
+		return false;
+	while (table->kind == AST_JOIN && table->word == W_LEFT)
+		table = table->first;
+	if (table->kind != AST_TABLE)
+		return false;
+	if (where &&
+	    ((k.table->next && names_others(m, where)) || range_is_served(m, where->first, &k)))
+		return false;
+	f->key = k;
+	f->more = where && !only_bounds(m, &k, where->first);
+	return true;
+}
+
+/* `by`: what the first of ORDER BY means. */
+static struct first of_order(struct emit *m, struct scope *scope, const struct ast *x,
+			     const struct ast *by)
+{
+	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
+	const char *clause = scope->clause;
+	struct first f = {.limit = limit};
+	struct range_key k;
+
+	if (!limit || limit->flags & AST_F_TIES ||
+	    (limit->first->kind == AST_INTEGER && limit->first->text.n > LIMIT_DIGITS_MAX))
+		return f;
+	scope->clause = "order clause"; /* for the error, if its name is ambiguous */
+	bool is_key = range_key_of(m, by, &k);
+	scope->clause = clause;
+	if (!is_key || !find_key(m, x, by, &f))
+		return f;
+	f.down = order->first->flags & AST_F_DESC;
+	f.up = !f.down;
+	f.more |= order->first->next || scope->tables->next;
+	return f;
+}
+
+struct first first_of_change(struct emit *m, struct scope *scope, const struct ast *x)
+{
+	const struct ast *order = ast_find(x, AST_ORDER);
+
+	return order ? of_order(m, scope, x, order->first->first) : (struct first){0};
+}
+
+/* An item's name or place goes before a column. */
+static const struct ast *meant(const struct select *s, const struct ast *by)
+{
+	for (uint32_t i = 0; i < s->n; i++)
+		if (by->kind == AST_INTEGER ? number_read_int(by->text) == i + 1
+					    : by->kind == AST_COLUMN && !by->first &&
+						      scope_same_name(by->text, s->items[i].name))
+			return s->items[i].x;
+	return by;
+}
+
+/* Does the tree need no more of the rows than the MIN and MAX of one column? */
+static bool has_only_ends(struct emit *m, const struct ast *x, const struct ast **column,
+			  struct first *f)
+{
+	const struct scope_table *table;
+
+	if (x->kind == AST_CALL && call_is(x, "MIN MAX")) {
+		const struct ast *of = x->first;
+		if (!of || of->next || of->kind != AST_COLUMN ||
+		    (*column && scope_column(m, m->scope, of, &table) !=
+					scope_column(m, m->scope, *column, &table)))
+			return false;
+		*column = of;
+		*(call_is(x, "MIN") ? &f->up : &f->down) = true;
+		return true;
+	}
+	if (x->kind == AST_COLUMN || x->kind == AST_STAR ||
+	    (x->kind == AST_CALL && scope_is_aggregate(x)))
+		return false;
+	for (x = x->first; x; x = x->next)
+		if (!has_only_ends(m, x, column, f))
+			return false;
+	return true;
+}
+
+/* Windows see all rows, and so may the aggregates that subqueries or SQLite have. */
+static bool sees_all(const struct ast *x)
+{
+	if (x->kind == AST_OVER ||
+	    (x->kind == AST_CALL && call_is(x, "TOTAL JSON_GROUP_ARRAY JSON_GROUP_OBJECT")))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (sees_all(x))
+			return true;
+	return false;
+}
+
+struct first first_of_select(struct select *s)
+{
+	const struct ast *x = s->x, *items = ast_find(x, AST_ITEMS), *column = NULL;
+	const struct ast *order = ast_find(x, AST_ORDER), *where = ast_find(x, AST_WHERE);
+	struct first f = {0};
+
+	if (!emit_ok(s->m) || x->flags & AST_F_DISTINCT || ast_find(x, AST_GROUP) ||
+	    ast_find(x, AST_HAVING) || s->wish->unlimited)
+		return f;
+	if (order && !select_is_grouped(x) && !sees_all(items) && !sees_all(order))
+		return of_order(s->m, &s->scope, x, meant(s, order->first->first));
+	if (!order && has_only_ends(s->m, items, &column, &f) && column && !sees_all(items) &&
+	    !(f.up && f.down && where && where->height > TWICE_HEIGHT_MAX))
+		find_key(s->m, x, column, &f);
+	return f;
+}
+
+/* --- the subquery --- */
+
+static void put_rowid(struct emit *m, const struct first *f)
+{
+	emit_name(m, f->key.table->name);
+	emit_put(m, ".rowid");
+}
+
+static void put_walk(struct emit *m, const struct first *f, const char *way,
+		     const struct ast *where)
+{
+	struct range_bounds b = {0};
+
+	if (where)
+		b = range_bounds_of(m, &f->key, where->first);
+	if (!b.least.p && (b.most.p || !f->limit))
+		b.least = slice_str("''"); /* no NULLs */
+	emit_put(m, "SELECT ` walk`.taken FROM ");
+	range_begin_walk(m, &f->key, way, b);
+	emit_put(m, f->more && !f->limit ? ",1" : "");
+	for (const struct ast *n = f->more && f->limit ? f->limit->first : NULL; n; n = n->next) {
+		emit_put(m, n == f->limit->first ? "," : "+");
+		emit_value(m, n);
+	}
+	emit_put(m, ")");
+	if (where) {
+		emit_put(m, " CROSS JOIN ");
+		emit_name(m, f->key.place.table->name);
+		emit_put(m, " AS ");
+		emit_name(m, f->key.table->name);
+		emit_put(m, " NOT INDEXED ON ");
+		put_rowid(m, f);
+		emit_put(m, "=` walk`.id WHERE ");
+		compare_where(m, where->first);
+	}
+	if (!f->more && f->limit)
+		sort_limit(m, f->limit);
+	else if (!f->more)
+		emit_put(m, " LIMIT 1");
+}
+
+void first_write(struct emit *m, struct scope *scope, const struct first *f,
+		 const struct ast *where)
+{
+	scope->where = where ? where->first : NULL;
+	put_rowid(m, f);
+	if (f->up && f->down) {
+		emit_put(m, " IN (SELECT * FROM (");
+		put_walk(m, f, "up", where);
+		emit_put(m, ") UNION ALL SELECT * FROM (");
+		put_walk(m, f, "down", where);
+		emit_put(m, "))");
+		return;
+	}
+	emit_put(m, " IN (");
+	put_walk(m, f, f->up ? "up" : "down", where);
+	emit_put(m, ")");
+}
+
+bool first_ends_order(struct emit *m, const struct first *f)
+{
+	if (!f->key.table || !f->limit || f->more)
+		return false;
+	/* Equal texts come as the key has them, as in MySQL. */
+	emit_put(m, ",");
+	put_rowid(m, f);
+	emit_put(m, f->down ? " DESC" : "");
+	/* FOR UPDATE asks again for the rowids, and keeps what ORDER BY may name only beside a
+	 * LIMIT (agent/store/transaction/locking.c). */
+	emit_put(m, " LIMIT -1");
+	return true;
+}

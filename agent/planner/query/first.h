@@ -1,0 +1,36 @@
+/* Lets the key of a column whose collation ignores accents (spelling.h) find the first rows in its
+ * order: ORDER BY a LIMIT n, MIN(a), MAX(a).
+ *
+ * The statement sorts by the collation as ever, but only the rows that come in question. Its WHERE
+ * moves into a subquery, which tries it on one row after the other, in the order of a walk
+ * (agent/store/sqlite/walk.h), until it has enough:
+ *
+ *     WHERE t.rowid IN (SELECT … FROM ` walk`(…) CROSS JOIN t ON … WHERE … LIMIT n)
+ *
+ * So it stays a statement on its table, whose rows can be locked or changed. Other tables may be
+ * joined by LEFT JOIN, which loses no row, if WHERE does not name them. Where WHERE has a key of
+ * its own, that one is used.
+ */
+#ifndef DROVER_AGENT_PLANNER_QUERY_FIRST_H
+#define DROVER_AGENT_PLANNER_QUERY_FIRST_H
+
+#include "agent/planner/query/range.h"
+
+struct first {
+	struct range_key key;	 /* .table NULL: it is no such statement */
+	bool up, down;		 /* both: MIN and MAX */
+	const struct ast *limit; /* NULL: MIN or MAX */
+	/* The walk may find more rows than LIMIT and OFFSET leave, and the statement chooses: those
+	 * that are equal to the last one, or all if WHERE lets too few pass (functions.h). */
+	bool more;
+};
+
+/* Of UPDATE and DELETE. */
+struct first first_of_change(struct emit *m, struct scope *scope, const struct ast *x);
+/* Writes what stands behind WHERE, which the statement need not have. */
+void first_write(struct emit *m, struct scope *scope, const struct first *f,
+		 const struct ast *where);
+/* Behind a query's ORDER BY. true: its LIMIT has been seen to, and must not follow. */
+bool first_ends_order(struct emit *m, const struct first *f);
+
+#endif

@@ -1,0 +1,416 @@
+/* FROM: the tables, how they are joined, and which of their columns can be seen. */
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/select.h"
+
+#include <stdio.h>
+
+/* What has been written of FROM: some tables, and with USING the columns that are seen of them. */
+struct part {
+	struct scope_table *first; /* and all behind it */
+	struct scope_seen *seen;
+	uint32_t seen_n;
+};
+
+struct from {
+	struct emit *m;
+	struct scope *scope;
+	struct scope_table **last;
+	bool merges;	   /* there is USING or NATURAL */
+	unsigned optional; /* outer joins around the tables that come */
+};
+
+static struct part write(struct from *f, const struct ast *x);
+
+static void see_all(struct from *f, struct part *p)
+{
+	const struct scope_table *t = p->first;
+
+	p->seen = emit_memory(f->m, t->columns_n * sizeof *p->seen);
+	for (uint32_t i = 0; i < t->columns_n && p->seen; i++)
+		p->seen[p->seen_n++] = (struct scope_seen){t, &t->columns[i]};
+}
+
+/* Behind an outer join, no column is without NULL. */
+static void make_optional(struct from *f, struct scope_table *t)
+{
+	struct scope_column *columns = emit_memory(f->m, t->columns_n * sizeof *columns);
+
+	for (uint32_t i = 0; i < t->columns_n && columns; i++) {
+		columns[i] = t->columns[i];
+		columns[i].flags &= ~(uint32_t)MY_NOT_NULL;
+	}
+	if (columns)
+		t->columns = columns;
+}
+
+static struct part add(struct from *f, struct scope_table *t)
+{
+	struct part p = {.first = t};
+
+	if (!t || !emit_ok(f->m))
+		return p;
+	for (const struct scope_table *other = f->scope->tables; other; other = other->next)
+		if (scope_same_name(other->name, t->name))
+			emit_fail(f->m, 1066, "42000", "Not unique table/alias: '%.*s'",
+				  (int)t->name.n, (const char *)t->name.p);
+	if (f->optional)
+		make_optional(f, t);
+	*f->last = t;
+	f->last = &t->next;
+	if (f->merges)
+		see_all(f, &p);
+	return p;
+}
+
+static void write_alias(struct emit *m, const struct ast *alias)
+{
+	if (!alias)
+		return;
+	emit_put(m, " AS ");
+	emit_name(m, alias->text);
+}
+
+static struct part cte(struct from *f, const struct scope_cte *c, const struct ast *alias)
+{
+	struct emit *m = f->m;
+
+	if (!c->ready)
+		emit_uncovered(m);
+	emit_name(m, c->as);
+	emit_put(m, " AS ");
+	emit_name(m, alias ? alias->text : c->name);
+	return add(f, scope_of_columns(m, &c->columns, alias ? alias->text : c->name));
+}
+
+static bool is_schema(const struct emit *m, const struct ast *table)
+{
+	const struct ast *database = ast_find(table, AST_QUALIFIER);
+
+	return scope_same_name(database ? database->text : slice_str(m->c->session->database),
+			       slice_str("information_schema"));
+}
+
+/* USE INDEX (a): SQLite chooses for itself, but the names must be right. */
+static void check_hints(struct emit *m, const struct ast *x, const struct my_table *t)
+{
+	for (const struct ast *hint = ast_find(x, AST_HINT); hint; hint = hint->next)
+		for (const struct ast *name = hint->kind == AST_HINT ? hint->first : NULL; name;
+		     name = name->next)
+			if (name->kind == AST_NAME && !my_table_key(t, name->text))
+				emit_fail(m, 1176, "42000",
+					  "Key '%.*s' doesn't exist in table '%.*s'",
+					  (int)name->text.n, (const char *)name->text.p,
+					  (int)t->name.n, (const char *)t->name.p);
+}
+
+/* The table of a BEFORE INSERT trigger that fires when the row is there (trigger.h). */
+static struct part unborn(struct from *f, const struct catalog_table *t, struct slice alias)
+{
+	emit_put(f->m, "(SELECT * FROM ");
+	emit_name(f->m, t->table.name);
+	emit_put(f->m, " WHERE _rowid_<>NEW._rowid_) AS ");
+	emit_name(f->m, alias.n ? alias : t->table.name);
+	return add(f, scope_of_table(f->m, t, alias));
+}
+
+static struct part table(struct from *f, const struct ast *x)
+{
+	struct emit *m = f->m;
+	const struct ast *alias = ast_find(x, AST_ALIAS);
+	struct slice name = alias ? alias->text : slice_str("");
+
+	for (const struct scope_cte *c = m->ctes; c && !ast_find(x, AST_QUALIFIER); c = c->next)
+		if (scope_same_name(c->name, x->text))
+			return cte(f, c, alias);
+	if (is_schema(m, x)) {
+		struct scope_table *t = NULL;
+		if (!plan_schema_table(m, x->text, name, &t))
+			emit_fail(m, 1109, "42S02", "Unknown table '%.*s' in information_schema",
+				  (int)x->text.n, (const char *)x->text.p);
+		return add(f, t);
+	}
+	if (ast_find(x, AST_PARTITIONS))
+		emit_fail(m, 1747, "HY000", "PARTITION () clause on non partitioned table");
+	const struct catalog_table *t = emit_table(m, x);
+	if (!t)
+		return (struct part){0};
+	struct plan_columns selected = {0};
+	if (t->table.is_view && t->ours) {
+		const struct scope_cte *ctes = m->ctes;
+		m->ctes = NULL; /* a view does not know the statement's own queries */
+		emit_view(m, &t->table, &selected);
+		m->ctes = ctes;
+		emit_put(m, " AS ");
+		emit_name(m, alias ? name : t->table.name);
+	} else {
+		if (t->ours)
+			check_hints(m, x, &t->table);
+		if (m->unborn && scope_same_name(m->row->name, t->table.name))
+			return unborn(f, t, name);
+		emit_name(m, t->table.name);
+		write_alias(m, alias);
+	}
+	struct scope_table *table = scope_of_table(m, t, name);
+	scope_keep_numbers(table, &selected);
+	return add(f, table);
+}
+
+static struct part derived(struct from *f, const struct ast *x)
+{
+	struct emit *m = f->m;
+	const struct ast *alias = ast_find(x, AST_ALIAS);
+	struct ast unnamed = {.kind = AST_ALIAS};
+	struct plan_columns columns;
+	char number[16];
+
+	/* MySQL refuses one without a name. SQLite does not, and so programs may rely on it. */
+	if (!alias) {
+		snprintf(number, sizeof number, " %u", m->names++);
+		unnamed.text = emit_keep(m, slice_str(number));
+		alias = &unnamed;
+	}
+	if (x->flags & AST_F_LATERAL)
+		return add(f, lateral_query(m, x, f->scope));
+	/* Else SQLite would calculate its values wherever they are used. */
+	bool once = assigned_within(x);
+	emit_put(m, once ? "(WITH ` once` AS MATERIALIZED (" : "(");
+	queries_write_apart(m, x->first, ast_find(alias, AST_NAMES), f->scope->outer, true,
+			    &columns);
+	emit_put(m, once ? ") SELECT * FROM ` once`)" : ")");
+	write_alias(m, alias);
+	return add(f, scope_of_columns(m, &columns, alias->text));
+}
+
+static struct ast *node(struct emit *m, enum ast_kind kind, const struct ast *place)
+{
+	struct ast *x = emit_memory(m, sizeof *x);
+
+	if (x) {
+		x->kind = kind;
+		x->at = place->at;
+		x->n = place->n;
+	}
+	return x;
+}
+
+static struct ast *column_node(struct emit *m, const struct scope_seen *s, const struct ast *place)
+{
+	struct ast *column = node(m, AST_COLUMN, place), *table = node(m, AST_QUALIFIER, place);
+
+	if (!column || !table)
+		return NULL;
+	column->text = s->column->name;
+	column->first = table;
+	table->text = s->table->name;
+	return column;
+}
+
+static void write_equal(struct emit *m, const struct scope_seen *a, const struct scope_seen *b,
+			const struct ast *place)
+{
+	struct ast *equal = node(m, AST_OP, place), *left = column_node(m, a, place),
+		   *right = column_node(m, b, place);
+
+	if (!equal || !left || !right)
+		return;
+	equal->word = S_EQ;
+	equal->first = left;
+	left->next = right;
+	emit_truth(m, equal);
+}
+
+static struct scope_seen *find(struct from *f, const struct part *p, struct slice name,
+			       bool required)
+{
+	struct scope_seen *found = NULL;
+
+	for (uint32_t i = 0; i < p->seen_n; i++) {
+		if (!scope_same_name(p->seen[i].column->name, name))
+			continue;
+		if (found)
+			emit_fail(f->m, 1052, "23000", "Column '%.*s' in from clause is ambiguous",
+				  (int)name.n, (const char *)name.p);
+		found = &p->seen[i];
+	}
+	if (!found && required)
+		emit_fail(f->m, 1054, "42S22", "Unknown column '%.*s' in 'from clause'",
+			  (int)name.n, (const char *)name.p);
+	return found;
+}
+
+static bool is_named(const struct ast *using, struct slice name)
+{
+	for (const struct ast *x = using ? using->first : NULL; x; x = x->next)
+		if (scope_same_name(x->text, name))
+			return true;
+	return false;
+}
+
+/* Adds those that are not seen yet. */
+static void see_others(struct scope_seen *seen, uint32_t common, uint32_t *n, const struct part *p)
+{
+	for (uint32_t i = 0; i < p->seen_n; i++) {
+		bool merged = false;
+		for (uint32_t k = 0; k < common && !merged; k++)
+			merged = scope_same_name(seen[k].column->name, p->seen[i].column->name);
+		if (!merged)
+			seen[(*n)++] = p->seen[i];
+	}
+}
+
+/* Joins by columns of the same name. They are seen once, before all others. */
+static void merge(struct from *f, const struct ast *join, const struct part *a,
+		  const struct part *b, struct part *ret_part)
+{
+	struct emit *m = f->m;
+	const struct ast *using = ast_find(join, AST_USING);
+	struct scope_seen *seen = emit_memory(m, (a->seen_n + b->seen_n) * sizeof *seen);
+	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = "on clause"};
+	const struct scope *outer = m->scope;
+	bool turned = join->word == W_RIGHT;
+	uint32_t n = 0;
+
+	for (const struct ast *x = using ? using->first : NULL; x; x = x->next) {
+		find(f, a, x->text, true);
+		find(f, b, x->text, true);
+	}
+	m->scope = &scope;
+	for (uint32_t i = 0; i < a->seen_n && seen && emit_ok(m); i++) {
+		const struct scope_seen *left = &a->seen[i], *right;
+		if (using && !is_named(using, left->column->name))
+			continue;
+		right = find(f, b, left->column->name, false);
+		if (!right)
+			continue;
+		emit_put(m, n ? " AND " : " ON ");
+		write_equal(m, left, right, join);
+		seen[n++] = turned ? *right : *left;
+	}
+	m->scope = outer;
+	uint32_t common = n;
+	if (seen && emit_ok(m)) {
+		see_others(seen, common, &n, turned ? b : a);
+		see_others(seen, common, &n, turned ? a : b);
+	}
+	ret_part->seen = seen;
+	ret_part->seen_n = n;
+}
+
+static void see_both(struct from *f, const struct part *a, const struct part *b,
+		     struct part *ret_part)
+{
+	struct scope_seen *seen = emit_memory(f->m, (a->seen_n + b->seen_n) * sizeof *seen);
+
+	ret_part->seen = seen;
+	for (uint32_t i = 0; i < a->seen_n + b->seen_n && seen; i++)
+		seen[ret_part->seen_n++] = i < a->seen_n ? a->seen[i] : b->seen[i - a->seen_n];
+}
+
+static void on(struct from *f, const struct ast *x, const struct part *p)
+{
+	struct emit *m = f->m;
+	struct scope scope = {.outer = f->scope->outer,
+			      .tables = p->first,
+			      .seen = p->seen,
+			      .seen_n = p->seen_n,
+			      .clause = "on clause"};
+	const struct scope *outer = m->scope;
+
+	m->scope = &scope;
+	emit_put(m, " ON ");
+	emit_truth(m, x->first);
+	m->scope = outer;
+}
+
+static struct part operand(struct from *f, const struct ast *x, bool apart, bool optional)
+{
+	apart = apart && x->kind == AST_JOIN;
+	if (apart)
+		emit_put(f->m, "(");
+	f->optional += optional;
+	struct part p = write(f, x);
+	f->optional -= optional;
+	if (apart)
+		emit_put(f->m, ")");
+	return p;
+}
+
+/* a RIGHT JOIN b is b LEFT JOIN a, which SQLite does better. */
+static struct part join(struct from *f, const struct ast *x)
+{
+	struct emit *m = f->m;
+	const struct ast *condition = ast_find(x, AST_ON);
+	bool turned = x->word == W_RIGHT;
+	const char *how = x->word == W_STRAIGHT_JOIN	? " CROSS JOIN "
+			  : x->word == W_LEFT || turned ? " LEFT JOIN "
+							: " JOIN ";
+	size_t at = m->out->len;
+	struct part a = operand(f, x->first, turned, turned);
+	size_t middle = m->out->len;
+
+	if (!turned)
+		emit_put(m, how);
+	struct part b = operand(f, x->first->next, !turned, x->word == W_LEFT),
+		    both = {.first = a.first};
+	if (turned) {
+		emit_put(m, how);
+		emit_turn(m, at, middle);
+	}
+	if (!emit_ok(m))
+		return both;
+	if (x->flags & AST_F_NATURAL || ast_find(x, AST_USING))
+		merge(f, x, &a, &b, &both);
+	else if (f->merges)
+		see_both(f, &a, &b, &both);
+	if (condition)
+		on(f, condition, &both);
+	return both;
+}
+
+static struct part write(struct from *f, const struct ast *x)
+{
+	switch (x->kind) {
+	case AST_TABLE:
+		return table(f, x);
+	case AST_DERIVED:
+		return derived(f, x);
+	case AST_JSON_TABLE:
+		return add(f, lateral_json(f->m, x, f->scope));
+	case AST_JOIN:
+		return join(f, x);
+	default:
+		emit_uncovered(f->m);
+		return (struct part){0};
+	}
+}
+
+static bool merges(const struct ast *x)
+{
+	if (x->kind != AST_JOIN && x->kind != AST_FROM)
+		return false;
+	if (x->kind == AST_JOIN && (x->flags & AST_F_NATURAL || ast_find(x, AST_USING)))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (merges(x))
+			return true;
+	return false;
+}
+
+void emit_from(struct emit *m, const struct ast *from, struct scope *ret_scope)
+{
+	struct from f = {
+		.m = m, .scope = ret_scope, .last = &ret_scope->tables, .merges = merges(from)};
+	struct part all = {0};
+
+	ret_scope->tables = NULL;
+	for (const struct ast *x = from->first; x && emit_ok(m); x = x->next) {
+		if (x != from->first)
+			emit_put(m, ", ");
+		struct part next = write(&f, x), both = {0};
+		if (f.merges && emit_ok(m))
+			see_both(&f, &all, &next, &both);
+		all = both;
+	}
+	ret_scope->seen = all.seen;
+	ret_scope->seen_n = all.seen_n;
+}

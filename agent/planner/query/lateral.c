@@ -1,0 +1,196 @@
+/* JSON_TABLE and LATERAL: tables in FROM that depend on those before them: select.h.
+ *
+ * SQLite knows only one kind of these, its table-valued functions. So the rows become an array of
+ * arrays, and json_each makes a table of it. */
+#include "agent/planner/dml/change.h"
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/select.h"
+#include "common/mysql/collation.h"
+#include "common/mysql/json_tree.h"
+
+#include <string.h>
+
+/* json_extract(`t`.value,'$[i]') */
+static void put_value(struct emit *m, struct slice table, uint32_t i)
+{
+	emit_put(m, "json_extract(");
+	emit_name(m, table);
+	emit_printf(m, ".value,'$[%u]')", i);
+}
+
+/* --- JSON_TABLE --- */
+
+static bool is_text(struct my_type t)
+{
+	return my_type_text(t) || my_type_binary(t);
+}
+
+/* ON EMPTY, ON ERROR */
+static void put_instead(struct buf *b, const struct ast *field, enum ast_kind when)
+{
+	const struct ast *x = ast_find(field, when);
+
+	buf_append(b, ",", 1);
+	if (x && x->word == W_ERROR)
+		buf_append(b, "true", 4);
+	else if (x && x->word == W_DEFAULT && x->first && x->first->text.p)
+		json_escape(x->first->text, b);
+	else
+		buf_append(b, "null", 4);
+}
+
+struct fields {
+	struct emit *m;
+	struct buf text; /* for my_json_table */
+	struct my_column *columns;
+	uint32_t n, room;
+};
+
+static void put_field(struct fields *f, const struct ast *x)
+{
+	const struct ast *type = ast_find(x, AST_TYPE), *path = ast_find(x, AST_TEXT);
+	struct emit *m = f->m;
+	struct my_column c = {.name = x->text, .type = my_type(MY_INT)};
+
+	if (type && !m->rc)
+		m->rc = my_type_read(type, COLLATION_UTF8MB4_BIN, x->text, m->memory, &c.type,
+				     m->e);
+	buf_append(&f->text, "[", 1);
+	if (x->flags & AST_F_ORDINALITY) {
+		buf_append(&f->text, "\"#\"", 3);
+	} else {
+		buf_printf(&f->text, "\"%s\",",
+			   x->flags & AST_F_EXISTS  ? "?"
+			   : c.type.base == MY_JSON ? "j"
+			   : is_text(c.type)	    ? "t"
+						    : "n");
+		json_escape(path ? path->text : slice_str("$"), &f->text);
+		put_instead(&f->text, x, AST_ON_EMPTY);
+		put_instead(&f->text, x, AST_ON_ERROR);
+		buf_append(&f->text, ",", 1);
+		json_escape(x->text, &f->text);
+	}
+	if (f->n == f->room) {
+		uint32_t room = f->room ? 2 * f->room : 8;
+		struct my_column *columns = emit_memory(m, room * sizeof *columns);
+		if (!columns)
+			return;
+		if (f->n)
+			memcpy(columns, f->columns, f->n * sizeof *columns);
+		f->columns = columns;
+		f->room = room;
+	}
+	f->columns[f->n++] = c;
+}
+
+static void put_fields(struct fields *f, const struct ast *fields)
+{
+	for (const struct ast *x = fields->first; x && emit_ok(f->m); x = x->next) {
+		if (x->kind == AST_FIELDS) {
+			buf_append(&f->text, "[\"+\",", 5);
+			json_escape(x->text, &f->text);
+			buf_append(&f->text, ",", 1);
+			put_fields(f, x);
+		} else {
+			put_field(f, x);
+		}
+		buf_append(&f->text, x->next ? "]," : "]", x->next ? 2 : 1);
+	}
+}
+
+/* The values get their columns' types, as they are read. */
+static struct slice converted(struct emit *m, struct slice table, const struct my_column *c,
+			      uint32_t i)
+{
+	struct my_table t = {.name = table};
+	struct typed v = typed_of(MY_VARCHAR);
+	struct buf *out = m->out, as;
+	bool lax = m->lax;
+
+	buf_init(&as, 65536);
+	m->out = &as;
+	m->lax = true;
+	put_value(m, table, i);
+	if (c->type.base != MY_JSON)
+		stored_convert(m, 0, &v, &t, c, 0);
+	m->lax = lax;
+	m->out = out;
+	struct slice kept = emit_keep(m, buf_slice(&as));
+	buf_done(&as);
+	return kept;
+}
+
+struct scope_table *lateral_json(struct emit *m, const struct ast *x, const struct scope *before)
+{
+	const struct ast *alias = ast_find(x, AST_ALIAS), *document = x->first,
+			 *path = document->next;
+	struct fields f = {.m = m};
+	const struct scope *outer = m->scope;
+	struct scope_table *t = emit_memory(m, sizeof *t);
+
+	if (!alias) {
+		emit_fail(m, 4177, "HY000", "Every table function must have an alias.");
+		return NULL;
+	}
+	buf_init(&f.text, DIALECT_BYTES_MAX);
+	buf_append(&f.text, "[", 1);
+	put_fields(&f, ast_find(x, AST_FIELDS));
+	buf_append(&f.text, "]", 1);
+	m->scope = before;
+	emit_put(m, "json_each(my_json_table(");
+	emit_shown(m, document);
+	emit_put(m, ",");
+	emit_value(m, path);
+	emit_put(m, ",");
+	emit_text(m, buf_slice(&f.text));
+	emit_put(m, ")) AS ");
+	emit_name(m, alias->text);
+	m->scope = outer;
+	buf_done(&f.text);
+	struct scope_column *columns = emit_memory(m, (f.n + 1) * sizeof *columns);
+	if (!t || !columns)
+		return NULL;
+	for (uint32_t i = 0; i < f.n && emit_ok(m); i++)
+		columns[i] =
+			(struct scope_column){.name = f.columns[i].name,
+					      .type = f.columns[i].type,
+					      .as = converted(m, alias->text, &f.columns[i], i)};
+	*t = (struct scope_table){.name = alias->text, .columns = columns, .columns_n = f.n};
+	return t;
+}
+
+/* --- LATERAL (SELECT …) --- */
+
+struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before)
+{
+	const struct ast *alias = ast_find(x, AST_ALIAS);
+	struct plan_columns columns = {0};
+	size_t at = m->out->len;
+
+	queries_write_apart(m, x->first, ast_find(alias, AST_NAMES), before, false, &columns);
+	emit_put(m, "))) AS ");
+	emit_name(m, alias->text);
+	size_t middle = m->out->len;
+	emit_put(m, "json_each((SELECT json_group_array(json_array(");
+	for (uint32_t i = 0; i < columns.n; i++) {
+		emit_put(m, i ? "," : "");
+		emit_name(m, columns.columns[i].name);
+	}
+	emit_put(m, ")) FROM (");
+	emit_turn(m, at, middle);
+	struct scope_table *t = scope_of_columns(m, &columns, alias->text);
+	struct scope_column *seen = emit_memory(m, (columns.n + 1) * sizeof *seen);
+	for (uint32_t i = 0; t && seen && i < columns.n; i++) {
+		struct buf *out = m->out, as;
+		buf_init(&as, 65536);
+		m->out = &as;
+		put_value(m, alias->text, i);
+		m->out = out;
+		seen[i] = t->columns[i];
+		seen[i].as = emit_keep(m, buf_slice(&as));
+		buf_done(&as);
+	}
+	if (t && seen)
+		t->columns = seen;
+	return t;
+}

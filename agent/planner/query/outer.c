@@ -1,0 +1,159 @@
+/* What a subquery takes from the query around it, where SQLite would not let it: select.h.
+ *
+ * SQLite's ORDER BY and GROUP BY do not see outer columns, and its conditions have no functions of
+ * the outer query's groups. Its lists of items have both. */
+#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/select.h"
+
+#include <stdio.h>
+
+static bool has_column(const struct scope *s, const struct ast *column)
+{
+	const struct ast *of = ast_find(column, AST_QUALIFIER);
+
+	for (const struct scope_table *t = s->tables; of && t; t = t->next)
+		if (scope_same_table(t->name, of->text))
+			return true;
+	return !of && scope_has(s, column);
+}
+
+static bool names_column_of(const struct scope *s, const struct ast *x)
+{
+	if (x->kind == AST_COLUMN)
+		return has_column(s, x);
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (names_column_of(s, child))
+			return true;
+	return false;
+}
+
+/* --- functions of groups --- */
+
+bool outer_is_aggregate(const struct emit *m, const struct ast *call)
+{
+	const struct scope *s = m->scope;
+
+	if (!s || !s->clause || !scope_is_aggregate(call) || names_column_of(s, call))
+		return false;
+	for (s = s->outer; s; s = s->outer)
+		if (names_column_of(s, call))
+			return true;
+	return false;
+}
+
+void outer_tie(struct emit *m)
+{
+	const struct scope_table *t = m->beside && m->scope ? m->scope->tables : NULL;
+
+	if (!t || !t->columns_n)
+		return;
+	emit_put(m, " FILTER(WHERE typeof(");
+	emit_column(m, t, &t->columns[0]);
+	emit_put(m, ")<>'')");
+}
+
+/* --- keys --- */
+
+static bool is_item(const struct select *s, const struct ast *column)
+{
+	for (uint32_t i = 0; i < s->n && !column->first; i++)
+		if (scope_same_name(s->items[i].name, column->text))
+			return true;
+	return false;
+}
+
+static bool names_outer(const struct select *s, const struct ast *x)
+{
+	if (x->kind == AST_COLUMN && !has_column(&s->scope, x) && !is_item(s, x))
+		for (const struct scope *outer = s->scope.outer; outer; outer = outer->outer)
+			if (has_column(outer, x))
+				return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (names_outer(s, child))
+			return true;
+	return false;
+}
+
+/* A copy of the node with copies of its children, which may be changed. */
+static struct ast *copy(struct emit *m, const struct ast *x)
+{
+	size_t n = 1;
+
+	for (const struct ast *child = x->first; child; child = child->next)
+		n++;
+	struct ast *all = emit_memory(m, n * sizeof *all), *last = all;
+	if (!all)
+		return NULL;
+	*all = *x;
+	all->first = n > 1 ? all + 1 : NULL;
+	for (const struct ast *child = x->first; child; child = child->next) {
+		*++last = *child;
+		last->next = child->next ? last + 1 : NULL;
+	}
+	return all;
+}
+
+/* The key becomes an item, and is named by its place. */
+static void move_key(struct select *s, struct ast *by, bool order)
+{
+	struct emit *m = s->m;
+	struct ast *number = emit_memory(m, sizeof *number);
+	char digits[16];
+
+	if (!number)
+		return;
+	if (by->first->kind == AST_COLUMN) { /* the same for all rows */
+		number->kind = AST_NULL;
+		by->first = number;
+		return;
+	}
+	if (s->x->flags & AST_F_DISTINCT || s->wish->rolled)
+		return; /* one more item would make other rows */
+	emit_put(m, ", ");
+	s->scope.clause = order ? "order clause" : "group statement";
+	emit_sorted(m, by->first);
+	s->scope.clause = NULL;
+	snprintf(digits, sizeof digits, "%u", s->n + 1);
+	*number = (struct ast){.kind = AST_INTEGER, .text = emit_keep(m, slice_str(digits))};
+	select_add_key(s, by->first);
+	by->first = number;
+}
+
+uint32_t outer_keys(struct select *s)
+{
+	uint32_t shown = s->n;
+	struct ast *x = NULL;
+
+	for (const struct ast *c = s->x->first; c && s->scope.outer && !x; c = c->next)
+		if ((c->kind == AST_GROUP || c->kind == AST_ORDER) && names_outer(s, c))
+			x = copy(s->m, s->x);
+	for (struct ast *clause = x ? x->first : NULL; clause; clause = clause->next) {
+		struct ast *keys = clause->kind == AST_GROUP || clause->kind == AST_ORDER
+					   ? copy(s->m, clause)
+					   : NULL;
+		for (struct ast *by = keys ? keys->first : NULL; by; by = by->next)
+			if (names_outer(s, by))
+				move_key(s, by, clause->kind == AST_ORDER);
+		if (keys)
+			clause->first = keys->first;
+	}
+	s->x = x ? x : s->x;
+	return emit_ok(s->m) ? s->n - shown : 0;
+}
+
+void outer_hide_keys(struct select *s, size_t at, uint32_t keys_n)
+{
+	struct emit *m = s->m;
+
+	emit_put(m, ") SELECT * FROM ` keyed`)");
+	size_t middle = m->out->len;
+	for (uint32_t i = 0; i + keys_n < s->n; i++) {
+		emit_printf(m, "%s`%u` AS ", i ? "," : "SELECT ", i);
+		emit_name(m, s->items[i].name);
+	}
+	for (uint32_t i = 0; i < s->n; i++)
+		emit_printf(m, "%s`%u`", i ? "," : " FROM (WITH ` keyed`(", i);
+	emit_put(m, ") AS (");
+	emit_turn(m, at, middle);
+	s->n -= keys_n;
+}

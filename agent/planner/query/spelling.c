@@ -1,0 +1,396 @@
+#include "agent/planner/query/spelling.h"
+
+#include "agent/planner/ddl/define.h"
+#include "common/mysql/spelling.h"
+
+#include <string.h>
+
+#define SUFFIX ".letters"
+
+static bool is_text(const struct my_column *c)
+{
+	if (c->flags & MY_FREE)
+		return false; /* SQLite's tables have no such indexes */
+	const struct my_collation *collation = collation_of(c->type.collation);
+
+	return c->type.base >= MY_CHAR && c->type.base <= MY_LONGTEXT && collation &&
+	       collation->folds && !(c->flags & (MY_STORED | MY_VIRTUAL));
+}
+
+/* Is it a part of the key? */
+static bool has_part(const struct my_table *t, const struct my_key *key, const struct my_column *c)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column == (uint32_t)(c - t->columns))
+			return true;
+	return false;
+}
+
+static bool is_unique(const struct my_key *key)
+{
+	return key->kind == MY_PRIMARY || key->kind == MY_UNIQUE;
+}
+
+bool spelling_has_index(const struct my_table *t, const struct my_column *c)
+{
+	for (uint32_t i = 0; i < t->keys_n && is_text(c); i++) {
+		const struct my_key *key = &t->keys[i];
+		bool first = key->kind == MY_KEY && key->parts_n &&
+			     key->parts[0].column == (uint32_t)(c - t->columns);
+		if (first || (is_unique(key) && has_part(t, key, c)))
+			return true;
+	}
+	return false;
+}
+
+static int order_of(const struct my_column *c)
+{
+	return (int)collation_order(collation_of(c->type.collation));
+}
+
+/* --- the index --- */
+
+/* `name` */
+static const char *quoted(struct emit *m, const struct my_column *c)
+{
+	size_t at = m->out->len;
+
+	emit_name(m, c->name);
+	size_t n = buf_ok(m->out) ? m->out->len - at : 0;
+	char *name = emit_memory(m, n + 1);
+	if (name)
+		memcpy(name, m->out->data + at, n);
+	buf_cut(m->out, at);
+	return name ? name : "";
+}
+
+void spelling_index(struct emit *m, const struct my_table *t, const struct my_column *c,
+		    bool if_not_exists)
+{
+	const char *name = quoted(m, c);
+
+	emit_put(m, if_not_exists ? "CREATE INDEX IF NOT EXISTS " : "CREATE INDEX ");
+	emit_name(m, define_joined(m, t->name, c->name, SUFFIX));
+	emit_put(m, " ON ");
+	emit_name(m, t->name);
+	emit_put(m, "(");
+	spelling_put_number((enum letters_order)order_of(c), name, m->out);
+	emit_printf(m, ",%s) WHERE ", name);
+	spelling_put_is_other(name, m->out);
+	emit_end_statement(m);
+}
+
+void spelling_drop_index(struct emit *m, const struct my_table *t, const struct my_column *c)
+{
+	emit_put(m, "DROP INDEX IF EXISTS ");
+	emit_name(m, define_joined(m, t->name, c->name, SUFFIX));
+	emit_end_statement(m);
+}
+
+/* --- comparisons --- */
+
+/* Does it depend on no column, or is it a query of its own? */
+static bool is_fixed(const struct ast *x)
+{
+	if (x->kind == AST_SUBQUERY)
+		return true;
+	if (x->kind == AST_COLUMN || x->kind == AST_EXISTS || x->kind == AST_INSERTED ||
+	    x->kind == AST_ROW || x->kind == AST_ANY)
+		return false;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (!is_fixed(child))
+			return false;
+	return true;
+}
+
+bool spelling_place(const struct emit *m, struct typed t, struct spelling_place *ret)
+{
+	if (!emit_ok(m) || !collate_has_index(t))
+		return false;
+	const struct dialect_column *inner = t.column->inner;
+	*ret = (struct spelling_place){t.column->table, t.column->column};
+	if (inner && inner->original_table.n) {
+		const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
+		const struct catalog *c = m->c->catalog(m->c->ctx, database);
+		const struct catalog_table *of = c ? catalog_table(c, inner->original_table) : NULL;
+		uint32_t i =
+			of && of->ours ? my_table_column(&of->table, inner->original) : UINT32_MAX;
+		if (i == UINT32_MAX)
+			return false;
+		*ret = (struct spelling_place){&of->table, &of->table.columns[i]};
+	}
+	return ret->table && ret->column && spelling_has_index(ret->table, ret->column);
+}
+
+static bool is_alone_unique(const struct my_table *t, const struct my_column *c)
+{
+	return c->flags & MY_ALONE_UNIQUE ||
+	       (c->flags & MY_IN_PRIMARY && t->keys[0].kind == MY_PRIMARY &&
+		t->keys[0].parts_n == 1);
+}
+
+struct slice spelling_side(struct emit *m, const struct ast *x, struct typed with)
+{
+	size_t at = m->out->len;
+	struct typed t = compare_side(m, x, with);
+	struct slice text = {0};
+
+	bool fits = typed_is_null(t) || ((typed_is_text(t) || t.param) && collate_is_of(with, t));
+	if (emit_ok(m) && buf_ok(m->out) && fits)
+		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+	buf_cut(m->out, at);
+	return text;
+}
+
+/* my_spelling('table','column',order */
+static void begin_call(struct emit *m, const char *function, const struct my_table *t,
+		       const struct my_column *c)
+{
+	emit_put(m, function);
+	emit_text(m, t->name);
+	emit_put(m, ",");
+	emit_text(m, c->name);
+	emit_printf(m, ",%d", order_of(c));
+}
+
+bool spelling_equal(struct emit *m, const struct ast *column, const struct ast *first, bool list)
+{
+	size_t at = m->out->len;
+	uint32_t n = 0;
+
+	for (const struct ast *x = first; x; x = list ? x->next : NULL, n++)
+		if (!is_fixed(x))
+			return false;
+	if (column->kind != AST_COLUMN)
+		return false;
+	struct typed t = operand_raw(m, column);
+	struct spelling_place place;
+	struct slice *texts =
+		spelling_place(m, t, &place) ? emit_memory(m, n * sizeof *texts) : NULL;
+	n = 0;
+	for (const struct ast *x = first; x && texts; x = list ? x->next : NULL) {
+		texts[n] = spelling_side(m, x, t);
+		if (!texts[n++].p)
+			texts = NULL;
+	}
+	if (!texts) {
+		buf_cut(m->out, at);
+		return false;
+	}
+	bool one = !list && is_alone_unique(place.table, place.column);
+	emit_put(m, one ? "=" : " IN (SELECT value FROM json_each(");
+	begin_call(m, one ? "my_spelling(" : "my_spellings(", place.table, place.column);
+	for (uint32_t i = 0; i < n; i++) {
+		emit_put(m, ",");
+		emit_slice(m, texts[i]);
+	}
+	emit_put(m, one ? ")" : ")))");
+	return true;
+}
+
+bool spelling_is_condition(const struct emit *m)
+{
+	const char *clause = m->scope ? m->scope->clause : NULL;
+
+	return clause && (strcmp(clause, "where clause") == 0 || strcmp(clause, "on clause") == 0);
+}
+
+static void search(struct emit *m, const struct ast *x, struct typed t, const struct ast *other)
+{
+	struct spelling_place place;
+
+	if (x->kind != AST_COLUMN || !spelling_place(m, t, &place))
+		return;
+	struct slice text = spelling_side(m, other, t);
+	if (!text.p)
+		return;
+	bool one = is_alone_unique(place.table, place.column);
+	emit_put(m, " AND ");
+	operand_raw(m, x);
+	emit_put(m, one ? "=" : " IN (SELECT value FROM json_each(");
+	begin_call(m, one ? "my_spelling(" : "my_spellings(", place.table, place.column);
+	emit_put(m, ",");
+	emit_slice(m, text);
+	emit_put(m, one ? ")" : ")))");
+}
+
+void spelling_search(struct emit *m, const struct ast *a, struct typed left, const struct ast *b,
+		     struct typed right)
+{
+	if (!emit_ok(m) || !spelling_is_condition(m))
+		return;
+	search(m, a, left, b);
+	search(m, b, right, a);
+}
+
+bool spelling_each(struct emit *m, const struct ast *column, struct typed t, struct typed values,
+		   unsigned name)
+{
+	struct spelling_place place;
+
+	if (!spelling_is_condition(m) || column->kind != AST_COLUMN || !typed_is_text(values) ||
+	    !spelling_place(m, t, &place) || !collate_is_of(t, values))
+		return false;
+	emit_printf(m, "value FROM my_%u,json_each(", name);
+	begin_call(m, "my_spellings(", place.table, place.column);
+	emit_put(m, ",c))");
+	return true;
+}
+
+/* --- unique keys --- */
+
+bool spelling_checks(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		const struct my_key *key = &t->keys[i];
+		for (uint32_t k = 0; k < key->parts_n && is_unique(key); k++)
+			if (key->parts[k].column < t->columns_n &&
+			    is_text(&t->columns[key->parts[k].column]))
+				return true;
+	}
+	return false;
+}
+
+/* What the row has in the column, as SQL. */
+static void put_value(struct emit *m, const struct my_column *c, struct slice value,
+		      struct slice alias)
+{
+	if (value.p) {
+		emit_slice(m, value);
+	} else if (alias.p) {
+		emit_name(m, alias);
+		emit_put(m, ".");
+		emit_name(m, c->name);
+	} else {
+		emit_put(m, "NULL");
+	}
+}
+
+/* The value as another row with the same key has it. */
+static void put_spelled(struct emit *m, const struct my_table *t, const struct my_key *key,
+			const struct my_column *c, const struct slice *values, struct slice own,
+			struct slice alias)
+{
+	begin_call(m, "my_spelling(", t, c);
+	emit_put(m, ",");
+	emit_slice(m, own);
+	emit_put(m, alias.p ? "," : ",NULL");
+	if (alias.p) {
+		emit_name(m, alias);
+		emit_put(m, "._rowid_");
+	}
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		const struct my_column *part = &t->columns[key->parts[i].column];
+		if (part == c)
+			continue;
+		emit_put(m, ",");
+		emit_text(m, part->name);
+		emit_printf(m, ",%d,", is_text(part) ? order_of(part) : -1);
+		put_value(m, part, values[part - t->columns], alias);
+	}
+	emit_put(m, ")");
+}
+
+/* A key of which one column changes: its texts are looked at, too. */
+static void take_parts(struct emit *m, const struct my_table *t, const struct my_key *key,
+		       struct slice *were, const struct slice *values, struct slice alias)
+{
+	bool changes = false;
+
+	for (uint32_t i = 0; i < key->parts_n && is_unique(key); i++)
+		changes |= values[key->parts[i].column].p != NULL;
+	for (uint32_t i = 0; i < key->parts_n && changes; i++) {
+		uint32_t column = key->parts[i].column;
+		size_t at = m->out->len;
+		if (were[column].p || !is_text(&t->columns[column]))
+			continue;
+		put_value(m, &t->columns[column], were[column], alias);
+		if (emit_ok(m) && buf_ok(m->out))
+			were[column] = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+		buf_cut(m->out, at);
+	}
+}
+
+void spelling_row(struct emit *m, const struct my_table *t, struct slice *values,
+		  struct slice alias)
+{
+	struct slice *were = emit_memory(m, t->columns_n * sizeof *were);
+
+	if (!were)
+		return;
+	memcpy(were, values, t->columns_n * sizeof *were);
+	for (uint32_t k = 0; k < t->keys_n && alias.p; k++)
+		take_parts(m, t, &t->keys[k], were, values, alias);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		const struct my_column *c = &t->columns[i];
+		for (uint32_t k = 0; k < t->keys_n && were[i].p && is_text(c); k++) {
+			const struct my_key *key = &t->keys[k];
+			size_t at = m->out->len;
+			if (!is_unique(key) || !has_part(t, key, c))
+				continue;
+			emit_put(m, "(");
+			put_spelled(m, t, key, c, were, values[i].p ? values[i] : were[i], alias);
+			emit_put(m, ")");
+			if (emit_ok(m) && buf_ok(m->out))
+				values[i] =
+					emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+			buf_cut(m->out, at);
+		}
+	}
+}
+
+/* `a`,substr(`b`,1,3),…: to group by, or for the error. */
+static void put_parts(struct emit *m, const struct my_table *t, const struct my_key *key, bool told)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		const struct my_part *part = &key->parts[i];
+		const struct my_column *c = &t->columns[part->column];
+		size_t at = m->out->len;
+		emit_name(m, c->name);
+		if (part->length) {
+			emit_insert(m, at, "substr(");
+			emit_printf(m, ",1,%u)", part->length);
+		}
+		if (told)
+			define_show(m, at, c);
+		else if (is_text(c))
+			emit_put(m, collate_order((struct typed){.type = c->type}));
+		emit_put(m, i + 1 < key->parts_n ? "," : "");
+	}
+}
+
+void spelling_check_rows(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	unsigned texts = 0;
+
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		if (key->parts[i].column == UINT32_MAX)
+			return;
+		texts += is_text(&t->columns[key->parts[i].column]);
+	}
+	if (!is_unique(key) || !texts)
+		return;
+	size_t at = m->out->len;
+	put_parts(m, t, key, true);
+	define_duplicates(m, at, key, t->name);
+	emit_put(m, " WHERE ");
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		emit_name(m, t->columns[key->parts[i].column].name);
+		emit_put(m, " IS NOT NULL AND ");
+	}
+	/* Of plain texts, the key itself finds the duplicates. */
+	emit_put(m, "EXISTS(SELECT 1 FROM ");
+	emit_name(m, t->name);
+	emit_put(m, " WHERE ");
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		const struct my_column *c = &t->columns[key->parts[i].column];
+		if (!is_text(c))
+			continue;
+		spelling_put_is_other(quoted(m, c), m->out);
+		emit_put(m, --texts ? " OR " : "");
+	}
+	emit_put(m, ") GROUP BY ");
+	put_parts(m, t, key, false);
+	emit_put(m, " HAVING count(*)>1)");
+	emit_end_statement(m);
+}

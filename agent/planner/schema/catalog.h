@@ -1,0 +1,114 @@
+/* The definitions of a database's tables, as this node knows them.
+ *
+ * They are read with one query on this node's own data, and are good as long as no newer definition
+ * has been applied here or answered to one of this node's clients. A statement that was resolved
+ * against older ones than the leader has is refused there and resolved again (SQL_SCHEMA).
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_PLANNER_SCHEMA_CATALOG_H
+#define DROVER_AGENT_PLANNER_SCHEMA_CATALOG_H
+
+#include "agent/mysql/routine/definition.h"
+#include "agent/planner/schema/table.h"
+#include "common/proto/sql.h"
+
+struct catalog_table {
+	struct my_table table;
+	/* Its definition is MySQL's own, so its values have the forms of common/mysql/type.h.
+	 * Others have one that was made of SQLite's (catalog_older.h), and views without one have
+	 * none. */
+	bool ours;
+	struct slice sql; /* SQLite's text */
+	/* Of those that are not ours: */
+	bool numbers;	   /* the primary key is the number of SQLite's rows */
+	bool keyed;	   /* WITHOUT ROWID */
+	const char *lacks; /* something that MySQL's definition has no words for; NULL: nothing */
+};
+
+struct catalog_trigger {
+	struct slice name, table, sql;
+};
+
+/* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it. */
+struct catalog_index {
+	struct slice name, table, sql;
+};
+
+struct catalog {
+	struct ast_memory memory;
+	char database[SQL_NAMESPACE_MAX];
+	uint64_t namespace;	      /* the database's id when it was asked for; 0: not known */
+	uint64_t group, index;	      /* it tells what was true at this entry */
+	struct catalog_table *tables; /* and views, sorted by name */
+	uint32_t tables_n;
+	struct catalog_trigger *triggers; /* the oldest first */
+	uint32_t triggers_n;
+	struct catalog_index *indexes;
+	uint32_t indexes_n;
+	struct definition *routines; /* sorted as the tables are */
+	uint32_t routines_n;
+	uint16_t collation; /* of tables that are made without one */
+	bool partial;	    /* there are more than an answer may have */
+	/* Those of the session that plans a statement (temporary.h), or NULL. */
+	const struct catalog *temporary;
+};
+
+/* The query whose answer makes a catalogue: a row for each column of the tables, and for those
+ * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
+ * first has the table's text. A trigger or index has its table's name for a column. A view has
+ * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
+#define CATALOG_CLIENTS \
+	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'"
+#define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND" CATALOG_CLIENTS
+#define CATALOG_COLUMNS 10
+#define CATALOG_BEGIN                                                                          \
+	"SELECT type,name,sql,a,b,c,d,e,f,g FROM (SELECT m.rowid*(m.type='trigger') o,0 p,"    \
+	"x.cid n,0 k,"                                                                         \
+	"m.type,m.name,iif(x.cid>0,'',m.sql) sql,"                                             \
+	"iif(m.type='trigger',m.tbl_name,x.name) a,mysql_type(x.type)||"                       \
+	"iif(column_collation(m.name,x.name)='utf8mb4_bin','',' COLLATE utf8mb4_general_ci') " \
+	"b,x.hidden c,x.\"notnull\" d,x.dflt_value e,x.pk f,iif(instr(m.sql,'/*my1 '),0,"      \
+	"(m.sql LIKE '%AUTOINCREMENT%')+(SELECT 2*wr FROM pragma_table_list(m.name))+4*"       \
+	"(m.rootpage=0)) g FROM sqlite_schema m LEFT JOIN pragma_table_xinfo(iif(m.type="      \
+	"'table',m.name,'')) x WHERE m.type IN ('table','view','trigger') AND"
+#define CATALOG_END ") ORDER BY o,name,p,n,k"
+#define CATALOG_SQL                                                                                \
+	CATALOG_BEGIN CATALOG_CLIENTS                                                              \
+		" UNION ALL SELECT "                                                               \
+		"0,1,-i.seq,x.seqno,'table',m.name,1,x.name,x.\"desc\",i.\"unique\","              \
+		"i.origin,i.name,x.seqno,i.partial FROM sqlite_schema m JOIN "                     \
+		"pragma_index_list(m.name)"                                                        \
+		" i JOIN pragma_index_xinfo(i.name) x" CATALOG_OLDER " AND x.key"                  \
+		" UNION ALL SELECT "                                                               \
+		"0,2,-x.id,x.seq,'table',m.name,2,x.\"from\",x.\"table\",x.\"to\","                \
+		"x.on_delete,x.on_update,x.seq,0 FROM sqlite_schema m JOIN "                       \
+		"pragma_foreign_key_list(m.name) x" CATALOG_OLDER                                  \
+		" UNION ALL SELECT 0,0,0,0,m.type,m.name,m.sql,m.tbl_name,0,0,0,0,0,0 FROM "       \
+		"sqlite_schema m WHERE m.type='index' AND instr(m.name,'.')=0 AND" CATALOG_CLIENTS \
+			CATALOG_END
+
+/* A database keeps the collation that CREATE or ALTER DATABASE gave it in the view
+ * CATALOG_DEFAULTS. Without one it is COLLATION_UTF8MB4_BIN. */
+struct catalog_defaults {
+	char text[160];
+};
+/* The statement that makes the view. */
+struct catalog_defaults catalog_defaults(uint16_t collation);
+
+/* `answer`: to CATALOG_SQL. */
+int catalog_new(struct catalog **ret_catalog, const char *database, const struct sql_answer *answer,
+		struct err *e);
+void catalog_free(struct catalog *c);
+
+/* NULL: there is none. Regardless of case. A temporary table has its stored name. */
+const struct catalog_table *catalog_table(const struct catalog *c, struct slice name);
+/* NULL: there is none. */
+const struct catalog_index *catalog_index(const struct catalog *c, struct slice name);
+/* `word`: PROCEDURE, FUNCTION. NULL: there is none. */
+const struct definition *catalog_routine(const struct catalog *c, enum word word,
+					 struct slice name);
+/* Where a table of this name is: the catalogue itself, or that of the temporary ones. */
+const struct catalog *catalog_with(const struct catalog *c, struct slice name);
+
+#endif

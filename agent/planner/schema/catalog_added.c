@@ -1,0 +1,79 @@
+#include "agent/planner/schema/catalog_added.h"
+
+#include "common/sql_token.h"
+
+bool catalog_added_is_plain(const struct my_column *c)
+{
+	return c->type.base == MY_LONGTEXT && c->flags == MY_HAS_DEFAULT && !c->value.p &&
+	       !c->check.n;
+}
+
+bool catalog_added_is_number(const struct my_column *c)
+{
+	static const char *const types[] = {"INT",  "INTEGER", "BIGINT", "SMALLINT", "TINYINT",
+					    "REAL", "DOUBLE",  "FLOAT",	 "NUMERIC",  "DECIMAL"};
+	struct token type = token_peek(c->sqlite, 0);
+
+	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+		if (token_is_word(type, types[i]))
+			return true;
+	return false;
+}
+
+/* Takes a column and the comma after it. Returns what follows its name. */
+static struct slice take_column(struct slice sql, size_t *at)
+{
+	struct token t = token_next(sql, at);
+	size_t from = *at, end = *at, depth = 0;
+
+	while ((t = token_next(sql, at)).kind != TOKEN_END) {
+		if (!depth && (token_is_char(t, ',') || token_is_char(t, ')')))
+			break;
+		depth += token_is_char(t, '(');
+		depth -= token_is_char(t, ')');
+		end = *at;
+	}
+	return slice_of(sql.p + from, end - from);
+}
+
+/* What define_column() writes for a plain LONGTEXT. */
+static bool is_planners(struct slice definition)
+{
+	return slice_eq(definition, slice_str(" LONGTEXT DEFAULT NULL")) ||
+	       slice_eq(definition, slice_str(" LONGTEXT COLLATE NOCASE DEFAULT NULL"));
+}
+
+static bool ignores_case(struct slice definition)
+{
+	struct token t;
+
+	for (size_t at = 0; (t = token_next(definition, &at)).kind != TOKEN_END;)
+		if (token_is_word(t, "COLLATE"))
+			return token_is_word(token_peek(definition, at), "NOCASE");
+	return false;
+}
+
+void catalog_added_find(struct catalog_table *t)
+{
+	uint32_t n = t->table.columns_n;
+	struct token token;
+	size_t at = 0;
+
+	while (n && !catalog_added_is_plain(&t->table.columns[n - 1]))
+		n--;
+	if (!n)
+		return;
+	do
+		token = token_next(t->sql, &at);
+	while (token.kind != TOKEN_END && !token_is_char(token, '('));
+	for (uint32_t i = 0; i < n && at < t->sql.n; i++) {
+		struct slice definition = take_column(t->sql, &at);
+		struct my_column *c = &t->table.columns[i];
+
+		if (!catalog_added_is_plain(c) || is_planners(definition))
+			continue;
+		c->sqlite = definition;
+		if (ignores_case(definition))
+			c->type.collation = COLLATION_GENERAL_CI;
+	}
+}

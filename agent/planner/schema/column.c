@@ -1,0 +1,113 @@
+/* A column's definition, without the keys that it asks for. */
+#include "agent/planner/schema/draft.h"
+
+#include <string.h>
+
+/* The collation of texts; COLLATE stands behind the type, where the type's reader does not look. */
+static void read_type(struct draft *d, const struct ast *def, struct my_column *c)
+{
+	const struct ast *type = ast_find(def, AST_TYPE), *o;
+	const struct my_collation *own = NULL;
+	uint16_t collation = d->t.collation;
+
+	for (o = def->first; o; o = o->next) {
+		if (o->kind != AST_OPTION || o->word != W_COLLATE)
+			continue;
+		own = collation_named(o->first->text);
+		if (!own) {
+			draft_refuse(d, 1273, "HY000", "Unknown collation: '%.*s'",
+				     SLICE(o->first->text));
+			return;
+		}
+		collation = own->id;
+	}
+	if (d->rc)
+		return;
+	d->rc = my_type_read(type, collation, c->name, d->memory, &c->type, d->e);
+	if (d->rc || !own || !my_type_text(c->type) || c->type.base == MY_JSON)
+		return;
+	const struct my_collation *set = collation_of(c->type.collation);
+	if (set && strcmp(set->charset, own->charset) != 0)
+		draft_refuse(d, 1253, "42000", "COLLATION '%s' is not valid for CHARACTER SET '%s'",
+			     own->name, set->charset);
+	c->type.collation = own->id;
+}
+
+static void read_option(struct draft *d, const struct ast *o, struct my_column *c)
+{
+	switch (o->word) {
+	case W_NULL:
+		if (o->flags & AST_F_NOT)
+			c->flags |= MY_NOT_NULL;
+		else
+			c->flags &= ~(unsigned)MY_NOT_NULL;
+		break;
+	case W_AUTO_INCREMENT:
+		c->flags |= MY_AUTO_INCREMENT | MY_NOT_NULL;
+		break;
+	case W_SERIAL:
+		c->flags |= MY_AUTO_INCREMENT | MY_NOT_NULL;
+		break;
+	case W_DEFAULT:
+		draft_read_default(d, o->first, c);
+		break;
+	case W_UPDATE:
+		draft_read_now(d, o->first, c, true);
+		break;
+	case W_COMMENT:
+		c->comment = o->first->text;
+		break;
+	case W_INVISIBLE:
+		c->flags |= MY_INVISIBLE;
+		break;
+	default: /* keys are read later; the others change nothing here */
+		break;
+	}
+}
+
+void draft_check_column(struct draft *d, const struct my_column *c)
+{
+	bool has_value = c->flags & MY_HAS_DEFAULT;
+
+	if (c->flags & MY_AUTO_INCREMENT && (!my_type_number(c->type) || c->type.base == MY_BIT ||
+					     c->type.base == MY_YEAR || c->type.base == MY_DECIMAL))
+		draft_refuse(d, 1063, "42000", "Incorrect column specifier for column '%.*s'",
+			     SLICE(c->name));
+	if (has_value && (c->flags & MY_AUTO_INCREMENT || (c->flags & MY_NOT_NULL && !c->value.p)))
+		draft_refuse(d, 1067, "42000", "Invalid default value for '%.*s'", SLICE(c->name));
+	if (c->flags & MY_INVISIBLE && c->flags & MY_NOT_NULL && !has_value &&
+	    !(c->flags & MY_AUTO_INCREMENT))
+		draft_refuse(d, 4108, "HY000", "Invisible column `%.*s` must have a default value",
+			     SLICE(c->name));
+}
+
+void draft_read_column(struct draft *d, const struct ast *def, struct my_column *ret)
+{
+	const struct ast zero = {.kind = AST_INTEGER, .text = slice_str("0")};
+	struct my_column c = {.name = def->text};
+
+	draft_check_column_name(d, c.name);
+	read_type(d, def, &c);
+	if (d->rc)
+		return;
+	if (ast_find(def, AST_TYPE)->word == W_SERIAL)
+		c.flags = MY_AUTO_INCREMENT | MY_NOT_NULL;
+	for (const struct ast *o = def->first; o && !d->rc; o = o->next) {
+		if (o->kind == AST_OPTION)
+			read_option(d, o, &c);
+		else if (o->kind == AST_CHECK)
+			c.check = draft_expression(d, o->first, "CHECK", c.name, false);
+		if (o->kind != AST_GENERATED)
+			continue;
+		c.generated = draft_expression(d, o->first, "GENERATED ALWAYS AS", c.name, false);
+		c.flags |= o->word == W_STORED ? MY_STORED : MY_VIRTUAL;
+	}
+	draft_check_column(d, &c);
+	bool open = !c.generated.p && !(c.flags & MY_HAS_DEFAULT);
+	if (open && !(c.flags & MY_NOT_NULL))
+		c.flags |= MY_HAS_DEFAULT;
+	else if (open && c.flags & MY_NOW_ON_UPDATE)
+		draft_read_default(d, &zero, &c);
+	if (!d->rc)
+		*ret = c;
+}

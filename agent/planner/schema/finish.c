@@ -1,0 +1,321 @@
+/* What MySQL does to a table's definition in silence: names, the order of keys, flags. */
+#include "agent/planner/schema/draft.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+uint32_t my_table_column(const struct my_table *t, struct slice name)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (my_name_eq(t->columns[i].name, name))
+			return i;
+	}
+	/* Only then, since SQLite's tables may have both ä and Ä. */
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (letters_alike(t->columns[i].name, name))
+			return i;
+	}
+	return UINT32_MAX;
+}
+
+const struct my_key *my_table_key(const struct my_table *t, struct slice name)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		if (my_name_eq(t->keys[i].name, name))
+			return &t->keys[i];
+	}
+	return NULL;
+}
+
+void my_check_name(const struct my_table *t, const struct my_column *c, char *ret_name)
+{
+	snprintf(ret_name, MY_CHECK_NAME_MAX, "%.*s_chk_%.*s", (int)t->name.n,
+		 (const char *)t->name.p, (int)c->name.n, (const char *)c->name.p);
+}
+
+uint32_t my_table_numbered(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (t->columns[i].flags & MY_AUTO_INCREMENT)
+			return i;
+	}
+	return UINT32_MAX;
+}
+
+static struct slice numbered(struct ast_memory *memory, struct slice base, const char *between,
+			     unsigned n)
+{
+	size_t room = base.n + strlen(between) + 12;
+	char *text = ast_allocate(memory, room);
+
+	if (!text)
+		return (struct slice){0};
+	if (base.n)
+		memcpy(text, base.p, base.n);
+	int rest = snprintf(text + base.n, room - base.n, "%s%u", between, n);
+	return slice_of(text, base.n + (size_t)rest);
+}
+
+static bool key_named(const struct my_key *keys, uint32_t n, struct slice name)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		if (my_name_eq(keys[i].name, name))
+			return true;
+	}
+	return false;
+}
+
+/* a, a_2, a_3 … */
+static int name_key(struct my_table *t, uint32_t at, struct ast_memory *memory, struct err *e)
+{
+	struct my_key *key = &t->keys[at];
+	bool column = key->parts_n && key->parts[0].column < t->columns_n;
+	struct slice base =
+		column ? t->columns[key->parts[0].column].name : slice_str("functional_index");
+
+	if (key->kind == MY_PRIMARY) {
+		if (at && t->keys[0].kind == MY_PRIMARY)
+			return my_refuse(e, 1068, "42000", "Multiple primary key defined");
+		key->name = slice_str("PRIMARY");
+		return 0;
+	}
+	if (key->name.p) {
+		if (key_named(t->keys, at, key->name))
+			return my_refuse(e, 1061, "42000", "Duplicate key name '%.*s'",
+					 SLICE(key->name));
+		return 0;
+	}
+	struct slice name = base;
+	for (unsigned i = 2; key_named(t->keys, at, name) || my_name_eq(name, slice_str("PRIMARY"));
+	     i++) {
+		name = numbered(memory, base, "_", i);
+		if (!name.p)
+			return err_set(e, ERR_NOMEM, "no memory for a key's name");
+	}
+	key->name = name;
+	return 0;
+}
+
+static bool begins_with(const struct my_key *key, const struct my_key *with)
+{
+	if (key->parts_n < with->parts_n || key->kind >= MY_FULLTEXT)
+		return false;
+	for (uint32_t i = 0; i < with->parts_n; i++) {
+		if (key->parts[i].column != with->parts[i].column ||
+		    (key->parts[i].length && key->parts[i].length != with->parts[i].length))
+			return false;
+	}
+	return true;
+}
+
+/* Drops the keys that were made for foreign keys and are not needed. */
+static void drop_needless_keys(struct my_table *t)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		const struct my_key *key = &t->keys[i];
+		bool needless = false;
+		for (uint32_t k = 0; k < t->keys_n && key->for_foreign && !needless; k++) {
+			const struct my_key *other = &t->keys[k];
+			needless = k != i && begins_with(other, key) &&
+				   (!other->for_foreign || other->parts_n > key->parts_n || k > i);
+		}
+		if (!needless)
+			t->keys[n++] = *key;
+	}
+	t->keys_n = n;
+	for (uint32_t i = 0; i < n; i++)
+		t->keys[i].for_foreign = false;
+}
+
+static unsigned rank(const struct my_table *t, const struct my_key *key)
+{
+	bool part = false, null = false;
+
+	if (key->kind != MY_UNIQUE)
+		return key->kind == MY_PRIMARY ? 0 : key->kind == MY_FULLTEXT ? 6 : 5;
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		uint32_t column = key->parts[i].column;
+		part |= key->parts[i].length != 0;
+		null |= column < t->columns_n && !(t->columns[column].flags & MY_NOT_NULL);
+	}
+	return 1 + null * 2 + part;
+}
+
+static void sort_keys(struct my_table *t)
+{
+	for (uint32_t i = 1; i < t->keys_n; i++) {
+		struct my_key key = t->keys[i];
+		uint32_t k = i;
+		for (; k && rank(t, &t->keys[k - 1]) > rank(t, &key); k--)
+			t->keys[k] = t->keys[k - 1];
+		t->keys[k] = key;
+	}
+}
+
+static int by_name(const void *a, const void *b)
+{
+	struct slice x = ((const struct my_foreign *)a)->name,
+		     y = ((const struct my_foreign *)b)->name;
+	int order = memcmp(x.p, y.p, x.n < y.n ? x.n : y.n);
+
+	return order ? order : (x.n > y.n) - (x.n < y.n);
+}
+
+/* The number behind "t_ibfk_", or 0. */
+static unsigned foreign_number(const struct my_table *t, struct slice name)
+{
+	size_t n = t->name.n;
+
+	if (name.n <= n + 6 || name.n > n + 16 || !my_name_eq(slice_of(name.p, n), t->name) ||
+	    memcmp(name.p + n, "_ibfk_", 6) != 0)
+		return 0;
+	unsigned number = 0;
+	for (size_t i = n + 6; i < name.n; i++)
+		number = number * 10 + (name.p[i] - '0') % 10u;
+	return number;
+}
+
+int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e)
+{
+	for (uint32_t i = 0; i < t->foreigns_n; i++) {
+		struct my_foreign *f = &t->foreigns[i];
+		unsigned number = foreign_number(t, f->name);
+		if (!f->database.p && my_name_eq(f->table, t->name))
+			f->table = name;
+		if (number)
+			f->name = numbered(memory, name, "_ibfk_", number);
+		if (number && !f->name.p)
+			return err_set(e, ERR_NOMEM, "no memory for a foreign key's name");
+	}
+	t->name = name;
+	return 0;
+}
+
+static int name_foreigns(struct my_table *t, struct ast_memory *memory, struct err *e)
+{
+	unsigned number = 0;
+
+	for (uint32_t i = 0; i < t->foreigns_n; i++) {
+		unsigned n = foreign_number(t, t->foreigns[i].name);
+		number = n > number ? n : number;
+	}
+	for (uint32_t i = 0; i < t->foreigns_n; i++) {
+		struct my_foreign *f = &t->foreigns[i];
+		if (!f->name.p)
+			f->name = numbered(memory, t->name, "_ibfk_", ++number);
+		if (!f->name.p)
+			return err_set(e, ERR_NOMEM, "no memory for a foreign key's name");
+		for (uint32_t k = 0; k < i; k++) {
+			if (my_name_eq(t->foreigns[k].name, f->name))
+				return my_refuse(e, 1826, "HY000",
+						 "Duplicate FOREIGN KEY constraint name '%.*s'",
+						 SLICE(f->name));
+		}
+	}
+	if (t->foreigns_n > 1)
+		qsort(t->foreigns, t->foreigns_n, sizeof *t->foreigns, by_name);
+	return 0;
+}
+
+static bool check_named(const struct my_table *t, uint32_t n, struct slice name)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		if (t->checks[i].name.p && my_name_eq(t->checks[i].name, name))
+			return true;
+	}
+	return false;
+}
+
+static int name_checks(struct my_table *t, struct ast_memory *memory, struct err *e)
+{
+	unsigned number = 0;
+
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		struct my_check *c = &t->checks[i];
+		if (c->name.p && check_named(t, i, c->name))
+			return my_refuse(e, 1826, "HY000", "Duplicate CHECK constraint name '%.*s'",
+					 SLICE(c->name));
+	}
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		struct slice name = t->checks[i].name;
+		while (!name.p || (!t->checks[i].name.p && check_named(t, t->checks_n, name))) {
+			name = numbered(memory, slice_str("CONSTRAINT"), "_", ++number);
+			if (!name.p)
+				return err_set(e, ERR_NOMEM, "no memory for a check's name");
+		}
+		t->checks[i].name = name;
+	}
+	return 0;
+}
+
+static void set_flags(struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		t->columns[i].flags &=
+			~(unsigned)(MY_IN_PRIMARY | MY_ALONE_UNIQUE | MY_FIRST_IN_KEY);
+	for (uint32_t k = 0; k < t->keys_n; k++) {
+		const struct my_key *key = &t->keys[k];
+		for (uint32_t i = 0; i < key->parts_n; i++) {
+			if (key->parts[i].column >= t->columns_n)
+				continue;
+			struct my_column *c = &t->columns[key->parts[i].column];
+			if (i == 0)
+				c->flags |= MY_FIRST_IN_KEY;
+			if (key->kind == MY_UNIQUE && key->parts_n == 1)
+				c->flags |= MY_ALONE_UNIQUE;
+			if (key->kind != MY_PRIMARY)
+				continue;
+			c->flags |= MY_IN_PRIMARY | MY_NOT_NULL;
+			if (!c->value.p)
+				c->flags &= ~(unsigned)MY_HAS_DEFAULT;
+		}
+	}
+}
+
+static int check_numbered(const struct my_table *t, struct err *e)
+{
+	uint32_t n = 0;
+	bool key = true;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!(t->columns[i].flags & MY_AUTO_INCREMENT))
+			continue;
+		n++;
+		key &= (t->columns[i].flags & MY_FIRST_IN_KEY) != 0;
+	}
+	if (n <= 1 && key)
+		return 0;
+	return my_refuse(
+		e, 1075, "42000",
+		"Incorrect table definition; there can be only one auto column and it must "
+		"be defined as a key");
+}
+
+int my_table_finish(struct my_table *t, struct ast_memory *memory, struct err *e)
+{
+	int rc = 0;
+
+	drop_needless_keys(t);
+	for (uint32_t i = 0; i < t->keys_n; i++) {
+		if (t->keys[i].kind == MY_PRIMARY && i) {
+			/* The first one, so that a second one is noticed. */
+			struct my_key key = t->keys[i];
+			if (t->keys[0].kind == MY_PRIMARY)
+				break;
+			memmove(t->keys + 1, t->keys, i * sizeof key);
+			t->keys[0] = key;
+		}
+	}
+	for (uint32_t i = 0; i < t->keys_n && !rc; i++)
+		rc = name_key(t, i, memory, e);
+	rc = rc ? rc : name_foreigns(t, memory, e);
+	rc = rc ? rc : name_checks(t, memory, e);
+	if (rc)
+		return rc;
+	set_flags(t);
+	sort_keys(t);
+	return check_numbered(t, e);
+}

@@ -1,0 +1,183 @@
+/* A table's definition as a comment in SQLite's text.
+ *
+ * What would end the comment or SQLite's text is written in hexadecimal digits behind a %: the
+ * slash behind a star, NUL, and % itself.
+ */
+#include "agent/planner/schema/draft.h"
+#include "agent/planner/parse/parse.h"
+
+#include <string.h>
+
+#define NOTE_BEGIN "/*my1 "
+#define NOTE_BYTES_MAX (16u << 20)
+
+void my_table_note(const struct my_table *t, struct buf *b)
+{
+	struct buf text;
+
+	buf_init(&text, NOTE_BYTES_MAX);
+	my_table_print(t, &text);
+	buf_printf(b, NOTE_BEGIN);
+	for (size_t i = 0; i < text.len; i++) {
+		uint8_t c = text.data[i];
+		if (c == 0 || c == '%' || (c == '/' && text.data[i - 1] == '*'))
+			buf_printf(b, "%%%02x", c);
+		else
+			buf_append(b, &c, 1);
+	}
+	buf_printf(b, "*/");
+	b->failed |= text.failed;
+	buf_done(&text);
+}
+
+/* The comment's text. SQLite's begins with CREATE TABLE, the name, which may be quoted, and the
+ * first parenthesis. */
+static struct slice find(struct slice s)
+{
+	size_t n = strlen(NOTE_BEGIN), i = 0;
+
+	for (; i < s.n && s.p[i] != '('; i++) {
+		uint8_t end = s.p[i] == '[' ? ']' : s.p[i];
+		if (end != '"' && end != '`' && end != '\'' && end != ']')
+			continue;
+		do {
+			i++;
+		} while (i < s.n && s.p[i] != end);
+	}
+	i++;
+	if (i >= s.n || s.n - i < n || memcmp(s.p + i, NOTE_BEGIN, n) != 0)
+		return (struct slice){0};
+	i += n;
+	const uint8_t *end = memmem(s.p + i, s.n - i, "*/", 2);
+	return end ? slice_of(s.p + i, (size_t)(end - s.p) - i) : (struct slice){0};
+}
+
+static int digit(uint8_t c)
+{
+	return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : 0;
+}
+
+static struct slice unescape(struct slice s, struct ast_memory *memory)
+{
+	uint8_t *text = ast_allocate(memory, s.n + 1);
+	size_t n = 0;
+
+	if (!text)
+		return (struct slice){0};
+	for (size_t i = 0; i < s.n; i++) {
+		if (s.p[i] == '%' && s.n - i > 2) {
+			text[n++] = (uint8_t)(digit(s.p[i + 1]) << 4 | digit(s.p[i + 2]));
+			i += 2;
+		} else {
+			text[n++] = s.p[i];
+		}
+	}
+	return slice_of(text, n);
+}
+
+static bool listed(const struct slice *names, size_t n, struct slice name)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (my_name_eq(names[i], name))
+			return true;
+	}
+	return false;
+}
+
+/* Takes a column out of the keys; those that lose their last one go. */
+static void forget_column(struct my_table *t, uint32_t column)
+{
+	uint32_t keys_n = 0, foreigns_n = 0;
+
+	for (uint32_t k = 0; k < t->keys_n; k++) {
+		struct my_key key = t->keys[k];
+		bool has = false;
+		for (uint32_t i = 0; i < key.parts_n; i++) {
+			has |= key.parts[i].column == column;
+			if (key.parts[i].column != UINT32_MAX)
+				key.parts[i].column -= key.parts[i].column > column;
+		}
+		if (!has)
+			t->keys[keys_n++] = key;
+	}
+	for (uint32_t k = 0; k < t->foreigns_n; k++) {
+		struct my_foreign f = t->foreigns[k];
+		bool has = false;
+		for (uint32_t i = 0; i < f.columns_n; i++) {
+			has |= f.columns[i] == column;
+			f.columns[i] -= f.columns[i] > column;
+		}
+		if (!has)
+			t->foreigns[foreigns_n++] = f;
+	}
+	t->keys_n = keys_n;
+	t->foreigns_n = foreigns_n;
+	t->columns_n--;
+	memmove(t->columns + column, t->columns + column + 1,
+		(t->columns_n - column) * sizeof *t->columns);
+}
+
+/* Follows what SQLite's ALTER TABLE did: a name that is new in an old one's place is a renaming;
+ * new columns stand at the end. */
+static int follow(struct my_table *t, const struct slice *names, size_t n,
+		  struct ast_memory *memory, struct err *e)
+{
+	size_t i = 0;
+
+	while (i < t->columns_n) {
+		struct my_column *c = &t->columns[i];
+		if (i < n && my_name_eq(names[i], c->name)) {
+			i++;
+		} else if (i < n && !listed(names, n, c->name) &&
+			   my_table_column(t, names[i]) == UINT32_MAX) {
+			c->name = names[i++];
+		} else {
+			forget_column(t, (uint32_t)i);
+		}
+	}
+	if (i == n)
+		return 0;
+	struct my_column *columns = ast_allocate(memory, n * sizeof *columns);
+	if (!columns)
+		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
+	memcpy(columns, t->columns, i * sizeof *columns);
+	for (; i < n; i++)
+		columns[i] = (struct my_column){
+			.name = names[i], .type = my_type(MY_LONGTEXT), .flags = MY_HAS_DEFAULT};
+	t->columns = columns;
+	t->columns_n = (uint32_t)n;
+	return 0;
+}
+
+int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
+		     struct ast_memory *memory, struct my_table *ret_table, struct err *e)
+{
+	static const struct parse_options options = {.version = 80036};
+	struct slice text = find(sqlite);
+	struct ast *create = NULL;
+	struct my_table t;
+	size_t at = 0;
+
+	if (!text.p)
+		return 0;
+	text = unescape(text, memory);
+	if (!text.p)
+		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
+	int rc = parse_statement(text, &options, &at, memory, &create, e);
+	if (rc == 1 && create->kind == AST_CREATE_TABLE)
+		rc = my_table_create(create, text, COLLATION_UTF8MB4_BIN, memory, &t, e);
+	else if (rc >= 0)
+		return 0;
+	if (rc)
+		return rc == ERR_NOMEM ? rc : 0;
+	rc = table_rename(&t, name, memory, e);
+	if (!rc && names)
+		rc = follow(&t, names, n, memory, e);
+	if (rc)
+		return rc;
+	rc = my_table_finish(&t, memory, e);
+	if (rc)
+		return rc == ERR_NOMEM ? rc : 0;
+	*ret_table = t;
+	return 1;
+}

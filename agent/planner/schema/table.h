@@ -1,0 +1,155 @@
+/* A table's definition as MySQL has it: made from CREATE TABLE, changed by ALTER TABLE, printed as
+ * SHOW CREATE TABLE does.
+ *
+ * The printed text is also the stored form: it stands as a comment in SQLite's own definition of
+ * the table (my_table_note), so that it lives, moves and dies with the table, backups open in
+ * sqlite3, and older nodes need not know of it. Tables without such a comment are not ours: they
+ * were made in SQLite's SQL, or before there were comments.
+ *
+ * Expressions (defaults, generated columns, checks) are MySQL's text, written anew, so that it
+ * means the same in every sql_mode: `a` + 1, concat('a','b').
+ *
+ * Everything lives in the memory that it was made in; slices may also point into the statement.
+ * Errors are MySQL's: ERR_REFUSED with a text "#1060/42S21 Duplicate column name 'a'". Pure.
+ */
+#ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
+#define DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
+
+#include "common/mysql/type.h"
+
+enum my_column_flag {
+	MY_NOT_NULL = 1 << 0,
+	MY_AUTO_INCREMENT = 1 << 1,
+	MY_HAS_DEFAULT = 1 << 2,    /* `value`; NULL is a default, too: value.p is NULL then */
+	MY_DEFAULT_IS_SQL = 1 << 3, /* … an expression, not a plain value: CURRENT_TIMESTAMP */
+	MY_NOW_ON_UPDATE = 1 << 4,
+	MY_STORED = 1 << 5,  /* generated, */
+	MY_VIRTUAL = 1 << 6, /* from `generated` */
+	MY_INVISIBLE = 1 << 7,
+	/* Found out from the keys by my_table_finish. */
+	MY_IN_PRIMARY = 1 << 8,
+	MY_ALONE_UNIQUE = 1 << 9, /* the only column of a unique key */
+	MY_FIRST_IN_KEY = 1 << 10,
+	/* Its values follow SQLite's rules: they may be of any type and length, whatever `type`
+	 * says. Only in tables without a definition of MySQL's. */
+	MY_FREE = 1 << 11,
+};
+
+struct my_column {
+	struct slice name;
+	struct my_type type;
+	uint32_t flags;
+	/* As the column would show it, a BIT in decimal digits; or MySQL's expression, in
+	 * parentheses, or current_timestamp(3). */
+	struct slice value;
+	struct slice generated;
+	struct slice check; /* of the column itself */
+	struct slice comment;
+	/* If p is set, SQLite's definition after the name, which replaces all of the above
+	 * (agent/planner/schema/catalog_added.h). */
+	struct slice sqlite;
+};
+
+enum my_key_kind { MY_PRIMARY, MY_UNIQUE, MY_KEY, MY_FULLTEXT, MY_SPATIAL };
+
+struct my_part {
+	uint32_t column;	 /* its place; UINT32_MAX: an expression */
+	uint32_t length;	 /* characters of the column that count; 0: all */
+	struct slice expression; /* MySQL's text */
+	bool desc;
+};
+
+struct my_key {
+	enum my_key_kind kind;
+	struct slice name; /* of a primary key: PRIMARY */
+	struct my_part *parts;
+	uint32_t parts_n;
+	struct slice comment;
+	bool hash, btree; /* as USING says */
+	bool invisible;
+	bool for_foreign; /* my_table_finish drops it if another key serves the foreign one */
+};
+
+enum my_action { MY_RESTRICT, MY_NO_ACTION, MY_CASCADE, MY_SET_NULL, MY_SET_DEFAULT };
+
+struct my_foreign {
+	struct slice name;
+	uint32_t *columns;
+	uint32_t columns_n;
+	struct slice database, table;	     /* database.p NULL: the table's own */
+	struct slice *to;		     /* columns_n names */
+	enum my_action on_delete, on_update; /* MY_RESTRICT: nothing was said */
+};
+
+struct my_check {
+	struct slice name, expression;
+	bool ignored; /* NOT ENFORCED */
+};
+
+struct my_table {
+	struct slice name;
+	struct my_column *columns;
+	uint32_t columns_n;
+	struct my_key *keys; /* the primary one first, then unique ones, as MySQL lists them */
+	uint32_t keys_n;
+	struct my_foreign *foreigns;
+	uint32_t foreigns_n;
+	struct my_check *checks;
+	uint32_t checks_n;
+	uint16_t collation;
+	uint64_t auto_increment; /* as given; 0: nothing */
+	struct slice engine;	 /* empty: InnoDB */
+	struct slice comment;
+	struct slice options; /* others, as SHOW CREATE TABLE prints them: "ROW_FORMAT=DYNAMIC" */
+	bool is_view;	      /* then it has a name and columns only */
+};
+
+/* From CREATE_TABLE, without LIKE and SELECT. `sql`: the statement's text, which the tree's places
+ * are in. `collation`: of the database. */
+int my_table_create(const struct ast *create, struct slice sql, uint16_t collation,
+		    struct ast_memory *memory, struct my_table *ret_table, struct err *e);
+/* The same with SELECT, whose columns are in *selected. They stand behind the others, and where the
+ * statement defines one of them itself, they are as it says. */
+int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t collation,
+			   const struct my_table *selected, struct ast_memory *memory,
+			   struct my_table *ret_table, struct err *e);
+/* The AST_COLUMN_DEF of that name in a CREATE TABLE, or NULL. */
+const struct ast *my_table_declaration(const struct ast *create, struct slice name);
+/* What CREATE_DATABASE or ALTER_DATABASE says of tables without a character set; 0: nothing. */
+int my_database_collation(const struct ast *define, uint16_t *ret_collation, struct err *e);
+/* The table as ALTER_TABLE, CREATE_INDEX or DROP_INDEX leaves it; `old` stays as it is. *ret_from
+ * has for each new column its place in the old table, or UINT32_MAX. A renaming of the table is in
+ * ret_table->name. */
+int my_table_alter(const struct my_table *old, const struct ast *alter, struct slice sql,
+		   struct ast_memory *memory, struct my_table *ret_table, uint32_t **ret_from,
+		   struct err *e);
+/* For who builds a table by hand: names its keys as MySQL does, and sets the columns' flags. */
+int my_table_finish(struct my_table *t, struct ast_memory *memory, struct err *e);
+
+/* UINT32_MAX: there is none. Names of columns and keys match regardless of case. */
+uint32_t my_table_column(const struct my_table *t, struct slice name);
+const struct my_key *my_table_key(const struct my_table *t, struct slice name);
+/* The column that numbers the rows: UINT32_MAX if there is none. */
+uint32_t my_table_numbered(const struct my_table *t);
+/* What the CHECK of a column itself is called, where constraints are listed or dropped: t_chk_c. */
+#define MY_CHECK_NAME_MAX 520
+void my_check_name(const struct my_table *t, const struct my_column *c, char *ret_name);
+
+/* A column's default value as SHOW CREATE TABLE has it behind DEFAULT. */
+void my_default_print(const struct my_column *c, struct buf *b);
+/* "CONSTRAINT `f` FOREIGN KEY (`a`) REFERENCES `p` (`id`)" */
+void my_foreign_print(const struct my_table *t, const struct my_foreign *f, struct buf *b);
+/* "CREATE TABLE `t` (…) ENGINE=InnoDB …" as MariaDB's SHOW CREATE TABLE. */
+void my_table_print(const struct my_table *t, struct buf *b);
+
+/* The comment for SQLite's definition, to stand behind its first parenthesis. It begins with "my1
+ * ", the number of its form, and nothing in it ends a comment. */
+void my_table_note(const struct my_table *t, struct buf *b);
+/* Finds it in SQLite's text of a table and reads it. Returns 1; 0: there is none that can be read,
+ * so the table is not ours; ERR_NOMEM. `name`: the
+ * table's name today. Columns that SQLite's ALTER TABLE has renamed, added or dropped since are
+ * told by `names`, those that the table has now; NULL: not known. */
+int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
+		     struct ast_memory *memory, struct my_table *ret_table, struct err *e);
+
+#endif

@@ -1,0 +1,320 @@
+/* Writes information_schema's tables as subqueries. */
+#include "agent/planner/show/schema.h"
+#include "agent/planner/per_user.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* --- what the query can want --- */
+
+/* The columns that a part of the query names. */
+static uint64_t named_in(const struct scope_table *s, const struct ast *x)
+{
+	uint64_t all = UINT64_MAX >> (64 - s->columns_n), named = 0;
+
+	if ((x->kind == AST_JOIN && x->flags & AST_F_NATURAL) ||
+	    (x->kind == AST_ITEMS && ast_find(x, AST_STAR)))
+		return all;
+	for (uint32_t i = 0; (x->kind == AST_COLUMN || x->kind == AST_NAME) && i < s->columns_n;
+	     i++)
+		named |= (uint64_t)scope_same_name(x->text, s->columns[i].name) << i;
+	for (const struct ast *child = x->first; child; child = child->next)
+		named |= named_in(s, child);
+	return named;
+}
+
+static bool is_column(const struct schema_rows *r, const struct ast *x, const char *names)
+{
+	const struct ast *table = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
+	bool known = false;
+
+	if (x->kind != AST_COLUMN || (table && !scope_same_name(table->text, r->scope->name)))
+		return false;
+	for (uint32_t i = 0; i < r->scope->columns_n; i++)
+		known |= scope_same_name(x->text, r->scope->columns[i].name);
+	for (; known && *names; names += strcspn(names, " "), names += *names == ' ') {
+		if (scope_same_name(x->text, slice_of(names, strcspn(names, " "))))
+			return true;
+	}
+	return false;
+}
+
+static bool is_current(const struct ast *x)
+{
+	return x->kind == AST_CALL && !x->first &&
+	       (scope_same_name(x->text, slice_str("DATABASE")) ||
+		scope_same_name(x->text, slice_str("SCHEMA")));
+}
+
+/* Is it column = 'text', column LIKE 'text' or column IN ('text', …), whatever the text? */
+static bool is_condition(const struct schema_rows *r, const struct ast *x, const char *names)
+{
+	const struct ast *value = x->first ? x->first->next : NULL;
+
+	if (x->kind != AST_OP || x->flags & AST_F_NOT || !value || !is_column(r, x->first, names))
+		return false;
+	if (x->word == W_LIKE)
+		return value->kind == AST_TEXT && !value->next;
+	if (x->word == S_EQ)
+		return value->kind == AST_TEXT || is_current(value);
+	if (x->word != W_IN || value->kind != AST_LIST)
+		return false;
+	for (value = value->first; value; value = value->next) {
+		if (value->kind != AST_TEXT && !is_current(value))
+			return false;
+	}
+	return true;
+}
+
+static void find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish)
+{
+	if (x->kind == AST_OP && x->word == W_AND && !(x->flags & AST_F_NOT)) {
+		for (x = x->first; x; x = x->next)
+			find_wish(r, x, wish);
+	} else if (is_condition(r, x,
+				"TABLE_SCHEMA CONSTRAINT_SCHEMA INDEX_SCHEMA TRIGGER_SCHEMA "
+				"EVENT_OBJECT_SCHEMA ROUTINE_SCHEMA SPECIFIC_SCHEMA "
+				"SCHEMA_NAME")) {
+		wish->database = x;
+	} else if (is_condition(r, x, "TABLE_NAME EVENT_OBJECT_TABLE")) {
+		wish->table = x;
+	}
+}
+
+/* Can `name` meet the condition? */
+static bool admits(const struct emit *m, const struct ast *condition, struct slice name)
+{
+	const struct ast *value = condition ? condition->first->next : NULL;
+
+	if (!value)
+		return true;
+	if (condition->word == W_LIKE) {
+		size_t n = 0;
+		while (n < value->text.n && !strchr("%_\\", value->text.p[n]))
+			n++;
+		return name.n >= n &&
+		       strncasecmp((const char *)name.p, (const char *)value->text.p, n) == 0;
+	}
+	if (condition->word == W_IN)
+		value = value->first;
+	for (; value; value = value->next) {
+		if (scope_same_name(name, value->kind == AST_TEXT
+						  ? value->text
+						  : slice_str(m->c->session->database)))
+			return true;
+	}
+	return false;
+}
+
+static bool wants_table(const struct schema_rows *r, struct slice name)
+{
+	return admits(r->m, r->wish->table, name) &&
+	       (!r->wish->one_table.p || scope_same_name(r->wish->one_table, name));
+}
+
+/* --- selects on SQLite's schema --- */
+
+bool schema_runs_there(struct schema_rows *r)
+{
+	struct dialect *d = r->m->d;
+	const char *own = r->m->c->session->database, *there = r->catalog->database;
+
+	if ((r->wish->database || r->wish->one_database) && !d->database[0] && !d->needs_database)
+		snprintf(d->database, sizeof d->database, "%s", there);
+	return strcasecmp(d->database[0] ? d->database : own[0] ? own : "main", there) == 0;
+}
+
+/* Does the select have a column of that name? */
+static bool has_column(const char *select, struct slice name)
+{
+	for (const char *at = select; (at = strstr(at, " AS ")); at += 4) {
+		if (strncasecmp(at + 4, (const char *)name.p, name.n) == 0 &&
+		    (at[4 + name.n] == ',' || at[4 + name.n] == ' '))
+			return true;
+	}
+	return false;
+}
+
+static void put_select(struct emit *m, const char *select, const char *database)
+{
+	while (*select) {
+		const char *end = strstr(select, "%d");
+		emit_slice(m, slice_of(select, end ? (size_t)(end - select) : strlen(select)));
+		if (end)
+			emit_text(m, slice_str(database));
+		select = end ? end + 2 : select + strlen(select);
+	}
+}
+
+/* The wanted columns of a select on SQLite's schema. */
+static void put_live(struct schema_rows *r, const char *select)
+{
+	const char *between = " UNION ALL SELECT ";
+	struct emit *m = r->m;
+
+	for (uint32_t i = 0; i < r->scope->columns_n; i++) {
+		struct slice name = r->scope->columns[i].name;
+		if (!(r->wanted >> i & 1))
+			continue;
+		emit_put(m, between);
+		if (has_column(select, name))
+			emit_name(m, name);
+		else
+			emit_put(m, "NULL");
+		between = ",";
+	}
+	emit_put(m, " FROM (");
+	put_select(m, select, r->catalog->database);
+	emit_put(m, ")");
+	m->d->names_tables = true;
+}
+
+/* --- writing --- */
+
+static void put_database(struct schema_rows *r)
+{
+	/* Only SHOW for one table tells of temporary ones. */
+	const struct catalog *c = catalog_with(r->catalog, r->wish->one_table);
+
+	for (uint32_t i = 0; r->source->of_table && i < c->tables_n && emit_ok(r->m); i++) {
+		const struct catalog_table *t = &c->tables[i];
+		if (wants_table(r, t->table.name) && !per_user_hides(r->m, t->table.name))
+			r->source->of_table(r, emit_known(r->m, r->catalog, t));
+	}
+	for (uint32_t i = 0; r->source->of_routine && i < r->catalog->routines_n; i++)
+		r->source->of_routine(r, &r->catalog->routines[i]);
+	schema_end(r);
+}
+
+static const struct catalog *catalog_of(struct emit *m, const char *name)
+{
+	const struct catalog *c = m->c->catalog(m->c->ctx, name);
+
+	if (!c && name != m->d->database)
+		snprintf(m->d->database, sizeof m->d->database, "%s", name);
+	m->waits |= !c;
+	return c;
+}
+
+bool schema_admits(const struct schema_rows *r, const char *database)
+{
+	return admits(r->m, r->wish->database, slice_str(database));
+}
+
+const struct my_collation *schema_collation(struct emit *m, const char *database)
+{
+	uint64_t schema = m->d->schema;
+	const struct catalog *c = catalog_of(m, database);
+
+	m->d->schema = schema;
+	return c ? collation_of(c->collation) : NULL;
+}
+
+static void put_catalog(struct schema_rows *r, const char *name)
+{
+	struct emit *m = r->m;
+	uint64_t schema = m->d->schema;
+
+	r->catalog = catalog_of(m, name);
+	if (!r->catalog)
+		return;
+	/* The definitions of other databases are not those that the statement is checked against.
+	 */
+	if (!schema_runs_there(r))
+		m->d->schema = schema;
+	r->database = slice_str(r->catalog->database);
+	if (r->source->of_table || r->source->of_routine)
+		put_database(r);
+	else if (schema_runs_there(r))
+		put_live(r, r->source->select);
+}
+
+static void put_catalogs(struct schema_rows *r)
+{
+	const struct dialect_context *s = r->m->c->session;
+	struct emit *m = r->m;
+	unsigned n = 0;
+	const char *name;
+
+	for (size_t i = 0; emit_ok(m) && (name = s->databases(s->ctx, i)); i++) {
+		if (!admits(m, r->wish->database, slice_str(name)))
+			continue;
+		if (++n <= DATABASES_MAX)
+			put_catalog(r, name);
+		else
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'information_schema "
+				  "of more than %u databases at once': add TABLE_SCHEMA = '…'",
+				  DATABASES_MAX);
+	}
+}
+
+/* information_schema's own tables are listed for those who ask for them. */
+static bool asks_for_own(const struct schema_rows *r)
+{
+	static const char own[] = "information_schema";
+
+	if (strcmp(r->source->name, "TABLES") != 0)
+		return false;
+	if (r->wish->one_database)
+		return strcasecmp(r->wish->one_database, own) == 0;
+	return r->wish->database && schema_admits(r, own);
+}
+
+static void put_all(struct schema_rows *r)
+{
+	if (r->source->all)
+		r->source->all(r);
+}
+
+void schema_write(struct schema_rows *r)
+{
+	struct emit *m = r->m;
+	/* The release has only SQLite's own. */
+	const char *folding = m->plain ? " COLLATE NOCASE AS " : " COLLATE my_ci AS ";
+
+	r->wanted |= r->wanted == 0; /* COUNT(*) */
+	emit_put(m, "(SELECT ");
+	for (uint32_t i = 0, n = 0; i < r->scope->columns_n; i++) {
+		if (!(r->wanted >> i & 1))
+			continue;
+		emit_put(m, n++ ? ",NULL" : "NULL");
+		emit_put(m, my_type_text(r->scope->columns[i].type) ? folding : " AS ");
+		emit_name(m, r->scope->columns[i].name);
+	}
+	emit_put(m, " WHERE 0");
+	bool own = asks_for_own(r);
+	if (own)
+		schema_own_tables(r);
+	if (!r->source->of_table && !r->source->of_routine && !r->source->select)
+		put_all(r);
+	else if (r->wish->one_database && !own)
+		put_catalog(r, r->wish->one_database);
+	else if (!r->wish->one_database)
+		put_catalogs(r);
+	schema_end(r);
+	emit_put(m, ")");
+}
+
+bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
+		       struct scope_table **ret_table)
+{
+	const struct ast *where = m->select ? ast_find(m->select, AST_WHERE) : NULL;
+	struct schema_wish wish = {0};
+	struct schema_rows r = {.m = m, .wish = &wish, .source = schema_source_named(name)};
+
+	if (!r.source)
+		return false;
+	m->d->fleeting = true;
+	r.scope = *ret_table = schema_scope(m, r.source, alias);
+	if (!r.scope)
+		return true;
+	r.wanted = m->select ? named_in(r.scope, m->select) : UINT64_MAX;
+	if (where)
+		find_wish(&r, where->first, &wish);
+	schema_write(&r);
+	emit_put(m, " AS ");
+	emit_name(m, r.scope->name);
+	return true;
+}

@@ -1,0 +1,118 @@
+/* information_schema's tables, which SHOW lists, too. Private to schema*.c and show*.c.
+ *
+ * Their rows are written into the statement, as SELECT … UNION ALL VALUES (…), (…): from the
+ * databases' definitions (catalog.h) and from the session. Only the columns that the query names
+ * are written, and only the tables that its WHERE can want.
+ */
+#ifndef DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
+#define DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
+
+#include "agent/planner/emit.h"
+
+#define SCHEMA_COLUMNS_MAX 64
+#define DATABASES_MAX 48 /* fewer than there are catalogues (catalogs.h) */
+
+struct schema_rows;
+
+struct schema_source {
+	const char *name;
+	/* "NAME:v64 …": varchar(64); t longtext, b blob, n int, i bigint, u bigint unsigned, d
+	 * datetime, m decimal, f double. ?: may be NULL; !: not in SELECT *. */
+	const char *columns;
+	/* Writes the rows of one table or view, */
+	void (*of_table)(struct schema_rows *r, const struct catalog_table *t);
+	/* or of one procedure or function, */
+	void (*of_routine)(struct schema_rows *r, const struct definition *d);
+	/* or all rows, which belong to none, */
+	void (*all)(struct schema_rows *r);
+	/* or a select on SQLite's schema finds them; %d is the database. Without any of these it is
+	 * always empty. */
+	const char *select;
+};
+
+/* Which databases and tables a query can want. */
+struct schema_wish {
+	const struct ast *database, *table; /* conditions; NULL: all of them */
+	const char *one_database;	    /* SHOW's; NULL without */
+	struct slice one_table;		    /* .p NULL without */
+	enum word routine;		    /* SHOW's: PROCEDURE, FUNCTION; 0 without */
+};
+
+struct schema_rows {
+	struct emit *m;
+	const struct schema_wish *wish;
+	const struct schema_source *source;
+	const struct scope_table *scope; /* with its columns */
+	uint64_t wanted;		 /* a bit for each column */
+	const struct catalog *catalog;	 /* of the table whose rows are written */
+	struct slice database;
+	uint32_t at, rows_n;
+	bool open, first; /* a row is begun, and nothing is in it yet */
+	bool shows;	  /* for SHOW, which has plain values where information_schema has SQL */
+};
+
+/* --- schema_columns.c --- */
+const struct schema_source *schema_source_named(struct slice name);
+/* The rows of TABLES for information_schema itself. */
+void schema_own_tables(struct schema_rows *r);
+/* The table with its columns; NULL: no memory. */
+struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, struct slice alias);
+
+/* --- schema_rows.c: a row's values, in the order of the columns; missing ones are NULL --- */
+void schema_row(struct schema_rows *r); /* begins the next one */
+void schema_end(struct schema_rows *r);
+/* Moves on to the next column. false: nobody wants it. */
+bool schema_next(struct schema_rows *r);
+void schema_skip(struct schema_rows *r, unsigned columns);  /* they are NULL */
+void schema_text(struct schema_rows *r, struct slice text); /* .p NULL: NULL */
+void schema_word(struct schema_rows *r, const char *text);
+void schema_number(struct schema_rows *r, uint64_t number);
+
+/* --- schema.c --- */
+/* Writes the table's rows in parentheses. */
+void schema_write(struct schema_rows *r);
+/* Can the query want this database? */
+bool schema_admits(const struct schema_rows *r, const char *database);
+/* Of the database's tables that are made without one; NULL: it is awaited. */
+const struct my_collation *schema_collation(struct emit *m, const char *database);
+/* Does the statement run in the database whose tables are written, or can it? */
+bool schema_runs_there(struct schema_rows *r);
+
+/* --- show.c, show_create.c, show_server.c --- */
+void show_server(struct emit *m, const struct ast *x);
+/* The database that a name is for; NULL: the session's. */
+const char *show_database(struct emit *m, const struct ast *name);
+void show_create(struct emit *m, const struct ast *x);
+/* --- routine.c --- */
+void show_routine(struct emit *m, enum word word, const struct ast *name);
+
+/* --- the tables' rows: schema_tables.c, schema_keys.c, schema_server.c --- */
+/* About how many rows the table has. */
+void schema_count_rows(struct schema_rows *r, const struct catalog_table *t);
+/* The five columns behind that: bytes of a row, of all, and of the indexes, by the columns' types.
+ * To measure them would mean to read the whole table. */
+void schema_sizes(struct schema_rows *r, const struct catalog_table *t);
+void schema_tables(struct schema_rows *r, const struct catalog_table *t);
+void schema_columns(struct schema_rows *r, const struct catalog_table *t);
+/* A type's lengths, precision and names, as COLUMNS has them behind DATA_TYPE. */
+void schema_type(struct schema_rows *r, struct my_type t);
+void schema_views(struct schema_rows *r, const struct catalog_table *t);
+void schema_partitions(struct schema_rows *r, const struct catalog_table *t);
+void schema_statistics(struct schema_rows *r, const struct catalog_table *t);
+void schema_key_columns(struct schema_rows *r, const struct catalog_table *t);
+void schema_constraints(struct schema_rows *r, const struct catalog_table *t);
+void schema_referential(struct schema_rows *r, const struct catalog_table *t);
+void schema_checks(struct schema_rows *r, const struct catalog_table *t);
+void schema_routine(struct schema_rows *r, const struct definition *d);
+void schema_parameters(struct schema_rows *r, const struct definition *d);
+void schema_schemata(struct schema_rows *r);
+void schema_character_sets(struct schema_rows *r);
+void schema_collations(struct schema_rows *r);
+void schema_collation_sets(struct schema_rows *r);
+void schema_engines(struct schema_rows *r);
+void schema_variables(struct schema_rows *r);
+void schema_status(struct schema_rows *r);
+void schema_privileges(struct schema_rows *r);
+void schema_processes(struct schema_rows *r);
+
+#endif

@@ -1,0 +1,244 @@
+/* The rows about the server, its databases and the session. */
+#include "agent/planner/show/schema.h"
+
+#include "common/proto/privileges.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Of more databases than can be read at once, the last ones' collations are not told. */
+void schema_schemata(struct schema_rows *r)
+{
+	const struct dialect_context *s = r->m->c->session;
+	unsigned read = 0;
+	const char *name;
+
+	for (size_t i = 0; (name = s->databases(s->ctx, i)); i++) {
+		const struct my_collation *collation = NULL;
+		if (!schema_admits(r, name))
+			continue;
+		schema_row(r);
+		schema_word(r, "def");
+		schema_word(r, name);
+		if (r->wanted >> 2 & 3 && read++ < DATABASES_MAX &&
+		    !(collation = schema_collation(r->m, name)))
+			return;
+		schema_word(r, collation ? collation->charset : NULL);
+		schema_word(r, collation ? collation->name : NULL);
+		schema_skip(r, 1);
+		schema_word(r, "");
+	}
+}
+
+/* --- character sets --- */
+
+struct description {
+	const char *charset, *text;
+};
+
+static const struct description descriptions[] = {
+	{"armscii8", "ARMSCII-8 Armenian"},
+	{"ascii", "US ASCII"},
+	{"big5", "Big5 Traditional Chinese"},
+	{"binary", "Binary pseudo charset"},
+	{"cp1250", "Windows Central European"},
+	{"cp1251", "Windows Cyrillic"},
+	{"cp1256", "Windows Arabic"},
+	{"cp1257", "Windows Baltic"},
+	{"cp850", "DOS West European"},
+	{"cp852", "DOS Central European"},
+	{"cp866", "DOS Russian"},
+	{"cp932", "SJIS for Windows Japanese"},
+	{"dec8", "DEC West European"},
+	{"eucjpms", "UJIS for Windows Japanese"},
+	{"euckr", "EUC-KR Korean"},
+	{"gb2312", "GB2312 Simplified Chinese"},
+	{"gbk", "GBK Simplified Chinese"},
+	{"geostd8", "GEOSTD8 Georgian"},
+	{"greek", "ISO 8859-7 Greek"},
+	{"hebrew", "ISO 8859-8 Hebrew"},
+	{"hp8", "HP West European"},
+	{"keybcs2", "DOS Kamenicky Czech-Slovak"},
+	{"koi8r", "KOI8-R Relcom Russian"},
+	{"koi8u", "KOI8-U Ukrainian"},
+	{"latin1", "cp1252 West European"},
+	{"latin2", "ISO 8859-2 Central European"},
+	{"latin5", "ISO 8859-9 Turkish"},
+	{"latin7", "ISO 8859-13 Baltic"},
+	{"macce", "Mac Central European"},
+	{"macroman", "Mac West European"},
+	{"sjis", "Shift-JIS Japanese"},
+	{"swe7", "7bit Swedish"},
+	{"tis620", "TIS620 Thai"},
+	{"ucs2", "UCS-2 Unicode"},
+	{"ujis", "EUC-JP Japanese"},
+	{"utf16", "UTF-16 Unicode"},
+	{"utf16le", "UTF-16LE Unicode"},
+	{"utf32", "UTF-32 Unicode"},
+	{"utf8mb3", "UTF-8 Unicode"},
+	{"utf8mb4", "UTF-8 Unicode"},
+};
+
+void schema_character_sets(struct schema_rows *r)
+{
+	for (size_t i = 0; i < sizeof descriptions / sizeof descriptions[0]; i++) {
+		const struct description *d = &descriptions[i];
+		const struct my_collation *c = collation_of_charset(slice_str(d->charset), false);
+		if (!c)
+			continue;
+		schema_row(r);
+		schema_word(r, c->charset);
+		schema_word(r, c->name);
+		schema_word(r, d->text);
+		schema_number(r, c->bytes_max);
+	}
+}
+
+/* How much larger a text's sort key may be. */
+static unsigned sort_length(const struct my_collation *c)
+{
+	bool simple = strstr(c->name, "_bin") || strstr(c->name, "_general_") ||
+		      !(strncmp(c->charset, "utf", 3) == 0 || strcmp(c->charset, "ucs2") == 0);
+
+	return simple ? 1 : 8;
+}
+
+void schema_collations(struct schema_rows *r)
+{
+	const struct my_collation *c;
+
+	for (size_t i = 0; (c = collation_at(i)); i++) {
+		schema_row(r);
+		schema_word(r, c->name);
+		schema_word(r, c->charset);
+		schema_number(r, c->id);
+		schema_word(r, c->is_default ? "Yes" : "");
+		schema_word(r, "Yes");
+		schema_number(r, sort_length(c));
+	}
+}
+
+void schema_collation_sets(struct schema_rows *r)
+{
+	const struct my_collation *c;
+
+	for (size_t i = 0; (c = collation_at(i)); i++) {
+		schema_row(r);
+		schema_word(r, c->name);
+		schema_word(r, c->charset);
+		schema_word(r, c->name);
+		schema_number(r, c->id);
+		schema_word(r, c->is_default ? "Yes" : "");
+	}
+}
+
+/* --- the server --- */
+
+void schema_engines(struct schema_rows *r)
+{
+	schema_row(r);
+	schema_word(r, "InnoDB");
+	schema_word(r, "DEFAULT");
+	schema_word(r, "SQLite, replicated by drover");
+	schema_word(r, "YES");
+	schema_word(r, "NO");
+	schema_word(r, "YES");
+}
+
+void schema_variables(struct schema_rows *r)
+{
+	const struct variables *v = r->m->c->session->variables;
+	const char *name;
+	struct value value;
+
+	if (strcmp(r->source->name, "GLOBAL_VARIABLES") == 0 && v->global)
+		v = v->global;
+	for (size_t i = 0; variables_list(v, i, &name, &value); i++) {
+		schema_row(r);
+		schema_word(r, name);
+		schema_text(r, value.s.p ? value.s : slice_str(""));
+	}
+}
+
+static void put_status(struct schema_rows *r, const char *name, uint64_t value)
+{
+	char text[24];
+
+	snprintf(text, sizeof text, "%llu", (unsigned long long)value);
+	schema_row(r);
+	schema_word(r, name);
+	schema_word(r, text);
+}
+
+void schema_status(struct schema_rows *r)
+{
+	const struct dialect_context *s = r->m->c->session;
+
+	put_status(r, "Aborted_clients", s->status.aborted);
+	put_status(r, "Aborted_connects", s->status.denied);
+	put_status(r, "Bytes_received", s->status.received_bytes);
+	put_status(r, "Bytes_sent", s->status.sent_bytes);
+	put_status(r, "Connections", s->status.connections_all);
+	put_status(r, "Max_used_connections", s->status.connections_most);
+	put_status(r, "Questions", s->status.questions);
+	put_status(r, "Slow_queries", s->status.slow);
+	schema_row(r);
+	schema_word(r, "Ssl_cipher");
+	schema_word(r, s->cipher);
+	put_status(r, "Threads_connected", s->status.connections);
+	put_status(r, "Threads_running", 1);
+	put_status(r, "Uptime", s->status.uptime_s);
+}
+
+/* 'name'@'host' of name@host */
+static void put_grantee(struct schema_rows *r)
+{
+	const struct dialect_context *s = r->m->c->session;
+	const char *user = s->account ? s->account : s->user, *at = strrchr(user, '@');
+	struct buf text;
+
+	buf_init(&text, 1024);
+	buf_printf(&text, "'%.*s'@'%s'", (int)(at ? (size_t)(at - user) : strlen(user)), user,
+		   at ? at + 1 : "%");
+	schema_text(r, buf_slice(&text));
+	buf_done(&text);
+}
+
+void schema_privileges(struct schema_rows *r)
+{
+	static const char *const names[] = {
+		"SELECT",      "INSERT",      "UPDATE",	   "DELETE", "CREATE",
+		"DROP",	       "REFERENCES",  "INDEX",	   "ALTER",  "SHOW DATABASES",
+		"LOCK TABLES", "CREATE VIEW", "SHOW VIEW", "TRIGGER"};
+
+	uint32_t denied = dialect_denied(r->m->c->session, "*");
+
+	r->m->d->fleeting = true;
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		uint32_t named = privileges_named(names[i]);
+		if (denied & (named ? named : PRIVILEGE_SELECT))
+			continue;
+		schema_row(r);
+		put_grantee(r);
+		schema_word(r, "def");
+		schema_word(r, names[i]);
+		schema_word(r, "NO");
+	}
+}
+
+/* The session itself; SHOW PROCESSLIST tells of all. */
+void schema_processes(struct schema_rows *r)
+{
+	const struct dialect_context *s = r->m->c->session;
+	const char *at = strrchr(s->user, '@');
+
+	schema_row(r);
+	schema_number(r, s->connection);
+	schema_text(r, slice_of(s->user, at ? (size_t)(at - s->user) : strlen(s->user)));
+	schema_word(r, at ? at + 1 : "");
+	schema_word(r, s->database[0] ? s->database : NULL);
+	schema_word(r, "Query");
+	schema_number(r, 0);
+	schema_word(r, "");
+	schema_text(r, r->m->sql);
+}

@@ -1,0 +1,180 @@
+/* SHOW CREATE. */
+#include "agent/planner/show/schema.h"
+
+/* One row, with the object's name and its definition. */
+static void put_row(struct emit *m, const char *what, struct slice name, const struct buf *text)
+{
+	emit_put(m, "SELECT ");
+	emit_text(m, name);
+	emit_printf(m, " AS `%s`,", what);
+	emit_text(m, buf_slice(text));
+	emit_printf(m, " AS `Create %s`", what);
+}
+
+static void show_view(struct emit *m, const struct catalog_table *c)
+{
+	const struct my_table *t = &c->table;
+	struct buf text;
+
+	if (!c->ours) {
+		buf_init(&text, DIALECT_BYTES_MAX);
+		buf_append(&text, c->sql.p, c->sql.n);
+		put_row(m, "View", t->name, &text);
+		emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
+			    "collation_connection");
+		emit_end_statement(m);
+		buf_done(&text);
+		return;
+	}
+	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_printf(&text, "CREATE ALGORITHM=UNDEFINED SQL SECURITY DEFINER VIEW ");
+	my_name_print(t->name, &text);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		buf_printf(&text, i ? "," : " (");
+		my_name_print(t->columns[i].name, &text);
+	}
+	buf_printf(&text, ") AS ");
+	buf_append(&text, t->comment.p, t->comment.n); /* create_view.c puts the query there */
+	put_row(m, "View", t->name, &text);
+	emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS collation_connection");
+	emit_end_statement(m);
+	buf_done(&text);
+}
+
+/* The number that the next row gets is known when the statement runs. */
+static void put_next_id(struct emit *m, const struct my_table *t)
+{
+	emit_put(m,
+		 "||coalesce((SELECT 'AUTO_INCREMENT='||n||' ' FROM (SELECT max(coalesce((SELECT "
+		 "seq+1 FROM sqlite_sequence WHERE name=");
+	emit_text(m, t->name);
+	emit_printf(m, "),1),%llu) n) WHERE n>1),'')||", (unsigned long long)t->auto_increment);
+}
+
+static void show_table(struct emit *m, const struct my_table *t)
+{
+	uint32_t column = my_table_numbered(t);
+	struct my_table plain = *t, numbered = *t;
+	struct buf text, other;
+	size_t n = 0;
+
+	plain.name = numbered.name = temporary_shown(t->name);
+	plain.auto_increment = 0;
+	numbered.auto_increment = 2;
+	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&other, DIALECT_BYTES_MAX);
+	my_table_print(&plain, &text);
+	my_table_print(&numbered, &other);
+	/* They differ where the number belongs. */
+	while (n < text.len && n < other.len && text.data[n] == other.data[n])
+		n++;
+	emit_put(m, "SELECT ");
+	emit_text(m, plain.name);
+	emit_put(m, " AS `Table`,");
+	size_t from = temporary_is(t->name) ? sizeof "CREATE" - 1 : 0;
+	emit_put(m, from ? "'CREATE TEMPORARY'||" : "");
+	emit_text(m, slice_of(text.data + from, n - from));
+	if (column != UINT32_MAX && t->columns[column].flags & MY_AUTO_INCREMENT)
+		put_next_id(m, t);
+	else
+		emit_put(m, "||");
+	emit_text(m, slice_of(text.data + n, text.len - n));
+	emit_put(m, " AS `Create Table`");
+	emit_end_statement(m);
+	buf_done(&text);
+	buf_done(&other);
+}
+
+static void show_trigger(struct emit *m, const struct ast *name)
+{
+	struct schema_wish wish = {.one_database = show_database(m, ast_find(name, AST_QUALIFIER))};
+	struct schema_rows r = {.m = m,
+				.wish = &wish,
+				.source = schema_source_named(slice_str("TRIGGERS")),
+				.wanted = UINT64_MAX};
+
+	const struct catalog *c = emit_catalog(m, name);
+	bool found = false;
+	for (uint32_t i = 0; c && i < c->triggers_n; i++)
+		found |= my_name_eq(c->triggers[i].name, name->text);
+	if (c && !found)
+		emit_fail(m, 1360, "HY000", "Trigger does not exist");
+	r.scope = schema_scope(m, r.source, slice_str(""));
+	if (!emit_ok(m))
+		return;
+	emit_put(m, "SELECT TRIGGER_NAME AS `Trigger`,SQL_MODE AS sql_mode,CASE ACTION_TIMING WHEN "
+		    "'' THEN '' ELSE 'CREATE TRIGGER `'||replace(TRIGGER_NAME,'`','``')||'` '||"
+		    "ACTION_TIMING||' '||EVENT_MANIPULATION||' ON `'||replace(EVENT_OBJECT_TABLE,"
+		    "'`','``')||'` FOR EACH ROW ' END||ACTION_STATEMENT AS `SQL Original "
+		    "Statement`,CHARACTER_SET_CLIENT AS character_set_client,COLLATION_CONNECTION "
+		    "AS collation_connection,DATABASE_COLLATION AS `Database Collation`,CREATED AS "
+		    "Created FROM ");
+	schema_write(&r);
+	emit_put(m, " WHERE TRIGGER_NAME=");
+	emit_text(m, name->text);
+	emit_put(m, " COLLATE NOCASE");
+	emit_end_statement(m);
+}
+
+static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
+{
+	const struct dialect_context *s = m->c->session;
+	const char *known;
+	struct buf text;
+	size_t i = 0;
+
+	while ((known = s->databases(s->ctx, i)) && !scope_same_name(slice_str(known), name))
+		i++;
+	if (!known) {
+		emit_fail(m, 1049, "42000", "Unknown database '%.*s'", (int)name.n,
+			  (const char *)name.p);
+		return;
+	}
+	const struct my_collation *collation = schema_collation(m, known);
+	if (!collation)
+		return;
+	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_printf(&text, "CREATE DATABASE ");
+	buf_printf(&text, if_not_exists ? "/*!32312 IF NOT EXISTS*/ " : "");
+	my_name_print(slice_str(known), &text);
+	buf_printf(&text, " /*!40100 DEFAULT CHARACTER SET %s COLLATE %s */", collation->charset,
+		   collation->name);
+	put_row(m, "Database", slice_str(known), &text);
+	emit_end_statement(m);
+	buf_done(&text);
+}
+
+void show_create(struct emit *m, const struct ast *x)
+{
+	const struct ast *what = x->first, *object = ast_find(x, AST_TABLE);
+	const struct catalog_table *t;
+
+	switch (what->word) {
+	case W_TABLE:
+	case W_VIEW:
+		t = emit_table(m, object);
+		if (t && t->table.is_view)
+			show_view(m, t);
+		else if (t && what->word == W_VIEW)
+			emit_fail(m, 1347, "HY000", "'%s.%.*s' is not of type 'VIEW'",
+				  m->d->database[0] ? m->d->database : m->c->session->database,
+				  (int)t->table.name.n, (const char *)t->table.name.p);
+		else if (t)
+			show_table(m, &t->table);
+		break;
+	case W_TRIGGER:
+		show_trigger(m, object);
+		break;
+	case W_DATABASE:
+		show_schema(m, object->text, x->flags & AST_F_IF_NOT_EXISTS);
+		break;
+	case W_FUNCTION:
+	case W_PROCEDURE:
+		show_routine(m, (enum word)what->word, object);
+		break;
+	default:
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'SHOW CREATE %s'",
+			  word_text((enum word)what->word));
+	}
+}
