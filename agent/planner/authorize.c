@@ -49,14 +49,14 @@ static void refuse(struct emit *m, const char *database, const struct ast *x, ui
 
 static void require_in(struct walk *w, const char *database, const struct ast *x, uint32_t needs)
 {
-	const struct dialect_context *s = w->m->c->session;
-	struct dialect *d = w->m->d;
+	const struct plan_session *s = w->m->c->session;
+	struct plan *d = w->m->d;
 
 	needs &= w->only;
 	if (!needs || !emit_ok(w->m))
 		return;
 	/* A name without any database is left to authorize_planned(). */
-	uint32_t missing = database[0] ? needs & dialect_denied(s, database) : 0;
+	uint32_t missing = database[0] ? needs & plan_denied(s, database) : 0;
 	if (missing)
 		refuse(w->m, database, x, missing);
 	/* A plan is cached only if all its needs are in one database. */
@@ -377,7 +377,7 @@ void authorize_planned(struct emit *m, const struct ast *x)
 	struct walk w = {.m = m, .only = PRIVILEGES_ALL & ~(uint32_t)PRIVILEGE_EXECUTE};
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 
-	if (m->d->kind == DIALECT_SESSION || (!database[0] && m->d->needs_database))
+	if (m->d->kind == PLAN_SESSION || (!database[0] && m->d->needs_database))
 		return;
 	require_in(&w, database[0] ? database : "main", x, m->d->needs);
 }

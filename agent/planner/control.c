@@ -10,7 +10,7 @@
 
 static void take_database(struct emit *m, struct slice name)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	if (name.n >= sizeof d->database) {
 		emit_fail(m, 1102, "42000", "Incorrect database name '%.64s'",
@@ -36,14 +36,14 @@ void plan_begin(struct emit *m, const struct ast *x)
 
 void plan_end(struct emit *m, const struct ast *x)
 {
-	m->d->kind = x->word == W_COMMIT ? DIALECT_COMMIT : DIALECT_ROLLBACK;
+	m->d->kind = x->word == W_COMMIT ? PLAN_COMMIT : PLAN_ROLLBACK;
 	m->d->chain = x->flags & AST_F_CHAIN;
 	m->d->release = x->flags & AST_F_RELEASE;
 }
 
 void plan_kill(struct emit *m, const struct ast *x)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	const struct variable *v =
 		x->first->kind == AST_VARIABLE ? variables_own(s->variables, x->first->text) : NULL;
 
@@ -114,7 +114,7 @@ void plan_maintain(struct emit *m, const struct ast *x)
 void plan_other(struct emit *m, const struct ast *x)
 {
 	if (x->word == W_FLUSH)
-		m->d->kind = DIALECT_DONE;
+		m->d->kind = PLAN_NOTHING;
 	else if (x->word == W_CREATE || x->word == W_ALTER || x->word == W_DROP ||
 		 x->word == W_GRANT || x->word == W_REVOKE)
 		emit_uncovered(m);

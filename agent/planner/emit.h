@@ -1,7 +1,7 @@
 /* Private to the planner: what its files share while a statement is being written.
  *
  * The first error stays in rc and *e; all later calls do nothing. What is not covered (yet) calls
- * emit_uncovered, and the whole statement is then taken as SQLite's own (dialect.h).
+ * emit_uncovered, and the whole statement is then taken as SQLite's own (plan.h).
  *
  * A row's number is written as _rowid_, since tables do have columns that are called rowid.
  */
@@ -20,7 +20,7 @@ struct scope_column {
 	const struct my_table *table; /* where it comes from; NULL: an expression's */
 	const struct my_column *column;
 	struct slice as; /* SQLite's expression for it, if it is not `alias`.`name` */
-	const struct dialect_column *inner; /* what a subquery in FROM has here */
+	const struct plan_column *inner; /* what a subquery in FROM has here */
 };
 
 struct scope_table {
@@ -69,7 +69,7 @@ struct scope {
 };
 
 struct plan_columns {
-	struct dialect_column *columns;
+	struct plan_column *columns;
 	uint32_t n;
 };
 
@@ -88,7 +88,7 @@ struct emit {
 	const struct plan_context *c;
 	struct slice sql; /* MySQL's text */
 	const struct ast *statement;
-	struct dialect *d;
+	struct plan *d;
 	struct buf *out;
 	struct ast_memory *memory; /* d->memory: as long as the statement */
 	const struct scope *scope;

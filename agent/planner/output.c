@@ -48,7 +48,7 @@ void emit_fail(struct emit *m, unsigned number, const char *state, const char *f
 
 static void note(struct emit *m, bool warning, unsigned number, const char *text)
 {
-	struct dialect_note **last = &m->d->notes, *new;
+	struct plan_note **last = &m->d->notes, *new;
 	unsigned n = 0;
 
 	for (; *last; last = &(*last)->next)
@@ -194,11 +194,11 @@ void emit_turn(struct emit *m, size_t at, size_t middle)
 
 void emit_end_statement(struct emit *m)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	if (!emit_ok(m))
 		return;
-	if (d->statements_n == DIALECT_STATEMENTS_MAX)
+	if (d->statements_n == PLAN_STATEMENTS_MAX)
 		m->rc = err_set(m->e, ERR_LIMIT, "the statement has too many parts");
 	else
 		d->ends[d->statements_n++] = m->out->len;
@@ -244,7 +244,7 @@ static void refuse_two(struct emit *m)
 /* A statement runs in one database. */
 static bool choose(struct emit *m, struct slice database)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 	const char *own = m->c->session->database;
 
 	if (!database.n) {

@@ -33,10 +33,10 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 					   struct slice name)
 {
 	const struct catalog_table *t = catalog_table(c, name);
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	/* A dump reads the tables by the names that SHOW TABLES lists. */
-	if (t && d->kind == DIALECT_READ && has_at(name))
+	if (t && d->kind == PLAN_READ && has_at(name))
 		d->per_user = d->fleeting = true;
 	if (t || !stored(c, name, ""))
 		return t;
@@ -58,12 +58,12 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 
 bool per_user_hides(struct emit *m, struct slice stored)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 
 	if (!has_at(stored))
 		return false;
 	m->d->fleeting = true;
-	m->d->per_user |= m->d->kind == DIALECT_READ;
+	m->d->per_user |= m->d->kind == PLAN_READ;
 	return !s->admin && private_is_others(s->user, stored);
 }
 
@@ -121,7 +121,7 @@ static bool check_create(struct emit *m, const struct catalog *c, const struct a
 		return true;
 	if (x->flags & AST_F_IF_NOT_EXISTS) {
 		emit_note(m, 1050, "Table '%.*s' already exists", NAME(name));
-		m->d->kind = DIALECT_DONE;
+		m->d->kind = PLAN_NOTHING;
 	} else {
 		emit_fail(m, 1050, "42S01", "Table '%.*s' already exists, as a per-user table",
 			  NAME(name));

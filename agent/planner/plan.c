@@ -1,4 +1,4 @@
-/* SQL of SQLite's own, and drover's statements: dialect.h. */
+/* SQL of SQLite's own, and drover's statements: plan.h. */
 #include "agent/planner/plan.h"
 #include "agent/sql/command.h"
 #include "agent/sql/names.h"
@@ -9,21 +9,21 @@
 #include <string.h>
 #include <strings.h>
 
-void dialect_init(struct dialect *d)
+void plan_init(struct plan *d)
 {
 	memset(d, 0, sizeof *d);
-	buf_init(&d->sql, DIALECT_BYTES_MAX);
+	buf_init(&d->sql, PLAN_SQL_BYTES_MAX);
 	buf_init(&d->names, VARIABLES_MAX * (VARIABLE_NAME_MAX + 32));
 }
 
-void dialect_done(struct dialect *d)
+void plan_done(struct plan *d)
 {
 	buf_done(&d->sql);
 	buf_done(&d->names);
 	ast_release(&d->memory);
 }
 
-void dialect_clear(struct dialect *d)
+void plan_clear(struct plan *d)
 {
 	struct buf sql = d->sql, names = d->names;
 	struct ast_memory memory = d->memory;
@@ -37,7 +37,7 @@ void dialect_clear(struct dialect *d)
 	d->memory = memory;
 }
 
-struct slice dialect_statement(const struct dialect *d, unsigned i)
+struct slice plan_statement(const struct plan *d, unsigned i)
 {
 	size_t begin = i ? d->ends[i - 1] : 0;
 
@@ -49,12 +49,12 @@ static bool names_mode(struct slice modes, const char *mode)
 	return modes.n && memmem(modes.p, modes.n, mode, strlen(mode)) != NULL;
 }
 
-bool dialect_has_mode(const struct variables *v, const char *mode)
+bool plan_has_mode(const struct variables *v, const char *mode)
 {
 	return names_mode(v->modes, mode);
 }
 
-unsigned dialect_modes(struct slice modes)
+unsigned plan_modes(struct slice modes)
 {
 	bool ansi = names_mode(modes, "ANSI");
 
@@ -72,8 +72,8 @@ unsigned dialect_modes(struct slice modes)
 struct copy {
 	struct lexer l;
 	struct token tok, last; /* tok is not taken yet */
-	const struct dialect_context *c;
-	struct dialect *d;
+	const struct plan_session *c;
+	struct plan *d;
 	struct err *e;
 	int rc;
 	unsigned blocks; /* open ones in a trigger, whose semicolons end nothing */
@@ -154,7 +154,7 @@ static void put_text(struct copy *t)
 {
 	struct buf value;
 
-	buf_init(&value, DIALECT_BYTES_MAX);
+	buf_init(&value, PLAN_SQL_BYTES_MAX);
 	token_value(&t->tok, t->l.plain_backslash, &value);
 	put_value(t, value_text(buf_slice(&value)));
 	buf_done(&value);
@@ -165,7 +165,7 @@ static bool means_text(const struct copy *t)
 {
 	struct token next = lexer_peek(&t->l);
 
-	if (dialect_has_mode(t->c->variables, "ANSI") || token_is_symbol(&next, ".") ||
+	if (plan_has_mode(t->c->variables, "ANSI") || token_is_symbol(&next, ".") ||
 	    token_is_symbol(&t->last, "."))
 		return false;
 	return t->values || memchr(t->tok.text.p, '\\', t->tok.text.n) ||
@@ -188,7 +188,7 @@ static void put_variable(struct copy *t)
 
 static bool session_value(const struct copy *t, struct value *ret)
 {
-	const struct dialect_context *c = t->c;
+	const struct plan_session *c = t->c;
 
 	if (token_in(&t->tok, "DATABASE SCHEMA"))
 		*ret = c->database[0] ? value_text(slice_str(c->database)) : value_null();
@@ -307,7 +307,7 @@ static bool put_call(struct copy *t)
 
 	if (!token_is_symbol(&open, "(") || token_is_symbol(&t->last, "."))
 		return false;
-	if (token_is(&t->tok, "CAST") && !dialect_has_mode(t->c->variables, "SQLITE")) {
+	if (token_is(&t->tok, "CAST") && !plan_has_mode(t->c->variables, "SQLITE")) {
 		put_cast(t);
 		return true;
 	}
@@ -403,7 +403,7 @@ static bool take_transaction(struct copy *t)
 
 	if ((!begin && !back && !token_in(&t->tok, "COMMIT END")) || token_is(&next, "NOT"))
 		return false;
-	t->d->kind = begin ? DIALECT_BEGIN : back ? DIALECT_ROLLBACK : DIALECT_COMMIT;
+	t->d->kind = begin ? PLAN_BEGIN : back ? PLAN_ROLLBACK : PLAN_COMMIT;
 	while (!ends(t)) /* IMMEDIATE, TRANSACTION */
 		take(t);
 	return true;
@@ -437,7 +437,7 @@ static bool take_command(struct copy *t)
 		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
 	*t = at;
 	t->rc = rc;
-	t->d->kind = reads ? DIALECT_READ : DIALECT_DATABASE;
+	t->d->kind = reads ? PLAN_READ : PLAN_DATABASE;
 	buf_append(&t->d->sql, text.p, text.n);
 	return true;
 }
@@ -468,24 +468,24 @@ static void copy_statement(struct copy *t)
 
 	if (refuses(t, &second))
 		return;
-	t->d->kind = token_in(&t->tok, "SELECT VALUES EXPLAIN") ? DIALECT_READ
+	t->d->kind = token_in(&t->tok, "SELECT VALUES EXPLAIN") ? PLAN_READ
 		     : token_in(&t->tok, "INSERT REPLACE UPDATE DELETE CREATE DROP ALTER")
-			     ? DIALECT_WRITE
-			     : DIALECT_AUTO;
+			     ? PLAN_WRITE
+			     : PLAN_AUTO;
 	while (!ends(t)) {
 		t->blocks += trigger && token_is(&t->tok, "BEGIN");
 		put_one(t);
 	}
 	choose_database(t);
 	t->d->needs_database = t->tables && !t->d->database[0];
-	t->d->names_tables = t->tables || t->d->database[0] || t->d->kind == DIALECT_AUTO;
+	t->d->names_tables = t->tables || t->d->database[0] || t->d->kind == PLAN_AUTO;
 }
 
-int dialect_next(struct dialect *d, struct lexer *l, const struct dialect_context *c, struct err *e)
+int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c, struct err *e)
 {
 	struct copy t = {.l = *l, .c = c, .d = d, .e = e};
 
-	dialect_clear(d);
+	plan_clear(d);
 	t.l.plain_backslash = c->variables->plain_backslash;
 	take(&t);
 	while (token_is_symbol(&t.tok, ";"))

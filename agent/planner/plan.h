@@ -1,5 +1,5 @@
-/* What a client's statement becomes: the planner (plan/plan.h) fills `struct dialect` from MySQL's
- * SQL, and dialect_next() from what MySQL's grammar does not know: SQLite's own SQL, and drover's
+/* What a client's statement becomes: the planner (planner.h) fills `struct plan` from MySQL's
+ * SQL, and translate_next() from what MySQL's grammar does not know: SQLite's own SQL, and drover's
  * statements on users, rights and the cluster.
  *
  * SQLite's SQL is copied token by token. Only this differs: texts have MySQL's escapes, "a" is a
@@ -7,7 +7,7 @@
  * as are DATABASE() and the like, shop.t runs in the database shop, and functions of MySQL's that
  * have words of SQLite's for a name get another one.
  *
- * Pure: it uses only the text and the given context. Bounds: DIALECT_BYTES_MAX for a statement.
+ * Pure: it uses only the text and the given context. Bounds: PLAN_SQL_BYTES_MAX for a statement.
  */
 #ifndef DROVER_AGENT_PLANNER_PLAN_H
 #define DROVER_AGENT_PLANNER_PLAN_H
@@ -17,17 +17,17 @@
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 
-#define DIALECT_BYTES_MAX SQL_REQUEST_BYTES_MAX
-#define DIALECT_STATEMENTS_MAX 64
+#define PLAN_SQL_BYTES_MAX SQL_REQUEST_BYTES_MAX
+#define PLAN_STATEMENTS_MAX 64
 
 /* The server's counters, for SHOW STATUS. */
-struct dialect_status {
+struct plan_status {
 	uint64_t uptime_s, questions, slow, received_bytes, sent_bytes, denied, aborted;
 	unsigned connections, connections_all, connections_most;
 };
 
 /* What a statement can query about its session. */
-struct dialect_context {
+struct plan_session {
 	const char *database; /* "": none chosen */
 	const char *user;     /* "name@host" */
 	const char *account;  /* common/proto/account.h; NULL: as `user` */
@@ -38,7 +38,7 @@ struct dialect_context {
 	int64_t changes;
 	int64_t found_rows;
 	const struct variables *variables;
-	struct dialect_status status;
+	struct plan_status status;
 	/* Every node knows our functions of MySQL (FEATURE_MYSQL_FUNCTIONS), or at least this one
 	 * does, which answers the reads outside of transactions. Without them SQLite's answer. */
 	bool functions, reads_here;
@@ -61,34 +61,33 @@ struct dialect_context {
 	void *ctx;
 };
 
-static inline uint32_t dialect_denied(const struct dialect_context *c, const char *database)
+static inline uint32_t plan_denied(const struct plan_session *c, const char *database)
 {
 	return c->privileges ? ~c->privileges(c->ctx, database) : 0;
 }
 
-enum dialect_kind {
-	DIALECT_READ,  /* only reads */
-	DIALECT_WRITE, /* changes rows or definitions */
-	DIALECT_AUTO,  /* SQLite's own: the execution decides */
-	DIALECT_DONE,  /* nothing to execute */
-	DIALECT_USE,   /* changes to `database` */
-	DIALECT_SET,   /* the statement's columns are the new values of `names` */
-	DIALECT_BEGIN,
-	DIALECT_COMMIT,
-	DIALECT_ROLLBACK,
-	DIALECT_SAVEPOINT, /* SAVEPOINT, RELEASE, ROLLBACK TO: in `sql` */
-	DIALECT_KILL,	   /* ends connection `id`, or with `only_query` its statement */
-	DIALECT_WARNINGS,
-	DIALECT_PROCESSES,
-	DIALECT_SESSION,  /* `tree` is for the session */
-	DIALECT_DATABASE, /* CREATE, DROP or list databases; runs in none */
+enum plan_kind {
+	PLAN_READ,    /* only reads */
+	PLAN_WRITE,   /* changes rows or definitions */
+	PLAN_AUTO,    /* SQLite's own: the execution decides */
+	PLAN_NOTHING, /* nothing to execute */
+	PLAN_USE,     /* changes to `database` */
+	PLAN_SET,     /* the statement's columns are the new values of `names` */
+	PLAN_BEGIN,
+	PLAN_COMMIT,
+	PLAN_ROLLBACK,
+	PLAN_SAVEPOINT, /* SAVEPOINT, RELEASE, ROLLBACK TO: in `sql` */
+	PLAN_KILL,	/* ends connection `id`, or with `only_query` its statement */
+	PLAN_WARNINGS,
+	PLAN_PROCESSES,
+	PLAN_SESSION,  /* `tree` is for the session */
+	PLAN_DATABASE, /* CREATE, DROP or list databases; runs in none */
 };
 
-#define DIALECT_LENGTH_MAX \
-	16777216 /* of a text of which only the values will tell, as in MariaDB */
+#define PLAN_LENGTH_MAX 16777216 /* of a text of which only the values will tell, as in MariaDB */
 
-/* A result's column as the planner (plan/plan.h) describes it to the client. */
-struct dialect_column {
+/* A result's column as the planner (planner.h) describes it to the client. */
+struct plan_column {
 	struct slice name;     /* the alias, if it has one */
 	struct slice original; /* the table's name for it; empty: an expression */
 	struct slice table, original_table, database; /* empty: none */
@@ -99,14 +98,14 @@ struct dialect_column {
 };
 
 /* What a statement assigns while it runs. */
-struct dialect_assigned {
+struct plan_assigned {
 	struct slice name; /* of a user's variable */
 	bool is_id;	   /* LAST_INSERT_ID(x) */
 	struct my_type type;
 };
 
 /* Which id a client is told of an INSERT. */
-enum dialect_ids {
+enum plan_ids {
 	IDS_GUESSED, /* the first of as many as there are new rows, whatever the table */
 	IDS_NONE,
 	IDS_NUMBERED, /* the same, since the table numbers its rows and the statement leaves it to
@@ -117,7 +116,7 @@ enum dialect_ids {
 };
 
 /* What an OK says in words, too: mysql_info(), and changedRows in npm's clients. */
-enum dialect_info {
+enum plan_info {
 	INFO_NONE,
 	INFO_FOUND,   /* an UPDATE: rows found, and changed */
 	INFO_GIVEN,   /* an INSERT of `records` rows */
@@ -126,7 +125,7 @@ enum dialect_info {
 };
 
 /* What a statement does with temporary tables (temporary.h). */
-enum dialect_temporary {
+enum plan_temporary {
 	TEMPORARY_NONE,
 	TEMPORARY_USED,
 	TEMPORARY_CHANGED, /* it changes rows or definitions of such a table only */
@@ -136,59 +135,59 @@ enum dialect_temporary {
 };
 
 /* Something to be told beside the answer: SHOW WARNINGS. */
-struct dialect_note {
-	struct dialect_note *next;
+struct plan_note {
+	struct plan_note *next;
 	unsigned number;
 	struct slice text;
 	bool warning; /* a value was changed */
 };
 
 /* So far below its value a key is until then. */
-#define DIALECT_DEPTH 4611686018427387904
+#define PLAN_DEPTH 4611686018427387904
 
-struct dialect {
-	enum dialect_kind kind;
+struct plan {
+	enum plan_kind kind;
 	/* Of all columns, or of `names`; NULL: not known. They live in `memory`, which belongs to
 	 * the statement.
 	 */
-	struct dialect_column *columns;
+	struct plan_column *columns;
 	uint32_t columns_n;
 	struct ast_memory memory;
-	const struct ast *tree; /* DIALECT_SESSION; it points into the text */
-	struct dialect_note *notes;
+	const struct ast *tree; /* PLAN_SESSION; it points into the text */
+	struct plan_note *notes;
 	/* The planner's error, if SQLite tries the statement anyway (fallback/fallback.h). */
 	const char *refusal;
-	enum dialect_ids ids;
+	enum plan_ids ids;
 	uint32_t id_param;     /* from 0 */
 	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */
-	enum dialect_info info;
+	enum plan_info info;
 	uint32_t records;
 	/* INSERT IGNORE of `records` rows: the warning for each one that stays out; 0: none. */
 	unsigned skips;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
-			   before it has changed and counted; 0: none (plan/shift.c) */
+			   before it has changed and counted; 0: none (agent/planner/shift.c) */
 	bool parents;	/* a foreign key that fails is another table's */
 	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
 	/* If it fails at a unique key, it can be planned again to name value and key. */
 	bool hides_duplicate;
-	enum dialect_temporary temporary;
-	/* It names the caller's per-user tables as they are stored (plan/per_user.h). */
+	enum plan_temporary temporary;
+	/* It names the caller's per-user tables as they are stored (agent/planner/per_user.h). */
 	bool per_user;
 	struct slice first_use; /* PLAN_WAITS: the per-user table to create for the caller */
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
 	bool fleeting;
-	/* The privileges that planning has required, and where (plan/authorize.h). `authorized`:
-	 * the store need not check `sql` again. */
+	/* The privileges that planning has required, and where (agent/planner/authorize.h).
+	 * `authorized`: the store need not check `sql` again. */
 	uint32_t needs;
 	char needs_in[SQL_NAMESPACE_MAX];
 	bool authorized;
-	/* Those that it takes for texts, and for numbers, by dialect_param_bit. */
+	/* Those that it takes for texts, and for numbers, by plan_param_bit. */
 	uint64_t text_params, number_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
-	size_t ends[DIALECT_STATEMENTS_MAX];
+	size_t ends[PLAN_STATEMENTS_MAX];
 	unsigned statements_n;
 	uint32_t params_n;
 	uint32_t bound_n;		  /* so many are left in `sql` */
@@ -202,7 +201,7 @@ struct dialect {
 	bool read_only;			  /* START TRANSACTION READ ONLY */
 	bool consistent;		  /* START TRANSACTION WITH CONSISTENT SNAPSHOT */
 	bool only_query;
-	bool evaluates; /* DIALECT_SET: the row has the values that PREPARE or EXECUTE waits for */
+	bool evaluates; /* PLAN_SET: the row has the values that PREPARE or EXECUTE waits for */
 	bool full;	/* SHOW FULL PROCESSLIST */
 	bool waits;	/* for locks as long as it says itself: */
 	uint32_t wait_s;
@@ -221,31 +220,30 @@ struct dialect {
 	bool returns_ids; /* rows mean changed ones; the second value is the rowid */
 	/* What the statement assigns while it runs: the first of `sql` gives
 	 * them the session's values, the last one tells their new ones. */
-	struct dialect_assigned *assigned;
+	struct plan_assigned *assigned;
 	uint32_t assigned_n;
 };
 
 /* From the 65th on, parameters share their bits. */
-static inline uint64_t dialect_param_bit(uint64_t number)
+static inline uint64_t plan_param_bit(uint64_t number)
 {
 	return 1ull << number % 64;
 }
 
-void dialect_init(struct dialect *d);
-void dialect_done(struct dialect *d);
-void dialect_clear(struct dialect *d); /* for the next statement */
-struct slice dialect_statement(const struct dialect *d, unsigned i);
+void plan_init(struct plan *d);
+void plan_done(struct plan *d);
+void plan_clear(struct plan *d); /* for the next statement */
+struct slice plan_statement(const struct plan *d, unsigned i);
 
 /* Does the session's sql_mode include `mode`? */
-bool dialect_has_mode(const struct variables *v, const char *mode);
+bool plan_has_mode(const struct variables *v, const char *mode);
 
 /* What an sql_mode means for the parser: enum parse_mode. */
-unsigned dialect_modes(struct slice modes);
+unsigned plan_modes(struct slice modes);
 
 /* Copies the next statement and moves *l behind it and its semicolon. Returns 1; 0: there is
  * none; ERR_UNSUPPORTED, ERR_INVALID (the text cannot be parsed), ERR_NOT_FOUND (a variable),
  * ERR_LIMIT. */
-int dialect_next(struct dialect *d, struct lexer *l, const struct dialect_context *c,
-		 struct err *e);
+int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c, struct err *e);
 
 #endif

@@ -29,61 +29,61 @@ static bool is_query(const struct ast *x)
 struct planner {
 	enum ast_kind kind;
 	void (*plan)(struct emit *m, const struct ast *x);
-	enum dialect_kind becomes;
+	enum plan_kind becomes;
 };
 
 static void explain(struct emit *m, const struct ast *x);
 
 static const struct planner planners[] = {
-	{AST_SELECT, plan_query, DIALECT_READ},
-	{AST_VALUES, plan_query, DIALECT_READ},
-	{AST_TABLE_QUERY, plan_query, DIALECT_READ},
-	{AST_COMPOUND, plan_query, DIALECT_READ},
-	{AST_INSERT, plan_insert, DIALECT_WRITE},
-	{AST_UPDATE, plan_update, DIALECT_WRITE},
-	{AST_DELETE, plan_delete, DIALECT_WRITE},
-	{AST_CREATE_TABLE, plan_create_table, DIALECT_WRITE},
-	{AST_ALTER_TABLE, plan_alter_table, DIALECT_WRITE},
-	{AST_CREATE_INDEX, plan_create_index, DIALECT_WRITE},
-	{AST_DROP_INDEX, plan_drop_index, DIALECT_WRITE},
-	{AST_CREATE_VIEW, plan_create_view, DIALECT_WRITE},
-	{AST_CREATE_TRIGGER, plan_create_trigger, DIALECT_WRITE},
-	{AST_CREATE_ROUTINE, plan_create_routine, DIALECT_WRITE},
-	{AST_INVOKE, plan_invoke, DIALECT_SESSION},
-	{AST_BLOCK, plan_compound, DIALECT_SESSION},
-	{AST_IF, plan_compound, DIALECT_SESSION},
-	{AST_CASE, plan_compound, DIALECT_SESSION},
-	{AST_LOOP, plan_compound, DIALECT_SESSION},
-	{AST_SIGNAL, plan_compound, DIALECT_SESSION},
-	{AST_DIAGNOSTICS, plan_compound, DIALECT_SESSION},
-	{AST_DROP_OBJECTS, plan_drop, DIALECT_WRITE},
-	{AST_RENAME_TABLES, plan_rename, DIALECT_WRITE},
-	{AST_TRUNCATE, plan_truncate, DIALECT_WRITE},
-	{AST_SHOW, plan_show, DIALECT_READ},
-	{AST_DESCRIBE, plan_describe, DIALECT_READ},
-	{AST_EXPLAIN, explain, DIALECT_READ},
-	{AST_SET, plan_set, DIALECT_SET},
-	{AST_DO, plan_do, DIALECT_SET},
-	{AST_PREPARE, plan_dynamic, DIALECT_SESSION},
-	{AST_EXECUTE, plan_dynamic, DIALECT_SESSION},
-	{AST_DEALLOCATE, leave, DIALECT_SESSION},
-	{AST_SAVEPOINT, leave, DIALECT_SESSION},
-	{AST_LOAD, leave, DIALECT_SESSION},
-	{AST_LOCK_TABLES, leave, DIALECT_SESSION},
-	{AST_UNLOCK, leave, DIALECT_SESSION},
-	{AST_USE, plan_use, DIALECT_USE},
-	{AST_BEGIN, plan_begin, DIALECT_BEGIN},
-	{AST_END, plan_end, DIALECT_COMMIT},
-	{AST_KILL, plan_kill, DIALECT_KILL},
-	{AST_MAINTAIN, plan_maintain, DIALECT_READ},
-	{AST_CREATE_DATABASE, plan_create_database, DIALECT_DATABASE},
-	{AST_ALTER_DATABASE, plan_alter_database, DIALECT_DONE},
-	{AST_OTHER, plan_other, DIALECT_DONE},
+	{AST_SELECT, plan_query, PLAN_READ},
+	{AST_VALUES, plan_query, PLAN_READ},
+	{AST_TABLE_QUERY, plan_query, PLAN_READ},
+	{AST_COMPOUND, plan_query, PLAN_READ},
+	{AST_INSERT, plan_insert, PLAN_WRITE},
+	{AST_UPDATE, plan_update, PLAN_WRITE},
+	{AST_DELETE, plan_delete, PLAN_WRITE},
+	{AST_CREATE_TABLE, plan_create_table, PLAN_WRITE},
+	{AST_ALTER_TABLE, plan_alter_table, PLAN_WRITE},
+	{AST_CREATE_INDEX, plan_create_index, PLAN_WRITE},
+	{AST_DROP_INDEX, plan_drop_index, PLAN_WRITE},
+	{AST_CREATE_VIEW, plan_create_view, PLAN_WRITE},
+	{AST_CREATE_TRIGGER, plan_create_trigger, PLAN_WRITE},
+	{AST_CREATE_ROUTINE, plan_create_routine, PLAN_WRITE},
+	{AST_INVOKE, plan_invoke, PLAN_SESSION},
+	{AST_BLOCK, plan_compound, PLAN_SESSION},
+	{AST_IF, plan_compound, PLAN_SESSION},
+	{AST_CASE, plan_compound, PLAN_SESSION},
+	{AST_LOOP, plan_compound, PLAN_SESSION},
+	{AST_SIGNAL, plan_compound, PLAN_SESSION},
+	{AST_DIAGNOSTICS, plan_compound, PLAN_SESSION},
+	{AST_DROP_OBJECTS, plan_drop, PLAN_WRITE},
+	{AST_RENAME_TABLES, plan_rename, PLAN_WRITE},
+	{AST_TRUNCATE, plan_truncate, PLAN_WRITE},
+	{AST_SHOW, plan_show, PLAN_READ},
+	{AST_DESCRIBE, plan_describe, PLAN_READ},
+	{AST_EXPLAIN, explain, PLAN_READ},
+	{AST_SET, plan_set, PLAN_SET},
+	{AST_DO, plan_do, PLAN_SET},
+	{AST_PREPARE, plan_dynamic, PLAN_SESSION},
+	{AST_EXECUTE, plan_dynamic, PLAN_SESSION},
+	{AST_DEALLOCATE, leave, PLAN_SESSION},
+	{AST_SAVEPOINT, leave, PLAN_SESSION},
+	{AST_LOAD, leave, PLAN_SESSION},
+	{AST_LOCK_TABLES, leave, PLAN_SESSION},
+	{AST_UNLOCK, leave, PLAN_SESSION},
+	{AST_USE, plan_use, PLAN_USE},
+	{AST_BEGIN, plan_begin, PLAN_BEGIN},
+	{AST_END, plan_end, PLAN_COMMIT},
+	{AST_KILL, plan_kill, PLAN_KILL},
+	{AST_MAINTAIN, plan_maintain, PLAN_READ},
+	{AST_CREATE_DATABASE, plan_create_database, PLAN_DATABASE},
+	{AST_ALTER_DATABASE, plan_alter_database, PLAN_NOTHING},
+	{AST_OTHER, plan_other, PLAN_NOTHING},
 };
 
 static const struct planner *planner_of(const struct ast *x)
 {
-	static const struct planner diagnostics = {AST_SHOW, leave, DIALECT_SESSION};
+	static const struct planner diagnostics = {AST_SHOW, leave, PLAN_SESSION};
 
 	if (x->kind == AST_SHOW && (x->word == W_WARNINGS || x->word == W_ERRORS))
 		return &diagnostics;
@@ -103,7 +103,7 @@ static bool is_on_rows(const struct ast *x)
 static void explain(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = ast_find(x, AST_OPTION), *statement = x->first;
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	while (statement && statement->kind == AST_OPTION)
 		statement = statement->next;
@@ -167,7 +167,7 @@ static void note_existence(struct emit *m, const struct ast *x)
  * that has none yet. */
 static struct ast *answer_calls(struct emit *m, struct ast *x, uint32_t *at)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	struct ast *found = NULL;
 
 	for (struct ast *child = x->first; child && !found; child = child->next)
@@ -239,7 +239,7 @@ static bool has_ours(struct slice sql)
 /* What nodes of the release understand. */
 static void suit_release(struct emit *m)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	d->counts = d->defines = false;
 	d->lifts = 0;
@@ -255,18 +255,17 @@ static void suit_release(struct emit *m)
  * outdated, and the statement is planned again. Else it tells that there is none. */
 static void ask_for_missing(struct emit *m)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 	struct buf sql = d->sql, names = d->names;
 	struct ast_memory memory = d->memory;
 	/* Only queries are asked about when they are prepared. */
-	bool reads =
-		d->kind == DIALECT_READ || (m->c->session->describes && is_on_rows(m->statement));
-	struct dialect none = {.kind = reads ? DIALECT_READ : DIALECT_WRITE,
-			       .fleeting = true,
-			       .schema = d->schema,
-			       .temporary = d->temporary,
-			       .needs_database = d->needs_database,
-			       .names_tables = true};
+	bool reads = d->kind == PLAN_READ || (m->c->session->describes && is_on_rows(m->statement));
+	struct plan none = {.kind = reads ? PLAN_READ : PLAN_WRITE,
+			    .fleeting = true,
+			    .schema = d->schema,
+			    .temporary = d->temporary,
+			    .needs_database = d->needs_database,
+			    .names_tables = true};
 
 	memcpy(none.database, d->database, sizeof none.database);
 	buf_clear(&sql);
@@ -278,7 +277,7 @@ static void ask_for_missing(struct emit *m)
 	m->uncovered = false;
 	m->out = &d->sql;
 	d->authorized = true; /* it touches no row */
-	emit_put(m, d->kind == DIALECT_READ ? "SELECT 1 FROM " : "DELETE FROM ");
+	emit_put(m, d->kind == PLAN_READ ? "SELECT 1 FROM " : "DELETE FROM ");
 	emit_no_table(m, m->missing);
 	emit_put(m, " WHERE 0");
 	emit_end_statement(m);
@@ -288,11 +287,11 @@ static void ask_for_missing(struct emit *m)
  * outdated. A statement without effect lets the leader check them. */
 static void confirm_skipped(struct emit *m)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
-	if (!emit_ok(m) || d->kind != DIALECT_DONE || !d->notes || !d->schema || d->temporary)
+	if (!emit_ok(m) || d->kind != PLAN_NOTHING || !d->notes || !d->schema || d->temporary)
 		return;
-	d->kind = DIALECT_WRITE;
+	d->kind = PLAN_WRITE;
 	d->defines = false;
 	emit_put(m, "DROP VIEW IF EXISTS `#none`");
 	emit_end_statement(m);
@@ -316,7 +315,7 @@ static void ask_warnings(struct emit *m, const struct ast *x)
 
 static int run(struct emit *m, const struct planner *p, struct ast *x)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	bool assigns = is_on_rows(x) || x->kind == AST_DO || x->kind == AST_SET;
 
@@ -346,7 +345,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (m->waits)
 		return PLAN_WAITS;
 	if (m->wanted && emit_ok(m)) {
-		d->kind = DIALECT_SESSION;
+		d->kind = PLAN_SESSION;
 		d->tree = m->wanted;
 		return PLAN_DONE;
 	}
@@ -378,10 +377,10 @@ static bool is_of_sqlite(const struct ast *x)
 }
 
 /* `x`: NULL if the text does not parse. */
-static int plan_tree(struct dialect *d, struct slice sql, unsigned modes, struct ast *x,
+static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct ast *x,
 		     const struct plan_context *c, struct err *e)
 {
-	const struct dialect_context *s = c->session;
+	const struct plan_session *s = c->session;
 	struct emit m = {.c = c,
 			 .sql = sql,
 			 .d = d,
@@ -392,8 +391,8 @@ static int plan_tree(struct dialect *d, struct slice sql, unsigned modes, struct
 	const struct planner *p = x ? planner_of(x) : NULL;
 	int rc;
 
-	if (p && (is_on_rows(x) || p->becomes == DIALECT_WRITE) &&
-	    (dialect_has_mode(s->variables, "SQLITE") || is_of_sqlite(x)))
+	if (p && (is_on_rows(x) || p->becomes == PLAN_WRITE) &&
+	    (plan_has_mode(s->variables, "SQLITE") || is_of_sqlite(x)))
 		p = NULL;
 
 	if (x && s->frame)
@@ -403,7 +402,7 @@ static int plan_tree(struct dialect *d, struct slice sql, unsigned modes, struct
 	uint32_t answered = 0, params_n = x ? plan_params(x) : 0;
 	struct ast *call = x && may_call(x) ? answer_calls(&m, x, &answered) : NULL;
 	if (call) {
-		d->kind = DIALECT_SESSION;
+		d->kind = PLAN_SESSION;
 		d->tree = call;
 		d->fleeting = true;
 		rc = PLAN_DONE;
@@ -426,7 +425,7 @@ static int plan_tree(struct dialect *d, struct slice sql, unsigned modes, struct
 		temporary_tell(&m);
 	bool fleeting = d->fleeting;
 	if (rc == PLAN_NOT)
-		dialect_clear(d);
+		plan_clear(d);
 	d->params_n = params_n;
 	d->fleeting = fleeting;
 	return rc;
@@ -447,10 +446,10 @@ static struct ast *statement_for(const struct ast *x)
 
 /* The statement is planned with a copy of the session's settings. Those that the session carries
  * out itself, as CALL, would not see it. */
-static int plan_for(struct dialect *d, struct slice sql, const struct ast *x,
+static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 		    const struct plan_context *c, struct err *e)
 {
-	struct dialect_context session = *c->session;
+	struct plan_session session = *c->session;
 	struct plan_context own = *c;
 	struct variables v;
 
@@ -461,8 +460,8 @@ static int plan_for(struct dialect *d, struct slice sql, const struct ast *x,
 	if (!rc)
 		rc = set_for_statement(x, &v, e);
 	if (!rc)
-		rc = plan_tree(d, sql, dialect_modes(v.modes), statement_for(x), &own, e);
-	if (rc == PLAN_NOT || (rc == PLAN_DONE && d->kind == DIALECT_SESSION &&
+		rc = plan_tree(d, sql, plan_modes(v.modes), statement_for(x), &own, e);
+	if (rc == PLAN_NOT || (rc == PLAN_DONE && d->kind == PLAN_SESSION &&
 			       d->tree->kind != AST_CALL && d->tree->kind != AST_SHOW))
 		rc = my_refuse(e, 1235, "42000",
 			       "This version of drover doesn't yet support 'SET STATEMENT for this "
@@ -478,15 +477,15 @@ static int plan_for(struct dialect *d, struct slice sql, const struct ast *x,
 	return rc;
 }
 
-int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan_context *c,
+int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
 	      struct err *e)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
-				  .modes = dialect_modes(c->session->variables->modes)};
+				  .modes = plan_modes(c->session->variables->modes)};
 	struct ast *x = NULL;
 	size_t end = *at;
 
-	dialect_clear(d);
+	plan_clear(d);
 	/* What does not parse may be SQLite's own SQL. */
 	parse_statement(sql, &o, &end, &d->memory, &x, e);
 	int rc = statement_for(x) ? plan_for(d, sql, x, c, e) : plan_tree(d, sql, o.modes, x, c, e);

@@ -1,9 +1,9 @@
 /* Plans MySQL's statements: parses them (agent/planner/parse), resolves names and types against the
  * tables' definitions (catalog.h), and writes SQLite's SQL.
  *
- * What it does not cover is taken as SQLite's own SQL, or drover's (dialect.h).
+ * What it does not cover is taken as SQLite's own SQL, or drover's (plan.h).
  *
- * Threads: the MySQL server's. Bounds: those of parse.h and dialect.h.
+ * Threads: the MySQL server's. Bounds: those of parse.h and plan.h.
  */
 #ifndef DROVER_AGENT_PLANNER_PLANNER_H
 #define DROVER_AGENT_PLANNER_PLANNER_H
@@ -14,13 +14,13 @@
 #include "agent/mysql/session/temporary.h"
 
 struct plan_context {
-	const struct dialect_context *session;
+	const struct plan_session *session;
 	/* A database's tables. NULL: they have to be read first. */
 	const struct catalog *(*catalog)(void *ctx, const char *database);
 	/* The session's own; NULL: it cannot have any. */
 	const struct temporaries *temporaries;
 	const struct locked *locked; /* by LOCK TABLES; NULL: nothing */
-	bool seeks_duplicate;	     /* see dialect.hides_duplicate */
+	bool seeks_duplicate;	     /* see plan.hides_duplicate */
 	void *ctx;
 };
 
@@ -31,7 +31,7 @@ enum plan_result {
 };
 
 /* Plans the statement that begins at *at. Errors are the client's, and final. */
-int plan_next(struct dialect *d, struct slice sql, size_t *at, const struct plan_context *c,
+int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
 	      struct err *e);
 
 #endif

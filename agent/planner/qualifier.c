@@ -42,12 +42,12 @@ static void check(struct emit *m, const struct ast *x, struct slice database)
 
 void qualifier_check(struct emit *m, const struct ast *x)
 {
-	const struct dialect *d = m->d;
+	const struct plan *d = m->d;
 	struct slice database = slice_str(d->database[0] ? d->database : m->c->session->database);
 
 	/* The statements of a routine are planned one by one, when they run. */
 	if (m->rc || m->waits || m->missing.n || !(d->database[0] || d->needs_database) ||
-	    d->kind == DIALECT_SESSION || x->kind == AST_CREATE_ROUTINE || x->kind == AST_SHOW)
+	    d->kind == PLAN_SESSION || x->kind == AST_CREATE_ROUTINE || x->kind == AST_SHOW)
 		return;
 	if (x->kind == AST_CREATE_TRIGGER && is_other(ast_find(x, AST_QUALIFIER), database)) {
 		m->uncovered = false;

@@ -9,7 +9,7 @@
 
 static void name_of(struct emit *m, const char *scope, struct slice name)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	emit_put(m, d->names_n ? "," : "SELECT ");
 	buf_append(&d->names, scope, strlen(scope));
@@ -21,10 +21,10 @@ static void name_of(struct emit *m, const char *scope, struct slice name)
 /* The types of the values: system variables have none. */
 static void keep_type(struct emit *m, struct my_type type)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	if (d->names_n > d->columns_n) {
-		struct dialect_column *all = emit_memory(m, 2 * d->names_n * sizeof *all);
+		struct plan_column *all = emit_memory(m, 2 * d->names_n * sizeof *all);
 		if (!all)
 			return;
 		if (d->columns_n)
@@ -148,7 +148,7 @@ void plan_dynamic(struct emit *m, const struct ast *x)
 	m->d->tree = x;
 	if (!one || results_evaluated(m->c->session->results))
 		return;
-	m->d->kind = DIALECT_SET;
+	m->d->kind = PLAN_SET;
 	m->d->evaluates = true;
 	plan_do(m, x);
 }

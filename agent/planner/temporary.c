@@ -322,7 +322,7 @@ bool temporary_is_named(const struct temporaries *t, struct slice sql)
 
 void temporary_tell(struct emit *m)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	for (uint32_t i = 0; i < d->columns_n; i++) {
 		d->columns[i].table = temporary_shown(d->columns[i].table);

@@ -18,7 +18,7 @@ static const struct catalog *catalog(void *ctx, const char *database)
 	return &none;
 }
 
-static int next(struct dialect *d, struct lexer *l, const struct plan_context *c)
+static int next(struct plan *d, struct lexer *l, const struct plan_context *c)
 {
 	size_t end = 0;
 	struct err e;
@@ -31,21 +31,21 @@ static int next(struct dialect *d, struct lexer *l, const struct plan_context *c
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct variables variables;
-	struct dialect_context context = {.database = "main",
-					  .cipher = "",
-					  .user = "me@localhost",
-					  .variables = &variables,
-					  .functions = size % 2,
-					  .databases = databases};
+	struct plan_session context = {.database = "main",
+				       .cipher = "",
+				       .user = "me@localhost",
+				       .variables = &variables,
+				       .functions = size % 2,
+				       .databases = databases};
 	struct plan_context planning = {.session = &context, .catalog = catalog};
 	struct lexer l = lexer_of((struct slice){data, size}, false);
-	struct dialect d;
+	struct plan d;
 
 	variables_init(&variables);
-	dialect_init(&d);
+	plan_init(&d);
 	while (next(&d, &l, &planning) == 1)
 		;
-	dialect_done(&d);
+	plan_done(&d);
 	variables_done(&variables);
 	return 0;
 }

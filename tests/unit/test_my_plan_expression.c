@@ -27,7 +27,7 @@ static const char table_sql[] =
 
 struct session {
 	struct variables variables;
-	struct dialect_context context;
+	struct plan_session context;
 	struct catalog catalog;
 	struct catalog_table table;
 	sqlite3 *db;
@@ -61,13 +61,13 @@ static int open_session(void **state)
 
 	type_columns();
 	variables_init(&s->variables);
-	s->context = (struct dialect_context){.database = "main",
-					      .cipher = "",
-					      .user = "me@localhost",
-					      .connection = 7,
-					      .variables = &s->variables,
-					      .functions = true,
-					      .reads_here = true};
+	s->context = (struct plan_session){.database = "main",
+					   .cipher = "",
+					   .user = "me@localhost",
+					   .connection = 7,
+					   .variables = &s->variables,
+					   .functions = true,
+					   .reads_here = true};
 	s->table = (struct catalog_table){
 		.table = {.name = slice_str("t"), .columns = columns, .columns_n = 6},
 		.ours = true};
@@ -109,21 +109,21 @@ static const char *planned(struct session *s, const char *mysql, bool rows)
 {
 	static struct buf out;
 	struct plan_context c = {.session = &s->context, .catalog = catalog, .ctx = s};
-	struct dialect d;
+	struct plan d;
 	size_t at = 0;
 	struct err e;
 
 	buf_done(&out);
 	buf_init(&out, 1 << 20);
-	dialect_init(&d);
+	plan_init(&d);
 	int rc = plan_next(&d, slice_str(mysql), &at, &c, &e);
 	if (rc != PLAN_DONE)
 		buf_printf(&out, "%s", rc < 0 ? e.text : "[not planned]");
 	else if (rows)
-		run(s, dialect_statement(&d, 0), &out);
+		run(s, plan_statement(&d, 0), &out);
 	else
 		buf_append(&out, d.sql.data, d.sql.len);
-	dialect_done(&d);
+	plan_done(&d);
 	return buf_str(&out);
 }
 

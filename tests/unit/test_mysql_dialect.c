@@ -12,7 +12,7 @@
 
 struct session {
 	struct variables variables;
-	struct dialect_context context;
+	struct plan_session context;
 	struct catalog *catalog;
 	bool known; /* the catalogue is of this statement */
 	sqlite3 *db;
@@ -31,13 +31,13 @@ static int open_session(void **state)
 	struct session *s = calloc(1, sizeof *s);
 
 	variables_init(&s->variables);
-	s->context = (struct dialect_context){.database = "main",
-					      .cipher = "",
-					      .user = "me@localhost",
-					      .connection = 7,
-					      .last_id = 42,
-					      .variables = &s->variables,
-					      .databases = databases};
+	s->context = (struct plan_session){.database = "main",
+					   .cipher = "",
+					   .user = "me@localhost",
+					   .connection = 7,
+					   .last_id = 42,
+					   .variables = &s->variables,
+					   .databases = databases};
 	*state = s;
 	return sqlite3_open(":memory:", &s->db) || functions_register(s->db, NULL);
 }
@@ -129,7 +129,7 @@ static const struct catalog *catalog_now(void *ctx, const char *database)
 }
 
 /* As plans.c does. */
-static int translate(struct session *s, struct dialect *d, struct lexer *l, struct err *e)
+static int translate(struct session *s, struct plan *d, struct lexer *l, struct err *e)
 {
 	struct plan_context c = {.session = &s->context, .catalog = catalog_now, .ctx = s};
 	size_t end = 0;
@@ -138,7 +138,7 @@ static int translate(struct session *s, struct dialect *d, struct lexer *l, stru
 	int rc = plan_next(d, slice_of(l->p, (size_t)(l->end - l->p)), &end, &c, e);
 
 	if (rc == PLAN_NOT)
-		return dialect_next(d, l, &s->context, e);
+		return translate_next(d, l, &s->context, e);
 	l->p += end;
 	return rc;
 }
@@ -148,19 +148,19 @@ static const char *rows(struct session *s, const char *mysql)
 {
 	static struct buf out;
 	struct lexer l = lexer_of(slice_str(mysql), false);
-	struct dialect d;
+	struct plan d;
 	struct err e;
 	int rc;
 
 	buf_done(&out);
 	buf_init(&out, 1 << 20);
-	dialect_init(&d);
+	plan_init(&d);
 	while ((rc = translate(s, &d, &l, &e)) == 1)
 		for (unsigned i = 0; i < d.statements_n; i++)
-			run_one(s, dialect_statement(&d, i), &out);
+			run_one(s, plan_statement(&d, i), &out);
 	if (rc < 0)
 		buf_printf(&out, "[%s: %s]", err_name(rc), e.text);
-	dialect_done(&d);
+	plan_done(&d);
 	return buf_str(&out);
 }
 
@@ -328,7 +328,7 @@ static void what_is_not_offered_is_named(void **state)
 	}
 }
 
-static enum dialect_kind kind(struct session *s, const char *sql, struct dialect *d)
+static enum plan_kind kind(struct session *s, const char *sql, struct plan *d)
 {
 	struct lexer l = lexer_of(slice_str(sql), false);
 	struct err e;
@@ -340,43 +340,43 @@ static enum dialect_kind kind(struct session *s, const char *sql, struct dialect
 static void a_number_ends_with_its_statement(void **state)
 {
 	struct lexer l = lexer_of(slice_of("KILL 448", 7), false);
-	struct dialect d;
+	struct plan d;
 	struct err e;
 
-	dialect_init(&d);
+	plan_init(&d);
 	assert_int_equal(translate(*state, &d, &l, &e), 1);
 	assert_int_equal(d.id, 44);
-	dialect_done(&d);
+	plan_done(&d);
 }
 
 static void what_is_not_sql_is_told_apart(void **state)
 {
-	struct dialect d;
+	struct plan d;
 
-	dialect_init(&d);
-	assert_int_equal(kind(*state, "use `shop`", &d), DIALECT_USE);
+	plan_init(&d);
+	assert_int_equal(kind(*state, "use `shop`", &d), PLAN_USE);
 	assert_string_equal(d.database, "shop");
-	assert_int_equal(kind(*state, "start transaction read only", &d), DIALECT_BEGIN);
+	assert_int_equal(kind(*state, "start transaction read only", &d), PLAN_BEGIN);
 	assert_true(d.read_only);
-	assert_int_equal(kind(*state, "commit and chain", &d), DIALECT_COMMIT);
+	assert_int_equal(kind(*state, "commit and chain", &d), PLAN_COMMIT);
 	assert_true(d.chain);
-	assert_int_equal(kind(*state, "rollback", &d), DIALECT_ROLLBACK);
-	assert_int_equal(kind(*state, "rollback to savepoint a", &d), DIALECT_SESSION);
-	assert_int_equal(kind(*state, "begin immediate transaction", &d), DIALECT_BEGIN);
-	assert_int_equal(kind(*state, "cluster list", &d), DIALECT_READ);
-	assert_int_equal(kind(*state, "create user ann password 'secret'", &d), DIALECT_DATABASE);
-	assert_int_equal(kind(*state, "set @a = 1, autocommit = off", &d), DIALECT_SET);
+	assert_int_equal(kind(*state, "rollback", &d), PLAN_ROLLBACK);
+	assert_int_equal(kind(*state, "rollback to savepoint a", &d), PLAN_SESSION);
+	assert_int_equal(kind(*state, "begin immediate transaction", &d), PLAN_BEGIN);
+	assert_int_equal(kind(*state, "cluster list", &d), PLAN_READ);
+	assert_int_equal(kind(*state, "create user ann password 'secret'", &d), PLAN_DATABASE);
+	assert_int_equal(kind(*state, "set @a = 1, autocommit = off", &d), PLAN_SET);
 	assert_int_equal(d.names_n, 2);
-	assert_int_equal(kind(*state, "create database if not exists x", &d), DIALECT_DATABASE);
-	assert_int_equal(kind(*state, "select ? + ?", &d), DIALECT_READ);
+	assert_int_equal(kind(*state, "create database if not exists x", &d), PLAN_DATABASE);
+	assert_int_equal(kind(*state, "select ? + ?", &d), PLAN_READ);
 	assert_int_equal(d.params_n, 2);
 	rows(*state, "create table t(id int)");
-	assert_int_equal(kind(*state, "select * from t where id == 1", &d), DIALECT_READ);
+	assert_int_equal(kind(*state, "select * from t where id == 1", &d), PLAN_READ);
 	assert_true(d.needs_database);
-	assert_int_equal(kind(*state, "select * from shop.t where id == 1", &d), DIALECT_READ);
+	assert_int_equal(kind(*state, "select * from shop.t where id == 1", &d), PLAN_READ);
 	assert_false(d.needs_database);
 	assert_string_equal(d.database, "shop");
-	dialect_done(&d);
+	plan_done(&d);
 }
 
 /* Older nodes, and sqlite3, must open what is stored; our functions are only for what runs. */

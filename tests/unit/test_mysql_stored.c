@@ -133,18 +133,18 @@ static const char *planned(const char *sql)
 {
 	static char text[2048];
 	struct variables v;
-	struct dialect d;
+	struct plan d;
 	struct err e = {0};
-	struct dialect_context session = {.database = "main", .variables = &v, .functions = true};
+	struct plan_session session = {.database = "main", .variables = &v, .functions = true};
 	struct plan_context c = {.session = &session, .catalog = catalog_of};
 	size_t at = 0;
 
 	variables_init(&v);
-	dialect_init(&d);
+	plan_init(&d);
 	int rc = plan_next(&d, slice_str(sql), &at, &c, &e);
-	struct slice out = rc == PLAN_DONE ? dialect_statement(&d, 0) : slice_str(e.text);
+	struct slice out = rc == PLAN_DONE ? plan_statement(&d, 0) : slice_str(e.text);
 	snprintf(text, sizeof text, "%.*s", rc == PLAN_NOT ? 0 : (int)out.n, (const char *)out.p);
-	dialect_done(&d);
+	plan_done(&d);
 	variables_done(&v);
 	return text;
 }

@@ -186,7 +186,7 @@ void routine_begin(struct mysql_conn *c, const struct sql_result *r)
 {
 	struct frame *f = c->routines->top;
 	const struct ast *parameter = ast_find(f->code.create, AST_PARAMETER);
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	struct rd values = r ? r->values : rd_of(slice_str(""));
 
 	if (!r && f->text.len) {
@@ -238,7 +238,7 @@ void routine_returned(struct mysql_conn *c, const struct sql_result *r)
 	uint32_t i = f->code.params_n;
 	struct rd values = r->values;
 	struct value v = r->rows_n ? value_get(&values) : value_null();
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	struct run *run = &c->run;
 
 	if (!routine_store(c, f, i, v, d->columns_n ? &d->columns[0].type : NULL))

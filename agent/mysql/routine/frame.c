@@ -22,7 +22,7 @@ static struct slice keep(struct ast_memory *memory, struct slice text)
 
 static int parse(struct frame *f, const struct definition *d, struct err *e)
 {
-	struct parse_options o = {.modes = dialect_modes(d->modes), .version = LEXER_VERSION};
+	struct parse_options o = {.modes = plan_modes(d->modes), .version = LEXER_VERSION};
 	struct ast *x;
 	size_t at = 0;
 

@@ -3,7 +3,7 @@
 #include "agent/mysql/routine/state.h"
 
 static void put_column(const struct mysql_conn *c, uint32_t i, struct buf *names,
-		       struct buf *values, struct dialect *told)
+		       struct buf *values, struct plan *told)
 {
 	const struct frame *f = c->routines->top;
 	const struct code_name *parameter = &f->code.names[i];
@@ -16,16 +16,16 @@ static void put_column(const struct mysql_conn *c, uint32_t i, struct buf *names
 	wire_bytes(names, parameter->name);
 	wire_str(names, "");
 	told->columns[told->columns_n++] =
-		(struct dialect_column){.name = parameter->name,
-					.original = parameter->name,
-					.table = f->name,
-					.original_table = f->name,
-					.database = slice_str(c->session.database),
-					.type = parameter->type};
+		(struct plan_column){.name = parameter->name,
+				     .original = parameter->name,
+				     .table = f->name,
+				     .original_table = f->name,
+				     .database = slice_str(c->session.database),
+				     .type = parameter->type};
 }
 
 /* false: no memory. */
-static bool put_result(struct mysql_conn *c, struct sql_result *r, const struct dialect *told)
+static bool put_result(struct mysql_conn *c, struct sql_result *r, const struct plan *told)
 {
 	const struct charsets *sets = &c->session.charsets;
 	uint16_t status = conn_status(c, true) | STATUS_OUT_PARAMS;
@@ -58,7 +58,7 @@ bool routine_send_out(struct mysql_conn *c)
 		n += f->targets[i].sent;
 	if (n == 0 || !(c->capabilities & CAN_PS_MULTI_RESULTS))
 		return true;
-	struct dialect told = {.columns = ast_allocate(&f->memory, n * sizeof *told.columns)};
+	struct plan told = {.columns = ast_allocate(&f->memory, n * sizeof *told.columns)};
 	buf_init(&names, SQL_ANSWER_BYTES_MAX);
 	buf_init(&values, SQL_ANSWER_BYTES_MAX);
 	for (uint32_t i = 0; i < f->code.params_n && told.columns; i++)

@@ -31,7 +31,7 @@ bool routine_store(struct mysql_conn *c, struct frame *f, uint32_t local, struct
 	}
 	if (rc == 0)
 		return true;
-	if (rc == ERR_REFUSED && !dialect_has_mode(&c->session.variables, "STRICT")) {
+	if (rc == ERR_REFUSED && !plan_has_mode(&c->session.variables, "STRICT")) {
 		const char *text = strchr(fault.text, ' ');
 		warnings_add(&c->session.warnings, WARNING_WARNING,
 			     (unsigned)strtoul(fault.text + 1, NULL, 10),
@@ -86,7 +86,7 @@ static void no_data(struct mysql_conn *c, bool error)
 
 void routine_into(struct mysql_conn *c, const struct ast *into, const struct sql_result *r)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	struct rd values = r->values;
 	uint32_t i = 0;
 
@@ -115,7 +115,7 @@ void routine_into(struct mysql_conn *c, const struct ast *into, const struct sql
 /* --- cursors --- */
 
 /* With their texts, in one piece of memory. */
-static struct slice *names_of(const struct dialect *d)
+static struct slice *names_of(const struct plan *d)
 {
 	size_t size = d->columns_n * sizeof(struct slice);
 
@@ -134,7 +134,7 @@ static struct slice *names_of(const struct dialect *d)
 void routine_open(struct mysql_conn *c, struct opened *to, const struct sql_result *r)
 {
 	struct run *run = &c->run;
-	const struct dialect *d = &run->d;
+	const struct plan *d = &run->d;
 
 	to->types =
 		d->columns_n == r->columns_n ? calloc(r->columns_n + 1, sizeof *to->types) : NULL;

@@ -319,7 +319,7 @@ static void set_value(struct mysql_conn *c, const struct sql_result *r)
 	struct frame *f = c->routines->top;
 	struct rd values = r->values;
 	struct value v = r->rows_n ? value_get(&values) : value_null();
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 
 	if (!routine_store(c, f, f->code.steps[f->at].to, v,
 			   d->columns_n ? &d->columns[0].type : NULL))

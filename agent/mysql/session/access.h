@@ -1,7 +1,7 @@
 /* What a connection's account may do, and which databases it sees.
  *
  * Privileges are looked up for every statement, so a GRANT applies to open connections at once.
- * `conn` is the connection: these are also callbacks of dialect_context.
+ * `conn` is the connection: these are also callbacks of plan_session.
  *
  * Threads: the one that has the connection; access_database: the MySQL server's.
  */

@@ -9,7 +9,7 @@
  *     if their locks are still listed.
  *   - When a node dies, its numbers stand still. Whoever asks for such a lock and has seen the same
  *     number for LOCKS_DEAD_MS, by his own clock, takes it; the row must still be the same.
- *     dead_locks.h removes those that nobody asks for.
+ *     stale_locks.h removes those that nobody asks for.
  *   - A node that could not renew for LOCKS_LOST_MS ends the connections that have locks, before
  *     anyone else may take them: its clients then know that they have lost them, as when a server
  *     of MySQL's ends. The same happens if a renewal finds fewer rows than there are locks.

@@ -128,7 +128,7 @@ static void ask(struct mysql_conn *c, const char *sql, uint32_t params_n)
 	run->purpose = FOR_CALL;
 	run->step = SQL_STEP_NONE;
 	session_replace(c, sql);
-	query_ask(c, 0);
+	submit_query(c, 0);
 }
 
 static void take(struct mysql_conn *c)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-uint32_t counts_flags(const struct dialect *d, bool found)
+uint32_t counts_flags(const struct plan *d, bool found)
 {
 	if (!d->counts)
 		return 0;
@@ -16,7 +16,7 @@ uint32_t counts_flags(const struct dialect *d, bool found)
 
 static void warn_skipped(struct mysql_conn *c, uint64_t changes)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	const char *text = d->skips == 1062   ? "Duplicate entry, or another constraint fails"
 			   : d->skips == 1452 ? "Cannot add or update a child row: a foreign key "
 						"constraint fails"
@@ -45,7 +45,7 @@ static void tell_tallied(struct mysql_conn *c, uint64_t changes, struct rd told)
 
 void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct rd told)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	bool found = c->capabilities & CAN_FOUND_ROWS;
 	uint64_t rows = d->info == INFO_GIVEN ? d->records : changes;
 
@@ -73,7 +73,7 @@ void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct r
  * of the first one. */
 static uint64_t guess(struct mysql_conn *c, uint64_t changes, uint64_t last_rowid)
 {
-	struct slice sql = c->run.d.statements_n ? dialect_statement(&c->run.d, 0) : slice_str("");
+	struct slice sql = c->run.d.statements_n ? plan_statement(&c->run.d, 0) : slice_str("");
 	bool inserts = sql.n > 7 && (strncasecmp((const char *)sql.p, "INSERT", 6) == 0 ||
 				     strncasecmp((const char *)sql.p, "REPLACE", 7) == 0);
 	uint64_t id =

@@ -8,7 +8,7 @@
 void detour_done(struct detour *t)
 {
 	if (t->then)
-		dialect_done(&t->d);
+		plan_done(&t->d);
 	t->then = NULL;
 }
 
@@ -23,21 +23,21 @@ void detour_ask(struct mysql_conn *c, const struct detour_request *r)
 	t->purpose = (int)run->purpose;
 	memcpy(t->database, run->database, sizeof t->database);
 
-	dialect_init(&run->d);
+	plan_init(&run->d);
 	run->d.authorized = true;
 	if (r->sql.n) {
 		buf_append(&run->d.sql, r->sql.p, r->sql.n);
 		run->d.ends[run->d.statements_n++] = run->d.sql.len;
 	}
 	if (r->locks) {
-		run->d.kind = DIALECT_WRITE;
+		run->d.kind = PLAN_WRITE;
 		run->d.temporary = TEMPORARY_LOCKED;
 	}
 	snprintf(run->database, sizeof run->database, "%s", r->database);
 	run->purpose = FOR_DETOUR;
 	run->step = r->step;
 	run->snapshot_client = r->client;
-	query_ask(c, r->locks ? SQL_DEFINE : 0);
+	submit_query(c, r->locks ? SQL_DEFINE : 0);
 }
 
 void detour_answered(struct mysql_conn *c, const struct sql_answer *a)
@@ -46,7 +46,7 @@ void detour_answered(struct mysql_conn *c, const struct sql_answer *a)
 	struct run *run = &c->run;
 	void (*then)(struct mysql_conn *, const struct sql_answer *) = t->then;
 
-	dialect_done(&run->d);
+	plan_done(&run->d);
 	run->d = t->d;
 	run->purpose = (enum purpose)t->purpose;
 	run->step = SQL_STEP_NONE;

@@ -24,7 +24,7 @@ struct detour_request {
 
 struct detour {
 	void (*then)(struct mysql_conn *c, const struct sql_answer *a); /* NULL: none is running */
-	struct dialect d;
+	struct plan d;
 	char database[SQL_NAMESPACE_MAX];
 	int purpose;
 };

@@ -348,9 +348,9 @@ void mysql_error_duplicate(struct mysql_error *e, struct slice message, const st
 	if (type && my_type_whole(*type) && value.n < 40) {
 		snprintf(text, sizeof text, "%.*s", (int)value.n, (const char *)value.p);
 		long long number = strtoll(text, NULL, 10);
-		if (number < -(DIALECT_DEPTH / 2))
+		if (number < -(PLAN_DEPTH / 2))
 			value = slice_of(text, (size_t)snprintf(text, sizeof text, "%lld",
-								number + DIALECT_DEPTH));
+								number + PLAN_DEPTH));
 	}
 	if (type && key->parts[0].length && my_type_text(*type))
 		value = text_left(value, key->parts[0].length, false);

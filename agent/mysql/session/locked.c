@@ -31,10 +31,10 @@ char locked_as(const struct locked *l, struct slice name)
 	return at < end ? *at : 0;
 }
 
-static void put_statement(struct dialect *d, const char *text, size_t n)
+static void put_statement(struct plan *d, const char *text, size_t n)
 {
 	buf_append(&d->sql, text, n);
-	if (d->statements_n == DIALECT_STATEMENTS_MAX)
+	if (d->statements_n == PLAN_STATEMENTS_MAX)
 		d->sql.failed = true;
 	else
 		d->ends[d->statements_n++] = d->sql.len;
@@ -44,12 +44,12 @@ static void put_statement(struct dialect *d, const char *text, size_t n)
 static void unlock(struct mysql_conn *c)
 {
 	struct locked *l = &c->session.locked;
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 	const char *at = (const char *)l->unlocks.data, *end = at + l->unlocks.len;
 
 	buf_clear(&d->sql);
 	d->statements_n = 0;
-	d->kind = DIALECT_WRITE;
+	d->kind = PLAN_WRITE;
 	d->defines = d->authorized = true;
 	d->temporary = TEMPORARY_LOCKED;
 	d->tree = NULL;
@@ -97,7 +97,7 @@ static void lock(struct mysql_conn *c, const struct ast *x)
 {
 	const struct temporaries *own = &c->session.temporaries;
 	struct locked *l = &c->session.locked;
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 	unsigned n = 0, tables_n = 0;
 	struct buf sql;
 	char name[128];

@@ -34,7 +34,7 @@ static struct mysql_prepared *find_or_refuse(struct mysql_conn *c, struct slice 
 }
 
 /* Statements that cannot be inside of one. */
-static bool may_be_prepared(const struct dialect *d)
+static bool may_be_prepared(const struct plan *d)
 {
 	return !d->tree || (d->tree->kind != AST_PREPARE && d->tree->kind != AST_EXECUTE &&
 			    d->tree->kind != AST_DEALLOCATE);

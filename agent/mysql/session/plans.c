@@ -14,15 +14,15 @@ struct origin {
 };
 
 /* One piece of memory: the columns, the texts that they point to, and the other texts. */
-struct plan {
-	struct dialect d;		  /* without memory of its own */
+struct cached_plan {
+	struct plan d;			  /* without memory of its own */
 	char database[SQL_NAMESPACE_MAX]; /* the session's */
 	struct origin origin;
 	size_t end;	      /* the statement's, in the text */
 	bool plain_backslash; /* how the text goes on */
 	struct slice text, settings, sql;
 	size_t columns_bytes; /* with their texts */
-	struct dialect_column columns[];
+	struct plan_column columns[];
 };
 
 static uint64_t mix(uint64_t h, uint64_t word)
@@ -55,21 +55,19 @@ static struct origin origin_of(const struct catalog *c)
 	return o;
 }
 
-static bool is_good(const struct plan *p, struct slice sql, const struct plan_context *c)
+static bool is_good(const struct cached_plan *p, struct slice sql, const struct plan_context *c)
 {
-	const struct dialect_context *s = c->session;
+	const struct plan_session *s = c->session;
 	const struct origin *o = &p->origin;
 
 	if (!slice_eq(p->text, sql) || strcmp(p->database, s->database) != 0 ||
 	    !slice_eq(p->settings, buf_slice(&s->variables->settings)))
 		return false;
-	if (p->d.needs && p->d.needs & dialect_denied(s, p->d.needs_in))
+	if (p->d.needs && p->d.needs & plan_denied(s, p->d.needs_in))
 		return false;
 	for (uint32_t i = 0; i < s->params_n; i++)
-		if ((p->d.text_params & dialect_param_bit(i) &&
-		     !params_suits_text(&s->params[i])) ||
-		    (p->d.number_params & dialect_param_bit(i) &&
-		     !params_suits_number(&s->params[i])))
+		if ((p->d.text_params & plan_param_bit(i) && !params_suits_text(&s->params[i])) ||
+		    (p->d.number_params & plan_param_bit(i) && !params_suits_number(&s->params[i])))
 			return false;
 	if (!o->database[0])
 		return true;
@@ -85,7 +83,7 @@ static void move(struct slice *s, const void *from, void *to)
 		s->p = (uint8_t *)to + (s->p - (const uint8_t *)from);
 }
 
-static void move_columns(struct dialect_column *columns, uint32_t n, const void *from)
+static void move_columns(struct plan_column *columns, uint32_t n, const void *from)
 {
 	for (uint32_t i = 0; i < n; i++) {
 		move(&columns[i].name, from, columns);
@@ -96,9 +94,9 @@ static void move_columns(struct dialect_column *columns, uint32_t n, const void 
 	}
 }
 
-static bool use(const struct plan *p, struct dialect *d)
+static bool use(const struct cached_plan *p, struct plan *d)
 {
-	dialect_clear(d);
+	plan_clear(d);
 	struct buf sql = d->sql, names = d->names;
 	struct ast_memory memory = d->memory;
 
@@ -116,7 +114,7 @@ static bool use(const struct plan *p, struct dialect *d)
 
 /* --- keeping --- */
 
-static size_t texts_of(const struct dialect_column *c)
+static size_t texts_of(const struct plan_column *c)
 {
 	return c->name.n + c->original.n + c->table.n + c->original_table.n + c->database.n;
 }
@@ -129,23 +127,23 @@ static void put(struct slice *s, uint8_t **at)
 	*at += s->n;
 }
 
-static struct plan *plan_new(const struct dialect *d, struct slice text,
-			     const struct dialect_context *s)
+static struct cached_plan *plan_new(const struct plan *d, struct slice text,
+				    const struct plan_session *s)
 {
 	struct slice settings = buf_slice(&s->variables->settings);
 	size_t columns_bytes = d->columns_n * sizeof *d->columns;
 
 	for (uint32_t i = 0; i < d->columns_n; i++)
 		columns_bytes += texts_of(&d->columns[i]);
-	size_t size = sizeof(struct plan) + columns_bytes + text.n + settings.n + d->sql.len;
-	struct plan *p = size <= PLAN_BYTES_MAX ? malloc(size) : NULL;
+	size_t size = sizeof(struct cached_plan) + columns_bytes + text.n + settings.n + d->sql.len;
+	struct cached_plan *p = size <= PLAN_BYTES_MAX ? malloc(size) : NULL;
 	if (!p)
 		return NULL;
-	*p = (struct plan){.d = *d,
-			   .text = text,
-			   .settings = settings,
-			   .sql = buf_slice(&d->sql),
-			   .columns_bytes = columns_bytes};
+	*p = (struct cached_plan){.d = *d,
+				  .text = text,
+				  .settings = settings,
+				  .sql = buf_slice(&d->sql),
+				  .columns_bytes = columns_bytes};
 	memcpy(p->database, s->database, strlen(s->database) + 1);
 	p->d.memory = (struct ast_memory){0};
 	p->d.columns = NULL;
@@ -213,14 +211,14 @@ static bool seen_before(struct plans *all, uint64_t hash)
 
 /* Appends this node's rules to the statements that use named time zones. The session's writes and
  * reads then agree, whichever node executes them. Definitions that are stored as text get none. */
-static int carry_zones(struct dialect *d, struct err *e)
+static int carry_zones(struct plan *d, struct err *e)
 {
 	struct buf sql;
 	size_t from = 0;
 
 	if (!d->sql.len || !memmem(d->sql.data, d->sql.len, "_tz(", 4))
 		return 1;
-	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	for (unsigned i = 0; i < d->statements_n; i++) {
 		struct slice one = slice_of(d->sql.data + from, d->ends[i] - from);
 		struct lexer l = lexer_of(one, true);
@@ -240,8 +238,7 @@ static int carry_zones(struct dialect *d, struct err *e)
 	return err_set(e, ERR_LIMIT, "the statement is too large");
 }
 
-static int translate(struct dialect *d, struct lexer *l, const struct plan_context *c,
-		     struct err *e)
+static int translate(struct plan *d, struct lexer *l, const struct plan_context *c, struct err *e)
 {
 	size_t end = 0;
 	int rc = plan_next(d, slice_of(l->p, (size_t)(l->end - l->p)), &end, c, e);
@@ -253,13 +250,13 @@ static int translate(struct dialect *d, struct lexer *l, const struct plan_conte
 }
 
 /* Is it worth keeping, and does it mean the same next time? */
-static bool lasts(const struct dialect *d)
+static bool lasts(const struct plan *d)
 {
-	return (d->kind == DIALECT_READ || d->kind == DIALECT_WRITE) && !d->fleeting &&
-	       !d->names_n && !d->tree && !d->notes;
+	return (d->kind == PLAN_READ || d->kind == PLAN_WRITE) && !d->fleeting && !d->names_n &&
+	       !d->tree && !d->notes;
 }
 
-int plans_next(struct plans *all, struct dialect *d, struct lexer *l, const struct plan_context *c,
+int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct plan_context *c,
 	       struct err *e)
 {
 	struct slice text = slice_of(l->p, (size_t)(l->end - l->p));
@@ -270,7 +267,7 @@ int plans_next(struct plans *all, struct dialect *d, struct lexer *l, const stru
 		return translate(d, l, c, e);
 	uint64_t hash = hash_of(text);
 	struct plans_row *row = row_of(all, hash);
-	struct plan *p = row->plan;
+	struct cached_plan *p = row->plan;
 	if (p && row->hash == hash && is_good(p, text, c) && use(p, d)) {
 		row->used = ++all->uses;
 		l->p += p->end;

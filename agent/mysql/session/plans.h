@@ -4,7 +4,7 @@
  * A plan is used again only where planning would give the same:
  *   - the text, the session's database and all its settings are the same, byte by byte;
  *   - the definitions that it was resolved with are still the newest ones known (catalogs.h);
- *   - nothing in it is `fleeting` (dialect.h), and the parameters are what it took them for;
+ *   - nothing in it is `fleeting` (plan.h), and the parameters are what it took them for;
  *   - the session has no temporary tables, which its names could mean, and has locked none.
  * A plan owns what it tells, and a copy of it is given out.
  *
@@ -26,7 +26,7 @@
 
 struct plans_row {
 	uint64_t hash, used;
-	struct plan *plan; /* NULL: free */
+	struct cached_plan *plan; /* NULL: free */
 };
 
 struct plans {
@@ -36,9 +36,9 @@ struct plans {
 };
 
 /* Translates the next statement and moves *l behind it: the planner, or what it does not cover
- * dialect_next(), unless the plan is there already. Returns as dialect_next does, or
+ * translate_next(), unless the plan is there already. Returns as translate_next does, or
  * PLAN_WAITS. */
-int plans_next(struct plans *all, struct dialect *d, struct lexer *l, const struct plan_context *c,
+int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct plan_context *c,
 	       struct err *e);
 
 #endif

@@ -101,11 +101,11 @@ static void put_prepared(struct mysql_conn *c, const struct mysql_prepared *p,
 
 void prepared_describe(struct mysql_conn *c)
 {
-	const struct dialect *d = &c->run.d;
-	bool may_read = d->kind == DIALECT_READ || d->kind == DIALECT_AUTO;
+	const struct plan *d = &c->run.d;
+	bool may_read = d->kind == PLAN_READ || d->kind == PLAN_AUTO;
 
 	if (may_read && (!d->needs_database || c->session.database[0]))
-		query_ask(c, SQL_DESCRIBE);
+		submit_query(c, SQL_DESCRIBE);
 	else
 		prepared_described(c, NULL);
 }

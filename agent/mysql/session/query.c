@@ -57,7 +57,7 @@ void query_choose_database(struct mysql_conn *c)
 
 	/* What information_schema tells is asked for in any database. */
 	if (!name[0] || strcasecmp(name, "information_schema") == 0) {
-		bool elsewhere = run->d.kind == DIALECT_READ && run->d.authorized &&
+		bool elsewhere = run->d.kind == PLAN_READ && run->d.authorized &&
 				 !access_privileges(c, "main");
 		name = elsewhere ? access_database(c, 0) : NULL;
 		name = name ? name : "main";
@@ -79,7 +79,7 @@ struct slice query_text(const struct mysql_conn *c)
 
 int query_translate(struct mysql_conn *c, struct err *e)
 {
-	struct dialect_context context = {
+	struct plan_session context = {
 		.database = query_database(c),
 		.user = c->session.user,
 		.account = c->account,
@@ -168,7 +168,7 @@ static void place_error(const struct mysql_conn *c, struct mysql_error *error)
 
 	if (run->purpose != FOR_QUERY && run->purpose != FOR_SET && run->purpose != FOR_PREPARED)
 		return;
-	if (dialect_has_mode(v, "ANSI"))
+	if (plan_has_mode(v, "ANSI"))
 		modes |= PARSE_ANSI_QUOTES;
 	if (v->plain_backslash)
 		modes |= PARSE_NO_BACKSLASH_ESCAPES;
@@ -195,7 +195,7 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 	struct run *run = &c->run;
 	struct mysql_error error;
 	struct slice statement = run->d.statements_n
-					 ? dialect_statement(&run->d, run->d.assigned_n > 0)
+					 ? plan_statement(&run->d, run->d.assigned_n > 0)
 					 : slice_str("");
 
 	mysql_error_of(status, slice_str(text), statement, run->database, &error);
@@ -234,7 +234,7 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 
 /* Adds a query of a per-user table to the request, so that the node creates the caller's table
  * before it reads the definitions (agent/request/own_tables.h). */
-static void add_first_use(struct dialect *d, struct slice table)
+static void add_first_use(struct plan *d, struct slice table)
 {
 	buf_printf(&d->sql, "SELECT 1 FROM ");
 	my_name_print(table, &d->sql);
@@ -258,7 +258,7 @@ void query_read_catalog(struct mysql_conn *c)
 	snprintf(run->database, sizeof run->database, "%s", run->d.database);
 	snprintf(first_use, sizeof first_use, "%.*s", (int)run->d.first_use.n,
 		 run->d.first_use.n ? (const char *)run->d.first_use.p : "");
-	dialect_clear(&run->d);
+	plan_clear(&run->d);
 	session_replace(c, CATALOG_SQL);
 	catalogs_ask(server_catalogs(c->server), server_service(c->server), run->database,
 		     &run->waits_namespace, &run->least);
@@ -269,7 +269,7 @@ void query_read_catalog(struct mysql_conn *c)
 	run->step = snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE;
 	if (first_use[0])
 		add_first_use(&run->d, slice_str(first_use));
-	query_ask(c, 0);
+	submit_query(c, 0);
 	run->least = 0;
 }
 
@@ -280,7 +280,7 @@ bool query_may_write(const struct mysql_conn *c)
 	const struct run *run = &c->run;
 
 	/* The service checks statements on users and databases. */
-	return run->d.kind == DIALECT_DATABASE ||
+	return run->d.kind == PLAN_DATABASE ||
 	       local_privileges(server_service(c->server), c->account, slice_str(run->database),
 				c->session.role) &
 		       PRIVILEGES_WRITING;
@@ -303,7 +303,7 @@ static bool takes_locks(const struct mysql_conn *c)
 	const struct run *run = &c->run;
 
 	if (!run->d.locks)
-		return run->d.kind == DIALECT_READ && is_serializable(c) && query_may_write(c);
+		return run->d.kind == PLAN_READ && is_serializable(c) && query_may_write(c);
 	return !(run->d.shares && !query_may_write(c));
 }
 
@@ -312,7 +312,7 @@ void query_run_sql(struct mysql_conn *c)
 	struct run *run = &c->run;
 	struct err e;
 	int rc;
-	bool writes = run->d.kind == DIALECT_WRITE || run->d.kind == DIALECT_DATABASE;
+	bool writes = run->d.kind == PLAN_WRITE || run->d.kind == PLAN_DATABASE;
 
 	if (run->d.needs_database && !query_database(c)[0]) {
 		run->again = false;
@@ -331,27 +331,27 @@ void query_run_sql(struct mysql_conn *c)
 		bool checks = run->d.has_settings ? run->d.foreign_key_checks
 						  : c->session.variables.foreign_key_checks;
 		bool locks = run->step != SQL_STEP_NONE && takes_locks(c);
-		if (run->d.kind == DIALECT_DATABASE)
+		if (run->d.kind == PLAN_DATABASE)
 			snprintf(run->database, sizeof run->database, "main");
-		query_ask(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
-				     (locks ? SQL_LOCK : transaction_flags(c)) |
-				     (run->d.defines ? SQL_DEFINE : 0) |
-				     counts_flags(&run->d, c->capabilities & CAN_FOUND_ROWS));
+		submit_query(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
+					(locks ? SQL_LOCK : transaction_flags(c)) |
+					(run->d.defines ? SQL_DEFINE : 0) |
+					counts_flags(&run->d, c->capabilities & CAN_FOUND_ROWS));
 	}
 }
 
 /* A statement that uses no tables says something only if it fails. */
 static void begin_warnings(struct mysql_conn *c)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	struct warnings *w = &c->session.warnings;
-	bool asks = d->kind == DIALECT_READ || d->kind == DIALECT_SET ||
-		    d->kind == DIALECT_WARNINGS || d->kind == DIALECT_SESSION;
+	bool asks = d->kind == PLAN_READ || d->kind == PLAN_SET || d->kind == PLAN_WARNINGS ||
+		    d->kind == PLAN_SESSION;
 
 	/* LOAD DATA has several, and says everything at its end. */
 	if (!c->load && (d->names_tables || !asks))
 		warnings_clear(w);
-	for (const struct dialect_note *n = d->notes; n; n = n->next)
+	for (const struct plan_note *n = d->notes; n; n = n->next)
 		warnings_add(w, n->warning ? WARNING_WARNING : WARNING_NOTE, n->number, n->text);
 }
 
@@ -364,55 +364,55 @@ void query_run(struct mysql_conn *c)
 		return;
 	begin_warnings(c);
 	switch (run->d.kind) {
-	case DIALECT_READ:
-	case DIALECT_WRITE:
-	case DIALECT_AUTO:
-	case DIALECT_DATABASE:
+	case PLAN_READ:
+	case PLAN_WRITE:
+	case PLAN_AUTO:
+	case PLAN_DATABASE:
 		if (!temporaries_run(c))
 			query_run_sql(c);
 		break;
-	case DIALECT_DONE:
+	case PLAN_NOTHING:
 		query_succeed(c, 0, 0);
 		break;
-	case DIALECT_USE: {
+	case PLAN_USE: {
 		char database[SQL_NAMESPACE_MAX];
 		memcpy(database, run->d.database, sizeof database);
 		session_use(c, database);
 		break;
 	}
-	case DIALECT_SET:
+	case PLAN_SET:
 		run->purpose = FOR_SET;
 		query_run_sql(c);
 		break;
-	case DIALECT_BEGIN:
+	case PLAN_BEGIN:
 		transaction_begin(c);
 		if (run->d.consistent)
 			read_views_begin(c);
 		else
 			query_succeed(c, 0, 0);
 		break;
-	case DIALECT_COMMIT:
+	case PLAN_COMMIT:
 		transaction_end(c, SQL_STEP_COMMIT);
 		break;
-	case DIALECT_ROLLBACK:
+	case PLAN_ROLLBACK:
 		transaction_end(c, SQL_STEP_ROLLBACK);
 		break;
-	case DIALECT_SAVEPOINT:
+	case PLAN_SAVEPOINT:
 		if (c->session.in_transaction)
 			query_run_sql(c);
 		else
 			query_succeed(c, 0, 0);
 		break;
-	case DIALECT_KILL:
+	case PLAN_KILL:
 		session_kill(c);
 		break;
-	case DIALECT_WARNINGS:
+	case PLAN_WARNINGS:
 		session_warnings(c, NULL);
 		break;
-	case DIALECT_PROCESSES:
+	case PLAN_PROCESSES:
 		session_processes(c);
 		break;
-	case DIALECT_SESSION:
+	case PLAN_SESSION:
 		session_run(c);
 		break;
 	}

@@ -134,9 +134,9 @@ static int64_t last_id_of(const struct sql_result *r)
 /* Who drops the database that he uses has none from then on. */
 static void forget_database(struct mysql_conn *c)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 
-	if (d->kind == DIALECT_DATABASE && d->drops &&
+	if (d->kind == PLAN_DATABASE && d->drops &&
 	    strcasecmp(d->database, c->session.database) == 0) {
 		c->session.database[0] = 0;
 		track_database(&c->session.track);
@@ -148,12 +148,12 @@ static bool keeps_collation(struct mysql_conn *c)
 {
 	struct run *run = &c->run;
 
-	if (run->d.kind != DIALECT_DATABASE || !run->d.collation)
+	if (run->d.kind != PLAN_DATABASE || !run->d.collation)
 		return false;
 	snprintf(run->database, sizeof run->database, "%s", run->d.database);
 	session_replace(c, catalog_defaults(run->d.collation).text);
-	run->d.kind = DIALECT_WRITE;
-	query_ask(c, 0);
+	run->d.kind = PLAN_WRITE;
+	submit_query(c, 0);
 	return true;
 }
 
@@ -218,12 +218,12 @@ static void put_results(struct mysql_conn *c, const struct sql_answer *a)
 		prepared_described(c, NULL);
 		return;
 	}
-	if (c->run.d.kind == DIALECT_SAVEPOINT && c->run.d.tree)
+	if (c->run.d.kind == PLAN_SAVEPOINT && c->run.d.tree)
 		savepoint_done(c);
 	if (changes && keeps_collation(c))
 		return;
 	forget_database(c);
-	changes += c->run.d.collation && c->run.d.kind == DIALECT_WRITE;
+	changes += c->run.d.collation && c->run.d.kind == PLAN_WRITE;
 	if (c->run.purpose == FOR_USE) {
 		memcpy(c->session.database, c->run.database, sizeof c->session.database);
 		track_database(&c->session.track);
@@ -261,7 +261,7 @@ void query_answered(struct mysql_conn *c)
 		a = (struct sql_answer){.status = ERR_PROTOCOL,
 					.message = slice_str("the answer cannot be read")};
 	if (goes_on(run, a.status)) {
-		query_ask_leader(c, run->flags);
+		submit_to_leader(c, run->flags);
 		return;
 	}
 	if (run->purpose == FOR_CALL) {
@@ -285,7 +285,7 @@ void query_answered(struct mysql_conn *c)
 		run->seeks_duplicate = true;
 		begin_again(c);
 	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
-		   run->d.kind == DIALECT_AUTO) {
+		   run->d.kind == PLAN_AUTO) {
 		prepared_described(c, NULL); /* it writes */
 	} else if (fallback_was_rejected(&run->d, a.status, a.message)) {
 		query_fail(c, ERR_REFUSED, run->d.refusal);
@@ -315,7 +315,7 @@ static bool ends_here(const struct mysql_conn *c)
 	if (run->purpose == FOR_END)
 		return run->after == AFTER_OK && !run->d.release;
 	return run->purpose == FOR_QUERY && !transaction_defines(&run->d) &&
-	       (run->d.kind == DIALECT_READ || run->d.kind == DIALECT_WRITE ||
+	       (run->d.kind == PLAN_READ || run->d.kind == PLAN_WRITE ||
 		run->step != SQL_STEP_NONE);
 }
 

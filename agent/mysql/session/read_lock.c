@@ -144,13 +144,13 @@ void read_lock_run(struct mysql_conn *c)
 bool read_lock_refuses(struct mysql_conn *c)
 {
 	const struct read_lock *l = &c->session.read_lock;
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	size_t at = 0;
 
 	if (!l->databases.len)
 		return false;
-	if (d->kind == DIALECT_DATABASE ||
-	    (d->kind == DIALECT_WRITE && d->temporary < TEMPORARY_CHANGED)) {
+	if (d->kind == PLAN_DATABASE ||
+	    (d->kind == PLAN_WRITE && d->temporary < TEMPORARY_CHANGED)) {
 		query_refuse(c, 1223, "HY000",
 			     "Can't execute the query because you have a conflicting read lock");
 		return true;

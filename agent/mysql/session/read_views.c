@@ -231,12 +231,12 @@ static bool promote(struct mysql_conn *c, struct read_view *p)
 bool read_views_route(struct mysql_conn *c, bool locks)
 {
 	struct run *run = &c->run;
-	struct dialect *d = &run->d;
+	struct plan *d = &run->d;
 	char text[ERR_TEXT_MAX];
 
 	run->snapshot_client = 0;
 	if (!read_views_active(c) || (!d->names_tables && !d->schema) ||
-	    d->kind == DIALECT_SAVEPOINT || d->kind == DIALECT_DATABASE || transaction_defines(d) ||
+	    d->kind == PLAN_SAVEPOINT || d->kind == PLAN_DATABASE || transaction_defines(d) ||
 	    transaction_forbids(c))
 		return false;
 	if (keeps_alive(c))
@@ -258,7 +258,7 @@ bool read_views_route(struct mysql_conn *c, bool locks)
 	}
 	if (p->state == READ_VIEW_PROMOTED)
 		return false;
-	if ((d->kind != DIALECT_READ && d->kind != DIALECT_SET) || locks || d->temporary)
+	if ((d->kind != PLAN_READ && d->kind != PLAN_SET) || locks || d->temporary)
 		return !c->session.open && promote(c, p);
 	run->snapshot_client = p->client;
 	if (d->schema == READ_VIEWS_SCHEMA)

@@ -46,7 +46,7 @@ static void ask(struct mysql_conn *c, const char *verb, uint64_t id)
 
 	snprintf(sql, sizeof sql, "%s s%" PRIu64, verb, id);
 	session_replace(c, sql);
-	c->run.d.kind = DIALECT_SAVEPOINT;
+	c->run.d.kind = PLAN_SAVEPOINT;
 	c->run.d.tree = x;
 	query_run_sql(c);
 }

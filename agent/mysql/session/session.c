@@ -10,13 +10,13 @@
 
 void session_replace(struct mysql_conn *c, const char *sql)
 {
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 
 	buf_clear(&d->sql);
 	buf_append(&d->sql, sql, strlen(sql));
 	d->ends[0] = d->sql.len;
 	d->statements_n = 1;
-	d->kind = DIALECT_READ;
+	d->kind = PLAN_READ;
 	d->authorized = true;
 	d->schema = 0; /* it is not about the client's tables */
 }
@@ -66,7 +66,7 @@ void session_warnings(struct mysql_conn *c, const struct ast *show)
 				whole(limit ? limit->first : NULL, UINT64_MAX), &b);
 	session_replace(c, buf_str(&b));
 	buf_done(&b);
-	query_ask(c, 0);
+	submit_query(c, 0);
 }
 
 /* Others' connections are for admins only to see and to end, as in MySQL. */
@@ -126,7 +126,7 @@ void session_processes(struct mysql_conn *c)
 	buf_printf(&b, ")");
 	session_replace(c, buf_str(&b));
 	buf_done(&b);
-	query_ask(c, 0);
+	submit_query(c, 0);
 }
 
 void session_kill(struct mysql_conn *c)
@@ -176,7 +176,7 @@ void session_use(struct mysql_conn *c, const char *database)
 	run->purpose = FOR_USE;
 	run->prepared = NULL;
 	session_replace(c, "SELECT 1");
-	query_ask(c, 0);
+	submit_query(c, 0);
 }
 
 void session_run(struct mysql_conn *c)

@@ -38,7 +38,7 @@ void set_assigned(struct mysql_conn *c, const struct sql_result *r)
 	struct err e;
 
 	for (uint32_t i = 0; i < c->run.d.assigned_n && r->rows_n; i++) {
-		const struct dialect_assigned *a = &c->run.d.assigned[i];
+		const struct plan_assigned *a = &c->run.d.assigned[i];
 		struct value v = value_get(&values);
 		if (a->is_id)
 			c->session.last_id = v.type == VALUE_INT ? (uint64_t)v.i : 0;
@@ -47,7 +47,7 @@ void set_assigned(struct mysql_conn *c, const struct sql_result *r)
 	}
 }
 
-static struct my_type type_of(const struct dialect *d, uint32_t i)
+static struct my_type type_of(const struct plan *d, uint32_t i)
 {
 	return i < d->columns_n ? d->columns[i].type : my_type(MY_UNKNOWN);
 }

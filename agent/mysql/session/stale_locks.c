@@ -11,7 +11,7 @@
 
 static void on_answer(void *ctx, int status, struct slice body)
 {
-	struct dead_locks *all = ctx;
+	struct stale_locks *all = ctx;
 
 	buf_clear(&all->answer);
 	if (!status)
@@ -19,10 +19,10 @@ static void on_answer(void *ctx, int status, struct slice body)
 	atomic_store(&all->errand.answered, true);
 }
 
-void dead_locks_init(struct dead_locks *all, struct service *service,
-		     const struct advisory *advisory)
+void stale_locks_init(struct stale_locks *all, struct service *service,
+		      const struct advisory *advisory)
 {
-	*all = (struct dead_locks){.advisory = advisory};
+	*all = (struct stale_locks){.advisory = advisory};
 	errand_init(&all->errand, service, 1024, REQUEST_MS, on_answer, all);
 	buf_init(&all->answer, ANSWER_BYTES_MAX);
 }
@@ -39,7 +39,7 @@ static bool take_text(struct rd *row, char *ret_text)
 	return good;
 }
 
-static uint64_t since(const struct dead_locks *all, const struct dead_locks_process *p,
+static uint64_t since(const struct stale_locks *all, const struct stale_locks_process *p,
 		      uint64_t now_ms)
 {
 	for (uint32_t i = 0; i < all->n; i++)
@@ -49,9 +49,9 @@ static uint64_t since(const struct dead_locks *all, const struct dead_locks_proc
 	return now_ms;
 }
 
-void dead_locks_note(struct dead_locks *all, const struct sql_answer *a, uint64_t now_ms)
+void stale_locks_note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms)
 {
-	struct dead_locks_process now[DEAD_LOCKS_PROCESSES_MAX];
+	struct stale_locks_process now[STALE_LOCKS_PROCESSES_MAX];
 	struct sql_result_cursor cursor;
 	struct sql_result r;
 	uint32_t n = 0;
@@ -59,8 +59,8 @@ void dead_locks_note(struct dead_locks *all, const struct sql_answer *a, uint64_
 	sql_result_cursor_init(&cursor, a);
 	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.columns_n != 2)
 		return;
-	for (uint64_t i = 0; i < r.rows_n && n < DEAD_LOCKS_PROCESSES_MAX; i++) {
-		struct dead_locks_process *p = &now[n];
+	for (uint64_t i = 0; i < r.rows_n && n < STALE_LOCKS_PROCESSES_MAX; i++) {
+		struct stale_locks_process *p = &now[n];
 		bool id = take_text(&r.values, p->id), number = take_text(&r.values, p->number);
 		if (!id || !number)
 			continue;
@@ -71,7 +71,7 @@ void dead_locks_note(struct dead_locks *all, const struct sql_answer *a, uint64_
 	all->n = n;
 }
 
-struct dead_locks_process *dead_locks_find(struct dead_locks *all, uint64_t now_ms)
+struct stale_locks_process *stale_locks_find(struct stale_locks *all, uint64_t now_ms)
 {
 	char own[17];
 
@@ -85,7 +85,7 @@ struct dead_locks_process *dead_locks_find(struct dead_locks *all, uint64_t now_
 
 /* --- requests --- */
 
-static void clear(struct dead_locks *all, struct dead_locks_process *p)
+static void clear(struct stale_locks *all, struct stale_locks_process *p)
 {
 	struct value params[] = {value_text(slice_str(p->id)), value_text(slice_str(p->number))};
 
@@ -94,29 +94,30 @@ static void clear(struct dead_locks *all, struct dead_locks_process *p)
 	*p = all->seen[--all->n]; /* if that fails, it is found again */
 }
 
-static void take_answer(struct dead_locks *all, uint64_t now_ms)
+static void take_answer(struct stale_locks *all, uint64_t now_ms)
 {
 	struct sql_answer a;
 
 	if (all->lists && sql_answer_decode(buf_slice(&all->answer), &a) && a.status == 0)
-		dead_locks_note(all, &a, now_ms);
+		stale_locks_note(all, &a, now_ms);
 	all->lists = all->clears = false;
 }
 
-void dead_locks_turn(struct dead_locks *all, uint64_t now_ms)
+void stale_locks_turn(struct stale_locks *all, uint64_t now_ms)
 {
-	struct dead_locks_process *dead;
+	struct stale_locks_process *dead;
 
 	if (all->lists || all->clears) {
 		if (!atomic_load(&all->errand.answered))
 			return;
 		take_answer(all, now_ms);
 	}
-	if (now_ms - all->looked_ms < DEAD_LOCKS_LOOK_MS)
+	if (now_ms - all->looked_ms < STALE_LOCKS_LOOK_MS)
 		return;
-	if ((dead = dead_locks_find(all, now_ms))) {
+	if ((dead = stale_locks_find(all, now_ms))) {
 		clear(all, dead);
-	} else if (all->advisory->used_ms && now_ms - all->advisory->used_ms < DEAD_LOCKS_USED_MS) {
+	} else if (all->advisory->used_ms &&
+		   now_ms - all->advisory->used_ms < STALE_LOCKS_USED_MS) {
 		all->looked_ms = now_ms;
 		all->lists = true;
 		errand_lock(&all->errand, "CLUSTER LOCK LIST", NULL, 0);

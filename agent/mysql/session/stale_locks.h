@@ -10,7 +10,7 @@
  * A leader that does not know these statements refuses them; then the rows stay until another one
  * leads.
  *
- * Bounds: one request at a time; DEAD_LOCKS_PROCESSES_MAX processes are watched.
+ * Bounds: one request at a time; STALE_LOCKS_PROCESSES_MAX processes are watched.
  *
  * Threads: the MySQL server's.
  */
@@ -19,35 +19,35 @@
 
 #include "agent/mysql/session/errand.h"
 
-#define DEAD_LOCKS_LOOK_MS 5000
-#define DEAD_LOCKS_USED_MS 60000 /* so long after the node's last lock it looks */
-#define DEAD_LOCKS_PROCESSES_MAX 64
+#define STALE_LOCKS_LOOK_MS 5000
+#define STALE_LOCKS_USED_MS 60000 /* so long after the node's last lock it looks */
+#define STALE_LOCKS_PROCESSES_MAX 64
 
 struct advisory;
 
-struct dead_locks_process {
+struct stale_locks_process {
 	char id[17], number[17];
 	uint64_t since_ms; /* it has had this number */
 };
 
-struct dead_locks {
+struct stale_locks {
 	const struct advisory *advisory;
 	struct errand errand;
 	struct buf answer; /* written before errand.answered is set */
 	bool lists, clears;
 	uint64_t looked_ms;
 	uint32_t n;
-	struct dead_locks_process seen[DEAD_LOCKS_PROCESSES_MAX];
+	struct stale_locks_process seen[STALE_LOCKS_PROCESSES_MAX];
 };
 
-void dead_locks_init(struct dead_locks *all, struct service *service,
-		     const struct advisory *advisory);
+void stale_locks_init(struct stale_locks *all, struct service *service,
+		      const struct advisory *advisory);
 /* Call it once a second at least. */
-void dead_locks_turn(struct dead_locks *all, uint64_t now_ms);
+void stale_locks_turn(struct stale_locks *all, uint64_t now_ms);
 
 /* Takes note of what CLUSTER LOCK LIST has answered: which process has which number. */
-void dead_locks_note(struct dead_locks *all, const struct sql_answer *a, uint64_t now_ms);
+void stale_locks_note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms);
 /* The first one that is dead; NULL: none. */
-struct dead_locks_process *dead_locks_find(struct dead_locks *all, uint64_t now_ms);
+struct stale_locks_process *stale_locks_find(struct stale_locks *all, uint64_t now_ms);
 
 #endif

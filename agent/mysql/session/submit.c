@@ -71,7 +71,7 @@ static void on_leader_answer(void *ctx, const struct sql_answer *answer)
 
 static enum sql_mode mode_of(const struct mysql_conn *c)
 {
-	enum dialect_kind kind = c->run.d.kind;
+	enum plan_kind kind = c->run.d.kind;
 
 	/* What is only described must not be carried out. */
 	if (c->run.purpose == FOR_PREPARED || !query_may_write(c))
@@ -80,7 +80,7 @@ static enum sql_mode mode_of(const struct mysql_conn *c)
 	if (c->run.d.temporary && c->run.step != SQL_STEP_NONE &&
 	    c->session.temporaries.made_in == c->session.identity.transaction)
 		return SQL_WRITE;
-	return kind == DIALECT_WRITE || kind == DIALECT_DATABASE ? SQL_WRITE : SQL_AUTO;
+	return kind == PLAN_WRITE || kind == PLAN_DATABASE ? SQL_WRITE : SQL_AUTO;
 }
 
 /* Returns the values of the parameters as an array; NULL if there are none, or no memory. */
@@ -117,9 +117,9 @@ static void identify(struct mysql_conn *c)
 {
 	struct run *run = &c->run;
 	struct client_identity *own = &c->session.identity;
-	bool once = run->step == SQL_STEP_COMMIT ||
-		    (run->step == SQL_STEP_NONE && run->d.kind != DIALECT_READ &&
-		     run->d.kind != DIALECT_SET);
+	bool once =
+		run->step == SQL_STEP_COMMIT ||
+		(run->step == SQL_STEP_NONE && run->d.kind != PLAN_READ && run->d.kind != PLAN_SET);
 
 	own->sequence += once;
 	run->identity = (struct client_identity){0};
@@ -134,7 +134,7 @@ static void identify(struct mysql_conn *c)
 	}
 }
 
-void query_ask(struct mysql_conn *c, uint32_t flags)
+void submit_query(struct mysql_conn *c, uint32_t flags)
 {
 	struct run *run = &c->run;
 	unsigned statements_n = statements_of(run);
@@ -171,7 +171,7 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 	run->sent_on = false;
 	sql_request_begin(&w, &run->body, &head, statements_n);
 	for (unsigned i = 0; i < statements_n; i++)
-		sql_request_add(&w, dialect_statement(&run->d, i), values, values ? params_n : 0);
+		sql_request_add(&w, plan_statement(&run->d, i), values, values ? params_n : 0);
 	free(values);
 	if (!buf_ok(&run->body) || (params_n && !values)) {
 		query_fail(c, ERR_LIMIT,
@@ -184,7 +184,7 @@ void query_ask(struct mysql_conn *c, uint32_t flags)
 		.role = c->session.role,
 		.body = buf_slice(&run->body),
 		/* For the catalogue, SQLite has to read all definitions: that is no short read. */
-		.here = run->d.kind == DIALECT_READ && run->purpose != FOR_CATALOG,
+		.here = run->d.kind == PLAN_READ && run->purpose != FOR_CATALOG,
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? c->session.temporaries.prefix : NULL,
 		.stop = &c->stop,
@@ -220,10 +220,10 @@ static bool is_unknown(const struct run *run)
 		a.status == ERR_UNKNOWN_OUTCOME);
 }
 
-void query_ask_leader(struct mysql_conn *c, uint32_t flags)
+void submit_to_leader(struct mysql_conn *c, uint32_t flags)
 {
 	struct run *run = &c->run;
-	struct client_statement statements[DIALECT_STATEMENTS_MAX];
+	struct client_statement statements[PLAN_STATEMENTS_MAX];
 	uint32_t params_n = params_of(run);
 	uint32_t privileges = access_privileges(c, run->database);
 	uint32_t denied = run->d.authorized ? 0 : PRIVILEGES_OF_SQL & ~privileges;
@@ -251,7 +251,7 @@ void query_ask_leader(struct mysql_conn *c, uint32_t flags)
 	struct value *values = values_of(run, params_n);
 	for (unsigned i = 0; i < r.statements_n; i++)
 		statements[i] = (struct client_statement){
-			.text = dialect_statement(&run->d, i),
+			.text = plan_statement(&run->d, i),
 			.params = values,
 			.params_n = values ? params_n : 0,
 		};

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* What the planner writes for DROP TABLE (plan/drop.c). */
+/* What the planner writes for DROP TABLE (agent/planner/drop.c). */
 #define DROP "DROP TABLE IF EXISTS `"
 
 void temporaries_init(struct temporaries *t, uint64_t process, uint32_t connection)
@@ -18,7 +18,7 @@ void temporaries_init(struct temporaries *t, uint64_t process, uint32_t connecti
 	*t = (struct temporaries){0};
 	snprintf(t->prefix, sizeof t->prefix, TEMPORARY_PREFIX "%016" PRIx64 "_%08" PRIx32 "_",
 		 process, connection);
-	buf_init(&t->rows, DIALECT_BYTES_MAX);
+	buf_init(&t->rows, PLAN_SQL_BYTES_MAX);
 }
 
 void temporaries_leave(struct mysql_conn *c)
@@ -239,7 +239,7 @@ static void take_drops(struct mysql_conn *c)
 {
 	struct temporaries *t = &c->session.temporaries;
 	const struct temporary_database *in = temporaries_in(t, c->run.database);
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 	size_t head = sizeof DROP - 1, kept = 0, end = 0;
 	unsigned n = 0;
 
@@ -263,9 +263,9 @@ static void take_drops(struct mysql_conn *c)
 static void take_rows(struct mysql_conn *c)
 {
 	const struct mysql_session *s = &c->session;
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 	struct buf *rows = &c->session.temporaries.rows;
-	struct slice last = dialect_statement(d, d->statements_n - 1);
+	struct slice last = plan_statement(d, d->statements_n - 1);
 
 	buf_clear(rows);
 	if (d->defines || last.n < 6 || memcmp(last.p, "INSERT", 6) != 0 ||
@@ -280,7 +280,7 @@ static void take_rows(struct mysql_conn *c)
 bool temporaries_run(struct mysql_conn *c)
 {
 	struct temporaries *t = &c->session.temporaries;
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 
 	if (d->temporary < TEMPORARY_CHANGED || !transaction_defines(d) || transaction_forbids(c))
 		return false;
@@ -311,7 +311,7 @@ bool temporaries_defined(struct mysql_conn *c, uint64_t index)
 {
 	struct mysql_session *s = &c->session;
 	struct temporaries *t = &s->temporaries;
-	struct dialect *d = &c->run.d;
+	struct plan *d = &c->run.d;
 	struct temporary_database *in = temporaries_in(t, c->run.database);
 
 	if (d->temporary == TEMPORARY_LOCKED)
@@ -350,13 +350,13 @@ void temporaries_drop(struct mysql_conn *c, const char *database, struct slice s
 
 void temporaries_failed(struct mysql_conn *c)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 
 	if (d->temporary == TEMPORARY_FILLED && d->statements_n == 1)
-		temporaries_drop(c, c->run.database, dialect_statement(d, 0));
+		temporaries_drop(c, c->run.database, plan_statement(d, 0));
 	if (d->temporary != TEMPORARY_LOCKED)
 		return;
 	for (unsigned i = 0; i < d->statements_n; i++)
-		temporaries_drop(c, c->run.database, dialect_statement(d, i));
+		temporaries_drop(c, c->run.database, plan_statement(d, i));
 	locked_leave(c);
 }

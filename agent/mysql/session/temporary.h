@@ -1,11 +1,11 @@
 /* The temporary tables of a session.
  *
  * They are ordinary, replicated tables under hidden names (common/mysql/temporary.h), which the
- * planner puts in the place of the session's names for them (plan/temporary.c). So they take part
- * in transactions, savepoints and joins as all tables do, serve the session on whichever node its
- * statements run, and outlast a change of the leader, as the session does. The price is that their
- * rows go through every node's log. Tables in the leader's memory would be cheaper, but gone when
- * another node leads, in the middle of a session that notices nothing else of it.
+ * planner puts in the place of the session's names for them (agent/planner/temporary.c). So they
+ * take part in transactions, savepoints and joins as all tables do, serve the session on whichever
+ * node its statements run, and outlast a change of the leader, as the session does. The price is
+ * that their rows go through every node's log. Tables in the leader's memory would be cheaper, but
+ * gone when another node leads, in the middle of a session that notices nothing else of it.
  *
  *   - CREATE TEMPORARY TABLE is carried out beside the open transaction, which goes on, and no
  *     ROLLBACK undoes it. The rows of its SELECT belong to the transaction.

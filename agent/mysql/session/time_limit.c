@@ -58,7 +58,7 @@ static bool is_understood(const struct mysql_conn *c)
 
 uint32_t time_limit_of_request(const struct mysql_conn *c)
 {
-	bool is_query = c->run.d.kind == DIALECT_READ && c->run.purpose == FOR_QUERY;
+	bool is_query = c->run.d.kind == PLAN_READ && c->run.purpose == FOR_QUERY;
 	uint32_t ms = is_query ? time_limit_ms(c) : 0;
 
 	return ms && is_understood(c) ? ms : 0;
@@ -66,7 +66,7 @@ uint32_t time_limit_of_request(const struct mysql_conn *c)
 
 bool time_limit_of_locks(const struct mysql_conn *c, uint32_t *ret_ms)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	uint64_t s = d->waits ? d->wait_s : c->session.variables.lock_wait_s;
 
 	*ret_ms = s < UINT32_MAX / 1000 ? (uint32_t)s * 1000 : UINT32_MAX;

@@ -7,10 +7,10 @@
 #include <strings.h>
 
 /* CREATE, ALTER, DROP and TRUNCATE commit the open transaction, as in MySQL. */
-bool transaction_defines(const struct dialect *d)
+bool transaction_defines(const struct plan *d)
 {
 	static const char *const verbs[] = {"CREATE", "ALTER", "DROP"};
-	struct slice sql = d->statements_n ? dialect_statement(d, 0) : slice_str("");
+	struct slice sql = d->statements_n ? plan_statement(d, 0) : slice_str("");
 
 	if (d->defines)
 		return true;
@@ -28,9 +28,9 @@ bool transaction_defines(const struct dialect *d)
 bool transaction_forbids(const struct mysql_conn *c)
 {
 	const struct mysql_session *s = &c->session;
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 
-	if (d->kind != DIALECT_WRITE || d->temporary == TEMPORARY_LOCKED ||
+	if (d->kind != PLAN_WRITE || d->temporary == TEMPORARY_LOCKED ||
 	    (d->temporary >= TEMPORARY_CHANGED && !transaction_defines(d)))
 		return false;
 	return s->in_transaction ? s->read_only : s->variables.read_only;
@@ -39,8 +39,8 @@ bool transaction_forbids(const struct mysql_conn *c)
 int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *e)
 {
 	struct mysql_session *s = &c->session;
-	const struct dialect *d = &c->run.d;
-	bool savepoint = d->kind == DIALECT_SAVEPOINT;
+	const struct plan *d = &c->run.d;
+	bool savepoint = d->kind == PLAN_SAVEPOINT;
 
 	*ret_step = SQL_STEP_NONE;
 	if (transaction_forbids(c))
@@ -50,8 +50,7 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 		*ret_step = SQL_STEP_NEXT;
 		return 0;
 	}
-	if ((!d->names_tables && !savepoint) || d->kind == DIALECT_DATABASE ||
-	    transaction_defines(d))
+	if ((!d->names_tables && !savepoint) || d->kind == PLAN_DATABASE || transaction_defines(d))
 		return 0;
 	if (!s->in_transaction) {
 		if (s->variables.autocommit)
@@ -71,7 +70,7 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 		memcpy(c->run.database, s->transaction_database, sizeof c->run.database);
 	if (strcasecmp(s->transaction_database, c->run.database) == 0)
 		*ret_step = SQL_STEP_NEXT;
-	else if (d->kind != DIALECT_READ || d->locks)
+	else if (d->kind != PLAN_READ || d->locks)
 		return err_set(e, ERR_UNSUPPORTED,
 			       "This version of drover doesn't yet support 'one transaction in two "
 			       "databases' (%s and %s)",
@@ -86,7 +85,7 @@ uint32_t transaction_flags(const struct mysql_conn *c)
 	const struct mysql_session *s = &c->session;
 	struct value level;
 
-	if (c->run.step != SQL_STEP_NEXT || c->run.d.kind != DIALECT_WRITE || c->run.d.temporary ||
+	if (c->run.step != SQL_STEP_NEXT || c->run.d.kind != PLAN_WRITE || c->run.d.temporary ||
 	    s->next_committed || !local_feature_on(server_service(c->server), FEATURE_REPEATABLE))
 		return 0;
 	return variables_get(&s->variables, slice_str("transaction_isolation"), &level) &&
@@ -98,13 +97,13 @@ uint32_t transaction_flags(const struct mysql_conn *c)
 
 bool transaction_ends_first(struct mysql_conn *c)
 {
-	const struct dialect *d = &c->run.d;
+	const struct plan *d = &c->run.d;
 	struct mysql_session *s = &c->session;
-	bool defines = d->kind == DIALECT_DATABASE ||
-		       (d->kind == DIALECT_WRITE && transaction_defines(d) &&
-			d->temporary != TEMPORARY_MADE);
+	bool defines =
+		d->kind == PLAN_DATABASE ||
+		(d->kind == PLAN_WRITE && transaction_defines(d) && d->temporary != TEMPORARY_MADE);
 
-	if (!s->in_transaction || (!defines && d->kind != DIALECT_BEGIN) ||
+	if (!s->in_transaction || (!defines && d->kind != PLAN_BEGIN) ||
 	    (defines && s->read_only)) /* it will be refused */
 		return false;
 	if (!s->open && !s->tried && !s->read_views.first) {
@@ -140,7 +139,7 @@ void transaction_end(struct mysql_conn *c, enum sql_step step)
 		return;
 	}
 	memcpy(c->run.database, s->transaction_database, sizeof c->run.database);
-	query_ask(c, 0);
+	submit_query(c, 0);
 }
 
 void transaction_ended(struct mysql_conn *c)

@@ -61,12 +61,12 @@ void mysql_list_fields(struct mysql_conn *c)
 	else if (rc == 2)
 		query_read_catalog(c);
 	else
-		query_ask(c, SQL_DESCRIBE);
+		submit_query(c, SQL_DESCRIBE);
 }
 
 static void statistics(struct mysql_conn *c)
 {
-	struct dialect_status s;
+	struct plan_status s;
 
 	server_status(c->server, &s);
 	packet_begin(&c->packets);

@@ -77,7 +77,7 @@ struct mysql_conn *conn_new(struct mysql_server *s, int fd, uint32_t id, const c
 	c->packets.b = &c->out;
 	mysql_session_init(&c->session);
 	temporaries_init(&c->session.temporaries, server_advisory(s)->process, id);
-	dialect_init(&c->run.d);
+	plan_init(&c->run.d);
 	c->run.at = lexer_of(slice_str(""), false);
 	buf_init(&c->run.sql, request_bytes);
 	buf_init(&c->run.texts, 4 * request_bytes);
@@ -104,7 +104,7 @@ void conn_free(struct mysql_conn *c)
 	packet_in_done(&c->in);
 	buf_done(&c->rest);
 	buf_done(&c->out);
-	dialect_done(&c->run.d);
+	plan_done(&c->run.d);
 	buf_done(&c->run.sql);
 	buf_done(&c->run.texts);
 	buf_done(&c->run.body);

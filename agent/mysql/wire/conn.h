@@ -88,8 +88,8 @@ struct run {
 	struct buf sql;		  /* the command's text */
 	struct buf texts;	  /* its parameters', if they had to be converted */
 	struct lexer at;	  /* after the current statement */
-	size_t left;	  /* from the beginning of the current statement to the end of the text */
-	struct dialect d; /* the current statement */
+	size_t left;   /* from the beginning of the current statement to the end of the text */
+	struct plan d; /* the current statement */
 	bool binary;
 	bool cursor; /* the client wants one for the result */
 	struct mysql_prepared *prepared;
@@ -242,14 +242,14 @@ struct variables *server_variables(struct mysql_server *s); /* of SET GLOBAL */
 void server_sleep(struct mysql_conn *c, uint64_t wake_ms);
 /* The thread's buffer, for a single read. */
 uint8_t *server_scratch(struct mysql_server *s, size_t *ret_size);
-/* The name of the i-th namespace, for dialect_context. */
+/* The name of the i-th namespace, for plan_session. */
 const char *server_database(void *server, size_t i);
 bool server_has_database(struct mysql_server *s, const char *name);
 /* Counts bytes of answers that wait for their clients; false: the limit is reached. */
 bool server_hold(struct mysql_server *s, size_t bytes);
 void server_release(struct mysql_server *s, size_t bytes);
 struct traffic *server_traffic(struct mysql_server *s);
-void server_status(const struct mysql_server *s, struct dialect_status *ret_status);
+void server_status(const struct mysql_server *s, struct plan_status *ret_status);
 
 /* --- conn.c --- */
 struct mysql_conn *conn_new(struct mysql_server *s, int fd, uint32_t id, const char *host,
@@ -351,7 +351,7 @@ void session_use(struct mysql_conn *c, const char *database);
 
 /* --- counts.c --- */
 /* For the request. `found`: the client counts rows that an UPDATE found. */
-uint32_t counts_flags(const struct dialect *d, bool found);
+uint32_t counts_flags(const struct plan *d, bool found);
 /* The id that an OK tells, from the answer; LAST_INSERT_ID() is set if it is to change. */
 uint64_t counts_id(struct mysql_conn *c, uint64_t changes, int64_t last_rowid);
 /* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. `told`: the
@@ -369,7 +369,7 @@ bool transaction_forbids(const struct mysql_conn *c);
 /* SQL_REPEATABLE, if the current step is a write at that isolation level; else 0. */
 uint32_t transaction_flags(const struct mysql_conn *c);
 /* Does the statement change definitions? */
-bool transaction_defines(const struct dialect *d);
+bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_conn *c);
 void transaction_end(struct mysql_conn *c, enum sql_step step);
 /* Applies the result of a step to the transaction; returns the status for the client. */
@@ -425,9 +425,9 @@ void named_deallocate(struct mysql_conn *c, const struct ast *x);
 
 /* --- ask.c --- */
 /* Sends run.d to run.database. */
-void query_ask(struct mysql_conn *c, uint32_t flags);
+void submit_query(struct mysql_conn *c, uint32_t flags);
 /* This node does not lead: forwards the request to the leader. */
-void query_ask_leader(struct mysql_conn *c, uint32_t flags);
+void submit_to_leader(struct mysql_conn *c, uint32_t flags);
 /* Gives up the forwarded request, whose answer is no longer wanted. */
 void query_give_up(struct mysql_conn *c);
 

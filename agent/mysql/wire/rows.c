@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct dialect *d,
-	      bool binary, struct err *e)
+int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct plan *d, bool binary,
+	      struct err *e)
 {
 	struct rows rows = {.columns_n = r->columns_n,
 			    .left = r->rows_n,

@@ -2,7 +2,7 @@
  * statements.
  *
  * In SQLite, a column's values may have different types; in MySQL, all have the type of the column.
- * The planner tells the columns (dialect_column, rows_told.c). A column whose values do not fit
+ * The planner tells the columns (plan_column, rows_told.c). A column whose values do not fit
  * what is told, or of which nothing is known, is sent with a type that fits all its values in this
  * answer (rows_guess.c). So the values are checked before the first packet.
  *
@@ -40,7 +40,7 @@ struct rows_column {
 struct rows {
 	struct rows_column *columns;
 	/* What the planner told; NULL: nothing. Only until the columns are written. */
-	const struct dialect_column *told;
+	const struct plan_column *told;
 	uint32_t columns_n;
 	uint64_t left; /* rows to write */
 	struct rd values;
@@ -50,8 +50,8 @@ struct rows {
 
 /* `r` must be of kind ROWS, and its bytes must outlive *ret_rows. `d` tells the columns; NULL: not
  * known. ERR_PROTOCOL: malformed. */
-int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct dialect *d,
-	      bool binary, struct err *e);
+int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct plan *d, bool binary,
+	      struct err *e);
 void rows_done(struct rows *r);
 /* Writes the number of columns, their descriptions and the packet that ends them. */
 void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status);

@@ -168,7 +168,7 @@ static uint16_t key_flags(uint32_t flags)
 				   : 0));
 }
 
-static uint16_t column_flags(const struct dialect_column *c)
+static uint16_t column_flags(const struct plan_column *c)
 {
 	struct my_type t = c->type;
 	uint32_t f = c->flags;
@@ -202,12 +202,12 @@ static uint16_t column_flags(const struct dialect_column *c)
 
 /* A text that is calculated has the type of the least column that would hold it. Where its length
  * is left to its values, as a parameter's, these are short, mostly. */
-static enum packet_type type_by_length(const struct dialect_column *c, enum packet_type type)
+static enum packet_type type_by_length(const struct plan_column *c, enum packet_type type)
 {
 	uint32_t bytes = length_of(c->type);
 
 	if (c->original.n || type != TYPE_VAR_STRING || bytes <= UINT16_MAX ||
-	    c->type.length == DIALECT_LENGTH_MAX)
+	    c->type.length == PLAN_LENGTH_MAX)
 		return type;
 	return bytes < 1u << 24 ? TYPE_MEDIUM_BLOB : TYPE_LONG_BLOB;
 }
@@ -241,7 +241,7 @@ static struct slice shorten(struct slice name)
 void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_column)
 {
 	const struct rows_column *c = &r->columns[i];
-	const struct dialect_column *told = r->told ? &r->told[i] : NULL;
+	const struct plan_column *told = r->told ? &r->told[i] : NULL;
 	struct packet_column p = {.name = shorten(c->name), .type = c->type};
 
 	if (told) {

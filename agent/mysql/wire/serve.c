@@ -348,7 +348,7 @@ static void take_round(struct mysql_server *s)
 		leave(s, now_ms);
 	wake_sleepers(s, now_ms);
 	advisory_turn(&s->advisory, now_ms);
-	dead_locks_turn(&s->dead_locks, now_ms);
+	stale_locks_turn(&s->stale_locks, now_ms);
 	leftovers_turn(&s->leftovers, now_ms);
 	if (now_ms - s->swept_ms >= SWEEP_MS) {
 		s->swept_ms = now_ms;

@@ -139,9 +139,9 @@ struct traffic *server_traffic(struct mysql_server *s)
 	return &s->traffic;
 }
 
-void server_status(const struct mysql_server *s, struct dialect_status *ret_status)
+void server_status(const struct mysql_server *s, struct plan_status *ret_status)
 {
-	*ret_status = (struct dialect_status){
+	*ret_status = (struct plan_status){
 		.uptime_s = (clock_mono_ms() - s->started_ms) / 1000,
 		.questions = s->traffic.questions,
 		.received_bytes = s->traffic.received_bytes,
@@ -214,7 +214,7 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
 	s->wake_ms = UINT64_MAX;
 	s->unsent_end = &s->unsent;
 	advisory_init(&s->advisory, s);
-	dead_locks_init(&s->dead_locks, o->service, &s->advisory);
+	stale_locks_init(&s->stale_locks, o->service, &s->advisory);
 	leftovers_init(&s->leftovers, s);
 	variables_init(&s->variables);
 	s->variables.hostname = o->conf->name;

@@ -35,7 +35,7 @@ struct mysql_server {
 	struct catalogs catalogs;
 	struct plans plans;
 	struct advisory advisory;
-	struct dead_locks dead_locks;
+	struct stale_locks stale_locks;
 	struct leftovers leftovers;
 	struct variables variables;
 	int events_n;		   /* of this round */

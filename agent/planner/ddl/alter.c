@@ -91,7 +91,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old)
 {
 	struct buf *out = m->out, text;
 
-	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	m->out = &text;
 	emit_put(m, "CREATE TABLE ");
 	emit_name(m, t->name);
@@ -356,7 +356,7 @@ static bool passes_over(struct emit *m, const struct ast *x, const struct ast *n
 		return false;
 	emit_note(m, 1146, "Table '%s.%.*s' doesn't exist", c->database, (int)name->text.n,
 		  (const char *)name->text.p);
-	m->d->kind = DIALECT_DONE;
+	m->d->kind = PLAN_NOTHING;
 	return true;
 }
 
@@ -458,7 +458,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	a.now.name = a.was->name;
 	if (!a.old->ours && !alter_adopts(x)) {
 		alter_in_place(m, &a, to);
-		m->d->kind = emit_ok(m) && !m->d->statements_n ? DIALECT_DONE : m->d->kind;
+		m->d->kind = emit_ok(m) && !m->d->statements_n ? PLAN_NOTHING : m->d->kind;
 		return;
 	}
 	if (!a.old->ours)
@@ -492,7 +492,7 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 	if (!slice_eq(to, a.was->name))
 		alter_name(m, a.catalog, &a.now, to);
 	if (emit_ok(m) && !m->d->statements_n)
-		m->d->kind = DIALECT_DONE;
+		m->d->kind = PLAN_NOTHING;
 }
 
 void plan_alter_table(struct emit *m, const struct ast *x)

@@ -87,7 +87,7 @@ static void put_new(struct emit *m, const struct my_table *t, const struct my_co
 		else
 			define_default(m, c);
 	} else if (c->flags & MY_NOT_NULL) {
-		buf_init(&room, DIALECT_BYTES_MAX);
+		buf_init(&room, PLAN_SQL_BYTES_MAX);
 		define_literal(m, stored_nothing(&c->type, &room));
 		buf_done(&room);
 	} else {
@@ -141,7 +141,7 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 		emit_put(m, ")");
 	}
 	if (now->flags & ~was->flags & MY_AUTO_INCREMENT &&
-	    !dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
+	    !plan_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
 		emit_wrap(m, at, "nullif(", ",0)");
 }
 

@@ -40,7 +40,7 @@ static struct my_type type_of_unknown(const struct my_column *declared)
 }
 
 struct my_column define_column_of(struct emit *m, const struct catalog *c,
-				  const struct dialect_column *from)
+				  const struct plan_column *from)
 {
 	struct my_column column = {.name = emit_keep(m, from->name),
 				   .type = storable(from->type),
@@ -95,7 +95,7 @@ static void put_exact_double(struct emit *m, struct slice name)
 
 /* The query's value in the form of the column, which the statement may have defined otherwise. */
 static void put_value(struct emit *m, const struct ast *create, const struct my_table *t,
-		      const struct dialect_column *from)
+		      const struct plan_column *from)
 {
 	const struct my_column *to = &t->columns[my_table_column(t, from->name)];
 	const struct scope_column same = {.name = from->name};
@@ -173,7 +173,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	struct plan_columns columns = {0};
 	struct buf *out = m->out, query;
 
-	buf_init(&query, DIALECT_BYTES_MAX);
+	buf_init(&query, PLAN_SQL_BYTES_MAX);
 	m->out = &query;
 	emit_query(m, define_query(x), &columns);
 	m->out = out;

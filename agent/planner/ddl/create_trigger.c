@@ -42,7 +42,7 @@ static const struct ast *parse_body_of(struct emit *m, struct slice text, struct
 	static const char before[] = "CREATE TRIGGER x BEFORE INSERT ON x FOR EACH ROW ";
 	struct buf sql;
 
-	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	buf_append(&sql, before, sizeof before - 1);
 	buf_append(&sql, text.p, text.n);
 	const struct ast *x = define_parse(m, buf_slice(&sql), ret_sql);

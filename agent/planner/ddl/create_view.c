@@ -8,7 +8,7 @@
 #define VIEWS_ALL_MAX 1000 /* in a statement: views that name others twice double at each level */
 
 /* `t`.`a`,`t`.`b` */
-static void put_star(struct emit *m, const struct dialect_column *columns, uint32_t n)
+static void put_star(struct emit *m, const struct plan_column *columns, uint32_t n)
 {
 	for (uint32_t i = 0; i < n; i++) {
 		emit_put(m, i ? "," : "");
@@ -36,7 +36,7 @@ static struct slice text_of(struct emit *m, const struct ast *query,
 		behind += x->kind == AST_STAR ? columns->n : 1;
 	if (!star || before + behind > columns->n)
 		return slice_of(m->sql.p + query->at, query->n);
-	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	m->out = &text;
 	emit_slice(m, slice_of(m->sql.p + at, star->at - at));
 	put_star(m, columns->columns + before, columns->n - before - behind);
@@ -164,7 +164,7 @@ const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 
 	if (!query || m->views >= VIEWS_MAX || lacking(c, query))
 		return t;
-	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	inner.out = &sql;
 	inner.sql = text;
 	inner.e = &ignored;
@@ -262,7 +262,7 @@ void plan_create_view(struct emit *m, const struct ast *x)
 			  (int)missing->text.n, (const char *)missing->text.p);
 		return;
 	}
-	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	m->out = &sql;
 	emit_query(m, query, &columns);
 	m->out = out;

@@ -84,7 +84,7 @@ void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, 
 void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills);
 /* A column for what a query returns. One of a table keeps its default value and its comment. */
 struct my_column define_column_of(struct emit *m, const struct catalog *c,
-				  const struct dialect_column *from);
+				  const struct plan_column *from);
 /* The query in a definition; NULL: it has none. */
 const struct ast *define_query(const struct ast *x);
 

@@ -157,7 +157,7 @@ void define_default(struct emit *m, const struct my_column *c)
 	struct stored_fault ignored;
 	struct buf room;
 
-	buf_init(&room, DIALECT_BYTES_MAX);
+	buf_init(&room, PLAN_SQL_BYTES_MAX);
 	struct value v = value_text(c->value);
 	define_literal(m, stored_value(&c->type, v, my_type_number(c->type), &room, &ignored));
 	buf_done(&room);

@@ -8,7 +8,7 @@
 /* information_schema is there, and nobody's to change. */
 static bool take_name(struct emit *m, struct slice name)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	if (name.n >= sizeof d->database) {
 		emit_fail(m, 1102, "42000", "Incorrect database name '%.*s'", (int)name.n,
@@ -28,7 +28,7 @@ static bool take_name(struct emit *m, struct slice name)
 /* drover's own statements, which have no quoted names, call a database a namespace. */
 static void put_namespace(struct emit *m, const char *verb, struct slice name)
 {
-	m->d->kind = DIALECT_DATABASE;
+	m->d->kind = PLAN_DATABASE;
 	emit_put(m, verb);
 	emit_slice(m, name);
 	emit_end_statement(m);
@@ -46,7 +46,7 @@ static uint16_t collation_in(struct emit *m, const struct ast *x)
 
 static bool is_known(const struct emit *m, struct slice name)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	const char *known;
 
 	for (size_t i = 0; (known = s->databases(s->ctx, i)); i++)
@@ -96,7 +96,7 @@ void plan_alter_database(struct emit *m, const struct ast *x)
 		m->waits = true;
 		return;
 	}
-	m->d->kind = DIALECT_WRITE;
+	m->d->kind = PLAN_WRITE;
 	emit_put(m, "DROP VIEW IF EXISTS `" CATALOG_DEFAULTS "`");
 	emit_end_statement(m);
 	emit_put(m, catalog_defaults(collation).text);

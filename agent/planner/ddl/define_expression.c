@@ -72,7 +72,7 @@ const struct ast *define_parse_expression(struct emit *m, struct slice text, str
 {
 	struct buf query;
 
-	buf_init(&query, DIALECT_BYTES_MAX);
+	buf_init(&query, PLAN_SQL_BYTES_MAX);
 	buf_append(&query, "SELECT ", 7);
 	buf_append(&query, text.p, text.n);
 	const struct ast *x = define_parse(m, buf_slice(&query), ret_sql),
@@ -118,7 +118,7 @@ bool define_expression(struct emit *m, const struct my_table *t, struct slice te
 
 	if (!x || !emit_ok(m))
 		return false;
-	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	inner.out = &sql;
 	inner.scope = &scope;
 	inner.e = &ignored;
@@ -157,7 +157,7 @@ bool define_plain_query(struct emit *m, const struct ast *query)
 	struct err ignored;
 	struct buf sql;
 
-	buf_init(&sql, DIALECT_BYTES_MAX);
+	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	inner.out = &sql;
 	inner.e = &ignored;
 	inner.plain = PLAIN_SQLITE;

@@ -93,7 +93,7 @@ static void guard_children(struct emit *m, const struct catalog *c, struct slice
 
 	if (!m->c->session->variables->foreign_key_checks || !catalog_table(c, name))
 		return;
-	buf_init(&error, DIALECT_BYTES_MAX);
+	buf_init(&error, PLAN_SQL_BYTES_MAX);
 	for (uint32_t i = 0; i < c->tables_n; i++) {
 		const struct my_table *t = &c->tables[i].table;
 		if (my_name_eq(t->name, name) || (list && is_listed(list, t->name)))
@@ -107,7 +107,7 @@ static void guard_children(struct emit *m, const struct catalog *c, struct slice
 			else
 				truncate_error(c, t, &t->foreigns[k], &error);
 			/* Nodes of release 0.1.0 cannot run the guard, and a request holds few. */
-			if (m->plain || m->d->statements_n > DIALECT_STATEMENTS_MAX / 2)
+			if (m->plain || m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
 				m->rc = err_set(m->e, ERR_REFUSED, "%s", buf_str(&error));
 			guard(m, t, &t->foreigns[k], buf_str(&error));
 		}
@@ -166,7 +166,7 @@ static void drop_event(struct emit *m, const struct ast *x)
 	else
 		emit_fail(m, 1539, "HY000", "Unknown event '%.*s'", (int)name.n,
 			  (const char *)name.p);
-	m->d->kind = DIALECT_DONE;
+	m->d->kind = PLAN_NOTHING;
 }
 
 /* Others may be virtual tables, or parents of tables whose keys are not known. */
@@ -245,7 +245,7 @@ void plan_drop(struct emit *m, const struct ast *x)
 		     at->text);
 	}
 	if (emit_ok(m) && !m->d->statements_n)
-		m->d->kind = DIALECT_DONE;
+		m->d->kind = PLAN_NOTHING;
 }
 
 void plan_truncate(struct emit *m, const struct ast *x)

@@ -190,5 +190,5 @@ void plan_rename(struct emit *m, const struct ast *x)
 			put_rename(m, at->text, at->next->text);
 	make_named(m, c, &r);
 	if (emit_ok(m) && !m->d->statements_n)
-		m->d->kind = DIALECT_DONE;
+		m->d->kind = PLAN_NOTHING;
 }

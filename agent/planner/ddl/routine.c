@@ -14,7 +14,7 @@ static void put_view(struct emit *m, enum word word, struct slice name)
 {
 	struct buf text;
 
-	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	buf_printf(&text, "%s ", word_text(word));
 	buf_append(&text, name.p, name.n);
 	emit_name(m, buf_slice(&text));
@@ -87,7 +87,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	} else if (old && x->flags & AST_F_IF_NOT_EXISTS) {
 		emit_note(m, 1304, "%s %.*s already exists", word_text((enum word)x->word),
 			  NAME(x->text));
-		m->d->kind = DIALECT_DONE;
+		m->d->kind = PLAN_NOTHING;
 		return;
 	} else if (old && !(x->flags & AST_F_OR_REPLACE)) {
 		emit_fail(m, 1304, "42000", "%s %.*s already exists", word_text((enum word)x->word),
@@ -102,7 +102,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	emit_put(m, "CREATE VIEW ");
 	put_view(m, (enum word)x->word, x->text);
 	emit_put(m, " AS SELECT " DEFINITION_MARK);
-	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	print(m, x, &text);
 	emit_text(m, buf_slice(&text));
 	buf_done(&text);
@@ -146,7 +146,7 @@ void plan_invoke(struct emit *m, const struct ast *x)
 	m->d->tree = x;
 	if (catalog_routine(c, W_PROCEDURE, x->text))
 		return;
-	m->d->kind = DIALECT_READ;
+	m->d->kind = PLAN_READ;
 	refuse_missing(m, "SELECT 1 FROM ", W_PROCEDURE, x->text, "");
 }
 

@@ -9,8 +9,8 @@
 /* The AUTO_INCREMENT column's value: NULL, and 0 unless sql_mode says
  * otherwise, become SQLite's next number. Returns which id the client is told.
  */
-enum dialect_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
-				 const struct my_column *column, uint32_t row);
+enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
+			      const struct my_column *column, uint32_t row);
 /* Converts the value that was written from `at` on. */
 void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
 		    const struct my_column *column, uint32_t row);

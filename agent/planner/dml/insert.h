@@ -73,7 +73,7 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 /* Adds the columns of its tables that ON DUPLICATE KEY UPDATE names to the query's items. */
 void insert_select_named(struct emit *m, struct insert *in, const struct ast *query);
 /* From now on the name of a query's column means `as`, unless it has a meaning already. */
-void insert_add_source(struct emit *m, struct insert *in, const struct dialect_column *from,
+void insert_add_source(struct emit *m, struct insert *in, const struct plan_column *from,
 		       struct scope_column as);
 /* Does SQLite insert each row of the query, in its SQL, before it takes the next one? Not if that
  * reads the table, or if there is a trigger. */

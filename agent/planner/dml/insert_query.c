@@ -18,8 +18,7 @@ static void name_query(struct emit *m, size_t start, uint32_t columns_n, bool ap
 }
 
 /* The i-th column of ` new` as the table stores it. Returns where it begins. */
-static size_t put_value(struct emit *m, struct insert *in, const struct dialect_column *c,
-			uint32_t i)
+static size_t put_value(struct emit *m, struct insert *in, const struct plan_column *c, uint32_t i)
 {
 	const struct my_column *to = &in->table->columns[in->columns[i]];
 	struct my_column optional = *to;

@@ -57,7 +57,7 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 	if (at == in->numbered && in->closes_up) {
 		put_number(m, in, row);
 	} else if (at == in->numbered) {
-		enum dialect_ids ids = stored_numbered(m, x, in->table, c, row);
+		enum plan_ids ids = stored_numbered(m, x, in->table, c, row);
 		if (row == 1 || ids == IDS_NUMBERED)
 			m->d->ids = ids;
 		m->d->id_param = ids == IDS_PARAM ? (uint32_t)x->number : 0;
@@ -210,14 +210,14 @@ static uint32_t share_of(const struct insert *in, const struct ast *rows)
 	bool whole =
 		n < 1000 || in->table->foreigns_n || !calculates(rows->first) || !may_divide(in);
 
-	return whole ? UINT32_MAX : n / (DIALECT_STATEMENTS_MAX - 5) + 100;
+	return whole ? UINT32_MAX : n / (PLAN_STATEMENTS_MAX - 5) + 100;
 }
 
 static bool is_numbered(const struct emit *m, const struct ast *x)
 {
 	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
 	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
-		!dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"));
+		!plan_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"));
 }
 
 /* The client is told the first number that the table gives. Where rows before it have their own, a

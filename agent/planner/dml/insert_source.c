@@ -70,7 +70,7 @@ void insert_select_named(struct emit *m, struct insert *in, const struct ast *qu
 		add_named(m, in, query, a->first->next, false);
 }
 
-static bool is_known(const struct insert *in, const struct dialect_column *from)
+static bool is_known(const struct insert *in, const struct plan_column *from)
 {
 	for (const struct scope_table *t = in->source; t; t = t->next)
 		if (slice_eq(t->name, from->table) && slice_eq(t->columns->name, from->original))
@@ -78,7 +78,7 @@ static bool is_known(const struct insert *in, const struct dialect_column *from)
 	return false;
 }
 
-void insert_add_source(struct emit *m, struct insert *in, const struct dialect_column *from,
+void insert_add_source(struct emit *m, struct insert *in, const struct plan_column *from,
 		       struct scope_column as)
 {
 	struct scope_table *t = emit_memory(m, sizeof *t);
@@ -127,7 +127,7 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
 }
 
 static struct scope_column carried(struct emit *m, const struct insert *in,
-				   const struct dialect_column *from, uint32_t place)
+				   const struct plan_column *from, uint32_t place)
 {
 	struct scope_column c = {.type = from->type, .flags = from->flags, .inner = from};
 	struct slice row = upsert_excluded(m, &in->table->columns[0]);
@@ -149,7 +149,7 @@ struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_c
 	size_t at = m->out->len;
 
 	for (uint32_t i = in->listed_n; i < all->n && emit_ok(m); i++) {
-		const struct dialect_column *from = &all->columns[i];
+		const struct plan_column *from = &all->columns[i];
 		if (is_known(in, from))
 			continue;
 		if (place == ASSIGNED_MAX)

@@ -48,7 +48,7 @@ void returning_put(struct emit *m, const struct ast *statement, const struct ast
 	emit_put(m, " RETURNING ");
 	put_items(m, items, table, &c);
 	for (uint32_t i = 0; i < c.n && emit_ok(m); i++) {
-		struct dialect_column *column = &c.columns[i];
+		struct plan_column *column = &c.columns[i];
 		struct slice *const texts[] = {&column->name, &column->original, &column->table,
 					       &column->original_table, &column->database};
 		for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++)

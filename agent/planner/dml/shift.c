@@ -21,7 +21,7 @@ static bool is_key(const struct my_table *t, uint32_t column)
 
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
-#define DEPTH TEXT(DIALECT_DEPTH)
+#define DEPTH TEXT(PLAN_DEPTH)
 
 /* Does the column get a value that is made of its old one? */
 static bool moves(const struct ast *update, struct slice name)

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define ROOM_BYTES_MAX DIALECT_BYTES_MAX
+#define ROOM_BYTES_MAX PLAN_SQL_BYTES_MAX
 
 static struct slice own_database(const struct emit *m)
 {
@@ -213,10 +213,10 @@ static bool is_stamp(const struct my_column *c)
 static unsigned unwanted_dates(const struct emit *m)
 {
 	const struct variables *v = m->c->session->variables;
-	bool all = dialect_has_mode(v, "TRADITIONAL");
+	bool all = plan_has_mode(v, "TRADITIONAL");
 
-	return (all || dialect_has_mode(v, "NO_ZERO_DATE") ? STORED_NO_ZERO_DATE : 0) |
-	       (all || dialect_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
+	return (all || plan_has_mode(v, "NO_ZERO_DATE") ? STORED_NO_ZERO_DATE : 0) |
+	       (all || plan_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
 }
 
 static void put_literal(struct emit *m, struct value in, bool number, const struct my_table *t,
@@ -283,7 +283,7 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 		clock_local(m, middle, &now);
 		emit_put(m, ")");
 	}
-	buf_init(&type, DIALECT_BYTES_MAX);
+	buf_init(&type, PLAN_SQL_BYTES_MAX);
 	my_type_print(column->type, &type);
 	buf_printf(&type, "%s%s%s", chosen && c && c->folds ? " ci" : "",
 		   column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT) ? " required"
@@ -403,13 +403,13 @@ bool stored_lax(const struct emit *m, const struct ast *statement)
 	const struct variables *v = m->c->session->variables;
 
 	return statement->flags & AST_F_IGNORE ||
-	       !(dialect_has_mode(v, "STRICT_") || dialect_has_mode(v, "TRADITIONAL"));
+	       !(plan_has_mode(v, "STRICT_") || plan_has_mode(v, "TRADITIONAL"));
 }
 
-enum dialect_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
-				 const struct my_column *column, uint32_t row)
+enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
+			      const struct my_column *column, uint32_t row)
 {
-	bool zero = dialect_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO");
+	bool zero = plan_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO");
 	size_t at = m->out->len;
 	struct value v;
 	bool number, literal = literal_value(m, x, &column->type, &v, &number);

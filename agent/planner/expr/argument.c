@@ -33,7 +33,7 @@ struct typed argument_amount(struct emit *m, const struct ast *x)
 
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	struct value v = value_null();
 	const struct variable *own;
 

@@ -19,7 +19,7 @@ static bool is_id(const struct ast *x)
 /* Where rows change, the client is told the id instead: IDS_TOLD. */
 static bool is_statement_of_ids(const struct emit *m)
 {
-	return m->d->kind != DIALECT_WRITE;
+	return m->d->kind != PLAN_WRITE;
 }
 
 /* What an expression assigns: a variable, a call with an argument; NULL: nothing. */
@@ -114,14 +114,14 @@ void assigned_begin(struct emit *m, const struct ast *x)
 
 void assigned_end(struct emit *m, const struct ast *x)
 {
-	struct dialect *d = m->d;
+	struct plan *d = m->d;
 
 	if (!m->assigned_n)
 		return;
 	d->assigned = emit_memory(m, m->assigned_n * sizeof *d->assigned);
 	for (uint32_t i = 0; i < m->assigned_n && emit_ok(m); i++) {
 		emit_printf(m, "%smy_variable(%u)", i ? "," : "SELECT ", i);
-		d->assigned[i] = (struct dialect_assigned){
+		d->assigned[i] = (struct plan_assigned){
 			.name = emit_keep(m, m->assigned[i].variable->text),
 			.is_id = is_id(m->assigned[i].variable),
 			.type = m->assigned[i].after.type,

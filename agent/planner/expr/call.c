@@ -410,8 +410,7 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	collate_call(m, x, places, place, texts);
 	struct typed result = result_of(m, c, all, texts);
 	call_length(m, from, x, &lengths, &result);
-	m->warns |=
-		result.type.length == DIALECT_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
+	m->warns |= result.type.length == PLAN_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
 	typed_unmix(m, from, &result);
 	return result;
 }

@@ -14,12 +14,12 @@ static uint64_t count_at(const struct ast *call, unsigned place)
 	for (; n && place > 0; place--)
 		n = n->next;
 	return n && n->kind == AST_INTEGER && n->text.n < 8 ? (uint64_t)number_read_int(n->text)
-							    : DIALECT_LENGTH_MAX;
+							    : PLAN_LENGTH_MAX;
 }
 
 void call_length_add(struct call_lengths *l, struct typed t)
 {
-	uint32_t n = t.type.base == MY_UNKNOWN ? DIALECT_LENGTH_MAX : typed_length(t);
+	uint32_t n = t.type.base == MY_UNKNOWN ? PLAN_LENGTH_MAX : typed_length(t);
 
 	if (l->n < sizeof l->of / sizeof l->of[0])
 		l->of[l->n] = n;
@@ -54,7 +54,7 @@ static uint64_t length_of(const struct ast *x, const struct call_lengths *l, uin
 	if (call_is(x, "REPEAT"))
 		return first * count_at(x, 1);
 	if (call_is(x, "REPLACE") && l->n > 3)
-		return DIALECT_LENGTH_MAX;
+		return PLAN_LENGTH_MAX;
 	if (call_is(x, "REPLACE") && l->of[1] > 0)
 		return l->of[2] > l->of[1] ? first + first / l->of[1] * (l->of[2] - l->of[1])
 					   : first;
@@ -65,7 +65,7 @@ static uint64_t length_of(const struct ast *x, const struct call_lengths *l, uin
 	if (call_is(x, "MD5 SHA SHA1 UUID"))
 		return call_is(x, "MD5") ? 32 : call_is(x, "UUID") ? 36 : 40;
 	if (call_is(x, "REGEXP_REPLACE UNCOMPRESS"))
-		return DIALECT_LENGTH_MAX;
+		return PLAN_LENGTH_MAX;
 	/* No other makes more than eight characters of one: HEX does. */
 	return 8 * l->sum > usual && !call_is(x, "SHA2 PASSWORD") ? 8 * l->sum : usual;
 }
@@ -85,7 +85,7 @@ void call_length(struct emit *m, size_t at, const struct ast *x, const struct ca
 	if (result->type.base != MY_VARCHAR && result->type.base != MY_VARBINARY)
 		return;
 	uint64_t n = length_of(x, l, result->type.length);
-	result->type.length = (uint32_t)(n < DIALECT_LENGTH_MAX ? n : DIALECT_LENGTH_MAX);
+	result->type.length = (uint32_t)(n < PLAN_LENGTH_MAX ? n : PLAN_LENGTH_MAX);
 	if (!l->bytes || l->bytes < l->letters || !passes_on(x))
 		return;
 	result->type.base = MY_VARBINARY;

@@ -70,7 +70,7 @@ static struct typed sformat(struct emit *m, const struct ast *x)
 		collate_join(&all, t);
 		emit_put(m, a->next ? "," : ")");
 	}
-	all.type.length = DIALECT_LENGTH_MAX;
+	all.type.length = PLAN_LENGTH_MAX;
 	return all;
 }
 

@@ -107,10 +107,10 @@ static bool is_number(unsigned word)
 
 static uint32_t longest(struct typed t, bool in_bytes)
 {
-	uint64_t n = t.type.base == MY_UNKNOWN ? DIALECT_LENGTH_MAX : typed_length(t);
+	uint64_t n = t.type.base == MY_UNKNOWN ? PLAN_LENGTH_MAX : typed_length(t);
 
 	n *= in_bytes && typed_is_text(t) ? 4 : 1;
-	return (uint32_t)(n < DIALECT_LENGTH_MAX ? n : DIALECT_LENGTH_MAX);
+	return (uint32_t)(n < PLAN_LENGTH_MAX ? n : PLAN_LENGTH_MAX);
 }
 
 /* DOUBLE, DOUBLE(5, 2) */

@@ -273,7 +273,7 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 		collate_bytes(m, at, &t);
 		emit_wrap(m, at, "my_as_binary(", ")");
 		r = typed_of(MY_VARBINARY);
-		r.type.length = (uint32_t)(most < DIALECT_LENGTH_MAX ? most : DIALECT_LENGTH_MAX);
+		r.type.length = (uint32_t)(most < PLAN_LENGTH_MAX ? most : PLAN_LENGTH_MAX);
 		return r;
 	}
 	if (t.type.collation == COLLATION_BINARY)

@@ -322,7 +322,7 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	operand_write(m, x->first->next);
 	emit_put(m, ")");
 	struct typed t = typed_of(MY_VARCHAR);
-	t.type.length = DIALECT_LENGTH_MAX;
+	t.type.length = PLAN_LENGTH_MAX;
 	return type ? cast_written(m, at, t, type) : t;
 }
 

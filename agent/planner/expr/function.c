@@ -155,7 +155,7 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!d)
 		return false;
 	unsigned modes = m->modes;
-	m->modes = dialect_modes(d->modes);
+	m->modes = plan_modes(d->modes);
 	const struct ast *create = define_parse(m, d->sql, &sql);
 	m->modes = modes;
 	if (!create || create->kind != AST_CREATE_ROUTINE)

@@ -33,7 +33,7 @@ static uint32_t scale_of(struct typed t)
 
 static bool has_mode(const struct emit *m, const char *mode)
 {
-	return dialect_has_mode(m->c->session->variables, mode);
+	return plan_has_mode(m->c->session->variables, mode);
 }
 
 unsigned operator_more_digits(const struct emit *m)
@@ -142,7 +142,7 @@ static void put_what(struct emit *m, const struct ast *x, struct typed t)
 /* Division by zero is told, or refused where rows change, if sql_mode says so. */
 static void watch_zero(struct emit *m, size_t at)
 {
-	bool writes = m->d->kind == DIALECT_WRITE && !m->lax && has_mode(m, "STRICT_");
+	bool writes = m->d->kind == PLAN_WRITE && !m->lax && has_mode(m, "STRICT_");
 
 	if (!has_mode(m, "ERROR_FOR_DIVISION_BY_ZERO") && !has_mode(m, "TRADITIONAL"))
 		return;

@@ -12,7 +12,7 @@
 
 static bool is_returned(const struct emit *m)
 {
-	return m->d->kind == DIALECT_READ && !m->plain && m->scope && m->scope->listing &&
+	return m->d->kind == PLAN_READ && !m->plain && m->scope && m->scope->listing &&
 	       m->select == m->statement;
 }
 
@@ -83,7 +83,7 @@ static bool as_sent(struct emit *m, size_t at, const struct param *p, struct typ
 
 struct typed parameter_write(struct emit *m, const struct ast *x)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	struct typed t = typed_of(MY_UNKNOWN);
 	size_t at = m->out->len;
 
@@ -113,19 +113,19 @@ static struct typed beside_text(struct emit *m, size_t at, const struct param *p
 struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, struct typed t,
 			      struct typed with)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	const struct param *p = x->number < s->params_n ? &s->params[x->number] : NULL;
 
 	/* SQLite's tables hold values as they were sent. */
 	if (!t.param || (with.column && with.column->flags & MY_FREE && !typed_is_number(with)))
 		return t;
 	if (typed_is_text(with)) {
-		m->d->text_params |= dialect_param_bit(x->number);
+		m->d->text_params |= plan_param_bit(x->number);
 		if (!p || params_suits_text(p))
 			return t;
 		t = beside_text(m, at, p, t);
 	} else if (typed_is_number(with)) {
-		m->d->number_params |= dialect_param_bit(x->number);
+		m->d->number_params |= plan_param_bit(x->number);
 		if (!p || params_suits_number(p))
 			return t;
 		if (!as_sent(m, at, p, &t))

@@ -148,7 +148,7 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 	emit_put(m, ")");
 	*ret = typed_of(instr ? MY_INT : MY_VARCHAR);
 	if (!instr)
-		ret->type.length = DIALECT_LENGTH_MAX;
+		ret->type.length = PLAN_LENGTH_MAX;
 	if (!instr && typed_is_text(text))
 		ret->type.collation = text.type.collation;
 	return true;

@@ -76,7 +76,7 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 	if (!s || !columns)
 		return NULL;
 	for (uint32_t i = 0; i < all->n; i++) {
-		const struct dialect_column *c = &all->columns[i];
+		const struct plan_column *c = &all->columns[i];
 		columns[i] = (struct scope_column){
 			.name = c->name, .type = c->type, .flags = c->flags, .inner = c};
 	}
@@ -296,7 +296,7 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 		return c;
 	}
 	struct emit name = *m;
-	buf_init(&as, DIALECT_BYTES_MAX);
+	buf_init(&as, PLAN_SQL_BYTES_MAX);
 	name.out = &as;
 	emit_put(&name, "my_first(");
 	if (found->as.n) {

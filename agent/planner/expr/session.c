@@ -61,7 +61,7 @@ static struct typed put_told(struct emit *m, const struct ast *x)
 	struct typed t = typed_of(MY_BIGINT);
 
 	t.type.is_unsigned = true;
-	if (m->d->kind != DIALECT_WRITE) {
+	if (m->d->kind != PLAN_WRITE) {
 		t.not_null = assigned_write(m, x).not_null;
 		return t;
 	}
@@ -84,7 +84,7 @@ static struct typed put_account(struct emit *m, const char *account)
 
 bool session_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 
 	if (call_is(x, "DATABASE SCHEMA"))
 		*ret = put_text(m, s->database);

@@ -27,7 +27,7 @@ static bool has_one_row(const struct ast *query)
 	       is_aggregate(item->kind == AST_ALIAS ? item->first : item);
 }
 
-static struct typed column_type(const struct dialect_column *c)
+static struct typed column_type(const struct plan_column *c)
 {
 	return (struct typed){.type = c->type, .coercion = c->coercible ? 4 : 2};
 }

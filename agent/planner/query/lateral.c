@@ -132,7 +132,7 @@ struct scope_table *lateral_json(struct emit *m, const struct ast *x, const stru
 		emit_fail(m, 4177, "HY000", "Every table function must have an alias.");
 		return NULL;
 	}
-	buf_init(&f.text, DIALECT_BYTES_MAX);
+	buf_init(&f.text, PLAN_SQL_BYTES_MAX);
 	buf_append(&f.text, "[", 1);
 	put_fields(&f, ast_find(x, AST_FIELDS));
 	buf_append(&f.text, "]", 1);

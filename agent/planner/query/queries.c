@@ -115,7 +115,7 @@ static void write_values(struct emit *m, const struct ast *x, const struct wish 
 			if (i)
 				emit_put(m, ", ");
 			struct typed t = emit_value(m, v);
-			struct dialect_column *c = &all.columns[i];
+			struct plan_column *c = &all.columns[i];
 			c->type = r == row ? t.type : my_type_common(c->type, t.type);
 			c->flags = (r == row || c->flags) && t.not_null ? MY_NOT_NULL : 0;
 			if (r == row)
@@ -303,7 +303,7 @@ static void keep(struct emit *m, struct slice *text)
 static void describe(struct emit *m, const struct plan_columns *c)
 {
 	for (uint32_t i = 0; i < c->n && emit_ok(m); i++) {
-		struct dialect_column *column = &c->columns[i];
+		struct plan_column *column = &c->columns[i];
 		keep(m, &column->name);
 		keep(m, &column->original);
 		keep(m, &column->table);

@@ -108,7 +108,7 @@ void rollup_write(struct emit *m, const struct ast *x, const struct wish *w,
 	size_t middle = m->out->len;
 	const struct ast *name = w->names ? w->names->first : NULL;
 	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++) {
-		struct dialect_column *c = &ret_columns->columns[i];
+		struct plan_column *c = &ret_columns->columns[i];
 		emit_printf(m, "%s`%u` AS ", i ? ", " : "SELECT ", i + 1);
 		if (name) {
 			c->name = name->text;

@@ -47,14 +47,14 @@ struct slice select_name(const struct emit *m, const struct ast *x)
 }
 
 /* What the client is told of a value. */
-static struct dialect_column describe(struct slice name, const struct typed *t)
+static struct plan_column describe(struct slice name, const struct typed *t)
 {
 	const struct scope_column *c = t->column;
 	const struct scope_table *table = t->table;
-	struct dialect_column d = {.name = name,
-				   .type = t->type,
-				   .flags = t->not_null ? MY_NOT_NULL : 0,
-				   .coercible = typed_is_text(*t) && t->coercion > 2};
+	struct plan_column d = {.name = name,
+				.type = t->type,
+				.flags = t->not_null ? MY_NOT_NULL : 0,
+				.coercible = typed_is_text(*t) && t->coercion > 2};
 
 	if (t->coercion == 0 && typed_is_text(*t) && d.type.collation == COLLATION_BINARY)
 		d.type.base = MY_VARBINARY; /* BINARY x */
@@ -91,7 +91,7 @@ static bool make_room(struct select *s)
 	uint32_t room = s->room ? s->room * 2 : 8;
 	struct scope_item *items = emit_memory(s->m, room * sizeof *items);
 	struct typed *values = emit_memory(s->m, room * sizeof *values);
-	struct dialect_column *columns = emit_memory(s->m, room * sizeof *columns);
+	struct plan_column *columns = emit_memory(s->m, room * sizeof *columns);
 
 	if (!items || !values || !columns)
 		return false;

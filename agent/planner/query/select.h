@@ -38,7 +38,7 @@ struct select {
 	struct scope scope;
 	struct scope_item *items;
 	struct typed *values;
-	struct dialect_column *columns;
+	struct plan_column *columns;
 	uint32_t n, room;
 	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
 	bool apart;    /* ORDER BY stands in a query without the items */

@@ -107,7 +107,7 @@ bool spelling_place(const struct emit *m, struct typed t, struct spelling_place 
 {
 	if (!emit_ok(m) || !collate_has_index(t))
 		return false;
-	const struct dialect_column *inner = t.column->inner;
+	const struct plan_column *inner = t.column->inner;
 	*ret = (struct spelling_place){t.column->table, t.column->column};
 	if (inner && inner->original_table.n) {
 		const char *database = m->d->database[0] ? m->d->database : m->c->session->database;

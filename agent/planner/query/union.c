@@ -25,7 +25,7 @@ static void write_part(struct emit *m, const struct ast *x, const struct wish *w
 }
 
 /* A column's collation goes before a literal's, and of two columns' the one that does not fold. */
-static void unite_collations(struct dialect_column *all, const struct dialect_column *part)
+static void unite_collations(struct plan_column *all, const struct plan_column *part)
 {
 	const struct my_collation *c = collation_of(all->type.collation);
 	bool column = all->original.n > 0, other = part->original.n > 0;
@@ -230,11 +230,11 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 static void forget_tables(struct plan_columns *all)
 {
 	for (uint32_t i = 0; i < all->n; i++) {
-		struct dialect_column *c = &all->columns[i];
-		*c = (struct dialect_column){.name = c->name,
-					     .type = c->type,
-					     .flags = c->flags & MY_NOT_NULL,
-					     .coercible = c->coercible};
+		struct plan_column *c = &all->columns[i];
+		*c = (struct plan_column){.name = c->name,
+					  .type = c->type,
+					  .flags = c->flags & MY_NOT_NULL,
+					  .coercible = c->coercible};
 	}
 }
 

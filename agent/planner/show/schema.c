@@ -117,7 +117,7 @@ static bool wants_table(const struct schema_rows *r, struct slice name)
 
 bool schema_runs_there(struct schema_rows *r)
 {
-	struct dialect *d = r->m->d;
+	struct plan *d = r->m->d;
 	const char *own = r->m->c->session->database, *there = r->catalog->database;
 
 	if ((r->wish->database || r->wish->one_database) && !d->database[0] && !d->needs_database)
@@ -232,7 +232,7 @@ static void put_catalog(struct schema_rows *r, const char *name)
 
 static void put_catalogs(struct schema_rows *r)
 {
-	const struct dialect_context *s = r->m->c->session;
+	const struct plan_session *s = r->m->c->session;
 	struct emit *m = r->m;
 	unsigned n = 0;
 	const char *name;

@@ -9,7 +9,7 @@
 /* Of more databases than can be read at once, the last ones' collations are not told. */
 void schema_schemata(struct schema_rows *r)
 {
-	const struct dialect_context *s = r->m->c->session;
+	const struct plan_session *s = r->m->c->session;
 	unsigned read = 0;
 	const char *name;
 
@@ -172,7 +172,7 @@ static void put_status(struct schema_rows *r, const char *name, uint64_t value)
 
 void schema_status(struct schema_rows *r)
 {
-	const struct dialect_context *s = r->m->c->session;
+	const struct plan_session *s = r->m->c->session;
 
 	put_status(r, "Aborted_clients", s->status.aborted);
 	put_status(r, "Aborted_connects", s->status.denied);
@@ -193,7 +193,7 @@ void schema_status(struct schema_rows *r)
 /* 'name'@'host' of name@host */
 static void put_grantee(struct schema_rows *r)
 {
-	const struct dialect_context *s = r->m->c->session;
+	const struct plan_session *s = r->m->c->session;
 	const char *user = s->account ? s->account : s->user, *at = strrchr(user, '@');
 	struct buf text;
 
@@ -211,7 +211,7 @@ void schema_privileges(struct schema_rows *r)
 		"DROP",	       "REFERENCES",  "INDEX",	   "ALTER",  "SHOW DATABASES",
 		"LOCK TABLES", "CREATE VIEW", "SHOW VIEW", "TRIGGER"};
 
-	uint32_t denied = dialect_denied(r->m->c->session, "*");
+	uint32_t denied = plan_denied(r->m->c->session, "*");
 
 	r->m->d->fleeting = true;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -229,7 +229,7 @@ void schema_privileges(struct schema_rows *r)
 /* The session itself; SHOW PROCESSLIST tells of all. */
 void schema_processes(struct schema_rows *r)
 {
-	const struct dialect_context *s = r->m->c->session;
+	const struct plan_session *s = r->m->c->session;
 	const char *at = strrchr(s->user, '@');
 
 	schema_row(r);

@@ -106,8 +106,7 @@ static uint32_t place_of(const struct schema_rows *r, struct slice name)
 static void put_columns(struct schema_rows *r, const char *spec, struct scope_table *shown)
 {
 	struct scope_column *columns = emit_memory(r->m, SCHEMA_COLUMNS_MAX * sizeof *columns);
-	struct dialect_column *described =
-		emit_memory(r->m, SCHEMA_COLUMNS_MAX * sizeof *described);
+	struct plan_column *described = emit_memory(r->m, SCHEMA_COLUMNS_MAX * sizeof *described);
 
 	if (!columns || !described)
 		return;
@@ -119,13 +118,13 @@ static void put_columns(struct schema_rows *r, const char *spec, struct scope_ta
 		columns[i] = *c;
 		columns[i].name = emit_keep(r->m, slice_of(spec, name));
 		columns[i].as = c->name;
-		described[i] = (struct dialect_column){.name = columns[i].name,
-						       .original = c->name,
-						       .table = r->scope->name,
-						       .original_table = r->scope->name,
-						       .database = r->scope->database,
-						       .type = c->type,
-						       .flags = c->flags};
+		described[i] = (struct plan_column){.name = columns[i].name,
+						    .original = c->name,
+						    .table = r->scope->name,
+						    .original_table = r->scope->name,
+						    .database = r->scope->database,
+						    .type = c->type,
+						    .flags = c->flags};
 		r->wanted |= 1ull << from;
 		emit_put(r->m, i ? "," : "SELECT ");
 		emit_name(r->m, c->name);
@@ -213,7 +212,7 @@ static void show_tables(struct emit *m, const struct ast *x)
 
 	if (!emit_ok(m))
 		return;
-	buf_init(&columns, DIALECT_BYTES_MAX);
+	buf_init(&columns, PLAN_SQL_BYTES_MAX);
 	buf_printf(&columns, "Tables_in_%s", wish.one_database);
 	if (like)
 		buf_printf(&columns, " (%.*s)", (int)like->first->text.n,

@@ -17,7 +17,7 @@ static void show_view(struct emit *m, const struct catalog_table *c)
 	struct buf text;
 
 	if (!c->ours) {
-		buf_init(&text, DIALECT_BYTES_MAX);
+		buf_init(&text, PLAN_SQL_BYTES_MAX);
 		buf_append(&text, c->sql.p, c->sql.n);
 		put_row(m, "View", t->name, &text);
 		emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
@@ -26,7 +26,7 @@ static void show_view(struct emit *m, const struct catalog_table *c)
 		buf_done(&text);
 		return;
 	}
-	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	buf_printf(&text, "CREATE ALGORITHM=UNDEFINED SQL SECURITY DEFINER VIEW ");
 	my_name_print(t->name, &text);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
@@ -61,8 +61,8 @@ static void show_table(struct emit *m, const struct my_table *t)
 	plain.name = numbered.name = temporary_shown(t->name);
 	plain.auto_increment = 0;
 	numbered.auto_increment = 2;
-	buf_init(&text, DIALECT_BYTES_MAX);
-	buf_init(&other, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
+	buf_init(&other, PLAN_SQL_BYTES_MAX);
 	my_table_print(&plain, &text);
 	my_table_print(&numbered, &other);
 	/* They differ where the number belongs. */
@@ -118,7 +118,7 @@ static void show_trigger(struct emit *m, const struct ast *name)
 
 static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 {
-	const struct dialect_context *s = m->c->session;
+	const struct plan_session *s = m->c->session;
 	const char *known;
 	struct buf text;
 	size_t i = 0;
@@ -133,7 +133,7 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	const struct my_collation *collation = schema_collation(m, known);
 	if (!collation)
 		return;
-	buf_init(&text, DIALECT_BYTES_MAX);
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	buf_printf(&text, "CREATE DATABASE ");
 	buf_printf(&text, if_not_exists ? "/*!32312 IF NOT EXISTS*/ " : "");
 	my_name_print(slice_str(known), &text);

@@ -21,7 +21,7 @@ static const struct fixed lists[] = {
 void show_server(struct emit *m, const struct ast *x)
 {
 	if (x->word == W_PROCESSLIST) {
-		m->d->kind = DIALECT_PROCESSES;
+		m->d->kind = PLAN_PROCESSES;
 		m->d->full = x->flags & AST_F_FULL;
 		return;
 	}

@@ -140,7 +140,7 @@ static bool is_restriction(const struct ast *x, const char *text, const struct p
 static bool may_try(struct slice sql, const struct plan_context *c, const char *error)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
-				  .modes = dialect_modes(c->session->variables->modes)};
+				  .modes = plan_modes(c->session->variables->modes)};
 	struct ast_memory memory = {0};
 	struct ast *x = NULL;
 	struct err ignored;
@@ -155,7 +155,7 @@ static bool may_try(struct slice sql, const struct plan_context *c, const char *
 	return may;
 }
 
-bool fallback_was_rejected(const struct dialect *d, int status, struct slice message)
+bool fallback_was_rejected(const struct plan *d, int status, struct slice message)
 {
 	static const unsigned numbers[] = {1052, 1054, 1060, 1064, 1066, 1068, 1105,
 					   1111, 1136, 1146, 1222, 1241, 1305, 1582};
@@ -163,16 +163,16 @@ bool fallback_was_rejected(const struct dialect *d, int status, struct slice mes
 
 	if (!d->refusal || status != ERR_SQL)
 		return false;
-	mysql_error_of(status, message, dialect_statement(d, 0), d->database, &error);
+	mysql_error_of(status, message, plan_statement(d, 0), d->database, &error);
 	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
 		if (numbers[i] == error.number)
 			return true;
 	return false;
 }
 
-static int keep_refusal(struct dialect *d, const char *error, struct err *e)
+static int keep_refusal(struct plan *d, const char *error, struct err *e)
 {
-	struct dialect_note *note = ast_allocate(&d->memory, sizeof *note);
+	struct plan_note *note = ast_allocate(&d->memory, sizeof *note);
 	char *refusal = ast_allocate(&d->memory, 3 * ERR_TEXT_MAX), *text;
 
 	if (!note || !refusal)
@@ -181,9 +181,9 @@ static int keep_refusal(struct dialect *d, const char *error, struct err *e)
 	snprintf(refusal, ERR_TEXT_MAX, "%s", error);
 	snprintf(text, 2 * ERR_TEXT_MAX, "Executed with SQLite's rules; by MySQL's it fails:%s",
 		 strchrnul(error, ' '));
-	*note = (struct dialect_note){.number = (unsigned)strtoul(error + 1, NULL, 10),
-				      .text = slice_str(text),
-				      .warning = true};
+	*note = (struct plan_note){.number = (unsigned)strtoul(error + 1, NULL, 10),
+				   .text = slice_str(text),
+				   .warning = true};
 	d->notes = note;
 	d->refusal = refusal;
 	d->fleeting = true;
@@ -193,7 +193,7 @@ static int keep_refusal(struct dialect *d, const char *error, struct err *e)
 /* --- running them --- */
 
 /* A tree points into its statement's text, which therefore has to live as long. */
-static int plan_again(struct dialect *d, const struct rewrite *r, const struct plan_context *c,
+static int plan_again(struct plan *d, const struct rewrite *r, const struct plan_context *c,
 		      struct err *e)
 {
 	struct ast_memory *memory = &d->memory;
@@ -211,15 +211,15 @@ static int plan_again(struct dialect *d, const struct rewrite *r, const struct p
 	return rc;
 }
 
-static int copy(struct dialect *d, const struct rewrite *r, const struct plan_context *c,
+static int copy(struct plan *d, const struct rewrite *r, const struct plan_context *c,
 		struct err *e)
 {
 	struct lexer l = lexer_of(buf_slice(&r->out), r->l.plain_backslash);
-	int rc = dialect_next(d, &l, c->session, e);
+	int rc = translate_next(d, &l, c->session, e);
 
 	for (size_t at = 0; rc == 1 && at < r->more.len; at++) {
 		const char *statement = (const char *)r->more.data + at;
-		if (d->statements_n == DIALECT_STATEMENTS_MAX)
+		if (d->statements_n == PLAN_STATEMENTS_MAX)
 			return err_set(e, ERR_LIMIT, "the statement has too many parts");
 		buf_append(&d->sql, statement, strlen(statement));
 		d->ends[d->statements_n++] = d->sql.len;
@@ -229,18 +229,17 @@ static int copy(struct dialect *d, const struct rewrite *r, const struct plan_co
 	return buf_ok(&d->sql) ? rc : err_set(e, ERR_LIMIT, "the statement is too large");
 }
 
-static int translate(struct dialect *d, struct lexer *l, const struct plan_context *c,
-		     struct err *e)
+static int translate(struct plan *d, struct lexer *l, const struct plan_context *c, struct err *e)
 {
 	struct rewrite r;
 	int rc = PLAN_NOT;
 
-	if (dialect_has_mode(c->session->variables, "SQLITE") && !rewrite_is_savepoint(l))
-		return dialect_next(d, l, c->session, e);
+	if (plan_has_mode(c->session->variables, "SQLITE") && !rewrite_is_savepoint(l))
+		return translate_next(d, l, c->session, e);
 	rewrite_init(&r, l, c);
 	bool changed = rewrite_statement(&r);
 	if (r.waits) {
-		dialect_clear(d);
+		plan_clear(d);
 		snprintf(d->database, sizeof d->database, "%s", r.database);
 		rc = PLAN_WAITS;
 	} else if (changed && r.ambiguous && r.is_mysql) {
@@ -254,10 +253,10 @@ static int translate(struct dialect *d, struct lexer *l, const struct plan_conte
 	if (rc == 1)
 		*l = r.l;
 	rewrite_done(&r);
-	return rc == PLAN_NOT ? dialect_next(d, l, c->session, e) : rc;
+	return rc == PLAN_NOT ? translate_next(d, l, c->session, e) : rc;
 }
 
-int fallback_next(struct dialect *d, struct lexer *l, const struct plan_context *c, int planned,
+int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c, int planned,
 		  struct err *e)
 {
 	bool fleeting = d->fleeting;

@@ -3,12 +3,12 @@
  * Release 0.1.0 accepted SQLite's SQL with MySQL's notations anywhere in it, and applied none of
  * MySQL's restrictions. To keep such programs working, a statement comes here if the planner does
  * not cover it, or rejects it for a restriction that SQLite does not have. MySQL's notations are
- * rewritten (rewrite.h), and dialect_next() does the rest.
+ * rewritten (rewrite.h), and translate_next() does the rest.
  *
  * A rejected statement that SQLite accepts leaves MySQL's error as a warning. If SQLite rejects it
  * too, the client gets MySQL's error. A bad value is never a reason to come here.
  *
- * Threads: the MySQL server's. Bounds: those of dialect.h.
+ * Threads: the MySQL server's. Bounds: those of plan.h.
  */
 #ifndef DROVER_AGENT_PLANNER_TRANSLATE_FALLBACK_H
 #define DROVER_AGENT_PLANNER_TRANSLATE_FALLBACK_H
@@ -16,11 +16,11 @@
 #include "agent/planner/planner.h"
 
 /* `planned`: what plan_next() returned for the statement at *l, PLAN_NOT or an error with its text
- * in *e. Returns as dialect_next() does, or PLAN_WAITS. */
-int fallback_next(struct dialect *d, struct lexer *l, const struct plan_context *c, int planned,
+ * in *e. Returns as translate_next() does, or PLAN_WAITS. */
+int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c, int planned,
 		  struct err *e);
 
 /* Did SQLite fail to compile d, too? Then d->refusal is its error. */
-bool fallback_was_rejected(const struct dialect *d, int status, struct slice message);
+bool fallback_was_rejected(const struct plan *d, int status, struct slice message);
 
 #endif

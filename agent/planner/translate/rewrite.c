@@ -16,8 +16,8 @@ void rewrite_init(struct rewrite *r, const struct lexer *l, const struct plan_co
 {
 	*r = (struct rewrite){.l = *l, .c = c};
 	r->l.plain_backslash = c->session->variables->plain_backslash;
-	buf_init(&r->out, DIALECT_BYTES_MAX);
-	buf_init(&r->more, DIALECT_BYTES_MAX);
+	buf_init(&r->out, PLAN_SQL_BYTES_MAX);
+	buf_init(&r->more, PLAN_SQL_BYTES_MAX);
 	snprintf(r->database, sizeof r->database, "%s", c->session->database);
 	do
 		take(r);
@@ -241,7 +241,7 @@ static void assignments(struct rewrite *r)
 {
 	struct buf names;
 
-	buf_init(&names, DIALECT_BYTES_MAX);
+	buf_init(&names, PLAN_SQL_BYTES_MAX);
 	size_t at = r->out.len;
 	rewrite_replace(r, "VALUES(");
 	do {

@@ -1,8 +1,8 @@
 /* Private to the fallback: rewrites MySQL's notations in a statement as SQLite has them.
  *
  * It works on tokens and copies what it does not know, so that SQLite reports it. Literals,
- * variables and the names of databases are left to dialect_next(). A few statements of SQLite's go
- * the other way, and become MySQL's.
+ * variables and the names of databases are left to translate_next(). A few statements of SQLite's
+ * go the other way, and become MySQL's.
  *
  * Bounds: parentheses REWRITE_DEPTH_MAX deep; a deeper statement is left as it is.
  */
