@@ -20,7 +20,7 @@
 
 /* A namespace whose group this node leads. */
 struct led {
-	struct catalogue_row row;
+	struct namespace_list_row row;
 	bool here;	   /* still led: set in each round */
 	bool is_files;	   /* when it was last asked */
 	uint64_t asked_ms; /* 0: never */
@@ -51,7 +51,7 @@ static bool is_led(struct service *svc, uint32_t group)
 	return v.role == RAFT_LEADER && v.ready;
 }
 
-static struct led *find(struct chunk_leader *l, const struct catalogue_row *row)
+static struct led *find(struct chunk_leader *l, const struct namespace_list_row *row)
 {
 	for (size_t i = 0; i < l->led_n; i++) {
 		if (l->led[i].row.id == row->id)
@@ -77,12 +77,12 @@ static void forget(struct chunk_leader *l, size_t at)
 }
 
 /* Which namespaces this node leads now. */
-static void look_at_catalogue(struct chunk_leader *l)
+static void look_at_namespace_list(struct chunk_leader *l)
 {
-	struct catalogue_row *rows;
+	struct namespace_list_row *rows;
 	size_t n;
 
-	if (catalogue_list(l->service->catalogue, &rows, &n) < 0)
+	if (namespace_list_list(l->service->namespace_list, &rows, &n) < 0)
 		return;
 	pthread_mutex_lock(&l->lock);
 	for (size_t i = 0; i < l->led_n; i++)
@@ -226,7 +226,7 @@ static bool go_round(struct chunk_leader *l, bool afresh)
 	unsigned asks = 0;
 	bool busy = false;
 
-	look_at_catalogue(l);
+	look_at_namespace_list(l);
 	look_at_nodes(l);
 	for (size_t i = 0; i < l->led_n; i++) {
 		struct led *led = &l->led[i];

@@ -3,7 +3,7 @@
 #include "agent/base/fatal.h"
 #include "agent/base/pauses.h"
 #include "agent/consensus/fetch.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -249,7 +249,7 @@ static void ask_for_members(struct loop *l, uint64_t now_ms)
 {
 	struct core_view v;
 
-	core_view(l->core, CATALOGUE_META_GROUP, &v);
+	core_view(l->core, META_GROUP, &v);
 	if (v.leader || l->led_ms == 0)
 		l->led_ms = now_ms;
 	if (now_ms < l->led_ms + ASK_MEMBERS_MS || now_ms < l->ask_terms_ms)

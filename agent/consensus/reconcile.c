@@ -2,7 +2,7 @@
 
 #include "agent/consensus/core_config.h"
 #include "agent/consensus/loop_state.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "common/log.h"
 #include "common/mark.h"
 
@@ -419,9 +419,8 @@ static bool is_current(const struct reconcile *r)
 {
 	struct core_view v;
 
-	loop_view(r->loop, CATALOGUE_META_GROUP, &v);
-	return v.leader != 0 &&
-	       r->o->ports.applied(r->o->ports.ctx, CATALOGUE_META_GROUP) >= v.commit;
+	loop_view(r->loop, META_GROUP, &v);
+	return v.leader != 0 && r->o->ports.applied(r->o->ports.ctx, META_GROUP) >= v.commit;
 }
 
 /* Removal is final, so an old list is sufficient. Group 0 may have removed this node before it

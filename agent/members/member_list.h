@@ -20,8 +20,8 @@
 #define MEMBER_ROWS_MAX 1024 /* removed ones included */
 #define MEMBER_TOKENS_MAX 64
 
-/* Part of CATALOGUE_SCHEMA. `tokens`: the public keys of join tokens, each valid for one node until
- * it expires; `name` is that node's, empty while the token is unused. */
+/* Part of NAMESPACE_LIST_SCHEMA. `tokens`: the public keys of join tokens, each valid for one node
+ * until it expires; `name` is that node's, empty while the token is unused. */
 #define MEMBERS_SCHEMA                                                                     \
 	"CREATE TABLE members(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE COLLATE "  \
 	"NOCASE, role TEXT NOT NULL, peer TEXT NOT NULL, rpc TEXT NOT NULL, key BLOB NOT " \

@@ -43,8 +43,8 @@
 #define LOGIN_SECRET_BYTES (1 + 20 + 32 + 128) /* version, SHA1, SHA256, Argon2id's text */
 #define LOGIN_TOKEN_KEY_BYTES 32
 
-/* Part of CATALOGUE_SCHEMA. The row `tokens` of `secrets` holds the key with which every node signs
- * HTTP tokens; it is created with the first password. */
+/* Part of NAMESPACE_LIST_SCHEMA. The row `tokens` of `secrets` holds the key with which every node
+ * signs HTTP tokens; it is created with the first password. */
 #define USERS_SCHEMA                                                                              \
 	"CREATE TABLE users(name TEXT PRIMARY KEY COLLATE NOCASE, role TEXT NOT NULL, key BLOB, " \
 	"secret BLOB, since_us INTEGER NOT NULL);"                                                \

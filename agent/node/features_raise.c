@@ -45,9 +45,9 @@ bool raise_leads_meta(struct service *svc)
 {
 	struct core_view v;
 
-	loop_view(svc->loop, CATALOGUE_META_GROUP, &v);
+	loop_view(svc->loop, META_GROUP, &v);
 	return v.role == RAFT_LEADER && v.ready &&
-	       shard_applied(svc->shards->of[CATALOGUE_META_GROUP]) >= v.commit;
+	       shard_applied(svc->shards->of[META_GROUP]) >= v.commit;
 }
 
 static void on_list(void *ctx, int status, struct slice body)

@@ -247,7 +247,7 @@ static int open_parts(struct node *n, struct err *e)
 		rc = pool_new(&n->service.pool, &n->service, e);
 	if (rc < 0)
 		return rc;
-	shard_catalogue_first(n->shards.of[CATALOGUE_META_GROUP]);
+	shard_namespace_list_first(n->shards.of[META_GROUP]);
 	rc = wal_writer_start(&n->writer, n->service.wal, on_synced, on_log_failed, n, e);
 	if (rc == 0)
 		rc = open_network(n, e);
@@ -263,7 +263,7 @@ static int open_knowledge(struct node *n, struct err *e)
 {
 	struct service *svc = &n->service;
 	const struct agent_conf *conf = svc->conf;
-	int rc = catalogue_new(&svc->catalogue, conf->shards, e);
+	int rc = namespace_list_new(&svc->namespace_list, conf->shards, e);
 
 	if (rc == 0)
 		rc = member_list_new(&svc->members, conf, e);

@@ -299,7 +299,7 @@ void ports_of_shards(struct node *n, struct shards *ret_shards)
 				      .env = &n->env,
 				      .groups_n = n->service.groups_n,
 				      .wal = n->service.wal,
-				      .catalogue = n->service.catalogue,
+				      .namespace_list = n->service.namespace_list,
 				      .members = n->service.members,
 				      .users = n->service.users,
 				      .features = n->service.features,

@@ -45,7 +45,7 @@ static bool leads_meta(struct node *n)
 {
 	struct core_view v;
 
-	loop_view(n->service.loop, CATALOGUE_META_GROUP, &v);
+	loop_view(n->service.loop, META_GROUP, &v);
 	return v.role == RAFT_LEADER && v.ready;
 }
 

@@ -43,11 +43,11 @@ static enum stream_passes passes(void *ctx, uint64_t ns, const struct stream_nam
 	struct node *n = ctx;
 	char name[SQL_NAMESPACE_MAX];
 
-	if (catalogue_name(n->service.catalogue, ns, name, sizeof name))
+	if (namespace_list_name(n->service.namespace_list, ns, name, sizeof name))
 		return stream_names_have(names, slice_str(name)) ? STREAM_PASSES
 								 : STREAM_PASSES_NOT;
-	return catalogue_dropped(n->service.catalogue, ns) ? STREAM_PASSES_NOT
-							   : STREAM_PASSES_LATER;
+	return namespace_list_dropped(n->service.namespace_list, ns) ? STREAM_PASSES_NOT
+								     : STREAM_PASSES_LATER;
 }
 
 /* A replica can only serve followers whose filters need nothing that its own filter excludes; they

@@ -328,7 +328,7 @@ void emit_no_table(struct emit *m, struct slice name)
 	emit_name(m, slice_str(text));
 }
 
-/* sqlite_schema, pragma_table_info: SQLite has them, and no catalogue. */
+/* sqlite_schema, pragma_table_info: SQLite has them, and no catalog. */
 static bool is_of_sqlite(struct slice name)
 {
 	static const char *const modules[] = {"dbstat", "json_each", "json_tree", "fts3tokenize"};

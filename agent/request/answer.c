@@ -1,6 +1,6 @@
 #include "agent/request/answer.h"
 
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/request/command.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
@@ -93,7 +93,7 @@ static void word_namespace_error(struct job *job)
 	else if (r->status == ERR_SQL && strstr(r->err.text, "integer overflow"))
 		r->status = err_set(&r->err, ERR_LIMIT,
 				    "there are %d namespaces, as many as a cluster may have",
-				    CATALOGUE_MAX);
+				    NAMESPACE_LIST_MAX);
 }
 
 static void reply_sql(struct job *job, uint64_t index)

@@ -174,7 +174,7 @@ static bool is_namespace_name(const char *name)
 static int check_user(struct job *job, struct err *e)
 {
 	struct command *c = job->command;
-	struct catalogue_row row;
+	struct namespace_list_row row;
 	enum link_role role = 0;
 	struct conf_user keyed;
 	struct login login;
@@ -205,7 +205,7 @@ static int check_user(struct job *job, struct err *e)
 	bool ahead = c->has_privileges && !c->bare && is_namespace_name(c->namespace) &&
 		     features_on(job->service->features, FEATURE_PRIVILEGES);
 	if (is_grant(c) && !ahead && strcmp(c->namespace, USERS_EVERYWHERE) != 0 &&
-	    !catalogue_find(job->service->catalogue, slice_str(c->namespace), &row) &&
+	    !namespace_list_find(job->service->namespace_list, slice_str(c->namespace), &row) &&
 	    !users_granted(job->service->users, c->user, c->namespace))
 		return err_set(e, ERR_NOT_FOUND, "no namespace '%s' (SHOW NAMESPACES lists them)",
 			       c->namespace);
@@ -257,7 +257,7 @@ static void work_user(struct job *job)
 	struct err e;
 
 	int rc = check_feature(job, &e);
-	service_view(job->service, CATALOGUE_META_GROUP, &v);
+	service_view(job->service, META_GROUP, &v);
 	if (rc == 0 && v.role != RAFT_LEADER) {
 		job_fail_not_leader(job);
 		return;
@@ -278,8 +278,8 @@ static void work_user(struct job *job)
 		reply_done(job);
 	} else {
 		log_info("users", "%s: changed by '%s'", c->user, job_user(job));
-		job->ns = CATALOGUE_META_NS;
-		shard_submit(job->service->shards->of[CATALOGUE_META_GROUP], job);
+		job->ns = META_NS;
+		shard_submit(job->service->shards->of[META_GROUP], job);
 	}
 }
 
@@ -330,9 +330,9 @@ static void show_grants(struct job *job)
 /* It must see the changes that its client has made, also through another node. */
 static void begin_show_grants(struct job *job)
 {
-	struct shard *meta = job->service->shards->of[CATALOGUE_META_GROUP];
+	struct shard *meta = job->service->shards->of[META_GROUP];
 
-	job->ns = CATALOGUE_META_NS;
+	job->ns = META_NS;
 	job->index = shard_seen(meta);
 	if (!job->local)
 		loop_read(job->service->loop, job->group, &job->read);
@@ -347,12 +347,12 @@ static void begin_show_grants(struct job *job)
 static void transfer(struct job *job)
 {
 	const struct command *c = job->command;
-	struct catalogue_row row;
+	struct namespace_list_row row;
 	struct member_row member = {0};
 	struct slice name = job->sql.namespace;
 	char *end;
 
-	if (!catalogue_find(job->service->catalogue, name, &row)) {
+	if (!namespace_list_find(job->service->namespace_list, name, &row)) {
 		if (job->resolved)
 			job_fail(job, ERR_NOT_FOUND, "no namespace '%.*s'", (int)name.n,
 				 (const char *)name.p);
@@ -537,7 +537,7 @@ bool command_begin(struct job *take_job, const struct sql_statement *s)
 	}
 	*job->command = c;
 	sodium_memzero(&c, sizeof c);
-	job->group = CATALOGUE_META_GROUP;
+	job->group = META_GROUP;
 	if (!may(job))
 		job_fail(job, ERR_AUTH, "'%s' is not an admin", job_user(job));
 	else if (job->command->verb == COMMAND_FLUSH)

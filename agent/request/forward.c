@@ -110,7 +110,7 @@ static void give_back(struct relay *p)
 /* Namespaces, users and grants are looked up in this node's own copy of group 0. Locks are not. */
 static bool changes_lookups(const struct job *job, const struct sql_answer *answer)
 {
-	return answer->group == CATALOGUE_META_GROUP &&
+	return answer->group == META_GROUP &&
 	       (job->create_or_drop ||
 		(job->command && job->command->verb != COMMAND_CLUSTER_LOCK));
 }

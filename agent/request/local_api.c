@@ -159,9 +159,9 @@ bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member
 
 bool local_namespace(struct service *svc, struct slice name, uint64_t *ret_id, uint32_t *ret_group)
 {
-	struct catalogue_row row;
+	struct namespace_list_row row;
 
-	if (!catalogue_find(svc->catalogue, name, &row))
+	if (!namespace_list_find(svc->namespace_list, name, &row))
 		return false;
 	*ret_id = row.id;
 	*ret_group = row.group;
@@ -170,7 +170,7 @@ bool local_namespace(struct service *svc, struct slice name, uint64_t *ret_id, u
 
 bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name)
 {
-	return catalogue_name(svc->catalogue, id, ret_name, SQL_NAMESPACE_MAX);
+	return namespace_list_name(svc->namespace_list, id, ret_name, SQL_NAMESPACE_MAX);
 }
 
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,

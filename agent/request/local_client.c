@@ -32,9 +32,9 @@ int local_client(struct service *svc, struct client **ret_client, struct err *e)
 
 int local_namespaces(struct service *svc, struct buf *ret_names, struct err *e)
 {
-	struct catalogue_row *rows;
+	struct namespace_list_row *rows;
 	size_t rows_n;
-	int rc = catalogue_list(svc->catalogue, &rows, &rows_n);
+	int rc = namespace_list_list(svc->namespace_list, &rows, &rows_n);
 
 	if (rc)
 		return err_set(e, rc, "no memory for the list of namespaces");

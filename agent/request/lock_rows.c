@@ -1,6 +1,6 @@
 #include "agent/request/lock_rows.h"
 
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/request/answer.h"
 #include "agent/request/service.h"
 #include "agent/sql/command.h"
@@ -68,7 +68,7 @@ void lock_rows_work(struct job *take_job)
 	struct core_view v;
 	struct err e;
 
-	service_view(job->service, CATALOGUE_META_GROUP, &v);
+	service_view(job->service, META_GROUP, &v);
 	if (v.role != RAFT_LEADER) {
 		job_fail_not_leader(job);
 		return;
@@ -87,6 +87,6 @@ void lock_rows_work(struct job *take_job)
 		job_fail(job, ERR_NOMEM, "no memory for the request");
 		return;
 	}
-	job->ns = CATALOGUE_META_NS;
-	shard_submit(job->service->shards->of[CATALOGUE_META_GROUP], job);
+	job->ns = META_NS;
+	shard_submit(job->service->shards->of[META_GROUP], job);
 }

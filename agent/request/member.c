@@ -228,9 +228,9 @@ static void submit(struct job *job)
 		job_fail(job, ERR_NOMEM, "no memory for the request");
 		return;
 	}
-	job->group = CATALOGUE_META_GROUP;
-	job->ns = CATALOGUE_META_NS;
-	shard_submit(job->service->shards->of[CATALOGUE_META_GROUP], job);
+	job->group = META_GROUP;
+	job->ns = META_NS;
+	shard_submit(job->service->shards->of[META_GROUP], job);
 }
 
 /* --- answers --- */
@@ -454,7 +454,7 @@ void member_call(struct job *take_job)
 	struct core_view v;
 	struct err e;
 
-	job->group = CATALOGUE_META_GROUP;
+	job->group = META_GROUP;
 	job->member = calloc(1, sizeof *job->member);
 	if (!job->member) {
 		job_fail(job, ERR_NOMEM, "no memory for the request");
@@ -473,7 +473,7 @@ void member_call(struct job *take_job)
 		pool_submit(job->service->pool, job);
 		return;
 	}
-	loop_view(job->service->loop, CATALOGUE_META_GROUP, &v);
+	loop_view(job->service->loop, META_GROUP, &v);
 	if (v.role != RAFT_LEADER || !v.ready) {
 		job_fail_not_leader(job);
 		return;
@@ -500,7 +500,7 @@ static struct job *own_job(struct service *svc, const struct member_request *r)
 	if (!job)
 		return NULL;
 	job->member = calloc(1, sizeof *job->member);
-	loop_view(svc->loop, CATALOGUE_META_GROUP, &v);
+	loop_view(svc->loop, META_GROUP, &v);
 	if (!job->member || v.role != RAFT_LEADER || !v.ready) {
 		job_fail(job, ERR_NOT_LEADER, "this node does not lead");
 		return NULL;

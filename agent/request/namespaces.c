@@ -25,19 +25,20 @@ static bool rewrite(struct job *job, const char *text, const char *name, enum sq
 	sql_request_add(&w, slice_str(text), &param, name[0] ? 1 : 0);
 	if (!buf_ok(&job->own) || !sql_request_decode(buf_slice(&job->own), &job->sql))
 		return false;
-	job->group = CATALOGUE_META_GROUP;
-	job->ns = CATALOGUE_META_NS;
+	job->group = META_GROUP;
+	job->ns = META_NS;
 	return true;
 }
 
-/* Fails if the maximum number exists: a node that cannot hold the catalogue would have to end.
+/* Fails if the maximum number exists: a node that cannot hold the namespace list would have to end.
  * (abs() of the smallest integer is an error in SQLite; answer.c gives the reason.) */
 #define TEXT_OF(n) #n
 #define NUMBER(n) TEXT_OF(n)
-#define CREATE_NAME                                                                            \
-	" SELECT CASE WHEN (SELECT count(*) FROM namespaces) < " NUMBER(                       \
-		CATALOGUE_MAX) " OR EXISTS(SELECT 1 FROM namespaces WHERE name = ?1) THEN ?1 " \
-			       "ELSE abs(-9223372036854775808) END"
+#define CREATE_NAME                                                                              \
+	" SELECT CASE WHEN (SELECT count(*) FROM namespaces) < " NUMBER(                         \
+		NAMESPACE_LIST_MAX) " OR EXISTS(SELECT 1 FROM namespaces WHERE name = ?1) THEN " \
+				    "?1 "                                                        \
+				    "ELSE abs(-9223372036854775808) END"
 
 static bool may(const struct job *job, const struct namespace_statement *s)
 {
@@ -51,7 +52,7 @@ static bool may(const struct job *job, const struct namespace_statement *s)
 
 void namespaces_run(struct job *job, const struct namespace_statement *s)
 {
-	struct catalogue_row row;
+	struct namespace_list_row row;
 	bool ok = true;
 
 	if (!may(job, s)) {
@@ -86,7 +87,7 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 			return;
 		}
 		if (!s->if_clause &&
-		    !catalogue_find(job->service->catalogue, slice_str(s->name), &row)) {
+		    !namespace_list_find(job->service->namespace_list, slice_str(s->name), &row)) {
 			if (job->resolved)
 				job_fail(job, ERR_NOT_FOUND, "no namespace '%s'", s->name);
 			else
@@ -107,15 +108,15 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 }
 
 struct known {
-	struct catalogue *catalogue;
+	struct namespace_list *namespace_list;
 	bool missing; /* a name is not known here */
 };
 
 static bool is_namespace(void *ctx, struct slice name)
 {
 	struct known *k = ctx;
-	struct catalogue_row row;
-	bool known = catalogue_find(k->catalogue, name, &row);
+	struct namespace_list_row row;
+	bool known = namespace_list_find(k->namespace_list, name, &row);
 
 	k->missing |= !known;
 	return known;
@@ -159,7 +160,7 @@ static int check_hidden(struct job *job, struct slice sql, bool *ret_any, struct
 
 int namespaces_resolve(struct job *job, struct err *e)
 {
-	struct known known = {.catalogue = job->service->catalogue};
+	struct known known = {.namespace_list = job->service->namespace_list};
 	struct slice home = job->sql.namespace.n ? job->sql.namespace : slice_str("main");
 	bool any = false, writes_home = false;
 	char namespace[SQL_NAMESPACE_MAX] = "";

@@ -6,7 +6,7 @@
 #ifndef DROVER_AGENT_REQUEST_NAMESPACES_H
 #define DROVER_AGENT_REQUEST_NAMESPACES_H
 
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/shard/job.h"
 
 void namespaces_run(struct job *take_job, const struct namespace_statement *s);

@@ -51,7 +51,7 @@ void service_resolve(struct job *take_job, void (*again)(struct job *take_job))
 {
 	take_job->next = JOB_TO_RESOLVE;
 	take_job->again = again;
-	take_job->group = CATALOGUE_META_GROUP;
+	take_job->group = META_GROUP;
 	loop_read(take_job->service->loop, take_job->group, &take_job->read);
 }
 
@@ -87,7 +87,7 @@ static void confirmed(struct job_list *jobs)
 	job_list_init(&ready);
 	for (struct job *job; (job = job_list_take(jobs));) {
 		if (job->next == JOB_TO_RESOLVE)
-			shard_wait(job->service->shards->of[CATALOGUE_META_GROUP], job);
+			shard_wait(job->service->shards->of[META_GROUP], job);
 		else if (job->next == JOB_TO_ANSWER)
 			job_reply_sql(job, job->index);
 		else if (is_readable(job))
@@ -268,13 +268,13 @@ static bool reads_nothing(const struct job *job)
 	return true;
 }
 
-/* An unknown name may have been created on another node a moment ago: look again once the catalogue
- * is certainly up to date. */
+/* An unknown name may have been created on another node a moment ago: look again once the namespace
+ * list is certainly up to date. */
 void service_route(struct job *job)
 {
-	struct catalogue_row row;
+	struct namespace_list_row row;
 
-	if (!catalogue_find(job->service->catalogue, job->sql.namespace, &row)) {
+	if (!namespace_list_find(job->service->namespace_list, job->sql.namespace, &row)) {
 		if (job->resolved) {
 			job_fail(job, ERR_NOT_FOUND,
 				 "no namespace '%.*s' (CREATE NAMESPACE makes one, SHOW NAMESPACES "

@@ -11,7 +11,7 @@
 #include "agent/base/environment.h"
 #include "agent/base/log_tail.h"
 #include "agent/base/problems.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/members/features.h"
 #include "agent/members/trust.h"
 #include "agent/net/peers.h"
@@ -83,7 +83,7 @@ struct service {
 	struct stream_source *stream;
 	struct snapshots *snapshots;
 	struct shards *shards;
-	struct catalogue *catalogue;
+	struct namespace_list *namespace_list;
 	struct member_list *members;
 	struct users *users;
 	struct features *features;
@@ -124,7 +124,7 @@ void service_saw(struct service *svc, uint64_t group, uint64_t index);
 /* Finds the namespace of a job's SQL and routes the job. */
 void service_route(struct job *take_job);
 /* For a namespace that is not known here, since another node may have just created it: calls
- * `again` with job->resolved set, once this node's catalogue is certainly up to date. */
+ * `again` with job->resolved set, once this node's namespace list is certainly up to date. */
 void service_resolve(struct job *take_job, void (*again)(struct job *take_job));
 /* Decodes the request of a new SQL job and routes it. */
 void service_sql(struct job *take_job);

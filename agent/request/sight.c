@@ -39,7 +39,7 @@ bool sight_namespace(const struct sight *s, struct slice name)
 bool sight_table(const struct sight *s, uint32_t group, struct slice table)
 {
 	/* These tables of group 0, without SQLite's own. */
-	if (group == CATALOGUE_META_GROUP)
+	if (group == META_GROUP)
 		return slice_eq(table, slice_str("namespaces")) ||
 		       slice_eq(table, slice_str("members"));
 	return !private_is_others(s->user, table) && !temporary_is(table);
@@ -90,10 +90,10 @@ static bool sees_namespace(const struct sight *s, uint32_t group, uint64_t id)
 {
 	char name[SQL_NAMESPACE_MAX];
 
-	if (group == CATALOGUE_META_GROUP)
+	if (group == META_GROUP)
 		return true;
 	/* A dropped namespace has no grants any more. */
-	if (!catalogue_name(s->service->catalogue, id, name, sizeof name))
+	if (!namespace_list_name(s->service->namespace_list, id, name, sizeof name))
 		name[0] = 0;
 	return sight_namespace(s, slice_str(name));
 }

@@ -362,11 +362,11 @@ void status_answer(struct service *svc, struct job *take_job)
 
 void status_answer_namespaces(struct service *svc, struct job *take_job)
 {
-	struct catalogue_row *rows;
+	struct namespace_list_row *rows;
 	size_t rows_n;
 	json_t *list = json_array();
 
-	if (catalogue_list(svc->catalogue, &rows, &rows_n) < 0) {
+	if (namespace_list_list(svc->namespace_list, &rows, &rows_n) < 0) {
 		json_decref(list);
 		job_fail(take_job, ERR_NOMEM, "no memory for the answer");
 		return;

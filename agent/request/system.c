@@ -26,11 +26,11 @@ struct asking {
 
 static json_t *list_namespaces(struct asking *a)
 {
-	struct catalogue_row *rows;
+	struct namespace_list_row *rows;
 	json_t *list = json_array();
 	size_t n;
 
-	if (catalogue_list(a->service->catalogue, &rows, &n) < 0)
+	if (namespace_list_list(a->service->namespace_list, &rows, &n) < 0)
 		return list;
 	for (size_t i = 0; i < n; i++) {
 		struct core_view v;
@@ -45,7 +45,7 @@ static json_t *list_namespaces(struct asking *a)
 }
 
 /* Adds the tables of one namespace; without a file on this node it is empty. */
-static void add_tables(struct asking *a, const struct catalogue_row *ns, json_t *list)
+static void add_tables(struct asking *a, const struct namespace_list_row *ns, json_t *list)
 {
 	struct sql_answer answer = {.results_n = 1};
 	struct sql_result_cursor cursor;
@@ -83,11 +83,11 @@ static void add_tables(struct asking *a, const struct catalogue_row *ns, json_t 
 
 static json_t *list_tables(struct asking *a)
 {
-	struct catalogue_row *rows;
+	struct namespace_list_row *rows;
 	json_t *list = json_array();
 	size_t n;
 
-	if (catalogue_list(a->service->catalogue, &rows, &n) < 0)
+	if (namespace_list_list(a->service->namespace_list, &rows, &n) < 0)
 		return list;
 	for (size_t i = 0; i < n; i++) {
 		if (own_filters_pass(a->service->conf, slice_str(rows[i].name)) &&

@@ -65,7 +65,7 @@ struct job {
 	uint64_t index;	     /* must be applied (WAL: committed) before the job continues */
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
-	bool resolved; /* the namespace was looked up in an up-to-date catalogue */
+	bool resolved; /* the namespace was looked up in an up-to-date namespace list */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
 	struct buf own;	     /* holds a rewritten request; sql points into it */

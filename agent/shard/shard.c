@@ -1,7 +1,7 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/base/fatal.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/snapshot/place.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"

@@ -41,7 +41,7 @@ struct shards {
 	struct wal *wal;
 	struct loop *loop; /* must exist before any shard runs */
 	/* Copies of group 0's tables, kept up to date by its shard. */
-	struct catalogue *catalogue;
+	struct namespace_list *namespace_list;
 	struct member_list *members;
 	struct users *users;
 	struct features *features;
@@ -77,8 +77,8 @@ void shard_take_commits(struct shard *s, struct hist *to);
  * this, a leader whose followers all wait for a snapshot could not bring its files to one index,
  * which a copy needs. */
 uint64_t shard_committed_first(struct shard *s, uint64_t held);
-/* For group 0, before shard_run: loads the catalogue from the files. */
-void shard_catalogue_first(struct shard *s);
+/* For group 0, before shard_run: loads the namespace list from the files. */
+void shard_namespace_list_first(struct shard *s);
 
 void shard_submit(struct shard *s, struct job *take_job); /* a write, or a barrier */
 void shard_wait(struct shard *s, struct job *take_job);	  /* until job->index is applied */

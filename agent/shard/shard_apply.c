@@ -1,7 +1,7 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/base/fatal.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -69,8 +69,8 @@ static void settle(struct shard *s, uint64_t index, bool changed)
 		s->unflushed_us = clock_mono_us();
 	/* Do it before others learn of the entry, and before the next entry lets SQLite commit
 	 * it. */
-	if (changed && s->group == CATALOGUE_META_GROUP)
-		shard_load_catalogue(s);
+	if (changed && s->group == META_GROUP)
+		shard_load_namespace_list(s);
 	atomic_store(&s->applied_shown, index);
 	struct batch *b = s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;
 	if (b) {

@@ -1,7 +1,7 @@
 /* Digests of a group's data at a barrier: equal on all nodes with equal data. */
 #include "agent/shard/shard_state.h"
 
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/store/digest.h"
 #include "agent/store/reader.h"
 #include "common/log.h"
@@ -49,16 +49,16 @@ static void keep(struct digest_work *w)
 	pthread_mutex_unlock(&s->digest_lock);
 }
 
-/* 1: it has a name; 0: it was dropped; -1: this node's catalogue does not have it yet. */
+/* 1: it has a name; 0: it was dropped; -1: this node's namespace list does not have it yet. */
 static int name_of(struct shard *s, uint64_t ns, char *ret_name, size_t size)
 {
-	if (s->group == CATALOGUE_META_GROUP) {
+	if (s->group == META_GROUP) {
 		snprintf(ret_name, size, "meta");
 		return 1;
 	}
-	if (catalogue_name(s->all->catalogue, ns, ret_name, size))
+	if (namespace_list_name(s->all->namespace_list, ns, ret_name, size))
 		return 1;
-	return catalogue_dropped(s->all->catalogue, ns) ? 0 : -1;
+	return namespace_list_dropped(s->all->namespace_list, ns) ? 0 : -1;
 }
 
 /* false: a namespace has no name here yet. */
@@ -214,12 +214,12 @@ static int start(struct shard *s, struct digest_work *w, struct err *e)
 
 int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)
 {
-	uint64_t ids[CATALOGUE_MAX];
-	size_t n = store_namespaces(s->store, ids, CATALOGUE_MAX);
+	uint64_t ids[NAMESPACE_LIST_MAX];
+	size_t n = store_namespaces(s->store, ids, NAMESPACE_LIST_MAX);
 
 	if (atomic_load(&s->digests_begun) >= DIGESTS_KEPT)
 		return err_set(e, ERR_BUSY, "%d others are being computed", DIGESTS_KEPT);
-	if (n > CATALOGUE_MAX) /* some are dropped, but their files still exist */
+	if (n > NAMESPACE_LIST_MAX) /* some are dropped, but their files still exist */
 		return err_set(e, ERR_BUSY, "files of dropped namespaces are not removed yet");
 	struct digest_work *w = calloc(1, sizeof *w + n * sizeof w->snapshots[0]);
 	struct reader_options o = {.vfs = s->all->env->vfs,
@@ -251,7 +251,7 @@ int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)
 		}
 		/* A namespace without entries has a file only on nodes where a write was tried:
 		 * skip it. */
-		if (rc == 0 && seen == 0 && s->group != CATALOGUE_META_GROUP) {
+		if (rc == 0 && seen == 0 && s->group != META_GROUP) {
 			reader_snapshot_free(snapshot);
 		} else if (rc == 0) {
 			w->done[w->n].ns = ids[i];

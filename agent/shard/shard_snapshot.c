@@ -1,7 +1,7 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/base/fatal.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/members/features.h"
 #include "agent/snapshot/place.h"
 #include "agent/stream/own_filters.h"
@@ -26,13 +26,13 @@ void shard_store_options(const struct shard *s, struct store_options *ret_option
 		.group = s->group,
 		.disk = all->env->disk,
 		.vfs = all->env->vfs,
-		.first_schema = s->group == CATALOGUE_META_GROUP ? CATALOGUE_SCHEMA : NULL,
-		.first_schema_ns = CATALOGUE_META_NS,
+		.first_schema = s->group == META_GROUP ? NAMESPACE_LIST_SCHEMA : NULL,
+		.first_schema_ns = META_NS,
 		.cache_kib = conf->cache_kib,
 		.statements_max = conf->statements,
 		.sessions_max = conf->sessions,
 		.statement_ms_max = conf->statement_ms,
-		.busy_ms_max = s->group == CATALOGUE_META_GROUP ? 0 : conf->busy_ms,
+		.busy_ms_max = s->group == META_GROUP ? 0 : conf->busy_ms,
 		.late = all->env->late,
 		.late_ctx = all->env->late_ctx,
 		.mixed_libraries = all->features ? features_mixed_libraries(all->features) : NULL,
@@ -53,7 +53,7 @@ void shard_store_options(const struct shard *s, struct store_options *ret_option
 /* Removes from a replica's data what its table filter excludes. */
 int shard_keep_own(struct shard *s, struct err *e)
 {
-	if (s->group == CATALOGUE_META_GROUP)
+	if (s->group == META_GROUP)
 		return 0;
 	return own_filters_keep(s->all->conf, s->all->env->vfs, s->store, e);
 }
@@ -126,8 +126,8 @@ static void installed(struct shard *s, uint64_t index)
 	s->applied = index;
 	if (s->commit < index)
 		s->commit = index;
-	if (s->group == CATALOGUE_META_GROUP)
-		shard_load_catalogue(s);
+	if (s->group == META_GROUP)
+		shard_load_namespace_list(s);
 	atomic_store(&s->applied_shown, index);
 	atomic_store(&s->flushed_shown, index);
 	loop_applied(s->all->loop, s->group, index);

@@ -1,6 +1,6 @@
 /* Private to a shard, shared by shard.c (thread, waiting jobs), shard_write.c (batches of the
- * leader), shard_apply.c (committed entries), shard_flush.c (SQLite's commits), shard_catalogue.c
- * and shard_digest.c. Only for the shard's strand, except where noted. */
+ * leader), shard_apply.c (committed entries), shard_flush.c (SQLite's commits),
+ * shard_namespace_list.c and shard_digest.c. Only for the shard's strand, except where noted. */
 #ifndef DROVER_AGENT_SHARD_SHARD_STATE_H
 #define DROVER_AGENT_SHARD_SHARD_STATE_H
 
@@ -187,8 +187,8 @@ void shard_flush_now(struct shard *s);
 /* Flushes if it is due. Returns when to check again, in us. */
 uint64_t shard_flush_if_due(struct shard *s);
 
-/* shard_catalogue.c: group 0 has applied a change; updates the node's copies of its tables. */
-void shard_load_catalogue(struct shard *s);
+/* shard_namespace_list.c: group 0 has applied a change; updates the node's copies of its tables. */
+void shard_load_namespace_list(struct shard *s);
 
 /* shard_snapshot.c */
 void shard_store_options(const struct shard *s, struct store_options *ret_options);

@@ -1,7 +1,7 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/base/fatal.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -24,11 +24,11 @@ static size_t batch_max(const struct shard *s)
 	return max < BATCH_MAX ? max : BATCH_MAX;
 }
 
-/* Group 0 has only one entry in progress at a time, so that the catalogue never contains
+/* Group 0 has only one entry in progress at a time, so that the namespace list never contains
  * speculative changes. */
 static bool can_begin(const struct shard *s)
 {
-	unsigned max = s->group == CATALOGUE_META_GROUP ? 1 : s->all->conf->batches_inflight;
+	unsigned max = s->group == META_GROUP ? 1 : s->all->conf->batches_inflight;
 
 	return s->ready && s->queue.first && s->stalled_until_ms == 0 && !s->proposing &&
 	       !s->want_flush && !s->fence && !s->taken_back && s->inflight_n < max;

@@ -16,10 +16,10 @@
  *   KILL [SESSION] id
  *   SELECT … FROM system.users …           any SELECT that names a table of `system`
  *
- * (CREATE, DROP and SHOW NAMESPACE: agent/members/catalogue.h.) The service parses every request of
- * one statement with this module, so that RPC, HTTP and MySQL support the same statements. A role
- * is admin, writer, reader or none; an account is name or name@host (common/proto/account.h).
- * MySQL's other clauses are refused, since nothing would enforce them.
+ * (CREATE, DROP and SHOW NAMESPACE: agent/members/namespace_list.h.) The service parses every
+ * request of one statement with this module, so that RPC, HTTP and MySQL support the same
+ * statements. A role is admin, writer, reader or none; an account is name or name@host
+ * (common/proto/account.h). MySQL's other clauses are refused, since nothing would enforce them.
  *
  * Threads: pure.
  */

@@ -220,8 +220,8 @@ void store_checkpointer_free(struct store_checkpointer *c);
  * ones. */
 void store_write_out(struct store *s);
 
-/* Closes and deletes the files of a namespace that was removed from the catalogue. Later entries
- * for this id are skipped, for ever. Not between store_execute() and store_proposed(). */
+/* Closes and deletes the files of a namespace that was removed from the namespace list. Later
+ * entries for this id are skipped, for ever. Not between store_execute() and store_proposed(). */
 int store_drop(struct store *s, uint64_t ns, struct err *e);
 /* The first half of store_drop(), for any thread: when this returns 0, the drop is durable.
  * store_drop() or the next store_open() deletes the files. */
@@ -235,8 +235,8 @@ size_t store_namespaces(struct store *s, uint64_t *ret_ids, size_t max);
 int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e);
 
 /* Runs a read on the writer connection in the store's thread, including speculative data, for the
- * catalogue of group 0. Calls row() with each row's values, at most 64. ERR_NOT_FOUND: there is no
- * such namespace. */
+ * namespace list of group 0. Calls row() with each row's values, at most 64. ERR_NOT_FOUND: there
+ * is no such namespace. */
 int store_select(struct store *s, uint64_t ns, const char *sql,
 		 int (*row)(void *ctx, const struct value *values, unsigned n), void *ctx,
 		 struct err *e);

@@ -340,16 +340,16 @@ static const struct shard_digest *digest_at(const struct shard *s, uint64_t inde
 	return NULL;
 }
 
-/* Counts the namespaces that are in the node's catalogue. The file of a namespace that was just
- * dropped may stay until the next one is dropped. */
+/* Counts the namespaces that are in the node's namespace list. The file of a namespace that was
+ * just dropped may stay until the next one is dropped. */
 static size_t known(struct world *w, const struct digest_row *rows, size_t n, uint32_t id)
 {
 	char name[SQL_NAMESPACE_MAX];
 	size_t found = 0;
 
 	for (size_t i = 0; i < n; i++)
-		found += catalogue_name(w->nodes[id - 1].node->service.catalogue, rows[i].ns, name,
-					sizeof name);
+		found += namespace_list_name(w->nodes[id - 1].node->service.namespace_list,
+					     rows[i].ns, name, sizeof name);
 	return found;
 }
 

@@ -390,7 +390,7 @@ static void setup_next(struct session *s, int status, const struct sql_answer *a
 		return;
 	}
 	/* An index belongs to one group, and the new namespace may be in another group than the
-	 * catalogue. */
+	 * namespace list. */
 	if (all->setup_at <= 1)
 		s->min_index = 0;
 	struct session_statement st = {.text = setup_steps[all->setup_at].text};

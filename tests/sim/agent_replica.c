@@ -150,7 +150,8 @@ static bool may_be(struct process *p, uint32_t g, const struct wal_entry *is,
 	    !record_head_decode(whole, &head) || head.form != RECORD_FORM_BATCH)
 		return slice_eq(has, whole);
 	/* A dropped namespace has no name any more. */
-	bool known = catalogue_name(p->node->service.catalogue, head.namespace, name, sizeof name);
+	bool known = namespace_list_name(p->node->service.namespace_list, head.namespace, name,
+					 sizeof name);
 	if (stream_names_parse(&names, p->conf.replica_namespaces, &e) < 0)
 		return false;
 	if (has.n == 0 && (!known || !stream_names_have(&names, slice_str(name))))
@@ -263,7 +264,8 @@ void replica_opened(struct process *p)
 void replicas_judge(struct world *w)
 {
 	for (uint64_t ns = 1; ns < NAMESPACES_MAX && !w->failure[0]; ns++)
-		if (w->said_gone[ns] && !catalogue_dropped(w->nodes[0].node->service.catalogue, ns))
+		if (w->said_gone[ns] &&
+		    !namespace_list_dropped(w->nodes[0].node->service.namespace_list, ns))
 			world_fail(w,
 				   "a source left entries of namespace %" PRIu64
 				   " out as if it were dropped",

@@ -1,6 +1,6 @@
 #include "tests/torture/files.h"
 
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/raft/raft.h"
 #include "agent/store/reader.h"
 #include "agent/store/sqlite/connection.h"
@@ -195,8 +195,8 @@ static int open_replay(struct look *l, struct err *e)
 	struct store_options o = {
 		.dir = l->replay_dir,
 		.group = l->group,
-		.first_schema = l->group == CATALOGUE_META_GROUP ? CATALOGUE_SCHEMA : NULL,
-		.first_schema_ns = CATALOGUE_META_NS,
+		.first_schema = l->group == META_GROUP ? NAMESPACE_LIST_SCHEMA : NULL,
+		.first_schema_ns = META_NS,
 		.cache_kib = 64 << 10,
 		.statements_max = 256,
 		.sessions_max = SESSIONS_MAX,

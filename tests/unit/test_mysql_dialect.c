@@ -14,7 +14,7 @@ struct session {
 	struct variables variables;
 	struct plan_session context;
 	struct catalog *catalog;
-	bool known; /* the catalogue is of this statement */
+	bool known; /* the catalog is of this statement */
 	sqlite3 *db;
 };
 

@@ -287,7 +287,7 @@ static void what_was_dropped_here_stays_dropped(void **state)
 	apply(p, 1, p->leader->index);
 	copy(p, &m);
 	adopt(p, &m);
-	/* This node's catalogue is ahead of the snapshot. */
+	/* This node's namespace list is ahead of the snapshot. */
 	assert_int_equal(store_drop(p->follower->store, 1, &e), 0);
 	assert_int_equal(store_mark_dropped(p->follower->store, 2, &e), 0);
 	replace(p);

@@ -1,4 +1,4 @@
-/* The databases' catalogues that the MySQL server keeps (catalog.h).
+/* The databases' catalogs that the MySQL server keeps (catalog.h).
  *
  * One is good until a newer definition has been applied on this node, or answered to one of this
  * server's clients, or until the database's name means another one. They stay as long as the
@@ -29,8 +29,8 @@ struct catalogs {
 
 /* NULL: there is none, or the definitions have changed since. */
 struct catalog *catalogs_find(struct catalogs *all, struct service *svc, const char *database);
-/* Call it before reading a catalogue: the answer must include entry ret_index. ret_namespace is for
- * the new catalogue. */
+/* Call it before reading a catalog: the answer must include entry ret_index. ret_namespace is for
+ * the new catalog. */
 void catalogs_ask(struct catalogs *all, struct service *svc, const char *database,
 		  uint64_t *ret_namespace, uint64_t *ret_index);
 void catalogs_keep(struct catalogs *all, struct catalog *take_catalog);

@@ -183,7 +183,7 @@ void submit_query(struct mysql_conn *c, uint32_t flags)
 		.authorized = run->d.authorized,
 		.role = c->session.role,
 		.body = buf_slice(&run->body),
-		/* For the catalogue, SQLite has to read all definitions: that is no short read. */
+		/* For the catalog, SQLite has to read all definitions: that is no short read. */
 		.here = run->d.kind == PLAN_READ && run->purpose != FOR_CATALOG,
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? c->session.temporaries.prefix : NULL,

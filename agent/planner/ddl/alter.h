@@ -42,7 +42,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old);
 /* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new
  * names instead. */
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);
-/* Renames a table of the catalogue that has become *t by now. */
+/* Renames a table of the catalog that has become *t by now. */
 void alter_name(struct emit *m, const struct catalog *c, const struct my_table *t, struct slice to);
 
 #endif

@@ -1,7 +1,7 @@
 /* ALTER TABLE of tables without MySQL's definition.
  *
  * They stay SQLite's, and take the changes that SQLite's own ALTER TABLE makes. With FORCE they get
- * the definition that the catalogue made of SQLite's (catalog_older.h), whose types hold from then
+ * the definition that the catalog made of SQLite's (catalog_older.h), whose types hold from then
  * on. */
 #include "agent/planner/ddl/alter.h"
 

@@ -88,7 +88,7 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 /* The query in a definition; NULL: it has none. */
 const struct ast *define_query(const struct ast *x);
 
-/* Drops a table or view of the catalogue, unless others refer to it. */
+/* Drops a table or view of the catalog, unless others refer to it. */
 void define_drop(struct emit *m, const struct catalog *c, struct slice name);
 
 /* Is there such a table? If not, a statement is written at which the leader finds out, and tells.

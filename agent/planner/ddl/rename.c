@@ -6,7 +6,7 @@
 #include <string.h>
 
 struct renaming {
-	struct my_table *tables; /* of the catalogue, as they become */
+	struct my_table *tables; /* of the catalog, as they become */
 	struct slice *were;	 /* the names of those that change theirs */
 	bool *refer;		 /* to another name than before */
 	uint32_t n;

@@ -54,7 +54,7 @@ struct catalog {
 	const struct catalog *temporary;
 };
 
-/* The query whose answer makes a catalogue: a row for each column of the tables, and for those
+/* The query whose answer makes a catalog: a row for each column of the tables, and for those
  * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
  * first has the table's text. A trigger or index has its table's name for a column. A view has
  * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
@@ -108,7 +108,7 @@ const struct catalog_index *catalog_index(const struct catalog *c, struct slice 
 /* `word`: PROCEDURE, FUNCTION. NULL: there is none. */
 const struct definition *catalog_routine(const struct catalog *c, enum word word,
 					 struct slice name);
-/* Where a table of this name is: the catalogue itself, or that of the temporary ones. */
+/* Where a table of this name is: the catalog itself, or that of the temporary ones. */
 const struct catalog *catalog_with(const struct catalog *c, struct slice name);
 
 #endif

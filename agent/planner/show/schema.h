@@ -10,7 +10,7 @@
 #include "agent/planner/emit.h"
 
 #define SCHEMA_COLUMNS_MAX 64
-#define DATABASES_MAX 48 /* fewer than there are catalogues (catalogs.h) */
+#define DATABASES_MAX 48 /* fewer than there are catalogs (catalogs.h) */
 
 struct schema_rows;
 

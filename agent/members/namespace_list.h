@@ -6,8 +6,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_AGENT_MEMBERS_CATALOGUE_H
-#define DROVER_AGENT_MEMBERS_CATALOGUE_H
+#ifndef DROVER_AGENT_MEMBERS_NAMESPACE_LIST_H
+#define DROVER_AGENT_MEMBERS_NAMESPACE_LIST_H
 
 #include "agent/members/member_list.h"
 #include "agent/members/users.h"
@@ -15,47 +15,50 @@
 #include "common/err.h"
 #include "common/proto/sql.h"
 
-#define CATALOGUE_META_GROUP 0
-#define CATALOGUE_META_NS 1 /* group 0 has one namespace, which clients cannot name */
-#define CATALOGUE_MAX 4096  /* namespaces in a cluster */
+#define META_GROUP 0
+#define META_NS 1		/* group 0 has one namespace, which clients cannot name */
+#define NAMESPACE_LIST_MAX 4096 /* namespaces in a cluster */
 
 /* Group 0's content before its first entry. */
-#define CATALOGUE_SCHEMA                                                \
+#define NAMESPACE_LIST_SCHEMA                                           \
 	"CREATE TABLE namespaces(id INTEGER PRIMARY KEY AUTOINCREMENT," \
 	" name TEXT NOT NULL UNIQUE COLLATE NOCASE);"                   \
 	"INSERT INTO namespaces VALUES(1,'main');" MEMBERS_SCHEMA USERS_SCHEMA
-#define CATALOGUE_SELECT "SELECT id, name FROM namespaces ORDER BY id"
+#define NAMESPACE_LIST_SELECT "SELECT id, name FROM namespaces ORDER BY id"
 
-struct catalogue_row {
+struct namespace_list_row {
 	uint64_t id;
 	uint32_t group;
 	char name[SQL_NAMESPACE_MAX];
 };
 
-struct catalogue;
+struct namespace_list;
 
-int catalogue_new(struct catalogue **ret_catalogue, uint32_t shards, struct err *e);
-void catalogue_free(struct catalogue *c);
+int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t shards, struct err *e);
+void namespace_list_free(struct namespace_list *c);
 
 /* The group of a namespace: ids are spread over the data groups. */
-uint32_t catalogue_group(const struct catalogue *c, uint64_t id);
+uint32_t namespace_list_group(const struct namespace_list *c, uint64_t id);
 
 /* Replaces the content, unless `index` (applied by group 0) is lower than before: a store that was
  * rewound shows old content, and what is missing there has not been dropped. `rows` are sorted by
  * id; ids up to `highest` are never assigned again. Calls gone() for each namespace that was
  * dropped since the last call. Those that were also created since then have an empty name; on the
  * first call, these are all that were ever dropped. */
-int catalogue_set(struct catalogue *c, const struct catalogue_row *rows, size_t n, uint64_t highest,
-		  uint64_t index, void (*gone)(void *ctx, const struct catalogue_row *row),
-		  void *ctx, struct err *e);
+int namespace_list_set(struct namespace_list *c, const struct namespace_list_row *rows, size_t n,
+		       uint64_t highest, uint64_t index,
+		       void (*gone)(void *ctx, const struct namespace_list_row *row), void *ctx,
+		       struct err *e);
 
 /* By name, ignoring ASCII case; an empty name means "main". */
-bool catalogue_find(struct catalogue *c, struct slice name, struct catalogue_row *ret_row);
-bool catalogue_name(struct catalogue *c, uint64_t id, char *ret_name, size_t size);
+bool namespace_list_find(struct namespace_list *c, struct slice name,
+			 struct namespace_list_row *ret_row);
+bool namespace_list_name(struct namespace_list *c, uint64_t id, char *ret_name, size_t size);
 /* Was this id assigned once and its namespace dropped since? */
-bool catalogue_dropped(struct catalogue *c, uint64_t id);
+bool namespace_list_dropped(struct namespace_list *c, uint64_t id);
 /* A copy, for listings; the caller frees *ret_rows. */
-int catalogue_list(struct catalogue *c, struct catalogue_row **ret_rows, size_t *ret_n);
+int namespace_list_list(struct namespace_list *c, struct namespace_list_row **ret_rows,
+			size_t *ret_n);
 
 /* CREATE NAMESPACE [IF NOT EXISTS] name; DROP NAMESPACE [IF EXISTS] name [CASCADE]; SHOW
  * NAMESPACES. */

@@ -1,5 +1,5 @@
 /* Namespaces: their statements and their table. */
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -59,7 +59,7 @@ static void malformed_namespace_statements_are_refused_with_a_reason(void **stat
 	}
 }
 
-static void count_gone(void *ctx, const struct catalogue_row *row)
+static void count_gone(void *ctx, const struct namespace_list_row *row)
 {
 	assert_string_equal(row->name, "shop");
 	++*(int *)ctx;
@@ -67,90 +67,91 @@ static void count_gone(void *ctx, const struct catalogue_row *row)
 
 static void a_dropped_namespace_is_told_and_remembered_as_dropped(void **state)
 {
-	struct catalogue_row rows[] = {{1, 1, "main"}, {2, 2, "shop"}}, found;
-	struct catalogue *c;
+	struct namespace_list_row rows[] = {{1, 1, "main"}, {2, 2, "shop"}}, found;
+	struct namespace_list *c;
 	struct err e;
 	int gone = 0;
 
 	(void)state;
-	assert_int_equal(catalogue_new(&c, 2, &e), 0);
-	assert_int_equal(catalogue_group(c, 1), 1);
-	assert_int_equal(catalogue_group(c, 2), 2);
-	assert_int_equal(catalogue_group(c, 3), 1);
-	assert_int_equal(catalogue_set(c, rows, 2, 2, 5, count_gone, &gone, &e), 0);
-	assert_true(catalogue_find(c, slice_str("SHOP"), &found));
+	assert_int_equal(namespace_list_new(&c, 2, &e), 0);
+	assert_int_equal(namespace_list_group(c, 1), 1);
+	assert_int_equal(namespace_list_group(c, 2), 2);
+	assert_int_equal(namespace_list_group(c, 3), 1);
+	assert_int_equal(namespace_list_set(c, rows, 2, 2, 5, count_gone, &gone, &e), 0);
+	assert_true(namespace_list_find(c, slice_str("SHOP"), &found));
 	assert_int_equal(found.id, 2);
-	assert_true(catalogue_find(c, slice_str(""), &found));
+	assert_true(namespace_list_find(c, slice_str(""), &found));
 	assert_int_equal(found.id, 1);
-	assert_false(catalogue_dropped(c, 2));
-	assert_int_equal(catalogue_set(c, rows, 1, 2, 6, count_gone, &gone, &e), 0);
+	assert_false(namespace_list_dropped(c, 2));
+	assert_int_equal(namespace_list_set(c, rows, 1, 2, 6, count_gone, &gone, &e), 0);
 	assert_int_equal(gone, 1);
-	assert_false(catalogue_find(c, slice_str("shop"), &found));
-	assert_true(catalogue_dropped(c, 2));
-	assert_false(catalogue_dropped(c, 3));
-	catalogue_free(c);
+	assert_false(namespace_list_find(c, slice_str("shop"), &found));
+	assert_true(namespace_list_dropped(c, 2));
+	assert_false(namespace_list_dropped(c, 3));
+	namespace_list_free(c);
 }
 
-static void note_gone(void *ctx, const struct catalogue_row *row)
+static void note_gone(void *ctx, const struct namespace_list_row *row)
 {
 	*(uint64_t *)ctx = *(uint64_t *)ctx * 10 + row->id;
 }
 
 static void what_came_and_went_between_two_looks_is_told_too(void **state)
 {
-	struct catalogue_row rows[] = {{1, 1, "main"}, {3, 1, "shop"}, {6, 2, "late"}};
-	struct catalogue *c;
+	struct namespace_list_row rows[] = {{1, 1, "main"}, {3, 1, "shop"}, {6, 2, "late"}};
+	struct namespace_list *c;
 	struct err e;
 	uint64_t gone = 0;
 
 	(void)state;
-	assert_int_equal(catalogue_new(&c, 2, &e), 0);
-	assert_int_equal(catalogue_set(c, rows, 2, 4, 5, note_gone, &gone, &e), 0);
+	assert_int_equal(namespace_list_new(&c, 2, &e), 0);
+	assert_int_equal(namespace_list_set(c, rows, 2, 4, 5, note_gone, &gone, &e), 0);
 	assert_int_equal(gone, 24);
-	assert_true(catalogue_dropped(c, 4));
+	assert_true(namespace_list_dropped(c, 4));
 	gone = 0;
-	assert_int_equal(catalogue_set(c, rows, 3, 7, 9, note_gone, &gone, &e), 0);
+	assert_int_equal(namespace_list_set(c, rows, 3, 7, 9, note_gone, &gone, &e), 0);
 	assert_int_equal(gone, 57);
-	assert_false(catalogue_dropped(c, 8));
+	assert_false(namespace_list_dropped(c, 8));
 	/* A store that was rewound shows an older state: nothing is gone. */
 	gone = 0;
-	assert_int_equal(catalogue_set(c, rows, 1, 1, 8, note_gone, &gone, &e), 0);
+	assert_int_equal(namespace_list_set(c, rows, 1, 1, 8, note_gone, &gone, &e), 0);
 	assert_int_equal(gone, 0);
-	assert_false(catalogue_dropped(c, 6));
-	catalogue_free(c);
+	assert_false(namespace_list_dropped(c, 6));
+	namespace_list_free(c);
 }
 
 /* More are found as the few are: by name without regard to case, and by id. */
 static void each_of_thousands_is_found(void **state)
 {
-	static struct catalogue_row rows[CATALOGUE_MAX];
-	struct catalogue_row found;
-	struct catalogue *c;
+	static struct namespace_list_row rows[NAMESPACE_LIST_MAX];
+	struct namespace_list_row found;
+	struct namespace_list *c;
 	struct err e;
 	char name[SQL_NAMESPACE_MAX];
 	uint64_t gone = 0;
 
 	(void)state;
-	assert_int_equal(catalogue_new(&c, 2, &e), 0);
-	assert_false(catalogue_find(c, slice_str("main"), &found));
-	for (unsigned i = 0; i < CATALOGUE_MAX; i++) {
+	assert_int_equal(namespace_list_new(&c, 2, &e), 0);
+	assert_false(namespace_list_find(c, slice_str("main"), &found));
+	for (unsigned i = 0; i < NAMESPACE_LIST_MAX; i++) {
 		rows[i].id = i + 1;
 		snprintf(rows[i].name, sizeof rows[i].name, i % 2 ? "Tenant%u" : "shop-%u", i);
 	}
-	assert_int_equal(
-		catalogue_set(c, rows, CATALOGUE_MAX, CATALOGUE_MAX, 5, note_gone, &gone, &e), 0);
-	for (unsigned i = 0; i < CATALOGUE_MAX; i++) {
+	assert_int_equal(namespace_list_set(c, rows, NAMESPACE_LIST_MAX, NAMESPACE_LIST_MAX, 5,
+					    note_gone, &gone, &e),
+			 0);
+	for (unsigned i = 0; i < NAMESPACE_LIST_MAX; i++) {
 		snprintf(name, sizeof name, i % 2 ? "tENANT%u" : "SHOP-%u", i);
-		assert_true(catalogue_find(c, slice_str(name), &found));
+		assert_true(namespace_list_find(c, slice_str(name), &found));
 		assert_int_equal(found.id, i + 1);
-		assert_true(catalogue_name(c, i + 1, name, sizeof name));
+		assert_true(namespace_list_name(c, i + 1, name, sizeof name));
 		assert_string_equal(name, rows[i].name);
 	}
-	assert_false(catalogue_find(c, slice_str("shop-"), &found));
-	assert_false(catalogue_find(c, slice_of("shop-0\0", 7), &found));
-	assert_false(catalogue_name(c, CATALOGUE_MAX + 1, name, sizeof name));
+	assert_false(namespace_list_find(c, slice_str("shop-"), &found));
+	assert_false(namespace_list_find(c, slice_of("shop-0\0", 7), &found));
+	assert_false(namespace_list_name(c, NAMESPACE_LIST_MAX + 1, name, sizeof name));
 	assert_int_equal(gone, 0);
-	catalogue_free(c);
+	namespace_list_free(c);
 }
 
 int main(void)
@@ -162,5 +163,5 @@ int main(void)
 		cmocka_unit_test(what_came_and_went_between_two_looks_is_told_too),
 		cmocka_unit_test(each_of_thousands_is_found),
 	};
-	return cmocka_run_group_tests_name("catalogue", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("namespace list", tests, NULL, NULL);
 }

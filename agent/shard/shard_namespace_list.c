@@ -1,7 +1,7 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/base/fatal.h"
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 #include "agent/members/features.h"
 #include "agent/members/identity.h"
 #include "common/log.h"
@@ -10,24 +10,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int catalogue_add(void *ctx, const struct value *values, unsigned n)
+static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 {
-	struct catalogue_row *rows = ((void **)ctx)[0];
+	struct namespace_list_row *rows = ((void **)ctx)[0];
 	size_t *count = ((void **)ctx)[1];
 	struct shard *s = ((void **)ctx)[2];
 
 	assert(n == 2);
-	if (*count == CATALOGUE_MAX || values[1].s.n >= SQL_NAMESPACE_MAX)
+	if (*count == NAMESPACE_LIST_MAX || values[1].s.n >= SQL_NAMESPACE_MAX)
 		return ERR_LIMIT;
-	struct catalogue_row *row = &rows[(*count)++];
+	struct namespace_list_row *row = &rows[(*count)++];
 	row->id = (uint64_t)values[0].i;
-	row->group = catalogue_group(s->all->catalogue, row->id);
+	row->group = namespace_list_group(s->all->namespace_list, row->id);
 	memcpy(row->name, values[1].s.p, values[1].s.n);
 	row->name[values[1].s.n] = 0;
 	return 0;
 }
 
-static void gone(void *ctx, const struct catalogue_row *row)
+static void gone(void *ctx, const struct namespace_list_row *row)
 {
 	struct shard *s = ctx;
 	struct store *store = s->all->of[row->group]->store;
@@ -62,22 +62,22 @@ static _Noreturn void cannot_read(struct shard *s, const struct err *why)
 	agent_fatal("meta", &e);
 }
 
-static void load_catalogue(struct shard *s)
+static void load_namespace_list(struct shard *s)
 {
-	struct catalogue_row *rows = calloc(CATALOGUE_MAX, sizeof *rows);
+	struct namespace_list_row *rows = calloc(NAMESPACE_LIST_MAX, sizeof *rows);
 	size_t n = 0;
 	void *ctx[] = {rows, &n, s};
 	struct err e = {0};
 
-	int rc = rows ? 0 : err_set(&e, ERR_NOMEM, "no memory for the catalogue");
+	int rc = rows ? 0 : err_set(&e, ERR_NOMEM, "no memory for the namespace list");
 	if (rc == 0)
-		rc = store_select(s->store, CATALOGUE_META_NS, CATALOGUE_SELECT, catalogue_add, ctx,
+		rc = store_select(s->store, META_NS, NAMESPACE_LIST_SELECT, namespace_list_add, ctx,
 				  &e);
 	if (rc == 0)
 		/* Not SQLite's own counter: ids it assigned may be rolled back and assigned
 		 * again. */
-		rc = catalogue_set(s->all->catalogue, rows, n, n > 0 ? rows[n - 1].id : 0,
-				   s->applied, gone, s, &e);
+		rc = namespace_list_set(s->all->namespace_list, rows, n, n > 0 ? rows[n - 1].id : 0,
+					s->applied, gone, s, &e);
 	free(rows);
 	if (rc < 0)
 		cannot_read(s, &e);
@@ -147,10 +147,9 @@ static void load_members(struct shard *s)
 	if (!m || !m->rows)
 		rc = err_set(&e, ERR_NOMEM, "no memory for the list of members");
 	if (rc == 0)
-		rc = store_select(s->store, CATALOGUE_META_NS, MEMBERS_SELECT, member_add, m, &e);
+		rc = store_select(s->store, META_NS, MEMBERS_SELECT, member_add, m, &e);
 	if (rc == 0)
-		rc = store_select(s->store, CATALOGUE_META_NS, MEMBERS_SELECT_TOKENS, token_add, m,
-				  &e);
+		rc = store_select(s->store, META_NS, MEMBERS_SELECT_TOKENS, token_add, m, &e);
 	if (rc == 0)
 		rc = member_list_set(s->all->members, m->rows, m->n, m->tokens, m->tokens_n,
 				     s->applied, &changed, &e);
@@ -169,7 +168,7 @@ static void load_users(struct shard *s)
 	struct err e = {0};
 
 	users_begin(u);
-	if (store_select(s->store, CATALOGUE_META_NS, USERS_SELECT, users_row, u, &e) < 0)
+	if (store_select(s->store, META_NS, USERS_SELECT, users_row, u, &e) < 0)
 		cannot_read(s, &e);
 	users_end(u, s->applied);
 }
@@ -191,22 +190,22 @@ static void load_features(struct shard *s)
 
 	if (speculates(s))
 		return;
-	if (store_select(s->store, CATALOGUE_META_NS, IDENTITY_SELECT, identity_row,
-			 s->all->identity, &e) < 0 ||
-	    store_select(s->store, CATALOGUE_META_NS, FEATURES_SELECT, features_row,
-			 s->all->features, &e) < 0)
+	if (store_select(s->store, META_NS, IDENTITY_SELECT, identity_row, s->all->identity, &e) <
+		    0 ||
+	    store_select(s->store, META_NS, FEATURES_SELECT, features_row, s->all->features, &e) <
+		    0)
 		cannot_read(s, &e);
 }
 
-void shard_load_catalogue(struct shard *s)
+void shard_load_namespace_list(struct shard *s)
 {
-	load_catalogue(s);
+	load_namespace_list(s);
 	load_members(s);
 	load_users(s);
 	load_features(s);
 }
 
-void shard_catalogue_first(struct shard *s)
+void shard_namespace_list_first(struct shard *s)
 {
-	shard_load_catalogue(s);
+	shard_load_namespace_list(s);
 }

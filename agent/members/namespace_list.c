@@ -1,4 +1,4 @@
-#include "agent/members/catalogue.h"
+#include "agent/members/namespace_list.h"
 
 #include "common/mark.h"
 
@@ -8,29 +8,29 @@
 #include <string.h>
 #include <strings.h>
 
-struct catalogue {
+struct namespace_list {
 	pthread_mutex_t lock;
 	uint32_t shards;
 	uint64_t index;
 	uint64_t highest_id;
 	size_t n;
-	struct catalogue_row *rows;	      /* by id */
-	const struct catalogue_row **by_name; /* ignoring case */
+	struct namespace_list_row *rows;	   /* by id */
+	const struct namespace_list_row **by_name; /* ignoring case */
 };
 
-int catalogue_new(struct catalogue **ret_catalogue, uint32_t shards, struct err *e)
+int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t shards, struct err *e)
 {
-	struct catalogue *c = calloc(1, sizeof *c);
+	struct namespace_list *c = calloc(1, sizeof *c);
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory for the catalogue");
+		return err_set(e, ERR_NOMEM, "no memory for the namespace list");
 	pthread_mutex_init(&c->lock, NULL);
 	c->shards = shards;
-	*ret_catalogue = c;
+	*ret_namespace_list = c;
 	return 0;
 }
 
-void catalogue_free(struct catalogue *c)
+void namespace_list_free(struct namespace_list *c)
 {
 	if (!c)
 		return;
@@ -40,37 +40,39 @@ void catalogue_free(struct catalogue *c)
 	free(c);
 }
 
-uint32_t catalogue_group(const struct catalogue *c, uint64_t id)
+uint32_t namespace_list_group(const struct namespace_list *c, uint64_t id)
 {
 	return (uint32_t)((id - 1) % c->shards) + 1;
 }
 
 static int compare_ids(const void *a, const void *b)
 {
-	const struct catalogue_row *x = a, *y = b;
+	const struct namespace_list_row *x = a, *y = b;
 
 	return x->id < y->id ? -1 : x->id > y->id;
 }
 
 static int compare_names(const void *a, const void *b)
 {
-	const struct catalogue_row *const *x = a, *const *y = b;
+	const struct namespace_list_row *const *x = a, *const *y = b;
 
 	return strcasecmp((*x)->name, (*y)->name);
 }
 
-static const struct catalogue_row *by_id(const struct catalogue_row *rows, size_t n, uint64_t id)
+static const struct namespace_list_row *by_id(const struct namespace_list_row *rows, size_t n,
+					      uint64_t id)
 {
-	struct catalogue_row key = {.id = id};
+	struct namespace_list_row key = {.id = id};
 
 	return n ? bsearch(&key, rows, n, sizeof *rows, compare_ids) : NULL;
 }
 
 /* Replaces the rows; returns the old ones. */
-static struct catalogue_row *exchange(struct catalogue *c, struct catalogue_row *rows,
-				      const struct catalogue_row **by_name, size_t n)
+static struct namespace_list_row *exchange(struct namespace_list *c,
+					   struct namespace_list_row *rows,
+					   const struct namespace_list_row **by_name, size_t n)
 {
-	struct catalogue_row *old = c->rows;
+	struct namespace_list_row *old = c->rows;
 
 	for (size_t i = 0; i < n; i++)
 		by_name[i] = &rows[i];
@@ -82,12 +84,13 @@ static struct catalogue_row *exchange(struct catalogue *c, struct catalogue_row 
 	return old;
 }
 
-int catalogue_set(struct catalogue *c, const struct catalogue_row *rows, size_t n, uint64_t highest,
-		  uint64_t index, void (*gone)(void *ctx, const struct catalogue_row *row),
-		  void *ctx, struct err *e)
+int namespace_list_set(struct namespace_list *c, const struct namespace_list_row *rows, size_t n,
+		       uint64_t highest, uint64_t index,
+		       void (*gone)(void *ctx, const struct namespace_list_row *row), void *ctx,
+		       struct err *e)
 {
-	struct catalogue_row *copy = calloc(n + 1, sizeof *copy);
-	const struct catalogue_row **by_name = calloc(n + 1, sizeof *by_name);
+	struct namespace_list_row *copy = calloc(n + 1, sizeof *copy);
+	const struct namespace_list_row **by_name = calloc(n + 1, sizeof *by_name);
 
 	if (!copy || !by_name) {
 		free(copy);
@@ -104,7 +107,7 @@ int catalogue_set(struct catalogue *c, const struct catalogue_row *rows, size_t 
 	}
 	size_t old_n = c->n;
 	uint64_t old_highest = c->highest_id;
-	struct catalogue_row *old = exchange(c, copy, by_name, n);
+	struct namespace_list_row *old = exchange(c, copy, by_name, n);
 	c->index = index;
 	c->highest_id = highest > old_highest ? highest : old_highest;
 	pthread_mutex_unlock(&c->lock);
@@ -113,7 +116,7 @@ int catalogue_set(struct catalogue *c, const struct catalogue_row *rows, size_t 
 			gone(ctx, &old[i]);
 	}
 	for (uint64_t id = old_highest + 1, at = 0; id <= highest; id++) {
-		struct catalogue_row row = {.id = id, .group = catalogue_group(c, id)};
+		struct namespace_list_row row = {.id = id, .group = namespace_list_group(c, id)};
 		while (at < n && rows[at].id < id)
 			at++;
 		if (at == n || rows[at].id != id) {
@@ -125,10 +128,11 @@ int catalogue_set(struct catalogue *c, const struct catalogue_row *rows, size_t 
 	return 0;
 }
 
-bool catalogue_find(struct catalogue *c, struct slice name, struct catalogue_row *ret_row)
+bool namespace_list_find(struct namespace_list *c, struct slice name,
+			 struct namespace_list_row *ret_row)
 {
-	struct catalogue_row key;
-	const struct catalogue_row *wanted = &key, **found = NULL;
+	struct namespace_list_row key;
+	const struct namespace_list_row *wanted = &key, **found = NULL;
 
 	if (name.n == 0)
 		name = slice_str("main");
@@ -145,10 +149,10 @@ bool catalogue_find(struct catalogue *c, struct slice name, struct catalogue_row
 	return found != NULL;
 }
 
-bool catalogue_name(struct catalogue *c, uint64_t id, char *ret_name, size_t size)
+bool namespace_list_name(struct namespace_list *c, uint64_t id, char *ret_name, size_t size)
 {
 	pthread_mutex_lock(&c->lock);
-	const struct catalogue_row *row = by_id(c->rows, c->n, id);
+	const struct namespace_list_row *row = by_id(c->rows, c->n, id);
 	if (row && strlen(row->name) < size)
 		strcpy(ret_name, row->name);
 	else
@@ -157,7 +161,7 @@ bool catalogue_name(struct catalogue *c, uint64_t id, char *ret_name, size_t siz
 	return row != NULL;
 }
 
-bool catalogue_dropped(struct catalogue *c, uint64_t id)
+bool namespace_list_dropped(struct namespace_list *c, uint64_t id)
 {
 	pthread_mutex_lock(&c->lock);
 	bool dropped = id <= c->highest_id && !by_id(c->rows, c->n, id);
@@ -165,10 +169,11 @@ bool catalogue_dropped(struct catalogue *c, uint64_t id)
 	return dropped;
 }
 
-int catalogue_list(struct catalogue *c, struct catalogue_row **ret_rows, size_t *ret_n)
+int namespace_list_list(struct namespace_list *c, struct namespace_list_row **ret_rows,
+			size_t *ret_n)
 {
 	pthread_mutex_lock(&c->lock);
-	struct catalogue_row *copy = calloc(c->n + 1, sizeof *copy);
+	struct namespace_list_row *copy = calloc(c->n + 1, sizeof *copy);
 	if (copy) {
 		memcpy(copy, c->rows, c->n * sizeof *copy);
 		*ret_rows = copy;
