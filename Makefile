@@ -200,7 +200,8 @@ $(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard con
 
 $(COMMON_LIB): $(call obj,$(COMMON_SRC))
 $(AGENT_LIB): $(call obj,$(AGENT_SRC))
-$(CONSOLE_LIB): $(call obj,$(CONSOLE_SRC))
+# A restore reads MySQL table definitions, so the console has the planner's two lowest layers too.
+$(CONSOLE_LIB): $(call obj,$(CONSOLE_SRC) $(wildcard agent/planner/schema/*.c agent/planner/parse/*.c))
 $(LIBS):
 	@mkdir -p $(@D)
 	@rm -f $@

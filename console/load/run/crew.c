@@ -1,7 +1,7 @@
 #include "console/load/run/crew.h"
 
 #include "common/clock.h"
-#include "console/stress/report.h"
+#include "console/load/interval.h"
 
 #include <stdlib.h>
 #include <string.h>
