@@ -336,9 +336,12 @@ screens: all $(B)/unit/test_screens
 	@scripts/screens
 	@git status --short -- tests/screens README.md
 
-# The man pages' reference parts and the sample ini files, from the programs' own tables.
-docs: all
+# The reference pages and the sample ini files from the programs' tables, and section 7 from docs/.
+docs: DEBS = $(DEBS_BUILD) lowdown
+docs: deps
+	@$(MAKE) $(ALL_CORES) --no-print-directory all
 	@B=$(B) scripts/reference
+	@scripts/manual
 	@git status --short -- man ini
 
 # One seed after the other, spread over JOBS processes (one a core): drover-faults(7).
@@ -437,7 +440,7 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,SHELLCHECK)
 	$(Q)shellcheck -x $(SHELL_SCRIPTS)
 	$(call say,PERLCRITIC)
-	$(Q)perlcritic --quiet scripts/check scripts/lint_e2e tests/runner
+	$(Q)perlcritic --quiet scripts/check scripts/lint_e2e scripts/manual tests/runner
 	$(call say,FLAKE8)
 	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py)
 	$(call say,GOFMT)

@@ -1,4 +1,4 @@
 #!/bin/bash
 # The manual's requests over HTTP, from outside of containers.
 # Needs: containers curl
-PAGES=drover-http.7 CONTAINERS=1 exec "$(dirname "$0")/manual.t"
+PAGES=docs/applications/http.md CONTAINERS=1 exec "$(dirname "$0")/manual.t"

@@ -2,7 +2,7 @@
 # The examples of README.md and the manual, typed in their order on one cluster: each command is done,
 # and says what its page says. scripts/examples tells how a page says more of an example than its reader sees.
 #
-#   PAGES="drover-http.7"   only these
+#   PAGES=man/drover.1      only these
 #   CONTAINERS=1            on a cluster of containers, which ask everybody for a password
 #   E2E_TIMES=1             tells when each was done
 # Needs: curl jq mariadb sqlite3
@@ -11,11 +11,10 @@
 
 read -ra pages <<<"${PAGES:-}"
 if [ ${#pages[@]} = 0 ]; then
-	pages=(../README.md)
-	for page in "$ROOT"/man/*.[1-8]; do
-		[[ $page = *drills* ]] || pages+=("${page##*/}")
+	for page in "$ROOT"/{README.md,docs/*.md,docs/*/*.md,man/*.[158]}; do
+		[[ $page = *runbooks.md ]] || pages+=("${page#"$ROOT"/}")
 	done
-	pages+=(drover-drills.7) # members come and go there
+	pages+=(docs/operations/runbooks.md) # last, because it adds and removes members
 fi
 
 export WORK ROOT
@@ -185,7 +184,7 @@ while IFS= read -r -d '' kind && IFS= read -r -d '' command && IFS= read -r -d '
 		;;
 	esac
 	[ -z "${E2E_TIMES:-}" ] || diag "$SECONDS s, $(date +%s.%N | cut -c8-14): $kind $name"
-done < <(cd "$ROOT/man" && "$ROOT/scripts/examples" "${pages[@]}" | here)
+done < <(cd "$ROOT" && "$ROOT/scripts/examples" "${pages[@]}" | here)
 
 holds 'the manual has its examples' test "$tests" -gt 0
 verify_ok 'all nodes hold the same in the end'

@@ -8,7 +8,7 @@ while IFS= read -r -d '' kind && IFS= read -r -d '' command && IFS= read -r -d '
 	[[ $kind = 'given to' && $command = promtool* ]] || continue
 	printf %s "${text//\/usr\/local\/share\/drover/$ROOT/ini}" >"$WORK/text"
 	run_is 0 "$command" bash -c "$command <'$WORK/text'"
-done < <("$ROOT/scripts/examples" "$ROOT/README.md" "$ROOT"/man/*.[1-8])
+done < <("$ROOT/scripts/examples" "$ROOT"/docs/*.md "$ROOT"/docs/*/*.md "$ROOT"/man/*.[158])
 
 holds 'the manual has such an example' test "$tests" -gt 0
 finish
