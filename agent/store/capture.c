@@ -200,8 +200,9 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		    !get_new(k, db, column->update_at, &new))
 			return true;
 		struct value was = connection_value(old), is = connection_value(new);
+		/* The NULL may stand for the default, and the real for an integer. */
 		bool unknown = (was.type == VALUE_NULL && column->has_default) ||
-			       lost_digits(column, &was);
+			       (was.type == VALUE_REAL && column->mistyped);
 		bool equal = value_eq(&was, &is);
 		if (!unknown && equal)
 			continue;

@@ -399,6 +399,12 @@ static void keys_beyond_exact_reals_arrive(void **state)
 	rig_must(g, "INSERT INTO z(n, m) VALUES(9007199254740993, 9007199254740993)");
 	rig_must(g, "UPDATE z SET n=9007199254740992.0, m=9007199254740992.0");
 	rig_same(g);
+	/* An integer becomes the real of the same value. */
+	rig_must(g, "UPDATE z SET n=5, m=5; UPDATE z SET n=5.0, m=5.0");
+	rig_same(g);
+	rig_must(g, "CREATE TABLE u(a, r REAL, k TEXT PRIMARY KEY) WITHOUT ROWID");
+	rig_must(g, "INSERT INTO u VALUES(5, 1, 'k'); UPDATE u SET a=5.0");
+	rig_same(g);
 }
 
 static void odd_values_arrive(void **state)
