@@ -384,7 +384,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
 long: deps
-	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="sim fs_pieces link_kill torture"
+	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_pieces fs_random link_kill mysql_dump sight torture"
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"

@@ -18,7 +18,7 @@ done
 run_is 0 'a cluster starts' d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
 
-seed=${DROVER_SEED:-$(od -An -N2 -tu2 /dev/urandom | tr -d ' ')}
+seed=${DROVER_SEED:-$DEFAULT_SEED}
 diag "DROVER_SEED=$seed"
 RANDOM=$seed
 

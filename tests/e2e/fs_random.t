@@ -11,7 +11,7 @@ mounting
 start_files
 m=$WORK/m
 mount_files "$m"
-seed=${SEED:-$RANDOM$RANDOM}
+seed=${SEED:-$DEFAULT_SEED}
 
 for n in 1 2 3 4; do
 	mkdir -p "$m/bytes$n" "$m/names$n" "$WORK/bytes$n" "$WORK/names$n"

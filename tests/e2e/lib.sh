@@ -30,6 +30,10 @@ mkdir -p "$XDG_CONFIG_HOME" "$XDG_STATE_HOME"
 export ASAN_OPTIONS=${ASAN_OPTIONS:-exitcode=99} TSAN_OPTIONS=${TSAN_OPTIONS:-exitcode=99:suppressions=$ROOT/tests/tsan.supp}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-exitcode=99:print_stacktrace=1}
 
+# Random tests try the same cases in every run, except in `make long`.
+export DEFAULT_SEED=1
+[ -z "${THOROUGH:-}" ] || DEFAULT_SEED=$RANDOM
+
 tests=0
 failed=0
 children=() # processes started by `background`

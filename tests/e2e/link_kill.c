@@ -1,6 +1,7 @@
 /* TAP: kills peers under two-way traffic, 2,000 of them or as many as the first argument says, and
  * looks for wedges, leaks and crashes. */
 #include "tests/unit/kill_loop.h"
+#include "tests/unit/seed.h"
 
 #define KILLS 2000
 #define LANES 4
@@ -13,7 +14,7 @@ int main(int argc, char **argv)
 	if (argc == 4 && strcmp(argv[1], "--victim") == 0)
 		return kill_victim(argv[2], argv[3]);
 	const char *text = getenv("DROVER_SEED");
-	uint64_t seed = text ? strtoull(text, NULL, 0) : clock_wall_us();
+	uint64_t seed = text ? strtoull(text, NULL, 0) : default_seed();
 	unsigned kills = argc > 1 ? (unsigned)atoi(argv[1]) : KILLS;
 	uint64_t started_ms = clock_mono_ms();
 	printf("1..3\n# DROVER_SEED=%llu\n", (unsigned long long)seed);

@@ -144,7 +144,7 @@ has_points() { # every node has said that it knows such ids
 holds 'each event has an id of its own' until_true 60 has_points
 n=$(wc -l <"$WORK/events")
 is "$n" 34 'an id that tells no row begins with its entry'
-seed=${SEED:-$RANDOM}
+seed=${SEED:-$DEFAULT_SEED}
 lost=
 for ((i = 1; i < n; i++)); do
 	events "$i" "$seed" | cmp -s - "$WORK/events" || lost="$lost $i"

@@ -23,6 +23,7 @@
 #include "console/stress/load.h"
 #include "tests/torture/files.h"
 #include "tests/torture/restless.h"
+#include "tests/unit/seed.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -428,7 +429,7 @@ static void find_agent(void)
 int main(int argc, char **argv)
 {
 	const char *text = getenv("DROVER_SEED");
-	uint64_t seed = text ? strtoull(text, NULL, 0) : clock_wall_us();
+	uint64_t seed = text ? strtoull(text, NULL, 0) : default_seed();
 	unsigned rounds = ROUNDS;
 	struct err e = {0};
 

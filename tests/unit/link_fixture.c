@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/cond.h"
+#include "tests/unit/seed.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -229,7 +230,7 @@ bool fixture_fds_settle(unsigned most)
 uint64_t fixture_seed(void)
 {
 	const char *text = getenv("DROVER_SEED");
-	uint64_t seed = text ? strtoull(text, NULL, 0) : clock_wall_us();
+	uint64_t seed = text ? strtoull(text, NULL, 0) : default_seed();
 
 	printf("# DROVER_SEED=%llu\n", (unsigned long long)seed);
 	return seed;

@@ -2,6 +2,7 @@
 #include "agent/store/fs/holders.h"
 #include "common/prng.h"
 #include "tests/unit/files_kit.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -228,7 +229,7 @@ static void every_change_of_a_file_leaves_the_bytes_that_it_should(void **state)
 	void (*const changes[])(void) = {write_pieces, write_pieces, write_inline,
 					 resize,       punch,	     grow};
 	const char *given = getenv("SEED");
-	uint64_t seed = given ? strtoull(given, NULL, 0) : (uint64_t)getpid();
+	uint64_t seed = given ? strtoull(given, NULL, 0) : default_seed();
 
 	(void)state;
 	print_message("SEED=%llu\n", (unsigned long long)seed);

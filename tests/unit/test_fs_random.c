@@ -2,6 +2,7 @@
  * error, and in the end about every name. SEED repeats a run. */
 #include "common/prng.h"
 #include "tests/unit/files_kit.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -197,7 +198,7 @@ static void compare(uint64_t ino, const char *path)
 static void a_tree_changes_as_in_the_system(void **state)
 {
 	const char *given = getenv("SEED");
-	uint64_t seed = given ? strtoull(given, NULL, 0) : (uint64_t)getpid();
+	uint64_t seed = given ? strtoull(given, NULL, 0) : default_seed();
 	char folder[] = "/tmp/test_fs_random.XXXXXX";
 
 	(void)state;

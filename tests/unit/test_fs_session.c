@@ -1,6 +1,7 @@
 /* Sessions of a file system, what ends with them, and requests that are sent again. */
 #include "common/prng.h"
 #include "tests/unit/files_kit.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -190,7 +191,7 @@ static void locks_of_ranges_exclude_each_other(void **state)
 	enum { BYTES = 24, OWNERS = 3 };
 	const uint32_t modes[] = {F_RDLCK, F_WRLCK, F_UNLCK};
 	const char *given = getenv("SEED");
-	struct prng dice = {given ? strtoull(given, NULL, 0) : (uint64_t)getpid()};
+	struct prng dice = {given ? strtoull(given, NULL, 0) : default_seed()};
 	uint32_t has[OWNERS][BYTES];
 
 	(void)state;

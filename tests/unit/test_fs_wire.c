@@ -1,6 +1,7 @@
 /* File operations and their replies on the wire: what was sent arrives, and garbage is refused. */
 #include "common/proto/fs.h"
 #include "common/prng.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +22,7 @@ static int seed(void **state)
 	const char *given = getenv("SEED");
 
 	(void)state;
-	dice.state = given ? strtoull(given, NULL, 0) : (uint64_t)getpid();
+	dice.state = given ? strtoull(given, NULL, 0) : default_seed();
 	print_message("SEED=%llu\n", (unsigned long long)dice.state);
 	return 0;
 }

@@ -1,4 +1,5 @@
 #include "common/hist.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -81,7 +82,7 @@ static void percentiles_match_a_sorted_array_and_merging_changes_nothing(void **
 	static uint64_t values[N];
 	static struct hist parts[4], whole;
 	const char *text = getenv("DROVER_SEED");
-	unsigned seed = text ? (unsigned)strtoul(text, NULL, 10) : (unsigned)time(NULL);
+	unsigned seed = text ? (unsigned)strtoul(text, NULL, 10) : (unsigned)default_seed();
 
 	print_message("DROVER_SEED=%u\n", seed);
 	srandom(seed);

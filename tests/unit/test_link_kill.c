@@ -1,5 +1,6 @@
 /* Peers killed under traffic; tests/e2e/link_kill does it two thousand times. */
 #include "tests/unit/kill_loop.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +15,7 @@ static void kill_peers(unsigned kills)
 {
 	static struct kill_loop loop;
 	const char *text = getenv("DROVER_SEED");
-	uint64_t seed = text ? strtoull(text, NULL, 0) : clock_wall_us();
+	uint64_t seed = text ? strtoull(text, NULL, 0) : default_seed();
 
 	printf("# DROVER_SEED=%llu\n", (unsigned long long)seed);
 	kill_start(&loop, 4, seed);

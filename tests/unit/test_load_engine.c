@@ -1,6 +1,7 @@
 /* The load engine against a client of this test's own: tables in memory, answers from two threads,
  * and lies on demand. It takes the place of common/client.c when this program is linked. */
 #include "console/stress/load.h"
+#include "tests/unit/seed.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -371,7 +372,7 @@ static void make_load(uint32_t workers)
 		.hot_keys = HOT,
 		.value_bytes = 40,
 		.timeout_ms = 1000,
-		.seed = text ? strtoul(text, NULL, 10) : (uint64_t)time(NULL),
+		.seed = text ? strtoul(text, NULL, 10) : default_seed(),
 	};
 
 	print_message("DROVER_SEED=%llu\n", (unsigned long long)o.seed);

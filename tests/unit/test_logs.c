@@ -2,6 +2,7 @@
 #include "console/cluster/log_older.h"
 
 #include "tests/unit/printed.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -271,7 +272,7 @@ static void random_files_are_read_whole(void **state)
 {
 	struct scene *s = *state;
 	const char *given = getenv("DROVER_SEED");
-	unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : (unsigned)getpid();
+	unsigned seed = given ? (unsigned)strtoul(given, NULL, 10) : (unsigned)default_seed();
 	size_t lines = 0, got = 0;
 	struct log_record r;
 

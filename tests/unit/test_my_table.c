@@ -10,6 +10,7 @@
 #include "agent/planner/schema/table.h"
 #include "agent/planner/parse/parse.h"
 #include "common/prng.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -194,7 +195,7 @@ static void alter_tells_where_columns_were(void **state)
 static struct prng seeded(void)
 {
 	const char *given = getenv("SEED");
-	uint64_t seed = given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL);
+	uint64_t seed = given ? strtoull(given, NULL, 10) : default_seed();
 
 	print_message("SEED=%llu\n", (unsigned long long)seed);
 	return (struct prng){seed};

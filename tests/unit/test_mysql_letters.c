@@ -2,6 +2,7 @@
  */
 #include "common/mysql/spelling.h"
 #include "common/prng.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,7 +34,7 @@ static int64_t counted(sqlite3_stmt *stmt, struct slice text)
 static void equal_texts_have_one_number(void **state)
 {
 	const char *given = getenv("SEED");
-	struct prng random = {given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL)};
+	struct prng random = {given ? strtoull(given, NULL, 10) : default_seed()};
 	sqlite3 *db;
 
 	(void)state;

@@ -2,6 +2,7 @@
  * parsed; what is printed again has the same tree; garbage made of it is parsed or refused. */
 #include "common/prng.h"
 #include "tests/unit/mysql_tree.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -244,7 +245,7 @@ static int begin(void **state)
 	ssize_t n;
 
 	(void)state;
-	seed = getenv("SEED") ? strtoull(getenv("SEED"), NULL, 0) : (uint64_t)time(NULL);
+	seed = getenv("SEED") ? strtoull(getenv("SEED"), NULL, 0) : default_seed();
 	print_message("SEED=%llu repeats it\n", (unsigned long long)seed);
 	buf_init(&tree, 1u << 20);
 	buf_init(&printed, 1u << 20);

@@ -11,6 +11,7 @@
 #include "common/mysql/text.h"
 #include "common/mysql/zone.h"
 #include "common/prng.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,7 +26,7 @@
 static struct prng random_numbers(void)
 {
 	const char *given = getenv("SEED");
-	uint64_t seed = given ? strtoull(given, NULL, 10) : (uint64_t)time(NULL);
+	uint64_t seed = given ? strtoull(given, NULL, 10) : default_seed();
 
 	print_message("SEED=%llu\n", (unsigned long long)seed);
 	return (struct prng){seed};

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/prng.h"
 #include "tests/unit/schema_kit.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -175,7 +176,7 @@ static void check_key(struct rows *r, uint64_t row, struct buf *b)
 static void values_survive_and_keys_lead_back(void **state)
 {
 	const char *given = getenv("DROVER_SEED");
-	uint64_t seed = given ? strtoull(given, NULL, 10) : clock_wall_us();
+	uint64_t seed = given ? strtoull(given, NULL, 10) : default_seed();
 	struct prng random = {seed};
 	struct buf b;
 

@@ -4,6 +4,7 @@
  * DROVER_SEED=n reproduces a run from the seed that a failure prints; DROVER_ROUNDS=n runs more. */
 #include "tests/unit/store_random.h"
 #include "tests/unit/store_rig.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -367,6 +368,8 @@ static void a_round(struct world *w)
 	struct rig *g = &w->g;
 
 	rig_open(g, tune);
+	/* SQLite's own random() too; only the time is left to chance. */
+	sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, (int)seed_now, NULL);
 	w->committed = 0;
 	memset(w->clients, 0, sizeof w->clients);
 	memset(w->thinkers, 0, sizeof w->thinkers);
@@ -394,7 +397,7 @@ static void leader_and_follower_stay_the_same(void **state)
 {
 	static struct world w;
 	const char *seed_text = getenv("DROVER_SEED"), *rounds_text = getenv("DROVER_ROUNDS");
-	uint64_t seed = seed_text ? strtoull(seed_text, NULL, 10) : (uint64_t)time(NULL) * 1000;
+	uint64_t seed = seed_text ? strtoull(seed_text, NULL, 10) : default_seed() * 1000;
 	unsigned long rounds = rounds_text ? strtoul(rounds_text, NULL, 10)
 			       : seed_text ? 1
 					   : ROUNDS;
@@ -406,8 +409,6 @@ static void leader_and_follower_stay_the_same(void **state)
 	for (unsigned long i = 0; i < rounds; i++) {
 		seed_now = seed + i;
 		w.random = (struct random_sql){.state = seed_now};
-		/* SQLite's own random() too; only the time is left to chance. */
-		sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, (int)seed_now, NULL);
 		a_round(&w);
 	}
 	print_message(

@@ -4,6 +4,7 @@
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "tests/unit/store_rig.h"
+#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -302,7 +303,7 @@ static void everybody_sees_what_the_model_says(void **state)
 	const char *seed = getenv("DROVER_SEED");
 
 	(void)state;
-	w.random = seed ? strtoull(seed, NULL, 0) : clock_wall_us();
+	w.random = seed ? strtoull(seed, NULL, 0) : default_seed();
 	print_message("DROVER_SEED=%" PRIu64 "\n", w.random);
 	rig_open(&w.g, NULL);
 	rig_must(&w.g, "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
