@@ -13,7 +13,7 @@
 #define DROVER_AGENT_PLANNER_PLAN_H
 
 #include "agent/planner/translate/lexer.h"
-#include "agent/mysql/session/variables.h"
+#include "agent/planner/context/variables.h"
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 

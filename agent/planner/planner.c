@@ -4,7 +4,7 @@
 #include "agent/mysql/session/calls.h"
 #include "agent/planner/dml/change.h"
 #include "agent/planner/expr/operand.h"
-#include "agent/mysql/routine/frame.h"
+#include "agent/planner/routine/frame.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"

@@ -1,6 +1,6 @@
 /* Views that drover makes for MySQL's clients, since SQLite has no place for what they hold: the
- * procedures and functions (agent/mysql/routine/definition.h) and the collation of a database's new
- * tables. Backups, copies and `.schema` have them like any other. Lists of tables do not.
+ * procedures and functions (agent/planner/schema/definition.h) and the collation of a database's
+ * new tables. Backups, copies and `.schema` have them like any other. Lists of tables do not.
  */
 #ifndef DROVER_COMMON_MYSQL_OWN_VIEWS_H
 #define DROVER_COMMON_MYSQL_OWN_VIEWS_H

@@ -20,7 +20,7 @@
 #ifndef DROVER_AGENT_MYSQL_ROUTINE_ROUTINE_H
 #define DROVER_AGENT_MYSQL_ROUTINE_ROUTINE_H
 
-#include "agent/mysql/routine/frame.h"
+#include "agent/planner/routine/frame.h"
 
 #define ROUTINE_DEPTH_MAX 256
 #define ROUTINE_STEPS_MAX 100000000

@@ -8,7 +8,7 @@
 #define DROVER_AGENT_MYSQL_SESSION_FOREIGN_H
 
 #include "agent/planner/schema/catalog.h"
-#include "agent/mysql/session/error.h"
+#include "agent/planner/error.h"
 
 /* `c`: the tables; NULL: they are not known now. `statement`: in SQLite's SQL, from the planner. */
 void foreign_name(const struct catalog *c, struct slice statement, struct mysql_error *e);

@@ -3,7 +3,7 @@
 
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/catalogs.h"
-#include "agent/mysql/session/error.h"
+#include "agent/planner/error.h"
 #include "agent/mysql/session/foreign.h"
 #include "agent/mysql/session/leftovers.h"
 #include "agent/mysql/session/plans.h"

@@ -1,6 +1,6 @@
 /* What becomes of the answers to a client's statements. */
 #include "agent/mysql/session/catalogs.h"
-#include "agent/mysql/session/error.h"
+#include "agent/planner/error.h"
 #include "agent/mysql/session/explain.h"
 #include "agent/planner/translate/fallback.h"
 #include "agent/mysql/session/query.h"

@@ -10,8 +10,8 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_TRACK_H
 #define DROVER_AGENT_MYSQL_SESSION_TRACK_H
 
-#include "agent/mysql/session/settings.h"
-#include "agent/mysql/session/variables.h"
+#include "agent/planner/context/settings.h"
+#include "agent/planner/context/variables.h"
 
 /* All zero: nothing has changed. */
 struct track {

@@ -10,7 +10,7 @@
 #define DROVER_AGENT_MYSQL_WIRE_CHARSET_H
 
 #include "agent/mysql/wire/params.h"
-#include "agent/mysql/session/variables.h"
+#include "agent/planner/context/variables.h"
 #include "common/mysql/encoding.h"
 #include "common/proto/sql.h"
 

@@ -1,7 +1,7 @@
 /* CREATE, DROP and SHOW CREATE of procedures and functions, and CALL, which the session carries
  * out: agent/mysql/routine/. */
 #include "agent/planner/show/schema.h"
-#include "agent/mysql/routine/code.h"
+#include "agent/planner/routine/code.h"
 
 #include <stdio.h>
 #include <string.h>

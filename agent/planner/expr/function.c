@@ -7,8 +7,8 @@
 
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
-#include "agent/mysql/routine/frame.h"
-#include "agent/mysql/routine/results.h"
+#include "agent/planner/routine/frame.h"
+#include "agent/planner/routine/results.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/query/select.h"
-#include "agent/mysql/routine/code.h"
+#include "agent/planner/routine/code.h"
 
 #include <stdio.h>
 #include <string.h>

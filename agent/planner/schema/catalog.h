@@ -9,7 +9,7 @@
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_CATALOG_H
 #define DROVER_AGENT_PLANNER_SCHEMA_CATALOG_H
 
-#include "agent/mysql/routine/definition.h"
+#include "agent/planner/schema/definition.h"
 #include "agent/planner/schema/table.h"
 #include "common/proto/sql.h"
 

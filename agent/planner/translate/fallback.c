@@ -1,6 +1,6 @@
 #include "agent/planner/translate/fallback.h"
 
-#include "agent/mysql/session/error.h"
+#include "agent/planner/error.h"
 #include "agent/planner/translate/rewrite.h"
 #include "agent/planner/expr/operand.h"
 #include "agent/planner/parse/parse.h"

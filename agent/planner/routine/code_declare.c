@@ -1,5 +1,5 @@
 /* What a routine declares, and what its names mean: making.h. */
-#include "agent/mysql/routine/making.h"
+#include "agent/planner/routine/code_state.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -4,8 +4,8 @@
  * the like): the planner finds a call without a result and leaves it to the session, and the
  * statement is planned again with its value, until it has all. Each is known by its place in the
  * text. Bounds: RESULTS_MAX of a statement. */
-#ifndef DROVER_AGENT_MYSQL_ROUTINE_RESULTS_H
-#define DROVER_AGENT_MYSQL_ROUTINE_RESULTS_H
+#ifndef DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
+#define DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 
 #include "common/mysql/type.h"
 #include "common/proto/value.h"

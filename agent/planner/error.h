@@ -5,8 +5,8 @@
  * is therefore 1105, "unknown error", which none of them repeats; its text begins with "Outcome
  * unknown".
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_ERROR_H
-#define DROVER_AGENT_MYSQL_SESSION_ERROR_H
+#ifndef DROVER_AGENT_PLANNER_ERROR_H
+#define DROVER_AGENT_PLANNER_ERROR_H
 
 #include "common/buf.h"
 #include "common/err.h"

@@ -1,6 +1,6 @@
-#include "agent/mysql/routine/code.h"
+#include "agent/planner/routine/code.h"
 
-#include "agent/mysql/routine/making.h"
+#include "agent/planner/routine/code_state.h"
 
 struct code_step *making_add(struct making *a, enum code_kind kind, const struct ast *x)
 {

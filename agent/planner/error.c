@@ -1,4 +1,4 @@
-#include "agent/mysql/session/error.h"
+#include "agent/planner/error.h"
 
 #include "agent/planner/schema/catalog.h"
 #include "agent/planner/plan.h"

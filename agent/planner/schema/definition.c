@@ -1,4 +1,4 @@
-#include "agent/mysql/routine/definition.h"
+#include "agent/planner/schema/definition.h"
 
 #include <string.h>
 

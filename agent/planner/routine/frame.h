@@ -6,14 +6,14 @@
  *
  * Threads: the MySQL server's.
  */
-#ifndef DROVER_AGENT_MYSQL_ROUTINE_FRAME_H
-#define DROVER_AGENT_MYSQL_ROUTINE_FRAME_H
+#ifndef DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
+#define DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 
 #include "agent/mysql/session/calls.h"
 #include "agent/planner/translate/lexer.h"
-#include "agent/mysql/routine/code.h"
-#include "agent/mysql/routine/definition.h"
-#include "agent/mysql/routine/results.h"
+#include "agent/planner/routine/code.h"
+#include "agent/planner/schema/definition.h"
+#include "agent/planner/routine/results.h"
 #include "common/mysql/decimal.h"
 #include "common/proto/sql.h"
 

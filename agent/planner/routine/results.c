@@ -1,4 +1,4 @@
-#include "agent/mysql/routine/results.h"
+#include "agent/planner/routine/results.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
-#include "agent/mysql/session/variables.h"
+#include "agent/planner/context/variables.h"
 
-#include "agent/mysql/session/settings.h"
+#include "agent/planner/context/settings.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/number.h"

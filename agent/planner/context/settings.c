@@ -1,4 +1,4 @@
-#include "agent/mysql/session/settings.h"
+#include "agent/planner/context/settings.h"
 
 #include "agent/mysql/wire/charset.h"
 #include "common/mysql/collation.h"

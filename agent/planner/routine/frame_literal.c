@@ -1,5 +1,5 @@
 /* Variables in statements: frame.h. */
-#include "agent/mysql/routine/frame.h"
+#include "agent/planner/routine/frame.h"
 #include "agent/planner/schema/table.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"

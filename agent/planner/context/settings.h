@@ -5,8 +5,8 @@
  *
  * Pure.
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_SETTINGS_H
-#define DROVER_AGENT_MYSQL_SESSION_SETTINGS_H
+#ifndef DROVER_AGENT_PLANNER_CONTEXT_SETTINGS_H
+#define DROVER_AGENT_PLANNER_CONTEXT_SETTINGS_H
 
 #include "common/err.h"
 #include "common/proto/value.h"

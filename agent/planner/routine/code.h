@@ -9,8 +9,8 @@
  *
  * Pure.
  */
-#ifndef DROVER_AGENT_MYSQL_ROUTINE_CODE_H
-#define DROVER_AGENT_MYSQL_ROUTINE_CODE_H
+#ifndef DROVER_AGENT_PLANNER_ROUTINE_CODE_H
+#define DROVER_AGENT_PLANNER_ROUTINE_CODE_H
 
 #include "agent/planner/parse/tree.h"
 #include "common/mysql/type.h"

@@ -1,4 +1,4 @@
-#include "agent/mysql/routine/frame.h"
+#include "agent/planner/routine/frame.h"
 
 #include "agent/planner/plan.h"
 #include "agent/planner/schema/table.h"

@@ -7,8 +7,8 @@
  *
  * Threads: the session's.
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_VARIABLES_H
-#define DROVER_AGENT_MYSQL_SESSION_VARIABLES_H
+#ifndef DROVER_AGENT_PLANNER_CONTEXT_VARIABLES_H
+#define DROVER_AGENT_PLANNER_CONTEXT_VARIABLES_H
 
 #include "common/err.h"
 #include "common/mysql/type.h"

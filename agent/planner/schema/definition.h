@@ -6,8 +6,8 @@
  *
  * The text is the client's; code.h makes steps of it when it is called. Pure.
  */
-#ifndef DROVER_AGENT_MYSQL_ROUTINE_DEFINITION_H
-#define DROVER_AGENT_MYSQL_ROUTINE_DEFINITION_H
+#ifndef DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
+#define DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 
 #include "common/mysql/own_views.h"
 #include "agent/planner/parse/tree.h"

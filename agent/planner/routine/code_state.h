@@ -2,10 +2,10 @@
  *
  * The first error stays in `rc`. Behind it steps and names are written to a place where they are
  * lost, so that no caller has to ask. */
-#ifndef DROVER_AGENT_MYSQL_ROUTINE_MAKING_H
-#define DROVER_AGENT_MYSQL_ROUTINE_MAKING_H
+#ifndef DROVER_AGENT_PLANNER_ROUTINE_CODE_STATE_H
+#define DROVER_AGENT_PLANNER_ROUTINE_CODE_STATE_H
 
-#include "agent/mysql/routine/code.h"
+#include "agent/planner/routine/code.h"
 #include "agent/planner/schema/table.h"
 
 struct label {
