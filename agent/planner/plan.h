@@ -1,19 +1,15 @@
-/* What a client's statement becomes: the planner (planner.h) fills `struct plan` from MySQL's
- * SQL, and translate_next() from what MySQL's grammar does not know: SQLite's own SQL, and drover's
- * statements on users, rights and the cluster.
+/* A plan: the SQLite statements that a client's statement becomes, and what the session must know
+ * to run them and report the result. plan_next() (planner.h) builds it from MySQL's SQL, and
+ * translate_next() from statements outside MySQL's grammar.
  *
- * SQLite's SQL is copied token by token. Only this differs: texts have MySQL's escapes, "a" is a
- * text where it is inserted or compared with, parameters are numbered, @a and @@a are their values,
- * as are DATABASE() and the like, shop.t runs in the database shop, and functions of MySQL's that
- * have words of SQLite's for a name get another one.
- *
- * Pure: it uses only the text and the given context. Bounds: PLAN_SQL_BYTES_MAX for a statement.
+ * Bounds: PLAN_STATEMENTS_MAX statements of PLAN_SQL_BYTES_MAX bytes in total.
  */
 #ifndef DROVER_AGENT_PLANNER_PLAN_H
 #define DROVER_AGENT_PLANNER_PLAN_H
 
 #include "agent/planner/translate/lexer.h"
 #include "agent/planner/context/variables.h"
+#include "agent/planner/parse/tree.h"
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 
@@ -240,10 +236,5 @@ bool plan_has_mode(const struct variables *v, const char *mode);
 
 /* What an sql_mode means for the parser: enum parse_mode. */
 unsigned plan_modes(struct slice modes);
-
-/* Copies the next statement and moves *l behind it and its semicolon. Returns 1; 0: there is
- * none; ERR_UNSUPPORTED, ERR_INVALID (the text cannot be parsed), ERR_NOT_FOUND (a variable),
- * ERR_LIMIT. */
-int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c, struct err *e);
 
 #endif

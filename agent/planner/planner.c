@@ -1,7 +1,7 @@
 #include "agent/planner/planner.h"
 
 #include "agent/planner/authorize.h"
-#include "agent/mysql/session/calls.h"
+#include "agent/planner/context/session_call.h"
 #include "agent/planner/dml/change.h"
 #include "agent/planner/expr/operand.h"
 #include "agent/planner/routine/frame.h"

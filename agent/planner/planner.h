@@ -10,8 +10,8 @@
 
 #include "agent/planner/schema/catalog.h"
 #include "agent/planner/plan.h"
-#include "agent/mysql/session/locked.h"
-#include "agent/mysql/session/temporary.h"
+#include "agent/planner/context/locked_tables.h"
+#include "agent/planner/context/temporary_tables.h"
 
 struct plan_context {
 	const struct plan_session *session;

@@ -1,17 +1,16 @@
 /* Types of columns and of expressions' values, as MySQL has them.
  *
- * How SQLite holds them in tables with a definition of ours (define/table.h): whole numbers, BIT
- * and YEAR as integers, those from 2^63 on as eight bytes (number.h), DECIMAL as integers and reals
- * rounded to their scale, or as texts that sort (my_type_keyed), dates and times as the text that
- * MySQL shows, with as many digits of the second as the type has, ENUM and SET as their text,
- * binary types as blobs, everything else as text. Pure.
+ * How SQLite holds them in tables with a definition of ours (agent/planner/schema/table.h): whole
+ * numbers, BIT and YEAR as integers, those from 2^63 on as eight bytes (number.h), DECIMAL as
+ * integers and reals rounded to their scale, or as texts that sort (my_type_keyed), dates and times
+ * as the text that MySQL shows, with as many digits of the second as the type has, ENUM and SET as
+ * their text, binary types as blobs, everything else as text. Pure.
  */
 #ifndef DROVER_COMMON_MYSQL_TYPE_H
 #define DROVER_COMMON_MYSQL_TYPE_H
 
 #include "common/err.h"
 #include "common/mysql/collation.h"
-#include "agent/planner/parse/tree.h"
 
 /* In the order in which MySQL widens them, within each kind. */
 enum my_base {
@@ -98,13 +97,6 @@ static inline bool my_type_binary(struct my_type t)
 /* The type with MySQL's usual lengths: my_type(MY_INT).length is 11. */
 struct my_type my_type(enum my_base base);
 
-/* Reads a TYPE node. `collation`: of the table, for texts without their own. `name`: of the column
- * or, in a CAST, the value's text: MySQL's errors tell it ("#1426/42000 Too big precision specified
- * for 'a'. Maximum is 65"). */
-int my_type_read(const struct ast *type, uint16_t collation, struct slice name,
-		 struct ast_memory *memory, struct my_type *ret_type, struct err *e);
-/* The bytes that a HEX or BITS node stands for; .p is NULL: no memory. */
-struct slice my_bytes_read(const struct ast *x, struct ast_memory *memory);
 /* "int(10) unsigned", "enum('a','b')": as SHOW CREATE TABLE has it, without character set. */
 void my_type_print(struct my_type t, struct buf *b);
 /* "int", "enum": DATA_TYPE of information_schema. */

@@ -1,6 +1,7 @@
 /* What statements become while some of a cluster's nodes are of release 0.1.0, and SQLite's own
  * SQL: most of it is shown by what it does in a database. */
 #include "agent/planner/planner.h"
+#include "agent/planner/translate/translate.h"
 #include "agent/store/functions/functions.h"
 
 #include <setjmp.h>

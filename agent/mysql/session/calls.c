@@ -9,24 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 
 #define PAUSE_MS 20	  /* before the first repetition; then twice as long, up to */
 #define PAUSE_MS_MAX 400  /* … this */
 #define SLEEP_MS_MAX 1000 /* then it looks whether the client is still there */
-
-enum call_what call_of(struct slice name)
-{
-	static const char *const names[] = {"GET_LOCK",	    "RELEASE_LOCK", "RELEASE_ALL_LOCKS",
-					    "IS_FREE_LOCK", "IS_USED_LOCK", "SLEEP"};
-	unsigned i = 0;
-
-	while (i < CALL_NONE && (strlen(names[i]) != name.n ||
-				 strncasecmp(names[i], (const char *)name.p, name.n) != 0))
-		i++;
-	return (enum call_what)i;
-}
 
 /* --- arguments --- */
 

@@ -13,20 +13,9 @@
 #define DROVER_AGENT_MYSQL_SESSION_CALLS_H
 
 #include "agent/mysql/session/advisory.h"
+#include "agent/planner/context/session_call.h"
 #include "agent/planner/parse/tree.h"
 #include "common/proto/value.h"
-
-#define CALLS_MAX 16 /* in a statement */
-
-enum call_what {
-	CALL_GET_LOCK,
-	CALL_RELEASE_LOCK,
-	CALL_RELEASE_ALL_LOCKS,
-	CALL_IS_FREE_LOCK,
-	CALL_IS_USED_LOCK,
-	CALL_SLEEP,
-	CALL_NONE,
-};
 
 /* The call that is being answered. */
 struct call {
@@ -41,9 +30,6 @@ struct call {
 	uint32_t params_n;
 	uint32_t released;
 };
-
-/* What this function is; CALL_NONE: not one of them. */
-enum call_what call_of(struct slice name);
 
 struct mysql_conn;
 struct sql_answer;

@@ -6,31 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BYTES_MAX (4u << 20)
-
-void locked_init(struct locked *l)
-{
-	l->database[0] = 0;
-	buf_init(&l->names, BYTES_MAX);
-	buf_init(&l->unlocks, BYTES_MAX);
-}
-
-void locked_done(struct locked *l)
-{
-	l->database[0] = 0;
-	buf_done(&l->names);
-	buf_done(&l->unlocks);
-}
-
-char locked_as(const struct locked *l, struct slice name)
-{
-	const char *at = (const char *)l->names.data, *end = at + l->names.len;
-
-	while (at < end && !my_name_eq(slice_str(at + 1), name))
-		at += strlen(at) + 1;
-	return at < end ? *at : 0;
-}
-
 static void put_statement(struct plan *d, const char *text, size_t n)
 {
 	buf_append(&d->sql, text, n);
@@ -102,7 +77,7 @@ static void lock(struct mysql_conn *c, const struct ast *x)
 	struct buf sql;
 	char name[128];
 
-	buf_init(&sql, BYTES_MAX);
+	buf_init(&sql, LOCKED_BYTES_MAX);
 	for (const struct ast *t = x->first; t; t = t->next) {
 		const struct ast *alias = t->kind == AST_TABLE ? ast_find(t, AST_ALIAS) : NULL;
 		struct slice called = alias ? alias->text : t->text;

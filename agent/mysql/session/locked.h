@@ -19,22 +19,10 @@
 #define DROVER_AGENT_MYSQL_SESSION_LOCKED_H
 
 #include "agent/planner/parse/tree.h"
-#include "common/proto/sql.h"
+#include "agent/planner/context/locked_tables.h"
 
 #define LOCKED_MAX 10000
 #define LOCKED_IN_TABLE_MAX 1000 /* a hidden table has at most 2000 columns */
-
-struct locked {
-	char database[SQL_NAMESPACE_MAX]; /* "": nothing is locked */
-	struct buf names;   /* "r" or "w" and how the statement calls the table, ended by a NUL */
-	struct buf unlocks; /* the statements that end the locks, each ended by a NUL */
-};
-
-void locked_init(struct locked *l);
-void locked_done(struct locked *l);
-
-/* How the session has locked the table: 'r', 'w', or 0. */
-char locked_as(const struct locked *l, struct slice name);
 
 struct mysql_conn;
 void locked_run(struct mysql_conn *c, const struct ast *x); /* LOCK_TABLES or UNLOCK */

@@ -22,55 +22,16 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_TEMPORARY_H
 #define DROVER_AGENT_MYSQL_SESSION_TEMPORARY_H
 
-#include "agent/planner/schema/catalog.h"
-#include "common/mysql/temporary.h"
+#include "agent/planner/context/temporary_tables.h"
 
 #define TEMPORARIES_MAX 256
 #define TEMPORARIES_NODE_MAX 4096
 
-/* The session's tables in one database. */
-struct temporary_database {
-	struct temporary_database *next;
-	char name[SQL_NAMESPACE_MAX];
-	struct catalog *tables; /* by their stored names; NULL: none yet */
-	bool stale;		/* they have to be read again, */
-	uint64_t least;		/* as of this entry */
-};
-
-/* A table that the session has dropped, and that may still be there. */
-struct temporary_gone {
-	struct temporary_gone *next;
-	/* Once it is not there any more, it is forgotten. NULL: only when the session ends. */
-	const struct temporary_database *in;
-	size_t n;
-	uint8_t name[]; /* as stored */
-};
-
-struct temporaries {
-	char prefix[TEMPORARY_NUMBER_AT + 1]; /* of the stored names */
-	uint32_t made_n;		      /* or renamed so far; the next one's number */
-	uint32_t from_n;		      /* all those before are gone */
-	uint64_t made_in;		      /* the transaction in which the newest was made */
-	struct temporary_database *first;
-	struct temporary_gone *gone;
-	struct buf rows; /* an INSERT … SELECT that follows the definition */
-};
-
 struct mysql_conn;
 
-void temporaries_init(struct temporaries *t, uint64_t process, uint32_t connection);
-void temporaries_done(struct temporaries *t);
 /* The session ends, or begins afresh: it has none any more. */
 void temporaries_leave(struct mysql_conn *c);
 
-/* Has the session any, or may it have? `t` may be NULL. */
-bool temporaries_any(const struct temporaries *t);
-/* NULL: the session has had none in that database. */
-struct temporary_database *temporaries_in(const struct temporaries *t, const char *database);
-/* The table that the session calls so; NULL: none. */
-const struct catalog_table *temporaries_find(const struct temporary_database *in,
-					     struct slice name);
-uint32_t temporaries_count(const struct temporaries *t);
 /* Would others harm the session if they took it for dead? */
 bool temporaries_live(const struct mysql_conn *c);
 /* Has the session dropped this one? */

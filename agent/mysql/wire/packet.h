@@ -13,6 +13,7 @@
 #define DROVER_AGENT_MYSQL_WIRE_PACKET_H
 
 #include "common/err.h"
+#include "common/mysql/packet_type.h"
 #include "common/proto/wire.h"
 
 #define PACKET_FRAME_MAX 0xffffffu
@@ -137,35 +138,6 @@ void packet_ok_changed(struct packet_out *o, uint64_t affected, uint64_t last_id
 void packet_eof(struct packet_out *o, uint16_t status, uint16_t warnings);
 void packet_error(struct packet_out *o, unsigned number, const char *state, const char *text);
 
-/* Column types that are sent. */
-enum packet_type {
-	TYPE_TINY = 1,
-	TYPE_SHORT = 2,
-	TYPE_LONG = 3,
-	TYPE_FLOAT = 4,
-	TYPE_DOUBLE = 5,
-	TYPE_NULL = 6,
-	TYPE_TIMESTAMP = 7,
-	TYPE_LONGLONG = 8,
-	TYPE_INT24 = 9,
-	TYPE_DATE = 10,
-	TYPE_TIME = 11,
-	TYPE_DATETIME = 12,
-	TYPE_YEAR = 13,
-	TYPE_VARCHAR = 15,
-	TYPE_BIT = 16,
-	TYPE_JSON = 245,
-	TYPE_NEWDECIMAL = 246,
-	TYPE_ENUM = 247,
-	TYPE_SET = 248,
-	TYPE_TINY_BLOB = 249,
-	TYPE_MEDIUM_BLOB = 250,
-	TYPE_LONG_BLOB = 251,
-	TYPE_BLOB = 252,
-	TYPE_VAR_STRING = 253,
-	TYPE_STRING = 254,
-	TYPE_GEOMETRY = 255,
-};
 enum packet_column_flag {
 	COLUMN_NOT_NULL = 1,
 	COLUMN_PRIMARY_KEY = 2,

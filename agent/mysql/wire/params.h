@@ -3,23 +3,10 @@
 #define DROVER_AGENT_MYSQL_WIRE_PARAMS_H
 
 #include "agent/mysql/wire/packet.h"
-#include "common/proto/value.h"
-
-#define PARAM_TEXT_MAX 32 /* for a date or time */
-
-struct param {
-	uint16_t type;	       /* as last sent: packet_type, and 0x8000 for unsigned */
-	struct buf *long_data; /* from COM_STMT_SEND_LONG_DATA; NULL: none */
-	struct value value;
-	struct slice variable; /* that EXECUTE … USING has named for it; .p NULL: none */
-	char text[PARAM_TEXT_MAX];
-};
+#include "agent/planner/context/param.h"
 
 /* *r must be at the bitmap of NULLs. The values point into the packet, or into the params. false:
  * malformed. */
 bool params_decode(struct rd *r, struct param *params, uint32_t n);
-/* Does SQLite compare it as MySQL does, with a text or with a number? NULL suits both. */
-bool params_suits_text(const struct param *p);
-bool params_suits_number(const struct param *p);
 
 #endif

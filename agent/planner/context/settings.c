@@ -1,6 +1,6 @@
 #include "agent/planner/context/settings.h"
 
-#include "agent/mysql/wire/charset.h"
+#include "common/mysql/encoding.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/zone.h"
 #include "common/version.h"

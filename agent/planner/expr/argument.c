@@ -2,7 +2,7 @@
  *
  * Our functions see SQLite's values, in which an ENUM and a TIME are texts like any other. What
  * only the type tells is settled here. */
-#include "agent/mysql/wire/params.h"
+#include "agent/planner/context/param.h"
 #include "agent/planner/expr/operand.h"
 #include "common/mysql/number.h"
 

@@ -4,7 +4,7 @@
  * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
  * a query is planned for each execution, and so is one that compares a text or a number with a
  * parameter that is something else, or a number that SQLite does not hold exactly. */
-#include "agent/mysql/wire/params.h"
+#include "agent/planner/context/param.h"
 #include "agent/planner/expr/operand.h"
 #include "common/mysql/decimal.h"
 

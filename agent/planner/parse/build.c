@@ -80,14 +80,14 @@ bool parse_is_name(const struct parser *p)
 struct slice parse_content(struct parser *p)
 {
 	bool escaped;
-	struct slice text = parts_content(&p->s, &p->tok, &escaped);
+	struct slice text = my_token_content(&p->s, &p->tok, &escaped);
 
 	if (escaped && !p->rc) {
 		uint8_t *to = ast_allocate(p->memory, text.n);
 		if (!to)
 			parse_too_much(p, "there is no memory for it");
 		else
-			text = slice_of(to, parts_unescape(&p->s, &p->tok, to));
+			text = slice_of(to, my_token_unescape(&p->s, &p->tok, to));
 	}
 	parse_take(p);
 	return text;

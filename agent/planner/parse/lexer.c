@@ -23,7 +23,7 @@ static const uint8_t classes[256] = {
 };
 
 /* The byte `i` places on, 0 behind the end. */
-static uint8_t ahead(const struct parts *s, size_t i)
+static uint8_t ahead(const struct my_lexer *s, size_t i)
 {
 	return (size_t)(s->end - s->p) > i ? s->p[i] : 0;
 }
@@ -33,13 +33,13 @@ static bool is(uint8_t c, unsigned class)
 	return classes[c] & class;
 }
 
-static void skip(struct parts *s, unsigned class)
+static void skip(struct my_lexer *s, unsigned class)
 {
 	while (s->p < s->end && is(*s->p, class))
 		s->p++;
 }
 
-static bool skip_comment(struct parts *s)
+static bool skip_comment(struct my_lexer *s)
 {
 	const uint8_t *end = memmem(s->p + 2, (size_t)(s->end - s->p) - 2, "*/", 2);
 
@@ -50,7 +50,7 @@ static bool skip_comment(struct parts *s)
 }
 
 /* An executable comment that is not for this version may have others inside. */
-static bool skip_executable(struct parts *s)
+static bool skip_executable(struct my_lexer *s)
 {
 	const uint8_t *begin = s->p;
 
@@ -70,7 +70,7 @@ static bool skip_executable(struct parts *s)
 }
 
 /* MySQL reads five or six digits as the version; others belong to the text. */
-static bool enter_comment(struct parts *s)
+static bool enter_comment(struct my_lexer *s)
 {
 	bool mariadb = ahead(s, 2) == 'M' && ahead(s, 3) == '!';
 	const uint8_t *p = s->p + (mariadb ? 4 : 3);
@@ -92,7 +92,7 @@ static bool enter_comment(struct parts *s)
 }
 
 /* Returns false at a comment without end. */
-static bool skip_space(struct parts *s)
+static bool skip_space(struct my_lexer *s)
 {
 	for (;;) {
 		uint8_t c = ahead(s, 0), next = ahead(s, 1);
@@ -114,13 +114,13 @@ static bool skip_space(struct parts *s)
 	}
 }
 
-static bool escapes(const struct parts *s, uint8_t quote)
+static bool escapes(const struct my_lexer *s, uint8_t quote)
 {
 	return quote != '`' && !(s->o->modes & PARSE_NO_BACKSLASH_ESCAPES);
 }
 
 /* Takes what is quoted; s->p is at the first quote. */
-static enum word quoted(struct parts *s, enum word word)
+static enum word quoted(struct my_lexer *s, enum word word)
 {
 	uint8_t quote = *s->p++;
 	bool escaping = escapes(s, quote);
@@ -141,7 +141,7 @@ static enum word quoted(struct parts *s, enum word word)
 }
 
 /* x'1f', b'101': S_BAD with other digits in it. */
-static enum word quoted_digits(struct parts *s, enum word word)
+static enum word quoted_digits(struct my_lexer *s, enum word word)
 {
 	const uint8_t *p = s->p += 2;
 
@@ -153,7 +153,7 @@ static enum word quoted_digits(struct parts *s, enum word word)
 	return word;
 }
 
-static enum word number(struct parts *s)
+static enum word number(struct my_lexer *s)
 {
 	const uint8_t *begin = s->p;
 	enum word word = S_INTEGER;
@@ -191,7 +191,7 @@ static enum word number(struct parts *s)
 }
 
 /* @name, @'name', also a host behind a user's name; "@@" alone, its name comes next. */
-static enum word variable(struct parts *s)
+static enum word variable(struct my_lexer *s)
 {
 	s->p++;
 	uint8_t c = ahead(s, 0);
@@ -226,7 +226,7 @@ static const uint16_t single[128] = {
 	[':'] = S_COLON, ['?'] = S_PARAM,
 };
 
-static enum word symbol(struct parts *s)
+static enum word symbol(struct my_lexer *s)
 {
 	uint8_t c = *s->p;
 	size_t left = (size_t)(s->end - s->p);
@@ -244,7 +244,7 @@ static enum word symbol(struct parts *s)
 	return c < sizeof single / sizeof single[0] && single[c] ? single[c] : S_BAD;
 }
 
-static enum word name(struct parts *s)
+static enum word name(struct my_lexer *s)
 {
 	const uint8_t *begin = s->p;
 	uint8_t next = ahead(s, 1);
@@ -262,15 +262,15 @@ static enum word name(struct parts *s)
 }
 
 /* Directly behind a name a dot belongs to the name: a.1b is no .1 */
-static bool begins_fraction(const struct parts *s)
+static bool begins_fraction(const struct my_lexer *s)
 {
 	return ahead(s, 0) == '.' && is(ahead(s, 1), DIGIT) &&
 	       !(s->p > s->begin && (is(s->p[-1], NAME) || s->p[-1] == '`'));
 }
 
-struct part parts_next(struct parts *s)
+struct my_token my_lexer_next(struct my_lexer *s)
 {
-	struct part t = {.word = S_BAD, .at = 0};
+	struct my_token t = {.word = S_BAD, .at = 0};
 
 	if (!skip_space(s)) {
 		t.at = (uint32_t)(s->p - s->begin);
@@ -306,7 +306,7 @@ struct part parts_next(struct parts *s)
 }
 
 /* Without quotes, @, and the letter before them. */
-static struct slice inside(const struct parts *s, const struct part *t, uint8_t *ret_quote)
+static struct slice inside(const struct my_lexer *s, const struct my_token *t, uint8_t *ret_quote)
 {
 	const uint8_t *p = s->begin + t->at, *end = p + t->n;
 	bool digits = t->word == S_HEX || t->word == S_BITS;
@@ -323,7 +323,7 @@ static struct slice inside(const struct parts *s, const struct part *t, uint8_t 
 	return slice_of(p, (size_t)(end - p));
 }
 
-struct slice parts_content(const struct parts *s, const struct part *t, bool *ret_escaped)
+struct slice my_token_content(const struct my_lexer *s, const struct my_token *t, bool *ret_escaped)
 {
 	uint8_t quote;
 	struct slice text = inside(s, t, &quote);
@@ -354,7 +354,7 @@ static uint8_t meant(uint8_t c)
 	}
 }
 
-size_t parts_unescape(const struct parts *s, const struct part *t, uint8_t *ret_text)
+size_t my_token_unescape(const struct my_lexer *s, const struct my_token *t, uint8_t *ret_text)
 {
 	uint8_t quote, *to = ret_text;
 	struct slice text = inside(s, t, &quote);

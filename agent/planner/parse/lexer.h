@@ -1,8 +1,8 @@
-/* Splits the text of MySQL's SQL into its smallest parts. Private to the parser.
+/* Splits the text of MySQL's SQL into tokens. Private to the parser.
  *
  * One pass without memory of its own: it is only a position, and a copy of it looks ahead.
  * Comments are skipped; executable ones are read as text where their version is not above the
- * server's. A part that has no end (a quote, a comment) is S_BAD, and reaches to the end.
+ * server's. A token that has no end (a quote, a comment) is S_BAD, and reaches to the end.
  */
 #ifndef DROVER_AGENT_PLANNER_PARSE_LEXER_H
 #define DROVER_AGENT_PLANNER_PARSE_LEXER_H
@@ -10,22 +10,23 @@
 #include "common/buf.h"
 #include "agent/planner/parse/parse.h"
 
-struct parts {
+struct my_lexer {
 	const uint8_t *begin, *p, *end;
 	const struct parse_options *o;
 	bool executable; /* inside of an executable comment */
 };
 
-struct part {
+struct my_token {
 	enum word word;
 	uint32_t at, n;
 };
 
-struct part parts_next(struct parts *s);
+struct my_token my_lexer_next(struct my_lexer *s);
 
-/* Its text without quotes. *ret_escaped: it has escapes or doubled quotes, which parts_unescape
+/* Its text without quotes. *ret_escaped: it has escapes or doubled quotes, which my_token_unescape
  * writes out, into a place that is as long as the text. */
-struct slice parts_content(const struct parts *s, const struct part *t, bool *ret_escaped);
-size_t parts_unescape(const struct parts *s, const struct part *t, uint8_t *ret_text);
+struct slice my_token_content(const struct my_lexer *s, const struct my_token *t,
+			      bool *ret_escaped);
+size_t my_token_unescape(const struct my_lexer *s, const struct my_token *t, uint8_t *ret_text);
 
 #endif

@@ -18,12 +18,12 @@ static struct ast *text(struct parser *p)
 	b = parse_begin_with(p, AST_TEXT, first);
 	while (p->tok.word == S_TEXT) {
 		struct ast *part = parse_leaf(p, AST_TEXT);
-		struct part t = {.word = S_TEXT, .at = part->at, .n = part->n};
+		struct my_token t = {.word = S_TEXT, .at = part->at, .n = part->n};
 		bool escaped;
-		part->text = parts_content(&p->s, &t, &escaped);
+		part->text = my_token_content(&p->s, &t, &escaped);
 		uint8_t *to = escaped ? ast_allocate(p->memory, part->n) : NULL;
 		if (to)
-			part->text = slice_of(to, parts_unescape(&p->s, &t, to));
+			part->text = slice_of(to, my_token_unescape(&p->s, &t, to));
 		parse_add(p, &b, part);
 	}
 	for (const struct ast *part = b.node->first; part; part = part->next)

@@ -10,7 +10,7 @@ void parse_take(struct parser *p)
 	if (p->rc)
 		return;
 	p->end = p->tok.at + p->tok.n;
-	p->tok = parts_next(&p->s);
+	p->tok = my_lexer_next(&p->s);
 }
 
 bool parse_take_if(struct parser *p, enum word word)
@@ -37,15 +37,15 @@ void parse_expect(struct parser *p, enum word word)
 
 enum word parse_peek(const struct parser *p)
 {
-	struct parts ahead = p->s;
+	struct my_lexer ahead = p->s;
 
-	return parts_next(&ahead).word;
+	return my_lexer_next(&ahead).word;
 }
 
 static void fail(struct parser *p, int rc)
 {
 	p->rc = rc;
-	p->tok = (struct part){.word = S_END, .at = p->end};
+	p->tok = (struct my_token){.word = S_END, .at = p->end};
 }
 
 static bool is_blank(uint8_t c)
@@ -72,13 +72,13 @@ static struct slice near_of(const struct parser *p, const uint8_t *at)
 /* Lines begin to count at the statement, and those inside of quotes do not. */
 static unsigned line_of(const struct parser *p, uint32_t at)
 {
-	struct parts s = {.begin = p->s.begin, .p = p->start, .end = p->s.end, .o = p->s.o};
+	struct my_lexer s = {.begin = p->s.begin, .p = p->start, .end = p->s.end, .o = p->s.o};
 	unsigned line = 1;
 
 	while (is_blank(*s.p) && s.p < s.end)
 		s.p++;
 	for (const uint8_t *from = s.p; from < p->s.begin + at;) {
-		struct part t = parts_next(&s);
+		struct my_token t = my_lexer_next(&s);
 		for (; from < p->s.begin + t.at; from++)
 			line += *from == '\n';
 		from += t.n;

@@ -1,6 +1,6 @@
 /* Private to the parser: what its files share.
  *
- * `tok` is the current part of the text, not taken yet. The first error stays: after it `tok` is
+ * `tok` is the current token, not taken yet. The first error stays: after it `tok` is
  * S_END, so that every loop ends, and nodes are still returned, but mean nothing. No function here
  * returns NULL unless it says so.
  *
@@ -12,10 +12,10 @@
 #include "agent/planner/parse/lexer.h"
 
 struct parser {
-	struct parts s; /* behind `tok` */
-	struct part tok;
+	struct my_lexer s; /* behind `tok` */
+	struct my_token tok;
 	const uint8_t *start; /* of the statement */
-	uint32_t end;	      /* of the part that was taken last */
+	uint32_t end;	      /* of the token that was taken last */
 	struct ast_memory *memory;
 	struct err *e;
 	int rc;
@@ -35,7 +35,7 @@ bool parse_take_if(struct parser *p, enum word word);
 bool parse_take_both(struct parser *p, enum word first, enum word second);
 void parse_expect(struct parser *p, enum word word);
 enum word parse_peek(const struct parser *p); /* the word behind the current one */
-/* The current part is wrong: MySQL's error 1064. */
+/* The current token is wrong: MySQL's error 1064. */
 void parse_wrong(struct parser *p);
 void parse_too_much(struct parser *p, const char *what);
 /* Around each recursion; after false, the recursion must not go on. */
@@ -48,18 +48,18 @@ struct builder {
 	struct ast **last;
 };
 
-/* The new node begins at the current part, or with `first`, which becomes its child. */
+/* The new node begins at the current token, or with `first`, which becomes its child. */
 struct builder parse_begin(struct parser *p, enum ast_kind kind);
 struct builder parse_begin_with(struct parser *p, enum ast_kind kind, struct ast *first);
 void parse_add(struct parser *p, struct builder *b, struct ast *child); /* NULL: none */
 struct ast *parse_end(struct parser *p, struct builder *b);
-/* Takes the current part as a node without children. */
+/* Takes the current token as a node without children. */
 struct ast *parse_leaf(struct parser *p, enum ast_kind kind);
 /* The same with its word. */
 struct ast *parse_word(struct parser *p, enum ast_kind kind);
 
 bool parse_is_name(const struct parser *p);
-struct slice parse_content(struct parser *p); /* takes the current part, whatever it is */
+struct slice parse_content(struct parser *p); /* takes the current token, whatever it is */
 struct slice parse_name(struct parser *p);
 struct slice parse_name_behind_dot(struct parser *p); /* where every word is one */
 struct slice parse_text(struct parser *p);	      /* a text in quotes */

@@ -1,4 +1,4 @@
-/* Private to code.c and declare.c: a routine's code while it is being made.
+/* Private to code.c and code_declare.c: a routine's code while it is being made.
  *
  * The first error stays in `rc`. Behind it steps and names are written to a place where they are
  * lost, so that no caller has to ask. */
@@ -38,7 +38,7 @@ struct code_step *making_add(struct making *a, enum code_kind kind, const struct
 bool making_has_room(struct making *a, uint32_t n);
 void making_body(struct making *a, const struct ast *x);
 
-/* declare.c */
+/* code_declare.c */
 uint32_t making_find(const struct making *a, enum code_what what, struct slice name);
 /* Refuse a NAME, or those in a list, that is no variable. */
 void making_check_name(struct making *a, const struct ast *x);

@@ -9,7 +9,7 @@
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 #define DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 
-#include "agent/mysql/session/calls.h"
+#include "agent/planner/context/session_call.h"
 #include "agent/planner/translate/lexer.h"
 #include "agent/planner/routine/code.h"
 #include "agent/planner/schema/definition.h"

@@ -15,7 +15,7 @@
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 #define DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 
-#include "common/mysql/type.h"
+#include "agent/planner/schema/type_read.h"
 
 enum my_column_flag {
 	MY_NOT_NULL = 1 << 0,

@@ -1,6 +1,6 @@
-/* The type that a TYPE node names. */
+#include "agent/planner/schema/type_read.h"
+
 #include "common/mysql/number.h"
-#include "common/mysql/type.h"
 
 #include <string.h>
 

@@ -14,6 +14,7 @@
 #define DROVER_AGENT_PLANNER_TRANSLATE_FALLBACK_H
 
 #include "agent/planner/planner.h"
+#include "agent/planner/translate/translate.h"
 
 /* `planned`: what plan_next() returned for the statement at *l, PLAN_NOT or an error with its text
  * in *e. Returns as translate_next() does, or PLAN_WAITS. */

@@ -1,0 +1,25 @@
+#include "agent/planner/context/param.h"
+
+#include "common/mysql/number.h"
+
+#include <math.h>
+#include <string.h>
+
+bool params_suits_text(const struct param *p)
+{
+	return p->value.type == VALUE_NULL ||
+	       (p->value.type == VALUE_TEXT && (p->type & 0xff) != TYPE_NEWDECIMAL);
+}
+
+bool params_suits_number(const struct param *p)
+{
+	struct slice s = p->value.s;
+
+	if (p->value.type == VALUE_REAL)
+		return fabs(p->value.r) < 0x1p63;
+	if (p->value.type != VALUE_TEXT)
+		return p->value.type != VALUE_BLOB || (p->type & 0xff) != TYPE_LONGLONG;
+	if (s.n == 0 || number_length(s) != s.n || fabs(number_of_text(s)) >= 9.2e18)
+		return false;
+	return s.n <= 15 || !memchr(s.p, '.', s.n);
+}

@@ -1,0 +1,22 @@
+/* A parameter of a prepared statement, with the type that the client sent. */
+#ifndef DROVER_AGENT_PLANNER_CONTEXT_PARAM_H
+#define DROVER_AGENT_PLANNER_CONTEXT_PARAM_H
+
+#include "common/mysql/packet_type.h"
+#include "common/proto/value.h"
+
+#define PARAM_TEXT_MAX 32 /* for a date or time */
+
+struct param {
+	uint16_t type;	       /* as last sent: packet_type, and 0x8000 for unsigned */
+	struct buf *long_data; /* from COM_STMT_SEND_LONG_DATA; NULL: none */
+	struct value value;
+	struct slice variable; /* that EXECUTE … USING has named for it; .p NULL: none */
+	char text[PARAM_TEXT_MAX];
+};
+
+/* Does SQLite compare it as MySQL does, with a text or with a number? NULL suits both. */
+bool params_suits_text(const struct param *p);
+bool params_suits_number(const struct param *p);
+
+#endif

@@ -1,0 +1,448 @@
+#include "agent/planner/translate/translate.h"
+
+#include "agent/sql/command.h"
+#include "agent/sql/names.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* --- copying --- */
+
+#define CASTS_MAX 100 /* inside of each other; SQLite takes fewer */
+
+struct copy {
+	struct lexer l;
+	struct token tok, last; /* tok is not taken yet */
+	const struct plan_session *c;
+	struct plan *d;
+	struct err *e;
+	int rc;
+	unsigned blocks; /* open ones in a trigger, whose semicolons end nothing */
+	unsigned casts;	 /* open ones */
+	bool values;	 /* behind VALUES, where there are no names */
+	bool tables;	 /* it names one without its database */
+};
+
+static int fail(struct copy *t, int code, const char *what, struct slice near)
+{
+	if (!t->rc)
+		t->rc = err_set(t->e, code, "%s '%.*s'", what, (int)(near.n < 60 ? near.n : 60),
+				near.n ? (const char *)near.p : "");
+	t->tok = (struct token){.kind = TOKEN_END};
+	return t->rc;
+}
+
+static void take(struct copy *t)
+{
+	if (t->rc)
+		return;
+	t->last = t->tok;
+	t->tok = lexer_next(&t->l);
+	if (t->tok.kind == TOKEN_BAD)
+		fail(t, ERR_INVALID,
+		     "You have an error in your SQL syntax: a quote or comment does not end near",
+		     t->tok.text);
+}
+
+static bool ends(const struct copy *t)
+{
+	return t->tok.kind == TOKEN_END || (token_is_symbol(&t->tok, ";") && !t->blocks);
+}
+
+static void put(struct copy *t, struct slice s)
+{
+	struct buf *b = &t->d->sql;
+
+	if (t->tok.spaced || (b->len && isalnum(b->data[b->len - 1]) && s.n && isalnum(s.p[0])))
+		buf_append(b, " ", 1);
+	buf_append(b, s.p, s.n);
+}
+
+static void put_quoted(struct copy *t, struct slice s)
+{
+	put(t, slice_str("'"));
+	for (size_t i = 0; i < s.n; i++)
+		buf_append(&t->d->sql, s.p[i] == '\'' ? "''" : (const char *)&s.p[i],
+			   s.p[i] == '\'' ? 2 : 1);
+	buf_append(&t->d->sql, "'", 1);
+}
+
+static void put_value(struct copy *t, struct value v)
+{
+	char number[48];
+
+	if (v.type == VALUE_TEXT)
+		v = value_bytes(v.s); /* SQLite's texts end at a NUL */
+	if (v.type == VALUE_TEXT) {
+		put_quoted(t, v.s);
+		return;
+	}
+	if (v.type == VALUE_BLOB) {
+		put(t, slice_str("x'"));
+		buf_put_hex(&t->d->sql, v.s);
+		buf_append(&t->d->sql, "'", 1);
+		return;
+	}
+	if (v.type == VALUE_REAL)
+		value_real_text(v.r, number, sizeof number);
+	else
+		snprintf(number, sizeof number, "%lld", (long long)v.i);
+	put(t, v.type == VALUE_NULL ? slice_str("NULL") : slice_str(number));
+}
+
+/* A text with escapes, as SQLite writes it. */
+static void put_text(struct copy *t)
+{
+	struct buf value;
+
+	buf_init(&value, PLAN_SQL_BYTES_MAX);
+	token_value(&t->tok, t->l.plain_backslash, &value);
+	put_value(t, value_text(buf_slice(&value)));
+	buf_done(&value);
+}
+
+/* "a" is a text for MySQL and a name for SQLite: a text where it is inserted, or compared with. */
+static bool means_text(const struct copy *t)
+{
+	struct token next = lexer_peek(&t->l);
+
+	if (plan_has_mode(t->c->variables, "ANSI") || token_is_symbol(&next, ".") ||
+	    token_is_symbol(&t->last, "."))
+		return false;
+	return t->values || memchr(t->tok.text.p, '\\', t->tok.text.n) ||
+	       token_in(&t->last, "LIKE IN BETWEEN THEN ELSE REGEXP") ||
+	       (t->last.kind == TOKEN_SYMBOL && strchr("=<>", t->last.text.p[t->last.text.n - 1]));
+}
+
+static void put_variable(struct copy *t)
+{
+	struct value v;
+
+	t->d->fleeting = true;
+	if (variables_get(t->c->variables, t->tok.text, &v))
+		put_value(t, v);
+	else
+		fail(t, ERR_NOT_FOUND, "Unknown system variable", t->tok.text);
+}
+
+/* --- functions --- */
+
+static bool session_value(const struct copy *t, struct value *ret)
+{
+	const struct plan_session *c = t->c;
+
+	if (token_in(&t->tok, "DATABASE SCHEMA"))
+		*ret = c->database[0] ? value_text(slice_str(c->database)) : value_null();
+	else if (token_in(&t->tok, "USER CURRENT_USER SESSION_USER SYSTEM_USER"))
+		*ret = value_text(slice_str(c->user));
+	else if (token_is(&t->tok, "VERSION"))
+		variables_get(c->variables, slice_str("version"), ret);
+	else if (token_is(&t->tok, "CONNECTION_ID"))
+		*ret = value_int(c->connection);
+	else if (token_is(&t->tok, "LAST_INSERT_ID"))
+		*ret = value_int((int64_t)c->last_id);
+	else if (token_is(&t->tok, "ROW_COUNT"))
+		*ret = value_int(c->changes);
+	else if (token_is(&t->tok, "FOUND_ROWS"))
+		*ret = value_int(c->found_rows);
+	else
+		return false;
+	return true;
+}
+
+static void put_one(struct copy *t);
+
+/* Takes a type and tells its digits behind the point: the 2 of DECIMAL(5, 2). */
+static struct slice take_type(struct copy *t)
+{
+	struct slice scale = slice_str("0");
+	bool open = false;
+
+	for (; !ends(t) && (open || !token_is_symbol(&t->tok, ")")); take(t)) {
+		if (token_is_symbol(&t->last, ","))
+			scale = t->tok.text;
+		open = token_is_symbol(&t->tok, "(") || (open && !token_is_symbol(&t->tok, ")"));
+	}
+	return scale;
+}
+
+/* Puts a function in the place of the word CAST that was written at `at`. */
+static void cast_becomes(struct copy *t, size_t at, const char *function)
+{
+	struct buf *b = &t->d->sql;
+	size_t n = strlen(function), was = strlen("CAST");
+
+	if (!buf_reserve(b, n))
+		return;
+	memmove(b->data + at + n, b->data + at + was, b->len - at - was);
+	memcpy(b->data + at, function, n);
+	b->len += n - was;
+}
+
+/* SQLite takes every name as a type, and would make a number of all that is cast to one of these.
+ * Call at the AS. */
+static void put_cast_type(struct copy *t, size_t at)
+{
+	static const char *const functions[] = {"date", "time", "datetime", "json"};
+	struct token type = lexer_peek(&t->l);
+
+	if (token_in(&type, "INTERVAL UUID INET4 INET6")) {
+		fail(t, ERR_UNSUPPORTED, "This version of drover doesn't yet support a CAST to",
+		     type.text);
+	} else if (token_in(&type, "SIGNED UNSIGNED BINARY")) {
+		put(t, slice_str(token_is(&type, "BINARY") ? "AS BLOB" : "AS INTEGER"));
+		take_type(t);
+	} else if (token_in(&type, "DECIMAL DEC")) {
+		cast_becomes(t, at, "round");
+		put(t, slice_str(","));
+		put(t, take_type(t));
+	}
+	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
+		if (!token_is(&type, functions[i]))
+			continue;
+		cast_becomes(t, at, functions[i]);
+		take_type(t);
+	}
+}
+
+/* All of it but its last token, which is put and not taken. */
+static void put_cast(struct copy *t)
+{
+	unsigned depth = 0;
+
+	put(t, t->tok.text);
+	size_t at = t->d->sql.len - t->tok.text.n;
+	if (++t->casts > CASTS_MAX)
+		fail(t, ERR_LIMIT, "the statement is too complex: it is nested too deeply near",
+		     t->tok.text);
+	for (take(t); !ends(t); put_one(t)) {
+		if (depth == 1 && token_is(&t->tok, "AS") && buf_ok(&t->d->sql))
+			put_cast_type(t, at);
+		depth += token_is_symbol(&t->tok, "(");
+		if (ends(t) || (token_is_symbol(&t->tok, ")") && --depth == 0))
+			break;
+	}
+	t->casts--;
+	if (ends(t))
+		fail(t, ERR_INVALID,
+		     "You have an error in your SQL syntax: a CAST does not end near",
+		     t->last.text);
+	put(t, t->tok.text);
+}
+
+/* A call that SQLite cannot have under this name; false: it is none. */
+static bool put_call(struct copy *t)
+{
+	static const char *const names[][2] = {
+		{"IF", "iif"},
+		{"LEFT", "text_left"},
+		{"RIGHT", "text_right"},
+		{"ISNULL", "is_null"},
+		{"CURRENT_TIMESTAMP", "now"},
+		{"CURRENT_DATE", "curdate"},
+		{"CURRENT_TIME", "curtime"},
+	};
+	struct lexer ahead = t->l;
+	struct token open = lexer_next(&ahead), first = lexer_next(&ahead);
+	struct value v;
+
+	if (!token_is_symbol(&open, "(") || token_is_symbol(&t->last, "."))
+		return false;
+	if (token_is(&t->tok, "CAST") && !plan_has_mode(t->c->variables, "SQLITE")) {
+		put_cast(t);
+		return true;
+	}
+	if (token_is_symbol(&first, ")") && session_value(t, &v)) {
+		t->d->fleeting = true;
+		put_value(t, v);
+		take(t);
+		take(t);
+		return true;
+	}
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		if (!token_is(&t->tok, names[i][0]))
+			continue;
+		put(t, slice_str(names[i][1]));
+		return true;
+	}
+	return false;
+}
+
+/* --- names --- */
+
+/* shop.t runs in the database shop; the node removes the qualifier (agent/sql/names.h). */
+static void choose_database(struct copy *t)
+{
+	struct slice sql = buf_slice(&t->d->sql);
+	const char *own = t->c->database, *named = t->d->database;
+	bool unqualified = false;
+
+	if (t->rc || !sql.n || !memchr(sql.p, '.', sql.n))
+		return;
+	int rc = names_survey(sql, t->d->database, &unqualified, t->e);
+	if (rc == ERR_INVALID || (unqualified && named[0] && own[0] && strcasecmp(named, own) != 0))
+		rc = err_set(t->e, ERR_UNSUPPORTED,
+			     "This version of drover doesn't yet support 'one statement on tables "
+			     "of two databases'");
+	t->rc = rc;
+}
+
+/* After a word that a table's name follows. */
+static void put_table(struct copy *t)
+{
+	struct token next = lexer_peek(&t->l);
+	bool own = t->tok.text.n > 7 && strncasecmp((const char *)t->tok.text.p, "sqlite_", 7) == 0;
+
+	if (!token_names(&t->tok) || token_is_symbol(&next, "(") ||
+	    token_in(&t->tok, "IF INTO SELECT SET VALUES"))
+		return;
+	t->tables |= !own && !token_is_symbol(&next, ".");
+}
+
+static void put_one(struct copy *t)
+{
+	char number[16];
+
+	switch (t->tok.kind) {
+	case TOKEN_TEXT:
+	case TOKEN_DOUBLE:
+		if (t->tok.kind == TOKEN_TEXT ? memchr(t->tok.text.p, '\\', t->tok.text.n) ||
+							value_bytes(t->tok.text).type != VALUE_TEXT
+					      : means_text(t))
+			put_text(t);
+		else
+			put(t, t->tok.text);
+		break;
+	case TOKEN_VARIABLE:
+		put_variable(t);
+		break;
+	case TOKEN_PARAM:
+		snprintf(number, sizeof number, "?%u", ++t->d->params_n);
+		t->d->bound_n = t->d->params_n;
+		put(t, t->tok.text.n > 1 ? t->tok.text : slice_str(number));
+		break;
+	default:
+		if (t->tok.kind != TOKEN_WORD || !put_call(t))
+			put(t, t->tok.text);
+		break;
+	}
+	t->values |= token_is(&t->tok, "VALUES");
+	t->blocks += token_is(&t->tok, "CASE") && t->blocks;
+	t->blocks -= token_is(&t->tok, "END") && t->blocks;
+	take(t);
+	if (token_in(&t->last, "FROM JOIN INTO UPDATE TABLE EXISTS IGNORE"))
+		put_table(t);
+}
+
+/* --- statements --- */
+
+static bool take_transaction(struct copy *t)
+{
+	bool begin = token_is(&t->tok, "BEGIN"), back = token_is(&t->tok, "ROLLBACK");
+
+	struct token next = lexer_peek(&t->l);
+
+	if ((!begin && !back && !token_in(&t->tok, "COMMIT END")) || token_is(&next, "NOT"))
+		return false;
+	t->d->kind = begin ? PLAN_BEGIN : back ? PLAN_ROLLBACK : PLAN_COMMIT;
+	while (!ends(t)) /* IMMEDIATE, TRANSACTION */
+		take(t);
+	return true;
+}
+
+/* Statements about users, rights and the cluster are the same in all protocols. */
+static bool take_command(struct copy *t)
+{
+	const uint8_t *from = t->tok.text.p, *to = from;
+	struct copy at = *t;
+	struct command c;
+
+	if (!token_in(&t->tok, "CREATE ALTER DROP GRANT REVOKE CLUSTER SHOW SELECT WITH"))
+		return false;
+	for (; !ends(&at); take(&at))
+		to = at.tok.text.p + at.tok.text.n;
+	struct slice text = slice_of(from, (size_t)(to - from));
+	int rc = at.rc ? 0 : command_parse(text, &c, t->e);
+	bool space = token_in(&t->tok, "CREATE DROP SHOW");
+	if (rc == 0 && space) {
+		struct token next = lexer_peek(&t->l);
+		space = token_in(&next, "NAMESPACE NAMESPACES");
+	}
+	if (rc == 0 && (at.rc || (c.verb == COMMAND_NONE && !space)))
+		return false;
+	if (rc == 0 && c.has_privileges && c.bare && t->c->database[0])
+		rc = err_set(
+			t->e, ERR_UNSUPPORTED,
+			"privileges are granted on whole databases: write ON name.* or ON *.*");
+	bool reads = token_is(&t->tok, "SHOW") || c.verb == COMMAND_SYSTEM ||
+		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
+	*t = at;
+	t->rc = rc;
+	t->d->kind = reads ? PLAN_READ : PLAN_DATABASE;
+	buf_append(&t->d->sql, text.p, text.n);
+	return true;
+}
+
+/* What MySQL has, and SQLite would not even name. */
+static bool refuses(struct copy *t, const struct token *second)
+{
+	static const char kinds[] = "TEMP TEMPORARY USER ROLE EVENT SERVER "
+				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
+
+	if (!token_in(&t->tok, "GRANT REVOKE") &&
+	    !(token_in(&t->tok, "CREATE ALTER DROP") && token_in(second, kinds)) &&
+	    !(token_is(&t->tok, "ALTER") && token_in(second, "FUNCTION PROCEDURE")))
+		return false;
+	t->rc = err_set(t->e, ERR_UNSUPPORTED,
+			"This version of drover doesn't yet support '%.*s %.*s'",
+			(int)t->tok.text.n, (const char *)t->tok.text.p,
+			(int)(second->text.n < 60 ? second->text.n : 60),
+			second->text.n ? (const char *)second->text.p : "");
+	return true;
+}
+
+static void copy_statement(struct copy *t)
+{
+	struct token second = lexer_peek(&t->l);
+	bool creates = token_is(&t->tok, "CREATE"),
+	     trigger = creates && token_is(&second, "TRIGGER");
+
+	if (refuses(t, &second))
+		return;
+	t->d->kind = token_in(&t->tok, "SELECT VALUES EXPLAIN") ? PLAN_READ
+		     : token_in(&t->tok, "INSERT REPLACE UPDATE DELETE CREATE DROP ALTER")
+			     ? PLAN_WRITE
+			     : PLAN_AUTO;
+	while (!ends(t)) {
+		t->blocks += trigger && token_is(&t->tok, "BEGIN");
+		put_one(t);
+	}
+	choose_database(t);
+	t->d->needs_database = t->tables && !t->d->database[0];
+	t->d->names_tables = t->tables || t->d->database[0] || t->d->kind == PLAN_AUTO;
+}
+
+int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c, struct err *e)
+{
+	struct copy t = {.l = *l, .c = c, .d = d, .e = e};
+
+	plan_clear(d);
+	t.l.plain_backslash = c->variables->plain_backslash;
+	take(&t);
+	while (token_is_symbol(&t.tok, ";"))
+		take(&t);
+	if (!t.rc && t.tok.kind == TOKEN_END)
+		return 0;
+	if (!take_command(&t) && !take_transaction(&t))
+		copy_statement(&t);
+	if (!t.rc && !buf_ok(&d->sql))
+		t.rc = err_set(e, ERR_LIMIT, "the statement is too large");
+	if (t.rc)
+		return t.rc;
+	if (d->sql.len)
+		d->ends[d->statements_n++] = d->sql.len;
+	*l = t.l;
+	return 1;
+}
