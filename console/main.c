@@ -1,5 +1,5 @@
 /* The main function of drover. Everything else is in the library, so that tests can use it. */
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include "common/durable.h"
 

@@ -113,7 +113,4 @@ bool loop_ready(struct loop *l);	      /* false: rejoining */
 bool loop_awaits(struct loop *l, raft_id id); /* rejoin_awaits */
 bool loop_asking(struct loop *l);	      /* is it asking the others for their terms? */
 
-/* Any thread: is node `id` still in some group's configuration, as far as this node knows? */
-bool loop_in_use(struct loop *l, raft_id id);
-
 #endif

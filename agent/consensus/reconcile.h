@@ -70,4 +70,7 @@ int reconcile_run(struct reconcile *r, struct core *core, struct core_now t, str
 /* While there is no core: only updates the peers. */
 int reconcile_peers(struct reconcile *r, uint64_t now_ms, struct err *e);
 
+/* Any thread: is node `id` still in some group's configuration, as far as this node knows? */
+bool loop_in_use(struct loop *l, raft_id id);
+
 #endif

@@ -1,14 +1,8 @@
-/* Starts and stops libmicrohttpd's daemon, and replaces its certificate when the files change.
- *
- * A running daemon cannot change its certificate, so a new daemon takes over the listening socket.
- * The old one keeps serving its open connections and stops when the last of them closes.
- *
- * Without TLS the daemon does not listen: direct.c accepts the connections and hands over those
- * that it does not serve itself.
- */
-#include "agent/http/exchange.h"
+#include "agent/http/daemon.h"
+
 #include "common/config/conf.h"
 #include "common/log.h"
+#include "agent/http/direct.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* One HTTP request and its answer: declarations shared by the files of agent/http.
+/* One HTTP request and its answer, the connection that it came on, and the server's state.
  *
  * An exchange is a chain of steps that run on the connection's thread, which is libmicrohttpd's or,
  * for most SQL over plain HTTP, one of direct.c. A step either answers, names the next step, or
@@ -127,7 +127,6 @@ struct http_server {
 	atomic_uint_fast64_t dropped, logins_failed, took_us, buckets[12];
 };
 
-/* --- server.c --- */
 void exchange_pause(struct exchange *x);
 void exchange_resume(struct exchange *x); /* callable from any thread */
 /* Sends the answer that is in x->answer. */
@@ -160,71 +159,9 @@ void http_completed(void *server, struct MHD_Connection *connection, void **exch
 		    enum MHD_RequestTerminationCode why);
 void http_notify(void *daemon, struct MHD_Connection *connection, void **socket,
 		 enum MHD_ConnectionNotificationCode what);
+/* Ends the connections of clients that are too slow. MHD's own timeout restarts with every byte. */
+void http_drop_slow(struct http_server *s);
 /* Ends all connections of this daemon. */
 void http_end_connections(struct http_server *s, const struct http_daemon *d);
-
-/* --- daemon.c --- */
-int http_daemon_start(struct http_server *s, struct err *e);
-/* Called regularly: loads a certificate that has changed. */
-void http_daemon_look(struct http_server *s);
-/* The first stops accepting connections. The second ends all of them; none may be suspended
- * then. */
-void http_daemon_quiesce(struct http_server *s);
-void http_daemon_stop(struct http_server *s);
-struct http_server *http_daemon_server(const struct http_daemon *d);
-
-/* Takes over a connection that another thread has accepted. false: it is closed. */
-bool http_daemon_add(struct http_server *s, int fd);
-
-/* --- direct.c --- */
-int http_direct_start(struct http_server *s, struct err *e);
-/* As those of daemon.c. */
-void http_direct_quiesce(struct http_direct *all);
-void http_direct_stop(struct http_direct *all);
-/* exchange_header and exchange_resume for its connections. */
-const char *direct_header(const struct direct *d, const char *name);
-void direct_resume(struct exchange *x);
-
-/* --- linger.c --- */
-/* Called before a connection is closed whose client is still sending. */
-void http_linger(struct http_server *s, int fd);
-/* Waits this long and discards what lingering clients send. */
-void http_linger_wait(struct http_server *s, unsigned ms);
-
-/* --- login.c --- */
-/* Authenticates the user, then continues with the route's own step. */
-void http_authorise(struct exchange *x);
-/* Is this a client on this machine that needs no login? */
-bool http_is_anonymous(const struct exchange *x);
-void http_login(struct exchange *x);
-void http_refresh(struct exchange *x);
-int http_checker_start(struct http_server *s, struct err *e);
-
-/* --- sql.c --- */
-void http_sql(struct exchange *x);
-void http_outcome(struct exchange *x);
-void http_sql_give(struct http_server *s, struct http_sql *q); /* accepts NULL */
-
-/* --- pages.c --- */
-void http_health(struct exchange *x);
-void http_alive(struct exchange *x);
-void http_healthcheck(struct exchange *x);
-void http_cluster_health(struct exchange *x);
-void http_metrics(struct exchange *x);
-/* A metrics_source. */
-void http_metrics_put(void *server, struct buf *b);
-void http_measure(struct http_server *s, const struct exchange *x);
-
-/* --- page.c --- */
-/* Is this a browser that requests the page at this path? */
-bool http_is_page(const struct exchange *x, const char *path);
-void http_page(struct exchange *x);
-
-/* --- feed.c --- */
-void http_feed(struct exchange *x);
-/* Wakes feeds that have something to send. */
-void http_feeds_look(struct http_server *s);
-/* The connection is gone. Call with the server's lock held. */
-void http_feeds_forget(struct http_server *s, const struct http_conn *c);
 
 #endif

@@ -1,11 +1,5 @@
-/* Reads what a client still sends after it has been answered early.
- *
- * A body that is too large is refused without being read. Closing a socket with unread data makes
- * the peer discard what was sent to it, so the client would see a lost connection instead of the
- * reason. Therefore the socket stays open and its input is discarded until the client closes its
- * end.
- */
-#include "agent/http/exchange.h"
+#include "agent/http/linger.h"
+
 #include "common/clock.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
-/* Authentication: Basic, Bearer, or anonymous on this machine; and the tokens. */
-#include "agent/http/exchange.h"
+#include "agent/http/login.h"
+
 #include "agent/http/token.h"
 #include "common/clock.h"
 #include "common/host.h"

@@ -1,5 +1,5 @@
-/* Health and metrics. */
-#include "agent/http/exchange.h"
+#include "agent/http/pages.h"
+
 #include "agent/request/health.h"
 #include "agent/request/metrics_text.h"
 #include "common/clock.h"

@@ -1,6 +1,6 @@
-/* POST /v1/api/sql, and GET, which tells by Idempotency-Key how a request ended. */
+#include "agent/http/sql.h"
+
 #include "agent/http/answer.h"
-#include "agent/http/exchange.h"
 #include "common/clock.h"
 #include "common/json.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define SECRET_VERSION 1 /* of the secrets that passwords.c makes */
+#define SECRET_VERSION 1 /* of the secrets that users_passwords.c makes */
 
 static void content_done(struct content *c)
 {

@@ -1,4 +1,4 @@
-/* Private to users.h: users.c reads the tables and answers from them, passwords.c checks
+/* Private to users.h: users.c reads the tables and answers from them, users_passwords.c checks
  * passwords. */
 #ifndef DROVER_AGENT_MEMBERS_USERS_STATE_H
 #define DROVER_AGENT_MEMBERS_USERS_STATE_H

@@ -5,6 +5,7 @@
 #include "agent/request/member.h"
 #include "agent/request/service.h"
 #include "common/rpc.h"
+#include "agent/consensus/reconcile.h"
 
 #include <stdlib.h>
 #include <string.h>

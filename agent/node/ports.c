@@ -8,6 +8,7 @@
 #include "agent/request/pool.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "agent/consensus/reconcile.h"
 
 #include <stdio.h>
 

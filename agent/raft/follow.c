@@ -1,6 +1,6 @@
 #include "agent/raft/follow.h"
 
-#include "agent/raft/config.h"
+#include "agent/raft/raft_config.h"
 #include "agent/raft/election.h"
 #include "agent/raft/outbox.h"
 #include "agent/raft/persist.h"
@@ -160,8 +160,8 @@ static void take_entries(struct raft *r, const struct raft_event *ev, uint64_t f
 }
 
 /* A correct leader never replaces committed entries, a configuration that is followed by another
- * one (config.h), or entries that it has shown to be the same, and never sends falling terms. A
- * leader that does so, perhaps because it has lost its disk, is ignored. An entry whose term is
+ * one (raft_config.h), or entries that it has shown to be the same, and never sends falling terms.
+ * A leader that does so, perhaps because it has lost its disk, is ignored. An entry whose term is
  * forgotten is not replaced either, because it may be the same. */
 static bool may_take(const struct raft *r, const struct raft_message *m, uint64_t from)
 {

@@ -1,6 +1,6 @@
 #include "agent/raft/lead.h"
 
-#include "agent/raft/config.h"
+#include "agent/raft/raft_config.h"
 #include "agent/raft/election.h"
 #include "agent/raft/outbox.h"
 #include "agent/raft/peer.h"

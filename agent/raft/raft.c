@@ -1,6 +1,6 @@
 #include "agent/raft/raft.h"
 
-#include "agent/raft/config.h"
+#include "agent/raft/raft_config.h"
 #include "agent/raft/election.h"
 #include "agent/raft/follow.h"
 #include "agent/raft/lead.h"

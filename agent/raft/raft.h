@@ -14,7 +14,7 @@
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (the dissertation), chapters 3, 4
  * (membership, with the correction that its author sent to raft-dev on 10 July 2015), 5
  * (snapshots), 6.4 (ReadIndex), 9.6 (pre-vote), 10.2.1 (leader writes its log in parallel with
- * replication), 3.10 (transfer). How membership and snapshots are built: config.h, snapshot.h.
+ * replication), 3.10 (transfer). How membership and snapshots are built: raft_config.h, snapshot.h.
  *
  * Invariants:
  *   - term and vote are durable before any message that depends on them is sent: the step that

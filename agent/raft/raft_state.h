@@ -5,8 +5,8 @@
  * struct raft must copy that too.
  *
  * Fields are grouped by the module that changes them: the log and what of it is durable (runs.h,
- * persist.h), the configurations (config.h), the election (election.h), the follower's view of its
- * leader (follow.h), the leader's view of its peers (lead.h, peer.h), and reads (read.h).
+ * persist.h), the configurations (raft_config.h), the election (election.h), the follower's view of
+ * its leader (follow.h), the leader's view of its peers (lead.h, peer.h), and reads (read.h).
  */
 #ifndef DROVER_AGENT_RAFT_RAFT_STATE_H
 #define DROVER_AGENT_RAFT_RAFT_STATE_H

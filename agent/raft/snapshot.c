@@ -1,6 +1,6 @@
 #include "agent/raft/snapshot.h"
 
-#include "agent/raft/config.h"
+#include "agent/raft/raft_config.h"
 #include "agent/raft/election.h"
 #include "agent/raft/persist.h"
 #include "agent/raft/runs.h"

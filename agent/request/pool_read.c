@@ -11,6 +11,8 @@
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/mark.h"
+#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/lend.h"
 
 #include <stdlib.h>
 #include <string.h>

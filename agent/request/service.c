@@ -18,6 +18,7 @@
 #include "common/mark.h"
 #include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
+#include "agent/store/transaction/lend.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,6 +10,7 @@
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/version.h"
+#include "agent/store/transaction/transact.h"
 
 #include <stdio.h>
 #include <stdlib.h>

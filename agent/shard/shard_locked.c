@@ -3,6 +3,7 @@
 
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
+#include "agent/store/transaction/transact.h"
 
 void shard_wait_unlocked(struct shard *s, struct job *job)
 {

@@ -19,20 +19,6 @@ void files_delete(struct store *s, uint64_t id)
 	}
 }
 
-bool namespace_of_name(const char *name, uint64_t *ret_id)
-{
-	unsigned long long id;
-	char own[64];
-
-	if (sscanf(name, "ns-%llu.db", &id) != 1)
-		return false;
-	snprintf(own, sizeof own, "ns-%llu.db", id);
-	if (strcmp(own, name) != 0)
-		return false;
-	*ret_id = id;
-	return true;
-}
-
 static int found_file(void *ctx, const char *found, struct err *e)
 {
 	struct store *s = ctx;

@@ -5,6 +5,7 @@
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
 #include "common/mark.h"
+#include "agent/store/snapshot.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -57,6 +58,20 @@ void namespace_done(struct namespace *ns)
 void namespace_path(const char *dir, uint64_t id, char *ret_path, size_t size)
 {
 	snprintf(ret_path, size, "%s/ns-%llu.db", dir, (unsigned long long)id);
+}
+
+bool namespace_of_name(const char *name, uint64_t *ret_id)
+{
+	unsigned long long id;
+	char own[64];
+
+	if (sscanf(name, "ns-%llu.db", &id) != 1)
+		return false;
+	snprintf(own, sizeof own, "ns-%llu.db", id);
+	if (strcmp(own, name) != 0)
+		return false;
+	*ret_id = id;
+	return true;
 }
 
 /* Replaces SQLite's automatic checkpoints: records the WAL's length. */

@@ -70,9 +70,9 @@ int run_flush_virtual(struct run *run, struct err *e);
  * dropped if none is in use. */
 void run_schema_changed(struct run *run, struct slice sql);
 
-/* control.c: BEGIN, COMMIT, ROLLBACK, SAVEPOINT, RELEASE, ROLLBACK TO. */
+/* BEGIN, COMMIT, ROLLBACK, SAVEPOINT, RELEASE, ROLLBACK TO. */
 int run_control(struct run *run, struct statement *st, struct err *e);
-/* ddl.c: CREATE, ALTER, DROP, ANALYZE, REINDEX. */
+/* CREATE, ALTER, DROP, ANALYZE, REINDEX. */
 int run_schema(struct run *run, struct statement *st, struct err *e);
 /* For a write that touches no table. DROP TABLE IF EXISTS of a per-user table is one, and must fail
  * like DROP TABLE, for agent/request/own_tables.h to carry it out. */

@@ -89,4 +89,15 @@ int store_snapshot_adopt(const char *dir, const struct store_options *o, const s
  */
 int store_replace(struct store *s, const char *dir, struct err *e);
 
+/* For the store itself. */
+struct namespace;
+/* Call before the first write to this namespace. Snapshots that have not copied it yet
+ * secure its state. */
+void state_before_write(struct store *s, struct namespace *ns);
+/* Keeps the namespace's WAL from restarting while a long read needs the file's current state. */
+void state_pin(struct namespace *ns);
+void state_unpin(struct namespace *ns);
+/* The store is moving to another folder: fails snapshots that have not secured all their data. */
+void state_leave_snapshots(struct store *s);
+
 #endif

@@ -71,14 +71,6 @@ int state_open(struct store *s, struct namespace *ns, struct err *e);
 void state_defined(struct store *s, const struct namespace *ns, uint64_t index);
 /* Records that entry `index` has left unflushed changes. */
 void state_dirty(struct store *s, struct namespace *ns, uint64_t index);
-/* snapshot.c: call before the first write to this namespace. Snapshots that have not copied it yet
- * secure its state. */
-void state_before_write(struct store *s, struct namespace *ns);
-/* Keeps the namespace's WAL from restarting while a long read needs the file's current state. */
-void state_pin(struct namespace *ns);
-void state_unpin(struct namespace *ns);
-/* The store is moving to another folder: fails snapshots that have not secured all their data. */
-void state_leave_snapshots(struct store *s);
 /* files.c: finds the namespaces by their files, and removes the remains of dropped ones. */
 int state_scan(struct store *s, struct err *e);
 /* files.c: deletes a namespace's file and those that SQLite keeps beside it, if they exist. */

@@ -607,3 +607,13 @@ void store_stats(struct store *s, struct store_stats *ret_stats)
 	pthread_mutex_unlock(&s->lock);
 	*ret_stats = stats;
 }
+
+int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e)
+{
+	pthread_mutex_lock(&s->lock);
+	size_t n = strlen(s->dir);
+	if (n < size)
+		memcpy(ret_dir, s->dir, n + 1);
+	pthread_mutex_unlock(&s->lock);
+	return n < size ? 0 : err_set(e, ERR_LIMIT, "the folder's name is too long");
+}

@@ -140,12 +140,6 @@ struct store_request {
 	struct aside *aside; /* the store's; NULL at first; call store_aside_leave() at the end */
 };
 
-/* Any thread but the store's: does the long part of the work, for at most left_ms, so that the
- * answer is in time. Then pass the request to store_execute() again. */
-void store_aside_run(struct store_request *r, uint64_t left_ms);
-/* Any thread: releases `aside`, once the request is answered or abandoned. */
-void store_aside_leave(struct store_request *r);
-
 /* Executes requests of namespace `ns` (created if it does not exist) on the writer connection, in
  * order, each atomically. `now_us` is the wall clock for HLC. Appends the entry's payload to
  * *payload (record.h); payload->len stays the same if nothing was changed. payload->max should

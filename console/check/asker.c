@@ -1,7 +1,7 @@
 #include "console/check/asker.h"
 
 #include "common/cond.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -4,6 +4,7 @@
 #include "console/cluster/absent.h"
 #include "console/cluster/reach.h"
 #include "console/feed/namespaces.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -8,6 +8,7 @@
 #include "console/feed/change.h"
 #include "console/feed/feed_line.h"
 #include "console/feed/log_reader.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

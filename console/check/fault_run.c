@@ -6,6 +6,7 @@
 #include "console/check/fault_show.h"
 #include "console/stress/digest.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>

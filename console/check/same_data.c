@@ -1,6 +1,6 @@
 #include "console/check/same_data.h"
 
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/stress/digest.h"
 
 #include <inttypes.h>

@@ -1,6 +1,7 @@
 #include "console/check/step_list.h"
 
 #include "common/clock.h"
+#include "console/cli/cli.h"
 
 #define COLUMNS 110 /* fewer are narrow */
 

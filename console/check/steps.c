@@ -5,6 +5,7 @@
 #include "console/check/audit.h"
 #include "console/check/fault_run.h"
 #include "console/check/same_data.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -4,6 +4,7 @@
 #include "console/control/cleanup.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/ports.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>

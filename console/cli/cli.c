@@ -1,9 +1,9 @@
-/* What every command shares while it runs: finding its cluster, asking questions, reporting
- * errors. */
+#include "console/cli/cli.h"
+
 #include "console/cli/home.h"
-#include "console/cli/command.h"
 
 #include "common/tls/cert.h"
+#include "console/cli/help.h"
 
 #include <errno.h>
 #include <signal.h>

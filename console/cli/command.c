@@ -1,6 +1,8 @@
 #include "console/cli/command.h"
 
 #include "common/version.h"
+#include "console/cli/cli.h"
+#include "console/cli/help.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -123,18 +123,10 @@ struct cli {
 	struct err err;
 };
 
-/* Sets output form and colour from the environment, the user's drover.ini and the terminal.
- * ERR_INVALID: DROVER_OUTPUT or drover.ini has an invalid value. */
-int cli_init(struct cli *cli, struct err *e);
 /* argv[0] is the command's name. Permutes argv; positional arguments are left in cli->argv.
  * For a group, argv[1] names the part, which becomes cli->command.
  * ERR_INVALID: the text is one line that says what is right. */
 int cli_parse(struct cli *cli, const struct command *c, int argc, char **argv, struct err *e);
-/* Loads the file of -c or DROVER_CONFIG, or else cluster.ini from this folder or the nearest parent
- * folder that has one, into cli->conf. */
-int cli_load(struct cli *cli, struct err *e);
-/* Frees everything that cli_load and cli_connect made. */
-void cli_done(struct cli *cli);
 /* Runs `drover ARGS` and returns the exit code. */
 int command_main(int argc, char **argv);
 
@@ -146,9 +138,6 @@ const char *cli_text(const struct cli *cli, const char *name); /* NULL: unset */
 /* Returns the next value of a flag that may be repeated, or NULL. *at must be 0 at first. */
 const char *cli_next(const struct cli *cli, const char *name, size_t *at);
 int64_t cli_number(const struct cli *cli, const char *name);
-/* ERR_INVALID: it is not within the bounds, which the text names. */
-int cli_number_within(const struct cli *cli, const char *name, int64_t least, int64_t most,
-		      int64_t *ret_number, struct err *e);
 double cli_real(const struct cli *cli, const char *name);
 uint64_t cli_duration_ms(const struct cli *cli, const char *name); /* "30s", "500ms", "2m", "1h" */
 
@@ -156,51 +145,9 @@ uint64_t cli_duration_ms(const struct cli *cli, const char *name); /* "30s", "50
  * others. */
 bool duration_parse(const char *text, uint64_t *ret_ms);
 
-/* Makes hub and client for the cluster, as the user of cluster.ini, unless they exist. On failure
- * cli->err says why. Does not wait for any node to answer. */
-int cli_connect(struct cli *cli);
-/* Reads a line from the terminal without echo. */
-int cli_read_hidden(char *ret_line, size_t size, struct err *e);
-/* Makes a client with more connections to each node, or for other addresses (stress --hosts). It
- * replaces the existing client. */
-int cli_connect_to(struct cli *cli, const struct client_node *nodes, size_t n,
-		   uint32_t connections);
-
-/* Prints "drover COMMAND: text" to stderr and returns the exit code that fits e->code
- * (UNREACHABLE 5, TIMEOUT 6, NO_QUORUM 4, REFUSED 8, CONFIG/INVALID 2 …). */
-int cli_fail(struct cli *cli, const struct err *e);
-int cli_exit_code(int code); /* prints nothing */
-int cli_usage(struct cli *cli, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Asks on the terminal. Returns true on yes or with --yes; false without a terminal and --yes (exit
- * 8). */
-bool cli_confirm(struct cli *cli, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Called by main: the first SIGINT sets a flag, the second ends the program. */
-void cli_catch_interrupt(void);
-/* For commands that must clean up at the end: SIGTERM and a closed terminal then have the effect of
- * ^C. */
-void cli_catch_end(void);
-/* Whether SIGINT has arrived. Long-running commands check it and end with 130. */
-bool cli_interrupted(void);
-/* Call it before cleaning up after ^C: functions that wait do so again. The next ^C ends the
- * program. */
-void cli_go_on(void);
-
-/* Sleeps, at most until SIGINT. */
-void cli_sleep_ms(uint64_t ms);
-
-/* Prints help. The synopsis is like "drover start [-n] [--yes] NODE...". */
-void help_overview(FILE *f);
-void help_command(FILE *f, const struct command *c);
-void help_synopsis(FILE *f, const struct command *c);
-/* Returns the command whose name is closest to a misspelt one; NULL: none is close. */
-const char *command_nearest(const char *name);
-
-/* Resolves ids, names, leader, followers, minority, random and all to a set without duplicates.
- * Roles are those in group 1; the cluster is asked for them if needed. */
 struct node_set {
 	uint32_t n;
 	const struct conf_node *nodes[CONF_NODES_MAX];
 };
-int cli_nodes(struct cli *cli, int argc, char **argv, struct node_set *ret_set, struct err *e);
 
 #endif

@@ -1,4 +1,6 @@
-#include "console/cli/command.h"
+#include "console/cli/help.h"
+
+#include "console/cli/cli.h"
 
 #include "common/word_distance.h"
 

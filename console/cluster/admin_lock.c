@@ -4,6 +4,7 @@
 #include "console/control/control.h"
 #include "console/control/quote.h"
 #include "console/control/ssh.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <pwd.h>

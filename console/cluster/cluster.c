@@ -4,6 +4,7 @@
 #include "common/latch.h"
 #include "console/cluster/members.h"
 #include "console/control/control.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,6 +8,10 @@
 #include "console/cluster/node_status.h"
 #include "console/control/control.h"
 
+/* Resolves ids, names, leader, followers, minority, random and all to a set without duplicates.
+ * Roles are those in group 1; the cluster is asked for them if needed. */
+int cli_nodes(struct cli *cli, int argc, char **argv, struct node_set *ret_set, struct err *e);
+
 enum node_state { NODE_UP, NODE_DOWN, NODE_PAUSED, NODE_UNREACHABLE };
 enum health { HEALTH_HEALTHY, HEALTH_DEGRADED, HEALTH_NO_QUORUM };
 

@@ -5,6 +5,7 @@
 #include "common/config/ini_edit.h"
 #include "console/control/quote.h"
 #include "console/control/ssh.h"
+#include "console/control/local.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 
 #include "common/tls/cert_renewal.h"
 #include "common/clock.h"
-#include "console/cluster/make_cluster.h"
+#include "console/cluster/make_node.h"
 #include "console/cluster/members.h"
 #include "console/control/ssh.h"
 

@@ -7,6 +7,7 @@
 #include "console/cluster/far_host.h"
 #include "console/cluster/members.h"
 #include "console/control/container.h"
+#include "console/cli/cli.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -4,7 +4,8 @@
 #include "common/durable.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/far_certificates.h"
-#include "console/cluster/make_cluster.h"
+#include "console/cluster/make_node.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <stdio.h>

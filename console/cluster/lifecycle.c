@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -7,6 +7,7 @@
 #include "console/control/ports.h"
 #include "console/control/container.h"
 #include "console/control/container_run.h"
+#include "console/cluster/make_node.h"
 
 #include <ctype.h>
 #include <errno.h>

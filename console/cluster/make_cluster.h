@@ -31,9 +31,6 @@ int make_cluster_write(const struct cluster_conf *c, struct err *e);
 /* Whether something else listens on an address of one of its nodes now, and on which. */
 bool make_cluster_taken(const struct make_options *o, char ret_address[CONF_ADDRESS_MAX]);
 
-/* Makes the cluster's authority, its key and its own certificate, unless it exists. ERR_NOT_FOUND:
- * it exists, but its key is elsewhere. */
-int make_authority(const struct cluster_conf *c, struct err *e);
 /* Fills the request for a node's certificate, except for the keys. It names the node's addresses
  * in cluster.ini, its ssh host, and where `a` (may be NULL) listens for HTTP and MySQL. The request
  * points into node, a and *ret_hosts. */
@@ -41,14 +38,6 @@ struct cert_request;
 struct make_hosts {
 	char ssh[CONF_TEXT_MAX + 2];
 };
-void make_node_request(const struct conf_node *node, const struct agent_conf *a,
-		       struct make_hosts *ret_hosts, struct cert_request *ret_request);
-/* Puts into the node's folder what it needs for TLS: the authority's certificate and its own. */
-int make_node_certificate(const struct cluster_conf *c, const struct conf_node *node,
-			  uint64_t for_s, struct err *e);
-/* The path of the authority's key, as a node's agent.ini must name it. */
-void make_ca_key_path(const struct cluster_conf *c, const struct conf_node *node, char *ret_path,
-		      size_t size);
 
 /* Makes the data folder of a new cluster's founding member, with the file `founding` in it. An
  * agent with an empty data folder votes at once only if it finds that file: without it, the agent
@@ -63,18 +52,6 @@ struct make_place {
 	bool (*in_use)(const void *ctx, const char *address);
 	const void *ctx;
 };
-/* Chooses the addresses of a new node (peer and rpc, numbered like those of the existing nodes) and
- * its folder beside cluster.ini. Avoids the ids and addresses that are used in `conf`. */
-void make_node_choose(const struct cluster_conf *conf, uint32_t id, const struct make_place *place,
-		      struct conf_node *ret_node);
-/* Makes the node's folder and key (node->key), or reads the key that an earlier attempt has left.
- * ERR_EXISTS: the folder already contains an agent.ini or data. */
-int make_node_key(struct conf_node *node, struct err *e);
-/* Makes agent.ini from what the cluster tells a new node (member_welcome), a certificate if the
- * cluster uses TLS, and the file that tells the agent that it is new and has never voted. insecure:
- * agent.ini gets this setting. */
-int make_node(const struct cluster_conf *c, const struct conf_node *node, struct slice welcome,
-	      bool insecure, struct err *e);
 
 /* Chooses the addresses for HTTP and MySQL clients, numbered like the node's other ports. */
 void make_cluster_listeners(const struct conf_node *node, char ret_http[CONF_ADDRESS_MAX],

@@ -1,8 +1,8 @@
-/* Makes the files of one additional node: see make_cluster.h. */
+#include "console/cluster/make_node.h"
+
 #include "common/tls/cert_renewal.h"
 #include "common/proto/member.h"
 #include "common/node_folder.h"
-#include "console/cluster/make_cluster.h"
 #include "console/cluster/make_containers.h"
 #include "console/control/ssh_settings.h"
 

@@ -4,6 +4,7 @@
 #include "console/cluster/cluster_edit.h"
 #include "console/text/output.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,5 @@
 #include "console/cluster/reach.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 #include "console/cluster/standing.h"
 
 #include "console/cluster/members.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/standing.h"
 #include "console/control/engine.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,12 +8,13 @@
 #include "console/cluster/deploy.h"
 #include "console/cluster/half_added.h"
 #include "console/cluster/lifecycle.h"
-#include "console/cluster/make_cluster.h"
+#include "console/cluster/make_node.h"
 #include "console/cluster/make_containers.h"
 #include "console/cluster/members.h"
 #include "console/commands/new_node.h"
 #include "console/control/control.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "console/backup/filters.h"
 #include "console/backup/finish.h"
 #include "console/cluster/cluster.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/feed/namespaces.h"
 #include "console/text/output.h"
 #include "console/text/progress.h"

@@ -1,5 +1,6 @@
 #include "console/cluster/keys.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <dirent.h>
 #include <stdlib.h>

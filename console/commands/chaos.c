@@ -3,6 +3,7 @@
 #include "console/check/testbed.h"
 #include "console/faults/play.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "console/check/fault_run.h"
 #include "console/commands/judge_history.h"
 #include "console/check/steps.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/text/output.h"
 
 #include <inttypes.h>

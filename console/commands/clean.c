@@ -3,6 +3,7 @@
 #include "console/cluster/make_cluster.h"
 #include "console/control/container.h"
 #include "console/cluster/log_older.h"
+#include "console/cli/cli.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,6 +3,7 @@
  * the cluster. */
 #include "console/cli/complete.h"
 #include "console/commands/fs_complete.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The full-screen console, on the cluster or on a recording of it. */
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/model/recording.h"
 #include "console/ui/app.h"
 

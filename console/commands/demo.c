@@ -2,6 +2,7 @@
 #include "console/check/testbed.h"
 #include "console/control/cleanup.h"
 #include "console/ui/app.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -7,6 +7,8 @@
 #include "console/commands/upgrade_containers.h"
 #include "console/cluster/standing.h"
 #include "console/control/ssh.h"
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>

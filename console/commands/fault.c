@@ -3,6 +3,7 @@
 #include "console/faults/fault_os.h"
 #include "console/faults/fault_tell.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "console/commands/fs_verify.h"
 #include "console/text/file_name.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <string.h>

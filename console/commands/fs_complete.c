@@ -5,6 +5,7 @@
 #include "console/feed/namespaces.h"
 #include "console/fs/volume.h"
 #include "console/text/words.h"
+#include "console/cli/cli.h"
 
 #include <string.h>
 #include <sys/stat.h>

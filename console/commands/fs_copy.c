@@ -4,6 +4,7 @@
 #include "console/fs/fstree.h"
 #include "console/text/file_name.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -3,6 +3,7 @@
 #include "console/commands/fs_run.h"
 #include "console/text/display.h"
 #include "console/text/file_name.h"
+#include "console/cli/cli.h"
 
 #include <grp.h>
 #include <pwd.h>

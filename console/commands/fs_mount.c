@@ -1,5 +1,5 @@
 /* drover fs mount, umount: start the programs that do it. */
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include "console/commands/fs_place.h"
 

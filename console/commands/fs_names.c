@@ -1,6 +1,7 @@
 #include "console/commands/fs_names.h"
 
 #include "console/commands/fs_pieces.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

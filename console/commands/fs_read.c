@@ -1,5 +1,6 @@
 /* drover fs cat, where: the contents of single files, and where they are. */
 #include "console/commands/fs_pieces.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -5,6 +5,7 @@
 #include "console/cluster/reach.h"
 #include "console/feed/namespaces.h"
 #include "console/text/file_name.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <string.h>

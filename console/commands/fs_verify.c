@@ -1,6 +1,7 @@
 #include "console/commands/fs_verify.h"
 
 #include "console/control/control.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 

@@ -5,6 +5,7 @@
 #include "console/cluster/reach.h"
 #include "console/commands/fs_run.h"
 #include "console/sql/query.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>

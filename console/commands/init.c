@@ -1,7 +1,7 @@
 #include "common/version.h"
 #include "console/kubernetes/make_kubernetes.h"
 #include "console/control/ports.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/text/output.h"
 
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 
 #include "console/history/verdict.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>

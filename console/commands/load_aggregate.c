@@ -1,5 +1,5 @@
 /* drover load aggregate: the workers' results as one, from their files or from a running test. */
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/cli/running_load.h"
 #include "console/load/run/report/aggregate_print.h"
 #include "console/load/run/watch.h"

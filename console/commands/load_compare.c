@@ -1,5 +1,5 @@
 /* drover load compare */
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/load/run/report/compare.h"
 
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 
 #include "console/load/deploy/plan_run.h"
 #include "console/load/run/results_folder.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

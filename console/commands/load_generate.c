@@ -2,6 +2,7 @@
 #include "console/control/quote.h"
 #include "console/load/deploy/plan_files.h"
 #include "console/load/deploy/plan_flags.h"
+#include "console/cli/cli.h"
 
 #include <string.h>
 

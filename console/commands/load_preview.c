@@ -1,6 +1,6 @@
 /* drover load preview: the first rows that a schema gives. */
 #include "common/utf8.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/load/datagen/rows.h"
 #include "console/load/datagen/tree.h"
 

@@ -6,6 +6,7 @@
 #include "console/load/run/run.h"
 #include "console/load/run/target.h"
 #include "console/load/drivers/source.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

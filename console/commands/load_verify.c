@@ -1,6 +1,7 @@
 /* drover load verify */
 #include "console/load/run/target.h"
 #include "console/load/run/verify.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

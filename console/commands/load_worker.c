@@ -1,6 +1,7 @@
 /* drover load worker */
 #include "console/load/run/target.h"
 #include "console/load/run/worker.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>

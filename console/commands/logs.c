@@ -2,7 +2,8 @@
 #include "console/cluster/log_merge.h"
 #include "console/control/control.h"
 #include "console/cluster/log_older.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,6 +10,7 @@
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/members.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <string.h>
 

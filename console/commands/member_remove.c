@@ -7,6 +7,7 @@
 #include "console/fs/drain.h"
 #include "console/text/file_name.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <string.h>

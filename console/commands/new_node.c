@@ -1,7 +1,7 @@
 #include "console/commands/new_node.h"
 
 #include "common/node_folder.h"
-#include "console/cluster/make_cluster.h"
+#include "console/cluster/make_node.h"
 #include "console/cluster/make_containers.h"
 #include "console/cluster/members.h"
 #include "console/control/ports.h"

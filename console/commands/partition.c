@@ -3,6 +3,8 @@
 #include "console/faults/reconnect.h"
 #include "console/faults/fault_tell.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,6 @@
 #include "console/kubernetes/pod_enter.h"
 #include "console/kubernetes/pod_leave.h"
+#include "console/cli/cli.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -2,6 +2,7 @@
 
 #include "console/cluster/admin_lock.h"
 #include "console/cluster/deploy.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,6 +7,7 @@
 #include "console/cluster/cluster.h"
 #include "console/text/output.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <dirent.h>
 #include <inttypes.h>

@@ -3,6 +3,7 @@
 #include "console/backup/merge.h"
 #include "console/backup/target.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 #include "console/cluster/cluster.h"
 #include "console/sql/query.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,7 @@
 #include "console/control/control.h"
 #include "console/commands/shell_many.h"
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>

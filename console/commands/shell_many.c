@@ -1,6 +1,7 @@
 #include "console/commands/shell_many.h"
 
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,6 +3,7 @@
 #include "console/cluster/cluster.h"
 #include "console/text/output.h"
 #include "console/text/progress.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <string.h>

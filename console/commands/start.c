@@ -1,6 +1,8 @@
 /* start, stop, restart, kill, pause, resume. */
 #include "console/cluster/lifecycle.h"
 #include "console/commands/restart_nodes.h"
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <signal.h>
 

@@ -1,6 +1,7 @@
 #include "common/clock.h"
 #include "console/cluster/status_view.h"
 #include "console/control/control.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

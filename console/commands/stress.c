@@ -1,5 +1,5 @@
 /* drover stress */
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/stress/hosts.h"
 #include "console/stress/report.h"
 

@@ -2,6 +2,7 @@
 #include "console/check/consistency.h"
 #include "console/check/step_list.h"
 #include "console/cluster/absent.h"
+#include "console/cli/cli.h"
 
 static int run_steps(struct consistency *c, struct step_list *steps, struct err *e)
 {

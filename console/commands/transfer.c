@@ -3,6 +3,7 @@
 #include "console/cluster/cluster.h"
 #include "console/cluster/members.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <string.h>
 

@@ -4,6 +4,7 @@
 #include "console/cluster/status_view.h"
 #include "console/control/control.h"
 #include "console/control/quote.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <limits.h>

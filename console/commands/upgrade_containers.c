@@ -4,6 +4,7 @@
 #include "common/config/ini_edit.h"
 #include "console/commands/restart_nodes.h"
 #include "console/control/container_run.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,7 @@
 #include "console/commands/user_export.h"
 #include "console/sql/query.h"
 #include "console/text/output.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -8,6 +8,7 @@
 #include "console/backup/db.h"
 #include "console/backup/fetch.h"
 #include "console/cluster/cluster.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <fcntl.h>

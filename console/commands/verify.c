@@ -1,6 +1,6 @@
 /* drover verify */
 #include "console/cluster/members.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/stress/digest.h"
 #include "console/text/output.h"
 

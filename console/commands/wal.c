@@ -3,7 +3,7 @@
 #include "common/durable.h"
 #include "common/proto/incarnation.h"
 #include "console/cluster/cluster.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/feed/log_reader.h"
 #include "console/feed/namespaces.h"
 #include "console/commands/wal_tell.h"

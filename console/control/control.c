@@ -1,7 +1,7 @@
 #include "console/control/control.h"
 
 #include "common/clock.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/control/container.h"
 #include "console/control/local.h"
 #include "console/control/ssh.h"

@@ -6,4 +6,9 @@
 
 extern const struct control_ops control_local;
 
+/* Runs a program on the caller's terminal and waits for it, as `shell` does. */
+int control_run_here(char *const *argv, const char *dir, int *ret_code, struct err *e);
+/* The agent's program: DROVER_AGENT, else droverd beside this program, in ../sbin, or in PATH. */
+int control_agent_program(char *ret_path, size_t size, struct err *e);
+
 #endif

@@ -3,6 +3,7 @@
 #include "console/control/quote.h"
 #include "console/control/ssh_host.h"
 #include "console/control/ssh_log.h"
+#include "console/control/local.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,7 +1,7 @@
 #include "console/control/ssh_link.h"
 
 #include "common/clock.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <poll.h>

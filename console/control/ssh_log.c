@@ -1,7 +1,7 @@
 #include "console/control/ssh_log.h"
 
 #include "common/clock.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/control/ssh.h"
 #include "console/control/ssh_host.h"
 #include "console/control/unnamed_file.h"

@@ -4,6 +4,7 @@
 #include "console/cluster/cluster.h"
 #include "console/text/text.h"
 #include "console/text/words.h"
+#include "console/cli/cli.h"
 
 #include <assert.h>
 #include <errno.h>

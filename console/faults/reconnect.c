@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/control/container.h"
+#include "console/cli/cli.h"
 
 #define ANSWER_MS 10000
 

@@ -1,5 +1,5 @@
 /* Determines, for the lists that transactions append to and read, who appended each element and in
- * which order the elements are. This is the first half of check_append.c's work.
+ * which order the elements are. This is the first half of checker_append.c's work.
  *
  * The longest read of a list determines the order. Every other read must be a prefix of it.
  *

@@ -2,6 +2,7 @@
 
 #include "common/tls/cert.h"
 #include "common/durable.h"
+#include "console/cluster/make_node.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -3,6 +3,7 @@
 #include "common/tls/cert.h"
 #include "common/clock.h"
 #include "console/kubernetes/make_kubernetes.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <stdlib.h>

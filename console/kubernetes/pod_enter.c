@@ -8,6 +8,7 @@
 #include "console/kubernetes/pod_files.h"
 #include "console/kubernetes/pod_founders.h"
 #include "console/control/cleanup.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,7 @@
 #include "common/rpc.h"
 #include "console/cluster/cluster.h"
 #include "console/kubernetes/make_kubernetes.h"
+#include "console/cli/cli.h"
 
 #include <string.h>
 

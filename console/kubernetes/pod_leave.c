@@ -5,6 +5,7 @@
 #include "console/cluster/members.h"
 #include "console/fs/drain.h"
 #include "console/kubernetes/pod_scale.h"
+#include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,6 +10,7 @@
 #include "console/model/mailbox.h"
 #include "console/model/newest.h"
 #include "console/text/display.h"
+#include "console/cli/cli.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -21,4 +21,6 @@ int locks_start(struct mount *m, struct err *e);
  * none. */
 void locks_release(struct inode *i, uint64_t owner, bool flock, void (*then)(void *ctx), void *ctx);
 
+void locks_operations(struct fuse_lowlevel_ops *ops);
+
 #endif

@@ -5,7 +5,7 @@
  * fork, so it forks before there are any. */
 #include "common/durable.h"
 #include "common/version.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/cluster/members.h"
 #include "console/cluster/reach.h"
 #include "console/mount/arguments.h"

@@ -11,7 +11,6 @@ void names_operations(struct fuse_lowlevel_ops *ops);
 void files_operations(struct fuse_lowlevel_ops *ops);
 void attributes_operations(struct fuse_lowlevel_ops *ops);
 void listing_operations(struct fuse_lowlevel_ops *ops);
-void locks_operations(struct fuse_lowlevel_ops *ops);
 
 /* Names that are being made in a folder, or the one of them, exist on the cluster after this. An
  * error will be told at their close. */

@@ -1,6 +1,6 @@
 #include "console/sql/prompt.h"
 
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/cli/home.h"
 #include "console/text/terminal.h"
 

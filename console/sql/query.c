@@ -1,6 +1,7 @@
 #include "console/sql/query.h"
 
 #include "console/cluster/reach.h"
+#include "console/cli/cli.h"
 
 static json_t *value_json(const struct value *v)
 {

@@ -1,6 +1,7 @@
 #include "console/stress/worker.h"
 
 #include "common/clock.h"
+#include "console/stress/load.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -87,9 +87,4 @@ void worker_settle_write(struct worker *w, int status);
 void load_value(uint64_t key, uint32_t n, uint8_t *ret_bytes, uint32_t size);
 bool load_value_holds(uint64_t key, uint32_t n, struct slice found, uint32_t size);
 
-/* In load.c: */
-void load_park(struct load *l, struct worker *w, uint64_t due_us);
-void load_worker_ended(struct load *l);
-void load_violation(struct load *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-
 #endif

@@ -5,6 +5,7 @@
 #include "console/ui/own_command.h"
 #include "console/ui/page.h"
 #include "console/ui/question.h"
+#include "console/cli/help.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -7,6 +7,7 @@
 #include "console/ui/drawing/screen.h"
 #include "console/ui/job.h"
 #include "console/ui/remember.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <limits.h>

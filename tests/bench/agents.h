@@ -5,6 +5,7 @@
 #define DROVER_TESTS_BENCH_AGENTS_H
 
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #define AGENTS_LOOK_MS 500
 #define AGENTS_IDLE_S 0.05 /* that all agents together use in this time if nothing is to do */

@@ -9,6 +9,7 @@
 #include "console/control/control.h"
 #include "console/stress/figure.h"
 #include "console/stress/load.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,6 +7,7 @@
 #include "common/hist.h"
 #include "common/prng.h"
 #include "tests/bench/node_figures.h"
+#include "console/cli/cli.h"
 
 #include <netinet/tcp.h>
 #include <sys/epoll.h>

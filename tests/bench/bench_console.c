@@ -4,6 +4,7 @@
 
 #include "console/model/recording.h"
 #include "tests/unit/model_kit.h"
+#include "console/cli/cli.h"
 
 #include <pty.h>
 #include <pthread.h>

@@ -6,6 +6,7 @@
  * the space meanwhile. */
 #include "tests/bench/node_figures.h"
 #include "tests/bench/spread.h"
+#include "console/cli/cli.h"
 
 #include <sys/statvfs.h>
 

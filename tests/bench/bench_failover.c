@@ -2,6 +2,7 @@
 #include "tests/bench/bench.h"
 #include "common/clock.h"
 #include "console/check/feeder.h"
+#include "console/cli/cli.h"
 
 #define CLIENTS 4
 

@@ -5,6 +5,7 @@
 #include "tests/bench/agents.h"
 #include "tests/bench/files_work.h"
 #include "tests/bench/mounted.h"
+#include "console/cli/cli.h"
 
 #define LARGE_MIB 512
 #define SMALL_FILES 10000

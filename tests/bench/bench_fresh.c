@@ -1,5 +1,6 @@
 /* Freshness: how soon after its acknowledgement a write can be read on every other node. */
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,5 +1,6 @@
 /* Measures how long a small statement waits while others run that would take hours. */
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #include <pthread.h>
 

@@ -1,6 +1,7 @@
 /* Measures single-row inserts over HTTP. Each connection waits for its answer before the next
  * request. */
 #include "tests/bench/visitors.h"
+#include "console/cli/cli.h"
 
 #define CONNECTIONS 64
 

@@ -1,5 +1,6 @@
 /* Measures the memory of idle agents. */
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #define QUIET_MS 3000
 

@@ -6,6 +6,7 @@
  * its profiles, for callgrind_annotate. */
 #include "tests/bench/sysbench.h"
 #include "tests/bench/visitors.h"
+#include "console/cli/cli.h"
 
 #define CLIENTS 16
 #define IDLE_MS 4000

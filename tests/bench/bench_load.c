@@ -1,6 +1,7 @@
 /* Compares `drover load` with the tools that databases bring themselves, on the same server, one
  * after the other in each run. tests/bench/load.sh starts the servers and the tools. */
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #define PARTS_MAX 2
 

@@ -1,5 +1,6 @@
 /* Measures how adding a node to a loaded cluster with 1 GiB of data affects clients. */
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #define RATE 1000 /* writes per second, each of one row of 8 KiB */
 #define BEFORE_MS 10000

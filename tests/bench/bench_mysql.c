@@ -2,6 +2,7 @@
  * machine, one after the other in each pair of runs. */
 #include "tests/bench/agents.h"
 #include "tests/bench/sysbench.h"
+#include "console/cli/cli.h"
 
 #define CLIENTS 16
 

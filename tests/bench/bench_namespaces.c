@@ -2,6 +2,7 @@
  * one after the other in the same cluster; or as many as NAMESPACES says. */
 #include "tests/bench/node_figures.h"
 #include "tests/bench/spread.h"
+#include "console/cli/cli.h"
 
 #define ROWS 100 /* of each */
 #define LOAD_MS 4000

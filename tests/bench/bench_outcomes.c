@@ -4,6 +4,7 @@
 #include "tests/bench/bench.h"
 
 #include "console/check/protocol_client.h"
+#include "console/cli/cli.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -2,6 +2,7 @@
  * on the wire. */
 #include "tests/bench/bench.h"
 #include "console/check/feeder.h"
+#include "console/cli/cli.h"
 
 #define CALLERS 256
 #define CONNECTIONS 8

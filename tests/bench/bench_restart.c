@@ -2,6 +2,7 @@
  * linearizable read. */
 #include "tests/bench/bench.h"
 #include "common/clock.h"
+#include "console/cli/cli.h"
 
 #define LOG_BYTES (UINT64_C(1) << 30)
 #define VALUE_BYTES 8192

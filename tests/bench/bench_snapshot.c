@@ -1,5 +1,6 @@
 /* Measures the longest wait of a write while a snapshot of 1 GiB is made. */
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #define CALLERS_RATE 2000 /* writes per second, each of one row of 8 KiB: 16 MB/s */
 #define AROUND_MS 1000	  /* load before and after the snapshot */

@@ -3,6 +3,7 @@
 #include "tests/bench/bench.h"
 #include "common/clock.h"
 #include "console/check/feeder.h"
+#include "console/cli/cli.h"
 
 #define BATCH_ROWS 8000
 #define BATCHES 50 /* per run */

@@ -4,7 +4,7 @@
 #define DROVER_TESTS_BENCH_FILES_WORK_H
 
 #include "common/clock.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -7,6 +7,7 @@
 
 #include "tests/bench/bench.h"
 #include "tests/bench/ports.h"
+#include "console/cli/cli.h"
 
 #include <pwd.h>
 #include <sys/stat.h>

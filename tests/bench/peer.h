@@ -8,6 +8,7 @@
 
 #include "tests/bench/agents.h"
 #include "tests/bench/ports.h"
+#include "console/cli/cli.h"
 
 #include <sys/socket.h>
 

@@ -9,6 +9,7 @@
 #include "common/hist.h"
 #include "common/prng.h"
 #include "tests/bench/bench.h"
+#include "console/cli/cli.h"
 
 #include <stdatomic.h>
 

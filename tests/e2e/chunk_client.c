@@ -9,7 +9,7 @@
 #include "common/proto/chunk.h"
 #include "common/clock.h"
 #include "common/prng.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
  * second.
  */
 #include "common/clock.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/fs/volume.h"
 
 #include <errno.h>

@@ -13,7 +13,7 @@
  * Ends with 0 if all is well, and otherwise says what is not.
  */
 #include "common/latch.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/fs/fstree.h"
 
 #include <errno.h>

@@ -7,6 +7,7 @@
  */
 #include "common/clock.h"
 #include "console/model/live.h"
+#include "console/cli/cli.h"
 
 #include <poll.h>
 #include <signal.h>

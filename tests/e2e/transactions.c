@@ -5,6 +5,7 @@
 #include "common/link.h"
 #include "console/control/cleanup.h"
 #include "console/check/testbed.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <pthread.h>

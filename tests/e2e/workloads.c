@@ -6,6 +6,7 @@
 #include "console/control/cleanup.h"
 #include "console/check/testbed.h"
 #include "console/check/workload.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

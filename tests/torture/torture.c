@@ -24,6 +24,7 @@
 #include "tests/torture/files.h"
 #include "tests/torture/restless.h"
 #include "tests/unit/seed.h"
+#include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -1,8 +1,9 @@
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 #include "console/cli/complete.h"
 
 #include "common/version.h"
 #include "tests/unit/printed.h"
+#include "console/cli/help.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

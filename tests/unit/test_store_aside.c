@@ -1,6 +1,8 @@
 /* Writes that take long go on aside: what others do meanwhile, and what becomes of both. */
 #include "agent/store/transaction/transaction.h"
 #include "tests/unit/store_rig.h"
+#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/transact.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

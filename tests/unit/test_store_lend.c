@@ -2,6 +2,8 @@
 #include "agent/store/transaction/transaction.h"
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
+#include "agent/store/transaction/lend.h"
+#include "agent/store/transaction/transact.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Registers the functions of MySQL, and the order of its texts: functions.h. */
-#include "agent/store/functions/functions.h"
+#include "agent/store/functions/json/json.h"
 #include "agent/store/functions/many.h"
 #include "agent/store/functions/warned.h"
 #include "common/mysql/sqlite_collations.h"

@@ -52,4 +52,11 @@ void aside_settle(struct namespace *ns, struct store_request *r);
 void aside_end(struct aside *a);
 bool aside_was_left(const struct aside *a);
 
+/* Any thread: releases `aside`, once the request is answered or abandoned. */
+void store_aside_leave(struct store_request *r);
+
+/* Any thread but the store's: does the long part of the work, for at most left_ms, so that the
+ * answer is in time. Then pass the request to store_execute() again. */
+void store_aside_run(struct store_request *r, uint64_t left_ms);
+
 #endif

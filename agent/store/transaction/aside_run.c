@@ -3,6 +3,7 @@
 #include "agent/store/transaction/aside_state.h"
 #include "agent/store/transaction/overlay.h"
 #include "common/clock.h"
+#include "agent/store/transaction/aside.h"
 
 #include <stdlib.h>
 

@@ -26,4 +26,12 @@ uint64_t lend_used_ms(const struct transaction *t);
 /* Waits until no thread is reading a snapshot. */
 void lend_wait(struct store *s);
 
+/* Any thread: whether this step only reads the snapshot of an open transaction, so that the store's
+ * thread is not needed. */
+bool store_transaction_lends(struct store *s, uint64_t ns, const struct sql_request *q);
+/* Any thread: answers such a step as store_execute() would. false: the step needs store_execute(),
+ * because it would write, the transaction has moved on, or ms_max (0: the limit of any statement)
+ * was too short. */
+bool store_transaction_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max);
+
 #endif

@@ -5,6 +5,7 @@
 #include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
+#include "agent/store/snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>

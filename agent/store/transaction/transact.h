@@ -100,4 +100,13 @@ int transact_savepoint(struct transaction *t, const struct statement *st, struct
  * are not possible. */
 int transact_control(struct run *run, struct statement *st, struct err *e);
 
+/* Ends transactions that have been idle or open for too long. Returns the time of the next check
+ * (monotonic ms); UINT64_MAX: none is open. */
+uint64_t store_transactions_expire(struct store *s, uint64_t now_ms);
+/* Ends all transactions; the answers to their next steps say `why`. */
+void store_transactions_end(struct store *s, const char *why);
+/* Counts ended transactions. When it grows, locked rows may be free. */
+uint64_t store_transactions_ended(const struct store *s);
+void store_transactions_count(struct store *s, struct store_transactions *ret_count);
+
 #endif

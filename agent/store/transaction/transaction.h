@@ -55,22 +55,6 @@
 
 #include "agent/store/store.h"
 
-/* Ends transactions that have been idle or open for too long. Returns the time of the next check
- * (monotonic ms); UINT64_MAX: none is open. */
-uint64_t store_transactions_expire(struct store *s, uint64_t now_ms);
-/* Ends all transactions; the answers to their next steps say `why`. */
-void store_transactions_end(struct store *s, const char *why);
-/* Counts ended transactions. When it grows, locked rows may be free. */
-uint64_t store_transactions_ended(const struct store *s);
-
-/* Any thread: whether this step only reads the snapshot of an open transaction, so that the store's
- * thread is not needed. */
-bool store_transaction_lends(struct store *s, uint64_t ns, const struct sql_request *q);
-/* Any thread: answers such a step as store_execute() would. false: the step needs store_execute(),
- * because it would write, the transaction has moved on, or ms_max (0: the limit of any statement)
- * was too short. */
-bool store_transaction_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max);
-
 /* FIRST, NEXT or ROLLBACK, which never create a log entry. */
 static inline bool store_is_step(const struct sql_request *q)
 {
@@ -81,6 +65,5 @@ struct store_transactions {
 	uint32_t open;	 /* begun and not ended */
 	uint32_t parked; /* … and have written, but their writes are not in SQLite */
 };
-void store_transactions_count(struct store *s, struct store_transactions *ret_count);
 
 #endif

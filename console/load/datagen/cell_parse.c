@@ -3,6 +3,7 @@
 #include "console/load/datagen/calendar.h"
 #include "console/load/datagen/ids.h"
 #include "console/load/datagen/number.h"
+#include "console/load/datagen/type_words.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -4,6 +4,7 @@
 #include "console/load/datagen/ids.h"
 #include "console/load/datagen/mix.h"
 #include "console/load/datagen/number.h"
+#include "console/load/datagen/type_words.h"
 
 #include <string.h>
 

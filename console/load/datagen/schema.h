@@ -116,6 +116,5 @@ void schema_free(struct schema *s);
 
 /* Index of a table, -1: there is none of that name. */
 int schema_find_table(const struct schema *s, const char *name);
-const char *data_kind_name(enum data_kind kind); /* "big_int" */
 
 #endif

@@ -2,6 +2,7 @@
 #include "console/load/datagen/schema_reading.h"
 
 #include "console/load/datagen/number.h"
+#include "console/load/datagen/type_words.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -25,4 +25,6 @@ const char *type_word_nearest(const char *word);
  * nothing. */
 const struct type_hint *type_hint_of_name(const char *column);
 
+const char *data_kind_name(enum data_kind kind); /* "big_int" */
+
 #endif

@@ -4,7 +4,7 @@
 
 #include "common/client.h"
 #include "common/json.h"
-#include "console/cli/command.h"
+#include "console/cli/cli.h"
 
 #include <pthread.h>
 #include <stdio.h>

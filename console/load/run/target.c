@@ -1,4 +1,5 @@
 #include "console/load/run/target.h"
+#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <string.h>

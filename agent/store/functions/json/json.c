@@ -1,6 +1,7 @@
 /* JSON functions that read and make documents, by MariaDB's rules: functions.h, json_call.h. */
+#include "agent/store/functions/json/json.h"
+
 #include "agent/store/functions/argument.h"
-#include "agent/store/functions/functions.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/many.h"
 #include "common/mysql/json_compare.h"

@@ -2,6 +2,7 @@
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/many.h"
+#include "agent/store/functions/json/json.h"
 
 #include <string.h>
 

@@ -13,6 +13,7 @@
  * The columns of nested paths stand behind each other, in the order of the text. */
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json/json_call.h"
+#include "agent/store/functions/json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>

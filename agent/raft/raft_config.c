@@ -1,4 +1,4 @@
-#include "agent/raft/config.h"
+#include "agent/raft/raft_config.h"
 
 #include "agent/raft/peer.h"
 #include "agent/raft/quorum.h"

@@ -20,8 +20,8 @@
  * complete enough to lead (4.2.2). Pre-vote and stickiness (election.h) prevent a removed node that
  * does not know of its removal from disturbing the others.
  */
-#ifndef DROVER_AGENT_RAFT_CONFIG_H
-#define DROVER_AGENT_RAFT_CONFIG_H
+#ifndef DROVER_AGENT_RAFT_RAFT_CONFIG_H
+#define DROVER_AGENT_RAFT_RAFT_CONFIG_H
 
 #include "agent/raft/raft_state.h"
 

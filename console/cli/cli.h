@@ -1,0 +1,49 @@
+/* What every command shares while it runs: finding its cluster, asking questions, reporting
+ * errors. */
+#ifndef DROVER_CONSOLE_CLI_CLI_H
+#define DROVER_CONSOLE_CLI_CLI_H
+
+#include "console/cli/command.h"
+
+/* Sets output form and colour from the environment, the user's drover.ini and the terminal.
+ * ERR_INVALID: DROVER_OUTPUT or drover.ini has an invalid value. */
+int cli_init(struct cli *cli, struct err *e);
+/* Loads the file of -c or DROVER_CONFIG, or else cluster.ini from this folder or the nearest parent
+ * folder that has one, into cli->conf. */
+int cli_load(struct cli *cli, struct err *e);
+/* Frees everything that cli_load and cli_connect made. */
+void cli_done(struct cli *cli);
+/* ERR_INVALID: it is not within the bounds, which the text names. */
+int cli_number_within(const struct cli *cli, const char *name, int64_t least, int64_t most,
+		      int64_t *ret_number, struct err *e);
+/* Makes hub and client for the cluster, as the user of cluster.ini, unless they exist. On failure
+ * cli->err says why. Does not wait for any node to answer. */
+int cli_connect(struct cli *cli);
+/* Reads a line from the terminal without echo. */
+int cli_read_hidden(char *ret_line, size_t size, struct err *e);
+/* Makes a client with more connections to each node, or for other addresses (stress --hosts). It
+ * replaces the existing client. */
+int cli_connect_to(struct cli *cli, const struct client_node *nodes, size_t n,
+		   uint32_t connections);
+/* Prints "drover COMMAND: text" to stderr and returns the exit code that fits e->code
+ * (UNREACHABLE 5, TIMEOUT 6, NO_QUORUM 4, REFUSED 8, CONFIG/INVALID 2 …). */
+int cli_fail(struct cli *cli, const struct err *e);
+int cli_exit_code(int code); /* prints nothing */
+int cli_usage(struct cli *cli, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Asks on the terminal. Returns true on yes or with --yes; false without a terminal and --yes (exit
+ * 8). */
+bool cli_confirm(struct cli *cli, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Called by main: the first SIGINT sets a flag, the second ends the program. */
+void cli_catch_interrupt(void);
+/* For commands that must clean up at the end: SIGTERM and a closed terminal then have the effect of
+ * ^C. */
+void cli_catch_end(void);
+/* Whether SIGINT has arrived. Long-running commands check it and end with 130. */
+bool cli_interrupted(void);
+/* Call it before cleaning up after ^C: functions that wait do so again. The next ^C ends the
+ * program. */
+void cli_go_on(void);
+/* Sleeps, at most until SIGINT. */
+void cli_sleep_ms(uint64_t ms);
+
+#endif
