@@ -1,5 +1,5 @@
 /* Queries: SELECT, VALUES, TABLE, joined by UNION, EXCEPT and INTERSECT. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 #include <strings.h>
 

@@ -1,6 +1,6 @@
 /* What ALTER TABLE does to keys, constraints and expressions. Private to define/. */
-#ifndef DROVER_AGENT_PLANNER_SCHEMA_ALTER_H
-#define DROVER_AGENT_PLANNER_SCHEMA_ALTER_H
+#ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_ALTER_H
+#define DROVER_AGENT_PLANNER_SCHEMA_TABLE_ALTER_H
 
 #include "agent/planner/schema/draft.h"
 

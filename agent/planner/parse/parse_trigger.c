@@ -1,5 +1,5 @@
 /* CREATE TRIGGER, and the statements that only a body has. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 static struct ast *block_until_end(struct parser *p);
 

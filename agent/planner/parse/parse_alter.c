@@ -1,5 +1,5 @@
 /* ALTER TABLE. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 static struct ast *place(struct parser *p)
 {

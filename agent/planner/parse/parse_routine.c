@@ -1,5 +1,5 @@
 /* CREATE PROCEDURE, CREATE FUNCTION and CALL; trigger.c has the statements of a body. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 /* [IN | OUT | INOUT] name type; a function's have no word. */
 static struct ast *parameter(struct parser *p, bool procedure)

@@ -1,5 +1,5 @@
 /* Expressions by precedence, as in MySQL's manual, "Operator Precedence". */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 enum level {
 	NO_OPERATOR,

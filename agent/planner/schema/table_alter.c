@@ -1,6 +1,6 @@
 /* ALTER TABLE. MySQL does not take the actions one after the other: names are those of the table as
  * it was, and what is dropped goes first. So `DROP a, ADD a` and an exchange of two names work. */
-#include "agent/planner/schema/alter.h"
+#include "agent/planner/schema/table_alter.h"
 
 #include <string.h>
 

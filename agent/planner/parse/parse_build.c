@@ -1,4 +1,4 @@
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 #include <string.h>
 

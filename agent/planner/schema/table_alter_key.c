@@ -1,4 +1,4 @@
-#include "agent/planner/schema/alter.h"
+#include "agent/planner/schema/table_alter.h"
 
 #include <string.h>
 

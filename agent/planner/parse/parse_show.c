@@ -1,5 +1,5 @@
 /* SHOW, DESCRIBE, EXPLAIN. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 /* LIKE 'x', WHERE x */
 static void filter(struct parser *p, struct builder *b)

@@ -1,5 +1,5 @@
 /* SET in all its forms. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 /* A character set or collation: also BINARY and DEFAULT, which are keywords. */
 static struct ast *charset(struct parser *p)

@@ -1,5 +1,5 @@
 /* Tables and how they are joined. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 static struct ast *joins(struct parser *p, struct ast *left);
 static struct ast *factor(struct parser *p);

@@ -1,5 +1,5 @@
 /* CREATE TABLE: keys, constraints and options, which ALTER TABLE has, too. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 bool parse_at_key(const struct parser *p)
 {

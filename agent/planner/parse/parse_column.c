@@ -1,5 +1,5 @@
 /* A column's definition: its type and what follows it. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 /* Which words begin a type, and what it is usually called. */
 struct type_name {

@@ -1,5 +1,5 @@
 /* Definitions besides those of tables: CREATE, ALTER, DROP of views, indexes, databases … */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 unsigned parse_if_exists(struct parser *p)
 {

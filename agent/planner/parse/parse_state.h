@@ -6,8 +6,8 @@
  *
  * A node is added to its parent when it is complete, since its height is counted then.
  */
-#ifndef DROVER_AGENT_PLANNER_PARSE_STATE_H
-#define DROVER_AGENT_PLANNER_PARSE_STATE_H
+#ifndef DROVER_AGENT_PLANNER_PARSE_PARSE_STATE_H
+#define DROVER_AGENT_PLANNER_PARSE_PARSE_STATE_H
 
 #include "agent/planner/parse/lexer.h"
 

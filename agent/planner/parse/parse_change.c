@@ -1,5 +1,5 @@
 /* INSERT, REPLACE, UPDATE, DELETE, LOAD DATA. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 static unsigned modifiers(struct parser *p)
 {

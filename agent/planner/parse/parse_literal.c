@@ -1,5 +1,5 @@
 /* Values as they stand in the text: literals, parameters and variables. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,5 +1,5 @@
 /* PARTITION BY. */
-#include "agent/planner/parse/state.h"
+#include "agent/planner/parse/parse_state.h"
 
 static struct ast *amount(struct parser *p, enum word word)
 {

@@ -138,8 +138,8 @@ static bool *stored_before(const struct making *a, const struct trigger *trigger
 	return columns;
 }
 
-/* MySQL's text as a comment, in the form of a table's (agent/planner/schema/note.c): for SHOW, and
- * for dumps. */
+/* MySQL's text as a comment, in the form of a table's (agent/planner/schema/table_note.c): for
+ * SHOW, and for dumps. */
 static void put_note(struct emit *m, const struct trigger *trigger)
 {
 	const uint8_t *p = trigger->sql.p + trigger->body->at;
