@@ -367,3 +367,14 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 		emit_uncovered(m);
 	return t && emit_ok(m) ? t : NULL;
 }
+
+uint32_t plan_params(const struct ast *x)
+{
+	uint32_t n = x->kind == AST_PARAM ? (uint32_t)x->number + 1 : 0;
+
+	for (const struct ast *child = x->first; child; child = child->next) {
+		uint32_t m = plan_params(child);
+		n = m > n ? m : n;
+	}
+	return n;
+}

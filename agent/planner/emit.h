@@ -293,9 +293,8 @@ void plan_insert(struct emit *m, const struct ast *x);
 void plan_update(struct emit *m, const struct ast *x);
 void plan_delete(struct emit *m, const struct ast *x);
 void plan_create_table(struct emit *m, const struct ast *x);
+/* Also CREATE INDEX and DROP INDEX. */
 void plan_alter_table(struct emit *m, const struct ast *x);
-void plan_create_index(struct emit *m, const struct ast *x);
-void plan_drop_index(struct emit *m, const struct ast *x);
 void plan_create_view(struct emit *m, const struct ast *x);
 void plan_create_trigger(struct emit *m, const struct ast *x);
 void plan_drop(struct emit *m, const struct ast *x);

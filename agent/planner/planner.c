@@ -18,12 +18,6 @@ static void leave(struct emit *m, const struct ast *x)
 	m->d->tree = x;
 }
 
-static bool is_query(const struct ast *x)
-{
-	return x->kind == AST_SELECT || x->kind == AST_VALUES || x->kind == AST_TABLE_QUERY ||
-	       x->kind == AST_COMPOUND;
-}
-
 #define CALLS_TEXT_MAX 65536 /* of a statement in which calls are looked for */
 
 struct planner {
@@ -44,8 +38,8 @@ static const struct planner planners[] = {
 	{AST_DELETE, plan_delete, PLAN_WRITE},
 	{AST_CREATE_TABLE, plan_create_table, PLAN_WRITE},
 	{AST_ALTER_TABLE, plan_alter_table, PLAN_WRITE},
-	{AST_CREATE_INDEX, plan_create_index, PLAN_WRITE},
-	{AST_DROP_INDEX, plan_drop_index, PLAN_WRITE},
+	{AST_CREATE_INDEX, plan_alter_table, PLAN_WRITE},
+	{AST_DROP_INDEX, plan_alter_table, PLAN_WRITE},
 	{AST_CREATE_VIEW, plan_create_view, PLAN_WRITE},
 	{AST_CREATE_TRIGGER, plan_create_trigger, PLAN_WRITE},
 	{AST_CREATE_ROUTINE, plan_create_routine, PLAN_WRITE},
@@ -95,7 +89,7 @@ static const struct planner *planner_of(const struct ast *x)
 
 static bool is_on_rows(const struct ast *x)
 {
-	return is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
+	return ast_is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
 	       x->kind == AST_DELETE;
 }
 
@@ -123,18 +117,6 @@ static void explain(struct emit *m, const struct ast *x)
 	d->counts = d->finds_rows = d->locks = false;
 	d->lifts = d->skips = 0;
 	d->explains = !format;
-}
-
-/* How many parameters the text has so far: the parser counts them from 0. */
-uint32_t plan_params(const struct ast *x)
-{
-	uint32_t n = x->kind == AST_PARAM ? (uint32_t)x->number + 1 : 0;
-
-	for (const struct ast *child = x->first; child; child = child->next) {
-		uint32_t m = plan_params(child);
-		n = m > n ? m : n;
-	}
-	return n;
 }
 
 /* What IF EXISTS and IF NOT EXISTS pass over in silence. */
@@ -408,7 +390,7 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		rc = PLAN_DONE;
 	} else if (p) {
 		keep_safe(&m, x);
-		if (!s->functions && !(s->reads_here && is_query(x)))
+		if (!s->functions && !(s->reads_here && ast_is_query(x)))
 			m.plain = PLAIN_RELEASED;
 		rc = run(&m, p, x);
 	} else {

@@ -431,8 +431,10 @@ static void check_added_foreigns(struct emit *m, const struct alteration *a, con
 				     strict && !had_foreign(a, &a->now.foreigns[i]));
 }
 
-static void alter(struct emit *m, const struct ast *x, const struct ast *name)
+void plan_alter_table(struct emit *m, const struct ast *x)
 {
+	const struct ast *name = ast_find(x, AST_TABLE);
+
 	if (passes_over(m, x, name))
 		return;
 	struct alteration a = {.old = define_finds(m, name) ? emit_table(m, name) : NULL};
@@ -493,19 +495,4 @@ static void alter(struct emit *m, const struct ast *x, const struct ast *name)
 		alter_name(m, a.catalog, &a.now, to);
 	if (emit_ok(m) && !m->d->statements_n)
 		m->d->kind = PLAN_NOTHING;
-}
-
-void plan_alter_table(struct emit *m, const struct ast *x)
-{
-	alter(m, x, ast_find(x, AST_TABLE));
-}
-
-void plan_create_index(struct emit *m, const struct ast *x)
-{
-	alter(m, x, ast_find(x, AST_TABLE));
-}
-
-void plan_drop_index(struct emit *m, const struct ast *x)
-{
-	alter(m, x, ast_find(x, AST_TABLE));
 }

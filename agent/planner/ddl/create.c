@@ -54,7 +54,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	if (other) {
 		if (!like(m, other, name->text, &t))
 			return;
-	} else if (!define_query(x)) {
+	} else if (!ast_find_query(x)) {
 		define_complete_references(m, c, x);
 		m->rc = my_table_create(x, m->sql, c->collation, m->memory, &t, m->e);
 		if (m->rc)
@@ -62,7 +62,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	}
 	const struct catalog_table *old = catalog_table(c, name->text);
 	if (old && x->flags & AST_F_OR_REPLACE) {
-		if (define_query(x) && reads(define_query(x), name->text))
+		if (ast_find_query(x) && reads(ast_find_query(x), name->text))
 			emit_fail(m, 1093, "HY000",
 				  "Table '%.*s' is specified twice, both as a target for 'CREATE' "
 				  "and as a separate source for data",
@@ -71,7 +71,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 		old = NULL;
 	}
 	bool creates = !old || !(x->flags & AST_F_IF_NOT_EXISTS);
-	if (define_query(x)) {
+	if (ast_find_query(x)) {
 		define_filled(m, x, c, creates);
 		return;
 	}

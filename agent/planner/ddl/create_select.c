@@ -5,15 +5,6 @@
 
 #include <string.h>
 
-const struct ast *define_query(const struct ast *x)
-{
-	for (const struct ast *at = x->first; at; at = at->next)
-		if (at->kind == AST_SELECT || at->kind == AST_COMPOUND || at->kind == AST_VALUES ||
-		    at->kind == AST_TABLE_QUERY)
-			return at;
-	return NULL;
-}
-
 /* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
 static struct my_type storable(struct my_type t)
 {
@@ -175,7 +166,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 
 	buf_init(&query, PLAN_SQL_BYTES_MAX);
 	m->out = &query;
-	emit_query(m, define_query(x), &columns);
+	emit_query(m, ast_find_query(x), &columns);
 	m->out = out;
 	if (emit_ok(m))
 		make_table(m, x, c, &columns, &t);

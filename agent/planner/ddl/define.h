@@ -85,8 +85,6 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 /* A column for what a query returns. One of a table keeps its default value and its comment. */
 struct my_column define_column_of(struct emit *m, const struct catalog *c,
 				  const struct plan_column *from);
-/* The query in a definition; NULL: it has none. */
-const struct ast *define_query(const struct ast *x);
 
 /* Drops a table or view of the catalog, unless others refer to it. */
 void define_drop(struct emit *m, const struct catalog *c, struct slice name);

@@ -260,7 +260,7 @@ static bool put_insert(struct emit *m, const struct catalog *c, const struct ast
 
 	if (!rows && !set && !when.n && !ast_find(x, AST_UPSERT)) {
 		put_into(m, x, ast_find(x, AST_NAMES));
-		bool ok = define_plain_query(m, define_query(x));
+		bool ok = define_plain_query(m, ast_find_query(x));
 		emit_put(m, "; ");
 		return ok;
 	}

@@ -70,7 +70,7 @@ static void name_columns(struct emit *m, const struct ast *names, struct my_colu
 static struct slice comment_of(struct emit *m, const struct ast *x,
 			       const struct plan_columns *columns)
 {
-	struct slice query = text_of(m, define_query(x), columns), option = view_option(x);
+	struct slice query = text_of(m, ast_find_query(x), columns), option = view_option(x);
 	uint8_t *text = option.n ? emit_memory(m, query.n + option.n) : NULL;
 
 	if (!text)
@@ -154,7 +154,7 @@ const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 	struct slice text;
 	const struct ast *create = t->table.is_view && !t->ours ? define_parse(m, t->sql, &text)
 								: NULL,
-			 *query = create && create->kind == AST_CREATE_VIEW ? define_query(create)
+			 *query = create && create->kind == AST_CREATE_VIEW ? ast_find_query(create)
 									    : NULL,
 			 *names = create ? ast_find(create, AST_NAMES) : NULL;
 	struct plan_columns columns = {0};
@@ -239,7 +239,7 @@ static bool has_variable(const struct ast *x)
 
 void plan_create_view(struct emit *m, const struct ast *x)
 {
-	const struct ast *name = ast_find(x, AST_TABLE), *query = define_query(x);
+	const struct ast *name = ast_find(x, AST_TABLE), *query = ast_find_query(x);
 	const struct catalog *c = emit_catalog(m, name);
 	const struct catalog_table *old = c ? catalog_table(c, name->text) : NULL;
 	struct plan_columns columns = {0};

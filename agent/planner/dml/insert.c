@@ -42,15 +42,6 @@ static void put_parents(struct emit *m, const struct insert *in)
 	}
 }
 
-static const struct ast *query_of(const struct ast *x)
-{
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (child->kind == AST_SELECT || child->kind == AST_COMPOUND ||
-		    child->kind == AST_VALUES || child->kind == AST_TABLE_QUERY)
-			return child;
-	return NULL;
-}
-
 /* Why IGNORE leaves rows out. SQLite does not tell, so it is the likeliest reason. */
 static unsigned skip_reason(const struct insert *in)
 {
@@ -94,7 +85,7 @@ static void put_source(struct emit *m, struct insert *in)
 		emit_put(m, "VALUES");
 		insert_put_row(m, in, set, 1);
 	} else {
-		insert_put_query(m, in, query_of(in->x));
+		insert_put_query(m, in, ast_find_query(in->x));
 	}
 }
 

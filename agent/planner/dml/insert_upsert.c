@@ -3,17 +3,12 @@
 #include "agent/planner/dml/change.h"
 #include "agent/planner/expr/operand.h"
 
-static bool is_unique(const struct my_key *key)
-{
-	return key->kind == MY_PRIMARY || key->kind == MY_UNIQUE;
-}
-
 static uint32_t unique_keys(const struct my_table *t)
 {
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < t->keys_n; i++)
-		n += is_unique(&t->keys[i]);
+		n += my_key_is_unique(&t->keys[i]);
 	return n;
 }
 
@@ -110,7 +105,7 @@ void upsert_put(struct emit *m, const struct ast *insert, const struct my_table 
 	buf_cut(m->out, at);
 	/* The last one has no target, and so is for all that is left. */
 	for (uint32_t i = 0, left = unique_keys(t); i < t->keys_n && left > 1; i++) {
-		if (!is_unique(&t->keys[i]))
+		if (!my_key_is_unique(&t->keys[i]))
 			continue;
 		put_target(m, t, &t->keys[i]);
 		emit_put(m, " DO UPDATE SET ");

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DIGITS_MAX 65
 #define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
 #define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as functions_group.c has them */
 

@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DIGITS_MAX 65
-#define SCALE_MAX 38  /* of a decimal */
 #define CHAINED_MAX 8 /* IFs inside of each other that get their types one by one */
 #define HEIGHT_MAX 4  /* of what may be written twice */
 

@@ -10,6 +10,8 @@
 
 #include "agent/planner/emit.h"
 
+#define DIGITS_MAX 65 /* of a DECIMAL */
+#define SCALE_MAX 38
 #define TYPED_SMALL 0x1p52 /* below it, reals have all whole numbers and their halves */
 
 /* --- expression.c --- */

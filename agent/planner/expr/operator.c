@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DIGITS_MAX 65
-#define SCALE_MAX 38
 #define SUM_PARTS_MAX 100  /* SQLite's functions have up to 127 arguments */
 #define CONDITIONS_MAX 250 /* in a group; SQLite's trees are up to 1000 high */
 #define WHAT_MAX 200	   /* of an expression in an error */

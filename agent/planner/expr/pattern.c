@@ -5,15 +5,6 @@
 
 #include <string.h>
 
-static struct typed text_operand(struct emit *m, const struct ast *x)
-{
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, x);
-
-	typed_as_text(m, at, &t);
-	return t;
-}
-
 /* The pattern for SQLite's GLOB, which tells letters' case apart and uses indexes. */
 static void glob(struct emit *m, struct slice pattern)
 {
@@ -63,12 +54,12 @@ static void like(struct emit *m, const struct ast *x)
 	if (plain_like(m, x) || range_like(m, x))
 		return;
 	size_t at = m->out->len;
-	struct typed text = text_operand(m, x->first);
+	struct typed text = emit_shown(m, x->first);
 	emit_put(m, ",");
-	struct typed t = text_operand(m, pattern);
+	struct typed t = emit_shown(m, pattern);
 	if (pattern->next) {
 		emit_put(m, ",");
-		text_operand(m, pattern->next);
+		emit_shown(m, pattern->next);
 	}
 	collate_mix(m, text, t, "like");
 	emit_wrap(m, at, collate_folds(text, t) ? "my_like_ci(" : "my_like(", ")");
@@ -77,9 +68,9 @@ static void like(struct emit *m, const struct ast *x)
 static void regexp(struct emit *m, const struct ast *x)
 {
 	emit_put(m, "my_regexp(");
-	struct typed text = text_operand(m, x->first);
+	struct typed text = emit_shown(m, x->first);
 	emit_put(m, ",");
-	struct typed pattern = text_operand(m, x->first->next);
+	struct typed pattern = emit_shown(m, x->first->next);
 	collate_mix(m, text, pattern, "regexp");
 	emit_put(m, collate_folds(text, pattern) ? ",1)" : ",0)");
 }
@@ -106,11 +97,11 @@ static struct typed put_pair(struct emit *m, const struct ast *call, const struc
 		lines = lines || c == 'm';
 		all = all || c == 'n';
 	}
-	struct typed text = text_operand(m, call->first);
+	struct typed text = emit_shown(m, call->first);
 	emit_put(m, lines ? ",'(?m)'||" : ",");
 	emit_put(m, all ? "'(?s)'||" : "");
 	size_t at = m->out->len;
-	struct typed pattern = text_operand(m, call->first->next);
+	struct typed pattern = emit_shown(m, call->first->next);
 	folds = told ? folds : collate_folds(text, pattern);
 	if (ret_folds)
 		*ret_folds = folds;
@@ -157,9 +148,9 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 static void sounds(struct emit *m, const struct ast *x)
 {
 	emit_put(m, "(my_soundex(");
-	text_operand(m, x->first);
+	emit_shown(m, x->first);
 	emit_put(m, ")=my_soundex(");
-	text_operand(m, x->first->next);
+	emit_shown(m, x->first->next);
 	emit_put(m, "))");
 }
 

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 
-#define DIGITS_MAX 65
 #define SHOWN_MAX 128  /* of a text in a warning */
 #define DIGITS_KEPT 15 /* in SQLite's numbers */
 

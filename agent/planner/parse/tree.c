@@ -2,6 +2,7 @@
 
 #include <stdalign.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 
 #define CHUNK_BYTES_MIN (4u << 10)
@@ -98,4 +99,28 @@ struct ast *ast_find(const struct ast *parent, enum ast_kind kind)
 	while (n && n->kind != kind)
 		n = n->next;
 	return n;
+}
+
+bool ast_is_query(const struct ast *x)
+{
+	return x->kind == AST_SELECT || x->kind == AST_VALUES || x->kind == AST_TABLE_QUERY ||
+	       x->kind == AST_COMPOUND;
+}
+
+const struct ast *ast_find_query(const struct ast *parent)
+{
+	const struct ast *x = parent->first;
+
+	while (x && !ast_is_query(x))
+		x = x->next;
+	return x;
+}
+
+struct slice ast_keep(struct ast_memory *memory, struct slice text)
+{
+	uint8_t *p = ast_allocate(memory, text.n + 1);
+
+	if (p && text.n)
+		memcpy(p, text.p, text.n);
+	return slice_of(p, p ? text.n : 0);
 }

@@ -301,6 +301,8 @@ struct ast_memory {
 
 /* NULL: no memory. Aligned for a node. */
 void *ast_allocate(struct ast_memory *m, size_t size_bytes);
+/* Copies a string into the memory. Without memory, the copy is empty and its .p is NULL. */
+struct slice ast_keep(struct ast_memory *memory, struct slice text);
 size_t ast_bytes(const struct ast_memory *m);
 void ast_release(struct ast_memory *m);
 /* The same, but keeps the memory of a short statement for the next one. */
@@ -308,5 +310,8 @@ void ast_clear(struct ast_memory *m);
 
 /* The first child of this kind, or NULL. */
 struct ast *ast_find(const struct ast *parent, enum ast_kind kind);
+bool ast_is_query(const struct ast *x);
+/* The first child that is a query, or NULL. */
+const struct ast *ast_find_query(const struct ast *parent);
 
 #endif

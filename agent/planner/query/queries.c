@@ -4,21 +4,6 @@
 
 #include <string.h>
 
-static bool is_query(const struct ast *x)
-{
-	return x->kind == AST_SELECT || x->kind == AST_VALUES || x->kind == AST_TABLE_QUERY ||
-	       x->kind == AST_COMPOUND;
-}
-
-const struct ast *queries_within(const struct ast *parent)
-{
-	const struct ast *x = parent->first;
-
-	while (x && !is_query(x))
-		x = x->next;
-	return x;
-}
-
 void queries_write_apart(struct emit *m, const struct ast *x, const struct ast *names,
 			 const struct scope *around, bool merges, struct plan_columns *ret_columns)
 {
@@ -71,7 +56,7 @@ static void write_with(struct emit *m, const struct ast *with)
 		*c = (struct scope_cte){.next = m->ctes,
 					.name = x->text,
 					.as = name_in_sqlite(m, x->text),
-					.query = queries_within(x),
+					.query = ast_find_query(x),
 					.names = ast_find(x, AST_NAMES)};
 		if (recursive)
 			m->ctes = c;
@@ -270,7 +255,7 @@ static void into(struct emit *m, const struct ast *x, uint32_t columns_n)
 static bool wants_count(const struct ast *x)
 {
 	while (x->kind == AST_COMPOUND)
-		x = queries_within(x);
+		x = ast_find_query(x);
 	return x->flags & AST_F_FOUND_ROWS && x->kind == AST_SELECT;
 }
 

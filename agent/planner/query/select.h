@@ -53,9 +53,6 @@ void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 void queries_write_apart(struct emit *m, const struct ast *x, const struct ast *names,
 			 const struct scope *around, bool merges, struct plan_columns *ret_columns);
 
-/* The query that a node has in it. */
-const struct ast *queries_within(const struct ast *parent);
-
 /* union.c: COMPOUND */
 void union_write(struct emit *m, const struct ast *x, const struct wish *w,
 		 struct plan_columns *ret_columns);

@@ -26,18 +26,13 @@ static bool has_part(const struct my_table *t, const struct my_key *key, const s
 	return false;
 }
 
-static bool is_unique(const struct my_key *key)
-{
-	return key->kind == MY_PRIMARY || key->kind == MY_UNIQUE;
-}
-
 bool spelling_has_index(const struct my_table *t, const struct my_column *c)
 {
 	for (uint32_t i = 0; i < t->keys_n && is_text(c); i++) {
 		const struct my_key *key = &t->keys[i];
 		bool first = key->kind == MY_KEY && key->parts_n &&
 			     key->parts[0].column == (uint32_t)(c - t->columns);
-		if (first || (is_unique(key) && has_part(t, key, c)))
+		if (first || (my_key_is_unique(key) && has_part(t, key, c)))
 			return true;
 	}
 	return false;
@@ -243,7 +238,7 @@ bool spelling_checks(const struct my_table *t)
 {
 	for (uint32_t i = 0; i < t->keys_n; i++) {
 		const struct my_key *key = &t->keys[i];
-		for (uint32_t k = 0; k < key->parts_n && is_unique(key); k++)
+		for (uint32_t k = 0; k < key->parts_n && my_key_is_unique(key); k++)
 			if (key->parts[k].column < t->columns_n &&
 			    is_text(&t->columns[key->parts[k].column]))
 				return true;
@@ -297,7 +292,7 @@ static void take_parts(struct emit *m, const struct my_table *t, const struct my
 {
 	bool changes = false;
 
-	for (uint32_t i = 0; i < key->parts_n && is_unique(key); i++)
+	for (uint32_t i = 0; i < key->parts_n && my_key_is_unique(key); i++)
 		changes |= values[key->parts[i].column].p != NULL;
 	for (uint32_t i = 0; i < key->parts_n && changes; i++) {
 		uint32_t column = key->parts[i].column;
@@ -326,7 +321,7 @@ void spelling_row(struct emit *m, const struct my_table *t, struct slice *values
 		for (uint32_t k = 0; k < t->keys_n && were[i].p && is_text(c); k++) {
 			const struct my_key *key = &t->keys[k];
 			size_t at = m->out->len;
-			if (!is_unique(key) || !has_part(t, key, c))
+			if (!my_key_is_unique(key) || !has_part(t, key, c))
 				continue;
 			emit_put(m, "(");
 			put_spelled(m, t, key, c, were, values[i].p ? values[i] : were[i], alias);
@@ -368,7 +363,7 @@ void spelling_check_rows(struct emit *m, const struct my_table *t, const struct 
 			return;
 		texts += is_text(&t->columns[key->parts[i].column]);
 	}
-	if (!is_unique(key) || !texts)
+	if (!my_key_is_unique(key) || !texts)
 		return;
 	size_t at = m->out->len;
 	put_parts(m, t, key, true);

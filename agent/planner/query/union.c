@@ -189,7 +189,7 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 			struct plan_columns *all)
 {
 	struct scope_cte *cte = m->ctes && m->ctes->query == x ? (struct scope_cte *)m->ctes : NULL;
-	const struct ast *first = queries_within(x);
+	const struct ast *first = ast_find_query(x);
 	const struct ast *last = cte ? NULL : last_distinct(m, x);
 	struct wish left = *w;
 	bool converts = false, packs = !cte && (last || !compares(x));
@@ -300,6 +300,6 @@ void union_write(struct emit *m, const struct ast *x, const struct wish *w,
 	if (ast_find(x, AST_BRANCH))
 		write_union(m, x, &named, ret_columns);
 	else
-		queries_write(m, queries_within(x), &named, ret_columns);
+		queries_write(m, ast_find_query(x), &named, ret_columns);
 	union_sort(m, x, w, at, ret_columns);
 }

@@ -28,8 +28,7 @@ const struct ast *code_into(const struct ast *x)
 	if (x->kind == AST_SET) /* SET STATEMENT … FOR SELECT */
 		for (x = x->first; x->next;)
 			x = x->next;
-	const struct ast *into = x->kind == AST_SELECT || x->kind == AST_COMPOUND ||
-						 x->kind == AST_TABLE_QUERY || x->kind == AST_VALUES
+	const struct ast *into = ast_is_query(x)
 					 ? ast_find(x, AST_INTO)
 					 : NULL;
 

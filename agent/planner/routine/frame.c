@@ -11,23 +11,14 @@
 
 #define VALUE_BYTES_MAX (64u << 20)
 
-static struct slice keep(struct ast_memory *memory, struct slice text)
-{
-	uint8_t *p = ast_allocate(memory, text.n + 1);
-
-	if (p && text.n)
-		memcpy(p, text.p, text.n);
-	return slice_of(p, p ? text.n : 0);
-}
-
 static int parse(struct frame *f, const struct definition *d, struct err *e)
 {
 	struct parse_options o = {.modes = plan_modes(d->modes), .version = LEXER_VERSION};
 	struct ast *x;
 	size_t at = 0;
 
-	f->name = keep(&f->memory, d->name);
-	f->sql = keep(&f->memory, d->sql);
+	f->name = ast_keep(&f->memory, d->name);
+	f->sql = ast_keep(&f->memory, d->sql);
 	int rc = parse_statement(f->sql, &o, &at, &f->memory, &x, e);
 	if (rc == 1 && x->kind != AST_CREATE_ROUTINE)
 		rc = 0;

@@ -109,12 +109,6 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 
 /* --- statements --- */
 
-static bool is_query(const struct ast *x)
-{
-	return x->kind == AST_SELECT || x->kind == AST_VALUES || x->kind == AST_TABLE_QUERY ||
-	       x->kind == AST_COMPOUND;
-}
-
 static uint32_t variable_of(const struct frame *f, const struct ast *x)
 {
 	return x->kind == AST_COLUMN && !x->first
@@ -217,7 +211,7 @@ static void take_into_out(struct ast *x)
 
 void frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 {
-	bool rows = is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
+	bool rows = ast_is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
 		    x->kind == AST_DELETE || x->kind == AST_SET || x->kind == AST_DO ||
 		    x->kind == AST_EXPLAIN || x->kind == AST_PREPARE || x->kind == AST_EXECUTE;
 
@@ -229,6 +223,6 @@ void frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 	/* CREATE TABLE … SELECT */
 	for (struct ast *child = x->first; child && x->kind == AST_CREATE_TABLE;
 	     child = child->next)
-		if (is_query(child))
+		if (ast_is_query(child))
 			put(f, child, memory);
 }

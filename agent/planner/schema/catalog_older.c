@@ -27,15 +27,6 @@ static struct row read_row(struct rd *rows)
 	return r;
 }
 
-static struct slice keep(struct ast_memory *m, struct slice text)
-{
-	uint8_t *p = ast_allocate(m, text.n + 1);
-
-	if (p)
-		memcpy(p, text.n ? text.p : (const uint8_t *)"", text.n);
-	return slice_of(p, p ? text.n : 0);
-}
-
 /* --- columns --- */
 
 /* What an ENUM becomes in SQLite: CHECK( `a` IN ('x','y') ) in the release, now without blanks and
@@ -100,7 +91,7 @@ static int define(struct slice name, struct slice type, const char *type_word, s
 		buf_append(&b, value.p, value.n);
 	}
 	buf_printf(&b, ")");
-	struct slice text = keep(memory, buf_slice(&b));
+	struct slice text = ast_keep(memory, buf_slice(&b));
 	int rc = !buf_ok(&b) ? ERR_LIMIT
 		 : !text.p   ? ERR_NOMEM
 			     : parse_statement(text, &options, &at, memory, &create, &e);
@@ -111,7 +102,7 @@ static int define(struct slice name, struct slice type, const char *type_word, s
 			     : ERR_INVALID;
 	if (rc == 0) {
 		*ret_column = t.columns[0];
-		ret_column->name = keep(memory, name);
+		ret_column->name = ast_keep(memory, name);
 	}
 	return rc;
 }
@@ -205,7 +196,7 @@ static void add_key(struct my_table *t, const struct row *r, struct my_part *par
 	if (r->v[5].i == 0) {
 		*key = (struct my_key){.kind = r->v[2].i ? MY_UNIQUE : MY_KEY, .parts = parts};
 		if (!slice_eq(r->v[3].s, slice_str("u"))) /* else it has no name of its own */
-			key->name = keep(memory, key_name(t, r->v[4].s));
+			key->name = ast_keep(memory, key_name(t, r->v[4].s));
 		t->keys_n++;
 	} else {
 		key--;
@@ -231,7 +222,7 @@ static void add_foreign(struct my_table *t, const struct row *r, uint32_t *colum
 	if (r->v[5].i == 0) {
 		*f = (struct my_foreign){.columns = columns,
 					 .to = to,
-					 .table = keep(memory, r->v[1].s),
+					 .table = ast_keep(memory, r->v[1].s),
 					 .on_delete = action_of(r->v[3].s),
 					 .on_update = action_of(r->v[4].s)};
 		t->foreigns_n++;
@@ -240,7 +231,7 @@ static void add_foreign(struct my_table *t, const struct row *r, uint32_t *colum
 	}
 	f->columns[f->columns_n] = my_table_column(t, r->v[0].s);
 	f->to[f->columns_n++] =
-		keep(memory, r->v[2].type == VALUE_TEXT ? r->v[2].s : slice_str("id"));
+		ast_keep(memory, r->v[2].type == VALUE_TEXT ? r->v[2].s : slice_str("id"));
 }
 
 static bool is_long(struct my_type t)

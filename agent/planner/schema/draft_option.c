@@ -137,16 +137,3 @@ void draft_read_option(struct draft *d, const struct ast *o)
 		keep_option(d, o);
 	}
 }
-
-int my_database_collation(const struct ast *define, uint16_t *ret_collation, struct err *e)
-{
-	struct draft d = {.e = e};
-
-	for (const struct ast *o = define->first; o; o = o->next) {
-		if (o->word == W_CHARSET || o->word == W_COLLATE)
-			draft_read_option(&d, o);
-	}
-	if (!d.rc)
-		*ret_collation = d.t.collation;
-	return d.rc;
-}

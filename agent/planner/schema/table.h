@@ -70,6 +70,11 @@ struct my_key {
 	bool for_foreign; /* my_table_finish drops it if another key serves the foreign one */
 };
 
+static inline bool my_key_is_unique(const struct my_key *key)
+{
+	return key->kind == MY_PRIMARY || key->kind == MY_UNIQUE;
+}
+
 enum my_action { MY_RESTRICT, MY_NO_ACTION, MY_CASCADE, MY_SET_NULL, MY_SET_DEFAULT };
 
 struct my_foreign {

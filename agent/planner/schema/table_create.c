@@ -77,3 +77,16 @@ int my_table_create(const struct ast *create, struct slice sql, uint16_t collati
 
 	return my_table_create_filled(create, sql, collation, &nothing, memory, ret_table, e);
 }
+
+int my_database_collation(const struct ast *define, uint16_t *ret_collation, struct err *e)
+{
+	struct draft d = {.e = e};
+
+	for (const struct ast *o = define->first; o; o = o->next) {
+		if (o->word == W_CHARSET || o->word == W_COLLATE)
+			draft_read_option(&d, o);
+	}
+	if (!d.rc)
+		*ret_collation = d.t.collation;
+	return d.rc;
+}
