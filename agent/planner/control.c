@@ -1,8 +1,7 @@
-/* Statements that name no rows: transactions, databases, other connections, and those that drover
- * does not have. */
-#include "agent/planner/emit.h"
-#include "common/mysql/number.h"
+#include "agent/planner/control.h"
+
 #include "agent/planner/per_user.h"
+#include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <stdlib.h>

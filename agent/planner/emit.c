@@ -1,7 +1,8 @@
-/* Writing SQLite's SQL, and the errors. */
 #include "agent/planner/emit.h"
-#include "common/mysql/number.h"
+
+#include "agent/planner/ddl/view.h"
 #include "agent/planner/per_user.h"
+#include "common/mysql/number.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 #include "agent/planner/error.h"
 
-#include "agent/planner/schema/catalog.h"
+#include "agent/planner/parse/parse.h"
 #include "agent/planner/plan.h"
+#include "agent/planner/schema/catalog.h"
 #include "agent/planner/translate/lexer.h"
 #include "common/mysql/number.h"
-#include "agent/planner/parse/parse.h"
 #include "common/mysql/prefix.h"
 #include "common/mysql/text.h"
 

@@ -7,9 +7,9 @@
 #ifndef DROVER_AGENT_PLANNER_PLAN_H
 #define DROVER_AGENT_PLANNER_PLAN_H
 
-#include "agent/planner/translate/lexer.h"
 #include "agent/planner/context/variables.h"
 #include "agent/planner/parse/tree.h"
+#include "agent/planner/translate/lexer.h"
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 
@@ -46,7 +46,7 @@ struct plan_session {
 	const struct value *answers;
 	uint32_t answers_n;
 	bool describes;
-	const struct param *params; /* with which a prepared statement is executed: params.h */
+	const struct param *params; /* with which a prepared statement is executed */
 	uint32_t params_n;
 	const struct results *results; /* of stored functions: routine/results.h */
 	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
@@ -120,7 +120,7 @@ enum plan_info {
 	INFO_TALLIED, /* … of rows that may meet others: my_tally() stands behind my_warned() */
 };
 
-/* What a statement does with temporary tables (temporary.h). */
+/* What a statement does with temporary tables (context/temporary_tables.h). */
 enum plan_temporary {
 	TEMPORARY_NONE,
 	TEMPORARY_USED,
@@ -151,7 +151,7 @@ struct plan {
 	struct ast_memory memory;
 	const struct ast *tree; /* PLAN_SESSION; it points into the text */
 	struct plan_note *notes;
-	/* The planner's error, if SQLite tries the statement anyway (fallback/fallback.h). */
+	/* The planner's error, if SQLite tries the statement anyway (translate/fallback.h). */
 	const char *refusal;
 	enum plan_ids ids;
 	uint32_t id_param;     /* from 0 */
@@ -161,7 +161,7 @@ struct plan {
 	/* INSERT IGNORE of `records` rows: the warning for each one that stays out; 0: none. */
 	unsigned skips;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
-			   before it has changed and counted; 0: none (agent/planner/shift.c) */
+			   before it has changed and counted; 0: none (dml/update_shift.c) */
 	bool parents;	/* a foreign key that fails is another table's */
 	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */

@@ -8,10 +8,10 @@
 #ifndef DROVER_AGENT_PLANNER_PLANNER_H
 #define DROVER_AGENT_PLANNER_PLANNER_H
 
-#include "agent/planner/schema/catalog.h"
-#include "agent/planner/plan.h"
 #include "agent/planner/context/locked_tables.h"
 #include "agent/planner/context/temporary_tables.h"
+#include "agent/planner/plan.h"
+#include "agent/planner/schema/catalog.h"
 
 struct plan_context {
 	const struct plan_session *session;

@@ -1,7 +1,7 @@
-/* SET: the statement becomes a SELECT of the new values, whose names are in d->names. */
-#include "agent/planner/emit.h"
-#include "agent/planner/routine/results.h"
+#include "agent/planner/set.h"
 
+#include "agent/planner/expr/expression.h"
+#include "agent/planner/routine/results.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/number.h"
 

@@ -1,8 +1,6 @@
-/* Puts the stored names of the session's temporary tables (temporary.h) in the place of its own
- * names for them, before the statement is planned. Columns are still found by the session's name
- * (scope.c), and texts for the client tell that one. After LOCK TABLES it refuses all others than
- * the locked tables (locked.h). */
-#include "agent/planner/emit.h"
+#include "agent/planner/temporary.h"
+
+#include "agent/planner/expr/scope.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "agent/planner/context/settings.h"
 
-#include "common/mysql/encoding.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/encoding.h"
 #include "common/mysql/zone.h"
 #include "common/version.h"
 

@@ -1,9 +1,12 @@
 /* ALTER TABLE, CREATE INDEX and DROP INDEX. */
 #include "agent/planner/ddl/alter.h"
-#include "agent/planner/schema/catalog_added.h"
-#include "agent/planner/dml/change.h"
-#include "agent/planner/query/spelling.h"
+
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/rename.h"
+#include "agent/planner/dml/stored.h"
 #include "agent/planner/per_user.h"
+#include "agent/planner/query/spelling.h"
+#include "agent/planner/schema/catalog_added.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* Private to ALTER TABLE: the table as it was and as it is to be, and what lies between them.
+/* ALTER TABLE: the table as it was and as it is to be, and what lies between them.
  *
  * Two ways lead there, both one operation that every node carries out itself (SQL_DEFINE). Where
  * the stored rows already are what the new definition says, only SQLite's text of the table is
@@ -8,7 +8,7 @@
 #ifndef DROVER_AGENT_PLANNER_DDL_ALTER_H
 #define DROVER_AGENT_PLANNER_DDL_ALTER_H
 
-#include "agent/planner/ddl/define.h"
+#include "agent/planner/emit.h"
 
 struct alteration {
 	const struct catalog *catalog;
@@ -42,7 +42,8 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old);
 /* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new
  * names instead. */
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);
-/* Renames a table of the catalog that has become *t by now. */
-void alter_name(struct emit *m, const struct catalog *c, const struct my_table *t, struct slice to);
+
+/* Also CREATE INDEX and DROP INDEX. */
+void plan_alter_table(struct emit *m, const struct ast *x);
 
 #endif

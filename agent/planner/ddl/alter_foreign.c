@@ -1,5 +1,6 @@
 /* Foreign keys around a table that ALTER TABLE changes. */
 #include "agent/planner/ddl/alter.h"
+#include "agent/planner/ddl/define.h"
 
 #include <string.h>
 

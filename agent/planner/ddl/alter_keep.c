@@ -1,5 +1,6 @@
 /* Which changes leave a table's rows as they are. */
 #include "agent/planner/ddl/alter.h"
+#include "agent/planner/ddl/define.h"
 #include "common/mysql/stored.h"
 
 #include <string.h>

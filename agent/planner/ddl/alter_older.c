@@ -4,6 +4,7 @@
  * the definition that the catalog made of SQLite's (catalog_older.h), whose types hold from then
  * on. */
 #include "agent/planner/ddl/alter.h"
+#include "agent/planner/ddl/define.h"
 
 bool alter_adopts(const struct ast *x)
 {

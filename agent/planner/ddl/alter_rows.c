@@ -1,6 +1,8 @@
 /* A table made anew by ALTER TABLE, and its rows in the new form. */
 #include "agent/planner/ddl/alter.h"
-#include "agent/planner/dml/change.h"
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "common/clock.h"
 #include "common/mysql/moment.h"

@@ -1,5 +1,7 @@
-/* CREATE TABLE, also as another table, and with the rows of a query. */
+#include "agent/planner/ddl/create.h"
+
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/drop.h"
 
 #include <string.h>
 

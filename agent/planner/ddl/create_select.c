@@ -1,7 +1,8 @@
 /* CREATE TABLE … SELECT: the query's columns, then its rows. */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/query/queries.h"
 
 #include <string.h>
 

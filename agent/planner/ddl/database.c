@@ -1,5 +1,4 @@
-/* CREATE, ALTER and DROP DATABASE. */
-#include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/database.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Private to the planner's definitions: writes tables, as MySQL has them, in SQLite's SQL.
+/* Writes tables, as MySQL has them, in SQLite's SQL.
  *
  * Stored definitions use SQLite's own functions only, so that older nodes and sqlite3 open them.
  * Declared types are those of release 0.1.0.
@@ -28,14 +28,7 @@ bool define_is_plain(struct slice sql);
  * *ret_sql. NULL: it does not parse. */
 const struct ast *define_parse(struct emit *m, struct slice text, struct slice *ret_sql);
 const struct ast *define_parse_expression(struct emit *m, struct slice text, struct slice *ret_sql);
-/* Writes an expression with SQLite's own functions. It may name columns of `t`; NULL: those that
- * the statement knows there. false: it cannot be said so, and nothing was written. */
-bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x);
-/* For that: the operator x, if it compares a BIGINT UNSIGNED or a wide DECIMAL with literals. */
-bool define_plain_compare(struct emit *m, const struct my_table *t, const struct ast *x);
-/* The same as define_plain for what becomes a text: a DECIMAL has all its digits. */
-bool define_plain_shown(struct emit *m, const struct ast *x);
-/* The same for a query. */
+/* Like define_plain (plain.h), for a query. */
 bool define_plain_query(struct emit *m, const struct ast *query);
 /* Writes MySQL's expression on the table's columns, or on none if it is NULL. false: it needs more
  * than SQLite has, and nothing was written. */
@@ -43,12 +36,6 @@ bool define_expression(struct emit *m, const struct my_table *t, struct slice te
 /* define_expression as a constraint. What SQLite cannot check is left out. */
 void define_check(struct emit *m, const struct my_table *t, struct slice name,
 		  struct slice expression, const char *before);
-
-#define VIEWS_MAX 20 /* one inside the other */
-/* A view's comment is the client's query, and behind it its WITH CHECK OPTION. */
-struct slice view_option(const struct ast *create); /* empty: it has none */
-/* *ret_check: "CASCADED", "LOCAL" or NULL. */
-struct slice view_query(const struct my_table *view, const char **ret_check);
 
 /* The table's columns and constraints in parentheses, with MySQL's definition as a comment. */
 void define_columns(struct emit *m, const struct my_table *t);
@@ -79,15 +66,6 @@ bool define_is_touch(const struct my_table *t, struct slice name);
 void define_drop_touches(struct emit *m, const struct my_table *t);
 /* The table and, if it is to be whole, all that belongs to it, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);
-
-/* CREATE TABLE … SELECT. `fills`: it does not exist yet. */
-void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills);
-/* A column for what a query returns. One of a table keeps its default value and its comment. */
-struct my_column define_column_of(struct emit *m, const struct catalog *c,
-				  const struct plan_column *from);
-
-/* Drops a table or view of the catalog, unless others refer to it. */
-void define_drop(struct emit *m, const struct catalog *c, struct slice name);
 
 /* Is there such a table? If not, a statement is written at which the leader finds out, and tells.
  */

@@ -1,6 +1,5 @@
 /* A table's columns in SQLite's SQL. */
 #include "agent/planner/ddl/define.h"
-
 #include "agent/planner/schema/catalog_added.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"

@@ -1,6 +1,9 @@
 /* What other definitions store: expressions and queries that need nothing but SQLite. */
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/plain.h"
+#include "agent/planner/expr/expression.h"
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/query/queries.h"
 
 #include <ctype.h>
 #include <string.h>

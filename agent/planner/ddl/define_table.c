@@ -1,9 +1,8 @@
 /* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/per_user.h"
 #include "agent/planner/query/spelling.h"
 #include "common/mysql/prefix.h"
-#include "agent/planner/per_user.h"
 
 #include <string.h>
 

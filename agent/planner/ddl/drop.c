@@ -1,5 +1,7 @@
-/* DROP TABLE, VIEW and TRIGGER, and TRUNCATE. */
-#include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/drop.h"
+
+#include "agent/planner/ddl/database.h"
+#include "agent/planner/ddl/routine.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,9 +1,9 @@
-/* Expressions in SQLite's own functions, for definitions that are stored, or in those of release
- * 0.1.0, while some of the cluster's nodes are of it: where MySQL's meaning can be had with them.
- * It is less exact than expression.c in what is rare, as in the sum of a text. */
+#include "agent/planner/ddl/plain.h"
+
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/operand.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/query/queries.h"
 
 #include <ctype.h>
 #include <string.h>

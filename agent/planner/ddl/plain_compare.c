@@ -1,7 +1,7 @@
 /* Comparisons of a column with number literals in stored definitions, where the column's values
  * are not SQLite's numbers: the literals get the column's stored form. */
-#include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/ddl/plain.h"
+#include "agent/planner/expr/compare.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/number.h"
 

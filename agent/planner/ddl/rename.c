@@ -1,6 +1,7 @@
-/* RENAME TABLE, also as a part of ALTER TABLE. The new names are in the names of the indexes and
- * triggers, and in the definitions of the tables that refer to them. */
+#include "agent/planner/ddl/rename.h"
+
 #include "agent/planner/ddl/alter.h"
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 
 #include <string.h>

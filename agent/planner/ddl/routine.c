@@ -1,6 +1,5 @@
-/* CREATE, DROP and SHOW CREATE of procedures and functions, and CALL, which the session carries
- * out: agent/mysql/routine/. */
-#include "agent/planner/show/schema.h"
+#include "agent/planner/ddl/routine.h"
+
 #include "agent/planner/routine/code.h"
 
 #include <stdio.h>

@@ -1,6 +1,7 @@
-/* CREATE TRIGGER: trigger.h. */
-#include "agent/planner/expr/operand.h"
 #include "agent/planner/ddl/trigger.h"
+
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/call.h"
 
 #include <string.h>
 

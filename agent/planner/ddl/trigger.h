@@ -1,4 +1,4 @@
-/* Private to the planner's triggers.
+/* Plans CREATE TRIGGER.
  *
  * SQLite's triggers have statements on rows and nothing else. So an IF becomes a condition in each
  * statement, and a variable is replaced by what it was set to. What is read from tables is read
@@ -13,7 +13,7 @@
 #ifndef DROVER_AGENT_PLANNER_DDL_TRIGGER_H
 #define DROVER_AGENT_PLANNER_DDL_TRIGGER_H
 
-#include "agent/planner/ddl/define.h"
+#include "agent/planner/emit.h"
 
 /* What stands in a body for a value that was kept, TRIGGER_KEPT('name'), for a column that a
  * BEFORE trigger has set, TRIGGER_STORED('table', 'column'), and for one that may still be NULL,
@@ -57,5 +57,7 @@ bool trigger_put_stored(struct emit *m, const struct my_table *t, const struct m
 			const struct ast *x);
 bool trigger_put_change(struct emit *m, const struct catalog *c, const struct ast *x,
 			struct slice when);
+
+void plan_create_trigger(struct emit *m, const struct ast *x);
 
 #endif

@@ -1,8 +1,9 @@
-/* The statements of a trigger's body: trigger.h. A statement is written in MySQL's SQL first, with
+/* The statements of a trigger's body. A statement is written in MySQL's SQL first, with
  * values in the place of variables, and read again. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/trigger.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
-#include "agent/planner/ddl/trigger.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,8 @@
-/* A trigger's changes of other tables: trigger.h. */
+/* A trigger's changes of other tables. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/plain.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/stored.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,9 @@
-/* CREATE VIEW and ALTER VIEW, and views in FROM. MySQL's clients get what the view's own text means
- * to them; SQLite's definition serves all others, as far as its functions go. */
+#include "agent/planner/ddl/view.h"
+
+#include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/query/select.h"
+#include "agent/planner/dml/view_change.h"
+#include "agent/planner/query/queries.h"
 
 #include <string.h>
 

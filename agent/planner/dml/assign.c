@@ -1,5 +1,6 @@
-/* Assignments from left to right: change.h. */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/assign.h"
+
+#include "agent/planner/dml/stored.h"
 #include "agent/planner/query/spelling.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
-/* CHECKs with functions that SQLite lacks. The stored table does not have them, so they are
- * evaluated with the new values of a row, where MySQL's clients write it. */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/enforce.h"
+
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/expression.h"
 
 static bool names_keyed(const struct my_table *t, const struct ast *x)
 {

@@ -1,8 +1,11 @@
-/* INSERT and REPLACE. */
 #include "agent/planner/dml/insert.h"
+
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/query/spelling.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/enforce.h"
+#include "agent/planner/dml/returning.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/query/spelling.h"
 
 #include <string.h>
 

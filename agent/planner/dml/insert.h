@@ -1,4 +1,4 @@
-/* Private to the planner's INSERT and REPLACE.
+/* Plans INSERT and REPLACE.
  *
  * A row's values stand in the order of `columns`: first those that the statement lists, then those
  * whose defaults SQLite's definition of the table does not have, last those whose defaults name
@@ -7,7 +7,8 @@
 #ifndef DROVER_AGENT_PLANNER_DML_INSERT_H
 #define DROVER_AGENT_PLANNER_DML_INSERT_H
 
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/assign.h"
+#include "agent/planner/expr/typed.h"
 
 #define INSERT_NAMED_MAX 1000 /* further names of the query's tables are unknown */
 
@@ -23,7 +24,7 @@ struct insert {
 	uint32_t late_n;	    /* the last of `columns`: their defaults name other columns */
 	const bool *given;	    /* columns that a trigger sets; NULL: none */
 	bool checks;		    /* enforce.c */
-	bool deletes;		    /* replace.c */
+	bool deletes;		    /* insert_replace.c */
 	bool closes_up;		    /* rows that stay out leave their numbers to the next ones */
 	uint32_t before;	    /* rows in the statements before this one */
 	struct scope_table *source; /* of its query: what ON DUPLICATE KEY UPDATE may name */
@@ -32,7 +33,7 @@ struct insert {
 	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
 };
 
-/* --- insert.c --- */
+void plan_insert(struct emit *m, const struct ast *x);
 void insert_begin(struct emit *m, const struct insert *in); /* INSERT INTO `t`(`a`,…) */
 
 /* --- insert_columns.c --- */
@@ -82,10 +83,19 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
  * row, to stand behind the WHERE of ` new`; empty: none needs it. */
 struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all);
 
-/* --- replace.c --- */
+/* --- insert_replace.c --- */
 /* Does a DELETE of its own stand before the statement? */
 bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in);
 /* `rows`: VALUES (…), or the query. */
 void replace_put_delete(struct emit *m, const struct insert *in, struct slice rows);
+
+/* --- insert_upsert.c --- */
+/* An INSERTED node: VALUES(a) behind ON DUPLICATE KEY UPDATE. */
+struct typed emit_inserted(struct emit *m, const struct ast *x);
+/* `source`: columns of INSERT … SELECT's query, which the assignments may name. */
+void upsert_put(struct emit *m, const struct ast *insert, const struct my_table *t,
+		struct scope_table *source);
+/* What was to be inserted into the column. */
+struct slice upsert_excluded(struct emit *m, const struct my_column *column);
 
 #endif

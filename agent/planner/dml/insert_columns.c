@@ -1,6 +1,8 @@
-/* Which columns INSERT writes, and what the others get: insert.h. */
-#include "agent/planner/dml/insert.h"
+/* Which columns INSERT writes, and what the others get. */
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
 
 #include <strings.h>
 

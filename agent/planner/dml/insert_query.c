@@ -1,6 +1,9 @@
-/* INSERT … SELECT: insert.h. */
+/* INSERT … SELECT. */
+#include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/variable.h"
+#include "agent/planner/query/queries.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,8 +3,9 @@
  * SQLite removes the rows whose keys the new ones have, but fires no trigger for it, and lets go of
  * a row that others refer to if the new one has its key. So where somebody would notice, a DELETE
  * of these rows stands before the INSERT. */
-#include "agent/planner/dml/insert.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
 
 static bool has_trigger(struct emit *m, const struct catalog *c, const struct my_table *t)
 {

@@ -1,6 +1,8 @@
-/* The rows of VALUES and SET: insert.h. */
+/* The rows of VALUES and SET. */
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
 #include "agent/planner/query/spelling.h"
 
 #include <string.h>

@@ -1,11 +1,13 @@
-/* The columns of INSERT … SELECT's tables that ON DUPLICATE KEY UPDATE names: insert.h.
+/* The columns of INSERT … SELECT's tables that ON DUPLICATE KEY UPDATE names.
  *
  * SQLite's DO UPDATE sees the row that was to be inserted, and nothing else of the query. So the
  * columns are selected as well, and put into places of my_variable() just before their row is
  * inserted. Where that cannot be, those that are inserted are found in that row. */
-#include "agent/planner/dml/insert.h"
-#include "agent/planner/query/select.h"
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/expr/variable.h"
+#include "agent/planner/query/select.h"
 
 #include <string.h>
 

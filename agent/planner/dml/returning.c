@@ -1,5 +1,7 @@
-/* RETURNING: the items of a SELECT on the changed table. */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/returning.h"
+
+#include "agent/planner/dml/view_change.h"
+#include "agent/planner/query/queries.h"
 
 #include <string.h>
 

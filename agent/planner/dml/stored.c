@@ -1,10 +1,9 @@
-/* Values as columns store them: literals are converted here and become plain literals, what is only
- * known when the statement runs goes through my_store (agent/store/functions/functions.h). */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/stored.h"
+
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/operand.h"
-#include "common/mysql/number.h"
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/parse/parse.h"
+#include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 
 #include <inttypes.h>

@@ -1,8 +1,11 @@
-/* UPDATE and DELETE of one table; joined.c has those of several. */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/update.h"
+
+#include "agent/planner/dml/enforce.h"
+#include "agent/planner/dml/returning.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/dml/view_change.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/first.h"
-#include "agent/planner/expr/operand.h"
-#include "agent/planner/query/spelling.h"
 
 static bool is_joined(struct emit *m, const struct ast *from)
 {

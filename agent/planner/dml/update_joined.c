@@ -1,5 +1,9 @@
 /* UPDATE and DELETE of joined tables: a statement for each table that changes. */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/dml/update.h"
+#include "agent/planner/dml/view_change.h"
+#include "agent/planner/expr/expression.h"
+#include "agent/planner/query/from.h"
 #include "agent/planner/query/range.h"
 
 #include <stdio.h>

@@ -6,8 +6,8 @@
  *
  * UPDATE t SET a = 1, at = at keeps a time that would else become the current one: the trigger that
  * does it (define_table.c) must see that the column changes. So it gets a blank at its end. */
-#include "agent/planner/dml/change.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/update.h"
 
 static bool is_key(const struct my_table *t, uint32_t column)
 {

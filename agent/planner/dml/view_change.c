@@ -1,9 +1,8 @@
-/* Views whose rows can be changed: change.h.
- *
- * Such a view selects from one table, or from another such view, and each of its rows is one of the
- * table's. Its query finds them, with the table's rowid behind its columns (emit_view). */
-#include "agent/planner/dml/change.h"
+#include "agent/planner/dml/view_change.h"
+
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/view.h"
+#include "agent/planner/dml/assign.h"
 #include "agent/planner/query/select.h"
 
 #include <string.h>

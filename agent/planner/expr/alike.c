@@ -1,5 +1,6 @@
-/* Values of which an expression is one: IF(x, a, b), COALESCE(a, b), CASE: operand.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/alike.h"
+
+#include "agent/planner/expr/clock.h"
 
 #include <string.h>
 

@@ -1,9 +1,7 @@
-/* Arguments that a function takes as a count, as seconds or as a date: operand.h.
- *
- * Our functions see SQLite's values, in which an ENUM and a TIME are texts like any other. What
- * only the type tells is settled here. */
+#include "agent/planner/expr/argument.h"
+
 #include "agent/planner/context/param.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/call.h"
 #include "common/mysql/number.h"
 
 #include <string.h>

@@ -1,6 +1,12 @@
-/* Calls of MySQL's functions become calls of ours (agent/store/functions/functions.h). Those that
- * only change their name are in this table; call_syntax.c has the others. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/call.h"
+
+#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/cast.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/pattern.h"
+#include "agent/planner/expr/times.h"
 
 #include <string.h>
 #include <strings.h>

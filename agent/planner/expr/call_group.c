@@ -1,6 +1,9 @@
-/* Functions of groups whose results depend on their arguments' types: operand.h. */
-#include "agent/planner/expr/operand.h"
-
+/* Functions of groups whose results depend on their arguments' types. */
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/operator.h"
+#include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 
 #include <inttypes.h>
@@ -8,7 +11,7 @@
 #include <string.h>
 
 #define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
-#define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as functions_group.c has them */
+#define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as store/functions/group.c has them */
 
 /* A double with as many digits as x has, if that is known. */
 static struct typed deviating(struct typed x)

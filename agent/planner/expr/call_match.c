@@ -1,6 +1,7 @@
-/* MATCH (a, b) AGAINST ('words' IN BOOLEAN MODE): operand.h. All rows are read; FULLTEXT indexes
+/* MATCH (a, b) AGAINST ('words' IN BOOLEAN MODE). All rows are read; FULLTEXT indexes
  * are definitions only. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 
 static bool has_column(const struct my_table *t, const struct my_key *key,
 		       const struct my_column *column)

@@ -1,5 +1,9 @@
-/* Functions that programs seldom call, and those that drover lacks: operand.h. */
-#include "agent/planner/expr/operand.h"
+/* Functions that programs seldom call, and those that drover lacks. */
+#include "agent/planner/expr/alike.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/query/select.h"
 
 #include <strings.h>
 

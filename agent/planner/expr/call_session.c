@@ -1,8 +1,8 @@
-/* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …: operand.h. */
-#include "agent/planner/expr/operand.h"
-
-#include "common/proto/account.h"
+/* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …. */
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/variable.h"
 #include "common/mysql/number.h"
+#include "common/proto/account.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,14 @@
-/* Functions with a syntax of their own, or whose results depend on the arguments: operand.h. */
-#include "agent/planner/expr/operand.h"
+/* Functions with a syntax of their own, or whose results depend on the arguments. */
+#include "agent/planner/expr/alike.h"
+#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/operator.h"
+#include "agent/planner/expr/parameter.h"
+#include "agent/planner/expr/pattern.h"
+#include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>

@@ -1,5 +1,6 @@
-/* Functions over windows: operand.h. SQLite has them, too. */
-#include "agent/planner/expr/operand.h"
+/* Functions over windows. SQLite has them, too. */
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/interval.h"
 
 #define SHARE_DIGITS 10 /* that MariaDB shows of PERCENT_RANK and CUME_DIST */

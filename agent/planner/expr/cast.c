@@ -1,5 +1,8 @@
-/* CAST(x AS type), CONVERT(x, type): operand.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/cast.h"
+
+#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
 
 static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)

@@ -1,7 +1,8 @@
-/* The session's time: its zone, NOW() and the functions that depend on them: operand.h.
- *
- * TIMESTAMP columns hold UTC. The variable `timestamp` stops the session's clock. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/clock.h"
+
+#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 

@@ -1,11 +1,6 @@
-/* By which collation two texts are compared, and how SQLite is told: operand.h.
- *
- * Columns are declared with SQLite's BINARY or NOCASE, and so are their indexes. An index serves
- * only comparisons by the same one. BINARY differs from MySQL's _bin in one case only, which a
- * column that begins an index puts up with: blanks at the end of what is stored count. NOCASE has
- * another order and knows no accents, so it is used for SQLite's own tables alone; spelling.h has
- * what makes indexes serve the others. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/collate.h"
+
+#include "agent/planner/expr/call.h"
 #include "common/mysql/encoding.h"
 
 #include <string.h>

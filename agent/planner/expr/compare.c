@@ -1,9 +1,9 @@
-/* Comparisons: =, BETWEEN, IN, IS.
- *
- * MySQL converts both sides by their types; SQLite by the types of columns only. What is compared
- * with a column gets the form in which the column keeps its values, while the statement is written
- * or by a function around the other side, so that the column's index serves. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/compare.h"
+
+#include "agent/planner/expr/operator.h"
+#include "agent/planner/expr/parameter.h"
+#include "agent/planner/expr/pattern.h"
+#include "agent/planner/expr/subquery.h"
 #include "agent/planner/query/spelling.h"
 
 #define ROWS_FEW 32  /* … of which each can use an index */

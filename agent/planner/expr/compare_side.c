@@ -1,6 +1,9 @@
 /* The sides of a comparison: how MySQL compares values of their types, and the conversions that
  * makes SQLite compare so. compare.c has the comparisons. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/parameter.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/zone.h"

@@ -1,14 +1,9 @@
-/* Calls of stored functions.
- *
- * One whose body is a single RETURN takes the place of its call, wherever that stands. The session
- * calls others before the statement runs (routine/results.h). Where they would be called for each
- * row of a table, those that only read and choose become an expression, too (function.h). */
 #include "agent/planner/expr/function.h"
 
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/call.h"
 #include "agent/planner/routine/frame.h"
-#include "agent/planner/routine/results.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -74,6 +69,18 @@ static bool write_result(struct emit *m, const struct ast *x, struct typed *ret)
 	return false;
 }
 
+/* Does a body change rows, or may it? */
+static bool function_changes(const struct ast *x)
+{
+	if (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE ||
+	    x->kind == AST_INVOKE)
+		return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (function_changes(child))
+			return true;
+	return false;
+}
+
 /* Would one call before the statement do? */
 static bool is_once(const struct emit *m, const struct ast *x, const struct ast *create)
 {
@@ -105,17 +112,6 @@ static struct typed ask(struct emit *m, const struct ast *x, const struct ast *c
 	if (my_type_read(type, COLLATION_UTF8MB4_BIN, x->text, m->memory, &returns, m->e) == 0)
 		t.type = returns;
 	return t;
-}
-
-bool function_changes(const struct ast *x)
-{
-	if (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE ||
-	    x->kind == AST_INVOKE)
-		return true;
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (function_changes(child))
-			return true;
-	return false;
 }
 
 /* Does the expression mean something else in another database than that of `c`? */

@@ -1,8 +1,12 @@
-/* Private to the planner: stored functions, and what an expression calls. */
+/* Calls of stored functions.
+ *
+ * One whose body is a single RETURN takes the place of its call, wherever that stands. The session
+ * calls others before the statement runs (routine/results.h). Where they would be called for each
+ * row of a table, those that only read and choose become an expression, too. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 #define DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/expression.h"
 
 /* What the body returns, if it does nothing else; or NULL. */
 const struct ast *function_value(const struct ast *create);
@@ -16,5 +20,8 @@ bool function_gets_groups(const struct ast *call);
  * body does more than read and choose (loops, changes, SIGNAL), or its end may be reached, or it
  * reads and gets groups. */
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create);
+
+/* Writes the call of a stored function. false: there is none of that name. */
+bool function_write(struct emit *m, const struct ast *x, struct typed *ret);
 
 #endif

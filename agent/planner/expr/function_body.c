@@ -1,12 +1,10 @@
-/* A stored function as one expression: function.h.
+/* A stored function as one expression.
  *
  * IF and CASE become a CASE, what follows them stands in each of its branches. A variable is a
  * column of a row around the statements that use it: SET b = a + 1; RETURN b * b is (SELECT b * b
  * FROM (SELECT a + 1 AS b) AS `f1()`). SQLite takes no SUM() of the caller's query in such a row,
  * so with one among the arguments each use of a variable is a copy of its value. */
 #include "agent/planner/expr/function.h"
-
-#include "agent/planner/ddl/define.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/routine/code.h"
 

@@ -1,5 +1,9 @@
-/* Arithmetic, bits and logic: operand.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/operator.h"
+
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>

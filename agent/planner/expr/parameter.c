@@ -1,11 +1,7 @@
-/* The parameters of a prepared statement as values: operand.h.
- *
- * A plan mostly serves values of any type. In what a query returns, the type that the client has
- * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
- * a query is planned for each execution, and so is one that compares a text or a number with a
- * parameter that is something else, or a number that SQLite does not hold exactly. */
+#include "agent/planner/expr/parameter.h"
+
 #include "agent/planner/context/param.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/decimal.h"
 
 #include <string.h>

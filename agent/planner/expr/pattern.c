@@ -1,7 +1,9 @@
-/* LIKE, REGEXP, SOUNDS LIKE, and the operators of JSON: operand.h. */
-#include "agent/planner/expr/operand.h"
-#include "agent/planner/query/range.h"
+#include "agent/planner/expr/pattern.h"
+
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/query/range.h"
 
 #include <string.h>
 

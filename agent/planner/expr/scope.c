@@ -1,5 +1,5 @@
-/* Which column a name means. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/scope.h"
+
 #include "agent/planner/query/select.h"
 
 #include <string.h>

@@ -1,7 +1,8 @@
-/* Subqueries as values and in comparisons: operand.h.
- *
- * Where a query's column needs a name, the query gets it from WITH: MySQL's own may be anything. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/subquery.h"
+
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/query/queries.h"
 #include "agent/planner/query/spelling.h"
 
 #include <stdio.h>

@@ -1,5 +1,8 @@
-/* Functions whose result has as many digits of the second as their arguments: operand.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/times.h"
+
+#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/clock.h"
 
 #include <string.h>
 

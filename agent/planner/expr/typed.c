@@ -1,5 +1,7 @@
-/* What is known of values, and the conversions that depend on it: operand.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/typed.h"
+
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>

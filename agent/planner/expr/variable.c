@@ -1,5 +1,6 @@
-/* @a and @@a as values: operand.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/variable.h"
+
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
 
 /* A decimal or a large whole number of the user's is written like a literal. */

@@ -1,9 +1,10 @@
-/* @a := x in expressions, and LAST_INSERT_ID(x) in queries: operand.h.
+/* @a := x in expressions, and LAST_INSERT_ID(x) in queries.
  *
  * While such a statement runs, its variables live in the connection that runs it (my_variable,
  * agent/store/functions/functions.h): a statement before it gives them the session's values, and
  * one behind it tells the session the new ones. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/variable.h"
 
 struct assigned {
 	const struct ast *variable; /* or a call of LAST_INSERT_ID */

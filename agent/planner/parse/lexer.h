@@ -7,8 +7,8 @@
 #ifndef DROVER_AGENT_PLANNER_PARSE_LEXER_H
 #define DROVER_AGENT_PLANNER_PARSE_LEXER_H
 
-#include "common/buf.h"
 #include "agent/planner/parse/parse.h"
+#include "common/buf.h"
 
 struct my_lexer {
 	const uint8_t *begin, *p, *end;

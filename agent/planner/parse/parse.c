@@ -1,4 +1,5 @@
 #include "agent/planner/parse/parse.h"
+
 #include "agent/planner/parse/parse_state.h"
 
 #include <string.h>

@@ -12,8 +12,8 @@
 #ifndef DROVER_AGENT_PLANNER_PARSE_PARSE_H
 #define DROVER_AGENT_PLANNER_PARSE_PARSE_H
 
-#include "common/err.h"
 #include "agent/planner/parse/tree.h"
+#include "common/err.h"
 
 #define PARSE_BYTES_MAX (1u << 30)
 #define PARSE_DEPTH_MAX 200

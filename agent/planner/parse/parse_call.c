@@ -1,6 +1,6 @@
 /* Functions: most take expressions, some have a syntax of their own. */
-#include "common/mysql/collation.h"
 #include "agent/planner/parse/parse_state.h"
+#include "common/mysql/collation.h"
 
 enum word parse_unit(struct parser *p)
 {

@@ -15,7 +15,7 @@ static unsigned modifiers(struct parser *p)
 }
 
 /* a = 1, t.b = DEFAULT */
-struct ast *parse_assignments(struct parser *p, enum ast_kind kind)
+static struct ast *parse_assignments(struct parser *p, enum ast_kind kind)
 {
 	struct builder b = parse_begin(p, kind);
 

@@ -9,7 +9,7 @@ struct ast *parse_table(struct parser *p)
 	return parse_qualified(p, AST_TABLE, false);
 }
 
-struct ast *parse_alias(struct parser *p)
+static struct ast *parse_alias(struct parser *p)
 {
 	bool as = p->tok.word == W_AS;
 

@@ -1,4 +1,4 @@
-/* CREATE PROCEDURE, CREATE FUNCTION and CALL; trigger.c has the statements of a body. */
+/* CREATE PROCEDURE, CREATE FUNCTION and CALL; parse_trigger.c has the statements of a body. */
 #include "agent/planner/parse/parse_state.h"
 
 /* [IN | OUT | INOUT] name type; a function's have no word. */

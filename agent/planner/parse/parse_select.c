@@ -432,7 +432,7 @@ struct ast *parse_query_rest(struct parser *p, struct ast *query)
 	return parse_end(p, &b);
 }
 
-struct ast *parse_with(struct parser *p)
+static struct ast *parse_with(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_WITH);
 

@@ -1,6 +1,6 @@
 /* Transactions, locks, prepared statements, and what is known by its name only. */
-#include "common/mysql/collation.h"
 #include "agent/planner/parse/parse_state.h"
+#include "common/mysql/collation.h"
 
 static struct ast *begin(struct parser *p)
 {

@@ -42,7 +42,7 @@ void parse_too_much(struct parser *p, const char *what);
 bool parse_enter(struct parser *p);
 void parse_leave(struct parser *p);
 
-/* --- build.c: nodes --- */
+/* --- parse_build.c: nodes --- */
 struct builder {
 	struct ast *node;
 	struct ast **last;
@@ -69,7 +69,7 @@ struct ast *parse_named(struct parser *p, enum ast_kind kind); /* a node whose t
 struct ast *parse_qualified(struct parser *p, enum ast_kind kind, bool star);
 struct ast *parse_names(struct parser *p); /* (a, b) */
 
-/* --- expression.c --- */
+/* --- parse_expression.c --- */
 struct ast *parse_expression(struct parser *p);
 /* The one that begins with this column, which was taken already. */
 struct ast *parse_expression_from(struct parser *p, struct ast *column);
@@ -79,10 +79,10 @@ struct ast *parse_value(struct parser *p);	 /* also DEFAULT */
 /* x, y … into a node of this kind, without parentheses. */
 struct ast *parse_list(struct parser *p, enum ast_kind kind);
 
-/* --- literal.c --- */
+/* --- parse_literal.c --- */
 struct ast *parse_literal(struct parser *p); /* NULL: there is none */
 
-/* --- call.c --- */
+/* --- parse_call.c --- */
 struct ast *parse_call(struct parser *p, struct ast *name); /* at "("; `name` is a COLUMN */
 struct ast *parse_match(struct parser *p);
 struct ast *parse_window(struct parser *p, struct slice name);
@@ -90,7 +90,7 @@ struct ast *parse_window(struct parser *p, struct slice name);
 void parse_json_rest(struct parser *p, struct builder *b);
 enum word parse_unit(struct parser *p);
 
-/* --- select.c --- */
+/* --- parse_select.c --- */
 bool parse_at_query(const struct parser *p); /* SELECT, WITH, VALUES, TABLE */
 struct ast *parse_query(struct parser *p);
 /* Goes on behind a query that was in parentheses: UNION, ORDER BY, LIMIT … */
@@ -100,24 +100,21 @@ struct ast *parse_items(struct parser *p, enum ast_kind kind);
 struct ast *parse_where(struct parser *p); /* NULL: there is none; so the next two */
 struct ast *parse_order(struct parser *p);
 struct ast *parse_limit(struct parser *p);
-struct ast *parse_with(struct parser *p);
 struct ast *parse_file_format(struct parser *p); /* NULL: there is none */
 
-/* --- from.c --- */
+/* --- parse_from.c --- */
 struct ast *parse_from(struct parser *p); /* behind FROM */
 struct ast *parse_table(struct parser *p);
 struct ast *parse_aliased_table(struct parser *p);
 struct ast *parse_partition_names(struct parser *p); /* NULL: there are none */
-struct ast *parse_alias(struct parser *p);	     /* NULL: there is none */
 
-/* --- change.c --- */
+/* --- parse_change.c --- */
 struct ast *parse_insert(struct parser *p);
 struct ast *parse_update(struct parser *p, struct ast *with);
 struct ast *parse_delete(struct parser *p, struct ast *with);
 struct ast *parse_load(struct parser *p);
-struct ast *parse_assignments(struct parser *p, enum ast_kind kind);
 
-/* --- column.c --- */
+/* --- parse_column.c --- */
 struct ast *parse_type(struct parser *p);
 struct ast *parse_variable_type(struct parser *p); /* in routines: it may end in COLLATE */
 struct ast *parse_cast_type(struct parser *p);
@@ -128,7 +125,7 @@ struct ast *parse_check(struct parser *p, struct slice name); /* at CHECK */
 struct ast *parse_option(struct parser *p);
 bool parse_take_charset(struct parser *p); /* CHARACTER SET, CHARSET */
 
-/* --- table.c, partition.c, alter.c --- */
+/* --- parse_table.c, parse_partition.c, parse_alter.c --- */
 struct ast *parse_create_table(struct parser *p, unsigned flags); /* at TABLE */
 void parse_table_options(struct parser *p, struct builder *b);
 bool parse_at_key(const struct parser *p);
@@ -139,7 +136,7 @@ struct ast *parse_partitions(struct parser *p); /* at PARTITION */
 struct ast *parse_share(struct parser *p);
 struct ast *parse_alter_table(struct parser *p, unsigned flags); /* at TABLE */
 
-/* --- define.c, trigger.c --- */
+/* --- parse_define.c, parse_trigger.c --- */
 struct ast *parse_create(struct parser *p);
 struct ast *parse_alter(struct parser *p);
 struct ast *parse_drop(struct parser *p);
@@ -150,13 +147,13 @@ struct ast *parse_create_trigger(struct parser *p, unsigned flags, struct ast *d
 struct ast *parse_body(struct parser *p);	/* a statement inside of a trigger or routine */
 bool parse_at_compound(const struct parser *p); /* such a one that may stand alone, too */
 
-/* --- routine.c --- */
+/* --- parse_routine.c --- */
 /* At PROCEDURE or FUNCTION. */
 struct ast *parse_create_routine(struct parser *p, unsigned flags, struct ast *definer);
 struct ast *parse_invoke(struct parser *p);	 /* CALL */
 struct ast *parse_diagnostics(struct parser *p); /* at GET */
 
-/* --- session.c, set.c, show.c --- */
+/* --- parse_session.c, parse_set.c, parse_show.c --- */
 struct ast *parse_session(struct parser *p);	/* BEGIN, COMMIT, USE, KILL … */
 struct ast *parse_deallocate(struct parser *p); /* at PREPARE, behind DROP, too */
 struct ast *parse_set(struct parser *p);

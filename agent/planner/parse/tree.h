@@ -18,8 +18,8 @@
 #ifndef DROVER_AGENT_PLANNER_PARSE_TREE_H
 #define DROVER_AGENT_PLANNER_PARSE_TREE_H
 
-#include "common/buf.h"
 #include "agent/planner/parse/words.h"
+#include "common/buf.h"
 
 #define AST_HEIGHT_MAX 1000
 #define AST_NODES_MAX (2u << 20) /* 96 MiB */

@@ -1,5 +1,7 @@
 #include "agent/planner/query/first.h"
 
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 

@@ -33,4 +33,8 @@ void first_write(struct emit *m, struct scope *scope, const struct first *f,
 /* Behind a query's ORDER BY. true: its LIMIT has been seen to, and must not follow. */
 bool first_ends_order(struct emit *m, const struct first *f);
 
+/* Of a SELECT, once its items are written. */
+struct select;
+struct first first_of_select(struct select *s);
+
 #endif

@@ -1,6 +1,9 @@
-/* FROM: the tables, how they are joined, and which of their columns can be seen. */
-#include "agent/planner/expr/operand.h"
-#include "agent/planner/query/select.h"
+#include "agent/planner/query/from.h"
+
+#include "agent/planner/ddl/view.h"
+#include "agent/planner/expr/variable.h"
+#include "agent/planner/query/queries.h"
+#include "agent/planner/show/schema.h"
 
 #include <stdio.h>
 

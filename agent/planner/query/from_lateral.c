@@ -1,10 +1,11 @@
-/* JSON_TABLE and LATERAL: tables in FROM that depend on those before them: select.h.
+/* JSON_TABLE and LATERAL: tables in FROM that depend on those before them.
  *
  * SQLite knows only one kind of these, its table-valued functions. So the rows become an array of
  * arrays, and json_each makes a table of it. */
-#include "agent/planner/dml/change.h"
-#include "agent/planner/expr/operand.h"
-#include "agent/planner/query/select.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/expression.h"
+#include "agent/planner/query/from.h"
+#include "agent/planner/query/queries.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/json_tree.h"
 

@@ -1,6 +1,8 @@
-/* Queries: WITH, VALUES, TABLE, and what a whole statement has besides. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/queries.h"
+
+#include "agent/planner/expr/argument.h"
 #include "agent/planner/query/select.h"
+#include "agent/planner/query/union.h"
 
 #include <string.h>
 

@@ -1,6 +1,9 @@
 #include "agent/planner/query/range.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
 
 #define PARTS_MAX 8  /* of AND and OR, whose bounds are put together */
 #define HEIGHT_MAX 6 /* of an OR that is looked into */

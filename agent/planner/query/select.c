@@ -1,7 +1,11 @@
-/* One SELECT, and what its columns are. */
 #include "agent/planner/query/select.h"
 
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/dml/view_change.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/query/from.h"
+#include "agent/planner/query/union.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>

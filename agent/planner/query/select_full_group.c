@@ -1,5 +1,5 @@
-/* sql_mode ONLY_FULL_GROUP_BY: what a group returns must be the same for all its rows: select.h. */
-#include "agent/planner/expr/operand.h"
+/* sql_mode ONLY_FULL_GROUP_BY: what a group returns must be the same for all its rows. */
+#include "agent/planner/expr/call.h"
 #include "agent/planner/query/select.h"
 
 bool full_group_is_same(const struct ast *a, const struct ast *b)

@@ -1,8 +1,8 @@
-/* What a subquery takes from the query around it, where SQLite would not let it: select.h.
+/* What a subquery takes from the query around it, where SQLite would not let it.
  *
  * SQLite's ORDER BY and GROUP BY do not see outer columns, and its conditions have no functions of
  * the outer query's groups. Its lists of items have both. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/expression.h"
 #include "agent/planner/query/select.h"
 
 #include <stdio.h>

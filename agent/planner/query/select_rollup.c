@@ -1,6 +1,6 @@
 /* GROUP BY … WITH ROLLUP: one SELECT for each number of keys, put together in the order in which
  * MySQL has them, each sum behind its parts. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/expression.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 

@@ -1,5 +1,6 @@
 /* GROUP BY, ORDER BY and LIMIT. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 

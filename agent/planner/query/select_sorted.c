@@ -1,5 +1,5 @@
-/* SELECT @a := x … ORDER BY y: the rows are sorted before the variables are assigned: select.h. */
-#include "agent/planner/expr/operand.h"
+/* SELECT @a := x … ORDER BY y: the rows are sorted before the variables are assigned. */
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 
 #include <stdio.h>

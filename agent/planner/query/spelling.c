@@ -1,6 +1,8 @@
 #include "agent/planner/query/spelling.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
 #include "common/mysql/spelling.h"
 
 #include <string.h>

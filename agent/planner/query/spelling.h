@@ -25,7 +25,7 @@
 #ifndef DROVER_AGENT_PLANNER_QUERY_SPELLING_H
 #define DROVER_AGENT_PLANNER_QUERY_SPELLING_H
 
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/typed.h"
 
 /* Does the column have an index of other spellings? */
 bool spelling_has_index(const struct my_table *t, const struct my_column *c);

@@ -1,5 +1,5 @@
-/* UNION, EXCEPT and INTERSECT: select.h. */
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/query/union.h"
+
 #include "agent/planner/query/select.h"
 
 #define AGAIN_MAX 1000 /* UNIONs whose parts are converted to one type; they may nest */

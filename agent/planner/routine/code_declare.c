@@ -1,4 +1,4 @@
-/* What a routine declares, and what its names mean: making.h. */
+/* What a routine declares, and what its names mean. */
 #include "agent/planner/routine/code_state.h"
 
 #include <ctype.h>

@@ -1,8 +1,8 @@
 #include "agent/planner/routine/frame.h"
 
+#include "agent/planner/parse/parse.h"
 #include "agent/planner/plan.h"
 #include "agent/planner/schema/table.h"
-#include "agent/planner/parse/parse.h"
 #include "common/mysql/stored.h"
 
 #include <stdio.h>

@@ -10,10 +10,10 @@
 #define DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 
 #include "agent/planner/context/session_call.h"
-#include "agent/planner/translate/lexer.h"
 #include "agent/planner/routine/code.h"
-#include "agent/planner/schema/definition.h"
 #include "agent/planner/routine/results.h"
+#include "agent/planner/schema/definition.h"
+#include "agent/planner/translate/lexer.h"
 #include "common/mysql/decimal.h"
 #include "common/proto/sql.h"
 

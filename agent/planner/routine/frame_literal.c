@@ -1,4 +1,4 @@
-/* Variables in statements: frame.h. */
+/* Variables in statements. */
 #include "agent/planner/routine/frame.h"
 #include "agent/planner/schema/table.h"
 #include "common/mysql/moment.h"

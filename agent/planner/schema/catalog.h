@@ -50,7 +50,7 @@ struct catalog {
 	uint32_t routines_n;
 	uint16_t collation; /* of tables that are made without one */
 	bool partial;	    /* there are more than an answer may have */
-	/* Those of the session that plans a statement (temporary.h), or NULL. */
+	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 };
 

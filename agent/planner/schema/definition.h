@@ -9,8 +9,8 @@
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 #define DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 
-#include "common/mysql/own_views.h"
 #include "agent/planner/parse/tree.h"
+#include "common/mysql/own_views.h"
 
 struct definition {
 	enum word word; /* PROCEDURE, FUNCTION */

@@ -1,4 +1,4 @@
-/* A table while CREATE or ALTER TABLE makes it. Private to define/.
+/* A table while CREATE or ALTER TABLE makes it. Private to this directory.
  *
  * Columns keep their places in `t` until draft_finish, so that keys can tell them by number;
  * `order` has those that are there, in their order. The first error stays in rc and *e; all later
@@ -60,26 +60,26 @@ struct slice draft_text(const struct draft *d, const struct ast *x);
  * the columns were in the old table; may be NULL. */
 int draft_finish(struct draft *d, struct my_table *ret_table, uint32_t **ret_from);
 
-/* --- expression.c --- */
+/* --- draft_expression.c --- */
 /* Prints an expression; `clause` and `of` are for the errors. `enclosed`: in parentheses. */
 struct slice draft_expression(struct draft *d, const struct ast *x, const char *clause,
 			      struct slice of, bool enclosed);
 /* Refuses names of columns that the table does not have. */
 void draft_check_columns(struct draft *d, const struct ast *x, const char *clause);
 
-/* --- column.c --- */
+/* --- draft_column.c --- */
 /* Reads a COLUMN_DEF without the keys that it asks for. */
 void draft_read_column(struct draft *d, const struct ast *def, struct my_column *ret);
 /* What its attributes must not be together. */
 void draft_check_column(struct draft *d, const struct my_column *c);
 
-/* --- value.c --- */
+/* --- draft_value.c --- */
 /* Puts the value of DEFAULT into the column, as the column would show it. */
 void draft_read_default(struct draft *d, const struct ast *x, struct my_column *c);
 /* CURRENT_TIMESTAMP, as a default or ON UPDATE. */
 void draft_read_now(struct draft *d, const struct ast *x, struct my_column *c, bool on_update);
 
-/* --- key.c --- */
+/* --- draft_key.c --- */
 /* Gives a part the length that its column's type allows or needs. */
 void draft_fit_part(struct draft *d, struct my_key *key, struct my_part *part);
 void draft_read_key(struct draft *d, const struct ast *key);
@@ -88,11 +88,7 @@ void draft_read_column_keys(struct draft *d, const struct ast *def);
 void draft_read_foreign(struct draft *d, const struct ast *foreign);
 void draft_read_check(struct draft *d, const struct ast *check);
 
-/* --- finish.c --- */
-/* Also its foreign keys' names that begin with the table's, and references to itself. */
-int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e);
-
-/* --- option.c --- */
+/* --- draft_option.c --- */
 void draft_read_option(struct draft *d, const struct ast *option);
 
 #endif

@@ -7,7 +7,7 @@
 
 #define EXPRESSION_BYTES_MAX (1u << 20)
 
-/* As in parse/expression.c. */
+/* As in parse/parse_expression.c. */
 enum level {
 	OR,
 	XOR,

@@ -1,6 +1,6 @@
 /* The value of DEFAULT, in the form that the column would show. */
-#include "common/mysql/decimal.h"
 #include "agent/planner/schema/draft.h"
+#include "common/mysql/decimal.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"

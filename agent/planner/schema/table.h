@@ -157,4 +157,7 @@ void my_table_note(const struct my_table *t, struct buf *b);
 int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
 		     struct ast_memory *memory, struct my_table *ret_table, struct err *e);
 
+/* Renames the table, its foreign keys whose names begin with the table's, and self-references. */
+int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e);
+
 #endif

@@ -1,13 +1,13 @@
-/* What ALTER TABLE does to keys, constraints and expressions. Private to define/. */
+/* What ALTER TABLE does to keys, constraints and expressions. Private to table_alter*.c. */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_ALTER_H
 #define DROVER_AGENT_PLANNER_SCHEMA_TABLE_ALTER_H
 
 #include "agent/planner/schema/draft.h"
 
-/* --- alter.c --- */
+/* --- table_alter.c --- */
 bool alter_has(const struct draft *d, uint32_t column); /* it has not been dropped */
 
-/* --- alter_key.c --- */
+/* --- table_alter_key.c --- */
 /* DROP of anything but a column, or DROP_INDEX. */
 void alter_drop(struct draft *d, const struct ast *drop);
 /* A KEY, FOREIGN or CHECK; `flags`: of the statement around it. */
@@ -17,7 +17,7 @@ void alter_keys(struct draft *d, const struct ast *alter);
 /* Each foreign key still needs a key that begins with its columns. */
 void alter_check_foreigns(struct draft *d);
 
-/* --- alter_text.c --- */
+/* --- table_alter_text.c --- */
 /* Reads the old table's expressions again: columns in them may have new names, or be gone. */
 void alter_read_again(struct draft *d);
 /* CONVERT TO CHARACTER SET */

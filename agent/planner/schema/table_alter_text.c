@@ -1,5 +1,5 @@
-#include "agent/planner/schema/table_alter.h"
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/schema/table_alter.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
  * What would end the comment or SQLite's text is written in hexadecimal digits behind a %: the
  * slash behind a star, NUL, and % itself.
  */
-#include "agent/planner/schema/draft.h"
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/schema/draft.h"
 
 #include <string.h>
 

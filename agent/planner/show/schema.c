@@ -1,5 +1,7 @@
 /* Writes information_schema's tables as subqueries. */
 #include "agent/planner/show/schema.h"
+
+#include "agent/planner/ddl/view.h"
 #include "agent/planner/per_user.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* information_schema's tables, which SHOW lists, too. Private to schema*.c and show*.c.
+/* information_schema's tables, which SHOW lists, too.
  *
  * Their rows are written into the statement, as SELECT … UNION ALL VALUES (…), (…): from the
  * databases' definitions (catalog.h) and from the session. Only the columns that the query names
@@ -7,7 +7,7 @@
 #ifndef DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
 #define DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
 
-#include "agent/planner/emit.h"
+#include "agent/planner/expr/scope.h"
 
 #define SCHEMA_COLUMNS_MAX 64
 #define DATABASES_MAX 48 /* fewer than there are catalogs (catalogs.h) */
@@ -78,20 +78,9 @@ const struct my_collation *schema_collation(struct emit *m, const char *database
 /* Does the statement run in the database whose tables are written, or can it? */
 bool schema_runs_there(struct schema_rows *r);
 
-/* --- show.c, show_create.c, show_server.c --- */
-void show_server(struct emit *m, const struct ast *x);
-/* The database that a name is for; NULL: the session's. */
-const char *show_database(struct emit *m, const struct ast *name);
-void show_create(struct emit *m, const struct ast *x);
-/* --- routine.c --- */
-void show_routine(struct emit *m, enum word word, const struct ast *name);
-
 /* --- the tables' rows: schema_tables.c, schema_keys.c, schema_server.c --- */
 /* About how many rows the table has. */
 void schema_count_rows(struct schema_rows *r, const struct catalog_table *t);
-/* The five columns behind that: bytes of a row, of all, and of the indexes, by the columns' types.
- * To measure them would mean to read the whole table. */
-void schema_sizes(struct schema_rows *r, const struct catalog_table *t);
 void schema_tables(struct schema_rows *r, const struct catalog_table *t);
 void schema_columns(struct schema_rows *r, const struct catalog_table *t);
 /* A type's lengths, precision and names, as COLUMNS has them behind DATA_TYPE. */
@@ -114,5 +103,10 @@ void schema_variables(struct schema_rows *r);
 void schema_status(struct schema_rows *r);
 void schema_privileges(struct schema_rows *r);
 void schema_processes(struct schema_rows *r);
+
+/* Writes information_schema.NAME as a table in FROM, `(SELECT …) AS alias`; an empty alias is its
+ * name. false: there is no such table, and nothing was written. */
+bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
+		       struct scope_table **ret_table);
 
 #endif

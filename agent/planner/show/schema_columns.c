@@ -7,7 +7,7 @@
 
 #define COLLATION_NAMES 33 /* utf8mb3_general_ci, of names */
 
-/* Triggers have MySQL's text in a comment (create_trigger.c), which begins with BEFORE INSERT or
+/* Triggers have MySQL's text in a comment (ddl/trigger.c), which begins with BEFORE INSERT or
  * the like; older ones have none. */
 #define NOTE_AT "instr(m.sql,'/*my1 ')"
 #define NOTE                                                                                   \

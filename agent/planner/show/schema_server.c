@@ -1,6 +1,5 @@
 /* The rows about the server, its databases and the session. */
 #include "agent/planner/show/schema.h"
-
 #include "common/proto/privileges.h"
 
 #include <stdio.h>

@@ -1,6 +1,5 @@
 /* The rows of TABLES, VIEWS, PARTITIONS and COLUMNS. */
-#include "agent/planner/dml/change.h"
-#include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/view_change.h"
 #include "agent/planner/show/schema.h"
 
 #include <stdio.h>
@@ -53,7 +52,9 @@ static void put_bytes(struct schema_rows *r, const struct catalog_table *t, unsi
 	emit_printf(r->m, "*%u/%u*%u", bytes, PAGE_BYTES, PAGE_BYTES);
 }
 
-void schema_sizes(struct schema_rows *r, const struct catalog_table *t)
+/* The five columns behind that: bytes of a row, of all, and of the indexes, by the columns' types.
+ * To measure them would mean to read the whole table. */
+static void schema_sizes(struct schema_rows *r, const struct catalog_table *t)
 {
 	unsigned row = 0, keys = 0, trees = 0;
 

@@ -1,4 +1,6 @@
-/* SHOW and DESCRIBE: selects on information_schema's rows. */
+#include "agent/planner/show/show.h"
+
+#include "agent/planner/expr/expression.h"
 #include "agent/planner/show/schema.h"
 
 #include <stdio.h>

@@ -1,5 +1,7 @@
 /* SHOW CREATE. */
+#include "agent/planner/ddl/routine.h"
 #include "agent/planner/show/schema.h"
+#include "agent/planner/show/show.h"
 
 /* One row, with the object's name and its definition. */
 static void put_row(struct emit *m, const char *what, struct slice name, const struct buf *text)
@@ -34,7 +36,7 @@ static void show_view(struct emit *m, const struct catalog_table *c)
 		my_name_print(t->columns[i].name, &text);
 	}
 	buf_printf(&text, ") AS ");
-	buf_append(&text, t->comment.p, t->comment.n); /* create_view.c puts the query there */
+	buf_append(&text, t->comment.p, t->comment.n); /* ddl/view.c puts the query there */
 	put_row(m, "View", t->name, &text);
 	emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS collation_connection");
 	emit_end_statement(m);

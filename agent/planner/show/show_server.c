@@ -1,5 +1,5 @@
 /* SHOW of what information_schema does not list: lists that are always the same. */
-#include "agent/planner/show/schema.h"
+#include "agent/planner/show/show.h"
 
 struct fixed {
 	enum word words[6];

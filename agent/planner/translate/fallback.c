@@ -2,8 +2,9 @@
 
 #include "agent/planner/error.h"
 #include "agent/planner/translate/rewrite.h"
-#include "agent/planner/expr/operand.h"
+#include "agent/planner/expr/call.h"
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/temporary.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,0 +1,38 @@
+/* Assignments from left to right. */
+#ifndef DROVER_AGENT_PLANNER_DML_ASSIGN_H
+#define DROVER_AGENT_PLANNER_DML_ASSIGN_H
+
+#include "agent/planner/expr/scope.h"
+
+/* A table whose columns can get other meanings while a statement is written:
+ * `a` in SET b = a is what a was set to before. */
+struct changed {
+	const struct my_table *table;
+	struct scope_table scope;
+	struct scope_column *columns; /* the scope's, table->columns_n of them */
+	struct slice *values;	      /* by column: what it is set to; .p NULL: it is not */
+};
+
+/* false: no memory. `alias`: by which the statement calls it. */
+bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, struct slice alias);
+/* Takes what was written from `at` on as the column's value, and out of the
+ * output. */
+void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at);
+/* UINT32_MAX: none of this name, which is an error in the clause `where`. */
+uint32_t changed_column(struct emit *m, const struct my_table *t, const struct ast *name,
+			const char *where);
+/* The same error for a column that is named with another table. */
+void changed_check_table(struct emit *m, const struct ast *column, struct slice table,
+			 const char *where);
+/* Generated columns take no values. */
+void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column);
+/* Reads `a = x, b = y`; each x sees the assignments before it. `by_row`: they are evaluated where
+ * `rowid` means the row, and a value that does not fit fails only there. */
+void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row);
+/* Writes `a`=…,`b`=… */
+void changed_put(struct emit *m, const struct changed *c);
+/* Where one statement becomes several, each is given all parameters, and so has to name the last
+ * one. To stand behind a condition. */
+void changed_name_params(struct emit *m, const struct ast *statement);
+
+#endif

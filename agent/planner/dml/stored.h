@@ -1,0 +1,25 @@
+/* Values as columns store them: literals are converted here and become plain literals, what is only
+ * known when the statement runs goes through my_store (agent/store/functions/functions.h). */
+#ifndef DROVER_AGENT_PLANNER_DML_STORED_H
+#define DROVER_AGENT_PLANNER_DML_STORED_H
+
+#include "agent/planner/expr/typed.h"
+
+/* Writes an expression's value as the column stores it: converted, or refused with MySQL's error
+ * when the statement runs. `row`: from 1, for the errors; 0: there are many. */
+void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
+		 const struct my_column *column, uint32_t row);
+/* The column's default value, as stored; false: it has none. */
+bool emit_default(struct emit *m, const struct my_table *t, const struct my_column *column);
+/* The AUTO_INCREMENT column's value: NULL, and 0 unless sql_mode says
+ * otherwise, become SQLite's next number. Returns which id the client is told.
+ */
+enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
+			      const struct my_column *column, uint32_t row);
+/* Converts the value that was written from `at` on. */
+void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
+		    const struct my_column *column, uint32_t row);
+/* Values that do not fit are cut: with IGNORE, or without strict sql_mode. */
+bool stored_lax(const struct emit *m, const struct ast *statement);
+
+#endif

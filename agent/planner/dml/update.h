@@ -1,0 +1,21 @@
+/* Plans UPDATE and DELETE, of one table or of joined tables. */
+#ifndef DROVER_AGENT_PLANNER_DML_UPDATE_H
+#define DROVER_AGENT_PLANNER_DML_UPDATE_H
+
+#include "agent/planner/dml/assign.h"
+
+void plan_update(struct emit *m, const struct ast *x);
+void plan_delete(struct emit *m, const struct ast *x);
+
+/* --- update_joined.c --- */
+void joined_update(struct emit *m, const struct ast *x);
+void joined_delete(struct emit *m, const struct ast *x);
+
+/* --- update_shift.c: columns that get their values in two steps --- */
+/* UINT32_MAX: there is none. */
+uint32_t shift_column(const struct changed *c, const struct ast *update);
+/* Before the UPDATE, whose value for the column it changes, and behind it. */
+void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struct ast *update);
+void shift_end(struct emit *m, const struct changed *c, uint32_t column, const struct ast *update);
+
+#endif

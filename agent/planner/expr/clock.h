@@ -1,0 +1,24 @@
+/* The session's time: its zone, NOW() and the functions that depend on them.
+ *
+ * TIMESTAMP columns hold UTC. The variable `timestamp` stops the session's clock. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_CLOCK_H
+#define DROVER_AGENT_PLANNER_EXPR_CLOCK_H
+
+#include "agent/planner/expr/expression.h"
+
+/* Empty: UTC. */
+struct slice clock_zone(const struct emit *m);
+/* Converts a TIMESTAMP to the session's zone, and other dates and times to UTC. */
+void clock_local(struct emit *m, size_t at, struct typed *t);
+void clock_utc(struct emit *m, size_t at);
+/* Does the column keep another time than the session's clock shows? Then clock_store converts the
+ * value behind `at`. */
+bool clock_shifts(const struct emit *m, const struct my_column *to);
+void clock_store(struct emit *m, size_t at);
+/* A TIME becomes today's date with it, for functions of dates. */
+void clock_date(struct emit *m, size_t at, struct typed *t);
+/* Where rows change, a text that is no date is refused, not NULL. */
+void clock_sure(struct emit *m, size_t at, struct typed t);
+bool clock_write(struct emit *m, const struct ast *x, struct typed *ret);
+
+#endif

@@ -1,0 +1,53 @@
+/* By which collation two texts are compared, and how SQLite is told.
+ *
+ * Columns are declared with SQLite's BINARY or NOCASE, and so are their indexes. An index serves
+ * only comparisons by the same one. BINARY differs from MySQL's _bin in one case only, which a
+ * column that begins an index puts up with: blanks at the end of what is stored count. NOCASE has
+ * another order and knows no accents, so it is used for SQLite's own tables alone; spelling.h has
+ * what makes indexes serve the others. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_COLLATE_H
+#define DROVER_AGENT_PLANNER_EXPR_COLLATE_H
+
+#include "agent/planner/expr/expression.h"
+
+#define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
+
+/* What a text is that takes its collation from no other: a literal, DAYNAME(x). */
+struct typed collate_text(const struct emit *m);
+/* The same of a TEXT, which may stand for a routine's variable: then its word is the collation. */
+struct typed collate_literal(const struct emit *m, const struct ast *x);
+/* x COLLATE name */
+struct typed collate_write(struct emit *m, const struct ast *x);
+/* What SQLite has to be told for a comparison of two texts: " COLLATE my_ci", or "". */
+const char *collate_of(struct typed a, struct typed b);
+/* The same for <, > and BETWEEN. */
+const char *collate_of_range(struct typed a, struct typed b);
+bool collate_folds(struct typed a, struct typed b);
+/* MySQL's error 1267 if neither collation goes before the other. */
+void collate_mix(struct emit *m, struct typed a, struct typed b, const char *operation);
+/* Are they compared by the column's own collation? */
+bool collate_is_of(struct typed column, struct typed other);
+/* The text from `at` on becomes the bytes that MySQL sees: those of its character set, for HEX and
+ * LENGTH, and those of what stands behind BINARY. */
+void collate_bytes(struct emit *m, size_t at, struct typed *t);
+/* What stands there has been read as this character set's, or is text that has to fit into it: for
+ * CONVERT(x USING latin1) and _latin1 x'e4'. */
+struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct slice charset);
+/* Which collation a text has that is made of several. */
+void collate_join(struct typed *all, struct typed part);
+
+/* LOCATE, FIELD, REGEXP_SUBSTR … ignore case and accents if their texts' collation does. The call
+ * has been written, its arguments from `begin` to `end`. */
+struct collate_argument {
+	size_t begin, end;
+	bool text;
+};
+
+void collate_call(struct emit *m, const struct ast *call, const struct collate_argument *a,
+		  unsigned n, struct typed texts);
+/* The same for sorting. */
+const char *collate_order(struct typed t);
+/* Is it a column whose index a comparison can use? */
+bool collate_has_index(struct typed t);
+
+#endif

@@ -1,0 +1,17 @@
+/* The parameters of a prepared statement as values.
+ *
+ * A plan mostly serves values of any type. In what a query returns, the type that the client has
+ * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
+ * a query is planned for each execution, and so is one that compares a text or a number with a
+ * parameter that is something else, or a number that SQLite does not hold exactly. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_PARAMETER_H
+#define DROVER_AGENT_PLANNER_EXPR_PARAMETER_H
+
+#include "agent/planner/expr/expression.h"
+
+struct typed parameter_write(struct emit *m, const struct ast *x);
+/* What the parameter that was written from `at` on is in a comparison with `with`. */
+struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, struct typed t,
+			      struct typed with);
+
+#endif

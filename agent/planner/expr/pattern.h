@@ -1,0 +1,13 @@
+/* LIKE, REGEXP, SOUNDS LIKE, and the operators of JSON. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_PATTERN_H
+#define DROVER_AGENT_PLANNER_EXPR_PATTERN_H
+
+#include "agent/planner/expr/expression.h"
+
+struct typed pattern_write(struct emit *m, const struct ast *x);
+struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
+/* REGEXP_INSTR, _SUBSTR and _REPLACE with a match type as their last argument; false: it is none.
+ */
+bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret);
+
+#endif

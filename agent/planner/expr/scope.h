@@ -1,0 +1,92 @@
+/* Name resolution: the tables and columns that are visible at a place in a query. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_SCOPE_H
+#define DROVER_AGENT_PLANNER_EXPR_SCOPE_H
+
+#include "agent/planner/emit.h"
+
+/* A column of a table in FROM, or of a subquery there. */
+struct scope_column {
+	struct slice name;
+	struct my_type type;
+	uint32_t flags;		      /* enum my_column_flag */
+	const struct my_table *table; /* where it comes from; NULL: an expression's */
+	const struct my_column *column;
+	struct slice as; /* SQLite's expression for it, if it is not `alias`.`name` */
+	const struct plan_column *inner; /* what a subquery in FROM has here */
+};
+
+struct scope_table {
+	struct scope_table *next;
+	struct slice name; /* by which the statement calls it: the alias, if it has one */
+	struct slice database;
+	const struct scope_column *columns;
+	uint32_t columns_n;
+};
+
+/* A name that a SELECT gives to one of its items: for GROUP BY, HAVING and ORDER BY. */
+struct scope_item {
+	struct slice name;
+	const struct ast *x;
+	struct my_type type;
+	const struct scope *scope; /* in which `x` stands */
+};
+
+/* A column that a name without a table means, and that a star stands for. */
+struct scope_seen {
+	const struct scope_table *table;
+	const struct scope_column *column;
+};
+
+struct scope {
+	const struct scope *outer; /* of the query around this one */
+	struct scope_table *tables;
+	/* With USING and NATURAL JOIN not all columns are seen, and in another order. NULL: all. */
+	const struct scope_seen *seen;
+	uint32_t seen_n;
+	const struct scope_item *items;
+	uint32_t items_n;
+	bool items_first; /* in ORDER BY and HAVING an item's name wins over a column's */
+	bool listing;	  /* the items are being written: only subqueries know those before them */
+	const struct ast *list;	  /* ITEMS, whose own expressions do not know the items' names */
+	const struct ast *having; /* in aggregates there, neither */
+	const struct ast *keys;	  /* GROUP; with the items it has all that HAVING may name */
+	const struct ast *where;  /* the condition, once it is being written: range.h */
+	const char *clause;	  /* "where clause", for errors; NULL: "field list" */
+	/* A SELECT with groups, in which columns outside of aggregates are not as they are in the
+	 * tables: with `firsts`, those that are no keys mean the group's first row, and keys behind
+	 * the first `keys_n` are NULL (WITH ROLLUP). */
+	const struct ast *grouped;
+	uint32_t keys_n;
+	bool firsts;
+};
+
+/* Finds a COLUMN node's column. NULL: the error is told, or it is an item's name, in *ret_item. */
+const struct scope_column *scope_find(struct emit *m, const struct ast *column,
+				      const struct scope_table **ret_table,
+				      const struct scope_item **ret_item);
+/* What is stored in a column under SQLite's rules is not known, whatever its type is. */
+struct scope_column scope_column_of(const struct my_table *t, const struct my_column *c);
+/* `alias`: empty, if it has none. */
+struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
+				   struct slice alias);
+/* A view's definition has VARCHAR for a number of unknown type. `selected`: by the view's query. */
+void scope_keep_numbers(struct scope_table *view, const struct plan_columns *selected);
+/* For a subquery in FROM. */
+struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *columns,
+				     struct slice alias);
+/* A column of this query's tables; NULL: it is none. */
+const struct scope_column *scope_column(struct emit *m, const struct scope *s,
+					const struct ast *column,
+					const struct scope_table **ret_table);
+/* Does a table of this query have such a column? */
+bool scope_has(const struct scope *s, const struct ast *column);
+/* COUNT, SUM … by its name; with OVER it may still be a window's. */
+bool scope_is_aggregate(const struct ast *call);
+/* Without regard to case, as columns are. */
+bool scope_same_name(struct slice a, struct slice b);
+/* May a statement call the table so? Temporary and per-user tables are stored under other names. */
+bool scope_same_table(struct slice stored, struct slice called);
+/* Does x, or a part of it, name a column so? */
+bool scope_uses_name(const struct ast *x, struct slice name);
+
+#endif

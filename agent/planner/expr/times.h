@@ -1,0 +1,16 @@
+/* Functions whose result has as many digits of the second as their arguments. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_TIMES_H
+#define DROVER_AGENT_PLANNER_EXPR_TIMES_H
+
+#include "agent/planner/expr/expression.h"
+
+/* TIME(), TIMEDIFF(), SEC_TO_TIME() …; false: it is none of them. */
+bool times_write(struct emit *m, const struct ast *x, struct typed *ret);
+/* x + INTERVAL by unit */
+struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *by, unsigned unit,
+			 bool back);
+/* Rounds the time that was written from `at` on. `how`: round, truncate, ceil, floor. */
+struct typed times_round(struct emit *m, size_t at, struct typed t, const char *how,
+			 int64_t digits);
+
+#endif

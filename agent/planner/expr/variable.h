@@ -1,0 +1,21 @@
+/* User and system variables in expressions: @a, @@a and @a := x. */
+#ifndef DROVER_AGENT_PLANNER_EXPR_VARIABLE_H
+#define DROVER_AGENT_PLANNER_EXPR_VARIABLE_H
+
+#include "agent/planner/expr/expression.h"
+
+struct typed variable_write(struct emit *m, const struct ast *x);
+
+/* --- variable_assigned.c --- */
+#define ASSIGNED_MAX 32 /* places that my_variable has */
+
+/* Around the statement: what tells the session of its variables. */
+void assigned_begin(struct emit *m, const struct ast *statement);
+void assigned_end(struct emit *m, const struct ast *statement);
+/* Does the tree assign any? Then it must be evaluated once, and in the order of the rows. */
+bool assigned_within(const struct ast *x);
+/* A variable, or LAST_INSERT_ID(), that the statement assigns somewhere; false: it does not. */
+bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret);
+struct typed assigned_write(struct emit *m, const struct ast *x);
+
+#endif

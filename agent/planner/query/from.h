@@ -1,0 +1,13 @@
+/* FROM: the tables, how they are joined, and which of their columns can be seen. */
+#ifndef DROVER_AGENT_PLANNER_QUERY_FROM_H
+#define DROVER_AGENT_PLANNER_QUERY_FROM_H
+
+#include "agent/planner/expr/scope.h"
+
+/* Writes the tables behind FROM and puts them into *ret_scope, whose `outer` is set. */
+void emit_from(struct emit *m, const struct ast *from, struct scope *ret_scope);
+/* JSON_TABLE and LATERAL. `before` has the tables that stand before this one. NULL: an error. */
+struct scope_table *lateral_json(struct emit *m, const struct ast *x, const struct scope *before);
+struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before);
+
+#endif
