@@ -1,5 +1,5 @@
 # A shop with every type and every generator that `drover load` has, in the long spelling.
-# shop.yaml is the same idea in a few lines. Both spellings may be mixed; drover-load(7) has the
+# shop.yaml is the same idea in a few lines. Both spellings may be mixed; drover-schema(7) has the
 # tables of all types and generators.
 version: 1
 

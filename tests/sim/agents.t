@@ -1,5 +1,5 @@
 #!/bin/bash
-# Simulates whole agents under random faults: drover-faults(7). It runs the known seeds and AGENT_SEEDS
+# Simulates whole agents under random faults: drover-testing(7). It runs the known seeds and AGENT_SEEDS
 # others. A short run takes those from the agent's sources, so that every change meets fresh seeds and
 # a failure can be repeated. A run of 600 starts at 1, where it is known to reach every mark.
 # Needs: early

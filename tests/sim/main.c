@@ -1,4 +1,4 @@
-/* The simulator's command line: see sim.h and drover-faults(7). */
+/* The simulator's command line: see sim.h and drover-testing(7). */
 #include "tests/sim/driver.h"
 #include "tests/sim/marks.h"
 
@@ -67,7 +67,7 @@ static const char help[] =
 	"  --known FILE      with --tap: also each seed that FILE lists (LAYER SEED why)\n"
 	"\n"
 	"Ends with 1 when a seed failed, or what must happen in so many seeds did not.\n"
-	"See drover-faults(7).\n";
+	"See drover-testing(7).\n";
 
 static uint64_t number(const char *option, const char *text, uint64_t least, uint64_t most)
 {

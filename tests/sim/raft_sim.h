@@ -1,5 +1,5 @@
 /* The simulator's layer `consensus`: a whole cluster of raft_step()s in one process, exposed to
- * random faults (drover-faults(7) describes the model).
+ * random faults (drover-testing(7) describes the model).
  *
  * The seed decides everything: the size of the cluster and its nodes' ids, the quality of network
  * and disks, the kinds of faults, who is hit when, and the order of simultaneous events. Each run

@@ -258,7 +258,7 @@ static int read_top(struct schema_reading *r, const struct tree *top)
 
 	if (!top)
 		return err_set(r->e, ERR_INVALID,
-			       "%s is empty; a schema begins with 'tables:', see drover-load(7)",
+			       "%s is empty; a schema begins with 'tables:', see drover-schema(7)",
 			       r->path);
 	if (top->kind != TREE_MAP)
 		return schema_refuse(r, top, "a schema begins with 'tables:'");

@@ -1,6 +1,6 @@
 /* Tables to be filled with made-up data, as a schema file describes them.
  *
- * The file is YAML in one of two spellings, a short and a long one: drover-load(7). Both give the
+ * The file is YAML in one of two spellings, a short and a long one: drover-schema(7). Both give the
  * same structures. Everything that is wrong with a file is found while it is read, and reported
  * with its line: an unknown key, a generator that does not fit its type, a reference to a table
  * that does not exist. A schema that was read can therefore always be filled.
