@@ -16,8 +16,7 @@ must_write 'CREATE TABLE t(id INTEGER PRIMARY KEY, v INT); INSERT INTO t VALUES(
 must_write "CREATE USER ann PASSWORD 'one' ROLE writer"
 
 # The page's configuration as it stands there, but for the ports.
-perl -0777 -ne 'print $1 if /^\.Bd -literal -offset indent\n(server \{.*?)^\.Ed$/ms' \
-	"$ROOT/man/drover-http.7" >"$WORK/page.conf"
+"$ROOT/scripts/examples" --block 1 "$ROOT/docs/applications/http.md" >"$WORK/page.conf"
 like "$(cat "$WORK/page.conf")" 'proxy_buffering off' 'drover-http(7) has a configuration for nginx'
 sed -i "s/listen 80;/listen 127.0.0.1:$((base + 30));/; s/127\.0\.0\.1:8001/127.0.0.1:$((base + 2))/" \
 	"$WORK/page.conf"
