@@ -39,7 +39,7 @@ is "$(perl -ne '
 # Every metric in the alerts, the dashboard and the manual exists. Replicas have metrics of their own.
 sed -n 's/^# HELP //p' "$WORK/metrics" | sort >"$WORK/helped"
 cut -d' ' -f1 "$WORK/helped" >"$WORK/names"
-perl -ne 'print "$1 $2\n" if /^\| `(drover_(?!replica_)\w+)[^`]*` \| (.*) \|$/' \
+perl -ne 'print "$1 $2\n" if /^- `(drover_(?!replica_)\w+)[^`]*`: (.*)/' \
 	"$ROOT/docs/operations/monitoring.md" | sort >"$WORK/told"
 is "$(diff "$WORK/helped" "$WORK/told")" '' 'the monitoring page has each metric with its help, and no other'
 is "$(grep -oh 'drover_[a-z0-9_]*' "$ROOT/ini/watch/alerts.yml" "$ROOT/ini/watch/dashboard.json" |
