@@ -59,12 +59,10 @@ int descriptors_share(struct agent_conf *conf, struct err *e)
 	uint64_t least = own + DATABASES_LEAST + CLIENTS_LEAST;
 
 	if (limit < least)
-		return err_set(
-			e, ERR_LIMIT,
-			"this process may open %llu files, and needs %llu at the least: raise "
-			"the limit where it is started (ulimit -n 4096; LimitNOFILE=4096 in a "
-			"unit of systemd)",
-			(unsigned long long)limit, (unsigned long long)least);
+		return err_set(e, ERR_LIMIT,
+			       "the open file limit is %llu, but at least %llu is required: raise "
+			       "it (ulimit -n 4096, or LimitNOFILE=4096 in a systemd unit)",
+			       (unsigned long long)limit, (unsigned long long)least);
 	uint64_t rest = limit - own;
 	uint64_t databases = rest / 2 < DATABASES_MOST ? rest / 2 : DATABASES_MOST;
 	uint64_t clients = rest - databases;
@@ -77,9 +75,8 @@ int descriptors_share(struct agent_conf *conf, struct err *e)
 	conf->http_connections = part(conf->http_connections, wanted, clients);
 	conf->mysql_connections = part(conf->mysql_connections, wanted, clients);
 	log_warn("main",
-		 "this process may open %llu files: %u clients of drover's own, %u of HTTP and "
-		 "%u of MySQL are served at once; for more raise the limit (ulimit -n, "
-		 "LimitNOFILE=)",
+		 "the open file limit of %llu allows %u native, %u HTTP and %u MySQL connections; "
+		 "raise it for more (ulimit -n, LimitNOFILE=)",
 		 (unsigned long long)limit, conf->connections, conf->http_connections,
 		 conf->mysql_connections);
 	return 0;

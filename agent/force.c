@@ -36,9 +36,9 @@ static void print_group(const struct agent_conf *conf, const struct recover *r, 
 	if (g.time_us)
 		printf(", last written at %s", when);
 	if (g.done)
-		printf("; it names this node alone already");
+		printf("; this node is already the only member");
 	else
-		printf("; gives up");
+		printf("; removes");
 	const char *gap = "";
 	for (unsigned i = 0; i < g.members_n && !g.done; i++) {
 		if (g.members[i] == conf->id)
@@ -57,12 +57,11 @@ static bool confirmed(bool yes)
 		return true;
 	fflush(stdout); /* before the output on stderr */
 	if (!isatty(STDIN_FILENO)) {
-		fputs("droverd: nothing was changed; --yes is the answer where nobody can be "
-		      "asked\n",
+		fputs("droverd: nothing was changed; use --yes to confirm without a terminal\n",
 		      stderr);
 		return false;
 	}
-	printf("Make this node alone the cluster? [y/N] ");
+	printf("Make this node a single-node cluster? [y/N] ");
 	fflush(stdout);
 	if (fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y'))
 		return true;
@@ -72,19 +71,21 @@ static bool confirmed(bool yes)
 
 static void explain(const struct agent_conf *conf, const struct recover *r, bool behind)
 {
-	printf("Node %u (%s) of cluster %s would go on alone, with what its log holds:\n", conf->id,
+	printf("Node %u (%s) of cluster %s would continue alone, with these logs:\n", conf->id,
 	       conf->name, conf->cluster_id);
 	for (uint32_t g = 0; g <= conf->shards; g++)
 		print_group(conf, r, g);
-	printf("Lost may be: everything that the others acknowledged after that, which this node "
-	       "has "
-	       "not\nseen. What it has seen and nobody had acknowledged yet becomes valid.\n");
+	printf("Later writes that only the other nodes acknowledged will be lost. Unacknowledged "
+	       "writes\n"
+	       "in this node's log will be committed.\n");
 	if (behind)
-		printf("This node had lost its data itself and has not caught up since: another "
-		       "survivor may\nhave more.\n");
-	printf("The other nodes must never run with their old data again: they would be a second "
-	       "cluster\nof the same name. If several nodes survive, take the one whose logs go "
-	       "furthest.\n");
+		printf("This node lost its own data and has not caught up since: another survivor "
+		       "may have\n"
+		       "more.\n");
+	printf("Never start the other nodes with their old data: they would form a second cluster "
+	       "with\n"
+	       "the same name. If several nodes survive, choose the one with the most recent "
+	       "logs.\n");
 	printf("The cluster will get a new incarnation id, so saved feed positions become "
 	       "invalid.\n");
 }
@@ -123,8 +124,9 @@ int force_new_cluster(const struct agent_conf *conf, bool yes)
 		fprintf(stderr, "droverd: %s\n", e.text);
 		return 1;
 	}
-	printf("Done. Start it (drover start %s, or droverd -c %s), look at its data, then add new "
-	       "nodes\nwith drover member add or droverd --join.\n",
+	printf("Done. Start the node (drover start %s, or droverd -c %s), check its data, then add "
+	       "nodes\n"
+	       "with drover member add or droverd --join.\n",
 	       conf->name, conf->path);
 	return 0;
 }

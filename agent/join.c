@@ -49,8 +49,8 @@ static int read_token(struct joining *j, struct err *e)
 		snprintf(text, sizeof text, "%s", getenv(JOIN_TOKEN_ENV));
 	} else {
 		return err_set(e, ERR_INVALID,
-			       "joining takes a token: --token FILE, --token - for standard "
-			       "input, or " JOIN_TOKEN_ENV "; drover member token makes one");
+			       "a join token is required: --token FILE, --token - for standard "
+			       "input, or " JOIN_TOKEN_ENV "; create one with drover member token");
 	}
 	rc = member_token_parse(text, &j->token, e);
 	sodium_memzero(text, sizeof text);
@@ -120,8 +120,8 @@ static int choose_addresses(struct joining *j, struct err *e)
 							      : NULL;
 	if (far && !o->insecure && !j->token.cert[0])
 		return err_set(e, ERR_REFUSED,
-			       "%s can be reached from other machines, and this cluster encrypts "
-			       "nothing; where the network is trusted, say --insecure",
+			       "%s is reachable from other machines and this cluster is not "
+			       "encrypted; use --insecure on a trusted network",
 			       far);
 	return 0;
 }
@@ -213,8 +213,8 @@ static int need_certificate(const struct joining *j, const char *why, struct err
 
 	cert_wish_format(&j->wish, wish);
 	return err_set(e, ERR_REFUSED,
-		       "%s; nothing was changed. Where the authority's key is kept, this makes a "
-		       "token that brings a certificate:\n"
+		       "%s; nothing was changed. To create a token that includes a certificate, "
+		       "run this on the host that has the CA key:\n"
 		       "  drover member token --peer %s --rpc %s --certify %s",
 		       why, j->request.peer, j->request.rpc, wish);
 }
@@ -240,8 +240,7 @@ static int prepare_certificate(struct joining *j, struct err *e)
 	rc = cert_read(j->certificate, &info, e);
 	if (rc == 0 && memcmp(info.key, j->wish.key, sizeof info.key) != 0)
 		rc = need_certificate(
-			j, "the certificate in this join token is for the key of another folder",
-			e);
+			j, "the certificate in this join token is for another directory's key", e);
 	return rc;
 }
 
@@ -293,9 +292,7 @@ static int find_signer(struct joining *j, struct err *e)
 	}
 	buf_done(&request);
 	buf_done(&body);
-	return may ? 0
-		   : need_certificate(
-			     j, "no member that is up has the authority's key to sign with", e);
+	return may ? 0 : need_certificate(j, "no running member has the CA key", e);
 }
 
 /* Asks the members until one that has the authority's key signs. The member that handled the join
@@ -357,8 +354,8 @@ static int ask_cluster(struct joining *j, struct err *e)
 	buf_init(&body, 1u << 20);
 	int rc = ask(j, &j->request, &body, e);
 	if (rc == ERR_AUTH || (rc == ERR_UNREACHABLE && strstr(e->text, "does not know our key")))
-		err_wrap(e, "the cluster does not take this join token: it is wrong, of another "
-			    "cluster, or was forgotten; make another (drover member token)");
+		err_wrap(e, "the cluster rejected this join token: it is invalid, expired or from "
+			    "another cluster; create a new one (drover member token)");
 	if (rc == 0) {
 		agent_conf_defaults(&j->conf);
 		rc = member_welcome(buf_slice(&body), &j->conf, e);
@@ -385,8 +382,8 @@ static void take_back(struct joining *j, struct err *e)
 	buf_done(&body);
 	if (rc) {
 		err_wrap(e,
-			 "%s is a member now, but cannot run; 'drover member remove %s' takes it "
-			 "back, which did not work from here (%.100s)",
+			 "%s joined but cannot run; remove it with 'drover member remove %s' "
+			 "(automatic removal failed: %.100s)",
 			 j->conf.name, j->conf.name, why.text);
 		return;
 	}
@@ -394,8 +391,7 @@ static void take_back(struct joining *j, struct err *e)
 		snprintf(path, sizeof path, "%s/%s", j->dir, made[i]);
 		remove(path);
 	}
-	err_wrap(e, "the node was taken back, and the next try needs another token (drover member "
-		    "token)");
+	err_wrap(e, "the node was removed again; retry with a new token (drover member token)");
 }
 
 static int write_folder(struct joining *j, char *ret_path, size_t size, struct err *e)

@@ -13,7 +13,7 @@ int lock_data(const struct agent_conf *conf, struct err *e)
 	char path[CONF_PATH_MAX + 32], owner[32] = "";
 
 	if (mkdir(conf->data, 0700) < 0 && errno != EEXIST)
-		return err_sys(e, ERR_IO, errno, "cannot make the data folder %s", conf->data);
+		return err_sys(e, ERR_IO, errno, "cannot create the data directory %s", conf->data);
 	snprintf(path, sizeof path, "%s/lock", conf->data);
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
@@ -24,7 +24,7 @@ int lock_data(const struct agent_conf *conf, struct err *e)
 		ssize_t n = read(fd, owner, sizeof owner - 1);
 		owner[n > 0 ? strcspn(owner, "\n") : 0] = 0;
 		return err_set(e, ERR_REFUSED,
-			       "another agent (pid %s) is running on the data folder %s",
+			       "another agent (pid %s) is using the data directory %s",
 			       owner[0] ? owner : "unknown", conf->data);
 	}
 	/* The pid is only information for people, so a full disk is no error. */

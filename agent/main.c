@@ -77,8 +77,8 @@ static void tell_start(const struct agent_conf *conf, const char *pid_path)
 {
 	if (access(pid_path, F_OK) == 0)
 		log_warn("event",
-			 "%s starts; its last run did not end in order: it was killed, crashed, or "
-			 "its machine went down",
+			 "%s starts; its last run did not end in order: it was killed or crashed, "
+			 "or the host went down",
 			 conf->name);
 	else
 		log_info("event", "%s starts", conf->name);
@@ -167,7 +167,7 @@ static void copy_log(const struct agent_conf *conf)
 		 name[0] == '/' ? "" : "/", name);
 	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	if (fd < 0)
-		log_warn("main", "the log is not written to %s: %s", path, strerror(errno));
+		log_warn("main", "cannot write the log to %s: %s", path, strerror(errno));
 	else
 		log_copy_to(fd);
 }
@@ -187,12 +187,12 @@ static void reload(struct node *node, const char *path)
 	struct agent_conf *conf = calloc(1, sizeof *conf);
 	struct err e = {0};
 	int rc = conf ? agent_conf_load(path, conf, &e)
-		      : err_set(&e, ERR_NOMEM, "no memory to read %s again", path);
+		      : err_set(&e, ERR_NOMEM, "no memory to reload %s", path);
 
 	if (rc == 0)
 		take_log_levels(conf);
 	else
-		log_error("main", "what is logged stays as it was: %s", e.text);
+		log_error("main", "the log settings are unchanged: %s", e.text);
 	free(conf);
 	node_reload(node);
 }
@@ -269,7 +269,9 @@ static int load(const char *path, struct agent_conf *conf)
 		return 0;
 	bool missing = access(path, F_OK) < 0 && errno == ENOENT;
 	fprintf(stderr, "droverd: %s%s\n", e.text,
-		missing ? "; drover init makes one, droverd --join one for a running cluster" : "");
+		missing ? "; create one with drover init, or with droverd --join for a running "
+			  "cluster"
+			: "");
 	return 1;
 }
 
@@ -283,13 +285,13 @@ static int join_and_run(const struct join_options *o)
 		fprintf(stderr, "droverd: %s\n", e.text);
 		return 1;
 	}
-	fprintf(stderr, "droverd: joined; wrote %s, running on it now\n", path);
+	fprintf(stderr, "droverd: joined; wrote %s and starting with it\n", path);
 	char self[] = "droverd", flag[] = "-c";
 	char *const argv[] = {self, flag, path, NULL};
 	unsetenv(JOIN_TOKEN_ENV);
 	fflush(NULL);
 	execv("/proc/self/exe", argv);
-	perror("droverd: cannot run on the new agent.ini");
+	perror("droverd: cannot start with the new agent.ini");
 	return 1;
 }
 
@@ -405,14 +407,13 @@ static int parse(int argc, char **argv, struct arguments *a)
 		return 2;
 	}
 	if (a->recover != a->force) {
-		fputs("droverd: it is droverd recover -c FILE --force-new-cluster; see droverd(8) "
-		      "for "
-		      "what that may lose\n",
+		fputs("droverd: usage: droverd recover -c FILE --force-new-cluster; see droverd(8) "
+		      "for the risk of data loss\n",
 		      stderr);
 		return 2;
 	}
 	if (!a->path && !j->address) {
-		fputs("droverd: which agent.ini? (-c FILE); see droverd --help\n", stderr);
+		fputs("droverd: no agent.ini given (-c FILE); see droverd --help\n", stderr);
 		return 2;
 	}
 	return -1;
@@ -439,7 +440,7 @@ static int run_main(int argc, char **argv)
 	if (rc >= 0)
 		return rc;
 	if (sodium_init() < 0) {
-		fputs("droverd: libsodium cannot start\n", stderr);
+		fputs("droverd: cannot initialize libsodium\n", stderr);
 		return 1;
 	}
 	umask(077);
@@ -450,7 +451,7 @@ static int run_main(int argc, char **argv)
 	if (load(a.path, &conf))
 		return 1;
 	if (a.check) {
-		printf("%s is sound: node %u (%s) of cluster %s\n", a.path, conf.id, conf.name,
+		printf("%s is valid: node %u (%s) of cluster %s\n", a.path, conf.id, conf.name,
 		       conf.cluster_id);
 		return 0;
 	}

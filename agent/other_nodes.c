@@ -152,7 +152,7 @@ static int ask(const struct agent_conf *conf, uint64_t own, struct others **ret_
 	struct hub *hub = NULL;
 
 	if (!all)
-		return err_set(e, ERR_NOMEM, "no memory to ask the other members");
+		return err_set(e, ERR_NOMEM, "no memory to query the other members");
 	int rc = list_members(conf, all, e);
 	if (rc == 0 && all->n > 0)
 		rc = probe_open_hub(conf, &hub, &self, e);
@@ -244,7 +244,7 @@ static bool report(const struct other *o)
 	const json_t *group;
 
 	if (!o->status) {
-		printf("  %-8s does not answer: %s\n", o->row.name, o->why.text);
+		printf("  %-8s does not respond: %s\n", o->row.name, o->why.text);
 		return false;
 	}
 	for (size_t g = 0; (group = group_of(o, g)); g++) {
@@ -257,7 +257,7 @@ static bool report(const struct other *o)
 	else if (has_leader)
 		state = "is still serving";
 	else if (has_data)
-		state = "still runs with its data, and has no leader";
+		state = "is still running with its data, without a leader";
 	printf("  %-8s %s\n", o->row.name, state);
 	return recovered || has_leader || has_data;
 }

@@ -86,8 +86,7 @@ static bool tell(const struct agent_conf *conf, const json_t *status)
 	bool ready = json_is_true(json_object_get(health, "ready"));
 
 	if (!word) {
-		printf("%s answers, but its agent is of another version and does not say how it "
-		       "is; "
+		printf("%s responds, but runs another version that does not report its health; "
 		       "restart it\n",
 		       conf->name);
 		return false;
@@ -109,7 +108,7 @@ int probe_health(const struct agent_conf *conf)
 	if (status)
 		ready = tell(conf, status);
 	else
-		printf("%s does not answer: %s\n", conf->name, rc ? e.text : "no JSON");
+		printf("%s does not respond: %s\n", conf->name, rc ? e.text : "no JSON");
 	json_decref(status);
 	buf_done(&body);
 	return ready ? 0 : 1;

@@ -122,7 +122,7 @@ static int real_sync(struct disk_file *f, struct err *e)
 	if (fdatasync(f->fd) != 0)
 		atomic_store(&f->writeback_errno, errno);
 	int sys = atomic_load(&f->writeback_errno);
-	return sys ? err_sys(e, ERR_IO, sys, "cannot sync %s to the disk", f->path) : 0;
+	return sys ? err_sys(e, ERR_IO, sys, "cannot sync %s to disk", f->path) : 0;
 }
 
 static int real_size(struct disk_file *f, uint64_t *ret_bytes, struct err *e)
@@ -130,7 +130,7 @@ static int real_size(struct disk_file *f, uint64_t *ret_bytes, struct err *e)
 	struct stat st;
 
 	if (fstat(f->fd, &st) != 0)
-		return err_sys(e, ERR_IO, errno, "cannot ask for the size of %s", f->path);
+		return err_sys(e, ERR_IO, errno, "cannot get the size of %s", f->path);
 	*ret_bytes = (uint64_t)st.st_size;
 	return 0;
 }
@@ -184,8 +184,8 @@ static int real_sync_dir(void *ctx, const char *dir, struct err *e)
 		fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	while (fd < 0 && errno == EINTR);
 	if (fd < 0)
-		return err_sys(e, code_of(errno), errno, "cannot open folder %s", dir);
-	rc = fsync(fd) == 0 ? 0 : err_sys(e, ERR_IO, errno, "cannot sync folder %s", dir);
+		return err_sys(e, code_of(errno), errno, "cannot open directory %s", dir);
+	rc = fsync(fd) == 0 ? 0 : err_sys(e, ERR_IO, errno, "cannot sync directory %s", dir);
 	close(fd);
 	return rc;
 }
@@ -215,13 +215,13 @@ static int real_list(void *ctx, const char *dir,
 
 	(void)ctx;
 	if (!d)
-		return err_sys(e, code_of(errno), errno, "cannot list folder %s", dir);
+		return err_sys(e, code_of(errno), errno, "cannot list directory %s", dir);
 	while (rc == 0) {
 		errno = 0;
 		struct dirent *row = readdir(d);
 		if (!row) {
 			if (errno)
-				rc = err_sys(e, ERR_IO, errno, "cannot list folder %s", dir);
+				rc = err_sys(e, ERR_IO, errno, "cannot list directory %s", dir);
 			break;
 		}
 		if (strcmp(row->d_name, ".") != 0 && strcmp(row->d_name, "..") != 0)
@@ -235,7 +235,7 @@ static int real_make_dir(void *ctx, const char *dir, struct err *e)
 {
 	(void)ctx;
 	if (mkdir(dir, 0700) != 0)
-		return err_sys(e, code_of(errno), errno, "cannot make folder %s", dir);
+		return err_sys(e, code_of(errno), errno, "cannot create directory %s", dir);
 	return 0;
 }
 
@@ -243,7 +243,7 @@ static int real_remove_dir(void *ctx, const char *dir, struct err *e)
 {
 	(void)ctx;
 	if (rmdir(dir) != 0)
-		return err_sys(e, code_of(errno), errno, "cannot remove folder %s", dir);
+		return err_sys(e, code_of(errno), errno, "cannot remove directory %s", dir);
 	return 0;
 }
 
@@ -253,8 +253,7 @@ static int real_space(void *ctx, const char *dir, uint64_t *ret_bytes, struct er
 
 	(void)ctx;
 	if (statvfs(dir, &s) != 0)
-		return err_sys(e, code_of(errno), errno, "cannot ask how full the disk of %s is",
-			       dir);
+		return err_sys(e, code_of(errno), errno, "cannot get the free space of %s", dir);
 	*ret_bytes = (uint64_t)s.f_bavail * s.f_frsize;
 	return 0;
 }
@@ -316,7 +315,7 @@ static int keep_name(void *ctx, const char *name, struct err *e)
 	if (more)
 		all->names = more;
 	if (!copy)
-		return err_set(e, ERR_NOMEM, "no memory to list a folder");
+		return err_set(e, ERR_NOMEM, "no memory to list a directory");
 	all->names[all->n++] = copy;
 	return 0;
 }

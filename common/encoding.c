@@ -60,22 +60,21 @@ static int check(struct slice text, const char *name, struct err *e)
 	size_t at = utf8_sound(text);
 
 	if (guess)
-		return err_set(
-			e, ERR_INVALID,
-			"%s seems to be %s without a byte order mark: --encoding %s reads it", name,
-			guess, guess);
+		return err_set(e, ERR_INVALID,
+			       "%s seems to be %s without a byte order mark; use --encoding %s",
+			       name, guess, guess);
 	if (nul)
 		return err_set(e, ERR_INVALID,
-			       "%s:%zu: byte %zu is a NUL, which no text has; in SQL char(0) "
-			       "stands for it",
+			       "%s:%zu: byte %zu is a NUL, which is not allowed in text; use "
+			       "char(0) in SQL",
 			       name, line_of(text, (size_t)(nul - text.p)), nul - text.p + 1);
 	if (at == text.n)
 		return 0;
-	return err_set(e, ERR_INVALID,
-		       "%s:%zu: byte %zu (0x%02X) is not UTF-8; if the file was saved as "
-		       "Windows-1252, --encoding windows-1252 reads it, and 'iconv -f WINDOWS-1252 "
-		       "-t UTF-8' converts it",
-		       name, line_of(text, at), at + 1, text.p[at]);
+	return err_set(
+		e, ERR_INVALID,
+		"%s:%zu: byte %zu (0x%02X) is not UTF-8; if the file is Windows-1252, use "
+		"--encoding windows-1252 or convert it with 'iconv -f WINDOWS-1252 -t UTF-8'",
+		name, line_of(text, at), at + 1, text.p[at]);
 }
 
 static int convert(struct slice text, const char *encoding, const char *name, struct buf *out,
@@ -87,7 +86,7 @@ static int convert(struct slice text, const char *encoding, const char *name, st
 	int rc = 0;
 
 	if (how == (iconv_t)-1)
-		return err_set(e, ERR_INVALID, "there is no encoding '%s'; 'iconv -l' lists them",
+		return err_set(e, ERR_INVALID, "unknown encoding '%s'; 'iconv -l' lists them",
 			       encoding);
 	while (rc == 0 && left > 0) {
 		uint8_t *room = buf_reserve(out, PART_BYTES);

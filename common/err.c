@@ -72,6 +72,6 @@ const char *err_name(int code)
 const char *err_meaning(int code)
 {
 	if (code > 0 || code <= -ERR_COUNT_)
-		return "not one of drover's error codes";
+		return "unknown error code";
 	return rows[-code].meaning;
 }

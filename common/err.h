@@ -12,32 +12,32 @@
 #define DROVER_COMMON_ERR_H
 
 /* name, what it means to the caller */
-#define ERR_TABLE(X)                                                                         \
-	X(NOMEM, "out of memory")                                                            \
-	X(IO, "the operating system refused an I/O operation")                               \
-	X(DISK_FULL, "no space left for the log or the data")                                \
-	X(CORRUPT, "stored data fails its checks")                                           \
-	X(INVALID, "the input is not of the form asked for")                                 \
-	X(LIMIT, "a configured bound would be passed")                                       \
-	X(BUSY, "a queue is full; try again")                                                \
-	X(NOT_FOUND, "no such thing")                                                        \
-	X(EXISTS, "it exists already")                                                       \
-	X(CONFIG, "a configuration file is wrong")                                           \
-	X(SQL, "SQLite rejected or failed a statement")                                      \
-	X(UNSUPPORTED, "drover does not offer this")                                         \
-	X(CONFLICT, "another writer was there first; retry the transaction")                 \
-	X(NOT_LEADER, "this node does not lead the group; the answer may name who does")     \
-	X(UNKNOWN_OUTCOME, "it may or may not have been done; retry with the same sequence") \
-	X(NO_QUORUM, "no majority of the voters answers")                                    \
-	X(TIMEOUT, "the deadline passed")                                                    \
-	X(CLOSED, "the other end is gone")                                                   \
-	X(UNREACHABLE, "no connection could be made")                                        \
-	X(AUTH, "the peer did not prove who it is, or may not do this")                      \
-	X(PROTOCOL, "the peer sent something that is not drover's protocol")                 \
-	X(REFUSED, "refused; the text says why")                                             \
-	X(STALE, "this node's data is older than the caller has already seen")               \
-	X(LOCKED, "an open transaction holds a row that this would change; try again")       \
-	X(OUTDATED, "definitions have changed since the request was written for them")
+#define ERR_TABLE(X)                                                                   \
+	X(NOMEM, "out of memory")                                                      \
+	X(IO, "the operating system refused an I/O operation")                         \
+	X(DISK_FULL, "no space left for the log or the data")                          \
+	X(CORRUPT, "stored data is corrupt")                                           \
+	X(INVALID, "invalid input")                                                    \
+	X(LIMIT, "a configured limit would be exceeded")                               \
+	X(BUSY, "a queue is full; try again")                                          \
+	X(NOT_FOUND, "not found")                                                      \
+	X(EXISTS, "already exists")                                                    \
+	X(CONFIG, "a configuration file is invalid")                                   \
+	X(SQL, "SQLite rejected or failed a statement")                                \
+	X(UNSUPPORTED, "not supported")                                                \
+	X(CONFLICT, "conflict with another writer; retry the transaction")             \
+	X(NOT_LEADER, "this node is not the leader; the response may name the leader") \
+	X(UNKNOWN_OUTCOME, "the outcome is unknown; retry with the same sequence")     \
+	X(NO_QUORUM, "no majority of the voters is reachable")                         \
+	X(TIMEOUT, "timed out")                                                        \
+	X(CLOSED, "the connection was closed")                                         \
+	X(UNREACHABLE, "cannot connect")                                               \
+	X(AUTH, "authentication failed or permission denied")                          \
+	X(PROTOCOL, "the peer violated drover's protocol")                             \
+	X(REFUSED, "refused; the message gives the reason")                            \
+	X(STALE, "this node's data is older than the caller has already seen")         \
+	X(LOCKED, "an open transaction holds a row that this would change; try again") \
+	X(OUTDATED, "the schema changed after the request was planned")
 
 enum err_code {
 	ERR_OK_ = 0,

@@ -38,7 +38,7 @@ static bool reserve(struct json_reader *r)
 {
 	if (buf_reserve(r->decoded, r->decoded->max - r->decoded->len))
 		return true;
-	r->why = "there is no memory to decode it";
+	r->why = "out of memory";
 	return false;
 }
 
@@ -134,7 +134,8 @@ static bool read_text(struct json_reader *r, struct slice *ret_text)
 			break;
 		}
 		if (c != '"' && c != '\\') {
-			r->why = "a text is not UTF-8, or does not end, or has a control character";
+			r->why =
+				"a string is unterminated, is not UTF-8 or has a control character";
 			return false;
 		}
 		if (!reserve(r))
@@ -147,7 +148,7 @@ static bool read_text(struct json_reader *r, struct slice *ret_text)
 		escaped = true;
 		r->at++;
 		if (!read_escape(r)) {
-			r->why = "a text has an invalid escape";
+			r->why = "a string has an invalid escape";
 			return false;
 		}
 		from = r->at;
@@ -239,13 +240,13 @@ static enum json_read read_word(struct json_reader *r)
 			return words[i].is;
 		}
 	}
-	return bad(r, r->at == r->json.n ? "it ends too early" : "a value is invalid");
+	return bad(r, r->at == r->json.n ? "unexpected end of input" : "a value is invalid");
 }
 
 static enum json_read begin(struct json_reader *r, bool object)
 {
 	if (r->depth == JSON_READ_DEPTH)
-		return bad(r, "it is nested deeper than anything asked for");
+		return bad(r, "nested too deeply");
 	r->at++;
 	r->objects[r->depth++] = object;
 	r->first = true;
@@ -288,7 +289,8 @@ enum json_read json_next(struct json_reader *r)
 		return JSON_READ_BAD;
 	skip_space(r);
 	if (r->depth == 0 && !r->first)
-		return r->at == r->json.n ? JSON_READ_END : bad(r, "something follows its end");
+		return r->at == r->json.n ? JSON_READ_END
+					  : bad(r, "unexpected text after the value");
 	if (r->depth == 0)
 		return read_value(r);
 	bool object = r->objects[r->depth - 1];
@@ -300,7 +302,7 @@ enum json_read json_next(struct json_reader *r)
 	}
 	if (!r->first) {
 		if (byte_at(r) != ',')
-			return bad(r, "a comma or an end is missing");
+			return bad(r, "a comma or closing bracket is missing");
 		r->at++;
 		skip_space(r);
 	}

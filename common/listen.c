@@ -52,8 +52,8 @@ int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e)
 	freeaddrinfo(found);
 	if (failed == EADDRINUSE)
 		return err_set(e, ERR_IO,
-			       "cannot listen on %s (%s in agent.ini): %s: 'ss -ltnp' shows by "
-			       "whom port %s is taken; stop that, or choose another port",
+			       "cannot listen on %s (%s in agent.ini): %s; 'ss -ltnp' shows which "
+			       "process uses port %s; stop it or choose another port",
 			       address, key, strerror(failed), colon + 1);
 	if (failed)
 		return err_sys(e, ERR_IO, failed, "cannot listen on %s (%s in agent.ini)", address,

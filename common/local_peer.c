@@ -190,13 +190,13 @@ bool local_peer_is_person(int fd)
 		return false;
 	if (known)
 		log_info("main",
-			 "a connection over loopback has to log in: it is of uid %u, and a service "
-			 "may ask for others (%llu more like it)",
+			 "a loopback connection must log in: it comes from uid %u, which may be a "
+			 "service acting for others (%llu similar suppressed)",
 			 uid, (unsigned long long)left_out);
 	else
 		log_info("main",
-			 "a connection over loopback has to log in: the kernel does not tell whose "
-			 "it is (%llu more like it)",
+			 "a loopback connection must log in: the kernel does not report its owner "
+			 "(%llu similar suppressed)",
 			 (unsigned long long)left_out);
 	return false;
 }

@@ -22,17 +22,17 @@
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 
 /* Name as in a line and as a key of agent.ini's [log], and what its lines report. */
-#define LOG_PARTS(X)                                                                          \
-	X(EVENT, "event", "Elections, pauses, starts, ends, faults: what happened, and why.") \
-	X(RAFT, "raft", "Elections, votes, entries on their way.")                            \
-	X(MEMBERS, "members", "Who belongs to the cluster.")                                  \
-	X(NET, "net", "Connections to other nodes, keys, certificates.")                      \
-	X(LOG, "log", "The log on the disk.")                                                 \
-	X(STORE, "store", "The databases.")                                                   \
-	X(SNAPSHOT, "snapshot", "Copies of the data, made, sent and received.")               \
-	X(STREAM, "stream", "Replicas.")                                                      \
-	X(FILES, "files", "Contents of files, and their copies on the nodes.")                \
-	X(HTTP, "http", "Clients of the HTTP API.")                                           \
+#define LOG_PARTS(X)                                                                         \
+	X(EVENT, "event", "Elections, pauses, starts, stops and faults, with their causes.") \
+	X(RAFT, "raft", "Elections, votes and log replication.")                             \
+	X(MEMBERS, "members", "Cluster membership.")                                         \
+	X(NET, "net", "Connections to other nodes, keys, certificates.")                     \
+	X(LOG, "log", "The log on disk.")                                                    \
+	X(STORE, "store", "The databases.")                                                  \
+	X(SNAPSHOT, "snapshot", "Snapshots created, sent and received.")                     \
+	X(STREAM, "stream", "Replicas.")                                                     \
+	X(FILES, "files", "File contents and their copies on the nodes.")                    \
+	X(HTTP, "http", "Clients of the HTTP API.")                                          \
 	X(MYSQL, "mysql", "Clients of the MySQL protocol.")
 enum log_part {
 #define X(id, name, help) LOG_PART_##id,

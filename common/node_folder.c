@@ -18,7 +18,7 @@ int node_folder_make(const char *dir, struct err *e)
 		return durable_name(dir, e);
 	if (errno == EEXIST)
 		return 0;
-	return err_sys(e, ERR_IO, errno, "cannot make the folder %s", dir);
+	return err_sys(e, ERR_IO, errno, "cannot create the directory %s", dir);
 }
 
 static bool is_empty(const char *dir)
@@ -40,14 +40,16 @@ int node_folder_check(const char *dir, struct err *e)
 
 	snprintf(path, sizeof path, "%s/agent.ini", dir);
 	if (access(path, F_OK) == 0)
-		return err_set(e, ERR_EXISTS,
-			       "%s is there already: a node is added once; 'droverd -c %s' runs it",
-			       path, path);
+		return err_set(
+			e, ERR_EXISTS,
+			"%s already exists: the node has been added; run it with 'droverd -c %s'",
+			path, path);
 	snprintf(path, sizeof path, "%s/data", dir);
 	if (!is_empty(path))
-		return err_set(e, ERR_EXISTS,
-			       "%s is not empty: a new node begins without data; move them away",
-			       path);
+		return err_set(
+			e, ERR_EXISTS,
+			"%s is not empty: a new node must start without data; move the files away",
+			path);
 	return 0;
 }
 

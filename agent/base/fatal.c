@@ -10,7 +10,7 @@
 void agent_fatal(const char *part, const struct err *e)
 {
 	log_error(part, "%s", e->text);
-	log_error(part, "ending at once, since going on could break what was promised (%s)",
+	log_error(part, "ending at once, because continuing could lose acknowledged data (%s)",
 		  err_name(e->code));
 	_exit(1);
 }

@@ -58,13 +58,14 @@ static void tell(uint64_t gap_ms, bool waited, bool stopped)
 		log_warn("event", "this process was stopped for %.1f s (SIGSTOP, or a debugger)",
 			 gap_s);
 	else if (waited)
-		log_warn("event",
-			 "this process did not run for %.1f s: its machine was too busy, or slept",
-			 gap_s);
+		log_warn(
+			"event",
+			"this process did not run for %.1f s: the host was overloaded or suspended",
+			gap_s);
 	else
 		log_warn("event",
-			 "this process was held up for %.1f s in its work: its machine or its disk "
-			 "was too busy",
+			 "this process was held up for %.1f s in its work: the host or disk was "
+			 "overloaded",
 			 gap_s);
 }
 

@@ -93,7 +93,7 @@ static int move_some(struct balance *b, const struct heal *h, struct chunk_asker
 static void end(struct balance *b, const struct heal *h)
 {
 	if (b->moved > 0)
-		log_info("files", "%s: moved %llu chunks to nodes that had fewer", h->namespace,
+		log_info("files", "%s: moved %llu chunks to rebalance the nodes", h->namespace,
 			 (unsigned long long)b->moved);
 	b->pause_ms = b->moved > 0 || !b->pause_ms     ? PAUSE_MIN_MS
 		      : 2 * b->pause_ms < PAUSE_MAX_MS ? 2 * b->pause_ms

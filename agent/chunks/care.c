@@ -133,7 +133,7 @@ static int collect(struct chunk_care *c, struct err *e)
 	size_t n = 0;
 
 	if (!volumes)
-		return err_set(e, ERR_NOMEM, "no memory to look through the chunks");
+		return err_set(e, ERR_NOMEM, "no memory to scan the chunks");
 	int rc = chunk_folder_volumes(c->folder, volumes, VOLUMES_MAX, &n, e);
 	if (rc == 0 && n > 0)
 		rc = chunk_owners_find(&c->tidy.owners, &c->asker, e);
@@ -141,7 +141,7 @@ static int collect(struct chunk_care *c, struct err *e)
 		rc = collect_volume(c, volumes[i], clock_mono_ms(), e);
 	free(volumes);
 	if (c->tidy.removed > before)
-		log_info("files", "%llu chunks that no file needs any more are in the trash",
+		log_info("files", "moved %llu unreferenced chunks to the trash",
 			 (unsigned long long)(c->tidy.removed - before));
 	return rc;
 }
@@ -159,13 +159,11 @@ static int compare(struct chunk_care *c, struct err *e)
 	atomic_store(&c->bad, t->bad);
 	if (t->absent > 0)
 		log_warn("files",
-			 "%llu chunks that should be on this node's disk are not there; they are "
-			 "copied from other nodes",
+			 "%llu chunks are missing from this node's disk and will be copied from "
+			 "other nodes",
 			 (unsigned long long)t->absent);
 	if (t->extra > 0)
-		log_info("files",
-			 "dropped %llu copies that had been replaced while this node was "
-			 "away",
+		log_info("files", "dropped %llu copies that were replaced while this node was down",
 			 (unsigned long long)t->extra);
 	return rc;
 }
@@ -198,7 +196,7 @@ static void do_duty(struct chunk_care *c, int (*duty)(struct chunk_care *c, stru
 		return;
 	*due_ms = clock_mono_ms() + AGAIN_MS;
 	if (log_allowed_every(&limit, 60000, &left_out))
-		log_warn("files", "cannot look after the chunks of this node: %s", e.text);
+		log_warn("files", "chunk maintenance failed on this node: %s", e.text);
 }
 
 static void wait_for_doubts(struct chunk_care *c)
@@ -254,7 +252,7 @@ static void *run_scrub(void *arg)
 	/* Not while everything starts; but agents that are often started again check too. */
 	for (sleep(c->service->conf->files_away_s);; sleep((unsigned)part_s)) {
 		if (scrub(c, &e) < 0)
-			log_warn("files", "cannot check the chunks of this node: %s", e.text);
+			log_warn("files", "cannot check the chunks on this node: %s", e.text);
 	}
 	return NULL;
 }
@@ -266,7 +264,7 @@ static int start_thread(void *(*body)(void *arg), struct chunk_care *c, const ch
 	int rc = pthread_create(&thread, NULL, body, c);
 
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread that looks after chunks");
+		return err_sys(e, ERR_IO, rc, "cannot start the chunk maintenance thread");
 	pthread_setname_np(thread, name);
 	pthread_detach(thread);
 	return 0;
@@ -278,7 +276,7 @@ int chunk_care_run(struct chunk_care **ret_care, struct service *service,
 	struct chunk_care *c = calloc(1, sizeof *c);
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory to look after chunks");
+		return err_set(e, ERR_NOMEM, "no memory for chunk maintenance");
 	c->service = service;
 	c->folder = folder;
 	c->away_ms = (uint64_t)service->conf->files_away_s * 1000;

@@ -128,9 +128,9 @@ int chunk_file_open(const struct disk *disk, const char *path, struct disk_file 
 	if (rc == 0)
 		rc = disk->size(f, &size, e);
 	if (rc == 0 && !decode_head(slice_of(first, got), &head))
-		rc = err_set(e, ERR_CORRUPT, "%s is damaged: its head is unreadable", path);
+		rc = err_set(e, ERR_CORRUPT, "%s is damaged: its header is unreadable", path);
 	else if (rc == 0 && size != CHUNK_HEAD_BYTES + (uint64_t)head.length)
-		rc = damaged(&head.id, "its size is wrong", e);
+		rc = damaged(&head.id, "wrong size", e);
 	if (rc < 0) {
 		disk->close(f);
 		return rc;
@@ -159,7 +159,7 @@ int chunk_file_read(const struct disk *disk, struct disk_file *file, uint32_t of
 	int rc = disk->pread(file, to, n, CHUNK_HEAD_BYTES + (uint64_t)offset, &got, e);
 
 	if (rc == 0 && got != n)
-		rc = err_set(e, ERR_CORRUPT, "the copy of a chunk on this node became shorter");
+		rc = err_set(e, ERR_CORRUPT, "the copy of a chunk on this node was truncated");
 	return rc;
 }
 
@@ -177,7 +177,7 @@ int chunk_file_check(const struct disk *disk, struct disk_file *file, const stru
 		uint32_t n = left < CHUNK_BLOCK_BYTES ? left : CHUNK_BLOCK_BYTES;
 		rc = chunk_file_read(disk, file, at, n, block, e);
 		if (rc == 0 && crc32c(0, block, n) != head->sums[i])
-			rc = damaged(&head->id, "a checksum is wrong", e);
+			rc = damaged(&head->id, "checksum mismatch", e);
 	}
 	free(block);
 	return rc;

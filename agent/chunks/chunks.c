@@ -91,7 +91,8 @@ static int fetch(struct chunks *c, const struct chunk_request *r, struct buf *an
 	if (rc < 0)
 		return rc;
 	if (!chunk_part_decode(buf_slice(answer), &part) || part.data.n != r->length)
-		return err_set(e, ERR_CORRUPT, "node %u has another chunk of this name", r->node);
+		return err_set(e, ERR_CORRUPT, "node %u has a different chunk with this id",
+			       r->node);
 	keep.verb = CHUNK_PUT;
 	keep.blocks = part.blocks;
 	memcpy(keep.sums, part.sums, sizeof keep.sums);
@@ -123,7 +124,7 @@ static int run(struct chunks *c, const struct chunk_request *r, struct answer *a
 	case CHUNK_DRAIN:
 		return leaving_announce(c->leaving, r->node, r->length, e);
 	}
-	return err_set(e, ERR_UNSUPPORTED, "this agent does not know the request for chunks");
+	return err_set(e, ERR_UNSUPPORTED, "unknown chunk request");
 }
 
 static void work(void *ctx, struct rpc_call *take_call, struct buf *scratch)
@@ -138,7 +139,7 @@ static void work(void *ctx, struct rpc_call *take_call, struct buf *scratch)
 	if (chunk_request_decode(rpc_call_body(take_call), &r))
 		rc = run(c, &r, &a, &e);
 	else
-		rc = err_set(&e, ERR_PROTOCOL, "the request for chunks is malformed");
+		rc = err_set(&e, ERR_PROTOCOL, "malformed chunk request");
 	if ((r.verb == CHUNK_GET || r.verb == CHUNK_VERIFY) &&
 	    (rc == ERR_CORRUPT || rc == ERR_NOT_FOUND))
 		chunk_care_doubt(c->care, &r.id);
@@ -179,7 +180,7 @@ static void take(void *ctx, struct rpc_call *call)
 		rpc_reply(call, ERR_AUTH, slice_str("this user may only read files"));
 	else if (!chunk_workers_take(reads ? c->readers : c->writers, call))
 		rpc_reply(call, ERR_BUSY,
-			  slice_str("too many requests for chunks wait on this node; try again"));
+			  slice_str("too many chunk requests are queued on this node; try again"));
 }
 
 static void check_removal(void *ctx, struct job *take_job, uint64_t members_us)
@@ -228,18 +229,19 @@ static void put_metrics(void *ctx, struct buf *b)
 
 	chunk_folder_space(c->folder, &s);
 	chunk_leader_volumes(c->leader, add_missing, &missing);
-	metrics_one(b, "drover_files_chunks", "gauge", "Chunks of files on this node.",
+	metrics_one(b, "drover_files_chunks", "gauge", "File chunks stored on this node.",
 		    (double)s.chunks);
-	metrics_one(b, "drover_files_chunk_bytes", "gauge", "Their size.", (double)s.chunk_bytes);
+	metrics_one(b, "drover_files_chunk_bytes", "gauge", "Total size of the chunks.",
+		    (double)s.chunk_bytes);
 	metrics_one(b, "drover_files_free_bytes", "gauge",
-		    "Room for more of them, without the reserve.", (double)s.free_bytes);
+		    "Space available for chunks, excluding the reserve.", (double)s.free_bytes);
 	metrics_one(b, "drover_files_trash_bytes", "gauge", "Removed chunks, kept for a day.",
 		    (double)chunk_folder_trash_bytes(c->folder));
 	metrics_one(b, "drover_files_bad_chunks", "gauge",
-		    "Damaged copies on this node that are not replaced yet.",
+		    "Damaged copies on this node awaiting replacement.",
 		    (double)chunk_care_bad(c->care));
 	metrics_one(b, "drover_files_missing_chunks", "gauge",
-		    "Chunks with too few copies, in the file systems whose groups this node leads.",
+		    "Under-replicated chunks in the file systems whose groups this node leads.",
 		    (double)missing);
 	metrics_one(b, "drover_files_read_bytes_total", "counter", "Bytes read from chunks.",
 		    (double)atomic_load(&c->read_bytes));

@@ -26,7 +26,7 @@ int chunk_cluster_new(struct chunk_cluster **ret_cluster, struct service *servic
 	struct chunk_cluster *c = calloc(1, sizeof *c);
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory for requests about chunks");
+		return err_set(e, ERR_NOMEM, "no memory for chunk requests");
 	c->service = service;
 	c->members = member_list_version(service->members);
 	pthread_mutex_init(&c->lock, NULL);
@@ -68,7 +68,7 @@ int chunk_cluster_ask(struct chunk_cluster *c, uint32_t node, const struct chunk
 	buf_append(&body, r->data.p, r->data.n);
 	int rc = buf_ok(&body) ? client_rpc(c->client, node, RPC_CHUNK, buf_slice(&body), CHUNK_MS,
 					    answer, e)
-			       : err_set(e, ERR_NOMEM, "no memory for a request about chunks");
+			       : err_set(e, ERR_NOMEM, "no memory for a chunk request");
 	buf_done(&body);
 	return rc;
 }
@@ -96,7 +96,7 @@ static bool start_task(struct chunk_cluster *c, struct chunk_task *t, struct mem
 
 	t->result = (struct err){0};
 	if (!conn) {
-		err_set(&t->result, ERR_UNREACHABLE, "node %u is not known here", t->node);
+		err_set(&t->result, ERR_UNREACHABLE, "unknown node %u", t->node);
 		return false;
 	}
 	buf_init(&body, CHUNK_HEAD_ROOM);
@@ -137,7 +137,7 @@ static int find_result(struct sql_answer *answer, struct sql_result *ret_result,
 	if (sql_result_next(&cursor, ret_result) == 1 && ret_result->kind == SQL_ROWS &&
 	    ret_result->columns_n == 1 && !ret_result->truncated)
 		return 0;
-	return err_set(e, ERR_PROTOCOL, "the answer is malformed");
+	return err_set(e, ERR_PROTOCOL, "the response is malformed");
 }
 
 int chunk_asker_files(struct chunk_asker *a, const char *namespace, const struct fs_op *ops,
@@ -162,7 +162,7 @@ int chunk_asker_files(struct chunk_asker *a, const char *namespace, const struct
 	r.statements = &statement;
 	r.statements_n = 1;
 	int rc = buf_ok(&body) ? client_wait(a->caller, &r, &a->body, &answer, e)
-			       : err_set(e, ERR_LIMIT, "too many operations on files at once");
+			       : err_set(e, ERR_LIMIT, "too many concurrent file operations");
 	buf_done(&body);
 	if (rc == 0)
 		rc = find_result(&answer, &result, e);
@@ -173,7 +173,7 @@ int chunk_asker_files(struct chunk_asker *a, const char *namespace, const struct
 	while (got < n && fs_reply_next(&rd, &ret_replies[got]))
 		got++;
 	if (got < n || !rd_end(&rd))
-		return err_set(e, ERR_PROTOCOL, "the answer about files is malformed");
+		return err_set(e, ERR_PROTOCOL, "malformed response to a file operation");
 	return 0;
 }
 
@@ -184,8 +184,7 @@ int chunk_asker_file(struct chunk_asker *a, const char *namespace, const struct 
 
 	if (rc == 0 && ret_reply->error)
 		rc = err_sys(e, ERR_REFUSED, ret_reply->error,
-			     "the file system %s refuses operation %u", namespace,
-			     (unsigned)op->verb);
+			     "file system %s rejected operation %u", namespace, (unsigned)op->verb);
 	return rc;
 }
 

@@ -64,8 +64,8 @@ int copy_do(const char *namespace, struct copy_batch *b, struct chunk_asker *a,
 								       r->node, FS_COPY_BAD});
 			continue;
 		}
-		log_debug("files", "%s: a chunk was not copied from node %u to node %u: %s",
-			  namespace, r->node, t->node, t->result.text);
+		log_debug("files", "%s: cannot copy a chunk from node %u to node %u: %s", namespace,
+			  r->node, t->node, t->result.text);
 		if (t->result.code == ERR_CORRUPT || t->result.code == ERR_NOT_FOUND)
 			doubt_source(a, t);
 	}

@@ -129,7 +129,8 @@ static int find_same(struct chunk_folder *f, const struct chunk_place *at,
 	f->disk->close(file);
 	if (rc == 0 && (old.length != head->length || chunk_head_sum(&old) != chunk_head_sum(head)))
 		return err_set(
-			e, ERR_EXISTS, "chunk %llx-%llx is on this node already, with other bytes",
+			e, ERR_EXISTS,
+			"chunk %llx-%llx already exists on this node with different contents",
 			(unsigned long long)head->id.session, (unsigned long long)head->id.number);
 	*ret_good = rc == 0;
 	return rc == ERR_CORRUPT ? 0 : rc;
@@ -142,8 +143,8 @@ static int check_room(struct chunk_folder *f, uint64_t promised, struct err *e)
 	if (left >= f->reserve_bytes && left - f->reserve_bytes >= promised)
 		return 0;
 	return err_set(e, ERR_DISK_FULL,
-		       "this node has no room for more files: %llu MiB are left on its disk, and "
-		       "%llu MiB are kept free (files_reserve_mb in agent.ini)",
+		       "this node has no space for more files: %llu MiB are free on its disk and "
+		       "%llu MiB are reserved (files_reserve_mb in agent.ini)",
 		       (unsigned long long)(left >> 20),
 		       (unsigned long long)(f->reserve_bytes >> 20));
 }
@@ -223,7 +224,7 @@ static int open_chunk(struct chunk_folder *f, const struct chunk_id *id,
 			       (unsigned long long)id->session, (unsigned long long)id->number);
 	if (rc == 0 && !is_same(&ret_head->id, id)) {
 		f->disk->close(*ret_file);
-		return err_set(e, ERR_CORRUPT, "%s has the bytes of another chunk", at.final);
+		return err_set(e, ERR_CORRUPT, "%s contains a different chunk", at.final);
 	}
 	return rc;
 }
@@ -265,7 +266,7 @@ int chunk_folder_verify(struct chunk_folder *f, const struct chunk_id *id, uint3
 	if (rc < 0)
 		return rc;
 	if (head.length != length || chunk_head_sum(&head) != sum)
-		rc = err_set(e, ERR_CORRUPT, "this node's copy is not the chunk that was meant");
+		rc = err_set(e, ERR_CORRUPT, "this node's copy is not the requested chunk");
 	else
 		rc = chunk_file_check(f->disk, file, &head, e);
 	f->disk->close(file);

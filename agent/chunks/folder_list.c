@@ -40,7 +40,7 @@ int chunk_folder_list(struct chunk_folder *f, uint64_t volume, unsigned part,
 	int rc = chunk_names_read(f, dir, SIZE_MAX, &all, e);
 	struct chunk_id *ids = rc == 0 ? calloc(all.n + 1, sizeof *ids) : NULL;
 	if (rc == 0 && !ids)
-		rc = err_set(e, ERR_NOMEM, "no memory to look through %s", dir);
+		rc = err_set(e, ERR_NOMEM, "no memory to scan %s", dir);
 	for (size_t i = 0; i < all.n && rc == 0; i++) {
 		ids[n].volume = volume;
 		n += chunk_name_parse(all.list[i], &ids[n]) && ids[n].volume == volume;

@@ -16,7 +16,7 @@ static int collect(void *ctx, const char *name, struct err *e)
 		size_t room = all->room ? 2 * all->room : 64;
 		void *more = realloc(all->list, room * sizeof *all->list);
 		if (!more)
-			return err_set(e, ERR_NOMEM, "no memory to look through a folder");
+			return err_set(e, ERR_NOMEM, "no memory to scan a directory");
 		all->list = more;
 		all->room = room;
 	}
@@ -119,7 +119,7 @@ int chunk_folder_open(struct chunk_folder **ret_folder, const struct chunk_folde
 	struct chunk_folder *f = calloc(1, sizeof *f);
 
 	if (!f)
-		return err_set(e, ERR_NOMEM, "no memory for the folder of chunks");
+		return err_set(e, ERR_NOMEM, "no memory for the chunk directory");
 	if (strlen(o->dir) >= sizeof f->dir) {
 		free(f);
 		return err_set(e, ERR_LIMIT, "the path %s is too long", o->dir);

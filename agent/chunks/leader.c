@@ -108,7 +108,7 @@ static int ask_info(struct chunk_leader *l, struct led *led, struct err *e)
 	int rc = chunk_asker_file(&l->asker, led->row.name, &op, &reply, e);
 
 	if (rc == 0 && !fs_info_get(reply.data, &info))
-		rc = err_set(e, ERR_PROTOCOL, "the answer about a file system is malformed");
+		rc = err_set(e, ERR_PROTOCOL, "malformed file system response");
 	pthread_mutex_lock(&l->lock);
 	if (rc == 0)
 		led->info = info;
@@ -127,7 +127,7 @@ static void expire(struct chunk_leader *l, struct led *led, uint64_t now_ms)
 		return;
 	led->expired_ms = now_ms;
 	if (chunk_asker_file(&l->asker, led->row.name, &op, &reply, NULL) == 0 && reply.number > 0)
-		log_info("files", "%s: ended %llu sessions that were silent", led->row.name,
+		log_info("files", "%s: expired %llu idle sessions", led->row.name,
 			 (unsigned long long)reply.number);
 }
 
@@ -141,12 +141,13 @@ static const char *remedy(const struct chunk_leader *l, const struct led *led)
 		away += l->nodes.list[i].state != DECIDE_UP;
 	}
 	if (led->heal.lost > 0)
-		return away ? "start the nodes that are away: their disks have the only copies"
-			    : "'drover fs check' names the files; take them from a backup";
+		return away ? "start the nodes that are down: they have the only copies"
+			    : "list the files with 'drover fs check' and restore them from a "
+			      "backup";
 	if (led->heal.to_do > 0 && up > led->info.copies)
-		return "the copies are being made, there is nothing to do";
-	return away ? "start the nodes that are away, or add another one ('drover member add')"
-		    : "see that enough nodes have room on their disks ('drover fs df')";
+		return "the chunks are being copied; no action is needed";
+	return away ? "start the nodes that are down, or add one ('drover member add')"
+		    : "check that enough nodes have free disk space ('drover fs df')";
 }
 
 static void report(struct chunk_leader *l, struct led *led)
@@ -186,7 +187,7 @@ static bool care(struct chunk_leader *l, struct led *led)
 	led->heal = work;
 	pthread_mutex_unlock(&l->lock);
 	if (rc < 0 && log_allowed_every(&limit, 60000, &left_out))
-		log_warn("files", "%s: cannot look after its chunks: %s", led->row.name, e.text);
+		log_warn("files", "%s: chunk maintenance failed: %s", led->row.name, e.text);
 	else if (rc == 0)
 		report(l, led);
 	return busy;
@@ -308,7 +309,7 @@ int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
 	pthread_t thread;
 
 	if (!l)
-		return err_set(e, ERR_NOMEM, "no memory to look after files");
+		return err_set(e, ERR_NOMEM, "no memory for file maintenance");
 	l->service = service;
 	l->cluster = cluster;
 	l->leaving = leaving;
@@ -320,7 +321,7 @@ int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
 	*ret_leader = l;
 	rc = pthread_create(&thread, NULL, run, l);
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread that looks after files");
+		return err_sys(e, ERR_IO, rc, "cannot start the file maintenance thread");
 	pthread_setname_np(thread, "chunk-heal");
 	pthread_detach(thread);
 	return 0;

@@ -33,7 +33,7 @@ static int ask_one(struct chunk_owner *owner, struct chunk_asker *a, const char 
 	int rc = chunk_asker_file(a, name, &op, &reply, e);
 
 	if (rc == 0 && (!fs_info_get(reply.data, &info) || info.volume == 0))
-		rc = err_set(e, ERR_PROTOCOL, "the answer about a file system is malformed");
+		rc = err_set(e, ERR_PROTOCOL, "malformed file system response");
 	if (rc < 0)
 		return rc;
 	snprintf(owner->name, sizeof owner->name, "%s", name);

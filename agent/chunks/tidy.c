@@ -67,10 +67,10 @@ static int ask_owner(struct tidy *t, const char *name, const struct chunk_id *id
 		fs_id_put(&body, ids[i].session, ids[i].number);
 	op.data = buf_slice(&body);
 	int rc = buf_ok(&body) ? chunk_asker_file(t->asker, name, &op, &reply, e)
-			       : err_set(e, ERR_NOMEM, "no memory to ask about chunks");
+			       : err_set(e, ERR_NOMEM, "no memory to query chunks");
 	buf_done(&body);
 	if (rc == 0 && reply.data.n != n)
-		rc = err_set(e, ERR_PROTOCOL, "%s: an answer about chunks is not complete", name);
+		rc = err_set(e, ERR_PROTOCOL, "%s: incomplete response to a chunk query", name);
 	for (size_t i = 0; i < n && rc == 0; i++)
 		answers[i * step] = reply.data.p[i];
 	return rc;
@@ -109,7 +109,7 @@ static int tidy_batch(struct tidy *t, const struct chunk_id *ids, size_t n, stru
 		owners++;
 	uint8_t *answers = calloc(n, owners + 1);
 	if (!answers)
-		return err_set(e, ERR_NOMEM, "no memory to ask about chunks");
+		return err_set(e, ERR_NOMEM, "no memory to query chunks");
 	at = 0;
 	for (size_t i = 0; rc == 0 && (one = chunk_owners_next(&t->owners, ids->volume, &at)); i++)
 		rc = ask_owner(t, one->name, ids, n, answers + i, owners, e);
@@ -146,7 +146,7 @@ int tidy_volume(struct tidy *t, uint64_t volume, struct err *e)
 {
 	struct chunk_id *waiting = calloc(BATCH, sizeof *waiting);
 	size_t n = 0;
-	int rc = waiting ? 0 : err_set(e, ERR_NOMEM, "no memory to look through chunks");
+	int rc = waiting ? 0 : err_set(e, ERR_NOMEM, "no memory to scan chunks");
 
 	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS && rc == 0; part++)
 		rc = tidy_part(t, volume, part, waiting, &n, e);
@@ -298,7 +298,7 @@ int tidy_owner(struct tidy *t, const struct chunk_owner *owner, struct err *e)
 		buf_clear(&page);
 		buf_append(&page, reply.data.p, reply.data.n);
 		rc = buf_ok(&page) ? look_at_page(t, owner, buf_slice(&page), &op, e)
-				   : err_set(e, ERR_NOMEM, "no memory to look through chunks");
+				   : err_set(e, ERR_NOMEM, "no memory to scan chunks");
 	}
 	buf_done(&page);
 	return rc;
@@ -317,7 +317,8 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 		return rc;
 	if (rc < 0 && log_allowed_every(&limit, 10000, &left_out))
 		log_warn("files",
-			 "a copy is %s and will be made again: chunk %llx-%llx (%llu more like it)",
+			 "a copy is %s and will be replaced: chunk %llx-%llx (%llu similar "
+			 "suppressed)",
 			 rc == ERR_CORRUPT ? "damaged" : "missing", (unsigned long long)id->session,
 			 (unsigned long long)id->number, (unsigned long long)left_out);
 	news_init(&news);

@@ -36,7 +36,8 @@ static void *run(void *arg)
 	for (;;) {
 		struct rpc_call *call = next_call(w);
 		if (rpc_call_left_ms(call) <= 0 || atomic_load(rpc_call_ended(call)))
-			rpc_reply(call, ERR_TIMEOUT, slice_str("the request waited too long"));
+			rpc_reply(call, ERR_TIMEOUT,
+				  slice_str("the request timed out in the queue"));
 		else
 			w->o.work(w->o.ctx, call, &scratch);
 		buf_clear(&scratch);
@@ -50,7 +51,7 @@ int chunk_workers_new(struct chunk_workers **ret_workers, const struct chunk_wor
 	struct chunk_workers *w = calloc(1, sizeof *w + o->queued_max * sizeof(struct rpc_call *));
 
 	if (!w)
-		return err_set(e, ERR_NOMEM, "no memory for the threads of chunks");
+		return err_set(e, ERR_NOMEM, "no memory for the chunk threads");
 	w->o = *o;
 	pthread_mutex_init(&w->lock, NULL);
 	pthread_cond_init(&w->filled, NULL);
@@ -59,7 +60,7 @@ int chunk_workers_new(struct chunk_workers **ret_workers, const struct chunk_wor
 		pthread_t thread;
 		int rc = pthread_create(&thread, NULL, run, w);
 		if (rc != 0)
-			return err_sys(e, ERR_IO, rc, "cannot start a thread for chunks");
+			return err_sys(e, ERR_IO, rc, "cannot start a chunk thread");
 		pthread_setname_np(thread, o->name);
 		pthread_detach(thread);
 	}

@@ -297,9 +297,7 @@ int core_receive(struct core *c, struct core_now t, uint32_t group, const struct
 		return 0;
 	}
 	if (!core_configs_of(m, entries, c->configs, ENTRIES_PER_APPEND, &ev.configs_n)) {
-		log_warn("raft",
-			 "%s: dropped entries from node %u: they hold members that cannot "
-			 "be read",
+		log_warn("raft", "%s: dropped entries from node %u: invalid member list",
 			 core_group_name(group, name, sizeof name), m->from);
 		return 0;
 	}
@@ -522,12 +520,12 @@ static int group_init(struct core *c, uint32_t id, uint64_t applied, struct core
 	core_group_name(id, name, sizeof name);
 	wal_group(c->o.wal, id, &ws);
 	if (applied > ws.last_index)
-		return err_set(e, ERR_CORRUPT,
-			       "group %s: the data holds log entry %llu, but the log ends at %llu: "
-			       "log files are missing or were put back from an older copy; to let "
-			       "this node recover from the others, remove its whole data folder",
-			       name, (unsigned long long)applied,
-			       (unsigned long long)ws.last_index);
+		return err_set(
+			e, ERR_CORRUPT,
+			"group %s: the data includes log entry %llu, but the log ends at %llu: log "
+			"files are missing or were restored from an older copy; remove the whole "
+			"data directory to let this node recover from the others",
+			name, (unsigned long long)applied, (unsigned long long)ws.last_index);
 	uint64_t snapshot_index = ws.first_index > 1 ? ws.first_index - 1 : 0;
 	struct config_start members;
 	if (config_start(&members, ws.meta, &c->o.members, snapshot_index, ws.last_index, e) < 0)
@@ -556,9 +554,8 @@ static int group_init(struct core *c, uint32_t id, uint64_t applied, struct core
 	free(runs);
 	if (!ok)
 		return err_set(e, ERR_CORRUPT,
-			       "group %s: the terms or the members in the log are not in order; to "
-			       "let this node "
-			       "recover from the others, remove its whole data folder",
+			       "group %s: the log has inconsistent terms or members; remove the "
+			       "whole data directory to let this node recover from the others",
 			       name);
 	g->configs_staged = ws.meta.p && !members.stale ? g->raft.config_changes : UINT64_MAX;
 	g->synced = ws.last_index;

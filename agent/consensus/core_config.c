@@ -100,15 +100,14 @@ int config_start(struct config_start *ret_start, struct slice record,
 		return 0;
 	}
 	if (!configs_get(record, &list))
-		return err_set(e, ERR_CORRUPT, "the log's record of the members cannot be read");
+		return err_set(e, ERR_CORRUPT, "cannot read the membership record in the log");
 	while (list.n > 0 && list.configs[list.n - 1].index > last_index) {
 		s.stale = true;
 		list.n--;
 	}
 	if (list.n == 0)
 		return err_set(e, ERR_CORRUPT,
-			       "the log's record of the members is about entries that are not "
-			       "there");
+			       "the membership record in the log refers to missing entries");
 	while (first + 1 < list.n && list.configs[first + 1].index <= snapshot_index)
 		first++;
 	s.base = list.configs[first];

@@ -52,13 +52,13 @@ static void put_handing_why(const struct loop_options *o, const struct election 
 			    size_t size)
 {
 	if (atomic_load(o->stopping))
-		snprintf(why, size, "this node stops");
+		snprintf(why, size, "this node is stopping");
 	else if (!wal_takes(o->wal))
-		snprintf(why, size, "the disk here is full");
+		snprintf(why, size, "this node's disk is full");
 	else if (e->asked_by[0])
-		snprintf(why, size, "'%s' asked for it", e->asked_by);
+		snprintf(why, size, "requested by '%s'", e->asked_by);
 	else
-		snprintf(why, size, "this node cannot go on leading, or is no voter any more");
+		snprintf(why, size, "this node can no longer lead, or is no longer a voter");
 }
 
 void election_handing(const struct loop_options *o, uint32_t group, struct election *e,
@@ -101,13 +101,13 @@ static void tell_end_of_lead(const struct loop_options *o, const char *group,
 		return;
 	put_silent(o, silent, sizeof silent);
 	if (pause_was_just_now())
-		snprintf(why, sizeof why, "it did not run, and the others do not wait");
+		snprintf(why, sizeof why, "its process was paused for too long");
 	else if (term > e->term)
-		snprintf(why, sizeof why, "the others have begun term %llu without it",
+		snprintf(why, sizeof why, "the other nodes started term %llu without it",
 			 (unsigned long long)term);
 	else
 		snprintf(why, sizeof why, "it heard no majority of the voters%s%s",
-			 silent[0] ? "; silent: " : "", silent);
+			 silent[0] ? "; unreachable: " : "", silent);
 	log_warn("event", "%s leads %s no longer: %s", o->conf->name, group, why);
 }
 
@@ -140,11 +140,11 @@ static bool put_why(const struct loop_options *o, const struct election *e, uint
 		return false;
 	}
 	if (e->led_by == 0) {
-		snprintf(why, size, "nobody has led it since this node started");
+		snprintf(why, size, "no leader since this node started");
 		return false;
 	}
 	if (e->led_by == o->conf->id) {
-		snprintf(why, size, "nobody else took it over");
+		snprintf(why, size, "no other node took over");
 		return true;
 	}
 	/* A closed connection is retried at once, and the result says more. */
@@ -153,16 +153,15 @@ static bool put_why(const struct loop_options *o, const struct election *e, uint
 	double silent_s = (double)(e->silent_ms + clock_mono_ms() - e->since_ms) / 1e3;
 	if (end == PEER_END_CLOSED || end == PEER_END_REFUSED)
 		snprintf(why, size,
-			 "the process of %s ended without handing over (killed, or it crashed)",
+			 "the process of %s ended without handing over (killed or crashed)",
 			 before.text);
 	else if (end == PEER_END_UNREACHABLE)
 		snprintf(why, size, "the host of %s cannot be reached any more", before.text);
 	else if (e->silent_ms >= o->conf->election_ms / 2)
-		snprintf(why, size,
-			 "%s was silent for %.1f s (stopped, too busy, or cut off by the network)",
+		snprintf(why, size, "%s was silent for %.1f s (stopped, overloaded or partitioned)",
 			 before.text, silent_s);
 	else
-		snprintf(why, size, "%s stopped leading it", before.text);
+		snprintf(why, size, "%s stepped down", before.text);
 	return true;
 }
 

@@ -138,7 +138,7 @@ int fetcher_run(struct fetcher *f, struct err *e)
 	int rc = pthread_create(&f->thread, NULL, run, f);
 
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread that reads the log");
+		return err_sys(e, ERR_IO, rc, "cannot start the log reader thread");
 	f->running = true;
 	pthread_setname_np(f->thread, "fetch");
 	return 0;

@@ -152,7 +152,7 @@ static int rejoin_mail(struct loop *l, struct loop_mail *m, struct err *e)
 
 	if (m->kind == LOOP_TERMS && l->rejoin.asking &&
 	    rejoin_told(&l->rejoin, m->told_peer, buf_slice(&m->terms))) {
-		log_info("raft", "all voters have told their terms, following them now");
+		log_info("raft", "all voters have reported their terms; rejoining");
 		rc = rejoin_stage(&l->rejoin, l->o.wal, e);
 		atomic_store(&l->asking_shown, false);
 		wal_writer_kick(l->o.writer);
@@ -281,7 +281,7 @@ static uint64_t tick(struct loop *l, struct err *e)
 		peers_ask_terms(l->o.peers);
 		rejoin_why(&l->rejoin, why, sizeof why);
 		if (log_allowed(&limit, &left_out))
-			log_info("raft", "the data folder was empty: %s", why);
+			log_info("raft", "the data directory was empty: %s", why);
 	}
 	if (l->core) {
 		int rc = core_tick(l->core, now(l), &deadline, e);

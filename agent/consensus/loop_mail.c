@@ -12,7 +12,7 @@ struct loop_mail *loop_mail_new(enum loop_mail_kind kind, uint32_t group)
 
 	if (!m) {
 		struct err e;
-		err_set(&e, ERR_NOMEM, "no memory for the loop's mail");
+		err_set(&e, ERR_NOMEM, "no memory for the loop's queue");
 		agent_fatal("loop", &e);
 	}
 	m->kind = kind;
@@ -46,7 +46,7 @@ void loop_persisted(struct loop *l, const struct wal_synced *rows, size_t n)
 	m->rows = calloc(n, sizeof *rows);
 	if (!m->rows) {
 		struct err e;
-		err_set(&e, ERR_NOMEM, "no memory for what the log has made durable");
+		err_set(&e, ERR_NOMEM, "no memory for log sync notifications");
 		agent_fatal("loop", &e);
 	}
 	memcpy(m->rows, rows, n * sizeof *rows);

@@ -52,7 +52,7 @@ static void pinned(const struct loop_options *o, struct core *c, uint32_t group,
 	struct err e;
 
 	if (!what->pinned) {
-		err_set(&e, what->code, "the state of the group cannot be held for a copy");
+		err_set(&e, what->code, "cannot pin the group's state for a snapshot");
 		refuse_pinned(o, group, &e);
 		return;
 	}
@@ -63,8 +63,8 @@ static void pinned(const struct loop_options *o, struct core *c, uint32_t group,
 	}
 	store_snapshot_free(what->pinned);
 	err_set(&e, ERR_BUSY,
-		"it is not known yet who the members were at entry %llu, the newest that is "
-		"applied here: try again in a moment",
+		"the membership at entry %llu, the last one applied here, is not known yet; try "
+		"again",
 		(unsigned long long)index);
 	refuse_pinned(o, group, &e);
 }
@@ -122,7 +122,7 @@ static void pinned_on_replica(const struct loop_options *o, uint32_t group,
 		return;
 	}
 	store_snapshot_free(take_pinned);
-	err_set(&e, ERR_BUSY, "this replica's log does not hold entry %llu, the newest of its data",
+	err_set(&e, ERR_BUSY, "this replica's log lacks entry %llu, the last one applied",
 		(unsigned long long)index);
 	refuse_pinned(o, group, &e);
 }

@@ -271,8 +271,8 @@ static void tell_removed(const struct reconcile *r)
 	for (size_t i = 0; i < r->rows_n; i++) {
 		if (r->rows[i].id == r->o->conf->id && r->rows[i].role == MEMBER_REMOVED)
 			log_warn("members",
-				 "this node was removed from the cluster: once the others turn it "
-				 "away its agent has nothing more to do; its data stay");
+				 "this node was removed from the cluster: its agent will be idle "
+				 "once the other nodes reject it; its data is kept");
 	}
 }
 
@@ -317,13 +317,13 @@ static const char *change_text(enum raft_change change)
 {
 	switch (change) {
 	case RAFT_ADD_LEARNER:
-		return "comes in as a learner";
+		return "joins as a learner";
 	case RAFT_PROMOTE:
 		return "has caught up and becomes a voter";
 	case RAFT_DEMOTE:
-		return "loses its vote";
+		return "is demoted to learner";
 	case RAFT_REMOVE:
-		return "goes";
+		return "leaves";
 	}
 	return "?";
 }
@@ -332,13 +332,13 @@ static const char *refusal_text(enum raft_refusal refused)
 {
 	switch (refused) {
 	case RAFT_REFUSED_FULL:
-		return "the group has as many members as it can";
+		return "the group has the maximum number of members";
 	case RAFT_REFUSED_LAST_VOTER:
-		return "nobody could vote any more";
+		return "no voter would remain";
 	case RAFT_REFUSED_UNKNOWN:
-		return "it is no member";
+		return "it is not a member";
 	case RAFT_REFUSED_ALREADY:
-		return "it is so already";
+		return "it already has that role";
 	default:
 		return NULL; /* it is only too early for the change */
 	}
@@ -366,12 +366,10 @@ static void tell(struct reconcile *r, uint32_t g, const struct reconcile_step *s
 	name_of(r, s->id, name, sizeof name);
 	if (s->kind == RECONCILE_HAND_OVER)
 		log_info("members",
-			 "%s: handing over to %s, since this node is to leave the "
-			 "voters",
-			 group, name);
+			 "%s: handing over to %s, because this node is leaving the voters", group,
+			 name);
 	else if (why)
-		log_warn("members", "%s: %s should be another member, but cannot: %s", group, name,
-			 why);
+		log_warn("members", "%s: cannot change the membership of %s: %s", group, name, why);
 	else
 		log_info("members", "%s: %s %s", group, name, change_text(s->change));
 }

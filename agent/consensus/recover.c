@@ -119,15 +119,14 @@ int recover_open(struct recover **ret_recover, const struct agent_conf *conf, bo
 	bool behind = false;
 
 	if (!r)
-		return err_set(e, ERR_NOMEM, "no memory to look at the log");
+		return err_set(e, ERR_NOMEM, "no memory to inspect the log");
 	if (agent_conf_is_replica(conf)) {
 		free(r);
 		return err_set(
 			e, ERR_REFUSED,
-			"node %u (%s) is a replica: it never had a vote and cannot be the "
-			"cluster. Take a node that had one; if none is left, start this one, "
-			"save what it has (drover backup DIR/ --node %s), and restore that "
-			"into a new cluster",
+			"node %u (%s) is a replica, and a cluster can only be recovered from a "
+			"voter. If no voter is left, start this node, back it up (drover backup "
+			"DIR/ --node %s), and restore the backup into a new cluster",
 			conf->id, conf->name, conf->name);
 	}
 	r->conf = conf;
@@ -136,16 +135,14 @@ int recover_open(struct recover **ret_recover, const struct agent_conf *conf, bo
 	int rc = access(dir, F_OK) == 0
 			 ? wal_open(&r->wal, &o, e)
 			 : err_set(e, ERR_NOT_FOUND,
-				   "%s is not there: this node has no data to go on from", dir);
+				   "%s does not exist: this node has no data to recover from", dir);
 	for (uint32_t g = 0; g < r->groups_n && rc == 0; g++) {
 		rc = look(r, g, e);
 		entries += r->groups[g].last_index;
 	}
 	if (rc == 0 && entries == 0)
 		rc = err_set(e, ERR_NOT_FOUND,
-			     "the log in %s holds nothing: this node has no data "
-			     "to go on from",
-			     dir);
+			     "the log in %s is empty: this node has no data to recover from", dir);
 	if (rc < 0) {
 		recover_free(r);
 		return rc;

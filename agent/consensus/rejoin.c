@@ -263,14 +263,14 @@ void rejoin_why(struct rejoin *r, char *ret_text, size_t size)
 	char names[200];
 
 	if (put_names(r, false, names, sizeof names) > 0) {
-		snprintf(ret_text, size, "waiting to hear from %s before taking part again", names);
+		snprintf(ret_text, size, "waiting for %s to respond before rejoining", names);
 		return;
 	}
 	put_names(r, true, names, sizeof names);
 	snprintf(ret_text, size,
-		 "so was that of %s, and what is left is no majority of the voters: it cannot "
-		 "tell what was promised, and this node cannot take part; stop the nodes and put "
-		 "back the data folder of one that lost it, if it is still as it was",
+		 "so was that of %s, and the remaining voters are not a majority, so past votes "
+		 "and commits are unknown and this node cannot rejoin; stop the nodes and restore "
+		 "a lost data directory, if it is unchanged",
 		 names);
 }
 

@@ -47,7 +47,8 @@ static void log_mhd(void *ctx, const char *fmt, va_list ap)
 		snprintf(reasons + n, REASONS_BYTES - n, "%s%s", n ? " " : "", text);
 	}
 	if (log_allowed(&limit, &left_out))
-		log_debug("http", "%s (%llu more like it)", text, (unsigned long long)left_out);
+		log_debug("http", "%s (%llu similar suppressed)", text,
+			  (unsigned long long)left_out);
 }
 
 static void free_daemon(struct http_daemon *d)
@@ -123,8 +124,7 @@ static int start(struct http_daemon *d, struct err *e)
 	if (d->mhd)
 		return 0;
 	return tls ? err_set(e, ERR_INVALID,
-			     "cannot serve HTTPS on %s with the certificate %s/http.crt and the "
-			     "key http.key beside it: %s",
+			     "cannot serve HTTPS on %s with %s/http.crt and http.key: %s",
 			     conf->http, conf->dir, said)
 		   : err_set(e, ERR_IO, "cannot serve HTTP on %s: %s", conf->http, said);
 }
@@ -137,9 +137,9 @@ static int may_serve(const struct http_server *s, bool tls, struct err *e)
 	if (tls || conf->insecure || conf_address_is_loopback(conf->http))
 		return 0;
 	return err_set(e, ERR_REFUSED,
-		       "http = %s can be reached from other machines, and passwords would "
-		       "travel unencrypted: put a certificate and its key into %s/http.crt and "
-		       "http.key, or, where the network is trusted, say insecure = yes",
+		       "http = %s is reachable from other machines and passwords would be sent "
+		       "unencrypted: install a certificate and key as %s/http.crt and http.key, or "
+		       "set insecure = yes on a trusted network",
 		       conf->http, conf->dir);
 }
 
@@ -154,7 +154,7 @@ static int add(struct http_server *s, struct err *e)
 	for (int i = 0; i < 2; i++)
 		d->pem[i] = read_pem(s, i);
 	bool tls = d->pem[0] && d->pem[1];
-	int rc = s->daemon && !tls ? err_set(e, ERR_NOT_FOUND, "http.crt or http.key is gone")
+	int rc = s->daemon && !tls ? err_set(e, ERR_NOT_FOUND, "http.crt or http.key is missing")
 				   : may_serve(s, tls, e);
 	if (rc == 0)
 		rc = start(d, e);
@@ -188,8 +188,8 @@ int http_daemon_start(struct http_server *s, struct err *e)
 		rc = http_direct_start(s, e);
 	if (!s->tls && (s->daemon->pem[0] || s->daemon->pem[1]))
 		log_warn("http",
-			 "HTTP is not encrypted: of http.crt and http.key in %s only %s "
-			 "can be read",
+			 "HTTP is not encrypted: it needs http.crt and http.key in %s, but only %s "
+			 "is readable",
 			 conf->dir, names[s->daemon->pem[0] == NULL]);
 	return rc;
 }
@@ -206,9 +206,9 @@ static void renew(struct http_server *s)
 		MHD_quiesce_daemon(s->daemon->older->mhd);
 		memcpy(s->stamps, stamps, sizeof stamps);
 		s->failures = 0;
-		log_info("http", "read key and certificate for HTTPS again");
+		log_info("http", "reloaded the HTTPS key and certificate");
 	} else if (++s->failures == FAILURES_TOLD) {
-		log_warn("http", "HTTPS goes on with the certificate of before: %s", e.text);
+		log_warn("http", "HTTPS keeps the previous certificate: %s", e.text);
 	}
 }
 

@@ -378,7 +378,7 @@ static int start_thread(struct http_direct *all, struct direct_thread *t, struct
 	t->poll = epoll_create1(EPOLL_CLOEXEC);
 	t->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (t->poll < 0 || t->wake < 0 || epoll_ctl(t->poll, EPOLL_CTL_ADD, t->wake, &ev) < 0)
-		return err_sys(e, ERR_IO, errno, "cannot wait for HTTP");
+		return err_sys(e, ERR_IO, errno, "cannot poll HTTP connections");
 	return 0;
 }
 

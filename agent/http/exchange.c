@@ -27,7 +27,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define TOO_LARGE "the body is larger than request_mb in agent.ini allows"
+#define TOO_LARGE "the body exceeds request_mb in agent.ini"
 
 /* For browsers only; for other clients "/" does not exist. */
 static const struct http_route page = {"GET", "/", http_page, true};
@@ -99,7 +99,7 @@ bool exchange_hold(struct exchange *x, size_t bytes)
 	}
 	atomic_fetch_sub(&x->server->held, bytes);
 	exchange_fail(x, 429, "TOO_MANY_REQUESTS",
-		      "too many large requests are under way on this node; try again");
+		      "too many large requests are in progress on this node; try again");
 	return false;
 }
 
@@ -191,11 +191,11 @@ void exchange_route(struct exchange *x, const char *method, const char *path)
 	}
 	if (!there) {
 		exchange_fail(x, 404, "NOT_FOUND",
-			      "there is nothing at this path; drover-http(7) lists what there is");
+			      "no such path; see drover-http(7) for the endpoints");
 	} else if (!x->route) {
 		x->allow = strcmp(there->method, "GET") == 0 ? "GET, HEAD" : there->method;
 		exchange_fail(x, 405, "METHOD_NOT_ALLOWED",
-			      "this path takes another method: the header Allow names it");
+			      "method not allowed for this path; see the Allow header");
 	}
 }
 
@@ -456,7 +456,8 @@ void http_drop_slow(struct http_server *s)
 		atomic_fetch_add(&s->dropped, 1);
 		if (phase == HTTP_ANSWERING && log_allowed(&limit, &left_out))
 			log_warn("http",
-				 "dropped %s: it does not fetch its answer (%llu more like it)",
+				 "dropped %s: it is not reading its response (%llu similar "
+				 "suppressed)",
 				 c->host, (unsigned long long)left_out);
 	}
 	pthread_mutex_unlock(&s->lock);

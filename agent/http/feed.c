@@ -117,7 +117,7 @@ static void fill(struct feed *f)
 	f->sent = 0;
 	f->incarnation = status_incarnation(f->server->service).id;
 	if (!is_allowed(f)) {
-		err_set(&e, ERR_AUTH, "the user or his rights have changed: log in again");
+		err_set(&e, ERR_AUTH, "the user or its privileges have changed; log in again");
 		put_error(f, &e);
 	}
 	while (f->out.len == 0 && !f->ended) {
@@ -257,8 +257,8 @@ static bool take_from(struct exchange *x, struct feed *f)
 	if ((!last && !from) || take_point(last ? last : from, last != NULL, f))
 		return true;
 	exchange_fail(x, 400, "INVALID_REQUEST",
-		      last ? "Last-Event-ID is no event's id"
-			   : "from is an entry's number, or an event's id");
+		      last ? "Last-Event-ID is not a valid event id"
+			   : "from must be an entry number or an event id");
 	return false;
 }
 
@@ -272,7 +272,7 @@ static bool check_incarnation(struct exchange *x, struct feed *f)
 
 	if (given && !named) {
 		exchange_fail(x, 400, "INVALID_REQUEST",
-			      "incarnation is the 18-digit id that drover status shows");
+			      "incarnation must be the 18-digit id that drover status shows");
 		return false;
 	}
 	if (!f->incarnation || (named && named != own))
@@ -281,8 +281,8 @@ static bool check_incarnation(struct exchange *x, struct feed *f)
 		return true;
 	if (!own) {
 		exchange_fail(x, 503, "UNAVAILABLE",
-			      "the position names an incarnation, and this node does not know its "
-			      "cluster's yet; try again, or use another node");
+			      "the position names an incarnation, but this node does not know its "
+			      "own yet; try again or use another node");
 		return false;
 	}
 	snprintf(text, sizeof text,
@@ -351,7 +351,7 @@ static bool check_end(struct exchange *x, const struct feed *f, struct slice nam
 		 x->log_end
 			 ? ": the cluster was rebuilt or recovered, or is another one. Copy the "
 			   "data again and start a new feed"
-			 : " on this node, and no leader confirms that it goes further; try again");
+			 : " on this node, and no leader has confirmed later entries; try again");
 	exchange_fail(x, x->log_end ? 410 : 503, x->log_end ? "GONE" : "UNAVAILABLE", text);
 	return false;
 }
@@ -372,12 +372,12 @@ static bool prepare(struct exchange *x, struct feed *f)
 	struct err e;
 
 	if (!local_namespace(svc, namespace, &id, &f->scope.group)) {
-		exchange_fail(x, 404, "NOT_FOUND", "no namespace of this name");
+		exchange_fail(x, 404, "NOT_FOUND", "no such namespace");
 		return false;
 	}
 	if (!sight_namespace(&f->sight, namespace)) {
 		exchange_fail(x, 403, "PERMISSION_DENIED",
-			      "the change feed needs the privilege SELECT in this namespace");
+			      "the change feed requires the SELECT privilege on this namespace");
 		return false;
 	}
 	f->scope.namespace_id = id;

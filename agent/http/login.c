@@ -17,7 +17,7 @@
 #define ACCESS_S 3600
 #define REFRESH_S (7 * 86400)
 #define CHECKS_MAX 64
-#define CHANGED "the user's password or role has changed since: log in again"
+#define CHANGED "the user's password or role has changed; log in again"
 
 static bool is_proxied(const struct exchange *x)
 {
@@ -108,8 +108,8 @@ static void deny(struct exchange *x, const char *code, const char *text)
 
 	atomic_fetch_add(&x->server->logins_failed, 1);
 	if (log_allowed(&limit, &left_out))
-		log_warn("http", "%s was not let in: %s (%llu more like it)", x->conn->host, text,
-			 (unsigned long long)left_out);
+		log_warn("http", "login failed for %s: %s (%llu similar suppressed)", x->conn->host,
+			 text, (unsigned long long)left_out);
 	exchange_fail(x, 401, code, text);
 }
 
@@ -125,7 +125,7 @@ static void checked(struct exchange *x)
 {
 	explicit_bzero(x->password, sizeof x->password);
 	if (x->check_rc)
-		deny(x, "INVALID_CREDENTIALS", "no user of this name with this password");
+		deny(x, "INVALID_CREDENTIALS", "wrong user name or password");
 	else
 		admit(x);
 }
@@ -168,11 +168,12 @@ static bool take_token(struct exchange *x, const char *token, const char *kind)
 		session_claim(x->conn->session, local_users(x->server->service), x->account);
 	}
 	if (!name) {
-		deny(x, "INVALID_CREDENTIALS", "this is no token of this cluster's for this");
+		deny(x, "INVALID_CREDENTIALS",
+		     "the token is not valid for this cluster or this request");
 	} else if (expires_s <= (json_int_t)(clock_wall_us() / 1000000)) {
 		deny(x, "TOKEN_EXPIRED",
-		     "the token has expired: POST /v1/api/auth/refresh or /v1/api/auth/login gives "
-		     "another");
+		     "the token has expired; get a new one with POST /v1/api/auth/refresh or "
+		     "/v1/api/auth/login");
 	} else if (!local_login_find(x->server->service, slice_str(x->account), &x->user) ||
 		   (json_int_t)x->user.version != version) {
 		deny(x, "INVALID_CREDENTIALS", CHANGED);
@@ -197,7 +198,7 @@ static void give_tokens(struct exchange *x)
 		buf_printf(&x->answer, ",\"role\":\"%s\"}}\n", local_role_name(x->user.role));
 		exchange_answer(x, 200, "application/json");
 	} else {
-		exchange_fail(x, 500, "INTERNAL_ERROR", "the tokens cannot be made");
+		exchange_fail(x, 500, "INTERNAL_ERROR", "cannot create tokens");
 	}
 	free(access);
 	free(refresh);
@@ -219,7 +220,7 @@ static void logged_in(struct exchange *x)
 {
 	explicit_bzero(x->password, sizeof x->password);
 	if (x->check_rc)
-		deny(x, "INVALID_CREDENTIALS", "no user of this name with this password");
+		deny(x, "INVALID_CREDENTIALS", "wrong user name or password");
 	else
 		give_tokens(x);
 }
@@ -235,7 +236,7 @@ void http_login(struct exchange *x)
 	json_decref(root);
 	if (!ok) {
 		exchange_fail(x, 400, "INVALID_REQUEST",
-			      "the body is {\"user\":\"…\",\"password\":\"…\"}");
+			      "the body must be {\"user\":\"…\",\"password\":\"…\"}");
 		return;
 	}
 	choose_account(x, x->name);
@@ -249,7 +250,8 @@ void http_refresh(struct exchange *x)
 	const char *token = json_string_value(json_object_get(root, "refresh_token"));
 
 	if (!token)
-		exchange_fail(x, 400, "INVALID_REQUEST", "the body is {\"refresh_token\":\"…\"}");
+		exchange_fail(x, 400, "INVALID_REQUEST",
+			      "the body must be {\"refresh_token\":\"…\"}");
 	else if (take_token(x, token, "refresh"))
 		give_tokens(x);
 	json_decref(root);
@@ -317,8 +319,8 @@ void http_authorise(struct exchange *x)
 		admit(x);
 	} else if (!how) {
 		exchange_fail(x, 401, "MISSING_AUTHORIZATION",
-			      "say who you are: Basic, or Bearer with a token of "
-			      "/v1/api/auth/login (drover user add makes users)");
+			      "authentication required: use Basic, or Bearer with a token from "
+			      "/v1/api/auth/login (create users with drover user add)");
 	} else if (strncasecmp(how, "Bearer ", 7) == 0) {
 		if (take_token(x, how + 7, "access"))
 			admit(x);
@@ -332,6 +334,6 @@ void http_authorise(struct exchange *x)
 		session_claim(x->conn->session, local_users(x->server->service), x->account);
 		check_password(x, checked);
 	} else {
-		deny(x, "INVALID_CREDENTIALS", "Authorization is neither Basic nor Bearer");
+		deny(x, "INVALID_CREDENTIALS", "Authorization must be Basic or Bearer");
 	}
 }

@@ -213,9 +213,9 @@ static void put_cluster(struct exchange *x, const struct health *own)
 	else
 		snprintf(missing, sizeof missing, "all nodes are up");
 	snprintf(verdict, sizeof verdict, "%s: %s.",
-		 !works		    ? "No leader is known here, so that nothing can be written"
-		 : h.missing_n	    ? "Degraded, but at work"
-		 : own->is_degraded ? "At work, with problems"
+		 !works		    ? "No leader is known, so writes are unavailable"
+		 : h.missing_n	    ? "Degraded, but available"
+		 : own->is_degraded ? "Available, with problems"
 				    : "Healthy",
 		 missing);
 	buf_printf(b, "<h1>");
@@ -273,21 +273,18 @@ static void put_next(struct exchange *x)
 	buf_printf(b, "<h2>SQL</h2>");
 	put_curl(x, named ? x->user.name : NULL);
 	put_mysql(x, named ? x->user.name : NULL);
-	buf_printf(b,
-		   "<pre>drover sql</pre>"
-		   "<h2>Where to go on</h2><ul>"
-		   "<li><a href=metrics>Metrics</a> for Prometheus: <code>man drover-watch</code>"
-		   "<li><a href=v1/api/cluster/health>Health</a> as JSON, the change feed and more "
-		   "over HTTP: <code>man drover-http</code>"
-		   "<li>With MySQL's clients: <code>man drover-mysql</code>"
-		   "<li>Everything else: <code>man drover</code></ul>");
+	buf_printf(b, "<pre>drover sql</pre><h2>See also</h2><ul><li><a href=metrics>Metrics</a> "
+		      "for Prometheus: <code>man drover-watch</code><li><a "
+		      "href=v1/api/cluster/health>Health</a> as JSON, the change feed and more "
+		      "over HTTP: <code>man drover-http</code><li>MySQL clients: <code>man "
+		      "drover-mysql</code><li>Everything else: <code>man drover</code></ul>");
 }
 
 static void put_login(struct exchange *x)
 {
-	buf_printf(&x->answer, "<p><a href=\"?login=yes\">Log in</a> to see the cluster. "
-			       "<code>drover user add NAME --password</code> makes a user.</p>"
-			       "<h2>SQL</h2>");
+	buf_printf(&x->answer,
+		   "<p><a href=\"?login=yes\">Log in</a> to see the cluster. <code>drover user add "
+		   "NAME --password</code> creates a user.</p><h2>SQL</h2>");
 	put_curl(x, "NAME");
 }
 
@@ -321,16 +318,17 @@ void http_page(struct exchange *x)
 		put_cluster(x, &own);
 	else
 		put_health(b, &own, health_ready(&own) ? "good" : "bad",
-			   !own.led	   ? "This node waits for a leader."
-			   : !own.able	   ? "This node cannot do its work."
-			   : own.read_only ? "This node can only be read from."
-					   : "This node is well.");
-	buf_printf(b, "</div><p id=gone>This node does not answer any more.</p>");
+			   !own.led	   ? "This node is waiting for a leader."
+			   : !own.able	   ? "This node is unavailable."
+			   : own.read_only ? "This node is read-only."
+					   : "This node is healthy.");
+	buf_printf(b, "</div><p id=gone>This node is not responding.</p>");
 	if (known)
-		buf_printf(b, "<div id=graph hidden><svg viewBox=\"0 0 89 30\" "
-			      "preserveAspectRatio=none aria-hidden=true><polyline id=line /></svg>"
-			      "<small>Reads and writes since this page was opened, three minutes "
-			      "at most</small></div>");
+		buf_printf(
+			b,
+			"<div id=graph hidden><svg viewBox=\"0 0 89 30\" preserveAspectRatio=none "
+			"aria-hidden=true><polyline id=line /></svg><small>Reads and writes since "
+			"this page was opened, up to three minutes</small></div>");
 	if (known)
 		put_next(x);
 	else

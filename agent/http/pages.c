@@ -126,12 +126,13 @@ void http_metrics_put(void *server, struct buf *b)
 	char text[80];
 	uint64_t sum = 0;
 
-	metrics_family(b, "drover_http_requests_total", "counter", "Answers over HTTP.");
+	metrics_family(b, "drover_http_requests_total", "counter", "HTTP responses.");
 	for (unsigned i = 2; i < 6; i++) {
 		snprintf(text, sizeof text, "status=\"%uxx\"", i);
 		metrics_sample(b, "drover_http_requests_total", text, (double)s->answers[i]);
 	}
-	metrics_family(b, name, "histogram", "Time from an HTTP request's head to its answer.");
+	metrics_family(b, name, "histogram",
+		       "Time from an HTTP request's headers to its response.");
 	for (size_t i = 0; i <= BOUNDS; i++) {
 		sum += s->buckets[i];
 		if (i < BOUNDS)
@@ -145,8 +146,8 @@ void http_metrics_put(void *server, struct buf *b)
 	metrics_one(b, "drover_http_dropped_connections_total", "counter",
 		    "HTTP connections dropped for being too slow or too large.",
 		    (double)s->dropped);
-	metrics_one(b, "drover_http_failed_logins_total", "counter",
-		    "Logins over HTTP that were refused.", (double)s->logins_failed);
-	metrics_one(b, "drover_http_held_bytes", "gauge", "Bodies and answers of HTTP in memory.",
-		    (double)s->held);
+	metrics_one(b, "drover_http_failed_logins_total", "counter", "Failed HTTP logins.",
+		    (double)s->logins_failed);
+	metrics_one(b, "drover_http_held_bytes", "gauge",
+		    "Memory used by HTTP request and response bodies.", (double)s->held);
 }

@@ -21,7 +21,7 @@ static int fail_param(const struct json_reader *json, struct err *e)
 {
 	return json->why ? fail_json(json, e)
 			 : err_set(e, ERR_INVALID,
-				   "a parameter is null, true, false, a number, a text, or "
+				   "a parameter must be null, true, false, a number, a string, or "
 				   "{\"hex\":\"00ff\"} for bytes");
 }
 
@@ -44,7 +44,7 @@ static int take_hex(struct http_request *r, struct json_reader *json, struct val
 	if (hex.n % 2 ||
 	    sodium_hex2bin(to, hex.n / 2, (const char *)hex.p, hex.n, NULL, &got, NULL) ||
 	    got != hex.n / 2)
-		return err_set(e, ERR_INVALID, "a parameter's hex is two digits for each byte");
+		return err_set(e, ERR_INVALID, "hex must have two digits per byte");
 	r->bytes.len += got;
 	*ret_value = value_blob(slice_of(to, got));
 	return 0;
@@ -85,7 +85,7 @@ static int take_params(struct http_request *r, struct json_reader *json, enum js
 	if (what == JSON_READ_NULL)
 		return 0;
 	if (what != JSON_READ_ARRAY)
-		return err_set(e, ERR_INVALID, "params is a list");
+		return err_set(e, ERR_INVALID, "params must be an array");
 	while ((what = json_next(json)) != JSON_READ_END) {
 		if (r->values_n == SQL_PARAMS_MAX)
 			return err_set(e, ERR_LIMIT, "params has more than %d values",
@@ -149,7 +149,8 @@ static int grow(struct http_request *r, uint32_t *max, struct err *e)
 	uint32_t more = *max ? 2 * *max : 1;
 
 	if (r->statements_n == HTTP_STATEMENTS_MAX)
-		return err_set(e, ERR_LIMIT, "at most %d statements at once", HTTP_STATEMENTS_MAX);
+		return err_set(e, ERR_LIMIT, "at most %d statements per request",
+			       HTTP_STATEMENTS_MAX);
 	if (r->statements_n < *max)
 		return 0;
 	struct http_statement *statements = realloc(r->statements, more * sizeof *statements);
@@ -187,7 +188,7 @@ static int take_statements(struct http_request *r, struct slice sql, struct err 
 	if (rc == 0 && !buf_ok(&r->params))
 		return err_set(e, ERR_NOMEM, "no memory for the statements");
 	if (rc == 0 && r->statements_n == 0)
-		return err_set(e, ERR_INVALID, "sql holds no statement");
+		return err_set(e, ERR_INVALID, "sql contains no statement");
 	return rc;
 }
 
@@ -197,7 +198,7 @@ static int take_namespace(struct http_request *r, const struct json_reader *json
 	if (what == JSON_READ_NULL)
 		return 0;
 	if (what != JSON_READ_TEXT || json->text.n >= sizeof r->namespace)
-		return err_set(e, ERR_INVALID, "namespace_id is a namespace's name");
+		return err_set(e, ERR_INVALID, "namespace_id must be a namespace name");
 	memcpy(r->namespace, json->text.p, json->text.n);
 	return 0;
 }
@@ -216,8 +217,8 @@ static int take_keys(struct http_request *r, struct json_reader *json, struct sl
 		while (key < 3 && !slice_eq(json->key, slice_str(keys[key])))
 			key++;
 		if (key < 3 && seen & 1u << key)
-			return err_set(e, ERR_INVALID,
-				       "the body is not JSON: it has the key %s twice", keys[key]);
+			return err_set(e, ERR_INVALID, "the body is not JSON: duplicate key %s",
+				       keys[key]);
 		seen |= 1u << key;
 		if (key == 0 && what == JSON_READ_TEXT)
 			*ret_sql = json->text;
@@ -252,7 +253,7 @@ int http_request_decode(struct slice json, struct http_request *ret_request, str
 		rc = fail_json(&reader, e);
 	if (rc == 0 && !sql.p)
 		rc = err_set(e, ERR_INVALID,
-			     "the body is an object with the key sql, such as "
+			     "the body must be an object with the key sql, such as "
 			     "{\"sql\":\"SELECT 1\"}");
 	if (rc == 0)
 		rc = take_statements(&r, sql, e);

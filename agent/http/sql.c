@@ -104,11 +104,12 @@ static void fail_unknown(struct exchange *x, const char *text)
 {
 	char advice[ERR_TEXT_MAX + 300];
 
-	snprintf(advice, sizeof advice, "it may have been done, or may yet be; %s (%.*s)",
-		 x->sql->key ? "send the same request again with the same Idempotency-Key: it is "
-			       "done once, and the answer is the one that was lost"
-			     : "look at the data before sending it again; a request with a header "
-			       "Idempotency-Key can be sent again as it is, and is done once",
+	snprintf(advice, sizeof advice,
+		 "the request may have been executed, or may still be; %s (%.*s)",
+		 x->sql->key ? "resend it with the same Idempotency-Key: it is executed only once, "
+			       "and the original response is returned"
+			     : "check the data before resending it; a request with an "
+			       "Idempotency-Key header is executed only once and is safe to resend",
 		 ERR_TEXT_MAX, text);
 	exchange_fail(x, 503, "UNKNOWN_OUTCOME", advice);
 }
@@ -164,7 +165,7 @@ static void finish(struct exchange *x)
 	/* A write that was executed must not be reported as an error that invites a retry. */
 	if (q->results.len > SMALL_BYTES && !exchange_hold(x, q->results.len)) {
 		if (q->writes)
-			fail_unknown(x, "it was done, and there is no room for its large answer");
+			fail_unknown(x, "the request was executed, but its response is too large");
 		return;
 	}
 	succeed(x, q->asks ? "done" : NULL);
@@ -202,9 +203,8 @@ static void tell_abandoned(struct exchange *x, uint64_t since)
 		succeed(x, since <= q->min_index ? "not_done" : "unknown");
 	else
 		exchange_fail(x, 409, "CONFLICT",
-			      "somebody has asked how the request with this Idempotency-Key ended, "
-			      "and it had not been done; it will not be under this key: send it "
-			      "with a new one");
+			      "the request with this Idempotency-Key was cancelled by an outcome "
+			      "query before it was executed; resend it with a new key");
 }
 
 static void answered(struct exchange *x);
@@ -270,20 +270,20 @@ static void answered(struct exchange *x)
 
 	x->next_step = ask;
 	if (!buf_ok(&q->answer)) {
-		fail(x, ERR_NOMEM, "no memory for the answer");
+		fail(x, ERR_NOMEM, "no memory for the response");
 	} else if (q->status) {
 		fail(x, q->status, buf_str(&q->answer));
 	} else if (!sql_answer_decode(buf_slice(&q->answer), &a)) {
-		fail(x, ERR_IO, "the node's answer is malformed");
+		fail(x, ERR_IO, "the node's response is malformed");
 	} else if (q->asks && a.status == ERR_SQL) {
 		exchange_fail(x, 400, "NOT_SUPPORTED",
-			      "the node that leads is of a version that cannot tell; send the "
-			      "request again with the same Idempotency-Key: it is done once");
+			      "the leader's version cannot report outcomes; resend the request "
+			      "with the same Idempotency-Key: it is executed only once");
 	} else if (a.status) {
 		if (q->request.statements_n > 1)
 			snprintf(text, sizeof text, "statement %u: %.*s%s", q->at + a.statement + 1,
 				 (int)a.message.n, (const char *)a.message.p,
-				 q->writes ? " (earlier ones are done)" : "");
+				 q->writes ? " (earlier statements were executed)" : "");
 		else
 			snprintf(text, sizeof text, "%.*s", (int)a.message.n,
 				 (const char *)a.message.p);
@@ -292,7 +292,7 @@ static void answered(struct exchange *x)
 		tell_abandoned(x, since);
 	} else if (!http_answer_results(&q->results, &a, &q->request.statements[q->at],
 					q->asks ? 0 : q->n)) {
-		fail(x, ERR_IO, "the node's answer is malformed");
+		fail(x, ERR_IO, "the node's response is malformed");
 	} else {
 		x->seq = a.index > x->seq ? a.index : x->seq;
 		q->writes |= !only_reads(q);
@@ -318,15 +318,16 @@ static bool take_headers(struct exchange *x)
 		q->level = SQL_LINEARIZABLE;
 	else
 		exchange_fail(x, 400, "INVALID_REQUEST",
-			      "X-Drover-Read is stale, session or linearizable");
+			      "X-Drover-Read must be stale, session or linearizable");
 	if (seq) {
 		q->min_index = strtoull(seq, &end, 10);
 		if (*end || end == seq)
 			exchange_fail(x, 400, "INVALID_REQUEST",
-				      "X-Drover-Seq is the number that an earlier answer had");
+				      "X-Drover-Seq must be a number from an earlier response");
 	}
 	if (q->key && (!q->key[0] || strlen(q->key) > 200))
-		exchange_fail(x, 400, "INVALID_REQUEST", "Idempotency-Key has 1 to 200 characters");
+		exchange_fail(x, 400, "INVALID_REQUEST",
+			      "Idempotency-Key must have 1 to 200 characters");
 	return !x->answered;
 }
 
@@ -360,8 +361,8 @@ void http_outcome(struct exchange *x)
 	if (!exchange_header(x, "Idempotency-Key")) {
 		x->allow = "POST";
 		exchange_fail(x, 405, "METHOD_NOT_ALLOWED",
-			      "statements are sent with POST; GET tells how the request ended that "
-			      "the header Idempotency-Key names");
+			      "send statements with POST; GET returns the outcome of the request "
+			      "named by the Idempotency-Key header");
 		return;
 	}
 	buf_clear(&x->body);

@@ -139,16 +139,16 @@ enum announcement_verdict announcement_judge(const struct announcement *mine,
 	switch (v) {
 	case ANNOUNCED_SELF_OLD:
 		snprintf(ret_detail, size,
-			 "this node is kept out: the cluster is at feature level %u, and its "
-			 "drover %s understands levels up to %u; nothing was changed here",
+			 "this node is excluded: the cluster is at feature level %u, but drover %s "
+			 "supports only levels up to %u; nothing was changed here",
 			 theirs->level, mine->version, mine->understands);
-		snprintf(ret_remedy, size, "install on this node what %s runs, drover %s", name,
-			 theirs->version);
+		snprintf(ret_remedy, size, "upgrade this node to the version on %s, drover %s",
+			 name, theirs->version);
 		break;
 	case ANNOUNCED_PEER_OLD:
 		snprintf(ret_detail, size,
-			 "%s is kept out: the cluster is at feature level %u, and its drover %s "
-			 "understands levels up to %u; nothing was changed there",
+			 "%s is excluded: the cluster is at feature level %u, but its drover %s "
+			 "supports only levels up to %u; nothing was changed there",
 			 name, mine->level, theirs->version, theirs->understands);
 		snprintf(ret_remedy, size, "install drover %s or later there: drover upgrade %s",
 			 announcement_since(mine->level), name);
@@ -156,26 +156,26 @@ enum announcement_verdict announcement_judge(const struct announcement *mine,
 	case ANNOUNCED_FOREIGN:
 		if (theirs->stranger)
 			snprintf(ret_detail, size,
-				 "%s is founding a new cluster, and this node has the data of "
+				 "%s is starting a new cluster, but this node has data of "
 				 "incarnation %llu; they do not replicate",
 				 name, (unsigned long long)mine->incarnation.id);
 		else
 			snprintf(ret_detail, size,
-				 "%s has the data of incarnation %llu, this node those of %llu; "
-				 "they belong to different clusters and do not replicate",
+				 "%s has data of incarnation %llu, this node of %llu; they belong "
+				 "to different clusters and do not replicate",
 				 name, (unsigned long long)theirs->incarnation.id,
 				 (unsigned long long)mine->incarnation.id);
 		snprintf(ret_remedy, size,
-			 "stop the node that has the wrong data directory, and put its own back or "
-			 "empty it");
+			 "stop the node that has the wrong data directory, then restore or empty "
+			 "that directory");
 		break;
 	case ANNOUNCED_APART:
 	case ANNOUNCED_DIFFERS:
 		snprintf(ret_detail, size, "%s has %s = %llu in its agent.ini, this node %llu%s",
 			 name, announced_keys[i], (unsigned long long)theirs->settings[i],
 			 (unsigned long long)mine->settings[i],
-			 v == ANNOUNCED_APART ? "; they do not talk, since each would look for "
-						"namespaces elsewhere"
+			 v == ANNOUNCED_APART ? "; they do not communicate, because they would map "
+						"namespaces to different groups"
 					      : "");
 		snprintf(ret_remedy, size,
 			 "it must be the same on every node: correct the one that differs from "
@@ -185,7 +185,8 @@ enum announcement_verdict announcement_judge(const struct announcement *mine,
 		snprintf(ret_detail, size, "%s runs drover %s, this node %s", name, theirs->version,
 			 mine->version);
 		snprintf(ret_remedy, size,
-			 "they work together; end the upgrade: drover upgrade --rolling all");
+			 "the versions are compatible; finish the upgrade: drover upgrade "
+			 "--rolling all");
 		break;
 	case ANNOUNCED_SAME:
 		break;

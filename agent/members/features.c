@@ -76,12 +76,12 @@ int features_new(struct features **ret_features, const struct features_options *
 		return err_set(e, ERR_NOMEM, "no memory for the feature level");
 	int rc = features_note_read(o->conf, o->env->disk, &noted, e);
 	if (rc == 0 && noted > VERSION_FEATURES)
-		rc = err_set(
-			e, ERR_UNSUPPORTED,
-			"%s is of a cluster at feature level %u, and this droverd " DROVER_VERSION
-			" understands levels up to %d. Nothing was changed. Run the version "
-			"that ran here before, or a later one",
-			o->conf->data, noted, VERSION_FEATURES);
+		rc = err_set(e, ERR_UNSUPPORTED,
+			     "%s belongs to a cluster at feature level %u, but this "
+			     "droverd " DROVER_VERSION
+			     " supports only levels up to %d. Nothing was changed. Run the "
+			     "previous version of this node, or a later one",
+			     o->conf->data, noted, VERSION_FEATURES);
 	if (rc < 0) {
 		free(f);
 		return rc;
@@ -131,22 +131,22 @@ static void take_effect(struct features *f)
 		return;
 	if (agreed > VERSION_FEATURES) {
 		err_set(&e, ERR_UNSUPPORTED,
-			"the cluster is at feature level %u, and this droverd " DROVER_VERSION
-			" understands levels up to %d: run a later version here",
+			"the cluster is at feature level %u, but this droverd " DROVER_VERSION
+			" supports only levels up to %d; upgrade this node",
 			agreed, VERSION_FEATURES);
 		agent_fatal("members", &e);
 	}
 	if (features_note_write(f->o.conf, f->o.env->disk, agreed, &e) < 0) {
 		if (log_allowed_every(&limit, TELL_MS, &left_out))
-			log_warn("members", "feature level %u has to wait here: %s", agreed,
+			log_warn("members", "cannot enable feature level %u yet: %s", agreed,
 				 e.text);
 		return;
 	}
 	atomic_store_explicit(&f->level, agreed, memory_order_release);
 	peers_require(f->peers, agreed);
 	log_info("members",
-		 "the cluster is at feature level %u now: all members are of drover %s or later, "
-		 "and older ones can take part no more",
+		 "the cluster is at feature level %u now: all members run drover %s or later, and "
+		 "older versions can no longer join",
 		 agreed, announcement_since(agreed));
 }
 
@@ -297,14 +297,14 @@ void features_wait_for(struct features *f, const char *whom)
 
 int features_missing(struct features *f, enum feature feature, const char *what, struct err *e)
 {
-	const char *since = announcement_since(levels[feature]), *unheard = "another one";
+	const char *since = announcement_since(levels[feature]), *unheard = "another node";
 	struct member_row *rows;
 	unsigned standing;
 	size_t n;
 	int code = member_list_all(f->o.members, &rows, &n);
 
 	if (code < 0)
-		return err_set(e, code, "the members could not be read");
+		return err_set(e, code, "cannot read the member list");
 	for (size_t i = 0; i < n && !code; i++) {
 		if (rows[i].role == MEMBER_REMOVED || rows[i].id == f->o.conf->id)
 			continue;
@@ -312,14 +312,14 @@ int features_missing(struct features *f, enum feature feature, const char *what,
 			unheard = rows[i].name;
 		else if (standing < levels[feature])
 			code = err_set(e, ERR_UNSUPPORTED,
-				       "%s need drover %s or later on every node, and %s has an "
-				       "older one: drover upgrade %s",
+				       "%s need drover %s or later on every node, but %s runs an "
+				       "older version: drover upgrade %s",
 				       what, since, rows[i].name, rows[i].name);
 	}
 	if (!code)
 		code = err_set(e, ERR_BUSY,
-			       "%s need drover %s or later on every node, and this one waits to "
-			       "hear it of %s",
+			       "%s need drover %s or later on every node, and the version of %s is "
+			       "not known yet",
 			       what, since, unheard);
 	free(rows);
 	return code;

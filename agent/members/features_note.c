@@ -28,8 +28,8 @@ int features_note_read(const struct agent_conf *conf, const struct disk *disk, u
 	unsigned long level = strtoul(text, &end, 10);
 	if (end == text || *end != '\n' || level == 0 || level > UINT16_MAX)
 		return err_set(e, ERR_CORRUPT,
-			       "%s should hold a feature level, a number; it is not what drover "
-			       "wrote. If the data are of this version of drover, remove the file",
+			       "%s does not contain a valid feature level. If the data was written "
+			       "by this version of drover, remove the file",
 			       path);
 	*ret_level = (unsigned)level;
 	return 0;

@@ -157,7 +157,7 @@ bool identity_save(struct identity *id)
 	id->founder = id->label.founder ? id->label.token : 0;
 	pthread_mutex_unlock(&id->lock);
 	if (!id->saved && log_allowed_every(&id->limit, WARN_MS, &left_out))
-		log_warn("members", "cannot record which cluster this node's data belong to: %s",
+		log_warn("members", "cannot record which cluster this node's data belongs to: %s",
 			 e.text);
 	return changed;
 }
@@ -172,9 +172,9 @@ int identity_outvoted(const struct agent_conf *conf, uint64_t own, uint64_t thei
 	if (theirs)
 		snprintf(text, sizeof text, "incarnation %" PRIu64, theirs);
 	return err_set(e, ERR_REFUSED,
-		       "%s belongs to another cluster (incarnation %" PRIu64 "): %u of the %u "
-		       "voters of %s run %s. Put this node's own data back, or move the whole data "
-		       "directory away to let the node copy from the others; see droverd(8), "
-		       "Incarnations",
+		       "%s belongs to another cluster (incarnation %" PRIu64
+		       "): %u of the %u voters of %s run %s. Restore this node's own data, or move "
+		       "the whole data directory away to let the node copy from the others; see "
+		       "droverd(8), Incarnations",
 		       conf->data, own, others, voters, conf->cluster_id, text);
 }

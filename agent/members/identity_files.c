@@ -189,7 +189,7 @@ static int refuse(const char *path, const char *whose, const struct identity_lab
 
 	return err_set(e, ERR_REFUSED,
 		       "%s belongs to %s (node %u of %s), not to this node (%u of %s). Nothing was "
-		       "changed. Put this node's own data back, or move the whole data directory "
+		       "changed. Restore this node's own data, or move the whole data directory "
 		       "away to let the node copy from the others; see droverd(8), Incarnations",
 		       path, whose, l->node, describe(l, found), own->node,
 		       describe(own, expected));

@@ -54,8 +54,8 @@ void member_list_load(struct member_list *r, const struct agent_conf *conf)
 	if (!slice_eq(magic, slice_str(MAGIC)) || strcmp(cluster, conf->cluster_id) != 0 ||
 	    !member_list_take(r, &rd) || !rd_end(&rd))
 		log_warn("members",
-			 "%s cannot be read and is left aside: agent.ini says who the "
-			 "members are, until the cluster does",
+			 "ignoring unreadable %s: using the members in agent.ini until the cluster "
+			 "provides the list",
 			 path);
 	buf_done(&b);
 }

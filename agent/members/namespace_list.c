@@ -232,15 +232,15 @@ static int parse_name(struct rd *r, struct slice name, struct namespace_statemen
 		sound = isalnum(name.p[i]) || name.p[i] == '_' || name.p[i] == '-';
 	if (!sound)
 		return err_set(e, ERR_INVALID,
-			       "a namespace's name is 1 to %zu letters, digits, _ or -, beginning "
-			       "with a letter",
+			       "a namespace name must be 1 to %zu letters, digits, _ or -, "
+			       "starting with a letter",
 			       sizeof s->name - 1);
 	/* Dropping a namespace always drops its tables, so CASCADE changes nothing. */
 	struct rd behind = *r;
 	if (s->verb == NAMESPACE_DROP && is_word(next_word(&behind), "cascade"))
 		*r = behind;
 	if (!at_end(r))
-		return err_set(e, ERR_INVALID, "text after the namespace's name");
+		return err_set(e, ERR_INVALID, "unexpected text after the namespace name");
 	memcpy(s->name, name.p, name.n);
 	s->name[name.n] = 0;
 	return 0;
@@ -256,7 +256,7 @@ int namespace_parse(struct slice sql, struct namespace_statement *ret_statement,
 	if (is_word(verb, "show") && is_word(what, "namespaces")) {
 		s.verb = NAMESPACE_SHOW;
 		if (!at_end(&r))
-			return err_set(e, ERR_INVALID, "text after SHOW NAMESPACES");
+			return err_set(e, ERR_INVALID, "unexpected text after SHOW NAMESPACES");
 	} else if ((is_word(verb, "create") || is_word(verb, "drop")) &&
 		   is_word(what, "namespace")) {
 		s.verb = is_word(verb, "create") ? NAMESPACE_CREATE : NAMESPACE_DROP;

@@ -48,12 +48,10 @@ static void tell_wrong_key(const struct trust *t, const struct link_identity *cl
 	if (!member_list_find(t->o.members, claimed->node_id, &row) ||
 	    t->o.is_up(t->o.ctx, claimed->node_id))
 		return;
-	problem_found(
-		t->o.problems, PROBLEM_KEY, row.id, WRONG_KEY_MS,
-		"put its own key back ('node.key' beside its agent.ini; 'drover member list -o "
-		"json' has the public one), or remove the node and add it anew",
-		"turns %s away: it proves itself with another key than the cluster knows",
-		row.name);
+	problem_found(t->o.problems, PROBLEM_KEY, row.id, WRONG_KEY_MS,
+		      "restore its key ('node.key' next to its agent.ini; 'drover member list -o "
+		      "json' shows the public key), or remove the node and add it again",
+		      "rejects %s: its key differs from the one in the member list", row.name);
 }
 
 /* A removed node is accepted until every group has removed it. A node that was recovered as a
@@ -71,9 +69,9 @@ static bool trust_node(const struct trust *t, struct link_identity *claimed,
 	if (atomic_load(t->o.recovered)) {
 		if (log_allowed_every(&limit_recovered, TURNED_AWAY_MS, &left_out))
 			log_warn("net",
-				 "turned node %u (%s) away: this node was made a cluster of its "
-				 "own (recover --force-new-cluster); stop the agents of the "
-				 "others (%llu more like it)",
+				 "rejected node %u (%s): this node was recovered as a separate "
+				 "cluster (recover --force-new-cluster); stop the other agents "
+				 "(%llu similar suppressed)",
 				 claimed->node_id, claimed->name, (unsigned long long)left_out);
 		return false;
 	}
@@ -84,7 +82,7 @@ static bool trust_node(const struct trust *t, struct link_identity *claimed,
 	if (removed && t->o.is_in_use(t->o.ctx, claimed->node_id))
 		return true;
 	if (log_allowed_every(&limit, TURNED_AWAY_MS, &left_out))
-		log_warn("net", "turned node %u (%s) away: %s (%llu more like it)",
+		log_warn("net", "rejected node %u (%s): %s (%llu similar suppressed)",
 			 claimed->node_id, claimed->name,
 			 removed ? "it was removed from the cluster; stop its agent"
 				 : "no member has this id and key; drover member list shows them",
@@ -107,8 +105,8 @@ static bool trust_user(const struct trust *t, struct link_identity *claimed)
 		return true;
 	}
 	if (log_allowed_every(&limit, TURNED_AWAY_MS, &left_out))
-		log_warn("net", "turned user '%s' away: %s (%llu more like it)", claimed->name,
-			 known ? "that user has another key"
+		log_warn("net", "rejected user '%s': %s (%llu similar suppressed)", claimed->name,
+			 known ? "wrong key for that user"
 			       : "there is no such user; drover user list shows them",
 			 (unsigned long long)left_out);
 	return false;
@@ -236,9 +234,9 @@ static bool renew_file(const struct trust *t)
 		return false;
 	int64_t days = cert_days_left(&(struct cert_info){.until_s = t->until_s});
 	if (days < 0)
-		log_info("net", "renewed the certificate, which had expired");
+		log_info("net", "renewed the expired certificate");
 	else
-		log_info("net", "renewed the certificate, which was good for %lld days more",
+		log_info("net", "renewed the certificate, which had %lld days left",
 			 (long long)days);
 	return true;
 }
@@ -288,7 +286,7 @@ int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trus
 	sodium_memzero(o.secret, sizeof o.secret);
 	*ret_hub = t->hub;
 	if (rc == 0 && t->tls)
-		log_info("net", "links are encrypted; the certificate is good for %lld days",
+		log_info("net", "links are encrypted; the certificate is valid for %lld days",
 			 (long long)cert_days_left(&(struct cert_info){.until_s = t->until_s}));
 	return rc;
 }
@@ -334,7 +332,7 @@ void trust_take_certificate(struct trust *t, struct slice pem)
 
 	snprintf(text, sizeof text, "%.*s", (int)pem.n, (const char *)pem.p);
 	if (cert_read(text, &info, &e) == 0 && cert_save(t->o.conf->tls.cert, text, &e) == 0)
-		log_info("net", "a member renewed the certificate, for %lld days",
+		log_info("net", "a member renewed the certificate for %lld days",
 			 (long long)cert_days_left(&info));
 	else
 		log_warn("net", "the renewed certificate cannot be used: %s", e.text);
@@ -351,9 +349,9 @@ static void read_if_changed(struct trust *t, bool always)
 		return;
 	memcpy(t->stamps, stamps, sizeof stamps);
 	if (renew(t, &e) == 0)
-		log_info("net", "read key%s again", t->tls ? " and certificate" : "");
+		log_info("net", "reloaded the key%s", t->tls ? " and certificate" : "");
 	else
-		log_error("net", "key and certificate stay as they were: %s", e.text);
+		log_error("net", "keeping the current key and certificate: %s", e.text);
 	if (t->until_s != until_s)
 		t->renew_at_ms = 0;
 }
@@ -372,7 +370,7 @@ static void watch_end(struct trust *t)
 		read_if_changed(t, true);
 	else if (days < CERT_WARN_DAYS && log_allowed_every(&warned, WARN_MS, &left_out))
 		log_warn("net",
-			 "the certificate %s ends in %lld days, then nobody talks to this node: "
+			 "the certificate %s expires in %lld days, and connections will then fail: "
 			 "drover cert renew %s",
 			 t->o.conf->tls.cert, (long long)days, t->o.conf->name);
 }
@@ -441,10 +439,9 @@ int trust_issue(struct trust *t, const struct link_identity *who, struct slice r
 	/* Check this first: a joining node uses the error to find a member that can sign
 	 * (join.c). */
 	if (rc == 0 && key_load(t->o.conf->tls.ca_key, authority, key, e) != 0)
-		rc = err_set(e, ERR_NOT_FOUND, "%s does not have the authority's key",
-			     t->o.conf->name);
+		rc = err_set(e, ERR_NOT_FOUND, "%s does not have the CA key", t->o.conf->name);
 	if (rc == 0 && !may_have(t, who, &r))
-		rc = err_set(e, ERR_AUTH, "'%s' may not have a certificate for '%s'", who->name,
+		rc = err_set(e, ERR_AUTH, "'%s' may not request a certificate for '%s'", who->name,
 			     r.name);
 	if (rc == 0) {
 		r.for_s = CERT_S;
@@ -453,7 +450,8 @@ int trust_issue(struct trust *t, const struct link_identity *who, struct slice r
 	}
 	sodium_memzero(authority, sizeof authority);
 	if (rc == 0)
-		log_info("net", "issued a certificate for '%s', asked by '%s'", r.name, who->name);
+		log_info("net", "issued a certificate for '%s', requested by '%s'", r.name,
+			 who->name);
 	return rc;
 }
 
@@ -465,7 +463,7 @@ int trust_replace(struct trust *t, struct slice pem, struct err *e)
 	struct cert_info info = {0};
 
 	if (pem.n == 0 || pem.n > CERT_RENEWALS_BYTES_MAX || !t->tls)
-		return err_set(e, ERR_INVALID, "no certificate, or no TLS here");
+		return err_set(e, ERR_INVALID, "no certificate given, or TLS is off on this node");
 	char *text = strndup((const char *)pem.p, pem.n);
 	if (!text)
 		return err_set(e, ERR_NOMEM, "no memory for certificates");
@@ -474,7 +472,7 @@ int trust_replace(struct trust *t, struct slice pem, struct err *e)
 	if (rc == 0)
 		rc = cert_read(text, &info, e);
 	if (rc == 0 && memcmp(info.key, key, sizeof key) != 0)
-		rc = err_set(e, ERR_INVALID, "the certificate is for another key than that of %s",
+		rc = err_set(e, ERR_INVALID, "the certificate does not match the key of %s",
 			     conf->name);
 	if (rc == 0)
 		rc = pem.n < CERT_PEM_MAX ? cert_save(conf->tls.cert, text, e)

@@ -71,8 +71,7 @@ int users_check(struct users *u, struct slice name, struct slice password, struc
 	sodium_memzero(&row, sizeof row);
 	return right ? 0
 		     : err_set(e, ERR_AUTH,
-			       "no user of this name with this password (drover user list shows "
-			       "who there is)");
+			       "wrong user name or password (drover user list shows the users)");
 }
 
 int login_hash(struct slice password, uint8_t *ret_secret, struct err *e)
@@ -80,8 +79,8 @@ int login_hash(struct slice password, uint8_t *ret_secret, struct err *e)
 	uint8_t once[32];
 
 	if (password.n < PASSWORD_LEAST || password.n > LOGIN_PASSWORD_MAX)
-		return err_set(e, ERR_INVALID, "a password has %d to %d bytes", PASSWORD_LEAST,
-			       LOGIN_PASSWORD_MAX);
+		return err_set(e, ERR_INVALID, "a password must have %d to %d bytes",
+			       PASSWORD_LEAST, LOGIN_PASSWORD_MAX);
 	memset(ret_secret, 0, LOGIN_SECRET_BYTES);
 	ret_secret[0] = SECRET_VERSION;
 	sha1(password, once);
@@ -92,7 +91,7 @@ int login_hash(struct slice password, uint8_t *ret_secret, struct err *e)
 	if (crypto_pwhash_str((char *)ret_secret + 53, (const char *)password.p, password.n,
 			      crypto_pwhash_OPSLIMIT_INTERACTIVE,
 			      crypto_pwhash_MEMLIMIT_INTERACTIVE) != 0)
-		return err_set(e, ERR_NOMEM, "no memory to hash the password (it takes 64 MiB)");
+		return err_set(e, ERR_NOMEM, "no memory to hash the password (64 MiB needed)");
 	return 0;
 }
 
@@ -115,5 +114,5 @@ int login_hash_take(const char *text, uint8_t *ret_secret, struct err *e)
 	sodium_memzero(secret, sizeof secret);
 	return sound ? 0
 		     : err_set(e, ERR_INVALID,
-			       "behind PASSWORD HASH stands what 'drover user export' writes");
+			       "PASSWORD HASH expects a hash written by 'drover user export'");
 }

@@ -81,7 +81,7 @@ static bool is_met(const struct faults *f, const struct rule *r)
 
 static const char *arrow(unsigned ways)
 {
-	return ways == FAULT_IN ? "from" : ways == FAULT_OUT ? "to" : "from and to";
+	return ways == FAULT_IN ? "from" : ways == FAULT_OUT ? "to" : "to and from";
 }
 
 static void bend_clock(struct faults *f, uint64_t now_ms)
@@ -151,12 +151,12 @@ static void say_set(struct faults *f, const struct fault *fault, const char *by)
 	char text[200];
 
 	if (fault->kind == FAULT_CUT) {
-		log_warn("fault", "'%s' cuts the network %s %s for %.1f s", by, arrow(fault->ways),
+		log_warn("fault", "'%s' cut the network %s %s for %.1f s", by, arrow(fault->ways),
 			 peer->name, for_s);
 		return;
 	}
 	fault_describe(fault, text, sizeof text);
-	log_warn("fault", "'%s' injects %s%s%s for %.1f s", by, text, peer ? ", to " : "",
+	log_warn("fault", "'%s' injected %s%s%s for %.1f s", by, text, peer ? ", to " : "",
 		 peer ? peer->name : "", for_s);
 }
 
@@ -168,18 +168,17 @@ static void say_gone(const struct rule *r, const char *by)
 
 	if (r->r.fault.kind != FAULT_CUT) {
 		fault_describe(&r->r.fault, text, sizeof text);
-		log_warn("fault", "%s%s%s is over, %s%s; it struck %llu times", text,
-			 r->peer.id ? ", to " : "", r->peer.name,
-			 by ? "ended by " : "since its time is", by ? by : "", count);
+		log_warn("fault", "%s%s%s ended: %s%s; triggered %llu times", text,
+			 r->peer.id ? ", to " : "", r->peer.name, by ? "cleared by " : "expired",
+			 by ? by : "", count);
 		return;
 	}
 	if (by)
-		log_warn("fault", "'%s' heals the network %s %s, where %llu messages were lost", by,
+		log_warn("fault", "'%s' healed the network %s %s; %llu messages were lost", by,
 			 arrow(r->r.way), r->peer.name, lost);
 	else
 		log_warn("fault",
-			 "the time is over for which '%s' had cut the network %s %s, where %llu "
-			 "messages were lost",
+			 "the network cut by '%s' %s %s has expired; %llu messages were lost",
 			 r->by, arrow(r->r.way), r->peer.name, lost);
 }
 
@@ -190,12 +189,12 @@ static int check_fault(const struct faults *f, const struct fault *fault, struct
 	if (is_of_node(fault))
 		return 0;
 	if (!peer)
-		return err_set(e, ERR_INVALID, "node %u is no peer of %s", fault->peer,
+		return err_set(e, ERR_INVALID, "node %u is not a peer of %s", fault->peer,
 			       f->conf->name);
 	if (fault_forms[fault->kind].holds && (peer->is_replica || agent_conf_is_replica(f->conf)))
 		return err_set(e, ERR_INVALID,
-			       "between %s and %s is a read replica's link: it can be cut or lose "
-			       "messages, not %s",
+			       "the link between %s and %s serves a read replica: it can be cut or "
+			       "lose messages, but does not support %s",
 			       f->conf->name, peer->name, fault_forms[fault->kind].name);
 	return 0;
 }
@@ -216,7 +215,7 @@ static int check_all(const struct faults *f, const struct fault_request *r, stru
 	if (n <= FAULT_RULES_MAX)
 		return 0;
 	return err_set(e, ERR_LIMIT,
-		       "%s has %u faults already, and takes %d at once: end some with 'drover "
+		       "%s already has %u faults and the limit is %d; remove some with 'drover "
 		       "fault clear'",
 		       f->conf->name, f->n, FAULT_RULES_MAX);
 }
@@ -266,7 +265,7 @@ int faults_set(struct faults *f, const struct fault_request *r, const char *by, 
 		uint32_t before = f->n;
 		remove_cuts(f);
 		if (f->n < before && r->faults_n == 0)
-			log_warn("fault", "'%s' heals: nothing is cut here any more", by);
+			log_warn("fault", "'%s' healed all network cuts on this node", by);
 	}
 	for (uint32_t i = 0; rc == 0 && i < r->faults_n; i++) {
 		const struct fault *fault = &r->faults[i];

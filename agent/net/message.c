@@ -92,7 +92,7 @@ static int get_entries(struct message *m, struct rd *r, struct err *e)
 
 	uint64_t runs = rd_count(r, 2);
 	if (runs > RAFT_APPEND_RUNS_MAX || q->count > MESSAGE_ENTRIES_MAX)
-		return err_set(e, ERR_PROTOCOL, "append with too many entries or terms");
+		return err_set(e, ERR_PROTOCOL, "AppendEntries with too many entries or terms");
 	q->runs_n = (uint32_t)runs;
 	for (uint64_t i = 0; i < runs; i++) {
 		q->runs[i].first = rd_varint(r);
@@ -105,10 +105,10 @@ static int get_entries(struct message *m, struct rd *r, struct err *e)
 			r->bad = true;
 	}
 	if (!rd_ok(r))
-		return err_set(e, ERR_PROTOCOL, "append with malformed entries");
+		return err_set(e, ERR_PROTOCOL, "AppendEntries with malformed entries");
 	m->entries = calloc(q->count, sizeof *m->entries);
 	if (!m->entries)
-		return err_set(e, ERR_NOMEM, "no memory for %u entries of an append", q->count);
+		return err_set(e, ERR_NOMEM, "no memory for %u received entries", q->count);
 	for (uint32_t i = 0, run = 0; i < q->count; i++) {
 		struct wal_entry *entry = &m->entries[i];
 		entry->index = q->prev_index + 1 + i;
@@ -118,10 +118,10 @@ static int get_entries(struct message *m, struct rd *r, struct err *e)
 		entry->kind = rd_u8(&sizes);
 		struct slice data = rd_take(r, (size_t)rd_varint(&sizes));
 		if (!rd_ok(r))
-			return err_set(e, ERR_PROTOCOL, "append cut off in its entries");
+			return err_set(e, ERR_PROTOCOL, "truncated AppendEntries");
 		entry->data = blob_new(data.p, (uint32_t)data.n);
 		if (!entry->data)
-			return err_set(e, ERR_NOMEM, "no memory for an entry of an append");
+			return err_set(e, ERR_NOMEM, "no memory for a received entry");
 	}
 	return 0;
 }
@@ -136,7 +136,7 @@ static int get_append(struct message *m, struct rd *r, struct err *e)
 	q->round = rd_varint(r);
 	q->count = (uint32_t)rd_count(r, 2);
 	if (!rd_ok(r))
-		return err_set(e, ERR_PROTOCOL, "malformed append");
+		return err_set(e, ERR_PROTOCOL, "malformed AppendEntries");
 	return q->count > 0 ? get_entries(m, r, e) : 0;
 }
 
@@ -153,7 +153,7 @@ int message_get(struct message *ret_message, struct slice body, struct err *e)
 	q->term = rd_varint(&r);
 	if (!rd_ok(&r) || group >= WAL_GROUPS_MAX || kind == 0 || kind >= RAFT_MESSAGE_KINDS ||
 	    from > UINT16_MAX || to > UINT16_MAX)
-		return err_set(e, ERR_PROTOCOL, "malformed message head");
+		return err_set(e, ERR_PROTOCOL, "malformed message header");
 	m.group = (uint32_t)group;
 	q->kind = (enum raft_message_kind)kind;
 	q->from = (raft_id)from;

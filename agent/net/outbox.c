@@ -37,7 +37,7 @@ int outbox_new(struct outbox **ret_outbox, struct faults *faults, struct err *e)
 	struct outbox *o = calloc(1, sizeof *o);
 
 	if (!o)
-		return err_set(e, ERR_NOMEM, "no memory for the way out to peers");
+		return err_set(e, ERR_NOMEM, "no memory for the peer send queue");
 	o->faults = faults;
 	pthread_mutex_init(&o->lock, NULL);
 	cond_init_monotonic(&o->wake);

@@ -65,8 +65,8 @@ static void tell_refused(struct lane *lane, const struct err *why)
 		return;
 	lane->peer->told_ms = now_ms;
 	log_warn("net",
-		 "%s (%s) turned this node away: %s; if this node was removed from the cluster, "
-		 "stop it; else compare the members' keys (drover member list)",
+		 "%s (%s) rejected this node: %s; if this node was removed from the cluster, stop "
+		 "it; otherwise compare the members' keys (drover member list)",
 		 lane->peer->node.name, lane->peer->node.peer, why->text);
 }
 

@@ -72,8 +72,8 @@ static void in_raft(struct peers *p, struct link *l, struct slice body)
 		err_set(&e, ERR_PROTOCOL, "a message from %u to %u", m.raft.from, m.raft.to);
 	}
 	if (log_allowed(&p->bad_limit, &left_out))
-		log_warn("net", "dropped a message from %s: %s (%llu more like it)", from->name,
-			 e.text, (unsigned long long)left_out);
+		log_warn("net", "dropped a message from %s: %s (%llu similar suppressed)",
+			 from->name, e.text, (unsigned long long)left_out);
 }
 
 /* The link's user pointer holds the dialer's standing plus one; it is NULL before the

@@ -44,8 +44,8 @@ static const char *remedy(struct service *svc, enum fault_kind kind, const char 
 {
 	if (!is_faulty(svc, kind))
 		return otherwise;
-	return kind == FAULT_CUT ? "it was cut off on purpose: 'drover heal' ends that"
-				 : "it was made so on purpose: 'drover fault clear' ends that";
+	return kind == FAULT_CUT ? "this is an injected partition; end it with 'drover heal'"
+				 : "this is an injected fault; end it with 'drover fault clear'";
 }
 
 /* Free space below this is low. */
@@ -69,10 +69,9 @@ static void look_at_room(struct service *svc)
 		problem_found(
 			svc->problems, PROBLEM_DISK_FULL, 0, 0,
 			remedy(svc, FAULT_DISK_FULL,
-			       "make room there, or give it a larger disk; the node then goes "
-			       "on by itself"),
-			"the disk of %s is full (%llu MiB left): nothing new can be written "
-			"here",
+			       "free some space or enlarge the disk; the node then resumes "
+			       "automatically"),
+			"the disk of %s is full (%llu MiB left): this node cannot accept writes",
 			svc->conf->data, (unsigned long long)(bytes >> 20));
 		problem_gone(svc->problems, PROBLEM_DISK_LOW, 0);
 		return;
@@ -80,7 +79,7 @@ static void look_at_room(struct service *svc)
 	problem_gone(svc->problems, PROBLEM_DISK_FULL, 0);
 	if (bytes < little_room(svc->conf))
 		problem_found(svc->problems, PROBLEM_DISK_LOW, 0, 0,
-			      "make room there, or give it a larger disk",
+			      "free some space or enlarge the disk",
 			      "the disk of %s has only %llu MiB left", svc->conf->data,
 			      (unsigned long long)(bytes >> 20));
 	else
@@ -103,7 +102,7 @@ static void look_at_syncs(struct checkup *c, uint64_t passed_ms)
 		problem_found(svc->problems, PROBLEM_DISK_SLOW, 0, 10000,
 			      remedy(svc, FAULT_FSYNC_STALL,
 				     remedy(svc, FAULT_DISK_SLOW,
-					    "see what else uses that disk (iostat -x 1), and "
+					    "check what else uses the disk (iostat -x 1) and "
 					    "whether it is failing (dmesg, smartctl)")),
 			      "the disk of %s is slow: a sync takes about %llu ms", svc->conf->data,
 			      (unsigned long long)each_ms);
@@ -137,16 +136,16 @@ static void look_at_silence(struct service *svc, const struct lag_scene *s, uint
 	name_unheard(svc, s, unheard, sizeof unheard);
 	if (unheard[0])
 		snprintf(advice, sizeof advice,
-			 "see that %s run%s, and that this host reaches their addresses "
-			 "('drover member list')",
-			 unheard, strchr(unheard, ',') ? "" : "s");
+			 "check that %s %s running and reachable from this host ('drover member "
+			 "list')",
+			 unheard, strchr(unheard, ',') ? "are" : "is");
 	else
 		snprintf(advice, sizeof advice,
-			 "the others are heard: 'drover status' tells why nobody leads");
+			 "the other nodes are reachable; see 'drover status' for the cause");
 	problem_found(svc->problems, PROBLEM_NO_LEADER, 0, 0, remedy(svc, FAULT_CUT, advice),
-		      "hears no %s of %s%s%s", svc->replica ? "source" : "leader",
-		      core_group_name(group, name, sizeof name), unheard[0] ? ", nor " : "",
-		      unheard);
+		      "no %s for group %s%s%s", svc->replica ? "source" : "leader",
+		      core_group_name(group, name, sizeof name),
+		      unheard[0] ? ": cannot reach " : "", unheard);
 }
 
 static void look_at_groups(struct checkup *c)
@@ -180,8 +179,8 @@ static void look_at_groups(struct checkup *c)
 	c->behind = worst.entries > BEHIND_ENTRIES ? c->behind + 1 : 0;
 	if (c->behind >= BEHIND_ROUNDS)
 		problem_found(svc->problems, PROBLEM_BEHIND, 0, 0,
-			      "it catches up by itself once its disk, its links and its leader let "
-			      "it: see the other problems, and 'drover logs'",
+			      "it catches up automatically unless its disk, network or leader is "
+			      "too slow; see the other problems and 'drover logs'",
 			      "is %llu entries (%.1f s) behind the leader of %s",
 			      (unsigned long long)worst.entries, worst.ms / 1000,
 			      core_group_name(behind, name, sizeof name));
@@ -200,10 +199,9 @@ static void look_at_memory(struct service *svc)
 	if (rejoining)
 		problem_found(
 			svc->problems, PROBLEM_EMPTIED, 0, 0,
-			"it catches up by itself while a majority has its data; when that is "
-			"lost for good: 'droverd recover' on a node that has them, see "
-			"droverd(8)",
-			"its data folder was emptied: it does not vote until it has caught up");
+			"it catches up automatically if a majority still has its data; otherwise "
+			"run 'droverd recover' on a node that has the data, see droverd(8)",
+			"its data directory was emptied: it does not vote until it has caught up");
 	else
 		problem_gone(svc->problems, PROBLEM_EMPTIED, 0);
 }
@@ -240,9 +238,9 @@ static void look_at_clock(struct service *svc)
 	problem_found(svc->problems, PROBLEM_CLOCK, 0, 0,
 		      remedy(svc, FAULT_CLOCK,
 			     remedy(svc, FAULT_DRIFT,
-				    "set it, and let it be kept: 'timedatectl set-ntp true', or "
-				    "'chronyc makestep'")),
-		      "its clock is %.1f s %s that of the other nodes", (double)llabs(off_us) / 1e6,
+				    "synchronize the clock: 'timedatectl set-ntp true' or 'chronyc "
+				    "makestep'")),
+		      "its clock is %.1f s %s the other nodes", (double)llabs(off_us) / 1e6,
 		      off_us > 0 ? "behind" : "ahead of");
 }
 
@@ -253,14 +251,13 @@ static void tell_ending(struct service *svc, long long own_days, long long autho
 
 	if (authority_days < own_days) {
 		problem_found(svc->problems, PROBLEM_CERTIFICATE, 0, 0,
-			      "make a new authority: drover-security(7), 'Renewing certificates'",
-			      "the certificate of the cluster's authority ends in %lld days",
-			      authority_days);
+			      "create a new CA: drover-security(7), 'Renewing certificates'",
+			      "the cluster's CA certificate expires in %lld days", authority_days);
 		return;
 	}
 	snprintf(advice, sizeof advice, "drover cert renew %s", svc->conf->name);
 	problem_found(svc->problems, PROBLEM_CERTIFICATE, 0, 0, advice,
-		      "its certificate ends in %lld days", own_days);
+		      "its certificate expires in %lld days", own_days);
 }
 
 /* Waits a few rounds, since the certificate may just be being renewed. */

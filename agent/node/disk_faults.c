@@ -38,7 +38,7 @@ static void stall(enum fault_kind kind)
 
 static int full(struct err *e)
 {
-	return err_sys(e, ERR_IO, ENOSPC, "a fault made to order (disk-full)");
+	return err_sys(e, ERR_IO, ENOSPC, "injected fault (disk-full)");
 }
 
 static int faulty_open(void *ctx, const char *path, enum disk_mode mode,
@@ -67,7 +67,7 @@ static int faulty_sync(struct disk_file *f, struct err *e)
 {
 	stall(FAULT_FSYNC_STALL);
 	if (strikes(FAULT_FSYNC_ERROR, NULL))
-		return err_sys(e, ERR_IO, EIO, "a fault made to order (fsync-error)");
+		return err_sys(e, ERR_IO, EIO, "injected fault (fsync-error)");
 	return disk_real()->sync(f, e);
 }
 

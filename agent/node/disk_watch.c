@@ -29,10 +29,10 @@ void disk_watch_begin(const struct agent_conf *conf)
 		return;
 	bool had = d->unlink(d->ctx, path, NULL) == 0;
 	log_warn("event",
-		 "the disk of %s is full, %llu KiB are left: starting to serve reads%s; free some "
-		 "space there, then writes are taken again",
+		 "the disk of %s is full (%llu KiB left): starting read-only%s; free some space to "
+		 "resume writes",
 		 conf->data, (unsigned long long)(left >> 10),
-		 had ? ", with the room that was kept for this" : "");
+		 had ? ", using the reserved space" : "");
 }
 
 static int fill(const struct disk *d, struct disk_file *f, struct err *e)
@@ -73,14 +73,12 @@ static bool make_ballast(const struct agent_conf *conf)
 static void tell_room(struct service *svc, bool low, uint64_t left)
 {
 	if (low)
-		log_error(
-			"event",
-			"the disk of %s is full, %llu KiB are left: this node takes no writes and "
-			"hands over what it leads; free some space there, then it goes on by "
-			"itself",
-			svc->conf->data, (unsigned long long)(left >> 10));
+		log_error("event",
+			  "the disk of %s is full (%llu KiB left): this node rejects writes and "
+			  "hands over leadership; it resumes when space is freed",
+			  svc->conf->data, (unsigned long long)(left >> 10));
 	else
-		log_info("event", "there is room on the disk of %s again: writes are taken",
+		log_info("event", "the disk of %s has free space again: accepting writes",
 			 svc->conf->data);
 }
 
@@ -108,7 +106,7 @@ int disk_watch_run(struct service *svc, struct err *e)
 	int rc = pthread_create(&thread, NULL, watch, svc);
 
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread that watches the disk");
+		return err_sys(e, ERR_IO, rc, "cannot start the disk monitor thread");
 	pthread_setname_np(thread, "disk-watch");
 	pthread_detach(thread);
 	return 0;

@@ -151,7 +151,7 @@ static unsigned common_level(struct raise *r, uint64_t now_ms)
 		unsigned one = understands(r, &rows[i], now_ms);
 		if (one < VERSION_FEATURES && !waits_for[0])
 			snprintf(waits_for, sizeof waits_for, one ? "%s (drover %s)" : "%s (%s)",
-				 rows[i].name, one ? announcement_since(one) : "not heard now");
+				 rows[i].name, one ? announcement_since(one) : "unreachable");
 		if (one < least)
 			least = one;
 	}

@@ -109,7 +109,7 @@ int live_stats_new(struct live_stats **ret_live_stats, struct node *node, struct
 	rc = pthread_create(&p->thread, NULL, run, p);
 	if (rc != 0) {
 		free(p);
-		return err_sys(e, ERR_IO, rc, "cannot start the thread of the live statistics");
+		return err_sys(e, ERR_IO, rc, "cannot start the live statistics thread");
 	}
 	pthread_setname_np(p->thread, "live stats");
 	*ret_live_stats = p;

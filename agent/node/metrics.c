@@ -114,43 +114,43 @@ static const struct {
 	const char *name, *type, *help;
 	double (*value)(const struct group_view *g);
 } group_metrics[] = {
-	{"drover_raft_is_leader", "gauge", "1 where this node leads the group.", is_leader},
-	{"drover_raft_leader_id", "gauge", "The node that leads, as this one knows; 0: nobody.",
+	{"drover_raft_is_leader", "gauge", "1 if this node leads the group.", is_leader},
+	{"drover_raft_leader_id", "gauge", "Id of the leader known to this node; 0 if none.",
 	 leader_id},
 	{"drover_raft_term", "gauge", "The group's term.", term},
-	{"drover_raft_members", "gauge", "Members of the group's configuration.", members},
-	{"drover_raft_first_index", "gauge", "The oldest entry that the log still has.",
-	 first_index},
-	{"drover_raft_last_index", "gauge", "The newest entry of this node's log.", last_index},
-	{"drover_raft_synced_index", "gauge", "The newest entry that is on this node's disk.",
-	 synced},
-	{"drover_raft_committed_index", "gauge", "The newest entry that is known to be committed.",
+	{"drover_raft_members", "gauge", "Members in the group's configuration.", members},
+	{"drover_raft_first_index", "gauge", "Index of the first entry in the log.", first_index},
+	{"drover_raft_last_index", "gauge", "Index of the last entry in this node's log.",
+	 last_index},
+	{"drover_raft_synced_index", "gauge", "Index of the last entry synced to disk.", synced},
+	{"drover_raft_committed_index", "gauge", "Index of the last entry known to be committed.",
 	 committed},
-	{"drover_raft_applied_index", "gauge", "The newest entry that this node's data hold.",
+	{"drover_raft_applied_index", "gauge", "Index of the last entry applied on this node.",
 	 applied},
 	{"drover_raft_lag_entries", "gauge",
-	 "Entries that the leader has committed and this node has not applied; NaN: not known.",
+	 "Entries committed by the leader but not applied on this node; NaN if unknown.",
 	 lag_entries},
 	{"drover_raft_lag_seconds", "gauge",
-	 "How old this node's data are: the oldest entry that it lacks was committed so long "
-	 "ago, or it has heard no leader since.",
+	 "Replication lag: the age of the oldest committed entry not applied here, or the time "
+	 "since the last contact with a leader.",
 	 lag_s},
 	{"drover_store_durable_index", "gauge",
-	 "The newest entry that SQLite's files hold durably.", durable},
+	 "Index of the last entry durable in the SQLite files.", durable},
 	{"drover_store_requests_total", "counter", "Requests executed as leader.", store_requests},
 	{"drover_store_failed_requests_total", "counter",
 	 "Requests executed as leader that failed.", store_failed},
-	{"drover_store_duplicate_requests_total", "counter", "Requests that had been done before.",
-	 store_duplicates},
+	{"drover_store_duplicate_requests_total", "counter",
+	 "Duplicate requests that were not executed again.", store_duplicates},
 	{"drover_store_rows_captured_total", "counter", "Rows changed as leader.", rows_captured},
 	{"drover_store_rows_applied_total", "counter", "Rows changed as follower.", rows_applied},
 	{"drover_store_rows_resumed_total", "counter",
-	 "Rows of large open transactions, applied again after others' writes.", rows_resumed},
-	{"drover_store_flushes_total", "counter", "SQLite's commits.", flushes},
-	{"drover_store_rewinds_total", "counter", "Batches taken back when leadership was lost.",
+	 "Rows of large open transactions reapplied after other writes.", rows_resumed},
+	{"drover_store_flushes_total", "counter", "SQLite commits.", flushes},
+	{"drover_store_rewinds_total", "counter", "Batches rolled back on loss of leadership.",
 	 rewinds},
 	{"drover_store_data_bytes", "gauge", "Size of the databases.", data_bytes},
-	{"drover_store_sqlite_wal_bytes", "gauge", "Size of SQLite's own logs.", sqlite_wal_bytes},
+	{"drover_store_sqlite_wal_bytes", "gauge", "Size of the SQLite WAL files.",
+	 sqlite_wal_bytes},
 };
 
 /* The lag of followers as their leader knows it, also of those that cannot be queried. */
@@ -162,9 +162,8 @@ static void put_followers(const struct lag_scene *s, const struct group_view *al
 
 	for (int i = 0; i < 2; i++) {
 		metrics_family(b, names[i], "gauge",
-			       i ? "Where this node leads: how old a member's data are."
-				 : "Where this node leads: entries that a member has not "
-				   "acknowledged.");
+			       i ? "Replication lag of a member, as seen by the leader."
+				 : "Entries that a member has not acknowledged to the leader.");
 		for (uint32_t g = 0; g < s->service->groups_n; g++) {
 			const struct core_view *v = &all[g].core;
 			struct lag lag;
@@ -228,9 +227,8 @@ static void put_problems(struct service *svc, struct buf *b)
 	size_t count = list ? problems_list(svc->problems, list) : 0;
 	char label[80];
 
-	metrics_family(
-		b, "drover_problems", "gauge",
-		"What is the matter with this node; /health and drover status say what to do.");
+	metrics_family(b, "drover_problems", "gauge",
+		       "Current problems of this node; /health and drover status give advice.");
 	for (int kind = 0; kind < PROBLEM_KINDS; kind++) {
 		unsigned of_kind = 0;
 		for (size_t i = 0; i < count; i++)
@@ -250,41 +248,37 @@ static void put_log(struct service *svc, struct buf *b)
 	struct wal_stats ws;
 
 	wal_stats(svc->wal, &ws);
-	metrics_one(b, "drover_log_size_bytes", "gauge", "Size of the log's files.",
+	metrics_one(b, "drover_log_size_bytes", "gauge", "Size of the log files.",
 		    (double)ws.bytes);
-	metrics_one(b, "drover_log_segments", "gauge", "Files of the log.", (double)ws.segments);
+	metrics_one(b, "drover_log_segments", "gauge", "Number of log files.", (double)ws.segments);
 	metrics_one(b, "drover_log_written_bytes_total", "counter", "Bytes written to the log.",
 		    (double)ws.written_bytes);
-	metrics_one(b, "drover_log_syncs_total", "counter", "Syncs of the log to the disk.",
+	metrics_one(b, "drover_log_syncs_total", "counter", "Syncs of the log to disk.",
 		    (double)ws.syncs);
 	metrics_one(b, "drover_log_sync_p50_seconds", "gauge",
-		    "Half of the newest syncs took less.", (double)ws.sync_us_p50 / 1e6);
+		    "Median duration of recent log syncs.", (double)ws.sync_us_p50 / 1e6);
 	metrics_one(b, "drover_log_sync_p99_seconds", "gauge",
-		    "99 of 100 of the newest syncs took less.", (double)ws.sync_us_p99 / 1e6);
+		    "99th percentile duration of recent log syncs.", (double)ws.sync_us_p99 / 1e6);
 }
 
 static void put_requests(struct service *svc, struct buf *b)
 {
 	struct commit_times c = svc->ports.commit_times(svc->ports.ctx);
 
-	metrics_one(b, "drover_writes_total", "counter",
-		    "Requests that changed something, as leader.", (double)svc->shards->writes);
-	metrics_one(b, "drover_reads_total", "counter", "Requests answered by reading.",
+	metrics_one(b, "drover_writes_total", "counter", "Write requests executed as leader.",
+		    (double)svc->shards->writes);
+	metrics_one(b, "drover_reads_total", "counter", "Read requests served.",
 		    (double)svc->reads);
 	metrics_one(b, "drover_slow_statements_total", "counter",
-		    "Statements that took longer than [limits] slow_ms here.", (double)svc->slow);
+		    "Statements that took longer than [limits] slow_ms.", (double)svc->slow);
 	metrics_one(b, "drover_commit_p50_seconds", "gauge",
-		    "Half of the last interval's writes were committed in less.",
-		    (double)c.p50_us / 1e6);
+		    "Median commit latency in the last interval.", (double)c.p50_us / 1e6);
 	metrics_one(b, "drover_commit_p99_seconds", "gauge",
-		    "99 of 100 of the last interval's writes were committed in less.",
-		    (double)c.p99_us / 1e6);
+		    "99th percentile commit latency in the last interval.", (double)c.p99_us / 1e6);
 	metrics_one(b, "drover_forwarded_requests_total", "counter",
-		    "Requests of HTTP and MySQL passed on to another node.",
-		    (double)svc->passed_on);
+		    "HTTP and MySQL requests forwarded to another node.", (double)svc->passed_on);
 	metrics_one(b, "drover_forwarded_requests_under_way", "gauge",
-		    "Requests passed on to another node and not answered yet.",
-		    (double)svc->passing_on);
+		    "Forwarded requests awaiting a response.", (double)svc->passing_on);
 }
 
 static void put_links(struct service *svc, struct buf *b)
@@ -295,24 +289,23 @@ static void put_links(struct service *svc, struct buf *b)
 	char label[32];
 
 	hub_stats(svc->hub, &hs);
-	metrics_one(b, "drover_links", "gauge", "Open links of peers and clients.",
-		    (double)hs.links);
+	metrics_one(b, "drover_links", "gauge", "Open peer and client links.", (double)hs.links);
 	metrics_one(b, "drover_links_accepted_total", "counter", "Links accepted.",
 		    (double)hs.accepted);
-	metrics_family(b, "drover_links_refused_total", "counter", "Links turned away.");
+	metrics_family(b, "drover_links_refused_total", "counter", "Links rejected.");
 	metrics_sample(b, "drover_links_refused_total", "why=\"hello\"", (double)hs.refused_hello);
 	metrics_sample(b, "drover_links_refused_total", "why=\"trust\"", (double)hs.refused_trust);
 	metrics_one(b, "drover_links_sent_bytes_total", "counter", "Bytes sent on all links.",
 		    (double)hs.sent_bytes);
-	metrics_one(b, "drover_links_received_bytes_total", "counter", "Bytes received on them.",
-		    (double)hs.received_bytes);
-	metrics_family(b, "drover_peer_up", "gauge", "1 while the peer is heard.");
+	metrics_one(b, "drover_links_received_bytes_total", "counter",
+		    "Bytes received on all links.", (double)hs.received_bytes);
+	metrics_family(b, "drover_peer_up", "gauge", "1 if the peer is reachable.");
 	for (uint32_t i = 0; i < rows_n; i++) {
 		snprintf(label, sizeof label, "peer=\"%u\"", rows[i].id);
 		metrics_sample(b, "drover_peer_up", label, rows[i].up);
 	}
 	metrics_family(b, "drover_peer_round_trip_seconds", "gauge",
-		       "Time of the newest ping to the peer and back.");
+		       "Round-trip time of the last ping to the peer.");
 	for (uint32_t i = 0; i < rows_n; i++) {
 		snprintf(label, sizeof label, "peer=\"%u\"", rows[i].id);
 		if (rows[i].rtt_us)
@@ -354,12 +347,12 @@ static void put_streams(struct service *svc, struct buf *b)
 		struct replica_state s;
 		replica_state(svc->replica, &s);
 		metrics_one(b, "drover_replica_source_id", "gauge",
-			    "The node that this one follows.", s.source_id);
+			    "Id of this replica's source node.", s.source_id);
 		metrics_one(b, "drover_replica_received_bytes_total", "counter",
-			    "Bytes received from the node that this one follows.",
-			    (double)s.received_bytes);
+			    "Bytes received from this replica's source.", (double)s.received_bytes);
 		metrics_one(b, "drover_replica_lag_p99_seconds", "gauge",
-			    "99 of 100 entries came from there in less.", s.lag_p99_ms / 1e3);
+			    "99th percentile delay of entries from the source.",
+			    s.lag_p99_ms / 1e3);
 	}
 }
 

@@ -18,11 +18,10 @@ static void put_disk(struct service *svc, struct buf *b)
 	struct statvfs fs;
 
 	if (room != UINT64_MAX)
-		metrics_one(b, "drover_disk_free_bytes", "gauge",
-			    "Room left on the disk of the data folder.", (double)room);
+		metrics_one(b, "drover_disk_free_bytes", "gauge", "Free space on the data disk.",
+			    (double)room);
 	if (statvfs(svc->conf->data, &fs) == 0)
-		metrics_one(b, "drover_disk_size_bytes", "gauge",
-			    "Size of the disk of the data folder.",
+		metrics_one(b, "drover_disk_size_bytes", "gauge", "Size of the data disk.",
 			    (double)fs.f_blocks * (double)fs.f_frsize);
 }
 
@@ -34,7 +33,7 @@ static void put_certificates(struct service *svc, struct buf *b)
 	const char *name = "drover_certificate_expiry_timestamp_seconds";
 	json_t *cert = trust_json(svc->trust);
 
-	metrics_family(b, name, "gauge", "When a certificate ends, in seconds since 1970.");
+	metrics_family(b, name, "gauge", "Expiry time of a certificate, in seconds since 1970.");
 	for (int i = 0; i < 2; i++) {
 		const json_t *until = json_object_get(cert, which[i][0]);
 		if (json_is_integer(until))
@@ -69,15 +68,14 @@ static void put_process(struct service *svc, struct buf *b)
 	}
 	metrics_family(b, "drover_build_info", "gauge", "Always 1; the version is in the label.");
 	metrics_sample(b, "drover_build_info", "version=\"" DROVER_VERSION "\"", 1);
-	metrics_one(b, "drover_uptime_seconds", "gauge", "Time since the agent's start.",
+	metrics_one(b, "drover_uptime_seconds", "gauge", "Time since the agent started.",
 		    (double)(clock_mono_ms() - svc->started_ms) / 1e3);
-	metrics_one(b, "drover_process_cpu_seconds_total", "counter", "Processor time used.",
+	metrics_one(b, "drover_process_cpu_seconds_total", "counter", "CPU time used.",
 		    (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
 			    (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6);
-	metrics_one(
-		b, "drover_process_paused_seconds_total", "counter",
-		"Time in which the process could not run, in pauses that cost a leader its place.",
-		(double)pauses_ms() / 1e3);
+	metrics_one(b, "drover_process_paused_seconds_total", "counter",
+		    "Time the process spent in pauses long enough to lose leadership.",
+		    (double)pauses_ms() / 1e3);
 	metrics_one(b, "drover_process_resident_memory_bytes", "gauge", "Memory in use.",
 		    (double)resident * (double)sysconf(_SC_PAGESIZE));
 	metrics_one(b, "drover_process_open_fds", "gauge", "Open files and sockets.", open_files());

@@ -76,9 +76,9 @@ static int check_conf(const struct agent_conf *conf, struct err *e)
 
 	if (open && !conf->insecure)
 		return err_set(e, ERR_REFUSED,
-			       "%s: %s is not a loopback address, and links are not encrypted: "
-			       "there is no certificate %s (drover cert issue makes it); where the "
-			       "network is trusted, say insecure = yes under [listen]",
+			       "%s: %s is not a loopback address and links are not encrypted: the "
+			       "certificate %s is missing; run drover cert issue, or set insecure "
+			       "= yes under [listen] on a trusted network",
 			       conf->path, open, conf->tls.cert);
 	return 0;
 }
@@ -95,7 +95,7 @@ static uint64_t random_u64(void *ctx)
 static int make_folder(const char *path, struct err *e)
 {
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
-		return err_sys(e, ERR_IO, errno, "cannot make folder %s", path);
+		return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 	return 0;
 }
 
@@ -134,7 +134,7 @@ static int open_log(struct node *n, struct err *e)
 		log_info("log", "opened %s: %llu segments, %llu entries, %llu ms%s", dir,
 			 (unsigned long long)s.segments, (unsigned long long)s.entries,
 			 (unsigned long long)(clock_mono_ms() - begun),
-			 s.torn_bytes ? ", cut off a torn write" : "");
+			 s.torn_bytes ? ", truncated a torn write" : "");
 	}
 	return rc;
 }
@@ -148,9 +148,9 @@ static int check_shards(struct node *n, struct err *e)
 		wal_group(n->service.wal, g, &ws);
 		if (ws.last_index > 0)
 			return err_set(e, ERR_CONFIG,
-				       "%s: shards = %u, but the data are of %u; it is fixed once "
-				       "there is data. Nothing was changed: put it back, as on the "
-				       "other nodes",
+				       "%s: shards = %u, but the data was created with %u and this "
+				       "cannot be changed. Nothing was changed; use the same value "
+				       "as the other nodes",
 				       n->service.conf->path, n->service.conf->shards, g);
 	}
 	return 0;
@@ -197,13 +197,12 @@ static int check_log_reaches(struct node *n, uint32_t g, uint64_t *ret_held, str
 	*ret_held = held;
 	if (held <= ws.last_index)
 		return 0;
-	return err_set(
-		e, ERR_CORRUPT,
-		"group %s: the data holds log entry %llu, but the log ends at %llu: log files "
-		"are missing or were put back from an older copy; to let this node recover "
-		"from the others, remove its whole data folder",
-		core_group_name(g, name, sizeof name), (unsigned long long)held,
-		(unsigned long long)ws.last_index);
+	return err_set(e, ERR_CORRUPT,
+		       "group %s: the data includes log entry %llu, but the log ends at %llu: log "
+		       "files are missing or were restored from an older copy; remove the whole "
+		       "data directory to let this node recover from the others",
+		       core_group_name(g, name, sizeof name), (unsigned long long)held,
+		       (unsigned long long)ws.last_index);
 }
 
 static int open_shards(struct node *n, uint64_t *ret_applied, struct err *e)
@@ -427,6 +426,6 @@ void node_stop(struct node *n)
 		}
 	}
 	if (node_leads(n))
-		log_warn("raft", "nobody took leadership over in time");
+		log_warn("raft", "no node took over leadership in time");
 	node_end(n);
 }

@@ -154,7 +154,7 @@ static void leave_silent(struct node *n, raft_id silent, raft_id leader)
 {
 	if (silent == 0 || !atomic_load(&n->service.pass_on))
 		return;
-	log_info("raft", "nothing is heard of node %u: what was passed on to it goes to node %u",
+	log_info("raft", "node %u is not responding: redirecting forwarded requests to node %u",
 		 silent, leader);
 	hub_hang_up(n->service.hub, silent);
 }

@@ -35,7 +35,7 @@ int registration_new(struct registration **ret_registration, struct node *node, 
 	struct registration *h = calloc(1, sizeof *h);
 
 	if (!h)
-		return err_set(e, ERR_NOMEM, "no memory for the background's work");
+		return err_set(e, ERR_NOMEM, "no memory for background work");
 	h->node = node;
 	*ret_registration = h;
 	return raise_new(&h->raise, &node->service, e);
@@ -54,7 +54,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 	struct registration *h = ctx;
 
 	if (status == ERR_REFUSED)
-		log_warn("members", "the cluster does not take this node's new addresses: %.*s",
+		log_warn("members", "the cluster rejected this node's new addresses: %.*s",
 			 (int)body.n, (const char *)body.p);
 	atomic_store(&h->asking, false);
 }
@@ -159,14 +159,14 @@ static void tell_address(struct registration *h)
 	    self.role == MEMBER_REMOVED ||
 	    (strcmp(self.peer, peer) == 0 && strcmp(self.rpc, rpc) == 0)) {
 		if (h->said)
-			log_info("members", "the cluster knows this node's new addresses");
+			log_info("members", "registered this node's new addresses");
 		h->said = false;
 		return;
 	}
 	if (!h->said)
 		log_info("members",
-			 "this node's addresses are %s and %s now, the cluster knows %s and %s: "
-			 "telling it",
+			 "this node's addresses are now %s and %s, but the cluster has %s and %s: "
+			 "updating them",
 			 peer, rpc, self.peer, self.rpc);
 	h->said = true;
 	snprintf(r.peer, sizeof r.peer, "%s", peer);
@@ -214,8 +214,8 @@ static void tell_alone(struct registration *h)
 		return;
 	}
 	atomic_store(&n->recovered, false);
-	log_info("members", "recovered: this node alone is the cluster now; add others to it "
-			    "(drover member add)");
+	log_info("members", "recovered: this node is now a single-node cluster; add nodes with "
+			    "drover member add");
 }
 
 static void save(struct registration *h)

@@ -40,7 +40,7 @@ int revoke_run(struct node *n, struct err *e)
 	int rc = pthread_create(&thread, NULL, watch, n);
 
 	if (rc)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread that lets users go");
+		return err_sys(e, ERR_IO, rc, "cannot start the revocation thread");
 	pthread_setname_np(thread, "revoke");
 	pthread_detach(thread);
 	return 0;

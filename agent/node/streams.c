@@ -64,13 +64,12 @@ static int check_filter(struct node *n, const struct stream_filter *filter, stru
 	if (rc == 0 && (!stream_names_cover(&own->namespaces, &filter->namespaces) ||
 			!stream_names_cover(&own->tables, &filter->tables))) {
 		MARK(stream_wants_more_than_its_source);
-		rc = err_set(
-			e, ERR_REFUSED,
-			"%s is a replica with filters (namespaces = %.60s, tables = %.60s) and "
-			"lacks what this one wants: give it the same filters or narrower "
-			"ones, or another source",
-			n->service.conf->name, n->service.conf->replica_namespaces,
-			n->service.conf->replica_tables);
+		rc = err_set(e, ERR_REFUSED,
+			     "%s is a filtered replica (namespaces = %.60s, tables = %.60s) and "
+			     "lacks data that this replica needs; use the same or narrower "
+			     "filters, or another source",
+			     n->service.conf->name, n->service.conf->replica_namespaces,
+			     n->service.conf->replica_tables);
 	}
 	free(own);
 	return rc;
@@ -84,13 +83,13 @@ static int may_follow(void *ctx, uint32_t node, unsigned understands,
 
 	if (!member_list_find(n->service.members, node, &row) || row.role == MEMBER_REMOVED)
 		return err_set(e, ERR_AUTH,
-			       "node %u is no member (any more); stop its agent, or add it again "
-			       "as a new node (drover member add)",
+			       "node %u is not a member; stop its agent, or add it again as a new "
+			       "node (drover member add)",
 			       node);
 	if (understands != 0 && understands < features_level(n->service.features))
 		return err_set(e, ERR_UNSUPPORTED,
-			       "%s is kept out: the cluster is at feature level %u, and its drover "
-			       "understands levels up to %u; install drover %s or later there",
+			       "%s is excluded: the cluster is at feature level %u, but its drover "
+			       "supports only levels up to %u; install drover %s or later there",
 			       row.name, features_level(n->service.features), understands,
 			       announcement_since(features_level(n->service.features)));
 	return filter && agent_conf_is_replica(n->service.conf) ? check_filter(n, filter, e) : 0;

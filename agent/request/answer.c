@@ -75,7 +75,7 @@ static void reply_answer(struct job *job, const struct sql_answer *a)
 		reply(job, 0, buf_slice(&b));
 	else
 		reply(job, is_in_log(job) ? ERR_UNKNOWN_OUTCOME : ERR_NOMEM,
-		      slice_str("no memory for the answer"));
+		      slice_str("no memory for the response"));
 	buf_done(&b);
 	job_free(job);
 }
@@ -88,13 +88,13 @@ static void word_namespace_error(struct job *job)
 
 	if (r->status == ERR_SQL && strstr(r->err.text, "UNIQUE constraint"))
 		r->status = err_set(&r->err, ERR_EXISTS,
-				    "namespace '%s' exists already (CREATE NAMESPACE IF NOT "
-				    "EXISTS leaves it as it is)",
+				    "namespace '%s' already exists; use CREATE NAMESPACE IF NOT "
+				    "EXISTS to ignore this",
 				    job->name);
 	else if (r->status == ERR_SQL && strstr(r->err.text, "integer overflow"))
-		r->status = err_set(&r->err, ERR_LIMIT,
-				    "there are %d namespaces, as many as a cluster may have",
-				    NAMESPACE_LIST_MAX);
+		r->status =
+			err_set(&r->err, ERR_LIMIT, "the cluster is at its limit of %d namespaces",
+				NAMESPACE_LIST_MAX);
 }
 
 static void reply_sql(struct job *job, uint64_t index)
@@ -112,9 +112,9 @@ static void reply_sql(struct job *job, uint64_t index)
 	if (!job->command && r->status == ERR_SQL && own_tables_try(job))
 		return;
 	if (r->status == 0 && !buf_ok(&r->results))
-		r->status = err_set(&r->err, ERR_LIMIT,
-				    "the answer is larger than answer_mb in agent.ini allows; ask "
-				    "for fewer rows with LIMIT");
+		r->status = err_set(
+			&r->err, ERR_LIMIT,
+			"the result exceeds answer_mb in agent.ini; select fewer rows with LIMIT");
 	struct sql_answer a = {
 		.status = r->status,
 		.group = job->group,
@@ -197,8 +197,8 @@ static void fail(struct job *job, int status, const char *text)
 	 * itself may be done. */
 	if (job->kind == JOB_SQL && job->request.duplicate_of != 0) {
 		status = ERR_UNKNOWN_OUTCOME;
-		text = "it was sent before, and leadership was lost before it was certain how that "
-		       "ended";
+		text = "the request was sent before, and leadership was lost before its outcome "
+		       "was known";
 	}
 	if (!pass_on(job, status, text))
 		job_fail_finally(job, status, text);
@@ -232,16 +232,15 @@ static void fail_not_leader(struct job *job)
 	service_view(job->service, job->group, &v);
 	if (job->service->replica)
 		fail(job, ERR_NOT_LEADER,
-		     v.leader ? "this node is a read replica: it serves stale and session "
-				"reads; everything else is for the leader"
-			      : "this node is a read replica, and its source does not know who "
-				"leads");
+		     v.leader ? "this node is a read replica and serves only stale and session "
+				"reads; send other requests to the leader"
+			      : "this node is a read replica, and its source knows no leader");
 	else if (v.leader)
-		fail(job, ERR_NOT_LEADER, "this node does not lead the namespace's group");
+		fail(job, ERR_NOT_LEADER, "this node is not the leader of the namespace's group");
 	else
 		fail(job, ERR_NOT_LEADER,
-		     "nobody is known to lead the namespace's group: an election is under "
-		     "way, or the node that was asked is not in touch with a majority");
+		     "no leader for the namespace's group: an election is in progress, or this "
+		     "node cannot reach a majority");
 }
 
 static const struct job_ports ports = {

@@ -185,11 +185,10 @@ static int check_user(struct job *job, struct err *e)
 		return c->if_clause;
 	if ((c->verb == COMMAND_CREATE_USER || (c->verb == COMMAND_ALTER_USER && c->has_role)) &&
 	    !c->role && users_find(job->service->users, c->user, &keyed))
-		return err_set(
-			e, ERR_REFUSED,
-			"'%s' has a key, and needs a role for all namespaces: admin, writer or "
-			"reader",
-			c->user);
+		return err_set(e, ERR_REFUSED,
+			       "'%s' has a key, so it needs a role for all namespaces: admin, "
+			       "writer or reader",
+			       c->user);
 	if (c->verb == COMMAND_CREATE_USER)
 		return 0;
 	if (!there)
@@ -197,8 +196,8 @@ static int check_user(struct job *job, struct err *e)
 	if (!has_password && !c->has_password && !is_grant(c))
 		return c->if_clause ? 1
 				    : err_set(e, ERR_REFUSED,
-					      "'%s' has a key and no password: that is for drover "
-					      "user",
+					      "'%s' has a key and no password; manage it with "
+					      "drover user",
 					      c->user);
 	/* As in MySQL, privileges may be granted before the namespace is created, and outlast it.
 	 */
@@ -320,7 +319,7 @@ static void show_grants(struct job *job)
 
 	/* A forwarded request comes from a node, which has no account. */
 	if (job_role(job) == LINK_ROLE_NODE && !job->command->user[0])
-		job_fail(job, ERR_BUSY, "this node is behind with the users; try again");
+		job_fail(job, ERR_BUSY, "this node's user list is out of date; try again");
 	else if (grants_show(job, &e))
 		job_fail_err(job, &e);
 	else
@@ -461,7 +460,7 @@ static int take_password(struct command *c, const struct sql_statement *s, struc
 
 	if (v.type != VALUE_TEXT || v.s.n >= sizeof c->password || memchr(v.s.p, 0, v.s.n))
 		return err_set(e, ERR_INVALID,
-			       "the password's parameter is a text of at most 256 bytes");
+			       "the password parameter must be a string of at most 256 bytes");
 	memcpy(c->password, v.s.p, v.s.n);
 	c->password[v.s.n] = 0;
 	return 0;

@@ -69,12 +69,12 @@ static int take_relay(struct forward *f, struct job *job, struct relay **ret_rel
 		f->idle = p->next;
 	} else if (rc == 0 && f->made == FORWARD_MAX) {
 		rc = err_set(e, ERR_BUSY,
-			     "%d requests are already being passed on to other nodes; try again",
+			     "%d requests are already being forwarded to other nodes; try again",
 			     FORWARD_MAX);
 	} else if (rc == 0) {
 		p = calloc(1, sizeof *p);
 		rc = p ? caller_new(&p->caller, f->client, e)
-		       : err_set(e, ERR_NOMEM, "no memory to pass the request on");
+		       : err_set(e, ERR_NOMEM, "no memory to forward the request");
 		if (rc == 0) {
 			f->made++;
 			p->next_made = f->all;
@@ -144,7 +144,7 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 		job_reply_encoded(job, buf_slice(&b));
 	else
 		job_fail_finally(job, done ? ERR_UNKNOWN_OUTCOME : ERR_NOMEM,
-				 "no memory for the answer");
+				 "no memory for the response");
 	buf_done(&b);
 }
 
@@ -153,8 +153,7 @@ static void stay(struct job *job, bool maybe_done, int status, const char *text)
 {
 	char lost[ERR_TEXT_MAX + 80];
 
-	snprintf(lost, sizeof lost, "leadership was lost with this write under way; then: %s",
-		 text);
+	snprintf(lost, sizeof lost, "leadership was lost during this write; then: %s", text);
 	job_fail_finally(job, maybe_done ? ERR_UNKNOWN_OUTCOME : status, maybe_done ? lost : text);
 }
 
@@ -248,7 +247,7 @@ int forward_start(struct service *svc, struct err *e)
 	struct forward *f = calloc(1, sizeof *f);
 
 	if (!f)
-		return err_set(e, ERR_NOMEM, "no memory to pass requests on");
+		return err_set(e, ERR_NOMEM, "no memory to forward requests");
 	f->service = svc;
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_cond_init(&f->begun, NULL);

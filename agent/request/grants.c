@@ -134,14 +134,12 @@ static int check(const struct job *job, const struct held *old, const struct hel
 			"with ALTER USER … ROLE",
 			c->user);
 	if (old->has_key && next->role != old->role && (!next->role || !old->has_password))
-		return err_set(
-			e, ERR_REFUSED,
-			"'%s' has a key, and needs a role for all namespaces; change that with "
-			"'drover user add %s --role ROLE'",
-			c->user, c->user);
+		return err_set(e, ERR_REFUSED,
+			       "'%s' has a key, so it needs a role for all namespaces; change the "
+			       "role with 'drover user add %s --role ROLE'",
+			       c->user, c->user);
 	if (next->set && !old->set && users_grants_n(job->service->users) >= USERS_MAX)
-		return err_set(e, ERR_LIMIT, "there are %d grants, as many as a cluster may have",
-			       USERS_MAX);
+		return err_set(e, ERR_LIMIT, "the cluster is at its limit of %d grants", USERS_MAX);
 	return 0;
 }
 
@@ -249,5 +247,5 @@ int grants_show(struct job *job, struct err *e)
 	job->request.results_n = 1;
 	bool ok = buf_ok(&l.line);
 	buf_done(&l.line);
-	return ok ? 0 : err_set(e, ERR_NOMEM, "no memory for the answer");
+	return ok ? 0 : err_set(e, ERR_NOMEM, "no memory for the response");
 }

@@ -25,22 +25,21 @@ bool join_token_is_good(const struct job *job, struct err *e)
 
 	if (!member_list_token(members, rpc_call_peer(job->call)->key, &token))
 		err_set(e, ERR_AUTH,
-			"this join token is not known any more; make another (drover "
-			"member token)");
+			"this join token is no longer valid; create a new one (drover member "
+			"token)");
 	else if (token.name[0] && !(member_list_find_name(members, token.name, &user) &&
 				    memcmp(user.key, job->member->key, sizeof user.key) == 0))
 		err_set(e, ERR_REFUSED,
-			"this join token was used by %s already; a token is good for "
-			"one node: make another (drover member token)",
+			"this join token was already used by %s; each node needs its own (drover "
+			"member token)",
 			token.name);
 	else if (job->member->op == MEMBER_REMOVE && !may_take_back(job, &user))
 		err_set(e, ERR_AUTH,
-			"a join token takes back only the node that has just used it and does not "
-			"run");
+			"a join token can remove only the node that just used it and is not "
+			"running");
 	else if (!token.name[0] && clock_wall_us() >= token.expires_us)
 		err_set(e, ERR_REFUSED,
-			"this join token has expired; make another (drover member "
-			"token)");
+			"this join token has expired; create a new one (drover member token)");
 	else
 		return true;
 	return false;

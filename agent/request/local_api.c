@@ -82,7 +82,7 @@ bool local_feature_awaited(struct service *svc, enum feature feature)
 	struct err e;
 
 	return !features_on(svc->features, feature) &&
-	       features_missing(svc->features, feature, "MySQL's definitions", &e) == ERR_BUSY;
+	       features_missing(svc->features, feature, "MySQL schema changes", &e) == ERR_BUSY;
 }
 
 void local_metrics(struct service *svc, struct buf *b)

@@ -48,12 +48,12 @@ static int take_values(const struct job *job, struct value *ret_values, struct e
 	sql_cursor_init(&cursor, &job->sql);
 	sql_cursor_next(&cursor, &s);
 	if (s.params_n != part[0].params_n)
-		return err_set(e, ERR_INVALID, "CLUSTER LOCK has %u parameters here",
+		return err_set(e, ERR_INVALID, "this CLUSTER LOCK takes %u parameters",
 			       part[0].params_n);
 	for (uint32_t i = 0; i < s.params_n; i++) {
 		ret_values[i] = value_get(&s.params);
 		if (ret_values[i].type != VALUE_TEXT)
-			return err_set(e, ERR_INVALID, "the parameters of CLUSTER LOCK are texts");
+			return err_set(e, ERR_INVALID, "CLUSTER LOCK parameters must be strings");
 	}
 	return 0;
 }

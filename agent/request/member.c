@@ -282,7 +282,7 @@ static void reply_json(struct job *job, json_t *root)
 	if (text)
 		job_reply(job, slice_str(text));
 	else
-		job_fail(job, ERR_NOMEM, "no memory for the answer");
+		job_fail(job, ERR_NOMEM, "no memory for the response");
 	free(text);
 	json_decref(root);
 }
@@ -300,22 +300,23 @@ static void reply_done(struct job *job)
 static void log_change(const struct job *job)
 {
 	static const char *const done[] = {
-		[MEMBER_ADD] = "is to be a member",	  [MEMBER_PROMOTE] = "is to be a voter",
-		[MEMBER_DEMOTE] = "is to lose its vote",  [MEMBER_REMOVE] = "is to go",
-		[MEMBER_ADDRESS] = "has other addresses", [MEMBER_KEY] = "has a new key",
+		[MEMBER_ADD] = "is being added",	[MEMBER_PROMOTE] = "is being promoted",
+		[MEMBER_DEMOTE] = "is being demoted",	[MEMBER_REMOVE] = "is being removed",
+		[MEMBER_ADDRESS] = "has new addresses", [MEMBER_KEY] = "has a new key",
 	};
 	const struct member_request *r = job->member;
 	const char *by = job->call ? rpc_call_peer(job->call)->name : "this node";
 
 	if (r->op == MEMBER_TOKEN)
-		log_info("members", "'%s' made a join token that is good for %u s", by, r->for_s);
+		log_info("members", "'%s' created a join token valid for %u s", by, r->for_s);
 	else if (r->op == MEMBER_USER_SET)
-		log_info("members", "user '%s' is a %s now, by '%s'", r->name,
+		log_info("members", "user '%s' was given the role %s by '%s'", r->name,
 			 roles_name(r->user_role), by);
 	else if (r->op == MEMBER_USER_DROP)
-		log_info("members", "user '%s' was dropped, by '%s'", r->name, by);
+		log_info("members", "user '%s' was dropped by '%s'", r->name, by);
 	else if (r->op < sizeof done / sizeof done[0] && done[r->op])
-		log_info("members", "%s (node %u) %s, by '%s'", r->name, r->id, done[r->op], by);
+		log_info("members", "%s (node %u) %s, requested by '%s'", r->name, r->id,
+			 done[r->op], by);
 }
 
 static bool is_about_users(const struct member_request *r)
@@ -334,11 +335,10 @@ void member_done(struct job *take_job)
 		reply_done(take_job);
 	} else if (r->status == ERR_SQL && is_about_users(take_job->member)) {
 		job_fail(take_job, ERR_REFUSED,
-			 "'%s' is the last admin: without one nobody could change anything",
+			 "'%s' is the last admin, and the cluster needs at least one",
 			 take_job->member->name);
 	} else if (r->status == ERR_SQL && strstr(r->err.text, "integer overflow")) {
-		job_fail(take_job, ERR_BUSY,
-			 "somebody else changed the members at this moment; try again");
+		job_fail(take_job, ERR_BUSY, "the members were changed concurrently; try again");
 	} else {
 		job_fail_err(take_job, &r->err);
 	}
@@ -362,10 +362,10 @@ static bool may(const struct job *job, struct err *e)
 	if (job->kind == JOB_MEMBER && r->op == MEMBER_USERS && who->role != LINK_ROLE_JOIN)
 		return true;
 	if (job->kind == JOB_JOIN)
-		err_set(e, ERR_AUTH, "joining takes a join token (drover member token)");
+		err_set(e, ERR_AUTH, "joining requires a join token (drover member token)");
 	else
 		err_set(e, ERR_AUTH,
-			"user '%s' is not an admin: members and users are changed by admins",
+			"user '%s' is not an admin; only admins can change members and users",
 			who->name);
 	return false;
 }
@@ -380,8 +380,8 @@ static bool may_join(struct job *job)
 	    level == VERSION_FEATURES_FIRST || job->member->understands >= level)
 		return true;
 	job_fail(job, ERR_REFUSED,
-		 "the cluster is at feature level %u, which takes drover %s or later: install that "
-		 "there and join again; nothing was changed",
+		 "the cluster is at feature level %u, which requires drover %s or later; upgrade "
+		 "the node and join again; nothing was changed",
 		 level, announcement_since(level));
 	return false;
 }
@@ -466,7 +466,7 @@ void member_call(struct job *take_job)
 	}
 	if (job->kind == JOB_JOIN && job->member->op != MEMBER_ADD &&
 	    job->member->op != MEMBER_REMOVE) {
-		job_fail(job, ERR_INVALID, "joining is adding a node, or taking it back");
+		job_fail(job, ERR_INVALID, "a join request can only add a node or undo that");
 		return;
 	}
 	if (job->member->op == MEMBER_LIST || job->member->op == MEMBER_USERS) {
@@ -502,7 +502,7 @@ static struct job *own_job(struct service *svc, const struct member_request *r)
 	job->member = calloc(1, sizeof *job->member);
 	loop_view(svc->loop, META_GROUP, &v);
 	if (!job->member || v.role != RAFT_LEADER || !v.ready) {
-		job_fail(job, ERR_NOT_LEADER, "this node does not lead");
+		job_fail(job, ERR_NOT_LEADER, "this node is not the leader");
 		return NULL;
 	}
 	*job->member = *r;

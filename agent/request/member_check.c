@@ -42,22 +42,22 @@ static bool is_settled(const struct member_view *v, uint32_t id, struct err *e)
 		const struct member_row *row = find(v, other);
 		if (!v->kept && other != 0)
 			no(e, ERR_REFUSED,
-			   "%s has other members than the agent.ini of this node says (node %u): "
-			   "put "
-			   "the [peer]s of agent.ini right, restart the node, and try again",
+			   "the members of %s differ from this node's agent.ini (node %u); correct "
+			   "its [peer] sections, restart the node and try again",
 			   group, other);
 		else if (other == 0)
 			no(e, ERR_BUSY,
-			   "a change is under way: %s has not committed it yet; try again soon",
+			   "a membership change is in progress: %s has not committed it yet; try "
+			   "again",
 			   group);
 		else
 			no(e, ERR_REFUSED,
-			   "a change is under way: %s %s %s; wait until it is done (drover member "
-			   "list), or turn it back (drover member remove %s)",
+			   "a membership change is in progress: %s %s %s; wait for it to finish "
+			   "(drover member list) or undo it (drover member remove %s)",
 			   group,
-			   row && row->role == MEMBER_REMOVED ? "has not let go yet of"
-							      : "is still taking in",
-			   row ? row->name : "a node that was removed", row ? row->name : "NODE");
+			   row && row->role == MEMBER_REMOVED ? "is still removing"
+							      : "is still adding",
+			   row ? row->name : "a removed node", row ? row->name : "NODE");
 		return false;
 	}
 	return true;
@@ -84,14 +84,14 @@ static bool has_quorum(const struct member_view *v, uint32_t id, enum member_rol
 					      row->name);
 	}
 	if (voters == 0) {
-		no(e, ERR_REFUSED, "it is the last voter: without it nobody could commit anything");
+		no(e, ERR_REFUSED, "it is the last voter, and the cluster needs at least one");
 		return false;
 	}
 	if (up >= voters / 2 + 1)
 		return true;
 	no(e, ERR_REFUSED,
-	   "there would be no quorum: of the %u voters there would then be, %u must answer, but "
-	   "%s %s not; bring %s back first",
+	   "there would be no quorum: of the resulting %u voters, %u must respond, but %s %s not; "
+	   "bring %s back first",
 	   voters, voters / 2 + 1, down, strchr(down, ',') ? "do" : "does",
 	   strchr(down, ',') ? "them" : "it");
 	return false;
@@ -110,7 +110,7 @@ static bool address_is_free(const struct member_view *v, const struct member_req
 		else if (strcmp(row->peer, r->rpc) == 0 || strcmp(row->rpc, r->rpc) == 0)
 			used = r->rpc;
 		if (used) {
-			no(e, ERR_REFUSED, "the address %s is that of %s", used, row->name);
+			no(e, ERR_REFUSED, "the address %s is used by %s", used, row->name);
 			return false;
 		}
 	}
@@ -124,21 +124,18 @@ static enum member_verdict check_identity(const struct member_view *v,
 		const struct member_row *row = &v->rows[i];
 		bool removed = row->role == MEMBER_REMOVED;
 		if (memcmp(row->key, r->key, sizeof row->key) == 0)
-			return no(
-				e, ERR_REFUSED,
-				removed ? "its key was that of %s, which was removed: a node "
-					  "that comes back is a new one, with an empty folder and "
-					  "a new key"
-					: "its key is that of %s",
-				row->name);
-		if (row->id == r->id)
 			return no(e, ERR_REFUSED,
-				  "the id %u %s that of %s; ids are never used again", r->id,
-				  removed ? "was" : "is", row->name);
+				  removed ? "its key belonged to the removed node %s; add it as a "
+					    "new node, with an empty directory and a new key"
+					  : "its key is used by %s",
+				  row->name);
+		if (row->id == r->id)
+			return no(e, ERR_REFUSED, "the id %u %s used by %s; ids are never reused",
+				  r->id, removed ? "was" : "is", row->name);
 		if (strcasecmp(row->name, r->name) == 0)
 			return no(e, ERR_REFUSED,
-				  "the name %s %s that of node %u; take another, names are never "
-				  "used again",
+				  "the name %s %s used by node %u; choose another, names are never "
+				  "reused",
 				  row->name, removed ? "was" : "is", row->id);
 	}
 	return MEMBER_GO;
@@ -154,13 +151,13 @@ static bool has_room(const struct member_view *v, enum conf_role role, struct er
 	}
 	if (role != CONF_REPLICA && members >= RAFT_PEERS_MAX)
 		no(e, ERR_REFUSED,
-		   "there are %u members, voters and learners together, and no more "
-		   "can be; remove one first, or add a replica",
+		   "the cluster is at its limit of %u voters and learners; remove one first, or "
+		   "add a replica",
 		   members);
 	else if (nodes >= CONF_NODES_MAX)
-		no(e, ERR_REFUSED, "there are %u nodes, and no more can be", nodes);
+		no(e, ERR_REFUSED, "the cluster is at its limit of %u nodes", nodes);
 	else if (v->rows_n >= MEMBER_ROWS_MAX)
-		no(e, ERR_REFUSED, "%zu nodes have been members by now, and no more can be",
+		no(e, ERR_REFUSED, "the cluster is at its limit of %zu past and present members",
 		   v->rows_n);
 	else
 		return true;
@@ -188,7 +185,7 @@ static enum member_verdict check_add(const struct member_view *v, struct member_
 	if (r->id == 0)
 		r->id = highest + 1;
 	if (r->id > UINT16_MAX)
-		return no(e, ERR_REFUSED, "all ids up to %d were given out", UINT16_MAX);
+		return no(e, ERR_REFUSED, "all ids up to %d have been used", UINT16_MAX);
 	if (!r->name[0])
 		snprintf(r->name, sizeof r->name, "n%u", r->id);
 	if (check_identity(v, r, e) != MEMBER_GO || !address_is_free(v, r, e) ||
@@ -206,13 +203,11 @@ static enum member_verdict check_role(const struct member_view *v, const struct 
 		return MEMBER_DONE_ALREADY;
 	if (row->role == MEMBER_REMOVED)
 		return no(e, ERR_REFUSED,
-			  "%s was removed; a node that comes back is a new one "
-			  "(drover member add)",
-			  row->name);
+			  "%s was removed; add it as a new node (drover member add)", row->name);
 	if (row->role == MEMBER_REPLICA && role != MEMBER_REMOVED)
 		return no(e, ERR_REFUSED,
-			  "%s is a replica: it follows by streaming and has no part "
-			  "in the log's groups; add another node as a member",
+			  "%s is a replica and does not take part in consensus; add another node "
+			  "as a member",
 			  row->name);
 	if (!is_settled(v, row->id, e))
 		return MEMBER_NOT;
@@ -234,12 +229,11 @@ static enum member_verdict check_key(const struct member_view *v, const struct m
 	for (size_t i = 0; i < v->rows_n; i++) {
 		const struct member_row *other = &v->rows[i];
 		if (memcmp(other->key, r->key, sizeof other->key) == 0)
-			return no(e, ERR_REFUSED, "this key is that of %s", other->name);
+			return no(e, ERR_REFUSED, "this key is used by %s", other->name);
 		if (other->role != MEMBER_REMOVED && other->role != MEMBER_REPLICA &&
 		    other->id != v->self && !v->up(v->ctx, other->id))
 			return no(e, ERR_UNREACHABLE,
-				  "%s does not answer, and would not know the new key when it "
-				  "comes back: start it first",
+				  "%s is not responding and would miss the new key; start it first",
 				  other->name);
 	}
 	return MEMBER_GO;
@@ -275,6 +269,6 @@ enum member_verdict member_check(const struct member_view *v, struct member_requ
 	case MEMBER_KEY:
 		return check_key(v, row, r, e);
 	default:
-		return no(e, ERR_UNSUPPORTED, "this agent does not know such a change");
+		return no(e, ERR_UNSUPPORTED, "unknown kind of membership change");
 	}
 }

@@ -73,7 +73,7 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 		break;
 	case NAMESPACE_CREATE:
 		if (strcasecmp(s->name, "system") == 0 || strcasecmp(s->name, "temp") == 0) {
-			job_fail(job, ERR_REFUSED, "'%s' means something else in SQL", s->name);
+			job_fail(job, ERR_REFUSED, "'%s' is a reserved name in SQL", s->name);
 			return;
 		}
 		ok = rewrite(job,
@@ -83,7 +83,7 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 		break;
 	case NAMESPACE_DROP:
 		if (strcasecmp(s->name, "main") == 0) {
-			job_fail(job, ERR_REFUSED, "namespace 'main' is always there");
+			job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
 			return;
 		}
 		if (!s->if_clause &&
@@ -149,10 +149,9 @@ static int check_hidden(struct job *job, struct slice sql, bool *ret_any, struct
 
 	if (job_role(job) != LINK_ROLE_NODE &&
 	    private_temporary(sql, local ? local->temporary : NULL))
-		return err_set(
-			e, ERR_AUTH,
-			"a temporary table can only be used by the MySQL session that created "
-			"it, under the name that it gave");
+		return err_set(e, ERR_AUTH,
+			       "a temporary table can only be used by the MySQL session that "
+			       "created it, under its original name");
 	*ret_any = job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE ||
 		   (local && local->own_tables && !private_named(sql, is_others, job));
 	return 0;
@@ -186,11 +185,10 @@ int namespaces_resolve(struct job *job, struct err *e)
 	if (rc == 0 && writes_home && namespace[0] &&
 	    (strlen(namespace) != home.n ||
 	     strncasecmp(namespace, (const char *)home.p, home.n) != 0))
-		rc = err_set(
-			e, ERR_INVALID,
-			"a transaction stays inside one namespace: this changes a table of %.*s "
-			"and names %s; qualify the table if it is in %s",
-			(int)home.n, (const char *)home.p, namespace, namespace);
+		rc = err_set(e, ERR_INVALID,
+			     "a transaction cannot span namespaces: this one changes a table in "
+			     "%.*s and uses %s; qualify the table if it is in %s",
+			     (int)home.n, (const char *)home.p, namespace, namespace);
 	if (rc == 0 && known.missing && !job->resolved)
 		rc = 1;
 	if (rc == 0) {

@@ -37,7 +37,7 @@ int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, stru
 	struct neighbours *nb = calloc(1, sizeof *nb);
 
 	if (!nb)
-		return err_set(e, ERR_NOMEM, "no memory for what other nodes say");
+		return err_set(e, ERR_NOMEM, "no memory for the status of other nodes");
 	nb->service = svc;
 	pthread_mutex_init(&nb->lock, NULL);
 	for (size_t i = 0; i < NEIGHBOURS_MAX; i++)
@@ -97,10 +97,10 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 static void report_recovery(struct service *svc, uint32_t by, uint64_t incarnation)
 {
 	problem_found(svc->problems, PROBLEM_INCOMPATIBLE, by, FRESH_MS,
-		      "stop this node and the others that were given up; if the recovery was a "
-		      "mistake, stop the recovered node instead",
+		      "stop this node and the others that the recovery removed; if the recovery "
+		      "was a mistake, stop the recovered node instead",
 		      "droverd recover has made node %u a separate cluster (incarnation %llu), "
-		      "which does not get the writes of this one",
+		      "which does not receive this cluster's writes",
 		      by, (unsigned long long)incarnation);
 }
 

@@ -31,7 +31,7 @@ static int folder(struct worker *w, uint32_t group, char *ret_dir, size_t size, 
 		return rc;
 	char *copy = strdup(ret_dir);
 	if (!copy)
-		return err_set(e, ERR_NOMEM, "no memory for a folder's name");
+		return err_set(e, ERR_NOMEM, "no memory for a directory name");
 	if (w->dirs[group])
 		reader_forget_dir(w->reader, w->dirs[group]);
 	free(w->dirs[group]);
@@ -331,7 +331,7 @@ void pool_work(struct worker *w, struct job **jobs, size_t n)
 	case JOB_BARRIER:
 	case JOB_TRANSFER:
 	case JOB_SNAPSHOT:
-		job_fail(job, ERR_INVALID, "not a job for readers");
+		job_fail(job, ERR_INVALID, "not a read request");
 		break;
 	}
 }

@@ -148,7 +148,8 @@ static void call_chunk(struct service *svc, struct rpc_call *call)
 	if (chunks)
 		chunks->take(chunks->ctx, call);
 	else
-		rpc_reply(call, ERR_UNSUPPORTED, slice_str("this node keeps no contents of files"));
+		rpc_reply(call, ERR_UNSUPPORTED,
+			  slice_str("this node does not store file contents"));
 }
 
 void service_add_metrics(struct service *svc, struct metrics_source source)
@@ -174,13 +175,13 @@ static void transferred(void *ctx, enum raft_refusal refused, const struct err *
 		job_fail(job, ERR_REFUSED, "node %u is not another voter of this group",
 			 job->target);
 	else if (refused == RAFT_REFUSED_TRANSFERRING)
-		job_fail(job, ERR_BUSY, "leadership is being handed over already");
+		job_fail(job, ERR_BUSY, "a leadership transfer is already in progress");
 	else if (svc->replica)
 		job_fail_not_leader(job);
 	else if (!loop_ready(svc->loop))
 		job_fail(job, ERR_NOT_LEADER, REJOINING);
 	else
-		job_fail(job, ERR_NOT_LEADER, "this node does not lead the group");
+		job_fail(job, ERR_NOT_LEADER, "this node is not the leader of the group");
 }
 
 void service_transfer(struct job *take_job)
@@ -230,10 +231,10 @@ static void route_step(struct job *job)
 
 	if (!service_may_write(job)) {
 		if (job->sql.flags & SQL_LOCK) {
-			job_fail(job, ERR_AUTH,
-				 "user '%s' may only read, and a SELECT that locks rows would keep "
-				 "others from writing them",
-				 job_user(job));
+			job_fail(
+				job, ERR_AUTH,
+				"user '%s' may only read, and a locking SELECT would block writers",
+				job_user(job));
 			return;
 		}
 		job->sql.mode = SQL_READ;
@@ -278,8 +279,7 @@ void service_route(struct job *job)
 	if (!namespace_list_find(job->service->namespace_list, job->sql.namespace, &row)) {
 		if (job->resolved) {
 			job_fail(job, ERR_NOT_FOUND,
-				 "no namespace '%.*s' (CREATE NAMESPACE makes one, SHOW NAMESPACES "
-				 "lists them)",
+				 "no namespace '%.*s' (see SHOW NAMESPACES and CREATE NAMESPACE)",
 				 (int)job->sql.namespace.n, (const char *)job->sql.namespace.p);
 			return;
 		}
@@ -297,8 +297,8 @@ void service_route(struct job *job)
 	if (!job->local || !job->local->authorized)
 		job->sql.denied |= PRIVILEGES_OF_SQL & ~privileges;
 	if (!privileges && !reads_nothing(job))
-		job_fail(job, ERR_AUTH, "user '%s' has no rights in namespace %s", job_user(job),
-			 row.name);
+		job_fail(job, ERR_AUTH, "user '%s' has no privileges on namespace %s",
+			 job_user(job), row.name);
 	else if (job->sql.step != SQL_STEP_NONE)
 		route_step(job);
 	else if (job->sql.mode == SQL_WRITE)
@@ -347,9 +347,7 @@ void service_sql(struct job *job)
 	int rc = 0;
 
 	if (job_body(job).n > job->service->conf->request_bytes) {
-		job_fail(job, ERR_LIMIT,
-			 "the request is larger than request_mb in agent.ini allows; send it in "
-			 "parts");
+		job_fail(job, ERR_LIMIT, "the request exceeds request_mb in agent.ini; split it");
 		return;
 	}
 	if (!sql_request_decode(job_body(job), &job->sql)) {
@@ -369,7 +367,7 @@ void service_sql(struct job *job)
 		job_fail_err(job, &e);
 	else if (ns.verb != NAMESPACE_NONE && job->sql.step != SQL_STEP_NONE)
 		job_fail(job, ERR_UNSUPPORTED,
-			 "CREATE, DROP and SHOW NAMESPACES do not go into a transaction");
+			 "CREATE, DROP and SHOW NAMESPACES are not allowed in a transaction");
 	else if (ns.verb != NAMESPACE_NONE)
 		namespaces_run(job, &ns);
 	else if (job->sql.statements_n == 1 && job->sql.step == SQL_STEP_NONE &&
@@ -441,7 +439,7 @@ static void call_fault(struct service *svc, struct rpc_call *call)
 	char *body = list ? json_dumps(list, JSON_COMPACT) : NULL;
 
 	if (rc == 0 && !body)
-		rc = err_set(&e, ERR_NOMEM, "no memory for the answer");
+		rc = err_set(&e, ERR_NOMEM, "no memory for the response");
 	rpc_reply(call, rc, slice_str(rc ? e.text : body));
 	free(body);
 	json_decref(list);
@@ -455,7 +453,7 @@ static void reply_snapshot(void *ctx, struct slice body)
 		rpc_reply(call, 0, body);
 	else
 		rpc_reply(call, ERR_BUSY,
-			  slice_str("too many requests for snapshots wait; try again"));
+			  slice_str("too many snapshot requests are queued; try again"));
 }
 
 /* A snapshot contains all data, so only admins and member nodes may have it. */
@@ -469,7 +467,7 @@ static bool may_snapshot(struct service *svc, struct rpc_call *call)
 	    (who->role == LINK_ROLE_NODE && member_list_find(svc->members, who->node_id, &row) &&
 	     row.role != MEMBER_REMOVED))
 		return true;
-	rpc_reply(call, ERR_AUTH, slice_str("snapshots are for admins"));
+	rpc_reply(call, ERR_AUTH, slice_str("only admins can request snapshots"));
 	return false;
 }
 
@@ -485,18 +483,19 @@ static bool may_call(struct rpc_call *call)
 	if (roles_may_call(who->role, method))
 		return true;
 	if (!roles_may_call(LINK_ROLE_ADMIN, method) && !roles_may_call(LINK_ROLE_JOIN, method)) {
-		rpc_reply(call, ERR_UNSUPPORTED, slice_str("this agent does not know the method"));
+		rpc_reply(call, ERR_UNSUPPORTED,
+			  slice_str("this agent does not support the method"));
 		return false;
 	}
 	if (who->role == LINK_ROLE_JOIN)
-		snprintf(text, sizeof text,
-			 "a join token is good for joining, and for nothing else");
+		snprintf(text, sizeof text, "a join token can only be used to join");
 	else
-		snprintf(text, sizeof text, "'%s' is a %s, and this is for %s", who->name,
-			 roles_name(who->role), method == RPC_JOIN ? "join tokens" : "admins");
+		snprintf(text, sizeof text, "'%s' has the role %s, but this request is only for %s",
+			 who->name, roles_name(who->role),
+			 method == RPC_JOIN ? "join tokens" : "admins");
 	if (log_allowed(&limit, &left_out))
-		log_warn("net", "refused request %u of '%s' (%s) (%llu more like it)", method,
-			 who->name, roles_name(who->role), (unsigned long long)left_out);
+		log_warn("net", "refused request %u from '%s' (%s) (%llu similar suppressed)",
+			 method, who->name, roles_name(who->role), (unsigned long long)left_out);
 	rpc_reply(call, ERR_AUTH, slice_str(text));
 	return false;
 }

@@ -171,8 +171,8 @@ void sessions_judge(struct sessions *list, struct users *users)
 		s->admitted = s->admitted && !out;
 		if (out)
 			log_info(s->protocol,
-				 "the connection of '%s' from %s is closed: his password or rights "
-				 "have changed",
+				 "closed the connection of '%s' from %s: the password or "
+				 "privileges changed",
 				 s->user, s->host);
 		pthread_mutex_unlock(&s->lock);
 		if (out)

@@ -110,7 +110,7 @@ static int look(const struct sight *s, uint32_t group, struct log_entry *entry, 
 	int rc = 0;
 
 	if (!record_head_decode(entry->payload, &head))
-		return err_set(e, ERR_CORRUPT, "entry %llu does not decode",
+		return err_set(e, ERR_CORRUPT, "entry %llu cannot be decoded",
 			       (unsigned long long)entry->index);
 	if (head.form != RECORD_FORM_BATCH)
 		return 0;

@@ -25,10 +25,11 @@ void slow_look(const struct job *job)
 	sql_cursor_next(&cursor, &first);
 	size_t shown = session_shown((const char *)first.text.p, first.text.n);
 	if (left_out)
-		snprintf(more, sizeof more, " (%llu more like it)", (unsigned long long)left_out);
+		snprintf(more, sizeof more, " (%llu similar suppressed)",
+			 (unsigned long long)left_out);
 	struct slice ns = job->sql.namespace.n ? job->sql.namespace : slice_str("main");
 	log_warn("sql", "a statement of '%s' in %.*s took %.1f s%s%s: %.*s%s", job_user(job),
 		 (int)ns.n, (const char *)ns.p, (double)r->took_us / 1e6,
-		 r->wrote ? ", while other writes waited" : "", more, (int)shown,
+		 r->wrote ? ", blocking other writes" : "", more, (int)shown,
 		 (const char *)first.text.p, shown < first.text.n ? " ..." : "");
 }

@@ -28,7 +28,7 @@ static void gather_end(struct gather *g)
 	else if (text)
 		job_reply(g->job, slice_str(text));
 	else
-		job_fail(g->job, ERR_NOMEM, "no memory for the answer");
+		job_fail(g->job, ERR_NOMEM, "no memory for the response");
 	free(text);
 	json_decref(g->list);
 	pthread_mutex_destroy(&g->lock);

@@ -346,7 +346,7 @@ static void reply_json(struct job *job, json_t *root)
 	if (text)
 		job_reply(job, slice_str(text));
 	else
-		job_fail(job, ERR_NOMEM, "no memory for the answer");
+		job_fail(job, ERR_NOMEM, "no memory for the response");
 	free(text);
 	json_decref(root);
 }
@@ -369,7 +369,7 @@ void status_answer_namespaces(struct service *svc, struct job *take_job)
 
 	if (namespace_list_list(svc->namespace_list, &rows, &rows_n) < 0) {
 		json_decref(list);
-		job_fail(take_job, ERR_NOMEM, "no memory for the answer");
+		job_fail(take_job, ERR_NOMEM, "no memory for the response");
 		return;
 	}
 	for (size_t i = 0; i < rows_n; i++)
@@ -427,7 +427,7 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 	entries = calloc(want + 1, sizeof *entries);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	if (!entries)
-		rc = err_set(&e, ERR_NOMEM, "no memory for the answer");
+		rc = err_set(&e, ERR_NOMEM, "no memory for the response");
 	else if (want > 0)
 		rc = wal_read(svc->wal, take_job->group, from, (size_t)want,
 			      take_job->bytes_max < WAL_BYTES_MAX ? take_job->bytes_max
@@ -476,13 +476,13 @@ void status_answer_digest(struct service *svc, struct job *take_job)
 		job_reply(take_job, buf_slice(&b));
 	else if (shard_applied(svc->shards->of[take_job->group]) < take_job->index)
 		job_fail(take_job, ERR_TIMEOUT,
-			 "this node has applied up to %llu, not yet the mark at %llu",
+			 "this node has applied up to %llu and has not reached the mark at %llu",
 			 (unsigned long long)shard_applied(svc->shards->of[take_job->group]),
 			 (unsigned long long)take_job->index);
 	else
 		job_fail(take_job, ERR_BUSY,
-			 "the digest at %llu is still being computed, or was "
-			 "not asked for while this node ran",
+			 "the digest at %llu is still being computed, or was requested before this "
+			 "node started",
 			 (unsigned long long)take_job->index);
 	buf_done(&b);
 }

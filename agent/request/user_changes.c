@@ -26,7 +26,7 @@ void user_changes_list(struct job *take_job)
 	if (text)
 		job_reply(take_job, slice_str(text));
 	else
-		job_fail(take_job, ERR_NOMEM, "no memory for the answer");
+		job_fail(take_job, ERR_NOMEM, "no memory for the response");
 	free(text);
 	json_decref(list);
 	free(rows);
@@ -75,7 +75,7 @@ int user_changes_write(struct job *job, struct err *e)
 	else if (r->op == MEMBER_USER_DROP && !there)
 		rc = err_set(e, ERR_NOT_FOUND, "there is no user '%s' (drover user list)", r->name);
 	else if (r->op == MEMBER_USER_SET && !there && n >= CONF_USERS_MAX)
-		rc = err_set(e, ERR_LIMIT, "there are %zu users, and no more can be", n);
+		rc = err_set(e, ERR_LIMIT, "the cluster is at its limit of %zu users", n);
 	if (rc == 0) {
 		struct conf_user user = {.role = r->user_role};
 		memcpy(user.name, r->name, sizeof user.name);

@@ -23,7 +23,7 @@ static void put_mail(struct shard *s, const struct shard_mail *m)
 	struct err e;
 
 	if (!copy) {
-		err_set(&e, ERR_NOMEM, "no memory for what consensus told %s", s->name);
+		err_set(&e, ERR_NOMEM, "no memory for consensus updates of %s", s->name);
 		agent_fatal("store", &e);
 	}
 	*copy = *m;
@@ -171,7 +171,7 @@ void shard_store_failed(struct shard *s, const struct err *e)
 	if (e->code != ERR_DISK_FULL && e->code != ERR_NOMEM)
 		agent_fatal("store", e);
 	if (log_allowed(&limit, &left_out))
-		log_error("store", "%s: %s; writes wait, trying again every second", s->name,
+		log_error("store", "%s: %s; writes are blocked, retrying every second", s->name,
 			  e->text);
 	MARK(shard_stalls_on_a_full_disk);
 	shard_take_back(s);
@@ -215,8 +215,8 @@ static void serve_waiting(struct shard *s)
 			job_ready(job);
 		else if (sql && s->stalled_until_ms != 0) /* other nodes have the data */
 			job_fail(job, ERR_STALE,
-				 "the disk of node %s is full: it cannot take in what this read "
-				 "must show; make room in %s there",
+				 "the disk of node %s is full, so it cannot apply the entries that "
+				 "this read needs; free some space in %s",
 				 s->all->conf->name, s->all->conf->data);
 		else if (!sweep || now < job->deadline_ms)
 			job_list_add(&still, job);
@@ -224,8 +224,8 @@ static void serve_waiting(struct shard *s)
 			job_ready(job);
 		else
 			job_fail(job, ERR_TIMEOUT,
-				 "this node has applied %s up to %llu, the read needs %llu, and "
-				 "the deadline passed",
+				 "timed out: this node has applied %s up to %llu, but the read "
+				 "needs %llu",
 				 s->name, (unsigned long long)s->applied,
 				 (unsigned long long)job->index);
 	}
@@ -242,7 +242,7 @@ static void drop_later(struct shard *s, uint64_t ns)
 	uint64_t *more = realloc(s->drops, (s->drops_n + 1) * sizeof *more);
 
 	if (!more) {
-		log_warn("store", "%s: files of a dropped namespace stay until the next start",
+		log_warn("store", "%s: files of a dropped namespace remain until the next start",
 			 s->name);
 		return;
 	}
@@ -263,7 +263,7 @@ static void drop(struct shard *s, uint64_t ns)
 	int rc = store_drop(s->store, ns, &e);
 	if (rc == ERR_DISK_FULL || rc == ERR_NOMEM) {
 		log_warn("store",
-			 "%s: files of a dropped namespace cannot be removed yet: %s; trying again",
+			 "%s: cannot remove the files of a dropped namespace yet: %s; retrying",
 			 s->name, e.text);
 		MARK(drop_waits_for_room);
 		drop_later(s, ns);

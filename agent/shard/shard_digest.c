@@ -218,7 +218,7 @@ int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)
 	size_t n = store_namespaces(s->store, ids, NAMESPACE_LIST_MAX);
 
 	if (atomic_load(&s->digests_begun) >= DIGESTS_KEPT)
-		return err_set(e, ERR_BUSY, "%d others are being computed", DIGESTS_KEPT);
+		return err_set(e, ERR_BUSY, "%d other digests are being computed", DIGESTS_KEPT);
 	if (n > NAMESPACE_LIST_MAX) /* some are dropped, but their files still exist */
 		return err_set(e, ERR_BUSY, "files of dropped namespaces are not removed yet");
 	struct digest_work *w = calloc(1, sizeof *w + n * sizeof w->snapshots[0]);
@@ -245,7 +245,7 @@ int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)
 		/* After a restart, entries are applied again that the files already contain. */
 		if (rc == 0 && seen > index) {
 			reader_snapshot_free(snapshot);
-			rc = err_set(e, ERR_REFUSED, "the data is past it: at %llu",
+			rc = err_set(e, ERR_REFUSED, "the data has already advanced to %llu",
 				     (unsigned long long)seen);
 			break;
 		}

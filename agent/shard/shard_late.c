@@ -35,12 +35,11 @@ uint64_t shard_look_at_late(struct shard *s)
 		return (s->late_ms + LOOK_MS) * 1000;
 	s->late_ms = s->inflight ? now_ms : 0;
 	for (struct batch *b = s->inflight; b; b = b->next) {
-		answer_late(
-			&b->writes, now_ms, ERR_UNKNOWN_OUTCOME,
-			"no majority has acknowledged it in time; it is in the log, and may yet "
-			"be committed");
+		answer_late(&b->writes, now_ms, ERR_UNKNOWN_OUTCOME,
+			    "no majority acknowledged the write in time; it is in the log and may "
+			    "still be committed");
 		answer_late(&b->others, now_ms, ERR_TIMEOUT,
-			    "what it saw was not acknowledged by a majority in time");
+			    "no majority acknowledged the data it read in time");
 	}
 	return s->inflight ? (now_ms + LOOK_MS) * 1000 : UINT64_MAX;
 }

@@ -41,8 +41,7 @@ static void gone(void *ctx, const struct namespace_list_row *row)
 	/* Do it before group 0's own files record the drop: after a crash in between, this node
 	 * would not learn of it again. */
 	if (store_mark_dropped(store, row->id, &e) < 0)
-		log_warn("store",
-			 "namespace %llu was dropped, which cannot be written down yet: %s",
+		log_warn("store", "cannot record yet that namespace %llu was dropped: %s",
 			 (unsigned long long)row->id, e.text);
 	shard_drop(s->all->of[row->group], row->id);
 }
@@ -54,9 +53,9 @@ static _Noreturn void cannot_read(struct shard *s, const struct err *why)
 
 	if (why->code == ERR_SQL)
 		err_set(&e, ERR_SQL,
-			"%.200s: an older version of drover made these data, and this one cannot "
-			"read them. Nothing was changed. Start and stop the old version in order, "
-			"then fill a new cluster from its files: drover restore "
+			"%.200s: this data was written by an older version of drover and cannot be "
+			"read. Nothing was changed. Start the old version and stop it cleanly, "
+			"then restore its files into a new cluster: drover restore "
 			"%s/group-N/ns-N.db -d NAMESPACE",
 			why->text, s->all->conf->data);
 	agent_fatal("meta", &e);

@@ -108,7 +108,7 @@ int shard_install(struct shard *s, const char *whole_dir, const struct manifest 
 		i->whole_dir = strdup(whole_dir);
 	if (!i || !i->whole_dir) {
 		shard_free_install(i);
-		return err_set(e, ERR_NOMEM, "no memory to put a snapshot in place");
+		return err_set(e, ERR_NOMEM, "no memory to install a snapshot");
 	}
 	int rc = manifest_copy(&i->m, m, e);
 	if (rc < 0) {
@@ -154,8 +154,7 @@ uint64_t shard_install_now(struct shard *s)
 		uint64_t now_ms = clock_mono_ms();
 		if (s->install_said_ms == 0 || now_ms >= s->install_said_ms + SAY_AGAIN_MS) {
 			log_error("snapshot",
-				  "%s: cannot put the snapshot in place: %s; trying again every "
-				  "second",
+				  "%s: cannot install the snapshot: %s; retrying every second",
 				  s->name, e.text);
 			s->install_said_ms = now_ms;
 		}
@@ -166,7 +165,7 @@ uint64_t shard_install_now(struct shard *s)
 		agent_fatal("snapshot", &e);
 	if (shard_keep_own(s, &e) < 0)
 		agent_fatal("snapshot", &e);
-	log_info("snapshot", "%s: the snapshot at %llu is in place", s->name,
+	log_info("snapshot", "%s: installed the snapshot at %llu", s->name,
 		 (unsigned long long)index);
 	shard_free_install(s->install);
 	s->install = NULL;

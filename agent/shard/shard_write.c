@@ -15,8 +15,7 @@
 #define BATCH_MAX 512
 #define GATHER_US 1000
 /* Arguments: the node's name and its data folder. */
-#define DISK_FULL_TEXT \
-	"the disk of node %s is full: make room in %s there, then it takes writes again by itself"
+#define DISK_FULL_TEXT "the disk of node %s is full; free some space in %s and writes will resume"
 
 static size_t batch_max(const struct shard *s)
 {
@@ -136,7 +135,7 @@ static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
 		if (now >= job->deadline_ms) {
 			bool was_first = job == first;
 			MARK(write_waited_too_long);
-			job_fail(job, ERR_TIMEOUT, "waited for its turn until its deadline");
+			job_fail(job, ERR_TIMEOUT, "the request timed out in the write queue");
 			if (was_first)
 				break;
 			continue;
@@ -389,8 +388,7 @@ void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_
 		else if (index == 0)
 			job_fail_not_leader(job);
 		else
-			job_fail(job, ERR_UNKNOWN_OUTCOME,
-				 "leadership was lost with this write under way");
+			job_fail(job, ERR_UNKNOWN_OUTCOME, "leadership was lost during this write");
 	}
 	for (struct job *job; (job = job_list_take(&b->others));)
 		job_fail_not_leader(job);
@@ -455,7 +453,7 @@ void shard_lose_leadership(struct shard *s)
 	s->leader = false;
 	s->ready = false;
 	s->fence = false;
-	store_transactions_end(s->store, "the node that it was open on has ceased to lead");
+	store_transactions_end(s->store, "its node lost leadership");
 	if (any)
 		shard_take_back(s);
 	while (s->inflight) {
@@ -463,9 +461,9 @@ void shard_lose_leadership(struct shard *s)
 		struct batch *b = s->inflight;
 		s->inflight = b->next;
 		for (struct job *job; (job = job_list_take(&b->writes));)
-			job_fail(job, ERR_UNKNOWN_OUTCOME,
-				 "leadership was lost with this write under way; it may yet be "
-				 "committed");
+			job_fail(
+				job, ERR_UNKNOWN_OUTCOME,
+				"leadership was lost during this write; it may still be committed");
 		for (struct job *job; (job = job_list_take(&b->others));)
 			job_fail_not_leader(job);
 		shard_free_batch(b);

@@ -127,7 +127,7 @@ int snapshot_place(const struct snapshot_home *h, uint32_t group, struct store *
 	MARK(snapshot_installed);
 	/* If it cannot be removed now, the next start does it. */
 	if (disk_remove_folder(d, old, &why) < 0)
-		log_warn("snapshot", "the folder that the data was in stays for now: %s", why.text);
+		log_warn("snapshot", "cannot remove the old data directory yet: %s", why.text);
 	return 0;
 }
 
@@ -191,18 +191,18 @@ int snapshot_place_start(const struct snapshot_home *h, uint32_t group, struct s
 	whole_path(h, group, base, path, sizeof path);
 	int rc = manifest_load(&m, h->disk, path, e);
 	if (rc == ERR_NOT_FOUND)
-		return err_set(
-			e, ERR_CORRUPT,
-			"group %s: the log begins behind entry %" PRIu64
-			", but the data holds only what came up to %" PRIu64
-			", and no snapshot in %s/snapshots fills the gap: files are missing or "
-			"were put back from an older copy; to let this node recover from the "
-			"others, remove its whole data folder",
-			core_group_name(group, name, sizeof name), base, durable, h->conf->data);
+		return err_set(e, ERR_CORRUPT,
+			       "group %s: the log starts after entry %" PRIu64
+			       ", but the data ends at %" PRIu64
+			       ", and no snapshot in %s/snapshots fills the gap: files are missing "
+			       "or were restored from an older copy; remove the whole data "
+			       "directory to let this node recover from the others",
+			       core_group_name(group, name, sizeof name), base, durable,
+			       h->conf->data);
 	if (rc < 0)
 		return rc;
 	MARK(snapshot_installed_at_the_start);
-	log_info("snapshot", "%s: putting the snapshot at %" PRIu64 " in place",
+	log_info("snapshot", "%s: installing the snapshot at %" PRIu64,
 		 core_group_name(group, name, sizeof name), base);
 	rc = restore_members(h, group, &m, e);
 	if (rc == 0)

@@ -36,7 +36,7 @@ static void fail(struct snapshot_sink *s, const struct err *why)
 {
 	if (why->code == ERR_CORRUPT && s->opened && !s->bad[0]) {
 		MARK(snapshot_came_damaged);
-		log_warn("snapshot", "%s: asking for another copy", why->text);
+		log_warn("snapshot", "%s: requesting a new copy", why->text);
 		memcpy(s->bad, s->m.id, sizeof s->bad);
 		forget_manifest(s);
 		s->open_at_ms = 0;
@@ -55,8 +55,8 @@ static int has_room(struct snapshot_sink *s, struct err *e)
 	if (left >= need + SINK_SPARE_BYTES)
 		return 0;
 	return err_set(e, ERR_DISK_FULL,
-		       "it takes another %" PRIu64 " MiB, the disk of %s has %" PRIu64
-		       " MiB left, and %u MiB of them must stay: make room there",
+		       "it needs another %" PRIu64 " MiB, the disk of %s has %" PRIu64
+		       " MiB left, and %u MiB are reserved; free some space",
 		       (need >> 20) + 1, s->data, left >> 20, SINK_SPARE_BYTES >> 20);
 }
 
@@ -70,8 +70,8 @@ static int take_manifest(struct snapshot_sink *s, struct slice bytes, struct err
 	if (m.group != s->o.group || m.index < s->o.min_index) {
 		manifest_done(&m);
 		return err_set(e, ERR_PROTOCOL,
-			       "was given a snapshot of group %u at %" PRIu64
-			       ", asked for group %u at %" PRIu64 " or later",
+			       "received a snapshot of group %u at %" PRIu64
+			       ", but requested group %u at %" PRIu64 " or later",
 			       m.group, m.index, s->o.group, s->o.min_index);
 	}
 	forget_manifest(s);
@@ -203,7 +203,7 @@ static int take_chunk(struct snapshot_sink *s, const struct snapshot_chunk *c, s
 		return 0;
 	int rc = snapshot_chunk_unpack(c, &p->raw, e);
 	if (rc == ERR_CORRUPT) {
-		log_warn("snapshot", "%s: asking for it again", e->text);
+		log_warn("snapshot", "%s: requesting it again", e->text);
 		buf_clear(&p->raw);
 		return 0;
 	}

@@ -29,7 +29,7 @@ static void post(struct snapshots *s, const struct snapshots_mail *from)
 	struct err e;
 
 	if (!m) {
-		err_set(&e, ERR_NOMEM, "no memory for what is to be done about snapshots");
+		err_set(&e, ERR_NOMEM, "no memory for snapshot tasks");
 		agent_fatal("snapshot", &e);
 	}
 	*m = *from;
@@ -142,7 +142,7 @@ static void order_add(struct snapshots *s, const struct snapshots_mail *m, uint6
 			    .min_index = m->index,
 			    .term = m->term,
 			    .heard_ms = now};
-	log_info("snapshot", "%s: node %u needs entries that were cut off: offering a snapshot",
+	log_info("snapshot", "%s: node %u needs compacted entries: offering a snapshot",
 		 core_group_name(m->group, name, sizeof name), m->peer);
 }
 
@@ -170,7 +170,7 @@ static void orders_step(struct snapshots *s, uint64_t now)
 			continue;
 		if (now >= o->heard_ms + s->o.conf->silence_ms) {
 			MARK(snapshot_order_given_up);
-			log_info("snapshot", "%s: node %u does not answer the offer",
+			log_info("snapshot", "%s: node %u did not respond to the snapshot offer",
 				 core_group_name(o->group, name, sizeof name), o->peer);
 			order_end(s, o, 0);
 		} else if (now >= o->offer_ms) {
@@ -366,7 +366,7 @@ int snapshots_run(struct snapshots *s, struct err *e)
 	int rc = pthread_create(&s->thread, NULL, run, s);
 
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread for snapshots");
+		return err_sys(e, ERR_IO, rc, "cannot start the snapshot thread");
 	s->running = true;
 	pthread_setname_np(s->thread, "snap-fetch");
 	return snapshot_source_run(s->source, e);

@@ -104,7 +104,7 @@ static void whole(struct snapshots *s, struct fetch *f)
 	snapshot_sink_progress(f->sink, &at);
 	log_info("snapshot",
 		 "%s: fetched the snapshot at %" PRIu64 " from node %u: %" PRIu64 " bytes, %" PRIu64
-		 " of them before, %" PRIu64 " ms",
+		 " of them resumed, %" PRIu64 " ms",
 		 core_group_name(f->group, name, sizeof name), m->index, f->from, at.total_bytes,
 		 at.resumed_bytes, clock_mono_ms() - f->began_ms);
 	for (unsigned i = 0; i < m->members_n && i < RAFT_PEERS_MAX; i++)
@@ -135,8 +135,7 @@ void fetch_taken(struct snapshots *s, uint32_t group, bool wanted, bool have)
 		return;
 	}
 	if (disk_remove_folder(s->o.env->disk, snapshot_sink_dir(f->sink), &e) < 0)
-		log_warn("snapshot", "a snapshot that is not needed stays until the next start: %s",
-			 e.text);
+		log_warn("snapshot", "an unused snapshot remains until the next start: %s", e.text);
 	done(f, have ? snapshot_sink_manifest(f->sink)->index : 0);
 	end(f);
 }
@@ -180,8 +179,7 @@ static void fetch_step(struct snapshots *s, struct fetch *f, uint64_t now_ms)
 		/* The failure may last for hours, such as a full disk on either side. */
 		if (why.code != f->said_code || now_ms >= f->said_ms + SAY_AGAIN_MS) {
 			log_error("snapshot",
-				  "%s: cannot fetch the snapshot: %s; trying again every few "
-				  "seconds",
+				  "%s: cannot fetch the snapshot: %s; retrying every few seconds",
 				  core_group_name(f->group, name, sizeof name), why.text);
 			f->said_code = why.code;
 			f->said_ms = now_ms;

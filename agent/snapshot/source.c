@@ -145,8 +145,8 @@ static void drop_bad(struct snapshot_source *s, uint32_t group, const char *id, 
 	if (!bad)
 		return;
 	MARK(snapshot_copy_found_bad);
-	log_warn("snapshot", "the copy in %s is damaged and is thrown away: %s; look at the disk",
-		 bad->dir, why);
+	log_warn("snapshot", "discarding the damaged copy in %s: %s; check the disk", bad->dir,
+		 why);
 	copy_remove(s, bad);
 }
 
@@ -159,7 +159,7 @@ static void open_or_make(struct snapshot_source *s, const struct snapshot_open *
 	int rc = 0;
 
 	if (o->bad[0])
-		drop_bad(s, o->group, o->bad, "it does not pass its check where it was received");
+		drop_bad(s, o->group, o->bad, "it failed verification on the receiving node");
 	buf_init(&json, MANIFEST_BYTES_MAX);
 	pthread_mutex_lock(&s->lock);
 	struct copy *c = source_newest(s, o->group);
@@ -168,7 +168,7 @@ static void open_or_make(struct snapshot_source *s, const struct snapshot_open *
 		c->read_ms = clock_mono_ms();
 		c->asked = true;
 		if (o->ns != 0 && !manifest_find(&c->m, o->ns))
-			rc = err_set(&e, ERR_NOT_FOUND, "it holds no namespace %" PRIu64, o->ns);
+			rc = err_set(&e, ERR_NOT_FOUND, "it contains no namespace %" PRIu64, o->ns);
 		else
 			rc = manifest_encode(&c->m, &json, &e);
 	} else if (g->why.code != 0) {
@@ -270,7 +270,7 @@ static void answer(struct snapshot_source *s, struct ask *q)
 		read_file(s, &r.read, &b);
 	if (!buf_ok(&b)) {
 		buf_clear(&b);
-		err_set(&e, ERR_NOMEM, "no memory for the answer");
+		err_set(&e, ERR_NOMEM, "no memory for the response");
 		snapshot_failed_put(&b, group, &e);
 	}
 	q->reply(q->ctx, buf_slice(&b));
@@ -373,7 +373,7 @@ int snapshot_source_run(struct snapshot_source *s, struct err *e)
 		rc = pthread_create(&s->copier, NULL, source_run_copies, s);
 	}
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the threads for snapshots");
+		return err_sys(e, ERR_IO, rc, "cannot start the snapshot threads");
 	pthread_setname_np(s->copier, "copies");
 	s->copying = true;
 	return 0;

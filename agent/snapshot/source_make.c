@@ -167,8 +167,8 @@ static int make_room(struct snapshot_source *s, struct work *w, struct err *e)
 	if (free_bytes >= need)
 		return 0;
 	return err_set(e, ERR_DISK_FULL,
-		       "a copy of group %u takes %" PRIu64 " MiB, the disk of %s has %" PRIu64
-		       " MiB left, and %u MiB of them must stay: make room there",
+		       "a copy of group %u needs %" PRIu64 " MiB, the disk of %s has %" PRIu64
+		       " MiB left, and %u MiB are reserved; free some space",
 		       w->group, (p.total_bytes >> 20) + 1, s->data, free_bytes >> 20,
 		       SNAPSHOT_SPARE_BYTES >> 20);
 }

@@ -61,7 +61,7 @@ static int look_at_left(struct snapshot_source *s, struct err *e)
 	char dir[SOURCE_PATH_MAX];
 
 	if (!l)
-		return err_set(e, ERR_NOMEM, "no memory for the snapshots that were left");
+		return err_set(e, ERR_NOMEM, "no memory for leftover snapshots");
 	l->s = s;
 	snprintf(dir, sizeof dir, "%s/snapshots", s->data);
 	int rc = s->o.disk->list(s->o.disk->ctx, dir, note, l, e);

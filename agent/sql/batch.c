@@ -35,8 +35,8 @@ static int which(struct batch *b, struct slice text, uint32_t *ret_at, struct er
 			if (text.p[i] < '0' || text.p[i] > '9' || text.p[0] == ':' ||
 			    text.p[0] == '@')
 				return err_set(e, ERR_INVALID,
-					       "parameters have numbers ($1, ?1 or ?), not names: "
-					       "%.*s",
+					       "parameters must be numbered ($1, ?1 or ?), not "
+					       "named: %.*s",
 					       (int)(text.n < 60 ? text.n : 60),
 					       (const char *)text.p);
 			number = 10 * number + text.p[i] - '0';
@@ -44,7 +44,7 @@ static int which(struct batch *b, struct slice text, uint32_t *ret_at, struct er
 	}
 	if (number == 0 || number > b->params_n)
 		return err_set(e, ERR_INVALID,
-			       "the statements use parameter %llu, but there are %u in params",
+			       "the statements use parameter %llu, but params has only %u",
 			       (unsigned long long)number, b->params_n);
 	*ret_at = (uint32_t)number - 1;
 	return 0;

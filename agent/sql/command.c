@@ -63,7 +63,7 @@ static int unsupported(struct reading *r, const char *what, const char *instead)
 static int finish(struct reading *r)
 {
 	take_char(r, ';');
-	return token_peek(r->sql, r->at).kind == TOKEN_END ? 0 : expected(r, "nothing more");
+	return token_peek(r->sql, r->at).kind == TOKEN_END ? 0 : expected(r, "end of statement");
 }
 
 /* The end of a statement on an account, where MySQL has more clauses. */
@@ -84,7 +84,7 @@ static int finish_account(struct reading *r)
 		return take(r, "grant")
 			       ? unsupported(r, "WITH GRANT OPTION",
 					     "only users with the role admin grant privileges")
-			       : unsupported(r, "a limit on resources", "leave the clause out");
+			       : unsupported(r, "a resource limit", "omit the clause");
 	return finish(r);
 }
 
@@ -111,12 +111,12 @@ static int take_user(struct reading *r)
 	char name[LINK_NAME_MAX], host[256] = "%";
 
 	if (!token_name(t, true, name, sizeof name) || !name[0])
-		return expected(r, "a user's name of at most 63 bytes");
+		return expected(r, "a user name of at most 63 bytes");
 	for (const char *p = name; *p; p++) {
 		if ((unsigned char)*p <= ' ' || *p == ':' || *p == '\'' || *p == '"' || *p == '@' ||
 		    *p == 0x7f)
 			return err_set(r->e, ERR_INVALID,
-				       "a user's name has no spaces, colons or quotes");
+				       "a user name cannot contain spaces, colons or quotes");
 	}
 	r->at = token_skip_space(r->sql, at);
 	if (r->at < r->sql.n && r->sql.p[r->at] == '@') {
@@ -172,8 +172,7 @@ static int take_privilege(struct reading *r)
 	snprintf(listed, sizeof listed, ",%s,", name);
 	c->has_privileges = true;
 	if (take_char(r, '('))
-		return unsupported(r, "a privilege on columns",
-				   "privileges are for whole namespaces");
+		return unsupported(r, "a column privilege", "privileges apply to whole namespaces");
 	if (strcasestr(",ALL,ALL PRIVILEGES,", listed))
 		c->privileges |= PRIVILEGES_ALL;
 	else if (privileges_named(name))
@@ -201,8 +200,8 @@ static int take_password(struct reading *r)
 	} else if ((t.kind != TOKEN_STRING && t.kind != TOKEN_QUOTED) ||
 		   !token_name(t, true, r->c->password, sizeof r->c->password)) {
 		return err_set(r->e, ERR_INVALID,
-			       "expected the password: a text in single quotes of at most 256 "
-			       "bytes, or a parameter");
+			       "expected a password: a single-quoted string of at most 256 bytes, "
+			       "or a parameter");
 	}
 	next(r);
 	return 0;
@@ -275,7 +274,7 @@ static int take_place(struct reading *r)
 		snprintf(c->namespace, sizeof c->namespace, "*");
 	else if (!token_name(next(r), false, c->namespace, sizeof c->namespace) ||
 		 strcmp(c->namespace, "*") == 0)
-		return err_set(r->e, ERR_INVALID, "expected a namespace's name, or * for all");
+		return err_set(r->e, ERR_INVALID, "expected a namespace name, or * for all");
 	unescape(c->namespace);
 	c->bare = !take_char(r, '.');
 	if (!c->bare && !take_char(r, '*'))
@@ -357,7 +356,7 @@ static int parse_cluster(struct reading *r)
 		take(r, "to");
 		c->verb = COMMAND_CLUSTER_TRANSFER;
 		if (t.text.n == 0 || t.text.n >= sizeof c->node)
-			return err_set(r->e, ERR_INVALID, "expected a node's id or name");
+			return err_set(r->e, ERR_INVALID, "expected a node id or name");
 		memcpy(c->node, t.text.p, t.text.n);
 	} else {
 		return expected(r, "LIST, STATUS, SNAPSHOT, STEPDOWN, TRIGGER ELECTION or "
@@ -403,7 +402,7 @@ static int parse_kill(struct reading *r)
 		 t.text.n ? (const char *)t.text.p : "");
 	r->c->session = strtoull(digits, &end, 10);
 	if (t.text.n == 0 || (size_t)(end - digits) != t.text.n)
-		return err_set(r->e, ERR_INVALID, "expected a session's number (system.sessions)");
+		return err_set(r->e, ERR_INVALID, "expected a session id (see system.sessions)");
 	return finish(r);
 }
 

@@ -92,7 +92,7 @@ static const char *own_refusal(const struct reading *r)
 	size_t at = r->at;
 
 	if (r->drop)
-		return "needs a request of its own to be dropped";
+		return "must be dropped in a separate request";
 	if (r->view || (r->trigger && !token_is_word(r->by, "on")))
 		return "a view or the body of a trigger cannot use";
 	if (token_is_word(r->by, "references"))
@@ -175,10 +175,9 @@ static int table(struct reading *r, struct token t)
 	    !token_name(t, false, name, sizeof name) || !r->is_namespace(r->ctx, slice_str(name)))
 		return own_table(r, t);
 	if (r->namespace[0] && strcasecmp(r->namespace, name) != 0)
-		return err_set(
-			r->e, ERR_INVALID,
-			"a transaction stays inside one namespace: this names both %s and %s",
-			r->namespace, name);
+		return err_set(r->e, ERR_INVALID,
+			       "a transaction cannot span namespaces: this one uses both %s and %s",
+			       r->namespace, name);
 	memcpy(r->namespace, name, sizeof name);
 	leave_out(r, t.text.p, r->sql.p + at);
 	r->at = at;
@@ -219,7 +218,8 @@ static int with(struct reading *r, struct token with)
 	}
 	r->per_user = strcasecmp(type, "user") == 0;
 	if (!r->per_user && strcasecmp(type, "shared") != 0)
-		return err_set(r->e, ERR_UNSUPPORTED, "tables of type '%s' are not offered", type);
+		return err_set(r->e, ERR_UNSUPPORTED, "tables of type '%s' are not supported",
+			       type);
 	if (r->per_user && r->derived)
 		return err_set(r->e, ERR_UNSUPPORTED,
 			       "a per-user table needs a list of columns: it cannot be a virtual "
@@ -328,7 +328,7 @@ int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx,
 			    .e = e};
 
 	if (!any && private_named(sql, NULL, NULL))
-		return err_set(e, ERR_AUTH, "tables with an @ in their names are for admins");
+		return err_set(e, ERR_AUTH, "only admins can use tables with @ in their names");
 	memcpy(found, namespace, sizeof found);
 	/* Columns may come before the table that names their namespace, so the first pass only
 	 * finds it. */

@@ -125,7 +125,7 @@ static int find_table(struct applier *a, struct slice definition, struct apply_t
 	memcpy(t->bytes, definition.p, definition.n);
 	if (!record_table_decode(slice_of(t->bytes, definition.n), &t->def)) {
 		table_free(t);
-		return err_set(e, ERR_CORRUPT, "a table's definition does not decode");
+		return err_set(e, ERR_CORRUPT, "cannot decode a table definition");
 	}
 	t->hash = hash;
 	t->mask_n = (t->def.columns_n + 7) / 8;
@@ -317,7 +317,7 @@ static int apply_row(struct applier *a, const struct record *rec, struct err *e)
 	while (rc == SQLITE_OK && record_value_next(&a->iter, &v))
 		rc = connection_bind(stmt, ++at, &v.value);
 	if (rc == SQLITE_OK && !rd_ok(&a->iter.rd))
-		return err_set(e, ERR_CORRUPT, "a row record does not decode");
+		return err_set(e, ERR_CORRUPT, "cannot decode a row record");
 	if (rc != SQLITE_OK || sqlite3_step(stmt) != SQLITE_DONE) {
 		code = mismatch(a, &t->def, e);
 		sqlite3_reset(stmt);
@@ -325,7 +325,7 @@ static int apply_row(struct applier *a, const struct record *rec, struct err *e)
 	}
 	sqlite3_reset(stmt);
 	if (rec->kind != RECORD_INSERT && sqlite3_changes(a->connection->db) != 1)
-		return err_set(e, ERR_CORRUPT, "table %.*s: a row to %s is not there",
+		return err_set(e, ERR_CORRUPT, "table %.*s: the row to %s does not exist",
 			       (int)t->def.name.n, (const char *)t->def.name.p,
 			       rec->kind == RECORD_UPDATE ? "update" : "delete");
 	return 0;
@@ -441,7 +441,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 	if (a->statements_n > a->statements_max || a->tables_n > TABLES_MAX)
 		applier_forget(a);
 	if (!record_iter_init(&a->iter, payload))
-		return err_set(e, ERR_CORRUPT, "the payload is not of a known form");
+		return err_set(e, ERR_CORRUPT, "unknown payload format");
 	c->internal = true;
 	while ((got = record_next(&a->iter, &rec)) == 1 && !code) {
 		if (rec.kind == RECORD_BEGIN) {
@@ -460,7 +460,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 	}
 	c->internal = before;
 	if (!code && got < 0)
-		code = err_set(e, ERR_CORRUPT, "the payload does not decode");
+		code = err_set(e, ERR_CORRUPT, "cannot decode the payload");
 	if (!code)
 		*ret_applied = done;
 	return code;

@@ -149,8 +149,8 @@ static void put_key(struct capture *k, sqlite3 *db, struct schema_table *t, int6
 		struct value value = connection_value(v);
 		if (lost_digits(column, &value))
 			fail(k, ERR_UNSUPPORTED,
-			     "a row whose key holds an integer above 2^53 cannot be changed here: "
-			     "put the key's columns first in the table, or use a rowid",
+			     "cannot change a row whose key contains an integer above 2^53; put "
+			     "the key columns first in the table, or use a rowid",
 			     t->name);
 		value_put(k->out, &value);
 	}
@@ -172,8 +172,8 @@ static void check_types(struct capture *k, sqlite3 *db, const struct schema_tabl
 						   : type == 'B';
 		if (!fits)
 			fail(k, ERR_SQL,
-			     "a generated column would get a value of another type than its own, "
-			     "which a STRICT table cannot store",
+			     "a STRICT table cannot store a value of the wrong type in a generated "
+			     "column",
 			     t->name);
 	}
 }
@@ -251,7 +251,7 @@ static struct schema_table *find_table(struct capture *k, const char *name)
 		return NULL;
 	}
 	if (!t || t->refusal) {
-		fail(k, ERR_UNSUPPORTED, t ? t->refusal : "unknown to the schema", name);
+		fail(k, ERR_UNSUPPORTED, t ? t->refusal : "not in the schema", name);
 		return NULL;
 	}
 	k->last = t;

@@ -138,7 +138,7 @@ static int set_answer(struct dedup_entry *k, struct slice answer, struct err *e)
 	if (answer.n > k->answer_cap) {
 		uint8_t *to = realloc(k->answer, answer.n);
 		if (!to)
-			return err_set(e, ERR_NOMEM, "no memory for a client's answer");
+			return err_set(e, ERR_NOMEM, "no memory for a client's response");
 		k->answer = to;
 		k->answer_cap = (uint32_t)answer.n;
 	}

@@ -19,7 +19,7 @@ static int answer_again(struct store_request *r, const struct dedup_entry *k)
 	struct record_results a;
 
 	if (!record_answer_decode(slice_of(k->answer, k->answer_n), &a))
-		return r->status = err_set(&r->err, ERR_CORRUPT, "a remembered answer is damaged");
+		return r->status = err_set(&r->err, ERR_CORRUPT, "a stored response is damaged");
 	buf_clear(&r->results);
 	if (a.kind == RECORD_ANSWER_RESULTS) {
 		buf_append(&r->results, a.results.p, a.results.n);
@@ -29,7 +29,7 @@ static int answer_again(struct store_request *r, const struct dedup_entry *k)
 		r->results_n = 1;
 	}
 	if (!buf_ok(&r->results))
-		return r->status = err_set(&r->err, ERR_LIMIT, "no room for the answer");
+		return r->status = err_set(&r->err, ERR_LIMIT, "no space for the response");
 	/* In the same batch both requests depend on the same entry. */
 	r->wrote = k->index == DEDUP_UNPROPOSED;
 	if (r->wrote)
@@ -56,7 +56,7 @@ static bool seen_before(struct batch *b, struct store_request *r)
 		answer_again(r, k);
 	else
 		r->status = err_set(
-			&r->err, ERR_REFUSED, "sequence %llu of this client was overtaken by %llu",
+			&r->err, ERR_REFUSED, "sequence %llu of this client was superseded by %llu",
 			(unsigned long long)q->sequence, (unsigned long long)k->sequence);
 	pthread_mutex_lock(&b->ns->store->lock);
 	b->ns->store->stats.duplicates++;
@@ -124,7 +124,7 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e)
 	else
 		record_answer_sums(&b->answer, run->changes, run->last_rowid);
 	if (!buf_ok(&b->answer))
-		return err_set(e, ERR_NOMEM, "no memory for an answer");
+		return err_set(e, ERR_NOMEM, "no memory for a response");
 	capture_end(&ns->capture, buf_slice(&b->answer));
 	return capture_check(&ns->capture, e);
 }
@@ -171,7 +171,7 @@ int execute_refuse_full(struct batch *b, struct run *run)
 
 	if (r->status == ERR_LIMIT && b->ns->capture.failed == ERR_LIMIT &&
 	    run->start.len > b->ns->capture.start)
-		return err_set(&r->err, ERR_BUSY, "the log entry is full: for the next one");
+		return err_set(&r->err, ERR_BUSY, "the log entry is full; deferred to the next");
 	return r->status;
 }
 

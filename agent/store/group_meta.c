@@ -48,7 +48,7 @@ static int set_up(struct group_meta *m, uint32_t group, uint64_t *ret_durable, s
 	    connection_int(c, "SELECT value FROM marks WHERE name='durable'", 0, &durable, e))
 		return e->code;
 	if (owner != (int64_t)group)
-		return err_set(e, ERR_CORRUPT, "the folder belongs to group %lld, not %u",
+		return err_set(e, ERR_CORRUPT, "the directory belongs to group %lld, not %u",
 			       (long long)owner, group);
 	*ret_durable = (uint64_t)durable;
 	return read_dropped(m, e);
@@ -187,7 +187,7 @@ int group_meta_adopt(const char *dir, const char *vfs, uint32_t group, uint64_t 
 	if (code)
 		return code;
 	if (before > durable)
-		code = err_set(e, ERR_EXISTS, "%s is a store's folder already, and at %llu", dir,
+		code = err_set(e, ERR_EXISTS, "%s already contains a store, at entry %llu", dir,
 			       (unsigned long long)before);
 	if (!code)
 		code = add_dropped(&m, dropped, dropped_n, e);

@@ -15,8 +15,9 @@ static int failed(sqlite3 *db, const char *path, struct err *e)
 	int code = errors_code(sqlite3_extended_errcode(db), sqlite3_system_errno(db));
 	bool known = code == ERR_DISK_FULL || code == ERR_NOMEM || code == ERR_CORRUPT;
 
-	return err_set(e, known ? code : ERR_IO, "%s: cannot drop what the filter leaves out: %s",
-		       path, sqlite3_errmsg(db));
+	return err_set(e, known ? code : ERR_IO,
+		       "%s: cannot drop the objects that the filter excludes: %s", path,
+		       sqlite3_errmsg(db));
 }
 
 /* DROP statements for everything that does not stay; virtual tables come first, since their shadow

@@ -148,7 +148,7 @@ int manifest_encode(const struct manifest *m, struct buf *b, struct err *e)
 
 static int not_sound(struct err *e, const char *what)
 {
-	return err_set(e, ERR_CORRUPT, "the manifest of a snapshot is damaged: %s", what);
+	return err_set(e, ERR_CORRUPT, "the snapshot manifest is damaged: %s", what);
 }
 
 static bool take_number(const json_t *from, const char *key, uint64_t *ret)
@@ -245,16 +245,16 @@ static int take_all(struct manifest *m, const json_t *root, struct err *e)
 	const json_t *dropped = json_object_get(root, "dropped");
 
 	if (!take_head(m, root) || !take_members(m, json_object_get(root, "members")))
-		return not_sound(e, "its head");
+		return not_sound(e, "invalid header");
 	if (!json_is_array(files) || json_array_size(files) > MANIFEST_FILES_MAX ||
 	    !json_is_array(dropped) || json_array_size(dropped) > MANIFEST_DROPPED_MAX)
-		return not_sound(e, "its lists");
+		return not_sound(e, "invalid lists");
 	m->files = calloc(json_array_size(files) + 1, sizeof *m->files);
 	m->dropped = calloc(json_array_size(dropped) + 1, sizeof *m->dropped);
 	if (!m->files || !m->dropped)
 		return err_set(e, ERR_NOMEM, "no memory for a manifest");
 	if (!take_files(m, files) || !take_dropped(m, dropped))
-		return not_sound(e, "a file or a dropped namespace");
+		return not_sound(e, "invalid file or dropped namespace");
 	return 0;
 }
 
@@ -284,16 +284,15 @@ int manifest_decode(struct manifest *ret, struct slice bytes, struct err *e)
 	json_error_t ignored;
 
 	if (!summed(bytes))
-		return not_sound(e, "its sum is not right");
+		return not_sound(e, "checksum mismatch");
 	json_t *root = json_loadb((const char *)bytes.p, bytes.n, JSON_REJECT_DUPLICATES, &ignored);
 	if (!root)
-		return not_sound(e, "it is no JSON");
+		return not_sound(e, "invalid JSON");
 	uint64_t form = 0;
 	take_number(root, "manifest", &form);
 	int rc = form > VERSION_MANIFEST ? err_set(e, ERR_UNSUPPORTED,
-						   "the snapshot is of form %llu, and this drover "
-						   "reads %d: it takes a "
-						   "later version",
+						   "the snapshot has format %llu, but this drover "
+						   "reads %d; a later version is required",
 						   (unsigned long long)form, VERSION_MANIFEST)
 					 : take_all(&m, root, e);
 	json_decref(root);
@@ -312,7 +311,7 @@ static int path_of(const char *dir, const char *name, char *ret_path, struct err
 	int n = snprintf(ret_path, PATH_BYTES, "%s/%s", dir, name);
 
 	if (n < 0 || n >= PATH_BYTES)
-		return err_set(e, ERR_LIMIT, "the name of folder %s is too long", dir);
+		return err_set(e, ERR_LIMIT, "the name of directory %s is too long", dir);
 	return 0;
 }
 
@@ -417,7 +416,7 @@ static int hash_file(struct check *c, struct disk_file *f, uint64_t bytes, struc
 		if (rc)
 			return rc;
 		if (got != n)
-			return err_set(e, ERR_CORRUPT, "%s became shorter while it was read",
+			return err_set(e, ERR_CORRUPT, "%s was truncated while being read",
 				       c->path);
 		XXH3_128bits_update(c->hash, c->piece, n);
 		at += n;
@@ -443,10 +442,9 @@ static int check_open_file(struct check *c, const struct manifest_file *want, st
 		return rc;
 	XXH128_canonicalFromHash(&canonical, XXH3_128bits_digest(c->hash));
 	if (memcmp(canonical.digest, want->digest, sizeof want->digest) != 0)
-		return err_set(
-			e, ERR_CORRUPT,
-			"%s is damaged: its digest is not the one in the snapshot's manifest",
-			c->path);
+		return err_set(e, ERR_CORRUPT,
+			       "%s is damaged: its digest does not match the snapshot's manifest",
+			       c->path);
 	return 0;
 }
 

@@ -107,7 +107,7 @@ static int create(struct namespace *ns, struct err *e)
 		return e->code;
 	if (s->first_schema && ns->id == s->o.first_schema_ns &&
 	    connection_exec(c, s->first_schema, e))
-		return err_wrap(e, "first schema");
+		return err_wrap(e, "initial schema");
 	return connection_exec(c, "COMMIT", e);
 }
 
@@ -243,7 +243,7 @@ int namespace_run_watched(struct namespace *ns, enum namespace_sql which, struct
 	ns->capture.mode = CAPTURE_OFF;
 	if (!code && ns->capture.stray)
 		code = err_set(e, ERR_CORRUPT,
-			       "a virtual table changed %llu rows that no log entry has",
+			       "a virtual table changed %llu rows that are not in any log entry",
 			       (unsigned long long)ns->capture.stray);
 	return code;
 }
@@ -319,7 +319,7 @@ int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct er
 		code = transact_park(ns, e);
 		if (code)
 			return code;
-		transact_end_all(ns, "this node has ceased to lead");
+		transact_end_all(ns, "this node lost leadership");
 		numbering_forget(&ns->numbering);
 	}
 	if (ns->mode != MODE_NONE) {
@@ -446,7 +446,7 @@ int namespace_flush(struct namespace *ns, struct err *e)
 
 void namespace_rollback(struct namespace *ns)
 {
-	transact_end_all(ns, "what it had read or written upon was taken back");
+	transact_end_all(ns, "data that it depended on was rolled back");
 	if (ns->open) {
 		struct err ignored;
 		ns->capture.mode = CAPTURE_OFF;
@@ -537,7 +537,7 @@ int namespace_replay(struct namespace *ns, struct slice batch, struct err *e)
 	if (ns->not_retained) {
 		ns->broken = true;
 		return err_set(e, ERR_IO,
-			       "SQLite rolled back entries that are not in memory any more");
+			       "SQLite rolled back entries that are no longer in memory");
 	}
 	namespace_schema_changed(ns);
 	ns->capture.mode = CAPTURE_OFF;
@@ -556,7 +556,7 @@ int namespace_replay(struct namespace *ns, struct slice batch, struct err *e)
 		ns->broken = true;
 		if (code == ERR_CORRUPT && e)
 			e->code = code = ERR_IO;
-		return err_wrap(e, "namespace %llu: bringing back its transaction",
+		return err_wrap(e, "namespace %llu: restoring its transaction",
 				(unsigned long long)ns->id);
 	}
 	return 0;

@@ -96,18 +96,18 @@ static int read_index(struct pinned *p, struct err *e)
 	void volatile *region = NULL;
 
 	if (!p->file || !p->file->pMethods || p->file->pMethods->iVersion < 2)
-		return err_set(e, ERR_UNSUPPORTED, "%s: no shared memory to look into", p->path);
+		return err_set(e, ERR_UNSUPPORTED, "%s has no shared memory", p->path);
 	int rc = p->file->pMethods->xShmMap(p->file, 0, INDEX_REGION_BYTES, 0, &region);
 	if (rc != SQLITE_OK || !region)
-		return err_set(e, ERR_IO, "cannot look into the WAL's index of %s", p->path);
+		return err_set(e, ERR_IO, "cannot read the WAL index of %s", p->path);
 	for (size_t i = 0; i < sizeof copies; i++)
 		((uint8_t *)copies)[i] = ((const uint8_t volatile *)region)[i];
 	if (memcmp(copies[0], copies[1], INDEX_COPY_BYTES) != 0 || !copies[0][INDEX_INITIALISED_AT])
-		return err_set(e, ERR_BUSY, "somebody is writing to %s", p->path);
+		return err_set(e, ERR_BUSY, "%s is being written to", p->path);
 	p->frames = native32(copies[0] + INDEX_FRAMES_AT);
 	memcpy(p->salts, copies[0] + INDEX_SALTS_AT, SALTS_BYTES);
 	if (p->frames && native32(copies[0] + INDEX_PAGES_AT) != p->pages)
-		return err_set(e, ERR_BUSY, "somebody is writing to %s", p->path);
+		return err_set(e, ERR_BUSY, "%s is being written to", p->path);
 	uint32_t in_file = *(const uint32_t volatile *)((const uint8_t volatile *)region +
 							INDEX_BACKFILLED_AT);
 	if (in_file >= p->frames)
@@ -124,7 +124,7 @@ static int read_sizes(struct pinned *p, struct err *e)
 	    connection_int(&p->c, "PRAGMA page_count", 0, &pages, e))
 		return e->code;
 	if (applied < 0 || bytes < 512 || bytes > 65536 || pages < 1 || pages > UINT32_MAX)
-		return err_set(e, ERR_CORRUPT, "%s is no namespace's file", p->path);
+		return err_set(e, ERR_CORRUPT, "%s is not a namespace file", p->path);
 	p->applied = (uint64_t)applied;
 	p->page_bytes = (uint32_t)bytes;
 	p->pages = (uint32_t)pages;
@@ -164,10 +164,10 @@ int pinned_open(struct pinned **ret, const char *path, const char *vfs, struct e
 	}
 	p->vfs = sqlite3_vfs_find(vfs);
 	if (!p->vfs)
-		code = err_set(e, ERR_INVALID, "there is no SQLite VFS of that name");
+		code = err_set(e, ERR_INVALID, "no such SQLite VFS");
 	else if (p->vfs->xAccess(p->vfs, path, SQLITE_ACCESS_READWRITE, &there) != SQLITE_OK ||
 		 !there)
-		code = err_set(e, ERR_NOT_FOUND, "%s is not there", path);
+		code = err_set(e, ERR_NOT_FOUND, "%s does not exist", path);
 	if (!code)
 		code = connection_open(&p->c, &o, e);
 	if (!code)
@@ -208,9 +208,8 @@ static int read_wal(struct pinned *p, uint32_t frame, void *to, int n, struct er
 		return err_set(e, rc == SQLITE_IOERR_NOMEM ? ERR_NOMEM : ERR_IO,
 			       "cannot read frame %u of %s-wal", frame, p->path);
 	if (rc != SQLITE_OK || memcmp((uint8_t *)to + FRAME_SALTS_AT, p->salts, SALTS_BYTES) != 0)
-		return err_set(e, ERR_CORRUPT,
-			       "%s-wal is damaged: frame %u of %u is not what it was", p->path,
-			       frame, p->frames);
+		return err_set(e, ERR_CORRUPT, "%s-wal is damaged: frame %u of %u has changed",
+			       p->path, frame, p->frames);
 	return 0;
 }
 
@@ -228,7 +227,7 @@ static int read_frames(struct pinned *p, struct err *e)
 	}
 	if (p->frames && big32(h + FRAME_SIZE_AT) != p->pages)
 		return err_set(e, ERR_CORRUPT,
-			       "%s-wal is damaged: frame %u ends no transaction of %u pages",
+			       "%s-wal is damaged: frame %u does not commit a database of %u pages",
 			       p->path, p->frames, p->pages);
 	return 0;
 }
@@ -289,7 +288,7 @@ static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32
 static int lacks_page(struct pinned *p, uint32_t page, struct err *e)
 {
 	return err_set(e, ERR_CORRUPT,
-		       "%s is damaged: page %u of %u is neither there nor in its WAL", p->path,
+		       "%s is damaged: page %u of %u is in neither the file nor its WAL", p->path,
 		       page, p->pages);
 }
 
@@ -362,7 +361,7 @@ static int copy_piece(struct copying *c, uint32_t first, uint32_t n, struct err 
 	if (!code && first == 1 &&
 	    (memcmp(c->piece, FILE_MAGIC, sizeof FILE_MAGIC) != 0 ||
 	     c->piece[FILE_VERSIONS_AT] != 2 || c->piece[FILE_VERSIONS_AT + 1] != 2))
-		code = err_set(e, ERR_CORRUPT, "%s is no SQLite file in WAL mode", p->path);
+		code = err_set(e, ERR_CORRUPT, "%s is not a SQLite file in WAL mode", p->path);
 	if (!code)
 		code = disk_pwrite(c->o->disk, c->to, c->piece, bytes, at, e);
 	if (code)

@@ -260,8 +260,8 @@ static void run_one(struct reader *r, struct connection *c, struct store_request
 	*ret_writes = run.writes;
 	if (run.writes && q->sql->mode == SQL_READ) {
 		*ret_writes = false;
-		q->status = err_set(&q->err, ERR_REFUSED,
-				    "the request asks to only read, but would write");
+		q->status =
+			err_set(&q->err, ERR_REFUSED, "the request is read-only, but would write");
 	}
 	if (run.writes || q->status) {
 		q->results_n = 0;
@@ -428,8 +428,7 @@ int reader_view_execute(struct reader_view *v, struct store_request *request, ui
 	/* Some errors make SQLite end the read transaction. */
 	if (sqlite3_get_autocommit(v->link->c.db))
 		return err_set(e, ERR_CONFLICT,
-			       "an error of the disk, or a lack of memory, has ended the snapshot "
-			       "that its queries saw");
+			       "its read snapshot was lost to a disk error or lack of memory");
 	return code;
 }
 

@@ -29,10 +29,10 @@ int run_write_ready(struct run *run, struct err *e)
 		return 0;
 	if (run->controlled)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "in a transaction over several requests, commands for savepoints go "
-			       "into requests of their own");
+			       "in an interactive transaction, each savepoint command needs a "
+			       "separate request");
 	if (run->r->sql->mode == SQL_READ)
-		return err_set(e, ERR_REFUSED, "the request asks to only read, but would write");
+		return err_set(e, ERR_REFUSED, "the request is read-only, but would write");
 	int code = namespace_begin(ns, e);
 	if (!code)
 		code = namespace_run_watched(ns, SQL_SAVEPOINT, e);
@@ -87,7 +87,7 @@ int run_flush_virtual(struct run *run, struct err *e)
 		if (code)
 			return code;
 	} while (ns->capture.records != before && ++n < FLUSHES_MAX);
-	return n < FLUSHES_MAX ? 0 : err_set(e, ERR_LIMIT, "a full-text table merges without end");
+	return n < FLUSHES_MAX ? 0 : err_set(e, ERR_LIMIT, "a full-text merge does not terminate");
 }
 
 void run_schema_changed(struct run *run, struct slice sql)
@@ -149,7 +149,7 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 		}
 		n++;
 		if (!buf_ok(b))
-			return err_set(e, ERR_LIMIT, "the answer is larger than %zu bytes", b->max);
+			return err_set(e, ERR_LIMIT, "the result is larger than %zu bytes", b->max);
 	}
 	if (rc != SQLITE_DONE && rc != SQLITE_ROW)
 		return connection_error(run->c, e);
@@ -276,7 +276,7 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
 	if (run->ns && (++run->statements % LOOK_EVERY == 0 || run->c->late) &&
 	    connection_is_late(run->c))
-		return err_set(e, ERR_TIMEOUT, "it keeps the writer for too long");
+		return err_set(e, ERR_TIMEOUT, "it holds the writer for too long");
 	if ((q->params_n || st->params_n) &&
 	    (code = statement_bind(run->c, st, q->params, q->params_n, e)))
 		return code;
@@ -303,8 +303,8 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 		}
 		if (run->ns->schema.files && st->kind != STATEMENT_SETTING)
 			return err_set(e, ERR_REFUSED,
-				       "this namespace is a file system, where SQL may only read: "
-				       "'drover fs' changes files");
+				       "this namespace is a file system and is read-only in SQL; "
+				       "use 'drover fs' to change files");
 		if (st->kind == STATEMENT_WRITE)
 			return run_write(run, st, e);
 		if (st->kind == STATEMENT_SETTING)
@@ -362,8 +362,7 @@ static int run_text(struct run *run, const struct sql_statement *q, int32_t *ret
 			given.params_n = script.literals_n;
 		}
 		if (q->params_n && !script.ended)
-			code = err_set(e, ERR_INVALID,
-				       "parameters go with a text of a single statement");
+			code = err_set(e, ERR_INVALID, "parameters require a single statement");
 		else
 			code = run_statement(run, st, &given, e);
 		if (code && *ret_offset < 0) {
@@ -452,8 +451,8 @@ int run_request(struct run *run)
 		code = err_set(e, ERR_INVALID, "the request is malformed");
 	if (!code && run->block && !run->writes)
 		code = err_set(e, ERR_UNSUPPORTED,
-			       "COMMIT in the request that says BEGIN; a transaction over several "
-			       "requests is begun by its first step, not by a statement");
+			       "BEGIN needs a COMMIT in the same request; an interactive "
+			       "transaction is started by its first step, not by a statement");
 	if (!code && brief(run) && !run->writes) {
 		sql_result_done(&r->results, run->changes, run->last_rowid);
 		r->results_n = 1;
@@ -462,7 +461,7 @@ int run_request(struct run *run)
 	if (code == ERR_BUSY)
 		code = e->code = ERR_SQL;
 	if (!code && !buf_ok(&r->results))
-		code = err_set(e, ERR_LIMIT, "the answer is larger than %zu bytes", r->results.max);
+		code = err_set(e, ERR_LIMIT, "the result is larger than %zu bytes", r->results.max);
 	zones_end();
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;

@@ -57,9 +57,9 @@ static int check_names(struct run *run, struct err *e)
 		code = connection_int(run->c, "SELECT count(*) FROM sqlite_temp_schema", 0, &temp,
 				      e);
 	if (!code && own != 2)
-		code = err_set(e, ERR_REFUSED, "names that start with drover_ are drover's own");
+		code = err_set(e, ERR_REFUSED, "names that start with drover_ are reserved");
 	if (!code && temp)
-		code = err_set(e, ERR_UNSUPPORTED, "TEMP triggers are not offered");
+		code = err_set(e, ERR_UNSUPPORTED, "TEMP triggers are not supported");
 	return code;
 }
 

@@ -310,13 +310,12 @@ static void check_offered(struct schema_table *t, const struct declared *d, int 
 			  const char *rowid)
 {
 	if (t->rowid && !rowid)
-		t->refusal =
-			strdup("its columns hide rowid, oid and _rowid_ all three, so that its "
-			       "rows cannot be named: add an INTEGER PRIMARY KEY");
+		t->refusal = strdup("its columns hide rowid, oid and _rowid_, so its rows cannot "
+				    "be identified; add an INTEGER PRIMARY KEY");
 	for (int i = 0; i < alias && !t->refusal; i++)
 		if (d[i].hidden == 2)
-			t->refusal = strdup("a VIRTUAL column stands before the INTEGER PRIMARY "
-					    "KEY: put the key first");
+			t->refusal = strdup("a VIRTUAL column precedes the INTEGER PRIMARY KEY; "
+					    "put the key first");
 }
 
 /* Position of a column in the index that stores a table without rowid: first the key's columns,

@@ -50,7 +50,7 @@ static int list_rows(struct store *s, struct store_snapshot *p, struct err *e)
 				       (unsigned long long)ns->id);
 		if (ns->open && ns->applied > p->index)
 			return err_set(e, ERR_BUSY,
-				       "the log from before the start is still being applied");
+				       "the log is still being replayed after startup");
 		p->rows[p->n++] = (struct row){.ns = ns};
 		total += ns->data_bytes;
 	}
@@ -140,8 +140,8 @@ static int open_row(struct store_snapshot *p, struct row *row, struct err *e)
 		return 0; /* the namespace was dropped while its file was being opened */
 	if (!code && row->pinned && pinned_applied(row->pinned) > p->index) {
 		code = err_set(e, ERR_BUSY,
-			       "namespace %llu holds entry %llu, which comes after the snapshot's "
-			       "%llu: the log from before the start is still being applied",
+			       "namespace %llu contains entry %llu, later than the snapshot's "
+			       "%llu: the log is still being replayed after startup",
 			       (unsigned long long)row->ns->id,
 			       (unsigned long long)pinned_applied(row->pinned),
 			       (unsigned long long)p->index);
@@ -205,8 +205,8 @@ void state_leave_snapshots(struct store *s)
 				continue;
 			p->rows[i].state = ROW_FAILED;
 			err_set(&p->failed, ERR_CLOSED,
-				"the group has gone on from a newer snapshot meanwhile: ask for "
-				"one again");
+				"the group has since installed a newer snapshot; request one "
+				"again");
 		}
 	}
 	pthread_mutex_unlock(&s->pinning);
@@ -349,7 +349,7 @@ int store_snapshot_write(struct store_snapshot *p, const char *dir, struct manif
 
 	e = e ? e : &local;
 	if (strlen(dir) > STORE_PATH_MAX - 64)
-		return err_set(e, ERR_LIMIT, "the folder's name is too long");
+		return err_set(e, ERR_LIMIT, "the directory name is too long");
 	p->stop = stop;
 	p->ctx = ctx;
 	code = d->make_dir(d->ctx, dir, e);

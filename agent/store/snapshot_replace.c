@@ -19,7 +19,7 @@ static int set_wal_mode(const struct disk *d, struct disk_file *f, const char *p
 	static const uint8_t wal_mode[2] = {2, 2};
 
 	if (memcmp(head, FILE_MAGIC, sizeof FILE_MAGIC) != 0)
-		return err_set(e, ERR_CORRUPT, "%s is no SQLite file", path);
+		return err_set(e, ERR_CORRUPT, "%s is not a SQLite file", path);
 	if (memcmp(head + VERSIONS_AT, wal_mode, sizeof wal_mode) == 0)
 		return 0;
 	int code = disk_pwrite(d, f, wal_mode, sizeof wal_mode, VERSIONS_AT, e);
@@ -38,7 +38,7 @@ static int adopt_file(const char *dir, const struct disk *d, const struct manife
 	namespace_path(dir, want->ns, path, sizeof path);
 	int code = d->open(d->ctx, path, DISK_WRITE, &f, e);
 	if (code == ERR_NOT_FOUND)
-		return err_set(e, ERR_CORRUPT, "%s is missing, which the snapshot's manifest names",
+		return err_set(e, ERR_CORRUPT, "%s is in the snapshot's manifest but is missing",
 			       path);
 	if (!code)
 		code = d->size(f, &bytes, e);
@@ -49,7 +49,7 @@ static int adopt_file(const char *dir, const struct disk *d, const struct manife
 	if (!code)
 		code = d->pread(f, head, sizeof head, 0, &got, e);
 	if (!code && got != sizeof head)
-		code = err_set(e, ERR_CORRUPT, "%s is no SQLite file", path);
+		code = err_set(e, ERR_CORRUPT, "%s is not a SQLite file", path);
 	if (!code)
 		code = set_wal_mode(d, f, path, head, e);
 	d->close(f);
@@ -80,7 +80,7 @@ static int note_stray(void *ctx, const char *name, struct err *e)
 		return 0;
 	void *more = realloc(all->names, (all->n + 1) * sizeof all->names[0]);
 	if (!more)
-		return err_set(e, ERR_NOMEM, "no memory to list a folder");
+		return err_set(e, ERR_NOMEM, "no memory to list a directory");
 	all->names = more;
 	strcpy(all->names[all->n++], name);
 	return 0;
@@ -112,9 +112,9 @@ int store_snapshot_adopt(const char *dir, const struct store_options *o, const s
 
 	e = e ? e : &local;
 	if (strlen(dir) > STORE_PATH_MAX - 64)
-		return err_set(e, ERR_LIMIT, "the folder's name is too long");
+		return err_set(e, ERR_LIMIT, "the directory name is too long");
 	if (m->group != o->group)
-		return err_set(e, ERR_CORRUPT, "the snapshot in %s is of group %u, not %u", dir,
+		return err_set(e, ERR_CORRUPT, "the snapshot in %s is for group %u, not %u", dir,
 			       m->group, o->group);
 	/* This comes first, because group.db distinguishes a store's folder from a snapshot. */
 	code = group_meta_adopt(dir, o->vfs, o->group, m->index, m->dropped, m->dropped_n, e);
@@ -229,10 +229,10 @@ int store_replace(struct store *s, const char *dir, struct err *e)
 	if (store_speculative(s))
 		return err_set(e, ERR_BUSY, "batches are waiting for consensus");
 	if (strlen(dir) > STORE_PATH_MAX - 64)
-		return err_set(e, ERR_LIMIT, "the folder's name is too long");
+		return err_set(e, ERR_LIMIT, "the directory name is too long");
 	copy = strdup(dir);
 	if (!copy)
-		return err_set(e, ERR_NOMEM, "no memory for a folder's name");
+		return err_set(e, ERR_NOMEM, "no memory for a directory name");
 	pthread_mutex_lock(&s->checkpointing);
 	code = s->disk->list(s->disk->ctx, dir, note_file, &all, e);
 	if (!code)

@@ -138,7 +138,7 @@ static int copy_options(struct store *s, const struct store_options *o, struct e
 	if (!s->dir || (o->vfs && !s->vfs) || (o->first_schema && !s->first_schema))
 		return err_set(e, ERR_NOMEM, "no memory for a store");
 	if (strlen(s->dir) > STORE_PATH_MAX - 64)
-		return err_set(e, ERR_LIMIT, "the folder's name is too long");
+		return err_set(e, ERR_LIMIT, "the directory name is too long");
 	if (!s->o.sessions_max)
 		s->o.sessions_max = 10000;
 	if (!s->o.rows_max)
@@ -480,8 +480,7 @@ int store_apply(struct store *s, uint64_t index, uint64_t term, struct slice pay
 	assert(store_speculative(s) == 0);
 	if (payload.n) {
 		if (!record_head_decode(payload, &head))
-			return err_set(e, ERR_CORRUPT,
-				       "entry %llu: the payload is not of a known form",
+			return err_set(e, ERR_CORRUPT, "entry %llu: unknown payload format",
 				       (unsigned long long)index);
 		if (head.form == RECORD_FORM_BATCH)
 			code = apply_batch(s, &head, index, term, payload, e);
@@ -514,8 +513,7 @@ int store_flush(struct store *s, uint64_t id, struct err *e)
 		if ((id && ns->id != id) || !ns->open || ns->dropped)
 			continue;
 		if (ns->speculative)
-			code = err_set(e, ERR_BUSY,
-				       "namespace %llu has batches without consensus yet",
+			code = err_set(e, ERR_BUSY, "namespace %llu has uncommitted batches",
 				       (unsigned long long)ns->id);
 		else
 			failed = namespace_flush(ns, e);
@@ -581,7 +579,7 @@ int store_select(struct store *s, uint64_t id, const char *sql,
 
 	e = e ? e : &local;
 	if (!ns)
-		return err_set(e, ERR_NOT_FOUND, "namespace %llu is not here",
+		return err_set(e, ERR_NOT_FOUND, "namespace %llu is not on this node",
 			       (unsigned long long)id);
 	code = state_open(s, ns, e);
 	if (!code)
@@ -615,5 +613,5 @@ int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e)
 	if (n < size)
 		memcpy(ret_dir, s->dir, n + 1);
 	pthread_mutex_unlock(&s->lock);
-	return n < size ? 0 : err_set(e, ERR_LIMIT, "the folder's name is too long");
+	return n < size ? 0 : err_set(e, ERR_LIMIT, "the directory name is too long");
 }

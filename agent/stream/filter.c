@@ -118,7 +118,7 @@ static int run(struct filtering *f, struct slice payload, struct err *e)
 	int got;
 
 	if (!record_iter_init(&f->it, payload))
-		return err_set(e, ERR_CORRUPT, "an entry of the log does not decode");
+		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
 	record_put_batch(f->out, f->it.head.namespace, f->it.head.hlc_us);
 	for (;;) {
 		const uint8_t *from = f->it.rd.p;
@@ -130,7 +130,7 @@ static int run(struct filtering *f, struct slice payload, struct err *e)
 		one(f, &rec, slice_of(from, (size_t)(f->it.rd.p - from)));
 	}
 	if (got < 0)
-		return err_set(e, ERR_CORRUPT, "an entry of the log does not decode");
+		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
 	return buf_ok(f->out) && buf_ok(&f->own)
 		       ? 0
 		       : err_set(e, ERR_NOMEM, "no memory to filter an entry");

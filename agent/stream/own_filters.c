@@ -80,9 +80,8 @@ int own_filters_check(const struct own_filters_home *h, struct err *e)
 	int rc = d->open(d->ctx, path, DISK_READ, &f, e);
 	if (rc == ERR_NOT_FOUND)
 		return err_set(e, ERR_CONFIG,
-			       "%s is missing: these data are no replica's, or not wholly here; "
-			       "remove the data folder %s and start again: this replica will fetch "
-			       "everything",
+			       "%s is missing: the data is incomplete or not from a replica; "
+			       "remove the data directory %s and restart to fetch everything again",
 			       path, h->conf->data);
 	if (rc < 0)
 		return rc;
@@ -95,10 +94,9 @@ int own_filters_check(const struct own_filters_home *h, struct err *e)
 		*second++ = 0;
 	if (second)
 		second[strcspn(second, "\n")] = 0;
-	return err_set(
-		e, ERR_CONFIG,
-		"the filters in [replica] have changed: the data in %s were made with %s and "
-		"%s; put these back, or remove that folder and start again: this replica will "
-		"fetch everything anew",
-		h->conf->data, then, second ? second : "nothing more");
+	return err_set(e, ERR_CONFIG,
+		       "the filters in [replica] have changed: the data in %s was fetched with %s "
+		       "and %s; restore these settings, or remove that directory and restart to "
+		       "fetch everything again",
+		       h->conf->data, then, second ? second : "no other filter");
 }

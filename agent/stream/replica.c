@@ -66,7 +66,7 @@ void replica_post(struct replica *r, struct replica_mail *take_mail)
 
 	if (!m) {
 		struct err e;
-		err_set(&e, ERR_NOMEM, "no memory for the replica's mail");
+		err_set(&e, ERR_NOMEM, "no memory for the replica's queue");
 		r->o.fatal(r->o.ctx, &e);
 		return;
 	}
@@ -203,7 +203,7 @@ static void refused(struct replica *r, struct slice body, uint64_t now_ms)
 	if (stream_get_refused(&no, body, &e) == 0) {
 		if (no.group < r->o.groups_n && no.epoch != r->groups[no.group].epoch)
 			return;
-		err_set(&e, no.code, "it refuses: %s", no.text);
+		err_set(&e, no.code, "refused: %s", no.text);
 	}
 	replica_hang_up(r, now_ms, &e, false);
 }
@@ -232,7 +232,7 @@ static void frame(struct replica *r, struct replica_mail *m, uint64_t now_ms)
 		replica_snapshot_told(r, body, now_ms);
 		break;
 	default:
-		rc = err_set(&e, ERR_PROTOCOL, "it sent a frame of an unknown kind %u", m->type);
+		rc = err_set(&e, ERR_PROTOCOL, "received a frame of unknown kind %u", m->type);
 	}
 	if (rc < 0) {
 		replica_hang_up(r, now_ms, &e, rc == ERR_CORRUPT);
@@ -271,8 +271,7 @@ static void wait_for_room(struct replica *r, uint64_t now_ms)
 	for (uint32_t g = 0; g < r->o.groups_n; g++)
 		r->groups[g].heard_ms = now_ms;
 	if (!wal_room(r->o.wal) && log_allowed(&limit, &left_out))
-		log_error("stream",
-			  "the disk has no room for the log: what the source sends waits");
+		log_error("stream", "no disk space for the log: replication is paused");
 }
 
 static void show(struct replica *r)
@@ -336,7 +335,7 @@ static uint64_t tick(struct replica *r, uint64_t now_ms)
 	}
 	if (sync_silent(&r->sync, now_ms)) {
 		MARK(stream_source_silent);
-		err_set(&e, ERR_TIMEOUT, "nothing was heard for %d ms", SYNC_SILENCE_MS);
+		err_set(&e, ERR_TIMEOUT, "nothing received for %d ms", SYNC_SILENCE_MS);
 		replica_hang_up(r, now_ms, &e, false);
 	}
 	if (sync_due(&r->sync, now_ms))

@@ -63,7 +63,7 @@ void replica_dial(struct replica *r, uint64_t now_ms)
 	look_up_sources(r);
 	sync_dialing(&r->sync, now_ms);
 	if (r->sources_n == 0) {
-		err_set(&e, ERR_CONFIG, "no node is there to follow");
+		err_set(&e, ERR_CONFIG, "no source node is available");
 		replica_hang_up(r, now_ms, &e, false);
 		return;
 	}
@@ -85,9 +85,9 @@ static void complain(struct replica *r, const char *name)
 	}
 	if (!r->loud)
 		log_error("stream",
-			  "THIS REPLICA FOLLOWS NOBODY: %u attempts in a row have failed, the last "
-			  "one at %s: %s; it goes on serving what it has, and tries once a minute. "
-			  "Look at its sources, and at [replica] source",
+			  "THIS REPLICA HAS NO SOURCE: %u consecutive attempts failed, the last at "
+			  "%s: %s; it keeps serving its current data and retries once a minute. "
+			  "Check its sources and [replica] source",
 			  r->sync.retries, name, r->why.text);
 	r->loud = true;
 }

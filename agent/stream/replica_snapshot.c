@@ -136,7 +136,7 @@ static void installed(struct replica *r, uint32_t group)
 	struct follow *f = &r->groups[group];
 
 	MARK(stream_snapshot_installed);
-	log_info("stream", "group %u: goes on from the snapshot at %llu", group,
+	log_info("stream", "group %u: resuming from the snapshot at %llu", group,
 		 (unsigned long long)f->install_index);
 	snapshot_sink_free(f->sink);
 	f->sink = NULL;

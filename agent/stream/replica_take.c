@@ -49,7 +49,7 @@ static int push(struct follow *f, struct under_way w, struct err *e)
 		size_t cap = f->ring_cap ? f->ring_cap * 2 : 64;
 		struct under_way *ring = calloc(cap, sizeof *ring);
 		if (!ring)
-			return err_set(e, ERR_NOMEM, "no memory for what is under way");
+			return err_set(e, ERR_NOMEM, "no memory for pending entries");
 		for (size_t i = 0; i < f->ring_n; i++)
 			ring[i] = f->ring[(f->ring_first + i) & (f->ring_cap - 1)];
 		free(f->ring);
@@ -121,14 +121,13 @@ static int check_continues(const struct follow *f, const struct stream_batch *b,
 {
 	if (b->prev_term == 0 || f->last_term == 0 || b->prev_term == f->last_term)
 		return 0;
-	return err_set(
-		e, ERR_CORRUPT,
-		"this replica's log is not its source's: entry %llu of group %u has term %llu "
-		"here and term %llu there; nothing was taken. If the cluster was made anew "
-		"or put back from a copy, remove this replica's data folder and start it: it "
-		"will fetch everything",
-		(unsigned long long)(b->first - 1), b->group, (unsigned long long)f->last_term,
-		(unsigned long long)b->prev_term);
+	return err_set(e, ERR_CORRUPT,
+		       "this replica's log has diverged from its source: entry %llu of group %u "
+		       "has term %llu here and term %llu there; nothing was applied. If the "
+		       "cluster was rebuilt or restored, remove this replica's data directory and "
+		       "restart it to fetch everything again",
+		       (unsigned long long)(b->first - 1), b->group,
+		       (unsigned long long)f->last_term, (unsigned long long)b->prev_term);
 }
 
 /* Treats the batch as if it had been stored and applied. */
@@ -150,8 +149,8 @@ static int stage(struct replica *r, struct follow *f, const struct stream_batch 
 		return rc;
 	if (f->last_term > items.entries[0].term)
 		rc = err_set(e, ERR_CORRUPT,
-			     "this replica's log is not its source's: term %llu of group %u comes "
-			     "after term %llu",
+			     "this replica's log has diverged from its source: term %llu of group "
+			     "%u comes after term %llu",
 			     (unsigned long long)items.entries[0].term, b->group,
 			     (unsigned long long)f->last_term);
 	struct wal_job job = {.group = b->group,
@@ -190,8 +189,8 @@ static int check_hops(struct replica *r, const struct stream_batch *b, struct er
 	if (b->hops < STREAM_HOPS_MAX)
 		return 0;
 	return err_set(e, ERR_CONFIG,
-		       "it is %u links or more from every member of the cluster: it follows this "
-		       "replica, or a ring of others; see [replica] source of each",
+		       "it is at least %u hops from any cluster member, so the sources form a "
+		       "cycle; check [replica] source on each replica",
 		       b->hops);
 }
 
@@ -201,7 +200,7 @@ int replica_take_batch(struct replica *r, struct slice body, struct err *e)
 	int rc = stream_get_batch(&b, body, e);
 
 	if (rc == 0 && b.group >= r->o.groups_n)
-		rc = err_set(e, ERR_PROTOCOL, "its stream is about a group %u", b.group);
+		rc = err_set(e, ERR_PROTOCOL, "its stream refers to unknown group %u", b.group);
 	if (rc < 0)
 		return rc;
 	struct follow *f = &r->groups[b.group];
@@ -221,10 +220,10 @@ int replica_take_batch(struct replica *r, struct slice body, struct err *e)
 			return 0;
 		MARK(stream_gap);
 		if (log_allowed(&limit, &left_out))
-			log_warn(
-				"stream",
-				"group %u: entries from %llu on were lost on the way, asking again",
-				b.group, (unsigned long long)f->next);
+			log_warn("stream",
+				 "group %u: entries from %llu were lost in transit; requesting "
+				 "them again",
+				 b.group, (unsigned long long)f->next);
 		replica_subscribe(r, b.group);
 		return 0;
 	}

@@ -176,7 +176,7 @@ static void send_gone(struct stream_source *s, struct follower *f, uint32_t grou
 	struct stream_gone gone = {group, sub->epoch, first_index, committed};
 
 	if (!sub->gone)
-		log_info("stream", "%s wants group %u from %llu on, which only a snapshot can tell",
+		log_info("stream", "%s requests group %u from %llu, which requires a snapshot",
 			 f->name, group, (unsigned long long)sub->next);
 	sub->gone = true;
 	sub->gone_first = first_index;
@@ -192,7 +192,7 @@ static void refuse(struct stream_source *s, struct follower *f, uint32_t group, 
 	struct stream_refused r = {.group = group, .epoch = epoch, .code = e->code};
 
 	snprintf(r.text, sizeof r.text, "%s", e->text);
-	log_warn("stream", "%s is not served: %s", f->name, e->text);
+	log_warn("stream", "cannot stream to %s: %s", f->name, e->text);
 	buf_clear(&s->head);
 	stream_put_refused(&s->head, &r);
 	send(s, f, STREAM_REFUSED, NULL);
@@ -294,7 +294,7 @@ static void subscribe(struct stream_source *s, struct follower *f, struct slice 
 		.compress = want->compress,
 		.filter = want->filter,
 	};
-	log_info("stream", "%s follows group %u from %llu on", f->name, want->group,
+	log_info("stream", "%s follows group %u from entry %llu", f->name, want->group,
 		 (unsigned long long)want->from);
 	free(want);
 }
@@ -358,7 +358,7 @@ static void forget(struct stream_source *s, struct follower *gone)
 		}
 	}
 	pthread_mutex_unlock(&s->lock);
-	log_info("stream", "%s follows no more", gone->name);
+	log_info("stream", "%s stopped following", gone->name);
 	link_unref(gone->link);
 	free(gone);
 }
@@ -545,7 +545,7 @@ int stream_source_run(struct stream_source *s, struct err *e)
 	int rc = pthread_create(&s->thread, NULL, run, s);
 
 	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the thread of the streams");
+		return err_sys(e, ERR_IO, rc, "cannot start the streaming thread");
 	s->running = true;
 	pthread_setname_np(s->thread, "stream");
 	return 0;

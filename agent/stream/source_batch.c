@@ -102,7 +102,7 @@ static int filter_entry(struct stream_source *s, uint32_t group, const struct st
 	if (group == 0 || entry->kind != RAFT_ENTRY_DATA || entry->data->size_bytes == 0)
 		return 0;
 	if (!record_head_decode(blob_slice(entry->data), &head))
-		return err_set(e, ERR_CORRUPT, "entry %llu of group %u does not decode",
+		return err_set(e, ERR_CORRUPT, "entry %llu of group %u cannot be decoded",
 			       (unsigned long long)entry->index, group);
 	/* A barrier has no content to filter. */
 	if (head.form != RECORD_FORM_BATCH)

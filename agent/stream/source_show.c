@@ -69,11 +69,10 @@ int source_check_incarnation(struct stream_source *s, const struct incarnation *
 
 	if (!incarnation_is_foreign(its, &own))
 		return 0;
-	return err_set(
-		e, ERR_REFUSED,
-		"the replica's data belong to another cluster (incarnation %llu, its source's "
-		"is %llu); move its data directory away to let it copy everything",
-		(unsigned long long)its->id, (unsigned long long)own.id);
+	return err_set(e, ERR_REFUSED,
+		       "the replica's data belongs to another cluster (incarnation %llu, its "
+		       "source's is %llu); move its data directory away to let it copy everything",
+		       (unsigned long long)its->id, (unsigned long long)own.id);
 }
 
 bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_ms)
@@ -86,7 +85,7 @@ bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_m
 	if (source_check_incarnation(s, &f->incarnation, &e) == 0 &&
 	    s->o.may_follow(s->o.ctx, f->id, f->understands, NULL, &e) == 0)
 		return true;
-	log_warn("stream", "%s is served no longer: %s", f->name, e.text);
+	log_warn("stream", "stopped streaming to %s: %s", f->name, e.text);
 	for (uint32_t g = 0; g < s->o.groups_n; g++)
 		f->subs[g].active = false;
 	link_close(f->link);

@@ -67,7 +67,7 @@ int stream_get_subscribe(struct stream_subscribe *ret, struct slice body, struct
 
 	if (rd_ok(&r) && version != STREAM_VERSION)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "it speaks version %llu of the stream's protocol, this node %d",
+			       "it uses stream protocol version %llu, this node %d",
 			       (unsigned long long)version, STREAM_VERSION);
 	ret->group = (uint32_t)rd_varint(&r);
 	ret->epoch = rd_varint(&r);
@@ -160,7 +160,7 @@ int stream_get_gone(struct stream_gone *ret, struct slice body, struct err *e)
 	ret->epoch = rd_varint(&r);
 	ret->first_index = rd_varint(&r);
 	ret->committed = rd_varint(&r);
-	return rd_end(&r) ? 0 : malformed(e, "word of what is gone");
+	return rd_end(&r) ? 0 : malformed(e, "compaction notice");
 }
 
 void stream_put_refused(struct buf *b, const struct stream_refused *r)
@@ -251,7 +251,7 @@ int stream_items(struct stream_items *ret, const struct stream_batch *b, struct 
 	if (b->compressed) {
 		unpacked = malloc(b->raw_size ? b->raw_size : 1);
 		if (!unpacked)
-			return err_set(e, ERR_NOMEM, "no memory to unpack a batch");
+			return err_set(e, ERR_NOMEM, "no memory to decompress a batch");
 		size_t n = ZSTD_decompress(unpacked, b->raw_size, b->body.p, b->body.n);
 		if (ZSTD_isError(n) || n != b->raw_size)
 			rc = malformed(e, "compressed batch");

@@ -48,7 +48,7 @@ static int write_pages(struct append *a, const struct iovec *iov, int iov_n, uin
 					     : 0;
 
 	if (rc == 0 && got < PAGE)
-		rc = err_set(e, ERR_IO, "a segment of the log has become shorter");
+		rc = err_set(e, ERR_IO, "a log segment was truncated");
 	if (rc)
 		return rc;
 	for (int i = 0; i < iov_n; i++) {

@@ -28,7 +28,7 @@ int wal_alive(struct wal *w, struct err *e)
 {
 	if (atomic_load(&w->dead))
 		return err_set(e, ERR_IO,
-			       "the log in %s failed to be written before; the process must end",
+			       "an earlier write to the log in %s failed; the process must exit",
 			       w->dir);
 	return 0;
 }
@@ -39,7 +39,7 @@ int wal_die(struct wal *w, struct err *e)
 	atomic_store(&w->dead, true);
 	if (!e)
 		return ERR_IO;
-	err_wrap(e, "the log can no longer be written, this process must end");
+	err_wrap(e, "the log can no longer be written; the process must exit");
 	/* After a final error no code may say "try again", whatever the disk reported. */
 	return e->code = ERR_IO;
 }
@@ -83,7 +83,7 @@ int wal_group_get(struct wal *w, uint32_t id, struct group **ret_group, struct e
 
 	if (!g) {
 		if (w->groups_n == WAL_GROUPS_MAX)
-			return err_set(e, ERR_LIMIT, "the log holds %d groups, no more fit",
+			return err_set(e, ERR_LIMIT, "the log is at its limit of %d groups",
 				       WAL_GROUPS_MAX);
 		g = group_new(id, w->groups_n);
 		if (!g)
@@ -130,10 +130,10 @@ int wal_open(struct wal **ret_wal, const struct wal_options *o, struct err *e)
 	uint64_t bytes = o->segment_bytes ? o->segment_bytes : SEGMENT_BYTES_DEFAULT;
 
 	if (bytes < SEGMENT_BYTES_MIN || bytes > SEGMENT_BYTES_MAX)
-		return err_set(e, ERR_INVALID, "the log's segments must have %u to %u bytes",
+		return err_set(e, ERR_INVALID, "log segments must have %u to %u bytes",
 			       SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
 	if (strlen(o->dir) >= WAL_PATH_MAX)
-		return err_set(e, ERR_INVALID, "the path of the log's folder is too long");
+		return err_set(e, ERR_INVALID, "the path of the log directory is too long");
 	struct wal *w = calloc(1, sizeof *w);
 	if (!w)
 		return err_set(e, ERR_NOMEM, "no memory for the log");
@@ -223,7 +223,7 @@ static int stage_check(struct wal *w, const struct wal_job *job, struct group *g
 		const struct wal_entry *entry = &job->entries[i];
 		if (entry->data->size_bytes > w->entry_bytes_max)
 			return err_set(e, ERR_LIMIT,
-				       "an entry of %u bytes is over the log's bound of %" PRIu64,
+				       "an entry of %u bytes exceeds the log's limit of %" PRIu64,
 				       entry->data->size_bytes, w->entry_bytes_max);
 		bytes += frame_bytes(entry->data->size_bytes);
 		runs += entry->term != term;
@@ -235,12 +235,12 @@ static int stage_check(struct wal *w, const struct wal_job *job, struct group *g
 		if (job->meta.n > WAL_META_BYTES_MAX || state > w->state_bytes_max)
 			return err_set(
 				e, ERR_LIMIT,
-				"group %u's meta record of %zu bytes is over the log's bound",
+				"group %u's meta record of %zu bytes exceeds the log's limit",
 				g->id, job->meta.n);
 		bytes += frame_bytes((uint32_t)job->meta.n);
 	}
 	if (w->staged_bytes + bytes > WAL_STAGED_BYTES_MAX)
-		return err_set(e, ERR_LIMIT, "%" PRIu64 " bytes wait for the log's disk already",
+		return err_set(e, ERR_LIMIT, "%" PRIu64 " bytes are already queued for the log",
 			       w->staged_bytes);
 	if (!items_reserve(&w->staged, job->entries_n + 6) || !group_runs_reserve(g, runs) ||
 	    !group_tail_reserve(g, job->entries_n))

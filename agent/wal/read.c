@@ -85,8 +85,8 @@ static int damaged(const struct reading *r, uint64_t offset, const char *what, s
 	wal_segment_path(r->w, r->segment->sequence, path);
 	return err_set(e, ERR_CORRUPT,
 		       "%s is damaged at byte %" PRIu64
-		       ": %s; check the disk, then put back a good copy of the file, or empty this "
-		       "node's data folder and let it catch up from the others",
+		       ": %s; check the disk, then restore a good copy of the file, or empty this "
+		       "node's data directory and let it catch up from the others",
 		       path, offset, what);
 }
 
@@ -121,9 +121,7 @@ static int enter_segment(struct reading *r, struct segment *s, struct err *e)
 	wal_segment_path(r->w, s->sequence, path);
 	int rc = r->w->disk->open(r->w->disk->ctx, path, DISK_READ, &r->file, e);
 	/* ERR_NOT_FOUND would mean that the entry was compacted. */
-	return rc == ERR_NOT_FOUND
-		       ? err_set(e, ERR_CORRUPT, "%s is gone, somebody removed it", path)
-		       : rc;
+	return rc == ERR_NOT_FOUND ? err_set(e, ERR_CORRUPT, "%s has been removed", path) : rc;
 }
 
 /* Reads and verifies the payload of the frame at the offset. */
@@ -148,7 +146,7 @@ static int read_payload(struct reading *r, uint64_t offset, const struct frame *
 		rc = r->w->disk->pread(r->file, b->data + done, f->length - done, at + done, &got,
 				       e);
 	if (rc == 0 && done + got < f->length)
-		rc = damaged(r, offset, "an entry ends before its length", e);
+		rc = damaged(r, offset, "an entry is truncated", e);
 	if (rc == 0) {
 		uint32_t crc = frame_crc_begin(header, r->seed, (uint32_t)offset);
 		crc = crc32c(crc, b->data, f->length);
@@ -181,11 +179,11 @@ static int read_stretch(struct reading *r, const struct stretch *st, struct err 
 		memcpy(header, p, sizeof header);
 		if (!frame_decode(header, (uint32_t)offset, r->segment->bytes - offset, &f) ||
 		    !frame_check(header, r->seed, (uint32_t)offset))
-			return damaged(r, offset, "no entry begins there any more", e);
+			return damaged(r, offset, "no entry starts at that offset", e);
 		/* The stretch begins at or before the requested entry. */
 		if (f.kind == FRAME_ENTRY && f.group == r->group && f.index >= index) {
 			if (f.index > index)
-				return damaged(r, offset, "an entry before it is missing", e);
+				return damaged(r, offset, "an earlier entry is missing", e);
 			if (!wants_more(r, f.length))
 				return 0;
 			struct blob *data = NULL;

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HINT                                                                                      \
-	"nothing was changed; put back a good copy, or empty this node's data folder and let it " \
-	"catch up from the others"
+#define HINT                                                                                     \
+	"nothing was changed; restore a good copy, or empty this node's data directory and let " \
+	"it catch up from the others"
 
 #define BUFFER_BYTES (1u << 20)
 #define INDEX_MAX (UINT64_MAX >> 1) /* so that adding one never overflows */
@@ -115,7 +115,7 @@ static int check_spare(struct recovery *r, struct err *e)
 		return err_set(e, ERR_CORRUPT,
 			       "%s: the newest segments of the log, %016" PRIx64
 			       ".seg to %016" PRIx64 ".seg, are missing: %016" PRIx64
-			       ".spare was made behind them; " HINT,
+			       ".spare was created after them; " HINT,
 			       r->w->dir, newest + 1, r->spare_sequence - 1, r->spare_sequence);
 	return 0;
 }
@@ -134,7 +134,7 @@ static int list_segments(struct recovery *r, struct err *e)
 			return err_set(
 				e, ERR_CORRUPT,
 				"%s: segments %016" PRIx64 " to %016" PRIx64
-				" of the log are missing, older and newer ones are there; " HINT,
+				" of the log are missing, but older and newer ones exist; " HINT,
 				w->dir, r->sequences[i - 1] + 1, r->sequences[i] - 1);
 	w->segments = calloc(r->n + 4, sizeof(struct segment *));
 	if (!w->segments)
@@ -162,7 +162,7 @@ static int on_entry(struct recovery *r, const struct frame *f, uint32_t offset, 
 		return refuse(r, offset, e, "entry %" PRIu64 " of group %u follows entry %" PRIu64,
 			      f->index, g->id, g->last_index);
 	if (f->term < (g->runs_n > 0 ? g->runs[g->runs_n - 1].term : g->enc_compact_term))
-		return refuse(r, offset, e, "the term of entry %" PRIu64 " of group %u falls",
+		return refuse(r, offset, e, "the term of entry %" PRIu64 " of group %u decreases",
 			      f->index, g->id);
 	if (!group_runs_reserve(g, 1) || !group_points_reserve(g, 1))
 		return err_set(e, ERR_NOMEM, "no memory for the log's index");
@@ -178,7 +178,7 @@ static int on_truncate(struct recovery *r, const struct frame *f, uint32_t offse
 
 	if (f->index > g->last_index || f->index <= g->enc_compact_index)
 		return refuse(r, offset, e,
-			      "group %u is cut back to %" PRIu64 ", but has %" PRIu64
+			      "group %u is truncated at %" PRIu64 ", but has %" PRIu64
 			      " to %" PRIu64,
 			      g->id, f->index, g->enc_compact_index + 1, g->last_index);
 	g->last_index = f->index - 1;
@@ -230,7 +230,7 @@ static int on_state(struct recovery *r, const struct frame *f, struct slice payl
 
 	if (!frame_state_decode(payload, &s) || s.compact_index > f->index ||
 	    f->index > INDEX_MAX || r->stated[g->slot])
-		return refuse(r, offset, e, "group %u's state is none", g->id);
+		return refuse(r, offset, e, "group %u has an invalid state record", g->id);
 	r->stated[g->slot] = true;
 	if (!r->oldest) {
 		if (!g->encoded || s.term != g->enc_term || s.vote != g->enc_vote ||
@@ -238,8 +238,7 @@ static int on_state(struct recovery *r, const struct frame *f, struct slice payl
 		    s.compact_term != g->enc_compact_term || f->index != g->last_index ||
 		    !!s.meta.p != !!g->enc_meta ||
 		    (s.meta.p && !slice_eq(s.meta, blob_slice(g->enc_meta))))
-			return refuse(r, offset, e,
-				      "group %u's state is not what the segments before say",
+			return refuse(r, offset, e, "group %u's state contradicts earlier segments",
 				      g->id);
 		return 0;
 	}
@@ -262,7 +261,7 @@ static int on_frame(struct recovery *r, const struct frame *f, struct slice payl
 		return 0;
 	}
 	if ((f->kind == FRAME_STATE) != (offset < r->header.synced))
-		return refuse(r, offset, e, "a state stands in the wrong place");
+		return refuse(r, offset, e, "misplaced state record");
 	int rc = group_of(r, f, e);
 	if (rc)
 		return rc;
@@ -323,7 +322,7 @@ static int open_segment(struct recovery *r, bool newest, uint32_t *ret_crc, stru
 		return refuse(r, 0, e, "%s", why.text);
 	}
 	if (r->header.sequence != r->segment->sequence)
-		return refuse(r, 0, e, "it is segment %016" PRIx64 " under a wrong name",
+		return refuse(r, 0, e, "it is segment %016" PRIx64 " under the wrong name",
 			      r->header.sequence);
 	if (r->header.bytes != size)
 		return refuse(r, size, e, "the file has %" PRIu64 " bytes and should have %" PRIu64,
@@ -349,20 +348,18 @@ static int check_end(struct recovery *r, bool newest, struct err *e)
 
 	if (!newest) {
 		MARK(wal_damage_in_a_sealed_segment);
-		return refuse(r, at, e,
-			      "the frame there fails its checks, and later segments follow");
+		return refuse(r, at, e, "the frame is corrupt, and later segments follow");
 	}
 	if (at < r->header.synced)
 		return refuse(r, at, e,
-			      "the frame there fails its checks, and was on disk before the file "
-			      "was put to use");
+			      "the frame is corrupt, and was synced before the file came into use");
 	int rc = scan_tail(&r->scan, &r->tail, e);
 	if (rc)
 		return rc;
 	if (r->tail.proof) {
 		MARK(wal_damage_proven_by_a_later_frame);
 		return refuse(r, at, e,
-			      "the frame there fails its checks; it was whole once, for the one at "
+			      "the frame is corrupt; it was once complete, because the frame at "
 			      "byte %u was written after a sync up to byte %u",
 			      r->tail.proof, r->tail.proof_synced);
 	}
@@ -446,12 +443,13 @@ static int settle_groups(struct recovery *r, struct err *e)
 	for (unsigned i = 0; i < w->groups_n; i++) {
 		struct group *g = w->groups[i];
 		if (r->held_from[i] > g->enc_compact_index + 1)
-			return err_set(e, ERR_CORRUPT,
-				       "%s: entries %" PRIu64 " to %" PRIu64
-				       " of group %u are missing, they were in segments before "
-				       "%016" PRIx64 " that are gone; " HINT,
-				       w->dir, g->enc_compact_index + 1, r->held_from[i] - 1, g->id,
-				       r->sequences[0]);
+			return err_set(
+				e, ERR_CORRUPT,
+				"%s: entries %" PRIu64 " to %" PRIu64
+				" of group %u are missing: they were in segments before %016" PRIx64
+				", which no longer exist; " HINT,
+				w->dir, g->enc_compact_index + 1, r->held_from[i] - 1, g->id,
+				r->sequences[0]);
 		g->term = g->enc_term;
 		g->vote = g->enc_vote;
 		g->first_index = g->enc_compact_index + 1;
@@ -461,7 +459,8 @@ static int settle_groups(struct recovery *r, struct err *e)
 		group_runs_drop(g, g->first_index);
 		if (g->runs_n > 0 && g->runs[0].term < g->base_term)
 			return err_set(e, ERR_CORRUPT,
-				       "%s: the term of entry %" PRIu64 " of group %u falls; " HINT,
+				       "%s: the term of entry %" PRIu64
+				       " of group %u decreases; " HINT,
 				       w->dir, g->first_index, g->id);
 		if (g->enc_meta) {
 			g->meta = blob_ref(g->enc_meta);
@@ -487,7 +486,7 @@ static int rewrite(struct recovery *r, uint64_t from, uint64_t to, struct err *e
 		size_t got = 0;
 		int rc = d->pread(r->file, r->buf, n, from, &got, e);
 		if (rc == 0 && got < n)
-			return refuse(r, from + got, e, "the file became shorter");
+			return refuse(r, from + got, e, "the file was truncated");
 		if (rc == 0)
 			rc = disk_pwrite(d, r->file, r->buf, n, from, e);
 		if (rc)
@@ -550,7 +549,7 @@ static int recover(struct recovery *r, struct err *e)
 		return rc;
 	if (r->sealed && !r->spare_found)
 		return refuse(r, r->scan.offset, e,
-			      "it is full and sealed, but the segment after it is missing");
+			      "it is full and sealed, but the next segment is missing");
 	if (r->n > 0)
 		rc = repair_end(r, e);
 	if (rc)

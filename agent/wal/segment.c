@@ -148,13 +148,13 @@ int segment_header_decode(const uint8_t *page, struct segment_header *ret_header
 	crc = crc32c(crc, zero, 4);
 	crc = crc32c(crc, page + 16, SEGMENT_HEADER_BYTES - 16);
 	if (memcmp(page, MAGIC, 8) != 0)
-		return err_set(e, ERR_CORRUPT, "it does not begin like a segment of drover's log");
+		return err_set(e, ERR_CORRUPT, "it is not a drover log segment");
 	if (crc != get32(page + 12))
 		return err_set(e, ERR_CORRUPT, "the checksum of its header page is wrong");
 	if (get32(page + 8) != VERSION_LOG)
 		return err_set(
 			e, ERR_UNSUPPORTED,
-			"it is of log format %u, and this drover " DROVER_VERSION
+			"it has log format %u, but this drover " DROVER_VERSION
 			" reads %d; nothing was changed. Run the version that wrote it, or a "
 			"later one",
 			get32(page + 8), VERSION_LOG);
@@ -169,7 +169,7 @@ int segment_header_decode(const uint8_t *page, struct segment_header *ret_header
 	memcpy(h.prev_id, page + 48, SEGMENT_ID_BYTES);
 	if (h.bytes < SEGMENT_BYTES_MIN || h.bytes > SEGMENT_BYTES_MAX ||
 	    h.synced < SEGMENT_HEADER_BYTES || h.synced > h.bytes)
-		return err_set(e, ERR_CORRUPT, "its header page says impossible things");
+		return err_set(e, ERR_CORRUPT, "its header page is invalid");
 	*ret_header = h;
 	*ret_crc = crc;
 	return 0;

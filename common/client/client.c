@@ -116,7 +116,7 @@ static void client_destroy(struct client *c)
 int client_new(struct client **ret_client, const struct client_options *o, struct err *e)
 {
 	if (o->nodes_n == 0 || o->nodes_n > CLIENT_NODES_MAX)
-		return err_set(e, ERR_INVALID, "a cluster has 1 to %d nodes, not %zu",
+		return err_set(e, ERR_INVALID, "a cluster must have 1 to %d nodes, not %zu",
 			       CLIENT_NODES_MAX, o->nodes_n);
 	if (o->connections > CONNECTIONS_MAX)
 		return err_set(e, ERR_INVALID, "at most %d connections to a node", CONNECTIONS_MAX);
@@ -265,7 +265,7 @@ int client_rpc(struct client *c, uint32_t node_id, unsigned method, struct slice
 			conn = one;
 	}
 	if (!conn)
-		return err_set(e, ERR_NOT_FOUND, "no node %u is known here", node_id);
+		return err_set(e, ERR_NOT_FOUND, "unknown node %u", node_id);
 	return rpc_wait(conn, method, body, timeout_ms ? timeout_ms : c->timeout_ms, ret_body, e);
 }
 

@@ -74,11 +74,11 @@ static void finish_failed(struct caller *k, int status, const char *text)
 	if (k->step != SQL_STEP_NONE && k->step != SQL_STEP_COMMIT) {
 		a.status = ERR_CONFLICT;
 		snprintf(message, sizeof message,
-			 "the transaction was given up, and nothing of it was done: %s", text);
+			 "the transaction was aborted and had no effect: %s", text);
 	} else if (k->maybe_done && status != ERR_UNKNOWN_OUTCOME) {
 		a.status = ERR_UNKNOWN_OUTCOME;
-		snprintf(message, sizeof message, "it was sent and may have been done; then: %s",
-			 text);
+		snprintf(message, sizeof message,
+			 "the request was sent and may have been executed; then: %s", text);
 	} else {
 		snprintf(message, sizeof message, "%s", text);
 	}
@@ -91,8 +91,8 @@ static void finish_late(struct caller *k)
 	char text[ERR_TEXT_MAX + 64];
 
 	snprintf(text, sizeof text, "%s within %u ms: %s",
-		 k->maybe_done ? "nothing certain was heard" : "not done", k->timeout_ms,
-		 k->last_status ? k->last_text : "no answer");
+		 k->maybe_done ? "outcome not known" : "not completed", k->timeout_ms,
+		 k->last_status ? k->last_text : "no response");
 	finish_failed(k, k->last_status ? k->last_status : ERR_TIMEOUT, text);
 }
 
@@ -274,7 +274,7 @@ static void on_done(void *ctx, int status, struct slice body)
 	}
 	if (!sql_answer_decode(body, &a)) {
 		k->maybe_done = k->maybe_done || k->mode != SQL_READ;
-		finish_failed(k, ERR_PROTOCOL, "the node's answer is malformed");
+		finish_failed(k, ERR_PROTOCOL, "the node's response is malformed");
 		return;
 	}
 	if (a.status == 0 || a.index > 0)
@@ -409,7 +409,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		sql_request_add(&w, s->text, s->params, s->params_n);
 	}
 	if (!buf_ok(&k->body))
-		return err_set(e, ERR_LIMIT, "a request has at most %u bytes",
+		return err_set(e, ERR_LIMIT, "a request is limited to %u bytes",
 			       SQL_REQUEST_BYTES_MAX);
 	return 0;
 }
@@ -421,7 +421,7 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	int node = r->node ? client_node_by_id(c, r->node) : -1;
 
 	if (name.n == 0 || name.n >= SQL_NAMESPACE_MAX)
-		return err_set(e, ERR_INVALID, "a namespace's name has 1 to %d bytes",
+		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %d bytes",
 			       SQL_NAMESPACE_MAX - 1);
 	bool ends = r->step == SQL_STEP_COMMIT || r->step == SQL_STEP_ROLLBACK;
 	if (r->step > SQL_STEP_FIRST && !k->in_transaction && !r->as)
@@ -430,17 +430,17 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 		;
 	else if (ends ? r->statements_n != 0 : r->step != SQL_STEP_FIRST && r->statements_n == 0)
 		return err_set(e, ERR_INVALID,
-			       ends ? "the end of a transaction has no statements"
-				    : "a request has at least one statement");
+			       ends ? "the end of a transaction cannot have statements"
+				    : "a request needs at least one statement");
 	if (r->statements_n > UINT32_MAX)
-		return err_set(e, ERR_INVALID, "a request has at least one statement");
+		return err_set(e, ERR_INVALID, "a request needs at least one statement");
 	for (size_t i = 0; i < r->statements_n; i++) {
 		if (r->statements[i].params_n > SQL_PARAMS_MAX)
-			return err_set(e, ERR_LIMIT, "a statement has at most %d parameters",
+			return err_set(e, ERR_LIMIT, "a statement is limited to %d parameters",
 				       SQL_PARAMS_MAX);
 	}
 	if (r->node && node < 0)
-		return err_set(e, ERR_NOT_FOUND, "no node %u is known here", r->node);
+		return err_set(e, ERR_NOT_FOUND, "unknown node %u", r->node);
 	k->space = client_space(c, name);
 	if (!k->space)
 		return err_set(e, ERR_LIMIT, "too many namespaces, or no memory");
@@ -473,7 +473,7 @@ int client_start(struct caller *k, const struct client_request *r, client_done *
 		 struct err *e)
 {
 	if (atomic_exchange(&k->busy, true))
-		return err_set(e, ERR_BUSY, "this caller has a request under way");
+		return err_set(e, ERR_BUSY, "this caller has a request in progress");
 	struct client *c = k->client;
 	if (!c || !client_enter(c)) {
 		atomic_store(&k->busy, false);

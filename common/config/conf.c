@@ -15,7 +15,7 @@ static int add_node(struct parse *p, const char *word, struct conf_node *nodes, 
 	uint64_t id;
 
 	if (!parse_unsigned(word, &id) || id < 1 || id > 65535)
-		return parse_error(p, "[%s]: a node's id is a number 1..65535", p->section_text);
+		return parse_error(p, "[%s]: a node id must be a number 1..65535", p->section_text);
 	if (*n == CONF_NODES_MAX)
 		return parse_error(p, "more than %d nodes", CONF_NODES_MAX);
 	*ret_node = &nodes[(*n)++];
@@ -51,9 +51,10 @@ static int agent_section(struct parse *p, const char *kind, const char *word, vo
 	}
 	if (strcmp(kind, "user *") == 0) {
 		if (!conf_word_is_name(word))
-			return parse_error(p,
-					   "[%s]: a user's name has letters, digits, '.', '_', '-'",
-					   p->section_text);
+			return parse_error(
+				p,
+				"[%s]: a user name may contain only letters, digits, '.', '_', '-'",
+				p->section_text);
 		if (c->users_n == CONF_USERS_MAX)
 			return parse_error(p, "more than %d users", CONF_USERS_MAX);
 		struct conf_user *user = &c->users[c->users_n++];
@@ -116,18 +117,16 @@ static int check_nodes(struct parse *p, const char *kind, const struct conf_node
 		voters += a->role == CONF_VOTER;
 		p->line = parse_section_line(p, kind, a->id);
 		if (!conf_name_is_valid(a->name))
-			return parse_error(
-				p,
-				"[%s %u]: '%s' names a set of nodes, so no node can be called so",
-				kind, a->id, a->name);
+			return parse_error(p, "[%s %u]: '%s' is reserved for a set of nodes", kind,
+					   a->id, a->name);
 		if (strcmp(a->peer, a->rpc) == 0)
 			return parse_error(p, "[%s %u]: peer and rpc are both %s", kind, a->id,
 					   a->rpc);
 		for (uint32_t j = 0; j < i; j++) {
 			const struct conf_node *b = &nodes[j];
 			if (strcmp(a->name, b->name) == 0)
-				return parse_error(p, "[%s %u] and [%s %u] are both called %s",
-						   kind, b->id, kind, a->id, a->name);
+				return parse_error(p, "[%s %u] and [%s %u] are both named %s", kind,
+						   b->id, kind, a->id, a->name);
 			if (strcmp(a->peer, b->peer) == 0 || strcmp(a->peer, b->rpc) == 0)
 				return parse_error(p, "[%s %u] and [%s %u] both use %s", kind,
 						   b->id, kind, a->id, a->peer);
@@ -135,7 +134,7 @@ static int check_nodes(struct parse *p, const char *kind, const struct conf_node
 				return parse_error(p, "[%s %u] and [%s %u] both use %s", kind,
 						   b->id, kind, a->id, a->rpc);
 			if (share_folder(a, b))
-				return parse_error(p, "[%s %u] and [%s %u] share the folder %s",
+				return parse_error(p, "[%s %u] and [%s %u] share the directory %s",
 						   kind, b->id, kind, a->id, a->dir);
 			if (conf_has_key(a) && memcmp(a->key, b->key, LINK_KEY_BYTES) == 0)
 				return parse_error(p, "[%s %u] and [%s %u] have the same key", kind,
@@ -146,7 +145,8 @@ static int check_nodes(struct parse *p, const char *kind, const struct conf_node
 	if (n == 0)
 		return parse_error(p, "there is no [%s N] section", kind);
 	if (voters == 0 || voters > CONF_VOTERS_MAX)
-		return parse_error(p, "%u voters; a cluster has 1..%d", voters, CONF_VOTERS_MAX);
+		return parse_error(p, "%u voters; a cluster must have 1..%d", voters,
+				   CONF_VOTERS_MAX);
 	return 0;
 }
 
@@ -169,7 +169,7 @@ static int check_place(struct parse *p, struct conf_node *node)
 	if (node->control == CONF_CONTROL_SSH)
 		return 0;
 	if (conf_join(p->dir, node->dir, joined, sizeof joined))
-		return parse_error(p, "dir: with its folder the path is longer than %d bytes",
+		return parse_error(p, "dir: the full path is longer than %d bytes",
 				   CONF_PATH_MAX - 1);
 	memcpy(node->dir, joined, strlen(joined) + 1);
 	return 0;
@@ -189,9 +189,8 @@ static int check_cluster(struct parse *p)
 	}
 	p->line = 0;
 	if (!known)
-		return parse_error(p,
-				   "no [node N] has a 'key': one at least must prove who it is, to "
-				   "say the others'");
+		return parse_error(p, "no [node N] has a 'key'; at least one is needed to "
+				      "authenticate the cluster");
 	return check_nodes(p, "node", c->nodes, c->nodes_n);
 }
 
@@ -208,9 +207,9 @@ static int check_listen(struct parse *p, const struct agent_conf *c)
 	if (far)
 		return parse_error(
 			p,
-			"[listen]: %s can be reached from other machines and nothing is encrypted; "
-			"give the node a certificate (drover cert issue), listen on 127.0.0.1, or "
-			"say 'insecure = yes' if the network is safe",
+			"[listen]: %s is reachable from other machines and is not encrypted; give "
+			"the node a certificate (drover cert issue), listen on 127.0.0.1, or set "
+			"'insecure = yes' on a trusted network",
 			far);
 	return 0;
 }
@@ -294,7 +293,7 @@ static int check_agent(struct parse *p)
 	if (!self)
 		return parse_error(p, "[node]: there is no [peer %u] for this node itself", c->id);
 	if (strcmp(self->name, c->name) != 0)
-		return parse_error(p, "[node]: this node is called %s here and %s in [peer %u]",
+		return parse_error(p, "[node]: this node is named %s here but %s in [peer %u]",
 				   c->name, self->name, c->id);
 	p->line = parse_section_line(p, "raft", 0);
 	if (c->election_ms < 2 * c->heartbeat_ms)
@@ -302,14 +301,14 @@ static int check_agent(struct parse *p)
 			p, "[raft]: election_ms = %u must be at least twice heartbeat_ms = %u",
 			c->election_ms, c->heartbeat_ms);
 	if (c->append_bytes > c->inflight_bytes)
-		return parse_error(p, "[raft]: append_kb is more than inflight_mb allows");
+		return parse_error(p, "[raft]: append_kb exceeds inflight_mb");
 	rc = check_replica(p, c);
 	if (rc)
 		return rc;
 	p->line = 0;
 	if (c->users_n == 0)
-		return parse_error(p,
-				   "there is no [user NAME] section: nobody could use this node");
+		return parse_error(
+			p, "there is no [user NAME] section; at least one user is required");
 	return 0;
 }
 
@@ -388,7 +387,7 @@ static int open_ini(const char *path, FILE **ret_file, struct err *e)
 	if (*ret_file)
 		return 0;
 	if (errno == ENOENT)
-		return err_set(e, ERR_NOT_FOUND, "%s: there is no such file", path);
+		return err_set(e, ERR_NOT_FOUND, "%s: no such file", path);
 	return err_sys(e, ERR_IO, errno, "%s", path);
 }
 
@@ -465,8 +464,7 @@ int cluster_conf_find(const char *start, char *ret_path, size_t size, struct err
 			break;
 		slash[slash == at] = 0;
 	}
-	return err_set(
-		e, ERR_NOT_FOUND,
-		"no cluster.ini in this folder or above it; name one with -c FILE, or make a "
-		"cluster with 'drover up'");
+	return err_set(e, ERR_NOT_FOUND,
+		       "no cluster.ini in this directory or its parents; specify one with -c FILE, "
+		       "or create a cluster with 'drover up'");
 }

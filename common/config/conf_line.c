@@ -30,12 +30,12 @@ int conf_line_read(FILE *f, bool first, char *ret_line, const char **ret_wrong)
 			continue;
 		if (c == 0) {
 			*ret_wrong = first && encoding_mark(slice_of(ret_line, n), &mark_bytes)
-					     ? "this is saved as UTF-16; save it as UTF-8"
-					     : "this is no text: there is a NUL byte";
+					     ? "the file is UTF-16; save it as UTF-8"
+					     : "not a text file: it contains a NUL byte";
 			return -1;
 		}
 		if (n == CONF_LINE_MAX) {
-			*ret_wrong = "a line is at most " TEXT(
+			*ret_wrong = "a line is limited to " TEXT(
 				CONF_LINE_MAX) " bytes; paths may be relative to this file";
 			return -1;
 		}

@@ -227,7 +227,7 @@ static int store_plain(struct parse *p, const struct conf_key *row, void *field,
 		return bad_value(p, row, value);
 	for (const char *c = value; *c; c++) {
 		if ((unsigned char)*c < 0x20 || *c == 0x7f)
-			return parse_error(p, "%s: a path without control characters, please",
+			return parse_error(p, "%s: a path cannot contain control characters",
 					   row->key);
 	}
 	return store_text(p, row, field, value);
@@ -241,8 +241,8 @@ static int store_path(struct parse *p, const struct conf_key *row, void *field, 
 	if (rc)
 		return rc;
 	if (conf_join(p->dir, value, joined, sizeof joined))
-		return parse_error(p, "%s: with its folder the path is longer than %d bytes",
-				   row->key, CONF_PATH_MAX - 1);
+		return parse_error(p, "%s: the full path is longer than %d bytes", row->key,
+				   CONF_PATH_MAX - 1);
 	return store_text(p, row, field, joined);
 }
 
@@ -319,7 +319,7 @@ static int store(struct parse *p, const struct conf_key *row, void *field, const
 	case CONF_LIST:
 		return store_list(p, row, field, value);
 	}
-	assert(!"a key of no type");
+	assert(!"key of unknown type");
 	return ERR_CONFIG;
 }
 
@@ -388,7 +388,7 @@ static void open_section(struct parse *p, const char *text)
 	kind = find_kind(p, text, &word);
 	if (!kind) {
 		list_sections(p, allowed, sizeof allowed);
-		parse_error(p, "there is no section [%.60s]; allowed are %s", text, allowed);
+		parse_error(p, "unknown section [%.60s]; valid sections are %s", text, allowed);
 		return;
 	}
 	for (size_t i = 0; i < p->instances_n; i++) {
@@ -397,7 +397,7 @@ static void open_section(struct parse *p, const char *text)
 		bool same = strcmp(at->word, word) == 0 ||
 			    (parse_unsigned(at->word, &a) && parse_unsigned(word, &b) && a == b);
 		if (at->kind == kind && same) {
-			parse_error(p, "[%.60s] is there already, in line %d", text, at->line);
+			parse_error(p, "[%.60s] already appears on line %d", text, at->line);
 			return;
 		}
 	}
@@ -437,8 +437,7 @@ static char *next_line(char *to, int room, void *ctx)
 		const char *rest = strchr(to, ']') + 1;
 		rest += strspn(rest, " \t\r");
 		if (*rest && *rest != ';' && *rest != '#')
-			parse_error(p, "text behind [%.60s]: a section stands alone on its line",
-				    text);
+			parse_error(p, "unexpected text after [%.60s]", text);
 	}
 	to[n] = '\n';
 	to[n + 1] = 0;
@@ -455,7 +454,7 @@ static int on_key(void *ctx, const char *section, const char *name, const char *
 	if (p->rc)
 		return 0;
 	if (!at) {
-		parse_error(p, "'%.60s' stands before any [section]", name);
+		parse_error(p, "'%.60s' appears before any [section]", name);
 		return 0;
 	}
 	for (size_t i = 0; i < p->rows_n; i++) {
@@ -470,7 +469,7 @@ static int on_key(void *ctx, const char *section, const char *name, const char *
 		return store(p, row, field_of(at, row), value) == 0;
 	}
 	list_keys(p, at->kind, allowed, sizeof allowed);
-	parse_error(p, "there is no key '%.60s' in [%s]; allowed are %s", name, p->section_text,
+	parse_error(p, "unknown key '%.60s' in [%s]; valid keys are %s", name, p->section_text,
 		    allowed);
 	return 0;
 }
@@ -569,7 +568,7 @@ int parse_file(FILE *f, const char *kind, const char *path, const char *dir, voi
 	int bad_line = ini_parse_stream(next_line, p, on_key, p);
 	if (bad_line > 0 && !p->rc) {
 		p->line = bad_line;
-		parse_error(p, "neither 'key = value' nor '[section]' nor a '#' comment");
+		parse_error(p, "expected 'key = value', '[section]' or a '#' comment");
 	}
 	if (!p->rc && ferror(f))
 		p->rc = err_set(e, ERR_IO, "%s cannot be read", path);

@@ -69,7 +69,7 @@ static bool value_text(struct writer *w, const struct conf_key *row, const void 
 		snprintf(ret_text, size, "%llu", (unsigned long long)(number / row->unit));
 		if (number % row->unit || number / row->unit < row->least ||
 		    number / row->unit > row->most)
-			w->rc = err_set(w->e, ERR_INVALID, "%s is %llu, which %s cannot say",
+			w->rc = err_set(w->e, ERR_INVALID, "%s is %llu, which %s cannot express",
 					row->key, (unsigned long long)number, row->allowed);
 		return true;
 	case CONF_CHOICE:
@@ -80,7 +80,7 @@ static bool value_text(struct writer *w, const struct conf_key *row, const void 
 		snprintf(ret_text, size, "%.*s", (int)strcspn(at, "|"), at);
 		return ret_text[0] != 0;
 	}
-	assert(!"a key of no type");
+	assert(!"key of unknown type");
 	return false;
 }
 
@@ -145,8 +145,8 @@ int cluster_conf_write(FILE *f, const struct cluster_conf *c, struct err *e)
 	struct writer w = {.f = f, .dir = c->dir, .explain = true, .e = e};
 
 	w.rows = parse_rows("cluster.ini", &w.rows_n);
-	fprintf(f, "# A drover cluster, as the command line 'drover' sees it; drover.ini(5).\n"
-		   "# Paths are relative to this file. Keys behind # show their default.\n");
+	fprintf(f, "# Cluster configuration for the 'drover' command; see drover.ini(5).\n"
+		   "# Paths are relative to this file. Commented-out keys show their defaults.\n");
 	write_section(&w, "cluster", "", c, 0);
 	if (!w.rc)
 		write_section(&w, "tls", "", c, 0);
@@ -162,8 +162,8 @@ int agent_conf_write(FILE *f, const struct agent_conf *c, struct err *e)
 
 	w.rows = parse_rows("agent.ini", &w.rows_n);
 	fprintf(f,
-		"# Node %u of cluster %s, as its agent 'droverd' reads it; drover.ini(5).\n"
-		"# Paths are relative to this file. Keys behind # show their default.\n",
+		"# Configuration of node %u of cluster %s for 'droverd'; see drover.ini(5).\n"
+		"# Paths are relative to this file. Commented-out keys show their defaults.\n",
 		c->id, c->cluster_id);
 	for (size_t i = 0; i < sizeof plain / sizeof plain[0] && !w.rc; i++)
 		write_section(&w, plain[i], "", c, c->id);

@@ -146,7 +146,7 @@ static void *look_up(void *arg)
 		l->way = UINT32_MAX; /* before the first one */
 		if (l->ways_n == 0)
 			link_fail(l, ERR_UNREACHABLE, "no connection: %s",
-				  failed ? gai_strerror(failed) : "the name has no address");
+				  failed ? gai_strerror(failed) : "the host name has no address");
 		else if (!try_next(l, &rv))
 			no_connection(l, rv);
 		link_submit_end(l);
@@ -173,7 +173,7 @@ static int start_look_up(struct link *l, struct err *e)
 	if (sys == 0)
 		return 0;
 	link_unref(l);
-	return err_sys(e, ERR_UNREACHABLE, sys, "%s: cannot start a thread to look it up",
+	return err_sys(e, ERR_UNREACHABLE, sys, "%s: cannot start a thread to resolve it",
 		       l->address);
 }
 

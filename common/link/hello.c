@@ -108,13 +108,13 @@ static int greeting_decode(struct hello *h, struct err *e)
 	uint32_t node_id;
 
 	if (memcmp(g, magic, AT_VERSION) != 0)
-		return err_set(e, ERR_PROTOCOL, "what it sent is not drover's hello");
+		return err_set(e, ERR_PROTOCOL, "it did not send a drover handshake");
 	if (memcmp(g + AT_VERSION, magic + AT_VERSION, 2) != 0)
-		return err_set(e, ERR_PROTOCOL,
-			       "it greets in form %u, and this drover " DROVER_VERSION
-			       " in form %d: the two cannot talk; nothing was changed. Install the "
-			       "same version at both ends",
-			       g[AT_VERSION] | g[AT_VERSION + 1] << 8, VERSION_GREETING);
+		return err_set(
+			e, ERR_PROTOCOL,
+			"it uses handshake version %u, but this drover " DROVER_VERSION
+			" uses %d; nothing was changed. Install the same version at both ends",
+			g[AT_VERSION] | g[AT_VERSION + 1] << 8, VERSION_GREETING);
 	memcpy(&node_id, g + AT_NODE_ID, sizeof node_id);
 	who.node_id = le32toh(node_id);
 	memcpy(who.key, g + AT_KEY, LINK_KEY_BYTES);
@@ -124,7 +124,7 @@ static int greeting_decode(struct hello *h, struct err *e)
 				    : g[AT_PURPOSE] >= LINK_FAST && g[AT_PURPOSE] <= LINK_STREAM;
 	if (!kind_ok || !purpose_ok || g[AT_ZERO] || g[AT_ZERO + 1] ||
 	    !name_decode(g + AT_NAME, who.name))
-		return err_set(e, ERR_PROTOCOL, "its hello is malformed");
+		return err_set(e, ERR_PROTOCOL, "its handshake is malformed");
 	if (sodium_memcmp(g + AT_CLUSTER, h->mine + AT_CLUSTER, CLUSTER_HASH_BYTES) != 0)
 		return err_set(e, ERR_AUTH, "it belongs to another cluster");
 	if (!h->dialer)
@@ -172,7 +172,7 @@ int hello_take_proof(struct hello *h, const uint8_t *in, struct err *e)
 	assert(h->step == HELLO_PROOF);
 	size_t n = statement(h, !h->dialer, text);
 	if (crypto_sign_verify_detached(in, text, n, h->peer.key) != 0)
-		return err_set(e, ERR_AUTH, "its signature does not prove the key it claims");
+		return err_set(e, ERR_AUTH, "its signature does not match its key");
 	h->step = HELLO_VERDICT;
 	return 0;
 }
@@ -187,15 +187,15 @@ int hello_take_verdict(struct hello *h, const uint8_t *in, struct err *e)
 	case HELLO_UNTRUSTED:
 		return err_set(e, ERR_AUTH, "it does not know our key, or does not allow this");
 	case HELLO_NO_PURPOSE:
-		return err_set(e, ERR_AUTH, "it does not serve links of this purpose there");
+		return err_set(e, ERR_AUTH, "it does not serve this kind of link at that address");
 	case HELLO_NOT_YOU:
-		return err_set(e, ERR_AUTH, "it wanted somebody else");
+		return err_set(e, ERR_AUTH, "it expected a different peer");
 	case HELLO_NOT_YOURS:
 		return err_set(
 			e, ERR_AUTH,
-			"it saw a certificate for another key than ours; somebody may sit "
-			"between, or our certificate is of an older key (drover cert issue)");
+			"it saw a certificate that does not match our key: the connection may be "
+			"intercepted, or our certificate is for an old key (drover cert issue)");
 	default:
-		return err_set(e, ERR_PROTOCOL, "it sent an unknown verdict on the hello");
+		return err_set(e, ERR_PROTOCOL, "it sent an unknown handshake result");
 	}
 }

@@ -139,24 +139,26 @@ static int options_check(const struct hub_options *o, struct err *e)
 	uint8_t key[LINK_KEY_BYTES];
 
 	if (!o->cluster_id || !o->cluster_id[0] || strlen(o->cluster_id) >= HELLO_CLUSTER_MAX)
-		return err_set(e, ERR_INVALID, "a cluster id has 1 to %d characters",
+		return err_set(e, ERR_INVALID, "a cluster id must have 1 to %d characters",
 			       HELLO_CLUSTER_MAX - 1);
 	if (!o->self.name[0] || strnlen(o->self.name, LINK_NAME_MAX) == LINK_NAME_MAX)
-		return err_set(e, ERR_INVALID, "a node's or user's name has 1 to %d characters",
+		return err_set(e, ERR_INVALID, "a node or user name must have 1 to %d characters",
 			       LINK_NAME_MAX - 1);
 	for (const char *p = o->self.name; *p; p++) {
 		if (*p <= 0x20 || *p >= 0x7f)
-			return err_set(e, ERR_INVALID,
-				       "a node's or user's name is printable ASCII without blanks");
+			return err_set(
+				e, ERR_INVALID,
+				"a node or user name must be printable ASCII without spaces");
 	}
 	if (o->self.kind == LINK_NODE ? o->self.node_id == 0
 				      : o->self.kind != LINK_USER || o->self.node_id != 0)
-		return err_set(e, ERR_INVALID, "a node has an id above 0, a user has none");
+		return err_set(e, ERR_INVALID,
+			       "a node needs an id above 0, and a user must have none");
 	if (!o->trust)
 		return err_set(e, ERR_INVALID, "a hub needs a trust callback");
 	crypto_sign_ed25519_sk_to_pk(key, o->secret);
 	if (memcmp(key, o->self.key, sizeof key) != 0)
-		return err_set(e, ERR_INVALID, "the secret key of %s does not fit its public key",
+		return err_set(e, ERR_INVALID, "the secret key of %s does not match its public key",
 			       o->self.name);
 	return 0;
 }
@@ -193,7 +195,7 @@ static int threads_start(struct hub *h, const struct hub_options *o, struct err 
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	int rv = nng_aio_alloc(&aio, NULL, NULL);
-	int rc = rv ? err_set(e, ERR_NOMEM, "NNG does not start: %s", nng_strerror(rv)) : 0;
+	int rc = rv ? err_set(e, ERR_NOMEM, "cannot initialize NNG: %s", nng_strerror(rv)) : 0;
 	if (!rc) {
 		nng_aio_free(aio);
 		rc = hub_timers_start(&h->timers, e);
@@ -236,7 +238,7 @@ static void hub_destroy(struct hub *h)
 int hub_new(struct hub **ret_hub, const struct hub_options *o, struct err *e)
 {
 	if (sodium_init() < 0)
-		return err_set(e, ERR_IO, "libsodium finds no source of random numbers");
+		return err_set(e, ERR_IO, "cannot initialize libsodium: no random source");
 	int rc = options_check(o, e);
 	if (rc)
 		return rc;
@@ -284,8 +286,7 @@ static void judge_again(struct hub *h, struct link *l)
 
 	if (h->trust(h->trust_ctx, &who, l->purpose) && who.role == l->peer.role)
 		return;
-	err_set(&why, ERR_AUTH, "%s (%s): what it may do here has changed", l->peer.name,
-		l->address);
+	err_set(&why, ERR_AUTH, "%s (%s): its permissions have changed", l->peer.name, l->address);
 	link_close_why(l, &why);
 }
 

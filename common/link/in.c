@@ -74,7 +74,8 @@ void link_late(void *arg)
 	} else if (state < LINK_OPEN) {
 		if (state == LINK_HELLO)
 			atomic_fetch_add(&l->hub->refused_hello, 1);
-		link_fail(l, ERR_TIMEOUT, "the hello was not over within %u ms", l->hub->hello_ms);
+		link_fail(l, ERR_TIMEOUT, "the handshake did not finish within %u ms",
+			  l->hub->hello_ms);
 	}
 }
 
@@ -131,14 +132,15 @@ static const char *verdict_text(enum hello_verdict v)
 {
 	switch (v) {
 	case HELLO_UNTRUSTED:
-		return "its key is not trusted for this";
+		return "its key is not authorized";
 	case HELLO_NO_PURPOSE:
-		return "links of its purpose are not served here";
+		return "this kind of link is not served here";
 	case HELLO_NOT_YOURS:
-		return "its certificate is for another key than its hello; somebody may sit "
-		       "between, or it has a new key and an old certificate (drover cert issue)";
+		return "its certificate does not match its handshake key: the connection may be "
+		       "intercepted, or it has a new key and an old certificate (drover cert "
+		       "issue)";
 	default:
-		return "it is not the one that was to answer there";
+		return "it is not the expected peer";
 	}
 }
 
@@ -160,7 +162,7 @@ static void give_verdict(struct link *l)
 	atomic_fetch_add(&h->refused_trust, 1);
 	pthread_mutex_lock(&l->lock);
 	if (atomic_load(&l->state) < LINK_CLOSING)
-		err_set(&l->why, ERR_AUTH, "%s: %s says it is %s: %s", l->address,
+		err_set(&l->why, ERR_AUTH, "%s: %s claims to be %s: %s", l->address,
 			peer->kind == LINK_NODE ? "a node" : "a user", peer->name, verdict_text(v));
 	pthread_mutex_unlock(&l->lock);
 	link_send_raw(l, &byte, 1, LINK_REFUSING);
@@ -207,9 +209,9 @@ static bool take_hello(struct link *l)
 		size_t needs = hello_needs(h);
 		if (h->step == HELLO_GREETING && !hello_plausible(in)) {
 			rc = err_set(&e, ERR_PROTOCOL, "%s",
-				     is_tls(in) ? "it speaks TLS, and this end does not ([tls] in "
+				     is_tls(in) ? "it uses TLS, but this end does not ([tls] in "
 						  "the ini files)"
-						: "what it sent is not drover's hello");
+						: "it did not send a drover handshake");
 			break;
 		}
 		if (in.n < needs)
@@ -286,8 +288,8 @@ void link_lost(struct link *l, const char *why)
 {
 	link_fail(l, ERR_CLOSED, "%s%s", why ? why : "the other end closed the link",
 		  l->opened		       ? ""
-		  : l->accepted || l->hub->tls ? " during the hello"
-					       : " during the hello; it may speak TLS, and "
+		  : l->accepted || l->hub->tls ? " during the handshake"
+					       : " during the handshake; it may use TLS, which "
 						 "this end does not ([tls] in the ini files)");
 }
 

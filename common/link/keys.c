@@ -20,7 +20,7 @@ static_assert(LINK_SECRET_BYTES == crypto_sign_SECRETKEYBYTES, "libsodium's secr
 static int crypto_start(struct err *e)
 {
 	if (sodium_init() < 0)
-		return err_set(e, ERR_IO, "libsodium finds no source of random numbers");
+		return err_set(e, ERR_IO, "cannot initialize libsodium: no random source");
 	return 0;
 }
 
@@ -93,13 +93,13 @@ static int key_read(const char *path, char *text, size_t size, size_t *ret_n, st
 		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
 			       "cannot open the key file %s", path);
 	if (fstat(fd, &st) != 0) {
-		rc = err_sys(e, ERR_IO, errno, "cannot look at the key file %s", path);
+		rc = err_sys(e, ERR_IO, errno, "cannot stat the key file %s", path);
 		goto out;
 	}
 	/* Kubernetes gives a Secret's files to root, readable for the group of the Pod's user. */
 	bool is_secret = st.st_uid == 0 && geteuid() != 0;
 	if (st.st_mode & (is_secret ? 037 : 077)) {
-		rc = err_set(e, ERR_AUTH, "%s may be read by others; run: chmod 600 %s", path,
+		rc = err_set(e, ERR_AUTH, "%s is readable by others; run: chmod 600 %s", path,
 			     path);
 		goto out;
 	}
@@ -134,8 +134,8 @@ int key_load(const char *path, uint8_t *ret_secret, uint8_t *ret_public, struct 
 	sodium_memzero(seed, sizeof seed);
 	sodium_memzero(text, sizeof text);
 	if (!sound)
-		return err_set(e, ERR_INVALID, "%s is not a key file: %d hex digits are wanted",
-			       path, (int)SEED_HEX_CHARS);
+		return err_set(e, ERR_INVALID, "%s is not a key file: expected %d hex digits", path,
+			       (int)SEED_HEX_CHARS);
 	return 0;
 }
 

@@ -177,8 +177,8 @@ bool link_tick(struct link *l)
 	if (atomic_load(&l->state) == LINK_OPEN) {
 		if (atomic_fetch_add(&l->quiet_ticks, 1) >= TICKS_OF_SILENCE) {
 			struct err why;
-			err_set(&why, ERR_TIMEOUT, "%s (%s): heard nothing for %u ms", l->peer.name,
-				l->address, l->hub->silence_ms);
+			err_set(&why, ERR_TIMEOUT, "%s (%s): nothing received for %u ms",
+				l->peer.name, l->address, l->hub->silence_ms);
 			silent = close_locked(l, &why);
 			atomic_fetch_add(&l->hub->silent, 1);
 		} else if (l->hub->tls && !link_is_connected(l)) {
@@ -209,8 +209,8 @@ static void tell_refused(const struct link *l)
 
 	if ((l->why.code == ERR_AUTH || l->why.code == ERR_PROTOCOL) &&
 	    log_allowed_every(&limit, REFUSED_TOLD_MS, &left_out))
-		log_warn("net", "refused a connection from %s (%llu more like it)", l->why.text,
-			 (unsigned long long)left_out);
+		log_warn("net", "refused a connection from %s (%llu similar suppressed)",
+			 l->why.text, (unsigned long long)left_out);
 }
 
 /* NNG's objects are closed, stopped and freed only here, on the reaper. */

@@ -53,7 +53,7 @@ int readers_start(struct readers *r, struct hub *h, unsigned n, struct err *e)
 	r->epoll = epoll_create1(EPOLL_CLOEXEC);
 	r->end = eventfd(0, EFD_CLOEXEC);
 	if (r->epoll < 0 || r->end < 0 || epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->end, &ev) != 0)
-		return err_sys(e, ERR_IO, errno, "cannot wait for the links' sockets");
+		return err_sys(e, ERR_IO, errno, "cannot poll the links' sockets");
 	while (r->n < n && r->n < READERS_MAX) {
 		int sys = pthread_create(&r->threads[r->n], NULL, reader_thread, r);
 		if (sys)

@@ -179,7 +179,7 @@ void link_send_raw(struct link *l, const void *p, size_t n, enum link_state stat
 	atomic_store(&l->state, (int)state);
 	if (!out_append(&l->out[l->fill], p, n)) {
 		pthread_mutex_unlock(&l->lock);
-		link_fail(l, ERR_NOMEM, "no memory for the hello");
+		link_fail(l, ERR_NOMEM, "no memory for the handshake");
 		return;
 	}
 	l->queued_bytes += n;

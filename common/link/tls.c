@@ -142,12 +142,12 @@ static const char *refusal(uint32_t flags)
 	if (flags == 0 || flags == UINT32_MAX)
 		return "the TLS handshake failed";
 	if (flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED)
-		return "its certificate is not of this cluster's authority";
+		return "its certificate is not signed by this cluster's CA";
 	if (flags & MBEDTLS_X509_BADCERT_EXPIRED)
-		return "its certificate has ended (drover cert renew makes another)";
+		return "its certificate has expired (run drover cert renew)";
 	if (flags & MBEDTLS_X509_BADCERT_FUTURE)
-		return "its certificate is not good yet: is the clock right at both ends?";
-	return "its certificate is not sound";
+		return "its certificate is not valid yet; check the clocks at both ends";
+	return "its certificate is invalid";
 }
 
 static void note_failure(nng_tls_engine_conn *c, int rv)
@@ -159,21 +159,21 @@ static void note_failure(nng_tls_engine_conn *c, int rv)
 		text = refusal(mbedtls_ssl_get_verify_result(&c->ssl));
 		break;
 	case MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE:
-		text = "it shows no certificate";
+		text = "it sent no certificate";
 		break;
 	case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
-		text = "it refused our certificate, and its log says why (drover cert list shows "
-		       "when certificates end)";
+		text = "it refused our certificate; see its log (drover cert list shows expiry "
+		       "dates)";
 		break;
 	case MBEDTLS_ERR_SSL_CONN_EOF:
 	case MBEDTLS_ERR_NET_CONN_RESET:
 	case MBEDTLS_ERR_NET_SEND_FAILED:
-		text = "it closed the connection during the TLS handshake: it does not speak TLS, "
-		       "or refused our certificate (its log says)";
+		text = "it closed the connection during the TLS handshake: it does not use TLS, or "
+		       "refused our certificate (see its log)";
 		break;
 	default:
 		text = mbed_error_is_not_tls(rv)
-			       ? "it does not speak TLS, and this end does ([tls] in the ini files)"
+			       ? "it does not use TLS, but this end does ([tls] in the ini files)"
 			       : "the TLS handshake failed";
 	}
 	pthread_mutex_lock(&list_lock);
@@ -337,7 +337,7 @@ static int parse(mbedtls_x509_crt *to, const char *pem, const char *what, struct
 {
 	if (mbedtls_x509_crt_parse(to, (const unsigned char *)pem, strlen(pem) + 1) == 0)
 		return 0;
-	return err_set(e, ERR_INVALID, "the text of the %s is no certificate", what);
+	return err_set(e, ERR_INVALID, "cannot parse the %s as a certificate", what);
 }
 
 /* Checks what every peer will check. This also makes mbedTLS fill in its tables for the key, which
@@ -348,8 +348,8 @@ static int check(struct credentials *c, struct err *e)
 
 	if (!mbed_key_matches(&c->own, &c->key))
 		return err_set(e, ERR_AUTH,
-			       "the certificate is for another key than ours; drover cert issue "
-			       "makes a new one");
+			       "the certificate does not match our key; create a new one with "
+			       "drover cert issue");
 	if (mbedtls_x509_crt_verify(&c->own, &c->authorities, NULL, NULL, &flags, NULL, NULL) != 0)
 		return err_set(e, ERR_AUTH, "our certificate would be refused: %s", refusal(flags));
 	if (mbed_key_try_signing(&c->key) != 0)
@@ -405,7 +405,8 @@ int tls_new(struct tls **ret_tls, const char *authorities, const char *certifica
 			rv = nng_tls_config_alloc(&t->server, NNG_TLS_MODE_SERVER);
 		making = NULL;
 		if (rv)
-			rc = err_set(e, ERR_UNSUPPORTED, "NNG cannot do TLS: %s", nng_strerror(rv));
+			rc = err_set(e, ERR_UNSUPPORTED, "cannot enable TLS in NNG: %s",
+				     nng_strerror(rv));
 	}
 	if (rc)
 		tls_free(t);

@@ -201,7 +201,7 @@ static int print_batch(struct change_walk *p, struct change_line *l, struct err 
 			rc = print_record(p, l, &r, e);
 	}
 	if (rc == 0 && more < 0)
-		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " does not decode",
+		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " cannot be decoded",
 			       l->entry->index);
 	return rc;
 }
@@ -216,7 +216,7 @@ int change_walk_entry(struct change_walk *p, const struct log_entry *entry, chan
 	p->ctx = ctx;
 	if (entry->kind == LOG_ENTRY_DATA && entry->payload.n) {
 		if (!record_head_decode(entry->payload, &head))
-			return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " does not decode",
+			return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " cannot be decoded",
 				       entry->index);
 		if (head.form == RECORD_FORM_BATCH)
 			return print_batch(p, &l, e);

@@ -104,26 +104,26 @@ int fault_check(const struct fault *f, struct err *e)
 	char from[80], to[80];
 
 	if (f->for_ms > FAULT_LEASE_MAX_MS)
-		return err_set(e, ERR_INVALID, "a fault lasts at most %u s, not %.0f s",
+		return err_set(e, ERR_INVALID, "a fault can last at most %u s, not %.0f s",
 			       FAULT_LEASE_MAX_MS / 1000, (double)f->for_ms / 1000);
 	if (!form->is_node && (f->ways == 0 || f->ways > FAULT_BOTH))
-		return err_set(e, ERR_INVALID, "a fault's directions are in, out or both");
+		return err_set(e, ERR_INVALID, "a fault's direction must be in, out or both");
 	/* If both ends delayed messages, the delay would be applied twice. */
 	if (!form->is_node && f->kind != FAULT_CUT && f->ways != FAULT_OUT)
 		return err_set(e, ERR_INVALID,
-			       "%s is for what a node sends, not for what it receives: tell the "
-			       "other end",
+			       "%s applies only to outgoing messages; inject it at the other end",
 			       form->name);
 	if (f->types >> FAULT_TYPES || f->when > FAULT_WHEN_ALL)
-		return err_set(e, ERR_INVALID, "no such type of message, or condition");
+		return err_set(e, ERR_INVALID, "unknown message type or condition");
 	if (f->amount < form->least || f->amount > form->most) {
 		fault_describe(&least, from, sizeof from);
 		fault_describe(&most, to, sizeof to);
-		return err_set(e, ERR_INVALID, "the bounds are '%s' and '%s'", from, to);
+		return err_set(e, ERR_INVALID, "the limits are '%s' and '%s'", from, to);
 	}
 	if (f->spread > (f->kind == FAULT_DELAY ? (uint64_t)f->amount : 0))
-		return err_set(e, ERR_INVALID,
-			       "only a delay varies, and by no more than it is long");
+		return err_set(
+			e, ERR_INVALID,
+			"only a delay can have jitter, and the jitter cannot exceed the delay");
 	return 0;
 }
 

@@ -32,11 +32,11 @@ static int check_user(const struct member_request *r, struct err *e)
 {
 	if (!conf_user_is_valid(r->name))
 		return err_set(e, ERR_INVALID,
-			       "'%s' cannot be a user's name: letters, digits, '.', '_', '-', a "
-			       "letter first, and not '" MEMBER_JOIN_USER "'",
+			       "invalid user name '%s': use letters, digits, '.', '_', '-', start "
+			       "with a letter, and do not use '" MEMBER_JOIN_USER "'",
 			       r->name);
 	if (r->op == MEMBER_USER_SET && r->user_role < LINK_ROLE_ADMIN)
-		return err_set(e, ERR_INVALID, "a user is an admin, a writer or a reader");
+		return err_set(e, ERR_INVALID, "the role must be admin, writer or reader");
 	return 0;
 }
 
@@ -55,11 +55,11 @@ static int check(const struct member_request *r, struct err *e)
 		return check_user(r, e);
 	if (rc == 0 && r->name[0] && !conf_name_is_valid(r->name))
 		rc = err_set(e, ERR_INVALID,
-			     "'%s' cannot be a node's name: letters, digits, '.', '_', '-', a "
-			     "letter first, and no word that names a set of nodes",
+			     "invalid node name '%s': use letters, digits, '.', '_', '-', start "
+			     "with a letter, and avoid the names of node sets",
 			     r->name);
 	if (rc == 0 && r->op == MEMBER_TOKEN && (r->for_s == 0 || r->for_s > MEMBER_TOKEN_S_MAX))
-		rc = err_set(e, ERR_INVALID, "a token is good for 1 second to %u days",
+		rc = err_set(e, ERR_INVALID, "a token must be valid for 1 second to %u days",
 			     MEMBER_TOKEN_S_MAX / 86400);
 	return rc;
 }
@@ -80,7 +80,7 @@ int member_request_decode(struct member_request *ret_request, struct slice body,
 	uint8_t user_role = rd_u8(&rd);
 	if (!rd_end(&rd) || user_role > LINK_ROLE_READER || op < MEMBER_LIST ||
 	    op >= MEMBER_OPS_END || id > UINT16_MAX || role > CONF_REPLICA || for_s > UINT32_MAX)
-		return err_set(e, ERR_PROTOCOL, "the request about members is malformed");
+		return err_set(e, ERR_PROTOCOL, "malformed membership request");
 	r.op = (enum member_op)op;
 	r.id = (uint32_t)id;
 	r.role = (enum conf_role)role;
@@ -182,7 +182,7 @@ int member_welcome(struct slice json, struct agent_conf *conf, struct err *e)
 	bool ok = root && take_all(root, conf);
 
 	json_decref(root);
-	return ok ? 0 : err_set(e, ERR_PROTOCOL, "the answer about the cluster is malformed");
+	return ok ? 0 : err_set(e, ERR_PROTOCOL, "malformed cluster response");
 }
 
 #define PEM_BEGIN "-----BEGIN CERTIFICATE-----\n"
@@ -290,7 +290,7 @@ int member_token_parse(const char *text, struct member_token *ret_token, struct 
 	sodium_memzero(&t, sizeof t);
 	return ok ? 0
 		  : err_set(e, ERR_INVALID,
-			    "this is no join token: drover member token prints one, such as "
+			    "invalid join token; drover member token prints one, such as "
 			    "demo.0123...ef");
 }
 
@@ -317,8 +317,7 @@ int cert_wish_parse(const char *text, struct cert_request *ret_request, struct e
 			      WISH_BASE64) != 0 ||
 	    got != sizeof both)
 		return err_set(e, ERR_INVALID,
-			       "'%.20s...' is not what droverd --join says of the new node's keys",
-			       text);
+			       "'%.20s...' is not a key string printed by droverd --join", text);
 	*ret_request = (struct cert_request){.kind = LINK_NODE};
 	memcpy(ret_request->key, both, sizeof ret_request->key);
 	memcpy(ret_request->tls_key, both + sizeof ret_request->key, sizeof ret_request->tls_key);
@@ -343,7 +342,7 @@ int cert_ask_decode(struct cert_request *ret_request, struct slice body, struct 
 	struct slice key = rd_take(&rd, sizeof r.key);
 	struct slice tls_key = rd_take(&rd, sizeof r.tls_key);
 	if (!rd_end(&rd) || !conf_user_is_valid(r.name) || (kind != LINK_NODE && kind != LINK_USER))
-		return err_set(e, ERR_PROTOCOL, "the request for a certificate is malformed");
+		return err_set(e, ERR_PROTOCOL, "malformed certificate request");
 	r.kind = (enum link_kind)kind;
 	memcpy(r.key, key.p, sizeof r.key);
 	memcpy(r.tls_key, tls_key.p, sizeof r.tls_key);

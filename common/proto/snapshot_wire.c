@@ -81,7 +81,7 @@ int snapshot_request_get(struct snapshot_request *ret_request, struct slice body
 		r.bad = true;
 	}
 	if (!rd_end(&r))
-		return err_set(e, ERR_PROTOCOL, "the request for a snapshot is malformed");
+		return err_set(e, ERR_PROTOCOL, "malformed snapshot request");
 	*ret_request = q;
 	return 0;
 }
@@ -120,7 +120,7 @@ int snapshot_chunk_put(struct buf *b, const struct snapshot_chunk *chunk, struct
 		       struct err *e)
 {
 	if (raw.n > SNAPSHOT_CHUNK_BYTES_MAX)
-		return err_set(e, ERR_LIMIT, "a snapshot's chunk of %zu bytes is too large", raw.n);
+		return err_set(e, ERR_LIMIT, "a snapshot chunk of %zu bytes is too large", raw.n);
 	size_t bound = ZSTD_compressBound(raw.n);
 	wire_u8(b, SNAPSHOT_CHUNK);
 	wire_varint(b, chunk->group);
@@ -132,10 +132,10 @@ int snapshot_chunk_put(struct buf *b, const struct snapshot_chunk *chunk, struct
 	/* Extends to the end of the body, so it needs no length. */
 	uint8_t *to = buf_reserve(b, bound);
 	if (!to)
-		return err_set(e, ERR_NOMEM, "no memory for a snapshot's chunk");
+		return err_set(e, ERR_NOMEM, "no memory for a snapshot chunk");
 	size_t n = ZSTD_compress(to, bound, raw.p, raw.n, LEVEL);
 	if (ZSTD_isError(n))
-		return err_set(e, ERR_NOMEM, "cannot pack a snapshot's chunk: %s",
+		return err_set(e, ERR_NOMEM, "cannot compress a snapshot chunk: %s",
 			       ZSTD_getErrorName(n));
 	b->len += n;
 	return 0;
@@ -187,7 +187,7 @@ int snapshot_answer_get(struct snapshot_answer *ret_answer, struct slice body, s
 		r.bad = true;
 	}
 	if (!rd_end(&r))
-		return err_set(e, ERR_PROTOCOL, "the answer about a snapshot is malformed");
+		return err_set(e, ERR_PROTOCOL, "malformed snapshot response");
 	*ret_answer = a;
 	return 0;
 }
@@ -198,12 +198,11 @@ int snapshot_chunk_unpack(const struct snapshot_chunk *chunk, struct buf *to, st
 	uint8_t *p = buf_reserve(to, want > 0 ? want : 1);
 
 	if (!p)
-		return err_set(e, ERR_NOMEM, "no memory for a snapshot's chunk");
+		return err_set(e, ERR_NOMEM, "no memory for a snapshot chunk");
 	size_t n = ZSTD_decompress(p, want, chunk->packed.p, chunk->packed.n);
 	if (ZSTD_isError(n) || n != want || XXH3_64bits(p, n) != chunk->sum)
 		return err_set(e, ERR_CORRUPT,
-			       "a chunk of the snapshot was damaged on its way (file %llu, offset "
-			       "%llu)",
+			       "a snapshot chunk was damaged in transit (file %llu, offset %llu)",
 			       (unsigned long long)chunk->file, (unsigned long long)chunk->offset);
 	to->len += n;
 	return 0;

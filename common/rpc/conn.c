@@ -139,7 +139,7 @@ static void deadline(void *ctx)
 		link_kick(l);
 		link_unref(l);
 	}
-	finish_all(c, sent, ERR_TIMEOUT, "no answer in time");
+	finish_all(c, sent, ERR_TIMEOUT, "no response in time");
 	finish_all(c, unsent, ERR_UNREACHABLE, "no connection in time");
 }
 
@@ -195,7 +195,7 @@ static void on_opened(void *ctx, struct link *l)
 	if (!go_on)
 		return;
 	link_kick(l);
-	finish_all(c, refused, ERR_BUSY, "too much is waiting for this connection");
+	finish_all(c, refused, ERR_BUSY, "the connection's queue is full");
 	if (c->told)
 		c->told(c->told_ctx, c, true, NULL);
 }
@@ -212,7 +212,7 @@ static void on_reply(struct rpc_conn *c, struct slice frame)
 	if (f.id & RPC_ASKS) {
 		struct pending *late = conn_told(c, &f);
 		pthread_mutex_unlock(&c->lock);
-		finish_all(c, late, ERR_TIMEOUT, "no answer in time");
+		finish_all(c, late, ERR_TIMEOUT, "no response in time");
 		return;
 	}
 	struct pending *p = pending_take(&c->table, f.id);
@@ -386,8 +386,7 @@ static int wait_for_link(struct rpc_conn *c, struct pending *p, const struct sli
 			 size_t size, struct err *e)
 {
 	if (c->waiting_n >= WAITING_MAX || c->waiting_bytes + size > WAITING_BYTES_MAX)
-		return err_set(e, ERR_BUSY, "%s: too much is waiting for the connection",
-			       c->address);
+		return err_set(e, ERR_BUSY, "%s: the connection's queue is full", c->address);
 	p->body = blob_new(NULL, (uint32_t)size);
 	if (!p->body)
 		return err_set(e, ERR_NOMEM, "no memory for a request");
@@ -413,7 +412,7 @@ static int send_now(struct rpc_conn *c, struct pending *p, const struct slice *p
 		.prefix = slice_of(head.data, head.n), .parts = parts, .n = n, .memory = memory};
 
 	if (!pending_put(&c->table, p))
-		return err_set(e, ERR_BUSY, "%s: too many requests are under way", c->address);
+		return err_set(e, ERR_BUSY, "%s: too many requests are in progress", c->address);
 	int rc = link_enqueue(c->link, RPC_FRAME_REQUEST, &body, c->link->queue_bytes_max);
 	if (!rc)
 		return 0;
@@ -422,7 +421,7 @@ static int send_now(struct rpc_conn *c, struct pending *p, const struct slice *p
 	case ERR_CLOSED:
 		return err_set(e, ERR_UNREACHABLE, "%s: the connection was just lost", c->address);
 	case ERR_LIMIT:
-		return err_set(e, rc, "the request is larger than a frame may be");
+		return err_set(e, rc, "the request exceeds the frame size limit");
 	default:
 		return err_set(e, rc, "%s: too much is queued for the connection", c->address);
 	}
@@ -439,7 +438,7 @@ static int start(struct rpc_conn *c, unsigned method, const struct slice *parts,
 	for (size_t i = 0; i < n; i++)
 		size += parts[i].n;
 	if (size > LINK_FRAME_BYTES_MAX - RPC_HEAD_BYTES_MAX)
-		return err_set(e, ERR_LIMIT, "a request of %zu bytes is larger than a frame may be",
+		return err_set(e, ERR_LIMIT, "a request of %zu bytes exceeds the frame size limit",
 			       size);
 	if (timeout_ms == 0)
 		timeout_ms = TIMEOUT_MS;

@@ -51,7 +51,8 @@ int rpc_subscribe(struct rpc_conn *c, const char *topic, rpc_feed_item *item, vo
 	struct link *l = NULL;
 
 	if (!topic[0] || strlen(topic) >= RPC_TOPIC_MAX)
-		return err_set(e, ERR_INVALID, "a topic has 1 to %d characters", RPC_TOPIC_MAX - 1);
+		return err_set(e, ERR_INVALID, "a topic must have 1 to %d characters",
+			       RPC_TOPIC_MAX - 1);
 	struct feed *f = calloc(1, sizeof *f);
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory for a subscription");
@@ -63,7 +64,7 @@ int rpc_subscribe(struct rpc_conn *c, const char *topic, rpc_feed_item *item, vo
 		if (strcmp(old->topic, topic) == 0) {
 			pthread_mutex_unlock(&c->lock);
 			free(f);
-			return err_set(e, ERR_EXISTS, "%s is subscribed to already", topic);
+			return err_set(e, ERR_EXISTS, "already subscribed to %s", topic);
 		}
 	}
 	f->next = c->feeds;

@@ -151,8 +151,8 @@ static void on_closed(void *ctx, struct link *l, const struct err *why)
 static int answer_why_not(struct link *l, uint64_t id, int status, int why)
 {
 	struct slice text =
-		slice_str(why == ERR_LIMIT ? "the answer is larger than a frame may be"
-					   : "the link was too slow to take the answer");
+		slice_str(why == ERR_LIMIT ? "the response exceeds the frame size limit"
+					   : "the link was too slow to accept the response");
 	int code = status ? status : why == ERR_LIMIT ? ERR_LIMIT : ERR_UNKNOWN_OUTCOME;
 	struct rpc_head head = rpc_reply_head(id, code);
 

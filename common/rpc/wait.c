@@ -21,7 +21,7 @@ static void wait_over(void *ctx, int status, struct slice body)
 		buf_append(w->body, body.p, body.n);
 		if (!buf_ok(w->body))
 			w->status = err_set(w->e, ERR_LIMIT,
-					    "an answer of %zu bytes is more than there is room for",
+					    "a response of %zu bytes is too large for the buffer",
 					    body.n);
 	}
 	latch_done(&w->latch);

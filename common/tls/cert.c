@@ -55,7 +55,7 @@ int cert_key_derive(const uint8_t *secret, mbedtls_pk_context *key, struct err *
 	}
 	sodium_memzero(seed, sizeof seed);
 	sodium_memzero(scalar, sizeof scalar);
-	return rv ? fail(e, "no TLS key can be derived", rv) : 0;
+	return rv ? fail(e, "cannot derive the TLS key", rv) : 0;
 }
 
 static int write_tls_key(const mbedtls_pk_context *key, uint8_t *ret_tls_key, struct err *e)
@@ -214,7 +214,7 @@ static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
 		rv = mbedtls_x509write_crt_pem(&crt, (unsigned char *)ret_pem, CERT_PEM_MAX,
 					       mbed_random, NULL);
 	mbedtls_x509write_crt_free(&crt);
-	return rv ? fail(e, "the certificate cannot be made", rv) : 0;
+	return rv ? fail(e, "cannot create the certificate", rv) : 0;
 }
 
 int cert_authority(const char *cluster_id, const uint8_t *authority_secret, uint32_t days,
@@ -294,7 +294,7 @@ static int take_tls_key(const uint8_t *tls_key, mbedtls_pk_context *key, struct 
 {
 	int rv = mbed_key_from_point(key, tls_key, CERT_TLS_KEY_BYTES);
 
-	return rv ? fail(e, "this is no public TLS key", rv) : 0;
+	return rv ? fail(e, "invalid public TLS key", rv) : 0;
 }
 
 int cert_issue(const char *cluster_id, const uint8_t *authority_secret,
@@ -377,9 +377,9 @@ int cert_describe(const mbedtls_x509_crt *crt, struct cert_info *ret_info, struc
 	take_text(&crt->subject, MBEDTLS_OID_AT_ORGANIZATION,
 		  MBEDTLS_OID_SIZE(MBEDTLS_OID_AT_ORGANIZATION), info.name, sizeof info.name);
 	if (!info.authority && (!info.kind || key_from_hex(hex, info.key, NULL) < 0))
-		return err_set(e, ERR_INVALID,
-			       "a certificate that names no drover key: drover cert issue makes "
-			       "one");
+		return err_set(
+			e, ERR_INVALID,
+			"the certificate names no drover key; create one with drover cert issue");
 	*ret_info = info;
 	return 0;
 }
@@ -390,7 +390,7 @@ int cert_read(const char *pem, struct cert_info *ret_info, struct err *e)
 
 	mbedtls_x509_crt_init(&crt);
 	int rv = mbedtls_x509_crt_parse(&crt, (const unsigned char *)pem, strlen(pem) + 1);
-	int rc = rv ? err_set(e, ERR_INVALID, "this is no certificate")
+	int rc = rv ? err_set(e, ERR_INVALID, "not a certificate")
 		    : cert_describe(&crt, ret_info, e);
 	mbedtls_x509_crt_free(&crt);
 	return rc;
@@ -403,7 +403,7 @@ int cert_read_tls_key(const char *pem, uint8_t *ret_tls_key, struct err *e)
 	mbedtls_x509_crt_init(&crt);
 	int rv = mbedtls_x509_crt_parse(&crt, (const unsigned char *)pem, strlen(pem) + 1);
 	int rc = rv || mbedtls_pk_get_type(&crt.pk) != MBEDTLS_PK_ECKEY
-			 ? err_set(e, ERR_INVALID, "this is not a certificate of drover")
+			 ? err_set(e, ERR_INVALID, "not a drover certificate")
 			 : write_tls_key(&crt.pk, ret_tls_key, e);
 	mbedtls_x509_crt_free(&crt);
 	return rc;
@@ -429,7 +429,7 @@ int cert_load(const char *path, char *ret_pem, struct err *e)
 		return err_set(e, ERR_LIMIT, "%s is too long for a certificate", path);
 	ret_pem[n] = 0;
 	if (!strstr(ret_pem, "-----BEGIN CERTIFICATE-----"))
-		return err_set(e, ERR_INVALID, "%s holds no certificate", path);
+		return err_set(e, ERR_INVALID, "%s contains no certificate", path);
 	return 0;
 }
 

@@ -1,13 +1,13 @@
-# Alerts for Prometheus on drover's agents: drover-watch(7). In prometheus.yml:
+# Prometheus alert rules for drover; see drover-watch(7). In prometheus.yml:
 #
 #   rule_files: [/usr/local/share/drover/watch/alerts.yml]
 #   scrape_configs:
-#     - job_name: drover          # the rules ask for this name
+#     - job_name: drover          # the rules require this name
 #       static_configs:
 #         - targets: ['10.0.0.1:8001', '10.0.0.2:8001', '10.0.0.3:8001']
 #
-# summary: what is the matter. description: what that means. command: what to run first, where the
-# cluster's cluster.ini is.
+# Each alert has a summary, a description of its effect, and a command to run first, in the
+# directory that contains cluster.ini.
 
 groups:
   - name: drover
@@ -17,10 +17,10 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: Nobody leads {{ $labels.group }}
+          summary: No leader for {{ $labels.group }}
           description: >-
-            Writes to it wait and fail. More than half of the voters are needed: too few are up, or
-            they do not reach each other.
+            Writes to this group block and then fail. A majority of the voters is required: too few
+            are running, or they cannot reach each other.
           command: drover status; drover logs --events --since 15m
 
       - alert: DroverNodeDown
@@ -28,10 +28,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The agent at {{ $labels.instance }} does not answer
+          summary: The agent at {{ $labels.instance }} is not responding
           description: >-
-            Its process or its host is down, or HTTP is off there. The cluster goes on while more than
-            half of the voters are up.
+            Its process or host is down, or its HTTP listener is disabled. The cluster stays available
+            while a majority of the voters is up.
           command: drover status; drover start NODE
 
       - alert: DroverMemberSilent
@@ -39,9 +39,9 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No other node hears node {{ $labels.peer }}
+          summary: No other node can reach node {{ $labels.peer }}
           description: >-
-            It is down, or cut off from the others. If it answers Prometheus all the same, look at the
+            It is down or partitioned from the others. If Prometheus can still scrape it, check the
             network between the nodes.
           command: drover member list; drover logs --events --since 15m
 
@@ -52,8 +52,8 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is full
           description: >-
-            The node takes no writes, hands over what it leads, and its data grow old. With room on its
-            disk it goes on by itself.
+            The node rejects writes, hands over leadership and falls behind. It resumes automatically
+            when space is freed.
           command: drover shell NODE -- df -h .
 
       - alert: DroverNodeStopped
@@ -61,10 +61,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot do its work: {{ $labels.kind }}"
+          summary: "{{ $labels.instance }} is unavailable: {{ $labels.kind }}"
           description: >-
-            It is not counted on when others fail, and load balancers leave it out. drover status says
-            why, and what to do.
+            It does not count towards fault tolerance, and load balancers skip it. drover status shows
+            the cause and what to do.
           command: drover status
 
       - alert: DroverNodeUnwell
@@ -74,7 +74,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: >-
-            The node works, and the cluster is degraded. drover status says why, and what to do.
+            The node is serving, but the cluster is degraded. drover status shows the cause and what
+            to do.
           command: drover status
 
       - alert: DroverBehind
@@ -85,8 +86,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value | humanizeDuration }} behind in {{ $labels.group }}"
           description: >-
-            Whoever reads there sees old data, or waits. Its disk or its links are too slow, or it hears
-            no leader.
+            Reads on this node return stale data or wait. Its disk or network is too slow, or it
+            cannot reach a leader.
           command: drover status --groups
 
       - alert: DroverDiskFillsUp
@@ -98,8 +99,8 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is filling up
           description: >-
-            Less than a tenth is left, or it will be full within a day if it goes on like this. On a full
-            disk the node takes no writes.
+            Less than 10% is free, or the disk will be full within a day at the current rate. A node
+            with a full disk rejects writes.
           command: drover shell NODE -- du -sh . data/log
 
       - alert: DroverDiskSlow
@@ -109,18 +110,18 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is slow
           description: >-
-            One sync of the log in a hundred takes {{ $value | humanizeDuration }} or more. Every write
-            waits for the syncs of more than half of the voters.
+            The 99th percentile of log syncs is {{ $value | humanizeDuration }}. Every write waits
+            until a majority of the voters has synced it.
           command: drover shell NODE -- iostat -x 1 3
 
       - alert: DroverElections
         expr: max by (job, group) (changes(drover_raft_term{job="drover"}[15m])) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.group }} changes its leader again and again"
+          summary: "{{ $labels.group }} changes leader frequently"
           description: >-
-            With each change writes wait for about a second. Leaders are too busy, their disks or the
-            network too slow, or somebody restarts them.
+            Each change blocks writes for about a second. The leaders are overloaded or being
+            restarted, or their disks or the network are too slow.
           command: drover logs --events --since 30m
 
       - alert: DroverPaused
@@ -129,8 +130,8 @@ groups:
         annotations:
           summary: The agent at {{ $labels.instance }} could not run for {{ $value | humanizeDuration }}
           description: >-
-            Its process was stopped, or its machine was too busy or slept. Leaders lose their leadership
-            by that.
+            Its process was stopped, or its host was overloaded or suspended. A paused leader loses
+            leadership.
           command: drover logs NODE --events --since 30m
 
       - alert: DroverCertificateEnds
@@ -139,10 +140,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The certificate of the {{ $labels.certificate }} at {{ $labels.instance }} ends in {{ $value | printf "%.0f" }} days
+            The {{ $labels.certificate }} certificate at {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
           description: >-
-            After that nobody talks to the node. Nodes renew their own 30 days before, if one of them has
-            the authority's key; this one could not.
+            Connections to the node will then fail. Nodes renew their certificates 30 days before
+            expiry if one of them has the CA key; this node could not.
           command: drover cert list; drover cert renew all
 
       - alert: DroverRequestsFail
@@ -154,8 +155,8 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the HTTP requests to {{ $labels.instance }} fail"
           description: >-
-            They end with a status of 500 or more: no leader, too late, or no room. Checks of /health
-            count, too.
+            They return a 5xx status: no leader, a timeout or no space. Requests to /health are
+            included.
           command: drover status; drover logs NODE --level warn --since 15m
 
       - alert: DroverSlowStatements
@@ -164,8 +165,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} had {{ $value | printf \"%.0f\" }} slow statements in 10 minutes"
           description: >-
-            They took longer than slow_ms in the section [limits] of agent.ini. The log has each with its
-            text.
+            They took longer than [limits] slow_ms in agent.ini. The log has the text of each.
           command: drover logs NODE --grep 'a statement of' --since 15m
 
       - alert: DroverVersionsDiffer
@@ -175,6 +175,6 @@ groups:
         annotations:
           summary: The nodes run {{ $value }} versions of drover
           description: >-
-            That is fine during an upgrade, which seems to have stopped half-way. New features wait until
-            all nodes have them.
+            This is normal during an upgrade, but the upgrade seems to have stalled. New features stay
+            disabled until all nodes support them.
           command: drover status; drover upgrade --rolling all

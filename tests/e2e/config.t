@@ -21,8 +21,8 @@ bad() { # NAME EDIT TEXT WANT
 	fi
 }
 
-bad 'unknown key' 's/^\[listen\]/[listen]\nprot = 1/' 'prot = 1' 'LINE.*prot.*allowed are .*rpc'
-bad 'unknown section' 's/^\[listen\]/[lisen]/' '[lisen]' 'LINE.*lisen.*allowed are .*\[listen\]'
+bad 'unknown key' 's/^\[listen\]/[listen]\nprot = 1/' 'prot = 1' 'LINE.*prot.*valid keys are .*rpc'
+bad 'unknown section' 's/^\[listen\]/[lisen]/' '[lisen]' 'LINE.*lisen.*valid sections are .*\[listen\]'
 bad 'key before any section' 's/^/id = 1\n/ if $. == 1' 'id = 1' 'LINE.*id.*before any'
 bad 'line that is none' 's/^\[listen\]/[listen]\nhello/' 'hello' 'LINE'
 bad 'key twice' 's/^(id = 1)$/$1\n$1/' 'id = 1' ':[0-9]+: id .*twice'
@@ -43,7 +43,7 @@ bad 'this node not among the peers' 's/^id = 1$/id = 7/' '[node]' 'LINE.*\[peer 
 bad 'listening to everybody without saying insecure' '$s = $1 if /^\[(.*)\]/; s/^rpc = .*/rpc = 0.0.0.0:7000/ if $s eq "listen"' '[listen]' \
 	'LINE.*0\.0\.0\.0:7000.*insecure = yes'
 bad 'no user' '$s = $1 if /^\[(.*)\]/; $_ = "" if $s =~ /^user/' '[node]' ': there is no \[user NAME\]'
-bad 'endless line' 's/^\[log\]/"# " . "x" x 5000 . "\n[log]"/e' 'xxxxx' 'LINE.*line is at most'
+bad 'endless line' 's/^\[log\]/"# " . "x" x 5000 . "\n[log]"/e' 'xxxxx' 'LINE.*line is limited to'
 is "$(find "$C" -name '*.seg')" '' 'none of these has written a log'
 printf '\0\1\2binary' >"$ini"
 run_agent "$ini"
@@ -69,7 +69,7 @@ sed 's/^\[cluster\]/[cluster]\nclour = red/' "$C/cluster.ini" >"$C/bad.ini"
 line=$(grep -n clour "$C/bad.ini" | cut -d: -f1)
 run "$DROVER" -c "$C/bad.ini" status
 is "$code" 2 'an unknown key in cluster.ini is an error'
-like "$err" "bad\.ini:$line: .*clour.*allowed are .*shards" 'with file, line and what is allowed'
+like "$err" "bad\.ini:$line: .*clour.*valid keys are .*shards" 'with file, line and what is allowed'
 (cd "$WORK" && "$DROVER" status) >"$WORK/out" 2>"$WORK/err"
 like "$? $(cat "$WORK/err")" '^1 .*no cluster\.ini' 'without a cluster.ini anywhere it says so'
 

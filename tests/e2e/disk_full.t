@@ -139,7 +139,7 @@ for end in stop kill; do
 	run_is 0 'it starts on a full disk' d start 2
 	sql 'SELECT count(*) FROM t WHERE x = 1' 2 --read stale
 	is "$value" 1 'and serves reads'
-	holds 'its log says what to do' log_has 2 'disk of .*/node2/data is full.*free some space there'
+	holds 'its log says what to do' log_has 2 'disk of .*/node2/data is full.*free some space to resume writes'
 	unfill 2
 	holds 'with space it is well' wait_health healthy
 	holds 'and catches up' until_true 60 sql_gives 1 \

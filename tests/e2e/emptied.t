@@ -20,7 +20,7 @@ holds 'and the cluster is healthy again' wait_health healthy
 holds 'it has every row' until_true 60 sql_gives 2000 'SELECT count(*) FROM t' 3 --read stale
 holds 'and what was written without it' \
 	until_true 60 sql_gives new 'SELECT v FROM t WHERE x = 7' 3 --read stale
-holds 'it says so' log_has 3 'data folder was empty'
+holds 'it says so' log_has 3 'data directory was empty'
 not_rejoining() {
 	[ ! -e "$C/node3/data/rejoining" ]
 }
@@ -31,7 +31,7 @@ verify_ok 'all nodes hold the same'
 run_is 0 'nodes 2 and 3 are killed' d kill 2 3 --yes
 rm -rf "$C/node3/data"
 run d start 3
-holds 'with a voter away it waits' until_true 30 log_has 3 'waiting to hear from .*n2'
+holds 'with a voter away it waits' until_true 30 log_has 3 'waiting for .*n2.* to respond'
 run_is 4 'and nothing is acknowledged meanwhile' d sql --timeout 3s -e 'INSERT INTO t VALUES(100000, 0)'
 run_is 0 'the voter is started' d start 2
 holds 'now all are well' wait_health healthy
@@ -45,9 +45,9 @@ rm -rf "$C/node2/data/log"
 run_agent "$C/node2/agent.ini"
 [ "$code" = 1 ] || give_up 'with its log deleted alone a node does not start'
 pass 'with its log deleted alone a node does not start'
-like "$err" 'remove its whole data folder' 'and says what to do'
+like "$err" 'remove the whole data directory' 'and says what to do'
 run_is 1 'drover start says so too' d start 2
-like "$err" 'data folder' 'in the words of the agent'
+like "$err" 'data directory' 'in the words of the agent'
 rm -rf "$C/node2/data"
 run_is 0 'with the whole folder removed it starts' d start 2
 holds 'and all are well' wait_health healthy

@@ -90,7 +90,7 @@ run_is 0 'all disks are full' d fault add all disk-full --for 10m --yes
 holds 'and status says that nothing can be written' until_true 60 status_says 'NO QUORUM: .*disks? of n1, n2, n3'
 run d sql -e 'INSERT INTO big VALUES(2)'
 like "$code $err" '^1 .* the disk of node n. is full: ' 'a writer is told'
-unlike "$err" 'not done within' 'before his time is up'
+unlike "$err" 'not completed within' 'before his time is up'
 run d heal
 holds 'with space again all is well' wait_health healthy
 victim=$(follower)
@@ -109,7 +109,7 @@ pid=$(pid_of "$victim")
 run_is 0 'a sync that fails' d fault add "$victim" fsync-error --for 10m
 write_after_fault 'REPLACE INTO t VALUES(11)'
 holds 'ends the agent, as it must' until_true 60 is_gone "$pid"
-holds 'which says why' log_has "$victim" 'a fault made to order \(fsync-error\)'
+holds 'which says why' log_has "$victim" 'injected fault \(fsync-error\)'
 run_is 0 'it is started' d start "$victim"
 holds 'and is well: its faults ended with it' wait_health healthy
 verify_ok 'all nodes hold the same'

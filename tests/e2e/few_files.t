@@ -8,13 +8,13 @@ mysql_port=$((base + 3))
 
 run bash -c 'ulimit -n 64; exec "$@"' - timeout 60 "$DROVERD" -c "$C/node1/agent.ini"
 is "$code" 1 'an agent that may open 64 files does not start'
-like "$err" 'may open 64 files, and needs [0-9]+ at the least: raise the limit .*ulimit -n.*LimitNOFILE' \
+like "$err" 'open file limit is 64, but at least [0-9]+ is required: raise it .*ulimit -n.*LimitNOFILE' \
 	'and says how to go on'
 
 run bash -c 'ulimit -n 256; exec "$@"' - timeout 60 "$DROVER" -c "$C/cluster.ini" start all
 is "$code" 0 'one that may open 256 does'
 wait_health healthy || give_up 'it is healthy'
-holds 'its log says how many clients it serves' log_has 1 '[0-9]+ of HTTP and [0-9]+ of MySQL are served'
+holds 'its log says how many clients it serves' log_has 1 '[0-9]+ HTTP and [0-9]+ MySQL connections'
 pid=$(pid_of 1)
 for n in 1 2 3 4 5 6 7 8 9 10; do
 	must_write "CREATE NAMESPACE s$n"

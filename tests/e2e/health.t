@@ -24,7 +24,7 @@ for tls in '' --tls; do
 	make_cluster "c$tls" --nodes 3 $tls
 	health 1
 	is "$code" 1 "a node${tls:+ with TLS} that does not run is not well"
-	like "$out" "^n1 does not answer: 127.0.0.1:$((base + 1)): .*refused" 'and where it was asked is said'
+	like "$out" "^n1 does not respond: 127.0.0.1:$((base + 1)): .*refused" 'and where it was asked is said'
 	for n in 1 2 3; do
 		set_key $n listen insecure yes
 	done
@@ -49,5 +49,5 @@ done
 
 run "$DROVERD" --health -c "$WORK/agent.ini"
 is "$code" 1 'without a configuration it is not well'
-like "$err" 'there is no such file; drover init makes one' 'and the way on is said'
+like "$err" 'no such file; create one with drover init' 'and the way on is said'
 finish

@@ -25,7 +25,7 @@ run podman run --rm --no-healthcheck $image drover --version
 is "$out" "$("$DROVER" --version)" 'the command line runs'
 run podman run --rm --no-healthcheck $image
 is "$code" 1 'an agent without a configuration ends'
-is "$err" 'droverd: /var/lib/drover/agent.ini: there is no such file; drover init makes one, droverd --join one for a running cluster' \
+is "$err" 'droverd: /var/lib/drover/agent.ini: no such file; create one with drover init, or with droverd --join for a running cluster' \
 	'with one line that tells what to do'
 run podman run --rm --no-healthcheck $image sh -c 'id -u; id -g; stat -c "%U %G" .'
 is "$(xargs <<<"$out")" '10001 10001 drover drover' 'it runs as the user drover, whose folder that is'

@@ -250,7 +250,7 @@ for node in 1 2; do
 done
 start_stray 3
 run d start 1
-holds 'an old node refuses the founder of a new cluster' until_true 60 log_has 3 'n1 is founding a new cluster'
+holds 'an old node refuses the founder of a new cluster' until_true 60 log_has 3 'n1 is starting a new cluster'
 run d kill 3 --yes
 run d start 2
 write_after_fault 'CREATE TABLE IF NOT EXISTS t(v)'

@@ -53,11 +53,11 @@ holds 'nothing was written' test ! -e "$WORK/other/agent.ini"
 tr '0-9' '1-90' <"$WORK/token" >"$WORK/wrong"
 join_other "$WORK/wrong"
 is "$code" 1 'a token that nobody made is refused'
-like "$err" 'does not take this join token' 'with the reason'
+like "$err" 'rejected this join token' 'with the reason'
 echo garbage >"$WORK/garbage"
 join_other "$WORK/garbage"
 is "$code" 1 'text that is no token is refused'
-like "$err" 'no join token' 'with the reason'
+like "$err" 'invalid join token' 'with the reason'
 run d member token --for 1s
 printf '%s\n' "$out" >"$WORK/short"
 sleep 2
@@ -73,7 +73,7 @@ is "$code" 1 'a folder with data is refused'
 like "$err" 'not empty' 'with the reason'
 run "$DROVERD" --join "$rpc1" --token "$WORK/good" --dir "$C/node4"
 is "$code" 1 'a node joins once'
-like "$err" 'is there already' 'with the reason'
+like "$err" 'already exists' 'with the reason'
 
 # A token is good for joining only.
 run d member token
@@ -108,12 +108,12 @@ run d stop 2 --yes
 run timeout 20 "$DROVERD" recover -c "$C/node2/agent.ini" --force-new-cluster
 is "$code" 8 'without an answer nothing is changed'
 like "$out" 'shard-1 +log up to [0-9]+ \(term [0-9]+\), last written at 20' 'what it has is told'
-like "$out" 'Lost may be' 'and what may be lost'
+like "$out" 'acknowledged will be lost' 'and what may be lost'
 run timeout 20 "$DROVERD" recover -c "$C/node2/agent.ini" --force-new-cluster --yes
 is "$code" 0 'with an answer it is done'
 run timeout 20 "$DROVERD" recover -c "$C/node2/agent.ini" --force-new-cluster --yes
 is "$code" 0 'done twice it is as done once'
-like "$out" 'names this node alone already' 'and says so'
+like "$out" 'this node is already the only member' 'and says so'
 run d start all
 is "$code" 8 'of all nodes those that were given up do not start: they would be a majority of what was'
 like "$err" '^n1: not started: n2 was made the cluster without it' 'with the reason'
@@ -128,7 +128,7 @@ holds 'it alone is the cluster' until_true 60 alone
 holds 'and says when that is known' until_true 30 test ! -e "$C/node2/data/recovered"
 background "$DROVERD" -c "$C/node1/agent.ini" 2>"$C/node1/droverd.log"
 old=$!
-holds 'a lost node that comes back is turned away' until_true 30 log_has 2 'turned node 1 .* removed'
+holds 'a lost node that comes back is turned away' until_true 30 log_has 2 'rejected node 1 .* removed'
 kill -KILL "$old"
 run_is 0 'a lost node is taken out of cluster.ini' d member remove n1 --yes
 unlike "$(cat "$C/cluster.ini")" '^\[node 1\]' 'where start looks for it no more'

@@ -140,7 +140,7 @@ for pid in "${feeds[@]}"; do
 done
 is "$(status -H "Authorization: Bearer $token" "$(http 1)/metrics")" 401 'his token is worthless'
 for node in 1 2; do
-	holds "kim's link to node $node is closed" until_true 60 log_has "$node" "turned user 'kim' away"
+	holds "kim's link to node $node is closed" until_true 60 log_has "$node" "rejected user 'kim'"
 done
 unlike "$(cat "$WORK"/{ann,ben,cat}[12].out)" '^still$' 'nobody was answered'
 like "$(ask "$(http 1)" 'SELECT count(*) AS n FROM t' -H 'X-Drover-Read: linearizable')" '\[\["1"\]\]' \
@@ -163,7 +163,7 @@ cp "$WORK/first.crt" "$C/node2/http.crt"
 cp "$WORK/second.key" "$C/node2/http.key"
 run_agent "$C/node2/agent.ini"
 is "$code" 1 'a node whose key does not fit its certificate does not start'
-like "$err" 'http\.crt and the key http\.key .*(match|mismatch)' 'and names both'
+like "$err" 'http\.crt and http\.key: .*(match|mismatch)' 'and names both'
 cp "$WORK/first.key" "$C/node2/http.key"
 run_is 0 'with its own key the node starts' d start 2
 secure=https://127.0.0.1:$((base + 6))

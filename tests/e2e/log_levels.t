@@ -27,7 +27,7 @@ follows_votes() {
 }
 holds 'and an election, vote by vote' until_true 60 follows_votes
 holds 'and who has asked for it' until_true 60 story_has \
-	" event n[123] hands (meta|shard-1) over to n[12]: 'admin' asked for it"
+	" event n[123] hands (meta|shard-1) over to n[12]: requested by 'admin'"
 holds 'both ends of it' until_true 60 story_has " event n[12] leads .* on: n[123] handed it over"
 unlike "$(grep -o ' debug [a-z]*' "$C/node1/droverd.log" | sort -u)" 'store|net|http' \
 	'while no other part is louder'
@@ -35,6 +35,6 @@ unlike "$(grep -o ' debug [a-z]*' "$C/node1/droverd.log" | sort -u)" 'store|net|
 set_key 1 log raft loud
 kill -HUP "$(pid_of 1)"
 holds 'a level that there is not is named, with its line, and changes nothing' until_true 30 \
-	log_has 1 'what is logged stays as it was: .*agent.ini:[0-9]+: raft = loud'
+	log_has 1 'the log settings are unchanged: .*agent.ini:[0-9]+: raft = loud'
 
 finish

@@ -22,7 +22,7 @@ run_is 0 'logs are rotated' rotate
 kill -HUP "$(pid_of 1)"
 holds 'who follows one misses nothing by that, and sees nothing twice' until_true 30 whole
 run d logs n1 --since 1d
-is "$(grep -c 'droverd .* node 1 (n1) of cluster' "$WORK/out") $(grep -c 'read key' "$WORK/out")" \
-	"1 $(cat "$C"/node1/droverd.log* | grep -c 'read key')" 'older parts are read, too'
+is "$(grep -c 'droverd .* node 1 (n1) of cluster' "$WORK/out") $(grep -c 'reloaded the key' "$WORK/out")" \
+	"1 $(cat "$C"/node1/droverd.log* | grep -c 'reloaded the key')" 'older parts are read, too'
 
 finish

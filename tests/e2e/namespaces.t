@@ -31,9 +31,9 @@ run d sql -d nowhere -e 'SELECT 1'
 is "$code" 1 'an unknown namespace is refused'
 like "$err" "no namespace 'nowhere'" 'by name'
 run_is 1 'so is a wrong name' d sql -e 'CREATE NAMESPACE 1x'
-like "$err" 'beginning with a letter' 'with the rule'
+like "$err" 'starting with a letter' 'with the rule'
 run_is 8 'main cannot be dropped' d sql -e 'DROP NAMESPACE main'
-like "$err" "'main' is always there" 'with the reason'
+like "$err" "'main' cannot be dropped" 'with the reason'
 
 run_is 0 'one is dropped' d sql -e 'DROP NAMESPACE b'
 is_dropped() {

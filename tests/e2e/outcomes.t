@@ -95,7 +95,7 @@ like "$(outcome one)" '"outcome":"done","results":\[\{"row_count":1}]' 'how it e
 like "$(http "$lead" keyed -H 'Idempotency-Key: one')" '"row_count":1' 'and sent again'
 holds 'it was done once' sql_gives 1 "SELECT count(*) FROM t WHERE door = 'keyed'" --read linearizable
 like "$(outcome two)" '"outcome":"not_done"' 'one that never came was not done'
-like "$(http "$lead" late -H 'Idempotency-Key: two')" '"CONFLICT".*not been done' 'nor can it be any more'
+like "$(http "$lead" late -H 'Idempotency-Key: two')" '"CONFLICT".*before it was executed' 'nor can it be any more'
 holds 'so it is not there' sql_gives 0 "SELECT count(*) FROM t WHERE door = 'late'" --read linearizable
 like "$(outcome two)" '"outcome":"not_done"' 'which stays so'
 finish

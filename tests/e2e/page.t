@@ -68,7 +68,7 @@ run_is 0 'a node is killed' d kill 3 --yes
 holds 'which the page tells by itself' until_true 60 shows '1 of 3 nodes is down'
 holds 'of that node' shows '^n3.*down'
 run_is 0 'the one it came from is killed' d kill 1 --yes
-holds 'and the page does not pretend to be of now' until_true 60 shows 'does not answer any more'
+holds 'and the page does not pretend to be of now' until_true 60 shows 'is not responding'
 is "$(grep -v ERR_CONNECTION_REFUSED "$WORK/complaints")" '' 'the browser has nothing to complain of'
 run_is 0 'they come back' d start 1,3
 wait_health healthy || give_up 'all is well again'
@@ -85,7 +85,7 @@ like "$(page '')" "Content-Security-Policy: default-src 'none'" 'it may load not
 stranger=(-H 'X-Forwarded-For: 192.0.2.1')
 run page '' "${stranger[@]}"
 like "$out" 'HTTP/1.1 200.*' 'a stranger gets a page, too'
-like "$out" 'This node is well.*Log in' 'which tells as much as /health, and how to see more'
+like "$out" 'This node is healthy.*Log in' 'which tells as much as /health, and how to see more'
 unlike "$out" 'n2' 'and not who the members are'
 like "$(page '?login=yes' "${stranger[@]}")" 'WWW-Authenticate: Basic' 'there he is asked who he is'
 must_write "CREATE USER \"<b>eve\" PASSWORD 'p' ROLE reader"

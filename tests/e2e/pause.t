@@ -18,7 +18,7 @@ gave_up() { # what it had passed on, or would
 	log_has 1 "$1" || log_has 2 "$1" || log_has 3 "$1"
 }
 holds 'who had passed requests on to the old leader no longer waits for it' \
-	until_true 60 gave_up "nothing is heard of node $old"
+	until_true 60 gave_up "node $old is not responding"
 
 holds 'the log tells why there was an election' until_true 60 story_has \
 	" event n[1-3] leads shard-1 from term [0-9]+ on: n$old was silent for [0-9.]+ s"

@@ -64,10 +64,10 @@ for text in 'INSERT INTO t SELECT 7, v FROM o.t' 'DELETE FROM t WHERE id IN (SEL
 	'WITH q AS (SELECT id FROM o.u) UPDATE OR IGNORE t SET v = 1 WHERE id IN q' \
 	'CREATE TRIGGER g AFTER INSERT ON t BEGIN DELETE FROM o.u; END' 'CREATE VIEW w AS SELECT * FROM o.t'; do
 	run d sql -e "$text"
-	like "$err" 'stays inside one namespace' "native: $text"
+	like "$err" 'cannot span namespaces' "native: $text"
 done
 like "$(curl -s -H 'Content-Type: application/json' "http://127.0.0.1:$((base + 2))/v1/api/sql" \
-	-d '{"sql":"DELETE FROM t; DELETE FROM o.u"}')" 'stays inside one namespace' \
+	-d '{"sql":"DELETE FROM t; DELETE FROM o.u"}')" 'cannot span namespaces' \
 	'HTTP: a later statement does not move an earlier one'
 is "$(state)" "$before" 'none of them changed anything'
 

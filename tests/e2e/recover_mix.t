@@ -28,15 +28,15 @@ is "$code" 0 'while they do not answer it is, though no majority was lost'
 run_is 0 'they come back' d resume 2 3
 # The others try it too, but may pause just when it would tell them this.
 knock() { # as node 2
-	until log_has 1 'recovered: this node alone'; do
+	until log_has 1 'recovered: this node is now a single-node cluster'; do
 		"$stranger" "$peer" "$cluster" 2:n2 "$C/node2/node.key" 1 hello sound
 	done >/dev/null 2>&1
 }
 background knock
 run d start 1
-holds 'it alone is the cluster to itself' until_true 60 log_has 1 'recovered: this node alone'
-holds 'the others were turned away until then' log_has 1 'turned node [23] .* away: this node was made a cluster of its own'
-holds 'and are afterwards' until_true 60 log_has 1 'turned node [23] .* away: it was removed'
+holds 'it alone is the cluster to itself' until_true 60 log_has 1 'recovered: this node is now a single-node cluster'
+holds 'the others were turned away until then' log_has 1 'rejected node [23] .*: this node was recovered as a separate cluster'
+holds 'and are afterwards' until_true 60 log_has 1 'rejected node [23] .*: it was removed'
 is "$(sql 'SELECT count(*) FROM t' 1 --read stale && echo "$value")" 1 'it holds what it had'
 holds 'they hold what they had' until_true 60 sql_gives 3 'SELECT count(*) FROM t' 2 --read stale
 # Somebody who knows all three may write to either cluster.

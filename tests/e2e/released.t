@@ -29,7 +29,7 @@ run d stop 1 --yes
 set_key 1 node shards 1
 run_agent "$C/node1/agent.ini"
 is "$code" 1 'with fewer shards than the data have it does not start'
-like "$err" 'shards = 1, but the data are of 2.* put it back' 'and says what to do'
+like "$err" 'shards = 1, but the data was created with 2.* use the same value' 'and says what to do'
 set_key 1 node shards 2
 run_is 0 'put back, it starts' d start 1
 

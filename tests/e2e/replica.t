@@ -106,7 +106,7 @@ run_is 0 'a replica is cut off' d partition isolate 6 --for 10m --yes
 holds 'it says that it is' until_true 60 state_is 6 disconnected
 must_write "INSERT INTO t VALUES(6, 'meanwhile')"
 holds 'what it has it serves' until_true 60 sql_gives 5 'SELECT max(x) FROM t' 6 --read stale
-like "$(replication 6 error)" 'nothing was heard' 'the status says why'
+like "$(replication 6 error)" 'nothing received' 'the status says why'
 run_is 0 'the cut is healed' d heal
 holds 'it comes back by itself' until_true 120 caught_up 6
 holds 'and has what it missed' sql_gives meanwhile 'SELECT 1; SELECT v FROM t WHERE x = 6' 6
@@ -159,7 +159,7 @@ run_is 0 'a replica is stopped again' d stop 5
 set_key 5 replica max_retries 2
 run d stop 4
 run_is 0 'it starts without its only source' d start 5
-holds 'it says loudly that it follows nobody' until_true 60 log_has 5 'error .*FOLLOWS NOBODY'
+holds 'it says loudly that it follows nobody' until_true 60 log_has 5 'error .*HAS NO SOURCE'
 gave_up() {
 	[ "$(replication 5 gave_up)" = 1 ] && [ "$(replication 5 retries)" -ge 2 ]
 }
@@ -170,6 +170,6 @@ holds 'and still serves what it has' sql_gives eight 'SELECT v FROM t WHERE x = 
 run_is 0 'a replica is stopped once more' d stop 5
 run timeout 60 "$DROVERD" recover -c "$C/node5/agent.ini" --force-new-cluster --yes
 is "$code" 8 'a replica is not made a cluster of its own'
-like "$err" 'is a replica: it never had a vote' 'with the reason'
+like "$err" 'is a replica, and a cluster can only be recovered from a voter' 'with the reason'
 
 finish

@@ -83,7 +83,7 @@ like "$out" 'n2 .*its part is the same' 'the part that it holds is the same by d
 # --- a table that comes into the filter under a new name comes with its rows ---
 must_write "CREATE TABLE fresh(x INTEGER PRIMARY KEY, v TEXT); INSERT INTO fresh VALUES(1, 'came');
 	DROP TABLE t; ALTER TABLE fresh RENAME TO t; INSERT INTO t VALUES(2, 'after')" -d shop
-holds 'a snapshot brings it' until_true 60 log_has 2 'shard-1: the snapshot at [0-9]+ is in place'
+holds 'a snapshot brings it' until_true 60 log_has 2 'shard-1: installed the snapshot at [0-9]+'
 holds 'the replica is level again' until_true 60 caught_up 2
 holds 'and has the table as the source has it' until_true 60 same_content 2 shop
 is "$(tables_of 2 shop)" t,u 'and nothing else'
@@ -122,7 +122,7 @@ run_is 0 'the replica is stopped' d stop 3
 set_key 3 replica tables 't'
 run_agent "$C/node3/agent.ini"
 is "$code" 1 'with other filters it does not start'
-like "$err" 'filters in \[replica\] have changed.*tables = t, U.*remove that folder' 'and says what to do'
+like "$err" 'filters in \[replica\] have changed.*tables = t, U.*remove that directory' 'and says what to do'
 rm -rf "$C/node3/data"
 run_is 0 'without its data it does' d start 3
 holds 'and follows with the new filters' until_true 60 caught_up 3
@@ -134,7 +134,7 @@ rm -rf "$C/node3/data"
 set_key 3 replica tables 't, U, hidden'
 set_key 3 replica source 2
 run_is 0 'it starts behind the other replica, with a wider filter' d start 3
-holds 'and is refused' until_true 60 log_has 3 'it refuses: .*lacks what this one wants'
+holds 'and is refused' until_true 60 log_has 3 'refused: .*lacks data that this replica needs'
 run_is 0 'it is stopped again' d stop 3
 rm -rf "$C/node3/data"
 set_key 3 replica tables U

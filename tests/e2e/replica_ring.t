@@ -13,8 +13,8 @@ set_key 2 replica source 3
 set_key 3 replica source 2
 run_is 0 'all are started' d start 1 2 3
 must_write 'CREATE TABLE t(x)'
-holds 'one notices' until_true 60 log_has 2 'a ring of others'
-holds 'and the other' until_true 60 log_has 3 'a ring of others'
+holds 'one notices' until_true 60 log_has 2 'the sources form a cycle'
+holds 'and the other' until_true 60 log_has 3 'the sources form a cycle'
 run_is 0 'one is stopped' d stop 2
 set_key 2 replica source 1
 run_is 0 'and follows a member from now on' d start 2

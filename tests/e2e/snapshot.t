@@ -57,7 +57,7 @@ holds 'it has every row' until_true 60 sql_gives 1000 'SELECT count(*) FROM t' "
 holds 'and the newest' until_true 60 sql_gives new 'SELECT v FROM t WHERE x = 7' "$away" --read stale
 holds 'and what a quiet namespace holds' \
 	until_true 60 sql_gives 3 'SELECT count(*) FROM quiet' "$away" --read stale -d q
-holds 'it was brought a snapshot' log_has "$away" 'the snapshot at [0-9]+ is in place'
+holds 'it was brought a snapshot' log_has "$away" 'installed the snapshot at [0-9]+'
 # shellcheck disable=SC2317
 not_rejoining() {
 	[ ! -e "$C/node$away/data/rejoining" ]
@@ -88,7 +88,7 @@ run_agent "$C/node$away/agent.ini"
 [ "$code" = 1 ] || give_up 'with its databases deleted and its log cut a node does not start'
 pass 'with its databases deleted and its log cut a node does not start'
 like "$err" 'no snapshot in .*snapshots fills the gap' 'it says what is wrong'
-like "$err" 'remove its whole data folder' 'and what to do'
+like "$err" 'remove the whole data directory' 'and what to do'
 rm -rf "$C/node$away/data"
 run_is 0 'that done it starts' d start "$away"
 holds 'and has everything' until_true 60 sql_gives newest 'SELECT v FROM t WHERE x = 7' "$away" --read stale

@@ -24,7 +24,7 @@ log_was_cut() { # NODE BEYOND
 	[ "$(first_index "$1")" -gt "$2" ]
 }
 came_by_snapshot() { # NODE NAME
-	holds "$2 is brought a snapshot" log_has "$1" 'shard-1: the snapshot at [0-9]+ is in place'
+	holds "$2 is brought a snapshot" log_has "$1" 'shard-1: installed the snapshot at [0-9]+'
 	# What is in the snapshot never was in this node's log.
 	holds "$2 has no log before it" test "$(first_index "$1")" -gt 1
 }

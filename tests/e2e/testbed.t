@@ -33,7 +33,7 @@ write_some() { # what is acknowledged must be there in the end
 no_write_on() { # HOST NAME
 	run on "$1" sql --timeout 3s -e 'INSERT INTO t VALUES(666)'
 	is "$code" 4 "$2"
-	like "$err" 'no quorum|not in touch with a majority|leader' 'and says why'
+	like "$err" 'no quorum|cannot reach a majority|leader' 'and says why'
 }
 leads_elsewhere() { # NODE: does another one lead, as the others see it?
 	run d status -o json

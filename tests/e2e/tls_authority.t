@@ -14,7 +14,7 @@ mv "$C/keys/ca.key" "$C/keys/elsewhere.key"
 run_is 0 'which it cannot renew' d start 3
 warned() {
 	run d status
-	[[ $out == *'n3: its certificate ends in 19 days'*'drover cert renew n3'* ]]
+	[[ $out == *'n3: its certificate expires in 19 days'*'drover cert renew n3'* ]]
 }
 holds 'so status warns of it' until_true 60 warned
 cp "$C/keys/elsewhere.key" "$C/node1/ca.key"

@@ -94,7 +94,7 @@ verify_ok 'old and new nodes hold the same'
 holds 'while one is old nothing new is written' nobody_has_risen
 must_write 'CREATE NAMESPACE files'
 run "$(dirname "$DROVERD")/e2e/files_client" "$C/cluster.ini" files format
-like "$err" 'n1 has an older one|syntax error' 'nor are there file systems'
+like "$err" 'n1 runs an older version|syntax error' 'nor are there file systems'
 upgraded 1
 for n in 1 2 3 4; do
 	holds "node $n hears that all are new" until_true 60 log_has $n "$RISEN"
@@ -110,19 +110,19 @@ verify_ok 'all hold the same'
 
 version "$OLD"
 run d restart 3 --yes
-holds 'an old program is kept out' until_true 60 log_has "$(leader)" 'n3 is kept out.*drover upgrade n3'
+holds 'an old program is kept out' until_true 60 log_has "$(leader)" 'n3 is excluded.*drover upgrade n3'
 run d status -o json
 before=$(j '$G{3}{term} . " " . $G{3}{last_index}')
 write_after_fault "UPDATE t SET v = 'new' WHERE x = 7"
 run d status -o json
 is "$(j '$G{3}{term} . " " . $G{3}{last_index}')" "$before" 'and nothing changes there'
 run d restart 4 --yes
-holds 'as is an old replica' until_true 60 log_has 4 'kept out.*install drover'
+holds 'as is an old replica' until_true 60 log_has 4 'excluded.*install drover'
 run d member token
 printf '%s\n' "$out" >"$WORK/token"
 run timeout 60 "$OLD/droverd" --join 127.0.0.1:$((base + 1)) --token "$WORK/token" \
 	--dir "$WORK/other" --peer 127.0.0.1:$((base + 30)) --rpc 127.0.0.1:$((base + 31))
-like "$err" 'takes drover .* or later: install that there' 'an old program cannot join'
+like "$err" 'requires drover .* or later; upgrade the node' 'an old program cannot join'
 run d member list -o json
 unlike "$out" "$((base + 30))" 'and is no member'
 version "$NEW"
@@ -141,7 +141,7 @@ sums() { # all but who has it in use
 before=$(sums)
 run_agent "$C/node3/agent.ini"
 is "$code" 1 'data of a later version are refused'
-like "$err" 'feature level 9, .* understands levels up to [0-9]+\. Nothing was changed\. Run' 'with the way on'
+like "$err" 'feature level 9, .* supports only levels up to [0-9]+\. Nothing was changed\. Run' 'with the way on'
 is "$(sums)" "$before" 'and are as they were'
 cp "$WORK/features" "$C/node3/data/features"
 

@@ -117,11 +117,12 @@ static void the_gravest_difference_is_told_with_its_remedy(void **state)
 			       "restart that node"),
 			 ANNOUNCED_APART);
 	a.understands = a.level = 1;
-	assert_int_equal(judge(a, "n3 is kept out", "install drover 0.2.0 or later there"),
+	assert_int_equal(judge(a, "n3 is excluded", "install drover 0.2.0 or later there"),
 			 ANNOUNCED_PEER_OLD);
 	a.understands = a.level = 3;
-	assert_int_equal(judge(a, "this node is kept out", "install on this node what n3 runs"),
-			 ANNOUNCED_SELF_OLD);
+	assert_int_equal(
+		judge(a, "this node is excluded", "upgrade this node to the version on n3"),
+		ANNOUNCED_SELF_OLD);
 	/* It could do more, but the cluster does not ask for it. */
 	a = own;
 	a.understands = 3;

@@ -131,22 +131,23 @@ static void files_are_read_as_editors_save_them(void **state)
 			 0);
 	assert_string_equal(c.id, "demo");
 	assert_int_equal(read_cluster("[cluster]\rid = demo\r\rclour = red\r", &c, &e), ERR_CONFIG);
-	assert_non_null(strstr(e.text, "cluster.ini:4: there is no key 'clour'"));
+	assert_non_null(strstr(e.text, "cluster.ini:4: unknown key 'clour'"));
 	FILE *f = fmemopen((void *)(uintptr_t)utf16, sizeof utf16 - 1, "r");
 	assert_int_equal(cluster_conf_read(f, "c.ini", &c, &e), ERR_CONFIG);
 	fclose(f);
-	assert_non_null(strstr(e.text, "c.ini:1: this is saved as UTF-16; save it as UTF-8"));
+	assert_non_null(strstr(e.text, "c.ini:1: the file is UTF-16; save it as UTF-8"));
 }
 
 static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 {
 	static const struct bad cases[] = {
-		{"id = x\n", "cluster.ini:1: 'id' stands before any [section]"},
-		{CLUSTER "colour = red\n" NODE_A, "cluster.ini:3: there is no key 'colour' in "
-						  "[cluster]; allowed are id, shards, user, "
+		{"id = x\n", "cluster.ini:1: 'id' appears before any [section]"},
+		{CLUSTER "colour = red\n" NODE_A, "cluster.ini:3: unknown key 'colour' in "
+						  "[cluster]; valid keys are id, shards, user, "
 						  "user_key"},
-		{CLUSTER NODE_A "[nodes]\n", "cluster.ini:7: there is no section [nodes]; allowed "
-					     "are [cluster], [tls], [node N]"},
+		{CLUSTER NODE_A "[nodes]\n",
+		 "cluster.ini:7: unknown section [nodes]; valid sections "
+		 "are [cluster], [tls], [node N]"},
 		{CLUSTER "shards = 33\n" NODE_A,
 		 "cluster.ini:3: shards = 33 is not allowed; use 1..32"},
 		{CLUSTER "shards = 0\n" NODE_A, ":3: shards = 0 is not allowed"},
@@ -163,18 +164,19 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		{CLUSTER, "cluster.ini: there is no [node N] section"},
 		{CLUSTER "[node 1]\nrpc = h:1\nkey = " KEY_A "\n",
 		 ":3: [node 1] lacks the key 'peer' (host:port)"},
-		{CLUSTER NODE_A NODE_A, ":7: [node 1] is there already, in line 3"},
-		{CLUSTER NODE_A "[node 01]\n", ":7: [node 01] is there already"},
-		{CLUSTER "[node]\n", ":3: there is no section [node]"},
-		{CLUSTER "[node x]\n", ":3: [node x]: a node's id is a number 1..65535"},
-		{CLUSTER "[node 0]\n", ":3: [node 0]: a node's id"},
-		{CLUSTER "[node 65536]\n", ":3: [node 65536]: a node's id"},
-		{CLUSTER NODE_A "name = all\n", ":3: [node 1]: 'all' names a set of nodes"},
+		{CLUSTER NODE_A NODE_A, ":7: [node 1] already appears on line 3"},
+		{CLUSTER NODE_A "[node 01]\n", ":7: [node 01] already appears"},
+		{CLUSTER "[node]\n", ":3: unknown section [node]"},
+		{CLUSTER "[node x]\n", ":3: [node x]: a node id must be a number 1..65535"},
+		{CLUSTER "[node 0]\n", ":3: [node 0]: a node id"},
+		{CLUSTER "[node 65536]\n", ":3: [node 65536]: a node id"},
+		{CLUSTER NODE_A "name = all\n",
+		 ":3: [node 1]: 'all' is reserved for a set of nodes"},
 		{CLUSTER NODE_A "name = 2\n", ":7: name = 2 is not allowed"},
 		{CLUSTER NODE_A NODE_B "name = n1\n",
-		 ":7: [node 1] and [node 2] are both called n1"},
+		 ":7: [node 1] and [node 2] are both named n1"},
 		{CLUSTER NODE_A NODE_B "dir = node1\n",
-		 ":7: [node 1] and [node 2] share the folder"},
+		 ":7: [node 1] and [node 2] share the directory"},
 		{CLUSTER NODE_A "role = boss\n",
 		 ":7: role = boss is not allowed; use voter|learner|replica"},
 		{CLUSTER NODE_A "role = vote\n", ":7: role = vote is not allowed"},
@@ -182,7 +184,8 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		 ":3: [node 1]: ssh = -oProxyCommand=x is not of the form [user@]host[:port]"},
 		{CLUSTER NODE_A "control = magic\n",
 		 ":7: control = magic is not allowed; use local|ssh|none"},
-		{CLUSTER NODE_A "role = learner\n", "cluster.ini: 0 voters; a cluster has 1..9"},
+		{CLUSTER NODE_A "role = learner\n",
+		 "cluster.ini: 0 voters; a cluster must have 1..9"},
 		{CLUSTER "[node 1]\npeer = 127.0.0.1\n",
 		 ":4: peer = 127.0.0.1 is not allowed; use host:port"},
 		{CLUSTER "[node 1]\npeer = 127.0.0.1:0\n", ":4: peer = 127.0.0.1:0"},
@@ -202,10 +205,10 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		 ":7: [node 1] and [node 2] both use 127.0.0.1:9091"},
 		{CLUSTER NODE_A "[node 2]\npeer = h:1\nrpc = h:2\nkey = " KEY_A "\n",
 		 ":7: [node 1] and [node 2] have the same key"},
-		{CLUSTER "rubbish\n" NODE_A, ":3: neither 'key = value' nor '[section]'"},
-		{CLUSTER NODE_A "[node 2\n", ":7: neither 'key = value'"},
-		{CLUSTER NODE_A "[node 2] key = 1\n", ":7: text behind [node 2]"},
-		{CLUSTER "= 3\n" NODE_A, ":3: there is no key ''"},
+		{CLUSTER "rubbish\n" NODE_A, ":3: expected 'key = value', '[section]'"},
+		{CLUSTER NODE_A "[node 2\n", ":7: expected 'key = value'"},
+		{CLUSTER NODE_A "[node 2] key = 1\n", ":7: unexpected text after [node 2]"},
+		{CLUSTER "= 3\n" NODE_A, ":3: unknown key ''"},
 		{"", "cluster.ini: there is no [cluster] section"},
 	};
 
@@ -232,15 +235,16 @@ static void wrong_agent_files_are_refused_with_line_and_remedy(void **state)
 		{AGENT "[raft]\nheartbeat_ms = 200\n",
 		 ":18: [raft]: election_ms = 300 must be at least twice heartbeat_ms = 200"},
 		{AGENT "[raft]\ninflight_mb = 1\nappend_kb = 2048\n",
-		 ":18: [raft]: append_kb is more"},
+		 ":18: [raft]: append_kb exceeds"},
 		{AGENT "[raft]\ninflight_messages = 65\n", ":19: inflight_messages = 65 is not"},
 		{AGENT "[log]\nlevel = loud\n",
 		 ":19: level = loud is not allowed; use debug|info|warn|error"},
-		{AGENT "[stor]\n", ":18: there is no section [stor]; allowed are [node], [listen]"},
+		{AGENT "[stor]\n",
+		 ":18: unknown section [stor]; valid sections are [node], [listen]"},
 		{AGENT "[store]\ncache = 1\n",
-		 ":19: there is no key 'cache' in [store]; allowed are cache_mb"},
-		{AGENT "[user admin]\n", ":18: [user admin] is there already, in line 15"},
-		{AGENT "[user a b]\nrole=admin\n", ":18: [user a b]: a user's name"},
+		 ":19: unknown key 'cache' in [store]; valid keys are cache_mb"},
+		{AGENT "[user admin]\n", ":18: [user admin] already appears on line 15"},
+		{AGENT "[user a b]\nrole=admin\n", ":18: [user a b]: a user name"},
 		{AGENT "[user bob]\nkey = " KEY_A "\n",
 		 ":18: [user bob] lacks the key 'role' (admin|writer"},
 		{AGENT "[user bob]\nrole = root\n",
@@ -252,14 +256,14 @@ static void wrong_agent_files_are_refused_with_line_and_remedy(void **state)
 		{"[node]\nid = 3\ncluster = demo\n" AGENT_LISTEN AGENT_PEERS AGENT_USER,
 		 ":1: [node]: there is no [peer 3] for this node itself"},
 		{"[node]\nid = 1\nname = x\ncluster = demo\n" AGENT_LISTEN AGENT_PEERS AGENT_USER,
-		 ":1: [node]: this node is called x here and n1 in [peer 1]"},
+		 ":1: [node]: this node is named x here but n1 in [peer 1]"},
 		{AGENT_NODE
 		 "[listen]\npeer = 0.0.0.0:9091\nrpc = 127.0.0.1:7001\n" AGENT_PEERS AGENT_USER,
-		 ":4: [listen]: 0.0.0.0:9091 can be reached from other machines and nothing is "
+		 ":4: [listen]: 0.0.0.0:9091 is reachable from other machines and is not "
 		 "encrypted"},
 		{AGENT_NODE
 		 "[listen]\npeer = 127.0.0.1:9091\nrpc = 10.0.0.1:7001\n" AGENT_PEERS AGENT_USER,
-		 ":4: [listen]: 10.0.0.1:7001 can be reached"},
+		 ":4: [listen]: 10.0.0.1:7001 is reachable"},
 		{AGENT_NODE "[listen]\npeer = h:1\nrpc = h:1\n" AGENT_PEERS AGENT_USER,
 		 ":4: [listen]: peer and rpc are both h:1"},
 		{AGENT_NODE AGENT_LISTEN "insecure = maybe\n",
@@ -338,13 +342,13 @@ static void lines_too_long_or_not_text_are_refused(void **state)
 		if (!over)
 			assert_int_equal(strlen(c.nodes[0].dir), (size_t)room + 1);
 	}
-	assert_non_null(strstr(e.text, ":7: a line is at most 198 bytes"));
+	assert_non_null(strstr(e.text, ":7: a line is limited to 198 bytes"));
 
 	FILE *f = fmemopen(text, sizeof text, "w+");
 	fwrite("[cluster]\nid = a\0b\n", 1, 19, f);
 	rewind(f);
 	assert_int_equal(cluster_conf_read(f, "x.ini", &c, &e), ERR_CONFIG);
-	assert_string_equal(e.text, "x.ini:2: this is no text: there is a NUL byte");
+	assert_string_equal(e.text, "x.ini:2: not a text file: it contains a NUL byte");
 	fclose(f);
 }
 
@@ -368,7 +372,7 @@ static void too_many_sections_are_refused(void **state)
 	assert_int_equal(c->nodes_n, CONF_NODES_MAX);
 	memcpy(strstr(text, "role=learner"), "role=voter  ", 12);
 	assert_int_equal(read_cluster(text, c, &e), ERR_CONFIG);
-	assert_non_null(strstr(e.text, "10 voters; a cluster has 1..9"));
+	assert_non_null(strstr(e.text, "10 voters; a cluster must have 1..9"));
 	free(c);
 	free(text);
 }
@@ -570,7 +574,7 @@ static void a_missing_file_is_not_a_wrong_one(void **state)
 
 	(void)state;
 	assert_int_equal(cluster_conf_load("/nowhere/cluster.ini", &c, &e), ERR_NOT_FOUND);
-	assert_string_equal(e.text, "/nowhere/cluster.ini: there is no such file");
+	assert_string_equal(e.text, "/nowhere/cluster.ini: no such file");
 	assert_int_equal(cluster_conf_load("/tmp", &c, &e), ERR_IO);
 	assert_int_equal(console_conf_load("/nowhere/drover.ini", &d, &e), 0);
 	assert_int_equal(d.output, CONF_OUTPUT_TABLE);
@@ -590,7 +594,7 @@ static void a_persons_own_defaults_are_read(void **state)
 	assert_int_equal(d.color, CONF_COLOR_NEVER);
 	dprintf(fd, "verbose = yes\n");
 	assert_int_equal(console_conf_load(path, &d, &e), ERR_CONFIG);
-	assert_non_null(strstr(e.text, ":4: there is no key 'verbose' in [console]"));
+	assert_non_null(strstr(e.text, ":4: unknown key 'verbose' in [console]"));
 	close(fd);
 	unlink(path);
 }

@@ -467,7 +467,7 @@ static void a_store_ahead_of_its_log_is_refused_with_the_remedy(void **state)
 				      .proposed = port_proposed,
 				      .reads = port_reads};
 	assert_int_equal(core_new(&core, &o, applied, t(), &e), ERR_CORRUPT);
-	assert_non_null(strstr(e.text, "remove its whole data folder"));
+	assert_non_null(strstr(e.text, "remove the whole data directory"));
 }
 
 int main(void)

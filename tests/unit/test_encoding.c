@@ -61,7 +61,7 @@ static void other_encodings_are_named(void **state)
 	assert_string_equal(READ("\x80\xe9", "Windows-1252", &e), "€é");
 	assert_string_equal(READ("a\0b\0", "UTF-16LE", &e), "ab");
 	assert_null(READ("a", "klingon", &e));
-	assert_non_null(strstr(e.text, "no encoding 'klingon'"));
+	assert_non_null(strstr(e.text, "unknown encoding 'klingon'"));
 	assert_null(READ("ab\x81", "windows-1252", &e));
 	assert_non_null(strstr(e.text, "byte 3 (0x81) is not windows-1252"));
 }

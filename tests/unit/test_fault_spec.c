@@ -110,7 +110,7 @@ static void mistakes_are_told_with_what_is_right(void **state)
 		{"1:2 delay soon", "delay takes a time, such as 100ms, not 'soon'"},
 		{"1:2 delay", "delay takes a time, such as 100ms"},
 		{"1:2 loss 101%", "'loss 0.1%' and 'loss 100%'"},
-		{"1:2 delay 10±20", "no more than it is long"},
+		{"1:2 delay 10±20", "cannot exceed the delay"},
 		{"1:2 loss 5% types votes", "no messages 'votes', but append"},
 		{"1:2 fsync-error", "'1:2' is a link"},
 		{"1 disk-full types vote", "disk-full has none"},

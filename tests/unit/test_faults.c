@@ -144,7 +144,7 @@ static void a_set_about_no_peer_changes_nothing(void **state)
 
 	/* Node 2 is this node itself. */
 	assert_int_equal(faults_set(f, &r, "admin", 0, &e), ERR_INVALID);
-	assert_non_null(strstr(e.text, "node 2 is no peer of n2"));
+	assert_non_null(strstr(e.text, "node 2 is not a peer of n2"));
 	assert_false(faults_any(f));
 	r.faults[1].peer = 9;
 	assert_int_equal(faults_set(f, &r, "admin", 0, &e), ERR_INVALID);
@@ -334,7 +334,7 @@ static void what_is_out_of_bounds_is_refused_with_the_bound(void **state)
 	refused(&r, ERR_INVALID, "'loss 0.1%' and 'loss 100%'");
 	r.faults[0].amount = 100;
 	r.faults[0].ways = FAULT_BOTH;
-	refused(&r, ERR_INVALID, "tell the other end");
+	refused(&r, ERR_INVALID, "inject it at the other end");
 	r = (struct fault_request){.op = (enum fault_op)77};
 	refused(&r, ERR_PROTOCOL, "malformed");
 }

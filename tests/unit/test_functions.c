@@ -124,7 +124,7 @@ static void too_few_arguments_are_refused(void **state)
 	}
 	expect_error(*state, "SELECT my_total('','',1,2)", "my_total has too few signs");
 	expect_error(*state, "SELECT my_json_table('[1]','$','[1]')",
-		     "the columns of my_json_table are not as it wants them");
+		     "invalid column list for my_json_table");
 }
 
 static void a_view_cannot_search_itself(void **state)

@@ -24,11 +24,11 @@ static void what_is_no_request_is_refused_with_the_reason(void **state)
 	expect_refused("[]", "the key sql");
 	expect_refused("{\"sql\":1}", "the key sql");
 	expect_refused("{\"sql\":\" ; -- x\"}", "no statement");
-	expect_refused("{\"sql\":\"SELECT 1\",\"params\":{}}", "a list");
-	expect_refused("{\"sql\":\"SELECT $1\",\"params\":[[1]]}", "a parameter is");
+	expect_refused("{\"sql\":\"SELECT 1\",\"params\":{}}", "an array");
+	expect_refused("{\"sql\":\"SELECT $1\",\"params\":[[1]]}", "a parameter must be");
 	expect_refused("{\"sql\":\"SELECT $1\",\"params\":[{\"hex\":\"abc\"}]}", "two digits");
 	expect_refused("{\"sql\":\"SELECT 1\",\"sql\":\"SELECT 2\"}", "not JSON");
-	expect_refused("{\"sql\":[[[[[[[[[[[[1]]]]]]]]]]]]}", "nested deeper");
+	expect_refused("{\"sql\":[[[[[[[[[[[[1]]]]]]]]]]]]}", "nested too deeply");
 }
 
 static void parameters_arrive_as_they_are(void **state)

@@ -171,7 +171,7 @@ static void deep_json_is_refused(void **state)
 	(void)state;
 	json_reader_init(&r, slice_str("[[[[[[[[[1]]]]]]]]]"), &decoded);
 	assert_false(json_skip(&r, json_next(&r)));
-	assert_non_null(strstr(r.why, "nested deeper"));
+	assert_non_null(strstr(r.why, "nested too deeply"));
 	assert_int_equal(json_next(&r), JSON_READ_BAD);
 	buf_done(&decoded);
 }

@@ -285,7 +285,7 @@ static void another_node_than_expected_is_refused(void **state)
 	start(20000, 60000);
 	fixture_options(&o, LINK_NODE, 2);
 	assert_int_equal(dial(&o, LINK_RPC, &expect, &why), ERR_AUTH);
-	assert_non_null(strstr(why.text, "not the one"));
+	assert_non_null(strstr(why.text, "not the expected peer"));
 	expect.node_id = 0;
 	strcpy(expect.name, "n3");
 	assert_int_equal(dial(&o, LINK_RPC, &expect, &why), ERR_AUTH);
@@ -313,7 +313,7 @@ static void an_expected_key_is_trusted_and_no_other(void **state)
 	/* Without a role it is only a name: trust is asked. */
 	expect.role = 0;
 	assert_int_equal(dial(&o, LINK_RPC, &expect, &why), ERR_AUTH);
-	assert_non_null(strstr(why.text, "not trusted"));
+	assert_non_null(strstr(why.text, "not authorized"));
 	expect.role = LINK_ROLE_NODE;
 	assert_int_equal(dial(&o, LINK_RPC, &expect, &why), 0);
 	/* The same node with another key, also if trust would do. */
@@ -321,7 +321,7 @@ static void an_expected_key_is_trusted_and_no_other(void **state)
 	memcpy(expect.key, other.self.key, sizeof expect.key);
 	o.trust = fixture_trust_all;
 	assert_int_equal(dial(&o, LINK_RPC, &expect, &why), ERR_AUTH);
-	assert_non_null(strstr(why.text, "not the one"));
+	assert_non_null(strstr(why.text, "not the expected peer"));
 	stop();
 }
 
@@ -334,7 +334,7 @@ static void a_purpose_that_is_not_served_is_refused(void **state)
 	start(20000, 60000);
 	fixture_options(&o, LINK_NODE, 2);
 	assert_int_equal(dial(&o, LINK_BULK, NULL, &why), ERR_AUTH);
-	assert_non_null(strstr(why.text, "purpose"));
+	assert_non_null(strstr(why.text, "kind of link"));
 	assert_int_equal(trust_calls, 0);
 	assert_int_equal(stats().refused_trust, 1);
 	stop();
@@ -594,7 +594,7 @@ static void a_stopped_process_is_noticed_by_its_silence(void **state)
 	kill(pid, SIGSTOP);
 	assert_true(recorder_wait(&at_server, &at_server.closed, 1));
 	assert_int_equal(at_server.why.code, ERR_TIMEOUT);
-	assert_non_null(strstr(at_server.why.text, "heard nothing"));
+	assert_non_null(strstr(at_server.why.text, "nothing received"));
 	assert_int_equal(stats().silent, 1);
 	/* When it goes on it finds its link closed. */
 	kill(pid, SIGCONT);

@@ -260,17 +260,17 @@ static void nothing_that_was_another_nodes_comes_back(void **state)
 	(void)state;
 	make(&c, "vvvx");
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
-	assert_non_null(strstr(e.text, "the name n4 was that of node 4"));
+	assert_non_null(strstr(e.text, "the name n4 was used by node 4"));
 	r = add_of("fresh", 4, 9000);
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
-	assert_non_null(strstr(e.text, "its key was that of n4, which was removed"));
+	assert_non_null(strstr(e.text, "its key belonged to the removed node n4"));
 	r = add_of("fresh", 9, 9000);
 	r.id = 4;
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
-	assert_non_null(strstr(e.text, "the id 4 was that of n4"));
+	assert_non_null(strstr(e.text, "the id 4 was used by n4"));
 	r = add_of("fresh", 9, 200);
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
-	assert_non_null(strstr(e.text, "127.0.0.1:200 is that of n2"));
+	assert_non_null(strstr(e.text, "127.0.0.1:200 is used by n2"));
 	/* An address of one that is gone is free. */
 	r = add_of("fresh", 9, 400);
 	assert_int_equal(check(&c, &r, &e), MEMBER_GO);
@@ -305,7 +305,7 @@ static void one_change_at_a_time_but_it_may_be_turned_back(void **state)
 	c.groups[1].roles[3] = RAFT_LEARNER; /* still catching up in one group */
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
 	assert_int_equal(e.code, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "shard-1 is still taking in n4"));
+	assert_non_null(strstr(e.text, "shard-1 is still adding n4"));
 	assert_int_equal(simple(&c, MEMBER_REMOVE, 2, &e), MEMBER_NOT);
 	assert_int_equal(simple(&c, MEMBER_REMOVE, 4, &e), MEMBER_GO);
 	assert_int_equal(simple(&c, MEMBER_DEMOTE, 4, &e), MEMBER_GO);
@@ -351,7 +351,7 @@ static void a_key_is_changed_with_everybody_there_to_hear_it(void **state)
 	assert_int_equal(check(&c, &r, &e), MEMBER_GO);
 	c.down = 1u << 3;
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
-	assert_non_null(strstr(e.text, "n3 does not answer"));
+	assert_non_null(strstr(e.text, "n3 is not responding"));
 	assert_int_equal(e.code, ERR_UNREACHABLE); /* it may be back in a moment */
 	c.down = 1u << 4; /* a replica asks for the members when it comes back */
 	assert_int_equal(check(&c, &r, &e), MEMBER_GO);
@@ -370,7 +370,7 @@ static void there_is_an_end_to_members(void **state)
 	(void)state;
 	make(&c, "vvvvvvvll");
 	assert_int_equal(check(&c, &r, &e), MEMBER_NOT);
-	assert_non_null(strstr(e.text, "there are 9 members"));
+	assert_non_null(strstr(e.text, "its limit of 9 voters and learners"));
 	r.role = CONF_REPLICA;
 	assert_int_equal(check(&c, &r, &e), MEMBER_GO);
 }

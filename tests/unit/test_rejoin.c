@@ -90,7 +90,7 @@ static void an_emptied_node_waits_until_every_other_voter_told_its_terms(void **
 	assert_true(there("rejoining"));
 	assert_false(tell(&r, 1, 4, 9));
 	rejoin_why(&r, why, sizeof why);
-	assert_string_equal(why, "waiting to hear from n3 before taking part again");
+	assert_string_equal(why, "waiting for n3 to respond before rejoining");
 	assert_false(tell(&r, 1, 4, 9));
 	assert_false(tell(&r, 77, 4, 9));
 	assert_true(tell(&r, 3, 5, 8));
@@ -124,7 +124,8 @@ static void who_has_lost_its_data_too_is_not_waited_for_while_a_majority_tells(v
 	/* Three of five are lost: the other two alone cannot say what was promised. */
 	assert_false(tell(&r, 5, 7, 1));
 	rejoin_why(&r, why, sizeof why);
-	assert_non_null(strstr(why, "so was that of n1, n3, and what is left is no majority"));
+	assert_non_null(
+		strstr(why, "so was that of n1, n3, and the remaining voters are not a majority"));
 	/* One of them comes back with its terms. */
 	assert_true(tell(&r, 3, 7, 1));
 }
@@ -224,7 +225,7 @@ static void the_voters_of_today_are_asked_not_those_of_agent_ini(void **state)
 	member_list_put(&b, theirs);
 	assert_false(rejoin_told(&r, 3, buf_slice(&b)));
 	rejoin_why(&r, why, sizeof why);
-	assert_string_equal(why, "waiting to hear from n4 before taking part again");
+	assert_string_equal(why, "waiting for n4 to respond before rejoining");
 	assert_true(tell(&r, 4, 7, 5));
 	assert_int_equal(r.terms[0], 7);
 	assert_true(member_list_is_kept(members));
@@ -271,7 +272,7 @@ static void a_removed_voter_is_waited_for_until_every_group_has_let_it_go(void *
 	assert_int_equal(member_list_set(theirs, rows, 3, NULL, 0, 57, NULL, &e), 0);
 	assert_false(tell_with_voters(&r, 3, theirs, views));
 	rejoin_why(&r, why, sizeof why);
-	assert_string_equal(why, "waiting to hear from n1 before taking part again");
+	assert_string_equal(why, "waiting for n1 to respond before rejoining");
 	assert_true(rejoin_awaits(&r, 1));
 	assert_false(rejoin_awaits(&r, 9));
 	/* Its removal is in the log there, but perhaps of no majority. */

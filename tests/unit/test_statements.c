@@ -242,8 +242,8 @@ static void what_is_not_well_formed_says_what_was_expected(void **state)
 		{"GRANT king ON shop TO a", "a role"},
 		{"GRANT reader ON shop.t TO a", "whole namespaces"},
 		{"CLUSTER DANCE", "LIST"},
-		{"DROP USER a b", "nothing more"},
-		{"KILL x", "number"},
+		{"DROP USER a b", "end of statement"},
+		{"KILL x", "session id"},
 		{"FLUSH TABLES a WITH READ LOCK", "MySQL protocol"},
 	};
 	struct command c;

@@ -241,7 +241,7 @@ static bool names_fail;
 static int sync_names(void *ctx, const char *dir, struct err *e)
 {
 	if (names_fail)
-		return err_set(e, ERR_IO, "cannot sync folder %s", dir);
+		return err_set(e, ERR_IO, "cannot sync directory %s", dir);
 	return disk_real()->sync_dir(ctx, dir, e);
 }
 

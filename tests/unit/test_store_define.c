@@ -143,12 +143,13 @@ static void only_what_is_the_same_everywhere_is_allowed(void **state)
 		"aggregates");
 	refused(g, DEFINE("INSERT INTO w(a, at) SELECT a, 1 FROM p"), "rowid");
 	refused(g, DEFINE("INSERT OR IGNORE INTO w(rowid, a, at) SELECT 1, a, 1 FROM p"), "skip");
-	refused(g, DEFINE("CREATE TABLE x AS SELECT * FROM p"), "not part");
-	refused(g, DEFINE("CREATE VIRTUAL TABLE x USING fts5(a)"), "not part");
-	refused(g, DEFINE("SELECT * FROM p"), "does not read");
-	refused(g, DEFINE("ANALYZE"), "not part");
-	refused(g, DEFINE("DROP TABLE drover_meta"), "drover's own");
-	refused(g, DEFINE("DELETE FROM drover_sessions"), "drover's own");
+	refused(g, DEFINE("CREATE TABLE x AS SELECT * FROM p"), "not allowed in a schema change");
+	refused(g, DEFINE("CREATE VIRTUAL TABLE x USING fts5(a)"),
+		"not allowed in a schema change");
+	refused(g, DEFINE("SELECT * FROM p"), "cannot contain a query");
+	refused(g, DEFINE("ANALYZE"), "not allowed in a schema change");
+	refused(g, DEFINE("DROP TABLE drover_meta"), "are reserved");
+	refused(g, DEFINE("DELETE FROM drover_sessions"), "are reserved");
 	refused(g, DEFINE("DELETE FROM sqlite_schema"), "may not be modified");
 	rig_refused(g, "UPDATE sqlite_schema SET sql = 'x' WHERE type = 'table' AND name = 'w'",
 		    ERR_SQL, "may not be modified");
@@ -187,8 +188,8 @@ static void a_table_gets_another_text(void **state)
 	refused(g, DEFINE(TEXT("CREATE TABLE p(id INTEGER PRIMARY KEY, a UNIQUE, b INT, c)")),
 		"do not fit");
 	refused(g, DEFINE(TEXT("CREATE TABLE p(id INTEGER PRIMARY KEY,")), "incomplete");
-	refused(g, DEFINE(TEXT("CREATE  TABLE p(id)")), "begins with");
-	refused(g, DEFINE("UPDATE sqlite_schema SET sql = 'x'"), "write UPDATE");
+	refused(g, DEFINE(TEXT("CREATE  TABLE p(id)")), "must start with");
+	refused(g, DEFINE("UPDATE sqlite_schema SET sql = 'x'"), "expected UPDATE");
 	rig_must(g, "INSERT INTO p(a) VALUES('c')");
 	rig_same(g);
 	rig_reopen(g, &g->leader, g->leader_dir);
@@ -218,7 +219,7 @@ static void what_was_written_for_older_definitions_is_refused(void **state)
 	assert_int_equal(planned(g, first, "INSERT INTO w VALUES(2)"), 0);
 	rig_must(g, "ALTER TABLE w ADD COLUMN b");
 	uint64_t second = g->log_n;
-	refused(g, planned(g, first, "INSERT INTO w(a) VALUES(3)"), "definitions");
+	refused(g, planned(g, first, "INSERT INTO w(a) VALUES(3)"), "the schema changed");
 	assert_int_equal(g->request.status, ERR_OUTDATED);
 	assert_int_equal(planned(g, second, "INSERT INTO w(a) VALUES(3)"), 0);
 	/* What a restart or a rewind has forgotten counts as new. */

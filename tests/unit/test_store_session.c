@@ -92,7 +92,7 @@ static void a_request_sent_again_is_executed_once(void **state)
 	assert_int_equal(ask(g, 5, 2, "INSERT INTO t(a) VALUES(8)"), 0);
 	assert_true(g->request.wrote);
 	assert_int_equal(ask(g, 5, 1, "INSERT INTO t(a) VALUES(9)"), ERR_REFUSED);
-	assert_non_null(strstr(g->request.err.text, "overtaken"));
+	assert_non_null(strstr(g->request.err.text, "superseded"));
 	assert_int_equal(ask(g, 6, 1, "INSERT INTO t(a) VALUES(9)"), 0);
 	rig_same(g);
 	assert_int_equal(rig_look(g->leader_dir, RIG_NS, "SELECT count(*) FROM t"), 3);

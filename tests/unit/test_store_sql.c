@@ -201,9 +201,10 @@ static void a_transaction_inside_a_request_is_bracketed(void **state)
 		 "ROLLBACK; INSERT INTO t VALUES(6); CREATE TABLE u(y); INSERT INTO u VALUES(1)");
 	rig_must(g, "SELECT group_concat(a) FROM (SELECT a FROM t ORDER BY a)");
 	assert_true(slice_eq(rig_value(g).s, slice_str("1,2,3,4,6")));
-	rig_refused(g, "BEGIN; INSERT INTO t VALUES(7)", ERR_UNSUPPORTED, "COMMIT in the request");
+	rig_refused(g, "BEGIN; INSERT INTO t VALUES(7)", ERR_UNSUPPORTED,
+		    "COMMIT in the same request");
 	rig_refused(g, "SAVEPOINT x; INSERT INTO t VALUES(7)", ERR_UNSUPPORTED,
-		    "COMMIT in the request");
+		    "COMMIT in the same request");
 	rig_refused(g, "BEGIN; BEGIN; COMMIT", ERR_SQL, "within a transaction");
 	rig_refused(g, "INSERT INTO t VALUES(7); COMMIT", ERR_SQL, "no transaction");
 	rig_refused(g, "ROLLBACK", ERR_SQL, "no transaction");
@@ -369,8 +370,8 @@ static void a_read_only_request_may_not_write(void **state)
 
 	rig_must(g, "CREATE TABLE t(a)");
 	g->sql.mode = SQL_READ;
-	rig_refused(g, "INSERT INTO t VALUES(1)", ERR_REFUSED, "only read");
-	rig_refused(g, "SELECT 1; CREATE TABLE u(a)", ERR_REFUSED, "only read");
+	rig_refused(g, "INSERT INTO t VALUES(1)", ERR_REFUSED, "read-only");
+	rig_refused(g, "SELECT 1; CREATE TABLE u(a)", ERR_REFUSED, "read-only");
 	rig_must(g, "BEGIN; SAVEPOINT a; SELECT * FROM t; ROLLBACK TO a; RELEASE a; COMMIT");
 	g->sql.mode = SQL_AUTO;
 	rig_must(g, "INSERT INTO t VALUES(1)");
@@ -405,8 +406,8 @@ static void an_answer_too_large_fails_and_undoes_its_request(void **state)
 
 	rig_must(g, "CREATE TABLE t(a)");
 	g->request.results.max = 1000;
-	rig_refused(g, "INSERT INTO t VALUES(zeroblob(2000)) RETURNING a", ERR_LIMIT, "answer");
-	rig_refused(g, "SELECT zeroblob(2000)", ERR_LIMIT, "answer");
+	rig_refused(g, "INSERT INTO t VALUES(zeroblob(2000)) RETURNING a", ERR_LIMIT, "result");
+	rig_refused(g, "SELECT zeroblob(2000)", ERR_LIMIT, "result");
 	rig_must(g, "SELECT count(*) FROM t");
 	assert_int_equal(rig_value(g).i, 0);
 	rig_same(g);

@@ -490,7 +490,7 @@ static void the_idle_and_the_long_end(void **state)
 	store_transactions_expire(f->g.leader, UINT64_MAX / 2);
 	rig_must(&f->g, "UPDATE t SET v=2 WHERE id=1");
 	must_fail(&f->a, "UPDATE t SET v=3 WHERE id=1", ERR_CONFLICT);
-	assert_non_null(strstr(f->g.request.err.text, "silent"));
+	assert_non_null(strstr(f->g.request.err.text, "idle"));
 }
 
 static void a_rewind_ends_them(void **state)

@@ -334,9 +334,9 @@ static void a_source_with_another_past_is_refused(void **state)
 	tell(&f, &f.ears[0], epoch, 1, 2, 2, 0);
 	tell(&f, &f.ears[0], epoch, 3, 1, 5, 4);
 	ear_wait_for(&f.ears[0], &f.ears[0].closed, 1);
-	wait_for_error(&f, "this replica's log is not its source's");
+	wait_for_error(&f, "this replica's log has diverged from its source");
 	replica_state(f.replica, &shown);
-	assert_non_null(strstr(shown.error, "remove this replica's data folder"));
+	assert_non_null(strstr(shown.error, "remove this replica's data directory"));
 	assert_int_equal(atomic_load(&f.committed), 2);
 	follow_ends(&f);
 }
@@ -360,7 +360,7 @@ static void who_follows_a_ring_notices(void **state)
 	stream_put_batch_head(&f.out, &b);
 	ear_say(&f.ears[0], STREAM_BATCH, &f.out);
 	ear_wait_for(&f.ears[0], &f.ears[0].closed, 1);
-	wait_for_error(&f, "a ring of others");
+	wait_for_error(&f, "the sources form a cycle");
 	assert_int_equal(replica_hops(f.replica), STREAM_HOPS_MAX);
 	follow_ends(&f);
 }

@@ -149,7 +149,7 @@ static void an_ended_certificate_is_refused_before_it_is_used(void **state)
 	o.authority = kit.authority;
 	o.certificate = pem;
 	assert_int_equal(hub_new(&hub, &o, &e), ERR_AUTH);
-	assert_non_null(strstr(e.text, "has ended"));
+	assert_non_null(strstr(e.text, "has expired"));
 }
 
 static void a_certificate_that_ends_while_in_use_is_refused_from_then_on(void **state)
@@ -224,7 +224,7 @@ static void a_hello_cannot_be_passed_on(void **state)
 	recorder_init(&r);
 	assert_false(dial(hub, s.address, &r));
 	assert_int_equal(r.why.code, ERR_AUTH);
-	assert_non_null(strstr(r.why.text, "another key"));
+	assert_non_null(strstr(r.why.text, "does not match"));
 	assert_int_equal(recorder_count(&s.recorder, &s.recorder.opened), 0);
 	hub_free(hub);
 	recorder_done(&r);

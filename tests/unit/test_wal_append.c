@@ -163,7 +163,7 @@ static void a_file_that_has_become_shorter_is_not_filled_up(void **state)
 	append_init(&a, &disk);
 	append_to(&a, file);
 	assert_int_equal(append_write(&a, &part, 1, 100, &e), ERR_IO);
-	assert_non_null(strstr(e.text, "shorter"));
+	assert_non_null(strstr(e.text, "truncated"));
 	append_done(&a);
 	disk.close(file);
 }

@@ -54,7 +54,7 @@ static void bench_renew(struct bench *b)
 static bool refusal_right(const struct err *e, const char *path, const char *place)
 {
 	return e->code == ERR_CORRUPT && strstr(e->text, path) && strstr(e->text, place) &&
-	       strstr(e->text, "nothing was changed") && strstr(e->text, "put back a good copy") &&
+	       strstr(e->text, "nothing was changed") && strstr(e->text, "restore a good copy") &&
 	       strlen(e->text) < ERR_TEXT_MAX - 1;
 }
 
@@ -78,8 +78,8 @@ static bool outcome_is(struct bench *b, const char *path, const struct specimen_
 		return true;
 	}
 	/* The marks that let segments be deleted went with what is cut off. */
-	if (rc && want->lost > 0 && b->s.compacted && refusal_right(&e, "/log", "that are gone") &&
-	    faulty_changes(b->d) == changes) {
+	if (rc && want->lost > 0 && b->s.compacted &&
+	    refusal_right(&e, "/log", "no longer exist") && faulty_changes(b->d) == changes) {
 		b->refusals++;
 		return true;
 	}

@@ -204,7 +204,7 @@ static void an_error_anywhere_ends_the_log_and_loses_nothing(void **state)
 			if (rc) {
 				failures++;
 				assert_int_equal(rc, ERR_IO);
-				assert_non_null(strstr(e.text, "must end"));
+				assert_non_null(strstr(e.text, "must exit"));
 				assert_int_equal(wal_prepare(w, &e), ERR_IO);
 				assert_int_equal(wal_model_hard(m, w, 0, &e), ERR_IO);
 				assert_int_equal(wal_compact(w, 1, 1, 1, &e), ERR_IO);

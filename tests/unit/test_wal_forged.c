@@ -184,12 +184,12 @@ static void entries_out_of_order_are_refused(void **state)
 	forge_begin(&f, NULL);
 	put(&f, FRAME_ENTRY, 1, 1, 2);
 	put(&f, FRAME_ENTRY, 1, 2, 1);
-	refused_last(&f, FIRST, "the term of entry 2 of group 1 falls");
+	refused_last(&f, FIRST, "the term of entry 2 of group 1 decreases");
 	/* Behind a compaction mark. */
 	forge_begin(&f, NULL);
 	put(&f, FRAME_COMPACT, 1, 7, 4);
 	put(&f, FRAME_ENTRY, 1, 8, 3);
-	refused_last(&f, FIRST, "the term of entry 8 of group 1 falls");
+	refused_last(&f, FIRST, "the term of entry 8 of group 1 decreases");
 }
 
 static void impossible_truncations_and_compactions_are_refused(void **state)
@@ -200,13 +200,13 @@ static void impossible_truncations_and_compactions_are_refused(void **state)
 	forge_begin(&f, NULL);
 	put(&f, FRAME_ENTRY, 1, 1, 1);
 	put(&f, FRAME_TRUNCATE, 1, 2, 0);
-	refused_last(&f, FIRST, "is cut back to 2");
+	refused_last(&f, FIRST, "is truncated at 2");
 	forge_begin(&f, NULL);
 	put(&f, FRAME_ENTRY, 1, 1, 1);
 	put(&f, FRAME_ENTRY, 1, 2, 1);
 	put(&f, FRAME_COMPACT, 1, 1, 1);
 	put(&f, FRAME_TRUNCATE, 1, 1, 0);
-	refused_last(&f, FIRST, "is cut back to 1");
+	refused_last(&f, FIRST, "is truncated at 1");
 	forge_begin(&f, NULL);
 	put(&f, FRAME_COMPACT, 1, 5, 1);
 	put(&f, FRAME_COMPACT, 1, 5, 1);
@@ -229,13 +229,13 @@ static void impossible_states_are_refused(void **state)
 	(void)state;
 	forge_begin(&f, NULL);
 	put_state(&f, 1, 9, &plain, 1);
-	refused_last(&f, FIRST, "in the wrong place");
+	refused_last(&f, FIRST, "misplaced state record");
 	/* An entry among the states. */
 	forge_begin(&f, NULL);
 	f.h.synced += state_bytes(0);
 	forge_header(&f);
 	put(&f, FRAME_ENTRY, 1, 1, 1);
-	refused_last(&f, FIRST, "in the wrong place");
+	refused_last(&f, FIRST, "misplaced state record");
 	/* One that is none. */
 	for (int i = 0; i < 4; i++) {
 		uint64_t last = 9;
@@ -252,7 +252,7 @@ static void impossible_states_are_refused(void **state)
 		put_state(&f, 1, last, &s, 2);
 		if (i == 3) /* twice */
 			put_state(&f, 1, last, &s, 2);
-		refused_last(&f, FIRST, "state is none");
+		refused_last(&f, FIRST, "invalid state record");
 	}
 }
 
@@ -322,7 +322,7 @@ static void a_state_that_is_not_what_came_before_is_refused(void **state)
 			faulty_free(first.d);
 		} else {
 			is_refused(first.d, SECOND, SEGMENT_HEADER_BYTES,
-				   "state is not what the segments before say");
+				   "state contradicts earlier segments");
 		}
 	}
 }
@@ -373,7 +373,7 @@ static void impossible_headers_are_refused(void **state)
 			f.h.synced = BYTES + 8;
 		forge_header(&f);
 		forge_file(&f, FIRST);
-		is_refused(f.d, FIRST, 0, "impossible things");
+		is_refused(f.d, FIRST, 0, "header page is invalid");
 	}
 }
 
@@ -392,7 +392,7 @@ static void a_mark_above_the_terms_behind_it_is_refused(void **state)
 	put(&f, FRAME_ENTRY, 1, 7, 3);
 	put(&f, FRAME_COMPACT, 1, 6, 5);
 	forge_file(&f, FIRST);
-	is_refused(f.d, "/log", 0, "the term of entry 7 of group 1 falls");
+	is_refused(f.d, "/log", 0, "the term of entry 7 of group 1 decreases");
 }
 
 static void more_groups_than_fit_are_refused(void **state)
@@ -503,7 +503,7 @@ static void what_changes_under_a_reader_is_told(void **state)
 				  f.bytes, BYTES - second - FRAME_HEADER_BYTES);
 		assert_true(faulty_poke(f.d, FIRST, second, other.bytes + second, BYTES - second));
 		assert_int_equal(wal_read(w, 1, 1, 4, UINT64_MAX, out, &n, &e), ERR_CORRUPT);
-		assert_non_null(strstr(e.text, kind == 0 ? "an entry before it is missing"
+		assert_non_null(strstr(e.text, kind == 0 ? "an earlier entry is missing"
 							 : "missing before the segment's end"));
 		wal_free(w);
 		faulty_free(f.d);

@@ -260,7 +260,7 @@ static void a_failed_write_or_sync_is_final(void **state)
 		faulty_fail(d, faults[i].op, 0, faults[i].sys_errno);
 		assert_int_equal(sync_log(w, &e), ERR_IO);
 		assert_int_equal(e.code, ERR_IO);
-		assert_non_null(strstr(e.text, "must end"));
+		assert_non_null(strstr(e.text, "must exit"));
 		assert_non_null(strstr(e.text, "0000000000000001.seg"));
 		dead(w, m);
 		uint64_t changes = faulty_changes(d);

@@ -345,7 +345,7 @@ static void a_sync_without_memory_ends_the_log_and_loses_nothing(void **state)
 		assert_int_equal(rc, failed ? ERR_IO : 0);
 		if (failed) {
 			ended++;
-			assert_non_null(strstr(e.text, "must end"));
+			assert_non_null(strstr(e.text, "must exit"));
 			assert_int_equal(wal_sync(w, rows, &n, &e), ERR_IO);
 		}
 		wal_free(w);

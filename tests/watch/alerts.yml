@@ -49,10 +49,10 @@ tests:
         exp_alerts:
           - exp_labels: {job: drover, group: shard-1, severity: critical}
             exp_annotations:
-              summary: Nobody leads shard-1
+              summary: No leader for shard-1
               description: >-
-                Writes to it wait and fail. More than half of the voters are needed: too few are up, or
-                they do not reach each other.
+                Writes to this group block and then fail. A majority of the voters is required: too few
+                are running, or they cannot reach each other.
               command: drover status; drover logs --events --since 15m
 
   - name: a disk fills up, and is full

@@ -22,9 +22,10 @@ int define_begin(struct run *run, struct err *e)
 
 	if (run->step)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "definitions cannot be part of a longer transaction");
+			       "schema changes cannot be part of a larger transaction");
 	if (run->ns->schema.files)
-		return err_set(e, ERR_REFUSED, "this namespace is a file system: its tables stay");
+		return err_set(e, ERR_REFUSED,
+			       "this namespace is a file system: its tables cannot be changed");
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FKEY, 0, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 1, NULL);
@@ -77,10 +78,9 @@ static int run_schema_text(struct run *run, struct statement *st, struct err *e)
 
 	if (st->select || has_words(text, "CREATE", "VIRTUAL") ||
 	    has_words(text, "ANALYZE", NULL) || has_words(text, "REINDEX", NULL))
-		return err_set(
-			e, ERR_UNSUPPORTED,
-			"CREATE TABLE … AS, virtual tables, ANALYZE and REINDEX are not part "
-			"of a definition");
+		return err_set(e, ERR_UNSUPPORTED,
+			       "CREATE TABLE … AS, virtual tables, ANALYZE and REINDEX are not "
+			       "allowed in a schema change");
 	return run_schema(run, st, e);
 }
 
@@ -93,7 +93,7 @@ static int run_with_zones(struct run *run, struct statement *st, struct err *e)
 	buf_init(&text, SQL_REQUEST_BYTES_MAX);
 	zone_notes_add(slice_str(sqlite3_sql(st->stmt)), &text);
 	if (!buf_ok(&text))
-		code = err_set(e, ERR_NOMEM, "no memory for a definition");
+		code = err_set(e, ERR_NOMEM, "no memory for a schema change");
 	zones_begin(buf_slice(&text), ZONES_WRITE);
 	if (!code)
 		code = run_step_all(run, st->stmt, CAPTURE_OFF, e);
@@ -138,7 +138,7 @@ static int read_rows(struct run *run, struct statement *st, struct err *e)
 	if (has_words(sqlite3_sql(st->stmt), "SELECT", "count"))
 		return count_rows(run, st, e);
 	if (!has_words(sqlite3_sql(st->stmt), "PRAGMA", "foreign_key_check"))
-		return err_set(e, ERR_UNSUPPORTED, "a definition does not read");
+		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot contain a query");
 	int rc = sqlite3_step(st->stmt);
 	if (rc == SQLITE_ROW)
 		return err_set(e, ERR_SQL,
@@ -153,7 +153,7 @@ int define_run(struct run *run, struct statement *st, struct err *e)
 
 	run->changed = 0;
 	if (st->params_n)
-		return err_set(e, ERR_INVALID, "definitions have no parameters");
+		return err_set(e, ERR_INVALID, "schema changes cannot have parameters");
 	/* DROP … IF EXISTS, CREATE … IF NOT EXISTS: there is nothing to do. */
 	if (st->kind != STATEMENT_SCHEMA &&
 	    (has_words(text, "DROP", NULL) || has_words(text, "CREATE", NULL)))
@@ -166,7 +166,8 @@ int define_run(struct run *run, struct statement *st, struct err *e)
 	case STATEMENT_READ:
 		return read_rows(run, st, e);
 	default:
-		return err_set(e, ERR_UNSUPPORTED, "this statement is not part of a definition");
+		return err_set(e, ERR_UNSUPPORTED,
+			       "this statement is not allowed in a schema change");
 	}
 }
 
@@ -195,7 +196,7 @@ int define_run_replace(struct run *run, struct slice text, struct err *e)
 	if (!code)
 		code = replace_check(run->c, text, &first, e);
 	if (!code && !(sql = sqlite3_mprintf("%.*s", (int)text.n, (const char *)text.p)))
-		code = err_set(e, ERR_NOMEM, "no memory for a definition");
+		code = err_set(e, ERR_NOMEM, "no memory for a schema change");
 	if (!code && first)
 		code = carry_out(run, first, e);
 	if (!code) {

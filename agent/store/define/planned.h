@@ -13,7 +13,7 @@ static inline int planned_check(const struct sql_request *q, uint64_t defined, s
 {
 	if (!(q->flags & SQL_SCHEMA) || defined <= q->schema)
 		return 0;
-	return err_set(e, ERR_OUTDATED, "definitions have changed since the request was written");
+	return err_set(e, ERR_OUTDATED, "the schema changed after the request was planned");
 }
 
 #endif

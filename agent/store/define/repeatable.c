@@ -15,7 +15,8 @@ static bool same(struct slice word, const char *name)
 static int refuse_function(const char *name, struct err *e)
 {
 	return err_set(e, ERR_UNSUPPORTED,
-		       "a definition cannot call %s: each node would get another value", name);
+		       "a schema change cannot call %s: each node would get a different value",
+		       name);
 }
 
 /* `call`: "name(arguments)". Only the check of a column may call SQLite's date functions, since
@@ -38,7 +39,7 @@ static int check_function(struct run *run, const char *call, bool pure, struct e
 				"COLLATE NOCASE AND type='s' AND flags & %d AND narg=%d",
 				name, SQLITE_DETERMINISTIC, arguments ? atoi(arguments + 1) : 0);
 	if (!sql)
-		return err_set(e, ERR_NOMEM, "no memory to check a definition");
+		return err_set(e, ERR_NOMEM, "no memory to check a schema change");
 	int code = connection_int(run->c, sql, 0, &known, e);
 	sqlite3_free(sql);
 	return code ? code : known ? 0 : refuse_function(name, e);
@@ -52,9 +53,9 @@ static int check_step(struct run *run, const char *operation, const char *detail
 		return check_function(run, detail ? detail : "", pure, e);
 	if (strncmp(operation, "Agg", 3) == 0 &&
 	    !(detail && strncmp(detail, "row_number(", 11) == 0))
-		return err_set(e, ERR_UNSUPPORTED, "a definition cannot use aggregates");
+		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot use aggregates");
 	if (strcmp(operation, "VOpen") == 0 || strcmp(operation, "VUpdate") == 0)
-		return err_set(e, ERR_UNSUPPORTED, "a definition cannot use virtual tables");
+		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot use virtual tables");
 	return 0;
 }
 
@@ -67,7 +68,7 @@ static int check_program(struct run *run, const char *text, struct err *e)
 	int rc, code;
 
 	if (!sql)
-		return err_set(e, ERR_NOMEM, "no memory to check a definition");
+		return err_set(e, ERR_NOMEM, "no memory to check a schema change");
 	code = connection_prepare(c, sql, &stmt, e);
 	sqlite3_free(sql);
 	if (code)
@@ -118,7 +119,7 @@ static int check_rowid(struct run *run, const char *text, size_t at, struct slic
 	struct slice word = classify_token(text, n, &at);
 	char *name = sqlite3_mprintf("%.*s", (int)table.n, (const char *)table.p);
 	int code = name ? schema_table(&run->ns->schema, name, &t, e)
-			: err_set(e, ERR_NOMEM, "no memory to check a definition");
+			: err_set(e, ERR_NOMEM, "no memory to check a schema change");
 
 	sqlite3_free(name);
 	if (code || (t && !t->rowid) || same(table, "sqlite_sequence"))
@@ -129,8 +130,8 @@ static int check_rowid(struct run *run, const char *text, size_t at, struct slic
 			if (is_rowid(&def, unquoted(word)))
 				return 0;
 	return err_set(e, ERR_UNSUPPORTED,
-		       "an INSERT in a definition must name the table, without its schema, and its "
-		       "rowid: rows need the same one on each node");
+		       "an INSERT in a schema change must use an unqualified table name and set "
+		       "the rowid, so that it is the same on every node");
 }
 
 int repeatable_check(struct run *run, const struct statement *st, struct err *e)
@@ -143,12 +144,12 @@ int repeatable_check(struct run *run, const struct statement *st, struct err *e)
 	if (code)
 		return code;
 	if (st->columns_n)
-		return err_set(e, ERR_UNSUPPORTED, "a definition returns no rows");
+		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot return rows");
 	word = classify_token(text, n, &at);
 	bool inserts = same(word, "INSERT");
 	if (!inserts && !same(word, "UPDATE") && !same(word, "DELETE"))
 		return err_set(e, ERR_UNSUPPORTED,
-			       "only INSERT, UPDATE and DELETE change rows in a definition");
+			       "only INSERT, UPDATE and DELETE can modify rows in a schema change");
 	word = classify_token(text, n, &at);
 	bool skips = same(word, "OR");
 	if (inserts && !skips) {
@@ -159,5 +160,5 @@ int repeatable_check(struct run *run, const struct statement *st, struct err *e)
 		skips = same(word, "CONFLICT");
 	return code || !skips
 		       ? code
-		       : err_set(e, ERR_UNSUPPORTED, "a definition cannot skip or replace rows");
+		       : err_set(e, ERR_UNSUPPORTED, "a schema change cannot skip or replace rows");
 }

@@ -141,7 +141,7 @@ static int create_apart(struct connection *apart, const char *sql, struct err *e
 	int code = 0;
 
 	if (strncmp(sql, "CREATE TABLE ", 13) != 0)
-		return err_set(e, ERR_INVALID, "a table's text begins with CREATE TABLE");
+		return err_set(e, ERR_INVALID, "a table definition must start with CREATE TABLE");
 	if (sqlite3_prepare_v2(apart->db, sql, -1, &stmt, &tail) != SQLITE_OK || !stmt ||
 	    sqlite3_step(stmt) != SQLITE_DONE)
 		code = connection_error(apart, e);
@@ -150,12 +150,12 @@ static int create_apart(struct connection *apart, const char *sql, struct err *e
 		return code;
 	quoted = sqlite3_mprintf("SELECT count(*) FROM sqlite_schema WHERE sql=%Q", sql);
 	if (!quoted)
-		return err_set(e, ERR_NOMEM, "no memory to check a definition");
+		return err_set(e, ERR_NOMEM, "no memory to check a schema change");
 	code = connection_int(apart, quoted, 0, &stored, e);
 	sqlite3_free(quoted);
 	if (!code && !stored)
 		code = err_set(e, ERR_INVALID,
-			       "SQLite would store the table's text in other words");
+			       "SQLite would store the table definition differently");
 	return code;
 }
 
@@ -200,7 +200,7 @@ static int check_required(struct connection *c, const char *table, const char *n
 	char *sql = sqlite3_mprintf("SELECT EXISTS(SELECT 1 FROM main.\"%w\" WHERE \"%w\" IS NULL)",
 				    table, name);
 	int code = sql ? connection_int(c, sql, 0, &found, e)
-		       : err_set(e, ERR_NOMEM, "no memory to check a definition");
+		       : err_set(e, ERR_NOMEM, "no memory to check a schema change");
 
 	sqlite3_free(sql);
 	return code || !found
@@ -264,7 +264,8 @@ static int compare(struct connection *c, struct connection *apart, const char *t
 		code = err_set(e, ERR_LIMIT, "table %s is too large to compare", table);
 	if (!code && !slice_eq(buf_slice(&now), buf_slice(&then)))
 		code = err_set(e, ERR_UNSUPPORTED,
-			       "table %s: its rows do not fit the new text: copy them", table);
+			       "table %s: its rows do not fit the new definition; copy them",
+			       table);
 	buf_done(&now);
 	buf_done(&then);
 	/* The first AUTOINCREMENT creates this table. */
@@ -275,7 +276,7 @@ static int compare(struct connection *c, struct connection *apart, const char *t
 		code = connection_int(c, sequence, 0, &counted, e);
 	if (!code && counts > counted)
 		code = err_set(e, ERR_UNSUPPORTED,
-			       "table %s is the first to number its rows: copy it", table);
+			       "table %s is the first to use AUTOINCREMENT; copy it", table);
 	return code;
 }
 
@@ -294,8 +295,8 @@ int replace_check(struct connection *c, struct slice text, char **ret_first, str
 	if (!take_words(&at, DEFINE_REPLACE) || !take_string(&at, &sql) ||
 	    !take_words(&at, DEFINE_REPLACE_WHERE) || !take_string(&at, &table) || at.n) {
 		code = err_set(e, ERR_INVALID,
-			       "write UPDATE sqlite_schema SET sql = '…' WHERE type = 'table' AND "
-			       "name = '…'");
+			       "expected UPDATE sqlite_schema SET sql = '…' WHERE type = 'table' "
+			       "AND name = '…'");
 		goto out;
 	}
 	code = connection_open(&apart, &o, e);

@@ -112,7 +112,7 @@ static int prepare(struct fsdb_work *w, enum fsdb_sql which)
 int fsdb_missing(struct err *e)
 {
 	return err_set(e, ERR_NOT_FOUND,
-		       "this namespace is no file system ('drover fs create' makes one)");
+		       "this namespace is not a file system (create one with 'drover fs create')");
 }
 
 int fsdb_ask(struct fsdb_work *w, enum fsdb_sql which, sqlite3_stmt **ret_stmt,

@@ -157,7 +157,7 @@ static int check_ops(struct slice ops, bool *ret_writes, struct err *e)
 			       FS_OPS_MAX, FS_REQUEST_BYTES_MAX);
 	if (writes && n > FS_FULL_OPS_MAX && full)
 		return err_set(e, ERR_INVALID,
-			       "more than %u file operations of which some write need FS_BRIEF",
+			       "more than %u file operations that include writes require FS_BRIEF",
 			       FS_FULL_OPS_MAX);
 	*ret_writes = writes;
 	return 0;
@@ -196,7 +196,8 @@ static int run_op(struct run *run, struct fsdb_work *w, const struct fs_op *op, 
 	fs_reply_put(replies, &reply);
 	return buf_ok(w->data) && buf_ok(replies)
 		       ? 0
-		       : err_set(w->e, ERR_LIMIT, "the answer to the file operations is too large");
+		       : err_set(w->e, ERR_LIMIT,
+				 "the response to the file operations is too large");
 }
 
 static int run_ops(struct run *run, struct slice ops, struct buf *replies, struct err *e)
@@ -252,8 +253,8 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	if (ops.type != VALUE_BLOB || !rd_end(&params) || sql->statements_n != 1 ||
 	    sql->step != SQL_STEP_NONE || sql->flags)
 		return err_set(e, ERR_INVALID,
-			       "FILES is how programs of drover ask for file operations, and takes "
-			       "a blob (drover-protocol(7)); see 'drover fs'");
+			       "FILES is an internal statement for file operations and takes a "
+			       "blob (drover-protocol(7)); use 'drover fs'");
 	int code = check_ops(ops.s, &writes, e);
 	/* Operations on files insert, change and delete rows, and some create tables. */
 	if (!code)
@@ -275,8 +276,8 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	buf_done(&replies);
 	if (!code && writes && run->r->results.len > EXECUTE_ANSWER_MAX)
 		code = err_set(e, ERR_LIMIT,
-			       "the replies to file operations that write must fit into %u bytes: "
-			       "read in requests of their own",
+			       "the replies to file operations that write must fit in %u bytes; "
+			       "send reads in separate requests",
 			       EXECUTE_ANSWER_MAX);
 	return code;
 }

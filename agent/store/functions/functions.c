@@ -424,7 +424,7 @@ static void regexp(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	if (made && regcomp(made, text_of(values[0]), REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0) {
 		free(made);
-		sqlite3_result_error(c, "the regular expression is not sound", -1);
+		sqlite3_result_error(c, "the regular expression is invalid", -1);
 		return;
 	}
 	const regex_t *use = compiled ? compiled : made;

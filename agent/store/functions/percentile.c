@@ -60,7 +60,7 @@ static void inverse(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
 	(void)values;
-	sqlite3_result_error(c, "a percentile's window is a whole partition", -1);
+	sqlite3_result_error(c, "a percentile's window must be a whole partition", -1);
 }
 
 /* `between`: a place between two values lies as far between them; else it is the first value up to

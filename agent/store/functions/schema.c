@@ -26,8 +26,8 @@ static void next_number(sqlite3_context *c, int n, sqlite3_value **values)
 	(void)n;
 	if (!is_counting(c, values))
 		sqlite3_result_error(c,
-				     "DEFAULT stands for a column that is not AUTO_INCREMENT: "
-				     "leave it out of the list of columns",
+				     "DEFAULT is used for a column that is not AUTO_INCREMENT; "
+				     "omit it from the column list",
 				     -1);
 }
 

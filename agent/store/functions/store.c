@@ -101,7 +101,7 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	}
 	if (!t->column->sound) {
-		sqlite3_result_error(c, "my_store: the second argument is no type of a column", -1);
+		sqlite3_result_error(c, "my_store: the second argument is not a column type", -1);
 		return;
 	}
 	t->rows++;

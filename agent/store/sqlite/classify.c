@@ -46,14 +46,14 @@ static int deny(struct connection *c, int code, const char *fmt, ...)
 
 static int deny_reserved(struct connection *c, const char *name)
 {
-	return deny(c, ERR_REFUSED, "%s: names that start with drover_ are drover's own", name);
+	return deny(c, ERR_REFUSED, "%s: names that start with drover_ are reserved", name);
 }
 
 static int deny_temp(struct connection *c)
 {
 	return deny(c, ERR_UNSUPPORTED,
-		    "TEMP tables, views, indexes and triggers are not offered: they would live on "
-		    "one node only");
+		    "TEMP tables, views, indexes and triggers are not supported: they would exist "
+		    "on one node only");
 }
 
 static bool one_of(const char *name, const char *const *list)
@@ -117,8 +117,8 @@ static int authorize_pragma(struct connection *c, const char *name, const char *
 	}
 	if (one_of(name, settings) && !argument)
 		return SQLITE_OK;
-	return deny(c, ERR_UNSUPPORTED, "PRAGMA %s%s is not offered: drover sees to it itself",
-		    name, argument ? " with a value" : "");
+	return deny(c, ERR_UNSUPPORTED, "PRAGMA %s%s is not supported: drover manages it", name,
+		    argument ? " with a value" : "");
 }
 
 static int authorize_vtable(struct connection *c, const char *name, const char *module)
@@ -128,7 +128,7 @@ static int authorize_vtable(struct connection *c, const char *name, const char *
 					      "fts5vocab", NULL};
 
 	if (!one_of(module, offered))
-		return deny(c, ERR_UNSUPPORTED, "virtual table module %s is not offered (%s)",
+		return deny(c, ERR_UNSUPPORTED, "virtual table module %s is not supported (%s)",
 			    module, name);
 	return SQLITE_OK;
 }
@@ -255,9 +255,9 @@ static int authorize_rest(struct connection *c, int action)
 	case SQLITE_ATTACH:
 	case SQLITE_DETACH:
 		return deny(c, ERR_UNSUPPORTED,
-			    "ATTACH and DETACH are not offered: use a namespace");
+			    "ATTACH and DETACH are not supported: use a namespace");
 	default:
-		return deny(c, ERR_UNSUPPORTED, "this statement is not offered");
+		return deny(c, ERR_UNSUPPORTED, "this statement is not supported");
 	}
 }
 
@@ -298,7 +298,7 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 		return authorize_row(c, action, a, within);
 	case SQLITE_FUNCTION:
 		if (strcasecmp(b, "load_extension") == 0 || strcasecmp(b, "fts3_tokenizer") == 0)
-			return deny(c, ERR_UNSUPPORTED, "%s() is not offered", b);
+			return deny(c, ERR_UNSUPPORTED, "%s() is not supported", b);
 		return SQLITE_OK;
 	case SQLITE_PRAGMA:
 		return authorize_pragma(c, a, b);
@@ -410,7 +410,7 @@ static int check_keywords(struct statement *st, const char *text, size_t n, stru
 		if (word_is(w, "ROLLBACK"))
 			return err_set(e, ERR_UNSUPPORTED,
 				       "OR ROLLBACK, ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are "
-				       "not offered: use ABORT, which fails the request (a name "
+				       "not supported: use ABORT, which fails the request (a name "
 				       "spelled rollback needs quotes)");
 		if (word_is(w, "FAIL"))
 			st->keeps = true;
@@ -453,7 +453,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 			k->object = strdup(st->inserts);
 		if (k->stats)
 			return err_set(e, ERR_UNSUPPORTED,
-				       "SQLite's statistics tables are written by ANALYZE only");
+				       "only ANALYZE can write to SQLite's statistics tables");
 	}
 	st->object = k->object;
 	k->object = NULL;

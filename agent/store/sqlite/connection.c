@@ -189,7 +189,7 @@ int connection_error(struct connection *c, struct err *e)
 	} else if (code == ERR_TIMEOUT && c->timed_out) {
 		err_set(e, code, "the statement ran longer than %u ms", c->statement_ms_max);
 	} else if (code == ERR_TIMEOUT && c->stop && atomic_load(c->stop)) {
-		err_set(e, code, "somebody has ended the statement");
+		err_set(e, code, "the statement was cancelled");
 	} else {
 		err_set(e, code, "%s", sqlite3_errmsg(c->db));
 		if (e && (code == ERR_IO || code == ERR_DISK_FULL))

@@ -184,7 +184,7 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	*ret_offset = -1;
 	if (classify_is_vacuum(text, left))
 		return err_set(e, ERR_UNSUPPORTED,
-			       "VACUUM is not offered: it would give rows other rowids");
+			       "VACUUM is not supported: it would change rowids");
 	classify_init(&k);
 	c->collect = &k;
 	c->refusal_code = 0;
@@ -227,7 +227,7 @@ out:
 static int script_start(struct statement_script *s, struct err *e)
 {
 	if (s->text.n && memchr(s->text.p, 0, s->text.n))
-		return err_set(e, ERR_INVALID, "the SQL text holds a NUL byte");
+		return err_set(e, ERR_INVALID, "the SQL text contains a NUL byte");
 	if (s->text.n >= SQL_REQUEST_BYTES_MAX)
 		return err_set(e, ERR_LIMIT, "the SQL text is longer than %u bytes",
 			       SQL_REQUEST_BYTES_MAX);

@@ -63,7 +63,7 @@ bool aside_is_back(const struct store_request *r)
 /* Puts the request at the front of the queue again, to run after a flush. */
 static void try_later(struct store_request *r)
 {
-	r->status = err_set(&r->err, ERR_BUSY, "it takes long: for the next batch");
+	r->status = err_set(&r->err, ERR_BUSY, "slow statement; deferred to the next batch");
 	r->results_n = 0;
 	r->needs_flush = true;
 }
@@ -72,8 +72,7 @@ void aside_want(struct store_request *r, bool first)
 {
 	r->aside = calloc(1, sizeof *r->aside);
 	if (!r->aside) {
-		r->status =
-			err_set(&r->err, ERR_NOMEM, "no memory for a statement that takes long");
+		r->status = err_set(&r->err, ERR_NOMEM, "no memory for a slow statement");
 		return;
 	}
 	MARK(write_goes_aside);
@@ -102,7 +101,7 @@ bool aside_is_doing(const struct namespace *ns, struct store_request *r)
 		t = t->next;
 	if (!t || !q->client || !q->sequence)
 		return false;
-	r->status = err_set(&r->err, ERR_LOCKED, "the same request was sent before, and runs yet");
+	r->status = err_set(&r->err, ERR_LOCKED, "the same request is already running");
 	return true;
 }
 
@@ -135,7 +134,9 @@ static int pin(struct aside *a, struct namespace *ns, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory for a name");
 	namespace_path(s->dir, ns->id, path, sizeof path);
 	int code = pinned_open(&a->pinned, path, s->vfs, e);
-	return code ? code : a->pinned ? 0 : err_set(e, ERR_NOT_FOUND, "there is nothing yet");
+	return code	   ? code
+	       : a->pinned ? 0
+			   : err_set(e, ERR_NOT_FOUND, "the namespace has no data yet");
 }
 
 /* The run's input: for a step, what its transaction has written. */
@@ -276,7 +277,7 @@ static int admit(struct transaction *t, struct aside *a, struct err *e)
 	if (!code && !a->step && x->version != a->since)
 		code = locks_check_order(&x->locks, &a->write_set, a->since);
 	if (code)
-		return err_set(e, code, "others have changed what it changes");
+		return err_set(e, code, "its rows were changed concurrently");
 	/* Another try cannot undo what changed between the transaction's snapshot and this step. */
 	if (t->since < a->since)
 		code = locks_check(&x->locks, &a->write_set, &t->owner, t->since, &owner);

@@ -26,7 +26,7 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 	}
 	/* Nobody can have written since the schema was changed; if somebody has, it is lost. */
 	if (ns->transactions.locks.everything == &t->owner)
-		return err_set(e, ERR_CONFLICT, "others have written beside its definitions");
+		return err_set(e, ERR_CONFLICT, "a write conflicts with its schema changes");
 	MARK(transaction_done_again_at_commit);
 	code = transact_park(ns, e);
 	if (!code)
@@ -89,7 +89,7 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 		return steps_lost(ns, r, e);
 	buf_clear(&r->results);
 	if (transact_is_away(t, NULL)) {
-		r->status = err_set(&r->err, ERR_REFUSED, "its last statement still runs");
+		r->status = err_set(&r->err, ERR_REFUSED, "its last statement is still running");
 		return 0;
 	}
 	if (t->records.len > t->items_at) {

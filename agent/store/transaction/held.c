@@ -252,7 +252,7 @@ int held_check_new(struct schema *s, const struct locks *l, uint64_t client, str
 		for (size_t k = 0; k < l->tables_n; k++)
 			written |= l->tables[k].table == h->table;
 		if (written)
-			return err_set(e, ERR_LOCKED, "an open transaction has rows of table %s",
+			return err_set(e, ERR_LOCKED, "an open transaction holds rows of table %s",
 				       h->name);
 	}
 	return code;

@@ -244,10 +244,10 @@ int locking_take(struct transaction *t, const struct sql_request *q, struct err 
 			code = err_set(e, ERR_NOMEM, "no memory for a query");
 		else if (sqlite3_prepare_v2(c->db, text, -1, &stmt, &tail) == SQLITE_OK && stmt &&
 			 sqlite3_stmt_readonly(stmt) && sqlite3_column_count(stmt) > 0)
-			code = statement_blank(tail)
-				       ? take_query(t, q->client, &s, text, e)
-				       : err_set(e, ERR_UNSUPPORTED,
-						 "a query that locks goes into a text of its own");
+			code = statement_blank(tail) ? take_query(t, q->client, &s, text, e)
+						     : err_set(e, ERR_UNSUPPORTED,
+							       "a locking query must be sent as a "
+							       "single statement");
 		sqlite3_finalize(stmt);
 		free(text);
 	}

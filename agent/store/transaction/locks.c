@@ -259,8 +259,8 @@ static int take_row(struct locks *l, const struct write_set_item *t, struct lock
 	}
 	if (!make_room(l))
 		return err_set(e, ERR_LIMIT,
-			       "open transactions have %zu rows locked, and no more are possible "
-			       "(transactions.rows in agent.ini): commit earlier",
+			       "open transactions have locked %zu rows, the limit "
+			       "(transactions.rows in agent.ini); commit earlier",
 			       l->owned);
 	struct lock *k = find(l, name_of(t));
 	if (k->owner == me)

@@ -60,7 +60,7 @@ int steps_refuse_locked(struct transaction *t, struct lock_owner *owner, const c
 {
 	if (t && closes_ring(t, (struct transaction *)owner)) {
 		MARK(transactions_wait_for_each_other);
-		return err_set(e, ERR_CONFLICT, "it and other transactions wait for each other");
+		return err_set(e, ERR_CONFLICT, "deadlock with other transactions");
 	}
 	if (t)
 		t->waits_for = (struct transaction *)owner;
@@ -92,8 +92,7 @@ int steps_lock_table(struct transaction *t, uint64_t table, struct err *e)
 int steps_conflict(struct err *e)
 {
 	return err_set(e, ERR_CONFLICT,
-		       "another writer has committed a change of the same row since this "
-		       "transaction began");
+		       "another writer has changed the same row since this transaction began");
 }
 
 int steps_admit(struct namespace *ns, struct transaction *t, struct err *e)
@@ -124,7 +123,7 @@ void steps_fail(struct transaction *t, struct store_request *r)
 {
 	transact_end(t, 0, NULL);
 	if (r->status == ERR_CONFLICT)
-		err_wrap(&r->err, "nothing of the transaction was done, start it again");
+		err_wrap(&r->err, "the transaction was rolled back, start it again");
 }
 
 /* Where a step is executed. */
@@ -222,7 +221,8 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 		t->used_ms = clock_mono_ms();
 		t->waits_for = NULL;
 		if (r->sql->step != SQL_STEP_ROLLBACK && transact_is_away(t, r->aside)) {
-			r->status = err_set(&r->err, ERR_REFUSED, "its last statement still runs");
+			r->status = err_set(&r->err, ERR_REFUSED,
+					    "its last statement is still running");
 			continue;
 		}
 		if (aside_is_wanted(r) || aside_is_back(r)) {
@@ -271,8 +271,8 @@ int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e)
 	if (s->transactions_bytes - t->counted_bytes + bytes <= s->o.transactions.bytes_max)
 		return 0;
 	return err_set(e, ERR_LIMIT,
-		       "open transactions hold %llu MiB of changes, as much as "
-		       "transactions.changes_mb in agent.ini allows: commit earlier",
+		       "open transactions hold %llu MiB of changes, the limit "
+		       "(transactions.changes_mb in agent.ini); commit earlier",
 		       (unsigned long long)(s->o.transactions.bytes_max >> 20));
 }
 
@@ -291,17 +291,15 @@ static int settle(struct transaction *t, struct run *run, struct err *e)
 	if (!code)
 		code = capture_check(&ns->capture, e);
 	if (!code && x->write_set.virtual)
-		code = err_set(
-			e, ERR_UNSUPPORTED,
-			"full-text and R-tree tables cannot be written in a transaction over "
-			"several requests: send BEGIN … COMMIT as one request");
+		code = err_set(e, ERR_UNSUPPORTED,
+			       "full-text and R-tree tables cannot be written in an interactive "
+			       "transaction; send BEGIN … COMMIT as one request");
 	if (!code)
 		code = steps_admit(ns, t, e);
 	/* Schema changes may be part of the records only if these are applied to the state on which
 	 * they were made. */
 	if (!code && x->write_set.all && t->first != x->version)
-		code = err_set(e, ERR_CONFLICT,
-			       "a definition is to be changed after others have written");
+		code = err_set(e, ERR_CONFLICT, "cannot change the schema after concurrent writes");
 	if (!code)
 		code = steps_admit_bytes(t, t->records.len, e);
 	if (!t->related)

@@ -182,8 +182,8 @@ static int begin(struct namespace *ns, uint64_t client, uint64_t number, struct 
 
 	if (atomic_load(&s->transactions_open) >= max)
 		return err_set(e, ERR_LIMIT,
-			       "%u transactions are open on this node, as many as "
-			       "transactions.open in agent.ini allows",
+			       "%u transactions are open on this node, the limit "
+			       "(transactions.open in agent.ini)",
 			       max);
 	if (s->transactions_n >= 2 * max)
 		forget_one(s);
@@ -247,20 +247,17 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 	if (!t && q->step == SQL_STEP_FIRST)
 		return begin(ns, q->client, q->transaction, ret, e);
 	if (!t || t->number != q->transaction)
-		return err_set(
-			e, ERR_CONFLICT,
-			"this transaction is not open here, and nothing of it was done: start "
-			"it again");
+		return err_set(e, ERR_CONFLICT,
+			       "this transaction is not open on this node and had no effect; start "
+			       "it again");
 	if (!t->ns) {
 		int code = err_set(e, ERR_CONFLICT,
-				   "the transaction is over, and nothing of it was done: %s; start "
-				   "it again",
-				   t->why);
+				   "the transaction was rolled back: %s; start it again", t->why);
 		unlink_one(s, t);
 		return code;
 	}
 	if (t->ns != ns)
-		return err_set(e, ERR_INVALID, "the transaction was begun in another namespace");
+		return err_set(e, ERR_INVALID, "the transaction was started in another namespace");
 	*ret = t;
 	return 0;
 }
@@ -328,8 +325,7 @@ static int apply(struct transaction *t, enum capture_mode mode, struct err *e)
 	if (code == ERR_CORRUPT) {
 		char text[ERR_TEXT_MAX];
 		snprintf(text, sizeof text, "%.300s", e->text);
-		code = err_set(e, ERR_CONFLICT,
-			       "what others have committed meanwhile excludes it (%s)", text);
+		code = err_set(e, ERR_CONFLICT, "it conflicts with a concurrent commit (%s)", text);
 	}
 	return code;
 }
@@ -360,9 +356,9 @@ int transact_resume(struct transaction *t, struct err *e)
 	if (sqlite3_get_autocommit(ns->connection.db)) {
 		transact_lost(ns);
 		ns->broken = true;
-		return code == ERR_CONFLICT ? err_set(e, ERR_NOMEM,
-						      "SQLite rolled back more than it was told to")
-					    : code;
+		return code == ERR_CONFLICT
+			       ? err_set(e, ERR_NOMEM, "SQLite rolled back more than requested")
+			       : code;
 	}
 	struct err parking;
 	int lost = transact_park(ns, &parking);
@@ -421,17 +417,16 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 	struct transaction *t = run->ns->transactions.live;
 
 	if (!t)
-		return err_set(e, ERR_IO, "the transaction is not here");
+		return err_set(e, ERR_IO, "the transaction is not open on this node");
 	if (st->kind == STATEMENT_BEGIN)
 		return err_set(e, ERR_SQL, "cannot start a transaction within a transaction");
 	if (st->kind == STATEMENT_COMMIT || st->kind == STATEMENT_ROLLBACK)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "a transaction over several requests is ended by a step of its own, "
-			       "not by a statement");
+			       "an interactive transaction is ended by a separate step, not by a "
+			       "statement");
 	if (run->began || run->controlled || run->r->sql->statements_n != 1)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "in a transaction over several requests, %s goes into a request of "
-			       "its own",
+			       "in an interactive transaction, %s needs a separate request",
 			       st->kind == STATEMENT_SAVEPOINT ? "SAVEPOINT"
 			       : st->kind == STATEMENT_RELEASE ? "RELEASE"
 							       : "ROLLBACK TO");
@@ -493,7 +488,7 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 		char why[120];
 		struct err ignored;
 		snprintf(why, sizeof why,
-			 idle ? "its client was silent for %u ms" : "it was open for %u ms",
+			 idle ? "its client was idle for %u ms" : "it was open for %u ms",
 			 idle ? s->o.transactions.idle_ms : s->o.transactions.total_ms);
 		/* If this breaks the namespace, the next request there gets the error. */
 		if (t->ns->transactions.live == t)

@@ -60,14 +60,14 @@ static int take_snapshot(struct transaction *t, struct err *e)
 
 	if (ns->transactions.flushed < (t->dated ? t->since : t->begun)) {
 		if (ns->speculative)
-			return err_set(e, ERR_BUSY, "entries are under way that it must see");
+			return err_set(e, ERR_BUSY, "entries that it must see are still pending");
 		code = namespace_flush(ns, e);
 	}
 	if (code)
 		return code;
 	t->kept = !namespace_view_begins(ns);
 	if (t->kept)
-		return err_set(e, ERR_LOCKED, "a checkpoint waits for transactions that read");
+		return err_set(e, ERR_LOCKED, "a checkpoint is waiting for read transactions");
 	return open_snapshot(t, e);
 }
 
@@ -118,7 +118,7 @@ int view_read(struct transaction *t, struct store_request *r, bool *ret_writes, 
 	if (!t->view)
 		code = take_snapshot(t, e);
 	else if (!lend_take(t))
-		code = err_set(e, ERR_REFUSED, "its last statement still runs");
+		code = err_set(e, ERR_REFUSED, "its last statement is still running");
 	if (code)
 		return code;
 	r->status = planned_check(r->sql, t->defined, &r->err);
@@ -152,8 +152,7 @@ int view_secure(struct namespace *ns, struct store_request *const *requests, siz
 		return code;
 	namespace_view_begins_soon(ns);
 	if (open_snapshot(t, &why))
-		transact_end(t, 0,
-			     "there was no memory or file descriptor to keep what it had read");
+		transact_end(t, 0, "no memory or file descriptor to keep its read snapshot");
 	else
 		lend_return(t);
 	return 0;

@@ -29,7 +29,7 @@ KINDS = {
 }
 # The cells that do not work, and their error.
 UNSUPPORTED = {
-    ("temporary", "native"): "TEMP.* not offered",
+    ("temporary", "native"): "TEMP.* not supported",
     ("temporary", "http"): "NOT_SUPPORTED.*TEMP",
 }
 NO_TABLE = "no such table|doesn't exist"

@@ -260,7 +260,7 @@ static void json_table(sqlite3_context *c, int n, sqlite3_value **values)
 	result_init(c, &t->rows);
 	json_tree_init(&t->made, JSON_CALL_BYTES_MAX);
 	if (!are_columns(spec.root->first))
-		refuse(t, "the columns of my_json_table are not as it wants them");
+		refuse(t, "invalid column list for my_json_table");
 	t->columns_n = t->failed ? 0 : count(spec.root->first);
 	if (t->columns_n > COLUMNS_MAX)
 		refuse(t, "#1117/42000 Too many columns");
