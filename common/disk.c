@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -298,6 +299,40 @@ int disk_pwrite(const struct disk *d, struct disk_file *f, const void *p, size_t
 	struct iovec one = {(void *)(uintptr_t)p, n};
 
 	return d->pwritev(f, &one, 1, offset, e);
+}
+
+int disk_sync_file(const struct disk *d, const char *path, struct err *e)
+{
+	struct disk_file *f;
+	int rc = d->open(d->ctx, path, DISK_WRITE, &f, e);
+
+	if (rc)
+		return rc;
+	rc = d->sync(f, e);
+	d->close(f);
+	return rc;
+}
+
+int disk_replace(const struct disk *d, const char *dir, const char *name, const char *suffix,
+		 struct slice bytes, bool durable, struct err *e)
+{
+	char path[PATH_MAX], temporary[PATH_MAX];
+	struct disk_file *f = NULL;
+
+	if (snprintf(path, sizeof path, "%s/%s", dir, name) >= (int)sizeof path ||
+	    snprintf(temporary, sizeof temporary, "%s%s", path, suffix) >= (int)sizeof temporary)
+		return err_set(e, ERR_LIMIT, "the path of directory %s is too long", dir);
+	int rc = d->unlink(d->ctx, temporary, e);
+	if (rc == 0 || rc == ERR_NOT_FOUND)
+		rc = d->open(d->ctx, temporary, DISK_CREATE, &f, e);
+	if (rc == 0)
+		rc = disk_pwrite(d, f, bytes.p, bytes.n, 0, e);
+	if (rc == 0 && durable)
+		rc = d->sync(f, e);
+	d->close(f);
+	if (rc == 0)
+		rc = d->rename(d->ctx, temporary, path, e);
+	return rc == 0 && durable ? d->sync_dir(d->ctx, dir, e) : rc;
 }
 
 struct doomed {

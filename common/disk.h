@@ -27,6 +27,7 @@
 #include <stdint.h>
 #include <sys/uio.h>
 
+#include "common/buf.h"
 #include "common/err.h"
 
 #define DISK_IOV_MAX 64
@@ -98,5 +99,13 @@ uint64_t disk_space(const struct disk *d, const char *dir);
 /* Writes one piece instead of several. */
 int disk_pwrite(const struct disk *d, struct disk_file *f, const void *p, size_t n, uint64_t offset,
 		struct err *e);
+
+/* Makes the content of an existing file durable. */
+int disk_sync_file(const struct disk *d, const char *path, struct err *e);
+
+/* Replaces the file `name` in `dir` atomically, by way of `name` + `suffix`. With `durable` a power
+ * failure leaves the complete old or new file; without it, possibly an unreadable one. */
+int disk_replace(const struct disk *d, const char *dir, const char *name, const char *suffix,
+		 struct slice bytes, bool durable, struct err *e);
 
 #endif

@@ -1,5 +1,7 @@
 #include "common/durable.h"
 
+#include "common/owner.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -76,6 +78,28 @@ int durable_replace(FILE *take_file, int rc, const char *temporary, const char *
 	if (rc)
 		unlink(temporary);
 	return rc;
+}
+
+int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_folder, struct err *e)
+{
+	char temporary[PATH_MAX + 8];
+	int rc = 0;
+
+	snprintf(temporary, sizeof temporary, "%s.new", path);
+	unlink(temporary); /* one left by a crash may have another mode */
+	int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
+	if (!f) {
+		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
+		if (fd >= 0)
+			close(fd);
+		return rc;
+	}
+	if (as_folder)
+		owner_as_folder(fd, path);
+	if (bytes.n && fwrite(bytes.p, 1, bytes.n, f) != bytes.n)
+		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
+	return durable_replace(f, rc, temporary, path, e);
 }
 
 int durable_exit_code(const char *program, int code)

@@ -2,16 +2,19 @@
  *
  * A write usually only reaches the page cache, and a failing or full disk shows itself later: in
  * fflush, fsync or close. A new name is safe only after its directory was synced. These functions
- * check each of those steps. The log and the stores use common/disk.h instead.
+ * check each of those steps. Files in the data directory use common/disk.h instead, which the
+ * simulator replaces and which does not tolerate a file system that cannot sync.
  *
  * All return 0, or ERR_IO or ERR_DISK_FULL with the path in the text. Threads: any.
  */
 #ifndef DROVER_COMMON_DURABLE_H
 #define DROVER_COMMON_DURABLE_H
 
+#include "common/buf.h"
 #include "common/err.h"
 
 #include <stdio.h>
+#include <sys/types.h>
 
 /* fsync, except that a pipe, a terminal or a file system that cannot sync is no error. Returns 0 or
  * an errno. */
@@ -31,6 +34,10 @@ int durable_close(FILE *take_file, int rc, const char *path, struct err *e);
  * gone, and `path` is the complete old or new file. */
 int durable_replace(FILE *take_file, int rc, const char *temporary, const char *path,
 		    struct err *e);
+
+/* Writes `bytes` to `path`.new, created with `mode` less the umask, and replaces `path` with it.
+ * `as_folder`: the file gets its directory's owner (common/owner.h). */
+int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_folder, struct err *e);
 
 /* For the end of a program: returns `code`, or 1 with a message if that is 0 and standard output
  * could not be written completely. */

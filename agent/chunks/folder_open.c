@@ -63,20 +63,6 @@ static int judge(struct chunk_folder *f, const char *path, struct chunk_id *ret_
 	return rc;
 }
 
-/* After a crash of the process alone the bytes may be only in the page cache, and a client that
- * sends the chunk again is answered without another write. */
-static int sync_file(const struct disk *d, const char *path, struct err *e)
-{
-	struct disk_file *file;
-	int rc = d->open(d->ctx, path, DISK_WRITE, &file, e);
-
-	if (rc < 0)
-		return rc;
-	rc = d->sync(file, e);
-	d->close(file);
-	return rc;
-}
-
 static int recover_one(struct chunk_folder *f, const char *name, struct err *e)
 {
 	const struct disk *d = f->disk;
@@ -88,8 +74,10 @@ static int recover_one(struct chunk_folder *f, const char *name, struct err *e)
 	int rc = judge(f, path, &id, e);
 	if (rc == ERR_CORRUPT)
 		return d->unlink(d->ctx, path, e);
+	/* After a crash of the process alone the bytes may be only in the page cache, and a client
+	 * that sends the chunk again is answered without another write. */
 	if (rc == 0)
-		rc = sync_file(d, path, e);
+		rc = disk_sync_file(d, path, e);
 	if (rc < 0)
 		return rc;
 	chunk_place_find(f, &id, &at);

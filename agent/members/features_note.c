@@ -38,21 +38,8 @@ int features_note_read(const struct agent_conf *conf, const struct disk *disk, u
 int features_note_write(const struct agent_conf *conf, const struct disk *disk, unsigned level,
 			struct err *e)
 {
-	char path[PATH_ROOM], temporary[PATH_ROOM], text[16];
-	struct disk_file *f = NULL;
+	char text[16];
 
-	snprintf(path, sizeof path, "%s/" NAME, conf->data);
-	snprintf(temporary, sizeof temporary, "%s/" NAME ".new", conf->data);
-	int n = snprintf(text, sizeof text, "%u\n", level);
-	int rc = disk->unlink(disk->ctx, temporary, e);
-	if (rc == 0 || rc == ERR_NOT_FOUND)
-		rc = disk->open(disk->ctx, temporary, DISK_CREATE, &f, e);
-	if (rc == 0)
-		rc = disk_pwrite(disk, f, text, (size_t)n, 0, e);
-	if (rc == 0)
-		rc = disk->sync(f, e);
-	disk->close(f);
-	if (rc == 0)
-		rc = disk->rename(disk->ctx, temporary, path, e);
-	return rc == 0 ? disk->sync_dir(disk->ctx, conf->data, e) : rc;
+	snprintf(text, sizeof text, "%u\n", level);
+	return disk_replace(disk, conf->data, NAME, ".new", slice_str(text), true, e);
 }

@@ -69,31 +69,16 @@ static bool is_equal(const struct identity_label *a, const struct identity_label
 static int write_label(const char *dir, const char *name, const struct identity_label *l,
 		       bool durable, struct err *e)
 {
-	const struct disk *d = disk_real();
 	const struct incarnation *i = &l->incarnation;
-	char path[PATH_ROOM + 32], temporary[PATH_ROOM + 40], line[LINE_ROOM];
+	char line[LINE_ROOM];
 	struct identity_label old;
-	struct disk_file *f = NULL;
 
 	if (read_label(dir, name, &old, NULL) == 0 && is_equal(&old, l))
 		return 0;
-	snprintf(path, sizeof path, "%s/%s", dir, name);
-	snprintf(temporary, sizeof temporary, "%s.new", path);
-	int n = snprintf(line, sizeof line,
-			 "%" PRIu64 " %" PRIu64 " %" PRIu64 " %016" PRIx64 " %d %" PRIu32 " %s\n",
-			 i->id, i->origin, i->generation, l->token, l->founder, l->node,
-			 l->cluster);
-	int rc = d->unlink(d->ctx, temporary, e);
-	if (rc == 0 || rc == ERR_NOT_FOUND)
-		rc = d->open(d->ctx, temporary, DISK_CREATE, &f, e);
-	if (rc == 0)
-		rc = disk_pwrite(d, f, line, (size_t)n, 0, e);
-	if (rc == 0 && durable)
-		rc = d->sync(f, e);
-	d->close(f);
-	if (rc == 0)
-		rc = d->rename(d->ctx, temporary, path, e);
-	return rc == 0 && durable ? d->sync_dir(d->ctx, dir, e) : rc;
+	snprintf(line, sizeof line,
+		 "%" PRIu64 " %" PRIu64 " %" PRIu64 " %016" PRIx64 " %d %" PRIu32 " %s\n", i->id,
+		 i->origin, i->generation, l->token, l->founder, l->node, l->cluster);
+	return disk_replace(disk_real(), dir, name, ".new", slice_str(line), durable, e);
 }
 
 /* --- the parts of a data directory --- */

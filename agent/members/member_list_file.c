@@ -16,9 +16,9 @@
 #define MAGIC "drover members " NUMBER(VERSION_MEMBERS) "\n"
 #define FILE_BYTES_MAX (1u << 20)
 
-static void path_of(const struct agent_conf *conf, const char *end, char *ret_path, size_t size)
+static void path_of(const struct agent_conf *conf, char *ret_path, size_t size)
 {
-	snprintf(ret_path, size, "%s/members%s", conf->dir, end);
+	snprintf(ret_path, size, "%s/members", conf->dir);
 }
 
 /* A cluster that is being founded again has no former members. */
@@ -35,7 +35,7 @@ void member_list_load(struct member_list *r, const struct agent_conf *conf)
 	char path[CONF_PATH_MAX + 32], cluster[CONF_ID_MAX] = "";
 	struct buf b;
 
-	path_of(conf, "", path, sizeof path);
+	path_of(conf, path, sizeof path);
 	if (is_founding(conf)) {
 		unlink(path);
 		return;
@@ -62,21 +62,16 @@ void member_list_load(struct member_list *r, const struct agent_conf *conf)
 
 int member_list_save(struct member_list *r, const struct agent_conf *conf, struct err *e)
 {
-	char path[CONF_PATH_MAX + 32], temporary[CONF_PATH_MAX + 32];
+	char path[CONF_PATH_MAX + 32];
 	struct buf b;
-	int rc = 0;
 
-	path_of(conf, "", path, sizeof path);
-	path_of(conf, ".new", temporary, sizeof temporary);
+	path_of(conf, path, sizeof path);
 	buf_init(&b, FILE_BYTES_MAX);
 	buf_append(&b, MAGIC, strlen(MAGIC));
 	wire_str(&b, conf->cluster_id);
 	member_list_put(&b, r);
-	FILE *f = buf_ok(&b) ? fopen(temporary, "we") : NULL;
-	if (!f || fwrite(b.data, 1, b.len, f) != b.len)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
-	if (f)
-		rc = durable_replace(f, rc, temporary, path, e);
+	int rc = buf_ok(&b) ? durable_save(path, buf_slice(&b), 0666, false, e)
+			    : err_set(e, ERR_IO, "cannot write %s: out of memory", path);
 	buf_done(&b);
 	return rc;
 }

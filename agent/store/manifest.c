@@ -315,40 +315,14 @@ static int path_of(const char *dir, const char *name, char *ret_path, struct err
 	return 0;
 }
 
-static int write_file(const struct disk *d, const char *path, struct slice bytes, struct err *e)
-{
-	struct disk_file *f = NULL;
-	int rc = d->unlink(d->ctx, path, NULL);
-
-	rc = rc && rc != ERR_NOT_FOUND ? err_set(e, rc, "cannot remove %s", path) : 0;
-	if (!rc)
-		rc = d->open(d->ctx, path, DISK_CREATE, &f, e);
-	if (!rc)
-		rc = disk_pwrite(d, f, bytes.p, bytes.n, 0, e);
-	if (!rc)
-		rc = d->sync(f, e);
-	d->close(f);
-	return rc;
-}
-
 int manifest_save(const struct manifest *m, const struct disk *d, const char *dir, struct err *e)
 {
-	char path[PATH_BYTES], part[PATH_BYTES];
 	struct buf b;
-	int rc = path_of(dir, MANIFEST_NAME, path, e);
 
-	if (!rc)
-		rc = path_of(dir, MANIFEST_NAME ".part", part, e);
-	if (rc)
-		return rc;
 	buf_init(&b, MANIFEST_BYTES_MAX);
-	rc = manifest_encode(m, &b, e);
+	int rc = manifest_encode(m, &b, e);
 	if (!rc)
-		rc = write_file(d, part, buf_slice(&b), e);
-	if (!rc)
-		rc = d->rename(d->ctx, part, path, e);
-	if (!rc)
-		rc = d->sync_dir(d->ctx, dir, e);
+		rc = disk_replace(d, dir, MANIFEST_NAME, ".part", buf_slice(&b), true, e);
 	buf_done(&b);
 	return rc;
 }

@@ -3,7 +3,6 @@
 #include "common/tls/cert_key.h"
 #include "common/clock.h"
 #include "common/durable.h"
-#include "common/owner.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -435,17 +434,7 @@ int cert_load(const char *path, char *ret_pem, struct err *e)
 
 int cert_save(const char *path, const char *pem, struct err *e)
 {
-	char temporary[4096];
-	int rc = 0;
-
-	snprintf(temporary, sizeof temporary, "%s.new", path);
-	FILE *f = fopen(temporary, "we");
-	if (!f)
-		return err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
-	owner_as_folder(fileno(f), path);
-	if (fputs(pem, f) < 0)
-		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
-	return durable_replace(f, rc, temporary, path, e);
+	return durable_save(path, slice_str(pem), 0666, true, e);
 }
 
 int cert_issue_file(const char *cluster_id, const char *authority_key_path,

@@ -67,23 +67,11 @@ int finish_file(const char *path, const struct stamp *stamp, bool check, struct 
 	return rc;
 }
 
-static int sync_file(const struct disk *d, const char *path, struct err *e)
-{
-	struct disk_file *f;
-	int rc = d->open(d->ctx, path, DISK_WRITE, &f, e);
-
-	if (rc)
-		return rc;
-	rc = d->sync(f, e);
-	d->close(f);
-	return rc;
-}
-
 int finish_rename(const char *from, const char *to, struct err *e)
 {
 	const struct disk *d = disk_real();
 	char *copy = strdup(to);
-	int rc = copy ? sync_file(d, from, e) : err_set(e, ERR_NOMEM, "no memory for a name");
+	int rc = copy ? disk_sync_file(d, from, e) : err_set(e, ERR_NOMEM, "no memory for a name");
 
 	if (!rc)
 		rc = d->rename(d->ctx, from, to, e);

@@ -1,6 +1,7 @@
 #include "console/check/testbed.h"
 
 #include "common/clock.h"
+#include "common/durable.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/ports.h"
@@ -77,11 +78,13 @@ static int add_settings(struct testbed *t, const char *settings, struct err *e)
 			fputs(line, out);
 			put_settings_of(out, line, settings);
 		}
+		int rc = in && out ? 0 : err_sys(e, ERR_IO, errno, "%s", path);
 		if (in)
 			fclose(in);
-		bool failed = !in || !out || ferror(out);
-		if ((out && fclose(out)) || failed || rename(temp, path))
-			return err_sys(e, ERR_IO, errno, "%s", path);
+		if (out)
+			rc = durable_replace(out, rc, temp, path, e);
+		if (rc)
+			return rc;
 	}
 	return 0;
 }

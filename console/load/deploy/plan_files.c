@@ -227,25 +227,10 @@ static int give(const char *path, struct err *e)
 
 static int write_file(const struct files *f, const struct file *file, struct err *e)
 {
-	char path[PATH_ROOM], new[PATH_ROOM + 8];
+	char path[PATH_ROOM];
 
 	path_of(f, file->name, path);
-	snprintf(new, sizeof new, "%s.new", path);
-	unlink(new);
-	int fd = open(new, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file->mode);
-	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "%s", new);
-	ssize_t n = write(fd, file->text.data, file->text.len);
-	int failed = n < 0 ? errno : (size_t)n < file->text.len ? ENOSPC : 0;
-	if (!failed)
-		failed = durable_sync(fd);
-	if (close(fd) < 0 && !failed)
-		failed = errno;
-	if (!failed && rename(new, path) < 0)
-		failed = errno;
-	if (failed)
-		unlink(new);
-	return failed ? err_sys(e, ERR_IO, failed, "%s", path) : durable_name(path, e);
+	return durable_save(path, buf_slice(&file->text), file->mode, false, e);
 }
 
 /* Those of another source would be applied with the new ones. */
