@@ -6,11 +6,7 @@
 #define DROVER_CONSOLE_COMMANDS_FS_PIECES_H
 
 #include "console/commands/fs_run.h"
-
-/* For a file that is stored in the metadata, `piece` is NULL and `inside` has its bytes. Anything
- * but 0 ends the visit. It may send requests. */
-typedef int fs_piece_taken(void *ctx, const struct fs_piece *piece, struct slice inside,
-			   struct err *e);
+#include "console/fs/file_map.h"
 
 /* *ret_attr is set before the first piece. */
 int fs_pieces_each(struct fs_run *r, uint64_t ino, struct fs_attr *ret_attr, fs_piece_taken *take,

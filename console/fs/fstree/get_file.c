@@ -1,6 +1,7 @@
 #include "console/fs/fstree/get_state.h"
 
 #include "common/durable.h"
+#include "console/fs/file_map.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -281,45 +282,30 @@ static void start_part(struct get_file *f, const struct fs_piece *piece, uint64_
 		fstree_post(&part->letter);
 }
 
-/* Returns where the pieces end. */
-static uint64_t start_parts(struct get_file *f, struct slice pieces)
+static int start_piece(void *ctx, const struct fs_piece *piece, struct slice inside, struct err *e)
 {
-	struct rd rd = rd_of(pieces);
-	struct fs_piece piece;
-	uint64_t end = 0;
+	struct get_file *f = ctx;
 
-	while (!f->why.code && fs_piece_next(&rd, &piece)) {
-		for (uint64_t at = 0; at < piece.length && !f->why.code; at += CHUNK_BYTES_MAX) {
-			uint64_t n = piece.length - at;
-			start_part(f, &piece, at,
-				   n < CHUNK_BYTES_MAX ? (uint32_t)n : CHUNK_BYTES_MAX);
-		}
-		end = piece.offset + piece.length;
+	(void)inside, (void)e; /* the error is in f->why */
+	for (uint64_t at = 0; at < piece->length && !f->why.code; at += CHUNK_BYTES_MAX) {
+		uint64_t n = piece->length - at;
+		start_part(f, piece, at, n < CHUNK_BYTES_MAX ? (uint32_t)n : CHUNK_BYTES_MAX);
 	}
-	if (rd.bad)
-		err_set(&f->why, ERR_PROTOCOL, "the node's list of its pieces is malformed");
-	return end;
+	return f->why.code;
 }
 
-/* The pieces that had no room in the first answer. */
-static void start_more_parts(struct get_file *f, uint64_t from)
+static void start_parts(struct get_file *f, const struct fs_reply *map)
 {
-	struct get *g = f->get;
-	struct fs_reply reply = {.more = true};
-	struct buf body;
+	struct fstree_run *run = &f->get->run;
+	struct err why = {0};
+	bool request_failed = false;
 
-	buf_init(&body, 8u << 20);
-	while (reply.more && !f->why.code && fstree_ok(&g->run)) {
-		struct fs_op op = {.verb = FS_MAP, .ino = f->attr.ino, .offset = from};
-		struct err why = {0};
-		if (volume_ask(g->run.t->volume, &op, 1, 0, &body, &reply, &why))
-			fstree_fail(&g->run, &why);
-		else if (reply.error || reply.attr.generation != f->attr.generation)
-			err_set(&f->why, ERR_NOT_FOUND, "it was changed while it was read");
-		else
-			from = start_parts(f, reply.data);
-	}
-	buf_done(&body);
+	if (!file_map_each(run->t->volume, *map, start_piece, f, &request_failed, &why))
+		return;
+	if (request_failed)
+		fstree_fail(run, &why);
+	if (!f->why.code)
+		f->why = why;
 }
 
 static void write_file(struct get *g, struct get_folder *folder, const char *name, const char *path,
@@ -336,9 +322,8 @@ static void write_file(struct get *g, struct get_folder *folder, const char *nam
 	} else if (!f->error) {
 		f->error = ftruncate(f->fd, (off_t)map->attr.size) ? errno : 0;
 		f->parts = 1; /* so that it is not finished meanwhile */
-		uint64_t end = f->error ? 0 : start_parts(f, map->data);
-		if (map->more && !f->error)
-			start_more_parts(f, end);
+		if (!f->error)
+			start_parts(f, map);
 		f->parts--;
 	}
 	f->started = true;
