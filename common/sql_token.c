@@ -6,7 +6,11 @@
 
 static bool is_name_byte(uint8_t c)
 {
-	return isalnum(c) || c == '_' || c == '$' || c >= 0x80;
+	static const bool is[256] = {['0' ... '9'] = true, ['A' ... 'Z'] = true,
+				     ['a' ... 'z'] = true, ['_'] = true,
+				     ['$'] = true,	   [0x80 ... 0xff] = true};
+
+	return is[c];
 }
 
 /* A doubled quote inside stands for one quote. */
@@ -67,10 +71,12 @@ static size_t skip_name(struct slice s, size_t at)
 	return at;
 }
 
+/* The sign of an exponent needs a digit after it: in 0x1e--, a comment begins. */
 static size_t skip_number(struct slice s, size_t at)
 {
 	while (at < s.n && (isalnum(s.p[at]) || s.p[at] == '.' ||
-			    ((s.p[at] == '+' || s.p[at] == '-') && tolower(s.p[at - 1]) == 'e')))
+			    ((s.p[at] == '+' || s.p[at] == '-') && tolower(s.p[at - 1]) == 'e' &&
+			     at + 1 < s.n && isdigit(s.p[at + 1]))))
 		at++;
 	return at;
 }
@@ -78,8 +84,13 @@ static size_t skip_number(struct slice s, size_t at)
 struct token token_next(struct slice s, size_t *at)
 {
 	struct token t = {.kind = TOKEN_OTHER};
-	size_t from = token_skip_space(s, *at), end;
+	size_t from = *at, end;
 
+	from += from < s.n && s.p[from] == ' ';
+	/* Nothing else begins white space or a comment. */
+	if (from < s.n &&
+	    (s.p[from] <= ' ' || s.p[from] == '-' || s.p[from] == '/' || s.p[from] == 0xef))
+		from = token_skip_space(s, from);
 	if (from == s.n) {
 		*at = from;
 		return (struct token){.kind = TOKEN_END, .text = slice_of(s.p + from, 0)};
@@ -88,7 +99,11 @@ struct token token_next(struct slice s, size_t *at)
 	if (c == '\'' || c == '"' || c == '`' || c == '[') {
 		t.kind = c == '\'' ? TOKEN_STRING : TOKEN_QUOTED;
 		end = token_skip_quoted(s, from);
-	} else if (c == '?' || c == '$' || c == ':' || c == '@') {
+	} else if (c == '?') {
+		t.kind = TOKEN_PARAM; /* a keyword may follow directly: ?LIMIT */
+		for (end = from + 1; end < s.n && isdigit(s.p[end]);)
+			end++;
+	} else if (c == '$' || c == ':' || c == '@') {
 		t.kind = TOKEN_PARAM;
 		end = skip_name(s, from + 1);
 	} else if (isdigit(c)) {
@@ -114,6 +129,13 @@ bool token_is_word(struct token t, const char *word)
 	/* Mostly the first letter is another. */
 	return t.kind == TOKEN_WORD && (t.text.p[0] | 0x20) == (word[0] | 0x20) &&
 	       t.text.n == strlen(word) && strncasecmp((const char *)t.text.p, word, t.text.n) == 0;
+}
+
+bool token_is_any(struct token t, const char *const *words)
+{
+	while (*words && !token_is_word(t, *words))
+		words++;
+	return *words != NULL;
 }
 
 bool token_is_char(struct token t, char c)

@@ -36,7 +36,8 @@ size_t token_skip_comment(struct slice sql, size_t at);
 /* Behind the quoted thing at `at`. */
 size_t token_skip_quoted(struct slice sql, size_t at);
 
-bool token_is_word(struct token t, const char *word); /* a bare word, whatever its case */
+bool token_is_word(struct token t, const char *word);	     /* a bare word, whatever its case */
+bool token_is_any(struct token t, const char *const *words); /* NULL ends the list */
 bool token_is_char(struct token t, char c);
 /* Copies a word or the content of quotes. false: the token is neither, or too long. `strings`:
  * accept a string too. */

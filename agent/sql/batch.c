@@ -100,6 +100,9 @@ int batch_next(struct batch *b, struct buf *text, struct err *e)
 		if (t.kind == TOKEN_END || ends)
 			break;
 		if (t.kind == TOKEN_PARAM) {
+			struct token name = token_peek(b->sql, b->at);
+			if (name.kind == TOKEN_WORD && name.text.p == t.text.p + t.text.n)
+				t.text.n += name.text.n; /* ?name, which is refused */
 			buf_append(text, from, (size_t)(t.text.p - from));
 			rc = put_param(b, t.text, text, e);
 			from = t.text.p + t.text.n;

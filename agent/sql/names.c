@@ -53,15 +53,6 @@ static bool take_char(struct reading *r, char c)
 	return true;
 }
 
-static bool one_of(struct token t, const char *const *words)
-{
-	for (; *words; words++) {
-		if (token_is_word(t, *words))
-			return true;
-	}
-	return false;
-}
-
 /* Whether the table already has an alias. */
 static bool has_alias(const struct reading *r)
 {
@@ -72,7 +63,7 @@ static bool has_alias(const struct reading *r)
 		"not",	     "returning", "having",  "with",   "window", "outer",   NULL};
 	struct token t = token_peek(r->sql, r->at);
 
-	return t.kind == TOKEN_QUOTED || (t.kind == TOKEN_WORD && !one_of(t, others));
+	return t.kind == TOKEN_QUOTED || (t.kind == TOKEN_WORD && !token_is_any(t, others));
 }
 
 /* Writes table@user AS table, if an alias is allowed here. */
@@ -82,7 +73,7 @@ static void put_own(struct reading *r, struct token t, const char *name, const c
 
 	leave_out(r, t.text.p, t.text.p + t.text.n);
 	buf_printf(r->out, "\"%s@%s\"", name, user);
-	if (user[0] && (one_of(r->by, aliased) || token_is_char(r->by, ',')) && !has_alias(r))
+	if (user[0] && (token_is_any(r->by, aliased) || token_is_char(r->by, ',')) && !has_alias(r))
 		buf_printf(r->out, " AS \"%s\"", name);
 }
 
@@ -129,7 +120,7 @@ static bool is_query_name(struct slice sql, const char *name)
 	char other[200];
 
 	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END; before = t) {
-		if (!(one_of(before, before_name) || token_is_char(before, ',')) ||
+		if (!(token_is_any(before, before_name) || token_is_char(before, ',')) ||
 		    !token_name(t, false, other, sizeof other) || strcasecmp(name, other) != 0)
 			continue;
 		size_t ahead = at;
@@ -140,7 +131,7 @@ static bool is_query_name(struct slice sql, const char *name)
 			next = token_next(sql, &ahead);
 		}
 		if (token_is_word(next, "as") && (token_is_char(token_peek(sql, ahead), '(') ||
-						  one_of(token_peek(sql, ahead), hints)))
+						  token_is_any(token_peek(sql, ahead), hints)))
 			return true;
 	}
 	return false;
@@ -154,7 +145,7 @@ static bool is_unqualified(const struct reading *r, struct token t)
 	char name[200];
 
 	if (r->trigger || r->on || token_is_word(r->by, "on") ||
-	    token_is_word(r->by, "references") || one_of(t, keywords) ||
+	    token_is_word(r->by, "references") || token_is_any(t, keywords) ||
 	    !token_name(t, false, name, sizeof name) || strncasecmp(name, "sqlite_", 7) == 0)
 		return false;
 	if (token_is_char(token_peek(r->sql, r->at), '(') && !r->create &&
@@ -235,7 +226,7 @@ static bool introduces(const struct reading *r, struct token t, struct token bef
 	static const char *const create[] = {"index", "view", "trigger", NULL};
 
 	*ret_from = token_is_word(t, "from") && !token_is_word(before, "distinct");
-	return *ret_from || one_of(t, always) || (r->create && one_of(t, create)) ||
+	return *ret_from || token_is_any(t, always) || (r->create && token_is_any(t, create)) ||
 	       (r->on && token_is_word(t, "on"));
 }
 
@@ -249,7 +240,7 @@ static void note_depth(struct reading *r, struct token t)
 		r->in_from[r->depth] = false;
 	else if (token_is_char(t, ')') && r->depth > 0)
 		r->depth--;
-	else if (r->depth < DEPTH_MAX && (one_of(t, ends) || token_is_char(t, ';')))
+	else if (r->depth < DEPTH_MAX && (token_is_any(t, ends) || token_is_char(t, ';')))
 		r->in_from[r->depth] = false;
 }
 
@@ -261,7 +252,7 @@ static void begin_statement(struct reading *r, struct token first)
 	struct token what = token_next(r->sql, &at);
 	bool create = token_is_word(first, "create");
 
-	if (one_of(what, skipped))
+	if (token_is_any(what, skipped))
 		what = token_next(r->sql, &at);
 	r->drop = token_is_word(first, "drop");
 	r->create = create || r->drop;
@@ -276,7 +267,7 @@ static bool is_between(struct token t, struct token before)
 {
 	static const char *const words[] = {"if", "not", "exists", "or", NULL};
 
-	return one_of(t, words) || token_is_word(before, "or");
+	return token_is_any(t, words) || token_is_word(before, "or");
 }
 
 static int read_all(struct reading *r)

@@ -21,15 +21,6 @@ struct looking {
 	bool is_virtual, module, content;
 };
 
-static bool one_of(struct token t, const char *const *words)
-{
-	for (; *words; words++) {
-		if (token_is_word(t, *words))
-			return true;
-	}
-	return false;
-}
-
 static void expect(struct looking *l, bool listed)
 {
 	l->expected = true;
@@ -45,13 +36,14 @@ static bool is_between(const struct looking *l, struct token t)
 	static const char *const actions[] = {"ignore", "replace",  "abort",
 					      "fail",	"rollback", NULL};
 
-	return one_of(t, words) || (token_is_word(l->before, "or") && one_of(t, actions));
+	return token_is_any(t, words) ||
+	       (token_is_word(l->before, "or") && token_is_any(t, actions));
 }
 
 static void open_parenthesis(struct looking *l)
 {
 	static const char *const queries[] = {"select", "values", "with", NULL};
-	bool tables = l->expected && l->listed && !one_of(token_peek(l->sql, l->at), queries);
+	bool tables = l->expected && l->listed && !token_is_any(token_peek(l->sql, l->at), queries);
 
 	if (l->depth + 1 < DEPTH_MAX)
 		l->depth++;
@@ -76,10 +68,10 @@ static void follow(struct looking *l, struct token t)
 	else if (token_is_word(t, "join") ||
 		 (token_is_word(t, "from") && !token_is_word(l->before, "distinct")))
 		expect(l, true);
-	else if (one_of(t, single) || (token_is_word(t, "on") && l->on) ||
+	else if (token_is_any(t, single) || (token_is_word(t, "on") && l->on) ||
 		 (token_is_word(t, "to") && token_is_word(l->before, "rename")))
 		expect(l, false);
-	else if (one_of(t, ends))
+	else if (token_is_any(t, ends))
 		l->in_from[l->depth] = false;
 	if (token_is_word(t, "index") || token_is_word(t, "trigger"))
 		l->on = true;

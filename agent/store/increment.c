@@ -1,6 +1,6 @@
 #include "agent/store/increment.h"
 
-#include "agent/store/sqlite/classify.h"
+#include "common/sql_token.h"
 
 #include <strings.h>
 #include <string.h>
@@ -15,7 +15,7 @@ struct reading {
 
 static void next(struct reading *r)
 {
-	r->token = classify_token((const char *)r->text.p, r->text.n, &r->at);
+	r->token = token_next(r->text, &r->at).text;
 }
 
 static bool is(const struct reading *r, const char *word)

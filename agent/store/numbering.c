@@ -1,7 +1,7 @@
 #include "agent/store/numbering.h"
 
 #include "agent/store/run.h"
-#include "agent/store/sqlite/classify.h"
+#include "common/sql_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -102,13 +102,14 @@ static int move_counter(struct connection *c, const char *table, int64_t to, boo
 /* Of an INSERT … VALUES; 0: it takes its rows from a query. */
 static int64_t rows_given(const char *text)
 {
-	size_t length = strlen(text), at = 0;
+	struct slice sql = slice_str(text);
+	size_t at = 0;
 	int64_t rows = 0;
 	int depth = 0;
 	bool values = false;
 
 	for (;;) {
-		struct slice w = classify_token(text, length, &at);
+		struct slice w = token_next(sql, &at).text;
 		bool opens = w.n == 1 && *w.p == '(', closes = w.n == 1 && *w.p == ')';
 		if (w.n == 0 || (values && w.n > 1))
 			return rows;
@@ -121,7 +122,7 @@ static int64_t rows_given(const char *text)
 		rows += values && opens;
 		/* The rest of a row. */
 		for (depth += opens; depth > 0 && w.n;) {
-			w = classify_token(text, length, &at);
+			w = token_next(sql, &at).text;
 			depth += w.n == 1 && *w.p == '(';
 			depth -= w.n == 1 && *w.p == ')';
 		}

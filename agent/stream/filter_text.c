@@ -1,84 +1,32 @@
-/* filter_text(): a tokenizer that can only tell which table a DDL statement of SQLite is about. */
+/* filter_text(): tells which table a DDL statement of SQLite is about. */
 #include "agent/stream/filter.h"
 
-#include <ctype.h>
+#include "common/sql_token.h"
+
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #define WORD_MAX 512
 
 struct words {
-	const uint8_t *p, *end;
+	struct slice sql;
+	size_t at;
 };
 
-/* Spaces and comments. */
-static void skip_blank(struct words *w)
-{
-	while (w->p < w->end) {
-		size_t left = (size_t)(w->end - w->p);
-		if (isspace(*w->p)) {
-			w->p++;
-		} else if (left >= 2 && w->p[0] == '-' && w->p[1] == '-') {
-			while (w->p < w->end && *w->p != '\n')
-				w->p++;
-		} else if (left >= 2 && w->p[0] == '/' && w->p[1] == '*') {
-			w->p += 2;
-			while (w->p < w->end &&
-			       !(w->end - w->p >= 2 && w->p[0] == '*' && w->p[1] == '/'))
-				w->p++;
-			w->p += w->end - w->p >= 2 ? 2 : w->end - w->p;
-		} else {
-			return;
-		}
-	}
-}
-
-static bool is_word_byte(uint8_t c)
-{
-	return isalnum(c) || c == '_' || c == '$' || c >= 0x80;
-}
-
-/* "a ""b""" -> a "b" */
-static void take_quoted(struct words *w, char *ret_word, size_t size)
-{
-	uint8_t close = *w->p == '[' ? ']' : *w->p;
-	size_t n = 0;
-
-	for (w->p++; w->p < w->end; w->p++) {
-		if (*w->p == close) {
-			if (close == ']' || w->end - w->p < 2 || w->p[1] != close) {
-				w->p++;
-				break;
-			}
-			w->p++;
-		}
-		if (n + 1 < size)
-			ret_word[n++] = (char)*w->p;
-	}
-	ret_word[n] = 0;
-}
-
-/* Takes the next word, quoted name or sign; false: the end. */
+/* Takes the next word, quoted name or sign, cut to `size`; false: the end. */
 static bool next(struct words *w, char *ret_word, size_t size)
 {
-	size_t n = 0;
+	struct token t = token_next(w->sql, &w->at);
 
-	skip_blank(w);
-	if (w->p >= w->end)
+	if (t.kind == TOKEN_END)
 		return false;
-	if (strchr("\"'`[", *w->p)) {
-		take_quoted(w, ret_word, size);
-		return true;
-	}
-	if (!is_word_byte(*w->p)) {
-		ret_word[n++] = (char)*w->p++;
-	} else {
-		for (; w->p < w->end && is_word_byte(*w->p); w->p++) {
-			if (n + 1 < size)
-				ret_word[n++] = (char)*w->p;
-		}
-	}
-	ret_word[n] = 0;
+	bool quoted = t.kind == TOKEN_QUOTED || t.kind == TOKEN_STRING;
+	bool unterminated =
+		quoted && t.text.p[t.text.n - 1] != (t.text.p[0] == '[' ? ']' : t.text.p[0]);
+	if (unterminated || !token_name(t, true, ret_word, size))
+		snprintf(ret_word, size, "%.*s", (int)t.text.n - quoted,
+			 (const char *)t.text.p + quoted);
 	return true;
 }
 
@@ -241,7 +189,7 @@ static enum filter_outcome change(const struct stream_names *tables, struct word
 enum filter_outcome filter_text(const struct stream_names *tables, struct slice sql,
 				struct buf *own, struct slice *ret_sql)
 {
-	struct words w = {sql.p, sql.p + sql.n};
+	struct words w = {.sql = sql};
 
 	*ret_sql = sql;
 	if (accept(&w, "CREATE"))

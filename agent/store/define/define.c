@@ -4,9 +4,9 @@
 #include "agent/store/define/repeatable.h"
 #include "agent/store/define/replace.h"
 #include "agent/store/define/text.h"
-#include "agent/store/sqlite/classify.h"
 #include "agent/store/functions/zones.h"
 #include "common/mysql/zone_notes.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 #include <strings.h>
@@ -64,12 +64,11 @@ void define_send(struct run *run, const struct statement *st)
 /* Whether the text begins with these words; `second` may be NULL. */
 static bool has_words(const char *text, const char *first, const char *second)
 {
-	size_t n = strlen(text), at = 0;
-	struct slice a = classify_token(text, n, &at), b = classify_token(text, n, &at);
+	struct slice sql = slice_str(text);
+	size_t at = 0;
 
-	return a.n == strlen(first) && strncasecmp((const char *)a.p, first, a.n) == 0 &&
-	       (!second ||
-		(b.n == strlen(second) && strncasecmp((const char *)b.p, second, b.n) == 0));
+	return token_is_word(token_next(sql, &at), first) &&
+	       (!second || token_is_word(token_next(sql, &at), second));
 }
 
 static int run_schema_text(struct run *run, struct statement *st, struct err *e)

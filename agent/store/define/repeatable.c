@@ -1,7 +1,7 @@
 #include "agent/store/define/repeatable.h"
 
-#include "agent/store/sqlite/classify.h"
 #include "common/proto/record.h"
+#include "common/sql_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -110,13 +110,12 @@ static struct slice unquoted(struct slice token)
 
 /* Without a rowid of its own a row gets the next number, and so depends on the order in which rows
  * are read. `at` is behind the table's name. */
-static int check_rowid(struct run *run, const char *text, size_t at, struct slice table,
+static int check_rowid(struct run *run, struct slice sql, size_t at, struct slice table,
 		       struct err *e)
 {
-	size_t n = strlen(text);
 	struct schema_table *t = NULL;
 	struct record_table def;
-	struct slice word = classify_token(text, n, &at);
+	struct slice word = token_next(sql, &at).text;
 	char *name = sqlite3_mprintf("%.*s", (int)table.n, (const char *)table.p);
 	int code = name ? schema_table(&run->ns->schema, name, &t, e)
 			: err_set(e, ERR_NOMEM, "no memory to check a schema change");
@@ -126,7 +125,7 @@ static int check_rowid(struct run *run, const char *text, size_t at, struct slic
 		return code;
 	if (t && !t->refusal && record_table_decode(buf_slice(&t->definition), &def) &&
 	    same(word, "("))
-		while ((word = classify_token(text, n, &at)).n && !same(word, ")"))
+		while ((word = token_next(sql, &at).text).n && !same(word, ")"))
 			if (is_rowid(&def, unquoted(word)))
 				return 0;
 	return err_set(e, ERR_UNSUPPORTED,
@@ -137,26 +136,26 @@ static int check_rowid(struct run *run, const char *text, size_t at, struct slic
 int repeatable_check(struct run *run, const struct statement *st, struct err *e)
 {
 	const char *text = sqlite3_sql(st->stmt);
-	size_t n = strlen(text), at = 0;
-	struct slice word;
+	struct slice sql = slice_str(text), word;
+	size_t at = 0;
 	int code = check_program(run, text, e);
 
 	if (code)
 		return code;
 	if (st->columns_n)
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot return rows");
-	word = classify_token(text, n, &at);
+	word = token_next(sql, &at).text;
 	bool inserts = same(word, "INSERT");
 	if (!inserts && !same(word, "UPDATE") && !same(word, "DELETE"))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "only INSERT, UPDATE and DELETE can modify rows in a schema change");
-	word = classify_token(text, n, &at);
+	word = token_next(sql, &at).text;
 	bool skips = same(word, "OR");
 	if (inserts && !skips) {
-		word = classify_token(text, n, &at);
-		code = check_rowid(run, text, at, unquoted(word), e);
+		word = token_next(sql, &at).text;
+		code = check_rowid(run, sql, at, unquoted(word), e);
 	}
-	while (!code && !skips && (word = classify_token(text, n, &at)).n)
+	while (!code && !skips && (word = token_next(sql, &at).text).n)
 		skips = same(word, "CONFLICT");
 	return code || !skips
 		       ? code

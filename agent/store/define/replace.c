@@ -1,7 +1,7 @@
 #include "agent/store/define/replace.h"
 
 #include "agent/store/define/text.h"
-#include "agent/store/sqlite/classify.h"
+#include "common/sql_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -97,11 +97,11 @@ static int put_shape(struct connection *c, const char *table, struct buf *shape,
 /* The expressions of generated columns, whose values are stored or indexed: what follows AS. */
 static void put_generated(const char *sql, struct buf *shape)
 {
-	size_t n = strlen(sql), at = 0, depth = 0, from = 0;
-	struct slice word;
+	struct slice text = slice_str(sql), word;
+	size_t at = 0, depth = 0, from = 0;
 	bool as = false;
 
-	while ((word = classify_token(sql, n, &at)).n) {
+	while ((word = token_next(text, &at).text).n) {
 		bool opens = word.p[0] == '(';
 		if (opens && as && depth == 1)
 			from = depth + 1;

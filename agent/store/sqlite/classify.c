@@ -5,8 +5,8 @@
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/transaction/relations.h"
 #include "common/mysql/temporary.h"
+#include "common/sql_token.h"
 
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -329,92 +329,36 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 	}
 }
 
-static size_t skip_comment(const char *text, size_t n, size_t at)
-{
-	if (at + 1 < n && text[at] == '-' && text[at + 1] == '-') {
-		while (at < n && text[at] != '\n')
-			at++;
-	} else if (at + 1 < n && text[at] == '/' && text[at + 1] == '*') {
-		for (at += 2; at + 1 < n && !(text[at] == '*' && text[at + 1] == '/'); at++)
-			;
-		at += 2;
-	}
-	return at < n ? at : n;
-}
-
-static bool is_word(uint8_t first)
-{
-	return isalpha(first) || first == '_' || first >= 0x80;
-}
-
-struct slice classify_token(const char *text, size_t n, size_t *at)
-{
-	size_t i = *at, from;
-
-	do {
-		from = i;
-		while (i < n && isspace((unsigned char)text[i]))
-			i++;
-		i = skip_comment(text, n, i);
-	} while (i != from);
-	*at = n;
-	if (from == n)
-		return slice_of(NULL, 0);
-	char ch = text[i++];
-	if (ch == '\'' || ch == '"' || ch == '`' || ch == '[') {
-		char end = ch == '[' ? ']' : ch;
-		/* A doubled quote inside is read as two adjacent strings, which does not matter
-		 * here. */
-		while (i < n && text[i] != end)
-			i++;
-		i += i < n;
-	} else if (is_word((uint8_t)ch) || isdigit((unsigned char)ch) || strchr("@$:#", ch)) {
-		/* Includes numbers and parameters, whose letters are not words. */
-		while (i < n && (isalnum((unsigned char)text[i]) || text[i] == '_' ||
-				 text[i] == '$' || (unsigned char)text[i] >= 0x80))
-			i++;
-	}
-	*at = i;
-	return slice_of(text + from, i - from);
-}
-
-/* Returns the next word outside strings, quoted names and comments, and moves *at past it. */
-static struct slice next_word(const char *text, size_t n, size_t *at)
-{
-	struct slice token;
-
-	do
-		token = classify_token(text, n, at);
-	while (token.n && !is_word(token.p[0]));
-	return token;
-}
-
-static bool word_is(struct slice w, const char *keyword)
-{
-	return w.n == strlen(keyword) && strncasecmp((const char *)w.p, keyword, w.n) == 0;
-}
-
 bool classify_is_vacuum(const char *text, size_t n)
 {
 	size_t at = 0;
+	struct token t;
 
-	return word_is(next_word(text, n, &at), "VACUUM");
+	do
+		t = token_next(slice_of(text, n), &at);
+	while (t.kind != TOKEN_END && t.kind != TOKEN_WORD);
+	return token_is_word(t, "VACUUM");
 }
 
 static int check_keywords(struct statement *st, const char *text, size_t n, struct err *e)
 {
 	size_t at = 0;
-	struct slice w;
+	struct slice sql = slice_of(text, n);
+	struct token w;
 
-	while ((w = next_word(text, n, &at)).p) {
-		if (word_is(w, "ROLLBACK"))
+	while ((w = token_next(sql, &at)).kind != TOKEN_END) {
+		if (w.text.p[0] == '#') /* #name is a parameter */
+			token_next(sql, &at);
+		if (w.kind != TOKEN_WORD)
+			continue;
+		if (token_is_word(w, "ROLLBACK"))
 			return err_set(e, ERR_UNSUPPORTED,
 				       "OR ROLLBACK, ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are "
 				       "not supported: use ABORT, which fails the request (a name "
 				       "spelled rollback needs quotes)");
-		if (word_is(w, "FAIL"))
+		if (token_is_word(w, "FAIL"))
 			st->keeps = true;
-		st->replaces |= word_is(w, "REPLACE");
+		st->replaces |= token_is_word(w, "REPLACE");
 	}
 	return 0;
 }

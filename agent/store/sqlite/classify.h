@@ -41,10 +41,6 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 /* Whether the text's first keyword is VACUUM. Call it before preparing the text. */
 bool classify_is_vacuum(const char *text, size_t n);
 
-/* Returns the next word, number, quoted string or sign of a text, without the blanks and comments
- * before it, and moves *at past it. n 0: the end. */
-struct slice classify_token(const char *text, size_t n, size_t *at);
-
 /* Whether a name starts with drover_, in any case. */
 bool classify_reserved(const char *name);
 

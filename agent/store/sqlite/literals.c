@@ -56,14 +56,6 @@ static bool take(const struct token *t, uint8_t before, struct buf *values)
 	return true;
 }
 
-static bool is_any(const struct token *t, const char *const *words)
-{
-	for (; *words; words++)
-		if (token_is_word(*t, *words))
-			return true;
-	return false;
-}
-
 /* Does the text depend on the literals' spelling, or has it parameters already? */
 static bool excludes(const struct token *t, bool reads)
 {
@@ -73,7 +65,7 @@ static bool excludes(const struct token *t, bool reads)
 	if (t->kind == TOKEN_PARAM || token_is_char(*t, ';'))
 		return true;
 	return t->kind == TOKEN_WORD &&
-	       (is_any(t, words) || (reads && token_is_word(*t, "SELECT")));
+	       (token_is_any(*t, words) || (reads && token_is_word(*t, "SELECT")));
 }
 
 /* Where the tokens are. */
@@ -91,7 +83,7 @@ static bool calls(const struct token *before)
 					     "IS", "BY",  "VALUES", "FROM", "EXISTS", NULL};
 
 	return before->kind == TOKEN_QUOTED ||
-	       (before->kind == TOKEN_WORD && !is_any(before, others) &&
+	       (before->kind == TOKEN_WORD && !token_is_any(*before, others) &&
 		!(before->text.n > 3 && strncasecmp((const char *)before->text.p, "my_", 3) == 0));
 }
 
@@ -141,7 +133,7 @@ uint32_t literals_take(struct slice sql, struct buf *text, struct buf *values)
 	struct place place = {.before = t};
 	uint32_t n = 0;
 
-	if (sql.n > LITERALS_TEXT_MAX || !is_any(&t, verbs))
+	if (sql.n > LITERALS_TEXT_MAX || !token_is_any(t, verbs))
 		return 0;
 	for (; (t = token_next(sql, &at)).kind != TOKEN_END; move_on(&place, &t)) {
 		size_t from = (size_t)(t.text.p - sql.p);

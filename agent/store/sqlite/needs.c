@@ -24,13 +24,6 @@ static struct token ahead(const struct scan *s)
 	return token_peek(s->sql, s->at);
 }
 
-static bool is_one_of(struct token t, const char *const *words)
-{
-	while (*words && !token_is_word(t, *words))
-		words++;
-	return *words;
-}
-
 static bool take(struct scan *s, const char *word)
 {
 	bool found = token_is_word(s->t, word);
@@ -43,7 +36,7 @@ static bool take(struct scan *s, const char *word)
 /* Moves to the first of the words that is yet to come. */
 static bool find(struct scan *s, const char *const *words)
 {
-	while (s->t.kind != TOKEN_END && !is_one_of(s->t, words))
+	while (s->t.kind != TOKEN_END && !token_is_any(s->t, words))
 		advance(s);
 	return s->t.kind != TOKEN_END;
 }
@@ -139,10 +132,10 @@ static bool names_column(struct scan s)
 		bool blob = token_is_word(t, "x") && s.t.kind == TOKEN_STRING;
 		bool name = t.kind == TOKEN_QUOTED || (t.kind == TOKEN_WORD && !blob) ||
 			    (t.kind == TOKEN_STRING && token_is_char(s.t, '.'));
-		if (name && !target && !token_is_char(s.t, '(') && !is_one_of(t, reserved))
+		if (name && !target && !token_is_char(s.t, '(') && !token_is_any(t, reserved))
 			return true;
 		depth += token_is_char(t, '(') - token_is_char(t, ')');
-		if (depth == 0 && is_one_of(t, WORDS("SET", "WHERE", "LIMIT")))
+		if (depth == 0 && token_is_any(t, WORDS("SET", "WHERE", "LIMIT")))
 			assigns = token_is_word(t, "SET");
 		target =
 			assigns && depth == 0 && (token_is_word(t, "SET") || token_is_char(t, ','));
@@ -248,7 +241,7 @@ static uint32_t of_statement(const struct statement *st)
 	if (st->kind == STATEMENT_SETTING)
 		return PRIVILEGE_ALTER;
 	/* Also DROP … IF EXISTS with nothing to drop, which is no schema change for SQLite. */
-	if (st->kind == STATEMENT_SCHEMA || is_one_of(s.t, WORDS("CREATE", "DROP", "ALTER")))
+	if (st->kind == STATEMENT_SCHEMA || token_is_any(s.t, WORDS("CREATE", "DROP", "ALTER")))
 		return needs | of_schema(s);
 	if (st->kind == STATEMENT_WRITE && of_verbs(s))
 		return needs | of_change(s, st->reads_rows);

@@ -4,8 +4,8 @@
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/literals.h"
+#include "common/sql_token.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -132,23 +132,15 @@ void statement_script_done(struct statement_script *s)
 	buf_done(&s->literals);
 }
 
-bool statement_blank(const char *text)
+bool statement_blank(struct slice sql)
 {
-	for (;;) {
-		if (isspace((unsigned char)*text) || *text == ';') {
-			text++;
-		} else if (text[0] == '-' && text[1] == '-') {
-			while (*text && *text != '\n')
-				text++;
-		} else if (text[0] == '/' && text[1] == '*') {
-			const char *end = strstr(text + 2, "*/");
-			if (!end)
-				return true;
-			text = end + 2;
-		} else {
-			return *text == 0;
-		}
-	}
+	size_t at = 0;
+	struct token t;
+
+	do
+		t = token_next(sql, &at);
+	while (token_is_char(t, ';'));
+	return t.kind == TOKEN_END;
 }
 
 /* SQLite rejects `INT NOT NULL AUTO_INCREMENT` as a syntax error in any table, so it is translated
@@ -254,7 +246,7 @@ static int prepare_next(struct connection *c, struct statement_script *s, uint64
 		if (code)
 			return code;
 	}
-	if (!st || statement_blank(s->copy + s->at)) {
+	if (!st || statement_blank(slice_of(s->copy + s->at, s->text.n - s->at))) {
 		s->ended = true;
 		if (st && whole && s->base == 0) {
 			st->text = s->copy;

@@ -104,6 +104,6 @@ int statement_bind(struct connection *c, struct statement *st, struct rd params,
 		   struct err *e);
 
 /* Whether the text holds only blanks, semicolons and comments. */
-bool statement_blank(const char *text);
+bool statement_blank(struct slice sql);
 
 #endif

@@ -4,11 +4,10 @@
 #include "agent/store/transaction/held.h"
 #include "agent/store/transaction/relations.h"
 #include "agent/store/transaction/steps.h"
+#include "common/sql_token.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define TABLES_MAX 64
 
@@ -20,75 +19,32 @@ struct query {
 	bool limited; /* has a LIMIT: the selected columns may decide which rows remain */
 };
 
-/* Skips a quoted name or text, or a comment, that begins at i. */
-static size_t skip_quoted(const char *s, size_t n, size_t i)
-{
-	char end = s[i] == '[' ? ']' : s[i];
-
-	if (s[i] == '-' && i + 1 < n && s[i + 1] == '-') {
-		while (i < n && s[i] != '\n')
-			i++;
-		return i;
-	}
-	if (s[i] == '/' && i + 1 < n && s[i + 1] == '*') {
-		const char *at = memmem(s + i + 2, n - i - 2, "*/", 2);
-		return at ? (size_t)(at - s) + 2 : n;
-	}
-	if (!strchr("'\"`[", s[i]))
-		return i;
-	while (++i < n && s[i] != end)
-		;
-	return i < n ? i + 1 : n;
-}
-
-static bool one_of(const char *word, size_t n, const char *const *list)
-{
-	for (; *list; list++)
-		if (strlen(*list) == n && strncasecmp(*list, word, n) == 0)
-			return true;
-	return false;
-}
-
 /* Returns the position of FROM in a simple "SELECT … FROM" query; 0: the query cannot be rewritten
  * to return rowids. */
 static size_t find_from(struct slice text, bool *ret_limited)
 {
 	static const char *const others[] = {"WITH",	  "DISTINCT", "GROUP",	"UNION", "EXCEPT",
 					     "INTERSECT", "VALUES",   "WINDOW", NULL};
-	const char *s = (const char *)text.p;
-	size_t from = 0, after = 0; /* of FROM, and of the first non-blank after it */
+	size_t at = 0, from = 0;
 	int depth = 0;
 
-	for (size_t i = 0; i < text.n;) {
-		size_t next = skip_quoted(s, text.n, i);
-		if (next > i) {
-			after = from && i == after ? next : after;
-			i = next;
-			continue;
-		}
+	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;) {
 		/* Parameters are numbered from the start of the text. One before FROM would be
 		 * missing in the rewritten query. */
-		if (!from && strchr("?:@$", s[i]))
+		if (!from && t.kind == TOKEN_PARAM)
 			return 0;
-		/* A subquery may have a column with the rowid's name. */
-		if (s[i] == '(' && from && i == after)
-			return 0;
-		depth += (s[i] == '(') - (s[i] == ')');
-		while (next < text.n && (isalnum((unsigned char)s[next]) || s[next] == '_'))
-			next++;
-		if (next == i) {
-			after += i == after && isspace((unsigned char)s[i]);
-			i++;
+		depth += token_is_char(t, '(') - token_is_char(t, ')');
+		if (depth != 0)
 			continue;
-		}
-		if (depth == 0 && one_of(s + i, next - i, others))
+		if (token_is_any(t, others))
 			return 0;
-		if (depth == 0 && !from && next - i == 4 && strncasecmp(s + i, "FROM", 4) == 0) {
-			from = i;
-			after = next;
+		if (!from && token_is_word(t, "FROM")) {
+			/* A subquery may have a column with the rowid's name. */
+			if (token_is_char(token_peek(text, at), '('))
+				return 0;
+			from = (size_t)(t.text.p - text.p);
 		}
-		*ret_limited |= depth == 0 && next - i == 5 && strncasecmp(s + i, "LIMIT", 5) == 0;
-		i = next;
+		*ret_limited |= token_is_word(t, "LIMIT");
 	}
 	return from;
 }
@@ -244,10 +200,11 @@ int locking_take(struct transaction *t, const struct sql_request *q, struct err 
 			code = err_set(e, ERR_NOMEM, "no memory for a query");
 		else if (sqlite3_prepare_v2(c->db, text, -1, &stmt, &tail) == SQLITE_OK && stmt &&
 			 sqlite3_stmt_readonly(stmt) && sqlite3_column_count(stmt) > 0)
-			code = statement_blank(tail) ? take_query(t, q->client, &s, text, e)
-						     : err_set(e, ERR_UNSUPPORTED,
-							       "a locking query must be sent as a "
-							       "single statement");
+			code = statement_blank(slice_str(tail))
+				       ? take_query(t, q->client, &s, text, e)
+				       : err_set(e, ERR_UNSUPPORTED,
+						 "a locking query must be sent as a "
+						 "single statement");
 		sqlite3_finalize(stmt);
 		free(text);
 	}
