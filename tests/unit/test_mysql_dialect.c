@@ -1,67 +1,13 @@
 /* What statements become while some of a cluster's nodes are of release 0.1.0, and SQLite's own
  * SQL: most of it is shown by what it does in a database. */
-#include "agent/planner/planner.h"
 #include "agent/planner/translate/translate.h"
-#include "agent/store/functions/functions.h"
+#include "tests/unit/plan_kit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
-#include <stdlib.h>
 #include <string.h>
-
-struct session {
-	struct variables variables;
-	struct plan_session context;
-	struct catalog *catalog;
-	bool known; /* the catalog is of this statement */
-	sqlite3 *db;
-};
-
-static const char *databases(void *ctx, size_t i)
-{
-	static const char *const names[] = {"main", "shop"};
-
-	(void)ctx;
-	return i < 2 ? names[i] : NULL;
-}
-
-static int open_session(void **state)
-{
-	struct session *s = calloc(1, sizeof *s);
-
-	variables_init(&s->variables);
-	s->context = (struct plan_session){.database = "main",
-					   .cipher = "",
-					   .user = "me@localhost",
-					   .connection = 7,
-					   .last_id = 42,
-					   .variables = &s->variables,
-					   .databases = databases};
-	*state = s;
-	return sqlite3_open(":memory:", &s->db) || functions_register(s->db, NULL);
-}
-
-static int close_session(void **state)
-{
-	struct session *s = *state;
-
-	variables_done(&s->variables);
-	catalog_free(s->catalog);
-	sqlite3_close(s->db);
-	free(s);
-	return 0;
-}
-
-static void append_row(sqlite3_stmt *stmt, struct buf *ret_rows)
-{
-	for (int i = 0; i < sqlite3_column_count(stmt); i++) {
-		const char *text = (const char *)sqlite3_column_text(stmt, i);
-		buf_printf(ret_rows, "%s%s", i ? "," : "", text ? text : "NULL");
-	}
-	buf_append(ret_rows, ";", 1);
-}
 
 static void run_one(struct session *s, struct slice sql, struct buf *ret_rows)
 {
@@ -71,7 +17,7 @@ static void run_one(struct session *s, struct slice sql, struct buf *ret_rows)
 		sqlite3_stmt *stmt = NULL;
 		int rc = sqlite3_prepare_v2(s->db, p, (int)(end - p), &stmt, &p);
 		while (rc == SQLITE_OK && stmt && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-			append_row(stmt, ret_rows);
+			plan_kit_append_row(stmt, ret_rows);
 			rc = SQLITE_OK;
 		}
 		if (rc != SQLITE_OK && rc != SQLITE_DONE)
@@ -83,56 +29,10 @@ static void run_one(struct session *s, struct slice sql, struct buf *ret_rows)
 	}
 }
 
-static struct value value_of(sqlite3_stmt *stmt, int i)
-{
-	switch (sqlite3_column_type(stmt, i)) {
-	case SQLITE_INTEGER:
-		return value_int(sqlite3_column_int64(stmt, i));
-	case SQLITE_TEXT:
-		return value_text(slice_str((const char *)sqlite3_column_text(stmt, i)));
-	default:
-		return value_null();
-	}
-}
-
-/* The tables that there are now. */
-static const struct catalog *catalog_now(void *ctx, const char *database)
-{
-	struct session *s = ctx;
-	struct sql_rows_writer w;
-	sqlite3_stmt *stmt;
-	struct buf rows;
-	uint64_t n = 0;
-	struct err e;
-
-	if (s->known)
-		return s->catalog;
-	s->known = true;
-	buf_init(&rows, 1 << 20);
-	assert_int_equal(sqlite3_prepare_v2(s->db, CATALOG_SQL, -1, &stmt, NULL), SQLITE_OK);
-	sql_rows_begin(&w, &rows, CATALOG_COLUMNS);
-	for (int i = 0; i < CATALOG_COLUMNS; i++)
-		sql_rows_column(&w, sqlite3_column_name(stmt, i), "");
-	for (; sqlite3_step(stmt) == SQLITE_ROW; n++)
-		for (int i = 0; i < CATALOG_COLUMNS; i++) {
-			struct value v = value_of(stmt, i);
-			value_put(&rows, &v);
-		}
-	sql_rows_end(&w, n, false);
-	sqlite3_finalize(stmt);
-	struct sql_answer answer = {.results_n = 1, .results = buf_slice(&rows)};
-	catalog_free(s->catalog);
-	s->catalog = NULL;
-	if (catalog_new(&s->catalog, database, &answer, &e))
-		fail_msg("%s", e.text);
-	buf_done(&rows);
-	return s->catalog;
-}
-
 /* As plans.c does. */
 static int translate(struct session *s, struct plan *d, struct lexer *l, struct err *e)
 {
-	struct plan_context c = {.session = &s->context, .catalog = catalog_now, .ctx = s};
+	struct plan_context c = {.session = &s->context, .catalog = plan_kit_catalog, .ctx = s};
 	size_t end = 0;
 
 	s->known = false;
@@ -425,7 +325,7 @@ static void frames_reach_over_days(void **state)
 
 int main(void)
 {
-#define TEST(f) cmocka_unit_test_setup_teardown(f, open_session, close_session)
+#define TEST(f) cmocka_unit_test_setup_teardown(f, plan_kit_open, plan_kit_close)
 	const struct CMUnitTest tests[] = {
 		TEST(mysql_s_expressions_mean_the_same),
 		TEST(frames_reach_over_days),
