@@ -275,8 +275,8 @@ static bool choose(struct emit *m, struct slice database)
 static void refuse_partial(struct emit *m, const struct catalog *c)
 {
 	emit_fail(m, 1104, "42000",
-		  "The tables of database '%s' have more columns and keys than rows in agent.ini "
-		  "allows to read; raise that limit",
+		  "The tables of database '%s' have more columns and keys than one result may have "
+		  "rows; raise [limits] rows in agent.ini",
 		  c->database);
 }
 

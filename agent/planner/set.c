@@ -166,8 +166,8 @@ void plan_set(struct emit *m, const struct ast *x)
 			isolation(m, one);
 		else
 			emit_fail(m, 1235, "42000",
-				  "This version of drover doesn't yet support 'SET STATEMENT in "
-				  "another one'");
+				  "This version of drover doesn't yet support 'nested SET "
+				  "STATEMENT'");
 	}
 	emit_end_statement(m);
 }
@@ -208,7 +208,7 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 		    one->first->word || one->first->first)
 			return my_refuse(e, 1064, "42000",
 					 "You have an error in your SQL syntax: SET STATEMENT "
-					 "takes the names of settings");
+					 "takes names of system variables");
 		struct slice name = one->first->text;
 		for (size_t i = 0; i < sizeof of_session / sizeof of_session[0]; i++)
 			if (my_name_eq(name, slice_str(of_session[i])))

@@ -24,7 +24,7 @@ done
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/large.py" $((base + 3)) "${MARIADB##*:}" 2>&1)" end \
 	'and those of long lists, deep chains and wide tables'
 like "$(client $((base + 3)) 2>&1 <<<"SELECT FIELD($(seq -s, 16001))" | tail -n 1)" \
-	'ERROR 1104 .*16001 arguments, and may have 16000' 'a list that is too long is refused'
+	'ERROR 1104 .*16001 arguments; the limit is 16000' 'a list that is too long is refused'
 
 like "$(client $((base + 3)) -e 'SELECT CRC32(1), ST_X(1)' 2>&1)" "ERROR 1235 .*'ST_X\(\)'" \
 	'a function that is missing is named, and no other'

@@ -112,6 +112,6 @@ views='CREATE TABLE v0 (a INT)'
 for i in {1..15}; do
 	views+="; CREATE VIEW v$i AS SELECT x.a FROM v$((i - 1)) x, v$((i - 1)) y"
 done
-like "$(m "$views")" 'name too many others' 'views that double are refused'
+like "$(m "$views")" 'reference too many other views' 'views that double are refused'
 
 finish

@@ -408,8 +408,8 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 		if (!is_word(text, s->fallback, strlen(s->fallback)) &&
 		    !(v->type == VALUE_INT && is_number_of(s->fallback, v->i)))
 			return err_set(e, ERR_REFUSED,
-				       "#1235/42000 This version of drover doesn't yet support "
-				       "another %s than '%s'",
+				       "#1235/42000 This version of drover doesn't yet support %s "
+				       "other than '%s'",
 				       s->name, s->fallback);
 		buf_printf(to, "%s", s->fallback);
 		return 0;

@@ -186,7 +186,7 @@ static void put_text(struct buf *b, const struct value *value)
 
 static int too_long(struct err *e)
 {
-	return err_set(e, ERR_LIMIT, "#1105/HY000 a variable's value has at most %d bytes",
+	return err_set(e, ERR_LIMIT, "#1105/HY000 a variable's value is limited to %d bytes",
 		       VARIABLE_BYTES_MAX);
 }
 
@@ -198,7 +198,7 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 	struct buf text;
 
 	if (!one && !(one = add(v, name)))
-		return err_set(e, ERR_LIMIT, "#1105/HY000 a session has at most %d variables",
+		return err_set(e, ERR_LIMIT, "#1105/HY000 a session is limited to %d variables",
 			       VARIABLES_MAX);
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	buf_append(&text, value.p, value.n);

@@ -52,8 +52,8 @@ void alter_adopt(struct emit *m, struct alteration *a)
 static void refuse(struct emit *m, const char *what)
 {
 	emit_fail(m, 1235, "42000",
-		  "This version of drover doesn't yet support '%s of a table by SQLite's rules'; "
-		  "add FORCE to ALTER TABLE, and it becomes one by MySQL's",
+		  "This version of drover doesn't yet support '%s in a table that follows SQLite's "
+		  "rules'; add FORCE to ALTER TABLE to convert it to MySQL's",
 		  what);
 }
 
@@ -101,7 +101,7 @@ static void add_column(struct emit *m, const struct alteration *a, uint32_t i)
 	bool empty = c->flags & MY_NOT_NULL && !(c->flags & MY_HAS_DEFAULT);
 
 	if (c->type.base == MY_DOUBLE && is_strict(a->old->sql))
-		refuse(m, "a DOUBLE among the STRICT columns");
+		refuse(m, "a DOUBLE column with STRICT");
 	begin(m, a, " ADD COLUMN ");
 	define_column(m, &a->now, c);
 	/* What MySQL gives the rows that are there. */
@@ -147,7 +147,7 @@ void alter_in_place(struct emit *m, const struct alteration *a, struct slice to)
 
 	if (now->foreigns_n != was->foreigns_n || now->checks_n != was->checks_n ||
 	    primary != (now->keys_n && now->keys[0].kind == MY_PRIMARY))
-		refuse(m, "another PRIMARY KEY, FOREIGN KEY or CHECK");
+		refuse(m, "changing PRIMARY KEY, FOREIGN KEY or CHECK");
 	for (uint32_t i = 0; i < was->keys_n; i++)
 		if (!my_table_key(now, was->keys[i].name))
 			drop_key(m, a, &was->keys[i]);

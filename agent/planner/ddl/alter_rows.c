@@ -65,7 +65,7 @@ static void put_calculated(struct emit *m, const struct my_table *t, const struc
 	else if (x && function_is_random(x))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'new columns with random "
-			  "values', as '%.*s' has",
+			  "values' (column '%.*s')",
 			  (int)c->name.n, (const char *)c->name.p);
 	else
 		emit_default(m, t, c);

@@ -214,7 +214,7 @@ static void put_generated(struct emit *m, const struct my_table *t, const struct
 	if (!define_expression(m, t, c->generated, false))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'generated columns that use "
-			  "functions which SQLite lacks', as '%.*s' does",
+			  "functions which SQLite lacks' (column '%.*s')",
 			  (int)c->name.n, (const char *)c->name.p);
 	put_form(m, at, c->type);
 	emit_put(m, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");

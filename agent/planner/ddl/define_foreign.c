@@ -70,11 +70,10 @@ static void check(struct emit *m, const struct my_table *t, const struct my_tabl
 	if (!found)
 		refuse(m, t);
 	else if (!unique)
-		emit_fail(
-			m, 1235, "42000",
-			"This version of drover doesn't yet support 'foreign keys to columns that "
-			"are not unique': make a unique key of them in '%.*s'",
-			(int)f->table.n, (const char *)f->table.p);
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'foreign keys to columns "
+			  "that are not unique': add a unique key on them in '%.*s'",
+			  (int)f->table.n, (const char *)f->table.p);
 }
 
 void define_complete_references(struct emit *m, const struct catalog *c, const struct ast *x)

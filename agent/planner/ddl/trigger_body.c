@@ -72,7 +72,7 @@ static struct local *find(struct body *b, struct slice name, uint32_t column)
 static struct local *declare(struct body *b, struct slice name, uint32_t column, struct slice value)
 {
 	if (b->locals_n == LOCALS_MAX) {
-		refuse(b->m, "so many variables");
+		refuse(b->m, "this many variables");
 		return NULL;
 	}
 	b->locals[b->locals_n] = (struct local){name, column, value};
@@ -137,7 +137,7 @@ static struct slice value_of_variable(struct body *b, const struct ast *x)
 
 	if (v)
 		return v->value;
-	refuse(b->m, "variables of the session");
+	refuse(b->m, "session variables");
 	return (struct slice){0};
 }
 
@@ -277,7 +277,7 @@ static void put_set(struct body *b, const struct ast *x, struct slice when)
 		}
 		bool of_new = column && column->kind == AST_COLUMN && is_row(column, "NEW");
 		if (!column || column->kind != AST_COLUMN || (!of_new && column->first)) {
-			refuse(b->m, "SET of a variable of the session");
+			refuse(b->m, "SET of a session variable");
 			return;
 		}
 		uint32_t i = of_new ? my_table_column(b->t, column->text) : 0;

@@ -213,7 +213,8 @@ void emit_view(struct emit *m, const struct my_table *view, struct plan_columns 
 		return;
 	}
 	if (m->views_n++ == VIEWS_ALL_MAX) {
-		m->rc = err_set(m->e, ERR_LIMIT, "the statement's views name too many others");
+		m->rc = err_set(m->e, ERR_LIMIT,
+				"the statement's views reference too many other views");
 		return;
 	}
 	emit_put(m, "(");

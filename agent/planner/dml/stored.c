@@ -445,7 +445,9 @@ static void put_expression(struct emit *m, const struct my_table *t, const struc
 	int rc = parse_statement(slice_of(text, n + 7), &o, &at, m->memory, &x, m->e);
 	const struct ast *items = rc == 1 ? ast_find(x, AST_ITEMS) : NULL;
 	if (!items || !items->first)
-		m->rc = rc < 0 ? rc : err_set(m->e, ERR_CORRUPT, "a default value is not sound");
+		m->rc = rc < 0 ? rc
+			       : err_set(m->e, ERR_CORRUPT,
+					 "a stored default value cannot be parsed");
 	else
 		emit_stored(m, items->first, t, column, 0);
 }

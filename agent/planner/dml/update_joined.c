@@ -41,7 +41,7 @@ static void add_target(struct emit *m, struct targets *t, struct scope_table *ta
 	else if (!table || !table->columns_n || !table->columns[0].column)
 		emit_uncovered(m); /* no table of ours */
 	else if (t->n == TARGETS_MAX)
-		m->rc = err_set(m->e, ERR_LIMIT, "a statement changes at most %d tables",
+		m->rc = err_set(m->e, ERR_LIMIT, "a statement can change at most %d tables",
 				TARGETS_MAX);
 	else
 		t->tables[t->n++] = table;

@@ -237,7 +237,7 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	}
 	emit_put(m, ")");
 	if (keys > KEYS_MAX)
-		emit_fail(m, 1235, "42000", "GROUP_CONCAT sorts by at most %d values", KEYS_MAX);
+		emit_fail(m, 1235, "42000", "GROUP_CONCAT can sort by at most %d values", KEYS_MAX);
 	return t;
 }
 

@@ -10,7 +10,7 @@ _Static_assert(MANY_MAX <= ARGUMENTS_MAX * ARGUMENTS_MAX, "two levels hold them 
 void call_many_before(struct emit *m, unsigned place, unsigned n)
 {
 	if (n > MANY_MAX && emit_ok(m))
-		m->rc = err_set(m->e, ERR_LIMIT, "a function has %u arguments, and may have %d", n,
+		m->rc = err_set(m->e, ERR_LIMIT, "a function has %u arguments; the limit is %d", n,
 				MANY_MAX);
 	if (n > ARGUMENTS_MAX && place % ARGUMENTS_MAX == 0)
 		emit_put(m, place ? "),my_many(" : "my_many(my_many(");

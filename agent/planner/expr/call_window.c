@@ -216,8 +216,8 @@ static struct typed percentile(struct emit *m, const struct ast *call, const str
 	if (!first || !window || ast_find(window, AST_ORDER) || ast_find(window, AST_FRAME) ||
 	    first->next != order || (!median && (!order || order->first->next))) {
 		emit_fail(m, 1064, "42000",
-			  "You have an error in your SQL syntax: a percentile is of one value, and "
-			  "its window has PARTITION BY only");
+			  "You have an error in your SQL syntax: a percentile takes one value, and "
+			  "its window may only have PARTITION BY");
 		return typed_of(MY_UNKNOWN);
 	}
 	const struct ast *x = median ? first : order->first->first;

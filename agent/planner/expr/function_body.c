@@ -492,8 +492,8 @@ static bool needs_row(struct turning *a, const struct known *k)
 		return true;
 	if (a->m->inlined >= AGGREGATES_DEPTH_MAX)
 		emit_fail(a->m, 1235, "42000",
-			  "This version of drover doesn't yet support 'aggregates in so many "
-			  "functions'");
+			  "This version of drover doesn't yet support 'aggregates in such deeply "
+			  "nested functions'");
 	return false;
 }
 

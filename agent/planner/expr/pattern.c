@@ -87,7 +87,7 @@ static struct typed put_pair(struct emit *m, const struct ast *call, const struc
 
 	if (how && how->kind != AST_TEXT)
 		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'a match type that is no "
+			  "This version of drover doesn't yet support 'a match type that is not a "
 			  "literal'");
 	for (size_t i = 0; how && i < how->text.n; i++) {
 		uint8_t c = how->text.p[i];

@@ -68,7 +68,8 @@ static void find(struct emit *m, const struct ast *x)
 	if (target && !(is_id(target) && !is_statement_of_ids(m)) &&
 	    place_of(m, target) == UINT32_MAX) {
 		if (m->assigned_n == ASSIGNED_MAX) {
-			m->rc = err_set(m->e, ERR_LIMIT, "a statement assigns at most %d variables",
+			m->rc = err_set(m->e, ERR_LIMIT,
+					"a statement can assign at most %d variables",
 					ASSIGNED_MAX);
 			return;
 		}

@@ -7,7 +7,7 @@ static struct ast *new_node(struct parser *p, enum ast_kind kind)
 	struct ast *n = p->rc ? &p->lost : ast_allocate(p->memory, sizeof *n);
 
 	if (!n) {
-		parse_too_much(p, "there is no memory for it");
+		parse_too_much(p, "out of memory");
 		p->rc = ERR_NOMEM;
 		n = &p->lost;
 	} else if (++p->memory->nodes_n > AST_NODES_MAX) {
@@ -85,7 +85,7 @@ struct slice parse_content(struct parser *p)
 	if (escaped && !p->rc) {
 		uint8_t *to = ast_allocate(p->memory, text.n);
 		if (!to)
-			parse_too_much(p, "there is no memory for it");
+			parse_too_much(p, "out of memory");
 		else
 			text = slice_of(to, my_token_unescape(&p->s, &p->tok, to));
 	}

@@ -247,7 +247,7 @@ static void write_union(struct emit *m, const struct ast *x, const struct wish *
 
 	if (converts && emit_ok(m) && m->again++ >= AGAIN_MAX)
 		m->rc = err_set(m->e, ERR_LIMIT,
-				"the statement has too many UNIONs of other types");
+				"the statement has too many UNIONs that need type conversion");
 	else if (converts && emit_ok(m)) {
 		struct my_type *types = emit_memory(m, all->n * sizeof *types);
 		struct wish again = *w;

@@ -19,7 +19,7 @@ struct code_step *making_add(struct making *a, enum code_kind kind, const struct
 bool making_has_room(struct making *a, uint32_t n)
 {
 	if (n == CODE_NAMES_MAX && !a->rc)
-		a->rc = err_set(a->e, ERR_LIMIT, "the routine declares too much");
+		a->rc = err_set(a->e, ERR_LIMIT, "the routine has too many declarations");
 	return !a->rc;
 }
 
@@ -28,9 +28,7 @@ const struct ast *code_into(const struct ast *x)
 	if (x->kind == AST_SET) /* SET STATEMENT … FOR SELECT */
 		for (x = x->first; x->next;)
 			x = x->next;
-	const struct ast *into = ast_is_query(x)
-					 ? ast_find(x, AST_INTO)
-					 : NULL;
+	const struct ast *into = ast_is_query(x) ? ast_find(x, AST_INTO) : NULL;
 
 	return into && !into->word ? into : NULL;
 }

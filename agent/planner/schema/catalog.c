@@ -104,7 +104,7 @@ static int take_rows(struct catalog *c, const struct sql_result *r, struct err *
 	c->indexes = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->indexes);
 	if (!p.names || !c->tables || !c->indexes || !c->triggers || !c->routines) {
 		free(p.names);
-		return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
+		return err_set(e, ERR_NOMEM, "no memory for the table definitions");
 	}
 	for (uint64_t i = 0; i <= r->rows_n && !rc; i++) {
 		struct value v[CATALOG_COLUMNS] = {0};
@@ -167,7 +167,7 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 	struct sql_result r;
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
+		return err_set(e, ERR_NOMEM, "no memory for the table definitions");
 	strncpy(c->database, database, sizeof c->database - 1);
 	c->collation = COLLATION_UTF8MB4_BIN;
 	c->group = answer->group;
@@ -176,7 +176,7 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 	int rc = sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS &&
 				 r.columns_n == CATALOG_COLUMNS
 			 ? take_rows(c, &r, e)
-			 : err_set(e, ERR_PROTOCOL, "the tables' definitions cannot be read");
+			 : err_set(e, ERR_PROTOCOL, "the table definitions cannot be read");
 	if (rc < 0) {
 		catalog_free(c);
 		return rc;

@@ -266,7 +266,7 @@ static void fit_keys(struct catalog_table *c)
 			}
 		}
 		if (odd)
-			c->lacks = "an index on expressions or on some of its rows";
+			c->lacks = "an expression index or a partial index";
 		else
 			t->keys[n++] = *key;
 	}
@@ -332,7 +332,7 @@ static void add_checks(struct catalog_table *c, struct ast_memory *memory)
 		if (depth || is_of_enum(t, text))
 			continue;
 		if (t->checks_n == CHECKS_MAX || !parses(text, memory))
-			c->lacks = "a CHECK that is not MySQL's SQL";
+			c->lacks = "a CHECK that is not valid in MySQL";
 		else
 			t->checks[t->checks_n++] = (struct my_check){.expression = text};
 	}
@@ -362,10 +362,10 @@ static int read_columns(struct catalog_table *c, struct rd rows, uint32_t n,
 			c->lacks = "generated columns";
 		else if (r.v[4].type == VALUE_TEXT && !(column->flags & MY_HAS_DEFAULT) &&
 			 !my_name_eq(r.v[4].s, slice_str("NULL")))
-			c->lacks = "a default value that is not MySQL's SQL";
+			c->lacks = "a default value that is not valid in MySQL";
 	}
 	if (about & VIRTUAL)
-		c->lacks = "rows that a module of SQLite has";
+		c->lacks = "a virtual table module";
 	c->keyed = about & KEYED;
 	c->numbers = !indexed && !c->keyed;
 	return about & COUNTS ? 1 : 0;
@@ -386,7 +386,7 @@ int catalog_older(struct catalog_table *c, struct rd rows, uint32_t n, struct as
 	bool room = parts && columns && to && t->columns && t->keys && t->foreigns;
 	int counts = room ? read_columns(c, rows, n, memory) : ERR_NOMEM;
 	if (counts < 0)
-		return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
+		return err_set(e, ERR_NOMEM, "no memory for the table definitions");
 	add_primary(t, rows, n, parts);
 	c->numbers = c->numbers && t->keys_n && t->keys[0].parts_n == 1;
 	if (counts && c->numbers)
@@ -403,7 +403,7 @@ int catalog_older(struct catalog_table *c, struct rd rows, uint32_t n, struct as
 	add_checks(c, memory);
 	int rc = my_table_finish(t, memory, e);
 	if (rc && rc != ERR_NOMEM) {
-		c->lacks = "names that MySQL does not have twice";
+		c->lacks = "duplicate names that MySQL does not allow";
 		t->keys_n = t->foreigns_n = t->checks_n = 0;
 		rc = my_table_finish(t, memory, e);
 	}

@@ -162,7 +162,7 @@ struct my_foreign *draft_add_foreign(struct draft *d)
 struct my_check *draft_add_check(struct draft *d)
 {
 	if (d->t.checks_n >= TABLE_CHECKS_MAX)
-		draft_refuse(d, 4025, "HY000", "Too many checks; a table may have %u",
+		draft_refuse(d, 4025, "HY000", "Too many CHECK constraints; the limit is %u",
 			     TABLE_CHECKS_MAX);
 	d->t.checks = grown(d, d->t.checks, d->t.checks_n, &d->checks_room, sizeof *d->t.checks);
 	if (d->rc)
