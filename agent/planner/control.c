@@ -4,7 +4,6 @@
 #include "common/mysql/number.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static void take_database(struct emit *m, struct slice name)

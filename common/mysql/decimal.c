@@ -1,7 +1,6 @@
 #include "common/mysql/decimal.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "common/mysql/stored.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,6 @@
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 
-#include <string.h>
-
 static bool same_kind(struct my_type a, struct my_type b)
 {
 	return a.base == b.base && a.is_unsigned == b.is_unsigned;

@@ -3,8 +3,6 @@
 #include "agent/planner/ddl/define.h"
 #include "common/mysql/stored.h"
 
-#include <string.h>
-
 static bool folds(struct my_type t)
 {
 	const struct my_collation *c = collation_of(t.collation);

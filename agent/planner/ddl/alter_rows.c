@@ -9,7 +9,6 @@
 #include "common/mysql/stored.h"
 
 #include <sodium.h>
-#include <string.h>
 
 /* The name that SQLite's row numbers have beside these columns; NULL: all are taken. */
 static const char *rowid_name(const struct my_table *t)

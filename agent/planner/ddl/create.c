@@ -3,8 +3,6 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/drop.h"
 
-#include <string.h>
-
 /* As the other table, but without its foreign keys and numbers. */
 static bool like(struct emit *m, const struct ast *x, struct slice name, struct my_table *ret_table)
 {

@@ -4,8 +4,6 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/query/queries.h"
 
-#include <string.h>
-
 /* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
 static struct my_type storable(struct my_type t)
 {

@@ -1,8 +1,6 @@
 #include "agent/planner/ddl/database.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 /* information_schema is there, and nobody's to change. */
 static bool take_name(struct emit *m, struct slice name)

@@ -4,7 +4,6 @@
 #include "agent/planner/ddl/routine.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define NAMES_BYTES_MAX 400 /* of those that an error lists */
 

@@ -6,7 +6,6 @@
 #include "agent/planner/query/queries.h"
 
 #include <ctype.h>
-#include <string.h>
 
 struct plain_text {
 	struct emit *m;

@@ -3,8 +3,6 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/query/spelling.h"
 
-#include <string.h>
-
 bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, struct slice alias)
 {
 	*c = (struct changed){.table = t};

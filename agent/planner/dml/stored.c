@@ -8,10 +8,8 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define ROOM_BYTES_MAX PLAN_SQL_BYTES_MAX
 

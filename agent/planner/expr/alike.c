@@ -2,8 +2,6 @@
 
 #include "agent/planner/expr/clock.h"
 
-#include <string.h>
-
 struct alike_part {
 	struct alike_part *next;
 	size_t at, end;

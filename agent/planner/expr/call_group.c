@@ -8,7 +8,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
 #define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as store/functions/group.c has them */

@@ -11,7 +11,6 @@
 #include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define CHAINED_MAX 8 /* IFs inside of each other that get their types one by one */

@@ -7,7 +7,6 @@
 #include "common/mysql/number.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #define EPOCH_DAYS 719528 /* of 1970-01-01 */

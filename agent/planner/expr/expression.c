@@ -18,7 +18,6 @@
 #include "common/mysql/number.h"
 #include "common/mysql/text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define EXACT_DIGITS 15 /* of a number that SQLite keeps */

@@ -9,7 +9,6 @@
 #include "agent/planner/routine/code.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define PARTS_MAX 200 /* statements, with those that stand in several branches */
 #define AGGREGATES_DEPTH_MAX 4

@@ -6,7 +6,6 @@
 #include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define SUM_PARTS_MAX 100  /* SQLite's functions have up to 127 arguments */

@@ -2,8 +2,6 @@
 
 #include "agent/planner/parse/parse_state.h"
 
-#include <string.h>
-
 #define NEAR_BYTES_MAX 80
 
 void parse_take(struct parser *p)

@@ -1,7 +1,5 @@
 #include "agent/planner/parse/parse_state.h"
 
-#include <string.h>
-
 static struct ast *new_node(struct parser *p, enum ast_kind kind)
 {
 	struct ast *n = p->rc ? &p->lost : ast_allocate(p->memory, sizeof *n);

@@ -8,7 +8,6 @@
 #include "agent/planner/query/union.h"
 #include "common/mysql/number.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define SORTED_MAX 1000 /* each is written twice; they may nest */

@@ -2,8 +2,6 @@
 #include "agent/planner/schema/draft.h"
 #include "common/mysql/number.h"
 
-#include <string.h>
-
 #define KEY_BYTES_MAX 3072
 
 static uint32_t key_column(struct draft *d, struct slice name)

@@ -2,7 +2,6 @@
 #include "agent/planner/show/schema.h"
 
 #include <stdio.h>
-#include <string.h>
 
 void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
 {

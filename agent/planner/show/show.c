@@ -3,9 +3,7 @@
 #include "agent/planner/expr/expression.h"
 #include "agent/planner/show/schema.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 struct listing {
 	enum word word;
