@@ -68,7 +68,8 @@ static int output_by_name(const char *name, enum output *ret_output, struct err 
 			return 0;
 		}
 	}
-	return err_set(e, ERR_INVALID, "DROVER_OUTPUT is '%s'; it takes table, json or tsv", name);
+	return err_set(e, ERR_INVALID, "DROVER_OUTPUT is '%s'; it must be table, json or tsv",
+		       name);
 }
 
 static int load_own_settings(struct console_conf *ret_conf, struct err *e)
@@ -114,9 +115,9 @@ static int tell_where(const struct cli *cli, const char *path, struct err *e)
 	const char *whence = cli->config ? "-c" : "DROVER_CONFIG";
 	bool relative = path[0] != '/' && getcwd(here, sizeof here);
 
-	return err_set(e, ERR_NOT_FOUND, "there is no file %s%s%s, which %s names%s", here,
+	return err_set(e, ERR_NOT_FOUND, "file %s%s%s, named by %s, does not exist%s", here,
 		       relative ? "/" : "", path, whence,
-		       relative && !cli->config ? " from this folder; give it a full path" : "");
+		       relative && !cli->config ? "; use an absolute path" : "");
 }
 
 int cli_load(struct cli *cli, struct err *e)
@@ -134,7 +135,7 @@ int cli_load(struct cli *cli, struct err *e)
 	}
 	struct cluster_conf *conf = malloc(sizeof *conf);
 	if (!conf)
-		return err_set(e, ERR_NOMEM, "no memory for the cluster file");
+		return err_set(e, ERR_NOMEM, "out of memory for the cluster file");
 	rc = cluster_conf_load(path, conf, e);
 	if (rc) {
 		free(conf);
@@ -208,7 +209,7 @@ static int load_certificates(struct cli *cli, char *ca, char *cert, struct hub_o
 		rc = cert_load(tls->cert, cert, e);
 	else if (cert_days_left(&info) < CERT_WARN_DAYS)
 		fprintf(stderr,
-			"drover %s: the certificate of user %s ends in %lld days (drover cert "
+			"drover %s: the certificate of user %s expires in %lld days (drover cert "
 			"renew %s)\n",
 			cli->command->name, cli->conf->user, (long long)cert_days_left(&info),
 			cli->conf->user);
@@ -327,7 +328,7 @@ int cli_number_within(const struct cli *cli, const char *name, int64_t least, in
 	int64_t n = cli_number(cli, name);
 
 	if (n < least || n > most)
-		return err_set(e, ERR_INVALID, "--%s is %lld to %lld", name, (long long)least,
+		return err_set(e, ERR_INVALID, "--%s must be %lld to %lld", name, (long long)least,
 			       (long long)most);
 	*ret_number = n;
 	return 0;
@@ -360,11 +361,11 @@ bool cli_confirm(struct cli *cli, const char *fmt, ...)
 	va_end(ap);
 	if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
 		fprintf(stderr,
-			"\ndrover %s: refused without a terminal to ask on; --yes does it\n",
+			"\ndrover %s: cannot ask without a terminal; use --yes to confirm\n",
 			cli->command->name);
 		return false;
 	}
-	fprintf(stderr, " Go on? [y/N] ");
+	fprintf(stderr, " Continue? [y/N] ");
 	fflush(stderr);
 	if (!fgets(line, sizeof line, stdin)) {
 		fprintf(stderr, "\n");

@@ -16,14 +16,14 @@
 enum { OPT_OWN = 1000, OPT_JSON = 2000, OPT_YES, OPT_VERSION };
 
 const struct flag flags_output[] = {
-	{"output", 'o', FLAG_TEXT, "table|json|tsv", "table", "the form of the results"},
+	{"output", 'o', FLAG_TEXT, "table|json|tsv", "table", "output format"},
 	{"json", 0, FLAG_BOOL, NULL, NULL, "the same as -o json"},
 	{0},
 };
 
 const struct flag flags_destructive[] = {
-	{"yes", 0, FLAG_BOOL, NULL, NULL, "do it without asking"},
-	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "say what would be done, do nothing"},
+	{"yes", 0, FLAG_BOOL, NULL, NULL, "do not ask for confirmation"},
+	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "only show what would be done"},
 	{0},
 };
 
@@ -263,15 +263,15 @@ static int flag_error(const struct getopt_tables *t, int answer, char **argv, st
 		return err_set(e, ERR_INVALID, "%s needs a value", word);
 	/* For an unknown single letter, getopt sets optopt. For long flags it is 0 or their row. */
 	if (optopt > 0 && optopt < OPT_OWN && strncmp(word, "--", 2) != 0)
-		return err_set(e, ERR_INVALID, "there is no flag -%c", optopt);
+		return err_set(e, ERR_INVALID, "unknown flag -%c", optopt);
 	if (optopt > 0)
 		return err_set(e, ERR_INVALID, "%s takes no value", word);
 	unsigned begin_so = 0;
 	for (size_t i = 0; i < t->longs_n; i++)
 		begin_so += strncmp(t->longs[i].name, word + 2, strlen(word + 2)) == 0;
 	if (begin_so > 1)
-		return err_set(e, ERR_INVALID, "%s is the beginning of several flags", word);
-	return err_set(e, ERR_INVALID, "there is no flag %s", word);
+		return err_set(e, ERR_INVALID, "flag %s is ambiguous", word);
+	return err_set(e, ERR_INVALID, "unknown flag %s", word);
 }
 
 static int check_counts(const struct cli *cli, struct err *e)
@@ -284,7 +284,7 @@ static int check_counts(const struct cli *cli, struct err *e)
 		if (c->arguments_max == 0)
 			return err_set(e, ERR_INVALID, "takes no arguments, but was given '%s'",
 				       cli->argv[0]);
-		return err_set(e, ERR_INVALID, "'%s' is one argument too many",
+		return err_set(e, ERR_INVALID, "unexpected argument '%s'",
 			       cli->argv[c->arguments_max]);
 	}
 	return 0;
@@ -394,7 +394,7 @@ int cli_parse(struct cli *cli, const struct command *c, int argc, char **argv, s
 			return cli_parse(cli, part, cli->argc, cli->argv, e);
 		if (rc || cli->help || cli->version)
 			return rc;
-		return cli->argc ? err_set(e, ERR_INVALID, "there is no '%s'; it takes %s",
+		return cli->argc ? err_set(e, ERR_INVALID, "unknown subcommand '%s'; use %s",
 					   cli->argv[0], c->arguments)
 				 : check_counts(cli, e);
 	}
@@ -456,7 +456,7 @@ static int run_console(struct cli *cli, int argc, char **argv)
 	const struct command *c = command_find("console");
 
 	if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
-		fprintf(stderr, "drover: which command? 'drover --help' lists them\n");
+		fprintf(stderr, "drover: no command given; 'drover --help' lists them\n");
 		return EXIT_USAGE;
 	}
 	int code = run_command(cli, c, argc, argv);
@@ -481,7 +481,7 @@ int command_main(int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	if (parse_flags(&cli, &before_command, false, argc, argv, &cli.err)) {
-		fprintf(stderr, "drover: %s; 'drover --help' shows what there is\n", cli.err.text);
+		fprintf(stderr, "drover: %s; see 'drover --help'\n", cli.err.text);
 		return EXIT_USAGE;
 	}
 	if (cli.version)
@@ -494,8 +494,7 @@ int command_main(int argc, char **argv)
 		return run_console(&cli, argc, argv);
 	const char *flag = flag_of_console(&cli);
 	if (flag) {
-		fprintf(stderr, "drover: --%s is for the console and goes with no other command\n",
-			flag);
+		fprintf(stderr, "drover: --%s applies only to the console\n", flag);
 		return EXIT_USAGE;
 	}
 	if (cli.argc == 1 && strcmp(cli.argv[0], "version") == 0)
@@ -507,7 +506,7 @@ int command_main(int argc, char **argv)
 		return code;
 	}
 	const char *near = command_nearest(cli.argv[0]);
-	fprintf(stderr, "drover: there is no command '%s'; ", cli.argv[0]);
+	fprintf(stderr, "drover: unknown command '%s'; ", cli.argv[0]);
 	if (near)
 		fprintf(stderr, "did you mean '%s'?\n", near);
 	else
@@ -549,7 +548,7 @@ int64_t cli_number(const struct cli *cli, const char *name)
 	int64_t number = 0;
 
 	if (text && !parse_integer(text, &number))
-		assert(!"a number in the table that is none");
+		assert(!"an invalid number in the table");
 	return number;
 }
 
@@ -559,7 +558,7 @@ double cli_real(const struct cli *cli, const char *name)
 	double real = 0;
 
 	if (text && !parse_real(text, &real))
-		assert(!"a number in the table that is none");
+		assert(!"an invalid number in the table");
 	return real;
 }
 
@@ -569,6 +568,6 @@ uint64_t cli_duration_ms(const struct cli *cli, const char *name)
 	uint64_t ms = 0;
 
 	if (text && !duration_parse(text, &ms))
-		assert(!"a time in the table that is none");
+		assert(!"an invalid time in the table");
 	return ms;
 }

@@ -140,13 +140,13 @@ void help_overview(FILE *f)
 			 commands[i]->arguments ? commands[i]->arguments : "");
 		print_row(f, left, commands[i]->help);
 	}
-	fprintf(f,
-		"\nA NODE is an id (2), a name (n2) or leader, followers, minority, random, all.\n"
-		"Exit codes: 0 done, 1 failed, 2 wrong usage, 3 degraded, 4 no quorum, 5 "
-		"unreachable,\n"
-		"6 timed out, 7 consistency violation, 8 refused, 130 interrupted.\n\n"
-		"Start here: 'drover up demo' makes and starts three nodes in ./demo.\n"
-		"'drover help COMMAND' tells more.\n");
+	fprintf(f, "\n"
+		   "A NODE is an id (2), a name (n2) or leader, followers, minority, random, all.\n"
+		   "Exit codes: 0 success, 1 failure, 2 usage error, 3 degraded, 4 no quorum, 5 "
+		   "unreachable,\n"
+		   "6 timed out, 7 consistency violation, 8 refused, 130 interrupted.\n\n"
+		   "Start here: 'drover up demo' creates and starts three nodes in ./demo.\n"
+		   "'drover help COMMAND' describes a command.\n");
 }
 
 const char *command_nearest(const char *name)
@@ -186,13 +186,13 @@ static int run_help(struct cli *cli)
 	const struct command *c = command_find(cli->argv[0]);
 	if (!c) {
 		const char *near = command_nearest(cli->argv[0]);
-		return cli_usage(cli, "there is no command '%s'%s%s", cli->argv[0],
+		return cli_usage(cli, "unknown command '%s'%s%s", cli->argv[0],
 				 near ? "; perhaps " : "", near ? near : "");
 	}
 	if (cli->argc > 1) {
 		const struct command *part = command_part(c, cli->argv[1]);
 		if (!part)
-			return cli_usage(cli, "there is no command '%s %s'", cli->argv[0],
+			return cli_usage(cli, "unknown command '%s %s'", cli->argv[0],
 					 cli->argv[1]);
 		c = part;
 	}
@@ -205,6 +205,6 @@ const struct command command_help = {
 	.arguments = "[COMMAND]",
 	.arguments_max = 2,
 	.traits = COMMAND_READS,
-	.help = "what a command does, and its flags",
+	.help = "describe a command and its flags",
 	.run = run_help,
 };

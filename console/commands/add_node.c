@@ -75,7 +75,7 @@ static int welcome(const struct adding *a, char **ret_text, struct err *e)
 				a->plan.node.name, "nodes", nodes, "users", users);
 	*ret_text = all ? json_dumps(all, JSON_COMPACT) : NULL;
 	json_decref(all);
-	return *ret_text ? 0 : err_set(e, ERR_NOMEM, "no memory for agent.ini");
+	return *ret_text ? 0 : err_set(e, ERR_NOMEM, "out of memory for agent.ini");
 }
 
 /* Makes the key, the certificate and agent.ini. */
@@ -108,7 +108,7 @@ static int send_files(struct adding *a, struct err *e)
 	struct boot boot;
 
 	progress_init(&progress);
-	progress_step(&progress, "%s: bringing its files to %s ...", a->plan.node.name,
+	progress_step(&progress, "%s: copying its files to %s ...", a->plan.node.name,
 		      a->plan.node.ssh);
 	a->half.sent = true;
 	int rc = far_host_begin(&a->plan.node, e);
@@ -131,7 +131,7 @@ static int start(struct adding *a, struct err *e)
 	bool more;
 
 	int rc = o ? members_learn(a->plan.cli, self, &more, e)
-		   : err_set(e, ERR_NOMEM, "no memory to start a node");
+		   : err_set(e, ERR_NOMEM, "out of memory to start a node");
 	json_decref(self);
 	if (rc == 0)
 		rc = life_start(a->plan.cli, &set, START_MS, o, e);
@@ -184,11 +184,10 @@ static int await_word(struct adding *a, struct err *e)
 		if (p.heard || p.done)
 			return 0;
 		if (clock_mono_ms() >= until_ms)
-			return err_set(
-				e, ERR_UNREACHABLE,
-				"%s runs, but the other nodes do not reach it at %s: is there "
-				"a firewall, or another address (--peer)?",
-				a->plan.node.name, a->plan.node.peer);
+			return err_set(e, ERR_UNREACHABLE,
+				       "%s is running, but the other nodes cannot reach it at %s: "
+				       "check the firewall, or use another address (--peer)",
+				       a->plan.node.name, a->plan.node.peer);
 		cli_sleep_ms(LOOK_MS);
 	}
 	return err_set(e, ERR_CLOSED, "interrupted");
@@ -222,7 +221,7 @@ static int wait_for(const struct adding *a, struct node_added *ret_added)
 	*ret_added = (struct node_added){.id = node->id};
 	memcpy(ret_added->name, node->name, sizeof ret_added->name);
 	snprintf(ret_added->text, sizeof ret_added->text, "%s as a %s (node %u, %s)",
-		 wait ? "a member" : "coming in", role, node->id, node->rpc);
+		 wait ? "added" : "joining", role, node->id, node->rpc);
 	return code;
 }
 

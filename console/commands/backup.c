@@ -74,14 +74,13 @@ static int choose_named(struct saving *s, const struct cluster_view *view, const
 		const json_t *status = status_of(view, node);
 		if (filters_of(status, filters, sizeof filters))
 			err_set(e, ERR_REFUSED,
-				"%s is a replica with filters (%.300s): a backup of it would lack "
-				"what they leave out; take it from a member, or from a replica "
-				"without filters",
+				"%s is a replica with filters (%.300s), so its backup would be "
+				"incomplete; use a member or a replica without filters",
 				node->name, filters);
 		else if (!status && node->role == CONF_REPLICA)
 			err_set(e, ERR_UNREACHABLE,
-				"%s is a replica and does not answer, so that it is not known "
-				"whether it has filters",
+				"replica %s does not respond, so it is unknown whether it has "
+				"filters",
 				node->name);
 		else
 			s->nodes[s->nodes_n++] = node;
@@ -106,9 +105,8 @@ static int choose_nodes(struct saving *s, const struct cluster_view *view, struc
 				s->nodes[s->nodes_n++] = n->conf;
 		}
 	}
-	return s->nodes_n
-		       ? 0
-		       : err_set(e, ERR_UNREACHABLE, "no node answers; 'drover status' tells more");
+	return s->nodes_n ? 0
+			  : err_set(e, ERR_UNREACHABLE, "no node responds; see 'drover status'");
 }
 
 /* Returns the highest commit index that any node knows: the copy must not be older. */
@@ -136,7 +134,7 @@ static int open_part(struct saving *s, int *ret_fd, struct err *e)
 		return err_set(e, ERR_REFUSED, "%s is being written by another backup", s->part);
 	}
 	if (ftruncate(fd, 0) != 0) {
-		int rc = err_sys(e, ERR_IO, errno, "%s cannot be written", s->part);
+		int rc = err_sys(e, ERR_IO, errno, "cannot write %s", s->part);
 		close(fd);
 		return rc;
 	}
@@ -197,7 +195,7 @@ static int save(struct saving *s, struct err *e)
 		s->stamp.incarnation = incarnation_of_source(s);
 		clock_format_us(s->fetched.made_us ? s->fetched.made_us : clock_wall_us(),
 				s->stamp.made_at);
-		progress_step(&s->progress, "%s: making it a plain file and checking it",
+		progress_step(&s->progress, "%s: converting to a plain file and checking it",
 			      s->stamp.namespace);
 		rc = finish_file(s->part, &s->stamp, !cli_flag(s->cli, "fast"), e);
 	}
@@ -243,7 +241,7 @@ static int check_path(const char *path, bool *ret_there, struct err *e)
 
 	*ret_there = stat(path, &st) == 0;
 	return *ret_there && !S_ISREG(st.st_mode)
-		       ? err_set(e, ERR_REFUSED, "%s is there already and is no regular file", path)
+		       ? err_set(e, ERR_REFUSED, "%s exists and is not a regular file", path)
 		       : 0;
 }
 
@@ -267,7 +265,7 @@ static int save_one(struct cli *cli, const struct cluster_view *view, const json
 	s.view = view;
 	rc = check_path(path, &there, &e);
 	if (!rc && there && !cli->dry_run &&
-	    !cli_confirm(cli, "%s is there already and would be replaced.", path))
+	    !cli_confirm(cli, "%s already exists and would be replaced.", path))
 		return EXIT_REFUSED;
 	if (!rc)
 		rc = choose_nodes(&s, view, &e);
@@ -290,7 +288,8 @@ static int save_all(struct cli *cli, const struct cluster_view *view, const json
 	int code = EXIT_DONE;
 
 	if (cli_given(cli, "namespace"))
-		return cli_usage(cli, "'%s' is a folder, for all namespaces: -d names one", dir);
+		return cli_usage(cli, "'%s' is a directory, which backs up all namespaces; omit -d",
+				 dir);
 	if (!cli->dry_run && mkdir(dir, 0700) != 0 && errno != EEXIST) {
 		fprintf(stderr, "drover backup: %s: %s\n", dir, strerror(errno));
 		return EXIT_FAILED;
@@ -326,7 +325,7 @@ static int run_backup(struct cli *cli)
 	int code, rc = 0;
 
 	if (n == 0 || n > PATH_BYTES - SQL_NAMESPACE_MAX - 16)
-		return cli_usage(cli, "'%s' is no name for a file", path);
+		return cli_usage(cli, "'%s' is not a valid file name", path);
 	if (cli_connect(cli)) {
 		e = cli->err;
 		rc = e.code;
@@ -351,9 +350,9 @@ static int run_backup(struct cli *cli)
 }
 
 static const struct flag backup_flags[] = {
-	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "main", "save this one"},
-	{"node", 0, FLAG_TEXT, "NODE", NULL, "from this node (default: a follower)"},
-	{"fast", 0, FLAG_BOOL, NULL, NULL, "do not have SQLite read the result through"},
+	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "main", "namespace to back up"},
+	{"node", 0, FLAG_TEXT, "NODE", NULL, "node to copy from (default: a follower)"},
+	{"fast", 0, FLAG_BOOL, NULL, NULL, "skip SQLite's integrity check of the result"},
 	{0},
 };
 
@@ -363,13 +362,13 @@ const struct command command_backup = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE | COMMAND_READS,
-	.help = "save a namespace to a plain SQLite file, while it is being written",
-	.details = "A copy of the namespace at one entry of its group's log, no older than what "
-		   "is committed at the start, is fetched, verified and written to FILE; until it "
-		   "is whole it is FILE.part. The entry's seq is told, and stands in FILE's table "
-		   "drover_backup: the change feed goes on from there ('drover wal'). A FILE that "
-		   "is a folder, or ends in '/', gets a NAME.db for each namespace. 'drover "
-		   "restore' brings it back; drover-backup(7) tells the routine.",
+	.help = "back up a namespace to a plain SQLite file while it is in use",
+	.details = "Fetches and verifies a copy of the namespace as of one log entry, including "
+		   "everything committed before the command started. It is named FILE.part until "
+		   "it is complete. The entry's seq is printed and stored in the table "
+		   "drover_backup; the change feed ('drover wal') continues from there. If FILE is "
+		   "a directory or ends in '/', every namespace is saved there as NAME.db. See "
+		   "'drover restore' and drover-backup(7).",
 	.flags = backup_flags,
 	.run = run_backup,
 };

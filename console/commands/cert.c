@@ -27,8 +27,8 @@ static void row(struct table *t, const char *path)
 	int64_t days = cert_days_left(&info);
 	strftime(when, sizeof when, "%Y-%m-%d", gmtime_r(&until, &tm));
 	snprintf(state, sizeof state, "%s",
-		 days < 0		 ? "ended: nobody accepts it"
-		 : days < CERT_WARN_DAYS ? "ends soon: drover cert renew"
+		 days < 0		 ? "expired: no longer accepted"
+		 : days < CERT_WARN_DAYS ? "expires soon: drover cert renew"
 					 : "good");
 	table_cell(t, TINT_PLAIN, "%s", info.authority ? "(authority)" : info.name);
 	table_cell(t, TINT_PLAIN, "%s", when);
@@ -55,7 +55,7 @@ static json_t *row_json(const char *path)
 }
 
 static const struct flag flags[] = {
-	{"for", 0, FLAG_DURATION, "TIME", "8760h", "issue, renew: how long it is good"},
+	{"for", 0, FLAG_DURATION, "TIME", "8760h", "issue, renew: validity period"},
 	{0},
 };
 
@@ -147,8 +147,8 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 			     o.name, o.name);
 	if (rc == 0 && !o.node && access(o.key, F_OK) != 0)
 		rc = err_set(e, ERR_NOT_FOUND,
-			     "there is no node '%s', and no user whose key is here; 'drover user "
-			     "add %s' makes a user",
+			     "'%s' is neither a node nor a user with a key here; 'drover user add "
+			     "%s' creates a user",
 			     o.name, o.name);
 	if (rc == 0)
 		rc = keys_issue_where(cli, &o, for_s, &where, e);
@@ -182,7 +182,7 @@ static int must_be_user(struct cli *cli, const char *name, struct err *e)
 	int rc = keys_users(cli, &list, e);
 
 	if (rc == 0 && !keys_user(list, name))
-		rc = err_set(e, ERR_NOT_FOUND, "there is no node and no user '%s'", name);
+		rc = err_set(e, ERR_NOT_FOUND, "no node or user named '%s'", name);
 	json_decref(list);
 	return rc;
 }
@@ -198,16 +198,15 @@ static int take_back(struct cli *cli, const char *word, struct err *e)
 	if (rc)
 		return rc;
 	if (!cli_confirm(cli,
-			 o.node ? "Make the key and certificate of %s worthless? It gets new ones."
-				: "Make the key and certificate of %s worthless? That user is "
-				  "dropped.",
+			 o.node ? "Revoke the key and certificate of %s? It will get new ones."
+				: "Revoke the key and certificate of %s? The user will be dropped.",
 			 o.name))
 		return err_set(e, ERR_REFUSED, "nothing was changed");
 	rc = o.node ? keys_rotate(cli, &o, e) : keys_drop_user(cli, o.name, e);
 	if (rc == 0)
 		say(cli, o.name, "revoked",
-		    o.node ? "the old key and certificate are worthless, it has new ones"
-			   : "key and certificate are worthless, open connections are closed");
+		    o.node ? "old key and certificate revoked, new ones issued"
+			   : "key and certificate revoked, open connections closed");
 	return rc;
 }
 
@@ -221,9 +220,10 @@ static int run_cert(struct cli *cli)
 	if (strcmp(what, "list") == 0)
 		return word ? cli_usage(cli, "cert list takes no name") : cert_list(cli);
 	if (!renew && strcmp(what, "issue") != 0 && strcmp(what, "revoke") != 0)
-		return cli_usage(cli, "'%s' is none of list, issue, renew, revoke", what);
+		return cli_usage(cli, "unknown subcommand '%s'; use list, issue, renew or revoke",
+				 what);
 	if (cli_duration_ms(cli, "for") < 60000 || cli_duration_ms(cli, "for") / 1000 > 10 * CERT_S)
-		return cli_usage(cli, "--for is 1m to 87600h");
+		return cli_usage(cli, "--for must be 1m to 87600h");
 	if (!word)
 		return cli_usage(cli, "cert %s takes a node or a user", what);
 	if (strcmp(what, "revoke") == 0)
@@ -241,11 +241,11 @@ const struct command command_cert = {
 	.arguments_min = 1,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "certificates of nodes and users: when they end, new ones",
-	.details = "Running agents take new certificates up by themselves, without closing a "
-		   "connection. The first certificate of a cluster also makes its authority; its "
-		   "agents must then all be stopped and started, since encrypted and plain ones do "
-		   "not talk to each other.",
+	.help = "list, issue, renew and revoke certificates of nodes and users",
+	.details =
+		"Running agents load new certificates automatically, without closing connections. "
+		"Issuing a cluster's first certificate also creates its CA; then stop and start "
+		"all agents, because agents with and without TLS cannot communicate.",
 	.flags = flags,
 	.run = run_cert,
 };
@@ -256,13 +256,13 @@ static int run_key(struct cli *cli)
 	struct err e = {0};
 
 	if (strcmp(cli->argv[0], "rotate") != 0)
-		return cli_usage(cli, "'%s' is not rotate", cli->argv[0]);
+		return cli_usage(cli, "unknown subcommand '%s'; use rotate", cli->argv[0]);
 	int rc = keys_find(cli, cli->argv[1], &o, &e);
 	if (rc == 0)
 		rc = keys_rotate(cli, &o, &e);
 	if (rc)
 		return cli_fail(cli, &e);
-	say(cli, o.name, "rotated", "has a new key; the old one is worthless");
+	say(cli, o.name, "rotated", "has a new key; the old one is revoked");
 	return EXIT_DONE;
 }
 
@@ -273,7 +273,7 @@ const struct command command_key = {
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
 	.help = "give a node or a user a new key",
-	.details = "While the cluster runs, and with all members up. Connections that were made "
-		   "with the old key are closed and made anew.",
+	.details = "The cluster must be running with all members up. Connections that used the old "
+		   "key are closed and reopened.",
 	.run = run_key,
 };

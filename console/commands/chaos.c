@@ -86,7 +86,7 @@ static int conclude(struct chaos *c, int code)
 		output_json(stdout, json_pack("{s:s,s:O,s:b}", "title", c->schedule->title, "steps",
 					      c->steps, "ok", code == EXIT_DONE));
 	else if (cli->output == OUTPUT_TABLE && code == EXIT_DONE)
-		printf("All %u steps hold.\n", c->schedule->n);
+		printf("All %u steps passed.\n", c->schedule->n);
 	return code;
 }
 
@@ -97,19 +97,18 @@ static int play(struct chaos *c)
 
 	if (cli_given(cli, "nodes") ? make_testbed(c, &e) : cli_load(cli, &e))
 		return cli_fail(cli, &e);
-	if (!c->testbed &&
-	    !cli_confirm(cli,
-			 "'%s' breaks the cluster %s in %u steps, and puts it right in the end; "
-			 "--nodes 3 takes a throw-away one instead.",
-			 c->schedule->title, cli->conf->id, c->schedule->n))
+	if (!c->testbed && !cli_confirm(cli,
+					"'%s' disrupts the cluster %s in %u steps and then repairs "
+					"it; --nodes 3 uses a temporary cluster instead.",
+					c->schedule->title, cli->conf->id, c->schedule->n))
 		return EXIT_REFUSED;
 	if (cli->output == OUTPUT_TABLE && c->schedule->title[0])
 		printf("%s\n", c->schedule->title);
 	cli_catch_end();
 	int code = play_schedule(c->testbed ? &c->testbed->cli : cli, c->schedule, tell, c);
 	if (!c->testbed && !play_put_right(cli))
-		fprintf(stderr, "drover chaos: not everything could be put right again: 'drover "
-				"status' tells what is left\n");
+		fprintf(stderr, "drover chaos: the cluster could not be fully repaired; see "
+				"'drover status'\n");
 	return conclude(c, code);
 }
 
@@ -120,9 +119,9 @@ static int run_chaos(struct cli *cli)
 	struct err e = {0};
 
 	if (strcmp(cli->argv[0], "run") != 0)
-		return cli_usage(cli, "it is run FILE, not '%s'", cli->argv[0]);
+		return cli_usage(cli, "unknown subcommand '%s'; use run FILE", cli->argv[0]);
 	if (nodes < 1 || nodes > 9)
-		return cli_usage(cli, "--nodes is 1 to 9");
+		return cli_usage(cli, "--nodes must be 1 to 9");
 	if (schedule_load(&c.schedule, cli->argv[1], &e))
 		return cli_fail(cli, &e);
 	c.steps = json_array();
@@ -139,8 +138,8 @@ static int run_chaos(struct cli *cli)
 
 static const struct flag flags[] = {
 	{"nodes", 0, FLAG_NUMBER, "N", NULL,
-	 "on a throw-away cluster of so many nodes, not on the one at hand"},
-	{"keep", 0, FLAG_BOOL, NULL, NULL, "leave the throw-away cluster's files there"},
+	 "run on a temporary cluster of N nodes instead of the current one"},
+	{"keep", 0, FLAG_BOOL, NULL, NULL, "keep the temporary cluster's files"},
 	{0},
 };
 
@@ -150,11 +149,11 @@ const struct command command_chaos = {
 	.arguments_min = 2,
 	.arguments_max = 2,
 	.traits = COMMAND_DESTRUCTIVE | COMMAND_OUTPUT,
-	.help = "run a written schedule of faults, and check what it expects",
-	.details = "FILE says when to do which commands (kill, partition, fault …) and what must "
-		   "then become so; drover-faults(7) describes it. The first step that does not "
-		   "hold ends the run. Afterwards faults are ended and all nodes started again. "
-		   "Exit 0: all steps hold; 1: one does not; 7: data differ.",
+	.help = "run a schedule of faults and check its expectations",
+	.details = "FILE lists commands (kill, partition, fault …), when to run them and what to "
+		   "expect; see drover-faults(7). The run stops at the first failed step. "
+		   "Afterwards all faults are cleared and all nodes are started. Exit codes: 0 all "
+		   "steps passed, 1 a step failed, 7 the nodes' data differs.",
 	.flags = flags,
 	.run = run_chaos,
 };

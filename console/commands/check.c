@@ -66,16 +66,16 @@ static int read_fault_flags(struct check_run *run, struct err *e)
 	if (seed < 0)
 		return err_set(e, ERR_INVALID, "--faults takes a seed, 0 or more");
 	if (shards < 1 || shards > 32)
-		return err_set(e, ERR_INVALID, "--shards is 1 to 32");
+		return err_set(e, ERR_INVALID, "--shards must be 1 to 32");
 	if (duration_ms < PLAN_DURATION_MIN_MS || duration_ms > PLAN_DURATION_MAX_MS)
-		return err_set(e, ERR_INVALID, "--duration is %us to %uh",
+		return err_set(e, ERR_INVALID, "--duration must be %us to %uh",
 			       PLAN_DURATION_MIN_MS / 1000, PLAN_DURATION_MAX_MS / 3600000);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
 		if (cli_given(cli, others[i]))
-			return err_set(e, ERR_INVALID,
-				       "--%s has no meaning with --faults, whose workloads are "
-				       "always the same",
-				       others[i]);
+			return err_set(
+				e, ERR_INVALID,
+				"--%s cannot be used with --faults, whose workloads are fixed",
+				others[i]);
 	}
 	c->seed = (uint64_t)seed;
 	c->shards = (uint32_t)shards;
@@ -91,13 +91,13 @@ static int read_flags(struct check_run *run, struct err *e)
 		clients = cli_number(cli, "clients"), batch = cli_number(cli, "batch");
 
 	if (nodes < 3 || nodes > 9)
-		return err_set(e, ERR_INVALID, "--nodes is 3 to 9");
+		return err_set(e, ERR_INVALID, "--nodes must be 3 to 9");
 	if (entries < 1 || entries > 100000000)
-		return err_set(e, ERR_INVALID, "--entries is 1 to 100000000");
+		return err_set(e, ERR_INVALID, "--entries must be 1 to 100000000");
 	if (clients < 1 || clients > FEEDER_CLIENTS_MAX)
-		return err_set(e, ERR_INVALID, "--clients is 1 to %d", FEEDER_CLIENTS_MAX);
+		return err_set(e, ERR_INVALID, "--clients must be 1 to %d", FEEDER_CLIENTS_MAX);
 	if (batch < 1 || batch > 20000)
-		return err_set(e, ERR_INVALID, "--batch is 1 to 20000");
+		return err_set(e, ERR_INVALID, "--batch must be 1 to 20000");
 	run->check.command = cli->command;
 	run->check.nodes = (uint32_t)nodes;
 	run->check.entries = (uint64_t)entries;
@@ -108,8 +108,7 @@ static int read_flags(struct check_run *run, struct err *e)
 		return read_fault_flags(run, e);
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
 		if (cli_given(cli, others[i]))
-			return err_set(e, ERR_INVALID, "--%s goes with --faults SEED only",
-				       others[i]);
+			return err_set(e, ERR_INVALID, "--%s requires --faults SEED", others[i]);
 	}
 	return 0;
 }
@@ -129,7 +128,7 @@ static int conclude(struct check_run *run)
 	if (run->cli->output == OUTPUT_JSON)
 		output_json(stdout, json_incref(run->result));
 	else if (ok)
-		fprintf(run->steps.progress, "All %u steps hold.\n", run->steps.n);
+		fprintf(run->steps.progress, "All %u steps passed.\n", run->steps.n);
 	if (ok)
 		return EXIT_DONE;
 	if (cli_interrupted())
@@ -142,7 +141,8 @@ static int judge_alone(struct cli *cli)
 {
 	for (const struct flag *f = cli->command->flags; f->name; f++) {
 		if (strcmp(f->name, "history") != 0 && cli_given(cli, f->name))
-			return cli_usage(cli, "--history starts nothing: it goes without --%s",
+			return cli_usage(cli,
+					 "--history starts no cluster and cannot be used with --%s",
 					 f->name);
 	}
 	return judge_history(cli, cli_text(cli, "history"));
@@ -179,18 +179,18 @@ static int run_check(struct cli *cli)
 }
 
 static const struct flag check_flags[] = {
-	{"nodes", 0, FLAG_NUMBER, "N", "3", "nodes of the clusters, 3 to 9"},
+	{"nodes", 0, FLAG_NUMBER, "N", "3", "nodes per cluster, 3 to 9"},
 	{"entries", 0, FLAG_NUMBER, "N", "50000", "entries to write in each cluster"},
-	{"clients", 0, FLAG_NUMBER, "N", "4", "clients that write at once"},
-	{"batch", 0, FLAG_NUMBER, "N", "1000", "entries in one transaction"},
-	{"tls", 0, FLAG_BOOL, NULL, NULL, "use TLS between the nodes and to the clients"},
-	{"keep", 0, FLAG_BOOL, NULL, NULL, "leave the clusters' files there"},
+	{"clients", 0, FLAG_NUMBER, "N", "4", "concurrent clients"},
+	{"batch", 0, FLAG_NUMBER, "N", "1000", "entries per transaction"},
+	{"tls", 0, FLAG_BOOL, NULL, NULL, "use TLS for nodes and clients"},
+	{"keep", 0, FLAG_BOOL, NULL, NULL, "keep the clusters' files"},
 	{"faults", 0, FLAG_NUMBER, "SEED", NULL,
-	 "instead: work while nodes are killed, paused, restarted and cut off, as the seed says"},
-	{"duration", 0, FLAG_DURATION, "TIME", "120s", "how long the faults go on, 5s to 1h"},
-	{"shards", 0, FLAG_NUMBER, "N", "3", "data groups of the fault run's cluster, 1 to 32"},
+	 "run workloads under random faults generated from this seed"},
+	{"duration", 0, FLAG_DURATION, "TIME", "120s", "with --faults: duration, 5s to 1h"},
+	{"shards", 0, FLAG_NUMBER, "N", "3", "with --faults: data groups, 1 to 32"},
 	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "only show the seed's faults"},
-	{"history", 0, FLAG_TEXT, "FILE", NULL, "judge a recorded history instead; - is stdin"},
+	{"history", 0, FLAG_TEXT, "FILE", NULL, "check a recorded history; - is stdin"},
 	{0},
 };
 
@@ -199,23 +199,22 @@ const struct command command_check = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT,
-	.help = "prove on throw-away clusters that nothing acknowledged is ever lost",
-	.details = "Makes clusters in a temporary folder on free ports, one after the "
-		   "other, and goes through the steps: elections, writes, restarts, a "
-		   "deleted log, a bare majority, killed nodes. After each, every node's "
-		   "log is read and held against what was acknowledged. Exit 7, with the "
-		   "files kept, when something is missing or out of order. Everything else "
-		   "is removed in the end, whatever happens. 'drover test' is for a cluster "
-		   "that is in use.\n\nWith --faults five "
-		   "workloads run on a throw-away cluster while its nodes are killed, "
-		   "paused, restarted and cut off from each other; then all is healed, what "
-		   "clients saw is judged, and the nodes' data are compared. The same seed "
-		   "gives the same faults. Exit 7 for a violation, 1 when the cluster did "
-		   "not recover; the files are kept in both cases.\n\nWith --history "
-		   "nothing is started: the file, JSON lines as drover-faults(7) tells, is "
-		   "held against what its kind promises. 0 it holds, 7 it does not, with "
-		   "the operations that show it; 1 it could not be decided within the "
-		   "bounds.",
+	.help = "check on temporary clusters that no acknowledged write is lost",
+	.details = "Creates clusters one at a time, in a temporary directory and on free ports, "
+		   "and tests elections, writes, restarts, a deleted log, a bare majority and "
+		   "killed nodes. After each step, every node's log is compared with the "
+		   "acknowledged writes. If one is missing or out of order, the exit code is 7 and "
+		   "the files are kept; otherwise they are always removed. Use 'drover test' for a "
+		   "cluster that is in use.\n\n"
+		   "With --faults, five workloads run on a temporary cluster while its nodes are "
+		   "killed, paused, restarted and partitioned. The cluster is then healed, the "
+		   "clients' histories are checked and the nodes' data is compared. The same seed "
+		   "gives the same faults. The exit code is 7 for a violation and 1 if the cluster "
+		   "did not recover; both keep the files.\n\n"
+		   "With --history, nothing is started: a history in JSON lines (see "
+		   "drover-faults(7)) is checked against its consistency model. Exit codes: 0 "
+		   "consistent, 7 violated (the operations are listed), 1 undecided within the "
+		   "search limits.",
 	.flags = check_flags,
 	.run = run_check,
 };

@@ -39,7 +39,7 @@ static int remove_folder(const char *path, struct err *e)
 	if (lstat(path, &st))
 		return errno == ENOENT ? 0 : err_sys(e, ERR_IO, errno, "%s", path);
 	if (!S_ISDIR(st.st_mode))
-		return err_set(e, ERR_REFUSED, "%s is no folder; it is left alone", path);
+		return err_set(e, ERR_REFUSED, "%s is not a directory; it was not removed", path);
 	if (nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0)
 		return err_sys(e, ERR_IO, failed_errno, "%s", failed_path);
 	return 0;
@@ -69,9 +69,7 @@ static int check_lock(const char *data, struct err *e)
 	close(fd);
 	if (held)
 		return err_set(e, ERR_REFUSED,
-			       "a process that drover does not know holds %s; it is "
-			       "left alone",
-			       path);
+			       "an unknown process has locked %s; it was not removed", path);
 	return 0;
 }
 
@@ -106,7 +104,7 @@ static int check_data(const struct conf_node *node, const char *data, struct err
 	if (strncmp(node->dir, data, n) == 0 &&
 	    (node->dir[n] == '/' || node->dir[n] == 0 || n <= 1))
 		return err_set(e, ERR_REFUSED,
-			       "%s holds more than the data of %s; it is left alone", data,
+			       "%s contains more than the data of %s; it was not removed", data,
 			       node->name);
 	if (lstat(data, &st))
 		return errno == ENOENT ? 0 : err_sys(e, ERR_IO, errno, "%s", data);
@@ -114,8 +112,7 @@ static int check_data(const struct conf_node *node, const char *data, struct err
 		return 0;
 	return err_set(
 		e, ERR_REFUSED,
-		"%s has no file 'lock', so it does not look like an agent's data; it is left "
-		"alone",
+		"%s has no file 'lock' and does not look like a data directory; it was not removed",
 		data);
 }
 
@@ -125,7 +122,7 @@ static int data_folder(const struct conf_node *node, char *ret_path, struct err 
 	struct agent_conf *conf = malloc(sizeof *conf);
 
 	if (!conf)
-		return err_set(e, ERR_NOMEM, "no memory to read agent.ini");
+		return err_set(e, ERR_NOMEM, "out of memory reading agent.ini");
 	control_path(node, CONTROL_INI_FILE, ini, sizeof ini);
 	int rc = agent_conf_load(ini, conf, e);
 	if (rc == 0)
@@ -140,7 +137,8 @@ static int clean_node(const struct conf_node *node, const char *data, struct err
 
 	control_of(node)->look(node, &look);
 	if (look.state != CONTROL_DOWN)
-		return err_set(e, ERR_REFUSED, "%s still runs, pid %d", node->name, (int)look.pid);
+		return err_set(e, ERR_REFUSED, "%s is still running, pid %d", node->name,
+			       (int)look.pid);
 	int rc = node->control == CONF_CONTROL_CONTAINER ? container_remove(node, e) : 0;
 	if (rc == 0)
 		rc = check_lock(data, e);
@@ -161,10 +159,9 @@ static int plan(const struct cluster_conf *conf, char (*ret_data)[CONF_PATH_MAX]
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		const struct conf_node *node = &conf->nodes[i];
 		if (!conf_is_here(node))
-			return err_set(
-				e, ERR_REFUSED,
-				"%s is not on this machine, and its data are only removed there",
-				node->name);
+			return err_set(e, ERR_REFUSED,
+				       "%s is on another host; its data can only be removed there",
+				       node->name);
 		int rc = data_folder(node, ret_data[i], e);
 		if (rc == 0)
 			rc = check_data(node, ret_data[i], e);
@@ -226,16 +223,16 @@ static int run_clean(struct cli *cli)
 			printf("would stop %s and remove %s\n", conf->nodes[i].name, data[i]);
 		code = EXIT_NO_QUORUM;
 	} else if (!cli_confirm(cli,
-				"This stops all %u nodes of %s and removes all their data (%s ...) "
-				"and logs for good.",
+				"This stops all %u nodes of %s and permanently removes their data "
+				"(%s ...) and logs.",
 				conf->nodes_n, conf->id, data[0])) {
 		code = EXIT_REFUSED;
 	} else if (clean_all(cli, data, &e)) {
 		code = cli_fail(cli, &e);
 	} else {
 		fprintf(stderr,
-			"The data of %s is gone; configuration and keys are still in %s, for "
-			"'drover up'.\n",
+			"Removed the data of %s; configuration and keys remain in %s for 'drover "
+			"up'.\n",
 			conf->id, conf->dir);
 	}
 	free(data);
@@ -246,9 +243,8 @@ const struct command command_clean = {
 	.name = "clean",
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_DESTRUCTIVE,
-	.help = "stop everything and remove the data",
-	.details = "Removes every node's data folder, log and pid file. cluster.ini, agent.ini and "
-		   "keys "
-		   "stay, so that 'drover up' starts anew with an empty database.",
+	.help = "stop all nodes and remove their data",
+	.details = "Removes every node's data directory, log and pid file. Keeps cluster.ini, "
+		   "agent.ini and the keys, so that 'drover up' starts with an empty database.",
 	.run = run_clean,
 };

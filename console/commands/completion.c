@@ -14,9 +14,9 @@ static const char bash_script[] =
 	"{\n"
 	"\tlocal IFS=$'\\n'\n"
 	"\t# shellcheck disable=SC2207\n"
-	"\tCOMPREPLY=($(\"${COMP_WORDS[0]}\" completion words -- "
-	"\"${COMP_WORDS[@]:1:COMP_CWORD}\" 2>/dev/null))\n"
-	"\t# A path goes on behind a folder.\n"
+	"\tCOMPREPLY=($(\"${COMP_WORDS[0]}\" completion words -- \"${COMP_WORDS[@]:1:COMP_CWORD}\" "
+	"2>/dev/null))\n"
+	"\t# No space after a directory.\n"
 	"\t[[ ${COMPREPLY-} != *[:/] ]] || compopt -o nospace\n"
 	"}\n"
 	"complete -o default -F _drover drover\n";
@@ -51,7 +51,7 @@ static int run_completion(struct cli *cli)
 	}
 	if (strcmp(cli->argv[0], "words") == 0)
 		return complete(cli, cli->argc - 1, cli->argv + 1);
-	return cli_usage(cli, "only bash is offered, not '%s'", cli->argv[0]);
+	return cli_usage(cli, "only bash is supported, not '%s'", cli->argv[0]);
 }
 
 const struct command command_completion = {

@@ -5,12 +5,12 @@
 
 static const struct flag console_flags[] = {
 	{"view", 0, FLAG_TEXT, "nodes|dashboard|raft|latency|logs|wal|events|sql|load|files", NULL,
-	 "what to show first, instead of what was shown last"},
+	 "initial view (default: the last one used)"},
 	{"record", 0, FLAG_TEXT, "FILE", NULL,
-	 "keep the session in a new file, for 'drover replay'"},
+	 "record the session in a new file for 'drover replay'"},
 	{"read-only", 0, FLAG_BOOL, NULL, NULL, "refuse every command that changes the cluster"},
 	{"theme", 0, FLAG_TEXT, "dark|light|contrast|mono", NULL, "colours"},
-	{"ascii", 0, FLAG_BOOL, NULL, NULL, "draw without characters beyond ASCII"},
+	{"ascii", 0, FLAG_BOOL, NULL, NULL, "draw with ASCII characters only"},
 	{0},
 };
 
@@ -31,19 +31,18 @@ const struct command command_console = {
 	.name = "console",
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_READS | COMMAND_TERMINAL,
-	.help = "watch and drive the cluster in full screen; the same as drover alone",
-	.details = "? shows its keys, q leaves it; the cluster goes on.",
+	.help = "monitor and control the cluster in full screen; the default command",
+	.details = "Press ? for the keys and q to quit; the cluster keeps running.",
 	.flags = console_flags,
 	.run = run_console,
 };
 
 static const struct flag replay_flags[] = {
-	{"script", 0, FLAG_BOOL, NULL, NULL,
-	 "print the commands of the recording as a shell script instead"},
+	{"script", 0, FLAG_BOOL, NULL, NULL, "print the recorded commands as a shell script"},
 	{"view", 0, FLAG_TEXT, "nodes|dashboard|raft|latency|logs|wal|events|sql|load|files", NULL,
-	 "what to show first, instead of what was shown last"},
+	 "initial view (default: the last one used)"},
 	{"theme", 0, FLAG_TEXT, "dark|light|contrast|mono", NULL, "colours"},
-	{"ascii", 0, FLAG_BOOL, NULL, NULL, "draw without characters beyond ASCII"},
+	{"ascii", 0, FLAG_BOOL, NULL, NULL, "draw with ASCII characters only"},
 	{0},
 };
 
@@ -68,9 +67,9 @@ const struct command command_replay = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_READS | COMMAND_TERMINAL,
-	.help = "show a session that was recorded with 'drover --record FILE'",
-	.details = "[ and ] go back and on in time, | lets it stand still, < and > play it slower "
-		   "and faster. Needs no cluster.",
+	.help = "replay a session recorded with 'drover --record FILE'",
+	.details = "[ and ] move back and forward, | pauses, < and > change the speed. Needs no "
+		   "cluster.",
 	.flags = replay_flags,
 	.run = run_replay,
 };

@@ -26,8 +26,9 @@ static int run_console(struct testbed *t)
 	const struct app_options o = {.view = "dashboard", .intro = intro};
 
 	snprintf(intro, sizeof intro,
-		 "Type :stress and Enter to put load on these nodes; q ends them.\n"
-		 "From another terminal:\ndrover -c %s",
+		 "Type :stress and Enter to put load on these nodes; q stops them.\n"
+		 "From another terminal:\n"
+		 "drover -c %s",
 		 t->cli.conf->path);
 	return app_run(&t->cli, &o);
 }
@@ -55,7 +56,7 @@ static int run_demo(struct cli *cli)
 	int code;
 
 	if (nodes < 1 || nodes > CONF_VOTERS_MAX)
-		return cli_usage(cli, "--nodes is 1 to %d", CONF_VOTERS_MAX);
+		return cli_usage(cli, "--nodes must be 1 to %d", CONF_VOTERS_MAX);
 	if (!sql && (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))) {
 		fprintf(stderr, "drover demo: the console needs a terminal; with --sql it runs the "
 				"SQL from standard input\n");
@@ -75,18 +76,19 @@ static int run_demo(struct cli *cli)
 	t->cli.color = cli->color;
 	/* For the shells and commands that are started from here. */
 	setenv("DROVER_CONFIG", t->cli.conf->path, 1);
-	fprintf(stderr, "drover demo: made %u node%s in %s; from another terminal: drover -c %s\n",
+	fprintf(stderr,
+		"drover demo: created %u node%s in %s; from another terminal: drover -c %s\n",
 		t->nodes, t->nodes > 1 ? "s" : "", dir, t->cli.conf->path);
 	code = sql ? run_sql(t) : run_console(t);
 	testbed_free(t, false);
 	fflush(stdout);
-	fprintf(stderr, "drover demo: the nodes and %s are gone\n", dir);
+	fprintf(stderr, "drover demo: stopped the nodes and removed %s\n", dir);
 	return code;
 }
 
 static const struct flag demo_flags[] = {
-	{"nodes", 0, FLAG_NUMBER, "N", "3", "how many, 1 to 9"},
-	{"sql", 0, FLAG_BOOL, NULL, NULL, "a prompt for SQL instead of the console"},
+	{"nodes", 0, FLAG_NUMBER, "N", "3", "number of nodes, 1 to 9"},
+	{"sql", 0, FLAG_BOOL, NULL, NULL, "open an SQL prompt instead of the console"},
 	{0},
 };
 
@@ -95,11 +97,12 @@ const struct command command_demo = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_READS | COMMAND_TERMINAL,
-	.help = "try drover on a throw-away cluster, gone when you leave it",
-	.details = "Starts nodes on free ports with their data in a temporary folder, and opens "
-		   "the console on them. However it is left, the nodes are stopped and the folder "
-		   "is removed.\n\nIn the console type ':stress' to see the nodes at work. With "
-		   "--sql and without a terminal the SQL on standard input is run.",
+	.help = "try drover on a temporary cluster that is removed on exit",
+	.details =
+		"Starts nodes on free ports, with their data in a temporary directory, and opens "
+		"the console. On any exit the nodes are stopped and the directory is removed.\n\n"
+		"Type ':stress' in the console to generate load. With --sql and no terminal, runs "
+		"the SQL on standard input.",
 	.flags = demo_flags,
 	.run = run_demo,
 };

@@ -15,21 +15,20 @@
 
 static const struct flag deploy_flags[] = {
 	{"insecure", 0, FLAG_BOOL, NULL, NULL,
-	 "write 'insecure = yes': the network between the hosts is safe, nothing is encrypted"},
+	 "set 'insecure = yes': allow unencrypted traffic on a trusted network"},
 	{"no-systemd", 0, FLAG_BOOL, NULL, NULL,
-	 "install no systemd unit: the agent is a plain process, which cron starts with its host"},
-	{"no-start", 0, FLAG_BOOL, NULL, NULL, "only bring the files"},
-	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "only say what is not there yet"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for the start"},
+	 "install no systemd unit; cron starts the agent at boot"},
+	{"no-start", 0, FLAG_BOOL, NULL, NULL, "only copy the files"},
+	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "only show what would change"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for the start"},
 	{0},
 };
 
 static const struct flag upgrade_flags[] = {
 	{"rolling", 'r', FLAG_BOOL, NULL, NULL,
-	 "one node after the other, each time waiting until the cluster is healthy and has caught "
-	 "up"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for each step"},
-	{"image", 0, FLAG_TEXT, "IMAGE", CONF_IMAGE ":" DROVER_VERSION, "for nodes in containers"},
+	 "one node at a time, waiting until the cluster is healthy and has caught up"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
+	{"image", 0, FLAG_TEXT, "IMAGE", CONF_IMAGE ":" DROVER_VERSION, "new image for containers"},
 	{0},
 };
 
@@ -46,9 +45,9 @@ static const char unread[] = "unread droverd agent.ini node.key ca.crt\n";
 static void deploy_one(void *ctx, size_t i)
 {
 	static const char *const ways[] = {
-		[BOOT_NOBODY] = "; it does not start with its host: ",
+		[BOOT_NOBODY] = "; it will not start at boot: ",
 		[BOOT_SYSTEMD] = ", systemd runs it",
-		[BOOT_CRON] = ", cron starts it with its host",
+		[BOOT_CRON] = ", cron starts it at boot",
 	};
 	struct deploying *d = ctx;
 	struct outcome *o = &d->outcomes.items[i];
@@ -68,11 +67,11 @@ static void deploy_one(void *ctx, size_t i)
 		snprintf(o->text, sizeof o->text, "%s", e.text);
 	else if (options.dry_run)
 		snprintf(o->text, sizeof o->text, "%s%s",
-			 changed ? "would change: " : "has all this already", notes.changes);
+			 changed ? "would change: " : "already up to date", notes.changes);
 	else
-		snprintf(o->text, sizeof o->text, "its files are in %s there%s%s%s%s", o->node->dir,
+		snprintf(o->text, sizeof o->text, "its files are in %s%s%s%s%s", o->node->dir,
 			 changed ? "" : " already", ways[boot.by], boot.why,
-			 boot.by == BOOT_NOBODY ? ": after a reboot 'drover start' is needed" : "");
+			 boot.by == BOOT_NOBODY ? ": run 'drover start' after a reboot" : "");
 }
 
 /* Adds a note if the agent runs with older files, or would after this deploy. */
@@ -92,8 +91,8 @@ static void tell_unread(void *ctx, size_t i)
 	bool would = strcmp(o->did, "would_deploy") == 0;
 	if (runs && (line[0] || would))
 		snprintf(o->text + n, sizeof o->text - n,
-			 "; it %s on with what it had before until 'drover restart %s'",
-			 would ? "would go" : "goes", o->node->name);
+			 "; it %s its previous files until 'drover restart %s'",
+			 would ? "would use" : "uses", o->node->name);
 	else if (!runs && d->options.dry_run && d->would_start)
 		snprintf(o->text + n, sizeof o->text - n, "; it would be started");
 }
@@ -185,7 +184,7 @@ static int start_deployed(struct cli *cli, struct deploying *d)
 	struct outcomes *started = calloc(1, sizeof *started);
 	struct node_set set = {0};
 	struct err e = {0};
-	int rc = started ? 0 : err_set(&e, ERR_NOMEM, "no memory to start nodes");
+	int rc = started ? 0 : err_set(&e, ERR_NOMEM, "out of memory to start nodes");
 
 	for (uint32_t i = 0; i < d->outcomes.n; i++) {
 		if (d->outcomes.items[i].code == EXIT_DONE)
@@ -211,10 +210,10 @@ static int check_remote(const struct node_set *set, struct err *e)
 {
 	for (uint32_t i = 0; i < set->n; i++) {
 		if (set->nodes[i]->control != CONF_CONTROL_SSH)
-			return err_set(e, ERR_INVALID,
-				       "%s is not reached over ssh; cluster.ini would say "
-				       "'control = ssh'",
-				       set->nodes[i]->name);
+			return err_set(
+				e, ERR_INVALID,
+				"%s is not controlled over ssh; set 'control = ssh' in cluster.ini",
+				set->nodes[i]->name);
 	}
 	return 0;
 }
@@ -270,11 +269,10 @@ static void compare_one(void *ctx, size_t i)
 	static const struct {
 		const char *did, *text;
 	} needs[] = {
-		[DEPLOY_NOTHING] = {"unchanged",
-				    "runs this program already, and would be left alone"},
+		[DEPLOY_NOTHING] = {"unchanged", "already runs this program and would be skipped"},
 		[DEPLOY_RESTART] = {"would_restart",
-				    "has this program, and would be restarted to run it"},
-		[DEPLOY_PROGRAM] = {"would_upgrade", "would get a new program, and be restarted"},
+				    "has this program and would be restarted to run it"},
+		[DEPLOY_PROGRAM] = {"would_upgrade", "would be upgraded and restarted"},
 	};
 	struct outcome *o = &((struct outcomes *)ctx)->items[i];
 	enum deploy_need need;
@@ -303,7 +301,7 @@ static int show_upgrade(struct cli *cli, const struct node_set *set)
 	if (outcomes_code(&o) || cli_flag(cli, "rolling") ||
 	    !life_loses_quorum(cli->conf, &stopped))
 		return outcomes_code(&o);
-	fprintf(stderr, "the cluster would lose its quorum meanwhile; --rolling avoids that\n");
+	fprintf(stderr, "the cluster would lose its quorum during the upgrade; use --rolling\n");
 	return EXIT_NO_QUORUM;
 }
 
@@ -352,11 +350,11 @@ const struct command command_deploy = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "bring agent, settings and keys to nodes' hosts over ssh, and start them",
-	.details = "Takes the folders nodeN beside cluster.ini, with the addresses of cluster.ini. "
-		   "May be given again: data stay, only what has changed is brought, and an agent "
-		   "that runs takes it at its next start. Also for a host that has moved, was "
-		   "replaced, or has an empty disk.",
+	.help = "copy agent, settings and keys to hosts over ssh and start the nodes",
+	.details = "Uses the nodeN directories next to cluster.ini and the addresses in "
+		   "cluster.ini. It is safe to repeat: data is kept, only changed files are "
+		   "copied, and a running agent uses them from its next start. Also use it after a "
+		   "host has moved, was replaced or lost its disk.",
 	.flags = deploy_flags,
 	.run = run_deploy,
 };
@@ -367,11 +365,10 @@ const struct command command_upgrade = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "bring this machine's droverd to nodes' hosts over ssh, and restart them",
-	.details = "Nodes in containers get another image instead. The new program is tried there "
-		   "before an agent is stopped, and gives its place "
-		   "back when it does not serve. A node that runs this program already is left "
-		   "alone.",
+	.help = "copy the local droverd to hosts over ssh and restart the nodes",
+	.details = "Nodes in containers get a new image instead. The new program is tested on the "
+		   "host before the agent is stopped, and is rolled back if it fails to serve. "
+		   "Nodes that already run it are skipped.",
 	.flags = upgrade_flags,
 	.run = run_upgrade,
 };

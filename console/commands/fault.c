@@ -103,8 +103,8 @@ static int add(struct adding *a)
 	fault_spec_describe(&a->spec, text, sizeof text);
 	if (a->loses &&
 	    !cli_confirm(cli,
-			 "With '%s' there nobody may be in touch with a majority of the voters: "
-			 "nothing could be written for %.3g s, or until 'drover fault clear'.",
+			 "With '%s', possibly no node can reach a majority of the voters: writes "
+			 "could fail for %.3g s, or until 'drover fault clear'.",
 			 text, (double)a->options.for_ms / 1000))
 		return EXIT_REFUSED;
 	return carry_out(a);
@@ -120,14 +120,14 @@ static int run_add(struct cli *cli)
 		.seed = cli_given(cli, "seed") ? (uint64_t)cli_number(cli, "seed") : cluster_seed(),
 		.follow = cli_flag(cli, "follow")};
 	if (a.options.for_ms < 1 || a.options.for_ms > FAULT_LEASE_MAX_MS)
-		return cli_usage(cli, "--for is 1ms to %uh, not %s", FAULT_LEASE_MAX_MS / 3600000,
-				 cli_text(cli, "for"));
+		return cli_usage(cli, "--for must be 1ms to %uh, not %s",
+				 FAULT_LEASE_MAX_MS / 3600000, cli_text(cli, "for"));
 	if (!fault_tell_how(cli_text(cli, "how"), &a.by_os))
-		return cli_usage(cli, "--how is agents or os, not '%s'", cli_text(cli, "how"));
+		return cli_usage(cli, "--how must be agents or os, not '%s'", cli_text(cli, "how"));
 	if (a.by_os && (a.options.follow || cli_given(cli, "seed")))
-		return cli_usage(cli, "--how os goes without --%s: the kernel %s",
+		return cli_usage(cli, "--how os cannot be used with --%s: the kernel %s",
 				 a.options.follow ? "follow" : "seed",
-				 a.options.follow ? "does not know who leads"
+				 a.options.follow ? "does not know the leader"
 						  : "draws its own random numbers");
 	a.view = calloc(1, sizeof *a.view);
 	if (!a.view)
@@ -238,7 +238,7 @@ static int run_list(struct cli *cli)
 		const struct cluster_node *node = &view->nodes[i];
 		if (node->state != NODE_PAUSED && node->state != NODE_UNREACHABLE)
 			continue;
-		fprintf(stderr, "drover fault: %s does not answer, and may have faults too\n",
+		fprintf(stderr, "drover fault: %s does not respond and may also have faults\n",
 			node->conf->name);
 		code = EXIT_UNREACHABLE;
 	}
@@ -246,8 +246,8 @@ static int run_list(struct cli *cli)
 		char names[400];
 		partition_names(silent, cli->conf, names, sizeof names);
 		fprintf(stderr,
-			"drover fault: the hosts of %s do not answer; their kernels may make "
-			"faults too\n",
+			"drover fault: the hosts of %s do not respond and may also have kernel "
+			"faults\n",
 			names);
 		code = EXIT_UNREACHABLE;
 	}
@@ -270,10 +270,9 @@ static int run_fault(struct cli *cli)
 	if (strcmp(what, "list") == 0)
 		return cli_usage(cli, "list takes no arguments, but was given '%s'", cli->argv[1]);
 	if (strcmp(what, "clear") != 0)
-		return cli_usage(cli, "it is add, list or clear, not '%s'", what);
+		return cli_usage(cli, "unknown subcommand '%s'; use add, list or clear", what);
 	if (cli->dry_run)
-		return cli_usage(cli,
-				 "clear has no dry run: 'drover fault list' shows what there is");
+		return cli_usage(cli, "clear has no dry run; use 'drover fault list'");
 	cli->argc--;
 	cli->argv++;
 	return command_heal.run(cli);
@@ -281,12 +280,11 @@ static int run_fault(struct cli *cli)
 
 static const struct flag flags[] = {
 	{"for", 0, FLAG_DURATION, "TIME", "60s",
-	 "add: the agents end it by themselves after this long, at most 1h"},
+	 "add: the fault expires after this time, at most 1h"},
 	{"how", 0, FLAG_TEXT, "agents|os", "agents",
-	 "add: who makes it: the agents, or their hosts' kernels"},
-	{"seed", 0, FLAG_NUMBER, "N", NULL, "add: decides which messages are struck"},
-	{"follow", 0, FLAG_BOOL, NULL, NULL,
-	 "add: when another node leads, the fault moves with the role"},
+	 "add: inject it in the agents or in their hosts' kernels"},
+	{"seed", 0, FLAG_NUMBER, "N", NULL, "add: seed that selects the affected messages"},
+	{"follow", 0, FLAG_BOOL, NULL, NULL, "add: move the fault when the leader changes"},
 	{0},
 };
 
@@ -296,22 +294,20 @@ const struct command command_fault = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_DESTRUCTIVE | COMMAND_OUTPUT | COMMAND_NUMBERS,
-	.help = "make links, disks and clocks bad, for a time",
+	.help = "inject temporary network, disk and clock faults",
 	.details =
-		"TARGET is a link, n1:n2 both ways or leader>followers one way, or a node: for a "
-		"link's fault all its links.\n\nFAULT, of links: cut, delay 100ms or 100±20ms, "
-		"loss "
-		"5%, duplicate 5%, reorder 5%, replay 1% (copies of old messages), rate 64k (bytes "
-		"a "
-		"second), stall 500ms (held, then all at once), flap 2s (cut and open by turns); "
-		"types append,heartbeat,ack,vote,read,transfer,snapshot,terms,ping,stream "
-		"restricts "
-		"them to such messages.\nOf nodes: disk-full, disk-slow 10ms, fsync-stall 200ms, "
-		"fsync-error (which ends the agent), clock -500ms, drift 200ppm.\n\nlist tells "
-		"what "
-		"is injected where, by whom, how long yet, and how often it struck. clear ends "
-		"all, "
-		"or what concerns these nodes, as heal does. Asks when the quorum may be lost.",
+		"TARGET is a link (n1:n2 in both directions, leader>followers in one) or a node, "
+		"which for a link fault means all its links.\n\n"
+		"Link faults: cut, delay 100ms or 100±20ms, loss 5%, duplicate 5%, reorder 5%, "
+		"replay 1% (resends old messages), rate 64k (bytes per second), stall 500ms (holds "
+		"messages, then releases them together), flap 2s (alternately cut and open); types "
+		"append,heartbeat,ack,vote,read,transfer,snapshot,terms,ping,stream restricts a "
+		"fault to those messages.\n"
+		"Node faults: disk-full, disk-slow 10ms, fsync-stall 200ms, fsync-error (the agent "
+		"exits), clock -500ms, drift 200ppm.\n\n"
+		"list shows each fault, who set it, its remaining time and how often it took "
+		"effect. clear, like heal, removes all faults or those of the given nodes. Asks "
+		"for confirmation if the quorum may be lost.",
 	.flags = flags,
 	.reads = "list",
 	.run = run_fault,

@@ -36,9 +36,9 @@ const struct command command_fs = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_READS,
-	.help = "keep files on the nodes, each on several; mount them as a folder",
-	.details = "'drover fs create docs' makes a file system, 'drover fs put report.pdf docs:' "
-		   "puts a file into it, 'drover fs mount docs /mnt' makes it an ordinary folder. "
-		   "Paths are NAME:/folder/file. drover-fs(7) tells more.",
+	.help = "store replicated files on the nodes and mount them as a directory",
+	.details = "'drover fs create docs' creates a file system, 'drover fs put report.pdf "
+		   "docs:' copies a file into it, and 'drover fs mount docs /mnt' mounts it. Paths "
+		   "are NAME:/dir/file. See drover-fs(1) and drover-fs(7).",
 	.parts = parts,
 };

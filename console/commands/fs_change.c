@@ -80,16 +80,15 @@ static int run_mkdir(struct cli *cli)
 		if (!rc && !parents)
 			rc = make_one(&r, above, place_name(&p), &made, &e);
 		if (rc && e.sys_errno == ENOENT && !parents)
-			fs_run_errno(&e, ENOENT, "; -p makes the folders above it too");
+			fs_run_errno(&e, ENOENT, "; use -p to create parent directories");
 		if (rc)
-			fs_run_failed(&r, &e, "make the folder", &p, NULL);
+			fs_run_failed(&r, &e, "create directory", &p, NULL);
 	}
 	return fs_run_done(&r);
 }
 
 static const struct flag mkdir_flags[] = {
-	{"parents", 'p', FLAG_BOOL, NULL, NULL,
-	 "also those above it; one that is there is no error"},
+	{"parents", 'p', FLAG_BOOL, NULL, NULL, "create parents too; accept existing directories"},
 	{0},
 };
 
@@ -99,7 +98,7 @@ const struct command command_fs_mkdir = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER,
-	.help = "make folders",
+	.help = "create directories",
 	.flags = mkdir_flags,
 	.run = run_mkdir,
 };
@@ -133,7 +132,7 @@ static int move(struct fs_run *r, const struct place *from, const struct place *
 		return fs_run_errno(e, EBUSY, "");
 	if (strcasecmp(from->volume, to->volume) != 0)
 		return fs_run_errno(e, EXDEV,
-				    ": 'drover fs get' and 'put' copy from one to another");
+				    ": use 'drover fs get' and 'put' to copy between file systems");
 	int rc = choose_name(r, &at, place_name(from), must_be_folder, e);
 	if (!rc)
 		rc = fs_run_above(r, from, &op.ino, e);
@@ -144,7 +143,7 @@ static int move(struct fs_run *r, const struct place *from, const struct place *
 	if (!rc)
 		rc = fs_run_ask(r, &op, &reply, e);
 	if (rc && e->sys_errno == EINVAL)
-		fs_run_errno(e, EINVAL, ": a folder cannot be moved into itself");
+		fs_run_errno(e, EINVAL, ": cannot move a directory into itself");
 	return rc;
 }
 
@@ -173,8 +172,8 @@ const struct command command_fs_mv = {
 	.arguments_min = 2,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER,
-	.help = "rename files and folders, or move them into a folder",
-	.details = "A file that has the new name already is replaced.",
+	.help = "rename files and directories, or move them into a directory",
+	.details = "An existing file with the new name is replaced.",
 	.run = run_mv,
 };
 
@@ -230,12 +229,13 @@ static int link_hard(struct fs_run *r, const char *text, const struct place *lin
 
 	if (!rc && strcasecmp(to.volume, link->volume) != 0)
 		return fs_run_errno(e, EXDEV,
-				    "; a link with -s may lead there where it is mounted");
+				    "; a symbolic link (-s) can point to its mount point");
 	if (!rc)
 		rc = fs_run_find(r, &to, false, &reply, e);
 	op.ino = reply.attr.ino;
 	if (!rc && S_ISDIR(reply.attr.mode))
-		return fs_run_errno(e, EPERM, ": only a link with -s can lead to a folder");
+		return fs_run_errno(e, EPERM,
+				    ": only a symbolic link (-s) can point to a directory");
 	if (!rc)
 		rc = fs_run_above(r, link, &op.to, e);
 	return rc ? rc : fs_run_ask(r, &op, &reply, e);
@@ -261,13 +261,13 @@ static int run_ln(struct cli *cli)
 	else if (!rc)
 		rc = link_hard(&r, text, &link, &e);
 	if (rc)
-		fs_run_failed(&r, &e, "make the link", &link, NULL);
+		fs_run_failed(&r, &e, "create link", &link, NULL);
 	return fs_run_done(&r);
 }
 
 static const struct flag ln_flags[] = {
 	{"symbolic", 's', FLAG_BOOL, NULL, NULL,
-	 "a link that names its target, which need not exist"},
+	 "create a symbolic link; the target need not exist"},
 	{0},
 };
 
@@ -277,10 +277,9 @@ const struct command command_fs_ln = {
 	.arguments_min = 2,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER,
-	.help = "give a file another name",
-	.details =
-		"TARGET is a path as NAME:/file; with -s also a plain text such as ../file, as it "
-		"is to stand in the link.",
+	.help = "create a hard or symbolic link",
+	.details = "TARGET is a path such as NAME:/file. With -s it may also be text such as "
+		   "../file, which is stored unchanged.",
 	.flags = ln_flags,
 	.run = run_ln,
 };

@@ -100,7 +100,7 @@ static void print_files(const json_t *files)
 		fs_row_put(&nodes, file, "nodes", true);
 		file_name_put(&quoted, buf_slice(&path), FILE_NAME_AS_NEEDED);
 		printf("%s: %s%s%s\n", buf_str(&quoted),
-		       strcmp(state, "lost") == 0      ? "a part is lost, no good copy is left"
+		       strcmp(state, "lost") == 0      ? "partly lost, no good copy is left"
 		       : strcmp(state, "damaged") == 0 ? "a copy is damaged, another one is good"
 						       : "a damaged copy was replaced",
 		       nodes.len ? "; damaged on " : "", buf_str(&nodes));
@@ -128,18 +128,18 @@ static void print_verdict(const struct check *c, double seconds)
 		printf("; %" PRIu64 " damaged, %" PRIu64 " of them repaired", v->damaged,
 		       v->repaired);
 	if (v->lost)
-		printf("; %" PRIu64 " chunks lost: take the files from a backup", v->lost);
+		printf("; %" PRIu64 " chunks lost: restore the files from a backup", v->lost);
 	if (v->unchecked)
-		printf("; %" PRIu64 " copies are on nodes that do not answer", v->unchecked);
+		printf("; %" PRIu64 " copies are on unreachable nodes", v->unchecked);
 	if (v->missing)
-		printf("; %" PRIu64 " chunks have too few copies, the cluster makes new ones",
+		printf("; %" PRIu64 " chunks have too few copies and are being replicated",
 		       v->missing);
 	printf("\n");
 	if (v->why.code)
 		fprintf(stderr, "drover fs check: not repaired: %s\n", v->why.text);
 	else if (v->damaged > v->repaired && !cli_flag(c->run.cli, "repair"))
-		printf("The cluster replaces damaged copies in a while, 'drover fs check --repair "
-		       "%s' does it now\n",
+		printf("Damaged copies are replaced automatically; 'drover fs check --repair %s' "
+		       "does it now\n",
 		       name);
 }
 
@@ -213,7 +213,7 @@ static int run_check(struct cli *cli)
 	else
 		c.run.code = c.bad ? EXIT_VIOLATION : c.degraded ? EXIT_DEGRADED : EXIT_DONE;
 	if (!rc && cli->output == OUTPUT_TABLE && json_array_size(c.results) == 0)
-		fprintf(stderr, "There is no file system yet; 'drover fs create NAME' makes one\n");
+		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
 	if (!rc && cli->output == OUTPUT_JSON)
 		output_json(stdout, json_incref(c.results));
 	else if (!rc && cli->output == OUTPUT_TSV)
@@ -223,7 +223,7 @@ static int run_check(struct cli *cli)
 }
 
 static const struct flag check_flags[] = {
-	{"repair", 0, FLAG_BOOL, NULL, NULL, "replace damaged copies by good ones, now"},
+	{"repair", 0, FLAG_BOOL, NULL, NULL, "replace damaged copies with good ones now"},
 	{0},
 };
 
@@ -233,10 +233,9 @@ const struct command command_fs_check = {
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
 	.help = "verify every copy of every file",
-	.details = "Each node reads its own copies and compares them with their checksums. Files "
-		   "with a "
-		   "damaged copy are named. Ends with 7 if something is damaged or lost, with 3 if "
-		   "copies are missing or on nodes that do not answer.",
+	.details = "Each node verifies the checksums of its copies, and damaged files are listed. "
+		   "Exit codes: 7 data is damaged or lost, 3 copies are missing or on unreachable "
+		   "nodes.",
 	.flags = check_flags,
 	.run = run_check,
 };

@@ -88,14 +88,14 @@ static int take_paths(struct work *w, char **words, int n, struct err *e)
 	w->places = calloc((size_t)n + 1, sizeof *w->places);
 	w->paths = calloc((size_t)n + 1, sizeof *w->paths);
 	if (!w->places || !w->paths)
-		return err_set(e, ERR_NOMEM, "no memory for %d paths", n);
+		return err_set(e, ERR_NOMEM, "out of memory for %d paths", n);
 	for (int i = 0; i < n; i++) {
 		int rc = place_parse(words[i], &w->places[i], e);
 		if (rc)
 			return rc;
 		if (strcasecmp(w->places[i].volume, w->places[0].volume) != 0)
 			return err_set(e, ERR_INVALID,
-				       "%s and %s are two file systems; take one at a time",
+				       "%s and %s are different file systems; use one at a time",
 				       w->places[0].volume, w->places[i].volume);
 		w->paths[i] = w->places[i].path;
 	}
@@ -126,7 +126,7 @@ static int end(struct work *w, int rc, const struct err *e)
 	progress_end(&w->progress);
 	if (cli_interrupted())
 		fprintf(stderr,
-			"drover %s: stopped after %" PRIu64 " files, none of them by halves\n",
+			"drover %s: stopped after %" PRIu64 " files; no partial file is left\n",
 			w->run.cli->command->name, w->count.files);
 	else if (rc)
 		w->run.code = cli_fail(w->run.cli, e);
@@ -170,10 +170,10 @@ static int check_target(struct work *w, const struct place *to, struct err *e)
 
 	if (rc == ERR_NOT_FOUND)
 		err_set(e, ERR_NOT_FOUND,
-			"there is no folder %s:/%.200s; 'drover fs mkdir' makes it", to->volume,
-			to->path);
+			"directory %s:/%.200s does not exist; 'drover fs mkdir' creates it",
+			to->volume, to->path);
 	else if (rc && e->sys_errno == ENOTDIR)
-		rc = err_set(e, ERR_EXISTS, "%s:/%.200s is no folder", to->volume, to->path);
+		rc = err_set(e, ERR_EXISTS, "%s:/%.200s is not a directory", to->volume, to->path);
 	return rc;
 }
 
@@ -189,8 +189,8 @@ static size_t take_sources(struct work *w, char **words, int n)
 			w->paths[kept++] = words[i];
 		else
 			complained(w, words[i],
-				   place_is_one(words[i]) ? "no such file on this machine; 'drover "
-							    "fs get' copies out of a file system"
+				   place_is_one(words[i]) ? "no such local file; 'drover fs get' "
+							    "copies out of a file system"
 							  : strerror(errno));
 	}
 	w->failed = kept < (size_t)n;
@@ -214,7 +214,7 @@ static int run_put(struct cli *cli)
 
 	if (!place_is_one(cli->argv[n]))
 		return cli_usage(cli,
-				 "'%s' is no place in a file system; the last path is NAME:/folder",
+				 "'%s' is not in a file system; the last path must be NAME:/dir",
 				 cli->argv[n]);
 	begin(&w, cli, cli_flag(cli, "recursive") ? FSTREE_RECURSIVE : 0);
 	w.here = true;
@@ -236,7 +236,7 @@ static int run_put(struct cli *cli)
 }
 
 static const struct flag put_flags[] = {
-	{"recursive", 'r', FLAG_BOOL, NULL, NULL, "folders, with all that is in them"},
+	{"recursive", 'r', FLAG_BOOL, NULL, NULL, "copy directories recursively"},
 	{0},
 };
 
@@ -246,11 +246,10 @@ const struct command command_fs_put = {
 	.arguments_min = 2,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "copy files of this machine into a file system",
-	.details =
-		"As cp does: what exists as a folder gets the files into it. Modes, times, links "
-		"and holes are kept. A file is seen under its name only when it is complete. The "
-		"same again, after ^C or a failure, gives the same.",
+	.help = "copy local files into a file system",
+	.details = "As with cp, files are copied into TO if it is a directory. Modes, times, links "
+		   "and holes are preserved. A file appears only when it is complete, so the "
+		   "command is safe to repeat after ^C or a failure.",
 	.flags = put_flags,
 	.run = run_put,
 };
@@ -291,9 +290,8 @@ const struct command command_fs_get = {
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "copy files out of a file system to this machine",
-	.details = "Into this folder if TO is not given. As cp does, modes, times, links and holes "
-		   "are "
-		   "kept.",
+	.details = "TO defaults to the current directory. Modes, times, links and holes are "
+		   "preserved.",
 	.flags = put_flags,
 	.run = run_get,
 };
@@ -313,10 +311,10 @@ static int run_rm(struct cli *cli)
 		if (!w.places[i].path[0])
 			rc = err_set(
 				&e, ERR_REFUSED,
-				"%s is the whole file system: 'drover fs drop %s' takes it away",
+				"%s is the whole file system; use 'drover fs drop %s' to remove it",
 				cli->argv[i], w.places[i].volume);
 		else if (w.places[i].dots)
-			rc = err_set(&e, ERR_REFUSED, "'.' and '..' are not removed: '%s'",
+			rc = err_set(&e, ERR_REFUSED, "cannot remove '.' or '..': '%s'",
 				     cli->argv[i]);
 	}
 	if (!rc) {
@@ -327,8 +325,8 @@ static int run_rm(struct cli *cli)
 }
 
 static const struct flag rm_flags[] = {
-	{"recursive", 'r', FLAG_BOOL, NULL, NULL, "folders, with all that is in them"},
-	{"force", 'f', FLAG_BOOL, NULL, NULL, "what does not exist is no error"},
+	{"recursive", 'r', FLAG_BOOL, NULL, NULL, "remove directories recursively"},
+	{"force", 'f', FLAG_BOOL, NULL, NULL, "ignore files that do not exist"},
 	{0},
 };
 
@@ -338,8 +336,8 @@ const struct command command_fs_rm = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER,
-	.help = "remove files; with -r folders and all that is in them",
-	.details = "Does not ask, as rm does not.",
+	.help = "remove files, or with -r whole directories",
+	.details = "Like rm, it does not ask for confirmation.",
 	.flags = rm_flags,
 	.run = run_rm,
 };
@@ -398,7 +396,7 @@ static int run_du(struct cli *cli)
 }
 
 static const struct flag du_flags[] = {
-	{"depth", 'd', FLAG_NUMBER, "N", "1", "show folders so many levels down; 0: only the sum"},
+	{"depth", 'd', FLAG_NUMBER, "N", "1", "directory levels to show; 0: only the total"},
 	{0},
 };
 
@@ -408,8 +406,8 @@ const struct command command_fs_du = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "how much folders hold",
-	.details = "STORED is without holes; each copy takes as much.",
+	.help = "show the disk usage of directories",
+	.details = "STORED excludes holes and is the size of each copy.",
 	.flags = du_flags,
 	.run = run_du,
 };

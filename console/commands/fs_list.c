@@ -134,7 +134,8 @@ static void print_names(struct listing *l)
 	size_t columns = output_columns(stdout) / (l->widest + 2);
 
 	if (!names || !buf_ok(&l->names) || !buf_ok(&l->types)) {
-		fprintf(stderr, "drover fs ls: no memory for so many names; -o tsv needs less\n");
+		fprintf(stderr,
+			"drover fs ls: out of memory for so many names; -o tsv needs less\n");
 		l->run.code = EXIT_FAILED;
 		free(names);
 		return;
@@ -191,7 +192,7 @@ static int list_page(struct listing *l, const struct place *folder, const struct
 	while (n < PAGE && fs_entry_next(&rd, &entries[n]))
 		n++;
 	if (rd.bad || (n == 0 && page->more))
-		return err_set(e, ERR_PROTOCOL, "the list of a folder does not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the directory listing");
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	int rc = read_targets(l, entries, n, targets, &body, e);
 	for (size_t i = 0; i < n && !rc; i++) {
@@ -314,8 +315,8 @@ static int run_ls(struct cli *cli)
 }
 
 static const struct flag ls_flags[] = {
-	{"long", 'l', FLAG_BOOL, NULL, NULL, "with mode, owner, size and time"},
-	{"all", 'a', FLAG_BOOL, NULL, NULL, "names that begin with a dot too"},
+	{"long", 'l', FLAG_BOOL, NULL, NULL, "show mode, owner, size and time"},
+	{"all", 'a', FLAG_BOOL, NULL, NULL, "include names that begin with a dot"},
 	{0},
 };
 
@@ -325,7 +326,7 @@ const struct command command_fs_ls = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "list folders",
+	.help = "list directories",
 	.flags = ls_flags,
 	.run = run_ls,
 };
@@ -409,6 +410,6 @@ const struct command command_fs_stat = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "all that is known about files and folders",
+	.help = "show the attributes of files and directories",
 	.run = run_stat,
 };

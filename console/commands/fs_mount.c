@@ -35,7 +35,7 @@ static int become(struct cli *cli, char **argv, const char *package)
 		execv(path, argv);
 	execvp(argv[0], argv);
 	if (errno == ENOENT)
-		fprintf(stderr, "drover %s: there is no program %s; the package %s has it\n",
+		fprintf(stderr, "drover %s: program %s not found; install the package %s\n",
 			cli->command->name, argv[0], package);
 	else
 		fprintf(stderr, "drover %s: %s: %s\n", cli->command->name, argv[0],
@@ -55,9 +55,8 @@ static int run_mount(struct cli *cli)
 		return cli_fail(cli, &e);
 	if (stat(dir, &st) && errno == ENOTCONN)
 		return fprintf(stderr,
-			       "drover fs mount: a mount on %s has lost its program; 'drover fs "
-			       "umount "
-			       "%s' clears it\n",
+			       "drover fs mount: %s has a stale mount; 'drover fs umount %s' "
+			       "clears it\n",
 			       dir, dir),
 		       EXIT_FAILED;
 	if (stat(dir, &st) || !S_ISDIR(st.st_mode))
@@ -78,8 +77,8 @@ static int run_mount(struct cli *cli)
 
 static const struct flag mount_flags[] = {
 	{"options", 'o', FLAG_TEXT, "OPTION,...", NULL,
-	 "as drover-mount(8) has them: ro, allow_other"},
-	{"foreground", 0, FLAG_BOOL, NULL, NULL, "stay, and end with ^C"},
+	 "options of drover-mount(8): ro, allow_other"},
+	{"foreground", 0, FLAG_BOOL, NULL, NULL, "stay in the foreground until ^C"},
 	{0},
 };
 
@@ -89,8 +88,8 @@ const struct command command_fs_mount = {
 	.arguments_min = 2,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER,
-	.help = "make a file system an ordinary folder of this machine",
-	.details = "It is drover-mount(8) that does it. 'drover fs umount DIR' ends it.",
+	.help = "mount a file system on a local directory",
+	.details = "Runs drover-mount(8). Unmount with 'drover fs umount DIR'.",
 	.flags = mount_flags,
 	.run = run_mount,
 };
@@ -119,8 +118,7 @@ static int run_umount(struct cli *cli)
 }
 
 static const struct flag umount_flags[] = {
-	{"lazy", 'l', FLAG_BOOL, NULL, NULL,
-	 "now out of sight, gone when no program uses it any more"},
+	{"lazy", 'l', FLAG_BOOL, NULL, NULL, "detach now and unmount when no longer in use"},
 	{0},
 };
 
@@ -130,10 +128,9 @@ const struct command command_fs_umount = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_READS,
-	.help = "end a mount",
-	.details = "Everything that was written is stored first. Refused while programs use it; "
-		   "'fuser "
-		   "-vm DIR' names them.",
+	.help = "unmount a file system",
+	.details = "Pending writes are stored first. Fails while the mount is in use; 'fuser -vm "
+		   "DIR' lists the processes.",
 	.flags = umount_flags,
 	.run = run_umount,
 };

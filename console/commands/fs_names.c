@@ -160,7 +160,7 @@ int fs_names_each(struct fs_run *r, fs_names_wanted *wanted, fs_names_found *fou
 	while (!rc && !cli_interrupted() && pop(&w, &ino, &path))
 		rc = look_at_folder(&w, ino, buf_slice(&path), e);
 	if (!rc && (!buf_ok(&w.folders) || !buf_ok(&w.ends) || !buf_ok(&path)))
-		rc = err_set(e, ERR_NOMEM, "no memory for the names of so many folders");
+		rc = err_set(e, ERR_NOMEM, "out of memory for directory names");
 	buf_done(&w.folders);
 	buf_done(&w.ends);
 	buf_done(&path);

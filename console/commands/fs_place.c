@@ -31,7 +31,7 @@ int place_parse(const char *text, struct place *ret_place, struct err *e)
 
 	if (!place_is_one(text))
 		return err_set(e, ERR_INVALID,
-			       "'%.200s' names no file system: a path is NAME:/folder/file", text);
+			       "'%.200s' names no file system: a path is NAME:/dir/file", text);
 	size_t n = strcspn(text, ":");
 	memcpy(p.volume, text, n);
 	for (const char *at = text + n + 1; *at;) {
@@ -55,14 +55,13 @@ int place_volume(const char *text, char ret_name[SQL_NAMESPACE_MAX], struct err 
 
 	if (text[n] && text[n + 1] && strcmp(text + n, ":/") != 0)
 		return err_set(e, ERR_INVALID,
-			       "'%.200s' is a path; the file system's name is enough", text);
+			       "'%.200s' is a path; give only the file system's name", text);
 	snprintf(with, sizeof with, "%.*s:", (int)n, text);
 	if (place_parse(with, &place, NULL))
-		return err_set(
-			e, ERR_INVALID,
-			"'%.200s' cannot be a name: letters, digits, _ and -, beginning with "
-			"a letter, %d at most",
-			text, SQL_NAMESPACE_MAX - 1);
+		return err_set(e, ERR_INVALID,
+			       "invalid name '%.200s': use up to %d letters, digits, _ and -, "
+			       "starting with a letter",
+			       text, SQL_NAMESPACE_MAX - 1);
 	memcpy(ret_name, place.volume, SQL_NAMESPACE_MAX);
 	return 0;
 }
@@ -86,10 +85,10 @@ int place_enter(struct place *p, struct slice name, struct err *e)
 	size_t n = strlen(p->path);
 
 	if (name.n > FS_NAME_MAX)
-		return err_set(e, ERR_INVALID, "a file's name has at most %d bytes, not %zu",
+		return err_set(e, ERR_INVALID, "a file name can have at most %d bytes, not %zu",
 			       FS_NAME_MAX, name.n);
 	if (n + 1 + name.n >= sizeof p->path)
-		return err_set(e, ERR_INVALID, "a path has less than %d bytes", FS_PATH_MAX);
+		return err_set(e, ERR_INVALID, "a path must be shorter than %d bytes", FS_PATH_MAX);
 	if (n)
 		p->path[n++] = '/';
 	memcpy(p->path + n, name.p, name.n);

@@ -17,7 +17,7 @@ static int find_file(struct fs_run *r, const struct place *p, struct fs_attr *re
 	if (!rc && S_ISDIR(found.attr.mode))
 		rc = fs_run_errno(e, EISDIR, "");
 	else if (!rc && !S_ISREG(found.attr.mode))
-		rc = fs_run_errno(e, EINVAL, ": it has no contents");
+		rc = fs_run_errno(e, EINVAL, ": not a regular file");
 	if (!rc)
 		*ret_attr = found.attr;
 	return rc;
@@ -192,14 +192,12 @@ static int warn(const struct place *p, const struct holders *h)
 	if (h->none)
 		fprintf(stderr,
 			"drover fs where: %s of %s:/%s are lost: no node has them; 'drover fs "
-			"check %s' "
-			"looks again\n",
+			"check %s' checks again\n",
 			none, p->volume, p->path, p->volume);
 	else if (h->few)
 		fprintf(stderr,
-			"drover fs where: %s of %s:/%s have fewer than %u copies; the cluster "
-			"makes "
-			"new ones\n",
+			"drover fs where: %s of %s:/%s have fewer than %u copies and are being "
+			"replicated\n",
 			few, p->volume, p->path, h->copies);
 	return h->few ? EXIT_DEGRADED : EXIT_DONE;
 }
@@ -229,7 +227,7 @@ static int run_where(struct cli *cli)
 		if (!rc)
 			rc = fs_pieces_each(&r, a.ino, &a, take_piece, &h, &e);
 		if (rc) {
-			fs_run_failed(&r, &e, "look at", &place, NULL);
+			fs_run_failed(&r, &e, "locate", &place, NULL);
 			continue;
 		}
 		add_rows(cli, &rows, &place, &h);
@@ -246,7 +244,7 @@ const struct command command_fs_where = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "which nodes hold a file",
+	.help = "show which nodes store a file",
 	.details = "Files of up to 16 KiB are in the database itself, on every node.",
 	.run = run_where,
 };

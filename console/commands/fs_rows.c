@@ -111,7 +111,7 @@ void fs_rows_end(struct fs_rows *r, bool failed)
 	else if (r->cli->output == OUTPUT_JSON)
 		printf(r->n ? "]\n" : "[]\n");
 	else
-		fprintf(stderr, "drover %s: no memory for the table\n", r->cli->command->name);
+		fprintf(stderr, "drover %s: out of memory for the table\n", r->cli->command->name);
 	table_free(r->table);
 }
 

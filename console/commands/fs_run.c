@@ -71,7 +71,7 @@ int fs_run_use(struct fs_run *r, const char *volume, struct err *e)
 	if (!rc)
 		rc = volume_open(&r->volume, &o, e);
 	if (rc == ERR_NOT_FOUND)
-		return err_set(e, rc, "there is no file system '%s'; 'drover fs list' shows them",
+		return err_set(e, rc, "file system '%s' does not exist; see 'drover fs list'",
 			       volume);
 	if (!rc)
 		rc = content_new(&r->content, r->volume, e);

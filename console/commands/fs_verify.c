@@ -190,7 +190,7 @@ static int read_page(struct page *p, uint64_t *session, uint64_t *number, bool *
 		if (!c.gone && p->n < PAGE)
 			p->chunks[p->n++] = c;
 	}
-	return rd.bad ? err_set(e, ERR_PROTOCOL, "the list of chunks does not decode") : 0;
+	return rd.bad ? err_set(e, ERR_PROTOCOL, "cannot decode the list of chunks") : 0;
 }
 
 /* Before anybody has looked. What a former member has does not count. */
@@ -218,7 +218,7 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 	int rc = 0;
 
 	if (!p)
-		return err_set(e, ERR_NOMEM, "no memory for the list of chunks");
+		return err_set(e, ERR_NOMEM, "out of memory for the list of chunks");
 	p->run = r;
 	for (uint32_t i = 0; i < conf->nodes_n; i++)
 		shares[i] = (struct share){.page = p, .node = conf->nodes[i].id};
@@ -235,7 +235,7 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 	}
 	free(p);
 	if (!rc && !buf_ok(&v->bad))
-		rc = err_set(e, ERR_NOMEM, "no memory for so many damaged chunks");
+		rc = err_set(e, ERR_NOMEM, "out of memory for damaged chunks");
 	return rc;
 }
 

@@ -55,15 +55,14 @@ static int format(struct cli *cli, const char *name, uint32_t copies, struct err
 					 : value_null();
 		struct rd replies = rd_of(v.type == VALUE_BLOB ? v.s : (struct slice){0});
 		if (!fs_reply_next(&replies, &reply))
-			rc = err_set(e, ERR_PROTOCOL, "the answer of the cluster does not decode");
+			rc = err_set(e, ERR_PROTOCOL, "cannot decode the cluster's response");
 		else if (reply.error == EEXIST)
-			rc = err_set(e, ERR_EXISTS, "there is a file system %s already", name);
+			rc = err_set(e, ERR_EXISTS, "file system %s already exists", name);
 		else if (reply.error == ENOTEMPTY)
-			rc = err_set(
-				e, ERR_REFUSED,
-				"the namespace %s is there already, with tables; a file system "
-				"needs one of its own",
-				name);
+			rc = err_set(e, ERR_REFUSED,
+				     "namespace %s already exists and has tables; a file system "
+				     "needs its own",
+				     name);
 		else if (reply.error)
 			rc = err_sys(e, ERR_IO, reply.error, "%s", name);
 	}
@@ -143,15 +142,16 @@ static int run_create(struct cli *cli)
 	else if (cli->output == OUTPUT_TSV)
 		printf("name\tcopies\n%s\t%d\n", name, (int)copies);
 	else
-		printf("%s: made, with %d %s of each file; 'drover fs put FILE %s:' puts one in\n",
+		printf("%s: created with %d %s of each file; add files with 'drover fs put FILE "
+		       "%s:'\n",
 		       name, (int)copies, copies == 1 ? "copy" : "copies", name);
 	return EXIT_DONE;
 }
 
 static const struct flag create_flags[] = {
-	{"copies", 0, FLAG_NUMBER, "N", "2", "nodes that hold each file"},
+	{"copies", 0, FLAG_NUMBER, "N", "2", "number of copies of each file"},
 	{"trash", 0, FLAG_DURATION, "TIME", "24h",
-	 "keep the contents of removed files so long, for a restore from a backup"},
+	 "how long removed contents are kept for restoring a backup"},
 	{0},
 };
 
@@ -161,10 +161,8 @@ const struct command command_fs_create = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "make a file system",
-	.details =
-		"It is a namespace of its own, which 'drover backup' and grants know by the same "
-		"name.",
+	.help = "create a file system",
+	.details = "A file system is a namespace; backups and grants refer to it by the same name.",
 	.flags = create_flags,
 	.run = run_create,
 };
@@ -207,7 +205,7 @@ static int look(struct fs_run *r, const char *name, struct fs_info *ret_info, st
 	if (!rc)
 		rc = fs_run_ask(r, &op, &reply, e);
 	if (!rc && !fs_info_get(reply.data, ret_info))
-		rc = err_set(e, ERR_PROTOCOL, "the answer about %s does not decode", name);
+		rc = err_set(e, ERR_PROTOCOL, "cannot decode the response for %s", name);
 	return rc;
 }
 
@@ -285,7 +283,7 @@ static int run_overview(struct cli *cli, const struct column *columns, size_t n,
 	if (rc)
 		o.run.code = cli_fail(cli, &e);
 	else if (!o.rows.n && cli->output == OUTPUT_TABLE)
-		fprintf(stderr, "There is no file system yet; 'drover fs create NAME' makes one\n");
+		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
 	return fs_run_done(&o.run);
 }
 
@@ -306,10 +304,10 @@ const struct command command_fs_list = {
 	.arguments = "[NAME...]",
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "the file systems, what is in them and who has mounted them",
-	.details = "MISSING are pieces of files of which a copy is missing, LOST those without "
-		   "any. Copies on nodes that were removed, or have been away for longer than "
-		   "files_away_s, do not count.",
+	.help = "list file systems with their usage and mounts",
+	.details =
+		"MISSING counts chunks with too few copies, LOST those with none. Copies on nodes "
+		"that were removed, or have been down for longer than files_away_s, do not count.",
 	.run = run_list,
 };
 
@@ -329,9 +327,9 @@ const struct command command_fs_df = {
 	.arguments = "[NAME...]",
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "how much room there is",
-	.details =
-		"FREE is what can still be stored with all its copies. All file systems share it.",
+	.help = "show free space",
+	.details = "FREE is how much can still be stored, allowing for copies. All file systems "
+		   "share it.",
 	.run = run_df,
 };
 
@@ -347,18 +345,18 @@ static int ask_drop(struct cli *cli, const char *name, const struct fs_info *i,
 		fprintf(stderr, "drover fs drop: %s is mounted on %s\n", name,
 			json_string_value(json_array_get(mounts, k)));
 	if (cli->dry_run) {
-		printf("would drop %s: %" PRIu64 " files and folders, %s\n", name, i->files, size);
+		printf("would drop %s: %" PRIu64 " files and directories, %s\n", name, i->files,
+		       size);
 		return EXIT_DONE;
 	}
 	if (json_array_size(mounts) && !cli->yes) {
-		fprintf(stderr,
-			"drover fs drop: nothing was dropped: 'drover fs umount' them first, or "
-			"--yes takes the files away under them\n");
+		fprintf(stderr, "drover fs drop: nothing was dropped: run 'drover fs umount' "
+				"first, or use --yes to drop it while mounted\n");
 		return EXIT_REFUSED;
 	}
 	if (!cli_confirm(cli,
-			 "%s has %" PRIu64 " files and folders, %s. All of it would be gone, on "
-			 "every node.",
+			 "%s has %" PRIu64
+			 " files and directories, %s. All will be deleted from every node.",
 			 name, i->files, size))
 		return EXIT_REFUSED;
 	return -1;
@@ -407,7 +405,7 @@ const struct command command_fs_drop = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_DESTRUCTIVE,
-	.help = "take a file system away, with all its files",
-	.details = "Says first how much that is. One that is mounted is only dropped with --yes.",
+	.help = "delete a file system and all its files",
+	.details = "Shows its size first. Dropping a mounted file system requires --yes.",
 	.run = run_drop,
 };

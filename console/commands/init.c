@@ -7,26 +7,25 @@
 #include <stdlib.h>
 
 static const struct flag flags[] = {
-	{"nodes", 0, FLAG_NUMBER, "N", "3", "voting nodes, 1 to 9; an odd number makes sense"},
-	{"replicas", 0, FLAG_NUMBER, "N", "0",
-	 "and so many read replicas, which follow without a vote"},
+	{"nodes", 0, FLAG_NUMBER, "N", "3", "voting nodes, 1 to 9; an odd number is best"},
+	{"replicas", 0, FLAG_NUMBER, "N", "0", "read replicas, which follow without voting"},
 	{"shards", 0, FLAG_NUMBER, "N", "1", "data groups, 1 to 32"},
 	{"base-port", 0, FLAG_NUMBER, "N", NULL,
 	 "node i listens on N + 4 * (i - 1) and the three ports above (default: 9090 + i for "
 	 "nodes, 7000 + i for clients, 8000 + i for HTTP, 3306 + i for the MySQL protocol)"},
 	{"tls", 0, FLAG_BOOL, NULL, NULL,
-	 "encrypt all connections: makes an authority and certificates beside the keys"},
+	 "encrypt all connections: create a CA and certificates next to the keys"},
 	{"containers", 0, FLAG_BOOL, NULL, NULL,
-	 "nodes that run in containers, by docker or podman; writes compose.yaml too"},
+	 "run the nodes in docker or podman containers; also writes compose.yaml"},
 	{"image", 0, FLAG_TEXT, "IMAGE", CONF_IMAGE ":" DROVER_VERSION,
-	 "of these containers, or of Kubernetes"},
+	 "image for containers or Kubernetes"},
 	{"subnet", 0, FLAG_TEXT, "A.B.C.0/24", NULL,
-	 "the containers' addresses; free ones are chosen"},
+	 "subnet of the containers (default: a free one)"},
 	{"kubernetes", 0, FLAG_BOOL, NULL, NULL,
-	 "nodes that run on Kubernetes: writes kubernetes.yaml for 'kubectl apply'"},
+	 "run the nodes on Kubernetes: writes kubernetes.yaml for 'kubectl apply'"},
 	{"namespace", 0, FLAG_TEXT, "NAME", NULL,
-	 "of Kubernetes; create it before 'kubectl apply'"},
-	{"storage", 0, FLAG_TEXT, "SIZE", "10Gi", "of each node's volume on Kubernetes"},
+	 "Kubernetes namespace; create it before 'kubectl apply'"},
+	{"storage", 0, FLAG_TEXT, "SIZE", "10Gi", "volume size per node on Kubernetes"},
 	{0},
 };
 
@@ -38,8 +37,8 @@ static void warn_of_ports(const struct make_options *o)
 		return;
 	port_holder(address, who, sizeof who);
 	fprintf(stderr,
-		"drover init: %s is in use now by %s, so not all nodes could start; edit the ini "
-		"files, or make the cluster with another --base-port\n",
+		"drover init: %s is in use by %s, so some nodes cannot start; edit the ini files, "
+		"or create the cluster with another --base-port\n",
 		address, who);
 }
 
@@ -48,7 +47,7 @@ static void print_made(const struct cli *cli, const struct cluster_conf *conf)
 	json_t *nodes;
 
 	if (cli->output != OUTPUT_JSON) {
-		printf("Made the cluster %s: %u node%s, %s\n", conf->id, conf->nodes_n,
+		printf("Created the cluster %s: %u node%s, %s\n", conf->id, conf->nodes_n,
 		       conf->nodes_n == 1 ? "" : "s", conf->path);
 		return;
 	}
@@ -73,8 +72,8 @@ static void print_next(const struct cli *cli, const struct cluster_conf *conf)
 		       conf->dir);
 	if (!cli_given(cli, "image"))
 		fprintf(stderr,
-			"drover init: its image is %s, which Kubernetes has to have on every "
-			"machine; one in a registry is named with --image\n",
+			"drover init: every Kubernetes machine needs the image %s; use --image to "
+			"name one in a registry\n",
 			cli_text(cli, "image"));
 }
 
@@ -84,15 +83,15 @@ static const char *contradiction(const struct cli *cli)
 	bool kubernetes = cli_flag(cli, "kubernetes"), containers = cli_flag(cli, "containers");
 
 	if (kubernetes && containers)
-		return "--kubernetes and --containers are two things: take one";
+		return "--kubernetes and --containers cannot be combined";
 	if (!kubernetes && (cli_given(cli, "namespace") || cli_given(cli, "storage")))
-		return "--namespace and --storage go with --kubernetes";
+		return "--namespace and --storage require --kubernetes";
 	if (!containers && cli_given(cli, "subnet"))
-		return "--subnet goes with --containers";
+		return "--subnet requires --containers";
 	if (!containers && !kubernetes && cli_given(cli, "image"))
-		return "--image goes with --containers and --kubernetes";
+		return "--image requires --containers or --kubernetes";
 	if (kubernetes && (cli_given(cli, "base-port") || cli_given(cli, "replicas")))
-		return "--base-port and --replicas do not go with --kubernetes";
+		return "--base-port and --replicas cannot be used with --kubernetes";
 	return NULL;
 }
 
@@ -154,7 +153,7 @@ const struct command command_init = {
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT,
 	.help = "write a cluster's files: for this machine, containers or Kubernetes",
-	.details = "Nothing is started, nothing is overwritten. Keys are readable by you only.",
+	.details = "Starts nothing and overwrites nothing. Keys are readable only by you.",
 	.flags = flags,
 	.run = run_init,
 };

@@ -15,7 +15,7 @@ static int read_file(const char *path, struct history **ret_history, struct err 
 	int rc;
 
 	if (!f)
-		return err_sys(e, ERR_IO, errno, "the history %s cannot be opened", path);
+		return err_sys(e, ERR_IO, errno, "cannot open the history %s", path);
 	rc = history_read(ret_history, f, standard ? "stdin" : path, e);
 	if (!standard)
 		fclose(f);
@@ -106,7 +106,7 @@ int judge_history(struct cli *cli, const char *path)
 	if (j.verdict == VERDICT_VIOLATED && cli->output != OUTPUT_TABLE)
 		fprintf(stderr, "drover check: VIOLATED: %s\n", j.summary);
 	else if (j.verdict == VERDICT_UNDECIDED && cli->output != OUTPUT_TABLE)
-		fprintf(stderr, "drover check: cannot be judged: %s\n", j.summary);
+		fprintf(stderr, "drover check: undecided: %s\n", j.summary);
 	rc = j.verdict == VERDICT_HOLDS	     ? EXIT_DONE
 	     : j.verdict == VERDICT_VIOLATED ? EXIT_VIOLATION
 					     : EXIT_FAILED;

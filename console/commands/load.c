@@ -18,10 +18,9 @@ const struct command command_load = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_READS,
-	.help = "fill any database from many workers, and see what it bears",
-	.details =
-		"Loads MySQL, PostgreSQL, MongoDB, Neo4j, Kafka, drover itself, and CSV or JSONL "
-		"files with made-up data. 'drover load run --help' tells more, "
-		"and drover-load(7) everything.",
+	.help = "load-test a database with many workers",
+	.details = "Fills MySQL, PostgreSQL, MongoDB, Neo4j, Kafka, drover, or CSV and JSONL files "
+		   "with generated data. See 'drover load run --help', drover-load(1) and "
+		   "drover-load(7).",
 	.parts = parts,
 };

@@ -30,7 +30,7 @@ static int gather(struct cli *cli, const struct limits *l, uint32_t workers_n,
 
 	if (workers_n == 0)
 		return err_set(e, ERR_INVALID,
-			       "--listen needs --workers N: how many are to come together");
+			       "--listen requires --workers N, the number of workers to wait for");
 	mkdir(dir, 0777); /* if it fails, the first result says why */
 	cli_catch_end();
 	rc = coordinator_new(&c, &o, e);
@@ -49,7 +49,7 @@ static int gather(struct cli *cli, const struct limits *l, uint32_t workers_n,
 	running_load_end(told);
 	*ret_aggregate = coordinator_look(c);
 	coordinator_free(c);
-	return *ret_aggregate ? 0 : err_set(e, ERR_NOMEM, "no memory for the results");
+	return *ret_aggregate ? 0 : err_set(e, ERR_NOMEM, "out of memory for the results");
 }
 
 static int run_aggregate(struct cli *cli)
@@ -66,9 +66,9 @@ static int run_aggregate(struct cli *cli)
 	while (!rc && (limit = cli_next(cli, "fail-if", &at)))
 		rc = limits_add(&l, limit, &e);
 	if (!rc && (workers < 0 || workers > AGGREGATE_WORKERS_MAX))
-		rc = err_set(&e, ERR_INVALID, "--workers is 1 to %d", AGGREGATE_WORKERS_MAX);
+		rc = err_set(&e, ERR_INVALID, "--workers must be 1 to %d", AGGREGATE_WORKERS_MAX);
 	if (!rc && cli_duration_ms(cli, "report-interval") < 100)
-		rc = err_set(&e, ERR_INVALID, "--report-interval is 100ms or longer");
+		rc = err_set(&e, ERR_INVALID, "--report-interval must be at least 100ms");
 	if (!rc && cli_text(cli, "listen"))
 		rc = gather(cli, &l, (uint32_t)workers, &a, &e);
 	else if (!rc)
@@ -82,14 +82,14 @@ static int run_aggregate(struct cli *cli)
 }
 
 static const struct flag aggregate_flags[] = {
-	{"results-dir", 0, FLAG_TEXT, "DIR", "results", "where the workers' results are"},
+	{"results-dir", 0, FLAG_TEXT, "DIR", "results", "directory with the workers' results"},
 	{"output-format", 0, FLAG_TEXT, "FORM", NULL, "table, json, tsv, markdown or html"},
-	{"workers", 0, FLAG_NUMBER, "N", "0", "so many must be there; 0: as run.json says"},
-	{"fail-if", 0, FLAG_TEXT, "LIMIT", NULL, "exit 1 then: 'p99>20ms'; may be repeated"},
-	{"listen", 0, FLAG_TEXT, "HOST:PORT", NULL, "let workers connect, and wait for their end"},
+	{"workers", 0, FLAG_NUMBER, "N", "0", "expected workers; 0: read from run.json"},
+	{"fail-if", 0, FLAG_TEXT, "LIMIT", NULL, "exit 1 if, say, 'p99>20ms'; repeatable"},
+	{"listen", 0, FLAG_TEXT, "HOST:PORT", NULL, "accept workers and wait for them to finish"},
 	{"missing-after", 0, FLAG_DURATION, "TIME", "60s",
-	 "with --listen: a worker that is away for so long is missing"},
-	{"report-interval", 0, FLAG_DURATION, "TIME", "1s", "with --listen: a line so often"},
+	 "with --listen: silence after which a worker counts as missing"},
+	{"report-interval", 0, FLAG_DURATION, "TIME", "1s", "with --listen: progress interval"},
 	{0},
 };
 
@@ -98,22 +98,17 @@ const struct command command_load_aggregate = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
-	.help = "the results of all workers as one",
-	.details =
-		"Adds up what the workers have reported. Latencies are added as histograms, so "
-		"that "
-		"the percentiles are those of all requests. The wall clock is that of the worker "
-		"that "
-		"took longest, and throughput is counted by it.\n\nExit 1 when a worker failed or "
-		"is "
-		"missing, and when a limit is crossed. Limits are p50, p90, p99, p99.9, max, mean "
-		"(times as 20ms), errors (a number, or a share as 1%), rows/s and ops/s, with > or "
-		"<; "
-		"'mixed:p99>5ms' is about one phase.\n\nWith --listen it is the coordinator of a "
-		"test "
-		"that runs elsewhere, as in containers: the workers begin together, and a browser "
-		"shows how it goes at the same address. Nobody has to log in there, so choose an "
-		"address that only the test reaches.",
+	.help = "combine the results of all workers",
+	.details = "Latencies are merged as histograms, so the percentiles cover all requests. "
+		   "Elapsed time and throughput are based on the slowest worker.\n\n"
+		   "The exit code is 1 if a worker failed or is missing, or if a limit is crossed. "
+		   "Limits are p50, p90, p99, p99.9, max, mean (times such as 20ms), errors (a "
+		   "count, or a share such as 1%), rows/s and ops/s, with > or <; 'mixed:p99>5ms' "
+		   "applies to one phase.\n\n"
+		   "With --listen it coordinates a test that runs elsewhere, such as in "
+		   "containers: the workers start together, and a browser shows their progress at "
+		   "the same address. There is no authentication, so choose an address that only "
+		   "the test can reach.",
 	.flags = aggregate_flags,
 	.run = run_aggregate,
 };

@@ -38,7 +38,7 @@ static int run_compare(struct cli *cli)
 }
 
 static const struct flag compare_flags[] = {
-	{"tolerance", 0, FLAG_TEXT, "SHARE", "10%", "so much worse is still as good"},
+	{"tolerance", 0, FLAG_TEXT, "SHARE", "10%", "largest accepted regression"},
 	{0},
 };
 
@@ -48,13 +48,12 @@ const struct command command_load_compare = {
 	.arguments_min = 2,
 	.arguments_max = 2,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
-	.help = "two load tests side by side",
-	.details =
-		"Each is a folder of results, or a file that 'drover load aggregate -o json' has "
-		"printed. 'drover load run' keeps the results of earlier runs in folders named "
-		"after "
-		"their time.\n\nExit 1 when the second is worse by more than the tolerance, or a "
-		"worker of it failed. p99.9 and max are shown, but not judged.",
+	.help = "compare the results of two load tests",
+	.details = "Each argument is a results directory or the output of 'drover load aggregate "
+		   "-o json'. 'drover load run' keeps earlier results in directories named after "
+		   "their time.\n\n"
+		   "The exit code is 1 if the second is worse by more than the tolerance or one of "
+		   "its workers failed. p99.9 and max are shown but not checked.",
 	.flags = compare_flags,
 	.run = run_compare,
 };

@@ -24,7 +24,7 @@ static int make_flags(const struct cli *cli, char *ret_flags[NAMES_N + 1], struc
 		if (asprintf(&ret_flags[n], "--%s%s%s", names[i], value ? "=" : "",
 			     value ? value : "") < 0) {
 			ret_flags[n] = NULL;
-			return err_set(e, ERR_NOMEM, "no memory for the workers' flags");
+			return err_set(e, ERR_NOMEM, "out of memory for the workers' flags");
 		}
 		n++;
 	}

@@ -10,7 +10,7 @@ static const struct flag flags[] = {
 	PLAN_FLAGS,
 	{"platform", 'p', FLAG_TEXT, "NAME", "docker-compose",
 	 "docker-compose, kubernetes or both"},
-	{"output-dir", 0, FLAG_TEXT, "DIR", PLAN_NAME, "where the files go"},
+	{"output-dir", 0, FLAG_TEXT, "DIR", PLAN_NAME, "output directory"},
 	{0},
 };
 
@@ -30,7 +30,7 @@ static int read_platforms(const struct cli *cli, unsigned *ret_platforms, struct
 		}
 	}
 	return err_set(e, ERR_INVALID,
-		       "--platform is docker-compose, kubernetes or both, not '%.80s'",
+		       "--platform must be docker-compose, kubernetes or both, not '%.80s'",
 		       cli_text(cli, "platform"));
 }
 
@@ -137,12 +137,12 @@ static void print_next(const struct cli *cli, const struct plan *p, unsigned pla
 		return;
 	print_kubernetes(dir, p);
 	if (p->options.duration)
-		fprintf(stderr, "drover load generate: what was updated can only be verified with "
-				"Compose, where all workers' notes are together\n");
+		fprintf(stderr, "drover load generate: updates can only be verified with Compose, "
+				"where all workers' journals are in one place\n");
 	if (!cli_given(cli, "image"))
 		fprintf(stderr,
-			"drover load generate: the workers' image is %s, which Kubernetes has to "
-			"have on every machine; one in a registry is named with --image\n",
+			"drover load generate: every Kubernetes machine needs the workers' image "
+			"%s; use --image to name one in a registry\n",
 			p->options.image);
 }
 
@@ -157,9 +157,9 @@ static void print_made(const struct cli *cli, const struct plan *p, unsigned pla
 	}
 	for (size_t i = 0; i < p->notes_n; i++)
 		fprintf(stderr, "drover load generate: %s\n", p->notes[i]);
-	printf("%s %s: %u worker%s, %s, %llu rows a table\n", cli->dry_run ? "Would make" : "Made",
-	       cli_text(cli, "output-dir"), o->workers, o->workers == 1 ? "" : "s", o->source,
-	       (unsigned long long)o->rows);
+	printf("%s %s: %u worker%s, %s, %llu rows per table\n",
+	       cli->dry_run ? "Would create" : "Created", cli_text(cli, "output-dir"), o->workers,
+	       o->workers == 1 ? "" : "s", o->source, (unsigned long long)o->rows);
 	if (cli->dry_run)
 		printf("%s", buf_str(names));
 	else
@@ -196,9 +196,9 @@ static int run_generate(struct cli *cli)
 const struct command command_load_generate = {
 	.name = "load generate",
 	.traits = COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "write the files of a load test in containers",
-	.details = "For Compose and for Kubernetes: a database, the workers that fill it, and one "
-		   "that adds up their results. 'drover load run' does the same and starts it.",
+	.help = "write the files for a load test in containers",
+	.details = "Writes Compose or Kubernetes files for a database, its workers and an "
+		   "aggregator of their results. 'drover load run' also starts them.",
 	.flags = flags,
 	.run = run_generate,
 };

@@ -20,11 +20,10 @@ __asm__(".pushsection .rodata\n"
 	".popsection\n");
 
 static const struct flag preview_flags[] = {
-	{"schema", 0, FLAG_TEXT, "FILE", NULL,
-	 "which tables, and what is in them; else an example"},
-	{"table", 0, FLAG_TEXT, "TABLE", NULL, "only this one"},
-	{"row-count", 0, FLAG_NUMBER, "N", "10000", "rows of each table, to which others refer"},
-	{"seed", 0, FLAG_NUMBER, "N", "42", "another number gives other rows"},
+	{"schema", 0, FLAG_TEXT, "FILE", NULL, "table definitions (default: an example)"},
+	{"table", 0, FLAG_TEXT, "TABLE", NULL, "show only this table"},
+	{"row-count", 0, FLAG_NUMBER, "N", "10000", "rows per table, for references"},
+	{"seed", 0, FLAG_NUMBER, "N", "42", "seed for the generated rows"},
 	{0},
 };
 
@@ -168,7 +167,7 @@ static int run_preview(struct cli *cli)
 	int64_t rows_n = cli_number(cli, "row-count");
 
 	if (rows_n < 1 || (uint64_t)rows_n > ROWS_MAX)
-		return cli_usage(cli, "--row-count takes 1 to %" PRIu64, ROWS_MAX);
+		return cli_usage(cli, "--row-count must be 1 to %" PRIu64, ROWS_MAX);
 	int rc = read_schema(cli, &s, &only, &e);
 	if (rc)
 		return cli_fail(cli, &e);
@@ -194,12 +193,11 @@ const struct command command_load_preview = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
-	.help = "show the first rows that a schema gives",
-	.details =
-		"Writes nothing anywhere. The rows are those that 'drover load run' writes with "
-		"the same schema, seed and number of rows. Mistakes in the schema are named with "
-		"their line.\n\nWithout --schema it shows a small shop with users and orders. "
-		"drover-load(7) explains what a schema may say.",
+	.help = "show the first rows that a schema generates",
+	.details = "Writes nothing. 'drover load run' writes the same rows for the same schema, "
+		   "seed and row count. Errors in the schema are reported with their line.\n\n"
+		   "Without --schema it shows a small shop with users and orders. See "
+		   "drover-schema(7) for the syntax.",
 	.flags = preview_flags,
 	.run = run_preview,
 };

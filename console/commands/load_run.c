@@ -26,7 +26,7 @@ static int add(struct load_run *r, char *take_text, struct err *e)
 {
 	if (!take_text || r->arguments_n == RUN_ARGUMENTS_MAX) {
 		free(take_text);
-		return err_set(e, ERR_NOMEM, "no memory for the workers' arguments");
+		return err_set(e, ERR_NOMEM, "out of memory for the workers' arguments");
 	}
 	r->arguments[r->arguments_n++] = take_text;
 	return 0;
@@ -90,7 +90,7 @@ static int look_at_target(struct load_run *r, struct err *e)
 	int rc;
 
 	if (!t)
-		return err_set(e, ERR_NOMEM, "no memory for the tables");
+		return err_set(e, ERR_NOMEM, "out of memory for the tables");
 	snprintf(rows, sizeof rows, "%llu", (unsigned long long)r->plan.rows);
 	complete(cli, "row-count", rows);
 	rc = target_read(cli, t, e);
@@ -131,7 +131,7 @@ static int read_options(struct load_run *r, struct err *e)
 	while (!rc && (limit = cli_next(cli, "fail-if", &at)))
 		rc = limits_add(&r->limits, limit, e);
 	if (!rc && cli_duration_ms(cli, "report-interval") < 100)
-		rc = err_set(e, ERR_INVALID, "--report-interval is 100ms or longer");
+		rc = err_set(e, ERR_INVALID, "--report-interval must be at least 100ms");
 	if (!rc && cli_flag(cli, "update-existing") &&
 	    !(cli_flag(cli, "append") && r->plan.duration))
 		rc = err_set(e, ERR_INVALID, "--update-existing needs --append and --duration");
@@ -171,7 +171,7 @@ static int conclude(struct load_run *r, struct aggregate *a)
 		fprintf(stderr, "drover load run: %s\n", e.text);
 		return EXIT_FAILED;
 	}
-	fprintf(stderr, "\nThe report with graphs: %s\n", path);
+	fprintf(stderr, "\nReport with graphs: %s\n", path);
 	return aggregate_succeeded(a) && limits_crossed(&r->limits, a) == 0 ? EXIT_DONE
 									    : EXIT_FAILED;
 }
@@ -197,8 +197,8 @@ static int run_here(struct load_run *r, struct err *e)
 
 	if (!contained && !cli_text(cli, "connection-string"))
 		rc = err_set(e, ERR_INVALID,
-			     "--connection-string is missing: which database, or for files which "
-			     "folder, is to be filled");
+			     "--connection-string is missing: name the database to fill, or a "
+			     "directory for files");
 	if (!rc && !contained)
 		rc = look_at_target(r, e);
 	if (!rc)
@@ -233,23 +233,23 @@ static int run_load(struct cli *cli)
 
 static const struct flag run_flags[] = {
 	PLAN_FLAGS,
-	{"local", 0, FLAG_BOOL, NULL, NULL, "workers are processes of this machine"},
+	{"local", 0, FLAG_BOOL, NULL, NULL, "run the workers as local processes"},
 	{"connection-string", 0, FLAG_TEXT, "URL", NULL, "the database to fill; implies --local"},
-	{"password-file", 0, FLAG_TEXT, "FILE", NULL, "its password, instead of one in the URL"},
-	{"keep", 0, FLAG_BOOL, NULL, NULL, "leave the containers there"},
-	{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these, with commas between"},
-	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop tables that are there already"},
-	{"append", 0, FLAG_BOOL, NULL, NULL, "keep their rows, and write those that are missing"},
+	{"password-file", 0, FLAG_TEXT, "FILE", NULL, "read the password from FILE, not the URL"},
+	{"keep", 0, FLAG_BOOL, NULL, NULL, "keep the containers"},
+	{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these tables, comma-separated"},
+	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop existing tables"},
+	{"append", 0, FLAG_BOOL, NULL, NULL, "keep existing rows and add the missing ones"},
 	{"update-existing", 0, FLAG_BOOL, NULL, NULL,
-	 "with --append: allow --duration to overwrite the rows that were there"},
-	{"timeout", 0, FLAG_DURATION, "TIME", "30s", "for one batch or operation"},
-	{"warm-up", 0, FLAG_DURATION, "TIME", NULL, "before that, not counted"},
-	{"concurrency", 0, FLAG_NUMBER, "N", NULL, "connections of each worker"},
-	{"results-dir", 0, FLAG_TEXT, "DIR", "results", "where the results go"},
+	 "with --append: allow --duration to overwrite existing rows"},
+	{"timeout", 0, FLAG_DURATION, "TIME", "30s", "time limit per batch or operation"},
+	{"warm-up", 0, FLAG_DURATION, "TIME", NULL, "unmeasured time before --duration"},
+	{"concurrency", 0, FLAG_NUMBER, "N", NULL, "connections per worker"},
+	{"results-dir", 0, FLAG_TEXT, "DIR", "results", "directory for the results"},
 	{"output-format", 0, FLAG_TEXT, "FORM", NULL, "table, json, tsv, markdown or html"},
-	{"fail-if", 0, FLAG_TEXT, "LIMIT", NULL, "exit 1 then: 'p99>20ms'; may be repeated"},
-	{"report-interval", 0, FLAG_DURATION, "TIME", "1s", "a line so often"},
-	{"listen", 0, FLAG_TEXT, "HOST:PORT", NULL, "where a browser finds the report"},
+	{"fail-if", 0, FLAG_TEXT, "LIMIT", NULL, "exit 1 if, say, 'p99>20ms'; repeatable"},
+	{"report-interval", 0, FLAG_DURATION, "TIME", "1s", "progress interval"},
+	{"listen", 0, FLAG_TEXT, "HOST:PORT", NULL, "address of the live report for a browser"},
 	{0},
 };
 
@@ -258,20 +258,16 @@ const struct command command_load_run = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT,
-	.help = "fill tables from several workers at once, and measure it",
+	.help = "fill tables from several workers and measure the performance",
 	.details =
-		"The workers begin together. A line each interval says how all of them go, and a "
-		"browser shows graphs at the address that is printed. At the end there is one "
-		"result, "
-		"as of 'drover load aggregate', and the same as a page in the results folder. "
-		"Earlier "
-		"results there are moved to a folder of their own, for 'drover load "
-		"compare'.\n\n^C "
-		"ends all workers in order and shows what there is. A worker that is killed is "
-		"started "
-		"again and goes on.\n\nExit 1 when a worker failed or a limit is crossed: 'drover "
-		"load "
-		"aggregate --help' lists what --fail-if takes.",
+		"The workers start together. Progress is printed at each interval, and a browser "
+		"shows graphs at the printed address. The final result is that of 'drover load "
+		"aggregate' and is also saved as a web page in the results directory. Earlier "
+		"results are moved to a subdirectory for 'drover load compare'.\n\n"
+		"^C stops the workers cleanly and shows the results so far. A killed worker is "
+		"restarted and resumes.\n\n"
+		"The exit code is 1 if a worker failed or a limit is crossed; 'drover load "
+		"aggregate --help' lists the limits for --fail-if.",
 	.flags = run_flags,
 	.run = run_load,
 };

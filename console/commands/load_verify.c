@@ -30,7 +30,7 @@ static void print_text(const struct result_verification *v)
 	for (uint32_t i = 0; i < v->examples_n; i++)
 		printf("  %s\n", v->examples[i]);
 	if (verify_is_right(v))
-		printf("Verified:   yes: every row is there once, with what was written last\n");
+		printf("Verified:   yes: every row exists once and holds its last write\n");
 	else
 		printf("Verified:   NO: the data is not what was written\n");
 }
@@ -57,7 +57,7 @@ static int run_verify(struct cli *cli)
 	struct target *t = calloc(1, sizeof *t);
 	struct result_verification v = {0};
 	struct err e = {0};
-	int rc = t ? target_read(cli, t, &e) : err_set(&e, ERR_NOMEM, "no memory");
+	int rc = t ? target_read(cli, t, &e) : err_set(&e, ERR_NOMEM, "out of memory");
 
 	if (!rc) {
 		struct verify_options o = {
@@ -91,7 +91,7 @@ static int run_verify(struct cli *cli)
 static const struct flag verify_flags[] = {
 	TARGET_FLAGS,
 	{"results-dir", 0, FLAG_TEXT, "DIR", "results",
-	 "where the workers noted which rows they have updated; the outcome goes there too"},
+	 "directory where the workers recorded their updates; also gets the result"},
 	{0},
 };
 
@@ -100,14 +100,11 @@ const struct command command_load_verify = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
-	.help = "compare what a database holds with what the workers wrote",
-	.details =
-		"Give --schema, --row-count and --seed as they were when the tables were filled: "
-		"the "
-		"rows are made again and compared with those that are there. It tells how many are "
-		"missing, differ, or are there although nobody wrote them, with examples. After a "
-		"mixed phase, each row must hold its last acknowledged update. Exit 7 when "
-		"something is wrong.",
+	.help = "compare a database with what the workers wrote",
+	.details = "Pass the --schema, --row-count and --seed that filled the tables: the rows are "
+		   "generated again and compared with the database. Missing, different and "
+		   "unexpected rows are counted, with examples. After a mixed phase, each row must "
+		   "hold its last acknowledged update. The exit code is 7 for any mismatch.",
 	.flags = verify_flags,
 	.run = run_verify,
 };

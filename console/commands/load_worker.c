@@ -33,7 +33,7 @@ static int read_id(struct load_worker *w, struct err *e)
 	long n = strtol(digits, &end, 10);
 	if (*end || end == digits || n < 1 || n > workers)
 		return err_set(e, ERR_INVALID,
-			       "--worker-id is 1 to %" PRId64 ", the number of --workers, not "
+			       "--worker-id must be 1 to %" PRId64 ", the number of --workers, not "
 			       "'%.40s'",
 			       workers, id);
 	w->options.workers = (uint32_t)workers;
@@ -57,16 +57,15 @@ static int read_mix(struct load_worker *w, struct err *e)
 				 .read_ratio = cli_real(cli, "read-ratio"),
 				 .hot_keys = (uint32_t)hot};
 	if (m->rate < 0)
-		return err_set(e, ERR_INVALID, "--rate is operations a second, 0 for no limit");
+		return err_set(e, ERR_INVALID,
+			       "--rate must be operations per second, or 0 for no limit");
 	if (!(m->read_ratio >= 0 && m->read_ratio <= 1))
-		return err_set(e, ERR_INVALID, "--read-ratio is a share from 0 to 1");
+		return err_set(e, ERR_INVALID, "--read-ratio must be 0 to 1");
 	for (size_t i = 0; !m->duration_ms && i < sizeof belonging / sizeof belonging[0]; i++) {
 		if (cli_given(cli, belonging[i]))
-			return err_set(
-				e, ERR_INVALID,
-				"--%s is about reading and updating: say with --duration for "
-				"how long",
-				belonging[i]);
+			return err_set(e, ERR_INVALID,
+				       "--%s applies to the mixed phase and requires --duration",
+				       belonging[i]);
 	}
 	return 0;
 }
@@ -85,9 +84,9 @@ static int read_sizes(struct load_worker *w, struct err *e)
 	o->concurrency = (uint32_t)concurrency;
 	o->interval_ms = cli_duration_ms(cli, "report-interval");
 	if (!rc && o->interval_ms < 10)
-		rc = err_set(e, ERR_INVALID, "--report-interval is 10ms or longer");
+		rc = err_set(e, ERR_INVALID, "--report-interval must be at least 10ms");
 	if (!rc && cli_flag(cli, "replace") && cli_flag(cli, "append"))
-		rc = err_set(e, ERR_INVALID, "--replace and --append contradict each other");
+		rc = err_set(e, ERR_INVALID, "--replace and --append cannot be combined");
 	o->update_existing = cli_flag(cli, "update-existing");
 	if (!rc && o->update_existing && !(cli_flag(cli, "append") && o->mix.duration_ms))
 		rc = err_set(e, ERR_INVALID, "--update-existing needs --append and --duration");
@@ -104,7 +103,7 @@ static int make_folders(char *path, struct err *e)
 		*slash = 0;
 		int failed = mkdir(path, 0777) < 0 && errno != EEXIST ? errno : 0;
 		if (failed)
-			return err_sys(e, ERR_IO, failed, "the folder %s cannot be made", path);
+			return err_sys(e, ERR_IO, failed, "cannot create directory %s", path);
 		*slash = '/';
 	}
 	return 0;
@@ -119,7 +118,7 @@ static int read_paths(struct load_worker *w, struct err *e)
 				   w->options.worker);
 
 	if (n >= (int)sizeof w->metrics || n == 0)
-		return err_set(e, ERR_INVALID, "--metrics-output is the path of a file");
+		return err_set(e, ERR_INVALID, "--metrics-output must be a file path");
 	w->options.metrics = w->metrics;
 	return make_folders(w->metrics, e);
 }
@@ -165,7 +164,7 @@ static void print_phase(const char *what, const char *unit, uint64_t n,
 	       (double)hist_percentile(&p->latency, 50) / 1000,
 	       (double)hist_percentile(&p->latency, 99) / 1000, (double)p->latency.max / 1000);
 	if (p->counts.errors)
-		printf("; %" PRIu64 " failed, %" PRIu64 " of them sent again", p->counts.errors,
+		printf("; %" PRIu64 " failed, %" PRIu64 " of them retried", p->counts.errors,
 		       p->counts.retries);
 	if (p->counts.not_started)
 		printf("; %" PRIu64 " not started", p->counts.not_started);
@@ -199,7 +198,7 @@ static int run_worker(struct cli *cli)
 	int rc, code;
 
 	if (!w) {
-		err_set(&e, ERR_NOMEM, "no memory for the worker");
+		err_set(&e, ERR_NOMEM, "out of memory for the worker");
 		return cli_fail(cli, &e);
 	}
 	w->cli = cli;
@@ -222,24 +221,24 @@ static int run_worker(struct cli *cli)
 
 static const struct flag worker_flags[] = {
 	TARGET_FLAGS,
-	{"worker-id", 0, FLAG_TEXT, "N", "1", "which worker this is: 1 to --workers"},
-	{"workers", 'w', FLAG_NUMBER, "N", "1", "how many share the rows"},
-	{"batch-size", 0, FLAG_NUMBER, "N", "500", "rows that are written at once"},
-	{"concurrency", 0, FLAG_NUMBER, "N", "8", "connections, each with one request under way"},
-	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop tables that are there already"},
-	{"append", 0, FLAG_BOOL, NULL, NULL, "keep their rows, and write those that are missing"},
+	{"worker-id", 0, FLAG_TEXT, "N", "1", "this worker's number, 1 to --workers"},
+	{"workers", 'w', FLAG_NUMBER, "N", "1", "total number of workers"},
+	{"batch-size", 0, FLAG_NUMBER, "N", "500", "rows per batch"},
+	{"concurrency", 0, FLAG_NUMBER, "N", "8", "connections, each with one request in flight"},
+	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop existing tables"},
+	{"append", 0, FLAG_BOOL, NULL, NULL, "keep existing rows and add the missing ones"},
 	{"update-existing", 0, FLAG_BOOL, NULL, NULL,
-	 "with --append: allow --duration to overwrite the rows that were there"},
-	{"duration", 0, FLAG_DURATION, "TIME", "0", "then read and update rows for so long"},
-	{"warm-up", 0, FLAG_DURATION, "TIME", "0", "before that, not counted"},
-	{"rate", 0, FLAG_REAL, "N", "0",
-	 "operations a second of this worker; 0: as fast as answers come"},
-	{"read-ratio", 0, FLAG_REAL, "SHARE", "0.5", "share of the operations that read"},
-	{"hot-keys", 0, FLAG_NUMBER, "N", "0", "so many rows get 80 % of the operations"},
-	{"report-interval", 0, FLAG_DURATION, "TIME", "5s", "a line so often"},
-	{"metrics-output", 0, FLAG_TEXT, "FILE", NULL, "the result; else results/worker-N.json"},
+	 "with --append: allow --duration to overwrite existing rows"},
+	{"duration", 0, FLAG_DURATION, "TIME", "0", "how long to read and update after filling"},
+	{"warm-up", 0, FLAG_DURATION, "TIME", "0", "unmeasured time before --duration"},
+	{"rate", 0, FLAG_REAL, "N", "0", "operations per second for this worker; 0: unlimited"},
+	{"read-ratio", 0, FLAG_REAL, "SHARE", "0.5", "fraction of operations that are reads"},
+	{"hot-keys", 0, FLAG_NUMBER, "N", "0", "rows that get 80 % of the operations"},
+	{"report-interval", 0, FLAG_DURATION, "TIME", "5s", "progress interval"},
+	{"metrics-output", 0, FLAG_TEXT, "FILE", NULL,
+	 "result file (default: results/worker-N.json)"},
 	{"coordinator", 0, FLAG_TEXT, "HOST:PORT", NULL,
-	 "begin together with the others that wait there"},
+	 "start together with the other workers of this coordinator"},
 	{0},
 };
 
@@ -250,17 +249,16 @@ const struct command command_load_worker = {
 	.traits = COMMAND_OUTPUT,
 	.help = "fill one worker's part of the tables, then read and update rows",
 	.details =
-		"'drover load run' starts workers by itself; this is one of them. Each computes "
-		"its part of the rows from --worker-id and --workers. Several workers share a "
-		"table "
-		"if there are more workers than tables.\n\nWhat is written is noted beside the "
-		"result. A worker that was ended, however, goes on there when the same command is "
-		"given again: no row is written twice and none is left out. Tables that have rows "
-		"of an earlier run are refused with exit 8, unless --replace or --append is given. "
-		"--append is for the same schema, --seed and --row-count as before.\n\nWith "
-		"--duration it then reads single rows by their key and updates them. 'drover load "
-		"verify' knows afterwards what each row must hold. ^C ends a worker in order; its "
-		"result says how far it came.",
+		"'drover load run' starts these workers automatically. Each derives its rows from "
+		"--worker-id and --workers. Workers share a table if there are more workers than "
+		"tables.\n\n"
+		"Progress is recorded next to the result file. However a worker was stopped, the "
+		"same command resumes it without repeating or skipping a row. Tables with rows "
+		"from an earlier run are refused (exit code 8) unless --replace or --append is "
+		"given. --append needs the same schema, --seed and --row-count as before.\n\n"
+		"With --duration it then reads and updates single rows by key, which 'drover load "
+		"verify' can check afterwards. ^C stops a worker cleanly; its result shows how far "
+		"it got.",
 	.flags = worker_flags,
 	.run = run_worker,
 };

@@ -13,17 +13,17 @@
 #define FOLLOW_MS 200
 
 static const struct flag flags[] = {
-	{"follow", 'f', FLAG_BOOL, NULL, NULL, "go on with what is written from now on"},
+	{"follow", 'f', FLAG_BOOL, NULL, NULL, "keep printing new lines"},
 	{"lines", 'n', FLAG_NUMBER, "LINES", NULL,
-	 "the last so many (default 100; all with --since)"},
-	{"level", 'l', FLAG_TEXT, "LEVEL", "debug", "at least debug, info, warn or error"},
+	 "number of lines (default 100; all with --since)"},
+	{"level", 'l', FLAG_TEXT, "LEVEL", "debug", "lowest level: debug, info, warn or error"},
 	{"grep", 'g', FLAG_TEXT, "RE", NULL,
 	 "only lines that match this extended regular expression"},
 	{"since", 's', FLAG_TEXT, "TIME", NULL,
-	 "from then on: 10m (ago), 2026-01-31T23:59, 23:59 (UTC)"},
-	{"until", 'u', FLAG_TEXT, "TIME", NULL, "up to then, in the same forms"},
+	 "start time: 10m (ago), 2026-01-31T23:59, 23:59 (UTC)"},
+	{"until", 'u', FLAG_TEXT, "TIME", NULL, "end time, in the same formats"},
 	{"events", 'e', FLAG_BOOL, NULL, NULL,
-	 "only what happened and why: elections, pauses, starts, ends, faults"},
+	 "only events and their causes: elections, pauses, starts, stops, faults"},
 	{0},
 };
 
@@ -144,7 +144,7 @@ static int open_all(struct cli *cli, struct log_merge *m, const struct node_set 
 	int rc = 0;
 
 	if (!o)
-		return err_set(e, ERR_NOMEM, "no memory to open the logs");
+		return err_set(e, ERR_NOMEM, "out of memory opening the logs");
 	o->set = set;
 	o->wanted = (struct control_log){.lines = last_lines, .follow = cli_flag(cli, "follow")};
 	control_each(set->nodes, set->n, open_one, o);
@@ -196,13 +196,13 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 		int n = (int)strlen(set->nodes[i]->name);
 		name_width = n > name_width ? n : name_width;
 	}
-	rc = m ? 0 : err_set(&e, ERR_NOMEM, "no memory to read the logs");
+	rc = m ? 0 : err_set(&e, ERR_NOMEM, "out of memory reading the logs");
 	if (rc == 0)
 		rc = open_all(cli, m, set, filtered && lines ? UINT64_MAX : (uint64_t)lines, &e);
 	while (rc == 0 && all && log_merge_next(m, following, &r) && !cli_interrupted())
 		print_record(cli, &r, name_width);
 	if (rc == 0 && !all && lines && print_last(cli, m, (size_t)lines, following, name_width))
-		rc = err_set(&e, ERR_NOMEM, "no memory for %lld lines", (long long)lines);
+		rc = err_set(&e, ERR_NOMEM, "out of memory for %lld lines", (long long)lines);
 	if (rc == 0 && following)
 		follow(cli, m, set, name_width);
 	log_merge_free(m);
@@ -233,10 +233,10 @@ static int run_logs(struct cli *cli)
 	    (cli_number(cli, "lines") < 0 || cli_number(cli, "lines") > LINES_MAX))
 		return cli_usage(cli, "-n takes 0 to %d lines", LINES_MAX);
 	if (!log_level_parse(cli_text(cli, "level"), &filter.least))
-		return cli_usage(cli, "--level is debug, info, warn or error, not '%s'",
+		return cli_usage(cli, "--level must be debug, info, warn or error, not '%s'",
 				 cli_text(cli, "level"));
 	if (cli_given(cli, "until") && cli_flag(cli, "follow"))
-		return cli_usage(cli, "--until has an end, --follow has none: give one of them");
+		return cli_usage(cli, "--until and --follow cannot be combined");
 	if (take_time(cli, "since", filter.since, sizeof filter.since, &e) ||
 	    take_time(cli, "until", filter.until, sizeof filter.until, &e))
 		return cli_fail(cli, &e);
@@ -260,11 +260,9 @@ const struct command command_logs = {
 	.arguments = "[NODE...]",
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "the agents' logs, merged in time order",
-	.details = "Reads the nodes' log files, so it works for dead nodes too. Lines without a "
-		   "time of "
-		   "their own, such as those of a crash, stay behind the line before them. Times "
-		   "are UTC.",
+	.help = "show the agents' logs, merged in time order",
+	.details = "Reads the log files, so it also works for nodes that are down. Lines without a "
+		   "timestamp, such as crash output, follow the preceding line. Times are UTC.",
 	.flags = flags,
 	.run = run_logs,
 };

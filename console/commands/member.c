@@ -15,23 +15,23 @@
 #include <string.h>
 
 static const struct flag flags[] = {
-	{"learner", 'l', FLAG_BOOL, NULL, NULL, "add: keep it without a vote"},
+	{"learner", 'l', FLAG_BOOL, NULL, NULL, "add: as a learner, which does not vote"},
 	{"replica", 0, FLAG_BOOL, NULL, NULL,
-	 "add: a read replica, which follows by streaming and has no part in the groups"},
-	{"peer", 0, FLAG_TEXT, "HOST:PORT", NULL, "add: where the other nodes are to reach it"},
-	{"rpc", 0, FLAG_TEXT, "HOST:PORT", NULL, "add: where clients are to reach it"},
+	 "add: as a read replica, which streams changes and joins no group"},
+	{"peer", 0, FLAG_TEXT, "HOST:PORT", NULL, "add: its address for other nodes"},
+	{"rpc", 0, FLAG_TEXT, "HOST:PORT", NULL, "add: its address for clients"},
 	{"ssh", 0, FLAG_TEXT, "[USER@]HOST[:PORT]", NULL,
-	 "add: on this host, as your ssh reaches it without a password"},
-	{"dir", 0, FLAG_TEXT, "DIR", NULL, "add --ssh: its folder there, in place of nodeN"},
+	 "add: on this host, which ssh must reach without a password"},
+	{"dir", 0, FLAG_TEXT, "DIR", NULL, "add --ssh: its directory instead of nodeN"},
 	{"insecure", 0, FLAG_BOOL, NULL, NULL,
-	 "add --ssh: the network between the hosts is safe, nothing is encrypted"},
-	{"for", 0, FLAG_DURATION, "TIME", "1h", "token: how long it is good"},
+	 "add --ssh: allow unencrypted traffic on a trusted network"},
+	{"for", 0, FLAG_DURATION, "TIME", "1h", "token: validity period"},
 	{"certify", 0, FLAG_TEXT, "KEYS", NULL,
-	 "token: with a certificate for the node of which 'droverd --join' said this"},
+	 "token: include a certificate for the keys that 'droverd --join' printed"},
 	{"force", 0, FLAG_BOOL, NULL, NULL, "remove: even if files or copies of them are lost"},
-	{"no-wait", 0, FLAG_BOOL, NULL, NULL, "do not wait until every group has done it"},
+	{"no-wait", 0, FLAG_BOOL, NULL, NULL, "do not wait for every group to finish"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "10m",
-	 "wait at most this long; limits the moving of chunks only if given"},
+	 "time limit; applies to moving chunks only if given"},
 	{0},
 };
 
@@ -62,7 +62,7 @@ static bool put_state(const json_t *m, bool removed, const struct member_progres
 	bool down = !removed && json_is_false(json_object_get(m, "up"));
 
 	if (!p->known)
-		snprintf(ret_text, size, "not known: a group has no leader");
+		snprintf(ret_text, size, "unknown: a group has no leader");
 	else if (p->placed == p->groups)
 		snprintf(ret_text, size, "%s",
 			 removed ? "gone"
@@ -157,19 +157,19 @@ static int retire(struct cli *cli, uint32_t id, const char *name)
 	}
 	if (set.n == 0 || set.nodes[0]->control == CONF_CONTROL_NONE) {
 		say(cli, id, name, "removed",
-		    "no member any more; stop its agent on its host, its data stay there");
+		    "no longer a member; stop its agent on its host, where its data remains");
 		return EXIT_DONE;
 	}
 	life_stop(&set, 30000, &o);
 	bool gone = outcomes_code(&o) == EXIT_UNREACHABLE;
 	if (outcomes_code(&o) && !gone) {
-		fprintf(stderr, "drover member: %s is no member any more, but: %s\n", name,
+		fprintf(stderr, "drover member: %s is no longer a member, but: %s\n", name,
 			o.items[0].text);
 		return outcomes_code(&o);
 	}
 	if (!gone && set.nodes[0]->control == CONF_CONTROL_SSH && boot_clear(set.nodes[0], &e) &&
 	    e.code != ERR_NOT_FOUND)
-		fprintf(stderr, "drover member: it still starts with its host: %s\n", e.text);
+		fprintf(stderr, "drover member: it still starts at boot: %s\n", e.text);
 	clock_format(clock_wall_us(), when);
 	snprintf(why, sizeof why, "%s was removed from the cluster, %.10s:", name, when);
 	if (set.nodes[0]->control == CONF_CONTROL_CONTAINER &&
@@ -180,11 +180,11 @@ static int retire(struct cli *cli, uint32_t id, const char *name)
 		return cli_fail(cli, &e);
 	if (gone)
 		snprintf(text, sizeof text,
-			 "no member any more; its host does not answer: should it come back, the "
-			 "others turn its agent away");
+			 "no longer a member; its host does not respond, and its agent will be "
+			 "rejected if it returns");
 	else
 		snprintf(text, sizeof text,
-			 "no member any more, its agent is stopped; its data stay in %s",
+			 "no longer a member, agent stopped; its data remains in %s",
 			 set.nodes[0]->dir);
 	say(cli, id, name, "removed", text);
 	return EXIT_DONE;
@@ -207,8 +207,7 @@ static int member_change(struct cli *cli, enum member_op op, const char *wanted,
 	}
 	if (!m) {
 		json_decref(list);
-		err_set(&e, ERR_INVALID, "there is no member '%s' (drover member list)",
-			cli->argv[1]);
+		err_set(&e, ERR_INVALID, "no member named '%s' (drover member list)", cli->argv[1]);
 		return cli_fail(cli, &e);
 	}
 	uint32_t id = (uint32_t)json_field_int(m, "id");
@@ -223,10 +222,10 @@ static int member_change(struct cli *cli, enum member_op op, const char *wanted,
 		return code;
 	}
 	if (op == MEMBER_REMOVE &&
-	    !cli_confirm(cli,
-			 "Remove %s from the cluster for good? Its id and name are not used "
-			 "again.",
-			 name)) {
+	    !cli_confirm(
+		    cli,
+		    "Remove %s from the cluster permanently? Its id and name cannot be reused.",
+		    name)) {
 		json_decref(list);
 		return EXIT_REFUSED;
 	}
@@ -241,10 +240,8 @@ static int member_change(struct cli *cli, enum member_op op, const char *wanted,
 		return retire(cli, id, name);
 	if (code == EXIT_DONE && cli_flag(cli, "no-wait"))
 		snprintf(text, sizeof text,
-			 "to be %s; the cluster goes on with it ('drover member list' shows how "
-			 "far)%s",
-			 did,
-			 op == MEMBER_REMOVE ? ", the same command again stops its agent" : "");
+			 "being %s in the background (see 'drover member list')%s", did,
+			 op == MEMBER_REMOVE ? "; repeat the command to stop its agent" : "");
 	else
 		snprintf(text, sizeof text, "%s", did);
 	if (code == EXIT_DONE)
@@ -274,8 +271,7 @@ static int certify_token(const struct cluster_conf *conf, uint64_t for_s,
 	explicit_bzero(authority, sizeof authority);
 	if (rc == 0 && strlen(ca) >= sizeof token->ca)
 		return err_set(e, ERR_LIMIT,
-			       "%s holds more than one certificate: a token has room "
-			       "for one",
+			       "%s holds more than one certificate; a token can carry only one",
 			       conf->tls.ca);
 	if (rc == 0)
 		strcpy(token->ca, ca);
@@ -324,7 +320,7 @@ static int member_token(struct cli *cli)
 	struct err e = {0};
 
 	if (for_s == 0 || for_s > MEMBER_TOKEN_S_MAX)
-		return cli_usage(cli, "--for is 1s to %us", MEMBER_TOKEN_S_MAX);
+		return cli_usage(cli, "--for must be 1s to %us", MEMBER_TOKEN_S_MAX);
 	snprintf(token.cluster_id, sizeof token.cluster_id, "%s", cli->conf->id);
 	int rc = key_generate(token.secret, r.key, &e);
 	memcpy(token.key, r.key, sizeof token.key);
@@ -363,8 +359,10 @@ static int run_member(struct cli *cli)
 		return member_token(cli);
 	if (strcmp(what, "add") != 0 && strcmp(what, "promote") != 0 &&
 	    strcmp(what, "demote") != 0 && strcmp(what, "remove") != 0)
-		return cli_usage(cli, "'%s' is none of list, add, promote, demote, remove, token",
-				 what);
+		return cli_usage(
+			cli,
+			"unknown subcommand '%s'; use list, add, promote, demote, remove or token",
+			what);
 	if (cli->argc < 2)
 		return cli_usage(cli, "member %s takes a node", what);
 	if (strcmp(what, "add") == 0)
@@ -382,16 +380,15 @@ const struct command command_member = {
 	.arguments_min = 1,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "who belongs to the cluster: list, add, promote, remove nodes",
-	.details =
-		"add NODE makes a new node on this machine, or with --ssh on another host, starts "
-		"it, and waits until it has caught up and is a voter of every group (a learner "
-		"with --learner, a read replica with --replica). remove NODE moves its chunks of "
-		"files to other nodes, waits until it is out of every group, stops its agent, and "
-		"comments its section in cluster.ini out; its data stay. If files would be lost, "
-		"it lists them and requires --force. One change at a time. token prints a secret "
-		"for 'droverd --join' on a host that ssh does not reach. To replace a dead node: "
-		"add the new one, then remove the dead one; see drover-members(7).",
+	.help = "list, add, promote, demote and remove cluster members",
+	.details = "add NODE creates a node on this machine, or with --ssh on another host, starts "
+		   "it, and waits until it has caught up and votes in every group (unless "
+		   "--learner or --replica is given). remove NODE moves its file chunks to other "
+		   "nodes, waits until it has left every group, stops its agent and comments out "
+		   "its section in cluster.ini; its data is kept. If files would be lost, it lists "
+		   "them and requires --force. Only one change runs at a time. token prints a "
+		   "secret for 'droverd --join' on a host without ssh access. To replace a dead "
+		   "node, add the new one, then remove the dead one; see drover-members(7).",
 	.flags = flags,
 	.reads = "list",
 	.run = run_member,

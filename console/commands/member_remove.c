@@ -36,7 +36,7 @@ static bool show_progress(void *ctx, const struct drain_progress *p)
 			 r->name, p->chunks, p->all_chunks, size);
 	else
 		snprintf(text, sizeof text,
-			 "%s does not answer; verifying other copies of its chunks: %" PRIu64
+			 "%s does not respond; verifying other copies of its chunks: %" PRIu64
 			 " of %" PRIu64,
 			 r->name, p->chunks, p->all_chunks);
 	bool shows = p->all_chunks > 0 && !r->cli->dry_run && !r->cli->quiet;
@@ -128,7 +128,7 @@ static int judge(struct removal *r, const struct drain_result *result, struct er
 		return rc;
 	if (!result->progress.answers && result->lost)
 		return err_set(e, ERR_REFUSED,
-			       "%s was not removed: it does not answer, and %" PRIu64
+			       "%s was not removed: it does not respond, and %" PRIu64
 			       " files have no complete copy on the nodes that do. Start the nodes "
 			       "that are down and try again, or give --force to lose these files",
 			       r->name, r->lost_files);
@@ -137,8 +137,8 @@ static int judge(struct removal *r, const struct drain_result *result, struct er
 		       " chunks could not be moved (%.250s). Fix that "
 		       "or add a node and try again, or give --force to %s",
 		       r->name, result->lost + result->unmoved,
-		       result->why.code ? result->why.text : "no other node answers",
-		       result->lost ? "lose these files" : "go on with fewer copies");
+		       result->why.code ? result->why.text : "no other node responds",
+		       result->lost ? "lose these files" : "continue with fewer copies");
 }
 
 static int drain_and_judge(struct removal *r, struct drain *d, struct err *e)
@@ -197,7 +197,7 @@ int member_remove(struct cli *cli, const json_t *list, const json_t *m)
 		rc = members_change(cli, &request, &answer, &e);
 	/* Agents of this version do not count copies on removed nodes anyway. */
 	if (rc == 0 && !cli->dry_run && d && drain_forget(d, &e))
-		fprintf(stderr, "warning: the metadata still name copies on %s: %s\n", r.name,
+		fprintf(stderr, "warning: the metadata still lists copies on %s: %s\n", r.name,
 			e.text);
 	json_decref(answer);
 	drain_free(d, rc == 0 && !cli->dry_run);

@@ -41,20 +41,19 @@ static int check_name(const struct new_node *n, const char *word, struct err *e)
 	const struct cluster_conf *conf = n->cli->conf;
 
 	if (there)
-		return err_set(
-			e, ERR_REFUSED, "%s %s a member%s", word,
-			strcmp(json_field_text(there, "role"), "removed") == 0 ? "was" : "is",
-			strcmp(json_field_text(there, "role"), "removed") == 0
-				? " and was removed; ids and names are never used again: take "
-				  "another"
-				: " already (drover member list)");
+		return err_set(e, ERR_REFUSED, "%s %s a member%s", word,
+			       strcmp(json_field_text(there, "role"), "removed") == 0 ? "was"
+										      : "is",
+			       strcmp(json_field_text(there, "role"), "removed") == 0
+				       ? " and was removed; ids and names cannot be reused, so "
+					 "choose another"
+				       : " already (drover member list)");
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		if (strcasecmp(conf->nodes[i].name, word) == 0)
-			return err_set(
-				e, ERR_REFUSED,
-				"%s has a node %s, which is no member; take its section out, "
-				"or choose another name",
-				conf->path, word);
+			return err_set(e, ERR_REFUSED,
+				       "%s lists a node %s that is not a member; remove its "
+				       "section or choose another name",
+				       conf->path, word);
 	}
 	return 0;
 }
@@ -68,12 +67,13 @@ static int choose_name(struct new_node *n, struct err *e)
 	if (rc)
 		return rc;
 	if (!number && !conf_name_is_valid(word))
-		return err_set(e, ERR_INVALID, "'%s' cannot be a node's name", word);
+		return err_set(e, ERR_INVALID, "'%s' is not a valid node name", word);
 	n->node.id = choose_id(n->cli->conf, n->list, word);
 	if (number && n->node.id != strtoul(word, NULL, 10))
-		return err_set(e, ERR_REFUSED,
-			       "%s cannot be a new node's id: ids only rise, the next one is %u",
-			       word, n->node.id);
+		return err_set(
+			e, ERR_REFUSED,
+			"%s cannot be a new node's id: ids only increase, and the next is %u", word,
+			n->node.id);
 	snprintf(n->node.name, sizeof n->node.name, number ? "n%s" : "%s", word);
 	return 0;
 }
@@ -149,20 +149,20 @@ static int check_here(const struct new_node *n, struct err *e)
 	const char *peer = cli_text(n->cli, "peer"), *rpc = cli_text(n->cli, "rpc");
 
 	if (cli_given(n->cli, "dir") || cli_given(n->cli, "insecure"))
-		return err_set(e, ERR_INVALID, "--dir and --insecure go with --ssh");
+		return err_set(e, ERR_INVALID, "--dir and --insecure require --ssh");
 	if (is_for_others_only(n->cli->conf))
+		return err_set(e, ERR_REFUSED,
+			       "all nodes of this cluster are on other hosts, but %s would be on "
+			       "this machine: use --ssh HOST, or on a host without ssh access run "
+			       "droverd --join %s --token FILE (drover member token creates the "
+			       "token); nothing was changed",
+			       n->node.name, n->cli->conf->nodes[0].rpc);
+	if ((peer && !conf_address_is_loopback(peer)) || (rpc && !conf_address_is_loopback(rpc)))
 		return err_set(
 			e, ERR_REFUSED,
-			"all nodes of this cluster are on other hosts, and %s would be on "
-			"this machine: say --ssh HOST, or on a host that ssh does not reach: "
-			"droverd --join %s --token FILE (drover member token makes the "
-			"token); nothing was changed",
-			n->node.name, n->cli->conf->nodes[0].rpc);
-	if ((peer && !conf_address_is_loopback(peer)) || (rpc && !conf_address_is_loopback(rpc)))
-		return err_set(e, ERR_REFUSED,
-			       "a node on another host is added with --ssh HOST, or there: droverd "
-			       "--join %s --token FILE (drover member token makes the token)",
-			       n->cli->conf->nodes[0].rpc);
+			"to add a node on another host, use --ssh HOST, or run there: droverd "
+			"--join %s --token FILE (drover member token creates the token)",
+			n->cli->conf->nodes[0].rpc);
 	return 0;
 }
 
@@ -209,16 +209,16 @@ static int check_reach(const struct new_node *n, struct err *e)
 				"%s would listen at %s, where %s cannot reach it; --peer and "
 				"--rpc choose other addresses",
 				n->node.name, n->node.peer, json_field_text(m, "name"));
-		return err_set(e, ERR_REFUSED,
-			       "%s is reached at %s, which only its own machine can; give it an "
-			       "address of the network first (drover-members(7), 'A host that "
-			       "moved')",
-			       json_field_text(m, "name"), peer);
+		return err_set(
+			e, ERR_REFUSED,
+			"%s has the loopback address %s, which other hosts cannot reach; "
+			"give it a network address first (drover-members(7), 'A host that moved')",
+			json_field_text(m, "name"), peer);
 	}
 	if (!loopback && !conf_tls_on(&n->cli->conf->tls) && !cli_flag(n->cli, "insecure"))
 		return err_set(e, ERR_REFUSED,
-			       "%s can be reached from other machines, and this cluster encrypts "
-			       "nothing; where the network is safe, say --insecure",
+			       "%s is reachable from other machines, and this cluster has no TLS; "
+			       "on a trusted network, use --insecure",
 			       n->node.peer);
 	return 0;
 }
@@ -244,11 +244,10 @@ static int check_authority(const struct new_node *n, struct err *e)
 
 	if (!conf_tls_on(tls) || access(tls->ca_key, R_OK) == 0)
 		return 0;
-	return err_set(
-		e, ERR_REFUSED,
-		"the new node needs a certificate, and the authority's key %s cannot be read: "
-		"do this on the machine that has it; nothing was changed",
-		tls->ca_key);
+	return err_set(e, ERR_REFUSED,
+		       "the new node needs a certificate, but the CA key %s cannot be read: run "
+		       "this on the machine that has it; nothing was changed",
+		       tls->ca_key);
 }
 
 int new_node_choose(struct cli *cli, const json_t *list, struct new_node *n, struct err *e)

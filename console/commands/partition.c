@@ -70,10 +70,9 @@ static void describe_quorum(const struct cutting *c, char *ret_text, size_t size
 	partition_names(c->can_lead, conf, with_names, sizeof with_names);
 	partition_names(without, conf, without_names, sizeof without_names);
 	if (!c->can_lead)
-		snprintf(ret_text, size,
-			 "no quorum: no node is in touch with a majority, nothing can be written");
+		snprintf(ret_text, size, "no quorum: no node can reach a majority, so writes fail");
 	else if (!without)
-		snprintf(ret_text, size, "each node is in touch with a majority");
+		snprintf(ret_text, size, "each node can reach a majority");
 	else
 		snprintf(ret_text, size, "quorum: with %s; without: %s", with_names, without_names);
 }
@@ -95,9 +94,9 @@ static void print_leaders(const struct cutting *c, FILE *f)
 		const struct cluster_node *leader = cluster_leader(c->view, group);
 		if (!leader || keeps_leader(c, leader))
 			continue;
-		fprintf(f, "  group %u (%s): %s leads it and loses it; %s\n", group,
+		fprintf(f, "  group %u (%s): %s loses leadership; %s\n", group,
 			group_name(leader, group), leader->conf->name,
-			c->can_lead ? "another node takes over" : "nobody can take over");
+			c->can_lead ? "another node takes over" : "no node can take over");
 	}
 }
 
@@ -203,9 +202,8 @@ static int carry_out(struct cutting *c)
 		code = conclude(cli, o, plan);
 	}
 	if (rc == 0 && code && fault_tell_unheld(&c->partition, o))
-		fprintf(stderr,
-			"drover partition: where neither end of a cut could be told, nothing is "
-			"cut; 'drover status' tells what is\n");
+		fprintf(stderr, "drover partition: links with both ends unreachable were not cut; "
+				"see 'drover status'\n");
 	free(o);
 	return code;
 }
@@ -225,11 +223,10 @@ static int cut(struct cutting *c)
 			output_json(stdout, plan_json(c));
 		return c->loses ? EXIT_NO_QUORUM : EXIT_DONE;
 	}
-	if (c->loses &&
-	    !cli_confirm(cli,
-			 "No node stays in touch with a majority of the voters: nothing can be "
-			 "written for %.3g s, or until 'drover heal'.",
-			 (double)c->for_ms / 1000))
+	if (c->loses && !cli_confirm(cli,
+				     "No node will reach a majority of the voters: writes will "
+				     "fail for %.3g s, or until 'drover heal'.",
+				     (double)c->for_ms / 1000))
 		return EXIT_REFUSED;
 	return carry_out(c);
 }
@@ -240,10 +237,10 @@ static int run_partition(struct cli *cli)
 	int code;
 
 	if (c.for_ms < 1 || c.for_ms > FAULT_LEASE_MAX_MS)
-		return cli_usage(cli, "--for is 1ms to %uh, not %s", FAULT_LEASE_MAX_MS / 3600000,
-				 cli_text(cli, "for"));
+		return cli_usage(cli, "--for must be 1ms to %uh, not %s",
+				 FAULT_LEASE_MAX_MS / 3600000, cli_text(cli, "for"));
 	if (!fault_tell_how(cli_text(cli, "how"), &c.by_os))
-		return cli_usage(cli, "--how is agents or os, not '%s'", cli_text(cli, "how"));
+		return cli_usage(cli, "--how must be agents or os, not '%s'", cli_text(cli, "how"));
 	c.view = calloc(1, sizeof *c.view);
 	if (!c.view)
 		return EXIT_FAILED;
@@ -273,11 +270,10 @@ static int run_heal(struct cli *cli)
 
 static const struct flag partition_flags[] = {
 	{"for", 0, FLAG_DURATION, "TIME", "60s",
-	 "the agents heal it by themselves after this long, at most 1h"},
+	 "the partition expires after this time, at most 1h"},
 	{"how", 0, FLAG_TEXT, "agents|os", "agents",
-	 "who drops what is cut: the agents, or their hosts' kernels"},
-	{"one-way", 0, FLAG_TEXT, "A:B", NULL,
-	 "what nodes A send does not reach nodes B; the other way is open"},
+	 "drop the traffic in the agents or in their hosts' kernels"},
+	{"one-way", 0, FLAG_TEXT, "A:B", NULL, "drop traffic from nodes A to nodes B only"},
 	{0},
 };
 
@@ -286,16 +282,14 @@ const struct command command_partition = {
 	.arguments = "[SIDES | ring | bridge NODE | isolate NODE...]",
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_DESTRUCTIVE | COMMAND_OUTPUT,
-	.help = "cut the network between nodes, for a time",
-	.details = "SIDES are nodes with commas between, the sides with slashes: 1,2/3. "
-		   "Nodes that are not named are one more side. ring: each node is in touch "
-		   "with a majority, no two with the same (with three nodes none is "
-		   "then, and there is no quorum). bridge: two halves, and one node "
-		   "in touch with both. isolate: each of these nodes alone. NODE is an id, "
-		   "a name, leader, followers, minority or random. A partition takes the "
-		   "place of the one before. The agents drop what passes between them; this "
-		   "program and SQL clients still reach all of them. Asks when the quorum "
-		   "is lost.",
+	.help = "cut the network between nodes temporarily",
+	.details = "SIDES are comma-separated nodes, with slashes between the sides: 1,2/3. "
+		   "Unnamed nodes form one more side. ring: each node reaches a different majority "
+		   "(with three nodes none does, and there is no quorum). bridge: two halves, and "
+		   "one node that reaches both. isolate: each of these nodes is alone. NODE is an "
+		   "id, a name, leader, followers, minority or random. A partition replaces the "
+		   "previous one. Only traffic between agents is dropped; drover and SQL clients "
+		   "still reach all nodes. Asks for confirmation if the quorum would be lost.",
 	.flags = partition_flags,
 	.run = run_partition,
 };
@@ -305,8 +299,8 @@ const struct command command_heal = {
 	.arguments = "[NODE...]",
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "end partitions and other faults: all, or those of these nodes",
-	.details = "Also where their time is not over. Containers that were cut off from their "
-		   "network are connected again. Healing twice does no harm.",
+	.help = "clear partitions and other faults, on all nodes or on these",
+	.details = "Clears faults before they expire and reconnects containers that were "
+		   "disconnected from their network. It is safe to repeat.",
 	.run = run_heal,
 };

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 static const struct flag flags[] = {
-	{"dir", 0, FLAG_TEXT, "DIR", "/var/lib/drover", "the node's folder"},
+	{"dir", 0, FLAG_TEXT, "DIR", "/var/lib/drover", "the node's directory"},
 	{0},
 };
 
@@ -38,7 +38,7 @@ const struct command command_pod = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_INTERNAL,
-	.help = "what the Pods of kubernetes.yaml run before and after their agent",
+	.help = "run by the Pods of kubernetes.yaml before and after their agent",
 	.details = "See drover-kubernetes(7).",
 	.flags = flags,
 	.run = run_pod,

@@ -16,7 +16,7 @@ static void only(const struct conf_node *node, struct node_set *ret_set)
 static struct outcome left_alone(const struct conf_node *node)
 {
 	return (struct outcome){
-		.node = node, .did = "unchanged", .text = "runs this program already"};
+		.node = node, .did = "unchanged", .text = "already runs this program"};
 }
 
 /* What each node needs, by its position in the set. */
@@ -134,7 +134,7 @@ static int await_turn(struct cli *cli, const struct conf_node *node, uint64_t ti
 	for (uint32_t i = 0; i < view->n; i++)
 		up |= view->nodes[i].conf == node && view->nodes[i].state == NODE_UP;
 	if (up && loses_quorum(view, node))
-		rc = err_set(e, ERR_REFUSED, "without it too few voters would run to go on");
+		rc = err_set(e, ERR_REFUSED, "the cluster would lose its quorum without it");
 	cluster_view_done(view);
 	if (!up)
 		return 0;
@@ -143,7 +143,7 @@ static int await_turn(struct cli *cli, const struct conf_node *node, uint64_t ti
 		cluster_view_done(view);
 	}
 	if (rc)
-		err_wrap(e, "%s is left as it is", node->name);
+		err_wrap(e, "%s was not restarted", node->name);
 	return rc;
 }
 
@@ -187,7 +187,7 @@ static int restart_rolling(struct cli *cli, struct node_set *set, struct plan *p
 	if (cli->dry_run) {
 		char names[400];
 		life_names(set, names, sizeof names);
-		printf("would restart %s, one after the other\n", names);
+		printf("would restart %s, one at a time\n", names);
 		goto out;
 	}
 	rc = plan_all(p, &e);
@@ -224,7 +224,7 @@ bool restart_consent(struct cli *cli, const struct node_set *set, const char *ve
 	if (cli_flag(cli, "rolling"))
 		return true;
 	if (!cli->yes && !cli->dry_run && life_loses_quorum(cli->conf, set))
-		fprintf(stderr, "'drover %s --rolling' does it without an interruption.\n", verb);
+		fprintf(stderr, "'drover %s --rolling' avoids the downtime.\n", verb);
 	return life_consent(cli, set, verb, ret_code);
 }
 

@@ -54,16 +54,15 @@ static int look_at_stamp(struct restoring *r, sqlite3 *db, struct err *e)
 	if (!r->namespace)
 		r->namespace = r->stamped && r->stamp.namespace[0] ? r->stamp.namespace : "main";
 	if (wanted && !r->stamped)
-		return err_set(e, ERR_REFUSED,
-			       "%s is no backup of drover's: it does not say after which entry "
-			       "changes go on",
-			       r->path);
-	if (wanted && !r->changes && strcmp(r->stamp.cluster_id, r->cli->conf->id) != 0)
 		return err_set(
 			e, ERR_REFUSED,
-			"the backup is of cluster %s, this is %s, whose log knows nothing of "
-			"it: --changes names a saved feed",
-			r->stamp.cluster_id, r->cli->conf->id);
+			"%s is not a drover backup: it has no log position to apply changes from",
+			r->path);
+	if (wanted && !r->changes && strcmp(r->stamp.cluster_id, r->cli->conf->id) != 0)
+		return err_set(e, ERR_REFUSED,
+			       "the backup is from cluster %s, but this is %s, whose log does not "
+			       "apply to it: use --changes with a saved feed",
+			       r->stamp.cluster_id, r->cli->conf->id);
 	return 0;
 }
 
@@ -108,9 +107,9 @@ static int ask_first(struct restoring *r)
 
 	if (r->cli->dry_run) {
 		printf("%s would be restored from %s: %s\n", r->namespace, r->path,
-		       !t->exists	? "it would be made"
-		       : t->objects > 0 ? "what is in it would be dropped first"
-					: "it is there, and empty");
+		       !t->exists	? "it would be created"
+		       : t->objects > 0 ? "its contents would be dropped first"
+					: "it exists and is empty");
 		return EXIT_DONE;
 	}
 	if (t->objects > 0 &&
@@ -133,9 +132,9 @@ static void tell_doubt(const struct restoring *r)
 		return;
 	clock_format_us(r->until.time_us, time);
 	fprintf(stderr,
-		"drover restore: a clock ran ahead: what seq %" PRIu64 " to %" PRIu64
-		" hold says that it is from after %s, but may be from before it, and is restored. "
-		"'drover wal' shows it; --until %" PRIu64 " leaves it out\n",
+		"drover restore: a clock ran ahead: entries %" PRIu64 " to %" PRIu64
+		" have timestamps after %s but may be older, so they are restored. 'drover wal' "
+		"shows them; --until %" PRIu64 " excludes them\n",
 		s->doubt_first, s->doubt_last, time, s->doubt_first - 1);
 }
 
@@ -171,8 +170,8 @@ static void print_done(struct restoring *r)
 		       r->result.tables, r->result.rows, seq);
 		return;
 	}
-	printf("%s: %" PRIu64 " table%s, %" PRIu64 " row%s from %s in %.1f s (%.0f rows/s), "
-	       "compared with it: the same\n",
+	printf("%s: %" PRIu64 " table%s, %" PRIu64
+	       " row%s from %s in %.1f s (%.0f rows/s), verified against the file\n",
 	       r->namespace, r->result.tables, r->result.tables == 1 ? "" : "s", r->result.rows,
 	       r->result.rows == 1 ? "" : "s", r->path, s, rate);
 	if (!r->forward.dir[0])
@@ -210,8 +209,8 @@ static int fill(struct restoring *r, sqlite3 *db, const struct layout *l, struct
 	progress_end(&r->progress);
 	if (rc)
 		fprintf(stderr,
-			"drover restore: namespace %s is only partly filled; the same command with "
-			"--yes drops what is there and begins again\n",
+			"drover restore: namespace %s is only partly restored; repeat the command "
+			"with --yes to drop its contents and start again\n",
 			r->namespace);
 	return rc;
 }
@@ -291,7 +290,9 @@ static int restore_folder(struct cli *cli, const char *dir, const struct until *
 	int n, code = EXIT_DONE;
 
 	if (cli_given(cli, "namespace"))
-		return cli_usage(cli, "'%s' is a folder: -d names one namespace", dir);
+		return cli_usage(cli,
+				 "'%s' is a directory, which restores all its namespaces; omit -d",
+				 dir);
 	n = scandir(dir, &names, is_database, alphasort);
 	if (n <= 0) {
 		fprintf(stderr, "drover restore: there is no NAME.db in %s\n", dir);
@@ -331,12 +332,12 @@ static const char *flags_wrong(const struct cli *cli)
 	static const char *const with_into[] = {"table", "overwrite", "run-triggers"};
 
 	if (cli_given(cli, "into") && cli_given(cli, "namespace"))
-		return "--into names the namespace that rows are put back into; -d is for filling "
-		       "one with all that FILE has: one of the two";
+		return "--into and -d cannot be combined: --into restores missing rows, -d a whole "
+		       "namespace";
 	for (size_t i = 0; i < 3; i++) {
 		if (cli_given(cli, with_into[i]) && !cli_given(cli, "into"))
-			return "--table, --overwrite and --run-triggers go with --into NAMESPACE, "
-			       "which puts rows back into a namespace that is in use";
+			return "--table, --overwrite and --run-triggers require --into NAMESPACE, "
+			       "which restores rows into a namespace that is in use";
 	}
 	return NULL;
 }
@@ -368,19 +369,19 @@ static int run_restore(struct cli *cli)
 
 static const struct flag restore_flags[] = {
 	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", NULL,
-	 "restore into this one (default: the one that the backup is of, else main)"},
+	 "target namespace (default: the one that was backed up, else main)"},
 	{"into", 0, FLAG_TEXT, "NAMESPACE", NULL,
-	 "put rows that are missing back into this one, beside all that was written since"},
+	 "restore missing rows into this namespace, keeping newer writes"},
 	{"table", 't', FLAG_TEXT, "TABLE", NULL,
-	 "with --into: of this table; may be given several times (default: of all)"},
+	 "with --into: only this table; repeatable (default: all)"},
 	{"overwrite", 0, FLAG_BOOL, NULL, NULL,
-	 "with --into: rows that are different now become what FILE has, too"},
+	 "with --into: also overwrite rows that differ from FILE"},
 	{"run-triggers", 0, FLAG_BOOL, NULL, NULL,
-	 "with --into: let the tables' triggers run for these rows"},
+	 "with --into: run triggers for the restored rows"},
 	{"until", 0, FLAG_TEXT, "SEQ|TIME", NULL,
 	 "apply the changes since the backup, up to this entry or time"},
 	{"changes", 0, FLAG_TEXT, "FILE", NULL,
-	 "take them from this saved feed ('-': standard input), not from the cluster's log"},
+	 "read the changes from this saved feed ('-': stdin), not the cluster's log"},
 	{0},
 };
 
@@ -390,18 +391,17 @@ const struct command command_restore = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "fill a namespace from a backup, or put lost rows back into one",
-	.details = "Into the running cluster, by writes like any other: FILE's tables, rows, "
-		   "indexes, views and triggers, then both are compared. The namespace is made "
-		   "when it is not there; one that holds data is refused unless --yes says to drop "
-		   "that. FILE may be a folder of NAME.db files. A file that drover did not make "
-		   "can be restored too.\n\nWith --into nothing is dropped: a table that was "
-		   "emptied, or is gone, gets its rows back, and keeps what came since. '-n' "
-		   "shows how many rows each table lacks. The same command again does no "
-		   "harm.\n\nWith --until or --changes the changes since "
-		   "the backup are applied to a copy of it first (in TMPDIR, else /var/tmp): point "
-		   "in time. A time is as '2026-01-31 23:59:59', in UTC, or "
-		   "2026-01-31T23:59:59.5+01:00. drover-backup(7) tells the routine.",
+	.help = "restore a namespace, or only its missing rows, from a backup",
+	.details = "Writes the tables, rows, indexes, views and triggers of FILE to the running "
+		   "cluster, then compares the two. The namespace is created if needed; one that "
+		   "holds data is refused unless --yes is given to drop that data. FILE may be any "
+		   "SQLite database, or a directory of NAME.db files.\n\n"
+		   "With --into nothing is dropped: an emptied or dropped table gets its rows back "
+		   "and keeps newer ones. '-n' shows how many rows each table lacks. It is safe to "
+		   "repeat.\n\n"
+		   "For point-in-time recovery, --until and --changes first apply later changes to "
+		   "a copy of the backup (in TMPDIR, else /var/tmp). A time is '2026-01-31 "
+		   "23:59:59' in UTC, or 2026-01-31T23:59:59.5+01:00. See drover-backup(7).",
 	.flags = restore_flags,
 	.run = run_restore,
 };

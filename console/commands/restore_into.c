@@ -62,25 +62,26 @@ static void tell_notes(const struct into *i)
 		const struct merge_table *t = &i->m.tables[k];
 		if (t->is_gone)
 			fprintf(stderr,
-				"drover restore: table %s is gone and would be made again\n",
+				"drover restore: table %s no longer exists and would be "
+				"recreated\n",
 				t->name);
 		if (t->missing == 0)
 			continue;
 		put_list(&t->added, names, sizeof names);
 		if (t->added.n)
 			fprintf(stderr,
-				"drover restore: table %s: new since then: %s; rows get the "
-				"default\n",
+				"drover restore: table %s has new columns: %s; restored rows get "
+				"the default\n",
 				t->name, names);
 		if (!t->is_gone && t->keys_n == 0)
 			fprintf(stderr,
-				"drover restore: table %s has no key, so that rows are "
-				"compared whole: one that was changed since is missing, and comes "
-				"back beside its new self\n",
+				"drover restore: table %s has no key, so whole rows are compared: "
+				"a row changed since the backup is restored next to its new "
+				"version\n",
 				t->name);
 	}
 	if (i->m.virtual_n)
-		fprintf(stderr, "drover restore: %zu full-text or other virtual table%s left out\n",
+		fprintf(stderr, "drover restore: %zu full-text or other virtual table%s skipped\n",
 			i->m.virtual_n, i->m.virtual_n == 1 ? " is" : "s are");
 }
 
@@ -93,14 +94,13 @@ static bool confirm(const struct into *i)
 
 	if (i->m.o.names_n == 0 && missing &&
 	    !cli_confirm(cli,
-			 "Rows of all tables would be put back, %" PRIu64
-			 " in all, also those that were deleted on purpose. --table names one.",
+			 "Rows of all tables would be restored, %" PRIu64
+			 " in total, including those deleted on purpose. --table selects one.",
 			 missing))
 		return false;
 	if (i->m.o.overwrite && different &&
 	    !cli_confirm(cli,
-			 "%" PRIu64 " row%s changed since then would be overwritten with what %s "
-			 "has.",
+			 "%" PRIu64 " row%s changed since the backup would be overwritten from %s.",
 			 different, plural(different), i->o->shown))
 		return false;
 	for (size_t k = 0; k < i->m.tables_n; k++) {
@@ -108,8 +108,8 @@ static bool confirm(const struct into *i)
 		put_list(&t->dropped, names, sizeof names);
 		if (t->dropped.n && t->missing &&
 		    !cli_confirm(cli,
-				 "Table %s no longer has the column%s %s: what the rows had there "
-				 "would be left out.",
+				 "Table %s no longer has the column%s %s: those values would be "
+				 "omitted.",
 				 t->name, plural(t->dropped.n), names))
 			return false;
 	}
@@ -170,15 +170,14 @@ static void tell_left(const struct into *i)
 		if (!t->missing)
 			continue;
 		fprintf(stderr,
-			"drover restore: %" PRIu64
-			" row%s of %s could not come back: another row has their unique value now",
+			"drover restore: %" PRIu64 " row%s of %s could not be restored: another "
+						   "row now has their unique value",
 			t->missing, plural(t->missing), t->name);
 		for (size_t r = 0; r < t->references_n; r++)
-			fprintf(stderr, "%s%s",
-				r ? ", " : ", or they refer to rows that are gone from ",
+			fprintf(stderr, "%s%s", r ? ", " : ", or they refer to rows missing from ",
 				t->references[r].parent);
 		fprintf(stderr, "%s\n",
-			t->references_n ? " (name that table too, with one more --table)" : "");
+			t->references_n ? " (add that table with another --table)" : "");
 	}
 }
 
@@ -187,21 +186,20 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 	uint64_t back = missing - sum_missing(i), left = sum_different(i);
 
 	if (!i->written && missing + different == 0)
-		printf("%s lacks nothing that %s has\n", i->o->namespace, i->o->shown);
+		printf("%s already has every row of %s\n", i->o->namespace, i->o->shown);
 	else if (!i->written)
-		printf("Nothing was changed. Without -n %" PRIu64 " row%s would be put back into "
-		       "%s\n",
+		printf("Nothing was changed. Without -n %" PRIu64
+		       " row%s would be restored into %s\n",
 		       missing, plural(missing), i->o->namespace);
 	else
-		printf("%" PRIu64
-		       " row%s put back into %s%s; what was written since is as it was\n",
-		       back, back == 1 ? " was" : "s were", i->o->namespace,
+		printf("%" PRIu64 " row%s restored into %s%s; newer writes were kept\n", back,
+		       back == 1 ? " was" : "s were", i->o->namespace,
 		       i->once ? ", in one transaction" : "");
 	if (left)
-		printf("%" PRIu64 " row%s there with other values than in %s, and %s: --overwrite "
-		       "would replace them\n",
+		printf("%" PRIu64
+		       " row%s different from %s and %s: --overwrite would replace them\n",
 		       left, left == 1 ? " is" : "s are", i->o->shown,
-		       i->written ? "stayed so" : "would stay so");
+		       i->written ? "left unchanged" : "would be kept");
 }
 
 static int compare(struct into *i, struct err *e)
@@ -210,7 +208,7 @@ static int compare(struct into *i, struct err *e)
 
 	i->before = calloc(i->m.tables_n + 1, sizeof *i->before);
 	if (!rc && !i->before)
-		rc = err_set(e, ERR_NOMEM, "no memory for the counts");
+		rc = err_set(e, ERR_NOMEM, "out of memory for the counts");
 	for (size_t k = 0; k < i->m.tables_n && !rc; k++) {
 		const struct merge_table *t = &i->m.tables[k];
 		i->before[k] = (struct counts){t->rows, t->missing, t->different};
@@ -278,11 +276,10 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 	if (!rc)
 		rc = target_look(o->cli->client, o->namespace, &target, e);
 	if (!rc && !target.exists)
-		rc = err_set(
-			e, ERR_NOT_FOUND,
-			"there is no namespace %s to put rows back into; 'drover restore -d %s' "
-			"makes it, with all that the file has",
-			o->namespace, o->namespace);
+		rc = err_set(e, ERR_NOT_FOUND,
+			     "namespace %s does not exist; 'drover restore -d %s' creates it from "
+			     "the whole file",
+			     o->namespace, o->namespace);
 	const struct merge_options mo = {
 		.client = o->cli->client,
 		.namespace = o->namespace,

@@ -80,9 +80,9 @@ static int end_one(struct cli *cli)
 	unsigned long long id = strtoull(cli->argv[2], &end, 10);
 
 	if (*end || end == cli->argv[2])
-		return cli_usage(cli, "'%s' is no session's number", cli->argv[2]);
+		return cli_usage(cli, "'%s' is not a session id", cli->argv[2]);
 	if (cluster_words_need_view(1, &cli->argv[1]))
-		return cli_usage(cli, "say which node by its name or number");
+		return cli_usage(cli, "give the node's name or id");
 	if (cluster_resolve(cli->conf, NULL, 1, &cli->argv[1], 0, &set, &e))
 		return cli_fail(cli, &e);
 	if (!cli_confirm(cli, "End session %llu of %s?", id, set.nodes[0]->name))
@@ -90,7 +90,7 @@ static int end_one(struct cli *cli)
 	snprintf(sql, sizeof sql, "KILL SESSION %llu", id);
 	if (query_run(cli, &(struct query){.node = set.nodes[0]->id, .sql = sql}, NULL, &e))
 		return cli_fail(cli, &e);
-	printf("session %llu of %s is ended\n", id, set.nodes[0]->name);
+	printf("session %llu of %s was ended\n", id, set.nodes[0]->name);
 	return EXIT_DONE;
 }
 
@@ -99,7 +99,7 @@ static int run_sessions(struct cli *cli)
 	if (cli->argc == 0)
 		return list(cli);
 	if (strcmp(cli->argv[0], "kill") != 0 || cli->argc != 3)
-		return cli_usage(cli, "it is: sessions, or sessions kill NODE ID");
+		return cli_usage(cli, "usage: sessions, or sessions kill NODE ID");
 	return end_one(cli);
 }
 
@@ -108,8 +108,8 @@ const struct command command_sessions = {
 	.arguments = "[kill NODE ID]",
 	.arguments_max = 3,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "who is connected over HTTP and MySQL, and what is running",
-	.details = "Of every node: who, since when, and the statement under way. 'kill' ends one's "
-		   "connection; what runs for it there ends at once.",
+	.help = "list HTTP and MySQL sessions and their running statements",
+	.details = "Shows user, connection time and current statement for every node. 'kill' "
+		   "closes a connection and cancels its work on that node.",
 	.run = run_sessions,
 };

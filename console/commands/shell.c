@@ -18,10 +18,10 @@ static int find_nodes(struct cli *cli, int n, char *const *words, struct node_se
 		at += (size_t)snprintf(text + at, at < sizeof text ? sizeof text - at : 0, "%s,",
 				       words[i]);
 	if (at >= sizeof text)
-		return err_set(e, ERR_INVALID, "those are too many nodes");
+		return err_set(e, ERR_INVALID, "too many nodes");
 	for (char *word = strtok_r(text, ",", &rest); word; word = strtok_r(NULL, ",", &rest)) {
 		if (count == CONF_NODES_MAX)
-			return err_set(e, ERR_INVALID, "those are too many nodes");
+			return err_set(e, ERR_INVALID, "too many nodes");
 		all[count++] = word;
 	}
 	return cli_nodes(cli, count, all, ret_set, e);
@@ -49,8 +49,7 @@ static int run_shell(struct cli *cli)
 	if (find_nodes(cli, nodes_n, cli->argv, &set, &e))
 		return cli_fail(cli, &e);
 	if (set.n != 1 && !command[0])
-		return cli_usage(
-			cli, "a shell is for one node; several take a command, as in: all -- CMD");
+		return cli_usage(cli, "several nodes need a command, as in: all -- CMD");
 	setenv("DROVER_CONFIG", cli->conf->path, 1);
 	if (set.n != 1)
 		return shell_many(cli, &set, command);
@@ -67,9 +66,9 @@ const struct command command_shell = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_TERMINAL,
-	.help = "a shell, or one command, in nodes' folders on their machines",
-	.details =
-		"The command's exit code is drover's. DROVER_NODE and DROVER_CONFIG are set in it. "
-		"On several nodes it runs at once, and each line stands behind the node's name.",
+	.help = "run a shell or a command in nodes' directories on their hosts",
+	.details = "Exits with the command's exit code. DROVER_NODE and DROVER_CONFIG are set. On "
+		   "several nodes the command runs in parallel, and each line is prefixed with the "
+		   "node's name.",
 	.run = run_shell,
 };

@@ -173,8 +173,8 @@ int shell_many(const struct cli *cli, const struct node_set *set, char *const *a
 		rc = begin(m, set->nodes[i], words);
 	}
 	if (rc)
-		fprintf(stderr, "drover shell: no process for %s: %s\n", set->nodes[m->n]->name,
-			strerror(rc));
+		fprintf(stderr, "drover shell: cannot start a process for %s: %s\n",
+			set->nodes[m->n]->name, strerror(rc));
 	listen_to_all(m);
 	int code = end(m);
 	free(m);

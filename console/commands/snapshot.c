@@ -50,7 +50,7 @@ static int copy_group(struct snapshot_run *run, const struct conf_node *node, ui
 	if (rc == 0) {
 		list = json_loadb((const char *)answer.data, answer.len, 0, NULL);
 		if (!json_is_array(list))
-			rc = err_set(e, ERR_PROTOCOL, "the answer is no JSON list");
+			rc = err_set(e, ERR_PROTOCOL, "the response is not a JSON array");
 	}
 	for (size_t i = 0; rc == 0 && i < json_array_size(list); i++)
 		add(run, node, json_array_get(list, i));
@@ -100,7 +100,8 @@ static int run_snapshot(struct cli *cli)
 	progress_init(&run.progress);
 	if (rc == 0 && cli_given(cli, "group") &&
 	    (cli_number(cli, "group") < 0 || cli_number(cli, "group") > (int64_t)cli->conf->shards))
-		rc = err_set(&e, ERR_INVALID, "there is no group %" PRId64 ": they are 0 to %u",
+		rc = err_set(&e, ERR_INVALID,
+			     "there is no group %" PRId64 ": the groups are 0 to %u",
 			     cli_number(cli, "group"), cli->conf->shards);
 	if (rc == 0 && cli_connect(cli)) {
 		e = cli->err;
@@ -121,7 +122,7 @@ static int run_snapshot(struct cli *cli)
 
 static const struct flag snapshot_flags[] = {
 	{"group", 'g', FLAG_NUMBER, "N", NULL, "only this group; 0 is meta (default: all)"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "10m", "wait so long for each group's copy"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "10m", "time limit for each group"},
 	{0},
 };
 
@@ -131,13 +132,12 @@ const struct command command_snapshot = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "copy a node's data as of now, and cut its log behind it",
-	.details = "Each group's databases are copied at one index, beside the writes, into the "
-		   "node's data folder, where they wait for whoever needs them: a node that lacks "
-		   "entries which were cut off, a replica, a backup. They stay for ten minutes "
-		   "after they were last asked for. The log is then cut as far as keep_entries and "
-		   "keep_mb in agent.ini let. Nodes do this by themselves when it is needed. For "
-		   "admins.",
+	.help = "take a snapshot of a node's data and compact its log",
+	.details = "Copies each group's databases as of one log index into the node's data "
+		   "directory, without blocking writes. Lagging nodes, replicas and backups use "
+		   "the snapshot; it is kept for ten minutes after its last use. The log is then "
+		   "compacted as far as keep_entries and keep_mb in agent.ini allow. Nodes do this "
+		   "automatically when needed. Requires the admin role.",
 	.flags = snapshot_flags,
 	.run = run_snapshot,
 };

@@ -138,9 +138,9 @@ static int set_session(struct cli *cli, struct shell *s, struct err *e)
 			       cli_text(cli, "read"));
 	if (cli_given(cli, "rows") &&
 	    (cli_number(cli, "rows") < 1 || cli_number(cli, "rows") > UINT32_MAX))
-		return err_set(e, ERR_INVALID, "--rows is a number of rows, 1 or more");
+		return err_set(e, ERR_INVALID, "--rows must be at least 1");
 	if (!namespace[0] || strlen(namespace) >= sizeof s->namespace)
-		return err_set(e, ERR_INVALID, "a namespace's name has 1 to %d characters",
+		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %d characters",
 			       SQL_NAMESPACE_MAX - 1);
 	snprintf(s->namespace, sizeof s->namespace, "%s", namespace);
 	s->print.form = (enum print_form)cli->output;
@@ -167,16 +167,16 @@ static int take_text(struct cli *cli, const char **ret_text, struct err *e)
 
 	*ret_text = cli_text(cli, "execute");
 	if (is_sql && *ret_text)
-		return err_set(e, ERR_INVALID, "SQL is given twice, behind -e and without it");
+		return err_set(e, ERR_INVALID, "SQL is given twice, with -e and as an argument");
 	if (is_sql) {
 		*ret_text = last;
 		cli->argc--;
 	}
 	if (cli->argc > 1)
-		return err_set(e, ERR_INVALID,
-			       "'%s' is one argument too many; SQL goes into quotes: drover sql "
-			       "'SELECT 1'",
-			       cli->argv[1]);
+		return err_set(
+			e, ERR_INVALID,
+			"unexpected argument '%s'; put the SQL in quotes: drover sql 'SELECT 1'",
+			cli->argv[1]);
 	return 0;
 }
 
@@ -216,15 +216,15 @@ static int run_sql(struct cli *cli)
 }
 
 static const struct flag sql_flags[] = {
-	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "main", "the database to work in"},
+	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "main", "the database to use"},
 	{"execute", 'e', FLAG_TEXT, "SQL", NULL, "run these statements"},
 	{"file", 'f', FLAG_TEXT, "FILE", NULL, "run the statements in FILE ('-': standard input)"},
 	{"encoding", 0, FLAG_TEXT, "NAME", NULL,
-	 "what FILE was saved in, such as windows-1252 (default: its byte order mark, else UTF-8)"},
-	{"read", 0, FLAG_TEXT, "LEVEL", "session", "reads are stale, session or linearizable"},
+	 "encoding of FILE, such as windows-1252 (default: its byte order mark, else UTF-8)"},
+	{"read", 0, FLAG_TEXT, "LEVEL", "session", "consistency: stale, session or linearizable"},
 	{"read-only", 0, FLAG_BOOL, NULL, NULL, "refuse statements that would write"},
 	{"rows", 0, FLAG_NUMBER, "N", NULL, "at most N rows of each result"},
-	{"timeout", 0, FLAG_DURATION, "TIME", "10s", "give a request up after this long"},
+	{"timeout", 0, FLAG_DURATION, "TIME", "10s", "time limit for each request"},
 	{"timing", 0, FLAG_BOOL, NULL, NULL, "show how long each request took"},
 	{0},
 };
@@ -234,22 +234,20 @@ const struct command command_sql = {
 	.arguments = "[NODE] [SQL]",
 	.arguments_max = -1, /* see take_text */
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "run SQL, or open a prompt for it",
-	.details = "Each statement is a request of its own; in a script those from BEGIN to COMMIT "
-		   "are collected and sent as one, which is executed as a whole or not at all, "
-		   "with their results at COMMIT. At the prompt a transaction is open from BEGIN "
-		   "to COMMIT, and its statements are answered at once. The first error ends a "
-		   "script, which then tells how far it is done. What 'sqlite3 FILE .dump' writes "
-		   "can be run as it is. With NODE "
-		   "reads are answered by that node; writes always go to the leader. CREATE "
-		   "NAMESPACE n, DROP NAMESPACE n and SHOW NAMESPACES are statements too; "
-		   "'drover sql -e help' lists what else is understood: SHOW TABLES, DESCRIBE t, "
-		   "USE n, .schema, \\d ...\n\nReads see at least what this session has seen or "
-		   "written, and "
-		   "it begins with what is committed at its start; without a quorum, --read "
-		   "stale shows a node's own data.\n\nWith -o json each statement gives one "
-		   "line: its rows as an array of objects, or "
-		   "{\"changes\":N,\"last_rowid\":N}; blobs are {\"hex\":\"00ff\"}.",
+	.help = "run SQL or open an SQL prompt",
+	.details =
+		"Each statement is a separate request. In a script, the statements from BEGIN to "
+		"COMMIT are sent as one atomic request, and their results appear at COMMIT. At the "
+		"prompt, transactions are interactive. A script stops at the first error and "
+		"reports how far it got. The output of 'sqlite3 FILE .dump' runs unchanged. With "
+		"NODE, that node serves the reads; writes always go to the leader. CREATE "
+		"NAMESPACE n, DROP NAMESPACE n and SHOW NAMESPACES are statements too; 'drover sql "
+		"-e help' lists the other commands: SHOW TABLES, DESCRIBE t, USE n, .schema, \\d "
+		"...\n\n"
+		"Reads see everything committed before the session started and everything it has "
+		"read or written since. Without a quorum, --read stale shows a node's own data.\n\n"
+		"With -o json each statement prints one line: its rows as an array of objects, or "
+		"{\"changes\":N,\"last_rowid\":N}; blobs are {\"hex\":\"00ff\"}.",
 	.flags = sql_flags,
 	.run = run_sql,
 };

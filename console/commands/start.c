@@ -7,15 +7,14 @@
 #include <signal.h>
 
 static const struct flag wait_flags[] = {
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for each step"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
 	{0},
 };
 
 static const struct flag restart_flags[] = {
 	{"rolling", 'r', FLAG_BOOL, NULL, NULL,
-	 "one node after the other, each time waiting until the cluster is healthy and has caught "
-	 "up"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for each step"},
+	 "one node at a time, waiting until the cluster is healthy and has caught up"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
 	{0},
 };
 
@@ -103,10 +102,9 @@ const struct command command_start = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "start nodes and wait until they answer",
-	.details = "A node that runs already is left alone. When an agent ends as soon as it is "
-		   "started, "
-		   "the last lines of its log are shown.",
+	.help = "start nodes and wait until they respond",
+	.details = "Running nodes are skipped. If an agent exits right after starting, the last "
+		   "lines of its log are shown.",
 	.flags = wait_flags,
 	.run = run_start,
 };
@@ -117,9 +115,8 @@ const struct command command_stop = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "stop nodes in order: leadership is handed over first",
-	.details =
-		"Asks before it takes away the majority. A node that does not run is left alone.",
+	.help = "stop nodes cleanly, handing over leadership first",
+	.details = "Asks for confirmation if the quorum would be lost. Stopped nodes are skipped.",
 	.flags = wait_flags,
 	.run = run_stop,
 };
@@ -130,7 +127,7 @@ const struct command command_restart = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "stop and start nodes; --rolling: one at a time, without an interruption",
+	.help = "stop and start nodes; --rolling: one at a time, without downtime",
 	.flags = restart_flags,
 	.run = run_restart,
 };
@@ -141,8 +138,9 @@ const struct command command_kill = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "end nodes at once with SIGKILL, as a crash would",
-	.details = "Nothing that was acknowledged is lost. Asks before it takes away the majority.",
+	.help = "kill nodes with SIGKILL to simulate a crash",
+	.details =
+		"No acknowledged write is lost. Asks for confirmation if the quorum would be lost.",
 	.run = run_kill,
 };
 
@@ -152,7 +150,7 @@ const struct command command_pause = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "freeze nodes with SIGSTOP, as a machine that hangs would",
+	.help = "freeze nodes with SIGSTOP to simulate a hung machine",
 	.run = run_pause,
 };
 
@@ -162,6 +160,6 @@ const struct command command_resume = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "let paused nodes go on (SIGCONT)",
+	.help = "resume paused nodes (SIGCONT)",
 	.run = run_resume,
 };

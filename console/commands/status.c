@@ -11,8 +11,8 @@
 
 static const struct flag flags[] = {
 	{"watch", 'w', FLAG_OPTIONAL_REAL, "SECONDS", NULL,
-	 "again and again, every second or as said"},
-	{"groups", 'g', FLAG_BOOL, NULL, NULL, "one line a node and group"},
+	 "refresh every second, or at this interval"},
+	{"groups", 'g', FLAG_BOOL, NULL, NULL, "one line per node and group"},
 	{0},
 };
 
@@ -96,7 +96,7 @@ static int redraw(struct cli *cli, double seconds)
 	if (!f)
 		return EXIT_FAILED;
 	clock_format(clock_wall_us(), when);
-	fprintf(f, "\033[Hevery %.3gs, %.19sZ, cluster %s; ^C ends\033[K\n", seconds, when,
+	fprintf(f, "\033[Hevery %.3gs, %.19sZ, cluster %s; ^C quits\033[K\n", seconds, when,
 		cli->conf->id);
 	int code = show(cli, f, "\033[K\n");
 	fprintf(f, "\033[J");
@@ -158,13 +158,13 @@ const struct command command_status = {
 	.name = "status",
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "every node's state, role, progress and lag, and a verdict",
-	.details = "Exit code 0: healthy, 3: degraded, 4: no quorum. Healthy is: all nodes are up "
-		   "and able to work, every group has a leader that all of them know and that none "
-		   "is far behind, and every replica has a source. What is the matter with a node "
-		   "stands below, with what to do about it. With several data groups a node's "
-		   "indexes are sums, its lag is the worst; --groups tells them apart. Replicas "
-		   "have a second line, which says how they follow.",
+	.help = "show each node's state, role and lag, and the cluster's health",
+	.details = "Exit codes: 0 healthy, 3 degraded, 4 no quorum. Healthy means that all nodes "
+		   "are up and able to work, every group has a leader that all nodes know and none "
+		   "lags far behind, and every replica has a source. Problems and their remedies "
+		   "are listed below the table. With several data groups a node's indexes are sums "
+		   "and its lag is the worst; --groups shows each group. Replicas have a second "
+		   "line with their replication state.",
 	.flags = flags,
 	.run = run_status,
 };

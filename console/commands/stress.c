@@ -24,7 +24,7 @@ static int share(struct cli *cli, const char *name, double *ret_share, struct er
 	double r = cli_real(cli, name);
 
 	if (r < 0 || r > 1)
-		return err_set(e, ERR_INVALID, "--%s is a share from 0 to 1", name);
+		return err_set(e, ERR_INVALID, "--%s must be 0 to 1", name);
 	*ret_share = r;
 	return 0;
 }
@@ -50,8 +50,7 @@ static int read_protocol(struct cli *cli, struct err *e)
 	if (strcmp(protocol, "native") == 0)
 		return 0;
 	if (strcmp(protocol, "mysql") == 0 || strcmp(protocol, "http") == 0)
-		return err_set(e, ERR_INVALID,
-			       "--protocol %s is not there yet; this version speaks native",
+		return err_set(e, ERR_INVALID, "--protocol %s is not supported; use native",
 			       protocol);
 	return err_set(e, ERR_INVALID, "--protocol takes native, not '%s'", protocol);
 }
@@ -78,10 +77,10 @@ static int read_mix(struct stress *s, struct err *e)
 	s->timeout_ms = (uint32_t)cli_duration_ms(cli, "timeout");
 	if (!rc && (m->duration_ms == 0 || s->interval_ms < 10 || s->timeout_ms == 0))
 		rc = err_set(e, ERR_INVALID,
-			     "--duration, --timeout and --report-interval are "
-			     "longer than nothing");
+			     "--duration, --timeout and --report-interval must be positive");
 	if (!rc && m->rate < 0)
-		rc = err_set(e, ERR_INVALID, "--rate is requests a second, 0 for no limit");
+		rc = err_set(e, ERR_INVALID,
+			     "--rate must be requests per second, or 0 for no limit");
 	return rc;
 }
 
@@ -108,7 +107,7 @@ static int make_load(struct stress *s, struct err *e)
 	if (rc)
 		return rc;
 	if (getrandom(&run, sizeof run, 0) != sizeof run)
-		return err_sys(e, ERR_IO, errno, "no random number for this run's tables");
+		return err_sys(e, ERR_IO, errno, "cannot get a random number to name the tables");
 	snprintf(prefix, sizeof prefix, "stress_%06x", run & 0xffffff);
 	struct load_options o = {
 		.client = cli->client,
@@ -173,7 +172,7 @@ static void verify(struct stress *s, struct err *e)
 
 	if (cli_flag(s->cli, "no-verify")) {
 		snprintf(s->report.unchecked_why, sizeof s->report.unchecked_why,
-			 "left out (--no-verify)");
+			 "skipped (--no-verify)");
 		return;
 	}
 	fprintf(s->progress, "Comparing the data with what was acknowledged\n");
@@ -218,7 +217,7 @@ static int conclude(struct stress *s)
 	if (cli_interrupted())
 		return EXIT_INTERRUPTED;
 	if (r->counts.ok == 0 && r->errors_n > 0) {
-		err_set(&e, r->errors[0].code, "not one request was done: %s", r->errors[0].text);
+		err_set(&e, r->errors[0].code, "no request succeeded: %s", r->errors[0].text);
 		return cli_fail(s->cli, &e);
 	}
 	if (!r->checked && !cli_flag(s->cli, "no-verify")) {
@@ -235,7 +234,7 @@ static int run_stress(struct cli *cli)
 	int rc, code;
 
 	if (!s) {
-		err_set(&e, ERR_NOMEM, "no memory for the load");
+		err_set(&e, ERR_NOMEM, "out of memory for the load");
 		return cli_fail(cli, &e);
 	}
 	s->cli = cli;
@@ -260,26 +259,26 @@ static int run_stress(struct cli *cli)
 
 static const struct flag stress_flags[] = {
 	{"hosts", 0, FLAG_TEXT, "LIST", NULL,
-	 "read from these nodes only: host:port, ids, names with commas between"},
-	{"duration", 0, FLAG_DURATION, "TIME", "30s", "how long"},
-	{"concurrency", 0, FLAG_NUMBER, "N", "10", "workers, each with one request under way"},
+	 "read only from these nodes: comma-separated host:port, ids or names"},
+	{"duration", 0, FLAG_DURATION, "TIME", "30s", "how long to run"},
+	{"concurrency", 0, FLAG_NUMBER, "N", "10", "workers, each with one request in flight"},
 	{"connections", 0, FLAG_NUMBER, "N", "2", "connections to each node"},
-	{"read-ratio", 0, FLAG_REAL, "SHARE", "0.2", "share of the requests that read"},
-	{"hot-keys", 0, FLAG_NUMBER, "N", "10", "counters that all workers add to; 0: none"},
-	{"hot-ratio", 0, FLAG_REAL, "SHARE", "0.5", "share of the requests that go to a hot key"},
-	{"batch", 0, FLAG_NUMBER, "N", "1", "rows a write, in one transaction"},
-	{"keys", 0, FLAG_NUMBER, "N", "100000", "keys to choose from"},
+	{"read-ratio", 0, FLAG_REAL, "SHARE", "0.2", "fraction of requests that are reads"},
+	{"hot-keys", 0, FLAG_NUMBER, "N", "10", "counters shared by all workers; 0: none"},
+	{"hot-ratio", 0, FLAG_REAL, "SHARE", "0.5", "fraction of requests that use a hot key"},
+	{"batch", 0, FLAG_NUMBER, "N", "1", "rows per write transaction"},
+	{"keys", 0, FLAG_NUMBER, "N", "100000", "number of keys"},
 	{"value-bytes", 0, FLAG_NUMBER, "N", "100", "size of a value"},
-	{"fill", 0, FLAG_BOOL, NULL, NULL, "write every key once before the clock starts"},
-	{"read", 0, FLAG_TEXT, "LEVEL", "session", "reads are stale, session or linearizable"},
-	{"rate", 0, FLAG_REAL, "N", "0", "requests a second in all; 0: as fast as answers come"},
-	{"report-interval", 0, FLAG_DURATION, "TIME", "5s", "a line so often"},
-	{"timeout", 0, FLAG_DURATION, "TIME", "10s", "give a request up after this long"},
+	{"fill", 0, FLAG_BOOL, NULL, NULL, "write every key once before measuring"},
+	{"read", 0, FLAG_TEXT, "LEVEL", "session", "consistency: stale, session or linearizable"},
+	{"rate", 0, FLAG_REAL, "N", "0", "total requests per second; 0: unlimited"},
+	{"report-interval", 0, FLAG_DURATION, "TIME", "5s", "progress interval"},
+	{"timeout", 0, FLAG_DURATION, "TIME", "10s", "time limit for each request"},
 	{"protocol", 0, FLAG_TEXT, "NAME", "native", "native"},
-	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "stress", "where; created when missing"},
-	{"seed", 0, FLAG_NUMBER, "N", "0", "the same keys in the same order again"},
-	{"keep", 0, FLAG_BOOL, NULL, NULL, "leave the tables there"},
-	{"no-verify", 0, FLAG_BOOL, NULL, NULL, "leave the comparison at the end out"},
+	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "stress", "namespace; created if missing"},
+	{"seed", 0, FLAG_NUMBER, "N", "0", "seed for the sequence of keys"},
+	{"keep", 0, FLAG_BOOL, NULL, NULL, "keep the tables"},
+	{"no-verify", 0, FLAG_BOOL, NULL, NULL, "skip the final verification"},
 	{0},
 };
 
@@ -288,19 +287,17 @@ const struct command command_stress = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "put load on the cluster, and prove its answers true",
-	.details = "Workers write and read two tables made for this run. Reads go to the "
-		   "nodes that --hosts names, which must all answer when it begins; writes go to "
-		   "the leader in any case. Each interval "
-		   "gives a line with that interval's numbers. Failed counts every request "
-		   "that was not acknowledged; conflicts and unknown outcomes are among "
-		   "them.\n\nAt the end all data is compared with what was acknowledged: "
-		   "each key must hold its last acknowledged write or a later one of "
-		   "unknown outcome, each hot counter what was acknowledged or as much more "
-		   "as is unknown, each transaction be done as a whole, and nothing else "
-		   "may be there. Reads are checked as they come. Exit 7 and kept tables "
-		   "when something contradicts. The tables are dropped otherwise. ^C ends "
-		   "the load early.",
+	.help = "put load on the cluster and verify the results",
+	.details = "Workers write and read two tables created for this run. Reads go to the nodes "
+		   "in --hosts, which must all be up at the start; writes always go to the leader. "
+		   "One line is printed per interval. Failed counts every unacknowledged request, "
+		   "including conflicts and unknown outcomes.\n\n"
+		   "Reads are checked as they arrive, and at the end all data is verified: each "
+		   "key must hold its last acknowledged write or a later one of unknown outcome, "
+		   "each hot counter its acknowledged increments plus at most the unknown ones, "
+		   "each transaction must be atomic, and there must be no other data. After a "
+		   "violation the exit code is 7 and the tables are kept; otherwise they are "
+		   "dropped. ^C stops the load early.",
 	.flags = stress_flags,
 	.run = run_stress,
 };

@@ -30,7 +30,7 @@ static void explain(struct cli *cli, struct err *e)
 		view = cluster_look(cli, 1000, &why);
 	if (view) {
 		const char *longer = view->health == HEALTH_HEALTHY && code == EXIT_TIMED_OUT
-					     ? "; --timeout gives it longer"
+					     ? "; try a longer --timeout"
 					     : "";
 		absent_print(view, stderr, "\n");
 		snprintf(why.text, sizeof why.text, "%s", e->text);
@@ -46,8 +46,8 @@ static void print_result(const struct step_list *steps, const json_t *left_out, 
 		output_json(stdout, json_pack("{s:O,s:O,s:b}", "steps", steps->steps, "left_out",
 					      left_out, "ok", ok));
 	else if (ok)
-		fprintf(steps->progress, "All %u steps hold%s.\n", steps->n,
-			json_array_size(left_out) ? " on the nodes that take part" : "");
+		fprintf(steps->progress, "All %u steps passed%s.\n", steps->n,
+			json_array_size(left_out) ? " on the nodes that took part" : "");
 }
 
 static int run_test(struct cli *cli)
@@ -59,7 +59,7 @@ static int run_test(struct cli *cli)
 	int code = EXIT_DONE;
 
 	if (c.timeout_ms == 0)
-		return cli_usage(cli, "--timeout is longer than nothing");
+		return cli_usage(cli, "--timeout must be positive");
 	cli_catch_end();
 	step_list_init(&steps, cli);
 	int rc = consistency_begin(&c, &e);
@@ -79,7 +79,7 @@ static int run_test(struct cli *cli)
 }
 
 static const struct flag test_flags[] = {
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for each answer"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each response"},
 	{0},
 };
 
@@ -88,14 +88,14 @@ const struct command command_test = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "prove on the running cluster that its nodes agree, and harm nothing",
-	.details = "Works in a namespace of its own, which is removed in the end: writes through "
-		   "one node and reads on all, commits, rolls back, lets two transactions "
-		   "collide, follows the change feed and compares the nodes' data. Nodes that "
-		   "do not answer are left out.\n\nExit 0 when all holds, 3 when it does and "
-		   "nodes were left out, 7 when a node contradicts what was acknowledged; 4, 5 "
-		   "or 6 when a quorum, a node or time was missing.\n\n'drover check' goes "
-		   "further, on clusters of its own whose nodes it stops, empties and kills.",
+	.help = "check safely on the running cluster that its nodes agree",
+	.details =
+		"Works in its own namespace, which it removes at the end: writes through one node "
+		"and reads on all, commits, rolls back, provokes a conflict, follows the change "
+		"feed and compares the nodes' data. Unreachable nodes are skipped.\n\n"
+		"Exit codes: 0 passed, 3 passed but nodes were skipped, 4 no quorum, 5 "
+		"unreachable, 6 timed out, 7 a node contradicts an acknowledged write.\n\n"
+		"'drover check' goes further: it stops, wipes and kills nodes of its own clusters.",
 	.flags = test_flags,
 	.run = run_test,
 };

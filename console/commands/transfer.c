@@ -11,7 +11,7 @@
 
 static const struct flag flags[] = {
 	{"group", 'g', FLAG_NUMBER, "N", NULL, "only this group; 0 is meta (default: all)"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "10s", "wait at most this long"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "10s", "time limit"},
 	{0},
 };
 
@@ -55,9 +55,9 @@ static int round_of(struct cli *cli, const struct conf_node *to, int64_t only, u
 
 	*ret_left = *ret_leaderless = 0;
 	if (!groups)
-		return err_set(e, ERR_UNREACHABLE, "no node answers");
+		return err_set(e, ERR_UNREACHABLE, "no node responds");
 	if (only >= (int64_t)json_array_size(groups))
-		rc = err_set(e, ERR_INVALID, "there is no group %lld: they are 0 to %u",
+		rc = err_set(e, ERR_INVALID, "there is no group %lld: the groups are 0 to %u",
 			     (long long)only, cli->conf->shards);
 	for (size_t g = 0; g < json_array_size(groups) && rc == 0; g++) {
 		uint32_t leader = (uint32_t)json_field_int(json_array_get(groups, g), "leader_id");
@@ -95,15 +95,14 @@ static int run_transfer(struct cli *cli)
 		json_decref(list);
 	rc = cli_nodes(cli, cli->argc, cli->argv, &set, &e);
 	if (rc == 0 && set.n != 1)
-		return cli_usage(cli, "leadership goes to one node");
+		return cli_usage(cli, "name exactly one node");
 	while (rc == 0 && !cli_interrupted()) {
 		rc = round_of(cli, set.nodes[0], only, &left, &leaderless, &e);
 		if (left == 0 || rc)
 			break;
 		if (clock_mono_ms() >= until_ms && leaderless)
 			rc = err_set(&e, ERR_NO_QUORUM,
-				     "nobody leads %s, so nobody can hand over; 'drover status' "
-				     "tells more",
+				     "no leader to hand over in %s; see 'drover status'",
 				     leaderless == 1 ? "a group" : "some groups");
 		else if (clock_mono_ms() >= until_ms)
 			rc = err_set(
@@ -135,8 +134,8 @@ const struct command command_transfer = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "hand leadership over to a node",
-	.details = "Nothing is interrupted: a leader hands over once the node has all of its log.",
+	.help = "transfer leadership to a node",
+	.details = "There is no downtime: the leader hands over once the node has its whole log.",
 	.flags = flags,
 	.run = run_transfer,
 };

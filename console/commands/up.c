@@ -23,8 +23,8 @@ static const struct flag flags[] = {
 	{"nodes", 0, FLAG_NUMBER, "N", "3", "for a new cluster: voting nodes"},
 	{"shards", 0, FLAG_NUMBER, "N", "1", "for a new cluster: data groups"},
 	{"base-port", 0, FLAG_NUMBER, "N", NULL,
-	 "for a new cluster: as in 'drover init'; free ones are found"},
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for each step"},
+	 "for a new cluster: as in 'drover init' (default: free ports)"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
 	{0},
 };
 
@@ -54,17 +54,16 @@ static int choose_ports(struct make_options *o, struct err *e)
 		return 0;
 	port_holder(address, who, sizeof who);
 	if (o->base_port)
-		return err_set(
-			e, ERR_IO,
-			"%s is in use by %s; nothing was made; choose another --base-port, or "
-			"none, and free ports are found",
-			address, who);
+		return err_set(e, ERR_IO,
+			       "%s is in use by %s; nothing was created; choose another "
+			       "--base-port, or omit it to use free ports",
+			       address, who);
 	o->base_port = PORT_FROM;
 	while (!ports_are_free(o->base_port, n)) {
 		o->base_port += PORT_STEP;
 		if (o->base_port >= PORT_TO)
 			return err_set(e, ERR_IO,
-				       "%s is in use by %s, and no %lld ports in a row are free",
+				       "%s is in use by %s, and no %lld consecutive ports are free",
 				       address, who, (long long)n);
 	}
 	fprintf(stderr, "%s is in use by %s: this cluster gets the ports %lld to %lld\n", address,
@@ -84,21 +83,21 @@ static int make_new(struct cli *cli, const char *path, struct err *e)
 	};
 
 	if (strcmp(slash ? slash + 1 : path, "cluster.ini") != 0)
-		return err_set(e, ERR_NOT_FOUND, "%s: there is no such file", path);
+		return err_set(e, ERR_NOT_FOUND, "%s: no such file", path);
 	snprintf(dir, sizeof dir, "%.*s", slash ? (int)(slash - path) : 1, slash ? path : ".");
 	int rc = choose_ports(&o, e);
 	if (rc)
 		return rc;
 	cli->conf = malloc(sizeof *cli->conf);
 	if (!cli->conf)
-		return err_set(e, ERR_NOMEM, "no memory to make a cluster");
+		return err_set(e, ERR_NOMEM, "out of memory creating a cluster");
 	rc = make_cluster(&o, cli->conf, e);
 	if (rc) {
 		free(cli->conf);
 		cli->conf = NULL;
 		return rc;
 	}
-	fprintf(stderr, "made the cluster %s in %s\n", cli->conf->id, cli->conf->dir);
+	fprintf(stderr, "created the cluster %s in %s\n", cli->conf->id, cli->conf->dir);
 	return 0;
 }
 
@@ -107,11 +106,11 @@ static int check_same(struct cli *cli, struct err *e)
 {
 	if (cli_given(cli, "nodes") && cli_number(cli, "nodes") != cli->conf->nodes_n)
 		return err_set(e, ERR_INVALID,
-			       "%s is there already with %u nodes; --nodes is for a new cluster",
+			       "%s already exists with %u nodes; --nodes is for a new cluster",
 			       cli->conf->path, cli->conf->nodes_n);
 	if (cli_given(cli, "shards") && cli_number(cli, "shards") != cli->conf->shards)
 		return err_set(e, ERR_INVALID,
-			       "%s is there already with %u shards; --shards is for a new cluster",
+			       "%s already exists with %u shards; --shards is for a new cluster",
 			       cli->conf->path, cli->conf->shards);
 	return 0;
 }
@@ -168,7 +167,7 @@ static void print_next(const struct cli *cli)
 		put_word(&call, below ? file + n + 1 : file);
 	}
 	printf("\nConnect:  %s sql\n", buf_str(&call));
-	printf("Look:     %s status --watch 1\n", buf_str(&call));
+	printf("Watch:    %s status --watch 1\n", buf_str(&call));
 	printf("Break:    %s kill leader\n", buf_str(&call));
 	printf("Stop:     %s stop all\n", buf_str(&call));
 	buf_done(&call);
@@ -233,17 +232,18 @@ static int choose_nodes(const struct cluster_conf *conf, struct node_set *ret_se
 	for (uint32_t i = 0; i < conf->nodes_n; i++)
 		gone += is_gone(&conf->nodes[i]);
 	if (gone == conf->nodes_n)
-		return err_set(e, ERR_NOT_FOUND,
-			       "the folders of all nodes in %s are gone; remove that file and the "
-			       "folder keys beside it, and 'drover up' makes a new cluster",
-			       conf->path);
+		return err_set(
+			e, ERR_NOT_FOUND,
+			"the directories of all nodes in %s are missing; remove that file and the "
+			"directory keys next to it, and 'drover up' creates a new cluster",
+			conf->path);
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		const struct conf_node *node = &conf->nodes[i];
 		if (is_gone(node))
 			fprintf(stderr,
-				"%s: its folder %s is gone, and with it its key; 'drover member "
-				"remove %s', then 'drover member add' with a new name, put another "
-				"node in its place\n",
+				"%s: its directory %s is missing, including its key; replace the "
+				"node with 'drover member remove %s', then 'drover member add' "
+				"with a new name\n",
 				node->name, node->dir, node->name);
 		else if (node->control != CONF_CONTROL_NONE)
 			ret_set->nodes[ret_set->n++] = node;
@@ -266,7 +266,7 @@ static void tell_holder(const struct conf_node *node)
 				continue;
 			port_holder(all[i], who, sizeof who);
 			fprintf(stderr,
-				"    %s is in use by %s; end that, or give %s another port in "
+				"    %s is in use by %s; stop that, or give %s another port in "
 				"%s%s\n",
 				all[i], who, node->name, path,
 				i < 2 ? " and the other ini files" : "");
@@ -305,10 +305,9 @@ static void tell_owner(const struct cluster_conf *conf, const struct err *e)
 		return;
 	owner = getpwuid(st.st_uid);
 	fprintf(stderr,
-		"the cluster belongs to the user %s, who can start it; 'drover up DIR' makes one "
-		"of "
-		"your own in another folder\n",
-		owner ? owner->pw_name : "who made it");
+		"the cluster belongs to the user %s, who can start it; 'drover up DIR' creates "
+		"your own in another directory\n",
+		owner ? owner->pw_name : "who created it");
 }
 
 static int run_up(struct cli *cli)
@@ -351,10 +350,9 @@ const struct command command_up = {
 	.arguments = "[DIR]",
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT,
-	.help = "make a cluster where there is none, start all nodes, wait until it serves",
-	.details =
-		"May be given again at any time: what is there stays, what runs goes on running. "
-		"Ends with the status table and how to connect.",
+	.help = "create a cluster if needed, start all nodes and wait until it is ready",
+	.details = "It is safe to repeat: existing files and running nodes are not touched. Prints "
+		   "the status and how to connect.",
 	.flags = flags,
 	.run = run_up,
 };

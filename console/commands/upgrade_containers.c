@@ -46,8 +46,8 @@ static int show(const struct node_set *set, const char *image)
 {
 	for (uint32_t i = 0; i < set->n; i++)
 		printf("%s: would %s\n", set->nodes[i]->name,
-		       has(set->nodes[i], image) ? "be made anew if the image was"
-						 : "get this image, and be restarted");
+		       has(set->nodes[i], image) ? "be recreated if the image was rebuilt"
+						 : "get this image and be restarted");
 	return EXIT_DONE;
 }
 
@@ -59,7 +59,7 @@ int upgrade_containers(struct cli *cli, struct node_set *set, const char *image)
 	for (uint32_t i = 0; i < set->n; i++) {
 		if (set->nodes[i]->control != CONF_CONTROL_CONTAINER)
 			return cli_usage(cli,
-					 "%s is no container; upgrade such nodes by themselves",
+					 "%s is not a container; upgrade such nodes separately",
 					 set->nodes[i]->name);
 	}
 	if (cli->dry_run)

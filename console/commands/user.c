@@ -18,7 +18,7 @@
 static const struct flag flags[] = {
 	{"role", 'r', FLAG_TEXT, "ROLE", "reader", "add: admin, writer or reader"},
 	{"password", 'p', FLAG_BOOL, NULL, NULL,
-	 "add: with a password in place of a key; asked for, or a line of standard input"},
+	 "add: use a password instead of a key, read from the terminal or stdin"},
 	{0},
 };
 
@@ -88,7 +88,7 @@ static int write_ini(const struct cluster_conf *conf, const struct keys_owner *o
 	struct cluster_conf *c = malloc(sizeof *c);
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory");
+		return err_set(e, ERR_NOMEM, "out of memory");
 	*c = *conf;
 	snprintf(c->user, sizeof c->user, "%s", o->name);
 	snprintf(c->user_key, sizeof c->user_key, "%.1000s", o->key);
@@ -147,7 +147,7 @@ static int user_add(struct cli *cli, const char *name, struct err *e)
 	bool made = false;
 
 	if (!keys_role_parse(role_text, &role))
-		return err_set(e, ERR_INVALID, "--role is admin, writer or reader, not '%s'",
+		return err_set(e, ERR_INVALID, "--role must be admin, writer or reader, not '%s'",
 			       role_text);
 	int rc = keys_find(cli, name, &o, e);
 	if (rc == 0 && o.node)
@@ -159,21 +159,22 @@ static int user_add(struct cli *cli, const char *name, struct err *e)
 	const json_t *there = keys_user(list, name);
 	if (there && !cli_given(cli, "role")) {
 		const char *now = json_field_text(there, "role");
-		snprintf(text, sizeof text, "is there already: %s; --role gives another role", now);
+		snprintf(text, sizeof text, "already exists as %s; use --role to change the role",
+			 now);
 		say(cli, name, now, "unchanged", text);
 		json_decref(list);
 		return 0;
 	}
 	if (there) {
 		rc = key_from_hex(json_field_text(there, "key"), key, e);
-		snprintf(text, sizeof text, "a %s now", role_text);
+		snprintf(text, sizeof text, "role changed to %s", role_text);
 	} else {
 		made = access(o.key, F_OK) != 0;
 		rc = make_files(cli, &o, key, e);
 		if (rc == 0)
 			rc = write_ini(cli->conf, &o, path, sizeof path, e);
 		snprintf(text, sizeof text,
-			 "a %s, with the key %s; 'drover -c %s' is this cluster for that user",
+			 "added as %s with the key %s; connect as this user with 'drover -c %s'",
 			 role_text, o.key, path);
 	}
 	if (rc == 0)
@@ -201,7 +202,7 @@ static int change(struct cli *cli, const char *fmt, const char *account, const c
 
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(account, "@"), account);
 	if (!conf_user_is_valid(name) || (host && (strchr(host, '\'') || strlen(host) > 100)))
-		return err_set(e, ERR_INVALID, "'%s' cannot be a user's name", account);
+		return err_set(e, ERR_INVALID, "'%s' is not a valid user name", account);
 	if (host)
 		snprintf(name + strlen(name), sizeof name - strlen(name), "'@'%s", host + 1);
 	snprintf(sql, sizeof sql, fmt, name);
@@ -219,7 +220,7 @@ static int ask_password(struct cli *cli, const char *name, char *ret_password, s
 
 	if (!isatty(STDIN_FILENO)) {
 		if (!fgets(ret_password, (int)size, stdin))
-			return err_set(e, ERR_INVALID, "standard input has no password");
+			return err_set(e, ERR_INVALID, "no password on standard input");
 	} else {
 		fprintf(stderr, "Password for %s: ", name);
 		int rc = cli_read_hidden(ret_password, size, e);
@@ -228,7 +229,7 @@ static int ask_password(struct cli *cli, const char *name, char *ret_password, s
 			rc = cli_read_hidden(again, sizeof again, e);
 		}
 		if (rc == 0 && strcmp(ret_password, again) != 0)
-			rc = err_set(e, ERR_INVALID, "the two are not the same");
+			rc = err_set(e, ERR_INVALID, "the passwords do not match");
 		explicit_bzero(again, sizeof again);
 		if (rc)
 			return rc;
@@ -236,7 +237,7 @@ static int ask_password(struct cli *cli, const char *name, char *ret_password, s
 	(void)cli;
 	size_t n = strcspn(ret_password, "\r\n");
 	if (n == 0 || n > PASSWORD_MAX)
-		return err_set(e, ERR_INVALID, "a password has 1 to %d bytes", PASSWORD_MAX);
+		return err_set(e, ERR_INVALID, "a password must have 1 to %d bytes", PASSWORD_MAX);
 	ret_password[n] = 0;
 	return 0;
 }
@@ -276,7 +277,7 @@ static int user_grant(struct cli *cli, bool grant, struct err *e)
 	if (!conf_name_is_valid(namespace) || (cli->argc > 3 && !is_grantable(what)))
 		return err_set(
 			e, ERR_INVALID,
-			"it is user grant NAME NAMESPACE admin|writer|reader|PRIVILEGE,..., and "
+			"usage: user grant NAME NAMESPACE admin|writer|reader|PRIVILEGE,..., or "
 			"user revoke NAME NAMESPACE [PRIVILEGE,...]");
 	snprintf(fmt, sizeof fmt, "%s %s ON \"%s\".* %s '%%s'", grant ? "GRANT" : "REVOKE", what,
 		 namespace, grant ? "TO" : "FROM");
@@ -293,7 +294,7 @@ static int user_drop(struct cli *cli, const char *name, struct err *e)
 {
 	json_t *list = NULL;
 
-	if (!cli_confirm(cli, "Drop the user %s? Key and password are worthless then.", name))
+	if (!cli_confirm(cli, "Drop the user %s? The key and password will stop working.", name))
 		return err_set(e, ERR_REFUSED, "nothing was changed");
 	int rc = keys_users(cli, &list, e);
 	bool keyed = rc == 0 && keys_user(list, name);
@@ -320,9 +321,8 @@ static int export(struct cli *cli, const char *path, struct err *e)
 	else if (cli->output == OUTPUT_TSV)
 		printf("file\tusers\n%s\t%u\n", path, users);
 	else
-		printf("%s: %u user%s with a password; 'drover -c OTHER/cluster.ini sql -f %s' "
-		       "takes "
-		       "them over there\n",
+		printf("%s: %u user%s with a password; import with 'drover -c OTHER/cluster.ini "
+		       "sql -f %s'\n",
 		       path, users, users == 1 ? "" : "s", path);
 	return 0;
 }
@@ -363,10 +363,11 @@ static int run_user(struct cli *cli)
 	}
 	if (i == sizeof verbs / sizeof verbs[0])
 		return cli_usage(cli,
-				 "'%s' is none of list, add, passwd, grant, revoke, drop, export",
+				 "unknown subcommand '%s'; use list, add, passwd, grant, revoke, "
+				 "drop or export",
 				 what);
 	if (cli->argc != verbs[i].arguments && !(i == 3 && cli->argc == 4))
-		return cli_usage(cli, "it is: user %s %s", what, verbs[i].usage);
+		return cli_usage(cli, "usage: user %s %s", what, verbs[i].usage);
 	if (i == 0 && cli_flag(cli, "password"))
 		rc = set_password(cli, create_format(cli), cli->argv[1], "added", &e);
 	else if (i == 0)
@@ -388,15 +389,14 @@ const struct command command_user = {
 	.arguments_min = 1,
 	.arguments_max = 4,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "who may use the cluster, and as what",
-	.details =
-		"A reader sees everything and changes nothing, a writer changes data, an admin "
-		"also the cluster. 'add' makes a key, readable by you only; of a user who is "
-		"there it changes the role. HTTP and MySQL ask for passwords: 'add --password' and "
-		"'passwd' set them; 'grant' gives a role in one namespace, or privileges such as "
-		"'select,insert'. A user with a password may be NAME@HOST. 'export FILE' writes "
-		"those who have a password, with its hash, as a script for another cluster: no "
-		"backup holds them.",
+	.help = "manage users, roles and grants",
+	.details = "A reader can read everything, a writer can also change data, and an admin can "
+		   "also change the cluster. 'add' creates a key readable only by you, or changes "
+		   "an existing user's role. HTTP and MySQL need passwords, set by 'add "
+		   "--password' and 'passwd'. 'grant' gives a role, or privileges such as "
+		   "'select,insert', in one namespace. A user with a password may be NAME@HOST. "
+		   "'export FILE' writes such users and their password hashes as a script for "
+		   "another cluster; backups do not include them.",
 	.flags = flags,
 	.run = run_user,
 };

@@ -49,7 +49,7 @@ static int fetch(struct cli *cli, const char *part, struct err *e)
 	if (!view)
 		return e->code;
 	o.min_index = committed(view);
-	int rc = err_set(e, ERR_UNREACHABLE, "no node answers; 'drover status' tells more");
+	int rc = err_set(e, ERR_UNREACHABLE, "no node responds; see 'drover status'");
 	for (uint32_t i = 0; i < view->n && rc && rc != ERR_AUTH && !cli_interrupted(); i++) {
 		if (view->nodes[i].state != NODE_UP || view->nodes[i].conf->role == CONF_REPLICA)
 			continue;
@@ -88,7 +88,7 @@ static int put_users(sqlite3 *db, FILE *f, unsigned *ret_users, struct err *e)
 
 	while (!rc && (more = db_step(stmt, e)) != 0) {
 		if (more < 0 || sqlite3_column_bytes(stmt, 2) > SECRET_BYTES_MAX) {
-			rc = more < 0 ? more : err_set(e, ERR_CORRUPT, "the users do not decode");
+			rc = more < 0 ? more : err_set(e, ERR_CORRUPT, "cannot decode the users");
 			break;
 		}
 		struct quoted name = quote(sqlite3_column_text(stmt, 0));
@@ -154,7 +154,7 @@ static int put_grants(sqlite3 *db, FILE *f, struct err *e)
 			rc = more;
 		else if (!privileges_load(slice_str((const char *)sqlite3_column_text(stmt, 0)),
 					  &set))
-			rc = err_set(e, ERR_CORRUPT, "the grants do not decode");
+			rc = err_set(e, ERR_CORRUPT, "cannot decode the grants");
 		else
 			put_grant(f, set, (const char *)sqlite3_column_text(stmt, 1),
 				  quote(sqlite3_column_text(stmt, 2)).text);
@@ -174,9 +174,8 @@ static int write_script(sqlite3 *db, const char *path, unsigned *ret_users, stru
 			close(fd);
 		return rc;
 	}
-	fprintf(f,
-		"-- Users with their passwords' hashes, from drover user export: keep it secret.\n"
-		"-- Namespaces that are granted must be there. drover sql -f runs it.\n");
+	fprintf(f, "-- Users and password hashes from drover user export: keep this file secret.\n"
+		   "-- Run it with drover sql -f. The granted namespaces must exist.\n");
 	int rc = put_users(db, f, ret_users, e);
 	if (!rc)
 		rc = put_grants(db, f, e);
@@ -190,16 +189,16 @@ int user_export(struct cli *cli, const char *path, unsigned *ret_users, struct e
 	struct stat st;
 
 	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
-		return err_set(e, ERR_REFUSED, "%s is there already and is no regular file", path);
+		return err_set(e, ERR_REFUSED, "%s exists and is not a regular file", path);
 	if (stat(path, &st) == 0 &&
-	    !cli_confirm(cli, "%s is there already and would be replaced.", path))
+	    !cli_confirm(cli, "%s already exists and would be replaced.", path))
 		return err_set(e, ERR_REFUSED, "nothing was written");
 	if (cli_connect(cli)) {
 		*e = cli->err;
 		return e->code;
 	}
 	if ((size_t)snprintf(part, sizeof part, "%s.part", path) >= sizeof part)
-		return err_set(e, ERR_INVALID, "this name is too long for a file");
+		return err_set(e, ERR_INVALID, "the file name is too long");
 	int fd = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s", part);

@@ -98,7 +98,7 @@ static int verify_group(struct cli *cli, uint32_t group, struct table *t, struct
 	int rc;
 
 	if (!g)
-		return err_set(e, ERR_NOMEM, "no memory for the digests");
+		return err_set(e, ERR_NOMEM, "out of memory for the digests");
 	for (uint32_t i = 0; i < cli->conf->nodes_n; i++) {
 		if (!cli->conf->nodes[i].removed)
 			nodes[n++] = &cli->conf->nodes[i];
@@ -128,7 +128,7 @@ static void print_verdict(struct cli *cli, const struct verdict *v, const struct
 	if (cli->output != OUTPUT_TABLE)
 		return;
 	if (v->differs)
-		printf("The nodes' data DIFFER.\n");
+		printf("The nodes' data DIFFERS.\n");
 	else if (v->missing)
 		printf("The nodes that answered hold the same data; not all answered.\n");
 	else
@@ -149,7 +149,7 @@ static int run_verify(struct cli *cli)
 	int rc = 0;
 
 	if (!t || !v.groups)
-		rc = err_set(&e, ERR_NOMEM, "no memory for the result");
+		rc = err_set(&e, ERR_NOMEM, "out of memory for the result");
 	/* Uses the current members, even if cluster.ini is outdated. */
 	if (!rc && members_list(cli, &list, &e) == 0)
 		json_decref(list);
@@ -169,7 +169,7 @@ static int run_verify(struct cli *cli)
 }
 
 static const struct flag verify_flags[] = {
-	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "wait at most this long for a group"},
+	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each group"},
 	{0},
 };
 
@@ -178,13 +178,11 @@ const struct command command_verify = {
 	.arguments = "",
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "compare every node's data at one and the same entry of the log",
-	.details = "A mark goes through each group's log; each node tells the digest of its "
-		   "data at that entry, while writing goes on. Replicas with filters are compared "
-		   "by the "
-		   "tables that they have. Exit 7 when they differ, "
-		   "with the namespaces named, 3 when they are the same but not all nodes "
-		   "answered.",
+	.help = "compare all nodes' data at the same log entry",
+	.details = "Appends a marker to each group's log; each node reports a digest of its data "
+		   "at that entry, without blocking writes. Replicas with filters are compared on "
+		   "the tables that they hold. Exit codes: 7 the data differs (the namespaces are "
+		   "listed), 3 it matches but some nodes did not respond.",
 	.flags = verify_flags,
 	.run = run_verify,
 };

@@ -70,7 +70,7 @@ static int sync_output(struct err *e)
 	bool is_file = fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode);
 	int sys = is_file ? durable_sync(STDOUT_FILENO) : 0;
 
-	return sys ? err_sys(e, ERR_IO, sys, "the output cannot be written") : 0;
+	return sys ? err_sys(e, ERR_IO, sys, "cannot write the output") : 0;
 }
 
 /* Fails if the output cannot be written, so that a feed into a full disk stops. */
@@ -80,7 +80,7 @@ static int flush(struct err *e)
 
 	errno = 0;
 	if (fflush(stdout) != 0 || ferror(stdout))
-		return err_sys(e, ERR_IO, errno ? errno : EIO, "the output cannot be written");
+		return err_sys(e, ERR_IO, errno ? errno : EIO, "cannot write the output");
 	if (clock_mono_ms() < synced_ms + SYNC_MS)
 		return 0;
 	synced_ms = clock_mono_ms();
@@ -118,7 +118,7 @@ static int skip_gone(struct wal_run *run, const struct log_page *page, uint64_t 
 		return log_reader_gone(&run->reader, *next, page, e);
 	fprintf(stderr,
 		"drover wal: %s has entries from %" PRIu64
-		" on; what came before is no longer in its log\n",
+		" on; earlier ones are no longer in its log\n",
 		log_reader_node(&run->reader)->name, page->first_index);
 	*next = page->first_index;
 	return 0;
@@ -205,8 +205,8 @@ static int check_end(struct wal_run *run, const struct log_page *page, uint64_t 
 		rc = err_set(e, ERR_REFUSED,
 			     "the position is after entry %" PRIu64
 			     ", but the log of group %u ends at %" PRIu64
-			     ": the cluster was rebuilt or recovered, or is another one. Take a "
-			     "new backup and go on from its seq",
+			     ": the cluster was rebuilt or recovered, or is a different one. Take "
+			     "a new backup and continue from its seq",
 			     next - 1, group, end);
 	cluster_view_free(view);
 	return rc;
@@ -223,14 +223,14 @@ static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n
 	int rc;
 
 	if (cli_given(cli, "from") && from < 1)
-		return err_set(e, ERR_INVALID, "--from is an index, 1 or more");
+		return err_set(e, ERR_INVALID, "--from must be at least 1");
 	if (cli_given(cli, "until") && until < 1)
-		return err_set(e, ERR_INVALID, "--until is an index, 1 or more");
+		return err_set(e, ERR_INVALID, "--until must be at least 1");
 	if (n < 0)
-		return err_set(e, ERR_INVALID, "-n is a number of entries");
+		return err_set(e, ERR_INVALID, "-n must be a number of entries");
 	if (incarnation && !(run->reader.incarnation = incarnation_parse_id(incarnation)))
 		return err_set(e, ERR_INVALID,
-			       "--incarnation is the 18-digit id that drover status shows");
+			       "--incarnation must be the 18-digit id that drover status shows");
 	rc = log_reader_fetch(&run->reader, UINT64_MAX, 0, 0, &page, e);
 	if (rc)
 		return rc;
@@ -345,8 +345,8 @@ static int choose_namespace(struct wal_run *run, const char *name, struct err *e
 	if (!rc && !found)
 		rc = ERR_NOT_FOUND;
 	if (!rc && cli_given(cli, "group") && group != run->options.scope.group)
-		rc = err_set(e, ERR_INVALID, "namespace '%s' lives in group %u, not %u", name,
-			     group, run->options.scope.group);
+		rc = err_set(e, ERR_INVALID, "namespace '%s' is in group %u, not %u", name, group,
+			     run->options.scope.group);
 	run->options.scope.group = group;
 	run->options.scope.namespace_id =
 		(uint64_t)json_integer_value(json_object_get(found, "id"));
@@ -362,7 +362,7 @@ static int choose_group(struct wal_run *run, struct err *e)
 	char *end;
 
 	if (group < 0 || group > cli->conf->shards)
-		return err_set(e, ERR_INVALID, "--group is 0 to %u", cli->conf->shards);
+		return err_set(e, ERR_INVALID, "--group must be 0 to %u", cli->conf->shards);
 	run->options.scope.group = (uint32_t)group;
 	run->options.scope.table = cli_text(cli, "table");
 	if (!namespace)
@@ -371,7 +371,7 @@ static int choose_group(struct wal_run *run, struct err *e)
 	if (namespace[0] == '#') {
 		run->options.scope.namespace_id = strtoull(namespace + 1, &end, 10);
 		if (*end || !run->options.scope.namespace_id)
-			return err_set(e, ERR_INVALID, "'%s' is no namespace's number", namespace);
+			return err_set(e, ERR_INVALID, "'%s' is not a namespace id", namespace);
 		return 0;
 	}
 	run->options.scope.namespace = namespace;
@@ -453,17 +453,17 @@ static int run_wal(struct cli *cli)
 }
 
 static const struct flag wal_flags[] = {
-	{"group", 'g', FLAG_NUMBER, "N", "1", "the group whose log it is; 0 is meta"},
+	{"group", 'g', FLAG_NUMBER, "N", "1", "the group whose log to read; 0 is meta"},
 	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", NULL,
-	 "only changes of this namespace, from its group's log (default: of all in the group)"},
-	{"table", 't', FLAG_TEXT, "TABLE", NULL, "only changes of this table, and definitions"},
-	{"from", 0, FLAG_NUMBER, "SEQ", NULL, "begin at this entry (default: the last ones)"},
+	 "only changes to this namespace, from its group's log (default: all in the group)"},
+	{"table", 't', FLAG_TEXT, "TABLE", NULL, "only changes to this table, and all DDL"},
+	{"from", 0, FLAG_NUMBER, "SEQ", NULL, "first entry (default: the most recent ones)"},
 	{"incarnation", 0, FLAG_TEXT, "ID", NULL,
-	 "refuse a cluster of another incarnation, in which --from means something else"},
-	{"until", 0, FLAG_NUMBER, "SEQ", NULL, "end behind this entry"},
+	 "refuse a cluster of another incarnation, where --from means something else"},
+	{"until", 0, FLAG_NUMBER, "SEQ", NULL, "last entry"},
 	{"number", 'n', FLAG_NUMBER, "N", LAST_SHOWN,
-	 "show so many entries of what is asked for (with --from: all there are)"},
-	{"follow", 'f', FLAG_BOOL, NULL, NULL, "go on with new entries as they are committed"},
+	 "number of matching entries to show (with --from: all)"},
+	{"follow", 'f', FLAG_BOOL, NULL, NULL, "keep printing entries as they are committed"},
 	{0},
 };
 
@@ -473,16 +473,15 @@ const struct command command_wal = {
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "show a node's log: every change, decoded; a feed for programs",
-	.details = "One line a change: index (seq) and term of its entry, time, namespace, table, "
-		   "insert, update or delete, the row's key and its values (of an update "
-		   "the changed ones). Definitions travel as the statement itself. Only "
-		   "committed entries are shown. Several nodes have the same log: when one "
-		   "goes away the next one is read, from the same entry on.\n\nWith -o json, "
-		   "--from and -f this is the change feed: drover-backup(7) tells its keys and "
-		   "how to go on after a break. When entries are no longer in the log it ends "
-		   "with 8 instead of leaving them out, and also when the cluster is of another "
-		   "incarnation or its log ends before --from.",
+	.help = "show the changes in a node's log, or stream them as a change feed",
+	.details = "Prints one line per committed change: the entry's index (seq) and term, time, "
+		   "namespace, table, operation, the row's key and its values (for an update, the "
+		   "changed ones). DDL appears as the statement. If several nodes are named and "
+		   "one fails, reading continues on the next from the same entry.\n\n"
+		   "With -o json, --from and -f this is the change feed; drover-feed(7) describes "
+		   "its format and how to resume. It never skips entries: it exits with 8 if they "
+		   "are no longer in the log, if the cluster is another incarnation, or if the log "
+		   "ends before --from.",
 	.flags = wal_flags,
 	.run = run_wal,
 };

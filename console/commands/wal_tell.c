@@ -22,8 +22,8 @@ void wal_tell_left_out(const struct cli *cli, const struct log_reader *r,
 			read |= r->nodes[k] == node;
 		if (named && !read)
 			fprintf(stderr,
-				"drover wal: %s is a replica, which may not have everything: "
-				"beside members it is not read\n",
+				"drover wal: skipping replica %s, which may be incomplete, in "
+				"favour of the members\n",
 				node->name);
 	}
 }
@@ -43,8 +43,8 @@ int wal_tell_filters(struct cli *cli, const struct log_reader *r, struct err *e)
 	for (uint32_t i = 0; !rc && i < r->nodes_n; i++) {
 		if (filters_of(status[i], text, sizeof text))
 			fprintf(stderr,
-				"drover wal: %s is a replica with filters (%s): its log has empty "
-				"entries in place of what they leave out\n",
+				"drover wal: %s is a replica with filters (%s): filtered entries "
+				"are empty in its log\n",
 				r->nodes[i]->name, text);
 		json_decref(status[i]);
 	}

@@ -48,16 +48,15 @@ static void print_help(void)
 {
 	puts("drover-mount NAME DIR [-c FILE] [-o OPTION,...] [--foreground]\n"
 	     "\n"
-	     "Makes the file system NAME of a drover cluster the folder DIR. 'umount DIR' ends "
-	     "it.\n"
+	     "Mounts the drover file system NAME on DIR. Unmount it with 'umount DIR'.\n"
 	     "\n"
 	     "  -c, --config FILE   the cluster's cluster.ini; also -o config=FILE\n"
 	     "  -o OPTION,...       ro, noexec, allow_dev, allow_suid, allow_other, own_user, ...\n"
-	     "      --foreground    stay, and write messages to stderr\n"
-	     "  -h, --help          this text\n"
-	     "      --version\n"
+	     "      --foreground    stay in the foreground and log to stderr\n"
+	     "  -h, --help          show this help\n"
+	     "      --version       show the version\n"
 	     "\n"
-	     "man drover-mount has the rest, also the line for /etc/fstab.");
+	     "See drover-mount(8) for details and for /etc/fstab.");
 }
 
 /* Becomes the child. The parent waits for one line: nothing if all is well. */

@@ -4,7 +4,7 @@ _drover()
 	local IFS=$'\n'
 	# shellcheck disable=SC2207
 	COMPREPLY=($("${COMP_WORDS[0]}" completion words -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
-	# A path goes on behind a folder.
+	# No space after a directory.
 	[[ ${COMPREPLY-} != *[:/] ]] || compopt -o nospace
 }
 complete -o default -F _drover drover

@@ -125,7 +125,7 @@ do_again() {
 	# Who is a member, or is none, has come so far without us.
 	case "${words[1]} $code" in
 	*' 0') ;;
-	'add 8') is_member || grep -q 'never used again' <<<"$err" ;;
+	'add 8') is_member || grep -q 'cannot be reused' <<<"$err" ;;
 	'remove 2') ! is_member ;;
 	*) return 1 ;;
 	esac

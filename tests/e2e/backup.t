@@ -176,7 +176,7 @@ for ns in copy main rescued stress; do
 done
 verify_ok 'on all its nodes'
 run_is 8 'the log of a new cluster does not go on from an old backup' d restore "$B/before.db" -d x --until "$after"
-like "$err" 'cluster c, this is new' 'which is said'
+like "$err" 'cluster c, but this is new' 'which is said'
 C=$old
 
 # --- one that fails half-way ---
@@ -185,7 +185,7 @@ sqlite3 "$B/half.db" "CREATE TRIGGER never AFTER INSERT ON odd BEGIN SELECT rais
 run d restore "$B/half.db" -d half
 is "$code" 1 'a restore that fails half-way fails'
 like "$err" 'trigger never: .*RAISE\(ROLLBACK\)' 'says at what'
-like "$err" 'namespace half is only partly filled; the same command with --yes' 'and what to do'
+like "$err" 'namespace half is only partly restored; repeat the command with --yes' 'and what to do'
 run_is 8 'without that it does not go on' d restore "$B/plain.db" -d half
 run_is 0 'with it, it begins again' d restore "$B/plain.db" -d half --yes
 run_is 0 'a dry run says what would be done' d restore "$B/plain.db" -d half -n
@@ -193,7 +193,7 @@ like "$out" 'dropped first' 'and does nothing'
 
 # --- what is refused ---
 run_is 8 'a file is not overwritten' d backup "$B/notes.db"
-like "$err" 'there already' 'which is said'
+like "$err" 'already exists' 'which is said'
 run_is 1 'no such namespace' d backup "$B/x.db" -d nowhere
 run_is 1 'no such folder' d backup "$WORK/nowhere/x.db"
 holds 'nothing half is left' test -z "$(find "$B" -name '*.part')"
@@ -220,7 +220,7 @@ run_is 8 'a moment before the backup' d restore "$B/after.db" -d x --until '2026
 like "$err" 'take an older one' 'which is said'
 run_is 8 'a device is not replaced' d backup /dev/null --yes
 run_is 2 'a name that is none' d restore "$B/after.db" -d 'not a name'
-unlike "$err" 'partly filled' 'and nothing is filled'
+unlike "$err" 'partly restored' 'and nothing is filled'
 run_is 8 'an end that the log does not reach' d restore "$B/before.db" -d x --until 99999999
 sed '2,5d' "$WORK/feed" >"$WORK/later"
 sed -i '1s/"seq":[0-9]*,"index":[0-9]*/"seq":'$((before + 9))',"index":'$((before + 9))/ "$WORK/later"
@@ -249,7 +249,7 @@ is "$(counted parent)$(j '$_->{one_transaction} ? 1 : 0')" '499/0/499/0 1' 'in o
 run_is 8 'all tables are asked for' d restore --into shop "$B/shop.db"
 like "$err" 'deleted on purpose' 'since that may be too much'
 run_is 0 'with --yes all rows come back' d restore --into shop "$B/shop.db" --yes
-like "$out" '2 rows are there with other values.*--overwrite' 'but those that are different now'
+like "$out" '2 rows are different from.*--overwrite' 'but those that are different now'
 backup "$B/merged.db" -d shop
 lost() { # TABLE COLUMNS
 	sqlite3 "$B/merged.db" "ATTACH '$B/shop.db' AS old; SELECT count(*) FROM (SELECT $2 FROM old.$1 EXCEPT SELECT $2 FROM main.$1)"
@@ -263,11 +263,11 @@ run_is 0 'once more' d restore --into shop "$B/shop.db" --yes --overwrite -o jso
 is "$(counted sole)$(counted auto)$(counted odd)" '0/1/0/1 0/1/0/1 0/0/0/0 ' 'and those that are different too'
 must_write "DELETE FROM child; DELETE FROM parent WHERE k = 'k3'" -d shop
 run_is 1 'rows that refer to one that is gone stay away' d restore --into shop -t child "$B/shop.db"
-like "$err" '4 rows of child could not come back.*gone from parent' 'and are counted'
+like "$err" '4 rows of child could not be restored.*missing from parent' 'and are counted'
 run_is 0 'until that one is named too' d restore --into shop -t child -t PARENT "$B/shop.db"
 must_write "UPDATE parent SET z = 'newer' WHERE k = 'k9'" -d shop
 run_is 1 'a row whose unique value another one has stays away' d restore --into shop -t parent "$B/shop.db"
-like "$err" '1 row of parent could not come back: another row' 'and is counted'
+like "$err" '1 row of parent could not be restored: another row' 'and is counted'
 must_write 'ALTER TABLE bare DROP COLUMN v; DELETE FROM bare' -d shop
 run_is 8 'a column that is gone' d restore --into shop -t bare "$B/shop.db"
 like "$err" 'no longer has the column v' 'is asked about'
@@ -323,7 +323,7 @@ must_write "INSERT INTO leapt VALUES('during')"
 run_is 0 'and then a right one' d fault clear all
 must_write "INSERT INTO leapt VALUES('after')"
 run_is 0 'all up to now is restored' d restore "$B/leapt.db" -d leapt --until "$(date -u '+%F %T.%6N')"
-like "$err" "a clock ran ahead: what seq $((seq + 1)) to [0-9]+ hold" 'with a word on what the time does not decide'
+like "$err" "a clock ran ahead: entries $((seq + 1)) to [0-9]+ have" 'with a word on what the time does not decide'
 sql 'SELECT group_concat(v) FROM leapt' -d leapt --read linearizable
 is "$value" before,during,after 'nothing is missing'
 

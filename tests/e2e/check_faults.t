@@ -98,13 +98,13 @@ while IFS='|' read -r want args; do
 done <<'END'
 faults takes a whole number, not 'x'|--faults x
 faults takes a seed, 0 or more|--faults -1
-duration is 5s to 1h|--faults 1 --duration 2s
-nodes is 3 to 9|--faults 1 --nodes 2
-shards is 1 to 32|--faults 1 --shards 0
-entries has no meaning with --faults|--faults 1 --entries 5
-duration goes with --faults SEED only|--duration 60s
-dry-run goes with --faults SEED only|-n
-history starts nothing: it goes without --faults|--history x --faults 1
+duration must be 5s to 1h|--faults 1 --duration 2s
+nodes must be 3 to 9|--faults 1 --nodes 2
+shards must be 1 to 32|--faults 1 --shards 0
+entries cannot be used with --faults|--faults 1 --entries 5
+duration requires --faults SEED|--duration 60s
+dry-run requires --faults SEED|-n
+history starts no cluster and cannot be used with --faults|--history x --faults 1
 END
 
 finish

@@ -18,7 +18,7 @@ wait_health healthy || give_up 'the cluster becomes healthy'
 must_write 'CREATE TABLE own(x INTEGER PRIMARY KEY); INSERT INTO own VALUES(1)'
 
 run_is 0 'a healthy cluster passes' d test
-like "$out" 'All 9 steps hold\.' 'and is told so'
+like "$out" 'All 9 steps passed\.' 'and is told so'
 like "$out" 'read on n1, n2, n3 and n4$' 'the replica takes part in reads'
 like "$out" 'same log entry .* on n1, n2, n3, n4 and n5$' 'the one with a filter in what it has'
 is "$(leftovers)" 0 'nothing is left of it'
@@ -117,7 +117,7 @@ run_is 2 'so is an argument' d test n1
 # Nodes are missing.
 run_is 0 'one node is killed' d kill 3 --yes
 run_is 3 'the others pass' d test
-like "$out" 'All 9 steps hold on the nodes that take part' 'as far as they go'
+like "$out" 'All 9 steps passed on the nodes that took part' 'as far as they go'
 like "$err" 'n3 is left out: down' 'and the missing one is named'
 like "$err" "drover start n3" 'with what brings it back'
 run d test -o json

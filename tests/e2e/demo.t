@@ -67,7 +67,7 @@ press Enter
 sees 'load can be put on it' 'Operations:'
 press Escape
 press q
-sees 'q leaves it' 'drover-demo.* are gone'
+sees 'q leaves it' 'stopped the nodes and removed .*drover-demo'
 is_gone_after q
 
 for key in C-c C-d; do
@@ -77,7 +77,7 @@ for key in C-c C-d; do
 	sees 'and answers' '42'
 	[ "$key" = C-d ] || press C-c
 	press C-d
-	sees 'it is left' 'drover-demo.* are gone'
+	sees 'it is left' 'stopped the nodes and removed .*drover-demo'
 	is_gone_after "$key"
 done
 
@@ -86,7 +86,7 @@ for how in '' --sql; do
 		type_line "clear; $DROVER demo --nodes 1 $how"
 		sees "drover demo $how runs" 'Dashboard|main> *$'
 		kill -"$signal" "$(demo_pid)"
-		[ "$signal" = KILL ] || sees "SIG$signal ends it" 'drover-demo.* are gone'
+		[ "$signal" = KILL ] || sees "SIG$signal ends it" 'stopped the nodes and removed .*drover-demo'
 		is_gone_after "SIG$signal"
 		open_terminal
 	done

@@ -22,7 +22,7 @@ like "$err" "drover fs create NAME" 'and how to make one is told'
 run_is 0 'create' fs create docs -o json
 is "$(j '"$_->{name} $_->{copies}"')" 'docs 2' 'tells name and copies'
 run_is 1 'a name that is taken' fs create docs
-like "$err" 'there is a file system docs already' 'is told'
+like "$err" 'file system docs already exists' 'is told'
 must_write 'CREATE NAMESPACE shop'
 must_write 'CREATE TABLE t(x)' -d shop
 run_is 8 'a namespace with tables does not become a file system' fs create shop
@@ -59,7 +59,7 @@ like "$err" "nothing.*[Nn]o such file" 'is told'
 run_is 2 'put to no file system' fs put mine/small mine/large
 like "$err" 'NAME:/' 'tells how one is named'
 run_is 1 'a folder that is not there' fs put mine/small docs:/new/
-like "$err" "no folder docs:/new.*mkdir" 'is not taken for a name'
+like "$err" "directory docs:/new.* does not exist.*mkdir" 'is not taken for a name'
 run_is 2 'get to a file system' fs get docs:/small docs:/other
 
 # --- names ---
@@ -82,9 +82,9 @@ run_is 0 'a name with spaces is removed' fs rm "docs:/odd/$name"
 
 run_is 0 'mkdir' fs mkdir docs:/a
 run_is 1 'mkdir again' fs mkdir docs:/a
-like "$err" "cannot make the folder 'docs:/a': File exists" 'says so'
+like "$err" "cannot create directory 'docs:/a': File exists" 'says so'
 run_is 1 'mkdir below nothing' fs mkdir docs:/x/y/z
-like "$err" '\-p makes' 'tells of -p'
+like "$err" 'use -p to create' 'tells of -p'
 run_is 0 'mkdir -p' fs mkdir -p docs:/x/y/z docs:/a
 run_is 0 'mv into a folder' fs mv docs:/small docs:/large docs:/a
 is "$(ls_of docs:/a)" $'large\nsmall' 'puts files there'
@@ -127,7 +127,7 @@ run fs ls nothing:/
 is "$code" 1 'a file system that is not there'
 like "$err" "nothing" 'is named'
 run_is 2 'a path without one' fs ls /tmp
-like "$err" 'NAME:/folder/file' 'is explained'
+like "$err" 'NAME:/dir/file' 'is explained'
 
 # --- damage ---
 

@@ -13,11 +13,11 @@ refused() { # WHY FLAG...
 	is "$code" 2 "refused: ${*:2}"
 	like "$(head -n 1 <<<"$err")" "$1" 'and why'
 }
-refused 'take one' --kubernetes --containers
-refused 'go with --kubernetes' --namespace shops
-refused 'go with --kubernetes' --containers --storage 1Gi
-refused 'do not go with --kubernetes' --kubernetes --replicas 1
-refused 'goes with --containers' --kubernetes --subnet 10.1.2.0/24
+refused 'cannot be combined' --kubernetes --containers
+refused 'require --kubernetes' --namespace shops
+refused 'require --kubernetes' --containers --storage 1Gi
+refused 'cannot be used with --kubernetes' --kubernetes --replicas 1
+refused 'requires --containers' --kubernetes --subnet 10.1.2.0/24
 refused 'small letters' --kubernetes --namespace 'Shops: {}'
 refused 'of the form 10Gi' --kubernetes --storage 10GB
 refused 'of the form 10Gi' --kubernetes --storage 0

@@ -28,7 +28,7 @@ nothing_changed() { # NAME
 # --- seen before anything is changed ---
 
 run_is 8 'without --ssh no node is made on this machine' d member add n2
-like "$err" 'say --ssh HOST, .*: droverd --join 127' 'the ways that there are are named'
+like "$err" 'use --ssh HOST, .* run droverd --join 127' 'the ways that there are are named'
 run_is 0 'a dry run says what would be' d member add n2 --ssh "$host" -n
 like "$out" "would add n2 as node 2 in $FAR/node2 on $host, on 127.0.0.1:" 'and where'
 run d member add n2 --ssh "127.0.0.1:$((port + 1))"
@@ -40,7 +40,7 @@ run_is 8 'a folder with a node ends it' d member add n2 --ssh "$host" --dir "$FA
 like "$err" "there is a node in $FAR/taken" 'which is named'
 mv "$C/keys/ca.key" "$WORK/ca.key"
 run_is 8 "without the authority's key there is no node" d member add n2 --ssh "$host"
-like "$err" 'ca.key cannot be read: do this on the machine that has it' 'and it is said where there is'
+like "$err" 'ca.key cannot be read: run this on the machine that has it' 'and it is said where there is'
 mv "$WORK/ca.key" "$C/keys/ca.key"
 run_is 2 'what is no host is wrong usage' d member add n2 --ssh 'a b'
 nothing_changed 'after all that'
@@ -97,7 +97,7 @@ run_is 0 'and a replica' d member add r1 --ssh "$host" --replica
 holds 'all are well' wait_health healthy
 verify_ok 'all hold the same'
 run_is 0 'one is removed' d member remove n3 --yes
-like "$out" "its agent is stopped; its data stay in $FAR/node3" 'with its agent there'
+like "$out" "agent stopped; its data remains in $FAR/node3" 'with its agent there'
 
 # --- a host that ssh does not reach, where no member has the authority's key ---
 

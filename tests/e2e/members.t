@@ -60,7 +60,7 @@ start_stress --concurrency 4
 # that it was removed.
 run_is 0 'its disk is slow' d fault add n1 fsync-stall 100ms --yes
 run_is 0 'the leader is removed under load' d member remove n1 --yes
-like "$out" 'data stay' 'its data stay'
+like "$out" 'data remains' 'its data stay'
 holds 'they do' test -d "$C/node1/data/log"
 holds 'its agent has ended' test ! -e "$C/node1/droverd.pid"
 is "$(in_group 0 1) $(in_group 1 1) $(in_group 2 1)" 'none none none' 'it is in no group any more'
@@ -75,9 +75,9 @@ verify_ok 'the three hold the same'
 
 run d member add n1
 is "$code" 8 'a name does not come back'
-like "$err" 'never used again' 'with the reason'
+like "$err" 'cannot be reused' 'with the reason'
 run_is 2 'nobody is removed who is not there' d member remove n9 --yes
-like "$err" "there is no member 'n9'" 'with the reason'
+like "$err" "no member named 'n9'" 'with the reason'
 run d member remove n2
 is "$code" 8 'without --yes and a terminal nothing is removed'
 is "$(members '$M{2}{role}')" voter 'it is not'
@@ -154,7 +154,7 @@ holds 'all are well' wait_health healthy
 verify_ok 'all hold the same'
 
 run_is 8 'an id that is none is not taken for another' d member add 99999 -n
-like "$err" 'ids only rise, the next one is' 'which is said'
+like "$err" 'ids only increase, and the next is' 'which is said'
 run_is 2 'nor is an empty name' d member add '' -n
 run_is 2 'a member that is not there' d member promote nobody
 

@@ -15,7 +15,7 @@ run d sql n2 '.tables' -o json
 is "$out" '[{"name":"help","type":"table"}]' 'also behind a node, and a command as other shells have it'
 run d sql SELECT 1
 is "$code" 2 'without quotes it is not taken'
-like "$err" "SQL goes into quotes" 'and it is said what is missing'
+like "$err" "put the SQL in quotes" 'and it is said what is missing'
 printf 'show tables\nDESC help;\nselect x from\nhelp;exit\nSELEC' >"$WORK/typed"
 "$DROVER" -c "$C/cluster.ini" sql -o json <"$WORK/typed" >"$WORK/out"
 is "$(cat "$WORK/out")" '[{"name":"help","type":"table"}]
@@ -37,7 +37,7 @@ like "$out" "n1 serves HTTP at 127.0.0.1:$((base + 2)) and MySQL at 127.0.0.1:$(
 cd "$C/node1" || exit 1
 DROVER_CONFIG=c/cluster.ini run "$DROVER" status
 cd "$ROOT" || exit 1
-like "$err" "$C/node1/c/cluster.ini, which DROVER_CONFIG names" \
+like "$err" "$C/node1/c/cluster.ini, named by DROVER_CONFIG" \
 	'a DROVER_CONFIG that leads nowhere is told, and where that is'
 
 # --- nobody there ---

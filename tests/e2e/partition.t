@@ -37,7 +37,7 @@ must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(1)'
 old=$(leader)
 run_is 0 'a dry run says what would be cut' d partition isolate leader -n
 like "$out" "would cut: .*n$old" 'and names the leader'
-like "$out" "group 1 .shard-1.: n$old leads it and loses it; another node takes over" \
+like "$out" "group 1 .shard-1.: n$old loses leadership; another node takes over" \
 	'and what becomes of its group'
 holds 'but cuts nothing' uncut
 run_is 0 'the leader is cut off' d partition isolate leader --for 10m
@@ -86,7 +86,7 @@ run_is 0 'healing again does no harm' d heal
 
 # --- no majority anywhere ---
 run_is 8 'without a terminal a cut that costs the quorum is refused' d partition 1/2/3
-like "$err" 'No node stays in touch with a majority' 'and says what it would cost'
+like "$err" 'No node will reach a majority' 'and says what it would cost'
 holds 'nothing is cut then' uncut
 run_is 0 'with --yes it is done' d partition 1/2/3 --yes -o json
 is "$(j '$_->{quorum} ? 1 : 0')" 0 'and the JSON says that there is no quorum'
@@ -195,7 +195,7 @@ ring takes no nodes|ring 1
 isolate takes the nodes|isolate
 one-way is A:B|--one-way 1
 has one shape|3 --one-way 1:2
-for is 1ms to 1h|3 --for 2h
+for must be 1ms to 1h|3 --for 2h
 END
 
 finish

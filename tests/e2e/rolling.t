@@ -24,7 +24,7 @@ verify_ok 'all nodes hold the same'
 # With one node down a rolling restart would take the quorum away.
 run_is 0 'one node is killed' d kill "$(follower)"
 run_is 8 'a rolling restart that would cost the quorum is refused' d restart --rolling "$(leader)"
-like "$err" 'too few voters' 'with the reason'
+like "$err" 'would lose its quorum without it' 'with the reason'
 holds 'the cluster still has a leader' wait_leader
 
 finish

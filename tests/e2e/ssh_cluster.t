@@ -86,9 +86,9 @@ run_is 0 'upgrade leaves alone who runs this program' d upgrade --rolling all
 is "$(pids)" "$before" 'none was restarted'
 export DROVER_AGENT=$WORK/newer
 run_is 0 'upgrade -n' d upgrade -n --rolling all
-is "$(grep -c 'would get a new program, and be restarted' <<<"$out")" 3 'tells what would happen to each'
+is "$(grep -c 'would be upgraded and restarted' <<<"$out")" 3 'tells what would happen to each'
 run_is 0 'deploy -n' d deploy -n n1
-is "$out" "n1: would change: program; it would go on with what it had before until 'drover restart n1'" \
+is "$out" "n1: would change: program; it would use its previous files until 'drover restart n1'" \
 	'too'
 is "$(pids)$(cmp "$DROVERD" "$FAR/node1/droverd")" "$before" 'and nothing does'
 run_is 0 'deploy brings what has changed' d deploy n1

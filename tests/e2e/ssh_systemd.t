@@ -60,7 +60,7 @@ run_is 0 'and restarted' d restart n1 --yes
 is "$(grep -c ^start "$WORK/asked")" 3 'each time'
 
 run_is 0 'deploy --no-systemd takes the unit away' d deploy n1 --no-systemd
-like "$out" 'cron starts it with its host' 'and cron is asked instead'
+like "$out" 'cron starts it at boot' 'and cron is asked instead'
 run_is 0 'the next start' d restart n1 --yes
 is "$(grep -c ^start "$WORK/asked") $(tail -n 1 "$WORK/asked")" \
 	'3 disable --quiet droverd@one-n1.service' 'is without systemd'

@@ -43,13 +43,13 @@ like "$err" 'ann.*not an admin' 'nor make users'
 holds 'of whom nothing is left' test ! -e "$C/keys/eve.key"
 run_is 0 'another role' d user add ann --role writer
 run_is 0 'to add her again' d user add ann
-like "$out" 'is there already: writer' 'does not take it away'
+like "$out" 'already exists as writer' 'does not take it away'
 ann_writes() { ann sql -e "INSERT OR REPLACE INTO t VALUES(3, 'three')" >/dev/null 2>&1; }
 holds 'lets her write, once all have heard of it' until_true 60 ann_writes
 run d cert revoke nobody --yes
-like "$err" "there is no node and no user 'nobody'" 'who is unknown has nothing to be taken away'
+like "$err" "no node or user named 'nobody'" 'who is unknown has nothing to be taken away'
 run d cert issue nobody
-like "$err" "'drover user add nobody' makes a user" 'and gets no certificate'
+like "$err" "'drover user add nobody' creates a user" 'and gets no certificate'
 run_is 0 'her certificate is revoked' d cert revoke ann --yes
 is_out() {
 	run ann sql --timeout 2s -e 'SELECT * FROM t'

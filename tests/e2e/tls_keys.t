@@ -50,7 +50,7 @@ run_is 0 'a node is given a certificate for a day' d cert issue 2 --for 24h
 holds 'and renews it by itself' until_true 60 log_has 2 'renewed the certificate'
 run_is 0 'the user too' d cert issue admin --for 24h
 run d status
-like "$err" 'admin ends in [01] days' 'and is told so by every command'
+like "$err" 'admin expires in [01] days' 'and is told so by every command'
 run_is 0 'until it is renewed' d cert renew admin
 is "$(awk '/^Max core file size/ { print $5 + $6 }' "/proc/$(pid_of 1)/limits")" 0 \
 	'an agent leaves no core file'

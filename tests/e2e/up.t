@@ -35,7 +35,7 @@ cd "$WORK/my work" || exit 1
 port=$(sed -nE 's/^rpc = .*:([0-9]+)$/\1/p' two/cluster.ini | head -n 1)
 up three --base-port "$port"
 is "$code" 1 'ports that were asked for and are taken are refused'
-like "$err" "127.0.0.1:$port is in use by process .*nothing was made" 'with the reason'
+like "$err" "127.0.0.1:$port is in use by process .*nothing was created" 'with the reason'
 holds 'before anything is written' test ! -e three
 
 # --- what is in the way of a cluster that is there ---
@@ -45,7 +45,7 @@ run_is 0 'the second one is stopped' d stop all --yes
 listen "$port"
 up two
 is "$code" 1 'somebody else has a port now'
-like "$err" "127.0.0.1:$port is in use by process ${children[-1]} \(perl.*end that, or give n1 another port" 'who, and what to do'
+like "$err" "127.0.0.1:$port is in use by process ${children[-1]} \(perl.*stop that, or give n1 another port" 'who, and what to do'
 like "$out" 'n1 is down; the others go on' 'the other nodes are started'
 kill "${children[-1]}"
 
@@ -53,7 +53,7 @@ rm -r two/node3
 run_is 0 'a node is stopped and its folder deleted' d kill 3 --yes
 up two
 is "$code" 3 'the others go on'
-like "$err" "n3: its folder .*/two/node3 is gone.*'drover member remove n3'.*'drover member add'" 'and it says how to replace it'
+like "$err" "n3: its directory .*/two/node3 is missing.*'drover member remove n3'.*'drover member add'" 'and it says how to replace it'
 run_is 0 'which works: it is removed' d member remove n3 --yes
 run_is 0 'another one added' d member add n4
 holds 'and all is well' wait_health healthy
@@ -61,7 +61,7 @@ run_is 0 'all are killed' d kill all --yes
 rm -r two/node?
 up two
 is "$code" 1 'without any folder there is nothing to start'
-like "$err" 'remove that file and the folder keys' 'and it says what to do'
+like "$err" 'remove that file and the directory keys' 'and it says what to do'
 rm -r two/cluster.ini two/keys
 up two --nodes 1
 is "$code" 0 'after which there is a new cluster'

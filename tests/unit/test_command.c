@@ -147,10 +147,10 @@ static void each_slip_has_its_own_message(void **state)
 	static const struct {
 		const char *line, *message;
 	} cases[] = {
-		{"a --nothing", "there is no flag --nothing"},
-		{"a -z", "there is no flag -z"},
-		{"a -bz", "there is no flag -z"},
-		{"a --te x", "--te is the beginning of several flags"},
+		{"a --nothing", "unknown flag --nothing"},
+		{"a -z", "unknown flag -z"},
+		{"a -bz", "unknown flag -z"},
+		{"a --te x", "flag --te is ambiguous"},
 		{"a --text", "--text needs a value"},
 		{"a -t", "-t needs a value"},
 		{"a --bool=yes", "--bool=yes takes no value"},
@@ -165,7 +165,7 @@ static void each_slip_has_its_own_message(void **state)
 		{"a -o xml", "-o takes table, json or tsv, not 'xml'"},
 		{"a -o", "-o needs a value"},
 		{"", "A [B] is missing"},
-		{"a b c", "'c' is one argument too many"},
+		{"a b c", "unexpected argument 'c'"},
 	};
 	struct err e;
 
@@ -299,12 +299,11 @@ static void wrong_calls_end_with_2_and_say_what_is_right(void **state)
 
 	(void)state;
 	assert_int_equal(run_line(&c, "statsu"), EXIT_USAGE);
-	assert_string_equal(c.err,
-			    "drover: there is no command 'statsu'; did you mean 'status'?\n");
+	assert_string_equal(c.err, "drover: unknown command 'statsu'; did you mean 'status'?\n");
 	assert_int_equal(run_line(&c, "frobnicate"), EXIT_USAGE);
 	assert_non_null(strstr(c.err, "'drover --help' lists them"));
 	assert_int_equal(run_line(&c, "--frob status"), EXIT_USAGE);
-	assert_non_null(strstr(c.err, "there is no flag --frob"));
+	assert_non_null(strstr(c.err, "unknown flag --frob"));
 	assert_int_equal(run_line(&c, "status extra"), EXIT_USAGE);
 	assert_non_null(strstr(c.err, "drover status: takes no arguments, but was given 'extra'"));
 	assert_non_null(strstr(c.err, "\nusage: drover status"));
@@ -327,7 +326,7 @@ static void wrong_values_in_the_environment_are_told(void **state)
 	(void)state;
 	setenv("DROVER_OUTPUT", "xml", 1);
 	assert_int_equal(run_line(&c, "--version"), EXIT_USAGE);
-	assert_non_null(strstr(c.err, "DROVER_OUTPUT is 'xml'; it takes table, json or tsv"));
+	assert_non_null(strstr(c.err, "DROVER_OUTPUT is 'xml'; it must be table, json or tsv"));
 	setenv("DROVER_OUTPUT", "json", 1);
 	/* A command without results does not mind. */
 	assert_int_equal(run_line(&c, "help"), EXIT_DONE);
@@ -399,7 +398,7 @@ static void a_group_is_followed_by_its_part(void **state)
 	assert_ptr_equal(cli.command, &row);
 	assert_string_equal(cli.config, "other.ini");
 	assert_int_equal(cli_parse(&cli, &group, 2, (char **)unknown, &e), ERR_INVALID);
-	assert_string_equal(e.text, "there is no 'sail'; it takes row");
+	assert_string_equal(e.text, "unknown subcommand 'sail'; use row");
 	assert_int_equal(cli_parse(&cli, &group, 1, (char **)alone, &e), ERR_INVALID);
 	assert_string_equal(e.text, "row is missing");
 	assert_ptr_equal(complete_command(all, 3, typed), &row);

@@ -156,7 +156,8 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		{CLUSTER "shards =\n" NODE_A, ":3: shards =  is not allowed"},
 		{CLUSTER "shards = 99999999999999999999\n" NODE_A, ":3: shards = 9999"},
 		{CLUSTER "id = again\n" NODE_A, ":3: id is given twice in [cluster]"},
-		{"[cluster]\nid = de mo\n" NODE_A, ":2: id = de mo is not allowed; use letters"},
+		{"[cluster]\nid = de mo\n" NODE_A,
+		 ":2: id = de mo is not allowed; use up to 63 letters"},
 		{"[cluster]\nid = 1st\n" NODE_A, ":2: id = 1st is not allowed"},
 		{"[cluster]\nid = demo # no comment\n" NODE_A, ":2: id = demo # no comment is not"},
 		{"\n\n[cluster]\n" NODE_A, ":3: [cluster] lacks the key 'id'"},
@@ -295,7 +296,7 @@ static void a_replica_follows_nodes_that_are_known(void **state)
 		{REPLICA "source = 1, 9\n", "[replica]: source 9: there is no [peer 9]"},
 		{REPLICA "source = 3\n", "source = 3: use 'any', or ids of other nodes"},
 		{REPLICA "source = n1\n", "source = n1: use 'any', or ids of other nodes"},
-		{REPLICA "tables = ,\n", "tables = , is not allowed; use names with commas"},
+		{REPLICA "tables = ,\n", "tables = , is not allowed; use comma-separated names"},
 		{REPLICA "max_retries = 0\n", "max_retries = 0 is not allowed; use 1..1000"},
 	};
 	struct agent_conf c;

@@ -253,7 +253,7 @@ static void a_slip_is_told_and_nothing_runs(void **state)
 	} slips[] = {
 		{"kil n1", "there is no command 'kil'; did you mean 'kill'?"},
 		{"kill", "kill: NODE... is missing"},
-		{"kill --hard n1", "there is no flag --hard"},
+		{"kill --hard n1", "unknown flag --hard"},
 		{"view nothing", "there is no view 'nothing'"},
 		{"theme pink", "there is no theme 'pink'"},
 		{"sql -e 'SELECT", "a quote has no end"},

@@ -280,11 +280,12 @@ static void a_rolling_restart_leaves_no_node_as_it_was(void **state)
 	/* A node that does not catch up ends it before the next one is touched. */
 	behave(s, 2, "lag", true);
 	wants(s, drover(s, "restart -r n2 n3 --timeout 500ms"), EXIT_TIMED_OUT, s->c.err,
-	      "n2 is left as it is");
+	      "n2 was not restarted");
 	behave(s, 2, "lag", false);
 	/* And one that is down already makes it refuse to take another. */
 	assert_int_equal(drover(s, "kill n3"), 0);
-	wants(s, drover(s, "restart -r n2"), EXIT_REFUSED, s->c.err, "too few voters");
+	wants(s, drover(s, "restart -r n2"), EXIT_REFUSED, s->c.err,
+	      "would lose its quorum without it");
 	wants(s, drover(s, "restart n2"), EXIT_REFUSED, s->c.err, "--rolling");
 	wants(s, drover(s, "restart -r n3 --timeout 60s"), 0, s->c.out, "n3: restarted");
 }
@@ -297,11 +298,11 @@ static void up_makes_starts_and_may_be_repeated(void **state)
 	snprintf(line, sizeof line, "up %s/new --nodes 1 --base-port %u --timeout 60s", s->dir,
 		 free_base());
 	wants(s, run_line(&s->c, line), 0, s->c.out, "healthy: all 1 nodes are up");
-	wants(s, 0, 0, s->c.out, "/new/cluster.ini sql\nLook: ");
+	wants(s, 0, 0, s->c.out, "/new/cluster.ini sql\nWatch: ");
 	snprintf(line, sizeof line, "up %s/new -o json", s->dir);
 	wants(s, run_line(&s->c, line), 0, s->c.out, "\"health\":\"healthy\"");
 	snprintf(line, sizeof line, "up %s/new --nodes 3", s->dir);
-	wants(s, run_line(&s->c, line), EXIT_USAGE, s->c.err, "is there already with 1 nodes");
+	wants(s, run_line(&s->c, line), EXIT_USAGE, s->c.err, "already exists with 1 nodes");
 	snprintf(line, sizeof line, "-c %s/new/cluster.ini kill all --yes", s->dir);
 	assert_int_equal(run_line(&s->c, line), 0);
 }
@@ -333,7 +334,7 @@ static void clean_removes_the_data_and_nothing_else(void **state)
 	wants(s, drover(s, "clean"), EXIT_REFUSED, s->c.err, "--yes");
 	wants(s, drover(s, "clean -n"), EXIT_NO_QUORUM, s->c.out, "would stop n1 and remove ");
 	assert_true(exists(s, "node1/data/something"));
-	wants(s, drover(s, "clean --yes"), 0, s->c.err, "The data of c is gone");
+	wants(s, drover(s, "clean --yes"), 0, s->c.err, "Removed the data of c;");
 	wants(s, drover(s, "status"), EXIT_NO_QUORUM, s->c.out, "n1, n2, n3 are down");
 	assert_false(exists(s, "node1/data/something"));
 	assert_false(exists(s, "node1/data/lock"));
@@ -358,13 +359,13 @@ static void clean_leaves_alone_what_is_not_an_agents(void **state)
 	assert_int_equal(system(line), 0);
 	put(s, "node1/data/lock");
 	wants(s, drover(s, "clean --yes"), EXIT_REFUSED, s->c.err,
-	      "does not look like an agent's data");
+	      "does not look like a data directory");
 	assert_true(exists(s, "node1/data/lock"));
 	snprintf(line, sizeof line, "sed -i 's|^data = .*|data = %s/c|' %s", s->dir, path);
 	assert_int_equal(system(line), 0);
 	put(s, "lock");
 	wants(s, drover(s, "clean --yes"), EXIT_REFUSED, s->c.err,
-	      "holds more than the data of n2");
+	      "contains more than the data of n2");
 	/* A process that holds the lock without being found is not one to pull the rug from under.
 	 */
 	snprintf(line, sizeof line, "sed -i 's|^data = .*|#data = data|' %s", path);
@@ -373,8 +374,7 @@ static void clean_leaves_alone_what_is_not_an_agents(void **state)
 	struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	int fd = open(path, O_RDWR | O_CLOEXEC);
 	assert_int_equal(fcntl(fd, F_OFD_SETLK, &whole), 0);
-	wants(s, drover(s, "clean --yes"), EXIT_REFUSED, s->c.err,
-	      "a process that drover does not know");
+	wants(s, drover(s, "clean --yes"), EXIT_REFUSED, s->c.err, "an unknown process has locked");
 	assert_true(exists(s, "node1/data/lock"));
 	close(fd);
 	assert_int_equal(drover(s, "clean --yes"), 0);
@@ -413,11 +413,11 @@ static void init_overwrites_nothing_and_checks_its_numbers(void **state)
 	wants(s, run_line(&s->c, line), EXIT_REFUSED, s->c.err, "keys/admin.key is there already");
 	assert_int_equal(rename(elsewhere, path), 0);
 	snprintf(line, sizeof line, "init %s/new/folder", s->dir);
-	wants(s, run_line(&s->c, line), 0, s->c.out, "Made the cluster folder: 3 nodes");
+	wants(s, run_line(&s->c, line), 0, s->c.out, "Created the cluster folder: 3 nodes");
 	snprintf(line, sizeof line, "init %s/c/cluster.ini/no", s->dir);
 	wants(s, run_line(&s->c, line), EXIT_FAILED, s->c.err, "Not a directory");
 	snprintf(line, sizeof line, "init %s/9-odd+name --nodes 9 --shards 32", s->dir);
-	wants(s, run_line(&s->c, line), 0, s->c.out, "Made the cluster c9-odd-name: 9 nodes");
+	wants(s, run_line(&s->c, line), 0, s->c.out, "Created the cluster c9-odd-name: 9 nodes");
 }
 
 int main(int argc, char **argv)

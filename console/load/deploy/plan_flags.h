@@ -8,28 +8,27 @@
 #include "console/load/deploy/plan.h"
 
 /* Rows of a command's table. */
-#define PLAN_FLAGS                                                                                  \
-	{"source", 's',	 FLAG_TEXT,                                                                 \
-	 "NAME",   NULL, "mysql, postgresql, mongodb, neo4j, kafka, csv, jsonl or drover"},         \
-		{"schema", 0, FLAG_TEXT, "FILE", NULL, "which tables, and what is in them"},        \
-		{"preset",  0,                                                                      \
-		 FLAG_TEXT, "SIZE",                                                                 \
-		 "small",   "small, medium or large: all that follows, as far as it is not given"}, \
-		{"workers", 'w', FLAG_NUMBER, "N", NULL, "how many fill it together"},              \
-		{"row-count", 'r', FLAG_NUMBER, "N", NULL, "rows of each table"},                   \
-		{"batch-size", 0, FLAG_NUMBER, "N", NULL, "rows that are written at once"},         \
-		{"cpu-limit", 0, FLAG_TEXT, "CORES", NULL, "of each container: 0.5"},               \
-		{"memory-limit", 0, FLAG_TEXT, "SIZE", NULL, "of each container: 512Mi"},           \
-		{"tmpfs", 0, FLAG_BOOL, NULL, NULL, "the database keeps its data in memory"},       \
-		{"tmpfs-size", 0, FLAG_TEXT, "SIZE", NULL, "so much of it: 1Gi"},                   \
-		{"seed", 0, FLAG_NUMBER, "N", "42", "another one makes other rows"},                \
-		{"duration", 0, FLAG_DURATION, "TIME", NULL, "then read and update for so long"},   \
-		{"rate", 0, FLAG_REAL, "N", NULL, "operations a second of each worker"},            \
-		{"read-ratio", 0, FLAG_REAL, "SHARE", NULL, "of these that read, 0 to 1"},          \
-		{"hot-keys", 0, FLAG_NUMBER, "N", NULL, "so many rows get 80 % of them"},           \
-	{                                                                                           \
-		"image", 0, FLAG_TEXT, "IMAGE", PLAN_IMAGE ":" DROVER_VERSION,                      \
-			"of the workers: 'make image-load'"                                         \
+#define PLAN_FLAGS                                                                            \
+	{"source", 's',	 FLAG_TEXT,                                                           \
+	 "NAME",   NULL, "mysql, postgresql, mongodb, neo4j, kafka, csv, jsonl or drover"},   \
+		{"schema", 0, FLAG_TEXT, "FILE", NULL, "table definitions"},                  \
+		{"preset", 0,	    FLAG_TEXT,                                                \
+		 "SIZE",   "small", "small, medium or large: defaults for the sizes below"},  \
+		{"workers", 'w', FLAG_NUMBER, "N", NULL, "number of workers"},                \
+		{"row-count", 'r', FLAG_NUMBER, "N", NULL, "rows per table"},                 \
+		{"batch-size", 0, FLAG_NUMBER, "N", NULL, "rows per batch"},                  \
+		{"cpu-limit", 0, FLAG_TEXT, "CORES", NULL, "per container, such as 0.5"},     \
+		{"memory-limit", 0, FLAG_TEXT, "SIZE", NULL, "per container, such as 512Mi"}, \
+		{"tmpfs", 0, FLAG_BOOL, NULL, NULL, "the database keeps its data in memory"}, \
+		{"tmpfs-size", 0, FLAG_TEXT, "SIZE", NULL, "size of the tmpfs, such as 1Gi"}, \
+		{"seed", 0, FLAG_NUMBER, "N", "42", "seed for the generated rows"},           \
+		{"duration", 0, FLAG_DURATION, "TIME", NULL, "duration of the mixed phase"},  \
+		{"rate", 0, FLAG_REAL, "N", NULL, "operations per second per worker"},        \
+		{"read-ratio", 0, FLAG_REAL, "SHARE", NULL, "fraction of reads, 0 to 1"},     \
+		{"hot-keys", 0, FLAG_NUMBER, "N", NULL, "rows that get 80 % of operations"},  \
+	{                                                                                     \
+		"image", 0, FLAG_TEXT, "IMAGE", PLAN_IMAGE ":" DROVER_VERSION,                \
+			"worker image, from 'make image-load'"                                \
 	}
 
 #define PLAN_IMAGE "localhost/drover-load"

@@ -8,19 +8,19 @@
 #include "console/load/drivers/source.h"
 
 /* Rows of a command's table. */
-#define TARGET_FLAGS                                                                                 \
-	{"schema", 0, FLAG_TEXT, "FILE", NULL, "which tables, and what is in them"},                 \
-		{"source", 's',	 FLAG_TEXT,                                                          \
-		 "NAME",   NULL, "kind of database or files, if the URL does not say it"},           \
-		{"connection-string", 0, FLAG_TEXT, "URL", NULL, "where it is; for files a folder"}, \
-		{"password-file", 0,	FLAG_TEXT,                                                   \
-		 "FILE",	  NULL, "its password, instead of one in the URL"},                  \
-		{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these, with commas between"},           \
-		{"row-count", 'r',     FLAG_NUMBER,                                                  \
-		 "N",	      "10000", "rows of each table for which the schema has no number"},     \
-		{"seed", 0, FLAG_NUMBER, "N", "42", "another one makes other rows"},                 \
-	{                                                                                            \
-		"timeout", 0, FLAG_DURATION, "TIME", "30s", "for one batch or operation"             \
+#define TARGET_FLAGS                                                                              \
+	{"schema", 0, FLAG_TEXT, "FILE", NULL, "table definitions"},                              \
+		{"source", 's',	 FLAG_TEXT,                                                       \
+		 "NAME",   NULL, "database or file type, if the URL does not imply it"},          \
+		{"connection-string", 0, FLAG_TEXT, "URL", NULL, "database URL, or a directory"}, \
+		{"password-file", 0,	FLAG_TEXT,                                                \
+		 "FILE",	  NULL, "read the password from FILE, not the URL"},              \
+		{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these tables, comma-separated"},     \
+		{"row-count", 'r',     FLAG_NUMBER,                                               \
+		 "N",	      "10000", "rows per table, unless the schema sets a count"},         \
+		{"seed", 0, FLAG_NUMBER, "N", "42", "seed for the generated rows"},               \
+	{                                                                                         \
+		"timeout", 0, FLAG_DURATION, "TIME", "30s", "time limit per batch or operation"   \
 	}
 
 #define TARGET_PASSWORD_MAX 1024
