@@ -259,7 +259,7 @@ static void a_wrong_agent_file_starts_nothing(void **state)
 	fprintf(f, "colour = red\n");
 	fclose(f);
 	wants(s, drover(s, "start all"), EXIT_USAGE, s->c.err,
-	      "there is no key 'colour' in [user admin]");
+	      "unknown key 'colour' in [user admin]");
 	wants(s, drover(s, "status"), EXIT_NO_QUORUM, s->c.out, "n1, n2, n3 are down");
 }
 
