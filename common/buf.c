@@ -41,6 +41,14 @@ void buf_clear(struct buf *b)
 	b->failed = false;
 }
 
+void buf_trim(struct buf *b, size_t keep_bytes)
+{
+	if (b->cap > keep_bytes)
+		buf_done(b);
+	else
+		buf_clear(b);
+}
+
 uint8_t *buf_reserve(struct buf *b, size_t n)
 {
 	if (b->failed)

@@ -43,6 +43,8 @@ void buf_done(struct buf *b);
 
 /* Clears content and failure; keeps the memory. */
 void buf_clear(struct buf *b);
+/* The same, but frees the memory if it is more than keep_bytes. */
+void buf_trim(struct buf *b, size_t keep_bytes);
 
 static inline bool buf_ok(const struct buf *b)
 {

@@ -1,6 +1,7 @@
 #include "agent/planner/planner.h"
 
 #include "agent/planner/authorize.h"
+#include "agent/planner/context/session_call.h"
 #include "agent/planner/control.h"
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/create.h"

@@ -1,55 +1,94 @@
-/* Runs stored procedures, and functions for the statements that call them (results.h).
+/* Interprets stored procedures and functions, step by step (agent/planner/routine/code.h).
  *
- * The session that receives CALL carries the body out on its node, step by step (code.h). Each
- * statement takes the client's way: its text is translated and sent as if the client had sent it
- * (query.c). While a call is in progress, query.c and conn.c hand over what becomes of a statement:
- * that it is done, its rows if a step wants them, or its error, which a handler may take. Results
- * that no step wants are the client's; an OK ends them.
+ * It performs no I/O and calls nothing above it. The session (session/procedure.h) asks for one
+ * step at a time, and reads in `next` what the step needs, such as a statement to be run. It then
+ * reports what became of that statement: its rows, its success, or an error, which a handler may
+ * take.
  *
- * A call belongs to no transaction of its own: each statement is in the session's, as in MySQL. The
- * body runs with the caller's rights.
- *
- * Bounds: ROUTINE_DEPTH_MAX calls one inside the other, ROUTINE_STEPS_MAX steps for all of them,
- * and the session's time limit (max_statement_time) for the whole CALL. KILL ends it between two
- * steps, too, and so does a client that closes its connection, within ROUTINE_LOOK_MS. Steps that
- * ask nobody let other clients take their turn after ROUTINE_ALONE_MS. What the calls keep, their
- * bodies and the variables' texts, counts among the answers that wait for clients (server_hold).
+ * Bounds: ROUTINE_DEPTH_MAX nested calls. Their bodies and variables count against budget.h.
  *
  * Threads: the MySQL server's.
  */
 #ifndef DROVER_AGENT_MYSQL_ROUTINE_ROUTINE_H
 #define DROVER_AGENT_MYSQL_ROUTINE_ROUTINE_H
 
+#include "agent/mysql/budget.h"
+#include "agent/mysql/warnings.h"
+#include "agent/planner/context/param.h"
+#include "agent/planner/plan.h"
 #include "agent/planner/routine/frame.h"
 
 #define ROUTINE_DEPTH_MAX 256
-#define ROUTINE_STEPS_MAX 100000000
-#define ROUTINE_ALONE_MS 2
-#define ROUTINE_LOOK_MS 1000
 
-struct mysql_conn;
-struct routines; /* the calls in progress; a connection without one has NULL */
+/* What the session must do next. It sets ROUTINE_STEP again when it has read this. */
+enum routine_next {
+	ROUTINE_STEP,	/* call routine_step() */
+	ROUTINE_RUN,	/* run `statement` */
+	ROUTINE_FAIL,	/* raise `error` */
+	ROUTINE_END,	/* the procedure on top is complete: routine_pop() */
+	ROUTINE_RETURN, /* the same for a function, whose value follows its parameters */
+};
 
-/* Begins a CALL, an INVOKE node. */
-void routine_call(struct mysql_conn *c, const struct ast *x);
-/* The same for a compound statement outside of routines: plan_compound. */
-void routine_block(struct mysql_conn *c, const struct ast *x);
-/* Calls a stored function for the statement that has the CALL node, which then begins again. */
-void routine_function(struct mysql_conn *c, const struct ast *x);
-/* Goes on until a statement is under way, or the call is over and the client has its answer. */
-void routine_next(struct mysql_conn *c);
+/* What the rows of the current statement are for. */
+enum wants {
+	WANTS_NOTHING,	 /* the client */
+	WANTS_ARGUMENTS, /* the parameters of the call that begins */
+	WANTS_VALUE,	 /* the variable of CODE_SET */
+	WANTS_TRUTH,	 /* CODE_UNLESS */
+	WANTS_INTO,	 /* SELECT … INTO */
+	WANTS_CURSOR,
+	WANTS_RETURN, /* a function's value */
+	WANTS_SIGNAL, /* SET MESSAGE_TEXT = … */
+	WANTS_TURN,   /* none: others had their turn */
+};
+
+/* The calls in progress. */
+struct routines {
+	/* Borrowed from the session. */
+	struct variables *variables;
+	struct warnings *warnings;
+	const int64_t *changes;	    /* ROW_COUNT() */
+	const struct plan *plan;    /* of the last statement, and */
+	struct held_answer *answer; /* its answer, which a cursor takes */
+
+	enum routine_next next;
+	struct slice statement;
+	struct raised error;
+	int status; /* of the error; if not 0, it is an ERR_* and only the text is set */
+
+	struct frame *top;
+	unsigned depth;
+	enum wants wants;
+	uint64_t affected; /* by all statements */
+	uint64_t last_id;  /* of the last one */
+};
+
+/* Where a routine is called. */
+struct call_site {
+	const struct ast *x;
+	const char *sql;      /* the text that x was parsed from */
+	const char *database; /* the routine's */
+	const struct param *params;
+	uint32_t params_n;
+	bool binary; /* the client has bound the parameters, and receives those that are OUT */
+};
+
+/* Begins a call. false: it has failed. */
+bool routine_push(struct routines *r, const struct definition *d, const struct call_site *site);
+/* Ends the call on top. */
+void routine_pop(struct routines *r);
+void routine_step(struct routines *r);
+/* Instead of a step: a statement without effect, during which other clients are served. */
+void routine_yield(struct routines *r);
 /* Whose variables the current statement may name; NULL: nobody's. */
 const struct frame *routine_frame(const struct routines *r);
-void routine_free(struct mysql_conn *c);
 
-/* --- what became of the current statement --- */
-void routine_done(struct mysql_conn *c, uint64_t affected, uint64_t last_id);
-/* false: the rows are the client's. */
-bool routine_rows(struct mysql_conn *c, const struct sql_result *r);
-/* The client has its rows; or it has taken enough of earlier ones, for which a step has waited. */
-void routine_sent(struct mysql_conn *c);
-bool routine_waits(const struct mysql_conn *c);
-/* false: nobody handles the error, and the call is over. */
-bool routine_failed(struct mysql_conn *c, unsigned number, const char *state, const char *text);
+/* What became of the current statement. */
+void routine_done(struct routines *r, uint64_t affected, uint64_t last_id);
+/* false: the rows are for the client; call routine_sent() when they are on their way. */
+bool routine_rows(struct routines *r, const struct sql_result *rows);
+void routine_sent(struct routines *r);
+/* An error, a warning or "no data". false: the routine on top has no handler for it. */
+bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text);
 
 #endif

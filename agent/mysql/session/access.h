@@ -1,7 +1,7 @@
-/* What a connection's account may do, and which databases it sees.
+/* What a session's account may do, and which databases it sees.
  *
  * Privileges are looked up for every statement, so a GRANT applies to open connections at once.
- * `conn` is the connection: these are also callbacks of plan_session.
+ * `session` is a mysql_session: these are also callbacks of plan_session.
  *
  * Threads: the one that has the connection; access_database: the MySQL server's.
  */
@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 /* common/proto/privileges.h; "*": those for all databases. */
-uint32_t access_privileges(void *conn, const char *database);
+uint32_t access_privileges(void *session, const char *database);
 /* The i-th database in which the account has any privilege; NULL after the last. */
-const char *access_database(void *conn, size_t i);
+const char *access_database(void *session, size_t i);
 
 #endif

@@ -1,6 +1,6 @@
 #include "agent/mysql/session/advisory.h"
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/session.h"
 #include "common/clock.h"
 
 #include <inttypes.h>
@@ -30,23 +30,23 @@ static void on_answer(void *ctx, int status, struct slice body)
 	atomic_store(&all->errand.answered, true);
 }
 
-void advisory_init(struct advisory *all, struct mysql_server *server)
+void advisory_init(struct advisory *all, struct shared *shared)
 {
-	*all = (struct advisory){.server = server};
+	*all = (struct advisory){.shared = shared};
 	randombytes_buf(&all->process, sizeof all->process);
 	buf_init(&all->names, NAMES_BYTES_MAX);
-	errand_init(&all->errand, server_service(server), NAMES_BYTES_MAX + 1024, REQUEST_MS,
-		    on_answer, all);
+	errand_init(&all->errand, shared->service, NAMES_BYTES_MAX + 1024, REQUEST_MS, on_answer,
+		    all);
 }
 
 /* --- the sessions' locks --- */
 
-struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_conn *c,
+struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_session *s,
 				  const char *name)
 {
 	struct advisory_lock *l = all->first;
 
-	while (l && (l->conn != c || strcmp(l->name, name) != 0))
+	while (l && (l->session != s || strcmp(l->name, name) != 0))
 		l = l->next;
 	return l;
 }
@@ -60,14 +60,14 @@ struct advisory_lock *advisory_held(const struct advisory *all, const char *name
 	return l;
 }
 
-struct advisory_lock *advisory_want(struct advisory *all, struct mysql_conn *c, const char *name)
+struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *s, const char *name)
 {
 	struct advisory_lock *l = all->n < LOCKS_MAX ? calloc(1, sizeof *l) : NULL;
 
 	if (!l)
 		return NULL;
 	all->used_ms = clock_mono_ms();
-	l->conn = c;
+	l->session = s;
 	snprintf(l->name, sizeof l->name, "%s", name);
 	l->next = all->first;
 	all->first = l;
@@ -106,29 +106,29 @@ void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool d
 	free(take_lock);
 }
 
-void advisory_leave(struct advisory *all, const struct mysql_conn *c)
+void advisory_leave(struct advisory *all, const struct mysql_session *s)
 {
 	struct advisory_lock *next;
 
 	for (struct advisory_lock *l = all->first; l; l = next) {
 		next = l->next;
-		if (l->conn == c)
+		if (l->session == s)
 			advisory_drop(all, l, false);
 	}
 }
 
 /* --- rows --- */
 
-static void put_row(const struct advisory *all, const struct mysql_conn *c, char *ret_row)
+static void put_row(const struct advisory *all, const struct mysql_session *s, char *ret_row)
 {
 	snprintf(ret_row, LOCK_ROW_MAX, "%016" PRIx64 " %010" PRIu32 " %016" PRIx64, all->process,
-		 c ? c->id : 0, all->number);
+		 s ? s->id : 0, all->number);
 }
 
-void advisory_row(struct advisory *all, const struct mysql_conn *c, char *ret_row)
+void advisory_row(struct advisory *all, const struct mysql_session *s, char *ret_row)
 {
 	all->number++;
-	put_row(all, c, ret_row);
+	put_row(all, s, ret_row);
 }
 
 static const char *holder_process(const struct advisory *all, char *ret_text)
@@ -154,7 +154,7 @@ bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, 
 
 	snprintf(text, sizeof text, "%.*s", (int)row.n, (const char *)row.p);
 	for (const struct advisory_lock *l = all->first; l; l = l->next) {
-		put_row(all, l->conn, holder);
+		put_row(all, l->session, holder);
 		if (strcmp(l->name, name) == 0 && strncmp(text, holder, LOCK_HOLDER_BYTES) == 0)
 			return false;
 	}
@@ -201,11 +201,11 @@ static void end_sessions(struct advisory *all, const char *why)
 {
 	log_warn("mysql", "connections that have locks or temporary tables are ended: %s", why);
 	for (struct advisory_lock *l = all->first; l; l = l->next)
-		if (l->times > 0 && l->conn)
-			server_kill(l->conn);
-	for (struct mysql_conn *c = server_connections(all->server); c; c = c->next)
-		if (temporaries_live(c))
-			server_kill(c);
+		if (l->times > 0 && l->session)
+			all->shared->client->kill(l->session);
+	for (struct mysql_session *s = all->shared->first; s; s = s->next)
+		if (temporaries_live(s))
+			all->shared->client->kill(s);
 }
 
 /* --- the node's own lock --- */
@@ -231,7 +231,7 @@ static struct advisory_lock *own_lock(const struct advisory *all)
 {
 	struct advisory_lock *l = all->first;
 
-	while (l && l->conn)
+	while (l && l->session)
 		l = l->next;
 	return l;
 }

@@ -40,13 +40,13 @@
 #define LOCK_ROW_MAX (27 + 1 + 16 + 1) /* … and the number */
 #define LOCKS_SEEN_MAX 64
 
-struct mysql_conn;
-struct mysql_server;
+struct mysql_session;
+struct shared;
 
 struct advisory_lock {
 	struct advisory_lock *next;
-	struct mysql_conn *conn; /* NULL: the node's own */
-	uint32_t times;		 /* as often it has to be released; 0: the session waits for it */
+	struct mysql_session *session; /* NULL: the node's own */
+	uint32_t times; /* as often it has to be released; 0: the session waits for it */
 	char name[LOCK_NAME_MAX];
 };
 
@@ -57,7 +57,7 @@ struct advisory_seen {
 };
 
 struct advisory {
-	struct mysql_server *server;
+	struct shared *shared;
 	struct advisory_lock *first;
 	uint32_t n;
 	uint64_t process, number;
@@ -77,23 +77,24 @@ struct advisory {
 	unsigned seen_next;
 };
 
-void advisory_init(struct advisory *all, struct mysql_server *server);
+void advisory_init(struct advisory *all, struct shared *shared);
 /* Call it once a second at least: renews, and ends sessions whose locks may be lost. */
 void advisory_turn(struct advisory *all, uint64_t now_ms);
 
 /* The session's lock of this name, held or waited for. */
-struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_conn *c,
+struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_session *s,
 				  const char *name);
 /* Who has it here; NULL: no session of this node. */
 struct advisory_lock *advisory_held(const struct advisory *all, const char *name);
 /* The session is going to wait for it. NULL: there are too many. */
-struct advisory_lock *advisory_want(struct advisory *all, struct mysql_conn *c, const char *name);
+struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *s,
+				    const char *name);
 /* The session's row was written, by a request that began at asked_ms. */
 void advisory_got(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms);
 /* `deleted`: there is no row any more. */
 void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted);
 /* All of the session's. */
-void advisory_leave(struct advisory *all, const struct mysql_conn *c);
+void advisory_leave(struct advisory *all, const struct mysql_session *s);
 
 /* Takes the node's own lock, or gives it back. If others may think that the node is dead, its
  * sessions with temporary tables end. */
@@ -103,7 +104,7 @@ void advisory_process_lock(const char *process, char *ret_name);
 
 /* The row's value for a session that takes a lock now. Each has a greater number than all before,
  * so that none looks like one that others have seen. */
-void advisory_row(struct advisory *all, const struct mysql_conn *c, char *ret_row);
+void advisory_row(struct advisory *all, const struct mysql_session *s, char *ret_row);
 /* Is this row's holder gone? */
 bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, uint64_t now_ms);
 

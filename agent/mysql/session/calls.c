@@ -1,6 +1,9 @@
 #include "agent/mysql/session/calls.h"
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/time_limit.h"
 #include "common/clock.h"
 
@@ -9,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #define PAUSE_MS 20	  /* before the first repetition; then twice as long, up to */
 #define PAUSE_MS_MAX 400  /* … this */
@@ -17,9 +19,9 @@
 
 /* --- arguments --- */
 
-static bool argument(const struct mysql_conn *c, const struct ast *x, struct value *ret_value)
+static bool argument(const struct mysql_session *s, const struct ast *x, struct value *ret_value)
 {
-	const struct mysql_prepared *p = c->run.prepared;
+	const struct mysql_prepared *p = s->run.prepared;
 
 	switch (x->kind) {
 	case AST_TEXT:
@@ -32,7 +34,7 @@ static bool argument(const struct mysql_conn *c, const struct ast *x, struct val
 		*ret_value = value_null();
 		return true;
 	case AST_VARIABLE:
-		*ret_value = session_variable(&c->session, x->text);
+		*ret_value = variables_user(&s->variables, x->text);
 		return true;
 	case AST_PARAM:
 		if (!p || x->number >= p->params_n)
@@ -56,13 +58,13 @@ static bool to_text(const struct value *v, char *ret_text, size_t size)
 }
 
 /* -1 is written as an operator and a number. */
-static bool seconds(const struct mysql_conn *c, const struct ast *x, double *ret_s)
+static bool seconds(const struct mysql_session *s, const struct ast *x, double *ret_s)
 {
 	bool minus = x->kind == AST_OP && x->word == S_MINUS && !x->first->next;
 	struct value v = value_null();
 	char text[64], *end;
 
-	if (!argument(c, minus ? x->first : x, &v) || !to_text(&v, text, sizeof text))
+	if (!argument(s, minus ? x->first : x, &v) || !to_text(&v, text, sizeof text))
 		return false;
 	*ret_s = strtod(text, &end) * (minus ? -1 : 1);
 	return end != text && isfinite(*ret_s);
@@ -77,13 +79,13 @@ static uint64_t until(double s)
 }
 
 /* MySQL has 64 characters, and does not tell A from a. */
-static bool lock_name(struct mysql_conn *c, const struct ast *x)
+static bool lock_name(struct mysql_session *s, const struct ast *x)
 {
 	struct value v = value_null();
-	char *name = c->run.call.name;
+	char *name = s->run.call.name;
 	size_t letters = 0;
 
-	bool known = argument(c, x, &v);
+	bool known = argument(s, x, &v);
 	bool good = known && to_text(&v, name, LOCK_NAME_MAX);
 	for (char *p = name; good && *p; p++) {
 		letters += (*p & 0xc0) != 0x80;
@@ -92,10 +94,10 @@ static bool lock_name(struct mysql_conn *c, const struct ast *x)
 	if (good && letters <= 64)
 		return true;
 	if (known)
-		query_refuse(c, 3057, "42000", "Incorrect user-level lock name '%.64s'.",
+		query_refuse(s, 3057, "42000", "Incorrect user-level lock name '%.64s'.",
 			     good ? name : "");
 	else
-		query_refuse(c, 1235, "42000",
+		query_refuse(s, 1235, "42000",
 			     "This version of drover doesn't yet support 'expressions as "
 			     "arguments of locks and SLEEP()'; put them into @variables");
 	return false;
@@ -103,9 +105,9 @@ static bool lock_name(struct mysql_conn *c, const struct ast *x)
 
 /* --- requests and pauses --- */
 
-static void ask(struct mysql_conn *c, const char *sql, uint32_t params_n)
+static void ask(struct mysql_session *s, const char *sql, uint32_t params_n)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 
 	run->call.params_n = params_n;
 	run->call.params[0] = value_text(slice_str(run->call.name));
@@ -114,41 +116,43 @@ static void ask(struct mysql_conn *c, const char *sql, uint32_t params_n)
 	run->call.asked_ms = clock_mono_ms();
 	run->purpose = FOR_CALL;
 	run->step = SQL_STEP_NONE;
-	session_replace(c, sql);
-	submit_query(c, 0);
+	query_replace(s, sql);
+	submit_query(s, 0);
 }
 
-static void take(struct mysql_conn *c)
+static void take(struct mysql_session *s)
 {
-	advisory_row(server_advisory(c->server), c, c->run.call.row);
-	ask(c, "CLUSTER LOCK TAKE", 3);
+	advisory_row(&s->shared->advisory, s, s->run.call.row);
+	ask(s, "CLUSTER LOCK TAKE", 3);
 }
 
-static void give(struct mysql_conn *c)
+static void give(struct mysql_session *s)
 {
-	advisory_row(server_advisory(c->server), c, c->run.call.row);
-	c->run.call.row[LOCK_HOLDER_BYTES] = 0;
-	ask(c, "CLUSTER LOCK GIVE", 2);
+	advisory_row(&s->shared->advisory, s, s->run.call.row);
+	s->run.call.row[LOCK_HOLDER_BYTES] = 0;
+	ask(s, "CLUSTER LOCK GIVE", 2);
 }
 
-static void see(struct mysql_conn *c)
+static void see(struct mysql_session *s)
 {
-	ask(c, "CLUSTER LOCK SEE", 1);
+	ask(s, "CLUSTER LOCK SEE", 1);
 }
 
-static void sleep_until(struct mysql_conn *c, uint64_t wake_ms)
+static void sleep_until(struct mysql_session *s, uint64_t wake_ms)
 {
 	uint64_t now_ms = clock_mono_ms();
 
-	c->run.purpose = FOR_CALL;
-	c->asked = true;
-	server_sleep(c, wake_ms > now_ms + SLEEP_MS_MAX ? now_ms + SLEEP_MS_MAX : wake_ms);
+	s->run.purpose = FOR_CALL;
+	s->state = SESSION_SLEEPS;
+	s->wake_ms = wake_ms > now_ms + SLEEP_MS_MAX ? now_ms + SLEEP_MS_MAX : wake_ms;
+	if (s->wake_ms < s->shared->wake_ms)
+		s->shared->wake_ms = s->wake_ms;
 }
 
 /* The statement begins again, and finds the answer. */
-static void answer(struct mysql_conn *c, struct value v)
+static void answer(struct mysql_session *s, struct value v)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 
 	run->answers[run->answers_n++] = v;
 	run->at.p = run->at.end - run->left;
@@ -158,125 +162,125 @@ static void answer(struct mysql_conn *c, struct value v)
 
 /* --- GET_LOCK --- */
 
-static void stop_waiting(struct mysql_conn *c)
+static void stop_waiting(struct mysql_session *s)
 {
-	struct advisory *all = server_advisory(c->server);
-	struct advisory_lock *lock = advisory_of(all, c, c->run.call.name);
+	struct advisory *all = &s->shared->advisory;
+	struct advisory_lock *lock = advisory_of(all, s, s->run.call.name);
 
 	if (lock && lock->times == 0)
 		advisory_drop(all, lock, false);
 }
 
-static void try_later(struct mysql_conn *c)
+static void try_later(struct mysql_session *s)
 {
-	struct call *k = &c->run.call;
+	struct call *k = &s->run.call;
 	uint64_t now_ms = clock_mono_ms();
 
 	if (now_ms >= k->until_ms) {
-		stop_waiting(c);
-		answer(c, value_int(0));
+		stop_waiting(s);
+		answer(s, value_int(0));
 		return;
 	}
 	k->pause_ms = k->pause_ms ? k->pause_ms * 2 : PAUSE_MS;
 	if (k->pause_ms > PAUSE_MS_MAX)
 		k->pause_ms = PAUSE_MS_MAX;
-	sleep_until(c, k->until_ms - now_ms < k->pause_ms ? k->until_ms : now_ms + k->pause_ms);
+	sleep_until(s, k->until_ms - now_ms < k->pause_ms ? k->until_ms : now_ms + k->pause_ms);
 }
 
-static void try_now(struct mysql_conn *c)
+static void try_now(struct mysql_session *s)
 {
 	/* Whoever waits for a session of this node need not ask the cluster. */
-	if (advisory_held(server_advisory(c->server), c->run.call.name))
-		try_later(c);
+	if (advisory_held(&s->shared->advisory, s->run.call.name))
+		try_later(s);
 	else
-		take(c);
+		take(s);
 }
 
-static void get_lock(struct mysql_conn *c)
+static void get_lock(struct mysql_session *s)
 {
-	struct advisory *all = server_advisory(c->server);
-	struct advisory_lock *lock = advisory_of(all, c, c->run.call.name);
+	struct advisory *all = &s->shared->advisory;
+	struct advisory_lock *lock = advisory_of(all, s, s->run.call.name);
 
 	if (lock) {
 		lock->times++;
-		answer(c, value_int(1));
-	} else if (!advisory_want(all, c, c->run.call.name)) {
-		query_refuse(c, 1206, "HY000", "This node has %d locks of GET_LOCK already",
+		answer(s, value_int(1));
+	} else if (!advisory_want(all, s, s->run.call.name)) {
+		query_refuse(s, 1206, "HY000", "This node has %d locks of GET_LOCK already",
 			     LOCKS_MAX);
 	} else {
-		try_now(c);
+		try_now(s);
 	}
 }
 
 /* The row that there is now: the session's own, or another's. */
-static void taken(struct mysql_conn *c, struct slice row)
+static void taken(struct mysql_session *s, struct slice row)
 {
-	struct advisory *all = server_advisory(c->server);
-	struct call *k = &c->run.call;
+	struct advisory *all = &s->shared->advisory;
+	struct call *k = &s->run.call;
 
 	if (row.n == 0) {
-		stop_waiting(c);
-		query_refuse(c, 1206, "HY000", "The cluster has too many locks of GET_LOCK");
+		stop_waiting(s);
+		query_refuse(s, 1206, "HY000", "The cluster has too many locks of GET_LOCK");
 	} else if (row.n == LOCK_ROW_MAX - 1 && memcmp(row.p, k->row, LOCK_HOLDER_BYTES) == 0) {
-		advisory_got(all, advisory_of(all, c, k->name), k->asked_ms);
-		answer(c, value_int(1));
+		advisory_got(all, advisory_of(all, s, k->name), k->asked_ms);
+		answer(s, value_int(1));
 	} else if (advisory_is_dead(all, k->name, row, clock_mono_ms())) {
 		snprintf(k->dead, sizeof k->dead, "%.*s", (int)row.n, (const char *)row.p);
-		take(c);
+		take(s);
 	} else {
-		try_later(c);
+		try_later(s);
 	}
 }
 
 /* --- the others --- */
 
-static void release_next(struct mysql_conn *c)
+static void release_next(struct mysql_session *s)
 {
-	struct advisory *all = server_advisory(c->server);
-	struct call *k = &c->run.call;
+	struct advisory *all = &s->shared->advisory;
+	struct call *k = &s->run.call;
 	struct advisory_lock *lock = all->first;
 
-	while (lock && lock->conn != c)
+	while (lock && lock->session != s)
 		lock = lock->next;
 	if (!lock) {
-		answer(c, value_int(k->released));
+		answer(s, value_int(k->released));
 		return;
 	}
 	k->released += lock->times;
 	snprintf(k->name, sizeof k->name, "%s", lock->name);
-	give(c);
+	give(s);
 }
 
-static void release(struct mysql_conn *c)
+static void release(struct mysql_session *s)
 {
-	struct advisory_lock *lock = advisory_of(server_advisory(c->server), c, c->run.call.name);
+	struct advisory_lock *lock = advisory_of(&s->shared->advisory, s, s->run.call.name);
 
 	if (!lock) {
-		see(c);
+		see(s);
 	} else if (lock->times > 1) {
 		lock->times--;
-		answer(c, value_int(1));
+		answer(s, value_int(1));
 	} else {
-		give(c);
+		give(s);
 	}
 }
 
-static void given(struct mysql_conn *c)
+static void given(struct mysql_session *s)
 {
-	struct advisory *all = server_advisory(c->server);
+	struct advisory *all = &s->shared->advisory;
 
-	advisory_drop(all, advisory_of(all, c, c->run.call.name), true);
-	if (c->run.call.what == CALL_RELEASE_ALL_LOCKS)
-		release_next(c);
+	advisory_drop(all, advisory_of(all, s, s->run.call.name), true);
+	if (s->run.call.what == CALL_RELEASE_ALL_LOCKS)
+		release_next(s);
 	else
-		answer(c, value_int(1));
+		answer(s, value_int(1));
 }
 
 /* "process connection number" */
-static void seen(struct mysql_conn *c, struct slice row)
+static void seen(struct mysql_session *s, struct slice row)
 {
-	const struct call *k = &c->run.call;
-	struct advisory *all = server_advisory(c->server);
+	const struct call *k = &s->run.call;
+	struct advisory *all = &s->shared->advisory;
 	bool free =
 		row.n != LOCK_ROW_MAX - 1 || (!advisory_held(all, k->name) &&
 					      advisory_is_dead(all, k->name, row, clock_mono_ms()));
@@ -285,71 +289,72 @@ static void seen(struct mysql_conn *c, struct slice row)
 	if (!free)
 		memcpy(connection, row.p + 17, 10);
 	if (k->what == CALL_IS_FREE_LOCK)
-		answer(c, value_int(free));
+		answer(s, value_int(free));
 	else if (free)
-		answer(c, value_null());
+		answer(s, value_null());
 	else
-		answer(c, value_int(k->what == CALL_IS_USED_LOCK ? atoll(connection) : 0));
+		answer(s, value_int(k->what == CALL_IS_USED_LOCK ? atoll(connection) : 0));
 }
 
-static void begin_sleep(struct mysql_conn *c, double s)
+static void begin_sleep(struct mysql_session *s, double wait_s)
 {
-	struct call *k = &c->run.call;
-	double limit_s = time_limit_ms(c) / 1000.0;
+	struct call *k = &s->run.call;
+	double limit_s = time_limit_ms(s) / 1000.0;
 
-	k->too_long = limit_s > 0 && s > limit_s;
+	k->too_long = limit_s > 0 && wait_s > limit_s;
 	if (k->too_long)
 		k->until_ms = until(limit_s);
-	sleep_until(c, k->until_ms);
+	sleep_until(s, k->until_ms);
 }
 
-void calls_begin(struct mysql_conn *c, const struct ast *call)
+void calls_begin(struct mysql_session *s, const struct ast *call)
 {
-	struct call *k = &c->run.call;
+	struct call *k = &s->run.call;
 	const struct ast *first = call->first, *second = first ? first->next : NULL;
-	double s = 0;
+	double wait_s = 0;
 
 	*k = (struct call){.what = call_of(call->text)};
 	unsigned wanted = k->what == CALL_GET_LOCK ? 2 : k->what != CALL_RELEASE_ALL_LOCKS;
 	unsigned given_n = !first ? 0 : !second ? 1 : second->next ? 3 : 2;
-	if (c->run.answers_n == CALLS_MAX) {
-		query_refuse(c, 1235, "42000",
+	if (s->run.answers_n == CALLS_MAX) {
+		query_refuse(s, 1235, "42000",
 			     "This version of drover doesn't yet support more than %d locks in a "
 			     "statement",
 			     CALLS_MAX);
 		return;
 	}
 	if (given_n != wanted) {
-		query_refuse(c, 1582, "42000",
+		query_refuse(s, 1582, "42000",
 			     "Incorrect parameter count in the call to native function '%.*s'",
 			     (int)call->text.n, (const char *)call->text.p);
 		return;
 	}
 	if (k->what == CALL_GET_LOCK || k->what == CALL_SLEEP) {
-		if (!seconds(c, second ? second : first, &s) || (k->what == CALL_SLEEP && s < 0)) {
-			query_refuse(c, 1210, "HY000", "Incorrect arguments to %.*s",
+		if (!seconds(s, second ? second : first, &wait_s) ||
+		    (k->what == CALL_SLEEP && wait_s < 0)) {
+			query_refuse(s, 1210, "HY000", "Incorrect arguments to %.*s",
 				     (int)call->text.n, (const char *)call->text.p);
 			return;
 		}
-		k->until_ms = until(s);
+		k->until_ms = until(wait_s);
 	}
-	if (k->what != CALL_SLEEP && wanted > 0 && !lock_name(c, first))
+	if (k->what != CALL_SLEEP && wanted > 0 && !lock_name(s, first))
 		return;
 	switch (k->what) {
 	case CALL_GET_LOCK:
-		get_lock(c);
+		get_lock(s);
 		break;
 	case CALL_RELEASE_LOCK:
-		release(c);
+		release(s);
 		break;
 	case CALL_RELEASE_ALL_LOCKS:
-		release_next(c);
+		release_next(s);
 		break;
 	case CALL_SLEEP:
-		begin_sleep(c, s);
+		begin_sleep(s, wait_s);
 		break;
 	default:
-		see(c);
+		see(s);
 		break;
 	}
 }
@@ -362,23 +367,21 @@ static bool may_pass(int status)
 	       status == ERR_TIMEOUT;
 }
 
-void calls_answered(struct mysql_conn *c, const struct sql_answer *a)
+void calls_answered(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct call *k = &c->run.call;
+	struct call *k = &s->run.call;
 	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct slice row = {0};
-	char text[ERR_TEXT_MAX];
 
 	if (a->status && k->what == CALL_GET_LOCK && may_pass(a->status) &&
 	    clock_mono_ms() < k->until_ms) {
-		try_later(c);
+		try_later(s);
 		return;
 	}
 	if (a->status) {
-		stop_waiting(c);
-		snprintf(text, sizeof text, "%.*s", (int)a->message.n, (const char *)a->message.p);
-		query_fail(c, a->status, text);
+		stop_waiting(s);
+		answer_fail(s, a);
 		return;
 	}
 	sql_result_cursor_init(&cursor, a);
@@ -389,37 +392,30 @@ void calls_answered(struct mysql_conn *c, const struct sql_answer *a)
 		row = v.type == VALUE_TEXT ? v.s : row;
 	}
 	if (k->what == CALL_GET_LOCK)
-		taken(c, row);
+		taken(s, row);
 	else if (k->what == CALL_RELEASE_ALL_LOCKS || (k->what == CALL_RELEASE_LOCK && k->row[0]))
-		given(c);
+		given(s);
 	else
-		seen(c, row);
+		seen(s, row);
 }
 
-static bool is_gone(const struct mysql_conn *c)
+void calls_wake(struct mysql_session *s)
 {
-	char byte;
+	const struct call *k = &s->run.call;
 
-	return c->lost || recv(c->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
-}
-
-void calls_wake(struct mysql_conn *c)
-{
-	const struct call *k = &c->run.call;
-
-	if (is_gone(c)) {
-		conn_drop(c);
-	} else if (atomic_exchange(&c->stop, false)) {
-		stop_waiting(c);
-		query_refuse(c, 1317, "70100", "Query execution was interrupted");
+	if (s->client->hung_up(s, false))
+		return;
+	if (atomic_exchange(&s->stop, false)) {
+		stop_waiting(s);
+		query_refuse(s, 1317, "70100", "Query execution was interrupted");
 	} else if (k->what == CALL_GET_LOCK) {
-		try_now(c);
+		try_now(s);
 	} else if (clock_mono_ms() < k->until_ms) {
-		sleep_until(c, k->until_ms);
+		sleep_until(s, k->until_ms);
 	} else if (k->too_long) {
-		stop_waiting(c);
-		time_limit_refuse(c);
+		stop_waiting(s);
+		time_limit_refuse(s);
 	} else {
-		answer(c, value_int(0));
+		answer(s, value_int(0));
 	}
 }

@@ -31,11 +31,11 @@ struct call {
 	uint32_t released;
 };
 
-struct mysql_conn;
+struct mysql_session;
 struct sql_answer;
-void calls_begin(struct mysql_conn *c, const struct ast *call);
-void calls_answered(struct mysql_conn *c, const struct sql_answer *a);
+void calls_begin(struct mysql_session *s, const struct ast *call);
+void calls_answered(struct mysql_session *s, const struct sql_answer *a);
 /* The time that it wanted to wait is over, or the connection is. */
-void calls_wake(struct mysql_conn *c);
+void calls_wake(struct mysql_session *s);
 
 #endif

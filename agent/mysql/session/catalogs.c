@@ -1,6 +1,8 @@
 #include "agent/mysql/session/catalogs.h"
 
-#include "agent/request/local_api.h"
+#include "agent/mysql/session/access.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -55,8 +57,9 @@ struct catalog *catalogs_find(struct catalogs *all, struct service *svc, const c
 	return id == c->namespace && c->index >= local_defined(svc, slice_str(database)) ? c : NULL;
 }
 
-void catalogs_ask(struct catalogs *all, struct service *svc, const char *database,
-		  uint64_t *ret_namespace, uint64_t *ret_index)
+/* The answer that a catalog is read from must include entry ret_index. */
+static void ask(struct catalogs *all, struct service *svc, const char *database,
+		uint64_t *ret_namespace, uint64_t *ret_index)
 {
 	struct catalogs_row *row = find(all, database);
 	uint64_t defined = local_defined(svc, slice_str(database)), told = 0;
@@ -68,7 +71,7 @@ void catalogs_ask(struct catalogs *all, struct service *svc, const char *databas
 	*ret_index = defined > told ? defined : told;
 }
 
-void catalogs_keep(struct catalogs *all, struct catalog *take_catalog)
+static void keep(struct catalogs *all, struct catalog *take_catalog)
 {
 	struct catalogs_row *row = obtain(all, take_catalog->database);
 
@@ -84,4 +87,93 @@ void catalogs_defined(struct catalogs *all, const char *database, uint64_t group
 		row->group = group;
 		row->answered = index;
 	}
+}
+
+/* --- for a session's statement --- */
+
+/* All sessions share it, so it has the temporary tables of the one that has asked last. */
+struct catalog *catalogs_known(struct mysql_session *s, const char *database)
+{
+	struct catalog *found = catalogs_find(&s->shared->catalogs, s->shared->service, database);
+	const struct temporary_database *own = temporaries_in(&s->temporaries, database);
+
+	if (found)
+		found->temporary = own ? own->tables : NULL;
+	return found;
+}
+
+const struct catalog *catalogs_for_plan(void *session, const char *database)
+{
+	struct mysql_session *s = session;
+	const struct temporary_database *own = temporaries_in(&s->temporaries, database);
+	const struct read_view *snapshot = read_views_for_plan(s, database);
+	struct catalog *found = snapshot	    ? snapshot->catalog
+				: own && own->stale ? NULL
+						    : catalogs_known(s, database);
+
+	/* It may have been read for another user; this one's own request for it is refused. */
+	if (!found || !access_privileges(s, database))
+		return NULL;
+	s->run.d.schema = found->index;
+	return found;
+}
+
+/* Adds a query of a per-user table to the request, so that the node creates the caller's table
+ * before it reads the definitions (agent/request/own_tables.h). */
+static void add_first_use(struct plan *d, struct slice table)
+{
+	buf_printf(&d->sql, "SELECT 1 FROM ");
+	my_name_print(table, &d->sql);
+	buf_printf(&d->sql, " WHERE 0");
+	d->ends[d->statements_n++] = d->sql.len;
+}
+
+void catalogs_read(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	char first_use[256];
+
+	if (++run->tries > QUERY_TRIES_MAX) {
+		query_fail(s, ERR_CONFLICT, "the tables' definitions change all the time");
+		return;
+	}
+	run->waits = run->purpose;
+	run->waits_prepared = run->prepared;
+	run->purpose = FOR_CATALOG;
+	run->prepared = NULL;
+	snprintf(run->database, sizeof run->database, "%s", run->d.database);
+	snprintf(first_use, sizeof first_use, "%.*s", (int)run->d.first_use.n,
+		 run->d.first_use.n ? (const char *)run->d.first_use.p : "");
+	plan_clear(&run->d);
+	query_replace(s, CATALOG_SQL);
+	ask(&s->shared->catalogs, s->shared->service, run->database, &run->waits_namespace,
+	    &run->least);
+	run->waits_temporary = temporaries_ask(s);
+	run->plans_newest |= first_use[0] != 0; /* no snapshot has the table that this creates */
+	const struct read_view *snapshot = read_views_for_plan(s, run->database);
+	run->snapshot_client = snapshot ? snapshot->client : 0;
+	run->step = snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE;
+	if (first_use[0])
+		add_first_use(&run->d, slice_str(first_use));
+	submit_query(s, 0);
+	run->least = 0;
+}
+
+int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e)
+{
+	struct run *run = &s->run;
+	struct catalog *catalog;
+	int rc = catalog_new(&catalog, run->database, a, e);
+
+	if (rc < 0)
+		return rc;
+	catalog->namespace = run->waits_namespace;
+	struct read_view *snapshot = read_views_for_plan(s, run->database);
+	if (snapshot)
+		read_views_take_catalog(snapshot, catalog);
+	else if (run->waits_temporary)
+		temporaries_take(&s->temporaries, catalog);
+	else
+		keep(&s->shared->catalogs, catalog);
+	return 0;
 }

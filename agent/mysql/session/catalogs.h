@@ -1,4 +1,4 @@
-/* The databases' catalogs that the MySQL server keeps (catalog.h).
+/* The table definitions that statements are planned with (catalog.h): reads and caches them.
  *
  * One is good until a newer definition has been applied on this node, or answered to one of this
  * server's clients, or until the database's name means another one. They stay as long as the
@@ -13,6 +13,7 @@
 
 #define CATALOGS_MAX 64 /* the one that was read first makes room */
 
+struct mysql_session;
 struct service;
 
 struct catalogs_row {
@@ -29,12 +30,16 @@ struct catalogs {
 
 /* NULL: there is none, or the definitions have changed since. */
 struct catalog *catalogs_find(struct catalogs *all, struct service *svc, const char *database);
-/* Call it before reading a catalog: the answer must include entry ret_index. ret_namespace is for
- * the new catalog. */
-void catalogs_ask(struct catalogs *all, struct service *svc, const char *database,
-		  uint64_t *ret_namespace, uint64_t *ret_index);
-void catalogs_keep(struct catalogs *all, struct catalog *take_catalog);
 /* There are newer definitions, of the group's entry `index`. */
 void catalogs_defined(struct catalogs *all, const char *database, uint64_t group, uint64_t index);
+
+/* The cached one, with the session's temporary tables; NULL: there is none. */
+struct catalog *catalogs_known(struct mysql_session *s, const char *database);
+/* The one that the session's statement is planned with; NULL: it has to be read. This is a callback
+ * of plan_context. */
+const struct catalog *catalogs_for_plan(void *session, const char *database);
+/* Requests the one of run.d.database. The statement begins again after catalogs_take(). */
+void catalogs_read(struct mysql_session *s);
+int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e);
 
 #endif

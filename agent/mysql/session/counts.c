@@ -1,5 +1,7 @@
-/* How many rows a client is told of, and which id. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/counts.h"
+
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,73 +16,73 @@ uint32_t counts_flags(const struct plan *d, bool found)
 	       (d->ids == IDS_NUMBERED || d->ids == IDS_PARAM ? SQL_FIRST_ID : 0);
 }
 
-static void warn_skipped(struct mysql_conn *c, uint64_t changes)
+static void warn_skipped(struct mysql_session *s, uint64_t changes)
 {
-	const struct plan *d = &c->run.d;
+	const struct plan *d = &s->run.d;
 	const char *text = d->skips == 1062   ? "Duplicate entry, or another constraint fails"
 			   : d->skips == 1452 ? "Cannot add or update a child row: a foreign key "
 						"constraint fails"
 					      : "A constraint fails";
 
 	for (uint64_t i = changes; i < d->records; i++)
-		warnings_add(&c->session.warnings, WARNING_WARNING, d->skips, slice_str(text));
+		warnings_add(&s->warnings, WARNING_WARNING, d->skips, slice_str(text));
 }
 
 /* An upsert's duplicates are the rows that it has changed, with VALUES also found; those of REPLACE
  * are gone. */
-static void tell_tallied(struct mysql_conn *c, uint64_t changes, struct rd told)
+static void tell_tallied(struct mysql_session *s, uint64_t changes, struct rd told)
 {
-	bool found = c->capabilities & CAN_FOUND_ROWS;
+	bool found = s->counts_found;
 
 	value_get(&told);
 	uint64_t inserted = (uint64_t)value_get(&told).i, changed = (uint64_t)value_get(&told).i,
 		 same = (uint64_t)value_get(&told).i;
-	snprintf(c->ok_text, sizeof c->ok_text,
+	snprintf(s->info, sizeof s->info,
 		 "Records: %" PRIu64 "  Duplicates: %" PRIu64 "  Warnings: %u",
-		 c->run.d.records ? c->run.d.records : inserted + changed + same,
-		 changed + same > 0 ? changed + (found && c->run.d.records ? same : 0)
+		 s->run.d.records ? s->run.d.records : inserted + changed + same,
+		 changed + same > 0 ? changed + (found && s->run.d.records ? same : 0)
 				    : changes - inserted,
-		 conn_warnings(c));
+		 warnings_current(&s->warnings));
 }
 
-void counts_info(struct mysql_conn *c, uint64_t changes, uint64_t same, struct rd told)
+void counts_info(struct mysql_session *s, uint64_t changes, uint64_t same, struct rd told)
 {
-	const struct plan *d = &c->run.d;
-	bool found = c->capabilities & CAN_FOUND_ROWS;
+	const struct plan *d = &s->run.d;
+	bool found = s->counts_found;
 	uint64_t rows = d->info == INFO_GIVEN ? d->records : changes;
 
 	if (d->skips)
-		warn_skipped(c, changes);
-	if (d->info == INFO_NONE || c->load)
+		warn_skipped(s, changes);
+	if (d->info == INFO_NONE || s->load)
 		return;
-	unsigned warnings = conn_warnings(c);
+	unsigned warnings = warnings_current(&s->warnings);
 	if (d->ids != IDS_NONE)
 		same = 0;
 	if (d->info == INFO_TALLIED)
-		tell_tallied(c, changes, told);
+		tell_tallied(s, changes, told);
 	else if (d->info == INFO_FOUND)
-		snprintf(c->ok_text, sizeof c->ok_text,
+		snprintf(s->info, sizeof s->info,
 			 "Rows matched: %" PRIu64 "  Changed: %" PRIu64 "  Warnings: %u",
 			 found ? changes : changes + same, found ? changes - same : changes,
 			 warnings);
 	else
-		snprintf(c->ok_text, sizeof c->ok_text,
+		snprintf(s->info, sizeof s->info,
 			 "Records: %" PRIu64 "  Duplicates: %" PRIu64 "  Warnings: %u", rows,
 			 rows > changes ? rows - changes : changes - rows, warnings);
 }
 
 /* SQLite's own statements: the rows are numbered consecutively, and MySQL reports the id
  * of the first one. */
-static uint64_t guess(struct mysql_conn *c, uint64_t changes, uint64_t last_rowid)
+static uint64_t guess(struct mysql_session *s, uint64_t changes, uint64_t last_rowid)
 {
-	struct slice sql = c->run.d.statements_n ? plan_statement(&c->run.d, 0) : slice_str("");
+	struct slice sql = s->run.d.statements_n ? plan_statement(&s->run.d, 0) : slice_str("");
 	bool inserts = sql.n > 7 && (strncasecmp((const char *)sql.p, "INSERT", 6) == 0 ||
 				     strncasecmp((const char *)sql.p, "REPLACE", 7) == 0);
 	uint64_t id =
 		inserts && changes > 0 && last_rowid >= changes ? last_rowid - changes + 1 : 0;
 
 	if (id)
-		c->session.last_id = id;
+		s->last_id = id;
 	return id;
 }
 
@@ -96,16 +98,16 @@ static bool is_numbered(const struct run *run)
 	       (v->type == VALUE_TEXT && slice_eq(v->s, slice_str("0")));
 }
 
-uint64_t counts_id(struct mysql_conn *c, uint64_t changes, int64_t last_rowid)
+uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid)
 {
-	const struct run *run = &c->run;
+	const struct run *run = &s->run;
 
 	if (run->d.ids == IDS_GUESSED)
-		return guess(c, changes, (uint64_t)last_rowid);
+		return guess(s, changes, (uint64_t)last_rowid);
 	if (run->d.ids == IDS_NONE)
 		return 0;
 	if (last_rowid > 0 && (run->d.ids == IDS_TOLD || is_numbered(run)))
-		c->session.last_id = (uint64_t)last_rowid;
+		s->last_id = (uint64_t)last_rowid;
 	/* A single row that was inserted may have a negative number, too. */
 	return (uint64_t)(last_rowid < 0 && changes != 1 ? -last_rowid : last_rowid);
 }

@@ -1,6 +1,7 @@
 #include "agent/mysql/session/detour.h"
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,10 +13,10 @@ void detour_done(struct detour *t)
 	t->then = NULL;
 }
 
-void detour_ask(struct mysql_conn *c, const struct detour_request *r)
+void detour_ask(struct mysql_session *s, const struct detour_request *r)
 {
-	struct detour *t = &c->session.detour;
-	struct run *run = &c->run;
+	struct detour *t = &s->detour;
+	struct run *run = &s->run;
 
 	detour_done(t);
 	t->then = r->then;
@@ -37,14 +38,14 @@ void detour_ask(struct mysql_conn *c, const struct detour_request *r)
 	run->purpose = FOR_DETOUR;
 	run->step = r->step;
 	run->snapshot_client = r->client;
-	submit_query(c, r->locks ? SQL_DEFINE : 0);
+	submit_query(s, r->locks ? SQL_DEFINE : 0);
 }
 
-void detour_answered(struct mysql_conn *c, const struct sql_answer *a)
+void detour_answered(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct detour *t = &c->session.detour;
-	struct run *run = &c->run;
-	void (*then)(struct mysql_conn *, const struct sql_answer *) = t->then;
+	struct detour *t = &s->detour;
+	struct run *run = &s->run;
+	void (*then)(struct mysql_session *, const struct sql_answer *) = t->then;
 
 	plan_done(&run->d);
 	run->d = t->d;
@@ -52,14 +53,5 @@ void detour_answered(struct mysql_conn *c, const struct sql_answer *a)
 	run->step = SQL_STEP_NONE;
 	memcpy(run->database, t->database, sizeof run->database);
 	t->then = NULL;
-	then(c, a);
-}
-
-void detour_fail(struct mysql_conn *c, const struct sql_answer *a)
-{
-	char text[ERR_TEXT_MAX];
-
-	snprintf(text, sizeof text, "%.*s", (int)a->message.n,
-		 a->message.n ? (const char *)a->message.p : "");
-	query_fail(c, a->status, text);
+	then(s, a);
 }

@@ -11,7 +11,7 @@
 
 #include "agent/planner/plan.h"
 
-struct mysql_conn;
+struct mysql_session;
 
 struct detour_request {
 	const char *database;
@@ -19,20 +19,19 @@ struct detour_request {
 	bool locks;	    /* it creates the hidden table of a lock (locked.h) */
 	enum sql_step step; /* of the transaction of */
 	uint64_t client;    /* this client */
-	void (*then)(struct mysql_conn *c, const struct sql_answer *a);
+	void (*then)(struct mysql_session *s, const struct sql_answer *a);
 };
 
 struct detour {
-	void (*then)(struct mysql_conn *c, const struct sql_answer *a); /* NULL: none is running */
+	void (*then)(struct mysql_session *s,
+		     const struct sql_answer *a); /* NULL: none is running */
 	struct plan d;
 	char database[SQL_NAMESPACE_MAX];
 	int purpose;
 };
 
-void detour_ask(struct mysql_conn *c, const struct detour_request *r);
-void detour_answered(struct mysql_conn *c, const struct sql_answer *a);
-/* Fails the client's statement with the answer's error. */
-void detour_fail(struct mysql_conn *c, const struct sql_answer *a);
+void detour_ask(struct mysql_session *s, const struct detour_request *r);
+void detour_answered(struct mysql_session *s, const struct sql_answer *a);
 void detour_done(struct detour *t);
 
 #endif

@@ -1,6 +1,6 @@
 #include "agent/mysql/session/leftovers.h"
 
-#include "agent/mysql/wire/server_state.h"
+#include "agent/mysql/session/session.h"
 #include "common/clock.h"
 
 #include <inttypes.h>
@@ -23,26 +23,26 @@ static void on_answer(void *ctx, int status, struct slice body)
 	if (!status)
 		buf_append(&all->answer, body.p, body.n);
 	atomic_store(&all->errand.answered, true);
-	server_wake(all->server); /* others may wait for the end of a lock */
+	all->shared->client->wake(all->shared); /* others may wait for the end of a lock */
 }
 
-void leftovers_init(struct leftovers *all, struct mysql_server *server)
+void leftovers_init(struct leftovers *all, struct shared *shared)
 {
-	*all = (struct leftovers){.server = server};
+	*all = (struct leftovers){.shared = shared};
 	buf_init(&all->noted, LEFTOVERS_NAMES_BYTES_MAX);
 	buf_init(&all->names, LEFTOVERS_NAMES_BYTES_MAX);
 	buf_init(&all->drops, LEFTOVERS_NAMES_BYTES_MAX);
 	buf_init(&all->answer, SQL_ANSWER_BYTES_MAX);
-	errand_init(&all->errand, server_service(server), SQL_REQUEST_BYTES_MAX, REQUEST_MS,
-		    on_answer, all);
+	errand_init(&all->errand, shared->service, SQL_REQUEST_BYTES_MAX, REQUEST_MS, on_answer,
+		    all);
 }
 
 uint32_t leftovers_tables(const struct leftovers *all)
 {
 	uint32_t n = 0;
 
-	for (const struct mysql_conn *c = server_connections(all->server); c; c = c->next)
-		n += temporaries_count(&c->session.temporaries);
+	for (const struct mysql_session *s = all->shared->first; s; s = s->next)
+		n += temporaries_count(&s->temporaries);
 	return n;
 }
 
@@ -106,10 +106,8 @@ static void drop(struct leftovers *all)
 			name--;
 		struct buf sql;
 		buf_init(&sql, DROP_BYTES_MAX);
-		buf_printf(&sql, "DROP TABLE IF EXISTS `");
-		for (const char *p = name; *p; p++)
-			buf_append(&sql, *p == '`' ? "``" : p, *p == '`' ? 2 : 1);
-		buf_printf(&sql, "`");
+		buf_put_text(&sql, "DROP TABLE IF EXISTS ");
+		my_name_print(slice_str(name), &sql);
 		if (buf_ok(&sql) && (statements[n] = strdup(buf_str(&sql))))
 			n++;
 		buf_done(&sql);
@@ -127,16 +125,16 @@ static void drop(struct leftovers *all)
 static bool is_left(struct leftovers *all, const char *name)
 {
 	uint32_t id = (uint32_t)strtoul(name + TEMPORARY_CONNECTION_AT, NULL, 16);
-	struct mysql_conn *c = server_connections(all->server);
+	struct mysql_session *s = all->shared->first;
 
-	while (c && c->id != id)
-		c = c->next;
-	if (!c)
+	while (s && s->id != id)
+		s = s->next;
+	if (!s)
 		return true;
-	if (!temporaries_dropped(&c->session.temporaries, slice_str(name)))
+	if (!temporaries_dropped(&s->temporaries, slice_str(name)))
 		return false;
 	/* The open transaction may have rows in it, unless it is a lock. */
-	bool waits = (atomic_load(&c->away) || c->asked || c->session.open) &&
+	bool waits = (s->client->on_other_thread(s) || session_is_busy(s) || s->open) &&
 		     strcmp(name + TEMPORARY_NAME_AT, TEMPORARY_LOCK) != 0;
 	all->again |= waits;
 	return !waits;
@@ -145,7 +143,7 @@ static bool is_left(struct leftovers *all, const char *name)
 /* Judges the tables from `at` on, until it has to ask about a process. */
 static void judge(struct leftovers *all)
 {
-	uint64_t own = server_advisory(all->server)->process;
+	uint64_t own = all->shared->advisory.process;
 
 	while (all->at < all->names.len) {
 		const char *name = (const char *)all->names.data + all->at;
@@ -227,7 +225,7 @@ static bool lives(struct leftovers *all, const struct sql_answer *a, uint64_t no
 		snprintf(tables, sizeof tables, "tables %" PRIx64, tables_hash(all));
 		row = slice_str(tables);
 	}
-	return !advisory_is_dead(server_advisory(all->server), name, row, now_ms);
+	return !advisory_is_dead(&all->shared->advisory, name, row, now_ms);
 }
 
 static void take_answer(struct leftovers *all, uint64_t now_ms)
@@ -271,9 +269,9 @@ static bool choose(struct leftovers *all, uint64_t now_ms)
 		return true;
 	}
 	all->in_turn = true;
-	const char *name = server_database(all->server, 0);
+	const char *name = shared_database(all->shared, 0);
 	for (size_t i = 1; name && i <= all->next; i++)
-		name = server_database(all->server, i);
+		name = shared_database(all->shared, i);
 	all->next = name ? all->next + 1 : 0;
 	if (name)
 		snprintf(all->database, sizeof all->database, "%s", name);
@@ -283,18 +281,18 @@ static bool choose(struct leftovers *all, uint64_t now_ms)
 /* Does a session of this node have any? */
 static bool any(const struct leftovers *all)
 {
-	const struct mysql_conn *c = server_connections(all->server);
+	const struct mysql_session *s = all->shared->first;
 
-	while (c && !temporaries_live(c))
-		c = c->next;
-	return c != NULL;
+	while (s && !temporaries_live(s))
+		s = s->next;
+	return s != NULL;
 }
 
 void leftovers_turn(struct leftovers *all, uint64_t now_ms)
 {
 	if (now_ms - all->lived_ms >= 1000) {
 		all->lived_ms = now_ms;
-		advisory_live(server_advisory(all->server), any(all), now_ms);
+		advisory_live(&all->shared->advisory, any(all), now_ms);
 	}
 	if (all->step != LEFTOVERS_IDLE && atomic_load(&all->errand.answered))
 		take_answer(all, now_ms);

@@ -21,7 +21,7 @@
 #define LEFTOVERS_DROPS_MAX 128 /* in a request */
 #define LEFTOVERS_NAMES_BYTES_MAX (1u << 20)
 
-struct mysql_server;
+struct shared;
 
 enum leftovers_step {
 	LEFTOVERS_IDLE,
@@ -31,7 +31,7 @@ enum leftovers_step {
 };
 
 struct leftovers {
-	struct mysql_server *server;
+	struct shared *shared;
 	struct buf noted; /* databases to look at, each ended by a NUL */
 	uint64_t looked_ms, lived_ms;
 	uint64_t begin_ms;		 /* not before */
@@ -53,7 +53,7 @@ struct leftovers {
 	struct buf answer; /* written before errand.answered is set */
 };
 
-void leftovers_init(struct leftovers *all, struct mysql_server *server);
+void leftovers_init(struct leftovers *all, struct shared *shared);
 /* Call it once a second at least. */
 void leftovers_turn(struct leftovers *all, uint64_t now_ms);
 /* A session has dropped tables in this database, or has ended. */

@@ -1,10 +1,9 @@
-/* LOAD DATA LOCAL INFILE: the client sends its file, and its rows become INSERTs of at most
- * BATCH_ROWS rows, each of which is a statement of its own; in a transaction they are a part of it.
- * Only the client's file is read, never one of this machine.
- *
- * After an error the client still sends the rest, which is passed over; then it gets the error. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/load.h"
+
 #include "agent/mysql/session/load_file.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
+#include "common/mysql/encoding.h"
 #include "common/mysql/number.h"
 
 #include <inttypes.h>
@@ -54,15 +53,6 @@ void load_free(struct load *l)
 
 /* --- the statement --- */
 
-static void put_name(struct buf *b, struct slice name)
-{
-	buf_append(b, "`", 1);
-	for (size_t i = 0; i < name.n; i++)
-		buf_append(b, name.p[i] == '`' ? "``" : (const char *)&name.p[i],
-			   name.p[i] == '`' ? 2 : 1);
-	buf_append(b, "`", 1);
-}
-
 static void add_part(struct load *l, struct slice text, int field, bool ends)
 {
 	if (l->parts_n == COLUMNS_MAX) {
@@ -101,7 +91,7 @@ static void cut(struct load *l, const char *sql, const struct ast *columns, cons
 static void put_column(struct load *l, struct slice name, bool first)
 {
 	buf_printf(&l->head, "%s", first ? " (" : ", ");
-	put_name(&l->head, name);
+	my_name_print(name, &l->head);
 }
 
 static void read_statement(struct load *l, const char *sql, const struct ast *x)
@@ -114,10 +104,10 @@ static void read_statement(struct load *l, const char *sql, const struct ast *x)
 	/* The client cannot be stopped, so MySQL passes over rows that it cannot take. */
 	buf_printf(&l->head, x->flags & AST_F_REPLACE ? "REPLACE INTO " : "INSERT IGNORE INTO ");
 	if (database) {
-		put_name(&l->head, database->text);
+		my_name_print(database->text, &l->head);
 		buf_append(&l->head, ".", 1);
 	}
-	put_name(&l->head, table->text);
+	my_name_print(table->text, &l->head);
 	for (const struct ast *c = columns ? columns->first : NULL; c; c = c->next, i++) {
 		if (c->kind != AST_COLUMN)
 			continue;
@@ -178,63 +168,62 @@ static bool read_format(const struct ast *x, struct load_format *o, const char *
 }
 
 /* Without a list of columns the file has one field for each. false: the tables have to be read. */
-static bool count_columns(struct mysql_conn *c, const struct ast *x, uint32_t *ret_n)
+static bool count_columns(struct mysql_session *s, const struct ast *x, uint32_t *ret_n)
 {
 	const struct ast *table = ast_find(x, AST_TABLE),
 			 *database = ast_find(table, AST_QUALIFIER);
 	char name[SQL_NAMESPACE_MAX];
 
 	*ret_n = 0;
-	if (ast_find(x, AST_LIST) || (!database && !c->session.database[0]))
+	if (ast_find(x, AST_LIST) || (!database && !s->database[0]))
 		return true;
 	if (database)
 		snprintf(name, sizeof name, "%.*s", (int)database->text.n,
 			 (const char *)database->text.p);
 	else
-		snprintf(name, sizeof name, "%s", c->session.database);
-	const struct catalog *catalog = query_catalog(c, name);
+		snprintf(name, sizeof name, "%s", s->database);
+	const struct catalog *catalog = catalogs_for_plan(s, name);
 	const struct catalog_table *t = catalog ? catalog_table(catalog, table->text) : NULL;
 	if (t)
 		*ret_n = t->table.columns_n;
 	if (!catalog)
-		memcpy(c->run.d.database, name, sizeof name);
+		memcpy(s->run.d.database, name, sizeof name);
 	return catalog != NULL;
 }
 
-void load_begin(struct mysql_conn *c, const struct ast *x)
+void load_begin(struct mysql_session *s, const struct ast *x)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	const struct ast *skip = ast_find(x, AST_OPTION);
-	uint64_t bytes = server_conf(c->server)->request_bytes;
+	uint64_t bytes = s->shared->conf->request_bytes;
 	const char *encoding = NULL;
 	struct load_format format;
 
-	if (c->routines) {
-		query_refuse(c, 1314, "0A000", "LOAD DATA is not allowed in stored procedures");
+	if (s->procedure) {
+		query_refuse(s, 1314, "0A000", "LOAD DATA is not allowed in stored procedures");
 		return;
 	}
 	if (!(x->flags & AST_F_LOCAL) || x->word != W_DATA || !read_format(x, &format, &encoding)) {
 		query_refuse(
-			c, 1235, "42000",
+			s, 1235, "42000",
 			"This version of drover doesn't yet support 'LOAD DATA' without LOCAL, "
 			"LOAD XML, and some character sets in it");
 		return;
 	}
-	if (!variables_on(&c->session.variables, "local_infile") ||
-	    !(c->capabilities & CAN_LOCAL_FILES)) {
-		query_refuse(c, 3948, "42000",
+	if (!variables_on(&s->variables, "local_infile") || !s->local_files) {
+		query_refuse(s, 3948, "42000",
 			     "Loading local data is disabled; this must be enabled on both the "
 			     "client and server sides");
 		return;
 	}
 	uint32_t columns_n;
-	if (!count_columns(c, x, &columns_n)) {
-		query_read_catalog(c);
+	if (!count_columns(s, x, &columns_n)) {
+		catalogs_read(s);
 		return;
 	}
 	struct load *l = calloc(1, sizeof *l);
 	if (!l) {
-		query_refuse(c, 1037, "HY001", "Out of memory for LOAD DATA");
+		query_refuse(s, 1037, "HY001", "Out of memory for LOAD DATA");
 		return;
 	}
 	load_file_init(&l->file, &format, bytes + (1u << 24));
@@ -244,7 +233,7 @@ void load_begin(struct mysql_conn *c, const struct ast *x)
 	buf_init(&l->rest, bytes);
 	buf_init(&l->converted, bytes);
 	l->encoding = encoding;
-	l->escapes = !c->session.variables.plain_backslash;
+	l->escapes = !s->variables.plain_backslash;
 	l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
 	bool named = run->prepared && run->prepared->name[0];
 	read_statement(l, named ? run->prepared->text : (const char *)run->at.end - run->left, x);
@@ -257,15 +246,12 @@ void load_begin(struct mysql_conn *c, const struct ast *x)
 	buf_append(&l->rest, run->at.p, (size_t)(run->at.end - run->at.p));
 	if (!buf_ok(&l->head) || !buf_ok(&l->pieces) || !buf_ok(&l->rest)) {
 		load_free(l);
-		query_refuse(c, 1235, "42000", "LOAD DATA has too many columns");
+		query_refuse(s, 1235, "42000", "LOAD DATA has too many columns");
 		return;
 	}
-	c->load = l;
-	warnings_clear(&c->session.warnings);
-	packet_begin(&c->packets);
-	wire_u8(&c->out, 0xfb);
-	buf_append(&c->out, x->text.p, x->text.n);
-	packet_end(&c->packets);
+	s->load = l;
+	warnings_clear(&s->warnings);
+	s->client->request_file(s, x->text);
 }
 
 /* --- rows --- */
@@ -320,9 +306,9 @@ static void put_row(struct load *l)
 }
 
 /* A row with too few fields or too many is stored all the same. */
-static void warn_row(struct mysql_conn *c, uint64_t row)
+static void warn_row(struct mysql_session *s, uint64_t row)
 {
-	const struct load *l = c->load;
+	const struct load *l = s->load;
 	bool few = l->file.fields_n < l->fields_n;
 	char text[128];
 
@@ -333,28 +319,29 @@ static void warn_row(struct mysql_conn *c, uint64_t row)
 		     : "Row %" PRIu64
 		       " was truncated; it contained more data than there were input columns",
 		 row);
-	warnings_add(&c->session.warnings, WARNING_WARNING, few ? 1261 : 1262, slice_str(text));
+	warnings_add(&s->warnings, WARNING_WARNING, few ? 1261 : 1262, slice_str(text));
 }
 
-static void finish(struct mysql_conn *c)
+static void finish(struct mysql_session *s)
 {
-	struct run *run = &c->run;
-	struct load *l = c->load;
+	struct run *run = &s->run;
+	struct load *l = s->load;
 
-	c->load = NULL;
-	c->session.warnings.rows_before = 0;
+	s->load = NULL;
+	s->warnings.rows_before = 0;
 	buf_clear(&run->sql);
 	buf_append(&run->sql, l->rest.data, l->rest.len);
 	run->at = lexer_of(buf_slice(&run->sql), false);
 	if (l->error) {
-		query_refuse(c, l->error, l->state, "%s", l->text);
+		query_refuse(s, l->error, l->state, "%s", l->text);
 	} else {
-		snprintf(c->ok_text, sizeof c->ok_text,
+		snprintf(s->info, sizeof s->info,
 			 "Records: %" PRIu64 "  Deleted: 0  Skipped: %" PRIu64 "  Warnings: %u",
-			 l->rows, l->rows > l->stored ? l->rows - l->stored : 0, conn_warnings(c));
+			 l->rows, l->rows > l->stored ? l->rows - l->stored : 0,
+			 warnings_current(&s->warnings));
 		if (l->first_id)
-			c->session.last_id = l->first_id;
-		query_succeed(c, l->stored, l->first_id);
+			s->last_id = l->first_id;
+		query_succeed(s, l->stored, l->first_id);
 	}
 	load_free(l);
 }
@@ -367,16 +354,16 @@ static void refuse(struct load *l, unsigned number, const char *state, const cha
 }
 
 /* The next batch, if there are rows for one, or the end. */
-static void go_on(struct mysql_conn *c)
+static void go_on(struct mysql_session *s)
 {
-	struct run *run = &c->run;
-	struct load *l = c->load;
+	struct run *run = &s->run;
+	struct load *l = s->load;
 	uint32_t n = 0;
 	int got = 0;
 
 	buf_clear(&l->sql);
 	buf_append(&l->sql, l->head.data, l->head.len);
-	c->session.warnings.rows_before = l->rows;
+	s->warnings.rows_before = l->rows;
 	while (!l->error && n < BATCH_ROWS && l->sql.len < BATCH_BYTES &&
 	       (got = load_file_next(&l->file)) == 1) {
 		if (l->skip > 0) {
@@ -385,7 +372,7 @@ static void go_on(struct mysql_conn *c)
 		}
 		buf_append(&l->sql, ",", n++ > 0);
 		put_row(l);
-		warn_row(c, l->rows + n);
+		warn_row(s, l->rows + n);
 	}
 	l->rows += n;
 	if (got < 0 || !buf_ok(&l->sql) || !buf_ok(&l->file.text)) {
@@ -397,38 +384,38 @@ static void go_on(struct mysql_conn *c)
 		run->at = lexer_of(buf_slice(&l->sql), false);
 		run->again = true;
 	} else if (l->file.whole) {
-		finish(c);
+		finish(s);
 	}
 }
 
-void load_packet(struct mysql_conn *c, struct slice payload)
+void load_packet(struct mysql_session *s, struct slice payload)
 {
-	struct load *l = c->load;
+	struct load *l = s->load;
 
 	if (payload.n == 0)
 		l->file.whole = true;
 	else if (!l->error)
 		load_file_add(&l->file, payload);
-	go_on(c);
-	query_go_on(c);
+	go_on(s);
+	query_go_on(s);
 }
 
-void load_stored(struct mysql_conn *c, uint64_t rows, uint64_t last_id)
+void load_stored(struct mysql_session *s, uint64_t rows, uint64_t last_id)
 {
-	c->load->stored += rows;
-	if (!c->load->first_id)
-		c->load->first_id = last_id;
-	go_on(c);
+	s->load->stored += rows;
+	if (!s->load->first_id)
+		s->load->first_id = last_id;
+	go_on(s);
 }
 
-bool load_refused(struct mysql_conn *c, unsigned number, const char *state, const char *text)
+bool load_refused(struct mysql_session *s, unsigned number, const char *state, const char *text)
 {
-	struct load *l = c->load;
+	struct load *l = s->load;
 
 	if (!l)
 		return false;
 	refuse(l, number, state, text);
 	if (l->file.whole)
-		finish(c);
+		finish(s);
 	return true;
 }

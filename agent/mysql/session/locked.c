@@ -1,6 +1,7 @@
 #include "agent/mysql/session/locked.h"
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/transaction.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,10 +17,10 @@ static void put_statement(struct plan *d, const char *text, size_t n)
 }
 
 /* Begins run.d, with the statements that end the locks, if there are any. */
-static void unlock(struct mysql_conn *c)
+static void unlock(struct mysql_session *s)
 {
-	struct locked *l = &c->session.locked;
-	struct plan *d = &c->run.d;
+	struct locked *l = &s->locked;
+	struct plan *d = &s->run.d;
 	const char *at = (const char *)l->unlocks.data, *end = at + l->unlocks.len;
 
 	buf_clear(&d->sql);
@@ -32,7 +33,7 @@ static void unlock(struct mysql_conn *c)
 	for (; at < end; at += strlen(at) + 1)
 		put_statement(d, at, strlen(at));
 	if (l->database[0])
-		snprintf(c->run.database, sizeof c->run.database, "%s", l->database);
+		snprintf(s->run.database, sizeof s->run.database, "%s", l->database);
 	buf_clear(&l->names);
 	buf_clear(&l->unlocks);
 	l->database[0] = 0;
@@ -68,11 +69,11 @@ static bool is_first(const struct ast *x, const struct ast *table, bool *ret_wri
 }
 
 /* Writes CREATE TABLE `… lock`(client,`r table`,…), and the DROP for later. */
-static void lock(struct mysql_conn *c, const struct ast *x)
+static void lock(struct mysql_session *s, const struct ast *x)
 {
-	const struct temporaries *own = &c->session.temporaries;
-	struct locked *l = &c->session.locked;
-	struct plan *d = &c->run.d;
+	const struct temporaries *own = &s->temporaries;
+	struct locked *l = &s->locked;
+	struct plan *d = &s->run.d;
 	unsigned n = 0, tables_n = 0;
 	struct buf sql;
 	char name[128];
@@ -98,7 +99,7 @@ static void lock(struct mysql_conn *c, const struct ast *x)
 				 (own->made_n + tables_n++) & 0xffffff);
 			buf_clear(&sql);
 			buf_printf(&sql, "CREATE TABLE `%s`(`%016" PRIx64 "`", name,
-				   c->session.identity.client);
+				   s->identity.client);
 			buf_printf(&l->unlocks, "DROP TABLE `%s`", name);
 			buf_append(&l->unlocks, "", 1);
 		}
@@ -111,19 +112,19 @@ static void lock(struct mysql_conn *c, const struct ast *x)
 		put_statement(d, (const char *)sql.data, sql.len);
 	d->sql.failed |=
 		!buf_ok(&sql) || !buf_ok(&l->names) || !buf_ok(&l->unlocks) || n > LOCKED_MAX;
-	c->session.temporaries.made_n += tables_n;
+	s->temporaries.made_n += tables_n;
 	buf_done(&sql);
 }
 
 /* The one database that they are in; false: there are several. */
-static bool choose_database(struct mysql_conn *c, const struct ast *x)
+static bool choose_database(struct mysql_session *s, const struct ast *x)
 {
-	char *name = c->run.database;
+	char *name = s->run.database;
 
 	name[0] = 0;
 	for (const struct ast *t = x->first; t; t = t->next) {
 		const struct ast *of = t->kind == AST_TABLE ? ast_find(t, AST_QUALIFIER) : NULL;
-		struct slice database = of ? of->text : slice_str(c->session.database);
+		struct slice database = of ? of->text : slice_str(s->database);
 		if (t->kind != AST_TABLE)
 			continue;
 		if (name[0] && !my_name_eq(slice_str(name), database))
@@ -134,58 +135,58 @@ static bool choose_database(struct mysql_conn *c, const struct ast *x)
 	return true;
 }
 
-void locked_run(struct mysql_conn *c, const struct ast *x)
+void locked_run(struct mysql_session *s, const struct ast *x)
 {
-	struct locked *l = &c->session.locked;
+	struct locked *l = &s->locked;
 	bool locks = x->kind == AST_LOCK_TABLES;
 	char database[SQL_NAMESPACE_MAX] = "";
 
-	if (c->session.in_transaction && (locks || l->database[0])) {
-		c->run.after = AFTER_STATEMENT;
-		transaction_end(c, SQL_STEP_COMMIT);
+	if (s->in_transaction && (locks || l->database[0])) {
+		s->run.after = AFTER_STATEMENT;
+		transaction_end(s, SQL_STEP_COMMIT);
 		return;
 	}
 	if (locks && !x->first) {
-		read_lock_run(c);
+		read_lock_run(s);
 		return;
 	}
-	if (locks && !choose_database(c, x)) {
-		query_refuse(c, 1235, "42000",
+	if (locks && !choose_database(s, x)) {
+		query_refuse(s, 1235, "42000",
 			     "This version of drover doesn't yet support 'LOCK TABLES in several "
 			     "databases'");
 		return;
 	}
 	if (locks) {
-		memcpy(database, c->run.database, sizeof database);
-		locked_leave(c);
+		memcpy(database, s->run.database, sizeof database);
+		locked_leave(s);
 	} else {
-		read_lock_leave(c);
+		read_lock_leave(s);
 	}
-	unlock(c);
+	unlock(s);
 	if (locks) {
-		memcpy(c->run.database, database, sizeof database);
-		lock(c, x);
+		memcpy(s->run.database, database, sizeof database);
+		lock(s, x);
 	}
-	if (!buf_ok(&c->run.d.sql)) {
-		locked_leave(c);
-		query_refuse(c, 1206, "HY000", "More than %d tables cannot be locked at once",
+	if (!buf_ok(&s->run.d.sql)) {
+		locked_leave(s);
+		query_refuse(s, 1206, "HY000", "More than %d tables cannot be locked at once",
 			     LOCKED_MAX);
-	} else if (c->run.d.statements_n == 0) {
-		query_succeed(c, 0, 0);
+	} else if (s->run.d.statements_n == 0) {
+		query_succeed(s, 0, 0);
 	} else {
-		if (l->names.len && temporaries_note(c))
+		if (l->names.len && temporaries_note(s))
 			memcpy(l->database, database, sizeof database);
-		query_run_sql(c);
+		query_run_sql(s);
 	}
 }
 
-void locked_leave(struct mysql_conn *c)
+void locked_leave(struct mysql_session *s)
 {
-	struct locked *l = &c->session.locked;
+	struct locked *l = &s->locked;
 	const char *at = (const char *)l->unlocks.data, *end = at + l->unlocks.len;
 
 	for (; at < end; at += strlen(at) + 1)
-		temporaries_drop(c, l->database, slice_str(at));
+		temporaries_drop(s, l->database, slice_str(at));
 	buf_clear(&l->names);
 	buf_clear(&l->unlocks);
 	l->database[0] = 0;

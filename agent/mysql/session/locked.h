@@ -24,9 +24,9 @@
 #define LOCKED_MAX 10000
 #define LOCKED_IN_TABLE_MAX 1000 /* a hidden table has at most 2000 columns */
 
-struct mysql_conn;
-void locked_run(struct mysql_conn *c, const struct ast *x); /* LOCK_TABLES or UNLOCK */
+struct mysql_session;
+void locked_run(struct mysql_session *s, const struct ast *x); /* LOCK_TABLES or UNLOCK */
 /* The locks end soon, without a request for it. */
-void locked_leave(struct mysql_conn *c);
+void locked_leave(struct mysql_session *s);
 
 #endif

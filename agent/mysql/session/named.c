@@ -1,8 +1,7 @@
-/* Prepared statements with a name: PREPARE, EXECUTE, DEALLOCATE PREPARE.
- *
- * Their text takes the place of the client's while it is translated. What has to be done again, as
- * when the tables' definitions were missing, begins with the client's statement. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/named.h"
+
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>
@@ -21,13 +20,13 @@ static struct mysql_prepared *find(const struct mysql_session *s, struct slice n
 	return p;
 }
 
-static struct mysql_prepared *find_or_refuse(struct mysql_conn *c, struct slice name,
+static struct mysql_prepared *find_or_refuse(struct mysql_session *s, struct slice name,
 					     const char *to)
 {
-	struct mysql_prepared *p = name.n ? find(&c->session, name) : NULL;
+	struct mysql_prepared *p = name.n ? find(s, name) : NULL;
 
 	if (!p)
-		query_refuse(c, 1243, "HY000",
+		query_refuse(s, 1243, "HY000",
 			     "Unknown prepared statement handler (%.*s) given to %s", (int)name.n,
 			     (const char *)name.p, to);
 	return p;
@@ -40,16 +39,16 @@ static bool may_be_prepared(const struct plan *d)
 			    d->tree->kind != AST_DEALLOCATE);
 }
 
-/* Like query_translate, which replaces c->run.d. */
-static int translate(struct mysql_conn *c, struct mysql_prepared *p, struct err *e)
+/* Like query_translate, which replaces run.d. */
+static int translate(struct mysql_session *s, struct mysql_prepared *p, struct err *e)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct lexer at = run->at;
 	size_t left = run->left;
 
 	run->prepared = p;
 	run->at = lexer_of(slice_of(p->text, p->text_n), false);
-	int rc = query_translate(c, e);
+	int rc = query_translate(s, e);
 	struct token next = lexer_peek(&run->at);
 	run->at = at;
 	run->left = left;
@@ -68,10 +67,10 @@ static int translate(struct mysql_conn *c, struct mysql_prepared *p, struct err 
 	return rc;
 }
 
-void named_evaluated(struct mysql_conn *c, const struct sql_result *r)
+void named_evaluated(struct mysql_session *s, const struct sql_result *r)
 {
 	const struct my_type unknown = my_type(MY_UNKNOWN);
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct rd values = r->values;
 
 	run->results.n = 0; /* those of functions have served */
@@ -79,7 +78,7 @@ void named_evaluated(struct mysql_conn *c, const struct sql_result *r)
 		if (results_keep(&run->results, RESULTS_EVALUATED, &unknown, value_get(&values)))
 			continue;
 		query_refuse(
-			c, 1235, "42000",
+			s, 1235, "42000",
 			"This version of drover doesn't yet support 'expressions among more than "
 			"%d values of EXECUTE'; put them into @variables",
 			RESULTS_MAX);
@@ -90,59 +89,59 @@ void named_evaluated(struct mysql_conn *c, const struct sql_result *r)
 }
 
 /* The statement's i-th expression, which is a literal or a variable unless it was calculated. */
-static struct value value_of(const struct mysql_conn *c, const struct ast *x, uint32_t i)
+static struct value value_of(const struct mysql_session *s, const struct ast *x, uint32_t i)
 {
-	const struct returned *evaluated = results_evaluated(&c->run.results);
+	const struct returned *evaluated = results_evaluated(&s->run.results);
 
-	if (evaluated && i < c->run.results.n)
+	if (evaluated && i < s->run.results.n)
 		return evaluated[i].value;
 	if (x->kind == AST_VARIABLE)
-		return session_variable(&c->session, x->text);
+		return variables_user(&s->variables, x->text);
 	if (x->kind == AST_INTEGER)
 		return value_int(number_read_int(x->text));
 	return x->kind == AST_TEXT ? value_text(x->text) : value_null();
 }
 
 /* What is no text is no statement either. */
-static struct slice statement_of(const struct mysql_conn *c, const struct ast *x)
+static struct slice statement_of(const struct mysql_session *s, const struct ast *x)
 {
-	struct value v = value_of(c, x->first, 0);
+	struct value v = value_of(s, x->first, 0);
 
 	return v.type == VALUE_TEXT || v.type == VALUE_BLOB ? v.s : slice_str("NULL");
 }
 
-void named_prepare(struct mysql_conn *c, const struct ast *x)
+void named_prepare(struct mysql_session *s, const struct ast *x)
 {
-	struct run *run = &c->run;
-	struct mysql_prepared *old = find(&c->session, x->text), *p;
+	struct run *run = &s->run;
+	struct mysql_prepared *old = find(s, x->text), *p;
 	char name[sizeof p->name];
 	struct err e;
 
 	if (x->text.n == 0 || x->text.n >= sizeof name) {
-		query_refuse(c, 1059, "42000", "Identifier name '%.*s' is too long", 64,
+		query_refuse(s, 1059, "42000", "Identifier name '%.*s' is too long", 64,
 			     x->text.n ? (const char *)x->text.p : "");
 		return;
 	}
 	snprintf(name, sizeof name, "%.*s", (int)x->text.n, (const char *)x->text.p);
 	if (old)
-		prepared_remove(&c->session, old->id);
-	p = prepared_keep(c, statement_of(c, x));
+		prepared_remove(s, old->id);
+	p = prepared_keep(s, statement_of(s, x));
 	if (!p)
 		return;
 	memcpy(p->name, name, sizeof name);
 	run->purpose = FOR_PREPARED;
-	int rc = translate(c, p, &e);
+	int rc = translate(s, p, &e);
 	if (rc == 2) {
 		run->purpose = FOR_QUERY;
-		query_read_catalog(c);
+		catalogs_read(s);
 		return;
 	}
 	if (rc < 0)
-		query_fail(c, rc, e.text);
+		query_fail(s, rc, e.text);
 	else if (!prepared_expect(p, run->d.params_n))
-		query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+		query_fail(s, ERR_NOMEM, "Out of memory for parameters");
 	else
-		prepared_describe(c);
+		prepared_describe(s);
 }
 
 static bool has_text(const struct value *v)
@@ -183,31 +182,31 @@ static bool keep_values(struct run *run, const struct mysql_prepared *p)
 
 /* EXECUTE IMMEDIATE: a statement that is kept until the next such one, under a name that PREPARE
  * cannot be given. NULL: it has been refused. */
-static struct mysql_prepared *keep_immediate(struct mysql_conn *c, const struct ast *x)
+static struct mysql_prepared *keep_immediate(struct mysql_session *s, const struct ast *x)
 {
-	struct mysql_prepared *p = c->session.prepared;
+	struct mysql_prepared *p = s->prepared;
 	uint32_t n = 0;
 
 	while (p && strcmp(p->name, IMMEDIATE) != 0)
 		p = p->next;
 	if (p)
-		prepared_remove(&c->session, p->id);
-	if (!(p = prepared_keep(c, statement_of(c, x))))
+		prepared_remove(s, p->id);
+	if (!(p = prepared_keep(s, statement_of(s, x))))
 		return NULL;
 	strcpy(p->name, IMMEDIATE);
 	for (const struct ast *from = x->first->next; from; from = from->next)
 		n++;
 	if (prepared_expect(p, n))
 		return p;
-	query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+	query_fail(s, ERR_NOMEM, "Out of memory for parameters");
 	return NULL;
 }
 
-void named_execute(struct mysql_conn *c, const struct ast *x)
+void named_execute(struct mysql_session *s, const struct ast *x)
 {
 	bool immediate = !x->text.p;
 	struct mysql_prepared *p =
-		immediate ? keep_immediate(c, x) : find_or_refuse(c, x->text, "EXECUTE");
+		immediate ? keep_immediate(s, x) : find_or_refuse(s, x->text, "EXECUTE");
 	uint32_t n = 0;
 	struct err e;
 
@@ -217,34 +216,34 @@ void named_execute(struct mysql_conn *c, const struct ast *x)
 	     from = from->next, n++) {
 		if (n >= p->params_n)
 			continue;
-		p->params[n].value = value_of(c, from, n + immediate);
+		p->params[n].value = value_of(s, from, n + immediate);
 		p->params[n].variable = from->kind == AST_VARIABLE ? from->text : (struct slice){0};
 	}
 	if (n != p->params_n) {
-		query_refuse(c, 1210, "HY000", "Incorrect arguments to EXECUTE");
+		query_refuse(s, 1210, "HY000", "Incorrect arguments to EXECUTE");
 		return;
 	}
-	if (!keep_values(&c->run, p)) {
-		query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+	if (!keep_values(&s->run, p)) {
+		query_fail(s, ERR_NOMEM, "Out of memory for parameters");
 		return;
 	}
-	int rc = translate(c, p, &e);
+	int rc = translate(s, p, &e);
 	if (rc == 2)
-		query_read_catalog(c);
+		catalogs_read(s);
 	else if (rc < 0)
-		query_fail(c, rc, e.text);
-	else if (immediate && c->run.d.params_n != n)
-		query_refuse(c, 1210, "HY000", "Incorrect arguments to EXECUTE");
+		query_fail(s, rc, e.text);
+	else if (immediate && s->run.d.params_n != n)
+		query_refuse(s, 1210, "HY000", "Incorrect arguments to EXECUTE");
 	else
-		query_run(c);
+		query_run(s);
 }
 
-void named_deallocate(struct mysql_conn *c, const struct ast *x)
+void named_deallocate(struct mysql_session *s, const struct ast *x)
 {
-	struct mysql_prepared *p = find_or_refuse(c, x->text, "DEALLOCATE PREPARE");
+	struct mysql_prepared *p = find_or_refuse(s, x->text, "DEALLOCATE PREPARE");
 
 	if (!p)
 		return;
-	prepared_remove(&c->session, p->id);
-	query_succeed(c, 0, 0);
+	prepared_remove(s, p->id);
+	query_succeed(s, 0, 0);
 }

@@ -1,7 +1,7 @@
 #include "agent/mysql/session/plans.h"
 
+#include "agent/planner/context/param.h"
 #include "agent/planner/translate/fallback.h"
-#include "agent/mysql/wire/params.h"
 #include "common/mysql/zone_notes.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
-/* Prepared statements. Their text is kept and translated at each execution, since the result may
- * depend on the session. The store caches SQLite's prepared statements by their text. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/prepared.h"
 
-#include <stdio.h>
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,10 +20,15 @@ static void free_long_data(struct mysql_prepared *p)
 	p->long_bytes = 0;
 }
 
-static void free_one(struct mysql_prepared *p)
+void prepared_reset(struct mysql_session *s, struct mysql_prepared *p)
 {
-	cursor_close(p);
+	s->client->close_cursor(p);
 	free_long_data(p);
+}
+
+static void free_one(struct mysql_session *s, struct mysql_prepared *p)
+{
+	prepared_reset(s, p);
 	free(p->params);
 	free(p);
 }
@@ -33,7 +38,7 @@ void prepared_free_all(struct mysql_session *s)
 	while (s->prepared) {
 		struct mysql_prepared *p = s->prepared;
 		s->prepared = p->next;
-		free_one(p);
+		free_one(s, p);
 	}
 	s->prepared_n = 0;
 	s->prepared_bytes = 0;
@@ -49,7 +54,7 @@ static struct mysql_prepared **find(struct mysql_session *s, uint32_t id)
 }
 
 /* Those that are in use come first, since a driver's cache may have thousands of others. */
-static struct mysql_prepared *find_for_use(struct mysql_session *s, uint32_t id)
+struct mysql_prepared *prepared_find(struct mysql_session *s, uint32_t id)
 {
 	struct mysql_prepared **at = find(s, id), *p = *at;
 
@@ -70,72 +75,54 @@ void prepared_remove(struct mysql_session *s, uint32_t id)
 	*at = p->next;
 	s->prepared_n--;
 	s->prepared_bytes -= p->text_n;
-	free_one(p);
+	free_one(s, p);
 }
 
-/* Sends the statement's id, its parameters and its columns. */
-static void put_prepared(struct mysql_conn *c, const struct mysql_prepared *p,
-			 const struct rows *rows)
+void prepared_describe(struct mysql_session *s)
 {
-	struct packet_column param = {
-		.name = slice_str("?"), .type = TYPE_VAR_STRING, .charset = CHARSET_BINARY};
-	uint32_t columns_n = rows ? rows->columns_n : 0;
-
-	packet_begin(&c->packets);
-	wire_u8(&c->out, 0);
-	wire_u32(&c->out, p->id);
-	wire_u16(&c->out, (uint16_t)columns_n);
-	wire_u16(&c->out, (uint16_t)p->params_n);
-	wire_u8(&c->out, 0);
-	wire_u16(&c->out, 0);
-	packet_end(&c->packets);
-	for (uint32_t i = 0; i < p->params_n; i++)
-		packet_column(&c->packets, &param, false);
-	if (p->params_n)
-		packet_eof(&c->packets, conn_status(c, false), 0);
-	if (columns_n) {
-		rows_put_columns(rows, &c->packets, false);
-		packet_eof(&c->packets, conn_status(c, false), 0);
-	}
-}
-
-void prepared_describe(struct mysql_conn *c)
-{
-	const struct plan *d = &c->run.d;
+	const struct plan *d = &s->run.d;
 	bool may_read = d->kind == PLAN_READ || d->kind == PLAN_AUTO;
 
-	if (may_read && (!d->needs_database || c->session.database[0]))
-		submit_query(c, SQL_DESCRIBE);
+	if (may_read && (!d->needs_database || s->database[0]))
+		submit_query(s, SQL_DESCRIBE);
 	else
-		prepared_described(c, NULL);
+		prepared_described(s, NULL);
 }
 
-void prepared_described(struct mysql_conn *c, const struct rows *rows)
+void prepared_described(struct mysql_session *s, struct sql_result *rows)
 {
-	if (c->run.prepared->name[0])
-		query_succeed(c, 0, 0);
-	else
-		put_prepared(c, c->run.prepared, rows);
+	struct result result = {.kind = RESULT_PREPARED,
+				.rows = rows,
+				.answer = &s->run.answer,
+				.plan = &s->run.d,
+				.prepared = s->run.prepared,
+				.binary = true};
+	struct err e;
+	int rc;
+
+	if (s->run.prepared->name[0])
+		query_succeed(s, 0, 0);
+	else if ((rc = s->client->result(s, &result, &e)) < 0)
+		query_fail(s, rc, e.text);
 }
 
 /* The statement is freed, since the client never learns its id. */
-void prepared_failed(struct mysql_conn *c)
+void prepared_failed(struct mysql_session *s)
 {
-	struct mysql_prepared *p = c->run.prepared;
+	struct mysql_prepared *p = s->run.prepared;
 
-	c->run.prepared = NULL;
-	prepared_remove(&c->session, p->id);
+	s->run.prepared = NULL;
+	prepared_remove(s, p->id);
 }
 
-struct mysql_prepared *prepared_keep(struct mysql_conn *c, struct slice sql)
+struct mysql_prepared *prepared_keep(struct mysql_session *s, struct slice sql)
 {
-	struct mysql_session *s = &c->session;
 	bool fits = s->prepared_n < PREPARED_MAX &&
-		    s->prepared_bytes + sql.n <= server_conf(c->server)->request_bytes;
+		    s->prepared_bytes + sql.n <= s->shared->conf->request_bytes;
 	struct mysql_prepared *p = fits ? calloc(1, sizeof *p + sql.n + 1) : NULL;
 
 	if (!p) {
-		query_refuse(c, 1461, "42000",
+		query_refuse(s, 1461, "42000",
 			     "Can't create more than max_prepared_stmt_count statements (%d of a "
 			     "connection, or their text is too large)",
 			     PREPARED_MAX);
@@ -161,35 +148,29 @@ bool prepared_expect(struct mysql_prepared *p, uint32_t params_n)
 	return p->params != NULL;
 }
 
-void prepared_prepare(struct mysql_conn *c, struct slice sql)
+void prepared_prepare(struct mysql_session *s, struct slice sql)
 {
-	struct run *run = &c->run;
-	const char *encoding = c->session.charsets.client;
+	struct run *run = &s->run;
+	struct mysql_prepared *p = prepared_keep(s, sql);
 
-	if (encoding) {
-		buf_clear(&run->texts);
-		charset_read(encoding, sql, &run->texts);
-		sql = buf_slice(&run->texts);
-	}
-	struct mysql_prepared *p = prepared_keep(c, sql);
 	if (!p)
 		return;
 	run->purpose = FOR_PREPARED;
 	run->binary = true;
 	run->prepared = p;
-	prepared_go_on(c);
+	prepared_go_on(s);
 }
 
-void prepared_go_on(struct mysql_conn *c)
+void prepared_go_on(struct mysql_session *s)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct mysql_prepared *p = run->prepared;
 	struct err e;
 
 	run->at = lexer_of(slice_of(p->text, p->text_n), false);
-	int rc = query_translate(c, &e);
+	int rc = query_translate(s, &e);
 	if (rc == 2) {
-		query_read_catalog(c);
+		catalogs_read(s);
 		return;
 	}
 	struct token next = lexer_peek(&run->at);
@@ -205,115 +186,48 @@ void prepared_go_on(struct mysql_conn *c)
 	if (rc == 0)
 		rc = err_set(&e, ERR_INVALID, "#1065/42000 Query was empty");
 	if (rc < 0) {
-		query_fail(c, rc, e.text);
+		query_fail(s, rc, e.text);
 		return;
 	}
 	if (!prepared_expect(p, run->d.params_n)) {
-		query_fail(c, ERR_NOMEM, "Out of memory for parameters");
+		query_fail(s, ERR_NOMEM, "Out of memory for parameters");
 	} else {
-		prepared_describe(c);
+		prepared_describe(s);
 	}
 }
 
-static void unknown(struct mysql_conn *c, const char *to)
+void prepared_begin(struct mysql_session *s, struct mysql_prepared *p)
 {
-	char text[96];
-
-	snprintf(text, sizeof text, "Unknown prepared statement handler given to %s", to);
-	conn_error(c, 1243, "HY000", text);
-}
-
-void prepared_execute(struct mysql_conn *c, struct slice payload)
-{
-	struct run *run = &c->run;
-	struct rd r = rd_of(payload);
-	struct mysql_prepared *p = find_for_use(&c->session, rd_u32(&r));
-
-	run->cursor = rd_u8(&r) & 1; /* of no other kind than READ_ONLY */
-	rd_u32(&r);		     /* "iterations", always 1 */
-	if (!p) {
-		unknown(c, "mysqld_stmt_execute");
-		return;
-	}
-	cursor_close(p);
+	s->client->close_cursor(p);
 	if (p->executed)
 		free_long_data(p);
 	p->executed = true;
-	/* The values point into the packet, which ends with this call, but they may be needed again
-	 * if the request is sent on. So the packet is copied. */
-	buf_clear(&run->sql);
-	buf_append(&run->sql, r.p, rd_left(&r));
-	r = rd_of(buf_slice(&run->sql));
-	if (!buf_ok(&run->sql) || !params_decode(&r, p->params, p->params_n)) {
-		conn_error(c, 1210, "HY000", "Incorrect arguments to mysqld_stmt_execute");
-		return;
-	}
-	if (c->session.charsets.client) {
-		buf_clear(&run->texts);
-		charset_read_params(c->session.charsets.client, p->params, p->params_n,
-				    &run->texts);
-	}
-	run->binary = true;
-	run->prepared = p;
-	run->at = lexer_of(slice_of(p->text, p->text_n), false);
-	query_next(c);
 }
 
-/* This command has no answer: errors are reported when the statement is executed. */
-void prepared_long_data(struct mysql_conn *c, struct slice payload)
+void prepared_execute(struct mysql_session *s, struct mysql_prepared *p, bool cursor)
 {
-	struct rd r = rd_of(payload);
-	struct mysql_prepared *p = *find(&c->session, rd_u32(&r));
-	uint16_t at = rd_u16(&r);
+	s->run.cursor = cursor;
+	s->run.binary = true;
+	s->run.prepared = p;
+	query_start(s, slice_of(p->text, p->text_n));
+}
 
-	if (!p || !rd_ok(&r) || at >= p->params_n)
-		return;
+bool prepared_long_data(struct mysql_session *s, struct mysql_prepared *p, uint16_t at,
+			struct slice data)
+{
+	uint64_t most = s->shared->conf->request_bytes;
+
 	if (p->executed)
 		free_long_data(p);
 	p->executed = false;
-	uint64_t most = server_conf(c->server)->request_bytes;
 	if (!p->params[at].long_data) {
 		p->params[at].long_data = calloc(1, sizeof *p->params[at].long_data);
 		if (!p->params[at].long_data)
-			return;
+			return true;
 		buf_init(p->params[at].long_data, most);
 	}
-	p->long_bytes += rd_left(&r);
-	if (p->long_bytes > most)
-		conn_drop(c);
-	else
-		buf_append(p->params[at].long_data, r.p, rd_left(&r));
-}
-
-void prepared_reset(struct mysql_conn *c, struct slice payload)
-{
-	struct rd r = rd_of(payload);
-	struct mysql_prepared *p = *find(&c->session, rd_u32(&r));
-
-	if (!p) {
-		unknown(c, "mysqld_stmt_reset");
-		return;
-	}
-	cursor_close(p);
-	free_long_data(p);
-	conn_ok(c, 0, 0, false);
-}
-
-void prepared_close(struct mysql_conn *c, struct slice payload)
-{
-	struct rd r = rd_of(payload);
-
-	prepared_remove(&c->session, rd_u32(&r));
-}
-
-void prepared_fetch(struct mysql_conn *c, struct slice payload)
-{
-	struct rd r = rd_of(payload);
-	struct mysql_prepared *p = *find(&c->session, rd_u32(&r));
-	uint32_t n = rd_u32(&r);
-
-	if (p && rd_ok(&r))
-		cursor_fetch(c, p, n);
-	else
-		unknown(c, "mysqld_stmt_fetch");
+	p->long_bytes += data.n;
+	if (p->long_bytes <= most)
+		buf_append(p->params[at].long_data, data.p, data.n);
+	return p->long_bytes <= most;
 }

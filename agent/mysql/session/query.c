@@ -1,65 +1,43 @@
-/* Runs statements one after the other: translates and sends them. */
 #include "agent/mysql/session/query.h"
 
 #include "agent/mysql/session/access.h"
-#include "agent/mysql/session/catalogs.h"
-#include "agent/planner/error.h"
+#include "agent/mysql/session/counts.h"
 #include "agent/mysql/session/foreign.h"
-#include "agent/mysql/session/leftovers.h"
-#include "agent/mysql/session/plans.h"
+#include "agent/mysql/session/load.h"
+#include "agent/mysql/session/named.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/procedure.h"
+#include "agent/mysql/session/processes.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/time_limit.h"
+#include "agent/mysql/session/transaction.h"
+#include "agent/planner/error.h"
 #include "agent/planner/parse/parse.h"
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-/* All sessions share it, so it has the temporary tables of the one that has asked last. */
-static struct catalog *known_catalog(struct mysql_conn *c, const char *database)
+const char *query_database(const struct mysql_session *s)
 {
-	struct catalog *found =
-		catalogs_find(server_catalogs(c->server), server_service(c->server), database);
-	const struct temporary_database *own = temporaries_in(&c->session.temporaries, database);
+	const struct mysql_prepared *p = s->run.prepared;
 
-	if (found)
-		found->temporary = own ? own->tables : NULL;
-	return found;
+	return p && p->database[0] && !s->procedure ? p->database : s->database;
 }
 
-const struct catalog *query_catalog(void *ctx, const char *database)
+void query_choose_database(struct mysql_session *s)
 {
-	struct mysql_conn *c = ctx;
-	const struct temporary_database *own = temporaries_in(&c->session.temporaries, database);
-	const struct read_view *snapshot = read_views_for_plan(c, database);
-	struct catalog *found = snapshot	    ? snapshot->catalog
-				: own && own->stale ? NULL
-						    : known_catalog(c, database);
-
-	/* It may have been read for another user; this one's own request for it is refused. */
-	if (!found || !access_privileges(c, database))
-		return NULL;
-	c->run.d.schema = found->index;
-	return found;
-}
-
-const char *query_database(const struct mysql_conn *c)
-{
-	const struct mysql_prepared *p = c->run.prepared;
-
-	return p && p->database[0] && !c->routines ? p->database : c->session.database;
-}
-
-void query_choose_database(struct mysql_conn *c)
-{
-	struct run *run = &c->run;
-	const char *name = run->d.database[0] ? run->d.database : query_database(c);
+	struct run *run = &s->run;
+	const char *name = run->d.database[0] ? run->d.database : query_database(s);
 
 	/* What information_schema tells is asked for in any database. */
 	if (!name[0] || strcasecmp(name, "information_schema") == 0) {
 		bool elsewhere = run->d.kind == PLAN_READ && run->d.authorized &&
-				 !access_privileges(c, "main");
-		name = elsewhere ? access_database(c, 0) : NULL;
+				 !access_privileges(s, "main");
+		name = elsewhere ? access_database(s, 0) : NULL;
 		name = name ? name : "main";
 	}
 	size_t n = strnlen(name, sizeof run->database - 1);
@@ -67,70 +45,70 @@ void query_choose_database(struct mysql_conn *c)
 	run->database[n] = 0;
 }
 
-struct slice query_text(const struct mysql_conn *c)
+struct slice query_text(const struct mysql_session *s)
 {
-	const struct mysql_prepared *p = c->run.prepared;
+	const struct mysql_prepared *p = s->run.prepared;
 
 	/* A request for another purpose may come after the statement was closed. */
-	if (p && (c->run.purpose == FOR_QUERY || c->run.purpose == FOR_SET))
+	if (p && (s->run.purpose == FOR_QUERY || s->run.purpose == FOR_SET))
 		return slice_of(p->text, p->text_n);
-	return c->run.binary ? slice_str("") : buf_slice(&c->run.sql);
+	return s->run.binary ? slice_str("") : buf_slice(&s->run.sql);
 }
 
-int query_translate(struct mysql_conn *c, struct err *e)
+int query_translate(struct mysql_session *s, struct err *e)
 {
 	struct plan_session context = {
-		.database = query_database(c),
-		.user = c->session.user,
-		.account = c->account,
-		.admin = c->session.role == LINK_ROLE_ADMIN,
-		.cipher = c->secure ? secure_cipher(c->secure) : "",
-		.connection = c->id,
-		.last_id = c->session.last_id,
-		.changes = c->session.changes,
-		.found_rows = c->session.found_rows,
-		.variables = &c->session.variables,
-		.functions = local_feature_on(server_service(c->server), FEATURE_MYSQL_FUNCTIONS),
-		.counts_found = c->capabilities & CAN_FOUND_ROWS,
-		.reads_here = !c->session.in_transaction && c->session.variables.autocommit,
-		.answers = c->run.answers,
-		.answers_n = c->run.answers_n,
-		.describes = c->run.purpose == FOR_PREPARED,
-		.results = &c->run.results,
-		.frame = routine_frame(c->routines),
+		.database = query_database(s),
+		.user = s->user,
+		.account = s->account,
+		.admin = s->role == LINK_ROLE_ADMIN,
+		.cipher = s->cipher,
+		.connection = s->id,
+		.last_id = s->last_id,
+		.changes = s->changes,
+		.found_rows = s->found_rows,
+		.variables = &s->variables,
+		.functions = local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS),
+		.counts_found = s->counts_found,
+		.reads_here = !s->in_transaction && s->variables.autocommit,
+		.answers = s->run.answers,
+		.answers_n = s->run.answers_n,
+		.describes = s->run.purpose == FOR_PREPARED,
+		.results = &s->run.results,
+		.frame = procedure_frame(s->procedure),
 		.databases = access_database,
 		.privileges = access_privileges,
-		.ctx = c,
+		.ctx = s,
 	};
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 
-	if (run->prepared && run->purpose == FOR_QUERY && !c->routines) {
+	if (run->prepared && run->purpose == FOR_QUERY && !s->procedure) {
 		context.params = run->prepared->params;
 		context.params_n = run->prepared->params_n;
 	}
-	server_status(c->server, &context.status);
-	c->session.variables.warnings_n = c->session.warnings.n;
-	c->session.variables.errors_n = c->session.warnings.errors_n;
-	c->session.variables.connection = c->id;
-	c->session.variables.last_id = c->session.last_id;
-	c->session.variables.in_transaction = c->session.in_transaction;
-	c->session.variables.hostname = server_conf(c->server)->name;
+	shared_status(s->shared, &context.status);
+	s->variables.warnings_n = s->warnings.n;
+	s->variables.errors_n = s->warnings.errors_n;
+	s->variables.connection = s->id;
+	s->variables.last_id = s->last_id;
+	s->variables.in_transaction = s->in_transaction;
+	s->variables.hostname = s->shared->conf->name;
 	run->left = (size_t)(run->at.end - run->at.p);
 	struct plan_context planning = {.session = &context,
-					.catalog = query_catalog,
-					.temporaries = &c->session.temporaries,
-					.locked = &c->session.locked,
+					.catalog = catalogs_for_plan,
+					.temporaries = &s->temporaries,
+					.locked = &s->locked,
 					.seeks_duplicate = run->seeks_duplicate,
-					.ctx = c};
-	int rc = plans_next(server_plans(c->server), &run->d, &run->at, &planning, e);
+					.ctx = s};
+	int rc = plans_next(&s->shared->plans, &run->d, &run->at, &planning, e);
 	if (rc == 1)
-		query_choose_database(c);
+		query_choose_database(s);
 	return rc;
 }
 
-static bool has_text(const struct mysql_conn *c)
+static bool has_text(const struct mysql_session *s)
 {
-	struct lexer ahead = c->run.at;
+	struct lexer ahead = s->run.at;
 	struct token t;
 
 	do {
@@ -139,31 +117,31 @@ static bool has_text(const struct mysql_conn *c)
 	return t.kind != TOKEN_END;
 }
 
-bool query_has_more(const struct mysql_conn *c)
+bool query_has_more(const struct mysql_session *s)
 {
-	return c->routines || has_text(c);
+	return s->procedure || has_text(s);
 }
 
-void query_succeed(struct mysql_conn *c, uint64_t affected, uint64_t last_id)
+void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 {
-	if (c->load) {
-		load_stored(c, affected, last_id);
+	if (s->load) {
+		load_stored(s, affected, last_id);
 		return;
 	}
-	if (c->routines) {
-		routine_done(c, affected, last_id);
+	if (s->procedure) {
+		procedure_done(s, affected, last_id);
 		return;
 	}
-	c->run.again = query_has_more(c);
-	c->session.changes = (int64_t)affected;
-	conn_ok(c, affected, last_id, c->run.again);
+	s->run.again = query_has_more(s);
+	s->changes = (int64_t)affected;
+	s->client->ok(s, affected, last_id, s->run.again);
 }
 
 /* A client's syntax error is told as MySQL does. */
-static void place_error(const struct mysql_conn *c, struct mysql_error *error)
+static void place_error(const struct mysql_session *s, struct mysql_error *error)
 {
-	const struct run *run = &c->run;
-	const struct variables *v = &c->session.variables;
+	const struct run *run = &s->run;
+	const struct variables *v = &s->variables;
 	unsigned modes = 0;
 
 	if (run->purpose != FOR_QUERY && run->purpose != FOR_SET && run->purpose != FOR_PREPARED)
@@ -178,7 +156,7 @@ static void place_error(const struct mysql_conn *c, struct mysql_error *error)
 			  modes, error);
 }
 
-void query_refuse(struct mysql_conn *c, unsigned number, const char *state, const char *fmt, ...)
+void query_refuse(struct mysql_session *s, unsigned number, const char *state, const char *fmt, ...)
 {
 	char text[ERR_TEXT_MAX];
 	va_list ap;
@@ -186,13 +164,13 @@ void query_refuse(struct mysql_conn *c, unsigned number, const char *state, cons
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
-	c->run.again = false;
-	conn_error(c, number, state, text);
+	s->run.again = false;
+	session_error(s, number, state, text);
 }
 
-void query_fail(struct mysql_conn *c, int status, const char *text)
+void query_fail(struct mysql_session *s, int status, const char *text)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct mysql_error error;
 	struct slice statement = run->d.statements_n
 					 ? plan_statement(&run->d, run->d.assigned_n > 0)
@@ -200,7 +178,7 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 
 	mysql_error_of(status, slice_str(text), statement, run->database, &error);
 	if (error.number == 1062)
-		mysql_error_duplicate(&error, slice_str(text), known_catalog(c, run->database));
+		mysql_error_duplicate(&error, slice_str(text), catalogs_known(s, run->database));
 	if (run->d.defines)
 		mysql_error_define(&error);
 	if (status == ERR_NOT_FOUND && strstr(text, "system variable"))
@@ -209,259 +187,305 @@ void query_fail(struct mysql_conn *c, int status, const char *text)
 		snprintf(error.text, sizeof error.text, "Unknown database '%.*s'",
 			 (int)strcspn(text + 14, "'"), text + 14);
 	temporary_show(error.text);
-	temporaries_failed(c);
+	temporaries_failed(s);
 	if (status == ERR_LOCKED)
-		leftovers_suspect(server_leftovers(c->server), run->database);
+		leftovers_suspect(&s->shared->leftovers, run->database);
 	if (error.number == 1064)
-		place_error(c, &error);
+		place_error(s, &error);
 	if (error.number == 1452 && run->d.parents) {
 		error.number = 1451;
 		snprintf(error.text, sizeof error.text,
 			 "Cannot delete or update a parent row: a foreign key constraint fails");
 	}
 	if (error.number == 1451 || error.number == 1452 || error.number == 4025)
-		foreign_name(known_catalog(c, run->database), statement, &error);
+		foreign_name(catalogs_known(s, run->database), statement, &error);
 	run->again = false;
 	if (run->purpose == FOR_PREPARED && run->prepared)
-		prepared_failed(c);
-	if (status == ERR_TIMEOUT && atomic_load(&c->stop))
-		conn_error(c, 1317, "70100", "Query execution was interrupted");
-	else if (status == ERR_TIMEOUT && time_limit_reached(c, error.text))
-		time_limit_refuse(c);
+		prepared_failed(s);
+	if (status == ERR_TIMEOUT && atomic_load(&s->stop))
+		session_error(s, 1317, "70100", "Query execution was interrupted");
+	else if (status == ERR_TIMEOUT && time_limit_reached(s, error.text))
+		time_limit_refuse(s);
 	else
-		conn_error(c, error.number, error.state, error.text);
-}
-
-/* Adds a query of a per-user table to the request, so that the node creates the caller's table
- * before it reads the definitions (agent/request/own_tables.h). */
-static void add_first_use(struct plan *d, struct slice table)
-{
-	buf_printf(&d->sql, "SELECT 1 FROM ");
-	my_name_print(table, &d->sql);
-	buf_printf(&d->sql, " WHERE 0");
-	d->ends[d->statements_n++] = d->sql.len;
-}
-
-void query_read_catalog(struct mysql_conn *c)
-{
-	struct run *run = &c->run;
-	char first_use[256];
-
-	if (++run->tries > QUERY_TRIES_MAX) {
-		query_fail(c, ERR_CONFLICT, "the tables' definitions change all the time");
-		return;
-	}
-	run->waits = run->purpose;
-	run->waits_prepared = run->prepared;
-	run->purpose = FOR_CATALOG;
-	run->prepared = NULL;
-	snprintf(run->database, sizeof run->database, "%s", run->d.database);
-	snprintf(first_use, sizeof first_use, "%.*s", (int)run->d.first_use.n,
-		 run->d.first_use.n ? (const char *)run->d.first_use.p : "");
-	plan_clear(&run->d);
-	session_replace(c, CATALOG_SQL);
-	catalogs_ask(server_catalogs(c->server), server_service(c->server), run->database,
-		     &run->waits_namespace, &run->least);
-	run->waits_temporary = temporaries_ask(c);
-	run->plans_newest |= first_use[0] != 0; /* no snapshot has the table that this creates */
-	const struct read_view *snapshot = read_views_for_plan(c, run->database);
-	run->snapshot_client = snapshot ? snapshot->client : 0;
-	run->step = snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE;
-	if (first_use[0])
-		add_first_use(&run->d, slice_str(first_use));
-	submit_query(c, 0);
-	run->least = 0;
+		session_error(s, error.number, error.state, error.text);
 }
 
 /* --- statements --- */
 
-bool query_may_write(const struct mysql_conn *c)
+void query_replace(struct mysql_session *s, const char *sql)
 {
-	const struct run *run = &c->run;
+	struct plan *d = &s->run.d;
+
+	buf_clear(&d->sql);
+	buf_append(&d->sql, sql, strlen(sql));
+	d->ends[0] = d->sql.len;
+	d->statements_n = 1;
+	d->kind = PLAN_READ;
+	d->authorized = true;
+	d->schema = 0; /* it is not about the client's tables */
+}
+
+bool query_may_write(const struct mysql_session *s)
+{
+	const struct run *run = &s->run;
 
 	/* The service checks statements on users and databases. */
 	return run->d.kind == PLAN_DATABASE ||
-	       local_privileges(server_service(c->server), c->account, slice_str(run->database),
-				c->session.role) &
+	       local_privileges(s->shared->service, s->account, slice_str(run->database), s->role) &
 		       PRIVILEGES_WRITING;
 }
 
 /* In InnoDB, too, SERIALIZABLE makes every query of a transaction lock what it reads. */
-static bool is_serializable(const struct mysql_conn *c)
+static bool is_serializable(const struct mysql_session *s)
 {
 	struct value level;
 
-	return c->session.next_serializable ||
-	       (variables_get(&c->session.variables, slice_str("transaction_isolation"), &level) &&
+	return s->next_serializable ||
+	       (variables_get(&s->variables, slice_str("transaction_isolation"), &level) &&
 		level.type == VALUE_TEXT && slice_eq(level.s, slice_str("SERIALIZABLE")));
 }
 
 /* For a user who may only read, SELECT … FOR SHARE runs without the lock, which would block
  * writers, and FOR UPDATE is refused where it would lock. */
-static bool takes_locks(const struct mysql_conn *c)
+static bool takes_locks(const struct mysql_session *s)
 {
-	const struct run *run = &c->run;
+	const struct run *run = &s->run;
 
 	if (!run->d.locks)
-		return run->d.kind == PLAN_READ && is_serializable(c) && query_may_write(c);
-	return !(run->d.shares && !query_may_write(c));
+		return run->d.kind == PLAN_READ && is_serializable(s) && query_may_write(s);
+	return !(run->d.shares && !query_may_write(s));
 }
 
-void query_run_sql(struct mysql_conn *c)
+void query_run_sql(struct mysql_session *s)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct err e;
 	int rc;
 	bool writes = run->d.kind == PLAN_WRITE || run->d.kind == PLAN_DATABASE;
 
-	if (run->d.needs_database && !query_database(c)[0]) {
-		run->again = false;
-		conn_error(c, 1046, "3D000", "No database selected");
-	} else if (writes && !query_may_write(c)) {
-		query_fail(c, ERR_AUTH, "this user may only read");
-	} else if (read_lock_refuses(c) ||
-		   read_views_route(c, read_views_active(c) && takes_locks(c))) {
+	if (run->d.needs_database && !query_database(s)[0]) {
+		query_refuse(s, 1046, "3D000", "No database selected");
+	} else if (writes && !query_may_write(s)) {
+		query_fail(s, ERR_AUTH, "this user may only read");
+	} else if (read_lock_refuses(s) ||
+		   read_views_route(s, read_views_active(s) && takes_locks(s))) {
 		return;
-	} else if ((rc = transaction_step(c, &run->step, &e)) == ERR_REFUSED) {
-		run->again = false;
-		conn_error(c, 1792, "25006", e.text);
+	} else if ((rc = transaction_step(s, &run->step, &e)) == ERR_REFUSED) {
+		query_refuse(s, 1792, "25006", "%s", e.text);
 	} else if (rc < 0) {
-		query_fail(c, rc, e.text);
+		query_fail(s, rc, e.text);
 	} else {
 		bool checks = run->d.has_settings ? run->d.foreign_key_checks
-						  : c->session.variables.foreign_key_checks;
-		bool locks = run->step != SQL_STEP_NONE && takes_locks(c);
+						  : s->variables.foreign_key_checks;
+		bool locks = run->step != SQL_STEP_NONE && takes_locks(s);
 		if (run->d.kind == PLAN_DATABASE)
 			snprintf(run->database, sizeof run->database, "main");
-		submit_query(c, (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
-					(locks ? SQL_LOCK : transaction_flags(c)) |
+		submit_query(s, (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
+					(locks ? SQL_LOCK : transaction_flags(s)) |
 					(run->d.defines ? SQL_DEFINE : 0) |
-					counts_flags(&run->d, c->capabilities & CAN_FOUND_ROWS));
+					counts_flags(&run->d, s->counts_found));
 	}
 }
 
 /* A statement that uses no tables says something only if it fails. */
-static void begin_warnings(struct mysql_conn *c)
+static void begin_warnings(struct mysql_session *s)
 {
-	const struct plan *d = &c->run.d;
-	struct warnings *w = &c->session.warnings;
+	const struct plan *d = &s->run.d;
+	struct warnings *w = &s->warnings;
 	bool asks = d->kind == PLAN_READ || d->kind == PLAN_SET || d->kind == PLAN_WARNINGS ||
 		    d->kind == PLAN_SESSION;
 
 	/* LOAD DATA has several, and says everything at its end. */
-	if (!c->load && (d->names_tables || !asks))
+	if (!s->load && (d->names_tables || !asks))
 		warnings_clear(w);
 	for (const struct plan_note *n = d->notes; n; n = n->next)
 		warnings_add(w, n->warning ? WARNING_WARNING : WARNING_NOTE, n->number, n->text);
 }
 
-void query_run(struct mysql_conn *c)
+static uint64_t whole(const struct ast *x, uint64_t otherwise)
 {
-	struct run *run = &c->run;
+	char text[24];
+
+	if (!x || x->kind != AST_INTEGER || x->text.n >= sizeof text)
+		return otherwise;
+	snprintf(text, sizeof text, "%.*s", (int)x->text.n, (const char *)x->text.p);
+	return strtoull(text, NULL, 10);
+}
+
+/* `show` NULL: all of them. */
+static void show_warnings(struct mysql_session *s, const struct ast *show)
+{
+	const struct warnings *w = &s->warnings;
+	bool errors = show && show->word == W_ERRORS;
+	const struct ast *limit = show ? ast_find(show, AST_LIMIT) : NULL;
+	struct buf b;
+
+	buf_init(&b, 2 * WARNINGS_BYTES_MAX + 1024);
+	if (show && show->flags & AST_F_ALL)
+		buf_printf(&b, "SELECT %u AS `@@session.%s_count`", errors ? w->errors_n : w->n,
+			   errors ? "error" : "warning");
+	else
+		warnings_select(w, errors, whole(limit ? limit->first->next : NULL, 0),
+				whole(limit ? limit->first : NULL, UINT64_MAX), &b);
+	query_replace(s, buf_str(&b));
+	buf_done(&b);
+	submit_query(s, 0);
+}
+
+/* The statements that the planner leaves to the session as a syntax tree. */
+static void run_tree(struct mysql_session *s)
+{
+	const struct ast *x = s->run.d.tree;
+
+	switch (x->kind) {
+	case AST_PREPARE:
+		named_prepare(s, x);
+		break;
+	case AST_EXECUTE:
+		named_execute(s, x);
+		break;
+	case AST_DEALLOCATE:
+		named_deallocate(s, x);
+		break;
+	case AST_LOAD:
+		load_begin(s, x);
+		break;
+	case AST_SAVEPOINT:
+		transaction_savepoint(s, x);
+		break;
+	case AST_LOCK_TABLES:
+	case AST_UNLOCK:
+		locked_run(s, x);
+		break;
+	case AST_CALL:
+		if (call_of(x->text) == CALL_NONE)
+			procedure_call(s, x);
+		else
+			calls_begin(s, x);
+		break;
+	case AST_INVOKE:
+		procedure_call(s, x);
+		break;
+	case AST_BLOCK:
+		procedure_block(s, x);
+		break;
+	case AST_SHOW:
+		show_warnings(s, x);
+		break;
+	default:
+		query_refuse(s, 1235, "42000",
+			     "This version of drover doesn't yet support this statement");
+		break;
+	}
+}
+
+void query_run(struct mysql_session *s)
+{
+	struct run *run = &s->run;
 
 	run->step = SQL_STEP_NONE;
-	if (transaction_ends_first(c))
+	if (transaction_ends_first(s))
 		return;
-	begin_warnings(c);
+	begin_warnings(s);
 	switch (run->d.kind) {
 	case PLAN_READ:
 	case PLAN_WRITE:
 	case PLAN_AUTO:
 	case PLAN_DATABASE:
-		if (!temporaries_run(c))
-			query_run_sql(c);
+		if (!temporaries_run(s))
+			query_run_sql(s);
 		break;
 	case PLAN_NOTHING:
-		query_succeed(c, 0, 0);
+		query_succeed(s, 0, 0);
 		break;
 	case PLAN_USE: {
 		char database[SQL_NAMESPACE_MAX];
 		memcpy(database, run->d.database, sizeof database);
-		session_use(c, database);
+		session_use(s, database);
 		break;
 	}
 	case PLAN_SET:
 		run->purpose = FOR_SET;
-		query_run_sql(c);
+		query_run_sql(s);
 		break;
 	case PLAN_BEGIN:
-		transaction_begin(c);
+		transaction_begin(s);
 		if (run->d.consistent)
-			read_views_begin(c);
+			read_views_begin(s);
 		else
-			query_succeed(c, 0, 0);
+			query_succeed(s, 0, 0);
 		break;
 	case PLAN_COMMIT:
-		transaction_end(c, SQL_STEP_COMMIT);
+		transaction_end(s, SQL_STEP_COMMIT);
 		break;
 	case PLAN_ROLLBACK:
-		transaction_end(c, SQL_STEP_ROLLBACK);
+		transaction_end(s, SQL_STEP_ROLLBACK);
 		break;
 	case PLAN_SAVEPOINT:
-		if (c->session.in_transaction)
-			query_run_sql(c);
+		if (s->in_transaction)
+			query_run_sql(s);
 		else
-			query_succeed(c, 0, 0);
+			query_succeed(s, 0, 0);
 		break;
 	case PLAN_KILL:
-		session_kill(c);
+		processes_kill(s);
 		break;
 	case PLAN_WARNINGS:
-		session_warnings(c, NULL);
+		show_warnings(s, NULL);
 		break;
 	case PLAN_PROCESSES:
-		session_processes(c);
+		processes_list(s);
 		break;
 	case PLAN_SESSION:
-		session_run(c);
+		run_tree(s);
 		break;
 	}
 }
 
 /* An empty text is an error; a comment alone is not. */
-static void skip(struct mysql_conn *c)
+static void skip(struct mysql_session *s)
 {
-	struct slice text = buf_slice(&c->run.sql);
+	struct slice text = buf_slice(&s->run.sql);
 
 	while (text.n > 0 && strchr(" \t\r\n;", text.p[text.n - 1]))
 		text.n--;
 	if (text.n > 0)
-		query_succeed(c, 0, 0);
+		query_succeed(s, 0, 0);
 	else
-		conn_error(c, 1065, "42000", "Query was empty");
+		session_error(s, 1065, "42000", "Query was empty");
 }
 
-void query_step(struct mysql_conn *c)
+void query_step(struct mysql_session *s)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct err e;
 
 	run->purpose = FOR_QUERY;
-	c->session.warnings.old = !c->load;
-	if (!run->binary && !c->routines)
+	s->warnings.old = !s->load;
+	if (!run->binary && !s->procedure)
 		run->prepared = NULL;
-	int rc = query_translate(c, &e);
+	int rc = query_translate(s, &e);
 	if (rc < 0) {
-		query_fail(c, rc, e.text);
+		query_fail(s, rc, e.text);
 	} else if (rc == 2) {
-		query_read_catalog(c);
+		catalogs_read(s);
 	} else if (rc == 0) {
-		skip(c);
-	} else if (!c->session.multi_statements && has_text(c)) {
+		skip(s);
+	} else if (!s->multi_statements && has_text(s)) {
 		run->left = 0; /* the statement itself may be right */
-		query_fail(c, ERR_INVALID,
+		query_fail(s, ERR_INVALID,
 			   "You have an error in your SQL syntax: several statements in one text, "
 			   "which the client has not asked for");
 	} else {
-		query_run(c);
+		query_run(s);
 	}
 }
 
-void query_go_on(struct mysql_conn *c)
+void query_go_on(struct mysql_session *s)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 
-	while (run->again && !c->asked && !run->writing) {
+	while (run->again && s->state == SESSION_IDLE) {
 		run->again = false;
 		run->tries = 0;
 		run->seeks_duplicate = run->plans_newest = false;
@@ -471,15 +495,32 @@ void query_go_on(struct mysql_conn *c)
 		}
 		bool repeats = run->repeats;
 		run->repeats = false;
-		if (c->routines && !repeats)
-			routine_next(c);
+		if (s->procedure && !repeats)
+			procedure_next(s);
 		else
-			query_step(c);
+			query_step(s);
 	}
 }
 
-void query_next(struct mysql_conn *c)
+void query_start(struct mysql_session *s, struct slice text)
 {
-	c->run.again = true;
-	query_go_on(c);
+	s->run.at = lexer_of(text, false);
+	s->run.again = true;
+	query_go_on(s);
+}
+
+void query_list_fields(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	struct err e;
+
+	run->at = lexer_of(buf_slice(&run->sql), false);
+	run->purpose = FOR_FIELDS;
+	int rc = query_translate(s, &e);
+	if (rc < 0)
+		query_fail(s, rc, e.text);
+	else if (rc == 2)
+		catalogs_read(s);
+	else
+		submit_query(s, SQL_DESCRIBE);
 }

@@ -1,15 +1,114 @@
-/* What query.c, which runs a client's statements one after the other, and query_answer.c, which
- * deals with their answers, need of each other beside conn.h. Threads: as the connection's. */
+/* The life of a statement: it is planned, checked, and either completed in the session or turned
+ * into a request (submit.h). answer.h continues when the node has answered.
+ *
+ * Every statement ends with a result, query_succeed(), query_fail() or query_refuse(). None of them
+ * starts the next statement: they set run.again, and query_go_on() is the only loop.
+ *
+ * Threads: the one that owns the session; planning only on the server's.
+ */
 #ifndef DROVER_AGENT_MYSQL_SESSION_QUERY_H
 #define DROVER_AGENT_MYSQL_SESSION_QUERY_H
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/budget.h"
+#include "agent/mysql/session/calls.h"
+#include "agent/planner/routine/results.h"
+#include "agent/planner/plan.h"
+#include "agent/request/local_api.h"
 
 #define QUERY_TRIES_MAX 50 /* a statement may need the tables of many databases */
 
-/* Translates and runs the statement at run.at. */
-void query_step(struct mysql_conn *c);
-bool query_has_more(
-	const struct mysql_conn *c); /* is there another one in the text, or a routine's? */
+/* The purpose of the current request. */
+enum purpose {
+	FOR_QUERY,    /* a statement of COM_QUERY or COM_STMT_EXECUTE: its result is sent */
+	FOR_SET,      /* its row has the new values of variables */
+	FOR_USE,      /* checks whether the database exists */
+	FOR_CATALOG,  /* the tables' definitions, which the statement's planner waits for */
+	FOR_CALL,     /* an answer that the statement waits for: calls.h */
+	FOR_FIELDS,   /* COM_FIELD_LIST: only the columns */
+	FOR_PREPARED, /* COM_STMT_PREPARE: only the columns */
+	FOR_END,      /* a transaction's COMMIT or ROLLBACK */
+	FOR_DETOUR,   /* a request of the server's own: detour.h */
+	FOR_NOBODY,   /* the ROLLBACK for a client that has disconnected */
+};
+
+/* What follows the end of a transaction. */
+enum after {
+	AFTER_OK,	 /* an OK: the client asked for the end */
+	AFTER_STATEMENT, /* the current statement */
+	AFTER_COMMAND,	 /* the client's command again: session_rolls_back() */
+};
+
+/* The current command, statement and request. */
+struct run {
+	enum purpose purpose;
+	enum purpose waits; /* FOR_CATALOG: what it is for, and */
+	struct mysql_prepared *waits_prepared;
+	bool waits_temporary;	  /* for the session's own tables */
+	uint64_t waits_namespace; /* the database's id */
+	uint64_t least;		  /* the answer must include this entry */
+	unsigned tries;		  /* how often the statement has begun again */
+	bool plans_newest;	  /* not with the definitions of a snapshot (read_views.h) */
+	bool seeks_duplicate;	  /* it has failed once: plan.hides_duplicate */
+	struct buf sql;		  /* the command's text */
+	struct buf texts;	  /* the values of EXECUTE ... USING */
+	struct lexer at;	  /* after the current statement */
+	size_t left;   /* from the beginning of the current statement to the end of the text */
+	struct plan d; /* the current statement */
+	bool binary;
+	bool cursor; /* the client wants one for the result */
+	struct mysql_prepared *prepared;
+	char database[SQL_NAMESPACE_MAX]; /* the database that it runs in */
+
+	struct buf body;
+	struct local_request local;
+	bool sent_on; /* forwarded to the leader */
+	enum sql_step step;
+	uint64_t snapshot_client; /* the step is a snapshot's (read_views.h); 0: the session's */
+	struct client_identity identity;
+	enum after after; /* what follows the end of a transaction */
+	uint32_t flags, limit_ms, wait_ms;
+	struct held_answer answer;
+	int status; /* of the transport, not of SQL; its text is in `answer` */
+
+	bool again;   /* there is another statement to run */
+	bool repeats; /* it is the same one, which has got an answer: */
+	struct call call;
+	struct value answers[CALLS_MAX];
+	uint32_t answers_n;
+	struct results results;
+};
+
+/* Starts the statements of `text`, which must outlive them. */
+void query_start(struct mysql_session *s, struct slice text);
+/* Runs statements while run.again is set and the session has nothing to wait for. */
+void query_go_on(struct mysql_session *s);
+/* Plans and runs the statement at run.at. */
+void query_step(struct mysql_session *s);
+/* Plans it into run.d. 1: done; 0: there is no statement; 2: call catalogs_read() first. */
+int query_translate(struct mysql_session *s, struct err *e);
+/* Runs run.d. */
+void query_run(struct mysql_session *s);
+void query_run_sql(struct mysql_session *s); /* one that the store carries out */
+/* Requests the columns of the SELECT in run.sql. */
+void query_list_fields(struct mysql_session *s);
+/* Puts a SELECT of the server's own in the place of the client's statement. */
+void query_replace(struct mysql_session *s, const char *sql);
+
+/* Ends the statement with an OK, an ERR_* and its text, or one of MySQL's errors. */
+void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id);
+void query_fail(struct mysql_session *s, int status, const char *text);
+void query_refuse(struct mysql_session *s, unsigned number, const char *state, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* Does another statement follow, in the text or in a routine? */
+bool query_has_more(const struct mysql_session *s);
+/* The statement's default database; "": there is none. */
+const char *query_database(const struct mysql_session *s);
+/* Sets run.database, in which run.d runs. */
+void query_choose_database(struct mysql_session *s);
+/* What the client has sent, or prepared. */
+struct slice query_text(const struct mysql_session *s);
+/* May the user write in run.database? */
+bool query_may_write(const struct mysql_session *s);
 
 #endif

@@ -1,7 +1,8 @@
 #include "agent/mysql/session/read_lock.h"
 
 #include "agent/mysql/session/access.h"
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/session.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -35,13 +36,13 @@ static struct slice create_table(const struct mysql_session *s, char *sql)
 	return slice_str(sql);
 }
 
-void read_lock_leave(struct mysql_conn *c)
+void read_lock_leave(struct mysql_session *s)
 {
-	struct read_lock *l = &c->session.read_lock;
+	struct read_lock *l = &s->read_lock;
 	char sql[SQL_BYTES];
 
 	for (size_t at = 0; at < l->asked; at += strlen(database_at(l, at)) + 1)
-		temporaries_drop(c, database_at(l, at), create_table(&c->session, sql));
+		temporaries_drop(s, database_at(l, at), create_table(s, sql));
 	buf_clear(&l->databases);
 	l->asked = 0;
 }
@@ -57,9 +58,9 @@ static bool has_no_tables(const struct sql_answer *a)
 }
 
 /* Removes the database that was asked last from the list. */
-static void forget_last(struct mysql_conn *c)
+static void forget_last(struct mysql_session *s)
 {
-	struct read_lock *l = &c->session.read_lock;
+	struct read_lock *l = &s->read_lock;
 	size_t from = l->asked - 1;
 
 	while (from && l->databases.data[from - 1])
@@ -70,40 +71,40 @@ static void forget_last(struct mysql_conn *c)
 	l->asked = from;
 }
 
-static void lock_next(struct mysql_conn *c, const struct sql_answer *a)
+static void lock_next(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct read_lock *l = &c->session.read_lock;
+	struct read_lock *l = &s->read_lock;
 	char sql[SQL_BYTES];
 
 	if (a && a->status && !has_no_tables(a)) {
-		read_lock_leave(c);
-		detour_fail(c, a);
+		read_lock_leave(s);
+		answer_fail(s, a);
 		return;
 	}
 	if (a && a->status)
-		forget_last(c);
+		forget_last(s);
 	if (l->asked == l->databases.len) {
-		query_succeed(c, 0, 0);
+		query_succeed(s, 0, 0);
 		return;
 	}
 	const char *database = database_at(l, l->asked);
 	l->asked += strlen(database) + 1;
-	detour_ask(c, &(struct detour_request){.database = database,
-					       .sql = create_table(&c->session, sql),
+	detour_ask(s, &(struct detour_request){.database = database,
+					       .sql = create_table(s, sql),
 					       .locks = true,
 					       .then = lock_next});
 }
 
 /* false: the client has been told why not. */
-static bool list_databases(struct mysql_conn *c)
+static bool list_databases(struct mysql_session *s)
 {
-	struct read_lock *l = &c->session.read_lock;
+	struct read_lock *l = &s->read_lock;
 	const char *name;
 
-	for (size_t i = 0; (name = server_database(c->server, i)); i++) {
-		if (!(access_privileges(c, name) & PRIVILEGE_LOCK_TABLES)) {
+	for (size_t i = 0; (name = shared_database(s->shared, i)); i++) {
+		if (!(access_privileges(s, name) & PRIVILEGE_LOCK_TABLES)) {
 			query_refuse(
-				c, 1227, "42000",
+				s, 1227, "42000",
 				"Access denied; FLUSH TABLES WITH READ LOCK needs the privilege "
 				"LOCK TABLES in all databases. For a dump, use "
 				"--single-transaction");
@@ -113,55 +114,53 @@ static bool list_databases(struct mysql_conn *c)
 	}
 	if (l->databases.len && buf_ok(&l->databases))
 		return true;
-	query_fail(c, ERR_BUSY, "the databases cannot be listed; try again");
+	query_fail(s, ERR_BUSY, "the databases cannot be listed; try again");
 	return false;
 }
 
-void read_lock_run(struct mysql_conn *c)
+void read_lock_run(struct mysql_session *s)
 {
-	struct mysql_session *s = &c->session;
-
 	if (s->locked.database[0]) {
 		query_refuse(
-			c, 1192, "HY000",
+			s, 1192, "HY000",
 			"Can't execute the given command because you have active locked tables "
 			"or an active transaction");
-	} else if (!local_feature_on(server_service(c->server), FEATURE_READ_LOCK)) {
+	} else if (!local_feature_on(s->shared->service, FEATURE_READ_LOCK)) {
 		query_refuse(
-			c, 1235, "42000",
+			s, 1235, "42000",
 			"This version of drover doesn't yet support 'FLUSH TABLES WITH READ LOCK "
 			"while there are nodes of an older version': upgrade them");
 	} else if (s->read_lock.databases.len) {
-		query_succeed(c, 0, 0);
-	} else if (list_databases(c)) {
+		query_succeed(s, 0, 0);
+	} else if (list_databases(s)) {
 		s->read_lock.number = s->temporaries.made_n++;
-		lock_next(c, NULL);
+		lock_next(s, NULL);
 	} else {
-		read_lock_leave(c);
+		read_lock_leave(s);
 	}
 }
 
-bool read_lock_refuses(struct mysql_conn *c)
+bool read_lock_refuses(struct mysql_session *s)
 {
-	const struct read_lock *l = &c->session.read_lock;
-	const struct plan *d = &c->run.d;
+	const struct read_lock *l = &s->read_lock;
+	const struct plan *d = &s->run.d;
 	size_t at = 0;
 
 	if (!l->databases.len)
 		return false;
 	if (d->kind == PLAN_DATABASE ||
 	    (d->kind == PLAN_WRITE && d->temporary < TEMPORARY_CHANGED)) {
-		query_refuse(c, 1223, "HY000",
+		query_refuse(s, 1223, "HY000",
 			     "Can't execute the query because you have a conflicting read lock");
 		return true;
 	}
-	while (at < l->databases.len && strcasecmp(database_at(l, at), c->run.database) != 0)
+	while (at < l->databases.len && strcasecmp(database_at(l, at), s->run.database) != 0)
 		at += strlen(database_at(l, at)) + 1;
 	if (at < l->databases.len || !d->names_tables)
 		return false;
-	query_refuse(c, 1100, "HY000",
+	query_refuse(s, 1100, "HY000",
 		     "Database '%s' is not locked: it is a file system, or was created after FLUSH "
 		     "TABLES WITH READ LOCK",
-		     c->run.database);
+		     s->run.database);
 	return true;
 }

@@ -21,16 +21,16 @@ struct read_lock {
 	uint32_t number;      /* in the name of the hidden tables */
 };
 
-struct mysql_conn;
+struct mysql_session;
 
 void read_lock_init(struct read_lock *l);
 void read_lock_done(struct read_lock *l);
 
 /* Takes the lock and answers the client. */
-void read_lock_run(struct mysql_conn *c);
+void read_lock_run(struct mysql_session *s);
 /* Releases it soon, without waiting. */
-void read_lock_leave(struct mysql_conn *c);
+void read_lock_leave(struct mysql_session *s);
 /* true: the session's own lock forbids run.d, and the client has been told. */
-bool read_lock_refuses(struct mysql_conn *c);
+bool read_lock_refuses(struct mysql_session *s);
 
 #endif

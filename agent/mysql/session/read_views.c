@@ -1,6 +1,9 @@
 #include "agent/mysql/session/read_views.h"
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/access.h"
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/transaction.h"
 #include "common/clock.h"
 
 #include <sodium.h>
@@ -25,14 +28,14 @@ void read_views_done(struct read_views *all)
 	all->on = false;
 }
 
-bool read_views_active(const struct mysql_conn *c)
+bool read_views_active(const struct mysql_session *s)
 {
-	return c->session.read_views.on && c->session.in_transaction;
+	return s->read_views.on && s->in_transaction;
 }
 
-static struct read_view *find(const struct mysql_conn *c, const char *database)
+static struct read_view *find(const struct mysql_session *s, const char *database)
 {
-	struct read_view *p = c->session.read_views.first;
+	struct read_view *p = s->read_views.first;
 
 	while (p && strcasecmp(p->database, database) != 0)
 		p = p->next;
@@ -41,10 +44,10 @@ static struct read_view *find(const struct mysql_conn *c, const char *database)
 
 /* The client ids are the same in each transaction of a session, so that a leader remembers few, and
  * ends a snapshot that was left behind. NULL: no memory. */
-static struct read_view *add(struct mysql_conn *c, const char *database)
+static struct read_view *add(struct mysql_session *s, const char *database)
 {
-	struct read_view **end = &c->session.read_views.first, *p = calloc(1, sizeof *p);
-	uint64_t client = c->session.identity.client;
+	struct read_view **end = &s->read_views.first, *p = calloc(1, sizeof *p);
+	uint64_t client = s->identity.client;
 
 	if (!p)
 		return NULL;
@@ -55,10 +58,10 @@ static struct read_view *add(struct mysql_conn *c, const char *database)
 	return *end = p;
 }
 
-static void ask(struct mysql_conn *c, const struct read_view *p, enum sql_step step,
-		const char *sql, void (*then)(struct mysql_conn *c, const struct sql_answer *a))
+static void ask(struct mysql_session *s, const struct read_view *p, enum sql_step step,
+		const char *sql, void (*then)(struct mysql_session *s, const struct sql_answer *a))
 {
-	detour_ask(c, &(struct detour_request){.database = p->database,
+	detour_ask(s, &(struct detour_request){.database = p->database,
 					       .sql = slice_str(sql),
 					       .step = step,
 					       .client = p->client,
@@ -66,16 +69,16 @@ static void ask(struct mysql_conn *c, const struct read_view *p, enum sql_step s
 }
 
 /* Any query makes a transaction take its snapshot. */
-static void take(struct mysql_conn *c, struct read_view *p,
-		 void (*then)(struct mysql_conn *c, const struct sql_answer *a))
+static void take(struct mysql_session *s, struct read_view *p,
+		 void (*then)(struct mysql_session *s, const struct sql_answer *a))
 {
 	p->state = READ_VIEW_OPEN;
-	ask(c, p, SQL_STEP_FIRST, "SELECT 1", then);
+	ask(s, p, SQL_STEP_FIRST, "SELECT 1", then);
 }
 
-int read_views_stepped(struct mysql_conn *c, const struct sql_answer *a)
+int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct read_view *p = find(c, c->run.database);
+	struct read_view *p = find(s, s->run.database);
 	int status = a->status;
 
 	if (!p)
@@ -84,7 +87,7 @@ int read_views_stepped(struct mysql_conn *c, const struct sql_answer *a)
 	if (status == ERR_NOT_LEADER || status == ERR_UNKNOWN_OUTCOME || status == ERR_CLOSED ||
 	    status == ERR_UNREACHABLE)
 		status = ERR_CONFLICT;
-	if (status == ERR_CONFLICT || (status && c->run.step == SQL_STEP_FIRST)) {
+	if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST)) {
 		p->state = READ_VIEW_LOST;
 		snprintf(p->why, sizeof p->why, "%.*s", (int)a->message.n,
 			 a->message.n ? (const char *)a->message.p : "");
@@ -95,50 +98,43 @@ int read_views_stepped(struct mysql_conn *c, const struct sql_answer *a)
 /* --- the start and the end --- */
 
 /* Only a failure in the current database fails the statement: the others may never be read. */
-static void take_next(struct mysql_conn *c, const struct sql_answer *a)
+static void take_next(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct read_view *p = c->session.read_views.first;
+	struct read_view *p = s->read_views.first;
 
 	if (a && a->status && p->state == READ_VIEW_LOST &&
-	    strcasecmp(p->database, c->session.database) == 0) {
-		read_views_done(&c->session.read_views);
-		c->session.in_transaction = false;
-		detour_fail(c, a);
+	    strcasecmp(p->database, s->database) == 0) {
+		read_views_done(&s->read_views);
+		s->in_transaction = false;
+		answer_fail(s, a);
 		return;
 	}
 	while (p && p->state != READ_VIEW_WANTED)
 		p = p->next;
 	if (p)
-		take(c, p, take_next);
+		take(s, p, take_next);
 	else
-		query_succeed(c, 0, 0);
+		query_succeed(s, 0, 0);
 }
 
-static bool may_read(const struct mysql_conn *c, const char *database)
+void read_views_begin(struct mysql_session *s)
 {
-	return local_privileges(server_service(c->server), c->account, slice_str(database),
-				c->session.role) != 0;
-}
-
-void read_views_begin(struct mysql_conn *c)
-{
-	struct mysql_session *s = &c->session;
 	const char *name;
 	unsigned n = 0;
 	bool ok = true;
 
 	read_views_done(&s->read_views);
 	s->identity.transaction++;
-	if (server_has_database(c->server, s->database) && may_read(c, s->database)) {
-		ok = add(c, s->database) != NULL;
+	if (shared_has_database(s->shared, s->database) && access_privileges(s, s->database)) {
+		ok = add(s, s->database) != NULL;
 		n++;
 	}
-	for (size_t i = 0; ok && (name = server_database(c->server, i)); i++)
-		if (!find(c, name) && may_read(c, name) && ++n <= READ_VIEWS_AT_START_MAX)
-			ok = add(c, name) != NULL;
+	for (size_t i = 0; ok && (name = shared_database(s->shared, i)); i++)
+		if (!find(s, name) && access_privileges(s, name) && ++n <= READ_VIEWS_AT_START_MAX)
+			ok = add(s, name) != NULL;
 	if (!ok) {
 		s->in_transaction = false;
-		query_fail(c, ERR_NOMEM, "no memory for a snapshot");
+		query_fail(s, ERR_NOMEM, "no memory for a snapshot");
 		return;
 	}
 	if (n > READ_VIEWS_AT_START_MAX) {
@@ -150,19 +146,19 @@ void read_views_begin(struct mysql_conn *c)
 		warnings_add(&s->warnings, WARNING_WARNING, 138, slice_str(text));
 	}
 	s->read_views.on = true;
-	take_next(c, NULL);
+	take_next(s, NULL);
 }
 
 /* A snapshot that could not be ended expires. */
-static void released(struct mysql_conn *c, const struct sql_answer *a)
+static void released(struct mysql_session *s, const struct sql_answer *a)
 {
 	(void)a;
-	transaction_end(c, c->session.read_views.end);
+	transaction_end(s, s->read_views.end);
 }
 
-bool read_views_release(struct mysql_conn *c, enum sql_step step)
+bool read_views_release(struct mysql_session *s, enum sql_step step)
 {
-	struct read_views *all = &c->session.read_views;
+	struct read_views *all = &s->read_views;
 
 	all->on = false;
 	all->end = step;
@@ -170,7 +166,7 @@ bool read_views_release(struct mysql_conn *c, enum sql_step step)
 		drop_first(all);
 	if (!all->first)
 		return false;
-	ask(c, all->first, SQL_STEP_ROLLBACK, "", released);
+	ask(s, all->first, SQL_STEP_ROLLBACK, "", released);
 	drop_first(all);
 	return true;
 }
@@ -178,23 +174,23 @@ bool read_views_release(struct mysql_conn *c, enum sql_step step)
 /* --- statements --- */
 
 /* A failure has marked its snapshot as lost, which is reported if the statement needs it. */
-static void go_on(struct mysql_conn *c, const struct sql_answer *a)
+static void go_on(struct mysql_session *s, const struct sql_answer *a)
 {
 	(void)a;
-	query_run_sql(c);
+	query_run_sql(s);
 }
 
-static bool keeps_alive(struct mysql_conn *c)
+static bool keeps_alive(struct mysql_session *s)
 {
-	uint64_t after_ms = server_conf(c->server)->transaction_idle_ms / 4;
-	struct read_views *all = &c->session.read_views;
+	uint64_t after_ms = s->shared->conf->transaction_idle_ms / 4;
+	struct read_views *all = &s->read_views;
 
 	/* The time is fixed for a round, so that slow answers cannot prolong it without end. */
 	if (!all->round_ms)
 		all->round_ms = clock_mono_ms();
 	for (struct read_view *p = all->first; p; p = p->next) {
 		if (p->state == READ_VIEW_OPEN && p->used_ms + after_ms < all->round_ms) {
-			ask(c, p, SQL_STEP_NEXT, "SELECT 1", go_on);
+			ask(s, p, SQL_STEP_NEXT, "SELECT 1", go_on);
 			return true;
 		}
 	}
@@ -202,23 +198,21 @@ static bool keeps_alive(struct mysql_conn *c)
 	return false;
 }
 
-static void marked(struct mysql_conn *c, const struct sql_answer *a)
+static void marked(struct mysql_session *s, const struct sql_answer *a)
 {
 	if (a->status) {
-		detour_fail(c, a);
+		answer_fail(s, a);
 		return;
 	}
-	find(c, c->run.database)->has_savepoint = true;
-	query_run_sql(c);
+	find(s, s->run.database)->has_savepoint = true;
+	query_run_sql(s);
 }
 
 /* true: a request goes first. */
-static bool promote(struct mysql_conn *c, struct read_view *p)
+static bool promote(struct mysql_session *s, struct read_view *p)
 {
-	struct mysql_session *s = &c->session;
-
 	if (s->savepoints && !p->has_savepoint) {
-		ask(c, p, SQL_STEP_NEXT, "SAVEPOINT s0", marked);
+		ask(s, p, SQL_STEP_NEXT, "SAVEPOINT s0", marked);
 		return true;
 	}
 	p->state = READ_VIEW_PROMOTED;
@@ -228,38 +222,38 @@ static bool promote(struct mysql_conn *c, struct read_view *p)
 	return false;
 }
 
-bool read_views_route(struct mysql_conn *c, bool locks)
+bool read_views_route(struct mysql_session *s, bool locks)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct plan *d = &run->d;
 	char text[ERR_TEXT_MAX];
 
 	run->snapshot_client = 0;
-	if (!read_views_active(c) || (!d->names_tables && !d->schema) ||
+	if (!read_views_active(s) || (!d->names_tables && !d->schema) ||
 	    d->kind == PLAN_SAVEPOINT || d->kind == PLAN_DATABASE || transaction_defines(d) ||
-	    transaction_forbids(c))
+	    transaction_forbids(s))
 		return false;
-	if (keeps_alive(c))
+	if (keeps_alive(s))
 		return true;
-	struct read_view *p = find(c, run->database);
+	struct read_view *p = find(s, run->database);
 	if (!p) {
-		if ((p = add(c, run->database)))
-			take(c, p, go_on);
+		if ((p = add(s, run->database)))
+			take(s, p, go_on);
 		else
-			query_fail(c, ERR_NOMEM, "no memory for a snapshot");
+			query_fail(s, ERR_NOMEM, "no memory for a snapshot");
 		return true;
 	}
 	if (p->state == READ_VIEW_LOST) {
 		snprintf(text, sizeof text,
 			 "the snapshot of database %s is lost; roll back and start again (%s)",
 			 p->database, p->why);
-		query_fail(c, ERR_CONFLICT, text);
+		query_fail(s, ERR_CONFLICT, text);
 		return true;
 	}
 	if (p->state == READ_VIEW_PROMOTED)
 		return false;
 	if ((d->kind != PLAN_READ && d->kind != PLAN_SET) || locks || d->temporary)
-		return !c->session.open && promote(c, p);
+		return !s->open && promote(s, p);
 	run->snapshot_client = p->client;
 	if (d->schema == READ_VIEWS_SCHEMA)
 		d->schema = 0;
@@ -268,12 +262,11 @@ bool read_views_route(struct mysql_conn *c, bool locks)
 
 /* --- table definitions --- */
 
-struct read_view *read_views_for_plan(const struct mysql_conn *c, const char *database)
+struct read_view *read_views_for_plan(const struct mysql_session *s, const char *database)
 {
-	if (!read_views_active(c) || c->run.plans_newest ||
-	    temporaries_any(&c->session.temporaries))
+	if (!read_views_active(s) || s->run.plans_newest || temporaries_any(&s->temporaries))
 		return NULL;
-	struct read_view *p = find(c, database);
+	struct read_view *p = find(s, database);
 	return p && p->state == READ_VIEW_OPEN ? p : NULL;
 }
 

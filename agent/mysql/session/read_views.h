@@ -51,24 +51,24 @@ struct read_views {
 	enum sql_step end; /* the step that follows read_views_release() */
 };
 
-struct mysql_conn;
+struct mysql_session;
 
 void read_views_done(struct read_views *all);
 /* Is the session in such a transaction? */
-bool read_views_active(const struct mysql_conn *c);
+bool read_views_active(const struct mysql_session *s);
 
 /* Takes the snapshots and answers the client. */
-void read_views_begin(struct mysql_conn *c);
+void read_views_begin(struct mysql_session *s);
 /* Call before run.d is sent; `locks`: it is a locking read. Sets run.snapshot_client if it reads a
  * snapshot. true: the statement has failed, or query_run_sql() will be called again. */
-bool read_views_route(struct mysql_conn *c, bool locks);
+bool read_views_route(struct mysql_session *s, bool locks);
 /* Takes the answer to a request with run.snapshot_client; returns the status for the client. */
-int read_views_stepped(struct mysql_conn *c, const struct sql_answer *a);
-/* Ends one snapshot, and then calls transaction_end(c, step). false: none is left. */
-bool read_views_release(struct mysql_conn *c, enum sql_step step);
+int read_views_stepped(struct mysql_session *s, const struct sql_answer *a);
+/* Ends one snapshot, and then calls transaction_end(s, step). false: none is left. */
+bool read_views_release(struct mysql_session *s, enum sql_step step);
 
 /* The snapshot with whose definitions the current statement is planned; NULL: with the newest. */
-struct read_view *read_views_for_plan(const struct mysql_conn *c, const char *database);
+struct read_view *read_views_for_plan(const struct mysql_session *s, const char *database);
 void read_views_take_catalog(struct read_view *p, struct catalog *take_catalog);
 
 #endif

@@ -1,226 +1,240 @@
-/* Statements that concern the session itself, or the server's other sessions. */
-#include "agent/mysql/wire/conn.h"
-#include "common/clock.h"
+#include "agent/mysql/session/session.h"
 
-#include <inttypes.h>
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/load.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/procedure.h"
+#include "agent/mysql/session/submit.h"
+#include "agent/mysql/session/transaction.h"
+
+#include <sodium.h>
+#include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-void session_replace(struct mysql_conn *c, const char *sql)
+/* What belongs to one login. */
+static void login_init(struct mysql_session *s)
 {
-	struct plan *d = &c->run.d;
-
-	buf_clear(&d->sql);
-	buf_append(&d->sql, sql, strlen(sql));
-	d->ends[0] = d->sql.len;
-	d->statements_n = 1;
-	d->kind = PLAN_READ;
-	d->authorized = true;
-	d->schema = 0; /* it is not about the client's tables */
+	variables_init(&s->variables);
+	warnings_init(&s->warnings);
+	locked_init(&s->locked);
+	read_lock_init(&s->read_lock);
+	randombytes_buf(&s->identity.client, sizeof s->identity.client);
+	s->identity.client |= 1; /* never 0, which means no client */
 }
 
-static void put_quoted(struct buf *b, const char *text)
+static void login_done(struct mysql_session *s)
 {
-	buf_append(b, "'", 1);
-	for (; *text; text++)
-		buf_append(b, *text == '\'' ? "''" : text, *text == '\'' ? 2 : 1);
-	buf_append(b, "'", 1);
+	advisory_leave(&s->shared->advisory, s);
+	temporaries_leave(s);
+	variables_done(&s->variables);
+	warnings_done(&s->warnings);
+	prepared_free_all(s);
+	transaction_free_savepoints(s);
+	locked_done(&s->locked);
+	read_lock_done(&s->read_lock);
+	read_views_done(&s->read_views);
+	detour_done(&s->detour);
+	caller_free(s->caller);
 }
 
-struct value session_variable(const struct mysql_session *s, struct slice name)
+void session_init(struct mysql_session *s, struct shared *shared, const char *host)
 {
-	char text[VARIABLE_NAME_MAX + 1];
-	struct value value;
-	int n = snprintf(text, sizeof text, "@%.*s", (int)name.n, (const char *)name.p);
-
-	if (n >= (int)sizeof text || !variables_get(&s->variables, slice_str(text), &value))
-		return value_null();
-	return value;
+	s->shared = shared;
+	s->client = shared->client;
+	s->id = ++shared->last_id;
+	s->cipher = "";
+	snprintf(s->host, sizeof s->host, "%s", host);
+	s->next = shared->first;
+	if (s->next)
+		s->next->previous = s;
+	shared->first = s;
+	if (++shared->sessions_n > shared->sessions_most)
+		shared->sessions_most = shared->sessions_n;
+	login_init(s);
+	temporaries_init(&s->temporaries, shared->advisory.process, s->id);
+	plan_init(&s->run.d);
+	s->run.at = lexer_of(slice_str(""), false);
+	buf_init(&s->run.sql, shared->conf->request_bytes);
+	buf_init(&s->run.texts, 4 * shared->conf->request_bytes);
+	buf_init(&s->run.body, SQL_REQUEST_BYTES_MAX + SUBMIT_SPARE_BYTES);
+	buf_init(&s->run.answer.bytes, SQL_ANSWER_BYTES_MAX + SUBMIT_SPARE_BYTES);
 }
 
-static uint64_t whole(const struct ast *x, uint64_t otherwise)
+bool session_abandon(struct mysql_session *s)
 {
-	char text[24];
-
-	if (!x || x->kind != AST_INTEGER || x->text.n >= sizeof text)
-		return otherwise;
-	snprintf(text, sizeof text, "%.*s", (int)x->text.n, (const char *)x->text.p);
-	return strtoull(text, NULL, 10);
+	if (!s->open && !s->tried && !s->read_views.first)
+		return false;
+	atomic_store(&s->stop, false); /* it was about the client's statements */
+	if (read_views_release(s, SQL_STEP_ROLLBACK)) {
+		s->run.purpose = FOR_NOBODY;
+		return session_is_busy(s);
+	}
+	if (!s->open && !s->tried)
+		return false;
+	transaction_end(s, SQL_STEP_ROLLBACK);
+	s->run.purpose = FOR_NOBODY;
+	s->open = s->tried = false;
+	return session_is_busy(s);
 }
 
-void session_warnings(struct mysql_conn *c, const struct ast *show)
+void session_done(struct mysql_session *s)
 {
-	const struct warnings *w = &c->session.warnings;
-	bool errors = show && show->word == W_ERRORS;
-	const struct ast *limit = show ? ast_find(show, AST_LIMIT) : NULL;
-	struct buf b;
+	*(s->previous ? &s->previous->next : &s->shared->first) = s->next;
+	if (s->next)
+		s->next->previous = s->previous;
+	s->shared->sessions_n--;
+	load_free(s->load);
+	procedure_free(s);
+	ast_release(&s->run.results.memory);
+	login_done(s);
+	session_rest(s, 0);
+	plan_done(&s->run.d);
+}
 
-	buf_init(&b, 2 * WARNINGS_BYTES_MAX + 1024);
-	if (show && show->flags & AST_F_ALL)
-		buf_printf(&b, "SELECT %u AS `@@session.%s_count`", errors ? w->errors_n : w->n,
-			   errors ? "error" : "warning");
+void session_rest(struct mysql_session *s, size_t keep_bytes)
+{
+	struct run *run = &s->run;
+
+	budget_clear(&run->answer);
+	buf_trim(&run->answer.bytes, keep_bytes);
+	buf_trim(&run->body, keep_bytes);
+	buf_trim(&run->sql, keep_bytes);
+	buf_trim(&run->texts, keep_bytes);
+	run->at = lexer_of(slice_str(""), false);
+	buf_trim(&run->d.sql, keep_bytes);
+	buf_trim(&run->d.names, keep_bytes);
+}
+
+/* --- commands --- */
+
+void session_new_command(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+
+	run->at = lexer_of(slice_str(""), false);
+	run->purpose = FOR_QUERY;
+	run->step = SQL_STEP_NONE;
+	run->after = AFTER_OK; /* what should have followed a COMMIT that was not even sent */
+	run->tries = 0;
+	run->seeks_duplicate = run->cursor = run->binary = false;
+	run->prepared = NULL;
+	atomic_store(&s->stop, false);
+}
+
+void session_query(struct mysql_session *s, struct slice sql)
+{
+	buf_clear(&s->run.sql);
+	buf_append(&s->run.sql, sql.p, sql.n);
+	if (buf_ok(&s->run.sql))
+		query_start(s, buf_slice(&s->run.sql));
 	else
-		warnings_select(w, errors, whole(limit ? limit->first->next : NULL, 0),
-				whole(limit ? limit->first : NULL, UINT64_MAX), &b);
-	session_replace(c, buf_str(&b));
-	buf_done(&b);
-	submit_query(c, 0);
-}
-
-/* Others' connections are for admins only to see and to end, as in MySQL. */
-static bool concerns(const struct mysql_conn *c, const struct mysql_conn *other)
-{
-	const char *user = c->session.user, *theirs = other->session.user;
-	size_t n = strcspn(user, "@");
-
-	return c->session.role == LINK_ROLE_ADMIN ||
-	       (n == strcspn(theirs, "@") && memcmp(user, theirs, n) == 0);
-}
-
-/* From the node's list of sessions, since another thread may have the connection. */
-static void put_info(struct buf *b, struct session *listed, bool full)
-{
-	char text[SESSION_STATEMENT_MAX + 1];
-
-	session_statement(listed, text);
-	buf_printf(b, "nullif(substr(");
-	put_quoted(b, text);
-	buf_printf(b, ",1,%d),''))", full ? SESSION_STATEMENT_MAX : 100);
-}
-
-void session_processes(struct mysql_conn *c)
-{
-	uint64_t now_ms = clock_mono_ms();
-	const char *between = "";
-	struct buf b;
-
-	session_begin(c->listed, query_text(c));
-	buf_init(&b, SQL_REQUEST_BYTES_MAX);
-	buf_printf(&b,
-		   "SELECT column1 AS Id, column2 AS User, column3 AS Host, column4 AS db, "
-		   "column5 AS Command, column6 AS Time, column7 AS State, column8 AS Info FROM "
-		   "(VALUES ");
-	for (const struct mysql_conn *at = server_connections(c->server); at; at = at->next) {
-		char name[USER_MAX + 64];
-		bool runs = at == c || atomic_load(&at->away) || at->asked;
-		if ((!runs && at->lost) || !concerns(c, at))
-			continue;
-		snprintf(name, sizeof name, "%s", at->session.user);
-		name[strcspn(name, "@")] = 0;
-		buf_printf(&b, "%s(%u,", between, at->id);
-		put_quoted(&b, name);
-		buf_append(&b, ",", 1);
-		put_quoted(&b, at->host);
-		buf_append(&b, ",", 1);
-		if (at->session.database[0])
-			put_quoted(&b, at->session.database);
-		else
-			buf_printf(&b, "NULL");
-		buf_printf(&b, ",'%s',%" PRIu64 ",'',", runs ? "Query" : "Sleep",
-			   conn_waited_ms(at, now_ms) / 1000);
-		put_info(&b, runs ? at->listed : NULL, c->run.d.full);
-		between = ",";
-	}
-	buf_printf(&b, ")");
-	session_replace(c, buf_str(&b));
-	buf_done(&b);
-	submit_query(c, 0);
-}
-
-void session_kill(struct mysql_conn *c)
-{
-	for (struct mysql_conn *at = server_connections(c->server); at; at = at->next) {
-		if (at->id != c->run.d.id)
-			continue;
-		if (at == c && c->run.d.only_query) {
-			query_refuse(c, 1317, "70100", "Query execution was interrupted");
-			return;
-		}
-		if (at == c) {
-			c->closing = true;
-			query_refuse(c, 1927, "70100", "Connection was killed");
-			return;
-		}
-		if (!concerns(c, at)) {
-			query_refuse(c, 1095, "HY000", "You are not owner of thread %u", at->id);
-			return;
-		}
-		if (c->run.d.only_query) {
-			atomic_store(&at->stop, at->asked || at->routines);
-			query_give_up(at);
-		} else {
-			server_kill(at);
-		}
-		query_succeed(c, 0, 0);
-		return;
-	}
-	query_refuse(c, 1094, "HY000", "Unknown thread id: %llu", (unsigned long long)c->run.d.id);
+		session_error(s, 1037, "HY001", "Out of memory for the statement");
 }
 
 /* This node may not know a database yet that was just created on another, so a query in it finds
  * out. */
-void session_use(struct mysql_conn *c, const char *database)
+void session_use(struct mysql_session *s, const char *database)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 
-	if (server_has_database(c->server, database) ||
+	if (shared_has_database(s->shared, database) ||
 	    strcasecmp(database, "information_schema") == 0) {
-		snprintf(c->session.database, sizeof c->session.database, "%s", database);
-		track_database(&c->session.track);
-		query_succeed(c, 0, 0);
+		snprintf(s->database, sizeof s->database, "%s", database);
+		s->track.any = s->track.database = true;
+		query_succeed(s, 0, 0);
 		return;
 	}
 	snprintf(run->database, sizeof run->database, "%s", database);
 	run->purpose = FOR_USE;
 	run->prepared = NULL;
-	session_replace(c, "SELECT 1");
-	submit_query(c, 0);
+	query_replace(s, "SELECT 1");
+	submit_query(s, 0);
 }
 
-void session_run(struct mysql_conn *c)
+void session_list_fields(struct mysql_session *s, struct slice table)
 {
-	const struct ast *x = c->run.d.tree;
+	buf_clear(&s->run.sql);
+	buf_put_text(&s->run.sql, "SELECT * FROM ");
+	my_name_print(table, &s->run.sql);
+	query_list_fields(s);
+}
 
-	switch (x->kind) {
-	case AST_PREPARE:
-		named_prepare(c, x);
-		break;
-	case AST_EXECUTE:
-		named_execute(c, x);
-		break;
-	case AST_DEALLOCATE:
-		named_deallocate(c, x);
-		break;
-	case AST_LOAD:
-		load_begin(c, x);
-		break;
-	case AST_SAVEPOINT:
-		savepoint_run(c, x);
-		break;
-	case AST_LOCK_TABLES:
-	case AST_UNLOCK:
-		locked_run(c, x);
-		break;
-	case AST_CALL:
-		if (call_of(x->text) == CALL_NONE)
-			routine_function(c, x);
-		else
-			calls_begin(c, x);
-		break;
-	case AST_INVOKE:
-		routine_call(c, x);
-		break;
-	case AST_BLOCK:
-		routine_block(c, x);
-		break;
-	case AST_SHOW:
-		session_warnings(c, x);
-		break;
-	default:
-		query_refuse(c, 1235, "42000",
-			     "This version of drover doesn't yet support this statement");
-		break;
-	}
+bool session_rolls_back(struct mysql_session *s)
+{
+	if (!s->open && !s->read_views.first)
+		return false;
+	s->run.after = AFTER_COMMAND;
+	transaction_end(s, SQL_STEP_ROLLBACK);
+	return true;
+}
+
+void session_reset(struct mysql_session *s)
+{
+	s->in_transaction = s->next_read_only = s->next_serializable = s->next_committed = false;
+	variables_done(&s->variables);
+	variables_init(&s->variables);
+	prepared_free_all(s);
+	advisory_leave(&s->shared->advisory, s);
+	temporaries_leave(s);
+	s->last_id = 0;
+	s->changes = s->found_rows = 0;
+}
+
+void session_change_user(struct mysql_session *s)
+{
+	size_t kept = offsetof(struct mysql_session, user);
+
+	login_done(s);
+	memset((char *)s + kept, 0, sizeof *s - kept);
+	login_init(s);
+}
+
+void session_error(struct mysql_session *s, unsigned number, const char *state, const char *text)
+{
+	s->changes = -1;
+	if (procedure_failed(s, number, state, text))
+		return;
+	warnings_add(&s->warnings, WARNING_ERROR, number, slice_str(text));
+	snprintf(s->warnings.error_state, sizeof s->warnings.error_state, "%s", state);
+	if (!load_refused(s, number, state, text))
+		s->client->error(s, number, state, text);
+}
+
+/* --- waiting --- */
+
+void session_submit(struct mysql_session *s, rpc_done *done, void *ctx)
+{
+	s->state = SESSION_WAITS;
+	s->run.local.done = done;
+	s->run.local.ctx = ctx;
+	local_sql(s->shared->service, &s->run.local);
+}
+
+bool session_answered(struct mysql_session *s, int status, struct slice body)
+{
+	submit_keep_answer(s, status, body);
+	return answer_take_here(s);
+}
+
+void session_resume(struct mysql_session *s)
+{
+	enum session_state was = s->state;
+
+	s->state = SESSION_IDLE;
+	if (was == SESSION_SENDS)
+		budget_clear(&s->run.answer);
+	else if (was == SESSION_SLEEPS)
+		calls_wake(s);
+	else if (!s->lost || s->run.purpose == FOR_NOBODY)
+		answer_take(s);
+	if (!s->lost)
+		query_go_on(s);
+}
+
+void session_give_up(struct mysql_session *s)
+{
+	if (s->state == SESSION_WAITS && s->run.sent_on)
+		caller_give_up(s->caller);
 }

@@ -1,84 +1,65 @@
-/* Sends statements to the node, or on to the leader, and receives their answers. */
+#include "agent/mysql/session/submit.h"
+
 #include "agent/mysql/session/access.h"
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
 #include "agent/mysql/session/time_limit.h"
+#include "agent/request/sessions.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define SMALL_BYTES 4096
 
-void query_release(struct mysql_conn *c)
-{
-	struct run *run = &c->run;
-
-	server_release(c->server, run->held_bytes);
-	run->held_bytes = 0;
-	rows_done(&run->rows);
-	buf_clear(&run->answer);
-}
-
 /* Small answers are always kept. Most answers to writes are small, and a write that was executed
  * must not be reported as an error that invites a retry. */
-static void keep(struct mysql_conn *c, int status, struct slice body)
+void submit_keep_answer(struct mysql_session *s, int status, struct slice body)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	bool done = status == 0 && run->identity.sequence != 0;
 
-	if (body.n > SMALL_BYTES && !server_hold(c->server, body.n)) {
+	if (body.n > SMALL_BYTES && !budget_reserve(body.n)) {
 		status = done ? ERR_UNKNOWN_OUTCOME : ERR_BUSY;
 		body = slice_str(done ? "it was executed, but too many answers wait for their "
 					"clients to keep this one"
 				      : "too many answers wait for their clients; try again");
 	} else if (body.n > SMALL_BYTES) {
-		run->held_bytes = body.n;
+		run->answer.reserved_bytes = body.n;
 	}
-	buf_append(&run->answer, body.p, body.n);
-	run->status = status		     ? status
-		      : buf_ok(&run->answer) ? 0
-		      : done		     ? ERR_UNKNOWN_OUTCOME
-					     : ERR_NOMEM;
+	buf_append(&run->answer.bytes, body.p, body.n);
+	run->status = status			   ? status
+		      : buf_ok(&run->answer.bytes) ? 0
+		      : done			   ? ERR_UNKNOWN_OUTCOME
+						   : ERR_NOMEM;
 }
 
-static void on_answer(void *ctx, int status, struct slice body)
+static void on_leader_answer(void *session, const struct sql_answer *answer)
 {
-	struct mysql_conn *c = ctx;
-
-	keep(c, status, body);
-	if (query_answer_here(c))
-		server_write(c);
-	else
-		server_answered(c);
-}
-
-static void on_leader_answer(void *ctx, const struct sql_answer *answer)
-{
+	struct mysql_session *s = session;
 	struct buf b;
 
 	if (answer->status == 0)
-		local_saw(server_service(((struct mysql_conn *)ctx)->server), answer->group,
-			  answer->index);
-	buf_init(&b, SQL_ANSWER_BYTES_MAX + PORTION_BYTES);
+		local_saw(s->shared->service, answer->group, answer->index);
+	buf_init(&b, SQL_ANSWER_BYTES_MAX + SUBMIT_SPARE_BYTES);
 	sql_answer_encode(&b, answer);
 	if (buf_ok(&b))
-		keep(ctx, 0, buf_slice(&b));
+		submit_keep_answer(s, 0, buf_slice(&b));
 	else
-		keep(ctx, ERR_NOMEM, slice_str("no memory for the answer"));
+		submit_keep_answer(s, ERR_NOMEM, slice_str("no memory for the answer"));
 	buf_done(&b);
-	server_answered(ctx);
+	s->client->answered(s);
 }
 
-static enum sql_mode mode_of(const struct mysql_conn *c)
+static enum sql_mode mode_of(const struct mysql_session *s)
 {
-	enum plan_kind kind = c->run.d.kind;
+	enum plan_kind kind = s->run.d.kind;
 
 	/* What is only described must not be carried out. */
-	if (c->run.purpose == FOR_PREPARED || !query_may_write(c))
+	if (s->run.purpose == FOR_PREPARED || !query_may_write(s))
 		return SQL_READ;
 	/* The transaction's snapshot may be older than the table. */
-	if (c->run.d.temporary && c->run.step != SQL_STEP_NONE &&
-	    c->session.temporaries.made_in == c->session.identity.transaction)
+	if (s->run.d.temporary && s->run.step != SQL_STEP_NONE &&
+	    s->temporaries.made_in == s->identity.transaction)
 		return SQL_WRITE;
 	return kind == PLAN_WRITE || kind == PLAN_DATABASE ? SQL_WRITE : SQL_AUTO;
 }
@@ -113,10 +94,10 @@ static unsigned statements_of(const struct run *run)
 
 /* A write or a COMMIT gets a sequence number, so that it is executed once even if it is sent
  * twice. */
-static void identify(struct mysql_conn *c)
+static void identify(struct mysql_session *s)
 {
-	struct run *run = &c->run;
-	struct client_identity *own = &c->session.identity;
+	struct run *run = &s->run;
+	struct client_identity *own = &s->identity;
 	bool once =
 		run->step == SQL_STEP_COMMIT ||
 		(run->step == SQL_STEP_NONE && run->d.kind != PLAN_READ && run->d.kind != PLAN_SET);
@@ -129,27 +110,27 @@ static void identify(struct mysql_conn *c)
 	}
 	if (run->step != SQL_STEP_NONE) {
 		run->identity.client =
-			run->snapshot_client ? run->snapshot_client : c->session.transaction_client;
+			run->snapshot_client ? run->snapshot_client : s->transaction_client;
 		run->identity.transaction = own->transaction;
 	}
 }
 
-void submit_query(struct mysql_conn *c, uint32_t flags)
+void submit_query(struct mysql_session *s, uint32_t flags)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	unsigned statements_n = statements_of(run);
 
-	identify(c);
+	identify(s);
 	if (run->d.schema && statements_n)
 		flags |= SQL_SCHEMA;
-	run->limit_ms = time_limit_of_request(c);
+	run->limit_ms = time_limit_of_request(s);
 	if (run->limit_ms)
 		flags |= SQL_LIMITED;
-	if (time_limit_of_locks(c, &run->wait_ms))
+	if (time_limit_of_locks(s, &run->wait_ms))
 		flags |= SQL_WAITS;
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
-		.mode = mode_of(c),
+		.mode = mode_of(s),
 		.level = SQL_SESSION,
 		.flags = flags,
 		.limit_ms = run->limit_ms,
@@ -165,7 +146,7 @@ void submit_query(struct mysql_conn *c, uint32_t flags)
 	struct value *values = values_of(run, params_n);
 	struct sql_writer w;
 
-	query_release(c);
+	budget_clear(&s->run.answer);
 	buf_clear(&run->body);
 	run->flags = flags;
 	run->sent_on = false;
@@ -174,40 +155,32 @@ void submit_query(struct mysql_conn *c, uint32_t flags)
 		sql_request_add(&w, plan_statement(&run->d, i), values, values ? params_n : 0);
 	free(values);
 	if (!buf_ok(&run->body) || (params_n && !values)) {
-		query_fail(c, ERR_LIMIT,
+		query_fail(s, ERR_LIMIT,
 			   "the statement is too large, or there is no memory for it");
 		return;
 	}
 	run->local = (struct local_request){
-		.user = c->account,
+		.user = s->account,
 		.authorized = run->d.authorized,
-		.role = c->session.role,
+		.role = s->role,
 		.body = buf_slice(&run->body),
 		/* For the catalog, SQLite has to read all definitions: that is no short read. */
 		.here = run->d.kind == PLAN_READ && run->purpose != FOR_CATALOG,
 		.own_tables = run->d.per_user,
-		.temporary = run->d.temporary ? c->session.temporaries.prefix : NULL,
-		.stop = &c->stop,
-		.done = on_answer,
-		.ctx = c,
+		.temporary = run->d.temporary ? s->temporaries.prefix : NULL,
+		.stop = &s->stop,
 	};
-	session_begin(c->listed, query_text(c));
-	c->asked = c->submits = true;
+	session_begin(s->listed, query_text(s));
+	s->state = SESSION_SUBMITS;
 }
 
-void query_give_up(struct mysql_conn *c)
+static int make_caller(struct mysql_session *s, struct err *e)
 {
-	if (c->asked && c->run.sent_on)
-		caller_give_up(c->session.caller);
-}
+	struct shared *shared = s->shared;
 
-static int make_caller(struct mysql_conn *c, struct err *e)
-{
-	struct client *client = server_client(c->server, e);
-
-	if (!client)
+	if (!shared->cluster && local_client(shared->service, &shared->cluster, e) < 0)
 		return e->code;
-	return c->session.caller ? 0 : caller_new(&c->session.caller, client, e);
+	return s->caller ? 0 : caller_new(&s->caller, shared->cluster, e);
 }
 
 /* Did this node answer last that the outcome is unknown? */
@@ -216,25 +189,25 @@ static bool is_unknown(const struct run *run)
 	struct sql_answer a;
 
 	return run->status == ERR_UNKNOWN_OUTCOME ||
-	       (run->status == 0 && sql_answer_decode(buf_slice(&run->answer), &a) &&
+	       (run->status == 0 && sql_answer_decode(buf_slice(&run->answer.bytes), &a) &&
 		a.status == ERR_UNKNOWN_OUTCOME);
 }
 
-void submit_to_leader(struct mysql_conn *c, uint32_t flags)
+void submit_to_leader(struct mysql_session *s, uint32_t flags)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	struct client_statement statements[PLAN_STATEMENTS_MAX];
 	uint32_t params_n = params_of(run);
-	uint32_t privileges = access_privileges(c, run->database);
+	uint32_t privileges = access_privileges(s, run->database);
 	uint32_t denied = run->d.authorized ? 0 : PRIVILEGES_OF_SQL & ~privileges;
 	struct client_request r = {
 		.namespace = run->database,
-		.mode = mode_of(c),
+		.mode = mode_of(s),
 		.flags = flags,
 		.schema = run->d.schema,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
-		.denied = local_denied_elsewhere(server_service(c->server), privileges, denied),
+		.denied = local_denied_elsewhere(s->shared->service, privileges, denied),
 		.as = &run->identity,
 		.step = run->step,
 		.maybe_done = is_unknown(run),
@@ -242,10 +215,10 @@ void submit_to_leader(struct mysql_conn *c, uint32_t flags)
 		.statements_n = statements_of(run),
 	};
 	struct err e = {0};
-	int rc = make_caller(c, &e);
+	int rc = make_caller(s, &e);
 
 	if (rc < 0) {
-		query_fail(c, rc, e.text);
+		query_fail(s, rc, e.text);
 		return;
 	}
 	struct value *values = values_of(run, params_n);
@@ -255,13 +228,13 @@ void submit_to_leader(struct mysql_conn *c, uint32_t flags)
 			.params = values,
 			.params_n = values ? params_n : 0,
 		};
-	query_release(c);
+	budget_clear(&s->run.answer);
 	run->sent_on = true;
-	c->asked = true;
-	rc = client_start(c->session.caller, &r, on_leader_answer, c, &e);
+	s->state = SESSION_WAITS;
+	rc = client_start(s->caller, &r, on_leader_answer, s, &e);
 	free(values);
 	if (rc < 0) {
-		c->asked = false;
-		query_fail(c, rc, e.text);
+		s->state = SESSION_IDLE;
+		query_fail(s, rc, e.text);
 	}
 }

@@ -1,8 +1,9 @@
 #include "agent/mysql/session/temporary.h"
 
 #include "agent/mysql/session/catalogs.h"
-#include "agent/mysql/wire/conn.h"
 #include "agent/mysql/session/leftovers.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/transaction.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,24 +12,22 @@
 /* What the planner writes for DROP TABLE (agent/planner/drop.c). */
 #define DROP "DROP TABLE IF EXISTS `"
 
-void temporaries_leave(struct mysql_conn *c)
+void temporaries_leave(struct mysql_session *s)
 {
-	struct temporaries *t = &c->session.temporaries;
+	struct temporaries *t = &s->temporaries;
 
-	locked_leave(c);
-	read_lock_leave(c);
+	locked_leave(s);
+	read_lock_leave(s);
 	for (const struct temporary_database *d = t->first; d; d = d->next)
-		leftovers_note(server_leftovers(c->server), d->name);
+		leftovers_note(&s->shared->leftovers, d->name);
 	t->from_n = t->made_n += t->first != NULL;
 	temporaries_done(t);
 }
 
 /* --- what there is --- */
 
-bool temporaries_live(const struct mysql_conn *c)
+bool temporaries_live(const struct mysql_session *s)
 {
-	const struct mysql_session *s = &c->session;
-
 	/* An open transaction may have rows in those that were dropped. */
 	return temporaries_any(&s->temporaries) || s->locked.database[0] || s->read_lock.asked ||
 	       (s->temporaries.gone && s->in_transaction);
@@ -83,21 +82,21 @@ static void forget(struct temporaries *t, const struct temporary_database *in,
 
 /* --- definitions --- */
 
-bool temporaries_ask(struct mysql_conn *c)
+bool temporaries_ask(struct mysql_session *s)
 {
-	const struct temporaries *t = &c->session.temporaries;
-	const struct temporary_database *in = temporaries_in(t, c->run.database);
+	const struct temporaries *t = &s->temporaries;
+	const struct temporary_database *in = temporaries_in(t, s->run.database);
 	char sql[sizeof CATALOG_SQL + 2 * sizeof t->prefix];
 
 	if (!in || !in->stale ||
-	    !catalogs_find(server_catalogs(c->server), server_service(c->server), c->run.database))
+	    !catalogs_find(&s->shared->catalogs, s->shared->service, s->run.database))
 		return false;
 	/* '`' comes behind '_'. */
 	snprintf(sql, sizeof sql, "%s m.name >= '%s' AND m.name < '%.*s`'%s", CATALOG_BEGIN,
 		 t->prefix, (int)strlen(t->prefix) - 1, t->prefix, CATALOG_END);
-	session_replace(c, sql);
-	if (c->run.least < in->least)
-		c->run.least = in->least;
+	query_replace(s, sql);
+	if (s->run.least < in->least)
+		s->run.least = in->least;
 	return true;
 }
 
@@ -141,13 +140,13 @@ void temporaries_take(struct temporaries *t, struct catalog *take_catalog)
 
 /* --- statements that make and drop them --- */
 
-bool temporaries_note(struct mysql_conn *c)
+bool temporaries_note(struct mysql_session *s)
 {
-	struct temporaries *t = &c->session.temporaries;
-	struct temporary_database *d = temporaries_in(t, c->run.database);
+	struct temporaries *t = &s->temporaries;
+	struct temporary_database *d = temporaries_in(t, s->run.database);
 
 	if (!d && (d = calloc(1, sizeof *d))) {
-		snprintf(d->name, sizeof d->name, "%s", c->run.database);
+		snprintf(d->name, sizeof d->name, "%s", s->run.database);
 		d->next = t->first;
 		t->first = d;
 	}
@@ -172,11 +171,11 @@ static void drop_named(struct temporaries *t, const struct temporary_database *i
 }
 
 /* Takes the DROPs of temporary tables out of the statement. */
-static void take_drops(struct mysql_conn *c)
+static void take_drops(struct mysql_session *s)
 {
-	struct temporaries *t = &c->session.temporaries;
-	const struct temporary_database *in = temporaries_in(t, c->run.database);
-	struct plan *d = &c->run.d;
+	struct temporaries *t = &s->temporaries;
+	const struct temporary_database *in = temporaries_in(t, s->run.database);
+	struct plan *d = &s->run.d;
 	size_t head = sizeof DROP - 1, kept = 0, end = 0;
 	unsigned n = 0;
 
@@ -197,11 +196,10 @@ static void take_drops(struct mysql_conn *c)
 }
 
 /* In a transaction the rows of CREATE … SELECT come as a step of it. */
-static void take_rows(struct mysql_conn *c)
+static void take_rows(struct mysql_session *s)
 {
-	const struct mysql_session *s = &c->session;
-	struct plan *d = &c->run.d;
-	struct buf *rows = &c->session.temporaries.rows;
+	struct plan *d = &s->run.d;
+	struct buf *rows = &s->temporaries.rows;
 	struct slice last = plan_statement(d, d->statements_n - 1);
 
 	buf_clear(rows);
@@ -214,42 +212,41 @@ static void take_rows(struct mysql_conn *c)
 	d->defines = true;
 }
 
-bool temporaries_run(struct mysql_conn *c)
+bool temporaries_run(struct mysql_session *s)
 {
-	struct temporaries *t = &c->session.temporaries;
-	struct plan *d = &c->run.d;
+	struct temporaries *t = &s->temporaries;
+	struct plan *d = &s->run.d;
 
-	if (d->temporary < TEMPORARY_CHANGED || !transaction_defines(d) || transaction_forbids(c))
+	if (d->temporary < TEMPORARY_CHANGED || !transaction_defines(d) || transaction_forbids(s))
 		return false;
-	take_drops(c);
+	take_drops(s);
 	if (d->statements_n == 0) {
-		struct temporary_database *in = temporaries_in(t, c->run.database);
+		struct temporary_database *in = temporaries_in(t, s->run.database);
 		if (in)
 			in->stale = true;
-		leftovers_note(server_leftovers(c->server), c->run.database);
-		query_succeed(c, 0, 0);
+		leftovers_note(&s->shared->leftovers, s->run.database);
+		query_succeed(s, 0, 0);
 		return true;
 	}
 	if (d->temporary != TEMPORARY_MADE)
 		return false;
-	if (!temporaries_note(c) || temporaries_count(t) >= TEMPORARIES_MAX ||
-	    leftovers_tables(server_leftovers(c->server)) >= TEMPORARIES_NODE_MAX) {
-		query_refuse(c, 1005, "HY000",
+	if (!temporaries_note(s) || temporaries_count(t) >= TEMPORARIES_MAX ||
+	    leftovers_tables(&s->shared->leftovers) >= TEMPORARIES_NODE_MAX) {
+		query_refuse(s, 1005, "HY000",
 			     "Can't create a temporary table: a session has at most %d of them, "
 			     "and all sessions of this node %d",
 			     TEMPORARIES_MAX, TEMPORARIES_NODE_MAX);
 		return true;
 	}
-	take_rows(c);
+	take_rows(s);
 	return false;
 }
 
-bool temporaries_defined(struct mysql_conn *c, uint64_t index)
+bool temporaries_defined(struct mysql_session *s, uint64_t index)
 {
-	struct mysql_session *s = &c->session;
 	struct temporaries *t = &s->temporaries;
-	struct plan *d = &c->run.d;
-	struct temporary_database *in = temporaries_in(t, c->run.database);
+	struct plan *d = &s->run.d;
+	struct temporary_database *in = temporaries_in(t, s->run.database);
 
 	if (d->temporary == TEMPORARY_LOCKED)
 		return false;
@@ -260,7 +257,7 @@ bool temporaries_defined(struct mysql_conn *c, uint64_t index)
 	t->made_n++;
 	if (d->temporary != TEMPORARY_MADE)
 		return false;
-	t->made_in = s->open || read_views_active(c) ? s->identity.transaction : 0;
+	t->made_in = s->open || read_views_active(s) ? s->identity.transaction : 0;
 	if (t->rows.len == 0)
 		return false;
 	buf_clear(&d->sql);
@@ -270,30 +267,30 @@ bool temporaries_defined(struct mysql_conn *c, uint64_t index)
 	d->statements_n = 1;
 	d->defines = false;
 	d->temporary = TEMPORARY_FILLED;
-	query_run_sql(c);
+	query_run_sql(s);
 	return true;
 }
 
-void temporaries_drop(struct mysql_conn *c, const char *database, struct slice sql)
+void temporaries_drop(struct mysql_session *s, const char *database, struct slice sql)
 {
-	struct temporary_database *in = temporaries_in(&c->session.temporaries, database);
+	struct temporary_database *in = temporaries_in(&s->temporaries, database);
 
 	/* A definition whose outcome is unknown may still come, so it is not forgotten. */
-	drop_named(&c->session.temporaries, NULL, sql);
+	drop_named(&s->temporaries, NULL, sql);
 	if (in)
 		in->stale = true;
-	leftovers_note(server_leftovers(c->server), database);
+	leftovers_note(&s->shared->leftovers, database);
 }
 
-void temporaries_failed(struct mysql_conn *c)
+void temporaries_failed(struct mysql_session *s)
 {
-	const struct plan *d = &c->run.d;
+	const struct plan *d = &s->run.d;
 
 	if (d->temporary == TEMPORARY_FILLED && d->statements_n == 1)
-		temporaries_drop(c, c->run.database, plan_statement(d, 0));
+		temporaries_drop(s, s->run.database, plan_statement(d, 0));
 	if (d->temporary != TEMPORARY_LOCKED)
 		return;
 	for (unsigned i = 0; i < d->statements_n; i++)
-		temporaries_drop(c, c->run.database, plan_statement(d, i));
-	locked_leave(c);
+		temporaries_drop(s, s->run.database, plan_statement(d, i));
+	locked_leave(s);
 }

@@ -27,30 +27,30 @@
 #define TEMPORARIES_MAX 256
 #define TEMPORARIES_NODE_MAX 4096
 
-struct mysql_conn;
+struct mysql_session;
 
 /* The session ends, or begins afresh: it has none any more. */
-void temporaries_leave(struct mysql_conn *c);
+void temporaries_leave(struct mysql_session *s);
 
 /* Would others harm the session if they took it for dead? */
-bool temporaries_live(const struct mysql_conn *c);
+bool temporaries_live(const struct mysql_session *s);
 /* Has the session dropped this one? */
 bool temporaries_dropped(const struct temporaries *t, struct slice stored);
 
 /* The session has, or may have, hidden tables in run.database. false: no memory. */
-bool temporaries_note(struct mysql_conn *c);
+bool temporaries_note(struct mysql_session *s);
 /* Drops the hidden table that is named first in `sql`, soon. */
-void temporaries_drop(struct mysql_conn *c, const char *database, struct slice sql);
+void temporaries_drop(struct mysql_session *s, const char *database, struct slice sql);
 
 /* Begins run.d, which makes or drops some. false: it goes on like any statement. */
-bool temporaries_run(struct mysql_conn *c);
+bool temporaries_run(struct mysql_session *s);
 /* run.d has changed definitions at entry `index`. true: more of it is under way. */
-bool temporaries_defined(struct mysql_conn *c, uint64_t index);
+bool temporaries_defined(struct mysql_session *s, uint64_t index);
 /* run.d has failed. */
-void temporaries_failed(struct mysql_conn *c);
+void temporaries_failed(struct mysql_session *s);
 
 /* Does the statement wait for the session's own tables in run.database? If so, run.d reads them. */
-bool temporaries_ask(struct mysql_conn *c);
+bool temporaries_ask(struct mysql_session *s);
 void temporaries_take(struct temporaries *t, struct catalog *take_catalog);
 
 #endif

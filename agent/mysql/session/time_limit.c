@@ -1,6 +1,7 @@
 #include "agent/mysql/session/time_limit.h"
 
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -41,56 +42,56 @@ static uint32_t hinted_ms(const struct run *run)
 	return ms <= UINT32_MAX ? (uint32_t)ms : 0;
 }
 
-uint32_t time_limit_ms(const struct mysql_conn *c)
+uint32_t time_limit_ms(const struct mysql_session *s)
 {
-	uint32_t ms = c->routines || c->load ? 0 : hinted_ms(&c->run);
+	uint32_t ms = s->procedure || s->load ? 0 : hinted_ms(&s->run);
 
 	if (ms)
 		return ms;
-	return c->run.d.has_settings ? c->run.d.timeout_ms : c->session.variables.timeout_ms;
+	return s->run.d.has_settings ? s->run.d.timeout_ms : s->variables.timeout_ms;
 }
 
 /* Else the leader may still be of a release that could not read the request. */
-static bool is_understood(const struct mysql_conn *c)
+static bool is_understood(const struct mysql_session *s)
 {
-	return local_feature_on(server_service(c->server), FEATURE_MYSQL_FUNCTIONS);
+	return local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS);
 }
 
-uint32_t time_limit_of_request(const struct mysql_conn *c)
+uint32_t time_limit_of_request(const struct mysql_session *s)
 {
-	bool is_query = c->run.d.kind == PLAN_READ && c->run.purpose == FOR_QUERY;
-	uint32_t ms = is_query ? time_limit_ms(c) : 0;
+	bool is_query = s->run.d.kind == PLAN_READ && s->run.purpose == FOR_QUERY;
+	uint32_t ms = is_query ? time_limit_ms(s) : 0;
 
-	return ms && is_understood(c) ? ms : 0;
+	return ms && is_understood(s) ? ms : 0;
 }
 
-bool time_limit_of_locks(const struct mysql_conn *c, uint32_t *ret_ms)
+bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms)
 {
-	const struct plan *d = &c->run.d;
-	uint64_t s = d->waits ? d->wait_s : c->session.variables.lock_wait_s;
+	const struct plan *d = &s->run.d;
+	uint64_t wait_s = d->waits ? d->wait_s : s->variables.lock_wait_s;
 
-	*ret_ms = s < UINT32_MAX / 1000 ? (uint32_t)s * 1000 : UINT32_MAX;
-	return (d->waits || s > 0) && is_understood(c);
+	*ret_ms = wait_s < UINT32_MAX / 1000 ? (uint32_t)wait_s * 1000 : UINT32_MAX;
+	return (d->waits || wait_s > 0) && is_understood(s);
 }
 
-bool time_limit_reached(const struct mysql_conn *c, const char *message)
+bool time_limit_reached(const struct mysql_session *s, const char *message)
 {
 	char told[40];
 
-	snprintf(told, sizeof told, "ran longer than %u ms", c->run.limit_ms);
+	snprintf(told, sizeof told, "ran longer than %u ms", s->run.limit_ms);
 	return strstr(message, told) != NULL;
 }
 
-void time_limit_refuse(struct mysql_conn *c)
+void time_limit_refuse(struct mysql_session *s)
 {
-	struct value s;
+	struct value limit;
 
-	variables_get(&c->session.variables, slice_str("max_statement_time"), &s);
-	if (s.type != VALUE_INT || s.i > 0 || c->run.d.has_settings)
-		query_refuse(c, 1969, "70100",
+	variables_get(&s->variables, slice_str("max_statement_time"), &limit);
+	if (limit.type != VALUE_INT || limit.i > 0 || s->run.d.has_settings)
+		query_refuse(s, 1969, "70100",
 			     "Query execution was interrupted (max_statement_time exceeded)");
 	else
-		query_refuse(c, 3024, "HY000",
+		query_refuse(s, 3024, "HY000",
 			     "Query execution was interrupted, maximum statement execution time "
 			     "exceeded");
 }

@@ -9,17 +9,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct mysql_conn;
+struct mysql_session;
 /* Of the current statement; 0: there is none. */
-uint32_t time_limit_ms(const struct mysql_conn *c);
+uint32_t time_limit_ms(const struct mysql_session *s);
 /* The same for the request that is about to be sent: 0 unless it is a query. */
-uint32_t time_limit_of_request(const struct mysql_conn *c);
+uint32_t time_limit_of_request(const struct mysql_session *s);
 /* How long it may wait for locked rows: NOWAIT, WAIT n, innodb_lock_wait_timeout. false: the client
  * has not said so. */
-bool time_limit_of_locks(const struct mysql_conn *c, uint32_t *ret_ms);
+bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms);
 /* Is this the message of the request's own limit, and not of the agent's? */
-bool time_limit_reached(const struct mysql_conn *c, const char *message);
+bool time_limit_reached(const struct mysql_session *s, const char *message);
 /* Ends the statement with the error of the server whose setting it has exceeded. */
-void time_limit_refuse(struct mysql_conn *c);
+void time_limit_refuse(struct mysql_session *s);
 
 #endif

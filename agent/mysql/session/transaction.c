@@ -1,8 +1,11 @@
-/* The transactions of a session. The cluster's transaction (agent/store/transaction/transaction.h)
- * begins with the first statement that accesses data. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/session/transaction.h"
 
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
+
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -25,10 +28,9 @@ bool transaction_defines(const struct plan *d)
 
 /* Rows of temporary tables may change in a transaction that only reads, their definitions may not.
  */
-bool transaction_forbids(const struct mysql_conn *c)
+bool transaction_forbids(const struct mysql_session *s)
 {
-	const struct mysql_session *s = &c->session;
-	const struct plan *d = &c->run.d;
+	const struct plan *d = &s->run.d;
 
 	if (d->kind != PLAN_WRITE || d->temporary == TEMPORARY_LOCKED ||
 	    (d->temporary >= TEMPORARY_CHANGED && !transaction_defines(d)))
@@ -36,17 +38,16 @@ bool transaction_forbids(const struct mysql_conn *c)
 	return s->in_transaction ? s->read_only : s->variables.read_only;
 }
 
-int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *e)
+int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct err *e)
 {
-	struct mysql_session *s = &c->session;
-	const struct plan *d = &c->run.d;
+	const struct plan *d = &s->run.d;
 	bool savepoint = d->kind == PLAN_SAVEPOINT;
 
 	*ret_step = SQL_STEP_NONE;
-	if (transaction_forbids(c))
+	if (transaction_forbids(s))
 		return err_set(e, ERR_REFUSED,
 			       "Cannot execute statement in a READ ONLY transaction.");
-	if (c->run.snapshot_client) {
+	if (s->run.snapshot_client) {
 		*ret_step = SQL_STEP_NEXT;
 		return 0;
 	}
@@ -62,31 +63,30 @@ int transaction_step(struct mysql_conn *c, enum sql_step *ret_step, struct err *
 	if (!s->open) {
 		s->identity.transaction++;
 		s->transaction_client = s->identity.client;
-		memcpy(s->transaction_database, c->run.database, sizeof c->run.database);
+		memcpy(s->transaction_database, s->run.database, sizeof s->run.database);
 		*ret_step = SQL_STEP_FIRST;
 		return 0;
 	}
 	if (savepoint)
-		memcpy(c->run.database, s->transaction_database, sizeof c->run.database);
-	if (strcasecmp(s->transaction_database, c->run.database) == 0)
+		memcpy(s->run.database, s->transaction_database, sizeof s->run.database);
+	if (strcasecmp(s->transaction_database, s->run.database) == 0)
 		*ret_step = SQL_STEP_NEXT;
 	else if (d->kind != PLAN_READ || d->locks)
 		return err_set(e, ERR_UNSUPPORTED,
 			       "This version of drover doesn't yet support 'one transaction in two "
 			       "databases' (%s and %s)",
-			       s->transaction_database, c->run.database);
+			       s->transaction_database, s->run.database);
 	return 0;
 }
 
 /* At the lower levels, clients repeat a query after a write without effect to see the newer rows.
  * Temporary tables may be newer than the snapshot. */
-uint32_t transaction_flags(const struct mysql_conn *c)
+uint32_t transaction_flags(const struct mysql_session *s)
 {
-	const struct mysql_session *s = &c->session;
 	struct value level;
 
-	if (c->run.step != SQL_STEP_NEXT || c->run.d.kind != PLAN_WRITE || c->run.d.temporary ||
-	    s->next_committed || !local_feature_on(server_service(c->server), FEATURE_REPEATABLE))
+	if (s->run.step != SQL_STEP_NEXT || s->run.d.kind != PLAN_WRITE || s->run.d.temporary ||
+	    s->next_committed || !local_feature_on(s->shared->service, FEATURE_REPEATABLE))
 		return 0;
 	return variables_get(&s->variables, slice_str("transaction_isolation"), &level) &&
 			       level.type == VALUE_TEXT &&
@@ -95,10 +95,9 @@ uint32_t transaction_flags(const struct mysql_conn *c)
 		       : 0;
 }
 
-bool transaction_ends_first(struct mysql_conn *c)
+bool transaction_ends_first(struct mysql_session *s)
 {
-	const struct plan *d = &c->run.d;
-	struct mysql_session *s = &c->session;
+	const struct plan *d = &s->run.d;
 	bool defines =
 		d->kind == PLAN_DATABASE ||
 		(d->kind == PLAN_WRITE && transaction_defines(d) && d->temporary != TEMPORARY_MADE);
@@ -110,80 +109,72 @@ bool transaction_ends_first(struct mysql_conn *c)
 		s->in_transaction = false;
 		return false;
 	}
-	c->run.after = AFTER_STATEMENT;
-	transaction_end(c, SQL_STEP_COMMIT);
+	s->run.after = AFTER_STATEMENT;
+	transaction_end(s, SQL_STEP_COMMIT);
 	return true;
 }
 
-void transaction_begin(struct mysql_conn *c)
+void transaction_begin(struct mysql_session *s)
 {
-	locked_leave(c);
-	c->session.in_transaction = true;
-	c->session.read_views.on = false;
-	c->session.read_only =
-		c->run.d.read_only || c->session.next_read_only || c->session.variables.read_only;
+	locked_leave(s);
+	s->in_transaction = true;
+	s->read_views.on = false;
+	s->read_only = s->run.d.read_only || s->next_read_only || s->variables.read_only;
 }
 
-void transaction_end(struct mysql_conn *c, enum sql_step step)
+void transaction_end(struct mysql_session *s, enum sql_step step)
 {
-	struct mysql_session *s = &c->session;
-
-	if (read_views_release(c, step))
+	if (read_views_release(s, step))
 		return;
-	c->run.purpose = FOR_END;
-	c->run.snapshot_client = 0;
-	c->run.step = s->tried ? SQL_STEP_ROLLBACK : step;
+	s->run.purpose = FOR_END;
+	s->run.snapshot_client = 0;
+	s->run.step = s->tried ? SQL_STEP_ROLLBACK : step;
 	if (!s->open && !s->tried) {
 		s->in_transaction = false;
-		transaction_ended(c);
+		transaction_ended(s);
 		return;
 	}
-	memcpy(c->run.database, s->transaction_database, sizeof c->run.database);
-	submit_query(c, 0);
+	memcpy(s->run.database, s->transaction_database, sizeof s->run.database);
+	submit_query(s, 0);
 }
 
-void transaction_ended(struct mysql_conn *c)
+void transaction_ended(struct mysql_session *s)
 {
-	struct run *run = &c->run;
+	struct run *run = &s->run;
 	enum after after = run->after;
 
 	run->after = AFTER_OK;
 	run->purpose = FOR_QUERY;
-	c->session.next_read_only = false;
+	s->next_read_only = false;
 	/* AND CHAIN begins a transaction of the same kind. */
 	if (after != AFTER_OK || !run->d.chain)
-		c->session.read_only = c->session.next_serializable = c->session.next_committed =
-			false;
+		s->read_only = s->next_serializable = s->next_committed = false;
 	switch (after) {
 	case AFTER_OK:
-		c->session.in_transaction = run->d.chain;
-		if (run->d.release && !c->routines) {
+		s->in_transaction = run->d.chain;
+		if (run->d.release && !s->procedure) {
 			run->at.p = run->at.end;
-			c->closing = true;
+			s->closing = true;
 		}
-		query_succeed(c, 0, 0);
+		query_succeed(s, 0, 0);
 		break;
 	case AFTER_STATEMENT:
-		query_choose_database(c);
-		query_run(c);
+		query_choose_database(s);
+		query_run(s);
 		break;
-	case AFTER_RESET:
-		mysql_reset(c);
-		break;
-	case AFTER_LOGIN:
-		login_change_user(c, buf_slice(&run->sql));
+	case AFTER_COMMAND:
+		s->client->repeat_command(s);
 		break;
 	}
 }
 
-int transaction_stepped(struct mysql_conn *c, const struct sql_answer *a)
+int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct mysql_session *s = &c->session;
 	int status = a->status;
 
-	if (c->run.step != SQL_STEP_NONE && c->run.snapshot_client)
-		return read_views_stepped(c, a);
-	switch (c->run.step) {
+	if (s->run.step != SQL_STEP_NONE && s->run.snapshot_client)
+		return read_views_stepped(s, a);
+	switch (s->run.step) {
 	case SQL_STEP_NONE:
 		return status;
 	case SQL_STEP_FIRST:
@@ -205,7 +196,7 @@ int transaction_stepped(struct mysql_conn *c, const struct sql_answer *a)
 	case SQL_STEP_COMMIT:
 		s->open = s->in_transaction = false;
 		if (status)
-			c->run.after = AFTER_OK;
+			s->run.after = AFTER_OK;
 		return status;
 	case SQL_STEP_ROLLBACK:
 		s->open = s->tried = s->in_transaction = false;
@@ -214,19 +205,107 @@ int transaction_stepped(struct mysql_conn *c, const struct sql_answer *a)
 	return status;
 }
 
-bool transaction_abandon(struct mysql_conn *c)
+/* --- savepoints --- */
+
+/* In MySQL a savepoint takes the place of an older one of its name; in SQLite both stay. So each
+ * gets a name of its own. Those that are set while there are only snapshots have the id 0
+ * (read_views.h). */
+struct savepoint {
+	struct savepoint *below;
+	uint64_t id, transaction;
+	size_t name_n;
+	uint8_t name[];
+};
+
+/* Frees those above `keep`. */
+static void forget(struct mysql_session *s, const struct savepoint *keep)
 {
-	if (!c->session.open && !c->session.tried && !c->session.read_views.first)
-		return false;
-	atomic_store(&c->stop, false); /* it was about the client's statements */
-	if (read_views_release(c, SQL_STEP_ROLLBACK)) {
-		c->run.purpose = FOR_NOBODY;
-		return c->asked;
+	while (s->savepoints != keep) {
+		struct savepoint *top = s->savepoints;
+		s->savepoints = top->below;
+		free(top);
 	}
-	if (!c->session.open && !c->session.tried)
-		return false;
-	transaction_end(c, SQL_STEP_ROLLBACK);
-	c->run.purpose = FOR_NOBODY;
-	c->session.open = c->session.tried = false;
-	return c->asked;
+}
+
+void transaction_free_savepoints(struct mysql_session *s)
+{
+	forget(s, NULL);
+}
+
+static struct savepoint **find(struct mysql_session *s, struct slice name)
+{
+	struct savepoint **at = &s->savepoints;
+
+	while (*at && !my_name_eq(slice_of((*at)->name, (*at)->name_n), name))
+		at = &(*at)->below;
+	return at;
+}
+
+static void ask(struct mysql_session *s, const char *verb, uint64_t id)
+{
+	const struct ast *x = s->run.d.tree;
+	char sql[64];
+
+	snprintf(sql, sizeof sql, "%s s%" PRIu64, verb, id);
+	query_replace(s, sql);
+	s->run.d.kind = PLAN_SAVEPOINT;
+	s->run.d.tree = x;
+	query_run_sql(s);
+}
+
+static void succeed_locally(struct mysql_session *s)
+{
+	transaction_savepoint_done(s);
+	query_succeed(s, 0, 0);
+}
+
+void transaction_savepoint(struct mysql_session *s, const struct ast *x)
+{
+	bool local = read_views_active(s) && !s->open;
+
+	/* An earlier transaction's are gone. */
+	if ((!s->open && !local) ||
+	    (s->savepoints && s->savepoints->transaction != s->identity.transaction))
+		forget(s, NULL);
+	if (x->word == W_SAVEPOINT) {
+		if (local)
+			succeed_locally(s);
+		else if (s->in_transaction || !s->variables.autocommit)
+			ask(s, "SAVEPOINT", ++s->savepoint_ids);
+		else
+			query_succeed(s, 0, 0);
+		return;
+	}
+	const struct savepoint *p = *find(s, x->text);
+	if (!p)
+		query_refuse(s, 1305, "42000", "SAVEPOINT %.*s does not exist",
+			     (int)(x->text.n < 256 ? x->text.n : 256), (const char *)x->text.p);
+	else if (local || (p->id == 0 && x->word == W_RELEASE))
+		succeed_locally(s);
+	else
+		ask(s, x->word == W_RELEASE ? "RELEASE" : "ROLLBACK TO", p->id);
+}
+
+void transaction_savepoint_done(struct mysql_session *s)
+{
+	const struct ast *x = s->run.d.tree;
+	struct savepoint **at = find(s, x->text), *old = *at;
+
+	if (x->word == W_SAVEPOINT) {
+		struct savepoint *p = malloc(sizeof *p + x->text.n);
+		if (old) {
+			*at = old->below;
+			free(old);
+		}
+		if (!p)
+			return; /* ROLLBACK TO then says that there is none */
+		p->below = s->savepoints;
+		p->id = s->open ? s->savepoint_ids : 0;
+		p->transaction = s->identity.transaction;
+		p->name_n = x->text.n;
+		memcpy(p->name, x->text.p, x->text.n);
+		s->savepoints = p;
+	} else if (old) {
+		forget(s, x->word == W_RELEASE ? old->below : old);
+	}
 }

@@ -1,6 +1,6 @@
-/* Takes new clients of the MySQL server. */
-#include "agent/mysql/wire/server_state.h"
-#include "common/clock.h"
+#include "agent/mysql/wire/accept.h"
+
+#include "agent/mysql/wire/login.h"
 #include "common/host.h"
 
 #include <arpa/inet.h>
@@ -42,7 +42,8 @@ static void refuse(int fd)
 	close(fd);
 }
 
-static void add_client(struct mysql_server *s, int fd, const struct sockaddr_storage *from)
+static struct mysql_conn *add_client(struct mysql_server *s, int fd,
+				     const struct sockaddr_storage *from)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
@@ -50,35 +51,29 @@ static void add_client(struct mysql_server *s, int fd, const struct sockaddr_sto
 	bool loopback = false;
 	char host[64];
 
-	if (s->conns_n >= s->o.conf->mysql_connections) {
+	if (s->shared.sessions_n >= s->o.conf->mysql_connections) {
 		if (log_allowed(&limit, &left_out))
 			log_warn("mysql",
 				 "a client was turned away: there are %u connections, as many as "
 				 "mysql_connections in agent.ini allows (%llu more like it)",
-				 s->conns_n, (unsigned long long)left_out);
+				 s->shared.sessions_n, (unsigned long long)left_out);
 		refuse(fd);
-		return;
+		return NULL;
 	}
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof dead_ms);
 	describe(from, host, sizeof host, &loopback);
-	struct mysql_conn *c = conn_new(s, fd, ++s->next_id, host, loopback);
+	struct mysql_conn *c = conn_new(s, fd, host, loopback);
 	struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
 				    .data.ptr = c};
 	if (!c || epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) < 0) {
 		conn_free(c);
 		close(fd);
-		return;
+		return NULL;
 	}
-	c->next = s->first;
-	if (c->next)
-		c->next->previous = c;
-	s->first = c;
-	if (++s->conns_n > s->conns_most)
-		s->conns_most = s->conns_n;
 	login_greet(c);
-	server_serve(c);
+	return c;
 }
 
 static void hear(struct mysql_server *s, bool listens)
@@ -89,27 +84,22 @@ static void hear(struct mysql_server *s, bool listens)
 	epoll_ctl(s->epoll, EPOLL_CTL_MOD, s->listener, &event);
 }
 
-void server_listen_again(struct mysql_server *s)
+void accept_listen_again(struct mysql_server *s)
 {
 	hear(s, true);
 }
 
-void server_accept(struct mysql_server *s)
+bool accept_client(struct mysql_server *s, struct mysql_conn **ret_conn)
 {
-	for (int i = 0; i < SERVER_EVENTS_MAX; i++) {
-		struct sockaddr_storage from = {0};
-		socklen_t n = sizeof from;
-		int fd = accept4(s->listener, (struct sockaddr *)&from, &n,
-				 SOCK_NONBLOCK | SOCK_CLOEXEC);
-		if (fd >= 0) {
-			add_client(s, fd, &from);
-		} else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
-			   errno == ENOMEM) {
-			log_warn("mysql", "no client can be taken for now: %s", strerror(errno));
-			hear(s, false);
-			return;
-		} else if (errno != EINTR && errno != ECONNABORTED) {
-			return;
-		}
+	struct sockaddr_storage from = {0};
+	socklen_t n = sizeof from;
+	int fd = accept4(s->listener, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
+		log_warn("mysql", "no client can be taken for now: %s", strerror(errno));
+		hear(s, false);
+		return false;
 	}
+	*ret_conn = fd >= 0 ? add_client(s, fd, &from) : NULL;
+	return fd >= 0 || errno == EINTR || errno == ECONNABORTED;
 }

@@ -1,74 +1,53 @@
-/* The commands of the protocol, one per packet. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/wire/command.h"
+
+#include "agent/mysql/session/load.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/wire/cursor.h"
+#include "agent/mysql/wire/login.h"
+#include "agent/mysql/wire/reply.h"
 
 #include <stdio.h>
 #include <string.h>
 
+/* The text in UTF-8. */
+static struct slice convert(struct mysql_conn *c, struct slice text)
+{
+	buf_clear(&c->converted);
+	if (!c->charsets.client)
+		return text;
+	charset_read(c->charsets.client, text, &c->converted);
+	return buf_slice(&c->converted);
+}
+
 static void query(struct mysql_conn *c, struct slice sql)
 {
-	struct run *run = &c->run;
-
 	while (sql.n > 0 && sql.p[sql.n - 1] == 0)
 		sql.n--; /* mariadb-slap also sends the terminating NUL of its strings */
-	buf_clear(&run->sql);
-	if (c->session.charsets.client)
-		charset_read(c->session.charsets.client, sql, &run->sql);
+	sql = convert(c, sql);
+	if (buf_ok(&c->converted))
+		session_query(&c->session, sql);
 	else
-		buf_append(&run->sql, sql.p, sql.n);
-	if (!buf_ok(&run->sql)) {
-		conn_error(c, 1037, "HY001", "Out of memory for the statement");
-		return;
-	}
-	run->binary = false;
-	run->prepared = NULL;
-	run->at = lexer_of(buf_slice(&run->sql), false);
-	query_next(c);
+		session_error(&c->session, 1037, "HY001", "Out of memory for the statement");
+	conn_release_packet(c);
 }
 
 /* Lists a table's columns for completion. The payload is a name, a NUL, and a pattern that no
  * client sends. */
-static void field_list(struct mysql_conn *c, struct slice payload)
+static void field_list(struct mysql_conn *c, struct rd r)
 {
-	struct rd r = rd_of(payload);
 	struct slice table = packet_get_terminated(&r);
-	struct run *run = &c->run;
 
-	if (!rd_ok(&r) || table.n >= SQL_NAMESPACE_MAX) {
-		conn_error(c, 1105, "HY000", "Malformed packet");
-		return;
-	}
-	buf_clear(&run->sql);
-	buf_printf(&run->sql, "SELECT * FROM `");
-	for (size_t i = 0; i < table.n; i++)
-		buf_append(&run->sql, table.p[i] == '`' ? "``" : (const char *)&table.p[i],
-			   table.p[i] == '`' ? 2 : 1);
-	buf_printf(&run->sql, "`");
-	run->binary = false;
-	run->prepared = NULL;
-	mysql_list_fields(c);
-}
-
-void mysql_list_fields(struct mysql_conn *c)
-{
-	struct run *run = &c->run;
-	struct err e;
-
-	run->at = lexer_of(buf_slice(&run->sql), false);
-	run->purpose = FOR_FIELDS;
-	int rc = query_translate(c, &e);
-	if (rc < 0)
-		query_fail(c, rc, e.text);
-	else if (rc == 2)
-		query_read_catalog(c);
+	if (rd_ok(&r) && table.n < SQL_NAMESPACE_MAX)
+		session_list_fields(&c->session, table);
 	else
-		submit_query(c, SQL_DESCRIBE);
+		session_error(&c->session, 1105, "HY000", "Malformed packet");
 }
 
 static void statistics(struct mysql_conn *c)
 {
 	struct plan_status s;
 
-	server_status(c->server, &s);
+	shared_status(c->session.shared, &s);
 	packet_begin(&c->packets);
 	buf_printf(
 		&c->out,
@@ -80,38 +59,25 @@ static void statistics(struct mysql_conn *c)
 	packet_end(&c->packets);
 }
 
-static void set_option(struct mysql_conn *c, struct slice payload)
+static void set_option(struct mysql_conn *c, struct rd r)
 {
-	struct rd r = rd_of(payload);
 	uint16_t option = rd_u16(&r);
 
 	if (!rd_ok(&r) || option > 1) {
-		conn_error(c, 1047, "08S01", "Unknown command");
+		session_error(&c->session, 1047, "08S01", "Unknown command");
 		return;
 	}
 	c->session.multi_statements = option == 0;
 	packet_eof(&c->packets, conn_status(c, false), 0);
 }
 
-void mysql_reset(struct mysql_conn *c)
+static void reset(struct mysql_conn *c)
 {
-	struct mysql_session *s = &c->session;
-
-	if (s->open || s->read_views.first) {
-		c->run.after = AFTER_RESET;
-		transaction_end(c, SQL_STEP_ROLLBACK);
+	if (session_rolls_back(&c->session))
 		return;
-	}
-	s->in_transaction = s->next_read_only = s->next_serializable = s->next_committed = false;
-	variables_done(&s->variables);
-	variables_init(&s->variables);
-	mysql_session_greet(c);
-	prepared_free_all(s);
-	advisory_leave(server_advisory(c->server), c);
-	temporaries_leave(c);
-	s->last_id = 0;
-	s->changes = s->found_rows = 0;
-	conn_ok(c, 0, 0, false);
+	session_reset(&c->session);
+	login_variables(c);
+	reply_ok(&c->session, 0, 0, false);
 }
 
 static void use(struct mysql_conn *c, struct slice name)
@@ -119,46 +85,102 @@ static void use(struct mysql_conn *c, struct slice name)
 	char database[SQL_NAMESPACE_MAX];
 
 	if (name.n == 0) {
-		conn_error(c, 1046, "3D000", "No database selected");
+		session_error(&c->session, 1046, "3D000", "No database selected");
 		return;
 	}
 	if (name.n >= sizeof database || memchr(name.p, 0, name.n)) {
-		conn_error(c, 1049, "42000", "Unknown database: its name is too long");
+		session_error(&c->session, 1049, "42000", "Unknown database: its name is too long");
 		return;
 	}
 	memcpy(database, name.p, name.n);
 	database[name.n] = 0;
-	session_use(c, database);
+	session_use(&c->session, database);
 }
 
-static void kill_process(struct mysql_conn *c, struct slice payload)
+static void kill_process(struct mysql_conn *c, struct rd r)
 {
 	char sql[32];
-	struct rd r = rd_of(payload);
 
 	snprintf(sql, sizeof sql, "KILL %u", rd_u32(&r));
 	query(c, slice_str(sql));
 }
 
-void mysql_command(struct mysql_conn *c, struct slice payload)
+/* --- prepared statements --- */
+
+/* NULL: it is unknown, and the client has its error. */
+static struct mysql_prepared *statement(struct mysql_conn *c, uint32_t id, const char *command)
 {
-	if (payload.n == 0) {
-		conn_error(c, 1047, "08S01", "Unknown command");
+	struct mysql_prepared *p = prepared_find(&c->session, id);
+
+	if (!p)
+		query_refuse(&c->session, 1243, "HY000",
+			     "Unknown prepared statement handler given to mysqld_stmt_%s", command);
+	return p;
+}
+
+/* The values point into the packet, which the connection keeps until the statement has ended. */
+static void execute(struct mysql_conn *c, struct rd r)
+{
+	struct mysql_prepared *p = statement(c, rd_u32(&r), "execute");
+	bool cursor = rd_u8(&r) & 1; /* of no other kind than READ_ONLY */
+
+	rd_u32(&r); /* "iterations", always 1 */
+	if (!p)
+		return;
+	prepared_begin(&c->session, p);
+	r = rd_of(slice_of(r.p, rd_left(&r)));
+	if (!params_decode(&r, p->params, p->params_n)) {
+		session_error(&c->session, 1210, "HY000",
+			      "Incorrect arguments to mysqld_stmt_execute");
 		return;
 	}
-	atomic_fetch_add(&server_traffic(c->server)->questions, 1);
+	if (c->charsets.client) {
+		buf_clear(&c->converted);
+		charset_read_params(c->charsets.client, p->params, p->params_n, &c->converted);
+	}
+	prepared_execute(&c->session, p, cursor);
+}
+
+/* This command has no response: errors are reported when the statement is executed. */
+static void long_data(struct mysql_conn *c, struct rd r)
+{
+	struct mysql_prepared *p = prepared_find(&c->session, rd_u32(&r));
+	uint16_t at = rd_u16(&r);
+
+	if (p && rd_ok(&r) && at < p->params_n &&
+	    !prepared_long_data(&c->session, p, at, slice_of(r.p, rd_left(&r))))
+		conn_drop(c);
+}
+
+static void reset_statement(struct mysql_conn *c, struct rd r)
+{
+	struct mysql_prepared *p = statement(c, rd_u32(&r), "reset");
+
+	if (!p)
+		return;
+	prepared_reset(&c->session, p);
+	reply_ok(&c->session, 0, 0, false);
+}
+
+static void fetch(struct mysql_conn *c, struct rd r)
+{
+	uint32_t id = rd_u32(&r), n = rd_u32(&r);
+	struct mysql_prepared *p = statement(c, rd_ok(&r) ? id : 0, "fetch"); /* none has 0 */
+
+	if (p)
+		cursor_fetch(c, p, n);
+}
+
+/* --- packets --- */
+
+static void dispatch(struct mysql_conn *c, struct slice payload)
+{
 	struct slice rest = slice_of(payload.p + 1, payload.n - 1);
-	c->run.at = lexer_of(slice_str(""), false);
-	c->run.purpose = FOR_QUERY;
-	c->run.step = SQL_STEP_NONE;
-	c->run.after = AFTER_OK; /* what should have followed a COMMIT that was not even sent */
-	c->run.tries = 0;
-	c->run.seeks_duplicate = false;
-	c->run.cursor = false;
-	atomic_store(&c->stop, false);
+	struct rd r = rd_of(rest);
+
 	switch (payload.p[0]) {
 	case COM_QUIT:
-		c->closing = true;
+		c->session.closing = true;
 		conn_drop(c);
 		break;
 	case COM_INIT_DB:
@@ -168,7 +190,7 @@ void mysql_command(struct mysql_conn *c, struct slice payload)
 		query(c, rest);
 		break;
 	case COM_FIELD_LIST:
-		field_list(c, rest);
+		field_list(c, r);
 		break;
 	case COM_STATISTICS:
 		statistics(c);
@@ -177,41 +199,85 @@ void mysql_command(struct mysql_conn *c, struct slice payload)
 		query(c, slice_str("SHOW PROCESSLIST"));
 		break;
 	case COM_PROCESS_KILL:
-		kill_process(c, rest);
+		kill_process(c, r);
 		break;
 	case COM_REFRESH: /* there is nothing to flush */
 	case COM_PING:
-		conn_ok(c, 0, 0, false);
+		reply_ok(&c->session, 0, 0, false);
 		break;
 	case COM_CHANGE_USER:
 		login_change_user(c, rest);
 		break;
 	case COM_STMT_PREPARE:
-		prepared_prepare(c, rest);
+		prepared_prepare(&c->session, convert(c, rest));
 		break;
 	case COM_STMT_EXECUTE:
-		prepared_execute(c, rest);
+		execute(c, r);
 		break;
 	case COM_STMT_SEND_LONG_DATA:
-		prepared_long_data(c, rest);
+		long_data(c, r);
 		break;
 	case COM_STMT_CLOSE:
-		prepared_close(c, rest);
+		prepared_remove(&c->session, rd_u32(&r));
 		break;
 	case COM_STMT_RESET:
-		prepared_reset(c, rest);
+		reset_statement(c, r);
 		break;
 	case COM_SET_OPTION:
-		set_option(c, rest);
+		set_option(c, r);
 		break;
 	case COM_RESET_CONNECTION:
-		mysql_reset(c);
+		reset(c);
 		break;
 	case COM_STMT_FETCH:
-		prepared_fetch(c, rest);
+		fetch(c, r);
 		break;
 	default:
-		conn_error(c, 1047, "08S01", "Unknown command");
+		session_error(&c->session, 1047, "08S01", "Unknown command");
 		break;
 	}
+}
+
+void command_take(struct mysql_conn *c)
+{
+	struct slice payload = buf_slice(&c->in.payload);
+
+	if (c->session.load) {
+		load_packet(&c->session, payload);
+	} else if (c->phase != PHASE_READY || c->changing) {
+		login_packet(c, payload);
+		explicit_bzero(c->in.payload.data, payload.n); /* it may be a password */
+	} else if (payload.n == 0) {
+		session_error(&c->session, 1047, "08S01", "Unknown command");
+	} else {
+		atomic_fetch_add(&c->session.shared->traffic.questions, 1);
+		session_new_command(&c->session);
+		dispatch(c, payload);
+	}
+}
+
+void command_repeat(struct mysql_session *s)
+{
+	dispatch(conn_of(s), buf_slice(&conn_of(s)->in.payload));
+}
+
+void command_refuse(struct mysql_conn *c, int why)
+{
+	static struct log_limit limit;
+	uint64_t left_out;
+
+	if (log_allowed(&limit, &left_out))
+		log_info("mysql", "connection %u of %s is closed: %s (%llu more like it)",
+			 c->session.id, c->session.host,
+			 why == ERR_LIMIT ? "a packet is too large" : "packets out of order",
+			 (unsigned long long)left_out);
+	if (why == ERR_LIMIT)
+		session_error(&c->session, 1153, "08S01",
+			      "Got a packet bigger than 'max_allowed_packet' bytes (request_mb in "
+			      "agent.ini)");
+	else if (why == ERR_NOMEM)
+		session_error(&c->session, 1037, "HY001", "Out of memory for a packet");
+	else
+		session_error(&c->session, 1156, "08S01", "Got packets out of order");
+	c->session.closing = true;
 }

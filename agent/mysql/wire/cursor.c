@@ -1,14 +1,10 @@
-/* Cursors of prepared statements: the node keeps the result, and COM_STMT_FETCH sends a part of it.
- * What is kept counts among the answers that clients have not fetched (server_hold). */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/wire/cursor.h"
 
 #include <stdlib.h>
 
 struct cursor {
-	struct mysql_server *server;
 	struct rows rows;
-	struct buf answer; /* which the rows point into */
-	size_t held_bytes;
+	struct held_answer answer; /* which the rows point into */
 };
 
 void cursor_close(struct mysql_prepared *p)
@@ -17,32 +13,26 @@ void cursor_close(struct mysql_prepared *p)
 
 	if (!cursor)
 		return;
-	server_release(cursor->server, cursor->held_bytes);
+	budget_clear(&cursor->answer);
 	rows_done(&cursor->rows);
-	buf_done(&cursor->answer);
+	buf_done(&cursor->answer.bytes);
 	free(cursor);
 	p->cursor = NULL;
 }
 
-void cursor_open(struct mysql_conn *c)
+int cursor_open(struct mysql_conn *c, struct mysql_prepared *p, struct held_answer *answer,
+		struct err *e)
 {
-	struct run *run = &c->run;
-	struct cursor *cursor = calloc(1, sizeof *cursor);
+	struct cursor *cursor = malloc(sizeof *cursor);
 
-	if (!cursor) {
-		query_fail(c, ERR_NOMEM, "no memory for a cursor");
-		return;
-	}
-	rows_put_head(&run->rows, &c->packets, conn_status(c, false) | STATUS_CURSOR_EXISTS);
-	*cursor = (struct cursor){.server = c->server,
-				  .rows = run->rows,
-				  .answer = run->answer,
-				  .held_bytes = run->held_bytes};
+	if (!cursor)
+		return err_set(e, ERR_NOMEM, "no memory for a cursor");
+	rows_put_head(&c->rows, &c->packets, conn_status(c, false) | STATUS_CURSOR_EXISTS);
+	*cursor = (struct cursor){.rows = c->rows, .answer = budget_take(answer)};
 	cursor->rows.told = NULL;
-	run->prepared->cursor = cursor;
-	run->rows = (struct rows){.columns_n = 0};
-	run->held_bytes = 0;
-	buf_init(&run->answer, cursor->answer.max);
+	p->cursor = cursor;
+	c->rows = (struct rows){.columns_n = 0};
+	return 0;
 }
 
 void cursor_fetch(struct mysql_conn *c, struct mysql_prepared *p, uint32_t n)
@@ -51,7 +41,8 @@ void cursor_fetch(struct mysql_conn *c, struct mysql_prepared *p, uint32_t n)
 	struct cursor *cursor = p->cursor;
 
 	if (!cursor) {
-		query_refuse(c, 1421, "HY000", "The statement (%u) has no open cursor.", p->id);
+		query_refuse(&c->session, 1421, "HY000", "The statement (%u) has no open cursor.",
+			     p->id);
 		return;
 	}
 	uint64_t left = cursor->rows.left > n ? cursor->rows.left - n : 0;

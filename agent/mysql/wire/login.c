@@ -1,5 +1,8 @@
-/* The greeting, the login and COM_CHANGE_USER. */
-#include "agent/mysql/wire/conn.h"
+#include "agent/mysql/wire/login.h"
+
+#include "agent/mysql/wire/reply.h"
+#include "agent/mysql/wire/server_state.h"
+#include "agent/request/sessions.h"
 #include "common/clock.h"
 #include "common/local_peer.h"
 
@@ -18,8 +21,8 @@ void login_greet(struct mysql_conn *c)
 	struct value version;
 
 	variables_get(&c->session.variables, slice_str("version"), &version);
-	packet_greeting(&c->packets, c->id, (const char *)version.s.p, OFFERED, STATUS_AUTOCOMMIT,
-			c->salt, AUTH_NATIVE);
+	packet_greeting(&c->packets, c->session.id, (const char *)version.s.p, OFFERED,
+			STATUS_AUTOCOMMIT, c->salt, AUTH_NATIVE);
 }
 
 static void deny(struct mysql_conn *c, const char *name, bool password)
@@ -27,10 +30,10 @@ static void deny(struct mysql_conn *c, const char *name, bool password)
 	char text[256];
 
 	snprintf(text, sizeof text, "Access denied for user '%.80s'@'%.64s' (using password: %s)",
-		 name, c->host, password ? "YES" : "NO");
-	atomic_fetch_add(&server_traffic(c->server)->denied, 1);
-	conn_error(c, 1045, "28000", text);
-	c->closing = true;
+		 name, c->session.host, password ? "YES" : "NO");
+	atomic_fetch_add(&c->server->shared.traffic.denied, 1);
+	session_error(&c->session, 1045, "28000", text);
+	c->session.closing = true;
 }
 
 /* The user is authenticated, or needs no login. */
@@ -38,14 +41,14 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 {
 	char database[SQL_NAMESPACE_MAX], user[USER_MAX];
 
-	if (!session_admit(c->listed, local_users(server_service(c->server)))) {
+	if (!session_admit(c->session.listed, local_users(c->server->o.service))) {
 		deny(c, name, true);
 		return;
 	}
 	snprintf(user, sizeof user, "%s", name);
-	snprintf(c->session.user, sizeof c->session.user, "%s@%s", user, c->host);
-	if (!c->account[0])
-		snprintf(c->account, sizeof c->account, "%.63s@localhost", user);
+	snprintf(c->session.user, sizeof c->session.user, "%s@%s", user, c->session.host);
+	if (!c->session.account[0])
+		snprintf(c->session.account, sizeof c->session.account, "%.63s@localhost", user);
 	c->session.role = role;
 	c->phase = PHASE_READY;
 	c->changing = false;
@@ -58,9 +61,9 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 	memcpy(database, c->session.database, sizeof database);
 	c->session.database[0] = 0;
 	if (database[0])
-		session_use(c, database);
+		session_use(&c->session, database);
 	else
-		conn_ok(c, 0, 0, false);
+		reply_ok(&c->session, 0, 0, false);
 }
 
 /* The client has no proof of the password that this server can check, so it must send the
@@ -68,10 +71,10 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 static void ask_password(struct mysql_conn *c)
 {
 	if (!c->secure) {
-		conn_error(c, 1045, "28000",
-			   "Access denied: this client sends its password as it is, and that is "
-			   "taken over TLS only");
-		c->closing = true;
+		session_error(&c->session, 1045, "28000",
+			      "Access denied: this client sends its password as it is, and that is "
+			      "taken over TLS only");
+		c->session.closing = true;
 		return;
 	}
 	c->phase = PHASE_PASSWORD;
@@ -82,12 +85,12 @@ static void ask_password(struct mysql_conn *c)
 
 static bool find_user(struct mysql_conn *c, struct auth_user *ret_user)
 {
-	const struct auth_users *users = server_users(c->server);
+	const struct auth_users *users = &c->server->o.users;
 
-	return users->find && users->find(users->ctx, c->account, ret_user);
+	return users->find && users->find(users->ctx, c->session.account, ret_user);
 }
 
-_Static_assert(AUTH_VOUCH_MAX <= OK_TEXT_MAX, "the next OK has room for it");
+_Static_assert(AUTH_VOUCH_MAX <= SESSION_INFO_MAX, "the next OK has room for it");
 
 static void prove(struct mysql_conn *c, struct slice proof)
 {
@@ -96,15 +99,15 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
 
 	/* A name whose accounts are all for other hosts is not anonymous. */
-	if (!known && !c->name_is_taken && c->loopback &&
-	    server_conf(c->server)->anonymous_loopback && local_peer_is_person(c->fd)) {
-		session_claim(c->listed, NULL, name);
+	if (!known && !c->name_is_taken && c->loopback && c->server->o.conf->anonymous_loopback &&
+	    local_peer_is_person(c->fd)) {
+		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
 	} else if (!auth_is_proof(c->plugin, proof)) {
 		ask_password(c);
 	} else if (known && auth_check(&user, c->plugin, c->salt, proof)) {
 		if (c->secure && !sha2)
-			auth_vouch(&user, c->salt, secure_print(c->secure), c->ok_text);
+			auth_vouch(&user, c->salt, secure_print(c->secure), c->session.info);
 		admit(c, name, user.role, sha2);
 	} else {
 		deny(c, name, proof.n > 0);
@@ -135,18 +138,30 @@ static bool copy(struct slice s, char *ret_text, size_t size)
 
 static void choose_account(struct mysql_conn *c, const char *name)
 {
-	struct users *users = local_users(server_service(c->server));
+	struct users *users = local_users(c->server->o.service);
 	struct sockaddr_storage from;
 	socklen_t n = sizeof from;
 	char address[64];
 
-	/* c->host is "localhost" for every loopback address. */
+	/* c->session.host is "localhost" for every loopback address. */
 	if (getpeername(c->fd, (struct sockaddr *)&from, &n) != 0 ||
 	    getnameinfo((struct sockaddr *)&from, n, address, sizeof address, NULL, 0,
 			NI_NUMERICHOST) != 0)
 		address[0] = 0;
-	c->name_is_taken = users_match(users, name, address, c->account);
-	session_claim(c->listed, users, c->account[0] ? c->account : name);
+	c->name_is_taken = users_match(users, name, address, c->session.account);
+	session_claim(c->session.listed, users, c->session.account[0] ? c->session.account : name);
+}
+
+void login_choose_charsets(struct mysql_session *s)
+{
+	charset_choose(&conn_of(s)->charsets, &s->variables, conn_of(s)->collation);
+}
+
+void login_variables(struct mysql_conn *c)
+{
+	variables_begin(&c->session.variables, &c->server->shared.variables);
+	charset_login(&c->session.variables, c->collation);
+	login_choose_charsets(&c->session);
 }
 
 static void begin(struct mysql_conn *c, const struct packet_login *l)
@@ -155,12 +170,13 @@ static void begin(struct mysql_conn *c, const struct packet_login *l)
 
 	if (!copy(l->user, name, sizeof name) ||
 	    !copy(l->database, c->session.database, sizeof c->session.database)) {
-		conn_error(c, 1045, "28000", "The user's or database's name is too long");
-		c->closing = true;
+		session_error(&c->session, 1045, "28000",
+			      "The user's or database's name is too long");
+		c->session.closing = true;
 		return;
 	}
 	c->collation = l->charset;
-	mysql_session_greet(c);
+	login_variables(c);
 	snprintf(c->session.user, sizeof c->session.user, "%s", name);
 	choose_account(c, name);
 	bool known = slice_eq(l->plugin, slice_str(AUTH_NATIVE)) ||
@@ -194,52 +210,43 @@ void login_packet(struct mysql_conn *c, struct slice payload)
 		return;
 	}
 	if (!packet_login_decode(payload, &l) || (l.wants_tls && c->secure)) {
-		conn_error(c, 1043, "08S01", "Bad handshake");
-		c->closing = true;
+		session_error(&c->session, 1043, "08S01", "Bad handshake");
+		c->session.closing = true;
 		return;
 	}
 	if (l.wants_tls) {
 		c->shaking = true;
 		return;
 	}
-	if (!c->secure && !c->loopback && !server_conf(c->server)->insecure) {
-		conn_error(c, 3159, "HY000",
-			   "Connections from other machines must use TLS, and this one does not "
-			   "(insecure = yes in agent.ini would allow it)");
-		c->closing = true;
+	if (!c->secure && !c->loopback && !c->server->o.conf->insecure) {
+		session_error(&c->session, 3159, "HY000",
+			      "Connections from other machines must use TLS, and this one does not "
+			      "(insecure = yes in agent.ini would allow it)");
+		c->session.closing = true;
 		return;
 	}
 	/* Some clients claim capabilities that were not offered. */
 	c->capabilities = l.capabilities & OFFERED;
 	c->session.multi_statements = c->capabilities & CAN_MULTI_STATEMENTS;
+	c->session.counts_found = c->capabilities & CAN_FOUND_ROWS;
+	c->session.local_files = c->capabilities & CAN_LOCAL_FILES;
+	c->session.cipher = c->secure ? secure_cipher(c->secure) : "";
 	begin(c, &l);
 }
 
 void login_change_user(struct mysql_conn *c, struct slice payload)
 {
-	bool multi_statements = c->session.multi_statements;
 	struct packet_login l;
 
-	if (c->session.open || c->session.read_views.first) {
-		buf_clear(&c->run.sql);
-		buf_append(&c->run.sql, payload.p, payload.n);
-		c->run.after = AFTER_LOGIN;
-		transaction_end(c, SQL_STEP_ROLLBACK);
+	if (session_rolls_back(&c->session))
 		return;
-	}
 	if (!packet_change_user_decode(payload, c->capabilities, &l)) {
-		conn_error(c, 1043, "08S01", "Bad handshake");
-		c->closing = true;
+		session_error(&c->session, 1043, "08S01", "Bad handshake");
+		c->session.closing = true;
 		return;
 	}
-	advisory_leave(server_advisory(c->server), c);
-	temporaries_leave(c);
-	/* It is empty, but knows which of the connection's names are taken. */
-	struct temporaries temporaries = c->session.temporaries;
-	mysql_session_done(&c->session);
-	mysql_session_init(&c->session);
-	c->session.temporaries = temporaries;
-	c->session.multi_statements = multi_statements;
+	session_change_user(&c->session);
+	c->charsets = (struct charsets){0};
 	c->changing = true;
 	c->login_since_ms = clock_mono_ms();
 	begin(c, &l);

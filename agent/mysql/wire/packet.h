@@ -18,7 +18,6 @@
 
 #define PACKET_FRAME_MAX 0xffffffu
 #define PACKET_SALT_BYTES 20
-#define PACKET_NAME_MAX 64
 
 enum packet_capability {
 	CAN_LONG_PASSWORD = 1u << 0,

@@ -1,5 +1,11 @@
-/* Serves the MySQL server's clients: the event loop, answers, and time limits. */
-#include "agent/mysql/wire/server_state.h"
+#include "agent/mysql/wire/serve.h"
+
+#include "agent/mysql/wire/accept.h"
+#include "agent/mysql/wire/command.h"
+#include "agent/mysql/wire/cursor.h"
+#include "agent/mysql/wire/login.h"
+#include "agent/mysql/wire/reply.h"
+#include "agent/request/sessions.h"
 #include "common/clock.h"
 #include "common/strand.h"
 
@@ -20,7 +26,7 @@
 /* The connection whose request this thread is passing to the node. */
 static _Thread_local struct mysql_conn *passing;
 
-void server_wake(struct mysql_server *s)
+void serve_wake(struct mysql_server *s)
 {
 	uint64_t one = 1;
 
@@ -29,8 +35,10 @@ void server_wake(struct mysql_server *s)
 		return;
 }
 
-void server_answered(struct mysql_conn *c)
+/* Any thread: gives the connection to the server's thread, which goes on in take_answers(). */
+static void hand_back(void *conn)
 {
+	struct mysql_conn *c = conn;
 	struct mysql_server *s = c->server;
 
 	pthread_mutex_lock(&s->lock);
@@ -39,23 +47,7 @@ void server_answered(struct mysql_conn *c)
 	s->done = c;
 	pthread_mutex_unlock(&s->lock);
 	if (first)
-		server_wake(s);
-}
-
-static void take_out(struct mysql_conn *c)
-{
-	struct mysql_server *s = c->server;
-
-	if (c->previous)
-		c->previous->next = c->next;
-	else
-		s->first = c->next;
-	if (c->next)
-		c->next->previous = c->previous;
-	s->conns_n--;
-	advisory_leave(&s->advisory, c);
-	temporaries_leave(c);
-	conn_free(c);
+		serve_wake(s);
 }
 
 /* This thread does the node's work for a request itself, if it has the time: else it goes on with
@@ -65,37 +57,25 @@ static void gather_if_calm(struct mysql_conn *c)
 	struct mysql_server *s = c->server;
 
 	if (s->latest != c)
-		s->others_ms = c->since_ms;
+		s->others_ms = c->session.since_ms;
 	s->latest = c;
-	s->alone = c->since_ms >= s->others_ms + ALONE_MS;
+	s->alone = c->session.since_ms >= s->others_ms + ALONE_MS;
 	if (s->gathers || s->events_n > CALM_EVENTS)
 		return;
 	s->gathers = true;
 	strand_gather();
 }
 
-/* From here on the connection belongs to another thread, unless this one answers it at once. */
-static void pass_on(struct mysql_conn *c)
+/* Writes responses, and the further portions of a result, until the socket takes no more. */
+static void flush(struct mysql_conn *c)
 {
-	c->submits = false;
-	atomic_store(&c->away, CONN_AWAY);
-	gather_if_calm(c);
-	passing = c;
-	local_sql(c->server->o.service, &c->run.local);
-	passing = NULL;
-}
-
-void server_serve(struct mysql_conn *c)
-{
-	conn_write(c);
-	conn_read(c);
-	conn_write(c);
-	if (c->lost && !c->asked && !transaction_abandon(c)) {
-		take_out(c);
-	} else if (c->submits) {
-		pass_on(c);
-	} else if (c->shaking && !c->lost && (c->readable || !c->secure)) {
-		conn_shake(c); /* this also hands the connection over */
+	while (conn_write(c)) {
+		if (c->session.state != SESSION_SENDS) {
+			conn_written(c);
+			return;
+		}
+		if (reply_rows(c))
+			session_resume(&c->session);
 	}
 }
 
@@ -103,13 +83,13 @@ static void write_answer(struct mysql_conn *c)
 {
 	unsigned nothing_new = CONN_AWAY;
 
-	conn_write(c);
-	session_end(c->listed);
-	if (!c->lost && !c->closing && !c->readable && c->rest.len == 0 &&
+	flush(c);
+	session_end(c->session.listed);
+	if (!c->session.lost && !c->session.closing && !c->readable && c->rest.len == 0 &&
 	    atomic_compare_exchange_strong(&c->away, &nothing_new, 0))
 		return;
 	c->answered = true;
-	server_answered(c);
+	hand_back(c);
 }
 
 /* Waking a client costs more than its answer, and much more if its processor has gone to sleep
@@ -126,19 +106,55 @@ static void write_unsent(struct mysql_server *s)
 	}
 }
 
-void server_write(struct mysql_conn *c)
+/* Any thread: the node has answered the connection's request. */
+static void on_answer(void *conn, int status, struct slice body)
 {
+	struct mysql_conn *c = conn;
 	struct mysql_server *s = c->server;
 
-	if (passing != c) {
+	if (!session_answered(&c->session, status, body)) {
+		hand_back(c);
+	} else if (passing != c) {
 		write_answer(c);
-		return;
+	} else {
+		if (!s->unsent)
+			s->unsent_ms = clock_mono_ms();
+		c->done_next = NULL;
+		*s->unsent_end = c;
+		s->unsent_end = &c->done_next;
 	}
-	if (!s->unsent)
-		s->unsent_ms = clock_mono_ms();
-	c->done_next = NULL;
-	*s->unsent_end = c;
-	s->unsent_end = &c->done_next;
+}
+
+/* From here on the connection belongs to another thread, unless this one answers it at once. */
+static void submit(struct mysql_conn *c)
+{
+	atomic_store(&c->away, CONN_AWAY);
+	gather_if_calm(c);
+	passing = c;
+	session_submit(&c->session, on_answer, c);
+	passing = NULL;
+}
+
+/* Does all that the connection allows now. Afterwards it may be freed, or another thread's. */
+static void serve(struct mysql_conn *c)
+{
+	struct mysql_session *session = &c->session;
+	int rc;
+
+	flush(c);
+	while ((rc = conn_read(c)) != 0) {
+		if (rc < 0)
+			command_refuse(c, rc);
+		else
+			command_take(c);
+		flush(c);
+	}
+	if (session->lost && !session_is_busy(session) && !session_abandon(session))
+		conn_free(c);
+	else if (session->state == SESSION_SUBMITS)
+		submit(c);
+	else if (c->shaking && !session->lost && (c->readable || !c->secure))
+		conn_shake(c, hand_back);
 }
 
 static void take_events(struct mysql_conn *c, uint32_t events)
@@ -158,11 +174,11 @@ static bool take_back(struct mysql_conn *c, uint32_t events)
 	return true;
 }
 
-void server_kill(struct mysql_conn *c)
+void serve_kill(struct mysql_session *session)
 {
-	atomic_store(&c->stop, true);
+	atomic_store(&session->stop, true);
 	/* If no other thread has the connection, the sweep closes it. */
-	take_back(c, EPOLLHUP);
+	take_back(conn_of(session), EPOLLHUP);
 }
 
 static void take_answers(struct mysql_server *s)
@@ -174,28 +190,66 @@ static void take_answers(struct mysql_server *s)
 	while (c) {
 		struct mysql_conn *next = c->done_next;
 		bool answered = c->answered;
-		c->asked = c->answered = false;
+		c->answered = false;
 		take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
-		session_end(c->listed);
-		c->since_ms = clock_mono_ms();
+		session_end(c->session.listed);
+		c->session.since_ms = clock_mono_ms();
 		if (c->shaking)
 			conn_shaken(c);
-		else if (!answered && (!c->lost || c->run.purpose == FOR_NOBODY))
-			query_answered(c);
-		server_serve(c);
+		else if (!answered)
+			session_resume(&c->session);
+		serve(c);
 		c = next;
 	}
 }
+
+/* --- what sessions may ask of the server --- */
+
+static size_t unsent_bytes(struct mysql_session *session)
+{
+	return conn_of(session)->out.len - conn_of(session)->sent;
+}
+
+static bool on_other_thread(struct mysql_session *session)
+{
+	return atomic_load(&conn_of(session)->away);
+}
+
+static void leader_answered(struct mysql_session *session)
+{
+	hand_back(conn_of(session));
+}
+
+static void wake(struct shared *shared)
+{
+	serve_wake((struct mysql_server *)((char *)shared - offsetof(struct mysql_server, shared)));
+}
+
+const struct session_client serve_client = {
+	.ok = reply_ok,
+	.error = reply_error,
+	.result = reply_result,
+	.request_file = reply_request_file,
+	.close_cursor = cursor_close,
+	.variables_changed = login_choose_charsets,
+	.repeat_command = command_repeat,
+	.unsent_bytes = unsent_bytes,
+	.hung_up = conn_hung_up,
+	.on_other_thread = on_other_thread,
+	.kill = serve_kill,
+	.answered = leader_answered,
+	.wake = wake,
+};
 
 /* --- timeouts and the event loop --- */
 
 static const char *overdue(const struct mysql_conn *c, uint64_t now_ms)
 {
-	uint64_t waited_ms = conn_waited_ms(c, now_ms);
+	uint64_t waited_ms = session_waited_ms(&c->session, now_ms);
 	uint64_t packet_ms = PACKET_MS + c->in.payload.len * 1000 / PACKET_BYTES_PER_S;
 	struct value idle_s;
 
-	if (c->asked || c->lost)
+	if (session_is_busy(&c->session) || c->session.lost)
 		return NULL;
 	if (c->phase != PHASE_READY && !c->drains)
 		return now_ms - c->login_since_ms > LOGIN_MS ? "it did not log in in time" : NULL;
@@ -215,28 +269,30 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
-	struct mysql_conn *next;
+	struct mysql_session *next;
 
 	if (s->deaf)
-		server_listen_again(s);
+		accept_listen_again(s);
 	secure_port_look(s->secure);
-	for (struct mysql_conn *c = s->first; c; c = next) {
-		next = c->next;
+	for (struct mysql_session *at = s->shared.first; at; at = next) {
+		struct mysql_conn *c = conn_of(at);
+		next = at->next;
 		if (atomic_load(&c->away))
 			continue;
-		if (atomic_load(&c->stop))
-			query_give_up(c);
+		if (atomic_load(&at->stop))
+			session_give_up(at);
 		const char *why = overdue(c, now_ms);
-		if (c->lost) {
-			server_serve(c);
+		if (at->lost) {
+			serve(c);
 		} else if (why) {
 			if (log_allowed(&limit, &left_out))
 				log_info("mysql",
 					 "connection %u of %s is closed: %s (%llu more like it)",
-					 c->id, c->host, why, (unsigned long long)left_out);
+					 at->id, at->host, why, (unsigned long long)left_out);
 			conn_drop(c);
-			server_serve(c);
-		} else if (!c->asked && c->out.len == 0 && conn_waited_ms(c, now_ms) > REST_MS) {
+			serve(c);
+		} else if (!session_is_busy(at) && c->out.len == 0 &&
+			   session_waited_ms(at, now_ms) > REST_MS) {
 			conn_rest(c, 0);
 		}
 	}
@@ -244,24 +300,22 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 
 static void wake_sleepers(struct mysql_server *s, uint64_t now_ms)
 {
-	struct mysql_conn *next;
+	struct mysql_session *next;
 
-	if (now_ms < s->wake_ms)
+	if (now_ms < s->shared.wake_ms)
 		return;
-	s->wake_ms = UINT64_MAX;
-	for (struct mysql_conn *c = s->first; c; c = next) {
-		next = c->next;
-		if (atomic_load(&c->away) || !c->wake_ms)
+	s->shared.wake_ms = UINT64_MAX;
+	for (struct mysql_session *at = s->shared.first; at; at = next) {
+		struct mysql_conn *c = conn_of(at);
+		next = at->next;
+		if (atomic_load(&c->away) || at->state != SESSION_SLEEPS)
 			continue;
-		if (c->wake_ms > now_ms) {
-			server_sleep(c, c->wake_ms);
-			continue;
+		if (at->wake_ms <= now_ms) {
+			session_resume(at);
+			serve(c);
+		} else if (at->wake_ms < s->shared.wake_ms) {
+			s->shared.wake_ms = at->wake_ms;
 		}
-		c->wake_ms = 0;
-		c->asked = false;
-		calls_wake(c);
-		query_go_on(c);
-		server_serve(c);
 	}
 }
 
@@ -271,51 +325,56 @@ static int pause_of(const struct mysql_server *s)
 
 	if (!s->ready)
 		return AGREE_STEP_MS;
-	if (s->wake_ms >= now_ms + SWEEP_MS)
+	if (s->shared.wake_ms >= now_ms + SWEEP_MS)
 		return SWEEP_MS;
-	return s->wake_ms > now_ms ? (int)(s->wake_ms - now_ms) : 0;
+	return s->shared.wake_ms > now_ms ? (int)(s->shared.wake_ms - now_ms) : 0;
 }
 
 /* Ends all sessions: their transactions and locks would be in other nodes' clients' way until these
  * have waited long enough to take this node for dead. */
 static void leave(struct mysql_server *s, uint64_t now_ms)
 {
-	const struct advisory *locks = &s->advisory;
-	const struct leftovers *tables = &s->leftovers;
-	struct mysql_conn *next;
+	struct mysql_session *next;
 	bool any = false;
 
-	for (struct mysql_conn *c = s->first; c; c = next) {
-		next = c->next;
+	for (struct mysql_session *at = s->shared.first; at; at = next) {
+		struct mysql_conn *c = conn_of(at);
+		next = at->next;
 		any |= c->phase == PHASE_READY;
-		if (!c->lost) /* else its ROLLBACK may be under way */
-			server_kill(c);
+		if (!at->lost) /* else its ROLLBACK may be under way */
+			serve_kill(at);
 		if (atomic_load(&c->away))
 			continue;
-		if (atomic_load(&c->stop))
-			query_give_up(c);
-		if (c->wake_ms)
-			server_sleep(c, now_ms);
-		server_serve(c);
+		if (atomic_load(&at->stop))
+			session_give_up(at);
+		if (at->state == SESSION_SLEEPS)
+			s->shared.wake_ms = at->wake_ms = now_ms;
+		serve(c);
 	}
-	if (!any)
-		advisory_live(&s->advisory, false, now_ms);
-	atomic_store(&s->left, !any && !locks->first && !locks->dirty && !locks->asks &&
-				       tables->step == LEFTOVERS_IDLE && tables->noted.len == 0);
+	atomic_store(&s->left, !any && shared_leave(&s->shared, now_ms));
 }
 
 /* Takes the commands that have waited. */
 static void get_ready(struct mysql_server *s)
 {
-	struct mysql_conn *next;
+	struct mysql_session *next;
 
-	s->ready = clock_mono_ms() - s->started_ms > AGREE_MS ||
+	s->ready = clock_mono_ms() - s->shared.started_ms > AGREE_MS ||
 		   !local_feature_awaited(s->o.service, FEATURE_MYSQL_FUNCTIONS);
-	for (struct mysql_conn *c = s->ready ? s->first : NULL; c; c = next) {
-		next = c->next;
-		if (!atomic_load(&c->away))
-			server_serve(c);
+	for (struct mysql_session *at = s->ready ? s->shared.first : NULL; at; at = next) {
+		next = at->next;
+		if (!on_other_thread(at))
+			serve(conn_of(at));
 	}
+}
+
+static void accept_clients(struct mysql_server *s)
+{
+	struct mysql_conn *c;
+
+	for (int i = 0; i < SERVER_EVENTS_MAX && accept_client(s, &c); i++)
+		if (c)
+			serve(c);
 }
 
 static void take_round(struct mysql_server *s)
@@ -328,11 +387,11 @@ static void take_round(struct mysql_server *s)
 	for (int i = 0; i < n; i++) {
 		struct mysql_conn *c = events[i].data.ptr;
 		if (events[i].data.ptr == s)
-			server_accept(s);
+			accept_clients(s);
 		else if (!events[i].data.ptr)
 			answered = true;
 		else if (take_back(c, events[i].events))
-			server_serve(c);
+			serve(c);
 		if (s->unsent && clock_mono_ms() != s->unsent_ms)
 			write_unsent(s);
 	}
@@ -347,9 +406,7 @@ static void take_round(struct mysql_server *s)
 	if (atomic_load(&s->leaves))
 		leave(s, now_ms);
 	wake_sleepers(s, now_ms);
-	advisory_turn(&s->advisory, now_ms);
-	stale_locks_turn(&s->stale_locks, now_ms);
-	leftovers_turn(&s->leftovers, now_ms);
+	shared_turn(&s->shared, now_ms);
 	if (now_ms - s->swept_ms >= SWEEP_MS) {
 		s->swept_ms = now_ms;
 		sweep(s, now_ms);
@@ -371,7 +428,7 @@ static bool help(struct mysql_server *s)
 	return turns_return(&s->turns, left_ms);
 }
 
-void *server_run(void *arg)
+void *serve_run(void *arg)
 {
 	struct mysql_server *s = arg;
 

@@ -358,6 +358,17 @@ const struct variable *variables_own(const struct variables *v, struct slice nam
 	return plain_name(slice_str(text), plain) ? find(v, plain) : NULL;
 }
 
+struct value variables_user(const struct variables *v, struct slice name)
+{
+	char text[VARIABLE_NAME_MAX + 1];
+	struct value value;
+	int n = snprintf(text, sizeof text, "@%.*s", (int)name.n, (const char *)name.p);
+
+	if (n >= (int)sizeof text || !variables_get(v, slice_str(text), &value))
+		return value_null();
+	return value;
+}
+
 /* false: it is no such number. */
 static bool number_of(const struct value *value, struct my_type type, struct decimal *ret)
 {

@@ -73,6 +73,8 @@ void variables_disown_collation(struct variables *v);
 
 /* A user's variable without its @; NULL: it was never set. */
 const struct variable *variables_own(const struct variables *v, struct slice name);
+/* Its value, as variables_get has it. */
+struct value variables_user(const struct variables *v, struct slice name);
 /* Gives it a value of that type, MY_UNKNOWN if there is none. Fails as variables_set. */
 int variables_assign(struct variables *v, struct slice name, const struct value *value,
 		     struct my_type type, struct err *e);

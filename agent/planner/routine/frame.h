@@ -9,7 +9,6 @@
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 #define DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 
-#include "agent/planner/context/session_call.h"
 #include "agent/planner/routine/code.h"
 #include "agent/planner/routine/results.h"
 #include "agent/planner/schema/definition.h"
@@ -69,19 +68,10 @@ struct frame {
 	struct target *targets; /* of the parameters */
 	struct handling handlings[FRAME_HANDLERS_MAX];
 	unsigned handlings_n;
-	size_t held_bytes; /* of its memory and its variables' texts: server_hold */
+	size_t held_bytes; /* of its memory and its variables' texts: agent/mysql/budget.h */
 	struct buf text;   /* of the statement that a step has become */
-	uint32_t call_at;  /* a function's call, in the caller's text */
-	/* The caller's. */
-	struct lexer rest;
-	size_t left;
-	void *prepared;
-	char database[SQL_NAMESPACE_MAX];
-	struct buf modes; /* sql_mode */
-	struct results results;
-	struct value answers[CALLS_MAX];
-	uint32_t answers_n;
-	unsigned wants;
+	struct buf modes;  /* the caller's sql_mode */
+	unsigned wants;	   /* what the caller's statement is for */
 };
 
 /* Its text is copied. Errors are MySQL's. */

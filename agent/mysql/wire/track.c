@@ -1,28 +1,8 @@
-#include "agent/mysql/session/track.h"
+#include "agent/mysql/wire/track.h"
 
 #include "agent/mysql/wire/packet.h"
 
-#include <string.h>
-#include <strings.h>
-
 enum change { CHANGE_VARIABLE, CHANGE_DATABASE, CHANGE_ANY };
-
-void track_database(struct track *t)
-{
-	t->any = t->database = true;
-}
-
-void track_variable(struct track *t, const char *name)
-{
-	const struct setting *s;
-
-	if (name[0] != '@' || strncmp(name, "@@global.", 9) == 0)
-		return;
-	t->any = true;
-	for (size_t i = 0; name[1] == '@' && (s = setting_at(i)); i++)
-		if (strcasecmp(name + 2, s->name) == 0)
-			t->settings[i / 8] |= (uint8_t)(1u << i % 8);
-}
 
 /* `list` has names between commas, or a star for all. */
 static bool is_listed(struct slice list, const char *name)

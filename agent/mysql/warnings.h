@@ -5,8 +5,8 @@
  *
  * Threads: the session's.
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_WARNINGS_H
-#define DROVER_AGENT_MYSQL_SESSION_WARNINGS_H
+#ifndef DROVER_AGENT_MYSQL_WARNINGS_H
+#define DROVER_AGENT_MYSQL_WARNINGS_H
 
 #include "common/buf.h"
 #include "common/proto/sql.h"
@@ -28,6 +28,12 @@ void warnings_init(struct warnings *w);
 void warnings_done(struct warnings *w);
 void warnings_clear(struct warnings *w);
 void warnings_add(struct warnings *w, enum warning_level level, unsigned number, struct slice text);
+
+/* How many the current statement has. */
+static inline uint16_t warnings_current(const struct warnings *w)
+{
+	return w->old ? 0 : (uint16_t)w->n;
+}
 
 /* Takes what SQL functions had to tell: the result of the statement that asks for it
  * (agent/store/functions/warned.h). */

@@ -1,4 +1,4 @@
-#include "agent/mysql/session/warnings.h"
+#include "agent/mysql/warnings.h"
 
 #include "common/err.h"
 #include "common/proto/value.h"

@@ -1,5 +1,5 @@
 /* Expressions on whole numbers, which need no SQLite: they are what loops consist of. */
-#include "agent/mysql/routine/state.h"
+#include "agent/mysql/routine/routine_state.h"
 #include "common/mysql/number.h"
 
 #define DIGITS_MAX 18

@@ -1,10 +1,30 @@
 /* Errors and warnings in routines, and who handles them. */
-#include "agent/mysql/routine/state.h"
+#include "agent/mysql/routine/routine_state.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+void routine_refuse(struct routines *r, unsigned number, const char *state, const char *fmt, ...)
+{
+	va_list ap;
+
+	r->next = ROUTINE_FAIL;
+	r->status = 0;
+	r->error.number = number;
+	snprintf(r->error.state, sizeof r->error.state, "%s", state);
+	va_start(ap, fmt);
+	vsnprintf(r->error.text, sizeof r->error.text, fmt, ap);
+	va_end(ap);
+}
+
+void routine_fail(struct routines *r, int status, const char *text)
+{
+	routine_refuse(r, 0, "", "%s", text);
+	r->status = status;
+}
 
 /* How exactly a condition means it: 0, not at all, to 3, by its number. */
 static unsigned fits(const struct frame *f, const struct ast *x, unsigned number, const char *state)
@@ -57,9 +77,8 @@ static const struct code_handler *handler_of(const struct frame *f, unsigned num
 	return f->handlings_n < FRAME_HANDLERS_MAX ? best : NULL;
 }
 
-static bool handle(struct mysql_conn *c, unsigned number, const char *state, const char *text)
+bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text)
 {
-	struct routines *r = c->routines;
 	struct frame *f = r->top;
 	const struct code_handler *h = handler_of(f, number, state);
 
@@ -73,37 +92,7 @@ static bool handle(struct mysql_conn *c, unsigned number, const char *state, con
 	snprintf(now->raised.text, sizeof now->raised.text, "%s", text);
 	f->at = h->first;
 	r->wants = WANTS_NOTHING;
-	c->run.again = true;
 	return true;
-}
-
-bool routine_warn(struct mysql_conn *c, unsigned number, const char *state, const char *text)
-{
-	return handle(c, number, state, text);
-}
-
-/* Who ends a statement from outside means all of it. */
-static bool is_final(const struct mysql_conn *c, unsigned number)
-{
-	return number == 1317 || number == 1927 || number == 1969 || number == 3024 || c->lost ||
-	       c->routines->steps > ROUTINE_STEPS_MAX;
-}
-
-bool routine_failed(struct mysql_conn *c, unsigned number, const char *state, const char *text)
-{
-	char own[ERR_TEXT_MAX];
-
-	if (!c->routines)
-		return false;
-	snprintf(own, sizeof own, "%s", text); /* it may be a frame's */
-	bool final = is_final(c, number);
-	while (c->routines->top) {
-		if (!final && handle(c, number, state, own))
-			return true;
-		routine_leave(c);
-	}
-	routine_free(c);
-	return false;
 }
 
 /* --- SIGNAL, RESIGNAL --- */
@@ -116,15 +105,15 @@ static struct slice state_of(const struct frame *f, const struct ast *x)
 	return f->code.names[code_find(&f->code, CODE_CONDITION, x->text, f->at)].x->text;
 }
 
-static void raise(struct mysql_conn *c, const struct ast *x, unsigned number, struct slice text)
+static void raise(struct routines *r, const struct ast *x, unsigned number, struct slice text)
 {
-	struct frame *f = c->routines->top;
+	struct frame *f = r->top;
 	const struct raised *now = f->handlings_n ? &f->handlings[f->handlings_n - 1].raised : NULL;
 	struct slice by = state_of(f, x);
 	char state[6], message[ERR_TEXT_MAX];
 
 	if (x->word == W_RESIGNAL && !now) {
-		query_refuse(c, 1645, "0K000", "RESIGNAL when handler not active");
+		routine_refuse(r, 1645, "0K000", "RESIGNAL when handler not active");
 		return;
 	}
 	snprintf(state, sizeof state, "%.5s", by.n ? (const char *)by.p : now->state);
@@ -141,19 +130,18 @@ static void raise(struct mysql_conn *c, const struct ast *x, unsigned number, st
 			 : none	 ? "not found"
 				 : "exception");
 	if (!warning) {
-		query_refuse(c, number, state, "%s", message);
+		routine_refuse(r, number, state, "%s", message);
 		return;
 	}
-	c->run.again = true;
-	if (routine_warn(c, number, state, message))
+	if (routine_handle(r, number, state, message))
 		return;
-	warnings_add(&c->session.warnings, WARNING_WARNING, number, slice_str(message));
+	warnings_add(r->warnings, WARNING_WARNING, number, slice_str(message));
 	f->at++;
 }
 
-void routine_signal(struct mysql_conn *c, const struct code_step *s)
+void routine_signal(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = c->routines->top;
+	struct frame *f = r->top;
 	const char *between = "SELECT ";
 
 	buf_clear(&f->text);
@@ -164,16 +152,16 @@ void routine_signal(struct mysql_conn *c, const struct code_step *s)
 		between = ",";
 	}
 	if (s->x->first)
-		routine_ask(c, buf_slice(&f->text), WANTS_SIGNAL);
+		routine_ask(r, buf_slice(&f->text), WANTS_SIGNAL);
 	else
-		raise(c, s->x, 0, (struct slice){0});
+		raise(r, s->x, 0, (struct slice){0});
 }
 
-void routine_signalled(struct mysql_conn *c, const struct sql_result *r)
+void routine_signalled(struct routines *r, const struct sql_result *rows)
 {
-	const struct frame *f = c->routines->top;
+	const struct frame *f = r->top;
 	const struct ast *signal = f->code.steps[f->at].x;
-	struct rd values = r->values;
+	struct rd values = rows->values;
 	struct slice text = {0};
 	char room[STORED_SHOWN_MAX], digits[STORED_SHOWN_MAX];
 	int64_t number = 0;
@@ -191,22 +179,22 @@ void routine_signalled(struct mysql_conn *c, const struct sql_result *r)
 			continue;
 		struct slice shown =
 			v.type == VALUE_NULL ? slice_str("NULL") : stored_shown(v, digits);
-		query_refuse(c, 1231, "42000",
-			     "Variable '%.*s' can't be set to the value of '%.*s'", (int)item.n,
-			     (const char *)item.p, (int)shown.n, (const char *)shown.p);
+		routine_refuse(r, 1231, "42000",
+			       "Variable '%.*s' can't be set to the value of '%.*s'", (int)item.n,
+			       (const char *)item.p, (int)shown.n, (const char *)shown.p);
 		return;
 	}
-	raise(c, signal, (unsigned)number, text);
+	raise(r, signal, (unsigned)number, text);
 }
 
 /* --- GET DIAGNOSTICS --- */
 
-static struct value told(const struct mysql_conn *c, const struct raised *now, struct slice item)
+static struct value told(const struct routines *r, const struct raised *now, struct slice item)
 {
 	if (my_name_eq(item, slice_str("NUMBER")))
-		return value_int(now ? 1 : c->session.warnings.n);
+		return value_int(now ? 1 : r->warnings->n);
 	if (my_name_eq(item, slice_str("ROW_COUNT")))
-		return value_int(c->session.changes);
+		return value_int(*r->changes);
 	if (my_name_eq(item, slice_str("MYSQL_ERRNO")))
 		return value_int(now->number);
 	return value_text(slice_str(my_name_eq(item, slice_str("MESSAGE_TEXT"))	       ? now->text
@@ -215,18 +203,18 @@ static struct value told(const struct mysql_conn *c, const struct raised *now, s
 }
 
 /* CONDITION x of the last statement. NULL: it has none such. */
-static const struct raised *warning_of(const struct mysql_conn *c, const struct ast *x,
+static const struct raised *warning_of(const struct routines *r, const struct ast *x,
 				       struct raised *ret)
 {
 	struct value place =
-		x->kind == AST_VARIABLE ? session_variable(&c->session, x->text) : value_int(0);
+		x->kind == AST_VARIABLE ? variables_user(r->variables, x->text) : value_int(0);
 	const char *state;
 	struct slice text;
 
-	if (x->kind != AST_VARIABLE && !routine_simple(c->routines->top, x, &place.i))
+	if (x->kind != AST_VARIABLE && !routine_simple(r->top, x, &place.i))
 		return NULL;
 	if (place.type != VALUE_INT || place.i < 1 ||
-	    !warnings_at(&c->session.warnings, (uint64_t)place.i - 1, &ret->number, &state, &text))
+	    !warnings_at(r->warnings, (uint64_t)place.i - 1, &ret->number, &state, &text))
 		return NULL;
 	snprintf(ret->state, sizeof ret->state, "%s", state);
 	snprintf(ret->text, sizeof ret->text, "%.*s", (int)text.n, (const char *)text.p);
@@ -234,16 +222,16 @@ static const struct raised *warning_of(const struct mysql_conn *c, const struct 
 }
 
 /* Of the error that is being handled, else of the last statement. */
-void routine_diagnose(struct mysql_conn *c, const struct ast *x)
+void routine_diagnose(struct routines *r, const struct ast *x)
 {
-	struct frame *f = c->routines->top;
+	struct frame *f = r->top;
 	const struct raised *now = f->handlings_n ? &f->handlings[f->handlings_n - 1].raised : NULL;
 	const struct ast *one = x->first;
 	struct raised kept;
 
 	if (one->kind != AST_ASSIGN) {
-		if (!now && !(now = warning_of(c, one, &kept))) {
-			query_refuse(c, 1758, "35000", "Invalid condition number");
+		if (!now && !(now = warning_of(r, one, &kept))) {
+			routine_refuse(r, 1758, "35000", "Invalid condition number");
 			return;
 		}
 		one = one->next;
@@ -253,15 +241,15 @@ void routine_diagnose(struct mysql_conn *c, const struct ast *x)
 		bool of_all = my_name_eq(item, slice_str("NUMBER")) ||
 			      my_name_eq(item, slice_str("ROW_COUNT"));
 		if (of_all != (x->first->kind == AST_ASSIGN)) {
-			query_refuse(c, 1064, "42000",
-				     "You have an error in your SQL syntax: GET DIAGNOSTICS has no "
-				     "'%.*s' here",
-				     (int)(item.n < 64 ? item.n : 64), (const char *)item.p);
+			routine_refuse(
+				r, 1064, "42000",
+				"You have an error in your SQL syntax: GET DIAGNOSTICS has no "
+				"'%.*s' here",
+				(int)(item.n < 64 ? item.n : 64), (const char *)item.p);
 			return;
 		}
-		if (!routine_put(c, one->first, told(c, now, item), NULL))
+		if (!routine_put(r, one->first, told(r, now, item), NULL))
 			return;
 	}
 	f->at++;
-	c->run.again = true;
 }

@@ -1,0 +1,331 @@
+#include "agent/mysql/routine/routine_state.h"
+
+#include <stdio.h>
+
+const struct frame *routine_frame(const struct routines *r)
+{
+	const struct frame *f = r->wants != WANTS_TURN ? r->top : NULL;
+
+	while (f && !f->begun)
+		f = f->outer;
+	return f;
+}
+
+/* Is a function on its way, also one that has called a procedure? */
+static bool in_function(const struct routines *r)
+{
+	const struct frame *f = r->top;
+
+	while (f && !(f->begun && f->code.create->word == W_FUNCTION))
+		f = f->outer;
+	return f != NULL;
+}
+
+void routine_go(struct frame *f, uint32_t to)
+{
+	while (f->handlings_n) {
+		const struct code_handler *h = f->handlings[f->handlings_n - 1].handler;
+		if (h->first <= to && to < h->behind)
+			break;
+		f->handlings_n--;
+	}
+	f->at = to;
+}
+
+void routine_ask(struct routines *r, struct slice text, enum wants wants)
+{
+	r->next = ROUTINE_RUN;
+	r->statement = text;
+	r->wants = wants;
+}
+
+void routine_yield(struct routines *r)
+{
+	routine_ask(r, slice_str("SELECT 1"), WANTS_TURN);
+}
+
+/* --- steps that need SQLite --- */
+
+static void ask_expression(struct routines *r, const char *before, const struct ast *x,
+			   const struct ast *with, const char *after, enum wants wants)
+{
+	struct frame *f = r->top;
+	struct slice text = frame_text(f, x);
+
+	buf_clear(&f->text);
+	buf_printf(&f->text, "SELECT %s", before);
+	if (with) {
+		struct slice first = frame_text(f, with);
+		buf_append(&f->text, first.p, first.n);
+		buf_printf(&f->text, ")=(");
+	}
+	buf_append(&f->text, text.p, text.n);
+	buf_printf(&f->text, "%s", after);
+	routine_ask(r, buf_slice(&f->text), wants);
+}
+
+static void run_statement(struct routines *r, const struct code_step *s)
+{
+	struct frame *f = r->top;
+	struct slice text = frame_text(f, s->x);
+	enum ast_kind kind = s->x->kind;
+
+	/* The statement that has called the function may be one of these itself. */
+	if ((kind == AST_PREPARE || kind == AST_EXECUTE || kind == AST_DEALLOCATE) &&
+	    in_function(r)) {
+		routine_refuse(r, 1336, "0A000",
+			       "Dynamic SQL is not allowed in stored function or trigger");
+		return;
+	}
+	if (s->kind == CODE_ASSIGN) {
+		buf_clear(&f->text);
+		buf_printf(&f->text, "SET ");
+		buf_append(&f->text, text.p, text.n);
+		text = buf_slice(&f->text);
+	}
+	routine_ask(r, text, code_into(s->x) ? WANTS_INTO : WANTS_NOTHING);
+}
+
+static void open_cursor(struct routines *r, const struct code_step *s)
+{
+	struct frame *f = r->top;
+
+	if (f->cursors[s->to].open)
+		routine_refuse(r, 1325, "24000", "Cursor is already open");
+	else
+		routine_ask(r, frame_text(f, f->code.names[s->to].x), WANTS_CURSOR);
+}
+
+static void close_cursor(struct routines *r, const struct code_step *s)
+{
+	struct frame *f = r->top;
+	struct opened *cursor = &f->cursors[s->to];
+
+	if (!cursor->open && s->kind == CODE_CLOSE) {
+		routine_refuse(r, 1326, "24000", "Cursor is not open");
+		return;
+	}
+	routine_close(cursor);
+	f->at++;
+}
+
+static void set(struct routines *r, const struct code_step *s)
+{
+	const struct my_type whole = my_type(MY_BIGINT);
+	struct frame *f = r->top;
+	int64_t i;
+
+	if (s->x && !routine_simple(f, s->x, &i)) {
+		ask_expression(r, "", s->x, NULL, "", WANTS_VALUE);
+		return;
+	}
+	if (!s->x)
+		f->locals[s->to].value = value_null();
+	else if (!routine_store(r, f, s->to, value_int(i), &whole))
+		return;
+	f->at++;
+}
+
+static void test(struct routines *r, const struct code_step *s)
+{
+	struct frame *f = r->top;
+	int64_t i;
+
+	if (s->with) {
+		ask_expression(r, "IF((", s->x, s->with, "),1,0)", WANTS_TRUTH);
+	} else if (routine_simple(f, s->x, &i)) {
+		routine_go(f, i ? f->at + 1 : s->to);
+	} else {
+		ask_expression(r, "IF(", s->x, NULL, ",1,0)", WANTS_TRUTH);
+	}
+}
+
+/* CODE_COUNT and CODE_BEYOND. */
+static void count(struct routines *r, const struct code_step *s)
+{
+	struct frame *f = r->top;
+	struct value *i = &f->locals[s->name].value, bound = f->locals[s->name - 1].value;
+	bool down = s->x->flags & AST_F_DESC;
+
+	if (i->type != VALUE_INT || bound.type != VALUE_INT) {
+		routine_refuse(r, 1048, "23000", "A bound of FOR cannot be null");
+		return;
+	}
+	if (s->kind == CODE_COUNT && __builtin_add_overflow(i->i, down ? -1 : 1, &i->i)) {
+		routine_refuse(r, 1690, "22003", "BIGINT value is out of range");
+		return;
+	}
+	bool ends = s->kind == CODE_BEYOND && (down ? i->i < bound.i : i->i > bound.i);
+	routine_go(f, ends ? s->to : f->at + 1);
+}
+
+/* The end of a handler. */
+static void resume(struct frame *f, const struct code_step *s)
+{
+	uint32_t to = s->to;
+
+	if (to == CODE_NONE)
+		to = f->handlings_n ? f->handlings[f->handlings_n - 1].resume : f->at + 1;
+	if (f->handlings_n)
+		f->handlings_n--;
+	routine_go(f, to);
+}
+
+static void step(struct routines *r, const struct code_step *s)
+{
+	struct frame *f = r->top;
+
+	switch (s->kind) {
+	case CODE_RUN:
+	case CODE_ASSIGN:
+		run_statement(r, s);
+		break;
+	case CODE_SET:
+		set(r, s);
+		break;
+	case CODE_UNLESS:
+		test(r, s);
+		break;
+	case CODE_OPEN:
+		open_cursor(r, s);
+		break;
+	case CODE_FETCH:
+		routine_fetch(r, s);
+		break;
+	case CODE_CLOSE:
+	case CODE_FORGET:
+		close_cursor(r, s);
+		break;
+	case CODE_COUNT:
+	case CODE_BEYOND:
+		count(r, s);
+		break;
+	case CODE_NEXT:
+		routine_next_row(r, s);
+		break;
+	case CODE_SIGNAL:
+		routine_signal(r, s);
+		break;
+	case CODE_DIAGNOSE:
+		routine_diagnose(r, s->x);
+		break;
+	case CODE_NO_CASE:
+		routine_refuse(r, 1339, "20000", "Case not found for CASE statement");
+		break;
+	case CODE_JUMP:
+		routine_go(f, s->to);
+		break;
+	case CODE_RESUME:
+		resume(f, s);
+		break;
+	case CODE_RETURN:
+		ask_expression(r, "", s->x, NULL, "", WANTS_RETURN);
+		break;
+	}
+}
+
+void routine_step(struct routines *r)
+{
+	struct frame *f = r->top;
+
+	if (!f->begun)
+		routine_begin(r, NULL);
+	else if (f->at >= f->code.steps_n)
+		routine_end(r);
+	else
+		step(r, &f->code.steps[f->at]);
+}
+
+/* --- answers --- */
+
+static bool is_true(const struct sql_result *rows)
+{
+	struct rd values = rows->values;
+
+	return rows->rows_n && value_get(&values).i != 0;
+}
+
+static void set_value(struct routines *r, const struct sql_result *rows)
+{
+	struct frame *f = r->top;
+	struct rd values = rows->values;
+	struct value v = rows->rows_n ? value_get(&values) : value_null();
+	const struct plan *d = r->plan;
+
+	if (!routine_store(r, f, f->code.steps[f->at].to, v,
+			   d->columns_n ? &d->columns[0].type : NULL))
+		return;
+	f->at++;
+}
+
+bool routine_rows(struct routines *r, const struct sql_result *rows)
+{
+	struct frame *f = r->top;
+	const struct code_step *s = f->begun ? &f->code.steps[f->at] : NULL;
+	enum wants wants = r->wants;
+
+	if (wants == WANTS_NOTHING && in_function(r)) {
+		routine_refuse(r, 1415, "0A000",
+			       "Not allowed to return a result set from a function");
+		return true;
+	}
+	if (wants == WANTS_NOTHING)
+		return false;
+	if (rows->truncated) {
+		routine_refuse(r, 1104, "42000",
+			       "A routine's statement has more than %llu rows, as many as rows in "
+			       "agent.ini allows",
+			       (unsigned long long)rows->rows_n);
+		return true;
+	}
+	r->wants = WANTS_NOTHING;
+	switch (wants) {
+	case WANTS_ARGUMENTS:
+		routine_begin(r, rows);
+		break;
+	case WANTS_VALUE:
+		set_value(r, rows);
+		break;
+	case WANTS_TRUTH:
+		routine_go(f, is_true(rows) ? f->at + 1 : s->to);
+		break;
+	case WANTS_INTO:
+		routine_into(r, code_into(s->x), rows);
+		break;
+	case WANTS_CURSOR:
+		routine_open(r, &f->cursors[s->to], rows);
+		break;
+	case WANTS_RETURN:
+		routine_return(r, rows);
+		break;
+	case WANTS_SIGNAL:
+		routine_signalled(r, rows);
+		break;
+	default:
+		break;
+	}
+	return true;
+}
+
+void routine_done(struct routines *r, uint64_t affected, uint64_t last_id)
+{
+	const struct warnings *w = r->warnings;
+	char text[ERR_TEXT_MAX];
+	struct slice told;
+	unsigned number;
+
+	r->affected += affected;
+	r->last_id = last_id;
+	r->wants = WANTS_NOTHING;
+	if (!w->old && warnings_first(w, &number, &told)) {
+		snprintf(text, sizeof text, "%.*s", (int)told.n, (const char *)told.p);
+		if (routine_handle(r, number, "01000", text))
+			return;
+	}
+	r->top->at++;
+}
+
+void routine_sent(struct routines *r)
+{
+	r->top->at++;
+}

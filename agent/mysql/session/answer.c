@@ -1,0 +1,334 @@
+#include "agent/mysql/session/answer.h"
+
+#include "agent/mysql/session/counts.h"
+#include "agent/mysql/session/explain.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/procedure.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
+#include "agent/mysql/session/transaction.h"
+#include "agent/planner/error.h"
+#include "agent/planner/translate/fallback.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* Replaces SQLite's query plan with the rows of MySQL's EXPLAIN. false: no memory. */
+static bool explain(struct buf *answer, struct sql_result *r)
+{
+	struct buf rows;
+
+	buf_init(&rows, 4 * (uint64_t)SQL_ANSWER_BYTES_MAX);
+	explain_rows(r, &rows);
+	buf_done(answer);
+	*answer = rows;
+	return buf_ok(answer);
+}
+
+/* `found`: what FOUND_ROWS() is to return. */
+static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t found)
+{
+	struct run *run = &s->run;
+	char text[160];
+	struct err e;
+
+	if (r->truncated) {
+		snprintf(text, sizeof text,
+			 "the result has more than %llu rows, as many as rows in agent.ini allows; "
+			 "ask for fewer with LIMIT",
+			 (unsigned long long)r->rows_n);
+		query_fail(s, ERR_LIMIT, text);
+		return;
+	}
+	if (run->d.explains && !explain(&run->answer.bytes, r)) {
+		query_fail(s, ERR_NOMEM, "no memory for a result in the client's form");
+		return;
+	}
+	if (run->purpose == FOR_PREPARED) {
+		prepared_described(s, r);
+		return;
+	}
+	struct result result = {.kind = run->purpose == FOR_FIELDS ? RESULT_FIELDS
+					: run->cursor		   ? RESULT_CURSOR
+								   : RESULT_ROWS,
+				.rows = r,
+				.answer = &run->answer,
+				.plan = &run->d,
+				.prepared = run->prepared,
+				.binary = run->binary,
+				.in_call = s->procedure != NULL,
+				.more = query_has_more(s)};
+	int rc = s->client->result(s, &result, &e);
+	if (rc < 0)
+		query_fail(s, rc, e.text);
+	if (rc < 0 || result.kind == RESULT_FIELDS)
+		return;
+	s->found_rows = found;
+	s->changes = -1;
+	run->again = result.more;
+	if (s->procedure)
+		procedure_sent(s);
+	if (rc == 1)
+		s->state = SESSION_SENDS;
+	else
+		budget_clear(&run->answer);
+}
+
+/* For a statement that has waited for the tables' definitions. */
+static void begin_again(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+
+	run->at.p = run->at.end - run->left;
+	if (run->purpose == FOR_PREPARED)
+		prepared_go_on(s);
+	else if (run->purpose == FOR_FIELDS)
+		query_list_fields(s);
+	else
+		query_step(s);
+}
+
+/* The statement was written for definitions that have changed since. */
+static void plan_again(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct run *run = &s->run;
+
+	catalogs_defined(&s->shared->catalogs, run->database, a->group, a->index);
+	run->plans_newest = true;
+	if (++run->tries > QUERY_TRIES_MAX)
+		query_fail(s, ERR_CONFLICT, "the tables' definitions change all the time");
+	else
+		begin_again(s);
+}
+
+static void take_catalog(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct err e;
+	int rc = catalogs_take(s, a, &e);
+
+	if (rc < 0)
+		query_fail(s, rc, e.text);
+	else
+		begin_again(s);
+}
+
+/* The last row's second value. */
+static int64_t last_id_of(const struct sql_result *r)
+{
+	struct rd values = r->values;
+	int64_t id = 0;
+
+	for (uint64_t i = 0; i < r->rows_n; i++) {
+		value_get(&values);
+		id = value_get(&values).i;
+	}
+	return id;
+}
+
+/* Who drops the database that he uses has none from then on. */
+static void forget_database(struct mysql_session *s)
+{
+	const struct plan *d = &s->run.d;
+
+	if (d->kind == PLAN_DATABASE && d->drops && strcasecmp(d->database, s->database) == 0) {
+		s->database[0] = 0;
+		s->track.any = s->track.database = true;
+	}
+}
+
+/* A new database keeps the collation that it was given. */
+static bool keeps_collation(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+
+	if (run->d.kind != PLAN_DATABASE || !run->d.collation)
+		return false;
+	snprintf(run->database, sizeof run->database, "%s", run->d.database);
+	query_replace(s, catalog_defaults(run->d.collation).text);
+	run->d.kind = PLAN_WRITE;
+	submit_query(s, 0);
+	return true;
+}
+
+/* A client's statement may have become several of SQLite's; they count as one. */
+static void put_results(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct sql_result_cursor cursor;
+	struct sql_result r, rows = {.kind = SQL_DONE};
+	uint64_t changes = 0, same = 0;
+	int64_t last_rowid = 0, found = -1;
+	struct rd told = {0};
+	int got;
+	unsigned at = 0;
+
+	sql_result_cursor_init(&cursor, a);
+	while ((got = sql_result_next(&cursor, &r)) == 1) {
+		at++;
+		if (at == s->run.d.warned) {
+			warnings_take(&s->warnings, &r);
+			told = r.values;
+			continue;
+		}
+		if (s->run.d.assigned_n && (at == 1 || at == s->run.d.statements_n)) {
+			if (at > 1 && s->run.purpose != FOR_PREPARED)
+				answer_assigned(s, &r);
+		} else if (r.kind == SQL_ROWS && s->run.d.returns_ids) {
+			changes += r.rows_n;
+			last_rowid = last_id_of(&r);
+		} else if (r.kind == SQL_ROWS && rows.kind == SQL_ROWS && s->run.d.finds_rows) {
+			found = value_get(&r.values).i;
+		} else if (r.kind == SQL_ROWS) {
+			if (rows.kind != SQL_ROWS || r.rows_n > 0)
+				rows = r;
+		} else if (at != s->run.d.lifts) {
+			changes += (uint64_t)r.changes;
+			same += (uint64_t)r.last_rowid; /* with SQL_COUNT_SAME */
+			if (!s->run.d.returns_ids &&
+			    (last_rowid == 0 || s->run.d.ids != IDS_NUMBERED ||
+			     at == s->run.d.numbers_from))
+				last_rowid = r.last_rowid;
+		}
+	}
+	if (got < 0) {
+		query_fail(s, ERR_PROTOCOL, "the answer cannot be read");
+		return;
+	}
+	if (s->procedure && rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY &&
+	    procedure_rows(s, &rows))
+		return;
+	if (rows.kind == SQL_ROWS &&
+	    (s->run.purpose == FOR_SET || (s->run.purpose == FOR_QUERY && s->run.d.names_n))) {
+		answer_set(s, &rows);
+		return;
+	}
+	if (rows.kind == SQL_ROWS && s->run.purpose != FOR_USE) {
+		put_rows(s, &rows, found >= 0 ? found : (int64_t)rows.rows_n);
+		return;
+	}
+	if (s->run.purpose == FOR_PREPARED) {
+		prepared_described(s, NULL);
+		return;
+	}
+	if (s->run.d.kind == PLAN_SAVEPOINT && s->run.d.tree)
+		transaction_savepoint_done(s);
+	if (changes && keeps_collation(s))
+		return;
+	forget_database(s);
+	changes += s->run.d.collation && s->run.d.kind == PLAN_WRITE;
+	if (s->run.purpose == FOR_USE) {
+		memcpy(s->database, s->run.database, sizeof s->database);
+		s->track.any = s->track.database = true;
+	}
+	counts_info(s, changes, same, told);
+	query_succeed(s, changes, counts_id(s, changes, last_rowid));
+}
+
+/* Must the leader be asked, for the first time or again? A request that has a sequence number may
+ * be sent again when its outcome is unknown. This concerns only steps of a transaction: the node
+ * forwards all other requests itself (agent/request/forward.h). */
+static bool goes_on(const struct run *run, int status)
+{
+	return !run->sent_on && run->step != SQL_STEP_NONE &&
+	       (status == ERR_NOT_LEADER ||
+		(status == ERR_UNKNOWN_OUTCOME && run->identity.sequence));
+}
+
+/* The statement itself, and not the COMMIT that it has waited for. */
+static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer *a)
+{
+	return run->purpose == FOR_QUERY && run->d.hides_duplicate && a->status == ERR_SQL &&
+	       mysql_error_is_duplicate(a->message);
+}
+
+void answer_fail(struct mysql_session *s, const struct sql_answer *a)
+{
+	char text[ERR_TEXT_MAX];
+
+	snprintf(text, sizeof text, "%.*s", (int)a->message.n,
+		 a->message.n ? (const char *)a->message.p : "");
+	query_fail(s, a->status, text);
+}
+
+void answer_take(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	struct sql_answer a = {.status = run->status};
+
+	if (run->status)
+		a.message = buf_slice(&run->answer.bytes);
+	else if (!sql_answer_decode(buf_slice(&run->answer.bytes), &a))
+		a = (struct sql_answer){.status = ERR_PROTOCOL,
+					.message = slice_str("the answer cannot be read")};
+	if (goes_on(run, a.status)) {
+		submit_to_leader(s, run->flags);
+		return;
+	}
+	if (run->purpose == FOR_CALL) {
+		calls_answered(s, &a);
+		return;
+	}
+	if (run->step != SQL_STEP_NONE)
+		a.status = transaction_stepped(s, &a);
+	if (run->purpose == FOR_NOBODY)
+		return;
+	bool has_catalog = run->purpose == FOR_CATALOG && a.status == 0;
+	if (run->purpose == FOR_CATALOG) {
+		run->purpose = run->waits;
+		run->prepared = run->waits_prepared;
+	}
+	if (run->purpose == FOR_DETOUR) {
+		detour_answered(s, &a);
+	} else if (a.status == ERR_OUTDATED) {
+		plan_again(s, &a);
+	} else if (met_unnamed_duplicate(run, &a)) {
+		run->seeks_duplicate = true;
+		begin_again(s);
+	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
+		   run->d.kind == PLAN_AUTO) {
+		prepared_described(s, NULL); /* it writes */
+	} else if (fallback_was_rejected(&run->d, a.status, a.message)) {
+		query_fail(s, ERR_REFUSED, run->d.refusal);
+	} else if (a.status) {
+		answer_fail(s, &a);
+	} else if (has_catalog) {
+		take_catalog(s, &a);
+	} else if (run->purpose == FOR_END) {
+		transaction_ended(s);
+	} else {
+		bool defines = transaction_defines(&run->d);
+		if (defines && run->d.temporary < TEMPORARY_CHANGED)
+			catalogs_defined(&s->shared->catalogs, run->database, a.group, a.index);
+		if (!defines || !temporaries_defined(s, a.index))
+			put_results(s, &a);
+	}
+}
+
+/* Definitions and statements that wait for others need more than the connection. */
+static bool ends_here(const struct mysql_session *s)
+{
+	const struct run *run = &s->run;
+
+	if (run->purpose == FOR_END)
+		return run->after == AFTER_OK && !run->d.release;
+	return run->purpose == FOR_QUERY && !transaction_defines(&run->d) &&
+	       (run->d.kind == PLAN_READ || run->d.kind == PLAN_WRITE ||
+		run->step != SQL_STEP_NONE);
+}
+
+bool answer_take_here(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	struct sql_answer a;
+
+	if (!ends_here(s) || s->load || run->status || query_has_more(s) ||
+	    !sql_answer_decode(buf_slice(&run->answer.bytes), &a) || a.status)
+		return false;
+	s->state = SESSION_IDLE;
+	transaction_stepped(s, &a);
+	if (run->purpose == FOR_END)
+		transaction_ended(s);
+	else
+		put_results(s, &a);
+	return true;
+}

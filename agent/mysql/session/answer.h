@@ -1,0 +1,25 @@
+/* Turns the node's answer to a request into the client's response, or into the statement's next
+ * step: another attempt, the request to the leader, or whatever waited for the answer
+ * (run.purpose).
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_ANSWER_H
+#define DROVER_AGENT_MYSQL_SESSION_ANSWER_H
+
+#include "common/proto/sql.h"
+
+struct mysql_session;
+
+/* Continues with the answer in run.answer. On the server's thread. */
+void answer_take(struct mysql_session *s);
+/* The same on the thread that has the answer. false: nothing was done, since the statement needs
+ * shared state, has failed, or is not the last one. */
+bool answer_take_here(struct mysql_session *s);
+/* Fails the statement with the answer's error. */
+void answer_fail(struct mysql_session *s, const struct sql_answer *a);
+
+/* `r` has the values of run.d.names; DO has none. */
+void answer_set(struct mysql_session *s, const struct sql_result *r);
+/* The same for run.d.assigned. */
+void answer_assigned(struct mysql_session *s, const struct sql_result *r);
+
+#endif

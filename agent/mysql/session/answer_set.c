@@ -1,0 +1,124 @@
+/* Takes over the values that a SET has asked for. */
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/named.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/transaction.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/* "next transaction_read_only": SET TRANSACTION without SESSION. */
+static bool set_next(struct mysql_session *s, const char *name, const struct value *v)
+{
+	if (strncmp(name, "next ", 5) != 0)
+		return false;
+	if (strcmp(name + 5, "transaction_read_only") == 0) {
+		s->next_read_only = v->type == VALUE_INT && v->i;
+		return true;
+	}
+	struct slice level = v->type == VALUE_TEXT ? v->s : slice_str("");
+	s->next_serializable = slice_eq(level, slice_str("SERIALIZABLE"));
+	s->next_committed = slice_eq(level, slice_str("READ-COMMITTED")) ||
+			    slice_eq(level, slice_str("READ-UNCOMMITTED"));
+	return true;
+}
+
+/* `name` as SET has it: "@@autocommit", "@mine". Those of SET GLOBAL are not the session's. */
+static void track_variable(struct track *t, const char *name)
+{
+	const struct setting *s;
+
+	if (name[0] != '@' || strncmp(name, "@@global.", 9) == 0)
+		return;
+	t->any = true;
+	for (size_t i = 0; name[1] == '@' && (s = setting_at(i)); i++)
+		if (strcasecmp(name + 2, s->name) == 0)
+			t->settings[i / 8] |= (uint8_t)(1u << i % 8);
+}
+
+static void track_names(struct mysql_session *s)
+{
+	const char *name = (const char *)s->run.d.names.data;
+
+	for (uint32_t i = 0; i < s->run.d.names_n; i++, name += strlen(name) + 1)
+		track_variable(&s->track, name);
+}
+
+void answer_assigned(struct mysql_session *s, const struct sql_result *r)
+{
+	struct variables *all = &s->variables;
+	struct rd values = r->values;
+	struct err e;
+
+	for (uint32_t i = 0; i < s->run.d.assigned_n && r->rows_n; i++) {
+		const struct plan_assigned *a = &s->run.d.assigned[i];
+		struct value v = value_get(&values);
+		if (a->is_id)
+			s->last_id = v.type == VALUE_INT ? (uint64_t)v.i : 0;
+		else if (variables_assign(all, a->name, &v, a->type, &e) < 0)
+			warnings_add(&s->warnings, WARNING_NOTE, 1105, slice_str(e.text));
+	}
+}
+
+static struct my_type type_of(const struct plan *d, uint32_t i)
+{
+	return i < d->columns_n ? d->columns[i].type : my_type(MY_UNKNOWN);
+}
+
+static bool is_last_id(const char *name)
+{
+	return strcasecmp(name, "@@last_insert_id") == 0 || strcasecmp(name, "@@identity") == 0;
+}
+
+void answer_set(struct mysql_session *s, const struct sql_result *r)
+{
+	struct run *run = &s->run;
+	bool into = run->purpose != FOR_SET; /* SELECT … INTO */
+	const char *name = (const char *)run->d.names.data;
+	struct rd values = r->values;
+	bool autocommit = s->variables.autocommit;
+	struct err e;
+	int rc = 0;
+
+	if (run->d.evaluates) {
+		named_evaluated(s, r);
+		return;
+	}
+	if (run->d.names_n && s->in_transaction && strncmp(name, "next ", 5) == 0) {
+		query_refuse(s, 1568, "25001",
+			     "Transaction characteristics can't be changed while a transaction is "
+			     "in progress");
+		return;
+	}
+	if (into && r->rows_n > 1) {
+		query_refuse(s, 1172, "42000", "Result consisted of more than one row");
+		return;
+	}
+	if (into && r->rows_n == 0)
+		warnings_add(&s->warnings, WARNING_WARNING, 1329,
+			     slice_str("No data - zero rows fetched, selected, or processed"));
+	for (uint32_t i = 0; i < run->d.names_n && i < r->columns_n && r->rows_n && !rc; i++) {
+		struct value v = value_get(&values);
+		if (strncmp(name, "@@global.", 9) == 0 && s->role != LINK_ROLE_ADMIN)
+			rc = err_set(&e, ERR_REFUSED,
+				     "#1227/42000 Access denied; you need (at least one of) the "
+				     "SUPER privilege(s) for this operation");
+		else if (name[0] == '@' && name[1] != '@')
+			rc = variables_assign(&s->variables, slice_str(name + 1), &v,
+					      type_of(&run->d, i), &e);
+		else if (is_last_id(name) && v.type == VALUE_INT)
+			s->last_id = (uint64_t)v.i;
+		else if (!set_next(s, name, &v))
+			rc = variables_set(&s->variables, slice_str(name), &v, &e);
+		name += strlen(name) + 1;
+	}
+	s->client->variables_changed(s);
+	track_names(s);
+	if (rc < 0)
+		query_fail(s, rc, e.text);
+	else if (!autocommit && s->in_transaction && s->variables.autocommit)
+		transaction_end(s, SQL_STEP_COMMIT);
+	else
+		query_succeed(s, into ? r->rows_n : 0, 0);
+}

@@ -1,0 +1,19 @@
+/* Prepared statements with a name: PREPARE, EXECUTE, DEALLOCATE PREPARE.
+ *
+ * Their text takes the place of the client's while it is translated. What has to be done again, as
+ * when the tables' definitions were missing, begins with the client's statement. */
+#ifndef DROVER_AGENT_MYSQL_SESSION_NAMED_H
+#define DROVER_AGENT_MYSQL_SESSION_NAMED_H
+
+#include "agent/planner/parse/tree.h"
+#include "common/proto/sql.h"
+
+struct mysql_session;
+
+void named_prepare(struct mysql_session *s, const struct ast *x);
+void named_execute(struct mysql_session *s, const struct ast *x);
+/* `r` has the values of their expressions; the statement begins again. */
+void named_evaluated(struct mysql_session *s, const struct sql_result *r);
+void named_deallocate(struct mysql_session *s, const struct ast *x);
+
+#endif

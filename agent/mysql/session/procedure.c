@@ -1,0 +1,387 @@
+#include "agent/mysql/session/procedure.h"
+
+#include "agent/mysql/routine/routine.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
+#include "common/clock.h"
+#include "common/mysql/collation.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define UNSENT_BYTES_MAX (1u << 20) /* of results, before the next step */
+
+/* The statement that has called a routine, set aside until that returns. */
+struct suspended {
+	struct suspended *outer;
+	uint32_t call_at; /* a function's call, in the text */
+	struct lexer rest;
+	size_t left;
+	struct mysql_prepared *prepared;
+	char database[SQL_NAMESPACE_MAX];
+	struct results results;
+	struct value answers[CALLS_MAX];
+	uint32_t answers_n;
+};
+
+struct procedure {
+	struct routines routines;
+	struct suspended *top; /* one for each frame */
+	uint64_t steps;
+	uint64_t asked_ms;  /* when the last statement was sent */
+	uint64_t looked_ms; /* whether the client is still there */
+	uint64_t until_ms;  /* UINT64_MAX: for ever */
+};
+
+const struct frame *procedure_frame(const struct procedure *p)
+{
+	return p ? routine_frame(&p->routines) : NULL;
+}
+
+/* --- the end of a call --- */
+
+static void leave(struct mysql_session *s)
+{
+	struct suspended *caller = s->procedure->top;
+	struct run *run = &s->run;
+
+	routine_pop(&s->procedure->routines);
+	memcpy(s->database, caller->database, sizeof s->database);
+	run->at = caller->rest;
+	run->left = caller->left;
+	run->prepared = caller->prepared;
+	ast_release(&run->results.memory);
+	run->results = caller->results;
+	memcpy(run->answers, caller->answers, sizeof run->answers);
+	run->answers_n = caller->answers_n;
+	s->procedure->top = caller->outer;
+	free(caller);
+}
+
+void procedure_free(struct mysql_session *s)
+{
+	while (s->procedure && s->procedure->top)
+		leave(s);
+	free(s->procedure);
+	s->procedure = NULL;
+}
+
+static void put_column(const struct mysql_session *s, uint32_t i, struct buf *names,
+		       struct buf *values, struct plan *told)
+{
+	const struct frame *f = s->procedure->routines.top;
+	const struct code_name *parameter = &f->code.names[i];
+	struct value v = f->locals[i].value;
+	char digits[DECIMAL_TEXT_MAX];
+
+	if (parameter->type.base == MY_DECIMAL && v.type != VALUE_NULL)
+		v = value_text(slice_of(digits, frame_digits(&parameter->type, v, digits)));
+	value_put(values, &v);
+	wire_bytes(names, parameter->name);
+	wire_str(names, "");
+	told->columns[told->columns_n++] = (struct plan_column){.name = parameter->name,
+								.original = parameter->name,
+								.table = f->name,
+								.original_table = f->name,
+								.database = slice_str(s->database),
+								.type = parameter->type};
+}
+
+/* The values of a prepared CALL's OUT and INOUT parameters are one more result before its OK.
+ * false: no memory. */
+static bool send_out(struct mysql_session *s)
+{
+	struct frame *f = s->procedure->routines.top;
+	struct held_answer converted = {0};
+	struct buf names, values;
+	uint32_t n = 0;
+	struct err e;
+
+	for (uint32_t i = 0; i < f->code.params_n; i++)
+		n += f->targets[i].sent;
+	if (n == 0)
+		return true;
+	struct plan told = {.columns = ast_allocate(&f->memory, n * sizeof *told.columns)};
+	buf_init(&names, SQL_ANSWER_BYTES_MAX);
+	buf_init(&values, SQL_ANSWER_BYTES_MAX);
+	for (uint32_t i = 0; i < f->code.params_n && told.columns; i++)
+		if (f->targets[i].sent)
+			put_column(s, i, &names, &values, &told);
+	struct sql_result rows = {.kind = SQL_ROWS,
+				  .columns_n = n,
+				  .names = rd_of(buf_slice(&names)),
+				  .rows_n = 1,
+				  .values = rd_of(buf_slice(&values))};
+	struct result result = {.kind = RESULT_OUT,
+				.rows = &rows,
+				.answer = &converted,
+				.plan = &told,
+				.binary = true};
+	bool good = told.columns && buf_ok(&names) && buf_ok(&values) &&
+		    s->client->result(s, &result, &e) == 0;
+	buf_done(&converted.bytes);
+	buf_done(&names);
+	buf_done(&values);
+	return good;
+}
+
+static void end_procedure(struct mysql_session *s)
+{
+	struct routines *r = &s->procedure->routines;
+	uint64_t affected = r->affected, last_id = r->last_id;
+
+	if (!send_out(s)) {
+		query_refuse(s, 1037, "HY001", "Out of memory for the values of OUT parameters");
+		return;
+	}
+	leave(s);
+	if (r->top) {
+		procedure_sent(s);
+		return;
+	}
+	procedure_free(s);
+	query_succeed(s, affected, last_id);
+}
+
+/* The statement that has called the function begins again, and finds its value. */
+static void end_function(struct mysql_session *s)
+{
+	struct suspended *caller = s->procedure->top;
+	const struct frame *f = s->procedure->routines.top;
+	uint32_t i = f->code.params_n;
+	struct run *run = &s->run;
+
+	if (!results_keep(&caller->results, caller->call_at, &f->code.names[i].type,
+			  f->locals[i].value)) {
+		query_refuse(s, 1235, "42000",
+			     "This version of drover doesn't yet support 'more than %d stored "
+			     "functions in a statement'",
+			     RESULTS_MAX);
+		return;
+	}
+	leave(s);
+	if (!s->procedure->top)
+		procedure_free(s);
+	run->at.p = run->at.end - run->left;
+	run->purpose = FOR_QUERY;
+	run->again = run->repeats = true;
+}
+
+/* --- steps --- */
+
+static void run_statement(struct mysql_session *s, const struct routines *r)
+{
+	struct run *run = &s->run;
+
+	s->procedure->asked_ms = clock_mono_ms();
+	run->at = lexer_of(r->statement, false);
+	run->tries = 0;
+	run->seeks_duplicate = run->cursor = false;
+	if (r->wants != WANTS_ARGUMENTS)
+		run->prepared = NULL;
+	query_step(s);
+}
+
+static void raise_error(struct mysql_session *s, const struct routines *r)
+{
+	struct raised error = r->error; /* without a handler, *r is freed */
+
+	if (r->status)
+		query_fail(s, r->status, error.text);
+	else
+		query_refuse(s, error.number, error.state, "%s", error.text);
+}
+
+/* Does what the interpreter has asked for. */
+static void follow(struct mysql_session *s)
+{
+	struct routines *r = &s->procedure->routines;
+	enum routine_next next = r->next;
+
+	r->next = ROUTINE_STEP;
+	switch (next) {
+	case ROUTINE_STEP:
+		s->run.again = true;
+		break;
+	case ROUTINE_RUN:
+		run_statement(s, r);
+		break;
+	case ROUTINE_FAIL:
+		raise_error(s, r);
+		break;
+	case ROUTINE_END:
+		end_procedure(s);
+		break;
+	case ROUTINE_RETURN:
+		end_function(s);
+		break;
+	}
+}
+
+void procedure_next(struct mysql_session *s)
+{
+	struct procedure *p = s->procedure;
+	uint64_t now_ms = clock_mono_ms();
+
+	if (now_ms - p->looked_ms >= PROCEDURE_LOOK_MS) {
+		p->looked_ms = now_ms;
+		if (s->client->hung_up(s, true))
+			return;
+	}
+	if (atomic_load(&s->stop)) {
+		query_refuse(s, 1317, "70100", "Query execution was interrupted");
+	} else if (now_ms >= p->until_ms) {
+		query_refuse(s, 1969, "70100",
+			     "Query execution was interrupted (max_statement_time exceeded)");
+	} else if (++p->steps > PROCEDURE_STEPS_MAX) {
+		query_refuse(s, 1104, "42000",
+			     "The procedure was ended after %d steps: does a loop never end?",
+			     PROCEDURE_STEPS_MAX);
+	} else if (s->client->unsent_bytes(s) > UNSENT_BYTES_MAX) {
+		s->state = SESSION_SENDS;
+		s->run.again = true;
+	} else {
+		if (p->routines.top->begun && now_ms - p->asked_ms > PROCEDURE_ALONE_MS)
+			routine_yield(&p->routines);
+		else
+			routine_step(&p->routines);
+		follow(s);
+	}
+}
+
+void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id)
+{
+	s->changes = (int64_t)affected;
+	routine_done(&s->procedure->routines, affected, last_id);
+	follow(s);
+}
+
+bool procedure_rows(struct mysql_session *s, const struct sql_result *rows)
+{
+	if (!routine_rows(&s->procedure->routines, rows))
+		return false;
+	follow(s);
+	return true;
+}
+
+void procedure_sent(struct mysql_session *s)
+{
+	routine_sent(&s->procedure->routines);
+	follow(s);
+}
+
+bool procedure_failed(struct mysql_session *s, unsigned number, const char *state, const char *text)
+{
+	struct procedure *p = s->procedure;
+
+	if (!p)
+		return false;
+	/* No handler can keep a statement from being ended from outside. */
+	bool final = number == 1317 || number == 1927 || number == 1969 || number == 3024 ||
+		     s->lost || p->steps > PROCEDURE_STEPS_MAX;
+	for (; p->top; leave(s)) {
+		if (!final && routine_handle(&p->routines, number, state, text)) {
+			s->run.again = true;
+			return true;
+		}
+	}
+	procedure_free(s);
+	return false;
+}
+
+/* --- the start of a call --- */
+
+static struct procedure *procedure_new(struct mysql_session *s)
+{
+	struct procedure *p = calloc(1, sizeof *p);
+
+	if (!p)
+		return NULL;
+	p->routines.variables = &s->variables;
+	p->routines.warnings = &s->warnings;
+	p->routines.changes = &s->changes;
+	p->routines.plan = &s->run.d;
+	p->routines.answer = &s->run.answer;
+	p->asked_ms = p->looked_ms = clock_mono_ms();
+	p->until_ms = s->variables.timeout_ms ? p->asked_ms + s->variables.timeout_ms : UINT64_MAX;
+	return p;
+}
+
+static void enter(struct mysql_session *s, const struct ast *x, const struct definition *d,
+		  const char *database)
+{
+	struct run *run = &s->run;
+	const struct mysql_prepared *prepared = run->prepared;
+	struct suspended *caller = malloc(sizeof *caller);
+
+	if (!caller || (!s->procedure && !(s->procedure = procedure_new(s)))) {
+		free(caller);
+		query_refuse(s, 1037, "HY001", "Out of memory for routines");
+		return;
+	}
+	struct procedure *p = s->procedure;
+	struct call_site site = {
+		.x = x, .sql = (const char *)run->at.end - run->left, .database = database};
+	if (prepared) {
+		site.params = prepared->params;
+		site.params_n = prepared->params_n;
+		site.binary = !prepared->name[0];
+		/* EXECUTE leaves the client's text where it was; but this may be an argument's
+		 * argument. */
+		if (prepared->name[0] && p->routines.wants != WANTS_ARGUMENTS)
+			site.sql = prepared->text;
+	}
+	if (routine_push(&p->routines, d, &site)) {
+		/* A named statement may be gone at the end of a procedure, which needs none then.
+		 */
+		*caller =
+			(struct suspended){.outer = p->top,
+					   .call_at = x->at,
+					   .rest = run->at,
+					   .left = run->left,
+					   .prepared = d->word == W_FUNCTION ? run->prepared : NULL,
+					   .results = run->results,
+					   .answers_n = run->answers_n};
+		memcpy(caller->answers, run->answers, sizeof caller->answers);
+		memcpy(caller->database, s->database, sizeof caller->database);
+		p->top = caller;
+		run->results = (struct results){0};
+		snprintf(s->database, sizeof s->database, "%s", database);
+	} else {
+		free(caller);
+	}
+	follow(s);
+}
+
+void procedure_call(struct mysql_session *s, const struct ast *x)
+{
+	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
+	enum word word = x->kind == AST_INVOKE ? W_PROCEDURE : W_FUNCTION;
+	char database[SQL_NAMESPACE_MAX];
+
+	if (qualifier)
+		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
+			 (const char *)qualifier->text.p);
+	else
+		snprintf(database, sizeof database, "%s", query_database(s));
+	const struct catalog *catalog = catalogs_for_plan(s, database);
+	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
+	if (d)
+		enter(s, x, d, database);
+	else
+		catalogs_read(s); /* the planner has just seen it */
+}
+
+void procedure_block(struct mysql_session *s, const struct ast *x)
+{
+	const struct definition d = {.word = W_PROCEDURE,
+				     .name = slice_str("block"),
+				     .sql = x->text,
+				     .modes = s->variables.modes,
+				     .collation = COLLATION_UTF8MB4_BIN};
+	char database[SQL_NAMESPACE_MAX];
+
+	snprintf(database, sizeof database, "%s", query_database(s));
+	enter(s, x, &d, database);
+}

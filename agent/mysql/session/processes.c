@@ -1,0 +1,107 @@
+#include "agent/mysql/session/processes.h"
+
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
+#include "agent/request/sessions.h"
+#include "common/clock.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static void put_quoted(struct buf *b, const char *text)
+{
+	buf_append(b, "'", 1);
+	for (; *text; text++)
+		buf_append(b, *text == '\'' ? "''" : text, *text == '\'' ? 2 : 1);
+	buf_append(b, "'", 1);
+}
+
+static bool concerns(const struct mysql_session *s, const struct mysql_session *other)
+{
+	const char *user = s->user, *theirs = other->user;
+	size_t n = strcspn(user, "@");
+
+	return s->role == LINK_ROLE_ADMIN ||
+	       (n == strcspn(theirs, "@") && memcmp(user, theirs, n) == 0);
+}
+
+/* From the node's list of sessions, since another thread may have the connection. */
+static void put_info(struct buf *b, struct session *listed, bool full)
+{
+	char text[SESSION_STATEMENT_MAX + 1];
+
+	session_statement(listed, text);
+	buf_printf(b, "nullif(substr(");
+	put_quoted(b, text);
+	buf_printf(b, ",1,%d),''))", full ? SESSION_STATEMENT_MAX : 100);
+}
+
+void processes_list(struct mysql_session *s)
+{
+	uint64_t now_ms = clock_mono_ms();
+	const char *between = "";
+	struct buf b;
+
+	session_begin(s->listed, query_text(s));
+	buf_init(&b, SQL_REQUEST_BYTES_MAX);
+	buf_printf(&b,
+		   "SELECT column1 AS Id, column2 AS User, column3 AS Host, column4 AS db, "
+		   "column5 AS Command, column6 AS Time, column7 AS State, column8 AS Info FROM "
+		   "(VALUES ");
+	for (struct mysql_session *at = s->shared->first; at; at = at->next) {
+		char name[USER_MAX + 64];
+		bool runs = at == s || s->client->on_other_thread(at) || session_is_busy(at);
+		if ((!runs && at->lost) || !concerns(s, at))
+			continue;
+		snprintf(name, sizeof name, "%s", at->user);
+		name[strcspn(name, "@")] = 0;
+		buf_printf(&b, "%s(%u,", between, at->id);
+		put_quoted(&b, name);
+		buf_append(&b, ",", 1);
+		put_quoted(&b, at->host);
+		buf_append(&b, ",", 1);
+		if (at->database[0])
+			put_quoted(&b, at->database);
+		else
+			buf_printf(&b, "NULL");
+		buf_printf(&b, ",'%s',%" PRIu64 ",'',", runs ? "Query" : "Sleep",
+			   session_waited_ms(at, now_ms) / 1000);
+		put_info(&b, runs ? at->listed : NULL, s->run.d.full);
+		between = ",";
+	}
+	buf_printf(&b, ")");
+	query_replace(s, buf_str(&b));
+	buf_done(&b);
+	submit_query(s, 0);
+}
+
+void processes_kill(struct mysql_session *s)
+{
+	for (struct mysql_session *at = s->shared->first; at; at = at->next) {
+		if (at->id != s->run.d.id)
+			continue;
+		if (at == s && s->run.d.only_query) {
+			query_refuse(s, 1317, "70100", "Query execution was interrupted");
+			return;
+		}
+		if (at == s) {
+			s->closing = true;
+			query_refuse(s, 1927, "70100", "Connection was killed");
+			return;
+		}
+		if (!concerns(s, at)) {
+			query_refuse(s, 1095, "HY000", "You are not owner of thread %u", at->id);
+			return;
+		}
+		if (s->run.d.only_query) {
+			atomic_store(&at->stop, session_is_busy(at) || at->procedure);
+			session_give_up(at);
+		} else {
+			s->client->kill(at);
+		}
+		query_succeed(s, 0, 0);
+		return;
+	}
+	query_refuse(s, 1094, "HY000", "Unknown thread id: %llu", (unsigned long long)s->run.d.id);
+}

@@ -1,0 +1,13 @@
+/* SHOW PROCESSLIST and KILL. Only admins may see and end other users' sessions, as in MySQL.
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_PROCESSES_H
+#define DROVER_AGENT_MYSQL_SESSION_PROCESSES_H
+
+struct mysql_session;
+
+void processes_list(struct mysql_session *s);
+void processes_kill(struct mysql_session *s); /* run.d.id */
+
+#endif

@@ -1,0 +1,146 @@
+/* A MySQL session: one client's variables, transaction, prepared statements, locks and warnings,
+ * and the statement that it is running. It knows nothing of sockets and packets.
+ *
+ * The wire layer gives an idle session a command, with a function of this header or of prepared.h.
+ * The session runs it as far as it can without waiting, passes any response to client.h, and
+ * returns. `state` then says what the caller must do next:
+ *
+ *   SESSION_IDLE      nothing; the next command may follow
+ *   SESSION_SUBMITS   call session_submit(), and pass the node's answer to session_answered()
+ *   SESSION_WAITS     call session_resume() once the answer has arrived
+ *   SESSION_SLEEPS    call it at wake_ms
+ *   SESSION_SENDS     call it once the client has been sent everything so far
+ *
+ * Threads: one owns a session at a time. That is the server's thread, except that from
+ * session_submit() on it is whichever thread gets the answer, until that gives it back.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_SESSION_H
+#define DROVER_AGENT_MYSQL_SESSION_SESSION_H
+
+#include "agent/mysql/session/client.h"
+#include "agent/mysql/session/detour.h"
+#include "agent/mysql/session/locked.h"
+#include "agent/mysql/session/query.h"
+#include "agent/mysql/session/read_lock.h"
+#include "agent/mysql/session/read_views.h"
+#include "agent/mysql/session/shared.h"
+#include "agent/mysql/session/temporary.h"
+#include "agent/mysql/warnings.h"
+#include "agent/planner/context/settings.h"
+
+#define SESSION_INFO_MAX 128
+#define USER_MAX 81 /* MySQL's names have up to 80 bytes */
+
+enum session_state { SESSION_IDLE, SESSION_SUBMITS, SESSION_WAITS, SESSION_SLEEPS, SESSION_SENDS };
+
+/* What has changed since the last OK, for clients that track the session's state. */
+struct track {
+	bool any, database;
+	uint8_t settings[SETTINGS_MAX / 8]; /* a bit for each, as setting_at counts them */
+};
+
+struct mysql_session {
+	struct mysql_session *next, *previous;
+	struct shared *shared;
+	const struct session_client *client;
+	uint32_t id;
+	enum session_state state;
+	uint64_t wake_ms; /* SESSION_SLEEPS */
+	atomic_bool stop; /* the running command was killed */
+	bool closing;	  /* disconnect when all responses have been sent */
+	bool lost;	  /* disconnected; freed when nothing is in progress */
+
+	/* Set by the wire layer. */
+	char host[64];
+	char account[ACCOUNT_MAX]; /* whose privileges apply (common/proto/account.h) */
+	const char *cipher;	   /* "": not encrypted */
+	struct session *listed;	   /* in the node's list (sessions.h); NULL once it is lost */
+	uint64_t _Atomic since_ms; /* since when one side waits for the other */
+	bool multi_statements, counts_found, local_files; /* the client's options */
+
+	struct run run;
+	char info[SESSION_INFO_MAX];	/* sent with the next OK */
+	struct load *load;		/* the client is sending a file */
+	struct procedure *procedure;	/* a stored routine is running */
+	struct temporaries temporaries; /* remembers which names the connection has used */
+
+	/* session_change_user() clears everything from here on. */
+	char user[USER_MAX + 64]; /* "name@host" */
+	enum link_role role;
+	char database[SQL_NAMESPACE_MAX];
+	struct variables variables;
+	uint64_t last_id;
+	int64_t changes, found_rows;
+	struct mysql_prepared *prepared;
+	uint32_t prepared_n, prepared_ids;
+	size_t prepared_bytes;
+	/* Identifies the session to the cluster, so that a repeated request is executed once. */
+	struct client_identity identity;
+	bool in_transaction;
+	bool open;  /* the cluster has a transaction, since there was a statement */
+	bool tried; /* not open, but the leader keeps it: its first statement has failed */
+	bool read_only;
+	bool next_read_only, next_serializable; /* SET TRANSACTION: for one transaction */
+	bool next_committed;			/* READ COMMITTED or lower */
+	char transaction_database[SQL_NAMESPACE_MAX];
+	uint64_t transaction_client; /* of the open transaction */
+	struct read_views read_views;
+	struct detour detour;
+	struct savepoint *savepoints; /* the newest one; those of this transaction */
+	uint64_t savepoint_ids;
+	struct locked locked; /* by LOCK TABLES */
+	struct read_lock read_lock;
+	struct caller *caller; /* made when the first request is forwarded */
+	struct warnings warnings;
+	struct track track;
+};
+
+/* *s must be all zero. It joins shared->first and gets the next id. */
+void session_init(struct mysql_session *s, struct shared *shared, const char *host);
+/* Call it when the session is lost and not busy. true: its transaction is being rolled back; call
+ * it again after that. */
+bool session_abandon(struct mysql_session *s);
+void session_done(struct mysql_session *s);
+/* While it is idle: frees the memory of the last command, except keep_bytes per buffer. */
+void session_rest(struct mysql_session *s, size_t keep_bytes);
+
+/* Call it before each command. */
+void session_new_command(struct mysql_session *s);
+/* Runs one or more statements in UTF-8. The text is copied. */
+void session_query(struct mysql_session *s, struct slice sql);
+void session_use(struct mysql_session *s, const char *database);
+void session_list_fields(struct mysql_session *s, struct slice table);
+/* Call it before the next two. true: an open transaction is rolled back first, and
+ * client->repeat_command follows. */
+bool session_rolls_back(struct mysql_session *s);
+/* These send no response, and leave the variables for the caller to set as at a login. */
+void session_reset(struct mysql_session *s);
+void session_change_user(struct mysql_session *s);
+/* Ends the command with an error, unless a routine's handler takes it. */
+void session_error(struct mysql_session *s, unsigned number, const char *state, const char *text);
+
+/* Sends the request to the node. `done` may run on any thread, even before this returns. */
+void session_submit(struct mysql_session *s, rpc_done *done, void *ctx);
+/* Takes the answer, on the thread that has it. true: that has completed the statement; false: call
+ * session_resume() on the server's thread. */
+bool session_answered(struct mysql_session *s, int status, struct slice body);
+void session_resume(struct mysql_session *s);
+/* Gives up a request that was forwarded to the leader, since its answer is no longer wanted. */
+void session_give_up(struct mysql_session *s);
+
+/* Is a request or a pause in progress? */
+static inline bool session_is_busy(const struct mysql_session *s)
+{
+	return s->state != SESSION_IDLE && s->state != SESSION_SENDS;
+}
+
+/* How long one side has waited for the other. Another thread may have set since_ms after now_ms was
+ * read; then it is 0. */
+static inline uint64_t session_waited_ms(const struct mysql_session *s, uint64_t now_ms)
+{
+	uint64_t since_ms = s->since_ms;
+
+	return now_ms > since_ms ? now_ms - since_ms : 0;
+}
+
+#endif

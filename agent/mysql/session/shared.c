@@ -1,0 +1,78 @@
+#include "agent/mysql/session/shared.h"
+
+#include "agent/request/service.h"
+#include "common/clock.h"
+
+#include <string.h>
+#include <strings.h>
+
+#define NAMES_BYTES_MAX (1u << 20)
+
+void shared_init(struct shared *s, struct service *service, const struct agent_conf *conf,
+		 const struct session_client *client)
+{
+	s->service = service;
+	s->conf = conf;
+	s->client = client;
+	s->started_ms = clock_mono_ms();
+	s->wake_ms = UINT64_MAX;
+	advisory_init(&s->advisory, s);
+	stale_locks_init(&s->stale_locks, service, &s->advisory);
+	leftovers_init(&s->leftovers, s);
+	variables_init(&s->variables);
+	s->variables.hostname = conf->name;
+	buf_init(&s->names, NAMES_BYTES_MAX);
+}
+
+void shared_turn(struct shared *s, uint64_t now_ms)
+{
+	advisory_turn(&s->advisory, now_ms);
+	stale_locks_turn(&s->stale_locks, now_ms);
+	leftovers_turn(&s->leftovers, now_ms);
+}
+
+bool shared_leave(struct shared *s, uint64_t now_ms)
+{
+	advisory_live(&s->advisory, false, now_ms);
+	return !s->advisory.first && !s->advisory.dirty && !s->advisory.asks &&
+	       s->leftovers.step == LEFTOVERS_IDLE && s->leftovers.noted.len == 0;
+}
+
+const char *shared_database(struct shared *s, size_t i)
+{
+	if (i == 0) {
+		buf_clear(&s->names);
+		s->names_at = s->names_i = 0;
+		if (local_namespaces(s->service, &s->names, NULL) < 0)
+			return NULL;
+	}
+	for (; s->names_i < i && s->names_at < s->names.len; s->names_i++)
+		s->names_at += strlen((const char *)s->names.data + s->names_at) + 1;
+	return s->names_at < s->names.len ? (const char *)s->names.data + s->names_at : NULL;
+}
+
+bool shared_has_database(struct shared *s, const char *name)
+{
+	const char *known;
+
+	for (size_t i = 0; (known = shared_database(s, i)); i++)
+		if (strcasecmp(known, name) == 0)
+			return true;
+	return false;
+}
+
+void shared_status(const struct shared *s, struct plan_status *ret_status)
+{
+	*ret_status = (struct plan_status){
+		.uptime_s = (clock_mono_ms() - s->started_ms) / 1000,
+		.questions = s->traffic.questions,
+		.received_bytes = s->traffic.received_bytes,
+		.sent_bytes = s->traffic.sent_bytes,
+		.denied = s->traffic.denied,
+		.aborted = s->traffic.aborted,
+		.connections_all = s->last_id,
+		.connections_most = s->sessions_most,
+		.slow = s->service->slow,
+		.connections = s->sessions_n,
+	};
+}

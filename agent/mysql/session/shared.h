@@ -1,0 +1,57 @@
+/* What the sessions of a node share: the list of them, caches, global variables, locks, counters.
+ * It lives as long as the process.
+ *
+ * Threads: the MySQL server's; the atomic counters any.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_SHARED_H
+#define DROVER_AGENT_MYSQL_SESSION_SHARED_H
+
+#include "agent/mysql/session/catalogs.h"
+#include "agent/mysql/session/leftovers.h"
+#include "agent/mysql/session/plans.h"
+#include "agent/mysql/session/stale_locks.h"
+#include "common/config/conf.h"
+
+/* What all clients have asked, sent and got so far. */
+struct traffic {
+	atomic_uint_fast64_t questions, received_bytes, sent_bytes;
+	/* Logins, and clients that left without a word or had to. */
+	atomic_uint_fast64_t denied, aborted;
+};
+
+struct shared {
+	struct service *service;
+	const struct agent_conf *conf;
+	const struct session_client *client;
+	struct mysql_session *first;
+	atomic_uint sessions_n;
+	unsigned sessions_most; /* at once, so far */
+	uint32_t last_id;
+	uint64_t started_ms;
+	uint64_t wake_ms; /* the earliest of the sleeping sessions'; UINT64_MAX: none sleeps */
+	struct traffic traffic;
+	struct client *cluster; /* created when the first request is forwarded */
+	struct catalogs catalogs;
+	struct plans plans;
+	struct advisory advisory;
+	struct stale_locks stale_locks;
+	struct leftovers leftovers;
+	struct variables variables; /* of SET GLOBAL */
+	struct buf names;	    /* of the namespaces, while they are being listed */
+	size_t names_at, names_i;
+};
+
+/* *s must be all zero. */
+void shared_init(struct shared *s, struct service *service, const struct agent_conf *conf,
+		 const struct session_client *client);
+/* Renews locks and removes unused temporary tables. Call it at least once a second. */
+void shared_turn(struct shared *s, uint64_t now_ms);
+/* Call it repeatedly when the server stops and its sessions have ended. true: none of their locks
+ * and temporary tables is left. */
+bool shared_leave(struct shared *s, uint64_t now_ms);
+/* The name of the i-th namespace; NULL after the last. Count i up from 0. */
+const char *shared_database(struct shared *s, size_t i);
+bool shared_has_database(struct shared *s, const char *name);
+void shared_status(const struct shared *s, struct plan_status *ret_status);
+
+#endif

@@ -1,0 +1,33 @@
+/* A session's transactions and savepoints. The cluster's transaction
+ * (agent/store/transaction/transaction.h) begins with the first statement that accesses data.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_TRANSACTION_H
+#define DROVER_AGENT_MYSQL_SESSION_TRANSACTION_H
+
+#include "agent/planner/plan.h"
+
+struct mysql_session;
+
+/* Which step of a transaction the current statement is. ERR_UNSUPPORTED, ERR_REFUSED. */
+int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct err *e);
+/* Must the open transaction be committed before the statement? If so, the commit has been started,
+ * and the statement follows it. */
+bool transaction_ends_first(struct mysql_session *s);
+/* Is it a write, and the transaction READ ONLY? */
+bool transaction_forbids(const struct mysql_session *s);
+/* SQL_REPEATABLE, if the current step is a write at that isolation level; else 0. */
+uint32_t transaction_flags(const struct mysql_session *s);
+/* Does the statement change definitions? */
+bool transaction_defines(const struct plan *d);
+void transaction_begin(struct mysql_session *s);
+void transaction_end(struct mysql_session *s, enum sql_step step);
+/* Applies the result of a step to the transaction; returns the status for the client. */
+int transaction_stepped(struct mysql_session *s, const struct sql_answer *a);
+void transaction_ended(struct mysql_session *s);
+
+/* SAVEPOINT, ROLLBACK TO and RELEASE. */
+void transaction_savepoint(struct mysql_session *s, const struct ast *x);
+void transaction_savepoint_done(struct mysql_session *s); /* run.d has been carried out */
+void transaction_free_savepoints(struct mysql_session *s);
+
+#endif
