@@ -43,16 +43,6 @@ uint32_t job_privileges(const struct job *job)
 	return local_privileges(job->service, job_user(job), job->sql.namespace, job_role(job));
 }
 
-static void job_free(struct job *job)
-{
-	store_aside_leave(&job->request);
-	free(job->member);
-	free(job->command);
-	buf_done(&job->own);
-	buf_done(&job->request.results);
-	free(job);
-}
-
 /* Is the requested write in an entry, sent now or before? */
 static bool is_in_log(const struct job *job)
 {
@@ -243,7 +233,7 @@ static void fail_not_leader(struct job *job)
 		     "node cannot reach a majority");
 }
 
-static const struct job_ports ports = {
+const struct job_ports answer_ports = {
 	.reply_sql = reply_sql,
 	.reply = reply_body,
 	.fail = fail,
@@ -251,27 +241,3 @@ static const struct job_ports ports = {
 	.ready = service_ready,
 	.read = service_read,
 };
-
-struct job *job_new(struct service *svc, struct rpc_call *call, enum job_kind kind,
-		    uint64_t default_ms, uint64_t answer_bytes_max)
-{
-	struct job *job = calloc(1, sizeof *job);
-	int64_t left_ms = call ? rpc_call_left_ms(call) : 0;
-
-	if (!job)
-		return NULL;
-	job->ports = &ports;
-	job->service = svc;
-	job->call = call;
-	job->kind = kind;
-	job->arrived_us = clock_mono_us();
-	job->deadline_ms = job->arrived_us / 1000 + (left_ms > 0 ? (uint64_t)left_ms : default_ms);
-	job->read.deadline_ms = job->deadline_ms;
-	buf_init(&job->own, SQL_REQUEST_BYTES_MAX);
-	buf_init(&job->request.results, answer_bytes_max);
-	job->request.sql = &job->sql;
-	job->request.owner = job;
-	job->request.offset = -1;
-	job->request.stop = call ? rpc_call_ended(call) : NULL;
-	return job;
-}

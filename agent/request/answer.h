@@ -1,4 +1,4 @@
-/* How a request's job begins and ends: an answer to the client, by RPC or by the local API, or
+/* How a request's job ends: an answer to the client, by RPC or by the local API, or
  * forwarding to another node.
  *
  * Other parts end a job with the functions of shard/job.h.
@@ -10,10 +10,7 @@
 
 #include "agent/shard/job.h"
 
-/* call NULL: a job of the local API (set job->local) or of the node itself. Returns NULL without
- * memory. */
-struct job *job_new(struct service *svc, struct rpc_call *call, enum job_kind kind,
-		    uint64_t default_ms, uint64_t answer_bytes_max);
+extern const struct job_ports answer_ports; /* for job_new */
 
 /* For a job with a client: the request's bytes, and the client's role and user. */
 struct slice job_body(const struct job *job);

@@ -21,7 +21,8 @@ void local_sql(struct service *svc, const struct local_request *r)
 		r->done(r->ctx, ERR_BUSY, slice_str("this node is stopping"));
 		return;
 	}
-	struct job *job = job_new(svc, NULL, JOB_SQL, timeout_ms, svc->conf->answer_bytes);
+	struct job *job =
+		job_new(&answer_ports, svc, NULL, JOB_SQL, timeout_ms, svc->conf->answer_bytes);
 	if (!job) {
 		r->done(r->ctx, ERR_NOMEM, slice_str("no memory for the request"));
 		return;

@@ -494,7 +494,8 @@ void member_call(struct job *take_job)
 
 static struct job *own_job(struct service *svc, const struct member_request *r)
 {
-	struct job *job = job_new(svc, NULL, JOB_MEMBER, svc->conf->request_ms, 4096);
+	struct job *job =
+		job_new(&answer_ports, svc, NULL, JOB_MEMBER, svc->conf->request_ms, 4096);
 	struct core_view v;
 
 	if (!job)

@@ -544,8 +544,8 @@ void service_call(void *ctx, struct rpc_call *call)
 		call_chunk(svc, call);
 		return;
 	}
-	struct job *job =
-		job_new(svc, call, kinds[method], svc->conf->request_ms, svc->conf->answer_bytes);
+	struct job *job = job_new(&answer_ports, svc, call, kinds[method], svc->conf->request_ms,
+				  svc->conf->answer_bytes);
 	if (!job) {
 		rpc_reply(call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;

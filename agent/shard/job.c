@@ -1,9 +1,46 @@
 #include "agent/shard/job.h"
 
+#include "agent/store/transaction/aside.h"
+#include "common/clock.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+struct job *job_new(const struct job_ports *ports, struct service *svc, struct rpc_call *call,
+		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max)
+{
+	struct job *job = calloc(1, sizeof *job);
+	int64_t left_ms = call ? rpc_call_left_ms(call) : 0;
+
+	if (!job)
+		return NULL;
+	job->ports = ports;
+	job->service = svc;
+	job->call = call;
+	job->kind = kind;
+	job->arrived_us = clock_mono_us();
+	job->deadline_ms = job->arrived_us / 1000 + (left_ms > 0 ? (uint64_t)left_ms : default_ms);
+	job->read.deadline_ms = job->deadline_ms;
+	buf_init(&job->own, SQL_REQUEST_BYTES_MAX);
+	buf_init(&job->request.results, answer_bytes_max);
+	job->request.sql = &job->sql;
+	job->request.owner = job;
+	job->request.offset = -1;
+	job->request.stop = call ? rpc_call_ended(call) : NULL;
+	return job;
+}
+
+void job_free(struct job *job)
+{
+	store_aside_leave(&job->request);
+	free(job->member);
+	free(job->command);
+	buf_done(&job->own);
+	buf_done(&job->request.results);
+	free(job);
+}
 
 void job_works(struct job *job, bool works)
 {

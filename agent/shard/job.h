@@ -85,6 +85,13 @@ struct job {
 	unsigned own_tables; /* how often missing ones were looked for: own_tables.h */
 };
 
+/* call NULL: a job of the local API (set job->local) or of the node itself. Returns NULL without
+ * memory. */
+struct job *job_new(const struct job_ports *ports, struct service *svc, struct rpc_call *call,
+		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max);
+/* Only for its ports, once they have answered. */
+void job_free(struct job *job);
+
 /* Tells the client whether the job is being worked on (then it need not ask elsewhere) or waits;
  * see rpc_call_works. */
 void job_works(struct job *job, bool works);
