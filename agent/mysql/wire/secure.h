@@ -8,7 +8,7 @@
  * certificate.
  *
  * A handshake takes milliseconds of CPU, so a thread of the port does it, step by step as data
- * arrive. Otherwise a session belongs to the thread that has its connection (conn.h).
+ * arrive. Otherwise a session belongs to the thread that has its connection (serve.h).
  *
  * TLS 1.2 or 1.3 (common/tls/mbed.h). A session takes 40 KiB, however much is sent.
  */

@@ -1,4 +1,4 @@
-/* A routine's body as a list of steps, which run.c carries out one after the other.
+/* A routine's body as a list of steps, which agent/mysql/routine carries out in order.
  *
  * IF, CASE and loops are jumps. Variables, cursors and handlers know between which steps they are
  * there: so blocks need no steps of their own, and a name means the one that was declared last of

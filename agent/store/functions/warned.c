@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* enum warning_level of agent/mysql/session/warnings.h */
+/* enum warning_level of agent/mysql/warnings.h */
 #define LEVEL_NOTE 0
 #define LEVEL_WARNING 1
 
