@@ -48,7 +48,7 @@ join_other() { # TOKENFILE
 }
 join_other "$WORK/token"
 is "$code" 1 'a token that was used is refused'
-like "$err" 'used by n4 already' 'with the reason'
+like "$err" 'already used by n4' 'with the reason'
 holds 'nothing was written' test ! -e "$WORK/other/agent.ini"
 tr '0-9' '1-90' <"$WORK/token" >"$WORK/wrong"
 join_other "$WORK/wrong"

@@ -121,17 +121,17 @@ before=$(members)
 make_token
 run timeout 60 "${join[@]}" --dir "$joined"
 is "$code" 1 'a node that would get no certificate does not join'
-like "$err" "no member that is up has the authority's key" 'with the reason'
+like "$err" "no running member has the CA key" 'with the reason'
 is "$(members)" "$before" 'and the cluster is as it was'
 
 certify
 run timeout 60 "${join[@]}" --dir "$FAR/other"
 is "$code" 1 'a token with a certificate is for one node'
-like "$err" 'is for the key of another folder' 'and another is told so'
+like "$err" "is for another directory's key" 'and another is told so'
 mkdir "$joined/ca.crt"
 run timeout 60 "${join[@]}" --dir "$joined"
 is "$code" 1 'a node that cannot write its files does not stay a member'
-like "$err" 'the node was taken back' 'which it says'
+like "$err" 'the node was removed again' 'which it says'
 is "$(members)" "$before,n5:removed" 'and the cluster shows'
 
 run timeout 60 "${join[@]}" --dir "$joined"

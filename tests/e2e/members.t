@@ -85,8 +85,8 @@ is "$(members '$M{2}{role}')" voter 'it is not'
 # It is started again by mistake: the others turn it away, and both say so.
 background "$DROVERD" -c "$C/node1/agent.ini" 2>"$C/node1/droverd.log"
 old=$!
-holds 'a removed node is turned away' until_true 60 log_has 2 'turned node 1 .* removed from the cluster'
-holds 'and is told' until_true 60 log_has 1 'turned this node away'
+holds 'a removed node is turned away' until_true 60 log_has 2 'rejected node 1 .* removed from the cluster'
+holds 'and is told' until_true 60 log_has 1 'rejected this node'
 kill -KILL "$old"
 
 # --- a dead node is replaced: add the new one, remove the dead one ---

@@ -11,7 +11,7 @@ is "$value" main 'main is there from the start'
 run_is 0 'a namespace is made' d sql -e 'CREATE NAMESPACE shop'
 run d sql -e 'CREATE NAMESPACE shop'
 is "$code" 1 'making it again fails'
-like "$err" "namespace 'shop' exists" 'and says why'
+like "$err" "namespace 'shop' already exists" 'and says why'
 run_is 0 'unless IF NOT EXISTS is said' d sql -e 'CREATE NAMESPACE IF NOT EXISTS shop'
 run_is 0 'more are made, on several shards' d sql -e \
 	'CREATE NAMESPACE a; CREATE NAMESPACE b; CREATE NAMESPACE c'

@@ -55,11 +55,11 @@ old_leads_no_more() {
 }
 holds 'the old leader has noticed' until_true 60 old_leads_no_more
 holds 'and says why it leads no more' until_true 60 story_has \
-	"^n$old .* event n$old leads shard-1 no longer: it (heard no majority|did not run)"
+	"^n$old .* event n$old leads shard-1 no longer: (it heard no majority|its process was paused)"
 holds 'as the new one does' until_true 60 story_has " leads shard-1 .* on: n$old was silent for"
 run on "$old" sql --timeout 3s -e 'INSERT INTO t VALUES(666)'
 is "$code" 4 'the minority cannot write'
-like "$err" 'is not in touch with a majority' 'and says why'
+like "$err" 'cannot reach a majority' 'and says why'
 run on "$old" sql --timeout 3s --read linearizable -e 'SELECT count(*) FROM t'
 is "$code" 4 'nor read linearizably'
 by_http() { # NODE STATEMENT: as its own clients do, for whom a node asks the others
@@ -71,7 +71,7 @@ like "$out" '^\{"status":"error"' 'nor pass a write on to the other side'
 run on "$old" sql --read stale -o json -e 'SELECT count(*) FROM t'
 is "$out" '[{"count(*)":1}]' 'a stale read tells what it had'
 holds 'the agents say in their logs who cut, what and how long' \
-	log_has "$old" "warn +fault 'admin' cuts the network from and to n[0-9] for 600.0 s"
+	log_has "$old" "warn +fault 'admin' cut the network to and from n[0-9] for 600.0 s"
 
 run_is 0 'healing' d heal
 holds 'all are in touch again' wait_health healthy
@@ -137,7 +137,7 @@ run d heal
 # --- the lease runs out by itself; nobody is there to end it ---
 run_is 0 'a cut for two seconds' d partition 3 --for 2s
 holds 'ends by itself' until_true 60 uncut
-holds 'and the agent says so' until_true 60 log_has 3 "the time is over for which 'admin' had cut the network"
+holds 'and the agent says so' until_true 60 log_has 3 "the network cut by 'admin' .* has expired"
 holds 'the cluster is healthy' wait_health healthy
 
 # --- a node that cannot be told, and one that is restarted ---
@@ -172,7 +172,7 @@ sed 's/^#user = .*/user = rita/; s/^#user_key = /user_key = /' "$C/cluster.ini" 
 wait_health healthy || give_up 'the cluster is healthy'
 run timeout 60 "$DROVER" -c "$C/rita.ini" partition 3
 is "$code" 8 'may not cut the network'
-like "$err" "'rita' is a reader, and this is for admins" \
+like "$err" "'rita' has the role reader, but this request is only for admins" \
 	'and is told so'
 run timeout 60 "$DROVER" -c "$C/rita.ini" heal
 is "$code" 8 'nor heal it'

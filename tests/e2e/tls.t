@@ -27,7 +27,7 @@ holds 'all certificates pass strict verification' strict
 sed 's/^#tls = auto/tls = no/' "$C/cluster.ini" >"$C/plain.ini"
 run timeout 60 "$DROVER" -c "$C/plain.ini" sql --timeout 2s -e 'SELECT 1'
 is "$code" 5 'a client that does not encrypt is refused'
-holds 'and the log says so' until_true 60 grep -q 'refused a connection.*does not speak TLS' \
+holds 'and the log says so' until_true 60 grep -q 'refused a connection.*does not use TLS' \
 	"$C"/node{1,2,3}/droverd.log
 
 run_is 0 'a user is added' d user add ann --role reader

@@ -38,7 +38,7 @@ holds 'and none is lost' test "$value" -ge "$(wc -l <"$WORK/done")"
 run_is 0 'a node is stopped' d stop 3
 background d key rotate 2 >"$WORK/rotated" 2>&1
 rotating=$!
-is_waited_for() { grep -q 'n3 does not answer.*start it first; waiting' "$WORK/rotated"; }
+is_waited_for() { grep -q 'n3 is not responding.*start it first; waiting' "$WORK/rotated"; }
 holds 'a new key waits for who would not hear of it' until_true 60 is_waited_for
 run_is 0 'it is started' d start 3
 wait "$rotating"
