@@ -32,7 +32,7 @@ DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqli
 DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
 # These may have been installed from elsewhere, and Debian's would replace them.
 DEBS_PRESENT = $(shell type node >/dev/null 2>&1 && echo nodejs; type npm >/dev/null 2>&1 && echo npm; \
-	type java >/dev/null 2>&1 && echo default-jre-headless)
+	type java >/dev/null 2>&1 && echo default-jre-headless; type javac >/dev/null 2>&1 && echo default-jdk-headless)
 
 PKGS := sqlite3 libzstd inih libxxhash jansson libsodium libmicrohttpd libpcre2-8 zlib
 PKGS_CONSOLE := libedit ncursesw libssh2 yaml-0.1
@@ -344,7 +344,7 @@ docs: deps
 	@scripts/manual
 	@git status --short -- man ini
 
-# One seed after the other, spread over JOBS processes (one a core): drover-faults(7).
+# One seed after the other, spread over JOBS processes (one a core): drover-testing(7).
 SEEDS ?= 100000
 FROM ?= 1
 JOBS ?=
