@@ -9,7 +9,6 @@
 #include "agent/request/service.h"
 #include "agent/request/slow.h"
 #include "common/clock.h"
-#include "agent/store/transaction/aside.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -273,8 +273,8 @@ bool routine_rows(struct routines *r, const struct sql_result *rows)
 		return false;
 	if (rows->truncated) {
 		routine_refuse(r, 1104, "42000",
-			       "A routine's statement has more than %llu rows, as many as rows in "
-			       "agent.ini allows",
+			       "A statement in a routine returned more than %llu rows, the limit "
+			       "set by rows in agent.ini",
 			       (unsigned long long)rows->rows_n);
 		return true;
 	}

@@ -199,7 +199,7 @@ static void renew(struct advisory *all, uint64_t now_ms)
 
 static void end_sessions(struct advisory *all, const char *why)
 {
-	log_warn("mysql", "connections that have locks or temporary tables are ended: %s", why);
+	log_warn("mysql", "closing the connections that hold locks or temporary tables: %s", why);
 	for (struct advisory_lock *l = all->first; l; l = l->next)
 		if (l->times > 0 && l->session)
 			all->shared->client->kill(l->session);
@@ -248,7 +248,7 @@ void advisory_live(struct advisory *all, bool lives, uint64_t now_ms)
 		advisory_want(all, NULL, name);
 		all->wanted_ms = now_ms;
 	} else if (own && own->times == 0 && now_ms - all->wanted_ms > LOCKS_LOST_MS) {
-		end_sessions(all, "no leader has heard of them");
+		end_sessions(all, "no leader has registered them");
 		all->wanted_ms = now_ms;
 	}
 }
@@ -268,14 +268,14 @@ void advisory_turn(struct advisory *all, uint64_t now_ms)
 		if (!all->failed)
 			all->renewed_ms = all->asked_ms;
 		if (!all->failed && all->found < all->expected)
-			end_sessions(all, "others have taken them");
+			end_sessions(all, "other sessions have taken the locks");
 	}
 	if (!all->first && !all->dirty)
 		return;
 	if (own && own->times == 0 && !all->asks && now_ms - all->asked_ms > TAKE_MS)
 		take_own(all, own, now_ms);
 	if (now_ms - all->renewed_ms > LOCKS_LOST_MS && any_held(all)) {
-		end_sessions(all, "no leader has renewed them for too long");
+		end_sessions(all, "they could not be renewed in time");
 		all->renewed_ms = now_ms; /* once */
 	}
 	if (!all->asks && (all->dirty ? now_ms - all->asked_ms > (all->failed ? 1000 : 0)

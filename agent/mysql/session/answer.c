@@ -35,14 +35,14 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 
 	if (r->truncated) {
 		snprintf(text, sizeof text,
-			 "the result has more than %llu rows, as many as rows in agent.ini allows; "
-			 "ask for fewer with LIMIT",
+			 "the result has more than %llu rows, the limit set by rows in agent.ini; "
+			 "use LIMIT",
 			 (unsigned long long)r->rows_n);
 		query_fail(s, ERR_LIMIT, text);
 		return;
 	}
 	if (run->d.explains && !explain(&run->answer.bytes, r)) {
-		query_fail(s, ERR_NOMEM, "no memory for a result in the client's form");
+		query_fail(s, ERR_NOMEM, "out of memory while converting the result");
 		return;
 	}
 	if (run->purpose == FOR_PREPARED) {
@@ -97,7 +97,8 @@ static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 	catalogs_defined(&s->shared->catalogs, run->database, a->group, a->index);
 	run->plans_newest = true;
 	if (++run->tries > QUERY_TRIES_MAX)
-		query_fail(s, ERR_CONFLICT, "the tables' definitions change all the time");
+		query_fail(s, ERR_CONFLICT,
+			   "the schema kept changing while the statement was being planned");
 	else
 		begin_again(s);
 }
@@ -191,7 +192,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		}
 	}
 	if (got < 0) {
-		query_fail(s, ERR_PROTOCOL, "the answer cannot be read");
+		query_fail(s, ERR_PROTOCOL, "malformed response from the node");
 		return;
 	}
 	if (s->procedure && rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY &&
@@ -259,7 +260,7 @@ void answer_take(struct mysql_session *s)
 		a.message = buf_slice(&run->answer.bytes);
 	else if (!sql_answer_decode(buf_slice(&run->answer.bytes), &a))
 		a = (struct sql_answer){.status = ERR_PROTOCOL,
-					.message = slice_str("the answer cannot be read")};
+					.message = slice_str("malformed response from the node")};
 	if (goes_on(run, a.status)) {
 		submit_to_leader(s, run->flags);
 		return;

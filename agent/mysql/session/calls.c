@@ -205,8 +205,8 @@ static void get_lock(struct mysql_session *s)
 		lock->times++;
 		answer(s, value_int(1));
 	} else if (!advisory_want(all, s, s->run.call.name)) {
-		query_refuse(s, 1206, "HY000", "This node has %d locks of GET_LOCK already",
-			     LOCKS_MAX);
+		query_refuse(s, 1206, "HY000",
+			     "This node has reached its limit of %d GET_LOCK locks", LOCKS_MAX);
 	} else {
 		try_now(s);
 	}
@@ -220,7 +220,7 @@ static void taken(struct mysql_session *s, struct slice row)
 
 	if (row.n == 0) {
 		stop_waiting(s);
-		query_refuse(s, 1206, "HY000", "The cluster has too many locks of GET_LOCK");
+		query_refuse(s, 1206, "HY000", "The cluster has too many GET_LOCK locks");
 	} else if (row.n == LOCK_ROW_MAX - 1 && memcmp(row.p, k->row, LOCK_HOLDER_BYTES) == 0) {
 		advisory_got(all, advisory_of(all, s, k->name), k->asked_ms);
 		answer(s, value_int(1));

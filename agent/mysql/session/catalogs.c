@@ -134,7 +134,8 @@ void catalogs_read(struct mysql_session *s)
 	char first_use[256];
 
 	if (++run->tries > QUERY_TRIES_MAX) {
-		query_fail(s, ERR_CONFLICT, "the tables' definitions change all the time");
+		query_fail(s, ERR_CONFLICT,
+			   "the schema kept changing while the statement was being planned");
 		return;
 	}
 	run->waits = run->purpose;

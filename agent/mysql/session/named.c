@@ -56,8 +56,8 @@ static int translate(struct mysql_session *s, struct mysql_prepared *p, struct e
 		return err_set(e, ERR_INVALID, "#1065/42000 Query was empty");
 	if (rc == 1 && next.kind != TOKEN_END)
 		return err_set(e, ERR_INVALID,
-			       "#1064/42000 You have an error in your SQL syntax: one statement "
-			       "can be prepared at a time");
+			       "#1064/42000 You have an error in your SQL syntax: only one "
+			       "statement can be prepared at a time");
 	if (rc == 1 && !may_be_prepared(&run->d))
 		return err_set(e, ERR_REFUSED,
 			       "#1295/HY000 This command is not supported in the prepared "

@@ -123,8 +123,8 @@ struct mysql_prepared *prepared_keep(struct mysql_session *s, struct slice sql)
 
 	if (!p) {
 		query_refuse(s, 1461, "42000",
-			     "Can't create more than max_prepared_stmt_count statements (%d of a "
-			     "connection, or their text is too large)",
+			     "Can't create more than max_prepared_stmt_count statements (%d per "
+			     "connection, or their total text is too large)",
 			     PREPARED_MAX);
 		return NULL;
 	}
@@ -176,10 +176,9 @@ void prepared_go_on(struct mysql_session *s)
 	struct token next = lexer_peek(&run->at);
 	if (rc == 1 && next.kind != TOKEN_END) {
 		run->left = 0; /* the first one may be right */
-		rc = err_set(
-			&e, ERR_INVALID,
-			"You have an error in your SQL syntax: one statement can be prepared at "
-			"a time");
+		rc = err_set(&e, ERR_INVALID,
+			     "You have an error in your SQL syntax: only one statement can be "
+			     "prepared at a time");
 	}
 	if (rc == 1 && run->d.params_n > SQL_PARAMS_MAX)
 		rc = err_set(&e, ERR_LIMIT, PREPARED_TOO_MANY_PARAMS);

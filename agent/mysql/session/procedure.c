@@ -236,7 +236,7 @@ void procedure_next(struct mysql_session *s)
 			     "Query execution was interrupted (max_statement_time exceeded)");
 	} else if (++p->steps > PROCEDURE_STEPS_MAX) {
 		query_refuse(s, 1104, "42000",
-			     "The procedure was ended after %d steps: does a loop never end?",
+			     "The procedure was stopped after %d steps; check for an infinite loop",
 			     PROCEDURE_STEPS_MAX);
 	} else if (s->client->unsent_bytes(s) > UNSENT_BYTES_MAX) {
 		s->state = SESSION_SENDS;

@@ -474,8 +474,8 @@ void query_step(struct mysql_session *s)
 	} else if (!s->multi_statements && has_text(s)) {
 		run->left = 0; /* the statement itself may be right */
 		query_fail(s, ERR_INVALID,
-			   "You have an error in your SQL syntax: several statements in one text, "
-			   "which the client has not asked for");
+			   "You have an error in your SQL syntax: multiple statements were sent, "
+			   "but the client has not enabled them");
 	} else {
 		query_run(s);
 	}

@@ -20,9 +20,10 @@ void submit_keep_answer(struct mysql_session *s, int status, struct slice body)
 
 	if (body.n > SMALL_BYTES && !budget_reserve(body.n)) {
 		status = done ? ERR_UNKNOWN_OUTCOME : ERR_BUSY;
-		body = slice_str(done ? "it was executed, but too many answers wait for their "
-					"clients to keep this one"
-				      : "too many answers wait for their clients; try again");
+		body = slice_str(done ? "the statement was executed, but its result was discarded: "
+					"too much memory is held by unread results"
+				      : "too much memory is held by results that clients have not "
+					"read; try again");
 	} else if (body.n > SMALL_BYTES) {
 		run->answer.reserved_bytes = body.n;
 	}
@@ -45,7 +46,7 @@ static void on_leader_answer(void *session, const struct sql_answer *answer)
 	if (buf_ok(&b))
 		submit_keep_answer(s, 0, buf_slice(&b));
 	else
-		submit_keep_answer(s, ERR_NOMEM, slice_str("no memory for the answer"));
+		submit_keep_answer(s, ERR_NOMEM, slice_str("out of memory for the response"));
 	buf_done(&b);
 	s->client->answered(s);
 }
@@ -156,7 +157,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	free(values);
 	if (!buf_ok(&run->body) || (params_n && !values)) {
 		query_fail(s, ERR_LIMIT,
-			   "the statement is too large, or there is no memory for it");
+			   "the statement is too large, or the node is out of memory");
 		return;
 	}
 	run->local = (struct local_request){

@@ -233,8 +233,8 @@ bool temporaries_run(struct mysql_session *s)
 	if (!temporaries_note(s) || temporaries_count(t) >= TEMPORARIES_MAX ||
 	    leftovers_tables(&s->shared->leftovers) >= TEMPORARIES_NODE_MAX) {
 		query_refuse(s, 1005, "HY000",
-			     "Can't create a temporary table: a session has at most %d of them, "
-			     "and all sessions of this node %d",
+			     "Can't create a temporary table: the limit is %d per session and %d "
+			     "per node",
 			     TEMPORARIES_MAX, TEMPORARIES_NODE_MAX);
 		return true;
 	}

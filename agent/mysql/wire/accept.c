@@ -37,7 +37,7 @@ static void refuse(int fd)
 	buf_init(&b, 256);
 	packet_error(&o, 1040, "08004", "Too many connections");
 	if (buf_ok(&b) && write(fd, b.data, b.len) < 0)
-		log_debug("mysql", "cannot tell a client that there are too many");
+		log_debug("mysql", "cannot send 'Too many connections' to a client");
 	buf_done(&b);
 	close(fd);
 }
@@ -54,8 +54,8 @@ static struct mysql_conn *add_client(struct mysql_server *s, int fd,
 	if (s->shared.sessions_n >= s->o.conf->mysql_connections) {
 		if (log_allowed(&limit, &left_out))
 			log_warn("mysql",
-				 "a client was turned away: there are %u connections, as many as "
-				 "mysql_connections in agent.ini allows (%llu more like it)",
+				 "refused a client: %u connections are open, the limit set by "
+				 "mysql_connections in agent.ini (%llu similar suppressed)",
 				 s->shared.sessions_n, (unsigned long long)left_out);
 		refuse(fd);
 		return NULL;
@@ -96,7 +96,7 @@ bool accept_client(struct mysql_server *s, struct mysql_conn **ret_conn)
 	int fd = accept4(s->listener, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
-		log_warn("mysql", "no client can be taken for now: %s", strerror(errno));
+		log_warn("mysql", "temporarily unable to accept clients: %s", strerror(errno));
 		hear(s, false);
 		return false;
 	}

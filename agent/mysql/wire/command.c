@@ -267,7 +267,7 @@ void command_refuse(struct mysql_conn *c, int why)
 	uint64_t left_out;
 
 	if (log_allowed(&limit, &left_out))
-		log_info("mysql", "connection %u of %s is closed: %s (%llu more like it)",
+		log_info("mysql", "closed connection %u from %s: %s (%llu similar suppressed)",
 			 c->session.id, c->session.host,
 			 why == ERR_LIMIT ? "a packet is too large" : "packets out of order",
 			 (unsigned long long)left_out);

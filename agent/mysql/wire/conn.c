@@ -250,7 +250,7 @@ void conn_shaken(struct mysql_conn *c)
 		return;
 	c->session.closing = true;
 	if (log_allowed(&limit, &left_out))
-		log_info("mysql", "connection %u of %s is closed: TLS: %s (%llu more like it)",
+		log_info("mysql", "closed connection %u from %s: TLS: %s (%llu similar suppressed)",
 			 c->session.id, c->session.host, secure_why(c->secure),
 			 (unsigned long long)left_out);
 }

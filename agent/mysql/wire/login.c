@@ -72,8 +72,8 @@ static void ask_password(struct mysql_conn *c)
 {
 	if (!c->secure) {
 		session_error(&c->session, 1045, "28000",
-			      "Access denied: this client sends its password as it is, and that is "
-			      "taken over TLS only");
+			      "Access denied: this client sends its password in clear text, which "
+			      "requires TLS");
 		c->session.closing = true;
 		return;
 	}
@@ -171,7 +171,7 @@ static void begin(struct mysql_conn *c, const struct packet_login *l)
 	if (!copy(l->user, name, sizeof name) ||
 	    !copy(l->database, c->session.database, sizeof c->session.database)) {
 		session_error(&c->session, 1045, "28000",
-			      "The user's or database's name is too long");
+			      "The user name or database name is too long");
 		c->session.closing = true;
 		return;
 	}

@@ -80,7 +80,7 @@ static int take_rows(struct mysql_conn *c, const struct result *r, struct err *e
 		buf_done(&r->answer->bytes);
 		r->answer->bytes = converted;
 		if (!buf_ok(&converted))
-			return err_set(e, ERR_NOMEM, "no memory for a result in the client's form");
+			return err_set(e, ERR_NOMEM, "out of memory while converting the result");
 	}
 	int rc = rows_init(&c->rows, r->rows, r->plan, r->binary, e);
 	c->rows.charsets = c->charsets;

@@ -28,7 +28,7 @@ int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct pl
 	for (uint32_t i = 0; i < rows.columns_n; i++)
 		sure &= rows.columns[i].sure;
 	if (!rd_ok(&names))
-		rc = err_set(e, ERR_PROTOCOL, "a result cannot be read");
+		rc = err_set(e, ERR_PROTOCOL, "malformed result");
 	else if (!sure)
 		rc = rows_guess(&rows, r, e);
 	if (rc)

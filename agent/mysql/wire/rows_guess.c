@@ -176,5 +176,5 @@ int rows_guess(struct rows *rows, const struct sql_result *r, struct err *e)
 	}
 	free(seen);
 	free(declared);
-	return rd_ok(&values) ? 0 : err_set(e, ERR_PROTOCOL, "a result cannot be read");
+	return rd_ok(&values) ? 0 : err_set(e, ERR_PROTOCOL, "malformed result");
 }

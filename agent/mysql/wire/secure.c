@@ -73,7 +73,7 @@ static int parse(struct credentials *c, const char *pem, const char *path, struc
 {
 	if (mbedtls_x509_crt_parse(&c->chain, (const unsigned char *)pem, strlen(pem) + 1) == 0)
 		return 0;
-	return err_set(e, ERR_INVALID, "%s holds no certificate", path);
+	return err_set(e, ERR_INVALID, "%s contains no certificate", path);
 }
 
 /* Makes a self-signed certificate. */
@@ -119,7 +119,8 @@ static int take_own_certificate(struct credentials *c, const char *cert, const c
 	if (rc == 0)
 		rc = parse(c, pem, cert, e);
 	if (rc == 0 && mbed_key_load(&c->key, key) != 0)
-		rc = err_set(e, ERR_INVALID, "%s holds no secret key, or one with a password", key);
+		rc = err_set(e, ERR_INVALID, "%s contains no private key, or the key is encrypted",
+			     key);
 	return rc;
 }
 
@@ -150,7 +151,8 @@ static int credentials_new(struct credentials **ret_credentials, const struct se
 			 ? take_own_certificate(c, cert, key, e)
 			 : take_node_certificate(c, p->conf, e);
 	if (rc == 0 && !mbed_key_matches(&c->chain, &c->key))
-		rc = err_set(e, ERR_AUTH, "the certificate for MySQL clients is for another key");
+		rc = err_set(e, ERR_AUTH,
+			     "the certificate for MySQL clients does not match its key");
 	if (rc == 0)
 		rc = configure(c, e);
 	if (rc)
@@ -182,9 +184,9 @@ void secure_port_look(struct secure_port *p)
 		p->failures = 0;
 		unref(p->now);
 		p->now = next;
-		log_info("mysql", "read key and certificate for TLS again");
+		log_info("mysql", "reloaded the TLS key and certificate");
 	} else if (++p->failures == FAILURES_TOLD) {
-		log_warn("mysql", "TLS goes on with the certificate of before: %s", e.text);
+		log_warn("mysql", "keeping the previous TLS certificate: %s", e.text);
 	}
 }
 
@@ -199,18 +201,17 @@ static const char *explain(int rv)
 {
 	switch (rv) {
 	case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
-		return "the client refused the certificate, or what else was offered";
+		return "the client rejected the certificate or other TLS parameters";
 	case MBEDTLS_ERR_SSL_CONN_EOF:
 	case MBEDTLS_ERR_NET_CONN_RESET:
 	case MBEDTLS_ERR_NET_SEND_FAILED:
-		return "the client closed the connection, perhaps since it does not trust the "
-		       "certificate";
+		return "the client closed the connection; it may not trust the certificate";
 	case MBEDTLS_ERR_SSL_ALLOC_FAILED:
-		return "there is no memory";
+		return "out of memory";
 	default:
 		return mbed_error_is_mismatch(rv)
 			       ? "the client has no TLS version or cipher in common with the server"
-			       : "this is no TLS handshake";
+			       : "invalid TLS handshake";
 	}
 }
 

@@ -252,16 +252,16 @@ static const char *overdue(const struct mysql_conn *c, uint64_t now_ms)
 	if (session_is_busy(&c->session) || c->session.lost)
 		return NULL;
 	if (c->phase != PHASE_READY && !c->drains)
-		return now_ms - c->login_since_ms > LOGIN_MS ? "it did not log in in time" : NULL;
+		return now_ms - c->login_since_ms > LOGIN_MS ? "login timed out" : NULL;
 	if (c->out.len > 0)
-		return waited_ms > SERVER_WRITE_MS ? "it does not take what it asked for" : NULL;
+		return waited_ms > SERVER_WRITE_MS ? "the client is not reading its results" : NULL;
 	if (c->drains)
-		return waited_ms > DRAIN_MS ? "it does not close after an error" : NULL;
+		return waited_ms > DRAIN_MS ? "the client did not disconnect after an error" : NULL;
 	if (c->packet_since_ms && now_ms - c->packet_since_ms > packet_ms)
-		return "a packet takes too long";
+		return "timed out receiving a packet";
 	if (variables_get(&c->session.variables, slice_str("wait_timeout"), &idle_s) &&
 	    idle_s.type == VALUE_INT && idle_s.i > 0 && waited_ms > (uint64_t)idle_s.i * 1000)
-		return "it was idle for wait_timeout";
+		return "idle for longer than wait_timeout";
 	return NULL;
 }
 
@@ -287,7 +287,8 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 		} else if (why) {
 			if (log_allowed(&limit, &left_out))
 				log_info("mysql",
-					 "connection %u of %s is closed: %s (%llu more like it)",
+					 "closed connection %u from %s: %s (%llu similar "
+					 "suppressed)",
 					 at->id, at->host, why, (unsigned long long)left_out);
 			conn_drop(c);
 			serve(c);

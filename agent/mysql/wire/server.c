@@ -22,10 +22,11 @@ static void put_metrics(void *server, struct buf *b)
 
 	metrics_one(b, "drover_mysql_connections", "gauge", "Open connections of MySQL clients.",
 		    (double)s->shared.sessions_n);
-	metrics_one(b, "drover_mysql_commands_total", "counter", "Commands of MySQL clients.",
-		    (double)s->shared.traffic.questions);
+	metrics_one(b, "drover_mysql_commands_total", "counter",
+		    "Commands received from MySQL clients.", (double)s->shared.traffic.questions);
 	metrics_one(b, "drover_mysql_held_bytes", "gauge",
-		    "Answers that MySQL clients have not fetched.", (double)budget_used_bytes());
+		    "Bytes of results that MySQL clients have not fetched.",
+		    (double)budget_used_bytes());
 }
 
 /* A self-signed certificate does not show a client that it talks to this node, so its password
@@ -39,10 +40,9 @@ static int check_reach(const struct mysql_server *s, struct err *e)
 		return 0;
 	return err_set(
 		e, ERR_REFUSED,
-		"mysql = %s can be reached from other machines, whose clients could not tell "
-		"this node from another: put a certificate and its key into %s/mysql.crt and "
-		"mysql.key, or give the node one (drover cert issue), or, where the network "
-		"is trusted, say insecure = yes",
+		"mysql = %s is reachable from other machines, but their clients could not verify "
+		"this node: put a certificate and its key in %s/mysql.crt and mysql.key, issue a "
+		"node certificate (drover cert issue), or set insecure = yes on a trusted network",
 		conf->mysql, conf->dir);
 }
 
