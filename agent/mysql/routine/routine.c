@@ -131,13 +131,12 @@ static void test(struct routines *r, const struct code_step *s)
 	struct frame *f = r->top;
 	int64_t i;
 
-	if (s->with) {
+	if (s->with)
 		ask_expression(r, "IF((", s->x, s->with, "),1,0)", WANTS_TRUTH);
-	} else if (routine_simple(f, s->x, &i)) {
+	else if (routine_simple(f, s->x, &i))
 		routine_go(f, i ? f->at + 1 : s->to);
-	} else {
+	else
 		ask_expression(r, "IF(", s->x, NULL, ",1,0)", WANTS_TRUTH);
-	}
 }
 
 /* CODE_COUNT and CODE_BEYOND. */

@@ -49,7 +49,8 @@ static uint64_t since(const struct stale_locks *all, const struct stale_locks_pr
 	return now_ms;
 }
 
-void stale_locks_note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms)
+/* Takes note of what CLUSTER LOCK LIST has answered: which process has which number. */
+static void note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms)
 {
 	struct stale_locks_process now[STALE_LOCKS_PROCESSES_MAX];
 	struct sql_result_cursor cursor;
@@ -71,7 +72,8 @@ void stale_locks_note(struct stale_locks *all, const struct sql_answer *a, uint6
 	all->n = n;
 }
 
-struct stale_locks_process *stale_locks_find(struct stale_locks *all, uint64_t now_ms)
+/* The first one that is dead; NULL: none. */
+static struct stale_locks_process *find_dead(struct stale_locks *all, uint64_t now_ms)
 {
 	char own[17];
 
@@ -99,7 +101,7 @@ static void take_answer(struct stale_locks *all, uint64_t now_ms)
 	struct sql_answer a;
 
 	if (all->lists && sql_answer_decode(buf_slice(&all->answer), &a) && a.status == 0)
-		stale_locks_note(all, &a, now_ms);
+		note(all, &a, now_ms);
 	all->lists = all->clears = false;
 }
 
@@ -114,7 +116,7 @@ void stale_locks_turn(struct stale_locks *all, uint64_t now_ms)
 	}
 	if (now_ms - all->looked_ms < STALE_LOCKS_LOOK_MS)
 		return;
-	if ((dead = stale_locks_find(all, now_ms))) {
+	if ((dead = find_dead(all, now_ms))) {
 		clear(all, dead);
 	} else if (all->advisory->used_ms &&
 		   now_ms - all->advisory->used_ms < STALE_LOCKS_USED_MS) {

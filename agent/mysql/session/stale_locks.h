@@ -45,9 +45,4 @@ void stale_locks_init(struct stale_locks *all, struct service *service,
 /* Call it once a second at least. */
 void stale_locks_turn(struct stale_locks *all, uint64_t now_ms);
 
-/* Takes note of what CLUSTER LOCK LIST has answered: which process has which number. */
-void stale_locks_note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms);
-/* The first one that is dead; NULL: none. */
-struct stale_locks_process *stale_locks_find(struct stale_locks *all, uint64_t now_ms);
-
 #endif

@@ -69,7 +69,7 @@ int64_t packet_feed(struct packet_in *p, uint8_t expected, const uint8_t *data, 
 	}
 }
 
-uint64_t packet_get_lenenc(struct rd *r)
+static uint64_t packet_get_lenenc(struct rd *r)
 {
 	uint8_t first = rd_u8(r);
 
@@ -178,7 +178,7 @@ bool packet_change_user_decode(struct slice in, uint32_t capabilities,
 	return true;
 }
 
-void packet_put_u24(struct buf *b, uint32_t v)
+static void packet_put_u24(struct buf *b, uint32_t v)
 {
 	wire_u16(b, (uint16_t)v);
 	wire_u8(b, (uint8_t)(v >> 16));
@@ -275,13 +275,7 @@ void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t 
 }
 
 void packet_ok(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
-	       uint16_t warnings, const char *info)
-{
-	packet_ok_changed(o, affected, last_id, status, warnings, info, slice_str(""));
-}
-
-void packet_ok_changed(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
-		       uint16_t warnings, const char *info, struct slice changes)
+	       uint16_t warnings, const char *info, struct slice changes)
 {
 	packet_begin(o);
 	wire_u8(o->b, 0);

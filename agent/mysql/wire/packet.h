@@ -94,7 +94,6 @@ void packet_in_clear(struct packet_in *p);
 int64_t packet_feed(struct packet_in *p, uint8_t expected, const uint8_t *data, size_t n,
 		    bool *ret_complete);
 
-uint64_t packet_get_lenenc(struct rd *r);
 struct slice packet_get_string(struct rd *r);	  /* with a length-encoded length */
 struct slice packet_get_terminated(struct rd *r); /* up to a NUL, which is skipped */
 
@@ -121,7 +120,6 @@ struct packet_out {
 void packet_begin(struct packet_out *o);
 void packet_end(struct packet_out *o);
 
-void packet_put_u24(struct buf *b, uint32_t v);
 void packet_put_lenenc(struct buf *b, uint64_t v);
 void packet_put_string(struct buf *b, struct slice s);
 
@@ -129,11 +127,9 @@ void packet_greeting(struct packet_out *o, uint32_t connection, const char *vers
 		     uint32_t capabilities, uint16_t status, const uint8_t *salt,
 		     const char *plugin);
 void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t *salt);
+/* `changes`: of the session (track.h); empty if there are none. */
 void packet_ok(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
-	       uint16_t warnings, const char *info);
-/* The same with what has changed in the session (track.h), if anything has. */
-void packet_ok_changed(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
-		       uint16_t warnings, const char *info, struct slice changes);
+	       uint16_t warnings, const char *info, struct slice changes);
 void packet_eof(struct packet_out *o, uint16_t status, uint16_t warnings);
 void packet_error(struct packet_out *o, unsigned number, const char *state, const char *text);
 

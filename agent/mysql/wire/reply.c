@@ -12,9 +12,9 @@ void reply_ok(struct mysql_session *s, uint64_t affected, uint64_t last_id, bool
 	buf_init(&changes, VARIABLES_MAX * VARIABLE_BYTES_MAX);
 	if (c->capabilities & CAN_SESSION_TRACK)
 		track_write(&s->track, &s->variables, s->database, &changes);
-	packet_ok_changed(&c->packets, affected, last_id, conn_status(c, more),
-			  warnings_current(&s->warnings), s->info[0] ? s->info : NULL,
-			  buf_ok(&changes) ? buf_slice(&changes) : slice_str(""));
+	packet_ok(&c->packets, affected, last_id, conn_status(c, more),
+		  warnings_current(&s->warnings), s->info[0] ? s->info : NULL,
+		  buf_ok(&changes) ? buf_slice(&changes) : slice_str(""));
 	buf_done(&changes);
 	s->track = (struct track){0};
 	s->info[0] = 0;
