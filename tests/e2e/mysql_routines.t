@@ -87,4 +87,8 @@ said=$(m 1 'DELIMITER //
 CREATE PROCEDURE named() BEGIN DECLARE c CONDITION FOR c; SELECT 1; END//')
 is "$(grep -o 'ERROR [^)]*)' <<<"$said")" 'ERROR 1064 (42000)' 'a condition cannot stand for itself'
 
+said=$(m 1 'DELIMITER //
+SELECT SQL_CALC_FOUND_ROWS a FROM (SELECT 7 AS a UNION ALL SELECT 7) AS t LIMIT 1; SELECT FOUND_ROWS()//')
+is "$said" $'7\n2' 'FOUND_ROWS() ignores the LIMIT of a query in the same text'
+
 finish
