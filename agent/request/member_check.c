@@ -130,11 +130,11 @@ static enum member_verdict check_identity(const struct member_view *v,
 					  : "its key is used by %s",
 				  row->name);
 		if (row->id == r->id)
-			return no(e, ERR_REFUSED, "the id %u %s used by %s; ids are never reused",
+			return no(e, ERR_REFUSED, "the id %u %s used by %s; ids cannot be reused",
 				  r->id, removed ? "was" : "is", row->name);
 		if (strcasecmp(row->name, r->name) == 0)
 			return no(e, ERR_REFUSED,
-				  "the name %s %s used by node %u; choose another, names are never "
+				  "the name %s %s used by node %u; choose another, names cannot be "
 				  "reused",
 				  row->name, removed ? "was" : "is", row->id);
 	}

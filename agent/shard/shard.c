@@ -215,7 +215,7 @@ static void serve_waiting(struct shard *s)
 			job_ready(job);
 		else if (sql && s->stalled_until_ms != 0) /* other nodes have the data */
 			job_fail(job, ERR_STALE,
-				 "the disk of node %s is full, so it cannot apply the entries that "
+				 "the disk of node %s is full: it cannot apply the entries that "
 				 "this read needs; free some space in %s",
 				 s->all->conf->name, s->all->conf->data);
 		else if (!sweep || now < job->deadline_ms)

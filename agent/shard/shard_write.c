@@ -15,7 +15,7 @@
 #define BATCH_MAX 512
 #define GATHER_US 1000
 /* Arguments: the node's name and its data folder. */
-#define DISK_FULL_TEXT "the disk of node %s is full; free some space in %s and writes will resume"
+#define DISK_FULL_TEXT "the disk of node %s is full: free some space in %s and writes will resume"
 
 static size_t batch_max(const struct shard *s)
 {
