@@ -1,3 +1,6 @@
+/* Rows as MongoDB documents, with libbson.
+ *
+ * Needs: mongodb */
 #include "console/load/drivers/document.h"
 
 #include <setjmp.h>
@@ -39,7 +42,8 @@ static int set_up(void **state)
 	struct err e;
 
 	(void)state;
-	if (schema_parse(&schema, slice_str(schema_text), "test", &e) < 0) {
+	if (mongo_library_load(&e) < 0 ||
+	    schema_parse(&schema, slice_str(schema_text), "test", &e) < 0) {
 		fprintf(stderr, "%s\n", e.text);
 		return -1;
 	}
@@ -68,6 +72,11 @@ static int tear_down(void **state)
 	return 0;
 }
 
+static struct slice bytes_of(const struct mongo_document *d)
+{
+	return slice_of(mongo.document_data(d), d->len);
+}
+
 /* The first example of https://bsonspec.org/faq.html */
 static void documents_are_as_the_specification_has_them(void **state)
 {
@@ -77,55 +86,53 @@ static void documents_are_as_the_specification_has_them(void **state)
 				     "\x06\x00\x00\x00"
 				     "world\x00"
 				     "\x00";
-	struct buf b;
+	struct mongo_document b;
 
 	(void)state;
-	buf_init(&b, 1000);
-	size_t begin = document_begin(&b);
+	mongo.document_init(&b);
 	document_text(&b, "hello", "world");
-	document_end(&b, begin);
 	assert_int_equal(b.len, sizeof(wanted) - 1);
-	assert_memory_equal(b.data, wanted, b.len);
-	buf_done(&b);
+	assert_memory_equal(bytes_of(&b).p, wanted, b.len);
+	mongo.document_destroy(&b);
 }
 
 static void rows_come_back(void **state)
 {
-	struct document_item id;
+	struct mongo_value id;
 	struct parsed_row row;
-	struct buf b;
+	struct mongo_document b;
 
 	(void)state;
-	buf_init(&b, 10000);
+	mongo.document_init(&b);
 	document_row(&b, table, cells);
-	assert_true(document_find(buf_slice(&b), "_id", &id));
-	assert_int_equal(id.type, DOCUMENT_BINARY);
+	assert_true(document_find(bytes_of(&b), "_id", &id));
+	assert_int_equal(id.type, MONGO_BINARY);
 	assert_int_equal(id.subtype, 4);
 	assert_int_equal(parsed_row_init(&row, table, NULL), 0);
-	document_parse(&row, buf_slice(&b));
+	document_parse(&row, bytes_of(&b));
 	for (uint32_t i = 0; i < COLUMNS; i++) {
 		if (row.cells[i].kind != cells[i].kind ||
 		    !cell_equal(&table->columns[i].type, &row.cells[i], &cells[i]))
 			fail_msg("column %s is not the same", table->columns[i].name);
 	}
 	parsed_row_done(&row);
-	buf_done(&b);
+	mongo.document_destroy(&b);
 }
 
 /* Whatever an answer holds, nothing beyond its end is read. */
 static void damaged_documents_are_survived(void **state)
 {
 	struct parsed_row row;
-	struct buf b;
+	struct mongo_document b;
 
 	(void)state;
-	buf_init(&b, 10000);
+	mongo.document_init(&b);
 	document_row(&b, table, cells);
 	assert_int_equal(parsed_row_init(&row, table, NULL), 0);
 	for (size_t i = 0; i < b.len; i++) {
 		uint8_t *copy = malloc(b.len); /* so that a sanitizer sees its end */
 		assert_non_null(copy);
-		memcpy(copy, b.data, b.len);
+		memcpy(copy, bytes_of(&b).p, b.len);
 		parsed_row_clear(&row);
 		document_parse(&row, slice_of(copy + b.len - i, i));
 		for (unsigned bit = 0; bit < 8; bit++) {
@@ -137,10 +144,10 @@ static void damaged_documents_are_survived(void **state)
 		free(copy);
 	}
 	parsed_row_clear(&row);
-	document_parse(&row, buf_slice(&b));
+	document_parse(&row, bytes_of(&b));
 	assert_int_equal(row.cells[2].i, -7);
 	parsed_row_done(&row);
-	buf_done(&b);
+	mongo.document_destroy(&b);
 }
 
 int main(void)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define BATCH_BYTES_MAX ((size_t)1 << 30)
+#define EMPTY_DOCUMENT_BYTES 5
 #define DUPLICATE_KEY 11000
 
 struct mongodb {
@@ -17,11 +18,9 @@ struct mongodb {
 	struct address address;
 	char place[300];
 	struct mongo_client *client;
-	struct buf buf; /* documents on their way to the server */
-	struct mongo_document *documents;
+	struct mongo_document *documents; /* of a batch; all documents_max are initialised */
 	const struct mongo_document **pointers;
 	size_t documents_max;
-	size_t *ends;
 	struct parsed_row row;
 };
 
@@ -84,6 +83,14 @@ static void put_uri(struct buf *b, const struct address *a, uint32_t timeout_ms)
 		put_option(b, form.options[i], a->options[i]);
 }
 
+static void free_documents(struct mongodb *m)
+{
+	while (m->documents_max > 0)
+		mongo.document_destroy(&m->documents[--m->documents_max]);
+	free(m->documents);
+	free(m->pointers);
+}
+
 static void mongodb_close(struct source *s)
 {
 	struct mongodb *m = (struct mongodb *)s;
@@ -91,10 +98,7 @@ static void mongodb_close(struct source *s)
 	if (m->client)
 		mongo.client_destroy(m->client);
 	parsed_row_done(&m->row);
-	buf_done(&m->buf);
-	free(m->documents);
-	free(m->pointers);
-	free(m->ends);
+	free_documents(m);
 	free(m);
 }
 
@@ -131,19 +135,29 @@ static int connect_to(struct mongodb *m, const struct source_options *o, struct 
 
 /* --- commands --- */
 
-/* Runs the command that is in m->buf, a document. *ret_reply (may be NULL) is to be destroyed after
- * success. */
-static int command(struct mongodb *m, const char *what, struct mongo_document *ret_reply,
-		   struct mongo_error *ret_error, struct err *e)
+/* Runs a command such as {drop: "users"}, or {ping: 1} without a collection. *ret_reply (may be
+ * NULL) is to be destroyed after success. */
+static int command(struct mongodb *m, const char *name, const char *collection, const char *what,
+		   struct mongo_document *ret_reply, struct mongo_error *ret_error, struct err *e)
 {
-	struct mongo_document document, own = {0};
-	/* It has pointers into itself, so it cannot be copied. */
+	struct mongo_document document, filter, own = {0};
 	struct mongo_document *reply = ret_reply ? ret_reply : &own;
 	struct mongo_error error = {0};
+	bool lists = strcmp(name, "listCollections") == 0;
 
-	if (!buf_ok(&m->buf) || !mongo.document_init_static(&document, m->buf.data, m->buf.len))
-		return err_set(e, ERR_NOMEM, "out of memory for a command");
+	mongo.document_init(&document);
+	if (collection && !lists)
+		document_text(&document, name, collection);
+	else
+		document_int(&document, name, 1);
+	if (lists) {
+		mongo.begin_object(&document, "filter", -1, &filter);
+		document_text(&filter, "name", collection);
+		mongo.end_object(&document, &filter);
+		document_bool(&document, "nameOnly", true);
+	}
 	bool ok = mongo.command(m->client, m->address.path, &document, NULL, reply, &error);
+	mongo.document_destroy(&document);
 	if (ok && ret_reply)
 		return 0;
 	mongo.document_destroy(reply);
@@ -157,18 +171,6 @@ static struct slice bytes_of(const struct mongo_document *d)
 	return slice_of(mongo.document_data(d), d->len);
 }
 
-/* A command with one argument, such as {drop: "users"}. */
-static size_t begin_command(struct mongodb *m, const char *name, const char *collection)
-{
-	buf_clear(&m->buf);
-	size_t begin = document_begin(&m->buf);
-	if (collection)
-		document_text(&m->buf, name, collection);
-	else
-		document_int(&m->buf, name, 1);
-	return begin;
-}
-
 static int mongodb_open(struct source **ret_source, const struct source_options *o, struct err *e)
 {
 	struct mongodb *m = calloc(1, sizeof(*m));
@@ -176,12 +178,9 @@ static int mongodb_open(struct source **ret_source, const struct source_options 
 	if (!m)
 		return err_set(e, ERR_NOMEM, "out of memory for a source");
 	m->source.kind = &source_mongodb;
-	buf_init(&m->buf, BATCH_BYTES_MAX);
 	int rc = connect_to(m, o, e);
-	if (rc == 0) {
-		document_end(&m->buf, begin_command(m, "ping", NULL));
-		rc = command(m, "connecting", NULL, NULL, e);
-	}
+	if (rc == 0)
+		rc = command(m, "ping", NULL, "connecting", NULL, NULL, e);
 	if (rc < 0) {
 		mongodb_close(&m->source);
 		return rc;
@@ -194,14 +193,13 @@ static void mongodb_version(struct source *s, char *ret_text, size_t size)
 {
 	struct mongodb *m = (struct mongodb *)s;
 	struct mongo_document reply;
-	struct document_item version;
+	struct mongo_value version;
 
 	snprintf(ret_text, size, "MongoDB");
-	document_end(&m->buf, begin_command(m, "buildInfo", NULL));
-	if (command(m, "asking for its version", &reply, NULL, NULL) < 0)
+	if (command(m, "buildInfo", NULL, "asking for its version", &reply, NULL, NULL) < 0)
 		return;
-	if (document_find(bytes_of(&reply), "version", &version) && version.type == DOCUMENT_TEXT)
-		snprintf(ret_text, size, "MongoDB %.*s", (int)version.s.n, version.s.p);
+	if (document_find(bytes_of(&reply), "version", &version) && version.type == MONGO_TEXT)
+		snprintf(ret_text, size, "MongoDB %.*s", (int)version.n, version.p);
 	mongo.document_destroy(&reply);
 }
 
@@ -234,10 +232,11 @@ static int mongodb_check(const struct data_table *t, uint32_t batch, struct err 
 /* Whether a reply to listCollections has any. */
 static bool has_collection(struct slice reply)
 {
-	struct document_item cursor, batch;
+	struct mongo_value cursor, batch;
 
-	return document_find(reply, "cursor", &cursor) && cursor.type == DOCUMENT_OBJECT &&
-	       document_find(cursor.s, "firstBatch", &batch) && document_items(batch.s).n;
+	return document_find(reply, "cursor", &cursor) && cursor.type == MONGO_OBJECT &&
+	       document_find(slice_of(cursor.p, cursor.n), "firstBatch", &batch) &&
+	       batch.type == MONGO_ARRAY && batch.n > EMPTY_DOCUMENT_BYTES;
 }
 
 static int mongodb_look(struct source *s, const struct data_table *t,
@@ -246,26 +245,19 @@ static int mongodb_look(struct source *s, const struct data_table *t,
 	struct mongodb *m = (struct mongodb *)s;
 	struct source_found found = {0};
 	struct mongo_document reply;
-	struct document_item n;
+	struct mongo_value n;
 
-	size_t begin = begin_command(m, "listCollections", NULL);
-	size_t filter = document_begin_in(&m->buf, "filter", DOCUMENT_OBJECT);
-	document_text(&m->buf, "name", t->name);
-	document_end(&m->buf, filter);
-	document_bool(&m->buf, "nameOnly", true);
-	document_end(&m->buf, begin);
-	int rc = command(m, t->name, &reply, NULL, e);
+	int rc = command(m, "listCollections", t->name, t->name, &reply, NULL, e);
 	if (rc < 0)
 		return rc;
 	found.exists = has_collection(bytes_of(&reply));
 	mongo.document_destroy(&reply);
 	if (found.exists) {
-		document_end(&m->buf, begin_command(m, "count", t->name));
-		rc = command(m, t->name, &reply, NULL, e);
+		rc = command(m, "count", t->name, t->name, &reply, NULL, e);
 		if (rc < 0)
 			return rc;
 		if (document_find(bytes_of(&reply), "n", &n))
-			found.rows = n.type == DOCUMENT_DOUBLE ? (uint64_t)n.r : (uint64_t)n.i;
+			found.rows = (uint64_t)document_number(&n);
 		mongo.document_destroy(&reply);
 	}
 	*ret_found = found;
@@ -279,8 +271,7 @@ static int change_collection(struct mongodb *m, const char *name, const char *co
 	struct mongo_error error = {0};
 	struct err own;
 
-	document_end(&m->buf, begin_command(m, name, collection));
-	int rc = command(m, collection, NULL, &error, &own);
+	int rc = command(m, name, collection, collection, NULL, &error, &own);
 	if (rc == 0 || (error.domain == MONGO_SERVER && error.code == done_before))
 		return 0;
 	if (e)
@@ -306,15 +297,15 @@ static int reserve_documents(struct mongodb *m, size_t n, struct err *e)
 {
 	if (n <= m->documents_max)
 		return 0;
-	free(m->documents);
-	free(m->pointers);
-	free(m->ends);
-	m->documents_max = 0;
+	free_documents(m);
 	m->documents = aligned_alloc(sizeof(*m->documents), n * sizeof(*m->documents));
 	m->pointers = calloc(n, sizeof(*m->pointers));
-	m->ends = calloc(n, sizeof(*m->ends));
-	if (!m->documents || !m->pointers || !m->ends)
+	if (!m->documents || !m->pointers)
 		return err_set(e, ERR_NOMEM, "out of memory for a batch of %zu rows", n);
+	for (size_t i = 0; i < n; i++) {
+		mongo.document_init(&m->documents[i]);
+		m->pointers[i] = &m->documents[i];
+	}
 	m->documents_max = n;
 	return 0;
 }
@@ -329,21 +320,23 @@ struct refusal {
 
 static void find_refusals(struct slice reply, struct refusal *r)
 {
-	struct document_item errors, item, code, index, text;
+	struct mongo_value errors, item, code, index, text;
+	struct mongo_iter it;
 
 	*r = (struct refusal){0};
-	if (!document_find(reply, "writeErrors", &errors) || errors.type != DOCUMENT_ARRAY)
+	if (!document_find(reply, "writeErrors", &errors) || errors.type != MONGO_ARRAY ||
+	    !mongo.iter_init(&it, errors.p, errors.n))
 		return;
-	struct slice items = document_items(errors.s);
-	while (document_next(&items, &item)) {
-		if (item.type != DOCUMENT_OBJECT || !document_find(item.s, "code", &code) ||
-		    !document_find(item.s, "index", &index))
+	while (document_next(&it, &item)) {
+		struct slice error = slice_of(item.p, item.n);
+		if (item.type != MONGO_OBJECT || !document_find(error, "code", &code) ||
+		    !document_find(error, "index", &index))
 			continue;
-		bool duplicate = code.i == DUPLICATE_KEY;
+		bool duplicate = document_number(&code) == DUPLICATE_KEY;
 		if (r->n++ == 0 || (!duplicate && !r->others)) {
-			r->position = (uint64_t)index.i;
-			if (document_find(item.s, "errmsg", &text) && text.type == DOCUMENT_TEXT)
-				snprintf(r->text, sizeof(r->text), "%.*s", (int)text.s.n, text.s.p);
+			r->position = (uint64_t)document_number(&index);
+			if (document_find(error, "errmsg", &text) && text.type == MONGO_TEXT)
+				snprintf(r->text, sizeof(r->text), "%.*s", (int)text.n, text.p);
 		}
 		r->others += !duplicate;
 	}
@@ -354,21 +347,18 @@ static int insert(struct mongodb *m, const struct source_batch *b, struct err *e
 	const struct data_table *t = rows_table(b->rows);
 	struct mongo_document options, reply;
 	struct mongo_error error = {0};
-	struct document_item inserted;
+	struct mongo_value inserted;
 	struct refusal refusal;
-	uint8_t option_bytes[32];
-	struct buf option = {
-		.data = option_bytes, .cap = sizeof(option_bytes), .max = sizeof(option_bytes)};
 
-	size_t begin = document_begin(&option);
-	document_bool(&option, "ordered", !b->again);
-	document_end(&option, begin);
-	mongo.document_init_static(&options, option.data, option.len);
+	mongo.document_init(&options);
+	document_bool(&options, "ordered", !b->again);
 	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
 	bool ok = mongo.insert_many(c, m->pointers, b->n, &options, &reply, &error);
+	mongo.document_destroy(&options);
 	mongo.collection_destroy(c);
 	find_refusals(bytes_of(&reply), &refusal);
-	bool some = document_find(bytes_of(&reply), "insertedCount", &inserted) && inserted.i > 0;
+	bool some = document_find(bytes_of(&reply), "insertedCount", &inserted) &&
+		    document_number(&inserted) > 0;
 	mongo.document_destroy(&reply);
 	if (refusal.n && (refusal.others || !b->again))
 		return err_set(e, refusal.others ? ERR_REFUSED : ERR_EXISTS,
@@ -394,24 +384,19 @@ static int mongodb_write(struct source *s, const struct source_batch *b, uint64_
 
 	if (rc < 0)
 		return rc;
-	buf_clear(&m->buf);
-	for (uint32_t i = 0; i < b->n; i++) {
-		document_row(&m->buf, t, rows_make(b->rows, b->first + i, 0));
-		m->ends[i] = m->buf.len;
+	size_t size = 0;
+	for (uint32_t i = 0; i < b->n && size <= BATCH_BYTES_MAX; i++) {
+		mongo.document_clear(&m->documents[i]);
+		document_row(&m->documents[i], t, rows_make(b->rows, b->first + i, 0));
+		size += m->documents[i].len;
 	}
-	if (!buf_ok(&m->buf))
+	if (size > BATCH_BYTES_MAX)
 		return err_set(
 			e, ERR_LIMIT,
 			"table %s: a batch of %u rows has more than %zu MiB; choose a smaller "
 			"--batch-size",
 			t->name, b->n, BATCH_BYTES_MAX >> 20);
-	size_t from = 0;
-	for (uint32_t i = 0; i < b->n; i++) {
-		mongo.document_init_static(&m->documents[i], m->buf.data + from, m->ends[i] - from);
-		m->pointers[i] = &m->documents[i];
-		from = m->ends[i];
-	}
-	*bytes += m->buf.len;
+	*bytes += size;
 	return insert(m, b, e);
 }
 
@@ -423,15 +408,6 @@ static int mongodb_finish(struct source *s, const struct data_table *t, struct e
 
 /* --- single rows --- */
 
-/* {_id: KEY}; ends the document too. */
-static void put_selector(struct buf *b, const struct data_table *t, const struct cell *key)
-{
-	size_t begin = document_begin(b);
-
-	document_cell(b, "_id", &t->columns[t->key].type, key);
-	document_end(b, begin);
-}
-
 static int take_table(struct mongodb *m, const struct data_table *t, struct err *e)
 {
 	if (m->row.table == t) {
@@ -442,26 +418,23 @@ static int take_table(struct mongodb *m, const struct data_table *t, struct err 
 	return parsed_row_init(&m->row, t, e);
 }
 
-/* Gives the documents that m->buf selects to `each`, up to a limit if it is not 0. */
-static int find(struct mongodb *m, const struct data_table *t, int32_t limit,
+/* Gives the document with this key to `each`, or all documents if it is NULL. */
+static int find(struct mongodb *m, const struct data_table *t, const struct cell *key,
 		int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
 {
 	struct mongo_document filter, options;
 	const struct mongo_document *found;
 	struct mongo_error error = {0};
-	size_t at = m->buf.len;
-
-	size_t begin = document_begin(&m->buf);
-	if (limit)
-		document_int(&m->buf, "limit", limit);
-	document_end(&m->buf, begin);
 	int rc = take_table(m, t, e);
+
 	if (rc < 0)
 		return rc;
-	if (!buf_ok(&m->buf))
-		return err_set(e, ERR_NOMEM, "out of memory for a query");
-	mongo.document_init_static(&filter, m->buf.data, at);
-	mongo.document_init_static(&options, m->buf.data + at, m->buf.len - at);
+	mongo.document_init(&filter);
+	mongo.document_init(&options);
+	if (key) {
+		document_cell(&filter, "_id", &t->columns[t->key].type, key);
+		document_int(&options, "limit", 1);
+	}
 	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
 	struct mongo_cursor *cursor = mongo.find(c, &filter, &options, NULL);
 	while (rc == 0 && mongo.cursor_next(cursor, &found)) {
@@ -472,6 +445,8 @@ static int find(struct mongodb *m, const struct data_table *t, int32_t limit,
 	if (rc == 0 && mongo.cursor_error(cursor, &error))
 		rc = tell(m, &error, false, t->name, e);
 	mongo.cursor_destroy(cursor);
+	mongo.document_destroy(&filter);
+	mongo.document_destroy(&options);
 	mongo.collection_destroy(c);
 	return rc;
 }
@@ -489,9 +464,7 @@ static int mongodb_get(struct source *s, struct rows *rows, uint64_t row, struct
 	const struct data_table *t = rows_table(rows);
 	unsigned n = 0;
 
-	buf_clear(&m->buf);
-	put_selector(&m->buf, t, rows_key(rows, row));
-	int rc = find(m, t, 1, count_row, &n, e);
+	int rc = find(m, t, rows_key(rows, row), count_row, &n, e);
 	if (rc == 0 && n == 0)
 		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is not there",
 			       m->place, t->name, (unsigned long long)row);
@@ -504,30 +477,27 @@ static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32
 	struct mongodb *m = (struct mongodb *)s;
 	const struct data_table *t = rows_table(rows);
 	const struct cell *cells = rows_make(rows, row, version);
-	struct mongo_document selector, update, reply;
+	struct mongo_document selector, update, set, reply;
 	struct mongo_error error = {0};
-	struct document_item matched;
+	struct mongo_value matched;
 
 	if (t->columns_n == 1)
 		return mongodb_get(s, rows, row, e);
-	buf_clear(&m->buf);
-	put_selector(&m->buf, t, &cells[t->key]);
-	size_t at = m->buf.len;
-	size_t begin = document_begin(&m->buf);
-	size_t set = document_begin_in(&m->buf, "$set", DOCUMENT_OBJECT);
+	mongo.document_init(&selector);
+	document_cell(&selector, "_id", &t->columns[t->key].type, &cells[t->key]);
+	mongo.document_init(&update);
+	mongo.begin_object(&update, "$set", -1, &set);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		if (i != t->key)
-			document_cell(&m->buf, t->columns[i].name, &t->columns[i].type, &cells[i]);
+			document_cell(&set, t->columns[i].name, &t->columns[i].type, &cells[i]);
 	}
-	document_end(&m->buf, set);
-	document_end(&m->buf, begin);
-	if (!buf_ok(&m->buf))
-		return err_set(e, ERR_NOMEM, "out of memory for an update");
-	mongo.document_init_static(&selector, m->buf.data, at);
-	mongo.document_init_static(&update, m->buf.data + at, m->buf.len - at);
+	mongo.end_object(&update, &set);
 	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
 	bool ok = mongo.update_one(c, &selector, &update, NULL, &reply, &error);
-	bool found = document_find(bytes_of(&reply), "matchedCount", &matched) && matched.i > 0;
+	mongo.document_destroy(&selector);
+	mongo.document_destroy(&update);
+	bool found = document_find(bytes_of(&reply), "matchedCount", &matched) &&
+		     document_number(&matched) > 0;
 	mongo.document_destroy(&reply);
 	mongo.collection_destroy(c);
 	if (!ok)
@@ -541,11 +511,7 @@ static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32
 static int mongodb_scan(struct source *s, const struct data_table *t,
 			int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
 {
-	struct mongodb *m = (struct mongodb *)s;
-
-	buf_clear(&m->buf);
-	document_end(&m->buf, document_begin(&m->buf));
-	return find(m, t, 0, each, ctx, e);
+	return find((struct mongodb *)s, t, NULL, each, ctx, e);
 }
 
 const struct source_kind source_mongodb = {

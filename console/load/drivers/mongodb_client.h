@@ -1,4 +1,4 @@
-/* What mongodb.c needs of libmongoc and libbson: https://mongoc.org/libmongoc/1.23.1/ */
+/* What the MongoDB driver needs of libmongoc and libbson: https://mongoc.org/libmongoc/1.23.1/ */
 #ifndef DROVER_CONSOLE_LOAD_DRIVERS_MONGODB_CLIENT_H
 #define DROVER_CONSOLE_LOAD_DRIVERS_MONGODB_CLIENT_H
 
@@ -8,11 +8,48 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A document's bytes as the library wants to have them: its bson_t. */
+/* bson_t. It may point into itself, so it cannot be copied. */
 struct mongo_document {
 	uint32_t flags;
 	uint32_t len;
 	uint8_t rest[120];
+} __attribute__((aligned(128)));
+
+enum mongo_type {
+	MONGO_DOUBLE = 1,
+	MONGO_TEXT = 2,
+	MONGO_OBJECT = 3,
+	MONGO_ARRAY = 4,
+	MONGO_BINARY = 5,
+	MONGO_ID = 7,
+	MONGO_BOOL = 8,
+	MONGO_DATE = 9,
+	MONGO_NULL = 10,
+	MONGO_INT32 = 16,
+	MONGO_INT64 = 18,
+};
+
+/* bson_value_t, with the members for the types above. */
+struct mongo_value {
+	enum mongo_type type;
+	int32_t padding;
+	union {
+		double r;
+		bool b;
+		int32_t i32;
+		int64_t i64; /* also a date, in milliseconds */
+		uint8_t id[12];
+		struct { /* TEXT without its NUL, BINARY; OBJECT and ARRAY as documents */
+			const uint8_t *p;
+			uint32_t n, subtype;
+		};
+		uint8_t others[24];
+	};
+} __attribute__((aligned(8)));
+
+/* bson_iter_t */
+struct mongo_iter {
+	uint8_t opaque[128];
 } __attribute__((aligned(128)));
 
 struct mongo_error {
@@ -63,7 +100,20 @@ struct mongo_library {
 	bool (*cursor_next)(struct mongo_cursor *c, const struct mongo_document **ret);
 	bool (*cursor_error)(struct mongo_cursor *c, struct mongo_error *error);
 	void (*cursor_destroy)(struct mongo_cursor *c);
-	bool (*document_init_static)(struct mongo_document *d, const uint8_t *data, size_t n);
+	void (*document_init)(struct mongo_document *d);
+	void (*document_clear)(struct mongo_document *d);
+	bool (*append)(struct mongo_document *d, const char *name, int name_n,
+		       const struct mongo_value *v);
+	bool (*begin_object)(struct mongo_document *d, const char *name, int name_n,
+			     struct mongo_document *ret_child);
+	bool (*end_object)(struct mongo_document *d, struct mongo_document *child);
+	bool (*begin_array)(struct mongo_document *d, const char *name, int name_n,
+			    struct mongo_document *ret_child);
+	bool (*end_array)(struct mongo_document *d, struct mongo_document *child);
+	bool (*iter_init)(struct mongo_iter *it, const uint8_t *data, size_t n);
+	bool (*iter_next)(struct mongo_iter *it);
+	const char *(*iter_name)(const struct mongo_iter *it);
+	const struct mongo_value *(*iter_value)(struct mongo_iter *it);
 	const uint8_t *(*document_data)(const struct mongo_document *d);
 	void (*document_destroy)(struct mongo_document *d);
 };
