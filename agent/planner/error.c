@@ -3,7 +3,7 @@
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/plan.h"
 #include "agent/planner/schema/catalog.h"
-#include "agent/planner/translate/lexer.h"
+#include "agent/planner/parse/token.h"
 #include "common/mysql/number.h"
 #include "common/mysql/prefix.h"
 #include "common/mysql/text.h"

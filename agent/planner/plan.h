@@ -9,7 +9,7 @@
 
 #include "agent/planner/context/variables.h"
 #include "agent/planner/parse/tree.h"
-#include "agent/planner/translate/lexer.h"
+#include "agent/planner/parse/token.h"
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 

@@ -33,6 +33,11 @@ static bool is(uint8_t c, unsigned class)
 	return classes[c] & class;
 }
 
+static bool lenient(const struct my_lexer *s)
+{
+	return s->o->modes & PARSE_SQLITE_TOKENS;
+}
+
 static void skip(struct my_lexer *s, unsigned class)
 {
 	while (s->p < s->end && is(*s->p, class))
@@ -80,12 +85,12 @@ static bool enter_comment(struct my_lexer *s)
 		return skip_comment(s);
 	while (digits < 6 && p + digits < s->end && is(p[digits], DIGIT))
 		version = version * 10 + (uint32_t)(p[digits++] - '0');
-	if (digits < 5)
+	if (digits < 5 && !lenient(s))
 		version = digits = 0;
 	if (mariadb && !s->o->mariadb_version)
 		return skip_comment(s);
 	if (version > (mariadb ? s->o->mariadb_version : s->o->version))
-		return skip_executable(s);
+		return lenient(s) ? skip_comment(s) : skip_executable(s);
 	s->p = p + digits;
 	s->executable = true;
 	return true;
@@ -98,8 +103,9 @@ static bool skip_space(struct my_lexer *s)
 		uint8_t c = ahead(s, 0), next = ahead(s, 1);
 		if (is(c, SPACE)) {
 			s->p++;
-		} else if (c == '#' || (c == '-' && next == '-' &&
-					(s->end - s->p == 2 || ahead(s, 2) <= ' '))) {
+		} else if (c == '#' ||
+			   (c == '-' && next == '-' &&
+			    (ahead(s, 2) <= ' ' || (ahead(s, 2) == 0x7f && lenient(s))))) {
 			const uint8_t *end = memchr(s->p, '\n', (size_t)(s->end - s->p));
 			s->p = end ? end + 1 : s->end;
 		} else if (c == '/' && next == '*') {
@@ -197,7 +203,9 @@ static enum word variable(struct my_lexer *s)
 	uint8_t c = ahead(s, 0);
 	if (c == '@') {
 		s->p++;
-		return S_SYSTEM;
+		if (!lenient(s))
+			return S_SYSTEM;
+		c = ahead(s, 0);
 	}
 	if (c == '`' || c == '\'' || c == '"')
 		return quoted(s, S_VARIABLE);
@@ -268,6 +276,33 @@ static bool begins_fraction(const struct my_lexer *s)
 	       !(s->p > s->begin && (is(s->p[-1], NAME) || s->p[-1] == '`'));
 }
 
+/* With PARSE_SQLITE_TOKENS: what only SQLite has, and names, which are not looked up as keywords.
+ * Returns 0 for any other token. */
+static enum word sqlite_token(struct my_lexer *s)
+{
+	uint8_t c = *s->p, next = ahead(s, 1);
+
+	if (c == '[') {
+		const uint8_t *close = memchr(s->p, ']', (size_t)(s->end - s->p));
+		s->p = close ? close + 1 : s->end;
+		return close ? S_QUOTED : S_BAD;
+	}
+	if (next == '\'' && ((c | 0x20) == 'x' || (c | 0x20) == 'b')) {
+		s->p++;
+		return quoted(s, S_HEX); /* SQLite checks the digits */
+	}
+	if (c == '=' && next == '=') {
+		s->p += 2;
+		return S_EQ;
+	}
+	bool param = c == '?' || c == '$' || (c == ':' && is(next, NAME));
+	if (!param && (!is(c, NAME) || is(c, DIGIT)))
+		return 0;
+	s->p++;
+	skip(s, NAME);
+	return param ? S_PARAM : S_NAME;
+}
+
 struct my_token my_lexer_next(struct my_lexer *s)
 {
 	struct my_token t = {.word = S_BAD, .at = 0};
@@ -280,8 +315,9 @@ struct my_token my_lexer_next(struct my_lexer *s)
 	}
 	const uint8_t *begin = s->p;
 	uint8_t c = ahead(s, 0);
-	if (s->p == s->end)
-		t.word = S_END;
+	enum word word = s->p == s->end ? S_END : lenient(s) ? sqlite_token(s) : 0;
+	if (word)
+		t.word = word;
 	else if (is(c, DIGIT) || begins_fraction(s))
 		t.word = number(s);
 	else if (is(c, NAME))
@@ -294,7 +330,7 @@ struct my_token my_lexer_next(struct my_lexer *s)
 		t.word = quoted(s, s->o->modes & PARSE_ANSI_QUOTES ? S_QUOTED : S_TEXT);
 	else if (c == '@')
 		t.word = variable(s);
-	else if (c == '\\' && ahead(s, 1) == 'N')
+	else if (c == '\\' && ahead(s, 1) == 'N' && !lenient(s))
 		t.word = (s->p += 2, W_NULL);
 	else if (c == '.' && ahead(s, 1) == '.')
 		t.word = (s->p += 2, S_DOTS);

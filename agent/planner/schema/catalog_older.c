@@ -1,7 +1,7 @@
 #include "agent/planner/schema/catalog_older.h"
 
 #include "agent/planner/parse/parse.h"
-#include "agent/planner/translate/lexer.h"
+#include "agent/planner/parse/token.h"
 
 #include <string.h>
 

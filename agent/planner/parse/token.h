@@ -1,15 +1,14 @@
-/* Splits SQL as MySQL's clients write it into tokens.
+/* The tokens of lexer.h, for code that walks over a client's SQL without parsing it.
  *
- * It makes one pass and allocates nothing: a lexer is only a position, so a copy can be used to
- * look ahead. Comments are skipped; executable comments for versions up to LEXER_VERSION are read
- * as normal text.
+ * A `struct lexer` is only a position, so a copy can be used to look ahead. Comments are skipped;
+ * executable comments for versions up to LEXER_VERSION are read as normal text.
  *
  * SQLite's own notations are accepted too: [names], $1 and :name. Where the two conflict, MySQL's
  * rule applies: a backslash escapes in text (unless NO_BACKSLASH_ESCAPES is on), and "--" begins a
  * comment only before a blank.
  */
-#ifndef DROVER_AGENT_PLANNER_TRANSLATE_LEXER_H
-#define DROVER_AGENT_PLANNER_TRANSLATE_LEXER_H
+#ifndef DROVER_AGENT_PLANNER_PARSE_TOKEN_H
+#define DROVER_AGENT_PLANNER_PARSE_TOKEN_H
 
 #include "common/buf.h"
 
@@ -22,9 +21,7 @@ enum token_kind {
 	TOKEN_TEXT,	/* 'text' */
 	TOKEN_DOUBLE,	/* "text", or a name (in SQLite, and in MySQL with ANSI_QUOTES) */
 	TOKEN_NUMBER,	/* 12, 1.5e3 */
-	TOKEN_HEX,	/* 0x1f */
-	TOKEN_BLOB,	/* x'1f' */
-	TOKEN_BITS,	/* b'101' */
+	TOKEN_BINARY,	/* 0x1f, x'1f', b'101' */
 	TOKEN_PARAM,	/* ?, ?1, $1, :name */
 	TOKEN_VARIABLE, /* @name, @@name, @@session.name */
 	TOKEN_SYMBOL,

@@ -1,0 +1,136 @@
+#include "agent/planner/parse/token.h"
+
+#include "agent/planner/parse/lexer.h"
+
+#include <string.h>
+#include <strings.h>
+
+struct lexer lexer_of(struct slice sql, bool plain_backslash)
+{
+	return (struct lexer){.p = sql.p,
+			      .end = sql.n ? sql.p + sql.n : sql.p,
+			      .plain_backslash = plain_backslash};
+}
+
+static enum token_kind kind_of(enum word word, struct slice text)
+{
+	switch (word) {
+	case S_END:
+		return TOKEN_END;
+	case S_NAME:
+		return TOKEN_WORD;
+	case S_QUOTED:
+		return TOKEN_NAME;
+	case S_TEXT:
+		return text.p[0] == '"' ? TOKEN_DOUBLE : TOKEN_TEXT;
+	case S_INTEGER:
+	case S_DECIMAL:
+	case S_FLOAT:
+		return TOKEN_NUMBER;
+	case S_HEX:
+	case S_BITS:
+		return TOKEN_BINARY;
+	case S_PARAM:
+		return TOKEN_PARAM;
+	case S_VARIABLE:
+		return TOKEN_VARIABLE;
+	case S_BAD: /* a stray character is left for SQLite to report */
+		return text.n > 1 || memchr("'\"`[", text.p[0], 4) ? TOKEN_BAD : TOKEN_SYMBOL;
+	default:
+		return TOKEN_SYMBOL;
+	}
+}
+
+static const struct parse_options *options(bool plain_backslash)
+{
+	static const struct parse_options both[] = {
+		{.modes = PARSE_SQLITE_TOKENS, .version = LEXER_VERSION},
+		{.modes = PARSE_SQLITE_TOKENS | PARSE_NO_BACKSLASH_ESCAPES,
+		 .version = LEXER_VERSION},
+	};
+
+	return &both[plain_backslash];
+}
+
+struct token lexer_next(struct lexer *l)
+{
+	struct my_lexer s = {l->p, l->p, l->end, options(l->plain_backslash), l->executable};
+
+	if (l->p == l->end)
+		return (struct token){.kind = TOKEN_END, .text = {l->p, 0}};
+	struct my_token t = my_lexer_next(&s);
+	struct slice text = {s.begin + t.at, t.n};
+	l->p = s.p;
+	l->executable = s.executable;
+	return (struct token){kind_of(t.word, text), text, .spaced = t.at > 0};
+}
+
+struct token lexer_peek(const struct lexer *l)
+{
+	struct lexer copy = *l;
+
+	return lexer_next(&copy);
+}
+
+static bool same(struct slice s, const char *word, size_t n)
+{
+	return s.n == n && strncasecmp((const char *)s.p, word, n) == 0;
+}
+
+bool token_is(const struct token *t, const char *word)
+{
+	return t->kind == TOKEN_WORD && same(t->text, word, strlen(word));
+}
+
+bool token_is_symbol(const struct token *t, const char *symbol)
+{
+	return t->kind == TOKEN_SYMBOL && slice_eq(t->text, slice_str(symbol));
+}
+
+bool token_in(const struct token *t, const char *words)
+{
+	if (t->kind != TOKEN_WORD)
+		return false;
+	while (*words) {
+		size_t n = strcspn(words, " ");
+		if (same(t->text, words, n))
+			return true;
+		words += n + (words[n] == ' ');
+	}
+	return false;
+}
+
+bool token_names(const struct token *t)
+{
+	return t->kind == TOKEN_WORD || t->kind == TOKEN_NAME || t->kind == TOKEN_DOUBLE;
+}
+
+void token_value(const struct token *t, bool plain_backslash, struct buf *ret_value)
+{
+	struct my_lexer s = {.begin = t->text.p, .o = options(plain_backslash)};
+	struct my_token quoted = {.word = S_TEXT, .n = (uint32_t)t->text.n};
+
+	if (t->kind != TOKEN_NAME && t->kind != TOKEN_TEXT && t->kind != TOKEN_DOUBLE) {
+		buf_append(ret_value, t->text.p, t->text.n);
+	} else if (t->text.p[0] == '[') {
+		buf_append(ret_value, t->text.p + 1, t->text.n - 2);
+	} else {
+		uint8_t *to = buf_reserve(ret_value, t->text.n);
+		ret_value->len += to ? my_token_unescape(&s, &quoted, to) : 0;
+	}
+}
+
+bool token_copy(const struct token *t, char *ret_name, size_t size)
+{
+	struct buf b;
+
+	buf_init(&b, t->text.n + 1);
+	token_value(t, false, &b);
+	bool ok = buf_ok(&b) && b.len > 0 && b.len < size && !memchr(b.data, 0, b.len);
+	if (ok) {
+		memcpy(ret_name, b.data, b.len);
+		ret_name[b.len] = 0;
+	}
+	buf_done(&b);
+	return ok;
+}
