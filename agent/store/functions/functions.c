@@ -1,5 +1,8 @@
 #include "agent/store/functions/functions.h"
 
+#include "agent/store/functions/argument.h"
+#include "common/mysql/text.h"
+
 #include <ctype.h>
 #include <math.h>
 #include <regex.h>
@@ -29,14 +32,6 @@ static const char *text_of(sqlite3_value *v)
 	const unsigned char *text = sqlite3_value_text(v);
 
 	return text ? (const char *)text : "";
-}
-
-static bool any_null(int n, sqlite3_value **values)
-{
-	for (int i = 0; i < n; i++)
-		if (sqlite3_value_type(values[i]) == SQLITE_NULL)
-			return true;
-	return false;
 }
 
 static void answer(sqlite3_context *c, sqlite3_str *s)
@@ -82,7 +77,7 @@ static sqlite3_int64 chars_of(const char *text)
 
 static void concat(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	sqlite3_str *s = sqlite3_str_new(sqlite3_context_db_handle(c));
 	for (int i = 0; i < n; i++)
@@ -94,7 +89,7 @@ static void concat_ws(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool first = true;
 
-	if (n < 1 || any_null(1, values))
+	if (n < 1 || argument_any_null(1, values))
 		return;
 	sqlite3_str *s = sqlite3_str_new(sqlite3_context_db_handle(c));
 	for (int i = 1; i < n; i++) {
@@ -108,18 +103,18 @@ static void concat_ws(sqlite3_context *c, int n, sqlite3_value **values)
 	answer(c, s);
 }
 
-static void text_left(sqlite3_context *c, int n, sqlite3_value **values)
+static void left_part(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	const char *text = text_of(values[0]);
 	size_t bytes = bytes_of(text, sqlite3_value_int64(values[1]));
 	sqlite3_result_text(c, text, (int)bytes, SQLITE_TRANSIENT);
 }
 
-static void text_right(sqlite3_context *c, int n, sqlite3_value **values)
+static void right_part(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	const char *text = text_of(values[0]);
 	sqlite3_int64 keep = sqlite3_value_int64(values[1]);
@@ -129,12 +124,12 @@ static void text_right(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void is_null(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	sqlite3_result_int(c, any_null(n, values));
+	sqlite3_result_int(c, argument_any_null(n, values));
 }
 
 static void repeat(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	sqlite3 *db = sqlite3_context_db_handle(c);
 	sqlite3_int64 times = sqlite3_value_int64(values[n - 1]);
@@ -154,7 +149,7 @@ static void pad(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool left = strcmp(sqlite3_user_data(c), "left") == 0;
 
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	sqlite3 *db = sqlite3_context_db_handle(c);
 	const char *text = text_of(values[0]), *with = n > 2 ? text_of(values[2]) : " ";
@@ -178,7 +173,7 @@ static void pad(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void reverse(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	sqlite3_str *s = sqlite3_str_new(sqlite3_context_db_handle(c));
 	const char *text = text_of(values[0]), *end = text + sqlite3_value_bytes(values[0]);
@@ -196,7 +191,7 @@ static void reverse(sqlite3_context *c, int n, sqlite3_value **values)
 /* locate(what, in[, from]) */
 static void locate(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	const char *what = text_of(values[0]), *in = text_of(values[1]);
 	sqlite3_int64 from = n > 2 ? sqlite3_value_int64(values[2]) : 1;
@@ -215,34 +210,16 @@ static void locate(sqlite3_context *c, int n, sqlite3_value **values)
  * counts from the end. */
 static void substring_index(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
-	const char *text = text_of(values[0]), *separator = text_of(values[1]);
-	sqlite3_int64 count = sqlite3_value_int64(values[2]), all = 0;
-	size_t width = strlen(separator);
-	if (width == 0 || count == 0) {
-		sqlite3_result_text(c, "", 0, SQLITE_STATIC);
-		return;
-	}
-	for (const char *p = text; (p = strstr(p, separator)); p += width)
-		all++;
-	if (count > all || -count > all) {
-		sqlite3_result_text(c, text, -1, SQLITE_TRANSIENT);
-		return;
-	}
-	sqlite3_int64 skip = count > 0 ? count : all + count + 1;
-	const char *p = text - width;
-	while (skip-- > 0)
-		p = strstr(p + width, separator);
-	if (count > 0)
-		sqlite3_result_text(c, text, (int)(p - text), SQLITE_TRANSIENT);
-	else
-		sqlite3_result_text(c, p + width, -1, SQLITE_TRANSIENT);
+	struct slice text = slice_str(text_of(values[0])),
+		     separator = slice_str(text_of(values[1]));
+	result_slice(c, text_before(text, separator, sqlite3_value_int64(values[2])), false);
 }
 
 static void find_in_set(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	const char *what = text_of(values[0]), *set = text_of(values[1]);
 	size_t width = strlen(what);
@@ -263,7 +240,7 @@ static void field(sqlite3_context *c, int n, sqlite3_value **values)
 	int found = 0;
 
 	for (int i = 1; i < n && !found; i++)
-		if (!any_null(1, values) && !any_null(1, values + i) &&
+		if (!argument_any_null(1, values) && !argument_any_null(1, values + i) &&
 		    strcasecmp(text_of(values[0]), text_of(values[i])) == 0)
 			found = i;
 	sqlite3_result_int(c, found);
@@ -279,20 +256,20 @@ static void elt(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void ascii(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (!any_null(n, values))
+	if (!argument_any_null(n, values))
 		sqlite3_result_int(c, (unsigned char)text_of(values[0])[0]);
 }
 
 static void octets(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (!any_null(n, values))
+	if (!argument_any_null(n, values))
 		sqlite3_result_int(c,
 				   (sqlite3_value_blob(values[0]), sqlite3_value_bytes(values[0])));
 }
 
 static void unhex(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	const char *text = text_of(values[0]);
 	size_t length = strlen(text);
@@ -311,7 +288,7 @@ static void unhex(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void truncate_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	double unit = pow(10, sqlite3_value_double(values[1]));
 	sqlite3_result_double(c, trunc(sqlite3_value_double(values[0]) * unit) / unit);
@@ -369,7 +346,7 @@ static void sha2(sqlite3_context *c, int n, sqlite3_value **values)
 	unsigned char hash[crypto_hash_sha512_BYTES];
 	char hex[2 * sizeof hash + 1];
 
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	int bits = sqlite3_value_int(values[1]);
 	const void *text = sqlite3_value_blob(values[0]);
@@ -406,10 +383,11 @@ static bool is_modest(const char *pattern)
 	return product <= 10000 && strlen(pattern) <= 4096;
 }
 
-/* text REGEXP pattern calls regexp(pattern, text). */
+/* text REGEXP pattern calls regexp(pattern, text). Its patterns are POSIX's, to which PCRE2 gives
+ * other meanings (\<, a+?, [\]) and which it may reject or give up on, so it cannot take over. */
 static void regexp(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	regex_t *compiled = sqlite3_get_auxdata(c, 0);
 	regex_t *made = compiled ? NULL : malloc(sizeof *made);
@@ -435,7 +413,7 @@ static void regexp(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	if (any_null(n, values))
+	if (argument_any_null(n, values))
 		return;
 	int order = strcmp(text_of(values[0]), text_of(values[1]));
 	sqlite3_result_int(c, (order > 0) - (order < 0));
@@ -444,8 +422,8 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"concat", -1, concat, NULL, false},
 	{"concat_ws", -1, concat_ws, NULL, false},
-	{"text_left", 2, text_left, NULL, false},
-	{"text_right", 2, text_right, NULL, false},
+	{"text_left", 2, left_part, NULL, false},
+	{"text_right", 2, right_part, NULL, false},
 	{"is_null", 1, is_null, NULL, false},
 	{"repeat", 2, repeat, NULL, false},
 	{"space", 1, repeat, NULL, false},
