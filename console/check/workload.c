@@ -209,7 +209,7 @@ static void *run_process(void *arg)
 		if (is_over(w) || counts.operations >= o->operations_max)
 			break;
 		workload_draw(w->kind, &w->all->shape, &p->memory, &p->op);
-		pause = p->memory.random >> 11;
+		pause = p->memory.random.state >> 11;
 		if (do_op(p, &outcome, &e)) {
 			note(w, &w->error, &e);
 			break;
@@ -285,7 +285,7 @@ static int make_processes(struct workloads *ws, enum history_kind kind, struct e
 		struct process *p = &w->processes[i];
 		p->workload = w;
 		p->number = i;
-		p->memory.random =
+		p->memory.random.state =
 			ws->o.seed * UINT64_C(0x9e3779b97f4a7c15) + (uint64_t)kind * 1000003 + i;
 		buf_init(&p->body, ANSWER_MAX);
 		w->processes_n++;

@@ -6,20 +6,11 @@
 
 #define REMEMBERED 16
 
-/* --- random numbers: splitmix64 --- */
-
-static uint64_t draw(struct workload_memory *m)
-{
-	uint64_t z = m->random += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return z ^ z >> 31;
-}
+/* --- random numbers --- */
 
 static uint32_t below(struct workload_memory *m, uint32_t n)
 {
-	return (uint32_t)(draw(m) % n);
+	return (uint32_t)(prng_next(&m->random) % n);
 }
 
 static bool chance(struct workload_memory *m, uint32_t percent)

@@ -10,6 +10,7 @@
 #ifndef DROVER_CONSOLE_CHECK_WORKLOAD_OP_H
 #define DROVER_CONSOLE_CHECK_WORKLOAD_OP_H
 
+#include "common/prng.h"
 #include "console/check/workload.h"
 
 #include <stdatomic.h>
@@ -51,7 +52,7 @@ struct workload_result {
 
 /* The values that a process has read last, for comparisons. */
 struct workload_memory {
-	uint64_t random;
+	struct prng random;
 	int64_t got[16];
 	bool null[16]; /* there was no value */
 	uint32_t key[16];

@@ -1,15 +1,14 @@
 #include "console/history/seen.h"
 
+#include "common/prng.h"
+
 #include <stdlib.h>
 
 #define SLOTS_MIN 1024
 
 static uint64_t mix(uint64_t z)
 {
-	z += UINT64_C(0x9e3779b97f4a7c15);
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return z ^ z >> 31;
+	return prng_next(&(struct prng){z});
 }
 
 struct seen_hash seen_with(struct seen_hash h, uint64_t what)

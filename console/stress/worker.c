@@ -10,29 +10,19 @@
 
 #define FAILED_PAUSE_US 10000 /* pause of a worker after a request that failed at once */
 
-/* splitmix64: small, good enough to choose keys, and the same on every machine for a given seed. */
-static uint64_t random_next(uint64_t *state)
+static double random_share(struct prng *state)
 {
-	uint64_t z = *state += UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return z ^ z >> 31;
-}
-
-static double random_share(uint64_t *state)
-{
-	return (double)(random_next(state) >> 11) / (double)(UINT64_C(1) << 53);
+	return (double)(prng_next(state) >> 11) / (double)(UINT64_C(1) << 53);
 }
 
 void load_value(uint64_t key, uint32_t n, uint8_t *ret_bytes, uint32_t size)
 {
-	uint64_t state = key * UINT64_C(0x2545f4914f6cdd1d) + n;
+	struct prng state = {key * UINT64_C(0x2545f4914f6cdd1d) + n};
 	uint64_t word = 0;
 
 	for (uint32_t i = 0; i < size; i++) {
 		if (i % 16 == 0)
-			word = random_next(&state);
+			word = prng_next(&state);
 		ret_bytes[i] = (uint8_t)('a' + (word & 15));
 		word >>= 4;
 	}
@@ -62,7 +52,7 @@ int worker_init(struct worker *w, struct load *l, uint32_t id, struct err *e)
 	w->load = l;
 	tally_caller_init(&w->tally, id);
 	w->id = id;
-	w->random = l->o.seed * UINT64_C(0x9e3779b97f4a7c15) + id;
+	w->random.state = l->o.seed * UINT64_C(0x9e3779b97f4a7c15) + id;
 	return caller_new(&w->caller, l->o.client, e);
 }
 
@@ -102,7 +92,7 @@ static uint64_t choose_key(struct worker *w)
 	if (l->filling || l->mix.in_order)
 		position = w->position++ % l->keys_each;
 	else
-		position = random_next(&w->random) % l->keys_each;
+		position = prng_next(&w->random) % l->keys_each;
 	return position * l->o.workers + w->id;
 }
 
@@ -158,10 +148,10 @@ static uint32_t compose_read(struct worker *w)
 
 	w->read_hot = l->o.hot_keys > 0 && random_share(&w->random) < l->mix.hot_ratio;
 	if (w->read_hot) {
-		w->read_key = random_next(&w->random) % l->o.hot_keys;
+		w->read_key = prng_next(&w->random) % l->o.hot_keys;
 		w->read_least = linearizable ? ledger_hot(l->ledger, (uint32_t)w->read_key) : 0;
 	} else if (linearizable) {
-		w->read_key = random_next(&w->random) % (l->keys_each * l->o.workers);
+		w->read_key = prng_next(&w->random) % (l->keys_each * l->o.workers);
 		w->read_least = ledger_key(l->ledger, w->read_key);
 	} else {
 		/* A session must see its own writes, so this reads one of the worker's own keys. */
@@ -197,7 +187,7 @@ static uint32_t compose(struct worker *w, enum sql_mode *ret_mode)
 		return compose_read(w);
 	}
 	if (l->o.hot_keys > 0 && random_share(&w->random) < l->mix.hot_ratio) {
-		hot = (int64_t)(random_next(&w->random) % l->o.hot_keys);
+		hot = (int64_t)(prng_next(&w->random) % l->o.hot_keys);
 		rows--;
 	}
 	return worker_compose(w, rows, hot);

@@ -3,6 +3,7 @@
 #ifndef DROVER_CONSOLE_STRESS_WORKER_H
 #define DROVER_CONSOLE_STRESS_WORKER_H
 
+#include "common/prng.h"
 #include "console/stress/load.h"
 #include "console/load/pace.h"
 
@@ -15,7 +16,7 @@ struct worker {
 	struct load *load;
 	uint32_t id;
 	struct caller *caller;
-	uint64_t random;
+	struct prng random;
 	_Atomic uint32_t n; /* number of the last write sent */
 	uint64_t position;  /* index of the next key if they are used in order */
 	bool last_unknown;
