@@ -66,12 +66,6 @@ const struct manifest_file *manifest_find(const struct manifest *m, uint64_t ns)
 
 /* --- the bytes --- */
 
-static void put_hex(struct buf *b, const uint8_t *p, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		buf_printf(b, "%02x", p[i]);
-}
-
 static void sum_of(const void *p, size_t n, uint8_t ret_sum[16])
 {
 	XXH128_canonical_t canonical;
@@ -115,7 +109,7 @@ static void put_parts(const struct manifest *m, struct buf *b)
 		buf_printf(b, "%s{\"ns\":%llu,\"bytes\":%llu,\"applied\":%llu,\"xxh3\":\"",
 			   i ? "," : "", (unsigned long long)f->ns, (unsigned long long)f->bytes,
 			   (unsigned long long)f->applied);
-		put_hex(b, f->digest, sizeof f->digest);
+		buf_put_hex(b, slice_of(f->digest, sizeof f->digest));
 		buf_printf(b, "\"}");
 	}
 	buf_printf(b, "],\"dropped\":[");
@@ -138,7 +132,7 @@ int manifest_encode(const struct manifest *m, struct buf *b, struct err *e)
 	if (buf_ok(b)) {
 		sum_of(b->data + begin, b->len - begin, sum);
 		buf_printf(b, ",\"sum\":\"");
-		put_hex(b, sum, sizeof sum);
+		buf_put_hex(b, slice_of(sum, sizeof sum));
 		buf_printf(b, "\"}");
 	}
 	if (!buf_ok(b))
@@ -271,7 +265,7 @@ static size_t summed(struct slice bytes)
 	sum_of(bytes.p, n, sum);
 	buf_init(&tail, SUM_BYTES + 1);
 	buf_printf(&tail, ",\"sum\":\"");
-	put_hex(&tail, sum, sizeof sum);
+	buf_put_hex(&tail, slice_of(sum, sizeof sum));
 	buf_printf(&tail, "\"}");
 	right = buf_ok(&tail) && slice_eq(buf_slice(&tail), slice_of(bytes.p + n, SUM_BYTES));
 	buf_done(&tail);

@@ -49,6 +49,18 @@ void cluster_read(struct cluster_view *view)
 	}
 }
 
+uint64_t cluster_committed(const struct cluster_view *view, unsigned group)
+{
+	uint64_t newest = 0;
+
+	for (uint32_t i = 0; i < view->n; i++) {
+		const struct group_status *g = node_group(&view->nodes[i], group);
+		if (g && g->committed > newest)
+			newest = g->committed;
+	}
+	return newest;
+}
+
 const struct group_status *node_group(const struct cluster_node *node, unsigned group)
 {
 	return node->said ? group_status_find(node->said->groups, node->said->groups_n, group)

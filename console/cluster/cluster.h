@@ -84,6 +84,9 @@ int cluster_await_quorum(struct cli *cli, uint64_t timeout_ms, struct err *e);
 /* The status document of `drover status -o json`. */
 json_t *cluster_json(const struct cluster_view *view);
 
+/* The highest commit index of a group that any node knows. */
+uint64_t cluster_committed(const struct cluster_view *view, unsigned group);
+
 /* A group in a node's decoded status; NULL if the node does not answer or does not have the
  * group. */
 const struct group_status *node_group(const struct cluster_node *node, unsigned group);

@@ -24,7 +24,7 @@ static struct conf_node *node_of(struct cluster_conf *conf, uint32_t id)
 	return NULL;
 }
 
-static enum conf_role role_of(const char *word)
+enum conf_role members_role(const char *word)
 {
 	if (strcmp(word, "voter") == 0)
 		return CONF_VOTER;
@@ -48,7 +48,7 @@ static bool is_new(const struct cluster_conf *conf, const json_t *m, struct conf
 {
 	const char *role = json_field_text(m, "role");
 	struct conf_node node = {.id = (uint32_t)json_field_int(m, "id"),
-				 .role = role_of(role),
+				 .role = members_role(role),
 				 .control = CONF_CONTROL_NONE};
 
 	if (node.id == 0 || strcmp(role, "removed") == 0 || conf->nodes_n == CONF_NODES_MAX ||
@@ -90,9 +90,9 @@ bool members_merge(struct cluster_conf *conf, const json_t *members)
 		struct conf_node *node = node_of(conf, (uint32_t)json_field_int(m, "id"));
 		bool removed = strcmp(role, "removed") == 0;
 		if (node) {
-			changed |= node->role != role_of(role) || node->removed != removed;
+			changed |= node->role != members_role(role) || node->removed != removed;
 			take_key(node, json_field_text(m, "key"));
-			node->role = role_of(role);
+			node->role = members_role(role);
 			node->removed = removed;
 		} else if (is_new(conf, m, &conf->nodes[conf->nodes_n])) {
 			conf->nodes_n++;

@@ -55,4 +55,7 @@ void members_progress(const json_t *list, uint32_t id, const char *wanted,
 int members_wait(struct cli *cli, uint32_t id, const char *name, const char *wanted,
 		 uint64_t timeout_ms);
 
+/* "voter" or "learner"; anything else is a replica. */
+enum conf_role members_role(const char *word);
+
 #endif

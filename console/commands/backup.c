@@ -109,19 +109,6 @@ static int choose_nodes(struct saving *s, const struct cluster_view *view, struc
 			  : err_set(e, ERR_UNREACHABLE, "no node responds; see 'drover status'");
 }
 
-/* Returns the highest commit index that any node knows: the copy must not be older. */
-static uint64_t committed_now(const struct cluster_view *view, unsigned group)
-{
-	uint64_t newest = 0;
-
-	for (uint32_t i = 0; i < view->n; i++) {
-		const struct group_status *g = node_group(&view->nodes[i], group);
-		if (g && g->committed > newest)
-			newest = g->committed;
-	}
-	return newest;
-}
-
 /* Creates and locks the file, because two backups to the same name would mix. */
 static int open_part(struct saving *s, int *ret_fd, struct err *e)
 {
@@ -261,7 +248,7 @@ static int save_one(struct cli *cli, const struct cluster_view *view, const json
 		 json_field_text(namespace, "name"));
 	s.stamp.namespace_id = (uint64_t)json_field_int(namespace, "id");
 	s.stamp.group = (uint32_t)json_field_int(namespace, "group");
-	s.min_index = committed_now(view, s.stamp.group);
+	s.min_index = cluster_committed(view, s.stamp.group);
 	s.view = view;
 	rc = check_path(path, &there, &e);
 	if (!rc && there && !cli->dry_run &&

@@ -23,18 +23,6 @@
 #define PATH_BYTES 4096
 #define SECRET_BYTES_MAX 1024
 
-static uint64_t committed(const struct cluster_view *view)
-{
-	uint64_t newest = 0;
-
-	for (uint32_t i = 0; i < view->n; i++) {
-		const struct group_status *g = node_group(&view->nodes[i], 0);
-		if (g && g->committed > newest)
-			newest = g->committed;
-	}
-	return newest;
-}
-
 static int fetch(struct cli *cli, const char *part, struct err *e)
 {
 	struct cluster_view *view = cluster_look(cli, ASK_MS, e);
@@ -48,7 +36,7 @@ static int fetch(struct cli *cli, const char *part, struct err *e)
 
 	if (!view)
 		return e->code;
-	o.min_index = committed(view);
+	o.min_index = cluster_committed(view, 0);
 	int rc = err_set(e, ERR_UNREACHABLE, "no node responds; see 'drover status'");
 	for (uint32_t i = 0; i < view->n && rc && rc != ERR_AUTH && !cli_interrupted(); i++) {
 		if (view->nodes[i].state != NODE_UP || view->nodes[i].conf->role == CONF_REPLICA)

@@ -1,6 +1,8 @@
 /* Converts samples to the input of cluster_judge, so that there is only one set of rules. */
 #include "console/model/model_state.h"
 
+#include "console/cluster/members.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,13 +26,6 @@ void judged_free(struct judged *j)
 	free(j);
 }
 
-static enum conf_role role_of(const char *word)
-{
-	if (strcmp(word, "voter") == 0)
-		return CONF_VOTER;
-	return strcmp(word, "learner") == 0 ? CONF_LEARNER : CONF_REPLICA;
-}
-
 static bool is_member(const struct track *t, uint64_t at_us)
 {
 	return t->since_us <= at_us && strcmp(t->node.role, "removed") != 0;
@@ -42,7 +37,7 @@ static void add_node(struct judged *j, const struct track *t, const struct sampl
 	struct cluster_node *node = &j->view.nodes[j->view.n++];
 
 	conf->id = t->node.id;
-	conf->role = role_of(t->node.role);
+	conf->role = members_role(t->node.role);
 	memcpy(conf->name, t->node.name, sizeof conf->name);
 	*node = (struct cluster_node){.conf = conf, .state = NODE_UNREACHABLE};
 	j->unheard += !s || (s->groups_n == 0 && s->state == NODE_UP);
@@ -107,7 +102,7 @@ uint32_t model_leader(const struct model *m, unsigned group, uint64_t at_us)
 	for (size_t i = 0; i < m->n; i++) {
 		const struct track *t = m->tracks[i];
 		const struct sample *s = model_at(m, i, at_us);
-		bool votes = role_of(t->node.role) == CONF_VOTER;
+		bool votes = members_role(t->node.role) == CONF_VOTER;
 		if (!is_member(t, at_us))
 			continue;
 		voters += votes;

@@ -13,12 +13,6 @@
 #define BLOB_BYTES_SHOWN 32
 #define CELL_BYTES_MAX (64u << 20)
 
-static void put_hex(struct buf *b, struct slice s)
-{
-	for (size_t i = 0; i < s.n; i++)
-		buf_printf(b, "%02x", s.p[i]);
-}
-
 void print_cell(struct buf *b, const struct value *v)
 {
 	char real[40];
@@ -46,7 +40,7 @@ void print_cell(struct buf *b, const struct value *v)
 		if (s.n > BLOB_BYTES_SHOWN)
 			s.n = BLOB_BYTES_SHOWN;
 		buf_printf(b, "x'");
-		put_hex(b, s);
+		buf_put_hex(b, s);
 		if (v->s.n > s.n)
 			buf_printf(b, "…' (%zu bytes)", v->s.n);
 		else

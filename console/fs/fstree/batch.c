@@ -158,9 +158,7 @@ static struct fstree_sheet *put_ops(struct fstree_batch *b, struct fs_op *ops, u
 	*ret_too_large = false;
 	while (fstree_ok(b->run)) {
 		if (!b->open && !(b->open = sheet_new(b))) {
-			struct err why = {0};
-			err_set(&why, ERR_NOMEM, "no memory for a request on files");
-			fstree_fail(b->run, &why);
+			fstree_no_memory(b->run, "no memory for a request on files");
 			return NULL;
 		}
 		struct fstree_sheet *s = b->open;

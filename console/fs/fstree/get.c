@@ -15,13 +15,11 @@ struct get_folder *get_folder_new(struct get *g, int take_fd, const char *above,
 {
 	struct get_folder *folder = calloc(1, sizeof *folder);
 	size_t n = strlen(above) + strlen(name) + 2;
-	struct err why = {0};
 
 	if (!folder || !(folder->path = malloc(n))) {
 		free(folder);
 		close(take_fd);
-		err_set(&why, ERR_NOMEM, "no memory for a folder");
-		fstree_fail(&g->run, &why);
+		fstree_no_memory(&g->run, "no memory for a folder");
 		return NULL;
 	}
 	snprintf(folder->path, n, "%s%s%s", above, above[0] ? "/" : "", name);

@@ -51,10 +51,7 @@ static int open_below(const struct get *g, const char *path)
 
 static void fail(struct get *g)
 {
-	struct err why = {0};
-
-	err_set(&why, ERR_NOMEM, "no memory for what comes last");
-	fstree_fail(&g->run, &why);
+	fstree_no_memory(&g->run, "no memory for what comes last");
 }
 
 /* --- hard links --- */

@@ -122,12 +122,10 @@ static struct get_file *file_new(struct get *g, struct get_folder *folder, const
 				 const char *path, const struct fs_attr *attr)
 {
 	struct get_file *f = calloc(1, sizeof *f);
-	struct err why = {0};
 
 	if (!f || !(f->path = strdup(path))) {
 		free(f);
-		err_set(&why, ERR_NOMEM, "no memory to get files");
-		fstree_fail(&g->run, &why);
+		fstree_no_memory(&g->run, "no memory to get files");
 		return NULL;
 	}
 	f->get = g;

@@ -158,7 +158,6 @@ void get_entry(struct get *g, struct get_folder *folder, const char *name,
 {
 	const char *path = buf_str(&g->path);
 	unsigned weight = weight_of(attr);
-	struct err why = {0};
 
 	if (get_link_known(g, folder, name, attr))
 		return;
@@ -166,8 +165,7 @@ void get_entry(struct get *g, struct get_folder *folder, const char *name,
 	char *text = malloc(strlen(name) + strlen(path) + 2);
 	if (!q || !text) {
 		free(text);
-		err_set(&why, ERR_NOMEM, "no memory to get files");
-		fstree_fail(&g->run, &why);
+		fstree_no_memory(&g->run, "no memory to get files");
 	}
 	if (!fstree_ok(&g->run))
 		return;

@@ -30,11 +30,9 @@ static bool grow(struct measuring *m)
 {
 	size_t cap = m->linked_cap ? m->linked_cap * 2 : 1024;
 	uint64_t *table = calloc(cap, sizeof *table);
-	struct err why = {0};
 
 	if (!table) {
-		err_set(&why, ERR_NOMEM, "no memory for so many files with several names");
-		fstree_fail(&m->run, &why);
+		fstree_no_memory(&m->run, "no memory for so many files with several names");
 		return false;
 	}
 	for (size_t i = 0; i < m->linked_cap; i++) {

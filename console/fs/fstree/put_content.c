@@ -46,10 +46,7 @@ struct put_parcel {
 
 static void no_memory(struct put *p)
 {
-	struct err why = {0};
-
-	err_set(&why, ERR_NOMEM, "no memory for the contents of files");
-	fstree_fail(&p->run, &why);
+	fstree_no_memory(&p->run, "no memory for the contents of files");
 }
 
 /* --- uploads --- */

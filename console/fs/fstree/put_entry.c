@@ -73,11 +73,9 @@ static struct item *item_new(struct put *p, enum item_kind kind, const char *pat
 {
 	size_t n = strlen(path) + 1;
 	struct item *item = malloc(sizeof *item + n);
-	struct err why = {0};
 
 	if (!item) {
-		err_set(&why, ERR_NOMEM, "no memory to put files");
-		fstree_fail(&p->run, &why);
+		fstree_no_memory(&p->run, "no memory to put files");
 		return NULL;
 	}
 	item->kind = kind;
@@ -244,12 +242,10 @@ void put_folder_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
 
 void put_folders_finish(struct put *p)
 {
-	struct err why = {0};
 	struct end end;
 
 	if (!buf_ok(&p->folders)) {
-		err_set(&why, ERR_NOMEM, "no memory for the times of so many folders");
-		fstree_fail(&p->run, &why);
+		fstree_no_memory(&p->run, "no memory for the times of so many folders");
 	}
 	for (size_t at = 0; at < p->folders.len && fstree_ok(&p->run); at += end.path_bytes) {
 		memcpy(&end, p->folders.data + at, sizeof end);

@@ -34,10 +34,7 @@ static struct linked **bucket(struct put_links *l, const struct stat *st)
 
 static void fail(struct put *p)
 {
-	struct err why = {0};
-
-	err_set(&why, ERR_NOMEM, "no memory for the files with several names");
-	fstree_fail(&p->run, &why);
+	fstree_no_memory(&p->run, "no memory for the files with several names");
 }
 
 bool put_link_known(struct put *p, const struct stat *st, const struct put_place *at)

@@ -43,11 +43,9 @@ static void remove_entry(struct removal *w, uint64_t folder, struct slice name,
 	struct fs_op op = {
 		.verb = FS_REMOVE, .ino = folder, .name = name, .flags = is_folder ? FS_FOLDER : 0};
 	struct item *item = malloc(sizeof *item + w->path.len + 1);
-	struct err why = {0};
 
 	if (!item) {
-		err_set(&why, ERR_NOMEM, "no memory to remove files");
-		fstree_fail(&w->run, &why);
+		fstree_no_memory(&w->run, "no memory to remove files");
 		return;
 	}
 	item->folder = is_folder;

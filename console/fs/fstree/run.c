@@ -89,6 +89,12 @@ void fstree_fail(struct fstree_run *r, const struct err *why)
 		r->failed = *why;
 }
 
+void fstree_no_memory(struct fstree_run *r, const char *text)
+{
+	if (fstree_ok(r))
+		err_set(&r->failed, ERR_NOMEM, "%s", text);
+}
+
 void fstree_problem(struct fstree_run *r, const char *path, const char *fmt, ...)
 {
 	char text[ERR_TEXT_MAX];

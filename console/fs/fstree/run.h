@@ -40,6 +40,7 @@ static inline bool fstree_ok(const struct fstree_run *r)
 	return r->failed.code == 0;
 }
 void fstree_fail(struct fstree_run *r, const struct err *why); /* the first one counts */
+void fstree_no_memory(struct fstree_run *r, const char *text); /* fails with ERR_NOMEM */
 void fstree_problem(struct fstree_run *r, const char *path, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
