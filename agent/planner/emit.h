@@ -44,7 +44,6 @@ struct emit {
 	unsigned nullable;    /* values written so far that may be NULL */
 	bool older;	      /* a table with SQLite's rules has been named */
 	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */
-	bool constant; /* no table is at hand: in VALUES of INSERT, in SET */
 	/* The SELECT whose FROM is being written (emit_query sets it, and puts the outer one back):
 	 * information_schema's tables hold only what its WHERE can want. */
 	const struct ast *select;

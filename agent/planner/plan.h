@@ -38,9 +38,6 @@ struct plan_session {
 	/* Every node knows our functions of MySQL (FEATURE_MYSQL_FUNCTIONS), or at least this one
 	 * does, which answers the reads outside of transactions. Without them SQLite's answer. */
 	bool functions, reads_here;
-	/* A client that wants to know of an UPDATE how many rows it found, not how many it changed.
-	 */
-	bool counts_found;
 	/* Of the functions in the statement that the session answers (calls.h), in their order.
 	 * `describes`: the statement is not to run, and they may have any value. */
 	const struct value *answers;

@@ -125,7 +125,6 @@ static void isolation(struct emit *m, const struct ast *x)
 
 void plan_do(struct emit *m, const struct ast *x)
 {
-	m->constant = true;
 	for (const struct ast *one = x->first; one; one = one->next) {
 		emit_put(m, one == x->first ? "SELECT " : ",");
 		emit_value(m, one);
@@ -156,7 +155,6 @@ void plan_dynamic(struct emit *m, const struct ast *x)
 /* In SET @a = 1, @b = @a the second one gets the first one's value from before the statement. */
 void plan_set(struct emit *m, const struct ast *x)
 {
-	m->constant = true;
 	for (const struct ast *one = x->first; one; one = one->next) {
 		if (one->kind == AST_ASSIGN)
 			assign(m, one);

@@ -25,7 +25,6 @@ struct session {
 	char user[ACCOUNT_MAX];
 	uint64_t stamp; /* users_stamp() when the login began; 0: no login is needed */
 	bool admitted;
-	bool proved;		     /* has authenticated since the user was named */
 	uint64_t statement_since_ms; /* 0: no statement is running */
 	size_t statement_n;
 	char statement[SESSION_STATEMENT_MAX];
@@ -79,7 +78,7 @@ void session_claim(struct session *s, struct users *users, const char *user)
 	s->stamp = users ? users_stamp(users, s->user) : 0;
 	if (users && s->stamp == 0)
 		s->stamp = NOBODYS;
-	s->admitted = s->proved = false;
+	s->admitted = false;
 	pthread_mutex_unlock(&s->lock);
 }
 
@@ -98,7 +97,7 @@ bool session_admit(struct session *s, struct users *users)
 	pthread_mutex_lock(&s->lock);
 	s->admitted = true;
 	s->admitted = !is_outdated(s, users);
-	bool admitted = s->proved = s->admitted;
+	bool admitted = s->admitted;
 	pthread_mutex_unlock(&s->lock);
 	return admitted;
 }

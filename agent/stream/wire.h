@@ -44,7 +44,6 @@ enum stream_frame {
 #define STREAM_BATCH_RAW_MAX (20u << 20) /* one entry of the largest size, and some more */
 #define STREAM_ENTRY_COST 64u		 /* credit that an entry takes besides its payload */
 #define STREAM_CREDIT_MAX (32u << 20)	 /* most credit that a subscription can have unused */
-#define STREAM_SUBSCRIBE_BYTES_MAX (32u << 10)
 
 /* A list of names; n 0: all names. */
 struct stream_names {

@@ -50,7 +50,6 @@ struct plan_fault {
 };
 
 #define PLAN_FAULTS_MAX 4096
-#define PLAN_NODES_MIN 3
 #define PLAN_NODES_MAX 9
 #define PLAN_DURATION_MIN_MS 5000u
 #define PLAN_DURATION_MAX_MS 3600000u

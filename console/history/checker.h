@@ -49,15 +49,6 @@ struct checker_name checker_name(const struct checker *c, uint32_t symbol);
 /* Sorts positions of operations by key, and those of one key in their original order. */
 void checker_sort_by_key(const struct history *h, uint32_t *order, size_t n);
 
-/* Counts a step of a search; false: the limit is reached. */
-static inline bool checker_step(struct checker *c)
-{
-	if (c->steps_left == 0)
-		return false;
-	c->steps_left--;
-	return true;
-}
-
 /* The line of an event in the file. */
 static inline unsigned line_of(uint32_t event)
 {

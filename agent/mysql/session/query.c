@@ -69,7 +69,6 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.found_rows = s->found_rows,
 		.variables = &s->variables,
 		.functions = local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS),
-		.counts_found = s->counts_found,
 		.reads_here = !s->in_transaction && s->variables.autocommit,
 		.answers = s->run.answers,
 		.answers_n = s->run.answers_n,

@@ -126,7 +126,6 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 	if (names)
 		insert_begin_row(m, in);
 	m->scope = names ? &scope : NULL;
-	m->constant = !names;
 	for (const struct ast *x = values->first; x && i < in->listed_n && emit_ok(m);
 	     x = x->next, i++) {
 		const struct ast *value = value_of(x);
@@ -168,7 +167,6 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 		put_number(m, in, row);
 	}
 	emit_put(m, ")");
-	m->constant = false;
 }
 
 uint32_t insert_count(const struct ast *parent)

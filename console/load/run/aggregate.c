@@ -163,11 +163,6 @@ bool aggregate_succeeded(const struct aggregate *a)
 	return a->workers_n > 0;
 }
 
-double aggregate_seconds(const struct aggregate *a)
-{
-	return (double)(a->populate.duration_ms + a->mixed.duration_ms) / 1000;
-}
-
 static bool same_trouble(const struct aggregate_worker *a, const struct aggregate_worker *b)
 {
 	return a->state == b->state && strcmp(a->why, b->why) == 0;

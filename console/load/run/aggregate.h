@@ -56,8 +56,6 @@ int aggregate_read(struct aggregate **ret_aggregate, const char *path, uint32_t 
 
 /* Every worker has ended well. */
 bool aggregate_succeeded(const struct aggregate *a);
-/* Seconds of both phases. */
-double aggregate_seconds(const struct aggregate *a);
 /* Nothing at all was done. */
 bool aggregate_is_empty(const struct aggregate *a);
 /* "worker-2, worker-4 missing; worker-3 failed: …"; "" if all are well. */
