@@ -144,6 +144,17 @@ void buf_put_hex(struct buf *b, struct slice s)
 	b->len += 2 * s.n;
 }
 
+void buf_put_quoted(struct buf *b, char quote, struct slice s)
+{
+	buf_append(b, &quote, 1);
+	for (size_t i = 0; i < s.n; i++) {
+		if (s.p[i] == (uint8_t)quote)
+			buf_append(b, &quote, 1);
+		buf_append(b, s.p + i, 1);
+	}
+	buf_append(b, &quote, 1);
+}
+
 void buf_cut(struct buf *b, size_t len)
 {
 	assert(len <= b->len);

@@ -68,6 +68,8 @@ void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(print
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap);
 /* Appends two hexadecimal digits for each byte. */
 void buf_put_hex(struct buf *b, struct slice s);
+/* Appends an SQL string or name: `s` between two of `quote`, which is doubled inside. */
+void buf_put_quoted(struct buf *b, char quote, struct slice s);
 
 /* Truncates to len bytes (an earlier b->len). */
 void buf_cut(struct buf *b, size_t len);

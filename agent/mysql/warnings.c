@@ -134,15 +134,6 @@ bool warnings_at(const struct warnings *w, uint64_t place, unsigned *ret_number,
 	return false;
 }
 
-static void put_quoted(struct buf *b, struct slice text)
-{
-	buf_append(b, "'", 1);
-	for (size_t i = 0; i < text.n; i++)
-		buf_append(b, text.p[i] == '\'' ? "''" : (const char *)&text.p[i],
-			   text.p[i] == '\'' ? 2 : 1);
-	buf_append(b, "'", 1);
-}
-
 void warnings_select(const struct warnings *w, bool only_errors, uint64_t offset, uint64_t limit,
 		     struct buf *ret_sql)
 {
@@ -160,7 +151,7 @@ void warnings_select(const struct warnings *w, bool only_errors, uint64_t offset
 		if ((only_errors && level != WARNING_ERROR) || at++ < offset || at - offset > limit)
 			continue;
 		buf_printf(ret_sql, "%s('%s',%u,", between, levels[level], number);
-		put_quoted(ret_sql, text);
+		buf_put_quoted(ret_sql, '\'', text);
 		buf_append(ret_sql, ")", 1);
 		between = ",";
 	}

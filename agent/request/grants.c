@@ -192,15 +192,6 @@ struct listing {
 	uint64_t rows_n;
 };
 
-static void put_quoted(struct buf *b, struct slice name)
-{
-	buf_append(b, "`", 1);
-	for (size_t i = 0; i < name.n; i++)
-		buf_append(b, name.p[i] == '`' ? "``" : (const char *)&name.p[i],
-			   1u + (name.p[i] == '`'));
-	buf_append(b, "`", 1);
-}
-
 static void put_grant(void *ctx, const char *namespace, uint32_t set)
 {
 	struct listing *l = ctx;
@@ -212,7 +203,7 @@ static void put_grant(void *ctx, const char *namespace, uint32_t set)
 		buf_printf(&l->line, " ON *.* TO ");
 	else
 		buf_printf(&l->line, " ON `%s`.* TO ", namespace);
-	put_quoted(&l->line, account_name(l->account));
+	buf_put_quoted(&l->line, '`', account_name(l->account));
 	buf_printf(&l->line, "@`%s`", account_host(l->account));
 	struct value v = value_text(buf_slice(&l->line));
 	value_put(l->results, &v);

@@ -181,15 +181,6 @@ static void made(void *ctx, int status, struct slice body)
 	refuse(t, &e);
 }
 
-static void put_name(struct buf *b, struct slice name)
-{
-	buf_append(b, "\"", 1);
-	for (size_t i = 0; i < name.n; i++)
-		buf_append(b, name.p[i] == '"' ? "\"\"" : (const char *)&name.p[i],
-			   1 + (name.p[i] == '"'));
-	buf_append(b, "\"", 1);
-}
-
 /* What follows the name in CREATE TABLE, or the table's name in CREATE INDEX. */
 static struct slice from_columns(struct slice sql)
 {
@@ -217,11 +208,11 @@ static void put_index(struct buf *b, const char *own, size_t definition_n, struc
 	buf_init(&own_name, SQL_REQUEST_BYTES_MAX);
 	buf_printf(&own_name, "%s%s", own, prefixed ? "" : ".");
 	buf_append(&own_name, name.p + skipped, name.n - skipped);
-	put_name(b, buf_slice(&own_name));
+	buf_put_quoted(b, '"', buf_slice(&own_name));
 	b->failed |= !buf_ok(&own_name);
 	buf_done(&own_name);
 	buf_printf(b, " ON ");
-	put_name(b, slice_str(own));
+	buf_put_quoted(b, '"', slice_str(own));
 	buf_append(b, columns.p, columns.n);
 }
 
@@ -253,11 +244,11 @@ static void looked(void *ctx, int status, struct slice body)
 			 strncasecmp((const char *)name.p, own, name.n) == 0;
 		if (t->drops && !index) {
 			buf_printf(&sql, "DROP TABLE IF EXISTS ");
-			put_name(&sql, name);
+			buf_put_quoted(&sql, '"', name);
 			buf_printf(&sql, ";");
 		} else if (definition) {
 			buf_printf(&sql, "CREATE TABLE IF NOT EXISTS ");
-			put_name(&sql, slice_str(own));
+			buf_put_quoted(&sql, '"', slice_str(own));
 			buf_append(&sql, from_columns(text).p, from_columns(text).n);
 		} else if (index && !t->drops) {
 			put_index(&sql, own, definition_n, name, text);

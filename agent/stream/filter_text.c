@@ -66,23 +66,12 @@ static bool take_name(struct words *w, char *ret_name, size_t size)
 	return accept(w, ".") ? next(w, ret_name, size) : true;
 }
 
-static void put_name(struct buf *b, const char *name)
-{
-	buf_append(b, "\"", 1);
-	for (; *name; name++) {
-		if (*name == '"')
-			buf_append(b, name, 1);
-		buf_append(b, name, 1);
-	}
-	buf_append(b, "\"", 1);
-}
-
 static enum filter_outcome instead(struct buf *own, const char *what, const char *name,
 				   struct slice *ret_sql)
 {
 	buf_clear(own);
 	buf_printf(own, "%s IF EXISTS ", what);
-	put_name(own, name);
+	buf_put_quoted(own, '"', slice_str(name));
 	*ret_sql = buf_slice(own);
 	return FILTER_PART;
 }

@@ -97,11 +97,7 @@ void my_text_print(struct slice text, struct buf *b)
 
 void my_name_print(struct slice name, struct buf *b)
 {
-	buf_append(b, "`", 1);
-	for (size_t i = 0; i < name.n; i++)
-		buf_append(b, name.p[i] == '`' ? "``" : (const char *)name.p + i,
-			   name.p[i] == '`' ? 2 : 1);
-	buf_append(b, "`", 1);
+	buf_put_quoted(b, '`', name);
 }
 
 void my_type_print(struct my_type t, struct buf *b)

@@ -125,13 +125,7 @@ int db_bind(sqlite3_stmt *stmt, int at, const struct value *v, struct err *e)
 
 void db_quote(struct buf *b, const char *name)
 {
-	buf_append(b, "\"", 1);
-	for (; *name; name++) {
-		if (*name == '"')
-			buf_append(b, "\"", 1);
-		buf_append(b, name, 1);
-	}
-	buf_append(b, "\"", 1);
+	buf_put_quoted(b, '"', slice_str(name));
 }
 
 static int open_at(const char *name, int flags, sqlite3 **ret_db, struct err *e)

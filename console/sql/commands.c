@@ -242,21 +242,12 @@ static size_t take_argument(struct slice text, size_t at, char *ret_word, size_t
 	return skip_blanks(text, at);
 }
 
-static void put_quoted(struct buf *b, char quote, const char *text)
-{
-	buf_append(b, &quote, 1);
-	for (; *text; text++)
-		buf_append(b, *text == quote ? (char[]){quote, quote} : text,
-			   *text == quote ? 2 : 1);
-	buf_append(b, &quote, 1);
-}
-
 static void put_sql(struct buf *b, const char *sql, const char *argument)
 {
 	for (const char *p = sql; *p; p++) {
 		bool here = argument && *p == '%' && (p[1] == 't' || p[1] == 'i');
 		if (here)
-			put_quoted(b, *++p == 't' ? '\'' : '"', argument);
+			buf_put_quoted(b, *++p == 't' ? '\'' : '"', slice_str(argument));
 		else
 			buf_append(b, p, 1);
 	}

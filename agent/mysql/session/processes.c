@@ -9,14 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static void put_quoted(struct buf *b, const char *text)
-{
-	buf_append(b, "'", 1);
-	for (; *text; text++)
-		buf_append(b, *text == '\'' ? "''" : text, *text == '\'' ? 2 : 1);
-	buf_append(b, "'", 1);
-}
-
 static bool concerns(const struct mysql_session *s, const struct mysql_session *other)
 {
 	const char *user = s->user, *theirs = other->user;
@@ -33,7 +25,7 @@ static void put_info(struct buf *b, struct session *listed, bool full)
 
 	session_statement(listed, text);
 	buf_printf(b, "nullif(substr(");
-	put_quoted(b, text);
+	buf_put_quoted(b, '\'', slice_str(text));
 	buf_printf(b, ",1,%d),''))", full ? SESSION_STATEMENT_MAX : 100);
 }
 
@@ -57,12 +49,12 @@ void processes_list(struct mysql_session *s)
 		snprintf(name, sizeof name, "%s", at->user);
 		name[strcspn(name, "@")] = 0;
 		buf_printf(&b, "%s(%u,", between, at->id);
-		put_quoted(&b, name);
+		buf_put_quoted(&b, '\'', slice_str(name));
 		buf_append(&b, ",", 1);
-		put_quoted(&b, at->host);
+		buf_put_quoted(&b, '\'', slice_str(at->host));
 		buf_append(&b, ",", 1);
 		if (at->database[0])
-			put_quoted(&b, at->database);
+			buf_put_quoted(&b, '\'', slice_str(at->database));
 		else
 			buf_printf(&b, "NULL");
 		buf_printf(&b, ",'%s',%" PRIu64 ",'',", runs ? "Query" : "Sleep",

@@ -103,15 +103,6 @@ void rewrite_insert(struct rewrite *r, size_t at, const char *text)
 	r->out.len += n;
 }
 
-void rewrite_put_name(struct buf *b, struct slice name)
-{
-	buf_append(b, "`", 1);
-	for (size_t i = 0; i < name.n; i++)
-		buf_append(b, name.p[i] == '`' ? "``" : (const char *)&name.p[i],
-			   name.p[i] == '`' ? 2 : 1);
-	buf_append(b, "`", 1);
-}
-
 const struct catalog *rewrite_catalog(struct rewrite *r)
 {
 	const struct catalog *c = r->database[0] ? r->c->catalog(r->c->ctx, r->database) : NULL;
@@ -153,7 +144,7 @@ static void savepoint(struct rewrite *r)
 	if (!sets)
 		rewrite_skip_if(r, "SAVEPOINT");
 	take_name(r, name, sizeof name);
-	rewrite_put_name(&r->out, slice_str(r->failed ? "" : name));
+	buf_put_quoted(&r->out, '`', slice_str(r->failed ? "" : name));
 	r->is_mysql = true;
 }
 
@@ -194,9 +185,9 @@ static const struct my_table *take_index(struct rewrite *r, char *ret_name, size
 
 static void put_table(struct rewrite *r, const struct my_table *t)
 {
-	rewrite_put_name(&r->out, slice_str(r->database));
+	buf_put_quoted(&r->out, '`', slice_str(r->database));
 	buf_append(&r->out, ".", 1);
-	rewrite_put_name(&r->out, t->name);
+	buf_put_quoted(&r->out, '`', t->name);
 }
 
 /* DROP INDEX without ON */
@@ -212,7 +203,7 @@ static void drop_index(struct rewrite *r)
 	if (!t)
 		return;
 	rewrite_put(r, "");
-	rewrite_put_name(&r->out, slice_str(name));
+	buf_put_quoted(&r->out, '`', slice_str(name));
 	rewrite_put(r, "ON ");
 	put_table(r, t);
 	r->is_mysql = true;
@@ -231,7 +222,7 @@ static void reindex(struct rewrite *r)
 	if (r->failed)
 		return;
 	rewrite_put(r, "");
-	rewrite_put_name(&r->out, t->name);
+	buf_put_quoted(&r->out, '`', t->name);
 }
 
 /* --- MySQL's notations in statements --- */

@@ -50,7 +50,6 @@ void rewrite_put(struct rewrite *r, const char *text);
 /* Puts `text` in the token's place. */
 void rewrite_replace(struct rewrite *r, const char *text);
 void rewrite_insert(struct rewrite *r, size_t at, const char *text);
-void rewrite_put_name(struct buf *b, struct slice name);
 /* NULL: no database is chosen, or r->waits. */
 const struct catalog *rewrite_catalog(struct rewrite *r);
 

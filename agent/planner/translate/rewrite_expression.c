@@ -248,7 +248,7 @@ static void select_item(struct rewrite *r)
 			before_last = t;
 		if (!has_alias(r, &before_last) && text.n < LABEL_BYTES_MAX) {
 			rewrite_put(r, "AS ");
-			rewrite_put_name(&r->out, text);
+			buf_put_quoted(&r->out, '`', text);
 		}
 	}
 	r->changed |= changed;

@@ -117,7 +117,7 @@ static void put_joined(struct rewrite *r, const struct table *t, const char *cre
 	buf_init(&joined, 3 * NAME_BYTES_MAX);
 	buf_printf(&joined, "%s.%s%s", t->name, name, suffix);
 	buf_printf(&r->more, "%s %s", create, t->if_not_exists ? "IF NOT EXISTS " : "");
-	rewrite_put_name(&r->more, buf_slice(&joined));
+	buf_put_quoted(&r->more, '`', buf_slice(&joined));
 	buf_done(&joined);
 }
 
@@ -151,7 +151,7 @@ static void add_index(struct rewrite *r, const struct table *t)
 		rewrite_skip(r);
 	put_joined(r, t, unique ? "CREATE UNIQUE INDEX" : "CREATE INDEX", name, "");
 	buf_printf(&r->more, " ON ");
-	rewrite_put_name(&r->more, slice_str(t->name));
+	buf_put_quoted(&r->more, '`', slice_str(t->name));
 	size_t at = r->out.len;
 	key_parts(r);
 	if (buf_ok(&r->out))
@@ -169,7 +169,8 @@ static void add_touch(struct rewrite *r, const struct table *t, const char *colu
 	put_joined(r, t, "CREATE TRIGGER", column, ".touch");
 	for (size_t i = 0; i < sizeof pattern; i++) {
 		if (pattern[i] == '$' || pattern[i] == '#')
-			rewrite_put_name(&r->more, slice_str(pattern[i] == '$' ? t->name : column));
+			buf_put_quoted(&r->more, '`',
+				       slice_str(pattern[i] == '$' ? t->name : column));
 		else
 			buf_append(&r->more, &pattern[i], 1);
 	}
@@ -189,7 +190,7 @@ static void type(struct rewrite *r, const char *column)
 {
 	if (token_is(&r->tok, "ENUM")) {
 		rewrite_replace(r, "TEXT CHECK( ");
-		rewrite_put_name(&r->out, slice_str(column));
+		buf_put_quoted(&r->out, '`', slice_str(column));
 		rewrite_put(r, "IN");
 		rewrite_parentheses(r);
 		rewrite_put(r, ")");

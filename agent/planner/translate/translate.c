@@ -60,15 +60,6 @@ static void put(struct copy *t, struct slice s)
 	buf_append(b, s.p, s.n);
 }
 
-static void put_quoted(struct copy *t, struct slice s)
-{
-	put(t, slice_str("'"));
-	for (size_t i = 0; i < s.n; i++)
-		buf_append(&t->d->sql, s.p[i] == '\'' ? "''" : (const char *)&s.p[i],
-			   s.p[i] == '\'' ? 2 : 1);
-	buf_append(&t->d->sql, "'", 1);
-}
-
 static void put_value(struct copy *t, struct value v)
 {
 	char number[48];
@@ -76,7 +67,8 @@ static void put_value(struct copy *t, struct value v)
 	if (v.type == VALUE_TEXT)
 		v = value_bytes(v.s); /* SQLite's texts end at a NUL */
 	if (v.type == VALUE_TEXT) {
-		put_quoted(t, v.s);
+		put(t, slice_str("")); /* the space before it */
+		buf_put_quoted(&t->d->sql, '\'', v.s);
 		return;
 	}
 	if (v.type == VALUE_BLOB) {
