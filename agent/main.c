@@ -85,18 +85,12 @@ static void tell_start(const struct agent_conf *conf, const char *pid_path)
 
 static int write_pid(const struct agent_conf *conf, char *ret_path, size_t size, struct err *e)
 {
-	char temporary[CONF_PATH_MAX + 64];
+	char text[16];
 
 	snprintf(ret_path, size, "%s/droverd.pid", conf->dir);
 	tell_start(conf, ret_path);
-	snprintf(temporary, sizeof temporary, "%s.new", ret_path);
-	FILE *f = fopen(temporary, "we");
-	if (!f)
-		return err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
-	fprintf(f, "%d\n", (int)getpid());
-	if (fclose(f) != 0 || rename(temporary, ret_path) < 0)
-		return err_sys(e, ERR_IO, errno, "cannot write %s", ret_path);
-	return 0;
+	snprintf(text, sizeof text, "%d\n", (int)getpid());
+	return durable_save(ret_path, slice_str(text), 0666, false, e);
 }
 
 /* RLIMIT_CORE covers core files; the filter covers dumps that the system pipes to a collector,
