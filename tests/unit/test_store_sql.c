@@ -177,6 +177,10 @@ static void conflict_rollback_is_refused_wherever_it_stands(void **state)
 
 	rig_must(g, "CREATE TABLE t(a UNIQUE)");
 	rig_refused(g, "INSERT OR ROLLBACK INTO t VALUES(1)", ERR_UNSUPPORTED, "ROLLBACK");
+	rig_refused(g, "INSERT OR \xef\xbb\xbfROLLBACK INTO t VALUES(1)", ERR_UNSUPPORTED,
+		    "ROLLBACK");
+	rig_refused(g, "CREATE TABLE u(a DEFAULT 0x1e--'\nUNIQUE ON CONFLICT ROLLBACK)",
+		    ERR_UNSUPPORTED, "ROLLBACK");
 	rig_refused(g, "update or /**/ rollback t set a=1", ERR_UNSUPPORTED, "ROLLBACK");
 	rig_refused(g, "CREATE TABLE u(a UNIQUE ON CONFLICT ROLLBACK)", ERR_UNSUPPORTED,
 		    "ROLLBACK");
