@@ -23,5 +23,5 @@ int ask_rows(struct caller *k, const char *namespace, const struct client_statem
 	sql_result_cursor_init(&cursor, &answer);
 	return sql_result_next(&cursor, ret_rows) == 1 && ret_rows->kind == SQL_ROWS
 		       ? 0
-		       : err_set(e, ERR_PROTOCOL, "an answer does not decode");
+		       : err_set(e, ERR_PROTOCOL, "malformed response");
 }

@@ -87,7 +87,7 @@ static int take_key(struct reading *r, struct err *e)
 				r->key[i] = v;
 		}
 	}
-	return rd_end(&rd) ? 0 : err_set(e, ERR_PROTOCOL, "a row does not decode");
+	return rd_end(&rd) ? 0 : err_set(e, ERR_PROTOCOL, "cannot decode a row");
 }
 
 static int take_rows(struct reading *r, const struct sql_answer *a, uint64_t *ret_rows,
@@ -99,7 +99,7 @@ static int take_rows(struct reading *r, const struct sql_answer *a, uint64_t *re
 
 	sql_result_cursor_init(&c, a);
 	if (sql_result_next(&c, &page) != 1 || page.kind != SQL_ROWS || page.columns_n != width)
-		return err_set(e, ERR_PROTOCOL, "a page of table %s does not decode", r->t->name);
+		return err_set(e, ERR_PROTOCOL, "cannot decode a page of table %s", r->t->name);
 	struct slice row = {0};
 	int rc = 0;
 	for (uint64_t i = 0; i < page.rows_n && !rc; i++) {
@@ -113,7 +113,7 @@ static int take_rows(struct reading *r, const struct sql_answer *a, uint64_t *re
 	if (rc)
 		return rc;
 	if (!rd_ok(&page.values))
-		return err_set(e, ERR_PROTOCOL, "a page of table %s does not decode", r->t->name);
+		return err_set(e, ERR_PROTOCOL, "cannot decode a page of table %s", r->t->name);
 	buf_clear(&r->last);
 	buf_append(&r->last, row.p, row.n);
 	*ret_rows = page.rows_n;

@@ -86,7 +86,7 @@ int fetch_manifest_parse(struct slice json, uint64_t ns, struct fetch_manifest *
 	snprintf(m.id, sizeof m.id, "%s", id ? id : "");
 	json_decref(o);
 	if (!sound)
-		return err_set(e, ERR_PROTOCOL, "the manifest of a snapshot does not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the snapshot manifest");
 	*ret_manifest = m;
 	return 0;
 }
@@ -113,8 +113,9 @@ static int check_patience(const struct fetch *f, struct err *e)
 		return err_set(e, ERR_CLOSED, "interrupted");
 	if (clock_mono_ms() - f->heard_ms < FETCH_SILENCE_MS)
 		return 0;
-	return err_set(e, why->code ? why->code : ERR_TIMEOUT, "the node does not go on%s%.300s",
-		       why->text[0] ? ": " : "", why->text);
+	return err_set(e, why->code ? why->code : ERR_TIMEOUT,
+		       "the node is making no progress%s%.300s", why->text[0] ? ": " : "",
+		       why->text);
 }
 
 /* Sends one OPEN. *ret_there false: the copy is not ready, so ask again later. */
@@ -164,7 +165,7 @@ static int open_once(struct fetch *f, struct buf *body, bool *ret_there, struct 
 		return err_set(e, answer.code, "no snapshot of group %u: %s", f->o->group,
 			       answer.text);
 	default:
-		return err_set(e, ERR_PROTOCOL, "the answer to a snapshot's opening is none");
+		return err_set(e, ERR_PROTOCOL, "malformed response to a snapshot request");
 	}
 }
 
@@ -243,7 +244,7 @@ static void ask(struct fetch *f, struct slot *s, uint64_t now_ms)
 	part = buf_slice(&request);
 	set_state(s, SLOT_ASKED);
 	int rc = c ? rpc_start(c, RPC_SNAPSHOT_READ, &part, 1, ANSWER_MS, answered, s, &f->why)
-		   : err_set(&f->why, ERR_UNREACHABLE, "there is no connection to it");
+		   : err_set(&f->why, ERR_UNREACHABLE, "not connected");
 	buf_done(&request);
 	if (rc) {
 		set_state(s, SLOT_FREE);
@@ -256,7 +257,7 @@ static int write_at(int fd, struct slice bytes, uint64_t offset, const char *pat
 	while (bytes.n > 0) {
 		ssize_t n = pwrite(fd, bytes.p, bytes.n, (off_t)offset);
 		if (n < 0 && errno != EINTR)
-			return err_sys(e, ERR_IO, errno, "%s cannot be written", path);
+			return err_sys(e, ERR_IO, errno, "cannot write %s", path);
 		if (n > 0) {
 			bytes = slice_of(bytes.p + n, bytes.n - (size_t)n);
 			offset += (uint64_t)n;
@@ -273,8 +274,7 @@ static int take_chunk(struct fetch *f, struct slot *s, const struct snapshot_chu
 	if (strcmp(chunk->id, f->m.id) != 0 || chunk->file != f->m.file ||
 	    chunk->offset != s->offset || chunk->raw_bytes == 0 ||
 	    chunk->raw_bytes > s->end - s->offset)
-		return err_set(e, ERR_PROTOCOL,
-			       "a chunk of the snapshot is not what was asked for");
+		return err_set(e, ERR_PROTOCOL, "received the wrong snapshot chunk");
 	buf_clear(&f->raw);
 	rc = snapshot_chunk_unpack(chunk, &f->raw, e);
 	if (!rc)
@@ -303,7 +303,8 @@ static int take_answer(struct fetch *f, struct slot *s, uint64_t now_ms, struct 
 		return 0;
 	}
 	if (s->status)
-		return err_set(e, s->status, "a chunk of the snapshot: %.300s", buf_str(&s->body));
+		return err_set(e, s->status, "cannot fetch a snapshot chunk: %.300s",
+			       buf_str(&s->body));
 	rc = snapshot_answer_get(&answer, buf_slice(&s->body), e);
 	if (rc)
 		return rc;
@@ -314,9 +315,9 @@ static int take_answer(struct fetch *f, struct slot *s, uint64_t now_ms, struct 
 		f->gone = true;
 		return 0;
 	case SNAPSHOT_FAILED:
-		return err_set(e, answer.code, "a chunk of the snapshot: %s", answer.text);
+		return err_set(e, answer.code, "cannot fetch a snapshot chunk: %s", answer.text);
 	default:
-		return err_set(e, ERR_PROTOCOL, "the answer to a chunk's request is none");
+		return err_set(e, ERR_PROTOCOL, "malformed response to a chunk request");
 	}
 }
 
@@ -416,14 +417,14 @@ static int check_digest(struct fetch *f, struct err *e)
 	XXH3_freeState(state);
 	free(bytes);
 	if (n < 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot be read", f->o->path);
+		return err_sys(e, ERR_IO, errno, "cannot read %s", f->o->path);
 	snprintf(hex, sizeof hex, "%016" PRIx64 "%016" PRIx64, (uint64_t)hash.high64,
 		 (uint64_t)hash.low64);
 	if (at == f->m.bytes && strcmp(hex, f->m.digest) == 0)
 		return 0;
 	return err_set(e, ERR_CORRUPT,
-		       "what came is not what the node's manifest says, twice: look at the disks "
-		       "of node %u and of this machine",
+		       "the received data failed to match the node's manifest twice; check the "
+		       "disks of node %u and of this machine",
 		       f->o->node);
 }
 
@@ -436,7 +437,7 @@ static int fetch_once(struct fetch *f, struct err *e)
 	if (rc || !f->m.found)
 		return rc;
 	if (ftruncate(f->fd, 0) != 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot be written", f->o->path);
+		return err_sys(e, ERR_IO, errno, "cannot write %s", f->o->path);
 	rc = pull(f, e);
 	if (rc || f->gone)
 		return rc;
@@ -466,9 +467,9 @@ int fetch_namespace(const struct fetch_options *o, struct fetched *ret_fetched, 
 	}
 	for (int tries = 0; f.gone && !rc; tries++) {
 		f.gone = false;
-		rc = tries < COPIES_MAX ? fetch_once(&f, e)
-					: err_set(e, ERR_CLOSED,
-						  "the node loses its snapshots again and again");
+		rc = tries < COPIES_MAX
+			     ? fetch_once(&f, e)
+			     : err_set(e, ERR_CLOSED, "the node keeps losing its snapshots");
 	}
 	for (unsigned i = 0; i < WINDOW; i++)
 		buf_done(&f.slots[i].body);

@@ -61,7 +61,7 @@ static int pipe_row(struct pipe *p, struct err *e)
 	}
 	if (!buf_ok(&p->row))
 		return err_set(e, ERR_LIMIT,
-			       "table %s: one row is larger than a request may be (%u MiB)",
+			       "table %s: a row exceeds the request size limit (%u MiB)",
 			       p->t->name, SQL_REQUEST_BYTES_MAX >> 20);
 	content_add(p->sum, buf_slice(&p->row));
 	rc = sender_add(p->f->sender, buf_slice(&p->insert), p->values, width, e);

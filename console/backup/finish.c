@@ -57,13 +57,12 @@ int finish_file(const char *path, const struct stamp *stamp, bool check, struct 
 	if (!rc)
 		rc = db_exec(db, "COMMIT", e);
 	if (!rc && check)
-		rc = integrity_check(
-			db, "integrity_check(1)",
-			"the namespace's data is damaged on that node, take the backup from "
-			"another one",
-			e);
+		rc = integrity_check(db, "integrity_check(1)",
+				     "the namespace's data is damaged on that node; take the "
+				     "backup from another node",
+				     e);
 	if (sqlite3_close(db) != SQLITE_OK && !rc)
-		rc = err_set(e, ERR_IO, "%s cannot be closed", path);
+		rc = err_set(e, ERR_IO, "cannot close %s", path);
 	return rc;
 }
 

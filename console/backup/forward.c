@@ -24,8 +24,7 @@ static int make_dir(struct forward *f, struct err *e)
 		memcpy(dir, f->dir, sizeof dir);
 		f->dir[0] = 0;
 		return err_sys(e, ERR_IO, sys,
-			       "a copy of the backup cannot be made as %s (TMPDIR names another "
-			       "folder)",
+			       "cannot copy the backup to %s (set TMPDIR to use another directory)",
 			       dir);
 	}
 	snprintf(f->path, sizeof f->path, "%s/state.db", f->dir);
@@ -138,7 +137,7 @@ static int apply_file(const struct forward_options *o, struct replay *r, struct 
 			rc = err_set(e, ERR_CLOSED, "interrupted");
 	}
 	if (!rc && ferror(f))
-		rc = err_sys(e, ERR_IO, errno, "%s cannot be read", name);
+		rc = err_sys(e, ERR_IO, errno, "cannot read %s", name);
 	free(line);
 	if (!is_stdin)
 		fclose(f);
@@ -213,7 +212,8 @@ static int log_gone(const struct forward_options *o, const struct log_page *page
 	return err_set(e, ERR_REFUSED,
 		       "the log of group %u begins with seq %" PRIu64
 		       " and the backup ends with %" PRIu64
-		       ": what lies between is no longer in the log; --changes names a saved feed",
+		       ": the entries in between are no longer in the log; use --changes with a "
+		       "saved feed",
 		       o->stamp->group, page->first_index, o->stamp->seq);
 }
 
@@ -227,7 +227,8 @@ static int apply_log(const struct forward_options *o, struct replay *r, struct e
 	if (!rc && page.committed < o->stamp->seq)
 		return err_set(e, ERR_REFUSED,
 			       "the log of group %u ends with seq %" PRIu64
-			       ", before the backup's %" PRIu64 ": it is another cluster's",
+			       ", before the backup's %" PRIu64
+			       ": the backup is from another cluster",
 			       o->stamp->group, page.committed, o->stamp->seq);
 	while (!rc && !past) {
 		rc = log_reader_fetch(o->reader, next, PAGE_ENTRIES, 0, &page, e);
@@ -249,16 +250,16 @@ static int check_until(const struct forward_options *o, struct err *e)
 
 	if (o->until.seq && o->until.seq < o->stamp->seq)
 		return err_set(e, ERR_REFUSED,
-			       "the backup already holds all up to seq %" PRIu64
-			       ", more than --until asks for: take an older one",
+			       "the backup already includes changes up to seq %" PRIu64
+			       ", which is after --until; use an older backup",
 			       o->stamp->seq);
 	/* The backup's own time may come from a clock that ran ahead, too. */
 	if (o->until.time_us && moment_parse(o->stamp->made_at, &made_us, NULL) == 0 &&
 	    o->until.time_us < made_us && made_us <= clock_wall_us())
-		return err_set(e, ERR_REFUSED,
-			       "the backup holds what was there at %s, later than --until asks "
-			       "for: take an older one",
-			       o->stamp->made_at);
+		return err_set(
+			e, ERR_REFUSED,
+			"the backup was taken at %s, which is after --until; use an older backup",
+			o->stamp->made_at);
 	return 0;
 }
 

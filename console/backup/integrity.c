@@ -89,8 +89,8 @@ int integrity_check_references(sqlite3 *db, struct err *e)
 		rc = err_set(
 			e, ERR_REFUSED,
 			"table %.*s: row %" PRId64
-			" refers to a row of %.*s that is not there; drover keeps foreign keys: "
-			"mend the file first ('PRAGMA foreign_key_check' lists all)",
+			" refers to a missing row of %.*s; drover enforces foreign keys, so repair "
+			"the file first ('PRAGMA foreign_key_check' lists all violations)",
 			(int)child.n, (const char *)child.p, rowid.type == VALUE_INT ? rowid.i : 0,
 			(int)parent.n, (const char *)parent.p);
 	}

@@ -157,8 +157,8 @@ static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, str
 		}
 		if (!t->rowid)
 			rc = err_set(e, ERR_UNSUPPORTED,
-				     "table %s: columns named rowid, oid and _rowid_ leave no name "
-				     "for its rows",
+				     "table %s: cannot identify rows, because columns use all of "
+				     "the names rowid, oid and _rowid_",
 				     t->name);
 	}
 	free(keys);
@@ -203,8 +203,8 @@ static int look_at_virtual(struct layout_table *t, struct err *e)
 	if (module.text.n >= 3 && strncasecmp((const char *)module.text.p, "fts", 3) == 0 &&
 	    is_contentless(sql, at))
 		return err_set(e, ERR_UNSUPPORTED,
-			       "full-text table %s keeps no content (content=''), so that its rows "
-			       "cannot be read back: drop it and make it anew after the restore",
+			       "full-text table %s is contentless (content=''), so its rows cannot "
+			       "be read; drop it and recreate it after the restore",
 			       t->name);
 	/* An R-tree's first column is its key. */
 	if (token_is_word(module, "rtree") || token_is_word(module, "rtree_i32")) {

@@ -106,7 +106,7 @@ int layout_sort(struct layout *l, struct err *e)
 	if (!room || !w.open || !l->order) {
 		free(room);
 		free(w.open);
-		return err_set(e, ERR_NOMEM, "no memory for the order of %zu tables", l->tables_n);
+		return err_set(e, ERR_NOMEM, "no memory to sort %zu tables", l->tables_n);
 	}
 	w.seen = room;
 	w.low = room + n;

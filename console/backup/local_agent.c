@@ -72,8 +72,8 @@ static int decode_failure(struct rd *rd, struct err *e)
 	if (code != ERR_CORRUPT || label.n == 0)
 		return err_set(e, code, "%.*s", (int)text.n, (const char *)text.p);
 	return err_set(e, code,
-		       "%.*s does not fit what the backup holds (%.*s): they do not belong "
-		       "together, or one of them was changed",
+		       "%.*s does not apply to the backup (%.*s): they do not belong together, or "
+		       "one of them was changed",
 		       (int)label.n, (const char *)label.p, text.n < 200 ? (int)text.n : 200,
 		       (const char *)text.p);
 }

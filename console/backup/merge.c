@@ -143,7 +143,7 @@ static int write_row(void *ctx, struct merge_table *t, enum merge_state state, s
 	for (size_t i = 0; i < t->columns.n; i++)
 		w->values[i] = value_get(&rd);
 	if (++w->rows % TELL_ROWS == 0)
-		tell(w->m, "rows put back into", t->name, w->rows);
+		tell(w->m, "rows restored to", t->name, w->rows);
 	return sender_add(w->sender, buf_slice(state == MERGE_MISSING ? &w->insert : &w->update),
 			  w->values, (uint32_t)t->columns.n, e);
 }

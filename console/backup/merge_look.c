@@ -101,7 +101,7 @@ static int take_answer(struct look *l, struct sql_result *rows, struct err *e)
 		for (size_t k = 0; k < l->t->columns.n; k++)
 			value_get(&rows->values);
 		if (!rd_ok(&rows->values) || number.i < 0 || (size_t)number.i >= l->n)
-			return err_set(e, ERR_PROTOCOL, "rows of table %s do not decode",
+			return err_set(e, ERR_PROTOCOL, "cannot decode rows of table %s",
 				       l->t->name);
 		size_t row = (size_t)number.i;
 		struct slice have = slice_of(p, (size_t)(rows->values.p - p));
@@ -186,7 +186,7 @@ static int add_row(struct look *l, sqlite3_stmt *stmt, struct err *e)
 	l->at[++l->n] = l->rows.len;
 	if (!buf_ok(&l->rows))
 		return err_set(e, ERR_LIMIT,
-			       "table %s: one row is larger than a request may be (%u MiB)",
+			       "table %s: a row exceeds the request size limit (%u MiB)",
 			       l->t->name, SQL_REQUEST_BYTES_MAX >> 20);
 	return l->n == l->n_max || l->rows.len >= BATCH_BYTES ? finish_batch(l, e) : 0;
 }
@@ -278,8 +278,8 @@ static int fill_bag(struct look *l, struct bag *b, struct err *e)
 	}
 	if (!t.rowid)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "table %s: columns named rowid, oid and _rowid_ leave no name for "
-			       "its rows",
+			       "table %s: cannot identify rows, because columns use all of the "
+			       "names rowid, oid and _rowid_",
 			       t.name);
 	return content_each(l->m->o.client, l->m->o.namespace, &t, l->m->o.interrupted, put_row, b,
 			    e);

@@ -118,12 +118,11 @@ static int set_keys(struct merge *m, struct merge_table *t, const struct columns
 	for (size_t i = 0; i < live->keys.n; i++) {
 		size_t at = texts_find(&t->columns, live->keys.at[i]);
 		if (at == t->columns.n)
-			return err_set(
-				e, ERR_REFUSED,
-				"table %s: its key in %s now has the column %s, which "
-				"the file does not have, so that rows cannot be found again; "
-				"restore the file beside it: -d with a new name",
-				t->name, m->o.namespace, live->keys.at[i]);
+			return err_set(e, ERR_REFUSED,
+				       "table %s: its key in %s now includes column %s, which the "
+				       "file lacks, so rows cannot be matched; restore the file "
+				       "into a new namespace with -d",
+				       t->name, m->o.namespace, live->keys.at[i]);
 		t->keys[t->keys_n++] = at;
 	}
 	return 0;
@@ -164,7 +163,8 @@ static int match_columns(struct merge *m, struct merge_table *t, struct err *e)
 			rc = texts_add(&t->dropped, column, strlen(column), e);
 	}
 	if (!rc && t->columns.n == 0)
-		rc = err_set(e, ERR_REFUSED, "table %s has no column in common with the file's",
+		rc = err_set(e, ERR_REFUSED,
+			     "table %s has no column in common with the table in the file",
 			     t->name);
 	if (!rc)
 		rc = set_keys(m, t, &live, e);
@@ -290,9 +290,9 @@ static int no_such(const struct names *have, const char *name, struct err *e)
 
 	if (texts_find(&have->virtual_ones, name) < have->virtual_ones.n)
 		return err_set(e, ERR_REFUSED,
-			       "%s is a full-text or another virtual table, whose rows are not put "
-			       "back one by one: one that indexes another table is made anew with "
-			       "INSERT INTO %s(%s) VALUES('rebuild')",
+			       "%s is a full-text or other virtual table, which cannot be restored "
+			       "row by row; if it indexes another table, rebuild it with INSERT "
+			       "INTO %s(%s) VALUES('rebuild')",
 			       name, name, name);
 	for (size_t i = 0; i < have->tables.n && at < sizeof list - 1; i++)
 		at += (size_t)snprintf(list + at, sizeof list - at, "%s%s", i ? ", " : "",
@@ -325,7 +325,7 @@ static int add_parents(const struct merge *m, struct layout *l, struct err *e)
 		const struct merge_table *t = &m->tables[i];
 		l->tables[i].parents = calloc(t->references_n + 1, sizeof(size_t));
 		if (!l->tables[i].parents)
-			return err_set(e, ERR_NOMEM, "no memory for the order of tables");
+			return err_set(e, ERR_NOMEM, "no memory to sort tables");
 		for (size_t k = 0; k < t->references_n; k++) {
 			for (size_t p = 0; p < m->tables_n; p++) {
 				if (strcasecmp(m->tables[p].name, t->references[k].parent) == 0)
@@ -353,7 +353,7 @@ static int sort(struct merge *m, struct err *e)
 			   .tables_n = m->tables_n};
 	struct merge_table *sorted = calloc(m->tables_n + 1, sizeof *sorted);
 	int rc = l.tables && sorted ? add_parents(m, &l, e)
-				    : err_set(e, ERR_NOMEM, "no memory for the order of tables");
+				    : err_set(e, ERR_NOMEM, "no memory to sort tables");
 
 	if (!rc)
 		rc = layout_sort(&l, e);

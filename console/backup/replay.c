@@ -144,8 +144,8 @@ static int check_gap(const struct replay *r, uint64_t begins, struct err *e)
 	if (begins <= r->state.covered + 1)
 		return 0;
 	return err_set(e, ERR_REFUSED,
-		       "changes are missing: what is there reaches up to seq %" PRIu64
-		       ", and the next ones begin with %" PRIu64,
+		       "changes are missing: there is a gap between seq %" PRIu64
+		       " and seq %" PRIu64,
 		       r->state.covered, begins);
 }
 
@@ -173,7 +173,7 @@ static int begin_or_go_on(struct replay *r, const struct feed_line *l, struct er
 	if (r->open)
 		return err_set(e, ERR_REFUSED,
 			       "changes are missing: transaction %" PRIu64 " of seq %" PRIu64
-			       " has no end",
+			       " is incomplete",
 			       r->tx, r->open_seq);
 	int rc = look_at_time(r, l, e);
 	if (rc || r->past)
@@ -235,7 +235,8 @@ static int start(struct replay *r, const struct feed_line *l, struct err *e)
 	int rc = take_back(r, e);
 
 	if (!rc && l->cluster_id && strcmp(l->cluster_id, r->backup.cluster_id) != 0)
-		rc = err_set(e, ERR_REFUSED, "the feed is of cluster %.80s, the backup of %s",
+		rc = err_set(e, ERR_REFUSED,
+			     "the feed is from cluster %.80s, but the backup is from %s",
 			     l->cluster_id, r->backup.cluster_id);
 	if (!rc && l->incarnation && r->backup.incarnation &&
 	    l->incarnation != r->backup.incarnation)
@@ -249,8 +250,8 @@ static int start(struct replay *r, const struct feed_line *l, struct err *e)
 		return rc;
 	if (l->table)
 		return err_set(e, ERR_REFUSED,
-			       "the feed was restricted to table %s: the others' changes are "
-			       "missing",
+			       "the feed was restricted to table %s, so changes to other tables "
+			       "are missing",
 			       l->table);
 	r->started = true;
 	return check_gap(r, l->seq + 1, e);
@@ -281,7 +282,7 @@ int replay_line(struct replay *r, const struct feed_line *l, bool *ret_past, str
 	} else if (r->open && l->seq >= r->open_seq && !change) {
 		rc = err_set(e, ERR_REFUSED,
 			     "changes are missing: transaction %" PRIu64 " of seq %" PRIu64
-			     " has no end",
+			     " is incomplete",
 			     r->tx, r->open_seq);
 	} else if (r->until.seq && l->seq > r->until.seq) {
 		r->past = true;

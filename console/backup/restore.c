@@ -170,12 +170,12 @@ static int compare(struct restore *r, const struct layout_table *t, const struct
 		return rc;
 	if (have.rows != want->rows)
 		return err_set(e, ERR_CORRUPT,
-			       "table %s has %" PRIu64 " rows, the file %" PRIu64
-			       ": was something else written there meanwhile?",
+			       "table %s has %" PRIu64 " rows, but the file has %" PRIu64
+			       "; did another client write to it during the restore?",
 			       t->name, have.rows, want->rows);
 	return err_set(e, ERR_CORRUPT,
-		       "table %s does not hold what the file holds, though as many rows: was "
-		       "something else written there meanwhile?",
+		       "table %s has the same number of rows as the file, but different content; "
+		       "did another client write to it during the restore?",
 		       t->name);
 }
 

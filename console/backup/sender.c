@@ -222,7 +222,7 @@ static int append(struct sender *s, struct slice text, const struct value *param
 			buf_append(&s->bytes, params[i].s.p, params[i].s.n);
 	}
 	if (!buf_ok(&s->bytes))
-		return err_set(e, ERR_LIMIT, "one row is larger than a request may be (%u MiB)",
+		return err_set(e, ERR_LIMIT, "a row exceeds the request size limit (%u MiB)",
 			       SQL_REQUEST_BYTES_MAX >> 20);
 	s->statements[s->statements_n++] =
 		(struct client_statement){.text = text, .params_n = params_n};

@@ -94,7 +94,7 @@ static int ask(struct asker *a, struct client_request *r, struct sql_answer *ret
 	if (!wait_for_answer(a))
 		return err_set(e, ERR_REFUSED, "interrupted");
 	if (!buf_ok(&a->body) || !sql_answer_decode(buf_slice(&a->body), ret_answer))
-		return err_set(e, ERR_LIMIT, "the answer is more than there is room for");
+		return err_set(e, ERR_LIMIT, "the response is too large");
 	if (ret_answer->status)
 		return err_set(e, ret_answer->status, "%.*s", (int)ret_answer->message.n,
 			       ret_answer->message.n ? (const char *)ret_answer->message.p : "");
@@ -145,7 +145,7 @@ int asker_read(struct asker *a, const struct conf_node *node, enum sql_level lev
 	if (sql_result_next(&cursor, &result) == 1 && result.kind == SQL_ROWS && result.rows_n > 0)
 		v = value_get(&result.values);
 	if (put_value(&v, ret_text, size) >= size)
-		return err_set(e, ERR_LIMIT, "the answer is longer than it can be");
+		return err_set(e, ERR_LIMIT, "the response is longer than expected");
 	return 0;
 }
 

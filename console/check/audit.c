@@ -85,17 +85,17 @@ static int audit_row(struct audit *a, int64_t id, int64_t client, int64_t n, str
 	if ((uint64_t)n < at->next)
 		return err_set(e, ERR_CORRUPT,
 			       "entry %" PRIu64 " holds row %" PRId64 " of client %" PRId64
-			       " behind its row %" PRIu64,
+			       " after its row %" PRIu64,
 			       a->index, n, client, at->next - 1);
 	if (!pass_doubts(a, (uint32_t)client, (uint64_t)n))
 		return err_set(e, ERR_CORRUPT,
 			       "row %" PRIu64 " of client %" PRId64 " is missing: entry %" PRIu64
-			       " goes on with its row %" PRId64,
+			       " continues with its row %" PRId64,
 			       at->next, client, a->index, n);
 	if (id != (int64_t)a->id + 1)
 		return err_set(e, ERR_CORRUPT,
 			       "entry %" PRIu64 " holds the row with id %" PRId64
-			       " behind the one with id %" PRIu64,
+			       " after the one with id %" PRIu64,
 			       a->index, id, a->id);
 	at->next = (uint64_t)n + 1;
 	a->id++;
@@ -137,12 +137,12 @@ static int audit_batch(struct audit *a, const struct log_entry *entry, struct er
 			else
 				rc = err_set(e, ERR_CORRUPT,
 					     "entry %" PRIu64
-					     " changes a row that was only ever inserted",
+					     " modifies a row, but rows were only inserted",
 					     a->index);
 		}
 	}
 	if (!rc && more < 0)
-		rc = err_set(e, ERR_CORRUPT, "entry %" PRIu64 " does not decode", a->index);
+		rc = err_set(e, ERR_CORRUPT, "entry %" PRIu64 " cannot be decoded", a->index);
 	return rc;
 }
 
@@ -153,7 +153,7 @@ int audit_entry(struct audit *a, const struct log_entry *entry, struct err *e)
 
 	if (entry->index != a->index + 1)
 		return err_set(e, ERR_CORRUPT,
-			       "the log goes on with entry %" PRIu64 " behind entry %" PRIu64,
+			       "the log continues with entry %" PRIu64 " after entry %" PRIu64,
 			       entry->index, a->index);
 	a->index = entry->index;
 	XXH3_64bits_update(a->hash, head, sizeof head);
@@ -161,7 +161,7 @@ int audit_entry(struct audit *a, const struct log_entry *entry, struct err *e)
 	if (entry->kind != LOG_ENTRY_DATA || entry->payload.n == 0)
 		return 0;
 	if (!record_head_decode(entry->payload, &record))
-		return err_set(e, ERR_CORRUPT, "entry %" PRIu64 " does not decode", a->index);
+		return err_set(e, ERR_CORRUPT, "entry %" PRIu64 " cannot be decoded", a->index);
 	return record.form == RECORD_FORM_BATCH ? audit_batch(a, entry, e) : 0;
 }
 

@@ -36,10 +36,10 @@ static bool follows(const struct cluster_view *view, const struct cluster_node *
 static const char *why_not(const struct cluster_view *view, const struct cluster_node *node)
 {
 	if (!node->said)
-		return node->state == NODE_UP ? "does not answer" : node_state_name(node->state);
+		return node->state == NODE_UP ? "not responding" : node_state_name(node->state);
 	if (node->conf->role == CONF_REPLICA)
 		return strcmp(node->said->sync_state, "synced") == 0 ? NULL : "not synced";
-	return follows(view, node) ? NULL : "cut off from a leader ('drover status' says more)";
+	return follows(view, node) ? NULL : "cut off from the leader (see 'drover status')";
 }
 
 static struct cluster_view *look(struct cli *cli, struct err *e)
@@ -73,7 +73,7 @@ static void choose_nodes(struct consistency *c, const struct cluster_view *view)
 		const struct cluster_node *node = &view->nodes[i];
 		const char *why = why_not(view, node);
 		if (why) {
-			fprintf(stderr, "%s is left out: %s\n", node->conf->name, why);
+			fprintf(stderr, "skipping %s: %s\n", node->conf->name, why);
 			json_array_append_new(c->left_out, json_string(node->conf->name));
 		} else if (node->conf->role != CONF_REPLICA) {
 			c->nodes[c->members_n++] = node->conf;
@@ -105,7 +105,7 @@ static void tell_left(struct consistency *c)
 		if (sscanf(name, PREFIX "%" SCNu64 "_", &made_s) == 1 &&
 		    made_s + LEFT_AFTER_S < now_s)
 			fprintf(stderr,
-				"namespace %s is left of an earlier run; 'drover sql \"DROP "
+				"namespace %s is left over from an earlier run; 'drover sql \"DROP "
 				"NAMESPACE %s\"' removes it\n",
 				name, name);
 	}
@@ -117,7 +117,7 @@ static int choose_name(struct consistency *c, struct err *e)
 	uint32_t random;
 
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
-		return err_set(e, ERR_IO, "no random number for the namespace's name");
+		return err_set(e, ERR_IO, "cannot generate a random namespace name");
 	snprintf(c->namespace, sizeof c->namespace, PREFIX "%" PRIu64 "_%08x",
 		 clock_wall_us() / 1000000, random);
 	return 0;
@@ -178,8 +178,8 @@ void consistency_end(struct consistency *c)
 	cli_go_on();
 	if (c->is_made && remove_namespace(c, &e))
 		fprintf(stderr,
-			"namespace %s is left, because the cluster does not remove it now: later "
-			"'drover sql \"DROP NAMESPACE %s\"' does\n",
+			"namespace %s could not be dropped now; remove it later with 'drover sql "
+			"\"DROP NAMESPACE %s\"'\n",
 			c->namespace, c->namespace);
 	json_decref(c->left_out);
 }
@@ -192,8 +192,7 @@ static bool agrees(struct consistency *c, const struct cluster_call *call, bool 
 	const json_t *found = namespaces_find(call->answer, c->namespace, NULL);
 
 	if (call->code)
-		err_set(e, call->code, "%s does not say which namespaces it has: %s", name,
-			call->why);
+		err_set(e, call->code, "cannot list the namespaces of %s: %s", name, call->why);
 	else if (there && !found)
 		err_set(e, ERR_TIMEOUT, "%s does not know the new namespace yet", name);
 	else if (!there && found)

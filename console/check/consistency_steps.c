@@ -55,8 +55,8 @@ static int create_namespace(struct consistency *c, struct err *e)
 	if (rc == ERR_AUTH) {
 		c->is_made = false;
 		return err_set(e, rc,
-			       "the test works in a namespace of its own, and user '%s' may not "
-			       "create one; writers and admins may",
+			       "the test needs its own namespace, and user '%s' may not create "
+			       "one; run it as a writer or admin",
 			       c->cli->conf->user);
 	}
 	if (!rc)
@@ -101,7 +101,7 @@ static int expect(struct consistency *c, const char *state, struct err *e)
 		if (rc)
 			return err_wrap(e, "a read on %s", node->name);
 		if (strcmp(read, state) != 0)
-			return err_set(e, ERR_CORRUPT, "%s reads '%s', and not '%s'", node->name,
+			return err_set(e, ERR_CORRUPT, "%s reads '%s' instead of '%s'", node->name,
 				       read, state);
 	}
 	return 0;
@@ -158,7 +158,7 @@ static int collide(struct consistency *c, struct err *e)
 		*e = refused;
 		return rc;
 	}
-	tell(c, "the first to commit has won");
+	tell(c, "the first to commit won");
 	return 0;
 }
 
@@ -183,7 +183,7 @@ static int commit(struct consistency *c, struct err *e)
 	if (!rc)
 		rc = expect(c, "1=60 2=40", e);
 	if (!rc)
-		tell(c, "unseen before its end, then on %s", names(c, c->whole_n));
+		tell(c, "invisible before COMMIT, then visible on %s", names(c, c->whole_n));
 	return rc;
 }
 
@@ -198,7 +198,7 @@ static int roll_back(struct consistency *c, struct err *e)
 	if (!rc)
 		rc = expect(c, "1=60 2=40", e);
 	if (!rc)
-		tell(c, "nothing of it on %s", names(c, c->whole_n));
+		tell(c, "no changes visible on %s", names(c, c->whole_n));
 	return rc;
 }
 
@@ -277,7 +277,7 @@ static int take_page(struct feed *f, struct log_page *page, struct err *e)
 		rc = change_print(f->printer, &entry, e);
 		if (rc == ERR_CORRUPT)
 			return err_set(e, rc,
-				       "the feed of %s brings something else than row %" PRId64
+				       "the feed of %s returned something other than row %" PRId64
 				       " of %d, at entry %" PRIu64 " of group %u",
 				       log_reader_node(&f->reader)->name, f->came + 1, EVENTS,
 				       entry.index, f->c->group);
@@ -305,7 +305,7 @@ static int follow(struct feed *f, struct err *e)
 		if (clock_mono_ms() >= deadline_ms)
 			return rc ? rc
 				  : err_set(e, ERR_TIMEOUT,
-					    "the feed of %s has brought %" PRId64
+					    "the feed of %s has returned %" PRId64
 					    " of %d rows so far",
 					    log_reader_node(&f->reader)->name, f->came, EVENTS);
 	}
@@ -354,7 +354,7 @@ static int compare(struct consistency *c, struct err *e)
 
 	if (rc == ERR_AUTH) {
 		rc = expect(c, "1=61 2=40", e);
-		tell(c, "only read again on %s: digests are for admins", names(c, c->whole_n));
+		tell(c, "only reread on %s: digests require an admin", names(c, c->whole_n));
 	} else if (!rc) {
 		tell(c, "entry %" PRIu64 " of group %u on %s", index, c->group,
 		     names(c, c->nodes_n));
@@ -379,13 +379,13 @@ static int drop_namespace(struct consistency *c, struct err *e)
 }
 
 const struct consistency_step consistency_steps[] = {
-	{"a namespace is created through the first node, seen on all", create_namespace},
+	{"a namespace created on the first node is visible on all", create_namespace},
 	{"tables are created in it", create_tables},
 	{"rows written through the last node are read on all", write_and_read},
 	{"a transaction of several requests is committed as a whole", commit},
-	{"one that is rolled back leaves nothing", roll_back},
-	{"of two that change the same row, one is refused", conflict},
-	{"a change feed brings the rows written, in their order", feed},
+	{"a rolled-back transaction leaves no changes", roll_back},
+	{"of two transactions changing one row, one is refused", conflict},
+	{"a change feed returns the written rows in order", feed},
 	{"all nodes hold the same data at the same log entry", compare},
 	{"the namespace is dropped, and gone from all nodes", drop_namespace},
 	{0},

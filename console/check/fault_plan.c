@@ -377,9 +377,9 @@ void plan_fault_text(const struct plan_fault *f, char *ret_text, size_t size)
 	if (f->by_sync)
 		text_put(&t, ", by a failing sync");
 	if (f->by_lease)
-		text_put(&t, ", ended by its lease");
+		text_put(&t, ", until its lease expires");
 	if (f->takes_quorum)
-		text_put(&t, "; takes the quorum");
+		text_put(&t, "; loses the quorum");
 }
 
 json_t *plan_fault_json(const struct plan_fault *f)

@@ -136,7 +136,7 @@ static int prepare(struct check *c, struct err *e)
 	int rc = workloads_new(&r->workloads, &o, r->clients, CLIENTS, e);
 
 	if (!rc)
-		check_tell(c, "histories in %s; requests are given up after %u ms", r->histories,
+		check_tell(c, "histories in %s; requests time out after %u ms", r->histories,
 			   o.timeout_ms);
 	return rc;
 }
@@ -196,7 +196,7 @@ static int work_under_faults(struct check *c, struct err *e)
 		return rc;
 	workloads_counts(r->workloads, r->under_faults);
 	uint64_t ok = all_ok(r->under_faults, &unknown);
-	check_tell(c, "%u faults; %" PRIu64 " operations done, %" PRIu64 " of unknown outcome",
+	check_tell(c, "%u faults; %" PRIu64 " operations done, %" PRIu64 " with unknown outcome",
 		   r->plan->n, ok, unknown);
 	return 0;
 }
@@ -224,7 +224,7 @@ static int judge(struct check *c, struct err *e)
 				v->judgement.explanation);
 	}
 	if (!rc)
-		check_tell(c, "register, append, bank, set and counter hold");
+		check_tell(c, "register, append, bank, set and counter are valid");
 	return rc;
 }
 
@@ -275,9 +275,9 @@ static int wait_for_progress(struct check *c, const struct workload_counts *befo
 			return err_set(e, ERR_REFUSED, "interrupted");
 		if (clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_TIMEOUT,
-				       "LIVENESS LOST: all is healed and the cluster looks "
-				       "healthy, but for %d s no request of the %s workload was "
-				       "answered",
+				       "LIVENESS LOST: all faults are healed and the cluster looks "
+				       "healthy, but for %d s no request of the %s workload got a "
+				       "response",
 				       LIVE_MS / 1000, history_kind_name((enum history_kind)i));
 		cli_sleep_ms(LOOK_MS);
 	}
@@ -290,13 +290,13 @@ static int heal_all(struct check *c, struct err *e)
 	struct cluster_view *view = calloc(1, sizeof *view);
 	uint64_t from_ms = clock_mono_ms();
 	int rc = view ? nemesis_heal(r->nemesis, e)
-		      : err_set(e, ERR_NOMEM, "no memory to ask the cluster");
+		      : err_set(e, ERR_NOMEM, "no memory to query the cluster");
 
 	if (!rc) {
 		rc = life_wait_healthy(&c->testbed->cli, LIVE_MS, view, e);
 		cluster_view_done(view);
 		if (rc == ERR_TIMEOUT)
-			err_wrap(e, "LIVENESS LOST although all is healed");
+			err_wrap(e, "LIVENESS LOST although all faults are healed");
 	}
 	free(view);
 	uint64_t healthy_ms = clock_mono_ms() - from_ms;
@@ -304,7 +304,7 @@ static int heal_all(struct check *c, struct err *e)
 	if (!rc)
 		rc = wait_for_progress(c, r->under_faults, e);
 	if (!rc)
-		check_tell(c, "healthy after %.1f s, all workloads go on",
+		check_tell(c, "healthy after %.1f s, all workloads continue",
 			   (double)healthy_ms / 1000);
 	return rc;
 }
@@ -324,7 +324,8 @@ static int read_all(struct check *c, struct err *e)
 	int rc = workloads_stop(r->workloads, LIVE_MS, e);
 	workloads_counts(r->workloads, counts);
 	uint64_t ok = all_ok(counts, &unknown);
-	check_tell(c, "%" PRIu64 " operations in all, %" PRIu64 " of unknown outcome", ok, unknown);
+	check_tell(c, "%" PRIu64 " operations in total, %" PRIu64 " with unknown outcome", ok,
+		   unknown);
 	return rc;
 }
 
@@ -341,7 +342,7 @@ static int compare_group(struct check *c, uint32_t group, struct digest_group *g
 		return rc;
 	for (uint32_t i = 0; !rc && i < n; i++) {
 		if (!g->nodes[i].namespaces)
-			rc = err_set(e, g->nodes[i].code, "%s tells no digest of group %u: %s",
+			rc = err_set(e, g->nodes[i].code, "%s returned no digest for group %u: %s",
 				     nodes[i]->name, group, g->nodes[i].why);
 	}
 	if (!rc && g->differs)
@@ -384,18 +385,18 @@ static int compare(struct check *c, struct err *e)
 	if (!rc)
 		check_tell(c,
 			   "the same on %u nodes and the replica, in %u groups; %" PRId64
-			   " entries were cut off the logs",
+			   " log entries were truncated",
 			   c->nodes, c->shards + 1, cut);
 	return rc;
 }
 
 static const struct step steps[] = {
 	{"start a cluster", start},
-	{"make the workloads' tables", prepare},
+	{"create the workloads' tables", prepare},
 	{"work while nodes are killed, paused, restarted and cut off", suffer},
-	{"heal everything: the cluster recovers and work goes on", heal},
+	{"heal everything: the cluster recovers and work continues", heal},
 	{"stop, and read everything once more", read_all},
-	{"judge what clients have seen", judge},
+	{"check the clients' histories", judge},
 	{"compare the nodes' data", compare},
 	{0},
 };

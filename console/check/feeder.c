@@ -81,7 +81,7 @@ int feeder_note(struct feeder_client *c, uint64_t rows, bool doubtful, struct er
 	if (doubtful && !c->doubts)
 		c->doubts = calloc(FEEDER_DOUBTS_MAX, sizeof *c->doubts);
 	if (doubtful && (!c->doubts || c->doubts_n == FEEDER_DOUBTS_MAX))
-		return err_set(e, ERR_LIMIT, "more than %d transactions of unknown outcome",
+		return err_set(e, ERR_LIMIT, "more than %d transactions with unknown outcome",
 			       FEEDER_DOUBTS_MAX);
 	if (doubtful)
 		c->doubts[c->doubts_n++] = (struct feeder_doubt){c->sent + 1, c->sent + rows};
@@ -197,7 +197,7 @@ int feeder_start(struct feeder *f, uint64_t rows, struct err *e)
 		if (pthread_create(&me->thread, NULL, feed_thread, me)) {
 			feeder_stop(f);
 			feeder_join(f, NULL);
-			return err_set(e, ERR_NOMEM, "no thread to be had");
+			return err_set(e, ERR_NOMEM, "cannot start a thread");
 		}
 		me->running = true;
 	}

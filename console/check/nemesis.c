@@ -119,7 +119,7 @@ static void find_target(struct nemesis *n, const struct plan_fault *f, struct ta
 		return;
 	uint32_t leader = cluster_ask_leader(&n->o.testbed->cli, f->group, ASK_MS);
 	if (!leader) {
-		snprintf(ret->note, sizeof ret->note, " (nobody leads group %u)", f->group);
+		snprintf(ret->note, sizeof ret->note, " (group %u has no leader)", f->group);
 		return;
 	}
 	if (!(f->nodes >> leader & 1))
@@ -205,7 +205,7 @@ static int mend(struct nemesis *n, const struct plan_fault *f, struct err *e)
 
 	n->open = NULL;
 	if (f && f->by_lease) {
-		tell(n, "heal", f->nodes, "the partition's lease is over");
+		tell(n, "heal", f->nodes, "the partition's lease expired");
 		return 0;
 	}
 	if (f) {
@@ -266,7 +266,7 @@ static int kill_nodes(struct nemesis *n, const struct plan_fault *f, const struc
 	if (!f->by_sync)
 		rc = signal_nodes(n, nodes, SIGKILL, e);
 	*ret_took = nodes;
-	tell(n, "kill", nodes, "kill %s%s%s", nodes ? names : "nobody, all are down", t->note,
+	tell(n, "kill", nodes, "kill %s%s%s", nodes ? names : "no node, all are down", t->note,
 	     f->by_sync ? " by a failing sync" : "");
 	return rc;
 }
@@ -284,7 +284,7 @@ static int start_nodes(struct nemesis *n, uint32_t nodes, struct err *e)
 	if (rc == 0)
 		rc = testbed_start(n->o.testbed, nodes, e);
 	if (rc) {
-		err_wrap(e, "a node that was killed or stopped does not come back");
+		err_wrap(e, "a killed or stopped node did not restart");
 		return rc;
 	}
 	n->down &= ~nodes;
@@ -301,7 +301,7 @@ static int pause_nodes(struct nemesis *n, const struct target *t, uint32_t *ret_
 	int rc = signal_nodes(n, nodes, SIGSTOP, e);
 	n->paused |= nodes;
 	*ret_took = nodes;
-	tell(n, "pause", nodes, "pause %s%s", nodes ? names : "nobody, all are down or paused",
+	tell(n, "pause", nodes, "pause %s%s", nodes ? names : "no node, all are down or paused",
 	     t->note);
 	return rc;
 }
@@ -342,7 +342,7 @@ static int restart_nodes(struct nemesis *n, const struct target *t, struct err *
 	if (rc == 0)
 		tell(n, "restart", nodes, "restart %s%s, which took %.1f s", names, t->note,
 		     (double)(now_ms(n) - from_ms) / 1000);
-	return rc ? err_wrap(e, "an orderly restart") : 0;
+	return rc ? err_wrap(e, "a graceful restart") : 0;
 }
 
 /* --- the thread --- */
@@ -404,8 +404,7 @@ static int look_for_deaths(struct nemesis *n, struct err *e)
 		control_of(node)->look(node, &look);
 		if (look.state == CONTROL_DOWN)
 			return err_set(e, ERR_CLOSED,
-				       "%s ended %.1f s into the run without having been killed; "
-				       "its log may say why",
+				       "%s exited unexpectedly %.1f s into the run; see its log",
 				       node->name, (double)now_ms(n) / 1000);
 	}
 	return 0;
@@ -446,7 +445,7 @@ int nemesis_start(struct nemesis *n, struct err *e)
 {
 	n->start_ms = clock_mono_ms();
 	if (pthread_create(&n->thread, NULL, run, n))
-		return err_set(e, ERR_NOMEM, "no thread to be had");
+		return err_set(e, ERR_NOMEM, "cannot start a thread");
 	n->running = true;
 	return 0;
 }

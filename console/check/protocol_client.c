@@ -85,9 +85,9 @@ static int take_more(struct protocol_client *d, struct err *e)
 	uint64_t now_ms = clock_mono_ms();
 
 	if (d->got == ANSWER_MAX)
-		return err_set(e, ERR_LIMIT, "port %u: the answer is too long", d->port);
+		return err_set(e, ERR_LIMIT, "port %u: the response is too long", d->port);
 	if (now_ms >= d->deadline_ms || poll(&p, 1, (int)(d->deadline_ms - now_ms)) <= 0)
-		return err_set(e, ERR_TIMEOUT, "port %u: no answer in time", d->port);
+		return err_set(e, ERR_TIMEOUT, "port %u: timed out", d->port);
 	ssize_t n = read(d->fd, d->answer + d->got, ANSWER_MAX - d->got);
 	if (n <= 0)
 		return err_sys(e, ERR_CLOSED, n ? errno : ECONNRESET, "port %u", d->port);
@@ -207,7 +207,7 @@ int protocol_client_run(struct protocol_client *d, const char *sql, uint32_t tim
 
 	e = e ? e : &own;
 	if (strlen(sql) > SQL_MAX - 16)
-		return err_set(e, ERR_LIMIT, "a statement has at most %d bytes", SQL_MAX - 16);
+		return err_set(e, ERR_LIMIT, "a statement is limited to %d bytes", SQL_MAX - 16);
 	d->deadline_ms = clock_mono_ms() + timeout_ms;
 	if (d->fd < 0) {
 		rc = dial(d, e);

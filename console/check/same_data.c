@@ -13,12 +13,12 @@ static int judge(const struct digest_group *g, struct err *e)
 	if (g->differs)
 		return err_set(e, ERR_CORRUPT,
 			       "the nodes' data differ at entry %" PRIu64
-			       " of group %u, namespace %s; 'drover verify' tells more",
+			       " of group %u, namespace %s; run 'drover verify' for details",
 			       g->index, g->group, name ? name : "unknown");
 	for (uint32_t i = 0; i < g->n; i++) {
 		const struct digest_node *row = &g->nodes[i];
 		if (!row->namespaces)
-			return err_set(e, row->code, "%s tells no digest: %s", row->node->name,
+			return err_set(e, row->code, "%s returned no digest: %s", row->node->name,
 				       row->why);
 	}
 	return 0;

@@ -163,7 +163,7 @@ static int audit(struct check *c, struct err *e)
 			first = result;
 		first_id = first_id ? first_id : id;
 	}
-	check_tell(c, "%" PRIu64 " rows in their order in each log, logs equal", first.rows);
+	check_tell(c, "%" PRIu64 " rows in order in each log, logs equal", first.rows);
 	return 0;
 }
 
@@ -206,7 +206,7 @@ static int empty_one(struct check *c, struct err *e)
 	if (!rc)
 		rc = testbed_empty(c->testbed, c->emptied, e);
 	if (!rc)
-		check_tell(c, "%s has nothing left", name_of(c, c->emptied));
+		check_tell(c, "%s has no data left", name_of(c, c->emptied));
 	return rc;
 }
 
@@ -229,11 +229,11 @@ static int hold_back(struct check *c, struct err *e)
 	rc = testbed_leader(c->testbed, NO_LEADER_MS, &c->leader, e);
 	if (rc == 0)
 		return err_set(e, ERR_CORRUPT,
-			       "%s was elected although a majority may have forgotten what it knew",
+			       "%s was elected although a majority may have lost its state",
 			       name_of(c, c->leader));
 	if (rc != ERR_NO_QUORUM)
 		return rc;
-	check_tell(c, "no leader for %d s, as it must be: %s waits for the other voters",
+	check_tell(c, "no leader for %d s, as expected: %s waits for the other voters",
 		   NO_LEADER_MS / 1000, name_of(c, c->emptied));
 	return 0;
 }
@@ -321,8 +321,8 @@ static int kill_under_load(struct check *c, uint32_t leader, uint64_t goal, uint
 	uint64_t rows = feeder_rows(c->feeder);
 	if (rows >= goal)
 		return err_set(e, ERR_LIMIT,
-			       "all was written before %s was dead; more --entries "
-			       "are needed on this machine",
+			       "all entries were written before %s was killed; use more --entries "
+			       "on this machine",
 			       name_of(c, leader));
 	rc = wait_for_rows(c, rows + 1, e);
 	*ret_ms = (clock_mono_us() - start_us) / 1000;
@@ -356,7 +356,7 @@ static int kill_leader(struct check *c, struct err *e)
 	if (!rc)
 		rc = compare_data(c, e);
 	if (!rc)
-		check_tell(c, "%s killed; %" PRIu64 " ms later writes went on; nothing lost",
+		check_tell(c, "%s killed; %" PRIu64 " ms later writes resumed; nothing lost",
 			   name_of(c, killed), ms);
 	return rc;
 }
@@ -389,7 +389,7 @@ static int kill_follower(struct check *c, struct err *e)
 		rc = compare_data(c, e);
 	if (!rc)
 		check_tell(c,
-			   "%s missed the log up to entry %" PRIu64 ", had it %" PRIu64
+			   "%s missed the log up to entry %" PRIu64 ", caught up %" PRIu64
 			   " ms after its start",
 			   name_of(c, follower), missed, ms);
 	return rc;
@@ -398,7 +398,7 @@ static int kill_follower(struct check *c, struct err *e)
 static const struct step with_all[] = {
 	{"all nodes start and elect a leader", start_and_elect},
 	{"entries are written in batches by several clients", insert},
-	{"every node has committed all it knows of", settle},
+	{"every node has committed its whole log", settle},
 	{"every node's log holds all entries in order", audit},
 	{"all stop and start again, a leader is elected", restart_and_elect},
 	{"all earlier entries are committed, in order", settle_and_audit},
@@ -412,12 +412,12 @@ static const struct step with_all[] = {
 static const struct step with_majority[] = {
 	{"only a majority of the nodes starts, and elects a leader", start_and_elect},
 	{"entries are written in batches by several clients", insert},
-	{"every started node has committed all it knows of", settle},
+	{"every started node has committed its whole log", settle},
 	{"every started node's log holds all entries in order", audit},
 	{"these stop and start again, a leader is elected", restart_and_elect},
 	{"all earlier entries are committed, in order", settle_and_audit},
 	{"these stop, one node's log and data are deleted", empty_one},
-	{"these start; nobody is elected with a majority in doubt", hold_back},
+	{"these start; no leader is elected without a safe majority", hold_back},
 	{"the other nodes start for the first time, a leader is elected", start_rest},
 	{"the emptied node and the new ones recover every entry", recover},
 	{0},
@@ -434,6 +434,6 @@ static const struct step bad_luck[] = {
 const struct act acts[] = {
 	{"all nodes", false, with_all, false},
 	{"only a majority ever started", true, with_majority, false},
-	{"bad luck", false, bad_luck, false},
+	{"node failures", false, bad_luck, false},
 	{0},
 };

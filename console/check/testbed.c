@@ -38,7 +38,7 @@ static int find_ports(uint32_t nodes, int64_t *ret_base, struct err *e)
 			return 0;
 		}
 	}
-	return err_set(e, ERR_IO, "no %u free ports in a row between %d and %d", 4 * nodes,
+	return err_set(e, ERR_IO, "no %u consecutive free ports between %d and %d", 4 * nodes,
 		       PORT_FROM, PORT_TO);
 }
 
@@ -50,9 +50,9 @@ static int make_folder(struct testbed *t, const char *name, struct err *e)
 		tmp = "/tmp";
 	if (snprintf(t->dir, sizeof t->dir, "%s/drover-%s.XXXXXX", tmp, name) >=
 	    (int)sizeof t->dir - 64)
-		return err_set(e, ERR_LIMIT, "TMPDIR is too long a path");
+		return err_set(e, ERR_LIMIT, "the path in TMPDIR is too long");
 	if (!mkdtemp(t->dir))
-		return err_sys(e, ERR_IO, errno, "a temporary folder in %s", tmp);
+		return err_sys(e, ERR_IO, errno, "cannot create a temporary directory in %s", tmp);
 	cleanup_watch(t->dir);
 	return 0;
 }
@@ -229,7 +229,7 @@ static int await(struct testbed *t,
 	int rc;
 
 	if (!view)
-		return err_set(e, ERR_NOMEM, "no memory to ask the cluster");
+		return err_set(e, ERR_NOMEM, "no memory to query the cluster");
 	for (;;) {
 		rc = look(t, mask, view, ret_found, e);
 		if (cli_interrupted())
@@ -286,7 +286,7 @@ static int is_group_settled(const struct cluster_view *view, uint32_t mask, unsi
 			continue;
 		const struct group_status *group = node_group(node, number);
 		if (!group)
-			return err_set(e, ERR_UNREACHABLE, "%s does not answer: %s",
+			return err_set(e, ERR_UNREACHABLE, "%s is not responding: %s",
 				       node->conf->name, node->why);
 		int64_t last = (int64_t)group->last, committed = (int64_t)group->committed,
 			applied = (int64_t)group->applied;

@@ -242,7 +242,7 @@ static int check_options(const struct workload_options *o, size_t clients_n, str
 	    o->accounts < 2 || clients_n == 0 || o->session_percent > 100 ||
 	    o->stale_percent > 100 - o->session_percent ||
 	    o->operations_max > HISTORY_EVENTS_MAX / 2)
-		return err_set(e, ERR_INVALID, "the workloads' options are out of bounds");
+		return err_set(e, ERR_INVALID, "the workload options are out of range");
 	return 0;
 }
 
@@ -266,7 +266,7 @@ static int open_history(struct workloads *ws, enum history_kind kind, struct err
 	snprintf(w->path, sizeof w->path, "%.1024s/%s.jsonl", ws->o.dir, history_kind_name(kind));
 	w->file = fopen(w->path, "we");
 	if (!w->file)
-		return err_sys(e, ERR_IO, errno, "the history %s cannot be written", w->path);
+		return err_sys(e, ERR_IO, errno, "cannot write the history %s", w->path);
 	o.sink = w->file;
 	return history_new(&w->history, &o, e);
 }
@@ -430,7 +430,7 @@ int workloads_start(struct workloads *ws, struct err *e)
 			struct process *p = &w->processes[i];
 			if (pthread_create(&p->thread, NULL, run_process, p)) {
 				join(ws);
-				return err_set(e, ERR_NOMEM, "no thread to be had");
+				return err_set(e, ERR_NOMEM, "cannot start a thread");
 			}
 			p->running = true;
 		}
@@ -482,7 +482,7 @@ static int read_all(struct workload *w, uint64_t deadline_ms, struct err *e)
 		}
 		if (w->odd.code || clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_TIMEOUT,
-				       "the last reads of the %s workload were not answered",
+				       "the final reads of the %s workload got no response",
 				       history_kind_name(w->kind));
 		nanosleep(&(struct timespec){.tv_nsec = SLICE_MS * 1000000}, NULL);
 	}

@@ -333,8 +333,7 @@ bool workload_last(enum history_kind kind, struct workload_shape *s, uint32_t n,
 
 static int not_as_asked(const struct workload_op *op, struct err *e)
 {
-	return err_set(e, ERR_PROTOCOL,
-		       "%s: the answer to a %s has not the rows or changes that it must have",
+	return err_set(e, ERR_PROTOCOL, "%s: the response to a %s has unexpected rows or changes",
 		       op->namespace, history_op_name(op->call.op));
 }
 
@@ -442,7 +441,7 @@ int workload_answer(enum history_kind kind, const struct workload_shape *s,
 	sql_result_cursor_init(&cursor, answer);
 	if (op->mode == SQL_WRITE && answer->results_n < op->statements_n &&
 	    op->call.op == HISTORY_TXN)
-		return err_set(e, ERR_LIMIT, "the rows of an answer were not remembered");
+		return err_set(e, ERR_LIMIT, "the rows of a response were not recorded");
 	if (op->call.op == HISTORY_TXN)
 		return take_txn(op, &cursor, ret_result) ? not_as_asked(op, e) : 0;
 	if (op->call.op == HISTORY_READ) {

@@ -13,14 +13,12 @@ static void print_stopped(const struct cluster_view *view, const struct cluster_
 
 	if (node->lacks == CONTROL_LACKS_FILES)
 		fprintf(f,
-			"%s: its files are not in %s on its host, or not all: 'drover deploy %s' "
-			"brings them, and the others give it its data%s",
+			"%s: files are missing from %s on its host; 'drover deploy %s' reinstalls "
+			"them, and the other nodes restore its data%s",
 			name, node->conf->dir, name, eol);
 	else if (node->lacks == CONTROL_LACKS_START)
-		fprintf(f,
-			"%s: its host was restarted, and nothing has started it there: 'drover "
-			"start %s'%s",
-			name, name, eol);
+		fprintf(f, "%s: not started since its host rebooted; run 'drover start %s'%s", name,
+			name, eol);
 	else if (!told && node->conf->control != CONF_CONTROL_NONE)
 		fprintf(f, "%s: 'drover %s %s' brings it back%s", name,
 			node->state == NODE_PAUSED ? "resume" : "start", name, eol);
@@ -32,21 +30,21 @@ static void print_unreachable(const struct cluster_node *node, FILE *f, const ch
 
 	if (node->lacks == CONTROL_LACKS_NETWORK) {
 		fprintf(f,
-			"%s: its container runs, but is cut off from the network %s: 'drover heal "
-			"%s' connects it again%s",
+			"%s: its container is running but disconnected from network %s; 'drover "
+			"heal %s' reconnects it%s",
 			name, node->conf->network, name, eol);
 		return;
 	}
-	fprintf(f, "%s at %s does not answer%s%s%s", name, node->conf->rpc,
+	fprintf(f, "%s at %s is not responding%s%s%s", name, node->conf->rpc,
 		node->why[0] ? ": " : "", node->why, eol);
 	if (node->pid)
-		fprintf(f, "    its agent runs there, pid %d: 'drover logs %s' may say more%s",
+		fprintf(f, "    its agent is running, pid %d; see 'drover logs %s'%s",
 			(int)node->pid, name, eol);
 	else if (node->conf->control == CONF_CONTROL_SSH)
 		fprintf(f,
-			"    nor does ssh get to its host. Once it is back: 'drover start %s'; has "
-			"it moved: its new addresses into cluster.ini, and 'drover deploy %s'; is "
-			"it lost: 'drover member remove %s'%s",
+			"    ssh cannot reach its host either. When the host is back: 'drover "
+			"start %s'. If it moved: update its addresses in cluster.ini and run "
+			"'drover deploy %s'. If it is lost: 'drover member remove %s'%s",
 			name, name, name, eol);
 }
 
@@ -64,8 +62,8 @@ static void print_half_added(const struct cluster_view *view, FILE *f, const cha
 		}
 		if (known && !member)
 			fprintf(f,
-				"%s: 'drover member add' broke off before it was a member: 'drover "
-				"member remove %s' clears away what is left%s",
+				"%s: 'drover member add' was interrupted before the node joined; "
+				"'drover member remove %s' cleans up%s",
 				h.node.name, h.node.name, eol);
 	}
 }
@@ -76,11 +74,12 @@ void absent_print(const struct cluster_view *view, FILE *f, const char *eol)
 		const struct cluster_node *node = &view->nodes[i];
 		const char *elsewhere = standing_elsewhere(view, node);
 		if (node->state == NODE_DOWN && node->why[0])
-			fprintf(f, "%s ended by itself: %s%s", node->conf->name, node->why, eol);
+			fprintf(f, "%s exited unexpectedly: %s%s", node->conf->name, node->why,
+				eol);
 		if (elsewhere && node->conf->control == CONF_CONTROL_SSH)
 			fprintf(f,
-				"%s: cluster.ini has it at %s, the other nodes at %s: 'drover "
-				"deploy %s' brings it there%s",
+				"%s: its address is %s in cluster.ini but %s on the other nodes; "
+				"'drover deploy %s' moves it%s",
 				node->conf->name, node->conf->peer, elsewhere, node->conf->name,
 				eol);
 		else if (node->state == NODE_DOWN || node->state == NODE_PAUSED)

@@ -115,8 +115,8 @@ static int take_one(const struct conf_node *node, struct err *e)
 	if (localtime_r(&at, &tm))
 		strftime(since, sizeof since, "%F %T", &tm);
 	return err_set(e, ERR_REFUSED,
-		       "%s, has been changing nodes since %s, says the host of %s; try again when "
-		       "that is done",
+		       "%s, has been changing nodes since %s (lock on the host of %s); try again "
+		       "when it has finished",
 		       who, since, node->name);
 }
 

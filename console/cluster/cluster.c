@@ -113,7 +113,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 	call->answer = answer;
 	call->code = status ? status : answer ? 0 : ERR_PROTOCOL;
 	if (status == 0 && !answer)
-		snprintf(call->why, sizeof call->why, "its answer is no JSON");
+		snprintf(call->why, sizeof call->why, "its response is not JSON");
 	else if (status && body.n)
 		snprintf(call->why, sizeof call->why, "%.*s",
 			 (int)(body.n < sizeof call->why ? body.n : sizeof call->why - 1),
@@ -145,7 +145,7 @@ int cluster_call_all(struct cli *cli, unsigned method, struct cluster_call *call
 		calls[i].why[0] = 0;
 		rc = conn ? rpc_start(conn, method, &calls[i].body, calls[i].body.n ? 1 : 0,
 				      timeout_ms, on_answer, &asks[i], &why)
-			  : err_set(&why, ERR_UNREACHABLE, "there is no connection to it");
+			  : err_set(&why, ERR_UNREACHABLE, "not connected");
 		if (conn)
 			rpc_conn_nudge(conn);
 		if (rc)
@@ -193,7 +193,7 @@ int cluster_ask_nodes(struct cli *cli, const struct conf_node *const *nodes, siz
 			continue;
 		}
 		if (calls[i].answer)
-			snprintf(ret_why[i], sizeof calls[i].why, "its answer is no status");
+			snprintf(ret_why[i], sizeof calls[i].why, "its response is not a status");
 		json_decref(calls[i].answer);
 	}
 	return rc;
@@ -340,7 +340,7 @@ struct cluster_view *cluster_look(struct cli *cli, uint32_t timeout_ms, struct e
 	struct cluster_view *view = malloc(sizeof *view);
 
 	if (!view)
-		err_set(e, ERR_NOMEM, "no memory to ask the cluster");
+		err_set(e, ERR_NOMEM, "no memory to query the cluster");
 	else if (cluster_ask(cli, timeout_ms, view, e) == 0)
 		return view;
 	free(view);
@@ -370,7 +370,7 @@ int cluster_await_quorum(struct cli *cli, uint64_t timeout_ms, struct err *e)
 	uint64_t begun_ms = clock_mono_ms();
 	struct cluster_view *view = malloc(sizeof *view);
 	bool told = false;
-	int rc = view ? 0 : err_set(e, ERR_NOMEM, "no memory to ask the cluster");
+	int rc = view ? 0 : err_set(e, ERR_NOMEM, "no memory to query the cluster");
 
 	while (!rc) {
 		rc = cluster_ask(cli, QUORUM_ASK_MS, view, e);

@@ -100,7 +100,7 @@ int cluster_edit_add(const struct cluster_conf *c, const struct conf_node *node,
 	buf_init(&b, INI_EDIT_BYTES_MAX);
 	int rc = ini_edit_read(c->path, &b, e);
 	if (rc == 0 && has_section(buf_slice(&b), node->id))
-		rc = err_set(e, ERR_EXISTS, "%s has a [node %u] already", c->path, node->id);
+		rc = err_set(e, ERR_EXISTS, "%s already has a [node %u]", c->path, node->id);
 	if (rc == 0) {
 		if (b.len > 0 && b.data[b.len - 1] != '\n')
 			buf_append(&b, "\n", 1);

@@ -16,9 +16,9 @@ static void compose_path(const struct cluster_conf *c, char *ret_path, size_t si
 }
 
 static const char compose_head[] =
-	"# The cluster's containers for Compose: drover-containers(7).\n"
-	"# 'drover up' runs the same ones without it; drover's other commands work on either.\n"
-	"# Limits are written here for Compose, and as 'options' in cluster.ini for drover.\n";
+	"# Compose file for the cluster's containers; see drover-containers(7).\n"
+	"# 'drover up' runs the same containers without Compose; other commands work with both.\n"
+	"# Set resource limits here for Compose, or as 'options' in cluster.ini for drover.\n";
 
 static void put_image(struct buf *b, const char *image)
 {

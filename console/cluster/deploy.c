@@ -137,7 +137,7 @@ int deploy_next_program(const struct conf_node *node, bool dry_run, enum deploy_
 		close(fd);
 	*ret_need = !same ? DEPLOY_PROGRAM : unread[0] ? DEPLOY_RESTART : DEPLOY_NOTHING;
 	if (rc)
-		err_wrap(e, "%s is left as it is", node->name);
+		err_wrap(e, "%s was not changed", node->name);
 	return rc;
 }
 
@@ -167,8 +167,8 @@ static int write_ini(const struct agent_conf *a, const char *path, int *ret_fd, 
 	struct agent_conf *check = malloc(sizeof *check);
 	int fd = memfd_create("agent.ini", MFD_CLOEXEC);
 	FILE *f = fd < 0 || !check ? NULL : fdopen(dup(fd), "w+");
-	int rc = f ? agent_conf_write(f, a, e)
-		   : err_sys(e, ERR_IO, errno, "agent.ini cannot be written");
+	int rc =
+		f ? agent_conf_write(f, a, e) : err_sys(e, ERR_IO, errno, "cannot write agent.ini");
 
 	if (rc == 0) {
 		rewind(f);
@@ -282,8 +282,8 @@ static int check_folder(const struct conf_node *node, const char *key_path, stru
 	int rc = ssh_run(node, "[ ! -e node.key ] || cat node.key\n", &said, e);
 	if (rc == 0 && said.len && strcmp(buf_str(&said), text) != 0)
 		rc = err_set(e, ERR_REFUSED,
-			     "%s: the folder %s there holds the key of another node; "
-			     "choose another 'dir' in cluster.ini",
+			     "%s: directory %s on its host contains another node's key; choose "
+			     "another 'dir' in cluster.ini",
 			     node->name, node->dir);
 	if (said.data)
 		explicit_bzero(said.data, said.cap);
@@ -314,7 +314,7 @@ static int make_folder(const struct conf_node *node, const struct deploy_options
 	*ret_there = rc == 0;
 	if (!o->dry_run || rc != ERR_NOT_FOUND)
 		return rc;
-	note(o, "everything, since there is no folder yet");
+	note(o, "everything (the directory does not exist yet)");
 	return 0;
 }
 

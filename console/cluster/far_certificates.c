@@ -112,16 +112,16 @@ static struct cert_demand demand_of(const struct job *j)
 static int sign_certificate(struct job *j, uint64_t for_s, struct err *e)
 {
 	if (!j->can_sign)
-		return err_set(e, ERR_REFUSED, "the authority's key %s cannot be read",
-			       j->conf->tls.ca_key);
+		return err_set(e, ERR_REFUSED, "cannot read the CA key %s", j->conf->tls.ca_key);
 	j->request.for_s = for_s;
 	int rc = cert_issue(j->conf->id, j->authority, &j->request, j->fresh, e);
 	const struct cert_demand d = demand_of(j);
 	if (rc == 0 && !cert_meets(j->fresh, &d))
-		rc = err_set(e, ERR_REFUSED,
-			     "%s trusts another authority than that of %s; put the current ca.key "
-			     "and ca.crt on this machine",
-			     j->node->name, j->conf->tls.ca_key);
+		rc = err_set(
+			e, ERR_REFUSED,
+			"%s trusts a CA other than that of %s; copy the current ca.key and ca.crt "
+			"to this machine",
+			j->node->name, j->conf->tls.ca_key);
 	return rc;
 }
 
@@ -214,11 +214,10 @@ static int identify(struct job *j, struct err *e)
 	if (j->has_key && memcmp(shown.key, j->request.key, LINK_KEY_BYTES) == 0)
 		return 0;
 	if (shown.kind != LINK_NODE || memcmp(shown.key, node->key, LINK_KEY_BYTES) != 0)
-		return err_set(
-			e, ERR_REFUSED,
-			"the certificate in %s on the host of %s is for another key than "
-			"cluster.ini has; 'drover member list -o json' shows the current one",
-			node->dir, node->name);
+		return err_set(e, ERR_REFUSED,
+			       "the certificate in %s on the host of %s does not match the key in "
+			       "cluster.ini; 'drover member list -o json' shows the current key",
+			       node->dir, node->name);
 	j->has_key = false;
 	memcpy(j->request.key, shown.key, LINK_KEY_BYTES);
 	return cert_read_tls_key(j->host.cert, j->request.tls_key, e);
@@ -264,7 +263,7 @@ static int put(const struct conf_node *node, const char *name, const char *text,
 	int rc;
 
 	if (fd < 0 || write(fd, text, n) != (ssize_t)n)
-		rc = err_sys(e, ERR_IO, errno, "%s cannot be prepared", name);
+		rc = err_sys(e, ERR_IO, errno, "cannot prepare %s", name);
 	else if (n < CERT_CHAIN_MAX)
 		rc = ssh_put_text(node, fd, name, 0644, false, &changed, e);
 	else
@@ -345,7 +344,7 @@ static int ask_tls_key(struct cli *cli, struct job *j, struct err *e)
 		return rc;
 	const char *hex = json_field_text(json_object_get(status, "certificate"), "tls_key");
 	if (!status)
-		rc = err_set(e, ERR_UNREACHABLE, "%s does not answer: %s", j->node->name, why[0]);
+		rc = err_set(e, ERR_UNREACHABLE, "%s is not responding: %s", j->node->name, why[0]);
 	else if (sodium_hex2bin(key, CERT_TLS_KEY_BYTES, hex, strlen(hex), NULL, &got, NULL) ||
 		 got != CERT_TLS_KEY_BYTES)
 		rc = err_set(e, ERR_REFUSED, "%s does not use TLS (drover-security(7))",

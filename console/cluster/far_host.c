@@ -18,16 +18,16 @@
  * prevents the node, otherwise the address and one line for each listening socket. */
 static const char look_script[] =
 	"for file in agent.ini node.key data; do\n"
-	"	[ ! -e \"$dir/$file\" ] || { echo \"there is a node in $dir already\"; exit 4; }\n"
+	"	[ ! -e \"$dir/$file\" ] || { echo \"$dir already contains a node\"; exit 4; }\n"
 	"done\n"
 	"at=$dir\n"
 	"while [ ! -e \"$at\" ]; do\n"
 	"	case $at in ?*/*) at=${at%/*} ;; /*) at=/ ;; *) at=. ;; esac\n"
 	"done\n"
 	"[ -d \"$at\" ] && [ -w \"$at\" ] || {\n"
-	"	echo \"$(id -un) cannot make the folder $dir: $at cannot be written\"; exit 4; }\n"
+	"	echo \"$(id -un) cannot create $dir: $at is not writable\"; exit 4; }\n"
 	"[ ! \"$machine\" ] || [ \"$machine\" = \"$(uname -m)\" ] || {\n"
-	"	echo \"it is of the kind $(uname -m), and the droverd here is for $machine\"; exit "
+	"	echo \"its architecture is $(uname -m), but this droverd is for $machine\"; exit "
 	"4; }\n"
 	"set -- $SSH_CONNECTION\n"
 	"echo \"${3:--}\"\n"
@@ -67,8 +67,7 @@ int far_host_look(const struct conf_node *node, struct far_host *ret_host, struc
 		rc = err_set(e, ERR_REFUSED, "%s: %.*s", node->ssh, (int)strcspn(text, "\n"), text);
 	if (rc == 0 && (sscanf(text, "%63s", address) != 1 || strcmp(address, "-") == 0))
 		rc = err_set(e, ERR_REFUSED,
-			     "%s does not tell its own address; --peer and --rpc say it",
-			     node->ssh);
+			     "cannot determine the address of %s; use --peer and --rpc", node->ssh);
 	if (rc == 0) {
 		snprintf(h.address, sizeof h.address, strchr(address, ':') ? "[%s]" : "%s",
 			 address);

@@ -157,19 +157,19 @@ void half_added_take_back(struct cli *cli, struct half_added *h)
 	cli_go_on();
 	if (h->told && leave_cluster(cli, h, &e)) {
 		fprintf(stderr,
-			"  it may be a member now, and could not be removed again: %s\n"
-			"  'drover member list' shows it; 'drover member remove %s' takes it "
-			"back\n",
+			"  it may have joined, and could not be removed: %s\n"
+			"  check with 'drover member list'; remove it with 'drover member remove "
+			"%s'\n",
 			e.text, name);
 		return;
 	}
 	if (h->noted && cluster_edit_remove(cli->conf, h->node.id, NULL, &e))
-		fprintf(stderr, "  its section in cluster.ini is left: %s\n", e.text);
+		fprintf(stderr, "  its section remains in cluster.ini: %s\n", e.text);
 	/* The local files stay, so that this can be repeated later. */
 	if (h->sent && far_host_clear(&h->node, &e)) {
 		fprintf(stderr,
-			"  on %s the folder %s is left: %s\n"
-			"  'drover member remove %s' takes it back\n",
+			"  on %s the directory %s remains: %s\n"
+			"  clean up with 'drover member remove %s'\n",
 			h->node.ssh, h->node.dir, e.text, name);
 		return;
 	}
@@ -178,11 +178,10 @@ void half_added_take_back(struct cli *cli, struct half_added *h)
 	if (h->made)
 		remove_files(h);
 	if (h->told)
-		fprintf(stderr,
-			"  it was taken back; the name %s is used up, so take another next time\n",
+		fprintf(stderr, "  the addition was rolled back; the name %s cannot be reused\n",
 			name);
 	else
-		fprintf(stderr, "  the cluster was not changed, and all files are removed again\n");
+		fprintf(stderr, "  the cluster was not changed, and the new files were removed\n");
 }
 
 /* Removes the node from the configuration. Frees the client first, because its links find nodes by
@@ -214,7 +213,7 @@ bool half_added_clear(struct cli *cli, const json_t *list, const char *name)
 			half_added_end(&h);
 			return false;
 		}
-		fprintf(stderr, "%s: adding it broke off before it was a member:\n", h.node.name);
+		fprintf(stderr, "%s: adding it was interrupted before it joined:\n", h.node.name);
 		half_added_take_back(cli, &h);
 		forget(cli, h.node.id);
 		return true;

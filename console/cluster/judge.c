@@ -198,8 +198,8 @@ static unsigned put_unled(struct text *t, const struct cluster_view *view)
 		    (strcmp(said->sync_state, "disconnected") != 0 &&
 		     strcmp(said->sync_state, "connecting") != 0))
 			continue;
-		text_put(t, "; replica %s follows nobody: %s", node->conf->name,
-			 said->error[0] ? said->error : "no source answers");
+		text_put(t, "; replica %s has no source: %s", node->conf->name,
+			 said->error[0] ? said->error : "no source responds");
 		n++;
 	}
 	return n;
@@ -212,9 +212,8 @@ static void say_no_quorum(struct text *t, const struct cluster_view *view, unsig
 	for (uint32_t i = 0; i < view->n; i++)
 		voters += view->nodes[i].conf->role == CONF_VOTER;
 	text_put(t,
-		 "NO QUORUM: nothing can be written; %u of %u voters answer for group %u (%s), %u "
-		 "are "
-		 "needed; ",
+		 "NO QUORUM: nothing can be written; %u of %u voters respond for group %u (%s), %u "
+		 "are needed; ",
 		 voters_up(view, group), voters, group, group_name(view, group),
 		 cluster_majority(view->conf));
 	put_missing(t, view);
@@ -270,13 +269,13 @@ static void put_recovery(struct text *t, const struct cluster_view *view)
 	if (!best)
 		text_put(t, "; restore a backup into a new cluster: drover-backup(7)");
 	else
-		text_put(
-			t,
-			"; put the lost folders back, or go on from %s alone: 'drover stop %s'%s "
-			"'droverd recover -c %s%sagent.ini --force-new-cluster', 'drover start %s'",
-			best->conf->name, best->conf->name,
-			conf_is_here(best->conf) ? "," : ", on its host", best->conf->dir,
-			best->conf->dir[0] ? "/" : "", best->conf->name);
+		text_put(t,
+			 "; restore the lost directories, or recover from %s alone: 'drover stop "
+			 "%s'%s 'droverd recover -c %s%sagent.ini --force-new-cluster', 'drover "
+			 "start %s'",
+			 best->conf->name, best->conf->name,
+			 conf_is_here(best->conf) ? "," : ", on its host", best->conf->dir,
+			 best->conf->dir[0] ? "/" : "", best->conf->name);
 }
 
 /* All nodes may be up, and yet too few can take part in a write. */
@@ -289,7 +288,7 @@ static bool say_no_able_majority(struct text *t, const struct cluster_view *view
 	if (put_voters(&list, view, is_out_of_room, &left) && left < majority) {
 		text_put(t,
 			 "NO QUORUM: nothing can be written; the disk%s of %s %s full, and %u "
-			 "voters with room are needed",
+			 "voters with free space are needed",
 			 strchr(names, ',') ? "s" : "", names, strchr(names, ',') ? "are" : "is",
 			 majority);
 		return true;
@@ -299,8 +298,8 @@ static bool say_no_able_majority(struct text *t, const struct cluster_view *view
 	    left >= majority)
 		return false;
 	text_put(t,
-		 "NO QUORUM: nothing can be written; %s lost %s data, and too few voters have "
-		 "theirs to elect a leader",
+		 "NO QUORUM: nothing can be written; %s lost %s data, and too few voters have data "
+		 "to elect a leader",
 		 names, strchr(names, ',') ? "their" : "its");
 	put_recovery(t, view);
 	return true;
@@ -313,7 +312,7 @@ static void put_cut(struct text *t, const struct cluster_view *view, const struc
 	char shape[300];
 
 	partition_describe(cut, view->conf, shape, sizeof shape);
-	text_put(t, "the network is cut for %.0f s more: %s; 'drover heal' ends it",
+	text_put(t, "the network is partitioned for another %.0f s: %s; 'drover heal' ends it",
 		 (double)((left_ms + 999) / 1000), shape);
 }
 
@@ -326,7 +325,7 @@ static void put_faults(struct text *t, const struct cluster_view *view)
 	for (uint32_t i = 0; i < view->n; i++)
 		n += view->nodes[i].said ? view->nodes[i].said->faults_n : 0;
 	if (n)
-		text_put(t, "; %u fault%s injected on purpose: 'drover fault list'", n,
+		text_put(t, "; %u fault%s injected: see 'drover fault list'", n,
 			 n == 1 ? " is" : "s are");
 }
 
@@ -352,7 +351,7 @@ static void say_healthy(struct text *t, const struct cluster_view *view)
 		text_put(t, "healthy: all %u nodes are up and %s leads", view->n,
 			 leader ? leader->conf->name : "?");
 	else
-		text_put(t, "healthy: all %u nodes are up and all groups are led", view->n);
+		text_put(t, "healthy: all %u nodes are up and every group has a leader", view->n);
 	if (may_fail)
 		text_put(t, "; %u more may fail", may_fail);
 	else
@@ -364,9 +363,9 @@ static void put_spare(struct text *t, const struct cluster_view *view)
 	unsigned spare = voters_spare(view);
 
 	if (spare)
-		text_put(t, "; the others go on, %u more may fail", spare);
+		text_put(t, "; still available, %u more may fail", spare);
 	else
-		text_put(t, "; the others go on, but none more may fail");
+		text_put(t, "; still available, but no more may fail");
 }
 
 /* The main cause comes first, because lines may be cut. cut: NULL: there is none. */
@@ -407,7 +406,7 @@ void cluster_judge(struct cluster_view *view)
 			return;
 		}
 		if (!cluster_leader(view, group)) {
-			text_put(&m, "; group %u (%s) has no leader at this moment", group,
+			text_put(&m, "; group %u (%s) currently has no leader", group,
 				 group_name(view, group));
 			leaderless++;
 		}

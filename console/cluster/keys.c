@@ -43,7 +43,7 @@ int keys_find(struct cli *cli, const char *word, struct keys_owner *ret_owner, s
 		o.node = find_node(conf, word);
 	}
 	if (!o.node && !conf_user_is_valid(word))
-		return err_set(e, ERR_INVALID, "'%s' is neither a node nor a user's name", word);
+		return err_set(e, ERR_INVALID, "'%s' is not a valid node or user name", word);
 	snprintf(o.name, sizeof o.name, "%s", o.node ? o.node->name : word);
 	if (o.node) {
 		snprintf(o.key, sizeof o.key, "%s/node.key", o.node->dir);
@@ -256,7 +256,7 @@ static int tell_cluster(struct cli *cli, const struct keys_owner *o, const uint8
 	if (user && keys_role_parse(json_field_text(user, "role"), &role))
 		rc = keys_set_user(cli, o->name, role, key, e);
 	else
-		rc = err_set(e, ERR_INVALID, "there is no node and no user '%s'", o->name);
+		rc = err_set(e, ERR_INVALID, "there is no node or user '%s'", o->name);
 	json_decref(list);
 	return rc;
 }
@@ -268,7 +268,7 @@ static int settle(struct cli *cli, struct err *e)
 	uint64_t until_ms = clock_mono_ms() + SETTLE_MS;
 	struct cluster_view *view = malloc(sizeof *view);
 	bool well = false;
-	int rc = view ? 0 : err_set(e, ERR_NOMEM, "no memory to ask the cluster");
+	int rc = view ? 0 : err_set(e, ERR_NOMEM, "no memory to query the cluster");
 
 	while (rc == 0 && !well && !cli_interrupted()) {
 		client_free(cli->client);
@@ -286,8 +286,8 @@ static int settle(struct cli *cli, struct err *e)
 		cluster_view_done(view);
 		if (!well && clock_mono_ms() >= until_ms)
 			rc = err_set(e, ERR_TIMEOUT,
-				     "the key is changed, but not every node is well since (drover "
-				     "status)");
+				     "the key was changed, but not all nodes are healthy; see "
+				     "'drover status'");
 		if (!well)
 			cli_sleep_ms(LOOK_MS);
 	}
@@ -331,18 +331,17 @@ int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e)
 	int rc = 0;
 
 	if (o->node && !conf_is_here(o->node))
-		return err_set(
-			e, ERR_REFUSED,
-			"%s is on another host, and its key never leaves it: remove it and let "
-			"it join again (drover-members(7)), or say this there, with a copy of "
-			"cluster.ini",
-			o->node->name);
+		return err_set(e, ERR_REFUSED,
+			       "%s is on another host, and its key never leaves that host; remove "
+			       "the node and add it again (drover-members(7)), or run this command "
+			       "there with a copy of cluster.ini",
+			       o->node->name);
 	snprintf(next, sizeof next, "%s.next", o->key);
 	if (tls && access(cli->conf->tls.ca_key, R_OK) != 0)
-		return err_sys(e, ERR_REFUSED, errno,
-			       "a new key needs a new certificate, and the authority's key %s "
-			       "cannot be read",
-			       cli->conf->tls.ca_key);
+		return err_sys(
+			e, ERR_REFUSED, errno,
+			"a new key needs a new certificate, but the CA key %s cannot be read",
+			cli->conf->tls.ca_key);
 	rc = next_key(next, key, e);
 	if (rc == 0)
 		rc = tell_cluster(cli, o, key, e);

@@ -62,14 +62,12 @@ void life_stop(const struct node_set *set, uint64_t timeout_ms, struct outcomes 
 			outcome_conclude(o, EXIT_DONE, "stopped", "stopped");
 		else if (cli_interrupted())
 			outcome_conclude(o, EXIT_INTERRUPTED, "failed",
-					 "told to stop, pid %d; not waited for", (int)o->pid);
+					 "stop requested, pid %d; wait interrupted", (int)o->pid);
 		else
-			outcome_conclude(
-				o, EXIT_TIMED_OUT, "failed",
-				"does not stop, pid %d, even after %.0f s; 'drover kill %s' ends "
-				"it "
-				"hard, which loses nothing that was acknowledged",
-				(int)o->pid, (double)timeout_ms / 1000, o->node->name);
+			outcome_conclude(o, EXIT_TIMED_OUT, "failed",
+					 "has not stopped, pid %d, after %.0f s; 'drover kill %s' "
+					 "forces it, without losing acknowledged writes",
+					 (int)o->pid, (double)timeout_ms / 1000, o->node->name);
 	}
 }
 
@@ -82,7 +80,7 @@ void life_signal(const struct node_set *set, int number, struct outcomes *ret_ou
 	} kinds[] = {
 		{SIGKILL, "killed", "killed, was", 0},
 		{SIGSTOP, "paused", "paused,", 1u << CONTROL_PAUSED | 1u << CONTROL_DOWN},
-		{SIGCONT, "resumed", "goes on,", 1u << CONTROL_RUNNING | 1u << CONTROL_DOWN},
+		{SIGCONT, "resumed", "resumed,", 1u << CONTROL_RUNNING | 1u << CONTROL_DOWN},
 	};
 	struct signalling s;
 	size_t k = 0;
@@ -100,12 +98,10 @@ void life_signal(const struct node_set *set, int number, struct outcomes *ret_ou
 			outcome_conclude(o, EXIT_DONE, kinds[k].did, "%s pid %d", kinds[k].text,
 					 (int)o->pid);
 		else
-			outcome_conclude(
-				o, EXIT_TIMED_OUT, "failed",
-				"was signalled, pid %d, but shows no sign of it after 5 s; it may "
-				"hang "
-				"in the disk",
-				(int)o->pid);
+			outcome_conclude(o, EXIT_TIMED_OUT, "failed",
+					 "was signalled, pid %d, but has not reacted after 5 s; it "
+					 "may be blocked on disk I/O",
+					 (int)o->pid);
 	}
 }
 
@@ -167,11 +163,10 @@ bool life_consent(struct cli *cli, const struct node_set *set, const char *verb,
 		*ret_code = loses ? EXIT_NO_QUORUM : EXIT_DONE;
 		return false;
 	}
-	if (!loses ||
-	    cli_confirm(cli,
-			"To %s %s leaves less than a majority of the voters: nothing can be "
-			"written until enough run again.",
-			verb, names))
+	if (!loses || cli_confirm(cli,
+				  "If you %s %s, the cluster loses its quorum: nothing can be "
+				  "written until a majority of the voters is running again.",
+				  verb, names))
 		return true;
 	*ret_code = EXIT_REFUSED;
 	return false;

@@ -386,11 +386,10 @@ int log_time_parse(const char *flag, const char *text, uint64_t now_us, char *re
 		start[i] = c;
 	}
 	if (!ok)
-		return err_set(
-			e, ERR_INVALID,
-			"--%s takes a time ago (10m), a time (2026-01-31T23:59) or an hour of "
-			"today (23:59), all in UTC, not '%s'",
-			flag, text);
+		return err_set(e, ERR_INVALID,
+			       "--%s takes an age (10m), a timestamp (2026-01-31T23:59) or a time "
+			       "today (23:59), all in UTC, not '%s'",
+			       flag, text);
 	start[n] = 0;
 	clock_format(now_us, today);
 	if (is_hour)

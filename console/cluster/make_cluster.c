@@ -23,19 +23,20 @@
 int make_cluster_check(const struct make_options *o, struct err *e)
 {
 	if (o->nodes < 1 || o->nodes > CONF_VOTERS_MAX)
-		return err_set(e, ERR_INVALID, "--nodes is 1 to %d, not %lld", CONF_VOTERS_MAX,
+		return err_set(e, ERR_INVALID, "--nodes must be 1 to %d, not %lld", CONF_VOTERS_MAX,
 			       (long long)o->nodes);
 	if (o->shards < 1 || o->shards > 32)
-		return err_set(e, ERR_INVALID, "--shards is 1 to 32, not %lld",
+		return err_set(e, ERR_INVALID, "--shards must be 1 to 32, not %lld",
 			       (long long)o->shards);
 	if (o->replicas < 0 || o->replicas > CONF_NODES_MAX - CONF_VOTERS_MAX)
-		return err_set(e, ERR_INVALID, "--replicas is 0 to %d, not %lld",
+		return err_set(e, ERR_INVALID, "--replicas must be 0 to %d, not %lld",
 			       CONF_NODES_MAX - CONF_VOTERS_MAX, (long long)o->replicas);
 	int64_t all = o->nodes + o->replicas;
 	if (o->base_port && (o->base_port < 1 || o->base_port + 4 * all > 65536))
-		return err_set(e, ERR_INVALID,
-			       "--base-port is 1 to %lld for %lld nodes (each takes four ports)",
-			       65536 - 4 * (long long)all, (long long)all);
+		return err_set(
+			e, ERR_INVALID,
+			"--base-port must be 1 to %lld for %lld nodes (each uses four ports)",
+			65536 - 4 * (long long)all, (long long)all);
 	return 0;
 }
 
@@ -101,7 +102,7 @@ static int refuse_existing(const struct cluster_conf *c, struct err *e)
 	for (uint32_t i = c->nodes_n * FILES_OF_NODE + FILES_OF_CLUSTER; i-- > 0;) {
 		path_of(c, i, path);
 		if (access(path, F_OK) == 0)
-			return err_set(e, ERR_EXISTS, "%s is there already; nothing was changed",
+			return err_set(e, ERR_EXISTS, "%s already exists; nothing was changed",
 				       path);
 	}
 	return 0;
@@ -137,7 +138,7 @@ static int make_folder(const char *path, mode_t mode, struct err *e)
 		if (make_folder(parent, 0777, NULL) == 0 && mkdir(path, mode) == 0)
 			return 0;
 	}
-	return err_sys(e, ERR_IO, errno, "the folder %s", path);
+	return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 }
 
 int make_cluster_key(const char *path, uint8_t *ret_public, struct err *e)
@@ -317,7 +318,7 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 	int rc;
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory to make a cluster");
+		return err_set(e, ERR_NOMEM, "no memory to create a cluster");
 	rc = make_cluster_check(o, e);
 	if (rc == 0)
 		rc = make_cluster_folder(o->dir, c->dir, e);

@@ -34,12 +34,12 @@ static int take_given(const char *subnet, char ret_prefix[CONTAINERS_PREFIX_MAX]
 
 	if (sscanf(subnet, "%u.%u.%u.0/24%c", &a, &b, &c, &end) != 3 || a < 1 || a > 223 ||
 	    b > 255 || c > 255)
-		return err_set(e, ERR_INVALID, "--subnet is of the form 10.20.30.0/24, not %s",
+		return err_set(e, ERR_INVALID, "--subnet must look like 10.20.30.0/24, not %s",
 			       subnet);
 	if (is_routed(a << 24 | b << 16 | c << 8))
 		return err_set(e, ERR_EXISTS,
-			       "--subnet %s: this machine has a network with such addresses; "
-			       "without --subnet free ones are chosen",
+			       "--subnet %s overlaps a network of this machine; omit --subnet to "
+			       "use a free range",
 			       subnet);
 	snprintf(ret_prefix, CONTAINERS_PREFIX_MAX, "%u.%u.%u", a, b, c);
 	return 0;
@@ -60,8 +60,8 @@ int containers_subnet(const char *subnet, const char *dir, char ret_prefix[CONTA
 		return 0;
 	}
 	return err_set(e, ERR_EXISTS,
-		       "this machine uses all of 10.201.0.0/16 already; --subnet names free "
-		       "addresses, such as 172.30.1.0/24");
+		       "all of 10.201.0.0/16 is in use on this machine; give a free range with "
+		       "--subnet, such as 172.30.1.0/24");
 }
 
 void containers_place(const char *prefix, const char *image, const char *cluster_id,

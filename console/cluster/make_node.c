@@ -76,8 +76,7 @@ int make_authority(const struct cluster_conf *c, struct err *e)
 		return 0;
 	if (rc == ERR_NOT_FOUND && there)
 		return err_set(e, ERR_NOT_FOUND,
-			       "the authority's key %s is not on this machine, and only with it "
-			       "certificates can be issued",
+			       "cannot issue certificates: the CA key %s is not on this machine",
 			       c->tls.ca_key);
 	if (rc == ERR_NOT_FOUND) {
 		rc = key_generate(secret, key, e);

@@ -217,7 +217,7 @@ static int list_once(struct cli *cli, json_t **ret_list, struct err *e)
 		return rc;
 	json_t *list = merge(calls, n);
 	if (!list)
-		rc = err_set(e, ERR_UNREACHABLE, "no node answers: %s: %s", calls[0].node->name,
+		rc = err_set(e, ERR_UNREACHABLE, "no node responds: %s: %s", calls[0].node->name,
 			     calls[0].why);
 	mark_up(list, calls, n);
 	for (size_t i = 0; i < n; i++)
@@ -315,8 +315,7 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 		rc = leader ? client_rpc(cli->client, leader, RPC_MEMBER, buf_slice(&request),
 					 CHANGE_MS / 3, &b, e)
 			    : err_set(e, ERR_NO_QUORUM,
-				      "nobody leads the group 'meta', which "
-				      "keeps the members");
+				      "no leader for group meta, which stores the membership");
 		bool gone = rc == ERR_NOT_FOUND && r->op != MEMBER_ADD && leader &&
 			    strstr(e->text, "there is no node");
 		uint64_t now_ms = clock_mono_ms();
@@ -420,14 +419,15 @@ static void describe(const struct member_progress *p, const char *name, const ch
 	if (!p->known) {
 		snprintf(ret_text, size, "%s: waiting for every group to have a leader", name);
 	} else if (strcmp(wanted, "removed") == 0) {
-		snprintf(ret_text, size, "%s: out of %u of %u groups", name, p->there, p->groups);
+		snprintf(ret_text, size, "%s: removed from %u of %u groups", name, p->there,
+			 p->groups);
 	} else {
 		eta(pace, p->entries, now_ms, when, sizeof when);
 		put_bytes(p->bytes, bytes, sizeof bytes);
 		snprintf(ret_text, size,
 			 "%s: %.1f %%, %lld entries and %s to go%s%s; %s in %u of %u groups", name,
 			 p->percent, (long long)p->entries, bytes, when,
-			 p->snapshot ? ", a copy of the data is under way" : "", wanted, p->there,
+			 p->snapshot ? ", snapshot transfer in progress" : "", wanted, p->there,
 			 p->groups);
 	}
 }
@@ -455,7 +455,7 @@ int members_wait(struct cli *cli, uint32_t id, const char *name, const char *wan
 			size_t n = strlen(text);
 			if (silent && !p.done)
 				snprintf(text + n, sizeof text - n,
-					 "; it does not answer ('drover logs %s')", name);
+					 "; it is not responding ('drover logs %s')", name);
 		} else {
 			p.done = false;
 			snprintf(text, sizeof text, "%s: %.250s", name, e.text);
@@ -478,9 +478,8 @@ int members_wait(struct cli *cli, uint32_t id, const char *name, const char *wan
 	if (p.done)
 		return EXIT_DONE;
 	fprintf(stderr,
-		"drover: %s is not there yet; the cluster goes on with it, drover member list "
-		"shows "
-		"how far\n",
+		"drover: the change to %s has not finished; it continues in the background, see "
+		"'drover member list'\n",
 		name);
 	return EXIT_TIMED_OUT;
 }

@@ -178,7 +178,7 @@ void partition_describe(const struct partition *p, const struct cluster_conf *co
 			unheard |= partition_loses(p, j, i) ? bit(j) : 0;
 		if (!unheard)
 			continue;
-		text_put(&t, "%s%s does not hear ", between, conf->nodes[i].name);
+		text_put(&t, "%s%s does not receive from ", between, conf->nodes[i].name);
 		put_names(&t, unheard, conf);
 		between = "; ";
 	}
@@ -212,12 +212,11 @@ int partition_parse_set(const struct cluster_conf *conf, const struct cluster_vi
 	int n = 0;
 
 	if (!copy)
-		return err_set(e, ERR_NOMEM, "no memory to read the partition");
+		return err_set(e, ERR_NOMEM, "no memory to parse the partition");
 	for (char *w = strtok_r(copy, ",", &save); w && n < CONF_NODES_MAX;
 	     w = strtok_r(NULL, ",", &save))
 		words[n++] = w;
-	int rc = n == 0 ? err_set(e, ERR_INVALID,
-				  "a side without a node in it; write sides as 1,2/3")
+	int rc = n == 0 ? err_set(e, ERR_INVALID, "a side has no nodes; write sides as 1,2/3")
 			: cluster_resolve(conf, view, n, words, seed, &set, e);
 	for (uint32_t i = 0; rc == 0 && i < set.n; i++)
 		nodes |= bit((uint32_t)(set.nodes[i] - conf->nodes));
@@ -237,7 +236,7 @@ static int parse_sides(struct parsing *g, const char *spec, struct partition *re
 	uint64_t sides[CONF_NODES_MAX], seen = 0;
 	char *copy = strdup(spec), *rest = copy, name[80];
 	size_t n = 0;
-	int rc = copy ? 0 : err_set(e, ERR_NOMEM, "no memory to read the partition");
+	int rc = copy ? 0 : err_set(e, ERR_NOMEM, "no memory to parse the partition");
 
 	for (char *side; rc == 0 && (side = strsep(&rest, "/")) && n < CONF_NODES_MAX; n++) {
 		rc = parse_set(g, side, &sides[n], e);
@@ -268,8 +267,8 @@ static int parse_one_way(struct parsing *g, const char *one_way, struct partitio
 
 	if (!colon || (size_t)(colon - one_way) >= sizeof left)
 		return err_set(e, ERR_INVALID,
-			       "--one-way is A:B, such as 1:2 or leader:followers (what A sends "
-			       "does not reach B), not '%s'",
+			       "--one-way takes A:B, such as 1:2 or leader:followers (messages "
+			       "from A to B are dropped), not '%s'",
 			       one_way);
 	snprintf(left, sizeof left, "%.*s", (int)(colon - one_way), one_way);
 	rc = parse_set(g, left, &from, e);
@@ -280,16 +279,18 @@ static int parse_one_way(struct parsing *g, const char *one_way, struct partitio
 	partition_one_way(ret, g->conf->nodes_n, from, to);
 	if (partition_is_empty(ret))
 		return err_set(e, ERR_INVALID,
-			       "--one-way '%s' cuts nothing: a node always hears itself", one_way);
+			       "--one-way '%s' cuts nothing: a node has no link to itself",
+			       one_way);
 	return 0;
 }
 
 static int parse_ring(struct parsing *g, int argc, struct partition *ret, struct err *e)
 {
 	if (argc > 1)
-		return err_set(e, ERR_INVALID, "ring takes no nodes: all are part of it");
+		return err_set(e, ERR_INVALID, "ring takes no nodes: it includes all of them");
 	if (g->conf->nodes_n < PARTITION_RING_MIN)
-		return err_set(e, ERR_INVALID, "a ring takes %d nodes or more, here are %u",
+		return err_set(e, ERR_INVALID,
+			       "a ring needs at least %d nodes, but the cluster has %u",
 			       PARTITION_RING_MIN, g->conf->nodes_n);
 	partition_ring(ret, g->conf->nodes_n);
 	return 0;
@@ -302,16 +303,17 @@ static int parse_bridge(struct parsing *g, int argc, char *const *argv, struct p
 
 	if (argc != 2)
 		return err_set(e, ERR_INVALID,
-			       "bridge takes one node, which stays in touch with "
-			       "all: drover partition bridge 2");
+			       "bridge takes one node, which stays connected to all others: drover "
+			       "partition bridge 2");
 	int rc = parse_set(g, argv[1], &nodes, e);
 	if (rc)
 		return rc;
 	if (__builtin_popcountll(nodes) != 1)
-		return err_set(e, ERR_INVALID, "bridge takes one node, and '%s' is %d", argv[1],
-			       __builtin_popcountll(nodes));
+		return err_set(e, ERR_INVALID, "bridge takes one node, but '%s' matches %d",
+			       argv[1], __builtin_popcountll(nodes));
 	if (g->conf->nodes_n < PARTITION_BRIDGE_MIN)
-		return err_set(e, ERR_INVALID, "a bridge takes %d nodes or more, here are %u",
+		return err_set(e, ERR_INVALID,
+			       "a bridge needs at least %d nodes, but the cluster has %u",
 			       PARTITION_BRIDGE_MIN, g->conf->nodes_n);
 	partition_bridge(ret, g->conf->nodes_n, (uint32_t)__builtin_ctzll(nodes));
 	return 0;
@@ -324,9 +326,9 @@ static int parse_isolate(struct parsing *g, int argc, char *const *argv, struct 
 	int rc = 0;
 
 	if (argc < 2)
-		return err_set(e, ERR_INVALID,
-			       "isolate takes the nodes that are to be alone: drover partition "
-			       "isolate leader");
+		return err_set(
+			e, ERR_INVALID,
+			"isolate takes the nodes to isolate: drover partition isolate leader");
 	for (int i = 1; i < argc && rc == 0; i++) {
 		uint64_t more = 0;
 		rc = parse_set(g, argv[i], &more, e);
@@ -347,15 +349,14 @@ int partition_parse(struct partition *ret, const struct cluster_conf *conf,
 	struct parsing g = {conf, view, seed};
 
 	if (one_way && argc > 0)
-		return err_set(e, ERR_INVALID,
-			       "either '%s' or --one-way %s: a partition has one shape", argv[0],
-			       one_way);
+		return err_set(e, ERR_INVALID, "give either '%s' or --one-way %s, not both",
+			       argv[0], one_way);
 	if (one_way)
 		return parse_one_way(&g, one_way, ret, e);
 	if (argc == 0)
 		return err_set(e, ERR_INVALID,
-			       "which partition? 1,2/3 (sides), ring, bridge NODE, isolate NODE, "
-			       "or --one-way A:B");
+			       "specify a partition: 1,2/3 (sides), ring, bridge NODE, isolate "
+			       "NODE, or --one-way A:B");
 	if (strcmp(argv[0], "ring") == 0)
 		return parse_ring(&g, argc, ret, e);
 	if (strcmp(argv[0], "bridge") == 0)
@@ -364,8 +365,8 @@ int partition_parse(struct partition *ret, const struct cluster_conf *conf,
 		return parse_isolate(&g, argc, argv, ret, e);
 	if (argc > 1)
 		return err_set(e, ERR_INVALID,
-			       "sides are one word: '%s/%s' rather than '%s' and '%s'", argv[0],
-			       argv[1], argv[0], argv[1]);
+			       "write the sides as one argument: '%s/%s' rather than '%s' and '%s'",
+			       argv[0], argv[1], argv[0], argv[1]);
 	return parse_sides(&g, argv[0], ret, e);
 }
 

@@ -91,7 +91,7 @@ static int add_role(const struct cluster_view *view, bool leader, struct node_se
 	if (!who)
 		return err_set(
 			e, ERR_NO_QUORUM,
-			"nobody leads group 1 now, so there is no %s; 'drover status' tells more",
+			"group 1 currently has no leader, so there is no %s; see 'drover status'",
 			leader ? "leader" : "follower");
 	for (uint32_t i = 0; i < view->n; i++) {
 		const struct cluster_node *node = &view->nodes[i];
@@ -162,7 +162,7 @@ int cluster_resolve(const struct cluster_conf *conf, const struct cluster_view *
 		return rc;
 	if (set.n == 0)
 		return err_set(e, ERR_INVALID,
-			       "that is no node at all: a minority of this cluster is empty");
+			       "no node selected: a minority of this cluster is empty");
 	*ret_set = set;
 	return 0;
 }

@@ -103,15 +103,15 @@ static int check_old_place(struct cli *cli, const struct conf_node *node, const 
 	if (look.pid == pid)
 		return 0;
 	return err_set(e, ERR_REFUSED,
-		       "%s still runs at %s, pid %d: end that agent first, and see that nothing "
-		       "starts it again; nothing was changed",
+		       "%s is still running at %s, pid %d; stop that agent first and make sure "
+		       "that nothing restarts it; nothing was changed",
 		       node->name, rpc, (int)pid);
 }
 
 int standing_check(struct cli *cli, const struct node_set *set, bool *ret_founded, struct err *e)
 {
 	struct cluster_view *view = calloc(1, sizeof *view);
-	int rc = view ? ask(cli, view, e) : err_set(e, ERR_NOMEM, "no memory to ask the cluster");
+	int rc = view ? ask(cli, view, e) : err_set(e, ERR_NOMEM, "no memory to query the cluster");
 
 	*ret_founded = rc == 0 && is_founded(view);
 	for (uint32_t i = 0; rc == 0 && i < view->n; i++) {
@@ -153,13 +153,13 @@ static void settle_address(struct cli *cli, const struct cluster_view *view,
 		return;
 	if (!cluster_leader(view, 0))
 		fprintf(stderr,
-			"%s: the other nodes look for it at %s, and without a quorum they cannot "
-			"be told otherwise: 'drover deploy all' brings them its new address\n",
+			"%s: the other nodes expect it at %s, which cannot be changed without a "
+			"quorum; 'drover deploy all' gives them its new address\n",
 			name, from);
 	else if (tell(cli, node->conf, &e))
 		fprintf(stderr,
-			"%s: the other nodes still look for it at %s: %s; 'drover start %s' tells "
-			"them again\n",
+			"%s: the other nodes still expect it at %s: %s; 'drover start %s' retries "
+			"the update\n",
 			name, from, e.text, name);
 	else if (!cli->quiet)
 		fprintf(stderr, "%s: the other nodes know that it has moved from %s to %s\n", name,
@@ -170,10 +170,10 @@ static void settle_removed(struct outcome *o)
 {
 	const char *name = o->node->name;
 
-	outcome_conclude(o, EXIT_DONE, "removed",
-			 "is no member any more; 'drover member remove %s' takes it out of "
-			 "cluster.ini",
-			 name);
+	outcome_conclude(
+		o, EXIT_DONE, "removed",
+		"is no longer a member; 'drover member remove %s' removes it from cluster.ini",
+		name);
 }
 
 /* A node that can be reached only from its own machine cannot have moved. */

@@ -25,7 +25,7 @@ static int check_agent_file(const struct conf_node *node, struct agent_conf *scr
 		return rc;
 	if (scratch->id != node->id)
 		return err_set(e, ERR_CONFIG,
-			       "%s is of node %u, but cluster.ini gives it to node %u", path,
+			       "%s belongs to node %u, but cluster.ini assigns it to node %u", path,
 			       scratch->id, node->id);
 	return 0;
 }
@@ -104,8 +104,8 @@ static bool launch(struct outcome *o, struct control_started *ret_started)
 	}
 	if (look.state == CONTROL_PAUSED) {
 		outcome_conclude(o, EXIT_FAILED, "failed",
-				 "is there but paused, pid %d; 'drover resume %s'", (int)look.pid,
-				 o->node->name);
+				 "is running but paused, pid %d; use 'drover resume %s'",
+				 (int)look.pid, o->node->name);
 		return false;
 	}
 	if (ops->start(o->node, ret_started, &e)) {
@@ -130,7 +130,7 @@ static bool relaunch(struct outcome *o, const struct control_restart *how,
 	if (o->pid)
 		log_tail(o->node, ret_started, tail, sizeof tail);
 	outcome_conclude(o, cli_interrupted() ? EXIT_INTERRUPTED : cli_exit_code(rc), "failed",
-			 "%s%s%s", e.text, tail[0] ? "; it said:" : "", tail);
+			 "%s%s%s", e.text, tail[0] ? "; its output:" : "", tail);
 	return false;
 }
 
@@ -193,8 +193,8 @@ static size_t drop_dead(struct starting *pending, size_t n)
 		}
 		log_tail(o->node, &pending[i].started, tail, sizeof tail);
 		outcome_conclude(o, EXIT_FAILED, "failed",
-				 "ended as soon as it was started (%s)%s%s", how,
-				 tail[0] ? "; it said:" : " without a word", tail);
+				 "exited immediately after starting (%s)%s%s", how,
+				 tail[0] ? "; its output:" : " with no output", tail);
 		o->pid = 0;
 	}
 	return left;
@@ -242,7 +242,7 @@ static void say_waiting(struct starting *pending, size_t n)
 	fprintf(stderr, "waiting for");
 	for (size_t i = 0; i < n; i++)
 		fprintf(stderr, "%s %s", i ? "," : "", pending[i].outcome->node->name);
-	fprintf(stderr, " to answer ...\n");
+	fprintf(stderr, " to respond ...\n");
 }
 
 static int await_starting(struct cli *cli, struct starting *pending, size_t n, uint64_t timeout_ms,
@@ -273,26 +273,24 @@ static int await_starting(struct cli *cli, struct starting *pending, size_t n, u
 		struct outcome *o = pending[i].outcome;
 		if (cli_interrupted())
 			outcome_conclude(o, EXIT_INTERRUPTED, "failed",
-					 "started, pid %d; not waited for", (int)o->pid);
+					 "started, pid %d; wait interrupted", (int)o->pid);
 		else
-			outcome_conclude(
-				o, EXIT_TIMED_OUT, "failed",
-				"started, pid %d, but does not answer at %s within %.0f s; 'drover "
-				"logs %s' may say why",
-				(int)o->pid, o->node->rpc, (double)timeout_ms / 1000,
-				o->node->name);
+			outcome_conclude(o, EXIT_TIMED_OUT, "failed",
+					 "started, pid %d, but did not respond at %s within %.0f "
+					 "s; see 'drover logs %s'",
+					 (int)o->pid, o->node->rpc, (double)timeout_ms / 1000,
+					 o->node->name);
 	}
 	return 0;
 }
 
 static void refuse_abandoned(struct outcome *o, const struct conf_node *by)
 {
-	outcome_conclude(
-		o, EXIT_REFUSED, "refused",
-		"not started: %s was made the cluster without it (droverd recover "
-		"--force-new-cluster), and the nodes given up would be a second one; 'drover "
-		"member remove %s' takes it out of cluster.ini",
-		by->name, o->node->name);
+	outcome_conclude(o, EXIT_REFUSED, "refused",
+			 "not started: %s was recovered without it (droverd recover "
+			 "--force-new-cluster), and the old nodes would form a second cluster; "
+			 "'drover member remove %s' removes it from cluster.ini",
+			 by->name, o->node->name);
 }
 
 static int start_all(struct cli *cli, const struct node_set *set,

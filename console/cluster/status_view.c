@@ -326,7 +326,7 @@ static void print_verdict(const struct cluster_view *view, FILE *f, bool color, 
 		if (json_is_integer(days) && json_integer_value(days) < CERT_WARN_DAYS &&
 		    !node_has_problem(node, "certificate"))
 			fprintf(f,
-				"%sthe certificate of %s ends in %lld days: drover cert renew "
+				"%sthe certificate of %s expires in %lld days: drover cert renew "
 				"%s%s%s",
 				tint_on(color, TINT_WARN), node->conf->name,
 				(long long)json_integer_value(days), node->conf->name,

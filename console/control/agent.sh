@@ -61,7 +61,7 @@ unread() { # FILE...
 # agent.ini, where deploy puts it, or where the system has it.
 start_agent() {
 	[ -r agent.ini ] || {
-		echo "there is no $PWD/agent.ini; 'drover deploy' brings it"
+		echo "there is no $PWD/agent.ini; 'drover deploy' installs it"
 		return 3
 	}
 	size=$(wc -c 2>/dev/null <droverd.log || echo 0)
@@ -82,7 +82,7 @@ start_agent() {
 		}
 	done
 	[ "$program" ] || {
-		echo "there is no droverd in $PWD or PATH; 'drover deploy' brings it"
+		echo "there is no droverd in $PWD or PATH; 'drover deploy' installs it"
 		return 3
 	}
 	(umask 027 && exec setsid "$program" -c "$PWD/agent.ini" </dev/null >>droverd.log 2>&1) &

@@ -83,11 +83,11 @@ if [ "$by" = systemd ]; then
 	if [ ! -d /run/systemd/system ]; then
 		why='its host has no systemd'
 	elif [ "$(id -u)" != 0 ]; then
-		why='only root can have systemd do it'
+		why='a systemd unit requires root'
 	elif [ "$agent" ]; then
-		why="its program $agent is not the one that deploy brings"
+		why="its program $agent is not the one that deploy installs"
 	elif is_odd; then
-		why="systemd cannot use the folder $PWD"
+		why="systemd cannot use the directory $PWD"
 	else
 		forget_cron
 		set_unit && echo "systemd$new"
@@ -95,7 +95,7 @@ if [ "$by" = systemd ]; then
 	fi
 	by=cron
 else
-	why='that was not wanted of systemd'
+	why='systemd was not requested'
 fi
 forget_unit && new=' new'
 if [ "$by" = nobody ]; then
@@ -104,9 +104,9 @@ if [ "$by" = nobody ]; then
 elif ! command -v crontab >/dev/null; then
 	echo "$why, and no cron"
 elif is_odd; then
-	echo "$why, and cron cannot use the folder $PWD"
+	echo "$why, and cron cannot use the directory $PWD"
 elif set_cron; then
 	echo "cron$new"
 else
-	echo "$why, and cron does not take it"
+	echo "$why, and cron rejected the entry"
 fi

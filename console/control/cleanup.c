@@ -137,12 +137,12 @@ int cleanup_start(struct err *e)
 	if (orders >= 0)
 		return 0;
 	if (pipe2(ends, O_CLOEXEC))
-		return err_sys(e, ERR_IO, errno, "no pipe to be had");
+		return err_sys(e, ERR_IO, errno, "cannot create a pipe");
 	pid_t pid = fork();
 	if (pid < 0) {
 		close(ends[0]);
 		close(ends[1]);
-		return err_sys(e, ERR_IO, errno, "no process to be had");
+		return err_sys(e, ERR_IO, errno, "cannot start a process");
 	}
 	if (pid == 0) {
 		/* ^C on the terminal must not reach the child. */

@@ -166,10 +166,11 @@ static int start(const struct conf_node *node, struct control_started *ret_start
 	if (rc == 0)
 		rc = see(node, &s, e);
 	if (rc == 0 && s.is_strange)
-		return err_set(e, ERR_EXISTS,
-			       "there is a container %s already, of the cluster in %s; a folder of "
-			       "another name gives a cluster, and its containers, other names",
-			       s.name, s.folder);
+		return err_set(
+			e, ERR_EXISTS,
+			"container %s already exists and belongs to the cluster in %s; use a "
+			"directory with a different name, since containers are named after it",
+			s.name, s.folder);
 	if (rc == 0 && s.name[0] && !container_has_image(node, s.image)) {
 		rc = container_remove(node, e);
 		s.name[0] = 0;
@@ -196,7 +197,7 @@ static bool ended(const struct conf_node *node, const struct control_started *st
 	(void)started;
 	if (see(node, &s, NULL) || (state_of(&s) != CONTROL_DOWN && s.restarts == 0))
 		return false;
-	snprintf(ret_how, size, s.exit_code ? "exit code %d" : "it ended", s.exit_code);
+	snprintf(ret_how, size, s.exit_code ? "exit code %d" : "exited", s.exit_code);
 	container_name(node, name);
 	engine_run(stop, NULL, NULL);
 	return true;
@@ -278,7 +279,7 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 		return rc;
 	look(node, &now);
 	if (now.state != CONTROL_RUNNING)
-		return err_set(e, ERR_NOT_FOUND, "%s is not running; 'drover %s %s' changes that",
+		return err_set(e, ERR_NOT_FOUND, "%s is not running; use 'drover %s %s'",
 			       node->name, now.state == CONTROL_PAUSED ? "resume" : "start",
 			       node->name);
 	container_name(node, name);
@@ -313,8 +314,9 @@ int container_connect(const struct conf_node *node, bool *ret_was, struct err *e
 	bool is_there = rc == 0 && s.name[0] && !s.is_strange;
 	*ret_was = is_there && s.networks == 0;
 	if (rc == 0 && !is_there)
-		return err_set(e, ERR_NOT_FOUND, "%s has no container; 'drover start %s' makes it",
-			       node->name, node->name);
+		return err_set(e, ERR_NOT_FOUND,
+			       "%s has no container; 'drover start %s' creates it", node->name,
+			       node->name);
 	if (rc || !*ret_was)
 		return rc;
 	if (container_ip(node, ip)[0]) {

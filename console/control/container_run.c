@@ -87,8 +87,8 @@ static int make_network(const struct conf_node *node, struct err *e)
 	pthread_mutex_unlock(&lock);
 	if (rc == ERR_EXISTS)
 		err_set(e, rc,
-			"the addresses %s are taken by another network of this machine; remove "
-			"that, or make the cluster anew with another --subnet",
+			"subnet %s is used by another network on this machine; remove that "
+			"network, or recreate the cluster with another --subnet",
 			subnet);
 	return rc;
 }
@@ -120,8 +120,8 @@ int container_give_folder(const struct conf_node *node, struct stat *ret_folder,
 	if (nftw(node->dir, give_one, 16, FTW_PHYS | FTW_MOUNT))
 		failed = errno;
 	pthread_mutex_unlock(&lock);
-	return failed ? err_sys(e, ERR_IO, failed, "the folder %s is for the container's user",
-				node->dir)
+	return failed ? err_sys(e, ERR_IO, failed,
+				"cannot give directory %s to the container's user", node->dir)
 		      : 0;
 }
 
@@ -242,19 +242,20 @@ void container_explain(const struct conf_node *node, const char *image, struct e
 	if (strstr(said, "image not known") || strstr(said, "o such image") ||
 	    strstr(said, "nable to find image"))
 		err_set(e, ERR_NOT_FOUND,
-			"there is no image %s here: 'make image' in drover's sources builds it; "
-			"'image' in cluster.ini names another",
+			"image %s not found; build it with 'make image' in drover's sources, or "
+			"set 'image' in cluster.ini",
 			image);
 	else if (strstr(said, "address already in use") ||
 		 strstr(said, "port is already allocated")) {
 		taken_address(node, said, address);
 		err_set(e, ERR_IO,
-			"%s is in use on this machine; end what has it, or make the cluster anew "
-			"with another --base-port",
+			"%s is in use on this machine; stop the process that uses it, or recreate "
+			"the cluster with another --base-port",
 			address);
 	} else if (e->code == ERR_INVALID) {
 		err_set(e, ERR_INVALID,
-			"the image %s holds no droverd; 'make image' builds one that does", image);
+			"image %s does not contain droverd; 'make image' builds one that does",
+			image);
 	}
 }
 

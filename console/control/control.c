@@ -24,10 +24,9 @@ static bool lives_nowhere(const struct conf_node *node, pid_t pid)
 
 static int not_from_here(const struct conf_node *node, struct err *e)
 {
-	return err_set(
-		e, ERR_UNSUPPORTED,
-		"%s is not controlled from here (control = none); do this on its own machine",
-		node->name);
+	return err_set(e, ERR_UNSUPPORTED,
+		       "%s is not controlled from here (control = none); do this on its host",
+		       node->name);
 }
 
 static int start_nowhere(const struct conf_node *node, struct control_started *ret_started,

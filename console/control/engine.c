@@ -111,11 +111,10 @@ static const struct known knowns[] = {
 	{"o such network", ERR_NOT_FOUND, NULL},
 	{"network not found", ERR_NOT_FOUND, NULL},
 	{"ermission denied while trying to connect", ERR_REFUSED,
-	 "you have no right to docker's socket: 'sudo usermod -aG docker $USER' and a new login "
-	 "give it to you; podman needs none"},
+	 "permission denied on docker's socket; run 'sudo usermod -aG docker $USER' and log in "
+	 "again, or use podman"},
 	{"annot connect to the Docker daemon", ERR_UNREACHABLE,
-	 "docker's engine does not run: 'sudo systemctl start docker' starts it; podman needs "
-	 "none"},
+	 "the docker daemon is not running; run 'sudo systemctl start docker', or use podman"},
 	{"ool overlaps with other one", ERR_EXISTS, NULL},
 	{"already used on the host or by another config", ERR_EXISTS, NULL},
 	{"being used by a network interface", ERR_EXISTS, NULL},
@@ -148,7 +147,7 @@ static int explain(const char *program, const char *text, struct err *e)
 		if (strstr(text, knowns[i].part))
 			code = knowns[i].code;
 	}
-	return err_set(e, code, "%s: %.*s", program, (int)n, n ? line : "it failed without a word");
+	return err_set(e, code, "%s: %.*s", program, (int)n, n ? line : "it failed with no output");
 }
 
 static bool works(const char *program, const char *const *args, struct err *e)
@@ -182,8 +181,8 @@ static void choose(void)
 		chosen.program = "podman";
 	} else if (docker.code == ERR_NOT_FOUND) {
 		err_set(&chosen.why, ERR_NOT_FOUND,
-			"containers take docker or podman, and neither is installed: 'apt install "
-			"podman'");
+			"containers need docker or podman, and neither is installed; try 'apt "
+			"install podman'");
 	} else {
 		chosen.why = docker;
 	}
@@ -221,7 +220,7 @@ int engine_run(const char *const *args, struct buf *ret_said, struct err *e)
 	buf_init(&wrong, SAID_BYTES_MAX);
 	int code = call(program, args, ret_said, &wrong);
 	if (code < 0)
-		rc = err_sys(e, ERR_IO, errno, "%s cannot be run", program);
+		rc = err_sys(e, ERR_IO, errno, "cannot run %s", program);
 	else if (code > 0)
 		rc = explain(program, buf_str(&wrong), e);
 	buf_done(&wrong);
@@ -241,7 +240,7 @@ int engine_begin(const char *const *args, struct err *e)
 	int rc = engine_choose(&program, e), nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
 
 	if (rc == 0 && (rc = engine_spawn(program, args, nowhere, nowhere, &pid)))
-		rc = err_sys(e, ERR_IO, rc, "%s cannot be run", program);
+		rc = err_sys(e, ERR_IO, rc, "cannot run %s", program);
 	else if (rc == 0)
 		control_thread(reap, (void *)(intptr_t)pid, NULL);
 	if (nowhere >= 0)
@@ -259,6 +258,6 @@ int engine_run_to(const char *const *args, int fd, struct err *e)
 		return rc;
 	int failed = engine_spawn(program, args, fd, fd, &pid);
 	if (failed)
-		return err_sys(e, ERR_IO, failed, "%s cannot be run", program);
+		return err_sys(e, ERR_IO, failed, "cannot run %s", program);
 	return engine_wait(pid) == 0 ? 0 : err_set(e, ERR_IO, "%s %s failed", program, args[0]);
 }

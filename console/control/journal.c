@@ -43,7 +43,7 @@ int journal_open(const char *folder, int *ret_fd, struct err *e)
 	if (fd < 0 || !ask(unit, fd) || fstat(fd, &st) || st.st_size == 0) {
 		if (fd >= 0)
 			close(fd);
-		return err_set(e, ERR_NOT_FOUND, "the journal has nothing of %s", unit);
+		return err_set(e, ERR_NOT_FOUND, "the journal has no entries for %s", unit);
 	}
 	lseek(fd, 0, SEEK_SET);
 	*ret_fd = fd;

@@ -176,7 +176,8 @@ int control_agent_program(char *ret_path, size_t size, struct err *e)
 
 	if (given && given[0]) {
 		if (!realpath(given, real) || !is_program(real) || strlen(real) >= size)
-			return err_set(e, ERR_NOT_FOUND, "DROVER_AGENT=%s is no program", given);
+			return err_set(e, ERR_NOT_FOUND, "DROVER_AGENT=%s is not an executable",
+				       given);
 		memcpy(ret_path, real, strlen(real) + 1);
 		return 0;
 	}
@@ -194,8 +195,7 @@ int control_agent_program(char *ret_path, size_t size, struct err *e)
 	if (find_in_path("droverd", ret_path, size))
 		return 0;
 	return err_set(e, ERR_NOT_FOUND,
-		       "the agent's program droverd is not in %s, %s/../sbin or PATH; "
-		       "DROVER_AGENT can name it",
+		       "droverd not found in %s, %s/../sbin or PATH; set DROVER_AGENT to its path",
 		       self, self);
 }
 
@@ -252,13 +252,13 @@ static int local_start(const struct conf_node *node, struct control_started *ret
 		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s", ini);
 	int fd = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "the log %s", log);
+		return err_sys(e, ERR_IO, errno, "cannot open the log %s", log);
 	if (fstat(fd, &st))
 		st.st_size = 0;
 	rc = spawn_detached(program, argv, node->dir, fd, &ret_started->pid);
 	close(fd);
 	if (rc)
-		return err_sys(e, ERR_IO, rc, "%s cannot be started", program);
+		return err_sys(e, ERR_IO, rc, "cannot start %s", program);
 	ret_started->log_from = st.st_size;
 	return 0;
 }
@@ -273,7 +273,7 @@ static bool local_ended(const struct conf_node *node, const struct control_start
 	if (pid == 0)
 		return false;
 	if (pid < 0) /* an earlier look has reaped it */
-		snprintf(ret_how, size, "it ended");
+		snprintf(ret_how, size, "exited");
 	else if (WIFSIGNALED(status))
 		snprintf(ret_how, size, "signal %d (%s)", WTERMSIG(status),
 			 strsignal(WTERMSIG(status)));
@@ -301,9 +301,10 @@ static int local_signal(const struct conf_node *node, int number, pid_t *ret_pid
 	if ((fd < 0 && !without) || look.pid != pid)
 		rc = err_set(e, ERR_NOT_FOUND, "%s is not running", node->name);
 	else if (send_to(fd, pid, number))
-		rc = errno == ESRCH ? err_set(e, ERR_NOT_FOUND, "%s is not running", node->name)
-				    : err_sys(e, ERR_IO, errno, "signal %d to %s (pid %d)", number,
-					      node->name, (int)pid);
+		rc = errno == ESRCH
+			     ? err_set(e, ERR_NOT_FOUND, "%s is not running", node->name)
+			     : err_sys(e, ERR_IO, errno, "cannot send signal %d to %s (pid %d)",
+				       number, node->name, (int)pid);
 	else
 		*ret_pid = pid;
 	if (rc == 0 && number == SIGTERM)

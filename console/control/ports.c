@@ -131,7 +131,7 @@ void port_holder(const char *address, char *ret_text, size_t size)
 		return;
 	const struct passwd *owner = getpwuid(uid);
 	if (owner && uid != geteuid())
-		snprintf(ret_text, size, "a process of the user %s", owner->pw_name);
+		snprintf(ret_text, size, "a process of user %s", owner->pw_name);
 	DIR *all = opendir("/proc");
 	while (all && (entry = readdir(all))) {
 		if (!isdigit((unsigned char)entry->d_name[0]) || !has_socket(entry->d_name, inode))

@@ -66,7 +66,7 @@ serves() { # PID
 
 is_decided() { # PID
 	if ! is_process "$1"; then
-		why='ended as soon as it was started'
+		why='exited immediately after starting'
 	elif serves "$1"; then
 		why=
 	else
@@ -80,7 +80,7 @@ launch() {
 	if ! began=$(start_agent 9<&-); then
 		echo "failed 0 0 0 $began"
 	elif ! within "$patience" is_decided "${began% *}"; then
-		echo "silent $began 0 does not serve within $patience s"
+		echo "silent $began 0 did not start serving within $patience s"
 	elif [ "$why" ]; then
 		echo "failed $began 0 $why"
 	else
@@ -105,8 +105,8 @@ go_back() { # RESULT: of the new program
 	to=$(wc -c <droverd.log)
 	mv -f droverd.old droverd 2>/dev/null || rm -f droverd
 	case $(launch) in
-	started*) now='the one of before runs again' ;;
-	*) now='and the one of before does not serve any more either' ;;
+	started*) now='the previous one is running again' ;;
+	*) now='the previous one no longer starts either' ;;
 	esac
 	echo "$how $failed $from $to the new program $why; $now"
 }
@@ -115,17 +115,17 @@ id=$1 patience=$2 next=${3:-0}
 # Held until this process ends, however it does; the agent does not inherit it.
 exec 9<.
 if command -v flock >/dev/null && ! flock -w "$patience" 9; then
-	tell "$id failed 0 0 0 is being restarted by somebody else"
+	tell "$id failed 0 0 0 is already being restarted"
 	exit
 fi
 [ -e droverd.next ] || next=0
 if [ "$next" = 1 ] && ! take_next; then
-	tell "$id failed 0 0 0 goes on as it was: there is no room for a second program"
+	tell "$id failed 0 0 0 was not restarted: no disk space for a second program"
 	exit
 fi
 pid=$(cat droverd.pid 2>/dev/null)
 if ! end_process "${pid:-0}" is_gone; then
-	tell "$id failed 0 0 0 does not stop, pid $pid, even when it is killed"
+	tell "$id failed 0 0 0 has not stopped, pid $pid, even after SIGKILL"
 	exit
 fi
 result=$(launch)

@@ -45,8 +45,8 @@ static void begin(struct buf *b, const struct conf_node *node, bool make)
 	quote_word(b, folder_of(node));
 	if (make)
 		buf_printf(b, "\n(umask 077; mkdir -p -- \"$dir\") && chmod 700 \"$dir\" || exit");
-	buf_printf(b, "\ncd -- \"$dir\" 2>/dev/null || { echo \"there is no folder $dir; "
-		      "'drover deploy' makes it\"; exit 3; }\n");
+	buf_printf(b, "\ncd -- \"$dir\" 2>/dev/null || { echo \"there is no directory $dir; "
+		      "'drover deploy' creates it\"; exit 3; }\n");
 }
 
 void ssh_script_begin(struct buf *b, const struct conf_node *node)
@@ -196,18 +196,18 @@ static int restart(const struct conf_node *node, const struct control_restart *h
 		 "	sleep 0.1 2>/dev/null || sleep 1\n"
 		 "done\n"
 		 "is_process %d || grep '^%s ' droverd.restart 2>/dev/null ||\n"
-		 "	echo '%s failed 0 0 0 ended in the midst of its restart'\n",
+		 "	echo '%s failed 0 0 0 its restart was interrupted'\n",
 		 step, step, id, id);
 	while (rc == 0 && !line[0])
 		rc = ssh_ask(node, script, line, sizeof line, &why);
 	if (rc)
 		return err_set(e, rc,
-			       "it is stopped and started there all the same, but what comes of "
-			       "it is not heard here: %.300s; see 'drover status'",
+			       "the restart continues on the host, but its result is unknown: "
+			       "%.300s; see 'drover status'",
 			       why.text);
 	if (sscanf(line + strlen(id), "%15s %d %lld %lld %n", word, &pid, &from, &to, &text_at) !=
 	    4)
-		return err_set(e, ERR_PROTOCOL, "its host says %s", line);
+		return err_set(e, ERR_PROTOCOL, "unexpected output from its host: %s", line);
 	*ret_started = (struct control_started){pid, (off_t)from, (off_t)to};
 	if (strcmp(word, "started") == 0)
 		return 0;
@@ -227,7 +227,7 @@ static bool ended(const struct conf_node *node, const struct control_started *st
 		 "case ${stat##*) } in '' | [ZX]*) echo ended ;; esac\n",
 		 (int)started->pid);
 	int rc = ssh_ask(node, script, line, sizeof line, NULL);
-	snprintf(ret_how, size, "it ended");
+	snprintf(ret_how, size, "exited");
 	return rc == 0 && strcmp(line, "ended") == 0;
 }
 
@@ -305,7 +305,7 @@ static int read_hash(int fd, char *ret_hex, struct err *e)
 		at += n;
 	}
 	if (n < 0)
-		return err_sys(e, ERR_IO, errno, "a file to upload");
+		return err_sys(e, ERR_IO, errno, "cannot prepare an upload");
 	crypto_hash_sha256_final(&state, hash);
 	sodium_bin2hex(ret_hex, HEX_SIZE, hash, sizeof hash);
 	return 0;
@@ -321,7 +321,7 @@ static int hash_of(int fd, char ret_hex[HEX_SIZE], struct err *e)
 	int rc = 0;
 
 	if (fstat(fd, &now))
-		return err_sys(e, ERR_IO, errno, "a file to upload");
+		return err_sys(e, ERR_IO, errno, "cannot prepare an upload");
 	if (now.st_size < CACHED_BYTES_MIN)
 		return read_hash(fd, ret_hex, e);
 	pthread_mutex_lock(&lock);
@@ -375,11 +375,12 @@ int ssh_put(const struct conf_node *node, int fd, const char *name, unsigned mod
 	if (rc)
 		return rc;
 	buf_init(&script, SCRIPT_BYTES_MAX);
-	buf_printf(&script,
-		   "f=%s; case $(sha256sum <$f.new) in %s*) ;;\n"
-		   "*) rm -f $f.new; echo \"$f has arrived damaged; try again\"; exit 1 ;; esac\n"
-		   "chmod %o $f.new && " INSTALL "%s",
-		   name, hash, mode, then);
+	buf_printf(
+		&script,
+		"f=%s; case $(sha256sum <$f.new) in %s*) ;;\n"
+		"*) rm -f $f.new; echo \"$f was damaged in transit; try again\"; exit 1 ;; esac\n"
+		"chmod %o $f.new && " INSTALL "%s",
+		name, hash, mode, then);
 	rc = ssh_run(node, buf_str(&script), NULL, e);
 	buf_done(&script);
 	return rc;
@@ -394,7 +395,7 @@ int ssh_put_text(const struct conf_node *node, int fd, const char *name, unsigne
 	ssize_t n = rc ? 0 : pread(fd, text, sizeof text, 0);
 
 	if (rc || n < 0 || (size_t)n == sizeof text)
-		return rc ? rc : err_set(e, ERR_LIMIT, "%s is too long to be brought", name);
+		return rc ? rc : err_set(e, ERR_LIMIT, "%s is too large to upload", name);
 	text[n] = 0;
 	buf_init(&script, SCRIPT_BYTES_MAX);
 	buf_init(&said, 4096);

@@ -48,7 +48,7 @@ static struct host *host_of(const struct conf_node *node, struct err *e)
 		h = hosts[i];
 	pthread_mutex_unlock(&hosts_lock);
 	if (!h)
-		err_set(e, ERR_LIMIT, "no room for a connection to %s", place.host);
+		err_set(e, ERR_LIMIT, "too many connections to open one to %s", place.host);
 	return h;
 }
 
@@ -62,12 +62,12 @@ static int drain(const struct drain *d, const char *p, size_t n, struct err *e)
 {
 	if (d->fd < 0) {
 		buf_append(d->said, p, n);
-		return buf_ok(d->said) ? 0 : err_set(e, ERR_LIMIT, "it said too much");
+		return buf_ok(d->said) ? 0 : err_set(e, ERR_LIMIT, "too much output");
 	}
 	while (n > 0) {
 		ssize_t took = write(d->fd, p, n);
 		if (took < 0 && errno != EINTR)
-			return err_sys(e, ERR_IO, errno, "a temporary file");
+			return err_sys(e, ERR_IO, errno, "cannot use a temporary file");
 		p += took > 0 ? took : 0;
 		n -= took > 0 ? (size_t)took : 0;
 	}
@@ -81,7 +81,7 @@ static int read_answer(struct host *h, uint64_t deadline_ms, const struct drain 
 {
 	char *text = malloc(PART_BYTES + 1);
 	size_t n = 0, sentinel_n = strlen(h->sentinel);
-	int rc = text ? 0 : err_set(e, ERR_NOMEM, "no memory for an answer");
+	int rc = text ? 0 : err_set(e, ERR_NOMEM, "no memory for a response");
 
 	while (rc == 0) {
 		size_t more = 0;
@@ -89,7 +89,7 @@ static int read_answer(struct host *h, uint64_t deadline_ms, const struct drain 
 		if (rc)
 			break;
 		if (more == 0) {
-			rc = err_set(e, ERR_UNREACHABLE, "the shell there has ended");
+			rc = err_set(e, ERR_UNREACHABLE, "the remote shell exited");
 			break;
 		}
 		n += more;

@@ -17,7 +17,7 @@ int ssh_link_wait(int fd, short events, uint64_t deadline_ms, struct err *e)
 	if (cli_interrupted())
 		return err_set(e, ERR_CLOSED, "interrupted");
 	if (now_ms >= deadline_ms)
-		return err_set(e, ERR_TIMEOUT, "no answer in time");
+		return err_set(e, ERR_TIMEOUT, "timed out");
 	uint64_t left_ms = deadline_ms - now_ms;
 	if (poll(&p, 1, left_ms < 200 ? (int)left_ms + 1 : 200) < 0 && errno != EINTR)
 		return err_sys(e, ERR_IO, errno, "poll");
@@ -38,7 +38,7 @@ static void say_once(const char *host, const char *why)
 	if (is_new && told_n < CONF_NODES_MAX)
 		snprintf(told[told_n++], sizeof told[0], "%s", host);
 	if (is_new)
-		fprintf(stderr, "drover: %s is reached by the program ssh: %s\n", host, why);
+		fprintf(stderr, "drover: using the ssh program to reach %s: %s\n", host, why);
 	pthread_mutex_unlock(&lock);
 }
 
@@ -64,7 +64,7 @@ int ssh_link_open(struct ssh_link **ret_link, const struct ssh_place *place, str
 	}
 	/* Callers only need to know that the host cannot be reached. */
 	if (rc == ERR_TIMEOUT)
-		return err_set(e, ERR_UNREACHABLE, "ssh to %s: no answer within %d s", place->host,
-			       SSH_CONNECT_MS / 1000);
+		return err_set(e, ERR_UNREACHABLE, "ssh to %s: no response within %d s",
+			       place->host, SSH_CONNECT_MS / 1000);
 	return rc ? err_set(e, rc, "ssh to %s: %.400s", place->host, why.text) : 0;
 }

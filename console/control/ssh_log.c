@@ -81,9 +81,9 @@ static int copy_tail(struct follower *f, struct ssh_link *link, struct err *e)
 		 * itself. */
 		rc = link->ops->read(link, part, sizeof part, UINT64_MAX, &n, e);
 		if (rc == 0 && n == 0)
-			rc = err_set(e, ERR_CLOSED, "tail has ended");
+			rc = err_set(e, ERR_CLOSED, "tail exited");
 		if (rc == 0 && pwrite(f->fd, part, n, f->end) != (ssize_t)n)
-			rc = err_sys(e, ERR_IO, errno, "a temporary file");
+			rc = err_sys(e, ERR_IO, errno, "cannot use a temporary file");
 		if (rc)
 			break;
 		f->from += (off_t)n;
@@ -146,7 +146,7 @@ static int begin_following(const struct conf_node *node, off_t from, int fd, str
 	if (control_thread(follow, f, NULL) == 0)
 		return 0;
 	follower_free(f);
-	return err_set(e, ERR_NOMEM, "no thread to follow a log");
+	return err_set(e, ERR_NOMEM, "cannot start a thread to follow a log");
 }
 
 /* Copies the wanted part to a local file. First finds out where the log ends, so that a follower

@@ -70,7 +70,7 @@ static int await(int fd, short events, uint32_t timeout_ms, struct err *e)
 	while (rc == 0 && poll(&p, 1, 0) <= 0)
 		rc = ssh_link_wait(fd, events, deadline_ms, e);
 	return rc == ERR_TIMEOUT
-		       ? err_set(e, ERR_UNREACHABLE, "no answer within %u s", timeout_ms / 1000)
+		       ? err_set(e, ERR_UNREACHABLE, "no response within %u s", timeout_ms / 1000)
 		       : rc;
 }
 
@@ -146,8 +146,8 @@ static int unknown(const struct ssh_place *place, const struct ssh_settings *s, 
 	if (strcmp(s->known_as, s->host) != 0)
 		snprintf(alias, sizeof alias, " | sed 's/^[^# ]*/%s/'", s->known_as);
 	return err_set(e, ERR_AUTH,
-		       "the host's key is not known. Connect once with 'ssh%s%s %s' and compare "
-		       "it, or, on a network that you trust: ssh-keyscan -p %u %s%s >>%s",
+		       "unknown host key. Connect once with 'ssh%s%s %s' and verify it, or, on a "
+		       "trusted network: ssh-keyscan -p %u %s%s >>%s",
 		       place->port[0] ? " -p " : "", place->port, place->host, s->port, s->host,
 		       alias, s->known_mine);
 }
@@ -196,8 +196,8 @@ static int judge_key(struct native *n, const struct ssh_settings *s, const struc
 	snprintf(name, sizeof name, s->known_port == 22 ? "%s" : "[%s]:%u", s->known_as,
 		 s->known_port);
 	return err_set(e, ERR_AUTH,
-		       "THE HOST'S KEY HAS CHANGED: somebody may be in between. If the host was "
-		       "set up anew, forget the old key: ssh-keygen -f %s -R '%s'",
+		       "THE HOST KEY HAS CHANGED: this may be a man-in-the-middle attack. If the "
+		       "host was reinstalled, remove the old key: ssh-keygen -f %s -R '%s'",
 		       file, name);
 }
 
@@ -215,7 +215,8 @@ static int greet(struct native *n, const struct ssh_settings *s, uint64_t deadli
 		read_known(s->known[i], s, keys);
 	known_keys_types(keys, types, sizeof types);
 	if (keys->by_authority)
-		rc = err_set(e, ERR_UNSUPPORTED, "an authority answers for its host key");
+		rc = err_set(e, ERR_UNSUPPORTED,
+			     "its host key is signed by a certificate authority");
 	else if (!types[0] && keys->valid_n)
 		rc = err_set(e, ERR_UNSUPPORTED, "only its RSA host key is known");
 	else if (!types[0])
@@ -228,10 +229,10 @@ static int greet(struct native *n, const struct ssh_settings *s, uint64_t deadli
 		rc = waited;
 	else if (rc == LIBSSH2_ERROR_SOCKET_SEND || rc == LIBSSH2_ERROR_SOCKET_RECV ||
 		 rc == LIBSSH2_ERROR_SOCKET_DISCONNECT || rc == LIBSSH2_ERROR_BANNER_RECV)
-		rc = broken(n, "what listens there does not answer as an ssh server", e);
+		rc = broken(n, "the service on that port is not an ssh server", e);
 	else if (rc)
-		rc = err_set(e, ERR_UNSUPPORTED, "libssh2 and the server agree on no method (%d)",
-			     rc);
+		rc = err_set(e, ERR_UNSUPPORTED,
+			     "libssh2 and the server have no algorithm in common (%d)", rc);
 	else
 		rc = judge_key(n, s, keys, e);
 out:
@@ -328,8 +329,8 @@ static int log_in(struct native *n, const struct ssh_settings *s, uint64_t deadl
 							   ""));
 		rc = waited ? waited : rc ? 1 : 0;
 	}
-	return rc == 1 ? err_set(e, ERR_UNSUPPORTED, "no key that libssh2 can use lets %s in",
-				 s->user)
+	return rc == 1 ? err_set(e, ERR_UNSUPPORTED,
+				 "no key that libssh2 can use is accepted for %s", s->user)
 		       : rc;
 }
 
@@ -341,9 +342,9 @@ static int open_shell(struct native *n, uint64_t deadline_ms, struct err *e)
 	       libssh2_session_last_errno(n->session) == LIBSSH2_ERROR_EAGAIN && !waited)
 		waited = rest(n, deadline_ms, e);
 	if (waited || !n->channel)
-		return waited ? waited : broken(n, "no session", e);
+		return waited ? waited : broken(n, "cannot open a session", e);
 	REPEAT(rc, waited, n, deadline_ms, e, libssh2_channel_exec(n->channel, SSH_SHELL));
-	return waited ? waited : rc ? broken(n, "no shell", e) : 0;
+	return waited ? waited : rc ? broken(n, "cannot start a shell", e) : 0;
 }
 
 static int native_read(struct ssh_link *l, void *p, size_t room, uint64_t deadline_ms,
@@ -357,7 +358,7 @@ static int native_read(struct ssh_link *l, void *p, size_t room, uint64_t deadli
 	if (waited)
 		return waited;
 	if (got < 0)
-		return broken(n, "the connection is lost", e);
+		return broken(n, "connection lost", e);
 	*ret_n = (size_t)got;
 	return 0;
 }
@@ -375,7 +376,7 @@ static int native_write(struct ssh_link *l, const void *p, size_t size, uint64_t
 		if (waited)
 			return waited;
 		if (took < 0)
-			return broken(n, "the connection is lost", e);
+			return broken(n, "connection lost", e);
 		at += (size_t)took;
 	}
 	return 0;
@@ -390,7 +391,7 @@ static int send_file(struct native *n, LIBSSH2_SFTP_HANDLE *file, int fd, struct
 
 	while (rc == 0 && (size = pread(fd, part, PART_BYTES, from)) != 0) {
 		if (size < 0)
-			rc = err_sys(e, ERR_IO, errno, "the file cannot be read");
+			rc = err_sys(e, ERR_IO, errno, "cannot read the file");
 		for (ssize_t at = 0, took; rc == 0 && at < size; at += took) {
 			uint64_t deadline_ms = clock_mono_ms() + SSH_SILENCE_MS;
 			REPEAT(took, waited, n, deadline_ms, e,
@@ -398,7 +399,7 @@ static int send_file(struct native *n, LIBSSH2_SFTP_HANDLE *file, int fd, struct
 			if (waited)
 				rc = waited;
 			else if (took < 0)
-				rc = broken(n, "the upload broke off", e);
+				rc = broken(n, "the upload was interrupted", e);
 		}
 		from += size;
 	}
@@ -420,7 +421,8 @@ static int open_file(struct native *n, const char *path, LIBSSH2_SFTP **ret_sftp
 	if (waited)
 		return waited;
 	if (!sftp)
-		return broken(n, "it takes no files; is 'Subsystem sftp' in its sshd_config?", e);
+		return broken(n, "SFTP is not available; is 'Subsystem sftp' in its sshd_config?",
+			      e);
 	while (!(file = libssh2_sftp_open(sftp, path,
 					  LIBSSH2_FXF_WRITE | LIBSSH2_FXF_CREAT | LIBSSH2_FXF_TRUNC,
 					  LIBSSH2_SFTP_S_IRUSR | LIBSSH2_SFTP_S_IWUSR)) &&
@@ -429,7 +431,7 @@ static int open_file(struct native *n, const char *path, LIBSSH2_SFTP **ret_sftp
 	*ret_sftp = sftp;
 	*ret_file = file;
 	if (!file && !waited)
-		return err_set(e, ERR_IO, "%s cannot be written (SFTP error %lu)", path,
+		return err_set(e, ERR_IO, "cannot write %s (SFTP error %lu)", path,
 			       libssh2_sftp_last_error(sftp));
 	return waited;
 }
@@ -452,11 +454,11 @@ static int native_put(struct ssh_link *l, int fd, const char *path, struct err *
 	 * once: a later sync of the file would succeed. */
 	if (!waited && rc == LIBSSH2_ERROR_SFTP_PROTOCOL &&
 	    libssh2_sftp_last_error(sftp) != LIBSSH2_FX_OP_UNSUPPORTED)
-		return err_set(e, ERR_IO, "%s cannot be written to the host's disk", path);
+		return err_set(e, ERR_IO, "cannot write %s to the host's disk", path);
 	if (!waited)
 		REPEAT(rc, waited, n, deadline_ms, e, libssh2_sftp_close(file));
 	if (!waited && rc)
-		return broken(n, "the upload broke off", e);
+		return broken(n, "the upload was interrupted", e);
 	if (!waited)
 		REPEAT(rc, waited, n, deadline_ms, e, libssh2_sftp_shutdown(sftp));
 	return waited;

@@ -44,7 +44,7 @@ static int begin(struct program *p, const char *command, struct err *e)
 	memcpy(argv + n, rest, sizeof rest);
 	p->said_fd = memfd_create("ssh", MFD_CLOEXEC);
 	if (p->said_fd < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends))
-		return err_sys(e, ERR_IO, errno, "a socket to ssh");
+		return err_sys(e, ERR_IO, errno, "cannot create a socket for ssh");
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
@@ -53,7 +53,7 @@ static int begin(struct program *p, const char *command, struct err *e)
 	posix_spawn_file_actions_destroy(&actions);
 	close(ends[1]);
 	p->fd = ends[0];
-	return rc ? err_sys(e, ERR_IO, rc, "the program ssh cannot be started") : 0;
+	return rc ? err_sys(e, ERR_IO, rc, "cannot start the ssh program") : 0;
 }
 
 /* Returns ssh's error output in one line. The last lines are the important ones. */
@@ -72,11 +72,11 @@ static int complain(const struct program *p, struct err *e)
 	}
 	const char *hint = "";
 	if (strstr(text, "verification failed"))
-		hint = "; connect once with 'ssh HOST' and compare the host's key";
+		hint = "; connect once with 'ssh HOST' and verify the host key";
 	else if (strstr(text, "Permission denied"))
-		hint = " A key with a passphrase is of use once an ssh agent holds it: ssh-add";
+		hint = " If the key has a passphrase, add it to an ssh agent: ssh-add";
 	return err_set(e, hint[0] ? ERR_AUTH : ERR_UNREACHABLE, "%s%s",
-		       text[0] ? text : "the connection is lost", hint);
+		       text[0] ? text : "connection lost", hint);
 }
 
 static int program_read(struct ssh_link *l, void *to, size_t room, uint64_t deadline_ms,
@@ -142,7 +142,7 @@ static int send_file(struct program *p, int fd, struct err *e)
 
 	while (rc == 0 && (size = pread(fd, part, PART_BYTES, from)) != 0) {
 		if (size < 0)
-			rc = err_sys(e, ERR_IO, errno, "the file cannot be read");
+			rc = err_sys(e, ERR_IO, errno, "cannot read the file");
 		else
 			rc = program_write(&p->link, part, (size_t)size,
 					   clock_mono_ms() + SSH_SILENCE_MS, e);

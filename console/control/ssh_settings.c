@@ -145,7 +145,7 @@ int ssh_settings_parse(char *text, const char *home, struct ssh_settings *ret_se
 	if (!s->known_mine[0])
 		snprintf(s->known_mine, sizeof s->known_mine, "~/.ssh/known_hosts");
 	if (!s->host[0] || !s->port || s->port > 65535)
-		rc = err_set(e, ERR_PROTOCOL, "'ssh -G' names no host and port");
+		rc = err_set(e, ERR_PROTOCOL, "'ssh -G' reports no host and port");
 	else
 		*ret_settings = *s;
 	free(s);
@@ -160,7 +160,7 @@ static int ask(const char *const *argv, struct buf *ret_text, struct err *e)
 	pid_t pid;
 
 	if (pipe2(ends, O_CLOEXEC))
-		return err_sys(e, ERR_IO, errno, "a pipe to ssh");
+		return err_sys(e, ERR_IO, errno, "cannot create a pipe to ssh");
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
 	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
@@ -187,11 +187,11 @@ static int ask(const char *const *argv, struct buf *ret_text, struct err *e)
 	close(ends[0]);
 	if (rc)
 		return err_sys(e, rc == ENOENT ? ERR_NOT_FOUND : ERR_IO, rc,
-			       "the program ssh, which knows your ssh configuration");
+			       "cannot run ssh to read your ssh configuration");
 	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		;
 	if (!WIFEXITED(status) || WEXITSTATUS(status) || !buf_ok(ret_text))
-		return err_set(e, ERR_CONFIG, "'ssh -G' fails; is ~/.ssh/config right?");
+		return err_set(e, ERR_CONFIG, "'ssh -G' failed; check ~/.ssh/config");
 	return 0;
 }
 

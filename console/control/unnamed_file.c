@@ -16,7 +16,7 @@ int unnamed_file(struct err *e)
 	snprintf(path, sizeof path, "%s/drover.XXXXXX", dir && dir[0] ? dir : "/tmp");
 	int fd = mkostemp(path, O_CLOEXEC);
 	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "a temporary file, %s", path);
+		return err_sys(e, ERR_IO, errno, "cannot create temporary file %s", path);
 	unlink(path);
 	return fd;
 }

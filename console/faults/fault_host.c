@@ -50,7 +50,7 @@ static int run_here(struct host_run *r)
 	size_t n;
 
 	if (!f)
-		return err_sys(&r->why, ERR_IO, errno, "a shell cannot be started");
+		return err_sys(&r->why, ERR_IO, errno, "cannot start a shell");
 	while ((n = fread(part, 1, sizeof part, f)) > 0)
 		buf_append(&r->said, part, n);
 	int status = pclose(f);
@@ -126,13 +126,13 @@ static int find_address(const struct cluster_conf *conf, uint32_t i, char *ret_a
 	host_part(&conf->nodes[i], host);
 	if (other)
 		return err_set(e, ERR_REFUSED,
-			       "%s and %s share the address %s, and a kernel cannot tell them "
-			       "apart; leave out --how os",
+			       "%s and %s share the address %s, so the kernel cannot tell them "
+			       "apart; omit --how os",
 			       conf->nodes[i].name, other->name, host);
 	int rc = getaddrinfo(host, NULL, &hints, &found);
 	if (rc)
-		return err_set(e, ERR_UNREACHABLE, "%s: there is no address of %s: %s",
-			       conf->nodes[i].name, host, gai_strerror(rc));
+		return err_set(e, ERR_UNREACHABLE, "%s: cannot resolve %s: %s", conf->nodes[i].name,
+			       host, gai_strerror(rc));
 	rc = getnameinfo(found->ai_addr, found->ai_addrlen, ret_address, INET6_ADDRSTRLEN, NULL, 0,
 			 NI_NUMERICHOST);
 	freeaddrinfo(found);
@@ -319,13 +319,13 @@ void fault_host_heal(const struct cluster_conf *conf, const struct node_set *set
 		size_t at = strlen(row->text);
 		if (run->code && run->code != ERR_NOT_FOUND) {
 			snprintf(row->text + at, sizeof row->text - at,
-				 "%sfaults of its host's kernel, if any, end by themselves: %s",
+				 "%skernel faults on its host, if any, expire by themselves: %s",
 				 at ? "; " : "", run->why.text);
 			row->code = row->code ? row->code : EXIT_UNREACHABLE;
 			row->did = "failed";
 		} else if (run->code == 0 && run->said.len) {
 			snprintf(row->text + at, sizeof row->text - at,
-				 "%sfaults ended that its host's kernel made: %d", at ? "; " : "",
+				 "%skernel faults removed on its host: %d", at ? "; " : "",
 				 atoi(buf_str(&run->said)));
 		}
 	}

@@ -38,7 +38,7 @@ static const char functions[] =
 	"	eval \"$undo\"\n"
 	"	[ -z \"$left\" ] || { echo \"table inet $table or a qdisc $handle: cannot be "
 	"removed; "
-	"look with nft and tc\"; exit 1; }\n"
+	"check with nft and tc\"; exit 1; }\n"
 	"}\n"
 	"device() { ip -o route get \"$1\" 2>/dev/null | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p'; "
 	"}\n";
@@ -64,16 +64,16 @@ int fault_os_check(const struct fault *f, struct err *e)
 
 	if (f->types)
 		return err_set(e, ERR_INVALID,
-			       "the kernel cannot tell types of messages apart; leave out types, "
-			       "or --how os");
+			       "the kernel cannot tell message types apart; omit either types or "
+			       "--how os");
 	if (f->when)
-		return err_set(e, ERR_INVALID,
-			       "the kernel does not know who leads; leave out --follow, or --how "
-			       "os");
+		return err_set(
+			e, ERR_INVALID,
+			"the kernel does not know the leader; omit either --follow or --how os");
 	if (!can[f->kind])
 		return err_set(e, ERR_INVALID,
-			       "--how os makes cut, delay, loss, duplicate, reorder and rate; %s "
-			       "is made by the agents, without --how os",
+			       "--how os supports cut, delay, loss, duplicate, reorder and rate; "
+			       "for %s, omit --how os",
 			       fault_forms[f->kind].name);
 	return 0;
 }
@@ -133,8 +133,7 @@ static int make_bands(const struct fault_os *f, struct bands *ret, struct err *e
 		while (k < ret->n && strcmp(ret->netem[k], text) != 0)
 			k++;
 		if (k == FAULT_OS_BANDS_MAX)
-			return err_set(e, ERR_LIMIT,
-				       "at most %d different faults of links at one host",
+			return err_set(e, ERR_LIMIT, "at most %d different link faults per host",
 				       FAULT_OS_BANDS_MAX);
 		if (k == ret->n)
 			memcpy(ret->netem[ret->n++], text, sizeof text);
@@ -218,7 +217,7 @@ static void put_devices(struct buf *b, const struct fault_os *f, const struct ba
 	}
 	buf_printf(b, "; do\n"
 		      "	dev=$(device \"$address\")\n"
-		      "	[ \"$dev\" ] || { echo \"no interface leads to $address\"; exit 1; }\n"
+		      "	[ \"$dev\" ] || { echo \"no route to $address\"; exit 1; }\n"
 		      "	case \" $devices \" in *\" $dev \"*) ;; *) devices=\"$devices $dev\" ;; "
 		      "esac\n"
 		      "done\n");
@@ -239,11 +238,12 @@ void fault_os_probe(struct buf *b, const struct fault_os *f)
 		      "(install $2)\"; return 1; }; }\n"
 		      "has ip iproute2; has setsid util-linux\n"
 		      "if has unshare util-linux && ! unshare -n true 2>/dev/null; then\n"
-		      "	no \"only root may do that, not $(id -un)\"\n"
+		      "	no \"this requires root, not $(id -un)\"\n"
 		      "else\n"
 		      "	if has nft nftables; then\n"
 		      "		said=$(echo \"$rules\" | unshare -n nft -f - 2>&1) ||\n"
-		      "			no \"the kernel does not do nftables (module nf_tables): "
+		      "			no \"the kernel does not support nftables (module "
+		      "nf_tables): "
 		      "$(echo \"$said\" | sed 's/[.]$//;q')\"\n"
 		      "	fi\n");
 	if (bands.n)
@@ -267,7 +267,7 @@ void fault_os_probe(struct buf *b, const struct fault_os *f)
 	buf_printf(b, "; do\n"
 		      "	case $(ip -o route get \"$address\" 2>/dev/null) in local*)\n"
 		      "		echo \"$address is this host too, and its kernel cannot tell "
-		      "two nodes of one host apart; leave out --how os\"; exit 1 ;;\n"
+		      "two nodes of one host apart; omit --how os\"; exit 1 ;;\n"
 		      "	esac\n"
 		      "done\n");
 	put_devices(b, f, &bands);
@@ -277,8 +277,8 @@ void fault_os_probe(struct buf *b, const struct fault_os *f)
 		      "	grep -qx \"dev $dev\" \"$state\" 2>/dev/null && continue\n"
 		      "	odd=$(tc qdisc show dev \"$dev\" | grep -v -e '^qdisc [^ ]* 0: ' -e "
 		      "'^qdisc ingress ' -e '^qdisc clsact ' | head -n 1)\n"
-		      "	[ -z \"$odd\" ] || { echo \"$dev has a queue of somebody's own, which "
-		      "stays as it is ($odd); cuts are possible\"; exit 1; }\n"
+		      "	[ -z \"$odd\" ] || { echo \"$dev has a custom qdisc, which "
+		      "is left alone ($odd); only cuts are possible\"; exit 1; }\n"
 		      "done\n");
 }
 

@@ -132,8 +132,8 @@ static int parse_types(const char *text, unsigned *ret_types, struct err *e)
 		while (i < FAULT_TYPES && strcmp(fault_type_names[i], w) != 0)
 			i++;
 		if (i == FAULT_TYPES)
-			rc = err_set(e, ERR_INVALID, "there are no messages '%s', but %s", w,
-				     known);
+			rc = err_set(e, ERR_INVALID, "unknown message type '%s'; the types are %s",
+				     w, known);
 		else
 			*ret_types |= 1u << i;
 	}
@@ -145,17 +145,17 @@ static int parse_types(const char *text, unsigned *ret_types, struct err *e)
 static int parse_fault(struct fault_spec *s, int argc, char *const *argv, int *at, struct err *e)
 {
 	static const char *const examples[] = {
-		[FAULT_MS] = "a time, such as 100ms",
-		[FAULT_SHARE] = "a share, such as 5%",
-		[FAULT_BYTES_S] = "bytes a second, such as 64k",
-		[FAULT_PPM] = "millionths, such as -500 or 500ppm",
+		[FAULT_MS] = "a duration, such as 100ms",
+		[FAULT_SHARE] = "a percentage, such as 5%",
+		[FAULT_BYTES_S] = "bytes per second, such as 64k",
+		[FAULT_PPM] = "parts per million, such as -500 or 500ppm",
 	};
 	const char *word = argv[(*at)++];
 	struct fault f = {.kind = kind_of(word), .ways = FAULT_OUT};
 
 	if (f.kind == FAULT_KINDS)
 		return err_set(e, ERR_INVALID,
-			       "there is no fault '%s'; 'drover fault --help' lists them", word);
+			       "unknown fault '%s'; 'drover fault --help' lists them", word);
 	if (s->faults_n == FAULT_SPEC_FAULTS_MAX)
 		return err_set(e, ERR_LIMIT, "at most %d faults in one command",
 			       FAULT_SPEC_FAULTS_MAX);
@@ -176,11 +176,11 @@ static int finish_faults(struct fault_spec *s, unsigned types, const struct faul
 {
 	if (s->faults_n == 0)
 		return err_set(e, ERR_INVALID,
-			       "which fault? For example: drover fault add n1:n2 delay 100ms");
+			       "specify a fault, for example: drover fault add n1:n2 delay 100ms");
 	for (uint32_t i = 0; i < s->faults_n; i++) {
 		struct fault *f = &s->faults[i];
 		if (types && fault_forms[f->kind].is_node)
-			return err_set(e, ERR_INVALID, "types are of messages, and %s has none",
+			return err_set(e, ERR_INVALID, "types applies to message faults, not to %s",
 				       fault_forms[f->kind].name);
 		if (f->kind == FAULT_CUT && (types || o->follow))
 			*f = (struct fault){.kind = FAULT_LOSS, .amount = 1000};
@@ -232,7 +232,7 @@ static int parse_target(const struct targets *t, const char *word, struct err *e
 		return err_set(e, ERR_INVALID, "'%.40s…' is too long for a target", word);
 	if (word[n] && t->nodes)
 		return err_set(e, ERR_INVALID,
-			       "'%s' is a link, and a fault of nodes takes nodes: drover fault add "
+			       "'%s' is a link, but this fault applies to nodes: drover fault add "
 			       "n2 fsync-stall 200ms",
 			       word);
 	snprintf(left, sizeof left, "%.*s", (int)n, word);
@@ -283,24 +283,24 @@ int fault_spec_parse(struct fault_spec *ret, const struct cluster_conf *conf,
 	*ret = (struct fault_spec){.conf = conf};
 	if (targets == 0)
 		return err_set(e, ERR_INVALID,
-			       "where? Links (n1:n2, leader>followers) or nodes come first, then "
-			       "the fault: drover fault add n1:n2 delay 100ms");
+			       "specify links (n1:n2, leader>followers) or nodes before the fault: "
+			       "drover fault add n1:n2 delay 100ms");
 	if (targets == argc && argc > 1)
 		return err_set(e, ERR_INVALID,
-			       "there is no fault '%s'; 'drover fault --help' lists them",
+			       "unknown fault '%s'; 'drover fault --help' lists them",
 			       misspelt(&t, argc, argv));
 	if (targets > FAULT_SPEC_TARGETS_MAX)
 		return err_set(e, ERR_LIMIT, "at most %d targets in one command",
 			       FAULT_SPEC_TARGETS_MAX);
 	if (o->follow && !names_role(targets, argv))
-		return err_set(e, ERR_INVALID, "--follow goes with leader or followers");
+		return err_set(e, ERR_INVALID, "--follow requires leader or followers");
 	while (rc == 0 && at < argc) {
 		if (strcmp(argv[at], "types") != 0) {
 			rc = parse_fault(ret, argc, argv, &at, e);
 			continue;
 		}
 		at += 2;
-		rc = at > argc ? err_set(e, ERR_INVALID, "types takes some: types append,vote")
+		rc = at > argc ? err_set(e, ERR_INVALID, "types needs a list: types append,vote")
 			       : parse_types(argv[at - 1], &types, e);
 	}
 	if (rc == 0)
@@ -378,8 +378,8 @@ int fault_spec_request(const struct fault_spec *s, uint32_t i, struct fault_requ
 		request_span(s, &s->spans[k], i, ret_request);
 	if (ret_request->faults_n > FAULTS_MAX)
 		return err_set(e, ERR_LIMIT,
-			       "that is %u faults for %s, and one command gives a node at most %d: "
-			       "name fewer links or faults",
+			       "that is %u faults for %s, but the limit per node and command is "
+			       "%d; name fewer links or faults",
 			       ret_request->faults_n, s->conf->nodes[i].name, FAULTS_MAX);
 	return 0;
 }

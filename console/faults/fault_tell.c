@@ -80,7 +80,7 @@ static int send_all(struct cli *cli, struct telling *t, uint32_t timeout_ms, con
 			continue;
 		at->code = exit_code(call->code);
 		at->did = "failed";
-		snprintf(at->text, sizeof at->text, "could not be told to %s: %s", verb, call->why);
+		snprintf(at->text, sizeof at->text, "request to %s failed: %s", verb, call->why);
 	}
 	return 0;
 }
@@ -107,7 +107,7 @@ static void request_cuts(const struct cluster_conf *conf, const struct partition
 static void tell_cuts(const struct cluster_conf *conf, const struct partition *p, uint32_t i,
 		      struct outcome *o)
 {
-	static const char *const words[] = {"", "hears nothing from ", "is not heard by ",
+	static const char *const words[] = {"", "receives nothing from ", "cannot send to ",
 					    "cut off from "};
 	uint64_t by_ways[4] = {0};
 	const char *between = "";
@@ -128,7 +128,7 @@ static void tell_cuts(const struct cluster_conf *conf, const struct partition *p
 	}
 	if (at == 0) {
 		o->did = "uncut";
-		snprintf(o->text, sizeof o->text, "in touch with all");
+		snprintf(o->text, sizeof o->text, "connected to all nodes");
 	}
 }
 
@@ -163,7 +163,7 @@ int fault_tell_partition(struct cli *cli, const struct partition *p, uint64_t le
 			tell_cuts(cli->conf, p, i, o);
 		else if (o->code == EXIT_UNREACHABLE && takes_part(p, i))
 			snprintf(o->text + at, sizeof o->text - at,
-				 "; its peers keep to the cut all the same");
+				 "; its peers still enforce the partition");
 	}
 	telling_free(t);
 	return rc;
@@ -183,12 +183,11 @@ int fault_tell_add(struct cli *cli, const struct fault_spec *s, uint32_t timeout
 		t->leave_out |= (uint64_t)(r->faults_n == 0) << i;
 	}
 	if (rc == 0 && t->leave_out == partition_all(t->n))
-		rc = err_set(
-			e, ERR_INVALID,
-			"that concerns nobody: a node has no link to itself, and links of read "
-			"replicas can only be cut or lose messages");
+		rc = err_set(e, ERR_INVALID,
+			     "no link is affected: a node has no link to itself, and links of read "
+			     "replicas support only cut and loss");
 	if (rc == 0)
-		rc = send_all(cli, t, timeout_ms, "have faults", "injected", ret_outcomes, e);
+		rc = send_all(cli, t, timeout_ms, "inject faults", "injected", ret_outcomes, e);
 	for (uint32_t i = 0; rc == 0 && i < t->n; i++) {
 		struct outcome *o = &ret_outcomes->items[i];
 		if (t->leave_out >> i & 1)
@@ -229,11 +228,11 @@ int fault_tell_heal(struct cli *cli, const struct node_set *set, uint64_t leave_
 		size_t at = strlen(o->text);
 		if (o->code)
 			snprintf(o->text + at, sizeof o->text - at,
-				 "; its faults end by themselves when their time is over");
+				 "; its faults expire by themselves");
 		else if (left)
 			snprintf(o->text, sizeof o->text, "healed, faults left: %zu", left);
 		else
-			snprintf(o->text, sizeof o->text, "in touch with all");
+			snprintf(o->text, sizeof o->text, "connected to all nodes");
 	}
 	if (rc == 0)
 		fault_host_heal(cli->conf, set, leave_out, ret_outcomes);

@@ -37,8 +37,7 @@ int reconnect_containers(struct cli *cli, const struct node_set *set, struct err
 			return rc;
 		if (rc || !was)
 			continue;
-		fprintf(stderr, "%s is connected to the network %s again\n", node->name,
-			node->network);
+		fprintf(stderr, "%s is reconnected to network %s\n", node->name, node->network);
 		await_answer(cli, node);
 	}
 	return 0;

@@ -82,9 +82,9 @@ static void check_command(struct reading *r, const char *text)
 	snprintf(line, sizeof line, "%s", text);
 	int count = words_split(line, words, SCHEDULE_WORDS_MAX);
 	if (count <= 0)
-		wrong(r, "a command is missing, or has a quote that is never closed");
+		wrong(r, "the command is missing or has an unterminated quote");
 	else if (place_of(words[0], actions, n) == n)
-		wrong(r, "there is no action '%s', but %s", words[0],
+		wrong(r, "unknown action '%s'; the actions are %s", words[0],
 		      list_of(actions, n, known, sizeof known));
 	else if (cli_parse(&cli, command_find(words[0]), count, words, &e))
 		wrong(r, "%s: %s", words[0], e.text);
@@ -100,11 +100,12 @@ static void read_expectation(struct reading *r, struct schedule_step *step)
 	size_t state = n > 0 ? place_of(words[0], states, EXPECT_STATES) : EXPECT_STATES;
 	step->within_ms = SCHEDULE_WITHIN_MS;
 	if (state == EXPECT_STATES)
-		wrong(r, "there is no state '%s' to expect, but %s", step->text,
+		wrong(r, "unknown state '%s' to expect; the states are %s", step->text,
 		      list_of(states, EXPECT_STATES, known, sizeof known));
 	else if (n != 1 && (n != 3 || strcmp(words[1], "within") != 0 ||
 			    !duration_parse(words[2], &step->within_ms)))
-		wrong(r, "behind %s may stand 'within' and a time: within 10s", words[0]);
+		wrong(r, "%s may be followed only by 'within' and a duration: within 10s",
+		      words[0]);
 	step->state = (enum schedule_state)state;
 }
 
@@ -116,10 +117,11 @@ static void begin_section(struct reading *r, const char *section)
 	if (strcmp(section, "chaos") == 0)
 		return;
 	if (!duration_parse(section, &at_ms))
-		wrong(r, "[%s] is no time: sections are [chaos], or times such as [0s] and [1m30s]",
+		wrong(r,
+		      "[%s] is not a time; sections are [chaos], or times such as [0s] and [1m30s]",
 		      section);
 	else if (at_ms < r->at_ms)
-		wrong(r, "[%s] stands behind a later time", section);
+		wrong(r, "[%s] comes after a later time", section);
 	r->at_ms = at_ms;
 }
 
@@ -129,7 +131,7 @@ static void take_step(struct reading *r, const char *key, const char *value)
 	struct schedule *s = r->s;
 
 	if (verb == n) {
-		wrong(r, "there is no key '%s' here, but do, fails and expect", key);
+		wrong(r, "unknown key '%s'; the keys here are do, fails and expect", key);
 		return;
 	}
 	if (s->n == SCHEDULE_STEPS_MAX) {
@@ -155,13 +157,13 @@ static int on_key(void *user, const char *section, const char *key, const char *
 	if (strcmp(section, r->section) != 0)
 		begin_section(r, section);
 	if (!section[0])
-		wrong(r, "'%s' stands before the first section", key);
+		wrong(r, "'%s' comes before the first section", key);
 	else if (strcmp(section, "chaos") != 0)
 		take_step(r, key, value);
 	else if (strcmp(key, "title") == 0)
 		snprintf(r->s->title, sizeof r->s->title, "%s", value);
 	else
-		wrong(r, "there is no key '%s' here, but title", key);
+		wrong(r, "unknown key '%s'; the only key here is title", key);
 	return 1;
 }
 
@@ -196,13 +198,13 @@ int schedule_parse(struct schedule **ret_schedule, FILE *f, const char *name, st
 	int bad_line = ini_parse_stream(next_line, &r, on_key, &r);
 	if (bad_line > 0 && !r.rc) {
 		r.line = bad_line;
-		wrong(&r, "neither 'key = value' nor '[section]' nor a '#' comment");
+		wrong(&r, "expected 'key = value', '[section]' or a '#' comment");
 	}
 	if (!r.rc && ferror(f))
-		r.rc = err_set(e, ERR_IO, "%s cannot be read", name);
+		r.rc = err_set(e, ERR_IO, "cannot read %s", name);
 	if (!r.rc && s->n == 0)
-		r.rc = err_set(e, ERR_CONFIG, "%s: there is nothing to do: [0s], do = kill leader",
-			       name);
+		r.rc = err_set(e, ERR_CONFIG,
+			       "%s: no steps; add one, such as [0s], do = kill leader", name);
 	if (r.rc)
 		schedule_free(s);
 	else

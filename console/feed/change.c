@@ -74,7 +74,7 @@ static int put_line(struct change_printer *p, struct err *e)
 		return p->o.take(p->o.ctx, buf_slice(&p->line));
 	errno = 0;
 	if (fwrite(p->line.data, 1, p->line.len, p->o.out) != p->line.len)
-		return err_sys(e, ERR_IO, errno ? errno : EIO, "the output cannot be written");
+		return err_sys(e, ERR_IO, errno ? errno : EIO, "cannot write the output");
 	return 0;
 }
 

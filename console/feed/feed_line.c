@@ -38,7 +38,7 @@ static int check(const struct feed_line *l, struct err *e)
 	if (row && json_object_size(l->key) == 0)
 		return err_set(e, ERR_INVALID, "it has no key");
 	if ((l->op == FEED_INSERT || l->op == FEED_UPDATE) && json_object_size(l->after) == 0)
-		return err_set(e, ERR_INVALID, "it does not tell what is there after it");
+		return err_set(e, ERR_INVALID, "it has no after image");
 	return 0;
 }
 
@@ -52,10 +52,10 @@ int feed_line_parse(struct slice text, struct feed_line *ret_line, struct err *e
 	int rc = 0;
 
 	if (!o)
-		return err_set(e, ERR_INVALID, "it is no JSON: %s", why.text);
+		return err_set(e, ERR_INVALID, "it is not JSON: %s", why.text);
 	if (!op) {
 		json_decref(o);
-		return err_set(e, ERR_INVALID, "it is no line of `drover wal -o json`");
+		return err_set(e, ERR_INVALID, "it is not output of `drover wal -o json`");
 	}
 	struct feed_line l = {
 		.op = op_of(op),
@@ -107,11 +107,11 @@ int feed_hex(const json_t *json, struct buf *scratch, struct slice *ret_bytes, s
 	for (size_t i = 0; i < n; i++) {
 		int high = hex_digit(text[2 * i]), low = hex_digit(text[2 * i + 1]);
 		if (high < 0 || low < 0)
-			return err_set(e, ERR_INVALID, "a value's hex digits are none");
+			return err_set(e, ERR_INVALID, "a value has invalid hex digits");
 		to[i] = (uint8_t)(high << 4 | low);
 	}
 	if (json_string_length(json) % 2)
-		return err_set(e, ERR_INVALID, "a value has half a byte");
+		return err_set(e, ERR_INVALID, "a value has an odd number of hex digits");
 	scratch->len += n;
 	*ret_bytes = slice_of(scratch->data + at, n);
 	return 0;
@@ -139,7 +139,7 @@ static int object_value(const json_t *json, struct buf *scratch, struct value *r
 		if (!rc)
 			*ret_value = value_text(bytes);
 	} else {
-		rc = err_set(e, ERR_INVALID, "a value is an object of no known kind");
+		rc = err_set(e, ERR_INVALID, "a value is an object of unknown type");
 	}
 	return rc;
 }
@@ -163,6 +163,6 @@ int feed_value(const json_t *json, struct buf *scratch, struct value *ret_value,
 	case JSON_OBJECT:
 		return object_value(json, scratch, ret_value, e);
 	default:
-		return err_set(e, ERR_INVALID, "a value is neither text nor number, null or bytes");
+		return err_set(e, ERR_INVALID, "a value is not text, a number, null or bytes");
 	}
 }

@@ -27,7 +27,7 @@ int log_page_decode(struct slice answer, struct log_page *ret_page, struct err *
 	/* index, term, kind and length take at least one byte each. */
 	p.count = p.left = rd_count(&p.rd, 4);
 	if (!rd_ok(&p.rd))
-		return err_set(e, ERR_PROTOCOL, "the page of the log does not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the log page");
 	p.incarnation = read_incarnation(p);
 	*ret_page = p;
 	return 0;
@@ -69,9 +69,9 @@ int log_page_next(struct log_page *p, struct log_entry *ret_entry, struct err *e
 	entry.kind = rd_u8(&p->rd);
 	entry.payload = rd_bytes(&p->rd);
 	if (!rd_ok(&p->rd))
-		return err_set(e, ERR_PROTOCOL, "an entry of the log does not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode a log entry");
 	if (p->previous && entry.index != p->previous + 1)
-		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " comes behind entry %" PRIu64,
+		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " comes after entry %" PRIu64,
 			       entry.index, p->previous);
 	p->previous = entry.index;
 	p->left--;

@@ -120,7 +120,7 @@ static int check_incarnation(struct log_reader *r, const struct log_page *page, 
 		       "the position belongs to incarnation %" PRIu64
 		       ", but %s runs incarnation %" PRIu64
 		       ": it is another cluster, or was rebuilt or recovered, and its log does not "
-		       "continue from there. Take a new backup and go on from its seq",
+		       "continue from there. Take a new backup and continue from its seq",
 		       r->incarnation, log_reader_node(r)->name, page->incarnation);
 }
 
@@ -166,7 +166,7 @@ int log_reader_gone(const struct log_reader *r, uint64_t from, const struct log_
 {
 	return err_set(e, ERR_REFUSED,
 		       "the changes from seq %" PRIu64
-		       " on are no longer there: the log of group %u begins with %" PRIu64
-		       "; take a backup ('drover backup' tells its seq) and go on from that",
+		       " on are no longer available: the log of group %u begins with %" PRIu64
+		       "; take a backup ('drover backup' prints its seq) and continue from there",
 		       from, r->group, page->first_index);
 }

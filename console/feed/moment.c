@@ -101,8 +101,8 @@ int moment_parse(const char *text, uint64_t *ret_wall_us, struct err *e)
 	int64_t s = sound ? (int64_t)timegm(&tm) - east_s : -1;
 	if (s < 0)
 		return err_set(e, ERR_INVALID,
-			       "'%s' is no time; write it as 2026-01-31T23:59:59.123456Z or "
-			       "'2026-01-31 23:59:59' (UTC)",
+			       "'%s' is not a timestamp; write it as 2026-01-31T23:59:59.123456Z "
+			       "or '2026-01-31 23:59:59' (UTC)",
 			       text);
 	*ret_wall_us = (uint64_t)s * 1000000u + us;
 	return 0;
@@ -117,14 +117,14 @@ int until_parse(const char *text, struct until *ret_until, struct err *e)
 		errno = 0;
 		u.seq = strtoull(text, NULL, 10);
 		if (errno || u.seq == 0)
-			return err_set(e, ERR_INVALID, "--until %s: an entry's seq is 1 or more",
+			return err_set(e, ERR_INVALID, "--until %s: a seq must be at least 1",
 				       text);
 		*ret_until = u;
 		return 0;
 	}
 	int rc = moment_parse(text, &u.time_us, e);
 	if (rc) {
-		err_wrap(e, "--until takes the seq of an entry or a time");
+		err_wrap(e, "--until takes a seq or a timestamp");
 		return rc;
 	}
 	*ret_until = u;

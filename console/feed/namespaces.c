@@ -23,7 +23,7 @@ int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **r
 	buf_done(&body);
 	if (!json_is_array(list)) {
 		json_decref(list);
-		return rc ? rc : err_set(e, ERR_PROTOCOL, "the list of namespaces does not decode");
+		return rc ? rc : err_set(e, ERR_PROTOCOL, "cannot decode the list of namespaces");
 	}
 	*ret_list = list;
 	return 0;

@@ -153,7 +153,7 @@ int content_start_store(struct content *c, uint64_t session, struct blob *bytes,
 	uint32_t n = bytes->size_bytes;
 
 	if (n == 0 || n > CHUNK_BYTES_MAX)
-		return err_set(e, ERR_LIMIT, "a chunk has 1 to %u bytes", CHUNK_BYTES_MAX);
+		return err_set(e, ERR_LIMIT, "a chunk must have 1 to %u bytes", CHUNK_BYTES_MAX);
 	struct content_job *job = job_new(c, ctx, e);
 	if (!job)
 		return ERR_NOMEM;
@@ -186,7 +186,7 @@ int content_start_load(struct content *c, const struct fs_piece *piece, uint64_t
 {
 	if (n == 0 || from > piece->length || n > piece->length - from ||
 	    piece->chunk_offset + from + n > piece->chunk_length)
-		return err_set(e, ERR_INVALID, "these bytes are not in the piece");
+		return err_set(e, ERR_INVALID, "the requested range is outside the piece");
 	struct content_job *job = job_new(c, ctx, e);
 	if (!job)
 		return ERR_NOMEM;
@@ -263,7 +263,7 @@ int content_space(struct content *c, struct content_space *ret_space, struct err
 	}
 	pthread_mutex_unlock(&c->lock);
 	if (n == 0)
-		return err_set(e, ERR_UNREACHABLE, "no node tells how much space it has");
+		return err_set(e, ERR_UNREACHABLE, "no node reports its free space");
 	unsigned copies = n < c->copies ? n : c->copies;
 	*ret_space = (struct content_space){placement_room(total, n, copies),
 					    placement_room(left, n, copies)};

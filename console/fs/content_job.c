@@ -85,7 +85,7 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 	}
 	if (full)
 		err_set(&job->why, ERR_DISK_FULL,
-			"too few nodes have room: %u of %u copies could be stored",
+			"too few nodes have free space: %u of %u copies could be stored",
 			job->piece.nodes_n, copies_wanted(c));
 	return STEP_FAIL;
 }
@@ -103,7 +103,7 @@ static enum step decide(struct content_job *job, unsigned *ret_node)
 		return STEP_DONE;
 	if (now_us >= job->end_us) {
 		if (!job->why.code)
-			err_set(&job->why, ERR_TIMEOUT, "no node has answered for %u s",
+			err_set(&job->why, ERR_TIMEOUT, "no node has responded for %u s",
 				CONTENT_LIMIT_MS / 1000);
 		return STEP_FAIL;
 	}
@@ -425,7 +425,7 @@ void content_job_stop(struct content *c)
 {
 	struct err why = {0};
 
-	err_set(&why, ERR_CLOSED, "the file system was closed before there was an answer");
+	err_set(&why, ERR_CLOSED, "the file system was closed before the response arrived");
 	for (;;) {
 		struct content_job *job = NULL;
 		pthread_mutex_lock(&c->lock);

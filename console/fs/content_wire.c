@@ -28,11 +28,11 @@ static int check_part(const struct content_job *job, struct slice body, struct s
 
 	if (!chunk_part_decode(body, &part) || part.chunk_length != job->piece.chunk_length ||
 	    part.offset > job->from || part.offset + part.data.n < job->from + job->n)
-		return err_set(why, ERR_PROTOCOL, "not the part that was asked for");
+		return err_set(why, ERR_PROTOCOL, "received the wrong range");
 	chunk_sums(part.data.p, (uint32_t)part.data.n, sums);
 	if (memcmp(sums, part.sums, part.blocks * sizeof *sums) != 0 ||
 	    (part.data.n == part.chunk_length && chunk_sum(sums, part.blocks) != job->piece.sum))
-		return err_set(why, ERR_CORRUPT, "the checksum is wrong");
+		return err_set(why, ERR_CORRUPT, "checksum mismatch");
 	*ret_bytes = slice_of(part.data.p + (job->from - part.offset), job->n);
 	return 0;
 }
@@ -100,7 +100,7 @@ void content_wire_try(struct content_job *job, unsigned node)
 	if (!try || !buf_ok(&head)) {
 		rc = err_set(&why, ERR_NOMEM, "no memory for a request");
 	} else if (!conn) {
-		rc = err_set(&why, ERR_UNREACHABLE, "the node is not known here");
+		rc = err_set(&why, ERR_UNREACHABLE, "unknown node");
 	} else {
 		*try = (struct try){job, node, id};
 		rc = send(conn, job, buf_slice(&head), try, &why);

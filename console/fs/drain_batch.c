@@ -47,7 +47,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 		err_set(&c->result, status, "%.*s", (int)(body.n < 300 ? body.n : 300),
 			body.n ? (const char *)body.p : "");
 	else if (c->request.verb == CHUNK_SPACE && !chunk_space_decode(body, &c->space))
-		err_set(&c->result, ERR_PROTOCOL, "the answer about space is malformed");
+		err_set(&c->result, ERR_PROTOCOL, "the response about free space is malformed");
 	latch_done(c->latch);
 }
 

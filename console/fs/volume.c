@@ -36,15 +36,15 @@ static int read_info(struct volume *v, struct err *e)
 	int rc = volume_ask(v, &op, 1, VOLUME_NEWEST, &body, &reply, e);
 	if (rc == ERR_SQL)
 		err_set(e, rc = ERR_UNSUPPORTED,
-			"the cluster's nodes know no file systems yet: update drover on all of "
-			"them");
+			"the nodes do not support file systems yet; upgrade drover on all of them");
 	else if (rc == 0 && reply.error)
 		rc = err_set(e, ERR_NOT_FOUND,
-			     "namespace %s is no file system: drover fs create makes one", v->name);
+			     "namespace %s is not a file system; 'drover fs create' creates one",
+			     v->name);
 	else if (rc == 0 && (!fs_info_get(reply.data, &info) || info.copies == 0 ||
 			     info.copies > FS_COPIES_MAX))
-		rc = err_set(e, ERR_PROTOCOL, "the node's answer about file system %s is malformed",
-			     v->name);
+		rc = err_set(e, ERR_PROTOCOL,
+			     "the node's response about file system %s is malformed", v->name);
 	buf_done(&body);
 	if (rc)
 		return rc;
@@ -68,7 +68,7 @@ static int start_timers(struct volume *v, struct err *e)
 int volume_open(struct volume **ret_volume, const struct volume_options *o, struct err *e)
 {
 	if (strlen(o->name) == 0 || strlen(o->name) >= SQL_NAMESPACE_MAX)
-		return err_set(e, ERR_INVALID, "a file system's name has 1 to %d bytes",
+		return err_set(e, ERR_INVALID, "a file system name must have 1 to %d bytes",
 			       SQL_NAMESPACE_MAX - 1);
 	struct volume *v = calloc(1, sizeof *v);
 	if (!v)

@@ -62,7 +62,7 @@ static int request_new(struct volume_request **ret_request, struct volume *v,
 	sql_request_add(&w, slice_str(FS_STATEMENT), &blob, 1);
 	if (ops->ops.n > FS_REQUEST_BYTES_MAX || !buf_ok(&r->statement)) {
 		request_free(r);
-		return err_set(e, ERR_LIMIT, "a request on files has at most %u bytes",
+		return err_set(e, ERR_LIMIT, "a file request is limited to %u bytes",
 			       FS_REQUEST_BYTES_MAX);
 	}
 	*ret_request = r;
@@ -102,12 +102,12 @@ static int read_replies(const struct volume_request *r, const struct sql_answer 
 		return err_set(why, r->writes ? ERR_UNKNOWN_OUTCOME : ERR_NOMEM,
 			       "no memory for the answer");
 	if (!find_replies(a, &blob))
-		return err_set(why, ERR_PROTOCOL, "the node's answer about files is malformed");
+		return err_set(why, ERR_PROTOCOL, "malformed response to a file request");
 	struct rd rd = rd_of(blob);
 	while (n < r->n && fs_reply_next(&rd, &replies[n]))
 		n++;
 	if (n < r->n || !rd_end(&rd))
-		return err_set(why, ERR_PROTOCOL, "the node's answer about files is malformed");
+		return err_set(why, ERR_PROTOCOL, "malformed response to a file request");
 	return 0;
 }
 
@@ -277,7 +277,7 @@ static int admit(struct volume *v, struct volume_request *r, struct err *e)
 		return rc;
 	if (v->waiting_n == VOLUME_WAITING_MAX ||
 	    v->waiting_bytes + r->statement.len > VOLUME_WAITING_BYTES_MAX)
-		return err_set(e, ERR_BUSY, "too many requests on files are under way");
+		return err_set(e, ERR_BUSY, "too many file requests are in progress");
 	v->waiting_n++;
 	v->waiting_bytes += r->statement.len;
 	list_add(&v->waiting, r);
@@ -334,7 +334,7 @@ int volume_start(struct volume *v, const struct fs_op *ops, size_t n, unsigned f
 	}
 	all.ops = buf_slice(&b);
 	int rc = buf_ok(&b) ? volume_start_encoded(v, &all, flags, done, ctx, e)
-			    : err_set(e, ERR_LIMIT, "a request on files has at most %u bytes",
+			    : err_set(e, ERR_LIMIT, "a file request is limited to %u bytes",
 				      FS_REQUEST_BYTES_MAX);
 	buf_done(&b);
 	return rc;
@@ -363,7 +363,7 @@ void volume_stop(struct volume *v)
 		r->done = NULL;
 		pthread_mutex_unlock(&v->lock);
 		err_set(&why, unknown ? ERR_UNKNOWN_OUTCOME : ERR_CLOSED,
-			"the file system was closed before there was an answer");
+			"the file system was closed before the response arrived");
 		done(ctx, why.code, NULL, 0, &why);
 		if (waits)
 			request_free(r);
@@ -395,8 +395,7 @@ static int keep(struct waiter *w, const struct fs_reply *replies, size_t n)
 		bytes += replies[i].data.n;
 	buf_clear(w->body);
 	if (bytes && !buf_reserve(w->body, bytes))
-		return err_set(w->e, ERR_LIMIT,
-			       "an answer of %zu bytes is more than there is room for", bytes);
+		return err_set(w->e, ERR_LIMIT, "a response of %zu bytes is too large", bytes);
 	for (size_t i = 0; i < n; i++) {
 		w->replies[i] = replies[i];
 		if (replies[i].data.n == 0)

@@ -70,7 +70,8 @@ static int join(struct volume *v, uint64_t *ret_session, struct err *e)
 	if (reply.error || reply.number == 0)
 		return err_set(
 			e, reply.error == EACCES || reply.error == EPERM ? ERR_AUTH : ERR_REFUSED,
-			"file system %s accepts no session: %s", v->name, strerror(reply.error));
+			"cannot open a session on file system %s: %s", v->name,
+			strerror(reply.error));
 	*ret_session = reply.number;
 	return 0;
 }
@@ -187,7 +188,7 @@ static void numbers_over(void *ctx, int status, const struct fs_reply *replies, 
 		e = *why;
 	else if (replies[0].error || replies[0].number == 0)
 		status = err_set(&e, replies[0].error == ESTALE ? ERR_STALE : ERR_REFUSED,
-				 "file system %s gives no inode numbers: %s", v->name,
+				 "cannot reserve inode numbers in file system %s: %s", v->name,
 				 strerror(replies[0].error));
 	pthread_mutex_lock(&v->lock);
 	if (status == 0) {

@@ -176,7 +176,7 @@ void checker_tell(struct checker *c, const struct operation *o)
 	else if (o->outcome == HISTORY_UNKNOWN)
 		checker_say(c, " (outcome unknown)");
 	else if (o->not_done)
-		checker_say(c, " (refused: not so)");
+		checker_say(c, " (refused: condition not met)");
 	else if (o->op != HISTORY_READ)
 		checker_say(c, " (ok)");
 	checker_say(c, "\n");

@@ -431,7 +431,7 @@ static void tell_edge(struct checker *c, const struct edge *edge, uint32_t i, ui
 
 	checker_say(c, "  T%u comes before T%u: ", i + 1, next);
 	if (edge->kind == EDGE_WW)
-		checker_say(c, "T%u's append of %s to %s stands behind one of T%u's (ww)\n", next,
+		checker_say(c, "T%u's append of %s to %s comes after one of T%u's (ww)\n", next,
 			    value.text, key.text, i + 1);
 	else if (edge->kind == EDGE_WR)
 		checker_say(c, "T%u read %s in %s, which T%u appended (wr)\n", next, value.text,
@@ -440,7 +440,7 @@ static void tell_edge(struct checker *c, const struct edge *edge, uint32_t i, ui
 		checker_say(c, "T%u read %s without %s, which T%u appended (rw)\n", i + 1, key.text,
 			    value.text, next);
 	else
-		checker_say(c, "T%u was over in line %u, T%u began in line %u (time)\n", i + 1,
+		checker_say(c, "T%u ended in line %u, T%u began in line %u (time)\n", i + 1,
 			    line_of(from->completed), next, line_of(to->invoked));
 }
 

@@ -267,15 +267,14 @@ static void tell_reduced(const struct register_check *r, uint32_t n)
 {
 	struct checker *c = r->c;
 
-	checker_say(c,
-		    "There is no order in which these could have happened, one after the other,\n"
-		    "each between its two lines:\n");
+	checker_say(c, "These operations have no sequential order in which each takes effect\n"
+		       "between its two lines:\n");
 	for (uint32_t i = 0; i < n; i++) {
 		const struct register_op *op = &r->ops[i];
 		const struct operation *o = &c->h->operations[op->source];
 		checker_tell(c, o);
 		if (op->optional && o->outcome == HISTORY_OK)
-			checker_say(c, "%23s(even if it was done only later, or never)\n", "");
+			checker_say(c, "%23s(even if it took effect later, or never)\n", "");
 	}
 }
 
@@ -291,9 +290,10 @@ static int tell_before(struct register_check *r, uint32_t until, struct err *e)
 
 	if (rc || found != REGISTER_LINEARIZABLE)
 		return rc;
-	checker_say(
-		c, "All before line %u can have happened, for example in an order that ends with\n",
-		line_of(until));
+	checker_say(c,
+		    "Everything before line %u is linearizable, for example in an order that ends "
+		    "with\n",
+		    line_of(until));
 	for (uint32_t i = 0; i < linear_n; i++) {
 		const struct register_op *op = &r->fewer[r->linear[i]];
 		if (op->kind == REGISTER_WRITE || op->kind == REGISTER_CAS)
@@ -407,7 +407,7 @@ static void check_loose(struct register_check *r, uint32_t number)
 	}
 	if (!there) {
 		checker_violated(c, "invented",
-				 "the read in line %u got %s, which was not there yet, or never",
+				 "the read in line %u returned %s, which had not been written",
 				 line_of(read->completed), checker_name(c, read->got).text);
 		checker_tell(c, read);
 		return;
@@ -416,8 +416,8 @@ static void check_loose(struct register_check *r, uint32_t number)
 	if (!known || known->value == read->got || !was_gone(r, read->got, known->invoked))
 		return;
 	checker_violated(c, "session",
-			 "the session read in line %u got %s, which was gone before what its "
-			 "process had written or read already",
+			 "the session read in line %u returned %s, which is older than what its "
+			 "process had already written or read",
 			 line_of(read->completed), checker_name(c, read->got).text);
 	checker_tell(c, known);
 	checker_tell(c, read);
@@ -475,8 +475,7 @@ static void conclude(struct register_check *r)
 	}
 	checker_undecided(
 		c,
-		"%u of %u keys were not decided within the bound of %s, first %s (nothing "
-		"else is wrong)",
+		"%u of %u keys were undecided at the limit of %s, first %s (no other violations)",
 		r->undecided, r->keys, r->bound == REGISTER_MEMORY ? "memory" : "steps",
 		checker_name(c, r->undecided_key).text);
 }

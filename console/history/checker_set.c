@@ -76,8 +76,8 @@ static int gather(struct set_check *s, struct err *e)
 		uint32_t at = slot_of(s, o->key, o->value);
 		if (s->slots[at])
 			return err_set(e, ERR_INVALID,
-				       "line %u adds %s again: in one set each value is added "
-				       "once, or its reads tell nothing",
+				       "line %u adds %s again; each value may be added to a set "
+				       "only once, or its reads cannot be checked",
 				       line_of(o->invoked), checker_name(s->c, o->value).text);
 		s->elements[s->elements_n] = (struct element){
 			.key = o->key, .value = o->value, .add = i, .acked = operation_end(o)};
@@ -170,9 +170,9 @@ static bool lost(struct set_check *s, const struct operation *read, const struct
 	struct checker *c = s->c;
 	const struct operation *add = &c->h->operations[missing->add];
 
-	checker_violated(c, "lost", "the read in line %u is without %s, which %s",
+	checker_violated(c, "lost", "the read in line %u lacks %s, which %s",
 			 line_of(read->completed), checker_name(c, missing->value).text,
-			 witness ? "was there before something that it has, or was read before"
+			 witness ? "precedes a value that it has, or was read earlier"
 				 : "was acknowledged before it began");
 	checker_tell(c, add);
 	if (witness)
@@ -223,8 +223,8 @@ static bool check_chain(struct set_check *s, uint32_t smaller, uint32_t larger)
 		if (el->read == larger + 1)
 			continue;
 		checker_violated(c, "incompatible reads",
-				 "the reads in lines %u and %u each have something that the other "
-				 "is without, e.g. %s",
+				 "the reads in lines %u and %u each have a value that the other "
+				 "lacks, e.g. %s",
 				 line_of(a->completed), line_of(b->completed),
 				 checker_name(c, el->value).text);
 		checker_tell(c, &h->operations[el->add]);
@@ -308,7 +308,7 @@ static void check_all(struct set_check *s)
 			return;
 		keys++;
 	}
-	checker_holds(s->c, "%u values added, %u reads of %u sets: nothing lost, nothing invented",
+	checker_holds(s->c, "%u values added, %u reads of %u sets: no lost or unexpected values",
 		      s->elements_n, s->reads_n, keys);
 }
 

@@ -206,7 +206,7 @@ static void tell_place(const struct sums *s, const struct operation *read, uint3
 	}
 	checker_violated(c, c->h->kind == HISTORY_BANK ? "wrong balance" : "wrong count",
 			 "the read in line %u has %s at %" PRId64
-			 "; what was done before and around it allows %" PRId64 " to %" PRId64,
+			 "; earlier and concurrent operations allow %" PRId64 " to %" PRId64,
 			 line_of(read->completed), name, values_of(s, read)[place], low, high);
 }
 
@@ -227,19 +227,19 @@ static void contradicted(struct sums *s, const struct operation *base, const str
 	}
 	place--;
 	if (!single)
-		checker_violated(c, "unexplained read",
-				 "no choice of the %zu changes that may count explains the read "
-				 "in line %u",
-				 n, line_of(read->completed));
+		checker_violated(
+			c, "unexplained read",
+			"no subset of the %zu possible changes explains the read in line %u", n,
+			line_of(read->completed));
 	if (base) {
-		checker_say(c, "Compared with the read before:\n");
+		checker_say(c, "Compared with the previous read:\n");
 		checker_tell(c, base);
 	} else {
-		checker_say(c, "Counted from the beginning, with all that was acknowledged.\n");
+		checker_say(c, "Counted from the beginning, including all acknowledged changes.\n");
 	}
 	checker_say(c, "The read:\n");
 	checker_tell(c, read);
-	checker_say(c, "What may or may not count in it:%s\n", n ? "" : " nothing");
+	checker_say(c, "Changes that it may or may not include:%s\n", n ? "" : " nothing");
 	for (size_t i = 0; i < n && told < TOLD_MAX; i++) {
 		const struct operation *o = &c->h->operations[s->sources[i]];
 		if (single && s->places > 1 && o->from != place && o->to != place)
@@ -292,8 +292,8 @@ static void check_bank(struct sums *s, const struct operation *read)
 	if (total == expected || c->judgement->verdict != VERDICT_HOLDS)
 		return;
 	checker_violated(c, "wrong total",
-			 "the balances read in line %u come to %" PRId64
-			 "; all there is is %" PRId64,
+			 "the balances read in line %u add up to %" PRId64
+			 "; the total must be %" PRId64,
 			 line_of(read->completed), total, expected);
 	checker_tell(c, read);
 }
@@ -366,15 +366,16 @@ static void conclude(struct sums *s, uint32_t keys, uint32_t reads)
 	if (c->judgement->verdict != VERDICT_HOLDS)
 		return;
 	if (s->undecided) {
-		checker_undecided(c,
-				  "%u of %u reads were not decided within the bound of steps "
-				  "(nothing else is wrong)",
-				  s->undecided, reads);
+		checker_undecided(
+			c,
+			"%u of %u reads were undecided at the limit of steps (no other violations)",
+			s->undecided, reads);
 		checker_say(c, "The first of them:\n");
 		checker_tell(c, s->undecided_read);
 	} else if (c->h->kind == HISTORY_BANK) {
-		checker_holds(c, "%u reads of %u accounts: the total stays, each read is explained",
-			      reads, s->places);
+		checker_holds(
+			c, "%u reads of %u accounts: the total is constant, each read is explained",
+			reads, s->places);
 	} else {
 		checker_holds(c, "%u reads of %u counters: each is explained", reads, keys);
 	}

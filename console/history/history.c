@@ -58,7 +58,7 @@ uint32_t history_account(const struct history *h, uint32_t symbol)
 static int take_accounts(struct history *h, const struct history_options *o, struct err *e)
 {
 	if (o->accounts_n == 0 || o->accounts_n > HISTORY_ACCOUNTS_MAX)
-		return err_set(e, ERR_INVALID, "a bank has 1 to %u accounts, not %zu",
+		return err_set(e, ERR_INVALID, "a bank must have 1 to %u accounts, not %zu",
 			       HISTORY_ACCOUNTS_MAX, o->accounts_n);
 	h->accounts = calloc(o->accounts_n, sizeof *h->accounts);
 	h->opening = calloc(o->accounts_n, sizeof *h->opening);
@@ -71,9 +71,10 @@ static int take_accounts(struct history *h, const struct history_options *o, str
 		if (rc)
 			return rc;
 		if (symbol == SYMBOL_NULL || history_account(h, symbol) != UINT32_MAX)
-			return err_set(e, ERR_INVALID, "each account has a name of its own");
+			return err_set(e, ERR_INVALID, "account names must be unique");
 		if (balance > HISTORY_AMOUNT_MAX || balance < -HISTORY_AMOUNT_MAX)
-			return err_set(e, ERR_INVALID, "a balance is at most %lld, either sign",
+			return err_set(e, ERR_INVALID,
+				       "a balance is limited to %lld, positive or negative",
 				       (long long)HISTORY_AMOUNT_MAX);
 		h->accounts[i] = symbol;
 		h->opening[i] = balance;
@@ -88,7 +89,7 @@ static int take_head(struct history *h, const struct history_options *o, struct 
 		if (o->initial.type != HISTORY_INT || o->initial.i > HISTORY_AMOUNT_MAX ||
 		    o->initial.i < -HISTORY_AMOUNT_MAX)
 			return err_set(e, ERR_INVALID,
-				       "a counter begins with a whole number of at most %lld",
+				       "a counter must start at an integer of at most %lld",
 				       (long long)HISTORY_AMOUNT_MAX);
 		h->initial_count = o->initial.i;
 	}
@@ -131,7 +132,7 @@ int history_new(struct history **ret_history, const struct history_options *o, s
 		history_print_head(&h->line, h);
 		if (fwrite(h->line.data, 1, h->line.len, h->sink) != h->line.len ||
 		    fflush(h->sink) != 0)
-			rc = err_set(e, ERR_IO, "the history's file cannot be written");
+			rc = err_set(e, ERR_IO, "cannot write the history file");
 	}
 	if (rc) {
 		history_free(h);
@@ -200,6 +201,6 @@ int history_write(const struct history *h, FILE *f, struct err *e)
 	}
 	buf_done(&line);
 	if (done != h->events.n + 1 || fflush(f) != 0)
-		return err_set(e, ERR_IO, "the history's file cannot be written");
+		return err_set(e, ERR_IO, "cannot write the history file");
 	return 0;
 }

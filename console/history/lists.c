@@ -49,8 +49,9 @@ static int take_appends(struct lists *l, struct err *e)
 			uint32_t at = slot_of(l, m->key, m->value);
 			if (l->slots[at])
 				return err_set(e, ERR_INVALID,
-					       "line %u appends %s to %s again: to one key each "
-					       "value is appended once, or its reads tell nothing",
+					       "line %u appends %s to %s again; each value may be "
+					       "appended to a key only once, or its reads cannot "
+					       "be checked",
 					       line_of(o->invoked),
 					       checker_name(l->c, m->value).text,
 					       checker_name(l->c, m->key).text);
@@ -115,8 +116,8 @@ static bool check_elements(struct lists *l, uint32_t reader, const struct micro 
 	for (uint32_t i = 0; i < m->count; i++) {
 		struct append *a = lists_find(l, m->key, elements[i]);
 		if (!a)
-			return wrong(l, "invented", reader, m, elements[i], "which nobody appended",
-				     NULL);
+			return wrong(l, "invented", reader, m, elements[i],
+				     "which was never appended", NULL);
 		if (h->operations[a->op].outcome == HISTORY_FAIL)
 			return wrong(l, "G1a", reader, m, elements[i],
 				     "whose transaction failed (aborted read)", a);
@@ -163,7 +164,8 @@ static bool check_own(struct lists *l, uint32_t reader, uint32_t step)
 		if (steps[i].append) {
 			if (end == 0 || elements[end - 1] != steps[i].value)
 				return wrong(l, "internal", reader, m, steps[i].value,
-					     "which it appended itself, not in its place", NULL);
+					     "which it appended itself, in the wrong position",
+					     NULL);
 			end--;
 			continue;
 		}
@@ -171,10 +173,11 @@ static bool check_own(struct lists *l, uint32_t reader, uint32_t step)
 		    (end == 0 ||
 		     memcmp(elements, lists_elements(l, &steps[i]), end * sizeof *elements) == 0))
 			return true;
-		checker_violated(l->c, "internal",
-				 "the transaction in lines %u-%u reads %s twice, and not the same",
-				 line_of(o->invoked), line_of(o->completed),
-				 checker_name(l->c, m->key).text);
+		checker_violated(
+			l->c, "internal",
+			"the transaction in lines %u-%u reads %s twice, with different results",
+			line_of(o->invoked), line_of(o->completed),
+			checker_name(l->c, m->key).text);
 		checker_tell(l->c, o);
 		return false;
 	}

@@ -63,14 +63,14 @@ static int to_value(const json_t *json, const char *what, struct history_value *
 	else if (json_is_null(json))
 		*ret_value = (struct history_value){0};
 	else
-		return err_set(e, ERR_INVALID, "%s is a string, a whole number or null", what);
+		return err_set(e, ERR_INVALID, "%s must be a string, an integer or null", what);
 	return 0;
 }
 
 static int to_number(const json_t *json, const char *what, int64_t *ret_number, struct err *e)
 {
 	if (!json_is_integer(json))
-		return err_set(e, ERR_INVALID, "%s is a whole number", what);
+		return err_set(e, ERR_INVALID, "%s must be an integer", what);
 	*ret_number = json_integer_value(json);
 	return 0;
 }
@@ -82,10 +82,10 @@ static int to_list(struct reader *r, const json_t *json, const char *what, size_
 	int rc = 0;
 
 	if (!json_is_array(json))
-		return err_set(e, ERR_INVALID, "%s is a list: [1,2]", what);
+		return err_set(e, ERR_INVALID, "%s must be a list: [1,2]", what);
 	rc = history_reserve(&r->values, &r->values_room, r->values_n + n, sizeof *r->values, e);
 	for (size_t i = 0; i < n && !rc; i++)
-		rc = to_value(json_array_get(json, i), "each of a list", &r->values[r->values_n++],
+		rc = to_value(json_array_get(json, i), "a list element", &r->values[r->values_n++],
 			      e);
 	*ret_n = n;
 	return rc;
@@ -99,7 +99,7 @@ static int to_balances(struct reader *r, json_t *json, struct err *e)
 
 	if (!json_is_object(json) || json_object_size(json) > HISTORY_ACCOUNTS_MAX)
 		return err_set(e, ERR_INVALID,
-			       "balances are an object of at most %u accounts: {\"a\":100}",
+			       "balances must be an object of at most %u accounts: {\"a\":100}",
 			       HISTORY_ACCOUNTS_MAX);
 	r->balances_n = 0;
 	json_object_foreach(json, name, balance)
@@ -130,17 +130,17 @@ static int to_micro(struct reader *r, const json_t *json, bool result, struct hi
 	*m = (struct history_micro){0};
 	if (json_array_size(json) != 3 || !name ||
 	    (strcmp(name, "append") != 0 && strcmp(name, "r") != 0))
-		return err_set(
-			e, ERR_INVALID,
-			"a step of a txn is [\"append\",key,value] or [\"r\",key,null or list]");
+		return err_set(e, ERR_INVALID,
+			       "a step of a txn must be [\"append\",key,value] or [\"r\",key,null "
+			       "or list]");
 	m->append = name[0] == 'a';
 	rc = to_value(key, "a key", &m->key, e);
 	if (rc || m->append)
-		return rc ? rc : to_value(value, "what is appended", &m->value, e);
+		return rc ? rc : to_value(value, "an appended value", &m->value, e);
 	if (result)
-		return to_list(r, value, "what an ok txn has read", &m->list_n, e);
+		return to_list(r, value, "a value read by an ok txn", &m->list_n, e);
 	if (!json_is_null(value) && !json_is_array(value))
-		return err_set(e, ERR_INVALID, "a read of a txn is [\"r\",key,null] at first");
+		return err_set(e, ERR_INVALID, "a read in an invoked txn must be [\"r\",key,null]");
 	return 0;
 }
 
@@ -150,7 +150,7 @@ static int to_micros(struct reader *r, const json_t *json, bool result, struct e
 	int rc = 0;
 
 	if (!json_is_array(json) || n > HISTORY_MICROS_MAX)
-		return err_set(e, ERR_INVALID, "a txn's value is a list of 1 to %u steps",
+		return err_set(e, ERR_INVALID, "a txn's value must be a list of 1 to %u steps",
 			       HISTORY_MICROS_MAX);
 	for (r->micros_n = 0; r->micros_n < n && !rc; r->micros_n++)
 		rc = to_micro(r, json_array_get(json, r->micros_n), result, &r->micros[r->micros_n],
@@ -197,11 +197,12 @@ static json_t *parse(const struct reader *r, size_t n, struct err *e)
 	if (json_is_object(object))
 		return object;
 	if (n == 0)
-		err_set(e, ERR_INVALID, "the line is empty: each is one JSON object");
+		err_set(e, ERR_INVALID, "the line is empty; each line must be one JSON object");
 	else if (object)
-		err_set(e, ERR_INVALID, "each line is one JSON object: {…}");
+		err_set(e, ERR_INVALID, "each line must be one JSON object: {…}");
 	else
-		err_set(e, ERR_INVALID, "no JSON object: %s (column %d)", error.text, error.column);
+		err_set(e, ERR_INVALID, "not a JSON object: %s (column %d)", error.text,
+			error.column);
 	json_decref(object);
 	return NULL;
 }
@@ -219,7 +220,7 @@ static int take_fields(struct reader *r, json_t *object, struct err *e)
 		while (f < FIELDS && strcmp(name, field_names[f]) != 0)
 			f++;
 		if (f == FIELDS)
-			return err_set(e, ERR_INVALID, "an event has no field \"%.60s\"", name);
+			return err_set(e, ERR_INVALID, "unknown event field \"%.60s\"", name);
 		r->fields[f] = value;
 		r->given |= BIT(f);
 	}
@@ -293,7 +294,7 @@ static int take_invoke(struct reader *r, uint32_t process, struct err *e)
 	char what[64];
 	int op = 0;
 	int rc = choose(r, FIELD_OP, ops, HISTORY_OPS,
-			"read, write, cas, txn, transfer or add, as the kind has it", &op, e);
+			"read, write, cas, txn, transfer or add, depending on the kind", &op, e);
 
 	if (rc)
 		return rc;
@@ -338,7 +339,7 @@ static int take_result(struct reader *r, enum history_op op, struct history_resu
 			      what, e);
 	if (!rc && has_done && (r->given & BIT(FIELD_DONE))) {
 		if (!json_is_boolean(r->fields[FIELD_DONE]))
-			return err_set(e, ERR_INVALID, "\"done\" is true or false");
+			return err_set(e, ERR_INVALID, "\"done\" must be true or false");
 		result->not_done = json_is_false(r->fields[FIELD_DONE]);
 	}
 	if (rc || !has_value)
@@ -370,7 +371,7 @@ static int take_completion(struct reader *r, uint32_t process, enum history_outc
 	int rc;
 
 	if (!o)
-		return err_set(e, ERR_INVALID, "process %u has no operation open", process);
+		return err_set(e, ERR_INVALID, "process %u has no open operation", process);
 	if (outcome == HISTORY_OK)
 		rc = take_result(r, o->op, &result, e);
 	else
@@ -393,7 +394,7 @@ static int take_event(struct reader *r, json_t *object, struct err *e)
 	if (!rc)
 		rc = to_number(r->fields[FIELD_PROCESS], "\"process\"", &process, e);
 	if (!rc && (process < 0 || process > UINT32_MAX))
-		rc = err_set(e, ERR_INVALID, "\"process\" is 0 to %u", UINT32_MAX);
+		rc = err_set(e, ERR_INVALID, "\"process\" must be 0 to %u", UINT32_MAX);
 	if (rc)
 		return rc;
 	if (type == 3)
@@ -414,8 +415,8 @@ static int head_kind(const json_t *object, enum history_kind *ret_kind, struct e
 		}
 	}
 	return err_set(e, ERR_INVALID,
-		       "the first line is {\"history\":KIND,\"version\":1,…}, KIND register, "
-		       "append, bank, set or counter");
+		       "the first line must be {\"history\":KIND,\"version\":1,…}, with KIND "
+		       "register, append, bank, set or counter");
 }
 
 static int take_head(struct reader *r, json_t *object, struct err *e)
@@ -426,7 +427,7 @@ static int take_head(struct reader *r, json_t *object, struct err *e)
 	int rc = head_kind(object, &o.kind, e);
 
 	if (!rc && json_integer_value(json_object_get(object, "version")) != VERSION_HISTORY)
-		rc = err_set(e, ERR_INVALID, "\"version\" is 1 here");
+		rc = err_set(e, ERR_INVALID, "\"version\" must be 1");
 	json_object_foreach(object, name, value)
 	{
 		if (rc)
@@ -441,16 +442,16 @@ static int take_head(struct reader *r, json_t *object, struct err *e)
 			rc = to_balances(r, value, e);
 		} else if (strcmp(name, "overdraft") == 0 && o.kind == HISTORY_BANK) {
 			if (!json_is_boolean(value))
-				rc = err_set(e, ERR_INVALID, "\"overdraft\" is true or false");
+				rc = err_set(e, ERR_INVALID, "\"overdraft\" must be true or false");
 			o.no_overdraft = json_is_false(value);
 		} else {
-			rc = err_set(e, ERR_INVALID, "the head of kind %s has no field \"%.60s\"",
+			rc = err_set(e, ERR_INVALID, "the header of kind %s has no field \"%.60s\"",
 				     history_kind_name(o.kind), name);
 		}
 	}
 	if (!rc && o.kind == HISTORY_BANK && !json_object_get(object, "accounts"))
 		rc = err_set(e, ERR_INVALID,
-			     "the head of kind bank must have \"accounts\":{\"a\":100,…}");
+			     "the header of kind bank must have \"accounts\":{\"a\":100,…}");
 	o.accounts = r->balances;
 	o.accounts_n = r->balances_n;
 	return rc ? rc : history_new(&r->h, &o, e);
@@ -491,7 +492,7 @@ int history_read(struct history **ret_history, FILE *f, const char *name, struct
 			rc = 1;
 	}
 	if (!rc && !r->h)
-		rc = err_set(&own, ERR_INVALID, "it is empty: the first line names the kind");
+		rc = err_set(&own, ERR_INVALID, "it is empty; the first line must name the kind");
 	if (rc) {
 		history_free(r->h);
 		err_set(e, rc, "%.200s:%u: %s", name, r->line, own.text);

@@ -79,15 +79,15 @@ const struct operation *history_open(const struct history *h, uint32_t process)
 static int write_line(struct history *h, struct err *e)
 {
 	if (h->sink_failed)
-		return err_set(e, ERR_IO, "the history's file could not be written before");
+		return err_set(e, ERR_IO, "an earlier write to the history file failed");
 	if (!buf_ok(&h->line))
-		return err_set(e, ERR_LIMIT, "an event takes more than %u bytes as a line",
+		return err_set(e, ERR_LIMIT, "an event's line is longer than %u bytes",
 			       HISTORY_LINE_MAX);
 	errno = 0;
 	if (fwrite(h->line.data, 1, h->line.len, h->sink) == h->line.len && fflush(h->sink) == 0)
 		return 0;
 	h->sink_failed = true;
-	return err_sys(e, ERR_IO, errno ? errno : EIO, "the history's file cannot be written");
+	return err_sys(e, ERR_IO, errno ? errno : EIO, "cannot write the history file");
 }
 
 /* Counts the event, after all of its data have been stored. */
@@ -97,7 +97,7 @@ static int add_event(struct history *h, uint32_t operation, bool completion, str
 				 sizeof *h->events.p, e);
 
 	if (!rc && h->events.n >= h->events_max)
-		rc = err_set(e, ERR_LIMIT, "the history has %u events, and may not have more",
+		rc = err_set(e, ERR_LIMIT, "the history has reached the limit of %u events",
 			     h->events_max);
 	if (!rc && h->sink)
 		rc = write_line(h, e);
@@ -127,7 +127,7 @@ static int take_account(struct history *h, const struct history_value *v, uint32
 		return rc;
 	*ret_account = history_account(h, symbol);
 	if (*ret_account == UINT32_MAX)
-		return err_set(e, ERR_INVALID, "an account that the head does not name");
+		return err_set(e, ERR_INVALID, "an account is not listed in the header");
 	return 0;
 }
 
@@ -138,8 +138,8 @@ static int take_micros(struct history *h, const struct history_call *call, struc
 				 sizeof *h->micros, e);
 
 	if (!rc && (call->micros_n == 0 || call->micros_n > HISTORY_MICROS_MAX))
-		rc = err_set(e, ERR_INVALID, "a txn has 1 to %u steps, not %zu", HISTORY_MICROS_MAX,
-			     call->micros_n);
+		rc = err_set(e, ERR_INVALID, "a txn must have 1 to %u steps, not %zu",
+			     HISTORY_MICROS_MAX, call->micros_n);
 	o->first = h->micros_n;
 	o->count = (uint32_t)call->micros_n;
 	for (uint32_t i = 0; i < call->micros_n && !rc; i++) {
@@ -148,11 +148,11 @@ static int take_micros(struct history *h, const struct history_call *call, struc
 		*m = (struct micro){.append = from->append};
 		rc = symbols_put(&h->symbols, &from->key, &m->key, e);
 		if (!rc && m->key == SYMBOL_NULL)
-			rc = err_set(e, ERR_INVALID, "step %u of a txn is without a key", i + 1);
+			rc = err_set(e, ERR_INVALID, "step %u of a txn has no key", i + 1);
 		if (!rc && m->append)
 			rc = symbols_put(&h->symbols, &from->value, &m->value, e);
 		if (!rc && m->append && o->level != HISTORY_LINEARIZABLE)
-			rc = err_set(e, ERR_INVALID, "a txn that appends has no level");
+			rc = err_set(e, ERR_INVALID, "a txn that appends cannot have a level");
 	}
 	return rc;
 }
@@ -166,7 +166,7 @@ static int take_call(struct history *h, const struct history_call *call, struct 
 	if (h->kind != HISTORY_APPEND && h->kind != HISTORY_BANK)
 		rc = symbols_put(s, &call->key, &o->key, e);
 	if (!rc && h->kind == HISTORY_REGISTER && o->key == SYMBOL_NULL)
-		rc = err_set(e, ERR_INVALID, "an operation on a register is without a key");
+		rc = err_set(e, ERR_INVALID, "a register operation has no key");
 	if (!rc && (o->op == HISTORY_WRITE || o->op == HISTORY_CAS ||
 		    (o->op == HISTORY_ADD && h->kind == HISTORY_SET)))
 		rc = symbols_put(s, &call->value, &o->value, e);
@@ -196,7 +196,7 @@ static int invoke(struct history *h, uint32_t process, const struct history_call
 		rc = err_set(e, ERR_INVALID, "only reads have a level");
 	if (!rc && h->open[at])
 		rc = err_set(e, ERR_INVALID,
-			     "process %u has an operation open already, since line %u", process,
+			     "process %u already has an open operation, since line %u", process,
 			     h->operations[h->open[at] - 1].invoked + 1);
 	if (!rc)
 		rc = take_call(h, call, &o, e);
@@ -264,8 +264,8 @@ static int take_lists_read(struct history *h, const struct history_result *r,
 		if (!rc && m->append)
 			rc = symbols_put(&h->symbols, &from->value, &value, e);
 		if (!rc && (from->append != m->append || key != m->key || value != m->value))
-			rc = err_set(e, ERR_INVALID, "step %u of the txn is not the one called",
-				     i + 1);
+			rc = err_set(e, ERR_INVALID,
+				     "step %u of the txn differs from its invocation", i + 1);
 		if (rc || m->append)
 			continue;
 		m->first = *ret_listed_n;
@@ -292,7 +292,7 @@ static int take_balances(struct history *h, const struct history_result *r, stru
 		uint32_t account;
 		rc = take_account(h, &r->balances[i].account, &account, e);
 		if (!rc && seen[account]++)
-			rc = err_set(e, ERR_INVALID, "an account is there twice");
+			rc = err_set(e, ERR_INVALID, "duplicate account");
 		if (!rc)
 			rc = take_amount(r->balances[i].balance, -HISTORY_AMOUNT_MAX,
 					 &h->balances[o->first + account], e);
@@ -309,7 +309,7 @@ static int take_result(struct history *h, const struct history_result *r, struct
 	if (!r)
 		r = &nothing;
 	if (r->not_done && o->op != HISTORY_CAS && o->op != HISTORY_TRANSFER)
-		return err_set(e, ERR_INVALID, "a %s is done when it is ok",
+		return err_set(e, ERR_INVALID, "an ok %s must have \"done\": true",
 			       history_op_name(o->op));
 	o->not_done = r->not_done;
 	if (o->op == HISTORY_TXN)
@@ -337,7 +337,7 @@ static int complete(struct history *h, uint32_t process, enum history_outcome ou
 	int rc = find_process(h, process, &at, e);
 
 	if (!rc && !h->open[at])
-		rc = err_set(e, ERR_INVALID, "process %u has no operation open", process);
+		rc = err_set(e, ERR_INVALID, "process %u has no open operation", process);
 	if (rc)
 		return rc;
 	uint32_t number = h->open[at] - 1;

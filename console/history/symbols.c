@@ -96,7 +96,7 @@ int symbols_put(struct symbols *s, const struct history_value *v, uint32_t *ret_
 		return 0;
 	}
 	if (entry.text && v->text_n > HISTORY_TEXT_MAX)
-		return err_set(e, ERR_INVALID, "a key or value has at most %u bytes, not %zu",
+		return err_set(e, ERR_INVALID, "a key or value is limited to %u bytes, not %zu",
 			       HISTORY_TEXT_MAX, v->text_n);
 	uint32_t at = slot_of(s, v);
 	if (s->slots[at]) {

@@ -2,12 +2,12 @@
 #
 #   kubectl apply -f kubernetes.yaml
 #
-# This file holds the cluster's secret keys: keep it as you keep passwords.
+# This file holds the cluster's secret keys: protect it like a password.
 #
 # The namespace is not part of it, because 'kubectl delete -f' would then delete everything in the
 # namespace, including the volume claims. If it does not exist: kubectl create namespace @namespace@
 ---
-# Only the container 'enter' gets it, which prepares a Pod's volume.
+# Mounted only by the container 'enter', which prepares a Pod's volume.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -18,8 +18,8 @@ type: Opaque
 stringData:
 @keys@
 ---
-# Settings of all nodes: whatever agent.ini may say (drover.ini(5)), but for the sections node, tls,
-# peer and user. Pods take them when they start: kubectl rollout restart statefulset/@name@
+# Settings for all nodes: any agent.ini setting (drover.ini(5)) except in the sections node, tls,
+# peer and user. Pods read them at startup: kubectl rollout restart statefulset/@name@
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -31,7 +31,7 @@ data:
     [log]
     level = info
 ---
-# A Pod that ends asks how many there are to be: after 'kubectl scale' to fewer it leaves the cluster.
+# A terminating Pod reads the replica count; after a scale-down it leaves the cluster.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -66,7 +66,7 @@ subjects:
     name: "@name@"
     namespace: "@namespace@"
 ---
-# For programs: any node that can serve.
+# For applications: routes to any ready node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -80,7 +80,7 @@ spec:
     - {name: https, port: 8000, targetPort: 8000}
     - {name: rpc, port: 7000, targetPort: 7000}
 ---
-# Gives each Pod its host name, also before it is ready: no node is until a majority has met.
+# Gives each Pod its host name, even before it is ready: readiness requires a quorum.
 apiVersion: v1
 kind: Service
 metadata:
@@ -95,7 +95,7 @@ spec:
     - {name: peer, port: 9090, targetPort: 9090}
     - {name: rpc, port: 7000, targetPort: 7000}
 ---
-# Drained machines take one node at a time, so that the others are a majority.
+# Draining machines evicts one node at a time, so that the cluster keeps its quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -116,8 +116,8 @@ metadata:
 spec:
   replicas: @nodes@
   serviceName: @name@-nodes
-  # After an outage all Pods come at once: none could wait for another to be ready. Upgrades still
-  # go from one to the next.
+  # After an outage all Pods must start together, since none becomes ready alone. Upgrades still
+  # proceed one Pod at a time.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
   selector:
@@ -128,7 +128,7 @@ spec:
     spec:
       serviceAccountName: "@name@"
       enableServiceLinks: false
-      # An orderly end takes seconds; leaving the cluster may have to wait for others that leave.
+      # A graceful shutdown takes seconds, but leaving the cluster may wait for other leaving Pods.
       terminationGracePeriodSeconds: 180
       securityContext:
         runAsNonRoot: true
@@ -178,12 +178,12 @@ spec:
             preStop:
               exec:
                 command: [drover, pod, leave]
-          # Reading a long log can take minutes before the agent answers.
+          # Reading a long log can take minutes before the agent responds.
           startupProbe:
             httpGet: {path: /health/alive, port: 8000, scheme: HTTPS}
             periodSeconds: 2
             failureThreshold: 900
-          # A node without a majority lives. To start it again would not help.
+          # A node without a quorum counts as live, because restarting it would not help.
           livenessProbe:
             httpGet: {path: /health/alive, port: 8000, scheme: HTTPS}
             periodSeconds: 10

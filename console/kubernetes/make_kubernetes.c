@@ -89,15 +89,16 @@ static int check(const struct kubernetes_options *o, struct err *e)
 	if (rc)
 		return rc;
 	if (o->namespace && !is_label(o->namespace))
-		return err_set(e, ERR_INVALID,
-			       "--namespace is up to 63 small letters, digits and '-', not '%.80s'",
-			       o->namespace);
+		return err_set(
+			e, ERR_INVALID,
+			"--namespace takes up to 63 lowercase letters, digits and '-', not '%.80s'",
+			o->namespace);
 	if (!is_quantity(o->storage))
-		return err_set(e, ERR_INVALID, "--storage is of the form 10Gi, not '%.80s'",
+		return err_set(e, ERR_INVALID, "--storage must look like 10Gi, not '%.80s'",
 			       o->storage);
 	if (!is_image(o->cluster.image))
 		return err_set(e, ERR_INVALID,
-			       "--image is of the form registry/name:tag, not '%.80s'",
+			       "--image must look like registry/name:tag, not '%.80s'",
 			       o->cluster.image);
 	return 0;
 }
@@ -164,7 +165,7 @@ static int refuse_existing(const struct cluster_conf *c, struct err *e)
 
 	for (uint32_t i = 0; path_of(c, i, path); i++) {
 		if (access(path, F_OK) == 0)
-			return err_set(e, ERR_EXISTS, "%s is there already; nothing was changed",
+			return err_set(e, ERR_EXISTS, "%s already exists; nothing was changed",
 				       path);
 	}
 	return 0;
@@ -188,7 +189,7 @@ static int make_keys(struct cluster_conf *c, struct err *e)
 
 	snprintf(path, sizeof path, "%s/keys", c->dir);
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
-		return err_sys(e, ERR_IO, errno, "the folder %s", path);
+		return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 	int rc = make_cluster_key(c->user_key, key, e);
 	for (uint32_t i = 0; rc == 0 && i < c->nodes_n; i++) {
 		path_of(c, i, path);
@@ -325,7 +326,7 @@ int make_kubernetes(const struct kubernetes_options *o, struct cluster_conf *ret
 	int rc;
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory to make a cluster");
+		return err_set(e, ERR_NOMEM, "no memory to create a cluster");
 	rc = check(o, e);
 	if (rc == 0)
 		rc = make_cluster_folder(o->cluster.dir, c->dir, e);

@@ -29,15 +29,14 @@ int pod_init(struct pod *p, struct cli *cli, const char *dir, struct err *e)
 
 	*p = (struct pod){.cli = cli};
 	if (gethostname(p->host, sizeof p->host - 1) < 0)
-		return err_sys(e, ERR_IO, errno, "the Pod's host name");
+		return err_sys(e, ERR_IO, errno, "cannot get the Pod's host name");
 	const char *dash = strrchr(p->host, '-');
 	unsigned long ordinal = dash && dash[1] ? strtoul(dash + 1, &end, 10) : 0;
 	if (!dash || dash == p->host || !dash[1] || *end || ordinal > UINT16_MAX)
-		return err_set(
-			e, ERR_INVALID,
-			"'%s' is no host name of a StatefulSet's Pod, such as drover-0: this "
-			"command runs in the Pods of kubernetes.yaml",
-			p->host);
+		return err_set(e, ERR_INVALID,
+			       "'%s' is not the host name of a StatefulSet Pod, such as drover-0; "
+			       "this command runs in the Pods of kubernetes.yaml",
+			       p->host);
 	p->ordinal = (unsigned)ordinal;
 	snprintf(p->set, sizeof p->set, "%.*s", (int)(dash - p->host), p->host);
 	snprintf(p->dir, sizeof p->dir, "%s", dir);

@@ -75,8 +75,8 @@ static int check_authority(const struct pod *p, struct err *e)
 	if (rc || strstr(now, own) || strstr(own, now))
 		return rc;
 	return err_set(e, ERR_REFUSED,
-		       "the volume has a node of another cluster that was called %s, too: apply "
-		       "that one's kubernetes.yaml, or delete the claim data-%s with all its data",
+		       "the volume contains a node of another cluster also named %s; apply that "
+		       "cluster's kubernetes.yaml, or delete the claim data-%s with all its data",
 		       p->cli->conf->id, p->host);
 }
 
@@ -168,8 +168,8 @@ static int found(struct pod *p, const struct conf_node *self, char *ret_text, si
 	if (rc == 0)
 		rc = write_founder(p, self, e);
 	snprintf(ret_text, size,
-		 founding ? "%s founds the cluster with the others"
-			  : "%s has no data, and gets them from the others",
+		 founding ? "%s bootstraps the cluster with the other nodes"
+			  : "%s has no data and will copy it from the other nodes",
 		 self->name);
 	return rc;
 }
@@ -196,7 +196,7 @@ static int remove_lost(struct pod *p, const uint8_t *key, struct err *e)
 		    strcmp(json_field_text(m, "role"), "removed") == 0 ||
 		    strcmp(json_field_text(m, "key"), hex) == 0)
 			continue;
-		fprintf(stderr, "%s was here before, and its volume is lost: removing it\n",
+		fprintf(stderr, "%s was a member, but its volume is lost: removing it\n",
 			json_field_text(m, "name"));
 		rc = pod_change(p, &r, 0, &answer, e);
 		json_decref(answer);
@@ -276,7 +276,7 @@ int pod_enter(struct pod *p, char *ret_text, size_t size, struct err *e)
 	if (rc)
 		return rc;
 	if (there) {
-		snprintf(ret_text, size, "the node is on the volume and goes on");
+		snprintf(ret_text, size, "using the existing node on the volume");
 		return pod_files_renew(p, e);
 	}
 	if (has(p, "agent.ini"))

@@ -32,7 +32,7 @@ static int write_http_key(const struct pod *p, struct err *e)
 	if (rc == 0)
 		rc = cert_key_derive(secret, &key, e);
 	if (rc == 0 && mbedtls_pk_write_key_pem(&key, pem, sizeof pem) != 0)
-		rc = err_set(e, ERR_NOMEM, "the key for HTTPS cannot be written");
+		rc = err_set(e, ERR_NOMEM, "cannot write the HTTPS key");
 	mbedtls_pk_free(&key);
 	explicit_bzero(secret, sizeof secret);
 	snprintf(path, sizeof path, "%s/http.key", p->dir);
@@ -118,9 +118,10 @@ static int set_line(struct buf *text, const char *section, char *line, struct er
 	struct buf next;
 
 	if (!value || !section[0])
-		return err_set(e, ERR_CONFIG,
-			       "settings.ini: '%s' is neither [section] nor key = value under one",
-			       line);
+		return err_set(
+			e, ERR_CONFIG,
+			"settings.ini: '%s' is neither a [section] nor a key = value inside one",
+			line);
 	size_t n = (size_t)(value - line);
 	while (n > 0 && strchr(" \t", line[n - 1]))
 		n--;
@@ -151,8 +152,8 @@ static int apply_settings(struct buf *text, struct err *e)
 				 line + 1);
 			if (is_identity(section))
 				rc = err_set(e, ERR_CONFIG,
-					     "settings.ini: [%s] is each node's own, and not for "
-					     "all",
+					     "settings.ini: [%s] is specific to each node and "
+					     "cannot be set here",
 					     section);
 		} else if (line[0]) {
 			rc = set_line(text, section, line, e);
@@ -175,7 +176,7 @@ static int replace(const struct pod *p, struct buf *text, struct err *e)
 	if (rc == 0) {
 		rc = agent_conf_load(next, check, e);
 		if (rc)
-			err_wrap(e, "settings.ini makes an agent.ini that is wrong");
+			err_wrap(e, "settings.ini results in an invalid agent.ini");
 	}
 	if (rc == 0)
 		rc = durable_rename(next, path, e);

@@ -19,7 +19,8 @@ static void answer(void *ctx, struct rpc_call *call)
 	char text[LINK_NAME_MAX + 64];
 
 	if (rpc_call_method(call) != RPC_STATUS) {
-		rpc_reply(call, ERR_BUSY, slice_str("this node waits for the other founders"));
+		rpc_reply(call, ERR_BUSY,
+			  slice_str("this node is waiting for the other initial members"));
 		return;
 	}
 	snprintf(text, sizeof text, "{\"id\":%u,\"name\":\"%s\",\"groups\":[]}", self->id,
@@ -71,8 +72,7 @@ static bool all_empty(const struct asking *a)
 
 static void tell(const struct asking *a)
 {
-	fprintf(stderr,
-		"the volume is empty, and no node says that there are data yet; waiting for");
+	fprintf(stderr, "the volume is empty, and no node reports existing data; waiting for");
 	for (size_t i = 0; i < a->n; i++) {
 		if (!a->empty[i])
 			fprintf(stderr, " %.*s", (int)strcspn(a->nodes[i]->peer, "."),

@@ -67,9 +67,9 @@ static int drain_and_remove(struct pod *p, uint32_t id, uint64_t until_ms, struc
 		rc = drain_run(d, &result, e);
 	/* Too few copies are accepted: the Pod ends anyway, and the others make more. */
 	if (rc == 0 && result->lost > 0)
-		rc = err_set(e, ERR_REFUSED, "%llu chunks of files could not be moved: %.300s",
+		rc = err_set(e, ERR_REFUSED, "%llu file chunks could not be moved: %.300s",
 			     (unsigned long long)result->lost,
-			     result->why.code ? result->why.text : "a node does not answer");
+			     result->why.code ? result->why.text : "a node is not responding");
 	if (rc == 0)
 		rc = members_change(p->cli, &r, &answer, e);
 	drain_free(d, rc == 0);
@@ -109,16 +109,16 @@ int pod_leave(struct pod *p, char *ret_text, size_t size, struct err *e)
 	if (rc == 0)
 		rc = pod_scale(p, &replicas, e);
 	if (rc == ERR_NOT_FOUND) {
-		snprintf(ret_text, size, "%s stays a member: there is no StatefulSet %s any more",
+		snprintf(ret_text, size, "%s stays a member: StatefulSet %s no longer exists",
 			 a->name, p->set);
 		rc = 0;
 	} else if (rc == 0 && (replicas == 0 || p->ordinal < replicas)) {
-		snprintf(ret_text, size, "%s stays a member: %s is to have %u Pods", a->name,
+		snprintf(ret_text, size, "%s stays a member: %s is scaled to %u Pods", a->name,
 			 p->set, replicas);
 	} else if (rc == 0) {
 		rc = leave(p, a, e);
-		snprintf(ret_text, size, "%s is no member any more: %s is to have %u Pods", a->name,
-			 p->set, replicas);
+		snprintf(ret_text, size, "%s is no longer a member: %s is scaled to %u Pods",
+			 a->name, p->set, replicas);
 	}
 	free(a);
 	return rc;

@@ -82,7 +82,7 @@ static int authorize(struct question *q, struct err *e)
 	explicit_bzero(header, sizeof header);
 	return known ? 0
 		     : err_set(e, ERR_AUTH,
-			       "%s/token cannot be read: the Pod needs its service account",
+			       "cannot read %s/token: the Pod needs its service account",
 			       POD_ACCOUNT);
 }
 
@@ -94,7 +94,7 @@ static int read_answer(struct question *q, const char *url, unsigned *ret_replic
 
 	if (status != NNG_HTTP_STATUS_OK)
 		return err_set(e, status == NNG_HTTP_STATUS_NOT_FOUND ? ERR_NOT_FOUND : ERR_REFUSED,
-			       "%s: Kubernetes answers %u %s", url, status,
+			       "%s: Kubernetes returned %u %s", url, status,
 			       nng_http_res_get_reason(q->answer));
 	nng_http_res_get_data(q->answer, &data, &n);
 	json_t *root = json_loadb(data ? data : "", n, 0, NULL);
@@ -105,7 +105,7 @@ static int read_answer(struct question *q, const char *url, unsigned *ret_replic
 	if (sound)
 		*ret_replicas = (unsigned)json_integer_value(replicas);
 	json_decref(root);
-	return sound ? 0 : err_set(e, ERR_PROTOCOL, "%s: the answer is malformed", url);
+	return sound ? 0 : err_set(e, ERR_PROTOCOL, "%s: malformed response", url);
 }
 
 static int ask(const char *url, unsigned *ret_replicas, struct err *e)
@@ -138,7 +138,7 @@ int pod_scale(const struct pod *p, unsigned *ret_replicas, struct err *e)
 
 	if (!host || !port || !p->namespace[0])
 		return err_set(e, ERR_INVALID,
-			       "this is no Pod of Kubernetes, or one without its service account");
+			       "not running in a Kubernetes Pod with a service account");
 	bool v6 = strchr(host, ':') != NULL;
 	snprintf(url, sizeof url,
 		 "https://%s%.64s%s:%.8s/apis/apps/v1/namespaces/%s/statefulsets/%s/scale",

@@ -134,13 +134,12 @@ static int open_file(struct versions *v, int fd, bool writing, const char *path,
 		return err_sys(e, ERR_IO, errno, "cannot read %s", path);
 	v->file_bytes = (size_t)st.st_size;
 	if (v->file_bytes < VERSIONS_HEADER)
-		return err_set(e, ERR_INVALID, "%s is no ledger of a load test", path);
+		return err_set(e, ERR_INVALID, "%s is not a load test ledger", path);
 	rc = map(v, fd, writing, path, e);
 	if (rc)
 		return rc;
 	if (!is_sound(v->file, v->file_bytes))
-		return err_set(e, ERR_INVALID, "%s is no ledger of a load test, or is damaged",
-			       path);
+		return err_set(e, ERR_INVALID, "%s is not a load test ledger, or is damaged", path);
 	find_parts(v);
 	return 0;
 }
@@ -176,7 +175,8 @@ static int make_file(struct versions *v, int fd, const struct versions_plan *p, 
 	v->file_bytes = header + body_bytes(p->keys, p->shared);
 	rc = ftruncate(fd, 0) < 0 ? errno : posix_fallocate(fd, 0, (off_t)v->file_bytes);
 	if (rc)
-		return err_sys(e, ERR_IO, rc, "cannot make %s (%zu bytes)", p->path, v->file_bytes);
+		return err_sys(e, ERR_IO, rc, "cannot create %s (%zu bytes)", p->path,
+			       v->file_bytes);
 	rc = map(v, fd, true, p->path, e);
 	if (rc)
 		return rc;
@@ -210,12 +210,12 @@ static int keep(struct versions *v, const struct versions_plan *p, struct err *e
 	int fd = open(p->path, O_RDWR | O_CREAT | O_CLOEXEC, 0666), rc;
 
 	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "cannot make %s", p->path);
+		return err_sys(e, ERR_IO, errno, "cannot create %s", p->path);
 	rc = open_file(v, fd, true, p->path, NULL);
 	if (rc == 0 && is_same(v, p)) {
 		adopt(v);
 	} else if (rc == 0) {
-		rc = err_set(e, ERR_EXISTS, "%s is about other keys", p->path);
+		rc = err_set(e, ERR_EXISTS, "%s covers different keys", p->path);
 	} else {
 		if (v->file)
 			munmap(v->file, v->file_bytes);

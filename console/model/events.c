@@ -58,8 +58,8 @@ size_t model_events_until(const struct model *m, uint64_t at_us)
 static void tell_up(struct model *m, const struct track *t, const struct sample *before,
 		    struct event *what)
 {
-	const char *how = before->state == NODE_PAUSED			       ? "goes on"
-			  : before->state != NODE_DOWN && before->groups_n > 0 ? "answers again"
+	const char *how = before->state == NODE_PAUSED			       ? "resumed"
+			  : before->state != NODE_DOWN && before->groups_n > 0 ? "responds again"
 									       : "is up";
 
 	what->kind = EVENT_UP;
@@ -90,10 +90,10 @@ static void compare_state(struct model *m, struct track *t, const struct sample 
 	t->missed = false;
 	if (now->pid != before->pid && now->pid && before->pid) {
 		what.kind = EVENT_UP;
-		events_add(m, &what, "%s was started again", t->node.name);
+		events_add(m, &what, "%s was restarted", t->node.name);
 	} else if (now->state == NODE_UP && before->told && !now->told) {
 		what.kind = EVENT_UNREACHABLE;
-		events_add(m, &what, "%s runs, but has not answered for %u s", t->node.name,
+		events_add(m, &what, "%s is running, but has not responded for %u s", t->node.name,
 			   MODEL_STALE_US / 1000000);
 		t->missed = true;
 	} else if (now->state == NODE_UP && (before->state != NODE_UP || (missed && now->told))) {
@@ -129,7 +129,7 @@ static void compare_group(struct model *m, const struct track *t, const struct g
 		what.kind = EVENT_ELECTION;
 		what.node = now->role == ROLE_CANDIDATE ? t->node.id : 0;
 		if (told->seen && what.node)
-			events_add(m, &what, "%s wants to lead %s in term %llu", t->node.name,
+			events_add(m, &what, "%s is a candidate for %s in term %llu", t->node.name,
 				   label, (unsigned long long)now->term);
 		else if (told->seen)
 			events_add(m, &what, "%s elects a leader in term %llu", label,
@@ -209,13 +209,13 @@ static void tell_cuts(struct model *m, const struct track *t, const struct sampl
 	if (wanted == WAYS_BOTH && begins)
 		events_add(m, &what, "cut between %s and %s, %u s left", name, peers, left_s);
 	else if (wanted == WAYS_BOTH)
-		events_add(m, &what, "the cut between %s and %s is gone", name, peers);
+		events_add(m, &what, "the cut between %s and %s is healed", name, peers);
 	else if (begins)
-		events_add(m, &what, "cut one way: what %s sends does not reach %s, %u s left",
+		events_add(m, &what, "one-way cut from %s to %s, %u s left",
 			   wanted == WAYS_OUT ? name : peers, wanted == WAYS_OUT ? peers : name,
 			   left_s);
 	else
-		events_add(m, &what, "the cut on the way from %s to %s is gone",
+		events_add(m, &what, "the one-way cut from %s to %s is healed",
 			   wanted == WAYS_OUT ? name : peers, wanted == WAYS_OUT ? peers : name);
 }
 
@@ -328,7 +328,7 @@ void events_command(struct model *m, const json_t *command)
 	}
 	c = command_of(m, id);
 	if (code && c)
-		events_add(m, &what, "'drover %s' ended with %lld%s%s", c->text, (long long)code,
+		events_add(m, &what, "'drover %s' exited with %lld%s%s", c->text, (long long)code,
 			   says[0] ? ": " : "", says);
 	if (c)
 		c->text[0] = 0;

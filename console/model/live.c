@@ -241,7 +241,7 @@ static void look_at_container(struct live_node *node, uint64_t now_ms, const cha
 	else if (look.state == CONTROL_PAUSED)
 		see(node, NODE_PAUSED, look.pid, "");
 	else if (node->cut_off)
-		see(node, NODE_UNREACHABLE, 0, "cut off from its network; heal connects it again");
+		see(node, NODE_UNREACHABLE, 0, "disconnected from its network; heal reconnects it");
 	else if (look.state == CONTROL_RUNNING || lost[0])
 		see(node, NODE_UNREACHABLE, 0, lost);
 	if (node->conn)

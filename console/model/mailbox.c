@@ -26,7 +26,8 @@ int mailbox_new(struct mailbox **ret_mailbox, struct err *e)
 	m->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (m->fd < 0) {
 		free(m);
-		return err_sys(e, ERR_IO, errno, "no event descriptor to watch the cluster with");
+		return err_sys(e, ERR_IO, errno,
+			       "cannot create an event descriptor to watch the cluster");
 	}
 	pthread_mutex_init(&m->lock, NULL);
 	m->end = &m->first;

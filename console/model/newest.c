@@ -188,7 +188,7 @@ static int start_thread(struct newest *n, struct err *e)
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	int rc = pthread_create(&n->thread, NULL, run, n);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return rc ? err_sys(e, ERR_IO, rc, "no thread to read the logs' entries") : 0;
+	return rc ? err_sys(e, ERR_IO, rc, "cannot start a thread to read log entries") : 0;
 }
 
 static void destroy(struct newest *n)

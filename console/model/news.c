@@ -44,20 +44,20 @@ int news_parse(const char *line, size_t size, struct news *ret_news, struct err 
 	json_t *root = json_loadb(line, size, JSON_ALLOW_NUL, &why);
 
 	if (!root)
-		return err_set(e, ERR_INVALID, "it is no JSON: %s", why.text);
+		return err_set(e, ERR_INVALID, "it is not JSON: %s", why.text);
 	const json_t *t = json_object_get(root, "t"), *node = json_object_get(root, "node");
 	const char *is = json_string_value(json_object_get(root, "is"));
 	json_t *of = json_object_get(root, "of");
 	json_int_t id = json_integer_value(node);
 	int rc = 0;
 	if (!json_is_integer(t) || json_integer_value(t) < 0)
-		rc = err_set(e, ERR_INVALID, "'t' is no time in microseconds");
+		rc = err_set(e, ERR_INVALID, "'t' is not a timestamp in microseconds");
 	else if (node && (!json_is_integer(node) || id < 0 || id > UINT32_MAX))
-		rc = err_set(e, ERR_INVALID, "'node' is no node's id");
+		rc = err_set(e, ERR_INVALID, "'node' is not a node id");
 	else if (!is)
-		rc = err_set(e, ERR_INVALID, "'is' is missing, which says what it is");
+		rc = err_set(e, ERR_INVALID, "'is' (the record type) is missing");
 	else if (!json_is_object(of) && kind_of(is) != NEWS_UNKNOWN)
-		rc = err_set(e, ERR_INVALID, "'of', what it says, is no object");
+		rc = err_set(e, ERR_INVALID, "'of' (the content) is not an object");
 	if (rc == 0)
 		*ret_news = (struct news){
 			.at_us = (uint64_t)json_integer_value(t),

@@ -39,8 +39,8 @@ static int write_all(struct recorder *r, size_t n, struct err *e)
 		if (wrote < 0 && errno == EINTR)
 			continue;
 		if (wrote < 0)
-			return err_sys(e, ERR_IO, errno,
-				       "the recording %s ends here, it cannot be written", r->path);
+			return err_sys(e, ERR_IO, errno, "recording stopped: cannot write %s",
+				       r->path);
 		done += (size_t)wrote;
 	}
 	return 0;
@@ -55,12 +55,10 @@ static int put(struct recorder *r, const char *text, size_t size, ZSTD_EndDirect
 	do {
 		ZSTD_outBuffer out = {r->out, sizeof r->out, 0};
 		left = ZSTD_compressStream2(r->zstd, &out, &in, how);
-		int rc =
-			ZSTD_isError(left)
-				? err_set(e, ERR_NOMEM,
-					  "the recording %s ends here, it cannot be compressed: %s",
-					  r->path, ZSTD_getErrorName(left))
-				: write_all(r, out.pos, e);
+		int rc = ZSTD_isError(left) ? err_set(e, ERR_NOMEM,
+						      "recording stopped: cannot compress %s: %s",
+						      r->path, ZSTD_getErrorName(left))
+					    : write_all(r, out.pos, e);
 		if (rc) {
 			r->failed = true;
 			return rc;
@@ -96,8 +94,7 @@ int recorder_new(struct recorder **ret_recorder, const char *path, struct err *e
 	int rc = 0;
 	if (r->fd < 0 && errno == EEXIST)
 		rc = err_set(e, ERR_EXISTS,
-			     "%s exists, and a recording never replaces a file; name another one",
-			     path);
+			     "%s already exists; choose another name for the recording", path);
 	else if (r->fd < 0)
 		rc = err_sys(e, ERR_IO, errno, "cannot create the recording %s", path);
 	if (rc == 0)
@@ -129,7 +126,7 @@ int recorder_put(struct recorder *r, const struct news *news, struct err *e)
 	char *line = news_print(news);
 	if (!line) {
 		r->failed = true;
-		return err_set(e, ERR_NOMEM, "the recording %s ends here: no memory", r->path);
+		return err_set(e, ERR_NOMEM, "recording stopped: no memory for %s", r->path);
 	}
 	size_t size = strlen(line);
 	int rc = 0;
@@ -154,7 +151,7 @@ int recorder_end(struct recorder *r, struct err *e)
 	if (close(r->fd) && !sys)
 		sys = errno;
 	if (sys && rc == 0 && !r->failed)
-		rc = err_sys(e, ERR_IO, sys, "the recording %s may lack its end", r->path);
+		rc = err_sys(e, ERR_IO, sys, "the recording %s may be incomplete", r->path);
 	r->fd = -1;
 	recorder_free(r);
 	return rc;
@@ -186,7 +183,7 @@ static int decompress(struct player *p, struct err *e)
 		ZSTD_outBuffer out = {room, CHUNK_BYTES, 0};
 		size_t rc = ZSTD_decompressStream(p->zstd, &out, &p->input);
 		if (ZSTD_isError(rc))
-			return err_set(e, ERR_INVALID, "%s is damaged behind line %lu: %s", p->path,
+			return err_set(e, ERR_INVALID, "%s is damaged after line %lu: %s", p->path,
 				       p->number, ZSTD_getErrorName(rc));
 		p->text.len += out.pos;
 		if (out.pos || p->input.pos < p->input.size)
@@ -222,8 +219,9 @@ static int next_line(struct player *p, char **ret_line, size_t *ret_size, struct
 		}
 		size_t rest = p->text.len - p->at;
 		if (rest > RECORDING_LINE_MAX)
-			return err_set(e, ERR_INVALID, "%s is no recording: line %lu is too long",
-				       p->path, p->number + 1);
+			return err_set(e, ERR_INVALID,
+				       "%s is not a recording: line %lu is too long", p->path,
+				       p->number + 1);
 		if (p->at && rest)
 			memmove(p->text.data, begin, rest);
 		buf_cut(&p->text, rest);
@@ -252,12 +250,12 @@ static int read_head(struct player *p, struct err *e)
 	json_int_t form = json_integer_value(json_object_get(head, "drover_recording"));
 	json_decref(head);
 	if (form > VERSION_RECORDING)
-		return err_set(
-			e, ERR_INVALID,
-			"%s was recorded by a newer drover (form %lld); play it with that one",
-			p->path, (long long)form);
+		return err_set(e, ERR_INVALID,
+			       "%s was recorded by a newer drover (format %lld); play it with that "
+			       "version",
+			       p->path, (long long)form);
 	if (form != VERSION_RECORDING)
-		return err_set(e, ERR_INVALID, "%s is no recording of drover", p->path);
+		return err_set(e, ERR_INVALID, "%s is not a drover recording", p->path);
 	return 0;
 }
 

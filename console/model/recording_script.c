@@ -25,7 +25,7 @@ static void print_command(FILE *f, char *text, bool goes_on)
 	int n = words_split(text, words, WORDS_MAX);
 
 	if (n <= 0) {
-		fputs("# a command that cannot be read was left out\n", f);
+		fputs("# an unreadable command was skipped\n", f);
 		return;
 	}
 	fputs("drover", f);
@@ -85,7 +85,7 @@ int recording_script(const char *path, FILE *f, struct err *e)
 
 	if (rc)
 		return rc;
-	fputs("#!/bin/sh\n# What was done in a recorded session, with the same pauses.\n", f);
+	fputs("#!/bin/sh\n# The commands of a recorded session, with the same pauses.\n", f);
 	while ((rc = player_next(player, &r, e)) == 1) {
 		rc = r.kind == NEWS_COMMAND ? take(&p, &r, f, e) : 0;
 		news_done(&r);

@@ -79,12 +79,12 @@ enum health model_health(const struct model *m, uint64_t at_us, char *ret_verdic
 	const struct judged *j = judge(m, at_us);
 
 	if (j->view.n == 0) {
-		snprintf(ret_verdict, size, "nothing is known of the cluster yet");
+		snprintf(ret_verdict, size, "no cluster status yet");
 		return HEALTH_DEGRADED;
 	}
 	/* A node that was asked only a moment ago is not reported as missing. */
 	if (j->unheard && at_us <= m->begin_us + MODEL_STALE_US) {
-		snprintf(ret_verdict, size, "asking the nodes: %u of %u have answered",
+		snprintf(ret_verdict, size, "querying the nodes: %u of %u have responded",
 			 j->view.n - j->unheard, j->view.n);
 		return HEALTH_DEGRADED;
 	}
@@ -125,7 +125,7 @@ int model_resolve(const struct model *m, uint64_t at_us, const char *word, char 
 	size_t at = 0;
 
 	if (j->view.n == 0)
-		return err_set(e, ERR_NOT_FOUND, "nothing is known of the cluster yet");
+		return err_set(e, ERR_NOT_FOUND, "no cluster status yet");
 	int rc = cluster_resolve(&j->conf, &j->view, 1, argv, cluster_seed(), &set, e);
 	if (rc)
 		return rc;

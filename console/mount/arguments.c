@@ -41,8 +41,7 @@ static int take_option(struct arguments *a, const char *option, bool lenient, st
 		   strncmp(option, "comment=", 8) == 0 || lenient) {
 		return 0;
 	} else {
-		return err_set(e, ERR_INVALID,
-			       "-o %s is no option of drover-mount; man drover-mount has them",
+		return err_set(e, ERR_INVALID, "unknown option -o %s; see man drover-mount",
 			       option);
 	}
 	return 0;
@@ -112,11 +111,13 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 	opterr = 0;
 	while ((c = getopt_long(argc, argv, "c:o:t:N:sfnvrwhV", longs, NULL)) != -1) {
 		if (c == '?')
-			return err_set(e, ERR_INVALID,
-				       "%s is no flag, or lacks its value; see drover-mount --help",
-				       argv[optind - 1]);
+			return err_set(
+				e, ERR_INVALID,
+				"%s is an unknown flag or lacks its value; see drover-mount --help",
+				argv[optind - 1]);
 		if (c == 'o' && lists_n == sizeof lists / sizeof *lists)
-			return err_set(e, ERR_INVALID, "-o is given too often: use commas");
+			return err_set(e, ERR_INVALID,
+				       "too many -o flags; separate options with commas");
 		if (c == 'o')
 			lists[lists_n++] = optarg;
 		if (c == 'c')
@@ -135,7 +136,7 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 	if (rc == 0 && !a.help && !a.version && argc - optind != 2)
 		return err_set(
 			e, ERR_INVALID,
-			"it takes the name of a file system and a folder: drover-mount NAME DIR");
+			"expected a file system name and a directory: drover-mount NAME DIR");
 	if (rc)
 		return rc;
 	a.name = argv[optind];

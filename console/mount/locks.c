@@ -238,7 +238,7 @@ int locks_start(struct mount *m, struct err *e)
 	m->locks = l;
 	pthread_t thread;
 	int rc = pthread_create(&thread, NULL, run, l);
-	return rc ? err_sys(e, ERR_NOMEM, rc, "no thread for locks") : 0;
+	return rc ? err_sys(e, ERR_NOMEM, rc, "cannot start the lock thread") : 0;
 }
 
 /* --- the kernel's requests --- */

@@ -86,7 +86,7 @@ static int start_threads(struct mount *m, struct err *e)
 		pthread_t thread;
 		int rc = pthread_create(&thread, NULL, serve, m);
 		if (rc)
-			return err_sys(e, ERR_NOMEM, rc, "no thread for the mount");
+			return err_sys(e, ERR_NOMEM, rc, "cannot start a thread for the mount");
 		pthread_detach(thread);
 	}
 	return 0;
@@ -107,10 +107,10 @@ static int connect_kernel(struct mount *m, const struct session_options *o, stru
 	m->fuse = fuse_session_new(&args, &ops, sizeof ops, m);
 	fuse_opt_free_args(&args);
 	if (!m->fuse)
-		return err_set(e, ERR_INVALID, "the mount's options are wrong: %s", options);
+		return err_set(e, ERR_INVALID, "invalid mount options: %s", options);
 	if (fuse_session_mount(m->fuse, o->folder))
-		return err_set(e, ERR_IO, "%s cannot be mounted%s", o->folder,
-			       access("/dev/fuse", F_OK) ? ": there is no /dev/fuse here" : "");
+		return err_set(e, ERR_IO, "cannot mount %s%s", o->folder,
+			       access("/dev/fuse", F_OK) ? ": /dev/fuse does not exist" : "");
 	return 0;
 }
 
@@ -155,6 +155,6 @@ void session_serve(struct mount *m)
 	bool saved = ticker_save_all(m, SESSION_LAST_MS);
 	fuse_session_unmount(m->fuse);
 	if (!saved)
-		mount_tell("unsaved changes are lost: the cluster did not take them within %d s",
+		mount_tell("unsaved changes are lost: the cluster did not accept them within %d s",
 			   SESSION_LAST_MS / 1000);
 }

@@ -94,7 +94,7 @@ int ticker_start(struct mount *m, struct err *e)
 	pthread_t thread;
 	int rc = pthread_create(&thread, NULL, run, m);
 
-	return rc ? err_sys(e, ERR_NOMEM, rc, "no thread for saving") : 0;
+	return rc ? err_sys(e, ERR_NOMEM, rc, "cannot start the write-back thread") : 0;
 }
 
 void ticker_press(struct mount *m)

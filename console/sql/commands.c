@@ -34,9 +34,10 @@ static int run_use(struct shell *s, const char *argument, struct err *e)
 {
 	if (s->in_transaction)
 		return err_set(e, ERR_REFUSED,
-			       "a transaction stays in its namespace; COMMIT or ROLLBACK first");
+			       "cannot change the namespace inside a transaction; COMMIT or "
+			       "ROLLBACK first");
 	if (strlen(argument) >= sizeof s->namespace)
-		return err_set(e, ERR_INVALID, "no namespace has so long a name");
+		return err_set(e, ERR_INVALID, "the namespace name is too long");
 	snprintf(s->namespace, sizeof s->namespace, "%s", argument);
 	return 0;
 }
@@ -45,7 +46,7 @@ static int run_use(struct shell *s, const char *argument, struct err *e)
 static int turn(struct shell *s, bool *it, const char *name, const char *argument, struct err *e)
 {
 	if (argument && strcasecmp(argument, "on") != 0 && strcasecmp(argument, "off") != 0)
-		return err_set(e, ERR_INVALID, "%s is on or off, not '%s'", name, argument);
+		return err_set(e, ERR_INVALID, "%s takes on or off, not '%s'", name, argument);
 	*it = argument ? strcasecmp(argument, "on") == 0 : !*it;
 	fprintf(s->errors, "%s is %s\n", name, *it ? "on" : "off");
 	return 0;
@@ -79,7 +80,8 @@ static int run_output(struct shell *s, const char *argument, struct err *e)
 			return 0;
 		}
 	}
-	return err_set(e, ERR_INVALID, "results come as table, json or tsv, not as '%s'", argument);
+	return err_set(e, ERR_INVALID, "the output format must be table, json or tsv, not '%s'",
+		       argument);
 }
 
 static int run_file(struct shell *s, const char *argument, struct err *e)
@@ -88,11 +90,10 @@ static int run_file(struct shell *s, const char *argument, struct err *e)
 
 	if (s->in_transaction)
 		return err_set(e, ERR_REFUSED,
-			       "a file cannot be run inside of a transaction; COMMIT or ROLLBACK "
-			       "first");
+			       "cannot run a file inside a transaction; COMMIT or ROLLBACK first");
 	if (s->depth == SHELL_DEPTH_MAX)
-		return err_set(e, ERR_LIMIT, "%s: files that run each other go %d deep at most",
-			       argument, SHELL_DEPTH_MAX);
+		return err_set(e, ERR_LIMIT, "%s: files may be nested at most %d deep", argument,
+			       SHELL_DEPTH_MAX);
 	FILE *f = fopen(argument, "rb");
 	if (!f)
 		return err_sys(e, ERR_IO, errno, "%s", argument);
@@ -103,7 +104,7 @@ static int run_file(struct shell *s, const char *argument, struct err *e)
 	rc = shell_script(s, argument, buf_slice(&text), e);
 	buf_done(&text);
 	/* The error itself has been printed at its place. */
-	return rc ? err_set(e, rc, "%s was not run to its end", argument) : 0;
+	return rc ? err_set(e, rc, "%s did not run to completion", argument) : 0;
 }
 
 static int run_help(struct shell *s, const char *argument, struct err *e);
@@ -120,28 +121,28 @@ static int run_help(struct shell *s, const char *argument, struct err *e);
 
 static const struct prompt_command commands_table[] = {
 	{"help, \\?, .help, \\h", NULL, "this help", .run = run_help},
-	{"exit, quit, \\q, .exit, .quit", NULL, "leave (so does ^D)", .run = run_quit},
+	{"exit, quit, \\q, .exit, .quit", NULL, "exit (also ^D)", .run = run_quit},
 	{"SHOW TABLES, \\dt, .tables", NULL, "list the tables and views", .sql = TABLES},
-	{"DESCRIBE, DESC, SHOW COLUMNS FROM", "TABLE", "a table's columns",
+	{"DESCRIBE, DESC, SHOW COLUMNS FROM", "TABLE", "show a table's columns",
 	 .sql_of = "SELECT name, type, \"notnull\" AS not_null, dflt_value AS \"default\", pk AS "
 		   "primary_key FROM pragma_table_info(%t) WHERE " OF_TABLE},
-	{"\\d, SHOW CREATE TABLE", "[TABLE]", "how a table was made; alone, the list",
-	 .sql = TABLES, .sql_of = MADE_OF},
-	{".schema", "[TABLE]", "the same; alone, how all were made",
+	{"\\d, SHOW CREATE TABLE", "[TABLE]", "show a table's DDL, or list tables", .sql = TABLES,
+	 .sql_of = MADE_OF},
+	{".schema", "[TABLE]", "show the DDL of one or all tables",
 	 .sql = "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL AND tbl_name NOT LIKE "
 		"'drover\\_%' ESCAPE '\\' AND tbl_name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY "
 		"tbl_name, type = 'table' DESC, name",
 	 .sql_of = MADE_OF},
 	{"SHOW NAMESPACES, SHOW DATABASES, \\l, .databases", NULL, "list the namespaces",
 	 .sql = "SHOW NAMESPACES"},
-	{"USE, \\use, \\c, \\connect", "NAMESPACE", "go to another namespace", .run = run_use},
+	{"USE, \\use, \\c, \\connect", "NAMESPACE", "switch to another namespace", .run = run_use},
 	{"\\i, .read, source", "FILE", "run the statements of a file", .run = run_file},
-	{"\\x", "[on|off]", "a line a value, or rows across", .run = run_expanded, .prints = true},
+	{"\\x", "[on|off]", "toggle one line per value", .run = run_expanded, .prints = true},
 	{"\\o, .mode", "FORMAT", "results as table, json or tsv", .run = run_output,
 	 .prints = true},
-	{"\\timing, .timer", "[on|off]", "how long each request took", .run = run_timing,
+	{"\\timing, .timer", "[on|off]", "show how long each request took", .run = run_timing,
 	 .prints = true},
-	{"\\read", "[LEVEL]", "reads are stale, session or linearizable", .run = run_read},
+	{"\\read", "[LEVEL]", "stale, session or linearizable reads", .run = run_read},
 };
 #define COMMANDS_N (sizeof commands_table / sizeof commands_table[0])
 
@@ -152,11 +153,10 @@ static int run_help(struct shell *s, const char *argument, struct err *e)
 
 	(void)argument;
 	(void)e;
-	fputs("A statement ends with a semicolon and may take several lines; ^C forgets it.\n"
-	      "From BEGIN to COMMIT or ROLLBACK (the prompt shows a *) statements are answered\n"
-	      "at once and seen by others after COMMIT. Do not let it lie: rows that it has\n"
-	      "changed are locked. CREATE NAMESPACE n and DROP NAMESPACE n are statements too.\n"
-	      "\n",
+	fputs("A statement ends with a semicolon and may span several lines; ^C discards it.\n"
+	      "Between BEGIN and COMMIT or ROLLBACK (the prompt shows a *), statements run at\n"
+	      "once; others see the changes after COMMIT. Keep transactions short: changed rows\n"
+	      "stay locked. CREATE NAMESPACE n and DROP NAMESPACE n are statements too.\n\n",
 	      f);
 	for (size_t i = 0; i < COMMANDS_N; i++) {
 		const struct prompt_command *c = &commands_table[i];
@@ -257,7 +257,7 @@ static int run(struct shell *s, const struct prompt_command *c, const char *argu
 	       struct buf *sql, struct err *e)
 {
 	if (c->prints && s->collects)
-		fputs("that is for the shell's prompt; here Enter on a row shows it in full\n",
+		fputs("that command is for 'drover sql'; here, Enter on a row shows it in full\n",
 		      s->errors);
 	else if (c->run)
 		return c->run(s, argument, e);
@@ -287,7 +287,7 @@ size_t command_take(struct shell *s, struct slice text, struct buf *sql, struct 
 	if (!c) {
 		for (name_n = 1; !ends_word(text, name_n);)
 			name_n++;
-		err_set(e, ERR_INVALID, "there is no command %.*s; %s lists them",
+		err_set(e, ERR_INVALID, "unknown command %.*s; %s lists them",
 			(int)(name_n < 60 ? name_n : 60), (const char *)text.p,
 			text.p[0] == '.' ? ".help" : "\\?");
 		return end_of_command(text, name_n);
@@ -298,7 +298,7 @@ size_t command_take(struct shell *s, struct slice text, struct buf *sql, struct 
 		err_set(e, ERR_INVALID, "%.*s needs %s", shown_n, (const char *)text.p,
 			c->argument);
 	else if ((argument[0] && !c->argument) || !(at >= text.n || strchr("\n;", text.p[at])))
-		err_set(e, ERR_INVALID, "%.*s takes %s behind it", shown_n, (const char *)text.p,
+		err_set(e, ERR_INVALID, "%.*s takes %s after it", shown_n, (const char *)text.p,
 			c->argument ? "one word" : "nothing");
 	else
 		run(s, c, argument[0] ? argument : NULL, sql, e);

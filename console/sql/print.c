@@ -153,7 +153,7 @@ static int columns_read(struct printer *p, struct err *e)
 	/* Each column takes at least two bytes, for two empty strings. A larger number of columns
 	 * is invalid. */
 	if (p->r->columns_n == 0 || p->r->columns_n > rd_left(&names) / 2)
-		return err_set(e, ERR_PROTOCOL, "the answer's columns do not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the result's columns");
 	p->columns = calloc(p->r->columns_n + 1, sizeof *p->columns);
 	if (!p->columns)
 		return err_set(e, ERR_NOMEM, "no memory to print %u columns", p->r->columns_n);
@@ -162,7 +162,7 @@ static int columns_read(struct printer *p, struct err *e)
 		p->columns[i].type = rd_bytes(&names);
 	}
 	if (!rd_ok(&names))
-		return err_set(e, ERR_PROTOCOL, "the answer's columns do not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the result's columns");
 	return 0;
 }
 
@@ -172,7 +172,7 @@ static int value_next(struct printer *p, uint32_t i, struct rd *values, struct v
 {
 	*ret_value = readable_number(p->columns[i].type, value_get(values), p->number);
 	if (!rd_ok(values))
-		return err_set(e, ERR_PROTOCOL, "the answer's rows do not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the result's rows");
 	return 0;
 }
 

@@ -90,14 +90,15 @@ static int editor_open(struct prompt *p, struct err *e)
 {
 	p->el = el_init("drover", stdin, stdout, stderr);
 	if (!p->el)
-		return err_set(e, ERR_IO, "the terminal cannot be edited on; use -e or -f");
+		return err_set(e, ERR_IO,
+			       "the terminal does not support line editing; use -e or -f");
 	el_set(p->el, EL_CLIENTDATA, p);
 	el_set(p->el, EL_PROMPT, prompt_text);
 	el_set(p->el, EL_EDITOR, "emacs");
 	el_set(p->el, EL_SIGNAL, 0);
 	history_open(p);
 	/* While a line is edited, ^C arrives as a key, so that it discards only that line. */
-	el_set(p->el, EL_ADDFN, "drover-cancel", "Forget the line", cancel_line);
+	el_set(p->el, EL_ADDFN, "drover-cancel", "Discard the line", cancel_line);
 	el_set(p->el, EL_BIND, "^C", "drover-cancel", NULL);
 	el_set(p->el, EL_BIND, "^R", "em-inc-search-prev", NULL);
 	el_set(p->el, EL_SETTY, "-d", "intr=", NULL);
@@ -148,7 +149,7 @@ int prompt_run(struct shell *s, struct err *e)
 	if (rc)
 		return rc;
 	sigaction(SIGINT, &on, &before);
-	printf("Statements end with a semicolon; help shows what else there is, exit leaves.\n");
+	printf("Statements end with a semicolon. Type help for commands, exit to quit.\n");
 	/* SIGTERM may have come while a statement ran, and have a handler (cli_catch_end). */
 	while (!cli_interrupted() && take_line(&p))
 		;

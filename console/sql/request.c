@@ -171,7 +171,7 @@ static int take_answer(struct pending *p, struct buf *ret_body, struct sql_answe
 	if (!buf_ok(&p->answer) || !buf_ok(ret_body))
 		return err_set(e, ERR_NOMEM, "no memory for the answer");
 	if (!sql_answer_decode(buf_slice(ret_body), ret_answer))
-		return err_set(e, ERR_PROTOCOL, "the agent's answer does not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the agent's response");
 	if (ret_answer->status == 0)
 		return 0;
 	if (ret_answer->message.n == 0)
@@ -206,5 +206,5 @@ int requester_run(struct requester *q, const struct client_request *r, bool (*in
 	pthread_mutex_unlock(&p->lock);
 	q->left[q->left_n++] = p;
 	q->current = fresh;
-	return err_set(e, ERR_UNKNOWN_OUTCOME, "interrupted while waiting for the answer");
+	return err_set(e, ERR_UNKNOWN_OUTCOME, "interrupted while waiting for the response");
 }

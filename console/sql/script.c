@@ -68,8 +68,7 @@ int script_read(FILE *f, const char *name, const char *encoding, struct buf *ret
 	int rc = read_all(f, name, &text, e);
 	if (!rc && text.len >= sizeof database && memcmp(text.data, database, sizeof database) == 0)
 		rc = err_set(e, ERR_INVALID,
-			     "%s is a SQLite database, no script: 'drover restore' fills a "
-			     "namespace from it",
+			     "%s is a SQLite database, not a script; load it with 'drover restore'",
 			     name);
 	/* Old DOS editors ended a text with ^Z. */
 	if (!rc && text.len > 0 && text.data[text.len - 1] == 0x1a)
@@ -90,14 +89,12 @@ const char *script_advice(struct slice script)
 	static const struct {
 		const char *head, *advice;
 	} dumps[] = {
-		{"-- MySQL dump ",
-		 "mysqldump wrote this for MySQL; drover takes it at its MySQL port: mysql -h HOST "
-		 "-P PORT NAMESPACE <FILE"},
-		{"-- MariaDB dump ",
-		 "mariadb-dump wrote this for MariaDB; drover takes it at its MySQL port: mysql -h "
-		 "HOST -P PORT NAMESPACE <FILE"},
+		{"-- MySQL dump ", "this is a MySQL dump (mysqldump); load it through the MySQL "
+				   "port: mysql -h HOST -P PORT NAMESPACE <FILE"},
+		{"-- MariaDB dump ", "this is a MariaDB dump (mariadb-dump); load it through the "
+				     "MySQL port: mysql -h HOST -P PORT NAMESPACE <FILE"},
 		{"-- PostgreSQL database dump",
-		 "pg_dump wrote this for PostgreSQL; drover speaks SQLite's SQL, and MySQL's at "
+		 "this is a PostgreSQL dump (pg_dump); drover accepts SQLite's SQL, and MySQL's on "
 		 "its MySQL port"},
 	};
 	size_t n = script.n < 1000 ? script.n : 1000;
@@ -214,15 +211,11 @@ const char *script_disguised(struct slice s, size_t *ret_at)
 	static const struct {
 		const char *bytes, *name;
 	} disguised[] = {
-		{"\xc2\xa0", "a no-break space"},
-		{"\xe2\x80\x98", "a typographic quote"},
-		{"\xe2\x80\x99", "a typographic quote"},
-		{"\xe2\x80\x9c", "a typographic quote"},
-		{"\xe2\x80\x9d", "a typographic quote"},
-		{"\xe2\x80\x9e", "a typographic quote"},
-		{"\xe2\x80\x8b", "an invisible space"},
-		{"\xe2\x80\x93", "a dash that is no minus"},
-		{"\xe2\x88\x92", "a minus that is not SQL's"},
+		{"\xc2\xa0", "a no-break space"},	  {"\xe2\x80\x98", "a typographic quote"},
+		{"\xe2\x80\x99", "a typographic quote"},  {"\xe2\x80\x9c", "a typographic quote"},
+		{"\xe2\x80\x9d", "a typographic quote"},  {"\xe2\x80\x9e", "a typographic quote"},
+		{"\xe2\x80\x8b", "an invisible space"},	  {"\xe2\x80\x93", "a typographic dash"},
+		{"\xe2\x88\x92", "a Unicode minus sign"},
 	};
 	size_t at = 0;
 

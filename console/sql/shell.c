@@ -70,8 +70,8 @@ static int collect(struct shell *s, const struct script_statement *st, struct er
 {
 	if (s->items_n == SHELL_STATEMENTS_MAX)
 		return err_set(e, ERR_LIMIT,
-			       "a transaction holds at most %d statements; split it into several "
-			       "('drover restore FILE' takes a SQLite file of any size)",
+			       "a transaction is limited to %d statements; split it up ('drover "
+			       "restore FILE' loads a SQLite file of any size)",
 			       SHELL_STATEMENTS_MAX);
 	if (s->items_n == s->items_max) {
 		size_t max = s->items_max ? 2 * s->items_max : 64;
@@ -86,8 +86,8 @@ static int collect(struct shell *s, const struct script_statement *st, struct er
 	if (!buf_ok(&s->texts)) {
 		s->texts.failed = false;
 		return err_set(e, ERR_LIMIT,
-			       "a transaction's text may be %u MiB; split it into several ('drover "
-			       "restore FILE' takes a SQLite file of any size)",
+			       "a transaction is limited to %u MiB of SQL; split it up ('drover "
+			       "restore FILE' loads a SQLite file of any size)",
 			       SQL_REQUEST_BYTES_MAX >> 20);
 	}
 	bool asked = st->text.p == s->asked.data;
@@ -149,7 +149,7 @@ static void show_disguised(struct shell *s, struct slice statement, size_t in_sc
 	if (!name)
 		return;
 	script_place(text, at + (s->script.p ? in_script : 0), &line, &column);
-	fprintf(s->errors, "  line %u, column %u has %s, which SQL takes for a letter\n", line,
+	fprintf(s->errors, "  line %u, column %u has %s, which SQL treats as a letter\n", line,
 		column, name);
 }
 
@@ -157,11 +157,11 @@ static void show_disguised(struct shell *s, struct slice statement, size_t in_sc
 static void show_outcome(struct shell *s, int status, size_t n)
 {
 	if (status == ERR_UNKNOWN_OUTCOME)
-		fputs("  it may or may not have been done: look at the data before sending it "
+		fputs("  it may or may not have been applied; check the data before sending it "
 		      "again\n",
 		      s->errors);
 	else if (n > 1)
-		fputs("  the transaction was undone as a whole\n", s->errors);
+		fputs("  the whole transaction was rolled back\n", s->errors);
 }
 
 static int print_answer(struct shell *s, const struct sql_answer *answer, uint64_t us,
@@ -183,13 +183,13 @@ static int print_answer(struct shell *s, const struct sql_answer *answer, uint64
 		if (result.kind == SQL_ROWS && result.truncated) {
 			fflush(s->print.out);
 			fprintf(s->errors,
-				"drover sql: only the first %llu rows are shown, there are more "
-				"(--rows, or limits.rows in agent.ini)\n",
+				"drover sql: only the first %llu rows are shown (see --rows, or "
+				"limits.rows in agent.ini)\n",
 				(unsigned long long)result.rows_n);
 		}
 	}
 	if (more < 0)
-		return err_set(e, ERR_PROTOCOL, "the agent's answer does not decode");
+		return err_set(e, ERR_PROTOCOL, "cannot decode the agent's response");
 	return 0;
 }
 
@@ -277,7 +277,7 @@ static int take_step(struct shell *s, enum script_kind kind, struct err *e)
 		fprintf(s->errors, s->in_transaction
 					   ? "  the transaction is still open, without this "
 					     "statement\n"
-					   : "  the transaction is over\n");
+					   : "  the transaction has ended\n");
 	return rc;
 }
 
@@ -287,7 +287,7 @@ void shell_leave(struct shell *s)
 
 	if (!s->in_transaction)
 		return;
-	fputs("the transaction was not committed: it is rolled back\n", s->errors);
+	fputs("the transaction was not committed and is rolled back\n", s->errors);
 	if (s->begun)
 		take_step(s, SCRIPT_ROLLBACK, &e);
 	collect_clear(s);
@@ -312,14 +312,14 @@ static bool take_pragma(struct shell *s, struct script_statement *st, struct err
 		return false;
 	case PRAGMA_WRITABLE_SCHEMA:
 		err_set(e, ERR_UNSUPPORTED,
-			"from here on SQLite's dump holds virtual tables (full-text, R-tree) as "
-			"rows of its schema, which only SQLite can load; 'drover restore FILE' "
-			"takes the database file itself");
+			"from here on the dump writes virtual tables (full-text, R-tree) directly "
+			"into the schema, which only SQLite can load; use 'drover restore FILE' "
+			"with the database file instead");
 		return true;
 	case PRAGMA_NOTHING:
 		if (s->source)
 			fprintf(s->errors,
-				"note: PRAGMA %s is passed over: drover sees to it itself\n", name);
+				"note: PRAGMA %s is ignored: drover manages this itself\n", name);
 		return s->source != NULL;
 	default:
 		return false;
@@ -337,7 +337,7 @@ static int take_statement(struct shell *s, struct script_statement *st, struct e
 		return e->code ? local_error(s, st, e) : 0;
 	if (kind == SCRIPT_BEGIN) {
 		if (s->in_transaction) {
-			err_set(e, ERR_INVALID, "BEGIN inside of a transaction; COMMIT it first");
+			err_set(e, ERR_INVALID, "BEGIN inside a transaction; COMMIT it first");
 			return local_error(s, st, e);
 		}
 		s->in_transaction = true;
@@ -375,8 +375,8 @@ static bool is_sound(struct shell *s, struct slice text, struct err *e)
 	if (at == text.n)
 		return true;
 	err_set(e, ERR_INVALID,
-		"byte %zu of the SQL (0x%02X) is not UTF-8; a UTF-8 locale (LC_CTYPE) makes the "
-		"terminal send that",
+		"byte %zu of the SQL (0x%02X) is not UTF-8; use a UTF-8 locale (LC_CTYPE) in the "
+		"terminal",
 		at + 1, text.p[at]);
 	complain(s, e);
 	return false;
@@ -393,10 +393,10 @@ static void show_progress(struct shell *s, int code)
 		return;
 	script_place(s->script, s->done_to, &line, &column);
 	if (s->done_some)
-		fprintf(s->errors, "  all that stands before %s:%u:%u is done\n", s->source, line,
+		fprintf(s->errors, "  everything before %s:%u:%u was applied\n", s->source, line,
 			column);
 	else if (code != ERR_UNKNOWN_OUTCOME)
-		fprintf(s->errors, "  nothing of %s is done\n", s->source);
+		fprintf(s->errors, "  nothing in %s was applied\n", s->source);
 	if (advice)
 		fprintf(s->errors, "  %s\n", advice);
 }
@@ -444,8 +444,8 @@ static int run_script(struct shell *s, struct err *e)
 	}
 	if (rc == 0 && s->in_transaction) {
 		rc = err_set(e, ERR_INVALID,
-			     "the script ends inside of a transaction: COMMIT is missing, none of "
-			     "its %zu statements was executed",
+			     "the script ends inside a transaction: COMMIT is missing, none of its "
+			     "%zu statements was executed",
 			     s->items_n);
 		complain(s, e);
 	}
@@ -519,7 +519,7 @@ enum shell_state shell_line(struct shell *s, const char *line)
 	buf_append(&s->typed, line, strlen(line));
 	buf_append(&s->typed, "\n", 1);
 	if (!buf_ok(&s->typed)) {
-		fprintf(s->errors, "drover sql: a statement may be %u MiB long; forgotten\n",
+		fprintf(s->errors, "drover sql: a statement is limited to %u MiB; discarded\n",
 			SQL_REQUEST_BYTES_MAX >> 20);
 		buf_clear(&s->typed);
 		return SHELL_READY;
@@ -528,7 +528,8 @@ enum shell_state shell_line(struct shell *s, const char *line)
 	if (s->left)
 		return SHELL_QUIT;
 	if (s->typed.len && !begins && command_is_plea(line))
-		fputs("that is part of the statement above now; a ; ends it, ^C forgets it\n",
+		fputs("that line continues the statement above; end it with ';' or discard it with "
+		      "^C\n",
 		      s->errors);
 	return s->typed.len ? SHELL_MORE : SHELL_READY;
 }

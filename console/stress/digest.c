@@ -62,7 +62,7 @@ static int put_barrier_at(struct client *c, uint32_t leader, uint32_t group, uin
 		if (rd_end(&r))
 			*ret_index = index;
 		else
-			rc = err_set(e, ERR_PROTOCOL, "the answer to a mark does not decode");
+			rc = err_set(e, ERR_PROTOCOL, "cannot decode the response to a mark");
 	}
 	buf_done(&body);
 	return rc;
@@ -92,7 +92,7 @@ static int put_barrier(struct client *c, const struct conf_node *const *nodes, u
 		}
 		if ((interrupted && interrupted()) || clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_NO_QUORUM,
-				       "group %u has no leader that commits a mark%s%.300s", group,
+				       "group %u has no leader to commit a mark%s%.300s", group,
 				       why.text[0] ? ": " : "", why.text);
 		pause_ms(PAUSE_MS);
 	}
@@ -121,7 +121,7 @@ static int digest_once(struct client *c, uint32_t group, uint64_t index, uint32_
 			json_decref(row->namespaces);
 			json_decref(row->tables);
 			row->namespaces = row->tables = NULL;
-			rc = err_set(e, ERR_PROTOCOL, "its digest does not decode");
+			rc = err_set(e, ERR_PROTOCOL, "cannot decode its digest");
 		}
 		json_decref(root);
 	}

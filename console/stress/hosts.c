@@ -42,13 +42,13 @@ static int explain(struct cli *cli, const char *address, struct err *e)
 	cli->client = NULL;
 	if (cluster_ask_nodes(cli, nodes, n, ASK_MS, status, why, e))
 		return e->code;
-	int rc = err_wrap(e, "%s, which --hosts names", address);
+	int rc = err_wrap(e, "%s (from --hosts)", address);
 	for (size_t i = 0; i < n; i++) {
 		const json_t *at = json_object_get(status[i], "addresses");
 		for (size_t p = 0; p < 3; p++) {
 			if (strcmp(json_field_text(at, protocols[p]), address) == 0)
 				rc = err_set(e, ERR_INVALID,
-					     "%s is the %s port of %s; stress speaks drover's own "
+					     "%s is the %s port of %s; stress uses the native "
 					     "protocol, at %s",
 					     address, protocols[p], nodes[i]->name, nodes[i]->rpc);
 		}
@@ -73,7 +73,7 @@ static int ask(struct cli *cli, const char *address, struct known *k, uint32_t *
 	json_t *status = rc ? NULL : json_loadb((const char *)b.data, b.len, 0, NULL);
 	*ret_id = (uint32_t)json_field_int(status, "id");
 	if (rc == 0 && *ret_id == 0)
-		rc = err_set(e, ERR_PROTOCOL, "its answer is no status");
+		rc = err_set(e, ERR_PROTOCOL, "its response is not a status");
 	json_decref(status);
 	buf_done(&b);
 	if (rc == 0)
@@ -100,7 +100,7 @@ static int take(struct cli *cli, char *word, struct known *k, struct load_hosts 
 		if (rc && is_address)
 			return explain(cli, word, e);
 		if (rc)
-			return err_wrap(e, "%s, which --hosts names", set.nodes[i]->name);
+			return err_wrap(e, "%s (from --hosts)", set.nodes[i]->name);
 		hosts->n++;
 	}
 	return rc;

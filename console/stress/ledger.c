@@ -233,8 +233,7 @@ static void check_key(struct ledger *l, uint64_t key, uint32_t n)
 	else
 		violations_add(l->violations,
 			       "key %" PRIu64 " holds write %" PRIu32
-			       ", which was answered as failed or never sent (acknowledged: "
-			       "%" PRIu32 ")",
+			       ", which failed or was never sent (acknowledged: %" PRIu32 ")",
 			       key, n, acknowledged);
 }
 
@@ -259,7 +258,7 @@ void ledger_check_hot(struct ledger *l, uint64_t hot, uint64_t count)
 {
 	if (hot >= l->hot_n || l->hot[hot].found) {
 		violations_add(l->violations, "hot key %" PRIu64 " %s", hot,
-			       hot >= l->hot_n ? "was never made" : "was found twice");
+			       hot >= l->hot_n ? "was never created" : "was found twice");
 		return;
 	}
 	uint64_t least = atomic_load(&l->hot[hot].acknowledged);
@@ -273,7 +272,7 @@ void ledger_check_hot(struct ledger *l, uint64_t hot, uint64_t count)
 	else if (count > most)
 		violations_add(l->violations,
 			       "hot key %" PRIu64 " counted to %" PRIu64 ", but only %" PRIu64
-			       " additions can have been done",
+			       " additions can have been applied",
 			       hot, count, most);
 }
 
@@ -291,7 +290,7 @@ static void check_atomicity(struct ledger *l)
 		if (w->present && w->absent)
 			violations_add(l->violations,
 				       "write %" PRIu32 " of worker %" PRIu32
-				       " was done in part; it was one transaction",
+				       " was applied in part, although it was one transaction",
 				       w->n, w->worker);
 	}
 }

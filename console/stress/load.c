@@ -31,15 +31,15 @@ static void wait_us(struct load *l, uint64_t us)
 static int check_options(const struct load_options *o, struct err *e)
 {
 	if (o->workers == 0 || o->workers > LOAD_WORKERS_MAX)
-		return err_set(e, ERR_INVALID, "the concurrency is 1 to %d", LOAD_WORKERS_MAX);
+		return err_set(e, ERR_INVALID, "the concurrency must be 1 to %d", LOAD_WORKERS_MAX);
 	if (o->keys == 0 || o->keys > LEDGER_KEYS_MAX - LOAD_WORKERS_MAX)
-		return err_set(e, ERR_INVALID, "the number of keys is 1 to %d",
+		return err_set(e, ERR_INVALID, "the number of keys must be 1 to %d",
 			       LEDGER_KEYS_MAX - LOAD_WORKERS_MAX);
 	if (o->value_bytes > LOAD_VALUE_BYTES_MAX)
-		return err_set(e, ERR_INVALID, "a value has at most %u bytes",
+		return err_set(e, ERR_INVALID, "a value is limited to %u bytes",
 			       LOAD_VALUE_BYTES_MAX);
 	if (strlen(o->namespace) >= SQL_NAMESPACE_MAX || !o->namespace[0])
-		return err_set(e, ERR_INVALID, "a namespace's name has 1 to %d characters",
+		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %d characters",
 			       SQL_NAMESPACE_MAX - 1);
 	return 0;
 }
@@ -240,7 +240,7 @@ static int begin(struct load *l, struct err *e)
 	l->parked_n = 0;
 	if (pthread_create(&l->thread, NULL, pace, l)) {
 		l->active = 0;
-		return err_set(e, ERR_NOMEM, "no thread to be had");
+		return err_set(e, ERR_NOMEM, "cannot start a thread");
 	}
 	l->thread_made = true;
 	for (uint32_t i = 0; i < active; i++)
@@ -254,7 +254,7 @@ int load_start(struct load *l, const struct load_mix *mix, struct err *e)
 
 	assert(l->active == 0);
 	if (mix->batch == 0 || mix->batch > LOAD_BATCH_MAX)
-		return err_set(e, ERR_INVALID, "a batch is 1 to %d rows", LOAD_BATCH_MAX);
+		return err_set(e, ERR_INVALID, "a batch must have 1 to %d rows", LOAD_BATCH_MAX);
 	for (uint32_t i = 0; i < l->o.workers && !rc; i++)
 		rc = worker_reserve(&l->workers[i], mix->batch, e);
 	if (rc)
@@ -318,7 +318,7 @@ int load_fill(struct load *l, bool (*interrupted)(void), struct err *e)
 		struct load_error errors[LOAD_ERRORS_MAX];
 		size_t n = load_errors(l, errors);
 		rc = err_set(e, n ? errors[0].code : ERR_TIMEOUT,
-			     "filling the table got no answer for %d s: %.300s",
+			     "no response for %d s while filling the table: %.300s",
 			     FILL_GIVE_UP_MS / 1000, n ? errors[0].text : "");
 	}
 	return rc;

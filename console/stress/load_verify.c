@@ -110,10 +110,10 @@ static int settle(struct load *l, struct worker *w, uint64_t deadline_ms, struct
 		worker_settle_write(w, rc);
 		if (w->last_unknown && clock_mono_ms() >= deadline_ms) {
 			struct err why = *e;
-			return err_set(e, rc ? rc : ERR_TIMEOUT,
-				       "worker %u cannot find out what became of its last write: "
-				       "%.300s",
-				       w->id, why.text);
+			return err_set(
+				e, rc ? rc : ERR_TIMEOUT,
+				"worker %u cannot determine the outcome of its last write: %.300s",
+				w->id, why.text);
 		}
 		if (w->last_unknown)
 			nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000}, NULL);
@@ -128,10 +128,10 @@ static int check_row(struct load *l, struct rd *values, int64_t *ret_key, struct
 		     value = value_get(values);
 
 	if (!rd_ok(values) || key.type != VALUE_INT || key.i <= *ret_key)
-		return err_set(e, ERR_PROTOCOL, "the rows of %s_keys do not decode", l->prefix);
+		return err_set(e, ERR_PROTOCOL, "cannot decode the rows of %s_keys", l->prefix);
 	*ret_key = key.i;
 	if (n.type != VALUE_INT || n.i < 0 || n.i > UINT32_MAX) {
-		violations_add(&l->violations, "key %" PRId64 " holds no number of a write", key.i);
+		violations_add(&l->violations, "key %" PRId64 " holds no write number", key.i);
 		return 0;
 	}
 	ledger_check_row(l->ledger, (uint64_t)key.i, (uint32_t)n.i);
@@ -143,7 +143,8 @@ static int check_row(struct load *l, struct rd *values, int64_t *ret_key, struct
 	if (value.type != VALUE_TEXT ||
 	    !load_value_holds((uint64_t)key.i, (uint32_t)n.i, value.s, l->o.value_bytes))
 		violations_add(&l->violations,
-			       "key %" PRId64 " holds another value than write %" PRId64 " wrote",
+			       "key %" PRId64 " holds a different value from write %" PRId64
+			       " wrote",
 			       key.i, n.i);
 	return 0;
 }
@@ -156,7 +157,7 @@ static int first_result(const struct sql_answer *answer, uint32_t columns,
 	sql_result_cursor_init(&cursor, answer);
 	if (sql_result_next(&cursor, ret_result) != 1 || ret_result->kind != SQL_ROWS ||
 	    ret_result->columns_n != columns)
-		return err_set(e, ERR_PROTOCOL, "the answer has not the columns asked for");
+		return err_set(e, ERR_PROTOCOL, "the result has unexpected columns");
 	return 0;
 }
 
@@ -211,7 +212,7 @@ static int scan_hot(struct load *l, uint64_t deadline_ms, struct buf *body, stru
 	for (uint64_t i = 0; !rc && i < result.rows_n; i++) {
 		struct value key = value_get(&result.values), count = value_get(&result.values);
 		if (key.type != VALUE_INT || count.type != VALUE_INT || key.i < 0 || count.i < 0)
-			violations_add(&l->violations, "%s_hot holds something else than counters",
+			violations_add(&l->violations, "%s_hot holds something other than counters",
 				       l->prefix);
 		else
 			ledger_check_hot(l->ledger, (uint64_t)key.i, (uint64_t)count.i);

@@ -17,12 +17,13 @@ static void verdict_text(FILE *f, const struct report *r)
 	}
 	if (r->violations.count == 0) {
 		fprintf(f,
-			"Verified:   yes: %" PRIu64 " keys and %u counters compared; all that was "
-			"acknowledged is there, and nothing else\n",
+			"Verified:   yes: %" PRIu64
+			" keys and %u counters compared; all acknowledged writes are present, and "
+			"nothing else\n",
 			r->keys, r->hot_keys);
 		return;
 	}
-	fprintf(f, "Verified:   VIOLATED: %" PRIu64 " contradictions between answers and data\n",
+	fprintf(f, "Verified:   VIOLATED: %" PRIu64 " contradictions between responses and data\n",
 		r->violations.count);
 	for (uint64_t i = 0; i < r->violations.count && i < VIOLATIONS_SHOWN; i++)
 		fprintf(f, "            %s\n", r->violations.texts[i]);
@@ -44,7 +45,7 @@ void report_text(FILE *f, const struct report *r)
 		per_second(c->rows, c->elapsed_us));
 	fprintf(f, "Success:    %" PRIu64 " (%.2f%%)\n", c->ok, percent(c->ok, c->ops));
 	fprintf(f,
-		"Failed:     %" PRIu64 ", of these %" PRIu64 " conflicts and %" PRIu64
+		"Failed:     %" PRIu64 ", including %" PRIu64 " conflicts and %" PRIu64
 		" with unknown outcome\n",
 		c->failed, c->conflicts, c->unknown);
 	fprintf(f, "Latency:    mean %.2f ms, p50 %.2f, p90 %.2f, p99 %.2f, p99.9 %.2f, max %.2f\n",

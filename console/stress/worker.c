@@ -227,7 +227,7 @@ static void check_read_key(struct worker *w, int64_t n, const struct value *valu
 			   !load_value_holds(w->read_key, (uint32_t)n, value->s, l->o.value_bytes)))
 		load_violation(l,
 			       "a read of key %" PRIu64 " got write %" PRId64
-			       " with another value than was written",
+			       " with a different value from the one written",
 			       w->read_key, n);
 }
 
@@ -240,7 +240,7 @@ static void check_read(struct worker *w, const struct sql_answer *answer)
 
 	sql_result_cursor_init(&cursor, answer);
 	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.rows_n > 1) {
-		load_violation(w->load, "the answer to a read of key %" PRIu64 " is not one row",
+		load_violation(w->load, "the result of reading key %" PRIu64 " is not one row",
 			       w->read_key);
 		return;
 	}
@@ -250,7 +250,7 @@ static void check_read(struct worker *w, const struct sql_answer *answer)
 			second = value_get(&r.values);
 	}
 	if (!rd_ok(&r.values) || first.type != VALUE_INT)
-		load_violation(w->load, "the answer to a read of key %" PRIu64 " is no number",
+		load_violation(w->load, "the result of reading key %" PRIu64 " is not a number",
 			       w->read_key);
 	else if (w->read_hot)
 		check_read_hot(w, first.i);

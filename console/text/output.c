@@ -229,7 +229,7 @@ void table_print(const struct table *t, FILE *f, enum output form, bool color, c
 	else
 		print_aligned(t, f, color, eol);
 	if (!buf_ok(&t->text) || !buf_ok(&t->cells))
-		fprintf(stderr, "drover: the table was cut: it is too large\n");
+		fprintf(stderr, "drover: the table is too large and was truncated\n");
 }
 
 void output_json(FILE *f, json_t *take_json)

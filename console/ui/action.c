@@ -84,7 +84,7 @@ static void tell(struct ui *ui, const struct job *job, bool reads)
 	else if (lines > 0)
 		ui_say(ui, style, "%s", says);
 	else if (job->code)
-		ui_say(ui, style, "%s ended with %d, without a word", job->text, job->code);
+		ui_say(ui, style, "%s exited with %d and no output", job->text, job->code);
 	else
 		ui_say(ui, style, "%s: done", job->text);
 }
@@ -177,18 +177,19 @@ static void on_dry_run(void *ctx, const struct job *job)
 	/* The user may be typing something else, and a letter of that must not be taken for a
 	 * yes. */
 	if (!ui_is_free(ui)) {
-		ui_say(ui, STYLE_WARN, "%s was not done: you had gone on to something else",
+		ui_say(ui, STYLE_WARN, "%s was cancelled: you had moved on to something else",
 		       job->text);
 		return;
 	}
 	buf_init(&text, JOB_BYTES_MAX + 256);
 	buf_append(&text, job->out.data, job->out.len);
 	if (!ui->scrub.live)
-		buf_printf(&text, "What you see is the past; this would be done now.");
+		buf_printf(&text, "You are viewing the past; this applies to the cluster now.");
 	question.text = buf_str(&text);
 	ui->said[0] = 0;
 	if (!ui_open(ui, &view_question, &question))
-		ui_say(ui, STYLE_WARN, "%s was not done: no memory to ask", job->text);
+		ui_say(ui, STYLE_WARN, "%s was not run: no memory to ask for confirmation",
+		       job->text);
 	buf_done(&text);
 }
 
@@ -198,7 +199,7 @@ static void run_on_terminal(struct ui *ui, const struct typed *t, const char *li
 	int code = 0;
 
 	if (!ui->lend) {
-		ui_say(ui, STYLE_WARN, "%s needs a terminal of its own", t->words[0]);
+		ui_say(ui, STYLE_WARN, "%s needs its own terminal", t->words[0]);
 		return;
 	}
 	ui_did(ui, json_pack("{s:i,s:s}", "id", 0, "text", line));
@@ -253,9 +254,8 @@ static void say_unknown(struct ui *ui, const char *name)
 {
 	const char *near = command_nearest(name);
 
-	ui_say(ui, STYLE_BAD, "there is no command '%s'%s%s%s", name,
-	       near ? "; did you mean '" : "", near ? near : "",
-	       near ? "'?" : "; 'help' lists them");
+	ui_say(ui, STYLE_BAD, "unknown command '%s'%s%s%s", name, near ? "; did you mean '" : "",
+	       near ? near : "", near ? "'?" : "; 'help' lists them");
 }
 
 /* Replaces words like "leader" or "random" by nodes before the question, so that the command
@@ -335,7 +335,7 @@ void action_run(struct ui *ui, const char *line)
 	if (!line[0])
 		return;
 	if (!typed_split(line, &typed)) {
-		ui_say(ui, STYLE_BAD, "a quote has no end: %s", line);
+		ui_say(ui, STYLE_BAD, "unterminated quote: %s", line);
 		return;
 	}
 	const struct command *c = own_command_of(line, &typed);
@@ -344,7 +344,7 @@ void action_run(struct ui *ui, const char *line)
 		return;
 	}
 	if (parse(c, &typed, &cli, argv, &e)) {
-		ui_say(ui, STYLE_BAD, "%s: %s; 'help %s' tells more", c->name, e.text, c->name);
+		ui_say(ui, STYLE_BAD, "%s: %s; see 'help %s'", c->name, e.text, c->name);
 		return;
 	}
 	if (!own_command_run(ui, c, &typed))
@@ -373,7 +373,7 @@ void action_on_chosen(struct ui *ui, const char *command)
 	if (ui_chosen(ui, names, sizeof names))
 		action_printf(ui, "%s %s", command, names);
 	else
-		ui_say(ui, STYLE_WARN, "no node is chosen");
+		ui_say(ui, STYLE_WARN, "no node is selected");
 }
 
 static void quit_now(struct ui *ui, const char *of)
@@ -386,14 +386,14 @@ void action_quit(struct ui *ui)
 {
 	const struct job *job = ui->jobs ? jobs_at(ui->jobs, 0) : NULL;
 	char text[512];
-	struct question question = {.title = "Leave the console", .text = text, .yes = quit_now};
+	struct question question = {.title = "Quit the console", .text = text, .yes = quit_now};
 
 	if (!job) {
 		ui->quit = true;
 		return;
 	}
-	snprintf(text, sizeof text, "'%.200s'%s still runs and would be interrupted.", job->text,
-		 jobs_at(ui->jobs, 1) ? " and more" : "");
+	snprintf(text, sizeof text, "'%.200s'%s is still running and would be interrupted.",
+		 job->text, jobs_at(ui->jobs, 1) ? " and more" : "");
 	if (!ui_open(ui, &view_question, &question))
 		ui->quit = true;
 }

@@ -78,7 +78,7 @@ static void load(struct app *a)
 	if (rc == 1)
 		return;
 	if (rc < 0)
-		ui_say(a->ui, STYLE_BAD, "%s; it is shown up to there", e.text);
+		ui_say(a->ui, STYLE_BAD, "%s; showing it up to that point", e.text);
 	player_free(a->player);
 	a->player = NULL;
 }

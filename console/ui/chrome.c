@@ -148,8 +148,7 @@ static void draw_scrub(struct ui *ui, struct pane p)
 	if (s->loading)
 		snprintf(state, sizeof state, " loading ");
 	else
-		snprintf(state, sizeof state, s->playing ? " plays %gx " : " stands still ",
-			 s->speed);
+		snprintf(state, sizeof state, s->playing ? " plays %gx " : " paused ", s->speed);
 	int x = pane_put(p, 0, 1, STYLE_WARN, state);
 	x = pane_put(p, 0, x, STYLE_DIM, begin) + 1;
 	struct pane bar = pane_part(p, 0, x, 1, p.w - x - 10);

@@ -91,8 +91,8 @@ static void close_help(struct ui *ui, void *state)
 
 static const struct key keys[] = {
 	{KEY_ESCAPE, "Esc", "close", "close the help", close_help, NULL, 0},
-	{'?', NULL, NULL, "the same", close_help, NULL, 0},
-	{'q', NULL, NULL, "the same", close_help, NULL, 0},
+	{'?', NULL, NULL, "close the help", close_help, NULL, 0},
+	{'q', NULL, NULL, "close the help", close_help, NULL, 0},
 	{0},
 };
 

@@ -126,7 +126,7 @@ static int make_arguments(const struct jobs *j, int argc, const char *const *arg
 	int n = 0;
 
 	if (argc < 1 || argc > ARGUMENTS_MAX)
-		return err_set(e, ERR_INVALID, "a command has 1 to %d words", ARGUMENTS_MAX);
+		return err_set(e, ERR_INVALID, "a command must have 1 to %d words", ARGUMENTS_MAX);
 	ret_arguments[n++] = program_name;
 	ret_arguments[n++] = (char *)argv[0];
 	if (j->config[0]) {
@@ -173,7 +173,7 @@ static int spawn(const struct jobs *j, char **arguments, const int *fds, pid_t *
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
 	free(environment);
-	return rc ? err_sys(e, ERR_IO, rc, "%s cannot be started", j->program) : 0;
+	return rc ? err_sys(e, ERR_IO, rc, "cannot start %s", j->program) : 0;
 }
 
 /* Uses a file in memory instead of a pipe, so that nobody has to write to it while the job runs. */
@@ -184,11 +184,11 @@ static int open_input(const char *input, int *ret_fd, struct err *e)
 	size_t size = input ? strlen(input) : 0;
 
 	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "no input for a command");
+		return err_sys(e, ERR_IO, errno, "cannot set up a command's input");
 	for (size_t at = 0; at < size;) {
 		ssize_t n = write(fd, input + at, size - at);
 		if (n < 0) {
-			err_sys(e, ERR_IO, errno, "no input for a command");
+			err_sys(e, ERR_IO, errno, "cannot set up a command's input");
 			close(fd);
 			return ERR_IO;
 		}
@@ -217,7 +217,7 @@ static int launch(const struct jobs *j, char **arguments, const char *input, str
 	int rc = open_input(input, &ends[0], e);
 
 	if (rc == 0 && (pipe2(&ends[1], O_CLOEXEC) || pipe2(&ends[3], O_CLOEXEC)))
-		rc = err_sys(e, ERR_IO, errno, "no pipe to a command");
+		rc = err_sys(e, ERR_IO, errno, "cannot create a pipe to a command");
 	if (rc == 0)
 		rc = spawn(j, arguments, (int[]){ends[0], ends[2], ends[4]}, &r->pid, e);
 	if (rc) {
@@ -240,7 +240,8 @@ int jobs_start(struct jobs *j, int argc, const char *const *argv, const char *te
 	struct running r = {.job = {.done = done, .ctx = ctx}};
 
 	if (j->n == JOBS_MAX)
-		return err_set(e, ERR_BUSY, "%d commands run already; let one end first", JOBS_MAX);
+		return err_set(e, ERR_BUSY,
+			       "%d commands are already running; wait for one to finish", JOBS_MAX);
 	int rc = make_arguments(j, argc, argv, arguments, e);
 	if (rc)
 		return rc;
@@ -295,7 +296,7 @@ int jobs_run_here(const struct jobs *j, int argc, const char *const *argv, int *
 	for (size_t i = 0; i < 3; i++)
 		sigaction(keys[i], &before[i], NULL);
 	if (rc)
-		return err_sys(e, ERR_IO, rc, "%s cannot be started", j->program);
+		return err_sys(e, ERR_IO, rc, "cannot start %s", j->program);
 	*ret_code = code_of(status);
 	return 0;
 }

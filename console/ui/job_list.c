@@ -137,10 +137,10 @@ static void job_list_click(struct ui *ui, void *state, int y, int x, bool twice)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "output", "what the command has said", open_page, is_on_one, 0},
+	{KEY_RETURN, "Enter", "output", "show the command's output", open_page, is_on_one, 0},
 	{'x', NULL, "interrupt", "interrupt it, as ^C does", interrupt, is_on_running, 0},
-	{KEY_ESCAPE, "Esc", "close", "close the list; what runs goes on", leave, NULL, 0},
-	{'q', NULL, NULL, "the same", leave, NULL, 0},
+	{KEY_ESCAPE, "Esc", "close", "close the list; commands keep running", leave, NULL, 0},
+	{'q', NULL, NULL, "close the list", leave, NULL, 0},
 	{0},
 };
 

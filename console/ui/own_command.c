@@ -23,13 +23,13 @@ static void run_jobs(struct ui *ui, const struct typed *t)
 static void run_view(struct ui *ui, const struct typed *t)
 {
 	if (!ui_show(ui, t->words[1]))
-		ui_say(ui, STYLE_BAD, "there is no view '%s'", t->words[1]);
+		ui_say(ui, STYLE_BAD, "unknown view '%s'", t->words[1]);
 }
 
 static void run_theme(struct ui *ui, const struct typed *t)
 {
 	if (!style_use(t->words[1]))
-		ui_say(ui, STYLE_BAD, "there is no theme '%s'; there are %s", t->words[1],
+		ui_say(ui, STYLE_BAD, "unknown theme '%s'; the themes are %s", t->words[1],
 		       style_themes);
 }
 
@@ -47,11 +47,11 @@ static const struct own_command {
 	  .arguments = "dark|light|contrast|mono",
 	  .arguments_min = 1,
 	  .arguments_max = 1,
-	  .help = "other colours"},
+	  .help = "change the colours"},
 	 run_theme},
-	{{.name = "jobs", .help = "the commands that run, and the last ones that did"}, run_jobs},
-	{{.name = "quit", .help = "leave the console"}, run_quit},
-	{{.name = "q", .help = "leave the console"}, run_quit},
+	{{.name = "jobs", .help = "list running and recent commands"}, run_jobs},
+	{{.name = "quit", .help = "quit the console"}, run_quit},
+	{{.name = "q", .help = "quit the console"}, run_quit},
 };
 #define OWN_COMMANDS (sizeof own_commands / sizeof own_commands[0])
 

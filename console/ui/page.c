@@ -152,9 +152,9 @@ static void draw_state(const struct ui *ui, const struct open_page *o, struct pa
 	char text[80];
 
 	if (o->running)
-		snprintf(text, sizeof text, " runs for %.0f s ", s);
+		snprintf(text, sizeof text, " running for %.0f s ", s);
 	else if (o->code)
-		snprintf(text, sizeof text, " ended with %d after %.1f s ", o->code, s);
+		snprintf(text, sizeof text, " exited with %d after %.1f s ", o->code, s);
 	else
 		snprintf(text, sizeof text, " done after %.1f s ", s);
 	pane_put(p, p.h - 1, 2, o->running ? STYLE_WARN : o->code ? STYLE_BAD : STYLE_GOOD, text);
@@ -202,7 +202,7 @@ static void leave(struct ui *ui, void *state)
 	const struct open_page *o = state;
 
 	if (o->running)
-		ui_say(ui, STYLE_PLAIN, "%s goes on; J lists what runs", o->title);
+		ui_say(ui, STYLE_PLAIN, "%s keeps running; J lists commands", o->title);
 	ui_close(ui);
 }
 
@@ -248,12 +248,12 @@ static void break_lines(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_ESCAPE, "Esc", "close", "close it; a command goes on", leave, NULL, 0},
-	{'q', NULL, NULL, "the same", leave, NULL, 0},
+	{KEY_ESCAPE, "Esc", "close", "close the page; a command keeps running", leave, NULL, 0},
+	{'q', NULL, NULL, "close the page", leave, NULL, 0},
 	{'x', NULL, "interrupt", "interrupt the command", interrupt, runs, 0},
-	{CTRL('c'), NULL, NULL, "the same", interrupt, runs, 0},
-	{KEY_RETURN, "Enter", "size", "the whole screen for it, or a part", enlarge, grows, 0},
-	{'w', NULL, "break lines", "break long lines, or not: Left and Right move then",
+	{CTRL('c'), NULL, NULL, "interrupt the command", interrupt, runs, 0},
+	{KEY_RETURN, "Enter", "size", "toggle full screen", enlarge, grows, 0},
+	{'w', NULL, "wrap lines", "toggle line wrapping; when off, Left and Right scroll",
 	 break_lines, NULL, 0},
 	{0},
 };

@@ -113,8 +113,7 @@ static void prompt_draw(struct ui *ui, void *state, struct pane pane)
 		draw_synopsis(pane, c);
 	else
 		pane_put(pane, 0, 2, STYLE_DIM,
-			 "a command as in the shell; Tab completes, Up finds earlier ones, Esc "
-			 "leaves");
+			 "type a command as in the shell; Tab completes, Up recalls, Esc cancels");
 	draw_offered(p, pane);
 	pane_put(pane, 2, 0, STYLE_KEY, ":");
 	edit_draw(&p->line, pane, 2, 1, STYLE_PLAIN);

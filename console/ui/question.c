@@ -71,16 +71,16 @@ static void question_draw(struct ui *ui, void *state, struct pane p)
 		pane_put(in, y, 0, STYLE_PLAIN, text);
 	}
 	if (o->word[0]) {
-		int x = pane_printf(in, in.h - 1, 0, STYLE_BAD, "Type '%s' to do it: ", o->word);
+		int x = pane_printf(in, in.h - 1, 0, STYLE_BAD, "Type '%s' to confirm: ", o->word);
 		edit_draw(&o->answer, in, in.h - 1, x, STYLE_STRONG);
 		return;
 	}
 	int x = pane_put(in, in.h - 1, 0, STYLE_KEY, " y ");
 	ui_region(ui, pane_part(in, in.h - 1, 0, 1, x + 7), 'y');
-	x = pane_put(in, in.h - 1, x, STYLE_HINT, "do it") + 3;
+	x = pane_put(in, in.h - 1, x, STYLE_HINT, "confirm") + 3;
 	ui_region(ui, pane_part(in, in.h - 1, x, 1, 12), 'n');
 	x = pane_put(in, in.h - 1, x, STYLE_KEY, " n ");
-	pane_put(in, in.h - 1, x, STYLE_HINT, "leave it");
+	pane_put(in, in.h - 1, x, STYLE_HINT, "cancel");
 }
 
 /* Closes the question before the action begins, because that may ask another one. */
@@ -135,7 +135,7 @@ static void leave(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_ESCAPE, "Esc", "leave it", "do nothing", leave, NULL, 0},
+	{KEY_ESCAPE, "Esc", "cancel", "do nothing", leave, NULL, 0},
 	{0},
 };
 

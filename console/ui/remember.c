@@ -44,7 +44,7 @@ int remember_settings(const struct remember *before, const struct remember *now,
 	if (rc)
 		return rc;
 	if (!home_make_folder(path))
-		return err_sys(e, ERR_IO, errno, "the folder of %s", path);
+		return err_sys(e, ERR_IO, errno, "cannot create the directory of %s", path);
 	buf_init(&was, INI_EDIT_BYTES_MAX);
 	buf_init(&text, INI_EDIT_BYTES_MAX);
 	if (access(path, F_OK) == 0)

@@ -19,9 +19,9 @@ int save_begin(const char *path, FILE **ret_file, struct err *e)
 		snprintf(full, sizeof full, "%s", path);
 	FILE *f = fopen(full, "wxe");
 	if (!f && errno == EEXIST)
-		return err_set(e, ERR_EXISTS, "%s is there already: choose another name", path);
+		return err_set(e, ERR_EXISTS, "%s already exists; choose another name", path);
 	if (!f)
-		return err_sys(e, ERR_IO, errno, "%s cannot be written", path);
+		return err_sys(e, ERR_IO, errno, "cannot write %s", path);
 	*ret_file = f;
 	return 0;
 }
@@ -34,5 +34,5 @@ int save_end(const char *path, FILE *take_file, struct err *e)
 
 	if (fclose(take_file) != 0 && !sys)
 		sys = errno;
-	return sys ? err_sys(e, ERR_IO, sys, "%s is not complete", path) : 0;
+	return sys ? err_sys(e, ERR_IO, sys, "%s is incomplete", path) : 0;
 }

@@ -19,7 +19,7 @@ static int write_down(void *ctx, const struct shell *s, const struct client_stat
 	if (n > 1)
 		buf_append(&l->script, "COMMIT;\n", 8);
 	if (!buf_ok(&l->script))
-		return err_set(e, ERR_LIMIT, "that is too much at once; run it in several parts");
+		return err_set(e, ERR_LIMIT, "the input is too long; run it in several parts");
 	*ret_answer = (struct sql_answer){.offset = -1};
 	return 0;
 }

@@ -53,7 +53,7 @@ int ui_new(struct ui **ret_ui, const struct ui_options *o, struct err *e)
 	}
 	if (o->view && !ui_show(ui, o->view)) {
 		ui_free(ui);
-		return err_set(e, ERR_INVALID, "there is no view '%s'", o->view);
+		return err_set(e, ERR_INVALID, "unknown view '%s'", o->view);
 	}
 	*ret_ui = ui;
 	return 0;
@@ -143,7 +143,7 @@ bool ui_knows_nobody(const struct ui *ui, struct pane p)
 {
 	if (model_nodes(ui->model) > 0)
 		return false;
-	pane_put(p, p.h / 2, 2, STYLE_DIM, "Nothing has been heard of any node yet.");
+	pane_put(p, p.h / 2, 2, STYLE_DIM, "No node has responded yet.");
 	return true;
 }
 
@@ -151,7 +151,7 @@ bool ui_refuses(struct ui *ui)
 {
 	if (ui->read_only)
 		ui_say(ui, STYLE_WARN, "%s",
-		       ui->replay ? "this is a recording: nothing can be done to it"
+		       ui->replay ? "this is a recording: it is read-only"
 				  : "the console was opened with --read-only");
 	return ui->read_only;
 }

@@ -1,6 +1,6 @@
-# A shop with every type and every generator that `drover load` has, in the long spelling.
-# shop.yaml is the same idea in a few lines. Both spellings may be mixed; drover-schema(7) has the
-# tables of all types and generators.
+# A shop with every type and every generator of `drover load`, in the long syntax.
+# shop.yaml is a short equivalent. The two syntaxes may be mixed; drover-schema(7) lists
+# all types and generators.
 version: 1
 
 tables:
@@ -17,13 +17,13 @@ tables:
       - name: login
         type: {type: char, length: 12}
         generator: {type: pattern, pattern: "u{rand:8}"}
-      # Without a generator, the type and the column's name tell what looks real.
+      # Without a generator, the type and the column's name select realistic values.
       - name: name
         type: {type: var_char, length: 60}
       - name: is_active
         type: bool
         generator: {type: weighted_bool, true_weight: 0.8}
-      # Random, and yet no number twice.
+      # Random, but unique.
       - name: customer_number
         type: int
         generator: {type: int_range, min: 100000000, max: 999999999}
@@ -33,7 +33,7 @@ tables:
         generator: {type: int_range, min: 18, max: 90}
       - name: logins
         type: small_int
-        generator: {type: int_range, min: 0, max: 30000, skew: 1.1} # mostly few
+        generator: {type: int_range, min: 0, max: 30000, skew: 1.1} # mostly small values
       - name: born
         type: date
         generator: {type: timestamp_range, start: "1950-01-01", end: "2005-12-31"}
@@ -44,7 +44,7 @@ tables:
       - name: updated_at # grows with the row's number, and with each update
         type: date_time
         generator: {type: timestamp_now}
-      # The key of another row of this table; 'nulls' is the share of rows without one.
+      # The key of another row of this table; 'nulls' is the fraction of rows without one.
       - name: invited_by
         references: users
         nulls: 0.6
@@ -106,12 +106,12 @@ tables:
       - name: delivery_time
         type: duration
         generator: {type: duration_range, min_secs: 600, max_secs: 86400}
-    rows: 200 # as many always, whatever --row-count says
+    rows: 200 # fixed, regardless of --row-count
 
   - name: orders
     id: {type: big_int, generator: {type: sequential, start: 1}}
     fields:
-      # Keys of other tables; their type is taken over. With 'skew', a few rows are much wanted.
+      # Keys of other tables; their type is inherited. With 'skew', a few rows are referenced most often.
       - {name: user_id, references: users, skew: 0.99}
       - {name: product_id, references: products, skew: 0.8}
       - {name: store_id, references: stores}

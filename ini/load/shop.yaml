@@ -1,7 +1,7 @@
-# A small shop, for `drover load`. This is the short spelling; shop-long.yaml has the long one with
+# A small shop, for `drover load`. This is the short syntax; shop-long.yaml shows the long one with
 # all types and generators.
 #
-# A column without a generator gets values that look real for its type and name. Integer keys count
+# A column without a generator gets realistic values for its type and name. Integer keys count
 # from 1, others are UUIDs or carry the row's number.
 tables:
   - name: users
@@ -16,10 +16,10 @@ tables:
     primary_key: id
     columns:
       - {name: id, data_type: uuid}
-      # The key of a row of users. A few users order most: 0 is even, 0.99 is usual for people.
+      # The key of a row of users. A few users place most orders: skew 0 is uniform, 0.99 is typical.
       - {name: user_id, references: users, skew: 0.99}
       - {name: amount, data_type: decimal}
       - name: status
         data_type: {enum: [pending, completed, cancelled]}
-      # Three of ten orders have no comment.
+      # Three in ten orders have no comment.
       - {name: comment, data_type: sentence, nulls: 0.3}

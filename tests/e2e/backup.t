@@ -207,7 +207,7 @@ run_is 8 'rows that refer to nothing' d restore "$B/broken.db" -d x
 like "$err" 'table q: row 1' 'are named'
 sqlite3 "$B/fts.db" "CREATE VIRTUAL TABLE f USING fts5(a, content='')"
 run_is 1 'a full-text table without content' d restore "$B/fts.db" -d x
-like "$err" 'full-text table f keeps no content' 'is named'
+like "$err" 'full-text table f is contentless' 'is named'
 sqlite3 "$B/damaged.db" "CREATE TABLE d(a); INSERT INTO d SELECT randomblob(500) FROM generate_series(1, 100)"
 dd if=/dev/zero of="$B/damaged.db" bs=4096 seek=3 count=4 conv=notrunc 2>/dev/null
 run d restore "$B/damaged.db" -d x
@@ -217,7 +217,7 @@ run_is 8 'a plain file has no seq to go on from' d restore "$B/plain.db" -d x --
 run_is 2 'a time that is none' d restore "$B/before.db" -d x --until yesterday
 run_is 8 'an end before the backup' d restore "$B/after.db" -d x --until "$before"
 run_is 8 'a moment before the backup' d restore "$B/after.db" -d x --until '2026-01-31 11:59:00'
-like "$err" 'take an older one' 'which is said'
+like "$err" 'use an older backup' 'which is said'
 run_is 8 'a device is not replaced' d backup /dev/null --yes
 run_is 2 'a name that is none' d restore "$B/after.db" -d 'not a name'
 unlike "$err" 'partly restored' 'and nothing is filled'
@@ -225,7 +225,7 @@ run_is 8 'an end that the log does not reach' d restore "$B/before.db" -d x --un
 sed '2,5d' "$WORK/feed" >"$WORK/later"
 sed -i '1s/"seq":[0-9]*,"index":[0-9]*/"seq":'$((before + 9))',"index":'$((before + 9))/ "$WORK/later"
 run_is 8 'a feed that begins too late' d restore "$B/before.db" -d x --until "$during" --changes "$WORK/later"
-like "$err" "up to seq $before, and the next ones begin with $((before + 10))" 'which is said in numbers'
+like "$err" "gap between seq $before and seq $((before + 10))" 'which is said in numbers'
 run_is 8 'a feed that ends too early' d restore "$B/before.db" -d x --until "$during" --changes <(head -n 20 "$WORK/feed")
 unlike "$(d sql -o tsv -e 'SHOW NAMESPACES')" '^x$' 'none of these has made the namespace'
 holds 'nothing is left in the temporary folder' test -z "$(find "${TMPDIR:-/var/tmp}" -maxdepth 1 -name 'drover-restore-*' -newer "$B/plain.db")"

@@ -70,7 +70,7 @@ unlike "$(cat "$WORK/elsewhere.out")" "from n$source\$" 'which is told'
 is "$(content "$B/elsewhere.db")" "$whole" 'whole, and of one piece'
 end_backup "$lost"
 is "$code" 5 'the other, which may come from that node only, is not'
-like "$(cat "$WORK/lost.err")" "n$source: the node does not go on" 'which is told'
+like "$(cat "$WORK/lost.err")" "n$source: the node is making no progress" 'which is told'
 holds 'and nothing half is left' test -z "$(find "$B" -name 'lost*')"
 
 run_is 0 'the node is started' d start "$source"

@@ -14,7 +14,7 @@ is "$(find "$C" -name '*.key' ! -perm 600)" '' 'keys are readable by their owner
 
 before=$(find "$C" -type f -exec cksum {} + | sort)
 run_is 8 'a second init of the same folder is refused' "$DROVER" init "$C" --base-port "$base"
-like "$err" 'is there already; nothing was changed' 'with the reason'
+like "$err" 'already exists; nothing was changed' 'with the reason'
 is "$(find "$C" -type f -exec cksum {} + | sort)" "$before" 'and leaves every file as it was'
 
 run_is 4 'status of a cluster that was not started exits with 4' d status -o json

@@ -31,7 +31,7 @@ like "$out" 'FAILED +expect +healthy' 'says which'
 holds 'and all nodes run again' wait_health healthy
 printf '[0s]\ndo = explode 1\n' >"$WORK/wrong.ini"
 run_is 2 'a mistake in the file is wrong usage' d chaos run "$WORK/wrong.ini" --yes
-like "$err" 'wrong.ini:2: there is no action .explode., but fault' 'with its line and what is allowed'
+like "$err" 'wrong.ini:2: unknown action .explode.; the actions are fault' 'with its line and what is allowed'
 
 # --- who made the partition dies ---
 is_cut() {

@@ -42,7 +42,7 @@ is "$(j 'scalar grep { $_->{ok_under_faults} > 0 } @{$_->{workloads}}')" 5 \
 is "$(j 'scalar grep { $_->{verdict} eq "holds" } @{$_->{workloads}}')" 5 'each history holds'
 is "$(j '(grep { $_->{what} =~ /^(kill|pause|restart|partition)$/ } @{$_->{faults}}) > 2 ? 1 : 0')" \
 	1 'the faults that were done are listed'
-like "$(j '$_->{steps}[6]{detail}')" 'the same on 3 nodes and the replica.* [1-9][0-9]* entries were cut off' \
+like "$(j '$_->{steps}[6]{detail}')" 'the same on 3 nodes and the replica.* [1-9][0-9]* log entries were truncated' \
 	'the replica has the same as the nodes, though logs were cut meanwhile'
 like "$err" '^ +[0-9.]+ s  (kill|pause|partition|restart|inject) .*n[0-9]' \
 	'the time line is shown as it goes'

@@ -39,7 +39,7 @@ until_true 60 crash || give_up 'node 2 runs'
 wait "$run_pid"
 is $? 1 'a run in which an agent ends by itself fails with 1'
 said=$(cat "$WORK/run.out")
-like "$said" 'n2 ended [0-9.]+ s into the run without having been killed' 'and names the agent'
+like "$said" 'n2 exited unexpectedly [0-9.]+ s into the run' 'and names the agent'
 kept=$(sed -n "s/.*files are kept in //p" <<<"$said")
 holds 'its log is kept' test -s "$kept/node2/droverd.log"
 holds 'the other agents are ended' until_true 30 no_own_pids

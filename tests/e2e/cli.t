@@ -133,7 +133,7 @@ is "$code" 1 'a script stops at its first error'
 like "$err" 'script\.sql:2' 'with file and line'
 unlike "$out" '^3$' 'what comes after it is not run'
 
-like "$err" 'all that stands before .*script\.sql:2:1 is done' 'how far it came is told'
+like "$err" 'everything before .*script\.sql:2:1 was applied' 'how far it came is told'
 sqlite3 "$WORK/app.db" "CREATE TABLE emp(id INTEGER PRIMARY KEY AUTOINCREMENT, dept INTEGER REFERENCES dept(id));
 	CREATE TABLE dept(id INTEGER PRIMARY KEY, name TEXT); INSERT INTO dept VALUES(1, 'a;b');
 	INSERT INTO emp VALUES(7, 1); CREATE TABLE w(k TEXT PRIMARY KEY) WITHOUT ROWID"
@@ -190,6 +190,6 @@ run_is 0 'it is stopped' d stop "$node"
 # shellcheck disable=SC2086
 run d stress $short --hosts "$node"
 is "$code" 5 'load on a node that is down is refused'
-like "$err" "n$node, which --hosts names" 'by its name'
+like "$err" "n$node \(from --hosts\)" 'by its name'
 
 finish

@@ -107,7 +107,7 @@ known() { # USER...
 }
 until_true 60 known wendy rob || give_up 'the users are known'
 run_is 0 'a writer can run it' "$DROVER" -c "$C/wendy.ini" test
-like "$out" 'digests are for admins' 'with what a writer may compare'
+like "$out" 'digests require an admin' 'with what a writer may compare'
 run_is 8 'a reader cannot' "$DROVER" -c "$C/rob.ini" test
 like "$err" "user 'rob' may not create one" 'and is told what is missing'
 
@@ -118,7 +118,7 @@ run_is 2 'so is an argument' d test n1
 run_is 0 'one node is killed' d kill 3 --yes
 run_is 3 'the others pass' d test
 like "$out" 'All 9 steps passed on the nodes that took part' 'as far as they go'
-like "$err" 'n3 is left out: down' 'and the missing one is named'
+like "$err" 'skipping n3: down' 'and the missing one is named'
 like "$err" "drover start n3" 'with what brings it back'
 run d test -o json
 is "$code $(j 'join " ", @{$_->{left_out}}')" '3 n3' 'in JSON too'

@@ -84,7 +84,7 @@ press Enter
 sees 'a node is looked into' "n$first voter, up"
 press Escape
 press k
-sees 'to kill the leader is asked about' 'y .*do it'
+sees 'to kill the leader is asked about' 'y .*confirm'
 press y
 sees 'the console shows who has gone' "n$first +down"
 wait_leader "$first" || give_up 'another leads'
@@ -106,7 +106,7 @@ press Enter
 sees 'it says what it would do' 'would cut: '
 press y
 sees 'how it went is told' 'partition .*: done'
-sees 'the network is cut' 'the network is cut for'
+sees 'the network is cut' 'the network is partitioned for'
 press Escape
 press -l ':heal'
 press Enter

@@ -75,7 +75,7 @@ holds 'all is well' wait_health healthy
 
 podman network disconnect "$(basename "$C")" "$(container 1)"
 holds 'one is cut off from the network, and status says so' until_true 60 status_says \
-	"n1: its container runs, but is cut off from the network boxes: 'drover heal n1'"
+	"n1: its container is running but disconnected from network boxes: 'drover heal n1'"
 run_is 0 'which connects it again' d heal n1
 has_fixed_mac 1 'with the MAC address that it had'
 holds 'all is well again' wait_health healthy
@@ -109,13 +109,13 @@ is "$code" 1 'a port that somebody else has'
 like "$out$err" "127.0.0.1:$((base + 2)) is in use on this machine" 'is named'
 kill "${children[-1]}"
 run d upgrade 1 --image localhost/debian:12 --yes
-like "$code $err" '^2 .*localhost/debian:12 holds no droverd' 'an image of something else changes nothing'
+like "$code $err" '^2 .*localhost/debian:12 does not contain droverd' 'an image of something else changes nothing'
 run d upgrade 1 --image localhost/nothing:1 --yes
-like "$code $err" "^1 .*no image localhost/nothing:1 here: 'make image'" 'nor does one that is not there'
+like "$code $err" "^1 .*image localhost/nothing:1 not found; build it with 'make image'" 'nor does one that is not there'
 mkdir "$WORK/other"
 run "$DROVER" init "$WORK/other/boxes" --containers --base-port "$base"
 run "$DROVER" -c "$WORK/other/boxes/cluster.ini" up
-like "$code $err" "^1 .*container boxes-n1 already, of the cluster in $C/node1" 'a second cluster of the same name leaves the first alone'
+like "$code $err" "^1 .*container boxes-n1 already exists and belongs to the cluster in $C/node1" 'a second cluster of the same name leaves the first alone'
 run env DROVER_ENGINE=nothing "$DROVER" -c "$C/cluster.ini" up
 is "$(wc -l <<<"$err")" 1 'without an engine there is one line'
 like "$code $err" '^1 .*nothing is not installed' 'that says so'

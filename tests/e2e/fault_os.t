@@ -104,7 +104,7 @@ holds 'ends by itself, with nobody there' until_true 60 nothing_set
 # --- refusals ---
 echo 'qdisc htb 1: root refcnt 2' >"$FAKE/qdisc"
 run_is 8 "a queue of somebody's own" d fault add 1:2 delay 10 --how os
-like "$err" 'eth7 has a queue.*htb 1:' 'is left alone'
+like "$err" 'eth7 has a custom qdisc.*htb 1:' 'is left alone'
 is "$(cat "$FAKE/qdisc")" 'qdisc htb 1: root refcnt 2' 'as it is'
 rm "$FAKE/qdisc"
 touch "$FAKE/no-netem"

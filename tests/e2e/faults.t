@@ -46,7 +46,7 @@ for kind in delay loss duplicate reorder replay; do
 	holds "$kind has struck" until_true 60 struck "$kind"
 done
 run d status
-like "$out" "faults are injected on purpose: 'drover fault list'" 'status says that it is on purpose'
+like "$out" "faults are injected: see 'drover fault list'" 'status says that it is on purpose'
 run_is 0 'lines that are narrow, hold all back, and come and go' \
 	d fault add all rate 20k stall 20ms flap 300ms --for 10m --yes
 for kind in rate stall flap; do

@@ -190,7 +190,7 @@ is_cut() {
 until_true 90 is_cut || give_up 'the logs are cut'
 run d wal all -o json --from 1
 is "$code" 8 'a feed from an entry that is gone is refused'
-like "$err" 'from seq 1 on are no longer there.*take a backup' 'and says what to do'
+like "$err" 'from seq 1 on are no longer available.*take a backup' 'and says what to do'
 is "$(grep -c '"n":' <<<"$out")" 0 'and told nothing'
 run d wal all -o json --from 1 -f
 is "$code" 8 'also when it is to follow'

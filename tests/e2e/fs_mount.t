@@ -13,7 +13,7 @@ run "$MOUNT" files
 is "$code" 1 'a folder is needed'
 like "$err" 'drover-mount NAME DIR' 'and it says so'
 run "$MOUNT" -o nonsense files "$WORK"
-like "$code $err" '^1 .*-o nonsense is no option' 'an option that is none'
+like "$code $err" '^1 .*unknown option -o nonsense' 'an option that is none'
 start_files
 run "$MOUNT" -c "$C/cluster.ini" nothing "$WORK"
 is "$code" 32 'a file system that is not there is not mounted'

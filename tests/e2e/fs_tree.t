@@ -71,8 +71,8 @@ mkdir -p "$WORK/other/empty" "$WORK/other/none"
 echo new >"$WORK/other/two"
 echo file >"$WORK/other/a"
 run_is 1 'files do not replace folders, nor folders files' d fs put -r "$WORK/other/." docs:/new
-like "$err" "other/./a.*there is a folder of this name" 'the file is named'
-like "$err" "other/./none.*there is a file of this name" 'so is the folder'
+like "$err" "other/./a.*cannot replace a directory with a file" 'the file is named'
+like "$err" "other/./none.*cannot replace a file with a directory" 'so is the folder'
 run d fs cat docs:/new/two
 is "$out" new 'the others are there'
 run d fs ls docs:/new/a/b/c

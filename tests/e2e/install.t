@@ -33,7 +33,7 @@ else
 	like "$out" 'as root:$' 'and is told what root has to run'
 	like "$out" "^  apt-get update && apt-get install -y --no-install-recommends ${need[*]}\$" 'in one line'
 	if apt-cache show libnng-dev >/dev/null 2>&1; then
-		like "$out" 'all they need [0-9]+ packages, [0-9.]+ [kM]?B to download, [0-9.]+ MB on the disk' \
+		like "$out" '[0-9]+ packages including dependencies, [0-9.]+ [kM]?B to download, [0-9.]+ MB on disk' \
 			'and how much that is'
 		all=$(sed -nE 's/.*need ([0-9]+) packages.*/\1/p' <<<"$out")
 		holds 'which is at most 150 packages, with those that every Debian has' [ "${all:-999}" -le 150 ]

@@ -116,7 +116,7 @@ is "$code" 0 'done twice it is as done once'
 like "$out" 'this node is already the only member' 'and says so'
 run d start all
 is "$code" 8 'of all nodes those that were given up do not start: they would be a majority of what was'
-like "$err" '^n1: not started: n2 was made the cluster without it' 'with the reason'
+like "$err" '^n1: not started: n2 was recovered without it' 'with the reason'
 like "$out" '^n2: started' 'the survivor does'
 write_after_fault 'REPLACE INTO t VALUES(3000)'
 is "$(sql 'SELECT count(*) FROM t' && echo "$value")" 1002 'with all that it had'

@@ -18,9 +18,9 @@ refused 'require --kubernetes' --namespace shops
 refused 'require --kubernetes' --containers --storage 1Gi
 refused 'cannot be used with --kubernetes' --kubernetes --replicas 1
 refused 'requires --containers' --kubernetes --subnet 10.1.2.0/24
-refused 'small letters' --kubernetes --namespace 'Shops: {}'
-refused 'of the form 10Gi' --kubernetes --storage 10GB
-refused 'of the form 10Gi' --kubernetes --storage 0
+refused 'lowercase letters' --kubernetes --namespace 'Shops: {}'
+refused 'must look like 10Gi' --kubernetes --storage 10GB
+refused 'must look like 10Gi' --kubernetes --storage 0
 refused 'registry/name:tag' --kubernetes --image 'drover"]'
 refused '1 to 9' --kubernetes --nodes 10
 holds 'nothing was made for it' test ! -e "$WORK/refused"

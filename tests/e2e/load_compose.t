@@ -34,7 +34,7 @@ rows() {
 	podman exec "$(container postgresql)" psql -U postgres -d loadtest -Atc "$1" 2>/dev/null
 }
 has_begun() {
-	grep -q 'all begin together' "$WORK/told"
+	grep -q 'all workers start together' "$WORK/told"
 }
 
 export DROVER_ENGINE=podman
@@ -50,7 +50,7 @@ wait $load
 is $? 0 'one that is killed goes on'
 out=$(cat "$WORK/result")
 is "$(j '$_->{success} && join " ", map { $_->{state} } @{$_->{workers}}')" 'done done done' 'and all say that they are done'
-like "$(cat "$WORK/told")" 'worker-2 is there again' 'which was seen while it ran'
+like "$(cat "$WORK/told")" 'worker-2 has reconnected' 'which was seen while it ran'
 is "$(rows 'SELECT count(*), count(DISTINCT id) FROM users')" "$ROWS|$ROWS" 'no row is missing, and none is there twice'
 tail -n 4 "$WORK/told" | grep -o 'podman rm .*' >"$WORK/remove"
 run_is 0 'how to remove the containers is told' bash "$WORK/remove"

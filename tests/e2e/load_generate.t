@@ -35,13 +35,13 @@ refused 'source is missing'
 refused 'mysql, postgresql, .* not .oracle' --source oracle
 refused 'small, medium or large' --source csv --preset tiny
 refused 'docker-compose, kubernetes or both' --source csv --platform swarm
-refused 'workers is 1 to 256' --source csv --workers 257
-refused 'of the form 512Mi' --source csv --memory-limit 1GiB
-refused 'memory-limit is 64Mi' --source csv --memory-limit 1Mi
-refused 'of the form 0.5' --source csv --cpu-limit all
-refused 'files of csv are there to stay' --source csv --tmpfs
+refused 'workers must be 1 to 256' --source csv --workers 257
+refused 'must look like 512Mi' --source csv --memory-limit 1GiB
+refused 'memory-limit must be 64Mi' --source csv --memory-limit 1Mi
+refused 'must look like 0.5' --source csv --cpu-limit all
+refused 'not to csv files' --source csv --tmpfs
 refused 'registry/name:tag' --source csv --image '--privileged'
-refused 'say with --duration' --source mysql --rate 5
+refused 'needs --duration' --source mysql --rate 5
 refused 'cannot read and update single rows' --source csv --duration 5s
 sed 's/uuid/uuuid/' "$WORK/schema.yaml" >"$WORK/wrong.yaml"
 refused 'wrong.yaml:8: ' --source csv --schema "$WORK/wrong.yaml"
@@ -125,7 +125,7 @@ generate nothing --source csv --dry-run
 is "$code" 0 'a dry run'
 holds 'makes nothing' test ! -e "$WORK/nothing"
 run env DROVER_ENGINE=nothing "$DROVER" load run --source csv --schema "$WORK/schema.yaml" --results-dir "$WORK/nothing"
-like "$code $err" '^1 .*nothing is not installed. Without containers, --connection-string' \
+like "$code $err" '^1 .*nothing is not installed. To run without containers, .* --connection-string' \
 	'load run without an engine says what is possible without'
 holds 'and makes nothing either' test ! -e "$WORK/nothing"
 finish

@@ -64,7 +64,7 @@ aggregate bad --workers 4
 is "$code" 1 'one missing and two broken are a failure'
 like "$out" 'worker-2 failed: .*worker-2\.json:[0-9]+: ' 'half a file is named, with its line'
 like "$out" 'worker-3 missing' 'so is who is missing'
-like "$out" "worker-4 failed: .*'metrics.rows_processed' is missing or no number" 'and a wrong type'
+like "$out" "worker-4 failed: .*'metrics.rows_processed' is missing or not a valid number" 'and a wrong type'
 like "$out" 'TOTAL +4 workers +100 ' 'what is whole still counts'
 echo '{"workers": 3}' >"$WORK/good/run.json"
 put_worker noted 1 100 1000
@@ -82,7 +82,7 @@ is "$code" 1 'one that is not'
 like "$out" 'rows/s<600 +populate: 500.0/s +FAILED' 'which is said'
 aggregate good --fail-if 'p98>5ms'
 is "$code" 2 'an unknown one is refused'
-like "$err" "there is no 'p98'; it may be p50" 'with those that there are'
+like "$err" "unknown metric 'p98'; use one of p50" 'with those that there are'
 
 put_worker slow 1 50000 230000
 put_worker slow 2 50000 230000

@@ -35,14 +35,14 @@ run load --workers 3 --row-count 5000 --fail-if 'errors>0'
 is "$code" 0 'three workers fill two tables'
 like "$out" 'TOTAL +3 workers +10,000 ' 'and the result is that of all'
 is "$(rows)" 10000 'with as many rows'
-holds 'there is a page of it' grep -q 'Rows a second.*</html>' results/report.html
+holds 'there is a page of it' grep -q 'Rows per second.*</html>' results/report.html
 run load --workers 2 --row-count 5000 --replace --fail-if 'rows/s>1'
 is "$code" 1 'a limit that is crossed is a failure'
-like "$err" 'Earlier results are in results/20.*Z now' 'earlier results are not mixed in'
+like "$err" 'Moved earlier results to results/20.*Z' 'earlier results are not mixed in'
 run_is 0 'and can be compared' "$DROVER" load compare results/20*Z results --tolerance 100000%
 run load --workers 2 --row-count 5000
 is "$code" 8 'files that have rows already are refused'
-like "$err" 'tables are there already: .*--replace' 'which is said, with what to do'
+like "$err" 'tables are already present: .*--replace' 'which is said, with what to do'
 
 # --- a long one, which is disturbed ---
 
@@ -69,11 +69,11 @@ out=$(curl -s "$url/live.json")
 is "$(j 'scalar @{$_->{workers}}')" 2 'and programs how fast each worker is'
 run load --workers 1 --row-count 10 --replace
 is "$code" 8 'another test does not write into its results'
-like "$err" 'a load test is running that writes its results to results' 'and says why'
+like "$err" 'a running load test is writing its results to results' 'and says why'
 kill -CONT "$held"
 wait "$pid"
 is $? 0 'a worker that was killed does not spoil it'
-like "$(cat long.err)" 'worker-1: it was ended by signal 9 .*started again' 'it is started again'
+like "$(cat long.err)" 'worker-1: it was killed by signal 9 .*restarting it' 'it is started again'
 is "$(rows)" 800000 'and no row is missing or there twice'
 
 start 100000000
@@ -102,7 +102,7 @@ for i in 1 2; do
 done
 wait "$pid"
 is $? 1 'of three workers one never comes'
-like "$(cat gathered.out)" 'worker-3 missing: it has not come for 5 s' 'which is named'
+like "$(cat gathered.out)" 'worker-3 missing: it has not connected for 5 s' 'which is named'
 like "$(cat gathered.out)" 'TOTAL +3 workers +400 ' 'the others have done their part'
 run_is 1 'their results are written where they are gathered' \
 	"$DROVER" load aggregate --results-dir gathered --workers 3
@@ -113,7 +113,7 @@ like "$out" 'TOTAL +3 workers +400 ' 'and are the same'
 run load --workers 0
 is "$code" 2 'no workers'
 run load --fail-if 'speed>9'
-like "$code $err" "^2 .*there is no 'speed'" 'an unknown limit'
+like "$code $err" "^2 .*unknown metric 'speed'" 'an unknown limit'
 run "$DROVER" load run --local --source csv --schema schema.yaml
 like "$code $err" '^2 .*--connection-string is missing' 'no place to write to'
 run load --schema nowhere.yaml

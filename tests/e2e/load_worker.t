@@ -32,7 +32,7 @@ csv=(--source csv --connection-string "$WORK/csv" --schema people.yaml --row-cou
 is $? $((128 + $(kill -l XFSZ))) 'a worker is killed while it writes'
 is "$(ls csv)" people-1.csv 'half a table does not look like a whole one'
 run_is 0 'the same command goes on then' worker "${csv[@]}"
-like "$out" 'Going on with the run that was interrupted' 'and says so'
+like "$out" 'Resuming the interrupted run' 'and says so'
 is "$(ls csv)" people.csv 'the table is whole'
 verify 'every row is there once' "${csv[@]}"
 like "$out" 'Found: +600000' 'all of them'

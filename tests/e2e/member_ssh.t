@@ -37,7 +37,7 @@ run_is 8 'a port in use there ends it' d member add n2 --ssh "$host" --rpc "$hos
 like "$err" "$host, which n2 is to listen on, is in use there" 'which is named'
 mkdir -p "$FAR/taken/data"
 run_is 8 'a folder with a node ends it' d member add n2 --ssh "$host" --dir "$FAR/taken"
-like "$err" "there is a node in $FAR/taken" 'which is named'
+like "$err" "$FAR/taken already contains a node" 'which is named'
 mv "$C/keys/ca.key" "$WORK/ca.key"
 run_is 8 "without the authority's key there is no node" d member add n2 --ssh "$host"
 like "$err" 'ca.key cannot be read: run this on the machine that has it' 'and it is said where there is'
@@ -74,7 +74,7 @@ break_off() {
 break_off
 left=$(cat "$FAR/node2/droverd.pid")
 run d status
-like "$out" "^n2: 'drover member add' broke off .*'drover member remove n2' clears" 'status tells, with the command'
+like "$out" "^n2: 'drover member add' was interrupted .*'drover member remove n2' cleans" 'status tells, with the command'
 run_is 0 'which does so' d member remove n2 --yes
 nothing_changed 'after that'
 holds 'and no agent is left' until_true 60 is_gone "$left"

@@ -51,7 +51,7 @@ holds_more() { # THAN
 }
 told() { # DOOR: done, not done or unknown
 	case $(tr -d '\0' <"$WORK/$1") in
-	*UNKNOWN_OUTCOME* | *'may or may not have been done'* | *'ERROR 1105 (HY000)'*) echo unknown ;;
+	*UNKNOWN_OUTCOME* | *'may or may not have been applied'* | *'ERROR 1105 (HY000)'*) echo unknown ;;
 	*'"status":"error"'* | *ERROR* | *'drover sql:'*) echo 'not done' ;;
 	*) echo 'done' ;;
 	esac

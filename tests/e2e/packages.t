@@ -101,7 +101,7 @@ kill "${children[@]}"
 wait "${children[@]}" # their user is only removed when nothing runs as him
 in_root dpkg --no-triggers --force-unsafe-io --purge droverd drover-mount drover
 is "$code" 0 'they are purged, without a question'
-like "$err" '/var/lib/drover holds nodes, so it stays' 'which leaves data alone'
+like "$err" '/var/lib/drover contains nodes; keeping it' 'which leaves data alone'
 holds 'as it says' test -s "$root/var/lib/drover/n1/agent.ini" -a -d "$root/var/lib/drover/n1/data"
 in_root sh -c 'dpkg --no-triggers --force-unsafe-io -i /debs/droverd_*.deb && rm -r /var/lib/drover/n?'
 is "$code" 0 'without nodes'

@@ -45,7 +45,7 @@ like "$out" "quorum: with n[0-9], n[0-9]; without: n$old" 'and drover says with 
 like "$out" "n$old: cut off from n[0-9], n[0-9]" 'each node is told'
 holds 'the others elect a leader' until_true 60 leads_with_others "$old"
 holds 'status exits with 3: degraded' until_true 60 exits_with 3 d status
-like "$out" "the network is cut for [0-9]+ s more: .*n$old.*'drover heal' ends it" \
+like "$out" "the network is partitioned for another [0-9]+ s: .*n$old.*'drover heal' ends it" \
 	'status shows the cut, how long, and what ends it'
 write_after_fault 'INSERT INTO t VALUES(2)'
 pass 'the majority goes on'
@@ -103,11 +103,11 @@ is "$code" 4 'nothing can be written'
 # --- another partition takes its place; healing one node ---
 run_is 0 'a partition takes the place of the one before' d partition 3
 run d status
-like "$out" 'more: n1, n2 / n3' 'so only node 3 is cut off now'
+like "$out" ' s: n1, n2 / n3' 'so only node 3 is cut off now'
 run_is 0 'two nodes are isolated' d partition isolate 2 3 --yes
 run_is 0 'one of them is healed' d heal 2
 run d status
-like "$out" 'more: n1 does not hear n3; n3 does not hear n1;' 'the other stays cut off from the third'
+like "$out" ' s: n1 does not receive from n3; n3 does not receive from n1;' 'the other stays cut off from the third'
 run_is 0 'all is healed' d heal
 wait_health healthy || give_up 'the cluster is healthy'
 
@@ -143,7 +143,7 @@ holds 'the cluster is healthy' wait_health healthy
 # --- a node that cannot be told, and one that is restarted ---
 run d kill 3
 run_is 5 'with a node down, partition exits with 5' d partition 3 --for 10m
-like "$err" 'n3: could not be told to cut: .*; its peers keep to the cut all the same' \
+like "$err" 'n3: request to cut failed: .*; its peers still enforce the partition' \
 	'says so, and what that means'
 run_is 0 'the node comes up' d start 3
 write_after_fault 'INSERT INTO t VALUES(6)'
@@ -157,7 +157,7 @@ holds 'it is in touch again' wait_health healthy
 verify_ok 'all nodes hold the same'
 run d kill 3
 run_is 5 'heal exits with 5 too' d heal
-like "$err" 'n3: could not be told to heal: ' 'and says which node was not told'
+like "$err" 'n3: request to heal failed: ' 'and says which node was not told'
 run d start 3
 
 # --- who may, and what is no partition ---
@@ -184,17 +184,17 @@ while IFS='|' read -r want args; do
 	is "$code" 2 "wrong usage: partition $args"
 	like "$err" "$want" "says what is right: $want"
 done <<'END'
-which partition\?|
+specify a partition|
 n1 is on two sides|1,2/1
 there is no node '7'|1/7
 cuts nothing|1,2,3
 cuts nothing|all
 bridge takes one node|bridge
-bridge takes one node, and '1,2' is 2|bridge 1,2
+bridge takes one node, but '1,2' matches 2|bridge 1,2
 ring takes no nodes|ring 1
 isolate takes the nodes|isolate
-one-way is A:B|--one-way 1
-has one shape|3 --one-way 1:2
+one-way takes A:B|--one-way 1
+not both|3 --one-way 1:2
 for must be 1ms to 1h|3 --for 2h
 END
 

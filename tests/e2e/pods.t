@@ -71,7 +71,7 @@ is_well() { # VOTERS
 create_all 0 1 2
 holds 'three Pods with empty volumes become a healthy cluster' until_true $PATIENCE is_well 3
 # The third may come when two have a leader already.
-like "$(entered 0) $(entered 1) $(entered 2)" 'founds the cluster.*founds the cluster' 'which they found together'
+like "$(entered 0) $(entered 1) $(entered 2)" 'bootstraps the cluster.*bootstraps the cluster' 'which they found together'
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(42)'
 d user add ann --role writer --password <<<'a sheep' >/dev/null || give_up 'a user is added'
 
@@ -95,11 +95,11 @@ enter_2() { # alone, with these settings
 		--volume "$keys:/etc/drover:ro" --env DROVER_CONFIG=/etc/drover/cluster.ini localhost/drover drover pod enter
 }
 enter_2 '[store]' 'cache_mb = lots'
-like "$code $err" '2 .*settings.ini makes an agent.ini that is wrong.*cache_mb' 'a setting that cannot be is refused'
+like "$code $err" '2 .*settings.ini results in an invalid agent.ini.*cache_mb' 'a setting that cannot be is refused'
 enter_2 '[node]' 'id = 7'
-like "$code $err" '2 .*each node.s own' 'and what tells the nodes apart'
+like "$code $err" '2 .*specific to each node' 'and what tells the nodes apart'
 enter_2 'level = warn'
-like "$code $err" "2 .*neither .section. nor key" 'and a line that is neither'
+like "$code $err" "2 .*neither a .section. nor a key" 'and a line that is neither'
 printf '[log]\nlevel = warn\n' >"$keys/settings.ini"
 "$DROVER" init "$WORK/other/shop" --kubernetes --image localhost/drover:latest >/dev/null
 keep=$keys
@@ -109,7 +109,7 @@ enter_2 '[log]'
 like "$code $err" '8 .*a node of another cluster' 'and the volume of another cluster with the same name'
 keys=$keep
 create 2
-like "$(entered 2)" 'goes on' 'a Pod comes back with its volume'
+like "$(entered 2)" 'using the existing node' 'a Pod comes back with its volume'
 holds 'and is well again' until_true $PATIENCE is_well 3
 run podman exec shop-2-drover grep '^level' agent.ini
 is "$out" 'level = warn' 'with the settings of now'
@@ -169,7 +169,7 @@ third=$(name_of 3) fourth=$(name_of 4)
 
 serve_api 3
 serve_api 4
-like "$(leave 3)" "$third stays a member: there is no StatefulSet" \
+like "$(leave 3)" "$third stays a member: StatefulSet" \
 	'when the StatefulSet is deleted a node stays a member'
 for replicas in 0 5; do
 	echo $replicas >"$WORK/replicas"
@@ -192,8 +192,8 @@ echo 3 >"$WORK/replicas"
 leave 3 >"$WORK/left3" &
 leave 4 >"$WORK/left4"
 wait $!
-like "$(<"$WORK/left3")" "$third is no member any more" 'scaled down to three, the fourth leaves'
-like "$(<"$WORK/left4")" "$fourth is no member any more" 'and the fifth'
+like "$(<"$WORK/left3")" "$third is no longer a member" 'scaled down to three, the fourth leaves'
+like "$(<"$WORK/left4")" "$fourth is no longer a member" 'and the fifth'
 delete 3 4
 holds 'the others are healthy' until_true $PATIENCE is_well 3
 run_is 0 'and have all the files' inside 'drover fs check f'

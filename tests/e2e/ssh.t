@@ -40,7 +40,7 @@ cp "$S/id" "$S/locked"
 ssh-keygen -q -p -P '' -N 'a passphrase' -f "$S/locked" >/dev/null
 sed "s|^IdentityFile.*|IdentityFile $S/locked|" "$S/config.plain" >"$S/config"
 run d logs n1
-like "$err" 'Permission denied.* once an ssh agent holds it: ssh-add' \
+like "$err" 'Permission denied.* add it to an ssh agent: ssh-add' \
 	'who has only a key with a passphrase is told what to do with it'
 cp "$S/config.plain" "$S/config"
 
@@ -56,10 +56,10 @@ like "$err" '@revoked' 'and it is said why'
 
 : >"$S/known_hosts"
 run d logs n1
-like "$err" "key is not known.*ssh-keyscan -p $port 127.0.0.1 >>$S/known_hosts" \
+like "$err" "unknown host key.*ssh-keyscan -p $port 127.0.0.1 >>$S/known_hosts" \
 	'an unknown host is refused, and it is said how to get to know it'
 is "$(cat "$S/known_hosts")" '' 'nothing is added by itself'
-eval "${err##*trust: }" 2>/dev/null
+eval "${err##*trusted network: }" 2>/dev/null
 reads_log 'that does it'
 
 echo "[127.0.0.1]:$port $(cut -d' ' -f1,2 "$S/other.pub")" >"$S/known_hosts"
@@ -67,13 +67,13 @@ run d logs n1
 like "$err" 'KEY HAS CHANGED' 'a changed host key is refused'
 eval "${err##*old key: }" >/dev/null 2>&1
 run d logs n1
-like "$err" 'key is not known' 'what it says forgets the old key'
+like "$err" 'unknown host key' 'what it says forgets the old key'
 know "$port"
 
 echo 'HostKeyAlias rack' >>"$S/config"
 run d logs n1
-like "$err" "key is not known" 'a host that has another name in known_hosts is looked for by that'
-eval "${err##*trust: }" 2>/dev/null
+like "$err" "unknown host key" 'a host that has another name in known_hosts is looked for by that'
+eval "${err##*trusted network: }" 2>/dev/null
 reads_log 'and known by what the message says to type'
 echo "rack $(cut -d' ' -f1,2 "$S/other.pub")" >"$S/known_hosts"
 : >"$S/global"
@@ -108,7 +108,7 @@ start_sshd rsa $((port + 1)) "HostKey $S/rsa"
 echo "[127.0.0.1]:$((port + 1)) $(cut -d' ' -f1,2 "$S/rsa.pub")" >>"$S/known_hosts"
 sed -i "s/^ssh = .*/ssh = 127.0.0.1:$((port + 1))/" "$C/cluster.ini"
 reads_log 'a server with only an RSA key is reached by the program ssh'
-is "$(grep -c 'reached by the program ssh' <<<"$err")" 1 'which is said once'
+is "$(grep -c 'using the ssh program' <<<"$err")" 1 'which is said once'
 run_is 0 'files are brought that way too' d deploy n1 --no-start
 holds 'whole' cmp "$DROVERD" "$FAR/node1/droverd"
 
@@ -156,6 +156,6 @@ wait_for 60 can_connect 127.0.0.1 $((port + 4))
 know $((port + 4))
 sed -i "s/^ssh = .*/ssh = 127.0.0.1:$((port + 4))/" "$C/cluster.ini"
 run_is 5 'one that never says a word is given up' d start n1
-like "$err" 'no answer within 10 s' 'after a while'
+like "$err" 'no response within 10 s' 'after a while'
 
 finish

@@ -105,7 +105,7 @@ all_run() {
 pids="up $(cat "$FAR/node1/droverd.pid") up $(cat "$FAR/node2/droverd.pid") up $(cat "$FAR/node3/droverd.pid")"
 DROVER_AGENT=/bin/false run d upgrade --rolling all
 is "$code" 1 'a program that does not run ends the upgrade'
-like "$err" 'n[123] is left as it is: .*the new droverd does not run: exit code 1, ' 'and it is said why'
+like "$err" 'n[123] was not changed: .*the new droverd does not run: exit code 1, ' 'and it is said why'
 holds 'no node was stopped for it' all_run "$pids"
 
 # It knows its version, and that agent.ini is sound.
@@ -119,7 +119,7 @@ END
 chmod +x "$WORK/mute"
 DROVER_AGENT=$WORK/mute run d upgrade --rolling all -t 4s
 is "$code" 6 'a program that does not serve ends the upgrade too'
-like "$err" 'the new program does not serve within 4 s; the one of before runs again; it said: nothing to say' \
+like "$err" 'the new program did not start serving within 4 s; the previous one is running again; its output: nothing to say' \
 	'and gives its place back'
 holds 'so that all nodes are there' wait_health healthy
 holds 'and nothing is left of it' until_true 60 is_gone "$(cat "$WORK/mute.pid")"
@@ -130,7 +130,7 @@ is "$(find "$FAR" -name 'droverd.next' -o -name 'droverd.old')" '' 'on no host'
 cp "$C/cluster.ini" "$WORK/right.ini"
 perl -0pi -e 's|(\[node 3\]\ncontrol = ssh\nssh = )(\S+\ndir = \S+)node3|$1$ENV{ME}\@$2node2|' "$C/cluster.ini"
 run_is 8 "another node's folder is left alone" d deploy n3 --no-start
-like "$err" 'key of another node' 'and it is said why'
+like "$err" 'another node.s key' 'and it is said why'
 cp "$WORK/right.ini" "$C/cluster.ini"
 
 run_is 0 'stop ends all' d stop all --yes

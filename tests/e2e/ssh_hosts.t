@@ -32,7 +32,7 @@ rm -rf "$T/host2/node2"
 mkdir -p "$C/node2/data"
 touch "$C/node2/data/founding"
 run d status
-like "$out" "^n2: its files are not in .*'drover deploy n2'" 'an empty disk is told, with the command'
+like "$out" "^n2: files are missing from .*'drover deploy n2'" 'an empty disk is told, with the command'
 run_is 0 'which brings the node back' d deploy n2
 holds 'with its data' until_true 60 has_data 2 n2
 is "$(ls "$C/node2/data" "$T/host2/node2/data/founding" 2>/dev/null)" "$C/node2/data:" \
@@ -42,10 +42,10 @@ wait_health healthy || give_up 'the cluster is healthy again'
 testbed add >/dev/null
 move 3 4
 run d status
-like "$out" "^n3: cluster.ini has it at 10.99.0.4:9093, the other nodes at 10.99.0.3:9093: 'drover deploy n3'" \
+like "$out" "^n3: its address is 10.99.0.4:9093 in cluster.ini but 10.99.0.3:9093 on the other nodes; 'drover deploy n3'" \
 	'a new place in cluster.ini is told, with the command'
 run_is 8 'which does nothing while the agent of before runs' d deploy n3
-like "$err" 'n3 still runs at 10.99.0.3:7003' 'and says so'
+like "$err" 'n3 is still running at 10.99.0.3:7003' 'and says so'
 testbed unplug 3
 run_is 0 'without it the node is brought to its new host' d deploy n3
 like "$err" 'n3: the other nodes know that it has moved from 10.99.0.3:9093 to 10.99.0.4:9093' \

@@ -57,7 +57,7 @@ kill $(pgrep -P "$sshd_pid")
 rm "$WORK/hold"
 wait "$restart"
 is "$?" 5 'a lost connection is told'
-like "$(cat "$WORK/said")" '^n1: it is stopped and started there all the same' 'with what becomes of the agent'
+like "$(cat "$WORK/said")" '^n1: the restart continues on the host' 'with what becomes of the agent'
 holds 'which comes back too' until_true 60 runs_anew "$pid"
 holds 'and serves' wait_health healthy
 
@@ -67,6 +67,6 @@ pid=$(cat "$FAR/node1/droverd.pid")
 mv "$FAR/node1/data" "$FAR/node1/elsewhere"
 echo 'no folder' >"$FAR/node1/data"
 run_is 1 'an agent that does not come back is a failure' d restart n1 --yes
-like "$err" 'ended as soon as it was started; it said: .*data' "with the agent's own words"
+like "$err" 'exited immediately after starting; its output: .*data' "with the agent's own words"
 
 finish

@@ -70,7 +70,7 @@ is "$(grep -c ^start "$WORK/asked") $(tail -n 1 "$WORK/asked")" \
 run_is 0 'the agent ends with its host' d kill n1 --yes
 touch -d '2001-01-01' "$far/droverd.pid"
 run d status
-like "$out" "^n1: its host was restarted, and nothing has started it there: 'drover start n1'" \
+like "$out" "^n1: not started since its host rebooted; run 'drover start n1'" \
 	'which status tells, with the command'
 line=$(sed -n 's/^@reboot //p' "$S/crontab")
 background sh -c "$line"

@@ -108,6 +108,6 @@ start_sshd fileless "$port" 'Subsystem other internal-sftp'
 know "$port"
 sed -i "s/^ssh = .*/ssh = 127.0.0.1:$port/" "$C/cluster.ini"
 run_is 5 'a server without SFTP gets no upgrade' d upgrade n1 --yes
-like "$err" "takes no files; is 'Subsystem sftp' in its sshd_config" 'and is told what it lacks'
+like "$err" "SFTP is not available; is 'Subsystem sftp' in its sshd_config" 'and is told what it lacks'
 
 finish

@@ -500,7 +500,7 @@ static void divide(struct model_kit *k)
 	int64_t id = begin_command(k, "partition 1,2/3");
 	model_kit_cut(k, 1, 3, 60000);
 	model_kit_cut(k, 2, 3, 60000);
-	end_command(k, id, 0, 9, "the network is cut for 60 s: n1, n2 / n3");
+	end_command(k, id, 0, 9, "the network is partitioned for another 60 s: n1, n2 / n3");
 	model_kit_log(k, 1, "warn  fault 'admin' cuts the network to and from n3 for 60.0 s");
 	model_kit_log(k, 2, "warn  fault 'admin' cuts the network to and from n3 for 60.0 s");
 	model_kit_log(k, 3, "info  raft  shard-1: candidate in term 4, no leader");

@@ -101,7 +101,7 @@ static void ipv6_addresses_stand_in_brackets(void **state)
 	assert_place("[::1]:3307");
 	assert_parses("[fe80::1]");
 	assert_place("[fe80::1]:3306");
-	assert_refused("[::1", "no ]");
+	assert_refused("[::1", "no closing ]");
 	assert_refused("[localhost]", "no IPv6 address");
 	assert_refused("[::1]3306", "something other than :port");
 	assert_refused("::1", "brackets");
@@ -132,8 +132,8 @@ static void nothing_is_left_to_a_librarys_defaults(void **state)
 	assert_refused("mysql://root:secret@/shop", "no host");
 	assert_refused("mysql://root:secret@:3306/shop", "no host");
 	assert_refused(":3306", "no host");
-	assert_refused("postgresql://h/shop", "'postgresql://' is not for this source");
-	assert_refused("://h", "is not for this source");
+	assert_refused("postgresql://h/shop", "'postgresql://' does not match this source");
+	assert_refused("://h", "does not match this source");
 	assert_refused("a,b", "host");
 	assert_refused("two words", "host");
 	assert_refused("h:0", "port");

@@ -338,7 +338,7 @@ static void a_gap_is_refused(void **state)
 
 	(void)state;
 	assert_int_equal(tell(&run, "{\"seq\":101,\"group\":1,\"op\":\"start\"}"), ERR_REFUSED);
-	assert_non_null(strstr(e.text, "up to seq 100, and the next ones begin with 102"));
+	assert_non_null(strstr(e.text, "gap between seq 100 and seq 102"));
 	end(&run);
 	/* Without a "start" the first line must follow. */
 	run = begin(T, (struct until){0});

@@ -182,7 +182,7 @@ static void other_texts_are_refused(void **state)
 		if (rc != ERR_INVALID)
 			fail_msg("'%s' is taken for %s", wrong[i].text,
 				 data_kind_name(wrong[i].type->kind));
-		assert_non_null(strstr(e.text, "is no value of type"));
+		assert_non_null(strstr(e.text, "is not a value of type"));
 	}
 }
 

@@ -124,7 +124,7 @@ static void rows_out_of_order_are_found(void **state)
 	note(0, 4, false);
 	assert_int_equal(rows(0, 1, 3), 0);
 	assert_int_equal(rows(0, 2, 2), ERR_CORRUPT);
-	assert_non_null(strstr(e.text, "row 2 of client 0 behind its row 3"));
+	assert_non_null(strstr(e.text, "row 2 of client 0 after its row 3"));
 }
 
 static void rows_never_sent_are_found(void **state)
@@ -187,7 +187,7 @@ static void a_hole_in_the_log_is_found(void **state)
 	assert_int_equal(rows(0, 1, 1), 0);
 	index_++;
 	assert_int_equal(rows(0, 2, 2), ERR_CORRUPT);
-	assert_non_null(strstr(e.text, "entry 3 behind entry 1"));
+	assert_non_null(strstr(e.text, "entry 3 after entry 1"));
 }
 
 static void other_tables_do_not_matter(void **state)

@@ -22,7 +22,8 @@ static void all_up_with_leaders_is_healthy(void **state)
 	judge(f, HEALTH_HEALTHY, "healthy: all 3 nodes are up and n1 leads; 1 more may fail");
 	fake_free(f);
 	f = fake_new(5, 4);
-	judge(f, HEALTH_HEALTHY, "all 5 nodes are up and all groups are led; 2 more may fail");
+	judge(f, HEALTH_HEALTHY,
+	      "all 5 nodes are up and every group has a leader; 2 more may fail");
 	fake_free(f);
 	f = fake_new(1, 1);
 	judge(f, HEALTH_HEALTHY, "none may fail");
@@ -38,10 +39,10 @@ static void a_missing_minority_is_degraded(void **state)
 
 	(void)state;
 	take_down(f, 2, NODE_DOWN);
-	judge(f, HEALTH_DEGRADED, "degraded: n2 is down; the others go on, 1 more may fail");
+	judge(f, HEALTH_DEGRADED, "degraded: n2 is down; still available, 1 more may fail");
 	take_down(f, 3, NODE_PAUSED);
 	judge(f, HEALTH_DEGRADED,
-	      "n2 is down, n3 is paused; the others go on, but none more may fail");
+	      "n2 is down, n3 is paused; still available, but no more may fail");
 	fake_free(f);
 }
 
@@ -53,7 +54,7 @@ static void a_missing_majority_is_no_quorum(void **state)
 	take_down(f, 1, NODE_DOWN);
 	take_down(f, 3, NODE_UNREACHABLE);
 	judge(f, HEALTH_NO_QUORUM,
-	      "1 of 3 voters answer for group 0 (meta), 2 are needed; n1 is down, "
+	      "1 of 3 voters respond for group 0 (meta), 2 are needed; n1 is down, "
 	      "n3 is unreachable; try 'drover start n1'");
 	fake_free(f);
 }
@@ -65,7 +66,7 @@ static void learners_do_not_count(void **state)
 	(void)state;
 	f->conf.nodes[3].role = CONF_LEARNER;
 	take_down(f, 4, NODE_DOWN);
-	judge(f, HEALTH_DEGRADED, "n4 is down; the others go on, 1 more may fail");
+	judge(f, HEALTH_DEGRADED, "n4 is down; still available, 1 more may fail");
 	take_down(f, 1, NODE_DOWN);
 	take_down(f, 2, NODE_DOWN);
 	judge(f, HEALTH_NO_QUORUM, "1 of 3 voters");
@@ -81,8 +82,7 @@ static void a_group_without_a_leader_is_degraded(void **state)
 		set_group(f, id, 2, "role", json_string("candidate"));
 		set_group(f, id, 2, "leader_id", json_integer(0));
 	}
-	judge(f, HEALTH_DEGRADED,
-	      "all nodes are up; group 2 (shard-2) has no leader at this moment");
+	judge(f, HEALTH_DEGRADED, "all nodes are up; group 2 (shard-2) currently has no leader");
 	assert_null(cluster_leader(&f->view, 2));
 	assert_non_null(cluster_leader(&f->view, 1));
 	fake_free(f);
@@ -264,7 +264,7 @@ static void random_prefers_nodes_that_are_up(void **state)
 	take_down(f, 3, NODE_DOWN);
 	assert_int_equal(cluster_resolve(&f->conf, &f->view, 1, argv, 1, &set, &e), 0);
 	assert_int_equal(resolve(f, "leader", &set, &e), ERR_NO_QUORUM);
-	assert_non_null(strstr(e.text, "nobody leads"));
+	assert_non_null(strstr(e.text, "has no leader"));
 	fake_free(f);
 }
 
@@ -327,7 +327,7 @@ static void the_status_table_reads_as_promised(void **state)
 			    "\xe2\x97\x8b  n3       -  down         -          -        -    -     "
 			    "  -         -  "
 			    "      -       -  127.0.0.1:7003\n"
-			    "degraded: n3 is down; the others go on, but none more may fail\n"
+			    "degraded: n3 is down; still available, but no more may fail\n"
 			    "n3: 'drover start n3' brings it back\n");
 	setlocale(LC_CTYPE, "C");
 	assert_non_null(strstr(print(f, OUTPUT_TABLE, false), "\n*  n1    4711  leader"));
@@ -376,7 +376,7 @@ static void replicas_tell_how_they_follow(void **state)
 	json_object_set_new(r, "error", json_string("no route"));
 	json_object_set_new(r, "source_id", json_null());
 	assert_non_null(strstr(print(f, OUTPUT_TABLE, false),
-			       "degraded: all nodes are up; replica n4 follows nobody: no route"));
+			       "degraded: all nodes are up; replica n4 has no source: no route"));
 	json_object_set_new(r, "gave_up", json_true());
 	assert_non_null(strstr(print(f, OUTPUT_TABLE, false), "n4       -        gave up"));
 	fake_free(f);
@@ -422,7 +422,8 @@ static void a_cut_network_is_degraded_and_says_for_how_long(void **state)
 	cut(f, 3, 1, "both");
 	cut(f, 3, 2, "both");
 	judge(f, HEALTH_DEGRADED,
-	      "degraded: all nodes are up; the network is cut for 41 s more: n1, n2 / n3; 'drover "
+	      "degraded: all nodes are up; the network is partitioned for another 41 s: n1, n2 / "
+	      "n3; 'drover "
 	      "heal' ends it");
 	fake_free(f);
 }
@@ -437,7 +438,8 @@ static void a_cut_that_leaves_nobody_a_majority_is_no_quorum(void **state)
 	judge(f, HEALTH_DEGRADED, "n1 / n2, n3");
 	take_down(f, 2, NODE_DOWN);
 	judge(f, HEALTH_NO_QUORUM,
-	      "NO QUORUM: nothing can be written; n2 is down; the network is cut for 41 s more");
+	      "NO QUORUM: nothing can be written; n2 is down; the network is partitioned for "
+	      "another 41 s");
 	fake_free(f);
 }
 

@@ -34,15 +34,15 @@ static void only_nodes_that_can_write_may_be_counted_on(void **state)
 	judge(f, HEALTH_HEALTHY, "healthy: all 5 nodes are up and n1 leads; 2 more may fail");
 	add_problem(f, 3, "clock", "warns", "its clock is off", "set it");
 	judge(f, HEALTH_DEGRADED,
-	      "degraded: all nodes are up; n3: clock; the others go on, 2 more may fail");
+	      "degraded: all nodes are up; n3: clock; still available, 2 more may fail");
 	add_problem(f, 3, "disk_full", "stops", "the disk is full", "make room");
 	add_problem(f, 4, "disk_full", "stops", "the disk is full", "make room");
 	judge(f, HEALTH_DEGRADED,
-	      "degraded: all nodes are up; n3: clock and disk full, n4: disk full; the others go "
-	      "on, but none more may fail");
+	      "degraded: all nodes are up; n3: clock and disk full, n4: disk full; still "
+	      "available, but no more may fail");
 	take_down(f, 4, NODE_DOWN);
 	judge(f, HEALTH_DEGRADED,
-	      "degraded: n4 is down; the others go on, but none more may fail; n3: clock and "
+	      "degraded: n4 is down; still available, but no more may fail; n3: clock and "
 	      "disk full");
 	fake_free(f);
 }
@@ -59,7 +59,7 @@ static void too_few_disks_with_room_are_no_quorum(void **state)
 	}
 	judge(f, HEALTH_NO_QUORUM,
 	      "NO QUORUM: nothing can be written; the disks of n2, n3 are full, and 2 voters with "
-	      "room are needed");
+	      "free space are needed");
 	fake_free(f);
 }
 
@@ -76,8 +76,8 @@ static void a_majority_without_its_data_is_told_the_way_out(void **state)
 		set_group(f, id, 1, "leader_id", json_null());
 		set_group(f, id, 1, "role", json_string("follower"));
 	}
-	judge(f, HEALTH_NO_QUORUM, "n2, n3 lost their data, and too few voters have theirs");
-	judge(f, HEALTH_NO_QUORUM, "go on from n1 alone: 'drover stop n1', 'droverd recover -c ");
+	judge(f, HEALTH_NO_QUORUM, "n2, n3 lost their data, and too few voters have data");
+	judge(f, HEALTH_NO_QUORUM, "recover from n1 alone: 'drover stop n1', 'droverd recover -c ");
 	fake_free(f);
 }
 
@@ -123,7 +123,7 @@ static void each_problem_has_its_remedy_below(void **state)
 	add_problem(f, 2, "disk_full", "stops", "the disk of /srv is full", "make room there");
 	add_problem(f, 3, "disk_low", "note", "the disk of /srv has only 90 MiB left", "");
 	assert_non_null(strstr(print(f, OUTPUT_TABLE, false),
-			       "n2: disk full; the others go on, but none more may fail\n"
+			       "n2: disk full; still available, but no more may fail\n"
 			       "n2: the disk of /srv is full (for 1m25s)\n"
 			       "    make room there\n"
 			       "n3: the disk of /srv has only 90 MiB left (for 1m25s)\n"));

@@ -190,7 +190,7 @@ static void a_letter_typed_elsewhere_is_no_yes(void **state)
 	assert_true(shows(":y"));
 	assert_string_equal(fake_drover_calls(), "kill -c x.ini --dry-run n1\n");
 	ui_press(ui, KEY_ESCAPE);
-	assert_true(shows("kill n1 was not done"));
+	assert_true(shows("kill n1 was cancelled"));
 }
 
 static void losing_the_quorum_takes_a_word(void **state)
@@ -199,7 +199,7 @@ static void losing_the_quorum_takes_a_word(void **state)
 	type_line("kill n1 n2");
 	await_commands();
 	assert_true(shows("and with it the quorum"));
-	assert_true(shows("Type 'kill' to do it"));
+	assert_true(shows("Type 'kill' to confirm"));
 	type("y");
 	ui_press(ui, KEY_RETURN);
 	assert_null(jobs_at(jobs, 0));
@@ -251,12 +251,12 @@ static void a_slip_is_told_and_nothing_runs(void **state)
 	static const struct {
 		const char *line, *says;
 	} slips[] = {
-		{"kil n1", "there is no command 'kil'; did you mean 'kill'?"},
+		{"kil n1", "unknown command 'kil'; did you mean 'kill'?"},
 		{"kill", "kill: NODE... is missing"},
 		{"kill --hard n1", "unknown flag --hard"},
-		{"view nothing", "there is no view 'nothing'"},
-		{"theme pink", "there is no theme 'pink'"},
-		{"sql -e 'SELECT", "a quote has no end"},
+		{"view nothing", "unknown view 'nothing'"},
+		{"theme pink", "unknown theme 'pink'"},
+		{"sql -e 'SELECT", "unterminated quote"},
 	};
 
 	(void)state;
@@ -395,7 +395,7 @@ static void what_goes_on_gets_a_page_that_can_be_left(void **state)
 	action_step(ui);
 	assert_int_equal(ui->over_n, 0);
 	ui_press(ui, 'q');
-	assert_true(shows("still runs and would be interrupted"));
+	assert_true(shows("is still running and would be interrupted"));
 	ui_press(ui, 'n');
 	assert_false(ui->quit);
 	ui_press(ui, 'J');
@@ -405,7 +405,7 @@ static void what_goes_on_gets_a_page_that_can_be_left(void **state)
 	ui_press(ui, 'x');
 	await_commands();
 	assert_true(shows("interrupted"));
-	assert_true(shows("ended with 130"));
+	assert_true(shows("exited with 130"));
 	ui_press(ui, 'q');
 	ui_press(ui, 'q');
 	assert_true(ui->quit);

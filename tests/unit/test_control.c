@@ -353,7 +353,7 @@ static void what_hinders_a_start_is_told(void **state)
 	put_file(s->dir, "agent.ini", "", 0644);
 	setenv("DROVER_AGENT", "/nowhere/droverd", 1);
 	assert_int_equal(s->ops->start(&s->node, &started, &e), ERR_NOT_FOUND);
-	assert_string_equal(e.text, "DROVER_AGENT=/nowhere/droverd is no program");
+	assert_string_equal(e.text, "DROVER_AGENT=/nowhere/droverd is not an executable");
 	snprintf(path, sizeof path, "%s/agent.sh", s->dir);
 	setenv("DROVER_AGENT", path, 1);
 	snprintf(s->node.dir, sizeof s->node.dir, "%s/missing", s->dir);

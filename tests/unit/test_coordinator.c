@@ -192,7 +192,7 @@ static void without_a_coordinator_a_worker_is_told(void **state)
 	assert_int_equal(join_begin(j, JOIN_POPULATE, PATIENCE_MS, NULL), 0);
 	coordinator_free(c);
 	assert_int_equal(join_begin(j, JOIN_MIXED, 300, &e), ERR_UNREACHABLE);
-	assert_non_null(strstr(e.text, "does not answer"));
+	assert_non_null(strstr(e.text, "is not responding"));
 	join_free(j);
 	assert_int_equal(join_new(&j, &(struct join_options){"nowhere", "worker-1", NULL}, &e),
 			 ERR_INVALID);
@@ -333,12 +333,12 @@ static void what_is_not_ours_is_refused_with_a_text(void **state)
 	(void)state;
 	memset(much, 'x', 100000);
 	much[100000] = 0;
-	assert_answer(c, "hello\n", "\"error\":\"this port is for the workers");
+	assert_answer(c, "hello\n", "\"error\":\"this port accepts only JSON lines");
 	assert_answer(c, "[1]\n", "\"error\"");
 	assert_answer(c, "{\"drover_load\":2,\"worker\":\"worker-1\"}\n", "another version");
 	assert_answer(c, "{\"drover_load\":1,\"worker\":[]}\n", "does not belong");
 	assert_answer(c, "{\"drover_load\":1,\"worker\":\"worker-1\"}\n{\"x\":1}\n",
-		      "a worker says");
+		      "a worker must send");
 	assert_answer(c, "{\"drover_load\":1,\"worker\":\"worker-1\"}\n{\"result\":{}}\n",
 		      "'worker_id' is missing");
 	ask(c, much, 100000); /* is closed, whether or not the text arrives */
@@ -355,7 +355,7 @@ static void a_port_that_is_taken_is_said(void **state)
 
 	(void)state;
 	assert_int_not_equal(coordinator_new(&second, &o, &e), 0);
-	assert_non_null(strstr(e.text, "the port is taken"));
+	assert_non_null(strstr(e.text, "the port is in use"));
 	o.listen = "127.0.0.1:0";
 	assert_int_equal(coordinator_new(&second, &o, &e), 0);
 	assert_null(strstr(coordinator_address(second), ":0"));

@@ -241,7 +241,7 @@ static void a_fault_is_told_in_words(void **state)
 				.takes_quorum = true};
 	plan_fault_text(&f, text, sizeof text);
 	assert_string_equal(text, "partition sides the leader of group 2 (or n1), n3 for 0.9 s, "
-				  "ended by its lease; takes the quorum");
+				  "until its lease expires; loses the quorum");
 	f = (struct plan_fault){.kind = PLAN_RESTART, .for_ms = 2100, .nodes = 0xe};
 	plan_fault_text(&f, text, sizeof text);
 	assert_string_equal(text, "restart n1, n2, n3, one after the other");

@@ -104,16 +104,16 @@ static void what_may_cost_the_quorum_is_known(void **state)
 static void mistakes_are_told_with_what_is_right(void **state)
 {
 	static const char *const wrong[][2] = {
-		{"delay 100", "where?"},
-		{"1:2", "which fault?"},
-		{"1:2 dealy 100", "no fault 'dealy'"},
-		{"1:2 delay soon", "delay takes a time, such as 100ms, not 'soon'"},
-		{"1:2 delay", "delay takes a time, such as 100ms"},
+		{"delay 100", "specify links"},
+		{"1:2", "specify a fault"},
+		{"1:2 dealy 100", "unknown fault 'dealy'"},
+		{"1:2 delay soon", "delay takes a duration, such as 100ms, not 'soon'"},
+		{"1:2 delay", "delay takes a duration, such as 100ms"},
 		{"1:2 loss 101%", "'loss 0.1%' and 'loss 100%'"},
 		{"1:2 delay 10±20", "cannot exceed the delay"},
-		{"1:2 loss 5% types votes", "no messages 'votes', but append"},
+		{"1:2 loss 5% types votes", "unknown message type 'votes'; the types are append"},
 		{"1:2 fsync-error", "'1:2' is a link"},
-		{"1 disk-full types vote", "disk-full has none"},
+		{"1 disk-full types vote", "not to disk-full"},
 		{"1:9 cut", "no node '9'"},
 	};
 	struct fault_spec s;

@@ -42,11 +42,11 @@ static void a_wrong_head_is_refused(void **state)
 {
 	(void)state;
 	refused("", "f.jsonl:1: ", "it is empty");
-	refused("nonsense\n", "f.jsonl:1: ", "no JSON object");
+	refused("nonsense\n", "f.jsonl:1: ", "not a JSON object");
 	refused("[]\n", "f.jsonl:1: ", "one JSON object");
 	refused("{'version':1}\n", "f.jsonl:1: ", "KIND register");
 	refused("{'history':'queue','version':1}\n", "f.jsonl:1: ", "KIND register");
-	refused("{'history':'set','version':2}\n", "f.jsonl:1: ", "\"version\" is 1");
+	refused("{'history':'set','version':2}\n", "f.jsonl:1: ", "\"version\" must be 1");
 	refused("{'history':'set','version':1,'initial':0}\n",
 		"f.jsonl:1: ", "no field \"initial\"");
 	refused("{'history':'register','version':1,'initial':[]}\n", "f.jsonl:1: ", "\"initial\"");
@@ -65,7 +65,7 @@ static void a_wrong_event_is_refused_with_its_line(void **state)
 	refused(HEAD "{'type':'invoke'}\n", "f.jsonl:2: ", "must have \"process\"");
 	refused(HEAD "{'type':'begin','process':1}\n", "f.jsonl:2: ", "\"type\" is");
 	refused(HEAD "{'type':'invoke','process':-1,'op':'read','key':'x'}\n",
-		"f.jsonl:2: ", "\"process\" is 0 to");
+		"f.jsonl:2: ", "\"process\" must be 0 to");
 	refused(HEAD "{'type':'invoke','process':1,'op':'peek','key':'x'}\n",
 		"f.jsonl:2: ", "\"op\" is");
 	refused(HEAD "{'type':'invoke','process':1,'op':'add','value':1}\n", "f.jsonl:2: ", "");
@@ -83,15 +83,15 @@ static void a_wrong_event_is_refused_with_its_line(void **state)
 		"f.jsonl:2: ", "has no \"level\"");
 	refused(HEAD "{'type':'invoke','process':1,'op':'write','key':'x','value':true}\n",
 		"f.jsonl:2: ", "\"value\"");
-	refused(HEAD "{'type':'ok','process':1}\n", "f.jsonl:2: ", "no operation open");
-	refused(HEAD WRITE WRITE, "f.jsonl:3: ", "open already, since line 2");
+	refused(HEAD "{'type':'ok','process':1}\n", "f.jsonl:2: ", "no open operation");
+	refused(HEAD WRITE WRITE, "f.jsonl:3: ", "already has an open operation, since line 2");
 	refused(HEAD WRITE "{'type':'ok','process':1,'value':1}\n",
 		"f.jsonl:3: ", "has no \"value\"");
 	refused(HEAD WRITE "{'type':'ok','process':1,'done':false}\n",
 		"f.jsonl:3: ", "has no \"done\"");
 	refused(HEAD WRITE "{'type':'fail','process':1,'value':1}\n",
 		"f.jsonl:3: ", "has no \"value\"");
-	refused(HEAD WRITE "{'type':'ok','process':1\n{}\n", "f.jsonl:3: ", "no JSON object");
+	refused(HEAD WRITE "{'type':'ok','process':1\n{}\n", "f.jsonl:3: ", "not a JSON object");
 	refused(HEAD
 		"{'type':'invoke','process':1,'op':'read','key':'x'}\n{'type':'ok','process':1}\n",
 		"f.jsonl:3: ", "must have \"value\"");
@@ -104,26 +104,26 @@ static void a_wrong_transaction_or_list_is_refused(void **state)
 	(void)state;
 	refused(TXN "1}\n", "f.jsonl:2: ", "list of 1 to");
 	refused(TXN "[]}\n", "f.jsonl:2: ", "1 to");
-	refused(TXN "[['pop','x',1]]}\n", "f.jsonl:2: ", "a step of a txn is");
-	refused(TXN "[['append','x']]}\n", "f.jsonl:2: ", "a step of a txn is");
-	refused(TXN "[['r',null,null]]}\n", "f.jsonl:2: ", "without a key");
+	refused(TXN "[['pop','x',1]]}\n", "f.jsonl:2: ", "a step of a txn must be");
+	refused(TXN "[['append','x']]}\n", "f.jsonl:2: ", "a step of a txn must be");
+	refused(TXN "[['r',null,null]]}\n", "f.jsonl:2: ", "has no key");
 	refused(TXN "[['r','x',5]]}\n", "f.jsonl:2: ", "null]");
 	refused(TXN "[['r','x',null]]}\n{'type':'ok','process':1,'value':[['r','x',null]]}\n",
 		"f.jsonl:3: ", "list");
 	refused(TXN "[['r','x',null]]}\n{'type':'ok','process':1,'value':[['r','y',[1]]]}\n",
-		"f.jsonl:3: ", "not the one called");
+		"f.jsonl:3: ", "differs from its invocation");
 	refused(TXN "[['append','x',1]]}\n{'type':'ok','process':1,'value':[]}\n",
 		"f.jsonl:3: ", "1 steps");
 	refused("{'history':'set','version':1}\n{'type':'invoke','process':1,'op':'read'}\n"
 		"{'type':'ok','process':1,'value':[[1]]}\n",
-		"f.jsonl:3: ", "each of a list");
+		"f.jsonl:3: ", "a list element");
 	refused("{'history':'bank','version':1,'accounts':{'a':1,'b':1}}\n"
 		"{'type':'invoke','process':1,'op':'read'}\n"
 		"{'type':'ok','process':1,'value':{'a':1}}\n",
 		"f.jsonl:3: ", "2 accounts");
 	refused("{'history':'bank','version':1,'accounts':{'a':1}}\n"
 		"{'type':'invoke','process':1,'op':'transfer','from':'a','to':'z','amount':1}\n",
-		"f.jsonl:2: ", "does not name");
+		"f.jsonl:2: ", "not listed in the header");
 	refused("{'history':'bank','version':1,'accounts':{'a':1}}\n"
 		"{'type':'invoke','process':1,'op':'transfer','from':'a','to':'a','amount':-1}\n",
 		"f.jsonl:2: ", "amount");

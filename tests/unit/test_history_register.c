@@ -132,7 +132,7 @@ static void a_violation_is_told_with_the_fewest_operations(void **state)
 	assert_non_null(strstr(j.explanation, "process 7   reads \"x\": 1"));
 	assert_non_null(strstr(j.explanation, "and leaves 2."));
 	/* What is before has an order, told at the end. */
-	*strstr(j.explanation, "All before line 13") = 0;
+	*strstr(j.explanation, "Everything before line 13") = 0;
 	assert_null(strstr(j.explanation, "process 9"));
 	assert_null(strstr(j.explanation, "process 8"));
 	assert_null(strstr(j.explanation, "process 5"));
@@ -405,7 +405,7 @@ static void a_bound_is_no_verdict(void **state)
 	(void)state;
 	assert_int_equal(history_judge(h, &limits, &j, NULL), 0);
 	assert_int_equal(j.verdict, VERDICT_UNDECIDED);
-	assert_non_null(strstr(j.summary, "bound of steps"));
+	assert_non_null(strstr(j.summary, "limit of steps"));
 	judgement_done(&j);
 	history_free(h);
 }
@@ -426,7 +426,7 @@ static void many_stale_reads_have_a_bound_too(void **state)
 	(void)state;
 	assert_int_equal(history_judge(h, &narrow, &j, NULL), 0);
 	assert_int_equal(j.verdict, VERDICT_UNDECIDED);
-	assert_non_null(strstr(j.summary, "bound of steps"));
+	assert_non_null(strstr(j.summary, "limit of steps"));
 	judgement_done(&j);
 	assert_int_equal(history_judge(h, &wide, &j, NULL), 0);
 	assert_int_equal(j.verdict, VERDICT_HOLDS);

@@ -256,7 +256,7 @@ static void a_bound_is_no_verdict(void **state)
 	(void)state;
 	assert_int_equal(history_judge(h, &limits, &j, NULL), 0);
 	assert_int_equal(j.verdict, VERDICT_UNDECIDED);
-	assert_non_null(strstr(j.summary, "bound of steps"));
+	assert_non_null(strstr(j.summary, "limit of steps"));
 	judgement_done(&j);
 	history_free(h);
 }

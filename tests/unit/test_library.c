@@ -34,7 +34,7 @@ static void a_missing_library_is_named_with_its_package(void **state)
 	(void)state;
 	assert_int_equal(library_load(&l, &e), ERR_NOT_FOUND);
 	assert_string_equal(e.text, "Nobody's library (libnobody.so.7) is not installed; "
-				    "apt-get install libnobody7 brings it");
+				    "try apt-get install libnobody7");
 }
 
 static void a_missing_function_is_named(void **state)

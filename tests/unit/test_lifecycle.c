@@ -194,10 +194,10 @@ static void a_cluster_is_started_looked_at_and_stopped(void **state)
 	      "would stop n2, n3; the cluster would lose");
 	wants(s, drover(s, "stop n3"), 0, s->c.out, "n3: stopped");
 	wants(s, drover(s, "status"), EXIT_DEGRADED, s->c.out, "n3 is down");
-	wants(s, drover(s, "stop leader"), EXIT_REFUSED, s->c.err, "less than a majority");
+	wants(s, drover(s, "stop leader"), EXIT_REFUSED, s->c.err, "loses its quorum");
 	wants(s, drover(s, "kill leader --yes"), 0, s->c.out, "n1: killed, was pid");
 	wants(s, drover(s, "status"), EXIT_NO_QUORUM, s->c.out, "try 'drover start n1 n3'");
-	wants(s, drover(s, "kill leader"), EXIT_NO_QUORUM, s->c.err, "nobody leads");
+	wants(s, drover(s, "kill leader"), EXIT_NO_QUORUM, s->c.err, "has no leader");
 }
 
 static void a_paused_node_shows(void **state)
@@ -208,7 +208,7 @@ static void a_paused_node_shows(void **state)
 	wants(s, drover(s, "pause n2"), 0, s->c.out, "n2: paused, pid");
 	wants(s, drover(s, "status -o json"), EXIT_DEGRADED, s->c.out, "\"state\":\"paused\"");
 	wants(s, drover(s, "start n2"), EXIT_FAILED, s->c.err, "drover resume n2");
-	wants(s, drover(s, "resume n2"), 0, s->c.out, "n2: goes on");
+	wants(s, drover(s, "resume n2"), 0, s->c.out, "n2: resumed");
 	wants(s, drover(s, "status"), 0, s->c.out, "healthy");
 }
 
@@ -220,7 +220,7 @@ static void a_node_that_does_not_answer_keeps_its_row(void **state)
 	behave(s, 3, "mute", true);
 	wants(s, drover(s, "status -o json"), EXIT_DEGRADED, s->c.out, "\"state\":\"unreachable\"");
 	wants(s, drover(s, "status"), EXIT_DEGRADED, s->c.out, "n3 is unreachable");
-	wants(s, drover(s, "status"), EXIT_DEGRADED, s->c.out, "does not answer:");
+	wants(s, drover(s, "status"), EXIT_DEGRADED, s->c.out, "is not responding:");
 	/* It runs, so it can be stopped all the same. */
 	wants(s, drover(s, "stop n3"), 0, s->c.out, "n3: stopped");
 }
@@ -231,7 +231,8 @@ static void an_agent_that_ends_at_once_is_shown_with_its_last_words(void **state
 
 	behave(s, 2, "die", true);
 	wants(s, drover(s, "start all --timeout 60s"), EXIT_FAILED, s->c.err,
-	      "n2: ended as soon as it was started (exit code 1); it said:\n    first line\n    "
+	      "n2: exited immediately after starting (exit code 1); its output:\n    first line\n  "
+	      "  "
 	      "the "
 	      "reason why\n");
 	wants(s, 0, 0, s->c.out, "n3: started");
@@ -246,7 +247,7 @@ static void an_agent_that_never_answers_is_told_after_the_timeout(void **state)
 
 	behave(s, 1, "mute", true);
 	wants(s, drover(s, "start n1 --timeout 300ms"), EXIT_TIMED_OUT, s->c.err,
-	      "but does not answer at 127.0.0.1:");
+	      "but did not respond at 127.0.0.1:");
 }
 
 static void a_wrong_agent_file_starts_nothing(void **state)
@@ -386,12 +387,12 @@ static void init_overwrites_nothing_and_checks_its_numbers(void **state)
 		const char *flags, *words;
 		int code;
 	} cases[] = {
-		{"--nodes 0", "--nodes is 1 to 9, not 0", EXIT_USAGE},
-		{"--nodes 10", "--nodes is 1 to 9", EXIT_USAGE},
-		{"--shards 33", "--shards is 1 to 32", EXIT_USAGE},
-		{"--replicas 56", "--replicas is 0 to 55", EXIT_USAGE},
-		{"--base-port 65530", "--base-port is 1 to", EXIT_USAGE},
-		{"--base-port -4", "--base-port is 1 to", EXIT_USAGE},
+		{"--nodes 0", "--nodes must be 1 to 9, not 0", EXIT_USAGE},
+		{"--nodes 10", "--nodes must be 1 to 9", EXIT_USAGE},
+		{"--shards 33", "--shards must be 1 to 32", EXIT_USAGE},
+		{"--replicas 56", "--replicas must be 0 to 55", EXIT_USAGE},
+		{"--base-port 65530", "--base-port must be 1 to", EXIT_USAGE},
+		{"--base-port -4", "--base-port must be 1 to", EXIT_USAGE},
 	};
 	struct scene *s = *state;
 	char line[256], path[256];
@@ -404,13 +405,13 @@ static void init_overwrites_nothing_and_checks_its_numbers(void **state)
 	}
 	snprintf(line, sizeof line, "init %s/c", s->dir);
 	wants(s, run_line(&s->c, line), EXIT_REFUSED, s->c.err,
-	      "is there already; nothing was changed");
+	      "already exists; nothing was changed");
 	/* Even a single key of an earlier attempt. */
 	snprintf(path, sizeof path, "%s/c/cluster.ini", s->dir);
 	char elsewhere[256];
 	snprintf(elsewhere, sizeof elsewhere, "%s/cluster.ini", s->dir);
 	assert_int_equal(rename(path, elsewhere), 0);
-	wants(s, run_line(&s->c, line), EXIT_REFUSED, s->c.err, "keys/admin.key is there already");
+	wants(s, run_line(&s->c, line), EXIT_REFUSED, s->c.err, "keys/admin.key already exists");
 	assert_int_equal(rename(elsewhere, path), 0);
 	snprintf(line, sizeof line, "init %s/new/folder", s->dir);
 	wants(s, run_line(&s->c, line), 0, s->c.out, "Created the cluster folder: 3 nodes");

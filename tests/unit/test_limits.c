@@ -84,20 +84,20 @@ static void what_is_no_limit_is_refused_with_what_is_right(void **state)
 	static const struct {
 		const char *text, *said;
 	} wrong[] = {
-		{"p98>20ms", "there is no 'p98'; it may be p50, p90"},
-		{"p99>20", "a time with its unit"},
-		{"p99>20 minutes", "a time with its unit"},
-		{"p99", "is no limit"},
-		{"p99=20ms", "is no limit"},
-		{">20ms", "is no limit"},
-		{"", "is no limit"},
-		{"p99>", "comes a number"},
-		{"p99>-5ms", "comes a number"},
-		{"errors>0x10", "comes a number"},
-		{"errors>inf", "comes a number"},
+		{"p98>20ms", "unknown metric 'p98'; use one of p50, p90"},
+		{"p99>20", "a duration with a unit"},
+		{"p99>20 minutes", "a duration with a unit"},
+		{"p99", "is not a limit"},
+		{"p99=20ms", "is not a limit"},
+		{">20ms", "is not a limit"},
+		{"", "is not a limit"},
+		{"p99>", "expected a number"},
+		{"p99>-5ms", "expected a number"},
+		{"errors>0x10", "expected a number"},
+		{"errors>inf", "expected a number"},
 		{"rows/s<5%", "a plain number"},
-		{"errors>5ms", "a share, as 1%"},
-		{"verify:p99>20ms", "'verify' is no phase"},
+		{"errors>5ms", "a percentage, such as 1%"},
+		{"verify:p99>20ms", "'verify' is not a phase"},
 	};
 	struct limits l = {0};
 

@@ -479,7 +479,7 @@ static void a_write_done_though_it_failed_is_found(void **state)
 	verify();
 	assert_true(cluster.lied);
 	assert_int_equal(violations.count, 1);
-	assert_non_null(strstr(violations.texts[0], "answered as failed"));
+	assert_non_null(strstr(violations.texts[0], "which failed or was never sent"));
 	load_free(load);
 }
 

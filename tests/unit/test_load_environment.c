@@ -72,7 +72,7 @@ static void the_tightest_group_of_version_2_counts(void **state)
 	setenv("DROVER_LOAD_CPUS", "2", 1);
 	setenv("DROVER_LOAD_MEMORY_MB", "1024", 1);
 	environment_result(&v, &r);
-	assert_string_equal(r.warning, "processors: 0.5 of the 2 asked for");
+	assert_string_equal(r.warning, "processors: 0.5 of the 2 requested");
 }
 
 static void version_1_and_no_limits_are_read(void **state)

@@ -95,7 +95,7 @@ static void a_failed_write_that_is_there_is_found(void **state)
 	write_(1, -1, 4, -1, -1, FAILED);
 	check((uint32_t[10]){[4] = 1}, 0, 0);
 	assert_int_equal(v.count, 1);
-	assert_non_null(strstr(v.texts[0], "answered as failed or never sent"));
+	assert_non_null(strstr(v.texts[0], "failed or was never sent"));
 }
 
 static void an_unknown_write_may_be_there_or_not(void **state)
@@ -123,7 +123,7 @@ static void half_a_transaction_of_unknown_outcome_is_found(void **state)
 	write_(1, -1, 4, 5, 6, UNKNOWN);
 	check((uint32_t[10]){[4] = 1, [6] = 1}, 0, 0);
 	assert_int_equal(v.count, 1);
-	assert_non_null(strstr(v.texts[0], "write 1 of worker 0 was done in part"));
+	assert_non_null(strstr(v.texts[0], "write 1 of worker 0 was applied in part"));
 }
 
 static void a_row_overwritten_later_tells_nothing_about_atomicity(void **state)

@@ -193,7 +193,7 @@ static void one_that_refuses_is_named_with_its_reason(void **state)
 	(void)state;
 	assert_int_equal(a->workers[0].state, WORKER_DONE);
 	assert_int_equal(a->workers[1].state, WORKER_FAILED);
-	assert_non_null(strstr(a->workers[1].why, "exit code 2: no such database"));
+	assert_non_null(strstr(a->workers[1].why, "exited with code 2: no such database"));
 	aggregate_free(a);
 }
 

@@ -81,11 +81,11 @@ static void a_story_is_told_by_its_events(void **state)
 		const char *text;
 	} told[] = {
 		{120, EVENT_DOWN, "n1 is down"},
-		{120, EVENT_ELECTION, "n2 wants to lead shard-1 in term 4"},
+		{120, EVENT_ELECTION, "n2 is a candidate for shard-1 in term 4"},
 		{121, EVENT_LEADER, "n2 leads shard-1 in term 4"},
 		{180, EVENT_UP, "n1 is up"},
 		{300, EVENT_FAULT, "cut between n1 and n3, 60 s left"},
-		{360, EVENT_HEALED, "the cut between n3 and n1, n2 is gone"},
+		{360, EVENT_HEALED, "the cut between n3 and n1, n2 is healed"},
 		{540, EVENT_COMMAND, "drover transfer n3"},
 		{540, EVENT_LEADER, "n3 leads shard-1 in term 5"},
 	};
@@ -119,12 +119,13 @@ static void the_past_is_judged_as_it_was(void **state)
 	model_kit_story(m);
 	judged(m, at + 60 * SECOND_US, HEALTH_HEALTHY, "all 3 nodes are up and n1 leads");
 	judged(m, at + 150 * SECOND_US, HEALTH_DEGRADED, "n1 is down");
-	judged(m, at + 330 * SECOND_US, HEALTH_DEGRADED, "cut for 30 s more: n1, n2 / n3");
+	judged(m, at + 330 * SECOND_US, HEALTH_DEGRADED,
+	       "partitioned for another 30 s: n1, n2 / n3");
 	judged(m, at + 599 * SECOND_US, HEALTH_HEALTHY, "n3 leads");
 	assert_int_equal(model_leader(m, 1, at + 60 * SECOND_US), 1);
 	assert_int_equal(model_leader(m, 1, at + 330 * SECOND_US), 2);
 	assert_int_equal(model_leader(m, 0, at + 599 * SECOND_US), 3);
-	judged(m, at - 1, HEALTH_DEGRADED, "nothing is known");
+	judged(m, at - 1, HEALTH_DEGRADED, "no cluster status yet");
 	model_free(m);
 }
 
@@ -132,9 +133,9 @@ static void who_has_only_just_been_asked_is_not_missing(void **state)
 {
 	struct rig *rig = *state;
 
-	judged(rig->m, rig->k.at_us, HEALTH_DEGRADED, "asking the nodes: 0 of 3 have answered");
+	judged(rig->m, rig->k.at_us, HEALTH_DEGRADED, "querying the nodes: 0 of 3 have responded");
 	model_kit_put(&rig->k, NEWS_STATUS, 2, model_kit_status(&rig->k, 2));
-	judged(rig->m, rig->k.at_us, HEALTH_DEGRADED, "asking the nodes: 1 of 3 have answered");
+	judged(rig->m, rig->k.at_us, HEALTH_DEGRADED, "querying the nodes: 1 of 3 have responded");
 	judged(rig->m, rig->k.at_us + MODEL_STALE_US + 1, HEALTH_NO_QUORUM,
 	       "n1, n2, n3 are unreachable");
 }
@@ -151,7 +152,7 @@ static void without_a_majority_there_is_no_quorum(void **state)
 	assert_int_equal(model_leader(rig->m, 1, model_end_us(rig->m)), 0);
 	wanted(rig->m, EVENT_PAUSED, 1, "n2 is paused");
 	model_kit_resume(&rig->k, 2);
-	wanted(rig->m, EVENT_UP, 1, "n2 goes on");
+	wanted(rig->m, EVENT_UP, 1, "n2 resumed");
 }
 
 static void a_node_that_falls_silent_is_not_believed_for_long(void **state)
@@ -170,18 +171,18 @@ static void a_node_that_falls_silent_is_not_believed_for_long(void **state)
 	assert_int_equal(s->state, NODE_UP);
 	wanted(rig->m, EVENT_UNREACHABLE, 0, "");
 	model_kit_run(&rig->k, 2000);
-	wanted(rig->m, EVENT_UNREACHABLE, 1, "n2 runs, but has not answered for 3 s");
+	wanted(rig->m, EVENT_UNREACHABLE, 1, "n2 is running, but has not responded for 3 s");
 	judged(rig->m, rig->k.at_us, HEALTH_DEGRADED, "n2 is unreachable");
 	assert_true(model_at(rig->m, 1, last_us + MODEL_STALE_US - 1)->told);
 	assert_false(model_at(rig->m, 1, last_us + MODEL_STALE_US)->told);
 	/* Who looked at it comes to the same end, which is no news. */
 	model_kit_put(&rig->k, NEWS_LOOK, 2,
 		      json_pack("{s:s,s:i}", "state", "unreachable", "pid", 4712));
-	wanted(rig->m, EVENT_UNREACHABLE, 1, "n2 runs, but has not answered for 3 s");
+	wanted(rig->m, EVENT_UNREACHABLE, 1, "n2 is running, but has not responded for 3 s");
 	rig->k.all[2].state = NODE_UP;
 	model_kit_run(&rig->k, 100);
 	model_kit_put(&rig->k, NEWS_LOOK, 2, json_pack("{s:s,s:i}", "state", "up", "pid", 4712));
-	wanted(rig->m, EVENT_UP, 1, "n2 answers again");
+	wanted(rig->m, EVENT_UP, 1, "n2 responds again");
 }
 
 static void the_last_words_of_a_killed_node_do_not_revive_it(void **state)
@@ -209,9 +210,9 @@ static void a_restart_between_two_looks_is_seen(void **state)
 
 	model_kit_run(&rig->k, 1000);
 	model_kit_start(&rig->k, 3);
-	wanted(rig->m, EVENT_UP, 1, "n3 was started again");
+	wanted(rig->m, EVENT_UP, 1, "n3 was restarted");
 	model_kit_run(&rig->k, 1000);
-	wanted(rig->m, EVENT_UP, 1, "n3 was started again");
+	wanted(rig->m, EVENT_UP, 1, "n3 was restarted");
 }
 
 static void a_cut_that_both_ends_tell_is_one(void **state)
@@ -227,7 +228,7 @@ static void a_cut_that_both_ends_tell_is_one(void **state)
 	assert_null(sample_link(model_at(rig->m, 1, rig->k.at_us), 2));
 	model_kit_heal(&rig->k);
 	model_kit_run(&rig->k, 200);
-	wanted(rig->m, EVENT_HEALED, 1, "the cut between n2 and n1 is gone");
+	wanted(rig->m, EVENT_HEALED, 1, "the cut between n2 and n1 is healed");
 }
 
 static void a_cut_one_way_names_who_is_not_heard(void **state)
@@ -239,7 +240,7 @@ static void a_cut_one_way_names_who_is_not_heard(void **state)
 			    json_pack("[{s:s,s:i,s:s,s:i}]", "kind", "cut", "peer_id", 3,
 				      "direction", "in", "left_ms", 20000));
 	model_kit_put(&rig->k, NEWS_STATUS, 1, status);
-	wanted(rig->m, EVENT_FAULT, 1, "cut one way: what n3 sends does not reach n1, 20 s left");
+	wanted(rig->m, EVENT_FAULT, 1, "one-way cut from n3 to n1, 20 s left");
 }
 
 /* It says that it has these faults, and none besides them. */
@@ -275,7 +276,7 @@ static void faults_that_cut_nothing_are_told_as_well(void **state)
 		json_pack("[o,o]", fault(2, "loss 5%", 7000), fault(0, "fsync-stall 300ms", 4000)));
 	wanted(rig->m, EVENT_FAULT, 2, "n1 has fsync-stall 300ms, 4 s left");
 	wanted(rig->m, EVENT_HEALED, 2, "n1 to n3: no more loss 5%, delay 100ms");
-	judged(rig->m, rig->k.at_us, HEALTH_HEALTHY, "2 faults are injected on purpose");
+	judged(rig->m, rig->k.at_us, HEALTH_HEALTHY, "2 faults are injected: see");
 
 	/* With its process they end without a word. */
 	model_kit_kill(&rig->k, 1);
@@ -301,7 +302,7 @@ static void a_command_that_fails_says_why(void **state)
 	model_kit_command(&rig->k, "kill n2", 0, 10, "n2 was killed");
 	wanted(rig->m, EVENT_COMMAND, 1, "drover kill n2");
 	model_kit_command(&rig->k, "start n7", 2, 10, "there is no node 'n7'");
-	wanted(rig->m, EVENT_COMMAND, 3, "'drover start n7' ended with 2: there is no node 'n7'");
+	wanted(rig->m, EVENT_COMMAND, 3, "'drover start n7' exited with 2: there is no node 'n7'");
 }
 
 /* --- who there is --- */

@@ -121,15 +121,18 @@ static void in_a_ring_each_is_in_touch_with_another_majority(void **state)
 	}
 	have(5);
 	shows("ring", NULL,
-	      "n1 does not hear n3, n4; n2 does not hear n4, n5; n3 does not hear n1, n5; "
-	      "n4 does not hear n1, n2; n5 does not hear n2, n3");
+	      "n1 does not receive from n3, n4; n2 does not receive from n4, n5; n3 does not "
+	      "receive from n1, n5; "
+	      "n4 does not receive from n1, n2; n5 does not receive from n2, n3");
 }
 
 static void a_ring_of_three_is_one_way(void **state)
 {
 	(void)state;
 	have(3);
-	shows("ring", NULL, "n1 does not hear n2; n2 does not hear n3; n3 does not hear n1");
+	shows("ring", NULL,
+	      "n1 does not receive from n2; n2 does not receive from n3; n3 does not receive from "
+	      "n1");
 	assert_int_equal(can_lead(), 0);
 }
 
@@ -141,16 +144,18 @@ static void a_bridge_is_in_touch_with_both_halves(void **state)
 	(void)state;
 	have(5);
 	shows("bridge 3", NULL,
-	      "n1 does not hear n4, n5; n2 does not hear n4, n5; n4 does not hear n1, n2; "
-	      "n5 does not hear n1, n2");
+	      "n1 does not receive from n4, n5; n2 does not receive from n4, n5; n4 does not "
+	      "receive from n1, n2; "
+	      "n5 does not receive from n1, n2");
 	assert_int_equal(can_lead(), 0x1f);
 	assert_false(partition_is_sides(&p, sides, &n));
 	have(3);
-	shows("bridge 1", NULL, "n2 does not hear n3; n3 does not hear n2");
+	shows("bridge 1", NULL, "n2 does not receive from n3; n3 does not receive from n2");
 	assert_int_equal(can_lead(), 7);
 	have(4);
 	shows("bridge n4", NULL,
-	      "n1 does not hear n2, n3; n2 does not hear n1; n3 does not hear n1");
+	      "n1 does not receive from n2, n3; n2 does not receive from n1; n3 does not receive "
+	      "from n1");
 	assert_int_equal(can_lead(), 0xe); /* n2 and n3 with the bridge, and the bridge */
 }
 
@@ -168,11 +173,11 @@ static void one_way_loses_one_way(void **state)
 {
 	(void)state;
 	have(3);
-	shows("", "1:2,3", "n2 does not hear n1; n3 does not hear n1");
+	shows("", "1:2,3", "n2 does not receive from n1; n3 does not receive from n1");
 	assert_true(partition_loses(&p, 0, 1));
 	assert_false(partition_loses(&p, 1, 0));
 	assert_int_equal(can_lead(), 6);
-	shows("", "all:1", "n1 does not hear n2, n3");
+	shows("", "all:1", "n1 does not receive from n2, n3");
 }
 
 static void roles_stand_for_nodes(void **state)
@@ -193,7 +198,7 @@ static void roles_stand_for_nodes(void **state)
 	assert_string_equal(text, "n1, n2 / n3");
 	assert_int_equal(parse("", "followers:leader", view, &e), 0);
 	partition_describe(&p, &conf, text, sizeof text);
-	assert_string_equal(text, "n3 does not hear n1, n2");
+	assert_string_equal(text, "n3 does not receive from n1, n2");
 	assert_int_equal(parse("leader,1/followers", NULL, view, &e), ERR_INVALID);
 	assert_string_equal(e.text, "n1 is on two sides of 'leader,1/followers'");
 	assert_int_equal(parse("minority", NULL, view, &e), 0);
@@ -217,23 +222,23 @@ static void what_cannot_be_meant_is_refused_with_the_way_out(void **state)
 {
 	(void)state;
 	have(3);
-	refuses("", NULL, "which partition?");
+	refuses("", NULL, "specify a partition");
 	refuses("1,2,3", NULL, "cuts nothing");
 	refuses("all", NULL, "cuts nothing");
 	refuses("1,2/2,3", NULL, "n2 is on two sides");
 	refuses("1,9/2", NULL, "no node '9'");
-	refuses("1/", NULL, "side without a node");
+	refuses("1/", NULL, "side has no nodes");
 	refuses("1 2", NULL, "'1/2' rather than '1' and '2'");
 	refuses("ring 1", NULL, "ring takes no nodes");
 	refuses("bridge", NULL, "bridge takes one node");
-	refuses("bridge 1,2", NULL, "'1,2' is 2");
+	refuses("bridge 1,2", NULL, "'1,2' matches 2");
 	refuses("isolate", NULL, "isolate takes the nodes");
-	refuses("", "12", "--one-way is A:B");
+	refuses("", "12", "--one-way takes A:B");
 	refuses("", "1:1", "cuts nothing");
-	refuses("1/2", "1:2", "one shape");
+	refuses("1/2", "1:2", "not both");
 	have(2);
-	refuses("ring", NULL, "takes 3 nodes or more, here are 2");
-	refuses("bridge 1", NULL, "takes 3 nodes or more");
+	refuses("ring", NULL, "needs at least 3 nodes, but the cluster has 2");
+	refuses("bridge 1", NULL, "needs at least 3 nodes");
 	have(1);
 	refuses("isolate 1", NULL, "one node");
 }
@@ -260,7 +265,8 @@ static void a_cut_that_one_end_knows_of_is_a_cut(void **state)
 	assert_true(partition_of_view(view, &p, &left_ms));
 	assert_int_equal(left_ms, 41000);
 	partition_describe(&p, &conf, text, sizeof text);
-	assert_string_equal(text, "n1 does not hear n3; n2 does not hear n3; n3 does not hear n1");
+	assert_string_equal(text, "n1 does not receive from n3; n2 does not receive from n3; n3 "
+				  "does not receive from n1");
 	/* Of a node that is not in the cluster file any more nothing is known. */
 	json_object_set_new(view->nodes[0].status, "faults", fault(8, "both", 41000));
 	json_object_set_new(view->nodes[1].status, "faults", json_array());

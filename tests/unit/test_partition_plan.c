@@ -111,7 +111,7 @@ static void other_shapes_are_the_command_s(void **state)
 	begin(&rig, 5);
 	rig.plan.shape = PLAN_RING;
 	will_run(&rig, "partition ring --for 30s");
-	tells(&rig, "in touch with a majority: n1, n2, n3, n4, n5\n");
+	tells(&rig, "connected to a majority: n1, n2, n3, n4, n5\n");
 	rig.plan.shape = PLAN_BRIDGE;
 	rig.plan.bridge = 2;
 	will_run(&rig, "partition bridge 3 --for 30s");

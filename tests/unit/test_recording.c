@@ -255,9 +255,9 @@ static void damage_is_told_with_its_place(void **state)
 	(void)state;
 	refused("/nowhere/at/all", ERR_NOT_FOUND, 0, "/nowhere/at/all");
 	write_file(other, "text", 4);
-	refused(other, ERR_INVALID, 0, "no recording");
+	refused(other, ERR_INVALID, 0, "is not a drover recording");
 	write_file(other, "", 0);
-	refused(other, ERR_INVALID, 0, "no recording");
+	refused(other, ERR_INVALID, 0, "is not a drover recording");
 	compressed("{\"drover_recording\":2}\n");
 	refused(other, ERR_INVALID, 0, "newer");
 	/* What a later version tells is passed over. */
@@ -313,7 +313,7 @@ static void commands_become_a_script_with_their_pauses(void **state)
 			    "drover sql n1 -e 'insert into t values ('\\''$(x)'\\'', \"y\");' "
 			    "reboot\n"
 			    "sleep 1.0\n"
-			    "# a command that cannot be read was left out\n"
+			    "# an unreadable command was skipped\n"
 			    "drover heal\n"
 			    "wait\n");
 	free(script);

@@ -284,14 +284,14 @@ static void more_rows_than_values_are_refused(void **state)
 {
 	(void)state;
 	assert_refused("tables:\n- {name: t, columns: {id: smallint}}\n", 40000,
-		       "t.id is a small_int, which ends at 32767");
+		       "t.id is a small_int, whose maximum is 32767");
 	assert_refused("tables:\n- name: t\n  columns:\n  - {name: id, data_type: int}\n"
 		       "  - {name: a, data_type: {enum: [x, y]}, unique: true}\n",
 		       3, "t.a is unique, but its generator has only 2 values for 3 rows");
 	assert_refused("tables:\n- name: t\n  id: {type: 'varchar(7)', generator: {type: pattern, "
 		       "pattern: 'key{index}'}}\n",
 		       10001, "may have 8 characters in 10001 rows, but its type holds 7");
-	assert_refused("tables:\n- {name: t, columns: {id: int}}\n", 0, "a table has 1 to");
+	assert_refused("tables:\n- {name: t, columns: {id: int}}\n", 0, "a table must have 1 to");
 }
 
 static void keys_lead_back_to_their_rows(void **state)

@@ -329,7 +329,8 @@ static void jsonl_of_other_programs_is_read(void **state)
 	reads(&source_jsonl, "users.jsonl",
 	      "{ \"name\": \"\\u00e9\", \"id\": 1, \"note\": \"\" }\r\n\r\n{\"id\":2,\"note\":5}",
 	      "[1|\"\xc3\xa9\"|\"\"][2|null|\"5\"]");
-	reads(&source_jsonl, "users.jsonl", "[1]\n", "users.jsonl, line 1: it is no JSON object");
+	reads(&source_jsonl, "users.jsonl", "[1]\n",
+	      "users.jsonl, line 1: it is not a JSON object");
 }
 
 static void names_that_are_no_files_are_refused(void **state)

@@ -142,7 +142,7 @@ static void transaction_words_out_of_place_are_refused_with_their_line(void **st
 	assert_string_equal(fake.sent, "[a]");
 	assert_non_null(strstr(complained(), "COMMIT without BEGIN\n  at s.sql:3:2"));
 	assert_int_equal(run("BEGIN; BEGIN"), ERR_INVALID);
-	assert_non_null(strstr(complained(), "BEGIN inside of a transaction"));
+	assert_non_null(strstr(complained(), "BEGIN inside a transaction"));
 }
 
 static void an_error_stops_the_script_and_names_line_and_column(void **state)
@@ -157,7 +157,7 @@ static void an_error_stops_the_script_and_names_line_and_column(void **state)
 					  "  at s.sql:3:3\n"
 					  "      FORM t; b\n"
 					  "      ^\n"
-					  "  all that stands before s.sql:2:3 is done\n");
+					  "  everything before s.sql:2:3 was applied\n");
 }
 
 static void the_caret_stands_under_wide_characters_place(void **state)
@@ -179,8 +179,8 @@ static void a_transactions_error_names_the_failed_statement_and_says_all_is_undo
 	fake.offset = 0;
 	assert_int_equal(run("BEGIN;\na;\n bad;\nb;\nCOMMIT;"), ERR_SQL);
 	assert_non_null(strstr(complained(), "at s.sql:3:2\n     bad;\n     ^\n"));
-	assert_non_null(strstr(complained(), "undone as a whole"));
-	assert_non_null(strstr(complained(), "nothing of s.sql is done"));
+	assert_non_null(strstr(complained(), "whole transaction was rolled back"));
+	assert_non_null(strstr(complained(), "nothing in s.sql was applied"));
 }
 
 static void a_transaction_that_fails_is_not_among_what_is_done(void **state)
@@ -189,7 +189,7 @@ static void a_transaction_that_fails_is_not_among_what_is_done(void **state)
 	fake.fail_text = "bad";
 	fake.status = ERR_SQL;
 	assert_int_equal(run("a;\nb;\nBEGIN;\nc;\nbad;\nCOMMIT;"), ERR_SQL);
-	assert_non_null(strstr(complained(), "all that stands before s.sql:3:1 is done"));
+	assert_non_null(strstr(complained(), "everything before s.sql:3:1 was applied"));
 }
 
 static void what_a_dump_says_of_its_connection_is_heeded(void **state)
@@ -199,7 +199,7 @@ static void what_a_dump_says_of_its_connection_is_heeded(void **state)
 	assert_true(shell.no_foreign_keys);
 	assert_int_equal(run("PRAGMA foreign_keys; PRAGMA main.journal_mode = 'wal';"), 0);
 	assert_string_equal(fake.sent, "[a][SELECT 0 AS foreign_keys]");
-	assert_non_null(strstr(complained(), "PRAGMA journal_mode is passed over"));
+	assert_non_null(strstr(complained(), "PRAGMA journal_mode is ignored"));
 	assert_int_equal(run("pragma Foreign_Keys(1); PRAGMA foreign_keys"), 0);
 	assert_false(shell.no_foreign_keys);
 	assert_string_equal(fake.sent, "[a][SELECT 0 AS foreign_keys][PRAGMA foreign_keys]");
@@ -282,7 +282,7 @@ static void an_unknown_outcome_is_said_to_be_one(void **state)
 	fake.fail_text = "w";
 	fake.status = ERR_UNKNOWN_OUTCOME;
 	assert_int_equal(run("w;"), ERR_UNKNOWN_OUTCOME);
-	assert_non_null(strstr(complained(), "may or may not have been done"));
+	assert_non_null(strstr(complained(), "may or may not have been applied"));
 }
 
 static void assert_prompt(const char *expected)
@@ -338,7 +338,7 @@ static void a_conflict_ends_the_typed_transaction_and_other_errors_do_not(void *
 	fake.status = ERR_CONFLICT;
 	shell_line(&shell, "bad;");
 	assert_prompt("main> ");
-	assert_non_null(strstr(complained(), "is over"));
+	assert_non_null(strstr(complained(), "has ended"));
 }
 
 static void an_error_drops_the_rest_of_the_typed_line(void **state)
@@ -366,7 +366,7 @@ static void backslash_commands_are_known(void **state)
 	shell_line(&shell, "\\use");
 	assert_non_null(strstr(complained(), "\\use needs NAMESPACE"));
 	shell_line(&shell, "\\nonsense");
-	assert_non_null(strstr(complained(), "no command \\nonsense; \\? lists them"));
+	assert_non_null(strstr(complained(), "unknown command \\nonsense; \\? lists them"));
 	shell_line(&shell, "\\?");
 	assert_non_null(strstr(printed(), "\\timing"));
 	assert_int_equal(shell_line(&shell, "begin;"), SHELL_READY);
@@ -412,7 +412,7 @@ static void people_from_elsewhere_are_understood(void **state)
 		assert_non_null(strstr(printed() + before, "SHOW TABLES"));
 	}
 	shell_line(&shell, ".dump now");
-	assert_non_null(strstr(complained(), "there is no command .dump; .help lists them"));
+	assert_non_null(strstr(complained(), "unknown command .dump; .help lists them"));
 }
 
 static void what_is_sql_stays_sql(void **state)
@@ -421,7 +421,7 @@ static void what_is_sql_stays_sql(void **state)
 	assert_string_equal(sent_by("SELECT * FROM help;"), "[SELECT * FROM help]");
 	assert_int_equal(shell_line(&shell, "SELECT * FROM"), SHELL_MORE);
 	assert_int_equal(shell_line(&shell, "exit"), SHELL_MORE);
-	assert_non_null(strstr(complained(), "^C forgets it"));
+	assert_non_null(strstr(complained(), "discard it with ^C"));
 	assert_string_equal(sent_by(";"), "[SELECT * FROM\nexit]");
 	assert_string_equal(sent_by("showing;"), "[showing]");
 }
@@ -455,8 +455,8 @@ static void a_script_that_runs_itself_comes_to_an_end(void **state)
 	assert_int_equal(run(text), ERR_LIMIT);
 	unlink(name);
 	assert_string_equal(fake.sent, "[x][x][x][x][x][x][x][x]");
-	assert_non_null(strstr(complained(), "8 deep at most"));
-	assert_non_null(strstr(complained(), "all that stands before s.sql:2:1 is done"));
+	assert_non_null(strstr(complained(), "at most 8 deep"));
+	assert_non_null(strstr(complained(), "everything before s.sql:2:1 was applied"));
 }
 
 static void a_file_is_run_from_the_prompt(void **state)

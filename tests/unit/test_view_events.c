@@ -114,7 +114,7 @@ static void a_kind_that_never_was_has_an_empty_list(void **state)
 
 	for (int i = 0; i < 4; i++)
 		press(rig, 'f');
-	assert_true(shows(rig, "Nothing of this kind has happened"));
+	assert_true(shows(rig, "No events of this kind"));
 	press(rig, KEY_RETURN);
 	assert_true(rig->ui->scrub.live);
 }

@@ -172,7 +172,7 @@ static void a_bad_line_tells_what_is_wrong_with_it(void **state)
 	SHOWS(ui, " ms delay 100ms");
 	ui_press(ui, '1');
 	SHOWS(ui, "✗ fsync-stall 300ms, 4 s left", "delay 100ms, 9 s left",
-	      "2 faults are injected on purpose");
+	      "2 faults are injected: see");
 	close_it(ui);
 	model_free(m);
 }

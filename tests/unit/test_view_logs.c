@@ -108,17 +108,17 @@ static void a_search_moves_to_the_hit_and_on(void **state)
 	(void)state;
 	tell(1, 300);
 	press("/STEP 12.\n");
-	assert_true(shows("hit 1 of 1"));
+	assert_true(shows("match 1 of 1"));
 	assert_true(shows("step 12."));
 	press("/warn\n");
-	assert_true(shows("hit 1 of 29"));
+	assert_true(shows("match 1 of 29"));
 	press("n");
-	assert_true(shows("hit 2 of 29"));
+	assert_true(shows("match 2 of 29"));
 	press("NN");
-	assert_true(shows("hit 29 of 29"));
+	assert_true(shows("match 29 of 29"));
 	assert_true(shows("step 290."));
 	press("/nowhere\n");
-	assert_true(shows("nothing is like 'nowhere'"));
+	assert_true(shows("no match for 'nowhere'"));
 }
 
 static void typed_text_is_no_key(void **state)
@@ -127,7 +127,7 @@ static void typed_text_is_no_key(void **state)
 	tell(1, 10);
 	press("/1q");
 	assert_true(shows("search: 1q"));
-	assert_true(shows("Esc leave typing"));
+	assert_true(shows("Esc cancel"));
 	assert_false(ui->quit);
 	ui_press(ui, KEY_ESCAPE);
 	assert_false(shows("search: "));
@@ -193,7 +193,7 @@ static void a_line_is_shown_in_full_with_what_happened_around_it(void **state)
 	(void)state;
 	tell(1, 100);
 	press("/step 50.\n\n");
-	assert_true(shows("Around it"));
+	assert_true(shows("Context from all nodes"));
 	assert_true(shows("step 49."));
 	assert_true(shows("step 51."));
 }
@@ -210,7 +210,7 @@ static void lines_are_saved_but_nothing_is_written_over(void **state)
 	assert_true(shows("choose another name"));
 	unlink(path);
 	press(keys + 2);
-	assert_true(shows("9 lines are in"));
+	assert_true(shows("saved 9 lines to"));
 	FILE *f = fopen(path, "r");
 	assert_non_null(f);
 	assert_non_null(fgets(line, sizeof line, f));
@@ -236,7 +236,7 @@ static void entries_follow_and_are_filtered(void **state)
 	press("/main.ord insert\n");
 	assert_true(shows("id=99"));
 	press("/ delete");
-	assert_true(shows("no such changes"));
+	assert_true(shows("no matching recent changes"));
 	ui_press(ui, KEY_ESCAPE);
 	assert_true(shows("id=99"));
 }

@@ -257,7 +257,7 @@ static void a_replica_tells_whom_it_follows(void **state)
 
 	assert_true(shows(rig, "FOLLOWS"));
 	assert_true(shows(rig, "far   replica     n1 catching-up"));
-	assert_true(shows(rig, "follows n1  catching-up  tried 2 times again"));
+	assert_true(shows(rig, "follows n1  catching-up  retried 2 times"));
 }
 
 static void add_node(struct rig *rig, int id, const char *name)
@@ -296,7 +296,7 @@ static void without_a_node_the_table_says_so(void **state)
 	press(rig, KEY_RETURN);
 	press(rig, KEY(KEY_DOWN));
 	press(rig, '.');
-	assert_true(shows(rig, "Nothing has been heard of any node yet."));
+	assert_true(shows(rig, "No node has responded yet."));
 	begun(rig, "");
 	rig->ui->model = rig->m;
 	model_free(nothing);

@@ -243,10 +243,10 @@ static void an_interrupt_ends_the_wait(void **state)
 	type("SELECT 1;\n");
 	assert_true(shows("Esc interrupts it"));
 	type("SELECT 2;\n");
-	assert_true(shows("still runs"));
+	assert_true(shows("is still running"));
 	ui_press(ui, KEY_ESCAPE);
 	wait_for_answer();
-	assert_false(shows("runs for"));
+	assert_false(shows("running for"));
 	assert_true(shows("main> SELECT 2;"));
 }
 
@@ -260,7 +260,7 @@ static void with_read_only_the_command_is_told_so(void **state)
 static void a_recording_cannot_be_asked(void **state)
 {
 	(void)state;
-	assert_true(shows("no cluster to ask"));
+	assert_true(shows("no cluster to query"));
 	type("SELECT 1;\n");
 	assert_null(jobs_at(ui->jobs, 0));
 }

@@ -65,8 +65,7 @@ static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 	for (unsigned i = 0; r && s->why.code == 0 && i < s->n; i++) {
 		if (s->errors[i] == ESTALE)
 			err_set(&s->why, ERR_STALE,
-				"the cluster has not heard from here for %u s and has ended the "
-				"session; "
+				"the session expired after %u s without contact with the cluster; "
 				"repeat the command",
 				FS_SILENCE_MS / 1000);
 	}

@@ -19,7 +19,7 @@ struct get_folder *get_folder_new(struct get *g, int take_fd, const char *above,
 	if (!folder || !(folder->path = malloc(n))) {
 		free(folder);
 		close(take_fd);
-		fstree_no_memory(&g->run, "no memory for a folder");
+		fstree_no_memory(&g->run, "no memory for a directory");
 		return NULL;
 	}
 	snprintf(folder->path, n, "%s%s%s", above, above[0] ? "/" : "", name);
@@ -93,9 +93,9 @@ static void get_dir(struct get *g, const struct get_folder *in, const char *name
 		get_requests_wait(g);
 	int fd = make_folder(in, name);
 	if (fd < 0) {
-		fstree_problem(&g->run, buf_str(&g->path), "cannot be made here: %s",
+		fstree_problem(&g->run, buf_str(&g->path), "cannot be created locally: %s",
 			       errno == ENOTDIR || errno == ELOOP
-				       ? "there is something of this name that is no folder"
+				       ? "already exists and is not a directory"
 				       : strerror(errno));
 		return;
 	}
@@ -118,7 +118,7 @@ static void get_any(struct get *g, struct get_folder *in, const char *name,
 		get_dir(g, in, name, attr);
 	else
 		fstree_problem(&g->run, buf_str(&g->path),
-			       "is a folder; -r gets it with all that is in it");
+			       "is a directory; use -r to get it recursively");
 }
 
 /* --- the destination --- */
@@ -137,14 +137,14 @@ static int open_place(struct get *g, const char *to, size_t n, char *ret_name, s
 		return err_sys(e, ERR_IO, errno, "%s", to);
 	if (n > 1 || (errno == ENOTDIR && to[strlen(to) - 1] == '/') || last.n > FS_NAME_MAX ||
 	    strlen(to) > FS_PATH_MAX)
-		return err_set(e, ERR_NOT_FOUND, "%s: there is no such folder", to);
+		return err_set(e, ERR_NOT_FOUND, "%s: no such directory", to);
 	size_t length = (size_t)((const char *)last.p - to);
 	if (length > 0)
 		snprintf(above, sizeof above, "%.*s", (int)length, to);
 	snprintf(ret_name, FS_NAME_MAX + 1, "%.*s", (int)last.n, (const char *)last.p);
 	g->base = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (g->base < 0)
-		return err_sys(e, ERR_NOT_FOUND, errno, "%s: the folder that it is to be in", to);
+		return err_sys(e, ERR_NOT_FOUND, errno, "%s: cannot open the parent directory", to);
 	return 0;
 }
 
@@ -163,7 +163,7 @@ static void get_source(struct get *g, struct get_folder *base, const char *from,
 	} else if (name[0] || place.name[0]) {
 		get_any(g, base, name[0] ? name : place.name, &place.attr);
 	} else if (!recursive) {
-		fstree_problem(&g->run, from, "is a folder; -r gets it with all that is in it");
+		fstree_problem(&g->run, from, "is a directory; use -r to get it recursively");
 	} else {
 		get_folder_attributes(g, base->fd, place.attr.ino);
 		get_inside(g, base, &place.attr);
@@ -198,7 +198,7 @@ static void sync_all(struct get *g, const char *to)
 
 	if (!fstree_ok(&g->run) || syncfs(g->base) == 0 || errno == ENOSYS)
 		return;
-	err_sys(&why, ERR_IO, errno, "%s: the files may not be on the disk", to);
+	err_sys(&why, ERR_IO, errno, "%s: cannot sync the files to disk", to);
 	fstree_fail(&g->run, &why);
 }
 

@@ -16,7 +16,7 @@ static void set_one(struct get *g, int fd, uint64_t ino, const char *name, const
 		fstree_fail(&g->run, &why);
 	else if (!reply.error && fsetxattr(fd, name, reply.data.n ? (const void *)reply.data.p : "",
 					   reply.data.n, 0) != 0)
-		fstree_problem(&g->run, path, "its attribute %s cannot be set here: %s", name,
+		fstree_problem(&g->run, path, "its attribute %s cannot be set locally: %s", name,
 			       strerror(errno));
 	buf_done(&value);
 }

@@ -132,7 +132,7 @@ void get_links_finish(struct get *g)
 	     name && fstree_ok(&g->run); name = name->next) {
 		int error = link_one(g, name);
 		if (error)
-			fstree_problem(&g->run, name->path, "cannot be linked here to %s: %s",
+			fstree_problem(&g->run, name->path, "cannot be linked locally to %s: %s",
 				       name->file->name, strerror(error));
 		else
 			g->run.count.files++;
@@ -218,6 +218,7 @@ void get_folders_finish(struct get *g)
 		int error = settle(g, &end, path);
 		if (error)
 			fstree_problem(&g->run, path[0] ? path : ".",
-				       "its mode or times cannot be set here: %s", strerror(error));
+				       "its mode or times cannot be set locally: %s",
+				       strerror(error));
 	}
 }

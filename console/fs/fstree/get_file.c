@@ -44,12 +44,11 @@ static void fail_here(struct get *g, const char *path, int error)
 	struct err why = {0};
 
 	if (error == ENOSPC || error == EDQUOT) {
-		err_sys(&why, ERR_IO, error, "%s cannot be written here", path);
+		err_sys(&why, ERR_IO, error, "cannot write %s locally", path);
 		fstree_fail(&g->run, &why);
 	} else {
-		fstree_problem(&g->run, path, "cannot be written here: %s",
-			       error == EISDIR ? "there is a folder of this name, which no file "
-						 "replaces"
+		fstree_problem(&g->run, path, "cannot be written locally: %s",
+			       error == EISDIR ? "cannot replace a directory with a file"
 					       : strerror(error));
 	}
 }
@@ -93,7 +92,7 @@ static void write_other(struct get *g, const struct get_folder *folder, const ch
 
 	if (!S_ISLNK(attr->mode) && !g->root) {
 		fstree_problem(&g->run, path,
-			       "left out: only root gets devices, pipes and sockets");
+			       "skipped: only root can get devices, pipes and sockets");
 		return;
 	}
 	fstree_temp_name(&g->run, temp);

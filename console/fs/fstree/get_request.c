@@ -59,7 +59,7 @@ static void write_item(struct get *g, const struct item *item, const struct fs_r
 {
 	if (map->error)
 		fstree_problem(&g->run, item->path, "%s",
-			       map->error == ENOENT ? "it was removed before it was read"
+			       map->error == ENOENT ? "removed before it could be read"
 						    : strerror(map->error));
 	else
 		get_write(g, item->folder, item->name, item->path, map, attributes);

@@ -52,7 +52,7 @@ bool fstree_list_next(struct fstree_list *l, const char *path, struct fs_entry *
 		if (!fs_entry_next(&l->rd, ret_entry) || !ret_entry->has_attr ||
 		    !is_name(ret_entry->name)) {
 			struct err why = {0};
-			err_set(&why, ERR_PROTOCOL, "the node's list of a folder is malformed");
+			err_set(&why, ERR_PROTOCOL, "the node's directory listing is malformed");
 			fstree_fail(l->run, &why);
 			return false;
 		}

@@ -142,7 +142,7 @@ static void put_any(struct put *p, int dir, const char *name, const struct put_p
 
 	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		fstree_problem(&p->run, path, "%s",
-			       errno == ENOENT ? "it was removed before it could be read"
+			       errno == ENOENT ? "removed before it could be read"
 					       : strerror(errno));
 	else if (S_ISREG(st.st_mode))
 		put_file(p, dir, name, &st, at);
@@ -151,7 +151,7 @@ static void put_any(struct put *p, int dir, const char *name, const struct put_p
 	else if (p->run.t->flags & FSTREE_RECURSIVE)
 		put_dir(p, dir, name, at);
 	else
-		fstree_problem(&p->run, path, "is a folder; -r puts it with all that is in it");
+		fstree_problem(&p->run, path, "is a directory; use -r to put it recursively");
 }
 
 /* --- how much there is --- */
@@ -218,7 +218,7 @@ static void put_into(struct put *p, const char *from, uint64_t folder)
 	if (fd < 0 || fstat(fd, &st) != 0) {
 		fstree_problem(&p->run, from, "%s", strerror(errno));
 	} else if (!(p->run.t->flags & FSTREE_RECURSIVE)) {
-		fstree_problem(&p->run, from, "is a folder; -r puts it with all that is in it");
+		fstree_problem(&p->run, from, "is a directory; use -r to put it recursively");
 	} else {
 		put_inside(p, fd, folder, false);
 		put_folder_end(p, fd, &st, folder);
@@ -264,10 +264,9 @@ static int check_place(const struct fstree_place *place, size_t n, const char *t
 		return 0;
 	if (n > 1 || (place->error == 0 && to[strlen(to) - 1] == '/'))
 		return err_set(e, ERR_NOT_FOUND, "%s: %s", to,
-			       place->error ? "there is no such folder" : "is no folder");
+			       place->error ? "no such directory" : "is not a directory");
 	if (!place->folder || !place->name[0])
-		return err_set(e, ERR_NOT_FOUND,
-			       "%s: the folder that it is to be in does not exist", to);
+		return err_set(e, ERR_NOT_FOUND, "%s: the parent directory does not exist", to);
 	return 0;
 }
 

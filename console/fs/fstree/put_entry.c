@@ -38,15 +38,15 @@ const char *put_reason(int error)
 {
 	switch (error) {
 	case EEXIST:
-		return "somebody else has made something of this name there";
+		return "another client has created an entry with this name";
 	case EISDIR:
-		return "there is a folder of this name there, which no file replaces";
+		return "cannot replace a directory with a file";
 	case ENOTDIR:
-		return "there is a file of this name there, which no folder replaces";
+		return "cannot replace a file with a directory";
 	case ENOENT:
-		return "its folder, or the file itself, does not exist there any more";
+		return "the destination or its directory no longer exists";
 	case EHOSTDOWN:
-		return "a part of it was stored only on a node that is being removed; put it again";
+		return "part of it was stored only on a node that is being removed; put it again";
 	default:
 		return strerror(error);
 	}
@@ -158,7 +158,7 @@ void put_other(struct put *p, int dir, const char *name, const struct stat *st,
 
 	if (!S_ISLNK(st->st_mode) && !p->root) {
 		fstree_problem(&p->run, path,
-			       "left out: only root puts devices, pipes and sockets");
+			       "skipped: only root can put devices, pipes and sockets");
 		return;
 	}
 	if (S_ISLNK(st->st_mode) && (n = readlinkat(dir, name, target, sizeof target)) < 0) {
@@ -245,7 +245,7 @@ void put_folders_finish(struct put *p)
 	struct end end;
 
 	if (!buf_ok(&p->folders)) {
-		fstree_no_memory(&p->run, "no memory for the times of so many folders");
+		fstree_no_memory(&p->run, "no memory for directory timestamps");
 	}
 	for (size_t at = 0; at < p->folders.len && fstree_ok(&p->run); at += end.path_bytes) {
 		memcpy(&end, p->folders.data + at, sizeof end);

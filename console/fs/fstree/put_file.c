@@ -7,7 +7,7 @@
 
 static const char *reason(int error)
 {
-	return error == ENOENT ? "it was removed before it could be read" : strerror(error);
+	return error == ENOENT ? "removed before it could be read" : strerror(error);
 }
 
 static bool has_changed(int fd, const struct stat *before)
@@ -116,7 +116,7 @@ static void put_open(struct put *p, int fd, const struct stat *st, const struct 
 		put_large(p, fd, st, ino, at);
 	if (fstree_ok(&p->run) && has_changed(fd, st))
 		fstree_problem(&p->run, buf_str(&p->path),
-			       "changed while it was read; its copy may have some of both");
+			       "changed while being read; the copy may mix old and new content");
 }
 
 void put_file(struct put *p, int dir, const char *name, const struct stat *st,
@@ -126,8 +126,7 @@ void put_file(struct put *p, int dir, const char *name, const struct stat *st,
 	struct stat now;
 
 	if (S_ISDIR(at->exists)) {
-		fstree_problem(&p->run, path,
-			       "there is a folder of this name there, which no file replaces");
+		fstree_problem(&p->run, path, "cannot replace a directory with a file");
 		return;
 	}
 	if (put_link_known(p, st, at))
@@ -136,7 +135,7 @@ void put_file(struct put *p, int dir, const char *name, const struct stat *st,
 	if (fd < 0 || fstat(fd, &now) != 0)
 		fstree_problem(&p->run, path, "%s", reason(errno));
 	else if (!S_ISREG(now.st_mode))
-		fstree_problem(&p->run, path, "became something else while it was read");
+		fstree_problem(&p->run, path, "changed its file type while being read");
 	else
 		put_open(p, fd, &now, at);
 	if (fd >= 0)

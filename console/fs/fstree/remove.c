@@ -26,8 +26,9 @@ static void removed(struct fstree_run *r, void *ctx, const int *errors, unsigned
 	(void)n;
 	if (r && errors && errors[0] && errors[0] != ENOENT) {
 		fstree_problem(r, item->path, "%s",
-			       errors[0] == ENOTEMPTY ? "something is left, or was added, in it"
-						      : strerror(errors[0]));
+			       errors[0] == ENOTEMPTY
+				       ? "directory is not empty: entries remain or were added"
+				       : strerror(errors[0]));
 	} else if (r && errors) {
 		r->count.files += !item->folder;
 		r->count.folders += item->folder;
@@ -87,9 +88,9 @@ static void remove_path(struct removal *w, const char *path)
 	} else if (place.error) {
 		fstree_problem(&w->run, path, "%s", strerror(place.error));
 	} else if (!place.name[0]) {
-		fstree_problem(&w->run, path, "cannot be removed, only what is in it");
+		fstree_problem(&w->run, path, "cannot be removed; only its contents can");
 	} else if (S_ISDIR(place.attr.mode) && !(flags & FSTREE_RECURSIVE)) {
-		fstree_problem(&w->run, path, "is a folder; -r removes it with all that is in it");
+		fstree_problem(&w->run, path, "is a directory; use -r to remove it recursively");
 	} else {
 		if (S_ISDIR(place.attr.mode))
 			remove_inside(w, place.attr.ino);

@@ -23,7 +23,7 @@ static int refuse(const struct data_type *type, struct slice text, struct err *e
 	while (n < text.n && n > 0 && (text.p[n] & 0xc0) == 0x80)
 		n--;
 	shown[n] = 0;
-	return err_set(e, ERR_INVALID, "'%s%s' is no value of type %s", shown,
+	return err_set(e, ERR_INVALID, "'%s%s' is not a value of type %s", shown,
 		       n < text.n ? "..." : "", data_kind_name(type->kind));
 }
 

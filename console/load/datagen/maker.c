@@ -72,7 +72,7 @@ static int check_sequence(const struct maker *m, const struct generator *g, stru
 	if (m->count - 1 <= (uint64_t)most - (uint64_t)g->first)
 		return 0;
 	return err_set(e, ERR_INVALID,
-		       "%s.%s is a %s, which ends at %lld: too small for %llu rows; use big_int",
+		       "%s.%s is a %s, whose maximum is %lld: too small for %llu rows; use big_int",
 		       m->table->name, m->column->name, data_kind_name(m->column->type.kind),
 		       (long long)most, (unsigned long long)m->count);
 }

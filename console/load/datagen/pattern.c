@@ -79,7 +79,7 @@ static int refuse_mark(const char *name, struct err *e)
 	names[n] = NULL;
 	const char *near = tree_nearest(name, names);
 	return err_set(e, ERR_INVALID,
-		       "a pattern has no {%.30s}; %s%s%s there are {index}, {uuid}, {rand:N}, "
+		       "unknown placeholder {%.30s}; %s%s%s use {index}, {uuid}, {rand:N}, "
 		       "{first_name}, {last_name}, {city}, {word}, {sentence} and more",
 		       name, near ? "perhaps {" : "", near ? near : "", near ? "};" : "");
 }
@@ -144,7 +144,7 @@ int pattern_parse(struct pattern **ret_pattern, struct pool *pool, const char *t
 		struct piece *piece = &p->pieces[p->n];
 		size_t n = mark_length(text);
 		if (p->n++ == PIECES_MAX)
-			return err_set(e, ERR_INVALID, "a pattern has at most %d parts",
+			return err_set(e, ERR_INVALID, "a pattern is limited to %d parts",
 				       PIECES_MAX);
 		if (n) {
 			int rc = read_mark(text + 1, n, piece, e);
@@ -164,7 +164,7 @@ int pattern_parse(struct pattern **ret_pattern, struct pool *pool, const char *t
 		text += n;
 		most += piece->most;
 		if (most > PATTERN_BYTES_MAX)
-			return err_set(e, ERR_INVALID, "a pattern makes at most %d bytes",
+			return err_set(e, ERR_INVALID, "a pattern may produce at most %d bytes",
 				       PATTERN_BYTES_MAX);
 	}
 	*ret_pattern = p;

@@ -24,7 +24,7 @@ static int check_counts(const struct rows_options *o, const struct data_table *t
 
 	if (n > 0 && n <= ROWS_MAX)
 		return 0;
-	return err_set(e, ERR_INVALID, "a table has 1 to %llu rows, not %llu",
+	return err_set(e, ERR_INVALID, "a table must have 1 to %llu rows, not %llu",
 		       (unsigned long long)ROWS_MAX, (unsigned long long)n);
 }
 
@@ -32,8 +32,8 @@ static int make_room(struct rows *r, size_t bytes, struct err *e)
 {
 	if (bytes > ROW_BYTES_MAX)
 		return err_set(e, ERR_LIMIT,
-			       "a row of %s may have %zu MiB, more than the %u that are possible; "
-			       "make its lists or patterns shorter",
+			       "a row of %s can reach %zu MiB, over the limit of %u; shorten its "
+			       "lists or patterns",
 			       r->table->name, bytes >> 20, ROW_BYTES_MAX >> 20);
 	r->values = malloc(bytes);
 	buf_init(&r->text, ROW_BYTES_MAX * 2);

@@ -47,8 +47,8 @@ static int read_name(const struct schema_reading *r, const struct tree *t, const
 				     SCHEMA_NAME_MAX - 1, n);
 	for (size_t i = 0; i < n; i++) {
 		if ((unsigned char)name[i] < ' ' || name[i] == 127)
-			return schema_refuse(r, t, "%s has a control character as its byte %zu",
-					     what, i + 1);
+			return schema_refuse(r, t, "%s has a control character at byte %zu", what,
+					     i + 1);
 	}
 	memcpy(ret_name, name, n + 1);
 	return 0;
@@ -73,9 +73,10 @@ static int read_flags(const struct schema_reading *r, const struct tree *node,
 	if (!rc && key)
 		rc = schema_truth(r, key, "'primary_key'", ret_key);
 	if (!rc && nulls)
-		rc = schema_real(r, nulls, "'nulls', the share of nulls,", 1, &share);
+		rc = schema_real(r, nulls, "'nulls', the fraction of nulls,", 1, &share);
 	if (!rc && share > 0 && !c->nullable)
-		rc = schema_refuse(r, nulls, "'nullable: false' and 'nulls' exclude each other");
+		rc = schema_refuse(r, nulls,
+				   "'nullable: false' and 'nulls' are mutually exclusive");
 	if (!rc && skew)
 		rc = schema_real(r, skew, "'skew'", ZIPF_SKEW_MAX, &c->generator->skew);
 	if (!rc && references)
@@ -154,7 +155,7 @@ static int find_key(const struct schema_reading *r, const struct tree *node, str
 		names[i] = t->columns[i].name;
 	}
 	if (marked >= 0 && named && (uint32_t)marked != i)
-		return schema_refuse(r, named, "'%s' is marked as the primary key already",
+		return schema_refuse(r, named, "'%s' is already marked as the primary key",
 				     t->columns[marked].name);
 	if (marked >= 0)
 		i = (uint32_t)marked;
@@ -166,10 +167,10 @@ static int find_key(const struct schema_reading *r, const struct tree *node, str
 	const char *near = named ? tree_nearest(name, names) : NULL;
 	return named ? schema_refuse(r, named, "'%s' has no column '%.64s'%s%s", t->name, name,
 				     near ? "; perhaps " : "", near ? near : "")
-		     : schema_refuse(r, node,
-				     "'%s' needs a primary key: write 'primary_key: true' into its "
-				     "column",
-				     t->name);
+		     : schema_refuse(
+			       r, node,
+			       "'%s' needs a primary key: add 'primary_key: true' to a column",
+			       t->name);
 }
 
 static int read_columns(const struct schema_reading *r, const struct tree *node,
@@ -180,7 +181,7 @@ static int read_columns(const struct schema_reading *r, const struct tree *node,
 	int marked = -1, rc = 0;
 
 	if (n == 0 || n > SCHEMA_COLUMNS_MAX)
-		return schema_refuse(r, node, "a table has 1 to %d columns; '%s' has %u",
+		return schema_refuse(r, node, "a table must have 1 to %d columns; '%s' has %u",
 				     SCHEMA_COLUMNS_MAX, t->name, n);
 	t->columns = pool_take(r->pool, n * sizeof *t->columns);
 	*ret_drafts = pool_take(r->pool, n * sizeof **ret_drafts);
@@ -199,14 +200,14 @@ static int read_columns(const struct schema_reading *r, const struct tree *node,
 		for (uint32_t k = 0; k < i && !rc; k++) {
 			if (strcasecmp(t->columns[k].name, c->name) == 0)
 				rc = schema_refuse(r, (*ret_drafts)[i].node,
-						   "'%s' has the name of the column in line %u",
+						   "'%s' duplicates the column name in line %u",
 						   c->name, t->columns[k].line);
 		}
 		if (!rc && key && marked >= 0)
-			rc = schema_refuse(r, (*ret_drafts)[i].node,
-					   "the primary key must be one column, and '%s' is marked "
-					   "already",
-					   t->columns[marked].name);
+			rc = schema_refuse(
+				r, (*ret_drafts)[i].node,
+				"the primary key must be one column, and '%s' is already marked",
+				t->columns[marked].name);
 		if (key)
 			marked = (int)i;
 		t->columns_n = i + 1;
@@ -233,7 +234,7 @@ static int read_table(struct schema_reading *r, const struct tree *node, uint32_
 		rc = read_name(r, name, "the name of a table", t->name);
 	for (uint32_t i = 0; i < at && !rc; i++) {
 		if (strcasecmp(r->schema->tables[i].name, t->name) == 0)
-			rc = schema_refuse(r, name, "'%s' has the name of the table in line %u",
+			rc = schema_refuse(r, name, "'%s' duplicates the table name in line %u",
 					   t->name, r->schema->tables[i].line);
 	}
 	if (!rc && columns && fields)
@@ -344,7 +345,7 @@ int schema_read(struct schema **ret_schema, const char *path, struct err *e)
 
 	if (!f)
 		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
-			       "the schema %s cannot be read", path);
+			       "cannot read the schema %s", path);
 	buf_init(&text, SCHEMA_BYTES_MAX + 1);
 	while (n > 0 && text.len <= SCHEMA_BYTES_MAX) {
 		size_t room = SCHEMA_BYTES_MAX + 1 - text.len;
@@ -355,9 +356,9 @@ int schema_read(struct schema **ret_schema, const char *path, struct err *e)
 	}
 	int rc = 0;
 	if (ferror(f))
-		rc = err_sys(e, ERR_IO, errno, "the schema %s cannot be read", path);
+		rc = err_sys(e, ERR_IO, errno, "cannot read the schema %s", path);
 	else if (!buf_ok(&text) || text.len > SCHEMA_BYTES_MAX)
-		rc = err_set(e, ERR_LIMIT, "%s is larger than %u MiB, which no schema is", path,
+		rc = err_set(e, ERR_LIMIT, "%s is larger than %u MiB, the limit for a schema", path,
 			     SCHEMA_BYTES_MAX >> 20);
 	fclose(f);
 	if (!rc)

@@ -50,8 +50,8 @@ static int number_of(const struct making *m, const char *key, uint32_t scale, in
 static int set_range(const struct making *m, int64_t first, int64_t end, uint64_t step)
 {
 	if (first > end)
-		return schema_refuse(m->r, m->node,
-				     "%s contains no value: its begin is behind its end", m->word);
+		return schema_refuse(m->r, m->node, "%s is empty: its start is after its end",
+				     m->word);
 	m->g->kind = GENERATOR_RANGE;
 	m->g->first = first;
 	m->g->step = step;
@@ -68,12 +68,11 @@ static int check_bounds(const struct making *m, int64_t first, int64_t end)
 	if (first >= least && end <= most)
 		return 0;
 	if (type->kind == DATA_DECIMAL)
-		return schema_refuse(m->r, m->node,
-				     "%s leaves what decimal(%u,%u) holds: %u digits before the "
-				     "point",
-				     m->word, type->precision, type->scale,
-				     type->precision - type->scale);
-	return schema_refuse(m->r, m->node, "%s leaves what %s holds: %lld to %lld", m->word,
+		return schema_refuse(
+			m->r, m->node,
+			"%s exceeds the range of decimal(%u,%u): %u digits before the point",
+			m->word, type->precision, type->scale, type->precision - type->scale);
+	return schema_refuse(m->r, m->node, "%s exceeds the range of %s: %lld to %lld", m->word,
 			     data_kind_name(type->kind), (long long)least, (long long)most);
 }
 
@@ -88,7 +87,7 @@ static int read_int_range(const struct making *m)
 	if (!rc)
 		rc = number_of(m, "max", 0, &end, &cut_end);
 	if (!rc && (cut_first || cut_end))
-		return schema_refuse(m->r, m->node, "int_range takes whole numbers%s",
+		return schema_refuse(m->r, m->node, "int_range takes integers%s",
 				     BROKEN >> type->kind & 1 ? "; use float_range" : "");
 	if (!rc && scale)
 		rc = number_of(m, "min", scale, &first, NULL);
@@ -148,7 +147,7 @@ static int read_sequential(const struct making *m)
 	int rc = tree_get(m->node, "start") ? number_of(m, "start", 0, &start, &cut) : 0;
 
 	if (!rc && cut)
-		return schema_refuse(m->r, m->node, "'start' must be a whole number");
+		return schema_refuse(m->r, m->node, "'start' must be an integer");
 	if (!rc)
 		rc = check_bounds(m, start, start);
 	m->g->kind = GENERATOR_SEQUENCE;
@@ -175,8 +174,8 @@ static int check_enum(const struct making *m, const struct pattern *p)
 			k++;
 		if (k == type->values_n)
 			return schema_refuse(m->r, m->node,
-					     "the pattern makes '%.40s', which the enum does not "
-					     "have; use one_of, or no generator",
+					     "the pattern produces '%.40s', which is not in the "
+					     "enum; use one_of, or no generator",
 					     text);
 	}
 	return 0;
@@ -228,7 +227,7 @@ static int read_time_range(const struct making *m)
 	if (!rc)
 		rc = time_of(m, "end", &end_of_day, &end);
 	if (!rc && of_day != end_of_day)
-		return schema_refuse(m->r, m->node, "'start' and 'end' must be of the same form");
+		return schema_refuse(m->r, m->node, "'start' and 'end' must have the same format");
 	if (rc)
 		return rc;
 	if (kind == DATA_DATE) {
@@ -262,7 +261,7 @@ static int read_uuid(const struct making *m)
 static int read_null(const struct making *m)
 {
 	if (!m->column->nullable)
-		return schema_refuse(m->r, m->node, "the column has no nulls");
+		return schema_refuse(m->r, m->node, "the column is not nullable");
 	m->g->kind = GENERATOR_NULL;
 	return 0;
 }
@@ -357,7 +356,8 @@ static int read_duration(const struct making *m)
 	if (!rc)
 		rc = number_of(m, "max_secs", 0, &most, &cut_most);
 	if (!rc && (cut_least || cut_most || least < 0))
-		return schema_refuse(m->r, m->node, "a duration has whole seconds, from 0 on");
+		return schema_refuse(m->r, m->node,
+				     "a duration must be a non-negative whole number of seconds");
 	return rc ? rc : set_range(m, least, most, 1);
 }
 
@@ -398,13 +398,13 @@ static int refuse_word(const struct schema_reading *r, const struct tree *at, co
 	const char *near = tree_nearest(word, names);
 	if (type_word_find(word, strlen(word)))
 		return schema_refuse(r, at,
-				     "'%s' is a type and no generator: write it as the column's "
-				     "type, without a generator",
+				     "'%s' is a type, not a generator; use it as the column's type "
+				     "and omit the generator",
 				     word);
 	return schema_refuse(r, at,
-			     near ? "there is no generator '%.40s'; perhaps %s"
-				  : "there is no generator '%.40s'; such as int_range, one_of, "
-				    "pattern, or leave it away",
+			     near ? "unknown generator '%.40s'; perhaps %s"
+				  : "unknown generator '%.40s'; use one such as int_range, one_of "
+				    "or pattern, or omit it",
 			     word, near);
 }
 
@@ -421,8 +421,8 @@ static int refuse_type(const struct making *m)
 					      words[i].word);
 	}
 	return schema_refuse(m->r, m->node,
-			     "%s makes no %s, which '%s' is; use %sone_of or static, or leave the "
-			     "generator away",
+			     "%s cannot produce %s, the type of '%s'; use %sone_of or static, or "
+			     "omit the generator",
 			     m->word, data_kind_name(kind), m->column->name, fitting);
 }
 
@@ -435,7 +435,7 @@ int schema_read_named_generator(const struct schema_reading *r, const struct dat
 	int rc;
 
 	if (!word)
-		return schema_refuse(r, t, "a generator needs its name: {type: uuid_v4}");
+		return schema_refuse(r, t, "a generator needs a name: {type: uuid_v4}");
 	/* The word null is one here. */
 	if (word->kind != TREE_TEXT || !*word->text)
 		return schema_refuse(r, word, "the type of a generator must be a word");

@@ -46,7 +46,7 @@ int schema_check_keys(const struct schema_reading *r, const struct tree *map,
 		const char *near = tree_nearest(key, known);
 		list_words(all, sizeof all, known);
 		return schema_refuse(r, map->keys[i], "%s has no '%.40s'; %s%s", of, key,
-				     near ? "perhaps " : "there are: ", near ? near : all);
+				     near ? "perhaps " : "valid keys: ", near ? near : all);
 	}
 	return 0;
 }

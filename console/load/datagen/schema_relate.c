@@ -65,7 +65,7 @@ static int check_circle(const struct schema_reading *r, uint32_t table)
 	}
 	t = &r->schema->tables[table];
 	return schema_refuse(r, r->drafts[table][t->key].node,
-			     "the key of '%s' references other keys in a circle", t->name);
+			     "the key of '%s' is part of a reference cycle", t->name);
 }
 
 /* Finds the table that a column references, and takes over the type of its key. `depth` counts the
@@ -85,9 +85,9 @@ static int relate(const struct schema_reading *r, uint32_t table, uint32_t colum
 	if (depth > r->schema->tables_n || key == c)
 		return check_circle(r, table);
 	if (d->generator)
-		return schema_refuse(r, d->generator,
-				     "'references' says already where the values come from; drop "
-				     "the generator");
+		return schema_refuse(
+			r, d->generator,
+			"'references' already determines the values; remove the generator");
 	int rc = relate(r, (uint32_t)c->references, t->key, depth + 1);
 	if (rc)
 		return rc;
@@ -95,11 +95,11 @@ static int relate(const struct schema_reading *r, uint32_t table, uint32_t colum
 		c->type = key->type;
 		d->typed = true;
 	} else if (!holds(&c->type, &key->type)) {
-		return schema_refuse(r, d->node,
-				     "'%s' is %s, but the key of '%s' is %s; leave the type away, "
-				     "and it is taken over",
-				     c->name, data_kind_name(c->type.kind), t->name,
-				     data_kind_name(key->type.kind));
+		return schema_refuse(
+			r, d->node,
+			"'%s' is %s, but the key of '%s' is %s; omit the type to inherit it",
+			c->name, data_kind_name(c->type.kind), t->name,
+			data_kind_name(key->type.kind));
 	}
 	return 0;
 }
@@ -146,7 +146,7 @@ static int check_key(const struct schema_reading *r, const struct data_column *c
 	const struct tree *nulls = tree_get(d->node, "nulls");
 
 	if (nulls && c->generator->nulls)
-		return schema_refuse(r, nulls, "a primary key has no nulls");
+		return schema_refuse(r, nulls, "a primary key cannot be null");
 	if (kind == CELL_JSON || kind == CELL_LIST || kind == CELL_BYTES || kind == CELL_REAL ||
 	    kind == CELL_BOOL || c->type.kind == DATA_THING)
 		return schema_refuse(r, d->node,
@@ -166,9 +166,7 @@ static int check(const struct schema_reading *r, const struct data_table *t,
 	uint64_t last;
 
 	if (skewed && c->unique)
-		return schema_refuse(r, at,
-				     "'%s' is unique, so no value is more frequent: drop "
-				     "'skew'",
+		return schema_refuse(r, at, "'%s' is unique, so 'skew' does not apply; remove it",
 				     c->name);
 	if (skewed && g->kind != GENERATOR_RANGE && g->kind != GENERATOR_CHOICE &&
 	    g->kind != GENERATOR_REFERENCE)

@@ -44,10 +44,10 @@ static int refuse_word(const struct schema_reading *r, const struct tree *at, co
 {
 	const char *near = type_word_nearest(word);
 
-	return schema_refuse(r, at, "there is no type '%.40s'%s%s", word,
+	return schema_refuse(r, at, "unknown type '%.40s'%s%s", word,
 			     near ? "; perhaps "
-				  : "; such as int, decimal, text, name, email, date, timestamp, "
-				    "uuid, json or {enum: [a, b]}",
+				  : "; use one such as int, decimal, text, name, email, date, "
+				    "timestamp, uuid, json or {enum: [a, b]}",
 			     near ? near : "");
 }
 
@@ -95,10 +95,10 @@ static int read_values(const struct schema_reading *r, const struct tree *list, 
 			return rc;
 		if (t->kind == DATA_SET && (strchr(value, ',') || !*value))
 			return schema_refuse(r, list->items[i],
-					     "a value of a set is not empty and has no comma");
+					     "a set value cannot be empty or contain a comma");
 		for (uint32_t k = 0; k < i; k++) {
 			if (strcmp(t->values[k], value) == 0)
-				return schema_refuse(r, list->items[i], "'%.40s' stands here twice",
+				return schema_refuse(r, list->items[i], "'%.40s' appears twice",
 						     value);
 		}
 		t->values[i] = (char *)(uintptr_t)value;
@@ -130,10 +130,10 @@ static int read_geometry(const struct schema_reading *r, const struct tree *word
 	if (rc)
 		return rc;
 	const char *near = tree_nearest(text, names);
-	return schema_refuse(r, word, "there is no geometry '%.40s'; %s%s", text,
+	return schema_refuse(r, word, "unknown geometry '%.40s'; %s%s", text,
 			     near ? "perhaps "
-				  : "there are point, line_string, polygon and the "
-				    "multi_ forms of them, and geometry_collection",
+				  : "use point, line_string, polygon, their multi_ forms, or "
+				    "geometry_collection",
 			     near ? near : "");
 }
 
@@ -172,9 +172,9 @@ static int complete(const struct schema_reading *r, const struct tree *at, struc
 		return schema_refuse(r, at, "%s holds at most %d characters; use text",
 				     data_kind_name(t->kind), LENGTH_MAX);
 	if (t->kind == DATA_DECIMAL && t->precision > PRECISION_MAX)
-		return schema_refuse(r, at, "a decimal has at most %d digits", PRECISION_MAX);
+		return schema_refuse(r, at, "a decimal is limited to %d digits", PRECISION_MAX);
 	if (t->kind == DATA_DECIMAL && t->scale > NUMBER_SCALE_MAX)
-		return schema_refuse(r, at, "a decimal has at most %d digits behind the point here",
+		return schema_refuse(r, at, "a decimal is limited to %d digits after the point",
 				     NUMBER_SCALE_MAX);
 	if (t->kind == DATA_DECIMAL && t->scale > t->precision)
 		return schema_refuse(r, at,
@@ -277,7 +277,7 @@ int schema_read_type(const struct schema_reading *r, const struct tree *t,
 			return rc;
 		named = tree_get(t, "type");
 		if (!named)
-			return schema_refuse(r, t, "a type needs its name: {type: int}");
+			return schema_refuse(r, t, "a type needs a name: {type: int}");
 		find_parameters(t, &p);
 	}
 	rc = schema_text(r, named, "a type", &word);

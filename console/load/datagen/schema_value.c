@@ -30,8 +30,8 @@ static int check_member(const struct schema_reading *r, const struct tree *t,
 		if (slice_eq(slice_str(type->values[i]), value))
 			return 0;
 	}
-	return schema_refuse(r, t, "'%.40s' is none of the type's values, such as '%.40s'", shown,
-			     type->values[0]);
+	return schema_refuse(r, t, "'%.40s' is not one of the type's values, such as '%.40s'",
+			     shown, type->values[0]);
 }
 
 static int check_text(const struct schema_reading *r, const struct tree *t,
@@ -58,7 +58,7 @@ static int check_value(const struct schema_reading *r, const struct tree *t,
 	if (c->kind == CELL_INT || c->kind == CELL_DECIMAL) {
 		schema_bounds(type, &least, &most);
 		if (c->i < least || c->i > most)
-			return schema_refuse(r, t, "%.40s is more than %s holds", t->text,
+			return schema_refuse(r, t, "%.40s is out of range for %s", t->text,
 					     data_kind_name(type->kind));
 	}
 	for (size_t i = 0; c->kind == CELL_LIST && i < c->list.n && !rc; i++) {
@@ -81,7 +81,7 @@ int schema_read_value(const struct schema_reading *r, const struct tree *t,
 
 	if (tree_is_null(t)) {
 		if (!nullable)
-			return schema_refuse(r, t, "the column has no nulls");
+			return schema_refuse(r, t, "the column is not nullable");
 		*ret_cell = (struct cell){.kind = CELL_NULL};
 		return 0;
 	}
@@ -101,7 +101,7 @@ int schema_read_value(const struct schema_reading *r, const struct tree *t,
 				   : ERR_NOMEM;
 		buf_done(&json);
 	} else {
-		return schema_refuse(r, t, "a value of type %s must be a single one",
+		return schema_refuse(r, t, "a value of type %s must be a scalar",
 				     data_kind_name(type->kind));
 	}
 	if (rc)

@@ -56,9 +56,10 @@ static const char *unseen(struct slice line)
 		i++;
 	if (i < line.n && line.p[i] == '\t')
 		return "this line is indented with a tab, which YAML does not allow; use spaces "
-		       "('expand -i' turns all of them)";
+		       "('expand -i' converts them)";
 	if (memmem(line.p, line.n, "\xc2\xa0", 2))
-		return "this line has a no-break space, which is no space for YAML; type it anew";
+		return "this line has a no-break space, which YAML does not treat as a space; "
+		       "retype it";
 	return NULL;
 }
 
@@ -76,13 +77,13 @@ static int syntax_error(struct reading *r)
 		return err_set(r->e, ERR_INVALID, "%s:%u: %s", r->path, line, cause);
 	if (strstr(problem, "cannot start any token"))
 		return err_set(r->e, ERR_INVALID,
-			       "%s:%u: no value can begin like this; put quotes around texts that "
-			       "begin with @, ` or %%",
+			       "%s:%u: no value can begin like this; quote strings that begin with "
+			       "@, ` or %%",
 			       r->path, line);
 	if (strstr(problem, "mapping values are not allowed"))
 		return err_set(r->e, ERR_INVALID,
-			       "%s:%u: a ': ' in an unexpected place; put quotes around texts with "
-			       "a colon, and indent keys of one mapping equally",
+			       "%s:%u: a ': ' in an unexpected place; quote strings that contain a "
+			       "colon, and indent keys of one mapping equally",
 			       r->path, line);
 	return err_set(r->e, ERR_INVALID, "%s:%u: this is not YAML: %s%s%s", r->path, line, problem,
 		       p->context ? " " : "", p->context ? p->context : "");
@@ -113,7 +114,7 @@ static int resolve(struct reading *r, struct tree **ret_tree)
 		return 0;
 	}
 	return err_set(r->e, ERR_INVALID,
-		       "%s:%u: *%s stands for nothing: there is no complete &%s above", r->path,
+		       "%s:%u: undefined alias *%s: there is no complete &%s above", r->path,
 		       line_of(r), name, name);
 }
 
@@ -206,7 +207,7 @@ static int read_map(struct reading *r, unsigned depth, struct tree *t)
 		rc = read_node(r, depth, &key);
 		if (!rc && key->kind != TREE_TEXT)
 			rc = err_set(r->e, ERR_INVALID,
-				     "%s:%u: a key must be a word; put quotes around texts with "
+				     "%s:%u: a key must be a word; quote strings that contain "
 				     "braces or brackets",
 				     r->path, key->line);
 		if (!rc && t->n == TREE_KEYS_MAX)
@@ -214,9 +215,8 @@ static int read_map(struct reading *r, unsigned depth, struct tree *t)
 				     r->path, key->line, TREE_KEYS_MAX);
 		if (!rc && tree_get(t, key->text))
 			rc = err_set(r->e, ERR_INVALID,
-				     "%s:%u: '%.64s' stands here twice, first in "
-				     "line %u",
-				     r->path, key->line, key->text, tree_get(t, key->text)->line);
+				     "%s:%u: '%.64s' appears twice, first in line %u", r->path,
+				     key->line, key->text, tree_get(t, key->text)->line);
 		if (!rc)
 			rc = next(r);
 		if (!rc)
@@ -319,8 +319,8 @@ static int read_stream(struct reading *r, struct tree **ret_tree)
 			rc = next(r);
 		if (!rc && r->event.type == YAML_DOCUMENT_START_EVENT)
 			rc = err_set(r->e, ERR_INVALID,
-				     "%s:%u: a second document begins here ('---'); write all "
-				     "tables into one",
+				     "%s:%u: a second document begins here ('---'); put all tables "
+				     "in one document",
 				     r->path, line_of(r));
 	}
 	if (!rc)

@@ -45,9 +45,10 @@ int compose_tool_find(struct compose_tool *t, const char *file, const char *proj
 	} else if (works("docker-compose", NULL)) {
 		t->program = "docker-compose";
 	} else {
-		return err_set(e, ERR_NOT_FOUND,
-			       "there is %s, but no Compose: 'apt install docker-compose'",
-			       t->engine);
+		return err_set(
+			e, ERR_NOT_FOUND,
+			"%s is installed, but Compose is not; try 'apt install docker-compose'",
+			t->engine);
 	}
 	return 0;
 }
@@ -78,7 +79,7 @@ static int begin_service(struct compose_tool *t, struct err *e)
 		int failed = errno;
 		if (nowhere >= 0)
 			close(nowhere);
-		return err_sys(e, ERR_IO, failed, "a folder in /tmp");
+		return err_sys(e, ERR_IO, failed, "cannot create a directory in /tmp");
 	}
 	snprintf(t->socket, sizeof t->socket, "%s/podman.sock", dir);
 	snprintf(address, sizeof address, "unix://%s", t->socket);
@@ -87,7 +88,7 @@ static int begin_service(struct compose_tool *t, struct err *e)
 	if (failed) {
 		t->service = 0;
 		rmdir(dir);
-		return err_sys(e, ERR_IO, failed, "%s cannot be run", t->engine);
+		return err_sys(e, ERR_IO, failed, "cannot run %s", t->engine);
 	}
 	setenv("DOCKER_HOST", address, 1);
 	while (access(t->socket, F_OK) && clock_mono_ms() < end_ms)
@@ -134,10 +135,10 @@ int compose_tool_run(struct compose_tool *t, const char *const *args, void (*mea
 	int code = failed ? -1 : attend(pid, meanwhile, ctx);
 	end_service(t);
 	if (failed)
-		return err_sys(e, ERR_IO, failed, "%s cannot be run", t->program);
-	return code == 0 ? 0
-			 : err_set(e, ERR_IO, "Compose failed, and has said why above (exit %d)",
-				   code);
+		return err_sys(e, ERR_IO, failed, "cannot run %s", t->program);
+	return code == 0
+		       ? 0
+		       : err_set(e, ERR_IO, "Compose failed; see its output above (exit %d)", code);
 }
 
 int compose_tool_container(const struct compose_tool *t, const char *service, char *ret_name,

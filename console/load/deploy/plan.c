@@ -230,7 +230,7 @@ static uint64_t raised(struct plan *p, const struct database *d, const char *wha
 {
 	if (n >= least)
 		return n;
-	plan_note(p, "%s gets %llu MiB of %s: it does not start with less", d->name,
+	plan_note(p, "%s gets %llu MiB of %s, the minimum it needs to start", d->name,
 		  (unsigned long long)(least / MIB), what);
 	return least;
 }
@@ -368,26 +368,24 @@ static void add_verification(struct plan *p, const struct database *d,
 static int check(const struct plan_options *o, struct err *e)
 {
 	if (!database_find(o->source))
-		return err_set(
-			e, ERR_INVALID,
-			"--source is mysql, postgresql, mongodb, neo4j, kafka, csv or jsonl, "
-			"not '%.80s'",
-			o->source);
-	if (o->workers < 1 || o->workers > PLAN_WORKERS_MAX)
-		return err_set(e, ERR_INVALID, "--workers is 1 to %d", PLAN_WORKERS_MAX);
-	if (o->cpu_milli < CPU_MIN || o->cpu_milli > CPU_MAX)
-		return err_set(e, ERR_INVALID, "--cpu-limit is 0.05 to 1000 processors");
-	if (o->memory_bytes < MEMORY_MIN || o->memory_bytes > MEMORY_MAX)
-		return err_set(e, ERR_INVALID, "--memory-limit is 64Mi to 4Ti");
-	if (o->tmpfs && (o->tmpfs_bytes < MIB || o->tmpfs_bytes > MEMORY_MAX))
-		return err_set(e, ERR_INVALID, "--tmpfs-size is 1Mi to 4Ti");
-	if (o->tmpfs && !database_find(o->source)->image)
 		return err_set(e, ERR_INVALID,
-			       "--tmpfs is for databases: files of %s are there to stay",
+			       "--source must be mysql, postgresql, mongodb, neo4j, kafka, csv or "
+			       "jsonl, not '%.80s'",
+			       o->source);
+	if (o->workers < 1 || o->workers > PLAN_WORKERS_MAX)
+		return err_set(e, ERR_INVALID, "--workers must be 1 to %d", PLAN_WORKERS_MAX);
+	if (o->cpu_milli < CPU_MIN || o->cpu_milli > CPU_MAX)
+		return err_set(e, ERR_INVALID, "--cpu-limit must be 0.05 to 1000 processors");
+	if (o->memory_bytes < MEMORY_MIN || o->memory_bytes > MEMORY_MAX)
+		return err_set(e, ERR_INVALID, "--memory-limit must be 64Mi to 4Ti");
+	if (o->tmpfs && (o->tmpfs_bytes < MIB || o->tmpfs_bytes > MEMORY_MAX))
+		return err_set(e, ERR_INVALID, "--tmpfs-size must be 1Mi to 4Ti");
+	if (o->tmpfs && !database_find(o->source)->image)
+		return err_set(e, ERR_INVALID, "--tmpfs applies only to databases, not to %s files",
 			       database_find(o->source)->name);
 	if (!o->image[0] || o->image[0] == '-' || strpbrk(o->image, " \t\n"))
 		return err_set(e, ERR_INVALID,
-			       "--image is of the form registry/name:tag, not '%.80s'", o->image);
+			       "--image must look like registry/name:tag, not '%.80s'", o->image);
 	return 0;
 }
 
@@ -409,7 +407,7 @@ static int read_schema(struct plan *p, const char *path, struct err *e)
 	if (failed)
 		return err_sys(e, ERR_IO, failed, "--schema %s", path);
 	return n <= SCHEMA_BYTES_MAX ? 0
-				     : err_set(e, ERR_LIMIT, "--schema %s has more than %u MiB",
+				     : err_set(e, ERR_LIMIT, "--schema %s is larger than %u MiB",
 					       path, SCHEMA_BYTES_MAX >> 20);
 }
 

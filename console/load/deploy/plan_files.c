@@ -94,7 +94,7 @@ static int make_password(struct files *f, struct err *e)
 	f->old_password = peek(f, "secrets/password", f->password, sizeof f->password);
 	path_of(f, "secrets/password", path);
 	if (f->old_password && strspn(f->password, letters) != PASSWORD_CHARS)
-		return err_set(e, ERR_EXISTS, "%s was not made by 'drover load generate'", path);
+		return err_set(e, ERR_EXISTS, "%s was not created by 'drover load generate'", path);
 	for (size_t i = 0; !f->old_password && i < PASSWORD_CHARS; i++)
 		f->password[i] = letters[randombytes_uniform(sizeof letters - 1)];
 	if (f->old_password)
@@ -113,9 +113,10 @@ static int add_compose(struct files *f, const struct plan *p, struct err *e)
 	};
 	struct buf *b = &add(f, PLAN_COMPOSE_FILE, 0644, true)->text;
 
-	buf_printf(b, "#\n#   docker compose -f " PLAN_COMPOSE_FILE " up\n#\n"
-		      "# It is for the user who has made it, whose files the containers use. "
-		      "drover-load(7)\n");
+	buf_printf(b, "#\n#   docker compose -f " PLAN_COMPOSE_FILE " up\n"
+		      "#\n"
+		      "# The containers use the files of the user who generated this; see "
+		      "drover-load(7).\n");
 	return compose_write_plan(p, &user, b, e);
 }
 
@@ -200,8 +201,8 @@ static int refuse_foreign(const struct files *f, struct err *e)
 		    (!file->marked && (ours || same_text(f, file))))
 			continue;
 		return err_set(e, ERR_EXISTS,
-			       "%s/%s is there already, and was not made by 'drover load "
-			       "generate'; name another folder with --output-dir",
+			       "%s/%s already exists and was not created by 'drover load "
+			       "generate'; choose another directory with --output-dir",
 			       f->dir, file->name);
 	}
 	return 0;
@@ -214,14 +215,14 @@ static int make_folder(const struct files *f, const char *name, mode_t mode, str
 	path_of(f, name, path);
 	if (mkdir(path, mode) == 0 || errno == EEXIST)
 		return 0;
-	return err_sys(e, ERR_IO, errno, "the folder %s", path);
+	return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 }
 
 /* Containers do not run as root: what root makes for them belongs to their user. */
 static int give(const char *path, struct err *e)
 {
 	if (geteuid() == 0 && lchown(path, PLAN_USER, PLAN_USER) < 0)
-		return err_sys(e, ERR_IO, errno, "the owner of %s", path);
+		return err_sys(e, ERR_IO, errno, "cannot change the owner of %s", path);
 	return 0;
 }
 
@@ -265,7 +266,7 @@ static int make_shown_folders(const struct files *f, const struct plan *p, struc
 		else
 			path_of(f, folder, path);
 		if (mkdir(path, 0777) < 0 && errno != EEXIST)
-			rc = err_sys(e, ERR_IO, errno, "the folder %s", path);
+			rc = err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 		if (rc == 0)
 			rc = give(path, e);
 	}

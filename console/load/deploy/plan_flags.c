@@ -8,7 +8,7 @@ static int read_size(const struct cli *cli, const char *name, uint64_t *bytes, s
 
 	if (!text || plan_parse_bytes(text, bytes))
 		return 0;
-	return err_set(e, ERR_INVALID, "--%s is of the form 512Mi or 2Gi, not '%.80s'", name, text);
+	return err_set(e, ERR_INVALID, "--%s must look like 512Mi or 2Gi, not '%.80s'", name, text);
 }
 
 static int read_count(const struct cli *cli, const char *name, int64_t most, uint64_t *n,
@@ -18,7 +18,7 @@ static int read_count(const struct cli *cli, const char *name, int64_t most, uin
 		return 0;
 	int64_t given = cli_number(cli, name);
 	if (given < 1 || given > most)
-		return err_set(e, ERR_INVALID, "--%s is 1 to %lld", name, (long long)most);
+		return err_set(e, ERR_INVALID, "--%s must be 1 to %lld", name, (long long)most);
 	*n = (uint64_t)given;
 	return 0;
 }
@@ -31,7 +31,7 @@ static int read_limits(const struct cli *cli, struct plan_options *o, struct err
 	if (rc == 0)
 		rc = read_size(cli, "tmpfs-size", &o->tmpfs_bytes, e);
 	if (rc == 0 && cpu && !plan_parse_cpu(cpu, &o->cpu_milli))
-		rc = err_set(e, ERR_INVALID, "--cpu-limit is of the form 0.5 or 2, not '%.80s'",
+		rc = err_set(e, ERR_INVALID, "--cpu-limit must look like 0.5 or 2, not '%.80s'",
 			     cpu);
 	o->tmpfs = cli_flag(cli, "tmpfs") || cli_given(cli, "tmpfs-size");
 	return rc;
@@ -47,7 +47,7 @@ static int read_counts(const struct cli *cli, struct plan_options *o, struct err
 	if (rc == 0)
 		rc = read_count(cli, "batch-size", SOURCE_BATCH_MAX, &batch, e);
 	if (rc == 0 && cli_number(cli, "seed") < 0)
-		rc = err_set(e, ERR_INVALID, "--seed is not negative");
+		rc = err_set(e, ERR_INVALID, "--seed must not be negative");
 	o->workers = (uint32_t)workers;
 	o->batch = (uint32_t)batch;
 	o->seed = (uint64_t)cli_number(cli, "seed");
@@ -60,19 +60,20 @@ static int check_mix(const struct cli *cli, struct err *e)
 
 	for (size_t i = 0; !cli_duration_ms(cli, "duration") && i < 3; i++) {
 		if (cli_given(cli, belonging[i]))
-			return err_set(e, ERR_INVALID,
-				       "--%s is about reading and updating: say with --duration "
-				       "for how long",
-				       belonging[i]);
+			return err_set(
+				e, ERR_INVALID,
+				"--%s applies to the read and update phase, which needs --duration",
+				belonging[i]);
 	}
 	if (cli_given(cli, "rate") && !(cli_real(cli, "rate") >= 0))
-		return err_set(e, ERR_INVALID, "--rate is operations a second, 0 for no limit");
+		return err_set(e, ERR_INVALID,
+			       "--rate takes operations per second, or 0 for no limit");
 	if (cli_given(cli, "read-ratio") &&
 	    !(cli_real(cli, "read-ratio") >= 0 && cli_real(cli, "read-ratio") <= 1))
-		return err_set(e, ERR_INVALID, "--read-ratio is a share from 0 to 1");
+		return err_set(e, ERR_INVALID, "--read-ratio must be 0 to 1");
 	if (cli_given(cli, "hot-keys") &&
 	    (cli_number(cli, "hot-keys") < 0 || cli_number(cli, "hot-keys") > 1000000))
-		return err_set(e, ERR_INVALID, "--hot-keys is 0 to 1000000");
+		return err_set(e, ERR_INVALID, "--hot-keys must be 0 to 1000000");
 	return 0;
 }
 
@@ -89,7 +90,8 @@ int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, str
 			       "--schema is missing: a file that describes the tables; 'drover "
 			       "load preview' shows an example");
 	if (!preset)
-		return err_set(e, ERR_INVALID, "--preset is small, medium or large, not '%.80s'",
+		return err_set(e, ERR_INVALID,
+			       "--preset must be small, medium or large, not '%.80s'",
 			       cli_text(cli, "preset"));
 	struct plan_options o = {
 		.source = cli_text(cli, "source"),

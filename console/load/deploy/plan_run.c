@@ -37,11 +37,10 @@ static int look_for_image(const char *image, struct err *e)
 
 	if (strncmp(image, "localhost/", 10) != 0 || engine_run(args, NULL, NULL) == 0)
 		return 0;
-	return err_set(
-		e, ERR_NOT_FOUND,
-		"there is no image %s here: 'make image-load' builds it from the sources, and "
-		"--image names another one",
-		image);
+	return err_set(e, ERR_NOT_FOUND,
+		       "image %s not found; build it from the sources with 'make image-load', or "
+		       "choose another with --image",
+		       image);
 }
 
 int plan_run_check(const struct plan_options *o, struct err *e)
@@ -59,8 +58,8 @@ int plan_run_check(const struct plan_options *o, struct err *e)
 		rc = look_for_image(o->image, &why);
 	if (rc)
 		err_set(e, rc,
-			"%s. Without containers, --connection-string names a database that is "
-			"there already, or a folder for files",
+			"%s. To run without containers, give an existing database, or a directory "
+			"for files, with --connection-string",
 			why.text);
 	return rc;
 }
@@ -107,7 +106,7 @@ static int check_database(struct run *r, struct err *e)
 	if (!ended)
 		return 0;
 	engine_run_to(logs, STDERR_FILENO, NULL);
-	return err_set(e, ERR_IO, "%s has ended before its workers; above is what it said last",
+	return err_set(e, ERR_IO, "%s exited before its workers; its last output is above",
 		       r->plan->services[0].name);
 }
 
@@ -147,7 +146,7 @@ static int follow(struct run *r, struct err *e)
 
 	/* Its stdout is the result, which is made of the files here. */
 	if (rc == 0 && engine_spawn(r->tool.engine, args, nowhere, STDERR_FILENO, &pid))
-		rc = err_set(e, ERR_IO, "%s logs cannot be run", r->tool.engine);
+		rc = err_set(e, ERR_IO, "cannot run %s logs", r->tool.engine);
 	if (nowhere >= 0)
 		close(nowhere);
 	if (rc)
@@ -159,7 +158,7 @@ static int follow(struct run *r, struct err *e)
 		if (!r->stopped && r->o->stopped()) {
 			r->stopped = true;
 			r->o->go_on();
-			fprintf(stderr, "Ending the workers\n");
+			fprintf(stderr, "Stopping the workers\n");
 			stop_workers(r);
 		} else if (r->stopped && r->o->stopped()) {
 			kill(pid, SIGTERM);
@@ -200,7 +199,7 @@ static void tell_how_to_remove(const struct run *r)
 {
 	const struct compose_tool *t = &r->tool;
 
-	fprintf(stderr, "The containers are still there. To remove them:\n  ");
+	fprintf(stderr, "The containers still exist. To remove them:\n  ");
 	if (t->podman)
 		fprintf(stderr,
 			"podman rm --force --volumes $(podman ps --all --quiet --filter "
@@ -218,7 +217,8 @@ int plan_run(const struct plan_run_options *o, bool *ret_stopped, struct err *e)
 	char results[PATH_MAX], dir[PATH_MAX + 16];
 
 	if (!realpath(o->results_dir, results))
-		return err_set(e, ERR_IO, "%s is no folder for results", o->results_dir);
+		return err_set(e, ERR_IO, "%s cannot be used as the results directory",
+			       o->results_dir);
 	snprintf(dir, sizeof dir, "%s/containers", results);
 	options.results = results;
 	options.port = port_free_from(PLAN_AGGREGATOR_PORT);

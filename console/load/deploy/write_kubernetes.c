@@ -441,8 +441,8 @@ static int write_config(const struct plan *p, struct buf *b, struct err *e)
 		bytes += p->files[i].text.n;
 	if (bytes > CONFIG_BYTES_MAX)
 		return err_set(e, ERR_LIMIT,
-			       "the schema has %zu bytes; Kubernetes takes %u, so only "
-			       "--platform docker-compose is possible",
+			       "the schema has %zu bytes, but Kubernetes allows %u; use --platform "
+			       "docker-compose",
 			       bytes, CONFIG_BYTES_MAX);
 	begin(&y, b, "v1", "ConfigMap", CONFIG, NULL);
 	yaml_out_map(&y, "data");

@@ -52,7 +52,7 @@ int yaml_out_done(struct yaml_out *y, struct err *e)
 		return 0;
 	if (why == YAML_WRITER_ERROR)
 		return err_set(e, ERR_LIMIT, "the file would be too large");
-	return err_set(e, ERR_INVALID, "a text is not UTF-8, or there is no memory for it");
+	return err_set(e, ERR_INVALID, "a string is not UTF-8, or there is no memory for it");
 }
 
 /* --- texts --- */

@@ -97,7 +97,7 @@ static int parse_scheme(const struct parser *p, struct part *text, struct addres
 		}
 	}
 	return err_set(p->e, ERR_INVALID,
-		       "'%.*s://' is not for this source; its address looks like %s",
+		       "'%.*s://' does not match this source; its address looks like %s",
 		       n > 32 ? 32 : (int)n, text->p, p->form->example);
 }
 
@@ -127,8 +127,8 @@ static int check_host(const struct parser *p, const char *host)
 	for (const char *c = host; *c; c++) {
 		if (!isalnum((unsigned char)*c) && !strchr("-._", *c))
 			return refuse_part(p, "host",
-					   "has a character that no host's name has (an IPv6 "
-					   "address stands in brackets)");
+					   "has a character that is invalid in a host name (put an "
+					   "IPv6 address in brackets)");
 	}
 	return 0;
 }
@@ -141,7 +141,7 @@ static int parse_host(const struct parser *p, struct part text, struct address *
 	if (text.n && text.p[0] == '[') {
 		text.p++, text.n--;
 		if (!take_until(&text, ']', &host))
-			return refuse_part(p, "host", "has no ] at its end");
+			return refuse_part(p, "host", "has no closing ]");
 		int rc = decode(p, host, a->host, sizeof a->host, "host");
 		if (rc)
 			return rc;
@@ -158,11 +158,11 @@ static int parse_host(const struct parser *p, struct part text, struct address *
 		port = text;
 	if (has_port && memchr(port.p, ':', port.n))
 		return refuse_part(p, "host",
-				   "has several colons (an IPv6 address stands in brackets)");
+				   "has several colons (put an IPv6 address in brackets)");
 	int rc = decode(p, host, a->host, sizeof a->host, "host");
 	if (rc == 0 && a->host[0] == '/') {
 		if (strlen(a->host) >= sizeof a->socket)
-			return refuse_part(p, "host", "is too long for a socket's path");
+			return refuse_part(p, "host", "is too long for a socket path");
 		memcpy(a->socket, a->host, strlen(a->host) + 1);
 		a->host[0] = 0;
 		a->port = 0;

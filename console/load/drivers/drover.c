@@ -65,7 +65,7 @@ static int open_link(struct drover *d, const struct source_options *o, struct er
 	if (address[strspn(address, " ")] && !strstr(address, "://"))
 		return drover_native.open(&d->link, o, e);
 	return err_set(e, ERR_INVALID,
-		       "the address of drover is the path of a cluster.ini, "
+		       "the address of drover must be the path of a cluster.ini, "
 		       "http://127.0.0.1:8001 or mysql://127.0.0.1:3307");
 }
 

@@ -75,7 +75,8 @@ static int http_link_open(struct drover_link **ret_link, const struct source_opt
 	buf_init(&h->blobs, ANSWER_BYTES_MAX);
 	int rc = address_parse(&h->address, o->address, &form, e);
 	if (rc == 0 && h->address.socket[0])
-		rc = err_set(e, ERR_INVALID, "drover serves HTTP at a port, not at a socket");
+		rc = err_set(e, ERR_INVALID,
+			     "drover serves HTTP on a TCP port, not on a Unix socket");
 	if (rc == 0) {
 		if (!h->address.path[0])
 			strcpy(h->address.path, "main");
@@ -273,7 +274,7 @@ static int http_run(struct drover_link *l, const struct drover_statement *s,
 	h->json = json_loadb((const char *)h->answer.data, h->answer.len, 0, NULL);
 	if (!h->json)
 		return err_set(e, s->writes ? ERR_UNKNOWN_OUTCOME : ERR_PROTOCOL,
-			       "%s:%u answers HTTP %u without JSON; is it drover's HTTP port?",
+			       "%s:%u returned HTTP %u without JSON; is it drover's HTTP port?",
 			       h->address.host, h->address.port, status);
 	if (status != 200)
 		return fail(h, status, e);

@@ -40,7 +40,8 @@ static int connect_shared(const char *path, struct err *e)
 		return 0;
 	if (shared.cli.client)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "one process loads one cluster: %s is already in use", shared.path);
+			       "a process can load only one cluster, and %s is already in use",
+			       shared.path);
 	snprintf(shared.path, sizeof shared.path, "%s", path);
 	shared.cli.command = &load;
 	shared.cli.config = shared.path;
@@ -61,9 +62,9 @@ static int take_address(struct native *n, const char *address, char *ret_path, s
 
 	if (path_n == 0 || path_n >= size)
 		return err_set(e, ERR_INVALID,
-			       "the cluster's file is not named; use /path/cluster.ini");
+			       "the address names no cluster file; use /path/cluster.ini");
 	if (!namespace[0] || strlen(namespace) >= sizeof n->namespace)
-		return err_set(e, ERR_INVALID, "a namespace has 1 to %zu characters",
+		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %zu characters",
 			       sizeof n->namespace - 1);
 	memcpy(ret_path, address, path_n);
 	ret_path[path_n] = 0;
@@ -149,7 +150,7 @@ static int read_answer(struct native *n, const struct sql_answer *a, struct drov
 	sql_result_cursor_init(&cursor, a);
 	*ret = (struct drover_answer){0};
 	if (sql_result_next(&cursor, &r) != 1)
-		return a->results_n ? err_set(e, ERR_PROTOCOL, "an answer does not decode") : 0;
+		return a->results_n ? err_set(e, ERR_PROTOCOL, "malformed response") : 0;
 	if (r.kind == SQL_DONE) {
 		ret->changes = r.changes;
 		return 0;
@@ -165,7 +166,7 @@ static int read_answer(struct native *n, const struct sql_answer *a, struct drov
 	for (size_t i = 0; i < values_n; i++)
 		n->values[i] = value_get(&r.values);
 	if (!rd_ok(&r.values))
-		return err_set(e, ERR_PROTOCOL, "an answer does not decode");
+		return err_set(e, ERR_PROTOCOL, "malformed response");
 	*ret = (struct drover_answer){0, n->values, r.columns_n, r.rows_n};
 	return 0;
 }

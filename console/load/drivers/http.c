@@ -175,11 +175,11 @@ static int explain(struct http *h, int code, uint64_t sent, struct err *e)
 	const char *why = h->why[0] ? h->why : curl.easy_strerror(code);
 
 	if (code == CURL_WRITE_ERROR)
-		return err_set(e, ERR_LIMIT, "%s: the answer is larger than %zu bytes", h->server,
+		return err_set(e, ERR_LIMIT, "%s: the response is larger than %zu bytes", h->server,
 			       h->answer->max);
 	if (sent == 0)
 		return err_set(e, ERR_UNREACHABLE, "%s: %s", h->server, why);
-	return err_set(e, ERR_UNKNOWN_OUTCOME, "%s has not answered: %s", h->server, why);
+	return err_set(e, ERR_UNKNOWN_OUTCOME, "no response from %s: %s", h->server, why);
 }
 
 /* libcurl 8.14 remembers that it could not rewind a body, and fails the next request for that too.

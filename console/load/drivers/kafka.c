@@ -132,11 +132,12 @@ static int wait_for_topic(struct kafka_client *c, const char *topic, bool there,
 		if (rc < 0 || (partitions != 0) == there)
 			return rc;
 		if (clock_mono_ms() >= end)
-			return err_set(e, ERR_TIMEOUT, "topic %s is %s after %u ms%s", topic,
-				       there ? "not there" : "still there", c->timeout_ms,
-				       there ? "; if the server makes no topics by itself, make it "
-					       "with kafka-topics.sh --create"
-					     : "");
+			return err_set(
+				e, ERR_TIMEOUT, "topic %s is %s after %u ms%s", topic,
+				there ? "missing" : "still present", c->timeout_ms,
+				there ? "; if the server does not create topics automatically, "
+					"create it with kafka-topics.sh --create"
+				      : "");
 		usleep(50000);
 	}
 }
@@ -168,7 +169,7 @@ static int delete_result(struct kafka_client *c, const char *name, void *event, 
 	size_t n = 0;
 
 	if (!event)
-		return err_set(e, ERR_TIMEOUT, "topic %s: no answer to its deletion for %u ms",
+		return err_set(e, ERR_TIMEOUT, "topic %s: no response to its deletion for %u ms",
 			       name, c->timeout_ms);
 	if (rd.event_error(event))
 		return err_set(e, ERR_REFUSED, "topic %s cannot be deleted: %s", name,
@@ -378,7 +379,7 @@ static int read_value(struct scanning *g, struct slice value, struct err *e)
 	json_t *json = json_loadb((const char *)value.p, value.n, JSON_ALLOW_NUL, &error);
 	if (!json_is_object(json)) {
 		json_decref(json);
-		return err_set(e, ERR_INVALID, "it is no JSON object");
+		return err_set(e, ERR_INVALID, "it is not a JSON object");
 	}
 	parsed_row_object(&g->row, json);
 	json_decref(json);

@@ -325,7 +325,7 @@ static int read_on(struct kafka_client *c, struct reading *r,
 		struct rd_message *m = rd.consumer_poll(r->consumer, (int)c->timeout_ms);
 		if (!m)
 			return err_set(e, ERR_TIMEOUT,
-				       "Kafka at %s:%u sends no messages of %s for %u ms",
+				       "Kafka at %s:%u sent no messages from %s for %u ms",
 				       c->address.host, c->address.port, r->topic, c->timeout_ms);
 		if (m->err) {
 			rc = on_event(c, r, m, e);

@@ -445,11 +445,11 @@ int kafka_proto_get(struct parsed_row *row, struct slice message, struct err *e)
 	begin_row(row);
 	while (s.n) {
 		if (!get_field(&s, &f))
-			return err_set(e, ERR_INVALID, "it is no Protocol Buffers message");
+			return err_set(e, ERR_INVALID, "it is not a Protocol Buffers message");
 		uint64_t column = f.number - 1;
 		if (column < t->columns_n && !get_column(row, (uint32_t)column, &f, message))
 			return err_set(e, ERR_INVALID,
-				       "field %u is not what column '%s' is written as",
+				       "field %u does not have the wire type of column '%s'",
 				       (unsigned)f.number, t->columns[column].name);
 		column -= t->columns_n;
 		if (column < t->columns_n && null_field(t, (uint32_t)column) && f.v)

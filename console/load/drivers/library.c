@@ -15,8 +15,8 @@ static int load(struct library *l, struct err *e)
 		/* A library that is there but cannot be used has another reason. */
 		if (!why || strstr(why, "No such file"))
 			return err_set(e, ERR_NOT_FOUND,
-				       "%s (%s) is not installed; apt-get install %s brings it",
-				       l->text, l->file, l->package);
+				       "%s (%s) is not installed; try apt-get install %s", l->text,
+				       l->file, l->package);
 		return err_set(e, ERR_UNSUPPORTED, "%s cannot be loaded: %s", l->text, why);
 	}
 	for (const struct library_symbol *s = l->symbols; s->name; s++) {

@@ -207,19 +207,17 @@ static int mongodb_check(const struct data_table *t, uint32_t batch, struct err 
 {
 	(void)batch;
 	if (strchr(t->name, '$') || strncmp(t->name, "system.", 7) == 0)
-		return err_set(
-			e, ERR_INVALID,
-			"table '%s' cannot be a collection: MongoDB allows no '$' in its name "
-			"and no 'system.' before it",
-			t->name);
+		return err_set(e, ERR_INVALID,
+			       "table '%s' cannot be a collection: MongoDB allows no '$' in its "
+			       "name and no 'system.' prefix",
+			       t->name);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const char *name = t->columns[i].name;
 		if (name[0] == '$' || strchr(name, '.'))
-			return err_set(
-				e, ERR_INVALID,
-				"table %s, column '%s': MongoDB takes a field's name with a "
-				"dot, or '$' before it, for something else; rename the column",
-				t->name, name);
+			return err_set(e, ERR_INVALID,
+				       "table %s, column '%s': a dot or a leading '$' in a field "
+				       "name has a special meaning in MongoDB; rename the column",
+				       t->name, name);
 		if (strcmp(name, "_id") == 0 && i != t->key)
 			return err_set(e, ERR_INVALID,
 				       "table %s: column _id must be the primary key, because "
@@ -393,7 +391,7 @@ static int mongodb_write(struct source *s, const struct source_batch *b, uint64_
 	if (size > BATCH_BYTES_MAX)
 		return err_set(
 			e, ERR_LIMIT,
-			"table %s: a batch of %u rows has more than %zu MiB; choose a smaller "
+			"table %s: a batch of %u rows is larger than %zu MiB; choose a smaller "
 			"--batch-size",
 			t->name, b->n, BATCH_BYTES_MAX >> 20);
 	*bytes += size;
@@ -466,7 +464,7 @@ static int mongodb_get(struct source *s, struct rows *rows, uint64_t row, struct
 
 	int rc = find(m, t, rows_key(rows, row), count_row, &n, e);
 	if (rc == 0 && n == 0)
-		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is not there",
+		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is missing",
 			       m->place, t->name, (unsigned long long)row);
 	return rc;
 }
@@ -503,7 +501,7 @@ static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32
 	if (!ok)
 		return tell(m, &error, true, t->name, e);
 	if (!found)
-		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is not there",
+		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is missing",
 			       m->place, t->name, (unsigned long long)row);
 	return 0;
 }

@@ -316,7 +316,7 @@ static int neo4j_finish(struct source *s, const struct data_table *t, struct err
 
 static int not_there(struct neo4j *n, uint64_t row, struct err *e)
 {
-	return err_set(e, ERR_NOT_FOUND, "Neo4j at %s, table %s: row %llu is not there",
+	return err_set(e, ERR_NOT_FOUND, "Neo4j at %s, table %s: row %llu is missing",
 		       n->server.place, n->table->name, (unsigned long long)row);
 }
 

@@ -93,7 +93,7 @@ static int read_answer(struct neo4j_server *s, unsigned status, const char *tabl
 			     status == 404  ? ERR_NOT_FOUND
 			     : status < 500 ? ERR_PROTOCOL
 					    : ERR_UNKNOWN_OUTCOME,
-			     "what answers at %s is not Neo4j: HTTP status %u", s->place, status);
+			     "the server at %s is not Neo4j: HTTP status %u", s->place, status);
 	else if (ret_rows)
 		*ret_rows = json_incref(json_object_get(result, "data"));
 	json_decref(answer);
@@ -108,10 +108,10 @@ int neo4j_ask(struct neo4j_server *s, const char *table, json_t **ret_rows, uint
 
 	buf_printf(&s->body, "}]}");
 	if (!buf_ok(&s->body))
-		return err_set(e, ERR_LIMIT,
-			       "a request to Neo4j has more than %zu MiB; choose a smaller "
-			       "--batch-size",
-			       BODY_BYTES_MAX >> 20);
+		return err_set(
+			e, ERR_LIMIT,
+			"a request to Neo4j is larger than %zu MiB; choose a smaller --batch-size",
+			BODY_BYTES_MAX >> 20);
 	const struct http_request request = {.path = s->path, .body = buf_slice(&s->body)};
 	int rc = http_ask(s->http, &request, &s->answer, &status, &sent, e);
 	if (bytes)

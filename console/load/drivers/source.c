@@ -30,6 +30,6 @@ int source_kind_check_mixed(const struct source_kind *k, struct err *e)
 {
 	if (k->traits & SOURCE_SINGLE_ROWS)
 		return 0;
-	return err_set(e, ERR_INVALID,
-		       "%s cannot read and update single rows: leave out --duration", k->text);
+	return err_set(e, ERR_INVALID, "%s cannot read and update single rows; omit --duration",
+		       k->text);
 }

@@ -182,7 +182,7 @@ static int check_mysql_column(const struct data_table *t, uint32_t i, struct err
 
 	if (!is_mysql_name(t->columns[i].name))
 		return refuse(t, i, e, ERR_INVALID,
-			      "MySQL has no emoji in names, and no space at their end");
+			      "MySQL allows no emoji or trailing space in names");
 	if (type->kind == DATA_CHAR && type->length > 255)
 		return refuse(t, i, e, ERR_LIMIT,
 			      "MySQL's CHAR has at most 255 characters; use var_char or text");
@@ -205,7 +205,7 @@ int sql_check(enum sql_dialect d, const struct data_table *t, struct err *e)
 
 	if (d == SQL_OF_MYSQL && !is_mysql_name(t->name))
 		return err_set(e, ERR_INVALID,
-			       "table '%s': MySQL has no emoji in names, and no space at their end",
+			       "table '%s': MySQL allows no emoji or trailing space in names",
 			       t->name);
 	for (uint32_t i = 0; i < t->columns_n && d == SQL_OF_MYSQL && !rc; i++)
 		rc = check_mysql_column(t, i, e);

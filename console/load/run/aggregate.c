@@ -84,7 +84,7 @@ static void say_errors(const struct result *r, char *ret_why, size_t size)
 	for (size_t i = 0; i < r->errors_n; i++)
 		text_put(&t, "%s%s", i ? ", " : "", r->errors[i].text);
 	if (r->errors_n == 0)
-		text_put(&t, "it did not come to its end");
+		text_put(&t, "it did not finish");
 }
 
 int aggregate_put(struct aggregate *a, struct result *take_result, struct err *e)
@@ -94,7 +94,7 @@ int aggregate_put(struct aggregate *a, struct result *take_result, struct err *e
 
 	if (!w) {
 		result_free(r);
-		return err_set(e, ERR_LIMIT, "there are results of more than %d workers",
+		return err_set(e, ERR_LIMIT, "found results of more than %d workers",
 			       AGGREGATE_WORKERS_MAX);
 	}
 	if (w->result && w->result->completed_ms > r->completed_ms) {
@@ -172,8 +172,8 @@ static bool same_trouble(const struct aggregate_worker *a, const struct aggregat
 void aggregate_troubles(const struct aggregate *a, char *ret_text, size_t size)
 {
 	static const char *const texts[] = {
-		[WORKER_AWAITED] = "not begun",
-		[WORKER_RUNNING] = "not ended",
+		[WORKER_AWAITED] = "not started",
+		[WORKER_RUNNING] = "not finished",
 		[WORKER_FAILED] = "failed",
 		[WORKER_MISSING] = "missing",
 	};
@@ -210,7 +210,7 @@ static int put_broken(struct aggregate *a, const char *name, const char *why, st
 	struct aggregate_worker *w = aggregate_worker(a, name);
 
 	if (!w)
-		return err_set(e, ERR_LIMIT, "there are results of more than %d workers",
+		return err_set(e, ERR_LIMIT, "found results of more than %d workers",
 			       AGGREGATE_WORKERS_MAX);
 	w->state = WORKER_FAILED;
 	snprintf(w->why, sizeof w->why, "%s", why);
@@ -268,12 +268,12 @@ static int expect(struct aggregate *a, uint32_t workers_n, struct err *e)
 		snprintf(name, sizeof name, "worker-%u", i);
 		struct aggregate_worker *w = aggregate_worker(a, name);
 		if (!w)
-			return err_set(e, ERR_LIMIT, "there are results of workers beyond %u",
+			return err_set(e, ERR_LIMIT, "found results of workers beyond %u",
 				       workers_n);
 		if (w->state != WORKER_AWAITED)
 			continue;
 		w->state = WORKER_MISSING;
-		snprintf(w->why, sizeof w->why, "there is no result of it");
+		snprintf(w->why, sizeof w->why, "it has no result");
 	}
 	for (size_t i = 0; workers_n && i < a->workers_n; i++) {
 		struct aggregate_worker *w = &a->workers[i];
@@ -283,7 +283,8 @@ static int expect(struct aggregate *a, uint32_t workers_n, struct err *e)
 		w->result = NULL;
 		w->state = WORKER_FAILED;
 		snprintf(w->why, sizeof w->why,
-			 "it does not belong to a test of %u workers; is its result an older one?",
+			 "it does not belong to a test of %u workers; is its result from an "
+			 "earlier test?",
 			 workers_n);
 	}
 	return 0;
@@ -329,7 +330,7 @@ static int read_file(struct aggregate *a, const char *path, uint32_t workers_n, 
 	if (!json_is_array(workers) || json_array_size(workers) == 0) {
 		json_decref(all);
 		return err_set(e, ERR_INVALID,
-			       "%s is not what 'drover load aggregate -o json' prints: it has no "
+			       "%s is not output of 'drover load aggregate -o json': it has no "
 			       "list of workers",
 			       path);
 	}
@@ -341,7 +342,7 @@ static int read_file(struct aggregate *a, const char *path, uint32_t workers_n, 
 		if (rc)
 			break;
 		if (!worker_number(name))
-			rc = err_set(e, ERR_INVALID, "%s: '%s' is no name of a worker", path, name);
+			rc = err_set(e, ERR_INVALID, "%s: '%s' is not a worker name", path, name);
 		else if (!json_is_object(result))
 			rc = put_broken(a, name, json_field_text(worker, "why"), e);
 		else if (!(rc = result_from_json(&r, result, e)))

@@ -111,16 +111,16 @@ static int hear_http(struct coordinator *c, struct peer *p, struct err *e)
 	    !memmem(p->in.data, p->in.len, "\n\n", 2))
 		return 0;
 	if (sscanf(buf_str(&p->in), "%15s %255s", method, path) != 2)
-		return err_set(e, ERR_PROTOCOL, "this is no request of HTTP");
+		return err_set(e, ERR_PROTOCOL, "this is not an HTTP request");
 	path[strcspn(path, "?")] = 0;
 	while (what <= ANSWER_LIVE && strcmp(path, paths[what]) != 0)
 		what++;
 	if (strcmp(method, "GET") != 0)
-		answer_text(p, 405, "There is only GET here.\n");
+		answer_text(p, 405, "Only GET is supported.\n");
 	else if (what <= ANSWER_LIVE)
 		answer_results(c, p, (enum answer)what);
 	else
-		answer_text(p, 404, "There are /, /result.json and /live.json here.\n");
+		answer_text(p, 404, "The paths are /, /result.json and /live.json.\n");
 	buf_clear(&p->in);
 	return 0;
 }
@@ -202,7 +202,7 @@ static int hear(struct coordinator *c, struct peer *p, const json_t *said, struc
 	if (interval) {
 		rc = result_from_json(&r, interval, e);
 		if (rc)
-			return err_wrap(e, "the report of an interval");
+			return err_wrap(e, "an interval report");
 		roll_report(&c->roll, (uint32_t)p->worker, r);
 		result_free(r);
 		return 0;
@@ -214,8 +214,9 @@ static int hear(struct coordinator *c, struct peer *p, const json_t *said, struc
 			say_begin(p, i, 0);
 		return 0;
 	}
-	return err_set(e, ERR_PROTOCOL,
-		       "a worker says \"ready\" (populate or mixed), \"interval\" or \"result\"");
+	return err_set(
+		e, ERR_PROTOCOL,
+		"a worker must send \"ready\" (populate or mixed), \"interval\" or \"result\"");
 }
 
 /* --- connections --- */
@@ -230,7 +231,7 @@ static int listen_to(struct coordinator *c, struct peer *p)
 	if (rc == ERR_CLOSED)
 		return rc;
 	if (!rc && p->worker < 0 && p->in.len > REQUEST_BYTES_MAX)
-		rc = err_set(&e, ERR_LIMIT, "this is too long for a first line or a request");
+		rc = err_set(&e, ERR_LIMIT, "the first line or request is too long");
 	if (!rc && p->worker < 0 && is_http(p)) {
 		rc = hear_http(c, p, &e);
 	} else {
@@ -307,7 +308,7 @@ static void look(struct coordinator *c)
 	enum join_phase phase;
 
 	while (roll_look(&c->roll, clock_mono_ms(), &phase)) {
-		roll_tell(&c->roll, "all begin together: %s", join_phase_names[phase]);
+		roll_tell(&c->roll, "all workers start together: %s", join_phase_names[phase]);
 		for (size_t i = 0; i < c->peers_n; i++) {
 			struct peer *p = &c->peers[i];
 			if (p->worker >= 0 && c->roll.workers[p->worker].ready[phase])
@@ -370,8 +371,8 @@ static int open_port(struct coordinator *c, const char *listen, struct err *e)
 			       listen);
 	if (rc)
 		return err_set(e, rc,
-			       "cannot listen on %s: the port is taken, or the address is not of "
-			       "this machine; choose another with --listen",
+			       "cannot listen on %s: the port is in use, or the address is not "
+			       "local; choose another with --listen",
 			       listen);
 	if (getsockname(c->listen_fd, (struct sockaddr *)&at, &size) ||
 	    getnameinfo((struct sockaddr *)&at, size, NULL, 0, port, sizeof port, NI_NUMERICSERV))
@@ -401,7 +402,7 @@ int coordinator_new(struct coordinator **ret_coordinator, const struct coordinat
 		rc = err_sys(e, ERR_IO, errno, "the coordinator cannot start");
 	int failed = rc ? 0 : pthread_create(&c->thread, NULL, run, c);
 	if (failed)
-		rc = err_sys(e, ERR_NOMEM, failed, "no thread for the coordinator");
+		rc = err_sys(e, ERR_NOMEM, failed, "cannot start the coordinator thread");
 	if (rc) {
 		if (c->listen_fd >= 0)
 			close(c->listen_fd);

@@ -159,7 +159,7 @@ static uint32_t start(struct crew *c, struct err *e)
 	if (n < c->members_n) {
 		atomic_fetch_sub(&c->running, c->members_n - n);
 		atomic_store(&c->stop, true);
-		err_set(e, ERR_NOMEM, "no thread to be had for caller %u of %u", n + 1,
+		err_set(e, ERR_NOMEM, "cannot start a thread for caller %u of %u", n + 1,
 			c->members_n);
 	}
 	let_go(c, n);
@@ -312,7 +312,7 @@ int crew_run(struct crew *c, struct result *r, struct result_phase *phase, struc
 			if (e)
 				*e = c->why;
 		} else if (c->o->stopped && c->o->stopped()) {
-			rc = err_set(e, ERR_CLOSED, "ended by a signal");
+			rc = err_set(e, ERR_CLOSED, "interrupted by a signal");
 		}
 		pthread_cond_destroy(&c->go);
 		pthread_mutex_destroy(&c->lock);

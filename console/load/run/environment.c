@@ -246,7 +246,7 @@ static void compare(char *text, size_t size, const char *variable, const char *w
 
 	/* Limits are rounded on their way. */
 	if (wanted > 0 && has < wanted * 0.99)
-		snprintf(text + n, size - n, "%s%s: %g of the %g asked for", n ? "; " : "", what,
+		snprintf(text + n, size - n, "%s%s: %g of the %g requested", n ? "; " : "", what,
 			 has, wanted);
 }
 

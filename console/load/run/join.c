@@ -266,8 +266,8 @@ static int split_address(struct join *j, const char *address, struct err *e)
 	}
 	if (!colon || host_n == 0 || host_n >= sizeof j->host ||
 	    strtoul(colon + 1, &end, 10) == 0 || *end || strlen(colon + 1) >= sizeof j->port)
-		return err_set(e, ERR_INVALID,
-			       "'%s' is no address of a coordinator, which is host:port", address);
+		return err_set(e, ERR_INVALID, "'%s' is not a coordinator address (host:port)",
+			       address);
 	snprintf(j->host, sizeof j->host, "%.*s", (int)host_n, address);
 	snprintf(j->port, sizeof j->port, "%s", colon + 1);
 	return 0;
@@ -282,9 +282,10 @@ int join_new(struct join **ret_join, const struct join_options *o, struct err *e
 		return err_set(e, ERR_NOMEM, "no memory for the connection to the coordinator");
 	rc = split_address(j, o->address, e);
 	if (!rc && worker_number(o->worker) == 0)
-		rc = err_set(e, ERR_INVALID, "'%s' is no name of a worker, as worker-1", o->worker);
+		rc = err_set(e, ERR_INVALID, "'%s' is not a worker name, such as worker-1",
+			     o->worker);
 	if (!rc && (j->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
-		rc = err_sys(e, ERR_IO, errno, "no connection to the coordinator can be made");
+		rc = err_sys(e, ERR_IO, errno, "cannot connect to the coordinator");
 	if (rc) {
 		free(j);
 		return rc;
@@ -301,7 +302,7 @@ int join_new(struct join **ret_join, const struct join_options *o, struct err *e
 	if (failed) {
 		close(j->wake_fd);
 		free(j);
-		return err_sys(e, ERR_NOMEM, failed, "no thread for the coordinator");
+		return err_sys(e, ERR_NOMEM, failed, "cannot start the coordinator thread");
 	}
 	*ret_join = j;
 	return 0;
@@ -345,7 +346,7 @@ static int hopeless(struct join *j, uint64_t begun_ms, uint32_t timeout_ms, stru
 	if (j->refused[0])
 		return err_set(e, ERR_REFUSED, "%s", j->refused);
 	if (!j->connected && clock_mono_ms() - since_ms >= timeout_ms)
-		return err_set(e, ERR_UNREACHABLE, "the coordinator at %s:%s does not answer: %s",
+		return err_set(e, ERR_UNREACHABLE, "the coordinator at %s:%s is not responding: %s",
 			       j->host, j->port, j->why);
 	return 0;
 }
@@ -436,7 +437,7 @@ int join_finish(struct join *j, const struct result *r, uint32_t timeout_ms, str
 		rc = hopeless(j, asked_ms, hurry ? STOPPED_MS : timeout_ms, e);
 		if (!rc && clock_mono_ms() - asked_ms >= timeout_ms)
 			rc = err_set(e, ERR_UNREACHABLE,
-				     "the coordinator at %s:%s did not take the result in time",
+				     "the coordinator at %s:%s did not accept the result in time",
 				     j->host, j->port);
 		if (!rc)
 			wait_changed(j, UINT64_MAX);

@@ -16,8 +16,8 @@ static int read_value(struct limit *l, const char *p, struct err *e)
 	l->value = strtod(p, &end);
 	/* strtod also takes "inf", "0x10" and "1e9". */
 	if (digits == 0 || end != p + digits)
-		return err_set(e, ERR_INVALID, "'%s': after the operator comes a number, not '%s'",
-			       l->text, p);
+		return err_set(e, ERR_INVALID,
+			       "'%s': expected a number after the operator, not '%s'", l->text, p);
 	while (*end == ' ')
 		end++;
 	if (m->unit == METRIC_MS) {
@@ -27,15 +27,17 @@ static int read_value(struct limit *l, const char *p, struct err *e)
 			l->value *= 1000;
 		else if (strcmp(end, "ms") != 0)
 			return err_set(e, ERR_INVALID,
-				       "'%s': %s is a time with its unit, as 20ms, 500us or 1.5s",
+				       "'%s': %s takes a duration with a unit, such as 20ms, 500us "
+				       "or 1.5s",
 				       l->text, m->name);
 		return 0;
 	}
 	l->percent = l->metric == METRIC_ERRORS && strcmp(end, "%") == 0;
 	if (*end && !l->percent)
-		return err_set(e, ERR_INVALID, "'%s': %s is a plain number%s; '%s' is too much",
+		return err_set(e, ERR_INVALID, "'%s': %s takes a plain number%s; unexpected '%s'",
 			       l->text, m->name,
-			       l->metric == METRIC_ERRORS ? " or a share, as 1%" : "", end);
+			       l->metric == METRIC_ERRORS ? " or a percentage, such as 1%" : "",
+			       end);
 	return 0;
 }
 
@@ -48,8 +50,8 @@ static int read_metric(struct limit *l, const char *name, size_t n, struct err *
 	for (int i = 0; i < METRICS_N; i++)
 		text_put(&t, "%s%s", i ? ", " : "", metrics[i].name);
 	if (id < 0)
-		return err_set(e, ERR_INVALID, "'%s': there is no '%.*s'; it may be %s", l->text,
-			       (int)n, name, known);
+		return err_set(e, ERR_INVALID, "'%s': unknown metric '%.*s'; use one of %s",
+			       l->text, (int)n, name, known);
 	l->metric = (enum metric_id)id;
 	return 0;
 }
@@ -64,16 +66,15 @@ static int read_limit(struct limit *l, struct err *e)
 	else if (colon && strncmp(p, "mixed:", 6) == 0)
 		l->phase = LIMIT_MIXED;
 	else if (colon)
-		return err_set(e, ERR_INVALID,
-			       "'%s': '%.*s' is no phase; there are populate and mixed", l->text,
-			       (int)(colon - p), p);
+		return err_set(e, ERR_INVALID, "'%s': '%.*s' is not a phase; use populate or mixed",
+			       l->text, (int)(colon - p), p);
 	if (colon)
 		p = colon + 1 + strspn(colon + 1, " ");
 	size_t n = strcspn(p, "<>= ");
 	const char *op = p + n + strspn(p + n, " ");
 	if (n == 0 || (*op != '<' && *op != '>'))
 		return err_set(e, ERR_INVALID,
-			       "'%s' is no limit; write it as 'p99>20ms' or 'rows/s<1000'",
+			       "'%s' is not a limit; write it as 'p99>20ms' or 'rows/s<1000'",
 			       l->text);
 	int rc = read_metric(l, p, n, e);
 	if (rc)
@@ -89,7 +90,7 @@ int limits_add(struct limits *l, const char *text, struct err *e)
 	struct limit limit = {0};
 
 	if (l->n == LIMITS_MAX)
-		return err_set(e, ERR_LIMIT, "there are at most %d limits", LIMITS_MAX);
+		return err_set(e, ERR_LIMIT, "at most %d limits are allowed", LIMITS_MAX);
 	if (strlen(text) >= sizeof limit.text)
 		return err_set(e, ERR_INVALID, "'%.40s…' is too long for a limit", text);
 	snprintf(limit.text, sizeof limit.text, "%s", text);

@@ -35,9 +35,9 @@ int line_take(struct buf *in, json_t **ret_json, struct err *e)
 	in->len -= n + 1;
 	if (!json_is_object(json)) {
 		json_decref(json);
-		return err_set(e, ERR_PROTOCOL,
-			       "this port is for the workers of a load test, which send lines of "
-			       "JSON objects, and for HTTP GET");
+		return err_set(
+			e, ERR_PROTOCOL,
+			"this port accepts only JSON lines from load test workers, and HTTP GET");
 	}
 	*ret_json = json;
 	return 1;
@@ -65,7 +65,7 @@ int line_receive(int fd, struct buf *in, struct err *e)
 			continue;
 		if (errno == EAGAIN || errno == EWOULDBLOCK)
 			return 0;
-		return err_sys(e, ERR_CLOSED, errno, "the connection is lost");
+		return err_sys(e, ERR_CLOSED, errno, "connection lost");
 	}
 }
 
@@ -81,7 +81,7 @@ int line_send(int fd, const struct buf *out, size_t *at, struct err *e)
 			continue;
 		if (errno == EAGAIN || errno == EWOULDBLOCK)
 			return 0;
-		return err_sys(e, ERR_CLOSED, errno, "the connection is lost");
+		return err_sys(e, ERR_CLOSED, errno, "connection lost");
 	}
 	return 0;
 }

@@ -197,9 +197,9 @@ int mix_check(const struct mix *m, struct err *e)
 	rc = write_title(m, &title, e);
 	if (!rc && strcmp(versions_title(v), buf_str(&title)) != 0)
 		rc = err_set(e, ERR_INVALID,
-			     "an earlier run has updated these rows, and it had another "
-			     "--row-count, --workers, --hot-keys or --tables: take the same as "
-			     "then, or fill the tables anew with --replace");
+			     "an earlier run updated these rows with a different --row-count, "
+			     "--workers, --hot-keys or --tables; use the same values, or refill "
+			     "the tables with --replace");
 	buf_done(&title);
 	versions_free(v);
 	return rc;
@@ -262,7 +262,7 @@ static int missing_rows(uint64_t n, struct err *e)
 {
 	return err_set(e, ERR_NOT_FOUND,
 		       "%llu operations found their row missing, although it had been written; "
-		       "'drover load verify' tells which",
+		       "'drover load verify' lists the rows",
 		       (unsigned long long)n);
 }
 

@@ -41,8 +41,8 @@ static int read_ranges(struct mix_ledger *l, const json_t *list, const struct sc
 		int table = schema_find_table(s, json_field_text(o, "table"));
 		if (table < 0)
 			return err_set(e, ERR_INVALID,
-				       "%s is about table '%s', which the schema does not have; "
-				       "--results-dir names the folder of the right test",
+				       "%s refers to table '%s', which is not in the schema; give "
+				       "the right test's directory with --results-dir",
 				       path, json_field_text(o, "table"));
 		l->ranges[i] = (struct deal_range){.table = (uint32_t)table,
 						   .first = json_field_count(o, "first"),
@@ -66,8 +66,8 @@ static int read_title(struct mix_ledger *l, const struct schema *s, uint64_t see
 		rc = err_set(e, ERR_INVALID, "%s is damaged", path);
 	else if (json_field_count(title, "seed") != seed)
 		rc = err_set(e, ERR_INVALID,
-			     "%s is of a test with seed %" PRIu64 ", not %" PRIu64
-			     "; --results-dir names the folder of the right one",
+			     "%s is from a test with seed %" PRIu64 ", not %" PRIu64
+			     "; give the right test's directory with --results-dir",
 			     path, json_field_count(title, "seed"), seed);
 	else
 		rc = read_ranges(l, json_object_get(title, "ranges"), s, path, e);

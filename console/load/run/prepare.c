@@ -118,10 +118,11 @@ static int survey(const struct prepare *p, size_t range, struct tables_found *f,
 
 	*ret_again = existing == TABLES_APPEND;
 	if (!own && existing == TABLES_REPLACE && !p->options->coordinator)
-		return err_set(e, ERR_INVALID,
-			       "table %s is shared by several workers, and one of them would drop "
-			       "what another has written: --replace needs --coordinator then",
-			       table_of(p, range)->name);
+		return err_set(
+			e, ERR_INVALID,
+			"table %s is shared by several workers, and one would drop rows that "
+			"another has written; --replace needs --coordinator in this case",
+			table_of(p, range)->name);
 	if (existing != TABLES_NEW)
 		return 0;
 	int rc = insist(p, range, look, &found, e);
@@ -148,7 +149,7 @@ static int resume(const struct prepare *p, struct err *e)
 		int rc = insist(p, i, look, &found, e);
 		if (!rc && found.rows == 0 && progress_rows(p->progress, i)) {
 			fprintf(p->options->log,
-				"Table %s has lost its rows since the last run: it is filled from "
+				"Table %s has lost its rows since the last run: refilling it from "
 				"the beginning\n",
 				table_of(p, i)->name);
 			p->lost[i] = true;
@@ -165,7 +166,7 @@ static int resume(const struct prepare *p, struct err *e)
 static int refuse(const struct tables_found *f, struct err *e)
 {
 	return err_set(e, ERR_EXISTS,
-		       "%s there already: %s; --replace drops %s, --append keeps the rows and "
+		       "%s already present: %s; --replace drops %s, --append keeps the rows and "
 		       "writes those that are missing",
 		       f->n == 1 ? "a table is" : "tables are", f->text, f->n == 1 ? "it" : "them");
 }
@@ -174,7 +175,7 @@ static int refuse_updates(const struct tables_found *f, struct err *e)
 {
 	return err_set(e, ERR_EXISTS,
 		       "--append keeps the rows of %s, but --duration would overwrite them with "
-		       "generated values; leave out --duration, or allow it with --update-existing",
+		       "generated values; omit --duration, or allow it with --update-existing",
 		       f->text);
 }
 
@@ -261,7 +262,7 @@ int prepare_tables(const struct prepare *p, struct err *e)
 	if (rc)
 		return rc;
 	if (state == PROGRESS_UNFINISHED) {
-		fprintf(p->options->log, "Going on with the run that was interrupted\n");
+		fprintf(p->options->log, "Resuming the interrupted run\n");
 		return resume(p, e);
 	}
 	if (state == PROGRESS_FINISHED && p->options->existing == TABLES_APPEND)

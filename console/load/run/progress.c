@@ -89,7 +89,7 @@ static int plan(struct progress *p, const struct progress_plan *o, struct err *e
 	p->batches_n = p->starts[p->ranges_n];
 	if (p->batches_n > PROGRESS_BATCHES_MAX)
 		return err_set(e, ERR_LIMIT,
-			       "%" PRIu64 " batches are too many; take larger ones (--batch-size)",
+			       "%" PRIu64 " batches are too many; increase --batch-size",
 			       p->batches_n);
 	p->states = malloc(p->batches_n + 1);
 	if (!p->states)
@@ -156,12 +156,12 @@ int progress_open(struct progress **ret_progress, const struct progress_plan *o,
 	if (!rc) {
 		p->fd = open(o->path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
 		if (p->fd < 0)
-			rc = err_sys(e, ERR_IO, errno, "cannot make %s", o->path);
+			rc = err_sys(e, ERR_IO, errno, "cannot create %s", o->path);
 	}
 	if (!rc && flock(p->fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
 		rc = err_set(e, ERR_REFUSED,
-			     "another worker uses %s; each needs a --worker-id and a "
-			     "--metrics-output of its own",
+			     "another worker uses %s; each needs its own --worker-id and "
+			     "--metrics-output",
 			     o->path);
 	if (rc) {
 		progress_free(p);

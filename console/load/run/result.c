@@ -230,7 +230,7 @@ json_t *result_json(const struct result *r)
 
 static int wrong(struct err *e, const char *key, const char *what)
 {
-	return err_set(e, ERR_INVALID, "'%s' is missing or no %s", key, what);
+	return err_set(e, ERR_INVALID, "'%s' is missing or not a valid %s", key, what);
 }
 
 static void copy(char *to, size_t size, const char *from)
@@ -432,11 +432,11 @@ static int read_all(const json_t *o, struct result *r, struct err *e)
 	int rc;
 
 	if (!json_is_object(o))
-		return err_set(e, ERR_INVALID, "this is no JSON object");
+		return err_set(e, ERR_INVALID, "this is not a JSON object");
 	if (!json_field_text(o, "worker_id")[0])
 		return wrong(e, "worker_id", "name");
 	if (!json_is_boolean(json_object_get(o, "success")))
-		return wrong(e, "success", "true or false");
+		return wrong(e, "success", "boolean");
 	if (!read_moment(o, "started_at", &r->started_ms))
 		return wrong(e, "started_at", "time in UTC like 2024-01-15T10:00:00Z");
 	if (!read_moment(o, "completed_at", &r->completed_ms))
@@ -512,8 +512,9 @@ int result_read(struct result **ret_result, const char *path, struct err *e)
 			       path);
 	if (fseek(f, 0, SEEK_END) == 0 && ftell(f) > (long)RESULT_BYTES_MAX) {
 		fclose(f);
-		return err_set(e, ERR_INVALID, "%s is larger than %u MiB: no result of a worker",
-			       path, RESULT_BYTES_MAX >> 20);
+		return err_set(e, ERR_INVALID,
+			       "%s is larger than %u MiB, the limit for a worker's result", path,
+			       RESULT_BYTES_MAX >> 20);
 	}
 	rewind(f);
 	json = json_loadf(f, 0, &why);

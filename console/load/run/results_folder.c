@@ -20,7 +20,8 @@ static int make_folder(const char *dir, struct err *e)
 	char path[4096];
 
 	if (snprintf(path, sizeof path, "%s", dir) >= (int)sizeof path || !dir[0])
-		return err_set(e, ERR_INVALID, "'%.100s' is no folder for results", dir);
+		return err_set(e, ERR_INVALID, "'%.100s' cannot be used as the results directory",
+			       dir);
 	for (char *p = path + 1; *p; p++) {
 		if (*p != '/')
 			continue;
@@ -29,7 +30,7 @@ static int make_folder(const char *dir, struct err *e)
 		*p = '/';
 	}
 	if (mkdir(path, 0777) && errno != EEXIST)
-		return err_sys(e, ERR_IO, errno, "cannot make the folder %s for the results", dir);
+		return err_sys(e, ERR_IO, errno, "cannot create the results directory %s", dir);
 	return 0;
 }
 
@@ -77,7 +78,7 @@ static int make_older(int fd, const char *dir, char ret_name[64], struct err *e)
 	n = strlen(ret_name);
 	for (int i = 2; mkdirat(fd, ret_name, 0777); i++) {
 		if (errno != EEXIST || i > 1000)
-			return err_sys(e, ERR_IO, errno, "cannot make %s/%s for earlier results",
+			return err_sys(e, ERR_IO, errno, "cannot create %s/%s for earlier results",
 				       dir, ret_name);
 		snprintf(ret_name + n, 64 - n, "-%d", i);
 	}
@@ -93,7 +94,7 @@ static int move_older(int fd, const char *dir, bool appends, char ret_name[64], 
 
 	ret_name[0] = 0;
 	if (!list)
-		return err_sys(e, ERR_IO, errno, "cannot read the folder %s", dir);
+		return err_sys(e, ERR_IO, errno, "cannot read directory %s", dir);
 	while (!rc && (entry = readdir(list))) {
 		if (!is_ours(entry->d_name, appends))
 			continue;
@@ -139,8 +140,8 @@ int results_folder_open(const char *dir, uint32_t workers_n, const char *source,
 		return err_sys(e, ERR_IO, errno, "cannot use %s for the results", dir);
 	if (flock(fd, LOCK_EX | LOCK_NB))
 		rc = err_set(e, ERR_REFUSED,
-			     "a load test is running that writes its results to %s; wait for its "
-			     "end, or choose another folder with --results-dir",
+			     "a running load test is writing its results to %s; wait for it to "
+			     "finish, or choose another directory with --results-dir",
 			     dir);
 	if (!rc)
 		rc = move_older(fd, dir, appends, ret_older, e);

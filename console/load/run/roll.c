@@ -18,7 +18,7 @@ int roll_init(struct roll *r, uint32_t workers_n, uint32_t missing_after_ms, uin
 	char name[64];
 
 	if (workers_n == 0 || workers_n > COORDINATOR_WORKERS_MAX)
-		return err_set(e, ERR_INVALID, "a load test has 1 to %d workers, not %u",
+		return err_set(e, ERR_INVALID, "a load test must have 1 to %d workers, not %u",
 			       COORDINATOR_WORKERS_MAX, workers_n);
 	*r = (struct roll){.workers_n = workers_n, .missing_after_ms = missing_after_ms};
 	r->aggregate = aggregate_new();
@@ -124,7 +124,7 @@ int roll_come(struct roll *r, const char *name, uint64_t now_ms, uint32_t *ret_w
 	struct roll_worker *w = &r->workers[number - 1];
 	struct aggregate_worker *a = entry(r, number - 1);
 	if (a->state == WORKER_MISSING || (a->state == WORKER_RUNNING && !w->present))
-		roll_tell(r, "%s is there again", a->name);
+		roll_tell(r, "%s has reconnected", a->name);
 	/* One that had ended and comes again, as a container that is started anew, is only heard
 	 * when it sends a newer result. */
 	if (a->state == WORKER_AWAITED || a->state == WORKER_MISSING)
@@ -145,7 +145,7 @@ void roll_go(struct roll *r, uint32_t worker, uint64_t now_ms)
 	for (int i = 0; i < ROLL_PHASES; i++)
 		w->ready[i] = w->ready[i] && r->begun[i];
 	if (under_way(r, worker))
-		roll_tell(r, "%s is gone; it is waited for", entry(r, worker)->name);
+		roll_tell(r, "%s has disconnected; waiting for it", entry(r, worker)->name);
 }
 
 void roll_give_up(struct roll *r, uint32_t worker, const char *why)
@@ -249,10 +249,11 @@ bool roll_look(struct roll *r, uint64_t now_ms, enum join_phase *ret_phase)
 		if (!under_way(r, i) || w->present || now_ms - w->since_ms < r->missing_after_ms)
 			continue;
 		snprintf(a->why, sizeof a->why, "%s for %u s",
-			 a->state == WORKER_AWAITED ? "it has not come" : "it has not come back",
+			 a->state == WORKER_AWAITED ? "it has not connected"
+						    : "it has not reconnected",
 			 r->missing_after_ms / 1000);
 		a->state = WORKER_MISSING;
-		roll_tell(r, "%s is missing: %s; the others go on", a->name, a->why);
+		roll_tell(r, "%s is missing: %s; the others continue", a->name, a->why);
 	}
 	for (int i = 0; i < ROLL_PHASES; i++) {
 		if (r->begun[i] || !all_ready(r, i))

@@ -85,7 +85,7 @@ static int start_process(struct run *r, uint32_t worker, struct err *e)
 	memcpy(arguments, own, sizeof own);
 	for (size_t i = 0; r->o->arguments[i]; i++) {
 		if (i == RUN_ARGUMENTS_MAX)
-			return err_set(e, ERR_LIMIT, "there are too many arguments for a worker");
+			return err_set(e, ERR_LIMIT, "too many arguments for a worker");
 		arguments[n++] = r->o->arguments[i];
 	}
 	arguments[n] = NULL;
@@ -100,7 +100,7 @@ static int start_process(struct run *r, uint32_t worker, struct err *e)
 	if (log >= 0)
 		close(log);
 	if (pid < 0)
-		return err_sys(e, ERR_IO, failed, "%s cannot be started", name);
+		return err_sys(e, ERR_IO, failed, "cannot start %s", name);
 	r->processes[worker - 1].pid = pid;
 	return 0;
 }
@@ -159,11 +159,11 @@ static void process_ended(struct run *r, uint32_t worker, int status)
 	if (WIFEXITED(status)) {
 		if (take_result(r, worker))
 			return;
-		snprintf(how, sizeof how, "it ended with exit code %d", WEXITSTATUS(status));
+		snprintf(how, sizeof how, "it exited with code %d", WEXITSTATUS(status));
 		give_up(r, worker, how);
 		return;
 	}
-	snprintf(how, sizeof how, "it was ended by signal %d (%s)", WTERMSIG(status),
+	snprintf(how, sizeof how, "it was killed by signal %d (%s)", WTERMSIG(status),
 		 strsignal(WTERMSIG(status)));
 	if (r->ending || p->restarts == RUN_RESTARTS_MAX) {
 		give_up(r, worker, how);
@@ -171,8 +171,8 @@ static void process_ended(struct run *r, uint32_t worker, int status)
 	}
 	p->restarts++;
 	p->again_ms = clock_mono_ms() + PAUSE_MS;
-	coordinator_tell(r->coordinator, "worker-%u: %s; it is started again (%u of %d)", worker,
-			 how, p->restarts, RUN_RESTARTS_MAX);
+	coordinator_tell(r->coordinator, "worker-%u: %s; restarting it (%u of %d)", worker, how,
+			 p->restarts, RUN_RESTARTS_MAX);
 }
 
 /* Looks who has ended, and starts again who is due. Returns how many run or will. */
@@ -219,7 +219,7 @@ static void end_all(struct run *r)
 	r->ending = true;
 	for (uint32_t i = 0; i < r->o->workers_n; i++) {
 		if (r->processes[i].again_ms)
-			coordinator_give_up(r->coordinator, i + 1, "it was not started again");
+			coordinator_give_up(r->coordinator, i + 1, "it was not restarted");
 		r->processes[i].again_ms = 0;
 	}
 	signal_all(r, SIGINT);
@@ -279,7 +279,7 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 	if (!rc && !(r.processes = calloc(o->workers_n, sizeof *r.processes)))
 		rc = err_set(e, ERR_NOMEM, "no memory for %u workers", o->workers_n);
 	if (!rc && older[0])
-		fprintf(stderr, "Earlier results are in %s/%s now\n", o->results_dir, older);
+		fprintf(stderr, "Moved earlier results to %s/%s\n", o->results_dir, older);
 	if (!rc) {
 		fprintf(stderr, "%u workers; the report is at http://%s/\n", o->workers_n,
 			coordinator_address(r.coordinator));
@@ -293,7 +293,8 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 						      .ctx = &r});
 		*ret_stopped = o->stopped();
 		if (*ret_stopped) {
-			fprintf(stderr, "Ending the workers; ^C again does not wait for them\n");
+			fprintf(stderr,
+				"Stopping the workers; press ^C again to exit without waiting\n");
 			o->go_on();
 		}
 		end_all(&r);

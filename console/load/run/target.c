@@ -31,8 +31,8 @@ static int find_kind(const struct cli *cli, struct target *t, struct err *e)
 		snprintf(known + n, sizeof known - n, "%s%s", i ? ", " : "", source_kinds[i]->name);
 	}
 	if (!name)
-		return err_set(e, ERR_INVALID, "--source is missing; it is one of %s", known);
-	return err_set(e, ERR_INVALID, "there is no source '%.60s'; known are %s", name, known);
+		return err_set(e, ERR_INVALID, "--source is missing; use one of %s", known);
+	return err_set(e, ERR_INVALID, "unknown source '%.60s'; use one of %s", name, known);
 }
 
 /* The first line of a file: passwords have no place in a list of processes. */
@@ -42,7 +42,7 @@ static int read_password(struct target *t, const char *path, struct err *e)
 
 	if (!f)
 		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
-			       "--password-file %s cannot be read", path);
+			       "cannot read --password-file %s", path);
 	if (!fgets(t->password, sizeof t->password, f))
 		t->password[0] = 0;
 	fclose(f);
@@ -71,7 +71,7 @@ static int read_source(const struct cli *cli, struct target *t, struct err *e)
 		return err_set(e, ERR_INVALID, "--connection-string has more than %d characters",
 			       SOURCE_ADDRESS_MAX - 1);
 	if (timeout_ms == 0 || timeout_ms > 3600000)
-		return err_set(e, ERR_INVALID, "--timeout is longer than nothing, at most 1h");
+		return err_set(e, ERR_INVALID, "--timeout must be greater than 0 and at most 1h");
 	t->source.address = address;
 	t->source.timeout_ms = (uint32_t)timeout_ms;
 	return password ? read_password(t, password, e) : 0;
@@ -111,7 +111,7 @@ static int read_tables(const struct cli *cli, struct target *t, struct err *e)
 		list += n + (list[n] == ',');
 	}
 	if (!rc && t->tables_n == 0)
-		rc = err_set(e, ERR_INVALID, "--tables names none");
+		rc = err_set(e, ERR_INVALID, "--tables names no table");
 	return rc;
 }
 

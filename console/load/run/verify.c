@@ -170,7 +170,7 @@ static void check_row(struct verify *y, const struct cell *cells)
 	if (y->found[row / 8] >> row % 8 & 1) {
 		y->v->additional++;
 		buf_clear(&y->text);
-		example(y, ADDITIONAL, "%s: row %" PRIu64 " (%s %s) is there more than once",
+		example(y, ADDITIONAL, "%s: row %" PRIu64 " (%s %s) appears more than once",
 			y->t->name, row, name, value(y, put_value(y, y->t->key, key)));
 		return;
 	}
@@ -218,7 +218,7 @@ static int scan(struct verify *y, struct source *s, struct err *e)
 		return rc;
 	rc = y->o->kind->scan(s, y->t, each, y, e);
 	if (rc == ERR_CLOSED && y->o->stopped && y->o->stopped())
-		return err_set(e, rc, "ended by a signal");
+		return err_set(e, rc, "interrupted by a signal");
 	return rc;
 }
 

@@ -86,7 +86,7 @@ static void check_environment(struct worker *w)
 	environment_print(o->log, &v);
 	environment_result(&v, &w->result->environment);
 	if (w->result->environment.warning[0])
-		fprintf(o->log, "Warning: less than was asked for: %s\n",
+		fprintf(o->log, "Warning: fewer resources than requested: %s\n",
 			w->result->environment.warning);
 }
 
@@ -135,7 +135,8 @@ static void print_part(const struct worker *w)
 			o->schema->tables[w->ranges[i].table].name, w->ranges[i].first,
 			w->ranges[i].first + w->ranges[i].n - 1);
 	if (!w->ranges_n)
-		fprintf(o->log, "  there are more workers than rows: nothing is left for it\n");
+		fprintf(o->log,
+			"  there are more workers than rows: this worker has nothing to do\n");
 	fflush(o->log);
 }
 
@@ -171,7 +172,7 @@ static int begin(struct worker *w, enum join_phase phase, struct err *e)
 	int rc = w->join ? join_begin(w->join, phase, COORDINATOR_MS, &why) : 0;
 
 	if (rc == ERR_UNREACHABLE) {
-		fprintf(w->o->log, "Warning: beginning alone: %s\n", why.text);
+		fprintf(w->o->log, "Warning: starting without the other workers: %s\n", why.text);
 		return 0;
 	}
 	if (rc)
@@ -397,7 +398,8 @@ static int hand_over(struct worker *w, bool begun, struct err *e)
 	if (begun || access(w->o->metrics, F_OK) != 0)
 		rc = result_write(w->result, w->o->metrics, e);
 	if (w->join && join_finish(w->join, w->result, COORDINATOR_MS, &why))
-		fprintf(w->o->log, "Warning: the coordinator has no result of this worker: %s\n",
+		fprintf(w->o->log,
+			"Warning: the coordinator did not get this worker's result: %s\n",
 			why.text);
 	if (!rc && w->result->success)
 		rc = progress_finish(w->progress, e);

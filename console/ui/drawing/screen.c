@@ -77,8 +77,7 @@ int screen_open(const struct screen_options *o, struct err *e)
 			       "(drover --help)");
 	if (!term || !term[0] || strcmp(term, "dumb") == 0)
 		return err_set(e, ERR_UNSUPPORTED,
-			       "TERM is '%s': the console needs a terminal that can place its "
-			       "cursor",
+			       "TERM is '%s': the console needs a terminal with cursor addressing",
 			       term ? term : "");
 	/* Numbers use the C format in every language. */
 	setlocale(LC_CTYPE, "");
@@ -86,8 +85,7 @@ int screen_open(const struct screen_options *o, struct err *e)
 	/* A short delay, because curses waits after Esc for the rest of a function key. */
 	set_escdelay(25);
 	if (!newterm(NULL, stdout, stdin))
-		return err_set(e, ERR_UNSUPPORTED, "TERM is '%s': this system does not know it",
-			       term);
+		return err_set(e, ERR_UNSUPPORTED, "TERM is '%s': unknown terminal type", term);
 	guard();
 	cbreak();
 	noecho();
@@ -101,7 +99,7 @@ int screen_open(const struct screen_options *o, struct err *e)
 	pane_set_utf8(!o->ascii && output_utf8());
 	if (!style_use(o->theme)) {
 		screen_close();
-		return err_set(e, ERR_INVALID, "there is no theme '%s'; there are %s", o->theme,
+		return err_set(e, ERR_INVALID, "unknown theme '%s'; the themes are %s", o->theme,
 			       style_themes);
 	}
 	return 0;

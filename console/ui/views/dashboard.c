@@ -374,14 +374,15 @@ static void click(struct ui *ui, void *state, int y, int x, bool twice)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "enlarge", "one graph alone, with a line a node; Esc: back", enlarge,
-	 NULL, 0},
-	{KEY(KEY_LEFT), "Left", NULL, "the graph before", go_left, NULL, 0},
-	{KEY(KEY_RIGHT), "Arrows", "choose", "another graph; there can be more than fit", go_right,
-	 NULL, 0},
+	{KEY_RETURN, "Enter", "enlarge", "enlarge the graph, with a line per node; Esc: back",
+	 enlarge, NULL, 0},
+	{KEY(KEY_LEFT), "Left", NULL, "previous graph", go_left, NULL, 0},
+	{KEY(KEY_RIGHT), "Arrows", "choose", "next graph; some may be off screen", go_right, NULL,
+	 0},
 	{KEY(KEY_UP), "Up", NULL, "the graph above", go_up, NULL, 0},
 	{KEY(KEY_DOWN), "Down", NULL, "the graph below", go_down, NULL, 0},
-	{'b', NULL, "blocks", "for fonts without braille: graphs of blocks", change_ink, NULL, 0},
+	{'b', NULL, "blocks", "draw graphs with blocks, for fonts without braille", change_ink,
+	 NULL, 0},
 	{0},
 };
 

@@ -179,8 +179,8 @@ static void draw(struct ui *ui, void *state, struct pane p)
 		list_go(&v->list, until ? until - 1 : 0);
 	if (rows == 0)
 		pane_put(p, p.h / 2, 2, STYLE_DIM,
-			 v->filter || v->node ? "Nothing of this kind has happened; Esc shows all."
-					      : "Nothing has happened yet.");
+			 v->filter || v->node ? "No events of this kind; Esc shows all."
+					      : "No events yet.");
 	draw_list(ui, v, pane_part(p, 1, 0, p.h - 1, p.w));
 }
 
@@ -264,7 +264,7 @@ static void go_there(struct ui *ui, void *state)
 	ui->scrub.playing = false;
 	scrub_go(&ui->scrub, e->at_us);
 	v->away = true;
-	ui_say(ui, STYLE_PLAIN, "all views show this moment; = goes back to now");
+	ui_say(ui, STYLE_PLAIN, "all views show this point in time; = returns to now");
 }
 
 static void show_text(struct ui *ui, void *state)
@@ -304,13 +304,12 @@ static void click(struct ui *ui, void *state, int y, int x, bool twice)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "go there", "show the cluster, in all views, as it was then",
-	 go_there, has_events, 0},
-	{'v', NULL, "in full", "the event's whole text", show_text, has_events, 0},
-	{'f', NULL, "filter", "the next kind of events", next_filter, has_events, 0},
-	{'F', NULL, NULL, "the kind before", previous_filter, has_events, 0},
-	{'n', NULL, "node", "only events of one node, the next one, or of all", next_node,
+	{KEY_RETURN, "Enter", "go there", "show the cluster at that time in all views", go_there,
 	 has_events, 0},
+	{'v', NULL, "in full", "show the event's full text", show_text, has_events, 0},
+	{'f', NULL, "filter", "next kind of event", next_filter, has_events, 0},
+	{'F', NULL, NULL, "previous kind of event", previous_filter, has_events, 0},
+	{'n', NULL, "node", "filter by node: each in turn, then all", next_node, has_events, 0},
 	{0},
 };
 

@@ -113,7 +113,7 @@ static void draw_volume(struct pane p, int y, const struct volume_row *v)
 	const char *state = v->lost	 ? "parts of files are lost: drover fs check"
 			    : v->healing ? "copies are being made"
 			    : v->missing ? "copies are missing"
-					 : "all copies are there";
+					 : "all copies are present";
 	enum style style = v->lost ? STYLE_BAD : v->missing ? STYLE_WARN : STYLE_GOOD;
 
 	pane_cell(p, y, 0, NAME_W, false, STYLE_PLAIN, v->name);
@@ -138,7 +138,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 	if (f->n == 0) {
 		pane_put(p, 1, 2, STYLE_PLAIN, "There is no file system.");
 		pane_put(p, 2, 2, STYLE_DIM,
-			 "'drover fs create docs' makes one; man drover-fs tells more.");
+			 "'drover fs create docs' creates one; see man drover-fs.");
 		return;
 	}
 	/* The file systems come first: they are what can need care. Half of the room is theirs if

@@ -296,13 +296,13 @@ static void click(struct ui *ui, void *state, int y, int x, bool twice)
 }
 
 static const struct key keys[] = {
-	{KEY(KEY_LEFT), "Left", "earlier", "the numbers a moment earlier", go_left, NULL, 0},
-	{KEY(KEY_RIGHT), "Right", "later", "a moment later; Esc: the newest again", go_right,
+	{KEY(KEY_LEFT), "Left", "earlier", "move the cursor back in time", go_left, NULL, 0},
+	{KEY(KEY_RIGHT), "Right", "later", "move it forward; Esc: back to the latest", go_right,
 	 has_cursor, 0},
-	{KEY_RETURN, "Enter", "go there", "show the whole cluster as it was at the cursor",
-	 go_there, has_cursor, 0},
-	{KEY(KEY_UP), "Up", NULL, "the nodes above, where not all fit", go_up, NULL, 0},
-	{KEY(KEY_DOWN), "Down", NULL, "the nodes below", go_down, NULL, 0},
+	{KEY_RETURN, "Enter", "go there", "show the whole cluster at the cursor's time", go_there,
+	 has_cursor, 0},
+	{KEY(KEY_UP), "Up", NULL, "scroll the nodes up", go_up, NULL, 0},
+	{KEY(KEY_DOWN), "Down", NULL, "scroll the nodes down", go_down, NULL, 0},
 	{0},
 };
 

@@ -65,7 +65,7 @@ static void draw_graph(struct ui *ui, struct load *l, struct pane p, bool latenc
 		pane_put(p, 0, x, STYLE_WARN, "p99 of the slowest");
 	} else {
 		take(ui, LOAD_PER_S, &t, l->values[0]);
-		pane_put(p, 0, 0, STYLE_HEAD, "All workers, a second");
+		pane_put(p, 0, 0, STYLE_HEAD, "All workers, per second");
 	}
 	timeline_events(&t, ui->model, -1, events);
 	plot_draw(below, ink, &t, events, lines, latency ? 2 : 1, latency ? GRAPH_MS : GRAPH_COUNT);
@@ -120,14 +120,14 @@ static void draw(struct ui *ui, void *state, struct pane p)
 	const struct load_sample *s = model_load(ui->model, ui->at_us);
 
 	if (!model_has_load(ui->model)) {
-		pane_put(p, 1, 2, STYLE_PLAIN, "No load test runs on this machine.");
+		pane_put(p, 1, 2, STYLE_PLAIN, "No load test is running on this machine.");
 		pane_put(p, 2, 2, STYLE_DIM, "'drover load run' starts one, and it is shown here.");
 		return;
 	}
 	if (s)
 		draw_numbers(p, s);
 	else
-		pane_put(p, 0, 0, STYLE_DIM, "No load test ran at this moment.");
+		pane_put(p, 0, 0, STYLE_DIM, "No load test was running at this time.");
 	/* The workers get the rows that they need, if both graphs are left enough. */
 	int rows = s ? (int)s->n + 2 : 0, side = p.w >= 100, h = (p.h - 2 - rows) / (side ? 1 : 2);
 	h = h < GRAPH_H_MIN ? GRAPH_H_MIN : h > GRAPH_H_MAX ? GRAPH_H_MAX : h;

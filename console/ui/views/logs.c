@@ -160,7 +160,7 @@ static void name_shown(const struct ui *ui, const struct logs *l, char *ret_text
 
 static void draw_head(const struct ui *ui, const struct logs *l, struct pane p)
 {
-	const char *mode = l->list.follow ? "follows" : "stands still";
+	const char *mode = l->list.follow ? "follows" : "paused";
 	char nodes[100];
 
 	name_shown(ui, l, nodes, sizeof nodes);
@@ -189,7 +189,7 @@ static void logs_draw(struct ui *ui, void *state, struct pane p)
 	if (l->list.n == 0)
 		pane_put(p, 2, 1, STYLE_DIM,
 			 l->least > LOG_DEBUG || l->shown != SHOWN_ALL
-				 ? "no such lines: l and s show others"
+				 ? "no matching lines; l and s change the filter"
 				 : "no log lines yet");
 	if (l->ask.label)
 		ask_draw(&l->ask, p, p.h - 1);
@@ -218,7 +218,7 @@ static void find(struct ui *ui, struct logs *l, bool up, bool here)
 		looked++;
 	}
 	if (looked == n) {
-		ui_say(ui, STYLE_WARN, "nothing is like '%s' in these lines", l->search);
+		ui_say(ui, STYLE_WARN, "no match for '%s' in these lines", l->search);
 		return;
 	}
 	for (size_t i = 0; i < n; i++) {
@@ -228,7 +228,7 @@ static void find(struct ui *ui, struct logs *l, bool up, bool here)
 	}
 	l->list.follow = false;
 	list_go(&l->list, row);
-	ui_say(ui, STYLE_PLAIN, "hit %zu of %zu", place, hits);
+	ui_say(ui, STYLE_PLAIN, "match %zu of %zu", place, hits);
 }
 
 static void save_lines(struct ui *ui, const struct logs *l, const char *path)
@@ -250,7 +250,7 @@ static void save_lines(struct ui *ui, const struct logs *l, const char *path)
 	if (save_end(path, f, &e))
 		ui_say(ui, STYLE_BAD, "%s", e.text);
 	else
-		ui_say(ui, STYLE_GOOD, "%zu lines are in %s", l->list.n, path);
+		ui_say(ui, STYLE_GOOD, "saved %zu lines to %s", l->list.n, path);
 }
 
 static bool logs_press(struct ui *ui, void *state, unsigned key)
@@ -315,7 +315,7 @@ static void show_line(struct ui *ui, void *state)
 	FILE *f = line ? open_memstream(&text, &size) : NULL;
 	if (!f)
 		return;
-	fprintf(f, "%s\n\nAround it, on all nodes:\n\n", line->line);
+	fprintf(f, "%s\n\nContext from all nodes:\n\n", line->line);
 	for (uint64_t i = at > LINES_BEFORE ? at - LINES_BEFORE : 1; i <= at + LINES_BEHIND; i++) {
 		const struct log_line *near = model_line(ui->model, i);
 		if (!near || ftell(f) > CONTEXT_BYTES_MAX)
@@ -428,23 +428,20 @@ static void scroll_left(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "take it", "end the line that is typed", ask_has_done, logs_types, 0},
-	{KEY_ESCAPE, "Esc", "leave typing", "forget the line that is typed", ask_has_done,
-	 logs_types, 0},
-	{KEY_RETURN, "Enter", "whole line", "the line in full, and what happened around it",
-	 show_line, logs_reads, 0},
-	{'/', NULL, "search", "look for a text", ask_search, logs_reads, 0},
-	{'n', NULL, "next", "the next hit", find_next, has_search, 0},
-	{'N', NULL, "previous", "the hit before", find_previous, has_search, 0},
-	{'f', NULL, "follow", "stay at the newest line, or stop that", switch_follow, logs_reads,
-	 0},
-	{'l', NULL, "level", "show only what is at least so bad", next_level, logs_reads, 0},
-	{'s', NULL, "nodes", "all nodes' lines, the selected ones', or one node's", next_nodes,
+	{KEY_RETURN, "Enter", "accept", "accept the input", ask_has_done, logs_types, 0},
+	{KEY_ESCAPE, "Esc", "cancel", "discard the input", ask_has_done, logs_types, 0},
+	{KEY_RETURN, "Enter", "whole line", "show the full line and its context", show_line,
 	 logs_reads, 0},
-	{'w', NULL, "save", "write the lines that are shown to a new file", ask_file, logs_reads,
-	 0},
+	{'/', NULL, "search", "search for text", ask_search, logs_reads, 0},
+	{'n', NULL, "next", "next match", find_next, has_search, 0},
+	{'N', NULL, "previous", "previous match", find_previous, has_search, 0},
+	{'f', NULL, "follow", "toggle following the newest line", switch_follow, logs_reads, 0},
+	{'l', NULL, "level", "set the minimum severity", next_level, logs_reads, 0},
+	{'s', NULL, "nodes", "show all nodes, the selected nodes, or one node", next_nodes,
+	 logs_reads, 0},
+	{'w', NULL, "save", "save the displayed lines to a new file", ask_file, logs_reads, 0},
 	{KEY(KEY_RIGHT), "Right", NULL, "scroll long lines", scroll_right, logs_reads, 0},
-	{KEY(KEY_LEFT), "Left", NULL, "and back", scroll_left, logs_reads, 0},
+	{KEY(KEY_LEFT), "Left", NULL, "scroll back", scroll_left, logs_reads, 0},
 	{0},
 };
 

@@ -82,7 +82,7 @@ static void draw_following(struct drawing *d)
 	x = pane_printf(d->p, d->y, x, strcmp(s->sync_state, "synced") ? STYLE_WARN : STYLE_GOOD,
 			"  %s", s->sync_state);
 	if (s->retries)
-		x = pane_printf(d->p, d->y, x, STYLE_PLAIN, "  tried %u times again", s->retries);
+		x = pane_printf(d->p, d->y, x, STYLE_PLAIN, "  retried %u times", s->retries);
 	if (s->error && s->error[0])
 		pane_printf(d->p, d->y, x, STYLE_WARN, "  %s", s->error);
 	d->y++;
@@ -259,8 +259,8 @@ static void link_words(const struct sample *s, const struct link_status *l, char
 	char faults[100];
 	uint32_t left_ms = sample_faults(s, l->peer, faults, sizeof faults);
 	const char *ways = l->cut_in && l->cut_out ? "cut"
-			   : l->cut_in		   ? "cut: is not heard"
-						   : "cut: does not hear this node";
+			   : l->cut_in		   ? "cut: inbound"
+						   : "cut: outbound";
 	bool silent = l->up && l->heard_ms >= WAY_SILENT_MS;
 
 	*ret_style = STYLE_BAD;

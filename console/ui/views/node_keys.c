@@ -133,7 +133,8 @@ void node_keys_restart(struct ui *ui, void *state)
 static void on_one(struct ui *ui, const char *command)
 {
 	if (__builtin_popcountll(chosen(ui)) > 1)
-		ui_say(ui, STYLE_WARN, "'%s' takes one node: a selects none, then choose it",
+		ui_say(ui, STYLE_WARN,
+		       "'%s' takes one node; press a to clear the selection, then pick one",
 		       command);
 	else
 		action_on_chosen(ui, command);

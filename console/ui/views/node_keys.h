@@ -34,27 +34,27 @@ bool node_keys_any_cut(const struct ui *ui, const void *state);
 #define NODE_KEYS \
 	{'s', NULL, "start", "start the selected nodes", \
 	 node_keys_start, node_keys_any_down, KEY_ACTS}, \
-	{'x', NULL, "stop", "stop them in order: leadership is handed over first", \
+	{'x', NULL, "stop", "stop them gracefully, transferring leadership first", \
 	 node_keys_stop, node_keys_any_running, KEY_ACTS}, \
-	{'k', NULL, "kill", "end them at once, as a crash would", \
+	{'k', NULL, "kill", "kill them immediately, like a crash", \
 	 node_keys_kill, node_keys_any_running, KEY_ACTS}, \
-	{'p', NULL, "resume", "let paused nodes go on", \
+	{'p', NULL, "resume", "resume paused nodes", \
 	 node_keys_resume, node_keys_any_paused, KEY_ACTS}, \
-	{'p', NULL, "pause", "freeze them, as a machine that hangs would", \
+	{'p', NULL, "pause", "freeze them, like a hung machine", \
 	 node_keys_pause, node_keys_none_paused, KEY_ACTS}, \
-	{'h', NULL, "heal", "end all partitions of the network", \
+	{'h', NULL, "heal", "heal all network partitions", \
 	 node_keys_heal, node_keys_any_cut, KEY_ACTS}, \
-	{'P', NULL, "partition", "cut the network between nodes: the partition editor", \
+	{'P', NULL, "partition", "open the network partition editor", \
 	 node_keys_partition, node_keys_any, KEY_ACTS}, \
-	{'t', NULL, "lead", "hand leadership over to the node", \
+	{'t', NULL, "lead", "transfer leadership to the node", \
 	 node_keys_transfer, node_keys_any_running, KEY_ACTS}, \
-	{'r', NULL, "restart", "restart the selected nodes; several: one after the other", \
+	{'r', NULL, "restart", "restart the selected nodes, one at a time", \
 	 node_keys_restart, node_keys_any_running, KEY_ACTS}, \
-	{'S', NULL, NULL, "copy the nodes' data as of now, and shorten their logs", \
+	{'S', NULL, NULL, "take a snapshot on the nodes and truncate their logs", \
 	 node_keys_snapshot, node_keys_any_running, KEY_ACTS}, \
 	{'D', NULL, NULL, "remove the node from the cluster", \
 	 node_keys_remove, node_keys_any, KEY_ACTS}, \
-	{' ', "Space", "select", "select the node at the cursor, or not", \
+	{' ', "Space", "select", "select or deselect the node at the cursor", \
 	 node_keys_mark, node_keys_any, 0}, \
 	{'a', NULL, NULL, "select all nodes, or none", \
 	 node_keys_mark_all, node_keys_any, 0}

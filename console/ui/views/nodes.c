@@ -148,7 +148,7 @@ static void sort_by(struct ui *ui, enum node_column column)
 	order.column = column;
 	node_order_print(&order, ui->sort, sizeof ui->sort);
 	ui_say(ui, STYLE_PLAIN, "sorted by %s%s", node_column_title(column),
-	       order.falling ? ", the largest first" : "");
+	       order.falling ? ", largest first" : "");
 }
 
 static void sort_next(struct ui *ui, void *state)
@@ -195,14 +195,13 @@ static void click(struct ui *ui, void *state, int y, int x, bool twice)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "details", "all about the node at the cursor", open_details, is_table,
-	 0},
-	{KEY_RETURN, "Enter", "table", "back to the table, as does Esc", open_details, is_open, 0},
-	NODE_KEYS,
-	{'.', NULL, "sort", "sort by the next column; a click on its head does it too", sort_next,
+	{KEY_RETURN, "Enter", "details", "show details of the node at the cursor", open_details,
 	 is_table, 0},
-	{',', NULL, NULL, "sort by the column before", sort_previous, is_table, 0},
-	{'O', NULL, NULL, "the other way round", reverse, is_table, 0},
+	{KEY_RETURN, "Enter", "table", "back to the table (also Esc)", open_details, is_open, 0},
+	NODE_KEYS,
+	{'.', NULL, "sort", "sort by the next column, or click a heading", sort_next, is_table, 0},
+	{',', NULL, NULL, "sort by the previous column", sort_previous, is_table, 0},
+	{'O', NULL, NULL, "reverse the sort order", reverse, is_table, 0},
 	{0},
 };
 

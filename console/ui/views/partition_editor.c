@@ -286,7 +286,7 @@ static void leader_alone(struct ui *ui, void *state)
 		model_node_index(ui->model, model_leader(ui->model, 1, model_end_us(ui->model)));
 
 	if (leader < 0)
-		ui_say(ui, STYLE_WARN, "nobody leads now");
+		ui_say(ui, STYLE_WARN, "there is no leader now");
 	else
 		plan_split(&v->plan, ui->model, UINT64_C(1) << leader);
 }
@@ -368,20 +368,20 @@ static void leave(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "cut", "run the command that is shown", run, NULL, KEY_ACTS},
-	{KEY_ESCAPE, "Esc", "leave it", "cut nothing", leave, NULL, 0},
+	{KEY_RETURN, "Enter", "cut", "run the displayed command", run, NULL, KEY_ACTS},
+	{KEY_ESCAPE, "Esc", "cancel", "close without partitioning", leave, NULL, 0},
 	{KEY(KEY_RIGHT), "Right", "other side",
-	 "put the node on the next side; A to F: on this one", next_side, NULL, 0},
-	{KEY(KEY_LEFT), "Left", NULL, "put the node on the side before", previous_side, NULL, 0},
-	{' ', "Space", NULL, "put the node on the next side", next_side, NULL, 0},
-	{'+', NULL, "longer", "for a longer time", longer, NULL, 0},
-	{'-', NULL, "shorter", "for a shorter time", shorter, NULL, 0},
-	{'l', NULL, NULL, "the leader alone on its side", leader_alone, NULL, 0},
+	 "move the node to the next side; A to F pick a side", next_side, NULL, 0},
+	{KEY(KEY_LEFT), "Left", NULL, "move the node to the previous side", previous_side, NULL, 0},
+	{' ', "Space", NULL, "move the node to the next side", next_side, NULL, 0},
+	{'+', NULL, "longer", "increase the duration", longer, NULL, 0},
+	{'-', NULL, "shorter", "decrease the duration", shorter, NULL, 0},
+	{'l', NULL, NULL, "isolate the leader", leader_alone, NULL, 0},
 	{'h', NULL, NULL, "two halves, the leader in the smaller one", halves, NULL, 0},
-	{'o', NULL, NULL, "one way: what A sends does not reach B, the other way is open", one_way,
-	 NULL, 0},
-	{'r', NULL, NULL, "a ring: nodes hear their neighbours alone", ring, NULL, 0},
-	{'b', NULL, NULL, "two halves, and the node at the cursor hears both", bridge, NULL, 0},
+	{'o', NULL, NULL, "one way: drop messages from A to B, but not from B to A", one_way, NULL,
+	 0},
+	{'r', NULL, NULL, "a ring: nodes reach only their neighbours", ring, NULL, 0},
+	{'b', NULL, NULL, "two halves, bridged by the node at the cursor", bridge, NULL, 0},
 	{0},
 };
 

@@ -215,12 +215,12 @@ static void tell_nodes(struct telling *t, uint64_t can_lead)
 
 	if (can_lead) {
 		struct text line = next_line(t, PLAN_FINE);
-		text_put(&line, "in touch with a majority: ");
+		text_put(&line, "connected to a majority: ");
 		put_names(&line, t, can_lead, ", ");
 	}
 	if (cannot) {
 		struct text line = next_line(t, PLAN_REFUSES);
-		text_put(&line, "not in touch with a majority: ");
+		text_put(&line, "not connected to a majority: ");
 		put_names(&line, t, cannot, ", ");
 	}
 }

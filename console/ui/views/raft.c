@@ -98,11 +98,11 @@ static void scroll_up(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY(KEY_DOWN), "Down", "more", "terms and links, where not all fit", scroll_down,
+	{KEY(KEY_DOWN), "Down", "more", "show terms and links, if they do not fit", scroll_down,
 	 is_scrollable, 0},
 	{KEY(KEY_UP), "Up", NULL, "back to the logs", scroll_up, is_scrollable, 0},
-	{KEY_WHEEL_DOWN, "Wheel", NULL, "the same", scroll_down, is_scrollable, 0},
-	{KEY_WHEEL_UP, "Wheel", NULL, "the same", scroll_up, is_scrollable, 0},
+	{KEY_WHEEL_DOWN, "Wheel", NULL, "back to the logs", scroll_down, is_scrollable, 0},
+	{KEY_WHEEL_UP, "Wheel", NULL, "back to the logs", scroll_up, is_scrollable, 0},
 	{0},
 };
 

@@ -90,7 +90,7 @@ static void read_results(struct sql *s, struct slice out)
 		json_t *result = json_loadb(text, (size_t)(stop - text), JSON_ALLOW_NUL, NULL);
 		if (!result || json_array_append_new(s->results, result)) {
 			set_notes(s,
-				  "the result cannot be shown here: ask for less of it, or use "
+				  "the result cannot be shown here; select less, or use "
 				  "`drover sql`",
 				  true);
 			break;
@@ -120,7 +120,7 @@ static void take_notes(struct sql *s, const struct job *job)
 		at = stop;
 	}
 	if (job->code != 0 && notes.len == 0)
-		buf_printf(&notes, "drover sql has ended with code %d", job->code);
+		buf_printf(&notes, "drover sql exited with code %d", job->code);
 	set_notes(s, buf_str(&notes), job->code != 0);
 	buf_done(&notes);
 }
@@ -175,7 +175,8 @@ static void take_line(struct ui *ui, struct sql *s)
 	int widest;
 
 	if (s->job) {
-		ui_say(ui, STYLE_WARN, "the statement before still runs; Esc interrupts it");
+		ui_say(ui, STYLE_WARN,
+		       "the previous statement is still running; Esc interrupts it");
 		return;
 	}
 	edit_history_add(&s->history, s->edit.text);
@@ -269,7 +270,7 @@ static void tell_outcome(const struct ui *ui, const struct sql *s, char *ret_tex
 	ret_text[0] = 0;
 	if (job) {
 		uint64_t us = ui->now_us > job->begun_us ? ui->now_us - job->begun_us : 0;
-		snprintf(ret_text, size, "runs for %.1f s, Esc interrupts it", (double)us / 1e6);
+		snprintf(ret_text, size, "running for %.1f s, Esc interrupts it", (double)us / 1e6);
 		return;
 	}
 	if (results > 1)
@@ -325,7 +326,8 @@ static int draw_prompt(const struct ui *ui, struct sql *s, struct pane p)
 	if (is_typing(ui, s))
 		edit_draw(&s->edit, p, y, x, STYLE_PLAIN);
 	else
-		pane_put(p, y, x, STYLE_DIM, s->edit.text[0] ? s->edit.text : "i types SQL here");
+		pane_put(p, y, x, STYLE_DIM,
+			 s->edit.text[0] ? s->edit.text : "press i to type SQL");
 	return draw_text(p, y - 1, x, STYLE_DIM, buf_str(&s->line.shell.typed), PENDING_LINES);
 }
 
@@ -334,7 +336,7 @@ static void sql_draw(struct ui *ui, void *state, struct pane p)
 	struct sql *s = state;
 
 	if (ui->replay) {
-		pane_put(p, 1, 1, STYLE_DIM, "This is a recording: there is no cluster to ask.");
+		pane_put(p, 1, 1, STYLE_DIM, "This is a recording: there is no cluster to query.");
 		return;
 	}
 	draw_head(ui, s, p);
@@ -344,10 +346,10 @@ static void sql_draw(struct ui *ui, void *state, struct pane p)
 				   NOTE_LINES);
 	sql_grid_draw(&s->grid, pane_part(p, 1, 0, bottom, p.w), !is_typing(ui, s));
 	if (!s->notes && !s->job && json_array_size(s->results) == 0) {
-		pane_put(p, 2, 1, STYLE_DIM, "A statement ends with ; and may take several lines.");
-		pane_put(p, 3, 1, STYLE_DIM,
-			 "\\d lists the tables, \\use NAME goes to another namespace, \\? shows "
-			 "more.");
+		pane_put(p, 2, 1, STYLE_DIM, "A statement ends with ; and may span several lines.");
+		pane_put(
+			p, 3, 1, STYLE_DIM,
+			"\\d lists the tables, \\use NAME switches the namespace, \\? shows more.");
 	}
 }
 
@@ -451,21 +453,20 @@ static void sql_click(struct ui *ui, void *state, int y, int x, bool twice)
 }
 
 static const struct key keys[] = {
-	{KEY_ESCAPE, "Esc", "interrupt", "wait no longer for the statement that runs",
-	 press_in_view, is_running, 0},
-	{KEY_RETURN, "Enter", "run", "run what is typed, once it ends with a semicolon",
-	 press_in_view, is_typing, 0},
-	{KEY_ESCAPE, "Esc", "leave typing", "go to the rows, where all keys work again",
+	{KEY_ESCAPE, "Esc", "interrupt", "stop waiting for the running statement", press_in_view,
+	 is_running, 0},
+	{KEY_RETURN, "Enter", "run", "run the input once it ends with a semicolon", press_in_view,
+	 is_typing, 0},
+	{KEY_ESCAPE, "Esc", "leave prompt", "move to the rows, where all keys work again",
 	 press_in_view, may_leave, 0},
-	{CTRL('c'), "^C", "forget", "forget the statement that is typed", press_in_view, has_text,
-	 0},
-	{KEY_RETURN, "Enter", "whole row", "the row at the cursor, a line a value", show_row,
-	 has_row, 0},
+	{CTRL('c'), "^C", "forget", "discard the input", press_in_view, has_text, 0},
+	{KEY_RETURN, "Enter", "whole row", "show the row at the cursor, one value per line",
+	 show_row, has_row, 0},
 	{'i', NULL, "type SQL", "go back to the prompt", type_sql, may_type, 0},
-	{'n', NULL, "next result", "the rows of the next statement", next_result, has_results, 0},
-	{CTRL('n'), "^N", "node", "which node answers reads", next_node, is_live, 0},
+	{'n', NULL, "next result", "show the next statement's rows", next_result, has_results, 0},
+	{CTRL('n'), "^N", "node", "choose the node that serves reads", next_node, is_live, 0},
 	{CTRL('r'), "^R", "reads", "session, stale or linearizable reads", next_level, is_live, 0},
-	{KEY(KEY_PPAGE), "PgUp", NULL, "scroll the rows, while typing too", press_in_view, is_live,
+	{KEY(KEY_PPAGE), "PgUp", NULL, "scroll the rows, also while typing", press_in_view, is_live,
 	 0},
 	{0},
 };

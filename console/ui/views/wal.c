@@ -196,7 +196,7 @@ static void draw_heads(const struct wal *w, struct pane p, const int *widths)
 	}
 	char state[300];
 	snprintf(state, sizeof state, " %s%s%s", w->filter, w->filter[0] ? ", " : "",
-		 w->list.follow ? "follows " : "stands still ");
+		 w->list.follow ? "follows " : "paused ");
 	if (pane_width(state) < p.w / 2)
 		pane_put(p, 0, p.w - pane_width(state), STYLE_HEAD, state);
 }
@@ -225,9 +225,8 @@ static void wal_draw(struct ui *ui, void *state, struct pane p)
 	buf_done(&c.change);
 	if (w->list.n == 0)
 		pane_put(p, 2, 1, STYLE_DIM,
-			 w->filter[0]
-				 ? "no such changes among the newest: / filters by another name"
-				 : "no entries yet");
+			 w->filter[0] ? "no matching recent changes; / changes the filter"
+				      : "no entries yet");
 	if (w->ask.label)
 		ask_draw(&w->ask, p, p.h - 1);
 }
@@ -364,15 +363,13 @@ static void switch_follow(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "keep", "keep the filter that is typed", ask_has_done, wal_types, 0},
-	{KEY_ESCAPE, "Esc", "show all", "forget the filter that is typed", ask_has_done, wal_types,
-	 0},
-	{KEY_RETURN, "Enter", "in full", "all changes of the transaction, in full",
+	{KEY_RETURN, "Enter", "keep", "apply the filter", ask_has_done, wal_types, 0},
+	{KEY_ESCAPE, "Esc", "show all", "clear the filter", ask_has_done, wal_types, 0},
+	{KEY_RETURN, "Enter", "in full", "show all changes of the transaction in full",
 	 show_transaction, wal_reads, 0},
-	{'/', NULL, "filter", "only some namespaces, tables or kinds of change: shop.ord delete",
+	{'/', NULL, "filter", "filter by namespace, table or kind of change: shop.ord delete",
 	 ask_filter, wal_reads, 0},
-	{'f', NULL, "follow", "stay at the newest entry, or stop that", switch_follow, wal_reads,
-	 0},
+	{'f', NULL, "follow", "toggle following the newest entry", switch_follow, wal_reads, 0},
 	{0},
 };
 

@@ -35,11 +35,11 @@ static int open_folder(struct files *f, struct err *e)
 	if (f->folder >= 0)
 		return 0;
 	if (errno == ENOENT)
-		return err_set(e, ERR_NOT_FOUND, "there is no folder %s", f->path);
+		return err_set(e, ERR_NOT_FOUND, "directory %s does not exist", f->path);
 	if (errno == ENOTDIR)
-		return err_set(e, ERR_INVALID, "%s is no folder; name one for the %s files",
+		return err_set(e, ERR_INVALID, "%s is not a directory; name one for the %s files",
 			       f->path, f->format->text);
-	return err_sys(e, ERR_IO, errno, "folder %s cannot be opened", f->path);
+	return err_sys(e, ERR_IO, errno, "cannot open directory %s", f->path);
 }
 
 static int make_folder(struct files *f, struct err *e)
@@ -53,7 +53,7 @@ static int make_folder(struct files *f, struct err *e)
 		int code = errno;
 		*end = c;
 		if (rc < 0 && code != EEXIST && (code != EROFS || !c))
-			return err_sys(e, ERR_IO, code, "folder %s cannot be made", f->path);
+			return err_sys(e, ERR_IO, code, "cannot create directory %s", f->path);
 		if (!c)
 			return 0;
 	}
@@ -68,7 +68,7 @@ int files_open(struct source **ret_source, const struct source_kind *kind,
 		path += 7;
 	if (!path[0] || strstr(path, "://"))
 		return err_set(e, ERR_INVALID,
-			       "'%s' is no folder; %s files go into one, such as %s", o->address,
+			       "'%s' is not a directory; %s files need one, such as %s", o->address,
 			       format->text, kind->address);
 	struct files *f = calloc(1, sizeof(*f));
 	if (!f)
@@ -158,7 +158,7 @@ static int each_file(struct files *f, const struct data_table *t,
 	int fd = openat(f->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *d = fd < 0 ? NULL : fdopendir(fd);
 	if (!d) {
-		rc = err_sys(e, ERR_IO, errno, "folder %s cannot be read", f->path);
+		rc = err_sys(e, ERR_IO, errno, "cannot read directory %s", f->path);
 		if (fd >= 0)
 			close(fd);
 		return rc;
@@ -186,7 +186,7 @@ static int read_file(struct files *f, const char *name, void *ctx, struct err *e
 	int fd = openat(f->folder, name, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot be read", name);
+		return err_sys(e, ERR_IO, errno, "cannot read %s", name);
 	g->found.exists = true;
 	posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
 	int rc = files_reader_open(&r, f->format, g->table, fd, name, e);
@@ -245,7 +245,7 @@ static int drop_file(struct files *f, const char *name, void *ctx, struct err *e
 {
 	(void)ctx;
 	if (unlinkat(f->folder, name, 0) < 0 && errno != ENOENT)
-		return err_sys(e, ERR_IO, errno, "%s cannot be removed", name);
+		return err_sys(e, ERR_IO, errno, "cannot remove %s", name);
 	return 0;
 }
 

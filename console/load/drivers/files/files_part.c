@@ -30,10 +30,10 @@ static int find_row(struct files_reader *r, struct slice line, struct rows *rows
 	int rc = files_reader_parse(r, line, e);
 
 	if (rc == 0 && !rows_find(rows, &r->row.cells[r->row.table->key], ret_row))
-		rc = err_set(e, ERR_EXISTS,
-			     "%s has rows of something else (another seed or schema); move it away "
-			     "or drop the table",
-			     r->lines.name);
+		rc = err_set(
+			e, ERR_EXISTS,
+			"%s has rows from another seed or schema; move it away or drop the table",
+			r->lines.name);
 	return rc;
 }
 
@@ -105,8 +105,8 @@ static int resume(struct files_part *p, const struct source_batch *b, struct err
 	if (rc)
 		return rc;
 	if (ftruncate(p->fd, (off_t)end) < 0)
-		return err_sys(e, ERR_IO, errno, "%s ends within a line, which cannot be cut off",
-			       p->name);
+		return err_sys(e, ERR_IO, errno,
+			       "%s ends with a partial line that cannot be truncated", p->name);
 	p->size_bytes = end;
 	return 0;
 }
@@ -131,17 +131,17 @@ static int open_file(struct files_part *p, const struct source_batch *b, struct 
 		files_name(p->name, p->format, p->table, 0);
 	p->fd = openat(p->folder, p->name, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
 	if (p->fd < 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot be written", p->name);
+		return err_sys(e, ERR_IO, errno, "cannot write %s", p->name);
 	/* Some file systems have no locks: then there is just no such guard. */
 	if (flock(p->fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
-		return err_set(e, ERR_REFUSED,
-			       "%s is being written by another process; give each worker a number "
-			       "of its own",
-			       p->name);
+		return err_set(
+			e, ERR_REFUSED,
+			"%s is being written by another process; give each worker its own number",
+			p->name);
 	if (fstat(p->fd, &st) < 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot be read", p->name);
+		return err_sys(e, ERR_IO, errno, "cannot read %s", p->name);
 	if (!S_ISREG(st.st_mode))
-		return err_set(e, ERR_INVALID, "%s is no file", p->name);
+		return err_set(e, ERR_INVALID, "%s is not a regular file", p->name);
 	p->size_bytes = (uint64_t)st.st_size;
 	return st.st_size ? resume(p, b, e) : 0;
 }
@@ -198,7 +198,7 @@ static int write_out(struct files_part *p, uint64_t *bytes, struct err *e)
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			return err_sys(e, ERR_IO, errno, "%s cannot be written", p->name);
+			return err_sys(e, ERR_IO, errno, "cannot write %s", p->name);
 		done += (size_t)n;
 		p->size_bytes += (uint64_t)n;
 		*bytes += (uint64_t)n;
@@ -254,13 +254,13 @@ int files_part_finish(struct files_part *p, struct err *e)
 	char whole[FILES_NAME_MAX];
 
 	if (fsync(p->fd) < 0)
-		return err_sys(e, ERR_IO, errno, "%s may not be on the disk", p->name);
+		return err_sys(e, ERR_IO, errno, "cannot sync %s", p->name);
 	files_name(whole, p->format, p->table, 0);
 	if (!p->gaps && p->from == 0 && p->to == p->table_rows &&
 	    faccessat(p->folder, whole, F_OK, 0) < 0 &&
 	    renameat(p->folder, p->name, p->folder, whole) < 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot become %s", p->name, whole);
+		return err_sys(e, ERR_IO, errno, "cannot rename %s to %s", p->name, whole);
 	if (fsync(p->folder) < 0 && errno != EINVAL)
-		return err_sys(e, ERR_IO, errno, "the name %s may not be on the disk", whole);
+		return err_sys(e, ERR_IO, errno, "cannot sync the directory entry of %s", whole);
 	return 0;
 }

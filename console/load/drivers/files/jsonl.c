@@ -17,7 +17,7 @@ static int get(struct files_shape *s, struct parsed_row *row, struct slice line,
 	if (json_is_object(json))
 		parsed_row_object(row, json);
 	else
-		rc = err_set(e, ERR_INVALID, "it is no JSON object%s%s", json ? "" : ": ",
+		rc = err_set(e, ERR_INVALID, "it is not a JSON object%s%s", json ? "" : ": ",
 			     json ? "" : error.text);
 	json_decref(json);
 	return rc;

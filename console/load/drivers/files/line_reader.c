@@ -55,7 +55,7 @@ static int read_more(struct line_reader *r, struct err *e)
 	}
 	uint8_t *to = buf_reserve(b, READ_BYTES);
 	if (!to)
-		return err_set(e, ERR_LIMIT, "%s, line %llu: has no end within %u MiB%s", r->name,
+		return err_set(e, ERR_LIMIT, "%s, line %llu: longer than %u MiB%s", r->name,
 			       (unsigned long long)r->number + 1, LINE_BYTES_MAX >> 20,
 			       r->in_quotes ? "; is a quote missing?" : "");
 	ssize_t n;
@@ -63,7 +63,7 @@ static int read_more(struct line_reader *r, struct err *e)
 		n = pread(r->fd, to, READ_BYTES, (off_t)(r->buf_at + b->len));
 	} while (n < 0 && errno == EINTR);
 	if (n < 0)
-		return err_sys(e, ERR_IO, errno, "%s cannot be read", r->name);
+		return err_sys(e, ERR_IO, errno, "cannot read %s", r->name);
 	b->len += (size_t)n;
 	r->at_end = n == 0;
 	return 0;

@@ -96,7 +96,7 @@ static int set_tls(void *connection, const struct address *a, struct err *e)
 		i++;
 	if (i == 6)
 		return err_set(e, ERR_INVALID,
-			       "ssl-mode is PREFERRED, DISABLED, REQUIRED, VERIFY_CA or "
+			       "ssl-mode must be PREFERRED, DISABLED, REQUIRED, VERIFY_CA or "
 			       "VERIFY_IDENTITY, not '%s'",
 			       mode);
 	if (authority[0])
@@ -231,7 +231,7 @@ int mysql_choose(struct mysql_link *l, const char *database, struct err *e)
 int mysql_run(struct mysql_link *l, struct slice statement, struct err *e)
 {
 	if (!l->connection)
-		return err_set(e, ERR_CLOSED, "the connection is lost");
+		return err_set(e, ERR_CLOSED, "connection lost");
 	return maria.query(l->connection, (const char *)statement.p, statement.n)
 		       ? mysql_error(l, NULL, e)
 		       : 0;

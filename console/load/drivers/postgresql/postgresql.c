@@ -391,7 +391,7 @@ static int pg_source_write(struct source *s, const struct source_batch *batch, u
 	int rc;
 
 	if (!p->link.connection)
-		return err_set(e, ERR_CLOSED, "the connection is lost");
+		return err_set(e, ERR_CLOSED, "connection lost");
 	p->failed_row = 0;
 	rc = batch->again ? write_missing(p, batch, bytes, &failed)
 			  : write_new(p, batch, bytes, &failed);

@@ -112,7 +112,7 @@ static int wait_for(struct pg_link *l, short events, uint64_t end_ms, struct err
 		now_ms = clock_mono_ms();
 	} while (n < 0 && errno == EINTR);
 	if (n == 0)
-		return lose(l, ERR_TIMEOUT, "the server has not answered in time", e);
+		return lose(l, ERR_TIMEOUT, "the server did not respond in time", e);
 	/* Also while sending: the server may have something to say. */
 	if (p.revents & ~POLLOUT && !libpq.consume(l->connection))
 		return lose_connection(l, e);
@@ -183,7 +183,7 @@ int pg_finish(struct pg_link *l, int sent, void **ret_result, struct err *e)
 int pg_run(struct pg_link *l, const char *statements, void **ret_result, struct err *e)
 {
 	if (!l->connection)
-		return err_set(e, ERR_CLOSED, "the connection is lost");
+		return err_set(e, ERR_CLOSED, "connection lost");
 	return pg_finish(l, libpq.send(l->connection, statements), ret_result, e);
 }
 
@@ -244,11 +244,10 @@ static int check_environment(struct err *e)
 	for (int i = 0; i < 2; i++) {
 		const char *value = getenv(names[i]);
 		if (value && value[0])
-			return err_set(
-				e, ERR_CONFIG,
-				"the environment has %s, which would lead to another server; "
-				"unset it",
-				names[i]);
+			return err_set(e, ERR_CONFIG,
+				       "the environment sets %s, which would select another "
+				       "server; unset it",
+				       names[i]);
 	}
 	return 0;
 }
@@ -307,7 +306,7 @@ static int connection_failed(struct pg_link *l, const struct address *a, int rc,
 	pg_disconnect(l);
 	address_place(a, place, sizeof place);
 	if (rc == ERR_TIMEOUT)
-		return err_set(e, ERR_UNREACHABLE, "PostgreSQL at %s has not answered in time",
+		return err_set(e, ERR_UNREACHABLE, "PostgreSQL at %s did not respond in time",
 			       place);
 	/* "connection to server at "127.0.0.1", port 5432 failed: …" */
 	if (strncmp(text, "connection to", 13) == 0 && (behind = strstr(text, " failed: ")))

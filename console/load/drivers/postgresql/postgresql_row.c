@@ -62,7 +62,7 @@ static int find_prepared(struct postgresql *p, const struct data_table *t, bool 
 	size_t i;
 
 	if (!p->link.connection)
-		return err_set(e, ERR_CLOSED, "the connection is lost");
+		return err_set(e, ERR_CLOSED, "connection lost");
 	for (i = 0; i < p->prepared_n && p->prepared[i].table != t; i++)
 		;
 	if (i == p->prepared_n) {

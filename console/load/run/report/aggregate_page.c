@@ -132,7 +132,7 @@ static void put_title(struct buf *b, const struct aggregate *a, const struct lim
 						   : "",
 		   live			  ? "running"
 		   : !well		  ? "failed"
-		   : limits_crossed(l, a) ? "beyond its limits"
+		   : limits_crossed(l, a) ? "limits exceeded"
 					  : "passed");
 	if (a->started_ms) {
 		clock_format(a->started_ms * 1000, at);
@@ -161,11 +161,11 @@ static void put_tiles(struct buf *b, const struct aggregate *a)
 	if (a->populate.present) {
 		count_text(a->populate.counts.rows, text);
 		buf_printf(b, "<div><span>Rows written</span><b>%s</b></div>", text);
-		put_tile(b, &a->populate, METRIC_ROWS, "Rows a second");
+		put_tile(b, &a->populate, METRIC_ROWS, "Rows per second");
 		put_tile(b, &a->populate, METRIC_P99, "p99 of a batch");
 	}
 	if (a->mixed.present) {
-		put_tile(b, &a->mixed, METRIC_OPS, "Reads and updates a second");
+		put_tile(b, &a->mixed, METRIC_OPS, "Reads and updates per second");
 		put_tile(b, &a->mixed, METRIC_P99, "p99 of these");
 	}
 	count_text(a->populate.counts.errors + a->mixed.counts.errors, text);
@@ -267,7 +267,7 @@ static void put_errors(struct buf *b, const struct aggregate *a)
 	if (a->errors_n == 0)
 		return;
 	buf_printf(b, "<h2>Errors</h2>");
-	put_head(b, "Code|#Errors|Newest text");
+	put_head(b, "Code|#Errors|Latest message");
 	for (size_t i = 0; i < a->errors_n; i++) {
 		buf_printf(b, "<tr>");
 		put_cell(b, "", a->errors[i].code);

@@ -115,8 +115,8 @@ static struct grid *workers_grid(const struct aggregate *a, bool mixed)
 static const char *footnotes(void)
 {
 	return output_utf8()
-		       ? "* that of the worker that took longest   † of all together, in this time"
-		       : "* that of the worker that took longest   + of all together, in this time";
+		       ? "* of the slowest worker   † of all workers together, over that time"
+		       : "* of the slowest worker   + of all workers together, over that time";
 }
 
 /* --- latencies, errors and limits --- */
@@ -252,7 +252,7 @@ void aggregate_markdown(FILE *f, const struct aggregate *a, const struct limits 
 {
 	fprintf(f, "## Load test: %s\n\n",
 		!aggregate_succeeded(a)	   ? "failed"
-		: limits_crossed(l, a) > 0 ? "beyond its limits"
+		: limits_crossed(l, a) > 0 ? "limits exceeded"
 					   : "passed");
 	show(f, a, l, GRID_MARKDOWN);
 }

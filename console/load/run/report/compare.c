@@ -23,7 +23,7 @@ int tolerance_parse(const char *text, double *ret_tolerance, struct err *e)
 
 	if (digits == 0 || end != text + digits || (strcmp(end, "%") != 0 && percent != 0))
 		return err_set(e, ERR_INVALID,
-			       "--tolerance is a share in percent, as 10%%, not '%s'", text);
+			       "--tolerance takes a percentage, such as 10%%, not '%s'", text);
 	*ret_tolerance = percent / 100;
 	return 0;
 }

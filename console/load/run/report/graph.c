@@ -143,8 +143,8 @@ static void put_values(struct buf *b, const struct graph *g)
 void graph_put(struct buf *b, const struct result_phase *p, enum graph_kind kind)
 {
 	static const char *const names[] = {
-		[GRAPH_ROWS] = "Rows a second",
-		[GRAPH_OPS] = "Requests a second",
+		[GRAPH_ROWS] = "Rows per second",
+		[GRAPH_OPS] = "Requests per second",
 		[GRAPH_LATENCY] = "Latency",
 	};
 	struct graph g = {.phase = p, .kind = kind, .n = p->intervals_n};
@@ -159,8 +159,8 @@ void graph_put(struct buf *b, const struct result_phase *p, enum graph_kind kind
 			   ? " <span class=key1>p50</span> <span class=key2>p99</span>"
 			   : "");
 	if (g.n == 0) {
-		buf_printf(b, "<p class=none>No interval has ended: it is too short for a "
-			      "graph.</p></figure>");
+		buf_printf(b, "<p class=none>Too short for a graph: no interval has "
+			      "completed.</p></figure>");
 		return;
 	}
 	g.end_ms = p->intervals[g.n - 1].at_ms;
