@@ -7,7 +7,7 @@
  *
  * CREATE TABLE … WITH (TYPE = 'SHARED') means the same as CREATE TABLE, so the clause is removed.
  * With TYPE = 'USER' each user has a table of their own: `t` becomes `t@`, the definition for all
- * of them (agent/shard/own_tables.h).
+ * of them (agent/request/own_tables.h).
  *
  * Threads: pure.
  */

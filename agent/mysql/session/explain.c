@@ -43,7 +43,8 @@ static struct step step_of(struct slice detail)
 
 	if ((!searches && !take_word(&detail, "SCAN ")) || take_word(&detail, "CONSTANT ROW"))
 		return s;
-	if (take_word(&detail, " walk VIRTUAL TABLE")) /* through a key: agent/planner/range.h */
+	if (take_word(&detail,
+		      " walk VIRTUAL TABLE")) /* through a key: agent/planner/query/range.h */
 		return (struct step){.type = "range"};
 	s.table = take_until(&detail, " USING ");
 	s.type = searches ? "ref" : "ALL";
@@ -113,7 +114,7 @@ static struct row take_row(struct rd *values)
 }
 
 /* How many of the next rows belong to a subquery that looks up other spellings of a text
- * (agent/planner/spelling.h). The client has written none. */
+ * (agent/planner/query/spelling.h). The client has written none. */
 static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
 {
 	struct row first = take_row(&values), row = first;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What the planner writes for DROP TABLE (agent/planner/drop.c). */
+/* What the planner writes for DROP TABLE (agent/planner/ddl/drop.c). */
 #define DROP "DROP TABLE IF EXISTS `"
 
 void temporaries_leave(struct mysql_session *s)
