@@ -24,6 +24,25 @@ bool slice_eq(struct slice a, struct slice b)
 	return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
 }
 
+bool slice_begins(struct slice s, const char *prefix)
+{
+	return s.n >= strlen(prefix) && memcmp(s.p, prefix, strlen(prefix)) == 0;
+}
+
+bool slice_continues_nocase(struct slice s, const char *prefix)
+{
+	return s.n > strlen(prefix) && strncasecmp((const char *)s.p, prefix, strlen(prefix)) == 0;
+}
+
+bool slice_is_ascii(struct slice s)
+{
+	uint8_t all = 0;
+
+	for (size_t i = 0; i < s.n; i++)
+		all |= s.p[i];
+	return all < 0x80;
+}
+
 void buf_init(struct buf *b, size_t max_bytes)
 {
 	*b = (struct buf){.max = max_bytes};

@@ -28,6 +28,9 @@ struct slice {
 struct slice slice_of(const void *p, size_t n);
 struct slice slice_str(const char *s);
 bool slice_eq(struct slice a, struct slice b);
+bool slice_begins(struct slice s, const char *prefix);
+bool slice_continues_nocase(struct slice s, const char *prefix); /* and has more after it */
+bool slice_is_ascii(struct slice s);
 
 struct buf {
 	uint8_t *data;

@@ -99,12 +99,6 @@ static void set(struct mysql_error *e, unsigned number, const char *state, const
 	snprintf(e->text, sizeof e->text, "%s", text);
 }
 
-static bool begins(struct slice statement, const char *word)
-{
-	return statement.n > strlen(word) &&
-	       strncasecmp((const char *)statement.p, word, strlen(word)) == 0;
-}
-
 /* "table x already exists", and the same of views, indexes and triggers */
 static bool exists_already(const char *message, struct mysql_error *e)
 {
@@ -143,15 +137,15 @@ static void of_sqlite(const char *message, struct slice statement, const char *d
 		if (m->number == 1146 && strncmp(rest, "main.", 5) == 0)
 			rest += 5; /* SQLite's name for the database file itself */
 		set(e, m->number, m->state, message);
-		if (m->number == 1146 && begins(statement, "DROP")) {
+		if (m->number == 1146 && slice_continues_nocase(statement, "DROP")) {
 			set(e, 1051, "42S02", "");
 			snprintf(e->text, sizeof e->text, "Unknown table '%.64s.%.200s'", database,
 				 rest);
 		} else if (m->number == 1146) {
 			snprintf(e->text, sizeof e->text, "Table '%.64s.%.200s' doesn't exist",
 				 database, rest);
-		} else if (m->number == 1452 &&
-			   (begins(statement, "DELETE") || begins(statement, "DROP"))) {
+		} else if (m->number == 1452 && (slice_continues_nocase(statement, "DELETE") ||
+						 slice_continues_nocase(statement, "DROP"))) {
 			set(e, 1451, "23000",
 			    "Cannot delete or update a parent row: a foreign key constraint fails");
 		} else if (m->number == 1048) {
@@ -201,7 +195,7 @@ static bool of_database(int status, const char *message, struct slice statement,
 			 name);
 		return true;
 	}
-	if (status == ERR_NOT_FOUND && begins(statement, "DROP") &&
+	if (status == ERR_NOT_FOUND && slice_continues_nocase(statement, "DROP") &&
 	    sscanf(message, "no namespace '%255[^']", name) == 1) {
 		set(e, 1008, "HY000", "");
 		snprintf(e->text, sizeof e->text,
@@ -217,8 +211,8 @@ static bool of_account(int status, const char *message, struct slice statement,
 	if (status == ERR_NOT_FOUND && strncmp(message, "there is no such grant", 22) == 0)
 		set(e, 1141, "42000", message);
 	else if (status == ERR_NOT_FOUND && strncmp(message, "there is no user", 16) == 0)
-		set(e, begins(statement, "GRANT") ? 1133 : 1396,
-		    begins(statement, "GRANT") ? "28000" : "HY000", message);
+		set(e, slice_continues_nocase(statement, "GRANT") ? 1133 : 1396,
+		    slice_continues_nocase(statement, "GRANT") ? "28000" : "HY000", message);
 	else if (status == ERR_EXISTS && strncmp(message, "user '", 6) == 0)
 		set(e, 1396, "HY000", message);
 	else
@@ -260,7 +254,7 @@ void mysql_error_of(int status, struct slice message, struct slice statement, co
 		return;
 	}
 	/* An unknown outcome does not matter for a query. */
-	if (status == ERR_UNKNOWN_OUTCOME && begins(statement, "SELECT"))
+	if (status == ERR_UNKNOWN_OUTCOME && slice_continues_nocase(statement, "SELECT"))
 		status = ERR_TIMEOUT;
 	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
 		if (numbers[i].code != status)

@@ -92,15 +92,6 @@ static void convert(const char *to_name, const char *from_name, struct slice tex
 	iconv_close(how);
 }
 
-static bool is_ascii(struct slice text)
-{
-	uint8_t all = 0;
-
-	for (size_t i = 0; i < text.n; i++)
-		all |= text.p[i];
-	return all < 0x80;
-}
-
 /* Encodings whose characters have two bytes at least. */
 static bool is_wide(const char *encoding)
 {
@@ -109,7 +100,7 @@ static bool is_wide(const char *encoding)
 
 void encoding_read(const char *encoding, struct slice bytes, struct buf *to)
 {
-	if (is_ascii(bytes) && !is_wide(encoding))
+	if (slice_is_ascii(bytes) && !is_wide(encoding))
 		buf_append(to, bytes.p, bytes.n);
 	else
 		convert("UTF-8", encoding, bytes, to);
@@ -117,7 +108,7 @@ void encoding_read(const char *encoding, struct slice bytes, struct buf *to)
 
 void encoding_write(const char *encoding, struct slice text, struct buf *to)
 {
-	if (is_ascii(text) && !is_wide(encoding))
+	if (slice_is_ascii(text) && !is_wide(encoding))
 		buf_append(to, text.p, text.n);
 	else
 		convert(encoding, "UTF-8", text, to);

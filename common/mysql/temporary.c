@@ -9,13 +9,6 @@ bool temporary_is(struct slice name)
 	       strncasecmp((const char *)name.p, TEMPORARY_PREFIX, TEMPORARY_PROCESS_AT) == 0;
 }
 
-static bool begins(struct slice text, const char *with)
-{
-	size_t n = strlen(with);
-
-	return text.n >= n && memcmp(text.p, with, n) == 0;
-}
-
 bool temporary_is_defined(struct slice sql)
 {
 	/* The planner writes them so, and an ordinary table's name in their place. */
@@ -26,10 +19,10 @@ bool temporary_is_defined(struct slice sql)
 		"INSERT INTO sqlite_sequence(name,seq) SELECT '" TEMPORARY_PREFIX,
 	};
 	static const char mark[] = "/* as written */ ";
-	size_t n = begins(sql, mark) ? sizeof mark - 1 : 0;
+	size_t n = slice_begins(sql, mark) ? sizeof mark - 1 : 0;
 
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-		if (begins(sql, others[i]))
+		if (slice_begins(sql, others[i]))
 			return true;
 	/* CREATE UNIQUE INDEX IF NOT EXISTS `… */
 	while (n < sql.n && (sql.p[n] == ' ' || (sql.p[n] >= 'A' && sql.p[n] <= 'Z')))

@@ -61,15 +61,6 @@ bool routine_put(struct routines *r, const struct ast *to, struct value v,
 	return rc == 0;
 }
 
-static uint32_t count(const struct ast *list)
-{
-	uint32_t n = 0;
-
-	for (const struct ast *x = list->first; x; x = x->next)
-		n++;
-	return n;
-}
-
 static void no_data(struct routines *r, bool error)
 {
 	static const char text[] = "No data - zero rows fetched, selected, or processed";
@@ -92,7 +83,7 @@ void routine_into(struct routines *r, const struct ast *into, const struct sql_r
 	uint32_t i = 0;
 
 	r->affected += rows->rows_n;
-	if (count(into) != rows->columns_n) {
+	if (ast_count(into) != rows->columns_n) {
 		routine_refuse(r, 1222, "21000",
 			       "The used SELECT statements have a different number of columns");
 		return;
@@ -171,7 +162,7 @@ void routine_fetch(struct routines *r, const struct code_step *s)
 		routine_refuse(r, 1326, "24000", "Cursor is not open");
 		return;
 	}
-	if (count(s->x) != o->columns_n) {
+	if (ast_count(s->x) != o->columns_n) {
 		routine_refuse(r, 1328, "HY000", "Incorrect number of FETCH variables");
 		return;
 	}

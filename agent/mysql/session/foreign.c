@@ -10,12 +10,6 @@ struct found {
 	unsigned n;
 };
 
-static bool begins(struct slice statement, const char *word)
-{
-	return statement.n > strlen(word) &&
-	       strncasecmp((const char *)statement.p, word, strlen(word)) == 0;
-}
-
 /* The first name in the statement: `t` */
 static struct slice changed_table(struct slice statement)
 {
@@ -92,7 +86,7 @@ void foreign_name(const struct catalog *c, struct slice statement, struct mysql_
 	if (e->number == 1452)
 		find_own(c, name, &found);
 	else
-		find_children(c, name, !begins(statement, "UPDATE"), &found);
+		find_children(c, name, !slice_continues_nocase(statement, "UPDATE"), &found);
 	if (found.n != 1)
 		return;
 	buf_init(&b, sizeof e->text - 1);

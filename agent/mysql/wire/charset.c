@@ -47,15 +47,6 @@ void charset_login(struct variables *v, uint16_t collation)
 	variables_disown_collation(v);
 }
 
-static bool is_ascii(struct slice text)
-{
-	uint8_t all = 0;
-
-	for (size_t i = 0; i < text.n; i++)
-		all |= text.p[i];
-	return all < 0x80;
-}
-
 /* The end of the literal in quotes at the beginning of the text. */
 static size_t literal_end(struct slice text)
 {
@@ -89,7 +80,7 @@ static size_t binary_literal(struct slice text)
 
 void charset_read(const char *encoding, struct slice text, struct buf *to)
 {
-	if (is_ascii(text)) {
+	if (slice_is_ascii(text)) {
 		buf_append(to, text.p, text.n);
 		return;
 	}
@@ -109,7 +100,7 @@ static bool is_letters(const struct param *p)
 
 	return !p->long_data && (p->value.type == VALUE_TEXT || p->value.type == VALUE_BLOB) &&
 	       (type == TYPE_VARCHAR || type == TYPE_VAR_STRING || type == TYPE_STRING) &&
-	       !is_ascii(p->value.s);
+	       !slice_is_ascii(p->value.s);
 }
 
 void charset_read_params(const char *encoding, struct param *params, uint32_t n, struct buf *to)
@@ -184,7 +175,7 @@ void charset_write_column(const struct charsets *sets, struct packet_column colu
 			column.length = column.length / 4 * sets->told->bytes_max;
 	}
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		if (is_ascii(*names[i]))
+		if (slice_is_ascii(*names[i]))
 			continue;
 		buf_init(&written[n], NAME_BYTES_MAX);
 		write_name(sets->results, *names[i], &written[n]);

@@ -64,7 +64,7 @@ static void tell_rows(struct emit *m, const struct insert *in, const struct ast 
 {
 	const struct ast *x = in->x;
 	bool upserts = ast_find(x, AST_UPSERT), ignores = x->flags & AST_F_IGNORE;
-	uint32_t n = rows ? insert_count(rows) : ast_find(x, AST_SET) != NULL;
+	uint32_t n = rows ? ast_count(rows) : ast_find(x, AST_SET) != NULL;
 
 	m->d->records = n;
 	if (ignores && !upserts && n && !m->plain)

@@ -52,7 +52,6 @@ bool insert_is_given(const struct insert *in, uint32_t column);
 void insert_name_rows(struct emit *m, const struct insert *in);
 
 /* --- insert_rows.c --- */
-uint32_t insert_count(const struct ast *parent); /* its children */
 void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows);
 void insert_put_row(struct emit *m, struct insert *in, const struct ast *values, uint32_t row);
 /* InnoDB numbers the rows that it keeps without a gap, and leaves the gap behind them. SQLite does

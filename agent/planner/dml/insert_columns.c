@@ -45,7 +45,7 @@ static void take_all(struct insert *in, uint32_t but_flags)
 static void take_unnamed(struct insert *in, const struct ast *row)
 {
 	take_all(in, MY_INVISIBLE | MY_STORED | MY_VIRTUAL);
-	if (!row || insert_count(row) != in->columns_n)
+	if (!row || ast_count(row) != in->columns_n)
 		take_all(in, MY_INVISIBLE);
 }
 

@@ -169,15 +169,6 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 	emit_put(m, ")");
 }
 
-uint32_t insert_count(const struct ast *parent)
-{
-	uint32_t n = 0;
-
-	for (const struct ast *x = parent->first; x; x = x->next)
-		n++;
-	return n;
-}
-
 static bool has_query(const struct ast *x)
 {
 	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
@@ -206,7 +197,7 @@ static bool may_divide(const struct insert *in)
  * expressions stay quick, they are divided among several statements: how many are in each. */
 static uint32_t share_of(const struct insert *in, const struct ast *rows)
 {
-	uint32_t n = insert_count(rows);
+	uint32_t n = ast_count(rows);
 	bool whole =
 		n < 1000 || in->table->foreigns_n || !calculates(rows->first) || !may_divide(in);
 
@@ -248,8 +239,8 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 	emit_put(m, "VALUES");
 	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
 		/* () stands for defaults only. */
-		if (insert_count(r) != in->listed_n &&
-		    !(insert_count(r) == 0 && !ast_find(in->x, AST_NAMES)))
+		if (ast_count(r) != in->listed_n &&
+		    !(ast_count(r) == 0 && !ast_find(in->x, AST_NAMES)))
 			emit_fail(m, 1136, "21S01",
 				  "Column count doesn't match value count at row %u", row);
 		if (row > 1 && (row % share == 0 || row == first_numbered)) {

@@ -133,13 +133,6 @@ bool call_rare(struct emit *m, const struct ast *x, struct typed *ret)
 	return true;
 }
 
-static bool begins_with(struct slice name, const char *with)
-{
-	size_t n = slice_str(with).n;
-
-	return name.n > n && strncasecmp((const char *)name.p, with, n) == 0;
-}
-
 bool call_lacks(struct emit *m, const struct ast *x)
 {
 	static const char names[] =
@@ -152,7 +145,8 @@ bool call_lacks(struct emit *m, const struct ast *x)
 		"POINT POINTFROMTEXT POLYGON REPLACE_ORACLE ROWNUM RPAD_ORACLE RTRIM_ORACLE SETVAL "
 		"SUBSTR_ORACLE TRIM_ORACLE UPDATEXML WEIGHT_STRING";
 
-	if (!call_is(x, names) && !begins_with(x->text, "ST_") && !begins_with(x->text, "MBR"))
+	if (!call_is(x, names) && !slice_continues_nocase(x->text, "ST_") &&
+	    !slice_continues_nocase(x->text, "MBR"))
 		return false;
 	emit_fail(m, 1235, "42000", "This version of drover doesn't yet support '%.*s()'",
 		  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);

@@ -124,3 +124,12 @@ struct slice ast_keep(struct ast_memory *memory, struct slice text)
 		memcpy(p, text.p, text.n);
 	return slice_of(p, p ? text.n : 0);
 }
+
+uint32_t ast_count(const struct ast *parent)
+{
+	uint32_t n = 0;
+
+	for (const struct ast *x = parent->first; x; x = x->next)
+		n++;
+	return n;
+}

@@ -310,6 +310,7 @@ void ast_clear(struct ast_memory *m);
 
 /* The first child of this kind, or NULL. */
 struct ast *ast_find(const struct ast *parent, enum ast_kind kind);
+uint32_t ast_count(const struct ast *parent); /* of its children */
 bool ast_is_query(const struct ast *x);
 /* The first child that is a query, or NULL. */
 const struct ast *ast_find_query(const struct ast *parent);

@@ -4,21 +4,14 @@
 
 #include <string.h>
 
-static bool begins(struct slice text, const char *with)
-{
-	size_t n = strlen(with);
-
-	return text.n >= n && memcmp(text.p, with, n) == 0;
-}
-
 bool define_replaces(struct slice text)
 {
-	return begins(text, DEFINE_REPLACE);
+	return slice_begins(text, DEFINE_REPLACE);
 }
 
 struct define_settings define_settings_begin(struct connection *c, struct slice text)
 {
-	struct define_settings s = {.renames = begins(text, DEFINE_MARK),
+	struct define_settings s = {.renames = slice_begins(text, DEFINE_MARK),
 				    .replaces = define_replaces(text)};
 
 	zones_begin(text, ZONES_APPLY);
