@@ -195,10 +195,8 @@ static bool put_joined_with(struct plain_text *p, const struct ast *comma)
 
 static bool put_call(struct plain_text *p, const struct ast *x)
 {
-	int n = 0;
+	int n = (int)ast_count(x);
 
-	for (const struct ast *a = x->first; a; a = a->next)
-		n++;
 	if (is_call(x, "UUID") && n == 0) {
 		emit_put(p->m, uuid);
 		return true;

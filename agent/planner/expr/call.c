@@ -369,10 +369,8 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 {
 	struct typed all = typed_of(MY_NULL), texts = all;
 	struct call_lengths lengths = {.n = 0};
-	int n = 0;
+	int n = (int)ast_count(x);
 
-	for (const struct ast *a = x->first; a; a = a->next)
-		n++;
 	if (n < c->least || (c->most >= 0 && n > c->most) || is_now(x)) {
 		if (!call_of_sqlite(m, x))
 			call_wrong_count(m, x);

@@ -462,9 +462,7 @@ bool call_special(struct emit *m, const struct ast *x, struct typed *ret)
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
 		if (!call_is(x, all[i].names))
 			continue;
-		int n = 0;
-		for (const struct ast *a = x->first; a; a = a->next)
-			n++;
+		int n = (int)ast_count(x);
 		if (n < all[i].least || n > all[i].most)
 			call_wrong_count(m, x);
 		else

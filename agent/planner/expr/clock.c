@@ -272,7 +272,7 @@ bool clock_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	bool from = call_is(x, "FROM_UNIXTIME"), to = call_is(x, "UNIX_TIMESTAMP");
 	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE"), text = call_is(x, "STR_TO_DATE");
-	unsigned n = 0;
+	unsigned n = ast_count(x);
 
 	if (text && x->first && x->first->next && !x->first->next->next) {
 		*ret = from_text(m, x);
@@ -286,8 +286,6 @@ bool clock_write(struct emit *m, const struct ast *x, struct typed *ret)
 	    !call_is(x, "NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP UTC_TIMESTAMP SYSDATE "
 			"CURTIME CURRENT_TIME UTC_TIME"))
 		return false;
-	for (const struct ast *a = x->first; a; a = a->next)
-		n++;
 	if (n > (from ? 2 : !date) || (from && n == 0))
 		call_wrong_count(m, x);
 	else

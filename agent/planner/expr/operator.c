@@ -227,11 +227,9 @@ static struct typed joined(struct emit *m, const struct ast *x)
 	struct typed all = collate_text(m);
 	struct call_lengths lengths = {.n = 0};
 	size_t from = m->out->len;
-	unsigned n = 0;
+	unsigned n = ast_count(x);
 
 	all.not_null = true;
-	for (const struct ast *part = x->first; part; part = part->next)
-		n++;
 	emit_put(m, "my_concat(");
 	for (const struct ast *part = x->first; part; part = part->next) {
 		call_many_before(m, lengths.n, n);

@@ -74,11 +74,9 @@ bool times_write(struct emit *m, const struct ast *x, struct typed *ret)
 		{"TIMESTAMP", "my_timestamp(", "mm", MY_DATETIME},
 		{"CONVERT_TZ", "my_convert_tz(", "mtt", MY_DATETIME},
 	};
-	size_t n = 0, i = 0, start = m->out->len;
+	size_t n = ast_count(x), i = 0, start = m->out->len;
 	int digits = 0;
 
-	for (const struct ast *a = x->first; a; a = a->next)
-		n++;
 	while (i < sizeof all / sizeof all[0] &&
 	       !(strlen(all[i].arguments) == n && call_is(x, all[i].name)))
 		i++;

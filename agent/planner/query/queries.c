@@ -85,10 +85,8 @@ static void write_values(struct emit *m, const struct ast *x, const struct wish 
 {
 	const struct ast *row = ast_find(x, AST_ROW), *name = w->names ? w->names->first : NULL;
 	size_t at = m->out->len;
-	uint32_t n = 0;
+	uint32_t n = ast_count(row);
 
-	for (const struct ast *v = row->first; v; v = v->next)
-		n++;
 	struct plan_columns all = {emit_memory(m, n * sizeof *all.columns), n};
 	if (!all.columns)
 		return;

@@ -335,9 +335,7 @@ static void write_items(struct select *s)
 	s->scope.items_n = 0;
 	s->scope.listing = false;
 	if (s->wish->names && emit_ok(s->m)) {
-		uint32_t n = 0;
-		for (const struct ast *x = s->wish->names->first; x; x = x->next)
-			n++;
+		uint32_t n = ast_count(s->wish->names);
 		if (n != s->n)
 			emit_fail(s->m, s->m->views ? 1353 : 4002, "HY000",
 				  "SELECT list and column names list have different column counts");

@@ -77,10 +77,8 @@ static bool names_outer(const struct select *s, const struct ast *x)
 /* A copy of the node with copies of its children, which may be changed. */
 static struct ast *copy(struct emit *m, const struct ast *x)
 {
-	size_t n = 1;
+	size_t n = 1 + ast_count(x);
 
-	for (const struct ast *child = x->first; child; child = child->next)
-		n++;
 	struct ast *all = emit_memory(m, n * sizeof *all), *last = all;
 	if (!all)
 		return NULL;

@@ -88,12 +88,10 @@ void rollup_write(struct emit *m, const struct ast *x, const struct wish *w,
 		.named = true, .types = w->types, .types_n = w->types_n, .rolled = true};
 	const struct ast *group = ast_find(x, AST_GROUP);
 	size_t at = m->out->len;
-	uint32_t keys_n = 0;
+	uint32_t keys_n = ast_count(group);
 
 	if (ast_find(x, AST_ORDER))
 		emit_fail(m, 1221, "HY000", "Incorrect usage of CUBE/ROLLUP and ORDER BY");
-	for (const struct ast *by = group->first; by; by = by->next)
-		keys_n++;
 	for (uint32_t n = keys_n + 1; n-- > 0 && emit_ok(m);) {
 		struct plan_columns columns;
 		part.keys_n = n;

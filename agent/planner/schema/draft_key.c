@@ -223,11 +223,9 @@ void draft_read_foreign(struct draft *d, const struct ast *x)
 {
 	struct my_foreign *f = draft_add_foreign(d);
 	const struct ast *names = ast_find(x, AST_NAMES);
-	uint32_t n = 0;
+	uint32_t n = ast_count(names);
 
 	draft_check_name(d, x->text);
-	for (const struct ast *name = names->first; name; name = name->next)
-		n++;
 	if (n > KEY_PARTS_MAX)
 		draft_refuse(d, 1070, "42000", "Too many key parts specified; max %u parts allowed",
 			     KEY_PARTS_MAX);

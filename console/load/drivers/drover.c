@@ -254,12 +254,6 @@ static int drop(struct source *s, const struct data_table *t, struct err *e)
 	return rc && rc != ERR_NOT_FOUND ? fail(t, rc, e) : 0;
 }
 
-static int finish(struct source *s, const struct data_table *t, struct err *e)
-{
-	(void)s, (void)t, (void)e;
-	return 0; /* every batch was committed */
-}
-
 /* --- batches --- */
 
 /* OR ABORT overrides a constraint's ON CONFLICT REPLACE, which would delete an existing row. */
@@ -346,12 +340,6 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 
 /* --- single rows --- */
 
-static int no_row(const struct data_table *t, uint64_t row, struct err *e)
-{
-	return err_set(e, ERR_NOT_FOUND, "table '%s' has no row %llu", t->name,
-		       (unsigned long long)row);
-}
-
 static void put_where_key(struct buf *b, const struct data_table *t, const char *compare)
 {
 	put(b, " WHERE ");
@@ -385,7 +373,7 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 	rc = end_values(d, e);
 	if (rc == 0)
 		rc = run(d, false, &a, e);
-	return rc ? fail(t, rc, e) : a.rows_n ? 0 : no_row(t, row, e);
+	return rc ? fail(t, rc, e) : a.rows_n ? 0 : source_no_row(t, row, e);
 }
 
 static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t version_n,
@@ -419,7 +407,7 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	rc = end_values(d, e);
 	if (rc == 0)
 		rc = run(d, true, &a, e);
-	return rc ? fail(t, rc, e) : a.changes ? 0 : no_row(t, row, e);
+	return rc ? fail(t, rc, e) : a.changes ? 0 : source_no_row(t, row, e);
 }
 
 /* --- the whole table --- */
@@ -518,7 +506,7 @@ const struct source_kind source_drover = {
 	.create = create,
 	.drop = drop,
 	.write = drover_write,
-	.finish = finish,
+	.finish = source_nothing_to_finish,
 	.get = get,
 	.put = put_row,
 	.scan = scan,

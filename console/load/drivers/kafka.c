@@ -355,12 +355,6 @@ static int kafka_write(struct source *s, const struct source_batch *b, uint64_t 
 	return tell_failure(k, e);
 }
 
-static int kafka_finish(struct source *s, const struct data_table *t, struct err *e)
-{
-	(void)s, (void)t, (void)e; /* write has waited for all answers */
-	return 0;
-}
-
 /* --- reading --- */
 
 struct scanning {
@@ -427,6 +421,6 @@ const struct source_kind source_kafka = {
 	.create = kafka_create,
 	.drop = kafka_drop,
 	.write = kafka_write,
-	.finish = kafka_finish,
+	.finish = source_nothing_to_finish,
 	.scan = kafka_scan,
 };

@@ -398,12 +398,6 @@ static int mongodb_write(struct source *s, const struct source_batch *b, uint64_
 	return insert(m, b, e);
 }
 
-static int mongodb_finish(struct source *s, const struct data_table *t, struct err *e)
-{
-	(void)s, (void)t, (void)e; /* the server has answered for each batch */
-	return 0;
-}
-
 /* --- single rows --- */
 
 static int take_table(struct mongodb *m, const struct data_table *t, struct err *e)
@@ -527,7 +521,7 @@ const struct source_kind source_mongodb = {
 	.create = mongodb_create,
 	.drop = mongodb_drop,
 	.write = mongodb_write,
-	.finish = mongodb_finish,
+	.finish = source_nothing_to_finish,
 	.get = mongodb_get,
 	.put = mongodb_put,
 	.scan = mongodb_scan,

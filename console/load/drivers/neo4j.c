@@ -306,12 +306,6 @@ static int neo4j_write(struct source *s, const struct source_batch *b, uint64_t 
 	return rc;
 }
 
-static int neo4j_finish(struct source *s, const struct data_table *t, struct err *e)
-{
-	(void)s, (void)t, (void)e; /* each batch was committed */
-	return 0;
-}
-
 /* --- single rows --- */
 
 static int not_there(struct neo4j *n, uint64_t row, struct err *e)
@@ -424,7 +418,7 @@ const struct source_kind source_neo4j = {
 	.create = neo4j_create,
 	.drop = neo4j_drop,
 	.write = neo4j_write,
-	.finish = neo4j_finish,
+	.finish = source_nothing_to_finish,
 	.get = neo4j_get,
 	.put = neo4j_put,
 	.scan = neo4j_scan,

@@ -33,3 +33,15 @@ int source_kind_check_mixed(const struct source_kind *k, struct err *e)
 	return err_set(e, ERR_INVALID, "%s cannot read and update single rows; omit --duration",
 		       k->text);
 }
+
+int source_nothing_to_finish(struct source *s, const struct data_table *t, struct err *e)
+{
+	(void)s, (void)t, (void)e;
+	return 0;
+}
+
+int source_no_row(const struct data_table *t, uint64_t row, struct err *e)
+{
+	return err_set(e, ERR_NOT_FOUND, "table '%s' has no row %llu", t->name,
+		       (unsigned long long)row);
+}

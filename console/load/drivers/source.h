@@ -111,4 +111,8 @@ const struct source_kind *source_kind_find(const char *name);
 /* Whether the mixed phase is possible. ERR_INVALID: the text says what to leave out. */
 int source_kind_check_mixed(const struct source_kind *k, struct err *e);
 
+/* `finish` for a source whose `write` returns only when the batch is stored. */
+int source_nothing_to_finish(struct source *s, const struct data_table *t, struct err *e);
+int source_no_row(const struct data_table *t, uint64_t row, struct err *e); /* ERR_NOT_FOUND */
+
 #endif

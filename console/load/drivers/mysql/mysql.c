@@ -305,12 +305,6 @@ static int drop(struct source *s, const struct data_table *t, struct err *e)
 	return rc ? fail(t, rc, e) : 0;
 }
 
-static int finish(struct source *s, const struct data_table *t, struct err *e)
-{
-	(void)s, (void)t, (void)e;
-	return 0; /* every batch was committed */
-}
-
 /* --- batches --- */
 
 static int execute(struct mysql *m, void *s, struct maria_bind *binds, struct err *e)
@@ -442,12 +436,6 @@ static int write(struct source *s, const struct source_batch *batch, uint64_t *b
 
 /* --- single rows --- */
 
-static int no_row(const struct data_table *t, uint64_t row, struct err *e)
-{
-	return err_set(e, ERR_NOT_FOUND, "table '%s' has no row %llu", t->name,
-		       (unsigned long long)row);
-}
-
 static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 {
 	const struct data_table *t = rows_table(rows);
@@ -468,7 +456,7 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 	if (found == 1)
 		return fail(t, mysql_error(&m->link, select, e), e);
 	maria.stmt_free_result(select);
-	return found == MARIA_NO_DATA ? no_row(t, row, e) : 0;
+	return found == MARIA_NO_DATA ? source_no_row(t, row, e) : 0;
 }
 
 static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t version_n,
@@ -498,7 +486,7 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	rc = execute(m, table->statements[UPDATE], mysql_batch_row(&table->batch, columns, n), e);
 	if (rc)
 		return fail_write(t, rc, e);
-	return maria.stmt_changes(table->statements[UPDATE]) ? 0 : no_row(t, row, e);
+	return maria.stmt_changes(table->statements[UPDATE]) ? 0 : source_no_row(t, row, e);
 }
 
 static int scan(struct source *s, const struct data_table *t,
@@ -530,7 +518,7 @@ const struct source_kind source_mysql = {
 	.create = create,
 	.drop = drop,
 	.write = write,
-	.finish = finish,
+	.finish = source_nothing_to_finish,
 	.get = get,
 	.put = put_row,
 	.scan = scan,
@@ -550,7 +538,7 @@ const struct source_kind source_drover_mysql = {
 	.create = create,
 	.drop = drop,
 	.write = write,
-	.finish = finish,
+	.finish = source_nothing_to_finish,
 	.get = get,
 	.put = put_row,
 	.scan = scan,

@@ -83,12 +83,6 @@ static int find_prepared(struct postgresql *p, const struct data_table *t, bool 
 	return rc;
 }
 
-static int no_row(const struct data_table *t, uint64_t row, struct err *e)
-{
-	return err_set(e, ERR_NOT_FOUND, "table '%s' has no row %llu", t->name,
-		       (unsigned long long)row);
-}
-
 int postgresql_get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 {
 	const struct data_table *t = rows_table(rows);
@@ -111,7 +105,7 @@ int postgresql_get(struct source *s, struct rows *rows, uint64_t row, struct err
 		return postgresql_fail(t, e);
 	int found = libpq.rows(result);
 	libpq.clear(result);
-	return found ? 0 : no_row(t, row, e);
+	return found ? 0 : source_no_row(t, row, e);
 }
 
 /* Writes all values into p->text, with a NUL behind each, and points to them. */
@@ -164,5 +158,5 @@ int postgresql_put_row(struct source *s, struct rows *rows, uint64_t row, uint32
 		return postgresql_fail(t, e);
 	bool changed = strcmp(libpq.changes(result), "0") != 0;
 	libpq.clear(result);
-	return changed ? 0 : no_row(t, row, e);
+	return changed ? 0 : source_no_row(t, row, e);
 }
