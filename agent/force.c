@@ -7,7 +7,6 @@
 #include "common/clock.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #define EXIT_REFUSED 8

@@ -14,7 +14,6 @@
 #include "agent/probe.h"
 #include "agent/replay.h"
 #include "agent/request/forward.h"
-#include "common/clock.h"
 #include "common/durable.h"
 #include "common/log.h"
 #include "common/version.h"

@@ -1,6 +1,5 @@
 #include "common/local_peer.h"
 
-#include "common/host.h"
 #include "common/log.h"
 
 #include <linux/inet_diag.h>

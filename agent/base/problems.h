@@ -24,7 +24,6 @@
 #define DROVER_AGENT_BASE_PROBLEMS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

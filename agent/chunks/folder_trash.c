@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define HOUR_MS 3600000u
 #define UNLINK_AT_ONCE 1000

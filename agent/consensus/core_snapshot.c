@@ -1,6 +1,5 @@
 #include "agent/consensus/core_state.h"
 
-#include "common/log.h"
 #include "common/mark.h"
 
 int core_applied(struct core *c, struct core_now t, uint32_t group, uint64_t index, struct err *e)

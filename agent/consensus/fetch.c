@@ -1,6 +1,5 @@
 #include "agent/consensus/fetch.h"
 
-#include "agent/base/fatal.h"
 #include "agent/base/mailbox.h"
 #include "common/log.h"
 

@@ -1,6 +1,5 @@
 #include "agent/consensus/loop_state.h"
 
-#include "agent/base/fatal.h"
 #include "agent/base/pauses.h"
 #include "agent/consensus/fetch.h"
 #include "agent/members/namespace_list.h"

@@ -1,6 +1,5 @@
 #include "agent/http/exchange.h"
 
-#include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/host.h"
 #include "common/json.h"
@@ -16,7 +15,6 @@
 #include "agent/http/sql.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <netdb.h>
 #include <netinet/in.h>

@@ -6,7 +6,6 @@
 #include "common/json.h"
 #include "common/log.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <pthread.h>
 #include <sodium.h>

@@ -1,6 +1,5 @@
 #include "agent/members/features.h"
 
-#include "agent/base/fatal.h"
 #include "agent/base/problems.h"
 #include "agent/members/announcement.h"
 #include "agent/members/features_note.h"
@@ -8,10 +7,8 @@
 #include "agent/members/libraries.h"
 #include "agent/members/member_list.h"
 #include "agent/net/peers.h"
-#include "common/clock.h"
 #include "common/log.h"
 #include "common/proto/value.h"
-#include "common/version.h"
 
 #include <pthread.h>
 #include <stdlib.h>

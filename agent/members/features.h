@@ -35,12 +35,10 @@
 #include "common/buf.h"
 #include "common/config/conf.h"
 #include "common/err.h"
-#include "common/version.h"
 
 #include <jansson.h>
 #include <stdatomic.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 enum feature {

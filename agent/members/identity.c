@@ -1,6 +1,5 @@
 #include "agent/members/identity.h"
 
-#include "agent/base/fatal.h"
 #include "agent/members/identity_files.h"
 #include "common/log.h"
 #include "common/proto/value.h"

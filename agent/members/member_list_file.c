@@ -6,8 +6,6 @@
 #include "common/log.h"
 #include "common/version.h"
 
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -10,7 +10,6 @@
 #include "agent/raft/raft.h"
 #include "agent/wal/wal.h"
 #include "common/proto/fault.h"
-#include "common/proto/wire.h"
 
 enum peer_frame {
 	PEER_RAFT = 1,

@@ -1,6 +1,5 @@
 #include "agent/node/background.h"
 
-#include "agent/base/fatal.h"
 #include "agent/node/compact.h"
 #include "agent/node/node.h"
 #include "agent/node/registration.h"

@@ -1,10 +1,8 @@
 #include "agent/node/checkup.h"
 
-#include "agent/base/fatal.h"
 #include "agent/base/flag_file.h"
 #include "agent/members/identity.h"
 #include "agent/request/lag.h"
-#include "agent/request/neighbours.h"
 #include "agent/request/service.h"
 #include "common/tls/cert.h"
 #include "common/clock.h"

@@ -15,8 +15,6 @@
 
 #include "common/err.h"
 
-#include <stdint.h>
-
 struct live_stats;
 struct node;
 

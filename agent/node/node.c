@@ -1,8 +1,6 @@
 #include "agent/node/node.h"
 
-#include "agent/base/fatal.h"
 #include "agent/consensus/recover.h"
-#include "agent/consensus/rejoin.h"
 #include "agent/members/identity.h"
 #include "agent/node/background.h"
 #include "agent/node/disk_faults.h"
@@ -13,16 +11,13 @@
 #include "agent/node/revoke.h"
 #include "agent/node/streams.h"
 #include "agent/request/pool.h"
-#include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/mark.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

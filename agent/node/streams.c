@@ -1,13 +1,9 @@
 #include "agent/node/streams.h"
 
-#include "agent/base/fatal.h"
 #include "agent/members/announcement.h"
 #include "agent/members/identity.h"
 #include "agent/node/node.h"
 #include "agent/snapshot/source.h"
-#include "agent/store/keep.h"
-#include "agent/stream/filter.h"
-#include "common/clock.h"
 #include "common/mark.h"
 
 #include <stdlib.h>

@@ -6,9 +6,6 @@
 #ifndef DROVER_AGENT_NODE_STREAMS_H
 #define DROVER_AGENT_NODE_STREAMS_H
 
-#include "agent/consensus/core.h"
-#include "agent/store/store.h"
-#include "agent/stream/replica.h"
 #include "agent/stream/source.h"
 
 #include <jansson.h>

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define DUPLICATE_SAYS "UNIQUE constraint failed: "
 #define DUPLICATE_BYTES_MAX 64 /* of the value that an error tells, as in MariaDB */

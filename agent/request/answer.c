@@ -5,12 +5,10 @@
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/own_tables.h"
-#include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/slow.h"
 #include "common/clock.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

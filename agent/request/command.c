@@ -9,7 +9,6 @@
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/snapshot_copies.h"
-#include "agent/request/system.h"
 #include "common/clock.h"
 #include "common/sql_token.h"
 #include "common/log.h"

@@ -1,7 +1,6 @@
 #include "agent/request/lock_rows.h"
 
 #include "agent/members/namespace_list.h"
-#include "agent/request/answer.h"
 #include "agent/request/service.h"
 #include "agent/sql/command.h"
 

@@ -5,7 +5,6 @@
 #include "common/clock.h"
 #include "common/rpc.h"
 
-#include <jansson.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 #include "agent/request/service.h"
 
 #include "agent/members/roles.h"
-#include "agent/members/users.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
 #include "agent/request/local_api.h"
@@ -10,7 +9,6 @@
 #include "agent/request/pool.h"
 #include "agent/request/snapshot_copies.h"
 #include "agent/request/status.h"
-#include "agent/store/transaction/transaction.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/proto/fs.h"

@@ -8,7 +8,6 @@
 
 #include <sodium.h>
 #include <string.h>
-#include <strings.h>
 
 bool sight_all(enum link_role role)
 {

@@ -1,6 +1,5 @@
 #include "agent/request/snapshot_copies.h"
 
-#include "agent/request/answer.h"
 #include "agent/request/service.h"
 
 #include <jansson.h>

@@ -1,6 +1,5 @@
 #include "agent/shard/shard_state.h"
 
-#include "agent/base/fatal.h"
 #include "agent/members/namespace_list.h"
 #include "agent/snapshot/place.h"
 #include "agent/store/transaction/transaction.h"
@@ -8,7 +7,6 @@
 #include "common/log.h"
 #include "common/mark.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* Writes that wait for open transactions, and the time limits of transactions. */
 #include "agent/shard/shard_state.h"
 
-#include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "agent/store/transaction/transact.h"
 

@@ -5,7 +5,6 @@
 #define DROVER_AGENT_SHARD_SHARD_STATE_H
 
 #include "agent/shard/shard.h"
-#include "agent/store/snapshot.h"
 #include "common/hist.h"
 #include "common/strand.h"
 

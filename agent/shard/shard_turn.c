@@ -8,7 +8,6 @@
  */
 #include "agent/shard/shard_state.h"
 
-#include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 
 void shard_turn_begin(struct shard *s, const struct job *job)

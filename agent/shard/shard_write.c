@@ -1,6 +1,5 @@
 #include "agent/shard/shard_state.h"
 
-#include "agent/base/fatal.h"
 #include "agent/members/namespace_list.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"

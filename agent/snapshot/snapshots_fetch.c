@@ -1,6 +1,5 @@
 #include "agent/snapshot/snapshots_state.h"
 
-#include "agent/base/fatal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"

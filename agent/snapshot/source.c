@@ -5,7 +5,6 @@
 #include "common/mark.h"
 #include "common/thread_priority.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 #include "common/sql_token.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 int batch_init(struct batch *b, struct slice sql, uint32_t params_n, struct err *e)
 {

@@ -8,7 +8,6 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 void capture_init(struct capture *k, struct connection *c, struct schema *schema)
 {

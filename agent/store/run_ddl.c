@@ -1,6 +1,5 @@
 #include "agent/store/define/define.h"
 #include "agent/store/increment.h"
-#include "agent/store/run.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 

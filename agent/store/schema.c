@@ -6,7 +6,6 @@
 #include "agent/store/transaction/relations.h"
 #include "common/proto/record.h"
 
-#include <stdio.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

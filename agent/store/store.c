@@ -11,7 +11,6 @@
 #include "common/proto/record.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

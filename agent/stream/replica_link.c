@@ -3,7 +3,6 @@
 #include "common/clock.h"
 #include "common/log.h"
 
-#include <stdio.h>
 #include <string.h>
 
 uint32_t replica_source_id(const struct replica *r)

@@ -12,8 +12,6 @@
 #include "common/log.h"
 #include "common/mark.h"
 
-#include <string.h>
-
 #define LOOK_MS 20 /* how often to check whether the shard has installed it */
 
 static void ask(void *ctx, struct slice body)

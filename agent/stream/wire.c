@@ -4,7 +4,6 @@
 #include "agent/raft/raft.h"
 #include "common/config/conf.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

@@ -1,7 +1,6 @@
 #include "agent/wal/wal_state.h"
 #include "common/mark.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

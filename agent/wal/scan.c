@@ -1,6 +1,5 @@
 #include "agent/wal/scan.h"
 
-#include "agent/wal/wal.h"
 #include "common/crc32c.h"
 
 #include <string.h>

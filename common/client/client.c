@@ -1,7 +1,6 @@
 #include "common/client/impl.h"
 #include "common/cond.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,12 +1,10 @@
 #include "common/link/hello.h"
 
 #include "common/version.h"
-#include "common/proto/wire.h"
 
 #include <assert.h>
 #include <endian.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #define CLUSTER_HASH_BYTES 16

@@ -1,13 +1,11 @@
 #include "common/link/impl.h"
 
-#include "common/clock.h"
 #include "common/log.h"
 
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define TICKS_OF_SILENCE 8
 #define TICKS_TO_HEARTBEAT 2

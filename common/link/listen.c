@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define AGAIN_US 20000 /* pause after a failed accept, or with too many links */
 

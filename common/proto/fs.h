@@ -31,7 +31,6 @@
 #define DROVER_COMMON_PROTO_FS_H
 
 #include "common/proto/chunk.h"
-#include "common/proto/value.h"
 
 #define FS_STATEMENT "FILES ?"
 #define FS_ROOT 1

@@ -1,7 +1,6 @@
 #include "common/rpc/frames.h"
 
 #include <assert.h>
-#include <string.h>
 
 /* A buf that uses the head's own array; its limit is the array's size, so it never allocates. */
 static struct buf head_buf(struct rpc_head *h)

@@ -4,9 +4,7 @@
 #include "common/link/impl.h"
 #include "common/rpc/frames.h"
 
-#include <assert.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

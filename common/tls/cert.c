@@ -17,7 +17,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #define SERIAL_BYTES 16
 #define SUBJECT_MAX 200

@@ -3,8 +3,6 @@
 #include "common/mysql/sqlite_collations.h"
 
 #include <errno.h>
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 static int code_of(int sqlite)

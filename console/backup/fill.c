@@ -1,7 +1,6 @@
 #include "console/backup/fill.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define TELL_ROWS 1000
 #define SQL_BYTES_MAX (4u << 20)

@@ -4,7 +4,6 @@
 #include "console/backup/integrity.h"
 
 #include <libgen.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 
 #include "common/sql_token.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

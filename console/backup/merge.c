@@ -2,7 +2,6 @@
 
 #include "console/backup/sender.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

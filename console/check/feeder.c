@@ -2,10 +2,7 @@
 
 #include "common/clock.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #define REQUEST_MS 5000

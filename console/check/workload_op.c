@@ -1,6 +1,5 @@
 #include "console/check/workload_op.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

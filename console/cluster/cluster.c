@@ -3,7 +3,6 @@
 #include "common/clock.h"
 #include "common/latch.h"
 #include "console/cluster/members.h"
-#include "console/control/control.h"
 #include "console/cli/cli.h"
 
 #include <stdlib.h>

@@ -3,11 +3,9 @@
 #include "common/config/ini_edit.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 /* Matches "[node 4]" as the parser does. */
 static bool is_section_of(struct slice line, uint32_t id)

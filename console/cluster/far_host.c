@@ -7,7 +7,6 @@
 #include "console/control/ssh_host.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
 

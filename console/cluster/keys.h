@@ -6,7 +6,6 @@
 #ifndef DROVER_CONSOLE_CLUSTER_KEYS_H
 #define DROVER_CONSOLE_CLUSTER_KEYS_H
 
-#include "common/tls/cert.h"
 #include "console/cluster/members.h"
 
 #define KEYS_PATH_MAX (CONF_PATH_MAX + 80)

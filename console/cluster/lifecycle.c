@@ -1,7 +1,6 @@
 #include "console/cluster/lifecycle.h"
 
 #include "common/clock.h"
-#include "console/text/output.h"
 #include "console/cli/cli.h"
 
 #include <signal.h>

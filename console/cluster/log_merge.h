@@ -7,7 +7,6 @@
 #ifndef DROVER_CONSOLE_CLUSTER_LOG_MERGE_H
 #define DROVER_CONSOLE_CLUSTER_LOG_MERGE_H
 
-#include "common/buf.h"
 #include "common/config/conf.h"
 
 #include <regex.h>

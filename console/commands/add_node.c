@@ -12,7 +12,6 @@
 #include "console/cluster/make_containers.h"
 #include "console/cluster/members.h"
 #include "console/commands/new_node.h"
-#include "console/control/control.h"
 #include "console/text/progress.h"
 #include "console/cli/cli.h"
 

@@ -7,8 +7,6 @@
 #include "console/cli/cli.h"
 #include "console/text/output.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct check_run {

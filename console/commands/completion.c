@@ -5,7 +5,6 @@
 #include "console/commands/fs_complete.h"
 #include "console/cli/cli.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static const char bash_script[] =

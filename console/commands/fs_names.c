@@ -3,7 +3,6 @@
 #include "console/commands/fs_pieces.h"
 #include "console/cli/cli.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 static int find_file(struct fs_run *r, const struct place *p, struct fs_attr *ret_attr,
 		     struct err *e)

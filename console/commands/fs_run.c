@@ -4,7 +4,6 @@
 #include "console/cluster/members.h"
 #include "console/cluster/reach.h"
 #include "console/feed/namespaces.h"
-#include "console/text/file_name.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* drover fs create, list, drop, df: file systems as a whole. */
 #include "common/clock.h"
-#include "common/json.h"
 #include "common/utf8.h"
 #include "console/cluster/reach.h"
 #include "console/commands/fs_run.h"

@@ -2,8 +2,6 @@
 #include "console/cli/cli.h"
 #include "console/load/run/report/compare.h"
 
-#include <stdlib.h>
-
 static void tell_troubles(const char *name, const struct aggregate *a)
 {
 	char troubles[1024];

@@ -6,7 +6,6 @@
 #include "console/cli/cli.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #define ANSWER_BYTES (64u << 10)
 

@@ -3,7 +3,6 @@
 #include "console/sql/prompt.h"
 #include "console/sql/request.h"
 #include "console/cli/cli.h"
-#include "console/cluster/cluster.h"
 
 #include <errno.h>
 #include <string.h>

@@ -5,8 +5,6 @@
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
-#include <string.h>
-
 #define ASK_MS 3000
 
 static const struct flag flags[] = {

@@ -8,8 +8,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 #define VALUE_COLUMNS_MAX 60 /* for one value in a table */
 

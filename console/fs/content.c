@@ -1,6 +1,5 @@
 #include "console/fs/content_state.h"
 
-#include "common/clock.h"
 #include "common/cond.h"
 #include "common/latch.h"
 

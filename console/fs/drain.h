@@ -20,7 +20,6 @@
 #define DROVER_CONSOLE_FS_DRAIN_H
 
 #include "common/client.h"
-#include "common/proto/fs.h"
 
 #include <jansson.h>
 

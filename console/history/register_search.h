@@ -30,7 +30,6 @@
 #include "common/err.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 enum register_kind {

@@ -5,7 +5,6 @@
 #include "common/config/ini_edit.h"
 #include "console/kubernetes/make_kubernetes.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <mbedtls/pk.h>
 #include <stdlib.h>

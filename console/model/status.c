@@ -2,7 +2,6 @@
  * often; the other values stay as they were. */
 #include "console/model/model_state.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static void take_count(uint64_t *number, const json_t *object, const char *key)

@@ -2,7 +2,6 @@
 
 #include "common/clock.h"
 #include "common/cond.h"
-#include "console/mount/operations.h"
 #include "console/mount/save.h"
 
 #include <errno.h>

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <sqlite3.h>
 #include <string.h>
-#include <strings.h>
 
 static bool is_quote(uint8_t byte)
 {

@@ -6,7 +6,6 @@
 #include "console/sql/pragma.h"
 #include "console/text/display.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,5 @@
 #include "console/stress/hosts.h"
 #include "console/cli/cli.h"
-#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>

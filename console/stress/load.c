@@ -5,7 +5,6 @@
 #include "console/stress/worker.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 #include "console/stress/worker.h"
 
 #include "common/clock.h"
-#include "console/stress/load.h"
 
 #include <assert.h>
 #include <inttypes.h>

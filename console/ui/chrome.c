@@ -1,7 +1,6 @@
 #include "console/ui/chrome.h"
 
 #include "common/clock.h"
-#include "console/cli/command.h"
 #include "console/ui/drawing/wrap.h"
 
 #include <math.h>

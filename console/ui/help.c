@@ -4,8 +4,6 @@
 #include "console/ui/keymap.h"
 #include "console/ui/ui.h"
 
-#include <stdio.h>
-
 #define ROWS_MAX 96
 
 struct help {

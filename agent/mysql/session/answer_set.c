@@ -4,7 +4,6 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 

@@ -19,7 +19,6 @@
 #define DROVER_AGENT_MYSQL_SESSION_LOCKED_H
 
 #include "agent/planner/parse/tree.h"
-#include "agent/planner/context/locked_tables.h"
 
 #define LOCKED_MAX 10000
 #define LOCKED_IN_TABLE_MAX 1000 /* a hidden table has at most 2000 columns */

@@ -1,7 +1,6 @@
 #include "agent/mysql/wire/charset.h"
 
 #include "common/mysql/collation.h"
-#include "common/mysql/encoding.h"
 #include "common/utf8.h"
 
 #include <string.h>

@@ -1,6 +1,5 @@
 #include "agent/planner/expr/argument.h"
 
-#include "agent/planner/context/param.h"
 #include "agent/planner/expr/call.h"
 #include "common/mysql/number.h"
 

@@ -5,8 +5,6 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"
 
-#include <strings.h>
-
 #define HEIGHT_MAX 4 /* of what may be written several times */
 
 /* MySQL evaluates all arguments, for the variables that they assign. */

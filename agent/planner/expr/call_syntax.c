@@ -9,7 +9,6 @@
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/times.h"
-#include "common/mysql/number.h"
 
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/times.h"
-#include "common/mysql/number.h"
 
 #include <string.h>
 

@@ -2,7 +2,6 @@
 
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/plan.h"
-#include "agent/planner/schema/table.h"
 #include "common/mysql/stored.h"
 
 #include <stdio.h>

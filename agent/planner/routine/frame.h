@@ -12,7 +12,6 @@
 #include "agent/planner/routine/code.h"
 #include "agent/planner/routine/results.h"
 #include "agent/planner/schema/definition.h"
-#include "agent/planner/parse/token.h"
 #include "common/mysql/decimal.h"
 #include "common/proto/sql.h"
 

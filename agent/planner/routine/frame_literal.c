@@ -1,9 +1,7 @@
 /* Variables in statements. */
 #include "agent/planner/routine/frame.h"
-#include "agent/planner/schema/table.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
-#include "common/mysql/stored.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,5 @@
 #include "agent/planner/schema/draft.h"
 
-#include "common/utf8.h"
-
 #include <string.h>
 
 void *draft_memory(struct draft *d, size_t size_bytes)

@@ -9,7 +9,6 @@
 #include "common/sql_token.h"
 
 #include <string.h>
-#include <strings.h>
 
 bool define_asked(const struct run *run)
 {

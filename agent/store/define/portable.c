@@ -4,7 +4,6 @@
 #include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 

@@ -3,7 +3,6 @@
 #include "agent/store/fs/format.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define INODE                                                                                      \
 	"i.ino,i.flags,i.mode,i.uid,i.gid,i.nlink,i.rdev,i.size,i.stored,i.atime,i.mtime,i.ctime," \

@@ -13,7 +13,6 @@
 #define DROVER_AGENT_STORE_FS_RUN_FILES_H
 
 #include "agent/store/run.h"
-#include "common/proto/fs.h"
 
 /* Whether the statement is FS_STATEMENT. */
 bool files_is(struct slice text);

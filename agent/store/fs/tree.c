@@ -1,7 +1,5 @@
 #include "agent/store/fs/tree.h"
 
-#include "agent/store/fs/session.h"
-
 #include <errno.h>
 
 /* Returns an existing file to somebody who wanted to make one. */

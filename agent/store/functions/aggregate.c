@@ -3,7 +3,6 @@
 #include "agent/store/functions/functions.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #define MORE_DIGITS 4 /* of an average, behind the point, unless my_avg is told of more */

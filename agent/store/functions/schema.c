@@ -2,7 +2,6 @@
 #include "agent/store/functions/functions.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

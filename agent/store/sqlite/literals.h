@@ -19,8 +19,6 @@
 
 #include "common/buf.h"
 
-#include <stdbool.h>
-
 #define LITERALS_MAX 32
 #define LITERALS_TEXT_MAX 4096
 

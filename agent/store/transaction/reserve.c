@@ -3,7 +3,6 @@
 #include "agent/store/transaction/relations.h"
 
 #include <string.h>
-#include <strings.h>
 
 /* A value that probably no other row has, of the type that a STRICT table requires. */
 static const char *unlikely(const char *type)

@@ -6,7 +6,6 @@
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/held.h"
 #include "agent/store/transaction/locking.h"
-#include "agent/store/transaction/relations.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
 #include "common/mark.h"

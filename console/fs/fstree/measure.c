@@ -1,7 +1,6 @@
 #include "console/fs/fstree/list.h"
 #include "console/fs/fstree/place.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -1,12 +1,9 @@
 #include "console/load/datagen/maker.h"
 
 #include "console/load/datagen/geometry.h"
-#include "console/load/datagen/ids.h"
 #include "console/load/datagen/mix.h"
 #include "console/load/datagen/number.h"
 #include "console/load/datagen/type_words.h"
-
-#include <string.h>
 
 #define ALIGNED 8 /* what a list may lose to its alignment */
 

@@ -4,7 +4,6 @@
 #include "console/load/datagen/calendar.h"
 #include "console/load/datagen/mix.h"
 #include "console/load/datagen/number.h"
-#include "console/load/datagen/type_words.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #include "console/load/datagen/schema_reading.h"
 
 #include "console/load/datagen/ids.h"
-#include "console/load/datagen/type_words.h"
 
 #include <string.h>
 #include <strings.h>

@@ -2,7 +2,6 @@
 #include "console/load/datagen/schema_reading.h"
 
 #include "console/load/datagen/number.h"
-#include "console/load/datagen/type_words.h"
 
 #include <string.h>
 

@@ -1,7 +1,5 @@
 #include "console/load/datagen/words.h"
 
-#include <stddef.h>
-
 /* A text of a fixed size is copied faster than one whose end must be found. */
 #define W(text)                        \
 	{                              \

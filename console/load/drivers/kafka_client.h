@@ -6,7 +6,6 @@
 #ifndef DROVER_CONSOLE_LOAD_DRIVERS_KAFKA_CLIENT_H
 #define DROVER_CONSOLE_LOAD_DRIVERS_KAFKA_CLIENT_H
 
-#include "common/buf.h"
 #include "common/err.h"
 #include "console/load/drivers/address.h"
 #include "console/load/drivers/source.h"

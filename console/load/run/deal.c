@@ -1,7 +1,6 @@
 #include "console/load/run/deal.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Index of the largest table that nobody has yet. */

@@ -3,7 +3,6 @@
 #include "common/clock.h"
 #include "console/load/run/worker.h"
 
-#include <string.h>
 #include <unistd.h>
 
 int partial_open(struct partial *p, const char *metrics, const struct result *now, struct err *e)

@@ -2,7 +2,6 @@
 
 #include "console/load/run/mix.h"
 
-#include <errno.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <stdarg.h>

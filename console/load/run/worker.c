@@ -1,7 +1,6 @@
 #include "console/load/run/worker.h"
 
 #include "common/clock.h"
-#include "common/json.h"
 #include "console/load/run/environment.h"
 #include "console/load/run/fill.h"
 #include "console/load/run/mix.h"

@@ -10,7 +10,6 @@
 
 #include <curses.h>
 #include <math.h>
-#include <stdio.h>
 
 #define NAME_W 9
 #define SCALE_W 8

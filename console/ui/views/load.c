@@ -5,7 +5,6 @@
 #include "console/ui/views/plot.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #define NAME_W 12

@@ -8,7 +8,6 @@
 #include "console/ui/views/node_table.h"
 
 #include <curses.h>
-#include <stdio.h>
 
 #define WIDTH_MAX 84
 #define BESIDE_MIN 12 /* columns that should remain free beside the editor */

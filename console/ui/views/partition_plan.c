@@ -2,7 +2,6 @@
 
 #include "console/text/text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define BIT(i) (UINT64_C(1) << (i))

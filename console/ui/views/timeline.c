@@ -2,7 +2,6 @@
 
 #include "common/clock.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 

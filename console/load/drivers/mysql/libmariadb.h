@@ -6,8 +6,6 @@
 
 #include "common/err.h"
 
-#include <stdint.h>
-
 #define MARIA_PACKAGE "libmariadb3"
 
 enum maria_type {
