@@ -13,8 +13,6 @@
 #include "agent/consensus/core.h"
 #include "agent/net/peers.h"
 
-struct svc;
-
 /* Data that all groups share, queried once. */
 struct lag_scene {
 	struct service *service;

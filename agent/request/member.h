@@ -44,7 +44,6 @@ enum member_verdict member_check(const struct member_view *v, struct member_requ
 
 struct job;
 struct service;
-struct svc;
 
 /* Handles the job of an RPC_MEMBER or RPC_JOIN. */
 void member_call(struct job *take_job);

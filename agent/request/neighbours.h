@@ -19,7 +19,6 @@
 
 struct neighbours;
 struct service;
-struct svc;
 
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e);
 /* Asks the members that are due; call it about once a second. */

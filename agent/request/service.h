@@ -50,8 +50,6 @@ struct metrics_source {
 typedef void service_pass_on(struct service *svc, struct job *take_job, int status,
 			     const char *why);
 
-struct job;
-
 /* The contents of files (agent/chunks/). Any thread; `take` must not wait. */
 struct service_chunks {
 	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_CHUNK */

@@ -27,8 +27,6 @@
 #include "common/proto/change.h"
 #include "common/link.h"
 
-struct svc;
-
 #define SIGHT_BYTES_MAX (32u << 20) /* a rewritten entry is smaller */
 
 struct sight {

@@ -32,7 +32,6 @@ struct call {
 };
 
 struct mysql_session;
-struct sql_answer;
 void calls_begin(struct mysql_session *s, const struct ast *call);
 void calls_answered(struct mysql_session *s, const struct sql_answer *a);
 /* The time that it wanted to wait is over, or the connection is. */
