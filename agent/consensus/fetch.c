@@ -2,6 +2,7 @@
 
 #include "agent/base/mailbox.h"
 #include "common/log.h"
+#include "agent/base/fatal.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "agent/base/fatal.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,4 +1,5 @@
 #include "agent/consensus/loop_state.h"
+#include "agent/base/fatal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

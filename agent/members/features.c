@@ -9,6 +9,9 @@
 #include "agent/net/peers.h"
 #include "common/log.h"
 #include "common/proto/value.h"
+#include "agent/base/fatal.h"
+#include "common/clock.h"
+#include "common/version.h"
 
 #include <pthread.h>
 #include <stdlib.h>

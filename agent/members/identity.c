@@ -4,6 +4,7 @@
 #include "common/log.h"
 #include "common/proto/value.h"
 #include "common/proto/wire.h"
+#include "agent/base/fatal.h"
 
 #include <inttypes.h>
 #include <pthread.h>

@@ -8,6 +8,7 @@
 #include "common/cond.h"
 #include "common/log.h"
 #include "common/thread_priority.h"
+#include "agent/base/fatal.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -6,6 +6,8 @@
 #include "agent/request/service.h"
 #include "common/tls/cert.h"
 #include "common/clock.h"
+#include "agent/base/fatal.h"
+#include "agent/request/neighbours.h"
 
 #include <stdio.h>
 #include <stdlib.h>

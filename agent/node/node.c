@@ -16,6 +16,10 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "agent/base/fatal.h"
+#include "agent/consensus/rejoin.h"
+#include "agent/request/service.h"
+#include "common/mark.h"
 
 #include <errno.h>
 #include <sodium.h>

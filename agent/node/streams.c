@@ -5,6 +5,10 @@
 #include "agent/node/node.h"
 #include "agent/snapshot/source.h"
 #include "common/mark.h"
+#include "agent/base/fatal.h"
+#include "agent/store/keep.h"
+#include "agent/stream/filter.h"
+#include "common/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,6 +10,9 @@
 #include "common/mark.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/lend.h"
+#include "agent/request/answer.h"
+#include "agent/request/local_api.h"
+#include "agent/store/transaction/transaction.h"
 
 #include <stdlib.h>
 #include <string.h>

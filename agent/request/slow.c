@@ -14,7 +14,7 @@ void slow_look(const struct job *job)
 	uint64_t slow_us = (uint64_t)job->service->conf->slow_ms * 1000, left_out;
 	struct sql_cursor cursor;
 	struct sql_statement first = {0};
-	char more[40] = "";
+	char more[48] = "";
 
 	if (slow_us == 0 || r->took_us < slow_us || (!job->local && !job->call))
 		return;

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
+#include "agent/base/fatal.h"
 
 #include <assert.h>
 

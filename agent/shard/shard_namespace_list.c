@@ -4,6 +4,7 @@
 #include "agent/members/features.h"
 #include "agent/members/identity.h"
 #include "common/log.h"
+#include "agent/base/fatal.h"
 
 #include <assert.h>
 #include <stdlib.h>

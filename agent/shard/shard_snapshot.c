@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "agent/base/fatal.h"
 
 #include <stdlib.h>
 #include <string.h>

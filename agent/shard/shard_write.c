@@ -7,6 +7,7 @@
 #include "common/mark.h"
 #include "common/proto/record.h"
 #include "agent/store/transaction/transact.h"
+#include "agent/base/fatal.h"
 
 #include <assert.h>
 #include <stdlib.h>

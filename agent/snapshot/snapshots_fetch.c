@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "agent/base/fatal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 
 #include "agent/planner/expr/call.h"
 #include "common/mysql/number.h"
+#include "agent/planner/context/param.h"
 
 #include <string.h>
 

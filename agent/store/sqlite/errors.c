@@ -1,4 +1,5 @@
 #include "agent/store/sqlite/errors.h"
+#include "common/err.h"
 
 #include <errno.h>
 #include <sqlite3.h>
