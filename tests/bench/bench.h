@@ -7,7 +7,7 @@
 #include "console/control/cleanup.h"
 #include "console/check/testbed.h"
 #include "console/control/control.h"
-#include "console/stress/figure.h"
+#include "tests/unit/figure.h"
 #include "console/stress/load.h"
 #include "console/cli/cli.h"
 

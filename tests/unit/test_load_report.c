@@ -1,4 +1,4 @@
-#include "console/stress/figure.h"
+#include "tests/unit/figure.h"
 #include "console/stress/report.h"
 
 #include <jansson.h>

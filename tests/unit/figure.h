@@ -1,6 +1,6 @@
 /* A result that `make bench` prints: the values of several runs, their median, and the goal. */
-#ifndef DROVER_CONSOLE_STRESS_FIGURE_H
-#define DROVER_CONSOLE_STRESS_FIGURE_H
+#ifndef DROVER_TESTS_UNIT_FIGURE_H
+#define DROVER_TESTS_UNIT_FIGURE_H
 
 #include <stdbool.h>
 #include <stdio.h>
