@@ -228,6 +228,7 @@ void login_packet(struct mysql_conn *c, struct slice payload)
 	/* Some clients claim capabilities that were not offered. */
 	c->capabilities = l.capabilities & OFFERED;
 	c->session.multi_statements = c->capabilities & CAN_MULTI_STATEMENTS;
+	c->session.counts_found = c->capabilities & CAN_FOUND_ROWS;
 	c->session.local_files = c->capabilities & CAN_LOCAL_FILES;
 	c->session.cipher = c->secure ? secure_cipher(c->secure) : "";
 	begin(c, &l);
