@@ -94,7 +94,7 @@ static const struct flag mkdir_flags[] = {
 
 const struct command command_fs_mkdir = {
 	.name = "fs mkdir",
-	.arguments = "NAME:/FOLDER...",
+	.arguments = "NAME:/DIR...",
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER,

@@ -401,7 +401,7 @@ static const struct flag du_flags[] = {
 
 const struct command command_fs_du = {
 	.name = "fs du",
-	.arguments = "NAME:/FOLDER...",
+	.arguments = "NAME:/DIR...",
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,

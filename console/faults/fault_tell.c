@@ -22,7 +22,7 @@ static int telling_new(struct telling **ret_telling, const struct cluster_conf *
 	struct telling *t = calloc(1, sizeof *t);
 
 	if (!t)
-		return err_set(e, ERR_NOMEM, "no memory to tell the nodes");
+		return err_set(e, ERR_NOMEM, "no memory for the request");
 	t->n = conf->nodes_n;
 	t->leave_out = leave_out;
 	for (uint32_t i = 0; i < t->n; i++) {
@@ -175,7 +175,8 @@ int fault_tell_add(struct cli *cli, const struct fault_spec *s, uint32_t timeout
 	struct fault_request *r = calloc(1, sizeof *r);
 	struct telling *t = NULL;
 	uint32_t rows = 0;
-	int rc = r ? telling_new(&t, cli->conf, 0, e) : err_set(e, ERR_NOMEM, "no memory to tell");
+	int rc = r ? telling_new(&t, cli->conf, 0, e)
+		   : err_set(e, ERR_NOMEM, "no memory for the request");
 
 	for (uint32_t i = 0; rc == 0 && i < t->n; i++) {
 		rc = fault_spec_request(s, i, r, e);
@@ -252,7 +253,7 @@ int fault_tell_partition_os(const struct cluster_conf *conf, const struct partit
 	struct fault_request *r = calloc(CONF_NODES_MAX, sizeof *r);
 
 	if (!r)
-		return err_set(e, ERR_NOMEM, "no memory to tell the hosts");
+		return err_set(e, ERR_NOMEM, "no memory for the request");
 	for (uint32_t i = 0; i < conf->nodes_n; i++)
 		request_cuts(conf, p, i, for_ms, &r[i]);
 	int rc = fault_host_set(conf, r, true, ret_outcomes, e);
@@ -269,7 +270,7 @@ int fault_tell_partition_os(const struct cluster_conf *conf, const struct partit
 int fault_tell_add_os(const struct fault_spec *s, struct outcomes *ret_outcomes, struct err *e)
 {
 	struct fault_request *r = calloc(CONF_NODES_MAX, sizeof *r);
-	int rc = r ? 0 : err_set(e, ERR_NOMEM, "no memory to tell the hosts");
+	int rc = r ? 0 : err_set(e, ERR_NOMEM, "no memory for the request");
 
 	for (uint32_t i = 0; rc == 0 && i < s->conf->nodes_n; i++)
 		rc = fault_spec_request(s, i, &r[i], e);

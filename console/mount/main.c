@@ -85,7 +85,7 @@ static int leave_parent(void)
 	if (n == 1 && why[0] == '\n')
 		_exit(0);
 	fprintf(stderr, "drover-mount: %.*s\n", n ? (int)n : 32,
-		n ? why : "it ended without a word, sorry");
+		n ? why : "the mount process exited without a message");
 	_exit(EXIT_MOUNT_FAILED);
 }
 
@@ -102,7 +102,7 @@ static void detach(int parent)
 			close(null);
 	}
 	if (write(parent, "\n", 1) != 1)
-		syslog(LOG_WARNING, "nobody waited for the mount");
+		syslog(LOG_WARNING, "the parent process is gone");
 	close(parent);
 }
 
@@ -177,7 +177,7 @@ int main(int argc, char **argv)
 	if (!foreground) {
 		parent = leave_parent();
 		if (parent < 0) {
-			perror("drover-mount: no second process");
+			perror("drover-mount: cannot fork");
 			return EXIT_MOUNT_FAILED;
 		}
 		openlog("drover-mount", LOG_PID, LOG_DAEMON);
@@ -195,7 +195,7 @@ int main(int argc, char **argv)
 	if (!foreground)
 		detach(parent);
 	if (chdir("/"))
-		mount_tell("the folder / cannot be entered: %s", strerror(errno));
+		mount_tell("cannot change to directory /: %s", strerror(errno));
 	session_serve(&m);
 	volume_close(m.volume, 1000);
 	link_exit(0);

@@ -89,7 +89,7 @@ mysql=$(sed -n 's/^mysql = //p' "$C/node1/agent.ini")
 set_key 2 listen mysql "$mysql"
 run d start 2
 is "$code" 1 'drover start waits until all ports are open, and tells when one cannot be'
-like "$err$out" "n2: ended .*$mysql.*in use" "with the agent's own last word"
+like "$err$out" "n2: exited .*$mysql.*in use" "with the agent's own last word"
 cp "$WORK/sound.ini" "$C/node2/agent.ini"
 
 port=$(sed -n '/^\[listen\]/,/^\[raft/s/^rpc = .*:\([0-9]*\)$/\1/p' "$C/node1/agent.ini")

@@ -75,7 +75,7 @@ holds 'all is well' wait_health healthy
 
 podman network disconnect "$(basename "$C")" "$(container 1)"
 holds 'one is cut off from the network, and status says so' until_true 60 status_says \
-	"n1: its container is running but disconnected from network boxes: 'drover heal n1'"
+	"n1: its container is running but disconnected from network boxes; 'drover heal n1'"
 run_is 0 'which connects it again' d heal n1
 has_fixed_mac 1 'with the MAC address that it had'
 holds 'all is well again' wait_health healthy

@@ -35,7 +35,7 @@ else
 	if apt-cache show libnng-dev >/dev/null 2>&1; then
 		like "$out" '[0-9]+ packages including dependencies, [0-9.]+ [kM]?B to download, [0-9.]+ MB on disk' \
 			'and how much that is'
-		all=$(sed -nE 's/.*need ([0-9]+) packages.*/\1/p' <<<"$out")
+		all=$(sed -nE 's/.* ([0-9]+) packages including.*/\1/p' <<<"$out")
 		holds 'which is at most 150 packages, with those that every Debian has' [ "${all:-999}" -le 150 ]
 	else
 		skip 'the size of the packages' 'apt has no package lists'

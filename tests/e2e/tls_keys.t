@@ -23,7 +23,7 @@ writer=$!
 has_written() { [ "$(wc -l <"$WORK/done")" -ge "$1" ]; }
 until_true 60 has_written 3 || give_up 'writes go on'
 run_is 0 'all certificates are renewed' d cert renew all
-reread() { [ "$(grep -l 'read key and certificate again' "$C"/node*/droverd.log | wc -l)" = 3 ]; }
+reread() { [ "$(grep -l 'reloaded the key and certificate' "$C"/node*/droverd.log | wc -l)" = 3 ]; }
 holds 'every agent notices' until_true 60 reread
 for n in 1 2 3; do
 	run_is 0 "node $n gets a new key" d key rotate "$n"

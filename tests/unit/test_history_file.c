@@ -75,7 +75,7 @@ static void a_wrong_event_is_refused_with_its_line(void **state)
 	refused(HEAD "{'type':'invoke','process':1,'op':'read','key':'x','value':1}\n",
 		"f.jsonl:2: ", "has no \"value\"");
 	refused(HEAD "{'type':'invoke','process':1,'op':'read','key':'x','levle':'stale'}\n",
-		"f.jsonl:2: ", "no field \"levle\"");
+		"f.jsonl:2: ", "unknown event field \"levle\"");
 	refused(HEAD "{'type':'invoke','process':1,'op':'read','key':'x','level':'old'}\n",
 		"f.jsonl:2: ", "\"level\" is");
 	refused(HEAD

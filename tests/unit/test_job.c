@@ -166,7 +166,7 @@ static void a_program_that_is_not_there_is_an_error(void **state)
 	struct jobs *none = jobs_new("/nowhere/drover", "");
 	assert_int_equal(jobs_start(none, 1, argv, "status", NULL, take_end, NULL, NULL, &e),
 			 ERR_IO);
-	assert_non_null(strstr(e.text, "/nowhere/drover cannot be started"));
+	assert_non_null(strstr(e.text, "cannot start /nowhere/drover"));
 	assert_null(jobs_at(none, 0));
 	jobs_free(none);
 }
