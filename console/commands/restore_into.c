@@ -171,7 +171,7 @@ static void tell_left(const struct into *i)
 			continue;
 		fprintf(stderr,
 			"drover restore: %" PRIu64 " row%s of %s could not be restored: another "
-						   "row now has their unique value",
+			"row now has their unique value",
 			t->missing, plural(t->missing), t->name);
 		for (size_t r = 0; r < t->references_n; r++)
 			fprintf(stderr, "%s%s", r ? ", " : ", or they refer to rows missing from ",

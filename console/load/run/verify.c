@@ -235,8 +235,8 @@ static int verify_table(struct verify *y, struct source *s, uint32_t table, stru
 	y->rows_n = rows_count(y->rows);
 	y->found = calloc(y->rows_n / 8 + 1, 1);
 	if (!y->found)
-		rc = err_set(e, ERR_NOMEM, "no memory to track %" PRIu64 " rows of %s",
-			     y->rows_n, y->t->name);
+		rc = err_set(e, ERR_NOMEM, "no memory to track %" PRIu64 " rows of %s", y->rows_n,
+			     y->t->name);
 	if (!rc)
 		rc = scan(y, s, e);
 	if (!rc) {

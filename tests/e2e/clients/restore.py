@@ -234,7 +234,7 @@ def failures(points):
         broken.writelines(line for line in feed if "CREATE TABLE `child`(" not in line[:400])
     cluster.backup("copy", "before.db", "--fast")
     said = attempt(cluster.run, "restore", "first.db", "--changes", "broken", "-d", "copy", "--yes")
-    check("a feed that lacks a statement is rejected", "in table child, does not fit" in str(said), True)
+    check("a feed that lacks a statement is rejected", "in table child, does not apply" in str(said), True)
     cluster.backup("copy", "after.db", "--fast")
     check("the target is unchanged", differences(content("after.db"), content("before.db")), [])
 
