@@ -59,6 +59,8 @@ enum feature {
 	FEATURE_READ_LOCK,
 	/* Steps of a transaction may have SQL_REPEATABLE. */
 	FEATURE_REPEATABLE,
+	/* The file operations of fs_needs_level_3 (common/proto/fs.h). */
+	FEATURE_FS_SHARING,
 	FEATURES_END
 };
 

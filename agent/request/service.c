@@ -336,6 +336,19 @@ static int check_zones(const struct job *job, struct err *e)
 	return 0;
 }
 
+static int check_files(struct features *f, const struct sql_statement *q, struct err *e)
+{
+	if (features_on(f, FEATURE_FS_SHARING))
+		return 0;
+	if (!features_on(f, FEATURE_FS))
+		return features_missing(f, FEATURE_FS, "file systems", e);
+	struct rd params = q->params;
+	struct value ops = q->params_n == 1 ? value_get(&params) : value_null();
+	if (ops.type == VALUE_BLOB && fs_needs_level_3(ops.s))
+		return features_missing(f, FEATURE_FS_SHARING, "these file operations", e);
+	return 0;
+}
+
 void service_sql(struct job *job)
 {
 	struct sql_cursor cursor;
@@ -356,9 +369,8 @@ void service_sql(struct job *job)
 	sql_cursor_init(&cursor, &job->sql);
 	if (job->sql.statements_n == 1 && sql_cursor_next(&cursor, &first) == 1)
 		rc = namespace_parse(first.text, &ns, &e);
-	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT)) &&
-	    !features_on(job->service->features, FEATURE_FS))
-		rc = features_missing(job->service->features, FEATURE_FS, "file systems", &e);
+	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT)))
+		rc = check_files(job->service->features, &first, &e);
 	if (rc == 0)
 		rc = check_zones(job, &e);
 	if (rc < 0)

@@ -127,6 +127,17 @@ bool fs_op_next(struct rd *r, struct fs_op *ret_op)
 	return !r->bad;
 }
 
+bool fs_needs_level_3(struct slice ops)
+{
+	struct rd r = rd_of(ops);
+	struct fs_op op;
+
+	while (fs_op_next(&r, &op))
+		if (op.verb == FS_PROBE)
+			return true;
+	return false;
+}
+
 /* --- replies --- */
 
 static void put_attr(struct buf *b, const struct fs_attr *a)
@@ -380,6 +391,27 @@ bool fs_copy_next(struct rd *r, struct fs_copy *ret_copy)
 	c.node = get_u32(r);
 	c.state = (enum fs_copy_state)rd_u8(r);
 	*ret_copy = c;
+	return !r->bad;
+}
+
+void fs_lock_put(struct buf *b, const struct fs_lock *lock)
+{
+	wire_varint(b, lock->session);
+	wire_varint(b, lock->owner);
+	wire_varint(b, lock->offset);
+	wire_varint(b, lock->length);
+	wire_u8(b, lock->exclusive);
+}
+
+bool fs_lock_next(struct rd *r, struct fs_lock *ret_lock)
+{
+	if (r->bad || rd_left(r) == 0)
+		return false;
+	ret_lock->session = rd_varint(r);
+	ret_lock->owner = rd_varint(r);
+	ret_lock->offset = rd_varint(r);
+	ret_lock->length = rd_varint(r);
+	ret_lock->exclusive = rd_u8(r);
 	return !r->bad;
 }
 

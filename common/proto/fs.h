@@ -25,6 +25,9 @@
  * FS_WRITE is refused with ESTALE when its session has ended: whatever a client does after its end
  * has no effect. A session that is silent for FS_SILENCE_MS ends.
  *
+ * Nodes of feature level 2 ignore flags that they do not know, so whatever must not be ignored is a
+ * new verb. Those marked "level 3" may be sent once FS_PROBE has succeeded.
+ *
  * Threads: pure. Encoders have sticky failures, as in buf.h; decoded slices point into the input.
  */
 #ifndef DROVER_COMMON_PROTO_FS_H
@@ -65,6 +68,9 @@ enum fs_verb {
 	FS_CHUNKS_KNOWN, /* data: chunk ids; answered by data: one fs_chunk_state each, about the
 			    copies of node `to` */
 	FS_SESSIONS,	 /* data: fs_session */
+	FS_PROBE,	 /* does nothing; the request is refused below feature level 3 */
+	FS_LOCK_FIND,	 /* level 3. As FS_LOCK_TEST, but succeeds; data: the fs_lock that is in the
+			    way, or nothing */
 
 	/* Writes. Each sets the times that POSIX says; `attr` in the reply is the changed file's.
 	 * Of FS_MAKE, FS_LINK and FS_REMOVE, `number` is the folder's generation, which they have
@@ -103,6 +109,9 @@ enum fs_verb {
 	FS_LEAVE, /* `session` ends, with its locks and the removed files that it held */
 	FS_NUMBERS_TAKE, /* `session` gets inode numbers: number, the first of FS_NUMBERS */
 	FS_GIVE_UP,	 /* data: chunk ids of `session` that nothing refers to, for collection */
+	FS_LOCK_WAIT, /* level 3. Records that the owner waits for this lock, given as for FS_LOCK
+			 without FS_FLOCK; with mode F_UNLCK, that it no longer does. EDEADLK: the
+			 owners would wait for each other */
 
 	/* Writes of the agents' own background work (agent/chunks/). */
 	/* Ends sessions that have been silent for too long; number: how many. Also deletes what is
@@ -193,6 +202,8 @@ struct fs_reply {
 };
 
 bool fs_writes(enum fs_verb verb);
+/* Whether agents refuse one of these encoded operations below feature level 3. */
+bool fs_needs_level_3(struct slice ops);
 
 void fs_op_put(struct buf *b, const struct fs_op *op);
 /* false: nothing is left, or r->bad. */
@@ -273,6 +284,14 @@ struct fs_copy {
 };
 void fs_copy_put(struct buf *b, const struct fs_copy *c);
 bool fs_copy_next(struct rd *r, struct fs_copy *ret_copy);
+
+struct fs_lock {
+	uint64_t session, owner;
+	uint64_t offset, length; /* length 0: to the end */
+	bool exclusive;
+};
+void fs_lock_put(struct buf *b, const struct fs_lock *lock);
+bool fs_lock_next(struct rd *r, struct fs_lock *ret_lock);
 
 struct fs_session {
 	uint64_t session;

@@ -19,6 +19,13 @@
 
 typedef int verb(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
+/* The agent has checked the feature level by now. */
+static int probe(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	(void)w, (void)op, (void)reply;
+	return 0;
+}
+
 static verb *const verbs[] = {
 	[FS_FIND] = tree_find,
 	[FS_WALK] = tree_walk,
@@ -32,6 +39,7 @@ static verb *const verbs[] = {
 	[FS_CHUNKS] = chunk_row_list,
 	[FS_CHUNKS_KNOWN] = chunk_row_known,
 	[FS_SESSIONS] = fsdb_session_list,
+	[FS_PROBE] = probe,
 	[FS_MAKE] = tree_make,
 	[FS_WRITE] = body_write,
 	[FS_SET] = attribute_set,
