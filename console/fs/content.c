@@ -1,5 +1,6 @@
 #include "console/fs/content_state.h"
 
+#include "common/clock.h"
 #include "common/cond.h"
 #include "common/latch.h"
 
@@ -142,6 +143,7 @@ static struct content_job *job_new(struct content *c, void *ctx, struct err *e)
 	atomic_fetch_add(&c->refs, 1);
 	job->content = c;
 	job->ctx = ctx;
+	job->created_us = clock_mono_us();
 	buf_init(&job->head, 1024);
 	return job;
 }

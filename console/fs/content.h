@@ -9,7 +9,7 @@
  * copy is damaged or gone, the next one too. Every byte is checked against its checksum here, and a
  * damaged copy is reported to the cluster, which replaces it.
  *
- * Threads: any. `done` as in volume.h.
+ * Threads: any. `done` as in volume.h: it is never called from inside a content_start function.
  */
 #ifndef DROVER_CONSOLE_FS_CONTENT_H
 #define DROVER_CONSOLE_FS_CONTENT_H

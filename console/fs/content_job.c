@@ -79,15 +79,17 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 		candidates &= ~(UINT64_C(1) << i);
 		full = true;
 	}
-	if (candidates) {
-		job->due_us = clock_mono_us() + ROUND_US;
-		return STEP_WAIT;
-	}
 	if (full)
 		err_set(&job->why, ERR_DISK_FULL,
 			"too few nodes have free space: %u of %u copies could be stored",
 			job->piece.nodes_n, copies_wanted(c));
-	return STEP_FAIL;
+	/* Space may have been freed since the nodes were last asked. */
+	bool outdated = full && c->space_heard_us < job->created_us;
+	if (!candidates && !outdated)
+		return STEP_FAIL;
+	c->space_wanted |= outdated;
+	job->due_us = clock_mono_us() + (candidates ? ROUND_US : 0);
+	return STEP_WAIT;
 }
 
 static enum step decide(struct content_job *job, unsigned *ret_node)
@@ -240,6 +242,30 @@ void content_job_go(struct content_job *job)
 		pump(c);
 }
 
+/* Sends a new job's first requests. Every other step may call `done`, and is left to the timer's
+ * thread, because the caller may hold a lock that `done` takes. */
+static void begin(struct content_job *job)
+{
+	struct content *c = job->content;
+	enum step step = STEP_TRY;
+	unsigned node = 0;
+
+	if (!content_enter(c))
+		return;
+	while (step == STEP_TRY) {
+		pthread_mutex_lock(&c->lock);
+		step = decide(job, &node);
+		if (step == STEP_TRY)
+			note_try(job, node);
+		else if (step != STEP_WAIT)
+			content_job_defer(c);
+		pthread_mutex_unlock(&c->lock);
+		if (step == STEP_TRY)
+			content_wire_try(job, node);
+	}
+	content_leave(c);
+}
+
 /* --- answers --- */
 
 /* Would this node say the same again? */
@@ -356,9 +382,12 @@ static void look_at_jobs(struct content *c, bool all)
 	}
 }
 
-void content_job_go_all(struct content *c)
+void content_job_defer(struct content *c)
 {
-	look_at_jobs(c, true);
+	if (c->closing)
+		return;
+	c->deferred = c->ticking = true;
+	hub_timer_set(&c->volume->timers, &c->tick, 0);
 }
 
 /* The lock is held. */
@@ -379,11 +408,15 @@ void content_tick(void *ctx)
 	/* The first stores do not wait longer than this for a node that does not tell its space. */
 	bool begins = !c->space_known && c->space_us &&
 		      clock_mono_us() >= c->space_us + CONTENT_PATIENCE_MS * 1000;
+	bool all = begins || c->deferred, asks = c->space_wanted;
 	c->space_known |= begins;
+	c->deferred = false;
 	pthread_mutex_unlock(&c->lock);
-	look_at_jobs(c, begins);
+	if (asks)
+		content_nodes_refresh(c);
+	look_at_jobs(c, all);
 	pthread_mutex_lock(&c->lock);
-	c->ticking = false;
+	c->ticking = c->deferred;
 	if (c->running[0].n + c->running[1].n > 0)
 		keep_ticking(c);
 	pthread_mutex_unlock(&c->lock);
@@ -415,7 +448,7 @@ int content_job_start(struct content_job *take_job, struct err *e)
 	bool runs = rc == 0 && job->end_us;
 	pthread_mutex_unlock(&c->lock);
 	if (runs)
-		content_job_go(job);
+		begin(job);
 	if (rc || runs)
 		content_job_unref(job);
 	return rc;

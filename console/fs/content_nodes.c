@@ -244,12 +244,14 @@ static void space_over(struct content *c, unsigned node, int status, struct slic
 {
 	pthread_mutex_lock(&c->lock);
 	take_space(c, node, status, body);
-	bool first = --c->space_pending == 0 && !c->space_known;
-	c->space_known |= c->space_pending == 0;
+	if (--c->space_pending == 0) {
+		if (!c->space_known)
+			content_job_defer(c);
+		c->space_known = true;
+		c->space_heard_us = c->space_us;
+	}
 	pthread_cond_broadcast(&c->changed);
 	pthread_mutex_unlock(&c->lock);
-	if (first)
-		content_job_go_all(c);
 	content_unref(c);
 }
 
@@ -290,7 +292,8 @@ void content_nodes_refresh(struct content *c)
 
 	pthread_mutex_lock(&c->lock);
 	unsigned n = c->nodes_n;
-	bool space = c->space_pending == 0 && now_us - c->space_us >= SPACE_US;
+	bool space = c->space_pending == 0 && (c->space_wanted || now_us - c->space_us >= SPACE_US);
+	c->space_wanted &= !space;
 	bool members = now_us - c->members_us >= MEMBERS_US;
 	for (unsigned i = 0; i < n; i++) {
 		struct rpc_conn *conn = client_conn(c->client, c->nodes[i].id);

@@ -51,7 +51,7 @@ struct content_job {
 	bool knows_where;  /* the cluster was asked in this round which nodes have copies now */
 	uint64_t asked_us; /* the last request */
 	uint64_t due_us;   /* 0, or the next round begins then */
-	uint64_t end_us;
+	uint64_t created_us, end_us;
 	struct err why;
 	struct fs_piece piece;
 
@@ -85,10 +85,12 @@ struct content {
 	struct content_node nodes[PLACEMENT_NODES_MAX];
 	unsigned nodes_n, members_n;
 	bool space_known;
+	bool space_wanted;	 /* a job needs newer figures before it fails */
+	uint64_t space_heard_us; /* when the current figures were requested */
 	unsigned space_pending;
 	uint64_t space_us, members_us; /* when they were last asked for; 0: never */
 	struct buf status;	       /* an answer with the members, for content_tick */
-	bool ticking;
+	bool ticking, deferred;
 	bool pumping;			     /* a thread starts fresh jobs */
 	struct buf given_up;		     /* ids, for FS_GIVE_UP */
 	uint64_t given_up_from;		     /* their session */
@@ -114,7 +116,8 @@ void content_job_inline(struct content_job *job, int status, struct slice bytes,
 			const struct err *why);
 /* Which nodes have copies now. */
 void content_job_where(struct content_job *job, uint64_t among);
-void content_job_go_all(struct content *c);
+/* The lock is held: makes the timer's thread continue all jobs now. */
+void content_job_defer(struct content *c);
 void content_job_stop(struct content *c); /* ends all, with ERR_CLOSED */
 void content_tick(void *ctx);		  /* the timer's */
 

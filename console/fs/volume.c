@@ -88,6 +88,8 @@ int volume_open(struct volume **ret_volume, const struct volume_options *o, stru
 	}
 	rc = hub_timer_init(&v->timers, &v->beat, volume_beat, v, e);
 	if (rc == 0)
+		rc = hub_timer_init(&v->timers, &v->unsent, volume_drop_unsent, v, e);
+	if (rc == 0)
 		rc = read_info(v, e);
 	if (rc) {
 		volume_close(v, 0);
@@ -106,6 +108,8 @@ void volume_close(struct volume *v, uint32_t wait_ms)
 	if (wait_ms)
 		volume_leave(v, wait_ms);
 	volume_stop(v);
+	hub_timer_done(&v->timers, &v->unsent);
+	volume_drop_unsent(v);
 	hub_timers_stop(&v->timers);
 	volume_unref(v);
 }

@@ -10,7 +10,8 @@
  *
  * Threads: any. `done` is called on a thread of the network, exactly once for each volume_start
  * that returned 0; it must not block, and may start further requests. What it gets is valid during
- * the call only.
+ * the call only. volume_start itself never calls a `done`, so its caller may hold a lock that
+ * `done` takes.
  */
 #ifndef DROVER_CONSOLE_FS_VOLUME_H
 #define DROVER_CONSOLE_FS_VOLUME_H

@@ -310,13 +310,30 @@ int volume_start_encoded(struct volume *v, const struct volume_encoded *ops, uns
 		return 0;
 	/* Nothing is called for a request that could not be started, unless volume_stop was here.
 	 */
-	struct sql_answer nothing = {.status = rc};
 	pthread_mutex_lock(&v->lock);
 	bool ours = r->done != NULL;
 	r->done = NULL;
+	r->unsent = true;
+	hub_timer_set(&v->timers, &v->unsent, 0);
 	pthread_mutex_unlock(&v->lock);
-	on_answer(r, &nothing);
 	return ours ? rc : 0;
+}
+
+void volume_drop_unsent(void *ctx)
+{
+	const struct sql_answer nothing = {.status = ERR_CLOSED};
+	struct volume *v = ctx;
+
+	for (;;) {
+		pthread_mutex_lock(&v->lock);
+		struct volume_request *r = v->sent.first;
+		while (r && !r->unsent)
+			r = r->next;
+		pthread_mutex_unlock(&v->lock);
+		if (!r)
+			return;
+		on_answer(r, &nothing);
+	}
 }
 
 int volume_start(struct volume *v, const struct fs_op *ops, size_t n, unsigned flags,

@@ -26,6 +26,7 @@ struct volume_request {
 	volume_done *done;     /* NULL: volume_close has ended it */
 	void *ctx;
 	bool writes;
+	bool unsent; /* could not be started; volume_drop_unsent frees it */
 	unsigned flags;
 	uint64_t session; /* that its operations name; 0: none */
 	size_t n;
@@ -53,7 +54,7 @@ struct volume {
 	uint32_t copies;
 	atomic_uint_fast64_t chunk_number; /* of the newest chunk, over all sessions */
 	struct hub_timers timers;	   /* content.c uses them too */
-	struct hub_timer beat;
+	struct hub_timer beat, unsent;
 
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
@@ -87,6 +88,8 @@ struct volume_encoded {
 };
 int volume_start_encoded(struct volume *v, const struct volume_encoded *ops, unsigned flags,
 			 volume_done *done, void *ctx, struct err *e);
+/* A timer's: passes the callers of requests that could not be started on to waiting requests. */
+void volume_drop_unsent(void *ctx);
 /* Fails everything that is waiting or under way, and what comes later. */
 void volume_stop(struct volume *v);
 
