@@ -133,7 +133,7 @@ bool fs_needs_level_3(struct slice ops)
 	struct fs_op op;
 
 	while (fs_op_next(&r, &op))
-		if (op.verb == FS_PROBE)
+		if (op.verb == FS_PROBE || op.verb == FS_LOCK_FIND || op.verb == FS_LOCK_WAIT)
 			return true;
 	return false;
 }

@@ -14,6 +14,13 @@
 	" WHERE p.ino=?1 AND p.off<?3 AND p.off>=ifnull((SELECT off FROM fs_piece" \
 	" WHERE ino=?1 AND off<=?2 ORDER BY off DESC LIMIT 1),?2) ORDER BY p.off"
 
+#define WAITS_AT "fs_lock WHERE ino=?1 AND flock>=2 AND session=?2 AND owner=?3 AND start=?4"
+/* For each wait b, the locks h that conflict with it. */
+#define BLOCKERS                                                                               \
+	"blocked b CROSS JOIN fs_lock h ON h.ino=b.ino AND h.flock=0 AND h.stop>=b.start AND " \
+	"h.start<=b.stop AND (h.exclusive OR b.exclusive) AND "                                \
+	"(h.session,h.owner)<>(b.session,b.owner)"
+
 static const char *const texts[FSDB_SQL_N] = {
 	[FSDB_SUPER_GET] = "SELECT v FROM fs_super WHERE k=?1",
 	[FSDB_SUPER_SET] = "INSERT INTO fs_super VALUES(?1,?2) ON CONFLICT DO UPDATE SET v=?2",
@@ -76,6 +83,16 @@ static const char *const texts[FSDB_SQL_N] = {
 	[FSDB_LOCK_DROP] = "DELETE FROM fs_lock WHERE ino=?1 AND flock=?2 AND session=?3 AND "
 			   "owner=?4 AND start=?5",
 	[FSDB_LOCKS_DROP_OF] = "DELETE FROM fs_lock WHERE session=?1",
+	[FSDB_WAIT_ADD] = "INSERT INTO fs_lock SELECT ?1,ifnull(max(flock),1)+1,?2,?3,?4,?5,?6 "
+			  "FROM " WAITS_AT " HAVING total(stop=?5 AND exclusive=?6)=0",
+	[FSDB_WAIT_DROP] = "DELETE FROM " WAITS_AT " AND stop=?5",
+	/* `blocked` starts with the new wait, and adds the waits of the owners that block one. */
+	[FSDB_WAIT_CYCLE] =
+		"WITH RECURSIVE waits AS MATERIALIZED (SELECT * FROM fs_lock WHERE flock>=2), "
+		"blocked(ino,session,owner,start,stop,exclusive) AS (VALUES(?1,?2,?3,?4,?5,?6) "
+		"UNION SELECT w.ino,w.session,w.owner,w.start,w.stop,w.exclusive FROM " BLOCKERS
+		" CROSS JOIN waits w ON w.session=h.session AND w.owner=h.owner LIMIT ?7) "
+		"SELECT 1 FROM " BLOCKERS " WHERE h.session=?2 AND h.owner=?3 LIMIT 1",
 	[FSDB_XATTR_GET] = "SELECT value FROM fs_xattr WHERE ino=?1 AND name=?2",
 	[FSDB_XATTR_SET] = "INSERT INTO fs_xattr VALUES(?1,?2,?3) ON CONFLICT DO UPDATE SET "
 			   "value=?3",

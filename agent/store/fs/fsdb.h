@@ -15,7 +15,7 @@
  *   fs_session  who has mounted the file system
  *   fs_held     removed files that a session has open. Session 0: nobody has, and their pieces are
  *               being deleted bit by bit (FS_EXPIRE)
- *   fs_lock     advisory locks
+ *   fs_lock     advisory locks, and who waits for one (lock.h)
  *   fs_xattr    extended attributes
  *
  * Times are in ns since 1970, by the clock of the node that led at the time. Contents that a file
@@ -91,6 +91,9 @@ enum fsdb_sql {
 	FSDB_LOCK_ADD,
 	FSDB_LOCK_DROP,
 	FSDB_LOCKS_DROP_OF,
+	FSDB_WAIT_ADD,
+	FSDB_WAIT_DROP,
+	FSDB_WAIT_CYCLE,
 	FSDB_XATTR_GET,
 	FSDB_XATTR_SET,
 	FSDB_XATTR_DROP,

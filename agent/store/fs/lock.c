@@ -1,12 +1,12 @@
 #include "agent/store/fs/lock.h"
 
-#include "agent/store/fs/inode.h"
 #include "agent/store/fs/session.h"
 
 #include <errno.h>
 #include <fcntl.h>
 
 #define AT_ONCE 64
+#define SEARCH_WAITS_MAX 1000
 
 struct range {
 	uint64_t start, stop; /* the last byte */
@@ -44,16 +44,30 @@ static bool is_own(sqlite3_stmt *stmt, const struct fs_op *op)
 	       (uint64_t)sqlite3_column_int64(stmt, 1) == op->number;
 }
 
-/* EAGAIN: somebody else's lock is in the way. */
-static int check_others(struct fsdb_work *w, const struct fs_op *op, const struct range *r)
+static struct range range_of(sqlite3_stmt *stmt)
+{
+	return (struct range){(uint64_t)sqlite3_column_int64(stmt, 2),
+			      (uint64_t)sqlite3_column_int64(stmt, 3),
+			      sqlite3_column_int64(stmt, 4) != 0};
+}
+
+/* EAGAIN: another owner holds a conflicting lock, which is stored in *ret_lock. */
+static int check_others(struct fsdb_work *w, const struct fs_op *op, const struct range *r,
+			struct fs_lock *ret_lock)
 {
 	sqlite3_stmt *stmt;
 	int got = first_lock(w, op, r, &stmt);
 
-	while (got > 0 && (is_own(stmt, op) || !(r->exclusive || sqlite3_column_int64(stmt, 4))))
+	while (got > 0 && (is_own(stmt, op) || !(r->exclusive || range_of(stmt).exclusive)))
 		got = fsdb_next(w, stmt);
 	if (got <= 0)
 		return got;
+	struct range k = range_of(stmt);
+	*ret_lock = (struct fs_lock){.session = (uint64_t)sqlite3_column_int64(stmt, 0),
+				     .owner = (uint64_t)sqlite3_column_int64(stmt, 1),
+				     .offset = k.start,
+				     .length = k.stop == INT64_MAX ? 0 : k.stop - k.start + 1,
+				     .exclusive = k.exclusive};
 	fsdb_end(stmt);
 	return EAGAIN;
 }
@@ -68,9 +82,7 @@ static int read_own(struct fsdb_work *w, const struct fs_op *op, const struct ra
 
 	for (; got > 0 && n < AT_ONCE; got = fsdb_next(w, stmt)) {
 		if (is_own(stmt, op))
-			ret_locks[n++] = (struct range){(uint64_t)sqlite3_column_int64(stmt, 2),
-							(uint64_t)sqlite3_column_int64(stmt, 3),
-							sqlite3_column_int64(stmt, 4) != 0};
+			ret_locks[n++] = range_of(stmt);
 	}
 	if (got > 0)
 		fsdb_end(stmt);
@@ -78,13 +90,32 @@ static int read_own(struct fsdb_work *w, const struct fs_op *op, const struct ra
 	return got < 0 ? got : 0;
 }
 
-int lock_test(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+static int test(struct fsdb_work *w, const struct fs_op *op, struct fs_lock *ret_lock)
 {
 	struct range r;
 	int code = get_range(op, &r);
 
+	return code || op->mode == F_UNLCK ? code : check_others(w, op, &r, ret_lock);
+}
+
+int lock_test(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	struct fs_lock other;
+
 	(void)reply;
-	return code || op->mode == F_UNLCK ? code : check_others(w, op, &r);
+	return test(w, op, &other);
+}
+
+int lock_find(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	struct fs_lock other;
+	int code = test(w, op, &other);
+
+	(void)reply;
+	if (code != EAGAIN)
+		return code;
+	fs_lock_put(w->data, &other);
+	return 0;
 }
 
 static int drop(struct fsdb_work *w, const struct fs_op *op, uint64_t start)
@@ -123,20 +154,68 @@ static int release(struct fsdb_work *w, const struct fs_op *op, const struct ran
 	return code;
 }
 
+/* Extends the range over the owner's locks of the same kind that overlap or adjoin it. */
+static int merge(struct fsdb_work *w, const struct fs_op *op, struct range *r)
+{
+	struct range near = {.start = r->start - (r->start > 0),
+			     .stop = r->stop + (r->stop < INT64_MAX)};
+	sqlite3_stmt *stmt;
+	int got = first_lock(w, op, &near, &stmt);
+
+	for (; got > 0; got = fsdb_next(w, stmt)) {
+		struct range k = range_of(stmt);
+		if (!is_own(stmt, op) || k.exclusive != r->exclusive)
+			continue;
+		r->start = k.start < r->start ? k.start : r->start;
+		r->stop = k.stop > r->stop ? k.stop : r->stop;
+	}
+	return got;
+}
+
+static int stop_waiting(struct fsdb_work *w, const struct fs_op *op, const struct range *r)
+{
+	return fsdb_do(
+		w, FSDB_WAIT_DROP,
+		WITH(num(op->ino), num(op->session), num(op->number), num(r->start), num(r->stop)));
+}
+
 int lock_change(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
+	struct fs_lock other;
 	struct range r;
-	struct inode i;
 	int code = get_range(op, &r);
 
 	(void)reply;
 	if (!code)
 		code = fsdb_session_check(w, op->session);
-	if (!code && op->mode != F_UNLCK)
-		code = fsdb_inode_get(w, op->ino, &i);
-	if (!code && op->mode != F_UNLCK)
-		code = check_others(w, op, &r);
+	if (code || op->mode == F_UNLCK)
+		return code ? code : release(w, op, &r);
+	code = check_others(w, op, &r, &other);
+	if (!code && !(op->flags & FS_FLOCK))
+		code = stop_waiting(w, op, &r);
+	if (!code)
+		code = merge(w, op, &r);
 	if (!code)
 		code = release(w, op, &r);
-	return code || op->mode == F_UNLCK ? code : add(w, op, r.start, r.stop, r.exclusive);
+	return code ? code : add(w, op, r.start, r.stop, r.exclusive);
+}
+
+int lock_wait(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	struct range r;
+	int code = op->flags & FS_FLOCK ? EINVAL : get_range(op, &r);
+
+	(void)reply;
+	if (!code)
+		code = fsdb_session_check(w, op->session);
+	if (code || op->mode == F_UNLCK)
+		return code ? code : stop_waiting(w, op, &r);
+	int cycle = fsdb_has(w, FSDB_WAIT_CYCLE,
+			     WITH(num(op->ino), num(op->session), num(op->number), num(r.start),
+				  num(r.stop), num(r.exclusive), num(SEARCH_WAITS_MAX)));
+	if (cycle)
+		return cycle < 0 ? cycle : EDEADLK;
+	return fsdb_do(w, FSDB_WAIT_ADD,
+		       WITH(num(op->ino), num(op->session), num(op->number), num(r.start),
+			    num(r.stop), num(r.exclusive)));
 }
