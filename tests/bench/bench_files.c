@@ -3,13 +3,11 @@
  * it. */
 #include "console/fs/volume.h"
 #include "tests/bench/agents.h"
-#include "tests/bench/files_work.h"
-#include "tests/bench/mounted.h"
+#include "tests/bench/files_setup.h"
 #include "console/cli/cli.h"
 
 #define LARGE_MIB 512
 #define SMALL_FILES 10000
-#define FOLDERS 100
 #define MANY_NAMES 1000000
 
 enum { CREATE_1, CREATE_16, STAT_1, STAT_16, WRITE, READ, COMPARED };
@@ -77,26 +75,6 @@ static int failed(struct files *f, const char *what, const char *where)
 	return err_sys(&f->b->err, ERR_IO, errno, "%s: %s", where, what);
 }
 
-static int run_program(struct files *f, const char *const *argv)
-{
-	posix_spawn_file_actions_t actions;
-	int status;
-	pid_t pid;
-
-	/* Standard output is for figures. */
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-	int rc = posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv,
-			      environ);
-
-	posix_spawn_file_actions_destroy(&actions);
-	if (rc)
-		return err_sys(&f->b->err, ERR_IO, rc, "cannot start %s", argv[0]);
-	if (waitpid(pid, &status, 0) == pid && WIFEXITED(status) && WEXITSTATUS(status) == 0)
-		return 0;
-	return err_set(&f->b->err, ERR_IO, "%s %s has failed", argv[0], argv[1]);
-}
-
 /* `drover -c CLUSTER fs ...` */
 static int run_drover(struct files *f, const char *verb, const char *flag, const char *from,
 		      const char *to)
@@ -110,30 +88,8 @@ static int run_drover(struct files *f, const char *verb, const char *flag, const
 	argv[n++] = from;
 	if (to)
 		argv[n++] = to;
-	return argv[0] ? run_program(f, argv)
+	return argv[0] ? files_run(argv, &f->b->err)
 		       : err_set(&f->b->err, ERR_IO, "DROVER_COMMAND is not set");
-}
-
-static int start_drover(struct files *f)
-{
-	struct mounted *m = &f->mounts[DROVER];
-	const char *argv[] = {"tests/bench/mount.sh",
-			      m->dir,
-			      getenv("DROVER_COMMAND"),
-			      "-c",
-			      f->b->testbed->cli.conf->path,
-			      "fs",
-			      "mount",
-			      "--foreground",
-			      "files",
-			      m->dir,
-			      NULL};
-	int rc = run_drover(f, "create", NULL, "files", NULL);
-
-	snprintf(m->dir, sizeof m->dir, "%s/drover", f->folder);
-	if (!rc && mkdir(m->dir, 0755))
-		rc = failed(f, "mkdir", m->dir);
-	return rc ? rc : mounted_open(m, argv, &f->b->err);
 }
 
 static int start_gluster(struct files *f)
@@ -240,31 +196,6 @@ static void tell_compared(struct comparison *c)
 	}
 }
 
-/* The source of copies: files of 500 bytes to 8 KiB in 100 folders, and a tar file of them. */
-static int make_source(struct files *f)
-{
-	static uint64_t block[WORK_BLOCK_BYTES / 8];
-	char source[MOUNTED_DIR_MAX], tar[MOUNTED_DIR_MAX], path[MOUNTED_DIR_MAX + 64];
-	const char *argv[] = {"tar", "-cf", tar, "-C", source, ".", NULL};
-
-	snprintf(source, sizeof source, "%s/source", f->folder);
-	snprintf(tar, sizeof tar, "%s/source.tar", f->folder);
-	work_fill(block, 1);
-	if (mkdir(source, 0755))
-		return failed(f, "mkdir", source);
-	for (unsigned i = 0; i < SMALL_FILES; i++) {
-		snprintf(path, sizeof path, "%s/%u", source, i % FOLDERS);
-		if (i < FOLDERS && mkdir(path, 0755))
-			return failed(f, "mkdir", path);
-		snprintf(path, sizeof path, "%s/%u/file%u", source, i % FOLDERS, i);
-		int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-		if (fd < 0 || work_write_all(fd, (const uint8_t *)block, 500 + i * 7919 % 7700) ||
-		    close(fd))
-			return failed(f, "write", path);
-	}
-	return run_program(f, argv);
-}
-
 static int measure_copies(struct files *f)
 {
 	struct figure untar = {.name = "files_untar",
@@ -281,7 +212,7 @@ static int measure_copies(struct files *f)
 			     .method = "from the local disk"};
 	char source[MOUNTED_DIR_MAX], tar[MOUNTED_DIR_MAX], to[MOUNTED_DIR_MAX + 32];
 	const char *argv[] = {"tar", "-xf", tar, "-C", to, NULL};
-	int rc = make_source(f);
+	int rc = files_make_source(f->folder, SMALL_FILES, &f->b->err);
 
 	snprintf(source, sizeof source, "%s/source", f->folder);
 	snprintf(tar, sizeof tar, "%s/source.tar", f->folder);
@@ -291,7 +222,7 @@ static int measure_copies(struct files *f)
 		if (mkdir(to, 0755))
 			return failed(f, "mkdir", to);
 		uint64_t start = clock_mono_us();
-		rc = run_program(f, argv);
+		rc = files_run(argv, &f->b->err);
 		figure_add(&untar, work_s_since(start));
 		snprintf(to, sizeof to, "files:/put%u", run);
 		rest(f);
@@ -428,8 +359,11 @@ static int measure(struct files *f)
 	const struct bench *b = f->b;
 	bool copies = wants(b, "files_untar") || wants(b, "files_put");
 	bool folder = wants(b, "files_list") || wants(b, "files_large_folder");
-	int rc = start_drover(f);
+	int rc = run_drover(f, "create", NULL, "files", NULL);
 
+	if (!rc)
+		rc = files_mount(f->b, getenv("DROVER_COMMAND"), "files", f->folder, "drover",
+				 &f->mounts[DROVER]);
 	if (!rc && wants_comparison(b))
 		rc = compare(f);
 	for (int i = 0; i < COMPARED && !rc; i++) {

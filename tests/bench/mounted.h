@@ -68,14 +68,20 @@ static inline void mounted_look(struct mounted *m)
 		fclose(f);
 }
 
-/* Mounts anew, and empties the system's cache of files, which the other side has too. */
-static inline int mounted_forget(struct mounted *m, struct err *e)
+/* Mounts again, so that neither the kernel nor the mount has anything cached. */
+static inline int mounted_again(struct mounted *m, struct err *e)
 {
 	mounted_look(m);
 	sync();
 	if (write(m->orders, "again\n", 6) != 6)
 		return err_sys(e, ERR_IO, errno, "%s", m->dir);
-	int rc = mounted_wait(m, e);
+	return mounted_wait(m, e);
+}
+
+/* Also empties the page cache, which the servers of other file systems use. */
+static inline int mounted_forget(struct mounted *m, struct err *e)
+{
+	int rc = mounted_again(m, e);
 	int fd = open("/proc/sys/vm/drop_caches", O_WRONLY | O_CLOEXEC);
 	if (!rc && (fd < 0 || write(fd, "3", 1) != 1))
 		rc = err_sys(e, ERR_IO, errno, "cannot empty the system's cache of files");
