@@ -26,6 +26,7 @@ static int find_file(struct fs_run *r, const struct place *p, struct fs_attr *re
 
 struct printing {
 	struct fs_run *run;
+	struct fs_attr file;
 	uint64_t at; /* how far it is printed */
 	uint8_t *bytes;
 };
@@ -64,6 +65,8 @@ static int print_piece(void *ctx, const struct fs_piece *piece, struct slice ins
 	int rc = print_hole(p, piece->offset, e);
 	if (!rc)
 		rc = content_load(p->run->content, piece, 0, (uint32_t)piece->length, p->bytes, e);
+	if (rc == ERR_NOT_FOUND)
+		rc = file_map_reload(p->run->volume, p->run->content, &p->file, piece, p->bytes, e);
 	if (!rc)
 		rc = print_bytes(p->bytes, piece->length, e);
 	p->at = piece->offset + piece->length;
@@ -75,7 +78,6 @@ static int run_cat(struct cli *cli)
 	struct printing p = {.bytes = malloc(CHUNK_BYTES_MAX)};
 	struct err e = {0};
 	struct place place;
-	struct fs_attr a;
 	struct fs_run r;
 
 	fs_run_init(&r, cli);
@@ -84,11 +86,11 @@ static int run_cat(struct cli *cli)
 		if (!fs_run_place(&r, cli->argv[i], false, &place))
 			continue;
 		p.at = 0;
-		int rc = find_file(&r, &place, &a, &e);
+		int rc = find_file(&r, &place, &p.file, &e);
 		if (!rc)
-			rc = fs_pieces_each(&r, a.ino, &a, print_piece, &p, &e);
+			rc = fs_pieces_each(&r, p.file.ino, &p.file, print_piece, &p, &e);
 		if (!rc)
-			rc = print_hole(&p, a.size, &e);
+			rc = print_hole(&p, p.file.size, &e);
 		if (rc)
 			fs_run_failed(&r, &e, "read", &place, NULL);
 	}

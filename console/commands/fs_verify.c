@@ -193,6 +193,24 @@ static int read_page(struct page *p, uint64_t *session, uint64_t *number, bool *
 	return rd.bad ? err_set(e, ERR_PROTOCOL, "cannot decode the list of chunks") : 0;
 }
 
+/* Sets `gone` if the chunk was replaced or removed after the page was read, since its copies may
+ * then have been deleted. */
+static int refresh(struct page *p, size_t i, struct err *e)
+{
+	struct fs_chunk *c = &p->chunks[i], now;
+	const struct fs_op op = {
+		.verb = FS_CHUNKS, .session = c->session, .number = c->number - 1, .length = 1};
+	struct fs_reply reply;
+	int rc = fs_run_ask(p->run, &op, &reply, e);
+
+	if (rc)
+		return rc;
+	struct rd rd = rd_of(reply.data);
+	c->gone = !fs_chunk_next(&rd, &now) || now.session != c->session ||
+		  now.number != c->number || now.gone;
+	return 0;
+}
+
 /* Before anybody has looked. What a former member has does not count. */
 static void expect_copies(struct page *p, size_t i)
 {
@@ -228,8 +246,12 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 			expect_copies(p, i);
 		if (!rc)
 			verify_page(shares, conf->nodes_n);
-		for (size_t i = 0; i < p->n && !rc && !cli_interrupted(); i++)
-			judge(p, i, repair, v);
+		for (size_t i = 0; i < p->n && !rc && !cli_interrupted(); i++) {
+			if (count(p, i, COPY_BAD) || count(p, i, COPY_KNOWN))
+				rc = refresh(p, i, e);
+			if (!rc && !p->chunks[i].gone)
+				judge(p, i, repair, v);
+		}
 		if (told)
 			told(ctx, v);
 	}

@@ -73,6 +73,13 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 		return STEP_WAIT;
 	if (!job->stores && !job->knows_where)
 		return STEP_WHERE;
+	/* The caller asks for a new map, instead of waiting for nodes that are down. */
+	if (job->unused) {
+		err_set(&job->why, ERR_NOT_FOUND, "chunk %llu/%llu is no longer in use",
+			(unsigned long long)job->piece.session,
+			(unsigned long long)job->piece.number);
+		return STEP_FAIL;
+	}
 	for (unsigned i = 0; job->stores && i < c->nodes_n; i++) {
 		if (!(candidates >> i & 1) || !c->nodes[i].full)
 			continue;
@@ -325,12 +332,13 @@ void content_job_inline(struct content_job *job, int status, struct slice bytes,
 		loaded(job, bytes, why);
 }
 
-void content_job_where(struct content_job *job, uint64_t among)
+void content_job_where(struct content_job *job, uint64_t among, bool unused)
 {
 	struct content *c = job->content;
 
 	pthread_mutex_lock(&c->lock);
 	job->pending--;
+	job->unused = unused;
 	if (among)
 		job->among = among;
 	pthread_mutex_unlock(&c->lock);

@@ -49,6 +49,7 @@ struct content_job {
 	uint64_t tried;	   /* in this round */
 	uint64_t barred;   /* will not be asked again */
 	bool knows_where;  /* the cluster was asked in this round which nodes have copies now */
+	bool unused;	   /* it has said that no file refers to the chunk any more */
 	uint64_t asked_us; /* the last request */
 	uint64_t due_us;   /* 0, or the next round begins then */
 	uint64_t created_us, end_us;
@@ -115,7 +116,7 @@ void content_job_answer(struct content_job *job, unsigned node, int status, stru
 void content_job_inline(struct content_job *job, int status, struct slice bytes,
 			const struct err *why);
 /* Which nodes have copies now. */
-void content_job_where(struct content_job *job, uint64_t among);
+void content_job_where(struct content_job *job, uint64_t among, bool unused);
 /* The lock is held: makes the timer's thread continue all jobs now. */
 void content_job_defer(struct content *c);
 void content_job_stop(struct content *c); /* ends all, with ERR_CLOSED */

@@ -117,16 +117,18 @@ void content_wire_try(struct content_job *job, unsigned node)
 /* --- the cluster --- */
 
 /* The nodes with good copies of the chunk, as a set; 0: it does not exist any more. */
-static uint64_t read_where(struct content_job *job, struct slice data)
+static uint64_t read_where(struct content_job *job, struct slice data, bool *ret_unused)
 {
 	struct content *c = job->content;
 	struct rd rd = rd_of(data);
 	struct fs_chunk chunk;
 	uint64_t set = 0;
 
+	*ret_unused = true;
 	if (!fs_chunk_next(&rd, &chunk) || chunk.session != job->piece.session ||
 	    chunk.number != job->piece.number)
 		return 0;
+	*ret_unused = chunk.gone;
 	pthread_mutex_lock(&c->lock);
 	for (uint32_t i = 0; i < chunk.nodes_n; i++) {
 		if (chunk.copies[i].state != FS_COPY_GOOD)
@@ -143,10 +145,11 @@ static void on_where(void *ctx, int status, const struct fs_reply *replies, size
 		     const struct err *why)
 {
 	struct content_job *job = ctx;
-	bool told = status == 0 && n == 1 && replies[0].error == 0;
+	bool told = status == 0 && n == 1 && replies[0].error == 0, unused = false;
+	uint64_t among = told ? read_where(job, replies[0].data, &unused) : 0;
 
 	(void)why;
-	content_job_where(job, told ? read_where(job, replies[0].data) : 0);
+	content_job_where(job, among, unused);
 	content_job_go(job);
 	content_job_unref(job);
 }

@@ -30,8 +30,7 @@ struct get_file {
 struct part {
 	struct fstree_letter letter;
 	struct get_file *file;
-	uint64_t offset;
-	uint32_t n;
+	struct fs_piece piece;
 	struct slice bytes;
 	struct blob *memory; /* that they are in */
 	struct err why;
@@ -224,20 +223,34 @@ static int write_at(int fd, const uint8_t *p, size_t n, uint64_t offset)
 
 /* --- contents in chunks --- */
 
+/* The part's chunk may have been replaced by compaction. */
+static void reload(struct part *part, const struct fstree_run *r)
+{
+	part->memory = blob_new(NULL, (uint32_t)part->piece.length);
+	if (!part->memory || file_map_reload(r->t->volume, r->t->content, &part->file->attr,
+					     &part->piece, part->memory->data, &part->why))
+		return;
+	part->bytes = blob_slice(part->memory);
+	part->why.code = 0;
+}
+
 static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 {
 	struct part *part = (struct part *)letter;
 	struct get_file *f = r ? part->file : NULL;
 
 	if (f) {
-		f->get->bytes -= part->n;
+		if (part->why.code == ERR_NOT_FOUND && !f->why.code)
+			reload(part, r);
+		f->get->bytes -= part->piece.length;
 		f->get->parts--;
-		r->count.moved_bytes += part->why.code ? 0 : part->n;
+		r->count.moved_bytes += part->why.code ? 0 : part->piece.length;
 		f->parts--;
-		if (part->why.code)
+		if (!f->why.code)
 			f->why = part->why;
-		else if (!f->error)
-			f->error = write_at(f->fd, part->bytes.p, part->n, part->offset);
+		if (!f->why.code && !f->error)
+			f->error = write_at(f->fd, part->bytes.p, part->piece.length,
+					    part->piece.offset);
 		if (f->parts == 0 && f->started)
 			finish(f);
 	}
@@ -257,9 +270,10 @@ static void on_loaded(void *ctx, int status, struct slice bytes, const struct er
 	fstree_post(&part->letter);
 }
 
-static void start_part(struct get_file *f, const struct fs_piece *piece, uint64_t from, uint32_t n)
+static void start_part(struct get_file *f, const struct fs_piece *piece)
 {
 	struct get *g = f->get;
+	uint32_t n = (uint32_t)piece->length;
 
 	while ((g->bytes + n > GET_BYTES_MAX || g->parts >= GET_PARTS_MAX) && fstree_ok(&g->run))
 		fstree_receive(&g->run, true);
@@ -269,13 +283,12 @@ static void start_part(struct get_file *f, const struct fs_piece *piece, uint64_
 		return;
 	}
 	part->file = f;
-	part->offset = piece->offset + from;
-	part->n = n;
+	part->piece = *piece;
 	f->parts++;
 	g->bytes += n;
 	g->parts++;
 	fstree_expect(&g->run, &part->letter, arrived);
-	if (content_start_load(g->run.t->content, piece, from, n, on_loaded, part, &part->why))
+	if (content_start_load(g->run.t->content, piece, 0, n, on_loaded, part, &part->why))
 		fstree_post(&part->letter);
 }
 
@@ -284,10 +297,8 @@ static int start_piece(void *ctx, const struct fs_piece *piece, struct slice ins
 	struct get_file *f = ctx;
 
 	(void)inside, (void)e; /* the error is in f->why */
-	for (uint64_t at = 0; at < piece->length && !f->why.code; at += CHUNK_BYTES_MAX) {
-		uint64_t n = piece->length - at;
-		start_part(f, piece, at, n < CHUNK_BYTES_MAX ? (uint32_t)n : CHUNK_BYTES_MAX);
-	}
+	if (!f->why.code)
+		start_part(f, piece);
 	return f->why.code;
 }
 
