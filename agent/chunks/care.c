@@ -15,6 +15,7 @@
 #define DOUBTS_MAX 256
 #define VOLUMES_MAX 4096
 #define LOOKS 6 /* comparisons are so much rarer than collections */
+#define REST 20 /* times as long as a comparison took, before an early one */
 #define TRASH_MS 60000
 #define AGAIN_MS 1000 /* after a failure */
 
@@ -31,6 +32,9 @@ struct chunk_care {
 	struct tidy tidy;
 	uint64_t away_ms;
 	uint64_t collect_ms, compare_ms, trash_ms; /* when they are due */
+	uint64_t rested_ms;			   /* no early comparison before this time */
+	uint64_t recount_ms; /* between comparisons while copies are damaged */
+	atomic_bool compare_wanted;
 	struct orphan orphans[VOLUMES_MAX];
 	size_t orphans_n;
 	atomic_uint_fast64_t bad;
@@ -40,24 +44,38 @@ struct chunk_care {
 	size_t doubts_n;
 };
 
-void chunk_care_doubt(struct chunk_care *c, const struct chunk_id *id)
+/* false: the list is full. */
+static bool add_doubt(struct chunk_care *c, const struct chunk_id *id)
 {
+	size_t i = 0;
+
 	pthread_mutex_lock(&c->lock);
-	for (size_t i = 0; i < c->doubts_n; i++) {
-		if (memcmp(&c->doubts[i], id, sizeof *id) == 0) {
-			pthread_mutex_unlock(&c->lock);
-			return;
-		}
-	}
-	if (c->doubts_n < DOUBTS_MAX)
+	while (i < c->doubts_n && memcmp(&c->doubts[i], id, sizeof *id) != 0)
+		i++;
+	if (i == c->doubts_n && i < DOUBTS_MAX)
 		c->doubts[c->doubts_n++] = *id;
 	pthread_cond_signal(&c->doubted);
 	pthread_mutex_unlock(&c->lock);
+	return i < DOUBTS_MAX;
 }
 
-static void doubt(void *ctx, const struct chunk_id *id)
+void chunk_care_doubt(struct chunk_care *c, const struct chunk_id *id)
 {
-	chunk_care_doubt(ctx, id);
+	add_doubt(c, id);
+}
+
+void chunk_care_compare(struct chunk_care *c)
+{
+	atomic_store(&c->compare_wanted, true);
+}
+
+/* Brings a duty forward to `when_ms`, or to the end of the rest after the last comparison. */
+static void hasten(const struct chunk_care *c, uint64_t *due_ms, uint64_t when_ms)
+{
+	if (when_ms < c->rested_ms)
+		when_ms = c->rested_ms;
+	if (when_ms < *due_ms)
+		*due_ms = when_ms;
 }
 
 uint64_t chunk_care_bad(struct chunk_care *c)
@@ -85,14 +103,11 @@ static int resolve_doubts(struct chunk_care *c, struct err *e)
 		if (rc < 0)
 			chunk_care_doubt(c, &ids[i]);
 	}
-	if (c->tidy.bad == 0)
-		return rc;
 	/* The comparison counts them all, and drops those that others have replaced. */
-	uint64_t soon_ms = clock_mono_ms() + c->away_ms;
-	if (soon_ms < c->compare_ms)
-		c->compare_ms = soon_ms;
-	if (c->tidy.bad > atomic_load(&c->bad))
-		atomic_store(&c->bad, c->tidy.bad);
+	if (c->tidy.bad > 0) {
+		c->recount_ms = AGAIN_MS;
+		hasten(c, &c->compare_ms, 0);
+	}
 	return rc;
 }
 
@@ -151,19 +166,27 @@ static int collect(struct chunk_care *c, struct err *e)
 static int compare(struct chunk_care *c, struct err *e)
 {
 	struct tidy *t = &c->tidy;
+	uint64_t begun_ms = clock_mono_ms();
 	int rc = chunk_owners_find(&t->owners, &c->asker, e);
 
 	t->absent = t->extra = t->bad = 0;
 	for (size_t i = 0; i < t->owners.n && rc == 0; i++)
 		rc = tidy_owner(t, &t->owners.list[i], e);
-	atomic_store(&c->bad, t->bad);
+	uint64_t now_ms = clock_mono_ms();
+	c->rested_ms = now_ms + (rc == 0 ? REST * (now_ms - begun_ms) : 0);
+	if (rc == 0)
+		atomic_store(&c->bad, t->bad);
+	if (t->bad > 0) {
+		hasten(c, &c->compare_ms, now_ms + c->recount_ms);
+		c->recount_ms = 2 * c->recount_ms < c->away_ms ? 2 * c->recount_ms : c->away_ms;
+	}
 	if (t->absent > 0)
 		log_warn("files",
 			 "%llu chunks are missing from this node's disk and will be copied from "
 			 "other nodes",
 			 (unsigned long long)t->absent);
 	if (t->extra > 0)
-		log_info("files", "dropped %llu copies that were replaced while this node was down",
+		log_info("files", "dropped %llu copies that were replaced on other nodes",
 			 (unsigned long long)t->extra);
 	return rc;
 }
@@ -199,13 +222,13 @@ static void do_duty(struct chunk_care *c, int (*duty)(struct chunk_care *c, stru
 		log_warn("files", "chunk maintenance failed on this node: %s", e.text);
 }
 
-static void wait_for_doubts(struct chunk_care *c)
+static void wait_for_doubts(struct chunk_care *c, uint64_t due_ms)
 {
 	uint64_t until_us = clock_mono_us() + 500000;
 	struct timespec until = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};
 
 	pthread_mutex_lock(&c->lock);
-	if (c->doubts_n == 0)
+	if (c->doubts_n == 0 || clock_mono_ms() < due_ms)
 		pthread_cond_timedwait(&c->doubted, &c->lock, &until);
 	pthread_mutex_unlock(&c->lock);
 }
@@ -218,7 +241,11 @@ static void *run(void *arg)
 	thread_priority_lower();
 	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++)
 		chunk_folder_count(c->folder, part, NULL);
-	for (; !atomic_load(c->service->stopping); wait_for_doubts(c)) {
+	for (; !atomic_load(c->service->stopping); wait_for_doubts(c, doubts_ms)) {
+		if (atomic_exchange(&c->compare_wanted, false)) {
+			hasten(c, &c->compare_ms, 0);
+			hasten(c, &c->collect_ms, 0);
+		}
 		do_duty(c, resolve_doubts, &doubts_ms, 0);
 		do_duty(c, compare, &c->compare_ms, LOOKS * c->away_ms);
 		do_duty(c, collect, &c->collect_ms, c->away_ms);
@@ -229,30 +256,41 @@ static void *run(void *arg)
 
 /* --- checking all copies --- */
 
-/* Reads one part, and doubts the damaged ones. */
-static int scrub(struct chunk_care *c, struct err *e)
+static void doubt_waiting(void *ctx, const struct chunk_id *id)
 {
-	unsigned part;
-	int rc = chunk_folder_next_part(c->folder, &part, e);
+	while (!add_doubt(ctx, id))
+		usleep(AGAIN_MS * 1000);
+}
 
-	if (rc == 0)
-		rc = tidy_scrub(c->folder, part, c->service->conf->files_heal_bytes, doubt, c, e);
-	if (rc == 0)
-		rc = chunk_folder_checked(c->folder, part, e);
-	return rc;
+/* Reads one part, doubts the damaged copies, and advances *part unless it has to be read again. */
+static int scrub(struct chunk_care *c, unsigned *part, struct err *e)
+{
+	int rc = tidy_scrub(c->folder, *part, c->service->conf->files_heal_bytes, doubt_waiting, c,
+			    e);
+
+	/* Only the metadata know which copies are in a directory that cannot be listed. */
+	if (rc < 0)
+		chunk_care_compare(c);
+	if (rc < 0 && rc != ERR_CORRUPT)
+		return rc;
+	int marked = chunk_folder_checked(c->folder, *part, rc ? NULL : e);
+	*part = (*part + 1) % CHUNK_FOLDER_PARTS;
+	return rc ? rc : marked;
 }
 
 static void *run_scrub(void *arg)
 {
 	struct chunk_care *c = arg;
 	uint64_t part_s = c->service->conf->files_scrub_days * UINT64_C(86400) / CHUNK_FOLDER_PARTS;
+	unsigned part = 0;
 	struct err e;
 
 	thread_priority_lower();
+	chunk_folder_next_part(c->folder, &part, NULL);
 	/* Not while everything starts; but agents that are often started again check too. */
 	for (sleep(c->service->conf->files_away_s);; sleep((unsigned)part_s)) {
-		if (scrub(c, &e) < 0)
-			log_warn("files", "cannot check the chunks on this node: %s", e.text);
+		if (scrub(c, &part, &e) < 0)
+			log_warn("files", "cannot check all chunks on this node: %s", e.text);
 	}
 	return NULL;
 }
@@ -281,6 +319,7 @@ int chunk_care_run(struct chunk_care **ret_care, struct service *service,
 	c->folder = folder;
 	c->away_ms = (uint64_t)service->conf->files_away_s * 1000;
 	c->collect_ms = clock_mono_ms() + c->away_ms;
+	c->recount_ms = AGAIN_MS;
 	pthread_mutex_init(&c->lock, NULL);
 	cond_init_monotonic(&c->doubted);
 	int rc = chunk_asker_init(&c->asker, cluster, e);

@@ -6,11 +6,13 @@
  *   all the time            a 256th of the chunks is read and checked, so that all have been within
  *                           files_scrub_days
  *
- * A volume that no namespace has is dropped once that has been so for files_away_s.
+ * A volume that no namespace has is dropped once that has been so for files_away_s. The comparison
+ * also runs when damage is found, and then at growing intervals while damaged copies remain.
  *
- * Bounds: DOUBTS_MAX chunks are in doubt at a time; more are found when they are checked.
+ * Bounds: DOUBTS_MAX chunks are in doubt at a time; the scrub waits for space, other reports are
+ * dropped.
  *
- * Threads: "chunk-care" and "chunk-scrub"; chunk_care_doubt and chunk_care_bad: any.
+ * Threads: "chunk-care" and "chunk-scrub"; the functions below: any.
  */
 #ifndef DROVER_AGENT_CHUNKS_CARE_H
 #define DROVER_AGENT_CHUNKS_CARE_H
@@ -25,6 +27,8 @@ int chunk_care_run(struct chunk_care **ret_care, struct service *service,
 		   struct chunk_cluster *cluster, struct chunk_folder *folder, struct err *e);
 /* This copy may be damaged or missing: it is checked and reported soon. Never blocks long. */
 void chunk_care_doubt(struct chunk_care *c, const struct chunk_id *id);
+/* The metadata may be wrong about any copy here: comparison and collection run soon. */
+void chunk_care_compare(struct chunk_care *c);
 /* How many copies here are known to be damaged. */
 uint64_t chunk_care_bad(struct chunk_care *c);
 

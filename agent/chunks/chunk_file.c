@@ -3,6 +3,7 @@
 #include "common/crc32c.h"
 #include "common/large.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +16,23 @@ static int damaged(const struct chunk_id *id, const char *what, struct err *e)
 {
 	return err_set(e, ERR_CORRUPT, "the copy of chunk %llx-%llx on this node is damaged: %s",
 		       (unsigned long long)id->session, (unsigned long long)id->number, what);
+}
+
+static bool is_transient(int sys_errno)
+{
+	return sys_errno == EMFILE || sys_errno == ENFILE || sys_errno == ENOMEM ||
+	       sys_errno == ENOBUFS || sys_errno == EAGAIN || sys_errno == EINTR;
+}
+
+int chunk_read_failed(const struct err *why, struct err *e)
+{
+	int code = why->code == ERR_IO && !is_transient(why->sys_errno) ? ERR_CORRUPT : why->code;
+
+	if (e) {
+		*e = *why;
+		e->code = code;
+	}
+	return code;
 }
 
 uint32_t chunk_head_sum(const struct chunk_head *head)
@@ -86,11 +104,17 @@ static int write_large(const struct disk *disk, struct disk_file *f, uint8_t *he
 	uint8_t *p = memory + (-(uintptr_t)memory) % DISK_PAST_CACHE_BYTES;
 	memcpy(p, head, CHUNK_HEAD_BYTES);
 	memcpy(p + CHUNK_HEAD_BYTES, bytes, n - tail);
-	int rc = disk_pwrite(disk, f, p, body, 0, e);
+	struct err why = {0};
+	int rc = disk_pwrite(disk, f, p, body, 0, &why);
 	disk->past_cache(f, false);
+	large_free(memory, room);
+	/* The file system refuses direct I/O after all, or needs a larger alignment. */
+	if (rc < 0 && why.sys_errno == EINVAL)
+		return write_cached(disk, f, head, bytes, n, e);
+	if (rc < 0 && e)
+		*e = why;
 	if (rc == 0 && tail)
 		rc = disk_pwrite(disk, f, bytes + n - tail, tail, body, e);
-	large_free(memory, room);
 	return rc;
 }
 
@@ -120,16 +144,17 @@ int chunk_file_open(const struct disk *disk, const char *path, struct disk_file 
 	struct disk_file *f = NULL;
 	uint64_t size = 0;
 	size_t got = 0;
-	int rc = disk->open(disk->ctx, path, DISK_READ, &f, e);
+	struct err why;
+	int rc = 0;
 
-	if (rc < 0)
-		return rc;
-	rc = disk->pread(f, first, sizeof first, 0, &got, e);
-	if (rc == 0)
-		rc = disk->size(f, &size, e);
-	if (rc == 0 && !decode_head(slice_of(first, got), &head))
+	if (disk->open(disk->ctx, path, DISK_READ, &f, &why) < 0)
+		return chunk_read_failed(&why, e);
+	if (disk->pread(f, first, sizeof first, 0, &got, &why) < 0 ||
+	    disk->size(f, &size, &why) < 0)
+		rc = chunk_read_failed(&why, e);
+	else if (!decode_head(slice_of(first, got), &head))
 		rc = err_set(e, ERR_CORRUPT, "%s is damaged: its header is unreadable", path);
-	else if (rc == 0 && size != CHUNK_HEAD_BYTES + (uint64_t)head.length)
+	else if (size != CHUNK_HEAD_BYTES + (uint64_t)head.length)
 		rc = damaged(&head.id, "wrong size", e);
 	if (rc < 0) {
 		disk->close(f);
@@ -156,11 +181,13 @@ int chunk_file_read(const struct disk *disk, struct disk_file *file, uint32_t of
 		    void *to, struct err *e)
 {
 	size_t got = 0;
-	int rc = disk->pread(file, to, n, CHUNK_HEAD_BYTES + (uint64_t)offset, &got, e);
+	struct err why;
 
-	if (rc == 0 && got != n)
-		rc = err_set(e, ERR_CORRUPT, "the copy of a chunk on this node was truncated");
-	return rc;
+	if (disk->pread(file, to, n, CHUNK_HEAD_BYTES + (uint64_t)offset, &got, &why) < 0)
+		return chunk_read_failed(&why, e);
+	if (got != n)
+		return err_set(e, ERR_CORRUPT, "the copy of a chunk on this node was truncated");
+	return 0;
 }
 
 int chunk_file_check(const struct disk *disk, struct disk_file *file, const struct chunk_head *head,

@@ -3,6 +3,9 @@
  * The head, little-endian: "DROVCHK1", u64 volume, session, number, u32 length, one u32 CRC32C for
  * each block, and a u32 CRC32C of all that. The rest of its bytes is 0.
  *
+ * A file that cannot be opened or read is damaged (ERR_CORRUPT, with the errno), unless the cause
+ * is a passing shortage in this process or machine, which says nothing about the file.
+ *
  * Threads: no state.
  */
 #ifndef DROVER_AGENT_CHUNKS_CHUNK_FILE_H
@@ -22,11 +25,15 @@ struct chunk_head {
 /* The chunk's sum, as the metadata have it. */
 uint32_t chunk_head_sum(const struct chunk_head *head);
 
+/* Copies the error of a failed open, read or listing to *e and returns its code, which becomes
+ * ERR_CORRUPT if the error means damage. */
+int chunk_read_failed(const struct err *why, struct err *e);
+
 /* Creates the file and syncs it. After a failure it may exist. */
 int chunk_file_write(const struct disk *disk, const char *path, const struct chunk_head *head,
 		     const void *bytes, struct err *e);
 
-/* ERR_NOT_FOUND; ERR_CORRUPT: the head is damaged, or the file has another size. */
+/* ERR_NOT_FOUND; ERR_CORRUPT: the head is damaged or unreadable, or the file has another size. */
 int chunk_file_open(const struct disk *disk, const char *path, struct disk_file **ret_file,
 		    struct chunk_head *ret_head, struct err *e);
 /* The file's size; 0: there is none. */

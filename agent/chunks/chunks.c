@@ -123,6 +123,9 @@ static int run(struct chunks *c, const struct chunk_request *r, struct answer *a
 		return chunk_folder_verify(c->folder, &r->id, r->length, r->sum, e);
 	case CHUNK_DRAIN:
 		return leaving_announce(c->leaving, r->node, r->length, e);
+	case CHUNK_COMPARE:
+		chunk_care_compare(c->care);
+		return 0;
 	}
 	return err_set(e, ERR_UNSUPPORTED, "unknown chunk request");
 }
@@ -159,6 +162,7 @@ static bool may(enum link_role role, enum chunk_verb verb)
 		return role != LINK_ROLE_READER;
 	case CHUNK_FETCH:
 	case CHUNK_DRAIN:
+	case CHUNK_COMPARE:
 		return role == LINK_ROLE_NODE || role == LINK_ROLE_ADMIN;
 	case CHUNK_GET:
 	case CHUNK_SPACE:
@@ -216,19 +220,22 @@ static json_t *status(void *ctx)
 			 (json_int_t)chunk_folder_trash_bytes(c->folder), "volumes", volumes);
 }
 
-static void add_missing(void *ctx, const struct chunk_volume *v)
+static void add_up(void *ctx, const struct chunk_volume *v)
 {
-	*(uint64_t *)ctx += v->missing;
+	struct chunk_volume *sum = ctx;
+
+	sum->missing += v->missing;
+	sum->lost += v->lost;
 }
 
 static void put_metrics(void *ctx, struct buf *b)
 {
 	struct chunks *c = ctx;
 	struct chunk_space s;
-	uint64_t missing = 0;
+	struct chunk_volume sum = {0};
 
 	chunk_folder_space(c->folder, &s);
-	chunk_leader_volumes(c->leader, add_missing, &missing);
+	chunk_leader_volumes(c->leader, add_up, &sum);
 	metrics_one(b, "drover_files_chunks", "gauge", "File chunks stored on this node.",
 		    (double)s.chunks);
 	metrics_one(b, "drover_files_chunk_bytes", "gauge", "Total size of the chunks.",
@@ -242,7 +249,9 @@ static void put_metrics(void *ctx, struct buf *b)
 		    (double)chunk_care_bad(c->care));
 	metrics_one(b, "drover_files_missing_chunks", "gauge",
 		    "Under-replicated chunks in the file systems whose groups this node leads.",
-		    (double)missing);
+		    (double)sum.missing);
+	metrics_one(b, "drover_files_lost_chunks", "gauge",
+		    "Under-replicated chunks that have no good copy at all.", (double)sum.lost);
 	metrics_one(b, "drover_files_read_bytes_total", "counter", "Bytes read from chunks.",
 		    (double)atomic_load(&c->read_bytes));
 	metrics_one(b, "drover_files_written_bytes_total", "counter", "Bytes written to chunks.",

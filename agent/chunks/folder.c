@@ -1,5 +1,6 @@
 #include "agent/chunks/folder_state.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,6 +112,19 @@ int chunk_place_move_in(struct chunk_folder *f, const struct chunk_id *id,
 	return rc;
 }
 
+bool chunk_place_clear(const struct chunk_folder *f, const struct chunk_place *at)
+{
+	const struct disk *d = f->disk;
+	char aside[CHUNK_PATH_ROOM + 16];
+	struct disk_file *file;
+	struct err why = {0};
+
+	if (d->open(d->ctx, at->final, DISK_WRITE, &file, &why) == 0)
+		d->close(file);
+	snprintf(aside, sizeof aside, "%s.damaged", at->final);
+	return why.sys_errno == EISDIR && d->rename(d->ctx, at->final, aside, NULL) == 0;
+}
+
 /* Is there a file for this chunk, and is it good? ERR_EXISTS: other bytes have its id. */
 static int find_same(struct chunk_folder *f, const struct chunk_place *at,
 		     const struct chunk_head *head, bool *ret_there, bool *ret_good, struct err *e)
@@ -181,6 +195,8 @@ static int keep(struct chunk_folder *f, const struct chunk_head *head, const voi
 	rc = check_room(f, promised, e);
 	if (rc == 0) {
 		rc = write_new(f, &at, head, bytes, e);
+		if (rc == 0 && there)
+			chunk_place_clear(f, &at);
 		pthread_rwlock_rdlock(&f->counting);
 		if (rc == 0)
 			rc = chunk_place_move_in(f, &head->id, &at, at.new, e);

@@ -71,13 +71,15 @@ uint64_t chunk_folder_trash_bytes(struct chunk_folder *f);
 /* The volumes that have had chunks here, at most `max`. */
 int chunk_folder_volumes(struct chunk_folder *f, uint64_t *ret_volumes, size_t max, size_t *ret_n,
 			 struct err *e);
-/* A volume's chunks in one part; the caller frees *ret_ids. */
+/* A volume's chunks in one part; the caller frees *ret_ids. ERR_CORRUPT: the directory is
+ * unreadable. */
 int chunk_folder_list(struct chunk_folder *f, uint64_t volume, unsigned part,
 		      struct chunk_id **ret_ids, size_t *ret_n, struct err *e);
 /* Adds a part to what chunk_folder_space tells, and with part 0 the trash. Once for each part,
  * after the start. */
 int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e);
-/* Is there a file for this chunk, in its place or in the trash? An error is no answer. */
+/* Is there a file for this chunk, in its place or in the trash? An error is no answer;
+ * ERR_CORRUPT: the file cannot be opened. */
 int chunk_folder_has(struct chunk_folder *f, const struct chunk_id *id, bool *ret_has,
 		     struct err *e);
 /* Reads and checks a copy that is there. ERR_CORRUPT, ERR_NOT_FOUND. *ret_length: of the chunk. */

@@ -34,10 +34,11 @@ int chunk_folder_list(struct chunk_folder *f, uint64_t volume, unsigned part,
 {
 	struct chunk_names all;
 	char dir[CHUNK_PATH_ROOM];
+	struct err why;
 	size_t n = 0;
 
 	snprintf(dir, sizeof dir, "%s/%llx/%02x", f->dir, (unsigned long long)volume, part);
-	int rc = chunk_names_read(f, dir, SIZE_MAX, &all, e);
+	int rc = chunk_names_read(f, dir, SIZE_MAX, &all, &why) ? chunk_read_failed(&why, e) : 0;
 	struct chunk_id *ids = rc == 0 ? calloc(all.n + 1, sizeof *ids) : NULL;
 	if (rc == 0 && !ids)
 		rc = err_set(e, ERR_NOMEM, "no memory to scan %s", dir);
@@ -81,8 +82,10 @@ int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e)
 		if (!ids || !counts)
 			rc = err_set(e, ERR_NOMEM, "no memory to count chunks");
 	}
-	for (; done < volumes_n && rc == 0; done++)
+	for (; done < volumes_n && rc == 0; done++) {
 		rc = chunk_folder_list(f, volumes[done], part, &ids[done], &counts[done], e);
+		rc = rc == ERR_CORRUPT ? 0 : rc;
+	}
 	f->counted[part] = rc == 0;
 	pthread_rwlock_unlock(&f->counting);
 	for (size_t i = 0; i < done && ids; i++) {
@@ -101,13 +104,16 @@ int chunk_folder_has(struct chunk_folder *f, const struct chunk_id *id, bool *re
 {
 	struct disk_file *file;
 	struct chunk_place at;
+	struct err why;
 
 	chunk_place_find(f, id, &at);
-	int rc = f->disk->open(f->disk->ctx, at.final, DISK_READ, &file, e);
+	int rc = f->disk->open(f->disk->ctx, at.final, DISK_READ, &file, &why);
 	if (rc == 0)
 		f->disk->close(file);
 	else if (rc == ERR_NOT_FOUND)
 		rc = chunk_trash_take_back(f, id, e);
+	else
+		rc = chunk_read_failed(&why, e);
 	if (rc < 0 && rc != ERR_NOT_FOUND)
 		return rc;
 	*ret_has = rc == 0;

@@ -71,13 +71,16 @@ static int recover_one(struct chunk_folder *f, const char *name, struct err *e)
 	struct chunk_id id;
 
 	snprintf(path, sizeof path, "%s/new/%s", f->dir, name);
-	int rc = judge(f, path, &id, e);
+	struct err why = {0};
+	int rc = judge(f, path, &id, &why);
+	/* An unreadable file stays, because it may be whole and the last copy. */
 	if (rc == ERR_CORRUPT)
-		return d->unlink(d->ctx, path, e);
+		return why.sys_errno ? 0 : d->unlink(d->ctx, path, e);
+	if (rc < 0)
+		return chunk_read_failed(&why, e);
 	/* After a crash of the process alone the bytes may be only in the page cache, and a client
 	 * that sends the chunk again is answered without another write. */
-	if (rc == 0)
-		rc = disk_sync_file(d, path, e);
+	rc = disk_sync_file(d, path, e);
 	if (rc < 0)
 		return rc;
 	chunk_place_find(f, &id, &at);

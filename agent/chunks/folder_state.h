@@ -42,6 +42,10 @@ void chunk_place_find(const struct chunk_folder *f, const struct chunk_id *id,
 int chunk_place_move_in(struct chunk_folder *f, const struct chunk_id *id,
 			const struct chunk_place *at, const char *from, struct err *e);
 
+/* A directory in a chunk's place can be neither replaced nor deleted like a file, so it is renamed
+ * to "<name>.damaged". Returns whether that was done. */
+bool chunk_place_clear(const struct chunk_folder *f, const struct chunk_place *at);
+
 /* "<session>-<number>", or in new/ and trash/ "<volume>-<session>-<number>". */
 bool chunk_name_parse(const char *name, struct chunk_id *ret_id);
 /* The chunk is there, or not any more. The caller holds `counting` for reading. */

@@ -122,9 +122,12 @@ int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struc
 	chunk_place_find(f, id, &at);
 	trash_path(f, f->hour, id, to);
 	uint64_t size = chunk_file_bytes(d, at.final);
-	if (size == 0)
-		return err_set(e, ERR_NOT_FOUND, "there is no chunk %s", at.final);
 	pthread_rwlock_rdlock(&f->counting);
+	if (chunk_place_clear(f, &at)) {
+		chunk_count_drop(f, id, size);
+		pthread_rwlock_unlock(&f->counting);
+		return 0;
+	}
 	int rc = d->rename(d->ctx, at.final, to, e);
 	if (rc == ERR_NOT_FOUND) {
 		hour_path(f, f->hour, dir);

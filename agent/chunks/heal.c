@@ -84,14 +84,13 @@ static int look(struct heal *h, struct chunk_asker *a, const struct fs_info *inf
 	while (more && rc == 0)
 		rc = look_page(h, a, info, chunk_nodes_all(nodes), &op, &more, e);
 	decide_urgent_sort(h->urgent);
-	uint64_t now_ms = clock_mono_ms(), rest_ms = (now_ms - begun_ms) * REST;
-	h->idle_ms = h->did_some		    ? REST_MIN_MS
+	h->idle_ms = h->did_some || !h->idle_ms	    ? REST_MIN_MS
 		     : 2 * h->idle_ms < REST_MAX_MS ? 2 * h->idle_ms
 						    : REST_MAX_MS;
 	h->did_some = false;
-	h->looked_ms = now_ms;
-	h->rest_until_ms = now_ms + (rest_ms > h->idle_ms ? rest_ms : h->idle_ms);
-	h->again = rc < 0 || h->urgent->n < h->missing;
+	h->looked_ms = clock_mono_ms();
+	h->rest_ms = (h->looked_ms - begun_ms) * REST;
+	h->again = rc < 0 || h->urgent->n < h->missing - h->lost;
 	h->to_do = h->urgent->n;
 	return rc;
 }
@@ -135,6 +134,22 @@ static int copy_some(struct heal *h, struct chunk_asker *a, const struct fs_info
 	return rc;
 }
 
+/* Whether to wait before looking again. New damage, or a node that is back, ends an idle pause. */
+static bool is_resting(struct heal *h, const struct fs_info *info, const struct chunk_nodes *nodes,
+		       uint64_t now_ms)
+{
+	uint64_t situation = info->missing * 1000003 + info->lost;
+
+	for (size_t i = 0; i < nodes->n; i++)
+		situation = situation * 3 + nodes->list[i].state;
+	if (situation != h->situation)
+		h->idle_ms = 0;
+	h->situation = situation;
+	if (h->changes != nodes->changes)
+		h->rest_ms = h->idle_ms = 0;
+	return now_ms - h->looked_ms < (h->rest_ms > h->idle_ms ? h->rest_ms : h->idle_ms);
+}
+
 int heal_step(struct heal *h, struct chunk_asker *a, const struct fs_info *info,
 	      struct chunk_nodes *nodes, uint64_t bytes_per_s, bool *ret_busy, struct err *e)
 {
@@ -142,12 +157,11 @@ int heal_step(struct heal *h, struct chunk_asker *a, const struct fs_info *info,
 	bool wanted = h->again || info->missing > 0 || h->missing > 0 ||
 		      h->changes != nodes->changes || !h->looked_ms ||
 		      now_ms - h->looked_ms > LOOK_MS;
+	bool resting = is_resting(h, info, nodes, now_ms);
 	int rc = 0;
 
-	if (h->changes != nodes->changes)
-		h->rest_until_ms = h->idle_ms = 0;
 	*ret_busy = h->urgent && h->next < h->urgent->n;
-	if (!*ret_busy && (!wanted || now_ms < h->rest_until_ms))
+	if (!*ret_busy && (!wanted || resting))
 		return 0;
 	if (!*ret_busy)
 		rc = look(h, a, info, nodes, e);

@@ -18,14 +18,15 @@
 struct heal {
 	uint64_t volume;
 	const char *namespace;
-	/* What was found when all chunks were last looked through, less what was done since. */
-	uint64_t missing, lost; /* chunks with too few copies; without any */
-	uint64_t to_do;		/* of them, those that can be copied now */
+	uint64_t to_do; /* chunks that wait to be copied */
 	struct decide_loads loads;
 	/* Private: */
+	/* Chunks with too few copies, and without any, at the last look. Reports use FS_INFO. */
+	uint64_t missing, lost;
+	uint64_t situation; /* changes when it may be worth looking again */
 	struct decide_urgent *urgent;
 	size_t next;
-	uint64_t looked_ms, rest_until_ms;
+	uint64_t looked_ms, rest_ms;
 	uint64_t changes; /* of the nodes, at that time */
 	bool again;	  /* some were not done, or may need more */
 	bool did_some;	  /* since then */

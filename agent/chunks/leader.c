@@ -17,14 +17,18 @@
 #define SELDOM_MS 3600000
 #define WATCH_MS 100 /* how soon a change of members or leaders is noticed */
 #define ASKS_MAX 16  /* namespaces that may have become file systems, in one round */
+#define RECOUNT_MS 500
+#define RECOUNT_REST 50 /* times as long as the last round's counting took */
 
 /* A namespace whose group this node leads. */
 struct led {
 	struct namespace_list_row row;
-	bool here;	   /* still led: set in each round */
-	bool is_files;	   /* when it was last asked */
-	uint64_t asked_ms; /* 0: never */
-	uint64_t plain_at; /* its definitions when it was known to be none; else UINT64_MAX */
+	bool here;	     /* still led: set in each round */
+	bool is_files;	     /* when it was last asked */
+	uint64_t asked_ms;   /* 0: never */
+	uint64_t plain_at;   /* its definitions when it was known to be none; else UINT64_MAX */
+	uint64_t files_at;   /* its definitions when it was last known to be one */
+	uint64_t counted_at; /* its version() when it was last asked */
 	uint64_t expired_ms;
 	struct fs_info info;
 	struct heal heal;
@@ -38,6 +42,7 @@ struct chunk_leader {
 	struct chunk_asker asker;
 	struct chunk_nodes nodes;
 	uint64_t round_ms;
+	uint64_t recount_ms;  /* changes are not counted before this time */
 	pthread_mutex_t lock; /* guards what `tell` reads; the thread itself reads without it */
 	struct led *led;
 	size_t led_n, led_room;
@@ -140,7 +145,7 @@ static const char *remedy(const struct chunk_leader *l, const struct led *led)
 		up += l->nodes.list[i].state == DECIDE_UP;
 		away += l->nodes.list[i].state != DECIDE_UP;
 	}
-	if (led->heal.lost > 0)
+	if (led->info.lost > 0)
 		return away ? "start the nodes that are down: they have the only copies"
 			    : "list the files with 'drover fs check' and restore them from a "
 			      "backup";
@@ -153,17 +158,17 @@ static const char *remedy(const struct chunk_leader *l, const struct led *led)
 static void report(struct chunk_leader *l, struct led *led)
 {
 	struct problems *problems = l->service->problems;
-	const struct heal *h = &led->heal;
+	const struct fs_info *info = &led->info;
 	char without[64] = "";
 
-	if (h->lost > 0)
+	if (info->lost > 0)
 		snprintf(without, sizeof without, ", and %llu have none",
-			 (unsigned long long)h->lost);
-	if (h->missing > 0)
+			 (unsigned long long)info->lost);
+	if (led->is_files && info->missing > 0)
 		problem_found(problems, PROBLEM_FILES, (uint32_t)led->row.id, 0, remedy(l, led),
 			      "file system %s: %llu of %llu chunks have fewer than %u copies%s",
-			      led->row.name, (unsigned long long)h->missing,
-			      (unsigned long long)led->info.chunks, led->info.copies, without);
+			      led->row.name, (unsigned long long)info->missing,
+			      (unsigned long long)info->chunks, info->copies, without);
 	else
 		problem_gone(problems, PROBLEM_FILES, (uint32_t)led->row.id);
 }
@@ -188,8 +193,7 @@ static bool care(struct chunk_leader *l, struct led *led)
 	pthread_mutex_unlock(&l->lock);
 	if (rc < 0 && log_allowed_every(&limit, 60000, &left_out))
 		log_warn("files", "%s: chunk maintenance failed: %s", led->row.name, e.text);
-	else if (rc == 0)
-		report(l, led);
+	report(l, led);
 	return busy;
 }
 
@@ -198,12 +202,29 @@ static uint64_t defined(const struct chunk_leader *l, const struct led *led)
 	return store_defined(shard_store(l->service->shards->of[led->row.group]), led->row.id);
 }
 
+/* Changes whenever the result of FS_INFO may. */
+static uint64_t version(const struct chunk_leader *l, const struct led *led)
+{
+	return shard_applied(l->service->shards->of[led->row.group]) + l->nodes.changes;
+}
+
+static bool is_outdated(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)
+{
+	if (now_ms < l->recount_ms)
+		return false;
+	if (led->is_files)
+		return led->counted_at != version(l, led);
+	/* During a restore it is no file system for a while. */
+	return led->info.volume && led->plain_at != defined(l, led);
+}
+
 /* To make a file system changes the namespace's definitions. */
 static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)
 {
 	uint64_t every_ms = led->plain_at == defined(l, led) ? SELDOM_MS : l->round_ms;
 
-	return led->asked_ms == 0 || now_ms - led->asked_ms >= every_ms;
+	return led->asked_ms == 0 || now_ms - led->asked_ms >= every_ms ||
+	       is_outdated(l, led, now_ms);
 }
 
 /* FS_INFO leaves out the copies on lost nodes, so that it agrees with the status. */
@@ -220,10 +241,46 @@ static void look_at_nodes(struct chunk_leader *l)
 	leaving_set_lost(l->leaving, lost, n);
 }
 
+/* Restored metadata list the copies that existed at the time of the backup. A node that is down
+ * compares when it starts. */
+static void ask_to_compare(struct chunk_leader *l)
+{
+	struct chunk_task tasks[CHUNK_TASKS_MAX];
+	size_t n = 0;
+
+	for (size_t i = 0; i < l->nodes.n; i++) {
+		if (l->nodes.list[i].state == DECIDE_UP)
+			tasks[n++] = (struct chunk_task){.node = l->nodes.list[i].id,
+							 .request.verb = CHUNK_COMPARE};
+		if (n == CHUNK_TASKS_MAX || i + 1 == l->nodes.n) {
+			chunk_cluster_do(l->cluster, tasks, n);
+			n = 0;
+		}
+	}
+}
+
+/* Reads FS_INFO again, and adds the time that a file system took to *took_us. */
+static int refresh(struct chunk_leader *l, struct led *led, uint64_t *took_us)
+{
+	uint64_t definitions = defined(l, led), begun_us = clock_mono_us();
+
+	led->counted_at = version(l, led);
+	int rc = ask_info(l, led, NULL);
+	led->plain_at = rc == ERR_NOT_FOUND ? definitions : UINT64_MAX;
+	report(l, led);
+	if (rc < 0)
+		return rc;
+	*took_us += clock_mono_us() - begun_us;
+	if (led->files_at != definitions && led->info.chunks > 0)
+		ask_to_compare(l);
+	led->files_at = definitions;
+	return 0;
+}
+
 /* `afresh`: file systems are asked even if they are not due. */
 static bool go_round(struct chunk_leader *l, bool afresh)
 {
-	uint64_t now_ms = clock_mono_ms();
+	uint64_t now_ms = clock_mono_ms(), took_us = 0;
 	unsigned asks = 0;
 	bool busy = false;
 
@@ -234,11 +291,8 @@ static bool go_round(struct chunk_leader *l, bool afresh)
 		if (is_due(l, led, now_ms) || (afresh && led->plain_at != defined(l, led))) {
 			if (!led->is_files && asks++ >= ASKS_MAX)
 				continue;
-			uint64_t before = defined(l, led);
-			int rc = ask_info(l, led, NULL);
-			led->plain_at = rc == ERR_NOT_FOUND ? before : UINT64_MAX;
 			led->asked_ms = now_ms;
-			if (rc < 0)
+			if (refresh(l, led, &took_us) < 0)
 				continue;
 		}
 		if (!led->is_files)
@@ -246,6 +300,9 @@ static bool go_round(struct chunk_leader *l, bool afresh)
 		expire(l, led, now_ms);
 		busy |= care(l, led);
 	}
+	uint64_t pause_ms = took_us * RECOUNT_REST / 1000;
+	if (took_us > 0 || asks > 0)
+		l->recount_ms = now_ms + (pause_ms > RECOUNT_MS ? pause_ms : RECOUNT_MS);
 	return busy;
 }
 
@@ -259,13 +316,19 @@ static uint64_t situation(struct service *svc)
 	return hash;
 }
 
-/* Ends early after such a change: chunks may have been lost, and the status must say so. */
+/* Ends early after such a change or another that may mean lost chunks, which the status must show.
+ */
 static void rest(struct chunk_leader *l, uint64_t seen)
 {
 	for (uint64_t ms = 0; ms < l->round_ms / 2; ms += WATCH_MS) {
 		if (atomic_load(l->service->stopping) || situation(l->service) != seen)
 			return;
 		usleep(WATCH_MS * 1000);
+		look_at_nodes(l);
+		for (size_t i = 0; i < l->led_n; i++) {
+			if (is_outdated(l, &l->led[i], clock_mono_ms()))
+				return;
+		}
 	}
 }
 
@@ -290,10 +353,12 @@ void chunk_leader_volumes(struct chunk_leader *l,
 	pthread_mutex_lock(&l->lock);
 	for (size_t i = 0; i < l->led_n; i++) {
 		const struct led *led = &l->led[i];
+		uint64_t curable = led->info.missing - led->info.lost;
 		struct chunk_volume v = {.chunks = led->info.chunks,
-					 .missing = led->heal.missing,
-					 .lost = led->heal.lost,
-					 .healing = led->heal.to_do};
+					 .missing = led->info.missing,
+					 .lost = led->info.lost,
+					 .healing = led->heal.to_do < curable ? led->heal.to_do
+									      : curable};
 		memcpy(v.name, led->row.name, sizeof v.name);
 		if (led->is_files)
 			tell(ctx, &v);

@@ -2,6 +2,11 @@
  * that are silent, makes missing copies (heal.h) and tells people about them, and gives new nodes
  * their share (balance.h).
  *
+ * The numbers in the status and the metrics are those of FS_INFO, as in `drover fs list`. They are
+ * read again when the group's log or the set of lost nodes has changed: at most twice a second, and
+ * less often if counting takes long. After a restore, all nodes are asked to compare their copies
+ * with the metadata.
+ *
  * A namespace without a file system is asked again when its definitions have changed, and only a
  * few at a time: each that is asked has to be opened, and a busy one has to commit for it.
  *

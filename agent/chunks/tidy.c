@@ -1,5 +1,6 @@
 #include "agent/chunks/tidy.h"
 
+#include "agent/chunks/chunk_file.h"
 #include "agent/chunks/decide.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -52,6 +53,19 @@ static int news_tell(struct news *n, struct tidy *t, uint64_t volume, struct err
 	return rc;
 }
 
+/* Moves a copy to the trash. Returns whether that was done. */
+static bool discard(struct tidy *t, const struct chunk_id *id)
+{
+	static struct log_limit limit;
+	uint64_t left_out;
+	struct err e;
+	int rc = chunk_folder_remove(t->folder, id, &e);
+
+	if (rc < 0 && rc != ERR_NOT_FOUND && log_allowed_every(&limit, 60000, &left_out))
+		log_warn("files", "cannot remove an unneeded copy: %s; check the disk", e.text);
+	return rc == 0;
+}
+
 /* --- from the disk's side --- */
 
 /* answers: for each chunk, one of each owner. */
@@ -82,9 +96,8 @@ static int act(struct tidy *t, const struct chunk_id *id, enum fs_chunk_state ve
 	uint32_t length;
 
 	if (verdict == FS_CHUNK_DEAD) {
-		int rc = chunk_folder_remove(t->folder, id, e);
-		if (rc < 0)
-			return rc == ERR_NOT_FOUND ? 0 : rc;
+		if (!discard(t, id))
+			return 0;
 		t->removed++;
 		news_add(news, t, id->session, id->number, FS_COPY_NONE);
 		fs_id_put(&news->forgotten, id->session, id->number);
@@ -130,7 +143,7 @@ static int tidy_part(struct tidy *t, uint64_t volume, unsigned part, struct chun
 	int rc = chunk_folder_list(t->folder, volume, part, &ids, &n, e);
 
 	if (rc < 0)
-		return rc;
+		return rc == ERR_CORRUPT ? 0 : rc;
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		waiting[(*waiting_n)++] = ids[i];
 		if (*waiting_n < BATCH)
@@ -158,22 +171,17 @@ int tidy_volume(struct tidy *t, uint64_t volume, struct err *e)
 
 int tidy_forgotten(struct tidy *t, uint64_t volume, struct err *e)
 {
-	int rc = 0;
-
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS && rc == 0; part++) {
-		struct chunk_id *ids;
-		size_t n;
-		rc = chunk_folder_list(t->folder, volume, part, &ids, &n, e);
-		if (rc < 0)
+	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++) {
+		struct chunk_id *ids = NULL;
+		size_t n = 0;
+		int rc = chunk_folder_list(t->folder, volume, part, &ids, &n, e);
+		if (rc < 0 && rc != ERR_CORRUPT)
 			return rc;
-		for (size_t i = 0; i < n && rc == 0; i++) {
-			rc = chunk_folder_remove(t->folder, &ids[i], e);
-			t->removed += rc == 0;
-			rc = rc == ERR_NOT_FOUND ? 0 : rc;
-		}
+		for (size_t i = 0; i < n; i++)
+			t->removed += discard(t, &ids[i]);
 		free(ids);
 	}
-	return rc;
+	return 0;
 }
 
 /* --- from the metadata's side --- */
@@ -222,16 +230,19 @@ static bool is_called_bad(const struct fs_chunk *c, uint32_t node)
 	return false;
 }
 
-/* A copy that the metadata call bad and that is not replaced: if it was only moved away, it is
- * needed again. */
-static int look_again(struct tidy *t, const struct chunk_id *id, struct news *news, struct err *e)
+/* Checks a copy that is not replaced, and that cannot be opened or that the metadata call bad. If
+ * it was only moved away, or is readable again, it is needed. */
+static int look_again(struct tidy *t, const struct chunk_id *id, const struct fs_chunk *c,
+		      struct news *news, struct err *e)
 {
 	uint32_t length;
 	int rc = chunk_folder_check(t->folder, id, &length, e);
 
 	if (rc == 0)
 		news_add(news, t, id->session, id->number, FS_COPY_GOOD);
-	t->bad += rc == ERR_CORRUPT;
+	else if (rc == ERR_CORRUPT && !is_called_bad(c, t->node))
+		news_add(news, t, id->session, id->number, FS_COPY_BAD);
+	t->bad += rc == ERR_CORRUPT && !c->gone;
 	return rc == ERR_CORRUPT || rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -240,10 +251,11 @@ static int look_at_copy(struct tidy *t, const struct chunk_owner *owner, const s
 {
 	const struct chunk_id id = {owner->volume, c->session, c->number};
 	uint32_t others[FS_COPIES_MAX];
-	bool has;
+	bool has = true;
 	int rc = chunk_folder_has(t->folder, &id, &has, e);
+	bool suspect = rc == ERR_CORRUPT || is_called_bad(c, t->node);
 
-	if (rc < 0)
+	if (rc < 0 && rc != ERR_CORRUPT)
 		return rc;
 	if (!has) {
 		t->absent++;
@@ -254,15 +266,12 @@ static int look_at_copy(struct tidy *t, const struct chunk_owner *owner, const s
 	}
 	unsigned n = decide_extra(c, owner->copies, t->node, others);
 	if (n == 0 || !others_are_good(t, owner, c, others, n))
-		return is_called_bad(c, t->node) ? look_again(t, &id, news, e) : 0;
-	if (!is_given_up(t, owner, c))
-		return 0;
-	rc = chunk_folder_remove(t->folder, &id, e);
-	if (rc == 0) {
+		return suspect ? look_again(t, &id, c, news, e) : 0;
+	if (is_given_up(t, owner, c) && discard(t, &id)) {
 		t->extra++;
 		news_add(news, t, c->session, c->number, FS_COPY_NONE);
 	}
-	return rc;
+	return 0;
 }
 
 static int look_at_page(struct tidy *t, const struct chunk_owner *owner, struct slice page,
@@ -311,16 +320,15 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 	static struct log_limit limit;
 	uint64_t left_out;
 	struct news news;
-	int rc = chunk_folder_check(t->folder, id, ret_length, e);
+	struct err why;
+	int rc = chunk_folder_check(t->folder, id, ret_length, &why);
 
 	if (rc < 0 && rc != ERR_CORRUPT && rc != ERR_NOT_FOUND)
-		return rc;
+		return chunk_read_failed(&why, e);
 	if (rc < 0 && log_allowed_every(&limit, 10000, &left_out))
-		log_warn("files",
-			 "a copy is %s and will be replaced: chunk %llx-%llx (%llu similar "
-			 "suppressed)",
-			 rc == ERR_CORRUPT ? "damaged" : "missing", (unsigned long long)id->session,
-			 (unsigned long long)id->number, (unsigned long long)left_out);
+		log_warn("files", "a copy is %s and will be replaced: %s (%llu similar suppressed)",
+			 rc == ERR_CORRUPT ? "damaged" : "missing", why.text,
+			 (unsigned long long)left_out);
 	news_init(&news);
 	news_add(&news, t, id->session, id->number,
 		 rc == 0	     ? FS_COPY_GOOD
@@ -330,12 +338,11 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 	return news_tell(&news, t, id->volume, e);
 }
 
-static int scrub_one(struct chunk_folder *f, const struct chunk_id *id, uint64_t bytes_per_s,
-		     struct err *e)
+static int scrub_one(struct chunk_folder *f, const struct chunk_id *id, uint64_t bytes_per_s)
 {
 	uint64_t begun_us = clock_mono_us();
 	uint32_t length = 0;
-	int rc = chunk_folder_check(f, id, &length, e);
+	int rc = chunk_folder_check(f, id, &length, NULL);
 	uint64_t due_us = length * UINT64_C(1000000) / bytes_per_s;
 	uint64_t took_us = clock_mono_us() - begun_us;
 
@@ -353,18 +360,15 @@ int tidy_scrub(struct chunk_folder *f, unsigned part, uint64_t bytes_per_s,
 	if (!volumes)
 		return err_set(e, ERR_NOMEM, "no memory to check chunks");
 	int rc = chunk_folder_volumes(f, volumes, VOLUMES_MAX, &volumes_n, e);
-	for (size_t v = 0; v < volumes_n && rc == 0; v++) {
-		struct chunk_id *ids;
-		size_t n;
-		rc = chunk_folder_list(f, volumes[v], part, &ids, &n, e);
-		if (rc < 0)
-			break;
-		for (size_t i = 0; i < n && rc == 0; i++) {
-			rc = scrub_one(f, &ids[i], bytes_per_s, e);
-			if (rc == ERR_CORRUPT)
+	for (size_t v = 0; v < volumes_n && (rc == 0 || rc == ERR_CORRUPT); v++) {
+		struct chunk_id *ids = NULL;
+		size_t n = 0;
+		int listed = chunk_folder_list(f, volumes[v], part, &ids, &n, e);
+		rc = listed ? listed : rc;
+		for (size_t i = 0; i < n; i++) {
+			int checked = scrub_one(f, &ids[i], bytes_per_s);
+			if (checked < 0 && checked != ERR_NOT_FOUND)
 				found(ctx, &ids[i]);
-			if (rc == ERR_CORRUPT || rc == ERR_NOT_FOUND)
-				rc = 0;
 		}
 		free(ids);
 	}

@@ -10,6 +10,8 @@
  * up first, which they refuse if it is needed after all. So two nodes never drop copies that rely
  * on each other.
  *
+ * A file or directory that cannot be read or removed does not stop the work on the others.
+ *
  * Threads: one.
  */
 #ifndef DROVER_AGENT_CHUNKS_TIDY_H
@@ -35,8 +37,8 @@ int tidy_forgotten(struct tidy *t, uint64_t volume, struct err *e);
 
 /* Reads and checks a copy, and reports what it is. */
 int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, struct err *e);
-/* Reads a part of all volumes, at most so many bytes a second, and calls found() for each damaged
- * copy. Any thread. */
+/* Reads a part of all volumes, at most so many bytes a second, and calls found() for each copy
+ * that failed its check. ERR_CORRUPT: all was read except unreadable directories. Any thread. */
 int tidy_scrub(struct chunk_folder *f, unsigned part, uint64_t bytes_per_s,
 	       void (*found)(void *ctx, const struct chunk_id *id), void *ctx, struct err *e);
 

@@ -81,7 +81,7 @@ bool chunk_request_decode(struct slice in, struct chunk_request *ret_request)
 	q->node = get_number(&r, UINT32_MAX);
 	q->blocks = get_sums(&r, q->sums);
 	q->data = rd_take(&r, rd_left(&r));
-	if (!rd_end(&r) || q->verb < CHUNK_PUT || q->verb > CHUNK_DRAIN)
+	if (!rd_end(&r) || q->verb < CHUNK_PUT || q->verb > CHUNK_COMPARE)
 		return false;
 	return q->verb != CHUNK_PUT ||
 	       (q->length > 0 && q->data.n == q->length && q->blocks == chunk_blocks(q->length));

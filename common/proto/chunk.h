@@ -11,8 +11,8 @@
  *
  * RPC_CHUNK's body is a chunk_request, its data at the end. A node answers CHUNK_PUT after the
  * bytes and the file's name are on its disk. Errors: ERR_NOT_FOUND, ERR_CORRUPT (this copy is
- * damaged, or what was sent), ERR_DISK_FULL (only the reserve is left; another node may have room),
- * ERR_AUTH.
+ * damaged or unreadable, or what was sent is damaged), ERR_DISK_FULL (only the reserve is left;
+ * another node may have room), ERR_AUTH.
  *
  * Threads: pure.
  */
@@ -50,6 +50,9 @@ enum chunk_verb {
 	 * rejects an FS_WRITE of a new chunk that no other node has. Agents of 0.2.0 answer
 	 * ERR_PROTOCOL. */
 	CHUNK_DRAIN = 6,
+	/* -> "": metadata were restored, so the node soon compares them with its copies. Agents of
+	 * 0.2.0 answer ERR_PROTOCOL. */
+	CHUNK_COMPARE = 7,
 };
 
 struct chunk_request {

@@ -143,6 +143,8 @@ enum fs_flag {
 	FS_SETTINGS = 1 << 15, /* of FS_INFO: only volume, copies and trash_hours; the rest, which
 				  takes long in a large file system, may be 0 */
 	FS_SPARE = 1 << 16,
+	FS_MARK_LOST =
+		1 << 17, /* of FS_CHUNKS: report FS_COPY_LOST; level 2 reports GOOD instead */
 };
 
 /* One bit for each field of an operation. */
@@ -250,8 +252,9 @@ void fs_info_put(struct buf *b, const struct fs_info *info);
 bool fs_info_get(struct slice in, struct fs_info *ret_info);
 
 /* BAD: damaged, or moved to another node. Nobody relies on it, and its own node drops it when
- * enough others have proven good. */
-enum fs_copy_state { FS_COPY_GOOD = 1, FS_COPY_BAD = 2, FS_COPY_NONE = 3 };
+ * enough others have proven good. LOST, never stored: recorded as good, but not counted by FS_INFO,
+ * because its node was removed or has been away for too long. */
+enum fs_copy_state { FS_COPY_GOOD = 1, FS_COPY_BAD = 2, FS_COPY_NONE = 3, FS_COPY_LOST = 4 };
 struct fs_chunk {
 	uint64_t session, number;
 	uint32_t length, sum;

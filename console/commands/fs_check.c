@@ -128,16 +128,21 @@ static void print_verdict(const struct check *c, double seconds)
 		printf("; %" PRIu64 " damaged, %" PRIu64 " of them repaired", v->damaged,
 		       v->repaired);
 	if (v->lost)
-		printf("; %" PRIu64 " chunks lost: restore the files from a backup", v->lost);
+		printf("; %" PRIu64 " chunks lost: %s", v->lost,
+		       !v->stranded		? "restore the files from a backup"
+		       : v->stranded == v->lost ? "start the nodes that are down"
+						: "start the nodes that are down, and restore the "
+						  "remaining files from a backup");
 	if (v->unchecked)
 		printf("; %" PRIu64 " copies are on unreachable nodes", v->unchecked);
-	if (v->missing)
-		printf("; %" PRIu64 " chunks have too few copies and are being replicated",
-		       v->missing);
+	if (v->missing > v->lost)
+		printf("; %" PRIu64 " chunks have too few copies and will be replicated",
+		       v->missing - v->lost);
 	printf("\n");
 	if (v->why.code)
 		fprintf(stderr, "drover fs check: not repaired: %s\n", v->why.text);
-	else if (v->damaged > v->repaired && !cli_flag(c->run.cli, "repair"))
+	else if (v->damaged > v->repaired && v->missing > v->lost &&
+		 !cli_flag(c->run.cli, "repair"))
 		printf("Damaged copies are replaced automatically; 'drover fs check --repair %s' "
 		       "does it now\n",
 		       name);

@@ -9,14 +9,23 @@
 #define VERIFY_MS 30000 /* for one chunk of 4 MiB, on a busy disk */
 #define BAD_BYTES_MAX (256u << 20)
 
-/* COPY_KNOWN: the cluster knows that it is damaged, and makes another one. */
-enum copy { COPY_NONE, COPY_GOOD, COPY_BAD, COPY_KNOWN, COPY_UNKNOWN };
+enum copy {
+	COPY_NONE,
+	COPY_GOOD,
+	COPY_BAD,
+	COPY_ABSENT,
+	COPY_KNOWN,    /* the cluster knows that it is damaged, and makes another one */
+	COPY_UNKNOWN,  /* its node does not answer; it still counts */
+	COPY_STRANDED, /* its node has been down for so long that it does not count */
+};
 
 struct page {
 	struct fs_run *run;
 	struct fs_chunk chunks[PAGE];
 	enum copy copies[PAGE][FS_COPIES_MAX];
 	size_t n;
+	struct buf findings; /* encoded fs_copy, where the metadata are wrong */
+	bool records;	     /* false once that has failed */
 };
 
 /* One node's part of a page. */
@@ -71,8 +80,9 @@ static enum copy verify_copy(struct share *s, const struct fs_chunk *c)
 	case 0:
 		return COPY_GOOD;
 	case ERR_CORRUPT:
-	case ERR_NOT_FOUND:
 		return COPY_BAD;
+	case ERR_NOT_FOUND:
+		return COPY_ABSENT;
 	case ERR_UNREACHABLE:
 	case ERR_CLOSED:
 	case ERR_TIMEOUT:
@@ -93,10 +103,9 @@ static void *run_share(void *ctx)
 			if (c->copies[k].node != s->node || *copy == COPY_NONE)
 				continue;
 			/* One that was damaged may be good again. */
-			bool known = *copy == COPY_KNOWN;
-			*copy = verify_copy(s, c);
-			if (known && *copy != COPY_GOOD)
-				*copy = COPY_KNOWN;
+			enum copy found = verify_copy(s, c);
+			if (found == COPY_GOOD || (found != COPY_UNKNOWN && *copy != COPY_KNOWN))
+				*copy = found;
 		}
 	}
 	return NULL;
@@ -115,15 +124,10 @@ static void verify_page(struct share *shares, size_t n)
 	}
 }
 
-static uint32_t repair_copies(struct page *p, size_t i, uint32_t good_node, struct err *why)
+static void note(struct page *p, const struct fs_chunk *c, uint32_t k, enum fs_copy_state state)
 {
-	const struct fs_chunk *c = &p->chunks[i];
-	uint32_t done = 0;
-
-	for (uint32_t k = 0; k < c->nodes_n; k++)
-		done += p->copies[i][k] == COPY_BAD &&
-			ask(p->run, c, c->copies[k].node, CHUNK_FETCH, good_node, why) == 0;
-	return done;
+	fs_copy_put(&p->findings,
+		    &(struct fs_copy){c->session, c->number, c->copies[k].node, state});
 }
 
 static uint32_t count(const struct page *p, size_t i, enum copy what)
@@ -135,45 +139,95 @@ static uint32_t count(const struct page *p, size_t i, enum copy what)
 	return n;
 }
 
+/* Lists a chunk's bad copies, and repairs them from node `source` unless that is 0. */
+static void take_bad(struct page *p, size_t i, bool needed, uint32_t source,
+		     struct fs_bad_chunk *bad, struct err *why)
+{
+	const struct fs_chunk *c = &p->chunks[i];
+
+	for (uint32_t k = 0; k < c->nodes_n; k++) {
+		enum copy copy = p->copies[i][k];
+		/* What was damaged matters no more once there are enough others. */
+		if (copy != COPY_BAD && copy != COPY_ABSENT && !(copy == COPY_KNOWN && needed))
+			continue;
+		bad->nodes[bad->nodes_n++] = c->copies[k].node;
+		if (source && ask(p->run, c, c->copies[k].node, CHUNK_FETCH, source, why) == 0) {
+			bad->repaired++;
+			note(p, c, k, FS_COPY_GOOD);
+		} else if (copy != COPY_KNOWN) {
+			note(p, c, k, copy == COPY_BAD ? FS_COPY_BAD : FS_COPY_NONE);
+		}
+	}
+}
+
+/* Records that copies which the metadata call bad are good, as far as they are needed. The others
+ * were moved away on purpose. */
+static void take_recovered(struct page *p, size_t i, uint32_t wanted)
+{
+	const struct fs_chunk *c = &p->chunks[i];
+	uint32_t counted = count(p, i, COPY_UNKNOWN);
+
+	for (uint32_t k = 0; k < c->nodes_n; k++)
+		counted += p->copies[i][k] == COPY_GOOD && c->copies[k].state != FS_COPY_BAD;
+	for (uint32_t k = 0; k < c->nodes_n && counted < wanted; k++) {
+		if (p->copies[i][k] == COPY_GOOD && c->copies[k].state == FS_COPY_BAD) {
+			note(p, c, k, FS_COPY_GOOD);
+			counted++;
+		}
+	}
+}
+
 static void judge(struct page *p, size_t i, bool repair, struct fs_verified *v)
 {
 	const struct fs_chunk *c = &p->chunks[i];
 	struct fs_bad_chunk bad = {.session = c->session, .number = c->number};
-	uint32_t wanted = volume_copies(p->run->volume), good_node = 0;
+	uint32_t wanted = volume_copies(p->run->volume), source = 0;
 	uint32_t good = count(p, i, COPY_GOOD), unknown = count(p, i, COPY_UNKNOWN);
+	uint32_t stranded = count(p, i, COPY_STRANDED);
 
-	for (uint32_t k = 0; k < c->nodes_n; k++) {
-		/* What was damaged matters no more once there are enough others. */
-		if (p->copies[i][k] == COPY_KNOWN && good + unknown < wanted)
-			p->copies[i][k] = COPY_BAD;
+	for (uint32_t k = 0; k < c->nodes_n && repair; k++) {
 		if (p->copies[i][k] == COPY_GOOD)
-			good_node = c->copies[k].node;
-		else if (p->copies[i][k] == COPY_BAD)
-			bad.nodes[bad.nodes_n++] = c->copies[k].node;
+			source = c->copies[k].node;
 	}
+	take_bad(p, i, good + unknown < wanted, source, &bad, &v->why);
+	take_recovered(p, i, wanted);
 	bad.lost = good + unknown == 0;
-	if (repair && good && bad.nodes_n)
-		bad.repaired = repair_copies(p, i, good_node, &v->why);
 	v->chunks++;
 	/* While chunks are moved between nodes, some have a copy too many. */
 	uint32_t counted = good < wanted ? good : wanted;
 	v->copies += counted;
 	v->spare += good - counted;
 	v->bytes += (uint64_t)counted * c->length;
-	v->unchecked += unknown;
+	v->unchecked += unknown + stranded;
 	v->damaged += bad.nodes_n;
 	v->repaired += bad.repaired;
 	v->lost += bad.lost;
-	v->missing += good + unknown + bad.nodes_n < wanted;
+	v->stranded += bad.lost && stranded > 0;
+	v->missing += good + unknown + bad.repaired < wanted;
 	if (bad.nodes_n || bad.lost)
 		buf_append(&v->bad, &bad, sizeof bad);
+}
+
+/* A failure does not change the result: the nodes report their bad copies too. */
+static void record(struct page *p)
+{
+	const struct fs_op op = {.verb = FS_COPY, .data = buf_slice(&p->findings)};
+	struct fs_reply reply;
+	struct err e = {0};
+
+	if (p->records && p->findings.len && buf_ok(&p->findings))
+		p->records = fs_run_ask(p->run, &op, &reply, &e) == 0;
+	buf_clear(&p->findings);
 }
 
 static int read_page(struct page *p, uint64_t *session, uint64_t *number, bool *ret_more,
 		     struct err *e)
 {
-	const struct fs_op op = {
-		.verb = FS_CHUNKS, .session = *session, .number = *number, .length = PAGE};
+	const struct fs_op op = {.verb = FS_CHUNKS,
+				 .flags = FS_MARK_LOST,
+				 .session = *session,
+				 .number = *number,
+				 .length = PAGE};
 	struct fs_reply reply;
 	struct fs_chunk c;
 	int rc = fs_run_ask(p->run, &op, &reply, e);
@@ -216,7 +270,8 @@ static void expect_copies(struct page *p, size_t i)
 {
 	static const enum copy expected[] = {[FS_COPY_GOOD] = COPY_UNKNOWN,
 					     [FS_COPY_BAD] = COPY_KNOWN,
-					     [FS_COPY_NONE] = COPY_NONE};
+					     [FS_COPY_NONE] = COPY_NONE,
+					     [FS_COPY_LOST] = COPY_STRANDED};
 	const struct fs_chunk *c = &p->chunks[i];
 
 	for (uint32_t k = 0; k < c->nodes_n; k++)
@@ -238,6 +293,8 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 	if (!p)
 		return err_set(e, ERR_NOMEM, "out of memory for the list of chunks");
 	p->run = r;
+	p->records = true;
+	buf_init(&p->findings, FS_REQUEST_BYTES_MAX);
 	for (uint32_t i = 0; i < conf->nodes_n; i++)
 		shares[i] = (struct share){.page = p, .node = conf->nodes[i].id};
 	while (more && !rc && !cli_interrupted()) {
@@ -247,14 +304,17 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 		if (!rc)
 			verify_page(shares, conf->nodes_n);
 		for (size_t i = 0; i < p->n && !rc && !cli_interrupted(); i++) {
-			if (count(p, i, COPY_BAD) || count(p, i, COPY_KNOWN))
+			if (count(p, i, COPY_BAD) || count(p, i, COPY_ABSENT) ||
+			    count(p, i, COPY_KNOWN))
 				rc = refresh(p, i, e);
 			if (!rc && !p->chunks[i].gone)
 				judge(p, i, repair, v);
 		}
+		record(p);
 		if (told)
 			told(ctx, v);
 	}
+	buf_done(&p->findings);
 	free(p);
 	if (!rc && !buf_ok(&v->bad))
 		rc = err_set(e, ERR_NOMEM, "out of memory for damaged chunks");

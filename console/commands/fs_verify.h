@@ -1,6 +1,9 @@
 /* Has the nodes verify their copies of a file system's chunks: every node reads its own, at the
  * same time as the others.
  *
+ * What is found is recorded in the metadata before fs_verify returns, so that `missing` and `lost`
+ * equal those of FS_INFO. If the user may only read, the nodes record it themselves a little later.
+ *
  * Threads: one; it starts one for each node. */
 #ifndef DROVER_CONSOLE_COMMANDS_FS_VERIFY_H
 #define DROVER_CONSOLE_COMMANDS_FS_VERIFY_H
@@ -10,9 +13,10 @@
 struct fs_verified {
 	uint64_t chunks, copies, bytes; /* of good copies, without those too many */
 	uint64_t spare;			/* those: they will be dropped */
-	uint64_t missing;   /* chunks with fewer copies than there should be, good or not */
-	uint64_t damaged;   /* copies that are damaged, or not where they should be */
-	uint64_t lost;	    /* chunks without a good copy */
+	uint64_t missing;		/* chunks with too few good copies, after the repairs */
+	uint64_t damaged;		/* copies that are damaged, or not where they should be */
+	uint64_t lost;			/* of them, those without any */
+	uint64_t stranded;  /* of these, those with a copy on a node that has been down too long */
 	uint64_t unchecked; /* copies on nodes that do not answer */
 	uint64_t repaired;  /* damaged copies that were replaced by good ones */
 	struct err why;	    /* a damaged copy was not repaired; code 0: none */

@@ -1,6 +1,7 @@
 /* The folder of chunks, on a disk that fails and loses its power. */
 #include "agent/chunks/chunk_file.h"
 #include "agent/chunks/folder.h"
+#include "agent/chunks/tidy.h"
 #include "common/prng.h"
 #include "tests/unit/disk_faulty.h"
 
@@ -156,6 +157,123 @@ static void a_damaged_copy_is_noticed_and_replaced(void **state)
 	assert_int_equal(verify(f, 1), 0);
 	chunk_folder_close(f);
 	faulty_free(d);
+}
+
+static void a_read_error_is_damage_unless_it_is_a_shortage(void **state)
+{
+	static const struct {
+		int sys_errno, code;
+	} errors[] = {{EIO, ERR_CORRUPT},     {EACCES, ERR_CORRUPT},  {EISDIR, ERR_CORRUPT},
+		      {EUCLEAN, ERR_CORRUPT}, {EBADMSG, ERR_CORRUPT}, {EMFILE, ERR_IO},
+		      {ENFILE, ERR_IO},	      {ENOMEM, ERR_NOMEM}};
+	struct faulty *d = faulty_new(1);
+	struct chunk_folder *f = open_folder(d);
+
+	(void)state;
+	assert_int_equal(put(f, 1, NULL), 0);
+	for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
+		/* When opening, when reading the head, and when reading the contents. */
+		for (unsigned step = 0; step < 3; step++) {
+			enum faulty_op op = step ? FAULTY_READ : FAULTY_OPEN;
+			faulty_fail(d, op, step == 2, errors[i].sys_errno);
+			assert_int_equal(verify(f, 1), errors[i].code);
+			faulty_fail(d, op, step == 2, errors[i].sys_errno);
+			assert_int_equal(put(f, 1, NULL),
+					 errors[i].code == ERR_CORRUPT ? 0 : errors[i].code);
+			assert_int_equal(verify(f, 1), 0);
+		}
+	}
+	chunk_folder_close(f);
+	faulty_free(d);
+}
+
+static void count_doubt(void *ctx, const struct chunk_id *id)
+{
+	(void)id;
+	++*(unsigned *)ctx;
+}
+
+static void the_scrub_goes_on_after_a_read_error(void **state)
+{
+	struct faulty *d = faulty_new(1);
+	struct chunk_folder *f = open_folder(d);
+	struct chunk_request r = chunk(1);
+	unsigned part, doubts = 0;
+	char path[100];
+
+	(void)state;
+	assert_int_equal(put(f, 1, NULL), 0);
+	snprintf(path, sizeof path, "%s", path_of(f, d, 1));
+	assert_int_equal(sscanf(path, "chunks/%*x/%x", &part), 1);
+	/* The same chunk of another volume is in the same part. */
+	r.id.volume++;
+	assert_int_equal(chunk_folder_put(f, &r, NULL), 0);
+	faulty_poke(d, path, CHUNK_HEAD_BYTES, "garbled", 7);
+	snprintf(path, sizeof path, "chunks/%x/%02x/7-1", VOLUME + 1, part);
+	assert_true(faulty_poke(d, path, CHUNK_HEAD_BYTES, "garbled", 7));
+	faulty_fail(d, FAULTY_READ, 0, EIO);
+	assert_int_equal(tidy_scrub(f, part, UINT64_MAX, count_doubt, &doubts, NULL), 0);
+	assert_int_equal(doubts, 2);
+	chunk_folder_close(f);
+	faulty_free(d);
+}
+
+static void recovery_keeps_a_file_that_it_cannot_read(void **state)
+{
+	struct faulty *d = faulty_new(1);
+	struct chunk_folder *f = open_folder(d);
+	const struct disk *disk = faulty_disk(d);
+
+	(void)state;
+	assert_int_equal(put(f, 1, NULL), 0);
+	assert_int_equal(disk->rename(disk->ctx, path_of(f, d, 1), "chunks/new/abcdef-7-1", NULL),
+			 0);
+	chunk_folder_close(f);
+	faulty_fail(d, FAULTY_READ, 0, EIO);
+	f = open_folder(d);
+	assert_int_equal(verify(f, 1), ERR_NOT_FOUND);
+	chunk_folder_close(f);
+	f = open_folder(d);
+	assert_int_equal(verify(f, 1), 0);
+	chunk_folder_close(f);
+	faulty_free(d);
+}
+
+static void an_empty_copy_can_be_removed(void **state)
+{
+	struct faulty *d = faulty_new(1);
+	struct chunk_folder *f = open_folder(d);
+
+	(void)state;
+	assert_int_equal(put(f, 1, NULL), 0);
+	faulty_set_size(d, path_of(f, d, 1), 0);
+	assert_int_equal(chunk_folder_remove(f, &(struct chunk_id){VOLUME, 7, 1}, NULL), 0);
+	assert_int_equal(verify(f, 1), ERR_NOT_FOUND);
+	chunk_folder_close(f);
+	faulty_free(d);
+}
+
+/* As on a disk with sectors larger than DISK_PAST_CACHE_BYTES. */
+static void a_refused_direct_write_goes_through_the_cache(void **state)
+{
+	struct chunk_head head = {.id = {VOLUME, 1, 1}, .length = (1 << 20) + 5}, got;
+	uint8_t *data = malloc(head.length);
+	struct faulty *d = faulty_new(1);
+	const struct disk *disk = faulty_disk(d);
+	struct disk_file *f;
+
+	(void)state;
+	memset(data, 'x', head.length);
+	chunk_sums(data, head.length, head.sums);
+	faulty_fail(d, FAULTY_WRITE, 0, EINVAL);
+	assert_int_equal(chunk_file_write(disk, "chunks/1", &head, data, NULL), 0);
+	assert_int_equal(chunk_file_open(disk, "chunks/1", &f, &got, NULL), 0);
+	assert_int_equal(chunk_file_check(disk, f, &head, NULL), 0);
+	disk->close(f);
+	faulty_fail(d, FAULTY_WRITE, 0, EIO);
+	assert_int_equal(chunk_file_write(disk, "chunks/2", &head, data, NULL), ERR_IO);
+	faulty_free(d);
+	free(data);
 }
 
 static void a_failed_write_is_not_acknowledged_and_can_be_repeated(void **state)
@@ -347,6 +465,11 @@ int main(void)
 		cmocka_unit_test(a_part_of_a_chunk_comes_in_whole_blocks),
 		cmocka_unit_test(the_same_chunk_may_come_twice_but_not_other_bytes),
 		cmocka_unit_test(a_damaged_copy_is_noticed_and_replaced),
+		cmocka_unit_test(a_read_error_is_damage_unless_it_is_a_shortage),
+		cmocka_unit_test(the_scrub_goes_on_after_a_read_error),
+		cmocka_unit_test(recovery_keeps_a_file_that_it_cannot_read),
+		cmocka_unit_test(an_empty_copy_can_be_removed),
+		cmocka_unit_test(a_refused_direct_write_goes_through_the_cache),
 		cmocka_unit_test(a_failed_write_is_not_acknowledged_and_can_be_repeated),
 		cmocka_unit_test(after_a_crash_there_is_what_was_acknowledged),
 		cmocka_unit_test(removed_chunks_come_back_for_a_day),

@@ -168,6 +168,9 @@ int chunk_row_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply 
 		for (uint32_t i = 0; i < copies.n; i++) {
 			c.copies[i].node = copies.of[i].node;
 			c.copies[i].state = copies.of[i].state;
+			if (op->flags & FS_MARK_LOST && c.copies[i].state == FS_COPY_GOOD &&
+			    !holders_count(c.copies[i].node))
+				c.copies[i].state = FS_COPY_LOST;
 		}
 		fs_chunk_put(w->data, &c);
 	}

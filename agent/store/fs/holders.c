@@ -15,3 +15,10 @@ enum holder_state holders_state(uint32_t node)
 
 	return h ? h->state(h->ctx, node) : HOLDER_MEMBER;
 }
+
+bool holders_count(uint32_t node)
+{
+	enum holder_state state = holders_state(node);
+
+	return state == HOLDER_MEMBER || state == HOLDER_LEAVING;
+}

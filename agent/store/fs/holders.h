@@ -9,6 +9,7 @@
 #ifndef DROVER_AGENT_STORE_FS_HOLDERS_H
 #define DROVER_AGENT_STORE_FS_HOLDERS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum holder_state {
@@ -26,5 +27,7 @@ struct holders {
 /* `h` must exist until the process ends. */
 void holders_set(const struct holders *h);
 enum holder_state holders_state(uint32_t node);
+/* Whether good copies on this node count. Every report of missing and lost chunks follows this. */
+bool holders_count(uint32_t node);
 
 #endif

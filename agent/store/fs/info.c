@@ -4,13 +4,6 @@
 #include "agent/store/fs/holders.h"
 #include "common/clock.h"
 
-static bool counts(uint32_t node)
-{
-	enum holder_state state = holders_state(node);
-
-	return state == HOLDER_MEMBER || state == HOLDER_LEAVING;
-}
-
 static int count_chunks(struct fsdb_work *w, struct fs_info *info)
 {
 	sqlite3_stmt *stmt;
@@ -25,7 +18,8 @@ static int count_chunks(struct fsdb_work *w, struct fs_info *info)
 		}
 		chunk_copies_read(fsdb_blob(stmt, 2), &copies);
 		for (uint32_t i = 0; i < copies.n; i++)
-			good += copies.of[i].state == FS_COPY_GOOD && counts(copies.of[i].node);
+			good += copies.of[i].state == FS_COPY_GOOD &&
+				holders_count(copies.of[i].node);
 		info->chunks++;
 		info->chunk_bytes += (uint64_t)sqlite3_column_int64(stmt, 0);
 		info->missing += good < info->copies;
@@ -81,7 +75,8 @@ int info_get(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply
 	if (now_us >= db->info_until_us) {
 		code = count(w, &db->info);
 		uint64_t end_us = clock_mono_us();
-		db->info_until_us = code ? 0 : end_us + (end_us - now_us) * INFO_REST;
+		bool small = db->info.files + db->info.chunks + db->info.gone < INFO_SMALL_ROWS;
+		db->info_until_us = code || small ? 0 : end_us + (end_us - now_us) * INFO_REST;
 	}
 	db->info.sessions = 0;
 	int got = code ? code : fsdb_ask(w, FSDB_SESSIONS, &stmt, WITH_NOTHING);

@@ -12,6 +12,7 @@
 #include "agent/store/fs/fsdb.h"
 
 #define INFO_REST 20
+#define INFO_SMALL_ROWS 1000
 
 int info_get(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
