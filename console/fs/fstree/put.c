@@ -140,11 +140,14 @@ static void put_any(struct put *p, int dir, const char *name, const struct put_p
 	const char *path = buf_str(&p->path);
 	struct stat st;
 
-	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
 		fstree_problem(&p->run, path, "%s",
 			       errno == ENOENT ? "removed before it could be read"
 					       : strerror(errno));
-	else if (S_ISREG(st.st_mode))
+		return;
+	}
+	put_check_mtime(p, &st);
+	if (S_ISREG(st.st_mode))
 		put_file(p, dir, name, &st, at);
 	else if (!S_ISDIR(st.st_mode))
 		put_other(p, dir, name, &st, at);

@@ -107,7 +107,7 @@ static struct fs_op write_op(const struct put_upload *u)
 		.session = u->put->run.session,
 		.ino = u->ino,
 		.length = u->size,
-		.mtime_ns = (int64_t)u->st.st_mtim.tv_sec * 1000000000 + u->st.st_mtim.tv_nsec,
+		.mtime_ns = put_mtime_ns(&u->st),
 		.data = buf_slice(&u->pieces),
 	};
 }

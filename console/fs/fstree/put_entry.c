@@ -5,9 +5,24 @@
 #include <string.h>
 #include <unistd.h>
 
-static int64_t ns_of(struct timespec t)
+#define TIME_MAX_S (INT64_MAX / 1000000000 - 1)
+
+int64_t put_mtime_ns(const struct stat *st)
 {
-	return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
+	int64_t s = st->st_mtim.tv_sec;
+
+	s = s > TIME_MAX_S ? TIME_MAX_S : s < -TIME_MAX_S ? -TIME_MAX_S : s;
+	return s * 1000000000 + st->st_mtim.tv_nsec;
+}
+
+void put_check_mtime(struct put *p, const struct stat *st)
+{
+	int64_t s = st->st_mtim.tv_sec;
+
+	if (s > TIME_MAX_S || s < -TIME_MAX_S)
+		fstree_problem(&p->run, buf_str(&p->path),
+			       "the modification time is outside the years 1678 to 2262; the "
+			       "nearest possible time is used");
 }
 
 struct fs_op put_make_op(const struct put *p, const struct stat *st, uint64_t ino)
@@ -171,7 +186,7 @@ void put_other(struct put *p, int dir, const char *name, const struct stat *st,
 	}
 	struct fs_op ops[4] = {
 		put_make_op(p, st, ino),
-		{.verb = FS_SET, .ino = ino, .has = FS_HAS_MTIME, .mtime_ns = ns_of(st->st_mtim)}};
+		{.verb = FS_SET, .ino = ino, .has = FS_HAS_MTIME, .mtime_ns = put_mtime_ns(st)}};
 	ops[0].data = slice_of(target, (size_t)n);
 	put_at(p, at, ops, 2, 0, 0, path);
 }
@@ -225,7 +240,7 @@ void put_folder_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
 		.uid = st->st_uid,
 		.gid = st->st_gid,
 		.path_bytes = (uint32_t)strlen(path) + 1,
-		.mtime_ns = ns_of(st->st_mtim),
+		.mtime_ns = put_mtime_ns(st),
 	};
 	struct fs_op ops[PUT_OPS_MAX];
 	struct buf attributes;

@@ -89,7 +89,7 @@ static void put_small(struct put *p, int fd, const struct stat *st, uint64_t ino
 		.has = FS_HAS_DATA | FS_HAS_MTIME,
 		.session = p->run.session,
 		.ino = ino,
-		.mtime_ns = (int64_t)st->st_mtim.tv_sec * 1000000000 + st->st_mtim.tv_nsec,
+		.mtime_ns = put_mtime_ns(st),
 		.data = slice_of(bytes, (size_t)n),
 	};
 	buf_init(&attributes, FS_REQUEST_BYTES_MAX / 2);

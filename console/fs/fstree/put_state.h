@@ -61,6 +61,9 @@ void put_at(struct put *p, const struct put_place *at, struct fs_op *ops, unsign
 /* The same for what was made before, under the name `temp`; NULL: ops[0] has its place. */
 void put_made_at(struct put *p, const struct put_place *at, const char *temp, struct fs_op *ops,
 		 unsigned n, unsigned pieces, uint64_t bytes, const char *path);
+/* Times are 64 bits of nanoseconds. The first function clamps, the second reports that it would. */
+int64_t put_mtime_ns(const struct stat *st);
+void put_check_mtime(struct put *p, const struct stat *st);
 /* The message for the errno of a failed change. */
 const char *put_reason(int error);
 /* Changes that count nothing. */
