@@ -24,6 +24,11 @@ uint64_t clock_mono_ms(void)
 	return clock_mono_us() / 1000u;
 }
 
+uint64_t clock_boot_ms(void)
+{
+	return read_us(CLOCK_BOOTTIME) / 1000u;
+}
+
 static _Atomic int64_t wall_off_us;
 
 uint64_t clock_wall_us(void)

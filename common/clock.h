@@ -7,6 +7,7 @@
 
 uint64_t clock_mono_us(void);
 uint64_t clock_mono_ms(void);
+uint64_t clock_boot_ms(void); /* monotonic, and also runs while the machine is suspended */
 uint64_t clock_wall_us(void); /* since 1970-01-01 UTC */
 /* The same for records that are kept in time order: if the wall clock is set back, this one
  * continues from where it was; if it is set ahead by more than a second, this one follows. */

@@ -18,6 +18,7 @@
 #include "common/sql_token.h"
 #include "agent/store/transaction/lend.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,11 +32,34 @@ bool service_may_write(const struct job *job)
 	return job->create_or_drop || job_privileges(job) & PRIVILEGES_WRITING;
 }
 
+/* Users who may only read can hold shared file locks, which are writes. The store refuses their
+ * other file operations, by sql.denied (agent/store/fs/session.h). */
+static bool admit_reader(struct job *job)
+{
+	const char *user = job_user(job);
+	struct sql_cursor cursor;
+	struct sql_statement s;
+	uint8_t key[crypto_generichash_KEYBYTES_MIN] = {0}, hash[crypto_generichash_BYTES_MIN];
+
+	sql_cursor_init(&cursor, &job->sql);
+	if (job->local || job->sql.flags || job->sql.statements_n != 1 ||
+	    sql_cursor_next(&cursor, &s) != 1 || !slice_eq(s.text, slice_str(FS_STATEMENT)) ||
+	    !features_on(job->service->features, FEATURE_FS_SHARING))
+		return false;
+	/* With a writer's client id, a reader could make that writer's next request look like a
+	 * repetition. */
+	memcpy(key, &job->sql.client, sizeof job->sql.client);
+	crypto_generichash(hash, sizeof hash, (const uint8_t *)user, strlen(user), key, sizeof key);
+	if (job->sql.client)
+		memcpy(&job->sql.client, hash, sizeof job->sql.client);
+	return true;
+}
+
 void service_write(struct job *take_job)
 {
 	struct core_view v;
 
-	if (!service_may_write(take_job)) {
+	if (!service_may_write(take_job) && !admit_reader(take_job)) {
 		job_fail(take_job, ERR_AUTH, "user '%s' may only read", job_user(take_job));
 		return;
 	}

@@ -133,7 +133,8 @@ bool fs_needs_level_3(struct slice ops)
 	struct fs_op op;
 
 	while (fs_op_next(&r, &op))
-		if (op.verb == FS_PROBE || op.verb == FS_LOCK_FIND || op.verb == FS_LOCK_WAIT)
+		if (op.verb == FS_PROBE || op.verb == FS_LOCK_FIND || op.verb == FS_LOCK_WAIT ||
+		    op.verb == FS_JOIN_READER)
 			return true;
 	return false;
 }

@@ -11,9 +11,11 @@
  * The operations of one request run in order and are committed together. One that fails has changed
  * nothing, and those after it still run, except those with FS_AFTER: so a file is made, written and
  * renamed to its place in one request, or not at all. Any operation that changes something and
- * names a session fails with ESTALE if that has ended. The store remembers answers up to 4 KiB for
- * repeated requests; a request that changes something is limited to FS_OPS_MAX operations and asks
- * for FS_BRIEF replies if it has more than FS_FULL_OPS_MAX, so that its answer always fits.
+ * names a session fails with ESTALE if that has ended; one that names none
+ * belongs to the session of the request's last FS_WRITE, if there is one. The store remembers
+ * answers up to 4 KiB for repeated requests; a request that changes something is limited to
+ * FS_OPS_MAX operations and asks for FS_BRIEF replies if it has more than FS_FULL_OPS_MAX, so that
+ * its answer always fits.
  *
  * Contents are in chunks (common/proto/chunk.h), or in the metadata if the whole file has at most
  * FS_INLINE_MAX bytes. A piece says which bytes of a file are in which chunk. Pieces never overlap;
@@ -109,9 +111,11 @@ enum fs_verb {
 	FS_LEAVE, /* `session` ends, with its locks and the removed files that it held */
 	FS_NUMBERS_TAKE, /* `session` gets inode numbers: number, the first of FS_NUMBERS */
 	FS_GIVE_UP,	 /* data: chunk ids of `session` that nothing refers to, for collection */
-	FS_LOCK_WAIT, /* level 3. Records that the owner waits for this lock, given as for FS_LOCK
-			 without FS_FLOCK; with mode F_UNLCK, that it no longer does. EDEADLK: the
-			 owners would wait for each other */
+	FS_LOCK_WAIT,	/* level 3. Records that the owner waits for this lock, given as for FS_LOCK
+			   without FS_FLOCK; with mode F_UNLCK, that it no longer does. EDEADLK: the
+			   owners would wait for each other */
+	FS_JOIN_READER, /* level 3. FS_JOIN for a user who may only read. Such a user can also send
+			   FS_BEAT, FS_LEAVE, and FS_LOCK and FS_LOCK_WAIT without F_WRLCK */
 
 	/* Writes of the agents' own background work (agent/chunks/). */
 	/* Ends sessions that have been silent for too long; number: how many. Also deletes what is

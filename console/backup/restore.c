@@ -22,6 +22,7 @@ struct restore {
 	struct content *contents;
 	struct content sequences;
 	bool *made; /* whether each index exists already */
+	bool files; /* the backup is of a file system */
 };
 
 static void tell(const struct restore *r, const char *what, const char *name, uint64_t rows)
@@ -109,7 +110,9 @@ static int make_objects(struct restore *r, enum layout_kind kind, const char *wh
 	int rc = 0;
 
 	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
-		if (r->l->objects[i].kind == kind)
+		if (restore_files_is_marker(&r->l->objects[i]))
+			r->files = true;
+		else if (r->l->objects[i].kind == kind)
 			rc = run_one(r, what, r->l->objects[i].name, r->l->objects[i].sql, e);
 	}
 	return rc;
@@ -229,12 +232,13 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 		rc = set_number(r, "application_id", r->l->application_id, e);
 	if (!rc && r->l->analyzed)
 		rc = run_one(r, "statistics", "", "ANALYZE", e);
-	/* Last, because a view makes a namespace a file system, where SQL may only read. */
 	if (!rc)
 		rc = make_objects(r, LAYOUT_VIEW, "view", e);
 	if (!rc)
 		rc = make_objects(r, LAYOUT_TRIGGER, "trigger", e);
-	return rc ? rc : verify(r, e);
+	if (!rc)
+		rc = verify(r, e);
+	return rc || !r->files ? rc : restore_files_publish(r->sender, &r->o->replaced, e);
 }
 
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,

@@ -6,11 +6,12 @@
 #define DROVER_CONSOLE_BACKUP_RESTORE_H
 
 #include "common/client.h"
-#include "console/backup/layout.h"
+#include "console/backup/restore_files.h"
 
 struct restore_options {
 	struct client *client;
-	const char *namespace; /* exists, is empty, and has no other writers */
+	const char *namespace;		/* exists, is empty, and has no other writers */
+	struct files_counters replaced; /* of the file system that was there */
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);

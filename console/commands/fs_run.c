@@ -91,6 +91,12 @@ static int each_there_is(struct fs_run *r, int (*each)(void *ctx, const char *na
 	for (size_t i = 0; !rc && i < json_array_size(all) && !cli_interrupted(); i++) {
 		const char *name = json_field_text(json_array_get(all, i), "name");
 		rc = fs_run_use(r, name, e);
+		if (rc == ERR_REFUSED) { /* it is being restored */
+			err_wrap(e, "%s", name);
+			r->code = cli_fail(cli, e);
+			rc = 0;
+			continue;
+		}
 		/* Most namespaces hold other things. */
 		rc = rc == ERR_NOT_FOUND ? 0 : rc ? rc : each(ctx, name, e);
 	}

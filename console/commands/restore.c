@@ -197,8 +197,10 @@ static int fill(struct restoring *r, sqlite3 *db, const struct layout *l, struct
 		.ctx = r,
 	};
 	bool was_there = r->target.objects > 0;
-	int rc = was_there ? target_empty(&r->target, e) : 0;
+	int rc = was_there ? restore_files_counters(o.client, o.namespace, &o.replaced, e) : 0;
 
+	if (!rc && was_there)
+		rc = target_empty(&r->target, e);
 	if (rc)
 		return rc;
 	rc = target_make(&r->target, e);

@@ -6,7 +6,9 @@
  *
  * The volume joins the file system as a session when one is first needed, and tells it every
  * FS_SILENCE_MS / 3 that it is alive. If the session ends all the same (this machine slept, or was
- * cut off), operations in its name fail with ESTALE; volume_session then joins anew.
+ * cut off), operations in its name fail with ESTALE; volume_session then joins anew. If the
+ * namespace turns out to hold another file system by then (it was dropped and created again), all
+ * further requests fail with ERR_NOT_FOUND.
  *
  * Threads: any. `done` is called on a thread of the network, exactly once for each volume_start
  * that returned 0; it must not block, and may start further requests. What it gets is valid during
@@ -55,9 +57,12 @@ int volume_start(struct volume *v, const struct fs_op *ops, size_t n, unsigned f
 int volume_ask(struct volume *v, const struct fs_op *ops, size_t n, unsigned flags,
 	       struct buf *body, struct fs_reply *ret_replies, struct err *e);
 
-/* The session's number, after joining if there is none or it has ended. May wait for the cluster.
- */
+/* The session's number, after joining if there is none or it has ended. Waits for the cluster then,
+ * and also if no heartbeat of the last FS_SILENCE_MS was confirmed. ERR_AUTH: the user may only
+ * read. */
 int volume_session(struct volume *v, uint64_t *ret_session, struct err *e);
+/* The same session, but users who may only read get one too, for shared locks (FS_JOIN_READER). */
+int volume_lock_session(struct volume *v, uint64_t *ret_session, struct err *e);
 /* An unused inode number for FS_MAKE; mostly without asking. */
 int volume_inode(struct volume *v, uint64_t *ret_ino, struct err *e);
 

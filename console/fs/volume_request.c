@@ -268,6 +268,8 @@ static int admit(struct volume *v, struct volume_request *r, struct err *e)
 {
 	if (v->closing)
 		return err_set(e, ERR_CLOSED, "the file system is being closed");
+	if (v->replaced)
+		return err_set(e, ERR_NOT_FOUND, VOLUME_REPLACED, v->name);
 	int rc = take_caller(v, &r->caller, e);
 	if (rc == 0) {
 		list_add(&v->sent, r);

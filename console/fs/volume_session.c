@@ -5,6 +5,7 @@
 #include "common/cond.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -41,25 +42,52 @@ static void errand_over(struct volume *v, struct volume_errand *errand, int code
 
 /* --- the session --- */
 
+struct session {
+	uint64_t number; /* 0: none */
+	uint64_t confirmed_ms;
+	struct err read_only;
+};
+
+/* Accompanies every heartbeat and join. Chunks are stored under the volume's number, so a client
+ * that went on in another file system of the same name would lose what it writes. */
+static const struct fs_op identify = {.verb = FS_INFO, .flags = FS_SETTINGS};
+
+static bool is_replaced(const struct volume *v, const struct fs_reply *reply)
+{
+	struct fs_info info;
+
+	return !reply->error && fs_info_get(reply->data, &info) && info.volume != v->number;
+}
+
 static int ask_one(struct volume *v, const struct fs_op *op, struct fs_reply *ret_reply,
 		   struct err *e)
 {
+	const struct fs_op ops[] = {*op, identify};
+	struct fs_reply replies[2] = {0};
 	struct buf body;
 
 	buf_init(&body, 1 << 16);
-	int rc = volume_ask(v, op, 1, 0, &body, ret_reply, e);
+	int rc = volume_ask(v, ops, 2, 0, &body, replies, e);
+	if (!rc && is_replaced(v, &replies[1])) {
+		pthread_mutex_lock(&v->lock);
+		v->replaced = true;
+		pthread_mutex_unlock(&v->lock);
+		rc = err_set(e, ERR_NOT_FOUND, VOLUME_REPLACED, v->name);
+	}
 	buf_done(&body);
+	*ret_reply = (struct fs_reply){.error = replies[0].error, .number = replies[0].number};
 	return rc;
 }
 
-static int join(struct volume *v, uint64_t *ret_session, struct err *e)
+static int join(struct volume *v, enum fs_verb verb, struct session *s, struct err *e)
 {
+	uint64_t sent_ms = clock_boot_ms();
 	char host[256] = "";
 	struct fs_reply reply;
 
 	gethostname(host, sizeof host - 1);
 	struct fs_op op = {
-		.verb = FS_JOIN,
+		.verb = verb,
 		.name = slice_str(host),
 		.to_name = slice_str(v->mount_point),
 		.length = (uint64_t)getpid(),
@@ -72,47 +100,89 @@ static int join(struct volume *v, uint64_t *ret_session, struct err *e)
 			e, reply.error == EACCES || reply.error == EPERM ? ERR_AUTH : ERR_REFUSED,
 			"cannot open a session on file system %s: %s", v->name,
 			strerror(reply.error));
-	*ret_session = reply.number;
+	s->number = reply.number;
+	s->confirmed_ms = sent_ms;
 	return 0;
 }
 
-/* *session is one that may have ended, or 0. */
-static int renew(struct volume *v, uint64_t *session, struct err *e)
+/* Sets s->number to 0 if the session has ended. */
+static int confirm(struct volume *v, struct session *s, struct err *e)
 {
+	struct fs_op op = {.verb = FS_BEAT, .session = s->number};
 	struct fs_reply reply;
 
-	if (*session) {
-		struct fs_op op = {.verb = FS_BEAT, .session = *session};
-		int rc = ask_one(v, &op, &reply, e);
-		if (rc || reply.error == 0)
-			return rc;
-	}
-	return join(v, session, e);
+	s->confirmed_ms = clock_boot_ms();
+	int rc = ask_one(v, &op, &reply, e);
+	if (!rc && reply.error)
+		s->number = 0;
+	return rc;
 }
 
-int volume_session(struct volume *v, uint64_t *ret_session, struct err *e)
+/* Keeps the session if it exists. Otherwise opens the best one that the user may have. A change of
+ * the user's role counts as the end of the session. */
+static int renew(struct volume *v, struct session *s, struct err *e)
 {
+	int rc = s->number ? confirm(v, s, e) : 0;
+
+	if (rc || s->number)
+		return rc;
+	s->read_only.code = 0;
+	rc = join(v, FS_JOIN, s, e);
+	if (rc != ERR_AUTH)
+		return rc;
+	s->read_only = *e;
+	rc = join(v, FS_JOIN_READER, s, e);
+	/* Older nodes have no sessions for readers. */
+	if (rc == ERR_UNSUPPORTED) {
+		*e = s->read_only;
+		rc = ERR_AUTH;
+	}
+	return rc;
+}
+
+/* The lock must be held, and `joining` taken; the lock is not held during the request. */
+static int run_joining(struct volume *v, struct err *e)
+{
+	struct session s = {.number = v->session, .read_only = v->read_only};
 	struct err why = {0};
+
+	v->doubted = false;
+	pthread_mutex_unlock(&v->lock);
+	int rc = renew(v, &s, &why);
+	pthread_mutex_lock(&v->lock);
+	if (rc) {
+		v->doubted = true;
+		err_set(e, rc, "%s", why.text);
+	} else {
+		/* What was said about the old session, or reserved by it, no longer applies. */
+		if (s.number != v->session) {
+			v->doubted = false;
+			v->ino = v->ino_end = v->ahead = v->ahead_end = 0;
+		}
+		v->session = s.number;
+		v->confirmed_ms = s.confirmed_ms;
+		v->read_only = s.read_only;
+	}
+	errand_over(v, &v->joining, rc, &why);
+	return rc;
+}
+
+static int get_session(struct volume *v, bool writes, uint64_t *ret_session, struct err *e)
+{
 	int rc = 0;
 
 	atomic_fetch_add(&v->refs, 1);
 	pthread_mutex_lock(&v->lock);
-	while (rc == 0 && (!v->session || v->doubted)) {
-		if (!errand_take(v, &v->joining, &rc, e))
-			continue;
-		uint64_t session = v->session;
-		v->doubted = false;
-		pthread_mutex_unlock(&v->lock);
-		rc = renew(v, &session, &why);
-		pthread_mutex_lock(&v->lock);
-		/* A new session need not be asked about, whatever the old one was told. */
-		v->doubted = rc != 0 || (v->doubted && v->session == session);
-		if (rc == 0)
-			v->session = session;
-		errand_over(v, &v->joining, rc, &why);
-		if (rc && e)
-			*e = why;
+	/* The user may have become a writer since. */
+	bool ask = writes && v->read_only.code;
+	while (rc == 0 && (ask || !v->session || v->doubted ||
+			   clock_boot_ms() - v->confirmed_ms > FS_SILENCE_MS)) {
+		if (errand_take(v, &v->joining, &rc, e))
+			rc = run_joining(v, e);
+		ask = false;
 	}
+	if (rc == 0 && writes && v->read_only.code)
+		rc = err_set(e, ERR_AUTH, "%s", v->read_only.text);
 	if (rc == 0)
 		*ret_session = v->session;
 	pthread_mutex_unlock(&v->lock);
@@ -120,11 +190,37 @@ int volume_session(struct volume *v, uint64_t *ret_session, struct err *e)
 	return rc;
 }
 
+int volume_session(struct volume *v, uint64_t *ret_session, struct err *e)
+{
+	return get_session(v, true, ret_session, e);
+}
+
+int volume_lock_session(struct volume *v, uint64_t *ret_session, struct err *e)
+{
+	return get_session(v, false, ret_session, e);
+}
+
+struct beat {
+	struct volume *volume;
+	uint64_t session, sent_ms;
+};
+
+/* ESTALE has set `doubted`; without a response the next heartbeat asks again. */
 static void beat_over(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		      const struct err *why)
 {
-	(void)ctx, (void)status, (void)replies, (void)n, (void)why;
-	/* ESTALE has set `doubted`; without an answer the next beat asks again. */
+	struct beat *b = ctx;
+	struct volume *v = b->volume;
+
+	(void)n, (void)why;
+	pthread_mutex_lock(&v->lock);
+	if (!status && is_replaced(v, &replies[1]))
+		v->replaced = true;
+	if (!status && !replies[0].error && b->session == v->session &&
+	    b->sent_ms > v->confirmed_ms)
+		v->confirmed_ms = b->sent_ms;
+	pthread_mutex_unlock(&v->lock);
+	free(b);
 }
 
 void volume_beat(void *ctx)
@@ -132,11 +228,14 @@ void volume_beat(void *ctx)
 	struct volume *v = ctx;
 
 	pthread_mutex_lock(&v->lock);
-	struct fs_op op = {.verb = FS_BEAT, .session = v->session};
-	bool beats = v->session && !v->closing;
+	const struct fs_op ops[] = {{.verb = FS_BEAT, .session = v->session}, identify};
+	struct beat *b = v->session && !v->closing ? malloc(sizeof *b) : NULL;
 	pthread_mutex_unlock(&v->lock);
-	if (beats)
-		volume_start(v, &op, 1, 0, beat_over, v, NULL);
+	if (b) {
+		*b = (struct beat){v, ops[0].session, clock_boot_ms()};
+		if (volume_start(v, ops, 2, 0, beat_over, b, NULL))
+			free(b);
+	}
 	hub_timer_set(&v->timers, &v->beat, clock_mono_us() + VOLUME_BEAT_US);
 }
 
@@ -191,7 +290,7 @@ static void numbers_over(void *ctx, int status, const struct fs_reply *replies, 
 				 "cannot reserve inode numbers in file system %s: %s", v->name,
 				 strerror(replies[0].error));
 	pthread_mutex_lock(&v->lock);
-	if (status == 0) {
+	if (status == 0 && v->numbering_for == v->session) {
 		v->ahead = replies[0].number;
 		v->ahead_end = v->ahead + FS_NUMBERS;
 	}
@@ -200,11 +299,12 @@ static void numbers_over(void *ctx, int status, const struct fs_reply *replies, 
 }
 
 /* The lock must be held, `numbering` is taken; it is not held during the call. */
-static void ask_numbers(struct volume *v, uint64_t session)
+static void ask_numbers(struct volume *v)
 {
-	struct fs_op op = {.verb = FS_NUMBERS_TAKE, .session = session};
+	struct fs_op op = {.verb = FS_NUMBERS_TAKE, .session = v->session};
 	struct err e = {0};
 
+	v->numbering_for = v->session;
 	pthread_mutex_unlock(&v->lock);
 	int rc = volume_start(v, &op, 1, 0, numbers_over, v, &e);
 	pthread_mutex_lock(&v->lock);
@@ -231,7 +331,7 @@ int volume_inode(struct volume *v, uint64_t *ret_ino, struct err *e)
 		uint64_t ended = v->numbering.ended;
 		if (!v->numbering.running) {
 			v->numbering.running = true;
-			ask_numbers(v, session);
+			ask_numbers(v);
 		}
 		while (v->numbering.ended == ended)
 			pthread_cond_wait(&v->changed, &v->lock);
@@ -249,7 +349,7 @@ int volume_inode(struct volume *v, uint64_t *ret_ino, struct err *e)
 	if (rc == 0 && v->ino_end - v->ino < FS_NUMBERS / 2 && v->ahead == v->ahead_end &&
 	    !v->numbering.running) {
 		v->numbering.running = true;
-		ask_numbers(v, session);
+		ask_numbers(v);
 	}
 	pthread_mutex_unlock(&v->lock);
 	volume_unref(v);

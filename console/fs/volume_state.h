@@ -18,6 +18,7 @@
 #define VOLUME_CALLERS_MAX 64		     /* requests sent at the same time */
 #define VOLUME_WAITING_MAX 4096		     /* requests that wait for one of them to end */
 #define VOLUME_WAITING_BYTES_MAX (64u << 20) /* above either of them: ERR_BUSY */
+#define VOLUME_REPLACED "file system %s was replaced by another one; mount it again"
 
 struct volume_request {
 	struct volume_request *prev, *next;
@@ -67,11 +68,15 @@ struct volume {
 	uint64_t group, index; /* the newest state seen, for session reads */
 	uint64_t wrote_us;     /* when the last write was answered */
 
-	uint64_t session; /* 0: none */
-	bool doubted;	  /* an operation got ESTALE: ask whether the session still exists */
+	uint64_t session;      /* 0: none */
+	bool doubted;	       /* an operation got ESTALE: ask whether the session still exists */
+	uint64_t confirmed_ms; /* clock_boot_ms() when its last successful heartbeat was sent */
+	struct err read_only;  /* why the user got a reader's session; code 0: it can write */
+	bool replaced;	       /* the namespace now holds another file system */
 	struct volume_errand joining;
 	uint64_t ino, ino_end;	   /* unused inode numbers */
 	uint64_t ahead, ahead_end; /* those after them */
+	uint64_t numbering_for;	   /* the session that is asking for more */
 	struct volume_errand numbering;
 };
 

@@ -2,9 +2,10 @@
  *
  *   fs_volume CLUSTER_INI NAME own     each change is seen by the reads that follow it
  *   fs_volume CLUSTER_INI NAME ended   a session that has ended: ESTALE, and then a new one
- *   fs_volume CLUSTER_INI NAME close   says "ready" and waits for a line; then starts more than can
- *                                      be under way, and closes everything without an answer
- *   fs_volume CLUSTER_INI NAME put FILE...
+ *   fs_volume CLUSTER_INI NAME silent  a session that ended unnoticed is not used after a long
+ * pause fs_volume CLUSTER_INI NAME reader  for a user who may only read: shared locks, and nothing
+ * else fs_volume CLUSTER_INI NAME close   says "ready" and waits for a line; then starts more than
+ * can be under way, and closes everything without an answer fs_volume CLUSTER_INI NAME put FILE...
  *                                      copies the files into the root, so slowly that all stored
  *                                      chunks are confirmed whenever the copy looks for answers
  *   fs_volume CLUSTER_INI NAME pieces  makes the file /pieces, with more pieces than one answer
@@ -15,8 +16,10 @@
 #include "common/latch.h"
 #include "console/cli/cli.h"
 #include "console/fs/fstree.h"
+#include "console/fs/volume_state.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,6 +98,48 @@ static void ended(void)
 	write.session = second;
 	if (ask(volume, write, &reply) != EISDIR)
 		fail("a write in the name of the new session", strerror(reply.error));
+}
+
+static void silent(void)
+{
+	uint64_t first, second, before, after;
+	struct fs_reply reply;
+	struct err e = {0};
+
+	check("a session", volume_session(volume, &first, &e), &e);
+	check("an inode number", volume_inode(volume, &before, &e), &e);
+	ask(volume, (struct fs_op){.verb = FS_LEAVE, .session = first}, &reply);
+	pthread_mutex_lock(&volume->lock);
+	volume->confirmed_ms -= FS_SILENCE_MS + 1;
+	pthread_mutex_unlock(&volume->lock);
+	check("a new session", volume_session(volume, &second, &e), &e);
+	if (first == second)
+		fail("the session", "is used without a recent heartbeat");
+	check("another inode number", volume_inode(volume, &after, &e), &e);
+	if (after < before + FS_NUMBERS)
+		fail("the inode number", "was reserved by the old session");
+}
+
+static void reader(void)
+{
+	struct fs_op op = {.verb = FS_LOCK, .ino = FS_ROOT, .mode = F_RDLCK};
+	struct fs_reply reply;
+	struct err e = {0};
+	struct buf body;
+
+	if (volume_session(volume, &op.session, &e) != ERR_AUTH)
+		fail("a session for writing", "is not refused");
+	check("a session for locks", volume_lock_session(volume, &op.session, &e), &e);
+	if (ask(volume, op, &reply))
+		fail("a shared lock", strerror(reply.error));
+	op.mode = F_WRLCK;
+	buf_init(&body, 1 << 16);
+	if (volume_ask(volume, &op, 1, 0, &body, &reply, &e) != ERR_AUTH)
+		fail("an exclusive lock", "is not refused");
+	buf_done(&body);
+	op.mode = F_UNLCK;
+	if (ask(volume, op, &reply))
+		fail("unlocking", strerror(reply.error));
 }
 
 /* --- a slow copy --- */
@@ -244,6 +289,10 @@ int main(int argc, char **argv)
 		own();
 	else if (strcmp(argv[3], "ended") == 0)
 		ended();
+	else if (strcmp(argv[3], "silent") == 0)
+		silent();
+	else if (strcmp(argv[3], "reader") == 0)
+		reader();
 	else if (strcmp(argv[3], "put") == 0)
 		put_slowly(argv + 4, argc - 4);
 	else if (strcmp(argv[3], "pieces") == 0)

@@ -49,6 +49,7 @@ int files_kit_ask(struct files_kit *k, const struct fs_op *ops, uint32_t n)
 	}
 	struct value v = value_blob(buf_slice(&k->ops));
 	rig_prepare_one(&k->g, FS_STATEMENT, &v, 1);
+	k->g.sql.denied = k->denied;
 	if (k->client) {
 		k->g.sql.client = k->client;
 		k->g.sql.sequence = k->sequence;

@@ -13,6 +13,7 @@ struct files_kit {
 	struct reader *reader;
 	uint64_t client, sequence; /* of the next request, if client is not 0 */
 	uint64_t session;	   /* a joined one */
+	uint32_t denied;	   /* privileges that the next request lacks */
 	struct buf ops, answer;
 	uint32_t n;
 	struct fs_reply replies[FS_OPS_MAX]; /* of the last request */

@@ -1,5 +1,6 @@
 /* Sessions of a file system, what ends with them, and requests that are sent again. */
 #include "common/prng.h"
+#include "common/proto/privileges.h"
 #include "tests/unit/files_kit.h"
 #include "tests/unit/seed.h"
 
@@ -110,6 +111,82 @@ static void an_operation_in_the_name_of_an_ended_session_does_nothing(void **sta
 			 0);
 	assert_int_equal(files_kit_do(&k, op), ESTALE);
 	assert_int_equal(lock_file(k.session, 1, FS_ROOT, F_RDLCK, 0, 0, 0), ESTALE);
+}
+
+static void changes_sent_with_the_write_of_an_ended_session_do_nothing(void **state)
+{
+	uint64_t ino = files_kit_make(&k, FS_ROOT, "a", S_IFREG | 0644);
+	const struct fs_op ops[] = {
+		{.verb = FS_MAKE, .ino = FS_ROOT, .name = slice_str("b"), .mode = S_IFREG},
+		{.verb = FS_SET, .ino = ino, .length = 5},
+		{.verb = FS_WRITE, .ino = ino, .session = k.session},
+		{.verb = FS_SET, .ino = ino, .mode = 0600},
+	};
+
+	(void)state;
+	assert_int_equal(files_kit_do(&k, (struct fs_op){.verb = FS_LEAVE, .session = k.session}),
+			 0);
+	assert_int_equal(files_kit_ask(&k, ops, 4), 0);
+	for (unsigned i = 0; i < 4; i++)
+		assert_int_equal(k.replies[i].error, ESTALE);
+}
+
+static uint64_t join_as_reader(void)
+{
+	k.denied = PRIVILEGES_OF_SQL & ~(uint32_t)PRIVILEGE_SELECT;
+	assert_int_equal(files_kit_do(&k, (struct fs_op){.verb = FS_JOIN_READER}), 0);
+	return k.reply->number;
+}
+
+static void a_reader_can_only_hold_shared_locks(void **state)
+{
+	(void)state;
+	assert_int_equal(lock_file(k.session, 1, FS_ROOT, F_WRLCK, 0, 1, 0), 0);
+	uint64_t own = join_as_reader();
+	assert_int_equal(lock_file(own, 1, FS_ROOT, F_RDLCK, 0, 0, 0), EAGAIN);
+	assert_int_equal(lock_file(own, 1, FS_ROOT, F_RDLCK, 0, 0, FS_FLOCK), 0);
+	for (unsigned verb = FS_FORMAT; verb <= UINT8_MAX; verb++) {
+		struct fs_op op = {
+			.verb = verb, .ino = FS_ROOT, .number = 1, .session = own, .mode = F_WRLCK};
+		if (verb == FS_BEAT || verb == FS_LEAVE || verb == FS_JOIN_READER)
+			op.session = k.session;
+		int status = files_kit_ask(&k, &op, 1);
+		if (op.session == own)
+			assert_true(status == ERR_AUTH || status == ERR_UNSUPPORTED);
+		else
+			assert_true(status == 0 && k.reply->error == ESTALE);
+	}
+	assert_int_equal(lock_file(k.session, 1, FS_ROOT, F_UNLCK, 0, 0, 0), ESTALE);
+	assert_int_equal(beat(own), 0);
+	uint32_t denied = k.denied;
+	k.denied = 0;
+	assert_int_equal(beat(own), ESTALE);
+	assert_int_equal(lock_file(k.session, 1, FS_ROOT, F_WRLCK, 0, 0, FS_FLOCK), EAGAIN);
+	k.denied = denied;
+	assert_int_equal(files_kit_do(&k, (struct fs_op){.verb = FS_LEAVE, .session = own}), 0);
+	k.denied = 0;
+	assert_int_equal(lock_file(k.session, 1, FS_ROOT, F_WRLCK, 0, 0, FS_FLOCK), 0);
+}
+
+static void a_reader_cannot_take_locks_without_limit(void **state)
+{
+	static struct fs_op ops[1000];
+	uint64_t own = join_as_reader(), ino = 0;
+
+	(void)state;
+	for (unsigned round = 0; round <= 50; round++) {
+		for (unsigned i = 0; i < 1000; i++)
+			ops[i] = (struct fs_op){.verb = FS_LOCK,
+						.flags = FS_FLOCK | FS_BRIEF,
+						.session = own,
+						.ino = ++ino,
+						.mode = F_RDLCK};
+		assert_int_equal(files_kit_ask(&k, ops, 1000), 0);
+		assert_int_equal(k.reply->error, round < 50 ? 0 : ENOLCK);
+	}
+	assert_int_equal(lock_file(own, 0, 1, F_UNLCK, 0, 0, FS_FLOCK), 0);
+	k.denied = 0;
+	assert_int_equal(lock_file(k.session, 0, 1, F_WRLCK, 0, 0, FS_FLOCK), 0);
 }
 
 static void a_request_that_is_sent_again_is_done_once(void **state)
@@ -299,6 +376,9 @@ int main(void)
 		TEST(a_silent_session_ends_with_all_that_it_held),
 		TEST(silence_while_nobody_listened_does_not_count),
 		TEST(an_operation_in_the_name_of_an_ended_session_does_nothing),
+		TEST(changes_sent_with_the_write_of_an_ended_session_do_nothing),
+		TEST(a_reader_can_only_hold_shared_locks),
+		TEST(a_reader_cannot_take_locks_without_limit),
 		TEST(a_request_that_is_sent_again_is_done_once),
 		TEST(an_operation_may_depend_on_the_one_before_it),
 		TEST(numbers_of_inodes_are_given_once),

@@ -66,7 +66,7 @@ static const char *const texts[FSDB_SQL_N] = {
 	[FSDB_CHUNK_DROP] = "DELETE FROM fs_chunk WHERE session=?1 AND number=?2",
 	[FSDB_CHUNKS] = "SELECT session,number,len,sum,refs,copies FROM fs_chunk WHERE "
 			"(session,number)>(?1,?2) ORDER BY session,number",
-	[FSDB_SESSION_GET] = "SELECT 1 FROM fs_session WHERE session=?1",
+	[FSDB_SESSION_GET] = "SELECT process FROM fs_session WHERE session=?1",
 	[FSDB_SESSION_ADD] = "INSERT INTO fs_session VALUES(?1,?2,?3,?4,?5)",
 	[FSDB_SESSION_BEAT] = "UPDATE fs_session SET seen=?2 WHERE session=?1",
 	[FSDB_SESSION_DROP] = "DELETE FROM fs_session WHERE session=?1",
@@ -112,17 +112,25 @@ void fsdb_free(struct fsdb *db)
 	free(db);
 }
 
+/* Tables without the view are an unfinished restore. Their rows must not be taken for the whole
+ * file system, nor the namespace for one without chunks, so the error is not ERR_NOT_FOUND. */
 static int prepare(struct fsdb_work *w, enum fsdb_sql which)
 {
 	int64_t is = 0;
-	int code = connection_prepare(w->c, texts[which], &w->db->stmts[which], w->e);
+	int code = connection_int(
+		w->c, "SELECT count(*) FROM sqlite_schema WHERE sql='" FSDB_VIEW "'", 0, &is, w->e);
 
-	if (code &&
-	    !connection_int(w->c, "SELECT count(*) FROM sqlite_schema WHERE sql='" FSDB_VIEW "'", 0,
-			    &is, NULL) &&
-	    !is)
-		code = fsdb_missing(w->e);
-	return code;
+	if (code)
+		return code;
+	code = connection_prepare(w->c, texts[which], &w->db->stmts[which], w->e);
+	if (is)
+		return code;
+	if (code)
+		return fsdb_missing(w->e);
+	sqlite3_finalize(w->db->stmts[which]);
+	w->db->stmts[which] = NULL;
+	return err_set(w->e, ERR_REFUSED,
+		       "this file system is being restored; if 'drover restore' failed, repeat it");
 }
 
 int fsdb_missing(struct err *e)

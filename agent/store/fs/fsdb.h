@@ -1,8 +1,8 @@
 /* The tables of a file system (common/proto/fs.h), and what all its operations need.
  *
  * A namespace is a file system if it has the tables below and the view fs_volume, which is made
- * last: from then on SQL may only read there (schema.files). Restoring a backup makes views after
- * the rows, so it needs no exception.
+ * last: from then on SQL may only read there (schema.files). A restore also creates it last
+ * (console/backup/restore_files.h), and until then all operations are refused.
  *
  *   fs_super    settings and counters, by enum fsdb_key
  *   fs_inode    one row for each file, folder, link …; their attributes. `parent`: of folders
@@ -42,8 +42,9 @@ enum fsdb_key {
 	FSDB_VOLUME = 4,
 	FSDB_NEXT_INODE = 5,
 	FSDB_LAST_SESSION = 6,
-	FSDB_WATCHED = 7, /* when FS_EXPIRE last looked at the sessions */
-	FSDB_RESUMED = 8, /* since when it does so without a gap */
+	FSDB_WATCHED = 7,   /* when FS_EXPIRE last looked at the sessions */
+	FSDB_RESUMED = 8,   /* since when it does so without a gap */
+	FSDB_RESTORED = 16, /* when it was last restored from a backup */
 };
 
 /* The statements, in the order of their texts in fsdb.c. */
@@ -121,11 +122,13 @@ struct fsdb_work {
 	struct fsdb *db;
 	struct err *e;
 	int64_t now_ns;
-	uint64_t session;    /* is known to be alive; 0: none yet */
-	uint64_t next_inode; /* as in fs_super; 0: not read yet */
-	uint32_t pieces;     /* named by the request so far */
-	struct buf *data;    /* of the reply that is being made; cleared before each operation */
-	size_t target_n;     /* fsdb_inode_get */
+	bool reader, reader_has_space; /* session.h */
+	uint64_t session;	       /* is known to be alive; 0: none yet */
+	uint64_t write_session;	       /* of the request's last FS_WRITE; 0: none */
+	uint64_t next_inode;	       /* as in fs_super; 0: not read yet */
+	uint32_t pieces;	       /* named by the request so far */
+	struct buf *data; /* of the reply that is being made; cleared before each operation */
+	size_t target_n;  /* fsdb_inode_get */
 	uint8_t target[FS_PATH_MAX];
 };
 

@@ -59,6 +59,7 @@ static verb *const verbs[] = {
 	[FS_NUMBERS_TAKE] = fsdb_session_numbers,
 	[FS_GIVE_UP] = chunk_row_give_up,
 	[FS_LOCK_WAIT] = lock_wait,
+	[FS_JOIN_READER] = fsdb_session_join,
 	[FS_EXPIRE] = fsdb_session_expire,
 	[FS_COPY] = chunk_row_copy,
 	[FS_FORGET] = chunk_row_forget,
@@ -106,7 +107,8 @@ static int fill(struct fsdb_work *w, const struct fs_op *op)
 		[FSDB_COPIES] = op->length ? (int64_t)op->length : 2,
 		[FSDB_TRASH_HOURS] = (int64_t)op->number,
 		[FSDB_VOLUME] = 0,
-		[FSDB_NEXT_INODE] = FS_ROOT + 1,
+		/* Above the numbers of a dropped file system that may still be mounted. */
+		[FSDB_NEXT_INODE] = FS_ROOT + 1 + w->now_ns / 1000,
 	};
 	int code = 0;
 
@@ -139,24 +141,33 @@ static int format(struct run *run, struct fsdb_work *w, const struct fs_op *op)
 
 /* --- requests --- */
 
-/* Reads all operations once, before any is done. */
+/* Operations on files insert, change and delete rows, and some create tables. */
 #define FILES_WRITING                                                                \
 	(PRIVILEGE_SELECT | PRIVILEGE_INSERT | PRIVILEGE_UPDATE | PRIVILEGE_DELETE | \
 	 PRIVILEGE_CREATE)
 
-static int check_ops(struct slice ops, bool *ret_writes, struct err *e)
+struct survey {
+	bool writes;
+	uint32_t needs;	  /* privileges */
+	uint64_t session; /* of the last FS_WRITE */
+};
+
+/* Reads all operations once, before any is done. */
+static int check_ops(struct slice ops, struct survey *ret_survey, struct err *e)
 {
 	struct rd r = rd_of(ops);
 	struct fs_op op;
 	uint32_t n = 0, full = 0;
-	bool writes = false;
+	struct survey s = {.needs = PRIVILEGE_SELECT};
 
 	while (fs_op_next(&r, &op)) {
 		if (op.verb != FS_FORMAT &&
 		    (op.verb >= sizeof verbs / sizeof verbs[0] || !verbs[op.verb]))
 			return err_set(e, ERR_UNSUPPORTED, "unknown file operation %u",
 				       (unsigned)op.verb);
-		writes |= fs_writes(op.verb);
+		s.writes |= fs_writes(op.verb);
+		s.needs |= fsdb_reader_may(&op) ? 0 : FILES_WRITING;
+		s.session = op.verb == FS_WRITE ? op.session : s.session;
 		n++;
 		full += !(op.flags & FS_BRIEF);
 	}
@@ -165,11 +176,11 @@ static int check_ops(struct slice ops, bool *ret_writes, struct err *e)
 	if (n > FS_OPS_MAX || ops.n > FS_REQUEST_BYTES_MAX)
 		return err_set(e, ERR_LIMIT, "at most %u file operations and %u bytes in a request",
 			       FS_OPS_MAX, FS_REQUEST_BYTES_MAX);
-	if (writes && n > FS_FULL_OPS_MAX && full)
+	if (s.writes && n > FS_FULL_OPS_MAX && full)
 		return err_set(e, ERR_INVALID,
 			       "more than %u file operations that include writes require FS_BRIEF",
 			       FS_FULL_OPS_MAX);
-	*ret_writes = writes;
+	*ret_survey = s;
 	return 0;
 }
 
@@ -180,7 +191,12 @@ static int run_verb(struct run *run, struct fsdb_work *w, const struct fs_op *op
 		return format(run, w, op);
 	if (run->ns && !run->ns->schema.files)
 		return fsdb_missing(w->e);
-	int code = fs_writes(op->verb) && op->session ? fsdb_session_check(w, op->session) : 0;
+	/* Mounts of 0.2.0 send a buffered create or truncate with FS_WRITE, but without a session.
+	 */
+	uint64_t session = op->session ? op->session : w->write_session;
+	int code = fs_writes(op->verb) && session ? fsdb_session_check(w, session) : 0;
+	if (!code)
+		code = fsdb_reader_check_space(w, op);
 	return code ? code : verbs[op->verb](w, op, reply);
 }
 
@@ -210,7 +226,8 @@ static int run_op(struct run *run, struct fsdb_work *w, const struct fs_op *op, 
 				 "the response to the file operations is too large");
 }
 
-static int run_ops(struct run *run, struct slice ops, struct buf *replies, struct err *e)
+static int run_ops(struct run *run, struct slice ops, const struct survey *s, struct buf *replies,
+		   struct err *e)
 {
 	struct connection *c = run->c;
 	struct rd r = rd_of(ops);
@@ -221,6 +238,8 @@ static int run_ops(struct run *run, struct slice ops, struct buf *replies, struc
 	if (!c->fsdb && !(c->fsdb = calloc(1, sizeof *c->fsdb)))
 		return err_set(e, ERR_NOMEM, "no memory for file operations");
 	struct fsdb_work w = {.c = c, .db = c->fsdb, .e = e, .data = &data};
+	w.reader = run->r->sql->denied & FILES_WRITING;
+	w.write_session = s->session;
 	w.now_ns = (int64_t)(run->ns ? run->ns->hlc_us : clock_wall_us()) * 1000;
 	buf_init(&data, replies->max);
 	c->internal = true;
@@ -258,33 +277,32 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	struct rd params = q->params;
 	struct value ops = q->params_n == 1 ? value_get(&params) : value_null();
 	struct buf replies;
-	bool writes = false;
+	struct survey s = {0};
 
 	if (ops.type != VALUE_BLOB || !rd_end(&params) || sql->statements_n != 1 ||
 	    sql->step != SQL_STEP_NONE || sql->flags)
 		return err_set(e, ERR_INVALID,
 			       "FILES is an internal statement for file operations and takes a "
 			       "blob (drover-protocol(7)); use 'drover fs'");
-	int code = check_ops(ops.s, &writes, e);
-	/* Operations on files insert, change and delete rows, and some create tables. */
+	int code = check_ops(ops.s, &s, e);
 	if (!code)
-		code = needs_refuse(writes ? FILES_WRITING : PRIVILEGE_SELECT, sql->denied, e);
+		code = needs_refuse(s.needs, sql->denied, e);
 	if (code)
 		return code;
-	if (writes && !run->ns) {
+	if (s.writes && !run->ns) {
 		run->writes = true;
 		return 0;
 	}
-	if (writes)
+	if (s.writes)
 		code = run_write_ready(run, e);
 	if (code)
 		return code;
 	buf_init(&replies, run->r->results.max);
-	code = run_ops(run, ops.s, &replies, e);
+	code = run_ops(run, ops.s, &s, &replies, e);
 	if (!code)
 		put_result(run, buf_slice(&replies));
 	buf_done(&replies);
-	if (!code && writes && run->r->results.len > EXECUTE_ANSWER_MAX)
+	if (!code && s.writes && run->r->results.len > EXECUTE_ANSWER_MAX)
 		code = err_set(e, ERR_LIMIT,
 			       "the replies to file operations that write must fit in %u bytes; "
 			       "send reads in separate requests",

@@ -3,25 +3,62 @@
 #include "agent/store/fs/inode.h"
 
 #include <errno.h>
+#include <fcntl.h>
 
 #define MS_NS 1000000LL
 #define SILENCE_NS (FS_SILENCE_MS * MS_NS)
 #define WATCH_EVERY_NS (SILENCE_NS / 6)
+#define READER_ROWS_MAX 50000
 
 int fsdb_session_check(struct fsdb_work *w, uint64_t session)
 {
+	sqlite3_stmt *stmt;
+
 	if (session && session == w->session)
 		return 0;
-	int has = session ? fsdb_has(w, FSDB_SESSION_GET, WITH(num(session))) : 0;
-	if (has > 0)
-		w->session = session;
-	return has < 0 ? has : has ? 0 : ESTALE;
+	int got = session ? fsdb_ask(w, FSDB_SESSION_GET, &stmt, WITH(num(session))) : 0;
+	if (got <= 0)
+		return got ? got : ESTALE;
+	bool of_reader = sqlite3_column_int64(stmt, 0) < 0;
+	fsdb_end(stmt);
+	if (of_reader != w->reader)
+		return ESTALE;
+	w->session = session;
+	return 0;
+}
+
+bool fsdb_reader_may(const struct fs_op *op)
+{
+	if (op->verb == FS_LOCK || op->verb == FS_LOCK_WAIT)
+		return op->mode == F_RDLCK || op->mode == F_UNLCK;
+	return !fs_writes(op->verb) || op->verb == FS_JOIN_READER || op->verb == FS_BEAT ||
+	       op->verb == FS_LEAVE;
+}
+
+int fsdb_reader_check_space(struct fsdb_work *w, const struct fs_op *op)
+{
+	/* Unlocking a range can split a lock. */
+	bool grows = op->verb == FS_JOIN_READER ||
+		     ((op->verb == FS_LOCK || op->verb == FS_LOCK_WAIT) && op->mode != F_UNLCK) ||
+		     (op->verb == FS_LOCK && op->offset && op->length);
+	int64_t rows = 0;
+
+	if (!w->reader || !grows || w->reader_has_space)
+		return 0;
+	int code = connection_int(
+		w->c, "SELECT (SELECT count(*) FROM fs_lock)+(SELECT count(*) FROM fs_session)", 0,
+		&rows, w->e);
+	if (code || rows >= READER_ROWS_MAX)
+		return code ? code : ENOLCK;
+	w->reader_has_space = true;
+	return 0;
 }
 
 /* Sessions are numbered by the time in ms: when a backup is restored beside its original, new
  * sessions of the two get different numbers, and so do their chunks. */
 int fsdb_session_join(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
+	uint64_t process = op->length & INT64_MAX;
 	int64_t last, session = w->now_ns / MS_NS;
 	int code = fsdb_super(w, FSDB_LAST_SESSION, &last);
 
@@ -35,7 +72,7 @@ int fsdb_session_join(struct fsdb_work *w, const struct fs_op *op, struct fs_rep
 	return code ? code
 		    : fsdb_do(w, FSDB_SESSION_ADD,
 			      WITH(num(reply->number), bytes(op->name), bytes(op->to_name),
-				   num(op->length), num((uint64_t)w->now_ns)));
+				   num(w->reader ? ~process : process), num((uint64_t)w->now_ns)));
 }
 
 int fsdb_session_beat(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
@@ -143,11 +180,12 @@ int fsdb_session_list(struct fsdb_work *w, const struct fs_op *op, struct fs_rep
 	(void)op;
 	(void)reply;
 	for (; got > 0; got = fsdb_next(w, stmt)) {
+		int64_t process = sqlite3_column_int64(stmt, 3);
 		struct fs_session s = {
 			.session = (uint64_t)sqlite3_column_int64(stmt, 0),
 			.host = fsdb_blob(stmt, 1),
 			.mount_point = fsdb_blob(stmt, 2),
-			.process = (uint64_t)sqlite3_column_int64(stmt, 3),
+			.process = (uint64_t)(process < 0 ? ~process : process),
 			.seen_ns = sqlite3_column_int64(stmt, 4),
 		};
 		fs_session_put(w->data, &s);
