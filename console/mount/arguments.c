@@ -12,15 +12,22 @@ static bool is_one_of(const char *word, const char *const *words)
 	return false;
 }
 
+/* For a remount, mount(8) repeats the options that the kernel lists for the mount. */
+static bool is_fixed(const char *option)
+{
+	return strncmp(option, "user_id=", 8) == 0 || strncmp(option, "group_id=", 9) == 0 ||
+	       strncmp(option, "max_read=", 9) == 0 || strcmp(option, "default_permissions") == 0;
+}
+
 static int take_option(struct arguments *a, const char *option, bool lenient, struct err *e)
 {
 	static const char *const kernel[] = {"ro",	   "nosuid",  "suid", "nodev",	 "dev",
 					     "noexec",	   "exec",    "sync", "noatime", "async",
-					     "nodiratime", "dirsync", NULL};
-	static const char *const others[] = {"rw",	   "defaults", "auto",	  "noauto",
-					     "user",	   "nouser",   "users",	  "nofail",
-					     "_netdev",	   "owner",    "group",	  "relatime",
-					     "norelatime", "atime",    "remount", NULL};
+					     "nodiratime", "dirsync", "rw",   NULL};
+	static const char *const others[] = {"defaults", "auto",    "noauto",	"user",
+					     "nouser",	 "users",   "nofail",	"_netdev",
+					     "owner",	 "group",   "relatime", "norelatime",
+					     "atime",	 "remount", NULL};
 	size_t used = strlen(a->flags);
 
 	if (strcmp(option, "allow_suid") == 0 || strcmp(option, "allow_dev") == 0)
@@ -38,7 +45,8 @@ static int take_option(struct arguments *a, const char *option, bool lenient, st
 			return err_set(e, ERR_INVALID, "-o has too many options");
 		snprintf(a->flags + used, sizeof a->flags - used, "%s%s", used ? "," : "", option);
 	} else if (!option[0] || is_one_of(option, others) || strncmp(option, "x-", 2) == 0 ||
-		   strncmp(option, "comment=", 8) == 0 || lenient) {
+		   strncmp(option, "comment=", 8) == 0 || (a->remount && is_fixed(option)) ||
+		   lenient) {
 		return 0;
 	} else {
 		return err_set(e, ERR_INVALID, "unknown option -o %s; see man drover-mount",
@@ -129,6 +137,8 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 		a.help |= c == 'h';
 		a.version |= c == 'V';
 	}
+	for (size_t n = 0; n < lists_n; n++)
+		a.remount |= has_option(lists[n], "remount");
 	for (size_t n = 0; n < lists_n && rc == 0; n++)
 		rc = take_options(&a, lists[n], lenient, e);
 	if (rc == 0 && read_only)

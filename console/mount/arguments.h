@@ -23,7 +23,7 @@ struct arguments {
 	const char *folder;
 	char config[CONF_PATH_MAX]; /* "": as for other commands */
 	char flags[256];	    /* for the kernel */
-	bool foreground, all_users, own_user_only, pretend;
+	bool foreground, all_users, own_user_only, pretend, remount;
 	bool help, version;
 };
 

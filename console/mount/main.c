@@ -9,6 +9,7 @@
 #include "console/cluster/members.h"
 #include "console/cluster/reach.h"
 #include "console/mount/arguments.h"
+#include "console/mount/mounted.h"
 #include "console/mount/session.h"
 
 #include <errno.h>
@@ -52,6 +53,7 @@ static void print_help(void)
 	     "\n"
 	     "  -c, --config FILE   the cluster's cluster.ini; also -o config=FILE\n"
 	     "  -o OPTION,...       ro, noexec, allow_dev, allow_suid, allow_other, own_user, ...\n"
+	     "  -o remount,...      change the options of the existing mount\n"
 	     "      --foreground    stay in the foreground and log to stderr\n"
 	     "  -h, --help          show this help\n"
 	     "      --version       show the version\n"
@@ -122,10 +124,10 @@ static int open_volume(struct cli *cli, const char *name, const char *folder, st
 				   .mount_point = folder,
 				   .timeout_ms = MOUNT_TIMEOUT_MS};
 	rc = volume_open(&m->volume, &o, e);
-	/* So that others see the mount from its beginning. Who may only read has no session. */
+	/* So that others see the mount from its beginning. */
 	uint64_t session;
 	if (!rc)
-		volume_session(m->volume, &session, NULL);
+		volume_lock_session(m->volume, &session, NULL);
 	return rc ? rc : content_new(&m->content, m->volume, e);
 }
 
@@ -168,6 +170,12 @@ int main(int argc, char **argv)
 		return durable_exit_code("drover-mount", 0);
 	}
 	if (a.pretend)
+		return 0;
+	if (a.remount ? mounted_change(&a, &e) : mounted_refuse(&a, &e)) {
+		fprintf(stderr, "drover-mount: %s\n", e.text);
+		return EXIT_MOUNT_FAILED;
+	}
+	if (a.remount)
 		return 0;
 	cli.config = a.config[0] ? a.config : NULL;
 	foreground = a.foreground;
