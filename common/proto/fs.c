@@ -1,10 +1,16 @@
 #include "common/proto/fs.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 bool fs_writes(enum fs_verb verb)
 {
 	return verb >= FS_FORMAT;
+}
+
+uint32_t fs_without_setuid(uint32_t mode)
+{
+	return mode & ~(uint32_t)(mode & S_IXGRP ? S_ISUID | S_ISGID : S_ISUID);
 }
 
 /* --- operations --- */
@@ -262,6 +268,24 @@ bool fs_piece_next(struct rd *r, struct fs_piece *ret_piece)
 	    p.chunk_offset > p.chunk_length - p.length || p.offset > UINT64_MAX - p.length)
 		r->bad = true;
 	*ret_piece = p;
+	return !r->bad;
+}
+
+void fs_range_put(struct buf *b, uint64_t offset, struct slice bytes)
+{
+	wire_varint(b, offset);
+	wire_bytes(b, bytes);
+}
+
+bool fs_range_next(struct rd *r, uint64_t *ret_offset, struct slice *ret_bytes)
+{
+	if (r->bad || rd_left(r) == 0)
+		return false;
+	*ret_offset = rd_varint(r);
+	*ret_bytes = rd_bytes(r);
+	if (ret_bytes->n == 0 || *ret_offset > FS_INLINE_MAX ||
+	    ret_bytes->n > FS_INLINE_MAX - *ret_offset)
+		r->bad = true;
 	return !r->bad;
 }
 

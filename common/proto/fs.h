@@ -21,7 +21,7 @@
  * FS_INLINE_MAX bytes. A piece says which bytes of a file are in which chunk. Pieces never overlap;
  * where there is none, the file has a hole. When a file with FS_INLINE gets pieces that do not
  * cover it all, its old bytes stay in the metadata, as a piece of session 0: FS_MAP of the inode
- * `number` with FS_INLINE has its bytes, from chunk_offset on.
+ * `number` with FS_INLINE has its bytes, from chunk_offset on. FS_PATCH makes such pieces too.
  *
  * A session belongs to one mount or command. A chunk's id contains the session that wrote it, and a
  * FS_WRITE is refused with ESTALE when its session has ended: whatever a client does after its end
@@ -40,8 +40,9 @@
 #define FS_STATEMENT "FILES ?"
 #define FS_ROOT 1
 #define FS_NAME_MAX 255
-#define FS_PATH_MAX 4096    /* of FS_WALK and of a symbolic link's target */
-#define FS_INLINE_MAX 16384 /* a file of at most so many bytes needs no chunk */
+#define FS_PATH_MAX 4096		    /* of FS_WALK and of a symbolic link's target */
+#define FS_INLINE_MAX 16384		    /* a file of at most so many bytes needs no chunk */
+#define FS_CAPABILITY "security.capability" /* the extended attribute that writes remove */
 #define FS_XATTR_MAX 65536
 #define FS_COPIES_MAX 8
 #define FS_OPS_MAX 1024
@@ -52,7 +53,8 @@
 
 enum fs_verb {
 	/* Reads. `ino` is the file or folder unless said otherwise. */
-	FS_FIND = 1,   /* the entry `name` of folder `ino`: attr, link */
+	FS_FIND = 1,   /* the entry `name` of folder `ino`: attr, link. FS_WITH_MAP: if `number`
+			  is 1, data is all of a file's FS_MAP. ESTALE if `session` has ended */
 	FS_WALK,       /* path `name` from folder `ino`: attr, link. FS_NOFOLLOW: not the last link.
 			  If only the last part does not exist: ENOENT, and `number` is its folder */
 	FS_STAT,       /* attr; link */
@@ -82,18 +84,18 @@ enum fs_verb {
 		       copies of each chunk; `number`: hours that removed chunks are kept. EEXIST */
 	FS_MAKE,    /* makes `name` in folder `ino`: mode (with its type), uid, gid, rdev, data (a
 		       link's target); `to`: its inode number, from FS_NUMBERS_TAKE, or 0. EEXIST;
-		       without FS_EXCLUSIVE an existing file is no error, and attr is its */
+		       without FS_EXCLUSIVE an existing file is no error: attr is its, number 0 */
 	FS_WRITE,   /* session; the pieces in data replace what was there, or data is the whole
 		       content if flags has FS_INLINE; `length`, if set: the file has at least this
 		       size; mtime, if set. FS_CUT: nothing else remains of the file. ENODATA: a
 		       chunk that it names was given up by all, and may be deleted already */
 	FS_SET,	    /* those of mode, uid, gid, size (`length`), atime, mtime that are set;
 		       FS_ATIME_NOW, FS_MTIME_NOW. uid or gid without mode clear setuid and setgid,
-		       as chown(2) does. Nothing else clears them: a mount leaves writes to its
-		       kernel, and does not ask for FUSE_CAP_HANDLE_KILLPRIV */
+		       as chown(2) does. For writes and truncation, a mount's kernel does that */
 	FS_PUNCH,   /* `length` bytes from `offset` on become a hole; the size stays */
 	FS_GROW,    /* the size becomes at least `length` */
-	FS_LINK,    /* `to_name` in folder `to` becomes another name of file `ino` */
+	FS_LINK,    /* `to_name` in folder `to` becomes another name of file `ino`. FS_HELD: even
+ if that has no name */
 	FS_REMOVE,  /* the entry `name` of folder `ino`. FS_FOLDER: it must be an empty folder, else
 		       it must not be a folder. FS_HELD: `session` has the file open, so that it
 		       lives until FS_RELEASE */
@@ -116,6 +118,13 @@ enum fs_verb {
 			   owners would wait for each other */
 	FS_JOIN_READER, /* level 3. FS_JOIN for a user who may only read. Such a user can also send
 			   FS_BEAT, FS_LEAVE, and FS_LOCK and FS_LOCK_WAIT without F_WRLCK */
+	FS_PATCH,  /* level 3. Like FS_WRITE; data: ranges below FS_INLINE_MAX, which go into the
+		      metadata. The rest of the file stays as it is */
+	FS_APPEND, /* level 3. Like FS_WRITE, but the offsets of the pieces count from the end of
+		      the file. FS_INLINE: data is the bytes; EOVERFLOW if they would end after
+		      FS_INLINE_MAX */
+	FS_MAKE_UNNAMED, /* level 3. Like FS_MAKE, for a regular file without a name, which
+			    `session` holds until FS_RELEASE */
 
 	/* Writes of the agents' own background work (agent/chunks/). */
 	/* Ends sessions that have been silent for too long; number: how many. Also deletes what is
@@ -147,6 +156,8 @@ enum fs_flag {
 	FS_SETTINGS = 1 << 15, /* of FS_INFO: only volume, copies and trash_hours; the rest, which
 				  takes long in a large file system, may be 0 */
 	FS_SPARE = 1 << 16,
+	FS_WITH_MAP = 1 << 20,
+	FS_UNPRIVILEGED = 1 << 21, /* a write clears setuid and setgid */
 	FS_MARK_LOST =
 		1 << 17, /* of FS_CHUNKS: report FS_COPY_LOST; level 2 reports GOOD instead */
 };
@@ -208,6 +219,8 @@ struct fs_reply {
 };
 
 bool fs_writes(enum fs_verb verb);
+/* The mode of a file after a change of its owner, or a write by an unprivileged user. */
+uint32_t fs_without_setuid(uint32_t mode);
 /* Whether agents refuse one of these encoded operations below feature level 3. */
 bool fs_needs_level_3(struct slice ops);
 
@@ -231,6 +244,10 @@ struct fs_piece {
 };
 void fs_piece_put(struct buf *b, const struct fs_piece *p);
 bool fs_piece_next(struct rd *r, struct fs_piece *ret_piece);
+
+/* Bytes of a file, at least one and below FS_INLINE_MAX. */
+void fs_range_put(struct buf *b, uint64_t offset, struct slice bytes);
+bool fs_range_next(struct rd *r, uint64_t *ret_offset, struct slice *ret_bytes);
 
 struct fs_entry {
 	struct slice name;

@@ -134,6 +134,14 @@ uint32_t volume_copies(const struct volume *v)
 	return v->copies;
 }
 
+uint64_t volume_last_session(struct volume *v)
+{
+	pthread_mutex_lock(&v->lock);
+	uint64_t session = v->session;
+	pthread_mutex_unlock(&v->lock);
+	return session;
+}
+
 int volume_errno(const struct err *e)
 {
 	switch (e->code) {

@@ -63,6 +63,8 @@ int volume_ask(struct volume *v, const struct fs_op *ops, size_t n, unsigned fla
 int volume_session(struct volume *v, uint64_t *ret_session, struct err *e);
 /* The same session, but users who may only read get one too, for shared locks (FS_JOIN_READER). */
 int volume_lock_session(struct volume *v, uint64_t *ret_session, struct err *e);
+/* The session that it had last, which may have ended; 0: none. Never waits. */
+uint64_t volume_last_session(struct volume *v);
 /* An unused inode number for FS_MAKE; mostly without asking. */
 int volume_inode(struct volume *v, uint64_t *ret_ino, struct err *e);
 

@@ -348,7 +348,7 @@ int volume_start(struct volume *v, const struct fs_op *ops, size_t n, unsigned f
 	for (size_t i = 0; i < n; i++) {
 		fs_op_put(&b, &ops[i]);
 		all.writes |= fs_writes(ops[i].verb);
-		if (fs_writes(ops[i].verb) && ops[i].session)
+		if (ops[i].session)
 			all.session = ops[i].session;
 	}
 	all.ops = buf_slice(&b);

@@ -1,65 +1,118 @@
 #include "console/mount/ask.h"
 
 #include "common/clock.h"
+#include "console/mount/load.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/stat.h>
 
-struct ask *ask_new(fuse_req_t req,
-		    void (*answer)(struct ask *a, int error, const struct fs_reply *r, size_t n))
+struct ask *ask_new(fuse_req_t req, ask_answer *answer)
 {
+	const struct fuse_ctx *who = fuse_req_ctx(req);
 	struct ask *a = calloc(1, sizeof *a);
 
 	if (!a) {
 		fuse_reply_err(req, ENOMEM);
 		return NULL;
 	}
+	atomic_init(&a->refs, 1);
 	a->req = req;
 	a->mount = fuse_req_userdata(req);
+	a->caller = (struct opener){.uid = who->uid, .gid = who->gid, .thread = who->pid};
 	a->answer = answer;
 	return a;
 }
 
-static void finish(struct ask *a, int error, const struct fs_reply *r, size_t n)
+void ask_put(struct ask *a)
 {
-	struct inode *i = a->inode;
-
-	a->answer(a, error, r, n);
+	if (atomic_fetch_sub(&a->refs, 1) > 1)
+		return;
+	if (a->inode)
+		inode_put(a->inode);
 	free(a);
-	if (i)
-		inode_put(i);
 }
 
 static void answered(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		     const struct err *why)
 {
-	finish(ctx,
-	       status ? volume_errno(why)
-	       : n    ? replies[0].error
-		      : EIO,
-	       status ? NULL : replies, n);
+	struct ask *a = ctx;
+
+	if (status)
+		a->answer(a, volume_errno(why), NULL, 0);
+	else
+		a->answer(a, replies[0].error, replies, n);
+	ask_put(a);
 }
 
-void ask_start(struct ask *a, const struct fs_op *ops, size_t n, unsigned flags)
+void ask_start(struct ask *a, const struct fs_op *ops, size_t n)
 {
 	struct err e = {0};
 
-	a->asked_ms = clock_mono_ms();
-	if (volume_start(a->mount->volume, ops, n, flags, answered, a, &e))
-		finish(a, volume_errno(&e), NULL, 0);
+	atomic_fetch_add(&a->refs, 1);
+	a->learning.asked_us = clock_mono_us();
+	if (volume_start(a->mount->volume, ops, n, VOLUME_NEWEST, answered, a, &e))
+		answered(a, e.code, NULL, 0, &e);
 }
 
 void ask_fail(struct ask *a, int error)
 {
-	finish(a, error, NULL, 0);
+	fuse_reply_err(a->req, error == ENOENT ? ESTALE : error);
 }
 
-void ask_answer_error(struct ask *a, int error, const struct fs_reply *r, size_t n)
+/* --- attributes --- */
+
+static void learned_later(struct waiting *w)
 {
-	(void)r;
-	(void)n;
-	fuse_reply_err(a->req, error);
+	struct ask *a = (struct ask *)w;
+
+	a->learned(a);
+	ask_put(a);
+}
+
+bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const struct fs_reply *map,
+	       void (*then)(struct ask *a))
+{
+	struct learning *l = &a->learning;
+	enum learned how = LEARNED;
+
+	l->attr = *attr;
+	l->attr.ino = ino;
+	if (a->inode && a->inode->ino != ino) {
+		inode_put(a->inode);
+		a->inode = NULL;
+	}
+	if (S_ISREG(attr->mode) && !a->inode && !(a->inode = inode_get(a->mount, ino, true))) {
+		ask_fail(a, ENOMEM);
+		return true;
+	}
+	if (a->inode) {
+		struct inode *i = a->inode;
+		pthread_mutex_lock(&i->lock);
+		how = inode_learn(i, attr, l->asked_us);
+		if (how == LEARNED && map)
+			load_take_map(i, map, 0, LOAD_WINDOW_BYTES);
+		if (how == LEARN_LATER) {
+			atomic_fetch_add(&a->refs, 1);
+			a->learned = then;
+			l->waiting.done = learned_later;
+			inode_ready(&l->waiting, 0, &i->learning);
+		}
+		pthread_mutex_unlock(&i->lock);
+	}
+	if (how == LEARNED)
+		then(a);
+	return how != LEARN_NEVER;
+}
+
+void ask_learn_change(struct ask *a, const struct fs_attr *attr, void (*then)(struct ask *a))
+{
+	pthread_mutex_lock(&a->inode->lock);
+	if (!a->inode->learned_us)
+		inode_adopt(a->inode, attr, a->learning.asked_us, false);
+	pthread_mutex_unlock(&a->inode->lock);
+	inode_date_change(a->mount, a->inode->ino);
+	ask_learn(a, a->inode->ino, attr, NULL, then);
 }
 
 static struct timespec time_of(int64_t ns)
@@ -70,40 +123,63 @@ static struct timespec time_of(int64_t ns)
 			: (struct timespec){seconds, rest};
 }
 
-void attr_to_stat(const struct fs_attr *attr, struct stat *ret_stat)
+struct fuse_entry_param ask_entry_of(const struct fs_attr *attr, double fresh_s)
 {
-	*ret_stat = (struct stat){
-		.st_ino = attr->ino,
-		.st_mode = attr->mode,
-		.st_nlink = attr->nlink,
-		.st_uid = attr->uid,
-		.st_gid = attr->gid,
-		.st_rdev = attr->rdev,
-		.st_size = (off_t)attr->size,
-		.st_blksize = 128 << 10,
-		.st_blocks = (blkcnt_t)((attr->stored + 511) / 512),
-		.st_atim = time_of(attr->atime_ns),
-		.st_mtim = time_of(attr->mtime_ns),
-		.st_ctim = time_of(attr->ctime_ns),
+	return (struct fuse_entry_param){
+		.ino = attr->ino,
+		.attr_timeout = fresh_s,
+		.entry_timeout = S_ISDIR(attr->mode) ? fresh_s : 0,
+		.attr = {.st_ino = attr->ino,
+			 .st_mode = attr->mode,
+			 .st_nlink = attr->nlink,
+			 .st_uid = attr->uid,
+			 .st_gid = attr->gid,
+			 .st_rdev = attr->rdev,
+			 .st_size = (off_t)attr->size,
+			 .st_blksize = 128 << 10,
+			 .st_blocks = (blkcnt_t)((attr->stored + 511) / 512),
+			 .st_atim = time_of(attr->atime_ns),
+			 .st_mtim = time_of(attr->mtime_ns),
+			 .st_ctim = time_of(attr->ctime_ns)},
 	};
 }
 
-void attr_to_entry(struct mount *m, const struct fs_attr *attr, struct fuse_entry_param *ret_entry)
+double ask_fresh_s(uint64_t asked_us)
 {
-	struct inode *i = S_ISREG(attr->mode) ? inode_get(m, attr->ino, false) : NULL;
+	uint64_t age_us = clock_mono_us() - asked_us;
 
-	*ret_entry = (struct fuse_entry_param){
-		.ino = attr->ino,
-		.attr_timeout = MOUNT_FRESH_MS / 1000.0,
-		.entry_timeout = MOUNT_FRESH_MS / 1000.0,
-	};
-	if (i) {
-		pthread_mutex_lock(&i->lock);
-		inode_learn(i, attr);
-		attr_to_stat(&i->attr, &ret_entry->attr);
-		pthread_mutex_unlock(&i->lock);
-		inode_put(i);
+	return age_us < MOUNT_FRESH_US ? (double)(MOUNT_FRESH_US - age_us) / 1e6 : 0;
+}
+
+struct fuse_entry_param ask_entry(struct ask *a)
+{
+	const struct learning *l = &a->learning;
+	struct fuse_entry_param entry;
+
+	if (a->inode) {
+		pthread_mutex_lock(&a->inode->lock);
+		entry = ask_entry_of(&a->inode->attr, inode_fresh_s(a->inode));
+		pthread_mutex_unlock(&a->inode->lock);
 	} else {
-		attr_to_stat(attr, &ret_entry->attr);
+		entry = ask_entry_of(&l->attr, ask_fresh_s(l->asked_us));
+		/* Nothing is cut at the size of other types, so the kernel can just ask again. */
+		if (inode_changed_since(a->mount, l->attr.ino, l->asked_us))
+			entry.attr_timeout = 0;
 	}
+	inode_date_use(a->mount, entry.ino);
+	return entry;
+}
+
+void ask_reply_entry(struct ask *a)
+{
+	struct fuse_entry_param entry = ask_entry(a);
+
+	fuse_reply_entry(a->req, &entry);
+}
+
+void ask_reply_attr(struct ask *a)
+{
+	struct fuse_entry_param entry = ask_entry(a);
+
+	fuse_reply_attr(a->req, &entry.attr, entry.attr_timeout);
 }

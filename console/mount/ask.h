@@ -7,36 +7,54 @@
 
 #include "console/mount/inode.h"
 
+struct ask;
+
+/* Answers the kernel, or continues with ask_start or ask_learn. `error` is an errno for the request
+ * as a whole, or that of its first operation; with it `r` may be NULL. */
+typedef void ask_answer(struct ask *a, int error, const struct fs_reply *r, size_t n);
+
 struct ask {
+	struct learning learning; /* with the time of the last request */
+	atomic_uint refs;
 	fuse_req_t req;
 	struct mount *mount;
-	/* Answers the kernel. `error` is an errno for the request as a whole, or that of its first
-	 * operation; with it `r` may be NULL. */
-	void (*answer)(struct ask *a, int error, const struct fs_reply *r, size_t n);
-	uint64_t asked_ms;
+	struct opener caller; /* `flags` as the kind of request needs them */
+	ask_answer *answer;
+	void (*learned)(struct ask *a);
 	/* As the kinds of requests need them. */
 	struct inode *inode; /* a reference, or NULL */
-	struct handle *handle;
 	uint64_t ino, to, number;
-	unsigned flags;
+	struct fs_op op; /* without its slices */
 	size_t size;
 	char name[FS_NAME_MAX + 1], to_name[FS_NAME_MAX + 1];
 };
 
-/* Answers ENOMEM and returns NULL if there is no memory. */
-struct ask *ask_new(fuse_req_t req,
-		    void (*answer)(struct ask *a, int error, const struct fs_reply *r, size_t n));
-/* flags: volume_flag */
-void ask_start(struct ask *a, const struct fs_op *ops, size_t n, unsigned flags);
+/* Answers ENOMEM and returns NULL if there is no memory. The caller ends with ask_put. */
+struct ask *ask_new(fuse_req_t req, ask_answer *answer);
+void ask_put(struct ask *a);
+/* Reads see everything that has been committed. */
+void ask_start(struct ask *a, const struct fs_op *ops, size_t n);
 
-/* Instead of starting it. */
+/* Answers an error about an inode that the kernel has looked up. If it no longer exists, that is
+ * ESTALE, after which the kernel resolves the path once more. */
 void ask_fail(struct ask *a, int error);
 
-/* Answers with the errno alone. */
-void ask_answer_error(struct ask *a, int error, const struct fs_reply *r, size_t n);
+/* Takes the attributes in the answer about inode `ino`, and the map in it if it has one, and calls
+ * `then` once ask_entry is safe to give to the kernel. false: the answer may be older than a change
+ * of this mount, and `then` is not called; a->inode is set, so that asking again is safe. */
+bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const struct fs_reply *map,
+	       void (*then)(struct ask *a));
+/* The same for the answer to a change of a->inode, during which the kernel allows no other. */
+void ask_learn_change(struct ask *a, const struct fs_attr *attr, void (*then)(struct ask *a));
+/* The learned inode with the unsaved changes of this mount. */
+struct fuse_entry_param ask_entry(struct ask *a);
+/* Functions for `then`. */
+void ask_reply_entry(struct ask *a);
+void ask_reply_attr(struct ask *a);
 
-/* What the kernel gets of a file: with the unsaved changes of this mount. */
-void attr_to_stat(const struct fs_attr *attr, struct stat *ret_stat);
-void attr_to_entry(struct mount *m, const struct fs_attr *attr, struct fuse_entry_param *ret_entry);
+/* Attributes that are good for so many seconds. */
+struct fuse_entry_param ask_entry_of(const struct fs_attr *attr, double fresh_s);
+/* For how many more seconds an answer to a request of that time may be used. */
+double ask_fresh_s(uint64_t asked_us);
 
 #endif

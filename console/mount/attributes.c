@@ -1,189 +1,255 @@
-/* Operations on attributes: stat, chmod, truncate, utimensat, extended attributes, statfs. */
+/* Operations on attributes: stat, chmod, truncate, utimensat, extended attributes. */
 #include "console/mount/operations.h"
 
-#include "common/clock.h"
 #include "console/mount/ask.h"
 #include "console/mount/folders.h"
+#include "console/mount/handle.h"
+#include "console/mount/locks.h"
+#include "console/mount/lookup.h"
+#include "console/mount/pages.h"
 #include "console/mount/save.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <sys/xattr.h>
 
-#define CAPABILITY "security.capability"
-
-static void answer_attr(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void reply_attr(fuse_req_t req, const struct fs_attr *attr, double fresh_s)
 {
-	struct fuse_entry_param entry;
+	struct fuse_entry_param entry = ask_entry_of(attr, fresh_s);
 
-	if (error) {
-		fuse_reply_err(a->req, error == ENOENT ? ESTALE : error);
-		return;
-	}
-	struct fs_attr attr = r[n - 1].attr;
-	attr.ino = a->ino;
-	if (a->flags) { /* it was a change */
-		recent_touch(a->mount, a->ino);
-		folders_forget(a->mount, a->ino);
-	} else if (S_ISDIR(attr.mode)) {
-		folders_seen(a->mount, &attr, a->asked_ms);
-	}
-	attr_to_entry(a->mount, &attr, &entry);
-	fuse_reply_attr(a->req, &entry.attr, entry.attr_timeout);
+	fuse_reply_attr(req, &entry.attr, fresh_s);
 }
 
-/* Answers with what is known here, if that is fresh or newer than what the cluster has. */
-static bool answer_known(fuse_req_t req, struct inode *i)
+/* If the file is open here, it lives on. Returns whether it is. */
+static bool outlives(struct inode *i)
 {
-	uint64_t now_ms = clock_mono_ms();
-	struct stat st;
-
-	if (inode_is_saved(i) && now_ms >= i->attr_ms + MOUNT_FRESH_MS)
-		return false;
-	double left = inode_is_saved(i) ? (double)(i->attr_ms + MOUNT_FRESH_MS - now_ms) / 1000 : 1;
-	attr_to_stat(&i->attr, &st);
-	st.st_ino = i->ino;
+	pthread_mutex_lock(&i->lock);
+	bool open = i->handles > 0;
+	if (open)
+		inode_is_gone(i);
 	pthread_mutex_unlock(&i->lock);
-	fuse_reply_attr(req, &st, left);
-	return true;
+	return open;
+}
+
+/* --- stat --- */
+
+static void answer_getattr(struct ask *a, int error, const struct fs_reply *r, size_t n)
+{
+	struct lookup last;
+
+	(void)n;
+	if (!error) {
+		folders_seen(a->mount, &r->attr, a->learning.asked_us);
+		if (!ask_learn(a, a->ino, &r->attr, NULL, ask_reply_attr))
+			ask_start(a, &a->op, 1);
+		return;
+	}
+	lookup_last(a->mount, a->caller.thread, false, &last);
+	if (error == ENOENT && a->inode && outlives(a->inode))
+		ask_reply_attr(a);
+	else if (error == ENOENT && last.source == LOOKUP_ASKED && last.attr.ino == a->ino)
+		reply_attr(a->req, &last.attr, 0); /* replaced in the middle of this call */
+	else
+		ask_fail(a, error);
 }
 
 static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct mount *m = fuse_req_userdata(req);
-	struct inode *i = inode_get(m, ino, false);
-	struct fs_op op = {.verb = FS_STAT, .ino = ino};
-	struct fs_attr folder;
+	struct ask *a = ask_new(req, answer_getattr);
+	struct fs_attr attr;
+	double fresh_s;
 
 	(void)fi;
-	if (i) {
-		pthread_mutex_lock(&i->lock);
-		bool done = i->attr_ms && answer_known(req, i);
-		op.ino = i->id;
-		if (!done)
-			pthread_mutex_unlock(&i->lock);
-		inode_put(i);
-		if (done)
-			return;
-	}
-	if (folders_attr(m, ino, &folder)) {
-		struct stat st;
-		attr_to_stat(&folder, &st);
-		fuse_reply_attr(req, &st, MOUNT_FRESH_MS / 1000.0);
-		return;
-	}
-	struct ask *a = ask_new(req, answer_attr);
 	if (!a)
 		return;
 	a->ino = ino;
-	ask_start(a, &op, 1, 0);
+	a->op = (struct fs_op){.verb = FS_STAT, .ino = ino};
+	a->inode = inode_get(a->mount, ino, false);
+	if (a->inode) {
+		pthread_mutex_lock(&a->inode->lock);
+		attr = a->inode->attr;
+		fresh_s = inode_fresh_s(a->inode);
+		a->op.ino = a->inode->id;
+		pthread_mutex_unlock(&a->inode->lock);
+	} else {
+		uint64_t good_us = folders_attr(a->mount, ino, &attr);
+		fresh_s = good_us ? ask_fresh_s(good_us) : 0;
+	}
+	if (fresh_s > 0)
+		reply_attr(req, &attr, fresh_s);
+	else
+		ask_start(a, &a->op, 1);
+	ask_put(a);
 }
 
-static int64_t ns_of(struct timespec t)
+/* --- chmod, chown, truncate, utimensat --- */
+
+/* false: the time cannot be stored, as it is not between the years 1678 and 2262. */
+static bool ns_of(struct timespec t, bool now, int64_t *ret_ns)
 {
-	return t.tv_sec * INT64_C(1000000000) + t.tv_nsec;
+	*ret_ns = inode_now_ns();
+	return now || (!__builtin_mul_overflow(t.tv_sec, INT64_C(1000000000), ret_ns) &&
+		       !__builtin_add_overflow(*ret_ns, t.tv_nsec, ret_ns));
 }
 
-static struct fs_op set_op(const struct stat *st, int valid)
+static int read_set(const struct stat *st, int valid, struct fs_op *op)
 {
-	struct fs_op op = {.verb = FS_SET};
-
 	if (valid & FUSE_SET_ATTR_MODE) {
-		op.has |= FS_HAS_MODE;
-		op.mode = st->st_mode;
+		op->has |= FS_HAS_MODE;
+		op->mode = st->st_mode;
 	}
 	if (valid & FUSE_SET_ATTR_UID) {
-		op.has |= FS_HAS_UID;
-		op.uid = st->st_uid;
+		op->has |= FS_HAS_UID;
+		op->uid = st->st_uid;
 	}
 	if (valid & FUSE_SET_ATTR_GID) {
-		op.has |= FS_HAS_GID;
-		op.gid = st->st_gid;
+		op->has |= FS_HAS_GID;
+		op->gid = st->st_gid;
+	}
+	if (valid & FUSE_SET_ATTR_SIZE) {
+		op->has |= FS_HAS_LENGTH;
+		op->length = (uint64_t)st->st_size;
 	}
 	if (valid & FUSE_SET_ATTR_ATIME) {
-		op.has |= FS_HAS_ATIME;
-		op.atime_ns = valid & FUSE_SET_ATTR_ATIME_NOW ? inode_now_ns() : ns_of(st->st_atim);
+		op->has |= FS_HAS_ATIME;
+		if (!ns_of(st->st_atim, valid & FUSE_SET_ATTR_ATIME_NOW, &op->atime_ns))
+			return EINVAL;
 	}
 	if (valid & FUSE_SET_ATTR_MTIME) {
-		op.has |= FS_HAS_MTIME;
-		op.mtime_ns = valid & FUSE_SET_ATTR_MTIME_NOW ? inode_now_ns() : ns_of(st->st_mtim);
+		op->has |= FS_HAS_MTIME;
+		if (!ns_of(st->st_mtim, valid & FUSE_SET_ATTR_MTIME_NOW, &op->mtime_ns))
+			return EINVAL;
 	}
-	return op;
+	return 0;
 }
 
-/* For a file that is open for writing: saved with its contents. */
-static void set_later(struct inode *i, const struct fs_op *op, bool sizes, uint64_t size)
+/* Does what the cluster does for FS_SET. */
+static void apply(struct fs_attr *attr, const struct fs_op *op)
 {
-	struct fs_attr *attr = &i->attr;
-	struct fs_op *set = &i->set;
-
 	attr->ctime_ns = inode_now_ns();
-	if (sizes && size != attr->size) {
-		inode_resize(i, size);
+	if (op->has & FS_HAS_LENGTH) {
+		attr->size = op->length;
+		attr->stored = attr->stored < attr->size ? attr->stored : attr->size;
 		attr->mtime_ns = attr->ctime_ns;
-		set->has &= ~(uint32_t)FS_HAS_MTIME;
 	}
 	if (op->has & FS_HAS_UID)
-		attr->uid = set->uid = op->uid;
+		attr->uid = op->uid;
 	if (op->has & FS_HAS_GID)
-		attr->gid = set->gid = op->gid;
-	/* The cluster clears setuid with a new owner, unless it gets the mode, too. */
+		attr->gid = op->gid;
 	if (op->has & FS_HAS_MODE)
 		attr->mode = (attr->mode & S_IFMT) | (op->mode & 07777);
 	else if (op->has & (FS_HAS_UID | FS_HAS_GID))
-		attr->mode &= ~(uint32_t)(attr->mode & S_IXGRP ? S_ISUID | S_ISGID : S_ISUID);
-	set->mode = attr->mode;
+		attr->mode = fs_without_setuid(attr->mode);
 	if (op->has & FS_HAS_ATIME)
-		attr->atime_ns = set->atime_ns = op->atime_ns;
+		attr->atime_ns = op->atime_ns;
 	if (op->has & FS_HAS_MTIME)
-		attr->mtime_ns = set->mtime_ns = op->mtime_ns;
-	set->has |= op->has;
-	if (set->has & (FS_HAS_UID | FS_HAS_GID))
-		set->has |= FS_HAS_MODE;
-	inode_changed(i);
+		attr->mtime_ns = op->mtime_ns;
+}
+
+/* With the lock, which it gives back. The file is gone, and has no unsaved changes. */
+static void set_here(struct ask *a)
+{
+	struct inode *i = a->inode;
+
+	if (a->op.has & FS_HAS_LENGTH) {
+		extents_clear(&i->extents, a->op.length, UINT64_MAX);
+		if (i->known_to >= a->op.length)
+			i->known_to = UINT64_MAX;
+	}
+	apply(&i->cluster, &a->op);
+	inode_project(i);
+	pthread_mutex_unlock(&i->lock);
+	ask_reply_attr(a);
+}
+
+/* With the lock, which it gives back. The file is being created: they go with its contents. */
+static void set_later(struct ask *a, uint64_t session)
+{
+	struct inode *i = a->inode;
+
+	apply(&i->attr, &a->op);
+	i->set |= a->op.has;
+	/* The cluster clears setuid with a new owner, unless it gets the mode, too. */
+	if (i->set & (FS_HAS_UID | FS_HAS_GID))
+		i->set |= FS_HAS_MODE;
+	inode_changed(i, session);
+	pthread_mutex_unlock(&i->lock);
+	ask_reply_attr(a);
+}
+
+static void answer_setattr(struct ask *a, int error, const struct fs_reply *r, size_t n)
+{
+	struct inode *i = a->inode;
+
+	(void)n;
+	if (error == ENOENT && outlives(i)) {
+		pthread_mutex_lock(&i->lock);
+		set_here(a);
+		return;
+	}
+	if (error) {
+		ask_fail(a, error == ESTALE ? EIO : error);
+		return;
+	}
+	pthread_mutex_lock(&i->lock);
+	bool own = r->attr.generation == i->cluster.generation + !!(a->op.has & FS_HAS_LENGTH);
+	if (own)
+		pages_follow(i, &r->attr);
+	pthread_mutex_unlock(&i->lock);
+	folders_forget(a->mount, a->ino);
+	ask_learn_change(a, &r->attr, ask_reply_attr);
+}
+
+static void start_setattr(struct ask *a, struct handle *h)
+{
+	struct inode *i = a->inode;
+	struct err e = {0};
+	uint64_t session = 0;
+	int error = 0;
+
+	if (volume_session(a->mount->volume, &session, &e))
+		error = volume_errno(&e);
+	else if (h)
+		error = locks_check(h, session);
+	if (error) {
+		ask_fail(a, error);
+		return;
+	}
+	pthread_mutex_lock(&i->lock);
+	if (i->created && !(a->op.has & FS_HAS_LENGTH)) {
+		set_later(a, session);
+		return;
+	}
+	pthread_mutex_unlock(&i->lock);
+	save_now(i);
+	pthread_mutex_lock(&i->lock);
+	if (i->gone) {
+		set_here(a);
+		return;
+	}
+	a->op.ino = i->id;
+	a->op.session = i->lock_session;
+	pthread_mutex_unlock(&i->lock);
+	ask_start(a, &a->op, 1);
 }
 
 static void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int valid,
 		       struct fuse_file_info *fi)
 {
-	struct mount *m = fuse_req_userdata(req);
-	struct inode *i = inode_get(m, ino, false);
-	struct fs_op op = set_op(st, valid);
-	bool sizes = valid & FUSE_SET_ATTR_SIZE;
-	uint64_t session = 0;
+	struct ask *a = ask_new(req, answer_setattr);
 
-	(void)fi;
-	op.ino = ino;
-	if (i) {
-		volume_session(m->volume, &session, NULL);
-		pthread_mutex_lock(&i->lock);
-		bool later = i->writers && i->attr_ms && session;
-		if (later && inode_is_saved(i))
-			i->session = session;
-		op.ino = i->id;
-		if (later) {
-			set_later(i, &op, sizes, (uint64_t)st->st_size);
-			answer_known(req, i);
-		} else {
-			pthread_mutex_unlock(&i->lock);
-			save_now(i);
-		}
-		inode_put(i);
-		if (later)
-			return;
-	}
-	struct ask *a = ask_new(req, answer_attr);
 	if (!a)
 		return;
-	if (sizes) {
-		op.has |= FS_HAS_LENGTH;
-		op.length = (uint64_t)st->st_size;
-	}
 	a->ino = ino;
-	a->flags = 1;
-	ask_start(a, &op, 1, 0);
+	a->op.verb = FS_SET;
+	a->inode = inode_get(a->mount, ino, true);
+	int error = a->inode ? read_set(st, valid, &a->op) : ENOMEM;
+	if (error)
+		ask_fail(a, error);
+	else
+		start_setattr(a, handle_of(fi));
+	ask_put(a);
 }
 
 /* --- extended attributes --- */
@@ -193,11 +259,11 @@ static void answer_xattr(struct ask *a, int error, const struct fs_reply *r, siz
 	(void)n;
 	if (a->inode && error == ENODATA) {
 		pthread_mutex_lock(&a->inode->lock);
-		a->inode->bare_ms = a->asked_ms;
+		a->inode->bare_us = a->learning.asked_us;
 		pthread_mutex_unlock(&a->inode->lock);
 	}
 	if (error)
-		fuse_reply_err(a->req, error);
+		ask_fail(a, error);
 	else if (a->size == 0)
 		fuse_reply_xattr(a->req, r->data.n);
 	else if (a->size < r->data.n)
@@ -210,7 +276,7 @@ static void answer_xattr(struct ask *a, int error, const struct fs_reply *r, siz
 static bool has_none(struct inode *i)
 {
 	pthread_mutex_lock(&i->lock);
-	bool none = i->making.open || (i->bare_ms && clock_mono_ms() < i->bare_ms + MOUNT_FRESH_MS);
+	bool none = i->making.open || i->gone || (i->bare_us && ask_fresh_s(i->bare_us) > 0);
 	pthread_mutex_unlock(&i->lock);
 	return none;
 }
@@ -218,7 +284,7 @@ static bool has_none(struct inode *i)
 static void start_xattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
 {
 	struct mount *m = fuse_req_userdata(req);
-	bool capability = name && strcmp(name, CAPABILITY) == 0;
+	bool capability = name && strcmp(name, FS_CAPABILITY) == 0;
 	struct inode *i = capability ? inode_get(m, ino, false) : NULL;
 
 	if (name && strncmp(name, "system.", 7) == 0) {
@@ -241,7 +307,8 @@ static void start_xattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t
 		op.name = slice_str(name);
 	a->inode = i;
 	a->size = size;
-	ask_start(a, &op, 1, 0);
+	ask_start(a, &op, 1);
+	ask_put(a);
 }
 
 static void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size)
@@ -252,6 +319,14 @@ static void op_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t
 static void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 {
 	start_xattr(req, ino, NULL, size);
+}
+
+static void answer_xattr_change(struct ask *a, int error, const struct fs_reply *r, size_t n)
+{
+	(void)r, (void)n;
+	folders_forget(a->mount, a->ino);
+	inode_date_use(a->mount, a->ino);
+	ask_fail(a, error);
 }
 
 static void change_xattr(fuse_req_t req, fuse_ino_t ino, struct fs_op *op)
@@ -270,13 +345,17 @@ static void change_xattr(fuse_req_t req, fuse_ino_t ino, struct fs_op *op)
 		save_now(i);
 		pthread_mutex_lock(&i->lock);
 		op->ino = i->id;
-		i->bare_ms = 0;
+		i->bare_us = 0;
+		inode_doubt(i);
 		pthread_mutex_unlock(&i->lock);
 		inode_put(i);
 	}
-	struct ask *a = ask_new(req, ask_answer_error);
-	if (a)
-		ask_start(a, op, 1, 0);
+	struct ask *a = ask_new(req, answer_xattr_change);
+	if (!a)
+		return;
+	a->ino = ino;
+	ask_start(a, op, 1);
+	ask_put(a);
 }
 
 static void op_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value,
@@ -299,49 +378,6 @@ static void op_removexattr(fuse_req_t req, fuse_ino_t ino, const char *name)
 	change_xattr(req, ino, &op);
 }
 
-/* --- statfs --- */
-
-static void answer_statfs(struct ask *a, int error, const struct fs_reply *r, size_t n)
-{
-	struct content_space space = {.total_bytes = a->to, .free_bytes = a->number};
-	struct fs_info info;
-	/* The kernel counts blocks of f_frsize. No inode numbers run out: as many are free as
-	 * there is room for, in the smallest files. */
-	struct statvfs st = {.f_bsize = 128 << 10, .f_frsize = 4096, .f_namemax = FS_NAME_MAX};
-
-	(void)n;
-	if (!error && !fs_info_get(r->data, &info))
-		error = EIO;
-	if (error) {
-		fuse_reply_err(a->req, error);
-		return;
-	}
-	st.f_blocks = space.total_bytes / st.f_frsize;
-	st.f_bfree = st.f_bavail = space.free_bytes / st.f_frsize;
-	st.f_ffree = st.f_favail = st.f_bfree;
-	st.f_files = info.files + st.f_ffree;
-	fuse_reply_statfs(a->req, &st);
-}
-
-static void op_statfs(fuse_req_t req, fuse_ino_t ino)
-{
-	struct ask *a = ask_new(req, answer_statfs);
-	struct fs_op op = {.verb = FS_INFO};
-	struct content_space space;
-	struct err e = {0};
-
-	(void)ino;
-	if (!a)
-		return;
-	if (content_space(a->mount->content, &space, &e)) {
-		ask_fail(a, volume_errno(&e));
-		return;
-	}
-	a->to = space.total_bytes;
-	a->number = space.free_bytes;
-	ask_start(a, &op, 1, 0);
-}
-
 void attributes_operations(struct fuse_lowlevel_ops *ops)
 {
 	ops->getattr = op_getattr;
@@ -350,5 +386,4 @@ void attributes_operations(struct fuse_lowlevel_ops *ops)
 	ops->listxattr = op_listxattr;
 	ops->setxattr = op_setxattr;
 	ops->removexattr = op_removexattr;
-	ops->statfs = op_statfs;
 }

@@ -4,7 +4,6 @@ void budget_init(struct budget *b)
 {
 	*b = (struct budget){0};
 	pthread_mutex_init(&b->lock, NULL);
-	pthread_cond_init(&b->fewer, NULL);
 	b->last = &b->first;
 }
 
@@ -33,8 +32,6 @@ static struct parked *let_go(struct budget *b)
 		return NULL;
 	b->first = NULL;
 	b->last = &b->first;
-	b->parked_n = 0;
-	pthread_cond_broadcast(&b->fewer);
 	return first;
 }
 
@@ -63,14 +60,11 @@ bool budget_is_full(struct budget *b)
 void budget_park(struct budget *b, struct parked *p)
 {
 	pthread_mutex_lock(&b->lock);
-	while (b->parked_n >= BUDGET_PARKED)
-		pthread_cond_wait(&b->fewer, &b->lock);
 	bool room = b->used_bytes <= BUDGET_BYTES;
 	if (!room) {
 		p->next = NULL;
 		*b->last = p;
 		b->last = &p->next;
-		b->parked_n++;
 	}
 	pthread_mutex_unlock(&b->lock);
 	if (room)

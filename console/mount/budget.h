@@ -3,7 +3,7 @@
  * Written bytes count from the moment a buffer is made for them until they are on the nodes' disks.
  * Above BUDGET_BYTES a writer waits: its write has been taken, but its answer is held back
  * (budget_park) until there is room. So the limit is passed by one request for each thread that
- * writes, and of these by BUDGET_PARKED at most.
+ * writes.
  *
  * Threads: any.
  */
@@ -15,7 +15,6 @@
 #include <pthread.h>
 
 #define BUDGET_BYTES (40u << 20)
-#define BUDGET_PARKED 16
 
 struct parked {
 	struct parked *next;
@@ -24,9 +23,7 @@ struct parked {
 
 struct budget {
 	pthread_mutex_t lock;
-	pthread_cond_t fewer; /* parked ones */
 	uint64_t used_bytes;
-	uint32_t parked_n;
 	struct parked *first, **last;
 };
 
@@ -37,7 +34,7 @@ struct blob *budget_blob(struct budget *b, uint32_t room_bytes);
 /* Takes back a reference, and lets parked ones go. */
 void budget_give_back(struct budget *b, struct blob *blob, uint32_t room_bytes);
 bool budget_is_full(struct budget *b);
-/* Calls p->go once there is room; at once if there is. Waits if too many are parked. */
+/* Calls p->go once there is room; at once if there is. It must take no lock. */
 void budget_park(struct budget *b, struct parked *p);
 
 #endif

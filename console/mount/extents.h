@@ -39,7 +39,7 @@ struct bunch {
 	uint32_t used, room;
 	uint64_t born; /* the file's count of changes when this was begun */
 	struct fs_piece piece;
-	bool named;	     /* perhaps: a request has been sent with it */
+	bool named;	     /* the metadata refer to it */
 	struct inode *owner; /* while it is being stored; one reference */
 	uint32_t errors;     /* the owner's at that time */
 };

@@ -1,7 +1,7 @@
 #include "console/mount/inode.h"
 
 #include "common/clock.h"
-#include "console/mount/folders.h"
+#include "console/mount/pages.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -19,7 +19,7 @@ static struct inode *make_inode(struct mount *m, uint64_t ino)
 		return NULL;
 	i->ino = i->id = ino;
 	i->mount = m;
-	i->cut = i->cut_going = UINT64_MAX;
+	i->uncached_from = UINT64_MAX;
 	pthread_mutex_init(&i->lock, NULL);
 	return i;
 }
@@ -74,17 +74,36 @@ void inode_put(struct inode *i)
 	free(i);
 }
 
-uint64_t inode_id(struct mount *m, uint64_t ino)
+struct inode *inode_next(struct mount *m, size_t slot, struct inode *take_inode)
 {
-	struct inode *i = inode_get(m, ino, false);
+	pthread_mutex_lock(&m->table_lock);
+	struct inode *i = take_inode ? take_inode->next : m->slots[slot];
+	if (i)
+		i->refs++;
+	pthread_mutex_unlock(&m->table_lock);
+	if (take_inode)
+		inode_put(take_inode);
+	return i;
+}
 
-	if (!i)
-		return ino;
-	pthread_mutex_lock(&i->lock);
-	uint64_t id = i->id;
-	pthread_mutex_unlock(&i->lock);
-	inode_put(i);
-	return id;
+void inode_date_change(struct mount *m, uint64_t ino)
+{
+	m->changed_us[ino % MOUNT_DATES] = m->used_us[ino % MOUNT_DATES] = clock_mono_us();
+}
+
+void inode_date_use(struct mount *m, uint64_t ino)
+{
+	m->used_us[ino % MOUNT_DATES] = clock_mono_us();
+}
+
+bool inode_changed_since(struct mount *m, uint64_t ino, uint64_t asked_us)
+{
+	return m->changed_us[ino % MOUNT_DATES] >= asked_us;
+}
+
+bool inode_used_since(struct mount *m, uint64_t ino, uint64_t asked_us)
+{
+	return m->used_us[ino % MOUNT_DATES] >= asked_us;
 }
 
 bool inode_is_saved(const struct inode *i)
@@ -92,14 +111,23 @@ bool inode_is_saved(const struct inode *i)
 	return i->saved == i->changes;
 }
 
-void inode_changed(struct inode *i)
+double inode_fresh_s(const struct inode *i)
+{
+	uint64_t now_us = clock_mono_us(), until_us = i->asked_us + MOUNT_FRESH_US;
+
+	if (i->gone || i->making.open)
+		return MOUNT_FRESH_US / 1e6;
+	return i->asked_us && now_us < until_us ? (double)(until_us - now_us) / 1e6 : 0;
+}
+
+void inode_changed(struct inode *i, uint64_t session)
 {
 	struct mount *m = i->mount;
 
 	i->changes++;
-	recent_touch(m, i->ino);
 	if (i->unsaved_at)
 		return;
+	i->session = session;
 	i->since_ms = clock_mono_ms();
 	pthread_mutex_lock(&m->table_lock);
 	i->refs++;
@@ -113,65 +141,113 @@ void inode_changed(struct inode *i)
 	pthread_mutex_unlock(&m->table_lock);
 }
 
-void inode_learn(struct inode *i, const struct fs_attr *attr)
-{
-	struct fs_attr old = i->attr;
+/* --- what the cluster says --- */
 
-	/* An answer may be overtaken by that to a later request. */
-	if (attr->generation < i->generation)
-		return;
-	if (attr->generation != i->generation) {
-		extents_drop(&i->extents, 1u << EXTENT_CLEAN);
-		i->known_from = i->known_to = 0;
-		i->generation = attr->generation;
+static bool is_newer(const struct fs_attr *a, const struct fs_attr *than)
+{
+	return a->generation != than->generation ? a->generation > than->generation
+						 : a->ctime_ns > than->ctime_ns;
+}
+
+enum learned inode_learn(struct inode *i, const struct fs_attr *attr, uint64_t asked_us)
+{
+	bool same = i->learned_us && attr->generation == i->cluster.generation &&
+		    attr->ctime_ns == i->cluster.ctime_ns;
+
+	if (!i->learned_us && inode_changed_since(i->mount, i->ino, asked_us))
+		return LEARN_NEVER;
+	/* Only answers that overlap are compared: after a restore, the newest has an old date. */
+	if (same || (i->learned_us >= asked_us && !is_newer(attr, &i->cluster))) {
+		if (asked_us > i->asked_us && (i->asked_us || asked_us > i->learned_us))
+			i->asked_us = asked_us;
+		if (!i->gone || i->learned_us >= asked_us)
+			return LEARNED;
 	}
-	i->attr = *attr;
-	i->attr_ms = clock_mono_ms();
+	if (i->busy)
+		return LEARN_LATER;
+	inode_adopt(i, attr, asked_us, false);
+	return LEARNED;
+}
+
+void inode_adopt(struct inode *i, const struct fs_attr *attr, uint64_t asked_us, bool own)
+{
+	if (own)
+		pages_follow(i, attr);
+	else if (i->gone || pages_version(attr) != pages_version(&i->cluster))
+		inode_forget_map(i);
+	if (attr->stored == 0) {
+		i->known_from = 0;
+		i->known_to = UINT64_MAX;
+	}
+	i->gone = false;
+	i->cluster = *attr;
+	i->asked_us = asked_us;
+	i->learned_us = clock_mono_us();
+	inode_project(i);
+}
+
+/* Returns how many bytes are unsaved. */
+static uint64_t project_extents(struct inode *i)
+{
+	uint64_t bytes = 0;
+
+	for (size_t k = 0; k < i->extents.n; k++) {
+		struct extent *x = &i->extents.all[k];
+		if (x->state == EXTENT_CLEAN)
+			continue;
+		if (i->appending)
+			x->offset = i->cluster.size + bytes;
+		if (x->offset + x->length > i->attr.size)
+			i->attr.size = x->offset + x->length;
+		bytes += x->length;
+	}
+	return bytes;
+}
+
+void inode_project(struct inode *i)
+{
+	struct fs_attr old = i->attr, *a = &i->attr;
+
+	*a = i->cluster;
+	a->ino = i->ino;
 	if (inode_is_saved(i))
 		return;
-	i->attr.mtime_ns = old.mtime_ns;
-	i->attr.size = old.size;
-	if (i->set.has & FS_HAS_MODE)
-		i->attr.mode = old.mode;
-	if (i->set.has & FS_HAS_UID)
-		i->attr.uid = old.uid;
-	if (i->set.has & FS_HAS_GID)
-		i->attr.gid = old.gid;
-	if (i->set.has & FS_HAS_ATIME)
-		i->attr.atime_ns = old.atime_ns;
+	uint64_t bytes = project_extents(i);
+	a->stored = a->stored + bytes < a->size ? a->stored + bytes : a->size;
+	if (old.ctime_ns > a->ctime_ns)
+		a->ctime_ns = old.ctime_ns;
+	if (bytes || i->set & FS_HAS_MTIME)
+		a->mtime_ns = old.mtime_ns;
+	if (i->unprivileged)
+		a->mode = fs_without_setuid(a->mode);
+	if (i->set & FS_HAS_MODE)
+		a->mode = old.mode;
+	if (i->set & FS_HAS_UID)
+		a->uid = old.uid;
+	if (i->set & FS_HAS_GID)
+		a->gid = old.gid;
+	if (i->set & FS_HAS_ATIME)
+		a->atime_ns = old.atime_ns;
 }
 
-void inode_resize(struct inode *i, uint64_t size)
+void inode_doubt(struct inode *i)
 {
-	if (size < i->attr.size) {
-		if (size < i->cut)
-			i->cut = size;
-		extents_clear(&i->extents, size, UINT64_MAX);
-	}
-	i->grown = size;
-	i->attr.size = size;
+	i->asked_us = 0;
+	if (i->learned_us)
+		i->learned_us = clock_mono_us();
 }
 
-bool pages_are(struct mount *m, uint64_t ino, uint64_t generation)
+void inode_forget_map(struct inode *i)
 {
-	size_t at = ino % MOUNT_PAGES;
-
-	pthread_mutex_lock(&m->table_lock);
-	bool same = m->pages[at].ino == ino && m->pages[at].generation == generation;
-	m->pages[at].ino = ino;
-	m->pages[at].generation = generation;
-	pthread_mutex_unlock(&m->table_lock);
-	return same;
+	extents_drop(&i->extents, 1u << EXTENT_CLEAN);
+	i->known_from = i->known_to = 0;
 }
 
-void pages_follow(struct mount *m, uint64_t ino, uint64_t from, uint64_t to)
+void inode_is_gone(struct inode *i)
 {
-	size_t at = ino % MOUNT_PAGES;
-
-	pthread_mutex_lock(&m->table_lock);
-	if (m->pages[at].ino == ino && m->pages[at].generation == from)
-		m->pages[at].generation = to;
-	pthread_mutex_unlock(&m->table_lock);
+	i->gone = true;
+	i->cluster.nlink = i->attr.nlink = 0;
+	i->learned_us = clock_mono_us();
 }
 
 int64_t inode_now_ns(void)
@@ -180,4 +256,20 @@ int64_t inode_now_ns(void)
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
+}
+
+void inode_ready(struct waiting *w, int error, struct waiting **ready)
+{
+	w->error = error;
+	w->next = *ready;
+	*ready = w;
+}
+
+void inode_tell(struct waiting *ready)
+{
+	while (ready) {
+		struct waiting *next = ready->next;
+		ready->done(ready);
+		ready = next;
+	}
 }

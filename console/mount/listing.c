@@ -7,13 +7,17 @@
  * which they are read again: then an offset in the middle of one may be wrong by what was removed
  * or added there. What changes elsewhere never matters.
  *
- * Entries come with their attributes while there are few, and lookups are answered by them.
+ * Entries come with their attributes while there are few, for the lookups that follow (lookup.h).
+ * The kernel does not get them with READDIRPLUS: it would take a page that was fetched earlier for
+ * current, and set back the size of a file that has grown since.
  */
 #include "console/mount/operations.h"
 
 #include "common/clock.h"
 #include "console/mount/ask.h"
 #include "console/mount/folders.h"
+#include "console/mount/lookup.h"
+#include "console/mount/save.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -44,13 +48,13 @@ struct listing {
 	size_t n, room;
 	size_t bytes;
 	size_t asking; /* SIZE_MAX: none */
-	uint64_t asked_ms;
+	uint64_t asked_us;
 	int error;
 	/* The kernel's request that waits for a page. */
 	fuse_req_t req;
 	size_t size;
 	uint64_t offset;
-	bool plus;
+	pid_t thread;
 };
 
 static void page_drop(struct listing *l, struct page *p)
@@ -136,8 +140,6 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 			p->places = places;
 		}
 		p->places[n++] = place;
-		if (entry.has_attr)
-			recent_listed(l->mount, l->ino, entry.name, &entry.attr, l->asked_ms);
 	}
 	if (!p->places)
 		p->places = malloc(sizeof *p->places);
@@ -145,6 +147,7 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 		return EIO;
 	p->n = newest || n < p[1].first - p->first ? n : (uint32_t)(p[1].first - p->first);
 	p->last = newest && (!r->more || n == 0);
+	lookup_listed(l->mount, l->thread, l->ino, r->data, l->asked_us);
 	l->bytes += p->data.len;
 	l->parent = r->attr.parent ? r->attr.parent : l->ino;
 	if (newest && !p->last && !add_page(l, p->first + n, entry.name))
@@ -171,7 +174,7 @@ static void know_folder(const struct listing *l, const struct fs_attr *folder)
 			names[n++] = entry.name;
 	}
 	if (names)
-		folders_know(l->mount, folder, names, n, l->asked_ms);
+		folders_know(l->mount, folder, names, n, l->asked_us);
 	free(names);
 }
 
@@ -217,8 +220,8 @@ static void ask_page(struct listing *l, size_t k)
 		return;
 	l->asking = k;
 	l->refs++;
-	l->asked_ms = clock_mono_ms();
-	if (volume_start(l->mount->volume, &op, 1, 0, listed, l, &e) == 0)
+	l->asked_us = clock_mono_us();
+	if (volume_start(l->mount->volume, &op, 1, k ? 0 : VOLUME_NEWEST, listed, l, &e) == 0)
 		return;
 	l->asking = SIZE_MAX;
 	l->refs--;
@@ -230,17 +233,12 @@ static void ask_page(struct listing *l, size_t k)
 static size_t add_entry(struct listing *l, char *to, size_t room, const struct fs_entry *entry,
 			uint64_t offset)
 {
-	struct fuse_entry_param param = {0};
+	struct stat st = {.st_ino = entry->ino, .st_mode = entry->type};
 	char name[FS_NAME_MAX + 1];
 
 	memcpy(name, entry->name.p, entry->name.n);
 	name[entry->name.n] = 0;
-	if (l->plus && entry->has_attr)
-		attr_to_entry(l->mount, &entry->attr, &param);
-	param.attr.st_ino = entry->ino;
-	param.attr.st_mode = entry->has_attr ? entry->attr.mode : entry->type;
-	return l->plus ? fuse_add_direntry_plus(l->req, to, room, name, &param, (off_t)offset)
-		       : fuse_add_direntry(l->req, to, room, name, &param.attr, (off_t)offset);
+	return fuse_add_direntry(l->req, to, room, name, &st, (off_t)offset);
 }
 
 /* Adds entries behind *offset from one page. false: the buffer is full. */
@@ -331,16 +329,18 @@ static void serve(struct listing *l)
 		ask_page(l, k + 1);
 }
 
-static void read_folder(fuse_req_t req, size_t size, off_t offset, struct fuse_file_info *fi,
-			bool plus)
+static void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
+		       struct fuse_file_info *fi)
 {
 	struct listing *l = (struct listing *)(uintptr_t)fi->fh;
 
+	if (offset == 0)
+		save_names(l->mount, ino, NULL);
 	pthread_mutex_lock(&l->lock);
 	l->req = req;
 	l->size = size;
 	l->offset = (uint64_t)offset;
-	l->plus = plus;
+	l->thread = fuse_req_ctx(req)->pid;
 	l->error = 0;
 	if (offset == 0) {
 		drop_all(l);
@@ -354,39 +354,37 @@ static void read_folder(fuse_req_t req, size_t size, off_t offset, struct fuse_f
 	pthread_mutex_unlock(&l->lock);
 }
 
-static void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
-		       struct fuse_file_info *fi)
+static void answer_opendir(struct ask *a, int error, const struct fs_reply *r, size_t n)
 {
-	(void)ino;
-	read_folder(req, size, offset, fi, false);
-}
+	struct listing *l = error ? NULL : calloc(1, sizeof *l);
 
-static void op_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
-			   struct fuse_file_info *fi)
-{
-	(void)ino;
-	read_folder(req, size, offset, fi, true);
-}
-
-static void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
-{
-	struct mount *m = fuse_req_userdata(req);
-	struct listing *l = calloc(1, sizeof *l);
-
+	(void)r, (void)n;
 	if (!l || !add_page(l, LISTING_DOTS + 1, slice_of(NULL, 0))) {
 		free(l);
-		fuse_reply_err(req, ENOMEM);
+		ask_fail(a, error ? error : ENOMEM);
 		return;
 	}
-	names_settle_folder(m, ino, NULL);
 	pthread_mutex_init(&l->lock, NULL);
-	l->mount = m;
-	l->ino = ino;
+	l->mount = a->mount;
+	l->ino = a->ino;
 	l->refs = 1;
 	l->asking = SIZE_MAX;
-	fi->fh = (uintptr_t)l;
-	if (fuse_reply_open(req, fi))
+	if (fuse_reply_open(a->req, &(struct fuse_file_info){.fh = (uintptr_t)l}))
 		unref(l);
+}
+
+/* A directory that another host has replaced would look empty, and only now can the kernel still
+ * resolve its path again. */
+static void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct ask *a = ask_new(req, answer_opendir);
+
+	(void)fi;
+	if (!a)
+		return;
+	a->ino = ino;
+	ask_start(a, &(struct fs_op){.verb = FS_STAT, .ino = ino}, 1);
+	ask_put(a);
 }
 
 static void op_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -401,7 +399,7 @@ static void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fus
 {
 	(void)datasync;
 	(void)fi;
-	names_settle_folder(fuse_req_userdata(req), ino, NULL);
+	save_names(fuse_req_userdata(req), ino, NULL);
 	fuse_reply_err(req, 0);
 }
 
@@ -409,7 +407,6 @@ void listing_operations(struct fuse_lowlevel_ops *ops)
 {
 	ops->opendir = op_opendir;
 	ops->readdir = op_readdir;
-	ops->readdirplus = op_readdirplus;
 	ops->releasedir = op_releasedir;
 	ops->fsyncdir = op_fsyncdir;
 }

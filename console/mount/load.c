@@ -1,5 +1,9 @@
 #include "console/mount/load.h"
 
+#include "common/clock.h"
+#include "console/mount/pages.h"
+#include "console/mount/save.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,13 +12,14 @@
 #define MAP_ALIGN (UINT64_C(64) << 20)
 
 struct reading {
-	struct reading *next;
+	struct waiting waiting; /* for a save or a map */
 	fuse_req_t req;
 	struct inode *inode;
 	uint64_t offset;
 	size_t size;
 	bool gone; /* a chunk is nowhere */
 	bool again;
+	bool checks_end;  /* the end of the file is asked for before a short read */
 	atomic_uint left; /* parts, and one for who starts them */
 	atomic_int error; /* ERR_* */
 	uint8_t *to;	  /* NULL: a single part, which is answered as it comes */
@@ -34,6 +39,9 @@ static void finish(struct reading *r)
 
 	free(r->to);
 	free(r);
+	pthread_mutex_lock(&i->lock);
+	i->reads_ended++;
+	pthread_mutex_unlock(&i->lock);
 	inode_put(i);
 }
 
@@ -66,15 +74,8 @@ static struct bunch *bunch_of(struct inode *i, const struct fs_piece *p, struct 
 
 static bool put(struct inode *i, struct bunch *b, uint64_t offset, uint64_t length, uint32_t from)
 {
-	/* What this mount has cut off is still there on the cluster. */
-	uint64_t cut = i->cut < i->cut_going ? i->cut : i->cut_going;
-
 	if (!b || !extents_reserve(&i->extents, i->extents.n + 2))
 		return false;
-	if (offset >= cut)
-		return true;
-	if (length > cut - offset)
-		length = cut - offset;
 	extents_put_below(
 		&i->extents,
 		&(struct extent){.offset = offset, .length = length, .bunch = b, .from = from});
@@ -89,10 +90,10 @@ void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uin
 	uint64_t end = from;
 	bool good = true;
 
-	if (r->attr.generation != i->generation)
+	if (i->gone || pages_version(&r->attr) != pages_version(&i->cluster))
 		return; /* a later answer was here first */
 	if (from > i->known_to || from + length < i->known_from) {
-		extents_drop(&i->extents, 1u << EXTENT_CLEAN);
+		inode_forget_map(i);
 		i->known_from = i->known_to = from;
 	}
 	if (r->attr.flags & FS_INLINE) {
@@ -117,67 +118,79 @@ void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uin
 		i->known_to = end;
 }
 
+static void end_mapping(struct inode *i, int error, struct waiting **ready)
+{
+	i->mapping = false;
+	while (i->readings) {
+		struct waiting *w = i->readings;
+		i->readings = w->next;
+		inode_ready(w, error, ready);
+	}
+}
+
 /* A map that was asked for one reading serves all that wait. */
 static void mapped(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		   const struct err *why)
 {
-	struct reading *first = ctx, *waiting;
-	struct inode *i = first->inode;
-	int error = status || !replies ? volume_errno(why) : replies[0].error;
+	struct inode *i = ctx;
+	struct waiting *ready = NULL;
+	int error = status ? volume_errno(why) : replies[0].error;
 
 	(void)n;
 	pthread_mutex_lock(&i->lock);
-	i->mapping = false;
-	waiting = i->readings;
-	i->readings = NULL;
-	if (!error) {
-		inode_learn(i, &replies[0].attr);
+	if (!error && inode_learn(i, &replies[0].attr, i->mapping_us) == LEARNED)
 		load_take_map(i, &replies[0], i->mapping_from, LOAD_WINDOW_BYTES);
-	}
+	if (error == ENOENT)
+		inode_is_gone(i);
+	end_mapping(i, error == ENOENT ? 0 : error, &ready);
+	save_proceed(i, &ready);
 	pthread_mutex_unlock(&i->lock);
-	while (waiting) {
-		struct reading *next = waiting->next;
-		if (error)
-			answer_error(waiting, error == ENOENT ? ESTALE : error);
-		else
-			go(waiting);
-		waiting = next;
-	}
+	inode_tell(ready);
+	inode_put(i);
 }
 
 /* Where to begin, so that the answer has what is wanted, and joins what is known. */
 static uint64_t map_from(struct inode *i, uint64_t offset)
 {
 	if (i->extents.n > MAP_EXTENTS_MAX) {
-		extents_drop(&i->extents, 1u << EXTENT_CLEAN);
-		i->known_from = i->known_to = 0;
+		inode_forget_map(i);
 		return offset;
 	}
 	if (offset >= i->known_from && offset < i->known_to)
-		return i->known_to;
+		return i->known_to < i->cluster.size ? i->known_to : offset;
 	return i->extents.n > MAP_EXTENTS_MAX / 8 ? offset : offset - offset % MAP_ALIGN;
+}
+
+void load_proceed(struct inode *i, struct waiting **ready)
+{
+	struct err e = {0};
+
+	if (!i->readings || i->mapping || i->busy)
+		return;
+	i->mapping = true;
+	i->mapping_from = map_from(i, ((struct reading *)i->readings)->offset);
+	i->mapping_us = clock_mono_us();
+	struct fs_op op = {.verb = FS_MAP,
+			   .ino = i->id,
+			   .offset = i->mapping_from,
+			   .length = LOAD_WINDOW_BYTES};
+	if (volume_start(i->mount->volume, &op, 1, 0, mapped, inode_ref(i), &e) == 0)
+		return;
+	end_mapping(i, volume_errno(&e), ready);
+	inode_put(i);
 }
 
 /* With the inode's lock, which it gives back. */
 static void ask_map(struct reading *r)
 {
 	struct inode *i = r->inode;
-	struct err e = {0};
-	bool first = !i->mapping;
+	struct waiting *ready = NULL;
 
-	if (first)
-		i->mapping_from = map_from(i, r->offset);
-
-	r->next = i->readings;
-	i->readings = r;
-	i->mapping = true;
-	struct fs_op op = {.verb = FS_MAP,
-			   .ino = i->id,
-			   .offset = i->mapping_from,
-			   .length = LOAD_WINDOW_BYTES};
+	r->checks_end = false;
+	inode_ready(&r->waiting, ESTALE, i->gone ? &ready : &i->readings);
+	load_proceed(i, &ready);
 	pthread_mutex_unlock(&i->lock);
-	if (first && volume_start(i->mount->volume, &op, 1, 0, mapped, r, &e))
-		mapped(r, e.code, NULL, 0, &e);
+	inode_tell(ready);
 }
 
 /* --- the bytes --- */
@@ -201,8 +214,7 @@ static void part_done(struct reading *r)
 	free(r->to);
 	r->to = NULL;
 	pthread_mutex_lock(&r->inode->lock);
-	extents_drop(&r->inode->extents, 1u << EXTENT_CLEAN);
-	r->inode->known_from = r->inode->known_to = 0;
+	inode_forget_map(r->inode);
 	pthread_mutex_unlock(&r->inode->lock);
 	go(r);
 }
@@ -277,15 +289,19 @@ static void go(struct reading *r)
 	struct inode *i = r->inode;
 
 	pthread_mutex_lock(&i->lock);
-	if (r->offset >= i->attr.size) {
+	/* Appends that came after this read have no final place yet. */
+	uint64_t size = i->appending ? i->cluster.size : i->attr.size;
+	if (r->checks_end && r->offset + r->size > size && inode_fresh_s(i) <= 0) {
+		ask_map(r);
+		return;
+	}
+	if (r->offset >= size) {
 		pthread_mutex_unlock(&i->lock);
 		fuse_reply_buf(r->req, NULL, 0);
 		finish(r);
 		return;
 	}
-	if (r->size > i->attr.size - r->offset)
-		r->size = i->attr.size - r->offset;
-	uint64_t end = r->offset + r->size;
+	uint64_t end = r->size < size - r->offset ? r->offset + r->size : size;
 	size_t at = extents_find(&i->extents, r->offset);
 	const struct extent *x = at < i->extents.n ? &i->extents.all[at] : NULL;
 	bool whole = x && x->offset <= r->offset && x->offset + x->length >= end;
@@ -293,6 +309,7 @@ static void go(struct reading *r)
 		ask_map(r);
 		return;
 	}
+	r->size = end - r->offset;
 	atomic_store(&r->error, 0);
 	atomic_store(&r->left, 1);
 	int error = 0;
@@ -315,17 +332,37 @@ static void go(struct reading *r)
 	part_done(r);
 }
 
-void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size)
+static void go_on(struct waiting *w)
+{
+	if (w->error)
+		answer_error((struct reading *)w, w->error);
+	else
+		go((struct reading *)w);
+}
+
+void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, bool direct)
 {
 	struct reading *r = calloc(1, sizeof *r);
+	struct waiting *ready = NULL;
 
 	if (!r) {
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
+	r->waiting.done = go_on;
 	r->req = req;
 	r->inode = inode_ref(i);
 	r->offset = offset;
 	r->size = size;
-	go(r);
+	pthread_mutex_lock(&i->lock);
+	i->reads_begun++;
+	r->checks_end = direct || !i->asked_us;
+	if (!direct)
+		i->uncached_from = UINT64_MAX;
+	if (i->appending && offset + size > i->cluster.size)
+		save_wait(i, &r->waiting, &ready);
+	else
+		inode_ready(&r->waiting, 0, &ready);
+	pthread_mutex_unlock(&i->lock);
+	inode_tell(ready);
 }

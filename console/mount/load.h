@@ -3,6 +3,9 @@
  * The cluster is asked for the pieces of LOAD_WINDOW_BYTES at a time. If a chunk is nowhere to be
  * found, others have changed the file since: the pieces are asked for once more.
  *
+ * A read of appended bytes waits until they are saved, since only then is their position certain.
+ * Requests for a map and saves take turns: a map from during a save might or might not include it.
+ *
  * Only CONTENT_LOADS_MAX parts of chunks are under way at a time (console/fs/content_state.h);
  * those that wait behind them take no memory yet.
  *
@@ -15,9 +18,12 @@
 
 #define LOAD_WINDOW_BYTES (UINT64_C(256) << 20)
 
-/* Without the inode's lock. */
-void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size);
+/* Without the inode's lock. `direct`: it bypasses the page cache, and the kernel has not compared
+ * it with the size. */
+void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, bool direct);
 /* With it: what the cluster has answered to FS_MAP, about `length` bytes from `from` on. */
 void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uint64_t length);
+/* With it: asks for a map if reads wait for one, and no other request is on its way. */
+void load_proceed(struct inode *i, struct waiting **ready);
 
 #endif

@@ -2,6 +2,9 @@
 
 #include "common/clock.h"
 #include "common/cond.h"
+#include "console/mount/lookup.h"
+#include "console/mount/owners.h"
+#include "console/mount/pages.h"
 #include "console/mount/save.h"
 
 #include <errno.h>
@@ -9,18 +12,23 @@
 #include <stdlib.h>
 #include <sys/file.h>
 
-enum step { STEP_WAITS, STEP_SENT, STEP_REFRESHES };
-
+/* A change of a lock. It goes through flush, send, and for a new lock revalidate, to `answer`. */
 struct lock {
-	struct lock *prev, *next;
+	struct learning learning;
+	struct lock *next; /* among those that pause */
 	struct mount *mount;
 	struct inode *inode;
-	fuse_req_t req;
+	struct handle *handle; /* NULL: it has been released */
 	struct fs_op op;
-	bool sleeps, interrupted;
-	enum step step;
-	uint32_t pause_ms;
-	uint64_t due_ms;
+	/* The kernel's request, or for the release at a close NULL. */
+	fuse_req_t req;
+	void (*then)(void *ctx);
+	void *ctx;
+	bool sleeps, recorded; /* the cluster may know that it waits */
+	atomic_bool interrupted;
+	int error;
+	uint32_t tries, pause_ms;
+	uint64_t began_ms, due_ms;
 };
 
 struct locks {
@@ -29,183 +37,285 @@ struct locks {
 	struct lock *first;
 };
 
-/* Who has locks on an inode, so that a close need not ask. */
-struct owner {
-	struct owner *next;
-	uint64_t number;
-	bool flock;
-	uint64_t session;
-};
+/* --- lost locks --- */
 
-static void note_owner(struct inode *i, uint64_t number, bool flock, uint64_t session)
+void locks_check_inode(struct inode *i, uint64_t session)
 {
 	pthread_mutex_lock(&i->lock);
-	struct owner *o = i->owners;
-	while (o && (o->number != number || o->flock != flock))
-		o = o->next;
-	if (!o && (o = malloc(sizeof *o))) {
-		*o = (struct owner){i->owners, number, flock, session};
-		i->owners = o;
+	/* Later sessions have higher numbers, and the caller's may be out of date. */
+	if (i->lock_session && i->lock_session < session) {
+		mount_tell("the locks on file %llu are lost: the mount's session has ended",
+			   (unsigned long long)i->id);
+		owners_lose(i);
+		pages_drop(i, 0, NULL); /* so that reads come here */
 	}
 	pthread_mutex_unlock(&i->lock);
 }
 
-/* The session that has its locks; 0: it has none. */
-static uint64_t drop_owner(struct inode *i, uint64_t number, bool flock)
+int locks_check(struct handle *h, uint64_t session)
 {
-	uint64_t session = 0;
+	struct inode *i = h->inode;
+	struct err e = {0};
 
 	pthread_mutex_lock(&i->lock);
-	struct owner **at = &i->owners, *o;
-	while (*at && ((*at)->number != number || (*at)->flock != flock))
-		at = &(*at)->next;
-	o = *at;
-	if (o) {
-		*at = o->next;
-		session = o->session;
-	}
+	bool locked = i->lock_session;
 	pthread_mutex_unlock(&i->lock);
-	free(o);
-	return session;
+	if (locked && !session && volume_lock_session(i->mount->volume, &session, &e))
+		return volume_errno(&e);
+	if (locked)
+		locks_check_inode(i, session);
+	pthread_mutex_lock(&i->lock);
+	bool lost = h->lost_lock || (handle_writes(h->flags) && h->locks_lost != i->locks_lost);
+	pthread_mutex_unlock(&i->lock);
+	return lost ? EIO : 0;
 }
 
-/* --- those who want one --- */
-
-static void enlist(struct lock *k)
+void locks_check_all(struct mount *m, uint64_t session)
 {
-	struct locks *l = k->mount->locks;
-
-	k->prev = NULL;
-	k->next = l->first;
-	if (l->first)
-		l->first->prev = k;
-	l->first = k;
+	for (size_t slot = 0; slot < MOUNT_INODE_SLOTS; slot++) {
+		struct inode *i = inode_next(m, slot, NULL);
+		for (; i; i = inode_next(m, slot, i))
+			locks_check_inode(i, session);
+	}
 }
 
-static void delist(struct lock *k)
-{
-	*(k->prev ? &k->prev->next : &k->mount->locks->first) = k->next;
-	if (k->next)
-		k->next->prev = k->prev;
-}
+/* --- the end --- */
 
-/* It is in no list any more. */
-static void answer(struct lock *k, int error)
+static void answer(struct lock *k)
 {
-	if (!error && k->op.mode != F_UNLCK)
-		note_owner(k->inode, k->op.number, k->op.flags & FS_FLOCK, k->op.session);
-	fuse_req_interrupt_func(k->req, NULL, NULL);
-	fuse_reply_err(k->req, error);
+	if (k->req) {
+		fuse_req_interrupt_func(k->req, NULL, NULL);
+		fuse_reply_err(k->req, k->error);
+	} else if (k->then) {
+		k->then(k->ctx);
+	}
 	inode_put(k->inode);
 	free(k);
 }
 
-static void interrupted(fuse_req_t req, void *ctx)
+static void answer_waiting(struct waiting *w)
 {
-	struct lock *k = ctx;
+	answer((struct lock *)w);
+}
+
+static void wait_ended(void *ctx, int status, const struct fs_reply *replies, size_t n,
+		       const struct err *why)
+{
+	(void)status, (void)replies, (void)n, (void)why;
+	answer(ctx);
+}
+
+static void give_up(struct lock *k, int error)
+{
+	struct fs_op op = k->op;
+
+	k->error = error;
+	op.verb = FS_LOCK_WAIT;
+	op.mode = F_UNLCK;
+	if (!k->recorded || volume_start(k->mount->volume, &op, 1, 0, wait_ended, k, NULL))
+		answer(k);
+}
+
+/* What others have changed under the lock has to be seen. */
+static void revalidate(struct waiting *w)
+{
+	struct lock *k = (struct lock *)w;
+	struct inode *i = k->inode;
+
+	w->done = answer_waiting;
+	pthread_mutex_lock(&i->lock);
+	bool stale = !pages_revalidate(i), waits = stale && pages_drop(i, 0, w);
+	pthread_mutex_unlock(&i->lock);
+	if (stale && !waits)
+		k->error = ENOMEM;
+	if (!waits)
+		answer(k);
+}
+
+static void granted(struct lock *k, const struct fs_reply *stat)
+{
+	struct inode *i = k->inode;
+	struct learning *l = &k->learning;
+
+	l->attr = stat->attr;
+	l->waiting.done = revalidate;
+	pthread_mutex_lock(&i->lock);
+	if (stat->error == ENOENT)
+		inode_is_gone(i);
+	bool later = !stat->error && inode_learn(i, &l->attr, l->asked_us) == LEARN_LATER;
+	if (later)
+		inode_ready(&l->waiting, 0, &i->learning);
+	pthread_mutex_unlock(&i->lock);
+	if (!later)
+		revalidate(&l->waiting);
+}
+
+/* --- asking --- */
+
+static void pause_for_retry(struct lock *k)
+{
 	struct locks *l = k->mount->locks;
 
-	(void)req;
 	pthread_mutex_lock(&l->lock);
-	k->interrupted = true;
-	k->due_ms = 0;
+	k->due_ms = k->interrupted ? 0 : clock_mono_ms() + k->pause_ms;
+	k->pause_ms = k->pause_ms * 2 < LOCKS_RETRY_MAX_MS ? k->pause_ms * 2 : LOCKS_RETRY_MAX_MS;
+	k->next = l->first;
+	l->first = k;
 	pthread_cond_signal(&l->cond);
 	pthread_mutex_unlock(&l->lock);
 }
 
-/* What was changed under the lock by others has to be seen. true: the kernel remembers old pages,
- * which only the thread may tell it to drop, since that can take a while. */
-static bool must_refresh(struct lock *k, const struct fs_reply *r, size_t n)
+/* Those that pause for a lock of this inode try again now. */
+static void wake(struct locks *l, const struct inode *i)
 {
-	struct inode *i = k->inode;
+	pthread_mutex_lock(&l->lock);
+	for (struct lock *k = l->first; k; k = k->next)
+		if (k->inode == i)
+			k->due_ms = 0;
+	pthread_cond_signal(&l->cond);
+	pthread_mutex_unlock(&l->lock);
+}
 
-	if (k->op.mode == F_UNLCK || n < 2 || r[1].error || !r[1].has_attr)
-		return false;
-	pthread_mutex_lock(&i->lock);
-	inode_learn(i, &r[1].attr);
-	uint64_t generation = i->generation;
-	pthread_mutex_unlock(&i->lock);
-	return !pages_are(k->mount, i->ino, generation);
+static void released(struct lock *k, int status)
+{
+	void (*then)(void *ctx) = k->then;
+
+	/* The close does not wait any longer. */
+	if (status && status != ERR_AUTH && status != ERR_NOT_FOUND) {
+		k->then = NULL;
+		if (then)
+			then(k->ctx);
+		pause_for_retry(k);
+		return;
+	}
+	pthread_mutex_lock(&k->inode->lock);
+	k->inode->releasing--;
+	pthread_mutex_unlock(&k->inode->lock);
+	wake(k->mount->locks, k->inode);
+	answer(k);
 }
 
 static void sent(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		 const struct err *why)
 {
 	struct lock *k = ctx;
-	struct locks *l = k->mount->locks;
-	int error = status || !replies ? volume_errno(why) : replies[0].error;
-	bool again = error == EAGAIN && k->sleeps;
-	bool refresh = !error && must_refresh(k, replies, n);
+	bool unlocks = k->op.mode == F_UNLCK;
+	int error = status ? volume_errno(why) : replies[k->recorded].error;
 
-	pthread_mutex_lock(&l->lock);
-	if (again && k->interrupted) {
-		again = false;
-		error = EINTR;
+	if (!k->req) {
+		released(k, status);
+		return;
 	}
-	if (again || refresh) {
-		k->step = refresh ? STEP_REFRESHES : STEP_WAITS;
-		k->due_ms = refresh ? 0 : clock_mono_ms() + k->pause_ms;
-		k->pause_ms =
-			k->pause_ms * 2 < LOCKS_RETRY_MAX_MS ? k->pause_ms * 2 : LOCKS_RETRY_MAX_MS;
-		pthread_cond_signal(&l->cond);
-	} else {
-		delist(k);
+	/* If the outcome is unknown, the owner may have the lock, and its close must release it. */
+	if (!error || (status && !unlocks)) {
+		locks_check_inode(k->inode, k->op.session);
+		pthread_mutex_lock(&k->inode->lock);
+		owners_change(k->handle, &k->op);
+		pthread_mutex_unlock(&k->inode->lock);
 	}
-	/* Somebody here may have waited for it. */
-	if (!error && k->op.mode == F_UNLCK) {
-		for (struct lock *w = l->first; w; w = w->next)
-			if (w->step == STEP_WAITS && w->inode == k->inode)
-				w->due_ms = 0;
-		pthread_cond_signal(&l->cond);
-	}
-	pthread_mutex_unlock(&l->lock);
-	if (!again && !refresh)
-		answer(k, error);
+	if (!error && k->op.mode != F_WRLCK)
+		wake(k->mount->locks, k->inode);
+	if (error == EAGAIN && k->recorded && replies[0].error == EDEADLK)
+		give_up(k, EDEADLK);
+	else if ((error == EAGAIN && (k->sleeps || k->tries == 1)) || error == ESTALE)
+		pause_for_retry(k);
+	else if (error)
+		give_up(k, error == ENOENT ? ESTALE : error);
+	else if (unlocks)
+		answer(k);
+	else
+		granted(k, &replies[n - 1]);
 }
 
 static void send(struct lock *k)
 {
-	struct fs_op ops[2] = {k->op, {.verb = FS_STAT, .ino = k->op.ino}};
+	struct inode *i = k->inode;
+	struct fs_op ops[3];
 	struct err e = {0};
+	size_t n = 0;
 
-	if (volume_start(k->mount->volume, ops, k->op.mode == F_UNLCK ? 1 : 2, 0, sent, k, &e))
+	pthread_mutex_lock(&i->lock);
+	bool waits = k->req && i->releasing;
+	k->op.ino = i->id;
+	pthread_mutex_unlock(&i->lock);
+	if (waits) {
+		if (k->sleeps || clock_mono_ms() < k->began_ms + MOUNT_TIMEOUT_MS)
+			pause_for_retry(k);
+		else
+			give_up(k, EIO);
+		return;
+	}
+	k->recorded = k->sleeps && !(k->op.flags & FS_FLOCK) && k->mount->upgraded;
+	if (k->recorded) {
+		ops[n] = k->op;
+		ops[n++].verb = FS_LOCK_WAIT;
+	}
+	ops[n++] = k->op;
+	if (k->op.mode != F_UNLCK)
+		ops[n++] = (struct fs_op){.verb = FS_STAT, .ino = k->op.ino};
+	k->tries++;
+	k->learning.asked_us = clock_mono_us();
+	if (volume_start(k->mount->volume, ops, n, 0, sent, k, &e))
 		sent(k, e.code, NULL, 0, &e);
 }
 
-/* The next one whose time has come, or NULL and when to look again. */
-static struct lock *find_due(struct locks *l, uint64_t *ret_due_ms)
+/* Writes that were made under a lock and lost are an error of the unlock, which happens anyway. */
+static void flushed(struct waiting *w)
+{
+	struct lock *k = (struct lock *)w;
+
+	k->error = k->op.mode == F_UNLCK ? w->error : 0;
+	send(k);
+}
+
+static void flush(struct waiting *w)
+{
+	struct inode *i = ((struct lock *)w)->inode;
+	struct waiting *ready = NULL;
+
+	w->done = flushed;
+	pthread_mutex_lock(&i->lock);
+	i->created = false;
+	save_wait(i, w, &ready);
+	pthread_mutex_unlock(&i->lock);
+	inode_tell(ready);
+}
+
+/* Takes the current session. An errno if there is none, or the handle has lost a lock. */
+static int check(struct lock *k)
+{
+	struct err e = {0};
+
+	if (volume_lock_session(k->mount->volume, &k->op.session, &e))
+		return volume_errno(&e);
+	return locks_check(k->handle, k->op.session);
+}
+
+static void retry(struct lock *k)
+{
+	int error = !k->req ? 0 : k->interrupted ? EINTR : check(k);
+
+	if (error)
+		give_up(k, error);
+	else
+		send(k);
+}
+
+/* Takes out the next one whose time has come, or says when to look again. */
+static struct lock *take_due(struct locks *l, uint64_t *ret_due_ms)
 {
 	uint64_t now_ms = clock_mono_ms();
 
 	*ret_due_ms = now_ms + 60000;
-	for (struct lock *k = l->first; k; k = k->next) {
-		if (k->step == STEP_SENT)
-			continue;
-		if (k->due_ms <= now_ms)
+	for (struct lock **at = &l->first, *k; (k = *at); at = &k->next) {
+		if (k->due_ms <= now_ms) {
+			*at = k->next;
 			return k;
+		}
 		if (k->due_ms < *ret_due_ms)
 			*ret_due_ms = k->due_ms;
 	}
 	return NULL;
-}
-
-/* Unlocks while it works on one that is due. */
-static void handle(struct locks *l, struct lock *k)
-{
-	bool refreshes = k->step == STEP_REFRESHES;
-	bool ends = refreshes || k->interrupted;
-
-	k->step = STEP_SENT;
-	if (ends)
-		delist(k);
-	pthread_mutex_unlock(&l->lock);
-	if (refreshes)
-		fuse_lowlevel_notify_inval_inode(k->mount->fuse, k->inode->ino, 0, 0);
-	if (ends)
-		answer(k, refreshes ? 0 : EINTR);
-	else
-		send(k);
-	pthread_mutex_lock(&l->lock);
 }
 
 static void *run(void *ctx)
@@ -213,15 +323,16 @@ static void *run(void *ctx)
 	struct locks *l = ctx;
 	uint64_t due_ms;
 
-	pthread_mutex_lock(&l->lock);
 	for (;;) {
-		struct lock *k = find_due(l, &due_ms);
-		if (k) {
-			handle(l, k);
-			continue;
+		struct lock *k;
+		pthread_mutex_lock(&l->lock);
+		while (!(k = take_due(l, &due_ms))) {
+			struct timespec until = {(time_t)(due_ms / 1000),
+						 (long)(due_ms % 1000) * 1000000};
+			pthread_cond_timedwait(&l->cond, &l->lock, &until);
 		}
-		struct timespec until = {(time_t)(due_ms / 1000), (long)(due_ms % 1000) * 1000000};
-		pthread_cond_timedwait(&l->cond, &l->lock, &until);
+		pthread_mutex_unlock(&l->lock);
+		retry(k);
 	}
 	return NULL;
 }
@@ -240,72 +351,126 @@ int locks_start(struct mount *m, struct err *e)
 	return rc ? err_sys(e, ERR_NOMEM, rc, "cannot start the lock thread") : 0;
 }
 
-/* --- the kernel's requests --- */
-
-static void change(fuse_req_t req, struct inode *i, struct fs_op *op, bool sleeps)
+static struct lock *lock_new(struct handle *h, const struct fs_op *op)
 {
-	struct mount *m = fuse_req_userdata(req);
-	struct lock *k = calloc(1, sizeof *k);
-	struct err e = {0};
-	int error = k ? 0 : ENOMEM;
+	struct lock *k = malloc(sizeof *k);
 
-	if (!error && op->mode == F_UNLCK) {
-		save_now(i);
-		if (op->offset == 0 && op->length == 0)
-			drop_owner(i, op->number, op->flags & FS_FLOCK);
+	if (k)
+		*k = (struct lock){.learning.waiting.done = flush,
+				   .mount = h->inode->mount,
+				   .inode = inode_ref(h->inode),
+				   .op = *op,
+				   .pause_ms = LOCKS_RETRY_MS,
+				   .began_ms = clock_mono_ms()};
+	return k;
+}
+
+/* --- closing --- */
+
+void locks_close(struct handle *h, uint64_t owner, void (*then)(void *ctx), void *ctx)
+{
+	struct fs_op op = {.verb = FS_LOCK, .mode = F_UNLCK, .number = owner};
+	struct inode *i = h->inode;
+
+	pthread_mutex_lock(&i->lock);
+	op.session = i->lock_session;
+	struct lock *k = owners_find(i, owner, false) ? lock_new(h, &op) : NULL;
+	if (k) {
+		owners_change(h, &op);
+		i->releasing++;
 	}
-	if (!error && volume_session(m->volume, &op->session, &e))
-		error = volume_errno(&e);
-	if (error) {
-		free(k);
-		fuse_reply_err(req, error);
+	pthread_mutex_unlock(&i->lock);
+	if (!k) {
+		then(ctx);
 		return;
 	}
-	op->verb = FS_LOCK;
-	op->ino = save_id(m, i->ino);
-	*k = (struct lock){.mount = m,
-			   .inode = inode_ref(i),
-			   .req = req,
-			   .op = *op,
-			   .sleeps = sleeps,
-			   .step = STEP_SENT,
-			   .pause_ms = LOCKS_RETRY_MS};
-	pthread_mutex_lock(&m->locks->lock);
-	enlist(k);
-	pthread_mutex_unlock(&m->locks->lock);
-	if (sleeps)
+	k->then = then;
+	k->ctx = ctx;
+	flush(&k->learning.waiting);
+}
+
+void locks_release(struct handle *h)
+{
+	struct inode *i = h->inode;
+	struct waiting *ready = NULL;
+	struct fs_op op;
+
+	pthread_mutex_lock(&i->lock);
+	while (owners_take(h, &op)) {
+		struct lock *k = lock_new(h, &op);
+		if (!k)
+			continue; /* the end of the session releases it */
+		i->releasing++;
+		inode_ready(&k->learning.waiting, 0, &ready);
+	}
+	pthread_mutex_unlock(&i->lock);
+	inode_tell(ready);
+}
+
+/* --- the kernel's requests --- */
+
+static void interrupted(fuse_req_t req, void *ctx)
+{
+	struct lock *k = ctx;
+
+	(void)req;
+	k->interrupted = true;
+	wake(k->mount->locks, k->inode);
+}
+
+static void change(fuse_req_t req, struct handle *h, const struct fs_op *op, bool sleeps,
+		   pid_t process)
+{
+	struct lock *k = lock_new(h, op);
+	struct inode *i = h->inode;
+
+	if (!k) {
+		fuse_reply_err(req, ENOMEM);
+		return;
+	}
+	k->req = req;
+	k->handle = h;
+	k->sleeps = sleeps && op->mode != F_UNLCK;
+	int error = check(k);
+	if (error) {
+		give_up(k, error);
+		return;
+	}
+	lookup_forget(k->mount, fuse_req_ctx(req)->pid);
+	if (k->sleeps)
 		fuse_req_interrupt_func(req, interrupted, k);
-	send(k);
-}
-
-static struct fs_op range_op(const struct fuse_file_info *fi, const struct flock *lock)
-{
-	return (struct fs_op){
-		.mode = (uint32_t)lock->l_type,
-		.number = fi->lock_owner,
-		.offset = (uint64_t)lock->l_start,
-		.length = (uint64_t)lock->l_len,
-	};
-}
-
-static struct inode *inode_of(const struct fuse_file_info *fi)
-{
-	return ((struct handle *)(uintptr_t)fi->fh)->inode;
+	pthread_mutex_lock(&i->lock);
+	bool noted = owners_note(h, op, process);
+	/* Only dropping its pages makes the kernel write what was changed through mmap. */
+	bool waits = noted && op->mode != F_WRLCK && i->may_be_mapped &&
+		     owners_had_exclusive(i, op) && pages_drop(i, 0, &k->learning.waiting);
+	pthread_mutex_unlock(&i->lock);
+	if (!noted)
+		give_up(k, ENOMEM);
+	else if (!waits)
+		flush(&k->learning.waiting);
 }
 
 static void op_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
 		     int sleeps)
 {
-	struct fs_op op = range_op(fi, lock);
+	struct fs_op op = {
+		.verb = FS_LOCK,
+		.mode = (uint32_t)lock->l_type,
+		.number = fi->lock_owner,
+		.offset = (uint64_t)lock->l_start,
+		.length = (uint64_t)lock->l_len,
+	};
 
 	(void)ino;
-	change(req, inode_of(fi), &op, sleeps);
+	change(req, handle_of(fi), &op, sleeps, lock->l_pid);
 }
 
 static void op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int how)
 {
 	int kind = how & ~LOCK_NB;
 	struct fs_op op = {
+		.verb = FS_LOCK,
 		.flags = FS_FLOCK,
 		.number = fi->lock_owner,
 		.mode = kind == LOCK_SH	  ? F_RDLCK
@@ -314,97 +479,11 @@ static void op_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, 
 	};
 
 	(void)ino;
-	change(req, inode_of(fi), &op, !(how & LOCK_NB));
-}
-
-static void tested(void *ctx, int status, const struct fs_reply *replies, size_t n,
-		   const struct err *why)
-{
-	struct lock *k = ctx;
-	/* Of the lock that is in the way the cluster tells only its kind: the place is the one that
-	 * was asked about. */
-	struct flock found = {
-		.l_type = F_UNLCK, .l_start = (off_t)k->op.offset, .l_len = (off_t)k->op.length};
-	int error = status || !replies ? volume_errno(why) : replies[0].error;
-
-	if (error == EAGAIN) {
-		found.l_type = n > 1 && replies[1].error == 0 ? F_RDLCK : F_WRLCK;
-		error = 0;
-	}
-	if (error)
-		fuse_reply_err(k->req, error);
-	else
-		fuse_reply_lock(k->req, &found);
-	free(k);
-}
-
-static void op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
-{
-	struct mount *m = fuse_req_userdata(req);
-	struct lock *k = calloc(1, sizeof *k);
-	struct fs_op ops[2] = {range_op(fi, lock)};
-	struct err e = {0};
-
-	(void)ino;
-	if (!k || volume_session(m->volume, &ops[0].session, &e)) {
-		free(k);
-		fuse_reply_err(req, k ? volume_errno(&e) : ENOMEM);
-		return;
-	}
-	ops[0].verb = FS_LOCK_TEST;
-	ops[0].ino = save_id(m, inode_of(fi)->ino);
-	ops[1] = ops[0];
-	ops[1].mode = F_RDLCK;
-	k->req = req;
-	k->op = ops[0];
-	if (volume_start(m->volume, ops, 2, VOLUME_NEWEST, tested, k, &e))
-		tested(k, e.code, NULL, 0, &e);
-}
-
-/* --- closing --- */
-
-struct release {
-	void (*then)(void *ctx);
-	void *ctx;
-};
-
-static void given_back(void *ctx, int status, const struct fs_reply *replies, size_t n,
-		       const struct err *why)
-{
-	struct release *r = ctx;
-
-	/* If it failed, the end of the session gives them back. */
-	(void)status;
-	(void)replies;
-	(void)n;
-	(void)why;
-	r->then(r->ctx);
-	free(r);
-}
-
-void locks_release(struct inode *i, uint64_t owner, bool flock, void (*then)(void *ctx), void *ctx)
-{
-	struct mount *m = i->mount;
-	struct fs_op op = {.verb = FS_LOCK,
-			   .mode = F_UNLCK,
-			   .number = owner,
-			   .session = drop_owner(i, owner, flock)};
-	struct release *r = op.session ? malloc(sizeof *r) : NULL;
-
-	if (!r) {
-		then(ctx);
-		return;
-	}
-	*r = (struct release){then, ctx};
-	op.flags = flock ? FS_FLOCK : 0;
-	op.ino = inode_id(m, i->ino);
-	if (volume_start(m->volume, &op, 1, 0, given_back, r, NULL))
-		given_back(r, ERR_CLOSED, NULL, 0, NULL);
+	change(req, handle_of(fi), &op, !(how & LOCK_NB), 0);
 }
 
 void locks_operations(struct fuse_lowlevel_ops *ops)
 {
-	ops->getlk = op_getlk;
 	ops->setlk = op_setlk;
 	ops->flock = op_flock;
 }

@@ -1,13 +1,29 @@
-/* What all parts of a mount share.
+/* What all parts of a mount share, and the rule that keeps its caches coherent.
+ *
+ * On one mount, everything behaves as on a local disk. Between mounts, nothing that is cached is
+ * trusted when it matters:
+ *
+ *   1. Names. The kernel caches names of directories only. Every other lookup asks the cluster, and
+ *      the open that follows uses its answer, which gives close-to-open consistency (lookup.h).
+ *   2. Changes commute. A save sends the bytes that were written, never bytes that were only read,
+ *      and an append names no position: the cluster chooses it (save.h). Other changes are sent
+ *      before the call returns, unless the file is still being created (create.c).
+ *   3. Attributes never go back. The kernel ignores a reply that one of its own changes has
+ *      overtaken, but believes everything else, and it cuts reads at the size that it believes. So
+ *      an answer is dated by when it was requested, and is not used if this mount may have changed
+ *      or reported the inode since (ask_learn, inode_learn).
+ *   4. The kernel keeps pages only while the contents are those that it cached (pages.h).
+ *   5. Taking a lock revalidates, and releasing it flushes. When the session that held it ends, the
+ *      cluster refuses the session's writes, and the descriptors give EIO (locks.h).
  *
  * Requests of the kernel arrive on the mount's own threads (session.h), which answer at once what
  * this mount knows, and otherwise send a request to the cluster. Its answer comes on a thread of
- * the network, which answers the kernel. So those threads wait only where that is rare: for a
- * session, or for a file that was made but has not been told to the cluster yet.
+ * the network, which answers the kernel. The mount's threads wait only for a session and for saves,
+ * neither of which needs the kernel.
  *
  * Locks, in the order in which they may be taken: an inode's, that of the table of inodes; those of
- * budget, folders and recent names are last and held for a moment only. No request is answered and
- * no parked one let go with a lock that handlers need, except an inode's.
+ * budget, folders, lookups and pages are last and held for a moment only. No request is answered
+ * and no parked one let go with a lock that handlers need, except an inode's.
  */
 #ifndef DROVER_CONSOLE_MOUNT_MOUNT_H
 #define DROVER_CONSOLE_MOUNT_MOUNT_H
@@ -19,15 +35,18 @@
 
 #include <fuse_lowlevel.h>
 #include <pthread.h>
+#include <stdatomic.h>
 
 #define MOUNT_TIMEOUT_MS 30000 /* then a program gets EIO */
-#define MOUNT_FRESH_MS 1000    /* what the kernel and this mount may remember */
+#define MOUNT_FRESH_US 1000000 /* how long attributes and names of directories are cached */
 #define MOUNT_INODE_SLOTS 8192
-#define MOUNT_PAGES 16384
+#define MOUNT_DATES 65536
 
 struct inode;
 struct folders;
 struct locks;
+struct lookups;
+struct pages;
 
 struct mount {
 	struct volume *volume;
@@ -36,12 +55,17 @@ struct mount {
 	struct budget budget;
 	struct folders *folders;
 	struct locks *locks;
+	struct lookups *lookups;
+	struct pages *pages;
+	/* The cluster has feature level 3. Until then, appends go where this mount sees the end. */
+	atomic_bool upgraded;
+
+	/* By inode number, which may collide: when this mount last completed a change of it, and
+	 * when it last did that or told the kernel about it. */
+	_Atomic uint64_t changed_us[MOUNT_DATES], used_us[MOUNT_DATES];
 
 	pthread_mutex_t table_lock;
 	struct inode *slots[MOUNT_INODE_SLOTS];
-	struct {
-		uint64_t ino, generation;
-	} pages[MOUNT_PAGES];  /* that the kernel remembers, by inode number */
 	struct inode *unsaved; /* those with changes that the cluster does not have */
 	uint32_t opened;       /* handles */
 	bool pressed;	       /* memory is short: store what there is */
@@ -52,7 +76,5 @@ struct mount {
 
 /* A line for the one who runs the mount: syslog, or stderr in the foreground. */
 void mount_tell(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-
-extern const struct fuse_lowlevel_ops mount_operations;
 
 #endif

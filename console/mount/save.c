@@ -1,27 +1,36 @@
 #include "console/mount/save.h"
 
 #include "common/clock.h"
+#include "common/latch.h"
+#include "console/mount/create.h"
+#include "console/mount/dirty.h"
 #include "console/mount/folders.h"
-#include "console/mount/write.h"
+#include "console/mount/load.h"
+#include "console/mount/lookup.h"
+#include "console/mount/pages.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-static void proceed(struct inode *i, struct waiting **ready);
+#define OPS_MAX 5 /* make, truncate, write, set, and the directory's attributes */
 
-void save_tell(struct waiting *ready)
-{
-	while (ready) {
-		struct waiting *next = ready->next;
-		ready->done(ready);
-		ready = next;
-	}
-}
+struct request {
+	struct inode *inode;
+	struct dirty dirty;
+	bool making;
+	size_t changes_n; /* its operations, without the last one about the directory */
+	uint64_t asked_us;
+	uint32_t steps;	 /* by how much the generation rises if nobody else changes the file */
+	uint32_t errors; /* the inode's at the beginning */
+	uint32_t set;	 /* the inode's */
+};
 
-/* Moves those to `ready` that wait for nothing more. */
+/* Changes up to i->saved have been saved or lost. The caller has a reference. */
 static void wake(struct inode *i, int error, struct waiting **ready)
 {
+	struct mount *m = i->mount;
+
 	for (struct waiting **at = &i->waiting; *at;) {
 		struct waiting *w = *at;
 		if (w->want > i->saved) {
@@ -29,17 +38,13 @@ static void wake(struct inode *i, int error, struct waiting **ready)
 			continue;
 		}
 		*at = w->next;
-		w->error = error;
-		w->next = *ready;
-		*ready = w;
+		inode_ready(w, error, ready);
 	}
-}
-
-/* Everything is saved: it leaves the list of those that are not. The caller has a reference. */
-static void leave_list(struct inode *i)
-{
-	struct mount *m = i->mount;
-
+	i->since_ms = clock_mono_ms();
+	inode_date_change(m, i->ino);
+	if (!inode_is_saved(i))
+		return;
+	i->unprivileged = false;
 	pthread_mutex_lock(&m->table_lock);
 	if (i->unsaved_at) {
 		*i->unsaved_at = i->next_unsaved;
@@ -51,38 +56,24 @@ static void leave_list(struct inode *i)
 	pthread_mutex_unlock(&m->table_lock);
 }
 
-/* Forgets all that is unsaved. */
-static void drop(struct inode *i)
-{
-	extents_drop(&i->extents, ~0u);
-	bunch_unref(i->filling);
-	i->filling = NULL;
-	i->known_from = i->known_to = 0;
-	i->cut = i->cut_going = UINT64_MAX;
-	i->grown = 0;
-	i->set = (struct fs_op){0};
-	folders_made(i->mount, i);
-	i->attr_ms = 0;
-	i->generation = 0;
-	i->saved = i->wanted = i->changes;
-	i->errors++; /* what is on its way does not count any more */
-	leave_list(i);
-}
-
+/* Forgets all that is unsaved, here and in the kernel. */
 static void fail(struct inode *i, int error, const char *why, struct waiting **ready)
 {
 	mount_tell("unsaved changes of file %llu are lost: %s", (unsigned long long)i->id, why);
-	drop(i);
+	extents_drop(&i->extents, ~0u);
+	inode_forget_map(i);
+	bunch_unref(i->filling);
+	i->filling = NULL;
+	i->truncates = false;
+	i->set = 0;
+	folders_made(i->mount, i);
+	i->saved = i->wanted = i->changes;
+	i->errors++; /* what is on its way does not count any more */
 	i->error = error;
+	inode_doubt(i);
+	inode_project(i);
+	pages_drop(i, 0, NULL);
 	wake(i, error, ready);
-}
-
-void save_drop(struct inode *i)
-{
-	pthread_mutex_lock(&i->lock);
-	if (!inode_is_saved(i))
-		drop(i);
-	pthread_mutex_unlock(&i->lock);
 }
 
 /* --- storing --- */
@@ -94,7 +85,6 @@ static void stored(void *ctx, int status, const struct fs_piece *piece, const st
 	struct waiting *ready = NULL;
 
 	pthread_mutex_lock(&i->lock);
-	i->storing--;
 	if (status) {
 		b->state = BUNCH_LOST;
 		if (b->errors == i->errors)
@@ -103,10 +93,27 @@ static void stored(void *ctx, int status, const struct fs_piece *piece, const st
 		b->piece = *piece;
 		b->state = BUNCH_STORED;
 		bunch_forget_bytes(b);
-		proceed(i, &ready);
+		save_proceed(i, &ready);
 	}
 	pthread_mutex_unlock(&i->lock);
-	save_tell(ready);
+	inode_tell(ready);
+	bunch_unref(b);
+	inode_put(i);
+}
+
+static void store(struct inode *i, struct bunch *take_bunch, struct waiting **ready)
+{
+	struct bunch *b = take_bunch;
+	struct err e = {0};
+
+	b->state = BUNCH_STORING;
+	b->bytes->size_bytes = b->used;
+	b->owner = inode_ref(i);
+	b->errors = i->errors;
+	if (content_start_store(i->mount->content, i->session, b->bytes, stored, b, &e) == 0)
+		return;
+	b->state = BUNCH_LOST;
+	fail(i, volume_errno(&e), e.text, ready);
 	bunch_unref(b);
 	inode_put(i);
 }
@@ -114,299 +121,114 @@ static void stored(void *ctx, int status, const struct fs_piece *piece, const st
 void save_seal(struct inode *i, struct waiting **ready)
 {
 	struct bunch *b = i->filling;
-	struct err e = {0};
 
 	i->filling = NULL;
-	if (!b)
-		return;
-	if (atomic_load(&b->refs) == 1) { /* all of it was overwritten or cut off */
-		bunch_unref(b);
-		return;
-	}
-	b->state = BUNCH_STORING;
-	b->bytes->size_bytes = b->used;
-	b->owner = inode_ref(i);
-	b->errors = i->errors;
-	i->storing++;
-	int rc = content_start_store(i->mount->content, i->session, b->bytes, stored, b, &e);
-	if (rc == 0)
-		return;
-	i->storing--;
-	b->state = BUNCH_LOST;
-	fail(i, volume_errno(&e), e.text, ready);
-	bunch_unref(b);
-	inode_put(i);
+	if (b && atomic_load(&b->refs) > 1)
+		store(i, b, ready);
+	else
+		bunch_unref(b); /* all of it was overwritten */
 }
 
-/* --- the request --- */
-
-struct request {
-	struct inode *inode;
-	bool making;
-	uint64_t asked_ms;
-	uint32_t steps;	 /* by how much the generation rises if nobody else changes the file */
-	uint32_t errors; /* the inode's at the beginning */
-};
-
-/* Is the whole file small, and here? Then it goes without any chunk. */
-static bool is_small(const struct inode *i)
+/* Stores the wanted bytes that are only in memory. Those that were meant for the metadata are among
+ * them if the file has grown meanwhile. */
+static void store_all(struct inode *i, struct waiting **ready)
 {
-	if (i->attr.size > FS_INLINE_MAX || i->known_from > 0 || i->known_to < i->attr.size)
-		return false;
-	for (size_t k = 0; k < i->extents.n; k++)
-		if (!i->extents.all[k].bunch->bytes)
-			return false;
-	return true;
-}
-
-/* The whole content becomes one bunch of its own. */
-static bool gather(struct inode *i, struct slice *ret_content)
-{
-	uint32_t n = (uint32_t)i->attr.size;
-	struct bunch *b = bunch_here(i->mount, NULL, n);
-
-	if (!b || !extents_reserve(&i->extents, 2)) {
-		bunch_unref(b);
-		return false;
-	}
-	memset(b->bytes->data, 0, n);
-	for (size_t k = 0; k < i->extents.n; k++) {
-		const struct extent *x = &i->extents.all[k];
-		memcpy(b->bytes->data + x->offset, x->bunch->bytes->data + x->from, x->length);
-	}
-	extents_drop(&i->extents, ~0u);
-	if (n)
-		extents_put(&i->extents,
-			    &(struct extent){.length = n, .bunch = b, .state = EXTENT_SAVING});
-	*ret_content = slice_of(b->bytes->data, n);
-	bunch_unref(i->filling);
-	i->filling = NULL;
-	i->wanted = i->changes; /* it has everything */
-	bunch_unref(b);		/* the extent has it */
-	return true;
-}
-
-/* Names the stored pieces. false: some that are wanted are not stored yet. */
-static bool name_pieces(struct inode *i, struct buf *data, uint64_t *ret_end)
-{
-	uint64_t end = 0;
-
-	for (size_t k = 0; k < i->extents.n; k++) {
-		const struct extent *x = &i->extents.all[k];
-		if (x->state == EXTENT_DIRTY && x->bunch->state != BUNCH_STORED &&
-		    x->bunch->born <= i->wanted)
-			return false;
-	}
+	if (i->filling && i->filling->born <= i->wanted)
+		save_seal(i, ready);
 	for (size_t k = 0; k < i->extents.n; k++) {
 		struct extent *x = &i->extents.all[k];
-		if (x->state != EXTENT_DIRTY || x->bunch->state != BUNCH_STORED)
-			continue;
-		struct fs_piece p = x->bunch->piece;
-		p.offset = x->offset;
-		p.length = x->length;
-		p.chunk_offset = x->from;
-		fs_piece_put(data, &p);
-		x->bunch->named = true;
-		x->state = EXTENT_SAVING;
-		end = x->offset + x->length;
+		if (x->state == EXTENT_DIRTY && x->bunch->state == BUNCH_INLINE)
+			store(i, bunch_ref(x->bunch), ready);
 	}
-	*ret_end = end;
-	return true;
 }
 
-static void saved(void *ctx, int status, const struct fs_reply *replies, size_t n,
-		  const struct err *why);
+/* --- the answer --- */
 
-static void send(struct inode *i, const struct fs_op *ops, size_t n, const struct request *start,
-		 struct waiting **ready)
-{
-	struct request *r = malloc(sizeof *r);
-	struct err e = {0};
-
-	if (!r) {
-		fail(i, ENOMEM, "out of memory", ready);
-		return;
-	}
-	*r = *start;
-	r->inode = inode_ref(i);
-	r->errors = i->errors;
-	r->asked_ms = clock_mono_ms();
-	i->busy = true;
-	if (volume_start(i->mount->volume, ops, n, 0, saved, r, &e) == 0)
-		return;
-	i->busy = false;
-	free(r);
-	fail(i, volume_errno(&e), e.text, ready);
-	inode_put(i);
-}
-
-/* Makes the file, and asks what the folder is then (folders.h). Returns how many these are. */
-static size_t make_ops(const struct inode *i, struct fs_op *ret_ops)
-{
-	ret_ops[0] = (struct fs_op){
-		.verb = FS_MAKE,
-		.ino = i->making.parent,
-		.name = slice_str(i->making.name),
-		.to = i->ino,
-		.mode = i->attr.mode,
-		.uid = i->attr.uid,
-		.gid = i->attr.gid,
-	};
-	ret_ops[1] = (struct fs_op){.verb = FS_STAT, .ino = i->making.parent};
-	return 2;
-}
-
-static void build(struct inode *i, struct waiting **ready)
-{
-	struct fs_op ops[5];
-	struct request r = {.making = i->making.open};
-	struct buf data;
-	struct slice whole = {0};
-	uint64_t end = 0;
-	size_t n = 0;
-	bool changed = i->cut != UINT64_MAX || i->grown;
-
-	for (size_t k = 0; k < i->extents.n && !changed; k++)
-		changed = i->extents.all[k].state == EXTENT_DIRTY;
-	buf_init(&data, FS_REQUEST_BYTES_MAX);
-	bool small = changed && is_small(i) && gather(i, &whole);
-	if (changed && !small) {
-		save_seal(i, ready);
-		if (inode_is_saved(i) || !name_pieces(i, &data, &end))
-			goto out; /* `stored` goes on from here */
-	}
-	if (!buf_ok(&data)) {
-		fail(i, ENOMEM, "out of memory", ready);
-		goto out;
-	}
-	i->going = i->wanted;
-	if (r.making)
-		n = make_ops(i, ops);
-	if (changed && !small && i->cut && i->cut != UINT64_MAX && !r.making) {
-		ops[n++] = (struct fs_op){
-			.verb = FS_SET, .ino = i->id, .has = FS_HAS_LENGTH, .length = i->cut};
-		r.steps++;
-	}
-	if (changed) {
-		if (i->grown > end)
-			end = i->grown;
-		ops[n++] = (struct fs_op){
-			.verb = FS_WRITE,
-			.ino = i->id,
-			.session = i->session,
-			.flags = small	       ? FS_INLINE
-				 : i->cut == 0 ? FS_CUT
-					       : 0,
-			.has = FS_HAS_MTIME,
-			.mtime_ns = i->attr.mtime_ns,
-			.length = small ? 0 : end,
-			.data = small ? whole : buf_slice(&data),
-		};
-		r.steps++;
-		i->cut_going = i->cut;
-		i->cut = UINT64_MAX;
-		i->grown = 0;
-	}
-	if (i->set.has) {
-		ops[n] = i->set;
-		ops[n].verb = FS_SET;
-		ops[n++].ino = i->id;
-		i->set = (struct fs_op){0};
-	}
-	if (n) {
-		send(i, ops, n, &r, ready);
-		goto out;
-	}
-	/* It was only to be made, and that has been done. */
-	i->saved = i->wanted;
-	if (inode_is_saved(i))
-		leave_list(i);
-	wake(i, 0, ready);
-out:
-	buf_done(&data);
-}
-
-void save_make(struct inode *i, struct waiting **ready)
-{
-	struct fs_op ops[2];
-
-	if (!i->making.open || i->busy)
-		return;
-	i->going = i->saved;
-	send(i, ops, make_ops(i, ops), &(struct request){.making = true}, ready);
-}
-
-static void proceed(struct inode *i, struct waiting **ready)
-{
-	if (!i->busy && i->saved < i->wanted)
-		build(i, ready);
-}
-
-/* What was on its way is now what the cluster has. */
-static void settle(struct inode *i, const struct request *r, const struct fs_attr *attr)
+static void set_saving(struct inode *i, enum extent_state state)
 {
 	for (size_t k = 0; k < i->extents.n; k++)
 		if (i->extents.all[k].state == EXTENT_SAVING)
-			i->extents.all[k].state = EXTENT_CLEAN;
-	i->cut_going = UINT64_MAX;
+			i->extents.all[k].state = state;
+}
+
+/* What was on its way is now what the cluster has. `attr` is NULL if it no longer has the file. */
+static void settle(struct inode *i, const struct request *r, const struct fs_attr *attr,
+		   struct waiting **ready)
+{
+	set_saving(i, EXTENT_CLEAN);
 	i->saved = i->going;
-	i->since_ms = clock_mono_ms();
-	recent_touch(i->mount, i->ino);
-	if (inode_is_saved(i))
-		leave_list(i);
-	if (!attr)
+	if (attr) {
+		uint64_t before = r->making ? 1 : i->cluster.generation;
+		inode_adopt(i, attr, r->asked_us, attr->generation == before + r->steps);
+	} else {
+		uint64_t size = r->dirty.end > i->cluster.size ? r->dirty.end : i->cluster.size;
+		i->cluster = i->attr;
+		i->cluster.size = size;
+		inode_is_gone(i);
+	}
+	wake(i, 0, ready);
+}
+
+/* Another host has created the name first. The open had O_TRUNC, so it is as if it had come later,
+ * provided that it would have been allowed. */
+static void change_over(struct inode *i, const struct request *r, const struct fs_attr *attr,
+			struct waiting **ready)
+{
+	const struct opener *who = &i->making.opener;
+	bool owns = who->uid == 0 || who->uid == attr->uid;
+
+	if (!create_may_open(who, attr) || ((r->set || i->set) && !owns)) {
+		fail(i, EACCES, "another host created it first, with other permissions", ready);
 		return;
-	if (r->making || attr->generation == i->generation + r->steps) {
-		/* Only this mount has changed it. */
-		pages_follow(i->mount, i->ino, i->generation, attr->generation);
-		i->generation = attr->generation;
 	}
-	inode_learn(i, attr);
-}
-
-/* Somebody else has made a file of that name first. As if it had been opened after that, what was
- * written here is written to that one. */
-static void change_over(struct inode *i, const struct fs_attr *attr, struct waiting **ready)
-{
-	uint8_t content[FS_INLINE_MAX];
-
+	struct fs_attr emptied = *attr;
+	emptied.size = emptied.stored = 0;
+	set_saving(i, EXTENT_DIRTY);
 	i->id = attr->ino;
-	i->generation = attr->generation;
-	i->known_from = i->known_to = 0;
-	i->cut = i->making.cuts ? 0 : UINT64_MAX;
-	i->cut_going = UINT64_MAX;
-	i->grown = i->attr.size;
-	if (!i->making.cuts && attr->size > i->attr.size)
-		i->attr.size = attr->size;
-	for (size_t k = 0; k < i->extents.n; k++)
-		if (i->extents.all[k].state == EXTENT_SAVING)
-			i->extents.all[k].state = EXTENT_DIRTY;
-	struct extent *x = i->extents.all;
-	if (i->extents.n && x->state == EXTENT_DIRTY && x->bunch->state == BUNCH_INLINE) {
-		uint64_t offset = x->offset;
-		size_t size = x->length;
-		memcpy(content, x->bunch->bytes->data + x->from, size);
-		extents_clear(&i->extents, offset, offset + size);
-		if (write_take(i, content, size, offset, ready))
-			fail(i, ENOMEM, "out of memory", ready);
-	}
-	i->wanted = i->changes;
+	i->truncates = true;
+	i->set |= r->set;
+	i->wanted = ++i->changes;
+	inode_adopt(i, &emptied, r->asked_us, false);
+	inode_date_change(i->mount, i->id);
 }
 
-/* The answer to FS_MAKE. false: the rest of the request was about no file. */
-static bool made(struct inode *i, const struct request *r, const struct fs_reply *reply,
-		 struct waiting **ready)
+/* What the last operation has said about the directory of a new file. */
+static void learn_folder(struct inode *i, const struct request *r, const struct fs_reply *replies)
 {
+	const struct fs_reply *folder = &replies[r->changes_n];
 	struct mount *m = i->mount;
 
-	if (reply[1].has_attr)
-		folders_changed(m, &reply[1].attr, NULL, i->making.name, r->asked_ms);
-	folders_made(m, i);
-	if (reply->attr.ino == i->id)
-		return true;
-	recent_note(m, i->making.parent, i->making.name, reply->attr.ino);
-	change_over(i, &reply->attr, ready);
-	return false;
+	if (!folder->has_attr)
+		return;
+	if (r->making && !replies[0].error && replies[0].attr.ino == i->id)
+		folders_changed(m, &folder->attr, NULL, i->making.name, r->asked_us);
+	if (folders_seen(m, &folder->attr, r->asked_us))
+		lookup_created(m, i->making.opener.thread, i->making.parent, r->asked_us);
+}
+
+static void take_replies(struct inode *i, const struct request *r, const struct fs_reply *replies,
+			 struct waiting **ready)
+{
+	int error = 0;
+
+	for (size_t k = 0; k < r->changes_n && !error; k++)
+		error = replies[k].error;
+	if (r->making)
+		folders_made(i->mount, i);
+	if (r->making && !replies[0].error && replies[0].attr.ino != i->id) {
+		change_over(i, r, &replies[0].attr, ready);
+	} else if (error == EOVERFLOW) { /* others have appended: it needs a chunk now */
+		set_saving(i, EXTENT_DIRTY);
+		i->set |= r->set;
+		store_all(i, ready);
+	} else if (!error || (error == ENOENT && !r->making)) {
+		settle(i, r, error ? NULL : &replies[r->changes_n - 1].attr, ready);
+	} else if (error == ESTALE) {
+		fail(i, EIO, "the mount's session has ended", ready);
+	} else {
+		fail(i, error == EDQUOT || error == ENOSPC || error == EFBIG ? error : EIO,
+		     strerror(error), ready);
+	}
 }
 
 static void saved(void *ctx, int status, const struct fs_reply *replies, size_t n,
@@ -415,89 +237,176 @@ static void saved(void *ctx, int status, const struct fs_reply *replies, size_t 
 	struct request *r = ctx;
 	struct inode *i = r->inode;
 	struct waiting *ready = NULL;
-	const struct fs_attr *attr = NULL;
-	int error = status ? volume_errno(why) : 0;
 
-	for (size_t k = 0; !status && k < n; k++) {
-		if (replies[k].error && !error)
-			error = replies[k].error;
-		if (replies[k].has_attr && !(r->making && k == 1))
-			attr = &replies[k].attr;
-	}
 	pthread_mutex_lock(&i->lock);
 	i->busy = false;
-	if (r->errors != i->errors) {
-		/* It had failed already: what the cluster has is asked for anew. */
-	} else if (r->making && !status && !replies[0].error && !made(i, r, &replies[0], &ready)) {
-		/* It is saved once more, to the other file. */
-	} else if (error) {
-		fail(i, error == ESTALE || error == ENOENT ? EIO : error,
-		     status ? why->text : strerror(error), &ready);
+	if (!status && n > r->changes_n)
+		learn_folder(i, r, replies);
+	if (r->errors != i->errors) { /* it had failed already: what the cluster has is unknown */
+		inode_doubt(i);
+		inode_date_change(i->mount, i->ino);
+	} else if (status) {
+		fail(i, volume_errno(why), why->text, &ready);
 	} else {
-		settle(i, r, attr);
-		wake(i, 0, &ready);
+		take_replies(i, r, replies, &ready);
 	}
-	proceed(i, &ready);
+	dirty_done(&r->dirty, !status && !replies[r->changes_n - 1].error);
+	while (i->learning) {
+		struct learning *l = (struct learning *)i->learning;
+		i->learning = l->waiting.next;
+		inode_learn(i, &l->attr, l->asked_us);
+		inode_ready(&l->waiting, 0, &ready);
+	}
+	load_proceed(i, &ready);
+	save_proceed(i, &ready);
 	pthread_mutex_unlock(&i->lock);
-	save_tell(ready);
+	inode_tell(ready);
 	free(r);
 	inode_put(i);
+}
+
+/* --- the request --- */
+
+/* Each operation needs the session, and the success of those before it. */
+static size_t list_ops(struct inode *i, struct request *r, struct fs_op *ops)
+{
+	const struct fs_attr *a = &i->attr;
+	size_t n = 0;
+
+	if (r->making)
+		ops[n++] = (struct fs_op){.verb = FS_MAKE,
+					  .name = slice_str(i->making.name),
+					  .to = i->ino,
+					  .mode = a->mode,
+					  .uid = a->uid,
+					  .gid = a->gid};
+	if (i->truncates)
+		ops[n++] = (struct fs_op){.verb = FS_SET, .has = FS_HAS_LENGTH};
+	if (r->dirty.op.verb) {
+		ops[n] = r->dirty.op;
+		ops[n].flags |= i->unprivileged ? FS_UNPRIVILEGED : 0;
+		ops[n].has = FS_HAS_MTIME;
+		ops[n++].mtime_ns = a->mtime_ns;
+	}
+	r->steps = (uint32_t)n - r->making;
+	i->truncates = false;
+	if (r->set)
+		ops[n++] = (struct fs_op){.verb = FS_SET,
+					  .has = r->set,
+					  .mode = r->set & FS_HAS_MODE ? a->mode : 0,
+					  .uid = r->set & FS_HAS_UID ? a->uid : 0,
+					  .gid = r->set & FS_HAS_GID ? a->gid : 0,
+					  .atime_ns = r->set & FS_HAS_ATIME ? a->atime_ns : 0,
+					  .mtime_ns = r->set & FS_HAS_MTIME ? a->mtime_ns : 0};
+	for (size_t k = 0; k < n; k++) {
+		ops[k].ino = ops[k].verb == FS_MAKE ? i->making.parent : i->id;
+		ops[k].session = i->session;
+		ops[k].flags |= FS_AFTER;
+	}
+	r->changes_n = n;
+	if (i->making.parent && i->cluster.generation <= 1)
+		ops[n++] = (struct fs_op){.verb = FS_STAT, .ino = i->making.parent};
+	return n;
+}
+
+static void send(struct inode *i, struct request *start, struct waiting **ready)
+{
+	struct fs_op ops[OPS_MAX];
+	struct err e = {.code = ERR_NOMEM, .text = "out of memory"};
+	size_t n = list_ops(i, start, ops);
+	struct request *r = buf_ok(&start->dirty.data) ? malloc(sizeof *r) : NULL;
+
+	if (r && i->gone) {
+		settle(i, start, NULL, ready);
+	} else if (r && start->changes_n == 0) { /* what was wanted went with the last request */
+		i->saved = i->going;
+		wake(i, 0, ready);
+	} else {
+		if (r) {
+			*r = *start;
+			r->inode = inode_ref(i);
+			r->errors = i->errors;
+			r->asked_us = clock_mono_us();
+			i->busy = volume_start(i->mount->volume, ops, n, 0, saved, r, &e) == 0;
+			if (i->busy)
+				return;
+			inode_put(i);
+		}
+		fail(i, volume_errno(&e), e.text, ready);
+	}
+	dirty_done(&start->dirty, false);
+	free(r);
+}
+
+void save_make(struct inode *i, struct waiting **ready)
+{
+	struct request r = {.making = true};
+
+	if (!i->making.open || i->busy)
+		return;
+	dirty_init(&r.dirty);
+	i->going = i->saved;
+	send(i, &r, ready);
+}
+
+void save_proceed(struct inode *i, struct waiting **ready)
+{
+	struct request r = {.making = i->making.open, .set = i->set};
+	int error = 0;
+
+	if (i->busy || i->mapping || i->saved >= i->wanted)
+		return;
+	dirty_init(&r.dirty);
+	if (dirty_take_bytes(&r.dirty, i)) {
+		i->wanted = i->changes;
+	} else {
+		store_all(i, ready);
+		error = inode_is_saved(i) ? EAGAIN : dirty_take_pieces(&r.dirty, i);
+	}
+	if (error == ENOMEM)
+		fail(i, ENOMEM, "out of memory", ready);
+	if (error) /* `stored` goes on from here */
+		return;
+	i->going = i->wanted;
+	i->set = 0;
+	send(i, &r, ready);
 }
 
 void save_begin_all(struct inode *i, struct waiting **ready)
 {
 	i->wanted = i->changes;
-	proceed(i, ready);
+	save_proceed(i, ready);
 }
 
 void save_wait(struct inode *i, struct waiting *w, struct waiting **ready)
 {
 	w->want = i->changes;
-	w->error = 0;
-	if (i->saved >= w->want) {
-		w->next = *ready;
-		*ready = w;
-		return;
-	}
-	w->next = i->waiting;
-	i->waiting = w;
+	inode_ready(w, 0, inode_is_saved(i) ? ready : &i->waiting);
 	save_begin_all(i, ready);
 }
 
+/* --- waiting --- */
+
 struct blocked {
 	struct waiting waiting;
-	pthread_mutex_t lock;
-	pthread_cond_t cond;
-	bool done;
+	struct latch latch;
 };
 
 static void unblock(struct waiting *w)
 {
-	struct blocked *b = (struct blocked *)w;
-
-	pthread_mutex_lock(&b->lock);
-	b->done = true;
-	pthread_cond_signal(&b->cond);
-	pthread_mutex_unlock(&b->lock);
+	latch_done(&((struct blocked *)w)->latch);
 }
 
 int save_now(struct inode *i)
 {
-	struct blocked b = {.waiting.done = unblock};
+	struct blocked b = {.waiting.done = unblock, .latch = LATCH(1)};
 	struct waiting *ready = NULL;
 
-	pthread_mutex_init(&b.lock, NULL);
-	pthread_cond_init(&b.cond, NULL);
 	pthread_mutex_lock(&i->lock);
 	save_wait(i, &b.waiting, &ready);
 	pthread_mutex_unlock(&i->lock);
-	save_tell(ready);
-	pthread_mutex_lock(&b.lock);
-	while (!b.done)
-		pthread_cond_wait(&b.cond, &b.lock);
-	pthread_mutex_unlock(&b.lock);
-	pthread_cond_destroy(&b.cond);
-	pthread_mutex_destroy(&b.lock);
+	inode_tell(ready);
+	latch_wait(&b.latch);
 	return b.waiting.error;
 }
 
@@ -508,10 +417,24 @@ uint64_t save_id(struct mount *m, uint64_t ino)
 	if (!i)
 		return ino;
 	pthread_mutex_lock(&i->lock);
-	bool making = i->making.open;
-	pthread_mutex_unlock(&i->lock);
-	if (making)
+	if (i->making.open) {
+		pthread_mutex_unlock(&i->lock);
 		save_now(i);
+		pthread_mutex_lock(&i->lock);
+	}
+	uint64_t id = i->id;
+	pthread_mutex_unlock(&i->lock);
 	inode_put(i);
-	return inode_id(m, ino);
+	return id;
+}
+
+void save_names(struct mount *m, uint64_t parent, const char *name)
+{
+	uint64_t now_us = clock_mono_us();
+	struct inode *i;
+
+	while ((i = folders_find_making(m, parent, name, now_us))) {
+		save_now(i);
+		inode_put(i);
+	}
 }

@@ -2,15 +2,18 @@
  *
  * Written bytes go into the inode's `filling` bunch. One that is full is stored on the nodes at
  * once, while the program goes on writing. At close, fsync, or after a while (ticker.h), everything
- * unsaved of a file goes to the cluster in one request: that it exists, what it was cut to, its
- * contents (a small file's bytes, or the pieces of the chunks), its attributes. An inode has one
- * such request at a time; what is changed meanwhile is in the next.
+ * unsaved of a file goes to the cluster in one request: that it exists, what was written (the bytes
+ * themselves if the file is small, otherwise the pieces of the chunks), its attributes. An inode
+ * has one such request at a time; what is changed meanwhile is in the next.
+ *
+ * Appends are sent in order and without a position, and a write is never divided between requests.
+ * The client repeats a request under its first number, so the cluster applies it once.
  *
  * When something cannot be saved, all unsaved changes of the inode are dropped, programs are told
- * at fsync and close, and what they read is again what the cluster has.
+ * (handle.h), and what they read is again what the cluster has.
  *
  * Threads: any. Functions that take `ready` want the inode's lock held; the caller passes the list
- * to save_tell after unlocking it.
+ * to inode_tell after unlocking it.
  */
 #ifndef DROVER_CONSOLE_MOUNT_SAVE_H
 #define DROVER_CONSOLE_MOUNT_SAVE_H
@@ -25,13 +28,17 @@ void save_make(struct inode *i, struct waiting **ready);
 void save_begin_all(struct inode *i, struct waiting **ready);
 /* Calls w->done when what is unsaved now is saved, or has failed. */
 void save_wait(struct inode *i, struct waiting *w, struct waiting **ready);
-/* Of a file that nobody can open any more, and nobody has open. Without the lock. */
-void save_drop(struct inode *i);
-void save_tell(struct waiting *ready);
+/* Sends the next request, if one is wanted and no other is on its way. */
+void save_proceed(struct inode *i, struct waiting **ready);
 
-/* Waits; without the inode's lock. An errno if it failed. */
+/* These wait, without the inode's lock. */
+
+/* An errno if it failed. */
 int save_now(struct inode *i);
 /* The number under which the cluster knows the file, which it does when this returns. */
 uint64_t save_id(struct mount *m, uint64_t ino);
+/* Files that are being created (as folders_find_making selects them) exist on the cluster after
+ * this. An error will be told at their close. */
+void save_names(struct mount *m, uint64_t parent, const char *name);
 
 #endif

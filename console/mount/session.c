@@ -1,9 +1,14 @@
 #include "console/mount/session.h"
 
+#include "console/mount/create.h"
 #include "console/mount/folders.h"
 #include "console/mount/locks.h"
+#include "console/mount/lookup.h"
 #include "console/mount/operations.h"
+#include "console/mount/pages.h"
 #include "console/mount/ticker.h"
+#include "console/mount/watch.h"
+#include "console/mount/write.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -22,9 +27,11 @@ static void op_init(void *ctx, struct fuse_conn_info *conn)
 {
 	/* Not ATOMIC_O_TRUNC: the kernel then leaves it to us to clear setuid. */
 	unsigned want = FUSE_CAP_ASYNC_READ | FUSE_CAP_POSIX_LOCKS | FUSE_CAP_FLOCK_LOCKS |
-			FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_READDIRPLUS |
-			FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_ASYNC_DIO;
+			FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_ASYNC_DIO;
 
+#ifdef FUSE_CAP_DIRECT_IO_ALLOW_MMAP
+	want |= FUSE_CAP_DIRECT_IO_ALLOW_MMAP;
+#endif
 	(void)ctx;
 	/* Not AUTO_INVAL_DATA: with it the kernel forgets what it has written itself. */
 	conn->want = conn->capable & want;
@@ -38,11 +45,16 @@ static struct fuse_lowlevel_ops all_operations(void)
 {
 	struct fuse_lowlevel_ops ops = {.init = op_init};
 
+	lookup_operations(&ops);
+	create_operations(&ops);
 	names_operations(&ops);
+	write_operations(&ops);
+	space_operations(&ops);
 	files_operations(&ops);
 	attributes_operations(&ops);
 	listing_operations(&ops);
 	locks_operations(&ops);
+	locks_test_operations(&ops);
 	return ops;
 }
 
@@ -72,6 +84,7 @@ static void *serve(void *ctx)
 			continue;
 		if (n <= 0)
 			break;
+		create_adapt_request(&buffer);
 		fuse_session_process_buf(m->fuse, &buffer);
 	}
 	free(buffer.mem);
@@ -121,11 +134,16 @@ int session_begin(struct mount *m, const struct session_options *o, struct err *
 	budget_init(&m->budget);
 	pthread_mutex_init(&m->table_lock, NULL);
 	m->folders = folders_new();
-	if (!m->folders)
+	m->lookups = lookup_new();
+	if (!m->folders || !m->lookups)
 		return err_set(e, ERR_NOMEM, "no memory for the mount");
 	int rc = ticker_start(m, e);
 	if (rc == 0)
 		rc = locks_start(m, e);
+	if (rc == 0)
+		rc = pages_start(m, e);
+	if (rc == 0)
+		rc = watch_start(m, e);
 	if (rc == 0)
 		rc = connect_kernel(m, o, e);
 	if (rc == 0)

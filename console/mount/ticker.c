@@ -21,7 +21,7 @@ static void look_at(struct inode *i, uint64_t now_ms, bool pressed, bool hurry)
 	if (hurry || age_ms >= TICKER_SAVE_MS)
 		save_begin_all(i, &ready);
 	pthread_mutex_unlock(&i->lock);
-	save_tell(ready);
+	inode_tell(ready);
 }
 
 /* Looks at all unsaved inodes, a few at a time, since their locks come before the table's. */

@@ -1,9 +1,15 @@
 #include "console/mount/write.h"
 
+#include "console/mount/handle.h"
+#include "console/mount/locks.h"
+#include "console/mount/pages.h"
 #include "console/mount/save.h"
+#include "console/mount/ticker.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Bytes that are still being gathered are overwritten where they are. Returns how many. */
 static size_t overwrite(struct inode *i, const uint8_t *p, size_t n, uint64_t offset)
@@ -31,10 +37,10 @@ static void follow_wanted(struct inode *i, size_t n, uint64_t offset)
 	for (size_t at = extents_find(&i->extents, offset);
 	     at < i->extents.n && i->extents.all[at].offset < offset + n; at++)
 		if (i->extents.all[at].state == EXTENT_DIRTY)
-			i->wanted = i->changes + 1;
+			i->wanted = i->changes;
 }
 
-static int append(struct inode *i, const uint8_t *p, size_t n, uint64_t offset)
+static int fill(struct inode *i, const uint8_t *p, size_t n, uint64_t offset)
 {
 	struct bunch *b = i->filling;
 	size_t extents = i->extents.n;
@@ -55,13 +61,17 @@ static int append(struct inode *i, const uint8_t *p, size_t n, uint64_t offset)
 	return 0;
 }
 
-int write_take(struct inode *i, const void *p, size_t n, uint64_t offset, struct waiting **ready)
+static int take(struct inode *i, const uint8_t *from, size_t n, uint64_t offset,
+		struct waiting **ready)
 {
-	const uint8_t *from = p;
+	uint32_t errors = i->errors;
 	int error = 0;
 
 	follow_wanted(i, n, offset);
-	while (n && !error) {
+	/* An append stays in one chunk, and so in one request. */
+	if (i->appending && i->filling && n > CHUNK_BYTES_MAX - i->filling->used)
+		save_seal(i, ready);
+	while (n && !error && errors == i->errors) {
 		size_t part = overwrite(i, from, n, offset);
 		if (part == 0) {
 			if (!i->filling) {
@@ -69,26 +79,160 @@ int write_take(struct inode *i, const void *p, size_t n, uint64_t offset, struct
 					bunch_new(i->mount, n > 65536 ? CHUNK_BYTES_MAX : 16384);
 				if (!i->filling)
 					return ENOMEM;
-				i->filling->born = i->changes + 1;
+				i->filling->born = i->changes;
 			}
 			uint32_t room = CHUNK_BYTES_MAX - i->filling->used;
 			part = n < room ? n : room;
-			error = append(i, from, part, offset);
+			error = fill(i, from, part, offset);
 		}
 		from += part;
 		n -= part;
 		offset += part;
-		if (offset > i->attr.size)
+		if (!error && offset > i->attr.size)
 			i->attr.size = offset;
+		i->attr.stored =
+			i->attr.stored + part < i->attr.size ? i->attr.stored + part : i->attr.size;
 		if (i->filling->used == CHUNK_BYTES_MAX)
 			save_seal(i, ready);
 	}
 	i->attr.mtime_ns = i->attr.ctime_ns = inode_now_ns();
-	i->set.has &= ~(uint32_t)FS_HAS_MTIME;
-	inode_changed(i);
+	i->set &= ~(uint32_t)FS_HAS_MTIME;
 	if (i->scattered > WRITE_SCATTERED_MAX) {
 		i->scattered = 0;
 		save_begin_all(i, ready);
 	}
-	return error;
+	return errors == i->errors ? error : i->error;
+}
+
+/* --- answering --- */
+
+struct written {
+	struct waiting waiting;
+	struct parked parked;
+	fuse_req_t req;
+	struct inode *inode; /* the handle's */
+	size_t n;
+	bool syncs;
+};
+
+static void answer(struct parked *p)
+{
+	struct written *w = (struct written *)((char *)p - offsetof(struct written, parked));
+
+	if (w->waiting.error)
+		fuse_reply_err(w->req, w->waiting.error);
+	else
+		fuse_reply_write(w->req, w->n);
+	free(w);
+}
+
+/* Waits for the save if the write is synchronous, and then for memory. */
+static void go_on(struct waiting *waiting)
+{
+	struct written *w = (struct written *)waiting;
+	struct inode *i = w->inode;
+	struct waiting *ready = NULL;
+
+	if (w->syncs && !waiting->error) {
+		w->syncs = false;
+		pthread_mutex_lock(&i->lock);
+		save_wait(i, waiting, &ready);
+		pthread_mutex_unlock(&i->lock);
+		inode_tell(ready);
+		return;
+	}
+	if (budget_is_full(&i->mount->budget))
+		ticker_press(i->mount);
+	budget_park(&i->mount->budget, &w->parked);
+}
+
+/* For a write that bypasses the page cache, the kernel neither clears setuid nor reliably drops the
+ * pages that other descriptors have cached. Returns whether `w` waits for that. */
+static bool write_directly(struct inode *i, struct written *w, uint64_t from)
+{
+	uint32_t mode = fs_without_setuid(i->attr.mode);
+	bool clears = fuse_req_ctx(w->req)->uid != 0 && mode != i->attr.mode;
+
+	if (clears) {
+		i->attr.mode = mode;
+		i->unprivileged = true;
+	}
+	from -= from % (uint64_t)getpagesize();
+	if (!clears && from >= i->uncached_from)
+		return false;
+	if (!pages_drop(i, from, &w->waiting)) {
+		w->waiting.error = ENOMEM;
+		return false;
+	}
+	i->uncached_from = from;
+	return true;
+}
+
+/* Locks the inode when it has no unsaved writes of the other kind. Returns an error that this
+ * handle has not been told by a write yet. */
+static int begin(struct handle *h, bool appends, bool mapped)
+{
+	struct inode *i = h->inode;
+
+	pthread_mutex_lock(&i->lock);
+	while (!inode_is_saved(i) && i->appending != appends) {
+		pthread_mutex_unlock(&i->lock);
+		save_now(i);
+		pthread_mutex_lock(&i->lock);
+	}
+	i->appending = appends;
+	if (mapped || h->errors_written == i->errors)
+		return 0;
+	h->errors_written = i->errors;
+	return i->error;
+}
+
+static void op_write(fuse_req_t req, fuse_ino_t ino, const char *p, size_t n, off_t offset,
+		     struct fuse_file_info *fi)
+{
+	struct handle *h = handle_of(fi);
+	struct inode *i = h->inode;
+	/* fcntl can change O_APPEND, but not whether the page cache is used. */
+	bool appends = fi->flags & O_APPEND && !fi->writepage, direct = h->direct && !fi->writepage;
+	struct waiting *ready = NULL;
+	struct err e = {0};
+	uint64_t session = 0;
+
+	(void)ino;
+	int error = volume_session(i->mount->volume, &session, &e) ? volume_errno(&e)
+								   : locks_check(h, session);
+	struct written *w = error ? NULL : malloc(sizeof *w);
+	if (!w) {
+		fuse_reply_err(req, error ? error : ENOMEM);
+		return;
+	}
+	*w = (struct written){.waiting.done = go_on,
+			      .parked.go = answer,
+			      .req = req,
+			      .inode = i,
+			      .n = n,
+			      .syncs = direct && fi->flags & O_DSYNC};
+	error = begin(h, appends, fi->writepage);
+	uint64_t at = appends ? i->attr.size : (uint64_t)offset;
+	if (!error) {
+		inode_changed(i, session);
+		error = take(i, (const uint8_t *)p, n, at, &ready);
+	}
+	w->waiting.error = error;
+	if (!direct)
+		i->uncached_from = UINT64_MAX;
+	/* The kernel has cached the bytes at a position that is only its guess. */
+	if (appends && !direct)
+		pages_drop(i, (uint64_t)offset, NULL);
+	bool waits = !error && direct &&
+		     write_directly(i, w, at < (uint64_t)offset ? at : (uint64_t)offset);
+	pthread_mutex_unlock(&i->lock);
+	inode_tell(ready);
+	if (!waits)
+		go_on(&w->waiting);
+}
+
+void write_operations(struct fuse_lowlevel_ops *ops)
+{
+	ops->write = op_write;
 }

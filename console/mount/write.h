@@ -1,6 +1,8 @@
-/* Takes what programs write, into memory.
+/* Takes what programs write, into memory (save.h goes on from there).
  *
- * Threads: any; with the inode's lock. `ready`: see save.h.
+ * An append of up to one request of the kernel, about 1 MiB, stays in one piece.
+ *
+ * Threads: those of session.h.
  */
 #ifndef DROVER_CONSOLE_MOUNT_WRITE_H
 #define DROVER_CONSOLE_MOUNT_WRITE_H
@@ -9,7 +11,6 @@
 
 #define WRITE_SCATTERED_MAX 1024 /* new extents: then they are saved at once */
 
-/* An errno. The inode's session is set. */
-int write_take(struct inode *i, const void *p, size_t n, uint64_t offset, struct waiting **ready);
+void write_operations(struct fuse_lowlevel_ops *ops);
 
 #endif

@@ -12,11 +12,8 @@ static void set_owner(struct inode *i, const struct fs_op *op)
 		i->a.uid = op->uid;
 	if (op->has & FS_HAS_GID)
 		i->a.gid = op->gid;
-	if (!(op->has & (FS_HAS_UID | FS_HAS_GID)) || S_ISDIR(i->a.mode))
-		return;
-	i->a.mode &= ~(uint32_t)S_ISUID;
-	if (i->a.mode & S_IXGRP)
-		i->a.mode &= ~(uint32_t)S_ISGID;
+	if (op->has & (FS_HAS_UID | FS_HAS_GID) && !S_ISDIR(i->a.mode))
+		i->a.mode = fs_without_setuid(i->a.mode);
 }
 
 static void set_times(struct fsdb_work *w, struct inode *i, const struct fs_op *op)

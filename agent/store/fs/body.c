@@ -8,6 +8,7 @@
 
 #define AT_ONCE 64		 /* pieces read before they are changed */
 #define MAP_BYTES_MAX (1u << 20) /* of one answer */
+#define SMALL_MAP_BYTES_MAX 2048 /* about 64 pieces */
 
 struct piece {
 	uint64_t offset, length, session, number, chunk_offset;
@@ -219,36 +220,62 @@ static void put_piece(struct fsdb_work *w, sqlite3_stmt *stmt)
 	fs_piece_put(w->data, &p);
 }
 
+static int map_inline(struct fsdb_work *w, uint64_t ino)
+{
+	uint8_t content[FS_INLINE_MAX];
+	size_t n;
+	int code = get_inline(w, ino, content, &n);
+
+	buf_append(w->data, content, n);
+	return code;
+}
+
+static int map_pieces(struct fsdb_work *w, uint64_t ino, uint64_t from, uint64_t to,
+		      size_t bytes_max, bool *ret_more)
+{
+	sqlite3_stmt *stmt;
+	int got = fsdb_ask(w, FSDB_PIECES_MAP, &stmt, WITH(num(ino), num(from), num(to)));
+
+	for (; got > 0 && w->data->len < bytes_max; got = fsdb_next(w, stmt))
+		if (sqlite3_column_int64(stmt, 0) + sqlite3_column_int64(stmt, 1) > (int64_t)from)
+			put_piece(w, stmt);
+	*ret_more = got > 0;
+	if (got > 0)
+		fsdb_end(stmt);
+	return got < 0 ? got : 0;
+}
+
 int body_map(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct inode i;
-	sqlite3_stmt *stmt;
 	int code = get_file(w, op->ino, &i);
 
 	if (code)
 		return code;
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(&i);
-	if ((i.a.flags | op->flags) & FS_INLINE) {
-		uint8_t content[FS_INLINE_MAX];
-		size_t n;
-		code = get_inline(w, op->ino, content, &n);
-		buf_append(w->data, content, n);
-		return code;
-	}
+	if ((i.a.flags | op->flags) & FS_INLINE)
+		return map_inline(w, op->ino);
 	if (op->offset >= i.a.size)
 		return 0;
 	uint64_t to = op->length && op->length < i.a.size - op->offset ? op->offset + op->length
 								       : i.a.size;
-	int got = fsdb_ask(w, FSDB_PIECES_MAP, &stmt, WITH(num(op->ino), num(op->offset), num(to)));
-	for (; got > 0 && w->data->len < MAP_BYTES_MAX; got = fsdb_next(w, stmt))
-		if (sqlite3_column_int64(stmt, 0) + sqlite3_column_int64(stmt, 1) >
-		    (int64_t)op->offset)
-			put_piece(w, stmt);
-	reply->more = got > 0;
-	if (got > 0)
-		fsdb_end(stmt);
-	return got < 0 ? got : 0;
+	return map_pieces(w, op->ino, op->offset, to, MAP_BYTES_MAX, &reply->more);
+}
+
+int body_map_small(struct fsdb_work *w, const struct inode *i, struct fs_reply *reply)
+{
+	bool more = false;
+	int code = 0;
+
+	if (i->a.stored && i->a.flags & FS_INLINE)
+		code = map_inline(w, i->a.ino);
+	else if (i->a.stored)
+		code = map_pieces(w, i->a.ino, 0, i->a.size, SMALL_MAP_BYTES_MAX, &more);
+	if (more)
+		buf_clear(w->data);
+	reply->number = !more;
+	return code;
 }
 
 /* Checks all pieces before any is stored; *ret_end is where the last one ends. */
@@ -272,13 +299,17 @@ static int check_pieces(struct fsdb_work *w, const struct fs_op *op, uint64_t *r
 	return code ? code : r.bad ? EINVAL : 0;
 }
 
-static int put_pieces(struct fsdb_work *w, struct inode *i, struct slice data)
+/* The offsets of the pieces count from `origin`. */
+static int put_pieces(struct fsdb_work *w, struct inode *i, struct slice data, uint64_t origin)
 {
 	struct rd r = rd_of(data);
 	struct fs_piece p;
-	int code = 0;
+	int code = data.n ? leave_inline(w, i) : 0;
 
 	while (!code && fs_piece_next(&r, &p)) {
+		p.offset += origin;
+		if (p.offset + p.length > i->a.size)
+			i->a.size = p.offset + p.length;
 		code = clear_all(w, i, p.offset, p.offset + p.length);
 		if (!code)
 			code = chunk_row_name(w, &p);
@@ -295,6 +326,17 @@ static int put_pieces(struct fsdb_work *w, struct inode *i, struct slice data)
 static int empty(struct fsdb_work *w, struct inode *i)
 {
 	return i->a.size || i->a.stored ? body_resize(w, i, 0) : 0;
+}
+
+static int finish_write(struct fsdb_work *w, const struct fs_op *op, struct inode *i,
+			struct fs_reply *reply)
+{
+	fsdb_inode_touch(i, w->now_ns);
+	if (op->has & FS_HAS_MTIME)
+		i->a.mtime_ns = op->mtime_ns;
+	if (op->flags & FS_UNPRIVILEGED)
+		i->a.mode = fs_without_setuid(i->a.mode);
+	return finish(w, i, reply);
 }
 
 int body_write(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
@@ -318,20 +360,117 @@ int body_write(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *rep
 		code = empty(w, &i);
 	if (!code && whole)
 		code = put_inline(w, &i, op->data);
-	if (!code && !whole && op->data.n && i.a.flags & FS_INLINE)
-		code = leave_inline(w, &i);
 	if (!code && !whole)
-		code = put_pieces(w, &i, op->data);
-	if (!code && end > i.a.size)
-		i.a.size = end;
+		code = put_pieces(w, &i, op->data, 0);
 	if (!code && op->length > i.a.size)
 		code = body_resize(w, &i, op->length);
-	if (code)
-		return code;
-	fsdb_inode_touch(&i, w->now_ns);
-	if (op->has & FS_HAS_MTIME)
-		i.a.mtime_ns = op->mtime_ns;
-	return finish(w, &i, reply);
+	return code ? code : finish_write(w, op, &i, reply);
+}
+
+/* The bytes in the metadata of a file, while ranges of them are replaced. */
+struct patch {
+	uint8_t content[FS_INLINE_MAX];
+	size_t n;
+};
+
+/* A file without FS_INLINE gets a piece of session 0. */
+static int patch_range(struct fsdb_work *w, struct inode *i, struct patch *p, uint64_t offset,
+		       struct slice data)
+{
+	uint64_t ino = i->a.ino, end = offset + data.n;
+
+	if (offset > p->n)
+		memset(p->content + p->n, 0, offset - p->n);
+	memcpy(p->content + offset, data.p, data.n);
+	if (end > p->n)
+		p->n = end;
+	if (i->a.flags & FS_INLINE)
+		return 0;
+	int code = clear_all(w, i, offset, end);
+	i->a.stored += data.n;
+	if (end > i->a.size)
+		i->a.size = end;
+	return code ? code
+		    : fsdb_do(w, FSDB_PIECE_ADD,
+			      WITH(num(ino), num(offset), num(data.n), num(0), num(ino),
+				   num(offset)));
+}
+
+static int patch_end(struct fsdb_work *w, struct inode *i, const struct patch *p)
+{
+	struct slice content = slice_of(p->content, p->n);
+
+	return i->a.flags & FS_INLINE
+		       ? put_inline(w, i, content)
+		       : fsdb_do(w, FSDB_INLINE_SET, WITH(num(i->a.ino), bytes(content)));
+}
+
+static int patch_begin(struct fsdb_work *w, const struct inode *i, struct patch *ret_patch)
+{
+	ret_patch->n = 0;
+	return i->a.stored ? get_inline(w, i->a.ino, ret_patch->content, &ret_patch->n) : 0;
+}
+
+int body_patch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	struct rd r = rd_of(op->data), checked = r;
+	struct patch p;
+	struct inode i;
+	struct slice data;
+	uint64_t offset;
+	int code = fsdb_session_check(w, op->session);
+
+	while (fs_range_next(&checked, &offset, &data))
+		if (++w->pieces > BODY_PIECES_MAX)
+			return E2BIG;
+	if (!code)
+		code = checked.bad || !op->data.n ? EINVAL : get_file(w, op->ino, &i);
+	if (!code)
+		code = patch_begin(w, &i, &p);
+	while (!code && fs_range_next(&r, &offset, &data))
+		code = patch_range(w, &i, &p, offset, data);
+	if (!code)
+		code = patch_end(w, &i, &p);
+	return code ? code : finish_write(w, op, &i, reply);
+}
+
+static int append_bytes(struct fsdb_work *w, struct inode *i, struct slice data)
+{
+	struct patch p;
+
+	if (i->a.size > FS_INLINE_MAX || data.n > FS_INLINE_MAX - i->a.size)
+		return EOVERFLOW;
+	int code = patch_begin(w, i, &p);
+	if (!code)
+		code = patch_range(w, i, &p, i->a.size, data);
+	return code ? code : patch_end(w, i, &p);
+}
+
+static int append_pieces(struct fsdb_work *w, const struct fs_op *op, struct inode *i)
+{
+	uint64_t length = 0;
+	int code = check_pieces(w, op, &length);
+
+	if (!code && length > FSDB_SIZE_MAX - i->a.size)
+		code = EFBIG;
+	return code ? code : put_pieces(w, i, op->data, i->a.size);
+}
+
+int body_append(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	struct inode i;
+	int code = fsdb_session_check(w, op->session);
+
+	if (!code)
+		code = op->data.n ? get_file(w, op->ino, &i) : EINVAL;
+	if (!code)
+		code = op->flags & FS_INLINE ? append_bytes(w, &i, op->data)
+					     : append_pieces(w, op, &i);
+	/* For other writes the kernel does this. */
+	if (!code && i.a.flags & INODE_XATTRS)
+		code = fsdb_do(w, FSDB_XATTR_DROP,
+			       WITH(num(op->ino), bytes(slice_str(FS_CAPABILITY))));
+	return code ? code : finish_write(w, op, &i, reply);
 }
 
 int body_punch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)

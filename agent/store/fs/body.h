@@ -16,12 +16,16 @@
 
 #define BODY_PIECES_MAX 16384 /* that one request may name */
 
-/* FS_MAP, FS_WRITE, FS_PUNCH, FS_GROW. */
+/* FS_MAP, FS_WRITE, FS_PATCH, FS_APPEND, FS_PUNCH, FS_GROW. */
 int body_map(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int body_write(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
+int body_patch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
+int body_append(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int body_punch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int body_grow(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
+/* For FS_WITH_MAP: adds the file's whole map to the reply, unless it has many pieces. */
+int body_map_small(struct fsdb_work *w, const struct inode *i, struct fs_reply *reply);
 /* Cuts or extends a file. EFBIG. */
 int body_resize(struct fsdb_work *w, struct inode *i, uint64_t size);
 /* Deletes everything, but at most pieces_max pieces; *ret_all: nothing is left. */

@@ -1,5 +1,7 @@
 #include "agent/store/fs/tree.h"
 
+#include "agent/store/fs/session.h"
+
 #include <errno.h>
 
 /* Returns an existing file to somebody who wanted to make one. */
@@ -56,21 +58,26 @@ static int add_entry(struct fsdb_work *w, struct inode *folder, struct slice nam
 	return code ? code : fsdb_inode_set(w, folder);
 }
 
+static struct inode new_inode(const struct fsdb_work *w, const struct fs_op *op)
+{
+	return (struct inode){.a = {.mode = op->mode,
+				    .uid = op->uid,
+				    .gid = op->gid,
+				    .rdev = op->rdev,
+				    .nlink = S_ISDIR(op->mode) ? 2 : 1,
+				    .flags = S_ISREG(op->mode) ? FS_INLINE : 0,
+				    .size = op->data.n,
+				    .generation = 1,
+				    .atime_ns = w->now_ns,
+				    .mtime_ns = w->now_ns,
+				    .ctime_ns = w->now_ns,
+				    .parent = S_ISDIR(op->mode) ? op->ino : 0}};
+}
+
 int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	bool is_folder = S_ISDIR(op->mode);
-	struct inode folder, i = {.a = {.mode = op->mode,
-					.uid = op->uid,
-					.gid = op->gid,
-					.rdev = op->rdev,
-					.nlink = is_folder ? 2 : 1,
-					.flags = S_ISREG(op->mode) ? FS_INLINE : 0,
-					.size = op->data.n,
-					.generation = 1,
-					.atime_ns = w->now_ns,
-					.mtime_ns = w->now_ns,
-					.ctime_ns = w->now_ns,
-					.parent = is_folder ? op->ino : 0}};
+	struct inode folder, i = new_inode(w, op);
 	uint64_t existing = 0;
 	int code = fsdb_inode_get_folder(w, op->ino, &folder);
 
@@ -101,6 +108,25 @@ int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 	return code;
 }
 
+int tree_make_unnamed(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	struct inode folder, i = new_inode(w, op);
+	int code = S_ISREG(op->mode) && !op->data.n ? fsdb_session_check(w, op->session) : EINVAL;
+
+	if (!code)
+		code = fsdb_inode_get_folder(w, op->ino, &folder);
+	if (!code)
+		code = fsdb_inode_number(w, 0, &i.a.ino);
+	if (code)
+		return code;
+	inherit(&folder, &i);
+	i.a.nlink = 0;
+	reply->has_attr = true;
+	reply->attr = fsdb_inode_attr(&i);
+	code = fsdb_inode_add(w, &i, op->data);
+	return code ? code : fsdb_do(w, FSDB_HOLD, WITH(num(i.a.ino), num(op->session)));
+}
+
 int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct inode folder, i;
@@ -118,7 +144,7 @@ int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 		return code ? code : EEXIST;
 	if (S_ISDIR(i.a.mode))
 		return EPERM;
-	if (i.a.nlink == 0 || folder.a.nlink == 0)
+	if ((i.a.nlink == 0 && !(op->flags & FS_HELD)) || folder.a.nlink == 0)
 		return ENOENT;
 	if (i.a.nlink >= FSDB_LINKS_MAX)
 		return EMLINK;

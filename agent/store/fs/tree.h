@@ -15,8 +15,9 @@ int tree_walk(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 int tree_stat(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int tree_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
-/* tree.c: FS_MAKE, FS_LINK, FS_REMOVE. rename.c: FS_RENAME. */
+/* tree.c: FS_MAKE, FS_MAKE_UNNAMED, FS_LINK, FS_REMOVE. tree_rename.c: FS_RENAME. */
 int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
+int tree_make_unnamed(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int tree_remove(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int tree_rename(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);

@@ -1,5 +1,8 @@
 #include "agent/store/fs/tree.h"
 
+#include "agent/store/fs/body.h"
+#include "agent/store/fs/session.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -60,13 +63,16 @@ static int step(struct fsdb_work *w, struct inode *i, struct slice name)
 int tree_find(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct inode i;
-	int code = fsdb_inode_get(w, op->ino, &i);
+	int code = op->session ? fsdb_session_check(w, op->session) : 0;
 
 	if (!code)
-		code = step(w, &i, op->name);
+		code = fsdb_inode_get(w, op->ino, &i);
 	if (!code)
-		answer(w, &i, reply);
-	return code;
+		code = step(w, &i, op->name);
+	if (code)
+		return code;
+	answer(w, &i, reply);
+	return op->flags & FS_WITH_MAP && S_ISREG(i.a.mode) ? body_map_small(w, &i, reply) : 0;
 }
 
 int tree_stat(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
