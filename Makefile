@@ -386,6 +386,8 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 # other systems, then the above. It needs root.
 long: deps
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_pieces fs_random link_kill mysql_dump sight torture"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS=fs_model
+	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E=fs_model
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
