@@ -36,6 +36,21 @@ wait_for 60 exits_with 0 "$DROVER" -c "$C/kim.ini" fs ls files:
 run_is 0 'a reader gets shared locks and no exclusive ones' volume kim.ini reader
 run "$DROVER" -c "$C/kim.ini" fs put "$0" files:
 like "$code $err" '^[1-9].*may only read' 'and cannot put files'
+mkdir "$WORK/kim"
+mounts+=("$WORK/kim")
+run_is 0 'a reader can mount' in_time 60 "$MOUNT" -c "$C/kim.ini" files "$WORK/kim"
+in_time 60 touch "$new/lock"
+exec 5<"$WORK/kim/lock"
+run_is 0 'and take a shared lock' in_time 60 flock -s 5
+run_is 1 'which excludes a writer' in_time 60 flock -n -x "$new/lock" true
+in_time 60 flock -u 5
+run_is 0 'until it is released' in_time 60 flock -n -x "$new/lock" true
+run in_time 60 env LC_ALL=C flock -x 5
+like "$code $err" '^[1-9].*Permission denied' 'an exclusive lock is refused'
+exec 5<&-
+run in_time 60 env LC_ALL=C cp "$0" "$WORK/kim/lock"
+like "$code $err" '^1 .*Permission denied' 'and so is writing'
+holds "the reader's mount is unmounted" in_time 20 umount "$WORK/kim"
 
 # --- restore ---
 

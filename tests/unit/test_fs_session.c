@@ -171,7 +171,7 @@ static void a_reader_can_only_hold_shared_locks(void **state)
 static void a_reader_cannot_take_locks_without_limit(void **state)
 {
 	static struct fs_op ops[1000];
-	uint64_t own = join_as_reader(), ino = 0;
+	uint64_t own = join_as_reader();
 
 	(void)state;
 	for (unsigned round = 0; round <= 50; round++) {
@@ -179,7 +179,7 @@ static void a_reader_cannot_take_locks_without_limit(void **state)
 			ops[i] = (struct fs_op){.verb = FS_LOCK,
 						.flags = FS_FLOCK | FS_BRIEF,
 						.session = own,
-						.ino = ++ino,
+						.ino = round * 1000 + i + 1,
 						.mode = F_RDLCK};
 		assert_int_equal(files_kit_ask(&k, ops, 1000), 0);
 		assert_int_equal(k.reply->error, round < 50 ? 0 : ENOLCK);
