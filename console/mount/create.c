@@ -8,19 +8,8 @@
 #include "console/mount/load.h"
 
 #include <errno.h>
-#include <linux/fuse.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#define OPCODE_TMPFILE 51 /* not in older headers */
-
-void create_adapt_request(struct fuse_buf *request)
-{
-	struct fuse_in_header *in = request->mem;
-
-	if (!(request->flags & FUSE_BUF_IS_FD) && in->opcode == OPCODE_TMPFILE)
-		in->opcode = FUSE_CREATE;
-}
 
 bool create_may_open(const struct opener *who, const struct fs_attr *attr)
 {

@@ -15,11 +15,8 @@
 
 #include "console/mount/inode.h"
 
+/* A create with the name "/" is O_TMPFILE (compat.h). */
 void create_operations(struct fuse_lowlevel_ops *ops);
-
-/* libfuse before 3.17 rejects the kernel's request for O_TMPFILE. It has the layout of a create,
- * so this turns it into one; its name is "/". */
-void create_adapt_request(struct fuse_buf *request);
 
 /* Whether the kernel would certainly allow this open. Supplementary groups and capabilities are not
  * known here, so it may allow more. */

@@ -357,8 +357,7 @@ void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, b
 	pthread_mutex_lock(&i->lock);
 	i->reads_begun++;
 	r->checks_end = direct || !i->asked_us;
-	if (!direct)
-		i->uncached_from = UINT64_MAX;
+	i->uncached_from = UINT64_MAX; /* any descriptor can fill the cache through mmap */
 	if (i->appending && offset + size > i->cluster.size)
 		save_wait(i, &r->waiting, &ready);
 	else

@@ -1,5 +1,6 @@
 #include "console/mount/session.h"
 
+#include "console/mount/compat.h"
 #include "console/mount/create.h"
 #include "console/mount/folders.h"
 #include "console/mount/locks.h"
@@ -84,7 +85,7 @@ static void *serve(void *ctx)
 			continue;
 		if (n <= 0)
 			break;
-		create_adapt_request(&buffer);
+		compat_adapt_request(&buffer);
 		fuse_session_process_buf(m->fuse, &buffer);
 	}
 	free(buffer.mem);
@@ -124,6 +125,7 @@ static int connect_kernel(struct mount *m, const struct session_options *o, stru
 	if (fuse_session_mount(m->fuse, o->folder))
 		return err_set(e, ERR_IO, "cannot mount %s%s", o->folder,
 			       access("/dev/fuse", F_OK) ? ": /dev/fuse does not exist" : "");
+	compat_start(m->fuse);
 	return 0;
 }
 

@@ -13,6 +13,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/utsname.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -380,6 +381,151 @@ static void listings(void)
 	closedir(folder);
 }
 
+/* Runs a test in a child, as nobody if possible, and returns its exit code. */
+static int in_child(int (*test)(void), bool unprivileged)
+{
+	int status = -1;
+	pid_t child = fork();
+
+	if (child == 0)
+		_exit(unprivileged && geteuid() == 0 && setuid(65534) ? 100 : test());
+	waitpid(child, &status, 0);
+	return WEXITSTATUS(status);
+}
+
+static int append_to_setuid(void)
+{
+	int fd = open("setuid", O_WRONLY | O_APPEND);
+
+	return write(fd, "x", 1) != 1 || look("setuid").st_mode & S_ISUID || close(fd);
+}
+
+static void appends(void)
+{
+	char got[16] = "";
+	int plain = make("log", "ab"), fd = open("log", O_RDWR | O_APPEND);
+
+	IS(pread(plain, got, sizeof got, 0), 2, "a reader has cached the end of a file");
+	DOES("an append", write(fd, "cd", 2));
+	IS(pread(plain, got, sizeof got, 0) == 4 && !memcmp(got, "abcd", 4), 1, "which it sees");
+	IS(lseek(fd, 0, SEEK_CUR), 4, "the offset is after the appended bytes");
+	DOES("a write at an offset", pwrite(plain, "X", 1, 3));
+	DOES("pwrite with O_APPEND appends", pwrite(fd, "e", 1, 0));
+	IS(pread(fd, got, sizeof got, 0) == 5 && !memcmp(got, "abcXe", 5), 1, "both are read");
+	DOES("a truncation", ftruncate(plain, 1));
+	DOES("O_APPEND is set later", fcntl(plain, F_SETFL, O_APPEND));
+	DOES("and used", write(plain, "f", 1));
+	DOES("O_APPEND is cleared", fcntl(fd, F_SETFL, 0));
+	DOES("and not used", pwrite(fd, "g", 1, 0));
+	IS(holds("log", "gf"), 1, "each write is in its place");
+	close(fd);
+	close(plain);
+	put("setuid", "");
+	chmod("setuid", 04777);
+	IS(in_child(append_to_setuid, true), 0, "an unprivileged append clears setuid");
+	IS(look("setuid").st_mode & S_ISUID, 0, "for good");
+}
+
+static void new_files(void)
+{
+	char path[64];
+	struct stat st = {0};
+	int fd = make("blocks", "not saved yet");
+
+	IS(fstat(fd, &st) == 0 && st.st_blocks > 0, 1, "unsaved bytes count in st_blocks");
+	struct timespec far[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = 10413792000}};
+	IS(futimens(fd, far) ? errno == EINVAL : look("blocks").st_mtime > 2000000000, 1,
+	   "a time in 2300 is rejected, or stays in the future");
+	close(fd);
+	fd = open(".", O_TMPFILE | O_RDWR, 0600);
+	DOES("O_TMPFILE", write(fd, "unnamed", 7));
+	IS(fstat(fd, &st) == 0 && st.st_nlink == 0, 1, "has no link");
+	snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+	DOES("until it gets one", linkat(AT_FDCWD, path, AT_FDCWD, "named", AT_SYMLINK_FOLLOW));
+	DOES("it is written further", write(fd, "!", 1));
+	close(fd);
+	IS(holds("named", "unnamed!"), 1, "and stays");
+	if (geteuid() != 0)
+		return;
+	int wrong = mkdir("setgid", 0755) || chown("setgid", 0, 77) || chmod("setgid", 02755);
+	DIR *folder = opendir("setgid");
+	while (readdir(folder))
+		;
+	closedir(folder);
+	for (int i = 0; i < 20; i++) {
+		snprintf(path, sizeof path, "setgid/%d", i);
+		fd = make(path, "");
+		wrong += fstat(fd, &st) || st.st_gid != 77;
+		close(fd);
+	}
+	IS(wrong, 0, "files have the group of a setgid directory from the start");
+}
+
+static int find_parents_lock(void)
+{
+	struct flock lock = {.l_type = F_WRLCK};
+
+	return fcntl(open("ranges", O_RDWR), F_GETLK, &lock) || lock.l_type != F_RDLCK ||
+	       lock.l_start != 10 || lock.l_len != 20 || lock.l_pid != getppid();
+}
+
+static int wait_for_byte(int fd, off_t at)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_start = at, .l_len = 1};
+
+	return fcntl(fd, F_SETLKW, &lock) ? errno : 0;
+}
+
+static void lock_owners(void)
+{
+	struct flock lock = {.l_type = F_RDLCK, .l_start = 10, .l_len = 20};
+	int fd = make("ranges", ""), ends[2], status = -1;
+	char ready;
+
+	fcntl(fd, F_SETLK, &lock);
+	IS(in_child(find_parents_lock, false), 0, "F_GETLK gives a lock's range and process");
+	close(fd);
+	lock.l_type = F_WRLCK;
+	int refused = 0;
+	for (int i = 0; i < 20; i++) {
+		fd = open("ranges", O_RDWR);
+		refused += fcntl(fd, F_OFD_SETLK, &lock) || flock(fd, LOCK_EX | LOCK_NB);
+		close(fd);
+	}
+	IS(refused, 0, "close releases OFD locks and flock");
+	fd = open("ranges", O_RDWR);
+	if (wait_for_byte(fd, 0) || pipe(ends))
+		perror("ranges");
+	pid_t child = fork();
+	if (child == 0)
+		_exit(wait_for_byte(fd, 1) || write(ends[1], "", 1) != 1 ? 1
+									 : wait_for_byte(fd, 0));
+	close(ends[1]);
+	int own = read(ends[0], &ready, 1) == 1 ? wait_for_byte(fd, 1) : -1;
+	close(fd);
+	waitpid(child, &status, 0);
+	IS(own + WEXITSTATUS(status), EDEADLK, "one of two that wait for each other gets EDEADLK");
+}
+
+/* Kernels before 6.6 cannot map a descriptor that bypasses the page cache. */
+static void mapped_appends(void)
+{
+	struct utsname kernel;
+	int fd = open("mapped log", O_CREAT | O_RDWR | O_APPEND, 0644);
+
+	DOES("an append to a file that will be mapped", write(fd, "ab", 2));
+	char *p = mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, 0);
+	if (p == MAP_FAILED) {
+		IS(errno == ENODEV && !uname(&kernel) && strverscmp(kernel.release, "6.6") < 0, 1,
+		   "only an old kernel refuses to map it");
+	} else {
+		IS(p[1] == 'b' && write(fd, "c", 1) == 1 && p[2] == 'c', 1,
+		   "a mapping shows appends");
+		munmap(p, 4096);
+	}
+	close(fd);
+}
+
 int main(int argc, char **argv)
 {
 	if (argc != 2 || chdir(argv[1])) {
@@ -396,6 +542,10 @@ int main(int argc, char **argv)
 	mapped();
 	attributes();
 	locks();
+	lock_owners();
+	appends();
+	mapped_appends();
+	new_files();
 	listings();
 	return failed;
 }

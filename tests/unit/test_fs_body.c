@@ -129,6 +129,21 @@ static void check(void)
 				 (unsigned long long)model_size, bytes[i], model[i]);
 }
 
+/* A lookup gives the same map as FS_MAP, or none. */
+static void check_lookup(void)
+{
+	struct fs_op ops[2] = {
+		{.verb = FS_FIND, .ino = FS_ROOT, .name = slice_str("f"), .flags = FS_WITH_MAP},
+		{.verb = FS_MAP, .ino = ino},
+	};
+
+	assert_int_equal(files_kit_ask(&k, ops, 2), 0);
+	if (k.replies[0].number)
+		assert_true(slice_eq(k.replies[0].data, k.replies[1].data));
+	else
+		assert_true(k.replies[0].data.n == 0 && k.replies[1].data.n > 1000);
+}
+
 static void cut_model(uint64_t from)
 {
 	memset(model + from, 0, sizeof model - from);
@@ -174,6 +189,66 @@ static void write_inline(void)
 	if (op.length > model_size)
 		model_size = op.length;
 	assert_int_equal(files_kit_do(&k, op), 0);
+}
+
+static struct slice random_bytes(uint64_t offset, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		model[offset + i] = (uint8_t)prng_next(&dice);
+	if (offset + n > model_size)
+		model_size = offset + n;
+	return slice_of(model + offset, n);
+}
+
+static void patch(void)
+{
+	struct fs_op op = {.verb = FS_PATCH, .ino = ino, .session = k.session};
+	struct buf data;
+
+	buf_init(&data, 1 << 16);
+	for (uint64_t n = 1 + prng_below(&dice, 3); n > 0; n--) {
+		uint64_t offset = prng_below(&dice, FS_INLINE_MAX);
+		size_t length = 1 + prng_below(&dice, FS_INLINE_MAX - offset) / 4;
+		fs_range_put(&data, offset, random_bytes(offset, length));
+	}
+	op.data = buf_slice(&data);
+	assert_int_equal(files_kit_do(&k, op), 0);
+	buf_done(&data);
+}
+
+static void append_bytes(void)
+{
+	struct fs_op op = {.verb = FS_APPEND, .ino = ino, .session = k.session, .flags = FS_INLINE};
+	size_t n = 1 + prng_below(&dice, 5000);
+	bool fits = model_size + n <= FS_INLINE_MAX;
+
+	op.data = fits ? random_bytes(model_size, n) : slice_of(model, n);
+	assert_int_equal(files_kit_do(&k, op), fits ? 0 : EOVERFLOW);
+}
+
+static void append_pieces(void)
+{
+	struct fs_op op = {.verb = FS_APPEND, .ino = ino, .session = k.session};
+	uint64_t origin = model_size;
+	struct buf placed, data;
+	struct fs_piece p;
+
+	if (model_size > SIZE_MAX_MODEL - 2 * 5000)
+		return;
+	buf_init(&placed, 1 << 10);
+	buf_init(&data, 1 << 10);
+	for (uint64_t n = 1 + prng_below(&dice, 2); n > 0; n--) {
+		uint32_t length = 1 + (uint32_t)prng_below(&dice, 5000);
+		put_piece(&placed, model_size, length, 0, new_chunk(length));
+	}
+	for (struct rd r = rd_of(buf_slice(&placed)); fs_piece_next(&r, &p);) {
+		p.offset -= origin;
+		fs_piece_put(&data, &p);
+	}
+	op.data = buf_slice(&data);
+	assert_int_equal(files_kit_do(&k, op), 0);
+	buf_done(&placed);
+	buf_done(&data);
 }
 
 static void resize(void)
@@ -227,16 +302,18 @@ static void check_chunks(void)
 static void every_change_of_a_file_leaves_the_bytes_that_it_should(void **state)
 {
 	void (*const changes[])(void) = {write_pieces, write_pieces, write_inline,
-					 resize,       punch,	     grow};
+					 resize,       punch,	     grow,
+					 patch,	       append_bytes, append_pieces};
 	const char *given = getenv("SEED");
 	uint64_t seed = given ? strtoull(given, NULL, 0) : default_seed();
 
 	(void)state;
 	print_message("SEED=%llu\n", (unsigned long long)seed);
 	dice = (struct prng){seed};
-	for (unsigned i = 0; i < 700; i++) {
-		changes[prng_below(&dice, 6)]();
+	for (unsigned i = 0; i < 1000; i++) {
+		changes[prng_below(&dice, sizeof changes / sizeof *changes)]();
 		check();
+		check_lookup();
 	}
 	check_chunks();
 	assert_int_equal(files_kit_do(&k, (struct fs_op){.verb = FS_REMOVE,
