@@ -145,12 +145,12 @@ class Contents:
 class Reader:
     """What a descriptor may read: any mixture of the versions since it was opened or revalidated.
 
-    It is `current` until another mount changes the file.
+    It is `current` for as long as no write of another mount can have taken effect since then.
     """
 
     def __init__(self, contents, mount):
         self.contents, self.mount = contents, mount
-        self.versions, self.sizes, self.current = set(), set(), True
+        self.versions, self.sizes, self.current = set(), set(), not contents.others_pending(mount)
         self.follow()
 
     def follow(self):

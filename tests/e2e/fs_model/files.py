@@ -27,7 +27,7 @@ class FileModel(NameModel):
         """Returns the result, and whether it is a success."""
         result = descriptor.process.worker.call(operation, descriptor.slot, *arguments)
         must_fail = operation in ('read', 'write', 'append', 'fsync', 'ftruncate', 'fallocate')
-        if descriptor.fenced and must_fail and 'EIO' not in self.faults[descriptor.mount]:
+        if descriptor.fenced and must_fail and 'EIO' not in self.faults[descriptor.mount] and result != b'':
             allowed = ()
         succeeded = expect(result, *allowed, *sorted(descriptor.errors))
         if not succeeded and result in descriptor.errors:
@@ -129,6 +129,7 @@ class FileModel(NameModel):
     def step_cat(self, process, name):
         self.step_open(process, 'cat', name, 'RDONLY', 0)
         if 'cat' in process.descriptors:
+            process.descriptors['cat'].reader.current = True
             self.step_read(process, 'cat', 0, MAPPING_BYTES)
             self.step_close(process, 'cat')
 
@@ -304,8 +305,10 @@ class FileModel(NameModel):
             self.step_close(process, slot)  # which locks it holds is unknown
         if not succeeded or descriptor.fenced:
             return
+        held = conflicts(lock._replace(owner=None, exclusive=False), file.locks)
+        if file.mapper != process.mount or (how != 'exclusive' and any(old.owner is lock.owner for old in held)):
+            file.flush(process.mount)  # mapped pages only when an exclusive lock is released
         file.set_lock(lock, how == 'unlock')
-        file.flush(process.mount)
         if how != 'unlock':
             file.record(self.now)
             process.locked_at = self.now

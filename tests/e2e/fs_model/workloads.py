@@ -13,7 +13,7 @@ import re
 import time
 from collections import Counter
 
-from contents import Violation
+from contents import Violation, common_length
 from sequence import new_directory
 from worker import PATIENCE_S, UIDS, become, lock, receive, start
 
@@ -107,7 +107,9 @@ class Appends(Workload):
         missing = {each for kind, value in results if kind == 'appended' for each in value} - set(found)
         require(not missing, f'{len(missing)} acknowledged records are missing: {sorted(missing)[:5]}')
         for offset, read in (value for kind, value in results if kind == 'read'):
-            require(data[offset:offset + len(read)] == read, f'a reader saw other bytes from offset {offset} on')
+            same = common_length(data[offset:offset + len(read)], read)
+            require(same == len(read), f'a read of {len(read)} bytes at offset {offset} had {read[same:same + 40]} at '
+                    f'offset {offset + same}, where the file has {data[offset + same:offset + same + 40]}')
 
 
 class Counters(Workload):
