@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/mount/load.h"
+#include "console/mount/pages.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -66,7 +67,7 @@ static void learned_later(struct waiting *w)
 {
 	struct ask *a = (struct ask *)w;
 
-	a->learned(a);
+	a->then(a);
 	ask_put(a);
 }
 
@@ -94,7 +95,7 @@ bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const st
 			load_take_map(i, map, 0, LOAD_WINDOW_BYTES);
 		if (how == LEARN_LATER) {
 			atomic_fetch_add(&a->refs, 1);
-			a->learned = then;
+			a->then = then;
 			l->waiting.done = learned_later;
 			inode_ready(&l->waiting, 0, &i->learning);
 		}
@@ -151,35 +152,73 @@ double ask_fresh_s(uint64_t asked_us)
 	return age_us < MOUNT_FRESH_US ? (double)(MOUNT_FRESH_US - age_us) / 1e6 : 0;
 }
 
-struct fuse_entry_param ask_entry(struct ask *a)
+static void pages_dropped(struct waiting *w)
+{
+	struct ask *a = (struct ask *)w;
+
+	pthread_mutex_lock(&a->inode->lock);
+	if (a->inode->extended == a->extended)
+		a->inode->padded_from = UINT64_MAX;
+	pthread_mutex_unlock(&a->inode->lock);
+	a->then(a);
+	ask_put(a);
+}
+
+/* The kernel takes a larger size before it drops the page at the old end of the file, so a reader
+ * could see that page's padding. It must drop the page first; but not during a truncation, when it
+ * cannot write back a mapped page. */
+static bool drops_padding(struct ask *a)
+{
+	struct inode *i = a->inode;
+
+	a->extended = i->extended;
+	a->learning.waiting.done = pages_dropped;
+	if (i->padded_from == UINT64_MAX || a->op.has & FS_HAS_LENGTH ||
+	    !pages_drop(i, i->padded_from, &a->learning.waiting))
+		return false;
+	atomic_fetch_add(&a->refs, 1);
+	return true;
+}
+
+void ask_reply(struct ask *a, void (*send)(struct ask *a))
 {
 	const struct learning *l = &a->learning;
-	struct fuse_entry_param entry;
+	struct inode *i = a->inode;
+	bool waits = false;
 
-	if (a->inode) {
-		pthread_mutex_lock(&a->inode->lock);
-		entry = ask_entry_of(&a->inode->attr, inode_fresh_s(a->inode));
-		pthread_mutex_unlock(&a->inode->lock);
+	a->then = send;
+	inode_date_use(a->mount, i ? i->ino : l->attr.ino);
+	if (i) {
+		pthread_mutex_lock(&i->lock);
+		a->entry = ask_entry_of(&i->attr, inode_fresh_s(i));
+		waits = drops_padding(a);
+		pthread_mutex_unlock(&i->lock);
 	} else {
-		entry = ask_entry_of(&l->attr, ask_fresh_s(l->asked_us));
+		a->entry = ask_entry_of(&l->attr, ask_fresh_s(l->asked_us));
 		/* Nothing is cut at the size of other types, so the kernel can just ask again. */
 		if (inode_changed_since(a->mount, l->attr.ino, l->asked_us))
-			entry.attr_timeout = 0;
+			a->entry.attr_timeout = 0;
 	}
-	inode_date_use(a->mount, entry.ino);
-	return entry;
+	if (!waits)
+		send(a);
+}
+
+static void send_entry(struct ask *a)
+{
+	fuse_reply_entry(a->req, &a->entry);
+}
+
+static void send_attr(struct ask *a)
+{
+	fuse_reply_attr(a->req, &a->entry.attr, a->entry.attr_timeout);
 }
 
 void ask_reply_entry(struct ask *a)
 {
-	struct fuse_entry_param entry = ask_entry(a);
-
-	fuse_reply_entry(a->req, &entry);
+	ask_reply(a, send_entry);
 }
 
 void ask_reply_attr(struct ask *a)
 {
-	struct fuse_entry_param entry = ask_entry(a);
-
-	fuse_reply_attr(a->req, &entry.attr, entry.attr_timeout);
+	ask_reply(a, send_attr);
 }

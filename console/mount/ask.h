@@ -20,7 +20,9 @@ struct ask {
 	struct mount *mount;
 	struct opener caller; /* `flags` as the kind of request needs them */
 	ask_answer *answer;
-	void (*learned)(struct ask *a);
+	void (*then)(struct ask *a);
+	struct fuse_entry_param entry; /* for the reply */
+	uint64_t extended;	       /* the inode's count at that time */
 	/* As the kinds of requests need them. */
 	struct inode *inode; /* a reference, or NULL */
 	uint64_t ino, to, number;
@@ -40,14 +42,14 @@ void ask_start(struct ask *a, const struct fs_op *ops, size_t n);
 void ask_fail(struct ask *a, int error);
 
 /* Takes the attributes in the answer about inode `ino`, and the map in it if it has one, and calls
- * `then` once ask_entry is safe to give to the kernel. false: the answer may be older than a change
+ * `then` once ask_reply may be called. false: the answer may be older than a change
  * of this mount, and `then` is not called; a->inode is set, so that asking again is safe. */
 bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const struct fs_reply *map,
 	       void (*then)(struct ask *a));
 /* The same for the answer to a change of a->inode, during which the kernel allows no other. */
 void ask_learn_change(struct ask *a, const struct fs_attr *attr, void (*then)(struct ask *a));
-/* The learned inode with the unsaved changes of this mount. */
-struct fuse_entry_param ask_entry(struct ask *a);
+/* Calls `send` with a->entry: the learned inode with the unsaved changes of this mount. */
+void ask_reply(struct ask *a, void (*send)(struct ask *a));
 /* Functions for `then`. */
 void ask_reply_entry(struct ask *a);
 void ask_reply_attr(struct ask *a);

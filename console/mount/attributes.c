@@ -68,7 +68,6 @@ static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 	a->inode = inode_get(a->mount, ino, false);
 	if (a->inode) {
 		pthread_mutex_lock(&a->inode->lock);
-		attr = a->inode->attr;
 		fresh_s = inode_fresh_s(a->inode);
 		a->op.ino = a->inode->id;
 		pthread_mutex_unlock(&a->inode->lock);
@@ -76,10 +75,12 @@ static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 		uint64_t good_us = folders_attr(a->mount, ino, &attr);
 		fresh_s = good_us ? ask_fresh_s(good_us) : 0;
 	}
-	if (fresh_s > 0)
-		reply_attr(req, &attr, fresh_s);
-	else
+	if (fresh_s <= 0)
 		ask_start(a, &a->op, 1);
+	else if (a->inode)
+		ask_reply_attr(a);
+	else
+		reply_attr(req, &attr, fresh_s);
 	ask_put(a);
 }
 

@@ -23,14 +23,17 @@ bool create_may_open(const struct opener *who, const struct fs_attr *attr)
 	return who->uid == 0 || ((has & needs) == needs && !(attr->mode & (S_ISUID | S_ISGID)));
 }
 
-static void reply_create(struct ask *a)
+static void send_create(struct ask *a)
 {
-	struct fuse_entry_param entry = ask_entry(a);
-
 	/* The kernel subtracts the link that an unnamed file does not have. */
 	if (a->op.verb == FS_MAKE_UNNAMED)
-		entry.attr.st_nlink = 1;
-	handle_open(a->req, a->inode, a->caller.flags, &entry);
+		a->entry.attr.st_nlink = 1;
+	handle_open(a->req, a->inode, a->caller.flags, &a->entry);
+}
+
+static void reply_create(struct ask *a)
+{
+	ask_reply(a, send_create);
 }
 
 /* With the inode's lock. */

@@ -32,11 +32,11 @@ static void ask_open(struct ask *a)
 	ask_start(a, ops, a->name[0] ? 2 : 1);
 }
 
-/* The kernel has checked the permissions by attributes that were fetched ahead (in a->op). */
+/* The kernel has the size, and has checked the permissions, from what was fetched ahead. */
 static bool is_as_listed(const struct ask *a, const struct fs_reply *found)
 {
-	return !found->error && found->attr.ino == a->ino && found->attr.mode == a->op.mode &&
-	       found->attr.uid == a->op.uid && found->attr.gid == a->op.gid;
+	return !found->error && found->attr.ino == a->ino &&
+	       found->attr.ctime_ns == a->learning.attr.ctime_ns;
 }
 
 static void answer_open(struct ask *a, int error, const struct fs_reply *r, size_t n)
@@ -79,8 +79,7 @@ static void start_open(struct ask *a)
 	} else if (same && last.source == LOOKUP_AHEAD_OF_TIME) {
 		a->to = last.parent;
 		strcpy(a->name, last.name);
-		a->op = (struct fs_op){
-			.mode = last.attr.mode, .uid = last.attr.uid, .gid = last.attr.gid};
+		a->learning.attr = last.attr;
 	}
 	blob_unref(last.data);
 	if (done)

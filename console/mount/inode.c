@@ -19,7 +19,7 @@ static struct inode *make_inode(struct mount *m, uint64_t ino)
 		return NULL;
 	i->ino = i->id = ino;
 	i->mount = m;
-	i->uncached_from = UINT64_MAX;
+	i->uncached_from = i->padded_from = UINT64_MAX;
 	pthread_mutex_init(&i->lock, NULL);
 	return i;
 }
@@ -175,6 +175,11 @@ void inode_adopt(struct inode *i, const struct fs_attr *attr, uint64_t asked_us,
 		pages_follow(i, attr);
 	else if (i->gone || pages_version(attr) != pages_version(&i->cluster))
 		inode_forget_map(i);
+	if (!own && i->handles && attr->size > i->cluster.size) {
+		i->extended++;
+		if (i->cluster.size < i->padded_from)
+			i->padded_from = i->cluster.size;
+	}
 	if (attr->stored == 0) {
 		i->known_from = 0;
 		i->known_to = UINT64_MAX;

@@ -79,6 +79,9 @@ struct inode {
 	bool may_be_mapped;	/* it has been opened for reading and writing */
 	uint32_t dropping;	/* the kernel may have old pages until this is 0 */
 	uint64_t uncached_from; /* it has no pages from this offset on */
+	/* Another host has extended the file, and a page from here on may end in zeros instead of
+	 * those bytes. UINT64_MAX: none does. `extended` counts such changes. */
+	uint64_t padded_from, extended;
 	uint64_t reads_begun, reads_ended;
 
 	struct extents extents;
