@@ -22,7 +22,7 @@ volume() { # INI CASE
 	in_time 60 "$(dirname "$DROVERD")/e2e/fs_volume" "$C/$1" files "$2"
 }
 number() { # QUERY [NAMESPACE]
-	sql "$1" -d "${2:-files}" && echo "$value"
+	sql "$1" --read linearizable -d "${2:-files}" && echo "$value"
 }
 LEFT='SELECT (SELECT count(*) FROM fs_session) + (SELECT count(*) FROM fs_lock) +
 	(SELECT count(*) FROM fs_held WHERE session <> 0)'
