@@ -1,6 +1,6 @@
 #include "agent/chunks/care.h"
 
-#include "agent/chunks/tidy.h"
+#include "agent/chunks/reclaim.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/cond.h"
@@ -30,6 +30,7 @@ struct chunk_care {
 	struct chunk_folder *folder;
 	struct chunk_asker asker;
 	struct tidy tidy;
+	struct reclaim reclaim;
 	uint64_t away_ms;
 	uint64_t collect_ms, compare_ms, trash_ms; /* when they are due */
 	uint64_t rested_ms;			   /* no early comparison before this time */
@@ -83,6 +84,14 @@ uint64_t chunk_care_bad(struct chunk_care *c)
 	return atomic_load(&c->bad);
 }
 
+int chunk_care_reclaim(struct chunk_care *c, const struct chunk_request *r, struct err *e)
+{
+	int rc = reclaim_request(&c->reclaim, r, e);
+
+	pthread_cond_signal(&c->doubted);
+	return rc;
+}
+
 /* --- copies in doubt --- */
 
 static int resolve_doubts(struct chunk_care *c, struct err *e)
@@ -128,7 +137,10 @@ static bool is_forgotten(struct chunk_care *c, uint64_t volume, uint64_t now_ms)
 	}
 	if (i == c->orphans_n && i < VOLUMES_MAX)
 		c->orphans[c->orphans_n++] = (struct orphan){volume, now_ms};
-	return i < VOLUMES_MAX && now_ms - c->orphans[i].since_ms >= c->away_ms;
+	/* On a disk that is short of space the trash is deleted at once, so a restore gets longer.
+	 */
+	uint64_t wait_ms = chunk_folder_is_short(c->folder) ? LOOKS * c->away_ms : c->away_ms;
+	return i < VOLUMES_MAX && now_ms - c->orphans[i].since_ms >= wait_ms;
 }
 
 static int collect_volume(struct chunk_care *c, uint64_t volume, uint64_t now_ms, struct err *e)
@@ -138,7 +150,8 @@ static int collect_volume(struct chunk_care *c, uint64_t volume, uint64_t now_ms
 
 	if (is_forgotten(c, volume, now_ms))
 		return tidy_forgotten(&c->tidy, volume, e);
-	return owned ? tidy_volume(&c->tidy, volume, e) : 0;
+	/* A namespace that did not respond may be another owner. */
+	return owned && c->tidy.owners.all ? tidy_volume(&c->tidy, volume, e) : 0;
 }
 
 static int collect(struct chunk_care *c, struct err *e)
@@ -203,6 +216,11 @@ static int empty_trash(struct chunk_care *c, struct err *e)
 	return rc;
 }
 
+static int reclaim(struct chunk_care *c, struct err *e)
+{
+	return reclaim_step(&c->reclaim, &c->tidy, e);
+}
+
 /* Does the duty if it is due, and again after `every_ms`, or soon if it failed. */
 static void do_duty(struct chunk_care *c, int (*duty)(struct chunk_care *c, struct err *e),
 		    uint64_t *due_ms, uint64_t every_ms)
@@ -236,7 +254,7 @@ static void wait_for_doubts(struct chunk_care *c, uint64_t due_ms)
 static void *run(void *arg)
 {
 	struct chunk_care *c = arg;
-	uint64_t doubts_ms = 0;
+	uint64_t doubts_ms = 0, reclaim_ms = 0;
 
 	thread_priority_lower();
 	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++)
@@ -249,6 +267,7 @@ static void *run(void *arg)
 		do_duty(c, resolve_doubts, &doubts_ms, 0);
 		do_duty(c, compare, &c->compare_ms, LOOKS * c->away_ms);
 		do_duty(c, collect, &c->collect_ms, c->away_ms);
+		do_duty(c, reclaim, &reclaim_ms, 0);
 		do_duty(c, empty_trash, &c->trash_ms, TRASH_MS);
 	}
 	return NULL;
@@ -322,6 +341,7 @@ int chunk_care_run(struct chunk_care **ret_care, struct service *service,
 	c->recount_ms = AGAIN_MS;
 	pthread_mutex_init(&c->lock, NULL);
 	cond_init_monotonic(&c->doubted);
+	reclaim_init(&c->reclaim);
 	int rc = chunk_asker_init(&c->asker, cluster, e);
 	if (rc < 0)
 		return rc;

@@ -2,6 +2,7 @@
  *
  *   at once                 copies that somebody found damaged or missing (chunk_care_doubt)
  *   every files_away_s      what no file needs any more goes to the trash
+ *   every few seconds       the same if space is needed sooner (reclaim.h)
  *   at the start, hourly    what the metadata say about this node's copies is compared
  *   all the time            a 256th of the chunks is read and checked, so that all have been within
  *                           files_scrub_days
@@ -29,6 +30,8 @@ int chunk_care_run(struct chunk_care **ret_care, struct service *service,
 void chunk_care_doubt(struct chunk_care *c, const struct chunk_id *id);
 /* The metadata may be wrong about any copy here: comparison and collection run soon. */
 void chunk_care_compare(struct chunk_care *c);
+/* CHUNK_RECLAIM; see reclaim.h. */
+int chunk_care_reclaim(struct chunk_care *c, const struct chunk_request *r, struct err *e);
 /* How many copies here are known to be damaged. */
 uint64_t chunk_care_bad(struct chunk_care *c);
 

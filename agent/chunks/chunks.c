@@ -5,6 +5,7 @@
 #include "agent/chunks/decide.h"
 #include "agent/chunks/last_copies.h"
 #include "agent/chunks/leader.h"
+#include "agent/chunks/pressure.h"
 #include "agent/chunks/workers.h"
 #include "agent/request/leaving.h"
 #include "agent/request/metrics_text.h"
@@ -68,6 +69,27 @@ static bool is_leaving(struct chunks *c)
 	return leaving_has(c->leaving, c->service->conf->id);
 }
 
+static bool is_over_quota(struct chunk_usage u)
+{
+	return u.limit_bytes && u.bytes >= u.limit_bytes;
+}
+
+static void put_space(struct chunks *c, uint64_t volume, struct buf *b)
+{
+	struct chunk_usage usage = chunk_folder_usage(c->folder, volume);
+	uint64_t left = disk_space(c->service->env->disk, c->service->conf->data);
+	struct chunk_space space;
+
+	chunk_folder_space(c->folder, &space);
+	space.volume_bytes = usage.bytes;
+	space.volume_trash_bytes = usage.trash_bytes;
+	space.over_quota = is_over_quota(usage);
+	space.critical = pressure_is_critical(space.disk_bytes, c->reserve_bytes, left);
+	if (is_leaving(c) || space.over_quota)
+		space.free_bytes = 0;
+	chunk_space_put(b, &space);
+}
+
 static int put(struct chunks *c, const struct chunk_request *r, struct err *e)
 {
 	/* Clients of every version go to another node after this error. */
@@ -104,18 +126,15 @@ static int fetch(struct chunks *c, const struct chunk_request *r, struct buf *an
 
 static int run(struct chunks *c, const struct chunk_request *r, struct answer *a, struct err *e)
 {
-	struct chunk_space space;
-
 	switch (r->verb) {
 	case CHUNK_PUT:
+		if (is_over_quota(chunk_folder_usage(c->folder, r->id.volume)))
+			return err_set(e, ERR_DISK_FULL, "the file system has exceeded its quota");
 		return put(c, r, e);
 	case CHUNK_GET:
 		return get(c, r, a, e);
 	case CHUNK_SPACE:
-		chunk_folder_space(c->folder, &space);
-		if (is_leaving(c))
-			space.free_bytes = 0;
-		chunk_space_put(a->head, &space);
+		put_space(c, r->id.volume, a->head);
 		return 0;
 	case CHUNK_FETCH:
 		return fetch(c, r, a->head, e);
@@ -126,6 +145,8 @@ static int run(struct chunks *c, const struct chunk_request *r, struct answer *a
 	case CHUNK_COMPARE:
 		chunk_care_compare(c->care);
 		return 0;
+	case CHUNK_RECLAIM:
+		return chunk_care_reclaim(c->care, r, e);
 	}
 	return err_set(e, ERR_UNSUPPORTED, "unknown chunk request");
 }
@@ -164,6 +185,8 @@ static bool may(enum link_role role, enum chunk_verb verb)
 	case CHUNK_DRAIN:
 	case CHUNK_COMPARE:
 		return role == LINK_ROLE_NODE || role == LINK_ROLE_ADMIN;
+	case CHUNK_RECLAIM: /* the roles that may drop a file system */
+		return role == LINK_ROLE_WRITER || role == LINK_ROLE_ADMIN;
 	case CHUNK_GET:
 	case CHUNK_SPACE:
 	case CHUNK_VERIFY:
@@ -178,7 +201,8 @@ static void take(void *ctx, struct rpc_call *call)
 	struct chunks *c = ctx;
 	struct slice body = rpc_call_body(call);
 	enum chunk_verb verb = body.n ? (enum chunk_verb)body.p[0] : 0;
-	bool reads = verb == CHUNK_GET || verb == CHUNK_SPACE || verb == CHUNK_DRAIN;
+	bool reads = verb == CHUNK_GET || verb == CHUNK_SPACE || verb == CHUNK_DRAIN ||
+		     verb == CHUNK_RECLAIM;
 
 	if (!may(rpc_call_peer(call)->role, verb))
 		rpc_reply(call, ERR_AUTH, slice_str("this user may only read files"));
@@ -296,6 +320,8 @@ static int start(struct chunks *c, struct err *e)
 		rc = chunk_care_run(&c->care, c->service, c->cluster, c->folder, e);
 	if (rc == 0)
 		rc = chunk_leader_run(&c->leader, c->service, c->cluster, c->leaving, e);
+	if (rc == 0)
+		rc = pressure_run(c->service, c->cluster, e);
 	if (rc == 0)
 		rc = chunk_workers_new(&c->readers, &readers, e);
 	if (rc == 0)

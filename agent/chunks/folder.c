@@ -71,6 +71,7 @@ void chunk_count_add(struct chunk_folder *f, const struct chunk_id *id, uint64_t
 {
 	if (!f->counted[part_of(id)])
 		return;
+	chunk_usage_change(f, id->volume, false, 1, file_bytes);
 	atomic_fetch_add(&f->chunks, 1);
 	atomic_fetch_add(&f->chunk_bytes, contents(file_bytes));
 }
@@ -79,6 +80,7 @@ void chunk_count_drop(struct chunk_folder *f, const struct chunk_id *id, uint64_
 {
 	if (!f->counted[part_of(id)])
 		return;
+	chunk_usage_change(f, id->volume, false, -1, file_bytes);
 	atomic_fetch_sub(&f->chunks, 1);
 	atomic_fetch_sub(&f->chunk_bytes, contents(file_bytes));
 }
@@ -309,6 +311,7 @@ void chunk_folder_space(struct chunk_folder *f, struct chunk_space *ret_space)
 	uint64_t left = disk_space(f->disk, f->dir);
 	struct statvfs s;
 
+	*ret_space = (struct chunk_space){0};
 	ret_space->disk_bytes = statvfs(f->dir, &s) == 0 ? (uint64_t)s.f_blocks * s.f_frsize : left;
 	ret_space->free_bytes = left > f->reserve_bytes ? left - f->reserve_bytes : 0;
 	ret_space->chunks = atomic_load(&f->chunks);

@@ -20,7 +20,8 @@
  * for the same journal, is not held up by them.
  *
  * Removed chunks go to the trash, for a day of the agent's running time, which no wrong clock makes
- * shorter. Whoever asks for one brings it back: so a restored backup finds them.
+ * shorter. Whoever asks for one brings it back: so a restored backup finds them. reclaim.h says
+ * when they are deleted sooner.
  *
  * Threads: any. Calls that write the same chunk wait for each other.
  */
@@ -66,6 +67,17 @@ int chunk_folder_verify(struct chunk_folder *f, const struct chunk_id *id, uint3
 void chunk_folder_space(struct chunk_folder *f, struct chunk_space *ret_space);
 uint64_t chunk_folder_trash_bytes(struct chunk_folder *f);
 
+/* The files of one volume, in whole pages. */
+struct chunk_usage {
+	uint64_t volume;
+	uint64_t bytes, trash_bytes;
+	uint64_t limit_bytes; /* of `bytes`, for the caller to enforce; 0: none */
+};
+struct chunk_usage chunk_folder_usage(struct chunk_folder *f, uint64_t volume);
+void chunk_folder_limit(struct chunk_folder *f, uint64_t volume, uint64_t limit_bytes);
+/* Whether little more than the reserve is free. */
+bool chunk_folder_is_short(struct chunk_folder *f);
+
 /* --- for looking after the folder; only one thread may count, remove and empty the trash --- */
 
 /* The volumes that have had chunks here, at most `max`. */
@@ -87,8 +99,10 @@ int chunk_folder_check(struct chunk_folder *f, const struct chunk_id *id, uint32
 		       struct err *e);
 /* Moves a chunk to the trash. */
 int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struct err *e);
-/* Deletes what has been in the trash for a day; or for an hour, while there is no room for new
- * chunks. Call it now and then with the monotonic time. *ret_more: it has not finished. */
+/* Deletes a volume's chunks in the trash now; volume 0: all. */
+int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e);
+/* Deletes what has been in the trash for a day. Call it now and then with the monotonic time.
+ * *ret_more: it has not finished. */
 int chunk_folder_empty_trash(struct chunk_folder *f, uint64_t now_ms, bool *ret_more,
 			     struct err *e);
 

@@ -141,5 +141,6 @@ void chunk_folder_close(struct chunk_folder *f)
 	pthread_rwlock_destroy(&f->counting);
 	pthread_cond_destroy(&f->released);
 	pthread_mutex_destroy(&f->lock);
+	free(f->usage);
 	free(f);
 }

@@ -18,7 +18,9 @@ struct chunk_folder {
 	pthread_mutex_t lock;
 	pthread_cond_t released;
 	struct chunk_id held[CHUNK_WRITERS_MAX]; /* that somebody writes; volume 0: a free row */
-	atomic_uint_fast64_t promised_bytes;	 /* of chunks that are being written */
+	struct chunk_usage *usage;		 /* guarded by `lock` too */
+	size_t usage_n;
+	atomic_uint_fast64_t promised_bytes; /* of chunks that are being written */
 	/* Chunks in parts that are not counted yet are in no number: chunk_folder_count. Whoever
 	 * adds or removes one holds the lock for reading. */
 	pthread_rwlock_t counting;
@@ -51,6 +53,10 @@ bool chunk_name_parse(const char *name, struct chunk_id *ret_id);
 /* The chunk is there, or not any more. The caller holds `counting` for reading. */
 void chunk_count_add(struct chunk_folder *f, const struct chunk_id *id, uint64_t file_bytes);
 void chunk_count_drop(struct chunk_folder *f, const struct chunk_id *id, uint64_t file_bytes);
+
+/* A file was added (sign 1) or removed (-1). */
+void chunk_usage_change(struct chunk_folder *f, uint64_t volume, bool in_trash, int sign,
+			uint64_t file_bytes);
 
 /* Names in a folder, collected first because a listing must not change the folder. */
 struct chunk_names {

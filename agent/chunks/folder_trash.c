@@ -44,6 +44,20 @@ int chunk_trash_open(struct chunk_folder *f, struct err *e)
 	return rc;
 }
 
+/* 0: the name is not that of a chunk. */
+static uint64_t volume_of(const char *name)
+{
+	struct chunk_id id = {0};
+
+	return chunk_name_parse(name, &id) ? id.volume : 0;
+}
+
+static void count_in(struct chunk_folder *f, uint64_t volume, uint64_t bytes)
+{
+	atomic_fetch_add(&f->trash_bytes, bytes);
+	chunk_usage_change(f, volume, true, 1, bytes);
+}
+
 struct weighing {
 	struct chunk_folder *folder;
 	const char *dir;
@@ -56,7 +70,7 @@ static int weigh_one(void *ctx, const char *name, struct err *e)
 
 	(void)e;
 	snprintf(path, sizeof path, "%s/%s", w->dir, name);
-	atomic_fetch_add(&w->folder->trash_bytes, chunk_file_bytes(w->folder->disk, path));
+	count_in(w->folder, volume_of(name), chunk_file_bytes(w->folder->disk, path));
 	return 0;
 }
 
@@ -75,10 +89,11 @@ int chunk_trash_weigh(struct chunk_folder *f, struct err *e)
 }
 
 /* What comes back before it was weighed is not in the sum. */
-static void lighten(struct chunk_folder *f, uint64_t bytes)
+static void count_out(struct chunk_folder *f, uint64_t volume, uint64_t bytes)
 {
 	uint_fast64_t all = atomic_load(&f->trash_bytes);
 
+	chunk_usage_change(f, volume, true, -1, bytes);
 	while (!atomic_compare_exchange_weak(&f->trash_bytes, &all, all > bytes ? all - bytes : 0))
 		;
 }
@@ -105,7 +120,7 @@ int chunk_trash_take_back(struct chunk_folder *f, const struct chunk_id *id, str
 			continue;
 		rc = chunk_place_move_in(f, id, &at, path, e);
 		if (rc == 0) {
-			lighten(f, size);
+			count_out(f, id->volume, size);
 			chunk_count_add(f, id, size);
 		}
 	}
@@ -137,36 +152,62 @@ int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struc
 	}
 	if (rc == 0) {
 		atomic_store(&f->has_trash, true);
-		atomic_fetch_add(&f->trash_bytes, size);
+		count_in(f, id->volume, size);
 		chunk_count_drop(f, id, size);
 	}
 	pthread_rwlock_unlock(&f->counting);
 	return rc;
 }
 
-/* *ret_left: there is more to delete. */
-static int empty_hour(struct chunk_folder *f, unsigned hour, bool *ret_left, struct err *e)
+/* Deletes the files of `volume` (0: all) among the first `max` of an hour. A file that cannot be
+ * deleted does not stop the others. *ret_left: there may be more. */
+static int delete_some(struct chunk_folder *f, unsigned hour, uint64_t volume, size_t max,
+		       bool *ret_left, struct err *e)
 {
 	const struct disk *d = f->disk;
 	struct chunk_names some;
 	char dir[CHUNK_PATH_ROOM], path[CHUNK_PATH_ROOM + 64];
 
 	hour_path(f, hour, dir);
-	int rc = chunk_names_read(f, dir, UNLINK_AT_ONCE, &some, e);
-	for (size_t i = 0; i < some.n && rc == 0; i++) {
+	int rc = chunk_names_read(f, dir, max, &some, e);
+	for (size_t i = 0; i < some.n; i++) {
+		struct err why;
+		if (volume && volume_of(some.list[i]) != volume)
+			continue;
 		snprintf(path, sizeof path, "%s/%s", dir, some.list[i]);
 		uint64_t size = chunk_file_bytes(d, path);
-		rc = d->unlink(d->ctx, path, e);
-		if (rc == 0)
-			lighten(f, size);
-		else if (rc == ERR_NOT_FOUND) /* somebody has taken it back */
-			rc = 0;
+		int one = d->unlink(d->ctx, path, &why);
+		if (one == 0)
+			count_out(f, volume_of(some.list[i]), size);
+		else if (one != ERR_NOT_FOUND) /* otherwise somebody has taken it back */
+			rc = err_set(e, one, "%s", why.text);
 	}
 	free(some.list);
-	*ret_left = some.n == UNLINK_AT_ONCE;
+	*ret_left = some.n == max;
+	return rc;
+}
+
+static int empty_hour(struct chunk_folder *f, unsigned hour, bool *ret_left, struct err *e)
+{
+	char dir[CHUNK_PATH_ROOM];
+	int rc = delete_some(f, hour, 0, UNLINK_AT_ONCE, ret_left, e);
+
+	hour_path(f, hour, dir);
 	if (rc == 0 && !*ret_left)
-		rc = d->remove_dir(d->ctx, dir, e);
+		rc = f->disk->remove_dir(f->disk->ctx, dir, e);
 	return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e)
+{
+	bool left;
+	int rc = 0;
+
+	for (unsigned hour = f->first_hour; hour <= f->hour && f->has_trash; hour++) {
+		int one = delete_some(f, hour, volume, SIZE_MAX, &left, e);
+		rc = one ? one : rc;
+	}
+	return rc;
 }
 
 static void count_hours(struct chunk_folder *f, uint64_t now_ms)
@@ -184,14 +225,12 @@ static void count_hours(struct chunk_folder *f, uint64_t now_ms)
 
 int chunk_folder_empty_trash(struct chunk_folder *f, uint64_t now_ms, bool *ret_more, struct err *e)
 {
-	bool is_full = disk_space(f->disk, f->dir) < f->reserve_bytes + 2 * CHUNK_BYTES_MAX;
-	unsigned keep_hours = is_full ? 1 : CHUNK_TRASH_HOURS;
 	bool left = false;
 	int rc = 0;
 
 	count_hours(f, now_ms);
 	/* What came at the end of an hour stays as long as what came at its beginning. */
-	while (f->first_hour + keep_hours < f->hour && !left && rc == 0) {
+	while (f->first_hour + CHUNK_TRASH_HOURS < f->hour && !left && rc == 0) {
 		rc = empty_hour(f, f->first_hour, &left, e);
 		if (rc == 0 && !left)
 			atomic_fetch_add(&f->first_hour, 1);

@@ -25,9 +25,9 @@ static int add_name(void *ctx, const char *name, struct err *e)
 }
 
 static int ask_one(struct chunk_owner *owner, struct chunk_asker *a, const char *name,
-		   struct err *e)
+		   uint32_t flags, struct err *e)
 {
-	const struct fs_op op = {.verb = FS_INFO, .flags = FS_SETTINGS};
+	const struct fs_op op = {.verb = FS_INFO, .flags = flags};
 	struct fs_reply reply;
 	struct fs_info info;
 	int rc = chunk_asker_file(a, name, &op, &reply, e);
@@ -39,6 +39,7 @@ static int ask_one(struct chunk_owner *owner, struct chunk_asker *a, const char 
 	snprintf(owner->name, sizeof owner->name, "%s", name);
 	owner->volume = info.volume;
 	owner->copies = info.copies;
+	owner->info = info;
 	return 0;
 }
 
@@ -55,12 +56,26 @@ int chunk_owners_find(struct chunk_owners *o, struct chunk_asker *a, struct err 
 	/* There is always "main". */
 	o->all = rc == 0 && all.n > 0;
 	for (size_t i = 0; i < all.n && rc == 0; i++) {
-		int one = ask_one(&o->list[o->n], a, all.list[i], e);
+		int one = ask_one(&o->list[o->n], a, all.list[i], FS_SETTINGS, e);
 		o->n += one == 0;
 		o->all &= one == 0 || one == ERR_NOT_FOUND;
 	}
 	free(all.list);
 	return rc;
+}
+
+int chunk_owners_update(struct chunk_owners *o, struct chunk_asker *a, struct err *e)
+{
+	for (size_t i = 0; i < o->n; i++) {
+		struct chunk_owner *old = &o->list[i], now = {0};
+		int rc = ask_one(&now, a, old->name, old->info.trash_hours ? FS_SETTINGS : 0, e);
+		if (rc < 0)
+			return rc;
+		if (now.volume != old->volume)
+			return err_set(e, ERR_STALE, "file system %s was replaced", old->name);
+		*old = now;
+	}
+	return 0;
 }
 
 void chunk_owners_done(struct chunk_owners *o)

@@ -15,6 +15,7 @@ struct chunk_owner {
 	char name[SQL_NAMESPACE_MAX];
 	uint64_t volume;
 	uint32_t copies;
+	struct fs_info info; /* the settings; chunk_owners_update adds `gone` if trash_hours is 0 */
 };
 
 struct chunk_owners {
@@ -26,6 +27,9 @@ struct chunk_owners {
 /* Asks every namespace. Look at the disk before, not after: what is there by then belongs to a
  * volume that existed by then. */
 int chunk_owners_find(struct chunk_owners *o, struct chunk_asker *a, struct err *e);
+/* Reads the settings of the listed owners again, without looking for others. ERR_STALE: one has
+ * another volume now. */
+int chunk_owners_update(struct chunk_owners *o, struct chunk_asker *a, struct err *e);
 void chunk_owners_done(struct chunk_owners *o);
 
 /* The next namespace with this volume after *at, which begins as 0; NULL: no more. */

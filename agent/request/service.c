@@ -1,6 +1,7 @@
 #include "agent/request/service.h"
 
 #include "agent/members/roles.h"
+#include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
 #include "agent/request/local_api.h"
@@ -320,6 +321,11 @@ void service_route(struct job *job)
 		job->sql.denied |= PRIVILEGES_OF_SQL & ~privileges;
 	if (!privileges && !reads_nothing(job))
 		job_fail(job, ERR_AUTH, "user '%s' has no privileges on namespace %s",
+			 job_user(job), row.name);
+	else if (!(privileges & PRIVILEGE_DROP_NAMESPACE) && file_limits_are_changed_by(&job->sql))
+		job_fail(job, ERR_AUTH,
+			 "user '%s' may not change the quota or the trash of %s; that needs the "
+			 "role writer or admin",
 			 job_user(job), row.name);
 	else if (job->sql.step != SQL_STEP_NONE)
 		route_step(job);

@@ -277,6 +277,8 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 		entry(k, t, rowid);
 		return;
 	}
+	if (k->observe)
+		k->observe(k->observe_ctx, db, op, name);
 	k->records++;
 	bool same = false;
 	switch (op) {

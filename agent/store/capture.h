@@ -67,6 +67,9 @@ struct capture {
 	struct capture_touched touched[CAPTURE_TOUCHED_MAX]; /* to read again */
 	uint32_t touched_n;
 	struct write_set *write_set; /* also records each changed row; or NULL */
+	/* Also called for each changed row, inside the preupdate hook; or NULL. */
+	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
+	void *observe_ctx;
 	struct tally tally;	     /* of the current statement */
 	const sqlite3_value *absent; /* how SQLite reports a column that a row lacks */
 	int failed;

@@ -81,7 +81,7 @@ bool chunk_request_decode(struct slice in, struct chunk_request *ret_request)
 	q->node = get_number(&r, UINT32_MAX);
 	q->blocks = get_sums(&r, q->sums);
 	q->data = rd_take(&r, rd_left(&r));
-	if (!rd_end(&r) || q->verb < CHUNK_PUT || q->verb > CHUNK_COMPARE)
+	if (!rd_end(&r) || q->verb < CHUNK_PUT || q->verb > CHUNK_RECLAIM)
 		return false;
 	return q->verb != CHUNK_PUT ||
 	       (q->length > 0 && q->data.n == q->length && q->blocks == chunk_blocks(q->length));
@@ -115,6 +115,10 @@ void chunk_space_put(struct buf *b, const struct chunk_space *s)
 	wire_varint(b, s->chunks);
 	wire_varint(b, s->chunk_bytes);
 	wire_varint(b, s->trash_bytes);
+	wire_varint(b, s->volume_bytes);
+	wire_varint(b, s->volume_trash_bytes);
+	wire_u8(b, s->over_quota);
+	wire_u8(b, s->critical);
 }
 
 bool chunk_space_decode(struct slice in, struct chunk_space *ret_space)
@@ -126,5 +130,10 @@ bool chunk_space_decode(struct slice in, struct chunk_space *ret_space)
 	ret_space->chunks = rd_varint(&r);
 	ret_space->chunk_bytes = rd_varint(&r);
 	ret_space->trash_bytes = rd_left(&r) ? rd_varint(&r) : 0;
+	bool more = ret_space->has_volume = rd_left(&r) > 0;
+	ret_space->volume_bytes = more ? rd_varint(&r) : 0;
+	ret_space->volume_trash_bytes = more ? rd_varint(&r) : 0;
+	ret_space->over_quota = more && rd_u8(&r);
+	ret_space->critical = more && rd_u8(&r);
 	return rd_ok(&r); /* a later version may add more */
 }

@@ -34,6 +34,13 @@ static inline uint32_t chunk_blocks(uint32_t length_bytes)
 	return (length_bytes + CHUNK_BLOCK_BYTES - 1) / CHUNK_BLOCK_BYTES;
 }
 
+/* What a copy takes on disk: whole pages, and one for the file's header. */
+#define CHUNK_PAGE_BYTES 4096u
+static inline uint64_t chunk_disk_bytes(uint64_t length_bytes)
+{
+	return ((length_bytes + CHUNK_PAGE_BYTES - 1) / CHUNK_PAGE_BYTES + 1) * CHUNK_PAGE_BYTES;
+}
+
 /* Checksums of `n` bytes that begin at a block. ret_sums has room for chunk_blocks(n). */
 void chunk_sums(const void *p, uint32_t n, uint32_t *ret_sums);
 /* The checksum of a whole chunk, from those of its blocks. */
@@ -53,7 +60,13 @@ enum chunk_verb {
 	/* -> "": metadata were restored, so the node soon compares them with its copies. Agents of
 	 * 0.2.0 answer ERR_PROTOCOL. */
 	CHUNK_COMPARE = 7,
+	/* offset -> "": moves the volume's unneeded chunks to the node's trash now; all of them, if
+	 * no namespace has it. With CHUNK_RECLAIM_DELETE they are deleted. The id's session
+	 * identifies the request: repeat it while the result is ERR_BUSY. Agents of 0.2.0 answer
+	 * ERR_PROTOCOL. */
+	CHUNK_RECLAIM = 8,
 };
+#define CHUNK_RECLAIM_DELETE 1
 
 struct chunk_request {
 	enum chunk_verb verb;
@@ -83,6 +96,10 @@ struct chunk_space {
 	uint64_t disk_bytes, free_bytes; /* free: without the reserve, which is never used */
 	uint64_t chunks, chunk_bytes;
 	uint64_t trash_bytes; /* of removed chunks, which become free */
+	bool has_volume;      /* false for agents of 0.2.0, which send nothing of what follows */
+	uint64_t volume_bytes, volume_trash_bytes; /* the files of the request's volume */
+	bool over_quota; /* the node accepts no more chunks of that volume */
+	bool critical;	 /* too little of the reserve is left for the metadata to grow */
 };
 void chunk_space_put(struct buf *b, const struct chunk_space *s);
 bool chunk_space_decode(struct slice in, struct chunk_space *ret_space);

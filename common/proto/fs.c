@@ -140,7 +140,18 @@ bool fs_needs_level_3(struct slice ops)
 
 	while (fs_op_next(&r, &op))
 		if (op.verb == FS_PROBE || op.verb == FS_LOCK_FIND || op.verb == FS_LOCK_WAIT ||
-		    op.verb == FS_JOIN_READER)
+		    op.verb == FS_JOIN_READER || op.verb == FS_CONFIGURE || op.verb == FS_PURGE)
+			return true;
+	return false;
+}
+
+bool fs_needs_admin(struct slice ops)
+{
+	struct rd r = rd_of(ops);
+	struct fs_op op;
+
+	while (fs_op_next(&r, &op))
+		if (op.verb == FS_CONFIGURE || op.verb == FS_PURGE)
 			return true;
 	return false;
 }
@@ -328,6 +339,10 @@ void fs_info_put(struct buf *b, const struct fs_info *info)
 	wire_varint(b, info->lost);
 	wire_varint(b, info->gone);
 	wire_varint(b, info->sessions);
+	wire_varint(b, info->quota_bytes);
+	wire_varint(b, info->used_bytes);
+	wire_varint(b, info->gone_bytes);
+	wire_varint(b, info->metadata_bytes);
 }
 
 bool fs_info_get(struct slice in, struct fs_info *ret_info)
@@ -345,6 +360,10 @@ bool fs_info_get(struct slice in, struct fs_info *ret_info)
 	ret_info->lost = rd_varint(&r);
 	ret_info->gone = rd_varint(&r);
 	ret_info->sessions = get_u32(&r);
+	ret_info->quota_bytes = rd_left(&r) ? rd_varint(&r) : 0;
+	ret_info->used_bytes = rd_left(&r) ? rd_varint(&r) : 0;
+	ret_info->gone_bytes = rd_left(&r) ? rd_varint(&r) : 0;
+	ret_info->metadata_bytes = rd_left(&r) ? rd_varint(&r) : 0;
 	return rd_ok(&r); /* a later version may add more */
 }
 

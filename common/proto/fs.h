@@ -50,6 +50,7 @@
 #define FS_REQUEST_BYTES_MAX (4u << 20)
 #define FS_NUMBERS 1000 /* inode numbers that FS_NUMBERS_TAKE gives at once */
 #define FS_SILENCE_MS 60000
+#define FS_TRASH_HOURS_MAX (24 * 365 * 10)
 
 enum fs_verb {
 	/* Reads. `ino` is the file or folder unless said otherwise. */
@@ -125,6 +126,10 @@ enum fs_verb {
 		      FS_INLINE_MAX */
 	FS_MAKE_UNNAMED, /* level 3. Like FS_MAKE, for a regular file without a name, which
 			    `session` holds until FS_RELEASE */
+	/* Both level 3, and only for users who may drop the namespace. */
+	FS_CONFIGURE, /* those that are set: `number`, the trash period in hours; `length`, the
+			 quota in bytes, or 0. A write that would exceed it fails with EDQUOT */
+	FS_PURGE,     /* ends the trash period of all chunks that are unused now */
 
 	/* Writes of the agents' own background work (agent/chunks/). */
 	/* Ends sessions that have been silent for too long; number: how many. Also deletes what is
@@ -153,8 +158,8 @@ enum fs_flag {
 	FS_FLOCK = 1 << 12,
 	FS_BRIEF = 1 << 13,    /* the reply has only its error */
 	FS_AFTER = 1 << 14,    /* only if the operation before it was done; else ECANCELED */
-	FS_SETTINGS = 1 << 15, /* of FS_INFO: only volume, copies and trash_hours; the rest, which
-				  takes long in a large file system, may be 0 */
+	FS_SETTINGS = 1 << 15, /* of FS_INFO: only volume, copies, trash_hours and quota; the rest,
+				  which takes long in a large file system, may be 0 */
 	FS_SPARE = 1 << 16,
 	FS_WITH_MAP = 1 << 20,
 	FS_UNPRIVILEGED = 1 << 21, /* a write clears setuid and setgid */
@@ -223,6 +228,8 @@ bool fs_writes(enum fs_verb verb);
 uint32_t fs_without_setuid(uint32_t mode);
 /* Whether agents refuse one of these encoded operations below feature level 3. */
 bool fs_needs_level_3(struct slice ops);
+/* Whether one of them is only for users who may drop the namespace. */
+bool fs_needs_admin(struct slice ops);
 
 void fs_op_put(struct buf *b, const struct fs_op *op);
 /* false: nothing is left, or r->bad. */
@@ -268,6 +275,10 @@ struct fs_info {
 	uint64_t lost;	  /* of them, without any */
 	uint64_t gone;	  /* chunks that wait for their deletion */
 	uint32_t sessions;
+	/* 0 from nodes of level 2. */
+	uint64_t quota_bytes, used_bytes; /* both 0 without a quota */
+	uint64_t gone_bytes;		  /* on disk, with all copies */
+	uint64_t metadata_bytes;	  /* of the namespace's database, on each node */
 };
 void fs_info_put(struct buf *b, const struct fs_info *info);
 bool fs_info_get(struct slice in, struct fs_info *ret_info);

@@ -10,6 +10,7 @@
 #define MARKER "CREATE VIEW fs_volume AS SELECT k, v FROM fs_super"
 #define NEXT_INODE "5"
 #define LAST_SESSION "6"
+#define RESTORED "16"
 #define INODE_DEAD "0x80000000"
 
 #define NOW_US "CAST((julianday() - 2440587.5) * 86400e6 AS INTEGER)"
@@ -65,6 +66,8 @@ int restore_files_publish(struct sender *s, const struct files_counters *replace
 		"DELETE FROM fs_held WHERE session<>0",
 		inodes,
 		sessions,
+		/* Chunks that only the replaced state used are kept for the trash period. */
+		"REPLACE INTO fs_super VALUES(" RESTORED "," NOW_US "*1000)",
 		MARKER,
 	};
 

@@ -1,6 +1,6 @@
 /* drover fs put, get, rm, du: what is done to whole trees of files. */
 #include "common/clock.h"
-#include "console/commands/fs_run.h"
+#include "console/commands/fs_space.h"
 #include "console/fs/fstree.h"
 #include "console/text/file_name.h"
 #include "console/text/progress.h"
@@ -346,6 +346,7 @@ const struct command command_fs_rm = {
 struct measuring {
 	struct work work;
 	struct fs_rows rows;
+	struct fs_space space;
 	unsigned depth;
 };
 
@@ -361,6 +362,12 @@ static void measured(void *ctx, const char *path, unsigned depth, const struct f
 	json_t *row = json_pack("{s:I,s:I,s:I,s:I}", "size_bytes", (json_int_t)sum->bytes,
 				"stored_bytes", (json_int_t)sum->stored, "files",
 				(json_int_t)sum->files, "folders", (json_int_t)sum->folders);
+	uint64_t disk_bytes = sum->chunk_bytes + sum->inline_bytes * m->space.nodes.nodes_n;
+	json_object_set_new(row, "disk_bytes", json_integer((json_int_t)disk_bytes));
+	/* The trash belongs to no directory. */
+	if (path[strspn(path, "/")] == 0 && m->space.nodes.reported_n)
+		json_object_set_new(row, "trash_bytes",
+				    json_integer((json_int_t)m->space.trash_bytes));
 	fs_row_name(row, "path", buf_slice(&full));
 	buf_done(&full);
 	fs_rows_add(&m->rows, row);
@@ -369,9 +376,10 @@ static void measured(void *ctx, const char *path, unsigned depth, const struct f
 static int run_du(struct cli *cli)
 {
 	static const struct column columns[] = {
-		{"size_bytes", "SIZE", ALIGN_RIGHT}, {"stored_bytes", "STORED", ALIGN_RIGHT},
-		{"files", "FILES", ALIGN_RIGHT},     {"folders", "FOLDERS", ALIGN_RIGHT},
-		{"path", "PATH", ALIGN_LEFT},
+		{"size_bytes", "SIZE", ALIGN_RIGHT},   {"stored_bytes", "STORED", ALIGN_RIGHT},
+		{"files", "FILES", ALIGN_RIGHT},       {"folders", "FOLDERS", ALIGN_RIGHT},
+		{"path", "PATH", ALIGN_LEFT},	       {"disk_bytes", "DISK", ALIGN_RIGHT},
+		{"trash_bytes", "TRASH", ALIGN_RIGHT},
 	};
 	struct measuring m = {0};
 	struct work *w = &m.work;
@@ -384,6 +392,8 @@ static int run_du(struct cli *cli)
 	m.depth = (unsigned)depth;
 	begin(w, cli, 0);
 	int rc = take_paths(w, cli->argv, cli->argc, &e);
+	if (!rc)
+		rc = fs_space_measure(&w->run, &m.space, &e);
 	ready(w);
 	w->tree.ctx = &m;
 	fs_rows_begin(&m.rows, cli, columns, sizeof columns / sizeof columns[0]);
@@ -406,7 +416,8 @@ const struct command command_fs_du = {
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the disk usage of directories",
-	.details = "STORED excludes holes and is the size of each copy.",
+	.details = "STORED excludes holes and is the size of each copy. DISK is what all copies "
+		   "take, including the overwritten parts of chunks. TRASH is shown for the root.",
 	.flags = du_flags,
 	.run = run_du,
 };

@@ -1,8 +1,8 @@
-/* drover fs create, list, drop, df: file systems as a whole. */
+/* drover fs create, list, drop: file systems as a whole. */
 #include "common/clock.h"
 #include "common/utf8.h"
 #include "console/cluster/reach.h"
-#include "console/commands/fs_run.h"
+#include "console/commands/fs_space.h"
 #include "console/sql/query.h"
 #include "console/cli/cli.h"
 
@@ -21,6 +21,7 @@
 static int format(struct cli *cli, const char *name, uint32_t copies, struct err *e)
 {
 	uint64_t trash_ms = cli_duration_ms(cli, "trash");
+	struct fs_op settings;
 	const struct fs_op op = {
 		.verb = FS_FORMAT,
 		.mode = 0755,
@@ -35,13 +36,16 @@ static int format(struct cli *cli, const char *name, uint32_t copies, struct err
 	struct sql_answer answer;
 	struct caller *caller;
 	struct buf ops, body;
-	int rc = caller_new(&caller, cli->client, e);
+	int rc = fs_space_settings(cli, &settings, e);
 
-	if (rc)
+	if (rc || (rc = caller_new(&caller, cli->client, e)))
 		return rc;
 	buf_init(&ops, FS_REQUEST_BYTES_MAX);
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	fs_op_put(&ops, &op);
+	settings.flags = FS_AFTER;
+	if (settings.length)
+		fs_op_put(&ops, &settings);
 	const struct value data = value_blob(buf_slice(&ops));
 	const struct client_statement statement = {slice_str(FS_STATEMENT), &data, 1};
 	const struct client_request request = {
@@ -151,6 +155,7 @@ static const struct flag create_flags[] = {
 	{"copies", 0, FLAG_NUMBER, "N", "2", "number of copies of each file"},
 	{"trash", 0, FLAG_DURATION, "TIME", "24h",
 	 "how long removed contents are kept for restoring a backup"},
+	{"quota", 0, FLAG_TEXT, "SIZE", "none", "the most it may hold, such as 500M or 2T"},
 	{0},
 };
 
@@ -166,7 +171,7 @@ const struct command command_fs_create = {
 	.run = run_create,
 };
 
-/* --- list, df --- */
+/* --- list --- */
 
 /* Sessions with a mount point are mounts, the others commands. */
 static int read_mounts(struct fs_run *r, json_t **ret_mounts, struct err *e)
@@ -213,8 +218,15 @@ static json_int_t whole(uint64_t n)
 	return (json_int_t)n;
 }
 
-static int list_one(struct fs_run *r, const char *name, struct fs_rows *rows, struct err *e)
+struct listing {
+	struct fs_run run;
+	struct fs_rows rows;
+};
+
+static int list_one(void *ctx, const char *name, struct err *e)
 {
+	struct listing *l = ctx;
+	struct fs_run *r = &l->run;
 	struct fs_info i;
 	json_t *mounts = NULL;
 	int rc = look(r, name, &i, e);
@@ -228,62 +240,8 @@ static int list_one(struct fs_run *r, const char *name, struct fs_rows *rows, st
 			  "bytes", whole(i.bytes), "copies", whole(i.copies), "chunks",
 			  whole(i.chunks), "missing", whole(i.missing), "lost", whole(i.lost));
 	json_object_set_new(row, "mounts", mounts);
-	fs_rows_add(rows, row);
+	fs_rows_add(&l->rows, row);
 	return 0;
-}
-
-/* What can be stored is the same for all file systems with as many copies, and shared by them. */
-static int measure_one(struct fs_run *r, const char *name, struct fs_rows *rows, struct err *e)
-{
-	struct content_space space;
-	struct fs_info i;
-	char share[16];
-	int rc = look(r, name, &i, e);
-
-	if (!rc)
-		rc = content_space(r->content, &space, e);
-	if (rc)
-		return rc;
-	uint64_t size = i.bytes + space.free_bytes;
-	snprintf(share, sizeof share, "%.0f%%",
-		 size ? 100.0 * (double)i.bytes / (double)size : 100.0);
-	json_t *row =
-		json_pack("{s:s,s:I,s:I,s:I,s:s,s:I,s:I}", "name", name, "size_bytes", whole(size),
-			  "used_bytes", whole(i.bytes), "free_bytes", whole(space.free_bytes),
-			  "use", share, "files", whole(i.files), "copies", whole(i.copies));
-	fs_rows_add(rows, row);
-	return 0;
-}
-
-typedef int add_volume(struct fs_run *r, const char *name, struct fs_rows *rows, struct err *e);
-
-struct overview {
-	struct fs_run run;
-	struct fs_rows rows;
-	add_volume *add;
-};
-
-static int add_one(void *ctx, const char *name, struct err *e)
-{
-	struct overview *o = ctx;
-
-	return o->add(&o->run, name, &o->rows, e);
-}
-
-static int run_overview(struct cli *cli, const struct column *columns, size_t n, add_volume *add)
-{
-	struct overview o = {.add = add};
-	struct err e = {0};
-
-	fs_run_init(&o.run, cli);
-	fs_rows_begin(&o.rows, cli, columns, n);
-	int rc = fs_run_each(&o.run, add_one, &o, &e);
-	fs_rows_end(&o.rows, rc != 0);
-	if (rc)
-		o.run.code = cli_fail(cli, &e);
-	else if (!o.rows.n && cli->output == OUTPUT_TABLE)
-		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
-	return fs_run_done(&o.run);
 }
 
 static int run_list(struct cli *cli)
@@ -294,8 +252,18 @@ static int run_list(struct cli *cli)
 		{"missing", "MISSING", ALIGN_RIGHT},  {"lost", "LOST", ALIGN_RIGHT},
 		{"mounts", "MOUNTED ON", ALIGN_LEFT},
 	};
+	struct listing l;
+	struct err e = {0};
 
-	return run_overview(cli, columns, sizeof columns / sizeof columns[0], list_one);
+	fs_run_init(&l.run, cli);
+	fs_rows_begin(&l.rows, cli, columns, sizeof columns / sizeof columns[0]);
+	int rc = fs_run_each(&l.run, list_one, &l, &e);
+	fs_rows_end(&l.rows, rc != 0);
+	if (rc)
+		l.run.code = cli_fail(cli, &e);
+	else if (!l.rows.n && cli->output == OUTPUT_TABLE)
+		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
+	return fs_run_done(&l.run);
 }
 
 const struct command command_fs_list = {
@@ -308,28 +276,6 @@ const struct command command_fs_list = {
 		"MISSING counts chunks with too few copies, LOST those with none. Copies on nodes "
 		"that were removed, or have been down for longer than files_away_s, do not count.",
 	.run = run_list,
-};
-
-static int run_df(struct cli *cli)
-{
-	static const struct column columns[] = {
-		{"name", "NAME", ALIGN_LEFT},	     {"size_bytes", "SIZE", ALIGN_RIGHT},
-		{"used_bytes", "USED", ALIGN_RIGHT}, {"free_bytes", "FREE", ALIGN_RIGHT},
-		{"use", "USE%", ALIGN_RIGHT},	     {"files", "FILES", ALIGN_RIGHT},
-	};
-
-	return run_overview(cli, columns, sizeof columns / sizeof columns[0], measure_one);
-}
-
-const struct command command_fs_df = {
-	.name = "fs df",
-	.arguments = "[NAME...]",
-	.arguments_max = -1,
-	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "show free space",
-	.details = "FREE is how much can still be stored, allowing for copies. All file systems "
-		   "share it.",
-	.run = run_df,
 };
 
 /* --- drop --- */
@@ -365,8 +311,9 @@ static int drop(struct cli *cli, struct fs_run *r, const char *name, struct err 
 {
 	json_t *mounts = NULL;
 	struct fs_info info;
-	int rc = look(r, name, &info, e);
 
+	fs_run_learn_nodes(r);
+	int rc = look(r, name, &info, e);
 	if (!rc)
 		rc = read_mounts(r, &mounts, e);
 	if (rc)
@@ -378,9 +325,11 @@ static int drop(struct cli *cli, struct fs_run *r, const char *name, struct err 
 	r->code = EXIT_DONE;
 	fs_run_leave(r);
 	rc = change_namespace(cli, "DROP", name, e);
-	if (!rc)
-		fprintf(stderr, "%s: dropped\n", name);
-	return rc;
+	if (rc)
+		return rc;
+	fprintf(stderr, "%s: dropped\n", name);
+	fs_space_reclaim(r, info.volume, false);
+	return 0;
 }
 
 static int run_drop(struct cli *cli)

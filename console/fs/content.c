@@ -9,7 +9,9 @@
 #include <string.h>
 #include <time.h>
 
-#define SPACE_WAIT_S 2
+/* How long content_space waits for the nodes: without any figures, and with older ones. */
+#define SPACE_FIRST_US 2000000
+#define SPACE_NEWER_US 200000
 
 /* --- life --- */
 
@@ -247,26 +249,43 @@ int content_load(struct content *c, const struct fs_piece *piece, uint64_t from,
 int content_space(struct content *c, struct content_space *ret_space, struct err *e)
 {
 	uint64_t total[PLACEMENT_NODES_MAX], left[PLACEMENT_NODES_MAX];
-	struct timespec until;
+	struct content_space s = {0};
 	unsigned n = 0;
 
 	content_nodes_refresh(c);
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += SPACE_WAIT_S;
 	pthread_mutex_lock(&c->lock);
-	while (!c->space_known && pthread_cond_timedwait(&c->changed, &c->lock, &until) == 0)
+	uint64_t until_us = c->space_us + (c->space_known ? SPACE_NEWER_US : SPACE_FIRST_US);
+	struct timespec until = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};
+	while (c->space_pending && pthread_cond_timedwait(&c->changed, &c->lock, &until) == 0)
 		;
 	for (unsigned i = 0; i < c->nodes_n; i++) {
-		if (!c->nodes[i].member || c->nodes[i].total_bytes == 0)
+		const struct chunk_space *node = &c->nodes[i].space;
+		s.nodes_n += c->nodes[i].member;
+		if (!c->nodes[i].member || node->disk_bytes == 0)
 			continue;
-		total[n] = c->nodes[i].total_bytes;
-		left[n++] = c->nodes[i].free_bytes;
+		total[n] = node->disk_bytes;
+		left[n++] = node->free_bytes;
+		s.reported_n += node->has_volume;
+		s.disk_bytes += node->volume_bytes + node->volume_trash_bytes;
+		s.trash_bytes += node->volume_trash_bytes;
 	}
 	pthread_mutex_unlock(&c->lock);
 	if (n == 0)
 		return err_set(e, ERR_UNREACHABLE, "no node reports its free space");
 	unsigned copies = n < c->copies ? n : c->copies;
-	*ret_space = (struct content_space){placement_room(total, n, copies),
-					    placement_room(left, n, copies)};
+	s.total_bytes = placement_room(total, n, copies);
+	s.free_bytes = placement_room(left, n, copies);
+	*ret_space = s;
 	return 0;
+}
+
+void content_space_within_quota(struct content_space *space, const struct fs_info *info)
+{
+	uint64_t quota = info->quota_bytes;
+	uint64_t left = quota > info->used_bytes ? quota - info->used_bytes : 0;
+
+	if (quota && quota < space->total_bytes)
+		space->total_bytes = quota;
+	if (quota && left < space->free_bytes)
+		space->free_bytes = left;
 }

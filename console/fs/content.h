@@ -48,7 +48,13 @@ void content_give_up(struct content *c, const struct fs_piece *piece);
  * nodes have it together. */
 struct content_space {
 	uint64_t total_bytes, free_bytes;
+	/* This file system's chunk files on `reported_n` of the `nodes_n` nodes; of them, those
+	 * that have left the metadata and are in the nodes' own trash. */
+	uint64_t disk_bytes, trash_bytes;
+	unsigned nodes_n, reported_n;
 };
 int content_space(struct content *c, struct content_space *ret_space, struct err *e);
+/* Reduces total_bytes and free_bytes to what the quota allows. */
+void content_space_within_quota(struct content_space *space, const struct fs_info *info);
 
 #endif

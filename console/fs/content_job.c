@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #define TICK_US 100000
@@ -67,7 +68,7 @@ static unsigned copies_wanted(const struct content *c)
 static enum step nobody_left(struct content_job *job, uint64_t candidates)
 {
 	struct content *c = job->content;
-	bool full = false;
+	bool full = false, over_quota = false;
 
 	if (job->pending > 0)
 		return STEP_WAIT;
@@ -85,8 +86,11 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 			continue;
 		candidates &= ~(UINT64_C(1) << i);
 		full = true;
+		over_quota |= c->nodes[i].space.over_quota;
 	}
-	if (full)
+	if (over_quota)
+		err_sys(&job->why, ERR_DISK_FULL, EDQUOT, "cannot store more in this file system");
+	else if (full)
 		err_set(&job->why, ERR_DISK_FULL,
 			"too few nodes have free space: %u of %u copies could be stored",
 			job->piece.nodes_n, copies_wanted(c));

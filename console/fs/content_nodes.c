@@ -99,7 +99,7 @@ void content_nodes_for_placement(struct content *c, struct placement_node *ret_n
 			.up = conn && rpc_conn_is_up(conn),
 			.silent = content_node_is_silent(node, now_us),
 			.full = node->full,
-			.free_bytes = node->free_bytes,
+			.free_bytes = node->space.free_bytes,
 		};
 	}
 }
@@ -235,8 +235,7 @@ static void take_space(struct content *c, unsigned node, int status, struct slic
 	content_node_heard(c, node, status);
 	if (status != 0 || !chunk_space_decode(body, &space))
 		return;
-	at->total_bytes = space.disk_bytes;
-	at->free_bytes = space.free_bytes;
+	at->space = space;
 	at->full = space.free_bytes < FULL_BYTES;
 }
 

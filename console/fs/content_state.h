@@ -29,10 +29,10 @@ struct content_node {
 	uint32_t id;
 	bool near, member; /* not a member: met in a piece only */
 	bool full;
-	uint64_t total_bytes, free_bytes;
-	unsigned owes;	    /* answers */
-	uint64_t silent_us; /* owes them without a word since then */
-	bool late;	    /* its last answer did not come in time */
+	struct chunk_space space; /* as last reported */
+	unsigned owes;		  /* answers */
+	uint64_t silent_us;	  /* owes them without a word since then */
+	bool late;		  /* its last answer did not come in time */
 };
 
 struct content_job {

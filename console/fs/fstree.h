@@ -67,6 +67,9 @@ struct fstree_usage {
 	uint64_t files, folders;
 	uint64_t bytes;	 /* sum of the sizes */
 	uint64_t stored; /* without holes, one copy */
+	/* All copies of the chunks that the files use, each whole and counted once. */
+	uint64_t chunk_bytes;
+	uint64_t inline_bytes; /* of `stored`: in the metadata, and so on every node */
 };
 /* Called for each folder after those in it, with the sum of all below; depth 0: the path that was
  * asked for. A file with several names counts once. */

@@ -148,7 +148,7 @@ int volume_errno(const struct err *e)
 	case 0:
 		return 0;
 	case ERR_DISK_FULL:
-		return ENOSPC;
+		return e->sys_errno == EDQUOT ? EDQUOT : ENOSPC;
 	case ERR_AUTH:
 		return EACCES;
 	case ERR_NOMEM:

@@ -21,6 +21,7 @@ static void answer_statfs(struct ask *a, int error, const struct fs_reply *r, si
 		fuse_reply_err(a->req, error);
 		return;
 	}
+	content_space_within_quota(&space, &info);
 	st.f_blocks = space.total_bytes / st.f_frsize;
 	st.f_bfree = st.f_bavail = space.free_bytes / st.f_frsize;
 	st.f_ffree = st.f_favail = st.f_bfree;

@@ -8,7 +8,9 @@
 #include <string.h>
 
 #define S_NS 1000000000LL
+#define HOUR_NS (3600 * S_NS)
 #define CLOCKS_DIFFER_NS (60 * S_NS)
+#define SUM_REFUSED 1 /* in the row of a given up chunk: it exceeded the quota */
 #define LIST_MAX 5000
 #define COPIES_TEXT_MAX (FS_COPIES_MAX * 12)
 
@@ -81,13 +83,22 @@ static int get(struct fsdb_work *w, uint64_t session, uint64_t number, struct ro
 	return 1;
 }
 
-static int trash_ns(struct fsdb_work *w, int64_t *ret_ns)
+static int expired_ns(struct fsdb_work *w, int64_t margin_ns, int64_t *ret_ns)
 {
-	int64_t hours;
+	int64_t hours = 0, purged_ns = 0;
 	int code = fsdb_super(w, FSDB_TRASH_HOURS, &hours);
 
-	*ret_ns = hours * 3600 * S_NS;
+	if (!code)
+		code = fsdb_super(w, FSDB_PURGED, &purged_ns);
+	/* Without a trash period, nothing may name a chunk again at all. */
+	int64_t ns = hours ? w->now_ns - hours * HOUR_NS - margin_ns : w->now_ns;
+	*ret_ns = ns > purged_ns ? ns : purged_ns;
 	return code;
+}
+
+int chunk_row_expired_ns(struct fsdb_work *w, int64_t *ret_ns)
+{
+	return expired_ns(w, 0, ret_ns);
 }
 
 static bool has_staying_copy(const struct fs_piece *p)
@@ -103,7 +114,7 @@ static bool has_staying_copy(const struct fs_piece *p)
 int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_piece *p)
 {
 	struct row row;
-	int64_t keep_ns;
+	int64_t limit_ns;
 	int got = get(w, p->session, p->number, &row);
 
 	if (got < 0)
@@ -113,15 +124,15 @@ int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_pi
 	if (!got)
 		return has_staying_copy(p) ? 0 : EHOSTDOWN;
 	if (row.refs == 0 && row.length == 0) /* given up */
-		return ENODATA;
+		return row.sum == SUM_REFUSED ? EDQUOT : ENODATA;
 	if (row.length != p->chunk_length || row.sum != p->sum)
 		return EINVAL;
 	if (row.refs)
 		return 0;
-	int code = trash_ns(w, &keep_ns);
+	int code = chunk_row_expired_ns(w, &limit_ns);
 	if (code)
 		return code;
-	return row.copies.n && w->now_ns - row.since_ns < keep_ns ? 0 : ENODATA;
+	return row.copies.n && row.since_ns > limit_ns ? 0 : ENODATA;
 }
 
 int chunk_row_name(struct fsdb_work *w, const struct fs_piece *p)
@@ -183,7 +194,7 @@ int chunk_row_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply 
 /* What FS_CHUNKS_KNOWN needs for each chunk. */
 struct judge {
 	uint64_t node;
-	int64_t keep_ns, last_session;
+	int64_t expired_ns, restored_ns, last_session;
 };
 
 /* Sets FS_CHUNK_DEAD only if no later operation can name the chunk. */
@@ -197,16 +208,14 @@ static int judge(struct fsdb_work *w, const struct judge *j, uint64_t session, u
 	if (got < 0)
 		return got;
 	if (got) {
-		/* Without a time to keep it, nothing may name it again at all. */
-		int64_t wait_ns = j->keep_ns ? j->keep_ns + CLOCKS_DIFFER_NS : 0;
-		if (row.refs == 0 && w->now_ns - row.since_ns >= wait_ns)
+		if (row.refs == 0 && (row.length == 0 || row.since_ns <= j->expired_ns))
 			*ret_state = FS_CHUNK_DEAD;
 		else if (row.refs && !has_node(&row.copies, j->node))
 			*ret_state = FS_CHUNK_STRAY;
 		return 0;
 	}
 	/* A later session than any known: the metadata are older than the chunk. */
-	if (session == 0 || session > (uint64_t)j->last_session)
+	if (session == 0 || session > (uint64_t)j->last_session || j->restored_ns > j->expired_ns)
 		return 0;
 	int alive = fsdb_has(w, FSDB_SESSION_GET, WITH(num(session)));
 	if (alive == 0)
@@ -220,11 +229,13 @@ int chunk_row_known(struct fsdb_work *w, const struct fs_op *op, struct fs_reply
 	enum fs_chunk_state state;
 	uint64_t session, number;
 	struct judge j = {.node = op->to};
-	int code = trash_ns(w, &j.keep_ns);
+	int code = expired_ns(w, CLOCKS_DIFFER_NS, &j.expired_ns);
 
 	(void)reply;
 	if (!code)
 		code = fsdb_super(w, FSDB_LAST_SESSION, &j.last_session);
+	if (!code)
+		code = fsdb_super(w, FSDB_RESTORED, &j.restored_ns);
 	while (!code && fs_id_next(&r, &session, &number)) {
 		code = judge(w, &j, session, number, &state);
 		wire_u8(w->data, (uint8_t)state);
@@ -232,9 +243,34 @@ int chunk_row_known(struct fsdb_work *w, const struct fs_op *op, struct fs_reply
 	return code ? code : r.bad ? EINVAL : 0;
 }
 
+static int give_up(struct fsdb_work *w, struct slice ids, uint32_t sum)
+{
+	struct rd r = rd_of(ids);
+	uint64_t session, number;
+	int code = 0;
+
+	while (!code && fs_id_next(&r, &session, &number))
+		code = fsdb_do(w, FSDB_CHUNK_GIVE_UP,
+			       WITH(num(session), num(number), num((uint64_t)w->now_ns), num(sum)));
+	return code;
+}
+
+int chunk_row_refuse(struct fsdb_work *w, struct slice ids)
+{
+	return give_up(w, ids, SUM_REFUSED);
+}
+
+int chunk_row_sweep(struct fsdb_work *w)
+{
+	if (w->now_ns - w->db->swept_ns < HOUR_NS)
+		return 0;
+	w->db->swept_ns = w->now_ns;
+	return fsdb_do(w, FSDB_GIVEN_UP_DROP, WITH(num((uint64_t)(w->now_ns - HOUR_NS))));
+}
+
 int chunk_row_give_up(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct rd r = rd_of(op->data), checked = r;
+	struct rd checked = rd_of(op->data);
 	uint64_t session, number;
 	int code = fsdb_session_check(w, op->session);
 
@@ -242,12 +278,7 @@ int chunk_row_give_up(struct fsdb_work *w, const struct fs_op *op, struct fs_rep
 	while (fs_id_next(&checked, &session, &number))
 		if (session != op->session)
 			return EINVAL;
-	if (code || checked.bad)
-		return code ? code : EINVAL;
-	while (!code && fs_id_next(&r, &session, &number))
-		code = fsdb_do(w, FSDB_CHUNK_GIVE_UP,
-			       WITH(num(session), num(number), num((uint64_t)w->now_ns)));
-	return code;
+	return code ? code : checked.bad ? EINVAL : give_up(w, op->data, 0);
 }
 
 /* Are there fewer than `wanted` good copies without this node's? */
@@ -302,7 +333,7 @@ int chunk_row_forget(struct fsdb_work *w, const struct fs_op *op, struct fs_repl
 		return EINVAL;
 	while (got >= 0 && fs_id_next(&r, &session, &number)) {
 		got = get(w, session, number, &row);
-		if (got > 0 && row.refs == 0 && row.copies.n == 0)
+		if (got > 0 && row.refs == 0 && row.copies.n == 0 && row.length > 0)
 			got = fsdb_do(w, FSDB_CHUNK_DROP, WITH(num(session), num(number)));
 	}
 	return got < 0 ? got : 0;

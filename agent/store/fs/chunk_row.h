@@ -3,7 +3,11 @@
  * A chunk may be deleted when no piece can name it any more:
  *   - it has been without pieces for trash_hours. Meanwhile it may be named again, afterwards not
  *     (chunk_row_may_name), and a minute lies between the two, since clocks differ;
- *   - or it was never named, and its session has ended, so that it never will be.
+ *   - or it was never named, and its session has ended, so that it never will be. After a restore
+ *     this waits for trash_hours too, since the state that was replaced may have used the chunk;
+ *   - or it was given up. Its row, with length 0, then stays at least until its session has ended,
+ *     so that nothing names it and every node learns of it.
+ * FS_PURGE ends these waits.
  *
  * Threads and errors as in fsdb.h.
  */
@@ -28,6 +32,13 @@ void chunk_copies_read(struct slice text, struct chunk_copies *ret_copies);
 int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_piece *p);
 /* One piece more refers to its chunk. */
 int chunk_row_name(struct fsdb_work *w, const struct fs_piece *p);
+
+/* Gives up chunks, a list of ids, that exceeded the quota; naming them fails with EDQUOT. */
+int chunk_row_refuse(struct fsdb_work *w, struct slice ids);
+/* Once an hour, deletes the rows of given up chunks that are no longer needed. */
+int chunk_row_sweep(struct fsdb_work *w);
+/* Chunks that were unused at this time can no longer be named. */
+int chunk_row_expired_ns(struct fsdb_work *w, int64_t *ret_ns);
 
 /* FS_CHUNKS, FS_CHUNKS_KNOWN, FS_GIVE_UP, FS_COPY, FS_FORGET. */
 int chunk_row_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);

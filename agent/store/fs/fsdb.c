@@ -59,7 +59,10 @@ static const char *const texts[FSDB_SQL_N] = {
 			   "number=?2",
 	[FSDB_CHUNK_ADD] = "INSERT INTO fs_chunk VALUES(?1,?2,?3,?4,1,0,?5) ON CONFLICT DO "
 			   "UPDATE SET refs=refs+1,since=0",
-	[FSDB_CHUNK_GIVE_UP] = "INSERT OR IGNORE INTO fs_chunk VALUES(?1,?2,0,0,0,?3,'')",
+	[FSDB_CHUNK_GIVE_UP] = "INSERT OR IGNORE INTO fs_chunk VALUES(?1,?2,0,?4,0,?3,'')",
+	[FSDB_GIVEN_UP_DROP] = "DELETE FROM fs_chunk WHERE (session,number) IN (SELECT "
+			       "session,number FROM fs_chunk WHERE len=0 AND since<?1 AND session "
+			       "NOT IN (SELECT session FROM fs_session) LIMIT 20000)",
 	[FSDB_CHUNK_REFER] = "UPDATE fs_chunk SET refs=refs+?3,since=iif(refs+?3=0,?4,0) WHERE "
 			     "session=?1 AND number=?2",
 	[FSDB_CHUNK_COPIES] = "UPDATE fs_chunk SET copies=?3 WHERE session=?1 AND number=?2",
@@ -101,6 +104,17 @@ static const char *const texts[FSDB_SQL_N] = {
 	[FSDB_XATTRS] = "SELECT name FROM fs_xattr WHERE ino=?1 ORDER BY name",
 	[FSDB_COUNT_INODES] = "SELECT count(*),sum(stored) FROM fs_inode",
 	[FSDB_COUNT_CHUNKS] = "SELECT len,refs,copies FROM fs_chunk",
+	[FSDB_COUNT_USED] =
+		"SELECT (SELECT total(?1+ifnull(length(target),0)) FROM fs_inode)"
+		"+(SELECT count(*)*?1 FROM fs_dentry)+(SELECT total(length(data)) FROM fs_inline)"
+		"+(SELECT total(?2+length(name)+ifnull(length(value),0)) FROM fs_xattr)"
+		"+(SELECT count(*)*?2 FROM fs_piece)+(SELECT total(((len+?4-1)/?4+1)*?4) "
+		"FROM fs_chunk WHERE len>0 AND (refs>0 OR since>?3))",
+	[FSDB_DATABASE_BYTES] =
+		"SELECT page_count*page_size FROM pragma_page_count,pragma_page_size",
+	[FSDB_SAVEPOINT] = "SAVEPOINT drover_files",
+	[FSDB_ROLLBACK] = "ROLLBACK TO drover_files",
+	[FSDB_RELEASE] = "RELEASE drover_files",
 };
 
 void fsdb_free(struct fsdb *db)

@@ -44,6 +44,9 @@ enum fsdb_key {
 	FSDB_LAST_SESSION = 6,
 	FSDB_WATCHED = 7,   /* when FS_EXPIRE last looked at the sessions */
 	FSDB_RESUMED = 8,   /* since when it does so without a gap */
+	FSDB_QUOTA = 9,	    /* in bytes; 0: none */
+	FSDB_USED = 10,	    /* quota.h */
+	FSDB_PURGED = 11,   /* the trash period has ended for chunks that were unused by then */
 	FSDB_RESTORED = 16, /* when it was last restored from a backup */
 };
 
@@ -102,6 +105,12 @@ enum fsdb_sql {
 	FSDB_XATTRS,
 	FSDB_COUNT_INODES,
 	FSDB_COUNT_CHUNKS,
+	FSDB_COUNT_USED,
+	FSDB_DATABASE_BYTES,
+	FSDB_GIVEN_UP_DROP,
+	FSDB_SAVEPOINT,
+	FSDB_ROLLBACK,
+	FSDB_RELEASE,
 	FSDB_SQL_N
 };
 
@@ -110,11 +119,19 @@ struct fsdb {
 	sqlite3_stmt *stmts[FSDB_SQL_N];
 	struct fs_info info; /* counted before (info.h) */
 	uint64_t info_until_us;
+	int64_t swept_ns; /* chunk_row_sweep */
 };
 void fsdb_free(struct fsdb *db); /* for connection_close */
 
 /* ERR_NOT_FOUND: the namespace is no file system. */
 int fsdb_missing(struct err *e);
+
+/* What quota.c knows during a request. */
+struct fsdb_quota {
+	bool loaded, changed, disks_full;
+	int64_t limit_bytes, used_bytes;
+	int64_t free_until_ns; /* chunks that were unused by then cost nothing */
+};
 
 /* One request's operations on a connection. */
 struct fsdb_work {
@@ -127,6 +144,7 @@ struct fsdb_work {
 	uint64_t write_session;	       /* of the request's last FS_WRITE; 0: none */
 	uint64_t next_inode;	       /* as in fs_super; 0: not read yet */
 	uint32_t pieces;	       /* named by the request so far */
+	struct fsdb_quota quota;
 	struct buf *data; /* of the reply that is being made; cleared before each operation */
 	size_t target_n;  /* fsdb_inode_get */
 	uint8_t target[FS_PATH_MAX];

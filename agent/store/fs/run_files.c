@@ -7,6 +7,7 @@
 #include "agent/store/fs/format.h"
 #include "agent/store/fs/info.h"
 #include "agent/store/fs/lock.h"
+#include "agent/store/fs/quota.h"
 #include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
 #include "agent/store/sqlite/needs.h"
@@ -24,6 +25,13 @@ static int probe(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *r
 {
 	(void)w, (void)op, (void)reply;
 	return 0;
+}
+
+static int expire(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
+{
+	int code = chunk_row_sweep(w);
+
+	return code ? code : fsdb_session_expire(w, op, reply);
 }
 
 static verb *const verbs[] = {
@@ -63,7 +71,9 @@ static verb *const verbs[] = {
 	[FS_PATCH] = body_patch,
 	[FS_APPEND] = body_append,
 	[FS_MAKE_UNNAMED] = tree_make_unnamed,
-	[FS_EXPIRE] = fsdb_session_expire,
+	[FS_CONFIGURE] = quota_configure,
+	[FS_PURGE] = quota_purge,
+	[FS_EXPIRE] = expire,
 	[FS_COPY] = chunk_row_copy,
 	[FS_FORGET] = chunk_row_forget,
 };
@@ -136,7 +146,7 @@ static int format(struct run *run, struct fsdb_work *w, const struct fs_op *op)
 		return EEXIST;
 	if (others)
 		return ENOTEMPTY;
-	if (op->length > FS_COPIES_MAX || op->number > 24 * 365 * 10)
+	if (op->length > FS_COPIES_MAX || op->number > FS_TRASH_HOURS_MAX)
 		return EINVAL;
 	code = make_tables(run, w->e);
 	return code ? code : fill(w, op);
@@ -200,7 +210,9 @@ static int run_verb(struct run *run, struct fsdb_work *w, const struct fs_op *op
 	int code = fs_writes(op->verb) && session ? fsdb_session_check(w, session) : 0;
 	if (!code)
 		code = fsdb_reader_check_space(w, op);
-	return code ? code : verbs[op->verb](w, op, reply);
+	if (code || !fs_writes(op->verb))
+		return code ? code : verbs[op->verb](w, op, reply);
+	return quota_run(w, &run->ns->capture, verbs[op->verb], op, reply);
 }
 
 /* *error: of the operation before it, and then of this one. */
@@ -250,6 +262,8 @@ static int run_ops(struct run *run, struct slice ops, const struct survey *s, st
 		run->ns->capture.mode = CAPTURE_ROWS;
 	while (!code && fs_op_next(&r, &op))
 		code = run_op(run, &w, &op, &error, replies);
+	if (!code)
+		code = quota_finish(&w);
 	if (run->ns) {
 		run->ns->capture.mode = CAPTURE_OFF;
 		if (!code)

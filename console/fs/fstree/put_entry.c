@@ -1,6 +1,7 @@
 #include "console/fs/fstree/put_state.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -46,6 +47,8 @@ struct item {
 	enum item_kind kind; /* what is counted */
 	bool temporary;	     /* the last operation removes a temporary name, if it is still there */
 	uint64_t bytes;
+	uint64_t folder; /* not 0: the first operation makes `name` there, its final place */
+	char name[FS_NAME_MAX + 1];
 	char path[];
 };
 
@@ -67,6 +70,20 @@ const char *put_reason(int error)
 	}
 }
 
+/* A file that was made but got no contents, for lack of space, must not stay. */
+static void remove_incomplete(struct fstree_run *r, const struct item *item)
+{
+	struct fs_op op = {.verb = FS_REMOVE, .ino = item->folder, .name = slice_str(item->name)};
+	struct fs_reply reply;
+	struct err why = {0};
+	struct buf body;
+
+	buf_init(&body, 1024);
+	if (volume_ask(r->t->volume, &op, 1, 0, &body, &reply, &why))
+		fstree_fail(r, &why);
+	buf_done(&body);
+}
+
 static void made(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 {
 	struct item *item = ctx;
@@ -76,6 +93,8 @@ static void made(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 		error = errors[i];
 	if (r && errors && error) {
 		fstree_problem(r, item->path, "%s", put_reason(error));
+		if (item->folder && errors[0] == 0 && (error == EDQUOT || error == ENOSPC))
+			remove_incomplete(r, item);
 	} else if (r && errors) {
 		r->count.files += item->kind == ITEM_FILE;
 		r->count.folders += item->kind == ITEM_FOLDER;
@@ -95,7 +114,7 @@ static struct item *item_new(struct put *p, enum item_kind kind, const char *pat
 	}
 	item->kind = kind;
 	item->temporary = false;
-	item->bytes = 0;
+	item->bytes = item->folder = 0;
 	memcpy(item->path, path, n);
 	return item;
 }
@@ -109,6 +128,8 @@ void put_made_at(struct put *p, const struct put_place *at, const char *temp, st
 		return;
 	item->bytes = bytes;
 	item->temporary = temp != NULL;
+	item->folder = temp ? 0 : at->folder;
+	snprintf(item->name, sizeof item->name, "%s", at->name);
 	for (unsigned i = 1; i < n; i++)
 		ops[i].flags |= FS_AFTER;
 	if (temp) {

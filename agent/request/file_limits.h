@@ -1,0 +1,20 @@
+/* Connects the limits of file systems (agent/store/fs/quota.h) with requests and with the watch on
+ * the nodes' disks (agent/chunks/pressure.h).
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_REQUEST_FILE_LIMITS_H
+#define DROVER_AGENT_REQUEST_FILE_LIMITS_H
+
+#include "common/proto/sql.h"
+
+/* Whether the request changes a quota or a trash. Both protect a file system from those who write
+ * to it, so this needs more than a grant on its namespace. */
+bool file_limits_are_changed_by(const struct sql_request *sql);
+
+/* Whether this node has executed a file operation that writes since the last call. */
+bool file_limits_were_consulted(void);
+/* While `full`, operations that need space fail with ENOSPC. */
+void file_limits_set_disks_full(bool full);
+
+#endif
