@@ -77,14 +77,16 @@ static bool is_over_quota(struct chunk_usage u)
 static void put_space(struct chunks *c, uint64_t volume, struct buf *b)
 {
 	struct chunk_usage usage = chunk_folder_usage(c->folder, volume);
-	uint64_t left = disk_space(c->service->env->disk, c->service->conf->data);
+	const struct agent_conf *conf = c->service->conf;
+	uint64_t left = disk_space(c->service->env->disk, conf->data);
+	uint64_t log_bytes = conf->wal_keep_bytes + 2 * conf->segment_bytes;
 	struct chunk_space space;
 
 	chunk_folder_space(c->folder, &space);
 	space.volume_bytes = usage.bytes;
 	space.volume_trash_bytes = usage.trash_bytes;
 	space.over_quota = is_over_quota(usage);
-	space.critical = pressure_is_critical(space.disk_bytes, c->reserve_bytes, left);
+	space.critical = left < pressure_limit_bytes(space.disk_bytes, c->reserve_bytes, log_bytes);
 	if (is_leaving(c) || space.over_quota)
 		space.free_bytes = 0;
 	chunk_space_put(b, &space);

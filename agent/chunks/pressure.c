@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define POLL_US 200000
-#define CRITICAL_BYTES_MIN (32ull << 20)
+#define MARGIN_BYTES (32ull << 20)
 
 static struct pressure {
 	struct service *service;
@@ -17,13 +17,14 @@ static struct pressure {
 	struct chunk_nodes nodes;
 } pressure;
 
-bool pressure_is_critical(uint64_t disk_bytes, uint64_t reserve_bytes, uint64_t left_bytes)
+uint64_t pressure_limit_bytes(uint64_t disk_bytes, uint64_t reserve_bytes, uint64_t log_bytes)
 {
 	/* A larger reserve is meant to keep chunks off this node, not metadata. */
 	uint64_t usual = decide_reserve(disk_bytes);
+	uint64_t reserve = reserve_bytes < usual ? reserve_bytes : usual;
+	uint64_t needed = log_bytes + MARGIN_BYTES, most = reserve - reserve / 8;
 
-	return left_bytes < CRITICAL_BYTES_MIN ||
-	       left_bytes < (reserve_bytes < usual ? reserve_bytes : usual) / 2;
+	return needed < reserve / 2 ? reserve / 2 : needed < most ? needed : most;
 }
 
 static bool are_full(struct pressure *p)

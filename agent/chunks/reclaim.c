@@ -7,8 +7,7 @@
 
 #define VOLUMES_MAX 4096
 #define EVERY_MS 2000
-#define REST 20 /* times as long as a look took, up to about REST_MAX_MS */
-#define REST_MAX_MS 15000
+#define REST 2			   /* times as long as a look took */
 #define EXCESS_BYTES (64ull << 20) /* above the quota, on one node: collect at once */
 
 void reclaim_init(struct reclaim *r)
@@ -157,8 +156,7 @@ int reclaim_step(struct reclaim *r, struct tidy *t, struct err *e)
 	if (begun_ms < r->due_ms)
 		return 0;
 	int rc = look(r, t, e);
-	uint64_t took_ms = clock_mono_ms() - begun_ms;
-	uint64_t rest_ms = took_ms * REST < REST_MAX_MS ? took_ms * REST : REST_MAX_MS + took_ms;
+	uint64_t rest_ms = (clock_mono_ms() - begun_ms) * REST;
 	r->due_ms = clock_mono_ms() + (rest_ms > EVERY_MS ? rest_ms : EVERY_MS);
 	return rc;
 }

@@ -70,13 +70,11 @@ int content_new(struct content **ret_content, struct volume *v, struct err *e)
 	return 0;
 }
 
-static void send_given_up(struct content *c);
-
 void content_free(struct content *c)
 {
 	if (!c)
 		return;
-	send_given_up(c);
+	content_send_given_up(c);
 	pthread_mutex_lock(&c->lock);
 	c->closing = true;
 	pthread_mutex_unlock(&c->lock);
@@ -98,7 +96,7 @@ static void on_given_up(void *ctx, int status, const struct fs_reply *replies, s
 	/* If it failed, they are collected after the session's end. */
 }
 
-static void send_given_up(struct content *c)
+void content_send_given_up(struct content *c)
 {
 	struct fs_op op = {.verb = FS_GIVE_UP};
 	struct buf ids;
@@ -120,15 +118,16 @@ void content_give_up(struct content *c, const struct fs_piece *piece)
 	/* One request is for one session. */
 	while (c->given_up.len > 0 && c->given_up_from != piece->session) {
 		pthread_mutex_unlock(&c->lock);
-		send_given_up(c);
+		content_send_given_up(c);
 		pthread_mutex_lock(&c->lock);
 	}
 	c->given_up_from = piece->session;
 	fs_id_put(&c->given_up, piece->session, piece->number);
+	content_keep_ticking(c);
 	bool many = c->given_up.len > CONTENT_GIVEN_UP_BYTES_MAX / 2;
 	pthread_mutex_unlock(&c->lock);
 	if (many)
-		send_given_up(c);
+		content_send_given_up(c);
 }
 
 /* --- jobs --- */

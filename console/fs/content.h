@@ -41,7 +41,7 @@ int content_start_load(struct content *c, const struct fs_piece *piece, uint64_t
 int content_load(struct content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
 		 void *to, struct err *e);
 
-/* Nothing will name these chunks. Returns at once; the cluster is told later. */
+/* Nothing will name these chunks. Returns at once; the cluster is told soon. */
 void content_give_up(struct content *c, const struct fs_piece *piece);
 
 /* What can still be stored, with all copies: the nodes' free space, as far as `copies` distinct

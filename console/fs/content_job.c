@@ -402,8 +402,7 @@ void content_job_defer(struct content *c)
 	hub_timer_set(&c->volume->timers, &c->tick, 0);
 }
 
-/* The lock is held. */
-static void keep_ticking(struct content *c)
+void content_keep_ticking(struct content *c)
 {
 	if (c->ticking || c->closing)
 		return;
@@ -427,10 +426,11 @@ void content_tick(void *ctx)
 	if (asks)
 		content_nodes_refresh(c);
 	look_at_jobs(c, all);
+	content_send_given_up(c);
 	pthread_mutex_lock(&c->lock);
 	c->ticking = c->deferred;
-	if (c->running[0].n + c->running[1].n > 0)
-		keep_ticking(c);
+	if (c->running[0].n + c->running[1].n > 0 || c->given_up.len > 0)
+		content_keep_ticking(c);
 	pthread_mutex_unlock(&c->lock);
 }
 
@@ -453,7 +453,7 @@ int content_job_start(struct content_job *take_job, struct err *e)
 		job->end_us = clock_mono_us() + CONTENT_LIMIT_MS * 1000;
 		list_add(&c->running[stores], job);
 		atomic_fetch_add(&job->refs, 1);
-		keep_ticking(c);
+		content_keep_ticking(c);
 	} else {
 		list_add(&c->waiting[stores], job);
 	}

@@ -102,6 +102,7 @@ struct content {
 bool content_enter(struct content *c); /* false: it is being closed */
 void content_leave(struct content *c);
 void content_unref(struct content *c);
+void content_send_given_up(struct content *c); /* the lock must not be held */
 
 /* content_job.c */
 /* On failure the job is freed. */
@@ -119,8 +120,9 @@ void content_job_inline(struct content_job *job, int status, struct slice bytes,
 void content_job_where(struct content_job *job, uint64_t among, bool unused);
 /* The lock is held: makes the timer's thread continue all jobs now. */
 void content_job_defer(struct content *c);
-void content_job_stop(struct content *c); /* ends all, with ERR_CLOSED */
-void content_tick(void *ctx);		  /* the timer's */
+void content_keep_ticking(struct content *c); /* the lock is held */
+void content_job_stop(struct content *c);     /* ends all, with ERR_CLOSED */
+void content_tick(void *ctx);		      /* the timer's */
 
 /* content_wire.c */
 void content_wire_try(struct content_job *job, unsigned node);

@@ -83,6 +83,11 @@ for i in 1 2; do
 	like "$code $err" '^1 .*No space left on device' 'a write to the mount fails, and does not hang'
 done
 holds 'the files are removed' in_time 60 find "$m" -type f -delete
+is_empty() {
+	run d fs df files -o json
+	[ "$(j '$_->[0]{disk_bytes}')" = 0 ]
+}
+holds 'all their chunks go, also those of the failed writes' until_true 60 is_empty
 holds 'and their space returns' until_true 60 fits
 holds 'also for the mount' until_true 60 in_time 60 dd if="$WORK/file" of="$m/new" bs=1M conv=fsync status=none
 run_is 0 'the backup is restored' d restore "$WORK/kept.db" --yes

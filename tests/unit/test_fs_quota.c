@@ -161,6 +161,23 @@ static void on_full_disks_only_growth_is_refused(void **state)
 	nothing_grows_but_removing_works(ino, ENOSPC);
 }
 
+static void on_full_disks_the_space_of_removed_files_is_reused(void **state)
+{
+	uint64_t ino = files_kit_make(&k, FS_ROOT, "a", S_IFREG);
+	struct fs_op op = {.verb = FS_XATTR_SET, .ino = ino, .data = slice_of(zeros, sizeof zeros)};
+
+	(void)state;
+	for (uint8_t i = 1; i <= 100; i++) {
+		op.name = slice_of(&i, 1);
+		assert_int_equal(run(op), 0);
+	}
+	quota_set_disks_full(true);
+	assert_int_equal(write_inline(ino, 1000), ENOSPC);
+	op = (struct fs_op){.verb = FS_REMOVE, .ino = FS_ROOT, .name = slice_str("a")};
+	assert_int_equal(run(op), 0);
+	assert_int_equal(write_inline(files_kit_make(&k, FS_ROOT, "b", S_IFREG), 1000), 0);
+}
+
 static void the_trash_counts_until_it_is_purged(void **state)
 {
 	uint64_t ino = files_kit_make(&k, FS_ROOT, "a", S_IFREG);
@@ -282,6 +299,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(over_the_quota_only_growth_is_refused),
 		TEST(on_full_disks_only_growth_is_refused),
+		TEST(on_full_disks_the_space_of_removed_files_is_reused),
 		TEST(the_trash_counts_until_it_is_purged),
 		TEST(a_longer_trash_period_revives_nothing),
 		TEST(refused_and_given_up_chunks_stay_dead),

@@ -110,8 +110,8 @@ static const char *const texts[FSDB_SQL_N] = {
 		"+(SELECT total(?2+length(name)+ifnull(length(value),0)) FROM fs_xattr)"
 		"+(SELECT count(*)*?2 FROM fs_piece)+(SELECT total(((len+?4-1)/?4+1)*?4) "
 		"FROM fs_chunk WHERE len>0 AND (refs>0 OR since>?3))",
-	[FSDB_DATABASE_BYTES] =
-		"SELECT page_count*page_size FROM pragma_page_count,pragma_page_size",
+	[FSDB_DATABASE_BYTES] = "SELECT page_count*page_size,freelist_count*page_size FROM "
+				"pragma_page_count,pragma_page_size,pragma_freelist_count",
 	[FSDB_SAVEPOINT] = "SAVEPOINT drover_files",
 	[FSDB_ROLLBACK] = "ROLLBACK TO drover_files",
 	[FSDB_RELEASE] = "RELEASE drover_files",

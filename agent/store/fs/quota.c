@@ -21,6 +21,19 @@ bool quota_was_asked(void)
 	return atomic_exchange(&asked, false);
 }
 
+/* Removing files does not shrink the database, but its free pages can be used again. */
+static int check_free_pages(struct fsdb_work *w)
+{
+	sqlite3_stmt *stmt;
+	int got = fsdb_ask(w, FSDB_DATABASE_BYTES, &stmt, WITH_NOTHING);
+
+	if (got <= 0)
+		return got;
+	w->quota.disks_full = sqlite3_column_int64(stmt, 1) < FS_REQUEST_BYTES_MAX;
+	fsdb_end(stmt);
+	return 0;
+}
+
 static int load(struct fsdb_work *w)
 {
 	struct fsdb_quota *q = &w->quota;
@@ -29,6 +42,8 @@ static int load(struct fsdb_work *w)
 	atomic_store(&asked, true);
 	*q = (struct fsdb_quota){.loaded = true, .disks_full = atomic_load(&disks_full)};
 	int code = fsdb_super(w, FSDB_QUOTA, &q->limit_bytes);
+	if (!code && q->disks_full)
+		code = check_free_pages(w);
 	if (code || !(q->limit_bytes || q->disks_full))
 		return code;
 	code = fsdb_super(w, FSDB_USED, &q->used_bytes);
