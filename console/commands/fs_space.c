@@ -57,6 +57,14 @@ int fs_space_settings(struct cli *cli, struct fs_op *ret_op, struct err *e)
 	return parse_quota(cli_text(cli, "quota"), &ret_op->length, e);
 }
 
+int fs_space_explain(int rc, struct err *e)
+{
+	return rc != ERR_UNSUPPORTED ? rc
+				     : err_set(e, rc,
+					       "quotas and changes to the trash need drover 0.3.0 "
+					       "or later; upgrade all nodes first");
+}
+
 static int read_info(struct fs_run *r, uint32_t flags, struct fs_info *ret_info, struct err *e)
 {
 	const struct fs_op op = {.verb = FS_INFO, .flags = flags};
@@ -96,7 +104,7 @@ static int set(struct fs_run *r, const char *name, struct err *e)
 	if (!rc)
 		rc = fs_run_use(r, name, e);
 	if (!rc && op.has)
-		rc = fs_run_ask(r, &op, &reply, e);
+		rc = fs_space_explain(fs_run_ask(r, &op, &reply, e), e);
 	if (!rc)
 		rc = read_info(r, FS_SETTINGS, &i, e);
 	if (rc)
@@ -325,7 +333,7 @@ static int purge(struct fs_run *r, const char *name, struct err *e)
 		r->code = EXIT_REFUSED;
 		return 0;
 	}
-	if ((rc = fs_run_ask(r, &op, &reply, e)))
+	if ((rc = fs_space_explain(fs_run_ask(r, &op, &reply, e), e)))
 		return rc;
 	if (fs_space_reclaim(r, before.info.volume, true))
 		r->code = EXIT_DEGRADED;

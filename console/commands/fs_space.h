@@ -10,6 +10,10 @@
 /* Fills an FS_CONFIGURE with those of --trash and --quota that were given. */
 int fs_space_settings(struct cli *cli, struct fs_op *ret_op, struct err *e);
 
+/* Returns the result of a request with FS_CONFIGURE or FS_PURGE, and explains a refusal by nodes of
+ * an older version. */
+int fs_space_explain(int rc, struct err *e);
+
 /* What the file system in use takes on the nodes' disks. */
 struct fs_space {
 	struct fs_info info;

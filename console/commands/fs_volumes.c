@@ -51,6 +51,8 @@ static int format(struct cli *cli, const char *name, uint32_t copies, struct err
 	const struct client_request request = {
 		.namespace = name, .mode = SQL_WRITE, .statements = &statement, .statements_n = 1};
 	rc = client_wait(caller, &request, &body, &answer, e);
+	if (settings.length)
+		rc = fs_space_explain(rc, e);
 	if (!rc) {
 		sql_result_cursor_init(&cursor, &answer);
 		struct value v = sql_result_next(&cursor, &rows) == 1 && rows.kind == SQL_ROWS

@@ -148,6 +148,7 @@ static int run_limited(struct fsdb_work *w, struct capture *k, quota_verb *verb,
 	k->observe_ctx = &c;
 	int result = verb(w, op, reply);
 	k->observe = NULL;
+	k->observe_ctx = NULL;
 	int refused = result ? 0 : refusal(&w->quota, c.bytes);
 	if (refused) {
 		code = fsdb_do(w, FSDB_ROLLBACK, WITH_NOTHING);
