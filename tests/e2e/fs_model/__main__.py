@@ -56,7 +56,8 @@ def run_steps(options, cluster, title):
             if not options.keep_going:
                 break
     if passed:
-        print(f'ok {title}: {runner.count} steps from seeds {options.seed} to {seed}')
+        print(f'ok {title}: {runner.count} steps from seeds {options.seed} to {seed}'
+              + f', {runner.fault_errors} failed by faults' * bool(options.fault))
     return passed
 
 

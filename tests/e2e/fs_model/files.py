@@ -15,7 +15,7 @@ NO_ZEROS = bytes([1]) + bytes(range(1, 256))
 class FileModel(NameModel):
     def __init__(self, workers):
         super().__init__(workers)
-        self.writes = []
+        self.writes, self.fault_errors = [], 0
         self.release_wait_s = PATIENCE_S / 6
 
     def descriptor(self, process, slot):
@@ -26,11 +26,12 @@ class FileModel(NameModel):
     def call(self, descriptor, operation, *arguments, allowed=(None,)):
         """Returns the result, and whether it is a success."""
         result = descriptor.process.worker.call(operation, descriptor.slot, *arguments)
-        must_fail = operation in ('read', 'write', 'append', 'fsync', 'ftruncate', 'fallocate')
-        if descriptor.fenced and must_fail and 'EIO' not in self.faults[descriptor.mount] and result != b'':
+        must_fail = operation in ('write', 'append', 'fsync', 'ftruncate', 'fallocate')  # reads may be cached
+        if descriptor.fenced and must_fail and 'EIO' not in self.faults[descriptor.mount]:
             allowed = ()
         succeeded = expect(result, *allowed, *sorted(descriptor.errors))
         if not succeeded and result in descriptor.errors:
+            self.fault_errors += 1
             pending = descriptor.file.contents.pending[descriptor.mount]
             if operation in ('fsync', 'close') and all(write.number in descriptor.unconfirmed for write in pending):
                 descriptor.file.contents.flush(descriptor.mount)

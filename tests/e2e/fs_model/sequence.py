@@ -55,6 +55,7 @@ class Runner:
         self.mount_points, self.cluster = mount_points, cluster
         self.workers = [[Worker(path, user) for user in range(len(UIDS))] for path in mount_points]
         self.directories = []
+        self.fault_errors = 0
         self.count = 0  # of the steps that were not skipped
 
     def enter(self, directory):
@@ -94,6 +95,7 @@ class Runner:
         except Stuck as stuck:
             return Failure(done, 'stuck', str(stuck))
         self.count += len(done)
+        self.fault_errors += model.fault_errors
         self.cluster.repair()
         if any(model.faults):
             self.settle()
