@@ -37,6 +37,7 @@ class Model(FileModel):
         for file in self.files:
             lost = [lock for lock in file.locks if lock.owner.mount == mount]
             file.locks = [lock for lock in file.locks if lock not in lost]
+            file.lost_holders.update(lock.descriptor.process for lock in lost)
             closed = any(lock.owner.mount == mount for lock in file.closed_locks)
             if lost or closed or file.contents.pending[mount] or not file.nlink:
                 file.endanger(mount, 'EIO')

@@ -91,6 +91,7 @@ class FileModel(NameModel):
         file = descriptor.file
         self.save(descriptor, 'close')
         file.descriptors.remove(descriptor)
+        self.may_give_up_lost_lock(descriptor)
         file.closed_locks += [lock for lock in file.locks if lock.owner is descriptor]
         file.locks = [lock for lock in file.locks if lock.owner not in (descriptor, process)]
         if file.creator == process.mount and not file.on(process.mount):
@@ -289,6 +290,12 @@ class FileModel(NameModel):
             time.sleep(0.005)
         return self.call(descriptor, *arguments, allowed=allowed)
 
+    def may_give_up_lost_lock(self, descriptor):
+        """If a lock is released before the mount notices its loss, the file's other writers may continue."""
+        if 'EIO' in self.faults[descriptor.mount] and descriptor.process in descriptor.file.lost_holders:
+            for other in descriptor.file.on(descriptor.mount):
+                other.fenced = False
+
     def step_getlock(self, process, slot, *request):
         descriptor, lock, allowed = self.lock_request(process, slot, *request)
         self.call_lock(descriptor, lock, allowed, 'getlock', *request)
@@ -304,6 +311,8 @@ class FileModel(NameModel):
             self.step_lock(process, slot, kind, 'unlock', 0, 0)  # a failed conversion may keep or lose the old lock
         elif result in descriptor.errors and not descriptor.fenced:
             self.step_close(process, slot)  # which locks it holds is unknown
+        if how == 'unlock':
+            self.may_give_up_lost_lock(descriptor)
         if not succeeded or descriptor.fenced:
             return
         held = conflicts(lock._replace(owner=None, exclusive=False), file.locks)

@@ -65,6 +65,7 @@ class File:
         self.contents = Contents(mounts)
         self.descriptors, self.locks = [], []
         self.closed_locks = []  # released by close(), which the mount learns a little later
+        self.lost_holders = set()  # the processes whose locks ended with a session
         self.history = [{field: History() for field in ('mode', 'uid', 'nlink', 'size')} for _ in range(mounts)]
         self.errors = [set() for _ in range(mounts)]  # that a fault allows on each mount
         self.creator = None  # the mount that created it, until that flushes it
