@@ -1,6 +1,7 @@
 #include "agent/chunks/leader.h"
 
 #include "agent/chunks/balance.h"
+#include "agent/chunks/compact.h"
 #include "agent/request/leaving.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
@@ -33,6 +34,7 @@ struct led {
 	struct fs_info info;
 	struct heal heal;
 	struct balance balance;
+	struct compact compact;
 };
 
 struct chunk_leader {
@@ -197,6 +199,23 @@ static bool care(struct chunk_leader *l, struct led *led)
 	return busy;
 }
 
+/* Returns whether there is more to do at once. */
+static bool compact(struct chunk_leader *l, struct led *led)
+{
+	static struct log_limit limit;
+	const struct compact_context x = {led->row.name, &led->info, l->service->conf, &l->asker,
+					  &l->nodes};
+	uint64_t left_out;
+	struct err e;
+	bool busy = false;
+
+	if (features_on(l->service->features, FEATURE_FS_SHARING) &&
+	    compact_step(&led->compact, &x, &busy, &e) < 0 &&
+	    log_allowed_every(&limit, 60000, &left_out))
+		log_warn("files", "%s: compaction is postponed: %s", led->row.name, e.text);
+	return busy;
+}
+
 static uint64_t defined(const struct chunk_leader *l, const struct led *led)
 {
 	return store_defined(shard_store(l->service->shards->of[led->row.group]), led->row.id);
@@ -298,7 +317,7 @@ static bool go_round(struct chunk_leader *l, bool afresh)
 		if (!led->is_files)
 			continue;
 		expire(l, led, now_ms);
-		busy |= care(l, led);
+		busy |= care(l, led) || compact(l, led);
 	}
 	uint64_t pause_ms = took_us * RECOUNT_REST / 1000;
 	if (took_us > 0 || asks > 0)
@@ -316,8 +335,7 @@ static uint64_t situation(struct service *svc)
 	return hash;
 }
 
-/* Ends early after such a change or another that may mean lost chunks, which the status must show.
- */
+/* Ends early after any change that may mean lost chunks, which the status must show. */
 static void rest(struct chunk_leader *l, uint64_t seen)
 {
 	for (uint64_t ms = 0; ms < l->round_ms / 2; ms += WATCH_MS) {

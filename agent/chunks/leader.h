@@ -1,6 +1,6 @@
 /* What the node that leads a namespace's group does for the file system in it: ends the sessions
- * that are silent, makes missing copies (heal.h) and tells people about them, and gives new nodes
- * their share (balance.h).
+ * that are silent, makes missing copies (heal.h) and tells people about them, gives new nodes
+ * their share (balance.h), and compacts fragmented files (compact.h).
  *
  * The numbers in the status and the metrics are those of FS_INFO, as in `drover fs list`. They are
  * read again when the group's log or the set of lost nodes has changed: at most twice a second, and

@@ -136,6 +136,7 @@ struct agent_conf {
 	uint64_t files_heal_bytes;    /* files_heal_mb, 50: copied in a second to replace copies */
 	uint32_t files_away_s;	      /* 600: a node away for so long is replaced */
 	uint32_t files_scrub_days;    /* 30: between two checks of a chunk; 0: none */
+	uint32_t files_compact_s;     /* 300: between two passes of compaction; 0: none */
 	/* [limits] */
 	uint32_t statement_ms;	    /* 10000 */
 	uint32_t busy_ms;	    /* 50: longer writes run aside; 0: never */

@@ -189,6 +189,8 @@ static const struct conf_key keys[] = {
 	       "Downtime after which a node's copies of files are recreated elsewhere."),
 	NUMBER(A, "store", "files_scrub_days", agent_conf, files_scrub_days, 0, 3650, 1, "30",
 	       "Interval at which each copy of a file is verified; 0: never."),
+	NUMBER(A, "store", "files_compact_s", agent_conf, files_compact_s, 0, 86400, 1, "300",
+	       "Interval at which fragmented files are compacted; 0: never."),
 	NUMBER(A, "limits", "statement_ms", agent_conf, statement_ms, 1, 3600000, 1, "10000",
 	       "Time limit of one statement."),
 	NUMBER(A, "limits", "busy_ms", agent_conf, busy_ms, 0, 3600000, 1, "50",

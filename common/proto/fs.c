@@ -140,7 +140,8 @@ bool fs_needs_level_3(struct slice ops)
 
 	while (fs_op_next(&r, &op))
 		if (op.verb == FS_PROBE || op.verb == FS_LOCK_FIND || op.verb == FS_LOCK_WAIT ||
-		    op.verb == FS_JOIN_READER || op.verb == FS_CONFIGURE || op.verb == FS_PURGE)
+		    op.verb == FS_FRAGMENTS || op.verb == FS_COMPACT || op.verb == FS_JOIN_READER ||
+		    op.verb == FS_CONFIGURE || op.verb == FS_PURGE)
 			return true;
 	return false;
 }

@@ -11,11 +11,10 @@
  * The operations of one request run in order and are committed together. One that fails has changed
  * nothing, and those after it still run, except those with FS_AFTER: so a file is made, written and
  * renamed to its place in one request, or not at all. Any operation that changes something and
- * names a session fails with ESTALE if that has ended; one that names none
- * belongs to the session of the request's last FS_WRITE, if there is one. The store remembers
- * answers up to 4 KiB for repeated requests; a request that changes something is limited to
- * FS_OPS_MAX operations and asks for FS_BRIEF replies if it has more than FS_FULL_OPS_MAX, so that
- * its answer always fits.
+ * names a session fails with ESTALE if that has ended; one that names none belongs to the session
+ * of the request's last FS_WRITE, if there is one. The store remembers answers up to 4 KiB for
+ * repeated requests; a request that changes something is limited to FS_OPS_MAX operations and asks
+ * for FS_BRIEF replies if it has more than FS_FULL_OPS_MAX, so that its answer always fits.
  *
  * Contents are in chunks (common/proto/chunk.h), or in the metadata if the whole file has at most
  * FS_INLINE_MAX bytes. A piece says which bytes of a file are in which chunk. Pieces never overlap;
@@ -76,6 +75,11 @@ enum fs_verb {
 	FS_PROBE,	 /* does nothing; the request is refused below feature level 3 */
 	FS_LOCK_FIND,	 /* level 3. As FS_LOCK_TEST, but succeeds; data: the fs_lock that is in the
 			    way, or nothing */
+	/* Level 3. Searches for pieces to compact, from `offset` of file `ino` on, in the files
+	   whose ctime is at least `atime`; those with a ctime after `mtime` count as still being
+	   written. more: continue at offset `number` of the file attr; data: pieces of that file,
+	   or none. */
+	FS_FRAGMENTS,
 
 	/* Writes. Each sets the times that POSIX says; `attr` in the reply is the changed file's.
 	 * Of FS_MAKE, FS_LINK and FS_REMOVE, `number` is the folder's generation, which they have
@@ -96,7 +100,7 @@ enum fs_verb {
 	FS_PUNCH,   /* `length` bytes from `offset` on become a hole; the size stays */
 	FS_GROW,    /* the size becomes at least `length` */
 	FS_LINK,    /* `to_name` in folder `to` becomes another name of file `ino`. FS_HELD: even
- if that has no name */
+		       if that has no name */
 	FS_REMOVE,  /* the entry `name` of folder `ino`. FS_FOLDER: it must be an empty folder, else
 		       it must not be a folder. FS_HELD: `session` has the file open, so that it
 		       lives until FS_RELEASE */
@@ -140,6 +144,11 @@ enum fs_verb {
 		      were made. FS_SPARE: a copy is only given up if as many others are good as the
 		      file system wants */
 	FS_FORGET, /* data: ids of chunks without any copy left */
+	/* Level 3. data: a piece that describes a new chunk of `session`, then the pieces of file
+	   `ino` whose bytes it holds, in order. Those that are unchanged now refer to the new
+	   chunk; number: how many. The file's attributes stay the same, so one generation can have
+	   several maps. */
+	FS_COMPACT,
 };
 
 enum fs_flag {
@@ -161,10 +170,9 @@ enum fs_flag {
 	FS_SETTINGS = 1 << 15, /* of FS_INFO: only volume, copies, trash_hours and quota; the rest,
 				  which takes long in a large file system, may be 0 */
 	FS_SPARE = 1 << 16,
-	FS_WITH_MAP = 1 << 20,
-	FS_UNPRIVILEGED = 1 << 21, /* a write clears setuid and setgid */
-	FS_MARK_LOST =
-		1 << 17, /* of FS_CHUNKS: report FS_COPY_LOST; level 2 reports GOOD instead */
+	FS_MARK_LOST = 1 << 17, /* of FS_CHUNKS: report FS_COPY_LOST; level 2 ignores this */
+	FS_WITH_MAP = 1 << 18,
+	FS_UNPRIVILEGED = 1 << 19, /* a write clears setuid and setgid */
 };
 
 /* One bit for each field of an operation. */

@@ -31,6 +31,7 @@ static const char *const texts[FSDB_SQL_N] = {
 			   "stored=?8,atime=?9,mtime=?10,ctime=?11,gen=?12,parent=?13 WHERE "
 			   "ino=?1",
 	[FSDB_INODE_DROP] = "DELETE FROM fs_inode WHERE ino=?1",
+	[FSDB_INODES] = "SELECT " INODE " FROM fs_inode i WHERE ino>=?1 ORDER BY ino",
 	[FSDB_ENTRY_GET] = "SELECT ino,type FROM fs_dentry WHERE parent=?1 AND name=?2",
 	[FSDB_ENTRY_ADD] = "INSERT INTO fs_dentry VALUES(?1,?2,?3,?4)",
 	[FSDB_ENTRY_SET] = "UPDATE fs_dentry SET ino=?3,type=?4 WHERE parent=?1 AND name=?2",
@@ -50,6 +51,8 @@ static const char *const texts[FSDB_SQL_N] = {
 	[FSDB_PIECES_MAP] = "SELECT p.off,p.len,p.session,p.number,p.chunk_off,c.len,c.sum,"
 			    "c.copies FROM fs_piece p LEFT JOIN fs_chunk c ON "
 			    "c.session=p.session AND c.number=p.number" TOUCHING,
+	[FSDB_PIECE_IS] = "SELECT 1 FROM fs_piece WHERE ino=?1 AND off=?2 AND len=?3 AND "
+			  "session=?4 AND number=?5 AND chunk_off=?6",
 	[FSDB_PIECE_ADD] = "INSERT INTO fs_piece VALUES(?1,?2,?3,?4,?5,?6)",
 	[FSDB_PIECE_CUT] = "UPDATE fs_piece SET len=?3 WHERE ino=?1 AND off=?2",
 	[FSDB_PIECE_DROP] = "DELETE FROM fs_piece WHERE ino=?1 AND off=?2",

@@ -4,6 +4,7 @@
 #include "agent/store/fs/attribute.h"
 #include "agent/store/fs/body.h"
 #include "agent/store/fs/chunk_row.h"
+#include "agent/store/fs/compaction.h"
 #include "agent/store/fs/format.h"
 #include "agent/store/fs/info.h"
 #include "agent/store/fs/lock.h"
@@ -49,6 +50,7 @@ static verb *const verbs[] = {
 	[FS_SESSIONS] = fsdb_session_list,
 	[FS_PROBE] = probe,
 	[FS_LOCK_FIND] = lock_find,
+	[FS_FRAGMENTS] = compaction_find,
 	[FS_MAKE] = tree_make,
 	[FS_WRITE] = body_write,
 	[FS_SET] = attribute_set,
@@ -76,6 +78,7 @@ static verb *const verbs[] = {
 	[FS_EXPIRE] = expire,
 	[FS_COPY] = chunk_row_copy,
 	[FS_FORGET] = chunk_row_forget,
+	[FS_COMPACT] = compaction_replace,
 };
 
 bool files_is(struct slice text)
