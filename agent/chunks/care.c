@@ -137,8 +137,7 @@ static bool is_forgotten(struct chunk_care *c, uint64_t volume, uint64_t now_ms)
 	}
 	if (i == c->orphans_n && i < VOLUMES_MAX)
 		c->orphans[c->orphans_n++] = (struct orphan){volume, now_ms};
-	/* On a disk that is short of space the trash is deleted at once, so a restore gets longer.
-	 */
+	/* A disk that is short of space keeps no trash, so a restore is given more time. */
 	uint64_t wait_ms = chunk_folder_is_short(c->folder) ? LOOKS * c->away_ms : c->away_ms;
 	return i < VOLUMES_MAX && now_ms - c->orphans[i].since_ms >= wait_ms;
 }

@@ -17,8 +17,7 @@
 #include "agent/chunks/cluster.h"
 
 int pressure_run(struct service *service, struct chunk_cluster *cluster, struct err *e);
-/* A node with less than this free on its disk is critical. `log_bytes`: how large the log may grow.
- */
+/* A node with less than this free is critical. `log_bytes`: how large the log may grow. */
 uint64_t pressure_limit_bytes(uint64_t disk_bytes, uint64_t reserve_bytes, uint64_t log_bytes);
 
 #endif

@@ -255,8 +255,9 @@ static void send(struct lock *k)
 		ops[n++] = (struct fs_op){.verb = FS_STAT, .ino = k->op.ino};
 	k->tries++;
 	k->learning.asked_us = clock_mono_us();
-	if (volume_start(k->mount->volume, ops, n, 0, sent, k, &e))
-		sent(k, e.code, NULL, 0, &e);
+	int rc = volume_start(k->mount->volume, ops, n, 0, sent, k, &e);
+	if (rc)
+		sent(k, rc, NULL, 0, &e);
 }
 
 /* Writes that were made under a lock and lost are an error of the unlock, which happens anyway. */

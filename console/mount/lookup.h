@@ -8,9 +8,9 @@
  *   - One that has listed a directory, or is looking up one of its names after the other, gets each
  *     entry once from what was fetched ahead for it, for up to MOUNT_FRESH_US. An open still asks.
  *   - One that has just created a file in a directory whose names are all known (folders.h) is told
- *     that a name is missing. "Just" is half as long as that creation took, and LOOKUP_RUN_MAX_US
- * at most: too short for another host to create a file and for this thread to hear of it. A new
- * process therefore always sees the current state.
+ *     that a name is missing. "Just" is half as long as that creation took, and at most
+ *     LOOKUP_RUN_MAX_US: too short for another host to create a file and for this thread to hear of
+ *     it. A new process therefore always sees the current state.
  *
  * Bounds: LOOKUP_THREADS threads and LOOKUP_AHEAD entries; what is displaced is asked for.
  *

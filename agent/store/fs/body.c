@@ -459,13 +459,11 @@ static int append_pieces(struct fsdb_work *w, const struct fs_op *op, struct ino
 int body_append(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct inode i;
-	int code = fsdb_session_check(w, op->session);
+	int code = op->data.n ? fsdb_session_check(w, op->session) : EINVAL;
 
-	if (!code)
-		code = op->data.n ? get_file(w, op->ino, &i) : EINVAL;
-	if (!code)
-		code = op->flags & FS_INLINE ? append_bytes(w, &i, op->data)
-					     : append_pieces(w, op, &i);
+	if (code || (code = get_file(w, op->ino, &i)))
+		return code;
+	code = op->flags & FS_INLINE ? append_bytes(w, &i, op->data) : append_pieces(w, op, &i);
 	/* For other writes the kernel does this. */
 	if (!code && i.a.flags & INODE_XATTRS)
 		code = fsdb_do(w, FSDB_XATTR_DROP,

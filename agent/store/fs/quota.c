@@ -209,8 +209,7 @@ int quota_configure(struct fsdb_work *w, const struct fs_op *op, struct fs_reply
 	if (op->number > FS_TRASH_HOURS_MAX || op->length > INT64_MAX)
 		return EINVAL;
 	if (op->has & FS_HAS_NUMBER) {
-		/* What has expired may be deleted already, so a longer period must not revive it.
-		 */
+		/* What has expired may be deleted already; a longer period must not revive it. */
 		code = chunk_row_expired_ns(w, &expired_ns);
 		if (!code)
 			code = fsdb_super_set(w, FSDB_PURGED, expired_ns);
