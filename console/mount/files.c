@@ -52,8 +52,7 @@ static void answer_open(struct ask *a, int error, const struct fs_reply *r, size
 			ask_open(a);
 		return;
 	}
-	/* A removed file can be opened again through /proc, or by a lookup that came just before.
-	 */
+	/* A removed file can be opened through /proc, or after a lookup that came just before. */
 	pthread_mutex_lock(&i->lock);
 	bool known = error == ENOENT && i->learned_us && (i->handles || i->known_to == UINT64_MAX);
 	if (known)
@@ -92,18 +91,16 @@ static void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct ask *a = ask_new(req, answer_open);
 	struct err e = {0};
-	uint64_t session;
 
 	if (!a)
 		return;
+	uint64_t session = volume_last_session(a->mount->volume);
 	a->ino = ino;
 	a->caller.flags = fi->flags;
 	a->inode = inode_get(a->mount, ino, true);
 	if (!a->inode) {
 		ask_fail(a, ENOMEM);
-	} else if (!handle_writes(fi->flags)) {
-		start_open(a);
-	} else if (volume_session(a->mount->volume, &session, &e)) {
+	} else if (handle_writes(fi->flags) && volume_session(a->mount->volume, &session, &e)) {
 		ask_fail(a, volume_errno(&e));
 	} else {
 		locks_check_inode(a->inode, session); /* so that the new handle is not affected */

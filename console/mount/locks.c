@@ -41,7 +41,10 @@ struct locks {
 
 void locks_check_inode(struct inode *i, uint64_t session)
 {
+	struct waiting *ready = NULL;
+
 	pthread_mutex_lock(&i->lock);
+	save_check_session(i, session, &ready);
 	/* Later sessions have higher numbers, and the caller's may be out of date. */
 	if (i->lock_session && i->lock_session < session) {
 		mount_tell("the locks on file %llu are lost: the mount's session has ended",
@@ -50,6 +53,7 @@ void locks_check_inode(struct inode *i, uint64_t session)
 		pages_drop(i, 0, NULL); /* so that reads come here */
 	}
 	pthread_mutex_unlock(&i->lock);
+	inode_tell(ready);
 }
 
 int locks_check(struct handle *h, uint64_t session)

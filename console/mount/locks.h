@@ -38,7 +38,8 @@ void locks_release(struct handle *h);
 /* EIO if the handle has lost a lock. `session` is the current one; with 0 it is looked up if the
  * file has locks, which may wait for the cluster. */
 int locks_check(struct handle *h, uint64_t session);
-/* Notes the loss of an inode's locks, or of all, if they are from another session. */
+/* Notes the loss of the locks and unsaved changes of an inode, or of all, if they are from an
+ * earlier session. */
 void locks_check_inode(struct inode *i, uint64_t session);
 void locks_check_all(struct mount *m, uint64_t session);
 

@@ -76,6 +76,13 @@ static void fail(struct inode *i, int error, const char *why, struct waiting **r
 	wake(i, error, ready);
 }
 
+void save_check_session(struct inode *i, uint64_t session, struct waiting **ready)
+{
+	/* A request that is on its way may have arrived in time. */
+	if (!inode_is_saved(i) && !i->busy && i->session && i->session < session)
+		fail(i, EIO, "the mount's session has ended", ready);
+}
+
 /* --- storing --- */
 
 static void stored(void *ctx, int status, const struct fs_piece *piece, const struct err *why)

@@ -30,6 +30,9 @@ void save_begin_all(struct inode *i, struct waiting **ready);
 void save_wait(struct inode *i, struct waiting *w, struct waiting **ready);
 /* Sends the next request, if one is wanted and no other is on its way. */
 void save_proceed(struct inode *i, struct waiting **ready);
+/* Drops the unsaved changes if they are from a session before this one, since they cannot be saved.
+ */
+void save_check_session(struct inode *i, uint64_t session, struct waiting **ready);
 
 /* These wait, without the inode's lock. */
 
