@@ -11,8 +11,10 @@
 #include <xxhash.h>
 
 #define WALK_BEGINS 4 /* names that were asked for one by one */
-#define AHEAD_LEAST 16
+#define AHEAD_LEAST 64
 #define AHEAD_MOST 512
+#define AHEAD_WAYS 8	  /* places that an entry can have */
+#define AHEAD_PER_TRIP 64 /* entries that cost about as much as another request */
 
 /* Names of a directory that are looked up one after the other. */
 struct walk {
@@ -115,6 +117,21 @@ static uint64_t key_of(pid_t thread, uint64_t parent, struct slice name)
 	return XXH3_64bits_withSeed(name.p, name.n, parent ^ (uint64_t)thread << 40);
 }
 
+/* The entry with this key, or else the oldest that it could replace. */
+static struct ahead *place_of(struct lookups *l, uint64_t key)
+{
+	struct ahead *set = &l->ahead[key % (LOOKUP_AHEAD / AHEAD_WAYS) * AHEAD_WAYS],
+		     *oldest = set;
+
+	for (struct ahead *a = set; a < set + AHEAD_WAYS; a++) {
+		if (a->key == key)
+			return a;
+		if (a->asked_us < oldest->asked_us)
+			oldest = a;
+	}
+	return oldest;
+}
+
 void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice entries,
 		   uint64_t asked_us)
 {
@@ -124,7 +141,7 @@ void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice 
 	enter(m, thread);
 	while (thread && fs_entry_next(&r, &entry) && entry.has_attr) {
 		uint64_t key = key_of(thread, parent, entry.name);
-		m->lookups->ahead[key % LOOKUP_AHEAD] = (struct ahead){key, asked_us, entry.attr};
+		*place_of(m->lookups, key) = (struct ahead){key, asked_us, entry.attr};
 	}
 	leave(m);
 }
@@ -135,7 +152,7 @@ static bool answer_ahead(fuse_req_t req, struct mount *m, uint64_t parent, const
 	pid_t thread = fuse_req_ctx(req)->pid;
 	uint64_t key = key_of(thread, parent, slice_str(name));
 	struct thread *t = enter(m, thread);
-	struct ahead found = m->lookups->ahead[key % LOOKUP_AHEAD];
+	struct ahead found = *place_of(m->lookups, key);
 	bool good = found.key == key && found.asked_us > t->since_us;
 
 	if (good) {
@@ -161,7 +178,8 @@ static uint32_t count_ahead(struct mount *m, pid_t thread, uint64_t parent)
 {
 	struct walk *w = &enter(m, thread)->walk;
 
-	if (w->folder != parent || ask_fresh_s(w->since_us) <= 0 || w->used < w->ahead / 4)
+	if (w->folder != parent || ask_fresh_s(w->since_us) <= 0 ||
+	    w->used * AHEAD_PER_TRIP < w->ahead)
 		*w = (struct walk){.folder = parent, .since_us = clock_mono_us()};
 	if (w->found + 1 >= WALK_BEGINS)
 		w->ahead = !w->ahead		       ? AHEAD_LEAST
