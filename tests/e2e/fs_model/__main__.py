@@ -19,16 +19,21 @@ from worker import Stuck
 def parse_arguments():
     parser = argparse.ArgumentParser(prog='fs_model', description=__doc__)
     parser.add_argument('mode', choices=('steps', 'replay', 'concurrent'),
-                        help='run random steps one at a time, the steps on standard input, or concurrent workloads')
-    parser.add_argument('mount_points', nargs='+', type=os.path.abspath, help='one to three mounts: A, B and C')
+                        help='run random steps, the steps on standard input, or concurrent workloads')
+    parser.add_argument('mount_points', nargs='+', type=os.path.abspath,
+                        help='one to three mounts: A, B and C')
     parser.add_argument('--seed', type=int, default=1, help='the first seed (1)')
     parser.add_argument('--seeds', type=int, default=1, help='the number of seeds (1)')
-    parser.add_argument('--length', type=int, default=60, help='steps in a sequence, or rounds of a workload (60)')
-    parser.add_argument('--profile', choices=(*PROFILES, *workloads.WORKLOADS), help='only this profile or workload')
+    parser.add_argument('--length', type=int, default=60,
+                        help='steps in a sequence, or rounds of a workload (60)')
+    parser.add_argument('--profile', choices=(*PROFILES, *workloads.WORKLOADS),
+                        help='only this profile or workload')
     parser.add_argument('--fault', choices=FAULTS, action='append', default=[], help='may be repeated')
-    parser.add_argument('--pauses', type=int, default=0, help='pauses in a sequence, during which caches expire (0)')
+    parser.add_argument('--pauses', type=int, default=0,
+                        help='pauses in a sequence, during which caches expire (0)')
     parser.add_argument('--cluster', type=os.path.abspath, help='the directory of the cluster, for faults')
-    parser.add_argument('--expire', action='store_true', help='wait until a session expires, instead of ending it')
+    parser.add_argument('--expire', action='store_true',
+                        help='wait until a session expires, instead of ending it')
     parser.add_argument('--keep-going', action='store_true', help='try the remaining seeds after a failure')
     parser.add_argument('--match', default='', metavar='REGEX',
                         help='look only for failures that match, as "STEP; STEP; KIND in OPERATION"')
@@ -51,7 +56,8 @@ def run_steps(options, cluster, title):
         failure = runner.run(generate(seed, len(options.mount_points), options.profile, options.length,
                                       options.fault, options.pauses), hurry=bool(options.match))
         if failure and (failure.kind == 'stuck' or failure.matches(options.match)):
-            report(f'{title}, seed {seed}', failure if options.expire else runner.reduce(failure, options.match))
+            report(f'{title}, seed {seed}',
+                   failure if options.expire else runner.reduce(failure, options.match))
             passed = False
             if not options.keep_going:
                 break

@@ -14,7 +14,7 @@ def command(*arguments):
     done = subprocess.run(arguments, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
                           timeout=4 * PATIENCE_S)
     if done.returncode:
-        raise Stuck(f'{" ".join(arguments)} failed with exit code {done.returncode}: {done.stdout}{done.stderr}')
+        raise Stuck(f'{" ".join(arguments)} exited with {done.returncode}: {done.stdout}{done.stderr}')
     return done.stdout
 
 

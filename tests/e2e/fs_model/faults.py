@@ -28,7 +28,8 @@ class Model(FileModel):
     def prepare_fault(self, mounts):
         """What becomes of a deferred create or of dirty mapped pages is left open."""
         skip_if(any(self.faults[mount] for mount in mounts))
-        skip_if(any(file.mapper in mounts or (file.deferred and file.creator in mounts) for file in self.files))
+        skip_if(any(file.mapper in mounts or (file.deferred and file.creator in mounts)
+                    for file in self.files))
         for mount in mounts:
             expect(self.processes[mount][0].worker.call('probe', 1), None)
 
@@ -42,7 +43,8 @@ class Model(FileModel):
             if lost or closed or file.contents.pending[mount] or not file.nlink:
                 file.endanger(mount, 'EIO')
             for descriptor in file.on(mount):
-                descriptor.fenced |= any(descriptor.writable or lock.descriptor is descriptor for lock in lost)
+                descriptor.fenced |= any(descriptor.writable or lock.descriptor is descriptor
+                                         for lock in lost)
             file.contents.discard(mount)
 
     def step_endsession(self, _, letter):
@@ -65,7 +67,8 @@ class Model(FileModel):
         skip_if(any(file.deferred or file.mapper is not None for file in self.files))
         self.cluster.backup()
         self.saved = dict(self.names), {file: (file.mode, file.uid, file.nlink,
-                                               {world.data for world in file.contents.worlds}) for file in self.files}
+                                               {world.data for world in file.contents.worlds})
+                                        for file in self.files}
 
     def step_restore(self, _):
         skip_if(not self.saved or any(process.listing for process in self.all_processes()))
@@ -80,7 +83,8 @@ class Model(FileModel):
             file.nlink = 0
             if file in files:
                 file.mode, file.uid, file.nlink, versions = files[file]
-                file.contents.update(world._replace(data=data) for world in file.contents.worlds for data in versions)
+                file.contents.update(world._replace(data=data) for world in file.contents.worlds
+                                     for data in versions)
             file.unshared = not file.nlink
             for mount in range(self.mounts):
                 if file.on(mount):

@@ -33,7 +33,8 @@ class FileModel(NameModel):
         if not succeeded and result in descriptor.errors:
             self.fault_errors += 1
             pending = descriptor.file.contents.pending[descriptor.mount]
-            if operation in ('fsync', 'close') and all(write.number in descriptor.unconfirmed for write in pending):
+            if operation in ('fsync', 'close') and all(write.number in descriptor.unconfirmed
+                                                       for write in pending):
                 descriptor.file.contents.flush(descriptor.mount)
             descriptor.unconfirmed = set()
         return result, succeeded
@@ -53,7 +54,8 @@ class FileModel(NameModel):
         file = self.resolve(process, name)
         may_defer = ({'CREAT', 'TRUNC'} <= flags and 'EXCL' not in flags
                      and process.uid in (0, DIRECTORY_OWNERS[directory])
-                     and any(other.created_at[directory] > self.now - BURST_S for other in self.processes[mount]))
+                     and any(other.created_at[directory] > self.now - BURST_S
+                             for other in self.processes[mount]))
         skip_if(slot in process.descriptors or (may_defer and not file and self.faults[mount]))
         skip_if(file and 'TRUNC' in flags and file.mapper not in (None, mount))
         if may_defer or 'CREAT' not in flags or not process.may_change(name):
@@ -143,8 +145,10 @@ class FileModel(NameModel):
         if not descriptor.file.unshared:
             since = max(self.now - STALE_S, descriptor.revalidated_at)
             self.check_attributes(descriptor.file, process.mount, result, since)
-        elif result['size'] not in descriptor.reader.sizes | descriptor.file.history[process.mount]['size'].since(0):
-            raise Violation('wrong size', f'size is {result["size"]}; allowed: {sorted(descriptor.reader.sizes)}')
+        elif result['size'] not in (descriptor.reader.sizes
+                                    | descriptor.file.history[process.mount]['size'].since(0)):
+            raise Violation('wrong size',
+                            f'size is {result["size"]}; allowed: {sorted(descriptor.reader.sizes)}')
 
     # --- writing ---
 
@@ -273,17 +277,20 @@ class FileModel(NameModel):
         descriptor = self.descriptor(process, slot)
         has_access = {'shared': descriptor.readable, 'exclusive': descriptor.writable, 'unlock': True}[how]
         skip_if(kind != 'flock' and not has_access)
-        lock = Lock(process if kind == 'posix' else descriptor, descriptor, kind == 'flock', how == 'exclusive',
+        lock = Lock(process if kind == 'posix' else descriptor, descriptor, kind == 'flock',
+                    how == 'exclusive',
                     start, start + length if length else math.inf)
         blockers = [] if how == 'unlock' else conflicts(lock, descriptor.file.locks)
-        if descriptor.file.unshared and blockers and all(other.owner.mount != process.mount for other in blockers):
+        if descriptor.file.unshared and blockers and all(other.owner.mount != process.mount
+                                                         for other in blockers):
             return descriptor, lock, (None, 'EAGAIN')
         return descriptor, lock, ('EAGAIN',) if blockers else (None,)
 
     def call_lock(self, descriptor, lock, allowed, *arguments):
         """Waits for the locks of closed descriptors to be released."""
         deadline = time.monotonic() + self.release_wait_s
-        while allowed == (None,) and conflicts(lock, descriptor.file.closed_locks) and time.monotonic() < deadline:
+        while allowed == (None,) and conflicts(lock,
+                                               descriptor.file.closed_locks) and time.monotonic() < deadline:
             result = self.call(descriptor, *arguments, allowed=(None, 'EAGAIN'))
             if result[0] != 'EAGAIN':
                 return result
@@ -308,7 +315,8 @@ class FileModel(NameModel):
         result, succeeded = self.call_lock(descriptor, lock, allowed, 'lock', kind, how, start, length)
         converts = kind == 'flock' and any(old.owner is descriptor and old.is_flock for old in file.locks)
         if result == 'EAGAIN' and converts:
-            self.step_lock(process, slot, kind, 'unlock', 0, 0)  # a failed conversion may keep or lose the old lock
+            self.step_lock(process, slot, kind, 'unlock', 0,
+                           0)  # a failed conversion may keep or lose the old lock
         elif result in descriptor.errors and not descriptor.fenced:
             self.step_close(process, slot)  # which locks it holds is unknown
         if how == 'unlock':
@@ -316,7 +324,8 @@ class FileModel(NameModel):
         if not succeeded or descriptor.fenced:
             return
         held = conflicts(lock._replace(owner=None, exclusive=False), file.locks)
-        if file.mapper != process.mount or (how != 'exclusive' and any(old.owner is lock.owner for old in held)):
+        if file.mapper != process.mount or (how != 'exclusive'
+                                            and any(old.owner is lock.owner for old in held)):
             file.flush(process.mount)  # mapped pages only when an exclusive lock is released
         file.set_lock(lock, how == 'unlock')
         if how != 'unlock':

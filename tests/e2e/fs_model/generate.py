@@ -1,22 +1,23 @@
 """Makes a list of steps from a seed.
 
-A step is a line such as `B1 write 2 16000 500`: user 1 on mount B writes 500 bytes at offset 16000 through its
-descriptor 2. User 0 is root, and `-` is the test itself. A profile concentrates on a few operations, files and
-processes, because a bug needs several related steps in a row.
+A step is a line such as `B1 write 2 16000 500`: user 1 on mount B writes 500 bytes at offset 16000 through
+its descriptor 2. User 0 is root, and `-` is the test itself. A profile concentrates on a few operations,
+files and processes, because a bug needs several related steps in a row.
 """
 import random
 
 OPERATIONS = {
     'open': 12, 'close': 8, 'write': 8, 'append': 8, 'read': 8, 'cat': 5, 'fsync': 3, 'fstat': 3, 'stat': 4,
     'ftruncate': 2, 'truncate': 2, 'fallocate': 1, 'mapread': 3, 'mapwrite': 3, 'setappend': 1, 'lock': 8,
-    'getlock': 1, 'unlink': 2, 'link': 2, 'rename': 3, 'chmod': 3, 'chown': 1, 'list': 2, 'opendir': 2, 'readdir': 4,
+    'getlock': 1, 'unlink': 2, 'link': 2, 'rename': 3, 'chmod': 3, 'chown': 1, 'list': 2, 'opendir': 2,
+    'readdir': 4,
     # Several steps in a row: `>`, `>>`, saving as an editor does, and a write under a lock.
     'put': 3, 'add': 3, 'replace': 2, 'locked': 3}
 # The operations, the number of names, and whether there are several users.
 PROFILES = {
     'all': (' '.join(OPERATIONS), 4, True),
-    'contents': ('open close write append read cat fsync fstat stat ftruncate truncate fallocate mapread mapwrite '
-                 'setappend lock', 1, False),
+    'contents': ('open close write append read cat fsync fstat stat ftruncate truncate fallocate mapread '
+                 'mapwrite setappend lock', 1, False),
     'append': ('open close append add fsync locked read', 1, False),
     'write': ('open close write fsync locked read', 1, False),
     'ranges': ('open close locked', 1, False),
@@ -57,7 +58,8 @@ class Generator:
         return self.dice.randint(8, self.dice.choice((30, self.scale // 2)))
 
     def name(self):
-        return self.dice.choice(sorted(self.existing) if self.existing and self.dice.random() < 0.8 else self.names)
+        return self.dice.choice(sorted(self.existing) if self.existing
+                                and self.dice.random() < 0.8 else self.names)
 
     def open(self, process):
         dice, name = self.dice, self.dice.choice(self.names)
@@ -65,7 +67,8 @@ class Generator:
         if slot == 4:
             return self.use('close')
         appends = 0 if 'append' not in self.operations else 0.4 if 'write' in self.operations else 0.9
-        chances = {'CREAT': 0.4 if name in self.existing else 0.9, 'EXCL': 0.1, 'TRUNC': 0.15, 'APPEND': appends,
+        chances = {'CREAT': 0.4 if name in self.existing else 0.9, 'EXCL': 0.1, 'TRUNC': 0.15,
+                   'APPEND': appends,
                    'SYNC': 0.05}
         flags = [dice.choice(('RDWR', 'RDWR', 'RDWR', 'WRONLY', 'RDONLY'))]
         flags += [flag for flag, chance in chances.items() if dice.random() < chance]
@@ -122,21 +125,26 @@ class Generator:
     def steps(self):
         if self.unlocks and self.dice.random() < 0.5:
             return [self.unlocks.pop(0)]
-        operation, process = self.dice.choices(self.operations, self.weights)[0], self.dice.choice(self.processes)
+        operation, process = self.dice.choices(self.operations,
+                                               self.weights)[0], self.dice.choice(self.processes)
         if operation in ('put', 'add'):
-            return self.put(process, self.dice.choice(self.names), 'TRUNC' if operation == 'put' else 'APPEND')
+            return self.put(process, self.dice.choice(self.names),
+                            'TRUNC' if operation == 'put' else 'APPEND')
         if operation == 'replace':
             steps = self.put(process, 'new') + [(process, 'rename', 'new', self.name(), 'replace')]
             self.existing.remove('new')
             return steps
-        return self.locked() if operation == 'locked' else filter(None, [self.step(process, operation, self.name())])
+        if operation == 'locked':
+            return self.locked()
+        return filter(None, [self.step(process, operation, self.name())])
 
     def step(self, process, operation, name):
         dice = self.dice
         if operation == 'open':
             return self.open(process)
         if operation in ('link', 'rename'):
-            to, how = dice.choice(self.names), dice.choice(('replace', 'replace', 'replace', 'noreplace', 'exchange'))
+            to, how = dice.choice(self.names), dice.choice(('replace', 'replace', 'replace', 'noreplace',
+                                                            'exchange'))
             if name in self.existing:
                 self.existing -= {name} if operation == 'rename' and how == 'replace' else set()
                 self.existing.add(to)
@@ -166,7 +174,8 @@ def generate(seed, mounts, profile, length, faults=(), pauses=0):
     while len(steps) < length:
         steps += generator.steps()
     # The first pause outlasts cached attributes, and the second the delay of unsaved writes.
-    for extra in [*map(generator.fault, faults), *([('pause', dice.choice((1200, 2500)))] for _ in range(pauses))]:
+    for extra in [*map(generator.fault, faults),
+                  *([('pause', dice.choice((1200, 2500)))] for _ in range(pauses))]:
         for place, step in zip(sorted(dice.sample(range(length // 5, len(steps)), len(extra))), extra):
             steps.insert(place, ('-', *step))
     return [' '.join(map(str, step)) for step in steps]

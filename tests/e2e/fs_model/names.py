@@ -100,7 +100,8 @@ class NameModel:
         """For a change, which must not be applied to an old entry if the model is to know its effect."""
         file, since = self.resolve(process, name), self.oldest_entry(process, name)
         skip_if(self.name_history[process.mount][name].since(since) - {file})
-        skip_if(file and any(len(file.history[process.mount][field].since(since)) > 1 for field in ('mode', 'uid')))
+        skip_if(file and any(len(file.history[process.mount][field].since(since)) > 1
+                             for field in ('mode', 'uid')))
         self.outwait_burst(process, name)
         return file
 
@@ -128,7 +129,8 @@ class NameModel:
                 descriptor.reader.current = descriptor.knows_end = False
 
     def step_unlink(self, process, name):
-        file = self.resolve(process, name) if process.may_change(name) else self.resolve_exactly(process, name)
+        file = self.resolve(process,
+                            name) if process.may_change(name) else self.resolve_exactly(process, name)
         self.outwait_burst(process, name)
         error = 'ENOENT' if not file else None if process.may_change(name) else 'EACCES'
         if expect(process.worker.call('unlink', name), error):
@@ -153,7 +155,8 @@ class NameModel:
         elif how == 'noreplace' and target:
             error = 'EEXIST'
         else:
-            error = None if file is target or (process.may_change(name) and process.may_change(to)) else 'EACCES'
+            error = None if file is target or (process.may_change(name)
+                                               and process.may_change(to)) else 'EACCES'
         if expect(process.worker.call('rename', name, to, how), error) and file is not target:
             self.bind(process.mount, to, file)
             self.bind(process.mount, name, target if how == 'exchange' else None)
@@ -165,8 +168,10 @@ class NameModel:
     def set_attribute(self, process, operation, name, argument, field, value):
         file = self.resolve_exactly(process, name)
         skip_if(file and file.creator == process.mount and self.faults[process.mount])
-        allowed = file and (process.uid == 0 or (process.uid == file.uid and (field == 'mode' or value == file.uid)))
-        if expect(process.worker.call(operation, name, argument), None if allowed else 'EPERM' if file else 'ENOENT'):
+        allowed = file and (process.uid == 0
+                            or (process.uid == file.uid and (field == 'mode' or value == file.uid)))
+        if expect(process.worker.call(operation, name, argument),
+                  None if allowed else 'EPERM' if file else 'ENOENT'):
             file.set(process.mount, field, value)
             file.deferred = file.creator == process.mount
 
@@ -190,12 +195,14 @@ class NameModel:
         files = self.name_history[process.mount][name].since(since)
         result = process.worker.call('stat', name)
         process.stat_at[name] = time.monotonic()
-        if not expect(result, *[None] * bool(files), *['ENOENT'] * (not file or self.may_miss(process, name))):
+        if not expect(result, *[None] * bool(files),
+                      *['ENOENT'] * (not file or self.may_miss(process, name))):
             return
         if len(files) == 1:
             self.check_attributes(*files, process.mount, result, since)
         elif all(other.ino not in (None, result['ino']) for other in files):
-            raise Violation('wrong inode', f'the inode number is {result["ino"]}, which the name has not had lately')
+            raise Violation('wrong inode',
+                            f'the inode number is {result["ino"]}, which the name has not had lately')
 
     # --- listings ---
 

@@ -69,7 +69,8 @@ class Runner:
     def next_directory(self):
         """They are made in batches, because a mount of release 0.2.0 may miss a new one for a second."""
         if not self.directories:
-            self.directories = [new_directory(self.mount_points[0]) for _ in range(min(1 + self.count // 20, 100))]
+            self.directories = [new_directory(self.mount_points[0])
+                                for _ in range(min(1 + self.count // 20, 100))]
         return self.directories.pop()
 
     def settle(self):
@@ -79,7 +80,7 @@ class Runner:
                 raise Stuck(f'a mount still fails with {error} after a fault')
 
     def run(self, steps, hurry=False):
-        """Returns a Failure or None. In a hurry, it waits only briefly for a lock that may never be released."""
+        """Returns a Failure or None. In a hurry, it waits only briefly for the release of a lock."""
         self.enter('.')
         self.enter(self.next_directory())
         model, done, failure = Model(self.workers, self.cluster), [], None
@@ -122,8 +123,9 @@ class Runner:
                     if at < len(failure.steps) - 1:
                         improves(failure.steps[:max(at, 0)] + failure.steps[at + size:])
             for at in range(len(failure.steps)):
-                while at < len(failure.steps) and any(improves(failure.steps[:at] + [step] + failure.steps[at + 1:])
-                                                      for step in simpler(failure.steps[at])):
+                while at < len(failure.steps) and any(
+                        improves(failure.steps[:at] + [step] + failure.steps[at + 1:])
+                        for step in simpler(failure.steps[at])):
                     pass
         return failure
 

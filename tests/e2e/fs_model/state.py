@@ -37,7 +37,8 @@ class History:
         return {value for value, until in self.until.items() if until > time}
 
     def transform(self, change):
-        self.until = {change(value): until for value, until in sorted(self.until.items(), key=lambda item: item[1])}
+        self.until = {change(value): until for value,
+                      until in sorted(self.until.items(), key=lambda item: item[1])}
 
 
 class Process:
@@ -66,7 +67,8 @@ class File:
         self.descriptors, self.locks = [], []
         self.closed_locks = []  # released by close(), which the mount learns a little later
         self.lost_holders = set()  # the processes whose locks ended with a session
-        self.history = [{field: History() for field in ('mode', 'uid', 'nlink', 'size')} for _ in range(mounts)]
+        self.history = [{field: History() for field in ('mode', 'uid', 'nlink', 'size')}
+                        for _ in range(mounts)]
         self.errors = [set() for _ in range(mounts)]  # that a fault allows on each mount
         self.creator = None  # the mount that created it, until that flushes it
         self.deferred = False  # the creator may not have sent its name or attributes yet
@@ -79,7 +81,8 @@ class File:
         return uid == 0 or bits & access == access
 
     def attributes(self, mount):
-        return {'mode': {self.mode}, 'uid': {self.uid}, 'nlink': {self.nlink}, 'size': self.contents.sizes(mount)}
+        return {'mode': {self.mode}, 'uid': {self.uid}, 'nlink': {self.nlink},
+                'size': self.contents.sizes(mount)}
 
     def set(self, mount, field, value):
         """A mount never reports a value from before its own change."""

@@ -22,7 +22,8 @@ AT_FDCWD = -100
 
 libc = ctypes.CDLL(None, use_errno=True)
 libc.mmap.restype = ctypes.c_ssize_t
-libc.mmap.argtypes = (ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int, ctypes.c_int, ctypes.c_int, ctypes.c_long)
+libc.mmap.argtypes = (ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int, ctypes.c_int, ctypes.c_int,
+                      ctypes.c_long)
 libc.munmap.argtypes = (ctypes.c_void_p, ctypes.c_size_t)
 
 
@@ -74,7 +75,8 @@ class Calls:
         os.chdir(directory)
 
     def open(self, slot, name, flags, mode):
-        self.fds[slot] = os.open(name, sum(getattr(os, 'O_' + flag) for flag in flags.split('|')), int(str(mode), 8))
+        self.fds[slot] = os.open(name, sum(getattr(os, 'O_' + flag) for flag in flags.split('|')),
+                                 int(str(mode), 8))
 
     def close(self, slot):
         if slot in self.mappings:
@@ -127,7 +129,8 @@ class Calls:
 
     def getlock(self, slot, kind, how, start, length):
         command = fcntl.F_GETLK if kind == 'posix' else fcntl.F_OFD_GETLK
-        found = fcntl.fcntl(self.fds[slot], command, struct.pack(FLOCK, RANGE_TYPES[how], 0, start, length, 0))
+        found = fcntl.fcntl(self.fds[slot], command,
+                            struct.pack(FLOCK, RANGE_TYPES[how], 0, start, length, 0))
         return None if struct.unpack(FLOCK, found)[0] == fcntl.F_UNLCK else 'EAGAIN'
 
     def stat(self, name):
@@ -166,7 +169,8 @@ class Calls:
         deadline = time.monotonic() + PATIENCE_S * 0.8
         while True:
             try:
-                with open(os.open(f'probe{os.getpid()}', os.O_CREAT | os.O_WRONLY, dir_fd=self.root), 'wb', 0) as file:
+                with open(os.open(f'probe{os.getpid()}', os.O_CREAT | os.O_WRONLY, dir_fd=self.root), 'wb',
+                          0) as file:
                     lock(file.fileno(), 'posix', 'exclusive')
                     file.write(b'p' * length)
                     os.fsync(file.fileno())
@@ -191,7 +195,8 @@ def serve(pipe, root, user):
 def start(function, *arguments):
     """Runs function(pipe, *arguments) in a new process; returns the process and the other end of the pipe."""
     ours, theirs = multiprocessing.Pipe()
-    process = multiprocessing.get_context('fork').Process(target=function, args=(theirs, *arguments), daemon=True)
+    process = multiprocessing.get_context('fork').Process(target=function, args=(theirs, *arguments),
+                                                          daemon=True)
     process.start()
     theirs.close()
     return process, ours

@@ -39,7 +39,8 @@ def records(data):
         header = HEADER.match(data, at)
         require(header, f'no record starts at offset {at}: {data[at:at + 40]}')
         writer, number, length = map(int, header.groups())
-        require(data[at:at + length] == record(writer, number, length), f'the record at offset {at} is not whole')
+        require(data[at:at + length] == record(writer, number, length),
+                f'the record at offset {at} is not whole')
         found.append((writer, number))
         at += length
     return found
@@ -66,7 +67,7 @@ class Workload:
 
 
 class Appends(Workload):
-    """Every acknowledged append is there once, whole and in order, beside listings and readers of the tail."""
+    """Every acknowledged append is there once, whole and in order, beside listings and readers."""
 
     def prepare(self):
         for name in ('log', *(f'other{i}' for i in range(20))):
@@ -83,7 +84,8 @@ class Appends(Workload):
         numbers = range(3 * number, 3 * number + dice.randint(1, 3))
         with opened('log', os.O_WRONLY | os.O_APPEND) as file:
             for each in numbers:
-                length = APPEND_MAX if each == 30 else dice.randint(30, 100 if number < 5 else dice.choice((100, 9000)))
+                length = (APPEND_MAX if each == 30
+                          else dice.randint(30, 100 if number < 5 else dice.choice((100, 9000))))
                 require(file.write(record(writer, each, length)) == length, 'an append is short')
         return 'appended', [(writer, each) for each in numbers]
 
@@ -103,12 +105,14 @@ class Appends(Workload):
         data = contents('log')
         found = records(data)
         require(len(set(found)) == len(found), f'records are repeated: {Counter(found).most_common(3)}')
-        require(sorted(found, key=lambda each: each[0]) == sorted(found), 'the records of a writer are out of order')
+        require(sorted(found, key=lambda each: each[0]) == sorted(found),
+                'the records of a writer are out of order')
         missing = {each for kind, value in results if kind == 'appended' for each in value} - set(found)
         require(not missing, f'{len(missing)} acknowledged records are missing: {sorted(missing)[:5]}')
         for offset, read in (value for kind, value in results if kind == 'read'):
             same = common_length(data[offset:offset + len(read)], read)
-            require(same == len(read), f'a read of {len(read)} bytes at offset {offset} had {read[same:same + 40]} at '
+            require(same == len(read),
+                    f'a read of {len(read)} bytes at offset {offset} had {read[same:same + 40]} at '
                     f'offset {offset + same}, where the file has {data[offset + same:offset + same + 40]}')
 
 
@@ -142,22 +146,25 @@ class Counters(Workload):
         return cell, value
 
     def check(self, results, failures):
-        require(len(set(results)) == len(results), f'increments gave the same value: {Counter(results).most_common(3)}')
+        require(len(set(results)) == len(results),
+                f'increments gave the same value: {Counter(results).most_common(3)}')
         data = contents('counters')
         for cell in range(3):
-            value, count = int.from_bytes(data[8 * cell:8 * cell + 8], 'big'), sum(each == cell for each, _ in results)
+            value, count = int.from_bytes(data[8 * cell:8 * cell + 8],
+                                          'big'), sum(each == cell for each, _ in results)
             require(count <= value <= count + failures, f'counter {cell} is {value} after {count} increments')
 
 
 class Replacement(Workload):
-    """A name that is being replaced by rename always opens, and gives a whole version that is not outdated."""
+    """A name that is being replaced by rename always opens, and gives a whole, current version."""
 
     def prepare(self):
         self.replace(0, 0, random.Random(0))
 
     def actions(self):
         for writer, (mount, user) in enumerate(self.users):
-            yield mount, user, self.read if user == 2 else lambda *rest, writer=writer: self.replace(writer, *rest)
+            yield mount, user, (self.read if user == 2
+                                else lambda *rest, writer=writer: self.replace(writer, *rest))
 
     def replace(self, writer, number, dice):
         with opened(f'new{writer}', os.O_CREAT | os.O_WRONLY | os.O_TRUNC) as file:
@@ -192,7 +199,8 @@ class Exclusive(Workload):
             if how == 'mkdir':
                 os.mkdir(name)
             else:
-                opened(name if how == 'open' else own, os.O_CREAT | os.O_WRONLY | os.O_EXCL * (how == 'open')).close()
+                opened(name if how == 'open' else own,
+                       os.O_CREAT | os.O_WRONLY | os.O_EXCL * (how == 'open')).close()
             if how == 'link':
                 os.link(own, name)
         except FileExistsError:
@@ -202,7 +210,8 @@ class Exclusive(Workload):
     def check(self, results, failures):
         for name in {name for name, _ in results}:
             winners = [uid for each, uid in results if each == name and uid is not None]
-            require(winners == [os.stat(name).st_uid] or (failures and not winners), f'{name} was created by {winners}')
+            require(winners == [os.stat(name).st_uid] or (failures and not winners),
+                    f'{name} was created by {winners}')
 
 
 class Private(Workload):
@@ -214,7 +223,8 @@ class Private(Workload):
     def create(self, number, dice):
         name = f'name{number}'
         try:
-            with opened(name, os.O_CREAT | os.O_RDWR | dice.choice((0, os.O_TRUNC, os.O_APPEND)), 0o600) as file:
+            with opened(name, os.O_CREAT | os.O_RDWR | dice.choice((0, os.O_TRUNC, os.O_APPEND)),
+                        0o600) as file:
                 require(set(file.read()) <= {os.getuid() % 256}, f'{name} shows the data of another user')
                 file.write(bytes([os.getuid() % 256]))
         except PermissionError:
@@ -244,10 +254,12 @@ class Overwrite(Workload):
     def check(self, results, failures):
         for number in set(results):
             allowed = (record(0, number, 50), *[b''] * bool(failures))
-            require(contents(f'name{number}') in allowed, f'name{number} does not have what all of them wrote')
+            require(contents(f'name{number}') in allowed,
+                    f'name{number} does not have what all of them wrote')
 
 
-WORKLOADS = {each.__name__.lower(): each for each in (Appends, Counters, Replacement, Exclusive, Private, Overwrite)}
+WORKLOADS = {each.__name__.lower(): each
+             for each in (Appends, Counters, Replacement, Exclusive, Private, Overwrite)}
 FAULT_ERRORS = {None: (), 'kill': (), 'endsession': (errno.EIO,), 'fill': (errno.ENOSPC,)}
 
 
