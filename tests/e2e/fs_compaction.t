@@ -106,7 +106,7 @@ writers+=($!)
 checks_failed=0
 while kill -0 "${writers[0]}" 2>/dev/null; do
 	if [ -n "${THOROUGH:-}" ]; then
-		wait_leader 0
+		wait_leader 0 || give_up 'a node leads'
 		victim=$(leader)
 		d kill "$victim" >/dev/null && d start "$victim" >/dev/null
 		sleep 2

@@ -250,7 +250,7 @@ settle 'it is back'
 
 run d kill "n$gone" --yes
 mapfile -t counted < <(seq 3 | grep -vx "$gone")
-wait_leader "$gone"
+wait_leader "$gone" || give_up 'another node leads'
 run_is 0 'it is removed' d member remove "n$gone" --yes --force
 settle 'after a forced removal'
 

@@ -35,7 +35,7 @@ run_is 0 'a reader is added' d user add kim --role reader
 wait_for 60 exits_with 0 "$DROVER" -c "$C/kim.ini" fs ls files:
 run_is 0 'a reader gets shared locks and no exclusive ones' volume kim.ini reader
 run "$DROVER" -c "$C/kim.ini" fs put "$0" files:
-like "$code $err" '^[1-9].*may only read' 'and cannot put files'
+like "$code $err" '^6 .*may only read' 'and cannot put files'
 mkdir "$WORK/kim"
 mounts+=("$WORK/kim")
 run_is 0 'a reader can mount' in_time 60 "$MOUNT" -c "$C/kim.ini" files "$WORK/kim"
@@ -46,7 +46,7 @@ run_is 1 'which excludes a writer' in_time 60 flock -n -x "$new/lock" true
 in_time 60 flock -u 5
 run_is 0 'until it is released' in_time 60 flock -n -x "$new/lock" true
 run in_time 60 env LC_ALL=C flock -x 5
-like "$code $err" '^[1-9].*Permission denied' 'an exclusive lock is refused'
+like "$code $err" '^65 .*Permission denied' 'an exclusive lock is refused'
 exec 5<&-
 run in_time 60 env LC_ALL=C cp "$0" "$WORK/kim/lock"
 like "$code $err" '^1 .*Permission denied' 'and so is writing'
@@ -109,9 +109,9 @@ holds 'with the later change' d fs stat other:after
 is "$(number "$LEFT" other)" 0 'and without sessions'
 
 run d sql -e 'CREATE NAMESPACE half'
-until_true 60 exits_with 0 d sql -d half -e 'CREATE TABLE fs_super(k INTEGER PRIMARY KEY, v INTEGER)'
+wait_for 60 exits_with 0 d sql -d half -e 'CREATE TABLE fs_super(k INTEGER PRIMARY KEY, v INTEGER)'
 run d fs ls half:
-like "$code $err" '^[1-9].*being restored' 'an unfinished restore is not read'
+like "$code $err" '^8 .*being restored' 'an unfinished restore is not read'
 run d fs list
 like "$out" 'other' 'and does not hide the other file systems'
 
@@ -152,7 +152,7 @@ is "$(number 'SELECT count(*) FROM fs_piece')" 0 'so no file refers to chunks of
 touch -d 2300-01-01 "$WORK/small"
 if [ "$(date -r "$WORK/small" +%Y)" = 2300 ]; then
 	run d fs put "$WORK/small" files:
-	like "$code $err" '^[1-9].*outside the years' 'put reports a time after 2262'
+	like "$code $err" '^1 .*outside the years' 'put reports a time after 2262'
 	like "$(d fs stat files:small)" '2262-' 'and stores the latest possible one'
 else
 	skip 'a time after 2262' 'the local file system cannot store it'

@@ -102,11 +102,11 @@ wait_for 60 exits_with 0 "$DROVER" -c "$C/kim.ini" fs rm -rf tiny:/1
 for command in 'set tiny --quota none' 'purge tiny --yes'; do
 	# shellcheck disable=SC2086
 	run "$DROVER" -c "$C/kim.ini" fs $command
-	like "$code $err" '^[1-9].*may not change the quota or the trash' "but may not $command"
+	like "$code $err" '^6 .*may not change the quota or the trash' "but may not $command"
 done
 
 kill -KILL "$(pid_of 3)"
-wait_leader 3 >/dev/null
+wait_leader 3 >/dev/null || give_up 'another node leads'
 run d fs purge files --yes
 like "$code $err" '^3 .*n3 will free its space later' 'purge names a node that is down'
 is "$(df_field unreported_nodes)" 1 'and df counts it'

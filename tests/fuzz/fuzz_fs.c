@@ -18,6 +18,9 @@ static void decode(struct slice in)
 	struct fs_chunk chunk;
 	struct fs_copy copy;
 	struct fs_session session;
+	struct fs_lock lock;
+	struct slice bytes;
+	uint64_t offset;
 	struct rd r;
 
 	for (r = rd_of(in); fs_reply_next(&r, &reply);)
@@ -31,6 +34,10 @@ static void decode(struct slice in)
 	for (r = rd_of(in); fs_copy_next(&r, &copy);)
 		;
 	for (r = rd_of(in); fs_session_next(&r, &session);)
+		;
+	for (r = rd_of(in); fs_lock_next(&r, &lock);)
+		;
+	for (r = rd_of(in); fs_range_next(&r, &offset, &bytes);)
 		;
 	fs_info_get(in, &info);
 }

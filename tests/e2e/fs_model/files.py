@@ -278,8 +278,7 @@ class FileModel(NameModel):
         has_access = {'shared': descriptor.readable, 'exclusive': descriptor.writable, 'unlock': True}[how]
         skip_if(kind != 'flock' and not has_access)
         lock = Lock(process if kind == 'posix' else descriptor, descriptor, kind == 'flock',
-                    how == 'exclusive',
-                    start, start + length if length else math.inf)
+                    how == 'exclusive', start, start + length if length else math.inf)
         blockers = [] if how == 'unlock' else conflicts(lock, descriptor.file.locks)
         if descriptor.file.unshared and blockers and all(other.owner.mount != process.mount
                                                          for other in blockers):
@@ -289,8 +288,8 @@ class FileModel(NameModel):
     def call_lock(self, descriptor, lock, allowed, *arguments):
         """Waits for the locks of closed descriptors to be released."""
         deadline = time.monotonic() + self.release_wait_s
-        while allowed == (None,) and conflicts(lock,
-                                               descriptor.file.closed_locks) and time.monotonic() < deadline:
+        while (allowed == (None,) and conflicts(lock, descriptor.file.closed_locks)
+               and time.monotonic() < deadline):
             result = self.call(descriptor, *arguments, allowed=(None, 'EAGAIN'))
             if result[0] != 'EAGAIN':
                 return result
@@ -315,8 +314,8 @@ class FileModel(NameModel):
         result, succeeded = self.call_lock(descriptor, lock, allowed, 'lock', kind, how, start, length)
         converts = kind == 'flock' and any(old.owner is descriptor and old.is_flock for old in file.locks)
         if result == 'EAGAIN' and converts:
-            self.step_lock(process, slot, kind, 'unlock', 0,
-                           0)  # a failed conversion may keep or lose the old lock
+            # A failed conversion may keep or lose the old lock.
+            self.step_lock(process, slot, kind, 'unlock', 0, 0)
         elif result in descriptor.errors and not descriptor.fenced:
             self.step_close(process, slot)  # which locks it holds is unknown
         if how == 'unlock':

@@ -129,8 +129,7 @@ class NameModel:
                 descriptor.reader.current = descriptor.knows_end = False
 
     def step_unlink(self, process, name):
-        file = self.resolve(process,
-                            name) if process.may_change(name) else self.resolve_exactly(process, name)
+        file = (self.resolve if process.may_change(name) else self.resolve_exactly)(process, name)
         self.outwait_burst(process, name)
         error = 'ENOENT' if not file else None if process.may_change(name) else 'EACCES'
         if expect(process.worker.call('unlink', name), error):
@@ -155,8 +154,8 @@ class NameModel:
         elif how == 'noreplace' and target:
             error = 'EEXIST'
         else:
-            error = None if file is target or (process.may_change(name)
-                                               and process.may_change(to)) else 'EACCES'
+            may_change = process.may_change(name) and process.may_change(to)
+            error = None if file is target or may_change else 'EACCES'
         if expect(process.worker.call('rename', name, to, how), error) and file is not target:
             self.bind(process.mount, to, file)
             self.bind(process.mount, name, target if how == 'exchange' else None)

@@ -37,8 +37,8 @@ class History:
         return {value for value, until in self.until.items() if until > time}
 
     def transform(self, change):
-        self.until = {change(value): until for value,
-                      until in sorted(self.until.items(), key=lambda item: item[1])}
+        self.until = {change(value): until
+                      for value, until in sorted(self.until.items(), key=lambda item: item[1])}
 
 
 class Process:
