@@ -96,6 +96,11 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 			job->piece.nodes_n, copies_wanted(c));
 	/* Space may have been freed since the nodes were last asked. */
 	bool outdated = full && c->space_heard_us < job->created_us;
+	if (!candidates && !job->why.code) /* there was no node to ask */
+		err_set(&job->why, ERR_CORRUPT, "%s",
+			job->stores
+				? "the cluster has no node that stores files"
+				: "no node has a good copy of this part; see 'drover fs check'");
 	if (!candidates && !outdated)
 		return STEP_FAIL;
 	c->space_wanted |= outdated;

@@ -73,6 +73,23 @@ mount_files "$m"
 run in_time 120 sh -c "cd '$m' && md5sum --quiet -c '$WORK/all'"
 is "$code$out" 0 'also without what this machine remembers'
 
+# --- lost contents ---
+
+head -c 300000 /dev/urandom >"$WORK/bytes"
+touch "$WORK/before"
+run_is 0 'a file is stored' d fs put "$WORK/bytes" files:/lost
+find "$C"/node?/data/chunks -mindepth 3 -type f -newer "$WORK/before" -delete
+for when in before after; do
+	for flag in fullblock direct; do
+		run in_time 60 env LC_ALL=C dd if="$m/lost" of=/dev/null bs=1M iflag=$flag
+		like "$code $err" '^1 .*Input/output error' "without its chunk it gives EIO ($flag), $when fs check"
+	done
+	run_is 7 'fs check reports it' d fs check files
+	holds 'umount' in_time 20 umount "$m"
+	mount_files "$m"
+done
+run_is 0 'it is removed' d fs rm files:/lost
+
 # --- without any node ---
 
 run_is 0 'all nodes are killed' d kill all --yes

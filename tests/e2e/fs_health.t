@@ -105,6 +105,18 @@ reports() { # SOURCE...: whether they all agree with the oracle
 		[ "$got" = "$want" ] || return 1
 	done
 }
+# Prints the files that cannot be read, and those that are read wrongly.
+unreadable() {
+	local file name
+	for file in "$WORK"/files/*; do
+		name=${file##*/}
+		if ! d fs cat "docs:/$name" >"$WORK/read" 2>/dev/null; then
+			printf ' %s' "$name"
+		elif ! cmp -s "$WORK/read" "$file"; then
+			printf ' %s(wrong)' "$name"
+		fi
+	done
+}
 # `fs check` is right at once, and `fs list` when it has ended. The others follow by themselves.
 agree() { # SITUATION
 	holds "$1: fs check and fs list" reports check list
@@ -151,6 +163,10 @@ done
 damage_one eio f10
 damage_one eio f10
 agree 'all copies of a chunk are unreadable'
+is "$(unreadable | xargs -n 1 | sort)" "$(oracle | cut -d ' ' -f 3- | xargs -n 1 | sort)" \
+	'reading fails for exactly the lost files'
+run d fs get docs:/f10 "$WORK/lost"
+like "$code $err" '^1 .*no node has a good copy' 'and says why'
 has_some_bad() {
 	! has_bad 0
 }

@@ -35,7 +35,7 @@ run_is 0 'a reader is added' d user add kim --role reader
 wait_for 60 exits_with 0 "$DROVER" -c "$C/kim.ini" fs ls files:
 run_is 0 'a reader gets shared locks and no exclusive ones' volume kim.ini reader
 run "$DROVER" -c "$C/kim.ini" fs put "$0" files:
-like "$code $err" '^6 .*may only read' 'and cannot put files'
+like "$code $err" '^8 .*may only read' 'and cannot put files'
 mkdir "$WORK/kim"
 mounts+=("$WORK/kim")
 run_is 0 'a reader can mount' in_time 60 "$MOUNT" -c "$C/kim.ini" files "$WORK/kim"

@@ -102,7 +102,7 @@ wait_for 60 exits_with 0 "$DROVER" -c "$C/kim.ini" fs rm -rf tiny:/1
 for command in 'set tiny --quota none' 'purge tiny --yes'; do
 	# shellcheck disable=SC2086
 	run "$DROVER" -c "$C/kim.ini" fs $command
-	like "$code $err" '^6 .*may not change the quota or the trash' "but may not $command"
+	like "$code $err" '^8 .*may not change the quota or the trash' "but may not $command"
 done
 
 kill -KILL "$(pid_of 3)"
