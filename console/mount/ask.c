@@ -63,7 +63,7 @@ void ask_fail(struct ask *a, int error)
 
 /* --- attributes --- */
 
-static void learned_later(struct waiting *w)
+static void resume(struct waiting *w)
 {
 	struct ask *a = (struct ask *)w;
 
@@ -96,7 +96,7 @@ bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const st
 		if (how == LEARN_LATER) {
 			atomic_fetch_add(&a->refs, 1);
 			a->then = then;
-			l->waiting.done = learned_later;
+			l->waiting.done = resume;
 			inode_ready(&l->waiting, 0, &i->learning);
 		}
 		pthread_mutex_unlock(&i->lock);
@@ -152,29 +152,13 @@ double ask_fresh_s(uint64_t asked_us)
 	return age_us < MOUNT_FRESH_US ? (double)(MOUNT_FRESH_US - age_us) / 1e6 : 0;
 }
 
-static void pages_dropped(struct waiting *w)
+/* Returns whether the reply waits until the kernel has the new size. Not during a truncation, when
+ * the kernel cannot write back a mapped page. */
+static bool extends_first(struct ask *a)
 {
-	struct ask *a = (struct ask *)w;
-
-	pthread_mutex_lock(&a->inode->lock);
-	if (a->inode->extended == a->extended)
-		a->inode->padded_from = UINT64_MAX;
-	pthread_mutex_unlock(&a->inode->lock);
-	a->then(a);
-	ask_put(a);
-}
-
-/* The kernel takes a larger size before it drops the page at the old end of the file, so a reader
- * could see that page's padding. It must drop the page first; but not during a truncation, when it
- * cannot write back a mapped page. */
-static bool drops_padding(struct ask *a)
-{
-	struct inode *i = a->inode;
-
-	a->extended = i->extended;
-	a->learning.waiting.done = pages_dropped;
-	if (i->padded_from == UINT64_MAX || a->op.has & FS_HAS_LENGTH ||
-	    !pages_drop(i, i->padded_from, &a->learning.waiting))
+	a->learning.waiting.done = resume;
+	if (a->inode->padded_from == UINT64_MAX || a->op.has & FS_HAS_LENGTH ||
+	    !pages_extend(a->inode, UINT64_MAX, &a->learning.waiting))
 		return false;
 	atomic_fetch_add(&a->refs, 1);
 	return true;
@@ -191,7 +175,7 @@ void ask_reply(struct ask *a, void (*send)(struct ask *a))
 	if (i) {
 		pthread_mutex_lock(&i->lock);
 		a->entry = ask_entry_of(&i->attr, inode_fresh_s(i));
-		waits = drops_padding(a);
+		waits = extends_first(a);
 		pthread_mutex_unlock(&i->lock);
 	} else {
 		a->entry = ask_entry_of(&l->attr, ask_fresh_s(l->asked_us));

@@ -22,7 +22,6 @@ struct ask {
 	ask_answer *answer;
 	void (*then)(struct ask *a);
 	struct fuse_entry_param entry; /* for the reply */
-	uint64_t extended;	       /* the inode's count at that time */
 	/* As the kinds of requests need them. */
 	struct inode *inode; /* a reference, or NULL */
 	uint64_t ino, to, number;

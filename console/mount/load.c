@@ -1,6 +1,7 @@
 #include "console/mount/load.h"
 
 #include "common/clock.h"
+#include "common/latch.h"
 #include "console/mount/pages.h"
 #include "console/mount/save.h"
 
@@ -11,9 +12,16 @@
 #define MAP_EXTENTS_MAX 65536
 #define MAP_ALIGN (UINT64_C(64) << 20)
 
+/* What load_byte waits for. */
+struct byte {
+	struct latch latch;
+	int value;
+};
+
 struct reading {
 	struct waiting waiting; /* for a save or a map */
 	fuse_req_t req;
+	struct byte *byte; /* instead of `req` */
 	struct inode *inode;
 	uint64_t offset;
 	size_t size;
@@ -33,10 +41,18 @@ struct part {
 
 static void go(struct reading *r);
 
-static void finish(struct reading *r)
+static void answer(struct reading *r, int error, struct slice bytes)
 {
 	struct inode *i = r->inode;
 
+	if (r->byte) {
+		r->byte->value = bytes.n ? bytes.p[0] : -1;
+		latch_done(&r->byte->latch);
+	} else if (error) {
+		fuse_reply_err(r->req, error);
+	} else {
+		fuse_reply_buf(r->req, (const char *)bytes.p, bytes.n);
+	}
 	free(r->to);
 	free(r);
 	pthread_mutex_lock(&i->lock);
@@ -47,8 +63,7 @@ static void finish(struct reading *r)
 
 static void answer_error(struct reading *r, int error)
 {
-	fuse_reply_err(r->req, error);
-	finish(r);
+	answer(r, error, (struct slice){0});
 }
 
 /* --- the map --- */
@@ -201,8 +216,7 @@ static void part_done(struct reading *r)
 		return;
 	int error = atomic_load(&r->error);
 	if (!error) {
-		fuse_reply_buf(r->req, (const char *)r->to, r->size);
-		finish(r);
+		answer(r, 0, slice_of(r->to, r->size));
 		return;
 	}
 	if (r->again || !r->gone) {
@@ -227,14 +241,13 @@ static void loaded(void *ctx, int status, struct slice bytes, const struct err *
 	if (status == ERR_NOT_FOUND)
 		r->gone = true;
 	if (status)
-		atomic_store(&r->error, volume_errno(why));
+		atomic_store(&r->error, status == ERR_NOT_FOUND ? EIO : volume_errno(why));
 	else if (r->to)
 		memcpy(r->to + p->at, bytes.p, bytes.n);
 	bunch_unref(p->bunch);
 	free(p);
 	if (!status && !r->to) {
-		fuse_reply_buf(r->req, (const char *)bytes.p, bytes.n);
-		finish(r);
+		answer(r, 0, bytes);
 		return;
 	}
 	part_done(r);
@@ -297,8 +310,7 @@ static void go(struct reading *r)
 	}
 	if (r->offset >= size) {
 		pthread_mutex_unlock(&i->lock);
-		fuse_reply_buf(r->req, NULL, 0);
-		finish(r);
+		answer(r, 0, (struct slice){0});
 		return;
 	}
 	uint64_t end = r->size < size - r->offset ? r->offset + r->size : size;
@@ -340,28 +352,45 @@ static void go_on(struct waiting *w)
 		go((struct reading *)w);
 }
 
-void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, bool direct)
+static void start(struct reading *r, struct inode *i, bool direct)
 {
-	struct reading *r = calloc(1, sizeof *r);
 	struct waiting *ready = NULL;
 
-	if (!r) {
-		fuse_reply_err(req, ENOMEM);
-		return;
-	}
 	r->waiting.done = go_on;
-	r->req = req;
 	r->inode = inode_ref(i);
-	r->offset = offset;
-	r->size = size;
 	pthread_mutex_lock(&i->lock);
 	i->reads_begun++;
 	r->checks_end = direct || !i->asked_us;
 	i->uncached_from = UINT64_MAX; /* any descriptor can fill the cache through mmap */
-	if (i->appending && offset + size > i->cluster.size)
+	if (i->appending && r->offset + r->size > i->cluster.size)
 		save_wait(i, &r->waiting, &ready);
 	else
 		inode_ready(&r->waiting, 0, &ready);
 	pthread_mutex_unlock(&i->lock);
 	inode_tell(ready);
+}
+
+void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, bool direct)
+{
+	struct reading *r = malloc(sizeof *r);
+
+	if (!r) {
+		fuse_reply_err(req, ENOMEM);
+		return;
+	}
+	*r = (struct reading){.req = req, .offset = offset, .size = size};
+	start(r, i, direct);
+}
+
+int load_byte(struct inode *i, uint64_t offset)
+{
+	struct byte byte = {.latch = LATCH(1)};
+	struct reading *r = malloc(sizeof *r);
+
+	if (!r)
+		return -1;
+	*r = (struct reading){.byte = &byte, .offset = offset, .size = 1};
+	start(r, i, false);
+	latch_wait(&byte.latch);
+	return byte.value;
 }

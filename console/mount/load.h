@@ -21,6 +21,8 @@
 /* Without the inode's lock. `direct`: it bypasses the page cache, and the kernel has not compared
  * it with the size. */
 void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, bool direct);
+/* Without it too: waits for one byte and returns it, or -1. */
+int load_byte(struct inode *i, uint64_t offset);
 /* With it: what the cluster has answered to FS_MAP, about `length` bytes from `from` on. */
 void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uint64_t length);
 /* With it: asks for a map if reads wait for one, and no other request is on its way. */

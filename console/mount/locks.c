@@ -128,7 +128,8 @@ static void revalidate(struct waiting *w)
 
 	w->done = answer_waiting;
 	pthread_mutex_lock(&i->lock);
-	bool stale = !pages_revalidate(i), waits = stale && pages_drop(i, 0, w);
+	bool stale = !pages_revalidate(i) || i->padded_from != UINT64_MAX;
+	bool waits = stale && pages_extend(i, 0, w);
 	pthread_mutex_unlock(&i->lock);
 	if (stale && !waits)
 		k->error = ENOMEM;

@@ -1,5 +1,7 @@
 #include "console/mount/pages.h"
 
+#include "console/mount/load.h"
+
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -10,6 +12,7 @@ struct drop {
 	struct drop *next;
 	struct inode *inode;
 	uint64_t from;
+	bool extends;
 	struct waiting *waiting;
 };
 
@@ -55,14 +58,14 @@ void pages_follow(struct inode *i, const struct fs_attr *attr)
 	exchange(i, pages_version(&i->cluster), pages_version(attr), false);
 }
 
-bool pages_drop(struct inode *i, uint64_t from, struct waiting *w)
+static bool enqueue(struct inode *i, uint64_t from, bool extends, struct waiting *w)
 {
 	struct pages *p = i->mount->pages;
 	struct drop *d = malloc(sizeof *d);
 
 	if (!d)
 		return false;
-	*d = (struct drop){.inode = inode_ref(i), .from = from, .waiting = w};
+	*d = (struct drop){.inode = inode_ref(i), .from = from, .extends = extends, .waiting = w};
 	i->dropping++;
 	pthread_mutex_lock(&p->lock);
 	*p->last = d;
@@ -70,6 +73,16 @@ bool pages_drop(struct inode *i, uint64_t from, struct waiting *w)
 	pthread_cond_signal(&p->cond);
 	pthread_mutex_unlock(&p->lock);
 	return true;
+}
+
+bool pages_drop(struct inode *i, uint64_t from, struct waiting *w)
+{
+	return enqueue(i, from, false, w);
+}
+
+bool pages_extend(struct inode *i, uint64_t from, struct waiting *w)
+{
+	return enqueue(i, from, true, w);
 }
 
 /* The kernel would wait for these reads too, but uninterruptibly: if the process were killed then,
@@ -86,13 +99,64 @@ static void await_reads(struct inode *i)
 	pthread_mutex_unlock(&i->lock);
 }
 
+static void invalidate(struct inode *i, uint64_t from)
+{
+	await_reads(i);
+	fuse_lowlevel_notify_inval_inode(i->mount->fuse, i->ino, (off_t)from, 0);
+}
+
+/* Changes whenever the contents do. With the inode's lock. */
+static uint64_t contents_version(const struct inode *i)
+{
+	return pages_version(&i->cluster) + i->changes;
+}
+
+/* If the byte cannot be read, the kernel learns the size from the next request for attributes. */
+static void store_last_byte(struct inode *i, uint64_t size, uint64_t version)
+{
+	int value = load_byte(i, size - 1);
+	uint8_t byte = (uint8_t)value;
+	struct fuse_bufvec data = FUSE_BUFVEC_INIT(1);
+
+	if (value < 0)
+		return;
+	data.buf[0].mem = &byte;
+	await_reads(i);
+	fuse_lowlevel_notify_store(i->mount->fuse, i->ino, (off_t)size - 1, &data, 0);
+	pthread_mutex_lock(&i->lock);
+	bool changed = contents_version(i) != version;
+	i->uncached_from = UINT64_MAX;
+	pthread_mutex_unlock(&i->lock);
+	if (changed)
+		invalidate(i, size - 1);
+}
+
+static void extend(struct inode *i, uint64_t from)
+{
+	pthread_mutex_lock(&i->lock);
+	uint64_t padded_from = i->padded_from, extended = i->extended;
+	uint64_t size = i->attr.size, version = contents_version(i);
+	/* The kernel knows how far its own writes at fixed offsets reach. */
+	bool grown = padded_from < size && (i->appending || size == i->cluster.size);
+	pthread_mutex_unlock(&i->lock);
+	if (padded_from < from)
+		from = padded_from;
+	if (from != UINT64_MAX)
+		invalidate(i, from);
+	if (grown)
+		store_last_byte(i, size, version);
+	pthread_mutex_lock(&i->lock);
+	if (i->extended == extended)
+		i->padded_from = UINT64_MAX;
+	pthread_mutex_unlock(&i->lock);
+}
+
 static void drop(struct drop *take_drop)
 {
 	struct inode *i = take_drop->inode;
 	struct waiting *w = take_drop->waiting;
 
-	await_reads(i);
-	fuse_lowlevel_notify_inval_inode(i->mount->fuse, i->ino, (off_t)take_drop->from, 0);
+	(take_drop->extends ? extend : invalidate)(i, take_drop->from);
 	free(take_drop);
 	pthread_mutex_lock(&i->lock);
 	i->dropping--;

@@ -72,17 +72,17 @@ times=1
 
 # A local disk must pass, or the model is wrong.
 mkdir -m 755 "$WORK/local"
-passes steps local --seeds $((26 * times))
-passes steps local local local --seeds $((13 * times))
+passes steps local --seeds $((28 * times))
+passes steps local local local --seeds $((14 * times))
 
 passes replay A B C <"$ROOT/tests/e2e/fs_model/regressions.txt"
-passes steps A --seeds $((13 * times))
-passes steps A B --seeds $((26 * times))
-passes steps A B C --seeds $((13 * times))
+passes steps A --seeds $((14 * times))
+passes steps A B --seeds $((28 * times))
+passes steps A B C --seeds $((14 * times))
 passes concurrent A --length 15 --seeds "$times"
 passes concurrent A B C --length 15 --seeds "$times"
 
-passes steps A B --fault endsession --seeds $((13 * times))
+passes steps A B --fault endsession --seeds $((14 * times))
 passes steps A B --fault kill --fault fill --fault restore --profile contents --length 120 --seeds "$times"
 passes concurrent A B --fault kill --profile appends --length 15
 passes concurrent A B --fault endsession --profile counters --length 15

@@ -123,12 +123,25 @@ class FileModel(NameModel):
             if not file.contents.others_pending(mount):
                 raise Violation('wrong data', 'it returned a mixture of versions')
 
-    def step_read(self, process, slot, offset, length):
+    def step_read(self, process, slot, offset, length, operation='read'):
         descriptor = self.descriptor(process, slot)
         skip_if(not descriptor.readable)
-        data, succeeded = self.call(descriptor, 'read', offset, length)
+        data, succeeded = self.call(descriptor, operation, offset, length)
         if succeeded:
             self.check_read(descriptor, offset, length, data)
+
+    def step_send(self, process, slot, offset, length):
+        """Unlike read(), sendfile() never makes the kernel ask for the size."""
+        self.step_read(process, slot, offset, length, 'send')
+
+    def step_seekend(self, process, slot):
+        descriptor = self.descriptor(process, slot)
+        file = descriptor.file
+        size, succeeded = self.call(descriptor, 'seekend')
+        sizes = descriptor.reader.sizes | file.history[process.mount]['size'].since(descriptor.revalidated_at)
+        unknown = descriptor.errors or file.shows_failed_writes(process.mount)
+        if succeeded and size not in sizes and not unknown:
+            raise Violation('wrong size', f'the end is at {size}; allowed: {sorted(sizes)}')
 
     def step_cat(self, process, name):
         self.step_open(process, 'cat', name, 'RDONLY', 0)

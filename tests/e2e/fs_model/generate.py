@@ -10,14 +10,15 @@ OPERATIONS = {
     'open': 12, 'close': 8, 'write': 8, 'append': 8, 'read': 8, 'cat': 5, 'fsync': 3, 'fstat': 3, 'stat': 4,
     'ftruncate': 2, 'truncate': 2, 'fallocate': 1, 'mapread': 3, 'mapwrite': 3, 'setappend': 1, 'lock': 8,
     'getlock': 1, 'unlink': 2, 'link': 2, 'rename': 3, 'chmod': 3, 'chown': 1, 'list': 2, 'opendir': 2,
-    'readdir': 4,
-    # Several steps in a row: `>`, `>>`, saving as an editor does, and a write under a lock.
-    'put': 3, 'add': 3, 'replace': 2, 'locked': 3}
+    'readdir': 4, 'send': 3, 'seekend': 3,
+    # Several steps in a row: `>`, `>>`, saving as an editor does, and a write or a read under a lock.
+    'put': 3, 'add': 3, 'replace': 2, 'locked': 3, 'refresh': 3}
 # The operations, the number of names, and whether there are several users.
 PROFILES = {
     'all': (' '.join(OPERATIONS), 4, True),
     'contents': ('open close write append read cat fsync fstat stat ftruncate truncate fallocate mapread '
-                 'mapwrite setappend lock', 1, False),
+                 'mapwrite setappend lock send seekend', 1, False),
+    'growth': ('open close add put append write refresh read send seekend fstat', 1, False),
     'append': ('open close append add fsync locked read', 1, False),
     'write': ('open close write fsync locked read', 1, False),
     'ranges': ('open close locked', 1, False),
@@ -58,8 +59,8 @@ class Generator:
         return self.dice.randint(8, self.dice.choice((30, self.scale // 2)))
 
     def name(self):
-        return self.dice.choice(sorted(self.existing) if self.existing
-                                and self.dice.random() < 0.8 else self.names)
+        exists = self.existing and self.dice.random() < 0.8
+        return self.dice.choice(sorted(self.existing) if exists else self.names)
 
     def open(self, process):
         dice, name = self.dice, self.dice.choice(self.names)
@@ -68,8 +69,7 @@ class Generator:
             return self.use('close')
         appends = 0 if 'append' not in self.operations else 0.4 if 'write' in self.operations else 0.9
         chances = {'CREAT': 0.4 if name in self.existing else 0.9, 'EXCL': 0.1, 'TRUNC': 0.15,
-                   'APPEND': appends,
-                   'SYNC': 0.05}
+                   'APPEND': appends, 'SYNC': 0.05}
         flags = [dice.choice(('RDWR', 'RDWR', 'RDWR', 'WRONLY', 'RDONLY'))]
         flags += [flag for flag, chance in chances.items() if dice.random() < chance]
         if not {'CREAT', 'EXCL'} <= set(flags) if name in self.existing else 'CREAT' in flags:
@@ -96,9 +96,9 @@ class Generator:
             del self.descriptors[key]
         elif operation == 'setappend':
             self.descriptors[key].append('APPEND')
-        elif operation in ('read', 'mapread') and self.dice.random() < 0.6:
+        elif operation in ('read', 'send', 'mapread') and self.dice.random() < 0.6:
             arguments = 0, 1000000
-        elif operation in ('read', 'mapread', 'write', 'mapwrite'):
+        elif operation in ('read', 'send', 'mapread', 'write', 'mapwrite'):
             arguments = self.offset(), self.length()
         elif operation in ('append', 'ftruncate', 'fallocate'):
             arguments = (self.length() if operation == 'append' else self.offset(),)
@@ -122,11 +122,19 @@ class Generator:
         self.unlocks.append((process, 'lock', slot, kind, 'unlock', *region))
         return [(process, 'lock', slot, kind, 'exclusive', *region), (process, *write, length)]
 
+    def refresh(self):
+        if not self.descriptors:
+            return []
+        process, slot = self.dice.choice(list(self.descriptors))
+        look = self.dice.choice((('read', slot, 0, 1000000), ('send', slot, 0, 1000000), ('seekend', slot)))
+        return [(process, 'lock', slot, 'flock', 'shared', 0, 0), (process, *look),
+                (process, 'lock', slot, 'flock', 'unlock', 0, 0)]
+
     def steps(self):
         if self.unlocks and self.dice.random() < 0.5:
             return [self.unlocks.pop(0)]
-        operation, process = self.dice.choices(self.operations,
-                                               self.weights)[0], self.dice.choice(self.processes)
+        operation, = self.dice.choices(self.operations, self.weights)
+        process = self.dice.choice(self.processes)
         if operation in ('put', 'add'):
             return self.put(process, self.dice.choice(self.names),
                             'TRUNC' if operation == 'put' else 'APPEND')
@@ -134,8 +142,8 @@ class Generator:
             steps = self.put(process, 'new') + [(process, 'rename', 'new', self.name(), 'replace')]
             self.existing.remove('new')
             return steps
-        if operation == 'locked':
-            return self.locked()
+        if operation in ('locked', 'refresh'):
+            return getattr(self, operation)()
         return filter(None, [self.step(process, operation, self.name())])
 
     def step(self, process, operation, name):
@@ -143,8 +151,8 @@ class Generator:
         if operation == 'open':
             return self.open(process)
         if operation in ('link', 'rename'):
-            to, how = dice.choice(self.names), dice.choice(('replace', 'replace', 'replace', 'noreplace',
-                                                            'exchange'))
+            to = dice.choice(self.names)
+            how = dice.choice(('replace', 'replace', 'replace', 'noreplace', 'exchange'))
             if name in self.existing:
                 self.existing -= {name} if operation == 'rename' and how == 'replace' else set()
                 self.existing.add(to)

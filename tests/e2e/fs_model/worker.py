@@ -86,6 +86,13 @@ class Calls:
     def read(self, slot, offset, length):
         return os.pread(self.fds[slot], length, offset)
 
+    def send(self, slot, offset, length):
+        with open(os.memfd_create('sent'), 'rb', 0) as copy:
+            return os.pread(copy.fileno(), os.sendfile(copy.fileno(), self.fds[slot], offset, length), 0)
+
+    def seekend(self, slot):
+        return os.lseek(self.fds[slot], 0, os.SEEK_END)
+
     def write(self, slot, offset, data):
         return os.pwrite(self.fds[slot], data, offset)
 

@@ -150,9 +150,39 @@ class Counters(Workload):
                 f'increments gave the same value: {Counter(results).most_common(3)}')
         data = contents('counters')
         for cell in range(3):
-            value, count = int.from_bytes(data[8 * cell:8 * cell + 8],
-                                          'big'), sum(each == cell for each, _ in results)
+            value = int.from_bytes(data[8 * cell:8 * cell + 8], 'big')
+            count = sum(each == cell for each, _ in results)
             require(count <= value <= count + failures, f'counter {cell} is {value} after {count} increments')
+
+
+class Journal(Workload):
+    """Records written at the end of a file under a lock, without O_APPEND, are all there."""
+    file = None
+
+    def prepare(self):
+        opened('journal', os.O_CREAT | os.O_WRONLY).close()
+
+    def actions(self):
+        return [(mount, user, self.extend) for mount, user in self.users]
+
+    def extend(self, _, dice):
+        file, self.file = self.file or opened('journal', os.O_RDWR), None
+        data = dice.randbytes(dice.choice((10, 3000)))
+        try:
+            lock(file.fileno(), 'flock', 'exclusive', 0, 0, wait=True)
+            offset = file.seek(0, os.SEEK_END)
+            file.write(data)
+            lock(file.fileno(), 'flock', 'unlock', 0, 0)
+            self.file = file
+        finally:
+            if not self.file:
+                file.close()
+        return offset, data
+
+    def check(self, results, failures):
+        data = contents('journal')
+        for offset, written in results:
+            require(data[offset:offset + len(written)] == written, f'the record at {offset} was overwritten')
 
 
 class Replacement(Workload):
@@ -259,7 +289,7 @@ class Overwrite(Workload):
 
 
 WORKLOADS = {each.__name__.lower(): each
-             for each in (Appends, Counters, Replacement, Exclusive, Private, Overwrite)}
+             for each in (Appends, Counters, Journal, Replacement, Exclusive, Private, Overwrite)}
 FAULT_ERRORS = {None: (), 'kill': (), 'endsession': (errno.EIO,), 'fill': (errno.ENOSPC,)}
 
 
