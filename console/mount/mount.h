@@ -59,6 +59,9 @@ struct mount {
 	struct pages *pages;
 	/* The cluster has feature level 3. Until then, appends go where this mount sees the end. */
 	atomic_bool upgraded;
+	/* A save has failed for lack of space. Many programs ignore the result of close, so writes
+	 * are synchronous until one succeeds. */
+	atomic_bool lacks_space;
 
 	/* By inode number, which may collide: when this mount last completed a change of it, and
 	 * when it last did that or told the kernel about it. */

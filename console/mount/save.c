@@ -70,6 +70,8 @@ static void fail(struct inode *i, int error, const char *why, struct waiting **r
 	i->saved = i->wanted = i->changes;
 	i->errors++; /* what is on its way does not count any more */
 	i->error = error;
+	if (error == ENOSPC || error == EDQUOT)
+		i->mount->lacks_space = true;
 	inode_doubt(i);
 	inode_project(i);
 	pages_drop(i, 0, NULL);

@@ -113,6 +113,7 @@ struct written {
 	struct inode *inode; /* the handle's */
 	size_t n;
 	bool syncs;
+	bool probes; /* it shows whether there is space again */
 };
 
 static void answer(struct parked *p)
@@ -141,6 +142,8 @@ static void go_on(struct waiting *waiting)
 		inode_tell(ready);
 		return;
 	}
+	if (w->probes && !waiting->error)
+		i->mount->lacks_space = false;
 	if (budget_is_full(&i->mount->budget))
 		ticker_press(i->mount);
 	budget_park(&i->mount->budget, &w->parked);
@@ -206,12 +209,14 @@ static void op_write(fuse_req_t req, fuse_ino_t ino, const char *p, size_t n, of
 		fuse_reply_err(req, error ? error : ENOMEM);
 		return;
 	}
+	bool probes = i->mount->lacks_space && !fi->writepage;
 	*w = (struct written){.waiting.done = go_on,
 			      .parked.go = answer,
 			      .req = req,
 			      .inode = i,
 			      .n = n,
-			      .syncs = direct && fi->flags & O_DSYNC};
+			      .syncs = probes || (direct && fi->flags & O_DSYNC),
+			      .probes = probes};
 	error = begin(h, appends, fi->writepage);
 	uint64_t at = appends ? i->attr.size : (uint64_t)offset;
 	if (!error) {

@@ -79,6 +79,14 @@ run d fs ls files:/src
 is "$out" $'1\n2\n3' 'and leaves no empty file'
 run in_time 60 dd if="$WORK/src/large" of="$m/second" bs=1M conv=fsync
 like "$code $err" '^1 .*Disk quota exceeded' 'nor does it fit through a mount'
+# The shell ignores the result of close.
+run in_time 60 env LC_ALL=C bash -c 'printf %0200000d 1 >"$0"' "$m/printed"
+is "$code" 0 'a write that fits succeeds after that'
+run d fs set files --quota 6M
+run in_time 60 dd if="$WORK/src/large" of="$m/printed" bs=1M conv=fsync
+run in_time 60 env LC_ALL=C bash -c 'printf %0500000d 1 >"$0"' "$m/printed"
+like "$code $err" '^1 .*Disk quota exceeded' 'while the quota is exceeded, write() itself fails'
+run d fs set files --quota 8M
 is_within() {
 	[ "$(on_disk)" -le $((2 * 8 << 20)) ]
 }
