@@ -217,7 +217,7 @@ static int run(struct bench *b)
 int main(int argc, char **argv)
 {
 	static struct bench b = {
-		.command = {.name = "bench_files_versions"}, .runs = 5, .seconds = 1};
+		.command = {.name = "bench_files_versions"}, .runs = 15, .seconds = 1};
 
 	return bench_main(&b, argc, argv, run);
 }

@@ -40,6 +40,7 @@ make_cluster c --nodes 3
 # The model fills the nodes' disks by shrinking these.
 for node in 1 2 3; do
 	set_key "$node" store files_reserve_mb 16
+	[ -z "${THOROUGH:-}" ] || set_key "$node" store files_compact_s 1
 	disk=$C/node$node/data/chunks
 	mkdir -p "$disk"
 	mount -t tmpfs -o size=4g,mode=700 drover-e2e "$disk" || skip_all 'a tmpfs cannot be mounted here'
