@@ -22,6 +22,7 @@
 #define SLOW_ROUNDS 3u			    /* a single stall does not make a slow disk */
 #define BEHIND_ENTRIES 1000u		    /* the limit that `drover status` uses */
 #define BEHIND_ROUNDS 3u
+#define STUCK_MS 30000u /* for which a committed entry has not arrived */
 #define ENDING_ROUNDS 5u
 #define UNHEARD_MS 3000u	    /* each peer is pinged every second */
 #define CLOCK_US (INT64_C(1000000)) /* synchronised clocks agree far better */
@@ -164,23 +165,27 @@ static void look_at_groups(struct checkup *c)
 		struct core_view v;
 		struct lag lag;
 		service_view(svc, g, &v);
-		lag_own(s, g, &v, shard_applied(svc->shards->of[g]), &lag);
+		uint64_t applied = shard_applied(svc->shards->of[g]);
+		lag_own(s, g, &v, applied, &lag);
 		if (lag.silent_ms > silent_ms) {
 			silent_ms = lag.silent_ms;
 			silent = g;
 		}
-		if (lag.entries > worst.entries) {
+		uint64_t arrived = v.commit > applied ? v.commit : applied;
+		bool stuck = !lag.silent_ms && pace_late_ms(svc->pace, g, arrived) > STUCK_MS;
+		if ((stuck || lag.entries > BEHIND_ENTRIES) && lag.entries > worst.entries) {
 			worst = lag;
 			behind = g;
 		}
 	}
 	look_at_silence(svc, s, silent, silent_ms);
 	free(s);
-	c->behind = worst.entries > BEHIND_ENTRIES ? c->behind + 1 : 0;
+	c->behind = worst.entries > 0 ? c->behind + 1 : 0;
 	if (c->behind >= BEHIND_ROUNDS)
 		problem_found(svc->problems, PROBLEM_BEHIND, 0, 0,
 			      "it catches up automatically unless its disk, network or leader is "
-			      "too slow; see the other problems and 'drover logs'",
+			      "too slow, or a disk is too full for a snapshot; see the other "
+			      "problems and 'drover logs'",
 			      "is %llu entries (%.1f s) behind the leader of %s",
 			      (unsigned long long)worst.entries, worst.ms / 1000,
 			      core_group_name(behind, name, sizeof name));
