@@ -152,12 +152,15 @@ double ask_fresh_s(uint64_t asked_us)
 	return age_us < MOUNT_FRESH_US ? (double)(MOUNT_FRESH_US - age_us) / 1e6 : 0;
 }
 
-/* Returns whether the reply waits until the kernel has the new size. Not during a truncation, when
- * the kernel cannot write back a mapped page. */
+/* A larger size must not reach the kernel while it may have a padded page (pages.h). Returns
+ * whether the reply waits for that. A truncation cannot wait: the kernel writes back no mapped page
+ * during it. */
 static bool extends_first(struct ask *a)
 {
+	bool padded = a->inode->padded_from != UINT64_MAX || a->inode->bypassing;
+
 	a->learning.waiting.done = resume;
-	if (a->inode->padded_from == UINT64_MAX || a->op.has & FS_HAS_LENGTH ||
+	if (!padded || a->op.has & FS_HAS_LENGTH ||
 	    !pages_extend(a->inode, UINT64_MAX, &a->learning.waiting))
 		return false;
 	atomic_fetch_add(&a->refs, 1);

@@ -78,6 +78,7 @@ struct inode {
 	/* pages.c */
 	bool may_be_mapped;	/* it has been opened for reading and writing */
 	uint32_t dropping;	/* the kernel may have old pages until this is 0 */
+	uint32_t bypassing;	/* direct writes that wait for pages to be dropped */
 	uint64_t uncached_from; /* it has no pages from this offset on */
 	/* Another host has extended the file, and a page from here on may end in zeros instead of
 	 * those bytes. UINT64_MAX: none does. `extended` counts such changes. */

@@ -149,6 +149,17 @@ static void go_on(struct waiting *waiting)
 	budget_park(&i->mount->budget, &w->parked);
 }
 
+static void pages_dropped(struct waiting *waiting)
+{
+	struct inode *i = ((struct written *)waiting)->inode;
+
+	pthread_mutex_lock(&i->lock);
+	i->bypassing--;
+	pthread_mutex_unlock(&i->lock);
+	waiting->done = go_on;
+	go_on(waiting);
+}
+
 /* For a write that bypasses the page cache, the kernel neither clears setuid nor reliably drops the
  * pages that other descriptors have cached. Returns whether `w` waits for that. */
 static bool write_directly(struct inode *i, struct written *w, uint64_t from)
@@ -167,6 +178,8 @@ static bool write_directly(struct inode *i, struct written *w, uint64_t from)
 		w->waiting.error = ENOMEM;
 		return false;
 	}
+	w->waiting.done = pages_dropped;
+	i->bypassing++;
 	i->uncached_from = from;
 	return true;
 }
