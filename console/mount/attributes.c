@@ -242,6 +242,7 @@ static void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int vali
 
 	if (!a)
 		return;
+	lookup_changed(a->mount, a->caller.thread);
 	a->ino = ino;
 	a->op.verb = FS_SET;
 	a->inode = inode_get(a->mount, ino, true);

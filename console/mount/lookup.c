@@ -81,6 +81,8 @@ void lookup_last(struct mount *m, pid_t thread, bool take, struct lookup *ret_lo
 
 	*ret_lookup = t->last;
 	if (take) {
+		if (t->last.source == LOOKUP_ASKED && t->last.attr.ino && t->walk.found)
+			t->walk.found--; /* it was not for a stat */
 		t->last.source = LOOKUP_NONE;
 		t->last.data = NULL;
 	} else {
@@ -98,6 +100,12 @@ void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t ask
 
 	t->run_folder = parent;
 	t->run_until_us = now_us + (run_us < LOOKUP_RUN_MAX_US ? run_us : LOOKUP_RUN_MAX_US);
+	leave(m);
+}
+
+void lookup_changed(struct mount *m, pid_t thread)
+{
+	enter(m, thread)->walk = (struct walk){0};
 	leave(m);
 }
 

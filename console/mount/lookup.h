@@ -5,7 +5,7 @@
  *
  * Two kinds of thread are answered without asking, since they would otherwise pay a round trip for
  * each of thousands of files:
- *   - One that has listed a directory, or is looking up one of its names after the other, gets each
+ *   - One that has listed a directory, or calls stat on one of its names after the other, gets each
  *     entry once from what was fetched ahead for it, for up to MOUNT_FRESH_US. An open still asks.
  *   - One that has just created a file in a directory whose names are all known (folders.h) is told
  *     that a name is missing. "Just" is half as long as that creation took, and at most
@@ -47,6 +47,8 @@ void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice 
 		   uint64_t asked_us);
 /* The thread has created a file in a directory, as a request that began at asked_us has shown. */
 void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t asked_us);
+/* The thread changes a name or attributes, so its last lookups were not for a stat. */
+void lookup_changed(struct mount *m, pid_t thread);
 /* The thread has taken a lock: nothing that was fetched before may be used. */
 void lookup_forget(struct mount *m, pid_t thread);
 

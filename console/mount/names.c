@@ -25,6 +25,7 @@ static struct ask *begin(fuse_req_t req, ask_answer *answer, struct fs_op op, co
 	struct ask *a = ask_new(req, answer);
 	if (!a)
 		return NULL;
+	lookup_changed(a->mount, a->caller.thread);
 	a->op = op;
 	strcpy(a->name, name);
 	strcpy(a->to_name, to_name);

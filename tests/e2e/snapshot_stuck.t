@@ -1,6 +1,7 @@
 #!/bin/bash
 # A follower that lacks only a few entries, but has no space for the snapshot that it needs, is reported
 # and does not count as a spare voter.
+# Needs: full early
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 unshare_test --mount

@@ -51,7 +51,7 @@ class FileModel(NameModel):
 
     def step_open(self, process, slot, name, flag_names, mode):
         mount, directory, flags = process.mount, directory_of(name), set(flag_names.split('|'))
-        file = self.resolve(process, name)
+        file = (self.resolve_exactly if {'CREAT', 'EXCL'} <= flags else self.resolve)(process, name)
         may_defer = ({'CREAT', 'TRUNC'} <= flags and 'EXCL' not in flags
                      and process.uid in (0, DIRECTORY_OWNERS[directory])
                      and any(other.created_at[directory] > self.now - BURST_S

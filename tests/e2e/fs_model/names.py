@@ -169,8 +169,9 @@ class NameModel:
         skip_if(file and file.creator == process.mount and self.faults[process.mount])
         allowed = file and (process.uid == 0
                             or (process.uid == file.uid and (field == 'mode' or value == file.uid)))
+        lost_lock = ['EIO'] if allowed and 'EIO' in file.errors[process.mount] and file.lost_holders else []
         if expect(process.worker.call(operation, name, argument),
-                  None if allowed else 'EPERM' if file else 'ENOENT'):
+                  None if allowed else 'EPERM' if file else 'ENOENT', *lost_lock):
             file.set(process.mount, field, value)
             file.deferred = file.creator == process.mount
 
