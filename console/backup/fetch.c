@@ -63,7 +63,7 @@ int fetch_manifest_parse(struct slice json, uint64_t ns, struct fetch_manifest *
 			 struct err *e)
 {
 	json_t *o = json_loadb((const char *)json.p, json.n, 0, NULL);
-	const json_t *files = json_object_get(o, "files");
+	const json_t *files = json_object_get(o, "files"), *dropped = json_object_get(o, "dropped");
 	const char *id = json_string_value(json_object_get(o, "id"));
 	struct fetch_manifest m = {
 		.index = json_field_count(o, "index"),
@@ -71,6 +71,7 @@ int fetch_manifest_parse(struct slice json, uint64_t ns, struct fetch_manifest *
 		.made_us = json_field_count(o, "made_us"),
 	};
 	bool sound = id && strlen(id) == SNAPSHOT_ID_SIZE - 1 && json_is_array(files);
+	bool is_dropped = false;
 
 	for (size_t i = 0; sound && i < json_array_size(files); i++) {
 		const json_t *file = json_array_get(files, i);
@@ -83,8 +84,12 @@ int fetch_manifest_parse(struct slice json, uint64_t ns, struct fetch_manifest *
 		sound = m.bytes > 0 && digest && strlen(digest) == 32;
 		snprintf(m.digest, sizeof m.digest, "%s", digest ? digest : "");
 	}
+	for (size_t i = 0; i < json_array_size(dropped); i++)
+		is_dropped |= (uint64_t)json_integer_value(json_array_get(dropped, i)) == ns;
 	snprintf(m.id, sizeof m.id, "%s", id ? id : "");
 	json_decref(o);
+	if (is_dropped)
+		return err_set(e, ERR_NOT_FOUND, "the namespace has just been dropped or replaced");
 	if (!sound)
 		return err_set(e, ERR_PROTOCOL, "cannot decode the snapshot manifest");
 	*ret_manifest = m;

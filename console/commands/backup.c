@@ -5,6 +5,7 @@
 #include "console/backup/filters.h"
 #include "console/backup/finish.h"
 #include "console/cluster/cluster.h"
+#include "console/cluster/problems.h"
 #include "console/cli/cli.h"
 #include "console/feed/namespaces.h"
 #include "console/text/output.h"
@@ -88,7 +89,20 @@ static int choose_named(struct saving *s, const struct cluster_view *view, const
 	return rc ? rc : s->nodes_n ? 0 : e->code;
 }
 
-/* Tries followers first, to spare the leader, and then the leader. */
+/* Followers come first, to spare the leader, but not those that might never catch up. */
+static int rank(const struct saving *s, const struct cluster_node *n,
+		const struct cluster_node *leader)
+{
+	const struct group_status *at = node_group(n, s->stamp.group);
+
+	if (n == leader)
+		return 1;
+	if (!at)
+		return 2;
+	bool follows = leader && at->leader == leader->conf->id && !node_has_grade(n, "stops");
+	return follows || at->committed >= s->min_index ? 0 : 2;
+}
+
 static int choose_nodes(struct saving *s, const struct cluster_view *view, struct err *e)
 {
 	const struct cluster_node *leader = cluster_leader(view, s->stamp.group);
@@ -97,11 +111,11 @@ static int choose_nodes(struct saving *s, const struct cluster_view *view, struc
 	s->nodes_n = 0;
 	if (word)
 		return choose_named(s, view, word, e);
-	for (int pass = 0; pass < 2; pass++) {
+	for (int pass = 0; pass < 3; pass++) {
 		for (uint32_t i = 0; i < view->n; i++) {
 			const struct cluster_node *n = &view->nodes[i];
 			if (n->state == NODE_UP && n->conf->role != CONF_REPLICA &&
-			    (n == leader) == (pass == 1))
+			    rank(s, n, leader) == pass)
 				s->nodes[s->nodes_n++] = n->conf;
 		}
 	}
@@ -301,6 +315,23 @@ static int save_named(struct cli *cli, const struct cluster_view *view, const js
 	return found ? save_one(cli, view, found, path) : cli_fail(cli, &e);
 }
 
+/* Asks the member with the newest list. An old one would lack namespaces, or have the id of one
+ * that has since been replaced. */
+static int list_namespaces(struct cli *cli, const struct cluster_view *view, json_t **ret_list,
+			   struct err *e)
+{
+	const struct cluster_node *best = NULL;
+
+	for (uint32_t i = 0; i < view->n; i++) {
+		const struct cluster_node *n = &view->nodes[i];
+		if (n->conf->role != CONF_REPLICA && node_group(n, 0) &&
+		    (!best || node_group(n, 0)->applied > node_group(best, 0)->applied))
+			best = n;
+	}
+	return best ? namespaces_ask_node(cli->client, best->conf->id, ret_list, e)
+		    : namespaces_ask(cli->client, cli->conf, ret_list, e);
+}
+
 static int run_backup(struct cli *cli)
 {
 	const char *path = cli->argv[0];
@@ -318,11 +349,9 @@ static int run_backup(struct cli *cli)
 		rc = e.code;
 	}
 	if (!rc)
-		rc = namespaces_ask(cli->client, cli->conf, &list, &e);
-	if (!rc)
 		view = cluster_look(cli, ASK_MS, &e);
-	if (!view) {
-		json_decref(list);
+	if (!view || list_namespaces(cli, view, &list, &e)) {
+		cluster_view_free(view);
 		return cli_fail(cli, &e);
 	}
 	if (cli->output == OUTPUT_TSV && !cli->dry_run)

@@ -5,21 +5,13 @@
 #define ANSWER_BYTES (1u << 20)
 #define ANSWER_MS 3000
 
-int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **ret_list,
-		   struct err *e)
+int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e)
 {
-	json_t *list = NULL;
 	struct buf body;
-	int rc = 0;
 
 	buf_init(&body, ANSWER_BYTES);
-	for (uint32_t i = 0; i < conf->nodes_n && !list; i++) {
-		buf_clear(&body);
-		rc = client_rpc(c, conf->nodes[i].id, RPC_NAMESPACES, (struct slice){0}, ANSWER_MS,
-				&body, e);
-		if (!rc)
-			list = json_loadb((const char *)body.data, body.len, 0, NULL);
-	}
+	int rc = client_rpc(c, node, RPC_NAMESPACES, (struct slice){0}, ANSWER_MS, &body, e);
+	json_t *list = rc ? NULL : json_loadb((const char *)body.data, body.len, 0, NULL);
 	buf_done(&body);
 	if (!json_is_array(list)) {
 		json_decref(list);
@@ -27,6 +19,16 @@ int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **r
 	}
 	*ret_list = list;
 	return 0;
+}
+
+int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **ret_list,
+		   struct err *e)
+{
+	int rc = namespaces_ask_node(c, conf->nodes[0].id, ret_list, e);
+
+	for (uint32_t i = 1; i < conf->nodes_n && rc; i++)
+		rc = namespaces_ask_node(c, conf->nodes[i].id, ret_list, e);
+	return rc;
 }
 
 const json_t *namespaces_find(const json_t *list, const char *name, struct err *e)

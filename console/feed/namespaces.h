@@ -11,9 +11,10 @@
 #include <jansson.h>
 
 /* Returns [{"id":1,"name":"main","group":1}] from the first node that answers. The caller frees
- * it. */
+ * it. A node that lags gives an old list. */
 int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **ret_list,
 		   struct err *e);
+int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e);
 /* Ignores case. If there is no such namespace, returns NULL and fills *e (ERR_NOT_FOUND). */
 const json_t *namespaces_find(const json_t *list, const char *name, struct err *e);
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Where a backup comes from: replicas, with and without filters.
+# Where a backup comes from: replicas, with and without filters, and not a member that is cut off.
 # Needs: sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -56,5 +56,21 @@ run_is 0 'its log can be read' d wal n5 --from 1 -n 3 -o json
 like "$err" 'n5 is a replica with filters \(namespaces = main, shop; tables = t, u\)' 'and it is said that it is not all'
 run_is 0 'the log of one without is' d wal n4 --from 1 -n 3 -o json
 unlike "$err" 'filters' 'all'
+
+# --- a member with an old list of namespaces ---
+
+must_write 'CREATE NAMESPACE replaced'
+holds 'n1 knows a namespace' until_true 60 sql_gives 1 'SELECT 1' n1 --read stale -d replaced
+run_is 0 'and is cut off' d partition isolate n1
+is_leaderless() {
+	run d status -o json
+	[ "$(j '$G{1}{role} ne "leader" && !$G{1}{leader} ? 1 : 0')" = 1 ]
+}
+wait_for 60 is_leaderless
+must_write 'DROP NAMESPACE replaced; CREATE NAMESPACE replaced; CREATE NAMESPACE added'
+must_write 'CREATE TABLE t(v); INSERT INTO t VALUES(2)' -d replaced
+run_is 0 'all namespaces are backed up' timeout 60 "$DROVER" -c "$C/cluster.ini" backup "$B/cut/"
+is "$(sqlite3 "$B/cut/replaced.db" 'SELECT v FROM t')" 2 'with the new one of that name'
+holds 'and one that n1 does not know' test -s "$B/cut/added.db"
 
 finish

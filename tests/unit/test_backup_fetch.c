@@ -298,6 +298,11 @@ static void a_wrong_manifest_is_told(void **state)
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
 		assert_int_equal(fetch_manifest_parse(slice_str(wrong[i]), 7, &m, &e),
 				 ERR_PROTOCOL);
+	/* A dropped namespace has no file, but must not be taken for an empty one. */
+	struct slice dropped =
+		slice_str("{\"id\":\"0123456789abcdef\",\"files\":[],\"dropped\":[7]}");
+	assert_int_equal(fetch_manifest_parse(dropped, 8, &m, &e), 0);
+	assert_int_equal(fetch_manifest_parse(dropped, 7, &m, &e), ERR_NOT_FOUND);
 }
 
 /* --- statements --- */
