@@ -177,7 +177,7 @@ void ask_reply(struct ask *a, void (*send)(struct ask *a))
 	inode_date_use(a->mount, i ? i->ino : l->attr.ino);
 	if (i) {
 		pthread_mutex_lock(&i->lock);
-		a->entry = ask_entry_of(&i->attr, inode_fresh_s(i));
+		a->entry = ask_entry_of(&i->attr, inode_has_appends(i) ? 0 : inode_fresh_s(i));
 		waits = extends_first(a);
 		pthread_mutex_unlock(&i->lock);
 	} else {

@@ -54,15 +54,29 @@ static void answer_getattr(struct ask *a, int error, const struct fs_reply *r, s
 		ask_fail(a, error);
 }
 
+/* The kernel names a descriptor when it is about to read at the end of the file, or seek there.
+ * Unsaved appends may lie beyond the size that is known, if other hosts have appended too. */
+static void place_appends(struct handle *h)
+{
+	struct inode *i = h->inode;
+
+	pthread_mutex_lock(&i->lock);
+	bool saves = !h->direct && inode_has_appends(i);
+	pthread_mutex_unlock(&i->lock);
+	if (saves)
+		save_now(i);
+}
+
 static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct ask *a = ask_new(req, answer_getattr);
 	struct fs_attr attr;
 	double fresh_s;
 
-	(void)fi;
 	if (!a)
 		return;
+	if (fi)
+		place_appends(handle_of(fi));
 	a->ino = ino;
 	a->op = (struct fs_op){.verb = FS_STAT, .ino = ino};
 	a->inode = inode_get(a->mount, ino, false);

@@ -217,11 +217,30 @@ static void reply_done(struct ask *a)
 	fuse_reply_err(a->req, 0);
 }
 
+/* For a file that the cluster no longer has: punches a->op's range, and grows to a->number. */
+static int allocate_here(struct ask *a)
+{
+	struct inode *i = a->inode;
+
+	pthread_mutex_lock(&i->lock);
+	inode_is_gone(i);
+	bool done = extents_reserve(&i->extents, i->extents.n + 1);
+	if (done && a->op.length)
+		extents_clear(&i->extents, a->op.offset, a->op.offset + a->op.length);
+	if (done && a->number > i->cluster.size)
+		i->cluster.size = a->number;
+	inode_project(i);
+	pthread_mutex_unlock(&i->lock);
+	return done ? 0 : ENOMEM;
+}
+
 static void answer_allocate(struct ask *a, int error, const struct fs_reply *r, size_t n)
 {
 	if (!error)
 		error = r[n - 1].error;
-	if (error)
+	if (error == ENOENT)
+		fuse_reply_err(a->req, allocate_here(a));
+	else if (error)
 		ask_fail(a, error == ESTALE ? EIO : error);
 	else
 		ask_learn_change(a, &r[n - 1].attr, reply_done);
@@ -264,6 +283,10 @@ static void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset,
 	if (!a)
 		return;
 	a->inode = inode_ref(i);
+	if (ops[0].verb == FS_PUNCH)
+		a->op = ops[0];
+	if (ops[n - 1].verb == FS_GROW)
+		a->number = ops[n - 1].length;
 	ask_start(a, ops, n);
 	ask_put(a);
 }

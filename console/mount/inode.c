@@ -111,6 +111,11 @@ bool inode_is_saved(const struct inode *i)
 	return i->saved == i->changes;
 }
 
+bool inode_has_appends(const struct inode *i)
+{
+	return i->appending && !inode_is_saved(i);
+}
+
 double inode_fresh_s(const struct inode *i)
 {
 	uint64_t now_us = clock_mono_us(), until_us = i->asked_us + MOUNT_FRESH_US;

@@ -124,6 +124,7 @@ bool inode_used_since(struct mount *m, uint64_t ino, uint64_t asked_us);
 
 /* With its lock held: */
 bool inode_is_saved(const struct inode *i);
+bool inode_has_appends(const struct inode *i); /* unsaved ones */
 /* For how many more seconds its attributes may be used without asking. */
 double inode_fresh_s(const struct inode *i);
 /* Notes a change; the ticker saves it if nobody else wants it sooner. */

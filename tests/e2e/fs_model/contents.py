@@ -8,6 +8,7 @@ observation that would remove the last one is a violation. With one mount, all w
 The model assumes that a mount's writes to one file take effect in order, each as a whole.
 """
 from collections import namedtuple
+from mmap import PAGESIZE
 
 # `applied` counts, for each mount, its pending writes that have taken effect or been dropped. `lost` has
 # the numbers of the writes that were dropped.
@@ -169,7 +170,9 @@ class Reader:
     def check(self, offset, length, data, origin):
         """For a descriptor that is not current. origin(bytes) says which write they come from."""
         lengths = {max(0, min(length, size - offset)) for size in self.sizes}
-        if len(data) not in lengths:
+        # Cached pages are returned even if the next one shows that the file has become shorter.
+        ends_at_page = (offset + len(data)) % PAGESIZE == 0 and len(data) > min(lengths, default=length)
+        if len(data) not in lengths and not ends_at_page:
             raise Violation('wrong length', f'it returned {len(data)} bytes; allowed: {sorted(lengths)}')
         at = 0
         while at < len(data):

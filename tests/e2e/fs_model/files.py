@@ -131,8 +131,15 @@ class FileModel(NameModel):
             self.check_read(descriptor, offset, length, data)
 
     def step_send(self, process, slot, offset, length):
-        """Unlike read(), sendfile() never makes the kernel ask for the size."""
-        self.step_read(process, slot, offset, length, 'send')
+        """sendfile() never makes the kernel ask for the size, so it ends where an append was expected to."""
+        descriptor = self.descriptor(process, slot)
+        sizes = descriptor.reader.sizes
+        history = descriptor.file.history[process.mount]['size']
+        descriptor.reader.sizes = sizes | history.since(descriptor.revalidated_at)
+        try:
+            self.step_read(process, slot, offset, length, 'send')
+        finally:
+            descriptor.reader.sizes = sizes
 
     def step_seekend(self, process, slot):
         descriptor = self.descriptor(process, slot)
@@ -170,6 +177,7 @@ class FileModel(NameModel):
         file = descriptor.file
         skip_if(not descriptor.writable or file.mapper not in (None, process.mount)
                 or len(file.contents.worlds) > WORLDS_MAX)
+        skip_if(descriptor.syncs and file.mapper is not None)  # it would sync only some mapped pages
         for error in self.faults[process.mount]:
             file.endanger(process.mount, error)
         return descriptor

@@ -111,7 +111,8 @@ class Appends(Workload):
         require(not missing, f'{len(missing)} acknowledged records are missing: {sorted(missing)[:5]}')
         for offset, read in (value for kind, value in results if kind == 'read'):
             same = common_length(data[offset:offset + len(read)], read)
-            require(same == len(read),
+            # After appends have failed, the kernel may fill the size that they would have had with zeros.
+            require(same == len(read) or (failures and not any(read[same:])),
                     f'a read of {len(read)} bytes at offset {offset} had {read[same:same + 40]} at '
                     f'offset {offset + same}, where the file has {data[offset + same:offset + same + 40]}')
 
