@@ -133,6 +133,8 @@ static void revalidate(struct waiting *w)
 	pthread_mutex_unlock(&i->lock);
 	if (stale && !waits)
 		k->error = ENOMEM;
+	if (!stale) /* the owner or the mode may still have changed */
+		fuse_lowlevel_notify_inval_inode(k->mount->fuse, i->ino, -1, 0);
 	if (!waits)
 		answer(k);
 }

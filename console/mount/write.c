@@ -219,6 +219,9 @@ static void op_write(fuse_req_t req, fuse_ino_t ino, const char *p, size_t n, of
 								   : locks_check(h, session);
 	struct written *w = error ? NULL : malloc(sizeof *w);
 	if (!w) {
+		pthread_mutex_lock(&i->lock);
+		pages_drop(i, (uint64_t)offset, NULL);
+		pthread_mutex_unlock(&i->lock);
 		fuse_reply_err(req, error ? error : ENOMEM);
 		return;
 	}
@@ -239,8 +242,9 @@ static void op_write(fuse_req_t req, fuse_ino_t ino, const char *p, size_t n, of
 	w->waiting.error = error;
 	if (!direct)
 		i->uncached_from = UINT64_MAX;
-	/* The kernel has cached the bytes at a position that is only its guess. */
-	if (appends && !direct)
+	/* The kernel keeps the bytes even after an error, and an append's at a position that it
+	 * guessed. */
+	if ((error || appends) && !direct)
 		pages_drop(i, (uint64_t)offset, NULL);
 	bool waits = !error && direct &&
 		     write_directly(i, w, at < (uint64_t)offset ? at : (uint64_t)offset);

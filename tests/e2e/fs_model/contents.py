@@ -152,6 +152,7 @@ class Reader:
     def __init__(self, contents, mount):
         self.contents, self.mount = contents, mount
         self.versions, self.sizes, self.current = set(), set(), not contents.others_pending(mount)
+        self.before_append = 0  # the largest size that it could see before an append of its mount
         self.follow()
 
     def follow(self):
@@ -162,14 +163,18 @@ class Reader:
         """A descriptor always sees the changes of its own mount."""
         self.versions = {change(version) for version in self.versions}
         self.sizes = {len(change(bytes(size))) for size in self.sizes}
+        self.before_append = min(self.before_append, len(change(bytes(self.before_append))))
 
     def own_append(self):
         """The cluster chooses the position, so only the versions that are yet to come contain it."""
+        self.before_append = max((self.before_append, *self.sizes))
         self.sizes = set()
 
     def check(self, offset, length, data, origin):
         """For a descriptor that is not current. origin(bytes) says which write they come from."""
         lengths = {max(0, min(length, size - offset)) for size in self.sizes}
+        if offset + length <= self.before_append:
+            lengths.add(length)
         # Cached pages are returned even if the next one shows that the file has become shorter.
         ends_at_page = (offset + len(data)) % PAGESIZE == 0 and len(data) > min(lengths, default=length)
         if len(data) not in lengths and not ends_at_page:

@@ -4,6 +4,7 @@ import random
 import time
 
 from contents import Reader, Violation, Write, resized, written
+from generate import INLINE_MAX
 from names import BURST_S, STALE_S, NameModel, expect, skip_if
 from state import DIRECTORY_OWNERS, READ, WRITE, Descriptor, File, Lock, conflicts, directory_of
 from worker import MAPPING_BYTES, PATIENCE_S
@@ -51,7 +52,8 @@ class FileModel(NameModel):
 
     def step_open(self, process, slot, name, flag_names, mode):
         mount, directory, flags = process.mount, directory_of(name), set(flag_names.split('|'))
-        file = (self.resolve_exactly if {'CREAT', 'EXCL'} <= flags else self.resolve)(process, name)
+        exclusive = {'CREAT', 'EXCL'} <= flags
+        file = self.resolve_exactly(process, name) if exclusive else self.resolve(process, name, opens=True)
         may_defer = ({'CREAT', 'TRUNC'} <= flags and 'EXCL' not in flags
                      and process.uid in (0, DIRECTORY_OWNERS[directory])
                      and any(other.created_at[directory] > self.now - BURST_S
@@ -68,6 +70,7 @@ class FileModel(NameModel):
         if file and 'TRUNC' in flags and not error:
             self.resize(file, mount, 0, True, succeeded)
         if not succeeded:
+            process.looked_at[name] = math.inf
             return
         if not file:
             file = File(self.mounts, process.uid, str(mode))
@@ -126,7 +129,8 @@ class FileModel(NameModel):
     def step_read(self, process, slot, offset, length, operation='read'):
         descriptor = self.descriptor(process, slot)
         skip_if(not descriptor.readable)
-        data, succeeded = self.call(descriptor, operation, offset, length)
+        gone = descriptor.file.unshared and any(len(data) > INLINE_MAX for data in descriptor.reader.versions)
+        data, succeeded = self.call(descriptor, operation, offset, length, allowed=(None, *['ESTALE'] * gone))
         if succeeded:
             self.check_read(descriptor, offset, length, data)
 
@@ -177,7 +181,8 @@ class FileModel(NameModel):
         file = descriptor.file
         skip_if(not descriptor.writable or file.mapper not in (None, process.mount)
                 or len(file.contents.worlds) > WORLDS_MAX)
-        skip_if(descriptor.syncs and file.mapper is not None)  # it would sync only some mapped pages
+        # Such a write can take effect before the mapped pages.
+        skip_if((descriptor.syncs or descriptor.appends) and file.mapper is not None)
         for error in self.faults[process.mount]:
             file.endanger(process.mount, error)
         return descriptor
@@ -185,7 +190,7 @@ class FileModel(NameModel):
     def new_data(self, length):
         return random.Random(self.number).randbytes(length).translate(NO_ZEROS)
 
-    def add_write(self, descriptor, offset, data, succeeded):
+    def add_write(self, descriptor, offset, data, succeeded, mapped=False):
         file, write = descriptor.file, Write(self.number, offset, data, bool(descriptor.errors))
         self.writes.append(write)
         if succeeded:
@@ -198,7 +203,7 @@ class FileModel(NameModel):
         else:
             file.may_have_changed(descriptor.mount, lambda old: written(old, write))
         file.contents.write(descriptor.mount, write)
-        if succeeded and descriptor.syncs:
+        if succeeded and descriptor.syncs and not mapped:
             file.record(time.monotonic())
             file.contents.flush(descriptor.mount)
             file.contents.confirm({write.number})
@@ -288,7 +293,7 @@ class FileModel(NameModel):
         if succeeded:
             size, = descriptor.file.contents.sizes(process.mount)
             self.check_length(descriptor, result, max(0, min(length, size - offset)))
-            self.add_write(descriptor, offset, data[:result], True)
+            self.add_write(descriptor, offset, data[:result], True, mapped=True)
             descriptor.file.mapper = process.mount
 
     # --- locks ---

@@ -64,6 +64,8 @@ class NameModel:
 
     def record(self):
         now = time.monotonic()
+        for process in self.all_processes():
+            process.looked_at = {name: min(at, now) for name, at in process.looked_at.items()}
         for file in self.files:
             file.record(now)
         for history in self.name_history:
@@ -75,9 +77,11 @@ class NameModel:
 
     # --- what the exceptions to the rule allow ---
 
-    def resolve(self, process, name):
+    def resolve(self, process, name, opens=False):
         file = self.names.get(name)
         skip_if(file and file.deferred and file.creator != process.mount)
+        if not opens:
+            process.looked_at[name] = math.inf  # until the step has ended
         return file
 
     def may_miss(self, process, name):
@@ -90,7 +94,7 @@ class NameModel:
     def oldest_entry(self, process, name):
         """The time since which a lookup other than open() must see all changes."""
         directory, recently = directory_of(name), self.now - STALE_S
-        others = [other for other, at in process.stat_at.items()
+        others = [other for other, at in process.looked_at.items()
                   if other != name and directory_of(other) == directory and at > recently]
         if process.listed_at[directory] < recently and not others:
             return self.now

@@ -49,7 +49,7 @@ class Process:
         self.locked_at = -math.inf
         self.created_at = dict.fromkeys(DIRECTORY_OWNERS, -math.inf)
         self.listed_at = dict.fromkeys(DIRECTORY_OWNERS, -math.inf)
-        self.stat_at = {}
+        self.stat_at, self.looked_at = {}, {}  # by name; the second counts all but a successful open
 
     def may_change(self, name):
         return directory_of(name) == '.' or self.uid in (0, DIRECTORY_OWNERS[directory_of(name)])
