@@ -95,7 +95,7 @@ void lookup_last(struct mount *m, pid_t thread, bool take, struct lookup *ret_lo
 
 void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t asked_us)
 {
-	uint64_t now_us = clock_mono_us(), run_us = (now_us - asked_us) / 2;
+	uint64_t now_us = clock_mono_us(), run_us = now_us - asked_us;
 	struct thread *t = enter(m, thread);
 
 	t->run_folder = parent;

@@ -8,9 +8,9 @@
  *   - One that has listed a directory, or calls stat on one of its names after the other, gets each
  *     entry once from what was fetched ahead for it, for up to MOUNT_FRESH_US. An open still asks.
  *   - One that has just created a file in a directory whose names are all known (folders.h) is told
- *     that a name is missing. "Just" is half as long as that creation took, and at most
- *     LOOKUP_RUN_MAX_US: too short for another host to create a file and for this thread to hear of
- *     it. A new process therefore always sees the current state.
+ *     that a name is missing. "Just" is as long as that request took, and at most
+ *     LOOKUP_RUN_MAX_US: another host needs two requests to look a name up and create it. A new
+ *     process therefore always sees the current state.
  *
  * Bounds: LOOKUP_THREADS threads and LOOKUP_AHEAD entries; what is displaced is asked for.
  *
