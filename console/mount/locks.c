@@ -264,7 +264,7 @@ static void send(struct lock *k)
 	k->learning.asked_us = clock_mono_us();
 	int rc = volume_start(k->mount->volume, ops, n, 0, sent, k, &e);
 	if (rc)
-		sent(k, rc, NULL, 0, &e);
+		sent(k, rc, &(struct fs_reply){0}, 0, &e);
 }
 
 /* Writes that were made under a lock and lost are an error of the unlock, which happens anyway. */
