@@ -27,6 +27,9 @@ class FileModel(NameModel):
     def call(self, descriptor, operation, *arguments, allowed=(None,)):
         """Returns the result, and whether it is a success."""
         result = descriptor.process.worker.call(operation, descriptor.slot, *arguments)
+        maker, directory = descriptor.file.made_by
+        if maker.mount == descriptor.mount and not descriptor.file.was_saved:
+            maker.created_at[directory] = time.monotonic()  # a creation ends with the first save
         must_fail = operation in ('write', 'append', 'fsync', 'ftruncate', 'fallocate')  # reads may be cached
         if descriptor.fenced and must_fail and 'EIO' not in self.faults[descriptor.mount]:
             allowed = ()
@@ -74,7 +77,7 @@ class FileModel(NameModel):
             return
         if not file:
             file = File(self.mounts, process.uid, str(mode))
-            file.creator, file.deferred = mount, may_defer
+            file.creator, file.deferred, file.made_by = mount, may_defer, (process, directory)
             self.files.append(file)
             self.bind(mount, name, file)
         process.descriptors[slot] = Descriptor(file, process, slot, flags, self.now)

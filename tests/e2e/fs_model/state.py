@@ -71,6 +71,8 @@ class File:
                         for _ in range(mounts)]
         self.errors = [set() for _ in range(mounts)]  # that a fault allows on each mount
         self.creator = None  # the mount that created it, until that flushes it
+        self.made_by = None  # the process and the directory
+        self.was_saved = False  # a write has been flushed
         self.deferred = False  # the creator may not have sent its name or attributes yet
         self.deferred_until = [-math.inf] * mounts
         self.mapper = None  # the mount that has dirty mapped pages
@@ -125,6 +127,7 @@ class File:
         return bool(self.errors[mount]) or any(write.may_fail for write in self.contents.pending[mount])
 
     def flush(self, mount):
+        self.was_saved |= bool(self.contents.pending[mount])
         self.contents.flush(mount)
         if self.creator == mount:
             self.creator, self.deferred = None, False
