@@ -11,8 +11,9 @@ OPERATIONS = {
     'ftruncate': 2, 'truncate': 2, 'fallocate': 1, 'mapread': 3, 'mapwrite': 3, 'setappend': 1, 'lock': 8,
     'getlock': 1, 'unlink': 2, 'link': 2, 'rename': 3, 'chmod': 3, 'chown': 1, 'list': 2, 'opendir': 2,
     'readdir': 4, 'send': 3, 'seekend': 3,
-    # Several steps in a row: `>`, `>>`, saving as an editor does, and a write or a read under a lock.
-    'put': 3, 'add': 3, 'replace': 2, 'locked': 3, 'refresh': 3}
+    # Several steps in a row: `>`, `>>`, saving as an editor does, a write or a read under a lock, and the
+    # beginning of a listing.
+    'put': 3, 'add': 3, 'replace': 2, 'locked': 3, 'refresh': 3, 'scan': 1}
 # The operations, the number of names, and whether there are several users.
 PROFILES = {
     'all': (' '.join(OPERATIONS), 4, True),
@@ -24,7 +25,7 @@ PROFILES = {
     'ranges': ('open close locked', 1, False),
     'mmap': ('open close write read fsync lock ftruncate mapread mapwrite cat', 1, False),
     'locks': ('open close lock getlock write read', 1, True),
-    'listing': ('add opendir readdir', 4, False),
+    'listing': ('add scan readdir', 3, False),
     'create': ('open close put stat unlink chmod chown', 4, True),
     'private': ('put stat unlink', 4, True),
     'replace': ('replace list cat', 2, False),
@@ -142,6 +143,8 @@ class Generator:
             steps = self.put(process, 'new') + [(process, 'rename', 'new', self.name(), 'replace')]
             self.existing.remove('new')
             return steps
+        if operation == 'scan':
+            return [(process, 'opendir', '.'), (process, 'readdir', 2)]
         if operation in ('locked', 'refresh'):
             return getattr(self, operation)()
         return filter(None, [self.step(process, operation, self.name())])
