@@ -48,6 +48,8 @@ enum rpc_method {
 	RPC_CERT_SET = 17, /* PEM: replaces the agent's own certificate */
 	RPC_CALL = 18,	   /* about another request of the same link: rpc/frames.h */
 	RPC_CHUNK = 19,	   /* chunk_request (chunk.h) -> as its verb says */
+	RPC_CONFIG = 20,   /* JSON -> JSON: cluster-wide settings */
+	RPC_BACKUP = 21,   /* JSON -> JSON: continuous backup (agent/backup/backup.h) */
 };
 
 struct rpc_server;

@@ -22,10 +22,12 @@ static const struct {
 	[PROBLEM_SETTING] = {"setting", PROBLEM_WARNS},
 	[PROBLEM_CLOCK] = {"clock", PROBLEM_WARNS},
 	[PROBLEM_DISK_SLOW] = {"disk_slow", PROBLEM_WARNS},
+	[PROBLEM_BACKUP] = {"backup", PROBLEM_WARNS},
 	[PROBLEM_FILES] = {"files_missing", PROBLEM_WARNS},
 	[PROBLEM_DISK_LOW] = {"disk_low", PROBLEM_NOTE},
 	[PROBLEM_CERTIFICATE] = {"certificate", PROBLEM_NOTE},
 	[PROBLEM_VERSION] = {"version", PROBLEM_NOTE},
+	[PROBLEM_BACKUP_GAP] = {"backup_gap", PROBLEM_NOTE},
 };
 
 struct held {

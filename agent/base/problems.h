@@ -37,10 +37,12 @@ enum problem_kind {
 	PROBLEM_SETTING,      /* a setting that must be the same everywhere is not */
 	PROBLEM_CLOCK,	      /* the wall clock is off */
 	PROBLEM_DISK_SLOW,    /* syncs take long */
+	PROBLEM_BACKUP,	      /* the continuous backup is failing, or failed its verification */
 	PROBLEM_FILES,	      /* contents of files have too few copies */
 	PROBLEM_DISK_LOW,     /* disk space is running out */
 	PROBLEM_CERTIFICATE,  /* expires soon */
 	PROBLEM_VERSION,      /* nodes run different versions, as during an upgrade */
+	PROBLEM_BACKUP_GAP,   /* a recent period cannot be restored */
 	PROBLEM_KINDS
 };
 

@@ -61,6 +61,10 @@ enum feature {
 	FEATURE_REPEATABLE,
 	/* The file operations of fs_needs_level_3 (common/proto/fs.h). */
 	FEATURE_FS_SHARING,
+	/* Group 0 holds cluster-wide settings. */
+	FEATURE_SETTINGS,
+	/* Group 0 holds the target of a continuous backup, to which its leader ships. */
+	FEATURE_BACKUP,
 	FEATURES_END
 };
 

@@ -40,7 +40,7 @@ struct service_ports {
 };
 
 /* Metrics of another part (metrics_text.h); put() may be called until the process ends. */
-#define METRICS_SOURCES_MAX 4
+#define METRICS_SOURCES_MAX 8
 struct metrics_source {
 	void (*put)(void *ctx, struct buf *b);
 	void *ctx;
@@ -57,6 +57,15 @@ struct service_chunks {
 	/* Fails a MEMBER_REMOVE that would lose files, else calls member_checked(). Does not wait.
 	 */
 	void (*check_removal)(void *ctx, struct job *take_job, uint64_t members_us);
+	void *ctx;
+};
+
+/* The continuous backup (agent/backup/). Any thread; none of these waits. */
+struct service_backup {
+	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_BACKUP */
+	json_t *(*status)(void *ctx);			     /* for RPC_STATUS */
+	/* The group's first entry that is still to be shipped; UINT64_MAX: none is needed. */
+	uint64_t (*needs)(void *ctx, uint32_t group);
 	void *ctx;
 };
 
@@ -95,6 +104,7 @@ struct service {
 	struct forward *forward;
 	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */
 	const struct service_chunks *_Atomic chunks; /* NULL: this node keeps none */
+	const struct service_backup *_Atomic backup; /* NULL: not started */
 	struct metrics_source metrics[METRICS_SOURCES_MAX];
 	atomic_uint metrics_n;
 	atomic_bool serving;			    /* every protocol serves clients */
