@@ -50,6 +50,7 @@ enum rpc_method {
 	RPC_CHUNK = 19,	   /* chunk_request (chunk.h) -> as its verb says */
 	RPC_CONFIG = 20,   /* JSON -> JSON: cluster-wide settings */
 	RPC_BACKUP = 21,   /* JSON -> JSON: continuous backup (agent/backup/backup.h) */
+	RPC_EVENT = 22,	   /* text: an administrative event (agent/request/events.h) */
 };
 
 struct rpc_server;

@@ -24,6 +24,7 @@ static const struct {
 	[PROBLEM_DISK_SLOW] = {"disk_slow", PROBLEM_WARNS},
 	[PROBLEM_BACKUP] = {"backup", PROBLEM_WARNS},
 	[PROBLEM_FILES] = {"files_missing", PROBLEM_WARNS},
+	[PROBLEM_DIVERGED] = {"diverged", PROBLEM_WARNS},
 	[PROBLEM_DISK_LOW] = {"disk_low", PROBLEM_NOTE},
 	[PROBLEM_CERTIFICATE] = {"certificate", PROBLEM_NOTE},
 	[PROBLEM_VERSION] = {"version", PROBLEM_NOTE},

@@ -39,6 +39,7 @@ enum problem_kind {
 	PROBLEM_DISK_SLOW,    /* syncs take long */
 	PROBLEM_BACKUP,	      /* the continuous backup is failing, or failed its verification */
 	PROBLEM_FILES,	      /* contents of files have too few copies */
+	PROBLEM_DIVERGED,     /* a node's data differs from the others' */
 	PROBLEM_DISK_LOW,     /* disk space is running out */
 	PROBLEM_CERTIFICATE,  /* expires soon */
 	PROBLEM_VERSION,      /* nodes run different versions, as during an upgrade */

@@ -15,7 +15,7 @@
 
 struct slot {
 	struct neighbours *all;
-	struct rpc_conn *conn; /* only for the thread that asks */
+	struct rpc_conn *conn; /* changed by the thread that asks, under conns_lock */
 	char address[CONF_ADDRESS_MAX];
 	uint64_t asked_wall_us, asked_us; /* when the current request was sent */
 	/* Guarded by the lock: */
@@ -27,7 +27,7 @@ struct slot {
 struct neighbours {
 	struct service *service;
 	uint64_t ask_ms;
-	pthread_mutex_t lock;
+	pthread_mutex_t lock, conns_lock;
 	struct slot slots[NEIGHBOURS_MAX]; /* id 0: unused */
 };
 
@@ -39,6 +39,7 @@ int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, stru
 		return err_set(e, ERR_NOMEM, "no memory for the status of other nodes");
 	nb->service = svc;
 	pthread_mutex_init(&nb->lock, NULL);
+	pthread_mutex_init(&nb->conns_lock, NULL);
 	for (size_t i = 0; i < NEIGHBOURS_MAX; i++)
 		nb->slots[i].all = nb;
 	*ret_neighbours = nb;
@@ -150,11 +151,20 @@ static struct slot *slot_of(struct neighbours *nb, uint32_t id)
 	return free_one;
 }
 
+static void set_conn(struct slot *s, struct rpc_conn *take_conn)
+{
+	struct rpc_conn *old = s->conn;
+
+	pthread_mutex_lock(&s->all->conns_lock);
+	s->conn = take_conn;
+	pthread_mutex_unlock(&s->all->conns_lock);
+	if (old)
+		rpc_conn_free(old);
+}
+
 static void hang_up(struct slot *s)
 {
-	if (s->conn)
-		rpc_conn_free(s->conn);
-	s->conn = NULL;
+	set_conn(s, NULL);
 	pthread_mutex_lock(&s->all->lock);
 	s->told_ms = 0;
 	s->said = (struct neighbour){0};
@@ -172,9 +182,12 @@ static void ask(struct neighbours *nb, const struct member_row *row)
 	if (s->conn && strcmp(s->address, row->rpc) != 0)
 		hang_up(s);
 	snprintf(s->address, sizeof s->address, "%s", row->rpc);
-	if (!s->conn &&
-	    rpc_conn_new(&s->conn, nb->service->hub, row->rpc, &expect, NULL, NULL, &e) < 0)
-		return;
+	if (!s->conn) {
+		struct rpc_conn *conn;
+		if (rpc_conn_new(&conn, nb->service->hub, row->rpc, &expect, NULL, NULL, &e) < 0)
+			return;
+		set_conn(s, conn);
+	}
 	pthread_mutex_lock(&nb->lock);
 	bool waits = s->asking;
 	s->said.id = row->id;
@@ -210,6 +223,24 @@ void neighbours_ask(struct neighbours *nb)
 			hang_up(s);
 	}
 	free(rows);
+}
+
+static void ignore(void *ctx, int status, struct slice body)
+{
+	(void)ctx;
+	(void)status;
+	(void)body;
+}
+
+void neighbours_send(struct neighbours *nb, unsigned method, struct slice body)
+{
+	if (!nb)
+		return;
+	pthread_mutex_lock(&nb->conns_lock);
+	for (size_t i = 0; i < NEIGHBOURS_MAX; i++)
+		if (nb->slots[i].conn)
+			rpc_start(nb->slots[i].conn, method, &body, 1, 0, ignore, NULL, NULL);
+	pthread_mutex_unlock(&nb->conns_lock);
 }
 
 size_t neighbours_list(struct neighbours *nb, struct neighbour *ret_list)

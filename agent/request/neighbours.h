@@ -10,6 +10,7 @@
 #ifndef DROVER_AGENT_REQUEST_NEIGHBOURS_H
 #define DROVER_AGENT_REQUEST_NEIGHBOURS_H
 
+#include "common/buf.h"
 #include "common/config/conf.h"
 #include "common/err.h"
 
@@ -23,6 +24,8 @@ struct service;
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e);
 /* Asks the members that are due; call it about once a second. */
 void neighbours_ask(struct neighbours *nb);
+/* Sends a request to the same members, and ignores their responses. nb may be NULL. */
+void neighbours_send(struct neighbours *nb, unsigned method, struct slice body);
 
 struct neighbour {
 	uint32_t id;

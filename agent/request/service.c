@@ -4,6 +4,7 @@
 #include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
+#include "agent/request/events.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/namespaces.h"
@@ -566,6 +567,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (!may_call(call))
 		return;
+	if (method == RPC_EVENT) {
+		events_call(svc, call);
+		return;
+	}
 	if (method == RPC_FAULT) {
 		call_fault(svc, call);
 		return;
