@@ -34,7 +34,7 @@ static unsigned own_need(const struct agent_conf *conf)
 	       groups * (conf->readers + 1) * A_READER;
 }
 
-static uint64_t raise_limit(void)
+uint64_t descriptors_raise_limit(void)
 {
 	struct rlimit limit;
 
@@ -55,7 +55,7 @@ static uint32_t part(uint32_t wanted, uint64_t all, uint64_t there)
 
 int descriptors_share(struct agent_conf *conf, struct err *e)
 {
-	uint64_t limit = raise_limit(), own = own_need(conf);
+	uint64_t limit = descriptors_raise_limit(), own = own_need(conf);
 	uint64_t least = own + DATABASES_LEAST + CLIENTS_LEAST;
 
 	if (limit < least)

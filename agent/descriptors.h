@@ -19,5 +19,7 @@
 /* Lowers connections, http_connections and mysql_connections to what is available, and logs it.
  * ERR_LIMIT: too few; the message says what to do. */
 int descriptors_share(struct agent_conf *conf, struct err *e);
+/* Raises the soft limit to the hard one, and returns the limit in force. */
+uint64_t descriptors_raise_limit(void);
 
 #endif

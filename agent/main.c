@@ -1,4 +1,5 @@
 /* droverd: the agent of one node. */
+#include "agent/backup/backup.h"
 #include "agent/base/fatal.h"
 #include "agent/base/pauses.h"
 #include "agent/chunks/chunks.h"
@@ -229,7 +230,8 @@ static int serve(struct agent_conf *conf)
 	if (locked)
 		disk_watch_begin(conf);
 	if (!locked || write_pid(conf, pid_path, sizeof pid_path, &e) < 0 ||
-	    node_start(&node, conf, &e) < 0 || chunks_start(&chunks, &node->service, &e) < 0 ||
+	    node_start(&node, conf, &e) < 0 || backup_start(&node->service, &e) < 0 ||
+	    chunks_start(&chunks, &node->service, &e) < 0 ||
 	    forward_start(&node->service, &e) < 0 || forward_watch(&node->service, &e) < 0 ||
 	    start_mysql(&mysql, node, conf, &e) < 0 || start_http(&http, node, conf, &e) < 0) {
 		log_error("main", "%s", e.text);

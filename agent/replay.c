@@ -1,13 +1,17 @@
 #include "agent/replay.h"
 
+#include "agent/descriptors.h"
+#include "agent/repository/offline.h"
 #include "agent/store/apply.h"
 #include "agent/store/functions/zones.h"
 #include "common/proto/replay_wire.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -74,6 +78,8 @@ static int open_file(struct session *s, struct rd *rd, struct err *e)
 
 	if (!rd_ok(rd) || version != REPLAY_WIRE_VERSION || s->connection.db)
 		return err_set(e, ERR_PROTOCOL, "drover and droverd are different versions");
+	if (!o.path[0])
+		return respond(s, REPLAY_ROW, e);
 	int rc = connection_open(&s->connection, &o, e);
 	if (!rc)
 		rc = applier_init(&s->applier, &s->connection, STATEMENTS_MAX, e);
@@ -121,6 +127,15 @@ static int query(struct session *s, const char *sql, struct err *e)
 	return rc ? rc : respond(s, REPLAY_ROW, e);
 }
 
+static int use_repository(struct session *s, struct rd *rd, struct err *e)
+{
+	/* It may take hours, with every namespace of a group open. */
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	descriptors_raise_limit();
+	int rc = offline_serve(rd_take(rd, rd_left(rd)), &s->body, e);
+	return rc ? rc : respond(s, REPLAY_ROW, e);
+}
+
 static int serve_request(struct session *s, struct err *e)
 {
 	struct rd rd = rd_of(buf_slice(&s->request));
@@ -128,6 +143,8 @@ static int serve_request(struct session *s, struct err *e)
 
 	if (kind == REPLAY_OPEN)
 		return open_file(s, &rd, e);
+	if (kind == REPLAY_BACKUP)
+		return use_repository(s, &rd, e);
 	if (!s->connection.db)
 		return err_set(e, ERR_PROTOCOL, "no file is open");
 	switch (kind) {

@@ -73,3 +73,15 @@ void json_put_text(struct buf *b, struct slice text)
 	put_string(b, buf_slice(&repaired));
 	buf_done(&repaired);
 }
+
+static int append(const char *text, size_t n, void *b)
+{
+	buf_append(b, text, n);
+	return 0;
+}
+
+void json_put(struct buf *b, const json_t *json)
+{
+	if (json_dump_callback(json, append, b, JSON_COMPACT) != 0)
+		b->failed = true;
+}

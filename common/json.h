@@ -19,5 +19,7 @@ const char *json_field_text(const json_t *object, const char *key);
 
 /* A string with its quotes; what is not UTF-8 is repaired (utf8_repair). */
 void json_put_text(struct buf *b, struct slice text);
+/* An object or array in compact form. NULL makes the buffer fail. */
+void json_put(struct buf *b, const json_t *json);
 
 #endif

@@ -38,6 +38,8 @@
 #define VERSION_RECORDING 1
 /* Histories of operations that are checked (console/history/). */
 #define VERSION_HISTORY 1
+/* The repository of a continuous backup (agent/repository/repository.h). */
+#define VERSION_REPOSITORY 1
 
 #define VERSION_FEATURES 3
 #define VERSION_FEATURES_FIRST 1 /* of agents that do not send their level */

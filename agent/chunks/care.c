@@ -263,6 +263,8 @@ static void *run(void *arg)
 			hasten(c, &c->compare_ms, 0);
 			hasten(c, &c->collect_ms, 0);
 		}
+		const struct service_backup *backup = atomic_load(&c->service->backup);
+		chunk_folder_hold(c->folder, backup ? backup->lag_ms(backup->ctx) : 0);
 		do_duty(c, resolve_doubts, &doubts_ms, 0);
 		do_duty(c, compare, &c->compare_ms, LOOKS * c->away_ms);
 		do_duty(c, collect, &c->collect_ms, c->away_ms);

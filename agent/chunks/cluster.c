@@ -57,6 +57,12 @@ static void learn_members(struct chunk_cluster *c)
 	buf_done(&status);
 }
 
+struct client *chunk_cluster_client(struct chunk_cluster *c)
+{
+	learn_members(c);
+	return c->client;
+}
+
 int chunk_cluster_ask(struct chunk_cluster *c, uint32_t node, const struct chunk_request *r,
 		      struct buf *answer, struct err *e)
 {

@@ -99,7 +99,11 @@ int chunk_folder_check(struct chunk_folder *f, const struct chunk_id *id, uint32
 		       struct err *e);
 /* Moves a chunk to the trash. */
 int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struct err *e);
-/* Deletes a volume's chunks in the trash now; volume 0: all. */
+/* Keeps chunks in the trash that were removed in the last `lag_ms` or are removed later, because
+ * the backup may need them. 0 ends that. */
+void chunk_folder_hold(struct chunk_folder *f, uint64_t lag_ms);
+/* Deletes a volume's chunks in the trash now. ERR_LOCKED: some are held. Volume 0, for a disk that
+ * is short of space, deletes all, even those. */
 int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e);
 /* Deletes what has been in the trash for a day. Call it now and then with the monotonic time.
  * *ret_more: it has not finished. */

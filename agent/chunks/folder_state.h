@@ -29,7 +29,8 @@ struct chunk_folder {
 	/* trash/<hour>/ exists for some hours from first_hour to hour. */
 	atomic_bool has_trash; /* or may have */
 	atomic_uint first_hour, hour;
-	uint64_t hour_ms; /* when `hour` began, monotonic; 0: not known yet */
+	uint64_t hour_ms;      /* when `hour` began, monotonic; 0: not known yet */
+	uint64_t held_from_ms; /* wall clock, as in the ctime of files; 0: nothing is held */
 };
 
 struct chunk_place {

@@ -4,9 +4,12 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
 
 #define HOUR_MS 3600000u
 #define UNLINK_AT_ONCE 1000
+#define CTIME_SLACK_MS 1000 /* file systems round it down */
 
 static void hour_path(const struct chunk_folder *f, unsigned hour, char *ret_path)
 {
@@ -159,10 +162,32 @@ int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struc
 	return rc;
 }
 
+static uint64_t ms_of(struct timespec t)
+{
+	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+void chunk_folder_hold(struct chunk_folder *f, uint64_t lag_ms)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	f->held_from_ms = !lag_ms ? 0 : lag_ms < ms_of(now) ? ms_of(now) - lag_ms : 1;
+}
+
+/* The move to the trash has set the file's ctime. */
+static bool is_held(const struct chunk_folder *f, const char *path)
+{
+	struct stat st;
+
+	return f->held_from_ms && stat(path, &st) == 0 &&
+	       ms_of(st.st_ctim) + CTIME_SLACK_MS >= f->held_from_ms;
+}
+
 /* Deletes the files of `volume` (0: all) among the first `max` of an hour. A file that cannot be
  * deleted does not stop the others. *ret_left: there may be more. */
 static int delete_some(struct chunk_folder *f, unsigned hour, uint64_t volume, size_t max,
-		       bool *ret_left, struct err *e)
+		       bool even_held, bool *ret_left, struct err *e)
 {
 	const struct disk *d = f->disk;
 	struct chunk_names some;
@@ -175,6 +200,13 @@ static int delete_some(struct chunk_folder *f, unsigned hour, uint64_t volume, s
 		if (volume && volume_of(some.list[i]) != volume)
 			continue;
 		snprintf(path, sizeof path, "%s/%s", dir, some.list[i]);
+		if (!even_held && is_held(f, path)) {
+			rc = rc ? rc
+				: err_set(e, ERR_LOCKED,
+					  "the continuous backup may still need the removed "
+					  "contents");
+			continue;
+		}
 		uint64_t size = chunk_file_bytes(d, path);
 		int one = d->unlink(d->ctx, path, &why);
 		if (one == 0)
@@ -190,7 +222,7 @@ static int delete_some(struct chunk_folder *f, unsigned hour, uint64_t volume, s
 static int empty_hour(struct chunk_folder *f, unsigned hour, bool *ret_left, struct err *e)
 {
 	char dir[CHUNK_PATH_ROOM];
-	int rc = delete_some(f, hour, 0, UNLINK_AT_ONCE, ret_left, e);
+	int rc = delete_some(f, hour, 0, UNLINK_AT_ONCE, false, ret_left, e);
 
 	hour_path(f, hour, dir);
 	if (rc == 0 && !*ret_left)
@@ -204,7 +236,7 @@ int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e)
 	int rc = 0;
 
 	for (unsigned hour = f->first_hour; hour <= f->hour && f->has_trash; hour++) {
-		int one = delete_some(f, hour, volume, SIZE_MAX, &left, e);
+		int one = delete_some(f, hour, volume, SIZE_MAX, volume == 0, &left, e);
 		rc = one ? one : rc;
 	}
 	return rc;
@@ -235,6 +267,6 @@ int chunk_folder_empty_trash(struct chunk_folder *f, uint64_t now_ms, bool *ret_
 		if (rc == 0 && !left)
 			atomic_fetch_add(&f->first_hour, 1);
 	}
-	*ret_more = left;
-	return rc;
+	*ret_more = left && rc == 0;
+	return rc == ERR_LOCKED ? 0 : rc;
 }

@@ -7,6 +7,7 @@
 
 #define VOLUMES_MAX 4096
 #define EVERY_MS 2000
+#define BACKUP_WAIT_MS 30000	   /* of a request, for chunks that are held */
 #define REST 2			   /* times as long as a look took */
 #define EXCESS_BYTES (64ull << 20) /* above the quota, on one node: collect at once */
 
@@ -33,6 +34,7 @@ int reclaim_request(struct reclaim *r, const struct chunk_request *request, stru
 		rc = e->code;
 	} else if (i == r->received && i - r->finished < RECLAIM_REQUESTS_MAX) {
 		*at = (struct reclaim_request){.id = request->id,
+					       .received_ms = clock_mono_ms(),
 					       .deletes = request->offset == CHUNK_RECLAIM_DELETE};
 		r->received++;
 	}
@@ -67,6 +69,8 @@ static void serve(struct reclaim *r, struct tidy *t)
 		if (rc == 0 && (q->deletes || chunk_folder_is_short(t->folder)))
 			rc = chunk_folder_purge(t->folder, q->id.volume, &e);
 		pthread_mutex_lock(&r->lock);
+		if (rc == ERR_LOCKED && clock_mono_ms() < q->received_ms + BACKUP_WAIT_MS)
+			break;
 		q->result = rc ? e : (struct err){0};
 	}
 	pthread_mutex_unlock(&r->lock);
@@ -121,7 +125,7 @@ static int look_at_volume(struct tidy *t, uint64_t volume, struct policy p, bool
 		rc = collect(t, volume, false, e);
 	if (rc == 0 && (no_trash || excess) && chunk_folder_usage(t->folder, volume).trash_bytes)
 		rc = chunk_folder_purge(t->folder, volume, e);
-	return rc;
+	return rc == ERR_LOCKED ? 0 : rc;
 }
 
 static int look(struct reclaim *r, struct tidy *t, struct err *e)

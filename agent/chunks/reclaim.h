@@ -31,6 +31,7 @@ struct reclaim {
 	pthread_mutex_t lock; /* guards the rest */
 	struct reclaim_request {
 		struct chunk_id id;
+		uint64_t received_ms;
 		bool deletes;
 		struct err result;
 	} requests[RECLAIM_REQUESTS_MAX]; /* a ring */

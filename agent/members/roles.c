@@ -16,7 +16,7 @@ static const unsigned methods[] = {
 	[RPC_SQL] = READER | NODE,
 	[RPC_STATUS] = READER | NODE,
 	[RPC_WAL] = READER | NODE,
-	[RPC_BARRIER] = ADMIN,
+	[RPC_BARRIER] = ADMIN | NODE,
 	[RPC_DIGEST] = READER | NODE,
 	[RPC_TRANSFER] = ADMIN,
 	[RPC_NAMESPACES] = READER | NODE,
@@ -34,6 +34,7 @@ static const unsigned methods[] = {
 	[RPC_CERT_SET] = ADMIN,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_CHUNK] = READER | NODE,
+	[RPC_BACKUP] = READER | NODE, /* all but its status is for admins */
 };
 
 const char *roles_name(enum link_role role)

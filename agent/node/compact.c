@@ -14,6 +14,11 @@ static uint64_t cut_of(struct service *svc, uint32_t group, uint64_t beyond, uin
 	uint64_t cut = v.commit > keep ? v.commit - keep : 0;
 	/* Keep what replicas still need, as long as there is space, to spare them a snapshot. */
 	uint64_t needed = stream_source_needs(svc->stream, group);
+	/* The same for the backup, to spare it a gap. */
+	const struct service_backup *backup = atomic_load(&svc->backup);
+	uint64_t unshipped = backup ? backup->needs(backup->ctx, group) : UINT64_MAX;
+	if (unshipped < needed)
+		needed = unshipped;
 	if (cut >= needed)
 		cut = needed > 0 ? needed - 1 : 0;
 	/* Do not compact for only a few entries. */

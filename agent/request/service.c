@@ -176,6 +176,16 @@ static void call_chunk(struct service *svc, struct rpc_call *call)
 			  slice_str("this node does not store file contents"));
 }
 
+static void call_backup(struct service *svc, struct rpc_call *call)
+{
+	const struct service_backup *backup = atomic_load(&svc->backup);
+
+	if (backup)
+		backup->take(backup->ctx, call);
+	else
+		rpc_reply(call, ERR_BUSY, slice_str("this node is starting, or is a read replica"));
+}
+
 void service_add_metrics(struct service *svc, struct metrics_source source)
 {
 	unsigned at = atomic_load(&svc->metrics_n);
@@ -583,6 +593,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (atomic_load(svc->stopping) && method != RPC_STATUS) {
 		rpc_reply(call, ERR_BUSY, slice_str("this node is stopping"));
+		return;
+	}
+	if (method == RPC_BACKUP) {
+		call_backup(svc, call);
 		return;
 	}
 	if (method == RPC_CHUNK) {

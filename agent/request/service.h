@@ -65,8 +65,11 @@ struct service_chunks {
 struct service_backup {
 	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_BACKUP */
 	json_t *(*status)(void *ctx);			     /* for RPC_STATUS */
-	/* The group's first entry that is still to be shipped; UINT64_MAX: none is needed. */
+	/* The group's first entry that the backup needs; UINT64_MAX: none. */
 	uint64_t (*needs)(void *ctx, uint32_t group);
+	/* Changes of the last so many ms may not be shipped. 0: no backup; UINT64_MAX: not known.
+	 */
+	uint64_t (*lag_ms)(void *ctx);
 	void *ctx;
 };
 

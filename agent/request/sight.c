@@ -120,6 +120,30 @@ static int look(const struct sight *s, uint32_t group, struct log_entry *entry, 
 	return rc;
 }
 
+static int mask_secrets(struct log_entry *entry, struct buf *scratch, struct err *e)
+{
+	struct record_iter it;
+	struct record_value v;
+	struct record r;
+
+	if (!record_iter_init(&it, entry->payload))
+		return 0;
+	buf_clear(scratch);
+	buf_append(scratch, entry->payload.p, entry->payload.n);
+	if (!buf_ok(scratch))
+		return err_set(e, ERR_NOMEM, "no memory to read the log");
+	while (record_next(&it, &r) == 1) {
+		while (record_value_next(&it, &v)) {
+			if (v.value.type == VALUE_TEXT && slice_begins(v.value.s, SIGHT_SECRET) &&
+			    slice_eq(r.table->name, slice_str("secrets")))
+				memset(scratch->data + (v.value.s.p - entry->payload.p), '*',
+				       v.value.s.n);
+		}
+	}
+	entry->payload = buf_slice(scratch);
+	return 0;
+}
+
 int sight_entry(const struct sight *s, uint32_t group, struct log_entry *entry, struct buf *scratch,
 		struct err *e)
 {
@@ -131,5 +155,7 @@ int sight_entry(const struct sight *s, uint32_t group, struct log_entry *entry, 
 		entry->payload = slice_of("", 0);
 		return 0;
 	}
+	if (role == LINK_ROLE_ADMIN && group == META_GROUP)
+		return mask_secrets(entry, scratch, e);
 	return sight_all(role) ? 0 : look(s, group, entry, scratch, e);
 }

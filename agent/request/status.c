@@ -305,6 +305,9 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	const struct service_chunks *chunks = atomic_load(&svc->chunks);
 	if (chunks)
 		json_object_set_new(root, "files", chunks->status(chunks->ctx));
+	const struct service_backup *backup = atomic_load(&svc->backup);
+	if (backup)
+		json_object_set_new(root, "backup", backup->status(backup->ctx));
 	add_members(svc, root);
 }
 

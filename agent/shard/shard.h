@@ -112,5 +112,7 @@ uint64_t shard_lag_us(struct shard *s);
 /* Writes the digests of all namespaces at the index of a barrier to *b, as JSON; false: not
  * computed here. `part`: marks it as the digest of a replica whose filters exclude some data. */
 bool shard_digest(struct shard *s, uint64_t index, bool part, struct buf *b);
+/* The same as {"ID":"hex"}, without dropped namespaces; NULL: not computed here. */
+struct json_t *shard_digests_by_id(struct shard *s, uint64_t index);
 
 #endif

@@ -109,6 +109,25 @@ bool shard_digest(struct shard *s, uint64_t index, bool part, struct buf *b)
 	return found;
 }
 
+json_t *shard_digests_by_id(struct shard *s, uint64_t index)
+{
+	json_t *all = NULL;
+	char id[24];
+
+	pthread_mutex_lock(&s->digest_lock);
+	for (const struct shard_digest *d = s->digests; d < s->digests + DIGESTS_KEPT && !all;
+	     d++) {
+		all = d->index == index ? json_object() : NULL;
+		for (size_t i = 0; all && i < d->rows_n; i++) {
+			snprintf(id, sizeof id, "%llu", (unsigned long long)d->rows[i].ns);
+			if (!store_is_dropped(s->store, d->rows[i].ns))
+				json_object_set_new(all, id, json_string(d->rows[i].hex));
+		}
+	}
+	pthread_mutex_unlock(&s->digest_lock);
+	return all;
+}
+
 static void work_free(struct digest_work *w)
 {
 	rows_free(w->done, w->n);

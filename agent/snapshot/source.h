@@ -54,6 +54,7 @@ struct snapshot_made {
 	uint64_t bytes;
 	uint64_t files;
 	uint64_t ms;
+	const char *dir; /* valid during the call */
 };
 
 int snapshot_source_new(struct snapshot_source **ret_source,

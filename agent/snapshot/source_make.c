@@ -50,11 +50,18 @@ void snapshot_source_make(struct snapshot_source *s, uint32_t group,
 		s->o.pin(s->o.ctx, group);
 }
 
+static void copy_dir(const struct snapshot_source *s, uint32_t group, uint64_t index, char *ret_dir,
+		     size_t size)
+{
+	snprintf(ret_dir, size, "%s/snapshots/out-%u@%" PRIu64, s->data, group, index);
+}
+
 void source_answer_makes(struct snapshot_source *s, uint32_t group, uint64_t pin,
 			 const struct manifest *m, const struct err *why)
 {
 	struct source_group *g = &s->groups[group];
 	struct make *done = NULL;
+	char dir[sizeof g->copies[0]->dir];
 
 	pthread_mutex_lock(&s->lock);
 	for (struct make **at = &g->makes; *at;) {
@@ -73,6 +80,8 @@ void source_answer_makes(struct snapshot_source *s, uint32_t group, uint64_t pin
 		done = k->next;
 		struct snapshot_made made = {.group = group};
 		if (m) {
+			copy_dir(s, group, m->index, dir, sizeof dir);
+			made.dir = dir;
 			made.index = m->index;
 			made.bytes = manifest_bytes(m);
 			made.files = m->files_n;
@@ -232,8 +241,7 @@ static void make_copy(struct snapshot_source *s, struct work *w)
 	struct copy *c = calloc(1, sizeof *c);
 	int rc = c ? 0 : err_set(&e, ERR_NOMEM, "no memory to copy a group");
 	if (c)
-		snprintf(c->dir, sizeof c->dir, "%s/snapshots/out-%u@%" PRIu64, s->data, w->group,
-			 store_snapshot_index(w->pinned));
+		copy_dir(s, w->group, store_snapshot_index(w->pinned), c->dir, sizeof c->dir);
 	if (rc == 0)
 		rc = write_copy(s, w, c, &e);
 	store_snapshot_free(w->pinned);

@@ -1,13 +1,14 @@
 /* The messages between `drover` and the `droverd replay` that it starts, on a stream socket.
  *
  * A message is a u32 length, then that many bytes: its kind as a u8, and a body. The agent executes
- * requests in order. It responds only to OPEN and QUERY, so that changes stream without round
- * trips. At the first failure of any request it sends FAILED and exits.
+ * requests in order. It responds only to OPEN, QUERY and BACKUP, so that changes stream without
+ * round trips. At the first failure of any request it sends FAILED and exits.
  *
- *   OPEN     u8 REPLAY_WIRE_VERSION; u8 writable; the file's path
+ *   OPEN     u8 REPLAY_WIRE_VERSION; u8 writable; the file's path, which is empty for BACKUP
  *   EXECUTE  SQL
  *   APPLY    byte string: a label for messages; a BATCH (record.h)
  *   QUERY    one SQL statement
+ *   BACKUP   a request on a repository (agent/repository/offline.h); its ROW is JSON
  *   ROW      the values of the first row of a QUERY (value.h); empty if there is none
  *   FAILED   svarint ERR_*; byte string: the label, if an APPLY failed; the message
  *
@@ -29,6 +30,7 @@ enum replay_kind {
 	REPLAY_QUERY = 4,
 	REPLAY_ROW = 5,
 	REPLAY_FAILED = 6,
+	REPLAY_BACKUP = 7,
 };
 
 /* Appends a message. Its body is `first` followed by `rest`. */

@@ -119,7 +119,7 @@ static int flush(struct local_agent *a, struct err *e)
 /* The body of the request is a->head followed by `rest`. */
 static int request(struct local_agent *a, enum replay_kind kind, struct slice rest, struct err *e)
 {
-	bool waits = kind == REPLAY_OPEN || kind == REPLAY_QUERY;
+	bool waits = kind == REPLAY_OPEN || kind == REPLAY_QUERY || kind == REPLAY_BACKUP;
 
 	replay_wire_put(&a->out, kind, buf_slice(&a->head), rest);
 	a->out.failed |= !buf_ok(&a->head);
@@ -143,6 +143,13 @@ int local_agent_query(struct local_agent *a, const char *sql, struct rd *ret_row
 	int rc = request(a, REPLAY_QUERY, slice_str(sql), e);
 
 	return rc ? rc : receive(a, ret_row, e);
+}
+
+int local_agent_backup(struct local_agent *a, struct slice json, struct rd *ret_json, struct err *e)
+{
+	int rc = request(a, REPLAY_BACKUP, json, e);
+
+	return rc ? rc : receive(a, ret_json, e);
 }
 
 static void end_process(pid_t pid)

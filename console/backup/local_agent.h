@@ -41,5 +41,8 @@ int local_agent_apply(struct local_agent *a, const char *label, struct slice pay
 /* Runs one statement and waits for it. *ret_row, if not NULL, reads the values of its first row
  * until the next call; it is empty if there is no row. */
 int local_agent_query(struct local_agent *a, const char *sql, struct rd *ret_row, struct err *e);
+/* The same for a request on a backup repository. The agent needs no file: its path is "". */
+int local_agent_backup(struct local_agent *a, struct slice json, struct rd *ret_json,
+		       struct err *e);
 
 #endif

@@ -390,13 +390,17 @@ int cli_parse(struct cli *cli, const struct command *c, int argc, char **argv, s
 		int rc = parse_flags(cli, c, false, argc, argv, e);
 		const struct command *part =
 			!rc && cli->argc ? command_part(c, cli->argv[0]) : NULL;
+		if (part && (cli->given_n || cli->dry_run))
+			return err_set(e, ERR_INVALID,
+				       "put the flags after '%s'; a file of this name is ./%s",
+				       cli->argv[0], cli->argv[0]);
 		if (part)
 			return cli_parse(cli, part, cli->argc, cli->argv, e);
 		if (rc || cli->help || cli->version)
 			return rc;
-		return cli->argc ? err_set(e, ERR_INVALID, "unknown subcommand '%s'; use %s",
-					   cli->argv[0], c->arguments)
-				 : check_counts(cli, e);
+		if (cli->argc && !c->run)
+			return err_set(e, ERR_INVALID, "unknown subcommand '%s'; use %s",
+				       cli->argv[0], c->arguments);
 	}
 	if (c->traits & COMMAND_NUMBERS)
 		hide_minuses(&minuses, argc, argv);

@@ -64,7 +64,7 @@ struct command {
 	int (*run)(struct cli *cli);
 	const char *reads; /* a first argument that makes it change nothing; NULL: none */
 	/* A command of several words is a group and its parts: "load" has "load run" and others.
-	 * The group itself has no flags and does nothing. Ends with NULL; NULL: it is no group. */
+	 * A group with `run` runs if no part is named. Ends with NULL; NULL: it is no group. */
 	const struct command *const *parts;
 };
 

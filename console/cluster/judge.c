@@ -398,6 +398,7 @@ void cluster_judge(struct cluster_view *view)
 	uint64_t left_ms;
 
 	cluster_read(view);
+	view->serves_well = false;
 	cluster_settle_lag(view);
 	for (unsigned group = 0; group <= view->conf->shards; group++) {
 		if (voters_up(view, group) < majority) {
@@ -416,10 +417,11 @@ void cluster_judge(struct cluster_view *view)
 		view->health = HEALTH_NO_QUORUM;
 		return;
 	}
+	bool backup_fails = false;
 	for (uint32_t i = 0; i < view->n; i++) {
 		missing += view->nodes[i].state != NODE_UP;
-		ailing += node_has_grade(&view->nodes[i], "stops") ||
-			  node_has_grade(&view->nodes[i], "warns");
+		ailing += node_is_impaired(&view->nodes[i]);
+		backup_fails |= node_has_problem(&view->nodes[i], "backup");
 	}
 	lagging += put_unled(&m, view);
 	bool is_cut = partition_of_view(view, &cut, &left_ms);
@@ -431,7 +433,8 @@ void cluster_judge(struct cluster_view *view)
 		put_cut(&t, view, &cut, left_ms);
 		return;
 	}
-	if (missing + ailing + lagging + leaderless + is_cut == 0) {
+	view->serves_well = missing + ailing + lagging + leaderless + is_cut == 0;
+	if (view->serves_well && !backup_fails) {
 		view->health = HEALTH_HEALTHY;
 		say_healthy(&t, view);
 		put_faults(&t, view);

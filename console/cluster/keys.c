@@ -281,8 +281,7 @@ static int settle(struct cli *cli, struct err *e)
 		unsigned away = 0;
 		for (uint32_t i = 0; i < view->n; i++)
 			away += view->nodes[i].state == NODE_DOWN;
-		well = view->health == HEALTH_HEALTHY ||
-		       (away > 0 && view->health == HEALTH_DEGRADED);
+		well = view->serves_well || (away > 0 && view->health == HEALTH_DEGRADED);
 		cluster_view_done(view);
 		if (!well && clock_mono_ms() >= until_ms)
 			rc = err_set(e, ERR_TIMEOUT,

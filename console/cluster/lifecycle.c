@@ -204,7 +204,7 @@ int life_wait_healthy(struct cli *cli, uint64_t timeout_ms, struct cluster_view 
 		if (rc)
 			return rc;
 		note_commits(ret_view, commits);
-		if (ret_view->health == HEALTH_HEALTHY && has_caught_up(ret_view, commits))
+		if (ret_view->serves_well && has_caught_up(ret_view, commits))
 			return 0;
 		if (cli_interrupted() || clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_TIMEOUT,

@@ -69,6 +69,19 @@ bool node_has_grade(const struct cluster_node *node, const char *grade)
 	return has(node, "grade", grade);
 }
 
+bool node_is_impaired(const struct cluster_node *node)
+{
+	const json_t *list = node->said ? node->said->problems : NULL;
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *p = json_array_get(list, i);
+		if (strcmp(json_field_text(p, "grade"), "note") != 0 &&
+		    strcmp(json_field_text(p, "kind"), "backup") != 0)
+			return true;
+	}
+	return false;
+}
+
 bool node_has_problem(const struct cluster_node *node, const char *kind)
 {
 	return has(node, "kind", kind);

@@ -311,6 +311,39 @@ static void print_incarnation(const struct cluster_view *view, FILE *f, const ch
 	}
 }
 
+static void print_age(FILE *f, const json_t *backup, const char *key, const char *what,
+		      const char *never)
+{
+	int64_t then_us = json_field_int(backup, key),
+		age_us = json_field_int(backup, "time_us") - then_us;
+	char age[32];
+
+	output_uptime(age_us > 0 ? (double)age_us / 1e6 : 0, age, sizeof age);
+	if (then_us)
+		fprintf(f, ", %s %s ago", what, age);
+	else
+		fprintf(f, ", %s", never);
+}
+
+static void print_backup(const struct cluster_view *view, FILE *f, const char *eol)
+{
+	const struct cluster_node *leader = cluster_leader(view, 0);
+	const json_t *backup = leader ? json_object_get(leader->status, "backup") : NULL;
+	char lag[32];
+
+	for (uint32_t i = 0; i < view->n && !json_is_object(backup); i++)
+		backup = json_object_get(view->nodes[i].status, "backup");
+	if (!json_is_true(json_object_get(backup, "enabled")))
+		return;
+	output_uptime(json_field_real(backup, "lag_ms") / 1e3, lag, sizeof lag);
+	fprintf(f, "backup: %s behind", lag);
+	print_age(f, backup, "base_us", "base copy", "no known base copy");
+	print_age(f, backup, "verified_us",
+		  json_field_text(backup, "verify_error")[0] ? "verification FAILED" : "verified",
+		  "not verified");
+	fputs(eol, f);
+}
+
 static void print_verdict(const struct cluster_view *view, FILE *f, bool color, const char *eol)
 {
 	static const enum tint tints[] = {TINT_GOOD, TINT_WARN, TINT_BAD};
@@ -363,6 +396,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 	}
 	status_replicas_print(view, groups, f, cli->color, eol);
 	print_incarnation(view, f, eol);
+	print_backup(view, f, eol);
 	if (!wide && !groups)
 		print_addresses(view, f, eol);
 	print_verdict(view, f, cli->color, eol);

@@ -372,6 +372,16 @@ static const struct flag backup_flags[] = {
 	{0},
 };
 
+extern const struct command command_backup_enable, command_backup_disable, command_backup_status,
+	command_backup_now, command_backup_list, command_backup_verify;
+static const struct command *const backup_parts[] = {&command_backup_enable,
+						     &command_backup_disable,
+						     &command_backup_status,
+						     &command_backup_now,
+						     &command_backup_list,
+						     &command_backup_verify,
+						     NULL};
+
 const struct command command_backup = {
 	.name = "backup",
 	.arguments = "FILE",
@@ -387,4 +397,5 @@ const struct command command_backup = {
 		   "'drover restore' and drover-backup(7).",
 	.flags = backup_flags,
 	.run = run_backup,
+	.parts = backup_parts,
 };

@@ -168,6 +168,62 @@ groups:
             They took longer than [limits] slow_ms in agent.ini. The log has the text of each.
           command: drover logs NODE --grep 'a statement of' --since 15m
 
+      - alert: DroverBackupLate
+        expr: >-
+          min by (job) (drover_backup_lag_seconds{job="drover"} - drover_backup_max_lag_seconds{job="drover"})
+          > 300
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The backup is {{ $value | humanizeDuration }} late
+          description: Writes of that time would be lost with the cluster.
+          command: drover backup status
+
+      - alert: DroverBackupDamaged
+        expr: >-
+          min by (job) (drover_backup_verify_failed{job="drover"} + drover_backup_missing_chunks{job="drover"})
+          > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The backup cannot restore everything
+          description: It failed its verification, or lacks file contents.
+          command: drover backup status
+
+      - alert: DroverBackupBaseOld
+        expr: >-
+          min by (job) (drover_backup_base_age_seconds{job="drover"}
+          - 2 * drover_backup_base_interval_seconds{job="drover"})
+          > 3600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The newest base copy is overdue
+          description: Restores become slower, and old objects do not expire.
+          command: drover backup status
+
+      - alert: DroverBackupUnverified
+        expr: >-
+          min by (job) (drover_backup_verified_age_seconds{job="drover"})
+          > 31 * 86400
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The backup has not been verified for {{ $value | humanizeDuration }}
+          description: Verify it with your saved copy of the key.
+          command: drover backup verify URL
+
+      - alert: DroverBackupGap
+        expr: >-
+          max by (job) (drover_problems{job="drover", kind="backup_gap"})
+          > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The backup has a gap
+          description: A period that ended within the last day cannot be restored.
+          command: drover backup list URL
+
       - alert: DroverVersionsDiffer
         expr: count by (job) (count by (job, version) (drover_build_info{job="drover"})) > 1
         for: 1d

@@ -76,6 +76,28 @@ tests:
           - {labels: '{alertname="DroverDiskFillsUp", instance="b"}', value: 1}
           - {labels: '{alertname="DroverDiskFull", instance="b"}', value: 1}
 
+  - name: a backup that works for ten minutes, then fails in every way
+    interval: 1m
+    input_series:
+      - {series: 'drover_backup_lag_seconds{job="drover",instance="a"}', values: '5x10 5+60x30'}
+      - {series: 'drover_backup_max_lag_seconds{job="drover",instance="a"}', values: '10x40'}
+      - {series: 'drover_backup_verify_failed{job="drover",instance="a"}', values: '0x10 1x30'}
+      - {series: 'drover_backup_missing_chunks{job="drover",instance="a"}', values: '0x40'}
+      - {series: 'drover_backup_base_age_seconds{job="drover",instance="a"}', values: '90000x10 200000x30'}
+      - {series: 'drover_backup_base_interval_seconds{job="drover",instance="a"}', values: '86400x40'}
+      - {series: 'drover_backup_verified_age_seconds{job="drover",instance="a"}', values: '1e6x10 3e6x30'}
+      - {series: 'drover_problems{job="drover",instance="a",kind="backup_gap",grade="note"}', values: '0x10 1x30'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="DroverBackupLate", severity="critical"}', value: 1}
+          - {labels: '{alertname="DroverBackupDamaged", severity="critical"}', value: 1}
+          - {labels: '{alertname="DroverBackupBaseOld", severity="warning"}', value: 1}
+          - {labels: '{alertname="DroverBackupUnverified", severity="warning"}', value: 1}
+          - {labels: '{alertname="DroverBackupGap", severity="warning"}', value: 1}
+
   - name: everything that only warns, and a node that is stopped by a problem
     interval: 1m
     input_series:

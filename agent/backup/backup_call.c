@@ -1,0 +1,163 @@
+/* RPC_BACKUP. */
+#include "agent/backup/backup_state.h"
+
+#include "agent/repository/stored_state.h"
+#include "agent/request/events.h"
+#include "common/clock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CALLS_MAX 4 /* that may block */
+#define STATUS_BYTES_MAX 65536
+#define DURATION_MIN_MS 1000
+
+struct call {
+	struct backup *backup;
+	struct rpc_call *rpc;
+	json_t *request;
+};
+
+static bool op_is(const struct call *c, const char *op)
+{
+	return strcmp(json_field_text(c->request, "op"), op) == 0;
+}
+
+static void finish(struct call *c, int rc, const struct err *e)
+{
+	json_t *status = backup_report_json(&c->backup->shipping.report);
+	struct buf b;
+
+	if (json_is_null(status))
+		status = json_object();
+	buf_init(&b, STATUS_BYTES_MAX);
+	json_put(&b, status);
+	rpc_reply(c->rpc, rc, rc ? slice_str(e->text) : buf_slice(&b));
+	buf_done(&b);
+	json_decref(status);
+	json_decref(c->request);
+	free(c);
+}
+
+/* Uses every permission that shipping needs. */
+static int try_repository(struct call *c, bool create, struct err *e)
+{
+	struct service *svc = c->backup->shipping.service;
+	const struct repository_options o = {.target = json_object_get(c->request, "target"),
+					     .create = create,
+					     .stop = rpc_call_ended(c->rpc)};
+	struct repository *r = NULL;
+	char name[OBJECTS_NAME_MAX];
+	int rc = shipper_open_repository(&r, svc, o, e);
+
+	snprintf(name, sizeof name, "probe-%u", svc->conf->id);
+	if (!rc && create)
+		rc = stored_state_create(r, e);
+	if (!rc)
+		rc = repository_put(r, name, slice_str(name), e);
+	if (!rc)
+		rc = objects_delete(r->objects, name, e);
+	repository_free(r);
+	/* To the caller, that code would mean this node. */
+	return rc == ERR_UNREACHABLE ? ERR_IO : rc;
+}
+
+static int enable(struct call *c, struct err *e)
+{
+	static const char *const durations[] = {"max_lag_ms", "retain_ms", "base_every_ms"};
+	json_t *target = json_object_get(c->request, "target");
+
+	for (size_t i = 0; i < sizeof durations / sizeof durations[0]; i++) {
+		if (json_field_count(target, durations[i]) < DURATION_MIN_MS)
+			return err_set(e, ERR_INVALID, "%s must be at least %d", durations[i],
+				       DURATION_MIN_MS);
+	}
+	json_object_set_new(target, "enabled_us", json_integer((json_int_t)clock_wall_us()));
+	int rc = groups_write_target(c->backup->shipping.service, target, e);
+	if (rc)
+		return rc;
+	backup_report_target(&c->backup->shipping.report, target);
+	events_record(c->backup->shipping.service, rpc_call_peer(c->rpc)->name,
+		      "enabled continuous backup to %s", json_field_text(target, "url"));
+	return 0;
+}
+
+static int disable(struct call *c, struct err *e)
+{
+	int rc = groups_write_target(c->backup->shipping.service, NULL, e);
+
+	if (rc)
+		return rc;
+	backup_report_target(&c->backup->shipping.report, NULL);
+	events_record(c->backup->shipping.service, rpc_call_peer(c->rpc)->name,
+		      "disabled continuous backup");
+	return 0;
+}
+
+static void *serve(void *arg)
+{
+	struct call *c = arg;
+	struct features *features = c->backup->shipping.service->features;
+	struct err e;
+	int rc;
+
+	pthread_setname_np(pthread_self(), "backup-call");
+	if (!features_on(features, FEATURE_BACKUP))
+		rc = features_missing(features, FEATURE_BACKUP, "continuous backups", &e);
+	else if (op_is(c, "create") || op_is(c, "check"))
+		rc = try_repository(c, op_is(c, "create"), &e);
+	else if (op_is(c, "enable"))
+		rc = enable(c, &e);
+	else if (op_is(c, "disable"))
+		rc = disable(c, &e);
+	else
+		rc = err_set(&e, ERR_PROTOCOL, "unknown backup request");
+	c->backup->calls--;
+	finish(c, rc, &e);
+	return NULL;
+}
+
+/* A time from a previous leader, whose clock was ahead, counts only once it has come. */
+static void hurry(struct call *c)
+{
+	struct shipping *s = &c->backup->shipping;
+	uint64_t time_us = json_field_count(c->request, "time_us");
+
+	if (time_us > clock_wall_us())
+		return;
+	s->round_wanted_us = time_us;
+	if (json_is_true(json_object_get(c->request, "base")) && time_us > s->base_wanted_us)
+		s->base_wanted_us = time_us;
+}
+
+void backup_take_call(void *ctx, struct rpc_call *take_call)
+{
+	struct slice body = rpc_call_body(take_call);
+	struct call *c = malloc(sizeof *c);
+	struct backup *b = ctx;
+	struct err e = {0};
+	pthread_t thread;
+
+	if (!c) {
+		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
+		return;
+	}
+	*c = (struct call){b, take_call, json_loadb((const char *)body.p, body.n, 0, NULL)};
+	if (op_is(c, "status")) {
+		finish(c, 0, &e);
+	} else if (rpc_call_peer(take_call)->role != LINK_ROLE_ADMIN) {
+		finish(c, err_set(&e, ERR_AUTH, "only admins can control the backup"), &e);
+	} else if (op_is(c, "now")) {
+		hurry(c);
+		finish(c, 0, &e);
+	} else if (++b->calls > CALLS_MAX || pthread_create(&thread, NULL, serve, c) != 0) {
+		b->calls--;
+		finish(c,
+		       err_set(&e, ERR_BUSY,
+			       "earlier backup commands are still waiting for their target"),
+		       &e);
+	} else {
+		pthread_detach(thread);
+	}
+}

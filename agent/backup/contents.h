@@ -1,0 +1,29 @@
+/* Copies chunks from the nodes into a repository, unless they are there already.
+ *
+ * A chunk that no node can deliver is counted as missing, and does not hold up the rest of the
+ * backup. While a member is unreachable, that happens only after half a minute of errors.
+ *
+ * Threads: one for each struct.
+ */
+#ifndef DROVER_AGENT_BACKUP_CONTENTS_H
+#define DROVER_AGENT_BACKUP_CONTENTS_H
+
+#include "agent/backup/groups.h"
+#include "agent/repository/chunk_scan.h"
+#include "agent/repository/prune.h"
+
+struct contents {
+	struct service *service;
+	struct chunk_cluster *cluster;
+	struct repository *repository;
+	uint64_t epoch;
+	struct prune *prune;		      /* that runs meanwhile, or NULL */
+	bool rereads;			      /* stored chunks, and replaces damaged ones */
+	uint64_t chunks, missing;	      /* added up over the batches that succeeded */
+	uint64_t first_wait_ms, last_wait_ms; /* for an unreachable member */
+};
+
+/* A take() for chunk_scan.h. After an error, pass the same chunks again. */
+int contents_ship(void *contents, const struct chunk_ref *batch, size_t n, struct err *e);
+
+#endif

@@ -1,0 +1,37 @@
+/* What this node knows of the continuous backup's progress, for its status, metrics and problems.
+ *
+ * The shipper updates it on the leader, and the others copy the leader's. A field keeps its value
+ * until there is a newer one, so a new leader that cannot reach the repository still reports the
+ * lag. docs/operations/continuous-backup.md lists the fields.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_BACKUP_REPORT_H
+#define DROVER_AGENT_BACKUP_REPORT_H
+
+#include "agent/base/problems.h"
+#include "common/json.h"
+
+#include <pthread.h>
+
+struct backup_report {
+	pthread_mutex_t lock;
+	json_t *fields;	    /* NULL: the target has not been read yet */
+	int64_t covered_ms; /* monotonic: all that was acknowledged before is restorable */
+	uint64_t target_ms; /* monotonic: when the target was set */
+};
+
+void backup_report_init(struct backup_report *r);
+void backup_report_target(struct backup_report *r, const json_t *target); /* NULL: disabled */
+/* Ignores fields whose "enabled_us" is not that of the current target. */
+void backup_report_update(struct backup_report *r, json_t *take_fields);
+
+json_t *backup_report_json(struct backup_report *r);
+/* As in struct service_backup. */
+uint64_t backup_report_needs(struct backup_report *r, uint32_t group);
+uint64_t backup_report_lag_ms(struct backup_report *r);
+void backup_report_metrics(void *report, struct buf *b);
+/* Only the shipping node has the problems, so that `drover status` shows each once. */
+void backup_report_problems(struct backup_report *r, bool ships, struct problems *p);
+
+#endif

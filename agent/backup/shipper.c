@@ -1,0 +1,246 @@
+#include "agent/backup/shipper_state.h"
+
+#include "agent/members/identity.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/thread_priority.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define POLL_US 50000
+#define RETRY_FIRST_MS 200
+#define RETRY_MAX_MS 2000
+#define STATE_COPY_MS 60000
+#define VERIFIED_MS 10000
+
+int shipper_open_repository(struct repository **ret_repository, struct service *svc,
+			    struct repository_options o, struct err *e)
+{
+	struct repository_owner owner = {.origin = identity_get(svc->shards->identity).origin};
+
+	if (!owner.origin || atomic_load(svc->recovered))
+		return err_set(e, ERR_BUSY, "the cluster is still starting");
+	snprintf(owner.cluster_id, sizeof owner.cluster_id, "%s", svc->conf->cluster_id);
+	o.writer = &owner;
+	return repository_open(ret_repository, &o, e);
+}
+
+/* A clone of this cluster's disks, or another recovery of it, has the same origin. */
+static int take_over(struct shipper *s, struct err *e)
+{
+	struct incarnation own = identity_get(s->service->shards->identity);
+	const struct state_version *stored = &s->loaded_version;
+	struct inventory *v = &s->inventory;
+	int rc = 0;
+
+	if (stored->generation < own.generation)
+		inventory_end_range(v, "the cluster was recovered from a single node");
+	else if (v->incarnation != own.id || stored->term > s->version.term)
+		rc = ERR_REFUSED;
+	else
+		rc = shipper_log_check(s, e);
+	if (rc == ERR_REFUSED)
+		err_set(e, rc,
+			"a copy of this cluster has written to the repository; use a new directory "
+			"or prefix for one of the two");
+	v->incarnation = own.id;
+	v->groups_n = s->service->groups_n;
+	s->version.generation = own.generation;
+	s->version.number = stored->number;
+	return rc;
+}
+
+static int load(struct shipper *s, struct err *e)
+{
+	const struct repository_options o = {.target = s->target, .stop = &s->stop};
+	uint64_t index;
+
+	shipper_task_cancel(s);
+	repository_free(s->repository);
+	s->repository = NULL;
+	/* The incarnation is known only once group 0 is applied. */
+	int rc = groups_confirm(s->service, META_GROUP, &index, e);
+	if (!rc)
+		rc = shipper_open_repository(&s->repository, s->service, o, e);
+	if (!rc)
+		rc = stored_state_load(s->repository, &s->inventory, &s->loaded_version, e);
+	if (!rc)
+		rc = take_over(s, e);
+	if (rc)
+		return rc;
+	s->contents = (struct contents){
+		.service = s->service, .cluster = s->shared->cluster, .repository = s->repository};
+	shipper_log_resume(s);
+	s->loaded = s->prune_due = true;
+	s->epoch_unused = false;
+	return 0;
+}
+
+static int save(struct shipper *s, struct err *e)
+{
+	int rc =
+		stored_state_save(s->repository, &s->inventory, &s->loaded_version, &s->version, e);
+
+	if (rc || clock_mono_ms() < s->copy_due_ms)
+		return rc;
+	rc = stored_state_save_copy(s->repository, &s->inventory, e);
+	if (!rc)
+		s->copy_due_ms = clock_mono_ms() + STATE_COPY_MS;
+	return rc;
+}
+
+static void set_number(json_t *o, const char *key, uint64_t n)
+{
+	json_object_set_new(o, key, json_integer((json_int_t)n));
+}
+
+static void set_error(json_t *o, const char *key, const char *text)
+{
+	json_t *string = text[0] ? json_string(text) : json_null();
+
+	json_object_set_new(o, key, string ? string : json_string("see the node's log"));
+}
+
+static void report_verification(struct shipper *s, json_t *o)
+{
+	json_t *outcome = NULL;
+
+	if (clock_mono_ms() < s->verified_due_ms)
+		return;
+	s->verified_due_ms = clock_mono_ms() + VERIFIED_MS;
+	int rc = repository_get_json(s->repository, REPOSITORY_VERIFIED, &outcome, NULL);
+	if (rc && rc != ERR_NOT_FOUND)
+		return;
+	s->verify_failed = json_field_text(outcome, "error")[0];
+	set_number(o, "verified_us", json_field_count(outcome, "time_us"));
+	set_error(o, "verify_error", json_field_text(outcome, "error"));
+	json_decref(outcome);
+}
+
+/* Only for an inventory that is stored. */
+static void report_inventory(struct inventory *v, json_t *o)
+{
+	const struct inventory_base *base = inventory_newest(v);
+	const struct inventory_range *open = inventory_open_range(v);
+	uint64_t gaps = v->ranges_n - (open != NULL), gap_us = gaps ? clock_wall_us() : 0;
+	json_t *shipped = json_array();
+
+	for (size_t i = v->bases_n;
+	     gaps && i-- > 0 && v->bases[i].epoch > v->ranges[gaps - 1].last_epoch;)
+		gap_us = v->bases[i].time_us;
+	for (size_t g = 0; open && g < v->groups_n; g++)
+		json_array_append_new(shipped, json_integer((json_int_t)open->shipped[g]));
+	json_object_set_new(o, "shipped", shipped);
+	set_number(o, "from_us", base ? v->bases[0].time_us : 0);
+	set_number(o, "until_us", base ? inventory_range_of(v, base)->until_us : 0);
+	set_number(o, "base_us", base ? base->begun_us : 0);
+	set_number(o, "missing_chunks", base ? base->missing : 0);
+	set_number(o, "gaps", gaps);
+	set_number(o, "gap_us", gap_us);
+	set_error(o, "gap", gaps ? v->ranges[gaps - 1].ended : "");
+}
+
+static int do_round(struct shipper *s, json_t *report, struct err *e)
+{
+	int rc = s->loaded ? 0 : load(s, e);
+
+	if (rc)
+		return rc;
+	shipper_task_collect(s);
+	rc = shipper_log_round(s, e);
+	if (rc)
+		return rc;
+	shipper_task_plan(s);
+	rc = save(s, e);
+	if (rc == ERR_CONFLICT || rc == ERR_NOT_FOUND)
+		s->loaded = false;
+	if (rc)
+		return rc;
+	report_inventory(&s->inventory, report);
+	report_verification(s, report);
+	return shipper_task_start(s, e);
+}
+
+static void wait_for_round(struct shipper *s, uint64_t due_ms, bool failed)
+{
+	while (!s->stop && clock_mono_ms() < due_ms) {
+		usleep(POLL_US);
+		if (!failed && shipper_task_has_news(s))
+			return;
+		if (!failed && atomic_exchange(&s->shared->round_wanted_us, 0) > s->round_us) {
+			s->verified_due_ms = 0;
+			return;
+		}
+	}
+}
+
+static void *run(void *arg)
+{
+	static struct log_limit limit;
+	struct shipper *s = arg;
+	uint64_t retry_ms = RETRY_FIRST_MS, left_out;
+
+	pthread_setname_np(pthread_self(), "backup-ship");
+	thread_priority_lower();
+	while (!s->stop) {
+		uint64_t due_ms = clock_mono_ms() + json_field_count(s->target, "max_lag_ms") / 2;
+		json_t *report = json_pack("{s:s}", "node", s->service->conf->name);
+		struct err e = {0};
+		s->round_us = clock_wall_us();
+		bool failed = do_round(s, report, &e) && !s->stop;
+		set_number(report, "enabled_us", json_field_count(s->target, "enabled_us"));
+		set_error(report, "error", failed ? e.text : "");
+		set_error(report, "base_error", s->copy_failure.error.text);
+		set_error(report, "prune_error", s->prune_failure.error.text);
+		json_object_set_new(report, "copying", json_boolean(s->task.copy));
+		backup_report_update(&s->shared->report, report);
+		if (failed && log_allowed_every(&limit, 60000, &left_out))
+			log_warn("backup", "cannot ship to %s: %s",
+				 json_field_text(s->target, "url"), e.text);
+		wait_for_round(s, failed ? clock_mono_ms() + retry_ms : due_ms, failed);
+		retry_ms = !failed			 ? RETRY_FIRST_MS
+			   : retry_ms < RETRY_MAX_MS / 2 ? 2 * retry_ms
+							 : RETRY_MAX_MS;
+	}
+	shipper_task_cancel(s);
+	repository_free(s->repository);
+	s->ended = true;
+	return NULL;
+}
+
+int shipper_start(struct shipper **ret_shipper, struct shipping *shared, const json_t *target,
+		  uint64_t term, struct err *e)
+{
+	struct shipper *s = calloc(1, sizeof *s);
+
+	if (!s || !(s->target = json_deep_copy(target))) {
+		free(s);
+		return err_set(e, ERR_NOMEM, "no memory for the backup");
+	}
+	s->shared = shared;
+	s->service = shared->service;
+	s->version.term = term;
+	shared->base_wanted_us = 0; /* whoever still waits repeats the request */
+	int failure = pthread_create(&s->thread, NULL, run, s);
+	if (failure) {
+		json_decref(s->target);
+		free(s);
+		return err_sys(e, ERR_IO, failure, "cannot start a thread");
+	}
+	*ret_shipper = s;
+	return 0;
+}
+
+bool shipper_stop(struct shipper *s)
+{
+	s->stop = true;
+	s->task.stop = true;
+	if (!s->ended)
+		return false;
+	pthread_join(s->thread, NULL);
+	json_decref(s->target);
+	free(s);
+	return true;
+}

@@ -1,0 +1,45 @@
+/* Ships to one target during one term as leader of group 0.
+ *
+ * It keeps nothing on the node: it continues from the repository's inventory. A round, twice in
+ * each max_lag_ms, does this:
+ *
+ *   1. notes the time, and has every group's commit index confirmed;
+ *   2. stores the entries up to those indexes, each after the chunks that it names;
+ *   3. stores the inventory, which makes that time restorable.
+ *
+ * A failed round is repeated from where it stopped. If the next entry is in no member's log, the
+ * range ends, and a base copy begins a new one. Base copies and pruning run beside the rounds, one
+ * at a time.
+ *
+ * Threads: "backup-ship" does the rounds and owns the inventory; "backup-base" copies or prunes.
+ * Both have low priority, and may block on the target for any time.
+ */
+#ifndef DROVER_AGENT_BACKUP_SHIPPER_H
+#define DROVER_AGENT_BACKUP_SHIPPER_H
+
+#include "agent/backup/groups.h"
+#include "agent/backup/report.h"
+#include "agent/repository/repository.h"
+
+/* What a node's successive shippers share with the rest of the backup. */
+struct shipping {
+	struct service *service;
+	struct chunk_cluster *cluster;
+	char dir[CONF_PATH_MAX + 16]; /* for scratch files */
+	struct backup_report report;
+	/* Requests of `drover backup now`, as wall clock times. */
+	atomic_uint_fast64_t round_wanted_us, base_wanted_us;
+};
+
+struct shipper;
+
+int shipper_start(struct shipper **ret_shipper, struct shipping *shared, const json_t *target,
+		  uint64_t term, struct err *e);
+/* Asks it to end, without waiting. Returns true once it has ended, and then frees it. */
+bool shipper_stop(struct shipper *s);
+
+/* Opens a repository as this cluster's. */
+int shipper_open_repository(struct repository **ret_repository, struct service *svc,
+			    struct repository_options o, struct err *e);
+
+#endif

@@ -1,0 +1,216 @@
+/* Ships the groups' log entries, their chunks, and the digests at barriers. */
+#include "agent/backup/shipper_state.h"
+
+#include "agent/repository/stored_log.h"
+#include "common/clock.h"
+#include "common/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <xxhash.h>
+
+#define OBJECT_BYTES (1u << 20) /* an object ends with the read that passes this size */
+#define GAP 1
+
+/* One object. */
+struct packing {
+	struct log_span span; /* of the entries so far */
+	uint64_t limit;	      /* the confirmed index */
+	uint64_t sum;	      /* of the entry at the limit */
+	uint64_t barrier;
+	struct buf object;
+	struct chunk_scan scan;
+};
+
+static uint64_t sum_of(const struct log_entry *entry)
+{
+	return XXH3_64bits_withSeed(entry->payload.p, entry->payload.n, entry->term) | 1;
+}
+
+void shipper_log_resume(struct shipper *s)
+{
+	const struct inventory_range *r = inventory_open_range(&s->inventory);
+
+	for (uint32_t g = 0; r && g < s->service->groups_n; g++) {
+		s->groups[g].shipped = r->shipped[g];
+		s->groups[g].sum = s->inventory.sums[g];
+		s->groups[g].barrier = 0;
+	}
+}
+
+static int take_first_sum(void *ctx, const struct log_entry *entry, struct err *e)
+{
+	uint64_t *sum = ctx;
+
+	(void)e;
+	if (!*sum)
+		*sum = sum_of(entry);
+	return 0;
+}
+
+int shipper_log_check(struct shipper *s, struct err *e)
+{
+	const struct inventory_range *r = inventory_open_range(&s->inventory);
+
+	for (uint32_t g = 0; r && g < s->service->groups_n; g++) {
+		uint64_t committed = 0, sum = 0;
+		int rc = groups_confirm(s->service, g, &committed, e);
+		if (!rc && committed < r->shipped[g])
+			return ERR_REFUSED;
+		if (!rc && s->inventory.sums[g])
+			rc = groups_read_log(s->service, s->shared->cluster, g, r->shipped[g],
+					     take_first_sum, &sum, e);
+		if (rc && rc != ERR_NOT_FOUND)
+			return rc;
+		if (sum && sum != s->inventory.sums[g])
+			return ERR_REFUSED;
+	}
+	return 0;
+}
+
+static int pack_entry(void *ctx, const struct log_entry *entry, struct err *e)
+{
+	struct packing *p = ctx;
+	struct record_head head;
+
+	if (entry->index > p->limit)
+		return 0;
+	stored_log_add(&p->object, entry);
+	p->span.last = entry->index;
+	if (entry->index == p->limit)
+		p->sum = sum_of(entry);
+	if (entry->kind != LOG_ENTRY_DATA)
+		return 0;
+	if (record_head_decode(entry->payload, &head) && head.form == RECORD_FORM_BARRIER)
+		p->barrier = entry->index;
+	return chunk_scan_entry(&p->scan, entry->payload, e);
+}
+
+static void count(struct shipper *s, uint64_t bytes, uint64_t missing)
+{
+	struct inventory *v = &s->inventory;
+	struct inventory_base *b = v->bases_n ? &v->bases[v->bases_n - 1] : NULL;
+
+	s->task.missing += missing;
+	if (b && b->epoch >= inventory_open_range(v)->first_epoch) {
+		b->log_bytes += bytes;
+		b->missing += missing;
+	}
+}
+
+/* Returns 0, GAP or an error. */
+static int ship_object(struct shipper *s, uint32_t g, uint64_t limit, uint64_t committed_us,
+		       struct err *e)
+{
+	struct packing p = {
+		.span = {.group = g,
+			 .last_epoch = s->inventory.epoch,
+			 .first = s->groups[g].shipped + 1,
+			 .last = s->groups[g].shipped},
+		.limit = limit,
+		.barrier = s->groups[g].barrier,
+		.scan = {.volumes = &s->inventory.volumes,
+			 .take = contents_ship,
+			 .ctx = &s->contents},
+	};
+	int rc = s->stop ? err_set(e, ERR_CLOSED, "interrupted") : 0;
+
+	s->contents.epoch = s->inventory.epoch;
+	s->contents.prune = s->task.prune;
+	s->contents.missing = 0;
+	buf_init(&p.object, REPOSITORY_OBJECT_BYTES_MAX);
+	stored_log_begin(&p.object, committed_us);
+	while (!rc && p.span.last < limit && p.object.len < OBJECT_BYTES)
+		rc = groups_read_log(s->service, s->shared->cluster, g, p.span.last + 1, pack_entry,
+				     &p, e);
+	if (rc == ERR_NOT_FOUND)
+		rc = GAP;
+	if (!rc)
+		rc = chunk_scan_flush(&p.scan, e);
+	if (!rc)
+		rc = stored_log_put(s->repository, &p.span, &p.object, e);
+	if (!rc) {
+		s->groups[g].shipped = p.span.last;
+		s->groups[g].sum = p.sum;
+		s->groups[g].barrier = p.barrier;
+		count(s, p.object.len, s->contents.missing);
+	}
+	buf_done(&p.object);
+	return rc;
+}
+
+/* Stores them as soon as this node has computed them. */
+static int ship_digests(struct shipper *s, uint32_t g, struct err *e)
+{
+	const struct log_span at = {
+		.group = g, .last_epoch = s->inventory.epoch, .last = s->groups[g].barrier};
+	json_t *digests = at.last ? shard_digests_by_id(s->service->shards->of[g], at.last) : NULL;
+
+	if (!digests)
+		return 0;
+	int rc = stored_log_put_digests(s->repository, &at,
+					json_pack("{s:I,s:o}", "sessions",
+						  (json_int_t)s->service->conf->sessions,
+						  "namespaces", digests),
+					e);
+	if (!rc)
+		s->groups[g].barrier = 0;
+	return rc;
+}
+
+static void end_range(struct shipper *s, uint32_t group)
+{
+	char why[sizeof s->inventory.ranges[0].ended];
+
+	snprintf(why, sizeof why, "the log of group %u was compacted before it could be shipped",
+		 group);
+	log_warn("event", "the backup has a gap: %s; a new base copy follows", why);
+	shipper_task_cancel(s);
+	inventory_end_range(&s->inventory, why);
+}
+
+/* One file system that was dropped by now, or NULL. The next round ships its last entries. */
+static struct inventory_volume *dropped_volume(struct shipper *s)
+{
+	struct inventory_volumes *all = &s->inventory.volumes;
+
+	for (size_t i = 0; i < all->n; i++) {
+		if (namespace_list_dropped(s->service->namespace_list, all->list[i].ns))
+			return &all->list[i];
+	}
+	return NULL;
+}
+
+int shipper_log_round(struct shipper *s, struct err *e)
+{
+	struct inventory *v = &s->inventory;
+	struct inventory_range *r = inventory_open_range(v);
+	struct inventory_volume *dropped = dropped_volume(s);
+	uint64_t until_us = clock_wall_us(), limits[INVENTORY_GROUPS_MAX] = {0};
+	int rc = 0;
+
+	/* Group 0 comes last, so that it has the namespace of every entry. */
+	for (uint32_t g = s->service->groups_n; g-- > 0 && !rc;)
+		rc = groups_confirm(s->service, g, &limits[g], e);
+	uint64_t committed_us = clock_wall_us();
+	for (uint32_t g = 0; r && g < v->groups_n && !rc; g++) {
+		while (!rc && s->groups[g].shipped < limits[g])
+			rc = ship_object(s, g, limits[g], committed_us, e);
+		if (rc == GAP) {
+			end_range(s, g);
+			return 0;
+		}
+		if (!rc)
+			rc = ship_digests(s, g, e);
+	}
+	if (rc || !r)
+		return rc;
+	r->until_us = until_us;
+	for (uint32_t g = 0; g < v->groups_n; g++) {
+		r->shipped[g] = s->groups[g].shipped;
+		v->sums[g] = s->groups[g].sum;
+	}
+	if (dropped)
+		*dropped = v->volumes.list[--v->volumes.n];
+	return 0;
+}

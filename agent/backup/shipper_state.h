@@ -1,0 +1,72 @@
+/* What the files of shipper.h share. All but the atomics belong to the thread "backup-ship". */
+#ifndef DROVER_AGENT_BACKUP_SHIPPER_STATE_H
+#define DROVER_AGENT_BACKUP_SHIPPER_STATE_H
+
+#include "agent/backup/base_copy.h"
+#include "agent/backup/shipper.h"
+#include "agent/repository/stored_state.h"
+
+/* The base copy or pruning that runs beside the rounds. */
+struct shipper_task {
+	struct base_copy *copy;
+	struct prune *prune;
+	pthread_t thread;
+	atomic_bool stop, done;
+	struct err error; /* the thread's until it is done */
+	uint64_t missing; /* chunks of the log that was shipped meanwhile */
+};
+
+struct shipper {
+	struct shipping *shared;
+	struct service *service;
+	json_t *target;
+	pthread_t thread;
+	atomic_bool stop, ended;
+
+	struct repository *repository;
+	bool loaded; /* the inventory */
+	struct state_version loaded_version, version;
+	struct inventory inventory;
+	uint64_t copy_due_ms; /* of state-copy */
+	uint64_t verified_due_ms;
+	bool verify_failed;
+	uint64_t round_us; /* when the last round began */
+
+	/* The open range. After a failed round these are ahead of the inventory. */
+	struct {
+		uint64_t shipped, sum;
+		uint64_t barrier; /* whose digests are still to be stored; 0: none */
+	} groups[INVENTORY_GROUPS_MAX];
+	struct contents contents;
+
+	struct shipper_task task;
+	bool epoch_unused; /* the current epoch was begun for a base copy that has not started */
+	bool prune_due;
+	uint64_t base_begun_us; /* of the last attempt */
+	struct shipper_failure {
+		struct err error;
+		uint64_t retry_ms, backoff_ms;
+	} copy_failure, prune_failure;
+};
+
+/* shipper_log.c */
+/* Sets the groups' positions to the end of the open range. */
+void shipper_log_resume(struct shipper *s);
+/* ERR_REFUSED: the open range ends with entries that are not this cluster's. */
+int shipper_log_check(struct shipper *s, struct err *e);
+/* Steps 1 and 2 of a round. Extends the open range, or ends it. */
+int shipper_log_round(struct shipper *s, struct err *e);
+
+/* shipper_task.c */
+/* Is there a reason for a round before its time? */
+bool shipper_task_has_news(struct shipper *s);
+/* Before the log is shipped: enters the task's results in the inventory. */
+void shipper_task_collect(struct shipper *s);
+/* Before the inventory is stored: enters what the next task relies on. */
+void shipper_task_plan(struct shipper *s);
+/* After it is stored. */
+int shipper_task_start(struct shipper *s, struct err *e);
+/* Stops the task, waits for it and discards its results. */
+void shipper_task_cancel(struct shipper *s);
+
+#endif

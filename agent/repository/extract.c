@@ -1,0 +1,251 @@
+#include "agent/repository/extract.h"
+
+#include "agent/members/namespace_list.h"
+#include "agent/repository/parallel.h"
+#include "agent/repository/scratch_group.h"
+#include "agent/repository/stored_chunks.h"
+#include "agent/store/namespace.h"
+#include "common/clock.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define CLOCK_SKEW_US 2000000 /* more than this between two nodes is a wrong clock */
+
+struct extraction {
+	struct repository *repository;
+	const struct extract_options *o;
+	const struct inventory_base *base;
+	const struct inventory_range *range;
+	struct scratch_group g;
+	uint64_t applied_us; /* timestamp of the group's last transaction */
+	uint64_t doubtful;
+	struct namespace_list *placement;
+	struct namespace_list_row rows[NAMESPACE_LIST_MAX]; /* the wanted namespaces, by id */
+	size_t rows_n;
+	json_t *namespaces;
+	char meta[PATH_MAX];
+	struct chunk_scan scan;
+};
+
+static bool is_included(struct extraction *x, uint64_t stamp_us, uint64_t committed_us)
+{
+	if (!x->o->until_us || stamp_us <= x->o->until_us)
+		return true;
+	if (stamp_us <= committed_us + CLOCK_SKEW_US)
+		return false;
+	x->doubtful++;
+	return committed_us <= x->o->until_us;
+}
+
+/* Returns the length of the entry's part that has the included transactions. */
+static size_t included_bytes(struct extraction *x, struct slice payload, uint64_t committed_us)
+{
+	struct record_iter it;
+	struct record r;
+	size_t n = 0;
+
+	if (!record_iter_init(&it, payload))
+		return payload.n;
+	while (record_next(&it, &r) == 1) {
+		if (r.kind == RECORD_END)
+			n = payload.n - rd_left(&it.rd);
+		if (r.kind != RECORD_BEGIN)
+			continue;
+		if (!is_included(x, r.hlc_us, committed_us))
+			return n;
+		x->applied_us = r.hlc_us;
+	}
+	return payload.n;
+}
+
+static int take_entry(void *ctx, const struct log_entry *entry, uint64_t committed_us,
+		      struct err *e)
+{
+	struct extraction *x = ctx;
+	struct log_entry part = *entry;
+
+	part.payload.n = included_bytes(x, entry->payload, committed_us);
+	bool ends = part.payload.n < entry->payload.n;
+	int rc = ends && !part.payload.n ? 0 : scratch_group_apply(&x->g, &part, e);
+	return rc ? rc : ends;
+}
+
+static int apply_log(struct extraction *x, struct err *e)
+{
+	struct log_span span = scratch_group_span(&x->g, x->range);
+	char time[CLOCK_TEXT_BYTES];
+
+	x->applied_us = 0;
+	int rc = stored_log_read(x->repository, &span, take_entry, x, e);
+	if ((rc == ERR_NOT_FOUND || rc == ERR_CORRUPT) && x->applied_us > x->base->time_us) {
+		clock_format_us(x->applied_us - 1, time);
+		err_wrap(e, "the log is intact only until %s", time);
+	}
+	return rc ? rc : scratch_group_save(&x->g, e);
+}
+
+static int take_namespace(void *ctx, const struct value *v, unsigned n)
+{
+	struct extraction *x = ctx;
+
+	if (n != 2 || x->rows_n == NAMESPACE_LIST_MAX)
+		return ERR_LIMIT;
+	struct namespace_list_row *row = &x->rows[x->rows_n];
+	row->id = (uint64_t)v[0].i;
+	row->group = namespace_list_group(x->placement, row->id);
+	snprintf(row->name, sizeof row->name, "%.*s", (int)v[1].s.n, (const char *)v[1].s.p);
+	x->rows_n += !x->o->only || strcasecmp(row->name, x->o->only) == 0;
+	return 0;
+}
+
+static int list_namespaces(struct extraction *x, struct err *e)
+{
+	int rc = store_select(x->g.store, META_NS, NAMESPACE_LIST_SELECT, take_namespace, x, e);
+
+	namespace_path(x->g.dir, META_NS, x->meta, sizeof x->meta);
+	if (!rc && x->o->only && !x->rows_n)
+		rc = err_set(e, ERR_NOT_FOUND,
+			     "there was no namespace '%s' at that time; if it was dropped, give an "
+			     "earlier time with --until",
+			     x->o->only);
+	return rc;
+}
+
+static int compare_id(const void *id, const void *row)
+{
+	uint64_t a = *(const uint64_t *)id, b = ((const struct namespace_list_row *)row)->id;
+
+	return (a > b) - (a < b);
+}
+
+static bool is_wanted(void *ctx, uint64_t ns)
+{
+	const struct extraction *x = ctx;
+
+	return x->g.group == META_GROUP ||
+	       bsearch(&ns, x->rows, x->rows_n, sizeof x->rows[0], compare_id);
+}
+
+/* Creates the directories of the path after its first `known` bytes. */
+static int write_file(char *path, size_t known, struct slice data, struct err *e)
+{
+	for (char *slash = path + known; (slash = strchr(slash + 1, '/'));) {
+		*slash = 0;
+		int failed = mkdir(path, 0700) < 0 && errno != EEXIST;
+		*slash = '/';
+		if (failed)
+			return err_sys(e, ERR_IO, errno, "cannot create %s", path);
+	}
+	FILE *f = fopen(path, "we");
+	bool written = f && fwrite(data.p, 1, data.n, f) == data.n;
+	if (f && fclose(f) != 0)
+		written = false;
+	return written ? 0 : err_sys(e, ERR_IO, errno, "cannot write %s", path);
+}
+
+static int download_chunk(void *ctx, size_t i, struct err *e)
+{
+	const struct extraction *x = ctx;
+	const struct chunk_ref *c = &x->scan.batch[i];
+	char name[OBJECTS_NAME_MAX], path[PATH_MAX];
+	struct buf data;
+
+	if (c->unused)
+		return 0;
+	stored_chunks_name(c, name);
+	snprintf(path, sizeof path, "%s/%s", x->o->dir, name);
+	buf_init(&data, CHUNK_BYTES_MAX);
+	int rc = stored_chunks_get(x->repository, c, &data, e);
+	if (rc == ERR_NOT_FOUND || rc == ERR_CORRUPT)
+		rc = x->o->allow_missing ? 0
+					 : err_wrap(e, "a file cannot be restored (--allow-missing "
+						       "restores the others)");
+	else if (!rc)
+		rc = write_file(path, strlen(x->o->dir), buf_slice(&data), e);
+	buf_done(&data);
+	return rc;
+}
+
+static int download_chunks(void *ctx, const struct chunk_ref *batch, size_t n, struct err *e)
+{
+	(void)batch;
+	return parallel_run(n, PARALLEL_THREADS_MAX, download_chunk, ctx, e);
+}
+
+static int finish_namespace(struct extraction *x, const struct namespace_list_row *row,
+			    struct err *e)
+{
+	char path[PATH_MAX];
+
+	namespace_path(x->g.dir, row->id, path, sizeof path);
+	if (json_array_append_new(x->namespaces,
+				  json_pack("{s:s,s:I,s:i,s:I,s:I,s:s}", "name", row->name, "id",
+					    (json_int_t)row->id, "group", (int)row->group, "seq",
+					    (json_int_t)x->g.index, "term", (json_int_t)x->g.term,
+					    "path", path)))
+		return err_set(e, ERR_NOMEM, "no memory for the list of namespaces");
+	int rc = access(path, F_OK) == 0 ? chunk_scan_file(&x->scan, x->g.dir, row->id, e) : 0;
+	if (!rc)
+		rc = chunk_scan_flush(&x->scan, e);
+	return rc ? err_wrap(e, "%s", row->name) : 0;
+}
+
+static int extract_group(struct extraction *x, uint32_t group, struct err *e)
+{
+	x->g = (struct scratch_group){.repository = x->repository,
+				      .base = x->base,
+				      .group = group,
+				      .wanted = is_wanted,
+				      .ctx = x};
+	int rc = scratch_group_open(&x->g, x->o->dir, e);
+	if (!rc)
+		rc = apply_log(x, e);
+	if (!rc && group == META_GROUP)
+		rc = list_namespaces(x, e);
+	scratch_group_close(&x->g);
+	for (size_t i = 0; i < x->rows_n && !rc; i++) {
+		if (x->rows[i].group == group)
+			rc = finish_namespace(x, &x->rows[i], e);
+	}
+	return rc;
+}
+
+int extract_run(struct repository *r, const struct inventory *v, const struct extract_options *o,
+		json_t **ret_result, struct err *e)
+{
+	const struct inventory_base *base = NULL;
+	int rc = inventory_find(v, o->until_us, &base, e);
+
+	if (rc)
+		return rc;
+	struct extraction *x = calloc(1, sizeof *x);
+	if (!x)
+		return err_set(e, ERR_NOMEM, "no memory for a restore");
+	x->repository = r;
+	x->o = o;
+	x->base = base;
+	x->range = inventory_range_of(v, base);
+	x->namespaces = json_array();
+	x->scan = (struct chunk_scan){.take = download_chunks, .ctx = x};
+	rc = namespace_list_new(&x->placement, (uint32_t)v->groups_n - 1, e);
+	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
+		if (g == META_GROUP || !o->only || g == x->rows[0].group)
+			rc = extract_group(x, g, e);
+	}
+	if (!rc)
+		*ret_result = json_pack(
+			"{s:s,s:I,s:I,s:I,s:s,s:O}", "cluster_id", r->owner.cluster_id,
+			"incarnation", (json_int_t)x->range->incarnation, "time_us",
+			(json_int_t)(o->until_us ? o->until_us : x->range->until_us), "doubtful",
+			(json_int_t)x->doubtful, "meta", x->meta, "namespaces", x->namespaces);
+	namespace_list_free(x->placement);
+	json_decref(x->namespaces);
+	free(x);
+	return rc;
+}

@@ -1,0 +1,112 @@
+#include "agent/repository/offline.h"
+
+#include "agent/repository/extract.h"
+#include "agent/repository/stored_state.h"
+#include "agent/repository/verification.h"
+#include "common/clock.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define VERIFY_TRIES 5
+
+static bool is_damage(int rc)
+{
+	return rc == ERR_NOT_FOUND || rc == ERR_CORRUPT;
+}
+
+/* The copy of the state is as good as the state itself for a time that it covers. */
+static int load(struct repository *r, struct inventory *v, uint64_t until_us, struct err *e)
+{
+	struct state_version version;
+	char time[CLOCK_TEXT_BYTES];
+	int rc = stored_state_load(r, v, &version, e);
+
+	if (!is_damage(rc) || stored_state_load_copy(r, v, NULL) || !inventory_newest(v))
+		return rc;
+	uint64_t covered_us = inventory_range_of(v, inventory_newest(v))->until_us;
+	if (until_us && until_us <= covered_us)
+		return 0;
+	clock_format_us(covered_us, time);
+	return err_wrap(e, "only a restore with --until %s or earlier is possible", time);
+}
+
+/* Starts again if the cluster has meanwhile deleted what was being read. */
+static int verify_retained(struct repository *r, struct inventory *v, const json_t *q,
+			   json_t **ret_result, struct err *e)
+{
+	bool latest = json_is_true(json_object_get(q, "latest"));
+	int rc = load(r, v, 0, e);
+
+	for (int tries = 0; !rc && tries < VERIFY_TRIES; tries++) {
+		uint64_t oldest = v->bases[0].epoch;
+		int outcome =
+			verification_run(r, v, json_field_text(q, "dir"), latest, ret_result, e);
+		struct err why;
+		if (outcome != ERR_NOT_FOUND || load(r, v, 0, &why) || v->bases[0].epoch == oldest)
+			return outcome;
+	}
+	return rc ? rc
+		  : err_set(e, ERR_BUSY,
+			    "base copies expire faster than they can be verified; use --latest");
+}
+
+static int verify(struct repository *r, struct inventory *v, const json_t *q, json_t **ret_result,
+		  struct err *e)
+{
+	struct err why;
+	int rc = verify_retained(r, v, q, ret_result, e);
+
+	if (rc && !is_damage(rc))
+		return rc;
+	json_t *outcome = json_pack("{s:I,s:s}", "time_us", (json_int_t)clock_wall_us(), "error",
+				    rc ? e->text : "");
+	if (repository_put_json(r, REPOSITORY_VERIFIED, outcome, &why) && !rc)
+		json_object_set_new(*ret_result, "not_recorded", json_string(why.text));
+	return rc;
+}
+
+static int run(struct repository *r, struct inventory *v, const json_t *q, json_t **ret_result,
+	       struct err *e)
+{
+	const char *op = json_field_text(q, "op");
+	const struct extract_options o = {
+		.dir = json_field_text(q, "dir"),
+		.until_us = json_field_count(q, "until_us"),
+		.only = json_string_value(json_object_get(q, "only")),
+		.allow_missing = json_is_true(json_object_get(q, "allow_missing")),
+	};
+
+	if (strcmp(op, "verify") == 0)
+		return verify(r, v, q, ret_result, e);
+	int rc = load(r, v, o.until_us, e);
+	if (rc)
+		return rc;
+	if (strcmp(op, "extract") == 0)
+		return extract_run(r, v, &o, ret_result, e);
+	if (strcmp(op, "list") != 0)
+		return err_set(e, ERR_PROTOCOL, "drover and droverd are different versions");
+	*ret_result = inventory_json(v);
+	json_object_set_new(*ret_result, "cluster_id", json_string(r->owner.cluster_id));
+	return 0;
+}
+
+int offline_serve(struct slice request, struct buf *response, struct err *e)
+{
+	json_t *q = json_loadb((const char *)request.p, request.n, 0, NULL), *result = NULL;
+	const struct repository_options o = {.target = json_object_get(q, "target")};
+	struct inventory *v = calloc(1, sizeof *v);
+	struct repository *r = NULL;
+	int rc = v ? repository_open(&r, &o, e)
+		   : err_set(e, ERR_NOMEM, "no memory to read a repository");
+
+	if (!rc)
+		rc = run(r, v, q, &result, e);
+	if (!rc)
+		json_put(response, result);
+	json_decref(result);
+	repository_free(r);
+	free(v);
+	json_decref(q);
+	return rc;
+}

@@ -1,0 +1,45 @@
+/* A group's committed log entries in a repository, and the digests of its data at barriers.
+ *
+ *   log/EPOCH-GROUP/FIRST-LAST   a time by which the entries were committed; then for each its term
+ *                                and its payload, which is empty unless it is a data entry
+ *   digests/EPOCH-GROUP/INDEX    {"sessions":N,"namespaces":{"ID":"hex"}}
+ *
+ * Objects may overlap after a failure or a change of leader. They then agree, since committed
+ * entries never change within an incarnation, and an epoch belongs to one incarnation.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_REPOSITORY_STORED_LOG_H
+#define DROVER_AGENT_REPOSITORY_STORED_LOG_H
+
+#include "agent/repository/repository.h"
+#include "common/proto/change.h"
+
+/* The entries first to last of a group, to be found in these epochs. Writers use last_epoch. */
+struct log_span {
+	uint32_t group;
+	uint64_t first_epoch, last_epoch;
+	uint64_t first, last;
+};
+
+void stored_log_begin(struct buf *object, uint64_t committed_us);
+void stored_log_add(struct buf *object, const struct log_entry *entry);
+int stored_log_put(struct repository *r, const struct log_span *span, const struct buf *object,
+		   struct err *e);
+
+/* Returns 0 to go on, 1 to stop, or an error. */
+typedef int stored_log_take(void *ctx, const struct log_entry *entry, uint64_t committed_us,
+			    struct err *e);
+/* Passes each entry to take(), once and in order. Only objects that are needed until it stops must
+ * be intact. ERR_NOT_FOUND says which entries are missing. */
+int stored_log_read(struct repository *r, const struct log_span *span, stored_log_take *take,
+		    void *ctx, struct err *e);
+
+/* Stores the digests at span->last. */
+int stored_log_put_digests(struct repository *r, const struct log_span *span, json_t *take_digests,
+			   struct err *e);
+/* Finds the last digests in the span. If there are none, the outputs are unchanged. */
+int stored_log_last_digests(struct repository *r, const struct log_span *span, uint64_t *ret_index,
+			    json_t **ret_digests, struct err *e);
+
+#endif

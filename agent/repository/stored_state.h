@@ -1,0 +1,35 @@
+/* The inventory in a repository. Storing it commits the objects that were written before.
+ *
+ * Its name is state/GENERATION-TERM-NUMBER: the writer's incarnation and its term as leader of
+ * group 0, and a counter. The highest name counts, so a late write of a deposed leader has no
+ * effect, and no conditional write or lock is needed. Older states are deleted, so that the loss of
+ * the newest is an error and not a silent step back in time.
+ *
+ * `state-copy` is a slightly older inventory, which keeps that loss from being fatal.
+ *
+ * Threads: one for each inventory.
+ */
+#ifndef DROVER_AGENT_REPOSITORY_STORED_STATE_H
+#define DROVER_AGENT_REPOSITORY_STORED_STATE_H
+
+#include "agent/repository/inventory.h"
+#include "agent/repository/repository.h"
+
+struct state_version {
+	uint64_t generation, term, number;
+};
+
+/* Gives a repository its first state, unless it has a state or other data. */
+int stored_state_create(struct repository *r, struct err *e);
+/* ERR_NOT_FOUND, ERR_CORRUPT: the state is missing or damaged. */
+int stored_state_load(struct repository *r, struct inventory *v, struct state_version *ret_version,
+		      struct err *e);
+/* Stores the successor of the state `loaded`, or of the writer's own last one, and advances
+ * own->number. ERR_CONFLICT: somebody else has stored a state since. */
+int stored_state_save(struct repository *r, struct inventory *v, const struct state_version *loaded,
+		      struct state_version *own, struct err *e);
+
+int stored_state_load_copy(struct repository *r, struct inventory *v, struct err *e);
+int stored_state_save_copy(struct repository *r, struct inventory *v, struct err *e);
+
+#endif

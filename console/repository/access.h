@@ -1,0 +1,35 @@
+/* Collects what is needed to open a backup repository: its URL, its key and the credentials.
+ *
+ * Secrets come from files and the environment, never from arguments, and no message repeats them.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_REPOSITORY_ACCESS_H
+#define DROVER_CONSOLE_REPOSITORY_ACCESS_H
+
+#include "console/cli/command.h"
+
+#include <limits.h>
+
+#define ACCESS_FLAGS                                                                          \
+	{"key-file", 0,	   FLAG_TEXT,                                                         \
+	 "FILE",     NULL, "the repository's key (default: the cluster's keys/backup.key)"},  \
+	{                                                                                     \
+		"credentials", 0, FLAG_TEXT, "FILE", NULL,                                    \
+			"S3 credentials in AWS's format (default: the AWS_* variables, else " \
+			"~/.aws/credentials)"                                                 \
+	}
+
+struct access {
+	json_t *target; /* as in agent/repository/repository.h; the caller frees it, also after a
+			   failure */
+	char key_path[PATH_MAX];
+	bool key_is_new;
+};
+
+/* Does this argument name a repository, rather than a backup file or directory? */
+bool access_is_repository(const char *word);
+/* `creates`: generates the key file if there is none. */
+int access_read(struct cli *cli, const char *url, bool creates, struct access *a, struct err *e);
+
+#endif

@@ -1,0 +1,146 @@
+/* A repository's inventory, against a model that knows for every tick whether it is restorable. */
+#include "agent/repository/inventory.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+
+#define TICKS 150
+#define SEEDS 25
+
+static struct inventory inventory, decoded;
+
+static struct inventory *empty(void)
+{
+	memset(&inventory, 0, sizeof inventory);
+	inventory.groups_n = 1;
+	return &inventory;
+}
+
+/* The log has one entry per tick. */
+static struct inventory_base capture(struct inventory *v, uint64_t tick)
+{
+	inventory_begin_epoch(v);
+	struct inventory_base b = {.epoch = v->epoch, .time_us = tick, .index = {tick}};
+	if (!inventory_open_range(v))
+		inventory_begin_range(v, &b);
+	return b;
+}
+
+static void ship(struct inventory *v, uint64_t tick)
+{
+	struct inventory_range *r = inventory_open_range(v);
+
+	if (r)
+		r->until_us = r->shipped[0] = tick;
+}
+
+static bool restores(const struct inventory *v, uint64_t tick)
+{
+	const struct inventory_base *b = NULL;
+
+	if (inventory_find(v, tick, &b, NULL))
+		return false;
+	assert_in_range(tick, b->index[0], inventory_range_of(v, b)->shipped[0]);
+	return true;
+}
+
+static const struct inventory *stored(struct inventory *v)
+{
+	struct buf b;
+
+	buf_init(&b, 1u << 20);
+	inventory_encode(v, &b);
+	assert_false(inventory_decode(&decoded, slice_of(b.data, b.len - 1)));
+	assert_true(inventory_decode(&decoded, buf_slice(&b)));
+	buf_done(&b);
+	return &decoded;
+}
+
+static void run_seed(unsigned seed)
+{
+	struct inventory *v = empty();
+	struct inventory_base uploading = {0};
+	bool covered[TICKS] = {false};
+	uint64_t retain = 1 + seed * 5, from = 0, until = 0, latest = 0;
+	unsigned random = seed;
+
+	for (uint64_t now = 1; now < TICKS; now++) {
+		int action = rand_r(&random) % 12;
+		if (action < 2) {
+			uploading = capture(v, now);
+		} else if (action < 5 && uploading.epoch) {
+			inventory_add_base(v, &uploading);
+			from = from ? from : uploading.time_us;
+			uploading.epoch = 0;
+		} else if (action == 5) {
+			inventory_end_range(v, "an outage");
+			from = until = uploading.epoch = 0;
+		} else {
+			ship(v, until = now);
+		}
+		for (uint64_t t = from; from && t <= until; t++)
+			covered[latest = t] = true;
+		if (now > retain)
+			inventory_expire(v, now - retain);
+		const struct inventory *read = stored(v);
+		for (uint64_t t = 1; t <= now; t++) {
+			bool promised = covered[t] && (t + retain >= now || t == latest);
+			if (restores(read, t) ? !covered[t] : promised)
+				fail_msg("seed %u at %d: wrong about %d", seed, (int)now, (int)t);
+		}
+		if (v->bases_n > 1 && inventory_range_of(v, &v->bases[1]))
+			assert_true(v->bases[1].time_us + retain >= now);
+	}
+}
+
+static void exactly_the_shipped_times_are_restorable_until_they_expire(void **state)
+{
+	(void)state;
+	for (unsigned seed = 0; seed < SEEDS; seed++)
+		run_seed(seed);
+}
+
+static void too_many_base_copies_cost_no_restorable_time(void **state)
+{
+	struct inventory *v = empty();
+
+	(void)state;
+	for (uint64_t now = 1; now <= 2 * INVENTORY_BASES_MAX; now++) {
+		struct inventory_base b = capture(v, now);
+		inventory_add_base(v, &b);
+		ship(v, now);
+	}
+	for (uint64_t t = 1; t <= 2 * INVENTORY_BASES_MAX; t++)
+		assert_true(restores(v, t));
+}
+
+static void too_many_gaps_cost_the_oldest_range(void **state)
+{
+	struct inventory *v = empty();
+
+	(void)state;
+	for (uint64_t now = 1; now <= INVENTORY_BASES_MAX + 1; now++) {
+		struct inventory_base b = capture(v, now);
+		inventory_add_base(v, &b);
+		ship(v, now);
+		inventory_end_range(v, "an outage");
+	}
+	assert_false(restores(stored(v), 1));
+	assert_true(restores(stored(v), 2));
+	assert_true(restores(stored(v), INVENTORY_BASES_MAX + 1));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(exactly_the_shipped_times_are_restorable_until_they_expire),
+		cmocka_unit_test(too_many_base_copies_cost_no_restorable_time),
+		cmocka_unit_test(too_many_gaps_cost_the_oldest_range),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
