@@ -9,6 +9,7 @@
 #include "agent/join.h"
 #include "agent/lock.h"
 #include "agent/mysql/wire/server.h"
+#include "agent/node/comparison.h"
 #include "agent/node/disk_watch.h"
 #include "agent/node/node.h"
 #include "agent/other_nodes.h"
@@ -196,6 +197,7 @@ static int serve(struct agent_conf *conf)
 	struct http_server *http = NULL;
 	struct mysql_server *mysql = NULL;
 	struct chunks *chunks = NULL;
+	struct comparison *comparison = NULL;
 	struct node *node;
 	struct err e;
 	sigset_t set;
@@ -233,6 +235,7 @@ static int serve(struct agent_conf *conf)
 	    node_start(&node, conf, &e) < 0 || backup_start(&node->service, &e) < 0 ||
 	    chunks_start(&chunks, &node->service, &e) < 0 ||
 	    forward_start(&node->service, &e) < 0 || forward_watch(&node->service, &e) < 0 ||
+	    comparison_start(&comparison, &node->service, &e) < 0 ||
 	    start_mysql(&mysql, node, conf, &e) < 0 || start_http(&http, node, conf, &e) < 0) {
 		log_error("main", "%s", e.text);
 		if (locked)
@@ -247,6 +250,7 @@ static int serve(struct agent_conf *conf)
 	log_info("event", "%s: stopping", got == SIGTERM ? "SIGTERM" : "SIGINT");
 	http_server_stop(http);
 	mysql_server_stop(mysql);
+	comparison_stop(comparison);
 	forward_stop(&node->service);
 	chunks_stop(chunks);
 	node_stop(node);

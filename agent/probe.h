@@ -3,7 +3,7 @@
  *
  * It asks over the agent's own RPC address, with the node's own key and certificate, so that it
  * works without any user, password or HTTP address. The agent judges itself:
- * agent/request/health.h.
+ * agent/request/report/health.h.
  *
  * Threads: call it before any others are started.
  */

@@ -39,7 +39,8 @@ enum problem_kind {
 	PROBLEM_DISK_SLOW,    /* syncs take long */
 	PROBLEM_BACKUP,	      /* the continuous backup is failing, or failed its verification */
 	PROBLEM_FILES,	      /* contents of files have too few copies */
-	PROBLEM_DIVERGED,     /* a node's data differs from the others' */
+	PROBLEM_DIVERGED,     /* its data differs from that of a majority */
+	PROBLEM_SUSPECT,      /* its data differs or is damaged, and no majority is intact */
 	PROBLEM_DISK_LOW,     /* disk space is running out */
 	PROBLEM_CERTIFICATE,  /* expires soon */
 	PROBLEM_VERSION,      /* nodes run different versions, as during an upgrade */

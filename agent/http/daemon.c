@@ -1,8 +1,10 @@
 #include "agent/http/daemon.h"
 
+#include "agent/request/service.h"
 #include "common/config/conf.h"
 #include "common/log.h"
 #include "agent/http/direct.h"
+#include "common/tls/cert.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -164,6 +166,7 @@ static int add(struct http_server *s, struct err *e)
 	}
 	d->older = s->daemon;
 	s->daemon = d;
+	atomic_store(&s->service->https_until_s, tls ? cert_until_s(d->pem[0]) : 0);
 	return 0;
 }
 

@@ -174,24 +174,25 @@ void exchange_route(struct exchange *x, const char *method, const char *path)
 {
 	/* libmicrohttpd omits the answer's body. */
 	const char *wanted = x->head ? "GET" : method;
-	const struct http_route *there = NULL;
+	bool get = http_is_page(x, path), post = false;
 
-	if (strcmp(wanted, page.method) == 0 && http_is_page(x, path)) {
+	if (strcmp(wanted, page.method) == 0 && get) {
 		x->route = &page;
 		return;
 	}
 	for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
 		if (strcmp(routes[i].path, path) != 0)
 			continue;
-		there = &routes[i];
-		if (strcmp(there->method, wanted) == 0)
-			x->route = there;
+		get |= strcmp(routes[i].method, "GET") == 0;
+		post |= strcmp(routes[i].method, "POST") == 0;
+		if (strcmp(routes[i].method, wanted) == 0)
+			x->route = &routes[i];
 	}
-	if (!there) {
+	if (!get && !post) {
 		exchange_fail(x, 404, "NOT_FOUND",
 			      "no such path; see drover-http(7) for the endpoints");
 	} else if (!x->route) {
-		x->allow = strcmp(there->method, "GET") == 0 ? "GET, HEAD" : there->method;
+		x->allow = !post ? "GET, HEAD" : get ? "POST, GET, HEAD" : "POST";
 		exchange_fail(x, 405, "METHOD_NOT_ALLOWED",
 			      "method not allowed for this path; see the Allow header");
 	}
@@ -212,6 +213,31 @@ struct exchange *exchange_new(struct http_server *s, struct http_conn *c)
 	return x;
 }
 
+/* The headers that say where a request's body ends. A proxy may resolve an ambiguity differently,
+ * and take part of the body for another request (RFC 9112, section 6.3). */
+struct framing {
+	const char *length;
+	bool chunked, ambiguous;
+};
+
+static enum MHD_Result check_framing(void *ctx, enum MHD_ValueKind kind, const char *name,
+				     const char *value)
+{
+	struct framing *f = ctx;
+
+	(void)kind;
+	if (strcasecmp(name, "Content-Length") == 0) {
+		f->ambiguous |= f->chunked || (f->length && strcmp(f->length, value) != 0);
+		f->length = value;
+	} else if (strcasecmp(name, "Transfer-Encoding") == 0) {
+		f->ambiguous |= f->chunked || f->length || strcasecmp(value, "chunked") != 0;
+		f->chunked = true;
+	} else if (strpbrk(name, " \t")) {
+		f->ambiguous = true;
+	}
+	return MHD_YES;
+}
+
 static struct exchange *begin(struct http_server *s, struct MHD_Connection *connection,
 			      const char *method, const char *path)
 {
@@ -224,9 +250,16 @@ static struct exchange *begin(struct http_server *s, struct MHD_Connection *conn
 		return NULL;
 	x->connection = connection;
 	x->head = strcmp(method, "HEAD") == 0;
-	exchange_route(x, method, path);
-	const char *length = exchange_header(x, "Content-Length");
-	if (!x->answered && length && strtoull(length, NULL, 10) > s->conf->request_bytes)
+	struct framing f = {0};
+	MHD_get_connection_values(connection, MHD_HEADER_KIND, check_framing, &f);
+	/* MHD closes the connection after a response that precedes the body. */
+	if (f.ambiguous)
+		exchange_fail(x, 400, "INVALID_REQUEST",
+			      "ambiguous headers; send either one Content-Length or "
+			      "Transfer-Encoding: chunked");
+	else
+		exchange_route(x, method, path);
+	if (!x->answered && f.length && strtoull(f.length, NULL, 10) > s->conf->request_bytes)
 		exchange_fail(x, 413, "LIMIT_EXCEEDED", TOO_LARGE);
 	return x;
 }

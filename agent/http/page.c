@@ -2,7 +2,7 @@
 
 #include "agent/http/login.h"
 
-#include "agent/request/health.h"
+#include "agent/request/report/health.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 #include "agent/http/pages.h"
 
-#include "agent/request/health.h"
+#include "agent/request/report/health.h"
 #include "agent/request/metrics_text.h"
 #include "common/clock.h"
 #include "common/version.h"

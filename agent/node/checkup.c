@@ -2,7 +2,9 @@
 
 #include "agent/base/flag_file.h"
 #include "agent/members/identity.h"
-#include "agent/request/lag.h"
+#include "agent/request/certificates.h"
+#include "agent/request/report/comparison_result.h"
+#include "agent/request/report/lag.h"
 #include "agent/request/service.h"
 #include "common/tls/cert.h"
 #include "common/clock.h"
@@ -23,6 +25,7 @@
 #define BEHIND_ENTRIES 1000u		    /* the limit that `drover status` uses */
 #define BEHIND_ROUNDS 3u
 #define STUCK_MS 30000u /* for which a committed entry has not arrived */
+#define FULL_SOON_S 86400u
 #define ENDING_ROUNDS 5u
 #define UNHEARD_MS 3000u	    /* each peer is pinged every second */
 #define CLOCK_US (INT64_C(1000000)) /* synchronised clocks agree far better */
@@ -62,10 +65,13 @@ static uint64_t little_room(const struct agent_conf *conf)
 	return pieces > part ? pieces : part;
 }
 
-static void look_at_room(struct service *svc)
+static void look_at_room(struct checkup *c)
 {
+	struct service *svc = c->service;
 	uint64_t bytes = disk_space(svc->env->disk, svc->conf->data);
+	uint64_t full_s = disk_trend_update(&c->trend, clock_mono_ms(), bytes);
 
+	atomic_store(&svc->disk_full_s, full_s);
 	if (!wal_takes(svc->wal) || bytes < FULL_BYTES) {
 		problem_found(
 			svc->problems, PROBLEM_DISK_FULL, 0, 0,
@@ -83,6 +89,11 @@ static void look_at_room(struct service *svc)
 			      "free some space or enlarge the disk",
 			      "the disk of %s has only %llu MiB left", svc->conf->data,
 			      (unsigned long long)(bytes >> 20));
+	else if (full_s && full_s < FULL_SOON_S)
+		problem_found(svc->problems, PROBLEM_DISK_LOW, 0, 0,
+			      "free some space or enlarge the disk",
+			      "the disk of %s will be full in %.1f hours at the current rate",
+			      svc->conf->data, (double)full_s / 3600);
 	else
 		problem_gone(svc->problems, PROBLEM_DISK_LOW, 0);
 }
@@ -249,37 +260,45 @@ static void look_at_clock(struct service *svc)
 		      off_us > 0 ? "behind" : "ahead of");
 }
 
-/* Reports the certificate that expires first. */
-static void tell_ending(struct service *svc, long long own_days, long long authority_days)
-{
-	char advice[PROBLEM_TEXT_MAX];
-
-	if (authority_days < own_days) {
-		problem_found(svc->problems, PROBLEM_CERTIFICATE, 0, 0,
-			      "create a new CA: drover-security(7), 'Renewing certificates'",
-			      "the cluster's CA certificate expires in %lld days", authority_days);
-		return;
-	}
-	snprintf(advice, sizeof advice, "drover cert renew %s", svc->conf->name);
-	problem_found(svc->problems, PROBLEM_CERTIFICATE, 0, 0, advice,
-		      "its certificate expires in %lld days", own_days);
-}
-
-/* Waits a few rounds, since the certificate may just be being renewed. */
+/* Reports the certificate that expires first. Waits a few rounds, since it may just be being
+ * renewed. */
 static void look_at_certificates(struct checkup *c)
 {
-	json_t *cert = trust_json(c->service->trust);
-	const json_t *own = json_object_get(cert, "days_left");
-	long long own_days = json_integer_value(own);
-	long long days = json_integer_value(json_object_get(cert, "authority_days_left"));
-	bool ends = json_is_integer(own) && (own_days < CERT_WARN_DAYS || days < CERT_WARN_DAYS);
+	struct service *svc = c->service;
+	char renew[PROBLEM_TEXT_MAX];
 
-	c->ending = ends ? c->ending + 1 : 0;
-	if (!ends)
-		problem_gone(c->service->problems, PROBLEM_CERTIFICATE, 0);
+	snprintf(renew, sizeof renew, "drover cert renew %s", svc->conf->name);
+	const struct {
+		const char *key, *name, *remedy;
+	} kinds[] =
+		{
+			{"until_s", "its", renew},
+			{"authority_until_s", "the cluster's CA",
+			 "create a new CA: drover-security(7), 'Renewing certificates'"},
+			{"https_until_s", "its HTTPS",
+			 "replace http.crt and http.key beside agent.ini"},
+			{"mysql_until_s", "its MySQL",
+			 "replace mysql.crt and mysql.key beside agent.ini"},
+		},
+	  *first = NULL;
+	json_t *all = certificates_json(svc);
+	long long days = CERT_WARN_DAYS;
+
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+		const json_t *until = json_object_get(all, kinds[i].key);
+		struct cert_info info = {.until_s = (uint64_t)json_integer_value(until)};
+		if (json_is_integer(until) && cert_days_left(&info) < days) {
+			days = cert_days_left(&info);
+			first = &kinds[i];
+		}
+	}
+	json_decref(all);
+	c->ending = first ? c->ending + 1 : 0;
+	if (!first)
+		problem_gone(svc->problems, PROBLEM_CERTIFICATE, 0);
 	else if (c->ending >= ENDING_ROUNDS)
-		tell_ending(c->service, own_days, days);
-	json_decref(cert);
+		problem_found(svc->problems, PROBLEM_CERTIFICATE, 0, 0, first->remedy,
+			      "%s certificate expires in %lld days", first->name, days);
 }
 
 /* Ends a node that started with foreign data while the others could not be asked, so that it does
@@ -332,12 +351,13 @@ void checkup(struct checkup *c)
 	if (c->service->replica)
 		listen_to_source(c->service);
 	look_at_incarnations(c->service);
-	look_at_room(c->service);
+	look_at_room(c);
 	if (c->at_ms)
 		look_at_syncs(c, now_ms - c->at_ms);
 	look_at_groups(c);
 	look_at_memory(c->service);
 	look_at_clock(c->service);
 	look_at_certificates(c);
+	comparison_result_report(c->service);
 	c->at_ms = now_ms;
 }

@@ -11,6 +11,7 @@
 #ifndef DROVER_AGENT_NODE_CHECKUP_H
 #define DROVER_AGENT_NODE_CHECKUP_H
 
+#include "agent/node/disk_trend.h"
 #include "agent/request/neighbours.h"
 
 struct checkup {
@@ -21,6 +22,7 @@ struct checkup {
 	unsigned slow;	 /* consecutive rounds with slow syncs */
 	unsigned behind; /* consecutive rounds in which the node was far behind */
 	unsigned ending; /* consecutive rounds with a certificate about to expire */
+	struct disk_trend trend;
 };
 
 /* Call it about once a second; initialise `c` as {.service = svc}. */

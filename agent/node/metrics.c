@@ -1,7 +1,8 @@
 #include "agent/node/metrics.h"
 
 #include "agent/node/metrics_host.h"
-#include "agent/request/lag.h"
+#include "agent/request/report/comparison_result.h"
+#include "agent/request/report/lag.h"
 #include "agent/request/metrics_text.h"
 #include "agent/request/service.h"
 
@@ -361,6 +362,7 @@ void metrics_put(struct service *svc, struct buf *b)
 	put_groups(svc, b);
 	put_problems(svc, b);
 	put_log(svc, b);
+	comparison_result_metrics(svc, b);
 	put_requests(svc, b);
 	put_links(svc, b);
 	put_streams(svc, b);

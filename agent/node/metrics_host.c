@@ -1,6 +1,7 @@
 #include "agent/node/metrics_host.h"
 
 #include "agent/base/pauses.h"
+#include "agent/request/certificates.h"
 #include "agent/request/metrics_text.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
@@ -23,18 +24,26 @@ static void put_disk(struct service *svc, struct buf *b)
 	if (statvfs(svc->conf->data, &fs) == 0)
 		metrics_one(b, "drover_disk_size_bytes", "gauge", "Size of the data disk.",
 			    (double)fs.f_blocks * (double)fs.f_frsize);
+	uint64_t full_s = atomic_load(&svc->disk_full_s);
+	metrics_family(
+		b, "drover_disk_full_in_seconds", "gauge",
+		"Forecast of the time until the data disk is full; absent unless it is filling.");
+	if (full_s)
+		metrics_sample(b, "drover_disk_full_in_seconds", "", (double)full_s);
 }
 
 /* Without TLS there are no certificates. */
 static void put_certificates(struct service *svc, struct buf *b)
 {
 	static const char *const which[][2] = {{"until_s", "certificate=\"node\""},
-					       {"authority_until_s", "certificate=\"authority\""}};
+					       {"authority_until_s", "certificate=\"authority\""},
+					       {"https_until_s", "certificate=\"https\""},
+					       {"mysql_until_s", "certificate=\"mysql\""}};
 	const char *name = "drover_certificate_expiry_timestamp_seconds";
-	json_t *cert = trust_json(svc->trust);
+	json_t *cert = certificates_json(svc);
 
 	metrics_family(b, name, "gauge", "Expiry time of a certificate, in seconds since 1970.");
-	for (int i = 0; i < 2; i++) {
+	for (size_t i = 0; i < sizeof which / sizeof which[0]; i++) {
 		const json_t *until = json_object_get(cert, which[i][0]);
 		if (json_is_integer(until))
 			metrics_sample(b, name, which[i][1], (double)json_integer_value(until));

@@ -2,11 +2,12 @@
 
 #include "agent/members/namespace_list.h"
 #include "agent/request/command.h"
+#include "agent/request/events.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/own_tables.h"
 #include "agent/request/service.h"
-#include "agent/request/slow.h"
+#include "agent/request/report/slow.h"
 #include "common/clock.h"
 
 #include <stdlib.h>
@@ -14,6 +15,9 @@
 
 static void reply(struct job *job, int status, struct slice body)
 {
+	if (status == 0 &&
+	    (job->command || job->create_or_drop || job->formats || job->kind == JOB_TRANSFER))
+		events_job_done(job, body);
 	if (job->call)
 		rpc_reply(job->call, status, body);
 	else if (job->local)

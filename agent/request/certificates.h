@@ -7,6 +7,10 @@
 
 #include "agent/shard/job.h"
 
+#include <jansson.h>
+
 void certificates_answer(struct job *take_job);
+/* Any thread: trust_json, with "https_until_s" and "mysql_until_s", which may be null. */
+json_t *certificates_json(struct service *svc);
 
 #endif

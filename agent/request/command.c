@@ -11,7 +11,6 @@
 #include "agent/request/snapshot_copies.h"
 #include "common/clock.h"
 #include "common/sql_token.h"
-#include "common/log.h"
 
 #include <ctype.h>
 #include <jansson.h>
@@ -275,7 +274,6 @@ static void work_user(struct job *job)
 	} else if (rc > 0) {
 		reply_done(job);
 	} else {
-		log_info("users", "%s: changed by '%s'", c->user, job_user(job));
 		job->ns = META_NS;
 		shard_submit(job->service->shards->of[META_GROUP], job);
 	}

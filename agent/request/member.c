@@ -5,12 +5,12 @@
 #include "agent/members/identity.h"
 #include "agent/members/roles.h"
 #include "agent/request/answer.h"
+#include "agent/request/events.h"
 #include "agent/request/join_token.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/user_changes.h"
 #include "common/clock.h"
-#include "common/log.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -299,24 +299,27 @@ static void reply_done(struct job *job)
 
 static void log_change(const struct job *job)
 {
-	static const char *const done[] = {
-		[MEMBER_ADD] = "is being added",	[MEMBER_PROMOTE] = "is being promoted",
-		[MEMBER_DEMOTE] = "is being demoted",	[MEMBER_REMOVE] = "is being removed",
-		[MEMBER_ADDRESS] = "has new addresses", [MEMBER_KEY] = "has a new key",
+	static const char *const done[MEMBER_OPS_END + 1] = {
+		[MEMBER_ADD] = "added",
+		[MEMBER_PROMOTE] = "promoted",
+		[MEMBER_DEMOTE] = "demoted",
+		[MEMBER_REMOVE] = "removed",
+		[MEMBER_ADDRESS] = "changed the addresses of",
+		[MEMBER_KEY] = "changed the key of",
 	};
 	const struct member_request *r = job->member;
-	const char *by = job->call ? rpc_call_peer(job->call)->name : "this node";
+	struct service *svc = job->service;
+	const char *by = job->call ? job_user(job) : svc->conf->name;
 
 	if (r->op == MEMBER_TOKEN)
-		log_info("members", "'%s' created a join token valid for %u s", by, r->for_s);
+		events_record(svc, by, "created a join token valid for %u s", r->for_s);
 	else if (r->op == MEMBER_USER_SET)
-		log_info("members", "user '%s' was given the role %s by '%s'", r->name,
-			 roles_name(r->user_role), by);
+		events_record(svc, by, "set the key of user '%s', with role %s", r->name,
+			      roles_name(r->user_role));
 	else if (r->op == MEMBER_USER_DROP)
-		log_info("members", "user '%s' was dropped by '%s'", r->name, by);
-	else if (r->op < sizeof done / sizeof done[0] && done[r->op])
-		log_info("members", "%s (node %u) %s, requested by '%s'", r->name, r->id,
-			 done[r->op], by);
+		events_record(svc, by, "dropped the key of user '%s'", r->name);
+	else if (done[r->op])
+		events_record(svc, by, "%s member %s (node %u)", done[r->op], r->name, r->id);
 }
 
 static bool is_about_users(const struct member_request *r)

@@ -390,6 +390,15 @@ static int check_files(struct features *f, const struct sql_statement *q, struct
 	return 0;
 }
 
+static bool begins_with_format(struct sql_statement q)
+{
+	struct value ops = q.params_n == 1 ? value_get(&q.params) : value_null();
+	struct rd r = rd_of(ops.type == VALUE_BLOB ? ops.s : slice_str(""));
+	struct fs_op op;
+
+	return fs_op_next(&r, &op) && op.verb == FS_FORMAT;
+}
+
 void service_sql(struct job *job)
 {
 	struct sql_cursor cursor;
@@ -410,8 +419,10 @@ void service_sql(struct job *job)
 	sql_cursor_init(&cursor, &job->sql);
 	if (job->sql.statements_n == 1 && sql_cursor_next(&cursor, &first) == 1)
 		rc = namespace_parse(first.text, &ns, &e);
-	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT)))
+	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT))) {
 		rc = check_files(job->service->features, &first, &e);
+		job->formats = begins_with_format(first);
+	}
 	if (rc == 0)
 		rc = check_zones(job, &e);
 	if (rc < 0)

@@ -24,7 +24,6 @@ struct pool;
 struct sessions;
 struct forward;
 struct neighbours;
-struct comparison;
 
 /* Latencies of the writes that this node answered as leader, from arrival until they were
  * committed. */
@@ -106,8 +105,7 @@ struct service {
 	struct sessions *sessions;     /* of HTTP and MySQL */
 	struct neighbours *neighbours; /* NULL: other members are not asked */
 	struct forward *forward;
-	struct comparison *_Atomic comparison; /* NULL: not started */
-	service_pass_on *_Atomic pass_on;      /* NULL: requests that need another node fail */
+	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */
 	const struct service_chunks *_Atomic chunks; /* NULL: this node keeps none */
 	const struct service_backup *_Atomic backup; /* NULL: not started */
 	struct metrics_source metrics[METRICS_SOURCES_MAX];
@@ -118,6 +116,8 @@ struct service {
 	atomic_uint_fast64_t passed_on, passing_on; /* requests forwarded: ever, and now */
 	_Atomic double writes_per_s, reads_per_s;   /* in the last second */
 	atomic_uint_fast64_t disk_full_s;	    /* forecast; 0: the disk is not filling */
+	/* Expiry of the certificates in use for HTTPS and from mysql.crt; 0: there is none. */
+	atomic_uint_fast64_t https_until_s, mysql_until_s;
 };
 
 /* The state of a group as this node knows it. Any thread. */

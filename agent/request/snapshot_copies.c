@@ -1,5 +1,7 @@
 #include "agent/request/snapshot_copies.h"
 
+#include "agent/request/answer.h"
+#include "agent/request/events.h"
 #include "agent/request/service.h"
 
 #include <jansson.h>
@@ -48,6 +50,9 @@ static void made(void *ctx, const struct snapshot_made *m, const struct err *e)
 	struct gather *g = ctx;
 	char name[32];
 
+	if (m)
+		events_record(g->job->service, job_user(g->job), "took a snapshot of %s",
+			      core_group_name(m->group, name, sizeof name));
 	pthread_mutex_lock(&g->lock);
 	if (m)
 		json_array_append_new(

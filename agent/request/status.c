@@ -2,9 +2,11 @@
 
 #include "agent/members/identity.h"
 #include "agent/request/answer.h"
-#include "agent/request/health.h"
-#include "agent/request/lag.h"
-#include "agent/request/replication.h"
+#include "agent/request/certificates.h"
+#include "agent/request/report/comparison_result.h"
+#include "agent/request/report/health.h"
+#include "agent/request/report/lag.h"
+#include "agent/request/report/replication.h"
 #include "agent/request/service.h"
 #include "agent/request/sight.h"
 #include "agent/store/transaction/transaction.h"
@@ -279,6 +281,14 @@ void status_answer_removed(struct service *svc, struct rpc_call *take_call)
 	json_decref(o);
 }
 
+static json_t *disk_json(struct service *svc)
+{
+	uint64_t full_s = atomic_load(&svc->disk_full_s);
+
+	return json_pack("{s:o}", "full_in_s",
+			 full_s ? json_integer((json_int_t)full_s) : json_null());
+}
+
 /* Adds values that seldom change. */
 static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *root)
 {
@@ -296,7 +306,9 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 
 	json_object_update(root, rest);
 	json_decref(rest);
-	json_object_set_new(root, "certificate", trust_json(svc->trust));
+	json_object_set_new(root, "certificate", certificates_json(svc));
+	json_object_set_new(root, "comparison", comparison_result_get(svc));
+	json_object_set_new(root, "disk", disk_json(svc));
 	json_object_set_new(root, "serving", json_boolean(atomic_load(&svc->serving)));
 	json_object_set_new(root, "health", health_json(svc));
 	json_object_set_new(root, "features", features_json(svc->features));
@@ -474,6 +486,7 @@ void status_answer_digest(struct service *svc, struct job *take_job)
 		replica_state(svc->replica, &s);
 		part = s.filtered;
 	}
+	int why = shard_digest_error(svc->shards->of[take_job->group], take_job->index);
 	buf_init(&b, 8u << 20);
 	if (shard_digest(svc->shards->of[take_job->group], take_job->index, part, &b))
 		job_reply(take_job, buf_slice(&b));
@@ -482,8 +495,10 @@ void status_answer_digest(struct service *svc, struct job *take_job)
 			 "this node has applied up to %llu and has not reached the mark at %llu",
 			 (unsigned long long)shard_applied(svc->shards->of[take_job->group]),
 			 (unsigned long long)take_job->index);
-	else
-		job_fail(take_job, ERR_BUSY,
+	else if (why == ERR_CORRUPT)
+		job_fail(take_job, why, "a database file is damaged; see this node's log");
+	else /* A console retries only after ERR_BUSY, and the digest may be about to begin. */
+		job_fail(take_job, job_role(take_job) == LINK_ROLE_NODE ? why : ERR_BUSY,
 			 "the digest at %llu is still being computed, or was requested before this "
 			 "node started",
 			 (unsigned long long)take_job->index);

@@ -114,5 +114,10 @@ uint64_t shard_lag_us(struct shard *s);
 bool shard_digest(struct shard *s, uint64_t index, bool part, struct buf *b);
 /* The same as {"ID":"hex"}, without dropped namespaces; NULL: not computed here. */
 struct json_t *shard_digests_by_id(struct shard *s, uint64_t index);
+/* Why there is no digest at an applied barrier. ERR_BUSY: digests are being computed; ERR_CORRUPT:
+ * a database is damaged; else ERR_NOT_FOUND. */
+int shard_digest_error(struct shard *s, uint64_t index);
+/* Group 0, any thread: a copy of its row `comparison`, which the caller frees; NULL: none. */
+char *shard_comparison(struct shard *s);
 
 #endif

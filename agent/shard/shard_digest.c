@@ -5,6 +5,7 @@
 #include "agent/store/digest.h"
 #include "agent/store/reader.h"
 #include "common/log.h"
+#include "common/thread_priority.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -128,6 +129,13 @@ json_t *shard_digests_by_id(struct shard *s, uint64_t index)
 	return all;
 }
 
+int shard_digest_error(struct shard *s, uint64_t index)
+{
+	if (index != 0 && atomic_load(&s->damaged_at) == index)
+		return ERR_CORRUPT;
+	return atomic_load(&s->digests_begun) ? ERR_BUSY : ERR_NOT_FOUND;
+}
+
 static void work_free(struct digest_work *w)
 {
 	rows_free(w->done, w->n);
@@ -175,6 +183,8 @@ static bool work_on(struct digest_work *w)
 			 (unsigned long long)w->index, e.text);
 		w->failed = true;
 	}
+	if (rc == ERR_CORRUPT)
+		atomic_store(&w->s->damaged_at, w->index);
 	if (rc == 0) {
 		w->done[w->at].tables = tables_json(w->snapshots[w->at]);
 		w->at++;
@@ -191,6 +201,8 @@ static void work_end(struct digest_work *w)
 
 static void *run(void *arg)
 {
+	thread_priority_lower();
+	thread_priority_lower_io();
 	while (work_on(arg))
 		;
 	work_end(arg);
@@ -279,6 +291,8 @@ int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)
 	}
 	if (rc == 0)
 		rc = start(s, w, e);
+	if (rc == ERR_CORRUPT)
+		atomic_store(&s->damaged_at, index);
 	if (rc < 0)
 		work_free(w);
 	return rc;

@@ -196,11 +196,41 @@ static void load_features(struct shard *s)
 		cannot_read(s, &e);
 }
 
+static int comparison_row(void *ctx, const struct value *v, unsigned n)
+{
+	struct shard *s = ctx;
+	char *text = n == 1 && v->type == VALUE_TEXT ? strndup((const char *)v->s.p, v->s.n) : NULL;
+
+	pthread_mutex_lock(&s->digest_lock);
+	free(s->comparison);
+	s->comparison = text;
+	pthread_mutex_unlock(&s->digest_lock);
+	return 0;
+}
+
+static void load_comparison(struct shard *s)
+{
+	struct err e = {0};
+
+	if (store_select(s->store, META_NS, "SELECT value FROM secrets WHERE name = 'comparison'",
+			 comparison_row, s, &e) < 0)
+		cannot_read(s, &e);
+}
+
+char *shard_comparison(struct shard *s)
+{
+	pthread_mutex_lock(&s->digest_lock);
+	char *text = s->comparison ? strdup(s->comparison) : NULL;
+	pthread_mutex_unlock(&s->digest_lock);
+	return text;
+}
+
 void shard_load_namespace_list(struct shard *s)
 {
 	load_namespace_list(s);
 	load_members(s);
 	load_users(s);
+	load_comparison(s);
 	load_features(s);
 }
 

@@ -140,8 +140,10 @@ struct shard {
 	pthread_mutex_t digest_lock; /* guards digests */
 	struct shard_digest digests[DIGESTS_KEPT];
 	unsigned digest_next;
-	atomic_uint digests_begun;     /* number in progress */
-	struct digest_work *digesting; /* those without a thread, oldest first */
+	atomic_uint digests_begun;	 /* number in progress */
+	atomic_uint_fast64_t damaged_at; /* the last barrier whose digest met a damaged file */
+	char *comparison;		 /* guarded by digest_lock */
+	struct digest_work *digesting;	 /* those without a thread, oldest first */
 };
 
 /* shard_write.c */

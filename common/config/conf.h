@@ -126,6 +126,7 @@ struct agent_conf {
 	uint32_t reader_cache_kib; /* reader_cache_mb, 4 */
 	uint32_t readers;	   /* 2 reader threads */
 	uint32_t flush_ms;	   /* 1000: maximum delay of a lazy commit */
+	uint32_t verify_every_ms;  /* a day between comparisons of data; 0: none */
 	uint32_t flush_rows;	   /* 200000 */
 	uint32_t batch_requests;   /* 512 requests in one entry */
 	uint32_t batches_inflight; /* 4 uncommitted entries per namespace */

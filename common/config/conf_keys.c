@@ -169,6 +169,8 @@ static const struct conf_key keys[] = {
 	NUMBER(A, "store", "readers", agent_conf, readers, 1, 64, 1, "2", "Reader threads."),
 	NUMBER(A, "store", "flush_ms", agent_conf, flush_ms, 1, 60000, 1, "8000",
 	       "Longest time between SQLite commits."),
+	NUMBER(A, "store", "verify_every_ms", agent_conf, verify_every_ms, 0, 2592000000, 1,
+	       "86400000", "Time between comparisons of the nodes' data; 0: none."),
 	NUMBER(A, "store", "flush_rows", agent_conf, flush_rows, 1, 10000000, 1, "400000",
 	       "Most rows written between SQLite commits."),
 	NUMBER(A, "store", "batch_requests", agent_conf, batch_requests, 1, 512, 1, "512",

@@ -407,6 +407,17 @@ int cert_read_tls_key(const char *pem, uint8_t *ret_tls_key, struct err *e)
 	return rc;
 }
 
+uint64_t cert_until_s(const char *pem)
+{
+	mbedtls_x509_crt crt;
+
+	mbedtls_x509_crt_init(&crt);
+	int rv = mbedtls_x509_crt_parse(&crt, (const unsigned char *)pem, strlen(pem) + 1);
+	uint64_t until_s = rv == 0 ? seconds_of(&crt.valid_to) : 0;
+	mbedtls_x509_crt_free(&crt);
+	return until_s;
+}
+
 int64_t cert_days_left(const struct cert_info *info)
 {
 	int64_t left_s = (int64_t)info->until_s - (int64_t)(clock_wall_us() / 1000000);

@@ -76,6 +76,8 @@ struct cert_info {
 int cert_read(const char *pem, struct cert_info *ret_info, struct err *e);
 /* Reads the public TLS key of the first certificate in the text. ERR_INVALID. */
 int cert_read_tls_key(const char *pem, uint8_t *ret_tls_key, struct err *e);
+/* When the first certificate in the text expires, whoever issued it; 0: it cannot be parsed. */
+uint64_t cert_until_s(const char *pem);
 /* Days until it expires, rounded down; negative: it has expired. */
 int64_t cert_days_left(const struct cert_info *info);
 

@@ -406,7 +406,7 @@ static json_t *node_json(const struct cluster_node *node)
 		"version",     "uptime_s", "rss_bytes",	  "addresses", "sync_state", "writes_per_s",
 		"reads_per_s", "groups",   "log",	  "links",     "faults",     "replication",
 		"replicas",    "time_us",  "counters",	  "commit_us", "peers",	     "certificate",
-		"problems",    "files",	   "incarnation", "backup"};
+		"problems",    "files",	   "incarnation", "backup",    "comparison", "disk"};
 	const struct conf_node *conf = node->conf;
 	json_t *o = json_object();
 

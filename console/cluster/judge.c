@@ -417,11 +417,12 @@ void cluster_judge(struct cluster_view *view)
 		view->health = HEALTH_NO_QUORUM;
 		return;
 	}
-	bool backup_fails = false;
+	bool has_problems = false;
 	for (uint32_t i = 0; i < view->n; i++) {
 		missing += view->nodes[i].state != NODE_UP;
 		ailing += node_is_impaired(&view->nodes[i]);
-		backup_fails |= node_has_problem(&view->nodes[i], "backup");
+		has_problems |= node_has_grade(&view->nodes[i], "warns") ||
+				node_has_grade(&view->nodes[i], "stops");
 	}
 	lagging += put_unled(&m, view);
 	bool is_cut = partition_of_view(view, &cut, &left_ms);
@@ -434,7 +435,7 @@ void cluster_judge(struct cluster_view *view)
 		return;
 	}
 	view->serves_well = missing + ailing + lagging + leaderless + is_cut == 0;
-	if (view->serves_well && !backup_fails) {
+	if (view->serves_well && !has_problems) {
 		view->health = HEALTH_HEALTHY;
 		say_healthy(&t, view);
 		put_faults(&t, view);

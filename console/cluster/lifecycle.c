@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/cli/cli.h"
+#include "console/cli/event.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -146,6 +147,14 @@ void life_names(const struct node_set *set, char *ret_text, size_t size)
 			return;
 		at += (size_t)n;
 	}
+}
+
+void life_record(struct cli *cli, const struct node_set *set, const char *verb)
+{
+	char names[400];
+
+	life_names(set, names, sizeof names);
+	event_record(cli, "asked to %s %s", verb, names);
 }
 
 bool life_consent(struct cli *cli, const struct node_set *set, const char *verb, int *ret_code)

@@ -18,6 +18,8 @@ void life_names(const struct node_set *set, char *ret_text, size_t size);
 /* Asks for consent before nodes are taken away. Returns true to go on. Otherwise *ret_code is the
  * exit code of a refusal, or of a dry run, which it prints. verb: "stop". */
 bool life_consent(struct cli *cli, const struct node_set *set, const char *verb, int *ret_code);
+/* Records the request as an event. Call it first, since afterwards no node may be running. */
+void life_record(struct cli *cli, const struct node_set *set, const char *verb);
 
 /* Asks until the cluster is healthy and every node has applied all entries that were committed when
  * this began. ret_view gets the last view on success and on ERR_TIMEOUT, but not on other

@@ -75,8 +75,10 @@ bool node_is_impaired(const struct cluster_node *node)
 
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *p = json_array_get(list, i);
+		const char *kind = json_field_text(p, "kind");
 		if (strcmp(json_field_text(p, "grade"), "note") != 0 &&
-		    strcmp(json_field_text(p, "kind"), "backup") != 0)
+		    strcmp(kind, "backup") != 0 && strcmp(kind, "diverged") != 0 &&
+		    strcmp(kind, "data_suspect") != 0)
 			return true;
 	}
 	return false;

@@ -13,7 +13,7 @@ void cluster_settle_lag(struct cluster_view *view);
 
 /* "stops": the node cannot do its work; "warns": it works, but the cluster is degraded; "note". */
 bool node_has_grade(const struct cluster_node *node, const char *grade);
-/* Does it have a problem above a note, other than with the backup? */
+/* Does it have a problem above a note, other than the backup or diverged data? */
 bool node_is_impaired(const struct cluster_node *node);
 bool node_has_problem(const struct cluster_node *node, const char *kind);
 

@@ -5,6 +5,7 @@
 #include "console/cluster/absent.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/status_replicas.h"
+#include "console/cluster/status_upkeep.h"
 #include "console/text/output.h"
 
 #include <string.h>
@@ -374,7 +375,10 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 	struct table *t;
 
 	if (cli->output == OUTPUT_JSON) {
-		output_json(f, cluster_json(view));
+		json_t *root = cluster_json(view);
+		json_object_set_new(root, "user_certificate",
+				    status_upkeep_user_certificate(view->conf));
+		output_json(f, root);
 		return;
 	}
 	bool tsv = cli->output == OUTPUT_TSV, wide = !tsv && !groups && is_wide(view);
@@ -397,6 +401,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 	status_replicas_print(view, groups, f, cli->color, eol);
 	print_incarnation(view, f, eol);
 	print_backup(view, f, eol);
+	status_upkeep_print(view, f, eol);
 	if (!wide && !groups)
 		print_addresses(view, f, eol);
 	print_verdict(view, f, cli->color, eol);

@@ -1,4 +1,5 @@
 #include "console/cluster/keys.h"
+#include "console/cli/event.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
@@ -215,24 +216,28 @@ static int run_cert(struct cli *cli)
 	const char *what = cli->argv[0], *word = cli->argc > 1 ? cli->argv[1] : NULL;
 	bool renew = strcmp(what, "renew") == 0;
 	struct err e = {0};
-	int rc;
+	int code;
 
 	if (strcmp(what, "list") == 0)
 		return word ? cli_usage(cli, "cert list takes no name") : cert_list(cli);
 	if (!renew && strcmp(what, "issue") != 0 && strcmp(what, "revoke") != 0)
 		return cli_usage(cli, "unknown subcommand '%s'; use list, issue, renew or revoke",
 				 what);
+	if (cli->dry_run)
+		return cli_usage(cli, "%s has no dry run", what);
 	if (cli_duration_ms(cli, "for") < 60000 || cli_duration_ms(cli, "for") / 1000 > 10 * CERT_S)
 		return cli_usage(cli, "--for must be 1m to 87600h");
 	if (!word)
 		return cli_usage(cli, "cert %s takes a node or a user", what);
 	if (strcmp(what, "revoke") == 0)
-		rc = take_back(cli, word, &e);
-	else if (strcmp(word, "all") == 0)
-		return issue_all(cli, renew);
+		return take_back(cli, word, &e) ? cli_fail(cli, &e) : EXIT_DONE;
+	if (strcmp(word, "all") == 0)
+		code = issue_all(cli, renew);
 	else
-		rc = issue(cli, word, renew, &e);
-	return rc ? cli_fail(cli, &e) : EXIT_DONE;
+		code = issue(cli, word, renew, &e) ? cli_fail(cli, &e) : EXIT_DONE;
+	if (code == EXIT_DONE)
+		event_record(cli, "%s the certificate of %s", renew ? "renewed" : "issued", word);
+	return code;
 }
 
 const struct command command_cert = {

@@ -106,9 +106,11 @@ static int play(struct chaos *c)
 		printf("%s\n", c->schedule->title);
 	cli_catch_end();
 	int code = play_schedule(c->testbed ? &c->testbed->cli : cli, c->schedule, tell, c);
-	if (!c->testbed && !play_put_right(cli))
+	if (!c->testbed && !play_put_right(cli)) {
 		fprintf(stderr, "drover chaos: the cluster could not be fully repaired; see "
 				"'drover status'\n");
+		code = code ? code : EXIT_DEGRADED;
+	}
 	return conclude(c, code);
 }
 

@@ -1,8 +1,9 @@
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/lifecycle.h"
+#include "console/cluster/logs/log_removed.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/container.h"
-#include "console/cluster/log_older.h"
+#include "console/cluster/logs/log_older.h"
 #include "console/cli/cli.h"
 
 #include <dirent.h>
@@ -204,7 +205,9 @@ static int clean_all(struct cli *cli, char (*data)[CONF_PATH_MAX], struct err *e
 		if (rc)
 			return rc;
 	}
-	return 0;
+	char saved[CONF_PATH_MAX + 32];
+	snprintf(saved, sizeof saved, "%s/" LOG_REMOVED_DIR, conf->dir);
+	return remove_folder(saved, e);
 }
 
 static int run_clean(struct cli *cli)

@@ -206,10 +206,12 @@ static int add_usage(void *ctx, const char *name, struct err *e)
 				       whole(s.info.metadata_bytes * s.nodes.nodes_n)));
 	add_quota(row, &s.info);
 	fs_rows_add(&l->rows, row);
-	if (s.nodes.reported_n && unknown && l->run.cli->output == OUTPUT_TABLE)
+	if (s.nodes.reported_n && unknown) {
 		fprintf(stderr,
 			"drover fs df: %s: DISK omits %u of %u nodes, which did not report\n", name,
 			unknown, s.nodes.nodes_n);
+		l->run.code = EXIT_DEGRADED;
+	}
 	return 0;
 }
 
@@ -250,7 +252,7 @@ const struct command command_fs_df = {
 	.details =
 		"FREE is how much can still be stored, allowing for copies and the quota. DISK is "
 		"what the chunks take on all nodes, including TRASH. METADATA holds names and "
-		"small files.",
+		"small files. Exit code 3: DISK omits some nodes.",
 	.run = run_df,
 };
 

@@ -1,7 +1,8 @@
 #include "common/clock.h"
-#include "console/cluster/log_merge.h"
+#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_removed.h"
 #include "console/control/control.h"
-#include "console/cluster/log_older.h"
+#include "console/cluster/logs/log_older.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
 
@@ -23,7 +24,7 @@ static const struct flag flags[] = {
 	 "start time: 10m (ago), 2026-01-31T23:59, 23:59 (UTC)"},
 	{"until", 'u', FLAG_TEXT, "TIME", NULL, "end time, in the same formats"},
 	{"events", 'e', FLAG_BOOL, NULL, NULL,
-	 "only events and their causes: elections, pauses, starts, stops, faults"},
+	 "only events: administrative actions, elections, starts, stops, faults"},
 	{0},
 };
 
@@ -137,7 +138,7 @@ static void open_one(void *ctx, size_t i)
 }
 
 static int open_all(struct cli *cli, struct log_merge *m, const struct node_set *set,
-		    uint64_t last_lines, struct err *e)
+		    uint64_t last_lines, int *ret_code, struct err *e)
 {
 	struct opening *o = calloc(1, sizeof *o);
 	uint32_t opened = 0;
@@ -156,6 +157,9 @@ static int open_all(struct cli *cli, struct log_merge *m, const struct node_set 
 		else if ((rc = log_merge_add(m, set->nodes[i], o->fds[i], last_lines, e)) == 0)
 			rc = log_older_add(m, set->nodes[i], last_lines, e);
 		opened += o->fds[i] >= 0;
+		/* A node that has never run has no log, so nothing is missing. */
+		if (o->fds[i] < 0 && o->why[i].code != ERR_NOT_FOUND)
+			*ret_code = EXIT_DEGRADED;
 	}
 	if (rc == 0 && opened == 0 && !o->wanted.follow)
 		rc = err_set(e, set->n ? o->why[0].code : ERR_NOT_FOUND, "there is no log to show");
@@ -190,7 +194,8 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 	struct log_merge *m = log_merge_new(filter);
 	struct log_record r;
 	struct err e = {0};
-	int name_width = 0, rc;
+	struct conf_node *removed = NULL;
+	int name_width = 0, code = EXIT_DONE, rc;
 
 	for (uint32_t i = 0; i < set->n; i++) {
 		int n = (int)strlen(set->nodes[i]->name);
@@ -198,7 +203,10 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 	}
 	rc = m ? 0 : err_set(&e, ERR_NOMEM, "out of memory reading the logs");
 	if (rc == 0)
-		rc = open_all(cli, m, set, filtered && lines ? UINT64_MAX : (uint64_t)lines, &e);
+		rc = open_all(cli, m, set, filtered && lines ? UINT64_MAX : (uint64_t)lines, &code,
+			      &e);
+	if (rc == 0 && filter->events && (cli->argc == 0 || strcmp(cli->argv[0], "all") == 0))
+		rc = log_removed_add(m, cli->conf, &removed, &e);
 	while (rc == 0 && all && log_merge_next(m, following, &r) && !cli_interrupted())
 		print_record(cli, &r, name_width);
 	if (rc == 0 && !all && lines && print_last(cli, m, (size_t)lines, following, name_width))
@@ -206,9 +214,10 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 	if (rc == 0 && following)
 		follow(cli, m, set, name_width);
 	log_merge_free(m);
+	free(removed);
 	if (rc)
 		return cli_fail(cli, &e);
-	return cli_interrupted() ? EXIT_INTERRUPTED : EXIT_DONE;
+	return cli_interrupted() ? EXIT_INTERRUPTED : code;
 }
 
 static int take_time(struct cli *cli, const char *flag, char *ret_time, size_t size, struct err *e)
@@ -262,7 +271,8 @@ const struct command command_logs = {
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the agents' logs, merged in time order",
 	.details = "Reads the log files, so it also works for nodes that are down. Lines without a "
-		   "timestamp, such as crash output, follow the preceding line. Times are UTC.",
+		   "timestamp, such as crash output, follow the preceding line. Times are UTC. "
+		   "Exit code 3: some logs could not be read.",
 	.flags = flags,
 	.run = run_logs,
 };

@@ -1,5 +1,6 @@
 #include "common/tls/cert_renewal.h"
 #include "common/clock.h"
+#include "console/cluster/logs/log_removed.h"
 #include "console/commands/add_node.h"
 #include "console/commands/member_remove.h"
 #include "console/cluster/boot.h"
@@ -170,6 +171,8 @@ static int retire(struct cli *cli, uint32_t id, const char *name)
 	if (!gone && set.nodes[0]->control == CONF_CONTROL_SSH && boot_clear(set.nodes[0], &e) &&
 	    e.code != ERR_NOT_FOUND)
 		fprintf(stderr, "drover member: it still starts at boot: %s\n", e.text);
+	if (!gone && log_removed_save(cli->conf, set.nodes[0], &e))
+		fprintf(stderr, "warning: the events of %s were not saved: %s\n", name, e.text);
 	clock_format(clock_wall_us(), when);
 	snprintf(why, sizeof why, "%s was removed from the cluster, %.10s:", name, when);
 	if (set.nodes[0]->control == CONF_CONTROL_CONTAINER &&

@@ -239,6 +239,8 @@ int restart_nodes(struct cli *cli, struct node_set *set, const char *verb, bool 
 		return code;
 	if (!cli->dry_run && admin_lock_take(cli->conf, &none, &e))
 		return cli_fail(cli, &e);
+	if (!cli->dry_run)
+		life_record(cli, set, verb);
 	struct plan *p = calloc(1, sizeof *p);
 	if (p) {
 		p->set = set;

@@ -85,6 +85,8 @@ static int end_one(struct cli *cli)
 		return cli_usage(cli, "give the node's name or id");
 	if (cluster_resolve(cli->conf, NULL, 1, &cli->argv[1], 0, &set, &e))
 		return cli_fail(cli, &e);
+	if (set.n != 1)
+		return cli_usage(cli, "name exactly one node");
 	if (!cli_confirm(cli, "End session %llu of %s?", id, set.nodes[0]->name))
 		return EXIT_REFUSED;
 	snprintf(sql, sizeof sql, "KILL SESSION %llu", id);
@@ -100,6 +102,8 @@ static int run_sessions(struct cli *cli)
 		return list(cli);
 	if (strcmp(cli->argv[0], "kill") != 0 || cli->argc != 3)
 		return cli_usage(cli, "usage: sessions, or sessions kill NODE ID");
+	if (cli->dry_run)
+		return cli_usage(cli, "kill has no dry run");
 	return end_one(cli);
 }
 

@@ -42,6 +42,7 @@ static int run_stop(struct cli *cli)
 		return cli_fail(cli, &e);
 	if (!life_consent(cli, &set, "stop", &code))
 		return code;
+	life_record(cli, &set, "stop");
 	life_stop(&set, cli_duration_ms(cli, "timeout"), &o);
 	outcomes_print(cli, &o);
 	return outcomes_code(&o);
@@ -58,6 +59,7 @@ static int take_away(struct cli *cli, const char *verb, int number)
 		return cli_fail(cli, &e);
 	if (!life_consent(cli, &set, verb, &code))
 		return code;
+	life_record(cli, &set, verb);
 	life_signal(&set, number, &o);
 	outcomes_print(cli, &o);
 	return outcomes_code(&o);

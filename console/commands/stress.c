@@ -182,19 +182,20 @@ static void verify(struct stress *s, struct err *e)
 		s->report.checked = true;
 }
 
-/* Drops the tables, unless they are evidence of an error. */
-static void clean_up(struct stress *s)
+/* Drops the tables, unless they are evidence of an error. Returns the exit code. */
+static int clean_up(struct stress *s)
 {
 	struct err e = {0};
 
 	if (cli_flag(s->cli, "keep"))
-		return;
+		return EXIT_DONE;
 	if (s->report.violations.count > 0) {
 		fprintf(stderr, "drover stress: the tables are kept as evidence\n");
-		return;
+	} else if (load_drop_tables(s->load, &e)) {
+		err_wrap(&e, "the tables could not be dropped");
+		return cli_fail(s->cli, &e);
 	}
-	if (load_drop_tables(s->load, &e))
-		fprintf(stderr, "drover stress: the tables could not be dropped: %s\n", e.text);
+	return EXIT_DONE;
 }
 
 static int conclude(struct stress *s)
@@ -211,7 +212,7 @@ static int conclude(struct stress *s)
 	else
 		report_text(stdout, r);
 	fflush(stdout);
-	clean_up(s);
+	int code = clean_up(s);
 	if (r->violations.count > 0)
 		return EXIT_VIOLATION;
 	if (cli_interrupted())
@@ -224,7 +225,7 @@ static int conclude(struct stress *s)
 		err_wrap(&e, "the data could not be compared");
 		return cli_fail(s->cli, &e);
 	}
-	return EXIT_DONE;
+	return code;
 }
 
 static int run_stress(struct cli *cli)

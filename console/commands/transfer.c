@@ -88,6 +88,8 @@ static int run_transfer(struct cli *cli)
 
 	if (rc)
 		return cli_fail(cli, &cli->err);
+	if (cli_given(cli, "group") && only < 0)
+		return cli_usage(cli, "--group takes 0 to %u", cli->conf->shards);
 	/* The current leader may be a member that cluster.ini lacks. */
 	if (members_list(cli, &list, &e) == 0)
 		json_decref(list);

@@ -334,7 +334,8 @@ static const char *create_format(const struct cli *cli)
 	return strcmp(role, "admin") == 0    ? "CREATE USER '%s' PASSWORD ? ROLE admin"
 	       : strcmp(role, "writer") == 0 ? "CREATE USER '%s' PASSWORD ? ROLE writer"
 	       : strcmp(role, "none") == 0   ? "CREATE USER '%s' PASSWORD ? ROLE none"
-					     : "CREATE USER '%s' PASSWORD ? ROLE reader";
+	       : strcmp(role, "reader") == 0 ? "CREATE USER '%s' PASSWORD ? ROLE reader"
+					     : NULL;
 }
 
 static int run_user(struct cli *cli)
@@ -366,8 +367,13 @@ static int run_user(struct cli *cli)
 				 "unknown subcommand '%s'; use list, add, passwd, grant, revoke, "
 				 "drop or export",
 				 what);
+	if (cli->dry_run)
+		return cli_usage(cli, "%s has no dry run", what);
 	if (cli->argc != verbs[i].arguments && !(i == 3 && cli->argc == 4))
 		return cli_usage(cli, "usage: user %s %s", what, verbs[i].usage);
+	if (i == 0 && cli_flag(cli, "password") && !create_format(cli))
+		return cli_usage(cli, "--role must be admin, writer, reader or none, not '%s'",
+				 cli_text(cli, "role"));
 	if (i == 0 && cli_flag(cli, "password"))
 		rc = set_password(cli, create_format(cli), cli->argv[1], "added", &e);
 	else if (i == 0)

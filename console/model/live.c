@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "console/cluster/cluster.h"
-#include "console/cluster/log_merge.h"
+#include "console/cluster/logs/log_merge.h"
 #include "console/cluster/members.h"
 #include "console/control/control.h"
 #include "console/model/container_watch.h"

@@ -56,8 +56,30 @@ groups:
             when space is freed.
           command: drover shell NODE -- df -h .
 
+      - alert: DroverDataDiverged
+        expr: max by (job) (drover_comparison_diverged_nodes{job="drover"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The data of {{ $value }} nodes differs or is damaged
+          description: >-
+            These nodes can return wrong results. drover status names them, the namespace and the
+            remedy.
+          command: drover status; drover verify
+
+      - alert: DroverComparisonOverdue
+        expr: >-
+          time() - max by (job) (drover_comparison_timestamp_seconds{job="drover"})
+          > 2 * (max by (job) (drover_comparison_interval_seconds{job="drover"}) > 0)
+        for: 3h
+        labels: {severity: warning}
+        annotations:
+          summary: The nodes' data has not been compared for two intervals
+          description: >-
+            Differences would go unnoticed. A member is down, lags, or runs an older release.
+          command: drover status; drover verify
+
       - alert: DroverNodeStopped
-        expr: sum by (job, instance, kind) (drover_problems{job="drover", grade="stops", kind!="disk_full"}) > 0
+        expr: sum by (job, instance, kind) (drover_problems{job="drover", grade="stops", kind!~"disk_full|diverged"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -143,7 +165,8 @@ groups:
             The {{ $labels.certificate }} certificate at {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
           description: >-
             Connections to the node will then fail. Nodes renew their certificates 30 days before
-            expiry if one of them has the CA key; this node could not.
+            expiry if one of them has the CA key; this node could not. The https and mysql
+            certificates are the files http.crt and mysql.crt beside agent.ini.
           command: drover cert list; drover cert renew all
 
       - alert: DroverRequestsFail

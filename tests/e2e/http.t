@@ -66,6 +66,20 @@ is "$(status "$url/v1/api/sql" -H 'Content-Length: 99999999999' -d '{}' --max-ti
 is "$(status "$url/v1/api/sql")" 405 'GET is not for SQL'
 like "$(curl -sI "$url/v1/api/sql")" '^Allow: POST' 'and it is said what is'
 like "$(curl -s -D - -X DELETE "$url/health")" '^Allow: GET, HEAD' 'for every path'
+like "$(curl -s -D - -X DELETE "$url/v1/api/sql")" '^Allow: POST, GET, HEAD' 'with all its methods'
+# The statuses of all responses to a request with these headers, and to another one after it.
+framed() { # HEADERS
+	perl -MIO::Socket::INET -e 'alarm 60; $s = IO::Socket::INET->new(shift) or die;
+		print $s "GET /health/alive HTTP/1.1\nHost: x\n$ARGV[0]\n\n0\n\nGET /health/alive HTTP/1.0\n\n" =~ s/\n/\r\n/gr;
+		print join " ", map { m{^HTTP/1.. (\d+)} } <$s>' "127.0.0.1:$(port 1)" "${1//|/$'\n'}"
+}
+for headers in 'Content-Length: 5' 'Transfer-Encoding: chunked'; do
+	is "$(framed "$headers")" '200 200' "$headers delimits a body"
+done
+for headers in 'Content-Length: 5|content-length: 0' 'Content-Length: 5|Transfer-Encoding: chunked' \
+	'Transfer-Encoding: chunked|Content-Length: 5' 'Transfer-Encoding: chunked|Transfer-Encoding: gzip'; do
+	is "$(framed "$headers")" 400 "$headers is rejected, and ends the connection"
+done
 is "$(curl -sI "$url/metrics" "$url/health" | grep -c '^HTTP/1.1 200')" 2 'HEAD works where GET does'
 head -c 40000000 /dev/zero >"$WORK/large"
 for how in 'Expect:' 'Transfer-Encoding: chunked' 'X-Nothing: 1'; do

@@ -1,5 +1,5 @@
-#include "console/cluster/log_merge.h"
-#include "console/cluster/log_older.h"
+#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_older.h"
 
 #include "tests/unit/printed.h"
 #include "tests/unit/seed.h"

@@ -7,18 +7,19 @@
 #include <string.h>
 #include <cmocka.h>
 
-#define METHODS 20 /* one more than there are, so that a new one is not forgotten here */
+#define METHODS 24 /* one more than there are, so that a new one is not forgotten here */
 
 static void every_method_is_for_its_roles_and_no_others(void **state)
 {
 	/* a: admin, w: writer, r: reader, n: node, j: join. */
 	static const char *const may[METHODS] = {
 		[RPC_SQL] = "awrn",   [RPC_STATUS] = "awrn",	  [RPC_WAL] = "awrn",
-		[RPC_BARRIER] = "a",  [RPC_DIGEST] = "awrn",	  [RPC_TRANSFER] = "a",
+		[RPC_BARRIER] = "an", [RPC_DIGEST] = "awrn",	  [RPC_TRANSFER] = "a",
 		[RPC_STOP] = "",      [RPC_NAMESPACES] = "awrn",  [RPC_GROUPS] = "awrnj",
 		[RPC_FAULT] = "a",    [RPC_MEMBER] = "awrnj",	  [RPC_JOIN] = "j",
 		[RPC_SNAPSHOT] = "a", [RPC_SNAPSHOT_OPEN] = "an", [RPC_SNAPSHOT_READ] = "an",
 		[RPC_CERT] = "awrnj", [RPC_CERT_SET] = "a",	  [RPC_CHUNK] = "awrn",
+		[RPC_EVENT] = "an",   [RPC_BACKUP] = "awrn",
 	};
 	static const char letters[] = {
 		[LINK_ROLE_NODE] = 'n',	  [LINK_ROLE_ADMIN] = 'a', [LINK_ROLE_WRITER] = 'w',

@@ -55,6 +55,23 @@ tests:
                 are running, or they cannot reach each other.
               command: drover status; drover logs --events --since 15m
 
+  - name: comparisons find a difference, and then stop
+    interval: 1m
+    input_series:
+      - {series: 'drover_comparison_interval_seconds{job="drover",instance="a"}', values: '3600x700 0x100'}
+      - {series: 'drover_comparison_timestamp_seconds{job="drover",instance="a"}', values: '0+60x300 18000x500'}
+      - {series: 'drover_comparison_diverged_nodes{job="drover",instance="a"}', values: '0x60 1x60 0x680'}
+      - {series: 'drover_problems{job="drover",instance="a",kind="diverged",grade="stops"}', values: '0x60 1x60 0x680'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples: [{labels: '{alertname="DroverDataDiverged"}', value: 1}]
+      - {expr: ALERTS, eval_time: 6h}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11h
+        exp_samples: [{labels: '{alertname="DroverComparisonOverdue"}', value: 1}]
+      - {expr: ALERTS, eval_time: 13h} # turned off
+
   - name: a disk fills up, and is full
     interval: 1m
     input_series:

@@ -27,6 +27,7 @@ struct credentials {
 	mbedtls_ssl_config config;
 	uint8_t print[SECURE_PRINT_BYTES];
 	bool certified;
+	uint64_t until_s; /* of mysql.crt */
 };
 
 struct secure_port {
@@ -116,6 +117,7 @@ static int take_own_certificate(struct credentials *c, const char *cert, const c
 	int rc = cert_load(cert, pem, e);
 
 	c->certified = true;
+	c->until_s = rc == 0 ? cert_until_s(pem) : 0;
 	if (rc == 0)
 		rc = parse(c, pem, cert, e);
 	if (rc == 0 && mbed_key_load(&c->key, key) != 0)
@@ -168,6 +170,11 @@ static void stamp(const struct secure_port *p, struct timespec *ret_stamps)
 
 	for (size_t i = 0; i < FILES; i++)
 		ret_stamps[i] = stat(p->paths[i], &st) == 0 ? st.st_mtim : (struct timespec){0};
+}
+
+uint64_t secure_port_until_s(const struct secure_port *p)
+{
+	return p->now->until_s;
 }
 
 void secure_port_look(struct secure_port *p)

@@ -29,6 +29,8 @@ int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf
 bool secure_port_certified(const struct secure_port *p);
 /* Reads files that have changed. Only on the thread that makes and frees sessions. */
 void secure_port_look(struct secure_port *p);
+/* On the same thread: when the mysql.crt in use expires; 0: none is in use. */
+uint64_t secure_port_until_s(const struct secure_port *p);
 
 /* `ahead`: input that followed the client's request for TLS. NULL: no memory. */
 struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead);

@@ -5,6 +5,7 @@
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
 #include "agent/mysql/wire/reply.h"
+#include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "common/clock.h"
 #include "common/strand.h"
@@ -274,6 +275,7 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 	if (s->deaf)
 		accept_listen_again(s);
 	secure_port_look(s->secure);
+	atomic_store(&s->shared.service->mysql_until_s, secure_port_until_s(s->secure));
 	for (struct mysql_session *at = s->shared.first; at; at = next) {
 		struct mysql_conn *c = conn_of(at);
 		next = at->next;

@@ -1,6 +1,6 @@
-#include "agent/request/health.h"
+#include "agent/request/report/health.h"
 
-#include "agent/request/lag.h"
+#include "agent/request/report/lag.h"
 #include "agent/request/neighbours.h"
 #include "agent/request/service.h"
 

@@ -1,4 +1,4 @@
-#include "agent/request/slow.h"
+#include "agent/request/report/slow.h"
 
 #include "agent/request/answer.h"
 #include "agent/request/service.h"

@@ -1,4 +1,4 @@
-#include "agent/request/lag.h"
+#include "agent/request/report/lag.h"
 
 #include "agent/request/service.h"
 

@@ -1,4 +1,4 @@
-#include "agent/request/replication.h"
+#include "agent/request/report/replication.h"
 
 #include "agent/request/service.h"
 

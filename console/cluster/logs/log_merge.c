@@ -1,12 +1,13 @@
-#include "console/cluster/log_merge.h"
+#include "console/cluster/logs/log_merge.h"
 
 #include "common/clock.h"
 #include "console/cli/command.h"
 #include "console/control/control.h"
-#include "console/cluster/log_older.h"
+#include "console/cluster/logs/log_older.h"
 
 #include <ctype.h>
 #include <errno.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,6 +16,8 @@
 #define CHUNK_BYTES 65536
 #define LINE_BYTES_MAX (CHUNK_BYTES - 1)
 #define WHEN_BYTES 24
+#define EVENT_ID_BYTES 12
+#define EVENT_IDS_MAX 100000 /* then all are forgotten, and an event may be shown again */
 
 struct source {
 	const struct conf_node *node;
@@ -36,6 +39,7 @@ struct log_merge {
 	size_t n, room;
 	struct source **sources;
 	struct source *last; /* source of the last record */
+	json_t *event_ids;   /* set of the administrative events returned so far */
 };
 
 struct log_merge *log_merge_new(const struct log_filter *filter)
@@ -56,6 +60,7 @@ void log_merge_free(struct log_merge *m)
 		free(m->sources[i]);
 	}
 	free(m->sources);
+	json_decref(m->event_ids);
 	free(m);
 }
 
@@ -270,7 +275,7 @@ static void load_head(struct log_merge *m, struct source *s, bool following)
 	}
 }
 
-bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_record)
+static bool next_of_all(struct log_merge *m, bool following, struct log_record *ret_record)
 {
 	struct source *first = NULL;
 
@@ -293,6 +298,32 @@ bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_
 	first->has_head = false;
 	m->last = first;
 	return true;
+}
+
+/* Every node logs a copy of "user 'NAME' ... [NODE ID]" (agent/request/events.h). */
+static bool is_repeated(struct log_merge *m, const struct log_record *r)
+{
+	const char *id = strrchr(r->text, ' ');
+
+	if (strncmp(r->part, "event user '", 12) != 0 || !id ||
+	    strspn(id + 1, "0123456789abcdef") != EVENT_ID_BYTES)
+		return false;
+	if (json_object_get(m->event_ids, id))
+		return true;
+	if (!m->event_ids)
+		m->event_ids = json_object();
+	if (json_object_size(m->event_ids) == EVENT_IDS_MAX)
+		json_object_clear(m->event_ids);
+	json_object_set_new(m->event_ids, id, json_true());
+	return false;
+}
+
+bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_record)
+{
+	while (next_of_all(m, following, ret_record))
+		if (!is_repeated(m, ret_record))
+			return true;
+	return false;
 }
 
 bool log_merge_stale(struct log_merge *m, const struct conf_node *node, const char *path)

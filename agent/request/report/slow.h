@@ -5,8 +5,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_AGENT_REQUEST_SLOW_H
-#define DROVER_AGENT_REQUEST_SLOW_H
+#ifndef DROVER_AGENT_REQUEST_REPORT_SLOW_H
+#define DROVER_AGENT_REQUEST_REPORT_SLOW_H
 
 #include "agent/shard/job.h"
 

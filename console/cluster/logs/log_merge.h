@@ -4,8 +4,8 @@
  * text"); lines without one (such as the output of a crash) belong to the line before them. Files
  * are read forward with one buffer each; a line longer than that buffer is cut. While following, an
  * unfinished last line is kept until its end arrives. */
-#ifndef DROVER_CONSOLE_CLUSTER_LOG_MERGE_H
-#define DROVER_CONSOLE_CLUSTER_LOG_MERGE_H
+#ifndef DROVER_CONSOLE_CLUSTER_LOGS_LOG_MERGE_H
+#define DROVER_CONSOLE_CLUSTER_LOGS_LOG_MERGE_H
 
 #include "common/config/conf.h"
 

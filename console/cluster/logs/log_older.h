@@ -2,10 +2,10 @@
  * droverd.log-20260131 in the node's folder, as long as they are not compressed. This is for nodes
  * on this machine; control/ssh_log.c does it for nodes that are reached over ssh.
  */
-#ifndef DROVER_CONSOLE_CLUSTER_LOG_OLDER_H
-#define DROVER_CONSOLE_CLUSTER_LOG_OLDER_H
+#ifndef DROVER_CONSOLE_CLUSTER_LOGS_LOG_OLDER_H
+#define DROVER_CONSOLE_CLUSTER_LOGS_LOG_OLDER_H
 
-#include "console/cluster/log_merge.h"
+#include "console/cluster/logs/log_merge.h"
 
 /* Adds all of them, each starting last_lines lines before its end (log_merge_add). */
 int log_older_add(struct log_merge *m, const struct conf_node *node, uint64_t last_lines,

@@ -1,4 +1,4 @@
-#include "console/cluster/log_older.h"
+#include "console/cluster/logs/log_older.h"
 
 #include "console/control/control.h"
 

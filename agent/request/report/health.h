@@ -2,8 +2,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_AGENT_REQUEST_HEALTH_H
-#define DROVER_AGENT_REQUEST_HEALTH_H
+#ifndef DROVER_AGENT_REQUEST_REPORT_HEALTH_H
+#define DROVER_AGENT_REQUEST_REPORT_HEALTH_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -7,8 +7,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_AGENT_REQUEST_LAG_H
-#define DROVER_AGENT_REQUEST_LAG_H
+#ifndef DROVER_AGENT_REQUEST_REPORT_LAG_H
+#define DROVER_AGENT_REQUEST_REPORT_LAG_H
 
 #include "agent/consensus/core.h"
 #include "agent/net/peers.h"

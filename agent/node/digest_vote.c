@@ -1,0 +1,79 @@
+#include "agent/node/digest_vote.h"
+
+static json_t *field(const struct digest_vote *v, const char *list, const char *namespace)
+{
+	return json_object_get(json_object_get(v->digests, list), namespace);
+}
+
+static bool agrees(const struct digest_vote *v, const struct digest_vote *reference,
+		   const char *namespace)
+{
+	json_t *own = field(v, "namespaces", namespace), *hex;
+	json_t *wanted = field(reference, "namespaces", namespace);
+	json_t *tables = field(reference, "tables", namespace);
+	const char *table;
+
+	/* A namespace that was never written to has no digest. */
+	if (!json_is_true(json_object_get(v->digests, "part")))
+		return own == wanted || json_equal(own, wanted);
+	/* Very long lists of tables are omitted. */
+	json_object_foreach(field(v, "tables", namespace), table, hex)
+	{
+		if (tables && !json_equal(hex, json_object_get(tables, table)))
+			return false;
+	}
+	return true;
+}
+
+static bool is_majority(const struct digest_vote *votes, size_t n, size_t count)
+{
+	size_t voters = 0;
+
+	for (size_t i = 0; i < n; i++)
+		voters += votes[i].voter;
+	return 2 * count > voters;
+}
+
+bool digest_vote_has_quorum(const struct digest_vote *votes, size_t n)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		count += votes[i].voter && votes[i].digests;
+	return is_majority(votes, n, count);
+}
+
+static const struct digest_vote *find_reference(const struct digest_vote *votes, size_t n,
+						const char *namespace)
+{
+	for (size_t i = 0; i < n; i++) {
+		size_t count = 0;
+		for (size_t k = 0; k < n && votes[i].voter && votes[i].digests; k++)
+			count += votes[k].voter && votes[k].digests &&
+				 agrees(&votes[k], &votes[i], namespace);
+		if (is_majority(votes, n, count))
+			return &votes[i];
+	}
+	return NULL;
+}
+
+void digest_vote_count(struct digest_vote *votes, size_t n, const char *namespace)
+{
+	const struct digest_vote *reference = find_reference(votes, n, namespace);
+
+	for (struct digest_vote *v = votes; v < votes + n; v++) {
+		if (!v->digests || (reference ? agrees(v, reference, namespace) : !v->voter))
+			continue;
+		if (v->differences++ == 0)
+			snprintf(v->namespace, sizeof v->namespace, "%s", namespace);
+	}
+}
+
+bool digest_vote_is_decided(const struct digest_vote *votes, size_t n)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		count += votes[i].voter && !votes[i].missing && !votes[i].differences;
+	return is_majority(votes, n, count);
+}

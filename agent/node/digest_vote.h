@@ -1,0 +1,34 @@
+/* Decides which nodes' data is wrong, from their digests at one barrier.
+ *
+ * The reference is what a majority of all voters holds. Learners and replicas have no say, since
+ * they may have copied one bad node. Without a reference, every voter that responded is suspect.
+ * A replica with filters is compared on the tables that it has.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_AGENT_NODE_DIGEST_VOTE_H
+#define DROVER_AGENT_NODE_DIGEST_VOTE_H
+
+#include "common/proto/sql.h"
+
+#include <jansson.h>
+
+/* One member. */
+struct digest_vote {
+	bool voter;
+	json_t *digests; /* its response to RPC_DIGEST; NULL: none */
+	bool missing;	 /* it was not compared in some group */
+	bool damaged;	 /* it cannot read one of its databases */
+	/* Results: */
+	unsigned differences;		   /* number of namespaces */
+	char namespace[SQL_NAMESPACE_MAX]; /* the first of them */
+};
+
+/* Has a majority of the voters responded? Required for digest_vote_count. */
+bool digest_vote_has_quorum(const struct digest_vote *votes, size_t n);
+/* Compares one namespace, and adds to the results. */
+void digest_vote_count(struct digest_vote *votes, size_t n, const char *namespace);
+/* Is a majority of the voters right about everything, so that the others can be rebuilt? */
+bool digest_vote_is_decided(const struct digest_vote *votes, size_t n);
+
+#endif

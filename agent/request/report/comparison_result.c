@@ -1,0 +1,119 @@
+#include "agent/request/report/comparison_result.h"
+
+#include "agent/request/metrics_text.h"
+#include "agent/request/service.h"
+#include "common/log.h"
+
+#include <stdlib.h>
+
+#define PUT                                                                               \
+	"INSERT INTO secrets(name, value) VALUES('comparison', ?1) ON CONFLICT(name) DO " \
+	"UPDATE SET value = excluded.value"
+
+uint64_t comparison_result_every_ms(const struct service *svc)
+{
+	return svc->conf->verify_every_ms;
+}
+
+json_t *comparison_result_get(struct service *svc)
+{
+	char *text = shard_comparison(svc->shards->of[META_GROUP]);
+	json_t *result = text ? json_loads(text, 0, NULL) : NULL;
+
+	free(text);
+	if (!result)
+		result = json_pack("{s:i,s:i,s:i,s:{},s:[]}", "at_us", 0, "complete_us", 0,
+				   "took_ms", 0, "diverged", "missing");
+	json_object_set_new(result, "every_ms",
+			    json_integer((json_int_t)comparison_result_every_ms(svc)));
+	return result;
+}
+
+static void put_ended(struct job *job, int status, const char *text)
+{
+	if (status)
+		log_warn("store", "cannot store the result of the comparison: %s", text);
+	job_free(job);
+}
+
+static void put_executed(struct job *job, uint64_t index)
+{
+	(void)index;
+	put_ended(job, job->request.status, job->request.err.text);
+}
+
+void comparison_result_put(struct service *svc, json_t *take_result)
+{
+	static const struct job_ports ports = {
+		.reply_sql = put_executed, .fail = put_ended, .fail_not_leader = job_free};
+	const struct sql_request head = {.mode = SQL_WRITE, .level = SQL_LINEARIZABLE};
+	char *text = json_dumps(take_result, JSON_COMPACT);
+	struct job *job =
+		text ? job_new(&ports, svc, NULL, JOB_SQL, svc->conf->request_ms, 4096) : NULL;
+
+	if (job) {
+		struct value v = value_text(slice_str(text));
+		struct sql_writer w;
+		sql_request_begin(&w, &job->own, &head, 1);
+		sql_request_add(&w, slice_str(PUT), &v, 1);
+		job->group = META_GROUP;
+		job->ns = META_NS;
+		if (buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql))
+			shard_submit(svc->shards->of[META_GROUP], job);
+		else
+			put_ended(job, ERR_NOMEM, "out of memory");
+	}
+	free(text);
+	json_decref(take_result);
+}
+
+void comparison_result_report(struct service *svc)
+{
+	json_t *result = comparison_result_get(svc);
+	const char *name = svc->conf->name, *namespace;
+	char remedy[PROBLEM_TEXT_MAX] = "no majority of the voters is known to be intact; run "
+					"'drover verify' and see drover-troubleshooting(7)";
+	int id, count, damaged, outvoted = false;
+	bool found = json_unpack(result, "{s:{s:{s:i,s:s,s:i,s:b,s:b}}}", "diverged", name, "id",
+				 &id, "namespace", &namespace, "namespaces", &count, "damaged",
+				 &damaged, "outvoted", &outvoted) == 0 &&
+		     (uint32_t)id == svc->conf->id;
+	enum problem_kind kind = outvoted ? PROBLEM_DIVERGED : PROBLEM_SUSPECT;
+
+	if (outvoted)
+		snprintf(
+			remedy, sizeof remedy,
+			"stop %s, move its data directory away and start it, so that it copies the "
+			"data again; the next comparison clears this problem",
+			name);
+	if (!found)
+		problem_gone(svc->problems, kind, 0);
+	else if (damaged)
+		problem_found(svc->problems, kind, 0, 0, remedy,
+			      "a database file of %s is damaged; its log has the details", name);
+	else
+		problem_found(svc->problems, kind, 0, 0, remedy,
+			      "the data of %s differs from other nodes in namespace %s%s", name,
+			      namespace, count > 1 ? " and others" : "");
+	problem_gone(svc->problems, outvoted ? PROBLEM_SUSPECT : PROBLEM_DIVERGED, 0);
+	json_decref(result);
+}
+
+void comparison_result_metrics(struct service *svc, struct buf *b)
+{
+	json_t *r = comparison_result_get(svc);
+
+	metrics_one(b, "drover_comparison_interval_seconds", "gauge",
+		    "Interval between comparisons of the nodes' data; 0 if they are off.",
+		    json_number_value(json_object_get(r, "every_ms")) / 1e3);
+	metrics_one(b, "drover_comparison_timestamp_seconds", "gauge",
+		    "Time of the last comparison that included every member; 0 if none.",
+		    json_number_value(json_object_get(r, "complete_us")) / 1e6);
+	metrics_one(b, "drover_comparison_diverged_nodes", "gauge",
+		    "Members whose data differs or is damaged.",
+		    (double)json_object_size(json_object_get(r, "diverged")));
+	metrics_one(b, "drover_comparison_missing_nodes", "gauge",
+		    "Members that the last comparison could not include.",
+		    (double)json_array_size(json_object_get(r, "missing")));
+	json_decref(r);
+}
