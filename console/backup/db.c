@@ -75,6 +75,31 @@ int db_int(sqlite3 *db, const char *sql, int64_t *ret_number, struct err *e)
 	return rc;
 }
 
+int db_execf(sqlite3 *db, struct err *e, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	char *sql = sqlite3_vmprintf(format, ap);
+	va_end(ap);
+	int rc = sql ? db_exec(db, sql, e) : err_set(e, ERR_NOMEM, "no memory for a statement");
+	sqlite3_free(sql);
+	return rc;
+}
+
+int db_intf(sqlite3 *db, int64_t *ret_number, struct err *e, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	char *sql = sqlite3_vmprintf(format, ap);
+	va_end(ap);
+	int rc = sql ? db_int(db, sql, ret_number, e)
+		     : err_set(e, ERR_NOMEM, "no memory for a statement");
+	sqlite3_free(sql);
+	return rc;
+}
+
 struct value db_column(sqlite3_stmt *stmt, int column)
 {
 	const void *p;

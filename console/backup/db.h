@@ -26,6 +26,9 @@ int db_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **ret_stmt, struct err
 int db_step(sqlite3_stmt *stmt, struct err *e);
 /* Returns the first value of the first row. If there is no row, *ret_number stays as it is. */
 int db_int(sqlite3 *db, const char *sql, int64_t *ret_number, struct err *e);
+/* db_exec and db_int with a format of sqlite3_mprintf. */
+int db_execf(sqlite3 *db, struct err *e, const char *format, ...);
+int db_intf(sqlite3 *db, int64_t *ret_number, struct err *e, const char *format, ...);
 
 /* The value points into the statement and is valid until the next step. */
 struct value db_column(sqlite3_stmt *stmt, int column);

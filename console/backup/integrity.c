@@ -81,18 +81,19 @@ int integrity_check_references(sqlite3 *db, struct err *e)
 
 	buf_init(&row, ROW_BYTES_MAX);
 	int rc = first_row(db, "PRAGMA foreign_key_check", &row, e);
+	if (rc == ERR_SQL && strstr(e->text, "foreign key mismatch"))
+		rc = e->code = ERR_REFUSED;
 	if (!rc && row.len) {
 		struct rd rd = rd_of(buf_slice(&row));
 		struct slice child = next_text(&rd);
 		struct value rowid = value_get(&rd);
 		struct slice parent = next_text(&rd);
-		rc = err_set(
-			e, ERR_REFUSED,
-			"table %.*s: row %" PRId64
-			" refers to a missing row of %.*s; drover enforces foreign keys, so repair "
-			"the file first ('PRAGMA foreign_key_check' lists all violations)",
-			(int)child.n, (const char *)child.p, rowid.type == VALUE_INT ? rowid.i : 0,
-			(int)parent.n, (const char *)parent.p);
+		rc = err_set(e, ERR_REFUSED,
+			     "table %.*s: row %" PRId64 " refers to a missing row of %.*s ('PRAGMA "
+							"foreign_key_check' lists all violations)",
+			     (int)child.n, (const char *)child.p,
+			     rowid.type == VALUE_INT ? rowid.i : 0, (int)parent.n,
+			     (const char *)parent.p);
 	}
 	buf_done(&row);
 	return rc;

@@ -15,7 +15,8 @@
  * SQLite's finding. */
 int integrity_check(sqlite3 *db, const char *pragma, const char *what, struct err *e);
 
-/* ERR_REFUSED: a row refers to one that does not exist. */
+/* ERR_REFUSED: a row refers to one that does not exist, or a foreign key to columns that are not
+ * unique. */
 int integrity_check_references(sqlite3 *db, struct err *e);
 
 #endif

@@ -2,7 +2,6 @@
 
 #include "common/clock.h"
 #include "console/backup/fill.h"
-#include "console/backup/integrity.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,20 +21,12 @@ struct restore {
 	struct content *contents;
 	struct content sequences;
 	bool *made; /* whether each index exists already */
-	bool files; /* the backup is of a file system */
 };
 
 static void tell(const struct restore *r, const char *what, const char *name, uint64_t rows)
 {
 	if (r->o->told)
 		r->o->told(r->o->ctx, what, name, rows);
-}
-
-int restore_check(sqlite3 *db, struct err *e)
-{
-	int rc = integrity_check(db, "quick_check(1)", "the file is damaged", e);
-
-	return rc ? rc : integrity_check_references(db, e);
 }
 
 static int run_one(struct restore *r, const char *what, const char *name, const char *sql,
@@ -110,9 +101,7 @@ static int make_objects(struct restore *r, enum layout_kind kind, const char *wh
 	int rc = 0;
 
 	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
-		if (restore_files_is_marker(&r->l->objects[i]))
-			r->files = true;
-		else if (r->l->objects[i].kind == kind)
+		if (r->l->objects[i].kind == kind && !restore_files_is_marker(&r->l->objects[i]))
 			rc = run_one(r, what, r->l->objects[i].name, r->l->objects[i].sql, e);
 	}
 	return rc;
@@ -216,6 +205,10 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 	};
 	int rc = make_tables(r, e);
 
+	/* Continuous backup ships a chunk when it sees its row, so the chunks come first. The
+	 * tables are then filled in the order of their creation, fs_super before fs_chunk. */
+	if (!rc && r->o->contents)
+		rc = contents_store(r->o->contents, e);
 	if (!rc)
 		rc = make_indexes(r, true, e);
 	uint64_t begin_us = clock_mono_us();
@@ -238,7 +231,10 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 		rc = make_objects(r, LAYOUT_TRIGGER, "trigger", e);
 	if (!rc)
 		rc = verify(r, e);
-	return rc || !r->files ? rc : restore_files_publish(r->sender, &r->o->replaced, e);
+	if (rc || !r->o->contents)
+		return rc;
+	rc = contents_confirm(r->o->contents, e);
+	return rc ? rc : restore_files_publish(r->sender, &r->o->replaced, e);
 }
 
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,

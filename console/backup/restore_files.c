@@ -25,6 +25,16 @@ bool restore_files_is_marker(const struct layout_object *o)
 	return o->kind == LAYOUT_VIEW && strcmp(o->sql, MARKER) == 0;
 }
 
+int restore_files_detect(sqlite3 *db, bool *ret_files, struct err *e)
+{
+	int64_t found = 0;
+	int rc = db_int(db, "SELECT 1 FROM sqlite_schema WHERE sql = '" MARKER "'", &found, e);
+
+	if (!rc)
+		*ret_files = found;
+	return rc;
+}
+
 int restore_files_counters(struct client *c, const char *namespace,
 			   struct files_counters *ret_counters, struct err *e)
 {

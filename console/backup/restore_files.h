@@ -22,6 +22,8 @@ struct files_counters {
 
 /* Whether this is the view that marks a file system. */
 bool restore_files_is_marker(const struct layout_object *o);
+/* Whether the file has that view. */
+int restore_files_detect(sqlite3 *db, bool *ret_files, struct err *e);
 /* Reads the counters of the file system that is about to be replaced; 0 if there is none. */
 int restore_files_counters(struct client *c, const char *namespace,
 			   struct files_counters *ret_counters, struct err *e);

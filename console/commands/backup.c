@@ -1,9 +1,14 @@
 /* drover backup */
 #include "common/clock.h"
 #include "common/proto/incarnation.h"
+#include "console/backup/contents.h"
 #include "console/backup/fetch.h"
 #include "console/backup/filters.h"
 #include "console/backup/finish.h"
+#include "console/backup/integrity.h"
+#include "console/backup/meta.h"
+#include "console/backup/restore_files.h"
+#include "console/cli/event.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/problems.h"
 #include "console/cli/cli.h"
@@ -25,6 +30,7 @@
 
 struct saving {
 	struct cli *cli;
+	const char *dir; /* NULL: the backup is a single file */
 	char path[PATH_BYTES];
 	char part[PATH_BYTES + 8];
 	const struct cluster_view *view;
@@ -36,7 +42,8 @@ struct saving {
 	struct fetched fetched;
 	uint64_t bytes;
 	struct progress progress;
-	uint64_t begin_us;
+	struct contents contents;
+	uint64_t begin_us, end_us;
 };
 
 static void told(void *ctx, uint64_t done, uint64_t all)
@@ -182,6 +189,48 @@ static uint64_t incarnation_of_source(const struct saving *s)
 	return 0;
 }
 
+static int save_contents(struct saving *s, sqlite3 *db, struct err *e)
+{
+	int64_t files = 0;
+
+	if (s->dir) {
+		s->contents = (struct contents){.cli = s->cli,
+						.db = db,
+						.namespace = s->stamp.namespace,
+						.dir = s->dir,
+						.allow_missing = cli_flag(s->cli, "allow-missing")};
+		return contents_save(&s->contents, e);
+	}
+	int rc = db_int(db, "SELECT count(DISTINCT ino) FROM fs_piece WHERE session <> 0", &files,
+			e);
+	if (files)
+		fprintf(stderr,
+			"drover backup: warning: %s holds the file system's metadata, but not the "
+			"contents of %" PRId64
+			" large file%s; use 'drover backup DIRECTORY/' to include them\n",
+			s->path, files, files == 1 ? "" : "s");
+	return rc;
+}
+
+/* Follows what the rows refer to: other rows, and a file system's chunks. */
+static int follow_references(struct saving *s, struct err *e)
+{
+	struct err why = {0};
+	sqlite3 *db = NULL;
+	bool files = false;
+	int rc = db_open_read(s->part, &db, e);
+
+	if (!rc && !cli_flag(s->cli, "fast") && integrity_check_references(db, &why))
+		fprintf(stderr, "drover backup: warning: %s: %s\n", s->stamp.namespace, why.text);
+	if (!rc)
+		rc = restore_files_detect(db, &files, e);
+	if (!rc && files)
+		rc = save_contents(s, db, e);
+	sqlite3_close(db);
+	return rc;
+}
+
+/* The files of a directory keep their temporary names until all are complete. */
 static int save(struct saving *s, struct err *e)
 {
 	struct stat st;
@@ -189,6 +238,7 @@ static int save(struct saving *s, struct err *e)
 
 	if (rc)
 		return rc;
+	s->begin_us = clock_mono_us();
 	rc = fetch(s, e);
 	if (!rc) {
 		s->stamp.seq = s->fetched.index;
@@ -204,7 +254,10 @@ static int save(struct saving *s, struct err *e)
 	if (!rc && stat(s->part, &st) == 0)
 		s->bytes = (uint64_t)st.st_size;
 	if (!rc)
+		rc = follow_references(s, e);
+	if (!rc && !s->dir)
 		rc = finish_rename(s->part, s->path, e);
+	s->end_us = clock_mono_us();
 	if (rc)
 		unlink(s->part);
 	close(fd);
@@ -213,7 +266,7 @@ static int save(struct saving *s, struct err *e)
 
 static void print_saved(const struct saving *s)
 {
-	double ms = (double)(clock_mono_us() - s->begin_us) / 1e3;
+	double ms = (double)(s->end_us - s->begin_us) / 1e3;
 
 	if (s->cli->output == OUTPUT_JSON)
 		output_json(stdout,
@@ -232,6 +285,11 @@ static void print_saved(const struct saving *s)
 		printf("%s: namespace %s at seq %" PRIu64 ", %" PRIu64 " bytes in %.0f ms, from "
 		       "%s\n",
 		       s->path, s->stamp.namespace, s->stamp.seq, s->bytes, ms, s->node->name);
+	if (s->cli->output == OUTPUT_TABLE && s->contents.chunks)
+		printf("%s: %" PRIu64 " bytes of file contents in %" PRIu64 " chunks (%" PRIu64
+		       " reused, %" PRIu64 " missing)\n",
+		       s->stamp.namespace, s->contents.bytes, s->contents.chunks, s->contents.local,
+		       s->contents.missing);
 	fflush(stdout);
 }
 
@@ -246,73 +304,138 @@ static int check_path(const char *path, bool *ret_there, struct err *e)
 		       : 0;
 }
 
-static int save_one(struct cli *cli, const struct cluster_view *view, const json_t *namespace,
-		    const char *path)
+/* Chooses the source and asks before replacing a file. Returns an exit code. */
+static int prepare(struct saving *s, const struct cluster_view *view, const json_t *namespace,
+		   const char *path)
 {
-	struct saving s = {.cli = cli, .begin_us = clock_mono_us()};
+	struct cli *cli = s->cli;
 	struct err e = {0};
 	bool there;
 	int rc;
 
-	progress_init(&s.progress);
-	snprintf(s.path, sizeof s.path, "%s", path);
-	snprintf(s.part, sizeof s.part, "%s.part", s.path);
-	snprintf(s.stamp.cluster_id, sizeof s.stamp.cluster_id, "%s", cli->conf->id);
-	snprintf(s.stamp.namespace, sizeof s.stamp.namespace, "%s",
+	progress_init(&s->progress);
+	snprintf(s->path, sizeof s->path, "%s", path);
+	snprintf(s->part, sizeof s->part, "%s->part", s->path);
+	snprintf(s->stamp.cluster_id, sizeof s->stamp.cluster_id, "%s", cli->conf->id);
+	snprintf(s->stamp.namespace, sizeof s->stamp.namespace, "%s",
 		 json_field_text(namespace, "name"));
-	s.stamp.namespace_id = (uint64_t)json_field_int(namespace, "id");
-	s.stamp.group = (uint32_t)json_field_int(namespace, "group");
-	s.min_index = cluster_committed(view, s.stamp.group);
-	s.view = view;
+	s->stamp.namespace_id = (uint64_t)json_field_int(namespace, "id");
+	s->stamp.group = (uint32_t)json_field_int(namespace, "group");
+	s->min_index = cluster_committed(view, s->stamp.group);
+	s->view = view;
 	rc = check_path(path, &there, &e);
 	if (!rc && there && !cli->dry_run &&
 	    !cli_confirm(cli, "%s already exists and would be replaced.", path))
 		return EXIT_REFUSED;
 	if (!rc)
-		rc = choose_nodes(&s, view, &e);
-	if (!rc && cli->dry_run) {
-		printf("namespace %s (group %u) would be saved from %s to %s\n", s.stamp.namespace,
-		       s.stamp.group, s.nodes[0]->name, path);
-		return EXIT_DONE;
-	}
+		rc = choose_nodes(s, view, &e);
+	if (!rc && cli->dry_run)
+		printf("namespace %s (group %u) would be saved from %s to %s\n", s->stamp.namespace,
+		       s->stamp.group, s->nodes[0]->name, path);
+	return rc ? cli_fail(cli, &e) : EXIT_DONE;
+}
+
+/* An earlier backup in the directory stays intact until the new one is complete. While the files
+ * are renamed there is chunks/ but no cluster.meta, which a restore recognises as incomplete. */
+static int fill_directory(struct saving *all, const json_t *list, int dir_fd, struct err *e)
+{
+	char meta[PATH_BYTES], part[PATH_BYTES + 8];
+	size_t n = json_array_size(list), saved = 0;
+
+	snprintf(meta, sizeof meta, "%s/" META_FILE, all->dir);
+	snprintf(part, sizeof part, "%s.part", meta);
+	bool created = mkdirat(dir_fd, CONTENTS_DIR, 0700) == 0;
+	if (!created && errno != EEXIST)
+		return err_sys(e, ERR_IO, errno, "cannot write to %s", all->dir);
+	sqlite3 *db = NULL;
+	int rc = meta_fetch(all->cli, &db, e);
 	if (!rc)
-		rc = save(&s, &e);
+		rc = meta_save(db, list, part, e);
+	sqlite3_close(db);
+	while (!rc && saved < n && (rc = save(&all[saved], e)) == 0)
+		saved++;
+	if (rc && created)
+		unlinkat(dir_fd, CONTENTS_DIR, AT_REMOVEDIR);
+	if (!rc && unlink(meta) != 0 && errno != ENOENT)
+		rc = err_sys(e, ERR_IO, errno, "cannot replace %s", meta);
+	for (size_t i = 0; i < saved; i++) {
+		if (rc || (rc = finish_rename(all[i].part, all[i].path, e)) != 0)
+			unlink(all[i].part);
+	}
+	if (rc || (rc = finish_rename(part, meta, e)) != 0)
+		unlink(part);
+	return rc;
+}
+
+static int save_directory(struct saving *all, const json_t *list, struct err *e)
+{
+	const char *dir = all->dir;
+	int fd = mkdir(dir, 0700) == 0 || errno == EEXIST
+			 ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+			 : -1;
+
+	if (fd < 0)
+		return err_sys(e, ERR_IO, errno, "%s", dir);
+	/* NFS cannot lock a directory. */
+	int rc = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK
+			 ? err_set(e, ERR_REFUSED, "%s is being written by another backup", dir)
+			 : fill_directory(all, list, fd, e);
+	close(fd);
 	if (rc)
-		return cli_fail(cli, &e);
-	print_saved(&s);
-	return EXIT_DONE;
+		return rc;
+	for (size_t i = 0; i < json_array_size(list); i++)
+		print_saved(&all[i]);
+	event_record(all->cli, "backed up the cluster to %s", dir);
+	return 0;
 }
 
 static int save_all(struct cli *cli, const struct cluster_view *view, const json_t *list,
 		    const char *dir)
 {
+	struct err e = {0};
 	int code = EXIT_DONE;
 
 	if (cli_given(cli, "namespace"))
 		return cli_usage(cli, "'%s' is a directory, which backs up all namespaces; omit -d",
 				 dir);
-	if (!cli->dry_run && mkdir(dir, 0700) != 0 && errno != EEXIST) {
-		fprintf(stderr, "drover backup: %s: %s\n", dir, strerror(errno));
-		return EXIT_FAILED;
+	struct saving *all =
+		json_array_size(list) ? calloc(json_array_size(list), sizeof *all) : NULL;
+	if (!all) {
+		err_set(&e, ERR_NOT_FOUND, "cannot list the namespaces; see 'drover status'");
+		return cli_fail(cli, &e);
 	}
 	for (size_t i = 0; i < json_array_size(list) && code == EXIT_DONE; i++) {
 		const json_t *namespace = json_array_get(list, i);
-		size_t n = strlen(dir);
 		char path[PATH_BYTES];
-		snprintf(path, sizeof path, "%s%s%s.db", dir, n && dir[n - 1] == '/' ? "" : "/",
+		snprintf(path, sizeof path, "%s%s%s.db", dir,
+			 dir[strlen(dir) - 1] == '/' ? "" : "/",
 			 json_field_text(namespace, "name"));
-		code = save_one(cli, view, namespace, path);
+		all[i] = (struct saving){.cli = cli, .dir = dir};
+		code = prepare(&all[i], view, namespace, path);
 	}
+	if (code == EXIT_DONE && !cli->dry_run && save_directory(all, list, &e))
+		code = cli_fail(cli, &e);
+	free(all);
 	return code;
 }
 
 static int save_named(struct cli *cli, const struct cluster_view *view, const json_t *list,
 		      const char *path)
 {
+	struct saving s = {.cli = cli};
 	struct err e = {0};
-	const json_t *found = namespaces_find(list, cli_text(cli, "namespace"), &e);
 
-	return found ? save_one(cli, view, found, path) : cli_fail(cli, &e);
+	if (cli_flag(cli, "allow-missing"))
+		return cli_usage(cli, "--allow-missing requires a directory");
+	const json_t *found = namespaces_find(list, cli_text(cli, "namespace"), &e);
+	int code = found ? prepare(&s, view, found, path) : cli_fail(cli, &e);
+	if (code != EXIT_DONE || cli->dry_run)
+		return code;
+	if (save(&s, &e))
+		return cli_fail(cli, &e);
+	print_saved(&s);
+	event_record(cli, "backed up namespace %s to %s", s.stamp.namespace, path);
+	return EXIT_DONE;
 }
 
 /* Asks the member with the newest list. An old one would lack namespaces, or have the id of one
@@ -368,6 +491,8 @@ static int run_backup(struct cli *cli)
 static const struct flag backup_flags[] = {
 	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "main", "namespace to back up"},
 	{"node", 0, FLAG_TEXT, "NODE", NULL, "node to copy from (default: a follower)"},
+	{"allow-missing", 0, FLAG_BOOL, NULL, NULL,
+	 "continue if the contents of some files cannot be read"},
 	{"fast", 0, FLAG_BOOL, NULL, NULL, "skip SQLite's integrity check of the result"},
 	{0},
 };

@@ -5,9 +5,7 @@
 #include "common/proto/account.h"
 #include "common/durable.h"
 #include "common/proto/privileges.h"
-#include "console/backup/db.h"
-#include "console/backup/fetch.h"
-#include "console/cluster/cluster.h"
+#include "console/backup/meta.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>
@@ -18,35 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ASK_MS 3000
-#define META_NAMESPACE 1 /* the only namespace of group 0 */
-#define PATH_BYTES 4096
 #define SECRET_BYTES_MAX 1024
-
-static int fetch(struct cli *cli, const char *part, struct err *e)
-{
-	struct cluster_view *view = cluster_look(cli, ASK_MS, e);
-	struct fetch_options o = {
-		.client = cli->client,
-		.ns = META_NAMESPACE,
-		.path = part,
-		.interrupted = cli_interrupted,
-	};
-	struct fetched fetched;
-
-	if (!view)
-		return e->code;
-	o.min_index = cluster_committed(view, 0);
-	int rc = err_set(e, ERR_UNREACHABLE, "no node responds; see 'drover status'");
-	for (uint32_t i = 0; i < view->n && rc && rc != ERR_AUTH && !cli_interrupted(); i++) {
-		if (view->nodes[i].state != NODE_UP || view->nodes[i].conf->role == CONF_REPLICA)
-			continue;
-		o.node = view->nodes[i].conf->id;
-		rc = fetch_namespace(&o, &fetched, e);
-	}
-	cluster_view_free(view);
-	return rc;
-}
 
 /* 'name' for the host %, which older versions read too; else 'name'@'host'. */
 struct quoted {
@@ -125,16 +95,19 @@ static void put_grant(FILE *f, uint32_t set, const char *namespace, const char *
 	put_privileges(f, "GRANT", set & ~role, on, to);
 }
 
-static int put_grants(sqlite3 *db, FILE *f, struct err *e)
+static int put_grants(sqlite3 *db, bool of_keys, FILE *f, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
 	int rc = db_prepare(
 		    db,
 		    "SELECT g.role, g.namespace, g.user FROM grants g JOIN users u ON u.name "
-		    "= g.user COLLATE NOCASE WHERE u.role <> 'dropped' AND u.secret IS NOT "
-		    "NULL ORDER BY 3, 2",
+		    "= g.user COLLATE NOCASE WHERE u.role <> 'dropped' AND (? OR u.secret IS NOT "
+		    "NULL) ORDER BY 3, 2",
 		    &stmt, e),
 	    more;
+
+	if (!rc)
+		sqlite3_bind_int(stmt, 1, of_keys);
 
 	while (!rc && (more = db_step(stmt, e)) != 0) {
 		uint32_t set;
@@ -149,6 +122,14 @@ static int put_grants(sqlite3 *db, FILE *f, struct err *e)
 	}
 	sqlite3_finalize(stmt);
 	return rc;
+}
+
+int user_export_all(sqlite3 *db, FILE *f, struct err *e)
+{
+	unsigned users = 0;
+	int rc = put_users(db, f, &users, e);
+
+	return rc ? rc : put_grants(db, true, f, e);
 }
 
 static int write_script(sqlite3 *db, const char *path, unsigned *ret_users, struct err *e)
@@ -166,13 +147,12 @@ static int write_script(sqlite3 *db, const char *path, unsigned *ret_users, stru
 		   "-- Run it with drover sql -f. The granted namespaces must exist.\n");
 	int rc = put_users(db, f, ret_users, e);
 	if (!rc)
-		rc = put_grants(db, f, e);
+		rc = put_grants(db, false, f, e);
 	return durable_close(f, rc, path, e);
 }
 
 int user_export(struct cli *cli, const char *path, unsigned *ret_users, struct err *e)
 {
-	char part[PATH_BYTES];
 	sqlite3 *db = NULL;
 	struct stat st;
 
@@ -185,18 +165,9 @@ int user_export(struct cli *cli, const char *path, unsigned *ret_users, struct e
 		*e = cli->err;
 		return e->code;
 	}
-	if ((size_t)snprintf(part, sizeof part, "%s.part", path) >= sizeof part)
-		return err_set(e, ERR_INVALID, "the file name is too long");
-	int fd = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s", part);
-	close(fd);
-	int rc = fetch(cli, part, e);
-	if (!rc)
-		rc = db_open_write(part, &db, e);
+	int rc = meta_fetch(cli, &db, e);
 	if (!rc)
 		rc = write_script(db, path, ret_users, e);
 	sqlite3_close(db);
-	unlink(part);
 	return rc;
 }

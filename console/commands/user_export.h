@@ -6,9 +6,14 @@
 #ifndef DROVER_CONSOLE_COMMANDS_USER_EXPORT_H
 #define DROVER_CONSOLE_COMMANDS_USER_EXPORT_H
 
+#include "console/backup/db.h"
 #include "console/cli/command.h"
 
 /* The file is readable only by its owner. *ret_users: how many users were written. */
 int user_export(struct cli *cli, const char *path, unsigned *ret_users, struct err *e);
+
+/* Writes those statements, one per line, from group 0's tables in `db`. They include the grants of
+ * users with only a key, who must exist before they are run. */
+int user_export_all(sqlite3 *db, FILE *f, struct err *e);
 
 #endif

@@ -1,0 +1,43 @@
+/* Restores one file into one namespace, in steps, so that all files of a directory can be checked
+ * and confirmed before the first is written. The flags are those of `drover restore`.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_COMMANDS_RESTORE_ITEM_H
+#define DROVER_CONSOLE_COMMANDS_RESTORE_ITEM_H
+
+#include "console/backup/forward.h"
+#include "console/backup/restore.h"
+#include "console/backup/target.h"
+#include "console/text/progress.h"
+
+struct restore_item {
+	struct cli *cli;
+	char *path, *shown;    /* the file, and its name in messages; owned */
+	const char *dir;       /* where its chunks are looked for */
+	const char *namespace; /* the target; if NULL, restore_item_check sets it */
+	struct until until;
+	const char *changes;
+	bool installed; /* it has reached the cluster in another way */
+	/* Set by restore_item_check: */
+	bool stamped, files; /* made by drover; of a file system */
+	struct stamp stamp;
+	struct forward forward;
+	/* Private: */
+	struct contents contents;
+	struct target target;
+	struct progress progress;
+	struct restore_result result;
+	uint64_t begin_us;
+};
+
+/* Applies --until and --changes to a copy, and checks the result and its chunks. */
+int restore_item_check(struct restore_item *r, struct err *e);
+/* These return an exit code. The first asks before data is dropped, or prints the dry run. */
+int restore_item_confirm(struct restore_item *r);
+int restore_item_write(struct restore_item *r);
+/* Replaces both for --into. */
+int restore_item_merge(struct restore_item *r);
+void restore_item_done(struct restore_item *r);
+
+#endif

@@ -1,0 +1,269 @@
+#include "console/commands/restore_plan.h"
+
+#include "console/backup/integrity.h"
+#include "console/backup/meta.h"
+#include "console/cli/cli.h"
+#include "console/cli/event.h"
+#include "console/cluster/cluster.h"
+#include "console/commands/restore_meta.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define QUORUM_WAIT_MS 5000
+
+static char *join(const char *dir, const char *name)
+{
+	size_t n = strlen(dir);
+	char *path;
+
+	return asprintf(&path, "%s%s%s", dir, !name[0] || (n && dir[n - 1] == '/') ? "" : "/",
+			name) < 0
+		       ? NULL
+		       : path;
+}
+
+/* `file` is in the directory, or empty if p->path is the file. */
+static int add_item(struct restore_plan *p, const char *file, struct err *e)
+{
+	struct restore_item *items = realloc(p->items, (p->items_n + 1) * sizeof *items);
+
+	if (!items)
+		return err_set(e, ERR_NOMEM, "out of memory");
+	p->items = items;
+	struct restore_item *r = &items[p->items_n++];
+	*r = (struct restore_item){
+		.cli = p->cli,
+		.path = join(p->path, file),
+		.shown = join(p->shown_as, file),
+		.dir = p->dir,
+		.namespace = cli_text(p->cli, cli_given(p->cli, "into") ? "into" : "namespace"),
+		.until = p->until,
+		.changes = p->changes,
+	};
+	return r->path && r->shown ? 0 : err_set(e, ERR_NOMEM, "out of memory");
+}
+
+static int open_meta(struct restore_plan *p, struct err *e)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof path, "%s/" META_FILE, p->path);
+	int rc = db_open_read(path, &p->meta, e);
+	if (!rc)
+		rc = integrity_check(p->meta, "integrity_check(1)", META_FILE " is damaged", e);
+	if (rc != ERR_NOT_FOUND)
+		return rc;
+	snprintf(path, sizeof path, "%s/" CONTENTS_DIR, p->path);
+	if (access(path, F_OK) != 0)
+		return 0;
+	return err_set(e, ERR_NOT_FOUND,
+		       "%s is incomplete: it has no " META_FILE
+		       "; use another backup, or restore single namespaces with --only",
+		       p->shown_as);
+}
+
+static int add_listed(struct restore_plan *p, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	int rc = db_prepare(p->meta, "SELECT name || '.db' FROM namespaces ORDER BY 1", &stmt, e);
+
+	while (!rc && (rc = db_step(stmt, e)) == 1) {
+		const char *file = (const char *)sqlite3_column_text(stmt, 0);
+		rc = file && !strchr(file, '/') ? add_item(p, file, e)
+						: err_set(e, ERR_CORRUPT, META_FILE " is damaged");
+	}
+	sqlite3_finalize(stmt);
+	return rc;
+}
+
+static int is_database(const struct dirent *d)
+{
+	size_t n = strlen(d->d_name);
+
+	return n > 3 && strcmp(d->d_name + n - 3, ".db") == 0;
+}
+
+static bool is_file_of(const char *file, const char *namespace)
+{
+	size_t n = strlen(namespace);
+
+	return strncasecmp(file, namespace, n) == 0 && strcmp(file + n, ".db") == 0;
+}
+
+static const char *file_name(const struct restore_item *r)
+{
+	return strrchr(r->path, '/') + 1;
+}
+
+static void warn_if_unlisted(const struct restore_plan *p, const char *file)
+{
+	for (size_t i = 0; i < p->items_n; i++) {
+		if (strcmp(file_name(&p->items[i]), file) == 0)
+			return;
+	}
+	fprintf(stderr,
+		"drover restore: skipping %s, which is not part of the latest backup in %s\n", file,
+		p->shown_as);
+}
+
+static int list_directory(struct restore_plan *p, struct err *e)
+{
+	const char *only = cli_text(p->cli, cli_given(p->cli, "only") ? "only" : "into");
+	struct dirent **names = NULL;
+
+	p->whole = !only;
+	if (!only && cli_given(p->cli, "namespace"))
+		return err_set(e, ERR_INVALID,
+			       "'%s' holds several namespaces; omit -d, or choose one with --only",
+			       p->shown_as);
+	int n = scandir(p->path, &names, is_database, alphasort);
+	if (n < 0)
+		return err_sys(e, ERR_IO, errno, "%s", p->shown_as);
+	int rc = only ? 0 : open_meta(p, e);
+	if (!rc && p->meta)
+		rc = add_listed(p, e);
+	for (int i = 0; i < n; i++) {
+		if (!rc && p->meta)
+			warn_if_unlisted(p, names[i]->d_name);
+		else if (!rc && (!only || is_file_of(names[i]->d_name, only)))
+			rc = add_item(p, names[i]->d_name, e);
+		free(names[i]);
+	}
+	free(names);
+	if (!rc && p->items_n == 0)
+		rc = err_set(e, ERR_NOT_FOUND, "there is no %s.db in %s", only ? only : "NAME",
+			     p->shown_as);
+	return rc;
+}
+
+static int list_items(struct restore_plan *p, struct err *e)
+{
+	char copy[PATH_MAX];
+	struct stat st;
+
+	if (stat(p->path, &st) != 0)
+		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s",
+			       p->shown_as);
+	snprintf(copy, sizeof copy, "%s", p->path);
+	p->dir = strdup(S_ISDIR(st.st_mode) ? copy : dirname(copy));
+	if (!p->dir)
+		return err_set(e, ERR_NOMEM, "out of memory");
+	if (S_ISDIR(st.st_mode))
+		return list_directory(p, e);
+	if (cli_given(p->cli, "only"))
+		return err_set(e, ERR_INVALID, "--only requires a directory, but %s is a file",
+			       p->shown_as);
+	return add_item(p, "", e);
+}
+
+/* Finds files that were emptied, exchanged or duplicated. */
+static int check_identity(const struct restore_plan *p, const struct restore_item *r, struct err *e)
+{
+	if ((p->meta || cli_given(p->cli, "only")) &&
+	    !(r->stamped && is_file_of(file_name(r), r->stamp.namespace)))
+		return err_set(e, ERR_CORRUPT, "%s is damaged, or not a backup of that namespace",
+			       r->shown);
+	for (const struct restore_item *other = p->items; other < r; other++) {
+		if (strcasecmp(other->namespace, r->namespace) == 0)
+			return err_set(e, ERR_REFUSED,
+				       "both %s and %s would be restored to namespace %s; name one "
+				       "of the files",
+				       other->shown, r->shown, r->namespace);
+	}
+	return 0;
+}
+
+int restore_plan_check(struct restore_plan *p, struct err *e)
+{
+	int rc = list_items(p, e);
+
+	if (!rc && !p->meta && (cli_flag(p->cli, "users") || cli_flag(p->cli, "settings")))
+		rc = err_set(e, ERR_INVALID,
+			     "--users and --settings require the restore of a whole directory that "
+			     "has " META_FILE);
+	if (!rc && p->meta)
+		rc = restore_meta_check(p->meta, e);
+	for (size_t i = 0; i < p->items_n && !rc; i++) {
+		rc = restore_item_check(&p->items[i], e);
+		if (!rc)
+			rc = check_identity(p, &p->items[i], e);
+	}
+	return rc;
+}
+
+static int each_item(struct restore_plan *p, int (*step)(struct restore_item *r))
+{
+	int code = EXIT_DONE;
+
+	for (size_t i = 0; i < p->items_n && code == EXIT_DONE; i++) {
+		if (!p->items[i].installed)
+			code = step(&p->items[i]);
+	}
+	return code;
+}
+
+int restore_plan_apply(struct restore_plan *p)
+{
+	struct cli *cli = p->cli;
+	bool merges = cli_given(cli, "into");
+	struct err e = {0};
+
+	if (cli_connect(cli))
+		return cli_fail(cli, &cli->err);
+	if (!cli->dry_run && cluster_await_quorum(cli, QUORUM_WAIT_MS, &e))
+		return cli_fail(cli, &e);
+	int code = each_item(p, merges ? restore_item_merge : restore_item_confirm);
+	if (code == EXIT_DONE && !merges && !cli->dry_run) {
+		if (cli->output == OUTPUT_TSV)
+			printf("namespace\tfile\ttables\trows\tseq\n");
+		code = each_item(p, restore_item_write);
+	}
+	if (code != EXIT_DONE)
+		return code;
+	if (p->meta && restore_meta(cli, p->meta, &e))
+		return cli_fail(cli, &e);
+	if (p->whole && !p->meta)
+		fprintf(stderr,
+			"drover restore: %s has no users or settings; backups include them from "
+			"version 0.3.0\n",
+			p->shown_as);
+	if (!cli->dry_run)
+		event_record(cli, "restored %s%s from %s",
+			     p->whole ? ""
+			     : merges ? "rows of namespace "
+				      : "namespace ",
+			     p->whole ? "all namespaces" : p->items[0].namespace, p->shown_as);
+	return EXIT_DONE;
+}
+
+void restore_plan_done(struct restore_plan *p)
+{
+	for (size_t i = 0; i < p->items_n; i++)
+		restore_item_done(&p->items[i]);
+	free(p->items);
+	free(p->dir);
+	sqlite3_close(p->meta);
+}
+
+int restore_path(struct restore_plan *p)
+{
+	struct err e = {0};
+	int code = restore_plan_check(p, &e) ? cli_fail(p->cli, &e) : EXIT_DONE;
+
+	if (code == EXIT_DONE)
+		code = restore_plan_apply(p);
+	restore_plan_done(p);
+	return code;
+}
+
+int restore_directory(struct cli *cli, const char *dir, const char *shown_as)
+{
+	return restore_path(&(struct restore_plan){.cli = cli, .path = dir, .shown_as = shown_as});
+}

@@ -1,0 +1,38 @@
+/* Restores a backup file or directory as the flags of `drover restore` say. Nothing is changed
+ * before every file and chunk has been checked and every question answered.
+ *
+ * A directory's cluster.meta lists its namespaces. Directories of 0.2.0 and earlier have neither
+ * that file nor chunks/, and every NAME.db in them is restored.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_COMMANDS_RESTORE_PLAN_H
+#define DROVER_CONSOLE_COMMANDS_RESTORE_PLAN_H
+
+#include "console/commands/restore_item.h"
+
+struct restore_plan {
+	struct cli *cli;
+	const char *path, *shown_as;
+	struct until until;
+	const char *changes;
+	/* Set by restore_plan_check: */
+	char *dir;     /* `path`, or the directory that contains it */
+	bool whole;    /* all namespaces of a directory */
+	sqlite3 *meta; /* cluster.meta, if `whole` and there is one */
+	struct restore_item *items;
+	size_t items_n;
+};
+
+/* Needs the cluster only for its log, or for chunks that the directory lacks. */
+int restore_plan_check(struct restore_plan *p, struct err *e);
+/* Connects, waits for a quorum, asks and restores. Returns the exit code. */
+int restore_plan_apply(struct restore_plan *p);
+void restore_plan_done(struct restore_plan *p);
+
+/* All three steps. Returns the exit code. */
+int restore_path(struct restore_plan *p);
+/* The same without --until and --changes. Messages call the directory `shown_as`. */
+int restore_directory(struct cli *cli, const char *dir, const char *shown_as);
+
+#endif
