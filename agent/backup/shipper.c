@@ -106,11 +106,14 @@ static void set_error(json_t *o, const char *key, const char *text)
 static void report_verification(struct shipper *s, json_t *o)
 {
 	json_t *outcome = NULL;
+	struct err e;
 
 	if (clock_mono_ms() < s->verified_due_ms)
 		return;
 	s->verified_due_ms = clock_mono_ms() + VERIFIED_MS;
-	int rc = repository_get_json(s->repository, REPOSITORY_VERIFIED, &outcome, NULL);
+	int rc = repository_get_json(s->repository, REPOSITORY_VERIFIED, &outcome, &e);
+	if (rc == ERR_AUTH || rc == ERR_CORRUPT)
+		set_error(o, "verify_error", e.text);
 	if (rc && rc != ERR_NOT_FOUND)
 		return;
 	s->verify_failed = json_field_text(outcome, "error")[0];

@@ -208,7 +208,7 @@ static int set_url(json_t *target, const char *given, bool s3, struct err *e)
 		return err_set(e, ERR_INVALID,
 			       "the URL is empty; give a directory or s3://BUCKET/PREFIX");
 	buf_init(&url, 2 * PATH_MAX);
-	if (!s3 && given[0] != '/' && !strstr(given, "://") && getcwd(cwd, sizeof cwd)) {
+	if (given[0] != '/' && given[strcspn(given, ":/")] != ':' && getcwd(cwd, sizeof cwd)) {
 		/* The nodes may be unable to pass through the current directory. */
 		for (char *slash; strncmp(given, "../", 3) == 0 && (slash = strrchr(cwd, '/'));
 		     given += 3)

@@ -148,6 +148,19 @@ holds 'and their objects' until_true 60 has_one_epoch
 run_is 0 'the rest verifies' d backup verify "$R"
 must d backup enable "$R" --retain 1d
 
+# --- a new member, whose own log begins after the backup's position, takes over ---
+
+mv "$R" "$R.away"
+wait_for 60 backup_has '$_->{error}'
+must_write 'DELETE FROM filler'
+must d snapshot all
+must d member add n4
+n4_ships() { run d transfer n4 --group 0 && backup_has '$_->{node} eq "n4"'; }
+wait_for 60 n4_ships
+mv "$R.away" "$R"
+must d backup now
+holds "a new leader ships from the other members' logs" list_has '@{$_->{ranges}} == 1'
+
 # --- recovery from one node ---
 
 must d stop all --yes
@@ -176,6 +189,21 @@ run_is 0 'the backup is disabled' d backup disable
 holds 'after the last write was shipped' restores_rows 6
 must d backup enable "$R" --key-file "$KEY" --max-lag 1s
 holds 'enabled again, it continues the range' list_has '@{$_->{bases}} == 1'
+
+# After a clock that ran ahead, timestamps stay in the future.
+must d backup disable
+must d fault add n1 clock 30m --yes
+must_write 'INSERT INTO filler VALUES(1)'
+must d fault clear
+must d backup enable "$R" --key-file "$KEY" --max-lag 1s
+must_write 'INSERT INTO t VALUES(7)'
+must d backup now
+seven=$(now)
+must_write 'INSERT INTO t VALUES(8)'
+must d backup now
+holds 'such transactions are restored by when they were shipped' restores_rows 7 --until "$seven"
+run d restore "$R" --key-file "$KEY" --only main -d x --until "$seven" -n
+like "$err" 'a clock ran ahead' 'with a warning'
 
 # A row that changes behind the log's back is in the cluster's digest, but not in the backup.
 must d stop all --yes
