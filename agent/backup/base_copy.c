@@ -140,7 +140,7 @@ static int ship_chunks(void *ctx, const struct chunk_ref *batch, size_t n, struc
 	int rc;
 
 	do
-		rc = review(c, contents_ship(&c->contents, batch, n, e), e);
+		rc = review(c, chunk_upload_batch(&c->contents, batch, n, e), e);
 	while (rc == 1);
 	return rc;
 }

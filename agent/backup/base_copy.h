@@ -10,11 +10,11 @@
 #ifndef DROVER_AGENT_BACKUP_BASE_COPY_H
 #define DROVER_AGENT_BACKUP_BASE_COPY_H
 
-#include "agent/backup/contents.h"
+#include "agent/backup/chunk_upload.h"
 
 struct base_copy {
 	/* Set by the caller, with the rest zero. */
-	struct contents contents;
+	struct chunk_upload contents;
 	const char *dir; /* for the links; empty */
 	const atomic_bool *stop;
 

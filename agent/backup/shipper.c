@@ -70,7 +70,7 @@ static int load(struct shipper *s, struct err *e)
 		rc = take_over(s, e);
 	if (rc)
 		return rc;
-	s->contents = (struct contents){
+	s->contents = (struct chunk_upload){
 		.service = s->service, .cluster = s->shared->cluster, .repository = s->repository};
 	shipper_log_resume(s);
 	s->loaded = s->prune_due = true;

@@ -110,7 +110,7 @@ static int ship_object(struct shipper *s, uint32_t g, uint64_t limit, uint64_t c
 		.limit = limit,
 		.barrier = s->groups[g].barrier,
 		.scan = {.volumes = &s->inventory.volumes,
-			 .take = contents_ship,
+			 .take = chunk_upload_batch,
 			 .ctx = &s->contents},
 	};
 	int rc = s->stop ? err_set(e, ERR_CLOSED, "interrupted") : 0;

@@ -37,7 +37,7 @@ struct shipper {
 		uint64_t shipped, sum;
 		uint64_t barrier; /* whose digests are still to be stored; 0: none */
 	} groups[INVENTORY_GROUPS_MAX];
-	struct contents contents;
+	struct chunk_upload contents;
 
 	struct shipper_task task;
 	bool epoch_unused; /* the current epoch was begun for a base copy that has not started */

@@ -164,11 +164,11 @@ static int new_copy(struct shipper *s, struct err *e)
 
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for a base copy");
-	c->contents = (struct contents){.service = s->service,
-					.cluster = s->shared->cluster,
-					.repository = s->repository,
-					.epoch = s->inventory.epoch,
-					.rereads = s->verify_failed};
+	c->contents = (struct chunk_upload){.service = s->service,
+					    .cluster = s->shared->cluster,
+					    .repository = s->repository,
+					    .epoch = s->inventory.epoch,
+					    .rereads = s->verify_failed};
 	c->dir = s->shared->dir;
 	c->stop = &s->task.stop;
 	s->base_begun_us = clock_wall_us();

@@ -1,6 +1,12 @@
 /* drover restore */
+#include "console/backup/scratch.h"
 #include "console/cli/cli.h"
 #include "console/commands/restore_plan.h"
+#include "console/control/cleanup.h"
+#include "console/repository/access.h"
+#include "console/repository/download.h"
+
+#include <string.h>
 
 /* Explains which flags do not fit together. */
 static const char *flags_wrong(const struct cli *cli)
@@ -18,6 +24,34 @@ static const char *flags_wrong(const struct cli *cli)
 	return NULL;
 }
 
+static int restore_repository(struct cli *cli, const char *url, const struct until *until)
+{
+	char dir[SCRATCH_PATH_MAX], shown[PATH_MAX];
+	const struct download_options o = {
+		.url = url,
+		.dir = dir,
+		.until_us = until->time_us,
+		.only = cli_text(cli, cli_given(cli, "only") ? "only" : "into"),
+		.allow_missing = cli_flag(cli, "allow-missing"),
+	};
+	struct err e = {0};
+
+	if ((cli_given(cli, "until") && !until->time_us) || cli_given(cli, "changes"))
+		return cli_usage(cli, "a repository has its own log, which is restored by time: "
+				      "use --until 'YYYY-MM-DD HH:MM:SS', and no --changes");
+	if (!o.only && cli_given(cli, "namespace"))
+		return cli_usage(cli, "a repository holds several namespaces; omit -d, or choose "
+				      "one with --only");
+	cli_catch_end();
+	if (scratch_make(dir, &e))
+		return cli_fail(cli, &e);
+	snprintf(shown, sizeof shown, "%.*s", (int)strcspn(url, "?"), url);
+	int code =
+		download_run(cli, &o, &e) ? cli_fail(cli, &e) : restore_directory(cli, dir, shown);
+	cleanup_remove(dir);
+	return code;
+}
+
 static int run_restore(struct cli *cli)
 {
 	const char *path = cli->argv[0], *text = cli_text(cli, "until");
@@ -29,6 +63,9 @@ static int run_restore(struct cli *cli)
 		return cli_usage(cli, "%s", wrong);
 	if (text && until_parse(text, &until, &e))
 		return cli_usage(cli, "%s", e.text);
+	if (access_is_repository(path) || cli_given(cli, "key-file") ||
+	    cli_given(cli, "credentials"))
+		return restore_repository(cli, path, &until);
 	return restore_path(&(struct restore_plan){.cli = cli,
 						   .path = path,
 						   .shown_as = path,
@@ -57,12 +94,13 @@ static const struct flag restore_flags[] = {
 	 "apply the changes since the backup, up to this entry or time"},
 	{"changes", 0, FLAG_TEXT, "FILE", NULL,
 	 "read the changes from this saved feed ('-': stdin), not the cluster's log"},
+	ACCESS_FLAGS,
 	{0},
 };
 
 const struct command command_restore = {
 	.name = "restore",
-	.arguments = "FILE",
+	.arguments = "FILE|DIR|URL",
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
@@ -71,6 +109,8 @@ const struct command command_restore = {
 		   "cluster, then compares the two. The namespace is created if needed; one that "
 		   "holds data is refused unless --yes is given to drop that data. FILE may be any "
 		   "SQLite database, or a directory of NAME.db files.\n\n"
+		   "URL is the repository of a continuous backup, which is restored as of --until, "
+		   "or else its latest time. See drover-continuous-backup(7).\n\n"
 		   "With --into nothing is dropped: an emptied or dropped table gets its rows back "
 		   "and keeps newer ones. '-n' shows how many rows each table lacks. It is safe to "
 		   "repeat.\n\n"

@@ -1,4 +1,4 @@
-#include "agent/backup/contents.h"
+#include "agent/backup/chunk_upload.h"
 
 #include "agent/repository/parallel.h"
 #include "agent/repository/stored_chunks.h"
@@ -9,7 +9,7 @@
 #define IN_FLIGHT_BYTES (4u << 20) /* each is in memory up to four times */
 
 struct batch {
-	const struct contents *c;
+	const struct chunk_upload *c;
 	const struct chunk_ref *chunks;
 	uint32_t members[CONF_NODES_MAX];
 	size_t members_n;
@@ -108,9 +108,9 @@ static int ship_all(struct batch *b, size_t n, struct err *e)
 	return rc;
 }
 
-int contents_ship(void *contents, const struct chunk_ref *batch, size_t n, struct err *e)
+int chunk_upload_batch(void *contents, const struct chunk_ref *batch, size_t n, struct err *e)
 {
-	struct contents *c = contents;
+	struct chunk_upload *c = contents;
 	struct batch b = {.c = c, .chunks = batch};
 	uint64_t now_ms = clock_mono_ms();
 

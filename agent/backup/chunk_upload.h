@@ -5,14 +5,14 @@
  *
  * Threads: one for each struct.
  */
-#ifndef DROVER_AGENT_BACKUP_CONTENTS_H
-#define DROVER_AGENT_BACKUP_CONTENTS_H
+#ifndef DROVER_AGENT_BACKUP_CHUNK_UPLOAD_H
+#define DROVER_AGENT_BACKUP_CHUNK_UPLOAD_H
 
 #include "agent/backup/groups.h"
 #include "agent/repository/chunk_scan.h"
 #include "agent/repository/prune.h"
 
-struct contents {
+struct chunk_upload {
 	struct service *service;
 	struct chunk_cluster *cluster;
 	struct repository *repository;
@@ -24,6 +24,6 @@ struct contents {
 };
 
 /* A take() for chunk_scan.h. After an error, pass the same chunks again. */
-int contents_ship(void *contents, const struct chunk_ref *batch, size_t n, struct err *e);
+int chunk_upload_batch(void *contents, const struct chunk_ref *batch, size_t n, struct err *e);
 
 #endif
