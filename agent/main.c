@@ -16,6 +16,7 @@
 #include "agent/probe.h"
 #include "agent/replay.h"
 #include "agent/request/forward.h"
+#include "agent/seeding.h"
 #include "common/durable.h"
 #include "common/log.h"
 #include "common/version.h"
@@ -38,6 +39,7 @@ static const char help[] =
 	"               [--peer HOST:PORT] [--rpc HOST:PORT] [--learner|--replica] [--insecure]\n"
 	"       droverd recover -c FILE --force-new-cluster [--yes]\n"
 	"       droverd replay\n"
+	"       droverd seed STEP FILE\n"
 	"\n"
 	"Runs one node of a drover cluster: stores data, replicates writes and serves clients.\n"
 	"Stays in the foreground and logs to stderr; `drover start` runs it in the background.\n"
@@ -68,6 +70,7 @@ static const char help[] =
 	"\n"
 	"Started by `drover restore` and `drover backup`, not by hand:\n"
 	"      replay             apply changes to a copy of a backup, or check a backup\n"
+	"      seed               prepare a new node to start with the databases of a backup\n"
 	"\n"
 	"SIGTERM stops it cleanly: it hands over leadership and keeps acknowledged writes.\n"
 	"See droverd(8), drover-members(7), drover.ini(5).\n";
@@ -433,7 +436,8 @@ static int run_main(int argc, char **argv)
 	struct arguments a = {.path = getenv("DROVER_AGENT_CONFIG"), .join = {.dir = "."}};
 	static struct agent_conf conf;
 	bool replays = argc == 2 && strcmp(argv[1], "replay") == 0;
-	int rc = replays ? -1 : parse(argc, argv, &a);
+	bool seeds = argc == 4 && strcmp(argv[1], "seed") == 0;
+	int rc = replays || seeds ? -1 : parse(argc, argv, &a);
 
 	if (rc >= 0)
 		return rc;
@@ -444,6 +448,8 @@ static int run_main(int argc, char **argv)
 	umask(077);
 	if (replays)
 		return replay();
+	if (seeds)
+		return load(argv[3], &conf) ? 1 : seeding_run(&conf, argv[2]);
 	if (a.join.address)
 		return join_and_run(&a.join);
 	if (load(a.path, &conf))

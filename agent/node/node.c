@@ -9,6 +9,7 @@
 #include "agent/node/ports.h"
 #include "agent/node/registration.h"
 #include "agent/node/revoke.h"
+#include "agent/node/seed.h"
 #include "agent/node/streams.h"
 #include "agent/request/pool.h"
 #include "agent/request/sessions.h"
@@ -308,6 +309,8 @@ int node_open(struct node **ret_node, const struct agent_conf *conf, const struc
 		rc = open_log(n, e);
 	if (rc == 0)
 		rc = check_shards(n, e);
+	if (rc == 0)
+		rc = seed_install(&(struct snapshot_home){conf, env->disk, n->service.wal}, e);
 	const struct own_filters_home home = {conf, env->disk, n->service.wal, n->service.groups_n};
 	if (rc == 0)
 		rc = own_filters_check(&home, e);
@@ -357,6 +360,8 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct err
 	struct node *n;
 	int rc = check_conf(conf, e);
 
+	if (rc == 0)
+		rc = seed_check_start(conf, e);
 	if (rc == 0)
 		rc = make_folders(conf, e);
 	if (rc == 0)

@@ -120,6 +120,18 @@ static int tell_where(const struct cli *cli, const char *path, struct err *e)
 		       relative && !cli->config ? "; use an absolute path" : "");
 }
 
+static void warn_of_restore(const struct cli *cli)
+{
+	char path[CONF_PATH_MAX + 32];
+
+	snprintf(path, sizeof path, "%s/" CLI_RESTORE_FILE, cli->conf->dir);
+	if (access(path, F_OK) == 0 && cli->command && strcmp(cli->command->name, "restore") != 0)
+		fprintf(stderr,
+			"drover: the restore of this cluster has not finished, so data may be "
+			"missing. If it was interrupted, repeat it; to abandon it, remove %s\n",
+			path);
+}
+
 int cli_load(struct cli *cli, struct err *e)
 {
 	char found[CONF_PATH_MAX];
@@ -143,6 +155,8 @@ int cli_load(struct cli *cli, struct err *e)
 	}
 	free(cli->conf);
 	cli->conf = conf;
+	if (e) /* not during completion */
+		warn_of_restore(cli);
 	return 0;
 }
 

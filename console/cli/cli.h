@@ -11,6 +11,9 @@ int cli_init(struct cli *cli, struct err *e);
 /* Loads the file of -c or DROVER_CONFIG, or else cluster.ini from this folder or the nearest parent
  * folder that has one, into cli->conf. */
 int cli_load(struct cli *cli, struct err *e);
+/* Beside cluster.ini while a new cluster is only partly restored (console/rebuild/rebuild.h).
+ * cli_load warns about it. */
+#define CLI_RESTORE_FILE "restore-unfinished"
 /* Frees everything that cli_load and cli_connect made. */
 void cli_done(struct cli *cli);
 /* ERR_INVALID: it is not within the bounds, which the text names. */

@@ -205,9 +205,12 @@ static int clean_all(struct cli *cli, char (*data)[CONF_PATH_MAX], struct err *e
 		if (rc)
 			return rc;
 	}
-	char saved[CONF_PATH_MAX + 32];
-	snprintf(saved, sizeof saved, "%s/" LOG_REMOVED_DIR, conf->dir);
-	return remove_folder(saved, e);
+	char path[CONF_PATH_MAX + 32];
+	snprintf(path, sizeof path, "%s/" CLI_RESTORE_FILE, conf->dir);
+	if (unlink(path) && errno != ENOENT)
+		return err_sys(e, ERR_IO, errno, "%s", path);
+	snprintf(path, sizeof path, "%s/" LOG_REMOVED_DIR, conf->dir);
+	return remove_folder(path, e);
 }
 
 static int run_clean(struct cli *cli)

@@ -85,6 +85,8 @@ int restore_item_confirm(struct restore_item *r)
 	const struct target *t = &r->target;
 	struct err e = {0};
 
+	if (r->installed)
+		return EXIT_DONE;
 	if (target_look(r->cli->client, r->namespace, &r->target, &e))
 		return cli_fail(r->cli, &e);
 	if (r->cli->dry_run) {
@@ -134,6 +136,7 @@ static void print_done(struct restore_item *r)
 				  "file", r->shown, "tables", (json_int_t)r->result.tables, "rows",
 				  (json_int_t)r->result.rows, "bytes", (json_int_t)r->result.bytes,
 				  "ms", s * 1e3, "rows_per_s", rate, "verified", 1);
+		json_object_set_new(o, "installed", json_boolean(r->installed));
 		json_object_set_new(o, "seq", seq ? json_integer((json_int_t)seq) : json_null());
 		json_object_set_new(o, "transactions",
 				    json_integer((json_int_t)r->forward.state.transactions));
@@ -280,8 +283,12 @@ int restore_item_write(struct restore_item *r)
 	struct layout l = {0};
 	struct err e = {0};
 	sqlite3 *db = NULL;
-	int rc = db_open_read(source(r), &db, &e);
 
+	if (r->installed) {
+		print_done(r);
+		return EXIT_DONE;
+	}
+	int rc = db_open_read(source(r), &db, &e);
 	r->begin_us = clock_mono_us();
 	r->contents.db = db;
 	if (!rc)

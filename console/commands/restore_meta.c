@@ -141,7 +141,7 @@ static int restore_part(struct cli *cli, sqlite3 *meta, const struct part *p, st
 	return 0;
 }
 
-int restore_meta(struct cli *cli, sqlite3 *meta, struct err *e)
+int restore_meta(struct cli *cli, sqlite3 *meta, bool force, struct err *e)
 {
 	struct part users = {.name = "users", .put = put_users};
 	struct part settings = {.name = "settings", .put = put_settings};
@@ -152,7 +152,7 @@ int restore_meta(struct cli *cli, sqlite3 *meta, struct err *e)
 
 	if (!rc)
 		rc = db_int(meta, "SELECT count(*) " SETTINGS, &settings.saved, e);
-	if (!rc && (users.saved || settings.saved))
+	if (!rc && !force && (users.saved || settings.saved))
 		rc = count_own(cli, &users, &settings, e);
 	if (rc == ERR_AUTH && !cli_flag(cli, "users") && !cli_flag(cli, "settings")) {
 		fprintf(stderr, "drover restore: skipped the backup's users and settings, which "

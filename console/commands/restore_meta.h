@@ -13,7 +13,7 @@
 
 /* Checks that every row can be decoded. Needs no cluster. */
 int restore_meta_check(sqlite3 *meta, struct err *e);
-/* The backup's namespaces must exist. A dry run only reports. */
-int restore_meta(struct cli *cli, sqlite3 *meta, struct err *e);
+/* The backup's namespaces must exist. A dry run only reports. `force` implies both flags. */
+int restore_meta(struct cli *cli, sqlite3 *meta, bool force, struct err *e);
 
 #endif

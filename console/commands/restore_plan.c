@@ -5,6 +5,7 @@
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
 #include "console/cluster/cluster.h"
+#include "console/commands/restore_cluster.h"
 #include "console/commands/restore_meta.h"
 
 #include <dirent.h>
@@ -202,10 +203,8 @@ static int each_item(struct restore_plan *p, int (*step)(struct restore_item *r)
 {
 	int code = EXIT_DONE;
 
-	for (size_t i = 0; i < p->items_n && code == EXIT_DONE; i++) {
-		if (!p->items[i].installed)
-			code = step(&p->items[i]);
-	}
+	for (size_t i = 0; i < p->items_n && code == EXIT_DONE; i++)
+		code = step(&p->items[i]);
 	return code;
 }
 
@@ -227,7 +226,7 @@ int restore_plan_apply(struct restore_plan *p)
 	}
 	if (code != EXIT_DONE)
 		return code;
-	if (p->meta && restore_meta(cli, p->meta, &e))
+	if (p->meta && restore_meta(cli, p->meta, p->resumed, &e))
 		return cli_fail(cli, &e);
 	if (p->whole && !p->meta)
 		fprintf(stderr,
@@ -258,12 +257,13 @@ int restore_path(struct restore_plan *p)
 	int code = restore_plan_check(p, &e) ? cli_fail(p->cli, &e) : EXIT_DONE;
 
 	if (code == EXIT_DONE)
-		code = restore_plan_apply(p);
+		code = p->whole ? restore_cluster(p) : restore_plan_apply(p);
 	restore_plan_done(p);
 	return code;
 }
 
 int restore_directory(struct cli *cli, const char *dir, const char *shown_as)
 {
-	return restore_path(&(struct restore_plan){.cli = cli, .path = dir, .shown_as = shown_as});
+	return restore_path(&(struct restore_plan){
+		.cli = cli, .path = dir, .shown_as = shown_as, .scratch = true});
 }

@@ -16,6 +16,8 @@ struct restore_plan {
 	const char *path, *shown_as;
 	struct until until;
 	const char *changes;
+	bool scratch; /* the directory is a verified download, whose files may be moved */
+	bool resumed; /* any users and settings in the cluster are from an interrupted restore */
 	/* Set by restore_plan_check: */
 	char *dir;     /* `path`, or the directory that contains it */
 	bool whole;    /* all namespaces of a directory */
@@ -30,9 +32,10 @@ int restore_plan_check(struct restore_plan *p, struct err *e);
 int restore_plan_apply(struct restore_plan *p);
 void restore_plan_done(struct restore_plan *p);
 
-/* All three steps. Returns the exit code. */
+/* All three steps; a whole directory goes through restore_cluster.h. Returns the exit code. */
 int restore_path(struct restore_plan *p);
-/* The same without --until and --changes. Messages call the directory `shown_as`. */
+/* The same for a `scratch` directory, without --until and --changes. Messages call the directory
+ * `shown_as`. */
 int restore_directory(struct cli *cli, const char *dir, const char *shown_as);
 
 #endif
