@@ -163,11 +163,23 @@ static int upload(struct base_copy *c, const struct group_copy *g, struct err *e
 	return rc ? rc : disk_remove_folder(disk_real(), g->dir, e);
 }
 
+/* A copy of wrong data would in time replace the good ones. */
+static int check_node(const struct service *svc, struct err *e)
+{
+	struct problem problems[PROBLEMS_MAX];
+
+	for (size_t i = problems_list(svc->problems, problems); i-- > 0;) {
+		if (problems[i].kind == PROBLEM_DIVERGED)
+			return err_set(e, ERR_REFUSED, "%s", problems[i].detail);
+	}
+	return 0;
+}
+
 int base_copy_run(struct base_copy *c, struct err *e)
 {
 	const struct service *svc = c->contents.service;
 	struct group_copy *groups = calloc(svc->groups_n, sizeof *groups);
-	int rc = 0;
+	int rc = check_node(svc, e);
 
 	if (!groups)
 		return err_set(e, ERR_NOMEM, "no memory for a base copy");

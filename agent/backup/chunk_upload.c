@@ -43,7 +43,7 @@ static int fetch(const struct batch *b, const struct chunk_ref *c, struct buf *r
 		buf_clear(response);
 		int rc = chunk_cluster_ask(b->c->cluster, node, &get, response, &why);
 		if (!rc && chunk_part_decode(buf_slice(response), ret_part) &&
-		    stored_chunks_match(c, ret_part->data))
+		    chunk_matches(ret_part->data, c->length, c->sum))
 			return 0;
 		if (rc && rc != ERR_NOT_FOUND && rc != ERR_CORRUPT)
 			result = err_set(e, ERR_UNREACHABLE,

@@ -83,8 +83,10 @@ static void note_outcome(struct shipper_failure *f, const struct err *outcome, c
 		*f = (struct shipper_failure){0};
 		return;
 	}
-	err_set(&f->error, outcome->code, "cannot %s: %s", what, outcome->text);
-	log_warn("backup", "%s", f->error.text);
+	log_warn("backup", "cannot %s: %s", what, outcome->text);
+	/* A single failure may be an election, or the start of an outage that the rounds report. */
+	if (f->backoff_ms)
+		err_set(&f->error, outcome->code, "cannot %s: %s", what, outcome->text);
 	f->backoff_ms = f->backoff_ms ? 2 * f->backoff_ms : BACKOFF_FIRST_MS;
 	if (f->backoff_ms > BACKOFF_MAX_MS)
 		f->backoff_ms = BACKOFF_MAX_MS;
@@ -142,7 +144,7 @@ void shipper_task_plan(struct shipper *s)
 		inventory_begin_epoch(&s->inventory);
 		s->epoch_unused = true;
 		s->verified_due_ms = 0;
-	} else if (s->prune_failure.error.code && clock_mono_ms() >= s->prune_failure.retry_ms) {
+	} else if (s->prune_failure.retry_ms && clock_mono_ms() >= s->prune_failure.retry_ms) {
 		s->prune_due = true;
 	}
 }

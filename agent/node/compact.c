@@ -2,6 +2,15 @@
 
 #include "agent/request/service.h"
 
+static uint64_t backup_needs(struct service *svc, uint32_t group)
+{
+	/* The backup starts after the node. A simulated node, which has no directory, has none. */
+	bool starting = svc->conf->dir[0] && !atomic_load(&svc->serving);
+	const struct service_backup *backup = atomic_load(&svc->backup);
+
+	return backup ? backup->needs(backup->ctx, group) : starting ? 0 : UINT64_MAX;
+}
+
 /* How far a group's log can be compacted; *ret_wanted: how far it should be. */
 static uint64_t cut_of(struct service *svc, uint32_t group, uint64_t beyond, uint64_t *ret_wanted)
 {
@@ -15,8 +24,7 @@ static uint64_t cut_of(struct service *svc, uint32_t group, uint64_t beyond, uin
 	/* Keep what replicas still need, as long as there is space, to spare them a snapshot. */
 	uint64_t needed = stream_source_needs(svc->stream, group);
 	/* The same for the backup, to spare it a gap. */
-	const struct service_backup *backup = atomic_load(&svc->backup);
-	uint64_t unshipped = backup ? backup->needs(backup->ctx, group) : UINT64_MAX;
+	uint64_t unshipped = backup_needs(svc, group);
 	if (unshipped < needed)
 		needed = unshipped;
 	if (cut >= needed)

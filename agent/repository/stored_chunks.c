@@ -12,16 +12,6 @@ void stored_chunks_name(const struct chunk_ref *c, char *ret_name)
 		 c->id.session, c->id.number, c->sum);
 }
 
-bool stored_chunks_match(const struct chunk_ref *c, struct slice data)
-{
-	uint32_t sums[CHUNK_BLOCKS_MAX];
-
-	if (data.n != c->length)
-		return false;
-	chunk_sums(data.p, c->length, sums);
-	return chunk_sum(sums, chunk_blocks(c->length)) == c->sum;
-}
-
 int stored_chunks_get(struct repository *r, const struct chunk_ref *c, struct buf *data,
 		      struct err *e)
 {
@@ -29,7 +19,9 @@ int stored_chunks_get(struct repository *r, const struct chunk_ref *c, struct bu
 
 	stored_chunks_name(c, name);
 	int rc = repository_get(r, name, data, e);
-	return rc || stored_chunks_match(c, buf_slice(data)) ? rc : repository_damaged(name, e);
+	return rc || chunk_matches(buf_slice(data), c->length, c->sum)
+		       ? rc
+		       : repository_damaged(name, e);
 }
 
 int stored_chunks_put_refs(struct repository *r, uint64_t epoch, const struct chunk_ref *batch,

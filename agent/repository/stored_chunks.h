@@ -15,8 +15,6 @@
 #include "agent/repository/repository.h"
 
 void stored_chunks_name(const struct chunk_ref *c, char *ret_name); /* OBJECTS_NAME_MAX */
-/* Do these bytes have the chunk's length and checksum? */
-bool stored_chunks_match(const struct chunk_ref *c, struct slice data);
 /* Reads and checks a chunk; errors as repository_get. */
 int stored_chunks_get(struct repository *r, const struct chunk_ref *c, struct buf *data,
 		      struct err *e);

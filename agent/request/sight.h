@@ -27,8 +27,8 @@
 #include "common/proto/change.h"
 #include "common/link.h"
 
-#define SIGHT_SECRET "secret:" /* begins values in `secrets` that not even admins see in the log \
-				*/
+/* Begins the values in group 0's `secrets` that not even admins see in the log. */
+#define SIGHT_SECRET "secret:"
 #define SIGHT_BYTES_MAX (32u << 20) /* a rewritten entry is smaller */
 
 struct sight {

@@ -53,6 +53,16 @@ static uint32_t get_number(struct rd *r, uint32_t most)
 	return r->bad ? 0 : (uint32_t)v;
 }
 
+bool chunk_matches(struct slice data, uint32_t length, uint32_t sum)
+{
+	uint32_t sums[CHUNK_BLOCKS_MAX];
+
+	if (data.n != length || length > CHUNK_BYTES_MAX)
+		return false;
+	chunk_sums(data.p, length, sums);
+	return chunk_sum(sums, chunk_blocks(length)) == sum;
+}
+
 void chunk_request_put(struct buf *b, const struct chunk_request *r)
 {
 	wire_u8(b, (uint8_t)r->verb);

@@ -45,6 +45,8 @@ static inline uint64_t chunk_disk_bytes(uint64_t length_bytes)
 void chunk_sums(const void *p, uint32_t n, uint32_t *ret_sums);
 /* The checksum of a whole chunk, from those of its blocks. */
 uint32_t chunk_sum(const uint32_t *sums, uint32_t blocks);
+/* Are these the bytes of a whole chunk with this length and checksum? */
+bool chunk_matches(struct slice data, uint32_t length, uint32_t sum);
 
 enum chunk_verb {
 	CHUNK_PUT = 1,	  /* length, sum, sums, data -> "": keeps a copy */

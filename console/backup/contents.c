@@ -146,7 +146,7 @@ static bool read_local(struct pass *p)
 		return false;
 	size_t n = fread(p->bytes, 1, CHUNK_BYTES_MAX + 1, f);
 	fclose(f);
-	bool good = holders_match(&p->chunk, slice_of(p->bytes, n));
+	bool good = chunk_matches(slice_of(p->bytes, n), p->chunk.length, p->chunk.sum);
 	p->c->local += good;
 	return good;
 }

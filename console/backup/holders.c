@@ -87,16 +87,6 @@ static struct holder *next_node(struct holders *h, const struct held_chunk *c, b
 	return best;
 }
 
-bool holders_match(const struct held_chunk *c, struct slice bytes)
-{
-	uint32_t sums[CHUNK_BLOCKS_MAX];
-
-	if (bytes.n != c->length)
-		return false;
-	chunk_sums(bytes.p, c->length, sums);
-	return chunk_sum(sums, chunk_blocks(c->length)) == c->sum;
-}
-
 bool holders_get(struct holders *h, const struct held_chunk *c, uint8_t *ret_bytes)
 {
 	const struct chunk_request r = {.verb = CHUNK_GET, .id = c->id, .length = c->length};
@@ -106,7 +96,7 @@ bool holders_get(struct holders *h, const struct held_chunk *c, uint8_t *ret_byt
 	for (struct holder *node; (node = next_node(h, c, tried));) {
 		if (ask(h, node, &r, NULL) == 0 &&
 		    chunk_part_decode(buf_slice(&h->response), &part) &&
-		    holders_match(c, part.data)) {
+		    chunk_matches(part.data, c->length, c->sum)) {
 			memcpy(ret_bytes, part.data.p, part.data.n);
 			return true;
 		}

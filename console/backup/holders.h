@@ -32,8 +32,6 @@ struct holders {
 int holders_init(struct holders *h, struct cli *cli, struct err *e);
 void holders_done(struct holders *h); /* also if it is all zero */
 
-/* Whether the bytes have the chunk's length and checksum. */
-bool holders_match(const struct held_chunk *c, struct slice bytes);
 /* Reads a good copy into ret_bytes, if a node has one. */
 bool holders_get(struct holders *h, const struct held_chunk *c, uint8_t *ret_bytes);
 /* Sends CHUNK_PUT with `bytes`, CHUNK_VERIFY, or a CHUNK_GET of nothing, until `copies` nodes have

@@ -55,7 +55,7 @@ run_is 8 'and a directory that holds something else' d backup enable "$C"
 holds 'none of which leaves a key' test ! -e "$KEY"
 before=$(now)
 run_is 0 'the backup is enabled' d backup enable "$R" --max-lag 1s
-like "$err" "new key in $KEY.*password manager" 'and says how to keep the key'
+like "${err//$'\n'/ }" "new key in $KEY.*password manager" 'and says how to keep the key'
 is "$(stat -c %a "$KEY")" 600 'which is private'
 holds 'it can be restored at once' restores_rows 1
 holds 'that is an event' until_true 60 story_has "user 'admin' enabled continuous backup"
