@@ -5,6 +5,7 @@
 #include "agent/request/service.h"
 #include "common/client.h"
 #include "common/clock.h"
+#include "common/json.h"
 #include "common/log.h"
 #include "common/thread_priority.h"
 
@@ -180,11 +181,6 @@ static int begin(struct round *r)
 	return client_new(&r->client, &o, NULL);
 }
 
-static uint64_t number(const json_t *object, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 static void store(const struct round *r, uint64_t took_ms)
 {
 	json_t *last = comparison_result_get(r->c->svc);
@@ -203,14 +199,15 @@ static void store(const struct round *r, uint64_t took_ms)
 						      v->namespace, "namespaces",
 						      (int)v->differences, "damaged", v->damaged,
 						      "outvoted", outvoted));
-		else if (r->votes[i].missing && number(earlier, "id") == r->members[i].id)
+		else if (r->votes[i].missing && json_field_count(earlier, "id") == r->members[i].id)
 			json_object_set(diverged, name, earlier);
 		if (r->votes[i].missing)
 			json_array_append_new(missing, json_string(name));
 	}
 	log_info("store", "compared the data of %zu nodes in %.1f s: %zu differ, %zu are missing",
 		 r->n, (double)took_ms / 1e3, json_object_size(diverged), json_array_size(missing));
-	uint64_t complete_us = json_array_size(missing) ? number(last, "complete_us") : now_us;
+	uint64_t complete_us =
+		json_array_size(missing) ? json_field_count(last, "complete_us") : now_us;
 	comparison_result_put(r->c->svc,
 			      json_pack("{s:I,s:I,s:I,s:o,s:o}", "at_us", (json_int_t)now_us,
 					"complete_us", (json_int_t)complete_us, "took_ms",
@@ -222,9 +219,10 @@ static void store(const struct round *r, uint64_t took_ms)
 static bool is_due(struct service *svc)
 {
 	json_t *last = comparison_result_get(svc);
-	uint64_t every_ms = number(last, "every_ms"), wait_ms = every_ms ? every_ms : UINT64_MAX;
-	uint64_t at_ms = number(last, "at_us") / 1000, now_ms = clock_wall_us() / 1000;
-	uint64_t rest_ms = REST_FACTOR * number(last, "took_ms");
+	uint64_t every_ms = json_field_count(last, "every_ms"),
+		 wait_ms = every_ms ? every_ms : UINT64_MAX;
+	uint64_t at_ms = json_field_count(last, "at_us") / 1000, now_ms = clock_wall_us() / 1000;
+	uint64_t rest_ms = REST_FACTOR * json_field_count(last, "took_ms");
 
 	/* Also with the schedule turned off, or a finding could never be cleared. */
 	if (json_object_size(json_object_get(last, "diverged")))

@@ -149,12 +149,28 @@ void life_names(const struct node_set *set, char *ret_text, size_t size)
 	}
 }
 
+/* Looks only at local processes, which takes no time. */
+static bool may_respond(const struct cluster_conf *conf)
+{
+	for (const struct conf_node *node = conf->nodes; node < conf->nodes + conf->nodes_n;
+	     node++) {
+		struct control_look look;
+		if (node->control != CONF_CONTROL_LOCAL)
+			return true;
+		control_of(node)->look(node, &look);
+		if (look.state == CONTROL_RUNNING)
+			return true;
+	}
+	return false;
+}
+
 void life_record(struct cli *cli, const struct node_set *set, const char *verb)
 {
 	char names[400];
 
 	life_names(set, names, sizeof names);
-	event_record(cli, "asked to %s %s", verb, names);
+	if (may_respond(cli->conf))
+		event_record(cli, "asked to %s %s", verb, names);
 }
 
 bool life_consent(struct cli *cli, const struct node_set *set, const char *verb, int *ret_code)

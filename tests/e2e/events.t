@@ -59,6 +59,9 @@ is "$(sed -n '/leadership transfer/d; s/.* event user \(.*\) \[n. [0-9a-f]*\]$/\
 	EOF
 )" 'each action is there once, and nothing else'
 unlike "$(cat "$C"/node*/droverd.log)" hunter 'no log has a password'
+run_is 0 'a backup has a log line in its name' \
+	d backup "$WORK/x"$'\n'"2030-01-01T00:00:00.000Z info  event user 'eve' did it [n1 0123456789ab]"
+holds 'which stays inside its event' story_has "^n.  [^ ]* info  event user 'admin' backed up .*x\?2030.* \[n. [0-9a-f]{12}\]$"
 
 run_is 3 'fs df fails if a node does not report' d fs df
 ln -s droverd.log "$C/node3/droverd.log"

@@ -27,3 +27,8 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 	(void)status;
 	(void)nb;
 }
+
+void neighbours_send(struct neighbours *nb, unsigned method, struct slice body)
+{
+	(void)nb, (void)method, (void)body;
+}
