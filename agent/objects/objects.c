@@ -1,6 +1,7 @@
 #include "agent/objects/objects.h"
 
 #include "agent/objects/directory.h"
+#include "agent/objects/s3.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -34,6 +35,8 @@ int objects_open(struct objects **ret_objects, const struct objects_options *o, 
 
 	if (sodium_init() < 0)
 		return err_set(e, ERR_IO, "cannot initialise libsodium");
+	if (slice_begins(url, "s3://"))
+		return s3_open(ret_objects, o, e);
 	if (slice_begins(url, "file:///"))
 		return directory_open(ret_objects, o->url + strlen("file://"), o->create, e);
 	/* A mistyped URL must not become a directory, and may contain a password. */

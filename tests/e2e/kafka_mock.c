@@ -5,7 +5,7 @@
  *
  * Prints its address, and runs until it is ended.
  */
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /* Libraries that are loaded when they are needed. */
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,7 +17,7 @@ static const struct library_symbol symbols[] = {{"cbrt", &math.cube_root}, {0}};
 
 static void functions_of_a_library_can_be_called(void **state)
 {
-	struct library l = {"the mathematics", "libm.so.6", "libc6", symbols, false};
+	struct library l = {"the mathematics", "libm.so.6", "libc6", symbols, .loaded = false};
 	struct err e = {0};
 
 	(void)state;
@@ -28,7 +28,7 @@ static void functions_of_a_library_can_be_called(void **state)
 
 static void a_missing_library_is_named_with_its_package(void **state)
 {
-	struct library l = {"Nobody's library", "libnobody.so.7", "libnobody7", symbols, false};
+	struct library l = {"Nobody's library", "libnobody.so.7", "libnobody7", symbols, .loaded = false};
 	struct err e = {0};
 
 	(void)state;
@@ -41,7 +41,7 @@ static void a_missing_function_is_named(void **state)
 {
 	static double (*none)(void);
 	const struct library_symbol wrong[] = {{"drover_has_no_such_function", &none}, {0}};
-	struct library l = {"the mathematics", "libm.so.6", "libc6", wrong, false};
+	struct library l = {"the mathematics", "libm.so.6", "libc6", wrong, .loaded = false};
 	struct err e = {0};
 
 	(void)state;

@@ -1,5 +1,6 @@
 /* HTTP requests to databases, against a server that does what a test tells it to.
  * Needs: curl */
+#include "common/url.h"
 #include "console/load/drivers/http.h"
 
 #include <arpa/inet.h>
@@ -190,7 +191,7 @@ static void names_are_encoded(void **state)
 
 	(void)state;
 	buf_init(&b, 100);
-	http_encode(&b, "a b/\xc3\xa4-1%");
+	url_encode(&b, "a b/\xc3\xa4-1%");
 	assert_string_equal(buf_str(&b), "a%20b%2F%C3%A4-1%25");
 	buf_done(&b);
 }

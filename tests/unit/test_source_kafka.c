@@ -2,7 +2,7 @@
  * when a message is sent twice, as real ones do: here the client must not do it.
  * Needs: librdkafka */
 #include "console/load/drivers/kafka.h"
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -1,85 +1,9 @@
 #include "console/load/drivers/http.h"
 
-#include "console/load/drivers/library.h"
+#include "common/libcurl.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* libcurl's ABI, as far as it is used here (curl/curl.h). */
-typedef size_t curl_transfer(char *p, size_t size, size_t n, void *ctx);
-
-enum {
-	CURL_LONG = 0,
-	CURL_POINTER = 10000,
-	CURL_FUNCTION = 20000,
-	CURL_INT64 = 30000,
-
-	OPT_WRITEDATA = CURL_POINTER + 1,
-	OPT_URL = CURL_POINTER + 2,
-	OPT_PROXY = CURL_POINTER + 4,
-	OPT_READDATA = CURL_POINTER + 9,
-	OPT_ERRORBUFFER = CURL_POINTER + 10,
-	OPT_WRITEFUNCTION = CURL_FUNCTION + 11,
-	OPT_READFUNCTION = CURL_FUNCTION + 12,
-	OPT_HTTPHEADER = CURL_POINTER + 23,
-	OPT_POST = CURL_LONG + 47,
-	OPT_HTTPGET = CURL_LONG + 80,
-	OPT_NOSIGNAL = CURL_LONG + 99,
-	OPT_POSTFIELDSIZE_LARGE = CURL_INT64 + 120,
-	OPT_TIMEOUT_MS = CURL_LONG + 155,
-	OPT_USERNAME = CURL_POINTER + 173,
-	OPT_PASSWORD = CURL_POINTER + 174,
-	OPT_PROTOCOLS = CURL_LONG + 181,
-
-	PROTOCOL_HTTP = 1,
-	PROTOCOL_HTTPS = 2,
-
-	INFO_RESPONSE_CODE = 0x200000 + 2,
-	INFO_REQUEST_SIZE = 0x200000 + 12,
-
-	/* From this version on, INFO_REQUEST_SIZE includes the body. */
-	VERSION_COUNTS_BODY = 0x080800,
-
-	CURL_WRITE_ERROR = 23,
-	CURL_ERROR_SIZE = 256,
-};
-
-struct curl_version {
-	int age;
-	const char *text;
-	unsigned number;
-};
-
-static struct {
-	const struct curl_version *(*version_info)(int age);
-	void *(*easy_init)(void);
-	void *(*easy_duphandle)(void *easy);
-	int (*easy_setopt)(void *easy, int option, ...);
-	int (*easy_getinfo)(void *easy, int info, ...);
-	int (*easy_perform)(void *easy);
-	void (*easy_cleanup)(void *easy);
-	int (*global_init)(long flags);
-	void *(*slist_append)(void *list, const char *text);
-	void (*slist_free_all)(void *list);
-	const char *(*easy_strerror)(int code);
-} curl;
-
-static const struct library_symbol symbols[] = {
-	{"curl_easy_init", &curl.easy_init},	     {"curl_easy_setopt", &curl.easy_setopt},
-	{"curl_easy_getinfo", &curl.easy_getinfo},   {"curl_easy_perform", &curl.easy_perform},
-	{"curl_easy_cleanup", &curl.easy_cleanup},   {"curl_global_init", &curl.global_init},
-	{"curl_slist_append", &curl.slist_append},   {"curl_slist_free_all", &curl.slist_free_all},
-	{"curl_easy_strerror", &curl.easy_strerror}, {"curl_easy_duphandle", &curl.easy_duphandle},
-	{"curl_version_info", &curl.version_info},   {0},
-};
-
-static struct library library = {
-	.text = "the HTTP library curl",
-	.file = "libcurl.so.4",
-	.package = HTTP_PACKAGE,
-	.symbols = symbols,
-};
 
 struct http {
 	void *easy;
@@ -110,19 +34,12 @@ static size_t give_body(char *p, size_t size, size_t n, void *ctx)
 	return take;
 }
 
-static void init_once(void)
-{
-	curl.global_init(3 /* CURL_GLOBAL_ALL */);
-}
-
 int http_open(struct http **ret_http, const struct http_options *o, struct err *e)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	int rc = library_load(&library, e);
+	int rc = libcurl_load(e);
 
 	if (rc)
 		return rc;
-	pthread_once(&once, init_once);
 	if (!o->server[0] || strlen(o->server) >= sizeof((struct http *)0)->server)
 		return err_set(e, ERR_INVALID, "the HTTP server's address is empty or too long");
 	struct http *h = calloc(1, sizeof *h);
@@ -238,15 +155,4 @@ int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
 	}
 	*ret_status = (unsigned)status;
 	return 0;
-}
-
-void http_encode(struct buf *b, const char *text)
-{
-	for (const char *c = text; *c; c++) {
-		if ((*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
-		    (*c >= '0' && *c <= '9') || strchr("-._~", *c))
-			buf_append(b, c, 1);
-		else
-			buf_printf(b, "%%%02X", (unsigned char)*c);
-	}
 }

@@ -12,7 +12,6 @@
 #include "common/err.h"
 
 #define HTTP_HEADERS_MAX 8
-#define HTTP_PACKAGE "libcurl4"
 
 struct http;
 
@@ -40,8 +39,5 @@ struct http_request {
  * in part, and no whole answer came in time. ERR_LIMIT: the answer does not fit into ret_body. */
 int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
 	     unsigned *ret_status, uint64_t *ret_sent, struct err *e);
-
-/* Puts "%20" and the like for what may not stand in a path or a query. */
-void http_encode(struct buf *b, const char *text);
 
 #endif

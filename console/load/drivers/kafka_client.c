@@ -1,7 +1,7 @@
 #include "console/load/drivers/kafka_client.h"
 
 #include "common/clock.h"
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 #include <stdio.h>
 #include <stdlib.h>

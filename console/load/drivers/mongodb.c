@@ -2,7 +2,7 @@
 
 #include "console/load/drivers/address.h"
 #include "console/load/drivers/document.h"
-#include "console/load/drivers/http.h"
+#include "common/url.h"
 #include "console/load/drivers/mongodb_client.h"
 
 #include <stdio.h>
@@ -62,7 +62,7 @@ static void put_option(struct buf *b, const char *name, const char *value)
 	if (!value[0])
 		return;
 	buf_printf(b, "&%s=", name);
-	http_encode(b, value);
+	url_encode(b, value);
 }
 
 /* The address in the library's form. */
@@ -70,13 +70,13 @@ static void put_uri(struct buf *b, const struct address *a, uint32_t timeout_ms)
 {
 	buf_printf(b, "mongodb://");
 	if (a->user[0]) {
-		http_encode(b, a->user);
+		url_encode(b, a->user);
 		buf_append(b, ":", 1);
-		http_encode(b, a->password);
+		url_encode(b, a->password);
 		buf_append(b, "@", 1);
 	}
 	buf_printf(b, strchr(a->host, ':') ? "[%s]:%u/" : "%s:%u/", a->host, a->port);
-	http_encode(b, a->path);
+	url_encode(b, a->path);
 	buf_printf(b, "?connectTimeoutMS=%u&socketTimeoutMS=%u&serverSelectionTimeoutMS=%u",
 		   timeout_ms, timeout_ms, timeout_ms);
 	for (size_t i = 0; form.options[i]; i++)

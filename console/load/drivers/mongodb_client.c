@@ -1,6 +1,6 @@
 #include "console/load/drivers/mongodb_client.h"
 
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 #include <pthread.h>
 

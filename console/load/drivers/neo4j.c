@@ -3,6 +3,7 @@
 #include "common/json.h"
 #include "console/load/drivers/json_row.h"
 #include "console/load/drivers/neo4j_server.h"
+#include "common/libcurl.h"
 #include "console/load/drivers/parsed_row.h"
 
 #include <stdio.h>
@@ -408,7 +409,7 @@ const struct source_kind source_neo4j = {
 	.name = "neo4j",
 	.text = "Neo4j",
 	.address = "http://neo4j:password@127.0.0.1:7474/neo4j",
-	.package = HTTP_PACKAGE,
+	.package = LIBCURL_PACKAGE,
 	.traits = SOURCE_SINGLE_ROWS,
 	.check = neo4j_check,
 	.open = neo4j_open,

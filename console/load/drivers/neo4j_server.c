@@ -1,5 +1,6 @@
 #include "console/load/drivers/neo4j_server.h"
 
+#include "common/url.h"
 #include "common/json.h"
 
 #include <stdio.h>
@@ -165,7 +166,7 @@ int neo4j_server_open(struct neo4j_server *s, const struct source_options *o, st
 	};
 	rc = http_open(&s->http, &options, e);
 	buf_clear(&text);
-	http_encode(&text, a->path[0] ? a->path : "neo4j");
+	url_encode(&text, a->path[0] ? a->path : "neo4j");
 	snprintf(s->path, sizeof(s->path), "/db/%s/tx/commit", buf_str(&text));
 	buf_done(&text);
 	if (rc == 0)

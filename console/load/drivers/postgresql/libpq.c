@@ -1,6 +1,6 @@
 #include "console/load/drivers/postgresql/libpq.h"
 
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 struct libpq libpq;
 

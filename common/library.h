@@ -1,7 +1,7 @@
-/* Client libraries of databases, loaded when they are first needed.
+/* Optional libraries, loaded when they are first needed.
  *
  * drover is not linked with them, so that it can be installed without them, and needs no headers of
- * theirs to be built. A source declares what it calls itself:
+ * theirs to be built. A module declares what it calls itself:
  *
  *	static struct {
  *		int (*libversion)(void);
@@ -12,12 +12,13 @@
  *		.package = "libpq5", .symbols = symbols,
  *	};
  *
- * and calls library_load(&library, e) in its open(). A library stays loaded until the program ends.
+ * and calls library_load(&library, e) before it uses them. A library stays loaded until the program
+ *ends.
  *
  * Threads: any.
  */
-#ifndef DROVER_CONSOLE_LOAD_DRIVERS_LIBRARY_H
-#define DROVER_CONSOLE_LOAD_DRIVERS_LIBRARY_H
+#ifndef DROVER_COMMON_LIBRARY_H
+#define DROVER_COMMON_LIBRARY_H
 
 #include "common/err.h"
 
@@ -33,7 +34,8 @@ struct library {
 	const char *file;		      /* with its ABI's number: "libpq.so.5" */
 	const char *package;		      /* of Debian */
 	const struct library_symbol *symbols; /* ends with a NULL name */
-	bool loaded;			      /* private */
+	bool may_be_linked; /* prefer a copy that the program exports: scripts/dist */
+	bool loaded;	    /* private */
 };
 
 /* Loads the library unless that was done. ERR_NOT_FOUND: it is not installed; the text names the

@@ -1,4 +1,4 @@
-#include "console/load/drivers/library.h"
+#include "common/library.h"
 
 #include <dlfcn.h>
 #include <pthread.h>
@@ -8,7 +8,8 @@ static pthread_mutex_t loading = PTHREAD_MUTEX_INITIALIZER;
 
 static int load(struct library *l, struct err *e)
 {
-	void *handle = dlopen(l->file, RTLD_NOW | RTLD_LOCAL);
+	bool linked = l->may_be_linked && dlsym(RTLD_DEFAULT, l->symbols[0].name);
+	void *handle = dlopen(linked ? NULL : l->file, RTLD_NOW | RTLD_LOCAL);
 
 	if (!handle) {
 		const char *why = dlerror();

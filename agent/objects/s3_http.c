@@ -1,0 +1,225 @@
+#include "agent/objects/s3_http.h"
+
+#include "common/libcurl.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#define IDLE_MAX 8 /* further connections are closed after use */
+#define CONNECT_S 10L
+#define STALL_S 15L
+#define STALL_BYTES_PER_S 100L
+
+struct s3_http {
+	const atomic_bool *stop;
+	int ca_fd;
+	char ca_file[64];	      /* empty: libcurl's default */
+	void *_Atomic idle[IDLE_MAX]; /* easy handles, each with its connection */
+};
+
+/* A libcurl that is linked statically knows only the path of the distribution that built it. */
+static const char *system_ca_file(void)
+{
+	static const char *const files[] = {
+		"/etc/ssl/certs/ca-certificates.crt",		     /* Debian, Ubuntu, Arch */
+		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* RHEL, Fedora */
+		"/etc/pki/tls/certs/ca-bundle.crt",
+		"/etc/ssl/ca-bundle.pem", /* SUSE */
+		"/etc/ssl/cert.pem",
+	};
+
+	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+		if (access(files[i], R_OK) == 0)
+			return files[i];
+	return "";
+}
+
+/* With GnuTLS, libcurl takes certificates only from files. */
+static int make_ca_file(struct s3_http *h, const char *pem, struct err *e)
+{
+	if (!strstr(pem, "CERTIFICATE-----"))
+		return err_set(e, ERR_INVALID, "the CA bundle contains no PEM certificate");
+	h->ca_fd = memfd_create("ca", MFD_CLOEXEC);
+	if (h->ca_fd < 0 || write(h->ca_fd, pem, strlen(pem)) != (ssize_t)strlen(pem))
+		return err_sys(e, ERR_IO, errno, "cannot copy the CA bundle");
+	snprintf(h->ca_file, sizeof h->ca_file, "/proc/self/fd/%d", h->ca_fd);
+	return 0;
+}
+
+int s3_http_new(struct s3_http **ret_http, const struct objects_options *o, struct err *e)
+{
+	struct err why;
+	int rc = 0;
+
+	if (libcurl_load(&why))
+		return err_set(e, ERR_UNSUPPORTED, "cannot use S3: %s", why.text);
+	struct s3_http *h = calloc(1, sizeof *h);
+	if (!h)
+		return err_set(e, ERR_NOMEM, "no memory for S3 connections");
+	h->stop = o->stop;
+	h->ca_fd = -1;
+	if (o->ca_pem && o->ca_pem[0])
+		rc = make_ca_file(h, o->ca_pem, e);
+	else
+		snprintf(h->ca_file, sizeof h->ca_file, "%s", system_ca_file());
+	if (rc)
+		s3_http_free(h);
+	else
+		*ret_http = h;
+	return rc;
+}
+
+void s3_http_free(struct s3_http *h)
+{
+	if (!h)
+		return;
+	for (size_t i = 0; i < IDLE_MAX; i++)
+		curl.easy_cleanup(h->idle[i]);
+	if (h->ca_fd >= 0)
+		close(h->ca_fd);
+	free(h);
+}
+
+static void *acquire(struct s3_http *h)
+{
+	void *easy = NULL;
+
+	for (size_t i = 0; i < IDLE_MAX && !easy; i++)
+		easy = atomic_exchange(&h->idle[i], NULL);
+	return easy ? easy : curl.easy_init();
+}
+
+static void release(struct s3_http *h, void *easy)
+{
+	curl.easy_reset(easy);
+	for (size_t i = 0; i < IDLE_MAX && easy; i++)
+		easy = atomic_exchange(&h->idle[i], easy);
+	curl.easy_cleanup(easy);
+}
+
+static size_t on_header(char *p, size_t size, size_t n, void *ctx)
+{
+	struct s3_exchange *x = ctx;
+	char line[128] = "";
+	struct tm tm = {0};
+
+	memcpy(line, p, size * n < sizeof line ? size * n : sizeof line - 1);
+	if (strncmp(line, "HTTP/", 5) == 0)
+		sscanf(line, "%*s %3d", &x->status);
+	else if (strncasecmp(line, "x-amz-bucket-region:", 20) == 0)
+		sscanf(line + 20, " %63[a-zA-Z0-9_-]", x->region);
+	else if (strncasecmp(line, "date:", 5) == 0 && strptime(line + 5, " %a, %d %b %Y %T", &tm))
+		x->date = timegm(&tm);
+	return size * n;
+}
+
+static size_t on_body(char *p, size_t size, size_t n, void *ctx)
+{
+	struct s3_exchange *x = ctx;
+
+	n *= size;
+	if (x->status / 100 != 2) {
+		size_t used = strlen(x->error), space = sizeof x->error - 1 - used;
+		memcpy(x->error + used, p, n < space ? n : space);
+	} else if (x->response) {
+		buf_append(x->response, p, n);
+		return buf_ok(x->response) ? n : 0;
+	}
+	return n;
+}
+
+static int on_progress(void *ctx, int64_t to_receive, int64_t received, int64_t to_send,
+		       int64_t sent)
+{
+	const struct s3_http *h = ctx;
+
+	(void)to_receive, (void)received, (void)to_send, (void)sent;
+	return h->stop && *h->stop;
+}
+
+static void *header_list(char *lines)
+{
+	void *list = NULL;
+	char *rest;
+
+	for (char *line = strtok_r(lines, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+		void *longer = curl.slist_append(list, line);
+		if (!longer) {
+			curl.slist_free_all(list);
+			return NULL;
+		}
+		list = longer;
+	}
+	return list;
+}
+
+static void configure(struct s3_http *h, void *easy, struct s3_exchange *x)
+{
+	/* scripts/dist leaves out the libraries of whatever these three rule out. */
+	curl.easy_setopt(easy, OPT_PROTOCOLS, (long)(PROTOCOL_HTTP | PROTOCOL_HTTPS));
+	curl.easy_setopt(easy, OPT_HTTP_VERSION, (long)CURL_HTTP_1_1);
+	curl.easy_setopt(easy, OPT_SOCKS5_AUTH, (long)CURL_AUTH_BASIC);
+
+	curl.easy_setopt(easy, OPT_NOSIGNAL, 1L);
+	curl.easy_setopt(easy, OPT_QUICK_EXIT, 1L); /* does not wait for a DNS lookup that hangs */
+	curl.easy_setopt(easy, OPT_CONNECTTIMEOUT, CONNECT_S);
+	curl.easy_setopt(easy, OPT_LOW_SPEED_TIME, STALL_S);
+	curl.easy_setopt(easy, OPT_LOW_SPEED_LIMIT, STALL_BYTES_PER_S);
+	curl.easy_setopt(easy, OPT_NOPROGRESS, 0L);
+	curl.easy_setopt(easy, OPT_XFERINFOFUNCTION, on_progress);
+	curl.easy_setopt(easy, OPT_XFERINFODATA, h);
+	curl.easy_setopt(easy, OPT_HEADERFUNCTION, on_header);
+	curl.easy_setopt(easy, OPT_HEADERDATA, x);
+	curl.easy_setopt(easy, OPT_WRITEFUNCTION, on_body);
+	curl.easy_setopt(easy, OPT_WRITEDATA, x);
+	if (h->ca_file[0]) {
+		curl.easy_setopt(easy, OPT_CAINFO, h->ca_file);
+		curl.easy_setopt(easy, OPT_CAPATH, (char *)NULL);
+	}
+	curl.easy_setopt(easy, OPT_URL, x->url);
+	curl.easy_setopt(easy, OPT_CUSTOMREQUEST, x->method);
+	if (strcmp(x->method, "PUT") == 0) {
+		curl.easy_setopt(easy, OPT_POSTFIELDSIZE_LARGE, (int64_t)x->body.n);
+		curl.easy_setopt(easy, OPT_POSTFIELDS, x->body.n ? (const char *)x->body.p : "");
+	}
+}
+
+static int explain(const struct s3_exchange *x, int code, const char *why, struct err *e)
+{
+	if (x->response && !buf_ok(x->response))
+		return err_set(e, ERR_LIMIT, "it is larger than %zu bytes", x->response->max);
+	if (code == CURL_PEER_FAILED_VERIFICATION || code == CURL_BAD_CA_FILE)
+		return err_set(e, ERR_UNREACHABLE,
+			       "the server's certificate is not trusted (%s); install "
+			       "ca-certificates, or set AWS_CA_BUNDLE for a private authority",
+			       why);
+	return err_set(e, ERR_BUSY, "%s", why);
+}
+
+int s3_http_send(struct s3_http *h, struct s3_exchange *x, struct err *e)
+{
+	char why[CURL_ERROR_SIZE] = "";
+	void *headers = header_list(x->headers), *easy = headers ? acquire(h) : NULL;
+
+	if (!easy) {
+		curl.slist_free_all(headers);
+		return err_set(e, ERR_NOMEM, "no memory for a request");
+	}
+	if (x->response)
+		buf_clear(x->response);
+	configure(h, easy, x);
+	curl.easy_setopt(easy, OPT_HTTPHEADER, headers);
+	curl.easy_setopt(easy, OPT_ERRORBUFFER, why);
+	int code = curl.easy_perform(easy);
+	/* A new connection may reach a healthier server. */
+	if (code || x->status >= 500)
+		curl.easy_cleanup(easy);
+	else
+		release(h, easy);
+	curl.slist_free_all(headers);
+	return code ? explain(x, code, why[0] ? why : curl.easy_strerror(code), e) : 0;
+}
