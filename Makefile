@@ -24,8 +24,8 @@ DEBS_CHECK = $(shell scripts/check --packages full)
 DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm patch git \
 	libperl-critic-perl
 DEBS_DEB := debhelper
-# The only static archive that the packages of the build do not depend on.
-DEBS_DIST := libunistring-dev
+# The only static archives that the packages of the build do not depend on.
+DEBS_DIST := libunistring-dev libcurl4-gnutls-dev
 DEBS_FUZZ := clang libclang-rt-dev
 # Those that figures are compared with: only 'make bench' installs them.
 DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server
@@ -161,6 +161,15 @@ $(NPM_LOCKS): build/%/package-lock.json: tests/e2e/%/package-lock.json
 	(cd $(@D) && npm ci $(NPM_FLAGS) --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel=error) || \
 		{ rm -rf $(@D); exit 1; }
 build/clients/package-lock.json: NPM_FLAGS := --omit=peer
+
+# The S3 server of the tests. Debian has none that is small enough.
+build/minio/bin/minio:
+	@command -v micromamba >/dev/null || { echo 'the S3 tests need MinIO: install micromamba, which fetches' \
+		'it from conda-forge, or put a minio program at $@' >&2; exit 1; }
+	@echo 'micromamba: installing MinIO for the S3 tests, into build/minio'
+	@rm -rf build/minio
+	@micromamba create -q -y -p $(abspath build/minio) --override-channels -c conda-forge \
+		minio-server=2025.01.20.14.49.07
 
 # Checks all libraries at once, so that a machine without them is told what to install, and not one header
 # after the other. Only drover-mount needs FUSE.
@@ -387,6 +396,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 long: deps
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump sight torture"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS=fs_model
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
 	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E=fs_model
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \

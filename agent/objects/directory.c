@@ -1,6 +1,7 @@
 #include "agent/objects/directory.h"
 
 #include "common/durable.h"
+#include "common/owner.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -96,8 +97,9 @@ static int sync_parents(int root, const char *name)
 	return sys && !is_gone(sys) ? sys : durable_sync(root);
 }
 
-static int write_file(int root, const char *path, struct slice data)
+static int write_file(const struct objects *o, int root, const char *path, struct slice data)
 {
+	char in_root[PATH_MAX + 2];
 	int fd, sys = 0, races = 0;
 
 	/* Until the file is in it, a concurrent delete may remove its directory. */
@@ -108,6 +110,8 @@ static int write_file(int root, const char *path, struct slice data)
 		if (made && !is_gone(made))
 			return made;
 	}
+	snprintf(in_root, sizeof in_root, "%s/.", root_path(o));
+	owner_as_folder(fd, in_root);
 	for (size_t done = 0; done < data.n && !sys;) {
 		ssize_t n = write(fd, data.p + done, data.n - done);
 		if (n >= 0)
@@ -142,7 +146,7 @@ static int put(struct objects *o, const char *name, struct slice data, bool excl
 		return root;
 	snprintf(temporary, sizeof temporary, "%s" TEMPORARY "%08x%08x", name, randombytes_random(),
 		 randombytes_random());
-	int sys = write_file(root, temporary, data);
+	int sys = write_file(o, root, temporary, data);
 	if (!sys && exclusive)
 		sys = publish_exclusive(root, temporary, name);
 	else if (!sys && renameat(root, temporary, root, name) != 0)

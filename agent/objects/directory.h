@@ -3,7 +3,7 @@
  * An object is written under a temporary name, synced and then renamed. Subdirectories exist only
  * while they hold something. A listing deletes the temporary files that it meets if they are a day
  * old. The root is looked up for each call, so it may be unmounted and mounted again. Modes follow
- * the umask.
+ * the umask, and a file that root writes gets the owner of the root directory.
  */
 #ifndef DROVER_AGENT_OBJECTS_DIRECTORY_H
 #define DROVER_AGENT_OBJECTS_DIRECTORY_H

@@ -28,7 +28,8 @@ static void functions_of_a_library_can_be_called(void **state)
 
 static void a_missing_library_is_named_with_its_package(void **state)
 {
-	struct library l = {"Nobody's library", "libnobody.so.7", "libnobody7", symbols, .loaded = false};
+	struct library l = {"Nobody's library", "libnobody.so.7", "libnobody7", symbols,
+			    .loaded = false};
 	struct err e = {0};
 
 	(void)state;
