@@ -3,7 +3,7 @@
 # libraries. That Debian is a chroot of this machine's essential packages; with DIST_SUITE=bookworm or
 # trixie it is a copy of what scripts/debian-root has made. Clients and sshd run outside the chroot.
 #
-# Needs: full root curl fuse mariadb openssl sshd tmux apt:libunistring-dev
+# Needs: full root curl fuse mariadb minio openssl sshd tmux apt:libunistring-dev apt:libcurl4-gnutls-dev
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 unshare_test --mount --propagation private
@@ -13,6 +13,8 @@ mount -t tmpfs -o mode=755 none /run || give_up 'the test has its own /run'
 BARE=/run/bare
 # shellcheck source=tests/e2e/ssh.sh
 . "$(dirname "$0")/ssh.sh"
+# shellcheck source=tests/e2e/s3.sh
+. "$(dirname "$0")/s3.sh"
 B=$(dirname "$DROVER")
 export B TERM=screen-256color
 
@@ -54,7 +56,7 @@ doc=$installed/share/doc/drover
 is "$(cd "$installed/share/man" && printf '%s\n' man*/* | cut -d / -f 2 | sort)" "$(ls "$ROOT/man")" \
 	'it has the whole manual'
 holds "and drover's licence" cmp "$ROOT/LICENSE" "$doc/LICENSE"
-for source in sqlite3 nng mbedtls libmicrohttpd gnutls28 gmp openssl ncurses fuse3; do
+for source in sqlite3 nng mbedtls libmicrohttpd curl gnutls28 gmp openssl ncurses fuse3; do
 	like "$(<"$doc/libraries.txt")" " $source +[0-9]" "$source is listed with its version"
 done
 is "$(awk 'NR > 1 { print $3 }' "$doc/libraries.txt" | sort -u)" \
@@ -171,5 +173,14 @@ run_is 0 "the archive's drover deploys its droverd" d deploy all
 holds 'which runs on the bare host' runs_in_chroot "$(<"$FAR/node1/droverd.pid")" sbin/droverd
 must_write 'CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)'
 verify_ok 'the deployed nodes replicate'
+
+start_s3 https
+url="s3://bucket/dist?endpoint=$S3"
+run d backup enable "$url"
+like "$err" 'certificate is not trusted.*ca-certificates' 'without a CA bundle, they trust no S3 server'
+install -D "$S3_CA" "$BARE/etc/pki/tls/certs/ca-bundle.crt"
+rm -f "$BARE/etc/ssl/certs/ca-certificates.crt"
+run_is 0 "with one at Red Hat's path, they back up over HTTPS" d backup enable "$url"
+AWS_CA_BUNDLE=$S3_CA run_is 0 'and the backup verifies' d backup verify "$url" --key-file "$C/keys/backup.key"
 
 finish
