@@ -11,6 +11,11 @@ must_write 'CREATE TABLE t(x, y); CREATE INDEX i ON t(x); INSERT INTO t VALUES(1
 run_is 0 'a backup is made' d backup "$WORK/first/"
 must_write 'UPDATE t SET x = 2'
 run_is 0 'and a later one' d backup "$WORK/second/"
+wait_for 60 log_has 1 'feature level 3 now'
+run_is 0 'continuous backup is enabled' d backup enable "$WORK/repository" --key-file "$WORK/key"
+run_is 0 'and has a base copy' d backup now
+must_write 'UPDATE t SET x = 3'
+run_is 0 'and a later write' d backup now
 run d stop all --yes
 
 # Runs FAULT just before one step on one node. Its parent is the restore.
@@ -42,7 +47,7 @@ cp -r "$WORK/first" "$WORK/damaged"
 sqlite3 "$WORK/damaged/main.db" '.dbconfig defensive off' "PRAGMA writable_schema = ON;
 	UPDATE sqlite_schema SET sql = 'CREATE INDEX i ON t(y)' WHERE name = 'i'" >/dev/null
 run d restore "$WORK/damaged"
-like "$code $err" '^[1-9].*damaged' 'a backup with a wrong index is rejected'
+like "$code $err" '^1 .*main.db is damaged' 'a backup with a wrong index is rejected'
 is "$(ls "$C/node1/data")" founding 'before anything is changed'
 
 restore_with "printf damage | dd of=$C/node2/data/seed.part/ns-1.db bs=1 seek=99999 conv=notrunc status=none" \
@@ -93,8 +98,8 @@ is "$(ls "$C/node1/data")" founding 'before anything is changed'
 start_sshd main "$port"
 restore_with 'exit 1' prepare 1 first
 is "$code" 1 'a restore fails after it has deployed the hosts'
-run_is 0 'the next one succeeds over ssh' d restore "$WORK/second"
+run_is 0 'the next one succeeds over ssh, from a repository' d restore "$WORK/repository" --key-file "$WORK/key"
 holds 'by installing the files there' test -e "$FAR/node3/data/group-1@1/ns-1.db"
-is_restored 2
+is_restored 3
 
 finish
