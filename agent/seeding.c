@@ -220,25 +220,6 @@ static int commit(const struct seeding *s, struct err *e)
 	return rc ? rc : durable_rename(s->partial, s->complete, e);
 }
 
-static struct stat owner; /* nftw has no context */
-
-static int chown_entry(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-	(void)type, (void)at;
-	return st->st_uid == owner.st_uid ? 0 : lchown(path, owner.st_uid, owner.st_gid);
-}
-
-static int chown_data(const struct seeding *s, struct err *e)
-{
-	char path[DIR_SIZE];
-
-	snprintf(path, sizeof path, "%s/.", s->conf->data);
-	if (geteuid() == 0 && (stat(path, &owner) || nftw(path, chown_entry, 8, FTW_PHYS)))
-		return err_sys(e, ERR_IO, errno, "cannot change the owner of the files in %s",
-			       s->conf->data);
-	return 0;
-}
-
 static int change(const struct seeding *s, int (*step)(const struct seeding *, struct err *),
 		  struct err *e)
 {
@@ -249,9 +230,7 @@ static int change(const struct seeding *s, int (*step)(const struct seeding *, s
 	/* An agent may have run until the lock was taken. */
 	if (rc == 0)
 		rc = check(s, e);
-	if (rc == 0)
-		rc = step(s, e);
-	return rc ? rc : chown_data(s, e);
+	return rc ? rc : step(s, e);
 }
 
 int seeding_run(const struct agent_conf *conf, const char *step)

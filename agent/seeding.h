@@ -1,5 +1,4 @@
-/* `droverd seed`: the steps of common/proto/seed.h. They never change a node that has run. If root
- * runs them, what they write gets the owner of the data directory.
+/* `droverd seed`: the steps of common/proto/seed.h. They never change a node that has run.
  *
  * Threads: the main thread of a process that does nothing else.
  */

@@ -35,7 +35,7 @@ static bool find_group(const struct agent_conf *conf, uint32_t group, struct gro
 static int check_groups(const struct snapshot_home *h, const char *dir, struct err *e)
 {
 	struct wal_group_state ws;
-	struct group_paths p;
+	struct group_paths p = {0};
 
 	if (!find_group(h->conf, h->conf->shards, &p) ||
 	    find_group(h->conf, h->conf->shards + 1, &p))
@@ -61,7 +61,7 @@ static int install_group(const struct snapshot_home *h, uint32_t group, struct e
 				    .reset_index = SEED_INDEX,
 				    .reset_term = SEED_TERM};
 	struct wal_synced rows[WAL_GROUPS_MAX];
-	struct group_paths p;
+	struct group_paths p = {0};
 	struct wal_group_state ws;
 	size_t n;
 

@@ -1,5 +1,6 @@
 #include "console/rebuild/rebuild.h"
 
+#include "common/clock.h"
 #include "common/durable.h"
 #include "console/cli/cli.h"
 #include "console/cluster/admin_lock.h"
@@ -18,6 +19,7 @@
 #include <xxhash.h>
 
 #define START_MS 120000
+#define FEATURES_MS 30000
 #define ID_SIZE 17
 
 struct nodes {
@@ -125,13 +127,40 @@ static int deploy(struct cli *cli, const struct node_set *remote, struct err *e)
 	for (uint32_t i = 0; i < remote->n; i++) {
 		if (deploy_node(cli->conf, remote->nodes[i], &(struct deploy_options){0}, &boot, e))
 			return err_wrap(e, "%s", remote->nodes[i]->name);
+		if (boot.by == BOOT_NOBODY)
+			fprintf(stderr, "%s will not start at boot: %s\n", remote->nodes[i]->name,
+				boot.why);
 	}
 	return 0;
 }
 
+static bool has_all_features(const struct cluster_view *view)
+{
+	for (uint32_t i = 0; i < view->n; i++) {
+		const json_t *f = json_object_get(view->nodes[i].status, "features");
+		if (!json_equal(json_object_get(f, "level"), json_object_get(f, "understands")))
+			return false;
+	}
+	return true;
+}
+
+/* Users, settings and files need features that a new cluster enables once all its nodes have met.
+ * If an older node prevents that, the request that needs them says so. */
+static int await_ready(struct cli *cli, struct err *e)
+{
+	for (uint64_t until_ms = clock_mono_ms() + FEATURES_MS;; cli_sleep_ms(50)) {
+		struct cluster_view view = {0};
+		int rc = life_wait_healthy(cli, START_MS, &view, e);
+		bool over = rc || has_all_features(&view) || clock_mono_ms() > until_ms;
+		if (!rc || rc == ERR_TIMEOUT)
+			cluster_view_done(&view);
+		if (over)
+			return rc;
+	}
+}
+
 static int start(struct cli *cli, const struct node_set *all, struct err *e)
 {
-	struct cluster_view view = {0};
 	struct outcomes o;
 	int rc = life_start(cli, all, START_MS, &o, e);
 
@@ -141,10 +170,7 @@ static int start(struct cli *cli, const struct node_set *all, struct err *e)
 	}
 	if (rc || outcomes_code(&o))
 		return rc ? rc : err_set(e, ERR_IO, "not all nodes have started");
-	rc = life_wait_healthy(cli, START_MS, &view, e);
-	if (!rc || rc == ERR_TIMEOUT)
-		cluster_view_done(&view);
-	return rc;
+	return await_ready(cli, e);
 }
 
 static int prepare(struct rebuild *r, const struct nodes *n, struct err *e)
