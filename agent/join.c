@@ -1,6 +1,8 @@
 #include "agent/join.h"
 
 #include "common/clock.h"
+#include "common/json.h"
+#include "common/listen.h"
 #include "common/proto/member.h"
 #include "common/node_folder.h"
 #include "common/rpc.h"
@@ -347,6 +349,40 @@ static int open_hub(struct joining *j, struct err *e)
 	return rc;
 }
 
+/* The node is a member already, so a listener that it cannot open must not keep it from starting.
+ */
+static void copy_listener(const struct joining *j, const json_t *model, const char *key,
+			  char *ret_address)
+{
+	struct err e = {0};
+	int fd;
+
+	node_folder_listener(json_field_text(model, key), json_field_text(model, "rpc"),
+			     j->request.rpc, ret_address);
+	if (!model) {
+		err_set(&e, ERR_UNSUPPORTED, "the leader is too old to report its own address");
+	} else if (!conf_address_is_on(ret_address)) {
+		return;
+	} else if (conf_address_port(ret_address) == conf_address_port(j->request.peer)) {
+		err_set(&e, ERR_EXISTS, "%s has the port of --peer", ret_address);
+	} else if (listen_tcp(key, ret_address, &fd, &e) == 0) {
+		close(fd);
+		return;
+	}
+	fprintf(stderr, "droverd: %s is off until you set it in agent.ini: %s\n", key, e.text);
+	strcpy(ret_address, "off");
+}
+
+/* Serves HTTP and MySQL as the leader does. */
+static void copy_listeners(struct joining *j, struct slice welcome)
+{
+	json_t *root = json_loadb((const char *)welcome.p, welcome.n, 0, NULL);
+
+	copy_listener(j, json_object_get(root, "listen"), "http", j->conf.http);
+	copy_listener(j, json_object_get(root, "listen"), "mysql", j->conf.mysql);
+	json_decref(root);
+}
+
 static int ask_cluster(struct joining *j, struct err *e)
 {
 	struct buf body;
@@ -361,6 +397,8 @@ static int ask_cluster(struct joining *j, struct err *e)
 		rc = member_welcome(buf_slice(&body), &j->conf, e);
 		j->is_member = rc == 0;
 	}
+	if (rc == 0)
+		copy_listeners(j, buf_slice(&body));
 	buf_done(&body);
 	return rc;
 }

@@ -17,6 +17,7 @@
 #include "agent/replay.h"
 #include "agent/request/forward.h"
 #include "agent/seeding.h"
+#include "agent/systemd.h"
 #include "common/durable.h"
 #include "common/log.h"
 #include "common/version.h"
@@ -37,6 +38,7 @@ static const char help[] =
 	"usage: droverd -c FILE [--check|--health]\n"
 	"       droverd --join HOST:PORT --token FILE|- [--dir DIR] [--name NAME]\n"
 	"               [--peer HOST:PORT] [--rpc HOST:PORT] [--learner|--replica] [--insecure]\n"
+	"               [--no-start]\n"
 	"       droverd recover -c FILE --force-new-cluster [--yes]\n"
 	"       droverd replay\n"
 	"       droverd seed STEP FILE\n"
@@ -62,6 +64,7 @@ static const char help[] =
 	"      --learner          join as a learner, which does not vote\n"
 	"      --replica          join as a read replica\n"
 	"      --insecure         allow non-loopback addresses without TLS\n"
+	"      --no-start         exit after joining, so that systemd can run the node\n"
 	"\n"
 	"After the permanent loss of a majority, on one survivor with its agent stopped:\n"
 	"      recover --force-new-cluster  make this node the only member; shows what may be\n"
@@ -221,12 +224,15 @@ static int serve(struct agent_conf *conf)
 	pauses_begin();
 
 	log_init(STDERR_FILENO, conf->log_level);
+	log_set_priorities(systemd_has_journal());
 	take_log_levels(conf);
 	copy_log(conf);
 	if (!conf->core_dumps)
 		forbid_core_dumps();
 	log_info("main", "droverd %s, node %u (%s) of cluster %s, pid %d", DROVER_VERSION, conf->id,
 		 conf->name, conf->cluster_id, (int)getpid());
+	if (!systemd_await_addresses(conf))
+		return 0;
 	if (descriptors_share(conf, &e) < 0 || other_nodes_check_start(conf, &e) < 0) {
 		log_error("main", "%s", e.text);
 		return 1;
@@ -247,6 +253,7 @@ static int serve(struct agent_conf *conf)
 	}
 	atomic_store(&node->service.serving, true);
 	log_info("main", "serving clients on %s, peers on %s", conf->rpc, conf->peer);
+	systemd_notify("READY=1");
 	sigdelset(&set, SIGPIPE);
 	while (sigwait(&set, &got) == 0 && got == SIGHUP)
 		reload(node, conf->path);
@@ -277,7 +284,7 @@ static int load(const char *path, struct agent_conf *conf)
 }
 
 /* Executes droverd anew with the new agent.ini, so that no state of the joining remains. */
-static int join_and_run(const struct join_options *o)
+static int join_and_run(const struct join_options *o, bool no_start)
 {
 	char path[CONF_PATH_MAX + 32];
 	struct err e;
@@ -285,6 +292,10 @@ static int join_and_run(const struct join_options *o)
 	if (join_cluster(o, path, sizeof path, &e) < 0) {
 		fprintf(stderr, "droverd: %s\n", e.text);
 		return 1;
+	}
+	if (no_start) {
+		fprintf(stderr, "droverd: joined; wrote %s; start the node now\n", path);
+		return 0;
 	}
 	fprintf(stderr, "droverd: joined; wrote %s and starting with it\n", path);
 	char self[] = "droverd", flag[] = "-c";
@@ -310,6 +321,7 @@ enum {
 	OPT_LEARNER,
 	OPT_REPLICA,
 	OPT_INSECURE,
+	OPT_NO_START,
 	OPT_FORCE,
 	OPT_YES
 };
@@ -329,13 +341,14 @@ static const struct option options[] = {{"config", required_argument, NULL, 'c'}
 					{"learner", no_argument, NULL, OPT_LEARNER},
 					{"replica", no_argument, NULL, OPT_REPLICA},
 					{"insecure", no_argument, NULL, OPT_INSECURE},
+					{"no-start", no_argument, NULL, OPT_NO_START},
 					{"force-new-cluster", no_argument, NULL, OPT_FORCE},
 					{"yes", no_argument, NULL, OPT_YES},
 					{NULL, 0, NULL, 0}};
 
 struct arguments {
 	const char *path;
-	bool check, health, force, yes, recover;
+	bool check, health, force, yes, recover, no_start;
 	struct join_options join;
 };
 
@@ -391,6 +404,9 @@ static int parse(int argc, char **argv, struct arguments *a)
 		case OPT_INSECURE:
 			j->insecure = true;
 			break;
+		case OPT_NO_START:
+			a->no_start = true;
+			break;
 		case OPT_FORCE:
 			a->force = true;
 			break;
@@ -403,7 +419,7 @@ static int parse(int argc, char **argv, struct arguments *a)
 		}
 	}
 	a->recover = optind < argc && strcmp(argv[optind], "recover") == 0;
-	if (optind + a->recover < argc || (a->join.address && a->recover)) {
+	if (optind + a->recover < argc || (j->address ? a->recover : a->no_start)) {
 		fputs("droverd: unexpected arguments; see droverd --help\n", stderr);
 		return 2;
 	}
@@ -451,7 +467,7 @@ static int run_main(int argc, char **argv)
 	if (seeds)
 		return load(argv[3], &conf) ? 1 : seeding_run(&conf, argv[2]);
 	if (a.join.address)
-		return join_and_run(&a.join);
+		return join_and_run(&a.join, a.no_start);
 	if (load(a.path, &conf))
 		return 1;
 	if (a.check) {

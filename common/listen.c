@@ -60,3 +60,16 @@ int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e)
 			       key);
 	return 0;
 }
+
+bool listen_is_local(const char *address)
+{
+	const char *colon = strrchr(address, ':');
+	char any_port[CONF_ADDRESS_MAX + 2];
+	int fd = -1;
+
+	snprintf(any_port, sizeof any_port, "%.*s:0", colon ? (int)(colon - address) : 0, address);
+	if (listen_tcp("", any_port, &fd, NULL))
+		return false;
+	close(fd);
+	return true;
+}

@@ -12,8 +12,12 @@
 
 #include "common/err.h"
 
+#include <stdbool.h>
+
 /* address is host:port, [v6]:port or *:port; `key` is its name in agent.ini, for messages. The
  * socket is non-blocking, and `[::]` and `*` accept IPv4 too. ERR_CONFIG, ERR_IO. */
 int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e);
+/* Whether the host of this address is one of this machine's now. */
+bool listen_is_local(const char *address);
 
 #endif

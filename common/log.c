@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 2048
@@ -14,6 +15,7 @@
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 
 static atomic_int log_fd = STDERR_FILENO, log_copy_fd = -1;
+static atomic_bool log_priorities;
 static atomic_int log_least = LOG_INFO;
 static atomic_int log_lowest = LOG_INFO; /* of all parts: usually no other check is needed */
 
@@ -125,10 +127,18 @@ void log_line(enum log_level level, const char *part, const char *fmt, ...)
 	line[n++] = '\n';
 	/* There is nowhere to report that the log cannot be written. */
 	int copy = atomic_load(&log_copy_fd);
-	ssize_t done = write(atomic_load(&log_fd), line, n);
+	static char priorities[][4] = {"<7>", "<6>", "<4>", "<3>"};
+	const struct iovec parts[] = {{priorities[level], 3}, {line, n}};
+	int fd = atomic_load(&log_fd);
+	ssize_t done = atomic_load(&log_priorities) ? writev(fd, parts, 2) : write(fd, line, n);
 	if (copy >= 0)
 		done = write(copy, line, n);
 	(void)done;
+}
+
+void log_set_priorities(bool on)
+{
+	atomic_store(&log_priorities, on);
 }
 
 void log_copy_to(int fd)

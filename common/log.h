@@ -45,6 +45,8 @@ enum log_part {
 void log_init(int fd, enum log_level least);
 /* Also writes each line to this descriptor, which the caller keeps; -1: to none. */
 void log_copy_to(int fd);
+/* Prefixes each line with its syslog priority, "<4>", for the journal; the copy gets none. */
+void log_set_priorities(bool on);
 /* Sets the level of all parts. */
 void log_set_level(enum log_level least);
 /* Valid until the next log_set_level. */

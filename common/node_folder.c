@@ -71,6 +71,23 @@ int node_folder_key(const char *dir, uint8_t ret_key[LINK_KEY_BYTES], struct err
 	return rc;
 }
 
+void node_folder_listener(const char *model, const char *model_rpc, const char *rpc,
+			  char ret_address[CONF_ADDRESS_MAX])
+{
+	unsigned from = conf_address_port(model), to = conf_address_port(rpc);
+	unsigned port = from + to - conf_address_port(model_rpc);
+
+	if (!from || !to || port == 0 || port > UINT16_MAX) {
+		strcpy(ret_address, "off");
+		return;
+	}
+	bool same_host = !conf_address_is_loopback(rpc) &&
+			 (conf_address_is_loopback(model) || conf_address_is_any(model));
+	const char *host = same_host ? model : rpc;
+	snprintf(ret_address, CONF_ADDRESS_MAX, "%.*s:%u", (int)(strrchr(host, ':') - host), host,
+		 port);
+}
+
 static int mark_joining(const char *dir, struct err *e)
 {
 	char path[PATH_ROOM];

@@ -18,6 +18,12 @@ int node_folder_make(const char *dir, struct err *e);
 int node_folder_check(const char *dir, struct err *e);
 /* The node's public key. */
 int node_folder_key(const char *dir, uint8_t ret_key[LINK_KEY_BYTES], struct err *e);
+/* Derives a node's HTTP or MySQL address from that of a model node, whose client address is
+ * model_rpc. The port is as far from rpc's as in the model. The host is that of rpc, unless the
+ * model listens on loopback or on every address. "off": the model has none, or there is no such
+ * port. */
+void node_folder_listener(const char *model, const char *model_rpc, const char *rpc,
+			  char ret_address[CONF_ADDRESS_MAX]);
 /* ret_path: the path of the agent.ini; CONF_PATH_MAX + 32 bytes are enough. */
 int node_folder_finish(const char *dir, const struct agent_conf *c, char *ret_path, size_t size,
 		       struct err *e);

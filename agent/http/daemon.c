@@ -3,6 +3,7 @@
 #include "agent/request/service.h"
 #include "common/config/conf.h"
 #include "common/log.h"
+#include "common/tls/cert_key.h"
 #include "agent/http/direct.h"
 #include "common/tls/cert.h"
 
@@ -63,20 +64,35 @@ static void free_daemon(struct http_daemon *d)
 	free(d);
 }
 
-static void path_of(const struct http_server *s, int i, char ret_path[CONF_PATH_MAX + 16])
+/* The node's own certificate serves where plain HTTP is not allowed and there is no http.crt. */
+static bool uses_node_certificate(const struct agent_conf *conf)
 {
-	snprintf(ret_path, CONF_PATH_MAX + 16, "%s/%s", s->conf->dir, names[i]);
+	char path[CONF_PATH_MAX + 16];
+
+	snprintf(path, sizeof path, "%s/%s", conf->dir, names[0]);
+	return !conf->insecure && !conf_address_is_loopback(conf->http) &&
+	       conf_tls_on(&conf->tls) && access(path, F_OK) != 0;
+}
+
+static void path_of(const struct agent_conf *conf, int i, char ret_path[CONF_PATH_MAX + 16])
+{
+	if (uses_node_certificate(conf))
+		snprintf(ret_path, CONF_PATH_MAX + 16, "%s", i ? conf->secret : conf->tls.cert);
+	else
+		snprintf(ret_path, CONF_PATH_MAX + 16, "%s/%s", conf->dir, names[i]);
 }
 
 /* Returns NULL if the file does not exist. */
-static char *read_pem(const struct http_server *s, int i)
+static char *read_pem(const struct agent_conf *conf, int i)
 {
 	char path[CONF_PATH_MAX + 16];
 	char *text = calloc(1, PEM_MAX);
 
-	path_of(s, i, path);
+	path_of(conf, i, path);
 	FILE *f = fopen(path, "re");
-	bool ok = f && text && fread(text, 1, PEM_MAX - 1, f) > 0;
+	bool ok = f && text &&
+		  (strcmp(path, conf->secret) == 0 ? cert_key_pem(path, text, PEM_MAX, NULL) == 0
+						   : fread(text, 1, PEM_MAX - 1, f) > 0);
 	if (f)
 		fclose(f);
 	if (ok)
@@ -91,7 +107,7 @@ static void stamp(const struct http_server *s, struct timespec *ret_stamps)
 	struct stat st;
 
 	for (int i = 0; i < 2; i++) {
-		path_of(s, i, path);
+		path_of(s->conf, i, path);
 		ret_stamps[i] = stat(path, &st) == 0 ? st.st_mtim : (struct timespec){0};
 	}
 }
@@ -125,6 +141,9 @@ static int start(struct http_daemon *d, struct err *e)
 	reasons = NULL;
 	if (d->mhd)
 		return 0;
+	if (uses_node_certificate(conf))
+		return err_set(e, ERR_INVALID, "cannot serve HTTPS on %s with %s: %s", conf->http,
+			       conf->tls.cert, said);
 	return tls ? err_set(e, ERR_INVALID,
 			     "cannot serve HTTPS on %s with %s/http.crt and http.key: %s",
 			     conf->http, conf->dir, said)
@@ -154,7 +173,7 @@ static int add(struct http_server *s, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory to serve HTTP");
 	d->server = s;
 	for (int i = 0; i < 2; i++)
-		d->pem[i] = read_pem(s, i);
+		d->pem[i] = read_pem(s->conf, i);
 	bool tls = d->pem[0] && d->pem[1];
 	int rc = s->daemon && !tls ? err_set(e, ERR_NOT_FOUND, "http.crt or http.key is missing")
 				   : may_serve(s, tls, e);

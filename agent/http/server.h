@@ -21,7 +21,8 @@
 struct service;
 struct http_server;
 
-/* Listens on conf->http. Uses TLS if the files http.crt and http.key exist beside agent.ini. */
+/* Listens on conf->http. Uses TLS if the files http.crt and http.key exist beside agent.ini.
+ * Otherwise, beyond loopback and without `insecure`, it uses the node's certificate. */
 int http_server_new(struct http_server **ret_server, struct service *service,
 		    const struct agent_conf *conf, struct err *e);
 /* Call before the node stops. Accepts NULL. */

@@ -269,10 +269,11 @@ static json_t *join_json(struct service *svc, const struct member_request *r)
 						roles_name(known[i].role), "key", key));
 	}
 	free(known);
-	return json_pack("{s:s,s:i,s:i,s:s,s:s,s:o,s:o}", "cluster_id", svc->conf->cluster_id,
-			 "shards", (int)svc->conf->shards, "id", (int)r->id, "name", r->name,
-			 "role", member_role_name((enum member_role)r->role), "nodes", nodes,
-			 "users", users);
+	return json_pack("{s:s,s:i,s:i,s:s,s:s,s:o,s:o,s:{s:s,s:s,s:s}}", "cluster_id",
+			 svc->conf->cluster_id, "shards", (int)svc->conf->shards, "id", (int)r->id,
+			 "name", r->name, "role", member_role_name((enum member_role)r->role),
+			 "nodes", nodes, "users", users, "listen", "rpc", svc->conf->rpc, "http",
+			 svc->conf->http, "mysql", svc->conf->mysql);
 }
 
 static void reply_json(struct job *job, json_t *root)

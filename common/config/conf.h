@@ -61,6 +61,7 @@ struct conf_node {
 	enum conf_control control;
 	char ssh[CONF_TEXT_MAX];   /* [user@]host[:port]; "": the host of rpc */
 	char agent[CONF_TEXT_MAX]; /* CONTROL_SSH: the program on that host; "": droverd */
+	bool sudo;		   /* CONTROL_SSH: commands on that host run through sudo */
 	/* CONTROL_CONTAINER: rpc is where the container's port is published on this machine; peer
 	 * is its address in the network that the cluster's containers share. */
 	char image[CONF_TEXT_MAX];

@@ -103,6 +103,8 @@ static const struct conf_key keys[] = {
 	       "(it is only queried), or as a local container."),
 	TEXT(C, "node *", "ssh", conf_node, ssh, "[user@]host[:port]", "host of rpc",
 	     "With control = ssh: the destination; your ssh configuration applies."),
+	CHOICE(C, "node *", "sudo", conf_node, sudo, "no|yes", 0, "no",
+	       "With control = ssh: become root with sudo, which must need no password."),
 	TEXT(C, "node *", "agent", conf_node, agent, "a program on its host", "droverd",
 	     "With control = ssh: the agent program; droverd is searched for in dir, then in "
 	     "PATH."),

@@ -64,6 +64,22 @@ static int write_tls_key(const mbedtls_pk_context *key, uint8_t *ret_tls_key, st
 	return rv || n != CERT_TLS_KEY_BYTES ? fail(e, "the TLS key cannot be written", rv) : 0;
 }
 
+int cert_key_pem(const char *key_path, char *ret_pem, size_t size, struct err *e)
+{
+	uint8_t secret[LINK_SECRET_BYTES], public[LINK_KEY_BYTES];
+	mbedtls_pk_context key;
+	int rc = key_load(key_path, secret, public, e);
+
+	mbedtls_pk_init(&key);
+	if (rc == 0)
+		rc = cert_key_derive(secret, &key, e);
+	if (rc == 0 && mbedtls_pk_write_key_pem(&key, (unsigned char *)ret_pem, size) != 0)
+		rc = err_set(e, ERR_NOMEM, "cannot encode the TLS key of %s", key_path);
+	mbedtls_pk_free(&key);
+	explicit_bzero(secret, sizeof secret);
+	return rc;
+}
+
 int cert_tls_key(const uint8_t *secret, uint8_t *ret_tls_key, struct err *e)
 {
 	mbedtls_pk_context key;

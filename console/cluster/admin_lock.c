@@ -31,7 +31,7 @@ static const char take_script[] =
 	"		[ -e \"/proc/${shell:-none}\" ] &&\n"
 	"		[ $((now - renewed)) -lt 600 ] && return 1\n"
 	"	[ \"$id\" = \"$mine\" ] || since=$now\n"
-	"	echo \"$$ $mine $since $now $me\" >droverd.admin\n"
+	"	echo \"$login_pid $mine $since $now $me\" >droverd.admin\n"
 	"}\n"
 	"tries=15\n"
 	"until take; do\n"

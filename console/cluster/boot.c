@@ -31,7 +31,7 @@ static int run(const struct conf_node *node, const char *unit, const char *by, b
 	buf_printf(&script, "unit=%s by=%s dry=%d text=", unit, by, dry_run);
 	quote_word(&script, unit_text);
 	buf_printf(&script, "\n%s", boot_script);
-	int rc = ssh_run(node, buf_str(&script), ret_said, e);
+	int rc = ssh_run_as_login(node, buf_str(&script), ret_said, e);
 	buf_done(&script);
 	return rc;
 }
@@ -47,6 +47,8 @@ int boot_set(const struct cluster_conf *conf, const struct conf_node *node, bool
 	snprintf(unit, sizeof unit, "droverd@%s-%s.service", conf->id, node->name);
 	int rc = run(node, unit, no_systemd ? "cron" : "systemd", dry_run, &said, e);
 	const char *text = buf_str(&said);
+	boot.as_root = strncmp(text, "root\n", 5) == 0;
+	text += boot.as_root ? 5 : 0;
 	size_t n = strcspn(text, " \n");
 	if (strncmp(text, "systemd", n) == 0)
 		boot.by = BOOT_SYSTEMD;
@@ -59,6 +61,20 @@ int boot_set(const struct cluster_conf *conf, const struct conf_node *node, bool
 	if (rc == 0)
 		*ret_boot = boot;
 	return rc;
+}
+
+void boot_describe(const struct boot *boot, char *ret_text, size_t size)
+{
+	static const char *const ways[] = {
+		[BOOT_NOBODY] = "; it will not start at boot: ",
+		[BOOT_SYSTEMD] = ", systemd runs it",
+		[BOOT_CRON] = ", cron starts it at boot",
+	};
+
+	snprintf(ret_text, size, "%s%s%s%s", ways[boot->by], boot->why,
+		 boot->by == BOOT_NOBODY ? ": run 'drover start' after a reboot" : "",
+		 boot->as_root ? "; it runs as root (drover-members(7), 'The service account')"
+			       : "");
 }
 
 int boot_clear(const struct conf_node *node, struct err *e)

@@ -10,6 +10,7 @@ enum boot_by { BOOT_NOBODY, BOOT_SYSTEMD, BOOT_CRON };
 struct boot {
 	enum boot_by by;
 	bool is_new;   /* it was not set up before; a dry run does not set it up either */
+	bool as_root;  /* the agent has no service account */
 	char why[300]; /* BOOT_NOBODY */
 };
 
@@ -17,6 +18,9 @@ struct boot {
  * unit if the node is not to have one. */
 int boot_set(const struct cluster_conf *conf, const struct conf_node *node, bool no_systemd,
 	     bool dry_run, struct boot *ret_boot, struct err *e);
+/* Continues a sentence about the node: ", systemd runs it". */
+#define BOOT_TEXT_MAX 500
+void boot_describe(const struct boot *boot, char *ret_text, size_t size);
 /* Stops starting the agent at boot. ERR_NOT_FOUND: the node's folder does not exist. */
 int boot_clear(const struct conf_node *node, struct err *e);
 

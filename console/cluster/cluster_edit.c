@@ -69,6 +69,8 @@ static void put_far(struct buf *b, const struct conf_node *node)
 	buf_printf(b, "control = ssh\n");
 	if (node->ssh[0])
 		buf_printf(b, "ssh = %s\n", node->ssh);
+	if (node->sudo)
+		buf_printf(b, "sudo = yes\n");
 	snprintf(standard, sizeof standard, "node%u", node->id);
 	if (strcmp(standard, node->dir) != 0)
 		buf_printf(b, "dir = %s\n", node->dir);

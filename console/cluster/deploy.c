@@ -183,22 +183,58 @@ static int write_ini(const struct agent_conf *a, const char *path, int *ret_fd, 
 	return rc;
 }
 
-/* Saves the setting in the local agent.ini, so that it applies to later deploys too. */
-static int remember_insecure(const char *path, struct err *e)
+/* Saves settings in the local agent.ini, so that they apply to later deploys too. */
+static int remember(const char *path, const char *section, const struct ini_setting *settings,
+		    size_t n, struct err *e)
 {
-	static const struct ini_setting insecure = {"insecure", "yes"};
 	struct buf old, text;
 
 	buf_init(&old, INI_EDIT_BYTES_MAX);
 	buf_init(&text, INI_EDIT_BYTES_MAX);
 	int rc = ini_edit_read(path, &old, e);
 	if (rc == 0) {
-		ini_edit_set(&text, buf_slice(&old), "listen", &insecure, 1);
+		ini_edit_set(&text, buf_slice(&old), section, settings, n);
 		rc = ini_edit_write(path, &text, e);
 	}
 	buf_done(&old);
 	buf_done(&text);
 	return rc;
+}
+
+/* Gives the listener the host of `to` if it has that of `from`. */
+static bool move_listener(char *listener, const char *from, const char *to)
+{
+	size_t host_n = (size_t)(strrchr(from, ':') - from) + 1;
+
+	if (strncmp(listener, from, host_n) != 0 || strncmp(to, from, host_n) == 0)
+		return false;
+	snprintf(listener, CONF_ADDRESS_MAX, "%.*s:%u", (int)(strrchr(to, ':') - to), to,
+		 conf_address_port(listener));
+	return true;
+}
+
+/* HTTP and MySQL follow the client address to a new host. They leave loopback only with TLS and at
+ * the first deployment, because an existing node may have been kept there on purpose. */
+static int move_listeners(const struct conf_node *node, const char *path, struct agent_conf *a,
+			  const struct deploy_options *o, struct err *e)
+{
+	char founding[PATH_ROOM], section[32];
+	const struct ini_setting moved[] = {
+		{"rpc", node->rpc}, {"http", a->http}, {"mysql", a->mysql}};
+
+	snprintf(founding, sizeof founding, "%s/founding", a->data);
+	bool may_open = conf_tls_on(&a->tls) && !conf_address_is_loopback(node->rpc) &&
+			access(founding, F_OK) == 0;
+	if (strcmp(a->rpc, agent_conf_self(a)->rpc) != 0 ||
+	    (conf_address_is_loopback(a->rpc) && !may_open))
+		return 0;
+	bool any = move_listener(a->http, a->rpc, node->rpc);
+	any |= move_listener(a->mysql, a->rpc, node->rpc);
+	if (!any || o->dry_run)
+		return 0;
+	snprintf(section, sizeof section, "peer %u", a->id);
+	int rc = remember(path, "listen", moved, 3, e);
+	return rc ? rc : remember(path, section, moved, 1, e);
 }
 
 static int put_ini(const struct cluster_conf *conf, const struct conf_node *node, const char *path,
@@ -208,7 +244,7 @@ static int put_ini(const struct cluster_conf *conf, const struct conf_node *node
 
 	take_addresses(a, conf);
 	if (o->insecure && !a->insecure && !o->dry_run) {
-		int rc = remember_insecure(path, e);
+		int rc = remember(path, "listen", &(struct ini_setting){"insecure", "yes"}, 1, e);
 		if (rc)
 			return rc;
 	}
@@ -337,6 +373,8 @@ int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 	if (rc || !there)
 		goto out;
 	rc = check_folder(node, key, e);
+	if (rc == 0)
+		rc = move_listeners(node, ini, a, o, e);
 	if (rc == 0 && !node->agent[0])
 		rc = put_program(node, o, e);
 	if (rc == 0)

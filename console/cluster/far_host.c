@@ -14,22 +14,27 @@
 
 /* Starts in the home folder, as relative paths do. $dir: the node's folder; $machine: architecture
  * of the program to be installed, empty if the host has its own. Prints a sentence if something
- * prevents the node, otherwise the address and one line for each listening socket. */
+ * prevents the node, otherwise the address, "sudo" if that is needed, and one line for each
+ * listening socket. */
 static const char look_script[] =
-	"for file in agent.ini node.key data; do\n"
-	"	[ ! -e \"$dir/$file\" ] || { echo \"$dir already contains a node\"; exit 4; }\n"
-	"done\n"
-	"at=$dir\n"
+	"at=$dir sudo=\n"
 	"while [ ! -e \"$at\" ]; do\n"
 	"	case $at in ?*/*) at=${at%/*} ;; /*) at=/ ;; *) at=. ;; esac\n"
 	"done\n"
-	"[ -d \"$at\" ] && [ -w \"$at\" ] || {\n"
-	"	echo \"$(id -un) cannot create $dir: $at is not writable\"; exit 4; }\n"
+	"[ -w \"$at\" ] || [ $may_sudo = 0 ] || sudo='sudo -n'\n"
+	"[ -d \"$at\" ] && $sudo test -w \"$at\" 2>/dev/null || {\n"
+	"	echo \"$(id -un) cannot create $dir: $at is not writable\" \\\n"
+	"		${sudo:+'(log in as root, allow sudo without a password, or use --dir)'}\n"
+	"	exit 4; }\n"
+	"for file in agent.ini node.key data; do\n"
+	"	$sudo test ! -e \"$dir/$file\" || {\n"
+	"		echo \"$dir already contains a node\"; exit 4; }\n"
+	"done\n"
 	"[ ! \"$machine\" ] || [ \"$machine\" = \"$(uname -m)\" ] || {\n"
 	"	echo \"its architecture is $(uname -m), but this droverd is for $machine\"; exit "
 	"4; }\n"
 	"set -- $SSH_CONNECTION\n"
-	"echo \"${3:--}\"\n"
+	"echo \"${3:--} $sudo\"\n"
 	"cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep ' 0A '\n"
 	"exit 0\n";
 
@@ -45,7 +50,28 @@ static void note_sockets(struct far_host *h, const char *text)
 	}
 }
 
-int far_host_look(const struct conf_node *node, struct far_host *ret_host, struct err *e)
+void far_host_name_dir(const char *cluster_id, struct slice parent, struct conf_node *node)
+{
+	char name[CONF_ID_MAX + LINK_NAME_MAX];
+
+	snprintf(name, sizeof name, "%s-%s", cluster_id, node->name);
+	snprintf(node->dir, sizeof node->dir, "%.*s/%s", (int)parent.n, (const char *)parent.p,
+		 name);
+}
+
+const struct conf_node *far_host_model(const struct cluster_conf *conf)
+{
+	for (uint32_t i = 0; i < conf->nodes_n; i++) {
+		struct conf_node named = conf->nodes[i];
+		const char *last = strrchr(conf->nodes[i].dir, '/');
+		far_host_name_dir(conf->id, slice_str(""), &named);
+		if (named.control == CONF_CONTROL_SSH && last && strcmp(last, named.dir) == 0)
+			return &conf->nodes[i];
+	}
+	return NULL;
+}
+
+int far_host_look(struct conf_node *node, bool may_sudo, struct far_host *ret_host, struct err *e)
 {
 	const char *dir = strncmp(node->dir, "~/", 2) == 0 ? node->dir + 2 : node->dir;
 	struct far_host h = {.address = ""};
@@ -57,7 +83,8 @@ int far_host_look(const struct conf_node *node, struct far_host *ret_host, struc
 	uname(&here);
 	buf_init(&script, 16384);
 	buf_init(&said, 1u << 20);
-	buf_printf(&script, "machine=%s dir=", node->agent[0] ? "" : here.machine);
+	buf_printf(&script, "may_sudo=%d machine=%s dir=", may_sudo,
+		   node->agent[0] ? "" : here.machine);
 	quote_word(&script, dir);
 	buf_printf(&script, "\n%s", look_script);
 	int rc = ssh_host_run(node, buf_slice(&script), LOOK_MS, &said, -1, &code, e);
@@ -71,6 +98,7 @@ int far_host_look(const struct conf_node *node, struct far_host *ret_host, struc
 		snprintf(h.address, sizeof h.address, strchr(address, ':') ? "[%s]" : "%s",
 			 address);
 		note_sockets(&h, text);
+		node->sudo = strncmp(text + strlen(address), " sudo", 5) == 0;
 		*ret_host = h;
 	}
 	buf_done(&script);
@@ -94,7 +122,7 @@ int far_host_begin(const struct conf_node *node, struct err *e)
 }
 
 /* Otherwise systemd would start it again. */
-static const char stop_unit[] = "[ ! -s droverd.unit ] || systemctl stop \"$(cat droverd.unit)\"\n"
+static const char stop_unit[] = "[ ! -s droverd.unit ] || stop_unit \"$(cat droverd.unit)\"\n"
 				"exit 0\n";
 
 static const char remove_files[] =
@@ -110,8 +138,9 @@ int far_host_clear(const struct conf_node *node, struct err *e)
 {
 	const struct control_ops *ops = control_of(node);
 	struct control_look look;
+	char line[8];
 	pid_t pid;
-	int rc = ssh_run(node, stop_unit, NULL, e);
+	int rc = ssh_ask(node, stop_unit, line, sizeof line, e);
 
 	if (rc == 0)
 		rc = boot_clear(node, e);
@@ -120,5 +149,5 @@ int far_host_clear(const struct conf_node *node, struct err *e)
 	ops->look(node, &look);
 	if (look.pid && ops->signal(node, SIGKILL, &pid, e) == 0)
 		control_wait_gone(node, pid, 10000);
-	return ssh_run(node, remove_files, NULL, e);
+	return ssh_run_as_login(node, remove_files, NULL, e);
 }

@@ -1,5 +1,6 @@
-/* Prepares another host for a new node (`member add --ssh`): checks everything that could prevent
- * it before anything is changed, and removes what was put there if adding the node fails.
+/* Prepares another host for a new node (`init --hosts`, `member add --ssh`): checks everything that
+ * could prevent it before anything is changed, and removes what was put there if adding the node
+ * fails.
  *
  * Threads: any. Errors: those of control/ssh_link.h; ERR_REFUSED: no node can be put there, and
  * why.
@@ -15,9 +16,15 @@ struct far_host {
 	uint8_t listens[65536 / 8]; /* one bit a port: something listens there, at any address */
 };
 
+/* Sets the directory that `init --hosts` gives a node: PARENT/CLUSTER-NODE. */
+void far_host_name_dir(const char *cluster_id, struct slice parent, struct conf_node *node);
+/* Returns the first node with such a directory; NULL: the cluster is not from `init --hosts`. */
+const struct conf_node *far_host_model(const struct cluster_conf *conf);
+
 /* Uses ssh and dir of `node`. Changes nothing on the host. ERR_REFUSED: the folder contains a node
- * or cannot be made, or this machine's droverd is for another processor architecture. */
-int far_host_look(const struct conf_node *node, struct far_host *ret_host, struct err *e);
+ * or cannot be made, or this machine's droverd is for another processor architecture. With
+ * may_sudo, sets node->sudo if only sudo can make the folder. */
+int far_host_look(struct conf_node *node, bool may_sudo, struct far_host *ret_host, struct err *e);
 /* Implements in_use of struct make_place; host is a struct far_host. */
 bool far_host_in_use(const void *host, const char *address);
 

@@ -39,9 +39,9 @@ int half_added_begin(const struct half_added *h, struct err *e)
 	if (rc)
 		return rc;
 	mark_path(h, path, sizeof path);
-	json_t *o = json_pack("{s:i,s:i,s:s,s:s,s:s,s:b}", "process", (int)getpid(), "id",
+	json_t *o = json_pack("{s:i,s:i,s:s,s:s,s:s,s:b,s:b}", "process", (int)getpid(), "id",
 			      (int)h->node.id, "name", h->node.name, "ssh", h->node.ssh, "dir",
-			      h->node.dir, "was_there", h->was_there);
+			      h->node.dir, "was_there", h->was_there, "sudo", h->node.sudo);
 	FILE *f = o ? fopen(path, "we") : NULL;
 	if (!f || json_dumpf(o, f, JSON_INDENT(1)))
 		rc = err_sys(e, ERR_IO, errno, "%s", path);
@@ -72,6 +72,7 @@ static bool read_mark(const char *path, struct half_added *ret_half)
 	snprintf(h.node.dir, sizeof h.node.dir, "%s", json_field_text(o, "dir"));
 	snprintf(h.files, sizeof h.files, "%.*s", (int)(strrchr(path, '/') - path), path);
 	h.node.control = h.node.ssh[0] ? CONF_CONTROL_SSH : CONF_CONTROL_LOCAL;
+	h.node.sudo = json_is_true(json_object_get(o, "sudo"));
 	h.sent = is_far(&h);
 	h.was_there = json_is_true(json_object_get(o, "was_there"));
 	bool left = h.node.id && process > 0 && kill(process, 0) && errno == ESRCH;

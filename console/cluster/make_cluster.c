@@ -244,7 +244,7 @@ bool make_cluster_taken(const struct make_options *o, char ret_address[CONF_ADDR
 }
 
 static int write_agent(const struct cluster_conf *c, uint32_t i, const uint8_t *user_key,
-		       struct err *e)
+		       const struct make_listeners *listeners, struct err *e)
 {
 	char path[PATH_ROOM];
 	const struct conf_node *self = &c->nodes[i];
@@ -264,7 +264,12 @@ static int write_agent(const struct cluster_conf *c, uint32_t i, const uint8_t *
 	memcpy(a->rpc, self->rpc, sizeof a->rpc);
 	if (conf_tls_on(&c->tls))
 		make_ca_key_path(c, self, a->tls.ca_key, sizeof a->tls.ca_key);
-	make_cluster_listeners(self, a->http, a->mysql);
+	if (self->control == CONF_CONTROL_SSH) {
+		memcpy(a->http, listeners->http, sizeof a->http);
+		memcpy(a->mysql, listeners->mysql, sizeof a->mysql);
+	} else {
+		make_cluster_listeners(self, a->http, a->mysql);
+	}
 	a->peers_n = c->nodes_n;
 	for (uint32_t k = 0; k < c->nodes_n; k++) {
 		a->peers[k] = c->nodes[k];
@@ -309,17 +314,34 @@ int make_cluster_folder(const char *dir, char *ret_dir, struct err *e)
 	return 0;
 }
 
+/* ret_listed: the cluster as cluster.ini lists it. In `c` the nodes keep their directories on this
+ * machine, where their files are made. */
+static int place_nodes(const struct make_options *o, struct cluster_conf *c,
+		       struct cluster_conf *ret_listed, struct make_listeners *ret_listeners,
+		       struct err *e)
+{
+	*ret_listed = *c;
+	int rc = o->place ? o->place(o, ret_listed, ret_listeners, e) : 0;
+
+	for (uint32_t i = 0; rc == 0 && i < c->nodes_n; i++) {
+		struct conf_node node = ret_listed->nodes[i];
+		memcpy(node.dir, c->nodes[i].dir, sizeof node.dir);
+		c->nodes[i] = node;
+	}
+	return rc;
+}
+
 int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, struct err *e)
 {
-	struct cluster_conf *c = calloc(1, sizeof *c);
+	struct cluster_conf *c = calloc(1, sizeof *c), *listed = malloc(sizeof *listed);
+	struct make_listeners listeners[CONF_NODES_MAX] = {0};
 	uint8_t user_key[LINK_KEY_BYTES];
 	char prefix[CONTAINERS_PREFIX_MAX];
 	struct stat owner;
 	int rc;
 
-	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory to create a cluster");
-	rc = make_cluster_check(o, e);
+	rc = c && listed ? make_cluster_check(o, e)
+			 : err_set(e, ERR_NOMEM, "no memory to create a cluster");
 	if (rc == 0)
 		rc = make_cluster_folder(o->dir, c->dir, e);
 	if (rc)
@@ -343,13 +365,15 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 	}
 	if (rc == 0)
 		rc = refuse_existing(c, e);
+	if (rc == 0)
+		rc = place_nodes(o, c, listed, listeners, e);
 	if (rc)
 		goto out;
 	rc = make_keys(c, user_key, e);
 	if (rc == 0 && o->tls)
 		rc = make_certificates(c, e);
 	for (uint32_t i = 0; rc == 0 && i < c->nodes_n; i++)
-		rc = write_agent(c, i, user_key, e);
+		rc = write_agent(c, i, user_key, &listeners[i], e);
 	if (rc == 0 && o->image)
 		rc = compose_write(c, e);
 	for (uint32_t i = 0; rc == 0 && o->image && i < c->nodes_n; i++) {
@@ -360,13 +384,16 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 	}
 	if (o->image)
 		container_remove_network(&c->nodes[0]);
+	for (uint32_t i = 0; i < c->nodes_n; i++)
+		memcpy(listed->nodes[i].key, c->nodes[i].key, LINK_KEY_BYTES);
 	if (rc == 0)
-		rc = make_cluster_write(c, e);
+		rc = make_cluster_write(listed, e);
 	if (rc)
 		remove_made(c);
 	else
-		*ret_conf = *c;
+		*ret_conf = *listed;
 out:
+	free(listed);
 	free(c);
 	return rc;
 }

@@ -5,6 +5,10 @@
 
 #include "common/config/conf.h"
 
+struct make_listeners {
+	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
+};
+
 struct make_options {
 	const char *dir;   /* created if missing, with its parent folders */
 	int64_t nodes;	   /* 1..9 */
@@ -15,6 +19,11 @@ struct make_options {
 			    */
 	const char *image; /* not NULL: the nodes are containers of this image */
 	const char *subnet; /* of the containers, a.b.c.0/24; NULL: a free one */
+	/* Not NULL: moves the nodes to `hosts`, into `hosts_dir` there, and returns the listeners
+	 * of each. */
+	int (*place)(const struct make_options *o, struct cluster_conf *c,
+		     struct make_listeners *ret_listeners, struct err *e);
+	const char *hosts, *hosts_dir;
 };
 
 /* ERR_INVALID: a number is out of range. ERR_EXISTS: some of the files exist, and nothing is

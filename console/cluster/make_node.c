@@ -3,6 +3,7 @@
 #include "common/tls/cert_renewal.h"
 #include "common/proto/member.h"
 #include "common/node_folder.h"
+#include "console/cluster/far_host.h"
 #include "console/cluster/make_containers.h"
 #include "console/control/ssh_settings.h"
 
@@ -40,7 +41,9 @@ void make_node_choose(const struct cluster_conf *conf, uint32_t id, const struct
 	struct conf_node n = {.id = id};
 	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
 
-	for (unsigned more = id > first->id ? id - first->id : 1; more < 1000; more++) {
+	/* After `init --hosts`, all hosts use the same ports. */
+	unsigned more = far_host_model(conf) ? 0 : id > first->id ? id - first->id : 1;
+	for (; more < 1000; more++) {
 		snprintf(n.peer, sizeof n.peer, "%.100s:%u", place->host,
 			 conf_address_port(first->peer) + step * more);
 		snprintf(n.rpc, sizeof n.rpc, "%.100s:%u", place->host,
@@ -176,7 +179,7 @@ void make_ca_key_path(const struct cluster_conf *c, const struct conf_node *node
 }
 
 int make_node(const struct cluster_conf *c, const struct conf_node *node, struct slice welcome,
-	      bool insecure, struct err *e)
+	      const struct make_listeners *listeners, bool insecure, struct err *e)
 {
 	struct agent_conf *a = calloc(1, sizeof *a);
 	char path[CONF_PATH_MAX + 32];
@@ -191,7 +194,8 @@ int make_node(const struct cluster_conf *c, const struct conf_node *node, struct
 		snprintf(a->peer, sizeof a->peer, "%s", node->peer);
 		snprintf(a->rpc, sizeof a->rpc, "%s", node->rpc);
 		a->insecure = insecure;
-		make_cluster_listeners(node, a->http, a->mysql);
+		memcpy(a->http, listeners->http, sizeof a->http);
+		memcpy(a->mysql, listeners->mysql, sizeof a->mysql);
 		if (node->control == CONF_CONTROL_CONTAINER)
 			containers_listen(a);
 		a->anonymous_loopback = !conf_tls_on(&c->tls);

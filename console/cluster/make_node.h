@@ -26,6 +26,6 @@ int make_node_key(struct conf_node *node, struct err *e);
  * cluster uses TLS, and the file that tells the agent that it is new and has never voted. insecure:
  * agent.ini gets this setting. */
 int make_node(const struct cluster_conf *c, const struct conf_node *node, struct slice welcome,
-	      bool insecure, struct err *e);
+	      const struct make_listeners *listeners, bool insecure, struct err *e);
 
 #endif

@@ -144,7 +144,7 @@ static int tell(struct cli *cli, const struct conf_node *node, struct err *e)
 }
 
 static void settle_address(struct cli *cli, const struct cluster_view *view,
-			   const struct cluster_node *node)
+			   const struct cluster_node *node, struct outcome *o)
 {
 	const char *name = node->conf->name, *from = standing_elsewhere(view, node);
 	struct err e = {0};
@@ -157,10 +157,10 @@ static void settle_address(struct cli *cli, const struct cluster_view *view,
 			"quorum; 'drover deploy all' gives them its new address\n",
 			name, from);
 	else if (tell(cli, node->conf, &e))
-		fprintf(stderr,
-			"%s: the other nodes still expect it at %s: %s; 'drover start %s' retries "
-			"the update\n",
-			name, from, e.text, name);
+		outcome_conclude(o, cli_exit_code(e.code), "failed",
+				 "is running, but the other nodes still expect it at %s: %s; "
+				 "'drover start %s' retries the update",
+				 from, e.text, name);
 	else if (!cli->quiet)
 		fprintf(stderr, "%s: the other nodes know that it has moved from %s to %s\n", name,
 			from, node->conf->peer);
@@ -200,7 +200,7 @@ void standing_settle(struct cli *cli, struct outcomes *started)
 			settle_removed(o);
 		for (uint32_t k = 0; k < view->n && o->code == EXIT_DONE; k++) {
 			if (view->nodes[k].conf == o->node)
-				settle_address(cli, view, &view->nodes[k]);
+				settle_address(cli, view, &view->nodes[k], o);
 		}
 	}
 	cluster_view_free(view);

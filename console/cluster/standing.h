@@ -21,8 +21,8 @@ const char *standing_elsewhere(const struct cluster_view *view, const struct clu
 int standing_check(struct cli *cli, const struct node_set *set, bool *ret_founded, struct err *e);
 
 /* Call it after nodes were started. Tells the cluster the new addresses of nodes that have moved.
- * Nodes that are no longer members are reported as removed, not as failed. If something goes wrong,
- * it is printed on stderr with a remedy. */
+ * Nodes that are no longer members are reported as removed, not as failed. A node fails
+ * if the leader does not record its address; without a leader, a remedy is printed on stderr. */
 void standing_settle(struct cli *cli, struct outcomes *started);
 
 #endif

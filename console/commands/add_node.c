@@ -94,7 +94,7 @@ static int make_files(struct adding *a, struct err *e)
 		rc = welcome(a, &text, e);
 	if (rc == 0)
 		rc = make_node(a->plan.cli->conf, &a->plan.files, slice_str(text),
-			       cli_flag(a->plan.cli, "insecure"), e);
+			       &a->plan.listeners, cli_flag(a->plan.cli, "insecure"), e);
 	free(text);
 	return rc;
 }
@@ -114,6 +114,12 @@ static int send_files(struct adding *a, struct err *e)
 	if (rc == 0)
 		rc = deploy_node(a->plan.cli->conf, &a->plan.node, &o, &boot, e);
 	progress_end(&progress);
+	if (rc == 0 && (boot.by == BOOT_NOBODY || boot.as_root)) {
+		char text[BOOT_TEXT_MAX];
+		boot_describe(&boot, text, sizeof text);
+		fprintf(stderr, "%s: its files are in %s%s\n", a->plan.node.name, a->plan.node.dir,
+			text);
+	}
 	/* The host now has the file that marks the node as new. It must not be used twice. */
 	snprintf(data, sizeof data, "%s/data", a->plan.files.dir);
 	if (rc == 0)

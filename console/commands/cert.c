@@ -121,8 +121,15 @@ static int cert_list(struct cli *cli)
 			table_print(t, stdout, cli->output, cli->color, "\n");
 		table_free(t);
 	}
+	int code = paths ? EXIT_DONE : EXIT_FAILED;
+	for (size_t i = 0; i < n; i++) {
+		json_t *listed = row_json(paths[i]);
+		if (json_object_get(listed, "error"))
+			code = EXIT_FAILED;
+		json_decref(listed);
+	}
 	free(paths);
-	return EXIT_DONE;
+	return code;
 }
 
 static void say(struct cli *cli, const char *name, const char *did, const char *text)

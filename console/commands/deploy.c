@@ -1,8 +1,11 @@
 /* deploy and upgrade. */
+#include "console/commands/deploy.h"
+
 #include "common/version.h"
 #include "console/cluster/admin_lock.h"
 #include "console/cluster/deploy.h"
 #include "console/cluster/far_certificates.h"
+#include "console/cluster/far_host.h"
 #include "console/commands/restart_nodes.h"
 #include "console/commands/upgrade_containers.h"
 #include "console/cluster/standing.h"
@@ -10,6 +13,7 @@
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,11 +48,7 @@ static const char unread[] = "unread droverd agent.ini node.key ca.crt\n";
 
 static void deploy_one(void *ctx, size_t i)
 {
-	static const char *const ways[] = {
-		[BOOT_NOBODY] = "; it will not start at boot: ",
-		[BOOT_SYSTEMD] = ", systemd runs it",
-		[BOOT_CRON] = ", cron starts it at boot",
-	};
+	char boot_text[BOOT_TEXT_MAX];
 	struct deploying *d = ctx;
 	struct outcome *o = &d->outcomes.items[i];
 	struct deploy_notes notes = {0};
@@ -58,6 +58,7 @@ static void deploy_one(void *ctx, size_t i)
 
 	options.notes = &notes;
 	int rc = deploy_node(d->conf, o->node, &options, &boot, &e);
+	boot_describe(&boot, boot_text, sizeof boot_text);
 	bool changed = notes.changes[0] != 0;
 	o->code = rc == 0 ? EXIT_DONE : cli_exit_code(rc);
 	o->did = rc		   ? "failed"
@@ -69,9 +70,8 @@ static void deploy_one(void *ctx, size_t i)
 		snprintf(o->text, sizeof o->text, "%s%s",
 			 changed ? "would change: " : "already up to date", notes.changes);
 	else
-		snprintf(o->text, sizeof o->text, "its files are in %s%s%s%s%s", o->node->dir,
-			 changed ? "" : " already", ways[boot.by], boot.why,
-			 boot.by == BOOT_NOBODY ? ": run 'drover start' after a reboot" : "");
+		snprintf(o->text, sizeof o->text, "its files are in %s%s%s", o->node->dir,
+			 changed ? "" : " already", boot_text);
 }
 
 /* Adds a note if the agent runs with older files, or would after this deploy. */
@@ -153,17 +153,19 @@ static void restart_stuck(struct cli *cli, struct outcomes *o)
 }
 
 /* Whoever deploys all nodes wants to use the cluster, so this waits until it is healthy. */
-static void await_health(struct cli *cli)
+static int await_health(struct cli *cli)
 {
 	struct cluster_view *view = calloc(1, sizeof *view);
-	struct err e;
+	struct err e = {0};
 
 	if (!view)
-		return;
-	if (life_wait_healthy(cli, cli_duration_ms(cli, "timeout"), view, &e))
-		fprintf(stderr, "%s\n", e.text);
-	cluster_view_done(view);
-	free(view);
+		return EXIT_FAILED;
+	int rc = life_wait_healthy(cli, cli_duration_ms(cli, "timeout"), view, &e);
+	int code = rc ? cli_fail(cli, &e) : EXIT_DONE;
+	if (rc == ERR_TIMEOUT && view->health != HEALTH_HEALTHY)
+		code = health_exit_code(view->health);
+	cluster_view_free(view);
+	return cli_interrupted() ? EXIT_INTERRUPTED : code;
 }
 
 /* Failed nodes have been reported already. */
@@ -229,6 +231,8 @@ static int run_deploy(struct cli *cli)
 		return code;
 	bool dry_run = cli_flag(cli, "dry-run");
 	bool founded = false;
+	/* Members that cluster.ini does not list are added to it once a node responds. */
+	uint32_t listed_n = cli->conf->nodes_n;
 	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e) || check_remote(&set, &e) ||
 	    standing_check(cli, &set, &founded, &e) ||
 	    (!dry_run && admin_lock_take(cli->conf, &set, &e))) {
@@ -256,12 +260,63 @@ static int run_deploy(struct cli *cli)
 	tell_all_unread(d);
 	outcomes_print(cli, &d->outcomes);
 	code = failed ? failed : outcomes_code(&d->outcomes);
-	if (start && code == EXIT_DONE && set.n == cli->conf->nodes_n)
-		await_health(cli);
+	if (start && code == EXIT_DONE && set.n >= listed_n)
+		code = await_health(cli);
 out:
 	admin_lock_release();
 	free(d);
 	return code;
+}
+
+struct finding {
+	const struct cluster_conf *conf;
+	const struct node_set *set;
+	bool missing[CONF_NODES_MAX];
+};
+
+/* A host that does not respond is reported when its node is started. After `init --hosts`, a node
+ * that has never run is deployed again, in case that was interrupted. */
+static void find_missing(void *ctx, size_t i)
+{
+	struct finding *f = ctx;
+	const char *test =
+		far_host_model(f->conf)
+			? "[ -e agent.ini ] && [ -e droverd.log -o -e members ] || exit 3"
+			: "[ -e agent.ini ] || exit 3";
+
+	f->missing[i] = f->set->nodes[i]->control == CONF_CONTROL_SSH &&
+			ssh_run(f->set->nodes[i], test, NULL, NULL) == ERR_NOT_FOUND;
+}
+
+int deploy_missing(struct cli *cli, const struct node_set *set, struct outcomes *ret_outcomes,
+		   struct err *e)
+{
+	struct finding f = {.conf = cli->conf, .set = set};
+	struct node_set missing = {0};
+
+	control_each(set->nodes, set->n, find_missing, &f);
+	for (uint32_t i = 0; i < set->n; i++) {
+		if (f.missing[i])
+			missing.nodes[missing.n++] = set->nodes[i];
+	}
+	ret_outcomes->n = 0;
+	if (missing.n == 0)
+		return 0;
+	struct deploying *d = calloc(1, sizeof *d);
+	if (!d)
+		return err_set(e, ERR_NOMEM, "no memory to deploy");
+	int rc = standing_check(cli, &missing, &d->options.founded, e);
+	if (rc == 0)
+		rc = admin_lock_take(cli->conf, &missing, e);
+	if (rc == 0) {
+		d->conf = cli->conf;
+		outcomes_begin(&d->outcomes, &missing);
+		control_each(missing.nodes, missing.n, deploy_one, d);
+		*ret_outcomes = d->outcomes;
+	}
+	admin_lock_release();
+	free(d);
+	return rc;
 }
 
 static void compare_one(void *ctx, size_t i)
@@ -308,21 +363,24 @@ static int show_upgrade(struct cli *cli, const struct node_set *set)
 struct upgrading {
 	const struct cluster_conf *conf;
 	const struct node_set *set;
+	atomic_bool failed;
 };
 
 /* A node that an older version has deployed lacks the renewals of its certificate. The upgrade
  * itself does not depend on them. */
 static void update_certificates(void *ctx, size_t i)
 {
-	const struct upgrading *u = ctx;
+	struct upgrading *u = ctx;
 	const struct conf_node *node = u->set->nodes[i];
 	struct err e = {0};
 	bool changed;
 
 	if (far_certificates_update(u->conf, node, &(struct far_update){.purpose = FAR_UPGRADE},
-				    &changed, &e))
-		fprintf(stderr, "drover upgrade: the certificates of %s were not updated: %s\n",
-			node->name, e.text);
+				    &changed, &e) == 0)
+		return;
+	u->failed = true;
+	fprintf(stderr, "drover upgrade: the certificates of %s were not updated: %s\n", node->name,
+		e.text);
 }
 
 static int run_upgrade(struct cli *cli)
@@ -338,10 +396,11 @@ static int run_upgrade(struct cli *cli)
 		return cli_fail(cli, &e);
 	if (cli->dry_run)
 		return show_upgrade(cli, &set);
+	struct upgrading u = {.conf = cli->conf, .set = &set};
 	if (conf_tls_on(&cli->conf->tls))
-		control_each(set.nodes, set.n, update_certificates,
-			     &(struct upgrading){cli->conf, &set});
-	return restart_nodes(cli, &set, "upgrade", true);
+		control_each(set.nodes, set.n, update_certificates, &u);
+	int code = restart_nodes(cli, &set, "upgrade", true);
+	return code == EXIT_DONE && u.failed ? EXIT_FAILED : code;
 }
 
 const struct command command_deploy = {

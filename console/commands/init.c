@@ -1,5 +1,7 @@
 #include "common/version.h"
 #include "console/kubernetes/make_kubernetes.h"
+#include "console/commands/init_hosts.h"
+#include "console/control/control.h"
 #include "console/control/ports.h"
 #include "console/cli/cli.h"
 #include "console/text/output.h"
@@ -15,6 +17,10 @@ static const struct flag flags[] = {
 	 "nodes, 7000 + i for clients, 8000 + i for HTTP, 3306 + i for the MySQL protocol)"},
 	{"tls", 0, FLAG_BOOL, NULL, NULL,
 	 "encrypt all connections: create a CA and certificates next to the keys"},
+	{"hosts", 0, FLAG_TEXT, "HOST,...", NULL,
+	 "run a node with TLS on each [USER@]HOST[:PORT], which ssh must reach without a password"},
+	{"dir", 0, FLAG_TEXT, "DIR", CONTROL_STATE_DIR,
+	 "with --hosts: where the nodes' directories are created"},
 	{"containers", 0, FLAG_BOOL, NULL, NULL,
 	 "run the nodes in docker or podman containers; also writes compose.yaml"},
 	{"image", 0, FLAG_TEXT, "IMAGE", CONF_IMAGE ":" DROVER_VERSION,
@@ -82,6 +88,10 @@ static const char *contradiction(const struct cli *cli)
 {
 	bool kubernetes = cli_flag(cli, "kubernetes"), containers = cli_flag(cli, "containers");
 
+	if (cli_given(cli, "hosts") && (kubernetes || containers || cli_given(cli, "nodes")))
+		return "--hosts cannot be combined with --nodes, --containers or --kubernetes";
+	if (cli_given(cli, "dir") && (!cli_given(cli, "hosts") || !cli_text(cli, "dir")[0]))
+		return "--dir requires --hosts and a directory";
 	if (kubernetes && containers)
 		return "--kubernetes and --containers cannot be combined";
 	if (!kubernetes && (cli_given(cli, "namespace") || cli_given(cli, "storage")))
@@ -106,6 +116,24 @@ static int make(const struct cli *cli, const struct make_options *o, struct clus
 					   : make_cluster(o, conf, e);
 }
 
+/* The last hosts get the replicas. */
+static int use_hosts(const struct cli *cli, struct make_options *o, struct err *e)
+{
+	o->hosts = cli_text(cli, "hosts");
+	o->hosts_dir = cli_text(cli, "dir");
+	o->place = init_hosts_place;
+	o->tls = true;
+	int rc = init_hosts_count(o->hosts, &o->nodes, e);
+	if (rc)
+		return rc;
+	if (o->replicas >= o->nodes || o->replicas < o->nodes - CONF_VOTERS_MAX)
+		return err_set(e, ERR_INVALID,
+			       "--hosts must name 1 to %d voters, followed by any --replicas",
+			       CONF_VOTERS_MAX);
+	o->nodes -= o->replicas;
+	return 0;
+}
+
 static int run_init(struct cli *cli)
 {
 	const char *wrong = contradiction(cli);
@@ -127,6 +155,8 @@ static int run_init(struct cli *cli)
 
 	if (wrong)
 		return cli_usage(cli, "%s", wrong);
+	if (cli_given(cli, "hosts") && use_hosts(cli, &o, &e))
+		return cli_fail(cli, &e);
 	conf = malloc(sizeof *conf);
 	if (!conf)
 		return EXIT_FAILED;
@@ -140,8 +170,10 @@ static int run_init(struct cli *cli)
 		print_made(cli, conf);
 		if (cli_flag(cli, "kubernetes"))
 			print_next(cli, conf);
-		else
+		else if (!o.hosts)
 			warn_of_ports(&o);
+		else if (cli->output != OUTPUT_JSON)
+			printf("'drover up %s' installs and starts it\n", conf->dir);
 	}
 	free(conf);
 	return code;
@@ -152,7 +184,7 @@ const struct command command_init = {
 	.arguments = "[DIR]",
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT,
-	.help = "write a cluster's files: for this machine, containers or Kubernetes",
+	.help = "write a cluster's files: local, for ssh hosts, containers or Kubernetes",
 	.details = "Starts nothing and overwrites nothing. Keys are readable only by you.",
 	.flags = flags,
 	.run = run_init,

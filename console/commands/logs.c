@@ -157,8 +157,10 @@ static int open_all(struct cli *cli, struct log_merge *m, const struct node_set 
 		else if ((rc = log_merge_add(m, set->nodes[i], o->fds[i], last_lines, e)) == 0)
 			rc = log_older_add(m, set->nodes[i], last_lines, e);
 		opened += o->fds[i] >= 0;
-		/* A node that has never run has no log, so nothing is missing. */
-		if (o->fds[i] < 0 && o->why[i].code != ERR_NOT_FOUND)
+		/* A node that has never run has no log, and none is expected with control = none.
+		 */
+		if (o->fds[i] < 0 && o->why[i].code != ERR_NOT_FOUND &&
+		    o->why[i].code != ERR_UNSUPPORTED)
 			*ret_code = EXIT_DEGRADED;
 	}
 	if (rc == 0 && opened == 0 && !o->wanted.follow)

@@ -23,7 +23,8 @@ static const struct flag flags[] = {
 	{"rpc", 0, FLAG_TEXT, "HOST:PORT", NULL, "add: its address for clients"},
 	{"ssh", 0, FLAG_TEXT, "[USER@]HOST[:PORT]", NULL,
 	 "add: on this host, which ssh must reach without a password"},
-	{"dir", 0, FLAG_TEXT, "DIR", NULL, "add --ssh: its directory instead of nodeN"},
+	{"dir", 0, FLAG_TEXT, "DIR", NULL,
+	 "add --ssh: its directory, if not like the other nodes'"},
 	{"insecure", 0, FLAG_BOOL, NULL, NULL,
 	 "add --ssh: allow unencrypted traffic on a trusted network"},
 	{"for", 0, FLAG_DURATION, "TIME", "1h", "token: validity period"},
@@ -169,8 +170,12 @@ static int retire(struct cli *cli, uint32_t id, const char *name)
 		return outcomes_code(&o);
 	}
 	if (!gone && set.nodes[0]->control == CONF_CONTROL_SSH && boot_clear(set.nodes[0], &e) &&
-	    e.code != ERR_NOT_FOUND)
-		fprintf(stderr, "drover member: it still starts at boot: %s\n", e.text);
+	    e.code != ERR_NOT_FOUND) {
+		err_wrap(&e,
+			 "%s is no longer a member, but still starts at boot; repeat the command",
+			 name);
+		return cli_fail(cli, &e);
+	}
 	if (!gone && log_removed_save(cli->conf, set.nodes[0], &e))
 		fprintf(stderr, "warning: the events of %s were not saved: %s\n", name, e.text);
 	clock_format(clock_wall_us(), when);

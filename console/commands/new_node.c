@@ -11,6 +11,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#define ASK_MS 5000
+
 static bool is_far(const struct new_node *n)
 {
 	return n->node.control == CONF_CONTROL_SSH;
@@ -84,12 +86,38 @@ static bool in_use_here(const void *ctx, const char *address)
 	return address_in_use(address);
 }
 
+/* A node on another host serves HTTP and MySQL like the first node that responds. */
+static int choose_listeners(struct new_node *n, struct err *e)
+{
+	struct make_listeners *l = &n->listeners;
+	json_t *status = NULL;
+	char why[1][160] = {""};
+
+	if (!is_far(n)) {
+		make_cluster_listeners(&n->node, l->http, l->mysql);
+		return 0;
+	}
+	for (uint32_t i = 0; i < n->cli->conf->nodes_n && !status; i++) {
+		const struct conf_node *model = &n->cli->conf->nodes[i];
+		int rc = cluster_ask_nodes(n->cli, &model, 1, ASK_MS, &status, why, e);
+		if (rc)
+			return rc;
+	}
+	if (!status)
+		return err_set(e, ERR_UNREACHABLE, "no node reports its addresses: %s", why[0]);
+	const json_t *addresses = json_object_get(status, "addresses");
+	const char *rpc = json_field_text(addresses, "rpc");
+	node_folder_listener(json_field_text(addresses, "http"), rpc, n->node.rpc, l->http);
+	node_folder_listener(json_field_text(addresses, "mysql"), rpc, n->node.rpc, l->mysql);
+	json_decref(status);
+	return 0;
+}
+
 static int check_ports(const struct new_node *n, const struct make_place *place, struct err *e)
 {
-	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
-	const char *const ports[] = {n->node.peer, n->node.rpc, http, mysql};
+	const char *const ports[] = {n->node.peer, n->node.rpc, n->listeners.http,
+				     n->listeners.mysql};
 
-	make_cluster_listeners(&n->node, http, mysql);
 	for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++) {
 		if (place->in_use(place->ctx, ports[i]))
 			return err_set(e, ERR_REFUSED,
@@ -116,7 +144,9 @@ static int choose_addresses(struct new_node *n, struct err *e)
 	snprintf(n->node.rpc, sizeof n->node.rpc, "%s", rpc ? rpc : chosen.rpc);
 	if (!is_far(n))
 		snprintf(n->node.dir, sizeof n->node.dir, "%s", chosen.dir);
-	int rc = check_ports(n, place, e);
+	int rc = choose_listeners(n, e);
+	if (rc == 0)
+		rc = check_ports(n, place, e);
 	/* In a cluster of containers a new node is one, too. */
 	const struct conf_node *first = &n->cli->conf->nodes[0];
 	if (!is_far(n) && first->control == CONF_CONTROL_CONTAINER)
@@ -173,7 +203,14 @@ static void choose_dir(struct new_node *n)
 {
 	const struct cluster_conf *conf = n->cli->conf;
 	const char *dir = cli_text(n->cli, "dir");
+	const struct conf_node *model = far_host_model(conf);
 	char end[32];
+
+	if (model && !dir) {
+		size_t parent_n = (size_t)(strrchr(model->dir, '/') - model->dir);
+		far_host_name_dir(conf->id, slice_of(model->dir, parent_n), &n->node);
+		return;
+	}
 
 	snprintf(n->node.dir, sizeof n->node.dir, "node%u", n->node.id);
 	if (dir)
@@ -232,7 +269,9 @@ static int choose_host(struct new_node *n, struct err *e)
 	snprintf(n->node.ssh, sizeof n->node.ssh, "%s", ssh);
 	n->node.control = CONF_CONTROL_SSH;
 	choose_dir(n);
-	return far_host_look(&n->node, &n->host, e);
+	memcpy(n->node.network, n->cli->conf->id, sizeof n->node.network);
+	bool may_sudo = far_host_model(n->cli->conf) || n->cli->conf->nodes[0].sudo;
+	return far_host_look(&n->node, may_sudo, &n->host, e);
 }
 
 /* --- either way --- */

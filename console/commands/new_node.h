@@ -7,6 +7,7 @@
 #define DROVER_CONSOLE_COMMANDS_NEW_NODE_H
 
 #include "console/cluster/far_host.h"
+#include "console/cluster/make_cluster.h"
 #include "console/cli/command.h"
 
 #include <jansson.h>
@@ -17,6 +18,7 @@ struct new_node {
 	struct conf_node node; /* as cluster.ini is to have it; without its key */
 	struct conf_node
 		files; /* the same, but with the folder on this machine where its files are made */
+	struct make_listeners listeners;
 	struct far_host host; /* with --ssh */
 	bool was_there;	      /* `files` has a folder that existed before */
 };

@@ -1,7 +1,10 @@
+#include "console/cluster/far_host.h"
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/ports.h"
 #include "console/cluster/status_view.h"
+#include "console/commands/deploy.h"
+#include "console/commands/first_user.h"
 #include "console/control/control.h"
 #include "console/control/quote.h"
 #include "console/cli/cli.h"
@@ -168,7 +171,8 @@ static void print_next(const struct cli *cli)
 	}
 	printf("\nConnect:  %s sql\n", buf_str(&call));
 	printf("Watch:    %s status --watch 1\n", buf_str(&call));
-	printf("Break:    %s kill leader\n", buf_str(&call));
+	if (!far_host_model(cli->conf))
+		printf("Break:    %s kill leader\n", buf_str(&call));
 	printf("Stop:     %s stop all\n", buf_str(&call));
 	buf_done(&call);
 }
@@ -192,6 +196,56 @@ static void print_mysql(const struct cluster_view *view)
 	}
 }
 
+/* Prints shell commands and a URL that log in to a node as the first user. */
+static void print_logins(const struct cluster_view *view, const char *password_path)
+{
+	const json_t *addresses = json_object_get(view->nodes[0].status, "addresses");
+	const char *mysql = json_field_text(addresses, "mysql"),
+		   *http = json_field_text(addresses, "http");
+	const char *colon = strrchr(mysql, ':');
+	struct buf password, ca;
+
+	buf_init(&password, 8 * CONF_PATH_MAX);
+	buf_init(&ca, 8 * CONF_PATH_MAX);
+	put_word(&password, password_path);
+	put_word(&ca, view->conf->tls.ca);
+	if (colon) {
+		int bracket = mysql[0] == '[';
+		printf("MySQL:    MYSQL_PWD=$(cat %s) mariadb -h %.*s -P %s -u " FIRST_USER
+		       " --ssl-ca %s --ssl-verify-server-cert main\n",
+		       buf_str(&password), (int)(colon - mysql) - 2 * bracket, mysql + bracket,
+		       colon + 1, buf_str(&ca));
+		printf("URL:      mysql://" FIRST_USER ":$(cat %s)@%s/main\n", buf_str(&password),
+		       mysql);
+	}
+	if (conf_address_port(http))
+		printf("HTTP:     curl --cacert %s -u " FIRST_USER
+		       ":$(cat %s) %s://%s/v1/api/sql -d '{\"sql\":\"SELECT 1\"}'\n",
+		       buf_str(&ca), buf_str(&password),
+		       conf_address_is_loopback(http) ? "http" : "https", http);
+	buf_done(&password);
+	buf_done(&ca);
+}
+
+/* Sets up the first user where the cluster needs one, and prints how to connect. */
+static int welcome(struct cli *cli, const struct cluster_view *view)
+{
+	char password_path[FIRST_USER_PATH_MAX] = "";
+	bool on_hosts = far_host_model(cli->conf) != NULL;
+	struct err e = {0};
+
+	if (on_hosts && first_user_ensure(cli, password_path, &e))
+		return cli_fail(cli, &e);
+	if (cli->output != OUTPUT_TABLE)
+		return EXIT_DONE;
+	print_next(cli);
+	if (password_path[0])
+		print_logins(view, password_path);
+	else if (!on_hosts)
+		print_mysql(view);
+	return EXIT_DONE;
+}
+
 static int wait_and_show(struct cli *cli, uint64_t timeout_ms)
 {
 	struct cluster_view *view = malloc(sizeof *view);
@@ -207,11 +261,8 @@ static int wait_and_show(struct cli *cli, uint64_t timeout_ms)
 	}
 	code = health_exit_code(view->health);
 	status_print(cli, view, false, stdout, "\n");
-	bool next = !cli_interrupted() && cli->output == OUTPUT_TABLE && code == EXIT_DONE;
-	if (next) {
-		print_next(cli);
-		print_mysql(view);
-	}
+	if (!cli_interrupted() && code == EXIT_DONE)
+		code = welcome(cli, view);
 	cluster_view_done(view);
 	free(view);
 	return cli_interrupted() ? EXIT_INTERRUPTED : code;
@@ -310,6 +361,22 @@ static void tell_owner(const struct cluster_conf *conf, const struct err *e)
 		owner ? owner->pw_name : "who created it");
 }
 
+/* Reports what was installed, and takes the nodes for which that failed out of the set. */
+static void report_deployed(const struct outcomes *o, struct node_set *set)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0, k = 0; i < set->n; i++) {
+		if (k < o->n && o->items[k].node == set->nodes[i]) {
+			fprintf(stderr, "%s: %s\n", set->nodes[i]->name, o->items[k].text);
+			if (o->items[k++].code)
+				continue;
+		}
+		set->nodes[n++] = set->nodes[i];
+	}
+	set->n = n;
+}
+
 static int run_up(struct cli *cli)
 {
 	uint64_t timeout_ms = cli_duration_ms(cli, "timeout");
@@ -317,7 +384,7 @@ static int run_up(struct cli *cli)
 	struct outcomes *o = malloc(sizeof *o);
 	struct err e = {0};
 	bool complete = true, any_runs;
-	int code;
+	int code = EXIT_DONE;
 
 	if (!o)
 		return EXIT_FAILED;
@@ -325,7 +392,12 @@ static int run_up(struct cli *cli)
 	if (rc == 0)
 		rc = choose_nodes(cli->conf, &all, &complete, &e);
 	if (rc == 0)
+		rc = deploy_missing(cli, &all, o, &e);
+	if (rc == 0) {
+		code = outcomes_code(o);
+		report_deployed(o, &all);
 		rc = life_start(cli, &all, timeout_ms, o, &e);
+	}
 	if (rc) {
 		free(o);
 		if (cli->conf)
@@ -333,7 +405,7 @@ static int run_up(struct cli *cli)
 		return cli_fail(cli, &e);
 	}
 	tell_failures(o, &any_runs);
-	code = outcomes_code(o);
+	code = code ? code : outcomes_code(o);
 	free(o);
 	if (cli_interrupted())
 		return EXIT_INTERRUPTED;
@@ -352,7 +424,9 @@ const struct command command_up = {
 	.traits = COMMAND_OUTPUT,
 	.help = "create a cluster if needed, start all nodes and wait until it is ready",
 	.details = "It is safe to repeat: existing files and running nodes are not touched. Prints "
-		   "the status and how to connect.",
+		   "the status and how to connect. After 'init --hosts', it installs the nodes on "
+		   "their hosts and creates the user app, whose password it saves in "
+		   "keys/app.password.",
 	.flags = flags,
 	.run = run_up,
 };

@@ -1,5 +1,5 @@
 #!/bin/sh
-# shellcheck disable=SC2034,SC2086,SC3013 # read by who follows; numbers; /bin/sh there has -ef
+# shellcheck disable=SC2034,SC2086,SC2154,SC3013 # read by who follows; numbers; /bin/sh there has -ef
 # What stands in front of the scripts that drover sends to a node's host, which run in the node's
 # folder: finding its agent, as local.c does, and starting it. $agent is the program that
 # cluster.ini names, or empty.
@@ -12,6 +12,8 @@ is_agent() { # PID
 			[ "$arg" = "$PWD/agent.ini" ] && exit 0
 			case $arg in /*) ;; *) arg=/proc/$1/cwd/$arg ;; esac
 			[ "$arg" -ef agent.ini ] && exit 0
+			# In a container, root may not be allowed to look into the processes of the account.
+			[ "$become" ] && as_owner test "$arg" -ef agent.ini && exit 0
 		done
 		exit 1
 	}
@@ -57,6 +59,32 @@ unread() { # FILE...
 	true
 }
 
+stop_unit() { # UNIT
+	case $1 in
+	droverd@*.service) systemctl stop "$1" 2>&1 ;;
+	*) echo "$PWD/droverd.unit does not name a unit of drover" && return 1 ;;
+	esac
+}
+
+# Returns as soon as there is a process: the caller has its own time limit for readiness.
+start_unit() { # UNIT
+	stop_unit "$1" || return 1
+	# An agent that rejects agent.ini would report it only to the journal.
+	{ as_owner ./droverd --check -c agent.ini >/dev/null; } 2>&1 || return 1
+	# Starts by hand do not count towards the unit's start limit.
+	systemctl reset-failed "$1" 2>/dev/null
+	before=$(systemctl show -p ExecMainPID --value "$1")
+	systemctl start --no-block "$1" 2>&1 || return 1
+	deadline=$(($(date +%s) + 20))
+	while [ "$(date +%s)" -lt $deadline ]; do
+		main=$(systemctl show -p ExecMainPID --value "$1")
+		case $main in '' | 0 | "$before") ;; *) echo $main $size && return ;; esac
+		sleep 0.1
+	done
+	echo "systemd has not started it; see 'systemctl status $1'"
+	return 1
+}
+
 # Says "PID SIZE", the second being that of the log before, or why not. The program is beside
 # agent.ini, where deploy puts it, or where the system has it.
 start_agent() {
@@ -66,11 +94,7 @@ start_agent() {
 	}
 	size=$(wc -c 2>/dev/null <droverd.log || echo 0)
 	if [ -s droverd.unit ]; then
-		unit=$(cat droverd.unit)
-		# Who starts it by hand is not to be told that it was started too often.
-		systemctl reset-failed "$unit" 2>/dev/null
-		systemctl start "$unit" 2>&1 || return 1
-		echo "$(systemctl show -p MainPID --value "$unit")" $size
+		start_unit "$(cat droverd.unit)"
 		return
 	fi
 	for program in "$agent" ./droverd "$(command -v droverd)" /usr/local/sbin/droverd \
@@ -85,7 +109,9 @@ start_agent() {
 		echo "there is no droverd in $PWD or PATH; 'drover deploy' installs it"
 		return 3
 	}
-	(umask 027 && exec setsid "$program" -c "$PWD/agent.ini" </dev/null >>droverd.log 2>&1) &
+	# shellcheck disable=SC2016 # the inner shell expands it
+	(umask 027 && exec setsid $become /bin/sh -c 'exec "$@" >>droverd.log 2>&1' sh \
+		"$program" -c "$PWD/agent.ini" </dev/null >/dev/null 2>&1) &
 	echo $! $size
 }
 

@@ -2,6 +2,7 @@
 # shellcheck disable=SC2154 # what boot.c sets
 # Has a node's agent started with its host, from now on. Runs in the node's folder and says who does
 # it, "systemd" or "cron", with "new" behind it if that was not so before; or why nobody does.
+# A first line "root" says that the agent runs as root.
 #
 #   $unit  the name for systemd; $text: the file of that unit, as every drover has it
 #   $by    whose turn it is: systemd, cron, or nobody, which takes away what is there
@@ -18,11 +19,13 @@ forget_unit() {
 	[ -s droverd.unit ] || return 1
 	[ "$dry" = 1 ] && return
 	old=$(cat droverd.unit)
+	case $old in */*) return 1 ;; droverd@*.service) ;; *) return 1 ;; esac
 	systemctl disable --quiet "$old"
-	rm -rf droverd.unit "${place:?}/$old.d"
+	rm -rf droverd.unit "${place:?}/$old" "${place:?}/$old.d"
 }
 
-# The unit is that of every drover, and beside it stands where this node lies.
+# Each node has its own copy of the unit, because other nodes on the host may run another version.
+# place.conf adapts it to the node's directory.
 set_unit() {
 	own="[Service]
 User=$(stat -c %U .)
@@ -32,22 +35,22 @@ WorkingDirectory=$PWD
 ProtectHome=no
 PrivateTmp=no
 ReadWritePaths=\"$PWD\"
-ExecStartPre=
-ExecStartPre=\"$PWD/droverd\" --check -c agent.ini
 ExecStart=
 ExecStart=\"$PWD/droverd\" -c agent.ini
-StandardOutput=append:$PWD/droverd.log
-StandardError=append:$PWD/droverd.log"
+Environment=DROVER_LOG_FILE=droverd.log"
+	# Agents before 0.3.0 do not signal readiness.
+	grep -qs NOTIFY_SOCKET droverd || own="$own
+Type=simple"
 	[ "$(cat droverd.unit 2>/dev/null)" = "$unit" ] &&
-		[ "$(cat "$place/droverd@.service")" = "$(printf %s "$text")" ] &&
+		[ "$(cat "$place/$unit" 2>/dev/null)" = "$(printf %s "$text")" ] &&
 		[ "$(cat "$place/$unit.d/place.conf")" = "$own" ] && return
 	new=' new'
 	[ "$dry" = 1 ] && return
 	mkdir -p "$place/$unit.d" &&
-		printf %s "$text" >"$place/droverd@.service" &&
+		printf %s "$text" >"$place/$unit" &&
 		printf '%s\n' "$own" >"$place/$unit.d/place.conf" &&
-		systemctl daemon-reload && systemctl enable --quiet "$unit" &&
-		echo "$unit" >droverd.unit
+		systemctl daemon-reload && systemctl reenable --quiet "$unit" &&
+		echo "$unit" | as_owner tee droverd.unit >/dev/null
 }
 
 # The line ends with the folder, by which it is known again.
@@ -71,12 +74,15 @@ forget_cron() {
 }
 
 set_cron() {
-	line="@reboot cd '$PWD' && umask 027 && exec '${agent:-./droverd}' -c agent.ini >>droverd.log 2>&1 $mark"
+	line="exec '${agent:-./droverd}' -c agent.ini >>droverd.log 2>&1"
+	[ -z "$become" ] || line="exec $become sh -c \"$line\""
+	line="@reboot cd '$PWD' && umask 027 && $line $mark"
 	has_line "$line" && return
 	new=' new'
 	[ "$dry" = 1 ] || { without_line; printf '%s\n' "$line"; } | crontab -
 }
 
+[ "$(id -u) $(stat -c %u .)" != '0 0' ] || echo root
 have=$(crontab -l 2>/dev/null)
 new=''
 if [ "$by" = systemd ]; then

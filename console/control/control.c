@@ -1,8 +1,10 @@
 #include "console/control/control.h"
 
 #include "common/clock.h"
+#include "common/listen.h"
 #include "console/cli/cli.h"
 #include "console/control/container.h"
+#include "console/control/journal.h"
 #include "console/control/local.h"
 #include "console/control/ssh.h"
 
@@ -52,12 +54,23 @@ static int signal_nowhere(const struct conf_node *node, int number, pid_t *ret_p
 	return not_from_here(node, e);
 }
 
-static int open_log_nowhere(const struct conf_node *node, const struct control_log *wanted,
+/* On the node's own machine, its log is where the unit droverd@NAME has it, or in `dir`. */
+static int open_service_log(const struct conf_node *node, const struct control_log *wanted,
 			    int *ret_fd, struct err *e)
 {
-	(void)wanted;
-	(void)ret_fd;
-	return not_from_here(node, e);
+	struct conf_node service = *node;
+
+	if (!listen_is_local(node->peer))
+		return not_from_here(node, e);
+	snprintf(service.dir, sizeof service.dir, CONTROL_STATE_DIR "/%s", node->name);
+	if (journal_open(service.dir, ret_fd, NULL) == 0 ||
+	    (node->dir[0] && control_local.open_log(node, wanted, ret_fd, NULL) == 0))
+		return 0;
+	return err_set(
+		e, ERR_UNSUPPORTED,
+		"%s is not controlled from here (control = none), and the journal shows nothing "
+		"for droverd@%s; reading it requires root or the group systemd-journal",
+		node->name, node->name);
 }
 
 static int shell_nowhere(const struct conf_node *node, char *const *argv, int *ret_code,
@@ -76,7 +89,7 @@ static const struct control_ops none = {
 	.start = start_nowhere,
 	.ended = ended_nowhere,
 	.signal = signal_nowhere,
-	.open_log = open_log_nowhere,
+	.open_log = open_service_log,
 	.shell = shell_nowhere,
 };
 

@@ -118,6 +118,7 @@ void control_path(const struct conf_node *node, const char *file, char *ret_path
 
 #define CONTROL_LOG_FILE "droverd.log"
 #define CONTROL_PID_FILE "droverd.pid"
+#define CONTROL_STATE_DIR "/var/lib/drover" /* holds the directories of nodes that are services */
 #define CONTROL_INI_FILE "agent.ini"
 
 #endif

@@ -11,7 +11,8 @@
 #       serves
 
 tell() {
-	printf '%s\n' "$*" >droverd.restart.new && mv -f droverd.restart.new droverd.restart
+	printf '%s\n' "$*" | as_owner tee droverd.restart.new >/dev/null &&
+		as_owner mv -f droverd.restart.new droverd.restart
 }
 
 # Tries until a command does well, for so many seconds.
@@ -45,7 +46,7 @@ end_process() { # PID COMMAND: which tells whether it is gone
 
 # Where the process's own files cannot be seen, whoever listens there is taken to be it.
 listens() { # PID PORT
-	files=$(ls -l "/proc/$1/fd" 2>/dev/null)
+	files=$(as_owner ls -l "/proc/$1/fd" 2>/dev/null)
 	grep -hi ":$(printf %04x "$2") 0*:0000 0A " "/proc/$1/net/tcp" "/proc/$1/net/tcp6" 2>/dev/null | {
 		while read -r _ _ _ _ _ _ _ _ _ inode _; do
 			case $files in '' | *"socket:[$inode]"*) exit 0 ;; esac
@@ -91,8 +92,9 @@ launch() {
 # The running agent keeps the file that it was started from.
 take_next() {
 	rm -f droverd.old
-	[ ! -e droverd ] || ln droverd droverd.old 2>/dev/null || cp -p droverd droverd.old || return
-	mv -f droverd.next droverd
+	[ ! -e droverd ] || as_owner ln droverd droverd.old 2>/dev/null ||
+		as_owner cp -p droverd droverd.old || return
+	as_owner mv -f droverd.next droverd
 }
 
 # Without one of before, the system's own was used.
@@ -100,10 +102,10 @@ go_back() { # RESULT: of the new program
 	read -r how failed from _ why <<-END
 		$1
 	END
-	[ ! -s droverd.unit ] || systemctl stop "$(cat droverd.unit)"
+	[ ! -s droverd.unit ] || stop_unit "$(cat droverd.unit)" >/dev/null
 	[ "$failed" = 0 ] || end_process "$failed" is_no_process
 	to=$(wc -c <droverd.log)
-	mv -f droverd.old droverd 2>/dev/null || rm -f droverd
+	as_owner mv -f droverd.old droverd 2>/dev/null || rm -f droverd
 	case $(launch) in
 	started*) now='the previous one is running again' ;;
 	*) now='the previous one no longer starts either' ;;

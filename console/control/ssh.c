@@ -28,6 +28,8 @@
 		".popsection\n")
 
 SCRIPT(agent_script, "console/control/agent.sh");
+SCRIPT(directory_script, "console/control/directory.sh");
+SCRIPT(owner_script, "console/control/owner.sh");
 SCRIPT(restart_script, "console/control/restart.sh");
 
 /* Returns the folder without ~/. Scripts start in the home folder, so a relative path works. */
@@ -44,9 +46,10 @@ static void begin(struct buf *b, const struct conf_node *node, bool make)
 	buf_printf(b, "\ndir=");
 	quote_word(b, folder_of(node));
 	if (make)
-		buf_printf(b, "\n(umask 077; mkdir -p -- \"$dir\") && chmod 700 \"$dir\" || exit");
+		buf_printf(b, "\nname=%s-%s\n%s", node->network, node->name, directory_script);
 	buf_printf(b, "\ncd -- \"$dir\" 2>/dev/null || { echo \"there is no directory $dir; "
 		      "'drover deploy' creates it\"; exit 3; }\n");
+	buf_printf(b, "%s", owner_script);
 }
 
 void ssh_script_begin(struct buf *b, const struct conf_node *node)
@@ -77,9 +80,24 @@ static int run(const struct conf_node *node, bool make, const char *text, struct
 	return rc;
 }
 
-int ssh_run(const struct conf_node *node, const char *text, struct buf *ret_said, struct err *e)
+int ssh_run_as_login(const struct conf_node *node, const char *text, struct buf *ret_said,
+		     struct err *e)
 {
 	return run(node, false, text, ret_said, e);
+}
+
+int ssh_run(const struct conf_node *node, const char *text, struct buf *ret_said, struct err *e)
+{
+	struct buf script;
+
+	buf_init(&script, SCRIPT_BYTES_MAX);
+	buf_printf(&script, "script_as_owner ");
+	quote_word(&script, text);
+	int rc = buf_ok(&script)
+			 ? ssh_run_as_login(node, buf_str(&script), ret_said, e)
+			 : err_set(e, ERR_LIMIT, "the script for %s is too long", node->name);
+	buf_done(&script);
+	return rc;
 }
 
 int ssh_make_folder(const struct conf_node *node, struct err *e)
@@ -95,7 +113,7 @@ int ssh_ask(const struct conf_node *node, const char *text, char *ret_line, size
 	buf_init(&all, SCRIPT_BYTES_MAX);
 	buf_init(&said, SCRIPT_BYTES_MAX);
 	buf_printf(&all, "%s%s", agent_script, text);
-	int rc = ssh_run(node, buf_str(&all), &said, e);
+	int rc = ssh_run_as_login(node, buf_str(&all), &said, e);
 	if (rc == 0)
 		snprintf(ret_line, size, "%.*s", (int)strcspn(buf_str(&said), "\n"),
 			 buf_str(&said));
@@ -163,7 +181,7 @@ static int begin_restart(const struct conf_node *node, const char *id,
 	buf_init(&step, SCRIPT_BYTES_MAX);
 	buf_printf(&step, "agent=");
 	quote_word(&step, node->agent);
-	buf_printf(&step, "\n%s%s", agent_script, restart_script);
+	buf_printf(&step, "\n%s%s%s", owner_script, agent_script, restart_script);
 	buf_init(&script, SCRIPT_BYTES_MAX);
 	buf_printf(&script, "setsid /bin/sh -c ");
 	quote_word(&script, buf_str(&step));
@@ -262,7 +280,7 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 	ssh_script_begin(&script, node);
 	buf_printf(&script, "export DROVER_NODE=");
 	quote_word(&script, node->name);
-	buf_printf(&script, "\n");
+	buf_printf(&script, "\n[ -z \"$become\" ] || export HOME=\"$PWD\"\nas_owner ");
 	for (size_t i = 0; argv[i]; i++) {
 		quote_word(&script, argv[i]);
 		buf_append(&script, " ", 1);
@@ -273,7 +291,7 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 	 * command. */
 	buf_printf(&script, "\nexit\n");
 	buf_init(&command, 4 * SCRIPT_BYTES_MAX);
-	buf_printf(&command, "exec /bin/sh -c ");
+	buf_printf(&command, "%s -c ", node->sudo ? SSH_SUDO_SHELL : SSH_SHELL);
 	quote_word(&command, buf_str(&script));
 	words[n++] = isatty(STDIN_FILENO) ? "-t" : "-T";
 	/* Gives up after a while if the host does not answer; ssh prints its name. */
@@ -361,17 +379,42 @@ int ssh_holds(const struct conf_node *node, int fd, const char *name, unsigned m
 /* Replaces $f by $f.new, or ends the script with a failure and leaves no $f.new. */
 #define INSTALL "sync $f.new && mv -f $f.new $f && sync . || { rm -f $f.new; exit 1; }\n"
 
+/* SFTP cannot write as the service account. */
+int ssh_upload(const struct conf_node *node, int fd, const char *name, struct err *e)
+{
+	char become[8], path[2 * CONF_PATH_MAX];
+	struct ssh_place place;
+	struct buf script;
+	int rc = ssh_ask(node, "echo \"$become\"\n", become, sizeof become, e);
+
+	if (rc)
+		return rc;
+	snprintf(path, sizeof path, "%s/%s", folder_of(node), name);
+	if (!become[0])
+		return ssh_host_put(node, fd, name[0] == '/' ? name : path, e);
+	ssh_place_of(node, &place);
+	ssh_script_begin(&script, node);
+	buf_printf(&script,
+		   "umask 077; as_owner /bin/sh -c 'cat >\"$0\" && echo ok || rm -f \"$0\"' ");
+	quote_word(&script, name);
+	rc = ssh_link_pipe(&place, buf_str(&script), fd, e);
+	buf_done(&script);
+	if (rc)
+		err_wrap(e, "cannot upload %s to %s", name, place.host);
+	return rc;
+}
+
 int ssh_put(const struct conf_node *node, int fd, const char *name, unsigned mode, const char *then,
 	    struct err *e)
 {
-	char hash[HEX_SIZE], path[CONF_PATH_MAX + 64];
+	char hash[HEX_SIZE], temporary[CONF_PATH_MAX];
 	struct buf script;
 	int rc = hash_of(fd, hash, e);
 
 	if (rc)
 		return rc;
-	snprintf(path, sizeof path, "%s/%s.new", folder_of(node), name);
-	rc = ssh_host_put(node, fd, path, e);
+	snprintf(temporary, sizeof temporary, "%s.new", name);
+	rc = ssh_upload(node, fd, temporary, e);
 	if (rc)
 		return rc;
 	buf_init(&script, SCRIPT_BYTES_MAX);

@@ -11,6 +11,7 @@
 
 #define FAILED_MS 30000 /* after a failure, the host is assumed to be down this long */
 #define IDLE_MS 10000	/* after this time without use, the connection is tested */
+#define HOSTS_MAX (2 * CONF_NODES_MAX) /* each with and without sudo */
 #define PART_BYTES 65536
 #define SENTINEL_BYTES 40
 
@@ -24,7 +25,7 @@ struct host {
 	char sentinel[SENTINEL_BYTES]; /* random; precedes the exit status in the output */
 };
 
-static struct host *hosts[CONF_NODES_MAX];
+static struct host *hosts[HOSTS_MAX];
 static pthread_mutex_t hosts_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static struct host *host_of(const struct conf_node *node, struct err *e)
@@ -35,16 +36,17 @@ static struct host *host_of(const struct conf_node *node, struct err *e)
 
 	ssh_place_of(node, &place);
 	pthread_mutex_lock(&hosts_lock);
-	while (i < CONF_NODES_MAX && hosts[i] &&
+	while (i < HOSTS_MAX && hosts[i] &&
 	       (strcmp(hosts[i]->place.host, place.host) != 0 ||
 		strcmp(hosts[i]->place.user, place.user) != 0 ||
-		strcmp(hosts[i]->place.port, place.port) != 0))
+		strcmp(hosts[i]->place.port, place.port) != 0 ||
+		hosts[i]->place.sudo != place.sudo))
 		i++;
-	if (i < CONF_NODES_MAX && !hosts[i] && (hosts[i] = calloc(1, sizeof *hosts[i]))) {
+	if (i < HOSTS_MAX && !hosts[i] && (hosts[i] = calloc(1, sizeof *hosts[i]))) {
 		hosts[i]->place = place;
 		pthread_mutex_init(&hosts[i]->lock, NULL);
 	}
-	if (i < CONF_NODES_MAX)
+	if (i < HOSTS_MAX)
 		h = hosts[i];
 	pthread_mutex_unlock(&hosts_lock);
 	if (!h)

@@ -51,7 +51,9 @@ int ssh_link_open(struct ssh_link **ret_link, const struct ssh_place *place, str
 	if (!settings)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
 	int rc = ssh_settings_ask(place, settings, &why);
-	if (rc == 0 && settings->through_other)
+	if (rc == 0 && place->sudo)
+		rc = ssh_program_open(ret_link, place, deadline_ms, &why);
+	else if (rc == 0 && settings->through_other)
 		rc = err_set(&why, ERR_UNSUPPORTED, "your ssh configuration goes through a proxy");
 	else if (rc == 0 && settings->revokes)
 		rc = err_set(&why, ERR_UNSUPPORTED, "your ssh configuration has RevokedHostKeys");

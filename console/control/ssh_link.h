@@ -1,7 +1,8 @@
 /* A connection to another host with a /bin/sh at its other end, which reads commands and writes
  * their output. There are two implementations with the same interface: libssh2, and the system's
  * program ssh for what libssh2 does not support (a jump host, or servers and keys that need newer
- * methods). The second one is chosen automatically, which is reported once on stderr.
+ * methods). The second one is chosen automatically, which is reported once on stderr. It also
+ * serves logins that use sudo, because it reports sudo's errors.
  *
  * The host's key must be in known_hosts; nothing is ever added there, and nobody is asked for a
  * passphrase.
@@ -47,6 +48,10 @@ int ssh_native_open(struct ssh_link **ret_link, const struct ssh_place *place,
 int ssh_program_open(struct ssh_link **ret_link, const struct ssh_place *place,
 		     uint64_t deadline_ms, struct err *e);
 
+/* Runs a script on a connection of its own, with the content of fd as its input. The script prints
+ * a line if it succeeds, and nothing but errors on stderr otherwise. */
+int ssh_link_pipe(const struct ssh_place *place, const char *script, int fd, struct err *e);
+
 /* Waits until the socket is ready for these poll events, or for 200 ms. ERR_TIMEOUT; ERR_CLOSED:
  * SIGINT. */
 int ssh_link_wait(int fd, short events, uint64_t deadline_ms, struct err *e);
@@ -56,5 +61,6 @@ int ssh_link_wait(int fd, short events, uint64_t deadline_ms, struct err *e);
 #define SSH_HELLO_MS 10000   /* and then, until the server's first message */
 #define SSH_SILENCE_MS 20000 /* without progress of an upload */
 #define SSH_SHELL "exec /bin/sh"
+#define SSH_SUDO_SHELL "exec sudo -n /bin/sh"
 
 #endif

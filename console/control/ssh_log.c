@@ -162,7 +162,7 @@ int ssh_open_log(const struct conf_node *node, const struct control_log *wanted,
 	buf_init(&said, 64);
 	buf_init(&ask, sizeof log_script + 16);
 	buf_printf(&ask, "%ssize\n", log_script);
-	int rc = ssh_run(node, buf_str(&ask), &said, e);
+	int rc = ssh_run_as_login(node, buf_str(&ask), &said, e);
 	long long size = rc ? 0 : strtoll(buf_str(&said), NULL, 10);
 	if (rc == 0 && size == 0 && !wanted->follow)
 		rc = err_set(e, ERR_NOT_FOUND, "%s has no log yet", node->name);

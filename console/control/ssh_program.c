@@ -23,8 +23,8 @@ struct program {
 	int said_fd; /* a file in memory for its stderr */
 };
 
-/* Runs `command` on the host. */
-static int begin(struct program *p, const char *command, struct err *e)
+/* Runs /bin/sh on the host, with these quoted arguments; NULL: none. */
+static int begin(struct program *p, const char *arguments, struct err *e)
 {
 	const char *argv[SSH_WORDS_MAX + 16];
 	size_t n = ssh_words(&p->link.place, argv);
@@ -39,7 +39,8 @@ static int begin(struct program *p, const char *command, struct err *e)
 				    "-oClearAllForwardings=yes",
 				    "--",
 				    p->link.place.host,
-				    command,
+				    p->link.place.sudo ? SSH_SUDO_SHELL : SSH_SHELL,
+				    arguments,
 				    NULL};
 	memcpy(argv + n, rest, sizeof rest);
 	p->said_fd = memfd_create("ssh", MFD_CLOEXEC);
@@ -75,6 +76,8 @@ static int complain(const struct program *p, struct err *e)
 		hint = "; connect once with 'ssh HOST' and verify the host key";
 	else if (strstr(text, "Permission denied"))
 		hint = " If the key has a passphrase, add it to an ssh agent: ssh-add";
+	else if (strstr(text, "sudo: "))
+		hint = "; with sudo = yes in cluster.ini, the login needs sudo without a password";
 	return err_set(e, hint[0] ? ERR_AUTH : ERR_UNREACHABLE, "%s%s",
 		       text[0] ? text : "connection lost", hint);
 }
@@ -157,26 +160,34 @@ static int send_file(struct program *p, int fd, struct err *e)
 	return rc;
 }
 
-/* Uses its own connection, because the shell's input is only for commands. */
-static int program_put(struct ssh_link *l, int fd, const char *path, struct err *e)
+int ssh_link_pipe(const struct ssh_place *place, const char *script, int fd, struct err *e)
 {
-	struct program p = {.link = *l, .fd = -1, .said_fd = -1};
-	struct buf script, command;
+	struct program p = {.link.place = *place, .fd = -1, .said_fd = -1};
+	struct buf arguments;
 
-	buf_init(&script, 16384);
-	buf_init(&command, 65536);
-	buf_printf(&script, "umask 077; f=");
-	quote_word(&script, path);
-	buf_printf(&script, "; cat >\"$f\" && sync \"$f\" && echo ok");
-	buf_printf(&command, "exec /bin/sh -c ");
-	quote_word(&command, buf_str(&script));
-	int rc = buf_ok(&command) ? begin(&p, buf_str(&command), e)
-				  : err_set(e, ERR_LIMIT, "the path %.60s... is too long", path);
+	buf_init(&arguments, 65536);
+	buf_printf(&arguments, "-c ");
+	quote_word(&arguments, script);
+	int rc = buf_ok(&arguments) ? begin(&p, buf_str(&arguments), e)
+				    : err_set(e, ERR_LIMIT, "the path of the upload is too long");
 	if (rc == 0)
 		rc = send_file(&p, fd, e);
 	end(&p);
+	buf_done(&arguments);
+	return rc;
+}
+
+/* Uses its own connection, because the shell's input is only for commands. */
+static int program_put(struct ssh_link *l, int fd, const char *path, struct err *e)
+{
+	struct buf script;
+
+	buf_init(&script, 16384);
+	buf_printf(&script, "umask 077; f=");
+	quote_word(&script, path);
+	buf_printf(&script, "; cat >\"$f\" && sync \"$f\" && echo ok");
+	int rc = ssh_link_pipe(&l->place, buf_str(&script), fd, e);
 	buf_done(&script);
-	buf_done(&command);
 	return rc;
 }
 
@@ -199,7 +210,7 @@ int ssh_program_open(struct ssh_link **ret_link, const struct ssh_place *place,
 	if (!p)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
 	*p = (struct program){.link = {&program_ops, *place}, .fd = -1, .said_fd = -1};
-	int rc = begin(p, SSH_SHELL, e);
+	int rc = begin(p, NULL, e);
 	/* The first output of the shell shows that the connection works. */
 	if (rc == 0)
 		rc = program_write(&p->link, "echo\n", 5, deadline_ms, e);

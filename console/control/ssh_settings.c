@@ -21,7 +21,7 @@ void ssh_place_of(const struct conf_node *node, struct ssh_place *ret_place)
 {
 	char text[CONF_TEXT_MAX];
 
-	*ret_place = (struct ssh_place){.host = ""};
+	*ret_place = (struct ssh_place){.host = "", .sudo = node->sudo};
 	snprintf(text, sizeof text, "%s", node->ssh[0] ? node->ssh : node->rpc);
 	char *host = strrchr(text, '@');
 	if (host) {

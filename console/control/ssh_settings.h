@@ -17,6 +17,7 @@ struct ssh_place {
 	char host[CONF_TEXT_MAX]; /* may be an alias from the ssh configuration */
 	char user[64];		  /* "": from the ssh configuration */
 	char port[8];		  /* "": from the ssh configuration */
+	bool sudo;		  /* commands run through sudo */
 };
 
 struct ssh_settings {

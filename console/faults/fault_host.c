@@ -67,7 +67,7 @@ static void run_one(void *ctx, size_t i)
 	if (!buf_ok(&r->script))
 		r->code = err_set(&r->why, ERR_LIMIT, "too many links for one command");
 	else if (r->node->control == CONF_CONTROL_SSH)
-		r->code = ssh_run(r->node, buf_str(&r->script), &r->said, &r->why);
+		r->code = ssh_run_as_login(r->node, buf_str(&r->script), &r->said, &r->why);
 	else if (r->node->control == CONF_CONTROL_LOCAL)
 		r->code = run_here(r);
 	else

@@ -6,7 +6,6 @@
 #include "console/kubernetes/make_kubernetes.h"
 
 #include <fcntl.h>
-#include <mbedtls/pk.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,23 +19,13 @@
 /* The TLS key, which other connections derive when they need it; the HTTP server reads a file. */
 static int write_http_key(const struct pod *p, struct err *e)
 {
-	uint8_t secret[LINK_SECRET_BYTES], public[LINK_KEY_BYTES];
-	unsigned char pem[KEY_PEM_MAX];
-	char path[PATH_ROOM];
-	mbedtls_pk_context key;
+	char pem[KEY_PEM_MAX], path[PATH_ROOM];
 
-	mbedtls_pk_init(&key);
 	snprintf(path, sizeof path, "%s/node.key", p->dir);
-	int rc = key_load(path, secret, public, e);
-	if (rc == 0)
-		rc = cert_key_derive(secret, &key, e);
-	if (rc == 0 && mbedtls_pk_write_key_pem(&key, pem, sizeof pem) != 0)
-		rc = err_set(e, ERR_NOMEM, "cannot write the HTTPS key");
-	mbedtls_pk_free(&key);
-	explicit_bzero(secret, sizeof secret);
+	int rc = cert_key_pem(path, pem, sizeof pem, e);
 	snprintf(path, sizeof path, "%s/http.key", p->dir);
 	if (rc == 0)
-		rc = cert_save(path, (const char *)pem, e);
+		rc = cert_save(path, pem, e);
 	explicit_bzero(pem, sizeof pem);
 	return rc;
 }

@@ -46,7 +46,7 @@ static int run_remote(const struct conf_node *node, const char *step, int out, i
 	ssh_script_begin(&script, node);
 	buf_printf(&script,
 		   "[ -e agent.ini ] || { echo 'agent.ini is missing'; exit %d; }\n"
-		   "\"${agent:-./droverd}\" seed %s agent.ini 2>&1\n",
+		   "as_owner \"${agent:-./droverd}\" seed %s agent.ini 2>&1\n",
 		   EXIT_NOT_DEPLOYED, step);
 	int rc = buf_ok(&script) ? ssh_host_run(node, buf_slice(&script), timeout_ms, NULL, out,
 						ret_code, e)
@@ -116,7 +116,7 @@ int founder_put(const struct founder *f, int fd, const char *movable, const char
 	int copy = open(own, O_RDONLY | O_CLOEXEC);
 	if (copy < 0)
 		return err_sys(e, ERR_IO, errno, "cannot open %s", own);
-	int rc = ssh_host_put(f->node, copy, path, e);
+	int rc = ssh_upload(f->node, copy, path, e);
 	close(copy);
 	return rc;
 }

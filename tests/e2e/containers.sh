@@ -20,14 +20,11 @@ IMAGES=$ROOT/build/containers
 PODS=$WORK/containers
 RUNROOT=$WORK/run
 
-containers() {
-	local base
+# podman without any image.
+container_engine() {
 	[ "$(id -u)" = 0 ] || skip_all 'only root can make container images'
 	# With a longer path, podman silently fails to clean up after containers and to restart them.
 	[ ${#RUNROOT} -le 50 ] || give_up "podman needs a shorter TMPDIR: $RUNROOT has more than 50 characters"
-	run env B="$(dirname "$DROVER")" "$ROOT/scripts/container/base"
-	[ "$code" = 0 ] || give_up 'the base image is made'
-	base=$out
 	mkdir -p "$HOME/.config/containers" "$PODS"
 	echo '{"default":[{"type":"insecureAcceptAnything"}]}' >"$HOME/.config/containers/policy.json"
 	# Podman's own limits are higher than those of many a machine, which only its kernel may raise. runc
@@ -46,7 +43,13 @@ containers() {
 	unset CONTAINER_HOST CONTAINER_CONNECTION DOCKER_HOST
 	export CONTAINERS_CONF=$PODS/containers.conf CONTAINERS_STORAGE_CONF=$PODS/storage.conf
 	trap 'remove_containers; clean_up' EXIT
-	fill_images keep_base "$base"
+}
+
+containers() {
+	container_engine
+	run env B="$(dirname "$DROVER")" "$ROOT/scripts/container/base"
+	[ "$code" = 0 ] || give_up 'the base image is made'
+	fill_images keep_base "$out"
 	fill_images keep_drover "$(dirname "$DROVER")" latest
 }
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A host whose systemd is to run the agent. The unit files are real, systemctl is a stand-in that
 # runs what they say; /etc/systemd and /run/systemd are this test's own, in a mount namespace.
+# up_hosts.t uses a real systemd.
 # Needs: sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -19,13 +20,13 @@ mkdir "$WORK/bin"
 cat >"$WORK/bin/systemctl" <<END
 #!/bin/sh
 echo "\$*" >>$WORK/asked
-place=/etc/systemd/system/\$2.d/place.conf
+place=/etc/systemd/system/\$3.d/place.conf
 case \$1 in
 start)
 	cd "\$(sed -n 's/^WorkingDirectory=//p' "\$place")" || exit
 	eval "setsid \$(sed -n 's/^ExecStart="/"/p' "\$place") </dev/null >>droverd.log 2>&1 &"
 	echo \$! >$WORK/main_pid ;;
-show) cat $WORK/main_pid ;;
+show) cat $WORK/main_pid 2>/dev/null ;;
 esac
 END
 chmod +x "$WORK/bin/systemctl"
@@ -45,13 +46,16 @@ done
 mkdir -p /run/systemd/system
 run_is 0 'deploy starts the agent' d deploy n1
 like "$out" 'systemd runs it' 'by systemd'
+like "$out" 'it runs as root' 'as root, with a warning: no other account can reach the directory'
 is "$(cat "$WORK/asked")" "daemon-reload
-enable --quiet droverd@one-n1.service
+reenable --quiet droverd@one-n1.service
+stop droverd@one-n1.service
 reset-failed droverd@one-n1.service
-start droverd@one-n1.service
-show -p MainPID --value droverd@one-n1.service" 'which is told so'
+show -p ExecMainPID --value droverd@one-n1.service
+start --no-block droverd@one-n1.service
+show -p ExecMainPID --value droverd@one-n1.service" 'which is told so'
 holds 'the unit is that of the sources' \
-	cmp "$ROOT/scripts/droverd@.service" /etc/systemd/system/droverd@.service
+	cmp "$ROOT/scripts/droverd@.service" /etc/systemd/system/droverd@one-n1.service
 like "$(cat /etc/systemd/system/droverd@one-n1.service.d/place.conf)" \
 	"^WorkingDirectory=$far\$" 'with the place of the node beside it'
 run_is 0 'it is stopped like any other' d stop n1 --yes

@@ -6,6 +6,9 @@
 start_cluster c --nodes 3 --tls
 must_write 'CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT)'
 
+echo damaged >"$C/keys/damaged.crt"
+run_is 1 'a list with a damaged certificate fails' d cert list
+rm "$C/keys/damaged.crt"
 run_is 0 'certificates are listed' d cert list -o json
 is "$(j 'scalar grep { $_->{days_left} > 300 } @$_')" 5 'with their days'
 : >"$WORK/go"
