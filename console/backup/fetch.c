@@ -3,6 +3,7 @@
 #include "common/json.h"
 #include "common/clock.h"
 #include "common/proto/snapshot_wire.h"
+#include "console/cluster/node_status.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +21,8 @@
 #define ANSWER_MS 10000
 #define PAUSE_MS 100
 #define WAIT_MS 200
+#define PENDING_MS 2000 /* between status requests while the copy is not ready */
+#define STATUS_BYTES_MAX (16u << 20)
 #define COPIES_MAX 5 /* maximum number of new starts for one file */
 #define READ_BYTES (1u << 20)
 
@@ -44,8 +47,9 @@ struct fetch {
 	struct slot slots[WINDOW];
 	uint64_t next; /* offset of the first byte that no slot has been given */
 	uint64_t done;
-	uint64_t heard_ms; /* time of the last answer */
-	struct err why;	   /* the last error since then; code 0: none */
+	uint64_t heard_ms;	     /* time of the last answer */
+	struct err why;		     /* the last error since then; code 0: none */
+	uint64_t status_ms, applied; /* when the node was last asked for its position; the result */
 	struct buf raw;
 	bool gone;
 	char bad[SNAPSHOT_ID_SIZE]; /* id of a copy that did not match its manifest; "": none */
@@ -89,7 +93,9 @@ int fetch_manifest_parse(struct slice json, uint64_t ns, struct fetch_manifest *
 	snprintf(m.id, sizeof m.id, "%s", id ? id : "");
 	json_decref(o);
 	if (is_dropped)
-		return err_set(e, ERR_NOT_FOUND, "the namespace has just been dropped or replaced");
+		return err_set(e, ERR_NOT_FOUND,
+			       "the namespace has just been dropped or replaced; repeat the "
+			       "backup, after any restore has finished");
 	if (!sound)
 		return err_set(e, ERR_PROTOCOL, "cannot decode the snapshot manifest");
 	*ret_manifest = m;
@@ -121,6 +127,38 @@ static int check_patience(const struct fetch *f, struct err *e)
 	return err_set(e, why->code ? why->code : ERR_TIMEOUT,
 		       "the node is making no progress%s%.300s", why->text[0] ? ": " : "",
 		       why->text);
+}
+
+/* Making a large copy may take any time. But a node that lacks min_index also says that the copy is
+ * pending, and if it is cut off, that never ends. */
+static void watch_pending(struct fetch *f)
+{
+	uint64_t now_ms = clock_mono_ms();
+	struct buf body;
+
+	if (f->applied >= f->o->min_index)
+		f->heard_ms = now_ms;
+	if (now_ms < f->heard_ms + PENDING_MS || now_ms < f->status_ms + PENDING_MS)
+		return;
+	f->status_ms = now_ms;
+	buf_init(&body, STATUS_BYTES_MAX);
+	client_rpc(f->o->client, f->o->node, RPC_STATUS, slice_str(""), ANSWER_MS, &body, NULL);
+	json_t *status = json_loads(buf_str(&body), 0, NULL);
+	struct node_status *said = status ? calloc(1, sizeof *said) : NULL;
+	if (said)
+		node_status_take(said, status);
+	const struct group_status *g =
+		said ? group_status_find(said->groups, said->groups_n, f->o->group) : NULL;
+	if (g && g->applied > f->applied) {
+		f->applied = g->applied;
+		f->heard_ms = now_ms;
+	}
+	err_set(&f->why, ERR_TIMEOUT,
+		"it has not reached seq %" PRIu64 "; see 'drover status', or use another node",
+		f->o->min_index);
+	free(said);
+	json_decref(status);
+	buf_done(&body);
 }
 
 /* Sends one OPEN. *ret_there false: the copy is not ready, so ask again later. */
@@ -158,9 +196,7 @@ static int open_once(struct fetch *f, struct buf *body, bool *ret_there, struct 
 		*ret_there = true;
 		return fetch_manifest_parse(answer.manifest, f->o->ns, &f->m, e);
 	case SNAPSHOT_PENDING:
-		/* Making a large copy takes time. An answer that it is being made shows that the
-		 * node is alive. */
-		f->heard_ms = clock_mono_ms();
+		watch_pending(f);
 		return check_patience(f, e);
 	case SNAPSHOT_FAILED:
 		if (answer.code == ERR_BUSY) {

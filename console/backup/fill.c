@@ -1,6 +1,7 @@
 #include "console/backup/fill.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define TELL_ROWS 1000
 #define SQL_BYTES_MAX (4u << 20)
@@ -47,6 +48,21 @@ static void pipe_close(struct pipe *p)
 	free(p->values);
 }
 
+/* After ADD COLUMN c TEXT DEFAULT TRUE, old rows have an integer, which an INSERT stores as text.
+ */
+static struct value stored_value(const struct pipe *p, int column)
+{
+	struct value v = db_column(p->select, column);
+	const char *type = v.type == VALUE_INT && (v.i == 0 || v.i == 1) && !p->t->is_virtual
+				   ? sqlite3_column_decltype(p->select, column)
+				   : NULL;
+
+	if (type && !strcasestr(type, "INT") &&
+	    (strcasestr(type, "TEXT") || strcasestr(type, "CHAR") || strcasestr(type, "CLOB")))
+		return value_text(slice_str(v.i ? "1" : "0"));
+	return v;
+}
+
 /* Sends the current row of the SELECT statement. */
 static int pipe_row(struct pipe *p, struct err *e)
 {
@@ -55,7 +71,7 @@ static int pipe_row(struct pipe *p, struct err *e)
 
 	buf_clear(&p->row);
 	for (uint32_t i = 0; i < width; i++) {
-		p->values[i] = db_column(p->select, (int)i);
+		p->values[i] = stored_value(p, (int)i);
 		value_put(&p->row, &p->values[i]);
 	}
 	if (!buf_ok(&p->row))

@@ -56,7 +56,7 @@ int finish_file(const char *path, const struct stamp *stamp, bool check, struct 
 	if (!rc)
 		rc = db_exec(db, "COMMIT", e);
 	if (!rc && check)
-		rc = integrity_check(db, "integrity_check(1)",
+		rc = integrity_check(db, "integrity_check",
 				     "the namespace's data is damaged on that node; take the "
 				     "backup from another node",
 				     e);

@@ -1,6 +1,9 @@
 #include "console/backup/forward.h"
 
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 #include "console/feed/change.h"
+#include "console/feed/log_reader.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -11,24 +14,27 @@
 
 #define COPY_PAGES 4096
 #define PAGE_ENTRIES 1000
+#define STATUS_MS 3000
+#define QUORUM_WAIT_MS 5000
+
+/* Which lines are wanted, and where they go. */
+struct sink {
+	uint32_t group;
+	uint64_t namespace_id; /* 0: all */
+	uint64_t from;	       /* the first entry of the log to read; 0: the oldest */
+	forward_take *take;
+	void *ctx;
+};
 
 static int make_dir(struct forward *f, struct err *e)
 {
-	const char *parent = getenv("TMPDIR");
+	int rc = scratch_make(f->dir, e);
 
-	snprintf(f->dir, sizeof f->dir, "%.400s/drover-restore-XXXXXX",
-		 parent && parent[0] ? parent : "/var/tmp");
-	if (!mkdtemp(f->dir)) {
-		int sys = errno;
-		char dir[512];
-		memcpy(dir, f->dir, sizeof dir);
+	if (rc)
 		f->dir[0] = 0;
-		return err_sys(e, ERR_IO, sys,
-			       "cannot copy the backup to %s (set TMPDIR to use another directory)",
-			       dir);
-	}
-	snprintf(f->path, sizeof f->path, "%s/state.db", f->dir);
-	return 0;
+	else
+		snprintf(f->path, sizeof f->path, "%s/state.db", f->dir);
+	return rc;
 }
 
 void forward_done(struct forward *f)
@@ -91,7 +97,7 @@ static bool parse_behind_torn(struct slice text, struct feed_line *ret_line)
 	return false;
 }
 
-static int apply_text(struct replay *r, struct slice text, const char *name, uint64_t number,
+static int apply_text(const struct sink *r, struct slice text, const char *name, uint64_t number,
 		      bool *ret_past, struct err *e)
 {
 	struct feed_line line;
@@ -103,7 +109,7 @@ static int apply_text(struct replay *r, struct slice text, const char *name, uin
 		err_wrap(e, "%s, line %" PRIu64, name, number);
 		return rc;
 	}
-	rc = replay_line(r, &line, ret_past, e);
+	rc = r->take(r->ctx, &line, ret_past, e);
 	feed_line_done(&line);
 	return rc;
 }
@@ -114,38 +120,75 @@ static bool is_torn(struct slice line)
 	return line.n == 0 || line.p[line.n - 1] != '\n';
 }
 
-static int apply_file(const struct forward_options *o, struct replay *r, struct err *e)
+static int spool(FILE *from, FILE **ret_copy, struct err *e)
 {
-	bool is_stdin = strcmp(o->changes, "-") == 0, past = false;
-	const char *name = is_stdin ? "standard input" : o->changes;
-	FILE *f = is_stdin ? stdin : fopen(o->changes, "r");
+	struct forward place = {.dir = ""};
+	char block[65536];
+	int rc = make_dir(&place, e);
+	FILE *to = rc ? NULL : fopen(place.path, "w+e");
+
+	if (!rc && !to)
+		rc = err_sys(e, ERR_IO, errno, "%s", place.path);
+	forward_done(&place);
+	if (!to)
+		return rc;
+	for (size_t n; (n = fread(block, 1, sizeof block, from)) > 0;) {
+		if (fwrite(block, 1, n, to) != n)
+			break;
+	}
+	if (ferror(from) || ferror(to) || fflush(to) != 0) {
+		rc = err_sys(e, ERR_IO, errno, "cannot copy the feed to %s", place.path);
+		fclose(to);
+		return rc;
+	}
+	*ret_copy = to;
+	return 0;
+}
+
+int forward_open_feed(const char *name, bool reread, FILE **ret_feed, struct err *e)
+{
+	FILE *f = strcmp(name, "-") ? fopen(name, "re") : fdopen(dup(STDIN_FILENO), "r");
+
+	if (!f)
+		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s", name);
+	if (!reread || ftell(f) >= 0) {
+		*ret_feed = f;
+		return 0;
+	}
+	int rc = spool(f, ret_feed, e);
+	fclose(f);
+	return rc;
+}
+
+static int apply_file(const struct forward_options *o, const struct sink *r, struct err *e)
+{
+	const char *name = strcmp(o->changes_name, "-") ? o->changes_name : "standard input";
+	FILE *f = o->changes;
+	bool past = false;
 	char *line = NULL;
 	size_t size = 0;
 	uint64_t number = 0;
 	ssize_t n;
 	int rc = 0;
 
-	if (!f)
-		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s", name);
+	rewind(f);
 	while (!rc && !past && (n = getline(&line, &size, f)) > 0) {
 		struct slice text = slice_of(line, (size_t)n);
 		number++;
 		if (is_torn(text))
 			break;
 		rc = apply_text(r, text, name, number, &past, e);
-		if (!rc && o->interrupted())
+		if (!rc && cli_interrupted())
 			rc = err_set(e, ERR_CLOSED, "interrupted");
 	}
 	if (!rc && ferror(f))
 		rc = err_sys(e, ERR_IO, errno, "cannot read %s", name);
 	free(line);
-	if (!is_stdin)
-		fclose(f);
 	return rc;
 }
 
 /* Applies all lines that were printed from one page of the log. */
-static int apply_lines(struct replay *r, char *text, size_t n, bool *ret_past, struct err *e)
+static int apply_lines(const struct sink *r, char *text, size_t n, bool *ret_past, struct err *e)
 {
 	char *at = text, *end = text + n;
 	int rc = 0;
@@ -168,14 +211,12 @@ static const char *no_name(void *ctx, uint64_t id)
 
 /* Converts a page of the log to lines of the feed and applies those, so that both sources use the
  * same code. */
-static int apply_page(const struct forward_options *o, struct replay *r, struct log_page *page,
-		      uint64_t *next, bool *ret_past, struct err *e)
+static int apply_page(const struct sink *r, struct log_page *page, uint64_t *next, bool *ret_past,
+		      struct err *e)
 {
 	struct change_options options = {
 		.form = PRINT_JSON,
-		.scope = {.group = o->stamp->group,
-			  .name = no_name,
-			  .namespace_id = o->stamp->namespace_id},
+		.scope = {.group = r->group, .name = no_name, .namespace_id = r->namespace_id},
 	};
 	struct change_printer *printer = NULL;
 	struct log_entry entry;
@@ -217,30 +258,109 @@ static int log_gone(const struct forward_options *o, const struct log_page *page
 		       o->stamp->group, page->first_index, o->stamp->seq);
 }
 
-static int apply_log(const struct forward_options *o, struct replay *r, struct err *e)
+/* `end` is the last entry that the cluster is known to have committed. */
+static int apply_pages(const struct forward_options *o, struct log_reader *reader, uint64_t end,
+		       const struct sink *r, struct err *e)
 {
-	uint64_t next = o->stamp->seq + 1;
+	uint64_t next = r->from;
 	struct log_page page;
 	bool past = false;
-	int rc = log_reader_fetch(o->reader, UINT64_MAX, 0, 0, &page, e);
+	int rc = log_reader_fetch(reader, UINT64_MAX, 0, 0, &page, e);
 
-	if (!rc && page.committed < o->stamp->seq)
+	if (!rc && page.committed + 1 < next)
 		return err_set(e, ERR_REFUSED,
 			       "the log of group %u ends with seq %" PRIu64
 			       ", before the backup's %" PRIu64
 			       ": the backup is from another cluster",
 			       o->stamp->group, page.committed, o->stamp->seq);
+	if (!rc && !next)
+		next = page.first_index ? page.first_index : 1;
 	while (!rc && !past) {
-		rc = log_reader_fetch(o->reader, next, PAGE_ENTRIES, 0, &page, e);
+		rc = log_reader_fetch(reader, next, PAGE_ENTRIES, 0, &page, e);
+		if (!rc && next < page.first_index && !r->from) {
+			next = page.first_index;
+			continue;
+		}
 		if (!rc && next < page.first_index)
 			rc = log_gone(o, &page, e);
+		if (!rc && page.count == 0 && next <= end)
+			rc = err_set(e, ERR_REFUSED,
+				     "the log of %s ends before seq %" PRIu64
+				     "; repeat the command when that node has caught up",
+				     log_reader_node(reader)->name, end);
 		if (rc || page.count == 0)
 			break;
-		rc = apply_page(o, r, &page, &next, &past, e);
-		if (!rc && o->interrupted())
+		rc = apply_page(r, &page, &next, &past, e);
+		if (!rc && cli_interrupted())
 			rc = err_set(e, ERR_CLOSED, "interrupted");
 	}
 	return rc;
+}
+
+/* Starts with the nodes that are up to date: the log of one that is cut off just ends early. */
+static int apply_log(const struct forward_options *o, const struct sink *r, struct err *e)
+{
+	const struct conf_node *nodes[CONF_NODES_MAX];
+	struct log_reader reader;
+	uint32_t n = 0;
+
+	if (!o->cli->dry_run && cluster_await_quorum(o->cli, QUORUM_WAIT_MS, e))
+		return e->code;
+	struct cluster_view *view = cluster_look(o->cli, STATUS_MS, e);
+	if (!view)
+		return e->code;
+	uint64_t end = cluster_committed(view, r->group);
+	for (int current = 1; current >= 0; current--) {
+		for (uint32_t i = 0; i < view->n; i++) {
+			const struct group_status *g = node_group(&view->nodes[i], r->group);
+			if ((g && g->committed >= end) == current)
+				nodes[n++] = view->nodes[i].conf;
+		}
+	}
+	log_reader_init(&reader, o->cli->client, r->group, nodes, n);
+	reader.incarnation = o->stamp->incarnation;
+	int rc = apply_pages(o, &reader, end, r, e);
+	log_reader_done(&reader);
+	cluster_view_free(view);
+	return rc;
+}
+
+int forward_read(const struct forward_options *o, uint32_t group, forward_take *take, void *ctx,
+		 struct err *e)
+{
+	const struct sink sink = {.group = group, .take = take, .ctx = ctx};
+
+	return o->changes ? apply_file(o, &sink, e) : apply_log(o, &sink, e);
+}
+
+static int take_line(void *replay, const struct feed_line *line, bool *ret_past, struct err *e)
+{
+	return replay_line(replay, line, ret_past, e);
+}
+
+/* The log is complete up to the time at which reading began. A feed proves no more than its last
+ * timestamp, since its recorder may have stopped at any time after that. */
+static int check_reach(const struct forward_options *o, const struct replay_state *s,
+		       uint64_t begin_us, struct err *e)
+{
+	uint64_t reached_us = begin_us;
+	char time[CLOCK_TEXT_BYTES];
+
+	if (o->changes && moment_parse(o->stamp->made_at, &reached_us, NULL) != 0)
+		reached_us = 0;
+	if (s->reached_us > reached_us)
+		reached_us = s->reached_us;
+	if (o->until.time_us <= reached_us)
+		return 0;
+	clock_format_us(reached_us, time);
+	if (!o->changes)
+		return err_set(e, ERR_REFUSED, "--until is in the future; the time is now %s",
+			       time);
+	return err_set(e, ERR_REFUSED,
+		       "the feed of group %u (namespace %s) is known to be complete only up to %s, "
+		       "which is before --until; add the later changes, or omit --until to restore "
+		       "all that it has",
+		       o->stamp->group, o->stamp->namespace, time);
 }
 
 /* ERR_REFUSED: the wanted end is before the backup. */
@@ -268,24 +388,29 @@ int forward_make(const struct forward_options *o, struct forward *ret_forward, s
 	struct forward f = {.dir = ""};
 	struct replay *r = NULL;
 	struct local_agent *agent = NULL;
-	const struct local_agent_options ao = {f.path, true, o->interrupted};
+	const struct local_agent_options ao = {f.path, true, cli_interrupted};
+	uint64_t begin_us = clock_wall_us();
 	int rc = check_until(o, e);
 
 	if (rc)
 		return rc;
 	rc = make_dir(&f, e);
 	if (!rc)
-		rc = copy(o->path, f.path, o->interrupted, e);
+		rc = copy(o->path, f.path, cli_interrupted, e);
 	if (!rc && (rc = local_agent_start(&agent, &ao, e)) != 0)
 		err_wrap(e, "cannot apply changes to the backup");
 	if (!rc)
 		rc = replay_new(&r, agent, o->stamp, &o->until, e);
+	const struct sink sink = {o->stamp->group, o->stamp->namespace_id, o->stamp->seq + 1,
+				  take_line, r};
 	if (!rc)
-		rc = o->changes ? apply_file(o, r, e) : apply_log(o, r, e);
+		rc = o->changes ? apply_file(o, &sink, e) : apply_log(o, &sink, e);
 	if (!rc)
 		rc = replay_finish(r, e);
-	if (!rc)
+	if (!rc) {
 		replay_state(r, &f.state);
+		rc = check_reach(o, &f.state, begin_us, e);
+	}
 	replay_free(r);
 	local_agent_free(agent);
 	if (rc)

@@ -61,14 +61,17 @@ static struct slice next_text(struct rd *rd)
 int integrity_check(sqlite3 *db, const char *pragma, const char *what, struct err *e)
 {
 	struct buf row;
-	char sql[64];
+	char sql[300];
 
-	snprintf(sql, sizeof sql, "PRAGMA %s", pragma);
+	snprintf(sql, sizeof sql,
+		 "WITH r(f) AS (SELECT * FROM pragma_%s) SELECT f FROM r WHERE f <> 'ok' AND f NOT "
+		 "GLOB 'CHECK constraint failed in *' AND f NOT GLOB '[a-zA-Z]* value in *'",
+		 pragma);
 	buf_init(&row, ROW_BYTES_MAX);
 	int rc = first_row(db, sql, &row, e);
 	struct rd rd = rd_of(buf_slice(&row));
 	struct slice finding = next_text(&rd);
-	if (!rc && !slice_eq(finding, slice_str("ok")))
+	if (!rc && row.len)
 		rc = err_set(e, ERR_CORRUPT, "%s: %.*s", what,
 			     finding.n < 300 ? (int)finding.n : 300, (const char *)finding.p);
 	buf_done(&row);
@@ -90,7 +93,7 @@ int integrity_check_references(sqlite3 *db, struct err *e)
 		struct slice parent = next_text(&rd);
 		rc = err_set(e, ERR_REFUSED,
 			     "table %.*s: row %" PRId64 " refers to a missing row of %.*s ('PRAGMA "
-							"foreign_key_check' lists all violations)",
+			     "foreign_key_check' lists all violations)",
 			     (int)child.n, (const char *)child.p,
 			     rowid.type == VALUE_INT ? rowid.i : 0, (int)parent.n,
 			     (const char *)parent.p);

@@ -201,10 +201,8 @@ static int look_at_virtual(struct layout_table *t, struct err *e)
 	}
 	if (module.text.n >= 3 && strncasecmp((const char *)module.text.p, "fts", 3) == 0 &&
 	    is_contentless(sql, at))
-		return err_set(e, ERR_UNSUPPORTED,
-			       "full-text table %s is contentless (content=''), so its rows cannot "
-			       "be read; drop it and recreate it after the restore",
-			       t->name);
+		t->contentless = true;
+	t->filled &= !t->contentless;
 	/* An R-tree's first column is its key. */
 	if (token_is_word(module, "rtree") || token_is_word(module, "rtree_i32")) {
 		t->rowid = NULL;
@@ -232,6 +230,13 @@ static int add_table(sqlite3 *db, struct layout *l, const char *name, const char
 	int rc = find_key(db, t, without_rowid, e);
 	if (!rc && t->is_virtual)
 		rc = look_at_virtual(t, e);
+	/* A full-text table has no rows once its external content table has been dropped or
+	 * changed. */
+	if (!rc && t->is_virtual && t->filled &&
+	    db_execf(db, NULL, "SELECT * FROM \"%w\" LIMIT 1", name) == ERR_SQL &&
+	    (strstr(sqlite3_errmsg(db), "no such table") ||
+	     strstr(sqlite3_errmsg(db), "no such column") || !t->fts5))
+		t->filled = false;
 	return rc;
 }
 
@@ -335,6 +340,17 @@ static int read_parents(sqlite3 *db, struct layout *l, struct err *e)
 	return rc;
 }
 
+static bool has_counter(struct slice sql)
+{
+	size_t at = 0;
+
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;) {
+		if (token_is_word(t, "AUTOINCREMENT"))
+			return true;
+	}
+	return false;
+}
+
 int layout_read(sqlite3 *db, struct layout *ret_layout, struct err *e)
 {
 	struct layout l = {0};
@@ -360,7 +376,7 @@ int layout_read(sqlite3 *db, struct layout *ret_layout, struct err *e)
 	l.analyzed = stats > 0;
 	/* sqlite_sequence remains after the last table that needs it was dropped. */
 	for (size_t i = 0; i < l.tables_n && sequences > 0; i++)
-		l.sequences |= strcasestr(l.tables[i].sql, "AUTOINCREMENT") != NULL;
+		l.sequences |= has_counter(slice_str(l.tables[i].sql));
 	if (rc)
 		layout_done(&l);
 	else

@@ -25,6 +25,7 @@ struct layout_table {
 	char *sql;
 	bool is_virtual;
 	bool fts5;
+	bool contentless;  /* a full-text index whose rows cannot be read */
 	bool filled;	   /* has rows of its own to copy */
 	const char *rowid; /* a name for the rowid that no column has; NULL: none */
 	char **columns;	   /* columns for INSERT, without generated ones */

@@ -15,8 +15,9 @@
 #define HEADER_BYTES 100
 
 /* Group 0 may have no file before its first write. */
-#define EMPTY                                                    \
-	"CREATE TABLE users(name, role, key, secret, since_us);" \
+#define EMPTY                                                                             \
+	"CREATE TABLE namespaces(id, name); CREATE TABLE users(name, role, key, secret, " \
+	"since_us);"                                                                      \
 	"CREATE TABLE grants(user, namespace, role); CREATE TABLE secrets(name, value)"
 
 static int fetch(struct cli *cli, const char *path, struct fetched *ret_fetched, struct err *e)

@@ -25,7 +25,7 @@ struct replay {
 	uint64_t seq, n; /* last change of the last complete transaction */
 	bool open;	 /* a transaction is incomplete: */
 	uint64_t tx, open_seq, open_n, open_time_us, open_changes;
-	uint64_t uncommitted;
+	uint64_t uncommitted, reached_us;
 	struct horizon horizon;
 	/* The changes since the savepoint "perhaps" may be after the end. */
 	bool perhaps;
@@ -71,6 +71,8 @@ void replay_free(struct replay *r)
 void replay_state(const struct replay *r, struct replay_state *ret_state)
 {
 	*ret_state = r->state;
+	ret_state->reached_us = r->reached_us;
+	ret_state->started = r->started;
 }
 
 static int take_back(struct replay *r, struct err *e)
@@ -277,6 +279,8 @@ int replay_line(struct replay *r, const struct feed_line *l, bool *ret_past, str
 	 * entry is complete. */
 	bool change = l->op < FEED_START;
 	cover(r, l->seq - (change && l->seq > 0));
+	if (l->time_us > r->reached_us)
+		r->reached_us = l->time_us - (change && !l->last);
 	if (change && is_of_backup(r, l)) {
 		rc = take_change(r, l, e);
 	} else if (r->open && l->seq >= r->open_seq && !change) {

@@ -35,7 +35,9 @@ int replay_line(struct replay *r, const struct feed_line *line, bool *ret_past, 
 int replay_finish(struct replay *r, struct err *e);
 
 struct replay_state {
-	uint64_t covered; /* no change is missing up to this seq */
+	uint64_t covered;    /* no change is missing up to this seq */
+	uint64_t reached_us; /* nor up to this time */
+	bool started;	     /* some line was of a feed that includes the namespace */
 	uint64_t transactions, changes;
 	uint64_t seq, time_us; /* of the last transaction applied; 0: none */
 	/* Transactions applied despite a time later than until.time_us (horizon.h); 0: none. */

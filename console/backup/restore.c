@@ -1,6 +1,7 @@
 #include "console/backup/restore.h"
 
 #include "common/clock.h"
+#include "common/sql_token.h"
 #include "console/backup/fill.h"
 
 #include <inttypes.h>
@@ -62,6 +63,53 @@ static int make_tables(struct restore *r, struct err *e)
 			return sender_run(r->sender, layout_make_counters, LAYOUT_MAKE_COUNTERS_N,
 					  e);
 	}
+	return rc;
+}
+
+/* Appends a table's definition with every CHECK made true. */
+static void put_unchecked(struct buf *b, struct slice sql)
+{
+	size_t at = 0, done = 0;
+
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;) {
+		if (token_is_word(t, "CHECK") && token_is_char(token_next(sql, &at), '(')) {
+			buf_printf(b, "%.*s1 OR ", (int)(at - done), (const char *)sql.p + done);
+			done = at;
+		}
+	}
+	buf_append(b, sql.p + done, sql.n - done);
+}
+
+/* Replaces the tables' definitions, which does not check their rows (agent/store/define/define.h).
+ */
+static int switch_checks(struct restore *r, bool on, struct err *e)
+{
+	const struct sender_options o = {.client = r->o->client,
+					 .namespace = r->o->namespace,
+					 .window = 1,
+					 .flags = SQL_DEFINE,
+					 .timeout_ms = TIMEOUT_MS};
+	struct sender *sender = NULL;
+	struct buf off;
+	int rc = sender_new(&sender, &o, e);
+
+	buf_init(&off, SQL_REQUEST_BYTES_MAX);
+	for (size_t i = 0; i < r->l->tables_n && !rc; i++) {
+		const struct layout_table *t = &r->l->tables[i];
+		buf_clear(&off);
+		put_unchecked(&off, slice_str(t->sql));
+		if (t->is_virtual || slice_eq(buf_slice(&off), slice_str(t->sql)))
+			continue;
+		char *sql = sqlite3_mprintf(
+			"UPDATE sqlite_schema SET sql = %Q WHERE type = 'table' AND name = %Q",
+			on ? t->sql : buf_str(&off), t->name);
+		const char *texts[] = {sql};
+		rc = sql && buf_ok(&off) ? sender_run(sender, texts, 1, e)
+					 : err_set(e, ERR_NOMEM, "no memory to restore");
+		sqlite3_free(sql);
+	}
+	buf_done(&off);
+	sender_free(sender);
 	return rc;
 }
 
@@ -212,8 +260,12 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 	if (!rc)
 		rc = make_indexes(r, true, e);
 	uint64_t begin_us = clock_mono_us();
+	if (!rc && r->o->unchecked)
+		rc = switch_checks(r, false, e);
 	if (!rc)
 		rc = fill_tables(&f, e);
+	if (!rc && r->o->unchecked)
+		rc = switch_checks(r, true, e);
 	ret_result->fill_us = clock_mono_us() - begin_us;
 	if (!rc)
 		rc = fill_sequences(r, e);

@@ -14,6 +14,7 @@ struct restore_options {
 	const char *namespace;		/* exists, is empty, and has no other writers */
 	struct files_counters replaced; /* of the file system that was there */
 	struct contents *contents;	/* NULL unless it is a file system */
+	bool unchecked;			/* CHECK constraints take effect only after the rows */
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);

@@ -172,7 +172,7 @@ static int fetch(struct saving *s, struct err *e)
 		if (rc == 0 || cli_interrupted() || rc == ERR_DISK_FULL || rc == ERR_IO ||
 		    rc == ERR_AUTH)
 			break;
-		err_wrap(e, "%s", s->node->name);
+		err_wrap(e, "%s, namespace %s", s->node->name, s->stamp.namespace);
 		if (i + 1 < s->nodes_n)
 			fprintf(stderr, "drover backup: %s; trying %s\n", e->text,
 				s->nodes[i + 1]->name);
@@ -315,7 +315,7 @@ static int prepare(struct saving *s, const struct cluster_view *view, const json
 
 	progress_init(&s->progress);
 	snprintf(s->path, sizeof s->path, "%s", path);
-	snprintf(s->part, sizeof s->part, "%s->part", s->path);
+	snprintf(s->part, sizeof s->part, "%.4095s.part", path);
 	snprintf(s->stamp.cluster_id, sizeof s->stamp.cluster_id, "%s", cli->conf->id);
 	snprintf(s->stamp.namespace, sizeof s->stamp.namespace, "%s",
 		 json_field_text(namespace, "name"));
@@ -518,7 +518,8 @@ const struct command command_backup = {
 		   "everything committed before the command started. It is named FILE.part until "
 		   "it is complete. The entry's seq is printed and stored in the table "
 		   "drover_backup; the change feed ('drover wal') continues from there. If FILE is "
-		   "a directory or ends in '/', every namespace is saved there as NAME.db. See "
+		   "a directory or ends in '/', every namespace is saved there as NAME.db, with "
+		   "file contents, users and settings. See "
 		   "'drover restore' and drover-backup(7).",
 	.flags = backup_flags,
 	.run = run_backup,

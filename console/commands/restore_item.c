@@ -48,28 +48,20 @@ static int look_at_stamp(struct restore_item *r, sqlite3 *db, struct err *e)
 /* Brings the backup forward to the wanted point; the result is then restored. */
 static int go_forward(struct restore_item *r, struct err *e)
 {
-	const struct cluster_conf *conf = r->cli->conf;
-	const struct conf_node *nodes[CONF_NODES_MAX];
-	struct log_reader reader;
 	struct forward_options o = {
 		.path = r->path,
 		.stamp = &r->stamp,
 		.until = r->until,
 		.changes = r->changes,
-		.reader = &reader,
-		.interrupted = cli_interrupted,
+		.changes_name = cli_text(r->cli, "changes"),
+		.cli = r->cli,
 	};
 
 	if (!until_given(&r->until) && !r->changes)
 		return 0;
-	if (cli_connect(r->cli))
+	if (!r->changes && cli_connect(r->cli))
 		return err_set(e, r->cli->err.code, "%s", r->cli->err.text);
-	for (uint32_t i = 0; i < conf->nodes_n; i++)
-		nodes[i] = &conf->nodes[i];
-	log_reader_init(&reader, r->cli->client, r->stamp.group, nodes, conf->nodes_n);
-	reader.incarnation = r->stamp.incarnation;
 	int rc = forward_make(&o, &r->forward, e);
-	log_reader_done(&reader);
 	if (!rc && r->changes && r->forward.state.inexact_seq)
 		fprintf(stderr,
 			"drover restore: the schema change at seq %" PRIu64
@@ -197,6 +189,18 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		return rc;
 	if (!rc)
 		rc = restore_fill(db, l, &o, &r->result, e);
+	/* A CHECK that depends on the time, for example, may reject rows that it once accepted. */
+	if (rc && r->stamped && strstr(e->text, "CHECK constraint failed")) {
+		progress_end(&r->progress);
+		fprintf(stderr,
+			"drover restore: warning: %s: %s; starting again to restore the rows as "
+			"they were\n",
+			r->shown, e->text);
+		o.unchecked = true;
+		if ((rc = target_empty(&r->target, e)) == 0 &&
+		    (rc = target_make(&r->target, e)) == 0)
+			rc = restore_fill(db, l, &o, &r->result, e);
+	}
 	progress_end(&r->progress);
 	if (rc)
 		fprintf(stderr,
@@ -241,6 +245,21 @@ static int check_contents(struct restore_item *r, sqlite3 *db, struct err *e)
 	return rc;
 }
 
+static int check_full_text(const struct restore_item *r, const struct layout_table *t,
+			   struct err *e)
+{
+	if (!t->contentless)
+		return 0;
+	if (!cli_flag(r->cli, "allow-missing"))
+		return err_set(e, ERR_UNSUPPORTED,
+			       "%s: full-text table %s is contentless (content=''), so its rows "
+			       "cannot be read; use --allow-missing to restore it empty",
+			       r->shown, t->name);
+	fprintf(stderr, "drover restore: %s: the contentless full-text table %s will be empty\n",
+		r->namespace, t->name);
+	return 0;
+}
+
 static int check_source(struct restore_item *r, struct err *e)
 {
 	struct layout l = {0};
@@ -250,11 +269,13 @@ static int check_source(struct restore_item *r, struct err *e)
 
 	snprintf(damaged, sizeof damaged, "%.280s is damaged", r->shown);
 	if (!rc)
-		rc = integrity_check(db, "quick_check(1)", damaged, e);
+		rc = integrity_check(db, "quick_check", damaged, e);
 	if (!rc)
 		rc = check_references(r, db, e);
 	if (!rc)
 		rc = layout_read(db, &l, e);
+	for (size_t i = 0; i < l.tables_n && !rc; i++)
+		rc = check_full_text(r, &l.tables[i], e);
 	if (!rc)
 		rc = restore_files_detect(db, &r->files, e);
 	if (!rc && r->files)

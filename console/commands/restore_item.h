@@ -17,7 +17,7 @@ struct restore_item {
 	const char *dir;       /* where its chunks are looked for */
 	const char *namespace; /* the target; if NULL, restore_item_check sets it */
 	struct until until;
-	const char *changes;
+	FILE *changes;
 	bool installed; /* the nodes have the file; the caller has set result and begin_us */
 	/* Set by restore_item_check: */
 	bool stamped, files; /* made by drover; of a file system */

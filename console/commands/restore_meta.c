@@ -2,10 +2,12 @@
 
 #include "console/cli/cli.h"
 #include "console/cluster/keys.h"
+#include "console/commands/first_user.h"
 #include "console/commands/user_export.h"
 #include "console/sql/query.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,14 +16,14 @@
 
 /* Makes the statements for passwords and grants, one per line. The caller frees *ret_script, also
  * after a failure. */
-static int make_script(sqlite3 *meta, char **ret_script, struct err *e)
+static int make_script(sqlite3 *meta, sqlite3 *current, char **ret_script, struct err *e)
 {
 	size_t size;
 	FILE *f = open_memstream(ret_script, &size);
 
 	if (!f)
 		return err_set(e, ERR_NOMEM, "out of memory");
-	int rc = user_export_all(meta, f, e);
+	int rc = user_export_all(meta, current, f, e);
 	return fclose(f) != 0 && !rc ? err_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
@@ -38,7 +40,7 @@ int restore_meta_check(sqlite3 *meta, struct err *e)
 
 	if (!rc)
 		rc = bad ? err_set(e, ERR_CORRUPT, META_FILE " is damaged")
-			 : make_script(meta, &script, e);
+			 : make_script(meta, NULL, &script, e);
 	free(script);
 	return rc;
 }
@@ -50,7 +52,6 @@ static int put_keys(struct cli *cli, sqlite3 *meta, struct err *e)
 
 	while (!rc && (rc = db_step(stmt, e)) == 1) {
 		const char *name = (const char *)sqlite3_column_text(stmt, 0);
-		/* The role `none` is set later, by a statement. */
 		enum link_role role = LINK_ROLE_READER;
 		keys_role_parse((const char *)sqlite3_column_text(stmt, 1), &role);
 		rc = keys_set_user(cli, name, role, sqlite3_column_blob(stmt, 2), e);
@@ -61,22 +62,20 @@ static int put_keys(struct cli *cli, sqlite3 *meta, struct err *e)
 	return rc;
 }
 
-static int put_users(struct cli *cli, sqlite3 *meta, struct err *e)
+static int put_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, struct err *e)
 {
 	char *script = NULL, *rest = NULL;
-	/* The temporary tables hide the backup's. */
+	/* The temporary tables hide the backup's. A grant on all namespaces can lower a role. */
 	int rc = db_execf(
 		meta, e,
 		"CREATE TEMP TABLE users AS SELECT * FROM main.users WHERE role <> 'dropped';"
 		"UPDATE users SET role = 'admin', key = NULL WHERE name = %Q COLLATE NOCASE;"
 		"CREATE TEMP TABLE grants AS SELECT * FROM main.grants WHERE user <> %Q COLLATE "
-		"NOCASE"
-		" AND (namespace = '*' OR lower(namespace) IN (SELECT lower(name) FROM "
-		"namespaces))",
+		"NOCASE",
 		cli->conf->user, cli->conf->user);
 
 	if (!rc)
-		rc = make_script(meta, &script, e);
+		rc = make_script(meta, current, &script, e);
 	if (!rc)
 		rc = put_keys(cli, meta, e);
 	for (char *line = rc ? NULL : strtok_r(script, "\n", &rest); line && !rc;
@@ -92,74 +91,122 @@ static int put_settings(struct cli *cli, sqlite3 *meta, struct err *e)
 	return err_set(e, ERR_UNSUPPORTED, "this version has no cluster settings");
 }
 
-/* Users or settings. */
-struct part {
-	const char *name; /* also of its flag */
-	int (*put)(struct cli *cli, sqlite3 *meta, struct err *e);
-	int64_t saved, own;
-};
-
-/* Keys from agent.ini, such as that of `drover init`, have no row or one with since_us 0. */
-static int count_own(struct cli *cli, struct part *users, struct part *settings, struct err *e)
+/* Whether the user that `up` generates is in `db` with the password in the file `path`. */
+static bool has_first_user(sqlite3 *db, const char *path)
 {
-	sqlite3 *now = NULL;
-	int rc = meta_fetch(cli, &now, e);
+	uint8_t once[crypto_hash_sha256_BYTES], twice[sizeof once];
+	char password[300] = "", hex[2 * sizeof twice + 1];
+	int64_t found = 0;
+	FILE *f = fopen(path, "re");
 
-	if (!rc)
-		rc = db_intf(now, &users->own, e,
-			     "SELECT count(*) " USERS
-			     " AND (secret IS NOT NULL OR (since_us > 0 AND name <> %Q))",
-			     cli->conf->user);
-	if (!rc)
-		rc = db_int(now, "SELECT count(*) " SETTINGS, &settings->own, e);
-	sqlite3_close(now);
-	return rc;
+	if (!f)
+		return false;
+	size_t n = fgets(password, sizeof password, f) ? strcspn(password, "\n") : 0;
+	fclose(f);
+	/* One of the hashes in `secret` (agent/members/users.h). */
+	crypto_hash_sha256(once, (const uint8_t *)password, n);
+	crypto_hash_sha256(twice, once, sizeof once);
+	sodium_memzero(password, sizeof password);
+	db_intf(db, &found, NULL,
+		"SELECT 1 " USERS " AND name = '" FIRST_USER "' AND instr(secret, x'%s')",
+		sodium_bin2hex(hex, sizeof hex, twice, sizeof twice));
+	return found;
 }
 
-static int restore_part(struct cli *cli, sqlite3 *meta, const struct part *p, struct err *e)
+/* `what` is also the name of the flag. */
+static bool is_wanted(struct cli *cli, const char *what, int64_t saved, int64_t own)
 {
-	if (!p->saved)
-		return 0;
-	if (p->own && !cli_flag(cli, p->name)) {
+	bool skips = own && !cli_flag(cli, what);
+
+	if (saved && skips)
 		fprintf(stderr,
 			"drover restore: skipped the backup's %s (%" PRId64
 			"), because the cluster has its own; use --%s to restore them\n",
-			p->name, p->saved, p->name);
-		return 0;
-	}
-	if (!cli->dry_run && p->put(cli, meta, e))
-		return err_wrap(e,
-				"the namespaces are restored, but not all %s (repeat the command "
-				"with --%s)",
-				p->name, p->name);
-	FILE *f = cli->output == OUTPUT_JSON || cli->output == OUTPUT_TSV ? stderr : stdout;
-	fprintf(f, "%s: %" PRId64 " %srestored", p->name, p->saved,
-		cli->dry_run ? "would be " : "");
-	if (p->put == put_users)
-		fprintf(f, "; %s keeps its current key and role", cli->conf->user);
-	fputc('\n', f);
+			what, saved, what);
+	else if (saved && cli->dry_run)
+		printf("%s: %" PRId64 " would be restored\n", what, saved);
+	return saved && !skips && !cli->dry_run;
+}
+
+static FILE *report(const struct cli *cli)
+{
+	return cli->output == OUTPUT_TABLE ? stdout : stderr;
+}
+
+static int restore_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, bool force,
+			 struct err *e)
+{
+	const char *admin = cli->conf->user;
+	char path[FIRST_USER_PATH_MAX];
+	int64_t saved = 0, own = 0, replaced = 0;
+
+	snprintf(path, sizeof path, "%s/keys/" FIRST_USER ".password", cli->conf->dir);
+	bool generated = has_first_user(current, path);
+	int rc = db_intf(meta, &saved, e,
+			 "SELECT count(*) " USERS
+			 " AND (secret IS NOT NULL OR name <> %Q COLLATE NOCASE)",
+			 admin);
+	/* Keys from agent.ini, such as that of `drover init`, have no row or one with since_us 0.
+	 */
+	if (!rc)
+		rc = db_intf(current, &own, e,
+			     "SELECT count(*) " USERS
+			     " AND (secret IS NOT NULL OR (since_us > 0 AND name <> %Q))"
+			     " AND NOT (%d AND name = '" FIRST_USER "' AND role = 'writer')",
+			     admin, generated);
+	if (rc || !is_wanted(cli, "users", saved, force ? 0 : own))
+		return rc;
+	if (put_users(cli, meta, current, e))
+		return err_wrap(e, "the namespaces are restored, but not all users (repeat the "
+				   "command with --users)");
+	fprintf(report(cli), "users: %" PRId64 " restored; %s keeps its current key and role\n",
+		saved, admin);
+	rc = db_int(meta,
+		    "SELECT 1 " USERS " AND lower(name) = '" FIRST_USER "' AND secret IS NOT NULL",
+		    &replaced, e);
+	if (generated && replaced && !has_first_user(meta, path))
+		fprintf(stderr,
+			"drover restore: " FIRST_USER
+			" now has the password from the backup; delete or update %s\n",
+			path);
+	return rc;
+}
+
+static int restore_settings(struct cli *cli, sqlite3 *meta, sqlite3 *current, bool force,
+			    struct err *e)
+{
+	int64_t saved = 0, own = 0;
+	int rc = db_int(meta, "SELECT count(*) " SETTINGS, &saved, e);
+
+	if (!rc)
+		rc = db_int(current, "SELECT count(*) " SETTINGS, &own, e);
+	if (rc || !is_wanted(cli, "settings", saved, force ? 0 : own))
+		return rc;
+	if (put_settings(cli, meta, e))
+		return err_wrap(e, "the namespaces are restored, but not all settings (see 'drover "
+				   "config list')");
+	fprintf(report(cli), "settings: %" PRId64 " restored\n", saved);
 	return 0;
 }
 
 int restore_meta(struct cli *cli, sqlite3 *meta, bool force, struct err *e)
 {
-	struct part users = {.name = "users", .put = put_users};
-	struct part settings = {.name = "settings", .put = put_settings};
-	int rc = db_intf(meta, &users.saved, e,
-			 "SELECT count(*) " USERS
-			 " AND (secret IS NOT NULL OR name <> %Q COLLATE NOCASE)",
-			 cli->conf->user);
+	sqlite3 *current = NULL;
+	int64_t any = 0;
+	int rc = db_int(meta, "SELECT 1 " USERS " UNION SELECT 1 " SETTINGS, &any, e);
 
-	if (!rc)
-		rc = db_int(meta, "SELECT count(*) " SETTINGS, &settings.saved, e);
-	if (!rc && !force && (users.saved || settings.saved))
-		rc = count_own(cli, &users, &settings, e);
+	if (rc || !any)
+		return rc;
+	rc = meta_fetch(cli, &current, e);
 	if (rc == ERR_AUTH && !cli_flag(cli, "users") && !cli_flag(cli, "settings")) {
 		fprintf(stderr, "drover restore: skipped the backup's users and settings, which "
 				"only an admin can restore\n");
 		return 0;
 	}
 	if (!rc)
-		rc = restore_part(cli, meta, &users, e);
-	return rc ? rc : restore_part(cli, meta, &settings, e);
+		rc = restore_users(cli, meta, current, force, e);
+	if (!rc)
+		rc = restore_settings(cli, meta, current, force, e);
+	sqlite3_close(current);
+	return rc;
 }

@@ -2,6 +2,7 @@
 
 #include "console/backup/integrity.h"
 #include "console/backup/meta.h"
+#include "console/backup/newer.h"
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
 #include "console/cluster/cluster.h"
@@ -46,7 +47,6 @@ static int add_item(struct restore_plan *p, const char *file, struct err *e)
 		.dir = p->dir,
 		.namespace = cli_text(p->cli, cli_given(p->cli, "into") ? "into" : "namespace"),
 		.until = p->until,
-		.changes = p->changes,
 	};
 	return r->path && r->shown ? 0 : err_set(e, ERR_NOMEM, "out of memory");
 }
@@ -58,7 +58,7 @@ static int open_meta(struct restore_plan *p, struct err *e)
 	snprintf(path, sizeof path, "%s/" META_FILE, p->path);
 	int rc = db_open_read(path, &p->meta, e);
 	if (!rc)
-		rc = integrity_check(p->meta, "integrity_check(1)", META_FILE " is damaged", e);
+		rc = integrity_check(p->meta, "integrity_check", META_FILE " is damaged", e);
 	if (rc != ERR_NOT_FOUND)
 		return rc;
 	snprintf(path, sizeof path, "%s/" CONTENTS_DIR, p->path);
@@ -181,6 +181,61 @@ static int check_identity(const struct restore_plan *p, const struct restore_ite
 	return 0;
 }
 
+static int check_newer(const struct restore_plan *p, const struct stamp *oldest, uint64_t last_id,
+		       struct err *e)
+{
+	const struct forward_options o = {.stamp = oldest,
+					  .until = p->until,
+					  .changes = p->feed,
+					  .changes_name = p->changes,
+					  .cli = p->cli};
+	struct buf names;
+	bool sure = true;
+
+	buf_init(&names, 1u << 20);
+	int rc = newer_find(&o, last_id, &names, &sure, e);
+	if (!sure)
+		fprintf(stderr,
+			"drover restore: warning: the feed lacks group 0, so a namespace created "
+			"after the backup is noticed only if the feed has its rows\n");
+	if (names.len)
+		fprintf(stderr, "drover restore: namespaces created after the backup: %s\n",
+			buf_str(&names));
+	if (names.len && !cli_flag(p->cli, "allow-missing"))
+		rc = err_set(e, ERR_REFUSED,
+			     "%s cannot restore these namespaces; use a newer backup, or "
+			     "--allow-missing to continue without them",
+			     p->shown_as);
+	buf_done(&names);
+	return rc;
+}
+
+/* Checks that --until and --changes have brought the whole cluster to the requested point. */
+static int check_changes(const struct restore_plan *p, struct err *e)
+{
+	const struct stamp *oldest = &p->items[0].stamp;
+	uint64_t last_id = 0;
+
+	for (size_t i = 0; i < p->items_n; i++) {
+		const struct stamp *s = &p->items[i].stamp;
+		if (p->until.seq && s->group != oldest->group)
+			return err_set(e, ERR_INVALID,
+				       "a seq is a position in one group, but %s has several; give "
+				       "--until a time, or use --only",
+				       p->shown_as);
+		if (p->feed && !p->items[i].forward.state.started)
+			return err_set(e, ERR_REFUSED,
+				       "the feed does not cover namespace %s; add the feed of "
+				       "group %u, or use --only",
+				       s->namespace, s->group);
+		if (strcmp(s->made_at, oldest->made_at) < 0)
+			oldest = s;
+		if (s->namespace_id > last_id)
+			last_id = s->namespace_id;
+	}
+	return check_newer(p, oldest, last_id, e);
+}
+
 int restore_plan_check(struct restore_plan *p, struct err *e)
 {
 	int rc = list_items(p, e);
@@ -191,11 +246,16 @@ int restore_plan_check(struct restore_plan *p, struct err *e)
 			     "has " META_FILE);
 	if (!rc && p->meta)
 		rc = restore_meta_check(p->meta, e);
+	if (!rc && p->changes)
+		rc = forward_open_feed(p->changes, p->whole, &p->feed, e);
 	for (size_t i = 0; i < p->items_n && !rc; i++) {
+		p->items[i].changes = p->feed;
 		rc = restore_item_check(&p->items[i], e);
 		if (!rc)
 			rc = check_identity(p, &p->items[i], e);
 	}
+	if (!rc && p->whole && (p->feed || until_given(&p->until)))
+		rc = check_changes(p, e);
 	return rc;
 }
 
@@ -248,6 +308,8 @@ void restore_plan_done(struct restore_plan *p)
 		restore_item_done(&p->items[i]);
 	free(p->items);
 	free(p->dir);
+	if (p->feed)
+		fclose(p->feed);
 	sqlite3_close(p->meta);
 }
 

@@ -22,6 +22,7 @@ struct restore_plan {
 	char *dir;     /* `path`, or the directory that contains it */
 	bool whole;    /* all namespaces of a directory */
 	sqlite3 *meta; /* cluster.meta, if `whole` and there is one */
+	FILE *feed;    /* `changes`, opened */
 	struct restore_item *items;
 	size_t items_n;
 };

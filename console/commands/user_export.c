@@ -77,7 +77,7 @@ static void put_privileges(FILE *f, const char *verb, uint32_t set, const char *
 }
 
 /* A set that began as a role is made in the same way, since no list of privileges gives it. */
-static void put_grant(FILE *f, uint32_t set, const char *namespace, const char *to)
+static void put_grant(FILE *f, uint32_t set, bool exists, const char *namespace, const char *to)
 {
 	bool everywhere = strcmp(namespace, "*") == 0;
 	bool writer = (set & PRIVILEGE_CREATE && !(set & PRIVILEGE_CREATE_NAMESPACE)) ||
@@ -89,6 +89,10 @@ static void put_grant(FILE *f, uint32_t set, const char *namespace, const char *
 	char on[SQL_NAMESPACE_MAX + 2];
 
 	snprintf(on, sizeof on, everywhere ? "%s" : "\"%s\"", namespace);
+	/* A grant outlasts its namespace, but then a role can only be added to an existing grant.
+	 */
+	if (role && !exists)
+		put_privileges(f, "GRANT", PRIVILEGE_SELECT, on, to);
 	if (role)
 		fprintf(f, "GRANT %s ON %s TO %s;\n", privileges_role(role), on, to);
 	put_privileges(f, "REVOKE", role & ~set, on, to);
@@ -100,7 +104,8 @@ static int put_grants(sqlite3 *db, bool of_keys, FILE *f, struct err *e)
 	sqlite3_stmt *stmt = NULL;
 	int rc = db_prepare(
 		    db,
-		    "SELECT g.role, g.namespace, g.user FROM grants g JOIN users u ON u.name "
+		    "SELECT g.role, g.namespace, g.user, g.namespace = '*' OR lower(g.namespace) "
+		    "IN (SELECT lower(name) FROM namespaces) FROM grants g JOIN users u ON u.name "
 		    "= g.user COLLATE NOCASE WHERE u.role <> 'dropped' AND (? OR u.secret IS NOT "
 		    "NULL) ORDER BY 3, 2",
 		    &stmt, e),
@@ -117,18 +122,46 @@ static int put_grants(sqlite3 *db, bool of_keys, FILE *f, struct err *e)
 					  &set))
 			rc = err_set(e, ERR_CORRUPT, "cannot decode the grants");
 		else
-			put_grant(f, set, (const char *)sqlite3_column_text(stmt, 1),
+			put_grant(f, set, sqlite3_column_int(stmt, 3),
+				  (const char *)sqlite3_column_text(stmt, 1),
 				  quote(sqlite3_column_text(stmt, 2)).text);
 	}
 	sqlite3_finalize(stmt);
 	return rc;
 }
 
-int user_export_all(sqlite3 *db, FILE *f, struct err *e)
+/* Revokes the current grants of the users in `db`. */
+static int put_revokes(sqlite3 *db, sqlite3 *current, FILE *f, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	int rc = db_prepare(current,
+			    "SELECT g.role, namespace, user FROM grants g JOIN users u ON u.name = "
+			    "user WHERE u.role <> 'admin' OR namespace <> '*'",
+			    &stmt, e);
+
+	while (!rc && (rc = db_step(stmt, e)) == 1) {
+		const char *on = (const char *)sqlite3_column_text(stmt, 1);
+		const unsigned char *user = sqlite3_column_text(stmt, 2);
+		int64_t found = 0;
+		uint32_t set;
+		rc = db_intf(db, &found, e, "SELECT 1 FROM users WHERE name = %Q COLLATE NOCASE",
+			     user);
+		if (found && strcmp(on, "*") != 0)
+			fprintf(f, "REVOKE ON \"%s\" FROM %s;\n", on, quote(user).text);
+		else if (found && privileges_load(db_column(stmt, 0).s, &set))
+			put_privileges(f, "REVOKE", set, on, quote(user).text);
+	}
+	sqlite3_finalize(stmt);
+	return rc;
+}
+
+int user_export_all(sqlite3 *db, sqlite3 *current, FILE *f, struct err *e)
 {
 	unsigned users = 0;
-	int rc = put_users(db, f, &users, e);
+	int rc = current ? put_revokes(db, current, f, e) : 0;
 
+	if (!rc)
+		rc = put_users(db, f, &users, e);
 	return rc ? rc : put_grants(db, true, f, e);
 }
 
@@ -144,7 +177,7 @@ static int write_script(sqlite3 *db, const char *path, unsigned *ret_users, stru
 		return rc;
 	}
 	fprintf(f, "-- Users and password hashes from drover user export: keep this file secret.\n"
-		   "-- Run it with drover sql -f. The granted namespaces must exist.\n");
+		   "-- Run it with drover sql -f.\n");
 	int rc = put_users(db, f, ret_users, e);
 	if (!rc)
 		rc = put_grants(db, false, f, e);

@@ -13,7 +13,8 @@
 int user_export(struct cli *cli, const char *path, unsigned *ret_users, struct err *e);
 
 /* Writes those statements, one per line, from group 0's tables in `db`. They include the grants of
- * users with only a key, who must exist before they are run. */
-int user_export_all(sqlite3 *db, FILE *f, struct err *e);
+ * users with only a key, who must exist before they are run. The grants that the same users have in
+ * `current`, if that is not NULL, are revoked first. */
+int user_export_all(sqlite3 *db, sqlite3 *current, FILE *f, struct err *e);
 
 #endif

@@ -83,7 +83,7 @@ static int examine(struct database *f, bool check, struct err *e)
 		rc = db_int(db, HAS_STORE_FORMAT, &format, e);
 	usable = usable && format && is_valid_name(f->stamp.namespace);
 	if (!rc && usable && check)
-		rc = integrity_check(db, "integrity_check(1)", damaged, e);
+		rc = integrity_check(db, "integrity_check", damaged, e);
 	if (!rc && usable)
 		rc = count_rows(db, &l, f, e);
 	layout_done(&l);

@@ -166,7 +166,7 @@ verify_ok 'all nodes hold the same after all that'
 
 # --- all of it into a new cluster ---
 run_is 0 'all namespaces are saved to a folder' d backup "$B/all/"
-is "$(cd "$B/all" && echo *)" 'copy.db main.db rescued.db shop.db stress.db' 'a file for each'
+is "$(cd "$B/all" && echo *)" 'chunks cluster.meta copy.db main.db rescued.db shop.db stress.db' 'a file for each'
 old=$C
 start_cluster new --nodes 3
 run_is 0 'and restored into another cluster' d restore "$B/all"
@@ -294,7 +294,7 @@ sql "SELECT group_concat(n) FROM sole WHERE n > 1000" -d shop
 is "$value" 1007 'and only they have it'
 verify_ok 'all nodes hold the same'
 
-# --- users and passwords, which are in no backup ---
+# --- users and passwords alone ---
 must_write "CREATE USER alice PASSWORD 'wonder' ROLE none"
 must_write 'GRANT reader ON shop TO alice'
 run_is 0 'users are saved by themselves' d user export "$B/users.sql"

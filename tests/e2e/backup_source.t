@@ -72,5 +72,11 @@ must_write 'CREATE TABLE t(v); INSERT INTO t VALUES(2)' -d replaced
 run_is 0 'all namespaces are backed up' timeout 60 "$DROVER" -c "$C/cluster.ini" backup "$B/cut/"
 is "$(sqlite3 "$B/cut/replaced.db" 'SELECT v FROM t')" 2 'with the new one of that name'
 holds 'and one that n1 does not know' test -s "$B/cut/added.db"
+run_is 6 'a backup from n1 itself gives up' d backup "$B/n1.db" --node n1
+like "$err" 'has not reached seq' 'and says why'
+must_write 'INSERT INTO t VALUES(3)' -d replaced
+run_is 0 'a restore reads the log of a node that is up to date' \
+	d restore "$B/cut/replaced.db" -d later --until "$(date -u '+%F %T.%6N')"
+holds 'and so has the last row' sql_gives 5 'SELECT sum(v) FROM t' -d later
 
 finish

@@ -172,7 +172,8 @@ has_some_bad() {
 }
 holds 'the nodes count their damaged copies' until_true 60 has_some_bad
 
-run_is 0 'the old metadata are restored' d restore "$WORK/docs.db" --yes
+run_is 1 'a restore notices the lost files' d restore "$WORK/docs.db" --yes
+run_is 0 'the old metadata are restored' d restore "$WORK/docs.db" --yes --allow-missing
 knows_some() {
 	[ "$(by_list)" != '0 0' ]
 }

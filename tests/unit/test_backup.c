@@ -151,8 +151,14 @@ static void what_cannot_be_carried_over_is_refused(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof sql / sizeof sql[0]; i++) {
 		sqlite3 *db = memory(sql[i]);
-		assert_int_equal(layout_read(db, &l, &e), ERR_UNSUPPORTED);
-		assert_non_null(strstr(e.text, "table f"));
+		if (strstr(sql[i], "VIRTUAL")) {
+			assert_int_equal(layout_read(db, &l, &e), 0);
+			assert_true(l.tables[0].contentless && !l.tables[0].filled);
+			layout_done(&l);
+		} else {
+			assert_int_equal(layout_read(db, &l, &e), ERR_UNSUPPORTED);
+			assert_non_null(strstr(e.text, "table f"));
+		}
 		sqlite3_close(db);
 	}
 	sqlite3 *db = memory("CREATE TABLE t(a, mycontent); CREATE VIRTUAL TABLE f USING"
