@@ -15,36 +15,52 @@
 
 struct install {
 	const struct node_set *set;
-	struct founder founders[CONF_NODES_MAX];
-	struct err errors[CONF_NODES_MAX];
-	int codes[CONF_NODES_MAX];
+	struct worker {
+		const struct install *install;
+		struct founder founder;
+		pthread_t thread;
+		bool has_thread;
+		int rc;
+		struct err err;
+	} workers[CONF_NODES_MAX];
 	/* The current action: a step, or if that is NULL, a copy. */
 	const char *step, *name, *movable;
 	int fd;
 };
 
-static void act(void *ctx, size_t i)
+static void *act(void *ctx)
 {
-	struct install *s = ctx;
-	struct founder *f = &s->founders[i];
+	struct worker *w = ctx;
+	const struct install *s = w->install;
+	const char *movable = w == s->workers ? s->movable : NULL;
 
-	f->node = s->set->nodes[i];
-	s->codes[i] =
-		s->step ? founder_step(f, s->step, &s->errors[i])
-			: founder_put(f, s->fd, i == 0 ? s->movable : NULL, s->name, &s->errors[i]);
+	w->rc = s->step ? founder_step(&w->founder, s->step, &w->err)
+			: founder_put(&w->founder, s->fd, movable, s->name, &w->err);
+	return NULL;
 }
 
+/* Unlike with control_each, local nodes work in parallel too: they mostly wait for syncs. */
 static int on_all(struct install *s, const char *step, struct err *e)
 {
 	int rc = cli_interrupted() ? err_set(e, ERR_CLOSED, "interrupted") : admin_lock_renew(e);
 
+	if (rc)
+		return rc;
 	s->step = step;
-	if (!rc)
-		control_each(s->set->nodes, s->set->n, act, s);
-	for (uint32_t i = 0; i < s->set->n && !rc; i++) {
-		if (s->codes[i])
-			rc = err_set(e, s->codes[i], "%s: %s", s->set->nodes[i]->name,
-				     s->errors[i].text);
+	for (uint32_t i = 0; i < s->set->n; i++) {
+		struct worker *w = &s->workers[i];
+		w->install = s;
+		w->founder.node = s->set->nodes[i];
+		w->has_thread = control_thread(act, w, &w->thread) == 0;
+	}
+	for (uint32_t i = 0; i < s->set->n; i++) {
+		struct worker *w = &s->workers[i];
+		if (w->has_thread)
+			pthread_join(w->thread, NULL);
+		else
+			act(w);
+		if (w->rc && !rc)
+			rc = err_set(e, w->rc, "%s: %s", w->founder.node->name, w->err.text);
 	}
 	return rc;
 }

@@ -1,4 +1,4 @@
-/* Takes all founding nodes through the steps of common/proto/seed.h, hosts in parallel. An error
+/* Takes all founding nodes through the steps of common/proto/seed.h, in parallel. An error
  * names the first node that failed.
  *
  * Threads: the main thread.

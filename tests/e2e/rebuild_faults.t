@@ -18,16 +18,23 @@ must_write 'UPDATE t SET x = 3'
 run_is 0 'and a later write' d backup now
 run d stop all --yes
 
-# Runs FAULT just before one step on one node. Its parent is the restore.
+# Runs FAULT before one step on one node, once the other local nodes have done that step. Its parent is
+# the restore.
 cat >"$WORK/agent" <<END
 #!/bin/sh
-[ "\$*" != "\$AT" ] || eval "\$FAULT"
-exec "$DROVERD" "\$@"
+[ "\$1 \$2" = "\${AT% *}" ] || exec "$DROVERD" "\$@"
+if [ "\$*" = "\$AT" ]; then
+	until [ \$(wc -l <"$WORK/steps") = "\$OTHERS" ]; do sleep 0.05; done
+	eval "\$FAULT"
+fi
+trap 'echo >>"$WORK/steps"' EXIT
+"$DROVERD" "\$@"
 END
 chmod +x "$WORK/agent"
 KILL='kill -KILL $PPID; exit 1'
 
 restore_with() { # FAULT STEP NODE BACKUP
+	: >"$WORK/steps"
 	FAULT=$1 AT="seed $2 $C/node$3/agent.ini" DROVER_AGENT=$WORK/agent run d restore "$WORK/$4"
 }
 
@@ -43,6 +50,7 @@ is_restored() { # VALUE
 }
 
 make_cluster new
+export OTHERS=2
 cp -r "$WORK/first" "$WORK/damaged"
 sqlite3 "$WORK/damaged/main.db" '.dbconfig defensive off' "PRAGMA writable_schema = ON;
 	UPDATE sqlite_schema SET sql = 'CREATE INDEX i ON t(y)' WHERE name = 'i'" >/dev/null
@@ -58,9 +66,9 @@ run d status
 like "$err" 'restore of this cluster has not finished' 'other commands warn'
 
 restore_with "$KILL" commit 2 first
-is "$code" 137 'a restore is killed when one node is ready'
+is "$code" 137 'a restore is killed when two nodes are ready'
 refuses_to_start 2
-restore_with "$KILL" begin 2 second
+restore_with "$KILL" begin 3 second
 is "$code" 137 'and that of another backup at its beginning'
 refuses_to_start 1
 run_is 0 'the next one starts over' d restore "$WORK/second"
@@ -76,6 +84,7 @@ is_restored 1
 run d stop all --yes
 
 make_cluster single --nodes 1
+OTHERS=0
 restore_with "$DROVERD \$AT; $KILL" commit 1 first
 # An obstacle ends the first start after it has installed group 0 and reset the log of group 1.
 ln -s nowhere "$C/node1/data/group-1@1"
