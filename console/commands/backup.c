@@ -172,7 +172,7 @@ static int fetch(struct saving *s, struct err *e)
 		if (rc == 0 || cli_interrupted() || rc == ERR_DISK_FULL || rc == ERR_IO ||
 		    rc == ERR_AUTH)
 			break;
-		err_wrap(e, "%s, namespace %s", s->node->name, s->stamp.namespace);
+		err_wrap(e, "namespace %s from %s", s->stamp.namespace, s->node->name);
 		if (i + 1 < s->nodes_n)
 			fprintf(stderr, "drover backup: %s; trying %s\n", e->text,
 				s->nodes[i + 1]->name);

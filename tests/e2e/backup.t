@@ -205,6 +205,11 @@ like "$err" 'not a SQLite database' 'is told'
 sqlite3 "$B/broken.db" "CREATE TABLE p(id INTEGER PRIMARY KEY); CREATE TABLE q(p REFERENCES p); INSERT INTO q VALUES(7)"
 run_is 8 'rows that refer to nothing' d restore "$B/broken.db" -d x
 like "$err" 'table q: row 1' 'are named'
+sqlite3 "$B/broken.db" "ATTACH '$B/notes.db' AS b; CREATE TABLE main.drover_backup AS SELECT * FROM b.drover_backup"
+run_is 0 'but restored if a cluster held them' d restore "$B/broken.db" -d orphan
+like "$err" 'warning: .*table q: row 1' 'with a warning'
+backup "$B/orphan.db" -d orphan
+like "$err" 'warning: orphan: table q: row 1' 'which a backup gives too'
 sqlite3 "$B/fts.db" "CREATE VIRTUAL TABLE f USING fts5(a, content='')"
 run_is 1 'a full-text table without content' d restore "$B/fts.db" -d x
 like "$err" 'full-text table f is contentless' 'is named'

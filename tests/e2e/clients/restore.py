@@ -280,6 +280,12 @@ def old_release(old):
     for name, source in (("log", []), ("saved feed", ["--changes", "feed"])):
         check(f"an old backup and the old {name}, into the old cluster",
               attempt(restored, "point.db", "first.db", "--until", point, *source), [])
+    for name, drover in (("old", old), ("new", None)):
+        cluster.run("backup", f"{name}/", drover=drover)
+        cluster.native("DROP NAMESPACE copy")
+        cluster.run("restore", name, "--yes")
+        cluster.backup("copy", "copy.db")
+        check(f"a directory of the {name} version", differences(content("copy.db"), content("point.db")), [])
 
 
 if len(sys.argv) > 5:
