@@ -61,6 +61,8 @@ void far_host_name_dir(const char *cluster_id, struct slice parent, struct conf_
 
 const struct conf_node *far_host_model(const struct cluster_conf *conf)
 {
+	if (!conf_tls_on(&conf->tls))
+		return NULL;
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		struct conf_node named = conf->nodes[i];
 		const char *last = strrchr(conf->nodes[i].dir, '/');

@@ -10,6 +10,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
 static void look_nowhere(const struct conf_node *node, struct control_look *ret_look)
 {
@@ -63,8 +64,19 @@ static int open_service_log(const struct conf_node *node, const struct control_l
 	if (!listen_is_local(node->peer))
 		return not_from_here(node, e);
 	snprintf(service.dir, sizeof service.dir, CONTROL_STATE_DIR "/%s", node->name);
-	if (journal_open(service.dir, ret_fd, NULL) == 0 ||
-	    (node->dir[0] && control_local.open_log(node, wanted, ret_fd, NULL) == 0))
+	int fd;
+	if (journal_open(service.dir, &fd, NULL) == 0) {
+		if (!wanted->follow) {
+			*ret_fd = fd;
+			return 0;
+		}
+		close(fd);
+		return err_set(
+			e, ERR_UNSUPPORTED,
+			"%s logs to the journal; follow it with 'journalctl -f -u droverd@%s'",
+			node->name, node->name);
+	}
+	if (node->dir[0] && control_local.open_log(node, wanted, ret_fd, NULL) == 0)
 		return 0;
 	return err_set(
 		e, ERR_UNSUPPORTED,

@@ -139,9 +139,24 @@ run_is 0 'the unit is removed' d deploy all --no-systemd
 run_is 0 'and the agent restarted' d restart all --yes
 is "$(d shell n1 -- 'stat -c %U /proc/$(cat droverd.pid)')" drover 'still without root'
 
-# --- with THOROUGH=1: a restore onto a bare host, and a node that release 0.2.0 deployed ---
+# --- with THOROUGH=1: cron, a login without sudo, a restore onto a bare host, and a node that release 0.2.0 deployed ---
 
 [ "${THOROUGH:-}" ] || finish
+
+# The hosts have no cron. This crontab keeps the line, and the test runs it.
+on_host 1 'echo "[ \$1 = -l ] || cat >/crontab" >/usr/bin/crontab; chmod +x /usr/bin/crontab'
+run d deploy all --no-systemd
+run_is 0 'a node under cron stops' d stop all --yes
+on_host 1 'setsid -f sh -c "$(cut -d " " -f 2- /crontab)"' >/dev/null 2>&1
+holds 'its crontab line starts it' wait_health healthy
+is "$(d shell n1 -- 'stat -c %U /proc/$(cat droverd.pid)')" drover 'as the account'
+
+C=$WORK/guest
+run_is 0 'a login without sudo puts a voter and a replica on one host' \
+	"$DROVER" init "$C" --hosts "guest@$NET.3,guest@$NET.3" --replicas 1 --dir nodes
+run_is 0 'they start' d up
+like "$err" 'it will not start at boot' 'with a warning'
+
 C=$WORK/new
 run_is 0 'a new cluster is created' "$DROVER" init "$C" --hosts "ops@$NET.4"
 run_is 0 'restore installs it' d restore "$WORK/backup" --yes
