@@ -394,7 +394,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
 long: deps
-	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight torture"
+	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
 	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E=fs_model

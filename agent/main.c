@@ -2,12 +2,14 @@
 #include "agent/backup/backup.h"
 #include "agent/base/fatal.h"
 #include "agent/base/pauses.h"
+#include "agent/check.h"
 #include "agent/chunks/chunks.h"
 #include "agent/descriptors.h"
 #include "agent/force.h"
 #include "agent/http/server.h"
 #include "agent/join.h"
 #include "agent/lock.h"
+#include "agent/members/settings.h"
 #include "agent/mysql/wire/server.h"
 #include "agent/node/comparison.h"
 #include "agent/node/disk_watch.h"
@@ -47,7 +49,7 @@ static const char help[] =
 	"Stays in the foreground and logs to stderr; `drover start` runs it in the background.\n"
 	"\n"
 	"  -c, --config FILE  the node's agent.ini (DROVER_AGENT_CONFIG)\n"
-	"      --check        validate the configuration and exit\n"
+	"      --check        check that the agent would start, and exit\n"
 	"      --health       exit with 0 if the running agent can serve requests, else 1\n"
 	"  -h, --help         show this help\n"
 	"      --version      show the version\n"
@@ -172,16 +174,36 @@ static void copy_log(const struct agent_conf *conf)
 		log_copy_to(fd);
 }
 
-static void take_log_levels(const struct agent_conf *conf)
+/* The first steps of a start and of --check. They complete conf, and change no file. */
+static int prepare(struct agent_conf *conf, struct settings **ret_settings, struct err *e)
 {
-	log_set_level(conf->log_level);
-	for (int i = 0; i < LOG_PARTS_N; i++) {
-		if (conf->log_parts[i] != 0)
-			log_set_part((enum log_part)i, (enum log_level)(conf->log_parts[i] - 1));
-	}
+	descriptors_raise_limit();
+	if (settings_new(ret_settings, conf, e) < 0 ||
+	    other_nodes_check_start(conf, *ret_settings, e) < 0)
+		return e->code;
+	settings_start(*ret_settings);
+	return descriptors_share(conf, e);
 }
 
-/* SIGHUP reloads keys, certificates and [log] of agent.ini; the rest is read only at the start. */
+static int check(const char *path, struct agent_conf *conf)
+{
+	struct settings *settings;
+	struct err e;
+
+	signal(SIGPIPE, SIG_IGN);
+	log_init(STDERR_FILENO, LOG_WARN);
+	int rc = prepare(conf, &settings, &e);
+	log_set_level(LOG_WARN);
+	if (rc < 0 || check_start(conf, &e) < 0) {
+		fprintf(stderr, "droverd: %s\n", e.text);
+		return 1;
+	}
+	printf("%s is valid: node %u (%s) of cluster %s\n", path, conf->id, conf->name,
+	       conf->cluster_id);
+	return 0;
+}
+
+/* SIGHUP reloads keys, certificates and the live settings in agent.ini. */
 static void reload(struct node *node, const char *path)
 {
 	struct agent_conf *conf = calloc(1, sizeof *conf);
@@ -190,9 +212,9 @@ static void reload(struct node *node, const char *path)
 		      : err_set(&e, ERR_NOMEM, "no memory to reload %s", path);
 
 	if (rc == 0)
-		take_log_levels(conf);
+		settings_reload(node->env.settings, conf);
 	else
-		log_error("main", "the log settings are unchanged: %s", e.text);
+		log_error("main", "the settings are unchanged: %s", e.text);
 	free(conf);
 	node_reload(node);
 }
@@ -204,6 +226,7 @@ static int serve(struct agent_conf *conf)
 	struct mysql_server *mysql = NULL;
 	struct chunks *chunks = NULL;
 	struct comparison *comparison = NULL;
+	struct settings *settings;
 	struct node *node;
 	struct err e;
 	sigset_t set;
@@ -225,7 +248,6 @@ static int serve(struct agent_conf *conf)
 
 	log_init(STDERR_FILENO, conf->log_level);
 	log_set_priorities(systemd_has_journal());
-	take_log_levels(conf);
 	copy_log(conf);
 	if (!conf->core_dumps)
 		forbid_core_dumps();
@@ -233,7 +255,7 @@ static int serve(struct agent_conf *conf)
 		 conf->name, conf->cluster_id, (int)getpid());
 	if (!systemd_await_addresses(conf))
 		return 0;
-	if (descriptors_share(conf, &e) < 0 || other_nodes_check_start(conf, &e) < 0) {
+	if (prepare(conf, &settings, &e) < 0) {
 		log_error("main", "%s", e.text);
 		return 1;
 	}
@@ -241,7 +263,7 @@ static int serve(struct agent_conf *conf)
 	if (locked)
 		disk_watch_begin(conf);
 	if (!locked || write_pid(conf, pid_path, sizeof pid_path, &e) < 0 ||
-	    node_start(&node, conf, &e) < 0 || backup_start(&node->service, &e) < 0 ||
+	    node_start(&node, conf, settings, &e) < 0 || backup_start(&node->service, &e) < 0 ||
 	    chunks_start(&chunks, &node->service, &e) < 0 ||
 	    forward_start(&node->service, &e) < 0 || forward_watch(&node->service, &e) < 0 ||
 	    comparison_start(&comparison, &node->service, &e) < 0 ||
@@ -470,12 +492,9 @@ static int run_main(int argc, char **argv)
 		return join_and_run(&a.join, a.no_start);
 	if (load(a.path, &conf))
 		return 1;
-	if (a.check) {
-		printf("%s is valid: node %u (%s) of cluster %s\n", a.path, conf.id, conf.name,
-		       conf.cluster_id);
-		return 0;
-	}
-	if (a.health)
+	if (a.check)
+		rc = durable_exit_code("droverd", check(a.path, &conf));
+	else if (a.health)
 		rc = durable_exit_code("droverd", probe_health(&conf));
 	else
 		rc = a.recover ? force_new_cluster(&conf, a.yes) : serve(&conf);

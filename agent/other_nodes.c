@@ -17,6 +17,7 @@
 
 #define ANSWER_MS 3000
 #define CONFIRMED_MS 300 /* for the remaining members, once a majority has the same incarnation */
+#define ANY_INCARNATION UINT64_MAX
 #define POLL_US 1000
 #define OTHERS_MAX (2 * CONF_NODES_MAX)
 
@@ -98,6 +99,8 @@ static bool has_enough(const struct others *all, uint64_t own, uint64_t waited_m
 		if (!atomic_load(&o->done))
 			continue;
 		done++;
+		if (own == ANY_INCARNATION && o->status && waited_ms >= CONFIRMED_MS)
+			return true;
 		same += o->row.role == MEMBER_VOTER && incarnation_of_status(o->status).id == own;
 	}
 	return done == all->n || (own && same > all->voters / 2 && waited_ms >= CONFIRMED_MS);
@@ -144,7 +147,8 @@ static void merge_addresses(struct others *all)
 	all->n = n;
 }
 
-/* own: this node's incarnation id; 0: wait for all members in any case. */
+/* own: this node's incarnation id; 0: wait for all members in any case; ANY_INCARNATION: one
+ * response is enough. */
 static int ask(const struct agent_conf *conf, uint64_t own, struct others **ret_all, struct err *e)
 {
 	struct others *all = calloc(1, sizeof *all);
@@ -220,16 +224,25 @@ static int judge_start(const struct agent_conf *conf, const struct incarnation *
 	return rc ? rc : identity_outvoted(conf, own->id, 0, without, all->voters, e);
 }
 
-int other_nodes_check_start(const struct agent_conf *conf, struct err *e)
+int other_nodes_check_start(const struct agent_conf *conf, struct settings *settings, struct err *e)
 {
 	struct identity_label label;
 	struct others *all;
 	int rc = identity_files_check(conf, &label, e);
 
-	/* If nobody can be asked, the start itself reports the reason, such as a missing key. */
-	if (rc < 0 || !label.incarnation.id || ask(conf, label.incarnation.id, &all, NULL) < 0)
+	if (rc < 0)
 		return rc;
-	rc = judge_start(conf, &label.incarnation, all, e);
+	uint64_t own = label.incarnation.id;
+	/* If nobody can be asked, the start itself reports the reason, such as a missing key. */
+	if (ask(conf, own ? own : ANY_INCARNATION, &all, NULL) < 0)
+		return 0;
+	if (own)
+		rc = judge_start(conf, &label.incarnation, all, e);
+	for (unsigned i = 0; i < all->n; i++) {
+		const json_t *status = all->of[i].status;
+		if (!own || incarnation_of_status(status).id == own)
+			settings_offer(settings, json_object_get(status, "settings"));
+	}
 	others_free(all);
 	return rc;
 }

@@ -8,12 +8,13 @@
 #ifndef DROVER_AGENT_OTHER_NODES_H
 #define DROVER_AGENT_OTHER_NODES_H
 
-#include "common/config/conf.h"
+#include "agent/members/settings.h"
 
 /* Before a start: checks the data directory's labels (members/identity_files.h), and then that the
- * other members run the same incarnation. Only reads. ERR_REFUSED: the data belong to another
- * cluster, or `droverd recover` has given this node up. */
-int other_nodes_check_start(const struct agent_conf *conf, struct err *e);
+ * other members run the same incarnation. Offers their copies to `settings`. Only reads.
+ * ERR_REFUSED: the data belong to another cluster, or `droverd recover` has given this node up. */
+int other_nodes_check_start(const struct agent_conf *conf, struct settings *settings,
+			    struct err *e);
 
 /* Before a recovery: prints a line about each other member. ERR_REFUSED: one still runs with its
  * data, so a recovery could leave two writable clusters. Replicas and emptied nodes may run. */

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct settings;
+
 struct environment {
 	const struct disk *disk; /* for the log and the flag files */
 	const char *vfs;	 /* for SQLite; NULL: its default */
@@ -21,7 +23,8 @@ struct environment {
 	uint64_t checkpoint_restart_bytes; /* 0: the same */
 	uint64_t snapshot_chunk_bytes;	   /* 0: the largest allowed */
 	uint64_t stream_credit_bytes;	   /* per group, as a replica; 0: the network default */
-	unsigned features; /* fixed feature level from the start; 0: as group 0 says */
+	unsigned features;	   /* fixed feature level from the start; 0: as group 0 says */
+	struct settings *settings; /* the cluster-wide ones; NULL in a simulated node */
 };
 
 #endif

@@ -7,6 +7,7 @@
 #include "agent/http/direct.h"
 #include "common/tls/cert.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -214,6 +215,18 @@ int http_daemon_start(struct http_server *s, struct err *e)
 			 "is readable",
 			 conf->dir, names[s->daemon->pem[0] == NULL]);
 	return rc;
+}
+
+int http_daemon_check(struct http_server *s, struct err *e)
+{
+	static struct service unused;
+	int pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
+		return err_sys(e, ERR_IO, errno, "cannot create a socket");
+	s->service = &unused;
+	s->listener = pair[0];
+	return add(s, e);
 }
 
 static void renew(struct http_server *s)

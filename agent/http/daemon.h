@@ -22,4 +22,7 @@ struct http_server *http_daemon_server(const struct http_daemon *d);
 /* Takes over a connection that another thread has accepted. false: it is closed. */
 bool http_daemon_add(struct http_server *s, int fd);
 
+/* Starts a daemon on a socket that no client can reach, to test the key and certificate. */
+int http_daemon_check(struct http_server *s, struct err *e);
+
 #endif

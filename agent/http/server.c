@@ -59,6 +59,14 @@ int http_server_new(struct http_server **ret_server, struct service *service,
 	return 0;
 }
 
+int http_server_check(const struct agent_conf *conf, struct err *e)
+{
+	static struct http_server s;
+
+	s.conf = conf;
+	return http_daemon_check(&s, e);
+}
+
 void http_server_stop(struct http_server *s)
 {
 	uint64_t until = clock_mono_ms() + STOP_MS;

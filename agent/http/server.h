@@ -28,4 +28,7 @@ int http_server_new(struct http_server **ret_server, struct service *service,
 /* Call before the node stops. Accepts NULL. */
 void http_server_stop(struct http_server *s);
 
+/* Fails as http_server_new would, without using the port. The process should end afterwards. */
+int http_server_check(const struct agent_conf *conf, struct err *e);
+
 #endif

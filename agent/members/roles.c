@@ -32,6 +32,7 @@ static const unsigned methods[] = {
 	[RPC_SNAPSHOT_READ] = ADMIN | NODE,
 	[RPC_CERT] = READER | NODE | JOIN,
 	[RPC_CERT_SET] = ADMIN,
+	[RPC_CONFIG] = ADMIN,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_CHUNK] = READER | NODE,
 	[RPC_BACKUP] = READER | NODE, /* all but its status is for admins */

@@ -207,7 +207,7 @@ static int sign_own(const struct trust *t)
 			       NULL);
 }
 
-static int take_renewal(const struct trust *t)
+static int take_renewal(const struct trust *t, bool dry_run)
 {
 	const struct agent_conf *conf = t->o.conf;
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
@@ -220,7 +220,7 @@ static int take_renewal(const struct trust *t)
 	sodium_memzero(secret, sizeof secret);
 	if (rc == 0)
 		rc = cert_renewals_pick(conf->tls.cert, &d, t->until_s, pem, &e);
-	if (rc == 0)
+	if (rc == 0 && !dry_run)
 		rc = cert_save(conf->tls.cert, pem, &e);
 	if (rc && rc != ERR_NOT_FOUND)
 		log_warn("net", "the certificate cannot be renewed: %s", e.text);
@@ -230,7 +230,7 @@ static int take_renewal(const struct trust *t)
 /* Replaces the certificate's file with a newer one, if that is possible without another node. */
 static bool renew_file(const struct trust *t)
 {
-	if (sign_own(t) && take_renewal(t))
+	if (sign_own(t) && take_renewal(t, false))
 		return false;
 	int64_t days = cert_days_left(&(struct cert_info){.until_s = t->until_s});
 	if (days < 0)
@@ -241,8 +241,17 @@ static bool renew_file(const struct trust *t)
 	return true;
 }
 
-int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trust_options *options,
-	       struct err *e)
+static bool could_renew(const struct trust *t)
+{
+	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	int rc = key_load(t->o.conf->tls.ca_key, secret, key, NULL);
+
+	sodium_memzero(secret, sizeof secret);
+	return rc == 0 || take_renewal(t, true) == 0;
+}
+
+static int open_hub(struct trust **ret_trust, struct hub **ret_hub,
+		    const struct trust_options *options, bool dry_run, struct err *e)
 {
 	const struct agent_conf *conf = options->conf;
 	struct trust *t = calloc(1, sizeof *t);
@@ -271,11 +280,15 @@ int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trus
 	if (t->tls) {
 		rc = read_certificates(t, conf, e);
 		/* It may have expired while the node was down. */
-		if (rc == 0 && cert_days_left(&(struct cert_info){.until_s = t->until_s}) < 1 &&
-		    renew_file(t))
+		bool due =
+			rc == 0 && cert_days_left(&(struct cert_info){.until_s = t->until_s}) < 1;
+		if (due && !dry_run && renew_file(t))
 			rc = read_certificates(t, conf, e);
-		o.authority = t->authority;
-		o.certificate = t->certificate;
+		/* A dry run does not judge a certificate that a start would replace. */
+		if (!(due && dry_run && could_renew(t))) {
+			o.authority = t->authority;
+			o.certificate = t->certificate;
+		}
 	}
 	if (rc == 0)
 		rc = key_load(conf->secret, o.secret, o.self.key, e);
@@ -289,6 +302,20 @@ int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trus
 		log_info("net", "links are encrypted; the certificate is valid for %lld days",
 			 (long long)cert_days_left(&(struct cert_info){.until_s = t->until_s}));
 	return rc;
+}
+
+int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trust_options *options,
+	       struct err *e)
+{
+	return open_hub(ret_trust, ret_hub, options, false, e);
+}
+
+int trust_check(const struct trust_options *options, struct err *e)
+{
+	struct trust *t;
+	struct hub *hub;
+
+	return open_hub(&t, &hub, options, true, e);
 }
 
 static int renew(struct trust *t, struct err *e)

@@ -64,4 +64,7 @@ int trust_replace(struct trust *t, struct slice pem, struct err *e);
 /* Implements rpc_guard. */
 bool trust_may_watch(const struct link_identity *who, const char *topic);
 
+/* Fails as trust_open would, but renews no certificate. The process should end afterwards. */
+int trust_check(const struct trust_options *options, struct err *e);
+
 #endif

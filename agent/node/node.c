@@ -23,6 +23,7 @@
 #include "common/mark.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -139,6 +140,34 @@ static int open_log(struct node *n, struct err *e)
 	return rc;
 }
 
+static int wrong_shards(const struct agent_conf *conf, uint32_t found, struct err *e)
+{
+	return err_set(e, ERR_CONFIG,
+		       "%s: shards = %u, but the data was created with %u and this cannot be "
+		       "changed. Nothing was changed; use the same value as the other nodes",
+		       conf->path, conf->shards, found);
+}
+
+/* As check_shards, without the log: a group that has a namespace's file has had entries. */
+static int check_shard_files(const struct agent_conf *conf, struct err *e)
+{
+	char pattern[CONF_PATH_MAX + 32];
+	unsigned last = 0, group;
+	glob_t found = {0};
+
+	snprintf(pattern, sizeof pattern, "%s/group-*/*[0-9].db", conf->data);
+	if (glob(pattern, 0, NULL, &found) != 0)
+		return 0;
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		*strrchr(found.gl_pathv[i], '/') = 0;
+		if (sscanf(strrchr(found.gl_pathv[i], '/'), "/group-%u", &group) == 1 &&
+		    group > last)
+			last = group;
+	}
+	globfree(&found);
+	return last > conf->shards ? wrong_shards(conf, last, e) : 0;
+}
+
 /* The number of groups must not change, since it determines the group of each namespace. */
 static int check_shards(struct node *n, struct err *e)
 {
@@ -147,11 +176,7 @@ static int check_shards(struct node *n, struct err *e)
 	for (uint32_t g = CORE_GROUPS_MAX - 1; g >= n->service.groups_n; g--) {
 		wal_group(n->service.wal, g, &ws);
 		if (ws.last_index > 0)
-			return err_set(e, ERR_CONFIG,
-				       "%s: shards = %u, but the data was created with %u and this "
-				       "cannot be changed. Nothing was changed; use the same value "
-				       "as the other nodes",
-				       n->service.conf->path, n->service.conf->shards, g);
+			return wrong_shards(n->service.conf, g, e);
 	}
 	return 0;
 }
@@ -352,10 +377,35 @@ static int run_parts(struct node *n, struct err *e)
 	return rc;
 }
 
-int node_start(struct node **ret_node, const struct agent_conf *conf, struct err *e)
+int node_check(const struct agent_conf *conf, struct err *e)
+{
+	static struct node n;
+	char log[CONF_PATH_MAX + 32];
+	struct trust_options trust;
+
+	n.env = (struct environment){.disk = disk_real(), .random = random_u64};
+	n.service.conf = conf;
+	n.service.groups_n = conf->shards + 1;
+	ports_of_service(&n, &n.service);
+	if (check_conf(conf, e) || seed_check_start(conf, e) || open_knowledge(&n, e) ||
+	    check_shard_files(conf, e))
+		return e->code;
+	snprintf(log, sizeof log, "%s/log", conf->data);
+	/* Only a node that has applied entries knows its incarnation. */
+	bool has_data = identity_get(n.identity).id != 0 && access(log, F_OK) == 0;
+	const struct own_filters_home home = {.conf = conf, .disk = n.env.disk};
+	if (has_data && agent_conf_is_replica(conf) && own_filters_compare(&home, e))
+		return e->code;
+	ports_of_trust(&n, &trust);
+	return trust_check(&trust, e);
+}
+
+int node_start(struct node **ret_node, const struct agent_conf *conf, struct settings *settings,
+	       struct err *e)
 {
 	const struct environment env = {.disk = disk_with_faults(),
 					.vfs = store_vfs(disk_faults_full),
+					.settings = settings,
 					.random = random_u64};
 	struct node *n;
 	int rc = check_conf(conf, e);

@@ -39,7 +39,11 @@ struct node {
 };
 
 /* Opens the data, joins the cluster, and serves until node_stop. The conf must outlive the node. */
-int node_start(struct node **ret_node, const struct agent_conf *conf, struct err *e);
+int node_start(struct node **ret_node, const struct agent_conf *conf, struct settings *settings,
+	       struct err *e);
+/* The checks of node_start that need neither ports nor the log and databases. Only reads. The
+ * process should end afterwards. */
+int node_check(const struct agent_conf *conf, struct err *e);
 
 /* Clean shutdown: hands over leadership, finishes acknowledged work, flushes and syncs. The process
  * should then call _exit; it cannot make a second node. */

@@ -14,10 +14,11 @@ struct part {
 	uint32_t params_n;
 };
 
-/* The table is small: secrets has one other row, and a cluster 4096 locks at most. */
+/* Counting is cheap: a cluster has at most 4096 locks. */
 static const struct part parts[][2] = {
 	[LOCK_TAKE] = {{"INSERT INTO secrets(name, value) SELECT " NAME ", ?2 WHERE (SELECT "
-			"count(*) FROM secrets) < 4097 ON CONFLICT(name) DO UPDATE SET value = "
+			"count(*) FROM secrets WHERE " LOCKS
+			") < 4096 ON CONFLICT(name) DO UPDATE SET value = "
 			"excluded.value WHERE value = ?3",
 			3},
 		       {"SELECT value FROM secrets WHERE name = " NAME, 1}},

@@ -95,6 +95,15 @@ static void refuse_outdated(struct job **jobs, size_t n)
 	}
 }
 
+/* Settings may have changed since the last read. */
+static void update_limits(struct worker *w)
+{
+	const struct agent_conf *conf = w->pool->service->conf;
+
+	reader_set_limits(w->reader, w == &w->pool->here ? HERE_MS_MAX : conf->statement_ms,
+			  conf->rows);
+}
+
 /* When a store moves, its old folder is removed, and a namespace without a file reads as empty. So
  * a result counts only if the store did not move during the read. */
 static int read_there(struct worker *w, struct job **jobs, size_t n, bool *ret_writes,
@@ -106,6 +115,7 @@ static int read_there(struct worker *w, struct job **jobs, size_t n, bool *ret_w
 
 	for (size_t i = 0; i < n; i++)
 		requests[i] = &jobs[i]->request;
+	update_limits(w);
 	int rc = folder(w, group, dir, sizeof dir, e);
 	while (rc == 0) {
 		rc = reader_execute_many(w->reader, dir, jobs[0]->ns, requests, n, ret_writes,
@@ -274,6 +284,7 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 	uint64_t applied;
 	bool writes;
 
+	update_limits(w);
 	buf_init(&b, 65536);
 	sql_request_begin(&writer, &b, &(struct sql_request){.mode = SQL_READ}, 1);
 	sql_request_add(&writer, slice_str(sql), NULL, 0);

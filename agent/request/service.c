@@ -1,6 +1,7 @@
 #include "agent/request/service.h"
 
 #include "agent/members/roles.h"
+#include "agent/request/config.h"
 #include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
@@ -604,6 +605,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (atomic_load(svc->stopping) && method != RPC_STATUS) {
 		rpc_reply(call, ERR_BUSY, slice_str("this node is stopping"));
+		return;
+	}
+	if (method == RPC_CONFIG) {
+		config_call(svc, call);
 		return;
 	}
 	if (method == RPC_BACKUP) {

@@ -1,6 +1,7 @@
 #include "agent/request/status.h"
 
 #include "agent/members/identity.h"
+#include "agent/members/settings.h"
 #include "agent/request/answer.h"
 #include "agent/request/certificates.h"
 #include "agent/request/report/comparison_result.h"
@@ -320,6 +321,8 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	const struct service_backup *backup = atomic_load(&svc->backup);
 	if (backup)
 		json_object_set_new(root, "backup", backup->status(backup->ctx));
+	if (svc->env->settings)
+		json_object_set_new(root, "settings", settings_status(svc->env->settings));
 	add_members(svc, root);
 }
 

@@ -334,6 +334,15 @@ static void fail_all(struct job_list *l)
 		job_fail(job, ERR_NOT_LEADER, "this node is stopping");
 }
 
+/* Settings may have changed since the last round. */
+static void update_limits(struct shard *s)
+{
+	struct store_options o;
+
+	shard_store_options(s, &o);
+	store_set_limits(s->store, &o);
+}
+
 /* Handles the mail that waits; returns the monotonic time in us of the next round. */
 static uint64_t run(void *ctx)
 {
@@ -350,6 +359,7 @@ static uint64_t run(void *ctx)
 		handle(s, m);
 		free(m);
 	}
+	update_limits(s);
 	drop_again(s);
 	uint64_t install_us = shard_install_now(s);
 	/* Sends all answers to one client with one write. */

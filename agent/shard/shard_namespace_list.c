@@ -3,6 +3,7 @@
 #include "agent/members/namespace_list.h"
 #include "agent/members/features.h"
 #include "agent/members/identity.h"
+#include "agent/members/settings.h"
 #include "common/log.h"
 #include "agent/base/fatal.h"
 
@@ -225,6 +226,24 @@ char *shard_comparison(struct shard *s)
 	return text;
 }
 
+static int settings_row(void *ctx, const struct value *v, unsigned n)
+{
+	struct shard *s = ctx;
+
+	assert(n == 1);
+	settings_commit(s->all->env->settings, v->s, identity_get(s->all->identity).id, s->applied);
+	return 0;
+}
+
+static void load_settings(struct shard *s)
+{
+	struct err e = {0};
+
+	if (s->all->env->settings && !speculates(s) &&
+	    store_select(s->store, META_NS, SETTINGS_SELECT, settings_row, s, &e) < 0)
+		cannot_read(s, &e);
+}
+
 void shard_load_namespace_list(struct shard *s)
 {
 	load_namespace_list(s);
@@ -232,6 +251,7 @@ void shard_load_namespace_list(struct shard *s)
 	load_users(s);
 	load_comparison(s);
 	load_features(s);
+	load_settings(s);
 }
 
 void shard_namespace_list_first(struct shard *s)

@@ -17,6 +17,9 @@
 #define PIN_PATIENCE_MS 1000
 #define PIN_AGAIN_MS 50
 
+/* Fixed, so that a low statement_ms cannot prevent its own correction. */
+#define META_STATEMENT_MS 10000
+
 void shard_store_options(const struct shard *s, struct store_options *ret_options)
 {
 	const struct shards *all = s->all;
@@ -31,7 +34,7 @@ void shard_store_options(const struct shard *s, struct store_options *ret_option
 		.cache_kib = conf->cache_kib,
 		.statements_max = conf->statements,
 		.sessions_max = conf->sessions,
-		.statement_ms_max = conf->statement_ms,
+		.statement_ms_max = s->group == META_GROUP ? META_STATEMENT_MS : conf->statement_ms,
 		.busy_ms_max = s->group == META_GROUP ? 0 : conf->busy_ms,
 		.late = all->env->late,
 		.late_ctx = all->env->late_ctx,

@@ -215,6 +215,7 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
+	ns->connection.statement_ms_max = s->o.statement_ms_max;
 	connection_limit(&ns->connection, r->aside ? 0 : s->o.busy_ms_max);
 	ns->connection.internal = false;
 	code = run_request(&run);

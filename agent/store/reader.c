@@ -5,6 +5,7 @@
 #include "agent/store/run.h"
 #include "agent/store/sqlite/vfs.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,6 +29,7 @@ struct slot {
 
 struct reader {
 	struct reader_options o;
+	_Atomic uint32_t statement_ms_max, rows_max; /* also read by the threads of lent views */
 	char *vfs;
 	struct slot *slots; /* connections_max */
 	uint32_t links_n;
@@ -52,8 +54,7 @@ int reader_new(struct reader **ret_reader, const struct reader_options *o, struc
 	if (!r)
 		return err_set(e, ERR_NOMEM, "no memory for a reader");
 	r->o = *o;
-	if (!r->o.rows_max)
-		r->o.rows_max = UINT32_MAX;
+	reader_set_limits(r, r->o.statement_ms_max, r->o.rows_max);
 	if (!r->o.connections_max)
 		r->o.connections_max = 1;
 	r->slots = calloc(r->o.connections_max, sizeof *r->slots);
@@ -86,6 +87,12 @@ static void close_slot(struct reader *r, uint32_t at)
 	r->slots[at] = r->slots[--r->links_n];
 }
 
+void reader_set_limits(struct reader *r, uint32_t statement_ms_max, uint32_t rows_max)
+{
+	atomic_store_explicit(&r->statement_ms_max, statement_ms_max, memory_order_relaxed);
+	atomic_store_explicit(&r->rows_max, rows_max ? rows_max : UINT32_MAX, memory_order_relaxed);
+}
+
 void reader_free(struct reader *r)
 {
 	if (!r)
@@ -109,7 +116,7 @@ static int link_open(struct reader *r, const char *path, struct reader_link **re
 		.cache_kib = r->o.cache_kib,
 		.mmap_bytes = r->o.mmap_bytes,
 		.statements_max = r->o.statements_max,
-		.statement_ms_max = r->o.statement_ms_max,
+		.statement_ms_max = r->statement_ms_max,
 		.low_priority_ms = r->o.low_priority_ms,
 		.length_max = r->o.answer_bytes_max,
 	};
@@ -245,7 +252,7 @@ static void run_one(struct reader *r, struct connection *c, struct store_request
 		    bool *ret_writes)
 {
 	struct run run = {
-		.c = c, .r = q, .rows_max = r->o.rows_max, .step = q->sql->step != SQL_STEP_NONE};
+		.c = c, .r = q, .rows_max = r->rows_max, .step = q->sql->step != SQL_STEP_NONE};
 
 	if (q->sql->max_rows && q->sql->max_rows < run.rows_max)
 		run.rows_max = q->sql->max_rows;
@@ -293,7 +300,7 @@ static int run_empty(struct reader *r, struct store_request *const *requests, si
 	struct connection c;
 	struct connection_options o = {.path = ":memory:",
 				       .statements_max = 8,
-				       .statement_ms_max = r->o.statement_ms_max,
+				       .statement_ms_max = r->statement_ms_max,
 				       .length_max = r->o.answer_bytes_max};
 	int code = connection_open(&c, &o, e);
 
@@ -324,8 +331,8 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 	for (size_t i = 0; i < n && !code; i++)
 		if (requests[i]->sql->flags & SQL_DESCRIBE)
 			code = link_refresh(k, e);
-	bool together = n > 1 && TOGETHER_MS < r->o.statement_ms_max, lent = false;
-	k->c.statement_ms_max = together ? TOGETHER_MS : r->o.statement_ms_max;
+	bool together = n > 1 && TOGETHER_MS < r->statement_ms_max, lent = false;
+	k->c.statement_ms_max = together ? TOGETHER_MS : r->statement_ms_max;
 	for (size_t i = 0; i < n && !code; i++) {
 		requests[i]->lent = lent;
 		if (!lent)
@@ -333,7 +340,7 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 		lent |= together && requests[i]->status == ERR_TIMEOUT && k->c.timed_out;
 		requests[i]->lent = lent;
 	}
-	k->c.statement_ms_max = r->o.statement_ms_max;
+	k->c.statement_ms_max = r->statement_ms_max;
 	if (!code)
 		code = link_applied(k, ret_applied, e);
 	if (code || !r->o.holds)
@@ -422,7 +429,7 @@ void reader_view_end(struct reader_view *v)
 int reader_view_execute(struct reader_view *v, struct store_request *request, uint32_t ms_max,
 			bool *ret_writes, struct err *e)
 {
-	v->link->c.statement_ms_max = ms_max ? ms_max : v->reader->o.statement_ms_max;
+	v->link->c.statement_ms_max = ms_max ? ms_max : v->reader->statement_ms_max;
 	int code = run_checked(v->reader, &v->link->c, request, ret_writes, e);
 
 	/* Some errors make SQLite end the read transaction. */

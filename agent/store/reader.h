@@ -92,4 +92,7 @@ void reader_forget(struct reader *r, const char *dir, uint64_t ns);
 /* Closes all connections into a folder that the store no longer uses. */
 void reader_forget_dir(struct reader *r, const char *dir);
 
+/* Changes these options for later requests. */
+void reader_set_limits(struct reader *r, uint32_t statement_ms_max, uint32_t rows_max);
+
 #endif

@@ -614,3 +614,16 @@ int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e)
 	pthread_mutex_unlock(&s->lock);
 	return n < size ? 0 : err_set(e, ERR_LIMIT, "the directory name is too long");
 }
+
+void store_set_limits(struct store *s, const struct store_options *o)
+{
+	if (s->reader &&
+	    (s->o.statement_ms_max != o->statement_ms_max || s->o.rows_max != o->rows_max))
+		reader_set_limits(s->reader, o->statement_ms_max, o->rows_max);
+	s->o.statement_ms_max = o->statement_ms_max;
+	s->o.busy_ms_max = o->busy_ms_max;
+	s->o.rows_max = o->rows_max;
+	s->o.transactions.open_max = o->transactions.open_max;
+	s->o.transactions.idle_ms = o->transactions.idle_ms;
+	s->o.transactions.total_ms = o->transactions.total_ms;
+}

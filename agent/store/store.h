@@ -242,4 +242,8 @@ struct store_stats {
 };
 void store_stats(struct store *s, struct store_stats *ret_stats);
 
+/* Adopts statement_ms_max, busy_ms_max, rows_max, and the number and times of transactions. Call it
+ * between requests. */
+void store_set_limits(struct store *s, const struct store_options *o);
+
 #endif

@@ -57,26 +57,41 @@ static int write_filters(const struct own_filters_home *h, const char *path, con
 	return rc == 0 ? d->sync_dir(d->ctx, h->conf->data, e) : rc;
 }
 
+#define PATH_BYTES (CONF_PATH_MAX + 32)
+#define TEXT_BYTES (2 * CONF_LIST_MAX + 64)
+
+static void describe_file(const struct agent_conf *conf, char *ret_path, char *ret_text)
+{
+	snprintf(ret_path, PATH_BYTES, "%s/filters", conf->data);
+	snprintf(ret_text, TEXT_BYTES, "namespaces = %s\ntables = %s\n", conf->replica_namespaces,
+		 conf->replica_tables);
+}
+
 int own_filters_check(const struct own_filters_home *h, struct err *e)
 {
-	char path[CONF_PATH_MAX + 32], now[2 * CONF_LIST_MAX + 64], then[sizeof now] = "";
-	const struct disk *d = h->disk;
+	char path[PATH_BYTES], now[TEXT_BYTES];
 	struct wal_group_state ws;
-	struct disk_file *f;
-	size_t got = 0;
-	bool blank = true;
 
 	if (!agent_conf_is_replica(h->conf))
 		return 0;
 	for (uint32_t g = 0; g < h->groups_n; g++) {
 		wal_group(h->wal, g, &ws);
-		blank &= ws.last_index == 0;
+		if (ws.last_index > 0)
+			return own_filters_compare(h, e);
 	}
-	snprintf(path, sizeof path, "%s/filters", h->conf->data);
-	snprintf(now, sizeof now, "namespaces = %s\ntables = %s\n", h->conf->replica_namespaces,
-		 h->conf->replica_tables);
-	if (blank) /* an existing file may be incomplete after a power failure */
-		return write_filters(h, path, now, e);
+	/* An existing file may be incomplete after a power failure. */
+	describe_file(h->conf, path, now);
+	return write_filters(h, path, now, e);
+}
+
+int own_filters_compare(const struct own_filters_home *h, struct err *e)
+{
+	char path[PATH_BYTES], now[TEXT_BYTES], then[TEXT_BYTES] = "";
+	const struct disk *d = h->disk;
+	struct disk_file *f;
+	size_t got = 0;
+
+	describe_file(h->conf, path, now);
 	int rc = d->open(d->ctx, path, DISK_READ, &f, e);
 	if (rc == ERR_NOT_FOUND)
 		return err_set(e, ERR_CONFIG,

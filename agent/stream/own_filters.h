@@ -27,4 +27,7 @@ struct own_filters_home {
 /* Call it before the data are opened. ERR_CONFIG: a replica's data were made with other filters. */
 int own_filters_check(const struct own_filters_home *h, struct err *e);
 
+/* The part of own_filters_check for a replica that has data. Only reads, and needs no `wal`. */
+int own_filters_compare(const struct own_filters_home *h, struct err *e);
+
 #endif

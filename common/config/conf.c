@@ -1,6 +1,7 @@
 #include "common/config/conf.h"
 
 #include "common/config/conf_parse.h"
+#include "common/config/conf_setting.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -276,10 +277,31 @@ static int check_replica(struct parse *p, const struct agent_conf *c)
 	return 0;
 }
 
+int agent_conf_check_raft(const struct agent_conf *c, struct err *e)
+{
+	if (c->election_ms < 2 * c->heartbeat_ms)
+		return err_set(e, ERR_CONFIG,
+			       "[raft]: election_ms = %u must be at least twice heartbeat_ms = %u",
+			       c->election_ms, c->heartbeat_ms);
+	if (c->append_bytes > c->inflight_bytes)
+		return err_set(e, ERR_CONFIG, "[raft]: append_kb exceeds inflight_mb");
+	return 0;
+}
+
+static void note_overrides(const struct parse *p, struct agent_conf *c)
+{
+	for (size_t i = 0; i < p->instances_n; i++) {
+		for (size_t k = 0; k < p->rows_n; k++)
+			c->overrides[k] |=
+				p->instances[i].seen[k] && conf_setting_is_shared(&p->rows[k]);
+	}
+}
+
 static int check_agent(struct parse *p)
 {
 	struct agent_conf *c = p->conf;
 	const struct conf_node *self;
+	struct err why;
 	int rc;
 
 	qsort(c->peers, c->peers_n, sizeof c->peers[0], by_id);
@@ -296,12 +318,9 @@ static int check_agent(struct parse *p)
 		return parse_error(p, "[node]: this node is named %s here but %s in [peer %u]",
 				   c->name, self->name, c->id);
 	p->line = parse_section_line(p, "raft", 0);
-	if (c->election_ms < 2 * c->heartbeat_ms)
-		return parse_error(
-			p, "[raft]: election_ms = %u must be at least twice heartbeat_ms = %u",
-			c->election_ms, c->heartbeat_ms);
-	if (c->append_bytes > c->inflight_bytes)
-		return parse_error(p, "[raft]: append_kb exceeds inflight_mb");
+	if (agent_conf_check_raft(c, &why))
+		return parse_error(p, "%s", why.text);
+	note_overrides(p, c);
 	rc = check_replica(p, c);
 	if (rc)
 		return rc;

@@ -7,7 +7,8 @@
  * key or section, a value of the wrong form or out of range, a missing key without default. On
  * failure the output is untouched. Relative paths are relative to the ini file's folder and are
  * returned as absolute ones. A line holds at most CONF_LINE_MAX bytes (inih's limit); ';' after a
- * space starts a comment.
+ * space starts a comment. So does '#', and quotes are removed, except in paths, lists and free
+ * text, which can contain both. Sections, keys and choices ignore case.
  */
 #ifndef DROVER_COMMON_CONFIG_CONF_H
 #define DROVER_COMMON_CONFIG_CONF_H
@@ -27,6 +28,7 @@
 #define CONF_LIST_MAX CONF_LINE_MAX
 #define CONF_TEXT_MAX CONF_LINE_MAX
 #define CONF_VOTERS_MAX 9
+#define CONF_ROWS_MAX 128	      /* keys of one kind of file */
 #define CONF_IMAGE "localhost/drover" /* if cluster.ini names no other */
 
 enum conf_role { CONF_VOTER, CONF_LEARNER, CONF_REPLICA };
@@ -88,6 +90,7 @@ struct conf_user {
 	uint8_t key[LINK_KEY_BYTES];
 };
 
+/* The atomic fields and the log levels change while the agent runs (conf_setting.h). */
 struct agent_conf {
 	char path[CONF_PATH_MAX];
 	char dir[CONF_PATH_MAX];
@@ -118,47 +121,49 @@ struct agent_conf {
 	uint64_t inflight_bytes;    /* inflight_mb, 32 */
 	uint64_t append_bytes;	    /* append_kb, 1024: bytes in one append message */
 	/* [wal] */
-	uint64_t segment_bytes;	   /* segment_mb, 64 */
-	uint64_t tail_bytes;	   /* tail_mb, 16: newest entries kept in memory */
-	uint64_t wal_keep_entries; /* keep_entries, 100000: kept for a group when the log is cut */
-	uint64_t wal_keep_bytes;   /* keep_mb, 256: for all groups; above it more is cut */
+	uint64_t segment_bytes; /* segment_mb, 64 */
+	uint64_t tail_bytes;	/* tail_mb, 16: newest entries kept in memory */
+	_Atomic uint64_t
+		wal_keep_entries; /* keep_entries, 100000: kept for a group when the log is cut */
+	_Atomic uint64_t wal_keep_bytes; /* keep_mb, 256: for all groups; above it more is cut */
 	/* [store] */
 	uint32_t cache_kib; /* cache_mb, 256: writer's page cache per namespace, used as needed */
-	uint32_t reader_cache_kib; /* reader_cache_mb, 4 */
-	uint32_t readers;	   /* 2 reader threads */
-	uint32_t flush_ms;	   /* 1000: maximum delay of a lazy commit */
-	uint32_t verify_every_ms;  /* a day between comparisons of data; 0: none */
-	uint32_t flush_rows;	   /* 200000 */
-	uint32_t batch_requests;   /* 512 requests in one entry */
-	uint32_t batches_inflight; /* 4 uncommitted entries per namespace */
-	uint32_t statements;	   /* 256 prepared statements kept per connection */
-	uint32_t sessions;	   /* 100000 clients remembered per namespace */
+	uint32_t reader_cache_kib;	   /* reader_cache_mb, 4 */
+	uint32_t readers;		   /* 2 reader threads */
+	_Atomic uint32_t flush_ms;	   /* 1000: maximum delay of a lazy commit */
+	_Atomic uint32_t verify_every_ms;  /* a day between comparisons of data; 0: none */
+	_Atomic uint32_t flush_rows;	   /* 200000 */
+	uint32_t batch_requests;	   /* 512 requests in one entry */
+	_Atomic uint32_t batches_inflight; /* 4 uncommitted entries per namespace */
+	uint32_t statements;		   /* 256 prepared statements kept per connection */
+	uint32_t sessions;		   /* 100000 clients remembered per namespace */
 	/* Contents of files (agent/chunks/): */
 	uint64_t files_reserve_bytes; /* files_reserve_mb: disk space they leave free; 0: by size */
-	uint64_t files_heal_bytes;    /* files_heal_mb, 50: copied in a second to replace copies */
-	uint32_t files_away_s;	      /* 600: a node away for so long is replaced */
-	uint32_t files_scrub_days;    /* 30: between two checks of a chunk; 0: none */
-	uint32_t files_compact_s;     /* 300: between two passes of compaction; 0: none */
+	_Atomic uint64_t
+		files_heal_bytes;  /* files_heal_mb, 50: copied in a second to replace copies */
+	uint32_t files_away_s;	   /* 600: a node away for so long is replaced */
+	uint32_t files_scrub_days; /* 30: between two checks of a chunk; 0: none */
+	_Atomic uint32_t files_compact_s; /* 300: between two passes of compaction; 0: none */
 	/* [limits] */
-	uint32_t statement_ms;	    /* 10000 */
-	uint32_t busy_ms;	    /* 50: longer writes run aside; 0: never */
-	uint32_t slow_ms;	    /* 1000: statements that take longer are logged; 0: none */
-	uint32_t request_ms;	    /* 10000: default deadline of a request */
-	uint32_t rows;		    /* 100000 rows in an answer */
-	uint64_t answer_bytes;	    /* answer_mb, 32 */
-	uint64_t request_bytes;	    /* request_mb, 16 */
-	uint32_t connections;	    /* 1024 */
-	uint32_t http_connections;  /* 1024 */
-	uint32_t mysql_connections; /* 4096 */
-	uint32_t queued_requests;   /* 8192 requests waiting per group */
-	uint32_t silence_ms;	    /* 10000: a silent link is closed after this */
+	_Atomic uint32_t statement_ms; /* 10000 */
+	_Atomic uint32_t busy_ms;      /* 50: longer writes run aside; 0: never */
+	_Atomic uint32_t slow_ms;      /* 1000: statements that take longer are logged; 0: none */
+	uint32_t request_ms;	       /* 10000: default deadline of a request */
+	_Atomic uint32_t rows;	       /* 100000 rows in an answer */
+	uint64_t answer_bytes;	       /* answer_mb, 32 */
+	uint64_t request_bytes;	       /* request_mb, 16 */
+	uint32_t connections;	       /* 1024 */
+	uint32_t http_connections;     /* 1024 */
+	uint32_t mysql_connections;    /* 4096 */
+	uint32_t queued_requests;      /* 8192 requests waiting per group */
+	uint32_t silence_ms;	       /* 10000: a silent link is closed after this */
 	/* [transactions], those over several requests */
-	uint32_t transactions;	       /* open, 1000: of one group */
-	uint32_t transaction_idle_ms;  /* idle_ms, 60000 */
-	uint32_t transaction_total_ms; /* total_ms, 600000 */
-	uint32_t transaction_rows;     /* rows, 1000000: locked or watched in a namespace */
-	uint64_t transaction_bytes;    /* changes_mb, 256: of all open ones of a group */
-	uint32_t lock_wait_ms;	       /* 5000 */
+	_Atomic uint32_t transactions;	       /* open, 1000: of one group */
+	_Atomic uint32_t transaction_idle_ms;  /* idle_ms, 60000 */
+	_Atomic uint32_t transaction_total_ms; /* total_ms, 600000 */
+	uint32_t transaction_rows;	       /* rows, 1000000: locked or watched in a namespace */
+	uint64_t transaction_bytes;	       /* changes_mb, 256: of all open ones of a group */
+	_Atomic uint32_t lock_wait_ms;	       /* 5000 */
 	/* [replica]: for a node whose own [peer N] says role = replica */
 	char replica_source[CONF_LIST_MAX];	/* "any", or nodes' ids, the preferred first */
 	char replica_namespaces[CONF_LIST_MAX]; /* "*": all */
@@ -171,6 +176,7 @@ struct agent_conf {
 	struct conf_node peers[CONF_NODES_MAX];
 	uint32_t users_n;
 	struct conf_user users[CONF_USERS_MAX];
+	bool overrides[CONF_ROWS_MAX]; /* by row: the file sets this cluster-wide setting */
 };
 
 int cluster_conf_load(const char *path, struct cluster_conf *ret_conf, struct err *e);
@@ -188,6 +194,8 @@ int agent_conf_write(FILE *f, const struct agent_conf *c, struct err *e);
 
 /* Sets the defaults above; everything else is empty. */
 void agent_conf_defaults(struct agent_conf *c);
+/* Checks the rules between the keys of [raft]. ERR_CONFIG. */
+int agent_conf_check_raft(const struct agent_conf *c, struct err *e);
 
 /* Finds the nearest cluster.ini in the folder `start` or its parents, like git finds its folder.
  * ERR_NOT_FOUND. */

@@ -56,7 +56,7 @@ const struct conf_key *parse_rows(const char *kind, size_t *ret_n)
 	*ret_n = 0;
 	while (first + *ret_n < n && strcmp(all[first + *ret_n].file, kind) == 0)
 		(*ret_n)++;
-	assert(*ret_n > 0 && *ret_n <= PARSE_ROWS_MAX);
+	assert(*ret_n > 0 && *ret_n <= CONF_ROWS_MAX);
 	return all + first;
 }
 
@@ -108,35 +108,23 @@ int conf_choice_index(const char *words, const char *text)
 
 void conf_store_number(void *field, size_t size, uint64_t number)
 {
-	uint8_t narrow = (uint8_t)number;
-	uint32_t middle = (uint32_t)number;
-
 	assert(size == 1 || size == 4 || size == 8);
-	memcpy(field,
-	       size == 1   ? (void *)&narrow
-	       : size == 4 ? (void *)&middle
-			   : (void *)&number,
-	       size);
+	if (size == 1)
+		__atomic_store_n((uint8_t *)field, (uint8_t)number, __ATOMIC_RELAXED);
+	else if (size == 4)
+		__atomic_store_n((uint32_t *)field, (uint32_t)number, __ATOMIC_RELAXED);
+	else
+		__atomic_store_n((uint64_t *)field, number, __ATOMIC_RELAXED);
 }
 
 uint64_t conf_fetch_number(const void *field, size_t size)
 {
-	uint8_t narrow;
-	uint32_t middle;
-	uint64_t wide;
-
-	switch (size) {
-	case 1:
-		memcpy(&narrow, field, 1);
-		return narrow;
-	case 4:
-		memcpy(&middle, field, 4);
-		return middle;
-	default:
-		assert(size == 8);
-		memcpy(&wide, field, 8);
-		return wide;
-	}
+	assert(size == 1 || size == 4 || size == 8);
+	if (size == 1)
+		return __atomic_load_n((const uint8_t *)field, __ATOMIC_RELAXED);
+	if (size == 4)
+		return __atomic_load_n((const uint32_t *)field, __ATOMIC_RELAXED);
+	return __atomic_load_n((const uint64_t *)field, __ATOMIC_RELAXED);
 }
 
 void conf_expand_id(const char *text, uint32_t id, char *ret_text, size_t size)
@@ -246,23 +234,32 @@ static int store_path(struct parse *p, const struct conf_key *row, void *field, 
 	return store_text(p, row, field, joined);
 }
 
-static int store_number(struct parse *p, const struct conf_key *row, void *field, const char *value)
+bool conf_scalar_parse(const struct conf_key *row, const char *text, uint64_t *ret_number)
+{
+	char word[CONF_LINE_MAX + 1] = "";
+	uint64_t number;
+
+	if (row->type == CONF_NUMBER) {
+		if (!parse_unsigned(text, &number) || number < row->least || number > row->most)
+			return false;
+		*ret_number = number * row->unit;
+		return true;
+	}
+	for (size_t i = 0; i < CONF_LINE_MAX && text[i]; i++)
+		word[i] = (char)tolower((unsigned char)text[i]);
+	int index = conf_choice_index(row->allowed, word);
+	if (index >= 0)
+		*ret_number = row->least + (uint64_t)index;
+	return index >= 0;
+}
+
+static int store_scalar(struct parse *p, const struct conf_key *row, void *field, const char *value)
 {
 	uint64_t number;
 
-	if (!parse_unsigned(value, &number) || number < row->least || number > row->most)
+	if (!conf_scalar_parse(row, value, &number))
 		return bad_value(p, row, value);
-	conf_store_number(field, row->size, number * row->unit);
-	return 0;
-}
-
-static int store_choice(struct parse *p, const struct conf_key *row, void *field, const char *value)
-{
-	int index = conf_choice_index(row->allowed, value);
-
-	if (index < 0)
-		return bad_value(p, row, value);
-	conf_store_number(field, row->size, row->least + (uint64_t)index);
+	conf_store_number(field, row->size, number);
 	return 0;
 }
 
@@ -304,18 +301,17 @@ static int store(struct parse *p, const struct conf_key *row, void *field, const
 		return strcmp(value, row->fallback) == 0 ? store_text(p, row, field, "")
 							 : store_plain(p, row, field, value);
 	case CONF_ADDRESS:
-		return conf_address_port(value) ||
-				       (row->fallback && strcmp(value, row->fallback) == 0)
-			       ? store_text(p, row, field, value)
-			       : bad_value(p, row, value);
+		if (row->fallback && strcasecmp(value, row->fallback) == 0)
+			return store_text(p, row, field, row->fallback);
+		return conf_address_port(value) ? store_text(p, row, field, value)
+						: bad_value(p, row, value);
 	case CONF_KEY:
 		if (row->fallback && strcmp(value, row->fallback) == 0)
 			return memset(field, 0, row->size), 0;
 		return key_from_hex(value, field, NULL) == 0 ? 0 : bad_value(p, row, value);
 	case CONF_NUMBER:
-		return store_number(p, row, field, value);
 	case CONF_CHOICE:
-		return store_choice(p, row, field, value);
+		return store_scalar(p, row, field, value);
 	case CONF_LIST:
 		return store_list(p, row, field, value);
 	}
@@ -366,11 +362,11 @@ static const char *find_kind(const struct parse *p, const char *text, const char
 	for (size_t i = 0; i < p->rows_n; i++) {
 		const char *kind = p->rows[i].section;
 		size_t n = strcspn(kind, " ");
-		if (!kind[n] && strcmp(text, kind) == 0) {
+		if (!kind[n] && strcasecmp(text, kind) == 0) {
 			*ret_word = "";
 			return kind;
 		}
-		if (kind[n] && strncmp(text, kind, n) == 0 && text[n] == ' ') {
+		if (kind[n] && strncasecmp(text, kind, n) == 0 && text[n] == ' ') {
 			*ret_word = text + n + 1 + strspn(text + n + 1, " \t");
 			return kind;
 		}
@@ -444,11 +440,29 @@ static char *next_line(char *to, int room, void *ctx)
 	return to;
 }
 
+/* Removes a '#' comment and enclosing quotes, unless the type allows them in a value. */
+static const char *bare_value(const struct conf_key *row, const char *value, char *ret_text,
+			      size_t size)
+{
+	size_t n = strcspn(value, "#");
+
+	if (row->type == CONF_PATH || row->type == CONF_PLACE || row->type == CONF_TEXT ||
+	    row->type == CONF_LIST)
+		return value;
+	if (n == 0 || (value[n] && !isblank((unsigned char)value[n - 1])))
+		return value;
+	while (n > 0 && isblank((unsigned char)value[n - 1]))
+		n--;
+	bool quoted = n >= 2 && strchr("\"'", value[0]) && value[n - 1] == value[0];
+	snprintf(ret_text, size, "%.*s", (int)(quoted ? n - 2 : n), value + quoted);
+	return ret_text;
+}
+
 static int on_key(void *ctx, const char *section, const char *name, const char *value)
 {
 	struct parse *p = ctx;
 	struct parse_instance *at = p->now;
-	char allowed[300];
+	char allowed[300], bare[CONF_LINE_MAX + 1];
 
 	(void)section;
 	if (p->rc)
@@ -459,14 +473,15 @@ static int on_key(void *ctx, const char *section, const char *name, const char *
 	}
 	for (size_t i = 0; i < p->rows_n; i++) {
 		const struct conf_key *row = &p->rows[i];
-		if (strcmp(row->section, at->kind) != 0 || strcmp(row->key, name) != 0)
+		if (strcmp(row->section, at->kind) != 0 || strcasecmp(row->key, name) != 0)
 			continue;
 		if (at->seen[i]) {
 			parse_error(p, "%s is given twice in [%s]", name, p->section_text);
 			return 0;
 		}
 		at->seen[i] = true;
-		return store(p, row, field_of(at, row), value) == 0;
+		return store(p, row, field_of(at, row),
+			     bare_value(row, value, bare, sizeof bare)) == 0;
 	}
 	list_keys(p, at->kind, allowed, sizeof allowed);
 	parse_error(p, "unknown key '%.60s' in [%s]; valid keys are %s", name, p->section_text,

@@ -1,5 +1,5 @@
 /* The parser below conf.c: reads one ini file line by line through inih and checks it against the
- * rows of conf_keys. Used only by conf.c, conf_write.c and their tests.
+ * rows of conf_keys. Used only by this directory and its tests.
  *
  * inih does not report line numbers or sections without keys, splits lines longer than its buffer,
  * and treats an indented line as a continuation. So the reader that feeds it counts lines, opens
@@ -17,14 +17,12 @@ struct parse;
 typedef int parse_section(struct parse *p, const char *kind, const char *word, void **ret_base);
 typedef int parse_check(struct parse *p);
 
-#define PARSE_ROWS_MAX 128
-
 struct parse_instance {
 	const char *kind; /* the table's section */
 	char word[LINK_NAME_MAX];
 	void *base;
 	int line;
-	bool seen[PARSE_ROWS_MAX]; /* the rows whose keys the file has set */
+	bool seen[CONF_ROWS_MAX]; /* the rows whose keys the file has set */
 };
 
 #define PARSE_INSTANCES_MAX (CONF_NODES_MAX + CONF_USERS_MAX + 16)
@@ -65,6 +63,9 @@ bool parse_unsigned(const char *text, uint64_t *ret_number);
 bool conf_word_is_name(const char *text);
 /* The word's position in "a|b|c"; -1: none. */
 int conf_choice_index(const char *words, const char *text);
+/* The field's value for a number or a choice; false: the text is not allowed. */
+bool conf_scalar_parse(const struct conf_key *row, const char *text, uint64_t *ret_number);
+/* Both are atomic. */
 void conf_store_number(void *field, size_t size, uint64_t number);
 uint64_t conf_fetch_number(const void *field, size_t size);
 /* "n<ID>" with id 2 -> "n2" */

@@ -11,8 +11,9 @@ struct writer {
 	const struct conf_key *rows;
 	size_t rows_n;
 	const char *dir;
-	bool explain;	/* a comment for each key: only in the first section of a kind */
-	bool elsewhere; /* the section's paths are on another host */
+	const bool *overrides; /* by row: written even if it equals the default; may be NULL */
+	bool explain;	       /* a comment for each key: only in the first section of a kind */
+	bool elsewhere;	       /* the section's paths are on another host */
 	struct err *e;
 	int rc;
 };
@@ -93,7 +94,8 @@ static void write_key(struct writer *w, const struct conf_key *row, const void *
 		return;
 	if (row->fallback)
 		conf_expand_id(row->fallback, id, fallback, sizeof fallback);
-	bool is_default = row->fallback && (!set || strcmp(text, fallback) == 0);
+	bool is_default = row->fallback && (!set || strcmp(text, fallback) == 0) &&
+			  !(w->overrides && w->overrides[row - w->rows]);
 	if (!is_default && (!can_be_read_back(text) ||
 			    strlen(row->key) + strlen(" = ") + strlen(text) > CONF_LINE_MAX)) {
 		w->rc = err_set(w->e, ERR_INVALID, "%s = %.80s cannot be written to an ini file",
@@ -161,6 +163,7 @@ int agent_conf_write(FILE *f, const struct agent_conf *c, struct err *e)
 	struct writer w = {.f = f, .dir = c->dir, .explain = true, .e = e};
 
 	w.rows = parse_rows("agent.ini", &w.rows_n);
+	w.overrides = c->overrides;
 	fprintf(f,
 		"# Configuration of node %u of cluster %s for 'droverd'; see drover.ini(5).\n"
 		"# Paths are relative to this file. Commented-out keys show their defaults.\n",

@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #define SETTINGS_MAX 16
@@ -30,6 +31,11 @@ int ini_edit_read(const char *path, struct buf *b, struct err *e)
 	if (b->len >= 3 && memcmp(b->data, "\xef\xbb\xbf", 3) == 0) {
 		memmove(b->data, b->data + 3, b->len - 3);
 		buf_cut(b, b->len - 3);
+	}
+	/* As for the parser, a lone CR ends a line. */
+	for (size_t i = 0; i < b->len; i++) {
+		if (b->data[i] == '\r' && (i + 1 == b->len || b->data[i + 1] != '\n'))
+			b->data[i] = '\n';
 	}
 	return 0;
 }
@@ -88,28 +94,32 @@ static bool is_named(struct slice line, const char *section)
 	size_t at = skip_blanks(line, 0), n = strlen(section);
 
 	return line.n >= at + n + 2 && line.p[at] == '[' &&
-	       memcmp(line.p + at + 1, section, n) == 0 && line.p[at + 1 + n] == ']';
+	       strncasecmp((const char *)line.p + at + 1, section, n) == 0 &&
+	       line.p[at + 1 + n] == ']';
 }
 
-/* Whether the line is "key = ..." or "key: ...". */
-static bool is_key(struct slice line, const char *key)
+bool ini_edit_is_key(struct slice line, const char *key)
 {
 	size_t at = skip_blanks(line, 0), n = strlen(key);
 
-	if (line.n < at + n || memcmp(line.p + at, key, n) != 0)
+	if (line.n < at + n || strncasecmp((const char *)line.p + at, key, n) != 0)
 		return false;
 	at = skip_blanks(line, at + n);
 	return at < line.n && (line.p[at] == '=' || line.p[at] == ':');
 }
 
-/* Finds the comment of a line: it begins with a ';' after a space. */
-static struct slice comment_of(struct slice line)
+/* Appends the line's comment and ending. A '#' becomes ';', which is a comment after any value. */
+static void put_ending(struct buf *b, struct slice line)
 {
 	for (size_t at = 1; at < line.n; at++) {
-		if (line.p[at] == ';' && (line.p[at - 1] == ' ' || line.p[at - 1] == '\t'))
-			return (struct slice){line.p + at - 1, line.n - at + 1};
+		if ((line.p[at] == ';' || line.p[at] == '#') &&
+		    (line.p[at - 1] == ' ' || line.p[at - 1] == '\t')) {
+			buf_printf(b, "%c;", line.p[at - 1]);
+			buf_append(b, line.p + at + 1, line.n - at - 1);
+			return;
+		}
 	}
-	return slice_str("\n");
+	buf_put_text(b, "\n");
 }
 
 static void put_missing(struct buf *b, const struct ini_setting *settings, size_t n, uint32_t *done)
@@ -126,11 +136,10 @@ static void put_line(struct buf *b, struct slice line, const struct ini_setting 
 		     uint32_t *done)
 {
 	for (size_t i = 0; i < n; i++) {
-		if (!is_key(line, settings[i].key))
+		if (!ini_edit_is_key(line, settings[i].key))
 			continue;
-		struct slice comment = comment_of(line);
 		buf_printf(b, "%s = %s", settings[i].key, settings[i].value);
-		buf_append(b, comment.p, comment.n);
+		put_ending(b, line);
 		*done |= 1u << i;
 		return;
 	}

@@ -17,6 +17,8 @@ int ini_edit_write(const char *path, struct buf *b, struct err *e);
 /* Returns the next line, including its newline. */
 struct slice ini_edit_line(struct slice *rest);
 bool ini_edit_is_section(struct slice line);
+/* Whether the line is "key = ..." or "key: ...". */
+bool ini_edit_is_key(struct slice line, const char *key);
 
 struct ini_setting {
 	const char *key, *value;

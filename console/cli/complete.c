@@ -1,5 +1,6 @@
 #include "console/cli/complete.h"
 
+#include "common/config/conf_setting.h"
 #include "common/proto/fault.h"
 
 #include <string.h>
@@ -135,6 +136,9 @@ bool complete_find(struct complete *c, const struct command *const *all, int n,
 	if (!command->arguments)
 		return false;
 	add_words(c, command->arguments);
+	for (struct conf_setting s = {0};
+	     strstr(command->arguments, "SETTING") && conf_setting_next(&s);)
+		complete_add(c, s.name);
 	for (int kind = FAULT_CUT; strstr(command->arguments, "FAULT") && kind < FAULT_KINDS;
 	     kind++)
 		complete_add(c, fault_forms[kind].name);

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 /* Matches "[node 4]" as the parser does. */
@@ -16,7 +17,7 @@ static bool is_section_of(struct slice line, uint32_t id)
 
 	snprintf(text, sizeof text, "%.*s", (int)line.n, (const char *)line.p);
 	const char *at = text + strspn(text, " \t");
-	if (strncmp(at, "[node", 5) != 0 || !isspace((unsigned char)at[5]))
+	if (strncasecmp(at, "[node", 5) != 0 || !isspace((unsigned char)at[5]))
 		return false;
 	got = strtoul(at + 5, &end, 10);
 	return got == id && *end == ']';
@@ -157,8 +158,8 @@ static bool is_section_named(struct slice line, const char *kind, const char *wo
 	char text[CONF_LINE_MAX + 2], got_kind[16], got_word[LINK_NAME_MAX];
 
 	snprintf(text, sizeof text, "%.*s", (int)line.n, (const char *)line.p);
-	return sscanf(text, " [%15[a-z] %63[^] \t]", got_kind, got_word) == 2 &&
-	       strcmp(got_kind, kind) == 0 && strcmp(got_word, word) == 0;
+	return sscanf(text, " [%15[a-zA-Z] %63[^] \t]", got_kind, got_word) == 2 &&
+	       strcasecmp(got_kind, kind) == 0 && strcmp(got_word, word) == 0;
 }
 
 int cluster_edit_key(const char *path, const char *kind, const char *word, const uint8_t *key,
@@ -177,8 +178,7 @@ int cluster_edit_key(const char *path, const char *kind, const char *word, const
 		struct slice line = ini_edit_line(&rest);
 		if (ini_edit_is_section(line))
 			inside = is_section_named(line, kind, word);
-		bool is_key = inside && line.n > 4 && memcmp(line.p, "key", 3) == 0 &&
-			      (line.p[3] == ' ' || line.p[3] == '=' || line.p[3] == '\t');
+		bool is_key = inside && ini_edit_is_key(line, "key");
 		found |= is_key;
 		if (is_key)
 			buf_printf(&text, "key = %s\n", hex);

@@ -4,6 +4,7 @@
 #include "common/tls/cert.h"
 #include "console/cluster/absent.h"
 #include "console/cluster/problems.h"
+#include "console/cluster/settings.h"
 #include "console/cluster/status_replicas.h"
 #include "console/cluster/status_upkeep.h"
 #include "console/text/output.h"
@@ -352,6 +353,7 @@ static void print_verdict(const struct cluster_view *view, FILE *f, bool color, 
 
 	fprintf(f, "%s%s%s%s", tint_on(color, tint), view->verdict, tint_off(color, tint), eol);
 	problems_print(view, f, color, eol);
+	settings_print_notes(view, f, eol);
 	for (uint32_t i = 0; i < view->n; i++) {
 		const struct cluster_node *node = &view->nodes[i];
 		const json_t *cert = json_object_get(node->status, "certificate");

@@ -1,6 +1,7 @@
 #include "console/commands/add_node.h"
 
 #include "common/clock.h"
+#include "console/cluster/settings.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/admin_lock.h"
 #include "console/cluster/cluster_edit.h"
@@ -204,6 +205,8 @@ static int make_and_tell(struct adding *a, struct err *e)
 
 	if (rc == 0 && is_far(a))
 		rc = send_files(a, e);
+	if (rc == 0)
+		rc = settings_install(a->plan.cli, &a->plan.node, e);
 	if (rc == 0)
 		rc = start(a, e);
 	if (rc == 0)

@@ -10,7 +10,8 @@ extern const struct command command_sql, command_wal, command_verify, command_st
 	command_chaos;
 extern const struct command command_console, command_replay;
 extern const struct command command_backup, command_restore, command_snapshot;
-extern const struct command command_user, command_cert, command_key, command_sessions;
+extern const struct command command_user, command_config, command_cert, command_key,
+	command_sessions;
 extern const struct command command_demo, command_test, command_load, command_fs;
 extern const struct command command_pod;
 
@@ -35,6 +36,7 @@ const struct command *const commands[] = {
 	&command_status,
 	&command_logs,
 	&command_shell,
+	&command_config,
 	&command_member,
 	&command_transfer,
 	&command_user,

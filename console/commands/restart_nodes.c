@@ -3,6 +3,7 @@
 #include "console/cluster/admin_lock.h"
 #include "console/cluster/deploy.h"
 #include "console/cli/cli.h"
+#include "console/control/preflight.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -37,6 +38,14 @@ static void bring_program(void *ctx, size_t i)
 	p->needed[i] = need != DEPLOY_NOTHING;
 }
 
+static void check_node(void *ctx, size_t i)
+{
+	struct plan *p = ctx;
+
+	p->codes[i] = preflight_restart(p->set->nodes[i], &p->errors[i]);
+	p->needed[i] = true;
+}
+
 static void drop_program(void *ctx, size_t i)
 {
 	struct plan *p = ctx;
@@ -45,15 +54,10 @@ static void drop_program(void *ctx, size_t i)
 		deploy_drop_next(p->set->nodes[i], NULL);
 }
 
-/* Installs the new program while all nodes still run, so that it does no harm if one of them cannot
- * run it. */
+/* Checks that each node would start, with the new program if there is one, while all still run. */
 static int plan_all(struct plan *p, struct err *e)
 {
-	if (!p->new_program) {
-		memset(p->needed, true, sizeof p->needed);
-		return 0;
-	}
-	control_each(p->set->nodes, p->set->n, bring_program, p);
+	control_each(p->set->nodes, p->set->n, p->new_program ? bring_program : check_node, p);
 	for (uint32_t i = 0; i < p->set->n; i++) {
 		if (p->codes[i]) {
 			*e = p->errors[i];

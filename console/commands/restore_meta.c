@@ -3,6 +3,7 @@
 #include "console/cli/cli.h"
 #include "console/cluster/keys.h"
 #include "console/commands/first_user.h"
+#include "console/cluster/settings.h"
 #include "console/commands/user_export.h"
 #include "console/sql/query.h"
 
@@ -14,8 +15,8 @@
 #define USERS "FROM users WHERE role <> 'dropped'"
 #define SETTINGS "FROM secrets WHERE " META_IS_SETTING
 
-/* Makes the statements for passwords and grants, one per line. The caller frees *ret_script, also
- * after a failure. */
+/* Makes the statements for passwords and grants, one per line. The caller frees
+ * *ret_script, also after a failure. */
 static int make_script(sqlite3 *meta, sqlite3 *current, char **ret_script, struct err *e)
 {
 	size_t size;
@@ -87,8 +88,25 @@ static int put_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, struct er
 
 static int put_settings(struct cli *cli, sqlite3 *meta, struct err *e)
 {
-	(void)cli, (void)meta;
-	return err_set(e, ERR_UNSUPPORTED, "this version has no cluster settings");
+	sqlite3_stmt *stmt;
+	int rc = db_prepare(meta, "SELECT substr(name, 9), value " SETTINGS, &stmt, e);
+
+	if (rc)
+		return rc;
+	json_t *changes = json_object();
+	while ((rc = db_step(stmt, e)) == 1)
+		json_object_set_new(changes, (const char *)sqlite3_column_text(stmt, 0),
+				    json_string((const char *)sqlite3_column_text(stmt, 1)));
+	sqlite3_finalize(stmt);
+	if (!rc)
+		rc = settings_store(cli, changes, e);
+	json_decref(changes);
+	struct cluster_view *view = rc ? NULL : cluster_look(cli, 1000, e);
+	if (view) {
+		settings_print_notes(view, stderr, "\n");
+		cluster_view_free(view);
+	}
+	return rc;
 }
 
 /* Whether the user that `up` generates is in `db` with the password in the file `path`. */

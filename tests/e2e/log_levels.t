@@ -35,6 +35,6 @@ unlike "$(grep -o ' debug [a-z]*' "$C/node1/droverd.log" | sort -u)" 'store|net|
 set_key 1 log raft loud
 kill -HUP "$(pid_of 1)"
 holds 'a level that there is not is named, with its line, and changes nothing' until_true 30 \
-	log_has 1 'the log settings are unchanged: .*agent.ini:[0-9]+: raft = loud'
+	log_has 1 'the settings are unchanged: .*agent.ini:[0-9]+: raft = loud'
 
 finish

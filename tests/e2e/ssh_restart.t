@@ -66,6 +66,10 @@ like "$out" "^n1: started, pid $(cat "$FAR/node1/droverd.pid")" 'tells the new p
 pid=$(cat "$FAR/node1/droverd.pid")
 mv "$FAR/node1/data" "$FAR/node1/elsewhere"
 echo 'no folder' >"$FAR/node1/data"
+run_is 1 'an agent that would not come back is not restarted' d restart n1 --yes
+like "$err" 'n1 would not start again: .*data' 'with the reason'
+holds 'and keeps running' kill -0 "$pid"
+run_is 0 'it is killed' d kill n1 --yes
 run_is 1 'an agent that does not come back is a failure' d restart n1 --yes
 like "$err" 'exited immediately after starting; its output: .*data' "with the agent's own words"
 

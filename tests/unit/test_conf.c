@@ -1,5 +1,7 @@
 #include "common/config/conf.h"
 #include "common/config/conf_parse.h"
+#include "common/config/ini_edit.h"
+#include "common/config/conf_setting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -159,7 +161,7 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		{"[cluster]\nid = de mo\n" NODE_A,
 		 ":2: id = de mo is not allowed; use up to 63 letters"},
 		{"[cluster]\nid = 1st\n" NODE_A, ":2: id = 1st is not allowed"},
-		{"[cluster]\nid = demo # no comment\n" NODE_A, ":2: id = demo # no comment is not"},
+		{"[cluster]\nid = demo# no comment\n" NODE_A, ":2: id = demo# no comment is not"},
 		{"\n\n[cluster]\n" NODE_A, ":3: [cluster] lacks the key 'id'"},
 		{NODE_A, "cluster.ini: there is no [cluster] section"},
 		{CLUSTER, "cluster.ini: there is no [node N] section"},
@@ -421,6 +423,7 @@ static void a_written_agent_file_reads_back_the_same(void **state)
 			void *field = (char *)a + rows[i].offset;
 			if (strchr(rows[i].section, '*') || strcmp(rows[i].key, "id") == 0)
 				continue;
+			a->overrides[i] = conf_setting_is_shared(&rows[i]);
 			if (rows[i].type == CONF_CHOICE)
 				conf_store_number(field, rows[i].size, least + 1);
 			if (rows[i].type == CONF_NUMBER && strcmp(rows[i].section, "raft") != 0)
@@ -639,12 +642,42 @@ static void a_node_that_listens_everywhere_is_reached_where_its_peer_section_say
 	assert_string_equal(agent_conf_rpc(&c), "db-1:17001");
 }
 
+#define TYPED                                                                        \
+	AGENT_NODE "data = \"a\" #1\n" AGENT_LISTEN                                  \
+		   "HTTP = 'OFF'\nInsecure = YES # why not\n" AGENT_PEERS AGENT_USER \
+		   "[RAFT] # timing\r\nElection_MS = \"900\"\t# slow\r\n"
+
+static void files_are_read_and_edited_as_people_type_them(void **state)
+{
+	struct agent_conf c;
+	struct buf edited;
+
+	(void)state;
+	assert_int_equal(read_agent(TYPED, &c, NULL), 0);
+	assert_int_equal(c.election_ms, 900);
+	assert_true(c.insecure);
+	assert_string_equal(c.http, "off");
+	assert_string_equal(c.data, "/srv/demo/node1/\"a\" #1"); /* as in 0.2.0 */
+	assert_int_equal(read_agent(AGENT "[raft]\nelection_ms = 900#1\n", &c, NULL), ERR_CONFIG);
+	assert_int_equal(read_agent(AGENT "[raft]\nelection_ms = \"900'\n", &c, NULL), ERR_CONFIG);
+	assert_int_equal(read_agent(TYPED "election_ms = 900\n", &c, NULL), ERR_CONFIG);
+
+	buf_init(&edited, INI_EDIT_BYTES_MAX);
+	ini_edit_set(&edited, slice_str(TYPED), "raft", &(struct ini_setting){"election_ms", "700"},
+		     1);
+	assert_int_equal(read_agent(buf_str(&edited), &c, NULL), 0);
+	assert_int_equal(c.election_ms, 700);
+	assert_non_null(strstr(buf_str(&edited), "; slow"));
+	buf_done(&edited);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_cluster_file_is_read_with_its_defaults),
 		cmocka_unit_test(an_agent_file_is_read_with_its_defaults),
 		cmocka_unit_test(files_are_read_as_editors_save_them),
+		cmocka_unit_test(files_are_read_and_edited_as_people_type_them),
 		cmocka_unit_test(wrong_cluster_files_are_refused_with_line_and_remedy),
 		cmocka_unit_test(wrong_agent_files_are_refused_with_line_and_remedy),
 		cmocka_unit_test(a_replica_follows_nodes_that_are_known),

@@ -19,7 +19,7 @@ static void every_method_is_for_its_roles_and_no_others(void **state)
 		[RPC_FAULT] = "a",    [RPC_MEMBER] = "awrnj",	  [RPC_JOIN] = "j",
 		[RPC_SNAPSHOT] = "a", [RPC_SNAPSHOT_OPEN] = "an", [RPC_SNAPSHOT_READ] = "an",
 		[RPC_CERT] = "awrnj", [RPC_CERT_SET] = "a",	  [RPC_CHUNK] = "awrn",
-		[RPC_EVENT] = "an",   [RPC_BACKUP] = "awrn",
+		[RPC_EVENT] = "an",   [RPC_BACKUP] = "awrn",	  [RPC_CONFIG] = "a",
 	};
 	static const char letters[] = {
 		[LINK_ROLE_NODE] = 'n',	  [LINK_ROLE_ADMIN] = 'a', [LINK_ROLE_WRITER] = 'w',

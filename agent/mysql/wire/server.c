@@ -62,6 +62,15 @@ static int watch(struct mysql_server *s, struct err *e)
 	return 0;
 }
 
+int mysql_server_check(const struct agent_conf *conf, struct err *e)
+{
+	static struct mysql_server s;
+	int rc = secure_port_new(&s.secure, conf, e);
+
+	s.o.conf = conf;
+	return rc ? rc : check_reach(&s, e);
+}
+
 int mysql_server_new(struct mysql_server **ret_server, const struct mysql_options *o, struct err *e)
 {
 	struct mysql_server *s = calloc(1, sizeof *s);

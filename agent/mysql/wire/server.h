@@ -32,4 +32,7 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
  * answer, and the memory is not freed, since the process ends. NULL is fine. */
 void mysql_server_stop(struct mysql_server *s);
 
+/* Fails as mysql_server_new would, without using the port. The process should end afterwards. */
+int mysql_server_check(const struct agent_conf *conf, struct err *e);
+
 #endif

@@ -342,6 +342,7 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	go_on(t, now_us);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
+	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	connection_limit(&ns->connection,
 			 r->aside || (r->sql->flags & SQL_LOCK) ? 0 : ns->store->o.busy_ms_max);
 	locking_watch(r->sql->flags & SQL_LOCK ? t : NULL);

@@ -1,0 +1,137 @@
+#include "agent/check.h"
+
+#include "agent/http/server.h"
+#include "agent/mysql/wire/server.h"
+#include "agent/node/node.h"
+#include "common/listen.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define LISTENERS 4
+
+/* The directory must be writable, or its parent if a start would create it. */
+static int check_directory(const char *dir, struct err *e)
+{
+	char path[CONF_PATH_MAX + 4];
+
+	snprintf(path, sizeof path, "%s/", dir);
+	if (access(path, R_OK | W_OK | X_OK) == 0 ||
+	    (errno == ENOENT && access(dirname(path), W_OK | X_OK) == 0))
+		return 0;
+	return err_sys(e, ERR_IO, errno, "cannot write to the directory %s", dir);
+}
+
+/* 0: there is no pid file. */
+static int agent_pid(const struct agent_conf *conf)
+{
+	char path[CONF_PATH_MAX + 16], text[16];
+
+	snprintf(path, sizeof path, "%s/droverd.pid", conf->dir);
+	FILE *f = fopen(path, "re");
+	if (!f)
+		return 0;
+	int pid = fgets(text, sizeof text, f) ? atoi(text) : 0;
+	fclose(f);
+	return pid;
+}
+
+/* Also true if the process exists but cannot be examined. */
+static bool has_socket(int pid, unsigned long inode)
+{
+	char path[32], wanted[48];
+	bool found = false;
+
+	snprintf(path, sizeof path, "/proc/%d/fd", pid);
+	snprintf(wanted, sizeof wanted, "socket:[%lu]", inode);
+	DIR *d = opendir(path);
+	if (!d)
+		return errno == EACCES;
+	for (const struct dirent *at; !found && (at = readdir(d));) {
+		char target[sizeof wanted] = "";
+		found = readlinkat(dirfd(d), at->d_name, target, sizeof target - 1) < 0
+				? errno == EACCES
+				: strcmp(target, wanted) == 0;
+	}
+	closedir(d);
+	return found;
+}
+
+static bool listens_in(const char *table, int pid, unsigned port)
+{
+	FILE *f = fopen(table, "re");
+	char line[256];
+	bool found = false;
+
+	if (!f)
+		return false;
+	while (!found && fgets(line, sizeof line, f)) {
+		unsigned long inode;
+		unsigned local;
+		/* proc_net(5); the state 0A is LISTEN. */
+		found = sscanf(line, "%*s %*[^:]:%x %*s 0A %*s %*s %*s %*s %*s %lu", &local,
+			       &inode) == 2 &&
+			local == port && has_socket(pid, inode);
+	}
+	fclose(f);
+	return found;
+}
+
+static bool overlap(const char *a, const char *b)
+{
+	return conf_address_port(a) == conf_address_port(b) &&
+	       (strcmp(a, b) == 0 || (conf_address_is_any(a) && b[0] != '[') ||
+		(conf_address_is_any(b) && a[0] != '['));
+}
+
+/* The sockets stay open, so that they conflict with each other as they would in a start. */
+static int check_listeners(const struct agent_conf *conf, struct err *e)
+{
+	static const char *const keys[LISTENERS] = {"peer", "rpc", "mysql", "http"};
+	const char *const addresses[LISTENERS] = {conf->peer, conf->rpc, conf->mysql, conf->http};
+	int pid = agent_pid(conf), fd;
+
+	for (int i = 0; i < LISTENERS; i++) {
+		const char *address = addresses[i];
+		unsigned port = conf_address_port(address);
+		char any_port[CONF_ADDRESS_MAX];
+		if (!conf_address_is_on(address))
+			continue;
+		for (int k = 0; k < i; k++) {
+			if (overlap(address, addresses[k]))
+				return err_set(e, ERR_CONFIG, "%s: %s and %s both use port %u",
+					       conf->path, keys[k], keys[i], port);
+		}
+		int rc = listen_tcp(keys[i], address, &fd, e);
+		if (rc == 0)
+			continue;
+		if (!listens_in("/proc/net/tcp", pid, port) &&
+		    !listens_in("/proc/net/tcp6", pid, port))
+			return rc;
+		/* The running agent will release the port, but the host may be wrong too. */
+		snprintf(any_port, sizeof any_port, "%.*s:0",
+			 (int)(strrchr(address, ':') - address), address);
+		if (listen_tcp(keys[i], any_port, &fd, NULL))
+			return rc;
+	}
+	return 0;
+}
+
+int check_start(const struct agent_conf *conf, struct err *e)
+{
+	int rc = check_directory(conf->dir, e);
+
+	if (rc == 0)
+		rc = check_directory(conf->data, e);
+	if (rc == 0)
+		rc = node_check(conf, e);
+	if (rc == 0 && conf_address_is_on(conf->mysql))
+		rc = mysql_server_check(conf, e);
+	if (rc == 0 && conf_address_is_on(conf->http))
+		rc = http_server_check(conf, e);
+	return rc ? rc : check_listeners(conf, e);
+}
