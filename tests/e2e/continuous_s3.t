@@ -53,6 +53,7 @@ wait_for 60 exits_with 0 d backup now
 look 0 'backup status' d backup status -o json
 look 0 'backup list' d backup list "$url" -o json
 look 0 'a restore' d restore "$url" --only main -d copy
+look 0 'the settings' d config list -o json
 look 0 'the events' d logs --events -n 10000
 look 0 'the metrics' curl -fsS "http://127.0.0.1:$((base + 2))/metrics"
 for group in 0 1; do

@@ -24,6 +24,7 @@ FAULTS = Path(sys.argv[8]) if sys.argv[8:] else None
 KEY = ("--key-file", Path(live.ini).parent / "keys/backup.key")
 SEED = int(os.environ.get("SEED", os.environ["DEFAULT_SEED"]))
 ROUNDS = 10 if os.environ.get("THOROUGH") else 1
+SETTINGS = ["store.verify_every_ms"]
 LOGIN = ("tester", "tester's password")
 rng = random.Random(f"{SEED} {bool(FAULTS)}")
 MARKER = rng.randbytes(24)  # begins every file and blob, and survives compression
@@ -145,6 +146,10 @@ def drop_user():
         live.native(f"DROP USER {users.pop(rng.randrange(len(users)))}")
 
 
+def change_setting():
+    live.run("config", "set", rng.choice(SETTINGS), rng.randint(1, 20) * 3_600_000)
+
+
 def put_file(volume=None, size=None):
     volume = volume or rng.choice(list(files))
     name = rng.choice(files[volume]) if files[volume] and rng.random() < 0.3 else fresh("f")
@@ -184,7 +189,7 @@ def restore_file_system():
 def operations():
     """All kinds, each before any is repeated."""
     kinds = [create_namespace, drop_namespace, alter_sqlite, alter_mysql, replace_table, create_user,
-             change_user, drop_user, put_file, move_file, replace_file] + 3 * [write_rows]
+             change_user, drop_user, change_setting, put_file, move_file, replace_file] + 3 * [write_rows]
     while True:
         yield from rng.sample(kinds, len(kinds))
 
@@ -240,7 +245,7 @@ def observe_tables(cluster, namespace, session):
 def observe(cluster, node):
     session = cluster.mysql("main", *LOGIN, node=node)
     volumes = {volume["name"] for volume in ask(cluster, "fs", "list")}
-    seen = {}
+    seen = {key: cluster.run("config", "get", key) for key in SETTINGS}
     for name in volumes:
         seen.update(observe_files(cluster, name))
     for name in {name for name, in cluster.native("SHOW NAMESPACES")} - volumes - {"ticks"}:
