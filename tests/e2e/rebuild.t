@@ -20,6 +20,8 @@ must_write 'CREATE NAMESPACE repacked'
 must_write 'CREATE NAMESPACE unused'
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(7)' -d quiet
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(8)' -d repacked
+# SQL could not restore this row.
+must_write "CREATE VIRTUAL TABLE words USING fts5(w, content=''); INSERT INTO words(rowid, w) VALUES(5, 'wool')"
 run_is 0 'it is backed up' d backup "$BACKUP/"
 run d stop 1 --yes
 sqlite3 "$BACKUP/repacked.db" 'PRAGMA page_size = 1024; VACUUM'
@@ -37,6 +39,7 @@ holds 'the cluster is healthy' wait_health healthy
 is "$err" '' 'and there is no warning'
 is "$(print_contents 2>&1 | diff "$DATA/expected.txt" -)" '' 'reads and writes give the results of the source'
 holds 'the repacked file is restored too' sql_gives 8 'SELECT x FROM t' -d repacked
+holds 'so is a contentless index' sql_gives 5 "SELECT rowid FROM words('wool')"
 holds 'the stamp is gone' sql_gives 0 "SELECT count(*) FROM sqlite_schema WHERE name = 'drover_backup'" -d quiet
 is "$(cut -d ' ' -f 1 "$WORK"/{old,new}/node1/data/incarnation | grep -v '^0$' | uniq | wc -l)" 2 \
 	'the cluster has a new incarnation'
