@@ -72,6 +72,42 @@ static int go_forward(struct restore_item *r, struct err *e)
 	return rc;
 }
 
+static const char *source(const struct restore_item *r)
+{
+	return r->forward.dir[0] ? r->forward.path : r->path;
+}
+
+static int check_full_text(const struct restore_item *r, const struct layout_table *t,
+			   struct err *e)
+{
+	if (!t->contentless)
+		return 0;
+	if (!cli_flag(r->cli, "allow-missing"))
+		return err_set(e, ERR_UNSUPPORTED,
+			       "%s: full-text table %s is contentless (content=''), so its rows "
+			       "cannot be read; use --allow-missing to restore it empty",
+			       r->shown, t->name);
+	fprintf(stderr, "drover restore: %s: the contentless full-text table %s will be empty\n",
+		r->namespace, t->name);
+	return 0;
+}
+
+/* Not part of restore_item_check, because an installed file loses nothing. */
+static int check_readable(const struct restore_item *r, struct err *e)
+{
+	struct layout l = {0};
+	sqlite3 *db = NULL;
+	int rc = db_open_read(source(r), &db, e);
+
+	if (!rc)
+		rc = layout_read(db, &l, e);
+	for (size_t i = 0; i < l.tables_n && !rc; i++)
+		rc = check_full_text(r, &l.tables[i], e);
+	layout_done(&l);
+	sqlite3_close(db);
+	return rc;
+}
+
 int restore_item_confirm(struct restore_item *r)
 {
 	const struct target *t = &r->target;
@@ -79,7 +115,7 @@ int restore_item_confirm(struct restore_item *r)
 
 	if (r->installed)
 		return EXIT_DONE;
-	if (target_look(r->cli->client, r->namespace, &r->target, &e))
+	if (check_readable(r, &e) || target_look(r->cli->client, r->namespace, &r->target, &e))
 		return cli_fail(r->cli, &e);
 	if (r->cli->dry_run) {
 		printf("%s would be restored from %s: %s\n", r->namespace, r->shown,
@@ -210,11 +246,6 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 	return rc;
 }
 
-static const char *source(const struct restore_item *r)
-{
-	return r->forward.dir[0] ? r->forward.path : r->path;
-}
-
 /* A backup is restored as the cluster held it. Other files must satisfy their foreign keys. */
 static int check_references(const struct restore_item *r, sqlite3 *db, struct err *e)
 {
@@ -245,21 +276,6 @@ static int check_contents(struct restore_item *r, sqlite3 *db, struct err *e)
 	return rc;
 }
 
-static int check_full_text(const struct restore_item *r, const struct layout_table *t,
-			   struct err *e)
-{
-	if (!t->contentless)
-		return 0;
-	if (!cli_flag(r->cli, "allow-missing"))
-		return err_set(e, ERR_UNSUPPORTED,
-			       "%s: full-text table %s is contentless (content=''), so its rows "
-			       "cannot be read; use --allow-missing to restore it empty",
-			       r->shown, t->name);
-	fprintf(stderr, "drover restore: %s: the contentless full-text table %s will be empty\n",
-		r->namespace, t->name);
-	return 0;
-}
-
 static int check_source(struct restore_item *r, struct err *e)
 {
 	struct layout l = {0};
@@ -274,8 +290,6 @@ static int check_source(struct restore_item *r, struct err *e)
 		rc = check_references(r, db, e);
 	if (!rc)
 		rc = layout_read(db, &l, e);
-	for (size_t i = 0; i < l.tables_n && !rc; i++)
-		rc = check_full_text(r, &l.tables[i], e);
 	if (!rc)
 		rc = restore_files_detect(db, &r->files, e);
 	if (!rc && r->files)
