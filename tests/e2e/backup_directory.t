@@ -35,6 +35,7 @@ must fs put -r "$WORK/in" docs:/in
 must_write 'CREATE NAMESPACE shop; CREATE NAMESPACE gone'
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)' -d shop
 must_write "CREATE TABLE notes(v TEXT) WITH (TYPE = 'USER')" -d shop
+must config set store.files_scrub_days 17
 must user add robot --role reader
 must_write "CREATE USER ann PASSWORD 'wonder' ROLE none; CREATE USER 'app'@'10.1.%' PASSWORD 'x' ROLE none;
 	CREATE USER app PASSWORD 'old' ROLE reader; GRANT writer ON shop TO ann; GRANT writer ON gone TO ann;
@@ -142,18 +143,22 @@ holds 'the files are back' has_files docs
 holds 'and recorded on the only node' sql_gives 1 'SELECT group_concat(DISTINCT copies) FROM fs_chunk' -d docs
 is "$(users)" "$old_users" 'users, keys, hosts and grants are back'
 holds 'with passwords and per-user tables' until_true 60 as_ann 'SELECT v FROM notes' mine
+is "$(d config get store.files_scrub_days)" 17 'and so are the settings'
 holds 'restores are events' until_true 60 story_has "admin' restored all namespaces"
 
 must_write 'GRANT reader ON main TO ann; GRANT DELETE ON *.* TO robot; ALTER USER app ROLE admin'
+must config set store.files_scrub_days 18
 changed=$(users)
 run_is 0 'feeds in a pipe serve all namespaces' d restore "$B" --yes --until "$early" --changes <(cat "$WORK"/feed?)
 like "$err" "skipped the backup's users.*--users" 'the users are skipped now'
 is "$(users)" "$changed" 'and unchanged'
+is "$(d config get store.files_scrub_days)" 18 'like the settings'
 holds 'the rows are those of that time' sql_gives 3 'SELECT sum(x) FROM t' -d shop
 sqlite3 "$B/cluster.meta" "UPDATE users SET role = 'reader', secret = (SELECT max(secret) FROM users) WHERE name = 'admin'"
-run_is 0 '--users replaces them' d restore "$B" --yes --users
+run_is 0 '--users replaces them' d restore "$B" --yes --users --settings
 is "$(users)" "$old_users" 'exactly'
 run_is 0 'and the administrator is still one' d user export "$WORK/users.sql"
+is "$(d config get store.files_scrub_days)" 17 '--settings replaces those'
 
 run_is 0 'an old directory is restored if the cluster has the contents' d restore "$WORK/bad" --yes
 holds 'and they can be read' has_files docs
@@ -163,5 +168,15 @@ like "$err" 'docs:/in/sub/large' 'and names what is missing'
 holds 'other files are intact' cmp "$WORK/in/f1" <(d fs cat docs:/newer)
 run_is 0 'a complete backup repairs it' d restore "$B/docs.db" --yes
 holds 'from the chunks beside the file' has_files docs
+
+# --- what SQL cannot reproduce ---
+
+must_write "CREATE VIRTUAL TABLE f USING fts5(v, content=''); INSERT INTO f(rowid, v) VALUES(4, 'fox');
+	CREATE TABLE g_content(v); CREATE VIRTUAL TABLE g USING fts5(v, content=g_content);
+	CREATE TABLE s(v TEXT) STRICT; INSERT INTO s VALUES('x'); ALTER TABLE s ADD w INT DEFAULT 'x'"
+must backup "$WORK/odd/"
+make_cluster third --nodes 1
+run_is 0 'a cluster that has never run accepts any backup' d restore "$WORK/odd"
+holds 'exactly' sql_gives 4x "SELECT f.rowid || w FROM f('fox'), s"
 
 finish
