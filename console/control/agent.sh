@@ -70,7 +70,10 @@ stop_unit() { # UNIT
 start_unit() { # UNIT
 	stop_unit "$1" || return 1
 	# An agent that rejects agent.ini would report it only to the journal.
-	{ as_owner ./droverd --check -c agent.ini >/dev/null; } 2>&1 || return 1
+	said=$(as_owner ./droverd --check -c agent.ini 2>&1) || {
+		printf '%s\n' "$said" | tail -n 1
+		return 1
+	}
 	# Starts by hand do not count towards the unit's start limit.
 	systemctl reset-failed "$1" 2>/dev/null
 	before=$(systemctl show -p ExecMainPID --value "$1")

@@ -35,7 +35,8 @@ run_is 8 'a login without sudo is refused' "$DROVER" init "$C" --hosts "guest@$N
 like "$err" 'allow sudo without a password, or use --dir' 'with the remedies'
 run_is 8 'so is a port in use' "$DROVER" init "$C" --hosts "$NET.1" --base-port 20
 run_is 0 'init takes root, a login with sudo and an alias' "$DROVER" init "$C" --hosts "$NET.1,ops@$NET.2:22,third"
-run_is 0 'up installs and starts the nodes' d up -t 60s
+run d up -t 60s
+[ "$code" = 0 ] || give_up 'up installs and starts the nodes'
 printed=$out
 password=$(<"$C/keys/app.password")
 unlike "$out$err" "$password" 'it prints no password'
