@@ -68,6 +68,11 @@ static void print_verified(const struct cli *cli, json_t *result)
 			"drover backup verify: warning: 'drover status' will not show this "
 			"verification: %s\n",
 			json_field_text(result, "not_recorded"));
+	if (!json_field_int(result, "digests"))
+		fputs("drover backup verify: warning: the objects are intact and restore, but the "
+		      "repository has no digests to compare the result with; 'drover verify' makes "
+		      "the cluster store some\n",
+		      stderr);
 	if (cli->output == OUTPUT_JSON) {
 		output_json(stdout, json_incref(result));
 		return;

@@ -49,6 +49,10 @@ static int restore_repository(struct cli *cli, const char *url, const struct unt
 	int code =
 		download_run(cli, &o, &e) ? cli_fail(cli, &e) : restore_directory(cli, dir, shown);
 	cleanup_remove(dir);
+	if (code == EXIT_DONE && !o.only && !cli->dry_run)
+		fputs("A restore does not enable continuous backup. For a new cluster, run 'drover "
+		      "backup enable' with a new directory or prefix.\n",
+		      stderr);
 	return code;
 }
 

@@ -181,6 +181,9 @@ run_is 8 'but cannot write to that repository' d backup enable "$R"
 run_is 8 'not even with its key' d backup enable "$R" --key-file "$KEY"
 like "$err" 'belongs to another cluster' 'and is told why'
 is "$(find "$R" -type f | sort)" "$objects" 'the repository is unchanged'
+rm -r "$R/digests"
+run d backup verify "$R" --key-file "$KEY" --latest
+like "$err" 'no digests to compare' 'a verification without digests says so'
 
 R=$WORK/second
 must d backup enable "$R" --key-file "$KEY" --max-lag 1h
