@@ -89,7 +89,7 @@ static bool overlap(const char *a, const char *b)
 }
 
 /* The sockets stay open, so that they conflict with each other as they would in a start. */
-static int check_listeners(const struct agent_conf *conf, struct err *e)
+static int check_listeners(const struct agent_conf *conf, bool isolated, struct err *e)
 {
 	static const char *const keys[LISTENERS] = {"peer", "rpc", "mysql", "http"};
 	const char *const addresses[LISTENERS] = {conf->peer, conf->rpc, conf->mysql, conf->http};
@@ -106,7 +106,7 @@ static int check_listeners(const struct agent_conf *conf, struct err *e)
 				return err_set(e, ERR_CONFIG, "%s: %s and %s both use port %u",
 					       conf->path, keys[k], keys[i], port);
 		}
-		int rc = listen_tcp(keys[i], address, &fd, e);
+		int rc = isolated ? 0 : listen_tcp(keys[i], address, &fd, e);
 		if (rc == 0)
 			continue;
 		if (!listens_in("/proc/net/tcp", pid, port) &&
@@ -123,15 +123,14 @@ static int check_listeners(const struct agent_conf *conf, struct err *e)
 
 int check_start(const struct agent_conf *conf, struct err *e)
 {
-	int rc = check_directory(conf->dir, e);
+	bool isolated = getenv("DROVER_CHECK_ISOLATED");
 
-	if (rc == 0)
-		rc = check_directory(conf->data, e);
-	if (rc == 0)
-		rc = node_check(conf, e);
+	if (!isolated && (check_directory(conf->dir, e) || check_directory(conf->data, e)))
+		return e->code;
+	int rc = node_check(conf, e);
 	if (rc == 0 && conf_address_is_on(conf->mysql))
 		rc = mysql_server_check(conf, e);
 	if (rc == 0 && conf_address_is_on(conf->http))
 		rc = http_server_check(conf, e);
-	return rc ? rc : check_listeners(conf, e);
+	return rc ? rc : check_listeners(conf, isolated, e);
 }

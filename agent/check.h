@@ -2,6 +2,7 @@
  *
  * It works beside the running agent, whose ports count as free; other ports are bound for a moment.
  * It does not open the log and the databases, so it does not find damage in them.
+ * DROVER_CHECK_ISOLATED skips binding and write access, for a container without the node's network.
  *
  * Threads: the main thread. The process should end afterwards.
  */

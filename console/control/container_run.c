@@ -277,6 +277,7 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 	const char *args[] = {"run",
 			      "--rm",
 			      "--network=none",
+			      "--env=DROVER_CHECK_ISOLATED=1",
 			      "--security-opt=label=disable",
 			      user,
 			      mount,
@@ -290,7 +291,7 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 
 	if (rc)
 		return rc;
-	snprintf(mount, sizeof mount, MOUNT, node->dir);
+	snprintf(mount, sizeof mount, MOUNT ",readonly", node->dir);
 	snprintf(user, sizeof user, engine_is_rootless() ? "--userns=keep-id" : "--user=%u:%u",
 		 folder.st_uid, folder.st_gid);
 	rc = engine_run(args, NULL, e);
