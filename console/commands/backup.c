@@ -1,6 +1,7 @@
 /* drover backup */
 #include "common/clock.h"
 #include "common/proto/incarnation.h"
+#include "common/word_distance.h"
 #include "console/backup/contents.h"
 #include "console/backup/fetch.h"
 #include "console/backup/filters.h"
@@ -455,6 +456,19 @@ static int list_namespaces(struct cli *cli, const struct cluster_view *view, jso
 		    : namespaces_ask(cli->client, cli->conf, ret_list, e);
 }
 
+/* Not an error, because "new" and "last" have always been valid file names. */
+static void warn_of_typo(const struct cli *cli, const char *path)
+{
+	for (const struct command *const *part = cli->command->parts; *part; part++) {
+		const char *word = strchr((*part)->name, ' ') + 1;
+		if (!strpbrk(path, "./") && word_distance(path, word) == 1)
+			fprintf(stderr,
+				"drover backup: warning: '%s' is taken as a file name; did you "
+				"mean 'drover backup %s'?\n",
+				path, word);
+	}
+}
+
 static int run_backup(struct cli *cli)
 {
 	const char *path = cli->argv[0];
@@ -467,6 +481,7 @@ static int run_backup(struct cli *cli)
 
 	if (n == 0 || n > PATH_BYTES - SQL_NAMESPACE_MAX - 16)
 		return cli_usage(cli, "'%s' is not a valid file name", path);
+	warn_of_typo(cli, path);
 	if (cli_connect(cli)) {
 		e = cli->err;
 		rc = e.code;
@@ -513,7 +528,7 @@ const struct command command_backup = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE | COMMAND_READS,
-	.help = "back up a namespace to a plain SQLite file while it is in use",
+	.help = "back up to plain files, or control continuous backup",
 	.details = "Fetches and verifies a copy of the namespace as of one log entry, including "
 		   "everything committed before the command started. It is named FILE.part until "
 		   "it is complete. The entry's seq is printed and stored in the table "

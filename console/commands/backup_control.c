@@ -12,6 +12,7 @@
 
 #define ASK_MS 3000
 #define TARGET_MS 60000 /* for a request that waits for the repository */
+#define QUORUM_WAIT_MS 5000
 #define LEADER_WAIT_MS 15000
 #define POLL_MS 100
 #define DISABLE_WAIT_MS 10000
@@ -78,7 +79,8 @@ static int begin(struct session *c, struct err *e)
 {
 	if (cli_connect(c->cli))
 		return (*e = c->cli->err).code;
-	return call(c, 0, json_pack("{s:s}", "op", "status"), e);
+	int rc = cluster_await_quorum(c->cli, QUORUM_WAIT_MS, e);
+	return rc ? rc : call(c, 0, json_pack("{s:s}", "op", "status"), e);
 }
 
 static bool is_enabled(const struct session *c)

@@ -108,7 +108,7 @@ const struct command command_restore = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "restore a namespace, or only its missing rows, from a backup",
+	.help = "restore a cluster, a namespace or only missing rows from a backup",
 	.details = "Writes the tables, rows, indexes, views and triggers of FILE to the running "
 		   "cluster, then compares the two. The namespace is created if needed; one that "
 		   "holds data is refused unless --yes is given to drop that data. FILE may be any "

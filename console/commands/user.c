@@ -402,7 +402,7 @@ const struct command command_user = {
 		   "--password' and 'passwd'. 'grant' gives a role, or privileges such as "
 		   "'select,insert', in one namespace. A user with a password may be NAME@HOST. "
 		   "'export FILE' writes such users and their password hashes as a script for "
-		   "another cluster; backups do not include them.",
+		   "another cluster; directory and continuous backups include them too.",
 	.flags = flags,
 	.run = run_user,
 };

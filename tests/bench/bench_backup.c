@@ -13,6 +13,7 @@
 
 #define PATH_SIZE (CONF_PATH_MAX + 32)
 #define WAIT_MS 600000
+#define WARM_UP_RUNS 7
 #define SHORT_LOG "[wal]\nsegment_mb = 16\nkeep_mb = 16\n"
 #define ARGS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
@@ -167,8 +168,11 @@ static int writes_once(struct bench *b, struct load *l, bool with_backup, struct
 {
 	const struct load_mix mix = {.batch = 1, .duration_ms = b->seconds * 1000ull};
 	struct load_counts c = {0};
-	int rc = with_backup ? enable(b, NULL) : 0;
+	/* A base copy flushes the store and warms the caches, so both runs begin with one. */
+	int rc = enable(b, NULL);
 
+	if (!rc && !with_backup)
+		rc = backup(b, "disable");
 	agents_rest(b, 0);
 	if (!rc)
 		rc = bench_run_load(b, l, &mix, &c);
@@ -424,8 +428,8 @@ static int memory_at(struct bench *b, unsigned long mib)
 		rc = testbed_stop(b->testbed, testbed_all(b->testbed), &b->err);
 	if (!rc)
 		rc = testbed_start(b->testbed, testbed_all(b->testbed), &b->err);
-	/* The first run only fills the caches. */
-	for (unsigned i = 0; !rc && i < 2; i++)
+	/* SQLite's page cache takes a minute to fill. */
+	for (unsigned i = 0; !rc && i < WARM_UP_RUNS; i++)
 		rc = peak_once(b, l, false, &without);
 	if (!rc)
 		rc = peak_once(b, l, true, &with);

@@ -49,6 +49,8 @@ put_file kept
 # --- enabling ---
 
 run_is 8 'now is refused before the backup is enabled' d backup now
+run d backup stauts -n
+like "$err" "did you mean 'drover backup status'" 'a mistyped subcommand is pointed out'
 run_is 2 'a retention without a unit is rejected' d backup enable "$R" --retain 30
 run_is 2 'so is a lag below a second' d backup enable "$R" --max-lag 100ms
 run_is 8 'and a directory that holds something else' d backup enable "$C"
