@@ -9,7 +9,8 @@
  * RPC_BACKUP takes a JSON object with an "op", and returns the status:
  *
  *   status
- *   create  "target"   creates the repository, unless it exists
+ *   create  "target"   creates the repository, or returns its settings as "previous"; with
+ *                      "same_key", the key must be that of the current target
  *   check   "target"   checks that this node can write to the repository
  *   enable  "target"   stores the target: repository.h, "max_lag_ms", "retain_ms", "base_every_ms"
  *   disable

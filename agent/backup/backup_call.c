@@ -17,6 +17,7 @@ struct call {
 	struct backup *backup;
 	struct rpc_call *rpc;
 	json_t *request;
+	json_t *previous; /* the settings with which the repository was last written */
 };
 
 static bool op_is(const struct call *c, const char *op)
@@ -31,6 +32,8 @@ static void finish(struct call *c, int rc, const struct err *e)
 
 	if (json_is_null(status))
 		status = json_object();
+	if (c->previous)
+		json_object_set_new(status, "previous", c->previous);
 	buf_init(&b, STATUS_BYTES_MAX);
 	json_put(&b, status);
 	rpc_reply(c->rpc, rc, rc ? slice_str(e->text) : buf_slice(&b));
@@ -38,6 +41,37 @@ static void finish(struct call *c, int rc, const struct err *e)
 	json_decref(status);
 	json_decref(c->request);
 	free(c);
+}
+
+/* After a change of key, the default key file holds the retired one. */
+static int check_same_key(const struct call *c, struct err *e)
+{
+	const char *key = json_field_text(json_object_get(c->request, "target"), "key");
+	json_t *current = NULL;
+	int rc = groups_read_target(c->backup->shipping.service, 0, &current, e);
+
+	if (current && strcmp(json_field_text(current, "key"), key) != 0)
+		rc = err_set(e, ERR_REFUSED,
+			     "the key of the running backup is not in keys/backup.key; give it, or "
+			     "a new one, with --key-file");
+	json_decref(current);
+	return rc;
+}
+
+static int read_previous(struct call *c, struct repository *r, struct err *e)
+{
+	struct inventory *v = calloc(1, sizeof *v);
+	struct state_version version;
+
+	if (!v)
+		return err_set(e, ERR_NOMEM, "no memory to read a repository");
+	int rc = stored_state_load(r, v, &version, e);
+	if (!rc && v->retain_ms)
+		c->previous = json_pack("{s:I,s:I,s:I}", "max_lag_ms", (json_int_t)v->max_lag_ms,
+					"retain_ms", (json_int_t)v->retain_ms, "base_every_ms",
+					(json_int_t)v->base_every_ms);
+	free(v);
+	return rc;
 }
 
 /* Uses every permission that shipping needs. */
@@ -49,11 +83,15 @@ static int try_repository(struct call *c, bool create, struct err *e)
 					     .stop = rpc_call_ended(c->rpc)};
 	struct repository *r = NULL;
 	char name[OBJECTS_NAME_MAX];
-	int rc = shipper_open_repository(&r, svc, o, e);
+	int rc = json_is_true(json_object_get(c->request, "same_key")) ? check_same_key(c, e) : 0;
 
+	if (!rc)
+		rc = shipper_open_repository(&r, svc, o, e);
 	snprintf(name, sizeof name, "probe-%u", svc->conf->id);
 	if (!rc && create)
 		rc = stored_state_create(r, e);
+	if (!rc && create)
+		rc = read_previous(c, r, e);
 	if (!rc)
 		rc = repository_put(r, name, slice_str(name), e);
 	if (!rc)
@@ -143,7 +181,7 @@ void backup_take_call(void *ctx, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;
 	}
-	*c = (struct call){b, take_call, json_loadb((const char *)body.p, body.n, 0, NULL)};
+	*c = (struct call){b, take_call, json_loadb((const char *)body.p, body.n, 0, NULL), NULL};
 	if (op_is(c, "status")) {
 		finish(c, 0, &e);
 	} else if (rpc_call_peer(take_call)->role != LINK_ROLE_ADMIN) {

@@ -1,6 +1,7 @@
 #include "agent/backup/shipper_state.h"
 
 #include "agent/members/identity.h"
+#include "agent/repository/stored_base.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread_priority.h"
@@ -47,6 +48,9 @@ static int take_over(struct shipper *s, struct err *e)
 			"or prefix for one of the two");
 	v->incarnation = own.id;
 	v->groups_n = s->service->groups_n;
+	v->max_lag_ms = json_field_count(s->target, "max_lag_ms");
+	v->retain_ms = json_field_count(s->target, "retain_ms");
+	v->base_every_ms = json_field_count(s->target, "base_every_ms");
 	s->version.generation = own.generation;
 	s->version.number = stored->number;
 	return rc;
@@ -108,9 +112,6 @@ static void report_verification(struct shipper *s, json_t *o)
 	json_t *outcome = NULL;
 	struct err e;
 
-	if (clock_mono_ms() < s->verified_due_ms)
-		return;
-	s->verified_due_ms = clock_mono_ms() + VERIFIED_MS;
 	int rc = repository_get_json(s->repository, REPOSITORY_VERIFIED, &outcome, &e);
 	if (rc == ERR_AUTH || rc == ERR_CORRUPT)
 		set_error(o, "verify_error", e.text);
@@ -120,6 +121,28 @@ static void report_verification(struct shipper *s, json_t *o)
 	set_number(o, "verified_us", json_field_count(outcome, "time_us"));
 	set_error(o, "verify_error", json_field_text(outcome, "error"));
 	json_decref(outcome);
+}
+
+static bool is_base_lost(const struct shipper *s)
+{
+	const struct inventory_base *base = inventory_newest(&s->inventory);
+
+	return base && base->epoch == s->lost_epoch;
+}
+
+/* A lifecycle rule or a cleanup job may delete it, and the log is worthless without it. */
+static void probe_base(struct shipper *s)
+{
+	const struct inventory_base *base = inventory_newest(&s->inventory);
+	struct err e;
+
+	if (!base || is_base_lost(s))
+		return;
+	int rc = stored_base_probe(s->repository, &s->inventory, base, &e);
+	if (rc != ERR_NOT_FOUND && rc != ERR_CORRUPT)
+		return;
+	log_warn("event", "the backup needs a new base copy: %s", e.text);
+	s->lost_epoch = base->epoch;
 }
 
 /* Only for an inventory that is stored. */
@@ -161,8 +184,15 @@ static int do_round(struct shipper *s, json_t *report, struct err *e)
 		s->loaded = false;
 	if (rc)
 		return rc;
+	if (clock_mono_ms() >= s->verified_due_ms) {
+		s->verified_due_ms = clock_mono_ms() + VERIFIED_MS;
+		report_verification(s, report);
+		probe_base(s);
+	}
 	report_inventory(&s->inventory, report);
-	report_verification(s, report);
+	/* Nothing new becomes restorable, so the lag grows and `backup now` waits. */
+	if (is_base_lost(s))
+		json_object_del(report, "until_us");
 	return shipper_task_start(s, e);
 }
 
@@ -191,6 +221,8 @@ static void *run(void *arg)
 		uint64_t due_ms = clock_mono_ms() + json_field_count(s->target, "max_lag_ms") / 2;
 		json_t *report = json_pack("{s:s}", "node", s->service->conf->name);
 		struct err e = {0};
+		if (s->shared->round_wanted_us > s->round_us)
+			s->verified_due_ms = 0;
 		s->round_us = clock_wall_us();
 		bool failed = do_round(s, report, &e) && !s->stop;
 		set_number(report, "enabled_us", json_field_count(s->target, "enabled_us"));

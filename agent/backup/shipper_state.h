@@ -30,7 +30,8 @@ struct shipper {
 	uint64_t copy_due_ms; /* of state-copy */
 	uint64_t verified_due_ms;
 	bool verify_failed;
-	uint64_t round_us; /* when the last round began */
+	uint64_t lost_epoch; /* of a base copy that is no longer in the repository */
+	uint64_t round_us;   /* when the last round began */
 
 	/* The open range. After a failed round these are ahead of the inventory. */
 	struct {

@@ -44,6 +44,8 @@ static bool is_base_due(struct shipper *s)
 		return true;
 	if (clock_mono_ms() < s->copy_failure.retry_ms)
 		return false;
+	if (b && b->epoch == s->lost_epoch)
+		return true;
 	/* The third case is a copy from a clock that ran ahead: it cannot restore the present. */
 	return !b || b->begun_us < s->shared->base_wanted_us ||
 	       now_us + CLOCK_SKEW_US < b->time_us || now_us >= b->time_us + every_us ||

@@ -33,7 +33,7 @@ static void fields(struct codec *c, uint64_t *const *list)
 static bool transcode(struct codec *c, struct inventory *v)
 {
 	FIELDS(c, &v->groups_n, &v->epoch, &v->incarnation, &v->bases_n, &v->ranges_n,
-	       &v->volumes.n);
+	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms);
 	if (v->groups_n > INVENTORY_GROUPS_MAX || v->bases_n > INVENTORY_BASES_MAX ||
 	    v->ranges_n > v->bases_n + 1 || v->volumes.n > INVENTORY_VOLUMES_MAX)
 		return false;

@@ -54,6 +54,7 @@ struct inventory {
 	uint64_t groups_n, epoch;
 	uint64_t incarnation;		     /* of the writer */
 	uint64_t sums[INVENTORY_GROUPS_MAX]; /* of the last shipped entries; 0: not known */
+	uint64_t max_lag_ms, retain_ms, base_every_ms; /* the writer's settings */
 	uint64_t bases_n, ranges_n;
 	struct inventory_base bases[INVENTORY_BASES_MAX];
 	struct inventory_range ranges[INVENTORY_BASES_MAX + 1];

@@ -1,6 +1,8 @@
 #include "agent/repository/offline.h"
 
 #include "agent/repository/extract.h"
+#include "agent/repository/stored_base.h"
+#include "agent/repository/stored_log.h"
 #include "agent/repository/stored_state.h"
 #include "agent/repository/verification.h"
 #include "common/clock.h"
@@ -66,6 +68,44 @@ static int verify(struct repository *r, struct inventory *v, const json_t *q, js
 	return rc;
 }
 
+/* Looks for a base copy and the log up to the next one, without downloading them. */
+static int probe(struct repository *r, const struct inventory *v, const struct inventory_base *base,
+		 struct err *e)
+{
+	char time[CLOCK_TEXT_BYTES];
+	int rc = stored_base_probe(r, v, base, e);
+
+	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
+		const struct log_span span = stored_log_segment(v, base, g);
+		rc = stored_log_read(r, &span, NULL, NULL, e);
+	}
+	clock_format(base->time_us, time);
+	return rc ? err_wrap(e, "the base copy of %s or its log", time) : 0;
+}
+
+/* Reports the newest damage, unless what is missing has expired meanwhile. */
+static int list(struct repository *r, struct inventory *v, json_t **ret_result, struct err *e)
+{
+	struct err damage = {0};
+	uint64_t epoch = 0;
+
+	for (size_t i = v->bases_n; i-- > 0 && !damage.code;) {
+		epoch = v->bases[i].epoch;
+		if (inventory_range_of(v, &v->bases[i]))
+			damage.code = probe(r, v, &v->bases[i], &damage);
+	}
+	if (damage.code && !is_damage(damage.code))
+		return err_set(e, damage.code, "%s", damage.text);
+	int rc = damage.code ? load(r, v, 0, e) : 0;
+	if (rc)
+		return rc;
+	*ret_result = inventory_json(v);
+	json_object_set_new(*ret_result, "cluster_id", json_string(r->owner.cluster_id));
+	if (damage.code && v->bases[0].epoch <= epoch)
+		json_object_set_new(*ret_result, "damage", json_string(damage.text));
+	return 0;
+}
+
 static int run(struct repository *r, struct inventory *v, const json_t *q, json_t **ret_result,
 	       struct err *e)
 {
@@ -86,9 +126,7 @@ static int run(struct repository *r, struct inventory *v, const json_t *q, json_
 		return extract_run(r, v, &o, ret_result, e);
 	if (strcmp(op, "list") != 0)
 		return err_set(e, ERR_PROTOCOL, "drover and droverd are different versions");
-	*ret_result = inventory_json(v);
-	json_object_set_new(*ret_result, "cluster_id", json_string(r->owner.cluster_id));
-	return 0;
+	return list(r, v, ret_result, e);
 }
 
 int offline_serve(struct slice request, struct buf *response, struct err *e)

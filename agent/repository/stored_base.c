@@ -136,6 +136,20 @@ int stored_base_manifest(const struct stored_base *s, uint32_t group, struct man
 	return rc;
 }
 
+int stored_base_probe(struct repository *r, const struct inventory *v,
+		      const struct inventory_base *base, struct err *e)
+{
+	const struct stored_base s = {.repository = r, .base = base};
+	int rc = 0;
+
+	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
+		struct manifest m;
+		if (!(rc = stored_base_manifest(&s, g, &m, e)))
+			manifest_done(&m);
+	}
+	return rc;
+}
+
 int stored_base_download(const struct stored_base *s, const struct manifest *m, struct err *e)
 {
 	return transfer_files(s, m, false, e);

@@ -25,6 +25,9 @@ struct stored_base {
 int stored_base_upload(const struct stored_base *s, const struct manifest *m, struct err *e);
 int stored_base_manifest(const struct stored_base *s, uint32_t group, struct manifest *ret_manifest,
 			 struct err *e);
+/* Reads only the manifests: enough to notice that a copy was deleted. */
+int stored_base_probe(struct repository *r, const struct inventory *v,
+		      const struct inventory_base *base, struct err *e);
 /* Downloads the files that the manifest lists, and compares them with its digests. */
 int stored_base_download(const struct stored_base *s, const struct manifest *m, struct err *e);
 

@@ -21,6 +21,19 @@ static void name_of(uint64_t epoch, uint32_t group, struct extent x, char *ret_n
 		 x.first, x.last);
 }
 
+struct log_span stored_log_segment(const struct inventory *v, const struct inventory_base *base,
+				   uint32_t group)
+{
+	const struct inventory_range *range = inventory_range_of(v, base);
+	bool last = base == inventory_newest(v) || inventory_range_of(v, base + 1) != range;
+
+	return (struct log_span){.group = group,
+				 .first_epoch = base->epoch,
+				 .last_epoch = range->last_epoch,
+				 .first = base->index[group] + 1,
+				 .last = last ? range->shipped[group] : base[1].index[group]};
+}
+
 void stored_log_begin(struct buf *object, uint64_t committed_us)
 {
 	buf_clear(object);
@@ -144,6 +157,10 @@ static int read_epoch(struct reading *r, struct err *e)
 	qsort(r->listing.data, r->listing.len / sizeof(struct extent), sizeof(struct extent),
 	      compare_extents);
 	for (size_t at = 0, n; !rc && (n = plan(r, &at));) {
+		if (!r->take) {
+			r->left.first = r->ahead[n - 1].extent.last + 1;
+			continue;
+		}
 		rc = parallel_run(n, PARALLEL_THREADS_MAX, download, r, e);
 		for (size_t i = 0; i < n && !rc; i++)
 			rc = deliver(r, &r->ahead[i], e);

@@ -12,6 +12,7 @@
 #ifndef DROVER_AGENT_REPOSITORY_STORED_LOG_H
 #define DROVER_AGENT_REPOSITORY_STORED_LOG_H
 
+#include "agent/repository/inventory.h"
 #include "agent/repository/repository.h"
 #include "common/proto/change.h"
 
@@ -22,6 +23,10 @@ struct log_span {
 	uint64_t first, last;
 };
 
+/* The log from a usable base copy up to the next one, or else to the end of its range. */
+struct log_span stored_log_segment(const struct inventory *v, const struct inventory_base *base,
+				   uint32_t group);
+
 void stored_log_begin(struct buf *object, uint64_t committed_us);
 void stored_log_add(struct buf *object, const struct log_entry *entry);
 int stored_log_put(struct repository *r, const struct log_span *span, const struct buf *object,
@@ -31,7 +36,8 @@ int stored_log_put(struct repository *r, const struct log_span *span, const stru
 typedef int stored_log_take(void *ctx, const struct log_entry *entry, uint64_t committed_us,
 			    struct err *e);
 /* Passes each entry to take(), once and in order. Only objects that are needed until it stops must
- * be intact. ERR_NOT_FOUND says which entries are missing. */
+ * be intact. ERR_NOT_FOUND says which entries are missing. Without take(), it only checks that the
+ * objects exist. */
 int stored_log_read(struct repository *r, const struct log_span *span, stored_log_take *take,
 		    void *ctx, struct err *e);
 

@@ -111,15 +111,11 @@ static int take_entry(void *ctx, const struct log_entry *entry, uint64_t committ
 static int check_group(struct verification *v, const struct inventory_base *base, uint32_t group,
 		       struct err *e)
 {
-	const struct inventory_range *range = inventory_range_of(v->inventory, base);
+	const struct log_span span = stored_log_segment(v->inventory, base, group);
 
 	v->g = (struct scratch_group){.repository = v->repository, .base = base, .group = group};
 	v->expected = NULL;
 	v->barrier = v->volumes.n = 0;
-	struct log_span span = scratch_group_span(&v->g, range);
-	if (base != inventory_newest(v->inventory) &&
-	    inventory_range_of(v->inventory, base + 1) == range)
-		span.last = base[1].index[group];
 	int rc = scratch_group_open(&v->g, v->dir, e);
 	for (size_t i = 0; i < v->g.manifest.files_n && !rc; i++)
 		rc = chunk_scan_file(&v->scan, v->g.dir, v->g.manifest.files[i].ns, e);

@@ -171,7 +171,7 @@ static void print_rows(const struct session *c)
 	if (tsv)
 		printf("field\tvalue\nenabled\t%d\n", is_enabled(c));
 	else if (!is_enabled(c))
-		printf("continuous backup is not enabled\n");
+		printf("continuous backup is disabled\n");
 	for (size_t i = 0; i < ROWS_N && is_enabled(c); i++) {
 		uint64_t n = json_field_count(c->status, rows[i].key);
 		char text[CLOCK_TEXT_BYTES] = "none";
@@ -236,19 +236,30 @@ static int check_members(struct session *c, json_t *target, struct err *e)
 	return rc;
 }
 
-/* A setting that is not given keeps the value that it has. */
+/* Returns the values for settings that are not given, or NULL for the defaults. A repository that
+ * is used again keeps its own, because a shorter retention would delete its history. */
+static const json_t *inherited(const struct session *c, const json_t *target)
+{
+	const json_t *previous = json_object_get(c->status, "previous");
+
+	if (previous &&
+	    !json_equal(json_object_get(c->status, "url"), json_object_get(target, "url")))
+		return previous;
+	return is_enabled(c) ? c->status : NULL;
+}
+
 static int add_settings(const struct session *c, json_t *target, struct err *e)
 {
 	static const char *const settings[][2] = {{"max-lag", "max_lag_ms"},
 						  {"retain", "retain_ms"},
 						  {"base-every", "base_every_ms"}};
+	const json_t *values = inherited(c, target);
 
 	for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
 		const char *flag = settings[i][0], *key = settings[i][1],
 			   *text = cli_text(c->cli, flag);
-		uint64_t ms = is_enabled(c) && !cli_given(c->cli, flag)
-				      ? json_field_count(c->status, key)
-				      : cli_duration_ms(c->cli, flag);
+		uint64_t ms = values && !cli_given(c->cli, flag) ? json_field_count(values, key)
+								 : cli_duration_ms(c->cli, flag);
 		/* Elsewhere a number means seconds, but "--retain 30" would delete a month. */
 		if (ms < DURATION_MIN_MS || !strpbrk(text, "dhms"))
 			return err_set(e, ERR_INVALID,
@@ -264,11 +275,15 @@ static int create_repository(struct session *c, const struct access *a, struct e
 	int rc = add_settings(c, a->target, e);
 
 	if (!rc)
-		rc = call(c, 0, json_pack("{s:s,s:O}", "op", "create", "target", a->target), e);
+		rc = call(c, 0,
+			  json_pack("{s:s,s:O,s:b}", "op", "create", "target", a->target,
+				    "same_key", !cli_given(c->cli, "key-file")),
+			  e);
 	/* After other errors a repository with this key may exist. */
 	if (a->key_is_new && (rc == ERR_INVALID || rc == ERR_REFUSED))
 		unlink(a->key_path);
-	return rc;
+	/* Only now are the repository's own settings known. */
+	return rc ? rc : add_settings(c, a->target, e);
 }
 
 static int run_enable(struct cli *cli)

@@ -49,8 +49,14 @@ static int run_list(struct cli *cli)
 		output_json(stdout, json_incref(list));
 	else if (!rc)
 		rc = print_ranges(cli, json_object_get(list, "ranges"), &e);
+	bool damaged = json_object_get(list, "damage");
+	if (damaged)
+		fprintf(stderr,
+			"drover backup list: not all of these times can be restored: %s; if there "
+			"is no later base copy, take one with 'drover backup now --base'\n",
+			json_field_text(list, "damage"));
 	json_decref(list);
-	return rc ? cli_fail(cli, &e) : EXIT_DONE;
+	return rc ? cli_fail(cli, &e) : damaged ? EXIT_DEGRADED : EXIT_DONE;
 }
 
 static void print_verified(const struct cli *cli, json_t *result)
@@ -119,7 +125,9 @@ const struct command command_backup_list = {
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the time ranges that a repository can restore",
-	.details = "Needs no cluster. The JSON output also lists the base copies.",
+	.details = "Needs no cluster. The JSON output also lists the base copies. Exits with "
+		   "status 3 if a base copy or a part of the log is gone; only 'drover backup "
+		   "verify' reads everything.",
 	.flags = list_flags,
 	.run = run_list,
 };

@@ -138,6 +138,18 @@ holds 'earlier times are still restored' restores_rows 2 --until "$during"
 holds 'and so is the present' restores_rows 4
 run_is 0 'both ranges verify' d backup verify "$R"
 
+# --- deleted objects ---
+
+rm -r "$R/log"
+run_is 3 'list notices that log objects are gone' d backup list "$R"
+like "$err" 'entries .* are missing' 'and says which'
+rm -r "$R/base"
+run d backup now
+holds 'the loss of the base copy is an event' until_true 60 story_has 'the backup needs a new base copy'
+must d backup now
+holds 'and the cluster replaces it' restores_rows 4
+run_is 3 'list still reports the older ones' d backup list "$R"
+
 # --- retention ---
 
 must d backup enable "$R" --retain 1s
@@ -188,12 +200,14 @@ run d backup verify "$R" --key-file "$KEY" --latest
 like "$err" 'no digests to compare' 'a verification without digests says so'
 
 R=$WORK/second
-must d backup enable "$R" --key-file "$KEY" --max-lag 1h
+must d backup enable "$R" --key-file "$KEY" --max-lag 1h --retain 90d
 must_write 'INSERT INTO t VALUES(6)'
 run_is 0 'the backup is disabled' d backup disable
 holds 'after the last write was shipped' restores_rows 6
 must d backup enable "$R" --key-file "$KEY" --max-lag 1s
 holds 'enabled again, it continues the range' list_has '@{$_->{bases}} == 1'
+holds 'with its retention' backup_has '$_->{retain_ms} == 90 * 86400000'
+run_is 8 'a new target does not silently get another key' d backup enable "$WORK/third"
 
 # After a clock that ran ahead, timestamps stay in the future.
 must d backup disable
@@ -227,7 +241,7 @@ for n in 1 2 3 4 5; do write_after_fault "CREATE NAMESPACE n$n" && must_write "I
 holds 'a clone of the disks cannot mix its log in' until_true 60 backup_has '($_->{error} // "") =~ /a copy of this cluster/'
 
 rm "$C"/node1/data/chunks/*/*/*
-run_is 3 'a lost chunk does not stop a backup' d backup enable "$WORK/third"
+run_is 3 'a lost chunk does not stop a backup' d backup enable "$WORK/third" --key-file "$KEY"
 like "$out" 'missing file chunks +1' 'but is reported'
 is "$(ls -A "$TMPDIR")" '' 'no scratch files are left'
 finish
