@@ -301,18 +301,36 @@ static int no_such(const struct names *have, const char *name, struct err *e)
 		       list[0] ? list : "none");
 }
 
+/* The name of a per-user table, `notes`, stands for its definition `notes@` and every user's table.
+ * One user's table, `notes@alice`, is of no use without the definition. */
+static bool is_selected(const struct texts *tables, const char *name, const char *table)
+{
+	size_t n = strcspn(name, "@");
+
+	if (strcasecmp(name, table) == 0)
+		return true;
+	if (strncasecmp(name, table, n) != 0 || table[n] != '@')
+		return false;
+	return texts_find(tables, name) < tables->n ? name[n] && !table[n + 1] : !name[n];
+}
+
 /* Returns the requested tables without duplicates, spelled as in the file. */
 static int choose(struct merge *m, const struct names *have, struct texts *ret_names, struct err *e)
 {
 	int rc = 0;
 
 	for (size_t i = 0; i < m->o.names_n && !rc; i++) {
-		size_t at = texts_find(&have->tables, m->o.names[i]);
-		if (at == have->tables.n)
+		bool found = false;
+		for (size_t k = 0; k < have->tables.n && !rc; k++) {
+			const char *name = have->tables.at[k];
+			if (!is_selected(&have->tables, m->o.names[i], name))
+				continue;
+			found = true;
+			if (texts_find(ret_names, name) == ret_names->n)
+				rc = texts_add(ret_names, name, strlen(name), e);
+		}
+		if (!found)
 			return no_such(have, m->o.names[i], e);
-		const char *name = have->tables.at[at];
-		if (texts_find(ret_names, name) == ret_names->n)
-			rc = texts_add(ret_names, name, strlen(name), e);
 	}
 	for (size_t i = 0; m->o.names_n == 0 && i < have->tables.n && !rc; i++)
 		rc = texts_add(ret_names, have->tables.at[i], strlen(have->tables.at[i]), e);

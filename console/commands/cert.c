@@ -156,8 +156,9 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 	if (rc == 0 && !o.node && access(o.key, F_OK) != 0)
 		rc = err_set(e, ERR_NOT_FOUND,
 			     "'%s' is neither a node nor a user with a key here; 'drover user add "
-			     "%s' creates a user",
-			     o.name, o.name);
+			     "%s' creates a user, and 'drover key rotate %s' gives an existing one "
+			     "a new key",
+			     o.name, o.name, o.name);
 	if (rc == 0)
 		rc = keys_issue_where(cli, &o, for_s, &where, e);
 	if (rc)

@@ -1,6 +1,7 @@
 #include "console/commands/restore_into.h"
 
 #include "console/backup/merge.h"
+#include "console/backup/restore_files.h"
 #include "console/backup/target.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
@@ -184,6 +185,11 @@ static void tell_left(const struct into *i)
 static void print_end(const struct into *i, uint64_t missing, uint64_t different)
 {
 	uint64_t back = missing - sum_missing(i), left = sum_different(i);
+	char newer[80] = "newer writes were kept";
+
+	if (i->m.o.overwrite && different > left)
+		snprintf(newer, sizeof newer, "%" PRIu64 " changed row%s overwritten",
+			 different - left, different - left == 1 ? " was" : "s were");
 
 	if (!i->written && missing + different == 0)
 		printf("%s already has every row of %s\n", i->o->namespace, i->o->shown);
@@ -192,9 +198,9 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 		       " row%s would be restored into %s\n",
 		       missing, plural(missing), i->o->namespace);
 	else
-		printf("%" PRIu64 " row%s restored into %s%s; newer writes were kept\n", back,
+		printf("%" PRIu64 " row%s restored into %s%s; %s\n", back,
 		       back == 1 ? " was" : "s were", i->o->namespace,
-		       i->once ? ", in one transaction" : "");
+		       i->once ? ", in one transaction" : "", newer);
 	if (left)
 		printf("%" PRIu64
 		       " row%s different from %s and %s: --overwrite would replace them\n",
@@ -255,6 +261,19 @@ static int work(struct into *i, int *ret_code, struct err *e)
 	return 0;
 }
 
+static int reject_file_system(const struct restore_into *o, struct err *e)
+{
+	struct files_counters counters;
+	int rc = restore_files_counters(o->cli->client, o->namespace, &counters, e);
+
+	if (rc || !counters.next_inode)
+		return rc;
+	return err_set(e, ERR_REFUSED,
+		       "%s is a file system, and --into is for tables; restore it under another "
+		       "name with -d, and copy the files from there",
+		       o->namespace);
+}
+
 /* Collects the names of all --table flags. */
 static size_t take_names(const struct cli *cli, const char **names)
 {
@@ -280,6 +299,8 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 			     "namespace %s does not exist; 'drover restore -d %s' creates it from "
 			     "the whole file",
 			     o->namespace, o->namespace);
+	if (!rc && !o->cli->dry_run)
+		rc = reject_file_system(o, e);
 	const struct merge_options mo = {
 		.client = o->cli->client,
 		.namespace = o->namespace,

@@ -42,6 +42,13 @@ must_write "CREATE USER ann PASSWORD 'wonder' ROLE none; CREATE USER 'app'@'10.1
 	GRANT INSERT ON later.* TO 'app'@'10.1.%'; GRANT UPDATE ON *.* TO 'app'@'10.1.%'; GRANT writer ON shop TO robot"
 wait_for 60 as_ann "INSERT INTO notes VALUES('mine')" success
 
+must backup -d shop "$WORK/shop.db"
+for table in notes notes@ann; do
+	must_write 'DROP TABLE notes' -d shop
+	must restore "$WORK/shop.db" --into shop --table $table
+	holds "a dropped per-user table is restored as $table" until_true 30 as_ann 'SELECT v FROM notes' mine
+done
+
 # --- backup ---
 
 run_is 0 'a directory is written' d backup "$B/"
@@ -57,6 +64,8 @@ run_is 0 'the backup is repeated' d backup "$B/" --yes
 like "$out" "$chunks chunks .$((chunks - 1)) reused, 0 missing" 'and fetches only the damaged chunk'
 run_is 0 'a single file of a file system' d backup -d docs "$WORK/docs.db"
 like "$err" 'not the contents of 6 large files' 'says what it lacks'
+run d restore "$WORK/docs.db" --into docs
+like "$(outcome)" '^8 .*under another name' 'and is not restored row by row'
 holds 'backups are events' until_true 60 story_has "admin' backed up the cluster"
 old_users=$(users)
 
