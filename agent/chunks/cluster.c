@@ -200,6 +200,7 @@ int chunk_asker_namespaces(struct chunk_asker *a,
 {
 	struct client_statement statement = {.text = slice_str("SHOW NAMESPACES")};
 	struct client_request r = {.level = SQL_LINEARIZABLE,
+				   .max_rows = SQL_ALL_ROWS,
 				   .mode = SQL_READ,
 				   .statements = &statement,
 				   .statements_n = 1};

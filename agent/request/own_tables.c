@@ -49,8 +49,10 @@ static void ask_node(struct trial *t, enum sql_mode mode, rpc_done *done, struct
 		     const struct value *param)
 {
 	/* The definition may have been created on another node a moment ago. */
-	struct sql_request head = {
-		.mode = mode, .level = SQL_LINEARIZABLE, .namespace = slice_str(t->namespace)};
+	struct sql_request head = {.mode = mode,
+				   .level = SQL_LINEARIZABLE,
+				   .max_rows = SQL_ALL_ROWS,
+				   .namespace = slice_str(t->namespace)};
 	struct sql_writer w;
 
 	buf_clear(&t->body);

@@ -462,7 +462,7 @@ void system_select(struct service *svc, const struct system_asker *who,
 	if (rc == SQLITE_OK)
 		rc = bind(st, s);
 	if (rc == SQLITE_OK)
-		rc = put_rows(st, svc->conf->rows, r);
+		rc = put_rows(st, sql_rows_max(r->sql, svc->conf->rows), r);
 	if (rc != SQLITE_OK && rc != SQLITE_DONE)
 		r->status = err_set(&r->err, ERR_SQL, "%s", db ? sqlite3_errmsg(db) : "no memory");
 	sqlite3_finalize(st);

@@ -186,7 +186,10 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 {
 	struct namespace *ns = b->ns;
 	struct store *s = ns->store;
-	struct run run = {.c = &ns->connection, .ns = ns, .r = r, .rows_max = s->o.rows_max};
+	struct run run = {.c = &ns->connection,
+			  .ns = ns,
+			  .r = r,
+			  .rows_max = sql_rows_max(r->sql, s->o.rows_max)};
 	int code;
 
 	r->status = 0;
@@ -209,8 +212,6 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	if (code)
 		return code;
 	steps_watch(ns, r->sql->client);
-	if (r->sql->max_rows && r->sql->max_rows < run.rows_max)
-		run.rows_max = r->sql->max_rows;
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;

@@ -251,11 +251,11 @@ static void link_end(struct reader_link *k)
 static void run_one(struct reader *r, struct connection *c, struct store_request *q,
 		    bool *ret_writes)
 {
-	struct run run = {
-		.c = c, .r = q, .rows_max = r->rows_max, .step = q->sql->step != SQL_STEP_NONE};
+	struct run run = {.c = c,
+			  .r = q,
+			  .rows_max = sql_rows_max(q->sql, r->rows_max),
+			  .step = q->sql->step != SQL_STEP_NONE};
 
-	if (q->sql->max_rows && q->sql->max_rows < run.rows_max)
-		run.rows_max = q->sql->max_rows;
 	if (r->o.answer_bytes_max && q->results.max > r->o.answer_bytes_max)
 		q->results.max = r->o.answer_bytes_max;
 	q->wrote = false;

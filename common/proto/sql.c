@@ -230,6 +230,12 @@ void sql_rows_column(struct sql_rows_writer *w, const char *name, const char *de
 	wire_str(w->b, declared_type ? declared_type : "");
 }
 
+uint32_t sql_rows_max(const struct sql_request *q, uint32_t limit)
+{
+	return q->max_rows == SQL_ALL_ROWS || (q->max_rows && q->max_rows < limit) ? q->max_rows
+										   : limit;
+}
+
 void sql_rows_end(struct sql_rows_writer *w, uint64_t rows_n, bool truncated)
 {
 	if (!buf_ok(w->b))

@@ -77,7 +77,7 @@ struct sql_request {
 	enum sql_level level;
 	uint32_t flags;
 	uint32_t timeout_ms; /* 0: the agent's default */
-	uint32_t max_rows;   /* 0: the agent's limit */
+	uint32_t max_rows;   /* see sql_rows_max */
 	uint64_t client;     /* 0: none, then a retry may be executed twice */
 	uint64_t sequence;   /* from 1 */
 	uint64_t min_index;  /* SESSION: the namespace's group must have applied this */
@@ -163,6 +163,12 @@ struct sql_rows_writer {
 void sql_rows_begin(struct sql_rows_writer *w, struct buf *b, uint32_t columns_n);
 void sql_rows_column(struct sql_rows_writer *w, const char *name, const char *declared_type);
 void sql_rows_end(struct sql_rows_writer *w, uint64_t rows_n, bool truncated);
+
+/* The max_rows of drover's own queries, to which a part of a result is of no use. The limit on the
+ * response's size still applies. Agents before 0.3.0 apply their row limit too. */
+#define SQL_ALL_ROWS UINT32_MAX
+/* Most rows in a result: the agent's `limit`, or a lower max_rows other than 0, or all. */
+uint32_t sql_rows_max(const struct sql_request *q, uint32_t limit);
 
 struct sql_result_cursor {
 	struct rd rd;

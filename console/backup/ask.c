@@ -10,6 +10,7 @@ int ask_rows(struct caller *k, const char *namespace, const struct client_statem
 		.mode = SQL_READ,
 		.level = SQL_LINEARIZABLE,
 		.timeout_ms = TIMEOUT_MS,
+		.max_rows = SQL_ALL_ROWS,
 		.statements = statement,
 		.statements_n = 1,
 	};
@@ -21,7 +22,10 @@ int ask_rows(struct caller *k, const char *namespace, const struct client_statem
 	if (rc)
 		return rc;
 	sql_result_cursor_init(&cursor, &answer);
-	return sql_result_next(&cursor, ret_rows) == 1 && ret_rows->kind == SQL_ROWS
-		       ? 0
-		       : err_set(e, ERR_PROTOCOL, "malformed response");
+	if (sql_result_next(&cursor, ret_rows) != 1 || ret_rows->kind != SQL_ROWS)
+		return err_set(e, ERR_PROTOCOL, "malformed response");
+	return ret_rows->truncated
+		       ? err_set(e, ERR_LIMIT,
+				 "limits.rows is too low for a restore; raise it in agent.ini")
+		       : 0;
 }

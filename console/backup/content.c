@@ -139,6 +139,7 @@ static int read_page(struct reading *r, bool first, uint64_t *ret_rows, struct e
 		.mode = SQL_READ,
 		.level = SQL_LINEARIZABLE,
 		.timeout_ms = TIMEOUT_MS,
+		.max_rows = SQL_ALL_ROWS,
 		.statements = &statement,
 		.statements_n = 1,
 	};

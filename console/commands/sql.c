@@ -189,7 +189,7 @@ static int run_sql(struct cli *cli)
 	run.timeout_ms = (uint32_t)cli_duration_ms(cli, "timeout");
 	run.fresh = !cli_given(cli, "read");
 	run.read_only = cli_flag(cli, "read-only");
-	if (cli_given(cli, "rows"))
+	if (cli_given(cli, "rows") && cli_number(cli, "rows") != SQL_ALL_ROWS)
 		run.max_rows = (uint32_t)cli_number(cli, "rows");
 	if (take_text(cli, &run.text, &e))
 		return cli_usage(cli, "%s", e.text);

@@ -123,6 +123,7 @@ static int find_volumes(struct drain *d, struct err *e)
 {
 	const struct client_statement statement = {.text = slice_str("SHOW NAMESPACES")};
 	const struct client_request request = {.level = SQL_LINEARIZABLE,
+					       .max_rows = SQL_ALL_ROWS,
 					       .mode = SQL_READ,
 					       .statements = &statement,
 					       .statements_n = 1};

@@ -170,6 +170,7 @@ static int scan_keys(struct load *l, uint64_t deadline_ms, struct buf *body, str
 	struct client_request r = {.namespace = l->namespace,
 				   .mode = SQL_READ,
 				   .level = SQL_LINEARIZABLE,
+				   .max_rows = SQL_ALL_ROWS,
 				   .timeout_ms = l->o.timeout_ms,
 				   .statements = &st,
 				   .statements_n = 1};
@@ -200,6 +201,7 @@ static int scan_hot(struct load *l, uint64_t deadline_ms, struct buf *body, stru
 	struct client_request r = {.namespace = l->namespace,
 				   .mode = SQL_READ,
 				   .level = SQL_LINEARIZABLE,
+				   .max_rows = SQL_ALL_ROWS,
 				   .timeout_ms = l->o.timeout_ms,
 				   .statements = &st,
 				   .statements_n = 1};

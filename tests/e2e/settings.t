@@ -49,7 +49,16 @@ for statement in "$endless" "INSERT INTO t $endless"; do
 done
 run d sql -o tsv -e 'SELECT x + 70 FROM t'
 unlike "$out" 73 'so does the row limit'
-run_is 0 'they are unset' d config unset limits.rows statement_ms
+run_is 0 'the time limit is lifted' d config unset statement_ms
+must_write "CREATE TABLE a(x INTEGER PRIMARY KEY, y, z); CREATE TABLE b(x); INSERT INTO a(x) SELECT x FROM t;
+	CREATE USER u1 PASSWORD 'x' ROLE reader; CREATE USER u2 PASSWORD 'x' ROLE reader; CREATE USER u3 PASSWORD 'x' ROLE reader"
+is "$(d user list -o tsv | grep -c '^u[123]')" 3 "the row limit does not cut off drover's own queries"
+run_is 0 'nor a backup' d backup "$WORK/main.db"
+must_write 'UPDATE a SET z = 1'
+run d restore "$WORK/main.db" --into main --overwrite --yes
+like "$out" '0 rows were restored into main.*; 3 changed rows were overwritten' 'nor a restore of rows'
+run_is 0 'nor one of the namespace' d restore "$WORK/main.db" --yes
+run_is 0 'it is unset' d config unset limits.rows
 run d sql -o tsv -e 'SELECT x + 70 FROM t'
 like "$out" 73 'which also applies at once'
 holds 'changes are events' until_true 30 story_has "user 'admin' set limits.rows = 2"

@@ -68,7 +68,8 @@ void leftovers_suspect(struct leftovers *all, const char *database)
 
 static void list(struct leftovers *all)
 {
-	struct sql_request head = {.namespace = slice_str(all->database), .mode = SQL_READ};
+	struct sql_request head = {
+		.namespace = slice_str(all->database), .mode = SQL_READ, .max_rows = SQL_ALL_ROWS};
 	const char *sql = LIST;
 
 	buf_clear(&all->names);

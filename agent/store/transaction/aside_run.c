@@ -69,11 +69,12 @@ static void capture_into(struct aside *a, struct namespace *ns)
 
 static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 {
-	struct run run = {
-		.c = &ns->connection, .ns = ns, .r = r, .rows_max = a->o.rows_max, .step = a->step};
+	struct run run = {.c = &ns->connection,
+			  .ns = ns,
+			  .r = r,
+			  .rows_max = sql_rows_max(r->sql, a->o.rows_max),
+			  .step = a->step};
 
-	if (r->sql->max_rows && r->sql->max_rows < run.rows_max)
-		run.rows_max = r->sql->max_rows;
 	capture_into(a, ns);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);

@@ -336,9 +336,7 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	struct namespace *ns = t->ns;
 	struct run run = {.c = &ns->connection, .ns = ns, .r = r, .step = true};
 
-	run.rows_max = ns->store->o.rows_max;
-	if (r->sql->max_rows && r->sql->max_rows < run.rows_max)
-		run.rows_max = r->sql->max_rows;
+	run.rows_max = sql_rows_max(r->sql, ns->store->o.rows_max);
 	go_on(t, now_us);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
