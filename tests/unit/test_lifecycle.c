@@ -441,6 +441,9 @@ int main(int argc, char **argv)
 
 	if (argc == 3 && strcmp(argv[1], "-c") == 0)
 		return stand_in(argv[2]);
+	/* Any other use as the agent must not run the tests again. start_check.t covers --check. */
+	if (argc > 1)
+		return strcmp(argv[1], "--check") != 0;
 	dup2(null, STDIN_FILENO);
 	setenv("DROVER_AGENT", argv[0], 1);
 	setenv("XDG_CONFIG_HOME", "/nowhere", 1);
