@@ -1,6 +1,7 @@
 #!/bin/bash
 # Operating a continuous backup: enabling it, its status, outages, gaps, retention, and other clusters.
 # Needs: curl sqlite3 early
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 R=$WORK/repository KEY=$WORK/c/keys/backup.key
 export TMPDIR=$WORK/tmp

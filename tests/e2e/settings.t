@@ -1,5 +1,6 @@
 #!/bin/bash
 # drover config: validation, live changes, restarts, overrides, and the nodes that inherit settings.
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 reports() { # SETTING FIELD NODES

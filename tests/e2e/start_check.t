@@ -2,6 +2,7 @@
 # droverd --check agrees with a real start on mutated node directories, and changes no file. Each
 # mutation runs alone, and then in seeded combinations. `drover restart` relies on the check.
 # Needs: openssl
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 start_cluster other --nodes 1 --tls
