@@ -236,6 +236,18 @@ void service_ready(struct job *take_job)
 	pool_submit(take_job->service->pool, take_job);
 }
 
+/* A native client sends the index of the group in which it last found the namespace. If that was
+ * dropped and created again in another group, waiting for the index could take for ever. */
+static bool is_beyond_leaders_log(const struct job *job)
+{
+	struct core_view v;
+
+	if (job->local || job->index <= shard_applied(job->service->shards->of[job->group]))
+		return false;
+	service_view(job->service, job->group, &v);
+	return v.role == RAFT_LEADER && job->index > v.last_index;
+}
+
 static void route_read(struct job *job)
 {
 	if (job->local && job->local->in_passing) {
@@ -250,7 +262,10 @@ static void route_read(struct job *job)
 		job->index = job->sql.min_index;
 		if (job->local && shard_seen(job->service->shards->of[job->group]) > job->index)
 			job->index = shard_seen(job->service->shards->of[job->group]);
-		read_at(job);
+		if (is_beyond_leaders_log(job))
+			loop_read(job->service->loop, job->group, &job->read);
+		else
+			read_at(job);
 		break;
 	case SQL_LINEARIZABLE:
 		loop_read(job->service->loop, job->group, &job->read);

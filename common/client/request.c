@@ -26,8 +26,12 @@ static uint64_t *seen_index(struct caller *k, uint64_t group)
 /* Records the index that this answer has seen, for the next session read. */
 static void learn(struct caller *k, const struct sql_answer *a)
 {
-	atomic_store(&k->space->group, a->group);
-	atomic_store(&k->space->group_known, true);
+	/* Group 0 answers statements such as CREATE NAMESPACE, whatever their namespace. Its index
+	 * means nothing to the namespace's own group. */
+	if (a->group != 0) {
+		atomic_store(&k->space->group, a->group);
+		atomic_store(&k->space->group_known, true);
+	}
 	uint64_t *index = seen_index(k, a->group);
 	if (!index) {
 		struct seen *more = NULL;

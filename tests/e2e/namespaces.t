@@ -18,6 +18,12 @@ run_is 0 'more are made, on several shards' d sql -e \
 run d sql -o tsv -e 'SHOW NAMESPACES'
 is "$(tail -n +2 <<<"$out" | tr '\n' ' ')" 'a b c main shop ' 'and listed'
 
+run_is 0 'a session continues in its own group after statements of the group meta' d sql -e \
+	'CREATE NAMESPACE x; CREATE TABLE x(v); DROP NAMESPACE x; DROP TABLE x'
+run_is 0 'and follows a namespace that is created again in another group' d sql -e \
+	"CREATE NAMESPACE x; USE x; CREATE TABLE x(v); $(printf 'INSERT INTO x VALUES(%d);' {1..20})
+	DROP NAMESPACE x CASCADE; CREATE NAMESPACE x; CREATE TABLE x(v); DROP NAMESPACE x CASCADE"
+
 for ns in main shop a b c; do
 	must_write "CREATE TABLE t(v TEXT); INSERT INTO t VALUES('$ns')" -d "$ns"
 done
