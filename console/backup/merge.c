@@ -1,5 +1,6 @@
 #include "console/backup/merge.h"
 
+#include "console/backup/merge_rules.h"
 #include "console/backup/sender.h"
 
 #include <stdlib.h>
@@ -52,6 +53,7 @@ struct writing {
 	struct sender *sender;
 	bool once;
 	struct buf insert, update; /* for the current table */
+	struct unique_values *unique;
 	struct value *values;
 	uint64_t rows;
 };
@@ -139,6 +141,9 @@ static int write_row(void *ctx, struct merge_table *t, enum merge_state state, s
 
 	if (state == MERGE_SAME || (state == MERGE_DIFFERENT && !w->m->o.overwrite))
 		return 0;
+	int claimed = unique_values_claim(w->unique, row, e);
+	if (claimed <= 0)
+		return claimed;
 	for (size_t i = 0; i < t->columns.n; i++)
 		w->values[i] = value_get(&rd);
 	if (++w->rows % TELL_ROWS == 0)
@@ -236,9 +241,14 @@ static int write_table(struct writing *w, struct merge_table *t, struct err *e)
 	w->values = values;
 	w->rows = 0;
 	put_statements(w, t);
-	return buf_ok(&w->insert) && buf_ok(&w->update)
-		       ? merge_look(w->m, t, write_row, w, e)
-		       : err_set(e, ERR_NOMEM, "no memory to write table %s", t->name);
+	int rc = buf_ok(&w->insert) && buf_ok(&w->update)
+			 ? unique_values_new(&w->unique, w->m, t, e)
+			 : err_set(e, ERR_NOMEM, "no memory to write table %s", t->name);
+	if (rc)
+		return rc;
+	rc = merge_look(w->m, t, write_row, w, e);
+	unique_values_free(w->unique);
+	return rc;
 }
 
 static int add_texts(struct sender *s, const struct texts *t, struct err *e)

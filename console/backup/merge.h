@@ -11,7 +11,7 @@
  * to is missing or another row has their unique value. A merge can therefore be repeated safely,
  * and continued after an interruption. Triggers do not run for these rows unless the caller asks
  * for it: each request drops the triggers and creates them again, so other clients never see them
- * missing.
+ * missing. Triggers that only maintain a full-text or other virtual table always run.
  *
  * A table that was dropped is created again, with its indexes and triggers.
  *
@@ -20,8 +20,7 @@
 #ifndef DROVER_CONSOLE_BACKUP_MERGE_H
 #define DROVER_CONSOLE_BACKUP_MERGE_H
 
-#include "common/client.h"
-#include "console/backup/layout.h"
+#include "console/backup/content.h"
 #include "console/backup/retype.h"
 
 /* Size of the encoded rows. Writing them blocks all other writers, for about 0.4 s on two busy
@@ -46,11 +45,13 @@ struct merge_table {
 	struct texts columns; /* columns that both sides have, without generated ones */
 	size_t *keys;	      /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
-	struct texts added;    /* only the namespace has them: rows get their default */
-	struct texts dropped;  /* columns that only the file has: their values are left out */
-	struct retype *retype; /* NULL: no column has changed its type */
-	struct texts triggers, trigger_names;
-	struct texts makes; /* if is_gone: statements that create the table and its indexes */
+	struct texts added;	   /* only the namespace has them: rows get their default */
+	struct texts dropped;	   /* columns that only the file has: their values are left out */
+	struct retype *retype;	   /* NULL: no column has changed its type */
+	struct merge_rules *rules; /* NULL if is_gone was set */
+	struct texts triggers, trigger_names; /* those that do not run by default */
+	struct texts indexing; /* names of those that also write to a virtual table */
+	struct texts makes;    /* if is_gone: statements that create the table and its indexes */
 	struct merge_reference *references;
 	size_t references_n;
 	/* Results of the last merge_compare: */
@@ -77,7 +78,10 @@ struct merge {
 	struct merge_options o;	    /* borrowed */
 	struct merge_table *tables; /* referenced tables first */
 	size_t tables_n;
-	size_t virtual_n; /* skipped full-text and other virtual tables */
+	/* If no table is named: what else the file has. */
+	struct texts virtual_tables; /* they are not compared */
+	struct texts lost_views;     /* and routines, that the namespace lacks */
+	struct texts live_tables, live_virtual_tables;
 	struct caller *caller;
 	struct buf body;
 };
@@ -88,7 +92,8 @@ int merge_open(struct merge *m, const struct merge_options *o, struct err *e);
 void merge_done(struct merge *m);
 
 /* Counts the missing and different rows. ERR_REFUSED: one that is to be written has a value that
- * cannot be converted to the current type of its column. */
+ * cannot be converted to the current type of its column, or the table has a new rule that a merge
+ * cannot observe. */
 int merge_compare(struct merge *m, struct err *e);
 /* Writes the rows that the last merge_compare found. Call merge_compare again to see what is still
  * missing or different. *ret_once: all were written in one transaction. */
@@ -99,6 +104,9 @@ enum merge_state { MERGE_MISSING, MERGE_DIFFERENT, MERGE_SAME };
 typedef int merge_take(void *ctx, struct merge_table *t, enum merge_state state, struct slice row,
 		       struct err *e);
 int merge_look(struct merge *m, struct merge_table *t, merge_take *take, void *ctx, struct err *e);
+/* Private: passes on t->columns of each row in the namespace. */
+int merge_each_live(const struct merge *m, const struct merge_table *t, content_take *take,
+		    void *ctx, struct err *e);
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e);
 void texts_done(struct texts *t);

@@ -2,7 +2,7 @@
 #include "console/backup/merge.h"
 
 #include "console/backup/ask.h"
-#include "console/backup/content.h"
+#include "console/backup/merge_rules.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +12,9 @@
 #define BATCH_ROWS 500
 #define BATCH_BYTES (1u << 20) /* size at which a batch is full, even with a single row */
 #define PARAMS_MAX 30000
+#define ALTER_A_COPY                                                                              \
+	"restore the file into a new namespace with -d, alter the table there, and use a backup " \
+	"of that with --into"
 
 struct look {
 	struct merge *m;
@@ -151,13 +154,18 @@ static const char *read_row(struct look *l, sqlite3_stmt *stmt)
 static int pass_row(struct look *l, enum merge_state state, struct slice row, const char *unfit,
 		    struct err *e)
 {
-	if (unfit && (state == MERGE_MISSING || (state == MERGE_DIFFERENT && l->m->o.overwrite)))
+	bool written = state == MERGE_MISSING || (state == MERGE_DIFFERENT && l->m->o.overwrite);
+
+	if (written && unfit)
 		return err_set(
 			e, ERR_REFUSED,
 			"table %s: the type of column %s has changed, and a value in the file "
-			"cannot be converted to it; restore the file into a new namespace "
-			"with -d, alter the table there, and use a backup of that with --into",
+			"cannot be converted to it; " ALTER_A_COPY,
 			l->t->name, unfit);
+	if (written && l->t->rules && l->t->rules->obstacle[0])
+		return err_set(e, ERR_REFUSED,
+			       "table %s: only MySQL's dialect can evaluate %s; " ALTER_A_COPY,
+			       l->t->name, l->t->rules->obstacle);
 	return l->take(l->ctx, l->t, state, row, e);
 }
 
@@ -252,37 +260,52 @@ static int bag_run(sqlite3_stmt *stmt, struct slice row, struct err *e)
 	return rc;
 }
 
-/* The first value is the rowid, which is not compared. */
 static int put_row(void *ctx, struct slice row, struct err *e)
 {
-	struct bag *b = ctx;
+	return bag_run(((struct bag *)ctx)->put, row, e);
+}
+
+struct taker {
+	content_take *take;
+	void *ctx;
+};
+
+static int skip_rowid(void *ctx, struct slice row, struct err *e)
+{
+	const struct taker *next = ctx;
 	struct rd rd = rd_of(row);
 
 	value_get(&rd);
-	return bag_run(b->put, slice_of(rd.p, row.n - (size_t)(rd.p - row.p)), e);
+	return next->take(next->ctx, slice_of(rd.p, rd_left(&rd)), e);
 }
 
-static int fill_bag(struct look *l, struct bag *b, struct err *e)
+int merge_each_live(const struct merge *m, const struct merge_table *t, content_take *take,
+		    void *ctx, struct err *e)
 {
 	static const char *const names[] = {"rowid", "_rowid_", "oid"};
-	struct layout_table t = {
-		.name = l->t->name,
-		.columns = l->t->columns.at,
-		.columns_n = l->t->columns.n,
+	struct layout_table l = {
+		.name = t->name,
+		.columns = t->columns.at,
+		.columns_n = t->columns.n,
+		.keys = t->keys,
+		.keys_n = t->keys_n,
 	};
 
-	for (size_t i = 0; i < 3 && !t.rowid; i++) {
-		if (texts_find(&l->t->columns, names[i]) == l->t->columns.n &&
-		    texts_find(&l->t->added, names[i]) == l->t->added.n)
-			t.rowid = names[i];
+	if (t->keys_n)
+		return content_each(m->o.client, m->o.namespace, &l, m->o.interrupted, take, ctx,
+				    e);
+	for (size_t i = 0; i < 3 && !l.rowid; i++) {
+		if (texts_find(&t->columns, names[i]) == t->columns.n &&
+		    texts_find(&t->added, names[i]) == t->added.n)
+			l.rowid = names[i];
 	}
-	if (!t.rowid)
+	if (!l.rowid)
 		return err_set(e, ERR_UNSUPPORTED,
 			       "table %s: cannot identify rows, because columns use all of the "
 			       "names rowid, oid and _rowid_",
-			       t.name);
-	return content_each(l->m->o.client, l->m->o.namespace, &t, l->m->o.interrupted, put_row, b,
-			    e);
+			       l.name);
+	return content_each(m->o.client, m->o.namespace, &l, m->o.interrupted, skip_rowid,
+			    &(struct taker){take, ctx}, e);
 }
 
 static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
@@ -291,7 +314,7 @@ static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
 	int rc = bag_open(&b, e), more;
 
 	if (!rc)
-		rc = fill_bag(l, &b, e);
+		rc = merge_each_live(l->m, l->t, put_row, &b, e);
 	while (!rc && (more = db_step(stmt, e)) != 0) {
 		if (more < 0) {
 			rc = more;

@@ -1,7 +1,9 @@
 /* Reads and compares the tables' definitions in the file and in the namespace. */
 #include "console/backup/merge.h"
 
+#include "common/sql_token.h"
 #include "console/backup/ask.h"
+#include "console/backup/merge_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -204,11 +206,34 @@ static int take_reference(void *ctx, const struct value *v, struct err *e)
 	"SELECT name, sql FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ?1 " \
 	"COLLATE NOCASE ORDER BY rowid"
 
+static size_t count_mentions(struct slice sql, const struct texts *names)
+{
+	size_t at = 0, n = 0;
+	char name[256];
+
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		n += token_name(t, false, name, sizeof name) && texts_find(names, name) < names->n;
+	return n;
+}
+
+struct triggers {
+	const struct merge *m;
+	struct merge_table *t;
+};
+
 static int take_trigger(void *ctx, const struct value *v, struct err *e)
 {
-	struct merge_table *t = ctx;
-	int rc = add_value(&t->trigger_names, &v[0], e);
+	const struct merge *m = ((struct triggers *)ctx)->m;
+	struct merge_table *t = ((struct triggers *)ctx)->t;
+	/* DROP TABLE runs no trigger, so an index still has the rows of a table that is gone. */
+	bool indexes = !t->is_gone && count_mentions(v[1].s, &m->live_virtual_tables);
 
+	/* The only ordinary table that it names is its own. */
+	if (indexes && count_mentions(v[1].s, &m->live_tables) == 1)
+		return 0;
+	int rc = indexes ? add_value(&t->indexing, &v[0], e) : 0;
+	if (!rc)
+		rc = add_value(&t->trigger_names, &v[0], e);
 	return rc ? rc : add_value(&t->triggers, &v[1], e);
 }
 
@@ -230,16 +255,24 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 
 #define DEFINITION "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE"
 
-static int match_types(struct merge *m, struct merge_table *t, struct err *e)
+#define WITHOUT_DEFAULT "SELECT name FROM pragma_table_xinfo(?1) WHERE dflt_value IS NULL"
+
+static int match_rules(struct merge *m, struct merge_table *t, struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
-	struct texts sql = {0};
+	struct texts sql = {0}, without_default = {0};
 	int rc = each_local(m, DEFINITION, &name, take_text, &sql, e);
 
 	if (!rc)
 		rc = each_live(m, DEFINITION, &name, take_text, &sql, e);
+	if (!rc)
+		rc = each_live(m, WITHOUT_DEFAULT, &name, take_text, &without_default, e);
 	if (!rc && sql.n == 2)
-		rc = retype_new(&t->retype, sql.at[0], sql.at[1], t->columns.at, t->columns.n, e);
+		rc = merge_rules_new(&t->rules, t, sql.at[0], sql.at[1], &without_default, e);
+	if (!rc && t->rules)
+		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->columns.at,
+				t->columns.n, e);
+	texts_done(&without_default);
 	texts_done(&sql);
 	return rc;
 }
@@ -256,11 +289,11 @@ static int define(struct merge *m, struct merge_table *t, struct err *e)
 	if (!rc)
 		rc = match_columns(m, t, e);
 	if (!rc && !t->is_gone)
-		rc = match_types(m, t, e);
+		rc = match_rules(m, t, e);
 	if (!rc)
 		rc = each(m, t, REFERENCES, take_reference, t, e);
 	if (!rc)
-		rc = each(m, t, TRIGGERS, take_trigger, t, e);
+		rc = each(m, t, TRIGGERS, take_trigger, &(struct triggers){m, t}, e);
 	if (!rc && t->is_gone)
 		rc = each_local(m, MAKES, &name, take_text, &t->makes, e);
 	return rc;
@@ -394,9 +427,29 @@ static int sort(struct merge *m, struct err *e)
 	return rc;
 }
 
+#define VIEWS                                                                                \
+	"SELECT name FROM sqlite_schema WHERE type = 'view' AND name NOT LIKE 'drover\\_%' " \
+	"ESCAPE '\\' ORDER BY name"
+
+static int find_lost_views(struct merge *m, struct err *e)
+{
+	struct texts file = {0}, live = {0};
+	int rc = each_local(m, VIEWS, NULL, take_text, &file, e);
+
+	if (!rc)
+		rc = each_live(m, VIEWS, NULL, take_text, &live, e);
+	for (size_t i = 0; i < file.n && !rc; i++) {
+		if (texts_find(&live, file.at[i]) == live.n)
+			rc = texts_add(&m->lost_views, file.at[i], strlen(file.at[i]), e);
+	}
+	texts_done(&live);
+	texts_done(&file);
+	return rc;
+}
+
 int merge_open(struct merge *m, const struct merge_options *o, struct err *e)
 {
-	struct names have = {0};
+	struct names have = {0}, live = {0};
 	struct texts names = {0};
 
 	*m = (struct merge){.o = *o};
@@ -406,7 +459,15 @@ int merge_open(struct merge *m, const struct merge_options *o, struct err *e)
 		rc = each_local(m, TABLES, NULL, take_name, &have, e);
 	if (!rc)
 		rc = choose(m, &have, &names, e);
-	m->virtual_n = o->names_n ? 0 : have.virtual_ones.n;
+	if (!rc)
+		rc = each_live(m, TABLES, NULL, take_name, &live, e);
+	m->live_tables = live.tables;
+	m->live_virtual_tables = live.virtual_ones;
+	if (!rc && !o->names_n) {
+		m->virtual_tables = have.virtual_ones;
+		have.virtual_ones = (struct texts){0};
+		rc = find_lost_views(m, e);
+	}
 	m->tables = rc ? NULL : calloc(names.n + 1, sizeof *m->tables);
 	if (!rc && !m->tables)
 		rc = err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
@@ -436,15 +497,21 @@ void merge_done(struct merge *m)
 			free(t->references[k].parent);
 		}
 		retype_free(t->retype);
+		merge_rules_free(t->rules);
 		free(t->references);
 		free(t->keys);
 		free(t->name);
 		struct texts *const all[] = {&t->columns,  &t->added,	      &t->dropped,
-					     &t->triggers, &t->trigger_names, &t->makes};
+					     &t->triggers, &t->trigger_names, &t->makes,
+					     &t->indexing};
 		for (size_t k = 0; k < sizeof all / sizeof all[0]; k++)
 			texts_done(all[k]);
 	}
 	free(m->tables);
+	texts_done(&m->virtual_tables);
+	texts_done(&m->lost_views);
+	texts_done(&m->live_tables);
+	texts_done(&m->live_virtual_tables);
 	caller_free(m->caller);
 	buf_done(&m->body);
 	*m = (struct merge){0};

@@ -8,14 +8,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 struct change {
 	struct my_type from, to; /* to.base is MY_UNKNOWN if the type is unchanged */
 };
 
 struct retype {
-	struct ast_memory memory;
 	struct buf room;
 	char digits[DECIMAL_KEY_MAX];
 	struct change columns[];
@@ -41,37 +39,17 @@ static bool is_same(const struct my_type *a, const struct my_type *b)
 	return same;
 }
 
-/* Returns 1, or 0 and an empty table if the statement has no MySQL definition. */
-static int read_table(struct retype *r, const char *sql, struct my_table *ret_table, struct err *e)
-{
-	size_t n = strlen(sql);
-	char *kept = ast_allocate(&r->memory, n + 1);
-
-	if (!kept)
-		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
-	memcpy(kept, sql, n + 1);
-	int rc = my_table_of_note(slice_of(kept, n), slice_str(""), NULL, 0, &r->memory, ret_table,
-				  e);
-	if (rc == 0)
-		*ret_table = (struct my_table){0};
-	return rc;
-}
-
-int retype_new(struct retype **ret_retype, const char *old_sql, const char *new_sql,
+int retype_new(struct retype **ret_retype, const struct my_table *old, const struct my_table *now,
 	       char *const *columns, size_t columns_n, struct err *e)
 {
 	struct retype *r = calloc(1, sizeof *r + columns_n * sizeof *r->columns);
-	struct my_table old = {0}, now = {0};
 	bool changed = false;
 
 	if (!r)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
 	buf_init(&r->room, 2u * SQL_REQUEST_BYTES_MAX);
-	int rc = read_table(r, old_sql, &old, e);
-	if (rc >= 0)
-		rc = read_table(r, new_sql, &now, e);
-	for (size_t i = 0; rc == 1 && i < columns_n; i++) {
-		struct change c = {type_of(&old, columns[i]), type_of(&now, columns[i])};
+	for (size_t i = 0; now->columns_n && i < columns_n; i++) {
+		struct change c = {type_of(old, columns[i]), type_of(now, columns[i])};
 		if (!is_same(&c.from, &c.to)) {
 			r->columns[i] = c;
 			changed = true;
@@ -79,8 +57,6 @@ int retype_new(struct retype **ret_retype, const char *old_sql, const char *new_
 	}
 	if (!changed)
 		retype_free(r);
-	if (rc < 0)
-		return rc;
 	*ret_retype = changed ? r : NULL;
 	return 0;
 }
@@ -89,7 +65,6 @@ void retype_free(struct retype *r)
 {
 	if (!r)
 		return;
-	ast_release(&r->memory);
 	buf_done(&r->room);
 	free(r);
 }

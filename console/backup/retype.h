@@ -11,11 +11,13 @@
 #include "common/err.h"
 #include "common/proto/value.h"
 
+struct my_table;
 struct retype;
 
-/* A table's CREATE TABLE statement in the backup and now, and the names of the columns that are
- * restored. *ret_retype is NULL if the table has no MySQL definition or is unchanged. ERR_NOMEM */
-int retype_new(struct retype **ret_retype, const char *old_sql, const char *new_sql,
+/* A table's definition in the backup and now, which must outlive the result, and the names of the
+ * columns that are restored. *ret_retype is NULL if the table has no MySQL definition or is
+ * unchanged. ERR_NOMEM */
+int retype_new(struct retype **ret_retype, const struct my_table *old, const struct my_table *now,
 	       char *const *columns, size_t columns_n, struct err *e);
 void retype_free(struct retype *r);
 

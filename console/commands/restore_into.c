@@ -63,9 +63,8 @@ static void tell_notes(const struct into *i)
 		const struct merge_table *t = &i->m.tables[k];
 		if (t->is_gone)
 			fprintf(stderr,
-				"drover restore: table %s no longer exists and would be "
-				"recreated\n",
-				t->name);
+				"drover restore: table %s no longer exists and %s be recreated\n",
+				t->name, i->o->cli->dry_run ? "would" : "will");
 		if (t->missing == 0)
 			continue;
 		put_list(&t->added, names, sizeof names);
@@ -81,9 +80,18 @@ static void tell_notes(const struct into *i)
 				"version\n",
 				t->name);
 	}
-	if (i->m.virtual_n)
-		fprintf(stderr, "drover restore: %zu full-text or other virtual table%s skipped\n",
-			i->m.virtual_n, i->m.virtual_n == 1 ? " is" : "s are");
+	put_list(&i->m.virtual_tables, names, sizeof names);
+	if (names[0])
+		fprintf(stderr,
+			"drover restore: full-text and other virtual tables are not compared or "
+			"restored: %s\n",
+			names);
+	put_list(&i->m.lost_views, names, sizeof names);
+	if (names[0])
+		fprintf(stderr,
+			"drover restore: dropped views and routines are not restored: %s; -d "
+			"restores them in another namespace\n",
+			names);
 }
 
 /* Asks only about effects that may be unintended. */
@@ -112,6 +120,15 @@ static bool confirm(const struct into *i)
 				 "Table %s no longer has the column%s %s: those values would be "
 				 "omitted.",
 				 t->name, plural(t->dropped.n), names))
+			return false;
+		put_list(&t->indexing, names, sizeof names);
+		if (t->indexing.n && !i->m.o.run_triggers &&
+		    (t->missing || (i->m.o.overwrite && t->different)) &&
+		    !cli_confirm(
+			    cli,
+			    "Without --run-triggers, a full-text or other index would lack the "
+			    "restored rows of %s, because %s would not run.",
+			    t->name, names))
 			return false;
 	}
 	return true;
@@ -192,7 +209,8 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 			 different - left, different - left == 1 ? " was" : "s were");
 
 	if (!i->written && missing + different == 0)
-		printf("%s already has every row of %s\n", i->o->namespace, i->o->shown);
+		printf("%s already has every row of %s%s\n", i->o->namespace, i->o->shown,
+		       i->m.virtual_tables.n ? " in the tables above" : "");
 	else if (!i->written)
 		printf("Nothing was changed. Without -n %" PRIu64
 		       " row%s would be restored into %s\n",
