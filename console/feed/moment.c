@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 /* Parses exactly n digits at *at. */
@@ -71,16 +72,19 @@ static bool clock_time(const char **at, struct tm *tm, uint64_t *ret_us)
 	return digits(at, 2, 0, 60, &tm->tm_sec) && fraction(at, ret_us);
 }
 
-/* "", "Z", "+hh:mm", "-hh:mm" */
+/* "", "Z", "UTC", "+hh", "+hhmm" or "+hh:mm", also with "-" and after a blank. */
 static bool zone(const char **at, int64_t *ret_east_s)
 {
-	int sign, hours, minutes;
+	int sign, hours, minutes = 0;
 
+	take(at, ' ');
+	if (strcasecmp(*at, "UTC") == 0)
+		*at += strlen("UTC");
 	if (take(at, 'Z') || take(at, 'z') || !**at)
 		return true;
 	sign = take(at, '+') ? 1 : take(at, '-') ? -1 : 0;
-	if (!sign || !digits(at, 2, 0, 23, &hours) || !take(at, ':') ||
-	    !digits(at, 2, 0, 59, &minutes))
+	if (!sign || !digits(at, 2, 0, 23, &hours) ||
+	    ((take(at, ':') || **at) && !digits(at, 2, 0, 59, &minutes)))
 		return false;
 	*ret_east_s = sign * (hours * 3600 + minutes * 60);
 	return true;
