@@ -106,16 +106,10 @@ static size_t put_visible(char *to, size_t room, const char *text)
 	return n;
 }
 
-void log_line(enum log_level level, const char *part, const char *fmt, ...)
+static void write_line(enum log_level level, const char *part, const char *text)
 {
-	char text[LINE_MAX_BYTES / 2], line[LINE_MAX_BYTES], when[25];
-	va_list ap;
+	char line[LINE_MAX_BYTES], when[25];
 
-	if (!log_enabled(level, part))
-		return;
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof text, fmt, ap);
-	va_end(ap);
 	clock_format(clock_wall_us(), when);
 	size_t n = (size_t)snprintf(line, sizeof line, "%s %-5s %-5s ", when, level_names[level],
 				    part);
@@ -134,6 +128,24 @@ void log_line(enum log_level level, const char *part, const char *fmt, ...)
 	if (copy >= 0)
 		done = write(copy, line, n);
 	(void)done;
+}
+
+void log_line(enum log_level level, const char *part, const char *fmt, ...)
+{
+	char text[LINE_MAX_BYTES / 2];
+	va_list ap;
+
+	if (!log_enabled(level, part))
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	write_line(level, part, text);
+}
+
+void log_action(const char *text)
+{
+	write_line(LOG_INFO, "event", text);
 }
 
 void log_set_priorities(bool on)

@@ -64,6 +64,9 @@ void log_set_tap(void (*tap)(void *ctx, enum log_level level, const char *line),
 void log_line(enum log_level level, const char *part, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
+/* An administrative event, at level info. It is written whatever the log level is. */
+void log_action(const char *text);
+
 #define log_debug(part, ...)                                    \
 	do {                                                    \
 		if (log_enabled(LOG_DEBUG, part))               \

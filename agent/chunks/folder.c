@@ -160,7 +160,7 @@ static int check_room(struct chunk_folder *f, uint64_t promised, struct err *e)
 		return 0;
 	return err_set(e, ERR_DISK_FULL,
 		       "this node has no space for more files: %llu MiB are free on its disk and "
-		       "%llu MiB are reserved (files_reserve_mb in agent.ini)",
+		       "%llu MiB are reserved (the setting files_reserve_mb)",
 		       (unsigned long long)(left >> 20),
 		       (unsigned long long)(f->reserve_bytes >> 20));
 }

@@ -25,7 +25,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define TOO_LARGE "the body exceeds request_mb in agent.ini"
+#define TOO_LARGE "the body exceeds the setting request_mb"
 
 /* For browsers only; for other clients "/" does not exist. */
 static const struct http_route page = {"GET", "/", http_page, true};

@@ -276,7 +276,7 @@ static void refuse_partial(struct emit *m, const struct catalog *c)
 {
 	emit_fail(m, 1104, "42000",
 		  "The tables of database '%s' have more columns and keys than one result may have "
-		  "rows; raise [limits] rows in agent.ini",
+		  "rows; raise the setting limits.rows",
 		  c->database);
 }
 

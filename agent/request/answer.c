@@ -105,7 +105,7 @@ static void reply_sql(struct job *job, uint64_t index)
 	if (r->status == 0 && !buf_ok(&r->results))
 		r->status = err_set(
 			&r->err, ERR_LIMIT,
-			"the result exceeds answer_mb in agent.ini; select fewer rows with LIMIT");
+			"the result exceeds the setting answer_mb; select fewer rows with LIMIT");
 	struct sql_answer a = {
 		.status = r->status,
 		.group = job->group,

@@ -28,7 +28,7 @@ void events_record_once(struct service *svc, const char *user, uint64_t client, 
 			   sizeof key);
 	snprintf(line + n, sizeof line - n, " [%s %012llx]", svc->conf->name,
 		 (unsigned long long)id[0] >> 16);
-	log_info("event", "%s", line);
+	log_action(line);
 	neighbours_send(svc->neighbours, RPC_EVENT, slice_str(line));
 }
 
@@ -47,14 +47,16 @@ void events_call(struct service *svc, struct rpc_call *take_call)
 {
 	const struct link_identity *who = rpc_call_peer(take_call);
 	struct slice text = rpc_call_body(take_call);
+	char line[LINE_BYTES];
 
 	if (text.n == 0 || text.n >= LINE_BYTES) {
 		rpc_reply(take_call, ERR_INVALID, slice_str("the event is empty or too long"));
 		return;
 	}
+	snprintf(line, sizeof line, "%.*s", (int)text.n, (const char *)text.p);
 	if (who->role == LINK_ROLE_NODE)
-		log_info("event", "%.*s", (int)text.n, (const char *)text.p);
+		log_action(line);
 	else
-		events_record(svc, who->name, "%.*s", (int)text.n, (const char *)text.p);
+		events_record(svc, who->name, "%s", line);
 	rpc_reply(take_call, 0, slice_str(""));
 }

@@ -424,7 +424,7 @@ void service_sql(struct job *job)
 	int rc = 0;
 
 	if (job_body(job).n > job->service->conf->request_bytes) {
-		job_fail(job, ERR_LIMIT, "the request exceeds request_mb in agent.ini; split it");
+		job_fail(job, ERR_LIMIT, "the request exceeds the setting request_mb; split it");
 		return;
 	}
 	if (!sql_request_decode(job_body(job), &job->sql)) {

@@ -146,6 +146,46 @@ json_t *conf_setting_overrides(const struct agent_conf *c)
 	return values;
 }
 
+/* Lower values can keep the nodes from electing a leader or from serving the request that would
+ * undo the change. In agent.ini they can be undone without the cluster. */
+static int check_floor(const struct conf_setting *s, uint64_t number, struct err *e)
+{
+	static const struct {
+		const char *name;
+		uint64_t least;
+	} floors[] = {{"raft.election_ms", 100},
+		      {"limits.connections", 256},
+		      {"limits.queued_requests", 64},
+		      {"limits.request_ms", 1000},
+		      {"limits.silence_ms", 2000}};
+
+	for (size_t i = 0; i < sizeof floors / sizeof floors[0]; i++) {
+		if (strcmp(s->name, floors[i].name) == 0 && number < floors[i].least)
+			return err_set(e, ERR_INVALID,
+				       "%s below %" PRIu64 " could make the cluster unreachable; "
+				       "set such a value in agent.ini",
+				       s->name, floors[i].least);
+	}
+	return 0;
+}
+
+/* A write waits for a lock during at most three quarters of its request's time. */
+static int check_lock_wait(const json_t *values, struct err *e)
+{
+	const char *wait = json_field_text(values, "transactions.lock_wait_ms");
+	struct conf_setting request = {0};
+
+	if (conf_setting_find("limits.request_ms", &request, e))
+		return ERR_INVALID;
+	unsigned long long needed_ms = (strtoull(wait, NULL, 10) * 4 + 2) / 3;
+	if (needed_ms <= strtoull(conf_setting_value(&request, values, NULL), NULL, 10))
+		return 0;
+	return err_set(
+		e, ERR_INVALID,
+		"transactions.lock_wait_ms = %s needs limits.request_ms = %llu or more; set both",
+		wait, needed_ms);
+}
+
 int conf_setting_merge(json_t *values, json_t *changes, struct err *e)
 {
 	const char *name;
@@ -159,12 +199,13 @@ int conf_setting_merge(json_t *values, json_t *changes, struct err *e)
 			return ERR_INVALID;
 		if (json_is_null(value))
 			json_object_del(values, s.name);
-		else if (parse_value(&s, json_string_value(value), &number, e))
+		else if (parse_value(&s, json_string_value(value), &number, e) ||
+			 check_floor(&s, number, e))
 			return ERR_INVALID;
 		else if (json_object_set_new(values, s.name, format_value(s.row, number)))
 			return err_set(e, ERR_NOMEM, "no memory for the settings");
 	}
-	return 0;
+	return check_lock_wait(values, e);
 }
 
 int conf_setting_check(const json_t *overrides, const json_t *stored, struct err *e)

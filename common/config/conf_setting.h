@@ -37,7 +37,8 @@ int conf_setting_apply(const struct conf_setting *s, const char *value, struct a
 /* Returns the values that the file sets, which the caller frees. */
 json_t *conf_setting_overrides(const struct agent_conf *c);
 
-/* Applies `changes` to `values`, in canonical spelling; null removes a value. ERR_INVALID. */
+/* Applies `changes` to `values`, in canonical spelling; null removes a value. ERR_INVALID
+ * also for values that could lock the administrator out, or would have no effect. */
 int conf_setting_merge(json_t *values, json_t *changes, struct err *e);
 /* Checks ranges and the rules between keys for a node with these overrides. */
 int conf_setting_check(const json_t *overrides, const json_t *stored, struct err *e);

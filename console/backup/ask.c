@@ -24,8 +24,8 @@ int ask_rows(struct caller *k, const char *namespace, const struct client_statem
 	sql_result_cursor_init(&cursor, &answer);
 	if (sql_result_next(&cursor, ret_rows) != 1 || ret_rows->kind != SQL_ROWS)
 		return err_set(e, ERR_PROTOCOL, "malformed response");
-	return ret_rows->truncated
-		       ? err_set(e, ERR_LIMIT,
-				 "limits.rows is too low for a restore; raise it in agent.ini")
-		       : 0;
+	return ret_rows->truncated ? err_set(e, ERR_LIMIT,
+					     "limits.rows is too low for a restore; raise it with "
+					     "'drover config set'")
+				   : 0;
 }

@@ -135,7 +135,7 @@ const struct command command_snapshot = {
 	.details = "Copies each group's databases as of one log index into the node's data "
 		   "directory, without blocking writes. Lagging nodes, replicas and backups use "
 		   "the snapshot; it is kept for ten minutes after its last use. The log is then "
-		   "compacted as far as keep_entries and keep_mb in agent.ini allow. Nodes do this "
+		   "compacted as far as the settings keep_entries and keep_mb allow. Nodes do this "
 		   "automatically when needed. Requires the admin role.",
 	.flags = snapshot_flags,
 	.run = run_snapshot,

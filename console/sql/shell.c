@@ -183,7 +183,7 @@ static int print_answer(struct shell *s, const struct sql_answer *answer, uint64
 			fflush(s->print.out);
 			fprintf(s->errors,
 				"drover sql: only the first %llu rows are shown (see --rows, or "
-				"limits.rows in agent.ini)\n",
+				"the setting limits.rows)\n",
 				(unsigned long long)result.rows_n);
 		}
 	}

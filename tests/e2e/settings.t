@@ -34,9 +34,16 @@ rejects "each node's agent.ini" listen.http=off
 rejects 'use 20..60000' slow_ms=7 election_ms=1
 rejects 'twice heartbeat_ms' heartbeat_ms=200
 rejects "n3's agent.ini" election_ms=150
+rejects 'could make the cluster unreachable' connections=8 silence_ms=100
+rejects 'needs limits.request_ms = 17334' lock_wait_ms=13000
 is "$(d config list -o tsv | cut -f3 | sort -u | xargs)" 'default source' 'nothing was stored'
 
 is "$(d completion words -- config set raft.el)" raft.election_ms 'names are completed'
+
+run_is 0 'the log level is raised' d config set log.level=error
+must_write 'CREATE NAMESPACE quiet'
+holds 'administrative events are still recorded' until_true 60 story_has "'admin' created namespace quiet"
+run_is 0 'and the level is reset' d config unset log.level
 
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(1), (2), (3)'
 holds 'a reader has opened the namespace' sql 'SELECT x FROM t'

@@ -273,7 +273,7 @@ bool routine_rows(struct routines *r, const struct sql_result *rows)
 	if (rows->truncated) {
 		routine_refuse(r, 1104, "42000",
 			       "A statement in a routine returned more than %llu rows, the limit "
-			       "set by rows in agent.ini",
+			       "set by limits.rows",
 			       (unsigned long long)rows->rows_n);
 		return true;
 	}

@@ -35,7 +35,7 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 
 	if (r->truncated) {
 		snprintf(text, sizeof text,
-			 "the result has more than %llu rows, the limit set by rows in agent.ini; "
+			 "the result has more than %llu rows, the limit set by limits.rows; "
 			 "use LIMIT",
 			 (unsigned long long)r->rows_n);
 		query_fail(s, ERR_LIMIT, text);

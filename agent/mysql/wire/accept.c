@@ -54,8 +54,8 @@ static struct mysql_conn *add_client(struct mysql_server *s, int fd,
 	if (s->shared.sessions_n >= s->o.conf->mysql_connections) {
 		if (log_allowed(&limit, &left_out))
 			log_warn("mysql",
-				 "refused a client: %u connections are open, the limit set by "
-				 "mysql_connections in agent.ini (%llu similar suppressed)",
+				 "refused a client: %u connections are open, the limit of "
+				 "the setting mysql_connections (%llu similar suppressed)",
 				 s->shared.sessions_n, (unsigned long long)left_out);
 		refuse(fd);
 		return NULL;

@@ -260,7 +260,7 @@ static int take_row(struct locks *l, const struct write_set_item *t, struct lock
 	if (!make_room(l))
 		return err_set(e, ERR_LIMIT,
 			       "open transactions have locked %zu rows, the limit "
-			       "(transactions.rows in agent.ini); commit earlier",
+			       "(the setting transactions.rows); commit earlier",
 			       l->owned);
 	struct lock *k = find(l, name_of(t));
 	if (k->owner == me)

@@ -271,7 +271,7 @@ int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e)
 		return 0;
 	return err_set(e, ERR_LIMIT,
 		       "open transactions hold %llu MiB of changes, the limit "
-		       "(transactions.changes_mb in agent.ini); commit earlier",
+		       "(the setting transactions.changes_mb); commit earlier",
 		       (unsigned long long)(s->o.transactions.bytes_max >> 20));
 }
 

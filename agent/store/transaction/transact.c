@@ -183,7 +183,7 @@ static int begin(struct namespace *ns, uint64_t client, uint64_t number, struct 
 	if (atomic_load(&s->transactions_open) >= max)
 		return err_set(e, ERR_LIMIT,
 			       "%u transactions are open on this node, the limit "
-			       "(transactions.open in agent.ini)",
+			       "(the setting transactions.open)",
 			       max);
 	if (s->transactions_n >= 2 * max)
 		forget_one(s);
