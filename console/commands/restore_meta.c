@@ -86,18 +86,26 @@ static int put_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, struct er
 	return rc;
 }
 
-static int put_settings(struct cli *cli, sqlite3 *meta, struct err *e)
+/* `sql` returns names and values; NULL removes a setting. */
+static int add_changes(json_t *changes, sqlite3 *db, const char *sql, struct err *e)
 {
-	sqlite3_stmt *stmt;
-	int rc = db_prepare(meta, "SELECT substr(name, 9), value " SETTINGS, &stmt, e);
+	sqlite3_stmt *stmt = NULL;
+	int rc = db_prepare(db, sql, &stmt, e);
 
-	if (rc)
-		return rc;
-	json_t *changes = json_object();
-	while ((rc = db_step(stmt, e)) == 1)
+	while (rc >= 0 && (rc = db_step(stmt, e)) == 1)
 		json_object_set_new(changes, (const char *)sqlite3_column_text(stmt, 0),
-				    json_string((const char *)sqlite3_column_text(stmt, 1)));
+				    json_pack("s?", sqlite3_column_text(stmt, 1)));
 	sqlite3_finalize(stmt);
+	return rc;
+}
+
+static int put_settings(struct cli *cli, sqlite3 *meta, sqlite3 *current, struct err *e)
+{
+	json_t *changes = json_object();
+	int rc = add_changes(changes, current, "SELECT substr(name, 9), NULL " SETTINGS, e);
+
+	if (!rc)
+		rc = add_changes(changes, meta, "SELECT substr(name, 9), value " SETTINGS, e);
 	if (!rc)
 		rc = settings_store(cli, changes, e);
 	json_decref(changes);
@@ -141,9 +149,9 @@ static bool is_wanted(struct cli *cli, const char *what, int64_t saved, int64_t 
 			"drover restore: skipped the backup's %s (%" PRId64
 			"), because the cluster has its own; use --%s to restore them\n",
 			what, saved, what);
-	else if (saved && cli->dry_run)
+	else if (!skips && cli->dry_run)
 		printf("%s: %" PRId64 " would be restored\n", what, saved);
-	return saved && !skips && !cli->dry_run;
+	return !skips && !cli->dry_run;
 }
 
 static FILE *report(const struct cli *cli)
@@ -172,7 +180,7 @@ static int restore_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, bool 
 			     " AND (secret IS NOT NULL OR (since_us > 0 AND name <> %Q))"
 			     " AND NOT (%d AND name = '" FIRST_USER "' AND role = 'writer')",
 			     admin, generated);
-	if (rc || !is_wanted(cli, "users", saved, force ? 0 : own))
+	if (rc || !saved || !is_wanted(cli, "users", saved, force ? 0 : own))
 		return rc;
 	if (put_users(cli, meta, current, e))
 		return err_wrap(e, "the namespaces are restored, but not all users (repeat the "
@@ -198,12 +206,13 @@ static int restore_settings(struct cli *cli, sqlite3 *meta, sqlite3 *current, bo
 
 	if (!rc)
 		rc = db_int(current, "SELECT count(*) " SETTINGS, &own, e);
-	if (rc || !is_wanted(cli, "settings", saved, force ? 0 : own))
+	if (rc || !(saved || own) || !is_wanted(cli, "settings", saved, force ? 0 : own))
 		return rc;
-	if (put_settings(cli, meta, e))
+	if (put_settings(cli, meta, current, e))
 		return err_wrap(e, "the namespaces are restored, but not all settings (see 'drover "
 				   "config list')");
-	fprintf(report(cli), "settings: %" PRId64 " restored\n", saved);
+	fprintf(report(cli), "settings: %" PRId64 " restored%s\n", saved,
+		own ? "; all others have their defaults" : "");
 	return 0;
 }
 
@@ -213,7 +222,7 @@ int restore_meta(struct cli *cli, sqlite3 *meta, bool force, struct err *e)
 	int64_t any = 0;
 	int rc = db_int(meta, "SELECT 1 " USERS " UNION SELECT 1 " SETTINGS, &any, e);
 
-	if (rc || !any)
+	if (rc || !(any || cli_flag(cli, "settings")))
 		return rc;
 	rc = meta_fetch(cli, &current, e);
 	if (rc == ERR_AUTH && !cli_flag(cli, "users") && !cli_flag(cli, "settings")) {

@@ -164,10 +164,12 @@ is "$(users)" "$changed" 'and unchanged'
 is "$(d config get store.files_scrub_days)" 18 'like the settings'
 holds 'the rows are those of that time' sql_gives 3 'SELECT sum(x) FROM t' -d shop
 sqlite3 "$B/cluster.meta" "UPDATE users SET role = 'reader', secret = (SELECT max(secret) FROM users) WHERE name = 'admin'"
+must config set limits.slow_ms 5
 run_is 0 '--users replaces them' d restore "$B" --yes --users --settings
 is "$(users)" "$old_users" 'exactly'
 run_is 0 'and the administrator is still one' d user export "$WORK/users.sql"
 is "$(d config get store.files_scrub_days)" 17 '--settings replaces those'
+is "$(d config get limits.slow_ms)" 1000 'and removes newer ones'
 
 run_is 0 'an old directory is restored if the cluster has the contents' d restore "$WORK/bad" --yes
 holds 'and they can be read' has_files docs
