@@ -63,6 +63,9 @@ static int step(struct backup *b, struct err *e)
 			b->shipper = NULL;
 	}
 	backup_report_problems(&b->shipping.report, ships, svc->problems);
+	/* An outage of the target is the shipper's to report. */
+	bool stands_by = !ships && backup_report_is_working(&b->shipping.report);
+	access_check_step(&b->access, svc, stands_by ? b->target : NULL);
 	if (!rc && b->target && !b->shipping.cluster)
 		rc = chunk_cluster_new(&b->shipping.cluster, svc, e);
 	if (rc || !b->target)

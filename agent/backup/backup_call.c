@@ -5,7 +5,6 @@
 #include "agent/request/events.h"
 #include "common/clock.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,7 +73,6 @@ static int read_previous(struct call *c, struct repository *r, struct err *e)
 	return rc;
 }
 
-/* Uses every permission that shipping needs. */
 static int try_repository(struct call *c, bool create, struct err *e)
 {
 	struct service *svc = c->backup->shipping.service;
@@ -82,20 +80,16 @@ static int try_repository(struct call *c, bool create, struct err *e)
 					     .create = create,
 					     .stop = rpc_call_ended(c->rpc)};
 	struct repository *r = NULL;
-	char name[OBJECTS_NAME_MAX];
 	int rc = json_is_true(json_object_get(c->request, "same_key")) ? check_same_key(c, e) : 0;
 
 	if (!rc)
 		rc = shipper_open_repository(&r, svc, o, e);
-	snprintf(name, sizeof name, "probe-%u", svc->conf->id);
 	if (!rc && create)
 		rc = stored_state_create(r, e);
 	if (!rc && create)
 		rc = read_previous(c, r, e);
 	if (!rc)
-		rc = repository_put(r, name, slice_str(name), e);
-	if (!rc)
-		rc = objects_delete(r->objects, name, e);
+		rc = access_check_probe(svc, r, e);
 	repository_free(r);
 	/* To the caller, that code would mean this node. */
 	return rc == ERR_UNREACHABLE ? ERR_IO : rc;

@@ -2,8 +2,8 @@
 #ifndef DROVER_AGENT_BACKUP_BACKUP_STATE_H
 #define DROVER_AGENT_BACKUP_BACKUP_STATE_H
 
+#include "agent/backup/access_check.h"
 #include "agent/backup/backup.h"
-#include "agent/backup/shipper.h"
 
 struct backup {
 	struct shipping shipping;
@@ -15,6 +15,7 @@ struct backup {
 	json_t *target;	       /* NULL: disabled */
 	uint64_t target_index; /* of group 0, when the target was read */
 	uint64_t asked_ms;
+	struct access_check access;
 };
 
 /* backup_call.c: service_backup.take */

@@ -89,7 +89,7 @@ static int ship_chunk(void *ctx, size_t i, struct err *e)
 	if (!rc)
 		rc = b->c->rereads ? stored_chunks_get(r, &b->chunks[i], &scratch, e)
 				   : objects_has(r->objects, name, e);
-	if (rc == ERR_NOT_FOUND || rc == ERR_CORRUPT)
+	if (repository_is_damage(rc))
 		rc = upload(b, &b->chunks[i], name, &scratch, e);
 	buf_done(&scratch);
 	return rc;

@@ -10,9 +10,6 @@
 #define SLOW_GRACE_MS 60000   /* the same without an error */
 #define GAP_SHOWN_US (24 * 3600 * 1000000ull)
 
-/* The `about` of PROBLEM_BACKUP. */
-enum { ABOUT_LAG, ABOUT_BASE, ABOUT_PRUNE, ABOUT_CHUNKS, ABOUT_VERIFICATION };
-
 void backup_report_init(struct backup_report *r)
 {
 	*r = (struct backup_report){0};
@@ -104,6 +101,15 @@ uint64_t backup_report_lag_ms(struct backup_report *r)
 	return lag_ms;
 }
 
+bool backup_report_is_working(struct backup_report *r)
+{
+	pthread_mutex_lock(&r->lock);
+	bool working =
+		json_field_int(r->fields, "until_us") && !json_field_text(r->fields, "error")[0];
+	pthread_mutex_unlock(&r->lock);
+	return working;
+}
+
 /* Seconds since the time in a field. What never happened is as old as the backup. */
 static double age_s(const json_t *o, const char *key)
 {
@@ -152,19 +158,19 @@ static void check_lag(const json_t *o, bool settled, struct problems *p)
 
 	if (error[0] && excess_ms > FAILING_GRACE_MS)
 		problem_found(
-			p, PROBLEM_BACKUP, ABOUT_LAG, 0,
+			p, PROBLEM_BACKUP, BACKUP_ABOUT_LAG, 0,
 			"restore access to the target, or give another with 'drover backup enable'",
 			"the backup is %" PRId64 " s behind: %s", lag_ms / 1000, error);
 	else if (settled && excess_ms > SLOW_GRACE_MS)
-		problem_found(p, PROBLEM_BACKUP, ABOUT_LAG, 0,
+		problem_found(p, PROBLEM_BACKUP, BACKUP_ABOUT_LAG, 0,
 			      "see 'drover backup status', and check the target's speed",
 			      "the backup is %" PRId64 " s behind", lag_ms / 1000);
 	else
-		problem_gone(p, PROBLEM_BACKUP, ABOUT_LAG);
+		problem_gone(p, PROBLEM_BACKUP, BACKUP_ABOUT_LAG);
 }
 
-static void check_error(struct problems *p, uint32_t about, const char *what, const char *error,
-			const char *remedy)
+void backup_report_error(struct problems *p, uint32_t about, const char *what, const char *error,
+			 const char *remedy)
 {
 	if (error[0])
 		problem_found(p, PROBLEM_BACKUP, about, 0, remedy, "%s: %s", what, error);
@@ -180,16 +186,18 @@ void backup_report_problems(struct backup_report *r, bool ships, struct problems
 	bool settled = clock_mono_ms() > r->target_ms + SLOW_GRACE_MS;
 	pthread_mutex_unlock(&r->lock);
 	check_lag(o, settled, p);
-	check_error(p, ABOUT_BASE, "backup", json_field_text(o, "base_error"),
-		    "remove the cause, then run 'drover backup now --base'");
-	check_error(p, ABOUT_PRUNE, "backup", json_field_text(o, "prune_error"),
-		    "check the target and its permissions");
-	check_error(p, ABOUT_VERIFICATION, "the backup failed its verification",
-		    json_field_text(o, "verify_error"),
-		    "run 'drover backup now --base', then 'drover backup verify --latest URL'");
-	check_error(p, ABOUT_CHUNKS, "the backup lacks file contents",
-		    json_field_int(o, "missing_chunks") ? "no reachable node had them" : "",
-		    "start all nodes, run 'drover fs check', then 'drover backup now --base'");
+	backup_report_error(p, BACKUP_ABOUT_BASE, "backup", json_field_text(o, "base_error"),
+			    "remove the cause, then run 'drover backup now --base'");
+	backup_report_error(p, BACKUP_ABOUT_PRUNE, "backup", json_field_text(o, "prune_error"),
+			    "check the target and its permissions");
+	backup_report_error(
+		p, BACKUP_ABOUT_VERIFICATION, "the backup failed its verification",
+		json_field_text(o, "verify_error"),
+		"run 'drover backup now --base', then 'drover backup verify --latest URL'");
+	backup_report_error(
+		p, BACKUP_ABOUT_CHUNKS, "the backup lacks file contents",
+		json_field_int(o, "missing_chunks") ? "no reachable node had them" : "",
+		"start all nodes, run 'drover fs check', then 'drover backup now --base'");
 	if (json_field_count(o, "gap_us") + GAP_SHOWN_US > clock_wall_us())
 		problem_found(p, PROBLEM_BACKUP_GAP, 0, 0,
 			      "'drover backup list' shows what can be restored; a larger "

@@ -14,6 +14,16 @@
 
 #include <pthread.h>
 
+/* The `about` of PROBLEM_BACKUP. */
+enum {
+	BACKUP_ABOUT_LAG,
+	BACKUP_ABOUT_BASE,
+	BACKUP_ABOUT_PRUNE,
+	BACKUP_ABOUT_CHUNKS,
+	BACKUP_ABOUT_VERIFICATION,
+	BACKUP_ABOUT_ACCESS
+};
+
 struct backup_report {
 	pthread_mutex_t lock;
 	json_t *fields;	    /* NULL: the target has not been read yet */
@@ -30,8 +40,13 @@ json_t *backup_report_json(struct backup_report *r);
 /* As in struct service_backup. */
 uint64_t backup_report_needs(struct backup_report *r, uint32_t group);
 uint64_t backup_report_lag_ms(struct backup_report *r);
+/* Whether the shipper's last round has succeeded. */
+bool backup_report_is_working(struct backup_report *r);
 void backup_report_metrics(void *report, struct buf *b);
 /* Only the shipping node has the problems, so that `drover status` shows each once. */
 void backup_report_problems(struct backup_report *r, bool ships, struct problems *p);
+/* Reports a problem, or ends it if `error` is empty. */
+void backup_report_error(struct problems *p, uint32_t about, const char *what, const char *error,
+			 const char *remedy);
 
 #endif

@@ -6,6 +6,7 @@
 #include "common/log.h"
 #include "common/thread_priority.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -25,14 +26,22 @@ int shipper_open_repository(struct repository **ret_repository, struct service *
 		return err_set(e, ERR_BUSY, "the cluster is still starting");
 	snprintf(owner.cluster_id, sizeof owner.cluster_id, "%s", svc->conf->cluster_id);
 	o.writer = &owner;
-	return repository_open(ret_repository, &o, e);
+	int rc = repository_open(ret_repository, &o, e);
+	if (rc && e->sys_errno == EACCES)
+		err_wrap(e, "%s runs with uid %u", svc->conf->name, (unsigned)geteuid());
+	else if (rc && e->sys_errno == EROFS)
+		err_wrap(e,
+			 "drover's systemd unit lets %s write only below /mnt and "
+			 "/var/backups/drover, which must exist when it starts",
+			 svc->conf->name);
+	return rc;
 }
 
 /* A clone of this cluster's disks, or another recovery of it, has the same origin. */
 static int take_over(struct shipper *s, struct err *e)
 {
 	struct incarnation own = identity_get(s->service->shards->identity);
-	const struct state_version *stored = &s->loaded_version;
+	const struct state_version *stored = &s->stored_version;
 	struct inventory *v = &s->inventory;
 	int rc = 0;
 
@@ -69,7 +78,7 @@ static int load(struct shipper *s, struct err *e)
 	if (!rc)
 		rc = shipper_open_repository(&s->repository, s->service, o, e);
 	if (!rc)
-		rc = stored_state_load(s->repository, &s->inventory, &s->loaded_version, e);
+		rc = stored_state_load(s->repository, &s->inventory, &s->stored_version, e);
 	if (!rc)
 		rc = take_over(s, e);
 	if (rc)
@@ -85,7 +94,7 @@ static int load(struct shipper *s, struct err *e)
 static int save(struct shipper *s, struct err *e)
 {
 	int rc =
-		stored_state_save(s->repository, &s->inventory, &s->loaded_version, &s->version, e);
+		stored_state_save(s->repository, &s->inventory, &s->stored_version, &s->version, e);
 
 	if (rc || clock_mono_ms() < s->copy_due_ms)
 		return rc;
@@ -139,7 +148,7 @@ static void probe_base(struct shipper *s)
 	if (!base || is_base_lost(s))
 		return;
 	int rc = stored_base_probe(s->repository, &s->inventory, base, &e);
-	if (rc != ERR_NOT_FOUND && rc != ERR_CORRUPT)
+	if (!repository_is_damage(rc))
 		return;
 	log_warn("event", "the backup needs a new base copy: %s", e.text);
 	s->lost_epoch = base->epoch;
@@ -200,7 +209,7 @@ static void wait_for_round(struct shipper *s, uint64_t due_ms, bool failed)
 {
 	while (!s->stop && clock_mono_ms() < due_ms) {
 		usleep(POLL_US);
-		if (!failed && shipper_task_has_news(s))
+		if (!failed && (shipper_task_has_news(s) || clock_wall_us() < s->round_us))
 			return;
 		if (!failed && atomic_exchange(&s->shared->round_wanted_us, 0) > s->round_us) {
 			s->verified_due_ms = 0;
@@ -221,6 +230,9 @@ static void *run(void *arg)
 		uint64_t due_ms = clock_mono_ms() + json_field_count(s->target, "max_lag_ms") / 2;
 		json_t *report = json_pack("{s:s}", "node", s->service->conf->name);
 		struct err e = {0};
+		/* The clock was set back. Whoever still waits repeats the request. */
+		if (clock_wall_us() < s->round_us)
+			s->shared->base_wanted_us = s->base_begun_us = 0;
 		if (s->shared->round_wanted_us > s->round_us)
 			s->verified_due_ms = 0;
 		s->round_us = clock_wall_us();
@@ -257,6 +269,7 @@ int shipper_start(struct shipper **ret_shipper, struct shipping *shared, const j
 	s->shared = shared;
 	s->service = shared->service;
 	s->version.term = term;
+	s->aged_ms = clock_mono_ms();
 	shared->base_wanted_us = 0; /* whoever still waits repeats the request */
 	int failure = pthread_create(&s->thread, NULL, run, s);
 	if (failure) {

@@ -3,9 +3,12 @@
  * It keeps nothing on the node: it continues from the repository's inventory. A round, twice in
  * each max_lag_ms, does this:
  *
- *   1. notes the time, and has every group's commit index confirmed;
- *   2. stores the entries up to those indexes, each after the chunks that it names;
- *   3. stores the inventory, which makes that time restorable.
+ *   1. notes the time, and has every group's commit index confirmed; then does both again;
+ *   2. stores the entries up to the second indexes, each after the chunks that it names;
+ *   3. stores the inventory, which makes the first time restorable.
+ *
+ * The groups are confirmed one after another, so the first indexes may have a write without an
+ * earlier one in another group. The second indexes have all those (agent/repository/extract.h).
  *
  * A failed round is repeated from where it stopped. If the next entry is in no member's log, the
  * range ends, and a base copy begins a new one. Base copies and pruning run beside the rounds, one

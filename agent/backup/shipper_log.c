@@ -119,7 +119,6 @@ static int ship_object(struct shipper *s, uint32_t g, uint64_t limit, uint64_t c
 	s->contents.prune = s->task.prune;
 	s->contents.missing = 0;
 	buf_init(&p.object, REPOSITORY_OBJECT_BYTES_MAX);
-	stored_log_begin(&p.object, committed_us);
 	while (!rc && p.span.last < limit && p.object.len < OBJECT_BYTES)
 		rc = groups_read_log(s->service, s->shared->cluster, g, p.span.last + 1, pack_entry,
 				     &p, e);
@@ -128,7 +127,7 @@ static int ship_object(struct shipper *s, uint32_t g, uint64_t limit, uint64_t c
 	if (!rc)
 		rc = chunk_scan_flush(&p.scan, e);
 	if (!rc)
-		rc = stored_log_put(s->repository, &p.span, &p.object, e);
+		rc = stored_log_put(s->repository, &p.span, committed_us, &p.object, e);
 	if (!rc) {
 		s->groups[g].shipped = p.span.last;
 		s->groups[g].sum = p.sum;
@@ -181,19 +180,43 @@ static struct inventory_volume *dropped_volume(struct shipper *s)
 	return NULL;
 }
 
+/* Group 0 comes last, so that it has the namespace of every entry. */
+static int confirm_all(struct shipper *s, uint64_t *ret_indexes, struct err *e)
+{
+	int rc = 0;
+
+	for (uint32_t g = s->service->groups_n; g-- > 0 && !rc;)
+		rc = groups_confirm(s->service, g, &ret_indexes[g], e);
+	return rc;
+}
+
+/* After the clock was set back: records that the shipped entries are not from the future. */
+static int correct_time(struct shipper *s, uint32_t g, uint64_t now_us, struct err *e)
+{
+	const struct log_span none = {.group = g,
+				      .last_epoch = s->inventory.epoch,
+				      .first = s->groups[g].shipped + 1,
+				      .last = s->groups[g].shipped};
+
+	return stored_log_put(s->repository, &none, now_us, &(struct buf){0}, e);
+}
+
 int shipper_log_round(struct shipper *s, struct err *e)
 {
 	struct inventory *v = &s->inventory;
 	struct inventory_range *r = inventory_open_range(v);
 	struct inventory_volume *dropped = dropped_volume(s);
-	uint64_t until_us = clock_wall_us(), limits[INVENTORY_GROUPS_MAX] = {0};
-	int rc = 0;
+	uint64_t confirmed[INVENTORY_GROUPS_MAX] = {0}, limits[INVENTORY_GROUPS_MAX] = {0};
+	uint64_t until_us = clock_wall_us();
+	int rc = confirm_all(s, confirmed, e);
+	uint64_t cut_us = clock_wall_us();
 
-	/* Group 0 comes last, so that it has the namespace of every entry. */
-	for (uint32_t g = s->service->groups_n; g-- > 0 && !rc;)
-		rc = groups_confirm(s->service, g, &limits[g], e);
+	if (!rc)
+		rc = confirm_all(s, limits, e);
 	uint64_t committed_us = clock_wall_us();
 	for (uint32_t g = 0; r && g < v->groups_n && !rc; g++) {
+		if (committed_us + STORED_LOG_SKEW_US < r->until_us)
+			rc = correct_time(s, g, committed_us, e);
 		while (!rc && s->groups[g].shipped < limits[g])
 			rc = ship_object(s, g, limits[g], committed_us, e);
 		if (rc == GAP) {
@@ -206,7 +229,9 @@ int shipper_log_round(struct shipper *s, struct err *e)
 	if (rc || !r)
 		return rc;
 	r->until_us = until_us;
+	r->cut_us = cut_us;
 	for (uint32_t g = 0; g < v->groups_n; g++) {
+		r->confirmed[g] = confirmed[g];
 		r->shipped[g] = s->groups[g].shipped;
 		v->sums[g] = s->groups[g].sum;
 	}

@@ -25,7 +25,7 @@ struct shipper {
 
 	struct repository *repository;
 	bool loaded; /* the inventory */
-	struct state_version loaded_version, version;
+	struct state_version stored_version, version;
 	struct inventory inventory;
 	uint64_t copy_due_ms; /* of state-copy */
 	uint64_t verified_due_ms;
@@ -43,6 +43,7 @@ struct shipper {
 	struct shipper_task task;
 	bool epoch_unused; /* the current epoch was begun for a base copy that has not started */
 	bool prune_due;
+	uint64_t aged_ms;	/* monotonic: when the inventory's retention clock was advanced */
 	uint64_t base_begun_us; /* of the last attempt */
 	struct shipper_failure {
 		struct err error;

@@ -15,16 +15,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CLOCK_SKEW_US 2000000 /* more than this between two nodes is a wrong clock */
-
 struct extraction {
 	struct repository *repository;
 	const struct extract_options *o;
+	const struct inventory *inventory;
 	const struct inventory_base *base;
 	const struct inventory_range *range;
 	struct scratch_group g;
-	uint64_t applied_us; /* timestamp of the group's last transaction */
-	uint64_t doubtful;
+	struct log_position before, after; /* the group's, around the wanted time */
+	uint64_t applied_us;		   /* timestamp of the group's last transaction */
+	bool doubtful;
+	struct err damage;
 	struct namespace_list *placement;
 	struct namespace_list_row rows[NAMESPACE_LIST_MAX]; /* the wanted namespaces, by id */
 	size_t rows_n;
@@ -33,44 +34,51 @@ struct extraction {
 	struct chunk_scan scan;
 };
 
-static bool is_included(struct extraction *x, uint64_t stamp_us, uint64_t committed_us)
+static bool is_stamped_after(const struct log_position *p, uint64_t index, uint64_t stamp_us)
 {
-	if (!x->o->until_us || stamp_us <= x->o->until_us)
+	return index <= p->index && stamp_us > p->time_us + STORED_LOG_SKEW_US;
+}
+
+static bool is_included(struct extraction *x, uint64_t index, uint64_t stamp_us)
+{
+	if (!x->o->until_us)
+		return index <= x->range->confirmed[x->g.group] || stamp_us <= x->range->cut_us;
+	if (stamp_us <= x->o->until_us || index <= x->base->index[x->g.group])
 		return true;
-	if (stamp_us <= committed_us + CLOCK_SKEW_US)
-		return false;
-	x->doubtful++;
-	return committed_us <= x->o->until_us;
+	/* A position from before the base copy comes from a clock that was behind. */
+	bool earlier = x->before.time_us >= x->base->begun_us &&
+		       is_stamped_after(&x->before, index, stamp_us);
+	x->doubtful |= earlier || is_stamped_after(&x->after, index, stamp_us);
+	return earlier;
 }
 
 /* Returns the length of the entry's part that has the included transactions. */
-static size_t included_bytes(struct extraction *x, struct slice payload, uint64_t committed_us)
+static size_t included_bytes(struct extraction *x, const struct log_entry *entry)
 {
 	struct record_iter it;
 	struct record r;
 	size_t n = 0;
 
-	if (!record_iter_init(&it, payload))
-		return payload.n;
+	if (!record_iter_init(&it, entry->payload))
+		return entry->payload.n;
 	while (record_next(&it, &r) == 1) {
 		if (r.kind == RECORD_END)
-			n = payload.n - rd_left(&it.rd);
+			n = entry->payload.n - rd_left(&it.rd);
 		if (r.kind != RECORD_BEGIN)
 			continue;
-		if (!is_included(x, r.hlc_us, committed_us))
+		if (!is_included(x, entry->index, r.hlc_us))
 			return n;
 		x->applied_us = r.hlc_us;
 	}
-	return payload.n;
+	return entry->payload.n;
 }
 
-static int take_entry(void *ctx, const struct log_entry *entry, uint64_t committed_us,
-		      struct err *e)
+static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
 	struct extraction *x = ctx;
 	struct log_entry part = *entry;
 
-	part.payload.n = included_bytes(x, entry->payload, committed_us);
+	part.payload.n = included_bytes(x, entry);
 	bool ends = part.payload.n < entry->payload.n;
 	int rc = ends && !part.payload.n ? 0 : scratch_group_apply(&x->g, &part, e);
 	return rc ? rc : ends;
@@ -80,10 +88,15 @@ static int apply_log(struct extraction *x, struct err *e)
 {
 	struct log_span span = scratch_group_span(&x->g, x->range);
 	char time[CLOCK_TEXT_BYTES];
+	int rc = 0;
 
 	x->applied_us = 0;
-	int rc = stored_log_read(x->repository, &span, take_entry, x, e);
-	if ((rc == ERR_NOT_FOUND || rc == ERR_CORRUPT) && x->applied_us > x->base->time_us) {
+	if (x->o->until_us && !x->o->by_timestamp)
+		rc = stored_log_positions(x->repository, &span, x->o->until_us, &x->before,
+					  &x->after, e);
+	if (!rc)
+		rc = stored_log_read(x->repository, &span, take_entry, x, e);
+	if (repository_is_damage(rc) && x->applied_us > x->g.base->time_us) {
 		clock_format_us(x->applied_us - 1, time);
 		err_wrap(e, "the log is intact only until %s", time);
 	}
@@ -162,7 +175,7 @@ static int download_chunk(void *ctx, size_t i, struct err *e)
 	snprintf(path, sizeof path, "%s/%s", x->o->dir, name);
 	buf_init(&data, CHUNK_BYTES_MAX);
 	int rc = stored_chunks_get(x->repository, c, &data, e);
-	if (rc == ERR_NOT_FOUND || rc == ERR_CORRUPT)
+	if (repository_is_damage(rc))
 		rc = x->o->allow_missing ? 0
 					 : err_wrap(e, "a file cannot be restored (--allow-missing "
 						       "restores the others)");
@@ -196,16 +209,34 @@ static int finish_namespace(struct extraction *x, const struct namespace_list_ro
 	return rc ? err_wrap(e, "%s", row->name) : 0;
 }
 
+static int open_group(struct extraction *x, uint32_t group, struct err *e)
+{
+	for (const struct inventory_base *b = x->base;; b--) {
+		x->g = (struct scratch_group){.repository = x->repository,
+					      .base = b,
+					      .group = group,
+					      .wanted = is_wanted,
+					      .ctx = x};
+		int rc = scratch_group_open(&x->g, x->o->dir, e);
+		if (!repository_is_damage(rc) || b == x->inventory->bases ||
+		    inventory_range_of(x->inventory, b - 1) != x->range)
+			return rc;
+		if (!x->damage.code)
+			x->damage = *e;
+		if ((rc = disk_remove_folder(disk_real(), x->g.dir, e)))
+			return rc;
+		scratch_group_close(&x->g);
+	}
+}
+
 static int extract_group(struct extraction *x, uint32_t group, struct err *e)
 {
-	x->g = (struct scratch_group){.repository = x->repository,
-				      .base = x->base,
-				      .group = group,
-				      .wanted = is_wanted,
-				      .ctx = x};
-	int rc = scratch_group_open(&x->g, x->o->dir, e);
+	int rc = open_group(x, group, e);
+
 	if (!rc)
 		rc = apply_log(x, e);
+	if (rc && x->g.base != x->base)
+		err_wrap(e, "%s, and an earlier base copy fails too", x->damage.text);
 	if (!rc && group == META_GROUP)
 		rc = list_namespaces(x, e);
 	scratch_group_close(&x->g);
@@ -229,6 +260,7 @@ int extract_run(struct repository *r, const struct inventory *v, const struct ex
 		return err_set(e, ERR_NOMEM, "no memory for a restore");
 	x->repository = r;
 	x->o = o;
+	x->inventory = v;
 	x->base = base;
 	x->range = inventory_range_of(v, base);
 	x->namespaces = json_array();
@@ -240,10 +272,11 @@ int extract_run(struct repository *r, const struct inventory *v, const struct ex
 	}
 	if (!rc)
 		*ret_result = json_pack(
-			"{s:s,s:I,s:I,s:I,s:s,s:O}", "cluster_id", r->owner.cluster_id,
+			"{s:s,s:I,s:I,s:b,s:s,s:s,s:O}", "cluster_id", r->owner.cluster_id,
 			"incarnation", (json_int_t)x->range->incarnation, "time_us",
 			(json_int_t)(o->until_us ? o->until_us : x->range->until_us), "doubtful",
-			(json_int_t)x->doubtful, "meta", x->meta, "namespaces", x->namespaces);
+			x->doubtful, "damage", x->damage.text, "meta", x->meta, "namespaces",
+			x->namespaces);
 	namespace_list_free(x->placement);
 	json_decref(x->namespaces);
 	free(x);

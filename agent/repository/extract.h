@@ -1,8 +1,13 @@
 /* Reconstructs a cluster's data as of one time, from a repository into a local directory.
  *
- * Each group's log is applied up to its first transaction with a later timestamp. The exception is
- * a transaction whose timestamp is clearly later than the time at which it was shipped: its
- * leader's clock ran ahead, and it counts as made at that shipping time.
+ * Each group's log is applied up to its first transaction with a later timestamp. Timestamps never
+ * go back, so they stay wrong for long after a clock that ran ahead is corrected. A transaction is
+ * therefore also included if it was shipped by that time and its timestamp is clearly later.
+ *
+ * The latest time is the range's cut_us, so that all groups end at one time. The confirmed entries
+ * are then included whatever their timestamps.
+ *
+ * If a group's base copy is damaged, an earlier one of the range is used, with a longer log.
  *
  * After a failure the directory is incomplete, and the caller removes it. Threads: one.
  */
@@ -15,13 +20,15 @@
 struct extract_options {
 	const char *dir;    /* exists and is empty */
 	uint64_t until_us;  /* 0: everything */
+	bool by_timestamp;  /* trusts every timestamp */
 	const char *only;   /* one namespace; NULL: all */
 	bool allow_missing; /* leaves out missing and damaged chunks */
 };
 
 /* Chunks are written to chunks/ under their names in the repository. The result names the rest:
  *
- *   {"cluster_id", "incarnation", "time_us", "doubtful": transactions with a wrong timestamp,
+ *   {"cluster_id", "incarnation", "time_us", "doubtful": whether a clock was wrong,
+ *    "damage": why an earlier base copy was used, or "",
  *    "meta": path, "namespaces": [{"name", "id", "group", "seq", "term", "path"}]}
  *
  * A namespace that was never written has no file at its path. */

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define AGE_RATE_MAX 10
+
 /* One description of the format serves both directions. */
 struct codec {
 	struct buf *out; /* NULL: decodes */
@@ -33,7 +35,7 @@ static void fields(struct codec *c, uint64_t *const *list)
 static bool transcode(struct codec *c, struct inventory *v)
 {
 	FIELDS(c, &v->groups_n, &v->epoch, &v->incarnation, &v->bases_n, &v->ranges_n,
-	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms);
+	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms, &v->aged_us);
 	if (v->groups_n > INVENTORY_GROUPS_MAX || v->bases_n > INVENTORY_BASES_MAX ||
 	    v->ranges_n > v->bases_n + 1 || v->volumes.n > INVENTORY_VOLUMES_MAX)
 		return false;
@@ -44,7 +46,9 @@ static bool transcode(struct codec *c, struct inventory *v)
 		numbers(c, b->index, v->groups_n);
 	}
 	for (struct inventory_range *r = v->ranges; r < v->ranges + v->ranges_n; r++) {
-		FIELDS(c, &r->first_epoch, &r->last_epoch, &r->incarnation, &r->until_us);
+		FIELDS(c, &r->first_epoch, &r->last_epoch, &r->incarnation, &r->until_us,
+		       &r->cut_us);
+		numbers(c, r->confirmed, v->groups_n);
 		numbers(c, r->shipped, v->groups_n);
 		if (c->out)
 			wire_str(c->out, r->ended);
@@ -122,6 +126,19 @@ static int out_of_range(uint64_t time_us, const struct inventory_range *before,
 		       "the repository has no complete base copy yet; see 'drover backup status'");
 }
 
+static const struct inventory_base *
+closest_base(const struct inventory *v, const struct inventory_base *last, uint64_t time_us)
+{
+	const struct inventory_base *closest = last;
+
+	for (const struct inventory_base *b = v->bases; b < last; b++) {
+		if (closest->time_us < b->time_us && b->time_us <= time_us &&
+		    inventory_range_of(v, b) == inventory_range_of(v, last))
+			closest = b;
+	}
+	return closest;
+}
+
 int inventory_find(const struct inventory *v, uint64_t time_us,
 		   const struct inventory_base **ret_base, struct err *e)
 {
@@ -135,7 +152,7 @@ int inventory_find(const struct inventory *v, uint64_t time_us,
 		if (time_us > r->until_us)
 			return out_of_range(time_us, r, after, e);
 		if (!time_us || time_us >= b->time_us) {
-			*ret_base = b;
+			*ret_base = closest_base(v, b, time_us);
 			return 0;
 		}
 		after = b;
@@ -246,6 +263,14 @@ void inventory_add_base(struct inventory *v, const struct inventory_base *b)
 	if (v->bases_n == INVENTORY_BASES_MAX)
 		make_space(v);
 	v->bases[v->bases_n++] = *b;
+}
+
+uint64_t inventory_age(struct inventory *v, uint64_t wall_us, uint64_t passed_us)
+{
+	uint64_t limit_us = v->aged_us + AGE_RATE_MAX * passed_us;
+
+	v->aged_us = v->aged_us && limit_us < wall_us ? limit_us : wall_us;
+	return v->aged_us;
 }
 
 bool inventory_expire(struct inventory *v, uint64_t cutoff_us)

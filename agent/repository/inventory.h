@@ -7,7 +7,9 @@
  * Invariants:
  *   - bases and ranges are sorted by epoch, and each base lies in one range;
  *   - only the last range may be open, and only an open range may be without a usable base;
- *   - every write that was acknowledged before a range's until_us is at or below `shipped`;
+ *   - every write that was acknowledged before a range's until_us is at or below `confirmed`;
+ *   - `confirmed` was known at cut_us, and every write acknowledged by then is at or below
+ * `shipped`;
  *   - the newest usable base never expires.
  *
  * Threads: pure.
@@ -36,8 +38,8 @@ struct inventory_base {
 struct inventory_range {
 	uint64_t first_epoch, last_epoch;
 	uint64_t incarnation;
-	uint64_t until_us;
-	uint64_t shipped[INVENTORY_GROUPS_MAX];
+	uint64_t until_us, cut_us;
+	uint64_t confirmed[INVENTORY_GROUPS_MAX], shipped[INVENTORY_GROUPS_MAX];
 	char ended[128]; /* the reason for the gap after it; empty: it is open */
 };
 
@@ -55,6 +57,7 @@ struct inventory {
 	uint64_t incarnation;		     /* of the writer */
 	uint64_t sums[INVENTORY_GROUPS_MAX]; /* of the last shipped entries; 0: not known */
 	uint64_t max_lag_ms, retain_ms, base_every_ms; /* the writer's settings */
+	uint64_t aged_us;			       /* the retention clock */
 	uint64_t bases_n, ranges_n;
 	struct inventory_base bases[INVENTORY_BASES_MAX];
 	struct inventory_range ranges[INVENTORY_BASES_MAX + 1];
@@ -69,7 +72,8 @@ const struct inventory_range *inventory_range_of(const struct inventory *v,
 						 const struct inventory_base *b);
 /* The newest usable base, or NULL. */
 const struct inventory_base *inventory_newest(const struct inventory *v);
-/* The base from which to restore a time; 0: the latest. ERR_REFUSED names the nearest times. */
+/* The base from which to restore a time; 0: the latest. If a clock was set back, it is the base
+ * that is closest to the time. ERR_REFUSED names the nearest times. */
 int inventory_find(const struct inventory *v, uint64_t time_us,
 		   const struct inventory_base **ret_base, struct err *e);
 /* The output of `drover backup list -o json`. */
@@ -82,6 +86,9 @@ void inventory_begin_range(struct inventory *v, const struct inventory_base *b);
 void inventory_end_range(struct inventory *v, const char *why);
 /* At the limit it first drops a base from inside a range, which leaves every time restorable. */
 void inventory_add_base(struct inventory *v, const struct inventory_base *b);
+/* Advances the retention clock, and returns it. It follows the wall clock, but by at most ten times
+ * the monotonic time that has passed, so that a clock which jumps ahead deletes no history. */
+uint64_t inventory_age(struct inventory *v, uint64_t wall_us, uint64_t passed_us);
 /* Drops what no time from cutoff_us on needs. Returns whether there was any. */
 bool inventory_expire(struct inventory *v, uint64_t cutoff_us);
 

@@ -12,11 +12,6 @@
 
 #define VERIFY_TRIES 5
 
-static bool is_damage(int rc)
-{
-	return rc == ERR_NOT_FOUND || rc == ERR_CORRUPT;
-}
-
 /* The copy of the state is as good as the state itself for a time that it covers. */
 static int load(struct repository *r, struct inventory *v, uint64_t until_us, struct err *e)
 {
@@ -24,7 +19,7 @@ static int load(struct repository *r, struct inventory *v, uint64_t until_us, st
 	char time[CLOCK_TEXT_BYTES];
 	int rc = stored_state_load(r, v, &version, e);
 
-	if (!is_damage(rc) || stored_state_load_copy(r, v, NULL) || !inventory_newest(v))
+	if (!repository_is_damage(rc) || stored_state_load_copy(r, v, NULL) || !inventory_newest(v))
 		return rc;
 	uint64_t covered_us = inventory_range_of(v, inventory_newest(v))->until_us;
 	if (until_us && until_us <= covered_us)
@@ -59,7 +54,7 @@ static int verify(struct repository *r, struct inventory *v, const json_t *q, js
 	struct err why;
 	int rc = verify_retained(r, v, q, ret_result, e);
 
-	if (rc && !is_damage(rc))
+	if (rc && !repository_is_damage(rc))
 		return rc;
 	json_t *outcome = json_pack("{s:I,s:s}", "time_us", (json_int_t)clock_wall_us(), "error",
 				    rc ? e->text : "");
@@ -94,7 +89,7 @@ static int list(struct repository *r, struct inventory *v, json_t **ret_result, 
 		if (inventory_range_of(v, &v->bases[i]))
 			damage.code = probe(r, v, &v->bases[i], &damage);
 	}
-	if (damage.code && !is_damage(damage.code))
+	if (damage.code && !repository_is_damage(damage.code))
 		return err_set(e, damage.code, "%s", damage.text);
 	int rc = damage.code ? load(r, v, 0, e) : 0;
 	if (rc)
@@ -113,6 +108,7 @@ static int run(struct repository *r, struct inventory *v, const json_t *q, json_
 	const struct extract_options o = {
 		.dir = json_field_text(q, "dir"),
 		.until_us = json_field_count(q, "until_us"),
+		.by_timestamp = json_is_true(json_object_get(q, "by_timestamp")),
 		.only = json_string_value(json_object_get(q, "only")),
 		.allow_missing = json_is_true(json_object_get(q, "allow_missing")),
 	};

@@ -1,9 +1,9 @@
 /* What `drover` has a local `droverd replay` do with a repository. A request is a JSON object with
  * a "target" (repository.h) and an "op":
  *
- *   list                                                -> inventory.h
- *   extract  "dir", "until_us", "only", "allow_missing" -> extract.h
- *   verify   "dir", "latest"                            -> verification.h
+ *   list                                                                -> inventory.h
+ *   extract  "dir", "until_us", "by_timestamp", "only", "allow_missing" -> extract.h
+ *   verify   "dir", "latest"                                            -> verification.h
  *
  * A verification stores its outcome in the repository, where the cluster finds it. If that fails,
  * the result has the reason as "not_recorded".

@@ -161,7 +161,7 @@ static int sweep(void *ctx, const char *name, struct err *e)
 		return 0;
 	int rc = stored_chunks_read_refs(p->repository, name, sweep_chunk, p, e);
 	/* The chunks of a damaged list stay for ever, which costs only space. */
-	return rc && rc != ERR_CORRUPT && rc != ERR_NOT_FOUND ? rc : delete_object(p, name, e);
+	return rc && !repository_is_damage(rc) ? rc : delete_object(p, name, e);
 }
 
 static int collect_chunks(struct prune *p, struct err *e)

@@ -7,18 +7,33 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LISTING_BYTES_MAX (1u << 30) /* 67 million objects in an epoch */
+#define LISTING_BYTES_MAX (1u << 30) /* 44 million objects in an epoch */
 #define LOG_PREFIX "log/%" PRIu64 "-%u/"
 #define DIGESTS_PREFIX "digests/%" PRIu64 "-%u/"
 
 struct extent {
-	uint64_t first, last;
+	uint64_t first, last, committed_us;
 };
 
 static void name_of(uint64_t epoch, uint32_t group, struct extent x, char *ret_name)
 {
-	snprintf(ret_name, OBJECTS_NAME_MAX, LOG_PREFIX "%012" PRIu64 "-%012" PRIu64, epoch, group,
-		 x.first, x.last);
+	snprintf(ret_name, OBJECTS_NAME_MAX, LOG_PREFIX "%012" PRIu64 "-%012" PRIu64 "-%" PRIu64,
+		 epoch, group, x.first, x.last, x.committed_us);
+}
+
+static bool parse_name(const char *name, struct extent *ret)
+{
+	return sscanf(strrchr(name, '/'), "/%" SCNu64 "-%" SCNu64 "-%" SCNu64, &ret->first,
+		      &ret->last, &ret->committed_us) == 3;
+}
+
+static int list_epoch(struct repository *r, uint64_t epoch, uint32_t group, objects_found *found,
+		      void *ctx, struct err *e)
+{
+	char prefix[OBJECTS_NAME_MAX];
+
+	snprintf(prefix, sizeof prefix, LOG_PREFIX, epoch, group);
+	return objects_list(r->objects, prefix, found, ctx, e);
 }
 
 struct log_span stored_log_segment(const struct inventory *v, const struct inventory_base *base,
@@ -34,24 +49,19 @@ struct log_span stored_log_segment(const struct inventory *v, const struct inven
 				 .last = last ? range->shipped[group] : base[1].index[group]};
 }
 
-void stored_log_begin(struct buf *object, uint64_t committed_us)
-{
-	buf_clear(object);
-	wire_varint(object, committed_us);
-}
-
 void stored_log_add(struct buf *object, const struct log_entry *entry)
 {
 	wire_varint(object, entry->term);
 	wire_bytes(object, entry->kind == LOG_ENTRY_DATA ? entry->payload : slice_str(""));
 }
 
-int stored_log_put(struct repository *r, const struct log_span *span, const struct buf *object,
-		   struct err *e)
+int stored_log_put(struct repository *r, const struct log_span *span, uint64_t committed_us,
+		   const struct buf *object, struct err *e)
 {
+	const struct extent x = {span->first, span->last, committed_us};
 	char name[OBJECTS_NAME_MAX];
 
-	name_of(span->last_epoch, span->group, (struct extent){span->first, span->last}, name);
+	name_of(span->last_epoch, span->group, x, name);
 	return buf_ok(object) ? repository_put(r, name, buf_slice(object), e)
 			      : err_set(e, ERR_NOMEM, "no memory to write %s", name);
 }
@@ -76,7 +86,7 @@ static int found_object(void *ctx, const char *name, struct err *e)
 	struct buf *listing = ctx;
 	struct extent x;
 
-	if (sscanf(strrchr(name, '/'), "/%" SCNu64 "-%" SCNu64, &x.first, &x.last) == 2)
+	if (parse_name(name, &x) && x.first <= x.last)
 		buf_append(listing, &x, sizeof x);
 	return buf_ok(listing) ? 0 : err_set(e, ERR_NOMEM, "no memory to list the log");
 }
@@ -107,7 +117,6 @@ static int deliver(struct reading *r, const struct download *d, struct err *e)
 		return err_set(e, d->error.code, "%s", d->error.text);
 
 	struct rd rd = rd_of(buf_slice(&d->data));
-	uint64_t committed_us = rd_varint(&rd);
 	int rc = 0;
 	for (uint64_t i = d->extent.first; i <= d->extent.last && i <= r->left.last && !rc; i++) {
 		struct log_entry entry = {
@@ -117,7 +126,7 @@ static int deliver(struct reading *r, const struct download *d, struct err *e)
 			return repository_damaged(d->name, e);
 		if (i < r->left.first)
 			continue;
-		rc = r->take(r->ctx, &entry, committed_us, e);
+		rc = r->take(r->ctx, &entry, e);
 		r->left.first++;
 	}
 	return rc;
@@ -147,11 +156,9 @@ static size_t plan(struct reading *r, size_t *at)
 
 static int read_epoch(struct reading *r, struct err *e)
 {
-	char prefix[OBJECTS_NAME_MAX];
-
-	snprintf(prefix, sizeof prefix, LOG_PREFIX, r->left.first_epoch, r->left.group);
 	buf_clear(&r->listing);
-	int rc = objects_list(r->repository->objects, prefix, found_object, &r->listing, e);
+	int rc = list_epoch(r->repository, r->left.first_epoch, r->left.group, found_object,
+			    &r->listing, e);
 	if (rc || !r->listing.len)
 		return rc;
 	qsort(r->listing.data, r->listing.len / sizeof(struct extent), sizeof(struct extent),
@@ -190,6 +197,45 @@ int stored_log_read(struct repository *repository, const struct log_span *span,
 		buf_done(&r.ahead[i].data);
 	buf_done(&r.listing);
 	return rc < 0 ? rc : 0;
+}
+
+struct closest {
+	uint64_t time_us;
+	struct log_position before, after;
+};
+
+static int found_position(void *ctx, const char *name, struct err *e)
+{
+	struct closest *c = ctx;
+	struct extent x;
+
+	(void)e;
+	if (!parse_name(name, &x))
+		return 0;
+	bool later = x.committed_us > c->time_us;
+	struct log_position *p = later ? &c->after : &c->before;
+	bool closer =
+		later ? !p->time_us || x.committed_us < p->time_us : x.committed_us > p->time_us;
+	/* The objects of one round have the same time. */
+	if (closer || (x.committed_us == p->time_us && x.last > p->index))
+		*p = (struct log_position){x.last, x.committed_us};
+	return 0;
+}
+
+int stored_log_positions(struct repository *r, const struct log_span *span, uint64_t time_us,
+			 struct log_position *ret_before, struct log_position *ret_after,
+			 struct err *e)
+{
+	struct closest c = {.time_us = time_us};
+
+	for (uint64_t epoch = span->first_epoch; epoch <= span->last_epoch; epoch++) {
+		int rc = list_epoch(r, epoch, span->group, found_position, &c, e);
+		if (rc)
+			return rc;
+	}
+	*ret_before = c.before;
+	*ret_after = c.after;
+	return 0;
 }
 
 int stored_log_put_digests(struct repository *r, const struct log_span *span, json_t *take_digests,

@@ -112,7 +112,7 @@ int stored_state_load(struct repository *r, struct inventory *v, struct state_ve
 	}
 }
 
-int stored_state_save(struct repository *r, struct inventory *v, const struct state_version *loaded,
+int stored_state_save(struct repository *r, struct inventory *v, struct state_version *last,
 		      struct state_version *own, struct err *e)
 {
 	char name[OBJECTS_NAME_MAX];
@@ -124,11 +124,15 @@ int stored_state_save(struct repository *r, struct inventory *v, const struct st
 	/* After a failed save, the newest may or may not be the writer's last attempt. */
 	bool is_own = l.newest.generation == own->generation && l.newest.term == own->term &&
 		      l.newest.number <= own->number;
-	if (!is_own && memcmp(&l.newest, loaded, sizeof *loaded) != 0)
+	if (is_later(last, &l.newest))
+		return err_set(e, ERR_CONFLICT, "the repository was replaced by an older copy");
+	if (is_later(&l.newest, last) && !is_own)
 		return err_set(e, ERR_CONFLICT, "another node has written to the repository");
 	own->number++;
 	name_of(own, name);
 	rc = put(r, name, v, e);
+	if (!rc)
+		*last = *own;
 	for (size_t i = 0; i < l.n && !rc; i++) {
 		name_of(&l.some[i], name);
 		rc = objects_delete(r->objects, name, e);

@@ -24,9 +24,10 @@ int stored_state_create(struct repository *r, struct err *e);
 /* ERR_NOT_FOUND, ERR_CORRUPT: the state is missing or damaged. */
 int stored_state_load(struct repository *r, struct inventory *v, struct state_version *ret_version,
 		      struct err *e);
-/* Stores the successor of the state `loaded`, or of the writer's own last one, and advances
- * own->number. ERR_CONFLICT: somebody else has stored a state since. */
-int stored_state_save(struct repository *r, struct inventory *v, const struct state_version *loaded,
+/* Stores the successor of *last, the state that the writer has last loaded or stored. Advances
+ * own->number, and after a success *last. ERR_CONFLICT: somebody else has stored a state since, or
+ * has put an older copy of the repository back. */
+int stored_state_save(struct repository *r, struct inventory *v, struct state_version *last,
 		      struct state_version *own, struct err *e);
 
 int stored_state_load_copy(struct repository *r, struct inventory *v, struct err *e);

@@ -95,13 +95,11 @@ static int compare_digests(struct verification *v, struct err *e)
 	return rc;
 }
 
-static int take_entry(void *ctx, const struct log_entry *entry, uint64_t committed_us,
-		      struct err *e)
+static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
 	struct verification *v = ctx;
 	int rc = scratch_group_apply(&v->g, entry, e);
 
-	(void)committed_us;
 	v->entries++;
 	if (!rc)
 		rc = chunk_scan_entry(&v->scan, entry->payload, e);

@@ -1,5 +1,7 @@
 #include "console/backup/scratch.h"
 
+#include "console/control/cleanup.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,4 +20,13 @@ int scratch_make(char ret_dir[SCRATCH_PATH_MAX], struct err *e)
 			       dir);
 	strcpy(ret_dir, dir);
 	return 0;
+}
+
+int scratch_make_watched(char ret_dir[SCRATCH_PATH_MAX], struct err *e)
+{
+	int rc = cleanup_start(e);
+
+	if (!rc && !(rc = scratch_make(ret_dir, e)))
+		cleanup_watch(ret_dir);
+	return rc;
 }

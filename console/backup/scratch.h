@@ -11,5 +11,8 @@
 
 /* The caller removes it. */
 int scratch_make(char ret_dir[SCRATCH_PATH_MAX], struct err *e);
+/* The same for decrypted data: it is also removed if the program is killed. Call it before the
+ * program has other threads (console/control/cleanup.h). */
+int scratch_make_watched(char ret_dir[SCRATCH_PATH_MAX], struct err *e);
 
 #endif

@@ -88,6 +88,14 @@ static bool is_enabled(const struct session *c)
 	return json_is_true(json_object_get(c->status, "enabled"));
 }
 
+/* A time after the present comes from a clock that has since been set back. */
+static bool has_reached(const struct session *c, const char *key, json_int_t time_us)
+{
+	json_int_t reached_us = json_field_int(c->status, key);
+
+	return time_us <= reached_us && reached_us <= json_field_int(c->status, "time_us");
+}
+
 /* Waits until the time of the last response is restorable. It gives up after `patience_ms` of
  * errors, but not on an upload that is merely slow, unless `limited`. */
 static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool limited,
@@ -96,6 +104,7 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 	json_int_t time_us = json_field_int(c->status, "time_us");
 	uint64_t good_ms = clock_mono_ms(), begun_ms = good_ms;
 	struct progress progress;
+	bool reported = false;
 	int rc;
 
 	progress_init(&progress);
@@ -106,8 +115,8 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 	     i++) {
 		const char *error = json_field_text(
 			c->status, json_field_text(c->status, "error")[0] ? "error" : "base_error");
-		if (json_field_int(c->status, "until_us") >= time_us &&
-		    (!base || json_field_int(c->status, "base_us") >= time_us))
+		if (has_reached(c, "until_us", time_us) &&
+		    (!base || has_reached(c, "base_us", time_us)))
 			break;
 		if (!error[0] && !limited)
 			good_ms = clock_mono_ms();
@@ -123,6 +132,12 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 				     error[0] ? error : "it is still uploading");
 		if (rc)
 			break;
+		if (error[0] && !reported) {
+			progress_end(&progress);
+			fprintf(stderr, "drover %s: retrying for %" PRIu64 " s: %s\n",
+				c->cli->command->name, patience_ms / 1000, error);
+			reported = true;
+		}
 		progress_tell(&progress, "%s (%" PRIu64 " s)", error[0] ? "retrying" : "uploading",
 			      (clock_mono_ms() - begun_ms) / 1000);
 		if (i % (1000 / POLL_MS) == 0)

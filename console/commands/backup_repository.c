@@ -100,7 +100,7 @@ static int run_verify(struct cli *cli)
 	struct err e = {0};
 
 	cli_catch_end();
-	if (scratch_make(dir, &e))
+	if (scratch_make_watched(dir, &e))
 		return cli_fail(cli, &e);
 	progress_init(&progress);
 	progress_step(&progress, "restoring into %s", dir);

@@ -1,12 +1,15 @@
 /* drover restore */
 #include "console/backup/scratch.h"
 #include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 #include "console/commands/restore_plan.h"
 #include "console/control/cleanup.h"
 #include "console/repository/access.h"
 #include "console/repository/download.h"
 
 #include <string.h>
+
+#define ASK_MS 2000
 
 /* Explains which flags do not fit together. */
 static const char *flags_wrong(const struct cli *cli)
@@ -16,12 +19,27 @@ static const char *flags_wrong(const struct cli *cli)
 	if (cli_given(cli, "into") && cli_given(cli, "namespace"))
 		return "--into and -d cannot be combined: --into restores missing rows, -d a whole "
 		       "namespace";
+	if (cli_given(cli, "by-timestamp") && !cli_given(cli, "until"))
+		return "--by-timestamp requires --until";
 	for (size_t i = 0; i < 3; i++) {
 		if (cli_given(cli, with_into[i]) && !cli_given(cli, "into"))
 			return "--table, --overwrite and --run-triggers require --into NAMESPACE, "
 			       "which restores rows into a namespace that is in use";
 	}
 	return NULL;
+}
+
+static bool is_backed_up(struct cli *cli)
+{
+	struct err ignored;
+	struct cluster_view *view = cluster_look(cli, ASK_MS, &ignored);
+	const struct cluster_node *leader = view ? cluster_leader(view, 0) : NULL;
+	bool enabled =
+		leader &&
+		json_is_true(json_object_get(json_object_get(leader->status, "backup"), "enabled"));
+
+	cluster_view_free(view);
+	return enabled;
 }
 
 static int restore_repository(struct cli *cli, const char *url, const struct until *until)
@@ -31,6 +49,7 @@ static int restore_repository(struct cli *cli, const char *url, const struct unt
 		.url = url,
 		.dir = dir,
 		.until_us = until->time_us,
+		.by_timestamp = cli_flag(cli, "by-timestamp"),
 		.only = cli_text(cli, cli_given(cli, "only") ? "only" : "into"),
 		.allow_missing = cli_flag(cli, "allow-missing"),
 	};
@@ -43,13 +62,13 @@ static int restore_repository(struct cli *cli, const char *url, const struct unt
 		return cli_usage(cli, "a repository holds several namespaces; omit -d, or choose "
 				      "one with --only");
 	cli_catch_end();
-	if (scratch_make(dir, &e))
+	if (scratch_make_watched(dir, &e))
 		return cli_fail(cli, &e);
 	snprintf(shown, sizeof shown, "%.*s", (int)strcspn(url, "?"), url);
 	int code =
 		download_run(cli, &o, &e) ? cli_fail(cli, &e) : restore_directory(cli, dir, shown);
 	cleanup_remove(dir);
-	if (code == EXIT_DONE && !o.only && !cli->dry_run)
+	if (code == EXIT_DONE && !o.only && !cli->dry_run && !is_backed_up(cli))
 		fputs("A restore does not enable continuous backup. For a new cluster, run 'drover "
 		      "backup enable' with a new directory or prefix.\n",
 		      stderr);
@@ -70,6 +89,9 @@ static int run_restore(struct cli *cli)
 	if (access_is_repository(path) || cli_given(cli, "key-file") ||
 	    cli_given(cli, "credentials"))
 		return restore_repository(cli, path, &until);
+	if (cli_given(cli, "by-timestamp"))
+		return cli_usage(cli, "--by-timestamp is only for the repository of a continuous "
+				      "backup; here, give --until a seq instead");
 	return restore_path(&(struct restore_plan){.cli = cli,
 						   .path = path,
 						   .shown_as = path,
@@ -96,6 +118,8 @@ static const struct flag restore_flags[] = {
 	 "with --into: run triggers for the restored rows"},
 	{"until", 0, FLAG_TEXT, "SEQ|TIME", NULL,
 	 "apply the changes since the backup, up to this entry or time"},
+	{"by-timestamp", 0, FLAG_BOOL, NULL, NULL,
+	 "with URL and --until: trust timestamps even if a clock seems to have been wrong"},
 	{"changes", 0, FLAG_TEXT, "FILE", NULL,
 	 "read the changes from this saved feed ('-': stdin), not the cluster's log"},
 	ACCESS_FLAGS,

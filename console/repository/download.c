@@ -61,18 +61,24 @@ static void describe(const json_t *result)
 	clock_format_us(json_field_count(result, "time_us"), time);
 	fprintf(stderr, "downloaded cluster %s as of %s\n", json_field_text(result, "cluster_id"),
 		time);
-	if (json_field_int(result, "doubtful"))
+	if (json_is_true(json_object_get(result, "doubtful")))
 		fputs("drover restore: warning: a clock ran ahead, so some transactions were "
-		      "chosen by the time at which they were shipped; the last ones before that "
-		      "time may be missing\n",
+		      "chosen by the time at which they were shipped, and the last ones before "
+		      "that time may be missing; --by-timestamp trusts their timestamps instead\n",
 		      stderr);
+	if (json_field_text(result, "damage")[0])
+		fprintf(stderr,
+			"drover restore: warning: %s; an earlier base copy and its log were used "
+			"instead, with the same result\n",
+			json_field_text(result, "damage"));
 }
 
 int download_run(struct cli *cli, const struct download_options *o, struct err *e)
 {
-	json_t *request = json_pack("{s:s,s:s,s:I,s:s?,s:b}", "op", "extract", "dir", o->dir,
-				    "until_us", (json_int_t)o->until_us, "only", o->only,
-				    "allow_missing", o->allow_missing);
+	json_t *request =
+		json_pack("{s:s,s:s,s:I,s:b,s:s?,s:b}", "op", "extract", "dir", o->dir, "until_us",
+			  (json_int_t)o->until_us, "by_timestamp", o->by_timestamp, "only", o->only,
+			  "allow_missing", o->allow_missing);
 	struct progress progress;
 	json_t *result = NULL;
 

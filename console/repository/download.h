@@ -13,7 +13,7 @@ struct download_options {
 	const char *dir;   /* exists and is empty; the caller removes it, also after a failure */
 	uint64_t until_us; /* 0: the latest time */
 	const char *only;  /* one namespace; NULL: all */
-	bool allow_missing;
+	bool by_timestamp, allow_missing;
 };
 
 /* Says on stderr which time it is. */

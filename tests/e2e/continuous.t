@@ -151,6 +151,20 @@ must d backup now
 holds 'and the cluster replaces it' restores_rows 4
 run_is 3 'list still reports the older ones' d backup list "$R"
 
+# --- a repository that is put back to an older copy ---
+
+mv "$R" "$R.away"
+cp -a "$R.away" "$R.older"
+mv "$R.away" "$R"
+must_write 'UPDATE t SET x = 44 WHERE x = 4'
+must d backup now
+mv "$R" "$R.away"
+mv "$R.older" "$R"
+rm -r "$R.away"
+must d backup now
+holds 'what the older copy lacks is shipped again' restores_rows 4
+holds 'with the newest change' sql_gives 44 'SELECT max(x) FROM t' -d earlier
+
 # --- retention ---
 
 must d backup enable "$R" --retain 1s
@@ -209,21 +223,6 @@ must d backup enable "$R" --key-file "$KEY" --max-lag 1s
 holds 'enabled again, it continues the range' list_has '@{$_->{bases}} == 1'
 holds 'with its retention' backup_has '$_->{retain_ms} == 90 * 86400000'
 run_is 8 'a new target does not silently get another key' d backup enable "$WORK/third"
-
-# After a clock that ran ahead, timestamps stay in the future.
-must d backup disable
-must d fault add n1 clock 30m --yes
-must_write 'INSERT INTO filler VALUES(1)'
-must d fault clear
-must d backup enable "$R" --key-file "$KEY" --max-lag 1s
-must_write 'INSERT INTO t VALUES(7)'
-must d backup now
-seven=$(now)
-must_write 'INSERT INTO t VALUES(8)'
-must d backup now
-holds 'such transactions are restored by when they were shipped' restores_rows 7 --until "$seven"
-run d restore "$R" --key-file "$KEY" --only main -d x --until "$seven" -n
-like "$err" 'a clock ran ahead' 'with a warning'
 
 # A row that changes behind the log's back is in the cluster's digest, but not in the backup.
 must d stop all --yes

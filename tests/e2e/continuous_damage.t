@@ -100,4 +100,21 @@ rm -r "$repository"/{digests,refs,state-copy}
 run_is 0 'and is restored, even without its auxiliary objects' d restore "$repository" --key-file "$key"
 holds 'with the rows' sql_gives 2 'SELECT count(*) FROM t' -d shop
 holds 'and the files' cmp <(d fs cat docs:/before docs:/after) <(cat "$WORK"/{before,after})
+
+# --- a damaged base copy after a good one ---
+
+C=$WORK/old
+must start all
+write_after_fault 'INSERT INTO t VALUES(3)' -d shop
+must backup now --base
+must_write 'INSERT INTO t VALUES(4)' -d shop
+must backup now
+must stop all --yes
+C=$WORK/running
+damage truncated "$(by_size 'base/2-*/*-*-*' | head -n 1)"
+rejects '1 .*base/2-.* is damaged' 'verify fails' backup verify
+rejects '0 .*base/2-.* is damaged.* an earlier base copy' 'restore uses the earlier one, with a warning' restore --yes
+holds 'and reaches the latest time' sql_gives 4 'SELECT count(*) FROM t' -d shop
+rm -r "$repository"/log/1-*
+rejects '[18] .*is damaged.* an earlier base copy fails too.* missing' 'but not without its log' restore --yes
 finish
