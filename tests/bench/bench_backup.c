@@ -84,9 +84,10 @@ static int fill_mib(struct bench *b, uint64_t mib, struct load **ret_load)
 /* --- lag --- */
 
 /* Writes are acknowledged all the time, so the oldest missing one follows the restorable range. */
-static int lag_once(struct bench *b, struct load *l, const char *max_lag, struct figure *f)
+static int lag_once(struct bench *b, struct load *l, const char *max_lag, uint32_t rate,
+		    struct figure *f)
 {
-	const struct load_mix mix = {.batch = 1, .rate = 5000};
+	const struct load_mix mix = {.batch = 1, .rate = rate};
 	struct load_counts c;
 	double worst_s = 0;
 	int rc = load_start(l, &mix, &b->err);
@@ -128,25 +129,30 @@ static int lag(struct bench *b)
 		.method = "5,000 upserts a second; `drover backup list` with pauses of 50 ms; the "
 			  "longest time from the end of the restorable range to the command's exit",
 	};
-	struct figure low = usual;
+	struct figure low = usual, busy = usual;
 	struct load *l = NULL;
 	int rc = bench_open(b, 8);
 
 	low.name = "backup_lag_1s";
 	low.what = "the same with --max-lag 1s";
+	busy.name = "backup_lag_busy";
+	busy.what = "the same with the default, while 64 clients write as fast as they can";
 	low.goal = low.worst_at_most = 1;
 	if (!rc)
 		rc = bench_fill(b, 64, 100000, 100, &l);
 	for (unsigned i = 0; !rc && i < b->runs; i++) {
-		rc = lag_once(b, l, NULL, &usual);
+		rc = lag_once(b, l, NULL, 5000, &usual);
 		if (!rc)
-			rc = lag_once(b, l, "1s", &low);
+			rc = lag_once(b, l, "1s", 5000, &low);
+		if (!rc)
+			rc = lag_once(b, l, NULL, 0, &busy);
 	}
 	load_free(l);
 	bench_close(b);
 	if (!rc) {
 		bench_tell(&usual);
 		bench_tell(&low);
+		bench_tell(&busy);
 	}
 	return rc;
 }
