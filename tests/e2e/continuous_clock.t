@@ -55,10 +55,9 @@ must fault add n1 clock 30m --yes
 must backup now --base
 must backup now
 must fault clear
-must backup now --base
+must backup now --base -o json
+is "$(j '$_->{base_us} <= $_->{time_us}')" 1 'a base copy from the future does not pass for a new one'
 restores a no 'a jump beyond the retention deletes no history' --until "$before"
-must backup list "$R" -o json
-is "$(j '@{$_->{bases}}')" 4 'and each request for a base copy has made one'
 must kill all --yes
 
 begin behind
