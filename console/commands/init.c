@@ -7,6 +7,8 @@
 #include "console/text/output.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 static const struct flag flags[] = {
 	{"nodes", 0, FLAG_NUMBER, "N", "3", "voting nodes, 1 to 9; an odd number is best"},
@@ -105,15 +107,32 @@ static const char *contradiction(const struct cli *cli)
 	return NULL;
 }
 
+/* Shortens a path to its parent's; "" for a single name. */
+static void cut_last(char *path)
+{
+	char *slash = strrchr(path, '/');
+
+	*(slash ? slash : path) = 0;
+}
+
+/* A failure leaves no new directory, in which `up` would create a local cluster instead. */
 static int make(const struct cli *cli, const struct make_options *o, struct cluster_conf *conf,
 		struct err *e)
 {
 	const struct kubernetes_options k = {.cluster = *o,
 					     .namespace = cli_text(cli, "namespace"),
 					     .storage = cli_text(cli, "storage")};
+	char existing[CONF_PATH_MAX], made[CONF_PATH_MAX];
 
-	return cli_flag(cli, "kubernetes") ? make_kubernetes(&k, conf, e)
-					   : make_cluster(o, conf, e);
+	snprintf(existing, sizeof existing, "%s", o->dir);
+	memcpy(made, existing, sizeof made);
+	while (existing[0] && access(existing, F_OK) != 0)
+		cut_last(existing);
+	int rc = cli_flag(cli, "kubernetes") ? make_kubernetes(&k, conf, e)
+					     : make_cluster(o, conf, e);
+	for (; rc && strcmp(made, existing) != 0; cut_last(made))
+		rmdir(made);
+	return rc;
 }
 
 /* The last hosts get the replicas. */

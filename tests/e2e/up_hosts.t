@@ -33,7 +33,8 @@ for wrong in '' 'a b' '1,2,3,4,5,6,7,8,9,10'; do
 done
 run_is 8 'a login without sudo is refused' "$DROVER" init "$C" --hosts "guest@$NET.1"
 like "$err" 'allow sudo without a password, or use --dir' 'with the remedies'
-run_is 8 'so is a port in use' "$DROVER" init "$C" --hosts "$NET.1" --base-port 20
+run_is 8 'so is a port in use' "$DROVER" init "$C/below" --hosts "$NET.1" --base-port 20
+holds 'neither leaves a directory' test ! -e "$C"
 run_is 0 'init takes root, a login with sudo and an alias' "$DROVER" init "$C" --hosts "$NET.1,ops@$NET.2:22,third"
 run d up -t 60s
 [ "$code" = 0 ] || give_up 'up installs and starts the nodes'
