@@ -134,6 +134,7 @@ int admin_lock_renew(struct err *e)
 }
 
 struct reaching {
+	const struct cluster_conf *conf;
 	const struct node_set *made;
 	const struct conf_node *nodes[CONF_NODES_MAX];
 	bool is_there[CONF_NODES_MAX];
@@ -146,13 +147,13 @@ static void reach(void *ctx, size_t i)
 
 	for (uint32_t j = 0; j < r->made->n; j++)
 		make |= r->made->nodes[j] == r->nodes[i];
-	r->is_there[i] = (make ? ssh_make_folder(r->nodes[i], NULL)
+	r->is_there[i] = (make ? ssh_make_folder(r->conf, r->nodes[i], NULL)
 			       : ssh_run(r->nodes[i], "", NULL, NULL)) == 0;
 }
 
 int admin_lock_take(const struct cluster_conf *conf, const struct node_set *made, struct err *e)
 {
-	struct reaching r = {.made = made};
+	struct reaching r = {.conf = conf, .made = made};
 	size_t n = 0;
 
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {

@@ -342,10 +342,10 @@ static int put_certificates(const struct cluster_conf *conf, const struct conf_n
 }
 
 /* *ret_there false: the folder does not exist, and a dry run does not make it. */
-static int make_folder(const struct conf_node *node, const struct deploy_options *o,
-		       bool *ret_there, struct err *e)
+static int make_folder(const struct cluster_conf *conf, const struct conf_node *node,
+		       const struct deploy_options *o, bool *ret_there, struct err *e)
 {
-	int rc = o->dry_run ? ssh_run(node, "", NULL, e) : ssh_make_folder(node, e);
+	int rc = o->dry_run ? ssh_run(node, "", NULL, e) : ssh_make_folder(conf, node, e);
 
 	*ret_there = rc == 0;
 	if (!o->dry_run || rc != ERR_NOT_FOUND)
@@ -368,7 +368,7 @@ int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 	int rc = agent_conf_load(ini, a, e);
 	if (rc == 0) {
 		memcpy(key, a->secret, sizeof key);
-		rc = make_folder(node, o, &there, e);
+		rc = make_folder(conf, node, o, &there, e);
 	}
 	if (rc || !there)
 		goto out;

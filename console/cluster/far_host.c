@@ -116,9 +116,9 @@ bool far_host_in_use(const void *host, const char *address)
 	return h->listens[port / 8] & 1u << port % 8;
 }
 
-int far_host_begin(const struct conf_node *node, struct err *e)
+int far_host_begin(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)
 {
-	int rc = ssh_make_folder(node, e);
+	int rc = ssh_make_folder(conf, node, e);
 
 	return rc ? rc : ssh_run(node, "umask 077; mkdir -p data && : >data/joining\n", NULL, e);
 }

@@ -29,7 +29,7 @@ int far_host_look(struct conf_node *node, bool may_sudo, struct far_host *ret_ho
 bool far_host_in_use(const void *host, const char *address);
 
 /* Makes the folder with the file that tells the agent that it is new and has never voted. */
-int far_host_begin(const struct conf_node *node, struct err *e);
+int far_host_begin(const struct cluster_conf *conf, const struct conf_node *node, struct err *e);
 /* Stops the agent and removes everything that far_host_begin, deploy and the agent have put there.
  * If the folder contains anything else, the folder and the rest stay. */
 int far_host_clear(const struct conf_node *node, struct err *e);

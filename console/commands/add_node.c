@@ -111,7 +111,7 @@ static int send_files(struct adding *a, struct err *e)
 	progress_step(&progress, "%s: copying its files to %s ...", a->plan.node.name,
 		      a->plan.node.ssh);
 	a->half.sent = true;
-	int rc = far_host_begin(&a->plan.node, e);
+	int rc = far_host_begin(a->plan.cli->conf, &a->plan.node, e);
 	if (rc == 0)
 		rc = deploy_node(a->plan.cli->conf, &a->plan.node, &o, &boot, e);
 	progress_end(&progress);

@@ -1,7 +1,9 @@
 #!/bin/sh
-# shellcheck disable=SC2154 # ssh.c sets $dir and $name
+# shellcheck disable=SC2154 # ssh.c sets $dir, $name and $uid
 # Creates the node's directory $dir. If the login is root, a directory without a node is given to the
-# service account, which is created if necessary. $name is CLUSTER-NODE.
+# service account, which is created if necessary. $name is CLUSTER-NODE. A new account gets the id $uid
+# if that is free. Prints "uid=ID" after giving a directory away; without $uid it prints "uid=?" instead
+# of doing so.
 
 state=/var/lib/drover
 
@@ -23,13 +25,15 @@ make_account() {
 	id drover >/dev/null 2>&1 && return
 	group=--user-group
 	! getent group drover >/dev/null || group=--gid=drover
-	PATH=$PATH:/usr/sbin:/sbin useradd --system "$group" --home-dir $state --no-create-home \
+	! getent passwd "$uid" >/dev/null || uid=''
+	PATH=$PATH:/usr/sbin:/sbin useradd --system "$group" ${uid:+"--uid=$uid"} --home-dir $state --no-create-home \
 		--shell /usr/sbin/nologin --comment 'drover agent' drover || id drover >/dev/null 2>&1
 }
 
 give() { # DIRECTORY
+	[ "$uid" ] || { echo 'uid=?' && exit; }
 	make_account && (umask 022 && mkdir -p "$1") && rm -f "$1/droverd.admin" && chmod 700 "$1" &&
-		chown drover: "$1"
+		chown drover: "$1" && echo "uid=$(id -u drover)"
 }
 
 if [ "$(id -u)" = 0 ] && command -v setpriv >/dev/null && is_unused; then

@@ -19,6 +19,8 @@
 #define HEX_SIZE (2 * crypto_hash_sha256_BYTES + 1)
 #define RUN_MS 30000
 #define NOT_FOUND_CODE 3
+/* Usually free: adduser assigns system accounts upwards from 100, useradd downwards from 999. */
+#define FIRST_UID 900
 
 /* The scripts are in files beside this one, each with a description. */
 #define SCRIPT(name, path)                                                                   \
@@ -38,15 +40,17 @@ static const char *folder_of(const struct conf_node *node)
 	return strncmp(node->dir, "~/", 2) == 0 ? node->dir + 2 : node->dir;
 }
 
-static void begin(struct buf *b, const struct conf_node *node, bool make)
+/* uid: NULL, or the folder is made first, with this $uid for directory.sh. */
+static void begin(struct buf *b, const struct conf_node *node, const char *uid)
 {
 	buf_init(b, SCRIPT_BYTES_MAX);
 	buf_printf(b, "CDPATH= agent=");
 	quote_word(b, node->agent);
 	buf_printf(b, "\ndir=");
 	quote_word(b, folder_of(node));
-	if (make)
-		buf_printf(b, "\nname=%s-%s\n%s", node->network, node->name, directory_script);
+	if (uid)
+		buf_printf(b, "\nname=%s-%s uid=%s\n%s", node->network, node->name, uid,
+			   directory_script);
 	buf_printf(b, "\ncd -- \"$dir\" 2>/dev/null || { echo \"there is no directory $dir; "
 		      "'drover deploy' creates it\"; exit 3; }\n");
 	buf_printf(b, "%s", owner_script);
@@ -54,16 +58,16 @@ static void begin(struct buf *b, const struct conf_node *node, bool make)
 
 void ssh_script_begin(struct buf *b, const struct conf_node *node)
 {
-	begin(b, node, false);
+	begin(b, node, NULL);
 }
 
-static int run(const struct conf_node *node, bool make, const char *text, struct buf *ret_said,
-	       struct err *e)
+static int run(const struct conf_node *node, const char *uid, const char *text,
+	       struct buf *ret_said, struct err *e)
 {
 	struct buf script, said;
 	int code = 0;
 
-	begin(&script, node, make);
+	begin(&script, node, uid);
 	buf_append(&script, text, strlen(text));
 	buf_init(&said, SCRIPT_BYTES_MAX);
 	int rc = buf_ok(&script)
@@ -83,7 +87,7 @@ static int run(const struct conf_node *node, bool make, const char *text, struct
 int ssh_run_as_login(const struct conf_node *node, const char *text, struct buf *ret_said,
 		     struct err *e)
 {
-	return run(node, false, text, ret_said, e);
+	return run(node, NULL, text, ret_said, e);
 }
 
 int ssh_run(const struct conf_node *node, const char *text, struct buf *ret_said, struct err *e)
@@ -100,9 +104,53 @@ int ssh_run(const struct conf_node *node, const char *text, struct buf *ret_said
 	return rc;
 }
 
-int ssh_make_folder(const struct conf_node *node, struct err *e)
+/* Returns the id of the service account on the first other host that has one; 0: none has. */
+static unsigned long uid_elsewhere(const struct cluster_conf *conf, const struct conf_node *node)
 {
-	return run(node, true, "", NULL, e);
+	unsigned long uid = 0;
+
+	for (uint32_t i = 0; i < conf->nodes_n && !uid; i++) {
+		const struct conf_node *other = &conf->nodes[i];
+		struct buf said;
+		int code;
+		if (other->id == node->id || other->control != CONF_CONTROL_SSH || other->removed)
+			continue;
+		buf_init(&said, 4096);
+		if (ssh_host_run(other, slice_str("id -u drover"), RUN_MS, &said, -1, &code,
+				 NULL) == 0 &&
+		    code == 0)
+			uid = strtoul(buf_str(&said), NULL, 10);
+		buf_done(&said);
+	}
+	return uid;
+}
+
+int ssh_make_folder(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)
+{
+	char wanted[24];
+	struct buf said;
+
+	buf_init(&said, 4096);
+	int rc = run(node, "", "", &said, e);
+	if (rc == 0 && strstr(buf_str(&said), "uid=?")) {
+		unsigned long others = uid_elsewhere(conf, node);
+		snprintf(wanted, sizeof wanted, "%lu", others ? others : FIRST_UID);
+		buf_clear(&said);
+		rc = run(node, wanted, "", &said, e);
+		const char *own = strstr(buf_str(&said), "uid=");
+		unsigned long uid = own ? strtoul(own + 4, NULL, 10) : 0;
+		/* The other hosts may have been set up at the same time. */
+		others = others ? others : uid_elsewhere(conf, node);
+		if (uid && others && uid != others)
+			fprintf(stderr,
+				"%s: the account drover has uid %lu on its host, but %lu on "
+				"another, so "
+				"they cannot share a backup directory (drover-members(7), 'The "
+				"service account')\n",
+				node->name, uid, others);
+	}
+	buf_done(&said);
+	return rc;
 }
 
 int ssh_ask(const struct conf_node *node, const char *text, char *ret_line, size_t size,

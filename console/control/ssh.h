@@ -26,8 +26,9 @@ int ssh_ask(const struct conf_node *node, const char *text, char *ret_line, size
 	    struct err *e);
 
 /* Makes the node's folder, accessible only by its owner, unless it exists, and the service account
- * (directory.sh). */
-int ssh_make_folder(const struct conf_node *node, struct err *e);
+ * (directory.sh), with the uid that it has on the cluster's other hosts. Warns on stderr if the
+ * uids differ. */
+int ssh_make_folder(const struct cluster_conf *conf, const struct conf_node *node, struct err *e);
 
 /* Whether the file in the node's folder already has the content and mode that ssh_put would give
  * it. */

@@ -35,6 +35,7 @@ run_is 8 'a login without sudo is refused' "$DROVER" init "$C" --hosts "guest@$N
 like "$err" 'allow sudo without a password, or use --dir' 'with the remedies'
 run_is 8 'so is a port in use' "$DROVER" init "$C/below" --hosts "$NET.1" --base-port 20
 holds 'neither leaves a directory' test ! -e "$C"
+on_host 2 'useradd --system --user-group --uid 850 drover'
 run_is 0 'init takes root, a login with sudo and an alias' "$DROVER" init "$C" --hosts "$NET.1,ops@$NET.2:22,third"
 run d up -t 60s
 [ "$code" = 0 ] || give_up 'up installs and starts the nodes'
@@ -50,6 +51,7 @@ for n in 1 2 3; do
 	is_service $n "prod-n$n"
 	holds "applications reach n$n" until_true 60 serves $n
 done
+is "$(on_host 1 'id -u drover') $(on_host 3 'id -u drover')" '850 850' 'new accounts get the uid of an existing one'
 pid=$(d shell n2 -- cat droverd.pid)
 run_is 0 'up is repeated' d up
 is "$(d shell n2 -- cat droverd.pid) $(<"$C/keys/app.password")" "$pid $password" 'and changes nothing'
@@ -89,9 +91,12 @@ run podman rm --force --time 0 host3
 boot_host 3
 run_is 0 'up installs a host that was replaced' d up -t 60s
 is_service 3 prod-n3
+is "$(on_host 3 'id -u drover')" 850 'with the uid of the other hosts'
 holds 'which serves the data' until_true 60 serves 3
 
+on_host 4 'useradd --system --uid 850 other'
 run_is 0 'a node is added' d member add n4 --ssh "ops@$NET.4"
+like "$err" 'n4: the account drover has uid [0-9]+ on its host, but 850' 'with a warning, because the uid is taken'
 is_service 4 prod-n4
 holds 'it serves on the same ports' until_true 60 serves 4
 run_is 0 'it is removed' d member remove n4 --yes
