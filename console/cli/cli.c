@@ -15,6 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#define CONNECT_ANY_MS 1000
+
 static volatile sig_atomic_t interrupted;
 
 static void on_interrupt(int number)
@@ -402,4 +404,19 @@ int cli_read_hidden(char *ret_line, size_t size, struct err *e)
 	tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
 	fputc('\n', stderr);
 	return got ? 0 : err_set(e, ERR_INVALID, "nothing was typed");
+}
+
+bool cli_connect_any(struct cli *cli)
+{
+	if (cli_connect(cli))
+		return false;
+	for (unsigned ms = 0; ms < CONNECT_ANY_MS && !cli_interrupted(); ms += 5) {
+		for (uint32_t i = 0; i < cli->conf->nodes_n; i++) {
+			const struct rpc_conn *c = client_conn(cli->client, cli->conf->nodes[i].id);
+			if (c && rpc_conn_is_up(c))
+				return true;
+		}
+		cli_sleep_ms(5);
+	}
+	return false;
 }

@@ -49,4 +49,8 @@ void cli_go_on(void);
 /* Sleeps, at most until SIGINT. */
 void cli_sleep_ms(uint64_t ms);
 
+/* Connects, and waits up to a second until some node is reached. Before that, a request for any
+ * node would go to the first one, which may be down. */
+bool cli_connect_any(struct cli *cli);
+
 #endif

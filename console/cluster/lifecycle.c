@@ -1,12 +1,15 @@
 #include "console/cluster/lifecycle.h"
 
 #include "common/clock.h"
+#include "common/proto/member.h"
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
 
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define MEMBERS_MS 2000
 
 struct signalling {
 	struct outcomes *outcomes;
@@ -171,6 +174,51 @@ void life_record(struct cli *cli, const struct node_set *set, const char *verb)
 	life_names(set, names, sizeof names);
 	if (may_respond(cli->conf))
 		event_record(cli, "asked to %s %s", verb, names);
+}
+
+json_t *life_members(struct cli *cli)
+{
+	struct buf request, b;
+	json_t *list = NULL;
+
+	buf_init(&request, MEMBER_REQUEST_BYTES_MAX);
+	buf_init(&b, 4u << 20);
+	member_request_encode(&request, &(struct member_request){.op = MEMBER_LIST});
+	if (may_respond(cli->conf) && cli_connect_any(cli) &&
+	    client_rpc(cli->client, 0, RPC_MEMBER, buf_slice(&request), MEMBERS_MS, &b, NULL) == 0)
+		list = json_loadb((const char *)b.data, b.len, 0, NULL);
+	buf_done(&request);
+	buf_done(&b);
+	json_t *members = json_incref(json_object_get(list, "members"));
+	json_decref(list);
+	return members;
+}
+
+int life_report_omitted(struct cli *cli, const struct node_set *set)
+{
+	bool all = cli->argc == 0;
+	int code = EXIT_DONE;
+
+	for (int i = 0; i < cli->argc; i++)
+		all |= strcmp(cli->argv[i], "all") == 0;
+	json_t *members = all ? life_members(cli) : NULL;
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *m = json_array_get(members, i);
+		uint32_t id = (uint32_t)json_field_int(m, "id"), k = 0;
+		while (k < set->n && set->nodes[k]->id != id)
+			k++;
+		if (k < set->n || strcmp(json_field_text(m, "role"), "removed") == 0)
+			continue;
+		fprintf(stderr,
+			"drover %s: the member %s is left out, because cluster.ini does not list "
+			"it; do "
+			"this on its host, or add a section [node %u] (drover-members(7), 'With a "
+			"join token')\n",
+			cli->command->name, json_field_text(m, "name"), id);
+		code = EXIT_DEGRADED;
+	}
+	json_decref(members);
+	return code;
 }
 
 bool life_consent(struct cli *cli, const struct node_set *set, const char *verb, int *ret_code)

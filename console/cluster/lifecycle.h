@@ -27,4 +27,11 @@ void life_record(struct cli *cli, const struct node_set *set, const char *verb);
 int life_wait_healthy(struct cli *cli, uint64_t timeout_ms, struct cluster_view *ret_view,
 		      struct err *e);
 
+/* The array of members as one node knows it, without waiting for nodes that are down. NULL: none
+ * responds. The caller frees it. */
+json_t *life_members(struct cli *cli);
+/* If the command is for all nodes, names on stderr the members that `set` lacks because cluster.ini
+ * does not list them. Returns EXIT_DEGRADED if there are any. */
+int life_report_omitted(struct cli *cli, const struct node_set *set);
+
 #endif

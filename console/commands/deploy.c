@@ -383,6 +383,23 @@ static void update_certificates(void *ctx, size_t i)
 		e.text);
 }
 
+static int upgrade(struct cli *cli, struct node_set *set)
+{
+	struct err e = {0};
+
+	if (set->n > 0 && set->nodes[0]->control == CONF_CONTROL_CONTAINER)
+		return upgrade_containers(cli, set, cli_text(cli, "image"));
+	if (check_remote(set, &e))
+		return cli_fail(cli, &e);
+	if (cli->dry_run)
+		return show_upgrade(cli, set);
+	struct upgrading u = {.conf = cli->conf, .set = set};
+	if (conf_tls_on(&cli->conf->tls))
+		control_each(set->nodes, set->n, update_certificates, &u);
+	int code = restart_nodes(cli, set, "upgrade", true);
+	return code == EXIT_DONE && u.failed ? EXIT_FAILED : code;
+}
+
 static int run_upgrade(struct cli *cli)
 {
 	struct node_set set;
@@ -390,17 +407,9 @@ static int run_upgrade(struct cli *cli)
 
 	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
 		return cli_fail(cli, &e);
-	if (set.n > 0 && set.nodes[0]->control == CONF_CONTROL_CONTAINER)
-		return upgrade_containers(cli, &set, cli_text(cli, "image"));
-	if (check_remote(&set, &e))
-		return cli_fail(cli, &e);
-	if (cli->dry_run)
-		return show_upgrade(cli, &set);
-	struct upgrading u = {.conf = cli->conf, .set = &set};
-	if (conf_tls_on(&cli->conf->tls))
-		control_each(set.nodes, set.n, update_certificates, &u);
-	int code = restart_nodes(cli, &set, "upgrade", true);
-	return code == EXIT_DONE && u.failed ? EXIT_FAILED : code;
+	int omitted = life_report_omitted(cli, &set);
+	int code = upgrade(cli, &set);
+	return code ? code : omitted;
 }
 
 const struct command command_deploy = {

@@ -1,4 +1,5 @@
 #include "common/clock.h"
+#include "console/cluster/lifecycle.h"
 #include "console/cluster/logs/log_merge.h"
 #include "console/cluster/logs/log_removed.h"
 #include "console/control/control.h"
@@ -197,7 +198,7 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 	struct log_record r;
 	struct err e = {0};
 	struct conf_node *removed = NULL;
-	int name_width = 0, code = EXIT_DONE, rc;
+	int name_width = 0, code = life_report_omitted(cli, set), rc;
 
 	for (uint32_t i = 0; i < set->n; i++) {
 		int n = (int)strlen(set->nodes[i]->name);

@@ -40,12 +40,14 @@ static int run_stop(struct cli *cli)
 
 	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
 		return cli_fail(cli, &e);
+	int omitted = life_report_omitted(cli, &set);
 	if (!life_consent(cli, &set, "stop", &code))
-		return code;
+		return code ? code : omitted;
 	life_record(cli, &set, "stop");
 	life_stop(&set, cli_duration_ms(cli, "timeout"), &o);
 	outcomes_print(cli, &o);
-	return outcomes_code(&o);
+	code = outcomes_code(&o);
+	return code ? code : omitted;
 }
 
 static int take_away(struct cli *cli, const char *verb, int number)
@@ -95,7 +97,9 @@ static int run_restart(struct cli *cli)
 
 	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
 		return cli_fail(cli, &e);
-	return restart_nodes(cli, &set, "restart", false);
+	int omitted = life_report_omitted(cli, &set);
+	int code = restart_nodes(cli, &set, "restart", false);
+	return code ? code : omitted;
 }
 
 const struct command command_start = {

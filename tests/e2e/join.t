@@ -36,6 +36,8 @@ unlike "$(tr '\0' ' ' <"/proc/$(pid_of 4)/cmdline")" "$(cat "$WORK/token")" \
 	'the secret is not in its arguments'
 run d status -o json
 is "$(j '$N{4}{state}')" up 'status shows it, though cluster.ini does not know it'
+run d restart --rolling all
+like "$code $err" '^3 .*the member n4 is left out' 'a restart of all nodes reports that it is incomplete'
 run_is 0 'it can lead' d transfer n4
 run_is 0 'and hand over again' d transfer n1
 

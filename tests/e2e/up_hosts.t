@@ -113,6 +113,14 @@ d "${certify[@]}" >"$WORK/shared/token"
 run_is 0 'a node joins with a token' on_host 4 "$join </mnt/shared/token && systemctl enable --now droverd@n5"
 is_service 4 n5
 holds 'it serves on the same ports' until_true 60 serves 4
+for command in logs 'restart --rolling all --dry-run' 'upgrade --rolling all --dry-run'; do
+	read -ra words <<<"$command"
+	run d "${words[@]}"
+	like "$code $err" '^3 .*the member n5 is left out.*\[node 5\]' "$command names the member that cluster.ini lacks"
+done
+before=$(on_host 4 'cat /var/lib/drover/n5/node.crt')
+run_is 0 'cert renew all' d cert renew all
+holds 'includes it' test "$(on_host 4 'cat /var/lib/drover/n5/node.crt')" != "$before"
 cp -r "$C" "$WORK/shared"
 printf '[node 5]\npeer = %s:9091\nrpc = %s:7001\ncontrol = none\n' "$NET.4" "$NET.4" >>"$WORK/shared/prod/cluster.ini"
 run on_host 4 'drover -c /mnt/shared/prod/cluster.ini logs n5'
