@@ -237,6 +237,47 @@ static int move_listeners(const struct conf_node *node, const char *path, struct
 	return rc ? rc : remember(path, section, moved, 1, e);
 }
 
+/* droverd.deployed holds the checksum of the agent.ini that was deployed last. */
+#define EXIT_IF_UNEDITED                                \
+	"umask 077; sum=$(sha256sum 2>&1 <agent.ini)\n" \
+	"[ \"$sum\" != \"$(cat droverd.deployed 2>/dev/null)\" ] || exit 0\n"
+
+static const char record_ini[] = EXIT_IF_UNEDITED "echo \"$sum\" >droverd.deployed\n";
+
+/* Prints the name of the copy. A file that the account cannot read can still be renamed. */
+static const char save_ini[] =
+	"[ -e agent.ini ] || exit 0\n" EXIT_IF_UNEDITED
+	"copy=agent.ini.$(date -u +%Y%m%dT%H%M%SZ)\n"
+	"[ $dry = 1 ] || cp agent.ini $copy 2>/dev/null || mv agent.ini $copy || exit 1\n"
+	"echo $copy\n";
+
+/* Saves the host's agent.ini, and says so, if replacing it with fd would discard an edit. */
+static int save_edits(const struct conf_node *node, int fd, const char *path, bool dry_run,
+		      struct err *e)
+{
+	char script[sizeof save_ini + 16];
+	struct buf said;
+	bool same;
+	int rc = ssh_holds(node, fd, CONTROL_INI_FILE, 0600, &same, e);
+
+	if (rc || same)
+		return rc;
+	snprintf(script, sizeof script, "dry=%d\n%s", dry_run, save_ini);
+	buf_init(&said, 4096);
+	rc = ssh_run(node, script, &said, e);
+	const char *copy = strstr(buf_str(&said), CONTROL_INI_FILE ".");
+	if (rc == 0 && copy)
+		fprintf(stderr,
+			"%s: agent.ini was edited on its host, or deployed by an earlier release; "
+			"it "
+			"%s saved there as %s/%.*s and replaced. To keep an edit, make it in %s "
+			"and deploy again\n",
+			node->name, dry_run ? "would be" : "is", node->dir,
+			(int)strcspn(copy, "\n"), copy, path);
+	buf_done(&said);
+	return rc;
+}
+
 static int put_ini(const struct cluster_conf *conf, const struct conf_node *node, const char *path,
 		   struct agent_conf *a, const struct deploy_options *o, struct err *e)
 {
@@ -259,7 +300,11 @@ static int put_ini(const struct cluster_conf *conf, const struct conf_node *node
 	int rc = write_ini(a, path, &fd, e);
 	if (rc)
 		return rc;
-	rc = put_file(node, fd, CONTROL_INI_FILE, 0600, o, "settings", e);
+	rc = save_edits(node, fd, path, o->dry_run, e);
+	if (rc == 0)
+		rc = put_file(node, fd, CONTROL_INI_FILE, 0600, o, "settings", e);
+	if (rc == 0 && !o->dry_run)
+		rc = ssh_run(node, record_ini, NULL, e);
 	close(fd);
 	return rc;
 }

@@ -1,7 +1,8 @@
 /* Copies a node's files to its host, for `deploy` and `upgrade`: the agent's program, agent.ini,
  * the secret key, certificates, and the file that makes it a founding member. Each file arrives
  * whole or not at all, and a file that is already there is not copied again. Certificates
- * are never replaced by older ones (far_certificates.h).
+ * are never replaced by older ones (far_certificates.h). An agent.ini that was edited on the host
+ * is saved there first, with a warning on stderr.
  *
  * Threads: any; different nodes at the same time.
  */

@@ -132,7 +132,8 @@ static const char remove_files[] =
 	"	rm -f \"$file\" \"$file.new\"\n"
 	"done\n"
 	"rm -rf data\n"
-	"for kind in log pid unit next old admin restart; do rm -f \"droverd.$kind\"; done\n"
+	"for kind in log pid unit next old admin restart deployed; do rm -f \"droverd.$kind\"; "
+	"done\n"
 	"dir=$PWD; cd / && rmdir \"$dir\" 2>/dev/null\n"
 	"exit 0\n";
 

@@ -78,6 +78,14 @@ is_service 2 prod-n2
 run d logs n2
 like "$out" '^n2  [0-9T:.-]*Z info  main  serving' 'its log is read'
 
+d shell n1 -- 'echo "# mine" >>agent.ini'
+run d deploy n1
+like "$code $err" '^0 n1: agent.ini was edited on its host.*node1/agent.ini' 'deploy reports an edit on the host'
+is "$(d shell n1 -- 'tail -qn 1 agent.ini.2*')" '# mine' 'and keeps a copy'
+set_key 1 limits slow_ms 777
+run d deploy n1
+is "$code $err" '0 ' 'a change of the master copy needs no warning'
+
 on_host 3 "systemctl stop droverd@prod-n3; ip address del $NET.3/24 dev eth0; systemctl start --no-block droverd@prod-n3"
 holds 'an agent without its address warns, at that journal priority' until_true 60 \
 	on_host 3 'journalctl -u droverd@prod-n3 -p 4..4 | grep -q "waiting for this host"'
