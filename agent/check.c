@@ -7,12 +7,14 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fts.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define LISTENERS 4
+#define FILES_DEPTH 2 /* the log and the databases, but not the chunks, which may be millions */
 
 /* The directory must be writable, or its parent if a start would create it. */
 static int check_directory(const char *dir, struct err *e)
@@ -24,6 +26,26 @@ static int check_directory(const char *dir, struct err *e)
 	    (errno == ENOENT && access(dirname(path), W_OK | X_OK) == 0))
 		return 0;
 	return err_sys(e, ERR_IO, errno, "cannot write to the directory %s", dir);
+}
+
+/* A running agent may remove files meanwhile. */
+static int check_files(const char *data, struct err *e)
+{
+	char *const roots[] = {(char *)(uintptr_t)data, NULL};
+	FTS *walk = fts_open(roots, FTS_LOGICAL, NULL);
+	int rc = walk ? 0 : err_sys(e, ERR_IO, errno, "cannot read the directory %s", data);
+
+	for (FTSENT *at; rc == 0 && (at = fts_read(walk));) {
+		bool foreign = strcmp(at->fts_name, "lost+found") == 0;
+		int mode = R_OK | W_OK | (at->fts_info == FTS_D ? X_OK : 0);
+		if (foreign || at->fts_level == FILES_DEPTH)
+			fts_set(walk, at, FTS_SKIP);
+		if (!foreign && access(at->fts_path, mode) != 0 && errno != ENOENT)
+			rc = err_sys(e, ERR_IO, errno, "cannot read and write %s", at->fts_path);
+	}
+	if (walk)
+		fts_close(walk);
+	return rc;
 }
 
 /* 0: there is no pid file. */
@@ -125,7 +147,8 @@ int check_start(const struct agent_conf *conf, struct err *e)
 {
 	bool isolated = getenv("DROVER_CHECK_ISOLATED");
 
-	if (!isolated && (check_directory(conf->dir, e) || check_directory(conf->data, e)))
+	if (!isolated && (check_directory(conf->dir, e) || check_directory(conf->data, e) ||
+			  check_files(conf->data, e)))
 		return e->code;
 	int rc = node_check(conf, e);
 	if (rc == 0 && conf_address_is_on(conf->mysql))

@@ -86,6 +86,12 @@ set_key 1 limits slow_ms 777
 run d deploy n1
 is "$code $err" '0 ' 'a change of the master copy needs no warning'
 
+pid=$(d shell n1 -- cat droverd.pid)
+on_host 1 'chown root /var/lib/drover/prod-n1/data/group-1*/ns-1.db'
+run d restart n1 --rolling
+like "$code $err" '^1 .*n1 would not start again.*cannot read and write .*ns-1.db' "root's database file prevents a restart"
+on_host 1 'chown -R drover /var/lib/drover/prod-n1'
+
 on_host 3 "systemctl stop droverd@prod-n3; ip address del $NET.3/24 dev eth0; systemctl start --no-block droverd@prod-n3"
 holds 'an agent without its address warns, at that journal priority' until_true 60 \
 	on_host 3 'journalctl -u droverd@prod-n3 -p 4..4 | grep -q "waiting for this host"'
