@@ -22,22 +22,24 @@ __asm__(".pushsection .rodata\n"
 	".byte 0\n"
 	".popsection\n");
 
-static int run(const struct conf_node *node, const char *unit, const char *by, bool dry_run,
-	       struct buf *ret_said, struct err *e)
+static int run(const struct conf_node *node, const char *unit, const char *data, const char *by,
+	       bool dry_run, struct buf *ret_said, struct err *e)
 {
 	struct buf script;
 
 	buf_init(&script, 65536);
 	buf_printf(&script, "unit=%s by=%s dry=%d text=", unit, by, dry_run);
 	quote_word(&script, unit_text);
+	buf_printf(&script, " data=");
+	quote_word(&script, data);
 	buf_printf(&script, "\n%s", boot_script);
 	int rc = ssh_run_as_login(node, buf_str(&script), ret_said, e);
 	buf_done(&script);
 	return rc;
 }
 
-int boot_set(const struct cluster_conf *conf, const struct conf_node *node, bool no_systemd,
-	     bool dry_run, struct boot *ret_boot, struct err *e)
+int boot_set(const struct cluster_conf *conf, const struct conf_node *node, const char *data,
+	     bool no_systemd, bool dry_run, struct boot *ret_boot, struct err *e)
 {
 	struct boot boot = {0};
 	char unit[2 * LINK_NAME_MAX + 32];
@@ -45,7 +47,7 @@ int boot_set(const struct cluster_conf *conf, const struct conf_node *node, bool
 
 	buf_init(&said, 4096);
 	snprintf(unit, sizeof unit, "droverd@%s-%s.service", conf->id, node->name);
-	int rc = run(node, unit, no_systemd ? "cron" : "systemd", dry_run, &said, e);
+	int rc = run(node, unit, data, no_systemd ? "cron" : "systemd", dry_run, &said, e);
 	const char *text = buf_str(&said);
 	boot.as_root = strncmp(text, "root\n", 5) == 0;
 	text += boot.as_root ? 5 : 0;
@@ -79,5 +81,5 @@ void boot_describe(const struct boot *boot, char *ret_text, size_t size)
 
 int boot_clear(const struct conf_node *node, struct err *e)
 {
-	return run(node, "", "nobody", false, NULL, e);
+	return run(node, "", "", "nobody", false, NULL, e);
 }

@@ -15,9 +15,10 @@ struct boot {
 };
 
 /* Takes effect at the next boot; does not start or stop the agent now. Removes an existing systemd
- * unit if the node is not to have one. */
-int boot_set(const struct cluster_conf *conf, const struct conf_node *node, bool no_systemd,
-	     bool dry_run, struct boot *ret_boot, struct err *e);
+ * unit if the node is not to have one. `data`: a further directory that the unit may write, or "".
+ */
+int boot_set(const struct cluster_conf *conf, const struct conf_node *node, const char *data,
+	     bool no_systemd, bool dry_run, struct boot *ret_boot, struct err *e);
 /* Continues a sentence about the node: ", systemd runs it". */
 #define BOOT_TEXT_MAX 500
 void boot_describe(const struct boot *boot, char *ret_text, size_t size);

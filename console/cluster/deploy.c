@@ -309,14 +309,20 @@ static int put_ini(const struct cluster_conf *conf, const struct conf_node *node
 	return rc;
 }
 
+/* Returns the data directory as the host names it: relative to the node's folder, or absolute. */
+static const char *data_there(const struct agent_conf *a)
+{
+	size_t n = strlen(a->dir);
+
+	return strncmp(a->data, a->dir, n) == 0 && a->data[n] == '/' ? a->data + n + 1 : a->data;
+}
+
 /* A founding member may vote once with an empty data folder, but a member that has lost its data
  * must not. The file that permits it is therefore moved, not copied. */
 static int move_founding(const struct conf_node *node, const struct agent_conf *a,
 			 const struct deploy_options *o, struct err *e)
 {
 	char founding[PATH_ROOM];
-	size_t dir_n = strlen(a->dir);
-	bool inside = strncmp(a->data, a->dir, dir_n) == 0 && a->data[dir_n] == '/';
 	struct buf script;
 
 	snprintf(founding, sizeof founding, "%s/founding", a->data);
@@ -328,7 +334,7 @@ static int move_founding(const struct conf_node *node, const struct agent_conf *
 		return unlink(founding) ? err_sys(e, ERR_IO, errno, "%s", founding) : 0;
 	buf_init(&script, 8192);
 	buf_printf(&script, "data=");
-	quote_word(&script, inside ? a->data + dir_n + 1 : a->data);
+	quote_word(&script, data_there(a));
 	buf_printf(&script, "\n[ -e \"$data\" ] || { umask 077; mkdir -p \"$data\" && "
 			    ": >\"$data/founding\"; }\n");
 	int rc = ssh_run(node, buf_str(&script), NULL, e);
@@ -339,9 +345,12 @@ static int move_founding(const struct conf_node *node, const struct agent_conf *
 }
 
 static int set_boot(const struct cluster_conf *conf, const struct conf_node *node,
-		    const struct deploy_options *o, struct boot *ret_boot, struct err *e)
+		    const struct agent_conf *a, const struct deploy_options *o,
+		    struct boot *ret_boot, struct err *e)
 {
-	int rc = boot_set(conf, node, o->no_systemd, o->dry_run, ret_boot, e);
+	const char *data = data_there(a);
+	int rc = boot_set(conf, node, data[0] == '/' ? data : "", o->no_systemd, o->dry_run,
+			  ret_boot, e);
 
 	if (rc == 0 && ret_boot->is_new)
 		note(o, ret_boot->by == BOOT_CRON ? "crontab" : "unit");
@@ -432,7 +441,7 @@ int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 	if (rc == 0)
 		rc = put_ini(conf, node, ini, a, o, e);
 	if (rc == 0)
-		rc = set_boot(conf, node, o, ret_boot, e);
+		rc = set_boot(conf, node, a, o, ret_boot, e);
 out:
 	free(a);
 	return rc;

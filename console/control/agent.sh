@@ -66,6 +66,23 @@ stop_unit() { # UNIT
 	esac
 }
 
+# Fails if the unit's sandbox makes the data directory read-only, which droverd --check cannot see.
+check_sandbox() { # UNIT
+	data=$(as_owner sed -n 's/[[:space:]];.*//; s/[[:space:]]*$//; s/^[[:space:]]*data[[:space:]]*[=:][[:space:]]*//Ip' agent.ini)
+	data=$(realpath -m -- "${data:-data}" 2>/dev/null) || return 0
+	case $data/ in "$(pwd -P)"/* | /home/* | /root/* | /dev/*) return 0 ;; esac
+	[ "$(systemctl show -p ProtectSystem --value -- "$1")" = strict ] || return 0
+	systemctl show -p ReadWritePaths --value -- "$1" | xargs printf '%s\n' | {
+		while IFS= read -r path; do
+			path=$(realpath -qe -- "${path#-}") || continue
+			case $data/ in "${path%/}"/*) exit 0 ;; esac
+		done
+		echo "the sandbox of $1 cannot write to $data; create that directory, set it as" \
+			"'data' in the agent.ini that 'drover deploy' copies, and deploy"
+		exit 1
+	}
+}
+
 # Returns as soon as there is a process: the caller has its own time limit for readiness.
 start_unit() { # UNIT
 	stop_unit "$1" || return 1
@@ -74,6 +91,7 @@ start_unit() { # UNIT
 		printf '%s\n' "$said" | tail -n 1
 		return 1
 	}
+	check_sandbox "$1" || return 1
 	# Starts by hand do not count towards the unit's start limit.
 	systemctl reset-failed "$1" 2>/dev/null
 	before=$(systemctl show -p ExecMainPID --value "$1")

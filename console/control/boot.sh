@@ -6,6 +6,7 @@
 #
 #   $unit  the name for systemd; $text: the file of that unit, as every drover has it
 #   $by    whose turn it is: systemd, cron, or nobody, which takes away what is there
+#   $data  the data directory if it is outside the node's, else empty
 #   $dry   1: nothing is changed
 
 place=/etc/systemd/system
@@ -38,6 +39,8 @@ ReadWritePaths=\"$PWD\"
 ExecStart=
 ExecStart=\"$PWD/droverd\" -c agent.ini
 Environment=DROVER_LOG_FILE=droverd.log"
+	case $data in '' | *[!A-Za-z0-9/._\ -]*) ;; *) own="$own
+ReadWritePaths=\"-$data\"" ;; esac
 	# Agents before 0.3.0 do not signal readiness.
 	grep -qs NOTIFY_SOCKET droverd || own="$own
 Type=simple"

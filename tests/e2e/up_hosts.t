@@ -92,6 +92,15 @@ run d restart n1 --rolling
 like "$code $err" '^1 .*n1 would not start again.*cannot read and write .*ns-1.db' "root's database file prevents a restart"
 on_host 1 'chown -R drover /var/lib/drover/prod-n1'
 
+on_host 1 'install -d -o drover /srv/d; sed -i "s|^#data = .*|data = /srv/d|" /var/lib/drover/prod-n1/agent.ini'
+run d restart n1 --rolling
+like "$code $err" '^1 .*not restarted: the sandbox .* cannot write to /srv/d' 'so does a data directory outside the sandbox'
+is "$(d shell n1 -- cat droverd.pid)" "$pid" 'the agent keeps running'
+run d stop n1
+on_host 1 'mv /var/lib/drover/prod-n1/data/* /srv/d'
+set_key 1 node data /srv/d
+run_is 0 'deploy lets the unit write there' d deploy n1
+
 on_host 3 "systemctl stop droverd@prod-n3; ip address del $NET.3/24 dev eth0; systemctl start --no-block droverd@prod-n3"
 holds 'an agent without its address warns, at that journal priority' until_true 60 \
 	on_host 3 'journalctl -u droverd@prod-n3 -p 4..4 | grep -q "waiting for this host"'
