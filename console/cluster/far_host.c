@@ -14,8 +14,8 @@
 
 /* Starts in the home folder, as relative paths do. $dir: the node's folder; $machine: architecture
  * of the program to be installed, empty if the host has its own. Prints a sentence if something
- * prevents the node, otherwise the address, "sudo" if that is needed, and one line for each
- * listening socket. */
+ * prevents the node, otherwise the address, "sudo" if that is needed, one line for each
+ * listening socket, and "boot PORT WHO" for each port of an agent that starts at boot. */
 static const char look_script[] =
 	"at=$dir sudo=\n"
 	"while [ ! -e \"$at\" ]; do\n"
@@ -35,18 +35,37 @@ static const char look_script[] =
 	"4; }\n"
 	"set -- $SSH_CONNECTION\n"
 	"echo \"${3:--} $sudo\"\n"
+	"ports() {\n"
+	"	$sudo sed -n '/^\\[/h; G\n"
+	"s/^[a-z]* *= *[^;#]*:\\([0-9][0-9]*\\).*\\n\\[listen\\].*/\\1/p' \\\n"
+	"		\"$1/agent.ini\" 2>/dev/null |\n"
+	"		while read -r port; do echo \"boot $port $2\"; done\n"
+	"}\n"
+	"for unit in /etc/systemd/system/*.wants/droverd@*.service; do\n"
+	"	[ -e \"$unit\" ] && unit=${unit##*/} || continue\n"
+	"	at=$($sudo systemctl show -p WorkingDirectory --value \"$unit\" 2>/dev/null)\n"
+	"	ports \"$at\" \"the unit $unit\"\n"
+	"done\n"
+	"$sudo crontab -l 2>/dev/null | sed -n 's/^@reboot .* # drover: //p' |\n"
+	"	while read -r at; do ports \"$at\" \"the crontab line for $at\"; done\n"
 	"cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep ' 0A '\n"
 	"exit 0\n";
 
-/* Parses lines like "  0: 0100007F:1F90 00000000:0000 0A ...". */
+/* Parses lines like "  0: 0100007F:1F90 00000000:0000 0A ...", and "boot PORT WHO". */
 static void note_sockets(struct far_host *h, const char *text)
 {
 	unsigned port;
 
 	for (const char *line = text; line; line = strchr(line, '\n')) {
 		line += *line == '\n';
-		if (sscanf(line, " %*u: %*[0-9A-F]:%x", &port) == 1 && port < 65536)
-			h->listens[port / 8] |= (uint8_t)(1u << port % 8);
+		struct far_claim claim;
+		bool claimed = sscanf(line, "boot %u %199[^\n]", &port, claim.by) == 2;
+		if ((!claimed && sscanf(line, " %*u: %*[0-9A-F]:%x", &port) != 1) || port > 65535)
+			continue;
+		h->listens[port / 8] |= (uint8_t)(1u << port % 8);
+		claim.port = port;
+		if (claimed && h->claims_n < FAR_CLAIMS_MAX)
+			h->claims[h->claims_n++] = claim;
 	}
 }
 
@@ -114,6 +133,21 @@ bool far_host_in_use(const void *host, const char *address)
 	unsigned port = conf_address_port(address);
 
 	return h->listens[port / 8] & 1u << port % 8;
+}
+
+int far_host_check_claims(const struct far_host *h, const struct conf_node *node,
+			  const char *address, struct err *e)
+{
+	for (unsigned i = 0; i < h->claims_n; i++) {
+		if (h->claims[i].port == conf_address_port(address))
+			return err_set(
+				e, ERR_REFUSED,
+				"%s: port %u is in use by another node, which %s starts at boot; "
+				"choose other ports, or see drover-members(7), 'Retiring a "
+				"cluster'",
+				node->ssh, h->claims[i].port, h->claims[i].by);
+	}
+	return 0;
 }
 
 int far_host_begin(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)

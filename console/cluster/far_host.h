@@ -10,10 +10,20 @@
 
 #include "common/config/conf.h"
 
+#define FAR_CLAIMS_MAX 64 /* further ports are only marked in `listens` */
+
+/* A port of an agent that starts at boot, whether or not it runs now. */
+struct far_claim {
+	unsigned port;
+	char by[200];
+};
+
 struct far_host {
 	/* The host's own address on the network that ssh used; IPv6 in brackets. */
 	char address[CONF_ADDRESS_MAX];
-	uint8_t listens[65536 / 8]; /* one bit a port: something listens there, at any address */
+	uint8_t listens[65536 / 8]; /* one bit a port: in use at any address, or claimed */
+	struct far_claim claims[FAR_CLAIMS_MAX];
+	unsigned claims_n;
 };
 
 /* Sets the directory that `init --hosts` gives a node: PARENT/CLUSTER-NODE. */
@@ -27,6 +37,9 @@ const struct conf_node *far_host_model(const struct cluster_conf *conf);
 int far_host_look(struct conf_node *node, bool may_sudo, struct far_host *ret_host, struct err *e);
 /* Implements in_use of struct make_place; host is a struct far_host. */
 bool far_host_in_use(const void *host, const char *address);
+/* ERR_REFUSED: the port is claimed, and by what. */
+int far_host_check_claims(const struct far_host *h, const struct conf_node *node,
+			  const char *address, struct err *e);
 
 /* Makes the folder with the file that tells the agent that it is new and has never voted. */
 int far_host_begin(const struct cluster_conf *conf, const struct conf_node *node, struct err *e);

@@ -36,6 +36,8 @@ static int choose_ports(const struct make_options *o, struct cluster_conf *c, ui
 		snprintf(addresses[k], CONF_ADDRESS_MAX, "%.100s:%u", host->address,
 			 o->base_port ? (unsigned)o->base_port + 4 * earlier + k
 				      : usual[k] + earlier);
+		if (far_host_check_claims(host, node, addresses[k], e))
+			return ERR_REFUSED;
 		if (far_host_in_use(host, addresses[k]))
 			return err_set(e, ERR_REFUSED,
 				       "%s: port %u is in use; free it, or choose other ports with "

@@ -119,6 +119,8 @@ static int check_ports(const struct new_node *n, const struct make_place *place,
 				     n->listeners.mysql};
 
 	for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++) {
+		if (is_far(n) && far_host_check_claims(&n->host, &n->node, ports[i], e))
+			return ERR_REFUSED;
 		if (place->in_use(place->ctx, ports[i]))
 			return err_set(e, ERR_REFUSED,
 				       "%s, which %s is to listen on, is in use%s; nothing was "

@@ -76,6 +76,8 @@ touch -d '2001-01-01' "$far/droverd.pid"
 run d status
 like "$out" "^n1: not started since its host rebooted; run 'drover start n1'" \
 	'which status tells, with the command'
+run "$DROVER" init "$WORK/two" --hosts "127.0.0.1:$port" --dir "$FAR" --base-port "$base"
+like "$code $err" '^8 .*the crontab line for .* starts at boot' 'another cluster cannot have its ports'
 line=$(sed -n 's/^@reboot //p' "$S/crontab")
 background sh -c "$line"
 holds 'what cron would run starts it' wait_health healthy

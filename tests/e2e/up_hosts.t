@@ -164,6 +164,15 @@ done
 run_is 4 'deploy fails if there is no quorum' d deploy all -t $((8 * ${E2E_PATIENCE:-1}))s
 run d stop n1 n2 n3 --yes
 
+run_is 8 'init refuses the ports of a stopped cluster' "$DROVER" init "$WORK/second" --hosts "ops@$NET.2"
+like "$err" 'port 9091 .* the unit droverd@prod-n2.service starts at boot' 'and names its unit'
+for host_node in 2:prod-n2 3:prod-n3; do
+	unit=droverd@${host_node#*:}
+	on_host "${host_node%:*}" "systemctl disable -q --now $unit; rm -r /etc/systemd/system/$unit.service*; systemctl daemon-reload"
+done
+on_host 4 'systemctl disable -q droverd@n5'
+run_is 0 'until it is retired as the manual says' "$DROVER" init "$WORK/second" --hosts "ops@$NET.2"
+
 # --- cluster.ini written by hand ---
 
 C=$WORK/manual
