@@ -192,9 +192,15 @@ static size_t drop_dead(struct starting *pending, size_t n)
 			continue;
 		}
 		log_tail(o->node, &pending[i].started, tail, sizeof tail);
+		bool silent = !tail[0];
+		if (silent && o->node->control == CONF_CONTROL_SSH)
+			snprintf(tail, sizeof tail,
+				 "; if systemd runs it, see 'journalctl -u droverd@%s-%s' on its "
+				 "host",
+				 o->node->network, o->node->name);
 		outcome_conclude(o, EXIT_FAILED, "failed",
 				 "exited immediately after starting (%s)%s%s", how,
-				 tail[0] ? "; its output:" : " with no output", tail);
+				 silent ? " with no output" : "; its output:", tail);
 		o->pid = 0;
 	}
 	return left;

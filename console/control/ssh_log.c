@@ -43,6 +43,20 @@ static const char log_script[] =
 	"	follow() { journalctl -q -o cat -u \"$unit\" --no-tail -f | tail -c \"+$1\"; }\n"
 	"fi\n";
 
+/* A unit can fail before the agent opens droverd.log. Then only the journal has the reason, among
+ * the agent's own lines and systemd's reports of each attempt. */
+static const char failure_script[] =
+	"unit=$(cat droverd.unit 2>/dev/null)\n"
+	"case $unit in droverd@*.service) [ -e droverd.log ] ;; *) false ;; esac &&\n"
+	"case $(systemctl show -p Result --value \"$unit\" 2>/dev/null) in\n"
+	"exit-code | resources | start-limit-hit)\n"
+	"	echo \"the unit failed; see 'journalctl -u $unit' on its host\"\n"
+	"	journalctl -q -n 20 -o cat -u \"$unit\" 2>/dev/null |\n"
+	"		grep -Ev '^([0-9]{4}-|Start|Stop|Failed to start)' |\n"
+	"		grep -Ev ': (Scheduled|Start|Failed with|Main|Consumed|Deactivated)' |\n"
+	"		tail -n 3 | uniq ;;\n"
+	"esac\n";
+
 /* A local copy of a log, which grows with the original. */
 struct follower {
 	struct ssh_place place;
@@ -173,6 +187,8 @@ int ssh_open_log(const struct conf_node *node, const struct control_log *wanted,
 		buf_printf(&script, " | tail -c +%lld", (long long)wanted->from + 1);
 	else if (wanted->lines != UINT64_MAX)
 		buf_printf(&script, " | tail -n %" PRIu64, wanted->lines);
+	if (!wanted->follow && wanted->lines)
+		buf_printf(&script, "\n%s", failure_script);
 	if (rc == 0 && size)
 		rc = ssh_host_run(node, buf_slice(&script), LOG_MS, NULL, fd, &code, e);
 	if (rc == 0 && wanted->follow)

@@ -101,6 +101,18 @@ on_host 1 'mv /var/lib/drover/prod-n1/data/* /srv/d'
 set_key 1 node data /srv/d
 run_is 0 'deploy lets the unit write there' d deploy n1
 
+run d stop n1
+on_host 1 'chown -R 777 /var/lib/drover/prod-n1'
+run d start n1
+like "$code ${err//$'\n'/ }" '^1 .*journalctl -u droverd@prod-n1' 'start points to the journal if the unit fails'
+on_host 1 'systemctl stop droverd@prod-n1; cd /var/lib/drover/prod-n1; chown -R drover .; echo typo >>agent.ini
+	systemctl reset-failed droverd@prod-n1; systemctl start droverd@prod-n1' 2>/dev/null
+shows_typo() {
+	d logs n1 | tail -n 1 | grep -q 'agent.ini:[0-9]'
+}
+holds 'the log ends with the reason from the journal' until_true 60 shows_typo
+run_is 0 'deploy repairs the node' d deploy n1
+
 on_host 3 "systemctl stop droverd@prod-n3; ip address del $NET.3/24 dev eth0; systemctl start --no-block droverd@prod-n3"
 holds 'an agent without its address warns, at that journal priority' until_true 60 \
 	on_host 3 'journalctl -u droverd@prod-n3 -p 4..4 | grep -q "waiting for this host"'
