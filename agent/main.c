@@ -2,6 +2,7 @@
 #include "agent/backup/backup.h"
 #include "agent/base/fatal.h"
 #include "agent/base/pauses.h"
+#include "agent/base/problems.h"
 #include "agent/check.h"
 #include "agent/chunks/chunks.h"
 #include "agent/descriptors.h"
@@ -211,10 +212,17 @@ static void reload(struct node *node, const char *path)
 	int rc = conf ? agent_conf_load(path, conf, &e)
 		      : err_set(&e, ERR_NOMEM, "no memory to reload %s", path);
 
-	if (rc == 0)
+	if (rc == 0) {
 		settings_reload(node->env.settings, conf);
-	else
+		problem_gone(node->service.problems, PROBLEM_AGENT_INI, 0);
+	} else {
 		log_error("main", "the settings are unchanged: %s", e.text);
+		/* The error may quote the file, and problems are public. */
+		problem_found(
+			node->service.problems, PROBLEM_AGENT_INI, 0, 0,
+			"correct the error that its log names, and send the agent SIGHUP",
+			"agent.ini could not be reloaded, so the agent would not start again");
+	}
 	free(conf);
 	node_reload(node);
 }

@@ -30,6 +30,7 @@ static const struct {
 	[PROBLEM_CERTIFICATE] = {"certificate", PROBLEM_NOTE},
 	[PROBLEM_VERSION] = {"version", PROBLEM_NOTE},
 	[PROBLEM_BACKUP_GAP] = {"backup_gap", PROBLEM_NOTE},
+	[PROBLEM_AGENT_INI] = {"agent_ini", PROBLEM_WARNS},
 };
 
 struct held {

@@ -45,6 +45,7 @@ enum problem_kind {
 	PROBLEM_CERTIFICATE,  /* expires soon */
 	PROBLEM_VERSION,      /* nodes run different versions, as during an upgrade */
 	PROBLEM_BACKUP_GAP,   /* a recent period cannot be restored */
+	PROBLEM_AGENT_INI,    /* agent.ini failed to load at the last SIGHUP */
 	PROBLEM_KINDS
 };
 

@@ -35,7 +35,7 @@ struct cluster_view {
 	struct cluster_node nodes[CONF_NODES_MAX]; /* in the order of conf, without removed nodes */
 	/* Set by cluster_judge: */
 	enum health health;
-	bool serves_well; /* healthy, or degraded only by its backup or by diverged data */
+	bool serves_well; /* healthy, or degraded only by its backup, diverged data or agent.ini */
 	char verdict[600];
 };
 

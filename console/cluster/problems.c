@@ -78,7 +78,7 @@ bool node_is_impaired(const struct cluster_node *node)
 		const char *kind = json_field_text(p, "kind");
 		if (strcmp(json_field_text(p, "grade"), "note") != 0 &&
 		    strcmp(kind, "backup") != 0 && strcmp(kind, "diverged") != 0 &&
-		    strcmp(kind, "data_suspect") != 0)
+		    strcmp(kind, "data_suspect") != 0 && strcmp(kind, "agent_ini") != 0)
 			return true;
 	}
 	return false;

@@ -36,5 +36,10 @@ set_key 1 log raft loud
 kill -HUP "$(pid_of 1)"
 holds 'a level that there is not is named, with its line, and changes nothing' until_true 30 \
 	log_has 1 'the settings are unchanged: .*agent.ini:[0-9]+: raft = loud'
+holds 'the cluster is degraded' wait_health degraded
+like "$(d status)" 'agent.ini could not be reloaded' 'and status says why'
+set_key 1 log raft info
+kill -HUP "$(pid_of 1)"
+holds 'until a reload succeeds' wait_health healthy
 
 finish
