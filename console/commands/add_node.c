@@ -216,13 +216,46 @@ static int make_and_tell(struct adding *a, struct err *e)
 	return rc;
 }
 
+/* A replica accepts logins only when it has applied group 0, which holds the users. */
+static int await_users(struct cli *cli, const struct conf_node *node, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + cli_duration_ms(cli, "timeout"), wanted = 0;
+
+	while (!cli_interrupted()) {
+		struct cluster_view *view = cluster_look(cli, 1000, e);
+		bool has_them = false;
+		if (!view)
+			return e->code;
+		if (!wanted && cluster_leader(view, 0))
+			wanted = cluster_committed(view, 0);
+		for (uint32_t i = 0; wanted && i < view->n; i++) {
+			const struct group_status *meta = node_group(&view->nodes[i], 0);
+			has_them |= view->nodes[i].conf->id == node->id && meta &&
+				    meta->applied >= wanted;
+		}
+		cluster_view_free(view);
+		if (has_them)
+			return 0;
+		if (clock_mono_ms() >= until_ms)
+			return err_set(e, ERR_TIMEOUT,
+				       "%s is a member, but has not received the users yet; see "
+				       "'drover status'",
+				       node->name);
+		cli_sleep_ms(LOOK_MS);
+	}
+	return err_set(e, ERR_CLOSED, "interrupted");
+}
+
 static int wait_for(const struct adding *a, struct node_added *ret_added)
 {
 	const struct conf_node *node = &a->plan.node;
 	const char *role = roles[node->role];
 	bool wait = !cli_flag(a->plan.cli, "no-wait");
+	struct err e = {0};
 	int code = EXIT_DONE;
 
+	if (node->role == CONF_REPLICA && wait && await_users(a->plan.cli, node, &e))
+		code = cli_fail(a->plan.cli, &e);
 	if (node->role != CONF_REPLICA && wait)
 		code = members_wait(a->plan.cli, node->id, node->name, role,
 				    cli_duration_ms(a->plan.cli, "timeout"));

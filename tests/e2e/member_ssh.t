@@ -93,7 +93,11 @@ run_is 0 'it is stopped like the others' d stop n2 --yes
 run_is 0 'and started' d start n2
 wait_health healthy || give_up 'the cluster becomes healthy again'
 run_is 0 'a learner is added' d member add n3 --ssh "$host" --learner
+run d status -o json
+users_at=$(j '$N{1}{groups}[0]{applied}')
 run_is 0 'and a replica' d member add r1 --ssh "$host" --replica
+run d status -o json
+holds 'which has the users by then' test "$(j '$N{4}{groups}[0]{applied}')" -ge "$users_at"
 holds 'all are well' wait_health healthy
 verify_ok 'all hold the same'
 run_is 0 'one is removed' d member remove n3 --yes
