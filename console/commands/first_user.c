@@ -1,6 +1,7 @@
 #include "console/commands/first_user.h"
 
 #include "common/durable.h"
+#include "console/backup/meta.h"
 #include "console/cluster/cluster.h"
 #include "console/sql/query.h"
 
@@ -38,6 +39,45 @@ static int create(struct cli *cli, const char *pending, struct err *e)
 	return rc;
 }
 
+bool first_user_matches(sqlite3 *meta, const char *path)
+{
+	uint8_t once[crypto_hash_sha256_BYTES], twice[sizeof once];
+	char password[300] = "", hex[2 * sizeof twice + 1];
+	int64_t found = 0;
+	FILE *f = fopen(path, "re");
+
+	if (!f)
+		return false;
+	size_t n = fgets(password, sizeof password, f) ? strcspn(password, "\n") : 0;
+	fclose(f);
+	/* One of the hashes in `secret` (agent/members/users.h). */
+	crypto_hash_sha256(once, (const uint8_t *)password, n);
+	crypto_hash_sha256(twice, once, sizeof once);
+	sodium_memzero(password, sizeof password);
+	db_intf(meta, &found, NULL,
+		"SELECT 1 FROM users WHERE role <> 'dropped' AND name = '" FIRST_USER
+		"' AND instr(secret, x'%s')",
+		sodium_bin2hex(hex, sizeof hex, twice, sizeof twice));
+	return found;
+}
+
+/* A restore or ALTER USER may have changed the password since it was saved. */
+static bool is_current(struct cli *cli, const char *path)
+{
+	sqlite3 *meta;
+	struct err e = {0};
+
+	if (access(path, R_OK) != 0 || meta_fetch(cli, &meta, &e))
+		return false;
+	bool matches = first_user_matches(meta, path);
+	sqlite3_close(meta);
+	if (!matches)
+		fprintf(stderr,
+			"%s is not the current password of " FIRST_USER "; update or delete it\n",
+			path);
+	return matches;
+}
+
 int first_user_ensure(struct cli *cli, char ret_path[FIRST_USER_PATH_MAX], struct err *e)
 {
 	const struct query q = {
@@ -67,6 +107,6 @@ int first_user_ensure(struct cli *cli, char ret_path[FIRST_USER_PATH_MAX], struc
 	if (rc)
 		err_wrap(e, "the cluster is running, but the user " FIRST_USER " was not set up");
 	else
-		strcpy(ret_path, exists && access(path, F_OK) == 0 ? path : "");
+		strcpy(ret_path, exists && is_current(cli, path) ? path : "");
 	return rc;
 }

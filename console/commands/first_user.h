@@ -12,10 +12,14 @@
 
 #include "console/cli/cli.h"
 
+#include <sqlite3.h>
+
 #define FIRST_USER "app"
 #define FIRST_USER_PATH_MAX (CONF_PATH_MAX + 32)
 
-/* ret_path: the password file; "" if it or the user does not exist. */
+/* Whether the user is in group 0's tables (backup/meta.h) with the password in the file `path`. */
+bool first_user_matches(sqlite3 *meta, const char *path);
+/* ret_path: the password file; "" unless it is known to hold the user's current password. */
 int first_user_ensure(struct cli *cli, char ret_path[FIRST_USER_PATH_MAX], struct err *e);
 
 #endif

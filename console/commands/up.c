@@ -196,32 +196,38 @@ static void print_mysql(const struct cluster_view *view)
 	}
 }
 
-/* Prints shell commands and a URL that log in to a node as the first user. */
+/* Prints shell commands and a URL that log in to a node as the first user, or with placeholders if
+ * password_path is empty. */
 static void print_logins(const struct cluster_view *view, const char *password_path)
 {
 	const json_t *addresses = json_object_get(view->nodes[0].status, "addresses");
 	const char *mysql = json_field_text(addresses, "mysql"),
 		   *http = json_field_text(addresses, "http");
-	const char *colon = strrchr(mysql, ':');
+	const char *colon = strrchr(mysql, ':'), *user = password_path[0] ? FIRST_USER : "USER";
 	struct buf password, ca;
 
 	buf_init(&password, 8 * CONF_PATH_MAX);
 	buf_init(&ca, 8 * CONF_PATH_MAX);
-	put_word(&password, password_path);
+	if (password_path[0]) {
+		buf_printf(&password, "$(cat ");
+		put_word(&password, password_path);
+		buf_printf(&password, ")");
+	} else {
+		buf_printf(&password, "PASSWORD");
+	}
 	put_word(&ca, view->conf->tls.ca);
 	if (colon) {
 		int bracket = mysql[0] == '[';
-		printf("MySQL:    MYSQL_PWD=$(cat %s) mariadb -h %.*s -P %s -u " FIRST_USER
+		printf("MySQL:    MYSQL_PWD=%s mariadb -h %.*s -P %s -u %s"
 		       " --ssl-ca %s --ssl-verify-server-cert main\n",
 		       buf_str(&password), (int)(colon - mysql) - 2 * bracket, mysql + bracket,
-		       colon + 1, buf_str(&ca));
-		printf("URL:      mysql://" FIRST_USER ":$(cat %s)@%s/main\n", buf_str(&password),
-		       mysql);
+		       colon + 1, user, buf_str(&ca));
+		printf("URL:      mysql://%s:%s@%s/main\n", user, buf_str(&password), mysql);
 	}
 	if (conf_address_port(http))
-		printf("HTTP:     curl --cacert %s -u " FIRST_USER
-		       ":$(cat %s) %s://%s/v1/api/sql -d '{\"sql\":\"SELECT 1\"}'\n",
-		       buf_str(&ca), buf_str(&password),
+		printf("HTTP:     curl --cacert %s -u %s:%s %s://%s/v1/api/sql -d "
+		       "'{\"sql\":\"SELECT 1\"}'\n",
+		       buf_str(&ca), user, buf_str(&password),
 		       conf_address_is_loopback(http) ? "http" : "https", http);
 	buf_done(&password);
 	buf_done(&ca);
@@ -239,9 +245,9 @@ static int welcome(struct cli *cli, const struct cluster_view *view)
 	if (cli->output != OUTPUT_TABLE)
 		return EXIT_DONE;
 	print_next(cli);
-	if (password_path[0])
+	if (on_hosts)
 		print_logins(view, password_path);
-	else if (!on_hosts)
+	else
 		print_mysql(view);
 	return EXIT_DONE;
 }

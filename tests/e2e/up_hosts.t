@@ -161,8 +161,15 @@ printf '[node 5]\npeer = %s:9091\nrpc = %s:7001\ncontrol = none\n' "$NET.4" "$NE
 run on_host 4 'drover -c /mnt/shared/prod/cluster.ini logs n5'
 like "$code $out" 'n5  .* serving clients' 'logs reads the journal on its own machine'
 
+run d sql -e "ALTER USER app PASSWORD 'as-after-a-restore'"
+run d up -t 60s
+like "$err" 'app.password is not the current password' 'up notices a stale password file'
+line=$(sed -n 's/^HTTP: *//p' <<<"$out")
+run env no_proxy='*' bash -c "${line/USER:PASSWORD/app:as-after-a-restore}"
+like "$out" '"success"' 'and prints a command with placeholders'
 run_is 0 'the first user is dropped' d sql -e "DROP USER app"
 run_is 0 'up' d up -t 60s
+like "$out" '^MySQL: .* -u USER ' 'still says how to connect'
 unlike "$(d user list)" app 'does not bring it back'
 
 # --- without a quorum ---
