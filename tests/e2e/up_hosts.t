@@ -78,13 +78,9 @@ is_service 2 prod-n2
 run d logs n2
 like "$out" '^n2  [0-9T:.-]*Z info  main  serving' 'its log is read'
 
-d shell n1 -- 'echo "# mine" >>agent.ini'
-run d deploy n1
-like "$code $err" '^0 n1: agent.ini was edited on its host.*node1/agent.ini' 'deploy reports an edit on the host'
-is "$(d shell n1 -- 'tail -qn 1 agent.ini.2*')" '# mine' 'and keeps a copy'
-set_key 1 limits slow_ms 777
-run d deploy n1
-is "$code $err" '0 ' 'a change of the master copy needs no warning'
+set_key 1 node data /srv/d
+run d deploy n1 --dry-run
+is "$code $err" '0 ' 'a change of the master agent.ini needs no warning'
 
 pid=$(d shell n1 -- cat droverd.pid)
 on_host 1 'chown root /var/lib/drover/prod-n1/data/group-1*/ns-1.db'
@@ -96,13 +92,8 @@ on_host 1 'install -d -o drover /srv/d; sed -i "s|^#data = .*|data = /srv/d|" /v
 run d restart n1 --rolling
 like "$code $err" '^1 .*not restarted: the sandbox .* cannot write to /srv/d' 'so does a data directory outside the sandbox'
 is "$(d shell n1 -- cat droverd.pid)" "$pid" 'the agent keeps running'
-run d stop n1
-on_host 1 'mv /var/lib/drover/prod-n1/data/* /srv/d'
-set_key 1 node data /srv/d
-run_is 0 'deploy lets the unit write there' d deploy n1
 
-run d stop n1
-on_host 1 'chown -R 777 /var/lib/drover/prod-n1'
+on_host 1 'systemctl stop droverd@prod-n1; cd /var/lib/drover/prod-n1; sed -i "/^data = /d" agent.ini; chown -R 777 .'
 run d start n1
 like "$code ${err//$'\n'/ }" '^1 .*journalctl -u droverd@prod-n1' 'start points to the journal if the unit fails'
 on_host 1 'systemctl stop droverd@prod-n1; cd /var/lib/drover/prod-n1; chown -R drover .; echo typo >>agent.ini
@@ -111,7 +102,11 @@ shows_typo() {
 	d logs n1 | tail -n 1 | grep -q 'agent.ini:[0-9]'
 }
 holds 'the log ends with the reason from the journal' until_true 60 shows_typo
-run_is 0 'deploy repairs the node' d deploy n1
+
+on_host 1 'mv /var/lib/drover/prod-n1/data/* /srv/d'
+run_is 0 'deploy repairs the node, and lets the unit write to its data directory' d deploy n1
+like "$err" '^n1: agent.ini was edited on its host.*node1/agent.ini' 'it reports the edit on the host'
+is "$(d shell n1 -- 'tail -qn 1 agent.ini.2*')" typo 'and keeps a copy'
 
 on_host 3 "systemctl stop droverd@prod-n3; ip address del $NET.3/24 dev eth0; systemctl start --no-block droverd@prod-n3"
 holds 'an agent without its address warns, at that journal priority' until_true 60 \
