@@ -8,7 +8,6 @@
 #include "console/sql/query.h"
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -117,28 +116,6 @@ static int put_settings(struct cli *cli, sqlite3 *meta, sqlite3 *current, struct
 	return rc;
 }
 
-/* Whether the user that `up` generates is in `db` with the password in the file `path`. */
-static bool has_first_user(sqlite3 *db, const char *path)
-{
-	uint8_t once[crypto_hash_sha256_BYTES], twice[sizeof once];
-	char password[300] = "", hex[2 * sizeof twice + 1];
-	int64_t found = 0;
-	FILE *f = fopen(path, "re");
-
-	if (!f)
-		return false;
-	size_t n = fgets(password, sizeof password, f) ? strcspn(password, "\n") : 0;
-	fclose(f);
-	/* One of the hashes in `secret` (agent/members/users.h). */
-	crypto_hash_sha256(once, (const uint8_t *)password, n);
-	crypto_hash_sha256(twice, once, sizeof once);
-	sodium_memzero(password, sizeof password);
-	db_intf(db, &found, NULL,
-		"SELECT 1 " USERS " AND name = '" FIRST_USER "' AND instr(secret, x'%s')",
-		sodium_bin2hex(hex, sizeof hex, twice, sizeof twice));
-	return found;
-}
-
 /* `what` is also the name of the flag. */
 static bool is_wanted(struct cli *cli, const char *what, int64_t saved, int64_t own)
 {
@@ -167,7 +144,7 @@ static int restore_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, bool 
 	int64_t saved = 0, own = 0, replaced = 0;
 
 	snprintf(path, sizeof path, "%s/keys/" FIRST_USER ".password", cli->conf->dir);
-	bool generated = has_first_user(current, path);
+	bool generated = first_user_matches(current, path);
 	int rc = db_intf(meta, &saved, e,
 			 "SELECT count(*) " USERS
 			 " AND (secret IS NOT NULL OR name <> %Q COLLATE NOCASE)",
@@ -190,7 +167,7 @@ static int restore_users(struct cli *cli, sqlite3 *meta, sqlite3 *current, bool 
 	rc = db_int(meta,
 		    "SELECT 1 " USERS " AND lower(name) = '" FIRST_USER "' AND secret IS NOT NULL",
 		    &replaced, e);
-	if (generated && replaced && !has_first_user(meta, path))
+	if (generated && replaced && !first_user_matches(meta, path))
 		fprintf(stderr,
 			"drover restore: " FIRST_USER
 			" now has the password from the backup; delete or update %s\n",
