@@ -14,6 +14,14 @@ has_incarnation() { # NODE...: all report the same id, which is left in $id
 	done
 }
 
+# Nodes 1 and 2 are in the same term of group 0, and its leader has applied its whole log.
+meta_has_settled() {
+	run d status -o json
+	[ "$(j 'my @g = grep { $_->{group} == 0 } map { @{$N{$_}{groups} // []} } 1, 2;
+		@g == 2 && $g[0]{term} == $g[1]{term} &&
+			grep { $_->{role} eq "leader" && $_->{last_index} && $_->{applied} >= $_->{last_index} } @g')" = 1 ]
+}
+
 fingerprint() { # NODE
 	(cd "$C/node$1/data" && find . -printf '%p %s %T@\n' | sort)
 }
@@ -254,6 +262,8 @@ holds 'an old node refuses the founder of a new cluster' until_true 60 log_has 3
 run d kill 3 --yes
 run d start 2
 write_after_fault 'CREATE TABLE IF NOT EXISTS t(v)'
+# The write needed only group 1, but a starting node judges the others by group 0.
+until_true 60 meta_has_settled || give_up 'group 0 of the new cluster has a leader'
 refuses 3 'another cluster.*no incarnation id yet' 'and does not start once they have a leader'
 run d kill all --yes
 
