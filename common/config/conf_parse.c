@@ -446,8 +446,11 @@ static const char *bare_value(const struct conf_key *row, const char *value, cha
 {
 	size_t n = strcspn(value, "#");
 
-	if (row->type == CONF_PATH || row->type == CONF_PLACE || row->type == CONF_TEXT ||
-	    row->type == CONF_LIST)
+	/* In 0.2.0 quotes were part of a path. That stays, except around an absolute one. */
+	if (row->type == CONF_PATH && (value[0] == '"' || value[0] == '\'') && value[1] == '/')
+		n = (size_t)(strchrnul(strchrnul(value + 1, value[0]), '#') - value);
+	else if (row->type == CONF_PATH || row->type == CONF_PLACE || row->type == CONF_TEXT ||
+		 row->type == CONF_LIST)
 		return value;
 	if (n == 0 || (value[n] && !isblank((unsigned char)value[n - 1])))
 		return value;

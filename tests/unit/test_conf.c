@@ -653,6 +653,12 @@ static void files_are_read_and_edited_as_people_type_them(void **state)
 	struct buf edited;
 
 	(void)state;
+	assert_int_equal(
+		read_agent(AGENT_NODE
+			   "data = \"/a #1\" # moved\n" AGENT_LISTEN AGENT_PEERS AGENT_USER,
+			   &c, NULL),
+		0);
+	assert_string_equal(c.data, "/a #1");
 	assert_int_equal(read_agent(TYPED, &c, NULL), 0);
 	assert_int_equal(c.election_ms, 900);
 	assert_true(c.insecure);
