@@ -183,6 +183,9 @@ static int do_round(struct shipper *s, json_t *report, struct err *e)
 
 	if (rc)
 		return rc;
+	uint64_t now_ms = clock_mono_ms();
+	s->inventory.running_ms += now_ms - s->aged_ms;
+	s->aged_ms = now_ms;
 	shipper_task_collect(s);
 	rc = shipper_log_round(s, e);
 	if (rc)

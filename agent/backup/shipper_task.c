@@ -130,14 +130,9 @@ void shipper_task_collect(struct shipper *s)
 
 void shipper_task_plan(struct shipper *s)
 {
-	uint64_t now_ms = clock_mono_ms(),
-		 now_us = inventory_age(&s->inventory, clock_wall_us(),
-					(now_ms - s->aged_ms) * 1000),
-		 retain_us = json_field_count(s->target, "retain_ms") * 1000;
 	bool urgent = is_base_due(s) && (is_base_requested(s) || !current_base(&s->inventory));
 
-	s->aged_ms = now_ms;
-	if (now_us > retain_us && inventory_expire(&s->inventory, now_us - retain_us)) {
+	if (inventory_expire(&s->inventory)) {
 		s->prune_due = true;
 		s->copy_due_ms = 0;
 	}

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define AGE_RATE_MAX 10
-
 /* One description of the format serves both directions. */
 struct codec {
 	struct buf *out; /* NULL: decodes */
@@ -35,14 +33,14 @@ static void fields(struct codec *c, uint64_t *const *list)
 static bool transcode(struct codec *c, struct inventory *v)
 {
 	FIELDS(c, &v->groups_n, &v->epoch, &v->incarnation, &v->bases_n, &v->ranges_n,
-	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms, &v->aged_us);
+	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms, &v->running_ms);
 	if (v->groups_n > INVENTORY_GROUPS_MAX || v->bases_n > INVENTORY_BASES_MAX ||
 	    v->ranges_n > v->bases_n + 1 || v->volumes.n > INVENTORY_VOLUMES_MAX)
 		return false;
 	numbers(c, v->sums, v->groups_n);
 	for (struct inventory_base *b = v->bases; b < v->bases + v->bases_n; b++) {
-		FIELDS(c, &b->epoch, &b->id, &b->begun_us, &b->time_us, &b->bytes, &b->chunks,
-		       &b->log_bytes, &b->missing, &b->sessions);
+		FIELDS(c, &b->epoch, &b->id, &b->begun_us, &b->time_us, &b->added_ms, &b->bytes,
+		       &b->chunks, &b->log_bytes, &b->missing, &b->sessions);
 		numbers(c, b->index, v->groups_n);
 	}
 	for (struct inventory_range *r = v->ranges; r < v->ranges + v->ranges_n; r++) {
@@ -262,29 +260,17 @@ void inventory_add_base(struct inventory *v, const struct inventory_base *b)
 {
 	if (v->bases_n == INVENTORY_BASES_MAX)
 		make_space(v);
-	v->bases[v->bases_n++] = *b;
+	v->bases[v->bases_n] = *b;
+	v->bases[v->bases_n++].added_ms = v->running_ms;
 }
 
-uint64_t inventory_age(struct inventory *v, uint64_t wall_us, uint64_t passed_us)
-{
-	uint64_t limit_us = v->aged_us + AGE_RATE_MAX * passed_us;
-
-	v->aged_us = v->aged_us && limit_us < wall_us ? limit_us : wall_us;
-	return v->aged_us;
-}
-
-bool inventory_expire(struct inventory *v, uint64_t cutoff_us)
+bool inventory_expire(struct inventory *v)
 {
 	uint64_t before = v->bases_n;
 
-	for (const struct inventory_range *next;
-	     v->bases_n > 1 && (next = inventory_range_of(v, &v->bases[1]));) {
-		uint64_t needed_until_us =
-			next == &v->ranges[0] ? v->bases[1].time_us : v->ranges[0].until_us;
-		if (needed_until_us >= cutoff_us)
-			break;
+	while (v->bases_n > 1 && inventory_range_of(v, &v->bases[1]) &&
+	       v->running_ms - v->bases[1].added_ms > v->retain_ms)
 		drop_base(v, 0);
-	}
 	return v->bases_n < before;
 }
 

@@ -4,12 +4,15 @@
  * which they were written. A base copy needs nothing of earlier epochs, so retention removes whole
  * epochs.
  *
+ * Ages are measured by the *retention clock*: the monotonic time for which the backup has run. So a
+ * wrong wall clock can neither delete history early nor keep it for ever.
+ *
  * Invariants:
  *   - bases and ranges are sorted by epoch, and each base lies in one range;
  *   - only the last range may be open, and only an open range may be without a usable base;
  *   - every write that was acknowledged before a range's until_us is at or below `confirmed`;
  *   - `confirmed` was known at cut_us, and every write acknowledged by then is at or below
- * `shipped`;
+ *     `shipped`;
  *   - the newest usable base never expires.
  *
  * Threads: pure.
@@ -27,7 +30,8 @@
 struct inventory_base {
 	uint64_t epoch, id;
 	uint64_t begun_us;
-	uint64_t time_us; /* all groups were copied by then: the earliest time that it restores */
+	uint64_t time_us;  /* all groups were copied by then: the earliest time that it restores */
+	uint64_t added_ms; /* by the retention clock */
 	uint64_t bytes, chunks;
 	uint64_t log_bytes; /* shipped until the next base */
 	uint64_t missing;   /* chunks that could not be read, for the copy or for that log */
@@ -57,7 +61,7 @@ struct inventory {
 	uint64_t incarnation;		     /* of the writer */
 	uint64_t sums[INVENTORY_GROUPS_MAX]; /* of the last shipped entries; 0: not known */
 	uint64_t max_lag_ms, retain_ms, base_every_ms; /* the writer's settings */
-	uint64_t aged_us;			       /* the retention clock */
+	uint64_t running_ms; /* the retention clock; the writer advances it */
 	uint64_t bases_n, ranges_n;
 	struct inventory_base bases[INVENTORY_BASES_MAX];
 	struct inventory_range ranges[INVENTORY_BASES_MAX + 1];
@@ -86,11 +90,8 @@ void inventory_begin_range(struct inventory *v, const struct inventory_base *b);
 void inventory_end_range(struct inventory *v, const char *why);
 /* At the limit it first drops a base from inside a range, which leaves every time restorable. */
 void inventory_add_base(struct inventory *v, const struct inventory_base *b);
-/* Advances the retention clock, and returns it. It follows the wall clock, but by at most ten times
- * the monotonic time that has passed, so that a clock which jumps ahead deletes no history. */
-uint64_t inventory_age(struct inventory *v, uint64_t wall_us, uint64_t passed_us);
-/* Drops what no time from cutoff_us on needs. Returns whether there was any. */
-bool inventory_expire(struct inventory *v, uint64_t cutoff_us);
+/* Drops each base whose successor is older than retain_ms. Returns whether there was any. */
+bool inventory_expire(struct inventory *v);
 
 uint64_t inventory_volume(const struct inventory_volumes *all, uint64_t ns); /* 0: none */
 int inventory_set_volume(struct inventory_volumes *all, uint64_t ns, uint64_t volume,

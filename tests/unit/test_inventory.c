@@ -66,14 +66,18 @@ static void run_seed(unsigned seed)
 	struct inventory_base uploading = {0};
 	bool covered[TICKS] = {false};
 	uint64_t retain = 1 + seed * 5, from = 0, until = 0, latest = 0;
+	uint64_t uploaded[TICKS] = {0}; /* by the tick of the capture */
 	unsigned random = seed;
 
+	v->retain_ms = retain;
 	for (uint64_t now = 1; now < TICKS; now++) {
 		int action = rand_r(&random) % 12;
+		v->running_ms++;
 		if (action < 2) {
 			uploading = capture(v, now);
 		} else if (action < 5 && uploading.epoch) {
 			inventory_add_base(v, &uploading);
+			uploaded[uploading.time_us] = now;
 			from = from ? from : uploading.time_us;
 			uploading.epoch = 0;
 		} else if (action == 5) {
@@ -84,8 +88,7 @@ static void run_seed(unsigned seed)
 		}
 		for (uint64_t t = from; from && t <= until; t++)
 			covered[latest = t] = true;
-		if (now > retain)
-			inventory_expire(v, now - retain);
+		inventory_expire(v);
 		const struct inventory *read = stored(v);
 		for (uint64_t t = 1; t <= now; t++) {
 			bool promised = covered[t] && (t + retain >= now || t == latest);
@@ -93,7 +96,7 @@ static void run_seed(unsigned seed)
 				fail_msg("seed %u at %d: wrong about %d", seed, (int)now, (int)t);
 		}
 		if (v->bases_n > 1 && inventory_range_of(v, &v->bases[1]))
-			assert_true(v->bases[1].time_us + retain >= now);
+			assert_true(uploaded[v->bases[1].time_us] + retain >= now);
 	}
 }
 
@@ -102,6 +105,27 @@ static void exactly_the_shipped_times_are_restorable_until_they_expire(void **st
 	(void)state;
 	for (unsigned seed = 0; seed < SEEDS; seed++)
 		run_seed(seed);
+}
+
+static void a_wrong_wall_clock_does_not_change_when_a_base_expires(void **state)
+{
+	static const uint64_t wall_us[] = {1000, 1, 1002, 9000000, 1004, 1005, 1006, 1007};
+	static const uint64_t oldest_tick[] = {0, 0, 0, 0, 1, 2, 3, 4};
+	struct inventory *v = empty();
+
+	(void)state;
+	v->retain_ms = 2;
+	for (uint64_t tick = 0; tick < sizeof wall_us / sizeof *wall_us; tick++) {
+		struct inventory_base b = capture(v, tick);
+		b.time_us = wall_us[tick];
+		v->running_ms++;
+		inventory_add_base(v, &b);
+		ship(v, tick);
+		inventory_open_range(v)->until_us = wall_us[tick];
+		*v = *stored(v);
+		inventory_expire(v);
+		assert_int_equal(v->bases[0].index[0], oldest_tick[tick]);
+	}
 }
 
 static void too_many_base_copies_cost_no_restorable_time(void **state)
@@ -138,6 +162,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(exactly_the_shipped_times_are_restorable_until_they_expire),
+		cmocka_unit_test(a_wrong_wall_clock_does_not_change_when_a_base_expires),
 		cmocka_unit_test(too_many_base_copies_cost_no_restorable_time),
 		cmocka_unit_test(too_many_gaps_cost_the_oldest_range),
 	};
