@@ -109,6 +109,8 @@ unsigned cluster_majority(const struct cluster_conf *conf);
 /* Returns "-" if no node has the id. */
 const char *cluster_node_name(const struct cluster_view *view, int64_t id);
 
+/* Whether the node arguments, which may be comma-separated lists, include this word. */
+bool cluster_words_have(int argc, char *const *argv, const char *wanted);
 /* Resolves node words of the command line. view may be NULL if no word needs it
  * (cluster_words_need_view). `seed` determines the choice for `random` and `minority`. ERR_INVALID:
  * no such node; ERR_NO_QUORUM: there is no leader. */

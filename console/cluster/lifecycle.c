@@ -4,6 +4,7 @@
 #include "common/proto/member.h"
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
+#include "console/cluster/members.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -176,49 +177,108 @@ void life_record(struct cli *cli, const struct node_set *set, const char *verb)
 		event_record(cli, "asked to %s %s", verb, names);
 }
 
-json_t *life_members(struct cli *cli)
+/* Returns {members: [...]}, or NULL if no node responds. */
+static json_t *fetch_members(struct cli *cli)
 {
-	struct buf request, b;
+	struct buf request, response;
 	json_t *list = NULL;
+	struct err e = {.text = "no valid response"};
 
+	if (!may_respond(cli->conf) || !cli_connect_any(cli))
+		return NULL;
 	buf_init(&request, MEMBER_REQUEST_BYTES_MAX);
-	buf_init(&b, 4u << 20);
+	buf_init(&response, 4u << 20);
 	member_request_encode(&request, &(struct member_request){.op = MEMBER_LIST});
-	if (may_respond(cli->conf) && cli_connect_any(cli) &&
-	    client_rpc(cli->client, 0, RPC_MEMBER, buf_slice(&request), MEMBERS_MS, &b, NULL) == 0)
-		list = json_loadb((const char *)b.data, b.len, 0, NULL);
+	for (uint32_t i = 0; i < cli->conf->nodes_n && !list; i++) {
+		struct rpc_conn *conn = client_conn(cli->client, cli->conf->nodes[i].id);
+		buf_clear(&response);
+		if (conn && rpc_conn_is_up(conn) &&
+		    rpc_wait(conn, RPC_MEMBER, buf_slice(&request), MEMBERS_MS, &response, &e) == 0)
+			list = json_loads(buf_str(&response), 0, NULL);
+	}
+	if (!list)
+		fprintf(stderr,
+			"drover %s: warning: cannot list the members, so any that cluster.ini "
+			"lacks are left out: %s\n",
+			cli->command->name, e.text);
 	buf_done(&request);
-	buf_done(&b);
-	json_t *members = json_incref(json_object_get(list, "members"));
+	buf_done(&response);
+	return list;
+}
+
+int life_learn_members(struct cli *cli, struct err *e)
+{
+	json_t *list = fetch_members(cli);
+	bool more;
+	int rc = members_learn(cli, json_object_get(list, "members"), &more, e);
+
 	json_decref(list);
-	return members;
+	return rc;
+}
+
+static bool is_omitted(const json_t *member, const struct node_set *set)
+{
+	for (uint32_t i = 0; i < set->n; i++) {
+		if (set->nodes[i]->id == json_field_int(member, "id"))
+			return false;
+	}
+	return strcmp(json_field_text(member, "role"), "removed") != 0;
+}
+
+static bool is_up(struct cli *cli, uint32_t id)
+{
+	json_t *list = NULL;
+	struct err e;
+	bool up = members_list(cli, &list, &e) == 0 &&
+		  json_is_true(json_object_get(members_find(list, id), "up"));
+
+	json_decref(list);
+	return up;
+}
+
+static int report_omitted(struct cli *cli, const struct node_set *set, bool only_down)
+{
+	bool all = cli->argc == 0 || cluster_words_have(cli->argc, cli->argv, "all");
+	json_t *list = all ? fetch_members(cli) : NULL;
+	const json_t *members = json_object_get(list, "members");
+	int code = EXIT_DONE;
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *m = json_array_get(members, i);
+		uint32_t id = (uint32_t)json_field_int(m, "id");
+		if (!is_omitted(m, set) || (only_down && is_up(cli, id)))
+			continue;
+		fprintf(stderr,
+			"drover %s: the member %s is left out, because cluster.ini does not list "
+			"it; do this on its host, or add a section [node %u] (drover-members(7), "
+			"'With a join token')\n",
+			cli->command->name, json_field_text(m, "name"), id);
+		code = EXIT_DEGRADED;
+	}
+	json_decref(list);
+	return code;
 }
 
 int life_report_omitted(struct cli *cli, const struct node_set *set)
 {
-	bool all = cli->argc == 0;
-	int code = EXIT_DONE;
+	return report_omitted(cli, set, false);
+}
 
-	for (int i = 0; i < cli->argc; i++)
-		all |= strcmp(cli->argv[i], "all") == 0;
-	json_t *members = all ? life_members(cli) : NULL;
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		const json_t *m = json_array_get(members, i);
-		uint32_t id = (uint32_t)json_field_int(m, "id"), k = 0;
-		while (k < set->n && set->nodes[k]->id != id)
-			k++;
-		if (k < set->n || strcmp(json_field_text(m, "role"), "removed") == 0)
-			continue;
-		fprintf(stderr,
-			"drover %s: the member %s is left out, because cluster.ini does not list "
-			"it; do "
-			"this on its host, or add a section [node %u] (drover-members(7), 'With a "
-			"join token')\n",
-			cli->command->name, json_field_text(m, "name"), id);
-		code = EXIT_DEGRADED;
-	}
-	json_decref(members);
-	return code;
+int life_report_omitted_down(struct cli *cli, const struct node_set *set)
+{
+	return report_omitted(cli, set, true);
+}
+
+int life_run(struct cli *cli, int (*act)(struct cli *cli, struct node_set *set))
+{
+	struct node_set set;
+	struct err e = {0};
+
+	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
+		return cli_fail(cli, &e);
+	int omitted = life_report_omitted(cli, &set);
+	int code = act(cli, &set);
+	return code ? code : omitted;
 }
 
 bool life_consent(struct cli *cli, const struct node_set *set, const char *verb, int *ret_code)

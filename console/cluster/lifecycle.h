@@ -1,6 +1,6 @@
 /* Stops and signals nodes, for `stop`, `kill`, `pause`, `resume`, `up`, `clean` and `check`;
  * starting.h starts them. Each function acts on all nodes of a set at once, waits for all of them,
- * and records the outcome of each. None of them prints. */
+ * and records the outcome of each. */
 #ifndef DROVER_CONSOLE_CLUSTER_LIFECYCLE_H
 #define DROVER_CONSOLE_CLUSTER_LIFECYCLE_H
 
@@ -27,11 +27,19 @@ void life_record(struct cli *cli, const struct node_set *set, const char *verb);
 int life_wait_healthy(struct cli *cli, uint64_t timeout_ms, struct cluster_view *ret_view,
 		      struct err *e);
 
-/* The array of members as one node knows it, without waiting for nodes that are down. NULL: none
- * responds. The caller frees it. */
-json_t *life_members(struct cli *cli);
-/* If the command is for all nodes, names on stderr the members that `set` lacks because cluster.ini
- * does not list them. Returns EXIT_DEGRADED if there are any. */
+/* cluster.ini lacks the members that joined with a token, or were added from another copy of it.
+ * The functions below keep "all" from skipping them silently. They learn of them from any node that
+ * responds, without waiting for nodes that are down. */
+
+/* For commands that need only the agents: adds those members to cli->conf, with control = none. */
+int life_learn_members(struct cli *cli, struct err *e);
+/* For commands that need the hosts: if the arguments say "all", or there are none, names those
+ * members on stderr. Returns EXIT_DEGRADED if there are any. */
 int life_report_omitted(struct cli *cli, const struct node_set *set);
+/* The same after starting nodes, for only those members that do not respond. */
+int life_report_omitted_down(struct cli *cli, const struct node_set *set);
+/* Runs `act` on the nodes that the arguments name, after life_report_omitted. Returns an exit code.
+ */
+int life_run(struct cli *cli, int (*act)(struct cli *cli, struct node_set *set));
 
 #endif

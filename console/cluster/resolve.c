@@ -20,21 +20,25 @@ static const char *next_word(const char *list, char *ret_word)
 	return list + n + (list[n] == ',');
 }
 
-bool cluster_words_need_view(int argc, char *const *argv)
+bool cluster_words_have(int argc, char *const *argv, const char *wanted)
 {
-	static const char *const words[] = {"leader", "followers", "random"};
 	char word[WORD_MAX];
 
 	for (int i = 0; i < argc; i++) {
 		for (const char *list = argv[i]; *list;) {
 			list = next_word(list, word);
-			for (size_t j = 0; j < sizeof words / sizeof words[0]; j++) {
-				if (strcmp(word, words[j]) == 0)
-					return true;
-			}
+			if (strcmp(word, wanted) == 0)
+				return true;
 		}
 	}
 	return false;
+}
+
+bool cluster_words_need_view(int argc, char *const *argv)
+{
+	return cluster_words_have(argc, argv, "leader") ||
+	       cluster_words_have(argc, argv, "followers") ||
+	       cluster_words_have(argc, argv, "random");
 }
 
 static void add(struct node_set *set, const struct conf_node *node)

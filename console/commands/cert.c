@@ -174,13 +174,9 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 static int issue_all(struct cli *cli, bool renew)
 {
 	const struct cluster_conf *conf = cli->conf;
-	json_t *members = life_members(cli);
 	struct err why = {0};
-	bool more;
-	/* Members that cluster.ini lacks are served like nodes with control = none. */
-	int code = members_learn(cli, members, &more, &why) ? cli_fail(cli, &why) : EXIT_DONE;
+	int code = life_learn_members(cli, &why) ? cli_fail(cli, &why) : EXIT_DONE;
 
-	json_decref(members);
 	for (uint32_t i = 0; i <= conf->nodes_n && !cli_interrupted(); i++) {
 		struct err e = {0};
 		if (issue(cli, i < conf->nodes_n ? conf->nodes[i].name : conf->user, renew, &e) ==

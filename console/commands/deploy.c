@@ -402,14 +402,7 @@ static int upgrade(struct cli *cli, struct node_set *set)
 
 static int run_upgrade(struct cli *cli)
 {
-	struct node_set set;
-	struct err e = {0};
-
-	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
-		return cli_fail(cli, &e);
-	int omitted = life_report_omitted(cli, &set);
-	int code = upgrade(cli, &set);
-	return code ? code : omitted;
+	return life_run(cli, upgrade);
 }
 
 const struct command command_deploy = {

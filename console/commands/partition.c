@@ -4,6 +4,7 @@
 #include "console/faults/fault_tell.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
+#include "console/cluster/lifecycle.h"
 #include "console/cluster/cluster.h"
 
 #include <stdlib.h>
@@ -259,7 +260,8 @@ static int run_heal(struct cli *cli)
 
 	if (!o)
 		return EXIT_FAILED;
-	if ((cli->argc > 0 && cli_nodes(cli, cli->argc, cli->argv, &set, &e)) ||
+	if (life_learn_members(cli, &e) ||
+	    (cli->argc > 0 && cli_nodes(cli, cli->argc, cli->argv, &set, &e)) ||
 	    reconnect_containers(cli, &set, &e) || fault_tell_heal(cli, &set, 0, TELL_MS, o, &e))
 		code = cli_fail(cli, &e);
 	else

@@ -1,6 +1,7 @@
 #include "console/control/control.h"
 #include "console/commands/shell_many.h"
 #include "console/cli/cli.h"
+#include "console/cluster/lifecycle.h"
 #include "console/cluster/cluster.h"
 
 #include <stdlib.h>
@@ -51,6 +52,9 @@ static int run_shell(struct cli *cli)
 	if (set.n != 1 && !command[0])
 		return cli_usage(cli, "several nodes need a command, as in: all -- CMD");
 	setenv("DROVER_CONFIG", cli->conf->path, 1);
+	/* The exit code belongs to the command, so this is only a warning. */
+	if (cluster_words_have(nodes_n, cli->argv, "all"))
+		life_report_omitted(cli, &set);
 	if (set.n != 1)
 		return shell_many(cli, &set, command);
 	const struct conf_node *node = set.nodes[0];

@@ -4,6 +4,7 @@
 #include "console/text/output.h"
 #include "console/text/progress.h"
 #include "console/cli/cli.h"
+#include "console/cluster/lifecycle.h"
 
 #include <inttypes.h>
 
@@ -94,8 +95,10 @@ static int run_snapshot(struct cli *cli)
 	};
 	struct node_set set;
 	struct err e = {0};
-	int rc = cli_nodes(cli, cli->argc, cli->argv, &set, &e), code = EXIT_DONE;
+	int rc = life_learn_members(cli, &e), code = EXIT_DONE;
 
+	if (rc == 0)
+		rc = cli_nodes(cli, cli->argc, cli->argv, &set, &e);
 	progress_init(&run.progress);
 	if (rc == 0 && cli_given(cli, "group") &&
 	    (cli_number(cli, "group") < 0 || cli_number(cli, "group") > (int64_t)cli->conf->shards))

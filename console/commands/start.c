@@ -5,6 +5,7 @@
 #include "console/cluster/cluster.h"
 
 #include <signal.h>
+#include <string.h>
 
 static const struct flag wait_flags[] = {
 	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
@@ -18,6 +19,12 @@ static const struct flag restart_flags[] = {
 	{0},
 };
 
+static int report_started(struct cli *cli, const struct node_set *set, const struct outcomes *o)
+{
+	outcomes_print(cli, o);
+	return outcomes_code(o) ? outcomes_code(o) : life_report_omitted_down(cli, set);
+}
+
 static int run_start(struct cli *cli)
 {
 	struct node_set set;
@@ -27,54 +34,7 @@ static int run_start(struct cli *cli)
 	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e) ||
 	    life_start(cli, &set, cli_duration_ms(cli, "timeout"), &o, &e))
 		return cli_fail(cli, &e);
-	outcomes_print(cli, &o);
-	return outcomes_code(&o);
-}
-
-static int run_stop(struct cli *cli)
-{
-	struct node_set set;
-	struct outcomes o;
-	struct err e = {0};
-	int code;
-
-	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
-		return cli_fail(cli, &e);
-	int omitted = life_report_omitted(cli, &set);
-	if (!life_consent(cli, &set, "stop", &code))
-		return code ? code : omitted;
-	life_record(cli, &set, "stop");
-	life_stop(&set, cli_duration_ms(cli, "timeout"), &o);
-	outcomes_print(cli, &o);
-	code = outcomes_code(&o);
-	return code ? code : omitted;
-}
-
-static int take_away(struct cli *cli, const char *verb, int number)
-{
-	struct node_set set;
-	struct outcomes o;
-	struct err e = {0};
-	int code;
-
-	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
-		return cli_fail(cli, &e);
-	if (!life_consent(cli, &set, verb, &code))
-		return code;
-	life_record(cli, &set, verb);
-	life_signal(&set, number, &o);
-	outcomes_print(cli, &o);
-	return outcomes_code(&o);
-}
-
-static int run_kill(struct cli *cli)
-{
-	return take_away(cli, "kill", SIGKILL);
-}
-
-static int run_pause(struct cli *cli)
-{
-	return take_away(cli, "pause", SIGSTOP);
+	return report_started(cli, &set, &o);
 }
 
 static int run_resume(struct cli *cli)
@@ -86,20 +46,39 @@ static int run_resume(struct cli *cli)
 	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
 		return cli_fail(cli, &e);
 	life_signal(&set, SIGCONT, &o);
+	return report_started(cli, &set, &o);
+}
+
+static int take_down(struct cli *cli, struct node_set *set)
+{
+	const char *verb = cli->command->name;
+	struct outcomes o;
+	int code;
+
+	if (!life_consent(cli, set, verb, &code))
+		return code;
+	life_record(cli, set, verb);
+	if (strcmp(verb, "stop") == 0)
+		life_stop(set, cli_duration_ms(cli, "timeout"), &o);
+	else
+		life_signal(set, strcmp(verb, "kill") == 0 ? SIGKILL : SIGSTOP, &o);
 	outcomes_print(cli, &o);
 	return outcomes_code(&o);
 }
 
+static int run_take_down(struct cli *cli)
+{
+	return life_run(cli, take_down);
+}
+
+static int restart(struct cli *cli, struct node_set *set)
+{
+	return restart_nodes(cli, set, "restart", false);
+}
+
 static int run_restart(struct cli *cli)
 {
-	struct node_set set;
-	struct err e = {0};
-
-	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
-		return cli_fail(cli, &e);
-	int omitted = life_report_omitted(cli, &set);
-	int code = restart_nodes(cli, &set, "restart", false);
-	return code ? code : omitted;
+	return life_run(cli, restart);
 }
 
 const struct command command_start = {
@@ -124,7 +103,7 @@ const struct command command_stop = {
 	.help = "stop nodes cleanly, handing over leadership first",
 	.details = "Asks for confirmation if the quorum would be lost. Stopped nodes are skipped.",
 	.flags = wait_flags,
-	.run = run_stop,
+	.run = run_take_down,
 };
 
 const struct command command_restart = {
@@ -147,7 +126,7 @@ const struct command command_kill = {
 	.help = "kill nodes with SIGKILL to simulate a crash",
 	.details =
 		"No acknowledged write is lost. Asks for confirmation if the quorum would be lost.",
-	.run = run_kill,
+	.run = run_take_down,
 };
 
 const struct command command_pause = {
@@ -157,7 +136,7 @@ const struct command command_pause = {
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "freeze nodes with SIGSTOP to simulate a hung machine",
-	.run = run_pause,
+	.run = run_take_down,
 };
 
 const struct command command_resume = {

@@ -38,6 +38,23 @@ run d status -o json
 is "$(j '$N{4}{state}')" up 'status shows it, though cluster.ini does not know it'
 run d restart --rolling all
 like "$code $err" '^3 .*the member n4 is left out' 'a restart of all nodes reports that it is incomplete'
+for verb in stop kill pause; do
+	run d $verb all --dry-run
+	like "$err" 'the member n4 is left out' "so does $verb"
+done
+run d shell all -- true
+like "$code $err" '^0 .*the member n4 is left out' "and shell, which keeps the command's status"
+run_is 0 'start has nothing to report while it runs' d start all
+run d snapshot all -g 0 -o tsv
+like "$out" '^n4' 'snapshot includes it'
+run_is 0 'it is cut off' d partition isolate n4 --for 10m --yes
+run d heal
+like "$out" '^n4: connected to all nodes' 'heal includes it'
+holds 'so the cluster recovers' wait_health healthy
+kill -STOP "$(pid_of 4)"
+holds 'start reports it once it is down' until_true 60 exits_with 3 d start all
+kill -CONT "$(pid_of 4)"
+holds 'it comes back' wait_health healthy
 run_is 0 'it can lead' d transfer n4
 run_is 0 'and hand over again' d transfer n1
 
