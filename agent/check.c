@@ -35,7 +35,14 @@ static int check_files(const char *data, struct err *e)
 	FTS *walk = fts_open(roots, FTS_LOGICAL, NULL);
 	int rc = walk ? 0 : err_sys(e, ERR_IO, errno, "cannot read the directory %s", data);
 
-	for (FTSENT *at; rc == 0 && (at = fts_read(walk));) {
+	while (rc == 0) {
+		errno = 0;
+		FTSENT *at = fts_read(walk);
+		if (!at) {
+			rc = errno ? err_sys(e, ERR_IO, errno, "cannot read the directory %s", data)
+				   : 0;
+			break;
+		}
 		bool foreign = strcmp(at->fts_name, "lost+found") == 0;
 		int mode = R_OK | W_OK | (at->fts_info == FTS_D ? X_OK : 0);
 		if (foreign || at->fts_level == FILES_DEPTH)

@@ -201,6 +201,8 @@ static int check(const char *path, struct agent_conf *conf)
 	}
 	printf("%s is valid: node %u (%s) of cluster %s\n", path, conf->id, conf->name,
 	       conf->cluster_id);
+	/* console/control/agent.sh reads this line. */
+	printf("data directory: %s\n", conf->data);
 	return 0;
 }
 

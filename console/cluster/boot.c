@@ -49,8 +49,7 @@ int boot_set(const struct cluster_conf *conf, const struct conf_node *node, cons
 	snprintf(unit, sizeof unit, "droverd@%s-%s.service", conf->id, node->name);
 	int rc = run(node, unit, data, no_systemd ? "cron" : "systemd", dry_run, &said, e);
 	const char *text = buf_str(&said);
-	boot.as_root = strncmp(text, "root\n", 5) == 0;
-	text += boot.as_root ? 5 : 0;
+	boot.as_root = strstr(text, "\nroot\n");
 	size_t n = strcspn(text, " \n");
 	if (strncmp(text, "systemd", n) == 0)
 		boot.by = BOOT_SYSTEMD;

@@ -4,6 +4,7 @@
 #include "console/cluster/far_certificates.h"
 #include "common/config/ini_edit.h"
 #include "console/control/quote.h"
+#include "console/control/preflight.h"
 #include "console/control/ssh.h"
 #include "console/control/local.h"
 
@@ -73,10 +74,9 @@ static int put_path(const struct conf_node *node, const char *path, const char *
 
 static const char take_program[] = TRY_PROGRAM "mv -f droverd.next droverd\n";
 
-static const char try_settings[] =
-	TRY_PROGRAM "said=$(./droverd.next -c agent.ini --check 2>&1) && exit\n"
-		    "rm -f droverd.next\n"
-		    "echo \"the new droverd does not accept agent.ini: $said\"; exit 1\n";
+static const char check_next[] = "why=$(check_agent ./droverd.next) && exit\n"
+				 "rm -f droverd.next\n"
+				 "echo \"the new droverd would not start: $why\"; exit 1\n";
 
 static int open_program(const struct conf_node *node, int *ret_fd, bool *ret_same, struct err *e)
 {
@@ -127,12 +127,16 @@ int deploy_next_program(const struct conf_node *node, bool dry_run, enum deploy_
 	int fd = -1, rc = open_program(node, &fd, &same, e);
 
 	if (rc == 0 && !same && !dry_run)
-		rc = ssh_put(node, fd, "droverd.next", 0700, try_settings, e);
+		rc = ssh_put(node, fd, "droverd.next", 0700, TRY_PROGRAM, e);
+	if (rc == 0 && !same && !dry_run)
+		rc = ssh_ask(node, check_next, NULL, 0, e);
 	/* Removes a droverd.next that an interrupted upgrade has left. */
 	if (rc == 0 && same && !dry_run)
 		rc = deploy_drop_next(node, e);
 	if (rc == 0 && same)
 		rc = ssh_ask(node, "unread droverd\n", unread, sizeof unread, e);
+	if (rc == 0 && unread[0] && !dry_run)
+		rc = preflight_restart(node, e);
 	if (fd >= 0)
 		close(fd);
 	*ret_need = !same ? DEPLOY_PROGRAM : unread[0] ? DEPLOY_RESTART : DEPLOY_NOTHING;

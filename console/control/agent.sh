@@ -67,9 +67,8 @@ stop_unit() { # UNIT
 }
 
 # Fails if the unit's sandbox makes the data directory read-only, which droverd --check cannot see.
-check_sandbox() { # UNIT
-	data=$(as_owner sed -n 's/[[:space:]];.*//; s/[[:space:]]*$//; s/^[[:space:]]*data[[:space:]]*[=:][[:space:]]*//Ip' agent.ini)
-	data=$(realpath -m -- "${data:-data}" 2>/dev/null) || return 0
+check_sandbox() { # UNIT DATA
+	data=$(realpath -m -- "$2" 2>/dev/null) || return 0
 	case $data/ in "$(pwd -P)"/* | /home/* | /root/* | /dev/*) return 0 ;; esac
 	[ "$(systemctl show -p ProtectSystem --value -- "$1")" = strict ] || return 0
 	systemctl show -p ReadWritePaths --value -- "$1" | xargs printf '%s\n' | {
@@ -83,15 +82,21 @@ check_sandbox() { # UNIT
 	}
 }
 
+# Fails, saying why, if this program would not start. Agents before 0.3.0 name no data directory.
+check_agent() { # PROGRAM
+	said=$(as_owner "$1" --check -c agent.ini 2>&1) || {
+		printf '%s\n' "$said" | tail -n 1
+		return 1
+	}
+	data=$(printf '%s\n' "$said" | sed -n 's/^data directory: //p')
+	[ ! -s droverd.unit ] || check_sandbox "$(cat droverd.unit)" "${data:-data}"
+}
+
 # Returns as soon as there is a process: the caller has its own time limit for readiness.
 start_unit() { # UNIT
 	stop_unit "$1" || return 1
 	# An agent that rejects agent.ini would report it only to the journal.
-	said=$(as_owner ./droverd --check -c agent.ini 2>&1) || {
-		printf '%s\n' "$said" | tail -n 1
-		return 1
-	}
-	check_sandbox "$1" || return 1
+	check_agent ./droverd || return 1
 	# Starts by hand do not count towards the unit's start limit.
 	systemctl reset-failed "$1" 2>/dev/null
 	before=$(systemctl show -p ExecMainPID --value "$1")
@@ -106,18 +111,8 @@ start_unit() { # UNIT
 	return 1
 }
 
-# Says "PID SIZE", the second being that of the log before, or why not. The program is beside
-# agent.ini, where deploy puts it, or where the system has it.
-start_agent() {
-	[ -r agent.ini ] || {
-		echo "there is no $PWD/agent.ini; 'drover deploy' installs it"
-		return 3
-	}
-	size=$(wc -c 2>/dev/null <droverd.log || echo 0)
-	if [ -s droverd.unit ]; then
-		start_unit "$(cat droverd.unit)"
-		return
-	fi
+# Sets $program: the one beside agent.ini, where deploy puts it, or else the system's.
+find_program() {
 	for program in "$agent" ./droverd "$(command -v droverd)" /usr/local/sbin/droverd \
 		/usr/sbin/droverd ''; do
 		[ "$program" ] && [ -x "$program" ] && break
@@ -130,6 +125,20 @@ start_agent() {
 		echo "there is no droverd in $PWD or PATH; 'drover deploy' installs it"
 		return 3
 	}
+}
+
+# Says "PID SIZE", the second being that of the log before, or why not.
+start_agent() {
+	[ -r agent.ini ] || {
+		echo "there is no $PWD/agent.ini; 'drover deploy' installs it"
+		return 3
+	}
+	size=$(wc -c 2>/dev/null <droverd.log || echo 0)
+	if [ -s droverd.unit ]; then
+		start_unit "$(cat droverd.unit)"
+		return
+	fi
+	find_program || return
 	# shellcheck disable=SC2016 # the inner shell expands it
 	(umask 027 && exec setsid $become /bin/sh -c 'exec "$@" >>droverd.log 2>&1' sh \
 		"$program" -c "$PWD/agent.ini" </dev/null >/dev/null 2>&1) &

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2154 # what boot.c sets
 # Has a node's agent started with its host, from now on. Runs in the node's folder and says who does
 # it, "systemd" or "cron", with "new" behind it if that was not so before; or why nobody does.
-# A first line "root" says that the agent runs as root.
+# A last line "root" says that the agent runs as root.
 #
 #   $unit  the name for systemd; $text: the file of that unit, as every drover has it
 #   $by    whose turn it is: systemd, cron, or nobody, which takes away what is there
@@ -39,8 +39,13 @@ ReadWritePaths=\"$PWD\"
 ExecStart=
 ExecStart=\"$PWD/droverd\" -c agent.ini
 Environment=DROVER_LOG_FILE=droverd.log"
-	case $data in '' | *[!A-Za-z0-9/._\ -]*) ;; *) own="$own
-ReadWritePaths=\"-$data\"" ;; esac
+	case $data in *[\"\\\$\`%]*)
+		echo "a unit cannot name the data directory $data; choose a path without \", \\, \$, \` or %"
+		return 1
+		;;
+	esac
+	[ -z "$data" ] || own="$own
+ReadWritePaths=\"-$data\""
 	# Agents before 0.3.0 do not signal readiness.
 	grep -qs NOTIFY_SOCKET droverd || own="$own
 Type=simple"
@@ -85,7 +90,7 @@ set_cron() {
 	[ "$dry" = 1 ] || { without_line; printf '%s\n' "$line"; } | crontab -
 }
 
-[ "$(id -u) $(stat -c %u .)" != '0 0' ] || echo root
+[ "$(id -u) $(stat -c %u .)" != '0 0' ] || trap 'echo root' EXIT
 have=$(crontab -l 2>/dev/null)
 new=''
 if [ "$by" = systemd ]; then

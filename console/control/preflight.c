@@ -11,13 +11,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* Searches for the program as start_agent in agent.sh does. */
-static const char remote_check[] =
-	"[ \"$agent\" ] || for agent in ./droverd \"$(command -v droverd)\" \\\n"
-	"/usr/local/sbin/droverd /usr/sbin/droverd; do [ -x \"$agent\" ] && break; done\n"
-	"said=$(\"$agent\" --check -c agent.ini 2>&1) && exit\n"
-	"printf '%s\\n' \"$said\" | tail -n 1; exit 1\n";
-
 static int check_local(const struct conf_node *node, struct err *e)
 {
 	char program[PATH_MAX], ini[CONF_PATH_MAX + 32], output[4096] = "";
@@ -56,7 +49,7 @@ int preflight_restart(const struct conf_node *node, struct err *e)
 	if (look.state != CONTROL_RUNNING && look.state != CONTROL_PAUSED)
 		return 0;
 	if (node->control == CONF_CONTROL_SSH)
-		rc = ssh_run(node, remote_check, NULL, e);
+		rc = ssh_ask(node, "find_program && check_agent \"$program\"\n", NULL, 0, e);
 	else if (node->control == CONF_CONTROL_CONTAINER)
 		rc = container_try(node, node->image[0] ? node->image : CONF_IMAGE, e);
 	else

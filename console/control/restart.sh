@@ -120,11 +120,6 @@ if command -v flock >/dev/null && ! flock -w "$patience" 9; then
 	tell "$id failed 0 0 0 is already being restarted"
 	exit
 fi
-if [ -s droverd.unit ] && ! why=$(check_sandbox "$(cat droverd.unit)"); then
-	rm -f droverd.next
-	tell "$id failed 0 0 0 was not restarted: $why"
-	exit
-fi
 [ -e droverd.next ] || next=0
 if [ "$next" = 1 ] && ! take_next; then
 	tell "$id failed 0 0 0 was not restarted: no disk space for a second program"

@@ -21,7 +21,8 @@ int ssh_run(const struct conf_node *node, const char *text, struct buf *ret_said
 int ssh_run_as_login(const struct conf_node *node, const char *text, struct buf *ret_said,
 		     struct err *e);
 
-/* As the login, for an answer of one line; the commands may use the functions of agent.sh. */
+/* As the login, for an answer of one line; the commands may use the functions of agent.sh. ret_line
+ * may be NULL if size is 0. */
 int ssh_ask(const struct conf_node *node, const char *text, char *ret_line, size_t size,
 	    struct err *e);
 

@@ -78,20 +78,25 @@ is_service 2 prod-n2
 run d logs n2
 like "$out" '^n2  [0-9T:.-]*Z info  main  serving' 'its log is read'
 
-set_key 1 node data /srv/d
+set_key 1 node data /srv/100%
+run d deploy n1 --dry-run
+like "$code $out$err" '^1 .*a unit cannot name the data directory' 'a path that systemd would misread is refused'
+set_key 1 node data /srv/d@ü
 run d deploy n1 --dry-run
 is "$code $err" '0 ' 'a change of the master agent.ini needs no warning'
 
-pid=$(d shell n1 -- cat droverd.pid)
+pids=$(d shell all -- cat droverd.pid | sort)
 on_host 1 'chown root /var/lib/drover/prod-n1/data/group-1*/ns-1.db'
 run d restart n1 --rolling
 like "$code $err" '^1 .*n1 would not start again.*cannot read and write .*ns-1.db' "root's database file prevents a restart"
 on_host 1 'chown -R drover /var/lib/drover/prod-n1'
 
-on_host 1 'install -d -o drover /srv/d; sed -i "s|^#data = .*|data = /srv/d|" /var/lib/drover/prod-n1/agent.ini'
-run d restart n1 --rolling
-like "$code $err" '^1 .*not restarted: the sandbox .* cannot write to /srv/d' 'so does a data directory outside the sandbox'
-is "$(d shell n1 -- cat droverd.pid)" "$pid" 'the agent keeps running'
+on_host 1 'install -d -o drover /srv/d@ü; sed -i "s|^#data = .*|data = \"/srv/d@ü\" # moved|" /var/lib/drover/prod-n1/agent.ini'
+run d restart all --rolling
+like "$code $err" '^1 .*nothing was restarted.* the sandbox .* cannot write to /srv/d@ü' 'so does a data directory outside the sandbox'
+DROVER_AGENT=$WORK/next run d upgrade all --rolling
+like "$code $err" '^1 .*n1 was not changed.* the sandbox' 'which prevents an upgrade too'
+is "$(d shell all -- cat droverd.pid | sort)" "$pids" 'all agents keep running'
 
 on_host 1 'systemctl stop droverd@prod-n1; cd /var/lib/drover/prod-n1; sed -i "/^data = /d" agent.ini; chown -R 777 .'
 run d start n1
@@ -103,7 +108,7 @@ shows_typo() {
 }
 holds 'the log ends with the reason from the journal' until_true 60 shows_typo
 
-on_host 1 'mv /var/lib/drover/prod-n1/data/* /srv/d'
+on_host 1 'mv /var/lib/drover/prod-n1/data/* /srv/d@ü'
 run_is 0 'deploy repairs the node, and lets the unit write to its data directory' d deploy n1
 like "$err" '^n1: agent.ini was edited on its host.*node1/agent.ini' 'it reports the edit on the host'
 is "$(d shell n1 -- 'tail -qn 1 agent.ini.2*')" typo 'and keeps a copy'
