@@ -5,8 +5,10 @@
 #include "agent/request/events.h"
 #include "common/clock.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define CALLS_MAX 4 /* that may block */
 #define STATUS_BYTES_MAX 65536
@@ -57,6 +59,36 @@ static int check_same_key(const struct call *c, struct err *e)
 	return rc;
 }
 
+static bool has_file(const char *dir, const char *name)
+{
+	char path[PATH_MAX + 16];
+
+	snprintf(path, sizeof path, "%s/%s", dir, name);
+	return access(path, F_OK) == 0;
+}
+
+/* Emptying or replacing a node would delete a repository in its data directory. This looks for the
+ * files of any node, because several may share a host. */
+static int check_location(const json_t *target, struct err *e)
+{
+	const char *root = objects_directory(json_field_text(target, "url"));
+	char existing[PATH_MAX], dir[PATH_MAX], *slash;
+
+	snprintf(existing, sizeof existing, "%s", root ? root : "");
+	for (; !realpath(existing, dir); *slash = 0) {
+		if (!(slash = strrchr(existing, '/')))
+			return 0;
+	}
+	for (; (slash = strrchr(dir, '/')); *slash = 0) {
+		if (has_file(dir, "lock") && has_file(dir, "log") && has_file(dir, "features"))
+			return err_set(e, ERR_REFUSED,
+				       "%s is a node's data directory, so a backup in it would be "
+				       "lost with the node; choose another directory",
+				       dir);
+	}
+	return 0;
+}
+
 static int read_previous(struct call *c, struct repository *r, struct err *e)
 {
 	struct inventory *v = calloc(1, sizeof *v);
@@ -82,6 +114,8 @@ static int try_repository(struct call *c, bool create, struct err *e)
 	struct repository *r = NULL;
 	int rc = json_is_true(json_object_get(c->request, "same_key")) ? check_same_key(c, e) : 0;
 
+	if (!rc)
+		rc = check_location(o.target, e);
 	if (!rc)
 		rc = shipper_open_repository(&r, svc, o, e);
 	if (!rc && create)

@@ -29,22 +29,27 @@ static int check(const char *name, size_t size_bytes, struct err *e)
 	return 0;
 }
 
+const char *objects_directory(const char *url)
+{
+	if (slice_begins(slice_str(url), "file:///"))
+		return url + strlen("file://");
+	/* A mistyped URL must not become a directory. */
+	return url[strcspn(url, ":/")] == ':' ? NULL : url;
+}
+
 int objects_open(struct objects **ret_objects, const struct objects_options *o, struct err *e)
 {
-	struct slice url = slice_str(o->url);
+	const char *root = objects_directory(o->url);
 
 	if (sodium_init() < 0)
 		return err_set(e, ERR_IO, "cannot initialise libsodium");
-	if (slice_begins(url, "s3://"))
+	if (root)
+		return directory_open(ret_objects, root, o->create, e);
+	if (slice_begins(slice_str(o->url), "s3://"))
 		return s3_open(ret_objects, o, e);
-	if (slice_begins(url, "file:///"))
-		return directory_open(ret_objects, o->url + strlen("file://"), o->create, e);
-	/* A mistyped URL must not become a directory, and may contain a password. */
-	if (o->url[strcspn(o->url, ":/")] == ':')
-		return err_set(
-			e, ERR_INVALID,
-			"unsupported URL; use a directory, file:///PATH or s3://BUCKET/PREFIX");
-	return directory_open(ret_objects, o->url, o->create, e);
+	/* The URL is not quoted, because it may contain a password. */
+	return err_set(e, ERR_INVALID,
+		       "unsupported URL; use a directory, file:///PATH or s3://BUCKET/PREFIX");
 }
 
 void objects_free(struct objects *o)

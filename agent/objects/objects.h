@@ -35,6 +35,9 @@ struct objects_options {
 	const atomic_bool *stop; /* ends network requests within a second; borrowed */
 };
 
+/* The path within a URL that names a directory; else NULL. */
+const char *objects_directory(const char *url);
+
 /* Sends no request. ERR_INVALID: a malformed URL, or credentials are missing. ERR_UNSUPPORTED:
  * libcurl is not installed. */
 int objects_open(struct objects **ret_objects, const struct objects_options *o, struct err *e);

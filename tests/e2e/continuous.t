@@ -55,6 +55,11 @@ like "$err" "did you mean 'drover backup status'" 'a mistyped subcommand is poin
 run_is 2 'a retention without a unit is rejected' d backup enable "$R" --retain 30
 run_is 2 'so is a lag below a second' d backup enable "$R" --max-lag 100ms
 run_is 8 'and a directory that holds something else' d backup enable "$C"
+ln -s "$C/node3/data/log" "$WORK/link"
+for inside in "$C/node1/data/backup" "file://$C/node2/data/a/b" "$WORK/link/backup"; do
+	run d backup enable "$inside"
+	like "$code $err" "^8 .*is a node's data directory" "and ${inside#*"$WORK"/}, which would be lost with its node"
+done
 holds 'none of which leaves a key' test ! -e "$KEY"
 before=$(now)
 run_is 0 'the backup is enabled' d backup enable "$R" --max-lag 1s
