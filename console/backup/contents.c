@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <xxhash.h>
 
 /* Keys of fs_super (agent/store/fs/fsdb.h). */
 #define COPIES "2"
@@ -33,6 +34,7 @@ struct pass {
 	struct contents *c;
 	struct holders holders;
 	int64_t volume, target_volume, copies;
+	uint64_t missing_sum;	 /* identifies the set of missing chunks */
 	uint64_t few;		 /* chunks that got too few copies */
 	struct held_chunk chunk; /* the current one */
 	char path[PATH_MAX + 80];
@@ -92,7 +94,12 @@ static int pass_done(struct pass *p, int rc, struct err *e)
 {
 	holders_done(&p->holders);
 	free(p->bytes);
-	return rc || !p->c->missing ? rc : list_affected(p->c, e);
+	if (rc || !p->c->missing || p->missing_sum == p->c->listed_sum)
+		return rc;
+	rc = list_affected(p->c, e);
+	if (!rc)
+		p->c->listed_sum = p->missing_sum;
+	return rc;
 }
 
 static int read_row(struct pass *p, sqlite3_stmt *stmt, struct err *e)
@@ -159,6 +166,7 @@ static int find_nodes(struct pass *p, struct err *e)
 static int note_missing(struct pass *p, struct err *e)
 {
 	p->c->missing++;
+	p->missing_sum += XXH3_64bits(p->path, strlen(p->path));
 	return db_execf(p->c->db, e, "INSERT INTO temp.missing VALUES(%lld, %lld)",
 			(long long)p->chunk.id.session, (long long)p->chunk.id.number);
 }

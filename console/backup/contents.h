@@ -30,6 +30,7 @@ struct contents {
 	uint64_t chunks, bytes; /* in use */
 	uint64_t local;		/* chunks that the directory already had */
 	uint64_t missing;
+	uint64_t listed_sum; /* keeps a later pass from listing the same files again */
 };
 
 /* Copies the chunks that the directory lacks from the nodes. */

@@ -420,6 +420,8 @@ const struct command command_backup_now = {
 	.arguments = "",
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
 	.help = "wait until every write so far is in the continuous backup",
+	.details = "Then shows the status. Exit status 3 means that the writes were shipped, but "
+		   "the status has an error, such as a verification that failed earlier.",
 	.flags = now_flags,
 	.run = run_now,
 };

@@ -67,8 +67,13 @@ static bool is_current(struct cli *cli, const char *path)
 	sqlite3 *meta;
 	struct err e = {0};
 
-	if (access(path, R_OK) != 0 || meta_fetch(cli, &meta, &e))
+	if (access(path, R_OK) != 0)
 		return false;
+	if (meta_fetch(cli, &meta, &e)) {
+		fprintf(stderr, "cannot check whether %s is the current password: %s\n", path,
+			e.text);
+		return false;
+	}
 	bool matches = first_user_matches(meta, path);
 	sqlite3_close(meta);
 	if (!matches)

@@ -175,7 +175,7 @@ run_is 0 'an old directory is restored if the cluster has the contents' d restor
 holds 'and they can be read' has_files docs
 find "$C" -path '*/chunks/*' -type f -size +3M -delete
 run_is 0 '--allow-missing restores the rest' d restore "$WORK/lost" --only docs --yes --allow-missing
-like "$err" 'docs:/in/sub/large' 'and names what is missing'
+is "$(grep -c 'docs:/in/sub/large$' <<<"$err")" 1 'and names what is missing, once'
 holds 'other files are intact' cmp "$WORK/in/f1" <(d fs cat docs:/newer)
 run_is 0 'a complete backup repairs it' d restore "$B/docs.db" --yes
 holds 'from the chunks beside the file' has_files docs
