@@ -201,7 +201,7 @@ void backup_report_problems(struct backup_report *r, bool ships, struct problems
 	if (json_field_count(o, "gap_us") + GAP_SHOWN_US > clock_wall_us())
 		problem_found(p, PROBLEM_BACKUP_GAP, 0, 0,
 			      "'drover backup list' shows what can be restored; a larger "
-			      "wal.keep_mb bridges longer outages",
+			      "wal.unshipped_mb bridges longer outages",
 			      "the backup has a gap: %s", json_field_text(o, "gap"));
 	else
 		problem_gone(p, PROBLEM_BACKUP_GAP, 0);

@@ -212,7 +212,8 @@ static void wait_for_round(struct shipper *s, uint64_t due_ms, bool failed)
 {
 	while (!s->stop && clock_mono_ms() < due_ms) {
 		usleep(POLL_US);
-		if (!failed && (shipper_task_has_news(s) || clock_wall_us() < s->round_us))
+		if (!failed && (shipper_task_has_news(s) || shipper_log_is_piling_up(s) ||
+				clock_wall_us() < s->round_us))
 			return;
 		if (!failed && atomic_exchange(&s->shared->round_wanted_us, 0) > s->round_us) {
 			s->verified_due_ms = 0;

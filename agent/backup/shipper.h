@@ -1,7 +1,7 @@
 /* Ships to one target during one term as leader of group 0.
  *
  * It keeps nothing on the node: it continues from the repository's inventory. A round, twice in
- * each max_lag_ms, does this:
+ * each max_lag_ms and whenever the log piles up, does this:
  *
  *   1. notes the time, and has every group's commit index confirmed; then does both again;
  *   2. stores the entries up to the second indexes, each after the chunks that it names;
@@ -12,7 +12,8 @@
  *
  * A failed round is repeated from where it stopped. If the next entry is in no member's log, the
  * range ends, and a base copy begins a new one. Base copies and pruning run beside the rounds, one
- * at a time.
+ * at a time. A range opens only when all groups are copied, so the log must hold what is written
+ * meanwhile (agent/node/compact.h).
  *
  * Threads: "backup-ship" does the rounds and owns the inventory; "backup-base" copies or prunes.
  * Both have low priority, and may block on the target for any time.

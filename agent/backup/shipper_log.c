@@ -38,6 +38,18 @@ void shipper_log_resume(struct shipper *s)
 	}
 }
 
+bool shipper_log_is_piling_up(struct shipper *s)
+{
+	uint64_t beyond[WAL_GROUPS_MAX];
+
+	wal_beyond(s->service->wal, s->service->conf->wal_keep_bytes, beyond);
+	for (uint32_t g = 0; inventory_open_range(&s->inventory) && g < s->service->groups_n; g++) {
+		if (beyond[g] > s->groups[g].shipped)
+			return true;
+	}
+	return false;
+}
+
 static int take_first_sum(void *ctx, const struct log_entry *entry, struct err *e)
 {
 	uint64_t *sum = ctx;
@@ -164,7 +176,7 @@ static void end_range(struct shipper *s, uint32_t group)
 	snprintf(why, sizeof why, "the log of group %u was compacted before it could be shipped",
 		 group);
 	log_warn("event", "the backup has a gap: %s; a new base copy follows", why);
-	shipper_task_cancel(s);
+	shipper_task_abandon(s);
 	inventory_end_range(&s->inventory, why);
 }
 

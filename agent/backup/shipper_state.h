@@ -11,6 +11,7 @@ struct shipper_task {
 	struct base_copy *copy;
 	struct prune *prune;
 	pthread_t thread;
+	uint64_t begun_ms; /* monotonic */
 	atomic_bool stop, done;
 	struct err error; /* the thread's until it is done */
 	uint64_t missing; /* chunks of the log that was shipped meanwhile */
@@ -56,6 +57,8 @@ struct shipper {
 void shipper_log_resume(struct shipper *s);
 /* ERR_REFUSED: the open range ends with entries that are not this cluster's. */
 int shipper_log_check(struct shipper *s, struct err *e);
+/* Whether the log exceeds wal.keep_mb because of unshipped entries. */
+bool shipper_log_is_piling_up(struct shipper *s);
 /* Steps 1 and 2 of a round. Extends the open range, or ends it. */
 int shipper_log_round(struct shipper *s, struct err *e);
 
@@ -70,5 +73,7 @@ void shipper_task_plan(struct shipper *s);
 int shipper_task_start(struct shipper *s, struct err *e);
 /* Stops the task, waits for it and discards its results. */
 void shipper_task_cancel(struct shipper *s);
+/* The same because of a gap, which counts as a failure of a base copy. */
+void shipper_task_abandon(struct shipper *s);
 
 #endif

@@ -95,6 +95,24 @@ static void note_outcome(struct shipper_failure *f, const struct err *outcome, c
 	f->retry_ms = clock_mono_ms() + f->backoff_ms;
 }
 
+void shipper_task_abandon(struct shipper *s)
+{
+	struct shipper_failure *f = &s->copy_failure;
+	uint64_t took_ms = clock_mono_ms() - s->task.begun_ms;
+	struct err e;
+
+	if (s->task.copy) {
+		/* Without a pause between the attempts, the databases' WALs would never shrink. */
+		if (f->backoff_ms && f->backoff_ms < took_ms)
+			f->backoff_ms = took_ms;
+		err_set(&e, ERR_LIMIT,
+			"more was written meanwhile than the log could keep; raise "
+			"wal.unshipped_mb, free disk space, or use a faster target");
+		note_outcome(f, &e, "take a base copy");
+	}
+	shipper_task_cancel(s);
+}
+
 static void add_base(struct shipper *s, struct inventory_base *b)
 {
 	b->missing += s->task.missing;
@@ -190,6 +208,7 @@ int shipper_task_start(struct shipper *s, struct err *e)
 				 : prune_new(&t->prune, s->repository, &s->inventory, dir, e);
 	t->stop = t->done = false;
 	t->missing = 0;
+	t->begun_ms = clock_mono_ms();
 	int failure = rc ? 0 : pthread_create(&t->thread, NULL, run, t);
 	if (failure) {
 		free_task(t);

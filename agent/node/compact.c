@@ -2,6 +2,8 @@
 
 #include "agent/request/service.h"
 
+#define UNSHIPPED_DISK_SHARE 4 /* at most this fraction of the free space */
+
 static uint64_t backup_needs(struct service *svc, uint32_t group)
 {
 	/* The backup starts after the node. A simulated node, which has no directory, has none. */
@@ -46,12 +48,32 @@ static uint64_t cut_of(struct service *svc, uint32_t group, uint64_t beyond, uin
 	return cut;
 }
 
+/* For each group, the last entry that must go because of the log's size. */
+static void find_excess(struct service *svc, uint64_t *ret_beyond)
+{
+	uint64_t keep_bytes = svc->conf->wal_keep_bytes,
+		 extra_bytes = svc->conf->wal_unshipped_bytes;
+	uint64_t beyond_extra[WAL_GROUPS_MAX];
+
+	wal_beyond(svc->wal, keep_bytes, ret_beyond);
+	if (backup_needs(svc, META_GROUP) == UINT64_MAX)
+		return;
+	uint64_t spare_bytes = disk_space(svc->env->disk, svc->conf->data) / UNSHIPPED_DISK_SHARE;
+	wal_beyond(svc->wal, keep_bytes + (extra_bytes < spare_bytes ? extra_bytes : spare_bytes),
+		   beyond_extra);
+	for (uint32_t g = 0; g < svc->groups_n; g++) {
+		uint64_t shipped = backup_needs(svc, g);
+		if (shipped < ret_beyond[g])
+			ret_beyond[g] = shipped > beyond_extra[g] ? shipped : beyond_extra[g];
+	}
+}
+
 bool compact(struct service *svc)
 {
 	uint64_t beyond[WAL_GROUPS_MAX], wanted;
 	bool checkpoint = false;
 
-	wal_beyond(svc->wal, svc->conf->wal_keep_bytes, beyond);
+	find_excess(svc, beyond);
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
 		uint64_t cut = cut_of(svc, g, beyond[g], &wanted);
 		if (cut > 0 && svc->replica)

@@ -64,7 +64,8 @@ struct service_chunks {
 struct service_backup {
 	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_BACKUP */
 	json_t *(*status)(void *ctx);			     /* for RPC_STATUS */
-	/* The group's first entry that the backup needs; UINT64_MAX: none. */
+	/* The group's last shipped entry, from which on the backup needs the log; 0: not known;
+	 * UINT64_MAX: no backup. */
 	uint64_t (*needs)(void *ctx, uint32_t group);
 	/* Changes of the last so many ms may not be shipped. 0: no backup; UINT64_MAX: not known.
 	 */

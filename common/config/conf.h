@@ -126,6 +126,7 @@ struct agent_conf {
 	_Atomic uint64_t
 		wal_keep_entries; /* keep_entries, 100000: kept for a group when the log is cut */
 	_Atomic uint64_t wal_keep_bytes; /* keep_mb, 256: for all groups; above it more is cut */
+	_Atomic uint64_t wal_unshipped_bytes; /* unshipped_mb, 4096: beyond that, for the backup */
 	/* [store] */
 	uint32_t cache_kib; /* cache_mb, 256: writer's page cache per namespace, used as needed */
 	uint32_t reader_cache_kib;	   /* reader_cache_mb, 4 */

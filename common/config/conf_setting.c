@@ -12,7 +12,7 @@
 	"wal.keep_entries|wal.keep_mb|store.flush_ms|store.flush_rows|store.verify_every_ms|" \
 	"store.batches_inflight|store.files_heal_mb|limits.statement_ms|limits.busy_ms|"      \
 	"limits.slow_ms|limits.rows|transactions.open|transactions.idle_ms|"                  \
-	"transactions.total_ms|transactions.lock_wait_ms|store.files_compact_s"
+	"transactions.total_ms|transactions.lock_wait_ms|store.files_compact_s|wal.unshipped_mb"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {

@@ -115,6 +115,9 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 	     i++) {
 		const char *error = json_field_text(
 			c->status, json_field_text(c->status, "error")[0] ? "error" : "base_error");
+		/* A base copy that follows a failed one may take longer than the patience. */
+		bool recovering = !limited && !json_field_text(c->status, "error")[0] &&
+				  json_is_true(json_object_get(c->status, "copying"));
 		if (has_reached(c, "until_us", time_us) &&
 		    (!base || has_reached(c, "base_us", time_us)))
 			break;
@@ -127,7 +130,7 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 		else if (cli_interrupted())
 			rc = err_set(e, ERR_CLOSED,
 				     "interrupted; the cluster continues the backup");
-		else if (clock_mono_ms() > good_ms + patience_ms)
+		else if (!recovering && clock_mono_ms() > good_ms + patience_ms)
 			rc = err_set(e, ERR_TIMEOUT, "the backup is not up to date: %s",
 				     error[0] ? error : "it is still uploading");
 		if (rc)

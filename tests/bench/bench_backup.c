@@ -157,6 +157,31 @@ static int lag(struct bench *b)
 	return rc;
 }
 
+static int lag_bulk(struct bench *b)
+{
+	struct figure f = {
+		.name = "backup_lag_bulk",
+		.what = "the backup's lag while 32 clients write rows of 8 KiB as fast as they can",
+		.unit = "s",
+		.goal = 10,
+		.worst_at_most = 10,
+		.at_most = true,
+		.method = "as backup_lag",
+	};
+	struct load *l = NULL;
+	int rc = bench_open(b, 8);
+
+	if (!rc)
+		rc = fill_mib(b, 64, &l);
+	for (unsigned i = 0; !rc && i < b->runs; i++)
+		rc = lag_once(b, l, NULL, 0, &f);
+	load_free(l);
+	bench_close(b);
+	if (!rc)
+		bench_tell(&f);
+	return rc;
+}
+
 /* --- write rate --- */
 
 static struct figure detail(const char *name, const char *what, const char *unit, bool at_most)
@@ -470,6 +495,7 @@ static int run(struct bench *b)
 		const char *name;
 		int (*measure)(struct bench *b);
 	} parts[] = {{"backup_lag", lag},
+		     {"backup_lag", lag_bulk},
 		     {"backup_writes", writes},
 		     {"backup_restore", restore},
 		     {"backup_memory", memory}};

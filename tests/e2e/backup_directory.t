@@ -20,10 +20,6 @@ as_ann() { # SQL REGEX
 	run curl -s -u ann:wonder "http://127.0.0.1:$((base + 2))/v1/api/sql" -d "{\"namespace_id\":\"shop\",\"sql\":\"$1\"}"
 	[[ $out =~ $2 ]]
 }
-must() {
-	run d "$@"
-	[ "$code" = 0 ] || give_up "drover $*"
-}
 
 start_cluster old --nodes 3 --shards 2
 mkdir -p "$WORK/in/sub"

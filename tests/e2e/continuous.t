@@ -7,15 +7,7 @@ R=$WORK/repository KEY=$WORK/c/keys/backup.key
 export TMPDIR=$WORK/tmp
 mkdir "$TMPDIR"
 
-must() { # COMMAND...
-	run "$@"
-	[ "$code" = 0 ] || give_up "this succeeds: $*"
-}
 now() { date -u +%FT%T.%6NZ; }
-backup_has() { # EXPRESSION
-	run d backup status -o json
-	[ "$(j "($1) ? 1 : 0")" = 1 ]
-}
 list_has() { # EXPRESSION
 	run "$DROVER" backup list "$R" --key-file "$KEY" -o json
 	[ "$(j "($1) ? 1 : 0")" = 1 ]
@@ -26,7 +18,7 @@ status_says() { # CODE REGEX
 has_chunks() { [ "$(find "$R" -path '*/chunks/*' -type f | wc -l)" = "$1" ]; }
 put_file() { # NAME
 	head -c 100000 /dev/urandom >"$WORK/$1"
-	must d fs put "$WORK/$1" "docs:/$1"
+	must fs put "$WORK/$1" "docs:/$1"
 }
 restores_rows() { # ROWS [FLAG...]
 	exits_with 0 d restore "$R" --key-file "$KEY" --only main -d earlier --yes "${@:2}" &&
@@ -40,9 +32,10 @@ SEGMENT_MB=1
 make_cluster c --nodes 3
 for n in 1 2 3; do
 	set_key $n wal keep_mb 4
+	set_key $n wal unshipped_mb 1
 	set_key $n wal keep_entries 0
 done
-must d start all
+must start all
 wait_for 60 exits_with 0 d fs create docs --trash 0
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(1); CREATE TABLE filler(x)'
 put_file kept
@@ -82,14 +75,14 @@ run_is 0 'a key as a Windows editor saves it works' d backup list "$R" --key-fil
 
 compares_digests() { exits_with 0 d backup verify "$R" -o json && [ "$(j '$_->{digests}')" -ge 3 ]; }
 holds "verify compares the cluster's digests" until_true 60 compares_digests
-must d backup now
+must backup now
 holds 'and status shows when' until_true 60 status_says 0 'verified .* ago'
 truncate -s -1 "$R"/chunks/*/*
 run_is 1 'a damaged chunk fails the verification' d backup verify "$R"
 run_is 3 'which the next base copy still reports' d backup now --base
 holds 'and which degrades the cluster' until_true 60 status_says 3 'failed its verification'
 run_is 0 'that copy has replaced the chunk' d backup verify "$R"
-must d backup now
+must backup now
 holds 'the cluster is healthy again' wait_health healthy
 holds 'two base copies share one chunk' has_chunks 1
 
@@ -100,7 +93,7 @@ wait_for 60 backup_has '$_->{error}'
 must_write 'INSERT INTO t VALUES(2)'
 put_file brief
 during=$(now)
-must d fs rm docs:/brief
+must fs rm docs:/brief
 must_write 'INSERT INTO t VALUES(3)'
 in_trash() { [ "$(find "$C"/node?/data/chunks/trash -type f | wc -l)" = "$1" ]; }
 holds 'a file system without a trash keeps unshipped chunks' until_true 60 in_trash 2
@@ -109,17 +102,17 @@ run_is 6 'now gives up' d backup now -t 1s
 run_is 0 'a rolling restart is not held up' d restart all --rolling --yes
 holds 'the directory is not created again' test ! -e "$R"
 mv "$R.away" "$R"
-must d backup now
+must backup now
 holds 'the backup catches up without a gap' list_has '@{$_->{ranges}} == 1'
 holds 'a time in the outage is restored' restores_rows 2 --until "$during"
-must d restore "$R" --only docs -d docs2 --until "$during"
-must d fs get docs2:/brief "$WORK/back"
+must restore "$R" --only docs -d docs2 --until "$during"
+must fs get docs2:/brief "$WORK/back"
 holds 'with the file that was deleted during it' cmp "$WORK/brief" "$WORK/back"
-must d fs drop docs2 --yes
+must fs drop docs2 --yes
 
 # --- a longer one ---
 
-must d backup now -o json
+must backup now -o json
 shipped=$(j '$_->{shipped}[1]')
 mv "$R" "$R.away"
 wait_for 60 backup_has '$_->{error}'
@@ -134,7 +127,7 @@ log_has_moved_on() {
 }
 holds 'the log does not grow without limit' until_true 120 log_has_moved_on
 mv "$R.away" "$R"
-must d backup now
+must backup now
 holds 'a new range begins' list_has '@{$_->{ranges}} == 2 && $_->{ranges}[0]{ended} =~ /compacted/'
 holds 'status reports the gap' until_true 60 status_says 0 'the backup has a gap'
 holds 'so does an event' story_has 'the backup has a gap'
@@ -152,7 +145,7 @@ like "$err" 'entries .* are missing' 'and says which'
 rm -r "$R/base"
 run d backup now
 holds 'the loss of the base copy is an event' until_true 60 story_has 'the backup needs a new base copy'
-must d backup now
+must backup now
 holds 'and the cluster replaces it' restores_rows 4
 run_is 3 'list still reports the older ones' d backup list "$R"
 
@@ -162,53 +155,53 @@ mv "$R" "$R.away"
 cp -a "$R.away" "$R.older"
 mv "$R.away" "$R"
 must_write 'UPDATE t SET x = 44 WHERE x = 4'
-must d backup now
+must backup now
 mv "$R" "$R.away"
 mv "$R.older" "$R"
 rm -r "$R.away"
-must d backup now
+must backup now
 holds 'what the older copy lacks is shipped again' restores_rows 4
 holds 'with the newest change' sql_gives 44 'SELECT max(x) FROM t' -d earlier
 
 # --- retention ---
 
-must d backup enable "$R" --retain 1s
+must backup enable "$R" --retain 1s
 holds 'a second enable keeps the other settings' backup_has '$_->{max_lag_ms} == 1000'
-must d backup now --base
+must backup now --base
 holds 'all but the newest base copy expire' until_true 60 list_has '@{$_->{bases}} == 1 && @{$_->{ranges}} == 1'
 holds 'with the chunks of deleted files' until_true 60 has_chunks 1
 has_one_epoch() { [ "$(find "$R"/{base,log,refs} -type f -printf '%P\n' | sed 's,[-/].*,,' | sort -u | wc -l)" = 1 ]; }
 holds 'and their objects' until_true 60 has_one_epoch
 run_is 0 'the rest verifies' d backup verify "$R"
-must d backup enable "$R" --retain 1d
+must backup enable "$R" --retain 1d
 
 # --- a new member, whose own log begins after the backup's position, takes over ---
 
 mv "$R" "$R.away"
 wait_for 60 backup_has '$_->{error}'
 must_write 'DELETE FROM filler'
-must d snapshot all
-must d member add n4
+must snapshot all
+must member add n4
 n4_ships() { run d transfer n4 --group 0 && backup_has '$_->{node} eq "n4"'; }
 wait_for 60 n4_ships
 mv "$R.away" "$R"
-must d backup now
+must backup now
 holds "a new leader ships from the other members' logs" list_has '@{$_->{ranges}} == 1'
 
 # --- recovery from one node ---
 
-must d stop all --yes
-must "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes
-must d start 1
+must stop all --yes
+exits_with 0 "$DROVERD" recover -c "$C/node1/agent.ini" --force-new-cluster --yes || give_up 'the node is recovered'
+must start 1
 write_after_fault 'INSERT INTO t VALUES(5)'
 wait_for 60 list_has '@{$_->{ranges}} == 2 && $_->{ranges}[0]{ended} =~ /recovered/'
 holds 'a recovered cluster continues in a new range' until_true 60 restores_rows 5
-must d kill 1 --yes
+must kill 1 --yes
 
 # --- other clusters ---
 
 start_cluster new --nodes 1
-must d restore "$R" --key-file "$KEY"
+must restore "$R" --key-file "$KEY"
 holds 'a new cluster is restored' sql_gives 5 'SELECT count(*) FROM t'
 objects=$(find "$R" -type f | sort)
 run_is 8 'but cannot write to that repository' d backup enable "$R"
@@ -220,28 +213,28 @@ run d backup verify "$R" --key-file "$KEY" --latest
 like "$err" 'no digests to compare' 'a verification without digests says so'
 
 R=$WORK/second
-must d backup enable "$R" --key-file "$KEY" --max-lag 1h --retain 90d
+must backup enable "$R" --key-file "$KEY" --max-lag 1h --retain 90d
 must_write 'INSERT INTO t VALUES(6)'
 run_is 0 'the backup is disabled' d backup disable
 holds 'after the last write was shipped' restores_rows 6
-must d backup enable "$R" --key-file "$KEY" --max-lag 1s
+must backup enable "$R" --key-file "$KEY" --max-lag 1s
 holds 'enabled again, it continues the range' list_has '@{$_->{bases}} == 1'
 holds 'with its retention' backup_has '$_->{retain_ms} == 90 * 86400000'
 run_is 8 'a new target does not silently get another key' d backup enable "$WORK/third"
 
 # A row that changes behind the log's back is in the cluster's digest, but not in the backup.
-must d stop all --yes
+must stop all --yes
 cp -a "$C/node1" "$WORK/clone"
 sqlite3 "$C"/node1/data/group-1*/ns-1.db 'UPDATE t SET x = 0 WHERE x = 1'
-must d start all
+must start all
 wait_for 60 verified
 holds 'verify notices data that differ' until_true 60 exits_with 1 d backup verify "$R" --key-file "$KEY"
 like "$err" 'has digest .* but the cluster had' 'by their digest'
 
-must d stop all --yes
+must stop all --yes
 rm -r "$C/node1"
 mv "$WORK/clone" "$C/node1"
-must d start all
+must start all
 for n in 1 2 3 4 5; do write_after_fault "CREATE NAMESPACE n$n" && must_write "INSERT INTO t VALUES($n)"; done
 holds 'a clone of the disks cannot mix its log in' until_true 60 backup_has '($_->{error} // "") =~ /a copy of this cluster/'
 

@@ -3,9 +3,6 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-must() {
-	exits_with 0 d "$@" || give_up "this succeeds: $*"
-}
 begin() { # NAME
 	start_cluster "$1" --nodes 1
 	R=$WORK/$1-repository

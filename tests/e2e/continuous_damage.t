@@ -8,9 +8,6 @@ export TMPDIR=$WORK/tmp
 mkdir "$TMPDIR"
 RANDOM=${SEED:-$DEFAULT_SEED}
 
-must() {
-	exits_with 0 d "$@" || give_up "this succeeds: $*"
-}
 add_data() { # NAME
 	must_write 'INSERT INTO t VALUES(randomblob(50000))' -d shop
 	must_write "CREATE USER $1 PASSWORD 'secret' ROLE reader"

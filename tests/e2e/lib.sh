@@ -369,6 +369,15 @@ story_has() { # REGEX
 	grep -Eq -- "$1" "$WORK/out"
 }
 
+backup_has() { # EXPRESSION: about `drover backup status -o json`
+	run d backup status -o json
+	[ "$(j "($1) ? 1 : 0")" = 1 ]
+}
+
+must() { # ARGUMENT...: of a drover command that the rest of the test depends on
+	exits_with 0 d "$@" || give_up "this succeeds: drover $*"
+}
+
 pid_of() { # NODE
 	cat "$C/node$1/droverd.pid" 2>/dev/null
 }
