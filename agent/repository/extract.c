@@ -176,9 +176,10 @@ static int download_chunk(void *ctx, size_t i, struct err *e)
 	buf_init(&data, CHUNK_BYTES_MAX);
 	int rc = stored_chunks_get(x->repository, c, &data, e);
 	if (repository_is_damage(rc))
-		rc = x->o->allow_missing ? 0
-					 : err_wrap(e, "a file cannot be restored (--allow-missing "
-						       "restores the others)");
+		rc = x->o->allow_missing
+			     ? 0
+			     : err_wrap(e, "a file cannot be restored (--allow-missing "
+					   "restores the others, and with -n only names it)");
 	else if (!rc)
 		rc = write_file(path, strlen(x->o->dir), buf_slice(&data), e);
 	buf_done(&data);

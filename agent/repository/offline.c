@@ -101,6 +101,23 @@ static int list(struct repository *r, struct inventory *v, json_t **ret_result, 
 	return 0;
 }
 
+static int extract(struct repository *r, struct inventory *v, const struct extract_options *o,
+		   json_t **ret_result, struct err *e)
+{
+	const struct inventory_base *base = NULL;
+	struct err ignored;
+	int rc = inventory_find(v, o->until_us, &base, e);
+
+	if (rc)
+		return rc;
+	uint64_t epoch = base->epoch;
+	rc = extract_run(r, v, o, ret_result, e);
+	if (rc == ERR_NOT_FOUND && load(r, v, 0, &ignored) == 0 && v->bases[0].epoch > epoch)
+		err_wrap(e, "the base copy expired during the download; raise --retain of 'drover "
+			    "backup enable', and restore a later time");
+	return rc;
+}
+
 static int run(struct repository *r, struct inventory *v, const json_t *q, json_t **ret_result,
 	       struct err *e)
 {
@@ -119,7 +136,7 @@ static int run(struct repository *r, struct inventory *v, const json_t *q, json_
 	if (rc)
 		return rc;
 	if (strcmp(op, "extract") == 0)
-		return extract_run(r, v, &o, ret_result, e);
+		return extract(r, v, &o, ret_result, e);
 	if (strcmp(op, "list") != 0)
 		return err_set(e, ERR_PROTOCOL, "drover and droverd are different versions");
 	return list(r, v, ret_result, e);

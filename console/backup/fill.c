@@ -120,6 +120,42 @@ static int fill_fts5_options(struct fill *f, const struct layout_table *t, struc
 	return rc ? rc : sent;
 }
 
+static int check_table(sqlite3 *db, const struct layout_table *t, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	struct buf sql;
+
+	buf_init(&sql, SQL_BYTES_MAX);
+	layout_select(t, &sql);
+	int rc = db_prepare(db, buf_str(&sql), &stmt, e);
+	while (!rc && (rc = db_step(stmt, e)) == 1) {
+		size_t bytes = sql.len; /* the INSERT is longer */
+		for (int i = 0; i < sqlite3_column_count(stmt); i++) {
+			struct value v = db_column(stmt, i);
+			bytes += v.type >= VALUE_TEXT ? v.s.n : 1;
+		}
+		rc = bytes <= SQL_REQUEST_BYTES_MAX
+			     ? 0
+			     : err_set(e, ERR_LIMIT,
+				       "table %s: a row of %zu MiB exceeds the request size limit "
+				       "(%u MiB); only a new cluster can take it "
+				       "(drover-backup(7), 'Disaster recovery')",
+				       t->name, bytes >> 20, SQL_REQUEST_BYTES_MAX >> 20);
+	}
+	sqlite3_finalize(stmt);
+	buf_done(&sql);
+	return rc;
+}
+
+int fill_check(sqlite3 *db, const struct layout *l, struct err *e)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < l->tables_n && !rc; i++)
+		rc = l->tables[i].filled ? check_table(db, &l->tables[i], e) : 0;
+	return rc;
+}
+
 int fill_tables(struct fill *f, struct err *e)
 {
 	const struct layout *l = f->layout;

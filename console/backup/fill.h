@@ -22,5 +22,7 @@ struct fill {
 
 /* Sends all rows, and the options of full-text tables. The sender must switch foreign keys off. */
 int fill_tables(struct fill *f, struct err *e);
+/* Only reads the file. ERR_LIMIT: a row is too large for a request. */
+int fill_check(sqlite3 *db, const struct layout *l, struct err *e);
 
 #endif

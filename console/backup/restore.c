@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define WINDOW 4
 #define TIMEOUT_MS 60000
@@ -49,6 +50,59 @@ static int set_number(struct restore *r, const char *pragma, int64_t number, str
 
 	snprintf(sql, sizeof sql, "PRAGMA %s = %" PRId64, pragma, number);
 	return run_one(r, "pragma", pragma, sql, e);
+}
+
+/* Not interruptible, because an empty namespace without the mark would look complete. */
+static int mark_unfinished(const struct restore *r, struct err *e)
+{
+	const struct sender_options o = {.client = r->o->client,
+					 .namespace = r->o->namespace,
+					 .window = 1,
+					 .timeout_ms = TIMEOUT_MS};
+	struct sender *sender = NULL;
+	char sql[200];
+	const char *texts[] = {sql};
+	int rc = sender_new(&sender, &o, e);
+
+	sqlite3_snprintf(sizeof sql, sql,
+			 "CREATE VIEW " RESTORE_UNFINISHED " AS SELECT %.40Q AS backup_time",
+			 r->o->backup_time);
+	if (!rc)
+		rc = sender_run(sender, texts, 1, e);
+	sender_free(sender);
+	return rc;
+}
+
+static int mark_finished(struct restore *r, struct err *e)
+{
+	static const char unmark[] = "DROP VIEW " RESTORE_UNFINISHED;
+
+	if (r->o->contents)
+		return restore_files_publish(r->sender, &r->o->replaced, unmark, e);
+	/* A copy of incomplete data is incomplete too. */
+	if (restore_check_finished(r->db, NULL) == ERR_REFUSED)
+		return 0;
+	return run_one(r, "view", RESTORE_UNFINISHED, unmark, e);
+}
+
+int restore_check_finished(sqlite3 *db, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	char time[CLOCK_TEXT_BYTES] = "";
+	int rc = db_prepare(
+		db,
+		"SELECT sql FROM sqlite_schema WHERE type = 'view' AND name = '" RESTORE_UNFINISHED
+		"'",
+		&stmt, e);
+
+	if (!rc && (rc = db_step(stmt, e)) == 1) {
+		sscanf((const char *)sqlite3_column_text(stmt, 0), "%*[^']'%27[-0-9T:.Z]", time);
+		rc = err_set(e, ERR_REFUSED,
+			     "it is incomplete, because a restore into it%s%s had not finished",
+			     time[0] ? " of the state at " : "", time);
+	}
+	sqlite3_finalize(stmt);
+	return rc;
 }
 
 static int make_tables(struct restore *r, struct err *e)
@@ -136,7 +190,8 @@ static int make_indexes(struct restore *r, bool first, struct err *e)
 
 	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
 		const struct layout_object *o = &r->l->objects[i];
-		if (o->kind != LAYOUT_INDEX || r->made[i] || (first && !is_large(r, o->table)))
+		if (o->kind != LAYOUT_INDEX || r->made[i] ||
+		    (first && !r->o->indexes_first && !is_large(r, o->table)))
 			continue;
 		rc = run_one(r, "index", o->name, o->sql, e);
 		r->made[i] = true;
@@ -149,8 +204,10 @@ static int make_objects(struct restore *r, enum layout_kind kind, const char *wh
 	int rc = 0;
 
 	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
-		if (r->l->objects[i].kind == kind && !restore_files_is_marker(&r->l->objects[i]))
-			rc = run_one(r, what, r->l->objects[i].name, r->l->objects[i].sql, e);
+		const struct layout_object *o = &r->l->objects[i];
+		if (o->kind == kind && !restore_files_is_marker(o) &&
+		    strcmp(o->name, RESTORE_UNFINISHED) != 0)
+			rc = run_one(r, what, o->name, o->sql, e);
 	}
 	return rc;
 }
@@ -283,10 +340,9 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 		rc = make_objects(r, LAYOUT_TRIGGER, "trigger", e);
 	if (!rc)
 		rc = verify(r, e);
-	if (rc || !r->o->contents)
-		return rc;
-	rc = contents_confirm(r->o->contents, e);
-	return rc ? rc : restore_files_publish(r->sender, &r->o->replaced, e);
+	if (!rc && r->o->contents)
+		rc = contents_confirm(r->o->contents, e);
+	return rc ? rc : mark_finished(r, e);
 }
 
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,
@@ -314,6 +370,8 @@ int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_optio
 	/* A transaction gives a consistent view, even if somebody writes to the file. */
 	if (!rc)
 		rc = db_exec(db, "BEGIN", e);
+	if (!rc)
+		rc = mark_unfinished(&r, e);
 	if (!rc)
 		rc = fill_all(&r, &result, e);
 	sqlite3_exec(db, "ROLLBACK", NULL, NULL, NULL);

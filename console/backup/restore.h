@@ -1,5 +1,9 @@
 /* Fills an empty namespace from a SQLite file by logged writes, and then compares the two.
  *
+ * That takes many transactions, so the namespace has the view RESTORE_UNFINISHED from the first to
+ * the last. Any backup that is made meanwhile, or after a failure, has the view too, and so cannot
+ * pass for the complete data.
+ *
  * Threads: one.
  */
 #ifndef DROVER_CONSOLE_BACKUP_RESTORE_H
@@ -9,12 +13,16 @@
 #include "console/backup/contents.h"
 #include "console/backup/restore_files.h"
 
+#define RESTORE_UNFINISHED "unfinished_drover_restore"
+
 struct restore_options {
 	struct client *client;
 	const char *namespace;		/* exists, is empty, and has no other writers */
 	struct files_counters replaced; /* of the file system that was there */
 	struct contents *contents;	/* NULL unless it is a file system */
 	bool unchecked;			/* CHECK constraints take effect only after the rows */
+	bool indexes_first;	 /* before the rows, which is slower but needs no long statement */
+	const char *backup_time; /* for RESTORE_UNFINISHED; may be empty */
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
@@ -29,5 +37,7 @@ struct restore_result {
 /* Foreign keys are not checked. ERR_CORRUPT: the restored data differ from the file. */
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,
 		 struct restore_result *ret_result, struct err *e);
+/* ERR_REFUSED: the file is a copy of a namespace whose restore had not finished. */
+int restore_check_finished(sqlite3 *db, struct err *e);
 
 #endif

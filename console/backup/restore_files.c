@@ -64,10 +64,12 @@ int restore_files_counters(struct client *c, const char *namespace,
 	return 0;
 }
 
-int restore_files_publish(struct sender *s, const struct files_counters *replaced, struct err *e)
+int restore_files_publish(struct sender *s, const struct files_counters *replaced,
+			  const char *first_sql, struct err *e)
 {
 	char inodes[256], sessions[200];
 	const char *const texts[] = {
+		first_sql,
 		"DELETE FROM fs_session",
 		"DELETE FROM fs_lock",
 		/* The agents delete removed files that session 0 holds. */

@@ -27,7 +27,9 @@ int restore_files_detect(sqlite3 *db, bool *ret_files, struct err *e);
 /* Reads the counters of the file system that is about to be replaced; 0 if there is none. */
 int restore_files_counters(struct client *c, const char *namespace,
 			   struct files_counters *ret_counters, struct err *e);
-/* Makes the restored tables a file system. */
-int restore_files_publish(struct sender *s, const struct files_counters *replaced, struct err *e);
+/* Makes the restored tables a file system. `first_sql` runs in the same transaction, while SQL may
+ * still write. */
+int restore_files_publish(struct sender *s, const struct files_counters *replaced,
+			  const char *first_sql, struct err *e);
 
 #endif

@@ -8,7 +8,7 @@
 #include "console/backup/finish.h"
 #include "console/backup/integrity.h"
 #include "console/backup/meta.h"
-#include "console/backup/restore_files.h"
+#include "console/backup/restore.h"
 #include "console/cli/event.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/problems.h"
@@ -221,7 +221,8 @@ static int follow_references(struct saving *s, struct err *e)
 	bool files = false;
 	int rc = db_open_read(s->part, &db, e);
 
-	if (!rc && !cli_flag(s->cli, "fast") && integrity_check_references(db, &why))
+	if (!rc && (restore_check_finished(db, &why) ||
+		    (!cli_flag(s->cli, "fast") && integrity_check_references(db, &why))))
 		fprintf(stderr, "drover backup: warning: %s: %s\n", s->stamp.namespace, why.text);
 	if (!rc)
 		rc = restore_files_detect(db, &files, e);

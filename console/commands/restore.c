@@ -107,7 +107,7 @@ static const struct flag restore_flags[] = {
 	{"users", 0, FLAG_BOOL, NULL, NULL, "restore users even if the cluster has its own"},
 	{"settings", 0, FLAG_BOOL, NULL, NULL, "restore settings even if the cluster has its own"},
 	{"allow-missing", 0, FLAG_BOOL, NULL, NULL,
-	 "continue if file contents or newer namespaces are missing"},
+	 "continue if file contents, rows or newer namespaces are missing"},
 	{"into", 0, FLAG_TEXT, "NAMESPACE", NULL,
 	 "restore missing rows into this namespace, keeping newer writes"},
 	{"table", 't', FLAG_TEXT, "TABLE", NULL,
@@ -135,7 +135,8 @@ const struct command command_restore = {
 	.help = "restore a cluster, a namespace or only missing rows from a backup",
 	.details = "Writes the tables, rows, indexes, views and triggers of FILE to the running "
 		   "cluster, then compares the two. The namespace is created if needed; one that "
-		   "holds data is refused unless --yes is given to drop that data. FILE may be any "
+		   "holds data is refused unless --yes is given to drop that data; stop its "
+		   "applications first. FILE may be any "
 		   "SQLite database, or a directory from 'drover backup DIR/'. Its users and "
 		   "settings are restored if the cluster has none of its own.\n\n"
 		   "URL is the repository of a continuous backup, which is restored as of --until, "

@@ -1,8 +1,10 @@
 #include "console/commands/restore_item.h"
 
 #include "common/clock.h"
+#include "console/backup/fill.h"
 #include "console/backup/integrity.h"
 #include "console/cli/cli.h"
+#include "console/cli/event.h"
 #include "console/cluster/cluster.h"
 #include "console/commands/restore_into.h"
 #include "console/text/output.h"
@@ -103,6 +105,8 @@ static int check_readable(const struct restore_item *r, struct err *e)
 		rc = layout_read(db, &l, e);
 	for (size_t i = 0; i < l.tables_n && !rc; i++)
 		rc = check_full_text(r, &l.tables[i], e);
+	if (!rc && (rc = fill_check(db, &l, e)))
+		err_wrap(e, "%s", r->shown);
 	layout_done(&l);
 	sqlite3_close(db);
 	return rc;
@@ -202,6 +206,41 @@ static void print_done(struct restore_item *r)
 	       time);
 }
 
+/* Changes the options if that avoids the error. Each remedy is tried once. */
+static bool choose_retry(struct restore_item *r, struct restore_options *o, const struct err *e)
+{
+	const char *how;
+
+	/* A CHECK that depends on the time, for example, may reject rows that it once accepted. */
+	if (!o->unchecked && r->stamped && strstr(e->text, "CHECK constraint failed")) {
+		o->unchecked = true;
+		how = "to restore the rows as they were";
+	} else if (!o->indexes_first && e->code == ERR_TIMEOUT &&
+		   slice_begins(slice_str(e->text), "index ")) {
+		o->indexes_first = true;
+		how = "with the indexes before the rows";
+	} else {
+		return false;
+	}
+	progress_end(&r->progress);
+	fprintf(stderr, "drover restore: warning: %s: %s; starting again %s\n", r->shown, e->text,
+		how);
+	return true;
+}
+
+static void report_partial(const struct restore_item *r, const struct err *e)
+{
+	fprintf(stderr,
+		"drover restore: namespace %s is only partly restored; repeat the command with "
+		"--yes to drop its contents and start again\n",
+		r->namespace);
+	if (strstr(e->text, "UNIQUE constraint failed"))
+		fputs("drover restore: another client may have written to it; stop the "
+		      "applications that use it first\n",
+		      stderr);
+	event_record(r->cli, "left namespace %s partly restored from %s", r->namespace, r->shown);
+}
+
 /* After the namespace was created or emptied, a failure leaves it incomplete, which is reported. */
 static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, struct err *e)
 {
@@ -210,6 +249,7 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		.namespace = r->namespace,
 		.interrupted = cli_interrupted,
 		.contents = r->files ? &r->contents : NULL,
+		.backup_time = r->stamped && !r->forward.dir[0] ? r->stamp.made_at : "",
 		.told = told,
 		.ctx = r,
 	};
@@ -225,24 +265,14 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		return rc;
 	if (!rc)
 		rc = restore_fill(db, l, &o, &r->result, e);
-	/* A CHECK that depends on the time, for example, may reject rows that it once accepted. */
-	if (rc && r->stamped && strstr(e->text, "CHECK constraint failed")) {
-		progress_end(&r->progress);
-		fprintf(stderr,
-			"drover restore: warning: %s: %s; starting again to restore the rows as "
-			"they were\n",
-			r->shown, e->text);
-		o.unchecked = true;
+	while (rc && choose_retry(r, &o, e)) {
 		if ((rc = target_empty(&r->target, e)) == 0 &&
 		    (rc = target_make(&r->target, e)) == 0)
 			rc = restore_fill(db, l, &o, &r->result, e);
 	}
 	progress_end(&r->progress);
 	if (rc)
-		fprintf(stderr,
-			"drover restore: namespace %s is only partly restored; repeat the command "
-			"with --yes to drop its contents and start again\n",
-			r->namespace);
+		report_partial(r, e);
 	return rc;
 }
 
@@ -299,6 +329,26 @@ static int check_source(struct restore_item *r, struct err *e)
 	return rc;
 }
 
+static int check_finished(const struct restore_item *r, struct err *e)
+{
+	struct err why = {0};
+	sqlite3 *db = NULL;
+	int rc = db_open_read(source(r), &db, &why);
+
+	if (!rc)
+		rc = restore_check_finished(db, &why);
+	sqlite3_close(db);
+	if (rc != ERR_REFUSED)
+		return rc ? err_set(e, rc, "%s", why.text) : 0;
+	if (!cli_flag(r->cli, "allow-missing"))
+		return err_set(e, rc,
+			       "%s: %s; choose an earlier backup or --until time, or accept it "
+			       "with --allow-missing",
+			       r->shown, why.text);
+	fprintf(stderr, "drover restore: warning: %s: %s\n", r->shown, why.text);
+	return 0;
+}
+
 int restore_item_check(struct restore_item *r, struct err *e)
 {
 	sqlite3 *db = NULL;
@@ -310,6 +360,8 @@ int restore_item_check(struct restore_item *r, struct err *e)
 	sqlite3_close(db);
 	if (!rc)
 		rc = go_forward(r, e);
+	if (!rc)
+		rc = check_finished(r, e);
 	return rc || cli_given(r->cli, "into") ? rc : check_source(r, e);
 }
 
