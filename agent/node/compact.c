@@ -2,7 +2,7 @@
 
 #include "agent/request/service.h"
 
-#define UNSHIPPED_DISK_SHARE 4 /* at most this fraction of the free space */
+#define UNSHIPPED_DISK_SHARE 4 /* unshipped log takes at most a quarter of the free space */
 
 static uint64_t backup_needs(struct service *svc, uint32_t group)
 {
