@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #define TAIL_LINES 12
+#define EXIT_WAIT_MS 30000
 
 static int check_agent_file(const struct conf_node *node, struct agent_conf *scratch, struct err *e)
 {
@@ -88,14 +89,28 @@ static void log_tail(const struct conf_node *node, const struct control_started 
 	}
 }
 
+/* A killed agent keeps its files and ports until its last write to the disk has returned. */
+static bool is_exiting(const struct conf_node *node, const struct control_look *look)
+{
+	return node->control == CONF_CONTROL_LOCAL && look->state == CONTROL_RUNNING && !look->pid;
+}
+
 /* Starts one node, or sets its outcome if it cannot be started. Returns true if it is starting. */
 static bool launch(struct outcome *o, struct control_started *ret_started)
 {
 	const struct control_ops *ops = control_of(o->node);
 	struct control_look look;
 	struct err e = {0};
+	uint64_t until_ms = clock_mono_ms() + EXIT_WAIT_MS;
 
-	ops->look(o->node, &look);
+	for (ops->look(o->node, &look); is_exiting(o->node, &look); ops->look(o->node, &look)) {
+		if (clock_mono_ms() > until_ms || cli_interrupted()) {
+			outcome_conclude(o, EXIT_FAILED, "failed",
+					 "its previous process is still exiting; try again");
+			return false;
+		}
+		usleep(10000);
+	}
 	o->pid = look.pid;
 	if (look.state == CONTROL_RUNNING) {
 		outcome_conclude(o, EXIT_DONE, "already_running", "already running, pid %d",

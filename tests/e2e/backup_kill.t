@@ -78,9 +78,9 @@ wait_health healthy || give_up 'the cluster becomes healthy again'
 start_backup again --node "$source"
 again=$!
 hold_backup again "$again"
-holds 'it is killed in the middle of another one' kill -KILL "$(pid_of "$source")"
-kill -CONT "$again"
+run_is 0 'it is killed in the middle of another one' d kill "$source" --yes
 run_is 0 'and started again' d start "$source"
+kill -CONT "$again"
 end_backup "$again"
 is "$code" 0 'the backup goes on with it'
 like "$(cat "$WORK/again.out")" "from n$source\$" 'and with nobody else'

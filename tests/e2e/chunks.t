@@ -44,7 +44,7 @@ has_some() {
 	[ "$(wc -l <"$WORK/acknowledged")" -ge 20 ]
 }
 until_true 60 has_some || give_up 'chunks are written'
-kill -KILL "$(pid_of 2)"
+must kill 2 --yes
 wait $! 2>/dev/null
 last=$(tail -n 1 "$WORK/acknowledged")
 run d start n2
