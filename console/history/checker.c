@@ -79,9 +79,11 @@ static void put_elements(struct checker *c, size_t first, uint32_t count)
 
 static void put_steps(struct checker *c, const struct operation *o)
 {
+	static const char *const reads[] = {"reads ", "", "locks "};
+
 	for (uint32_t i = 0; i < o->count; i++) {
 		const struct micro *m = &c->h->micros[o->first + i];
-		checker_say(c, "%s%s", i ? ", " : "", m->append ? "appends " : "reads ");
+		checker_say(c, "%s%s", i ? ", " : "", m->append ? "appends " : reads[m->mode]);
 		if (m->append) {
 			put(c, m->value);
 			checker_say(c, " to ");

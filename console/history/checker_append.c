@@ -1,4 +1,4 @@
-/* Checks transactions on lists for strict serializability, by searching for cycles (verdict.h). The
+/* Checks transactions on lists for their isolation level, by searching for cycles (verdict.h). The
  * method is that of Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
  * Experimental Observations", VLDB 2020); the names of the anomalies are Adya's.
  *
@@ -13,9 +13,13 @@
  * for time, if one transaction was over before the other began; these exist only between
  * transactions that must be linearizable. A cycle of edges is a contradiction. It is named after
  * the weakest kinds of edges that it needs. Reads of level session are checked separately.
+ *
+ * Node i is the commit of operation i. Below SERIALIZABLE each step has a node too, and edges
+ * attach where isolation.h says, so that the anomalies which a level allows form no cycle.
  */
 #include "console/history/checker.h"
 #include "console/history/graph.h"
+#include "console/history/isolation.h"
 #include "console/history/lists.h"
 
 #include <stdlib.h>
@@ -31,8 +35,29 @@ struct append_check {
 	uint32_t unseen_n;
 	uint32_t *unseen_from; /* by key: index of its first one in unseen, + 1; 0: none */
 	uint32_t *stand_in;    /* by key: its node */
-	uint32_t nodes;
+	uint32_t first_stand_in, nodes;
 };
+
+static uint32_t node_of(const struct history *h, uint32_t op, uint32_t point)
+{
+	const struct operation *o = &h->operations[op];
+
+	if (isolation_is_serial(h) || point == o->count)
+		return op;
+	return h->operations_n + (uint32_t)o->first + point;
+}
+
+/* The inverse of node_of; slow. */
+static uint32_t operation_of(const struct history *h, uint32_t node)
+{
+	uint32_t op = h->operations_n - 1;
+
+	if (node <= op)
+		return node;
+	while (node_of(h, op, 0) > node)
+		op--;
+	return op;
+}
 
 /* --- appends that no read contains --- */
 
@@ -49,11 +74,13 @@ static int compare_unseen(const void *a, const void *b, void *ctx)
 static int find_unseen(struct append_check *a, struct err *e)
 {
 	struct lists *l = &a->lists;
+	const struct history *h = a->c->h;
 
-	a->nodes = a->c->h->operations_n;
+	a->first_stand_in = h->operations_n + (isolation_is_serial(h) ? 0 : (uint32_t)h->micros_n);
+	a->nodes = a->first_stand_in;
 	a->unseen = calloc((size_t)l->appends_n + 1, sizeof *a->unseen);
-	a->unseen_from = calloc(a->c->h->symbols.n, sizeof *a->unseen_from);
-	a->stand_in = calloc(a->c->h->symbols.n, sizeof *a->stand_in);
+	a->unseen_from = calloc(h->symbols.n, sizeof *a->unseen_from);
+	a->stand_in = calloc(h->symbols.n, sizeof *a->stand_in);
 	if (!a->unseen || !a->unseen_from || !a->stand_in)
 		return err_set(e, ERR_NOMEM, "no memory to judge lists");
 	for (uint32_t i = 0; i < l->appends_n; i++) {
@@ -82,11 +109,11 @@ static bool has_unseen(const struct append_check *a, uint32_t op, uint32_t key)
 	return false;
 }
 
-/* Adds edges from an operation to all transactions with unread appends to the key. */
-static int before_unseen(struct append_check *a, uint32_t op, uint32_t key, enum edge_kind kind,
-			 struct err *e)
+/* Adds edges from a node of an operation to all transactions with unread appends to the key. */
+static int before_unseen(struct append_check *a, uint32_t op, uint32_t node, uint32_t key,
+			 enum edge_kind kind, struct err *e)
 {
-	struct edge edge = {.from = op, .key = key, .kind = kind};
+	struct edge edge = {.from = node, .key = key, .kind = kind};
 	int rc = 0;
 
 	if (!a->unseen_from[key])
@@ -122,13 +149,15 @@ static int add_orders(struct append_check *a, struct err *e)
 		const uint32_t *order = lists_elements(l, longest);
 		edge.from = lists_find(l, key, order[0])->op;
 		for (uint32_t i = 1; i < longest->count && !rc; i++) {
-			edge.to = lists_find(l, key, order[i])->op;
+			const struct append *next = lists_find(l, key, order[i]);
+			edge.to = node_of(a->c->h, next->op, next->step);
 			edge.value = order[i];
-			rc = graph_add(&a->graph, &edge, e);
-			edge.from = edge.to;
+			if (next->op != edge.from)
+				rc = graph_add(&a->graph, &edge, e);
+			edge.from = next->op;
 		}
 		if (!rc)
-			rc = before_unseen(a, edge.from, key, EDGE_WW, e);
+			rc = before_unseen(a, edge.from, edge.from, key, EDGE_WW, e);
 	}
 	for (uint32_t i = 0; i < a->unseen_n && !rc; i++) {
 		const struct append *unseen = &l->appends[a->unseen[i]];
@@ -140,8 +169,11 @@ static int add_orders(struct append_check *a, struct err *e)
 	return rc;
 }
 
-static int add_read(struct append_check *a, uint32_t op, const struct micro *m, struct err *e)
+static int add_read(struct append_check *a, uint32_t op, uint32_t step, struct err *e)
 {
+	const struct history *h = a->c->h;
+	const struct micro *m = &h->micros[h->operations[op].first + step];
+	struct read_span span = isolation_read_span(h, &h->operations[op], step);
 	const struct lists *l = &a->lists;
 	const struct micro *longest = l->longest[m->key];
 	struct edge edge = {.key = m->key};
@@ -150,32 +182,55 @@ static int add_read(struct append_check *a, uint32_t op, const struct micro *m, 
 	if (m->count) {
 		edge.value = lists_elements(l, m)[m->count - 1];
 		edge.from = lists_find(l, m->key, edge.value)->op;
-		edge.to = op;
+		edge.to = node_of(h, op, span.from);
 		edge.kind = EDGE_WR;
 		rc = graph_add(&a->graph, &edge, e);
 	}
 	if (rc)
 		return rc;
+	edge.from = node_of(h, op, span.until);
 	if (m->count == longest->count)
-		return before_unseen(a, op, m->key, EDGE_RW, e);
+		return before_unseen(a, op, edge.from, m->key, EDGE_RW, e);
 	edge.value = lists_elements(l, longest)[m->count];
-	edge.from = op;
 	edge.to = lists_find(l, m->key, edge.value)->op;
 	edge.kind = EDGE_RW;
 	return graph_add(&a->graph, &edge, e);
 }
 
-static int add_reads(struct append_check *a, struct err *e)
+/* Adds edges for time to the steps of a transaction, from those that ended while it was running. */
+static int add_step_times(struct append_check *a, uint32_t op, struct err *e)
+{
+	const struct history *h = a->c->h;
+	const struct operation *o = &h->operations[op];
+	int rc = 0;
+
+	for (uint32_t i = 0, at = o->invoked; i < o->count; i++) {
+		for (; at < h->micros[o->first + i].sent_after && !rc; at++) {
+			struct edge edge = {h->events.p[at] / 2, node_of(h, op, i), 0, 0,
+					    EDGE_TIME};
+			if (operation_end(&h->operations[edge.from]) == at + 1)
+				rc = graph_add(&a->graph, &edge, e);
+		}
+	}
+	return rc;
+}
+
+static int add_steps(struct append_check *a, struct err *e)
 {
 	const struct history *h = a->c->h;
 	int rc = 0;
 
 	for (uint32_t op = 0; op < h->operations_n; op++) {
 		const struct operation *o = &h->operations[op];
-		for (uint32_t i = 0; o->outcome == HISTORY_OK && i < o->count && !rc; i++) {
-			if (!h->micros[o->first + i].append)
-				rc = add_read(a, op, &h->micros[o->first + i], e);
+		for (uint32_t i = 0; a->lists.committed[op] && i < o->count && !rc; i++) {
+			struct edge next = {node_of(h, op, i), node_of(h, op, i + 1), 0, 0,
+					    EDGE_PASS};
+			rc = graph_add(&a->graph, &next, e);
+			if (!rc && o->outcome == HISTORY_OK && !h->micros[o->first + i].append)
+				rc = add_read(a, op, i, e);
 		}
+		if (!rc && o->outcome == HISTORY_OK && !isolation_is_serial(h))
+			rc = add_step_times(a, op, e);
 	}
 	return rc;
 }
@@ -197,9 +252,11 @@ static int add_time(struct append_check *a, struct err *e)
 		if (!a->lists.committed[op] || o->level != HISTORY_LINEARIZABLE)
 			continue;
 		if (!over) {
+			uint32_t begin = node_of(h, op, 0);
 			for (size_t k = 0; k < front.n && !rc; k++)
 				rc = graph_add(&a->graph,
-					       &(struct edge){front.p[k], op, 0, 0, EDGE_TIME}, e);
+					       &(struct edge){front.p[k], begin, 0, 0, EDGE_TIME},
+					       e);
 			continue;
 		}
 		if (o->outcome != HISTORY_OK)
@@ -339,7 +396,8 @@ static int compare_updates(const void *a, const void *b)
 	return (x->op > y->op) - (x->op < y->op);
 }
 
-/* Finds the first read of each key to which the transaction appends later. */
+/* Finds the first read of each key to which the transaction appends later, if the level protects
+ * that read. */
 static size_t updates_of(const struct history *h, uint32_t op, struct update *updates)
 {
 	const struct operation *o = &h->operations[op];
@@ -352,7 +410,7 @@ static size_t updates_of(const struct history *h, uint32_t op, struct update *up
 			first = steps[k].key != steps[i].key;
 		for (uint32_t k = i + 1; k < o->count && first; k++)
 			appends = appends || (steps[k].append && steps[k].key == steps[i].key);
-		if (first && appends)
+		if (first && appends && isolation_read_span(h, o, i).until == o->count)
 			updates[n++] = (struct update){steps[i].key, steps[i].count, op};
 	}
 	return n;
@@ -392,9 +450,9 @@ static int check_lost_updates(struct append_check *a, struct err *e)
 
 /* --- cycles --- */
 
-/* Replaces edges through an auxiliary node by one edge, and consecutive edges for time by a single
- * one. */
-static void shorten(const struct append_check *a, struct cycle *cycle)
+/* Leaves only edges between operations, and joins consecutive edges for time. Returns their number.
+ */
+static uint32_t shorten(const struct append_check *a, struct cycle *cycle)
 {
 	uint32_t n = cycle->n < CYCLE_MAX ? cycle->n : CYCLE_MAX, kept = 0, start = 0;
 	struct edge edges[CYCLE_MAX] = {{0}};
@@ -408,18 +466,25 @@ static void shorten(const struct append_check *a, struct cycle *cycle)
 	for (uint32_t i = 0; i < n; i++) {
 		const struct edge *edge = &cycle->edges[(start + i) % n];
 		struct edge *last = kept ? &edges[kept - 1] : NULL;
-		if (last && last->to >= a->c->h->operations_n) {
+		if (last && last->to >= a->first_stand_in) {
 			last->to = edge->to;
 			last->value = edge->value;
 		} else if (last && last->kind == EDGE_TIME && edge->kind == EDGE_TIME) {
 			last->to = edge->to;
-		} else {
+		} else if (edge->kind != EDGE_PASS) {
 			edges[kept++] = *edge;
 		}
+	}
+	if (kept && edges[kept - 1].to >= a->first_stand_in) /* where a long cycle was cut */
+		kept--;
+	for (uint32_t i = 0; i < kept; i++) {
+		edges[i].from = operation_of(a->c->h, edges[i].from);
+		edges[i].to = operation_of(a->c->h, edges[i].to);
 	}
 	memcpy(cycle->edges, edges, kept * sizeof *edges);
 	if (cycle->n <= CYCLE_MAX)
 		cycle->n = kept;
+	return kept;
 }
 
 static void tell_edge(struct checker *c, const struct edge *edge, uint32_t i, uint32_t n)
@@ -439,6 +504,9 @@ static void tell_edge(struct checker *c, const struct edge *edge, uint32_t i, ui
 	else if (edge->kind == EDGE_RW)
 		checker_say(c, "T%u read %s without %s, which T%u appended (rw)\n", i + 1, key.text,
 			    value.text, next);
+	else if (from->completed > to->invoked)
+		checker_say(c, "T%u ended in line %u, before T%u sent its statement (time)\n",
+			    i + 1, line_of(from->completed), next);
 	else
 		checker_say(c, "T%u ended in line %u, T%u began in line %u (time)\n", i + 1,
 			    line_of(from->completed), next, line_of(to->invoked));
@@ -449,20 +517,19 @@ static void tell_cycle(struct append_check *a, const char *name, const char *suf
 {
 	struct checker *c = a->c;
 	char anomaly[48];
+	uint32_t n = shorten(a, cycle);
 
-	shorten(a, cycle);
 	snprintf(anomaly, sizeof anomaly, "%s%s", name, suffix);
 	if (cycle->n > CYCLE_MAX)
 		checker_violated(c, anomaly,
-				 "%s: a cycle of more than %u transactions, each of which must "
+				 "%s: a cycle of at least %u transactions, each of which must "
 				 "come before the next",
-				 anomaly, CYCLE_MAX);
+				 anomaly, n);
 	else
 		checker_violated(c, anomaly,
 				 "%s: a cycle of %u transactions, each of which must come before "
 				 "the next",
 				 anomaly, cycle->n);
-	uint32_t n = cycle->n < CYCLE_MAX ? cycle->n : CYCLE_MAX;
 	for (uint32_t i = 0; i < n; i++) {
 		checker_say(c, "T%u:", i + 1);
 		checker_tell(c, &c->h->operations[cycle->edges[i].from]);
@@ -515,7 +582,7 @@ static int check_graph(struct append_check *a, struct err *e)
 	if (!rc)
 		rc = add_orders(a, e);
 	if (!rc)
-		rc = add_reads(a, e);
+		rc = add_steps(a, e);
 	if (!rc)
 		rc = add_time(a, e);
 	if (!rc)
@@ -526,6 +593,8 @@ static int check_graph(struct append_check *a, struct err *e)
 		rc = check_sessions(a, e);
 	if (!rc && *verdict == VERDICT_HOLDS)
 		check_cycles(a);
+	if (!rc && *verdict == VERDICT_HOLDS && a->c->h->isolation && !a->lists.any_observed)
+		checker_undecided(a->c, "nothing was checked: no transaction read an append");
 	if (!rc && *verdict == VERDICT_HOLDS)
 		checker_holds(a->c,
 			      "%u transactions with %u appends: no cycle among %zu dependencies",

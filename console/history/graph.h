@@ -19,7 +19,7 @@ enum edge_kind {
 	EDGE_WR = 2,	/* its append was read by the other */
 	EDGE_RW = 4,	/* read the state before the other's append */
 	EDGE_TIME = 16, /* completed before the other began */
-	EDGE_PASS = 32, /* from an auxiliary node that represents others; always followed */
+	EDGE_PASS = 32, /* from an auxiliary node; always followed */
 };
 
 struct edge {

@@ -18,6 +18,30 @@ const char *history_op_name(enum history_op op)
 	return (unsigned)op < HISTORY_OPS ? op_names[op] : "?";
 }
 
+const char *history_read_mode_name(enum history_read_mode mode)
+{
+	static const char *const names[] = {"r", "r+", "r-lock"};
+
+	return names[mode];
+}
+
+const char *history_isolation_name(enum history_isolation isolation)
+{
+	static const char *const names[] = {NULL, "read-committed", "repeatable-read",
+					    "serializable"};
+
+	return names[isolation];
+}
+
+enum history_isolation history_isolation_find(const char *name)
+{
+	for (unsigned i = HISTORY_READ_COMMITTED; name && i <= HISTORY_SERIALIZABLE; i++) {
+		if (strcmp(name, history_isolation_name(i)) == 0)
+			return i;
+	}
+	return HISTORY_NO_ISOLATION;
+}
+
 struct history_value history_int(int64_t i)
 {
 	return (struct history_value){.type = HISTORY_INT, .i = i};
@@ -108,6 +132,7 @@ int history_new(struct history **ret_history, const struct history_options *o, s
 	if (!h)
 		return err_set(e, ERR_NOMEM, "no memory for a history");
 	h->kind = o->kind;
+	h->isolation = o->isolation;
 	h->no_overdraft = o->no_overdraft;
 	h->events_max = o->events_max ? o->events_max : HISTORY_EVENTS_MAX;
 	h->sink = o->sink;

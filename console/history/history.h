@@ -44,7 +44,8 @@
  *
  * Fields of the head: register "initial" (default null) and counter "initial" (default 0) apply to
  * every key. bank requires "accounts": {"a":100,…}, and "overdraft": false means that no balance is
- * ever negative (default true).
+ * ever negative (default true). append may have "isolation": "read-committed", "repeatable-read" or
+ * "serializable" (isolation.h). Besides "r", its reads can be "r+" and "r-lock".
  *
  * Exceeding one of the limits below is ERR_LIMIT. Memory: about 100 bytes for each operation and 4
  * for each list element.
@@ -96,6 +97,25 @@ enum history_outcome { HISTORY_UNKNOWN, HISTORY_OK, HISTORY_FAIL };
 
 enum history_level { HISTORY_LINEARIZABLE, HISTORY_SESSION, HISTORY_STALE };
 
+enum history_isolation {
+	HISTORY_NO_ISOLATION, /* none is named */
+	HISTORY_READ_COMMITTED,
+	HISTORY_REPEATABLE_READ,
+	HISTORY_SERIALIZABLE
+};
+#define HISTORY_ISOLATION_NAMES "read-committed, repeatable-read or serializable"
+/* HISTORY_NO_ISOLATION has the name NULL, and is the result for NULL or an unknown name. */
+const char *history_isolation_name(enum history_isolation isolation);
+enum history_isolation history_isolation_find(const char *name);
+
+enum history_read_mode {
+	HISTORY_PLAIN,	   /* "r" */
+	HISTORY_CONTINUED, /* "r+": plain, by the same statement as the previous step */
+	HISTORY_LOCKING,   /* "r-lock" */
+	HISTORY_READ_MODES
+};
+const char *history_read_mode_name(enum history_read_mode mode);
+
 /* A key or a value. All zero: null. Text is borrowed during the call; it is UTF-8, without a NUL at
  * the end. */
 enum history_value_type { HISTORY_NULL, HISTORY_INT, HISTORY_TEXT };
@@ -111,10 +131,14 @@ struct history_value history_text(const char *text);
 /* One step of a txn. */
 struct history_micro {
 	bool append; /* otherwise a read */
+	enum history_read_mode mode;
 	struct history_value key;
 	struct history_value value;	  /* append */
 	const struct history_value *list; /* read, in a result: the elements */
 	size_t list_n;
+	/* Optional, in a result: the number of events recorded before the step was sent. In a file
+	 * it is the step's fourth element. */
+	uint64_t sent_after;
 };
 
 struct history_balance {
@@ -159,8 +183,9 @@ struct history_options {
 	struct history_value initial;		/* register; counter: an integer, or null for 0 */
 	const struct history_balance *accounts; /* bank: initial balances */
 	size_t accounts_n;
-	bool no_overdraft;   /* bank */
-	uint32_t events_max; /* 0: HISTORY_EVENTS_MAX */
+	enum history_isolation isolation; /* append */
+	bool no_overdraft;		  /* bank */
+	uint32_t events_max;		  /* 0: HISTORY_EVENTS_MAX */
 };
 
 struct history;

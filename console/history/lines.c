@@ -49,7 +49,8 @@ static void put_txn(struct buf *b, const struct history *h, const struct operati
 	buf_printf(b, ",\"value\":[");
 	for (uint32_t i = 0; i < o->count; i++) {
 		const struct micro *m = &h->micros[o->first + i];
-		buf_printf(b, "%s[\"%s\",", i ? "," : "", m->append ? "append" : "r");
+		buf_printf(b, "%s[\"%s\",", i ? "," : "",
+			   m->append ? "append" : history_read_mode_name(m->mode));
 		symbols_print(b, &h->symbols, m->key);
 		buf_printf(b, ",");
 		if (m->append)
@@ -58,6 +59,8 @@ static void put_txn(struct buf *b, const struct history *h, const struct operati
 			put_list(b, h, m->first, m->count);
 		else
 			buf_printf(b, "null");
+		if (done && m->sent_after)
+			buf_printf(b, ",%u", m->sent_after);
 		buf_printf(b, "]");
 	}
 	buf_printf(b, "]");
@@ -74,6 +77,8 @@ void history_print_head(struct buf *b, const struct history *h)
 {
 	buf_printf(b, "{\"history\":\"%s\",\"version\":%d", history_kind_name(h->kind),
 		   VERSION_HISTORY);
+	if (h->isolation)
+		buf_printf(b, ",\"isolation\":\"%s\"", history_isolation_name(h->isolation));
 	if (h->kind == HISTORY_REGISTER)
 		put_symbol(b, h, "initial", h->initial);
 	if (h->kind == HISTORY_COUNTER)

@@ -1,5 +1,7 @@
 #include "console/history/lists.h"
 
+#include "console/history/isolation.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -121,7 +123,7 @@ static bool check_elements(struct lists *l, uint32_t reader, const struct micro 
 		if (h->operations[a->op].outcome == HISTORY_FAIL)
 			return wrong(l, "G1a", reader, m, elements[i],
 				     "whose transaction failed (aborted read)", a);
-		a->observed = true;
+		a->observed = l->any_observed = true;
 		l->committed[a->op] = true;
 		if (i + 1 == m->count && !a->last && a->op != reader)
 			return wrong(l, "G1b", reader, m, elements[i],
@@ -169,6 +171,9 @@ static bool check_own(struct lists *l, uint32_t reader, uint32_t step)
 			end--;
 			continue;
 		}
+		/* At weaker levels, the search for cycles decides whether two reads may differ. */
+		if (!isolation_is_serial(l->c->h))
+			continue;
 		if (end == steps[i].count &&
 		    (end == 0 ||
 		     memcmp(elements, lists_elements(l, &steps[i]), end * sizeof *elements) == 0))

@@ -28,6 +28,7 @@ struct lists {
 	const struct micro **longest;
 	uint32_t *longest_op;
 	bool *committed; /* by operation: it was ok, or was seen to have been done */
+	bool any_observed;
 };
 
 /* ERR_INVALID: a value was appended to a key twice. ERR_NOMEM. */

@@ -33,10 +33,12 @@ struct operation {
 
 struct micro {
 	bool append;
+	uint8_t mode; /* enum history_read_mode */
 	uint32_t key;
-	uint32_t value; /* of an append */
-	uint32_t count; /* read: number of elements */
-	size_t first;	/* read: index in listed */
+	uint32_t value;	     /* of an append */
+	uint32_t sent_after; /* event; 0: unknown */
+	uint32_t count;	     /* read: number of elements */
+	size_t first;	     /* read: index in listed */
 };
 
 struct numbers {
@@ -54,6 +56,7 @@ struct history {
 	int64_t *opening;   /* their balances */
 	uint32_t accounts_n;
 	bool no_overdraft;
+	enum history_isolation isolation;
 	/* The operations and events: */
 	struct operation *operations;
 	uint32_t operations_n;

@@ -125,15 +125,19 @@ static int to_micro(struct reader *r, const json_t *json, bool result, struct hi
 {
 	const char *name = json_string_value(json_array_get(json, 0));
 	const json_t *key = json_array_get(json, 1), *value = json_array_get(json, 2);
+	const json_t *sent_after = json_array_get(json, 3);
+	size_t size = result && json_is_integer(sent_after) ? 4 : 3;
 	int rc;
 
-	*m = (struct history_micro){0};
-	if (json_array_size(json) != 3 || !name ||
-	    (strcmp(name, "append") != 0 && strcmp(name, "r") != 0))
+	*m = (struct history_micro){.append = name && strcmp(name, "append") == 0};
+	while (name && !m->append && m->mode < HISTORY_READ_MODES &&
+	       strcmp(name, history_read_mode_name(m->mode)) != 0)
+		m->mode++;
+	if (json_array_size(json) != size || !name || m->mode == HISTORY_READ_MODES)
 		return err_set(e, ERR_INVALID,
 			       "a step of a txn must be [\"append\",key,value] or [\"r\",key,null "
 			       "or list]");
-	m->append = name[0] == 'a';
+	m->sent_after = (uint64_t)json_integer_value(sent_after);
 	rc = to_value(key, "a key", &m->key, e);
 	if (rc || m->append)
 		return rc ? rc : to_value(value, "an appended value", &m->value, e);
@@ -438,6 +442,11 @@ static int take_head(struct reader *r, json_t *object, struct err *e)
 		if (strcmp(name, "initial") == 0 &&
 		    (o.kind == HISTORY_REGISTER || o.kind == HISTORY_COUNTER)) {
 			rc = to_value(value, "\"initial\"", &o.initial, e);
+		} else if (strcmp(name, "isolation") == 0 && o.kind == HISTORY_APPEND) {
+			o.isolation = history_isolation_find(json_string_value(value));
+			if (!o.isolation)
+				rc = err_set(e, ERR_INVALID,
+					     "\"isolation\" must be " HISTORY_ISOLATION_NAMES);
 		} else if (strcmp(name, "accounts") == 0 && o.kind == HISTORY_BANK) {
 			rc = to_balances(r, value, e);
 		} else if (strcmp(name, "overdraft") == 0 && o.kind == HISTORY_BANK) {

@@ -145,7 +145,7 @@ static int take_micros(struct history *h, const struct history_call *call, struc
 	for (uint32_t i = 0; i < call->micros_n && !rc; i++) {
 		const struct history_micro *from = &call->micros[i];
 		struct micro *m = &h->micros[o->first + i];
-		*m = (struct micro){.append = from->append};
+		*m = (struct micro){.append = from->append, .mode = (uint8_t)from->mode};
 		rc = symbols_put(&h->symbols, &from->key, &m->key, e);
 		if (!rc && m->key == SYMBOL_NULL)
 			rc = err_set(e, ERR_INVALID, "step %u of a txn has no key", i + 1);
@@ -263,9 +263,16 @@ static int take_lists_read(struct history *h, const struct history_result *r,
 		rc = symbols_put(&h->symbols, &from->key, &key, e);
 		if (!rc && m->append)
 			rc = symbols_put(&h->symbols, &from->value, &value, e);
-		if (!rc && (from->append != m->append || key != m->key || value != m->value))
+		if (!rc && (from->append != m->append || from->mode != m->mode || key != m->key ||
+			    value != m->value))
 			rc = err_set(e, ERR_INVALID,
 				     "step %u of the txn differs from its invocation", i + 1);
+		if (!rc && from->sent_after > h->events.n)
+			rc = err_set(
+				e, ERR_INVALID,
+				"step %u of the txn was sent after an event that has not happened",
+				i + 1);
+		m->sent_after = (uint32_t)from->sent_after;
 		if (rc || m->append)
 			continue;
 		m->first = *ret_listed_n;

@@ -6,6 +6,8 @@
  * append    The transactions are strictly serializable: there is no cycle of dependencies (write
  *           after write, read after append, append after read) and time. No read returns data that
  *           was aborted, intermediate or never written, and no list has two different orders.
+ *           With an isolation level, only the cycles that it forbids count (isolation.h), and a
+ *           history in which no append was ever read is undecided.
  * bank      Each read has the same total as the beginning. No balance is negative if that was
  *           promised. Each read is explained by the transfers before and around it, and by the
  *           result of the previous read.
