@@ -4,12 +4,15 @@
 #include "common/prng.h"
 #include "common/version.h"
 #include "console/check/fault_show.h"
+#include "console/cluster/make_cluster.h"
+#include "console/load/drivers/mysql/mysql_link.h"
 #include "console/stress/digest.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -19,6 +22,7 @@
 #define DIGEST_MS 60000
 #define LOOK_MS 100
 #define CLIENTS 4
+#define TXN_PAUSE_MS 4 /* short, so that interactive transactions overlap */
 #define KEEP_SALT UINT64_C(0x6b656570)
 
 struct fault_run {
@@ -27,7 +31,8 @@ struct fault_run {
 	struct fault_show *show;
 	struct client *clients[CLIENTS];
 	struct workloads *workloads;
-	bool working; /* between workloads_start and workloads_stop */
+	struct address mysql[PLAN_NODES_MAX + 1]; /* the replica too */
+	bool working;				  /* between workloads_start and workloads_stop */
 	uint64_t start_ms;
 	struct workload_counts under_faults[WORKLOADS];
 	bool judged;
@@ -41,9 +46,12 @@ static int make_show(struct check *c, struct err *e)
 
 	snprintf(path, sizeof path, "%s/timeline.txt", c->testbed->dir);
 	snprintf(head, sizeof head,
-		 "# drover %s check --faults %" PRIu64 " --duration %ums --nodes %u --shards %u\n"
+		 "# drover %s check --faults %" PRIu64
+		 " --duration %ums --nodes %u --shards %u%s%s\n"
 		 "# seconds into the run, and what was done\n",
-		 DROVER_VERSION, c->seed, c->duration_ms, c->nodes, c->shards);
+		 DROVER_VERSION, c->seed, c->duration_ms, c->nodes, c->shards,
+		 c->isolation ? " --isolation " : "",
+		 c->isolation ? history_isolation_name(c->isolation) : "");
 	return fault_show_new(&c->faults->show, c->list->progress, path, head, e);
 }
 
@@ -118,6 +126,32 @@ static int start(struct check *c, struct err *e)
 	return rc;
 }
 
+/* Creates a user, because a cluster with TLS accepts no login without a password. */
+static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
+{
+	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX], url[2 * CONF_PATH_MAX];
+	uint8_t secret[16];
+	char password[2 * sizeof secret + 1], sql[128];
+
+	randombytes_buf(secret, sizeof secret);
+	sodium_bin2hex(password, sizeof password, secret, sizeof secret);
+	snprintf(sql, sizeof sql, "CREATE USER IF NOT EXISTS checker PASSWORD '%s' ROLE admin",
+		 password);
+	int rc = testbed_sql(c->testbed, sql, START_MS, e);
+	o->isolation = c->isolation;
+	o->mysql = c->faults->mysql;
+	o->mysql_n = c->testbed->nodes;
+	o->pause_ms = TXN_PAUSE_MS;
+	for (uint32_t i = 0; i < o->mysql_n && !rc; i++) {
+		make_cluster_listeners(testbed_node(c->testbed, i + 1), http, mysql);
+		snprintf(url, sizeof url, "mysql://checker:%s@%s/%s%s", password, mysql,
+			 c->tls ? "?ssl-mode=VERIFY_CA&ssl-ca=" : "",
+			 c->tls ? c->testbed->cli.conf->tls.ca : "");
+		rc = address_parse(&c->faults->mysql[i], url, &mysql_form, e);
+	}
+	return rc;
+}
+
 static int prepare(struct check *c, struct err *e)
 {
 	struct fault_run *r = c->faults;
@@ -133,8 +167,10 @@ static int prepare(struct check *c, struct err *e)
 	for (uint32_t id = 1; id <= c->nodes && o.http_n < WORKLOAD_PORTS_MAX; id++)
 		o.http[o.http_n++] =
 			(uint16_t)(conf_address_port(testbed_node(c->testbed, id)->peer) + 2);
-	int rc = workloads_new(&r->workloads, &o, r->clients, CLIENTS, e);
+	int rc = c->isolation ? use_mysql(c, &o, e) : 0;
 
+	if (!rc)
+		rc = workloads_new(&r->workloads, &o, r->clients, CLIENTS, e);
 	if (!rc)
 		check_tell(c, "histories in %s; requests time out after %u ms", r->histories,
 			   o.timeout_ms);
@@ -195,6 +231,12 @@ static int work_under_faults(struct check *c, struct err *e)
 	if (rc)
 		return rc;
 	workloads_counts(r->workloads, r->under_faults);
+	for (size_t i = 0; c->isolation && i < workloads_n(r->workloads); i++) {
+		if (r->under_faults[i].ok == 0)
+			return err_set(e, ERR_TIMEOUT,
+				       "the %s workload committed nothing under the faults",
+				       r->under_faults[i].name);
+	}
 	uint64_t ok = all_ok(r->under_faults, &unknown);
 	check_tell(c, "%u faults; %" PRIu64 " operations done, %" PRIu64 " with unknown outcome",
 		   r->plan->n, ok, unknown);
@@ -209,7 +251,7 @@ static int judge(struct check *c, struct err *e)
 	if (rc)
 		return rc;
 	r->judged = true;
-	for (size_t i = 0; i < WORKLOADS; i++) {
+	for (size_t i = 0; i < workloads_n(r->workloads); i++) {
 		const struct workload_verdict *v = &r->verdicts[i];
 		if (v->judgement.verdict == VERDICT_HOLDS)
 			continue;
@@ -223,7 +265,10 @@ static int judge(struct check *c, struct err *e)
 			fprintf(stderr, "\n%s (%s):\n%s\n", v->name, v->path,
 				v->judgement.explanation);
 	}
-	if (!rc)
+	if (!rc && c->isolation)
+		check_tell(c, "append and predicate are valid at %s",
+			   history_isolation_name(c->isolation));
+	else if (!rc)
 		check_tell(c, "register, append, bank, set and counter are valid");
 	return rc;
 }
@@ -262,7 +307,7 @@ static int wait_for_progress(struct check *c, const struct workload_counts *befo
 	struct workload_counts now[WORKLOADS];
 	uint64_t deadline_ms = clock_mono_ms() + LIVE_MS;
 
-	for (size_t i = 0; i < WORKLOADS;) {
+	for (size_t i = 0; i < workloads_n(r->workloads);) {
 		int rc = workloads_error(r->workloads, e);
 		if (rc)
 			return rc;
@@ -278,7 +323,7 @@ static int wait_for_progress(struct check *c, const struct workload_counts *befo
 				       "LIVENESS LOST: all faults are healed and the cluster looks "
 				       "healthy, but for %d s no request of the %s workload got a "
 				       "response",
-				       LIVE_MS / 1000, history_kind_name((enum history_kind)i));
+				       LIVE_MS / 1000, now[i].name);
 		cli_sleep_ms(LOOK_MS);
 	}
 	return 0;
@@ -442,10 +487,10 @@ static json_t *workload_json(struct fault_run *r, size_t i, const struct workloa
 {
 	const struct judgement *j = r->judged ? &r->verdicts[i].judgement : NULL;
 
-	return json_pack("{s:s,s:I,s:I,s:I,s:I,s:o,s:o}", "name",
-			 history_kind_name((enum history_kind)i), "ok", (json_int_t)now->ok,
-			 "failed", (json_int_t)now->failed, "unknown", (json_int_t)now->unknown,
-			 "ok_under_faults", (json_int_t)r->under_faults[i].ok, "verdict",
+	return json_pack("{s:s,s:I,s:I,s:I,s:I,s:o,s:o}", "name", now->name, "ok",
+			 (json_int_t)now->ok, "failed", (json_int_t)now->failed, "unknown",
+			 (json_int_t)now->unknown, "ok_under_faults",
+			 (json_int_t)r->under_faults[i].ok, "verdict",
 			 j ? json_string(verdict_name(j->verdict)) : json_null(), "summary",
 			 j ? json_string(j->summary) : json_null());
 }
@@ -460,11 +505,14 @@ void fault_run_json(const struct check *c, json_t *object)
 	json_object_set_new(object, "duration_s", json_real((double)c->duration_ms / 1000));
 	json_object_set_new(object, "nodes", json_integer(c->nodes));
 	json_object_set_new(object, "shards", json_integer(c->shards));
+	if (c->isolation)
+		json_object_set_new(object, "isolation",
+				    json_string(history_isolation_name(c->isolation)));
 	if (r && r->show)
 		json_object_set_new(object, "faults", fault_show_actions(r->show));
 	if (r && r->workloads)
 		workloads_counts(r->workloads, now);
-	for (size_t i = 0; i < WORKLOADS && r && r->workloads; i++)
+	for (size_t i = 0; i < WORKLOADS && now[i].name; i++)
 		json_array_append_new(workloads, workload_json(r, i, &now[i]));
 	json_object_set_new(object, "workloads", workloads);
 }

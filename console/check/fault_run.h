@@ -1,4 +1,4 @@
-/* `drover check --faults SEED`: runs five workloads (workload.h) on a throw-away cluster with a
+/* `drover check --faults SEED`: runs the workloads (workload.h) on a throw-away cluster with a
  * read replica, whose log is truncated early. Meanwhile nemesis kills, pauses, restarts and
  * isolates nodes by the seed's plan. Then all faults are healed, all data is read once more, the
  * histories are judged and the nodes' data is compared. The run is one act of steps (steps.h).
@@ -6,6 +6,7 @@
  * Errors: ERR_CORRUPT is a violation: something acknowledged is wrong, or the nodes' data differs.
  * Any other error means that the run was impossible or the cluster failed it: an agent ended by
  * itself or did not come back, or there was no progress within LIVE_MS after everything was healed.
+ * With an isolation level, it is also an error if a workload committed nothing under the faults.
  *
  * Threads: one.
  */
@@ -28,8 +29,8 @@ void fault_run_end(struct check *c);
 /* Only prints the plan. */
 int fault_run_print_plan(const struct check *c, enum output output, struct err *e);
 
-/* Adds "seed", "duration_s", "faults" and "workloads" to `object`, as far as the run came. Call it
- * before fault_run_end. */
+/* Adds "seed", "duration_s", "isolation", "faults" and "workloads" to `object`, as far as the run
+ * came. Call it before fault_run_end. */
 void fault_run_json(const struct check *c, json_t *object);
 
 #endif

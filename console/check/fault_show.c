@@ -103,14 +103,13 @@ static void describe(struct fault_show *s, uint32_t at_ms,
 {
 	unsigned columns = s->live ? output_columns(s->out) : 0;
 	struct text t = text_in(ret_text, columns && columns < size ? columns : size);
-	char rates[WORKLOADS][32];
+	char rates[WORKLOADS][32] = {""};
 	double seconds = (double)(at_ms - s->last_ms) / 1000;
 	uint64_t ok = 0, failed = 0, unknown = 0;
 
-	for (size_t i = 0; i < WORKLOADS; i++) {
+	for (size_t i = 0; i < WORKLOADS && counts[i].name; i++) {
 		uint64_t more = counts[i].ok - s->last_ok[i];
-		snprintf(rates[i], sizeof rates[i], "  %s %.0f/s",
-			 history_kind_name((enum history_kind)i),
+		snprintf(rates[i], sizeof rates[i], "  %s %.0f/s", counts[i].name,
 			 seconds > 0 ? (double)more / seconds : 0.0);
 		s->last_ok[i] = counts[i].ok;
 		ok += counts[i].ok;

@@ -11,6 +11,7 @@
 #include "console/check/feeder.h"
 #include "console/check/step_list.h"
 #include "console/check/testbed.h"
+#include "console/history/history.h"
 
 struct check {
 	/* The user's options: */
@@ -20,9 +21,10 @@ struct check {
 	uint32_t clients;
 	uint32_t batch;
 	bool tls;
-	uint32_t shards; /* this and the next three are for a fault run */
+	uint32_t shards; /* this and the next four are for a fault run */
 	uint64_t seed;
 	uint32_t duration_ms;
+	enum history_isolation isolation;
 	const struct step_list *list; /* where the steps are printed */
 	/* The current act: */
 	struct testbed *testbed;

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/check/protocol_client.h"
+#include "console/check/txn_client.h"
 #include "console/check/workload_op.h"
 
 #include <errno.h>
@@ -32,6 +33,7 @@ struct process {
 	uint32_t number;
 	struct caller *caller;
 	struct protocol_client *protocol; /* NULL: all requests go through the caller */
+	struct txn_client *txn;		  /* with an isolation level, instead of those two */
 	struct workload_memory memory;
 	pthread_t thread;
 	bool running;
@@ -43,7 +45,9 @@ struct process {
 
 struct workload {
 	struct workloads *all;
+	const char *name;
 	enum history_kind kind;
+	struct txn_workload txn;
 	struct history *history;
 	FILE *file;
 	char path[1100];
@@ -59,6 +63,7 @@ struct workloads {
 	struct workload_options o;
 	struct workload_shape shape;
 	struct workload each[WORKLOADS];
+	uint32_t n;
 	struct client *const *clients;
 	size_t clients_n;
 	atomic_bool stopping;
@@ -157,6 +162,19 @@ static enum history_outcome ask(struct process *p)
 	return outcome_of(p, status, &answer);
 }
 
+static enum history_outcome transact(struct process *p)
+{
+	struct workload *w = p->workload;
+	struct err e = {0};
+	int rc = txn_client_run(p->txn, w->history, &p->result.result, &e);
+
+	if (rc == ERR_PROTOCOL)
+		note(w, &w->odd, &e);
+	if (rc == ERR_UNSUPPORTED)
+		note(w, &w->error, &e);
+	return rc == 0 ? HISTORY_OK : rc == ERR_UNKNOWN_OUTCOME ? HISTORY_UNKNOWN : HISTORY_FAIL;
+}
+
 /* Sends p->op and records it. Returns only errors of the history. */
 static int do_op(struct process *p, enum history_outcome *ret_outcome, struct err *e)
 {
@@ -171,7 +189,12 @@ static int do_op(struct process *p, enum history_outcome *ret_outcome, struct er
 	if (rc)
 		return rc;
 	atomic_fetch_add(&w->open, 1);
-	*ret_outcome = p->protocol && p->op.call.op == HISTORY_ADD ? add_by_protocol(p) : ask(p);
+	if (p->txn)
+		*ret_outcome = transact(p);
+	else if (p->protocol && p->op.call.op == HISTORY_ADD)
+		*ret_outcome = add_by_protocol(p);
+	else
+		*ret_outcome = ask(p);
 	rc = history_complete(w->history, p->number, *ret_outcome,
 			      *ret_outcome == HISTORY_OK ? &p->result.result : NULL, e);
 	count(w, *ret_outcome);
@@ -208,7 +231,10 @@ static void *run_process(void *arg)
 		history_counts(w->history, &counts);
 		if (is_over(w) || counts.operations >= o->operations_max)
 			break;
-		workload_draw(w->kind, &w->all->shape, &p->memory, &p->op);
+		if (p->txn)
+			txn_client_draw(p->txn, &p->op.call);
+		else
+			workload_draw(w->kind, &w->all->shape, &p->memory, &p->op);
 		pause = p->memory.random.state >> 11;
 		if (do_op(p, &outcome, &e)) {
 			note(w, &w->error, &e);
@@ -239,8 +265,8 @@ static int check_options(const struct workload_options *o, size_t clients_n, str
 {
 	if (o->processes > WORKLOAD_PROCESSES_MAX || o->keys > WORKLOAD_KEYS_MAX ||
 	    o->namespaces > WORKLOAD_NAMESPACES_MAX || o->accounts > HISTORY_ACCOUNTS_MAX ||
-	    o->accounts < 2 || clients_n == 0 || o->session_percent > 100 ||
-	    o->stale_percent > 100 - o->session_percent ||
+	    o->accounts < 2 || (o->isolation ? o->mysql_n : clients_n) == 0 ||
+	    o->session_percent > 100 || o->stale_percent > 100 - o->session_percent ||
 	    o->operations_max > HISTORY_EVENTS_MAX / 2)
 		return err_set(e, ERR_INVALID, "the workload options are out of range");
 	return 0;
@@ -252,18 +278,20 @@ static uint64_t wall_us(void *ctx)
 	return clock_wall_us();
 }
 
-static int open_history(struct workloads *ws, enum history_kind kind, struct err *e)
+static int open_history(struct workloads *ws, struct workload *w, struct err *e)
 {
-	struct workload *w = &ws->each[kind];
 	struct history_balance accounts[HISTORY_ACCOUNTS_MAX];
-	struct history_options o = {
-		.kind = kind, .now_us = wall_us, .accounts = accounts, .no_overdraft = true};
+	struct history_options o = {.kind = w->kind,
+				    .isolation = ws->o.isolation,
+				    .now_us = wall_us,
+				    .accounts = accounts,
+				    .no_overdraft = true};
 
-	if (kind == HISTORY_BANK)
+	if (w->kind == HISTORY_BANK)
 		o.accounts_n = ws->o.accounts;
 	for (uint32_t i = 0; i < o.accounts_n; i++)
 		accounts[i] = (struct history_balance){history_int(i), WORKLOAD_OPENING};
-	snprintf(w->path, sizeof w->path, "%.1024s/%s.jsonl", ws->o.dir, history_kind_name(kind));
+	snprintf(w->path, sizeof w->path, "%.1024s/%s.jsonl", ws->o.dir, w->name);
 	w->file = fopen(w->path, "we");
 	if (!w->file)
 		return err_sys(e, ERR_IO, errno, "cannot write the history %s", w->path);
@@ -271,13 +299,16 @@ static int open_history(struct workloads *ws, enum history_kind kind, struct err
 	return history_new(&w->history, &o, e);
 }
 
-static int make_processes(struct workloads *ws, enum history_kind kind, struct err *e)
+static int make_processes(struct workloads *ws, unsigned index, struct err *e)
 {
-	struct workload *w = &ws->each[kind];
+	struct workload *w = &ws->each[index];
 	int rc = 0;
 
 	w->all = ws;
-	w->kind = kind;
+	w->kind = ws->o.isolation ? HISTORY_APPEND : index;
+	w->txn.options = &ws->o;
+	w->txn.predicate = ws->o.isolation && index == 1;
+	w->name = w->txn.predicate ? "predicate" : history_kind_name(w->kind);
 	w->processes = calloc(ws->o.processes + 1, sizeof *w->processes);
 	if (!w->processes)
 		return err_set(e, ERR_NOMEM, "no memory for workloads");
@@ -286,11 +317,14 @@ static int make_processes(struct workloads *ws, enum history_kind kind, struct e
 		p->workload = w;
 		p->number = i;
 		p->memory.random.state =
-			ws->o.seed * UINT64_C(0x9e3779b97f4a7c15) + (uint64_t)kind * 1000003 + i;
+			ws->o.seed * UINT64_C(0x9e3779b97f4a7c15) + (uint64_t)index * 1000003 + i;
 		buf_init(&p->body, ANSWER_MAX);
 		w->processes_n++;
-		rc = caller_new(&p->caller, ws->clients[i % ws->clients_n], e);
-		if (!rc && kind == HISTORY_SET && ws->o.http_n)
+		if (ws->o.isolation)
+			rc = txn_client_new(&p->txn, &w->txn, i, &p->memory.random, e);
+		else
+			rc = caller_new(&p->caller, ws->clients[i % ws->clients_n], e);
+		if (!rc && w->kind == HISTORY_SET && ws->o.http_n)
 			rc = protocol_client_new(&p->protocol, PROTOCOL_HTTP,
 						 ws->o.http[i % ws->o.http_n], e);
 	}
@@ -344,6 +378,24 @@ static int make_tables(struct workloads *ws, struct err *e)
 	return rc;
 }
 
+/* All processes connect now, so that they can work before the first fault. */
+static int set_up_mysql(struct workloads *ws, struct err *e)
+{
+	uint64_t deadline_ms = clock_mono_ms() + SETUP_MS;
+
+	for (struct workload *w = ws->each; w < ws->each + ws->n; w++) {
+		for (uint32_t i = 0; i < ws->o.processes;) {
+			if (txn_client_setup(w->processes[i].txn, e) == 0)
+				i++;
+			else if (clock_mono_ms() < deadline_ms)
+				pause_ms(w, SLICE_MS);
+			else
+				return err_wrap(e, "the table of the %s workload", w->name);
+		}
+	}
+	return 0;
+}
+
 int workloads_new(struct workloads **ret_workloads, const struct workload_options *o,
 		  struct client *const *clients, size_t clients_n, struct err *e)
 {
@@ -354,6 +406,7 @@ int workloads_new(struct workloads **ret_workloads, const struct workload_option
 		return err_set(e, ERR_NOMEM, "no memory for workloads");
 	pthread_mutex_init(&ws->lock, NULL);
 	ws->o = *o;
+	ws->n = o->isolation ? 2 : WORKLOADS;
 	take_defaults(&ws->o);
 	ws->clients = clients;
 	ws->clients_n = clients_n;
@@ -363,8 +416,8 @@ int workloads_new(struct workloads **ret_workloads, const struct workload_option
 	ws->shape.session_percent = ws->o.session_percent;
 	ws->shape.stale_percent = ws->o.stale_percent;
 	rc = check_options(&ws->o, clients_n, e);
-	for (unsigned kind = 0; kind < WORKLOADS && !rc; kind++) {
-		if (kind == HISTORY_APPEND || kind == HISTORY_SET) {
+	for (unsigned kind = 0; kind < ws->n && !rc; kind++) {
+		if (!o->isolation && (kind == HISTORY_APPEND || kind == HISTORY_SET)) {
 			ws->shape.used[kind] = calloc((size_t)ws->o.keys * ws->o.namespaces,
 						      sizeof *ws->shape.used[kind]);
 			if (!ws->shape.used[kind])
@@ -373,10 +426,10 @@ int workloads_new(struct workloads **ret_workloads, const struct workload_option
 		if (!rc)
 			rc = make_processes(ws, kind, e);
 		if (!rc)
-			rc = open_history(ws, kind, e);
+			rc = open_history(ws, &ws->each[kind], e);
 	}
 	if (!rc)
-		rc = make_tables(ws, e);
+		rc = o->isolation ? set_up_mysql(ws, e) : make_tables(ws, e);
 	if (rc) {
 		workloads_free(ws);
 		return rc;
@@ -388,7 +441,7 @@ int workloads_new(struct workloads **ret_workloads, const struct workload_option
 static void join(struct workloads *ws)
 {
 	atomic_store(&ws->stopping, true);
-	for (unsigned kind = 0; kind < WORKLOADS; kind++) {
+	for (unsigned kind = 0; kind < ws->n; kind++) {
 		struct workload *w = &ws->each[kind];
 		for (uint32_t i = 0; i < w->processes_n; i++) {
 			if (w->processes[i].running)
@@ -403,11 +456,12 @@ void workloads_free(struct workloads *ws)
 	if (!ws)
 		return;
 	join(ws);
-	for (unsigned kind = 0; kind < WORKLOADS; kind++) {
+	for (unsigned kind = 0; kind < ws->n; kind++) {
 		struct workload *w = &ws->each[kind];
 		for (uint32_t i = 0; i < w->processes_n; i++) {
 			caller_free(w->processes[i].caller);
 			protocol_client_free(w->processes[i].protocol);
+			txn_client_free(w->processes[i].txn);
 			buf_done(&w->processes[i].body);
 		}
 		free(w->processes);
@@ -422,9 +476,14 @@ void workloads_free(struct workloads *ws)
 
 /* --- the run --- */
 
+uint32_t workloads_n(const struct workloads *ws)
+{
+	return ws->n;
+}
+
 int workloads_start(struct workloads *ws, struct err *e)
 {
-	for (unsigned kind = 0; kind < WORKLOADS; kind++) {
+	for (unsigned kind = 0; kind < ws->n; kind++) {
 		struct workload *w = &ws->each[kind];
 		for (uint32_t i = 0; i < ws->o.processes; i++) {
 			struct process *p = &w->processes[i];
@@ -443,7 +502,8 @@ void workloads_counts(struct workloads *ws, struct workload_counts ret_counts[WO
 	for (unsigned kind = 0; kind < WORKLOADS; kind++) {
 		struct workload *w = &ws->each[kind];
 		ret_counts[kind] =
-			(struct workload_counts){.ok = atomic_load(&w->ok),
+			(struct workload_counts){.name = w->name,
+						 .ok = atomic_load(&w->ok),
 						 .failed = atomic_load(&w->failed),
 						 .unknown = atomic_load(&w->unknown),
 						 .open = atomic_load(&w->open),
@@ -456,7 +516,7 @@ int workloads_error(struct workloads *ws, struct err *e)
 	int rc = 0;
 
 	pthread_mutex_lock(&ws->lock);
-	for (unsigned kind = 0; kind < WORKLOADS && !rc; kind++) {
+	for (unsigned kind = 0; kind < ws->n && !rc; kind++) {
 		rc = ws->each[kind].error.code;
 		if (rc && e)
 			*e = ws->each[kind].error;
@@ -471,7 +531,8 @@ static int read_all(struct workload *w, uint64_t deadline_ms, struct err *e)
 	struct process *p = &w->processes[w->processes_n - 1];
 	uint32_t n = 0;
 
-	while (workload_last(w->kind, &w->all->shape, n, &p->op)) {
+	while (p->txn ? txn_client_last(p->txn, n, &p->op.call)
+		      : workload_last(w->kind, &w->all->shape, n, &p->op)) {
 		enum history_outcome outcome;
 		int rc = do_op(p, &outcome, e);
 		if (rc)
@@ -483,7 +544,7 @@ static int read_all(struct workload *w, uint64_t deadline_ms, struct err *e)
 		if (w->odd.code || clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_TIMEOUT,
 				       "the final reads of the %s workload got no response",
-				       history_kind_name(w->kind));
+				       w->name);
 		nanosleep(&(struct timespec){.tv_nsec = SLICE_MS * 1000000}, NULL);
 	}
 	return 0;
@@ -496,7 +557,7 @@ int workloads_stop(struct workloads *ws, uint32_t patience_ms, struct err *e)
 
 	join(ws);
 	rc = workloads_error(ws, e);
-	for (unsigned kind = 0; patience_ms && kind < WORKLOADS; kind++) {
+	for (unsigned kind = 0; patience_ms && kind < ws->n; kind++) {
 		struct err own = {0};
 		int failed = ws->each[kind].error.code
 				     ? 0
@@ -525,11 +586,11 @@ int workloads_judge(struct workloads *ws, const struct verdict_limits *limits,
 {
 	int rc = 0;
 
-	for (unsigned kind = 0; kind < WORKLOADS; kind++) {
+	for (unsigned kind = 0; kind < ws->n; kind++) {
 		struct workload *w = &ws->each[kind];
 		struct workload_verdict *v = &ret_verdicts[kind];
 		struct err own = {0};
-		*v = (struct workload_verdict){.name = history_kind_name(kind), .path = w->path};
+		*v = (struct workload_verdict){.name = w->name, .path = w->path};
 		int failed = history_judge(w->history, limits, &v->judgement, &own);
 		if (failed) {
 			v->judgement.verdict = VERDICT_UNDECIDED;

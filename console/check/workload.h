@@ -18,6 +18,8 @@
  * is a failure. Histories are judged by the recorded operations, not by the final data. The final
  * reads, after the cluster has been healed, make that data part of the history.
  *
+ * With an isolation level, the two workloads of txn_client.h run instead of these five.
+ *
  * Order of calls: new, start, (counts …), stop, judge, free. new, stop and judge block.
  *
  * Threads: one for all calls except workloads_counts, which any thread may call. Each process has
@@ -28,8 +30,9 @@
 
 #include "common/client.h"
 #include "console/history/verdict.h"
+#include "console/load/drivers/address.h"
 
-#define WORKLOADS HISTORY_KINDS	  /* indexed by enum history_kind */
+#define WORKLOADS HISTORY_KINDS	  /* at most; see workloads_n */
 #define WORKLOAD_PROCESSES_MAX 64 /* of each workload */
 #define WORKLOAD_NAMESPACES_MAX 16
 #define WORKLOAD_KEYS_MAX 1000
@@ -52,11 +55,15 @@ struct workload_options {
 	 * the same client as the rest. */
 	uint16_t http[WORKLOAD_PORTS_MAX];
 	uint32_t http_n;
+	enum history_isolation isolation;
+	const struct address *mysql; /* with a level: the nodes; must outlive the workloads */
+	uint32_t mysql_n;
 	/* Stops when one history has this many operations; 0: 1000000 */
 	uint32_t operations_max;
 };
 
 struct workload_counts {
+	const char *name; /* NULL: an unused entry */
 	uint64_t ok, failed, unknown;
 	uint64_t open;	     /* in progress */
 	uint64_t last_ok_us; /* monotonic; 0: never */
@@ -76,12 +83,15 @@ int workloads_new(struct workloads **ret_workloads, const struct workload_option
 		  struct client *const *clients, size_t clients_n, struct err *e);
 void workloads_free(struct workloads *w);
 
+/* The number of entries in use in the arrays of counts and verdicts. */
+uint32_t workloads_n(const struct workloads *w);
+
 int workloads_start(struct workloads *w, struct err *e);
 
 void workloads_counts(struct workloads *w, struct workload_counts ret_counts[WORKLOADS]);
 
-/* Returns 0, or the first error that prevented a history from being written (disk full …). The
- * processes of that workload have ended then. */
+/* Returns 0, or the first error that prevented a history from being written (disk full, a statement
+ * that the server does not support …). The processes of that workload have ended then. */
 int workloads_error(struct workloads *w, struct err *e);
 
 /* Ends the processes, then reads everything once more with linearizable reads. Each read is retried

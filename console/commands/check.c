@@ -75,6 +75,12 @@ static int read_fault_flags(struct check_run *run, struct err *e)
 				"--%s cannot be used with --faults, whose workloads are fixed",
 				others[i]);
 	}
+	if (cli_given(cli, "isolation")) {
+		c->isolation = history_isolation_find(cli_text(cli, "isolation"));
+		if (!c->isolation)
+			return err_set(e, ERR_INVALID,
+				       "--isolation must be " HISTORY_ISOLATION_NAMES);
+	}
 	c->seed = (uint64_t)seed;
 	c->shards = (uint32_t)shards;
 	c->duration_ms = (uint32_t)duration_ms;
@@ -83,7 +89,7 @@ static int read_fault_flags(struct check_run *run, struct err *e)
 
 static int read_flags(struct check_run *run, struct err *e)
 {
-	static const char *const others[] = {"duration", "shards", "dry-run"};
+	static const char *const others[] = {"duration", "shards", "isolation", "dry-run"};
 	struct cli *cli = run->cli;
 	int64_t nodes = cli_number(cli, "nodes"), entries = cli_number(cli, "entries"),
 		clients = cli_number(cli, "clients"), batch = cli_number(cli, "batch");
@@ -187,6 +193,7 @@ static const struct flag check_flags[] = {
 	 "run workloads under random faults generated from this seed"},
 	{"duration", 0, FLAG_DURATION, "TIME", "120s", "with --faults: duration, 5s to 1h"},
 	{"shards", 0, FLAG_NUMBER, "N", "3", "with --faults: data groups, 1 to 32"},
+	{"isolation", 0, FLAG_TEXT, "LEVEL", NULL, "with --faults: check MySQL transactions"},
 	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "only show the seed's faults"},
 	{"history", 0, FLAG_TEXT, "FILE", NULL, "check a recorded history; - is stdin"},
 	{0},
@@ -209,6 +216,9 @@ const struct command command_check = {
 		   "clients' histories are checked and the nodes' data is compared. The same seed "
 		   "gives the same faults. The exit code is 7 for a violation and 1 if the cluster "
 		   "did not recover; both keep the files.\n\n"
+		   "With --isolation " HISTORY_ISOLATION_NAMES
+		   ", the workloads are interactive transactions over the MySQL protocol at all "
+		   "nodes, checked for the anomalies that the level forbids.\n\n"
 		   "With --history, nothing is started: a history in JSON lines (see "
 		   "drover-faults(7)) is checked against its consistency model. Exit codes: 0 "
 		   "consistent, 7 violated (the operations are listed), 1 undecided within the "

@@ -1,0 +1,303 @@
+#include "console/check/txn_client.h"
+
+#include "console/load/drivers/mysql/libmariadb.h"
+#include "console/load/drivers/mysql/mysql_link.h"
+
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#define GROUP_ROWS 3
+#define WINDOW_GROUPS 3
+#define APPENDS_PER_MOVE 60
+#define PREDICATE_APPENDS_PER_MOVE 4
+#define LIST_MAX (WINDOW_GROUPS * APPENDS_PER_MOVE)
+#define STATEMENTS_MAX 4
+#define STEPS_MAX (STATEMENTS_MAX * (GROUP_ROWS + 1))
+#define RECONNECT_PERCENT 2
+#define ER_PARSE_ERROR 1064
+
+enum statement_kind { SELECT, UPSERT, INSERT_IF_EMPTY };
+
+struct statement {
+	enum statement_kind kind;
+	uint32_t first, end; /* its steps; those of a SELECT have consecutive keys */
+	char sql[200];
+};
+
+struct txn_client {
+	struct txn_workload *workload;
+	struct prng *random;
+	struct mysql_link link;
+	uint32_t next_node;
+	struct statement statements[STATEMENTS_MAX];
+	uint32_t statements_n;
+	struct history_micro steps[STEPS_MAX];
+	uint32_t steps_n;
+	struct history_value lists[STEPS_MAX][LIST_MAX];
+};
+
+int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint32_t number,
+		   struct prng *random, struct err *e)
+{
+	int rc = maria_load(e);
+
+	if (rc)
+		return rc;
+	struct txn_client *c = calloc(1, sizeof *c);
+	if (!c)
+		return err_set(e, ERR_NOMEM, "no memory for a MySQL client");
+	c->workload = w;
+	c->random = random;
+	c->next_node = number;
+	*ret_client = c;
+	return 0;
+}
+
+void txn_client_free(struct txn_client *c)
+{
+	if (c)
+		mysql_link_close(&c->link);
+	free(c);
+}
+
+/* --- generating transactions --- */
+
+/* Adds the statement for the steps that were added since the previous one. */
+__attribute__((format(printf, 3, 4))) static void
+add_statement(struct txn_client *c, enum statement_kind kind, const char *fmt, ...)
+{
+	uint32_t first = c->statements_n ? c->statements[c->statements_n - 1].end : 0;
+	struct statement *s = &c->statements[c->statements_n++];
+	va_list ap;
+
+	*s = (struct statement){.kind = kind, .first = first, .end = c->steps_n};
+	va_start(ap, fmt);
+	vsnprintf(s->sql, sizeof s->sql, fmt, ap);
+	va_end(ap);
+}
+
+static void add_reads(struct txn_client *c, uint32_t key, uint32_t n, bool locking)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		enum history_read_mode plain = i ? HISTORY_CONTINUED : HISTORY_PLAIN;
+		c->steps[c->steps_n++] = (struct history_micro){
+			.key = history_int(key + i), .mode = locking ? HISTORY_LOCKING : plain};
+	}
+}
+
+/* Finds the rows through the secondary index or through the primary key. */
+static void select_group(struct txn_client *c, uint32_t group, const char *lock)
+{
+	uint32_t key = group * GROUP_ROWS;
+
+	add_reads(c, key, GROUP_ROWS, lock[0]);
+	if (prng_chance(c->random, 50))
+		add_statement(c, SELECT, "SELECT k, v FROM lists WHERE g = %u%s", group, lock);
+	else
+		add_statement(c, SELECT, "SELECT k, v FROM lists WHERE k BETWEEN %u AND %u%s", key,
+			      key + GROUP_ROWS - 1, lock);
+}
+
+static uint32_t window_start(const struct txn_workload *w, uint32_t appends)
+{
+	return appends / (w->predicate ? PREDICATE_APPENDS_PER_MOVE : APPENDS_PER_MOVE);
+}
+
+static uint32_t draw_key(struct txn_client *c, uint32_t appends)
+{
+	return window_start(c->workload, appends) * GROUP_ROWS +
+	       prng_below(c->random, WINDOW_GROUPS * GROUP_ROWS);
+}
+
+static void draw_read(struct txn_client *c)
+{
+	static const char *const locks[] = {" FOR UPDATE", " LOCK IN SHARE MODE"};
+	const char *lock = prng_chance(c->random, 20) ? locks[prng_below(c->random, 2)] : "";
+	uint32_t key = draw_key(c, atomic_load(&c->workload->appends));
+
+	if (c->workload->predicate) {
+		select_group(c, key / GROUP_ROWS, lock);
+		return;
+	}
+	add_reads(c, key, 1, lock[0]);
+	add_statement(c, SELECT, "SELECT k, v FROM lists WHERE k = %u%s", key, lock);
+}
+
+static void draw_append(struct txn_client *c)
+{
+	uint32_t value = atomic_fetch_add(&c->workload->appends, 1) + 1;
+	uint32_t key = draw_key(c, value), group = key / GROUP_ROWS;
+	bool if_empty = c->workload->predicate && prng_chance(c->random, 25);
+
+	/* If it inserts, it has made a locking read of an empty group. */
+	if (if_empty)
+		add_reads(c, group * GROUP_ROWS, GROUP_ROWS, true);
+	c->steps[c->steps_n++] = (struct history_micro){
+		.append = true, .key = history_int(key), .value = history_int(value)};
+	if (if_empty)
+		add_statement(c, INSERT_IF_EMPTY,
+			      "INSERT INTO lists SELECT %u, %u, '%u' FROM DUAL "
+			      "WHERE NOT EXISTS (SELECT 1 FROM lists WHERE g = %u)",
+			      key, group, value, group);
+	else
+		add_statement(c, UPSERT,
+			      "INSERT INTO lists VALUES (%u, %u, '%u') "
+			      "ON DUPLICATE KEY UPDATE v = CONCAT(v, ' %u')",
+			      key, group, value, value);
+}
+
+static struct history_call call_of(const struct txn_client *c)
+{
+	return (struct history_call){.op = HISTORY_TXN, .micros = c->steps, .micros_n = c->steps_n};
+}
+
+void txn_client_draw(struct txn_client *c, struct history_call *ret_call)
+{
+	c->statements_n = c->steps_n = 0;
+	for (uint32_t n = prng_between(c->random, 2, STATEMENTS_MAX); n > 0; n--) {
+		if (prng_chance(c->random, 35))
+			draw_append(c);
+		else
+			draw_read(c);
+	}
+	*ret_call = call_of(c);
+}
+
+bool txn_client_last(struct txn_client *c, uint32_t n, struct history_call *ret_call)
+{
+	uint32_t appends = atomic_load(&c->workload->appends);
+
+	if (n * STATEMENTS_MAX >= window_start(c->workload, appends) + WINDOW_GROUPS)
+		return false;
+	c->statements_n = c->steps_n = 0;
+	for (uint32_t i = 0; i < STATEMENTS_MAX; i++)
+		select_group(c, n * STATEMENTS_MAX + i, "");
+	*ret_call = call_of(c);
+	return true;
+}
+
+/* --- running them --- */
+
+static int run(struct txn_client *c, const char *sql, struct err *e)
+{
+	return mysql_run(&c->link, slice_str(sql), e);
+}
+
+static const char *database(const struct txn_client *c)
+{
+	return c->workload->predicate ? "check_predicate" : "check_append";
+}
+
+static int connect_next(struct txn_client *c, struct err *e)
+{
+	static const char *const levels[] = {
+		[HISTORY_READ_COMMITTED] = "READ COMMITTED",
+		[HISTORY_REPEATABLE_READ] = "REPEATABLE READ",
+		[HISTORY_SERIALIZABLE] = "SERIALIZABLE",
+	};
+	const struct workload_options *o = c->workload->options;
+	char sql[80];
+	bool missing;
+	int rc = mysql_link_open(&c->link, &o->mysql[c->next_node++ % o->mysql_n], database(c),
+				 o->timeout_ms, &missing, e);
+
+	snprintf(sql, sizeof sql, "SET SESSION TRANSACTION ISOLATION LEVEL %s",
+		 levels[o->isolation]);
+	if (!rc)
+		rc = run(c, sql, e);
+	if (!rc)
+		rc = run(c, "SET innodb_snapshot_isolation = ON", e);
+	if (rc)
+		mysql_link_close(&c->link);
+	return rc;
+}
+
+int txn_client_setup(struct txn_client *c, struct err *e)
+{
+	static const char table[] = "CREATE TABLE IF NOT EXISTS lists "
+				    "(k INT PRIMARY KEY, g INT NOT NULL, v TEXT NOT NULL, KEY (g))";
+	char sql[80];
+	int rc = connect_next(c, e);
+
+	snprintf(sql, sizeof sql, "CREATE DATABASE IF NOT EXISTS %s", database(c));
+	if (!rc)
+		rc = run(c, sql, e);
+	if (!rc)
+		rc = mysql_choose(&c->link, database(c), e);
+	if (!rc)
+		rc = run(c, table, e);
+	if (rc)
+		mysql_link_close(&c->link);
+	return rc;
+}
+
+/* Returns false if the row does not match the query, came before, or is not a list. */
+static bool take_list(struct txn_client *c, const struct statement *s, char **row)
+{
+	if (!row[0] || !row[1])
+		return false;
+	int64_t step = s->first + atoll(row[0]) - c->steps[s->first].key.i;
+	if (step < s->first || step >= s->end || c->steps[step].list)
+		return false;
+	struct history_micro *m = &c->steps[step];
+	char *at = row[1];
+	m->list = c->lists[step];
+	while (*at && m->list_n < LIST_MAX)
+		c->lists[step][m->list_n++] = history_int(strtoll(at, &at, 10));
+	return m->list_n > 0 && !*at;
+}
+
+/* ERR_EXISTS: a conditional insert did nothing, so the recorded steps must not commit. */
+static int run_statement(struct txn_client *c, const struct statement *s, struct err *e)
+{
+	unsigned long *lengths;
+	void *result;
+	char **row;
+	int rc = s->kind == SELECT ? 0 : run(c, s->sql, e);
+
+	if (rc || s->kind == UPSERT)
+		return rc;
+	rc = mysql_ask(&c->link, slice_str(s->kind == SELECT ? s->sql : "SELECT ROW_COUNT()"),
+		       &result, e);
+	if (rc)
+		return rc;
+	while (!rc && !(rc = mysql_next(&c->link, result, &row, &lengths, e)) && row) {
+		if (s->kind == INSERT_IF_EMPTY && (!row[0] || atoi(row[0]) != 1))
+			rc = err_set(e, ERR_EXISTS, "the group is not empty");
+		if (s->kind == SELECT && !take_list(c, s, row))
+			rc = err_set(e, ERR_PROTOCOL, "%s returned an impossible row", s->sql);
+	}
+	maria.free_result(result);
+	return rc;
+}
+
+int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
+		   struct err *e)
+{
+	int rc = c->link.connection ? 0 : connect_next(c, e);
+
+	if (!rc)
+		rc = run(c, "BEGIN", e);
+	for (uint32_t i = 0; i < c->statements_n && !rc; i++) {
+		struct history_counts now;
+		history_counts(h, &now);
+		c->steps[c->statements[i].first].sent_after = now.events;
+		rc = run_statement(c, &c->statements[i], e);
+	}
+	if (rc && c->link.number == ER_PARSE_ERROR)
+		rc = e->code = ERR_UNSUPPORTED;
+	if (!rc) {
+		rc = run(c, "COMMIT", e);
+		if (rc && rc != ERR_CONFLICT)
+			rc = e->code = ERR_UNKNOWN_OUTCOME;
+	}
+	/* A failed transaction must end here: the next BEGIN would commit it. */
+	bool contention = rc == ERR_CONFLICT || rc == ERR_BUSY || rc == ERR_EXISTS;
+	bool ended = !rc || (contention && run(c, "ROLLBACK", NULL) == 0);
+	if (!ended || prng_chance(c->random, RECONNECT_PERCENT))
+		mysql_link_close(&c->link);
+	if (!rc)
+		*ret_result = (struct history_result){.micros = c->steps, .micros_n = c->steps_n};
+	return rc;
+}
