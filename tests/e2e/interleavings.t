@@ -1,0 +1,21 @@
+#!/bin/bash
+# Random interleavings of transactions at three nodes differ from MariaDB only as the isolation levels
+# allow. SEED chooses the first schedule and SCHEDULES their number.
+# Needs: mariadbd pymysql
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/load_servers.sh
+. "$(dirname "$0")/load_servers.sh"
+
+seed=${SEED:-$DEFAULT_SEED} schedules=100
+[ -z "${THOROUGH:-}" ] || schedules=2000
+diag "SEED=$seed"
+
+start_beside_mariadb --nodes 3
+run /usr/bin/python3 -B "$ROOT/tests/e2e/isolation/interleavings.py" "${MARIADB##*:}" \
+	$((base + 3)) $((base + 7)) $((base + 11)) --seed "$seed" --schedules "${SCHEDULES:-$schedules}"
+diag "${out//$'\n'/$'\n# '}"
+is "$code$err" 0 'every result is one that its isolation level allows'
+verify_ok 'all nodes hold the same rows'
+
+finish
