@@ -127,6 +127,16 @@ static inline int bench_drover(struct bench *b, const char *const *arguments, pi
 		  : 0;
 }
 
+static inline int bench_drover_wait(struct bench *b, const char *const *arguments)
+{
+	pid_t pid;
+	int status, rc = bench_drover(b, arguments, &pid);
+
+	if (!rc && (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || WEXITSTATUS(status)))
+		rc = err_set(&b->err, ERR_IO, "drover %s has failed", arguments[0]);
+	return rc;
+}
+
 /* Returns 1 if the command has succeeded, 0 if it still runs, else an error. */
 static inline int bench_over(struct bench *b, pid_t pid)
 {

@@ -1,10 +1,14 @@
 /* Compares sysbench's workloads on drover and on MariaDB with Galera: three nodes each on the same
- * machine, one after the other in each pair of runs. */
+ * machine, one after the other in each pair of runs. Also counts the round trips of a read-only
+ * transaction at a follower. */
 #include "tests/bench/agents.h"
 #include "tests/bench/sysbench.h"
 #include "console/cli/cli.h"
 
+#include <math.h>
+
 #define CLIENTS 16
+#define DELAY_MS 40 /* in each direction */
 
 /* The names of its figures are the workload's, "<name>_drover", "<name>_galera" and the same with
  * "_cpu". */
@@ -34,6 +38,27 @@ static const struct workload workloads[] = {
 	"200,000 rows, 16 threads (one client: BEGIN, 3 reads and 2 updates of a row, COMMIT, " \
 	"not prepared) at one node of three (drover's leader), a warm-up each, then pairs of "  \
 	"runs one after the other; Galera with innodb_flush_log_at_trx_commit=1"
+
+/* A script whose transactions contend for rows. It has its own tables and a `check` command. */
+struct contention {
+	const char *name, *what, *script;
+	unsigned threads;
+	double goal; /* times the rate of Galera */
+	double retried_percent;
+	const char *settings;
+};
+
+static const struct contention contentions[] = {
+	{"hot_row", "one hot row, 32 clients, Galera's times", "tests/bench/hot_row.lua", 32, 2, 0,
+	 NULL},
+	{"tpcc", "TPC-C-like mix, 2 warehouses, 16 clients, Galera's times", "tests/bench/tpcc.lua",
+	 CLIENTS, 1.2, 2, "[transactions]\nmysql_defaults = yes\n"},
+};
+#define CONTENTIONS (sizeof contentions / sizeof contentions[0])
+
+#define METHOD_CONTENTION                                                                         \
+	"all clients at one node of three (drover's leader), not prepared, a warm-up each, then " \
+	"alternating runs, data verified; Galera with innodb_flush_log_at_trx_commit=1"
 
 /* A value of both clusters, and the ratio of the two. */
 struct comparison {
@@ -92,21 +117,21 @@ static double galera_s(const struct galera *g)
 
 /* Runs the workload on one cluster and then on the other. */
 static int run_pair(struct bench *b, const struct galera *g, const struct sysbench *load,
-		    double ret_per_s[2], double ret_cpu_us[2])
+		    struct sysbench_counts ret_counts[2], double ret_cpu_us[2])
 {
 	unsigned ports[2] = {0, g->nodes[0].sql};
 	int rc = sysbench_leader(b, &ports[0]);
 
 	for (int i = 0; i < 2 && !rc; i++) {
-		struct sysbench_counts counts;
 		double before_s = i ? galera_s(g) : agents_s(b);
-		rc = sysbench_call(load, ports[i], "run", &counts, &b->err);
+		rc = sysbench_call(load, ports[i], "run", &ret_counts[i], &b->err);
 		if (rc)
 			break;
 		double used_s = (i ? galera_s(g) : agents_s(b)) - before_s;
-		ret_per_s[i] = counts.per_s;
-		ret_cpu_us[i] = used_s * 1e6 / counts.statements;
+		ret_cpu_us[i] = used_s * 1e6 / ret_counts[i].statements;
 	}
+	if (!rc && cli_interrupted())
+		rc = err_set(&b->err, ERR_REFUSED, "interrupted");
 	return rc;
 }
 
@@ -126,14 +151,13 @@ static int compare(struct bench *b, const struct workload *w, const struct galer
 	cpu.ratio.goal = 0.5;
 	cpu.ratio.at_most = cpu.each[0].at_most = cpu.each[1].at_most = true;
 	for (unsigned run = 0; run <= b->runs && !rc; run++) {
-		double per_s[2], cpu_us[2];
-		rc = run_pair(b, g, &load, per_s, cpu_us);
+		struct sysbench_counts counts[2];
+		double cpu_us[2];
+		rc = run_pair(b, g, &load, counts, cpu_us);
 		if (!rc && run > 0) {
-			comparison_add(&rate, per_s);
+			comparison_add(&rate, (double[]){counts[0].per_s, counts[1].per_s});
 			comparison_add(&cpu, cpu_us);
 		}
-		if (!rc && cli_interrupted())
-			rc = err_set(&b->err, ERR_REFUSED, "interrupted");
 	}
 	if (rc)
 		return rc;
@@ -142,35 +166,151 @@ static int compare(struct bench *b, const struct workload *w, const struct galer
 	return 0;
 }
 
-static int run_all(struct bench *b, struct galera *g)
+/* Starts a new drover cluster, and Galera unless it is running, and loads the tables into both. */
+static int prepare(struct bench *b, struct galera *g, const struct sysbench *load,
+		   const char *settings)
 {
-	const struct sysbench load = {"oltp_read_write", CLIENTS, b->seconds};
 	unsigned port = 0;
-	int rc = galera_start(g, &b->err);
+	int rc = g->dir[0] ? 0 : galera_start(g, &b->err);
 
+	bench_close(b);
 	if (!rc)
-		rc = bench_open(b, 1);
+		rc = bench_open_with(b, 1, 0, settings);
 	if (!rc)
 		rc = sysbench_leader(b, &port);
 	if (!rc)
-		rc = sysbench_call(&load, port, "prepare", NULL, &b->err);
+		rc = sysbench_call(load, port, "prepare", NULL, &b->err);
+	return rc ? rc : sysbench_call(load, g->nodes[0].sql, "prepare", NULL, &b->err);
+}
+
+static int check(struct bench *b, const struct galera *g, const struct sysbench *load,
+		 const double transactions[2])
+{
+	unsigned ports[2] = {0, g->nodes[0].sql};
+	int rc = sysbench_leader(b, &ports[0]);
+
+	for (int i = 0; i < 2 && !rc; i++) {
+		char command[64];
+		snprintf(command, sizeof command, "--events=%.0f check", transactions[i]);
+		rc = sysbench_call(load, ports[i], command, NULL, &b->err);
+	}
+	return rc;
+}
+
+static int compare_contention(struct bench *b, const struct contention *c, struct galera *g)
+{
+	static struct comparison rate, retried;
+	const struct sysbench load = {c->script, c->threads, b->seconds};
+	double transactions[2] = {0}, retries[2] = {0};
+	char retried_name[64];
+	int rc = prepare(b, g, &load, c->settings);
+
+	snprintf(retried_name, sizeof retried_name, "%s_retried", c->name);
+	comparison_begin(&rate, c->name, c->what, "transactions/s");
+	comparison_begin(&retried, retried_name, NULL, "% retried");
+	rate.ratio.goal = c->goal;
+	rate.ratio.method = METHOD_CONTENTION;
+	retried.each[0].goal = c->retried_percent;
+	retried.each[0].no_goal = false;
+	for (unsigned run = 0; run <= b->runs && !rc; run++) {
+		struct sysbench_counts counts[2];
+		double cpu_us[2];
+		rc = run_pair(b, g, &load, counts, cpu_us);
+		for (int i = 0; i < 2 && !rc; i++) {
+			transactions[i] += counts[i].transactions;
+			retries[i] += counts[i].retries;
+		}
+		if (!rc && run > 0)
+			comparison_add(&rate, (double[]){counts[0].per_s, counts[1].per_s});
+	}
 	if (!rc)
-		rc = sysbench_call(&load, g->nodes[0].sql, "prepare", NULL, &b->err);
-	for (size_t i = 0; i < WORKLOADS && !rc; i++)
-		if (bench_wants(b, workloads[i].name))
-			rc = compare(b, &workloads[i], g);
+		rc = check(b, g, &load, transactions);
+	if (rc)
+		return rc;
+	comparison_tell(&rate);
+	/* Over all runs, since a median would hide rare errors. */
+	for (int i = 0; i < 2; i++) {
+		retried.each[i].at_most = true;
+		figure_add(&retried.each[i], 100 * retries[i] / (retries[i] + transactions[i]));
+		bench_tell(&retried.each[i]);
+	}
+	return 0;
+}
+
+/* Runs the load at a follower, without and then with a delay on its link to the leader. */
+static int count_round_trips(struct bench *b, const struct sysbench *load, uint32_t leader,
+			     struct figure *f)
+{
+	uint32_t follower = leader % BENCH_NODES + 1;
+	struct sysbench_counts counts[2];
+	char link[32], delay[16];
+	const char *const faults[2][7] = {{"fault", "clear"},
+					  {"fault", "--for=1h", "add", link, "delay", delay}};
+
+	snprintf(link, sizeof link, "n%u:n%u", leader, follower);
+	snprintf(delay, sizeof delay, "%dms", DELAY_MS);
+	for (int i = 0; i < 2; i++) {
+		int rc = bench_drover_wait(b, faults[i]);
+		if (!rc)
+			rc = sysbench_call(load, sysbench_port(b, follower), "run", &counts[i],
+					   &b->err);
+		if (rc)
+			return rc;
+	}
+	double trips = round((1000 / counts[1].per_s - 1000 / counts[0].per_s) / (2 * DELAY_MS));
+	/* A fresh snapshot takes at least one. */
+	if (trips < 1)
+		return err_set(&b->err, ERR_IO, "the delay had no effect on reads at the follower");
+	figure_add(f, trips);
+	return 0;
+}
+
+static int follower_round_trips(struct bench *b)
+{
+	const struct sysbench load = {"tests/bench/read_transaction.lua", 1, 3};
+	struct figure f = {
+		.name = "follower_round_trips",
+		.what = "30 SELECTs and COMMIT at a follower 80 ms from the leader",
+		.unit = "round trips",
+		.goal = 2,
+		.at_most = true,
+		.method = "autocommit off, REPEATABLE READ, alternating runs without and with the "
+			  "delay; "
+			  "the added time per transaction divided by 80 ms, rounded",
+	};
+	uint32_t leader = 0;
+
+	bench_close(b);
+	int rc = bench_open(b, 1);
+	if (!rc)
+		rc = testbed_leader(b->testbed, 30000, &leader, &b->err);
+	if (!rc)
+		rc = sysbench_call(&load, sysbench_port(b, leader), "prepare", NULL, &b->err);
+	for (unsigned run = 0; run < b->runs && !rc; run++)
+		rc = count_round_trips(b, &load, leader, &f);
+	if (!rc)
+		bench_tell(&f);
 	return rc;
 }
 
 static int run(struct bench *b)
 {
+	const struct sysbench oltp = {"oltp_read_write", CLIENTS, b->seconds};
 	struct galera g = {0};
 	bool any = false;
 
 	for (size_t i = 0; i < WORKLOADS; i++)
 		any |= bench_wants(b, workloads[i].name);
-	int rc = any ? run_all(b, &g) : 0;
+	int rc = any ? prepare(b, &g, &oltp, NULL) : 0;
+	for (size_t i = 0; i < WORKLOADS && !rc; i++)
+		if (bench_wants(b, workloads[i].name))
+			rc = compare(b, &workloads[i], &g);
+	for (size_t i = 0; i < CONTENTIONS && !rc; i++)
+		if (bench_wants(b, contentions[i].name))
+			rc = compare_contention(b, &contentions[i], &g);
 	galera_stop(&g);
+	if (!rc && bench_wants(b, "follower_round_trips"))
+		rc = follower_round_trips(b);
 	return rc;
 }
 

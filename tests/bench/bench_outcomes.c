@@ -136,17 +136,6 @@ static void free_writers(struct writer *writers)
 	}
 }
 
-static int drover(struct bench *b, const char *const *arguments)
-{
-	int status, rc;
-	pid_t pid;
-
-	rc = bench_drover(b, arguments, &pid);
-	if (!rc && (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || WEXITSTATUS(status)))
-		rc = err_set(&b->err, ERR_IO, "drover %s has failed", arguments[0]);
-	return rc;
-}
-
 static int one_cut(struct bench *b, struct writer *writers, unsigned round)
 {
 	const char *const(*now)[8] = cuts[round % CUTS];
@@ -163,11 +152,11 @@ static int one_cut(struct bench *b, struct writer *writers, unsigned round)
 	}
 	cli_sleep_ms(CALM_MS);
 	if (!rc)
-		rc = drover(b, now[0]);
+		rc = bench_drover_wait(b, now[0]);
 	atomic_store(&cut, true);
 	while (begun > 0)
 		pthread_join(writers[--begun].thread, NULL);
-	return rc ? rc : drover(b, now[1]);
+	return rc ? rc : bench_drover_wait(b, now[1]);
 }
 
 struct verdict {

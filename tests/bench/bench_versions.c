@@ -1,5 +1,5 @@
-/* Compares single-row writes with those of another version, whose drover and droverd are in the
- * folder DROVER_BASELINE: a cluster each, measured in turns. */
+/* Compares writes and transactions with those of another version, whose drover and droverd are in
+ * the folder DROVER_BASELINE: a cluster each, measured in turns. */
 #include "tests/bench/agents.h"
 #include "tests/bench/sysbench.h"
 
@@ -27,12 +27,14 @@ struct work {
 	const char *sysbench; /* NULL: none of them */
 };
 
-enum { WORK_MANY, WORK_ONE, WORK_INSERT, WORK_UPDATE, WORKS };
+enum { WORK_MANY, WORK_ONE, WORK_INSERT, WORK_UPDATE, WORK_READ_WRITE, WORK_WRITE_ONLY, WORKS };
 static const struct work works[WORKS] = {
 	[WORK_MANY] = {CALLERS, NULL},
 	[WORK_ONE] = {1, NULL},
 	[WORK_INSERT] = {CLIENTS, "--db-ps-mode=disable oltp_insert"},
 	[WORK_UPDATE] = {CLIENTS, "--db-ps-mode=disable oltp_update_non_index"},
+	[WORK_READ_WRITE] = {CLIENTS, "oltp_read_write"},
+	[WORK_WRITE_ONLY] = {CLIENTS, "oltp_write_only"},
 };
 
 /* A figure is this version's value divided by the other's. */
@@ -49,6 +51,9 @@ struct comparison {
 #define METHOD_MYSQL                                                                              \
 	"two clusters of three nodes, one per version; 16 clients of sysbench write single rows " \
 	"of 200,000 on one and the other in turns, not prepared"
+#define METHOD_TRANSACTIONS                                                                      \
+	"two clusters of three nodes, one per version; 200,000 rows, 16 clients at the leader, " \
+	"alternating runs"
 #define OF_CPU                                                                                \
 	"; user and system time of the three agents, also in the background while the other " \
 	"version has its turn, without the callers'"
@@ -93,6 +98,20 @@ static struct comparison comparisons[] = {
 	 "us",
 	 WORK_UPDATE,
 	 true},
+	{{.name = "read_write_ratio",
+	  .what = "sysbench read_write, to the baseline's rate",
+	  .goal = 0.95,
+	  .method = METHOD_TRANSACTIONS},
+	 "transactions/s",
+	 WORK_READ_WRITE,
+	 false},
+	{{.name = "write_only_ratio",
+	  .what = "sysbench write_only, to the baseline's rate",
+	  .goal = 0.95,
+	  .method = METHOD_TRANSACTIONS},
+	 "transactions/s",
+	 WORK_WRITE_ONLY,
+	 false},
 };
 #define COMPARISONS (sizeof comparisons / sizeof comparisons[0])
 

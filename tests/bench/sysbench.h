@@ -4,7 +4,7 @@
 
 #include "tests/bench/galera.h"
 
-#define SYSBENCH_ROWS 200000
+#define SYSBENCH_OLTP_TABLE "--tables=1 --table-size=200000"
 
 struct sysbench {
 	const char *workload; /* and its options */
@@ -13,9 +13,10 @@ struct sysbench {
 
 struct sysbench_counts {
 	double transactions, statements, per_s;
+	double retries; /* after a deadlock, a conflict or a lock wait timeout */
 };
 
-/* ret_counts: NULL for `prepare`. */
+/* ret_counts: NULL unless the command is `run`. */
 static inline int sysbench_call(const struct sysbench *s, unsigned port, const char *command,
 				struct sysbench_counts *ret_counts, struct err *e)
 {
@@ -24,14 +25,16 @@ static inline int sysbench_call(const struct sysbench *s, unsigned port, const c
 
 	snprintf(line, sizeof line,
 		 "sysbench --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port=%u "
-		 "--mysql-user=root --mysql-db=main --threads=%u --time=%u --tables=1 "
-		 "--table-size=%d %s %s 2>&1",
-		 port, s->threads, s->seconds, SYSBENCH_ROWS, s->workload, command);
+		 "--mysql-user=root --mysql-db=main --threads=%u --time=%u %s %s %s 2>&1",
+		 port, s->threads, s->seconds,
+		 strstr(s->workload, "oltp_") ? SYSBENCH_OLTP_TABLE : "", s->workload, command);
 	int rc = galera_shell(line, text, sizeof text, e);
 	if (rc || !ret_counts)
 		return rc;
 	const char *all = strstr(text, "transactions:"), *each = strstr(text, "queries:");
-	if (!all || !each ||
+	const char *errors = strstr(text, "ignored errors:");
+	if (!all || !each || !errors ||
+	    sscanf(errors, "ignored errors: %lf", &ret_counts->retries) != 1 ||
 	    sscanf(all, "transactions: %lf (%lf", &ret_counts->transactions, &ret_counts->per_s) !=
 		    2 ||
 	    sscanf(each, "queries: %lf", &ret_counts->statements) != 1 || ret_counts->per_s <= 0)
@@ -39,16 +42,21 @@ static inline int sysbench_call(const struct sysbench *s, unsigned port, const c
 	return 0;
 }
 
-/* The port for MySQL's clients at the node that leads. A node's ports are consecutive: peer, RPC,
- * HTTP, MySQL. Look it up before each run: a busy peer can keep idle agents off the processors for
- * longer than an election timeout. */
+/* A node's ports are consecutive: peer, RPC, HTTP, MySQL. */
+static inline unsigned sysbench_port(const struct bench *b, uint32_t id)
+{
+	return conf_address_port(testbed_node(b->testbed, id)->peer) + 3u;
+}
+
+/* The leader's MySQL port. Look it up before each run: a busy peer can keep idle agents off the
+ * processors for longer than an election timeout. */
 static inline int sysbench_leader(struct bench *b, unsigned *ret_port)
 {
 	uint32_t leader = 0;
 	int rc = testbed_leader(b->testbed, 30000, &leader, &b->err);
 
 	if (!rc)
-		*ret_port = conf_address_port(testbed_node(b->testbed, leader)->peer) + 3u;
+		*ret_port = sysbench_port(b, leader);
 	return rc;
 }
 
