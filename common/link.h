@@ -127,9 +127,10 @@ int hub_renew(struct hub *h, const uint8_t *secret, const char *authority, const
 /* Calls `trust` again for every open link that was accepted, and closes those that are no longer
  * trusted or whose role has changed. */
 void hub_judge_again(struct hub *h);
-/* Whether to drop a frame to or from this node. Any thread; must not block. */
-typedef bool hub_loses(void *ctx, uint32_t node_id, bool out);
-/* For injected network cuts: `loses` is called once for each RPC frame between two nodes. Set it
+/* Whether to drop a frame to or from this node. If it sets *ret_due_ms (monotonic), an outgoing
+ * frame is delayed until then. Any thread; must not block. */
+typedef bool hub_loses(void *ctx, uint32_t node_id, bool out, uint64_t *ret_due_ms);
+/* For injected faults: `loses` is called once for each RPC frame between two nodes. Set it
  * before the first link. A dropped frame counts as sent, and the link stays up. */
 void hub_lose(struct hub *h, hub_loses *loses, void *ctx);
 /* Closes the links that were dialed to this node for RPC, so that pending requests fail with

@@ -337,31 +337,34 @@ bool faults_passes(struct faults *f, enum fault_way way, uint32_t peer, uint64_t
 	return p.n > 0;
 }
 
-/* Only a complete cut affects RPC, because a call is not repeated like Raft's messages. */
-static bool cuts_rpc(void *ctx, uint32_t node_id, bool out)
+/* Only cuts and delays affect RPC, because a call is not repeated like Raft's messages. */
+static bool filter_rpc(void *ctx, uint32_t node_id, bool out, uint64_t *ret_due_ms)
 {
 	struct faults *f = ctx;
 	enum fault_way way = out ? FAULT_OUT : FAULT_IN;
-	struct passage p = {.n = 1};
 
 	if (!faults_any(f))
 		return false;
 	uint64_t now_ms = clock_mono_ms();
+	struct passage p = {1, {now_ms}};
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n && p.n > 0; i++) {
 		struct rule *r = &f->rules[i];
 		bool cuts = r->r.fault.kind == FAULT_CUT || r->r.fault.kind == FAULT_FLAP;
-		if (cuts && r->r.fault.types == 0 && r->peer.id == node_id && r->r.way == way &&
-		    now_ms < r->r.until_ms && is_met(f, r))
+		bool delays = out && r->r.fault.kind == FAULT_DELAY;
+		if ((cuts || delays) && r->r.fault.types == 0 && r->peer.id == node_id &&
+		    r->r.way == way && now_ms < r->r.until_ms && is_met(f, r))
 			fault_rule_apply(&r->r, 0, now_ms, &p);
 	}
 	pthread_mutex_unlock(&f->lock);
+	if (p.at_ms[0] > now_ms)
+		*ret_due_ms = p.at_ms[0];
 	return p.n == 0;
 }
 
 void faults_guard(struct faults *f, struct hub *h)
 {
-	hub_lose(h, cuts_rpc, f);
+	hub_lose(h, filter_rpc, f);
 }
 
 void faults_overflowed(struct faults *f, uint32_t peer)

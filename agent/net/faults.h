@@ -4,7 +4,7 @@
  * It filters every send to a peer (outbox.h) and every receive from one (peers.c), on both links. A
  * dropped message is lost as on an unreliable network: the sender is told that it was sent, and the
  * links stay up, so that healing takes effect with the next message. RPC between nodes (forwarded
- * client requests) is cut as well, but not affected by other faults. Calls from clients and from
+ * client requests) is cut and delayed too, but has no other faults. Calls from clients and from
  * the console are not filtered, so that a cut node can still be inspected and healed.
  *
  * A rule (fault_rule.h) has one kind, one peer, one direction, some message types and perhaps a

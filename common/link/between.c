@@ -10,13 +10,13 @@ void hub_lose(struct hub *h, hub_loses *loses, void *ctx)
 	atomic_store_explicit(&h->loses, loses, memory_order_release);
 }
 
-bool link_loses(const struct link *l, bool out)
+bool link_loses(const struct link *l, bool out, uint64_t *ret_due_ms)
 {
 	hub_loses *loses = atomic_load_explicit(&l->hub->loses, memory_order_acquire);
 
 	/* Links of peers and replicas have their own filter, which knows their messages. */
 	return loses && l->purpose == LINK_RPC && l->peer.kind == LINK_NODE &&
-	       loses(l->hub->loses_ctx, l->peer.node_id, out);
+	       loses(l->hub->loses_ctx, l->peer.node_id, out, ret_due_ms);
 }
 
 void hub_hang_up(struct hub *h, uint32_t node_id)

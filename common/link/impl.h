@@ -70,6 +70,13 @@ struct link_way {
 	nng_aio *aio;
 };
 
+/* A frame, with its head, that an injected fault delays. It counts in queued_bytes. */
+struct delayed_frame {
+	struct delayed_frame *next;
+	uint64_t due_ms;
+	struct buf bytes;
+};
+
 struct link {
 	struct hub *hub;       /* must not be used once CLOSED */
 	struct listener *from; /* that accepted it, until `opened` has returned: hub.lock */
@@ -112,6 +119,8 @@ struct link {
 	struct out out[2];
 	unsigned fill; /* out[fill] takes new frames, the other one is being written */
 	uint64_t queued_bytes, queue_bytes_max;
+	struct delayed_frame *delayed, *delayed_last;
+	struct hub_timer delay; /* for the first of them */
 	unsigned unsent_ticks;
 	struct err why;
 	uint64_t sent_frames, sent_bytes, writes, dropped;
@@ -185,7 +194,7 @@ void hub_settle(struct hub *h, struct link *l);
 void hub_close_links(struct hub *h, const struct listener *from, int until);
 
 /* between.c: whether to drop a frame of this link now. */
-bool link_loses(const struct link *l, bool out);
+bool link_loses(const struct link *l, bool out, uint64_t *ret_due_ms);
 
 /* address.c */
 int address_url(const char *address, bool listening, bool tls, char *ret_url, size_t size,
@@ -234,8 +243,10 @@ void direct_end(struct link *l);   /* on the reaper, when no thread is inside */
 void link_ready(struct hub *h, struct link *l, uint32_t events);
 
 /* send.c */
-void link_send_done(void *arg);	    /* the write's callback */
-void link_write_on(struct link *l); /* there is room again for a write that was stuck */
+void link_send_delayed(void *link);	/* the timer's */
+void link_free_delayed(struct link *l); /* the first frame */
+void link_send_done(void *arg);		/* the write's callback */
+void link_write_on(struct link *l);	/* there is room again for a write that was stuck */
 /* Sends bytes of the hello without a frame, and changes to `state` in the same step. */
 void link_send_raw(struct link *l, const void *p, size_t n, enum link_state state);
 /* What a frame's body is made of: the prefix, then the parts. */

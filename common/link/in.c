@@ -259,7 +259,7 @@ static bool take_frames(struct link *l)
 
 	while (is_open(l) && (rc = frame_in_next(&l->in, &type, &body, &e)) > 0) {
 		frames++;
-		if (type < FRAME_TYPE_OWN && link_loses(l, false))
+		if (type < FRAME_TYPE_OWN && link_loses(l, false, NULL))
 			continue;
 		if (type < FRAME_TYPE_OWN) {
 			frame_blob = frame_in_blob(&l->in);

@@ -41,7 +41,8 @@ int link_new(struct hub *h, bool accepted, struct link **ret_link, struct err *e
 		  nng_aio_alloc(&l->recv_aio, link_recv_done, l) == 0 &&
 		  nng_aio_alloc(&l->send_aio, link_send_done, l) == 0 &&
 		  nng_aio_set_iov(l->send_aio, OUT_IOV_MAX, iov) == 0 &&
-		  hub_timer_init(&h->timers, &l->deadline, link_late, l, NULL) == 0;
+		  hub_timer_init(&h->timers, &l->deadline, link_late, l, NULL) == 0 &&
+		  hub_timer_init(&h->timers, &l->delay, link_send_delayed, l, NULL) == 0;
 	if (!ok) {
 		link_discard(l);
 		return err_set(e, ERR_NOMEM, "no memory for a link");
@@ -65,6 +66,7 @@ static void free_nng(struct link *l)
 void link_discard(struct link *l)
 {
 	hub_timer_done(&l->hub->timers, &l->deadline);
+	hub_timer_done(&l->hub->timers, &l->delay);
 	free_nng(l);
 	link_unref(l);
 }
@@ -79,6 +81,8 @@ void link_unref(struct link *l)
 {
 	if (!l || atomic_fetch_sub_explicit(&l->refs, 1, memory_order_acq_rel) != 1)
 		return;
+	while (l->delayed)
+		link_free_delayed(l);
 	out_done(&l->out[0]);
 	out_done(&l->out[1]);
 	frame_in_done(&l->in);
@@ -217,6 +221,7 @@ void link_teardown(struct link *l)
 	struct hub *h = l->hub;
 
 	hub_timer_done(&h->timers, &l->deadline);
+	hub_timer_done(&h->timers, &l->delay);
 	pthread_mutex_lock(&l->lock);
 	while (l->submitting > 0)
 		pthread_cond_wait(&l->settled, &l->lock);

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -238,19 +239,72 @@ static bool append_body(struct out *o, const struct link_body *b)
 }
 
 /* The lock must be held. */
+static int delay_frame(struct link *l, const uint8_t *head, const struct link_body *b,
+		       uint64_t due_ms)
+{
+	struct buf bytes;
+
+	buf_init(&bytes, FRAME_HEAD_BYTES + (size_t)l->in.body_bytes_max);
+	buf_append(&bytes, head, FRAME_HEAD_BYTES);
+	buf_append(&bytes, b->prefix.p, b->prefix.n);
+	for (size_t i = 0; i < b->n; i++)
+		buf_append(&bytes, b->parts[i].p, b->parts[i].n);
+	struct delayed_frame *f = buf_ok(&bytes) ? malloc(sizeof *f) : NULL;
+	if (!f) {
+		buf_done(&bytes);
+		return ERR_BUSY;
+	}
+	*f = (struct delayed_frame){.due_ms = due_ms, .bytes = bytes};
+	*(l->delayed ? &l->delayed_last->next : &l->delayed) = f;
+	l->delayed_last = f;
+	hub_timer_set(&l->hub->timers, &l->delay, l->delayed->due_ms * 1000);
+	count_frame(l, bytes.len - FRAME_HEAD_BYTES);
+	return 0;
+}
+
+void link_free_delayed(struct link *l)
+{
+	struct delayed_frame *f = l->delayed;
+
+	l->delayed = f->next;
+	buf_done(&f->bytes);
+	free(f);
+}
+
+void link_send_delayed(void *link)
+{
+	struct link *l = link;
+	bool ok = true;
+
+	pthread_mutex_lock(&l->lock);
+	while (ok && l->delayed && l->delayed->due_ms <= clock_mono_ms()) {
+		ok = out_append(&l->out[l->fill], l->delayed->bytes.data, l->delayed->bytes.len);
+		link_free_delayed(l);
+	}
+	if (l->delayed)
+		hub_timer_set(&l->hub->timers, &l->delay, l->delayed->due_ms * 1000);
+	write_start(l, true);
+	if (!ok)
+		link_fail(l, ERR_NOMEM, "no memory for a delayed frame");
+}
+
+/* The lock must be held. */
 static int append_frame(struct link *l, uint8_t type, const struct link_body *b, uint64_t queue_max)
 {
 	struct out *o = &l->out[l->fill];
 	struct out_mark mark = out_mark(o);
 	size_t copied = b->prefix.n, kept = 0;
+	uint64_t due_ms = 0;
 	uint8_t head[FRAME_HEAD_BYTES];
 
 	for (size_t i = 0; i < b->n; i++)
 		*(is_kept(b->memory, b->parts[i]) ? &kept : &copied) += b->parts[i].n;
 	int rc = admit(l, type, copied + kept, queue_max);
-	if (rc || link_loses(l, true))
+	if (rc || link_loses(l, true, &due_ms))
 		return rc;
 	frame_head(head, type, (uint32_t)(copied + kept));
+	if (due_ms || l->delayed)
+		return delay_frame(l, head, b, due_ms);
 	if (!buf_reserve(&o->bytes, sizeof head + copied) || !out_append(o, head, sizeof head) ||
 	    !append_body(o, b)) {
 		out_cancel(o, mark);
