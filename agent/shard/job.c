@@ -8,6 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A write may be queued behind a long statement. If its client sent it again meanwhile, it would
+ * have to report any error of the second attempt as an unknown outcome. */
+static void keep_writer_waiting(struct job *job)
+{
+	if (rpc_call_method(job->call) == RPC_SQL &&
+	    sql_request_decode(rpc_call_body(job->call), &job->sql) && job->sql.mode == SQL_WRITE) {
+		job_takes_long(job);
+		job_works(job, true);
+	}
+}
+
 struct job *job_new(const struct job_ports *ports, struct service *svc, struct rpc_call *call,
 		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max)
 {
@@ -29,6 +40,8 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	job->request.owner = job;
 	job->request.offset = -1;
 	job->request.stop = call ? rpc_call_ended(call) : NULL;
+	if (call)
+		keep_writer_waiting(job);
 	return job;
 }
 
@@ -53,7 +66,7 @@ void job_takes_long(struct job *job)
 	uint64_t until_ms = job->arrived_us / 1000 + job->sql.timeout_ms;
 
 	if (job->call && until_ms > job->deadline_ms)
-		job->deadline_ms = until_ms;
+		job->deadline_ms = job->read.deadline_ms = until_ms;
 }
 
 void job_fail(struct job *job, int status, const char *fmt, ...)
