@@ -94,6 +94,9 @@ static void ground_done(struct ground *g)
 	"DO UPDATE SET value = max(value, excluded.value)"
 #define FIRST_INCARNATION "INSERT OR IGNORE INTO secrets(name, value) VALUES('incarnation', ?1)"
 #define NEXT_INCARNATION "UPDATE secrets SET value = ?1 WHERE name = 'incarnation'"
+#define MYSQL_DEFAULTS                                \
+	"INSERT OR IGNORE INTO secrets(name, value) " \
+	"VALUES('setting:transactions.mysql_defaults', 'yes')"
 #define USE_TOKEN "UPDATE tokens SET name = ?2 WHERE key = ?1"
 #define FORGET_TOKENS                                                                          \
 	"DELETE FROM tokens WHERE expires_us < ?1 OR key IN (SELECT key FROM tokens ORDER BY " \
@@ -213,12 +216,17 @@ static bool write_level(struct job *job, const struct ground *g, uint8_t level)
 	struct incarnation first =
 		incarnation_next(&(struct incarnation){0}, env->random(env->random_ctx));
 	bool has_id = level >= features_level_of(FEATURE_INCARNATION);
+	bool has_defaults = job->service->conf->initial_mysql_defaults &&
+			    level >= features_level_of(FEATURE_SETTINGS) &&
+			    !features_on(job->service->features, FEATURE_SETTINGS);
 	struct sql_writer w;
 
-	sql_request_begin(&w, &job->own, &head, 1u + has_id);
+	sql_request_begin(&w, &job->own, &head, 1u + has_id + has_defaults);
 	sql_request_add(&w, slice_str(RAISE), v, 2);
 	if (has_id)
 		put_incarnation(&w, job, FIRST_INCARNATION, &first);
+	if (has_defaults)
+		sql_request_add(&w, slice_str(MYSQL_DEFAULTS), NULL, 0);
 	return buf_ok(&job->own);
 }
 

@@ -12,7 +12,8 @@
 	"wal.keep_entries|wal.keep_mb|store.flush_ms|store.flush_rows|store.verify_every_ms|" \
 	"store.batches_inflight|store.files_heal_mb|limits.statement_ms|limits.busy_ms|"      \
 	"limits.slow_ms|limits.rows|transactions.open|transactions.idle_ms|"                  \
-	"transactions.total_ms|transactions.lock_wait_ms|store.files_compact_s|wal.unshipped_mb"
+	"transactions.total_ms|transactions.lock_wait_ms|transactions.mysql_defaults|"        \
+	"store.files_compact_s|wal.unshipped_mb"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {
@@ -28,6 +29,7 @@ static const char *why_per_node(const struct conf_key *row)
 {
 	static const char *const reasons[][2] = {
 		{"shards", "it is fixed when the cluster is created"},
+		{"initial_mysql_defaults", "it applies to a new cluster only; set mysql_defaults"},
 		{"sessions",
 		 "it must not differ between running nodes, even during a rolling restart"},
 		{"segment_mb", "a node without disk space for a segment could not start"},

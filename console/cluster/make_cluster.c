@@ -258,6 +258,7 @@ static int write_agent(const struct cluster_conf *c, uint32_t i, const uint8_t *
 	snprintf(a->dir, sizeof a->dir, "%s", self->dir);
 	a->id = self->id;
 	a->shards = c->shards;
+	a->initial_mysql_defaults = c->initial_mysql_defaults;
 	memcpy(a->name, self->name, sizeof a->name);
 	memcpy(a->cluster_id, c->id, sizeof a->cluster_id);
 	memcpy(a->peer, self->peer, sizeof a->peer);
@@ -348,6 +349,7 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 		goto out;
 	choose_id(c->dir, c->id);
 	c->shards = (uint32_t)o->shards;
+	c->initial_mysql_defaults = o->mysql_defaults;
 	snprintf(c->path, sizeof c->path, "%.1000s/cluster.ini", c->dir);
 	snprintf(c->user, sizeof c->user, "admin");
 	snprintf(c->user_key, sizeof c->user_key, "%.1000s/keys/admin.key", c->dir);

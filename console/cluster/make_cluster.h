@@ -19,6 +19,7 @@ struct make_options {
 			    */
 	const char *image; /* not NULL: the nodes are containers of this image */
 	const char *subnet; /* of the containers, a.b.c.0/24; NULL: a free one */
+	bool mysql_defaults;
 	/* Not NULL: moves the nodes to `hosts`, into `hosts_dir` there, and returns the listeners
 	 * of each. */
 	int (*place)(const struct make_options *o, struct cluster_conf *c,

@@ -17,6 +17,9 @@ static const struct flag flags[] = {
 	{"base-port", 0, FLAG_NUMBER, "N", NULL,
 	 "node i listens on N + 4 * (i - 1) and the three ports above (default: 9090 + i for "
 	 "nodes, 7000 + i for clients, 8000 + i for HTTP, 3306 + i for the MySQL protocol)"},
+	{"mysql-defaults", 0, FLAG_BOOL, NULL, NULL,
+	 "recommended for MySQL applications: their sessions get linearizable reads and "
+	 "innodb_snapshot_isolation = OFF"},
 	{"tls", 0, FLAG_BOOL, NULL, NULL,
 	 "encrypt all connections: create a CA and certificates next to the keys"},
 	{"hosts", 0, FLAG_TEXT, "HOST,...", NULL,
@@ -163,6 +166,7 @@ static int run_init(struct cli *cli)
 		.replicas = cli_number(cli, "replicas"),
 		.shards = cli_number(cli, "shards"),
 		.base_port = cli_number(cli, "base-port"),
+		.mysql_defaults = cli_flag(cli, "mysql-defaults"),
 		.tls = cli_flag(cli, "tls"),
 		.image = cli_flag(cli, "containers") || cli_flag(cli, "kubernetes")
 				 ? cli_text(cli, "image")

@@ -13,6 +13,8 @@
 
 #define USERS "FROM users WHERE role <> 'dropped'"
 #define SETTINGS "FROM secrets WHERE " META_IS_SETTING
+/* Without the one from 'drover init --mysql-defaults', which a restore keeps. */
+#define OWN_SETTINGS SETTINGS " AND name <> 'setting:transactions.mysql_defaults'"
 
 /* Makes the statements for passwords and grants, one per line. The caller frees
  * *ret_script, also after a failure. */
@@ -101,7 +103,7 @@ static int add_changes(json_t *changes, sqlite3 *db, const char *sql, struct err
 static int put_settings(struct cli *cli, sqlite3 *meta, sqlite3 *current, struct err *e)
 {
 	json_t *changes = json_object();
-	int rc = add_changes(changes, current, "SELECT substr(name, 9), NULL " SETTINGS, e);
+	int rc = add_changes(changes, current, "SELECT substr(name, 9), NULL " OWN_SETTINGS, e);
 
 	if (!rc)
 		rc = add_changes(changes, meta, "SELECT substr(name, 9), value " SETTINGS, e);
@@ -182,7 +184,7 @@ static int restore_settings(struct cli *cli, sqlite3 *meta, sqlite3 *current, bo
 	int rc = db_int(meta, "SELECT count(*) " SETTINGS, &saved, e);
 
 	if (!rc)
-		rc = db_int(current, "SELECT count(*) " SETTINGS, &own, e);
+		rc = db_int(current, "SELECT count(*) " OWN_SETTINGS, &own, e);
 	if (rc || !(saved || own) || !is_wanted(cli, "settings", saved, force ? 0 : own))
 		return rc;
 	if (put_settings(cli, meta, current, e))

@@ -27,6 +27,8 @@ static const struct flag flags[] = {
 	{"shards", 0, FLAG_NUMBER, "N", "1", "for a new cluster: data groups"},
 	{"base-port", 0, FLAG_NUMBER, "N", NULL,
 	 "for a new cluster: as in 'drover init' (default: free ports)"},
+	{"mysql-defaults", 0, FLAG_BOOL, NULL, NULL,
+	 "for a new cluster: as in 'drover init'; recommended for MySQL applications"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
 	{0},
 };
@@ -83,6 +85,7 @@ static int make_new(struct cli *cli, const char *path, struct err *e)
 		.nodes = cli_number(cli, "nodes"),
 		.shards = cli_number(cli, "shards"),
 		.base_port = cli_number(cli, "base-port"),
+		.mysql_defaults = cli_flag(cli, "mysql-defaults"),
 	};
 
 	if (strcmp(slash ? slash + 1 : path, "cluster.ini") != 0)
@@ -104,7 +107,7 @@ static int make_new(struct cli *cli, const char *path, struct err *e)
 	return 0;
 }
 
-/* Refuses --nodes and --shards if the cluster exists with other numbers. */
+/* Refuses the flags for a new cluster if it was created with other values. */
 static int check_same(struct cli *cli, struct err *e)
 {
 	if (cli_given(cli, "nodes") && cli_number(cli, "nodes") != cli->conf->nodes_n)
@@ -115,6 +118,10 @@ static int check_same(struct cli *cli, struct err *e)
 		return err_set(e, ERR_INVALID,
 			       "%s already exists with %u shards; --shards is for a new cluster",
 			       cli->conf->path, cli->conf->shards);
+	if (cli_flag(cli, "mysql-defaults") && !cli->conf->initial_mysql_defaults)
+		return err_set(e, ERR_INVALID,
+			       "%s already exists; use 'drover config set mysql_defaults=yes'",
+			       cli->conf->path);
 	return 0;
 }
 

@@ -133,6 +133,7 @@ static int write_founder(const struct pod *p, const struct conf_node *self, stru
 		return err_set(e, ERR_NOMEM, "no memory for agent.ini");
 	a->id = self->id;
 	a->shards = c->shards;
+	a->initial_mysql_defaults = c->initial_mysql_defaults;
 	memcpy(a->name, self->name, sizeof a->name);
 	memcpy(a->cluster_id, c->id, sizeof a->cluster_id);
 	/* With those that joined since, if the cluster was there to tell. */

@@ -182,6 +182,7 @@ static void fill(const struct pod *p, const struct agent_conf *identity, struct 
 	memcpy(a->name, identity->name, sizeof a->name);
 	memcpy(a->cluster_id, identity->cluster_id, sizeof a->cluster_id);
 	a->shards = identity->shards;
+	a->initial_mysql_defaults = identity->initial_mysql_defaults;
 	a->joined = identity->joined;
 	a->tls.use = CONF_TLS_YES;
 	snprintf(a->peer, sizeof a->peer, "0.0.0.0:%d", KUBERNETES_PEER_PORT);
