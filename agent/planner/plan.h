@@ -201,6 +201,7 @@ struct plan {
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
 	bool has_settings, foreign_key_checks;
 	uint32_t timeout_ms;
+	struct lock_waits lock_waits;
 	uint64_t id;
 	bool drops;	    /* the database `database` */
 	uint16_t collation; /* of a database that is made: catalog_defaults(); 0: none is given */

@@ -467,10 +467,7 @@ static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 	d->has_settings = d->fleeting = true;
 	d->foreign_key_checks = v.foreign_key_checks;
 	d->timeout_ms = v.timeout_ms;
-	if (!d->waits && v.lock_wait_s) {
-		d->waits = true;
-		d->wait_s = v.lock_wait_s;
-	}
+	d->lock_waits = v.lock_waits;
 	variables_done(&v);
 	return rc;
 }

@@ -197,7 +197,10 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 						 "character_set_connection",
 						 "character_set_results",
 						 "collation_connection",
-						 "wait_timeout"};
+						 "drover_read_consistency",
+						 "innodb_snapshot_isolation",
+						 "wait_timeout",
+						 "wsrep_sync_wait"};
 	int rc = 0;
 
 	for (const struct ast *one = x->first; one->next && !rc; one = one->next) {

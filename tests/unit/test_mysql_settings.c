@@ -58,6 +58,36 @@ static void settings_have_the_values_that_mysql_keeps(void **state)
 	variables_done(&v);
 }
 
+static void the_isolation_level_follows_every_way_to_set_it(void **state)
+{
+	const struct {
+		const char *name;
+		struct value value;
+		enum isolation level;
+	} sets[] = {
+		{"tx_isolation", value_text(slice_str("serializable")), ISOLATION_SERIALIZABLE},
+		{"transaction_isolation", value_int(0), ISOLATION_READ_UNCOMMITTED},
+		{"tx_isolation", value_int(4), ISOLATION_READ_UNCOMMITTED},
+		{"tx_isolation", value_int(-1), ISOLATION_READ_UNCOMMITTED},
+		{"tx_isolation", value_null(), ISOLATION_REPEATABLE_READ},
+		{"@@global.tx_isolation", value_int(1), ISOLATION_REPEATABLE_READ},
+		{"transaction_isolation", value_null(), ISOLATION_READ_COMMITTED},
+	};
+	struct variables global, v;
+	struct err e;
+
+	(void)state;
+	variables_init(&global);
+	variables_init(&v);
+	variables_begin(&v, &global);
+	for (size_t i = 0; i < sizeof sets / sizeof sets[0]; i++) {
+		variables_set(&v, slice_str(sets[i].name), &sets[i].value, &e);
+		assert_int_equal(v.isolation, sets[i].level);
+	}
+	variables_done(&v);
+	variables_done(&global);
+}
+
 static void letters_are_converted_and_bytes_are_not(void **state)
 {
 	const char *latin1 = NULL, *utf8 = "";
@@ -90,6 +120,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(settings_have_the_values_that_mysql_keeps),
+		cmocka_unit_test(the_isolation_level_follows_every_way_to_set_it),
 		cmocka_unit_test(letters_are_converted_and_bytes_are_not),
 	};
 

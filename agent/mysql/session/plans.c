@@ -1,11 +1,13 @@
 #include "agent/mysql/session/plans.h"
 
+#include "agent/mysql/session/session.h"
 #include "agent/planner/context/param.h"
 #include "agent/planner/translate/fallback.h"
 #include "common/mysql/zone_notes.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Whose definitions a plan was resolved with. */
 struct origin {
@@ -256,15 +258,48 @@ static bool lasts(const struct plan *d)
 	       !d->tree && !d->notes;
 }
 
+bool plans_need_newest(const struct mysql_session *s)
+{
+	return s->variables.read_consistency == SQL_LINEARIZABLE && s->run.tries == 0 &&
+	       !read_views_active(s);
+}
+
+/* Will the statement's request be rejected if its definitions are outdated (SQL_SCHEMA)? */
+static bool is_checked(const struct plan *d, const struct watch *w)
+{
+	const char *database = d->database[0] ? d->database : w->c->session->database;
+
+	return d->schema && d->statements_n && !w->several &&
+	       strcasecmp(database, w->origin.database) == 0;
+}
+
+/* An error such as "no such table" comes from this node's definitions alone, so a linearizable
+ * session reads them again first. Calls of routines have a cheaper check in procedure.c. */
+static int translate_watched(struct plan *d, struct lexer *l, struct watch *w, struct err *e)
+{
+	struct plan_context watched = *w->c;
+
+	watched.catalog = watch;
+	watched.ctx = w;
+	int rc = translate(d, l, &watched, e);
+	bool unchecked = rc < 0 || (rc == 1 && d->kind != PLAN_SESSION && !is_checked(d, w));
+	if (!unchecked || !w->origin.database[0] || !plans_need_newest(w->c->ctx))
+		return rc;
+	plan_clear(d);
+	memcpy(d->database, w->origin.database, sizeof d->database);
+	return PLAN_WAITS;
+}
+
 int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct plan_context *c,
 	       struct err *e)
 {
 	struct slice text = slice_of(l->p, (size_t)(l->end - l->p));
+	struct watch w = {.c = c};
 
 	if (!c->session->functions || c->session->frame || temporaries_any(c->temporaries) ||
 	    (c->locked && c->locked->database[0]) || text.n > PLAN_BYTES_MAX || l->executable ||
 	    !buf_ok(&c->session->variables->settings))
-		return translate(d, l, c, e);
+		return translate_watched(d, l, &w, e);
 	uint64_t hash = hash_of(text);
 	struct plans_row *row = row_of(all, hash);
 	struct cached_plan *p = row->plan;
@@ -274,11 +309,7 @@ int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct 
 		l->plain_backslash = p->plain_backslash;
 		return 1;
 	}
-	struct watch w = {.c = c};
-	struct plan_context watched = *c;
-	watched.catalog = watch;
-	watched.ctx = &w;
-	int rc = translate(d, l, &watched, e);
+	int rc = translate_watched(d, l, &w, e);
 	if (rc != 1 || w.several || l->executable || !lasts(d) || !seen_before(all, hash) ||
 	    !(p = plan_new(d, text, c->session)))
 		return rc;

@@ -37,8 +37,12 @@ struct plans {
 
 /* Translates the next statement and moves *l behind it: the planner, or what it does not cover
  * translate_next(), unless the plan is there already. Returns as translate_next does, or
- * PLAN_WAITS. */
+ * PLAN_WAITS. c->ctx is the session. */
 int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct plan_context *c,
 	       struct err *e);
+
+struct mysql_session;
+/* Must the current statement see the cluster's newest definitions, and has not requested them? */
+bool plans_need_newest(const struct mysql_session *s);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/mysql/session/procedure.h"
 
 #include "agent/mysql/routine/routine.h"
+#include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "common/clock.h"
@@ -354,6 +355,18 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 	follow(s);
 }
 
+/* This node has now applied every earlier change of the routine. */
+static void call_again(struct mysql_session *s, const struct sql_answer *a)
+{
+	if (a->status) {
+		answer_fail(s, a);
+		return;
+	}
+	s->run.tries++;
+	s->run.at.p = s->run.at.end - s->run.left;
+	query_step(s);
+}
+
 void procedure_call(struct mysql_session *s, const struct ast *x)
 {
 	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
@@ -367,10 +380,16 @@ void procedure_call(struct mysql_session *s, const struct ast *x)
 		snprintf(database, sizeof database, "%s", query_database(s));
 	const struct catalog *catalog = catalogs_for_plan(s, database);
 	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
-	if (d)
-		enter(s, x, d, database);
+	bool confirms = !s->procedure && !s->run.results.n && plans_need_newest(s);
+	/* A replica forwards linearizable reads, so it does not catch up through one. */
+	if (!d || (confirms && s->variables.defaults.replica))
+		catalogs_read(s);
+	else if (confirms)
+		detour_ask(s, &(struct detour_request){.database = database,
+						       .sql = slice_str("SELECT 1"),
+						       .then = call_again});
 	else
-		catalogs_read(s); /* the planner has just seen it */
+		enter(s, x, d, database);
 }
 
 void procedure_block(struct mysql_session *s, const struct ast *x)

@@ -6,6 +6,7 @@
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction.h"
+#include "agent/request/service.h"
 
 #include <sodium.h>
 #include <stddef.h>
@@ -109,6 +110,24 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 
 /* --- commands --- */
 
+/* A new cluster can store initial_mysql_defaults only after all its nodes have met. */
+static void follow_settings(struct mysql_session *s)
+{
+	const struct agent_conf *conf = s->shared->conf;
+	struct service *svc = s->shared->service;
+	uint32_t wait_ms = conf->lock_wait_ms, most_ms = conf->request_ms * 3 / 4;
+	struct node_defaults defaults = {
+		.lock_wait_ms = wait_ms < most_ms ? wait_ms : most_ms,
+		.mysql = conf->mysql_defaults ||
+			 (conf->initial_mysql_defaults && !local_feature_on(svc, FEATURE_SETTINGS)),
+		.replica = svc->replica != NULL,
+	};
+
+	variables_follow(&s->shared->variables, defaults);
+	if (!s->in_transaction)
+		variables_follow(&s->variables, defaults);
+}
+
 void session_new_command(struct mysql_session *s)
 {
 	struct run *run = &s->run;
@@ -121,6 +140,7 @@ void session_new_command(struct mysql_session *s)
 	run->seeks_duplicate = run->cursor = run->binary = false;
 	run->prepared = NULL;
 	atomic_store(&s->stop, false);
+	follow_settings(s);
 }
 
 void session_query(struct mysql_session *s, struct slice sql)

@@ -65,6 +65,20 @@ static enum sql_mode mode_of(const struct mysql_session *s)
 	return kind == PLAN_WRITE || kind == PLAN_DATABASE ? SQL_WRITE : SQL_AUTO;
 }
 
+/* Statements without tables, such as SET, need no leader. Definitions and temporary tables are
+ * never older than what the session has seen. */
+static enum sql_level level_of(const struct mysql_session *s)
+{
+	const struct run *run = &s->run;
+	enum sql_level level = s->variables.read_consistency;
+
+	if (run->step != SQL_STEP_NONE)
+		return SQL_SESSION;
+	if (run->purpose == FOR_CATALOG || run->purpose == FOR_DETOUR || run->d.temporary)
+		return level == SQL_STALE ? SQL_SESSION : level;
+	return run->d.names_tables || run->d.schema || level == SQL_STALE ? level : SQL_SESSION;
+}
+
 /* Returns the values of the parameters as an array; NULL if there are none, or no memory. */
 static struct value *values_of(const struct run *run, uint32_t n)
 {
@@ -132,7 +146,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
 		.mode = mode_of(s),
-		.level = SQL_SESSION,
+		.level = level_of(s),
 		.flags = flags,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
@@ -165,6 +179,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.authorized = run->d.authorized,
 		.role = s->role,
 		.body = buf_slice(&run->body),
+		.timeout_ms = time_limit_with_locks(s),
 		/* For the catalog, SQLite has to read all definitions: that is no short read. */
 		.here = run->d.kind == PLAN_READ && run->purpose != FOR_CATALOG,
 		.own_tables = run->d.per_user,
@@ -208,6 +223,7 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 		.schema = run->d.schema,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
+		.timeout_ms = time_limit_with_locks(s),
 		.denied = local_denied_elsewhere(s->shared->service, privileges, denied),
 		.as = &run->identity,
 		.step = run->step,

@@ -2,11 +2,14 @@
 
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
+#include "agent/mysql/session/transaction.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+
+#define TRANSIT_MS 1000 /* for a request to reach the leader */
 
 /* Moves *text behind the word, if that comes next. */
 static bool skip(struct slice *text, const char *word)
@@ -68,10 +71,25 @@ uint32_t time_limit_of_request(const struct mysql_session *s)
 bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms)
 {
 	const struct plan *d = &s->run.d;
-	uint64_t wait_s = d->waits ? d->wait_s : s->variables.lock_wait_s;
+	struct lock_waits waits = d->has_settings ? d->lock_waits : s->variables.lock_waits;
 
-	*ret_ms = wait_s < UINT32_MAX / 1000 ? (uint32_t)wait_s * 1000 : UINT32_MAX;
-	return (d->waits || wait_s > 0) && is_understood(s);
+	if (d->waits)
+		*ret_ms = lock_wait_ms(d->wait_s);
+	else if (d->temporary == TEMPORARY_LOCKED || transaction_defines(d))
+		*ret_ms = waits.table_ms;
+	else
+		*ret_ms = waits.row_ms;
+	return is_understood(s);
+}
+
+/* The leader lets a request wait for locks during three quarters of its time. */
+uint32_t time_limit_with_locks(const struct mysql_session *s)
+{
+	const struct run *run = &s->run;
+	bool may_wait = run->d.kind != PLAN_READ || run->flags & SQL_LOCK;
+	uint32_t needed_ms = run->wait_ms + run->wait_ms / 3;
+
+	return may_wait && needed_ms > s->shared->conf->request_ms ? needed_ms + TRANSIT_MS : 0;
 }
 
 bool time_limit_reached(const struct mysql_session *s, const char *message)

@@ -14,9 +14,11 @@ struct mysql_session;
 uint32_t time_limit_ms(const struct mysql_session *s);
 /* The same for the request that is about to be sent: 0 unless it is a query. */
 uint32_t time_limit_of_request(const struct mysql_session *s);
-/* How long it may wait for locked rows: NOWAIT, WAIT n, innodb_lock_wait_timeout. false: the client
- * has not said so. */
+/* How long it may wait for locks: NOWAIT, WAIT n, or the session's timeout. false: the leader may
+ * be too old to accept one. */
 bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms);
+/* The request's timeout, if the node's is too short for that wait; else 0. */
+uint32_t time_limit_with_locks(const struct mysql_session *s);
 /* Is this the message of the request's own limit, and not of the agent's? */
 bool time_limit_reached(const struct mysql_session *s, const char *message);
 /* Ends the statement with the error of the server whose setting it has exceeded. */

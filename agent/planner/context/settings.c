@@ -42,6 +42,7 @@ static const struct setting settings[] = {
 	{"default_tmp_storage_engine", "InnoDB", SETTING_TEXT, NULL},
 	{"default_week_format", "0", SETTING_WHOLE, "0 7"},
 	{"div_precision_increment", "4", SETTING_WHOLE, "0 30"},
+	{"drover_read_consistency", "session", SETTING_WORD, "session stale linearizable"},
 	{"eq_range_index_dive_limit", "200", SETTING_WHOLE, "0 4294967295"},
 	{"error_count", "0", SETTING_FIXED, NULL},
 	{"event_scheduler", "OFF", SETTING_FIXED, NULL},
@@ -69,9 +70,10 @@ static const struct setting settings[] = {
 	{"innodb_file_per_table", "ON", SETTING_FIXED, NULL},
 	{"innodb_flush_log_at_trx_commit", "1", SETTING_FIXED, NULL},
 	{"innodb_large_prefix", "ON", SETTING_FIXED, NULL},
-	{"innodb_lock_wait_timeout", "50", SETTING_WHOLE, "1 1073741824"},
+	{"innodb_lock_wait_timeout", "5", SETTING_WHOLE, "0 1073741824"},
 	{"innodb_page_size", "16384", SETTING_FIXED, NULL},
 	{"innodb_read_only", "OFF", SETTING_FIXED, NULL},
+	{"innodb_snapshot_isolation", "ON", SETTING_SWITCH, NULL},
 	{"innodb_strict_mode", "ON", SETTING_SWITCH, NULL},
 	{"innodb_table_locks", "ON", SETTING_SWITCH, NULL},
 	{"innodb_version", "8.0.36", SETTING_FIXED, NULL},
@@ -85,7 +87,7 @@ static const struct setting settings[] = {
 	{"lc_time_names", "en_US", SETTING_ONLY, NULL},
 	{"license", "MIT", SETTING_FIXED, NULL},
 	{"local_infile", "ON", SETTING_SWITCH, NULL},
-	{"lock_wait_timeout", "50", SETTING_WHOLE, "1 31536000"},
+	{"lock_wait_timeout", "5", SETTING_WHOLE, "0 31536000"},
 	{"log_bin", "OFF", SETTING_FIXED, NULL},
 	{"log_bin_trust_function_creators", "ON", SETTING_SWITCH, NULL},
 	{"long_query_time", "10", SETTING_REAL, NULL},
@@ -183,6 +185,7 @@ static const struct setting settings[] = {
 	{"version_compile_os", "Linux", SETTING_FIXED, NULL},
 	{"wait_timeout", "28800", SETTING_WHOLE, "1 31536000"},
 	{"warning_count", "0", SETTING_FIXED, NULL},
+	{"wsrep_sync_wait", "0", SETTING_WHOLE, "0 15"},
 };
 #define SETTINGS_N (sizeof settings / sizeof settings[0])
 _Static_assert(SETTINGS_N <= SETTINGS_MAX, "track.h has a bit for each");
@@ -273,6 +276,28 @@ static size_t find_word(const char *list, struct slice text, const char **ret_wo
 		list += n;
 	}
 	return 0;
+}
+
+/* Returns the length of the i-th word of `list`; 0: there is none. */
+static size_t word_at(const char *list, uint64_t i, const char **ret_word)
+{
+	for (; *list && i > 0; i--) {
+		list += strcspn(list, " ");
+		list += strspn(list, " ");
+	}
+	*ret_word = list;
+	return strcspn(list, " ");
+}
+
+unsigned setting_position(const struct setting *s, struct slice text)
+{
+	const char *word;
+	size_t n;
+	unsigned i = 0;
+
+	while ((n = word_at(s->values, i, &word)) && !is_word(text, word, n))
+		i++;
+	return i;
 }
 
 static int take_switch(const struct setting *s, struct slice text, struct buf *to, struct err *e)
@@ -401,7 +426,8 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 	case SETTING_WHOLE:
 		return take_whole(s, v, text, to, e);
 	case SETTING_WORD:
-		n = find_word(s->values, text, &word);
+		n = v->type == VALUE_INT ? word_at(s->values, (uint64_t)v->i, &word)
+					 : find_word(s->values, text, &word);
 		buf_append(to, word, n);
 		return n ? 0 : wrong(s, text, e);
 	case SETTING_ONLY:

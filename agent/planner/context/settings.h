@@ -18,7 +18,7 @@ enum setting_kind {
 	SETTING_SWITCH,
 	SETTING_WHOLE, /* `values`: the least and the greatest one */
 	SETTING_REAL,
-	SETTING_WORD, /* one of `values` */
+	SETTING_WORD, /* one of `values`, or its position */
 	SETTING_TEXT,
 	SETTING_ONLY, /* only the default, so far */
 	SETTING_MODES,
@@ -37,6 +37,8 @@ struct setting {
 const struct setting *setting_find(const char *name);
 /* The i-th, sorted by name; NULL after the last. */
 const struct setting *setting_at(size_t i);
+/* The position of a value of a SETTING_WORD, from 0. */
+unsigned setting_position(const struct setting *s, struct slice text);
 /* Writes the value as it is kept: ON, utf8mb4, modes in MySQL's order. ERR_REFUSED with MySQL's
  * error: 1231, 1232, 1235, 1238, 1298 … NULL is the default. */
 int setting_take(const struct setting *s, const struct value *value, struct buf *ret_text,

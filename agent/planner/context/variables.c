@@ -85,13 +85,29 @@ static struct value typed(enum value_type type, struct slice text)
 				 : value_real(strtod(number, NULL));
 }
 
+static const char *default_of(const struct variables *v, const struct setting *s)
+{
+	bool linearizable = v->defaults.mysql && !v->defaults.replica;
+
+	if (strcmp(s->name, "innodb_lock_wait_timeout") == 0 ||
+	    strcmp(s->name, "lock_wait_timeout") == 0)
+		return v->lock_wait_text;
+	if (v->defaults.mysql && strcmp(s->name, "innodb_snapshot_isolation") == 0)
+		return "OFF";
+	if (linearizable && strcmp(s->name, "drover_read_consistency") == 0)
+		return "linearizable";
+	if (linearizable && strcmp(s->name, "wsrep_sync_wait") == 0)
+		return "1";
+	return s->fallback;
+}
+
 static struct slice text_of(const struct variables *v, const struct setting *s)
 {
 	const struct variable *set = find(v, s->name);
 
 	if (v->hostname && strcmp(s->name, "hostname") == 0)
 		return slice_str(v->hostname);
-	return set ? buf_slice(&set->text) : slice_str(s->fallback);
+	return set ? buf_slice(&set->text) : slice_str(default_of(v, s));
 }
 
 static struct value system_value(const struct variables *v, const struct setting *s)
@@ -213,17 +229,32 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 	return 0;
 }
 
-/* Variables that tell the same, or a part of it. */
-static int keep_in_step(struct variables *v, const char *name, struct slice text, struct err *e)
+/* NULL: the variable has no other name. */
+static const char *alias_of(const char *name)
 {
 	static const char *const pairs[][2] = {{"tx_isolation", "transaction_isolation"},
-					       {"tx_read_only", "transaction_read_only"}};
-	const struct my_collation *c = NULL;
+					       {"tx_read_only", "transaction_read_only"},
+					       {"wsrep_sync_wait", "drover_read_consistency"}};
 
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
 		for (size_t k = 0; k < 2; k++)
 			if (strcmp(name, pairs[i][k]) == 0)
-				return keep(v, pairs[i][!k], VALUE_TEXT, text, e);
+				return pairs[i][!k];
+	return NULL;
+}
+
+/* Variables that tell the same, or a part of it. */
+static int keep_in_step(struct variables *v, const char *name, struct slice text, struct err *e)
+{
+	const char *alias = alias_of(name);
+	const struct my_collation *c = NULL;
+
+	if (strcmp(name, "wsrep_sync_wait") == 0)
+		text = slice_str(number_read_int(text) ? "linearizable" : "session");
+	if (strcmp(name, "drover_read_consistency") == 0)
+		text = slice_str(slice_eq(text, slice_str("linearizable")) ? "1" : "0");
+	if (alias)
+		return keep(v, alias, VALUE_TEXT, text, e);
 	if (strcmp(name, "character_set_connection") == 0 &&
 	    (c = collation_of_charset(text, false))) {
 		v->collation = COLLATION_UTF8MB4_BIN;
@@ -236,6 +267,21 @@ static int keep_in_step(struct variables *v, const char *name, struct slice text
 	return 0;
 }
 
+static unsigned position_of(const struct variables *v, const char *name)
+{
+	const struct setting *s = setting_find(name);
+
+	return setting_position(s, text_of(v, s));
+}
+
+static uint32_t wait_of(const struct variables *v, const char *name)
+{
+	const struct variable *set = find(v, name);
+
+	return set ? lock_wait_ms((uint64_t)number_read_int(buf_slice(&set->text)))
+		   : v->defaults.lock_wait_ms;
+}
+
 /* So that not every statement has to look. */
 static void settle(struct variables *v)
 {
@@ -243,8 +289,11 @@ static void settle(struct variables *v)
 
 	variables_get(v, slice_str("sql_mode"), &modes);
 	v->modes = modes.type == VALUE_TEXT ? modes.s : slice_str("");
-	v->lock_wait_s = 0;
+	snprintf(v->lock_wait_text, sizeof v->lock_wait_text, "%u",
+		 (v->defaults.lock_wait_ms + 999) / 1000);
 	buf_clear(&v->settings);
+	if (v->defaults.mysql)
+		buf_printf(&v->settings, "mysql ");
 	if (v->collation != COLLATION_UTF8MB4_BIN)
 		buf_printf(&v->settings, "%u ", v->collation);
 	for (uint32_t i = 0; i < v->n; i++) {
@@ -253,8 +302,6 @@ static void settle(struct variables *v)
 			continue;
 		buf_printf(&v->settings, "%s %zu ", one->name, one->text.len);
 		buf_append(&v->settings, one->text.data, one->text.len);
-		if (strcmp(one->name, "innodb_lock_wait_timeout") == 0)
-			v->lock_wait_s = (uint32_t)number_read_int(buf_slice(&one->text));
 	}
 
 	variables_get(v, slice_str("sql_select_limit"), &limit);
@@ -266,6 +313,11 @@ static void settle(struct variables *v)
 		v->timeout_ms = (uint32_t)s.i * 1000;
 	else if (s.type == VALUE_TEXT && s.s.n > 0) /* 0.5 */
 		v->timeout_ms = (uint32_t)(number_of_text(s.s) * 1000) + 1;
+	v->lock_waits.row_ms = wait_of(v, "innodb_lock_wait_timeout");
+	v->lock_waits.table_ms = wait_of(v, "lock_wait_timeout");
+	v->read_consistency = (enum sql_level)position_of(v, "drover_read_consistency");
+	v->isolation = (enum isolation)position_of(v, "transaction_isolation");
+	v->snapshot_isolation = variables_on(v, "innodb_snapshot_isolation");
 	v->safe_updates = variables_on(v, "sql_safe_updates");
 	v->autocommit = variables_on(v, "autocommit");
 	v->foreign_key_checks = variables_on(v, "foreign_key_checks");
@@ -291,11 +343,45 @@ static int take(struct variables *v, const char *name, struct slice text, struct
 	return rc;
 }
 
+static void forget(struct variables *v, const char *name)
+{
+	struct variable *one = name ? find(v, name) : NULL;
+
+	if (one) {
+		buf_done(&one->text);
+		*one = v->items[--v->n];
+	}
+}
+
+/* SET name = DEFAULT: the global value if one was set, else the node's default. */
+static int reset(struct variables *v, const char *name, struct err *e)
+{
+	const struct variable *global = v->global ? find(v->global, name) : NULL;
+
+	if (global)
+		return take(v, name, buf_slice(&global->text), e);
+	forget(v, name);
+	forget(v, alias_of(name));
+	settle(v);
+	return 0;
+}
+
+void variables_follow(struct variables *v, struct node_defaults defaults)
+{
+	bool same = v->defaults.lock_wait_ms == defaults.lock_wait_ms &&
+		    v->defaults.mysql == defaults.mysql;
+
+	v->defaults = defaults;
+	if (!same)
+		settle(v);
+}
+
 void variables_begin(struct variables *v, struct variables *global)
 {
 	struct err ignored; /* there is room for as many */
 
 	v->global = global;
+	v->defaults = global->defaults;
 	v->collation = global->collation;
 	for (uint32_t i = 0; i < global->n; i++)
 		keep(v, global->items[i].name, VALUE_TEXT, buf_slice(&global->items[i].text),
@@ -330,6 +416,10 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 
 	if (!plain_name(name, plain) || (plain[0] != '@' && !(s = setting_find(plain))))
 		return err_set(e, ERR_NOT_FOUND, "#1193/HY000 Unknown system variable '%s'", plain);
+	struct variables *scope = v->global && is_global(name) ? v->global : v;
+	if (s && value->type == VALUE_NULL &&
+	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD))
+		return reset(scope, plain, e);
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	if (!s) {
 		put_text(&text, value);
@@ -337,8 +427,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 	} else {
 		rc = setting_take(s, value, &text, e);
 		if (rc == 0)
-			rc = take(v->global && is_global(name) ? v->global : v, plain,
-				  buf_slice(&text), e);
+			rc = take(scope, plain, buf_slice(&text), e);
 	}
 	buf_done(&text);
 	return rc;

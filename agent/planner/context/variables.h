@@ -12,11 +12,37 @@
 
 #include "common/err.h"
 #include "common/mysql/type.h"
-#include "common/proto/value.h"
+#include "common/proto/sql.h"
 
 #define VARIABLES_MAX 128
 #define VARIABLE_BYTES_MAX 65536
 #define VARIABLE_NAME_MAX 65
+#define LOCK_WAIT_MAX_S (14 * 86400)
+
+/* In MySQL's order. */
+enum isolation {
+	ISOLATION_READ_UNCOMMITTED,
+	ISOLATION_READ_COMMITTED,
+	ISOLATION_REPEATABLE_READ,
+	ISOLATION_SERIALIZABLE,
+};
+
+struct lock_waits {
+	uint32_t row_ms;   /* innodb_lock_wait_timeout */
+	uint32_t table_ms; /* lock_wait_timeout */
+};
+
+static inline uint32_t lock_wait_ms(uint64_t wait_s)
+{
+	return (uint32_t)(wait_s < LOCK_WAIT_MAX_S ? wait_s : LOCK_WAIT_MAX_S) * 1000;
+}
+
+/* The defaults that come from the node's settings. */
+struct node_defaults {
+	uint32_t lock_wait_ms;
+	bool mysql; /* mysql_defaults */
+	bool replica;
+};
 
 struct variable {
 	char name[VARIABLE_NAME_MAX]; /* lower case; the user's begin with @ */
@@ -35,9 +61,14 @@ struct variables {
 	uint64_t last_id;
 	bool in_transaction;
 	const char *hostname;
+	struct node_defaults defaults;
+	char lock_wait_text[12]; /* its lock_wait_ms in seconds, rounded up */
+	struct lock_waits lock_waits;
+	enum sql_level read_consistency; /* drover_read_consistency */
+	enum isolation isolation;	 /* transaction_isolation */
+	bool snapshot_isolation;	 /* innodb_snapshot_isolation */
 	/* What the settings mean for every statement; 0: no limit. */
 	uint64_t select_limit; /* sql_select_limit */
-	uint32_t lock_wait_s;  /* innodb_lock_wait_timeout, if it was set */
 	uint32_t timeout_ms;   /* max_execution_time, max_statement_time */
 	bool safe_updates;     /* sql_safe_updates */
 	bool autocommit, foreign_key_checks;
@@ -56,6 +87,8 @@ void variables_init(struct variables *v);
 void variables_done(struct variables *v);
 /* A session begins with what is set for all. */
 void variables_begin(struct variables *v, struct variables *global);
+/* Applies to the variables that were not set. Cheap if nothing has changed. */
+void variables_follow(struct variables *v, struct node_defaults defaults);
 /* Into variables that were just initialized. Fails as variables_set. */
 int variables_copy(struct variables *to, const struct variables *from, struct err *e);
 

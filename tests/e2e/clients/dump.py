@@ -65,7 +65,8 @@ def fails(c, number, sql):
 
 def blocked(*statements):
     def attempt(sql):
-        fails(connect(), 1205, f'SET STATEMENT innodb_lock_wait_timeout = 1 FOR {sql}')
+        fails(connect(), 1205,
+              f'SET STATEMENT innodb_lock_wait_timeout = 1, lock_wait_timeout = 1 FOR {sql}')
     with ThreadPoolExecutor(len(statements)) as pool:
         list(pool.map(attempt, statements))
 
