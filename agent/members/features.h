@@ -57,8 +57,8 @@ enum feature {
 	FEATURE_ZONE_RULES,
 	/* A hidden table can lock all tables of a database (FLUSH TABLES WITH READ LOCK). */
 	FEATURE_READ_LOCK,
-	/* Steps of a transaction may have SQL_REPEATABLE. */
-	FEATURE_REPEATABLE,
+	/* Transactions may have isolation levels (common/proto/isolation.h). */
+	FEATURE_ISOLATION,
 	/* The file operations of fs_needs_level_3 (common/proto/fs.h). */
 	FEATURE_FS_SHARING,
 	/* Group 0 holds cluster-wide settings. */

@@ -5,6 +5,7 @@
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/status.h"
+#include "agent/store/transaction/frozen.h"
 #include "common/clock.h"
 
 #include <stdio.h>
@@ -35,6 +36,12 @@ void local_sql(struct service *svc, const struct local_request *r)
 void local_rest(struct service *svc)
 {
 	pool_rest_here(svc->pool);
+}
+
+void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, uint64_t number)
+{
+	if (group < svc->groups_n)
+		store_frozen_end(shard_store(svc->shards->of[group]), client, number);
 }
 
 void local_saw(struct service *svc, uint64_t group, uint64_t index)

@@ -51,6 +51,8 @@ struct local_request {
 void local_sql(struct service *svc, const struct local_request *r);
 /* Call it after reads with `here`, when there are no more requests for now. */
 void local_rest(struct service *svc);
+/* Ends a snapshot (SQL_SNAPSHOT) at once, if this node holds it. */
+void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, uint64_t number);
 
 /* Reads of level SESSION see everything that any client of this node's own protocols was answered
  * before, since people write on one connection and read on another. Report answers of other nodes

@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "common/mark.h"
 #include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/lend.h"
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
@@ -192,12 +193,21 @@ static uint64_t left_ms(const struct job *job)
 	return job->deadline_ms > now_ms ? job->deadline_ms - now_ms : 0;
 }
 
+/* false: it needs more than ms_max, or the store's thread. */
+static bool read_step(struct job *job, uint32_t ms_max)
+{
+	if (job->sql.flags & SQL_SNAPSHOT)
+		return store_frozen_read(store_of(job), job->ns, &job->request, ms_max,
+					 &job->index);
+	return store_transaction_read(store_of(job), job->ns, &job->request, ms_max);
+}
+
 /* Runs a step of a transaction, or a long write. */
 static void run_step(struct job *job)
 {
 	if (job->request.aside) {
 		store_aside_run(&job->request, left_ms(job));
-	} else if (store_transaction_read(store_of(job), job->ns, &job->request, 0)) {
+	} else if (read_step(job, 0)) {
 		answer_reads(&job, 1, 0);
 		return;
 	}
@@ -257,8 +267,7 @@ bool pool_read_here(struct pool *p, struct job *job)
 		return false;
 	if (began_us >= p->here_again_us) {
 		if (job->sql.step != SQL_STEP_NONE)
-			done = store_transaction_read(store_of(job), job->ns, &job->request,
-						      HERE_MS_MAX);
+			done = read_step(job, HERE_MS_MAX);
 		else
 			done = read_here(p, job, &applied);
 		uint64_t now_us = clock_mono_us();

@@ -19,6 +19,7 @@
 #include "common/mark.h"
 #include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
+#include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/lend.h"
 
 #include <sodium.h>
@@ -83,8 +84,10 @@ void service_resolve(struct job *take_job, void (*again)(struct job *take_job))
 
 static bool is_readable(const struct job *job)
 {
-	return store_readable(shard_store(job->service->shards->of[job->group]), job->ns,
-			      job->index);
+	struct shard *shard = job->service->shards->of[job->group];
+
+	return store_readable(shard_store(shard), job->ns, job->index) &&
+	       !shard_snapshot_must_wait(shard, job);
 }
 
 /* A job whose namespace was looked up again is on a thread with other work, so it goes to the
@@ -273,8 +276,45 @@ static void route_read(struct job *job)
 	}
 }
 
-/* All steps of a transaction run on the leader, where only the shard writes. Users who may only
- * read can only read in it. */
+/* Another node asks only the leader, so that all steps reach the same one. */
+static bool may_hold_snapshot(const struct job *job, bool leads)
+{
+	const struct service *svc = job->service;
+
+	if (job_role(job) == LINK_ROLE_NODE)
+		return leads;
+	return !svc->replica || (job->local && strcmp(svc->conf->replica_tables, "*") == 0);
+}
+
+/* A replica cannot confirm a commit index. Its session has just learnt one from the leader. */
+static void route_snapshot(struct job *job)
+{
+	struct store *store = shard_store(job->service->shards->of[job->group]);
+	bool first = job->sql.step == SQL_STEP_FIRST;
+
+	job->sql.mode = SQL_READ;
+	job->sql.level = job->service->replica ? SQL_SESSION : SQL_LINEARIZABLE;
+	if (first || !store_frozen_exists(store, &job->sql)) {
+		struct core_view v;
+		service_view(job->service, job->group, &v);
+		if (first ? !may_hold_snapshot(job, v.role == RAFT_LEADER)
+			  : v.role != RAFT_LEADER) {
+			job_fail_not_leader(job);
+			return;
+		}
+	}
+	if (first) {
+		route_read(job);
+	} else if (job->sql.step == SQL_STEP_NEXT) {
+		read_now(job);
+	} else {
+		store_frozen_end(store, job->sql.client, job->sql.transaction);
+		job_reply_sql(job, 0);
+	}
+}
+
+/* All other steps of a transaction run on the leader, where only the shard writes. Users who may
+ * only read can only read in it. */
 static void route_step(struct job *job)
 {
 	struct core_view v;
@@ -354,6 +394,8 @@ void service_route(struct job *job)
 			 "user '%s' may not change the quota or the trash of %s; that needs the "
 			 "role writer or admin",
 			 job_user(job), row.name);
+	else if (job->sql.step != SQL_STEP_NONE && job->sql.flags & SQL_SNAPSHOT)
+		route_snapshot(job);
 	else if (job->sql.step != SQL_STEP_NONE)
 		route_step(job);
 	else if (job->sql.mode == SQL_WRITE)
@@ -423,12 +465,18 @@ void service_sql(struct job *job)
 	struct err e;
 	int rc = 0;
 
-	if (job_body(job).n > job->service->conf->request_bytes) {
-		job_fail(job, ERR_LIMIT, "the request exceeds the setting request_mb; split it");
-		return;
-	}
 	if (!sql_request_decode(job_body(job), &job->sql)) {
 		job_fail(job, ERR_PROTOCOL, "the SQL request is malformed");
+		return;
+	}
+	/* The statements in a context bypass the checks of privileges. */
+	if (job->sql.flags & SQL_CONTEXT && !job->local && job_role(job) != LINK_ROLE_NODE &&
+	    job_role(job) != LINK_ROLE_ADMIN) {
+		job_fail(job, ERR_AUTH, "only nodes and admins may send a transaction's context");
+		return;
+	}
+	if (job_body(job).n - job->sql.context.n > job->service->conf->request_bytes) {
+		job_fail(job, ERR_LIMIT, "the request exceeds the setting request_mb; split it");
 		return;
 	}
 	/* Only a request with a single statement can be a namespace statement. */

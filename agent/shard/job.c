@@ -3,21 +3,11 @@
 #include "agent/store/transaction/aside.h"
 #include "common/clock.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* A write may be queued behind a long statement. If its client sent it again meanwhile, it would
- * have to report any error of the second attempt as an unknown outcome. */
-static void keep_writer_waiting(struct job *job)
-{
-	if (rpc_call_method(job->call) == RPC_SQL &&
-	    sql_request_decode(rpc_call_body(job->call), &job->sql) && job->sql.mode == SQL_WRITE) {
-		job_takes_long(job);
-		job_works(job, true);
-	}
-}
 
 struct job *job_new(const struct job_ports *ports, struct service *svc, struct rpc_call *call,
 		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max)
@@ -40,13 +30,13 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	job->request.owner = job;
 	job->request.offset = -1;
 	job->request.stop = call ? rpc_call_ended(call) : NULL;
-	if (call)
-		keep_writer_waiting(job);
+	job->request.queues = true;
 	return job;
 }
 
 void job_free(struct job *job)
 {
+	assert(!job->request.waiter);
 	store_aside_leave(&job->request);
 	free(job->member);
 	free(job->command);
@@ -122,6 +112,19 @@ void job_list_add(struct job_list *l, struct job *job)
 	job->mail.next = NULL;
 	*l->last = job;
 	l->last = (struct job **)&job->mail.next;
+	l->n++;
+}
+
+void job_list_insert(struct job_list *l, struct job *job)
+{
+	struct job **at = &l->first;
+
+	while (*at && (*at)->arrived_us <= job->arrived_us)
+		at = (struct job **)&(*at)->mail.next;
+	job->mail.next = (struct mail *)*at;
+	if (!*at)
+		l->last = (struct job **)&job->mail.next;
+	*at = job;
 	l->n++;
 }
 

@@ -2,6 +2,7 @@
 
 #include "agent/members/namespace_list.h"
 #include "agent/snapshot/place.h"
+#include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -14,7 +15,8 @@
 #define SWEEP_MS 50
 #define STALL_MS 1000
 #define READ_WAIT_US 50000u /* the longest extra wait of a read for changes it did not ask for */
-#define LOOK_AGAIN_US 2000u /* interval for jobs that have just found their rows locked */
+#define LOOK_AGAIN_US 2000u /* interval for snapshots that wait for a checkpoint */
+#define URGENT_US 20000u    /* how long one waits whose transaction holds locks */
 
 static void put_mail(struct shard *s, const struct shard_mail *m)
 {
@@ -50,6 +52,12 @@ void shard_submit(struct shard *s, struct job *take_job)
 	struct shard_mail *m = malloc(sizeof *m);
 	bool at_once = take_job->kind != JOB_SQL || store_is_step(&take_job->sql);
 
+	/* It may be queued behind a long statement. If its client sent it again meanwhile, any
+	 * error of the second attempt would be an unknown outcome. */
+	if (take_job->kind == JOB_SQL) {
+		job_takes_long(take_job);
+		job_works(take_job, true);
+	}
 	if (m) {
 		*m = (struct shard_mail){.kind = SHARD_SUBMIT, .job = take_job};
 		if (mailbox_offer(&s->box, &m->mail)) {
@@ -189,6 +197,14 @@ static bool lacks_flush(const struct shard *s, const struct job *job)
 	       clock_mono_us() < job->arrived_us + READ_WAIT_US;
 }
 
+bool shard_snapshot_must_wait(struct shard *s, const struct job *job)
+{
+	return job->sql.flags & SQL_SNAPSHOT &&
+	       store_frozen_must_wait(s->store, job->ns,
+				      job->sql.flags & SQL_LOCK &&
+					      clock_mono_us() > job->arrived_us + URGENT_US);
+}
+
 /* Passes on the jobs whose index is applied and visible. */
 static void serve_waiting(struct shard *s)
 {
@@ -196,7 +212,7 @@ static void serve_waiting(struct shard *s)
 	uint64_t now = clock_mono_ms();
 	bool sweep = now >= s->sweep_ms + SWEEP_MS;
 
-	s->reads_wait = false;
+	s->reads_wait = s->snapshots_wait = false;
 	if (!s->waiting.first)
 		return;
 	if (sweep)
@@ -208,6 +224,9 @@ static void serve_waiting(struct shard *s)
 		if (done && sql &&
 		    (!store_readable(s->store, job->ns, job->index) || lacks_flush(s, job))) {
 			s->reads_wait = true;
+			done = false;
+		} else if (done && sql && shard_snapshot_must_wait(s, job)) {
+			s->snapshots_wait = true;
 			done = false;
 		}
 		if (done)
@@ -367,15 +386,13 @@ static uint64_t run(void *ctx)
 	shard_apply_committed(s);
 	link_release();
 	serve_waiting(s);
-	uint64_t locks_us = shard_look_at_locks(s);
 	uint64_t late_us = shard_look_at_late(s);
 	shard_look_at_turn(s);
-	size_t locked = s->locked.n;
 	/* Flush before the next batches: SQLite cannot commit while they are in its transaction. */
 	if (shard_may_begin(s) && shard_idle(s))
 		shard_flush_if_due(s);
 	shard_begin_batches(s);
-	bool more_locked = s->locked.n > locked;
+	uint64_t locks_us = shard_look_at_locks(s);
 	uint64_t wake_us = shard_flush_if_due(s);
 	uint64_t pin_us = shard_pin_now(s);
 	serve_waiting(s);
@@ -387,7 +404,7 @@ static uint64_t run(void *ctx)
 		wake_us = late_us;
 	if (s->turn.until_us != 0 && s->turn.until_us < wake_us)
 		wake_us = s->turn.until_us;
-	if (more_locked && clock_mono_us() + LOOK_AGAIN_US < wake_us)
+	if (s->snapshots_wait && clock_mono_us() + LOOK_AGAIN_US < wake_us)
 		wake_us = clock_mono_us() + LOOK_AGAIN_US;
 	if (install_us < wake_us)
 		wake_us = install_us;
@@ -501,7 +518,5 @@ void shard_stop(struct shard *s)
 	shard_lose_leadership(s);
 	shard_apply_committed(s);
 	shard_flush_now(s);
-	fail_all(&s->queue);
-	fail_all(&s->locked);
 	fail_all(&s->waiting);
 }

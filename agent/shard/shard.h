@@ -105,6 +105,8 @@ uint64_t shard_seen(const struct shard *s);
  * them, otherwise less often. true: committed changes are not visible yet, so the read must go
  * through shard_wait, which delays it only briefly. */
 bool shard_read_comes(struct shard *s, uint64_t now_us);
+/* Any thread: whether the job takes a snapshot, and must go through shard_wait for a checkpoint. */
+bool shard_snapshot_must_wait(struct shard *s, const struct job *job);
 /* Microseconds since the commit of the oldest committed entry that is not applied; 0: there is
  * none. */
 uint64_t shard_lag_us(struct shard *s);

@@ -2,13 +2,23 @@
 #include "agent/shard/shard_state.h"
 
 #include "common/clock.h"
-#include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/claims.h"
+
+#define STOP_MS 100 /* interval of checks whether a waiting statement was cancelled */
+
+struct job *shard_give_up(struct shard *s, struct job_list *l)
+{
+	struct job *job = job_list_take(l);
+
+	if (job)
+		store_wait_end(s->store, &job->request);
+	return job;
+}
 
 void shard_wait_unlocked(struct shard *s, struct job *job)
 {
 	uint64_t now_ms = clock_mono_ms();
 
-	job_takes_long(job);
 	job_works(job, true);
 	if (job->locked_until_ms == 0) {
 		/* Answer before the client gives up. */
@@ -18,48 +28,61 @@ void shard_wait_unlocked(struct shard *s, struct job *job)
 		job->locked_until_ms =
 			now_ms + (wait_ms < left_ms * 3 / 4 ? wait_ms : left_ms * 3 / 4);
 	}
-	if (now_ms < job->locked_until_ms)
-		job_list_add(&s->locked, job);
-	else
-		job_reply_sql(job, 0);
+	job_list_insert(&s->locked, job);
 }
 
-/* Keeps the order, so that the first to arrive is tried first. */
-static uint64_t answer_late(struct shard *s, uint64_t now_ms)
+/* Moves the jobs for which leaves() is true from `locked` to a list, in their order. */
+static void take_locked(struct shard *s, bool (*leaves)(struct job *job, uint64_t now_ms),
+			uint64_t now_ms, struct job_list *ret_jobs)
 {
-	struct job_list still;
-	uint64_t next_ms = UINT64_MAX;
-
-	job_list_init(&still);
-	for (struct job *job; (job = job_list_take(&s->locked));) {
-		if (now_ms >= job->locked_until_ms) {
-			job_reply_sql(job, 0);
-			continue;
-		}
-		if (job->locked_until_ms < next_ms)
-			next_ms = job->locked_until_ms;
-		job_list_add(&still, job);
+	job_list_init(ret_jobs);
+	for (size_t n = s->locked.n; n > 0; n--) {
+		struct job *job = job_list_take(&s->locked);
+		job_list_add(leaves(job, now_ms) ? ret_jobs : &s->locked, job);
 	}
-	s->locked = still;
-	if (!s->locked.first)
-		job_list_init(&s->locked);
-	return next_ms;
+}
+
+static bool may_try(struct job *job, uint64_t now_ms)
+{
+	return now_ms < job->locked_until_ms && store_wait_is_over(&job->request);
+}
+
+void shard_wake_unlocked(struct shard *s)
+{
+	uint64_t ended = store_transactions_ended(s->store);
+	struct job_list woken;
+
+	if (s->locked.first && ended != s->ended) {
+		take_locked(s, may_try, clock_mono_ms(), &woken);
+		shard_queue_first(s, &woken);
+	}
+	s->ended = ended;
+}
+
+static bool is_over(struct job *job, uint64_t now_ms)
+{
+	struct store_request *r = &job->request;
+
+	if (r->stop && atomic_load(r->stop))
+		r->status = err_set(&r->err, ERR_TIMEOUT, "the statement was cancelled");
+	return r->status != ERR_LOCKED || now_ms >= job->locked_until_ms;
 }
 
 uint64_t shard_look_at_locks(struct shard *s)
 {
 	uint64_t now_ms = clock_mono_ms();
 	uint64_t next_ms = store_transactions_expire(s->store, now_ms);
-	uint64_t ended = store_transactions_ended(s->store);
+	/* At fixed times, so that the shard's timer is not set anew in every round. */
+	uint64_t stop_ms = now_ms - now_ms % STOP_MS + STOP_MS;
+	struct job_list over;
 
-	if (s->locked.first) {
-		uint64_t late_ms = answer_late(s, now_ms);
-		if (late_ms < next_ms)
-			next_ms = late_ms;
+	take_locked(s, is_over, now_ms, &over);
+	for (struct job *job; (job = shard_give_up(s, &over));)
+		job_reply_sql(job, 0);
+	shard_wake_unlocked(s);
+	for (struct job *job = s->locked.first; job; job = job_of_mail(job->mail.next)) {
+		uint64_t due_ms = job->locked_until_ms < stop_ms ? job->locked_until_ms : stop_ms;
+		next_ms = due_ms < next_ms ? due_ms : next_ms;
 	}
-	if (s->locked.first && ended != s->ended) {
-		shard_queue_first(s, &s->locked);
-	}
-	s->ended = ended;
 	return next_ms == UINT64_MAX ? UINT64_MAX : next_ms * 1000;
 }

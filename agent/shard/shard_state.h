@@ -107,8 +107,9 @@ struct shard {
 	uint64_t ended;		 /* number of ended transactions when these were last tried */
 	struct job_list waiting; /* wait for their index */
 	uint64_t sweep_ms;	 /* when the deadlines of `waiting` were last checked */
-	bool want_flush; /* flush as soon as nothing is in progress; no new batch until then */
-	bool reads_wait; /* some of `waiting` wait only for a flush */
+	bool want_flush;     /* flush as soon as nothing is in progress; no new batch until then */
+	bool reads_wait;     /* some of `waiting` wait only for a flush */
+	bool snapshots_wait; /* … or for a checkpoint */
 	/* Any thread: since when committed changes are not flushed; 0: all are. */
 	atomic_uint_fast64_t unflushed_us;
 	atomic_uint_fast64_t read_us; /* any thread: time of the last read */
@@ -163,8 +164,11 @@ bool shard_idle(const struct shard *s); /* no batch is in progress */
 
 /* shard_locked.c */
 void shard_wait_unlocked(struct shard *s, struct job *job);
-/* Queues jobs that wait for locks again once a transaction has ended, and answers those whose time
- * is up. Also ends expired transactions. Returns when to check again, in us. */
+/* Queues the jobs again whose locks may be available. */
+void shard_wake_unlocked(struct shard *s);
+/* Takes the first job of a list that will not be tried again; NULL: it is empty. */
+struct job *shard_give_up(struct shard *s, struct job_list *l);
+/* Ends expired transactions and lock waits. Returns when to check again, in us. */
 uint64_t shard_look_at_locks(struct shard *s);
 
 /* shard_turn.c */

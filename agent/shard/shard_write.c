@@ -6,7 +6,7 @@
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
-#include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/claims.h"
 #include "agent/base/fatal.h"
 
 #include <assert.h>
@@ -63,19 +63,21 @@ uint64_t shard_begins_us(const struct shard *s, size_t *ret_lacks)
 }
 
 /* A step of a transaction makes no entry unless it is COMMIT, so it need not wait for entries in
- * progress. */
-static bool is_step(const struct job *job)
+ * progress. Nor for a flush, unless it may need one. */
+static bool is_step(const struct shard *s, const struct job *job)
 {
-	return job->kind == JOB_SQL && store_is_step(&job->sql);
+	return job->kind == JOB_SQL && store_is_step(&job->sql) &&
+	       (!s->want_flush ||
+		(isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.aside));
 }
 
 static bool may_step(const struct shard *s)
 {
 	const struct job *job = s->queue.first;
 
-	if (!s->ready || s->stalled_until_ms != 0 || s->want_flush || s->fence || s->taken_back)
+	if (!s->ready || s->stalled_until_ms != 0 || s->fence || s->taken_back)
 		return false;
-	while (job && job->kind == JOB_SQL && !is_step(job))
+	while (job && job->kind == JOB_SQL && !is_step(s, job))
 		job = (const struct job *)job->mail.next;
 	return job && job->kind == JOB_SQL;
 }
@@ -90,7 +92,7 @@ static void take_steps(struct shard *s, struct job_list *ret_jobs)
 	job_list_init(&rest);
 	job_list_init(ret_jobs);
 	for (struct job *job; (job = job_list_take(&s->queue));) {
-		bool takes = is_step(job) && ret_jobs->n < max &&
+		bool takes = is_step(s, job) && ret_jobs->n < max &&
 			     (!ret_jobs->first || job->ns == ret_jobs->first->ns);
 		bool barrier = job->kind != JOB_SQL;
 		job_list_add(takes ? ret_jobs : &rest, job);
@@ -135,6 +137,7 @@ static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
 		if (now >= job->deadline_ms) {
 			bool was_first = job == first;
 			MARK(write_waited_too_long);
+			store_wait_end(s->store, &job->request);
 			job_fail(job, ERR_TIMEOUT, "the request timed out in the write queue");
 			if (was_first)
 				break;
@@ -267,8 +270,10 @@ static void execute(struct shard *s, struct job_list *jobs)
 		/* SQLite aborted the transaction: start again from the committed state. */
 		if (rc != ERR_NOT_FOUND)
 			shard_store_failed(s, &e);
-		for (size_t i = 0; i < n; i++)
+		for (size_t i = 0; i < n; i++) {
+			store_wait_end(s->store, &list[i]->request);
 			job_fail_err(list[i], &e);
+		}
 		free(b);
 		return;
 	}
@@ -291,6 +296,7 @@ static void execute(struct shard *s, struct job_list *jobs)
 		else
 			settle_other(s, list[i], wrote ? b : NULL);
 	}
+	shard_wake_unlocked(s);
 	shard_queue_first(s, &later);
 	if (wrote)
 		propose(s, b);
@@ -322,7 +328,7 @@ bool shard_may_begin(const struct shard *s)
 
 static void fail_queue_full(struct shard *s)
 {
-	for (struct job *job; (job = job_list_take(&s->queue));)
+	for (struct job *job; (job = shard_give_up(s, &s->queue));)
 		job_fail(job, ERR_DISK_FULL, DISK_FULL_TEXT, s->all->conf->name,
 			 s->all->conf->data);
 }
@@ -332,7 +338,7 @@ void shard_begin_batches(struct shard *s)
 	struct job_list jobs;
 
 	if (!s->leader) {
-		for (struct job *job; (job = job_list_take(&s->queue));)
+		for (struct job *job; (job = shard_give_up(s, &s->queue));)
 			job_fail_not_leader(job);
 		return;
 	}
@@ -473,6 +479,6 @@ void shard_lose_leadership(struct shard *s)
 	s->taken_back = s->proposing != NULL;
 	shard_queue_first(s, &s->locked);
 	shard_turn_end(s);
-	for (struct job *job; (job = job_list_take(&s->queue));)
+	for (struct job *job; (job = shard_give_up(s, &s->queue));)
 		job_fail_not_leader(job);
 }

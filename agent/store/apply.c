@@ -453,9 +453,12 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 				code = dedup_put(dedup, client, sequence, index, ordinal,
 						 rec.answer, e);
 			ordinal++;
-		} else {
+		} else if (rec.kind == RECORD_TABLE) {
 			code = apply_record(a, &rec, e);
-			done.rows += rec.kind != RECORD_TABLE;
+		} else {
+			code = a->reached ? a->reached(a->reached_ctx, done.rows, e) : 0;
+			if (!code && done.rows++ >= a->skip)
+				code = apply_record(a, &rec, e);
 		}
 	}
 	c->internal = before;

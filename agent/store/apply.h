@@ -18,6 +18,9 @@
 
 struct apply_table;
 
+/* Called before each record, with the number of those before it. An error ends the run. */
+typedef int applier_reached(void *ctx, uint64_t records, struct err *e);
+
 struct applier {
 	struct connection *connection;
 	uint32_t statements_max, statements_n;
@@ -27,6 +30,10 @@ struct applier {
 	sqlite3_stmt *sequence_delete, *sequence_insert, *sequence_grow;
 	bool grows; /* a SEQUENCE record only raises the stored value; the owner sets this for
 		       records that are older than other writers' changes */
+	/* Set by the owner for one run. */
+	uint64_t skip; /* so many records are left out */
+	applier_reached *reached;
+	void *reached_ctx;
 	struct record_iter iter;
 	/* A schema statement was run, also one that does not concern a session's temporary table;
 	 * the owner clears both. */

@@ -1,7 +1,8 @@
 #include "agent/store/capture.h"
 
 #include "agent/store/absent.h"
-#include "agent/store/transaction/held.h"
+#include "agent/store/lock/held.h"
+#include "agent/store/transaction/reserve.h"
 #include "common/mysql/temporary.h"
 
 #include <assert.h>
@@ -257,28 +258,15 @@ static struct schema_table *find_table(struct capture *k, const char *name)
 	return t;
 }
 
-static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const char *name,
-		      sqlite3_int64 rowid, sqlite3_int64 new_rowid)
+static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, int op,
+		       int64_t rowid, int64_t new_rowid)
 {
-	struct capture *k = ctx;
-
-	if (!of_interest(k, db_name, name))
-		return;
-	if (k->mode == CAPTURE_WATCH) {
-		k->stray++;
-		return;
-	}
-	struct schema_table *t = find_table(k, name);
-	if (!t)
-		return;
-	if (k->write_set)
-		write_set_row(k->write_set, k->schema, t, db, op, rowid, new_rowid);
 	if (sqlite3_preupdate_blobwrite(db) >= 0) {
 		entry(k, t, rowid);
 		return;
 	}
 	if (k->observe)
-		k->observe(k->observe_ctx, db, op, name);
+		k->observe(k->observe_ctx, db, op, t->name);
 	k->records++;
 	bool same = false;
 	switch (op) {
@@ -295,7 +283,35 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	}
 	tally_row(&k->tally, db, op, new_rowid, same);
 	if (!buf_ok(k->out) || k->out->len > k->len_max)
-		fail(k, ERR_LIMIT, "the request changes more than one log entry can hold", name);
+		fail(k, ERR_LIMIT, "the request changes more than one log entry can hold", t->name);
+}
+
+static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const char *name,
+		      sqlite3_int64 rowid, sqlite3_int64 new_rowid)
+{
+	struct capture *k = ctx;
+
+	if (!of_interest(k, db_name, name))
+		return;
+	if (k->mode == CAPTURE_WATCH) {
+		k->stray++;
+		return;
+	}
+	struct schema_table *t = find_table(k, name);
+	if (!t)
+		return;
+	if (k->write_set && (k->failed = relations_load(k->schema, t, &k->err)))
+		return;
+	struct hook_row before = {db, t, op, false, rowid, false},
+			after = {db, t, op, true, new_rowid, false};
+	if (k->write_set && k->mode != CAPTURE_NAMES)
+		reserve_note(k, &before, &after);
+	uint64_t records = k->records;
+	if (k->mode != CAPTURE_NAMES)
+		put_change(k, db, t, op, before.rowid, after.rowid);
+	if (k->write_set)
+		write_set_change(k->write_set, &before, &after,
+				 op == SQLITE_UPDATE && k->records == records);
 }
 
 void capture_hook(struct capture *k, bool on)
@@ -354,8 +370,10 @@ void capture_text(struct capture *k, struct slice sql)
 	record_put_text(k->out, sql);
 	k->records++;
 	k->locks |= temporary && temporary_locks(sql);
-	if (k->write_set && !temporary)
-		k->write_set->all = true;
+	if (k->write_set && !temporary) {
+		k->write_set->defines = true;
+		k->write_set->all |= k->write_set->step;
+	}
 	if (!k->failed && !temporary)
 		k->failed = held_check_text(k->schema, sql, k->client, &k->err);
 }

@@ -28,13 +28,14 @@
 #include "agent/store/schema.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/tally.h"
-#include "agent/store/transaction/write_set.h"
+#include "agent/store/lock/write_set.h"
 #include "common/proto/record.h"
 
 enum capture_mode {
 	CAPTURE_OFF,
 	CAPTURE_ROWS,
 	CAPTURE_CASCADES,
+	CAPTURE_NAMES, /* only for the write set */
 	CAPTURE_WATCH, /* no change is expected; any that happens is counted in `stray` */
 };
 
@@ -58,7 +59,7 @@ struct capture {
 	uint64_t batch;	 /* counts payloads, to recognise old table numbers */
 	uint64_t request;
 	uint64_t client;  /* whose it is; 0: not known */
-	bool locks;	  /* it makes or ends locks of tables (transaction/held.h) */
+	bool locks;	  /* it makes or ends locks of tables (lock/held.h) */
 	uint64_t records; /* of this payload */
 	uint64_t stray;
 	uint32_t numbers_n; /* tables numbered in this payload; numbers are reused in turn */
@@ -67,6 +68,10 @@ struct capture {
 	struct capture_touched touched[CAPTURE_TOUCHED_MAX]; /* to read again */
 	uint32_t touched_n;
 	struct write_set *write_set; /* also records each changed row; or NULL */
+	/* For transaction/reserve.h: the namespace's age, the number of the request if its rowids
+	 * may be shifted or else 0, and whether some were. */
+	uint64_t age, shifts;
+	bool shifted;
 	/* Also called for each changed row, inside the preupdate hook; or NULL. */
 	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
 	void *observe_ctx;

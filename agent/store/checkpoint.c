@@ -1,5 +1,6 @@
 #include "agent/store/sqlite/vfs.h"
 #include "agent/store/state.h"
+#include "agent/store/transaction/frozen.h"
 #include "common/mark.h"
 
 #include <stdlib.h>
@@ -300,6 +301,7 @@ int store_checkpoint(struct store_checkpointer *c, uint64_t restart_bytes, struc
 	struct store *s = c->store;
 	struct err local = {0};
 
+	frozen_expire(s->frozen);
 	pthread_mutex_lock(&s->checkpointing);
 	store_vfs_sync_every(SYNC_BYTES);
 	int code = run_round(s, restart_bytes, e ? e : &local);

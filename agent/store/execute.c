@@ -4,8 +4,10 @@
 #include "agent/store/run.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/commit.h"
-#include "agent/store/transaction/held.h"
+#include "agent/store/transaction/reserve.h"
+#include "agent/store/lock/held.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
@@ -69,6 +71,7 @@ int execute_undo(struct namespace *ns, struct run *run, struct slice payload, st
 	int code = 0;
 
 	ns->capture.mode = CAPTURE_OFF;
+	ns->capture.shifted = false;
 	capture_cut(&ns->capture, run->start);
 	sequences_forget(&ns->sequences);
 	if (ns->in_transaction && sqlite3_get_autocommit(ns->connection.db)) {
@@ -100,7 +103,8 @@ int execute_check(struct run *run, struct err *e)
 	if (code)
 		return code;
 	sqlite3_db_status(ns->connection.db, SQLITE_DBSTATUS_DEFERRED_FKS, &unresolved, &high, 0);
-	return unresolved ? err_set(e, ERR_SQL, "FOREIGN KEY constraint failed") : 0;
+	return unresolved ? err_set(e, ERR_SQL, "FOREIGN KEY constraint failed")
+			  : reserve_settle(run, e);
 }
 
 /* See execute.h. */
@@ -111,7 +115,7 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e)
 	int code = execute_check(run, e);
 
 	if (!code && ns->capture.write_set)
-		code = steps_admit(ns, NULL, e);
+		code = steps_admit(run, e);
 	if (!code && ns->capture.locks)
 		code = held_check_new(&ns->schema, &ns->transactions.locks, ns->capture.client, e);
 	if (code || ns->capture.records == run->start.records)
@@ -154,12 +158,11 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 		ns->defined = NAMESPACE_UNPROPOSED;
 	ns->transactions.version++;
 	ns->store->transactions_ended += ns->capture.locks;
-	if (ns->capture.write_set && ns->transactions.open_n)
-		locks_changed(&ns->transactions.locks, ns->capture.write_set,
-			      ns->transactions.version);
-	/* No transaction has rows then, so no rowid stays reserved: TRUNCATE numbers from 1 again.
-	 */
-	ns->transactions.age += ns->capture.write_set && ns->capture.write_set->all;
+	ns->transactions.history.newest = ns->applied + 1;
+	if (ns->capture.write_set)
+		history_add(&ns->transactions.history, ns->capture.write_set);
+	/* The emptied table has no open transaction's rows, so TRUNCATE numbers from 1 again. */
+	ns->transactions.age += ns->capture.write_set && ns->capture.write_set->defines;
 	ns->rows += records - run->start.records;
 	return code;
 }
@@ -211,13 +214,14 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	code = transact_park(ns, e);
 	if (code)
 		return code;
-	steps_watch(ns, r->sql->client);
+	steps_watch(&run);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
 	ns->connection.statement_ms_max = s->o.statement_ms_max;
-	connection_limit(&ns->connection, r->aside ? 0 : s->o.busy_ms_max);
+	connection_limit(&ns->connection,
+			 r->aside || r->sql->flags & SQL_LOCK ? 0 : s->o.busy_ms_max);
 	ns->connection.internal = false;
 	code = run_request(&run);
 	ns->connection.internal = true;
@@ -261,9 +265,12 @@ static int execute_entry(struct batch *b, struct store_request *const *requests,
 	int code = 0;
 
 	capture_start(&ns->capture, b->payload, ns->id, ns->store->o.entry_bytes_max);
-	for (size_t i = 0; i < n && !code; i++)
-		if (!store_is_step(requests[i]->sql) && !aside_is_wanted(requests[i]))
-			code = execute_request(b, requests[i], e);
+	for (size_t i = 0; i < n && !code; i++) {
+		if (store_is_step(requests[i]->sql) || aside_is_wanted(requests[i]))
+			continue;
+		code = execute_request(b, requests[i], e);
+		claims_tried(ns->store, requests[i]);
+	}
 	if (code)
 		buf_cut(b->payload, start);
 	else if (b->payload->len > start)
@@ -281,6 +288,9 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	size_t start = payload->len, steps = 0;
 	int code = namespace_set_mode(ns, MODE_EXECUTE, e);
 
+	if (ns->transactions.history_index != ns->applied) /* it has applied or lost entries */
+		history_restart(&ns->transactions.history, ns->applied);
+	ns->transactions.history_index = ns->applied;
 	if (!code)
 		code = schema_load(&ns->schema, e);
 	if (!code)
@@ -307,8 +317,10 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 		ns->broken = true; /* there will be no entry, but the changes are there */
 		buf_cut(payload, start);
 	}
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		failed += requests[i]->status != 0;
+		claims_tried(s, requests[i]);
+	}
 	pthread_mutex_lock(&s->lock);
 	s->stats.requests += n;
 	s->stats.failed += failed;

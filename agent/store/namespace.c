@@ -28,6 +28,9 @@ static const char *const sql_texts[SQL_N] = {
 	[SQL_TRANSACTION] = "SAVEPOINT drover_transaction",
 	[SQL_TRANSACTION_RELEASE] = "RELEASE drover_transaction",
 	[SQL_TRANSACTION_ROLLBACK_TO] = "ROLLBACK TO drover_transaction",
+	[SQL_PROBE] = "SAVEPOINT drover_probe",
+	[SQL_PROBE_RELEASE] = "RELEASE drover_probe",
+	[SQL_PROBE_ROLLBACK_TO] = "ROLLBACK TO drover_probe",
 	[SQL_REMEMBER] = "REPLACE INTO drover_sessions VALUES(?1,?2,?3,?4,?5)",
 	[SQL_FORGET] = "DELETE FROM drover_sessions WHERE client=?1",
 	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3",
@@ -40,9 +43,11 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	ns->id = id;
 	ns->store = s;
 	ns->dirty_from = UINT64_MAX;
+	ns->had_foreign_keys = 1;
 	ns->retained_end = &ns->retained;
 	dedup_init(&ns->dedup, s->o.sessions_max);
 	locks_init(&ns->transactions.locks, s->o.transactions.rows_max);
+	history_init(&ns->transactions.history, s->o.transactions.rows_max);
 }
 
 void namespace_done(struct namespace *ns)
@@ -50,6 +55,7 @@ void namespace_done(struct namespace *ns)
 	transact_end_all(ns, "its namespace was closed");
 	namespace_close(ns);
 	locks_done(&ns->transactions.locks);
+	history_restart(&ns->transactions.history, 0);
 	write_set_done(&ns->transactions.write_set);
 	numbering_forget(&ns->numbering);
 	dedup_done(&ns->dedup);
@@ -306,7 +312,32 @@ void namespace_quiet(struct namespace *ns, bool quiet)
 	if (!ns->schema.triggers && !ns->schema.references && !ns->transactions.locks.everything)
 		return;
 	sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_TRIGGER, !quiet, NULL);
-	sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_FKEY, !quiet, NULL);
+	if (quiet)
+		sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_FKEY, -1,
+				  &ns->had_foreign_keys);
+	sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_FKEY,
+			  !quiet && ns->had_foreign_keys, NULL);
+}
+
+int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
+			 struct err *e)
+{
+	static const uint8_t none = RECORD_ANSWER_NONE;
+	size_t len = out->len;
+	struct applied done;
+
+	record_put_end(out, slice_of(&none, 1));
+	if (quiet)
+		namespace_quiet(ns, true);
+	int code = buf_ok(out) ? applier_run(&ns->applier,
+					     slice_of(out->data + start, out->len - start), 0, NULL,
+					     &done, e)
+			       : err_set(e, ERR_NOMEM, "no memory for a transaction's records");
+	if (quiet)
+		namespace_quiet(ns, false);
+	buf_cut(out, len);
+	out->failed = false;
+	return code;
 }
 
 int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct err *e)
@@ -379,6 +410,13 @@ bool namespace_view_begins(struct namespace *ns)
 void namespace_view_begins_soon(struct namespace *ns)
 {
 	pass_gate(ns, 1);
+}
+
+void namespace_view_begins_now(struct namespace *ns)
+{
+	pthread_mutex_lock(&ns->store->lock);
+	ns->views++;
+	pthread_mutex_unlock(&ns->store->lock);
 }
 
 void namespace_view_ends(struct namespace *ns)
@@ -461,6 +499,7 @@ void namespace_rollback(struct namespace *ns)
 	ns->applied = ns->flushed;
 	ns->defined = ns->defined_flushed;
 	ns->transactions.flushed = ++ns->transactions.version;
+	ns->transactions.history_index = UINT64_MAX;
 	ns->rows = ns->pages = ns->since_us = 0;
 	dedup_forget(&ns->dedup);
 	forget_retained(ns);

@@ -24,7 +24,7 @@
 #include "agent/store/schema.h"
 #include "agent/store/sequence.h"
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/transaction/locks.h"
+#include "agent/store/lock/waits.h"
 
 #define RETAINED_BYTES_MAX (256u << 20)
 #define NAMESPACE_UNPROPOSED UINT64_MAX
@@ -44,6 +44,9 @@ enum namespace_sql {
 	SQL_TRANSACTION, /* a savepoint around the live transaction's writes */
 	SQL_TRANSACTION_RELEASE,
 	SQL_TRANSACTION_ROLLBACK_TO,
+	SQL_PROBE, /* a savepoint around the rows of other transactions */
+	SQL_PROBE_RELEASE,
+	SQL_PROBE_ROLLBACK_TO,
 	SQL_META,
 	SQL_REMEMBER, /* for dedup_flush */
 	SQL_FORGET,
@@ -70,7 +73,9 @@ struct transactions {
 	/* Has read the current version, and needs its snapshot before that changes; or NULL. */
 	struct transaction *put_off;
 	struct locks locks;
-	struct write_set write_set;		    /* of the current request */
+	struct history history;
+	uint64_t history_index;	    /* the newest entry that it knows of; UINT64_MAX: it is void */
+	struct write_set write_set; /* of the current request */
 	struct reader_view *spare[VIEWS_SPARE_MAX]; /* reused for the next snapshots */
 	unsigned spare_n;
 };
@@ -90,6 +95,7 @@ struct namespace
 	struct transactions transactions;
 	sqlite3_stmt *sql[SQL_N];
 	enum namespace_mode mode;
+	int had_foreign_keys; /* before namespace_quiet() */
 	bool in_transaction;
 	bool broken;		/* an entry is half applied, or unflushed entries are lost: call
 				   store_rewind() first */
@@ -136,9 +142,12 @@ int namespace_run(struct namespace *ns, enum namespace_sql which, struct err *e)
 int namespace_run_watched(struct namespace *ns, enum namespace_sql which, struct err *e);
 
 int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct err *e);
-/* Turns triggers and foreign keys off, and on again, while records are applied between clients'
- * statements. Costs nothing if there are none. */
+/* Turns triggers and foreign keys off, and back, while records are applied between clients'
+ * statements. SQLite then prepares all statements again, unless the schema has neither. */
 void namespace_quiet(struct namespace *ns, bool quiet);
+/* Applies the records in `out` from byte `start` on, whose last transaction lacks its END. */
+int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
+			 struct err *e);
 /* Opens the transaction if it is not open. */
 int namespace_begin(struct namespace *ns, struct err *e);
 /* Call this when the schema has changed, or a schema change was rolled back. */
@@ -164,6 +173,8 @@ bool namespace_view_begins(struct namespace *ns);
 /* The same for a snapshot that cannot be refused: it waits as long as a write would. Call it only
  * while SQLite's transaction is not open. */
 void namespace_view_begins_soon(struct namespace *ns);
+/* The same without waiting, for any thread. */
+void namespace_view_begins_now(struct namespace *ns);
 void namespace_view_ends(struct namespace *ns);
 
 #endif

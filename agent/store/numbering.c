@@ -165,6 +165,13 @@ int numbering_before(struct run *run, const struct statement *st, struct err *e)
 	return 0;
 }
 
+int numbering_skip(struct run *run, const char *table, int64_t used, struct err *e)
+{
+	return used > counter(&run->ns->sequences, table)
+		       ? move_counter(run->c, table, used, true, e)
+		       : 0;
+}
+
 /* Did it fail at a key that has nothing to do with the number itself? */
 static bool met_key(sqlite3 *db)
 {

@@ -35,5 +35,7 @@ void numbering_forget(struct numbering *n);
  */
 int numbering_before(struct run *run, const struct statement *st, struct err *e);
 int numbering_after(struct run *run, const struct statement *st, int code, struct err *e);
+/* Before a writing statement: makes a table's next number larger than `used`. */
+int numbering_skip(struct run *run, const char *table, int64_t used, struct err *e);
 
 #endif

@@ -16,13 +16,6 @@
 #define FRAME_SIZE_AT 4 /* of the file in pages, in a frame that ends a transaction; else 0 */
 #define FRAME_SALTS_AT 8
 #define SALTS_BYTES 8
-#define INDEX_REGION_BYTES 32768
-#define INDEX_COPY_BYTES 48
-#define INDEX_INITIALISED_AT 12
-#define INDEX_FRAMES_AT 16
-#define INDEX_PAGES_AT 20
-#define INDEX_SALTS_AT 32
-#define INDEX_BACKFILLED_AT 96 /* number of frames that are in the file */
 /* and fileformat2.html */
 #define FILE_MAGIC "SQLite format 3" /* with its NUL */
 #define FILE_VERSIONS_AT 18	     /* two bytes; both 2: WAL mode */
@@ -41,12 +34,11 @@ struct in_wal {
 struct pinned {
 	struct connection c;
 	sqlite3_vfs *vfs;
-	sqlite3_file *file, *wal; /* the connection's own handles */
+	struct frames state;
 	char *path;
 	uint64_t applied;
 	uint32_t page_bytes, pages;
-	uint32_t frames; /* valid frames in the WAL; 0: the file alone is the state */
-	uint8_t salts[SALTS_BYTES];
+	uint32_t frames;    /* valid frames in the WAL; 0: the file alone is the state */
 	struct in_wal *map; /* by page; built when copying begins */
 	size_t map_n;
 	uint8_t *frame; /* buffer for one frame */
@@ -60,6 +52,11 @@ uint64_t pinned_applied(const struct pinned *p)
 uint64_t pinned_bytes(const struct pinned *p)
 {
 	return (uint64_t)p->pages * p->page_bytes;
+}
+
+const struct frames *pinned_frames(const struct pinned *p)
+{
+	return &p->state;
 }
 
 void pinned_free(struct pinned *p)
@@ -80,39 +77,18 @@ static uint32_t big32(const uint8_t *p)
 	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
-static uint32_t native32(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof v);
-	return v;
-}
-
 /* Reads from the wal-index which part of the WAL the transaction sees. The wal-index does not
  * change, since nobody writes now. */
 static int read_index(struct pinned *p, struct err *e)
 {
-	uint8_t copies[2][INDEX_COPY_BYTES];
-	void volatile *region = NULL;
+	int code = frames_locate(&p->state, p->c.db, e);
 
-	if (!p->file || !p->file->pMethods || p->file->pMethods->iVersion < 2)
-		return err_set(e, ERR_UNSUPPORTED, "%s has no shared memory", p->path);
-	int rc = p->file->pMethods->xShmMap(p->file, 0, INDEX_REGION_BYTES, 0, &region);
-	if (rc != SQLITE_OK || !region)
-		return err_set(e, ERR_IO, "cannot read the WAL index of %s", p->path);
-	for (size_t i = 0; i < sizeof copies; i++)
-		((uint8_t *)copies)[i] = ((const uint8_t volatile *)region)[i];
-	if (memcmp(copies[0], copies[1], INDEX_COPY_BYTES) != 0 || !copies[0][INDEX_INITIALISED_AT])
-		return err_set(e, ERR_BUSY, "%s is being written to", p->path);
-	p->frames = native32(copies[0] + INDEX_FRAMES_AT);
-	memcpy(p->salts, copies[0] + INDEX_SALTS_AT, SALTS_BYTES);
-	if (p->frames && native32(copies[0] + INDEX_PAGES_AT) != p->pages)
-		return err_set(e, ERR_BUSY, "%s is being written to", p->path);
-	uint32_t in_file = *(const uint32_t volatile *)((const uint8_t volatile *)region +
-							INDEX_BACKFILLED_AT);
-	if (in_file >= p->frames)
-		p->frames = 0;
-	return 0;
+	if (!code && p->state.last && p->state.pages != p->pages)
+		code = err_set(e, ERR_BUSY, "%s is being written to", p->path);
+	p->state.pages = p->pages;
+	p->state.page_bytes = p->page_bytes;
+	p->frames = p->state.last > p->state.in_file ? p->state.last : 0;
+	return code;
 }
 
 static int read_sizes(struct pinned *p, struct err *e)
@@ -142,8 +118,6 @@ static int hold(struct pinned *p, bool *ret_empty, struct err *e)
 	*ret_empty = tables == 0;
 	if (*ret_empty)
 		return 0;
-	sqlite3_file_control(p->c.db, "main", SQLITE_FCNTL_FILE_POINTER, &p->file);
-	sqlite3_file_control(p->c.db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &p->wal);
 	int code = read_sizes(p, e);
 	return code ? code : read_index(p, e);
 }
@@ -202,12 +176,13 @@ static int read_wal(struct pinned *p, uint32_t frame, void *to, int n, struct er
 {
 	int rc = SQLITE_IOERR_SHORT_READ;
 
-	if (p->wal && p->wal->pMethods)
-		rc = p->wal->pMethods->xRead(p->wal, to, n, frame_at(p, frame));
+	if (p->state.wal && p->state.wal->pMethods)
+		rc = p->state.wal->pMethods->xRead(p->state.wal, to, n, frame_at(p, frame));
 	if (rc != SQLITE_OK && rc != SQLITE_IOERR_SHORT_READ)
 		return err_set(e, rc == SQLITE_IOERR_NOMEM ? ERR_NOMEM : ERR_IO,
 			       "cannot read frame %u of %s-wal", frame, p->path);
-	if (rc != SQLITE_OK || memcmp((uint8_t *)to + FRAME_SALTS_AT, p->salts, SALTS_BYTES) != 0)
+	if (rc != SQLITE_OK ||
+	    memcmp((uint8_t *)to + FRAME_SALTS_AT, p->state.salts, SALTS_BYTES) != 0)
 		return err_set(e, ERR_CORRUPT, "%s-wal is damaged: frame %u of %u has changed",
 			       p->path, frame, p->frames);
 	return 0;
@@ -251,14 +226,6 @@ static int make_map(struct pinned *p, struct err *e)
 	return 0;
 }
 
-static int find_page(const void *page, const void *in_wal)
-{
-	const uint32_t *p = page;
-	const struct in_wal *w = in_wal;
-
-	return *p < w->page ? -1 : *p > w->page;
-}
-
 struct copying {
 	struct pinned *p;
 	struct pinned_copy *o;
@@ -273,10 +240,10 @@ static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32
 		     struct err *e)
 {
 	sqlite3_int64 size = 0;
-	int rc = p->file->pMethods->xFileSize(p->file, &size);
+	int rc = p->state.file->pMethods->xFileSize(p->state.file, &size);
 
 	if (rc == SQLITE_OK)
-		rc = p->file->pMethods->xRead(p->file, to, n, at);
+		rc = p->state.file->pMethods->xRead(p->state.file, to, n, at);
 	if (rc != SQLITE_OK && rc != SQLITE_IOERR_SHORT_READ)
 		return err_set(e, ERR_IO, "cannot read %s at byte %lld", p->path, (long long)at);
 	if (size < at)
@@ -290,29 +257,6 @@ static int lacks_page(struct pinned *p, uint32_t page, struct err *e)
 	return err_set(e, ERR_CORRUPT,
 		       "%s is damaged: page %u of %u is in neither the file nor its WAL", p->path,
 		       page, p->pages);
-}
-
-uint32_t pinned_page_bytes(const struct pinned *p)
-{
-	return p->page_bytes;
-}
-
-int pinned_page(struct pinned *p, uint32_t page, uint8_t *to, struct err *e)
-{
-	uint32_t in_file = 0;
-	int code = p->map ? 0 : make_map(p, e);
-
-	if (code)
-		return code;
-	const struct in_wal *w = bsearch(&page, p->map, p->map_n, sizeof *p->map, find_page);
-	if (w) {
-		code = read_wal(p, w->frame, p->frame, FRAME_HEADER_BYTES + (int)p->page_bytes, e);
-		memcpy(to, p->frame + FRAME_HEADER_BYTES, p->page_bytes);
-		return code;
-	}
-	code = read_file(p, to, (int)p->page_bytes, (sqlite3_int64)(page - 1) * p->page_bytes,
-			 &in_file, e);
-	return code ? code : in_file ? 0 : lacks_page(p, page, e);
 }
 
 /* Reads the pages first to first + n - 1. */

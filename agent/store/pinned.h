@@ -7,6 +7,7 @@
 #ifndef DROVER_AGENT_STORE_PINNED_H
 #define DROVER_AGENT_STORE_PINNED_H
 
+#include "agent/store/sqlite/frames.h"
 #include "common/disk.h"
 #include "common/err.h"
 
@@ -28,9 +29,7 @@ struct pinned_copy {
 	uint8_t digest[16]; /* out: XXH3-128 of the copy's bytes, high half first, big-endian */
 };
 
-/* Reads a page (numbered from 1) of the held state. ERR_CORRUPT: the page was not found. */
-int pinned_page(struct pinned *p, uint32_t page, uint8_t *to, struct err *e);
-uint32_t pinned_page_bytes(const struct pinned *p);
+const struct frames *pinned_frames(const struct pinned *p);
 
 /* Writes the copy and syncs it, but not its name in the folder. ERR_CLOSED: stopped. ERR_CORRUPT:
  * the result is not a complete SQLite file. */

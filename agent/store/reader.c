@@ -3,6 +3,7 @@
 #include "agent/store/digest.h"
 #include "agent/store/namespace.h"
 #include "agent/store/run.h"
+#include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/vfs.h"
 
 #include <stdatomic.h>
@@ -10,6 +11,7 @@
 #include <string.h>
 
 #define PATH_BYTES 4096
+#define LOCATE_TRIES 100
 #define TOGETHER_MS 20 /* time limit for one of several reads that share a transaction */
 
 struct reader_link {
@@ -294,8 +296,8 @@ static int run_checked(struct reader *r, struct connection *c, struct store_requ
 }
 
 /* A namespace without a file has no tables, but SELECT 1 works in it. */
-static int run_empty(struct reader *r, struct store_request *const *requests, size_t n,
-		     bool *ret_writes, struct err *e)
+int reader_execute_empty(struct reader *r, struct store_request *const *requests, size_t n,
+			 bool *ret_writes, struct err *e)
 {
 	struct connection c;
 	struct connection_options o = {.path = ":memory:",
@@ -325,7 +327,7 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 		return code;
 	*ret_applied = 0;
 	if (!k)
-		return run_empty(r, requests, n, ret_writes, e);
+		return reader_execute_empty(r, requests, n, ret_writes, e);
 	if (sqlite3_get_autocommit(k->c.db))
 		code = connection_finish(&k->c, k->begin, e);
 	for (size_t i = 0; i < n && !code; i++)
@@ -366,7 +368,7 @@ void reader_execute_on(struct reader *r, struct connection *c, struct store_requ
 {
 	uint32_t own_ms_max = c->statement_ms_max;
 
-	c->statement_ms_max = ms_max;
+	c->statement_ms_max = ms_max ? ms_max : r->statement_ms_max;
 	connection_limit(c, 0);
 	sqlite3_set_last_insert_rowid(c->db, 0);
 	run_one(r, c, request, ret_writes);
@@ -419,6 +421,24 @@ int reader_view_begin(struct reader_view *v, struct err *e)
 	/* The snapshot is fixed only by the first read of the file. */
 	v->link->known = false;
 	return code ? code : link_applied(v->link, &applied, e);
+}
+
+int reader_view_locate(struct reader_view *v, uint64_t *ret_applied, struct frames *ret_frames,
+		       struct err *e)
+{
+	struct frames before;
+
+	for (int i = 0; i < LOCATE_TRIES; i++) {
+		bool known = frames_locate(&before, v->link->c.db, e) == 0;
+		int code = reader_view_begin(v, e);
+		if (!code)
+			code = frames_locate(ret_frames, v->link->c.db, e);
+		*ret_applied = v->link->seen;
+		if (code ? code != ERR_BUSY : known && frames_same(&before, ret_frames))
+			return code;
+		reader_view_end(v);
+	}
+	return err_set(e, ERR_BUSY, "cannot take a snapshot between the commits; try again");
 }
 
 void reader_view_end(struct reader_view *v)

@@ -51,16 +51,25 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 			uint64_t *ret_applied, struct err *e);
 
 /* Runs a request with the reader's limits on a connection of the caller's, in whatever transaction
- * is open there. A statement may run for ms_max. */
+ * is open there. A statement may run for ms_max; 0: the reader's limit. */
 struct connection;
 void reader_execute_on(struct reader *r, struct connection *c, struct store_request *request,
 		       uint32_t ms_max, bool *ret_writes);
+
+/* Runs requests on a namespace without tables. */
+int reader_execute_empty(struct reader *r, struct store_request *const *requests, size_t n,
+			 bool *ret_writes, struct err *e);
 
 /* A connection whose read transaction stays open over many requests, which all see the same. */
 struct reader_view;
 int reader_view_open(struct reader *r, const char *dir, uint64_t ns, struct reader_view **ret_view,
 		     struct err *e);
 int reader_view_begin(struct reader_view *v, struct err *e); /* sees what is committed now */
+/* The same, while another thread may commit. Also tells the newest entry and the pages that it
+ * sees. */
+struct frames;
+int reader_view_locate(struct reader_view *v, uint64_t *ret_applied, struct frames *ret_frames,
+		       struct err *e);
 void reader_view_end(struct reader_view *v);
 /* As reader_execute. A statement may run for ms_max; 0: the reader's limit. ERR_CONFLICT: the
  * snapshot no longer exists. */

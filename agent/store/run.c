@@ -9,6 +9,7 @@
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
+#include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
@@ -100,6 +101,14 @@ void run_schema_changed(struct run *run, struct slice sql)
 	numbering_forget(&run->ns->numbering);
 }
 
+bool run_relates(const struct run *run)
+{
+	bool late = run->ns->schema.deferrable || run->deferred ||
+		    run->r->sql->flags & SQL_NO_FOREIGN_KEYS;
+
+	return write_set_relates(run->ns->capture.write_set, late);
+}
+
 static bool brief(const struct run *run)
 {
 	return run->r->sql->flags & SQL_BRIEF;
@@ -153,7 +162,6 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 	}
 	if (rc != SQLITE_DONE && rc != SQLITE_ROW)
 		return connection_error(run->c, e);
-	run->rows = true;
 	if (!brief(run)) {
 		sql_rows_end(&w, n, truncated);
 		run->r->results_n++;
@@ -203,14 +211,14 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 	struct namespace *ns = run->ns;
 	int code = run_write_ready(run, e);
 
-	if (!code && !st->inserts && !st->reads.n)
+	if (!code && !st->changes.n)
 		code = run_check_drop(run, st, e);
 	if (!code && st->sequence)
 		code = sequences_before(&ns->sequences, run->c, e);
-	if (code)
-		return code;
 	if (!code)
 		code = numbering_before(run, st, e);
+	if (!code && st->sequence && ns->transactions.open_n)
+		code = reserve_numbers(run, st, e);
 	if (code)
 		return code;
 	if (ns->transactions.open_n && st->object)
@@ -280,8 +288,9 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 	if ((q->params_n || st->params_n) &&
 	    (code = statement_bind(run->c, st, q->params, q->params_n, e)))
 		return code;
-	if (run->ns && run->ns->transactions.aside_n && !run->step)
-		write_set_reads(run->ns->capture.write_set, &st->reads);
+	if (run->ns && (define_asked(run) || st->kind == STATEMENT_SCHEMA) &&
+	    (code = claims_define(run, slice_str(sqlite3_sql(st->stmt)), &st->changes, e)))
+		return code;
 	if (define_asked(run)) {
 		code = define_run(run, st, e);
 		if (!code)
@@ -290,7 +299,7 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 	}
 	switch (st->kind) {
 	case STATEMENT_READ:
-		code = step_plain(run, st, e);
+		code = claims_run(run, st, q->params, step_plain, e);
 		if (!code && !st->columns_n)
 			put_done(run, 0, 0);
 		return code;
@@ -306,7 +315,7 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 				       "this namespace is a file system and is read-only in SQL; "
 				       "use 'drover fs' to change files");
 		if (st->kind == STATEMENT_WRITE)
-			return run_write(run, st, e);
+			return claims_run(run, st, q->params, run_write, e);
 		if (st->kind == STATEMENT_SETTING)
 			return run_setting(run, st, e);
 		connection_limit(run->c, 0); /* schema changes cannot run aside */

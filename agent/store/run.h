@@ -29,7 +29,8 @@ struct run_savepoint {
 
 struct run {
 	struct connection *c;
-	struct namespace *ns; /* NULL: a reader */
+	struct namespace *ns;		 /* NULL: a reader */
+	struct transaction *transaction; /* of a step on the writer; or NULL */
 	struct store_request *r;
 	uint64_t rows_max;
 	bool writes;	      /* a reader met a statement that writes; nothing was done */
@@ -41,7 +42,7 @@ struct run {
 	bool clear_cache;
 	bool deferred;	 /* PRAGMA defer_foreign_keys */
 	bool step;	 /* of a transaction over several requests (transact.h) */
-	bool rows;	 /* some were returned */
+	bool files;	 /* it has file operations, whose reads are not in its write set */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
 	size_t cut;	 /* length of the records after ROLLBACK TO in a step; 0: there was none */
 	uint64_t cut_rows;
@@ -64,6 +65,8 @@ int run_write_ready(struct run *run, struct err *e);
 int run_step_all(struct run *run, sqlite3_stmt *stmt, enum capture_mode mode, struct err *e);
 /* Runs a writing statement with its rows captured; sets changed and inserted. */
 int run_write_step(struct run *run, struct statement *st, struct err *e);
+/* write_set_relates() for the request's changes. */
+bool run_relates(const struct run *run);
 /* Makes full-text tables write out what they hold in memory. */
 int run_flush_virtual(struct run *run, struct err *e);
 /* Forgets the cached table information, since `sql` has changed definitions. Cached statements are

@@ -2,8 +2,8 @@
 
 #include "agent/store/fs/format.h"
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/transaction/held.h"
-#include "agent/store/transaction/relations.h"
+#include "agent/store/lock/held.h"
+#include "agent/store/lock/relations.h"
 #include "common/proto/record.h"
 
 #include <ctype.h>
@@ -66,6 +66,7 @@ void schema_forget(struct schema *s)
 	}
 	forget_names(&s->autoincrement, &s->autoincrement_n);
 	forget_names(&s->fts4, &s->fts4_n);
+	schema_forget_objects(s);
 	s->tables_n = 0;
 	s->loaded = s->virtual_tables = s->keeps = s->deferrable = false;
 	s->triggers = s->references = s->replaces = s->files = false;
@@ -428,6 +429,7 @@ static int table_read(struct schema *s, const char *name, struct schema_table **
 	}
 	buf_init(&t->definition, DEFINITION_BYTES_MAX);
 	t->rowid = rowid;
+	t->aliased = rowid && alias >= 0;
 	t->autoincrement = schema_autoincrements(s, name);
 	code = describe(t, d, n, alias, e);
 	if (!code)

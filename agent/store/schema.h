@@ -50,6 +50,7 @@ struct schema_table {
 	uint64_t hash;
 	struct schema_table *chain;
 	bool rowid;
+	bool aliased; /* an INTEGER PRIMARY KEY is its rowid */
 	bool autoincrement;
 	char *refusal;	    /* why its rows cannot be captured, or NULL */
 	uint32_t columns_n; /* those that records carry */
@@ -68,6 +69,15 @@ struct schema_table {
 	int64_t inserted_max;
 };
 
+/* A table, view or index. */
+struct schema_object {
+	char *name;	/* for an index, its table's */
+	uint64_t table; /* relations_hash() of that */
+	int64_t root;	/* page; 0: a view or virtual table */
+	bool index;
+	bool shadow; /* it may hold the rows of a virtual table */
+};
+
 struct schema {
 	struct connection *connection;
 	bool loaded;
@@ -82,10 +92,12 @@ struct schema {
 	size_t autoincrement_n;
 	char **fts4; /* names of the FTS3 and FTS4 tables */
 	size_t fts4_n;
-	/* Locked tables (transaction/held.h). They stay while the rest is forgotten, since a
+	/* Locked tables (lock/held.h). They stay while the rest is forgotten, since a
 	 * request that changes definitions is checked against them. */
 	struct held *held;
 	uint32_t held_n;
+	struct schema_object *objects; /* NULL: not loaded */
+	size_t objects_n;
 	struct schema_table **slots;
 	uint32_t slots_n, tables_n;
 };
@@ -100,5 +112,9 @@ int schema_load(struct schema *s, struct err *e);
 int schema_table(struct schema *s, const char *name, struct schema_table **ret_table,
 		 struct err *e);
 bool schema_autoincrements(const struct schema *s, const char *table);
+int schema_load_objects(struct schema *s, struct err *e);
+void schema_forget_objects(struct schema *s);
+/* Finds a table or view among the loaded objects; or NULL. */
+const struct schema_object *schema_object(const struct schema *s, uint64_t table);
 
 #endif

@@ -126,7 +126,7 @@ static void send_row(struct capture *k, const struct sequence_row *old,
 	record_put_sequence(k->out, slice_str(table), now ? &v : NULL);
 	k->records++;
 	if (k->write_set)
-		write_set_table(k->write_set, table);
+		write_set_table(k->write_set, WRITE_SET_USES, relations_hash(table));
 }
 
 static bool has_row(const struct sequence_row *rows, size_t n, const char *table)

@@ -36,7 +36,8 @@ struct store {
 	unsigned transactions_n;
 	uint64_t transactions_ended;
 	uint64_t transactions_bytes;
-	struct reader *reader; /* of transactions' snapshots; NULL: not used yet */
+	struct reader *reader; /* of transactions' snapshots */
+	struct frozen_list *frozen;
 	atomic_uint transactions_open, transactions_parked;
 	/* lend.c: */
 	pthread_mutex_t lending; /* guards the following, and what is in loans */

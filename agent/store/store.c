@@ -4,6 +4,7 @@
 #include "agent/store/reader.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/store/state.h"
+#include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/transact.h"
 #include "common/clock.h"
@@ -42,8 +43,10 @@ struct namespace *state_find(struct store *s, uint64_t id)
 {
 	pthread_mutex_lock(&s->lock);
 	struct namespace *ns = find_locked(s, id);
+	if (ns && ns->dropped)
+		ns = NULL;
 	pthread_mutex_unlock(&s->lock);
-	return ns && !ns->dropped ? ns : NULL;
+	return ns;
 }
 
 int state_obtain(struct store *s, uint64_t id, struct namespace **ret_ns, struct err *e)
@@ -173,6 +176,21 @@ void state_done_locks(struct store *s)
 	pthread_cond_destroy(&s->returned);
 }
 
+static int make_readers(struct store *s, struct err *e)
+{
+	struct reader_options o = {
+		.vfs = s->vfs,
+		.statements_max = s->o.statements_max,
+		.connections_max = 1,
+		.rows_max = s->o.rows_max,
+		.answer_bytes_max = s->o.answer_bytes_max,
+		.statement_ms_max = s->o.statement_ms_max,
+	};
+	int code = reader_new(&s->reader, &o, e);
+
+	return code ? code : frozen_list_new(&s->frozen, s, e);
+}
+
 int store_open(struct store **ret_store, const struct store_options *o, struct err *e)
 {
 	struct store *s = calloc(1, sizeof *s);
@@ -194,7 +212,9 @@ int store_open(struct store **ret_store, const struct store_options *o, struct e
 	}
 	state_init_locks(s);
 	s->applied = s->durable;
-	code = state_scan(s, e);
+	code = make_readers(s, e);
+	if (!code)
+		code = state_scan(s, e);
 	if (!code && s->first_schema) {
 		struct namespace *ns;
 		code = state_obtain(s, o->first_schema_ns, &ns, e);
@@ -214,6 +234,7 @@ void store_free(struct store *s)
 	if (!s)
 		return;
 	assert(!s->snapshots);
+	frozen_list_free(s->frozen);
 	for (size_t i = 0; i < s->namespaces_n; i++) {
 		namespace_done(s->namespaces[i]);
 		free(s->namespaces[i]);
@@ -340,7 +361,7 @@ void store_proposed(struct store *s, uint64_t index, uint64_t term)
 		ns->defined = index;
 		s->speculative[s->speculative_n - 1].defines = true;
 	}
-	ns->applied = index;
+	ns->applied = ns->transactions.history_index = index;
 	ns->term = term;
 	dedup_proposed(&ns->dedup, index);
 	state_dirty(s, ns, index);
@@ -366,6 +387,7 @@ void store_committed(struct store *s, uint64_t index)
 	for (; n < s->speculative_n && s->speculative[n].index <= index; n++) {
 		const struct speculative *p = &s->speculative[n];
 		p->ns->speculative--;
+		p->ns->transactions.history.committed = p->index;
 		if (p->defines)
 			state_defined(s, p->ns, p->index);
 	}
@@ -617,9 +639,8 @@ int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e)
 
 void store_set_limits(struct store *s, const struct store_options *o)
 {
-	if (s->reader &&
-	    (s->o.statement_ms_max != o->statement_ms_max || s->o.rows_max != o->rows_max))
-		reader_set_limits(s->reader, o->statement_ms_max, o->rows_max);
+	reader_set_limits(s->reader, o->statement_ms_max, o->rows_max);
+	frozen_set_limits(s->frozen, o);
 	s->o.statement_ms_max = o->statement_ms_max;
 	s->o.busy_ms_max = o->busy_ms_max;
 	s->o.rows_max = o->rows_max;

@@ -137,6 +137,10 @@ struct store_request {
 	 * store_aside_run(), else store_transaction_read(). If it shared a read transaction with
 	 * others (reader.h), run them again, the first of them alone. */
 	bool lent;
+	/* In: after ERR_LOCKED it gets a place in the lock queue, `waiter`. The caller then has to
+	 * try it again or call store_wait_end() (transaction/claims.h). */
+	bool queues;
+	struct waiter *waiter;
 	struct aside *aside; /* the store's; NULL at first; call store_aside_leave() at the end */
 };
 

@@ -364,6 +364,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		.schema = r->schema,
 		.limit_ms = r->limit_ms,
 		.wait_ms = r->wait_ms,
+		.context = r->context,
 		.denied = r->denied,
 		.timeout_ms = k->timeout_ms,
 		.max_rows = r->max_rows,

@@ -21,7 +21,7 @@
 #define TEMPORARY_NAME_AT (TEMPORARY_NUMBER_AT + 7)
 
 /* The name, behind all that, of a table that stands for locks
- * (agent/store/transaction/held.h). No client can give it. */
+ * (agent/store/lock/held.h). No client can give it. */
 #define TEMPORARY_LOCK " lock"
 #define TEMPORARY_LOCK_LENGTH "5"
 

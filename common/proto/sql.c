@@ -32,6 +32,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 		wire_varint(b, head->limit_ms);
 	if (head->flags & SQL_WAITS)
 		wire_varint(b, head->wait_ms);
+	if (head->flags & SQL_CONTEXT)
+		wire_bytes(b, head->context);
 	if (head->denied)
 		wire_varint(b, head->denied);
 	wire_bytes(b, head->namespace);
@@ -103,6 +105,8 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 		q.schema = rd_varint(&r);
 	uint64_t limit_ms = flags & SQL_LIMITED ? rd_varint(&r) : 0;
 	uint64_t wait_ms = flags & SQL_WAITS ? rd_varint(&r) : 0;
+	if (flags & SQL_CONTEXT)
+		q.context = rd_bytes(&r);
 	uint64_t denied = flags & SQL_RESTRICTED ? rd_varint(&r) : 0;
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);

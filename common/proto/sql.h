@@ -57,8 +57,14 @@ enum sql_flag {
 #define SQL_LIMITED 1024u
 /* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
 #define SQL_WAITS 2048u
-/* A step: if it fails or changes no row, a transaction that has not written keeps its snapshot. */
-#define SQL_REPEATABLE 4096u
+/* Isolation levels (common/proto/isolation.h), from feature level 3 on. */
+#define SQL_SHARE 4096u /* with SQL_LOCK: other readers may lock the rows too */
+#define SQL_SNAPSHOT                                                                         \
+	8192u /* a step of a read-only snapshot, which any node can hold; with SQL_LOCK, its \
+		 transaction holds locks */
+#define SQL_PLAIN 16384u       /* a step that reads without locks, as its level prescribes */
+#define SQL_CONTEXT 32768u     /* `context` is present */
+#define SQL_ISOLATION_SHIFT 16 /* two bits: an enum isolation */
 
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)
@@ -86,6 +92,7 @@ struct sql_request {
 	uint64_t schema;      /* only with SQL_SCHEMA */
 	uint32_t limit_ms;    /* only with SQL_LIMITED */
 	uint32_t wait_ms;     /* only with SQL_WAITS */
+	struct slice context; /* only with SQL_CONTEXT */
 	/* Privileges (common/proto/privileges.h) that its statements must do without, besides those
 	 * that the sender lacks. */
 	uint32_t denied;

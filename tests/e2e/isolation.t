@@ -12,7 +12,7 @@ schedules_pass() { # WHERE PORT...
 
 start_cluster c --nodes 3
 for node in 1 2 3; do
-	wait_for 60 log_has "$node" 'feature level [2-9]'
+	wait_for 60 log_has "$node" 'feature level [3-9]'
 done
 lead=$(leader)
 ports=() # the leader's comes first

@@ -66,9 +66,9 @@ static void the_isolation_level_follows_every_way_to_set_it(void **state)
 		enum isolation level;
 	} sets[] = {
 		{"tx_isolation", value_text(slice_str("serializable")), ISOLATION_SERIALIZABLE},
-		{"transaction_isolation", value_int(0), ISOLATION_READ_UNCOMMITTED},
-		{"tx_isolation", value_int(4), ISOLATION_READ_UNCOMMITTED},
-		{"tx_isolation", value_int(-1), ISOLATION_READ_UNCOMMITTED},
+		{"transaction_isolation", value_int(0), ISOLATION_READ_COMMITTED},
+		{"tx_isolation", value_int(4), ISOLATION_READ_COMMITTED},
+		{"tx_isolation", value_int(-1), ISOLATION_READ_COMMITTED},
 		{"tx_isolation", value_null(), ISOLATION_REPEATABLE_READ},
 		{"@@global.tx_isolation", value_int(1), ISOLATION_REPEATABLE_READ},
 		{"transaction_isolation", value_null(), ISOLATION_READ_COMMITTED},

@@ -6,7 +6,7 @@
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
 
@@ -231,7 +231,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 static bool goes_on(const struct run *run, int status)
 {
 	return !run->sent_on && run->step != SQL_STEP_NONE &&
-	       (status == ERR_NOT_LEADER ||
+	       (status == ERR_NOT_LEADER || status == ERR_STALE ||
 		(status == ERR_UNKNOWN_OUTCOME && run->identity.sequence));
 }
 
@@ -271,7 +271,7 @@ void answer_take(struct mysql_session *s)
 	}
 	if (run->step != SQL_STEP_NONE)
 		a.status = transaction_stepped(s, &a);
-	if (run->purpose == FOR_NOBODY)
+	if (run->purpose == FOR_NOBODY || (run->flags & SQL_PLAIN && plain_reads_go_on(s, &a)))
 		return;
 	bool has_catalog = run->purpose == FOR_CATALOG && a.status == 0;
 	if (run->purpose == FOR_CATALOG) {
@@ -320,10 +320,12 @@ static bool ends_here(const struct mysql_session *s)
 bool answer_take_here(struct mysql_session *s)
 {
 	struct run *run = &s->run;
+	struct isolation_rows own;
 	struct sql_answer a;
 
 	if (!ends_here(s) || s->load || run->status || query_has_more(s) ||
-	    !sql_answer_decode(buf_slice(&run->answer.bytes), &a) || a.status)
+	    !sql_answer_decode(buf_slice(&run->answer.bytes), &a) || a.status ||
+	    isolation_rows_get(&a, &own))
 		return false;
 	s->state = SESSION_IDLE;
 	transaction_stepped(s, &a);

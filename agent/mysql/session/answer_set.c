@@ -2,7 +2,7 @@
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/named.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 
 #include <string.h>
 #include <strings.h>
@@ -17,9 +17,9 @@ static bool set_next(struct mysql_session *s, const char *name, const struct val
 		return true;
 	}
 	struct slice level = v->type == VALUE_TEXT ? v->s : slice_str("");
-	s->next_serializable = slice_eq(level, slice_str("SERIALIZABLE"));
-	s->next_committed = slice_eq(level, slice_str("READ-COMMITTED")) ||
-			    slice_eq(level, slice_str("READ-UNCOMMITTED"));
+	s->next_level = slice_eq(level, slice_str("SERIALIZABLE"))	? ISOLATION_SERIALIZABLE
+			: slice_eq(level, slice_str("REPEATABLE-READ")) ? ISOLATION_REPEATABLE_READ
+									: ISOLATION_READ_COMMITTED;
 	return true;
 }
 

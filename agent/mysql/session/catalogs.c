@@ -91,6 +91,14 @@ void catalogs_defined(struct catalogs *all, const char *database, uint64_t group
 
 /* --- for a session's statement --- */
 
+uint64_t catalogs_newest(const struct mysql_session *s, const char *database)
+{
+	uint64_t namespace, index;
+
+	ask(&s->shared->catalogs, s->shared->service, database, &namespace, &index);
+	return index;
+}
+
 /* All sessions share it, so it has the temporary tables of the one that has asked last. */
 struct catalog *catalogs_known(struct mysql_session *s, const char *database)
 {
@@ -170,7 +178,7 @@ int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct er
 		return rc;
 	catalog->namespace = run->waits_namespace;
 	struct read_view *snapshot = read_views_for_plan(s, run->database);
-	if (snapshot)
+	if (snapshot && run->snapshot_client)
 		read_views_take_catalog(snapshot, catalog);
 	else if (run->waits_temporary)
 		temporaries_take(&s->temporaries, catalog);

@@ -41,5 +41,7 @@ const struct catalog *catalogs_for_plan(void *session, const char *database);
 /* Requests the one of run.d.database. The statement begins again after catalogs_take(). */
 void catalogs_read(struct mysql_session *s);
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e);
+/* The newest entry that is known to have changed the definitions, or may have. */
+uint64_t catalogs_newest(const struct mysql_session *s, const char *database);
 
 #endif

@@ -20,6 +20,7 @@ void detour_ask(struct mysql_session *s, const struct detour_request *r)
 
 	detour_done(t);
 	t->then = r->then;
+	t->linearizable = r->linearizable;
 	t->d = run->d;
 	t->purpose = (int)run->purpose;
 	memcpy(t->database, run->database, sizeof t->database);
@@ -38,7 +39,7 @@ void detour_ask(struct mysql_session *s, const struct detour_request *r)
 	run->purpose = FOR_DETOUR;
 	run->step = r->step;
 	run->snapshot_client = r->client;
-	submit_query(s, r->locks ? SQL_DEFINE : 0);
+	submit_query(s, r->locks ? SQL_DEFINE : r->flags);
 }
 
 void detour_answered(struct mysql_session *s, const struct sql_answer *a)

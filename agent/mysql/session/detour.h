@@ -15,10 +15,12 @@ struct mysql_session;
 
 struct detour_request {
 	const char *database;
-	struct slice sql;   /* empty: no statement */
-	bool locks;	    /* it creates the hidden table of a lock (locked.h) */
+	struct slice sql; /* empty: no statement */
+	bool locks;	  /* it creates the hidden table of a lock (locked.h) */
+	bool linearizable;
+	uint32_t flags;
 	enum sql_step step; /* of the transaction of */
-	uint64_t client;    /* this client */
+	uint64_t client;    /* this snapshot's client; 0: the session */
 	void (*then)(struct mysql_session *s, const struct sql_answer *a);
 };
 
@@ -28,6 +30,7 @@ struct detour {
 	struct plan d;
 	char database[SQL_NAMESPACE_MAX];
 	int purpose;
+	bool linearizable;
 };
 
 void detour_ask(struct mysql_session *s, const struct detour_request *r);

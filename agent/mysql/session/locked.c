@@ -1,7 +1,7 @@
 #include "agent/mysql/session/locked.h"
 
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* LOCK TABLES and UNLOCK TABLES. FLUSH TABLES with a list and a lock is LOCK TABLES ... READ;
  * without a list it is read_lock.h.
  *
- * The locks are replicated (agent/store/transaction/held.h): others' writes to these tables wait
+ * The locks are replicated (agent/store/lock/held.h): others' writes to these tables wait
  * for lock_wait_ms, whichever node they are sent to, and then get 1205. So do queries that lock
  * rows, for a WRITE lock. Others' plain reads go on, as MySQL's do not: they see what is committed.
  * The session itself may use only the tables that it has locked (1100), and write to those with a

@@ -11,7 +11,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/time_limit.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/parse/parse.h"
 
@@ -100,6 +100,12 @@ int query_translate(struct mysql_session *s, struct err *e)
 					.seeks_duplicate = run->seeks_duplicate,
 					.ctx = s};
 	int rc = plans_next(&s->shared->plans, &run->d, &run->at, &planning, e);
+	/* It may name something that is newer than the snapshot. */
+	if (rc < 0 && s->read_views.first && !run->plans_newest) {
+		run->plans_newest = true;
+		run->at.p = run->at.end - run->left;
+		rc = plans_next(&s->shared->plans, &run->d, &run->at, &planning, e);
+	}
 	if (rc == 1)
 		query_choose_database(s);
 	return rc;
@@ -175,6 +181,8 @@ void query_fail(struct mysql_session *s, int status, const char *text)
 					 ? plan_statement(&run->d, run->d.assigned_n > 0)
 					 : slice_str("");
 
+	if (status == ERR_CONFLICT && transaction_aborts(s, text))
+		return;
 	mysql_error_of(status, slice_str(text), statement, run->database, &error);
 	if (error.number == 1062)
 		mysql_error_duplicate(&error, slice_str(text), catalogs_known(s, run->database));
@@ -234,56 +242,60 @@ bool query_may_write(const struct mysql_session *s)
 		       PRIVILEGES_WRITING;
 }
 
-/* In InnoDB, too, SERIALIZABLE makes every query of a transaction lock what it reads. */
-static bool is_serializable(const struct mysql_session *s)
-{
-	struct value level;
-
-	return s->next_serializable ||
-	       (variables_get(&s->variables, slice_str("transaction_isolation"), &level) &&
-		level.type == VALUE_TEXT && slice_eq(level.s, slice_str("SERIALIZABLE")));
-}
-
 /* For a user who may only read, SELECT … FOR SHARE runs without the lock, which would block
- * writers, and FOR UPDATE is refused where it would lock. */
+ * writers, and FOR UPDATE is refused where it would lock. A cluster without isolation levels
+ * locks what a SERIALIZABLE transaction reads. */
 static bool takes_locks(const struct mysql_session *s)
 {
 	const struct run *run = &s->run;
 
+	if (!s->in_transaction)
+		return run->d.locks && query_may_write(s) &&
+		       local_feature_on(s->shared->service, FEATURE_ISOLATION);
 	if (!run->d.locks)
-		return run->d.kind == PLAN_READ && is_serializable(s) && query_may_write(s);
+		return run->d.kind == PLAN_READ && s->level == ISOLATION_NATIVE &&
+		       s->chosen == ISOLATION_SERIALIZABLE && query_may_write(s);
 	return !(run->d.shares && !query_may_write(s));
+}
+
+static void submit_statement(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	struct err e;
+
+	transaction_begin_implicitly(s);
+	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
+	if (read_views_route(s, locks))
+		return;
+	int rc = transaction_step(s, plain, &run->step, &e);
+	if (rc == ERR_REFUSED)
+		query_refuse(s, 1792, "25006", "%s", e.text);
+	else if (rc < 0)
+		query_fail(s, rc, e.text);
+	if (rc < 0)
+		return;
+	bool checks =
+		run->d.has_settings ? run->d.foreign_key_checks : s->variables.foreign_key_checks;
+	uint32_t flags = counts_flags(&run->d, s->counts_found);
+	if (locks && (run->step != SQL_STEP_NONE || !s->in_transaction))
+		flags |= SQL_LOCK | (run->d.shares ? SQL_SHARE : 0);
+	if (run->d.kind == PLAN_DATABASE)
+		snprintf(run->database, sizeof run->database, "main");
+	submit_query(s, flags | (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (plain ? SQL_PLAIN : 0) |
+				(run->d.defines ? SQL_DEFINE : 0));
 }
 
 void query_run_sql(struct mysql_session *s)
 {
-	struct run *run = &s->run;
-	struct err e;
-	int rc;
-	bool writes = run->d.kind == PLAN_WRITE || run->d.kind == PLAN_DATABASE;
+	const struct plan *d = &s->run.d;
+	bool writes = d->kind == PLAN_WRITE || d->kind == PLAN_DATABASE;
 
-	if (run->d.needs_database && !query_database(s)[0]) {
+	if (d->needs_database && !query_database(s)[0])
 		query_refuse(s, 1046, "3D000", "No database selected");
-	} else if (writes && !query_may_write(s)) {
+	else if (writes && !query_may_write(s))
 		query_fail(s, ERR_AUTH, "this user may only read");
-	} else if (read_lock_refuses(s) ||
-		   read_views_route(s, read_views_active(s) && takes_locks(s))) {
-		return;
-	} else if ((rc = transaction_step(s, &run->step, &e)) == ERR_REFUSED) {
-		query_refuse(s, 1792, "25006", "%s", e.text);
-	} else if (rc < 0) {
-		query_fail(s, rc, e.text);
-	} else {
-		bool checks = run->d.has_settings ? run->d.foreign_key_checks
-						  : s->variables.foreign_key_checks;
-		bool locks = run->step != SQL_STEP_NONE && takes_locks(s);
-		if (run->d.kind == PLAN_DATABASE)
-			snprintf(run->database, sizeof run->database, "main");
-		submit_query(s, (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
-					(locks ? SQL_LOCK : transaction_flags(s)) |
-					(run->d.defines ? SQL_DEFINE : 0) |
-					counts_flags(&run->d, s->counts_found));
-	}
+	else if (!read_lock_refuses(s))
+		submit_statement(s);
 }
 
 /* A statement that uses no tables says something only if it fails. */
@@ -383,6 +395,7 @@ void query_run(struct mysql_session *s)
 	struct run *run = &s->run;
 
 	run->step = SQL_STEP_NONE;
+	run->reads_latest = false;
 	if (transaction_ends_first(s))
 		return;
 	begin_warnings(s);

@@ -59,7 +59,8 @@ struct run {
 	struct mysql_prepared *prepared;
 	char database[SQL_NAMESPACE_MAX]; /* the database that it runs in */
 
-	struct buf body;
+	bool reads_latest; /* a plain read that no snapshot can answer (plain_reads.h) */
+	struct buf body, context;
 	struct local_request local;
 	bool sent_on; /* forwarded to the leader */
 	enum sql_step step;

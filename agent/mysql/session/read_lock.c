@@ -28,7 +28,7 @@ static const char *database_at(const struct read_lock *l, size_t at)
 	return (const char *)l->databases.data + at;
 }
 
-/* The column `a *` locks all tables (agent/store/transaction/held.h). */
+/* The column `a *` locks all tables (agent/store/lock/held.h). */
 static struct slice create_table(const struct mysql_session *s, char *sql)
 {
 	snprintf(sql, SQL_BYTES, "CREATE TABLE `%s%06x_" TEMPORARY_LOCK "`(`%016" PRIx64 "`,`a *`)",

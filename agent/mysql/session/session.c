@@ -5,7 +5,7 @@
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/submit.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 #include "agent/request/service.h"
 
 #include <sodium.h>
@@ -19,6 +19,7 @@ static void login_init(struct mysql_session *s)
 {
 	variables_init(&s->variables);
 	warnings_init(&s->warnings);
+	buf_init(&s->read_log.entries, 2 * ISOLATION_READS_BYTES_MAX);
 	locked_init(&s->locked);
 	read_lock_init(&s->read_lock);
 	randombytes_buf(&s->identity.client, sizeof s->identity.client);
@@ -35,7 +36,8 @@ static void login_done(struct mysql_session *s)
 	transaction_free_savepoints(s);
 	locked_done(&s->locked);
 	read_lock_done(&s->read_lock);
-	read_views_done(&s->read_views);
+	read_views_done(s);
+	buf_done(&s->read_log.entries);
 	detour_done(&s->detour);
 	caller_free(s->caller);
 }
@@ -60,6 +62,7 @@ void session_init(struct mysql_session *s, struct shared *shared, const char *ho
 	buf_init(&s->run.sql, shared->conf->request_bytes);
 	buf_init(&s->run.texts, 4 * shared->conf->request_bytes);
 	buf_init(&s->run.body, SQL_REQUEST_BYTES_MAX + SUBMIT_SPARE_BYTES);
+	buf_init(&s->run.context, SQL_REQUEST_BYTES_MAX);
 	buf_init(&s->run.answer.bytes, SQL_ANSWER_BYTES_MAX + SUBMIT_SPARE_BYTES);
 }
 
@@ -101,6 +104,9 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 	budget_clear(&run->answer);
 	buf_trim(&run->answer.bytes, keep_bytes);
 	buf_trim(&run->body, keep_bytes);
+	buf_trim(&run->context, keep_bytes);
+	if (!s->in_transaction)
+		buf_trim(&s->read_log.entries, keep_bytes);
 	buf_trim(&run->sql, keep_bytes);
 	buf_trim(&run->texts, keep_bytes);
 	run->at = lexer_of(slice_str(""), false);
@@ -192,7 +198,8 @@ bool session_rolls_back(struct mysql_session *s)
 
 void session_reset(struct mysql_session *s)
 {
-	s->in_transaction = s->next_read_only = s->next_serializable = s->next_committed = false;
+	s->in_transaction = s->next_read_only = false;
+	s->next_level = 0;
 	variables_done(&s->variables);
 	variables_init(&s->variables);
 	prepared_free_all(s);

@@ -22,7 +22,8 @@
 #include "agent/mysql/session/locked.h"
 #include "agent/mysql/session/query.h"
 #include "agent/mysql/session/read_lock.h"
-#include "agent/mysql/session/read_views.h"
+#include "agent/mysql/session/transaction/plain_reads.h"
+#include "agent/mysql/session/transaction/read_views.h"
 #include "agent/mysql/session/shared.h"
 #include "agent/mysql/session/temporary.h"
 #include "agent/mysql/warnings.h"
@@ -77,11 +78,16 @@ struct mysql_session {
 	/* Identifies the session to the cluster, so that a repeated request is executed once. */
 	struct client_identity identity;
 	bool in_transaction;
-	bool open;  /* the cluster has a transaction, since there was a statement */
+	bool open;  /* the leader has the transaction */
 	bool tried; /* not open, but the leader keeps it: its first statement has failed */
 	bool read_only;
-	bool next_read_only, next_serializable; /* SET TRANSACTION: for one transaction */
-	bool next_committed;			/* READ COMMITTED or lower */
+	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
+	enum isolation chosen;	     /* the client's */
+	bool next_read_only;	     /* SET TRANSACTION: for one transaction */
+	enum isolation next_level;   /* 0: not set */
+	uint64_t transaction_number; /* identity.transaction when it began */
+	struct read_log read_log;
+	struct err aborted; /* why it is being rolled back */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	uint64_t transaction_client; /* of the open transaction */
 	struct read_views read_views;

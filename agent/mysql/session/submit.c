@@ -4,6 +4,7 @@
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/time_limit.h"
+#include "agent/mysql/session/transaction/transaction.h"
 #include "agent/request/sessions.h"
 
 #include <stdlib.h>
@@ -56,8 +57,10 @@ static enum sql_mode mode_of(const struct mysql_session *s)
 	enum plan_kind kind = s->run.d.kind;
 
 	/* What is only described must not be carried out. */
-	if (s->run.purpose == FOR_PREPARED || !query_may_write(s))
+	if (s->run.purpose == FOR_PREPARED || s->run.flags & SQL_PLAIN || !query_may_write(s))
 		return SQL_READ;
+	if (s->run.flags & SQL_LOCK && s->run.step == SQL_STEP_NONE)
+		return SQL_WRITE;
 	/* The transaction's snapshot may be older than the table. */
 	if (s->run.d.temporary && s->run.step != SQL_STEP_NONE &&
 	    s->temporaries.made_in == s->identity.transaction)
@@ -74,6 +77,8 @@ static enum sql_level level_of(const struct mysql_session *s)
 
 	if (run->step != SQL_STEP_NONE)
 		return SQL_SESSION;
+	if (run->flags & SQL_PLAIN || (run->purpose == FOR_DETOUR && s->detour.linearizable))
+		return SQL_LINEARIZABLE;
 	if (run->purpose == FOR_CATALOG || run->purpose == FOR_DETOUR || run->d.temporary)
 		return level == SQL_STALE ? SQL_SESSION : level;
 	return run->d.names_tables || run->d.schema || level == SQL_STALE ? level : SQL_SESSION;
@@ -126,7 +131,8 @@ static void identify(struct mysql_session *s)
 	if (run->step != SQL_STEP_NONE) {
 		run->identity.client =
 			run->snapshot_client ? run->snapshot_client : s->transaction_client;
-		run->identity.transaction = own->transaction;
+		run->identity.transaction =
+			run->snapshot_client ? s->transaction_number : own->transaction;
 	}
 }
 
@@ -143,6 +149,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		flags |= SQL_LIMITED;
 	if (time_limit_of_locks(s, &run->wait_ms))
 		flags |= SQL_WAITS;
+	run->flags = flags |= transaction_flags(s);
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
 		.mode = mode_of(s),
@@ -150,6 +157,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.flags = flags,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
+		.context = buf_slice(&run->context),
 		.schema = run->d.schema,
 		.min_index = run->d.schema > run->least ? run->d.schema : run->least,
 		.client = run->identity.client,
@@ -163,13 +171,13 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 
 	budget_clear(&s->run.answer);
 	buf_clear(&run->body);
-	run->flags = flags;
 	run->sent_on = false;
 	sql_request_begin(&w, &run->body, &head, statements_n);
 	for (unsigned i = 0; i < statements_n; i++)
 		sql_request_add(&w, plan_statement(&run->d, i), values, values ? params_n : 0);
 	free(values);
-	if (!buf_ok(&run->body) || (params_n && !values)) {
+	if (!buf_ok(&run->body) || (flags & SQL_CONTEXT && !buf_ok(&run->context)) ||
+	    (params_n && !values)) {
 		query_fail(s, ERR_LIMIT,
 			   "the statement is too large, or the node is out of memory");
 		return;
@@ -223,6 +231,7 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 		.schema = run->d.schema,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
+		.context = buf_slice(&run->context),
 		.timeout_ms = time_limit_with_locks(s),
 		.denied = local_denied_elsewhere(s->shared->service, privileges, denied),
 		.as = &run->identity,

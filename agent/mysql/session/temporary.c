@@ -3,7 +3,7 @@
 #include "agent/mysql/session/catalogs.h"
 #include "agent/mysql/session/leftovers.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 
 #include <stdio.h>
 #include <stdlib.h>

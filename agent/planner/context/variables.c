@@ -317,6 +317,8 @@ static void settle(struct variables *v)
 	v->lock_waits.table_ms = wait_of(v, "lock_wait_timeout");
 	v->read_consistency = (enum sql_level)position_of(v, "drover_read_consistency");
 	v->isolation = (enum isolation)position_of(v, "transaction_isolation");
+	if (v->isolation < ISOLATION_READ_COMMITTED) /* there are no dirty reads */
+		v->isolation = ISOLATION_READ_COMMITTED;
 	v->snapshot_isolation = variables_on(v, "innodb_snapshot_isolation");
 	v->safe_updates = variables_on(v, "sql_safe_updates");
 	v->autocommit = variables_on(v, "autocommit");

@@ -12,20 +12,12 @@
 
 #include "common/err.h"
 #include "common/mysql/type.h"
-#include "common/proto/sql.h"
+#include "common/proto/isolation.h"
 
 #define VARIABLES_MAX 128
 #define VARIABLE_BYTES_MAX 65536
 #define VARIABLE_NAME_MAX 65
 #define LOCK_WAIT_MAX_S (14 * 86400)
-
-/* In MySQL's order. */
-enum isolation {
-	ISOLATION_READ_UNCOMMITTED,
-	ISOLATION_READ_COMMITTED,
-	ISOLATION_REPEATABLE_READ,
-	ISOLATION_SERIALIZABLE,
-};
 
 struct lock_waits {
 	uint32_t row_ms;   /* innodb_lock_wait_timeout */

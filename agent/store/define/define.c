@@ -5,6 +5,7 @@
 #include "agent/store/define/replace.h"
 #include "agent/store/define/text.h"
 #include "agent/store/functions/zones.h"
+#include "agent/store/transaction/claims.h"
 #include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
 
@@ -186,11 +187,26 @@ static int carry_out(struct run *run, const char *text, struct err *e)
 	return capture_check(&run->ns->capture, e);
 }
 
+/* The text ends with the table's name. */
+static int claim_replaced(struct run *run, struct slice text, struct err *e)
+{
+	struct statement_tables changed = {.n = 1};
+	char name[512];
+	size_t at = 0;
+
+	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;)
+		if (token_name(t, true, name, sizeof name))
+			changed.tables[0] = relations_hash(name);
+	return claims_define(run, text, &changed, e);
+}
+
 int define_run_replace(struct run *run, struct slice text, struct err *e)
 {
 	char *sql = NULL, *first = NULL;
 	int code = run_write_ready(run, e);
 
+	if (!code)
+		code = claim_replaced(run, text, e);
 	if (!code)
 		code = replace_check(run->c, text, &first, e);
 	if (!code && !(sql = sqlite3_mprintf("%.*s", (int)text.n, (const char *)text.p)))

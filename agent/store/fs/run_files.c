@@ -288,7 +288,7 @@ static void put_result(struct run *run, struct slice replies)
 	value_put(b, &v);
 	sql_rows_end(&w, 1, false);
 	run->r->results_n++;
-	run->rows = true;
+	run->files = true;
 }
 
 int files_run(struct run *run, const struct sql_statement *q, struct err *e)

@@ -13,6 +13,7 @@
 
 static _Thread_local struct {
 	uint32_t n;
+	bool muted;
 	size_t bytes_n;
 	int64_t tally[3];
 	uint8_t bytes[WARNED_BYTES_MAX];
@@ -24,12 +25,17 @@ void warned_forget(void)
 	told.bytes_n = 0;
 }
 
+void warned_mute(bool muted)
+{
+	told.muted = muted;
+}
+
 static void add(uint8_t level, unsigned number, const char *fmt, va_list ap)
 {
 	char text[ERR_TEXT_MAX];
 	struct buf b;
 
-	if (++told.n > WARNED_MAX)
+	if (told.muted || ++told.n > WARNED_MAX)
 		return;
 	vsnprintf(text, sizeof text, fmt, ap);
 	buf_init(&b, 2 * sizeof text);

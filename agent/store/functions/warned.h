@@ -11,6 +11,7 @@
 #include "common/err.h"
 
 #include <sqlite3.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define WARNED_MAX 64
@@ -18,6 +19,8 @@
 
 /* A request begins. */
 void warned_forget(void);
+/* Drops warnings while the store repeats a statement for its own purposes. */
+void warned_mute(bool muted);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

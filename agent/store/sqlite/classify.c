@@ -3,7 +3,7 @@
 #include "agent/store/schema.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/needs.h"
-#include "agent/store/transaction/relations.h"
+#include "agent/store/lock/relations.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 
@@ -68,6 +68,19 @@ static void note_object(struct classify *k, const char *name)
 {
 	if (!k->object && name)
 		k->object = strdup(name);
+}
+
+static void note_change(struct statement_tables *r, const char *table)
+{
+	uint64_t hash = relations_hash(table);
+
+	for (uint32_t i = 0; i < r->n && i < STATEMENT_TABLES_MAX; i++)
+		if (r->tables[i] == hash)
+			return;
+	if (r->n < STATEMENT_TABLES_MAX)
+		r->tables[r->n] = hash;
+	if (r->n <= STATEMENT_TABLES_MAX)
+		r->n++;
 }
 
 static int authorize_pragma(struct connection *c, const char *name, const char *argument)
@@ -146,6 +159,13 @@ static int authorize_schema(struct connection *c, int action, const char *a, con
 	if (!k)
 		return SQLITE_OK;
 	k->schema = true;
+	/* For indexes, triggers and ALTER TABLE, the second argument is the table. Nobody uses a
+	 * new table, and CREATE TABLE IF NOT EXISTS must not wait for those who use an old one. */
+	if (action != SQLITE_ANALYZE && action != SQLITE_REINDEX && action != SQLITE_CREATE_TABLE)
+		note_change(&k->changes,
+			    b && action != SQLITE_CREATE_VTABLE && action != SQLITE_DROP_VTABLE
+				    ? b
+				    : a);
 	switch (action) {
 	case SQLITE_CREATE_TABLE:
 		/* Creating the first AUTOINCREMENT table also creates sqlite_sequence. */
@@ -172,19 +192,6 @@ static int authorize_schema(struct connection *c, int action, const char *a, con
 	return SQLITE_OK;
 }
 
-static void note_read(struct statement_reads *r, const char *table)
-{
-	uint64_t hash = relations_hash(table);
-
-	for (uint32_t i = 0; i < r->n && i < STATEMENT_READS_MAX; i++)
-		if (r->tables[i] == hash)
-			return;
-	if (r->n < STATEMENT_READS_MAX)
-		r->tables[r->n] = hash;
-	if (r->n <= STATEMENT_READS_MAX)
-		r->n++;
-}
-
 /* If a statement only inserts into one table and does not read it, records that table. */
 static void note_insert(struct classify *k, int action, const char *table, const char *within)
 {
@@ -205,8 +212,7 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 	if (!k)
 		return SQLITE_OK;
 	note_insert(k, action, table, within);
-	if (action != SQLITE_INSERT)
-		note_read(&k->reads, table);
+	note_change(&k->changes, table);
 	if (strncasecmp(table, "sqlite_stat", 11) == 0)
 		k->stats = true;
 	else if (strcasecmp(table, "sqlite_sequence") == 0)
@@ -287,7 +293,6 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 		if (c->collect) {
 			c->collect->reads_rows = c->collect->reads_rows || needs_select(a);
 			note_insert(c->collect, action, a, within);
-			note_read(&c->collect->reads, a);
 		}
 		return SQLITE_OK;
 	case SQLITE_RECURSIVE:
@@ -368,7 +373,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 {
 	st->params_n = (uint32_t)sqlite3_bind_parameter_count(st->stmt);
 	st->columns_n = (uint32_t)sqlite3_column_count(st->stmt);
-	st->reads = k->reads;
+	st->changes = k->changes;
 	st->reads_rows = k->reads_rows;
 	if (sqlite3_stmt_isexplain(st->stmt)) {
 		st->kind = STATEMENT_READ;

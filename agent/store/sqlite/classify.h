@@ -21,7 +21,7 @@ struct classify {
 	bool schema, create_table, select, drop_table, alter, always, stats, sequence;
 	bool setting, defer, reads_rows;
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */
-	struct statement_reads reads;
+	struct statement_tables changes;
 	bool more;	 /* the statement does more than that, or reads the table */
 	int transaction; /* a STATEMENT_* of transaction control, or -1 */
 	char *object;	 /* freed by whichever code takes it */

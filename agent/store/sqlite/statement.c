@@ -4,6 +4,7 @@
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/literals.h"
+#include "agent/store/transaction/footprint.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -31,6 +32,7 @@ int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err
 
 static void statement_free(struct statement *st)
 {
+	footprint_free(st->footprint);
 	sqlite3_finalize(st->stmt);
 	free(st->object);
 	free(st->inserts);

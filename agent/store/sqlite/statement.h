@@ -32,11 +32,11 @@ enum statement_kind {
 	STATEMENT_ROLLBACK_TO,
 };
 
-/* Tables that a statement reads, by relations_hash(). Above this limit it counts as reading all. */
-#define STATEMENT_READS_MAX 8
-struct statement_reads {
-	uint64_t tables[STATEMENT_READS_MAX];
-	uint32_t n; /* STATEMENT_READS_MAX + 1: all tables */
+/* Tables by relations_hash(). */
+#define STATEMENT_TABLES_MAX 8
+struct statement_tables {
+	uint64_t tables[STATEMENT_TABLES_MAX];
+	uint32_t n; /* STATEMENT_TABLES_MAX + 1: all tables */
 };
 
 struct statement {
@@ -57,9 +57,10 @@ struct statement {
 	char *object; /* SCHEMA: the table created, altered or dropped; SAVEPOINT…: its name; DEFER:
 			 the value; WRITE: the table that it inserts into, if it does nothing else
 			 and does not read that table; or NULL */
-	char *inserts;		      /* WRITE: the first table that it inserts into; or NULL */
-	struct statement_reads reads; /* the tables that it reads or changes */
-	char *text;		      /* only if cached */
+	char *inserts;			 /* WRITE: the first table that it inserts into; or NULL */
+	struct statement_tables changes; /* by rows or by definition */
+	struct footprint *footprint;	 /* transaction/footprint.h; NULL: not needed so far */
+	char *text;			 /* only if cached */
 	size_t text_n;
 	uint64_t hash;
 	struct statement *chain, *newer, *older;

@@ -2,8 +2,9 @@
 
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside_state.h"
-#include "agent/store/transaction/held.h"
+#include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/steps.h"
+#include "agent/store/transaction/validate.h"
 #include "common/mark.h"
 
 #include <stdlib.h>
@@ -107,18 +108,22 @@ bool aside_is_doing(const struct namespace *ns, struct store_request *r)
 
 /* For the next try after a void one: locks the tables that the request reads or writes, so that
  * nobody else changes them. */
-static int lock_tables(struct transaction *t, const struct write_set *write_set, struct err *e)
+static int lock_tables(struct transaction *t, struct store_request *r, struct err *e)
 {
-	uint64_t last = 0;
-	int code = 0;
+	const struct write_set *used = &r->aside->write_set;
+	struct write_set tables = {0};
 
-	for (size_t i = 0; i < write_set->n && !code; i++) {
-		if (write_set->items[i].table == 0)
-			code = err_set(e, ERR_LIMIT, "it reads too many tables to lock them");
-		else if (write_set->items[i].table != last)
-			code = steps_lock_table(t, write_set->items[i].table, e);
-		last = write_set->items[i].table;
-	}
+	for (size_t i = 0; i < used->n; i++)
+		write_set_table(&tables,
+				used->items[i].kind <= WRITE_SET_SAME_ROW ? WRITE_SET_LOCKS_TABLE
+									  : WRITE_SET_SHARES_TABLE,
+				used->items[i].table);
+	/* Outside of transactions, `t` does not outlast a refusal. */
+	int code = claims_admit(t->ns, r->aside->step ? t : NULL, r, &tables, e);
+	if (!code)
+		code = locks_take(&t->ns->transactions.locks, &tables, &t->owner,
+				  (struct lock_moment){0}, e);
+	write_set_done(&tables);
 	return code;
 }
 
@@ -129,7 +134,7 @@ static int pin(struct aside *a, struct namespace *ns, struct err *e)
 
 	a->o = s->o;
 	a->ns = ns->id;
-	a->since = ns->transactions.version;
+	a->since = ns->transactions.history.newest;
 	if (!a->vfs && s->vfs && !(a->vfs = strdup(s->vfs)))
 		return err_set(e, ERR_NOMEM, "no memory for a name");
 	namespace_path(s->dir, ns->id, path, sizeof path);
@@ -145,7 +150,7 @@ static int take_along(struct aside *a, const struct transaction *t, struct err *
 	buf_init(&a->records, a->o.entry_bytes_max + TRANSACT_SPARE_BYTES);
 	if (t->records.len)
 		buf_append(&a->records, t->records.data, t->records.len);
-	a->grows = t->first != a->since;
+	a->grows = t->first != t->ns->transactions.version;
 	a->items_at = t->items_at;
 	a->rows = t->rows;
 	write_set_clear(&a->write_set);
@@ -187,7 +192,7 @@ static void detach(struct transaction *t)
 	bool first = t->aside->first;
 
 	if (t->client == 0) {
-		transact_end(t, 0, NULL);
+		transact_end(t, false, NULL);
 		return;
 	}
 	transact_is_back(t);
@@ -204,7 +209,7 @@ static void begin(struct namespace *ns, struct store_request *r)
 
 	if (find_or_make(ns, r, &t))
 		return;
-	int code = a->tries ? lock_tables(t, &a->write_set, &e) : 0;
+	int code = a->tries ? lock_tables(t, r, &e) : 0;
 	if (!code)
 		code = pin(a, ns, &e);
 	if (!code)
@@ -259,30 +264,9 @@ static void try_again(struct store_request *r)
 }
 
 /* Checks whether its changes can be applied to the current state. */
-static int admit(struct transaction *t, struct aside *a, struct err *e)
+static bool is_current(const struct transaction *t, const struct aside *a)
 {
-	struct transactions *x = &t->ns->transactions;
-	struct lock_owner *owner = NULL;
-	int code = locks_check(&x->locks, &a->write_set, &t->owner, a->since, &owner);
-
-	if (code == ERR_LOCKED)
-		return steps_refuse_locked(t, owner, "a row that this would change", e);
-	if (!code)
-		code = held_check(&t->ns->schema, &a->write_set, a->client, e);
-	if (code == ERR_LOCKED)
-		return code;
-	if (!code && x->version != a->since)
-		code = a->write_set.all ? ERR_CONFLICT
-					: locks_check_relations(&x->locks, &a->write_set, a->since);
-	if (!code && !a->step && x->version != a->since)
-		code = locks_check_order(&x->locks, &a->write_set, a->since);
-	if (code)
-		return err_set(e, code, "its rows were changed concurrently");
-	/* Another try cannot undo what changed between the transaction's snapshot and this step. */
-	if (t->since < a->since)
-		code = locks_check(&x->locks, &a->write_set, &t->owner, t->since, &owner);
-	a->lost = code != 0;
-	return code ? steps_conflict(e) : 0;
+	return !history_affects(&t->ns->transactions.history, &a->write_set, a->since);
 }
 
 static struct transaction *find(struct namespace *ns, const struct aside *a)
@@ -312,8 +296,8 @@ static void give_results(struct store_request *r)
  * row had the new value already, since it may have read another one before. */
 static bool has_written(const struct transaction *t, const struct aside *a)
 {
-	return a->rows > t->rows ||
-	       (a->step && (a->write_set.all || a->write_set.n > a->write_set.reads_n));
+	return a->rows > (a->step ? t->rows : 0) ||
+	       (a->step && !write_set_only_reads(&a->write_set));
 }
 
 /* false: the request is answered already, or needs another try. */
@@ -328,18 +312,18 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 		return false;
 	}
 	give_results(r);
-	if (!r->status && changed)
-		r->status = admit(t, a, &r->err);
-	if (r->status == ERR_LOCKED)
+	if (r->status || !changed) {
+		detach(t);
 		return false;
-	if (!r->status && changed)
-		return true;
-	if (a->lost)
-		return false;
-	bool met = !a->status && r->status == ERR_CONFLICT;
+	}
+	if (is_current(t, a)) {
+		r->status = claims_admit(t->ns, t, r, &a->write_set, &r->err);
+		/* Outside of transactions, a deadlock only costs another try. */
+		if (a->step || r->status != ERR_CONFLICT)
+			return r->status == 0;
+	}
 	detach(t);
-	if (met)
-		try_again(r);
+	try_again(r);
 	return false;
 }
 
@@ -360,11 +344,9 @@ void aside_take(struct namespace *ns, struct store_request *r, struct transactio
 	*ret = NULL;
 	if (!t) {
 		try_again(r);
-	} else if (t->records.len > 0) { /* the last entry had no room for it */
-		give_results(r);
-		*ret = t;
 	} else if (takes_effect(t, r)) {
-		take_records(t, r->aside);
+		if (t->records.len == 0) /* else the last entry had no room for it */
+			take_records(t, r->aside);
 		*ret = t;
 	}
 }
@@ -375,46 +357,45 @@ void aside_settle(struct namespace *ns, struct store_request *r)
 
 	if (r->status == ERR_CONFLICT)
 		try_again(r);
-	else if (!r->status && x->open_n)
-		locks_changed(&x->locks, &r->aside->write_set, x->version);
+	else if (!r->status)
+		history_add(&x->history, &r->aside->write_set);
 }
 
-void aside_take_step(struct transaction *t, struct store_request *r)
+int aside_take_step(struct transaction *t, struct store_request *r, struct err *e)
 {
 	struct aside *a = r->aside;
-	struct transactions *x = &t->ns->transactions;
+	struct suspects suspects = {0};
+	int code = 0;
 
 	if (t->aside != a) {
 		try_again(r);
-		return;
+		return 0;
 	}
-	if (!takes_effect(t, r)) {
-		if (a->lost) {
-			r->results_n = 0;
-			buf_clear(&r->results);
-			r->settled = true;
-			steps_fail(t, r);
-			return;
-		}
-		t->answered |= !r->status;
-		r->settled = r->status == ERR_CONFLICT || (!r->status && !a->showed);
-		return;
-	}
+	r->settled = true; /* it ran on a committed state */
+	if (!takes_effect(t, r))
+		return 0;
 	r->status = steps_admit_bytes(t, a->records.len, &r->err);
 	if (!r->status)
-		r->status = locks_take(&x->locks, &a->write_set, &t->owner, &r->err);
+		r->status = validate_find_suspects(t, &a->write_set, &suspects, &r->err);
+	if (!r->status)
+		r->status = locks_take(&t->ns->transactions.locks, &a->write_set, &t->owner,
+				       (struct lock_moment){.records = (uint32_t)t->rows}, &r->err);
 	if (!r->status) {
 		take_records(t, a);
 		t->changes += a->changes;
 		if (a->changes)
 			t->last_rowid = a->last_rowid;
 		steps_count_bytes(t);
-		r->settled = !a->showed;
 		r->changed = a->changes > 0;
-		t->answered = true;
+		r->status = validate_suspects(t, &suspects, &r->err);
+		if (r->status && r->status != ERR_CONFLICT)
+			code = steps_abort(t, r, e);
 	} else {
+		locks_undo(&t->owner, t->rows);
 		r->results_n = 0;
 		buf_clear(&r->results);
 	}
+	free(suspects.rows);
 	transact_is_back(t);
+	return code;
 }

@@ -5,11 +5,9 @@
  * requests write. Its changes come back as records and are committed like those of an open
  * transaction (transaction.h). It has seen one state, the one at its beginning.
  *
- * The result is serializable (locks_check_order). If nothing that the request has read has changed,
- * it is ordered last. Otherwise it is ordered before the requests that changed it, provided that
- * none of them has read what it changes. If neither is possible, or if others have changed a row
- * that it changes or that a foreign key refers to, it is run again with the tables that it reads
- * and writes locked for others. If that fails too, it runs on the writer, and all others wait.
+ * It takes effect when it comes back, provided that nothing it depends on has changed since
+ * (history_affects). Otherwise it is run again with the tables that it reads and writes locked for
+ * others. If that fails too, it runs on the writer, and all others wait.
  * Requests that cannot run aside go to the writer at once: schema changes, writes to full-text and
  * R-tree tables, and writes that do not fit into memory.
  *
@@ -42,8 +40,9 @@ int aside_begin(struct namespace *ns, struct store_request *const *requests, siz
 /* Takes a request back after its run and fills its results. *ret is the transaction that has its
  * records, or NULL if the request is answered already or needs another try. */
 void aside_take(struct namespace *ns, struct store_request *r, struct transaction **ret);
-/* The same for a step: its records are added to the transaction. */
-void aside_take_step(struct transaction *t, struct store_request *r);
+/* The same for a step: its records are added to the transaction. A returned error concerns the
+ * whole batch. */
+int aside_take_step(struct transaction *t, struct store_request *r, struct err *e);
 /* Call after the commit, or after a refusal because of others' changes; then the request is tried
  * once more. */
 void aside_settle(struct namespace *ns, struct store_request *r);

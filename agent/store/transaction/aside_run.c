@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 
-#define OVERLAY_BYTES_MAX (256u << 20)
-
 /* Initialises a store with one namespace, whose file is the overlay. */
 static void init_store(struct store *s, const struct aside *a, const struct overlay *o)
 {
@@ -34,20 +32,12 @@ static int prepare(struct namespace *ns, struct err *e)
 /* Applies what the transaction has written before. */
 static int apply_own(struct aside *a, struct namespace *ns, struct err *e)
 {
-	size_t len = a->records.len;
-	struct applied done;
-	int code;
-
-	if (len <= a->items_at)
+	if (a->records.len <= a->items_at)
 		return 0;
-	record_put_end(&a->records, slice_of((uint8_t[]){RECORD_ANSWER_NONE}, 1));
-	code = namespace_begin(ns, e);
-	namespace_quiet(ns, true);
+	int code = namespace_begin(ns, e);
 	ns->applier.grows = a->grows;
 	if (!code)
-		code = applier_run(&ns->applier, buf_slice(&a->records), 0, NULL, &done, e);
-	namespace_quiet(ns, false);
-	buf_cut(&a->records, len);
+		code = namespace_apply_open(ns, &a->records, 0, true, e);
 	a->unfit |= ns->applier.schema_changed;
 	return code;
 }
@@ -89,8 +79,10 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 	a->rows = ns->capture.records;
 	a->changes = run.changes;
 	a->last_rowid = run.last_rowid;
-	a->showed = run.rows;
-	a->unfit |= run.schema_changed || a->write_set.virtual || a->write_set.failed;
+	/* At SERIALIZABLE a refusal needs locks, which only the writer can give it. */
+	a->unfit |= code == ERR_SQL && a->step && isolation_of(r->sql) == ISOLATION_SERIALIZABLE;
+	a->unfit |= run.schema_changed || a->write_set.defines || a->write_set.virtual ||
+		    a->write_set.failed;
 	run_done(&run);
 	return code;
 }
@@ -111,11 +103,10 @@ void store_aside_run(struct store_request *r, uint64_t left_ms)
 	left_ms -= left_ms / 10;
 	if (!a->o.statement_ms_max || left_ms < a->o.statement_ms_max)
 		a->o.statement_ms_max = left_ms > 0 ? (uint32_t)left_ms : 1;
-	a->status = overlay_new(&o, a->pinned, a->vfs, OVERLAY_BYTES_MAX, &a->err);
+	a->status = overlay_new(&o, pinned_frames(a->pinned), a->vfs, &a->err);
 	if (!a->status) {
 		init_store(&s, a, o);
 		namespace_init(&ns, &s, a->ns);
-		ns.transactions.aside_n = 1; /* so that reads are recorded */
 		a->status = prepare(&ns, &a->err);
 		if (!a->status)
 			a->status = apply_own(a, &ns, &a->err);

@@ -21,9 +21,8 @@ struct aside {
 	bool step;	/* of a transaction over several requests: `records` begins with that
 			   transaction's own */
 	bool first;	/* the transaction has neither read nor written before */
-	bool lost;	/* its transaction cannot continue */
 	bool grows;	/* others have written since its transaction began to (apply.h) */
-	uint64_t since; /* the namespace's version on which it is based */
+	uint64_t since; /* the stamp (lock/history.h) of the state on which it is based */
 	/* Input of the run: */
 	struct store_options o;
 	char *vfs; /* the store's */
@@ -35,7 +34,6 @@ struct aside {
 	size_t items_at;
 	uint64_t rows;
 	int64_t changes, last_rowid;
-	bool showed; /* rows were returned */
 	struct write_set write_set;
 	int status;
 	struct err err;

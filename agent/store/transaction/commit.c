@@ -5,6 +5,7 @@
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/validate.h"
 #include "common/mark.h"
 
 /* Adds a transaction's records to the entry: unchanged, if nobody else has written since they were
@@ -33,7 +34,7 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 		code = run_write_ready(run, e);
 	if (!code && ns->schema.autoincrement_n)
 		code = sequences_before(&ns->sequences, run->c, e);
-	return code ? code : transact_replay(t, e);
+	return code ? code : transact_apply(t, CAPTURE_ROWS, e);
 }
 
 static int commit_records(struct batch *b, struct run *run, struct transaction *t, struct err *e)
@@ -58,7 +59,7 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 		if (lost)
 			ns->broken = true;
 		else
-			transact_end(t, ns->transactions.version, NULL);
+			transact_end(t, true, NULL);
 		return lost;
 	}
 	r->status = execute_refuse_full(b, run);
@@ -92,6 +93,11 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 		r->status = err_set(&r->err, ERR_REFUSED, "its last statement is still running");
 		return 0;
 	}
+	r->status = validate_take_reads(t, r->sql, &r->err);
+	if (!r->status)
+		r->status = validate_commit(t, &r->err);
+	if (r->status)
+		return steps_abort(t, r, e);
 	if (t->records.len > t->items_at) {
 		r->settled = false;
 		sql_result_done(&r->results, t->changes, t->last_rowid);
@@ -100,7 +106,7 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 	}
 	int code = ns->transactions.live == t ? transact_park(ns, e) : 0;
 	if (!code)
-		transact_end(t, 0, NULL);
+		transact_end(t, false, NULL);
 	sql_result_done(&r->results, 0, 0);
 	r->results_n = 1;
 	return code;

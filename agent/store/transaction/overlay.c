@@ -10,18 +10,22 @@
 /* fileformat2.html: two bytes for the journal mode. 1: rollback journal; 2: WAL, which would need
  * shared memory. */
 #define VERSIONS_AT 18
+/* SQLite keeps its cache while the change counter is the same, which a WAL does not maintain. */
+#define COUNTER_AT 24
+#define COUNTER_COPY_AT 92
 
 struct overlay {
 	sqlite3_vfs vfs; /* must be first */
 	sqlite3_vfs *real;
 	char name[NAME_BYTES];
-	struct pinned *below;
+	const struct frames *below;
+	uint32_t renewals;
 	uint32_t page_bytes;
 	uint32_t pages, below_pages;
 	uint8_t **own; /* written pages, numbered from 1; NULL: as in `below` */
 	uint32_t cap;
-	size_t bytes, bytes_max; /* of own pages */
-	uint8_t *scratch;	 /* buffer for one page */
+	size_t bytes;	  /* of own pages */
+	uint8_t *scratch; /* buffer for one page */
 };
 
 struct file {
@@ -48,13 +52,14 @@ static int read_below(struct overlay *o, uint32_t page, uint8_t *to)
 		memset(to, 0, o->page_bytes);
 		return SQLITE_OK;
 	}
-	int code = pinned_page(o->below, page, to, &e);
+	int code = frames_read(o->below, page, to, &e);
 	if (code)
-		return code == ERR_NOMEM     ? SQLITE_IOERR_NOMEM
-		       : code == ERR_CORRUPT ? SQLITE_CORRUPT
-					     : SQLITE_IOERR_READ;
-	if (page == 1)
+		return code == ERR_NOMEM ? SQLITE_IOERR_NOMEM : SQLITE_IOERR_READ;
+	if (page == 1) {
 		memset(to + VERSIONS_AT, 1, 2);
+		memcpy(to + COUNTER_AT, &o->renewals, sizeof o->renewals);
+		memcpy(to + COUNTER_COPY_AT, &o->renewals, sizeof o->renewals);
+	}
 	return SQLITE_OK;
 }
 
@@ -70,7 +75,9 @@ static int on_read(sqlite3_file *f, void *to, int n, sqlite3_int64 at)
 		memset(to, 0, (size_t)n);
 		return SQLITE_IOERR_SHORT_READ;
 	}
-	bytes = o->own[page];
+	bytes = page < o->cap ? o->own[page] : NULL;
+	if (!bytes && (uint32_t)n == o->page_bytes)
+		return read_below(o, page, to);
 	if (!bytes) {
 		int rc = read_below(o, page, o->scratch);
 		if (rc != SQLITE_OK)
@@ -109,7 +116,7 @@ static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 	if (!reach(o, page))
 		return SQLITE_IOERR_NOMEM;
 	if (!o->own[page]) {
-		if (o->bytes + o->page_bytes > o->bytes_max)
+		if (o->bytes + o->page_bytes > OVERLAY_BYTES_MAX)
 			return SQLITE_FULL;
 		o->own[page] = malloc(o->page_bytes);
 		if (!o->own[page])
@@ -127,7 +134,7 @@ static int on_truncate(sqlite3_file *f, sqlite3_int64 size)
 	struct overlay *o = of(f);
 	uint32_t pages = (uint32_t)(size / o->page_bytes);
 
-	for (uint32_t page = pages + 1; page <= o->pages; page++) {
+	for (uint32_t page = pages + 1; page < o->cap; page++) {
 		o->bytes -= o->own[page] ? o->page_bytes : 0;
 		free(o->own[page]);
 		o->own[page] = NULL;
@@ -258,8 +265,7 @@ static void make_vfs(struct overlay *o)
 	o->vfs.xFullPathname = on_full_name;
 }
 
-int overlay_new(struct overlay **ret, struct pinned *below, const char *vfs, size_t bytes_max,
-		struct err *e)
+int overlay_new(struct overlay **ret, const struct frames *below, const char *vfs, struct err *e)
 {
 	struct overlay *o = calloc(1, sizeof *o);
 
@@ -267,18 +273,16 @@ int overlay_new(struct overlay **ret, struct pinned *below, const char *vfs, siz
 		return err_set(e, ERR_NOMEM, "no memory for a private state");
 	o->real = sqlite3_vfs_find(vfs);
 	o->below = below;
-	o->page_bytes = pinned_page_bytes(below);
-	o->pages = o->below_pages = (uint32_t)(pinned_bytes(below) / o->page_bytes);
-	o->bytes_max = bytes_max;
+	o->page_bytes = below->page_bytes;
+	overlay_renew(o);
 	o->scratch = malloc(o->page_bytes);
-	if (!o->real || !o->scratch || !reach(o, o->pages)) {
+	if (!o->real || !o->scratch) {
 		free(o->scratch);
 		free(o);
 		return err_set(e, ERR_NOMEM, "no memory for a private state");
 	}
 	make_vfs(o);
 	if (sqlite3_vfs_register(&o->vfs, 0) != SQLITE_OK) {
-		free(o->own);
 		free(o->scratch);
 		free(o);
 		return err_set(e, ERR_NOMEM, "no memory for a private state");
@@ -292,7 +296,7 @@ void overlay_free(struct overlay *o)
 	if (!o)
 		return;
 	sqlite3_vfs_unregister(&o->vfs);
-	for (uint32_t page = 1; page <= o->pages; page++)
+	for (uint32_t page = 1; page < o->cap; page++)
 		free(o->own[page]);
 	free(o->own);
 	free(o->scratch);
@@ -302,4 +306,15 @@ void overlay_free(struct overlay *o)
 const char *overlay_vfs(const struct overlay *o)
 {
 	return o->name;
+}
+
+bool overlay_has_pages(const struct overlay *o)
+{
+	return o->own != NULL;
+}
+
+void overlay_renew(struct overlay *o)
+{
+	o->pages = o->below_pages = o->below->pages;
+	o->renewals++;
 }

@@ -1,8 +1,108 @@
 #include "agent/store/transaction/reserve.h"
 
-#include "agent/store/transaction/relations.h"
+#include "agent/store/transaction/footprint.h"
 
 #include <string.h>
+
+/* 0: none. The upper half of the range is left alone, so that nothing overflows. */
+static int64_t reserved(const struct capture *k, const struct relations *r)
+{
+	return r && r->reserved_age == k->age && r->reserved < INT64_MAX / 2 ? r->reserved : 0;
+}
+
+static bool may_shift(const struct capture *k, const struct relations *r)
+{
+	return k->shifts && r->hidden_rowid && !r->rowid_seen && !k->schema->virtual_tables;
+}
+
+void reserve_begin(struct run *run)
+{
+	struct capture *k = &run->ns->capture;
+	bool hidden = (run->r->sql->flags & (SQL_COUNT_CHANGED | SQL_DEFINE)) == SQL_COUNT_CHANGED;
+
+	k->age = run->ns->transactions.age + 1;
+	k->shifts = hidden ? ++k->request : 0;
+	k->shifted = false;
+}
+
+static void shift(struct capture *k, struct relations *r, struct hook_row *before,
+		  struct hook_row *after)
+{
+	int64_t used = reserved(k, r) > r->deleted ? reserved(k, r) : r->deleted;
+
+	if (r->shift_request != k->shifts && after->op == SQLITE_INSERT && after->rowid > 0 &&
+	    after->rowid <= used) {
+		r->shift_request = k->shifts;
+		r->shift_from = after->rowid;
+		r->shift_by = used + 1 - after->rowid;
+		k->shifted = true;
+	}
+	if (r->shift_request != k->shifts)
+		return;
+	before->rowid += before->rowid >= r->shift_from ? r->shift_by : 0;
+	after->rowid += after->rowid >= r->shift_from ? r->shift_by : 0;
+}
+
+void reserve_note(struct capture *k, struct hook_row *before, struct hook_row *after)
+{
+	struct relations *r = after->table->relations;
+
+	if (before->rowid >= INT64_MAX / 2 || after->rowid >= INT64_MAX / 2)
+		r->rowid_seen = true;
+	if (may_shift(k, r))
+		shift(k, r, before, after);
+	if (after->op == SQLITE_DELETE && before->rowid > r->deleted && !relations_primary(r))
+		r->deleted = before->rowid;
+	if (after->op == SQLITE_INSERT && k->write_set->step &&
+	    (r->reserved_age != k->age || after->rowid > r->reserved)) {
+		r->reserved = after->rowid;
+		r->reserved_age = k->age;
+	}
+}
+
+int reserve_settle(struct run *run, struct err *e)
+{
+	struct namespace *ns = run->ns;
+	struct capture *k = &ns->capture;
+
+	if (!k->shifted)
+		return 0;
+	k->shifted = false;
+	int code = capture_check(k, e);
+	if (!code)
+		code = namespace_run(ns, SQL_ROLLBACK_TO, e);
+	ns->applier.skip = run->start.records;
+	if (!code)
+		code = namespace_apply_open(ns, k->out, k->start, run_relates(run), e);
+	ns->applier.skip = 0;
+	/* Nothing is damaged: the request is undone like any that fails. */
+	return code == ERR_CORRUPT ? e->code = ERR_SQL : code;
+}
+
+static int skip_numbers(struct run *run, const char *table, struct err *e)
+{
+	struct schema_table *t = NULL;
+	int code = schema_table(&run->ns->schema, table, &t, e);
+
+	if (code || !t || !t->autoincrement)
+		return code;
+	return numbering_skip(run, table, reserved(&run->ns->capture, t->relations), e);
+}
+
+int reserve_numbers(struct run *run, struct statement *st, struct err *e)
+{
+	const struct schema *s = &run->ns->schema;
+	const struct table_list *by_triggers =
+		st->footprint ? &st->footprint->trigger_tables : NULL;
+	int code = st->inserts ? skip_numbers(run, st->inserts, e) : 0;
+
+	for (size_t i = 0; by_triggers && by_triggers->n && i < s->autoincrement_n && !code; i++)
+		if (footprint_lists(by_triggers, relations_hash(s->autoincrement[i])))
+			code = skip_numbers(run, s->autoincrement[i], e);
+	return code;
+}
+
+/* --- placeholders --- */
 
 /* A value that probably no other row has, of the type that a STRICT table requires. */
 static const char *unlikely(const char *type)
@@ -76,24 +176,6 @@ static int make_remove(struct schema *s, struct schema_table *t, struct record_t
 	return code;
 }
 
-static bool has_triggers(struct schema *s, const struct schema_table *t)
-{
-	struct value name = value_text(slice_str(t->name));
-	sqlite3_stmt *stmt = NULL;
-
-	if (!s->triggers)
-		return false;
-	if (connection_prepare(s->connection,
-			       "SELECT 1 FROM sqlite_schema WHERE type='trigger' AND "
-			       "lower(tbl_name)=lower(?1)",
-			       &stmt, NULL))
-		return true;
-	connection_bind(stmt, 1, &name);
-	bool any = sqlite3_step(stmt) != SQLITE_DONE;
-	sqlite3_finalize(stmt);
-	return any;
-}
-
 /* Returns the table if open transactions may have rows above its last one; else NULL. */
 static struct schema_table *find_reserved(struct run *run, const char *name)
 {
@@ -105,11 +187,13 @@ static struct schema_table *find_reserved(struct run *run, const char *name)
 	if (schema_table(&ns->schema, name, &t, &ignored) || !t || !t->relations || !t->rowid)
 		return NULL;
 	struct relations *r = t->relations;
-	if (r->reserved_age != ns->transactions.age + 1 || r->reserved == INT64_MAX ||
-	    r->reserve_refused)
+	/* MySQL's clients name the values of a primary key that is not AUTO_INCREMENT. */
+	bool named = t->aliased &&
+		     (run->r->sql->flags & (SQL_COUNT_CHANGED | SQL_FIRST_ID)) == SQL_COUNT_CHANGED;
+	if (!reserved(&ns->capture, r) || r->reserve_refused || named || t->autoincrement ||
+	    may_shift(&ns->capture, r))
 		return NULL;
-	if (!r->place && (has_triggers(&ns->schema, t) ||
-			  !record_table_decode(buf_slice(&t->definition), &def) ||
+	if (!r->place && (r->triggers || !record_table_decode(buf_slice(&t->definition), &def) ||
 			  make_place(&ns->schema, t, &def, &ignored) ||
 			  make_remove(&ns->schema, t, &def, &ignored))) {
 		r->reserve_refused = true;

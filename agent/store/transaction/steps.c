@@ -4,12 +4,17 @@
 #include "agent/store/execute.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
-#include "agent/store/transaction/held.h"
-#include "agent/store/transaction/locking.h"
+#include "agent/store/lock/held.h"
+#include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/guards.h"
+#include "agent/store/transaction/plain.h"
+#include "agent/store/transaction/reserve.h"
+#include "agent/store/transaction/validate.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
 #include "common/mark.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The status of requests that are left for the writer in this batch, until they are answered. */
@@ -36,93 +41,47 @@ int steps_lost(const struct namespace *ns, const struct store_request *r, struct
 	return r->status;
 }
 
-void steps_watch(struct namespace *ns, uint64_t client)
+void steps_watch(struct run *run)
 {
-	struct transactions *x = &ns->transactions;
+	struct namespace *ns = run->ns;
+	struct write_set *set = ns->capture.write_set = &ns->transactions.write_set;
 
-	ns->capture.write_set =
-		x->open_n || held_by_others(&ns->schema, client) ? &x->write_set : NULL;
-	if (ns->capture.write_set)
-		write_set_clear(&x->write_set);
+	write_set_clear(set);
+	set->step = run->step;
+	set->alone = !ns->transactions.open_n && !ns->schema.held_n;
+	reserve_begin(run);
 }
 
-static bool closes_ring(const struct transaction *t, const struct transaction *owner)
+int steps_admit(struct run *run, struct err *e)
 {
-	while (owner && owner != t)
-		owner = owner->waits_for;
-	return owner == t;
-}
+	int code = claims_admit(run->ns, run->transaction, run->r, run->ns->capture.write_set, e);
 
-/* Another transaction holds what it would change or lock. */
-int steps_refuse_locked(struct transaction *t, struct lock_owner *owner, const char *what,
-			struct err *e)
-{
-	if (t && closes_ring(t, (struct transaction *)owner)) {
-		MARK(transactions_wait_for_each_other);
-		return err_set(e, ERR_CONFLICT, "deadlock with other transactions");
-	}
-	if (t)
-		t->waits_for = (struct transaction *)owner;
-	return err_set(e, ERR_LOCKED, "an open transaction holds %s", what);
-}
-
-int steps_lock_rows(struct transaction *t, const struct write_set *rows, struct err *e)
-{
-	struct locks *l = &t->ns->transactions.locks;
-	struct lock_owner *owner = NULL;
-
-	if (rows->all)
-		return err_set(e, ERR_LIMIT, "too many rows to lock at once");
-	if (locks_check(l, rows, &t->owner, UINT64_MAX, &owner))
-		return steps_refuse_locked(t, owner, "a row that this would lock", e);
-	return locks_take(l, rows, &t->owner, e);
-}
-
-int steps_lock_table(struct transaction *t, uint64_t table, struct err *e)
-{
-	struct lock_owner *owner = NULL;
-	int code = locks_take_table(&t->ns->transactions.locks, table, &t->owner, &owner, e);
-
-	return code == ERR_LOCKED
-		       ? steps_refuse_locked(t, owner, "rows of a table that this would lock", e)
-		       : code;
-}
-
-int steps_conflict(struct err *e)
-{
-	return err_set(e, ERR_CONFLICT,
-		       "another writer has changed the same row since this transaction began");
-}
-
-int steps_admit(struct namespace *ns, struct transaction *t, struct err *e)
-{
-	struct transactions *x = &ns->transactions;
-	struct lock_owner *owner = NULL;
-
-	if (x->write_set.failed) {
-		*e = x->write_set.err;
-		return x->write_set.failed;
-	}
-	int code = locks_check(&x->locks, &x->write_set, t ? &t->owner : NULL, t ? t->since : 0,
-			       &owner);
-	if (!code)
-		return held_check(&ns->schema, &x->write_set, t ? t->client : ns->capture.client,
-				  e);
-	if (code == ERR_CONFLICT)
-		return steps_conflict(e);
-	return steps_refuse_locked(
-		t, owner,
-		x->locks.everything || x->write_set.all
-			? "the namespace, or something in it that this would change"
-			: "a row that this would change",
-		e);
+	return code ? code : guards_admit(run, e);
 }
 
 void steps_fail(struct transaction *t, struct store_request *r)
 {
-	transact_end(t, 0, NULL);
+	transact_end(t, false, NULL);
 	if (r->status == ERR_CONFLICT)
 		err_wrap(&r->err, "the transaction was rolled back, start it again");
+}
+
+int steps_abort(struct transaction *t, struct store_request *r, struct err *e)
+{
+	struct namespace *ns = t->ns;
+
+	r->results_n = 0;
+	buf_clear(&r->results);
+	/* The client's next try should see the commit that it has lost to. */
+	r->settled = t->level == ISOLATION_NATIVE;
+	ns->broken |= ns->in_transaction && sqlite3_get_autocommit(ns->connection.db);
+	if (r->status != ERR_CONFLICT || ns->broken) {
+		*e = r->err;
+		return r->status == ERR_CONFLICT ? e->code = ERR_NOMEM : r->status;
+	}
+	int code = ns->transactions.live == t ? transact_park(ns, e) : 0;
+	steps_fail(t, r);
+	return code;
 }
 
 /* Where a step is executed. */
@@ -144,7 +103,7 @@ static enum place place_of(struct transaction *t, struct store_request *r)
 	int32_t offset;
 	enum place place = t->dated ? ON_SNAPSHOT : ON_WRITER;
 
-	if (q->mode == SQL_WRITE || (q->flags & SQL_LOCK))
+	if (q->mode == SQL_WRITE || (q->flags & SQL_LOCK) || t->level != ISOLATION_NATIVE)
 		return ON_WRITER;
 	sql_cursor_init(&cursor, q);
 	if (sql_cursor_next(&cursor, &first) != 1)
@@ -218,7 +177,11 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 			continue;
 		}
 		t->used_ms = clock_mono_ms();
-		t->waits_for = NULL;
+		t->owner.waits_for.mode = 0;
+		if ((r->status = validate_take_reads(t, r->sql, &r->err))) {
+			code = steps_abort(t, r, e);
+			continue;
+		}
 		if (r->sql->step != SQL_STEP_ROLLBACK && transact_is_away(t, r->aside)) {
 			r->status = err_set(&r->err, ERR_REFUSED,
 					    "its last statement is still running");
@@ -231,7 +194,7 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 		if (r->sql->step == SQL_STEP_ROLLBACK) {
 			if (ns->transactions.live == t)
 				code = transact_park(ns, e);
-			transact_end(t, 0, NULL);
+			transact_end(t, false, NULL);
 			sql_result_done(&r->results, 0, 0);
 			r->results_n = 1;
 			r->settled = true;
@@ -259,8 +222,6 @@ static void go_on(struct transaction *t, uint64_t now_us)
 	}
 	k->request++;
 	k->records = t->rows;
-	steps_watch(t->ns, t->client);
-	t->ns->transactions.write_set.age = t->ns->transactions.age + 1;
 }
 
 int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e)
@@ -281,7 +242,20 @@ void steps_count_bytes(struct transaction *t)
 	t->counted_bytes = t->records.len;
 }
 
-static int settle(struct transaction *t, struct run *run, struct err *e)
+static int take_locks(struct transaction *t, const struct run *run, uint32_t old_guards_n,
+		      struct err *e)
+{
+	struct transactions *x = &t->ns->transactions;
+	/* Only a locking read shows the client the newest version of its rows. */
+	bool shows = run->r->sql->flags & SQL_LOCK && !run->r->status;
+	struct lock_moment now = {(uint32_t)t->rows, shows ? t->reads_n : 0};
+	int code = locks_take(&x->locks, &x->write_set, &t->owner, now, e);
+
+	return code ? code : guards_lock(t, old_guards_n, e);
+}
+
+static int settle(struct transaction *t, struct run *run, struct suspects *ret_suspects,
+		  struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct transactions *x = &ns->transactions;
@@ -294,18 +268,32 @@ static int settle(struct transaction *t, struct run *run, struct err *e)
 			       "full-text and R-tree tables cannot be written in an interactive "
 			       "transaction; send BEGIN … COMMIT as one request");
 	if (!code)
-		code = steps_admit(ns, t, e);
+		code = steps_admit(run, e);
+	if (!code)
+		code = validate_find_suspects(t, &x->write_set, ret_suspects, e);
 	/* Schema changes may be part of the records only if these are applied to the state on which
 	 * they were made. */
 	if (!code && x->write_set.all && t->first != x->version)
 		code = err_set(e, ERR_CONFLICT, "cannot change the schema after concurrent writes");
 	if (!code)
 		code = steps_admit_bytes(t, t->records.len, e);
-	if (!t->related)
-		t->related = write_set_relates(&x->write_set,
-					       ns->schema.deferrable || run->deferred ||
-						       run->r->sql->flags & SQL_NO_FOREIGN_KEYS);
-	return code ? code : locks_take(&x->locks, &x->write_set, &t->owner, e);
+	t->related |= !code && run_relates(run);
+	return code;
+}
+
+/* An error tells the client something about the rows too, which must stay true at SERIALIZABLE. */
+static void lock_refusal(struct transaction *t, struct run *run)
+{
+	struct store_request *r = run->r;
+	struct err e;
+	int code = claims_admit(t->ns, t, r, &t->ns->transactions.write_set, &e);
+
+	if (!code)
+		code = take_locks(t, run, t->guards_n, &e);
+	if (code) {
+		r->status = code;
+		r->err = e;
+	}
 }
 
 /* Keeps the results of a successful step. */
@@ -321,6 +309,8 @@ static int keep(struct transaction *t, struct run *run, struct err *e)
 		buf_cut(&t->records, run->cut);
 		ns->capture.records = run->cut_rows;
 		ns->capture.out = NULL;
+		locks_undo(&t->owner, run->cut_rows);
+		validate_undo(t, run->cut_rows);
 	}
 	t->rows = ns->capture.records;
 	t->changes += run->changes;
@@ -330,55 +320,79 @@ static int keep(struct transaction *t, struct run *run, struct err *e)
 	return code;
 }
 
+static int undo(struct transaction *t, struct run *run, bool first, struct err *e)
+{
+	struct store_request *r = run->r;
+	bool too_long = t->ns->connection.busy_too_long;
+
+	if (r->status == ERR_SQL && t->level == ISOLATION_SERIALIZABLE)
+		lock_refusal(t, run);
+	r->results_n = 0;
+	buf_clear(&r->results);
+	r->settled = r->status == ERR_LOCKED;
+	if (r->status != ERR_LOCKED)
+		locks_undo(&t->owner, t->rows);
+	int code = execute_undo(t->ns, run, slice_of(NULL, 0), e);
+	if (!code && too_long) {
+		aside_want(r, first);
+	} else if (!code && first && r->status == ERR_LOCKED) {
+		/* It has seen nothing, so the holder's commit is no conflict. */
+		code = transact_park(t->ns, e);
+		transact_wrote_nothing(t);
+	}
+	return code;
+}
+
 static int write_one(struct transaction *t, struct store_request *r, bool first, uint64_t now_us,
 		     struct err *e)
 {
 	struct namespace *ns = t->ns;
-	struct run run = {.c = &ns->connection, .ns = ns, .r = r, .step = true};
+	struct transactions *x = &ns->transactions;
+	struct run run = {.c = &ns->connection, .ns = ns, .transaction = t, .r = r, .step = true};
+	struct suspects suspects = {0};
+	uint32_t guards_n = t->guards_n;
 
 	run.rows_max = sql_rows_max(r->sql, ns->store->o.rows_max);
 	go_on(t, now_us);
+	steps_watch(&run);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	connection_limit(&ns->connection,
 			 r->aside || (r->sql->flags & SQL_LOCK) ? 0 : ns->store->o.busy_ms_max);
-	locking_watch(r->sql->flags & SQL_LOCK ? t : NULL);
 	ns->connection.internal = false;
 	int code = run_request(&run);
 	ns->connection.internal = true;
-	if (!code && (r->sql->flags & SQL_LOCK))
-		code = r->status = locking_take(t, r->sql, &r->err);
-	locking_watch(NULL);
 	if (!code)
-		code = r->status = settle(t, &run, &r->err);
+		code = r->status = settle(t, &run, &suspects, &r->err);
+	if (!code)
+		code = r->status = take_locks(t, &run, guards_n, &r->err);
 	if (!code) {
-		r->settled = !run.rows;
+		r->settled = !run.files &&
+			     !history_affects(&x->history, &x->write_set, x->history.committed);
 		r->changed = run.changes > 0;
-		t->answered = true;
 		code = keep(t, &run, e);
 	} else {
-		r->results_n = 0;
-		buf_clear(&r->results);
-		r->settled = r->status == ERR_LOCKED || r->status == ERR_CONFLICT;
-		bool too_long = ns->connection.busy_too_long;
-		code = execute_undo(ns, &run, slice_of(NULL, 0), e);
-		if (!code && too_long)
-			aside_want(r, first);
+		guards_cut(t, guards_n);
+		code = undo(t, &run, first, e);
 	}
 	run_done(&run);
 	ns->capture.write_set = NULL;
+	if (!code && !r->status && (r->status = validate_suspects(t, &suspects, &r->err)) &&
+	    r->status != ERR_CONFLICT)
+		code = steps_abort(t, r, e);
+	free(suspects.rows);
 	return code;
 }
 
-static int resume(struct transaction *t, struct store_request *r)
+int steps_resume(struct transaction *t, struct store_request *r, struct err *e)
 {
 	struct store *s = t->ns->store;
 
 	if (t->ns->transactions.live == t || t->records.len < LARGE_BYTES)
-		return transact_resume(t, &r->err);
+		return transact_resume(t, e);
 	uint64_t began_us = clock_mono_us();
-	int code = transact_resume(t, &r->err);
+	int code = transact_resume(t, e);
 	r->resumed_us = code ? 0 : clock_mono_us() - began_us;
 	pthread_mutex_lock(&s->lock);
 	s->stats.rows_resumed += t->rows;
@@ -386,10 +400,20 @@ static int resume(struct transaction *t, struct store_request *r)
 	return code;
 }
 
-static bool may_keep_view(const struct transaction *t, const struct sql_request *q)
+static int run_on_writer(struct transaction *t, struct store_request *r, uint64_t now_us,
+			 struct err *e)
 {
-	return (q->flags & (SQL_REPEATABLE | SQL_LOCK)) == SQL_REPEATABLE && !t->wrote &&
-	       (t->view || t->ns->transactions.put_off == t);
+	bool first = !t->wrote && !t->dated, done = false;
+
+	if (aside_is_back(r))
+		return aside_take_step(t, r, e);
+	int code = r->sql->flags & SQL_PLAIN && !r->aside ? plain_read(t, r, &done, e) : 0;
+	if (code || done || (r->status = planned_check(r->sql, t->ns->defined, &r->err)))
+		return code;
+	r->status = steps_resume(t, r, &r->err);
+	if (r->status)
+		return r->status == ERR_CONFLICT ? 0 : steps_abort(t, r, e);
+	return write_one(t, r, first, now_us, e);
 }
 
 int steps_write(struct namespace *ns, struct store_request *const *requests, size_t n,
@@ -409,41 +433,14 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 			code = steps_lost(ns, r, e);
 			continue;
 		}
-		if (aside_is_back(r)) {
-			aside_take_step(t, r);
-			continue;
-		}
-		r->status = planned_check(r->sql, ns->defined, &r->err);
-		if (r->status)
-			continue;
-		bool first = !t->wrote && !t->dated;
-		t->keeps_view = may_keep_view(t, r->sql);
-		code = resume(t, r);
-		if (code && code != ERR_CONFLICT) {
-			t->keeps_view = false;
-			*e = r->err;
-			return code;
-		}
-		r->status = code;
-		code = code ? 0 : write_one(t, r, first, now_us, e);
-		if (t->keeps_view) {
-			bool wrote = code || r->aside || t->records.len > t->items_at;
-			int lost = transact_settle_view(t, wrote, e);
-			code = code ? code : lost;
-		}
-		if (r->sql->flags & SQL_WAITS && r->sql->wait_ms == 0)
-			t->waits_for = NULL;
+		code = run_on_writer(t, r, now_us, e);
+		t->answered |= r->status == 0;
 		if (!code && r->status == ERR_DISK_FULL)
 			r->status = r->err.code = ERR_SQL;
-		if (!code && (r->status == ERR_IO || r->status == ERR_CORRUPT)) {
-			*e = r->err;
-			code = r->status;
-		}
-		if (!code && r->status == ERR_CONFLICT) {
-			if (ns->transactions.live == t)
-				code = transact_park(ns, e);
-			steps_fail(t, r);
-		}
+		if (!code &&
+		    (r->status == ERR_CONFLICT || r->status == ERR_IO || r->status == ERR_CORRUPT))
+			code = steps_abort(t, r, e);
+		claims_tried(ns->store, r);
 	}
 	return code;
 }

@@ -19,29 +19,20 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
  * If so, the error concerns the whole batch, not the client. 0: nothing was lost. */
 int steps_lost(const struct namespace *ns, const struct store_request *r, struct err *e);
 
-/* Call before a client's request runs: its changed rows are recorded if any transaction is open, or
- * another client has locked tables. */
-void steps_watch(struct namespace *ns, uint64_t client);
-/* Checks whether a request (t NULL) or a step of this transaction may make the changes that it has
- * just made. */
-int steps_admit(struct namespace *ns, struct transaction *t, struct err *e);
+/* Call before a client's request runs: begins its write set. */
+void steps_watch(struct run *run);
+/* Checks whether a request or step may make the changes that it has just made. */
+int steps_admit(struct run *run, struct err *e);
+/* transact_resume() for a step, which is told how long that took. */
+int steps_resume(struct transaction *t, struct store_request *r, struct err *e);
 /* Ends a transaction because of a failed step, and writes the error message. */
 void steps_fail(struct transaction *t, struct store_request *r);
+/* The same for one that may be live. Returns an error if the failure concerns the whole batch. */
+int steps_abort(struct transaction *t, struct store_request *r, struct err *e);
 
-/* Returns ERR_LOCKED because of this owner; ERR_CONFLICT if the two would wait for each other. */
-int steps_refuse_locked(struct transaction *t, struct lock_owner *owner, const char *what,
-			struct err *e);
-/* Returns ERR_CONFLICT with the message of steps_admit. */
-int steps_conflict(struct err *e);
 /* Checks whether the transaction's records may grow to so many bytes (ERR_LIMIT). The second
  * function records that they have. */
 int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e);
 void steps_count_bytes(struct transaction *t);
-
-/* Locks rows, or a table, for the transaction without changing them. Earlier changes by others are
- * no conflict, since the transaction has just seen them. ERR_LOCKED, ERR_CONFLICT as in
- * steps_admit. */
-int steps_lock_rows(struct transaction *t, const struct write_set *rows, struct err *e);
-int steps_lock_table(struct transaction *t, uint64_t table, struct err *e);
 
 #endif

@@ -2,6 +2,8 @@
 
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/frozen.h"
+#include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
@@ -33,17 +35,30 @@ static void forget_savepoints(struct transaction *t, uint32_t keep)
 		free(t->savepoints[--t->savepoints_n].name);
 }
 
-/* Updates the version up to which no open transaction asks for changes. */
+static int set_savepoint(struct transaction *t, const char *name, struct err *e)
+{
+	struct transaction_savepoint *p = &t->savepoints[t->savepoints_n];
+
+	if (t->savepoints_n == RUN_SAVEPOINTS_MAX)
+		return err_set(e, ERR_LIMIT, "more than %d savepoints", RUN_SAVEPOINTS_MAX);
+	p->name = strdup(name);
+	if (!p->name)
+		return err_set(e, ERR_NOMEM, "no memory for a savepoint");
+	p->len = t->records.len;
+	p->rows = t->rows;
+	t->savepoints_n++;
+	return 0;
+}
+
+/* Updates the stamp up to which no open transaction asks for changes. */
 static void set_oldest(struct store *s, struct namespace *ns)
 {
-	uint64_t oldest = ns->transactions.version;
+	uint64_t oldest = UINT64_MAX;
 
-	for (struct transaction *t = s->transactions; t; t = t->next) {
-		uint64_t since = t->dated ? t->since : t->begun;
-		if (t->ns == ns && since < oldest)
-			oldest = since;
-	}
-	ns->transactions.locks.oldest = oldest;
+	for (const struct transaction *t = s->transactions; t; t = t->next)
+		if (t->ns == ns && t->since < oldest)
+			oldest = t->since;
+	ns->transactions.history.oldest = oldest;
 }
 
 /* Call when the transaction has written, or is about to: from now on it reads the newest state. */
@@ -51,15 +66,14 @@ static void begin_to_write(struct transaction *t)
 {
 	struct transactions *x = &t->ns->transactions;
 
-	if (!t->wrote) {
+	if (!t->wrote)
 		atomic_fetch_add(&t->ns->store->transactions_parked, 1);
+	if (t->records.len == t->items_at)
 		t->first = x->version;
-	}
 	if (!t->dated)
-		t->since = x->version;
+		t->since = x->history.newest;
 	t->wrote = t->dated = true;
-	if (!t->keeps_view)
-		view_end(t);
+	view_end(t);
 }
 
 void transact_goes_aside(struct transaction *t, struct aside *a)
@@ -87,20 +101,6 @@ void transact_wrote_nothing(struct transaction *t)
 	t->wrote = t->dated = false;
 }
 
-int transact_settle_view(struct transaction *t, bool wrote, struct err *e)
-{
-	t->keeps_view = false;
-	if (wrote) {
-		view_end(t);
-		return 0;
-	}
-	int code = t->ns->transactions.live == t ? transact_park(t->ns, e) : 0;
-	if (t->wrote)
-		atomic_fetch_sub(&t->ns->store->transactions_parked, 1);
-	t->wrote = false;
-	return code;
-}
-
 bool transact_is_away(struct transaction *t, const struct aside *a)
 {
 	if (t->aside && aside_was_left(t->aside))
@@ -108,7 +108,7 @@ bool transact_is_away(struct transaction *t, const struct aside *a)
 	return t->aside && t->aside != a;
 }
 
-void transact_end(struct transaction *t, uint64_t version, const char *why)
+void transact_end(struct transaction *t, bool committed, const char *why)
 {
 	struct namespace *ns = t->ns;
 	struct transactions *x = &ns->transactions;
@@ -127,18 +127,14 @@ void transact_end(struct transaction *t, uint64_t version, const char *why)
 	s->transactions_ended++;
 	forget_savepoints(t, 0);
 	buf_done(&t->records);
-	locks_release(&x->locks, &t->owner, version);
+	guards_cut(t, 0);
+	buf_done(&t->read_log);
+	free(t->reads);
+	waits_disown(&x->locks, &t->owner);
+	locks_release(&x->locks, &t->owner, committed ? &x->history : NULL);
 	t->ns = NULL;
-	if (--x->open_n == 0) {
-		x->age++;
-		locks_clear(&x->locks);
-		write_set_done(&x->write_set);
-	} else {
-		set_oldest(s, ns);
-	}
-	for (struct transaction *other = s->transactions; other; other = other->next)
-		if (other->waits_for == t)
-			other->waits_for = NULL;
+	x->age += --x->open_n == 0;
+	set_oldest(s, ns);
 	if (why) {
 		snprintf(t->why, sizeof t->why, "%s", why);
 		t->used_ms = clock_mono_ms();
@@ -152,7 +148,7 @@ void transact_end_all(struct namespace *ns, const char *why)
 	for (struct transaction *t = ns->store->transactions; t && ns->transactions.open_n;
 	     t = t->next)
 		if (t->ns == ns)
-			transact_end(t, 0, why);
+			transact_end(t, false, why);
 }
 
 void transact_forget(struct store *s)
@@ -194,6 +190,8 @@ static int begin(struct namespace *ns, uint64_t client, uint64_t number, struct 
 	t->number = number;
 	t->ns = ns;
 	t->begun = ns->transactions.version;
+	t->since = ns->transactions.history.newest;
+	buf_init(&t->read_log, 2 * ISOLATION_READS_BYTES_MAX);
 	t->begun_ms = t->used_ms = clock_mono_ms();
 	buf_init(&t->records, s->o.entry_bytes_max + TRANSACT_SPARE_BYTES);
 	t->next = s->transactions;
@@ -238,14 +236,19 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 				ns->broken = true;
 				return code;
 			}
-			transact_end(t, 0, NULL);
+			transact_end(t, false, NULL);
 		} else {
 			unlink_one(s, t);
 		}
 		t = NULL;
 	}
-	if (!t && q->step == SQL_STEP_FIRST)
-		return begin(ns, q->client, q->transaction, ret, e);
+	if (!t && q->step == SQL_STEP_FIRST) {
+		int code = begin(ns, q->client, q->transaction, ret, e);
+		if (!code && ((*ret)->level = isolation_of(q)) != ISOLATION_NATIVE)
+			set_savepoint(*ret, ISOLATION_START_SAVEPOINT,
+				      e); /* else ROLLBACK TO fails */
+		return code;
+	}
 	if (!t || t->number != q->transaction)
 		return err_set(e, ERR_CONFLICT,
 			       "this transaction is not open on this node and had no effect; start "
@@ -285,36 +288,17 @@ int transact_park(struct namespace *ns, struct err *e)
 	return code;
 }
 
-/* Applies a transaction's records; `mode`: whether the hook captures them. */
-static int apply(struct transaction *t, enum capture_mode mode, struct err *e)
+int transact_apply(struct transaction *t, enum capture_mode mode, struct err *e)
 {
 	struct namespace *ns = t->ns;
-	static const uint8_t none = RECORD_ANSWER_NONE;
-	/* Turning them off has SQLite prepare all statements again. */
-	bool quiet =
-		t->related || ns->schema.triggers || ns->transactions.locks.everything == &t->owner;
-	size_t len = t->records.len;
-	struct applied done;
-	int code;
 
-	if (len == t->items_at)
+	if (t->records.len == t->items_at)
 		return 0;
-	record_put_end(&t->records, slice_of(&none, 1));
-	if (!buf_ok(&t->records)) {
-		buf_cut(&t->records, len);
-		t->records.failed = false;
-		return err_set(e, ERR_NOMEM, "no memory for a transaction's records");
-	}
-	if (quiet)
-		namespace_quiet(ns, true);
 	ns->capture.mode = mode;
 	ns->applier.grows = ns->transactions.version != t->first;
-	code = applier_run(&ns->applier, buf_slice(&t->records), 0, NULL, &done, e);
+	int code = namespace_apply_open(ns, &t->records, 0, t->related, e);
 	ns->applier.grows = false;
 	ns->capture.mode = CAPTURE_OFF;
-	if (quiet)
-		namespace_quiet(ns, false);
-	buf_cut(&t->records, len);
 	if (ns->applier.schema_changed) {
 		namespace_schema_changed(ns);
 		ns->applier.schema_changed = ns->applier.defines = false;
@@ -330,14 +314,12 @@ static int apply(struct transaction *t, enum capture_mode mode, struct err *e)
 	return code;
 }
 
-int transact_resume(struct transaction *t, struct err *e)
+int transact_retrace(struct transaction *t, applier_reached *reached, void *ctx, struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct transactions *x = &ns->transactions;
-
-	if (x->live == t)
-		return 0;
 	int code = transact_park(ns, e);
+
 	if (!code)
 		code = namespace_begin(ns, e);
 	if (!code)
@@ -349,7 +331,12 @@ int transact_resume(struct transaction *t, struct err *e)
 	begin_to_write(t);
 	atomic_fetch_sub(&ns->store->transactions_parked, 1);
 	x->live = t;
-	code = apply(t, CAPTURE_OFF, e);
+	ns->applier.reached = reached;
+	ns->applier.reached_ctx = ctx;
+	code = transact_apply(t, CAPTURE_OFF, e);
+	ns->applier.reached = NULL;
+	if (!code && reached)
+		code = reached(ctx, t->rows, e);
 	if (!code)
 		return 0;
 	/* The rest of SQLite's transaction is lost too, but it is in the log. */
@@ -367,9 +354,9 @@ int transact_resume(struct transaction *t, struct err *e)
 	return lost ? lost : code;
 }
 
-int transact_replay(struct transaction *t, struct err *e)
+int transact_resume(struct transaction *t, struct err *e)
 {
-	return apply(t, CAPTURE_ROWS, e);
+	return t->ns->transactions.live == t ? 0 : transact_retrace(t, NULL, NULL, e);
 }
 
 static int find_savepoint(const struct transaction *t, const char *name, uint32_t *ret_at,
@@ -382,21 +369,6 @@ static int find_savepoint(const struct transaction *t, const char *name, uint32_
 		}
 	}
 	return err_set(e, ERR_SQL, "no such savepoint: %s", name);
-}
-
-static int set_savepoint(struct transaction *t, const char *name, struct err *e)
-{
-	struct transaction_savepoint *p = &t->savepoints[t->savepoints_n];
-
-	if (t->savepoints_n == RUN_SAVEPOINTS_MAX)
-		return err_set(e, ERR_LIMIT, "more than %d savepoints", RUN_SAVEPOINTS_MAX);
-	p->name = strdup(name);
-	if (!p->name)
-		return err_set(e, ERR_NOMEM, "no memory for a savepoint");
-	p->len = t->records.len;
-	p->rows = t->rows;
-	t->savepoints_n++;
-	return 0;
 }
 
 int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e)
@@ -466,12 +438,14 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 			continue;
 		}
 		if (t->aside && t->client == 0) {
-			transact_end(t, 0, NULL);
+			transact_end(t, false, NULL);
 			continue;
 		}
 		transact_is_back(t);
 		if (t->ns && t->kept && still_kept(t) && now_ms + KEPT_MS < next_ms)
 			next_ms = now_ms + KEPT_MS;
+		if (t->ns && t->owner.waiter)
+			t->used_ms = now_ms;
 		uint64_t idle_ms = t->ns ? s->o.transactions.idle_ms : OVER_MS;
 		uint64_t due_ms = lend_used_ms(t) + idle_ms;
 		bool idle = now_ms >= due_ms;
@@ -493,7 +467,7 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 		/* If this breaks the namespace, the next request there gets the error. */
 		if (t->ns->transactions.live == t)
 			transact_park(t->ns, &ignored);
-		transact_end(t, 0, why);
+		transact_end(t, false, why);
 	}
 	return next_ms;
 }
@@ -507,7 +481,7 @@ void store_transactions_end(struct store *s, const char *why)
 			continue;
 		if (t->ns->transactions.live == t)
 			transact_park(t->ns, &ignored);
-		transact_end(t, 0, why);
+		transact_end(t, false, why);
 	}
 }
 
@@ -520,6 +494,7 @@ void store_transactions_count(struct store *s, struct store_transactions *ret_co
 {
 	*ret_count = (struct store_transactions){
 		.open = atomic_load(&s->transactions_open),
+		.snapshots = frozen_count(s->frozen),
 		.parked = atomic_load(&s->transactions_parked),
 	};
 }

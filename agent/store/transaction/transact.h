@@ -20,6 +20,7 @@
 
 #include "agent/store/run.h"
 #include "agent/store/transaction/transaction.h"
+#include "common/proto/isolation.h"
 
 /* By how much the record that exceeds the limit may exceed it. */
 #define TRANSACT_SPARE_BYTES 4096
@@ -33,29 +34,32 @@ struct transaction_savepoint {
 struct transaction {
 	struct lock_owner owner; /* must be first: locks.h's pointers are cast to this struct */
 	uint64_t client, number;
+	enum isolation level;
 	struct namespace *ns; /* NULL: it has ended */
 	struct transaction *next;
 	struct reader_view *view; /* its snapshot; NULL: none, or put off (view.h) */
 	struct loan *loan;	  /* lets other threads read it (lend.h) */
 	struct aside *aside;	  /* its last write runs there; or NULL */
-	bool kept;	    /* waits until a checkpoint allows snapshots (namespace_view_begins) */
-	uint64_t begun;	    /* version when it began: a snapshot must not be older */
-	uint64_t since;	    /* it must not write rows that were changed after this version */
-	bool dated;	    /* since is set */
+	bool kept;	/* waits until a checkpoint allows snapshots (namespace_view_begins) */
+	uint64_t begun; /* version when it began: a snapshot must not be older */
+	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
+	bool dated;	/* it has one of these; until then `since` is the stamp of its beginning */
 	uint64_t defined;   /* the newest entry that changed definitions, in its snapshot */
 	bool wrote;	    /* it uses the writer from now on */
-	bool keeps_view;    /* until it is known whether the running step writes anything */
 	bool answered;	    /* a step was executed */
 	uint64_t first;	    /* version at its first write */
 	struct buf records; /* head, BEGIN, items; no END */
 	size_t items_at;
 	uint64_t rows;
-	bool related;	      /* they have to be applied without foreign keys (write_set_relates) */
+	bool related;	      /* write_set_relates() holds for them */
 	size_t counted_bytes; /* bytes of `records` that are included in the store's sum */
 	int64_t changes, last_rowid;
 	struct transaction_savepoint savepoints[RUN_SAVEPOINTS_MAX];
 	uint32_t savepoints_n;
-	struct transaction *waits_for;
+	struct guard *guards;	   /* guards.h */
+	struct logged_read *reads; /* validate.h: its entries of read_log */
+	uint32_t guards_n, reads_n;
+	struct buf read_log;
 	uint64_t begun_ms, used_ms;
 	char why[200]; /* why it has ended, for the answer to its next step */
 };
@@ -73,14 +77,11 @@ void transact_goes_aside(struct transaction *t, struct aside *a);
 void transact_is_back(struct transaction *t);
 /* Call when that was its first write and nothing of it is left: the transaction starts afresh. */
 void transact_wrote_nothing(struct transaction *t);
-/* Call after a step with keeps_view: ends the snapshot, or returns to it if nothing was written. An
- * error leaves the namespace broken. */
-int transact_settle_view(struct transaction *t, bool wrote, struct err *e);
 /* Whether a write of this transaction other than `a` is running aside. */
 bool transact_is_away(struct transaction *t, const struct aside *a);
 /* Releases everything it holds. `why` NULL: it is forgotten; else its client will be told.
- * `version`: the namespace's version that includes its changes; 0: nothing was changed. */
-void transact_end(struct transaction *t, uint64_t version, const char *why);
+ * `committed`: its changes have just become part of an entry. */
+void transact_end(struct transaction *t, bool committed, const char *why);
 void transact_end_all(struct namespace *ns, const char *why);
 void transact_forget(struct store *s); /* frees transactions that have ended */
 
@@ -91,8 +92,11 @@ int transact_resume(struct transaction *t, struct err *e);
 int transact_park(struct namespace *ns, struct err *e);
 /* Marks the live transaction as parked, because SQLite has rolled back everything, or will. */
 void transact_lost(struct namespace *ns);
-/* Applies its records with the hook on, into the current payload, under the request's savepoint. */
-int transact_replay(struct transaction *t, struct err *e);
+/* As transact_resume(), but always applies the records anew, and calls reached() before each and
+ * after the last. */
+int transact_retrace(struct transaction *t, applier_reached *reached, void *ctx, struct err *e);
+/* Applies its records under the caller's savepoint. */
+int transact_apply(struct transaction *t, enum capture_mode mode, struct err *e);
 
 /* Updates the list of savepoints for SAVEPOINT, RELEASE or ROLLBACK TO; undoes no write. */
 int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e);
@@ -105,7 +109,7 @@ int transact_control(struct run *run, struct statement *st, struct err *e);
 uint64_t store_transactions_expire(struct store *s, uint64_t now_ms);
 /* Ends all transactions; the answers to their next steps say `why`. */
 void store_transactions_end(struct store *s, const char *why);
-/* Counts ended transactions. When it grows, locked rows may be free. */
+/* Counts ended transactions and changes of the lock queue. When it grows, locks may be free. */
 uint64_t store_transactions_ended(const struct store *s);
 void store_transactions_count(struct store *s, struct store_transactions *ret_count);
 

@@ -1,46 +1,46 @@
 /* Transactions over several requests: BEGIN … COMMIT, where the client may take its time in
  * between.
  *
- * A transaction is identified by (client, number) and consists of steps (common/proto/sql.h):
- * requests that come through store_execute() like all others. Isolation:
+ * A transaction is identified by (client, number) and consists of steps (common/proto/sql.h).
  *
- *   - Until its first write a transaction reads one snapshot: what was committed when it first
- *     read. The same query gets the same answer.
- *   - From its first write on it reads and writes the newest state, including its own writes.
- *   - A write fails with ERR_CONFLICT if another client has committed a change of one of its rows
- *     since the snapshot (or since the first write, if nothing was read before): the first to
- *     commit wins. The transaction has then ended without effect, and may be started again.
- *   - A write to a row that another open transaction has written fails with ERR_LOCKED. This also
- *     holds for requests outside of transactions. Only that request is undone; the caller may try
- *     it again when store_transactions_ended() has changed. In a deadlock, the request that closed
- *     the cycle gets ERR_CONFLICT.
+ * WRITES AND LOCKING READS run on the leader's one writer connection, on the newest state plus the
+ * transaction's own changes. These are kept as records. They are in SQLite, under a savepoint, only
+ * until another request needs the writer; at the next step they are applied again (transact.h). At
+ * COMMIT they become part of a log entry. So an idle transaction blocks only what it has locked.
  *
- * So there are no dirty reads and no lost updates, even if a value is read first and then written
- * back. Two anomalies are possible: a read after the first write may see commits of others that an
- * earlier read did not show; and two transactions may each read what the other one writes, and both
- * commit (write skew). Clients that must exclude this read with SQL_LOCK, which locks the returned
- * rows as if written (or their tables, if the rows cannot be determined).
+ *   - A request locks the rows and unique values that it changes, the parent keys that it refers to
+ *     (lock/write_set.h), and what it reads under a lock (claims.h). Guards protect the absence of
+ *     rows (guards.h). A schema change locks its tables; inside a transaction, the whole namespace.
+ *   - If a lock is not available, the request is undone with ERR_LOCKED, waits in a queue, and runs
+ *     again on the state of that time. The one that would close a cycle gets ERR_CONFLICT
+ *     (lock/waits.h). Requests outside of transactions wait in the same way.
+ *   - Locks are released as soon as COMMIT has been executed. An answer that may depend on a change
+ *     that the cluster has not committed yet (lock/history.h) is held until it has. Losing
+ * leadership ends all transactions.
  *
- * An idle transaction blocks nobody. The rows that it wrote are kept as records. They are in
- * SQLite, under a savepoint, only until another request needs the writer. Then the transaction is
- * parked: the savepoint is rolled back, and at the transaction's next step the records are applied
- * again. At COMMIT they become its part of a log entry, together with the writes of others.
+ * PLAIN READS take no locks. What they see depends on the level (common/proto/isolation.h):
  *
- * Row locks: locks.h. Where they are not enough:
- *   - foreign keys: while a transaction has written rows that refer to a table, nobody else may
- *     delete from that table or change its keys, and vice versa. No step may leave a dangling key,
- *     not even a deferred one;
- *   - unique keys: if two transactions insert the same value, the first to commit wins; the other
- *     gets ERR_CONFLICT at its next step;
- *   - automatic rowids: reserve.h;
- *   - schema changes (CREATE, ALTER, DROP …): they wait for all transactions that have written in
- *     the namespace, and block other writers there until COMMIT;
- *   - full-text and R-tree tables cannot be written in a transaction over several requests, because
- *     they keep state of their own in the connection. ERR_UNSUPPORTED.
+ *   READ COMMITTED   The latest commits: a linearizable read on the client's node, or the writer
+ * once the transaction has written or locked (plain.h). REPEATABLE READ  One snapshot, which the
+ * client's node takes at the first read, at the leader's confirmed commit index (frozen.h). The
+ * leader hears of the transaction only when it writes or locks. From then on the leader answers
+ * reads of unchanged tables, and for others sends the own rows, to be laid over the snapshot
+ * (plain.h). The client's node passes its reads on with the next step. Overwriting a row that was
+ * read and has changed since is an ERR_CONFLICT (validate.h). SERIALIZABLE     The same, and every
+ * statement locks and guards all that it uses. COMMIT checks that each plain read would still give
+ * the same result. The transaction could then have run entirely at its COMMIT, or, if it only read,
+ * at its snapshot; so the log's order is a serial order. native           A snapshot on the leader
+ * until the first write (view.h), then the newest state. Writing any row that has changed since the
+ * snapshot, or since the first write, is an ERR_CONFLICT. Write skew is possible without SQL_LOCK.
+ * This is the level of the native protocol and HTTP, and of MySQL below feature level 3.
  *
- * Savepoints work between steps (each command in a request of its own). A rollback to a savepoint
- * keeps the locks taken since. Neither savepoints nor failed queries end the snapshot; with
- * SQL_REPEATABLE, nor does a write that fails or changes no row, unless it runs aside (aside.h).
+ * ERR_CONFLICT always means that the transaction has ended without effect. Any other error undoes
+ * only its step.
+ *
+ * No step may leave a dangling foreign key, not even a deferred one. Full-text and R-tree tables
+ * keep state in the connection, so a step cannot write them (ERR_UNSUPPORTED). Automatic rowids:
+ * reserve.h. Long statements: aside.h. Savepoints work between steps, each command in a request of
+ * its own; a rollback to one keeps the locks taken since.
  *
  * A transaction ends without effect when its client is idle or takes too long, when the node stops
  * being leader, and when its namespace is dropped; its next step then gets ERR_CONFLICT. COMMIT
@@ -62,8 +62,9 @@ static inline bool store_is_step(const struct sql_request *q)
 }
 
 struct store_transactions {
-	uint32_t open;	 /* begun and not ended */
-	uint32_t parked; /* … and have written, but their writes are not in SQLite */
+	uint32_t open;	    /* begun and not ended */
+	uint32_t snapshots; /* of isolated transactions (frozen.h) */
+	uint32_t parked;    /* … and have written, but their writes are not in SQLite */
 };
 
 #endif

@@ -6,22 +6,21 @@
 #include "agent/store/transaction/lend.h"
 #include "common/mark.h"
 
-/* A query that takes longer is continued by another thread on the same snapshot, because the
- * store's thread serves all of the group's writers. */
-#define QUERY_MS_MAX 5
-
-static int have_reader(struct store *s, struct err *e)
+void view_run_here(struct namespace *ns, struct store_request *r, uint32_t ms_max, bool *ret_writes)
 {
-	struct reader_options o = {
-		.vfs = s->vfs,
-		.statements_max = s->o.statements_max,
-		.connections_max = 1,
-		.rows_max = s->o.rows_max,
-		.answer_bytes_max = s->o.answer_bytes_max,
-		.statement_ms_max = s->o.statement_ms_max,
-	};
+	reader_execute_on(ns->store->reader, &ns->connection, r, ms_max, ret_writes);
+}
 
-	return s->reader ? 0 : reader_new(&s->reader, &o, e);
+int view_recover(struct namespace *ns, struct err *e)
+{
+	if (!ns->in_transaction || !sqlite3_get_autocommit(ns->connection.db))
+		return 0;
+	transact_lost(ns);
+	int code = namespace_replay(ns, slice_of(NULL, 0), e);
+	if (!code)
+		code = schema_load(&ns->schema, e);
+	ns->broken |= code != 0;
+	return code;
 }
 
 /* Call when the namespace has counted it among its views. */
@@ -46,7 +45,7 @@ static int open_snapshot(struct transaction *t, struct err *e)
 	}
 	if (x->put_off == t)
 		x->put_off = NULL;
-	t->since = x->flushed;
+	t->since = ns->flushed;
 	t->defined = ns->defined_flushed;
 	t->dated = true;
 	lend_begin(t);
@@ -58,7 +57,7 @@ static int take_snapshot(struct transaction *t, struct err *e)
 	struct namespace *ns = t->ns;
 	int code = 0;
 
-	if (ns->transactions.flushed < (t->dated ? t->since : t->begun)) {
+	if (ns->transactions.flushed < t->begun) {
 		if (ns->speculative)
 			return err_set(e, ERR_BUSY, "entries that it must see are still pending");
 		code = namespace_flush(ns, e);
@@ -86,32 +85,25 @@ static int read_on_writer(struct transaction *t, struct store_request *r, bool *
 	struct namespace *ns = t->ns;
 
 	ns->transactions.put_off = t;
-	t->since = ns->transactions.version;
+	t->begun = ns->transactions.version;
+	t->since = ns->transactions.history.newest;
 	t->defined = ns->defined;
 	t->dated = true;
 	r->status = planned_check(r->sql, t->defined, &r->err);
 	*ret_done = true;
 	if (r->status)
 		return 0;
-	reader_execute_on(ns->store->reader, &ns->connection, r, QUERY_MS_MAX, ret_writes);
+	view_run_here(ns, r, VIEW_QUERY_MS, ret_writes);
 	*ret_done = r->status == 0;
-	/* An error of the disk, or a lack of memory, has made SQLite roll back all entries. */
-	if (ns->in_transaction && sqlite3_get_autocommit(ns->connection.db)) {
-		int code = namespace_replay(ns, slice_of(NULL, 0), e);
-		if (!code)
-			code = schema_load(&ns->schema, e);
-		ns->broken |= code != 0;
-		return code;
-	}
-	return 0;
+	return view_recover(ns, e);
 }
 
 int view_read(struct transaction *t, struct store_request *r, bool *ret_writes, struct err *e)
 {
 	bool done = false;
-	int code = have_reader(t->ns->store, e);
+	int code = 0;
 
-	if (!code && !t->view && may_put_off(t))
+	if (!t->view && may_put_off(t))
 		code = read_on_writer(t, r, ret_writes, &done, e);
 	if (code || done)
 		return code;
@@ -123,7 +115,7 @@ int view_read(struct transaction *t, struct store_request *r, bool *ret_writes, 
 		return code;
 	r->status = planned_check(r->sql, t->defined, &r->err);
 	if (!r->status)
-		code = reader_view_execute(t->view, r, t->loan ? QUERY_MS_MAX : 0, ret_writes, e);
+		code = reader_view_execute(t->view, r, t->loan ? VIEW_QUERY_MS : 0, ret_writes, e);
 	lend_return(t);
 	return code;
 }
@@ -152,7 +144,7 @@ int view_secure(struct namespace *ns, struct store_request *const *requests, siz
 		return code;
 	namespace_view_begins_soon(ns);
 	if (open_snapshot(t, &why))
-		transact_end(t, 0, "no memory or file descriptor to keep its read snapshot");
+		transact_end(t, false, "no memory or file descriptor to keep its read snapshot");
 	else
 		lend_return(t);
 	return 0;

@@ -1,4 +1,4 @@
-/* The snapshot that a transaction reads until its first write (transaction.h).
+/* The snapshot that a native transaction reads until its first write (transaction.h).
  *
  * A snapshot is a reader's connection, and sees only what SQLite has committed. A client that sends
  * one transaction after the other would so pay for a commit of SQLite with each, and read through a
@@ -12,6 +12,16 @@
 #define DROVER_AGENT_STORE_TRANSACTION_VIEW_H
 
 #include "agent/store/transaction/transact.h"
+
+/* A query that takes longer is continued by another thread, because the store's thread serves all
+ * of the group's writers. */
+#define VIEW_QUERY_MS 5
+
+/* Runs queries on the writer as it is, with the limits of readers. Then call view_recover(): after
+ * an error of the disk or a lack of memory, SQLite may have rolled back everything. */
+void view_run_here(struct namespace *ns, struct store_request *r, uint32_t ms_max,
+		   bool *ret_writes);
+int view_recover(struct namespace *ns, struct err *e);
 
 /* Runs a step's queries as reader_execute() does; the first ones fix what the transaction sees.
  * r->status is ERR_TIMEOUT if they take too long for the store's thread and another can borrow the

@@ -1,4 +1,4 @@
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
@@ -38,7 +38,48 @@ bool transaction_forbids(const struct mysql_session *s)
 	return s->in_transaction ? s->read_only : s->variables.read_only;
 }
 
-int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct err *e)
+/* Keeps read_only and the chosen level. */
+static void enter(struct mysql_session *s)
+{
+	read_views_done(s);
+	transaction_free_savepoints(s);
+	buf_clear(&s->read_log.entries);
+	s->in_transaction = true;
+	s->transaction_number = ++s->identity.transaction;
+	s->level = local_feature_on(s->shared->service, FEATURE_ISOLATION) ? s->chosen
+									   : ISOLATION_NATIVE;
+	s->read_views.on = s->level >= ISOLATION_REPEATABLE_READ;
+}
+
+static void enter_next(struct mysql_session *s, bool read_only)
+{
+	s->read_only = read_only || s->next_read_only || s->variables.read_only;
+	s->chosen = s->next_level ? s->next_level : s->variables.isolation;
+	s->next_read_only = false;
+	s->next_level = 0;
+	enter(s);
+}
+
+static void leave(struct mysql_session *s)
+{
+	s->open = s->in_transaction = false;
+	read_views_done(s);
+}
+
+static bool is_transactional(const struct plan *d)
+{
+	return (d->names_tables || d->kind == PLAN_SAVEPOINT) && d->kind != PLAN_DATABASE &&
+	       !transaction_defines(d);
+}
+
+void transaction_begin_implicitly(struct mysql_session *s)
+{
+	if (!s->in_transaction && !s->variables.autocommit && is_transactional(&s->run.d) &&
+	    !transaction_forbids(s))
+		enter_next(s, false);
+}
+
+int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e)
 {
 	const struct plan *d = &s->run.d;
 	bool savepoint = d->kind == PLAN_SAVEPOINT;
@@ -51,16 +92,11 @@ int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct er
 		*ret_step = SQL_STEP_NEXT;
 		return 0;
 	}
-	if ((!d->names_tables && !savepoint) || d->kind == PLAN_DATABASE || transaction_defines(d))
+	if (!s->in_transaction || !is_transactional(d) ||
+	    (plain && !s->open && s->level == ISOLATION_READ_COMMITTED))
 		return 0;
-	if (!s->in_transaction) {
-		if (s->variables.autocommit)
-			return 0;
-		s->in_transaction = true;
-		s->read_views.on = false;
-		s->read_only = s->variables.read_only;
-	}
 	if (!s->open) {
+		s->read_log.sent = 0;
 		s->identity.transaction++;
 		s->transaction_client = s->identity.client;
 		memcpy(s->transaction_database, s->run.database, sizeof s->run.database);
@@ -71,7 +107,7 @@ int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct er
 		memcpy(s->run.database, s->transaction_database, sizeof s->run.database);
 	if (strcasecmp(s->transaction_database, s->run.database) == 0)
 		*ret_step = SQL_STEP_NEXT;
-	else if (d->kind != PLAN_READ || d->locks)
+	else if (!plain && (d->kind != PLAN_READ || d->locks))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "This version of drover doesn't yet support 'one transaction in two "
 			       "databases' (%s and %s)",
@@ -79,20 +115,21 @@ int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct er
 	return 0;
 }
 
-/* At the lower levels, clients repeat a query after a write without effect to see the newer rows.
- * Temporary tables may be newer than the snapshot. */
-uint32_t transaction_flags(const struct mysql_session *s)
+uint32_t transaction_flags(struct mysql_session *s)
 {
-	struct value level;
+	const struct run *run = &s->run;
 
-	if (s->run.step != SQL_STEP_NEXT || s->run.d.kind != PLAN_WRITE || s->run.d.temporary ||
-	    s->next_committed || !local_feature_on(s->shared->service, FEATURE_REPEATABLE))
+	if (run->step == SQL_STEP_NONE)
+		return (run->d.kind == PLAN_WRITE || run->d.locks) &&
+				       local_feature_on(s->shared->service, FEATURE_ISOLATION)
+			       ? isolation_flags(s->variables.isolation)
+			       : 0;
+	if (s->level == ISOLATION_NATIVE)
 		return 0;
-	return variables_get(&s->variables, slice_str("transaction_isolation"), &level) &&
-			       level.type == VALUE_TEXT &&
-			       slice_eq(level.s, slice_str("REPEATABLE-READ"))
-		       ? SQL_REPEATABLE
-		       : 0;
+	if (run->snapshot_client)
+		return SQL_SNAPSHOT;
+	plain_reads_put_context(s);
+	return isolation_flags(s->level) | SQL_CONTEXT;
 }
 
 bool transaction_ends_first(struct mysql_session *s)
@@ -117,13 +154,38 @@ bool transaction_ends_first(struct mysql_session *s)
 void transaction_begin(struct mysql_session *s)
 {
 	locked_leave(s);
-	s->in_transaction = true;
-	s->read_views.on = false;
-	s->read_only = s->run.d.read_only || s->next_read_only || s->variables.read_only;
+	enter_next(s, s->run.d.read_only);
+}
+
+static void aborted(struct mysql_session *s, const struct sql_answer *a)
+{
+	(void)a;
+	query_fail(s, ERR_CONFLICT, s->aborted.text);
+}
+
+/* After a lost consistent snapshot every statement fails instead, since dump tools may go on. */
+bool transaction_aborts(struct mysql_session *s, const char *why)
+{
+	if (!s->in_transaction || (s->read_views.consistent && !s->open))
+		return false;
+	if (!s->open) {
+		leave(s);
+		return false;
+	}
+	err_set(&s->aborted, ERR_CONFLICT, "%s", why);
+	s->run.again = false;
+	detour_ask(s, &(struct detour_request){.database = s->transaction_database,
+					       .step = SQL_STEP_ROLLBACK,
+					       .then = aborted});
+	return true;
 }
 
 void transaction_end(struct mysql_session *s, enum sql_step step)
 {
+	if (!s->in_transaction) { /* for AND CHAIN */
+		s->read_only = s->variables.read_only;
+		s->chosen = s->variables.isolation;
+	}
 	if (read_views_release(s, step))
 		return;
 	s->run.purpose = FOR_END;
@@ -145,13 +207,12 @@ void transaction_ended(struct mysql_session *s)
 
 	run->after = AFTER_OK;
 	run->purpose = FOR_QUERY;
-	s->next_read_only = false;
-	/* AND CHAIN begins a transaction of the same kind. */
-	if (after != AFTER_OK || !run->d.chain)
-		s->read_only = s->next_serializable = s->next_committed = false;
 	switch (after) {
 	case AFTER_OK:
-		s->in_transaction = run->d.chain;
+		s->next_read_only = false;
+		s->next_level = 0;
+		if (run->d.chain)
+			enter(s);
 		if (run->d.release && !s->procedure) {
 			run->at.p = run->at.end;
 			s->closing = true;
@@ -172,6 +233,8 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
 	int status = a->status;
 
+	if (s->run.step != SQL_STEP_NONE && status == 0)
+		plain_reads_log(s, a);
 	if (s->run.step != SQL_STEP_NONE && s->run.snapshot_client)
 		return read_views_stepped(s, a);
 	switch (s->run.step) {
@@ -179,11 +242,12 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		return status;
 	case SQL_STEP_FIRST:
 		/* A failed first statement changed nothing: the next statement counts as the first
-		 * again. */
-		s->open = status == 0;
-		s->tried = status == ERR_SQL || status == ERR_LOCKED || status == ERR_TIMEOUT;
+		 * again. At SERIALIZABLE it may hold locks. */
+		s->open = status == 0 || (status == ERR_SQL && s->level == ISOLATION_SERIALIZABLE);
+		s->tried = !s->open && (status == ERR_SQL || status == ERR_LOCKED ||
+					status == ERR_TIMEOUT || status == ERR_OUTDATED);
 		if (status == ERR_CONFLICT)
-			s->in_transaction = false;
+			leave(s);
 		return status;
 	case SQL_STEP_NEXT:
 		/* The leader has failed, so the transaction is aborted. */
@@ -191,7 +255,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		    status == ERR_CLOSED || status == ERR_UNREACHABLE)
 			status = ERR_CONFLICT;
 		if (status == ERR_CONFLICT)
-			s->open = s->in_transaction = false;
+			leave(s);
 		return status;
 	case SQL_STEP_COMMIT:
 		s->open = s->in_transaction = false;
@@ -199,7 +263,8 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 			s->run.after = AFTER_OK;
 		return status;
 	case SQL_STEP_ROLLBACK:
-		s->open = s->tried = s->in_transaction = false;
+		s->tried = false;
+		leave(s);
 		return 0;
 	}
 	return status;
@@ -208,11 +273,11 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 /* --- savepoints --- */
 
 /* In MySQL a savepoint takes the place of an older one of its name; in SQLite both stay. So each
- * gets a name of its own. Those that are set while there are only snapshots have the id 0
- * (read_views.h). */
+ * gets a name of its own. Those that are set before the leader has the transaction have the id 0
+ * (ISOLATION_START_SAVEPOINT). */
 struct savepoint {
 	struct savepoint *below;
-	uint64_t id, transaction;
+	uint64_t id;
 	size_t name_n;
 	uint8_t name[];
 };
@@ -261,16 +326,17 @@ static void succeed_locally(struct mysql_session *s)
 
 void transaction_savepoint(struct mysql_session *s, const struct ast *x)
 {
-	bool local = read_views_active(s) && !s->open;
+	if (!s->in_transaction && !s->variables.autocommit && x->word == W_SAVEPOINT)
+		enter_next(s, false);
+	bool local = s->in_transaction && !s->open &&
+		     (s->level != ISOLATION_NATIVE || read_views_active(s));
 
-	/* An earlier transaction's are gone. */
-	if ((!s->open && !local) ||
-	    (s->savepoints && s->savepoints->transaction != s->identity.transaction))
+	if (!s->open && !local) /* an earlier transaction's are gone */
 		forget(s, NULL);
 	if (x->word == W_SAVEPOINT) {
 		if (local)
 			succeed_locally(s);
-		else if (s->in_transaction || !s->variables.autocommit)
+		else if (s->in_transaction)
 			ask(s, "SAVEPOINT", ++s->savepoint_ids);
 		else
 			query_succeed(s, 0, 0);
@@ -301,11 +367,13 @@ void transaction_savepoint_done(struct mysql_session *s)
 			return; /* ROLLBACK TO then says that there is none */
 		p->below = s->savepoints;
 		p->id = s->open ? s->savepoint_ids : 0;
-		p->transaction = s->identity.transaction;
 		p->name_n = x->text.n;
 		memcpy(p->name, x->text.p, x->text.n);
 		s->savepoints = p;
 	} else if (old) {
+		struct read_view *snapshot = read_views_find(s, s->transaction_database);
+		if (snapshot && x->word != W_RELEASE)
+			snapshot->records = 0;
 		forget(s, x->word == W_RELEASE ? old->below : old);
 	}
 }

@@ -1,8 +1,8 @@
-#include "agent/store/transaction/held.h"
+#include "agent/store/lock/held.h"
 
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/transaction/locks.h"
-#include "agent/store/transaction/relations.h"
+#include "agent/store/lock/locks.h"
+#include "agent/store/lock/relations.h"
 #include "common/mysql/temporary.h"
 
 #include <ctype.h>
@@ -178,11 +178,11 @@ int held_check(const struct schema *s, const struct write_set *t, uint64_t clien
 	uint64_t table = 0;
 
 	/* The rows beyond the limit are not listed, so they may be in any table. */
-	if (t->n == WRITE_SET_MAX && held_by_others(s, client))
+	if (t->overflowed && held_by_others(s, client))
 		return err_set(e, ERR_LOCKED, "another client has locked tables");
 	for (size_t i = 0; i < t->n && s->held_n; i++) {
 		/* Rows of the same table are usually adjacent. */
-		if (t->items[i].kind != WRITE_SET_ROW || t->items[i].table == table)
+		if (t->items[i].kind > WRITE_SET_SAME_ROW || t->items[i].table == table)
 			continue;
 		table = t->items[i].table;
 		for (uint32_t k = 0; k < s->held_n; k++)
@@ -192,13 +192,12 @@ int held_check(const struct schema *s, const struct write_set *t, uint64_t clien
 	return 0;
 }
 
-int held_check_query(struct schema *s, const char *table, uint64_t client, struct err *e)
+int held_check_query(struct schema *s, uint64_t table, uint64_t client, struct err *e)
 {
-	uint64_t hash = relations_hash(table);
 	int code = schema_load(s, e);
 
 	for (uint32_t i = 0; i < s->held_n && !code; i++)
-		if (s->held[i].client != client && s->held[i].table == hash && s->held[i].alone)
+		if (s->held[i].client != client && s->held[i].table == table && s->held[i].alone)
 			code = refuse(&s->held[i], e);
 	return code;
 }
@@ -248,10 +247,7 @@ int held_check_new(struct schema *s, const struct locks *l, uint64_t client, str
 			if (s->held[k].client != client && s->held[k].table == h->table &&
 			    (s->held[k].alone || h->alone))
 				return refuse(h, e);
-		bool written = l->everything != NULL;
-		for (size_t k = 0; k < l->tables_n; k++)
-			written |= l->tables[k].table == h->table;
-		if (written)
+		if (l->everything || locks_next(l, h->table, NULL))
 			return err_set(e, ERR_LOCKED, "an open transaction holds rows of table %s",
 				       h->name);
 	}

@@ -1,9 +1,9 @@
-#include "agent/mysql/session/read_views.h"
+#include "agent/mysql/session/transaction/read_views.h"
 
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction.h"
+#include "agent/mysql/session/transaction/transaction.h"
 #include "common/clock.h"
 
 #include <sodium.h>
@@ -12,20 +12,24 @@
 #include <string.h>
 #include <strings.h>
 
-static void drop_first(struct read_views *all)
-{
-	struct read_view *p = all->first;
+#define REFRESH_MS 1000
 
-	all->first = p->next;
+static void drop_first(struct mysql_session *s)
+{
+	struct read_view *p = s->read_views.first;
+
+	s->read_views.first = p->next;
+	if (p->local)
+		local_snapshot_end(s->shared->service, p->group, p->client, s->transaction_number);
 	catalog_free(p->catalog);
 	free(p);
 }
 
-void read_views_done(struct read_views *all)
+void read_views_done(struct mysql_session *s)
 {
-	while (all->first)
-		drop_first(all);
-	all->on = false;
+	while (s->read_views.first)
+		drop_first(s);
+	s->read_views.on = s->read_views.consistent = false;
 }
 
 bool read_views_active(const struct mysql_session *s)
@@ -33,7 +37,7 @@ bool read_views_active(const struct mysql_session *s)
 	return s->read_views.on && s->in_transaction;
 }
 
-static struct read_view *find(const struct mysql_session *s, const char *database)
+struct read_view *read_views_find(const struct mysql_session *s, const char *database)
 {
 	struct read_view *p = s->read_views.first;
 
@@ -61,37 +65,60 @@ static struct read_view *add(struct mysql_session *s, const char *database)
 static void ask(struct mysql_session *s, const struct read_view *p, enum sql_step step,
 		const char *sql, void (*then)(struct mysql_session *s, const struct sql_answer *a))
 {
-	detour_ask(s, &(struct detour_request){.database = p->database,
-					       .sql = slice_str(sql),
-					       .step = step,
-					       .client = p->client,
-					       .then = then});
+	detour_ask(s, &(struct detour_request){
+			      .database = p->database,
+			      .sql = slice_str(sql),
+			      .flags = s->open && s->level != ISOLATION_NATIVE ? SQL_LOCK : 0,
+			      .step = step,
+			      .client = p->client,
+			      .then = then});
 }
 
-/* Any query makes a transaction take its snapshot. */
+/* Any query makes a transaction take its snapshot. A replica must first learn the leader's commit
+ * index, through a forwarded read; then() has to call this again. */
 static void take(struct mysql_session *s, struct read_view *p,
 		 void (*then)(struct mysql_session *s, const struct sql_answer *a))
 {
+	if (p->state == READ_VIEW_WANTED && s->variables.defaults.replica &&
+	    s->level != ISOLATION_NATIVE) {
+		p->state = READ_VIEW_CONFIRMING;
+		detour_ask(s, &(struct detour_request){.database = p->database,
+						       .sql = slice_str("SELECT 1"),
+						       .linearizable = true,
+						       .then = then});
+		return;
+	}
 	p->state = READ_VIEW_OPEN;
 	ask(s, p, SQL_STEP_FIRST, "SELECT 1", then);
 }
 
+static void lose(struct read_view *p, const struct sql_answer *a)
+{
+	p->state = READ_VIEW_LOST;
+	snprintf(p->why, sizeof p->why, "%.*s", (int)a->message.n,
+		 a->message.n ? (const char *)a->message.p : "");
+}
+
 int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct read_view *p = find(s, s->run.database);
+	struct read_view *p = read_views_find(s, s->run.database);
 	int status = a->status;
 
 	if (!p)
 		return status;
 	p->used_ms = clock_mono_ms();
+	if (s->run.step == SQL_STEP_FIRST) {
+		p->group = a->group;
+		p->index = a->index;
+		p->local = s->level != ISOLATION_NATIVE && !s->run.sent_on;
+	}
+	if (status)
+		p->records = 0;
 	if (status == ERR_NOT_LEADER || status == ERR_UNKNOWN_OUTCOME || status == ERR_CLOSED ||
 	    status == ERR_UNREACHABLE)
 		status = ERR_CONFLICT;
-	if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST)) {
-		p->state = READ_VIEW_LOST;
-		snprintf(p->why, sizeof p->why, "%.*s", (int)a->message.n,
-			 a->message.n ? (const char *)a->message.p : "");
-	}
+	if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
+		lose(p, a);
 	return status;
 }
 
@@ -102,14 +129,17 @@ static void take_next(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct read_view *p = s->read_views.first;
 
+	for (struct read_view *q = p; q && a && a->status; q = q->next)
+		if (q->state == READ_VIEW_CONFIRMING)
+			lose(q, a);
 	if (a && a->status && p->state == READ_VIEW_LOST &&
 	    strcasecmp(p->database, s->database) == 0) {
-		read_views_done(&s->read_views);
+		read_views_done(s);
 		s->in_transaction = false;
 		answer_fail(s, a);
 		return;
 	}
-	while (p && p->state != READ_VIEW_WANTED)
+	while (p && p->state >= READ_VIEW_OPEN)
 		p = p->next;
 	if (p)
 		take(s, p, take_next);
@@ -123,14 +153,21 @@ void read_views_begin(struct mysql_session *s)
 	unsigned n = 0;
 	bool ok = true;
 
-	read_views_done(&s->read_views);
-	s->identity.transaction++;
+	/* As in MySQL, it has no effect at READ COMMITTED. */
+	if (s->level == ISOLATION_READ_COMMITTED) {
+		warnings_add(&s->warnings, WARNING_WARNING, 138,
+			     slice_str("WITH CONSISTENT SNAPSHOT was ignored, because the "
+				       "isolation level is READ COMMITTED"));
+		query_succeed(s, 0, 0);
+		return;
+	}
 	if (shared_has_database(s->shared, s->database) && access_privileges(s, s->database)) {
 		ok = add(s, s->database) != NULL;
 		n++;
 	}
 	for (size_t i = 0; ok && (name = shared_database(s->shared, i)); i++)
-		if (!find(s, name) && access_privileges(s, name) && ++n <= READ_VIEWS_AT_START_MAX)
+		if (!read_views_find(s, name) && access_privileges(s, name) &&
+		    ++n <= READ_VIEWS_AT_START_MAX)
 			ok = add(s, name) != NULL;
 	if (!ok) {
 		s->in_transaction = false;
@@ -145,7 +182,7 @@ void read_views_begin(struct mysql_session *s)
 			 READ_VIEWS_AT_START_MAX, n);
 		warnings_add(&s->warnings, WARNING_WARNING, 138, slice_str(text));
 	}
-	s->read_views.on = true;
+	s->read_views.on = s->read_views.consistent = true;
 	take_next(s, NULL);
 }
 
@@ -162,12 +199,12 @@ bool read_views_release(struct mysql_session *s, enum sql_step step)
 
 	all->on = false;
 	all->end = step;
-	while (all->first && all->first->state != READ_VIEW_OPEN)
-		drop_first(all);
+	while (all->first && (all->first->state != READ_VIEW_OPEN || all->first->local))
+		drop_first(s);
 	if (!all->first)
 		return false;
 	ask(s, all->first, SQL_STEP_ROLLBACK, "", released);
-	drop_first(all);
+	drop_first(s);
 	return true;
 }
 
@@ -185,6 +222,8 @@ static bool keeps_alive(struct mysql_session *s)
 	uint64_t after_ms = s->shared->conf->transaction_idle_ms / 4;
 	struct read_views *all = &s->read_views;
 
+	if (!all->consistent && after_ms > REFRESH_MS)
+		after_ms = REFRESH_MS;
 	/* The time is fixed for a round, so that slow answers cannot prolong it without end. */
 	if (!all->round_ms)
 		all->round_ms = clock_mono_ms();
@@ -204,7 +243,7 @@ static void marked(struct mysql_session *s, const struct sql_answer *a)
 		answer_fail(s, a);
 		return;
 	}
-	find(s, s->run.database)->has_savepoint = true;
+	read_views_find(s, s->run.database)->has_savepoint = true;
 	query_run_sql(s);
 }
 
@@ -212,7 +251,7 @@ static void marked(struct mysql_session *s, const struct sql_answer *a)
 static bool promote(struct mysql_session *s, struct read_view *p)
 {
 	if (s->savepoints && !p->has_savepoint) {
-		ask(s, p, SQL_STEP_NEXT, "SAVEPOINT s0", marked);
+		ask(s, p, SQL_STEP_NEXT, "SAVEPOINT " ISOLATION_START_SAVEPOINT, marked);
 		return true;
 	}
 	p->state = READ_VIEW_PROMOTED;
@@ -222,23 +261,61 @@ static bool promote(struct mysql_session *s, struct read_view *p)
 	return false;
 }
 
+/* Nothing has been read yet, so the next statement may try again. */
+static void taken(struct mysql_session *s, const struct sql_answer *a)
+{
+	if (a->status) {
+		read_views_find(s, s->run.database)->state = READ_VIEW_WANTED;
+		answer_fail(s, a);
+	} else {
+		query_run_sql(s);
+	}
+}
+
+static bool is_outdated(const struct mysql_session *s, const struct read_view *p)
+{
+	return catalogs_newest(s, p->database) > p->index;
+}
+
+/* Only the leader has the transaction's rows, and tables that are newer than the snapshot. */
+static bool needs_leader(const struct mysql_session *s, const struct read_view *p)
+{
+	const struct plan *d = &s->run.d;
+
+	if (s->open)
+		return d->temporary || strcasecmp(s->transaction_database, p->database) == 0;
+	return d->temporary ||
+	       (!s->read_views.consistent && d->schema != READ_VIEWS_SCHEMA && is_outdated(s, p));
+}
+
+void read_views_use(struct mysql_session *s, const struct read_view *p)
+{
+	s->run.snapshot_client = p->client;
+	if (s->run.d.schema == READ_VIEWS_SCHEMA)
+		s->run.d.schema = 0;
+}
+
 bool read_views_route(struct mysql_session *s, bool locks)
 {
 	struct run *run = &s->run;
-	struct plan *d = &run->d;
+	const struct plan *d = &run->d;
+	bool native = s->level == ISOLATION_NATIVE, plain = plain_reads_include(s, locks);
+	bool describes = !d->names_tables && d->schema && s->read_views.consistent;
 	char text[ERR_TEXT_MAX];
 
 	run->snapshot_client = 0;
-	if (!read_views_active(s) || (!d->names_tables && !d->schema) ||
+	if (!read_views_active(s) || (!d->names_tables && !describes) ||
 	    d->kind == PLAN_SAVEPOINT || d->kind == PLAN_DATABASE || transaction_defines(d) ||
 	    transaction_forbids(s))
 		return false;
 	if (keeps_alive(s))
 		return true;
-	struct read_view *p = find(s, run->database);
-	if (!p) {
-		if ((p = add(s, run->database)))
-			take(s, p, go_on);
+	struct read_view *p = read_views_find(s, run->database);
+	if (!native && !plain && !describes && (!p || p->state != READ_VIEW_LOST))
+		return false;
+	if (!p || p->state < READ_VIEW_OPEN) {
+		if (p || (p = add(s, run->database)))
+			take(s, p, taken);
 		else
 			query_fail(s, ERR_NOMEM, "no memory for a snapshot");
 		return true;
@@ -250,13 +327,11 @@ bool read_views_route(struct mysql_session *s, bool locks)
 		query_fail(s, ERR_CONFLICT, text);
 		return true;
 	}
-	if (p->state == READ_VIEW_PROMOTED)
+	if (p->state == READ_VIEW_PROMOTED || (plain && needs_leader(s, p)))
 		return false;
-	if ((d->kind != PLAN_READ && d->kind != PLAN_SET) || locks || d->temporary)
-		return !s->open && promote(s, p);
-	run->snapshot_client = p->client;
-	if (d->schema == READ_VIEWS_SCHEMA)
-		d->schema = 0;
+	if (!plain && ((d->kind != PLAN_READ && d->kind != PLAN_SET) || locks || d->temporary))
+		return native && !s->open && promote(s, p);
+	read_views_use(s, p);
 	return false;
 }
 
@@ -266,8 +341,11 @@ struct read_view *read_views_for_plan(const struct mysql_session *s, const char 
 {
 	if (!read_views_active(s) || s->run.plans_newest || temporaries_any(&s->temporaries))
 		return NULL;
-	struct read_view *p = find(s, database);
-	return p && p->state == READ_VIEW_OPEN ? p : NULL;
+	struct read_view *p = read_views_find(s, database);
+	if (!p || p->state != READ_VIEW_OPEN)
+		return NULL;
+	bool always = s->level == ISOLATION_NATIVE || (s->read_views.consistent && !s->open);
+	return always || is_outdated(s, p) ? p : NULL;
 }
 
 void read_views_take_catalog(struct read_view *p, struct catalog *take_catalog)

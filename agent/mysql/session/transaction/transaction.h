@@ -1,25 +1,32 @@
 /* A session's transactions and savepoints. The cluster's transaction
- * (agent/store/transaction/transaction.h) begins with the first statement that accesses data.
+ * (agent/store/transaction/transaction.h) begins with the first write or locking read; below
+ * feature level 3 with the first statement that accesses data.
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_TRANSACTION_H
-#define DROVER_AGENT_MYSQL_SESSION_TRANSACTION_H
+#ifndef DROVER_AGENT_MYSQL_SESSION_TRANSACTION_TRANSACTION_H
+#define DROVER_AGENT_MYSQL_SESSION_TRANSACTION_TRANSACTION_H
 
 #include "agent/planner/plan.h"
 
 struct mysql_session;
 
-/* Which step of a transaction the current statement is. ERR_UNSUPPORTED, ERR_REFUSED. */
-int transaction_step(struct mysql_session *s, enum sql_step *ret_step, struct err *e);
+/* Which step of a transaction the current statement is; `plain` as in plain_reads.h.
+ * ERR_UNSUPPORTED, ERR_REFUSED. */
+int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e);
 /* Must the open transaction be committed before the statement? If so, the commit has been started,
  * and the statement follows it. */
 bool transaction_ends_first(struct mysql_session *s);
 /* Is it a write, and the transaction READ ONLY? */
 bool transaction_forbids(const struct mysql_session *s);
-/* SQL_REPEATABLE, if the current step is a write at that isolation level; else 0. */
-uint32_t transaction_flags(const struct mysql_session *s);
+/* The flags for the isolation level of the request that is being sent. May fill run.context. */
+uint32_t transaction_flags(struct mysql_session *s);
 /* Does the statement change definitions? */
 bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_session *s);
+/* Begins one for the current statement, if autocommit is off and it needs one. */
+void transaction_begin_implicitly(struct mysql_session *s);
+/* Call before error 1213, which promises a rollback. true: that is in progress, and the error
+ * follows. */
+bool transaction_aborts(struct mysql_session *s, const char *why);
 void transaction_end(struct mysql_session *s, enum sql_step step);
 /* Applies the result of a step to the transaction; returns the status for the client. */
 int transaction_stepped(struct mysql_session *s, const struct sql_answer *a);

@@ -1,18 +1,20 @@
-/* START TRANSACTION WITH CONSISTENT SNAPSHOT.
+/* The snapshots of a transaction at REPEATABLE READ or SERIALIZABLE, one for each database that it
+ * reads (agent/store/transaction/frozen.h).
  *
- * A transaction of the cluster belongs to one database, and the statement does not say which will
- * be read: mariadb-dump chooses it afterwards. So the statement begins one transaction in each
- * database that the user may read, under a client id of its own, and makes it take its snapshot.
- *
- *   - Queries run on the snapshot of their database and are planned with its table definitions, so
- *     later schema changes are as invisible as later rows.
- *   - The first write or locking read promotes its database's snapshot to the session's ordinary
- *     transaction (transaction.c). Until then savepoints exist only in the session.
- *   - A snapshot is lost when its leader changes or transactions.total_ms passes. From then on
- *     every statement on that database fails until the transaction ends; none reads newer data.
+ *   - A snapshot is taken at the first plain read of its database, under a client id of its own.
+ * This node holds it, or the leader if this node lacks the data or knows no leader.
+ *   - After a schema change, queries are planned with the snapshot's table definitions, so that the
+ *     change is as invisible as later rows.
+ *   - A snapshot is lost when transactions.total_ms passes, or with the leader that holds it. No
+ *     read of the transaction sees newer data instead.
  *   - While the session is active, it keeps the snapshots that it does not use from going idle.
  *
- * The snapshots are taken one after the other. Of two writes to different databases that both
+ * START TRANSACTION WITH CONSISTENT SNAPSHOT does not say which database will be read: mariadb-dump
+ * chooses it afterwards. So it takes a snapshot of each that the user may read. Below feature level
+ * 3 these are native transactions, and the first write or locking read promotes one to the
+ * session's.
+ *
+ * Its snapshots are taken one after the other. Of two writes to different databases that both
  * commit during the statement, the later may be visible without the earlier. Taking them under
  * FLUSH TABLES WITH READ LOCK (read_lock.h) excludes that.
  *
@@ -21,8 +23,8 @@
  *
  * Threads: the MySQL server's; read_views_stepped() the one that has the connection.
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H
-#define DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H
+#ifndef DROVER_AGENT_MYSQL_SESSION_TRANSACTION_READ_VIEWS_H
+#define DROVER_AGENT_MYSQL_SESSION_TRANSACTION_READ_VIEWS_H
 
 #include "agent/planner/schema/catalog.h"
 
@@ -32,13 +34,23 @@
  * with it is planned again with the newest definitions (ERR_OUTDATED). */
 #define READ_VIEWS_SCHEMA 1
 
-enum read_view_state { READ_VIEW_WANTED, READ_VIEW_OPEN, READ_VIEW_PROMOTED, READ_VIEW_LOST };
+enum read_view_state {
+	READ_VIEW_WANTED,
+	READ_VIEW_CONFIRMING,
+	READ_VIEW_OPEN,
+	READ_VIEW_PROMOTED,
+	READ_VIEW_LOST
+};
 
 struct read_view {
 	struct read_view *next;
 	char database[SQL_NAMESPACE_MAX];
 	enum read_view_state state;
 	uint64_t client, used_ms;
+	uint64_t group, index;	 /* its newest entry */
+	uint64_t records;	 /* it has the rows of so many records of the transaction */
+	bool local;		 /* this node holds it */
+	bool unlogged;		 /* the read log is full */
 	struct catalog *catalog; /* NULL: not read yet */
 	bool has_savepoint;	 /* s0, which stands for all that were set before the promotion */
 	char why[200];		 /* it was lost */
@@ -46,14 +58,19 @@ struct read_view {
 
 struct read_views {
 	struct read_view *first;
-	bool on;	   /* the session's latest transaction began with them */
+	bool on;	   /* the session's latest transaction uses them */
+	bool consistent;   /* … and began WITH CONSISTENT SNAPSHOT */
 	uint64_t round_ms; /* when it began to refresh idle ones; 0: it does not */
 	enum sql_step end; /* the step that follows read_views_release() */
 };
 
 struct mysql_session;
 
-void read_views_done(struct read_views *all);
+/* Ends those that this node holds, and leaves the others to expire. */
+void read_views_done(struct mysql_session *s);
+struct read_view *read_views_find(const struct mysql_session *s, const char *database);
+/* Directs run.d to a snapshot. */
+void read_views_use(struct mysql_session *s, const struct read_view *p);
 /* Is the session in such a transaction? */
 bool read_views_active(const struct mysql_session *s);
 

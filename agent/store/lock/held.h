@@ -10,8 +10,8 @@
  *
  * Threads: the store's.
  */
-#ifndef DROVER_AGENT_STORE_TRANSACTION_HELD_H
-#define DROVER_AGENT_STORE_TRANSACTION_HELD_H
+#ifndef DROVER_AGENT_STORE_LOCK_HELD_H
+#define DROVER_AGENT_STORE_LOCK_HELD_H
 
 #include "agent/store/schema.h"
 
@@ -35,7 +35,7 @@ bool held_by_others(const struct schema *s, uint64_t client);
 /* May this client write these rows? */
 int held_check(const struct schema *s, const struct write_set *t, uint64_t client, struct err *e);
 /* May it lock what it reads in this table? */
-int held_check_query(struct schema *s, const char *table, uint64_t client, struct err *e);
+int held_check_query(struct schema *s, uint64_t table, uint64_t client, struct err *e);
 /* May it change these definitions? */
 int held_check_text(const struct schema *s, struct slice sql, uint64_t client, struct err *e);
 /* May it have the locks that it has just made? */

@@ -1,0 +1,124 @@
+#include "agent/mysql/session/transaction/plain_reads.h"
+
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/submit.h"
+
+bool plain_reads_include(const struct mysql_session *s, bool locks)
+{
+	const struct plan *d = &s->run.d;
+
+	return s->in_transaction && s->level != ISOLATION_NATIVE && !locks &&
+	       !s->run.reads_latest && d->names_tables &&
+	       (d->kind == PLAN_READ || d->kind == PLAN_SET || d->kind == PLAN_AUTO);
+}
+
+static void refuse_outdated(struct mysql_session *s)
+{
+	query_refuse(s, 1412, "HY000", "Table definition has changed, please retry transaction");
+}
+
+static void ask_again(struct mysql_session *s, const struct sql_answer *a)
+{
+	if (a->status == ERR_OUTDATED)
+		refuse_outdated(s);
+	else if (a->status)
+		answer_fail(s, a);
+	else
+		query_run_sql(s);
+}
+
+static void read_snapshot(struct mysql_session *s, struct read_view *p,
+			  const struct isolation_rows *own)
+{
+	struct run *run = &s->run;
+
+	buf_clear(&run->context);
+	isolation_context_put(&run->context, &(struct isolation_context){.records = p->records,
+									 .data = own->rows});
+	p->records = own->records;
+	if (own->more) {
+		detour_ask(s, &(struct detour_request){.database = p->database,
+						       .sql = slice_str("SELECT 1"),
+						       .flags = SQL_CONTEXT,
+						       .step = SQL_STEP_NEXT,
+						       .client = p->client,
+						       .then = ask_again});
+		return;
+	}
+	read_views_use(s, p);
+	run->step = SQL_STEP_NEXT;
+	submit_query(s, SQL_PLAIN | SQL_CONTEXT);
+}
+
+bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct run *run = &s->run;
+	struct read_view *p = read_views_find(s, run->database);
+	struct isolation_rows own;
+	/* The leader could prepare it, or else it had been planned for the snapshot. */
+	bool sent_back = run->snapshot_client && run->flags & SQL_CONTEXT;
+	bool too_new =
+		sent_back && ((a->status == ERR_SQL && slice_begins(a->message, "no such ")) ||
+			      (a->status == ERR_OUTDATED && (run->plans_newest || !run->d.schema)));
+
+	if (p && isolation_rows_get(a, &own)) {
+		read_snapshot(s, p, &own);
+	} else if ((too_new && run->d.temporary) ||
+		   (a->status == ERR_REFUSED && run->d.kind == PLAN_AUTO)) {
+		run->reads_latest = true;
+		query_run_sql(s);
+	} else if (too_new) {
+		refuse_outdated(s);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static bool is_validated(const struct mysql_session *s)
+{
+	return s->level == ISOLATION_SERIALIZABLE || s->variables.snapshot_isolation;
+}
+
+void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
+{
+	const struct run *run = &s->run;
+	struct read_view *p = read_views_find(s, run->database);
+	bool latest = run->reads_latest && run->d.temporary && run->d.kind == PLAN_READ &&
+		      run->purpose == FOR_QUERY;
+	struct buf *log = &s->read_log.entries;
+	struct isolation_rows own;
+	struct sql_request q;
+
+	if (!run->snapshot_client && is_validated(s))
+		s->read_log.sent = log->len;
+	if (!p || p->unlogged || !(run->flags & SQL_PLAIN || latest) ||
+	    isolation_rows_get(a, &own) || !sql_request_decode(buf_slice(&run->body), &q))
+		return;
+	p->unlogged = log->len + q.statements.n > ISOLATION_READS_BYTES_MAX;
+	isolation_read_put(log, &(struct isolation_read){
+					.namespace = q.namespace,
+					.snapshot = p->index,
+					.results_hash = isolation_hash(a->results),
+					.statements_n = p->unlogged ? 0 : q.statements_n,
+					.statements = p->unlogged ? slice_str("") : q.statements});
+}
+
+void plain_reads_put_context(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	const struct read_view *p = read_views_find(s, run->database);
+	const struct read_log *log = &s->read_log;
+	struct isolation_context c = {.snapshot = p ? p->index : 0,
+				      .records = p ? p->records : 0,
+				      .offset = log->sent,
+				      .data = slice_str("")};
+	bool sends = is_validated(s) && run->step != SQL_STEP_ROLLBACK;
+
+	if (sends && log->entries.len > log->sent)
+		c.data = slice_of(log->entries.data + log->sent, log->entries.len - log->sent);
+	buf_clear(&run->context);
+	isolation_context_put(&run->context, &c);
+	run->context.failed |= sends && !buf_ok(&log->entries);
+}

@@ -1,0 +1,162 @@
+#include "agent/store/lock/write_set.h"
+
+#include <stdlib.h>
+
+#define CAP_KEPT 4096
+#define NEAR 16
+#define ITEMS_MAX (8 * WRITE_SET_MAX)
+
+void write_set_clear(struct write_set *t)
+{
+	if (t->cap > CAP_KEPT)
+		write_set_done(t);
+	t->n = t->rows_n = t->reads_n = 0;
+	t->alone = t->step = false;
+	t->all = t->overflowed = t->defines = t->virtual = t->cascades = false;
+	t->changed_tables = t->parent_tables = 0;
+	t->failed = 0;
+}
+
+void write_set_done(struct write_set *t)
+{
+	free(t->items);
+	*t = (struct write_set){0};
+}
+
+bool write_set_only_reads(const struct write_set *t)
+{
+	return t->n == t->reads_n && !t->all && !t->defines;
+}
+
+static bool make_room(struct write_set *t)
+{
+	if (t->overflowed || t->rows_n == (t->alone ? WRITE_SET_ALONE_MAX : WRITE_SET_MAX))
+		return false;
+	if (t->n < t->cap)
+		return true;
+	size_t cap = t->cap ? t->cap * 2 : 64;
+	struct write_set_item *more =
+		cap <= ITEMS_MAX ? realloc(t->items, cap * sizeof *more) : NULL;
+	if (!more)
+		return false;
+	t->items = more;
+	t->cap = cap;
+	return true;
+}
+
+void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name)
+{
+	if (!make_room(t)) {
+		t->all = t->overflowed = true;
+		return;
+	}
+	t->items[t->n++] = (struct write_set_item){.table = table, .name = name, .kind = kind};
+	t->rows_n += kind <= WRITE_SET_SHARES_ROW;
+	t->reads_n += kind == WRITE_SET_READS;
+}
+
+/* For items that the rows of one statement tend to repeat. */
+static void add_once(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name)
+{
+	for (size_t i = t->n; i-- > 0 && t->n - i <= NEAR;)
+		if (t->items[i].name == name && t->items[i].kind == kind)
+			return;
+	write_set_add(t, kind, table, name);
+}
+
+void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t table)
+{
+	bool keys = kind == WRITE_SET_REMOVES_KEYS || kind == WRITE_SET_KEEPS_KEYS;
+
+	add_once(t, kind, table, keys ? write_set_keys_of(table) : table);
+}
+
+static uint64_t bit_of(uint64_t table)
+{
+	return (uint64_t)1 << (table % 64);
+}
+
+static uint64_t name_of(struct hook_row *row)
+{
+	const struct schema_table *table = row->table;
+	struct value v = value_int(row->rowid);
+	uint64_t name = table->relations->table;
+
+	if (table->rowid)
+		return relations_hash_value(&v, name);
+	for (uint32_t i = 0; i < table->keys_n; i++) {
+		v = relations_value(row, (int)table->keys[i]);
+		name = relations_hash_value(&v, name);
+	}
+	return name;
+}
+
+static void add_key(struct write_set *t, const struct relation_key *key, struct hook_row *row)
+{
+	uint64_t name = relations_key_name(key, row);
+
+	if (!name)
+		return;
+	if (!key->foreign) {
+		write_set_add(t, WRITE_SET_KEY, key->table, name);
+		return;
+	}
+	t->parent_tables |= bit_of(key->table);
+	if (key->incomplete)
+		write_set_table(t, WRITE_SET_KEEPS_KEYS, key->table);
+	else
+		add_once(t, WRITE_SET_PARENT, key->table, name);
+}
+
+/* Returns whether a value of a unique key may have been removed. */
+static bool add_keys(struct write_set *t, struct hook_row *before, struct hook_row *after)
+{
+	const struct relations *r = after->table->relations;
+	bool removes = false;
+	int op = after->op;
+
+	for (uint32_t i = 0; i < r->keys_n; i++) {
+		const struct relation_key *key = &r->keys[i];
+		bool kept = op == SQLITE_UPDATE && relations_key_stays(key, before, after);
+		if (op != SQLITE_DELETE && (!kept || (key->foreign && key->incomplete)))
+			add_key(t, key, after);
+		if (op == SQLITE_INSERT || key->foreign)
+			continue;
+		if (!kept)
+			add_key(t, key, before);
+		removes |= !kept || key->incomplete;
+	}
+	return removes;
+}
+
+void write_set_change(struct write_set *t, struct hook_row *before, struct hook_row *after,
+		      bool same)
+{
+	const struct relations *r = after->table->relations;
+	int op = after->op;
+
+	t->virtual |= r->shadow;
+	if (t->overflowed)
+		return;
+	uint64_t old = op == SQLITE_INSERT ? 0 : name_of(before);
+	uint64_t new = op == SQLITE_DELETE ? 0 : name_of(after);
+	bool removes = old && old != new;
+	if (old)
+		write_set_add(t, same ? WRITE_SET_SAME_ROW : WRITE_SET_ROW, r->table, old);
+	if (new != 0 && new != old)
+		write_set_add(t, WRITE_SET_NEW_ROW, r->table, new);
+	if (!t->alone || op != SQLITE_INSERT)
+		removes |= add_keys(t, before, after);
+	if (removes)
+		write_set_table(t, WRITE_SET_REMOVES_KEYS, r->table);
+	t->changed_tables |= bit_of(r->table);
+	t->cascades |= (r->triggers >> op & 1) || (removes && r->referenced);
+	if (before->failed || after->failed)
+		t->failed = err_set(&t->err, ERR_NOMEM, "a changed row could not be read");
+}
+
+bool write_set_relates(const struct write_set *t, bool late)
+{
+	return t->all || t->alone || t->cascades ||
+	       (t->parent_tables & (late ? UINT64_MAX : t->changed_tables));
+}

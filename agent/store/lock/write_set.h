@@ -1,0 +1,82 @@
+/* What a request has changed, wants to lock and depends on, as 64-bit names (relations.h).
+ *
+ * The capture's hook adds the changes; transaction/claims.h adds the rest. Rows whose change the
+ * request itself undoes (ROLLBACK TO a savepoint) stay in the set. Above WRITE_SET_MAX rows, or
+ * without memory, the request counts as one that changes everything.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_LOCK_WRITE_SET_H
+#define DROVER_AGENT_STORE_LOCK_WRITE_SET_H
+
+#include "agent/store/lock/relations.h"
+
+#define WRITE_SET_MAX (1u << 20)
+#define WRITE_SET_ALONE_MAX 16384 /* the same while no transaction is open */
+
+enum write_set_kind {
+	WRITE_SET_ROW,	     /* a row was changed or deleted */
+	WRITE_SET_NEW_ROW,   /* a row was inserted */
+	WRITE_SET_SAME_ROW,  /* a row was updated with the values that it had */
+	WRITE_SET_LOCKS_ROW, /* FOR UPDATE */
+	WRITE_SET_SHARES_ROW,
+	WRITE_SET_KEY,	  /* a value of a unique key was added or removed */
+	WRITE_SET_PARENT, /* a new row refers to this value of the table's key */
+	/* The others concern a whole table. */
+	WRITE_SET_REMOVES_KEYS, /* some values of its unique keys were removed */
+	WRITE_SET_KEEPS_KEYS,	/* none may be removed */
+	WRITE_SET_USES,		/* its AUTOINCREMENT counter has changed */
+	WRITE_SET_LOCKS_TABLE,
+	WRITE_SET_SHARES_TABLE,
+	WRITE_SET_DEFINES, /* its definition has changed, and perhaps every row */
+	WRITE_SET_READS,   /* the result depends on rows of it that the set does not list */
+};
+
+struct write_set_item {
+	uint64_t table, name;
+	enum write_set_kind kind;
+};
+
+struct write_set {
+	struct write_set_item *items;
+	size_t n, cap;
+	size_t rows_n;	/* items that are rows */
+	size_t reads_n; /* WRITE_SET_READS items */
+	/* Set by the owner. */
+	bool alone; /* nobody holds locks, so the keys of inserted rows are left out */
+	bool step;  /* of an open transaction, whose schema changes lock everything */
+
+	bool all;	 /* it counts as changing everything */
+	bool overflowed; /* … because items are missing */
+	bool defines;	 /* the schema has changed */
+	bool virtual;	 /* some rows belong to a full-text or R-tree table */
+	bool cascades;	 /* triggers or foreign keys may have acted on other rows */
+	uint64_t changed_tables, parent_tables; /* one bit for each, by its hash */
+	int failed;
+	struct err err;
+};
+
+void write_set_clear(struct write_set *t);
+void write_set_done(struct write_set *t);
+/* Whether there is nothing to lock. */
+bool write_set_only_reads(const struct write_set *t);
+
+/* Called by SQLite's preupdate hook, with the table's relations loaded. `same`: an UPDATE that
+ * changes nothing. A failure is stored in t->failed. */
+void write_set_change(struct write_set *t, struct hook_row *before, struct hook_row *after,
+		      bool same);
+void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name);
+void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t table);
+
+/* Must triggers and foreign keys be off when the same changes are made again, row by row? That is
+ * so if they act on other rows, or if a row may come before the one that it refers to. `late`:
+ * foreign keys are not checked after each statement. */
+bool write_set_relates(const struct write_set *t, bool late);
+
+/* The name that stands for all values of a table's unique keys. */
+static inline uint64_t write_set_keys_of(uint64_t table)
+{
+	return table + 1;
+}
+
+#endif

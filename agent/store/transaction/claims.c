@@ -1,0 +1,307 @@
+#include "agent/store/transaction/claims.h"
+
+#include "agent/store/functions/functions.h"
+#include "agent/store/lock/held.h"
+#include "agent/store/state.h"
+#include "agent/store/transaction/guards.h"
+#include "agent/store/transaction/probe.h"
+
+/* Instructions of SQLite's, a few milliseconds. Other writers and COMMIT run a guard again. */
+#define GUARD_STEPS_MAX 100000
+
+struct claim {
+	struct run *run;
+	struct statement *st;
+	const struct footprint *footprint;
+	struct rd params;
+	struct write_set *set;
+	enum isolation level;
+	bool locking;  /* a locking read */
+	bool protects; /* it locks what it reads, and the absence of other rows */
+	bool missed;   /* uncommitted rows might match one of its finders */
+	/* Of the finder that is running. */
+	bool takes, exclusive;
+	uint64_t found_n, found_sum;
+	struct lock_request blocked;
+};
+
+static bool is_blocked(const struct claim *k, const struct lock_request *q)
+{
+	const struct run *run = k->run;
+	struct asker who = {run->transaction ? &run->transaction->owner : NULL, run->r->waiter};
+
+	return waits_blocked(&run->ns->transactions.locks, who, q);
+}
+
+static bool is_exclusive(const struct claim *k, enum finder_role role)
+{
+	return role == FINDER_TARGET ||
+	       (k->locking && role == FINDER_SOURCE && !(k->run->r->sql->flags & SQL_SHARE));
+}
+
+/* my_unlocked(), for SKIP LOCKED. */
+static bool is_unlocked(void *ctx, const char *name, int64_t rowid)
+{
+	const struct claim *k = ctx;
+	struct value key = value_int(rowid);
+	struct lock_request q = {.name = relations_hash_value(&key, relations_hash(name)),
+				 .mode = is_exclusive(k, FINDER_SOURCE) ? LOCK_EXCLUSIVE
+									: LOCK_SHARED};
+
+	return !is_blocked(k, &q);
+}
+
+static bool on_row(void *ctx, uint64_t table, uint64_t row)
+{
+	struct claim *k = ctx;
+	struct lock_request q = {row, table, k->exclusive ? LOCK_EXCLUSIVE : LOCK_SHARED, LOCK_ROW,
+				 false};
+
+	if (is_blocked(k, &q)) {
+		k->blocked = q;
+		return false;
+	}
+	if (k->takes)
+		write_set_add(k->set, k->exclusive ? WRITE_SET_LOCKS_ROW : WRITE_SET_SHARES_ROW,
+			      table, row);
+	k->found_n++;
+	k->found_sum += row;
+	return !k->set->overflowed;
+}
+
+/* `takes`: the rows are to be locked. Otherwise the statement only waits for them. */
+static int find(struct claim *k, const struct finder *f, bool takes, struct err *e)
+{
+	struct run *run = k->run;
+
+	k->takes = takes;
+	k->exclusive = is_exclusive(k, f->role);
+	k->found_n = k->found_sum = 0;
+	sqlite3_stmt_status(f->stmt, SQLITE_STMTSTATUS_VM_STEP, true);
+	int code = footprint_find(run->c, f->stmt, &f->keys, k->params, on_row, k, e);
+	if (!code && k->blocked.mode)
+		code = claims_refuse(run->ns, run->transaction, run->r, &k->blocked, e);
+	return code;
+}
+
+static void add_tables(struct claim *k, enum write_set_kind kind, const uint64_t *tables,
+		       uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++)
+		write_set_table(k->set, kind, tables[i]);
+}
+
+static void add_all_tables(struct claim *k, enum write_set_kind kind)
+{
+	add_tables(k, kind, k->footprint->tables.tables, k->footprint->tables.n);
+}
+
+static enum write_set_kind table_lock(const struct claim *k, enum finder_role role)
+{
+	return is_exclusive(k, role) ? WRITE_SET_LOCKS_TABLE : WRITE_SET_SHARES_TABLE;
+}
+
+static bool protects(const struct claim *k, const struct finder *f)
+{
+	return f->role == FINDER_TARGET ? k->level == ISOLATION_SERIALIZABLE : k->protects;
+}
+
+static bool locks_rows(const struct claim *k, const struct finder *f)
+{
+	return f->role != FINDER_TARGET &&
+	       (k->protects || (k->locking && f->role == FINDER_SOURCE));
+}
+
+static bool has_all_finders(const struct footprint *f)
+{
+	for (uint32_t i = 0; i < f->finders_n; i++)
+		if (!f->finders[i].stmt)
+			return false;
+	return true;
+}
+
+/* Locks a finder's tables, and those of the conditions that only its guard would have covered. */
+static void escalate(struct claim *k, const struct finder *f)
+{
+	add_tables(k, table_lock(k, f->role), f->keys.tables, f->keys.n);
+	for (uint32_t i = 0; i < k->footprint->finders_n; i++) {
+		const struct finder *other = &k->footprint->finders[i];
+		if (!other->stmt && other->role == FINDER_CONDITION)
+			add_tables(k, WRITE_SET_SHARES_TABLE, other->keys.tables, other->keys.n);
+	}
+}
+
+static void protect(struct claim *k, const struct finder *f)
+{
+	struct transaction *t = k->run->transaction;
+	bool cheap =
+		sqlite3_stmt_status(f->stmt, SQLITE_STMTSTATUS_VM_STEP, false) < GUARD_STEPS_MAX;
+
+	if (!t || (cheap && guards_add(t, k->footprint, f, k->params, k->found_sum)))
+		return;
+	/* A native query of one table promises to lock no more than its rows. */
+	if (k->level != ISOLATION_NATIVE || k->footprint->tables.n > 1)
+		escalate(k, f);
+}
+
+static bool others_use(const struct claim *k, const struct finder *f)
+{
+	const struct locks *l = &k->run->ns->transactions.locks;
+	const struct transaction *t = k->run->transaction;
+
+	for (const struct lock *held = NULL; (held = locks_next(l, f->keys.tables[0], held));)
+		if (!t || held->owner != &t->owner)
+			return true;
+	return false;
+}
+
+static int claim_rows(struct claim *k, const struct finder *f, struct err *e)
+{
+	bool needed = protects(k, f) || locks_rows(k, f);
+
+	if (!f->stmt) {
+		/* INSERT IGNORE looks for parents that way, whose keys it locks anyway. */
+		if (needed && f->role != FINDER_CONDITION && !k->footprint->ignores)
+			escalate(k, f);
+		return 0;
+	}
+	if (!needed && (f->role != FINDER_TARGET || !others_use(k, f)))
+		return 0;
+	if (f->unfiltered && protects(k, f) && k->level != ISOLATION_NATIVE) {
+		escalate(k, f);
+		return 0;
+	}
+	int code = find(k, f, locks_rows(k, f), e);
+	if (code == ERR_SQL && needed) /* it has met a row that the statement may never look at */
+		escalate(k, f);
+	if (code)
+		return code == ERR_SQL ? 0 : code;
+	if (f->point && k->found_n == f->keys.n && has_all_finders(k->footprint))
+		return 0;
+	k->missed = true;
+	if (protects(k, f))
+		protect(k, f);
+	return 0;
+}
+
+static int find_again(struct claim *k, bool takes, struct err *e)
+{
+	int code = 0;
+
+	for (uint32_t i = 0; i < k->footprint->finders_n && !code; i++) {
+		const struct finder *f = &k->footprint->finders[i];
+		if (f->stmt && (f->role == FINDER_TARGET || locks_rows(k, f)))
+			code = find(k, f, takes, e);
+	}
+	return code == ERR_SQL ? 0 : code;
+}
+
+static int find_uncommitted(void *ctx, struct err *e)
+{
+	return find_again(ctx, false, e);
+}
+
+static int before(struct claim *k, struct err *e)
+{
+	const struct footprint *f = k->footprint;
+	struct run *run = k->run;
+	int code = 0;
+
+	for (uint32_t i = 0; i < f->tables.n && k->locking && !code; i++)
+		code = held_check_query(&run->ns->schema, f->tables.tables[i], run->r->sql->client,
+					e);
+	if (f->opaque && (k->locking || k->protects))
+		add_all_tables(k, table_lock(k, FINDER_SOURCE));
+	for (uint32_t i = 0; i < f->finders_n && !code; i++)
+		code = claim_rows(k, &f->finders[i], e);
+	if (!code && k->missed && !f->skips_locked)
+		code = probe_finders(run, f, k->params, find_uncommitted, k, e);
+	return code;
+}
+
+/* Whether the rows and keys in the write set are all that a successful statement depends on. */
+static bool is_exact(const struct claim *k, bool has_rows)
+{
+	const struct footprint *f = k->footprint;
+
+	if (f->plain_insert)
+		return true;
+	if (f->scans || f->opaque || f->ignores || k->missed || !has_rows)
+		return false;
+	return f->finders_n == 0 ||
+	       (f->finders_n == 1 && f->finders->point &&
+		(k->locking || (f->finders->role == FINDER_TARGET && f->finders->keys.n == 1)));
+}
+
+/* A write that runs aside cannot see the locks, so it protects whole tables. */
+static void claim_aside(struct claim *k)
+{
+	if (k->protects && k->footprint->opaque)
+		add_all_tables(k, WRITE_SET_SHARES_TABLE);
+	for (uint32_t i = 0; i < k->footprint->finders_n; i++)
+		if (protects(k, &k->footprint->finders[i]))
+			escalate(k, &k->footprint->finders[i]);
+}
+
+/* `status` is the statement's, with its text in *e, and is returned unless something else fails. */
+static int after(struct claim *k, int status, bool has_rows, struct err *e)
+{
+	const struct footprint *f = k->footprint;
+	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || f->ignores);
+	struct err own;
+
+	if ((status && status != ERR_SQL) || (!status && is_exact(k, has_rows)))
+		return status;
+	int code = footprint_tables(&k->run->ns->schema, k->st, &own);
+	add_all_tables(k, WRITE_SET_READS);
+	if (k->level == ISOLATION_SERIALIZABLE && k->run->step) {
+		add_tables(k, WRITE_SET_SHARES_TABLE, f->trigger_tables.tables,
+			   f->trigger_tables.n);
+		if (refused)
+			add_all_tables(k, WRITE_SET_SHARES_TABLE);
+	}
+	if (!code && refused)
+		code = probe_write(k->run, k->st, &own);
+	/* More rows may match now than a moment ago. */
+	if (!code && !status && k->locking && f->timed)
+		code = find_again(k, true, &own);
+	if (code)
+		*e = own;
+	return code ? code : status;
+}
+
+int claims_run(struct run *run, struct statement *st, struct rd params, claims_execute *execute,
+	       struct err *e)
+{
+	struct namespace *ns = run->ns;
+	bool writes = st->kind == STATEMENT_WRITE,
+	     locking = !writes && run->r->sql->flags & SQL_LOCK;
+
+	if (!ns || (!run->step && !ns->store->aside &&
+		    (!ns->transactions.locks.n || !(writes || locking))))
+		return execute(run, st, e);
+	int code = footprint_of(&ns->schema, st, e);
+	if (code)
+		return code;
+	struct claim k = {.run = run,
+			  .st = st,
+			  .footprint = st->footprint,
+			  .params = params,
+			  .set = ns->capture.write_set,
+			  .level = isolation_of(run->r->sql),
+			  .locking = locking};
+	size_t rows_before = k.set->rows_n;
+	k.protects = locking ? k.level != ISOLATION_READ_COMMITTED && !k.footprint->skips_locked
+			     : writes && k.level >= ISOLATION_REPEATABLE_READ;
+	functions_ask_locks(locking ? is_unlocked : NULL, &k);
+	if (ns->store->aside && run->step)
+		claim_aside(&k);
+	else if (!ns->store->aside && (writes || locking))
+		code = before(&k, e);
+	if (!code) {
+		code = execute(run, st, e);
+		code = after(&k, code, k.set->rows_n > rows_before, e);
+	}
+	functions_ask_locks(NULL, NULL);
+	return code;
+}

@@ -1,0 +1,106 @@
+/* Requests that do not get their locks. */
+#include "agent/store/transaction/claims.h"
+
+#include "agent/store/lock/held.h"
+#include "agent/store/state.h"
+#include "common/mark.h"
+#include "common/mysql/temporary.h"
+#include "common/sql_token.h"
+
+static int describe(struct namespace *ns, const struct lock_request *wanted, struct err *e)
+{
+	static const char *const parts[] = {[LOCK_TABLE] = "a lock on",
+					    [LOCK_ROW] = "a row of",
+					    [LOCK_KEY] = "a key value of",
+					    [LOCK_PREDICATE] = "a range of rows of"};
+	const struct schema_object *o = NULL;
+
+	if (wanted->object == LOCK_NAMESPACE)
+		return err_set(e, ERR_LOCKED,
+			       "an open transaction holds the namespace, or something in it that "
+			       "this would change");
+	if (schema_load_objects(&ns->schema, e) == 0)
+		o = schema_object(&ns->schema, wanted->table);
+	return err_set(e, ERR_LOCKED, "an open transaction holds %s %s%s", parts[wanted->object],
+		       o ? "table " : "a table", o ? o->name : "");
+}
+
+int claims_refuse(struct namespace *ns, struct transaction *t, struct store_request *r,
+		  const struct lock_request *wanted, struct err *e)
+{
+	struct locks *l = &ns->transactions.locks;
+
+	if (r->sql->flags & SQL_WAITS && r->sql->wait_ms == 0)
+		return describe(ns, wanted, e);
+	if (t && !waits_begin(l, &t->owner, wanted)) {
+		MARK(transactions_wait_for_each_other);
+		return err_set(e, ERR_CONFLICT, "deadlock with other transactions");
+	}
+	if (r->queues) {
+		waits_enqueue(l, t ? &t->owner : NULL, wanted, &r->waiter);
+		/* Those that it waits for may now pass the queue. */
+		ns->store->transactions_ended += r->waiter != NULL;
+	}
+	return describe(ns, wanted, e);
+}
+
+int claims_admit(struct namespace *ns, struct transaction *t, struct store_request *r,
+		 const struct write_set *set, struct err *e)
+{
+	struct asker who = {t ? &t->owner : NULL, r->waiter};
+	struct lock_request wanted;
+
+	if (set->failed) {
+		*e = set->err;
+		return set->failed;
+	}
+	if (waits_blocked_set(&ns->transactions.locks, who, set, &wanted))
+		return claims_refuse(ns, t, r, &wanted, e);
+	return held_check(&ns->schema, set, r->sql->client, e);
+}
+
+/* A new foreign key must not refer to rows that an open transaction has deleted. */
+static void keep_parents(struct write_set *set, struct slice sql, bool in_strings)
+{
+	char name[512];
+	size_t at = 0;
+
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;) {
+		if (in_strings && t.kind == TOKEN_STRING && t.text.n > 2)
+			keep_parents(set, slice_of(t.text.p + 1, t.text.n - 2), false);
+		if (token_is_word(t, "REFERENCES") &&
+		    token_name(token_peek(sql, at), true, name, sizeof name))
+			write_set_table(set, WRITE_SET_KEEPS_KEYS, relations_hash(name));
+	}
+}
+
+int claims_define(struct run *run, struct slice sql, const struct statement_tables *tables,
+		  struct err *e)
+{
+	struct write_set *set = run->ns->capture.write_set;
+
+	if (!set || temporary_is_defined(sql))
+		return 0;
+	set->all |= tables->n > STATEMENT_TABLES_MAX;
+	for (uint32_t i = 0; i < tables->n && !set->all; i++)
+		write_set_table(set, WRITE_SET_DEFINES, tables->tables[i]);
+	keep_parents(set, sql, true);
+	return claims_admit(run->ns, run->transaction, run->r, set, e);
+}
+
+bool store_wait_is_over(struct store_request *r)
+{
+	return !r->waiter || waits_wake(r->waiter);
+}
+
+void store_wait_end(struct store *s, struct store_request *r)
+{
+	s->transactions_ended += r->waiter != NULL;
+	waits_leave(&r->waiter);
+}
+
+void claims_tried(struct store *s, struct store_request *r)
+{
+	if (r->waiter && r->status != ERR_BUSY && (r->status != ERR_LOCKED || r->waiter->woken))
+		store_wait_end(s, r);
+}

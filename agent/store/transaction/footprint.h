@@ -1,0 +1,82 @@
+/* Which tables and rows a prepared statement reads. SQLite has no hook for reads.
+ *
+ * The tables come from the statement's bytecode. For the rows, each SELECT in its text, and the
+ * UPDATE or DELETE itself, is rewritten into a finder: a query with the same FROM and WHERE that
+ * returns the keys of the rows. Where that is not possible (views, conditions with side effects,
+ * deeply correlated subqueries), the tables count as read in full.
+ *
+ * A footprint is computed when it is first needed, and freed with its statement.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_TRANSACTION_FOOTPRINT_H
+#define DROVER_AGENT_STORE_TRANSACTION_FOOTPRINT_H
+
+#include "agent/store/schema.h"
+#include "agent/store/sqlite/connection.h"
+
+#define FINDER_TABLES_MAX 16
+
+/* Tables by relations_hash(). */
+struct table_list {
+	uint64_t *tables;
+	uint32_t n;
+};
+
+/* The last columns of a finder's result: so many for a row of each table. */
+struct finder_keys {
+	uint64_t tables[FINDER_TABLES_MAX];
+	uint16_t columns[FINDER_TABLES_MAX];
+	uint32_t n;
+};
+
+enum finder_role {
+	FINDER_TARGET,	  /* the rows that an UPDATE or DELETE changes */
+	FINDER_SOURCE,	  /* rows whose values are returned or written */
+	FINDER_CONDITION, /* a subquery in the WHERE of another finder */
+};
+
+struct finder {
+	sqlite3_stmt *stmt; /* has the statement's parameters; NULL: its tables are read in full */
+	struct finder_keys keys;
+	enum finder_role role;
+	bool point;	 /* it looks up one row of each table by a unique key */
+	bool by_rowid;	 /* … and uses no index */
+	bool unfiltered; /* it returns all rows of its only table */
+};
+
+struct footprint {
+	bool plain_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
+	bool ignores;	   /* it may skip rows because of keys */
+	bool skips_locked;
+	bool timed;  /* it reads the clock */
+	bool opaque; /* the finders are incomplete: all its tables are read in full */
+	struct finder *finders;
+	uint32_t finders_n;
+	/* From the bytecode. A plain insert has these only after footprint_tables(). */
+	bool explained;
+	bool scans; /* it loops over a table, or has triggers or cascades */
+	struct table_list tables, trigger_tables;
+};
+
+/* Sets st->footprint, for a query or a write. */
+int footprint_of(struct schema *s, struct statement *st, struct err *e);
+int footprint_tables(struct schema *s, struct statement *st, struct err *e);
+void footprint_free(struct footprint *f);
+
+bool footprint_lists(const struct table_list *list, uint64_t table);
+bool footprint_list_add(struct table_list *list, uint64_t table); /* false: no memory */
+
+/* Runs a finder with its statement's parameters, under the limits of a client's statement. found()
+ * gets each row's name, and returns false to stop. */
+typedef bool footprint_found(void *ctx, uint64_t table, uint64_t row);
+int footprint_find(struct connection *c, sqlite3_stmt *finder, const struct finder_keys *keys,
+		   struct rd params, footprint_found *found, void *ctx, struct err *e);
+
+/* Calls visit() with the footprint and parameters of each statement of a request, until it returns
+ * other than 0. ERR_REFUSED: one is not a query. */
+typedef int footprint_visit(void *ctx, const struct footprint *f, struct rd params, struct err *e);
+int footprint_each(struct schema *s, const struct sql_request *q, footprint_visit *visit, void *ctx,
+		   struct err *e);
+
+#endif

@@ -1,0 +1,109 @@
+/* Reads a statement's bytecode: https://www.sqlite.org/opcode.html */
+#include "agent/store/transaction/footprint_state.h"
+
+#include <string.h>
+
+enum { ADDRESS, OPCODE, P1, P2, P3, P4 }; /* the columns of EXPLAIN */
+
+#define TRIGGER_COMMENT "-- TRIGGER "
+#define TOUCH_SUFFIX                                                                 \
+	".touch" /* MySQL's ON UPDATE CURRENT_TIMESTAMP, which uses only its own row \
+		  */
+
+struct reading {
+	const struct schema *schema;
+	struct footprint *footprint;
+	struct program program;
+	uint64_t cursors; /* a bit for each that is open on a table or index of the file */
+	bool in_trigger, failed;
+};
+
+static bool is_any(const char *opcode, const char *const *names)
+{
+	while (*names && strcmp(*names, opcode) != 0)
+		names++;
+	return *names;
+}
+
+static void add_table(struct reading *r, const struct schema_object *o)
+{
+	if (!r->footprint)
+		return;
+	r->failed |= !footprint_list_add(&r->footprint->tables, o->table);
+	if (r->in_trigger)
+		r->failed |= !footprint_list_add(&r->footprint->trigger_tables, o->table);
+}
+
+static void open_cursor(struct reading *r, uint64_t cursor, int64_t root)
+{
+	for (size_t i = 0; i < r->schema->objects_n; i++) {
+		const struct schema_object *o = &r->schema->objects[i];
+		if (o->root != root || strcmp(o->name, "sqlite_sequence") == 0)
+			continue;
+		r->cursors |= cursor;
+		r->program.uses_index |= o->index;
+		add_table(r, o);
+	}
+}
+
+/* Triggers and the actions of foreign keys follow the main program. */
+static void begin_subprogram(struct reading *r, const char *comment)
+{
+	size_t n = comment ? strlen(comment) : 0;
+	bool trigger = n > strlen(TRIGGER_COMMENT);
+	bool touch = trigger && strcmp(comment + n - strlen(TOUCH_SUFFIX), TOUCH_SUFFIX) == 0;
+
+	r->cursors = 0;
+	r->in_trigger = trigger && !touch;
+	r->program.scans |= !touch;
+}
+
+static void read_instruction(struct reading *r, sqlite3_stmt *row, const char *opcode)
+{
+	static const char *const opens[] = {"OpenRead", "OpenWrite", "ReopenIdx", NULL};
+	static const char *const loops[] = {"Next", "Prev", "Rewind", "Last", "Count", NULL};
+	uint64_t cursor = (uint64_t)1 << ((unsigned)sqlite3_column_int(row, P1) % 64);
+
+	if (is_any(opcode, opens))
+		open_cursor(r, cursor, sqlite3_column_int64(row, P2));
+	/* A finder's loop over the values of IN makes several lookups, of which some may miss. */
+	if (is_any(opcode, loops) && (r->cursors & cursor || !r->footprint))
+		r->program.scans = true;
+	r->program.scans |= strcmp(opcode, "RowSetTest") == 0; /* so does OR */
+	r->program.aggregates |= strncmp(opcode, "Agg", 3) == 0 || strcmp(opcode, "Count") == 0;
+	if (strcmp(opcode, "VOpen") != 0)
+		return;
+	r->program.scans = true;
+	for (size_t i = 0; i < r->schema->objects_n; i++)
+		if (r->schema->objects[i].shadow)
+			add_table(r, &r->schema->objects[i]);
+}
+
+int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
+		      struct program *ret_program, struct err *e)
+{
+	struct reading r = {.schema = s, .footprint = f};
+	char *sql = sqlite3_mprintf("EXPLAIN %s", sqlite3_sql(stmt));
+	sqlite3_stmt *rows = NULL;
+	int rc = SQLITE_DONE, code = schema_load_objects(s, e);
+
+	r.failed = !sql;
+	if (!code && sql)
+		code = connection_prepare(s->connection, sql, &rows, e);
+	for (bool first = true; rows && (rc = sqlite3_step(rows)) == SQLITE_ROW; first = false) {
+		const char *opcode = (const char *)sqlite3_column_text(rows, OPCODE);
+		if (!first && sqlite3_column_int(rows, ADDRESS) == 0)
+			begin_subprogram(&r, (const char *)sqlite3_column_text(rows, P4));
+		if (opcode)
+			read_instruction(&r, rows, opcode);
+		r.failed |= !opcode;
+	}
+	if (!code && rc != SQLITE_DONE)
+		code = connection_error(s->connection, e);
+	if (!code && r.failed)
+		code = err_set(e, ERR_NOMEM, "no memory for a statement's tables");
+	sqlite3_finalize(rows);
+	sqlite3_free(sql);
+	*ret_program = r.program;
+	return code;
+}

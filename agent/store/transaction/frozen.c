@@ -1,0 +1,307 @@
+#include "agent/store/transaction/frozen_state.h"
+
+#include "agent/store/define/planned.h"
+#include "agent/store/reader.h"
+#include "agent/store/sqlite/vfs.h"
+#include "common/clock.h"
+#include "common/proto/isolation.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SPARE_MS 10000
+#define QUICK_ROWS_BYTES 16384
+
+struct frozen_list {
+	struct store *store;
+	_Atomic uint32_t open_max, idle_ms, total_ms;
+	pthread_mutex_t lock;
+	struct frozen *first; /* open snapshots and spare connections */
+	uint32_t n, open_n;
+};
+
+int frozen_list_new(struct frozen_list **ret, struct store *s, struct err *e)
+{
+	struct frozen_list *l = calloc(1, sizeof *l);
+
+	if (!l)
+		return err_set(e, ERR_NOMEM, "no memory for a store");
+	l->store = s;
+	pthread_mutex_init(&l->lock, NULL);
+	frozen_set_limits(l, &s->o);
+	*ret = l;
+	return 0;
+}
+
+void frozen_set_limits(struct frozen_list *l, const struct store_options *o)
+{
+	atomic_store_explicit(&l->open_max, o->transactions.open_max, memory_order_relaxed);
+	atomic_store_explicit(&l->idle_ms, o->transactions.idle_ms, memory_order_relaxed);
+	atomic_store_explicit(&l->total_ms, o->transactions.total_ms, memory_order_relaxed);
+}
+
+static void thaw(struct frozen *f)
+{
+	frozen_drop_rows(f);
+	if (f->view)
+		reader_view_end(f->view);
+	if (f->counted)
+		namespace_view_ends(f->counted);
+	f->counted = NULL;
+}
+
+/* The functions from here to give_back() need the list's lock. */
+static void discard(struct frozen_list *l, struct frozen *f)
+{
+	struct frozen **at = &l->first;
+
+	while (*at != f)
+		at = &(*at)->next;
+	*at = f->next;
+	l->n--;
+	frozen_close_overlay(f);
+	reader_view_free(f->view);
+	free(f->dir);
+	free(f);
+}
+
+/* If a thread has it, that thread calls this again. */
+static void end(struct frozen_list *l, struct frozen *f)
+{
+	l->open_n -= f->client != 0;
+	f->client = 0;
+	if (f->busy)
+		return;
+	thaw(f);
+	if (l->n - l->open_n > FROZEN_SPARE_MAX || store_vfs_crowded())
+		discard(l, f);
+}
+
+static struct frozen *find(const struct frozen_list *l, uint64_t client)
+{
+	struct frozen *f = l->first;
+
+	while (f && f->client != client)
+		f = f->next;
+	return f;
+}
+
+static bool is_expired(const struct frozen_list *l, const struct frozen *f, uint64_t now_ms)
+{
+	return !f->busy && (now_ms > f->used_ms + l->idle_ms || now_ms > f->begun_ms + l->total_ms);
+}
+
+static struct frozen *obtain_spare(struct frozen_list *l, uint64_t ns, const char *dir)
+{
+	struct frozen *f = l->first;
+
+	while (f && (f->client || f->busy || f->ns != ns || strcmp(f->dir, dir) != 0))
+		f = f->next;
+	if (f)
+		return f;
+	f = calloc(1, sizeof *f);
+	if (!f || !(f->dir = strdup(dir))) {
+		free(f);
+		return NULL;
+	}
+	f->ns = ns;
+	f->next = l->first;
+	l->n++;
+	return l->first = f;
+}
+
+static int take_new(struct frozen_list *l, uint64_t ns, const struct sql_request *q,
+		    struct frozen **ret, struct err *e)
+{
+	struct frozen *f = find(l, q->client);
+	char dir[STORE_PATH_MAX];
+
+	if (f && f->number > q->transaction)
+		return err_set(e, ERR_CONFLICT, "this client has begun a newer transaction");
+	if (f)
+		end(l, f);
+	if (l->open_n >= l->open_max)
+		return err_set(e, ERR_LIMIT,
+			       "%u transactions are open on this node, the limit (the setting "
+			       "transactions.open)",
+			       l->open_n);
+	if (store_dir(l->store, dir, sizeof dir, e) || !(f = obtain_spare(l, ns, dir)))
+		return err_set(e, ERR_NOMEM, "no memory for a transaction's snapshot");
+	l->open_n++;
+	f->client = q->client;
+	f->number = q->transaction;
+	f->begun_ms = clock_mono_ms();
+	*ret = f;
+	return 0;
+}
+
+static int take_open(struct frozen_list *l, uint64_t ns, const struct sql_request *q,
+		     struct frozen **ret, struct err *e)
+{
+	struct frozen *f = find(l, q->client);
+
+	if (!f || f->number != q->transaction || f->ns != ns || is_expired(l, f, clock_mono_ms()))
+		return err_set(
+			e, ERR_CONFLICT,
+			"the transaction has lost its snapshot: it was idle for %u ms or open "
+			"for %u ms, or its database was replaced; start it again",
+			l->idle_ms, l->total_ms);
+	if (f->busy)
+		return err_set(e, ERR_REFUSED, "its last statement is still running");
+	*ret = f;
+	return 0;
+}
+
+static void give_back(struct frozen_list *l, struct frozen *f, bool lost)
+{
+	f->busy = false;
+	f->used_ms = clock_mono_ms();
+	if (lost || !f->client)
+		end(l, f);
+}
+
+void frozen_list_free(struct frozen_list *l)
+{
+	if (!l)
+		return;
+	while (l->first) {
+		thaw(l->first);
+		discard(l, l->first);
+	}
+	pthread_mutex_destroy(&l->lock);
+	free(l);
+}
+
+void frozen_expire(struct frozen_list *l)
+{
+	uint64_t now_ms = clock_mono_ms();
+
+	pthread_mutex_lock(&l->lock);
+	for (struct frozen *f = l->first, *next; f; f = next) {
+		next = f->next;
+		if (f->client && is_expired(l, f, now_ms))
+			end(l, f);
+		else if (!f->client && !f->busy && now_ms > f->used_ms + SPARE_MS)
+			discard(l, f);
+	}
+	pthread_mutex_unlock(&l->lock);
+}
+
+uint32_t frozen_count(struct frozen_list *l)
+{
+	pthread_mutex_lock(&l->lock);
+	uint32_t n = l->open_n;
+	pthread_mutex_unlock(&l->lock);
+	return n;
+}
+
+bool store_frozen_exists(struct store *s, const struct sql_request *q)
+{
+	pthread_mutex_lock(&s->frozen->lock);
+	const struct frozen *f = find(s->frozen, q->client);
+	bool exists = f && f->number == q->transaction;
+	pthread_mutex_unlock(&s->frozen->lock);
+	return exists;
+}
+
+void store_frozen_end(struct store *s, uint64_t client, uint64_t number)
+{
+	pthread_mutex_lock(&s->frozen->lock);
+	struct frozen *f = find(s->frozen, client);
+	if (f && f->number <= number)
+		end(s->frozen, f);
+	pthread_mutex_unlock(&s->frozen->lock);
+}
+
+bool store_frozen_must_wait(struct store *s, uint64_t id, bool urgent)
+{
+	const struct namespace *ns = state_find(s, id);
+
+	pthread_mutex_lock(&s->lock);
+	bool waits = ns && (urgent ? ns->gate : ns->calm);
+	pthread_mutex_unlock(&s->lock);
+	return waits;
+}
+
+/* --- steps --- */
+
+static int freeze(struct store *s, struct frozen *f, struct err *e)
+{
+	char dir[STORE_PATH_MAX];
+	int code = f->view ? 0 : reader_view_open(s->reader, f->dir, f->ns, &f->view, e);
+
+	f->index = 0;
+	f->counted = state_find(s, f->ns);
+	if (f->counted)
+		namespace_view_begins_now(f->counted);
+	if (!code)
+		code = reader_view_locate(f->view, &f->index, &f->frames, e);
+	if (code && code != ERR_NOT_FOUND)
+		return code;
+	uint64_t defined = store_defined(s, f->ns);
+	f->defined = defined < f->index ? defined : f->index;
+	if (store_dir(s, dir, sizeof dir, e) || strcmp(dir, f->dir) != 0)
+		return err_set(e, ERR_CONFLICT,
+			       "this node's data has just been replaced; try again");
+	return 0;
+}
+
+/* An error means that the snapshot is lost. */
+static int run_step(struct store *s, struct frozen *f, struct store_request *r, uint32_t ms_max,
+		    struct err *e)
+{
+	struct isolation_context context;
+	bool writes;
+
+	if (r->sql->flags & SQL_CONTEXT && isolation_context_get(r->sql, &context)) {
+		if (context.records == 0)
+			frozen_drop_rows(f);
+		r->status = frozen_add_rows(f, s->vfs, context.data, &r->err);
+	}
+	if (!r->status)
+		r->status = planned_check(r->sql, f->defined, &r->err);
+	if (r->status || r->sql->statements_n == 0)
+		return 0;
+	if (!f->view)
+		return reader_execute_empty(s->reader, &r, 1, &writes, e);
+	if (!f->has_rows)
+		return reader_view_execute(f->view, r, ms_max, &writes, e);
+	reader_execute_on(s->reader, &f->own, r, ms_max, &writes);
+	if (sqlite3_get_autocommit(f->own.db))
+		return err_set(e, ERR_CONFLICT,
+			       "its snapshot was lost to a disk error or lack of memory");
+	return 0;
+}
+
+bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max,
+		       uint64_t *ret_index)
+{
+	struct frozen_list *l = s->frozen;
+	bool first = r->sql->step == SQL_STEP_FIRST;
+	struct frozen *f = NULL;
+	struct err e;
+
+	*ret_index = 0;
+	if (ms_max && r->sql->context.n > QUICK_ROWS_BYTES)
+		return false;
+	pthread_mutex_lock(&l->lock);
+	r->status = (first ? take_new : take_open)(l, ns, r->sql, &f, &r->err);
+	if (f)
+		f->busy = true;
+	pthread_mutex_unlock(&l->lock);
+	if (!f)
+		return true;
+	int code = first ? freeze(s, f, &e) : 0;
+	if (!code)
+		code = run_step(s, f, r, ms_max, &e);
+	if (code) {
+		r->status = code;
+		r->err = e;
+		r->results_n = 0;
+	}
+	*ret_index = f->index;
+	pthread_mutex_lock(&l->lock);
+	give_back(l, f, code != 0);
+	pthread_mutex_unlock(&l->lock);
+	return !ms_max || r->status != ERR_TIMEOUT;
+}

@@ -1,0 +1,42 @@
+/* The snapshots of isolated transactions (SQL_SNAPSHOT): frozen states of a namespace, on any node.
+ *
+ * A snapshot is a read transaction on a connection of its own, so it needs neither the store's
+ * thread nor leadership. Its first step freezes what SQLite has committed; the caller waits until
+ * that is new enough. Every answer's index is the namespace's newest entry in the snapshot.
+ *
+ * A step with a context adds the transaction's own rows (plain.h). They go into an overlay
+ * (overlay.h), on which all later queries run. Rows of tables that the snapshot lacks are dropped.
+ *
+ * A snapshot ends with ROLLBACK, with the client's next one, or by the time limits of transactions.
+ * Its steps then get ERR_CONFLICT. Bounds: transactions.open_max snapshots, and FROZEN_SPARE_MAX
+ * idle connections for reuse.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_STORE_TRANSACTION_FROZEN_H
+#define DROVER_AGENT_STORE_TRANSACTION_FROZEN_H
+
+#include "agent/store/store.h"
+
+#define FROZEN_SPARE_MAX 32
+
+struct frozen_list;
+
+int frozen_list_new(struct frozen_list **ret, struct store *s, struct err *e);
+void frozen_list_free(struct frozen_list *l); /* no step may be running; NULL is fine */
+void frozen_set_limits(struct frozen_list *l, const struct store_options *o);
+/* Ends the snapshots whose time is up, and closes connections that are no longer used. */
+void frozen_expire(struct frozen_list *l);
+uint32_t frozen_count(struct frozen_list *l);
+
+bool store_frozen_exists(struct store *s, const struct sql_request *q);
+/* Whether a new snapshot should wait, because a checkpoint needs a moment without any. An `urgent`
+ * one waits only while the WAL is being restarted. */
+bool store_frozen_must_wait(struct store *s, uint64_t ns, bool urgent);
+/* Answers a FIRST or NEXT step in *r. false: it needs more than ms_max (0: no limit of its own),
+ * and can be repeated. */
+bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max,
+		       uint64_t *ret_index);
+void store_frozen_end(struct store *s, uint64_t client, uint64_t number);
+
+#endif

@@ -1,0 +1,103 @@
+#include "agent/store/transaction/plain.h"
+
+#include "agent/store/define/planned.h"
+#include "agent/store/transaction/footprint.h"
+#include "agent/store/transaction/steps.h"
+#include "agent/store/transaction/view.h"
+
+/* For a query that the snapshot could answer only at great cost, or not at all. */
+#define PATIENT_MS 1000
+
+/* What has happened to the tables of a query. */
+struct survey {
+	struct transaction *t;
+	uint64_t snapshot;
+	bool own, others; /* its transaction, or another that is live, has written some */
+	bool changed, uncommitted;
+};
+
+static bool has_written(const struct transaction *t, uint64_t table)
+{
+	const struct locks *l = &t->ns->transactions.locks;
+	const struct lock *k = locks_find(l, table, &t->owner);
+
+	return l->everything == &t->owner || (k && k->written);
+}
+
+static int survey(void *ctx, const struct footprint *f, struct rd params, struct err *e)
+{
+	struct survey *s = ctx;
+	const struct transactions *x = &s->t->ns->transactions;
+
+	(void)params;
+	(void)e;
+	for (uint32_t i = 0; i < f->tables.n; i++) {
+		uint64_t table = f->tables.tables[i];
+		s->own |= has_written(s->t, table);
+		s->others |= x->live && x->live != s->t && has_written(x->live, table);
+		s->changed |= history_table_changed(&x->history, table, s->snapshot);
+		s->uncommitted |= history_table_changed(&x->history, table, x->history.committed);
+	}
+	return 0;
+}
+
+/* Returns ERR_TIMEOUT if it is too slow for the store's thread. */
+static int run_here(const struct survey *s, struct store_request *r, struct err *e)
+{
+	struct transaction *t = s->t;
+	struct namespace *ns = t->ns;
+	bool patient =
+		t->level != ISOLATION_READ_COMMITTED &&
+		(ns->defined > s->snapshot || (s->own && t->records.len > ISOLATION_ROWS_BYTES));
+	bool writes;
+	int code = s->own ? steps_resume(t, r, e) : s->others ? transact_park(ns, e) : 0;
+
+	if (code)
+		return code;
+	view_run_here(ns, r, patient ? PATIENT_MS : VIEW_QUERY_MS, &writes);
+	r->settled = !s->uncommitted && ns->defined <= ns->transactions.history.committed;
+	code = view_recover(ns, e);
+	return code ? code : r->status == ERR_TIMEOUT ? ERR_TIMEOUT : 0;
+}
+
+int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e)
+{
+	struct namespace *ns = t->ns;
+	struct isolation_context context;
+	bool latest = t->level == ISOLATION_READ_COMMITTED;
+	int code = ns->transactions.locks.everything ? transact_park(ns, e) : 0;
+
+	*ret_done = true;
+	if (code)
+		return code;
+	isolation_context_get(r->sql, &context);
+	struct survey s = {.t = t, .snapshot = context.snapshot};
+	r->status = planned_check(r->sql, ns->defined, &r->err);
+	if (r->status && !latest) {
+		s.own = s.changed = true; /* it was planned for the snapshot's definitions */
+	} else if (r->status ||
+		   (r->status = footprint_each(&ns->schema, r->sql, survey, &s, &r->err))) {
+		return view_recover(ns, e);
+	}
+	code = s.changed && !latest ? ERR_TIMEOUT : run_here(&s, r, e);
+	if (code == ERR_TIMEOUT && latest) {
+		*ret_done = false;
+		return 0;
+	}
+	if (code == ERR_TIMEOUT) {
+		r->status = code = 0;
+		r->settled = true;
+		buf_clear(&r->results);
+		if (s.own && context.records < t->rows)
+			code = plain_put_rows(t, context.records, r, e);
+		else
+			r->results_n = isolation_rows_put(
+				&r->results,
+				&(struct isolation_rows){slice_str(""), context.records, false});
+	}
+	if (code != ERR_CONFLICT)
+		return code;
+	r->status = code;
+	r->err = *e;
+	return 0;
+}

@@ -1,0 +1,24 @@
+/* A plain read of an isolated transaction that has written or locked (SQL_PLAIN).
+ *
+ * At READ COMMITTED it runs on the writer. At the higher levels it does so if none of its tables
+ * has changed since the snapshot. Otherwise, or if it is slow, the answer tells the client's node
+ * to read its snapshot, and has the transaction's own rows if the query needs them.
+ *
+ * Own rows are sent whole and by primary key, so they replace whatever version the snapshot has.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_TRANSACTION_PLAIN_H
+#define DROVER_AGENT_STORE_TRANSACTION_PLAIN_H
+
+#include "agent/store/transaction/transact.h"
+
+/* Sets r->status. *ret_done is false if the step must run like a write, so that it can continue
+ * aside. A returned error concerns the whole batch. */
+int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e);
+
+/* Fills r's results with the rows of the records from `from` on (isolation_rows). Errors are those
+ * of transact_resume(). */
+int plain_put_rows(struct transaction *t, uint64_t from, struct store_request *r, struct err *e);
+
+#endif

@@ -1,0 +1,103 @@
+#include "agent/store/transaction/probe.h"
+
+#include "agent/store/functions/warned.h"
+#include "agent/store/state.h"
+#include "agent/store/transaction/claims.h"
+
+#define OTHERS_MAX 64
+
+struct others {
+	struct transaction *list[OTHERS_MAX];
+	size_t n;
+	uint64_t records;
+};
+
+/* Adds the transactions that have written the table. */
+static void add_writers(struct others *o, const struct run *run, uint64_t table)
+{
+	const struct locks *l = &run->ns->transactions.locks;
+
+	for (const struct lock *k = NULL; (k = locks_next(l, table, k));) {
+		struct transaction *t = (struct transaction *)k->owner;
+		size_t at = 0;
+		while (at < o->n && o->list[at] != t)
+			at++;
+		if (!k->written || t == run->transaction || k->owner == l->everything ||
+		    at < o->n || o->n == OTHERS_MAX || o->records + t->rows > PROBE_RECORDS_MAX)
+			continue;
+		o->list[o->n++] = t;
+		o->records += t->rows;
+	}
+}
+
+static int with_rows(struct run *run, const struct others *o, probe_look *look, void *ctx,
+		     struct err *e)
+{
+	struct namespace *ns = run->ns;
+	struct err undoing;
+
+	if (o->n == 0 || run->r->sql->mode == SQL_READ)
+		return 0;
+	int64_t last_rowid = sqlite3_last_insert_rowid(run->c->db);
+	int code = run_write_ready(run, e);
+	if (!code)
+		code = run_flush_virtual(run, e);
+	if (!code)
+		code = namespace_run(ns, SQL_PROBE, e);
+	if (code)
+		return code;
+	/* Records that conflict with the request's earlier changes make it wait anyway. */
+	for (size_t i = 0; i < o->n && (!code || code == ERR_CONFLICT); i++)
+		code = transact_apply(o->list[i], CAPTURE_OFF, e);
+	if (!code || code == ERR_CONFLICT)
+		code = look(ctx, e);
+	int lost = namespace_undo(ns, SQL_PROBE_ROLLBACK_TO, SQL_PROBE_RELEASE, false, &undoing);
+	sqlite3_set_last_insert_rowid(run->c->db, last_rowid);
+	if (lost && !code)
+		*e = undoing;
+	return code ? code : lost;
+}
+
+int probe_finders(struct run *run, const struct footprint *f, struct rd params, probe_look *look,
+		  void *ctx, struct err *e)
+{
+	struct others o = {.n = 0};
+
+	(void)params;
+	for (uint32_t i = 0; i < f->finders_n; i++)
+		for (uint32_t k = 0; k < f->finders[i].keys.n; k++)
+			add_writers(&o, run, f->finders[i].keys.tables[k]);
+	return with_rows(run, &o, look, ctx, e);
+}
+
+struct retry {
+	struct run *run;
+	struct statement *st;
+};
+
+static int write_again(void *ctx, struct err *e)
+{
+	const struct retry *r = ctx;
+	struct capture *k = &r->run->ns->capture;
+	struct write_set *own = k->write_set, set = {0};
+
+	k->write_set = &set;
+	warned_mute(true);
+	int code = run_step_all(r->run, r->st->stmt, CAPTURE_NAMES, e);
+	warned_mute(false);
+	k->write_set = own;
+	if (!code || code == ERR_SQL)
+		code = claims_admit(r->run->ns, r->run->transaction, r->run->r, &set, e);
+	write_set_done(&set);
+	return code;
+}
+
+int probe_write(struct run *run, struct statement *st, struct err *e)
+{
+	struct others o = {.n = 0};
+
+	for (uint32_t i = 0; i < st->footprint->tables.n; i++)
+		add_writers(&o, run, st->footprint->tables.tables[i]);
+	sqlite3_reset(st->stmt);
+	return with_rows(run, &o, write_again, &(struct retry){run, st}, e);
+}
