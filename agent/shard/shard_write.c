@@ -213,7 +213,7 @@ static void settle_other(struct shard *s, struct job *job, struct batch *own)
 		return;
 	}
 	if (!needs_leader(s, job)) {
-		job_reply_sql(job, s->applied);
+		job_reply_sql(job, r->early ? 0 : s->applied);
 		return;
 	}
 	job->next = JOB_TO_ANSWER;

@@ -1,6 +1,7 @@
 #include "agent/store/apply.h"
 
 #include "agent/store/define/text.h"
+#include "agent/store/lock/relations.h"
 #include "common/mysql/temporary.h"
 
 #include <stdlib.h>
@@ -21,7 +22,7 @@ struct apply_masked {
 };
 
 struct apply_table {
-	uint64_t hash;
+	uint64_t hash, bit;
 	struct apply_table *chain;
 	struct record_table def; /* slices point into `bytes` */
 	uint8_t *bytes;
@@ -128,6 +129,7 @@ static int find_table(struct applier *a, struct slice definition, struct apply_t
 		return err_set(e, ERR_CORRUPT, "cannot decode a table definition");
 	}
 	t->hash = hash;
+	t->bit = relations_bit(relations_hash_name(t->def.name));
 	t->mask_n = (t->def.columns_n + 7) / 8;
 	t->chain = *slot;
 	*slot = t;
@@ -417,7 +419,8 @@ static int apply_record(struct applier *a, const struct record *rec, struct err 
 	case RECORD_INSERT:
 	case RECORD_UPDATE:
 	case RECORD_DELETE:
-		return apply_row(a, rec, e);
+		return a->numbered[rec->table_number]->bit & a->skip_tables ? 0
+									    : apply_row(a, rec, e);
 	case RECORD_TEXT:
 		return apply_text(a, rec->text, e);
 	case RECORD_SEQUENCE:

@@ -31,7 +31,8 @@ struct applier {
 	bool grows; /* a SEQUENCE record only raises the stored value; the owner sets this for
 		       records that are older than other writers' changes */
 	/* Set by the owner for one run. */
-	uint64_t skip; /* so many records are left out */
+	uint64_t skip;	      /* so many records are left out */
+	uint64_t skip_tables; /* … and the rows of these tables: relations_bit() */
 	applier_reached *reached;
 	void *reached_ctx;
 	struct record_iter iter;

@@ -313,6 +313,8 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	buf_done(&b.answer);
 	if (!code && steps)
 		code = steps_write(ns, requests, n, now_us, e);
+	if (!code && ns->broken)
+		code = err_set(e, ERR_NOMEM, "SQLite rolled back more than requested");
 	if (code) {
 		ns->broken = true; /* there will be no entry, but the changes are there */
 		buf_cut(payload, start);

@@ -10,6 +10,7 @@
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
@@ -287,6 +288,9 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 		return err_set(e, ERR_TIMEOUT, "it holds the writer for too long");
 	if ((q->params_n || st->params_n) &&
 	    (code = statement_bind(run->c, st, q->params, q->params_n, e)))
+		return code;
+	if (st->kind > STATEMENT_WRITE && st->kind < STATEMENT_BEGIN &&
+	    (code = partial_refuse(run, e)))
 		return code;
 	if (run->ns && (define_asked(run) || st->kind == STATEMENT_SCHEMA) &&
 	    (code = claims_define(run, slice_str(sqlite3_sql(st->stmt)), &st->changes, e)))

@@ -42,6 +42,7 @@ struct run {
 	bool clear_cache;
 	bool deferred;	 /* PRAGMA defer_foreign_keys */
 	bool step;	 /* of a transaction over several requests (transact.h) */
+	bool needs_all;	 /* transaction/partial.h */
 	bool files;	 /* it has file operations, whose reads are not in its write set */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
 	size_t cut;	 /* length of the records after ROLLBACK TO in a step; 0: there was none */

@@ -129,6 +129,7 @@ struct store_request {
 	uint64_t duplicate_of;
 	/* Out, steps of a transaction: the answer contains only committed data; send it at once. */
 	bool settled;
+	bool early;   /* … with index 0 (transaction/early.h) */
 	bool changed; /* … and the transaction has changed rows: COMMIT makes an entry */
 	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
 	uint64_t resumed_us;

@@ -87,7 +87,8 @@ struct mysql_session {
 	enum isolation next_level;   /* 0: not set */
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
-	struct err aborted; /* why it is being rolled back */
+	bool answered_early; /* its last step was (agent/store/transaction/early.h) */
+	struct err aborted;  /* why it is being rolled back */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	uint64_t transaction_client; /* of the open transaction */
 	struct read_views read_views;

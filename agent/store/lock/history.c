@@ -1,6 +1,7 @@
 #include "agent/store/lock/history.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define SLOTS_MIN 64
 #define NAMES_KEPT 8192 /* in a generation that no open transaction needs */
@@ -30,6 +31,7 @@ void history_add_everything(struct history *h)
 {
 	forget(&h->rows, h->newest);
 	forget(&h->tables, h->newest);
+	memset(h->series, 0, sizeof h->series);
 	h->inexact = h->newest;
 }
 
@@ -95,7 +97,24 @@ static void add(const struct history *h, struct history_map *m, uint64_t name)
 
 void history_add_row(struct history *h, uint64_t name)
 {
+	if (h->series[name % HISTORY_SERIES].row == name)
+		h->series[name % HISTORY_SERIES].row = 0;
 	add(h, &h->rows, name);
+}
+
+struct history_series history_series_of(const struct history *h, uint64_t row, uint64_t request)
+{
+	struct history_series known = h->series[row % HISTORY_SERIES];
+
+	return known.row == row && known.request == request
+		       ? known
+		       : (struct history_series){row, request, h->newest};
+}
+
+void history_continue(struct history *h, struct history_series series)
+{
+	if (series.row)
+		h->series[series.row % HISTORY_SERIES] = series;
 }
 
 void history_add_table(struct history *h, uint64_t name)
@@ -184,7 +203,8 @@ bool history_affects(const struct history *h, const struct write_set *t, uint64_
 		const struct write_set_item *item = &t->items[i];
 		if (item->kind <= WRITE_SET_PARENT)
 			affects = row_was_used(h, item, since);
-		else if (item->kind != WRITE_SET_USES && item->kind != WRITE_SET_REMOVES_KEYS)
+		else if (item->kind != WRITE_SET_USES && item->kind != WRITE_SET_GUARDS &&
+			 item->kind != WRITE_SET_REMOVES_KEYS)
 			affects = history_table_changed(h, item->table, since);
 	}
 	return affects;

@@ -28,8 +28,16 @@ struct history_map {
 	uint64_t floor; /* changes up to this stamp may be forgotten */
 };
 
+#define HISTORY_SERIES 16
+
+/* Every change of a row after a stamp was preceded by the same request (transaction/early.h). */
+struct history_series {
+	uint64_t row, request, since; /* row 0: none */
+};
+
 struct history {
 	struct history_map rows, tables;
+	struct history_series series[HISTORY_SERIES];
 	size_t names_max;
 	uint64_t newest;    /* stamp of the last change */
 	uint64_t committed; /* changes up to this stamp are committed */
@@ -46,6 +54,11 @@ void history_add(struct history *h, const struct write_set *t);
 void history_add_row(struct history *h, uint64_t name); /* or a key value */
 void history_add_table(struct history *h, uint64_t name);
 void history_add_everything(struct history *h);
+
+/* Returns the row's series if it has this request, or else a new one. */
+struct history_series history_series_of(const struct history *h, uint64_t row, uint64_t request);
+/* A change of the row ends its series. Call this afterwards to continue it. */
+void history_continue(struct history *h, struct history_series series);
 
 /* The name under which the release of a row that was only locked is recorded. */
 static inline uint64_t history_released(uint64_t row)

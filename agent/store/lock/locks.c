@@ -84,7 +84,7 @@ int locks_each_needed(const struct write_set *t,
 
 	for (size_t i = 0; i < t->n && !code; i++) {
 		const struct write_set_item *item = &t->items[i];
-		if (item->kind == WRITE_SET_READS)
+		if (item->kind >= WRITE_SET_READS)
 			continue;
 		struct lock_request q = {item->name, item->table, needs[item->kind].mode,
 					 needs[item->kind].object, needs[item->kind].writes};

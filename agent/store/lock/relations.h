@@ -69,6 +69,13 @@ void relations_free(struct relations *r);
 const struct relation_key *relations_primary(const struct relations *r);
 
 uint64_t relations_hash(const char *table);
+uint64_t relations_hash_name(struct slice table);
+/* A table's bit in a set of tables. Several share a bit, so a set may include more than was added.
+ */
+static inline uint64_t relations_bit(uint64_t table)
+{
+	return (uint64_t)1 << (table % 64);
+}
 /* Adds a value to a name. A row's name is its table's with the rowid, or with the columns of the
  * primary key if there is no rowid. */
 uint64_t relations_hash_value(const struct value *v, uint64_t name);

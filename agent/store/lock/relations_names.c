@@ -13,17 +13,22 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-uint64_t relations_hash(const char *table)
+uint64_t relations_hash_name(struct slice table)
 {
 	char folded[256];
 	uint64_t hash = 0;
 
-	for (size_t n = 0; table[0]; table += n) {
-		for (n = 0; n < sizeof folded && table[n]; n++)
-			folded[n] = (char)tolower((unsigned char)table[n]);
+	for (size_t at = 0, n = 0; at < table.n; at += n) {
+		for (n = 0; n < sizeof folded && at + n < table.n; n++)
+			folded[n] = (char)tolower(table.p[at + n]);
 		hash = XXH3_64bits_withSeed(folded, n, hash);
 	}
 	return hash;
+}
+
+uint64_t relations_hash(const char *table)
+{
+	return relations_hash_name(slice_str(table));
 }
 
 uint64_t relations_hash_value(const struct value *v, uint64_t name)

@@ -12,8 +12,8 @@ void write_set_clear(struct write_set *t)
 		write_set_done(t);
 	t->n = t->rows_n = t->reads_n = 0;
 	t->alone = t->step = false;
-	t->all = t->overflowed = t->defines = t->virtual = t->cascades = false;
-	t->changed_tables = t->parent_tables = 0;
+	t->all = t->overflowed = t->defines = t->virtual = t->fires = t->removes_parents = false;
+	t->changed_tables = t->keyed_tables = t->parent_tables = 0;
 	t->failed = 0;
 }
 
@@ -52,7 +52,7 @@ void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table
 	}
 	t->items[t->n++] = (struct write_set_item){.table = table, .name = name, .kind = kind};
 	t->rows_n += kind <= WRITE_SET_SHARES_ROW;
-	t->reads_n += kind == WRITE_SET_READS;
+	t->reads_n += kind >= WRITE_SET_READS;
 }
 
 /* For items that the rows of one statement tend to repeat. */
@@ -69,11 +69,6 @@ void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t tab
 	bool keys = kind == WRITE_SET_REMOVES_KEYS || kind == WRITE_SET_KEEPS_KEYS;
 
 	add_once(t, kind, table, keys ? write_set_keys_of(table) : table);
-}
-
-static uint64_t bit_of(uint64_t table)
-{
-	return (uint64_t)1 << (table % 64);
 }
 
 static uint64_t name_of(struct hook_row *row)
@@ -98,10 +93,11 @@ static void add_key(struct write_set *t, const struct relation_key *key, struct 
 	if (!name)
 		return;
 	if (!key->foreign) {
+		t->keyed_tables |= relations_bit(key->table);
 		write_set_add(t, WRITE_SET_KEY, key->table, name);
 		return;
 	}
-	t->parent_tables |= bit_of(key->table);
+	t->parent_tables |= relations_bit(key->table);
 	if (key->incomplete)
 		write_set_table(t, WRITE_SET_KEEPS_KEYS, key->table);
 	else
@@ -149,14 +145,15 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 		removes |= add_keys(t, before, after);
 	if (removes)
 		write_set_table(t, WRITE_SET_REMOVES_KEYS, r->table);
-	t->changed_tables |= bit_of(r->table);
-	t->cascades |= (r->triggers >> op & 1) || (removes && r->referenced);
+	t->changed_tables |= relations_bit(r->table);
+	t->fires |= r->triggers >> op & 1;
+	t->removes_parents |= removes && r->referenced;
 	if (before->failed || after->failed)
 		t->failed = err_set(&t->err, ERR_NOMEM, "a changed row could not be read");
 }
 
 bool write_set_relates(const struct write_set *t, bool late)
 {
-	return t->all || t->alone || t->cascades ||
+	return t->all || t->alone || t->fires || t->removes_parents ||
 	       (t->parent_tables & (late ? UINT64_MAX : t->changed_tables));
 }

@@ -30,6 +30,7 @@ enum write_set_kind {
 	WRITE_SET_SHARES_TABLE,
 	WRITE_SET_DEFINES, /* its definition has changed, and perhaps every row */
 	WRITE_SET_READS,   /* the result depends on rows of it that the set does not list */
+	WRITE_SET_GUARDS,  /* the same, but guards check these rows */
 };
 
 struct write_set_item {
@@ -41,17 +42,19 @@ struct write_set {
 	struct write_set_item *items;
 	size_t n, cap;
 	size_t rows_n;	/* items that are rows */
-	size_t reads_n; /* WRITE_SET_READS items */
+	size_t reads_n; /* items that lock nothing */
 	/* Set by the owner. */
 	bool alone; /* nobody holds locks, so the keys of inserted rows are left out */
 	bool step;  /* of an open transaction, whose schema changes lock everything */
 
-	bool all;	 /* it counts as changing everything */
-	bool overflowed; /* … because items are missing */
-	bool defines;	 /* the schema has changed */
-	bool virtual;	 /* some rows belong to a full-text or R-tree table */
-	bool cascades;	 /* triggers or foreign keys may have acted on other rows */
-	uint64_t changed_tables, parent_tables; /* one bit for each, by its hash */
+	bool all;	      /* it counts as changing everything */
+	bool overflowed;      /* … because items are missing */
+	bool defines;	      /* the schema has changed */
+	bool virtual;	      /* some rows belong to a full-text or R-tree table */
+	bool fires;	      /* triggers may have run */
+	bool removes_parents; /* keys were removed that rows may refer to */
+	/* Of the changed rows, the KEY items and the PARENT items: relations_bit(). */
+	uint64_t changed_tables, keyed_tables, parent_tables;
 	int failed;
 	struct err err;
 };

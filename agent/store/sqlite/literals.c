@@ -29,6 +29,15 @@ static void put_text(struct buf *values, struct slice quoted)
 	buf_done(&plain);
 }
 
+static bool is_decimal(struct slice s)
+{
+	size_t points = 0;
+
+	for (size_t i = 0; i < s.n; i++)
+		points += s.p[i] == '.' ? 1 : s.p[i] < '0' || s.p[i] > '9' ? 2 : 0;
+	return points == 1;
+}
+
 /* Writes the token's value, if it is a literal that can be a parameter. `before`: the byte before
  * it. */
 static bool take(const struct token *t, uint8_t before, struct buf *values)
@@ -46,6 +55,11 @@ static bool take(const struct token *t, uint8_t before, struct buf *values)
 	if (t->kind != TOKEN_OTHER || t->text.p[0] < '0' || t->text.p[0] > '9' || before == '.' ||
 	    t->text.n >= sizeof digits)
 		return false;
+	if (is_decimal(t->text)) {
+		struct value text = value_text(t->text);
+		value_put(values, &text);
+		return true;
+	}
 	memcpy(digits, t->text.p, t->text.n);
 	digits[t->text.n] = 0;
 	errno = 0;
@@ -146,11 +160,14 @@ uint32_t literals_take(struct slice sql, struct buf *text, struct buf *values)
 			    (place.searches && token_is_word(t, "CASE")))
 				takes = false;
 		} else if (takes && !may_be_indexed(&place, sql, at) &&
+			   !(is_decimal(t.text) &&
+			     (place.searches || token_is_char(place.before, '-'))) &&
 			   take(&t, sql.p[from - 1], values)) {
 			if (++n > LITERALS_MAX)
 				return 0;
 			buf_append(text, sql.p + copied, from - copied);
-			buf_append(text, "?", 1);
+			/* SQLite rounds a text as it does a literal; + removes the affinity. */
+			buf_put_text(text, is_decimal(t.text) ? "(+CAST(? AS REAL))" : "?");
 			copied = at;
 		}
 	}

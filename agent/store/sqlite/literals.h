@@ -5,7 +5,7 @@
  * Only where a parameter means the same as the literal. Not taken are
  *   - what SQLite tells or compares by its text: columns of a result, and all that follows ORDER;
  *     statements with GROUP, HAVING, OVER, set operations, RETURNING or further SELECTs;
- *   - numbers that are no 64-bit integers, and blobs.
+ *   - blobs, and numbers other than 64-bit integers and, before FROM and WHERE, positive decimals;
  *   - behind FROM and WHERE, what an index may be made of: arguments of built-in functions, and
  *     operands of + or ->. SQLite uses the index only where the same literal stands. Functions
  *     whose names begin with my_ are in no definition.

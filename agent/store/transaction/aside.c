@@ -3,6 +3,8 @@
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside_state.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/guards.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/validate.h"
 #include "common/mark.h"
@@ -18,6 +20,7 @@ static void forget_run(struct aside *a)
 	a->pinned = NULL;
 	buf_done(&a->records);
 	buf_done(&a->results);
+	guards_cut(&a->guards, 0);
 	a->unfit = false;
 }
 
@@ -264,9 +267,21 @@ static void try_again(struct store_request *r)
 }
 
 /* Checks whether its changes can be applied to the current state. */
-static bool is_current(const struct transaction *t, const struct aside *a)
+static bool is_current(struct transaction *t, const struct aside *a)
 {
-	return !history_affects(&t->ns->transactions.history, &a->write_set, a->since);
+	bool current = !history_affects(&t->ns->transactions.history, &a->write_set, a->since);
+	struct err e; /* a failure of the connection leaves the namespace broken */
+
+	for (uint32_t i = 0; i < a->guards.guards_n && current; i++) {
+		struct guard *g = &a->guards.guards[i];
+		g->stamp = a->since;
+		if (guards_is_due(t, g))
+			current = (a->step ? transact_resume(t, &e) : transact_park(t->ns, &e)) ==
+					  0 &&
+				  guards_check(t, g, &e) == 0;
+	}
+	t->ns->broken |= t->ns->in_transaction && sqlite3_get_autocommit(t->ns->connection.db);
+	return transact_park(t->ns, &e) == 0 && current;
 }
 
 static struct transaction *find(struct namespace *ns, const struct aside *a)
@@ -375,6 +390,7 @@ int aside_take_step(struct transaction *t, struct store_request *r, struct err *
 	if (!takes_effect(t, r))
 		return 0;
 	r->status = steps_admit_bytes(t, a->records.len, &r->err);
+	partial_note(t, &a->write_set, a->rows);
 	if (!r->status)
 		r->status = validate_find_suspects(t, &a->write_set, &suspects, &r->err);
 	if (!r->status)

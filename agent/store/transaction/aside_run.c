@@ -61,10 +61,12 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 {
 	struct run run = {.c = &ns->connection,
 			  .ns = ns,
+			  .transaction = &a->guards,
 			  .r = r,
 			  .rows_max = sql_rows_max(r->sql, a->o.rows_max),
 			  .step = a->step};
 
+	a->guards.ns = ns;
 	capture_into(a, ns);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);

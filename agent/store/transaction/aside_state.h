@@ -35,6 +35,7 @@ struct aside {
 	uint64_t rows;
 	int64_t changes, last_rowid;
 	struct write_set write_set;
+	struct transaction guards; /* holds nothing but its guards */
 	int status;
 	struct err err;
 	uint32_t statement;

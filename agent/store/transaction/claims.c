@@ -4,10 +4,12 @@
 #include "agent/store/lock/held.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/guards.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/probe.h"
 
 /* Instructions of SQLite's, a few milliseconds. Other writers and COMMIT run a guard again. */
 #define GUARD_STEPS_MAX 100000
+#define ASIDE_FINDERS_MS 50
 
 struct claim {
 	struct run *run;
@@ -19,6 +21,7 @@ struct claim {
 	bool locking;  /* a locking read */
 	bool protects; /* it locks what it reads, and the absence of other rows */
 	bool missed;   /* uncommitted rows might match one of its finders */
+	bool guarded;  /* it runs aside, and has guards for all of them */
 	/* Of the finder that is running. */
 	bool takes, exclusive;
 	uint64_t found_n, found_sum;
@@ -214,6 +217,8 @@ static int before(struct claim *k, struct err *e)
 		add_all_tables(k, table_lock(k, FINDER_SOURCE));
 	for (uint32_t i = 0; i < f->finders_n && !code; i++)
 		code = claim_rows(k, &f->finders[i], e);
+	if (!code && k->missed) /* the row may be one of its own */
+		code = partial_after(run, k->st, 0, false, e);
 	if (!code && k->missed && !f->skips_locked)
 		code = probe_finders(run, f, k->params, find_uncommitted, k, e);
 	return code;
@@ -222,23 +227,36 @@ static int before(struct claim *k, struct err *e)
 /* Whether the rows and keys in the write set are all that a successful statement depends on. */
 static bool is_exact(const struct claim *k, bool has_rows)
 {
-	const struct footprint *f = k->footprint;
-
-	if (f->plain_insert)
-		return true;
-	if (f->scans || f->opaque || f->ignores || k->missed || !has_rows)
-		return false;
-	return f->finders_n == 0 ||
-	       (f->finders_n == 1 && f->finders->point &&
-		(k->locking || (f->finders->role == FINDER_TARGET && f->finders->keys.n == 1)));
+	return k->footprint->plain_insert ||
+	       (footprint_is_point(k->footprint) && !k->missed && has_rows);
 }
 
-/* A write that runs aside cannot see the locks, so it protects whole tables. */
+/* A write that runs aside gets guards if its finders are quick, so that only phantoms make it run
+ * again, and not every change of its tables. */
+static bool guard_aside(struct claim *k)
+{
+	const struct footprint *f = k->footprint;
+	struct run *run = k->run;
+	bool guarded = !run->began && !f->query && !f->opaque && !f->ignores && has_all_finders(f);
+	struct err ignored;
+
+	connection_limit(run->c, ASIDE_FINDERS_MS);
+	for (uint32_t i = 0; i < f->finders_n && guarded; i++)
+		guarded = find(k, &f->finders[i], f->finders[i].role != FINDER_TARGET, &ignored) ==
+				  0 &&
+			  guards_add(run->transaction, f, &f->finders[i], k->params, k->found_sum);
+	connection_limit(run->c, 0);
+	add_all_tables(k, WRITE_SET_GUARDS);
+	return guarded;
+}
+
+/* It cannot see the locks, so as a step it protects whole tables. */
 static void claim_aside(struct claim *k)
 {
-	if (k->protects && k->footprint->opaque)
+	k->guarded = guard_aside(k);
+	if (k->run->step && k->protects && k->footprint->opaque)
 		add_all_tables(k, WRITE_SET_SHARES_TABLE);
-	for (uint32_t i = 0; i < k->footprint->finders_n; i++)
+	for (uint32_t i = 0; i < k->footprint->finders_n && k->run->step; i++)
 		if (protects(k, &k->footprint->finders[i]))
 			escalate(k, &k->footprint->finders[i]);
 }
@@ -250,10 +268,14 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || f->ignores);
 	struct err own;
 
+	status = partial_after(k->run, k->st, status, is_exact(k, has_rows), e);
 	if ((status && status != ERR_SQL) || (!status && is_exact(k, has_rows)))
 		return status;
 	int code = footprint_tables(&k->run->ns->schema, k->st, &own);
-	add_all_tables(k, WRITE_SET_READS);
+	if (k->guarded && !k->set->removes_parents)
+		add_tables(k, WRITE_SET_READS, f->trigger_tables.tables, f->trigger_tables.n);
+	else
+		add_all_tables(k, WRITE_SET_READS);
 	if (k->level == ISOLATION_SERIALIZABLE && k->run->step) {
 		add_tables(k, WRITE_SET_SHARES_TABLE, f->trigger_tables.tables,
 			   f->trigger_tables.n);
@@ -281,6 +303,8 @@ int claims_run(struct run *run, struct statement *st, struct rd params, claims_e
 		    (!ns->transactions.locks.n || !(writes || locking))))
 		return execute(run, st, e);
 	int code = footprint_of(&ns->schema, st, e);
+	if (!code)
+		code = partial_before(run, st, e);
 	if (code)
 		return code;
 	struct claim k = {.run = run,
@@ -294,9 +318,9 @@ int claims_run(struct run *run, struct statement *st, struct rd params, claims_e
 	k.protects = locking ? k.level != ISOLATION_READ_COMMITTED && !k.footprint->skips_locked
 			     : writes && k.level >= ISOLATION_REPEATABLE_READ;
 	functions_ask_locks(locking ? is_unlocked : NULL, &k);
-	if (ns->store->aside && run->step)
+	if (ns->store->aside)
 		claim_aside(&k);
-	else if (!ns->store->aside && (writes || locking))
+	else if (writes || locking)
 		code = before(&k, e);
 	if (!code) {
 		code = execute(run, st, e);

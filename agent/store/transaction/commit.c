@@ -34,7 +34,7 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 		code = run_write_ready(run, e);
 	if (!code && ns->schema.autoincrement_n)
 		code = sequences_before(&ns->sequences, run->c, e);
-	return code ? code : transact_apply(t, CAPTURE_ROWS, e);
+	return code ? code : transact_apply(t, 0, CAPTURE_ROWS, e);
 }
 
 static int commit_records(struct batch *b, struct run *run, struct transaction *t, struct err *e)

@@ -22,6 +22,7 @@ bool footprint_list_add(struct table_list *list, uint64_t table)
 	if (!more)
 		return false;
 	list->tables = more;
+	list->bits |= relations_bit(table);
 	list->tables[list->n++] = table;
 	return true;
 }
@@ -36,6 +37,16 @@ void footprint_free(struct footprint *f)
 	free(f->tables.tables);
 	free(f->trigger_tables.tables);
 	free(f);
+}
+
+bool footprint_is_point(const struct footprint *f)
+{
+	const struct finder *only = f->finders;
+
+	if (f->scans || f->opaque || f->ignores || f->finders_n > 1)
+		return false;
+	return f->finders_n == 0 ||
+	       (only->point && (f->query || (only->role == FINDER_TARGET && only->keys.n == 1)));
 }
 
 /* Returns whether the statement has a query or condition. */
@@ -91,6 +102,7 @@ static int analyse(struct schema *s, struct statement *st, struct err *e)
 		code = relations_load(s, target, e);
 	if (code)
 		return code;
+	f->query = st->kind == STATEMENT_READ;
 	f->plain_insert = target && !queries && !f->ignores && !st->replaces &&
 			  !(target->relations->triggers >> SQLITE_INSERT & 1);
 	/* EXPLAIN and PRAGMA read no rows. */

@@ -21,6 +21,7 @@
 struct table_list {
 	uint64_t *tables;
 	uint32_t n;
+	uint64_t bits; /* relations_bit() of each */
 };
 
 /* The last columns of a finder's result: so many for a row of each table. */
@@ -46,6 +47,7 @@ struct finder {
 };
 
 struct footprint {
+	bool query;
 	bool plain_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
 	bool ignores;	   /* it may skip rows because of keys */
 	bool skips_locked;
@@ -63,6 +65,8 @@ struct footprint {
 int footprint_of(struct schema *s, struct statement *st, struct err *e);
 int footprint_tables(struct schema *s, struct statement *st, struct err *e);
 void footprint_free(struct footprint *f);
+/* Whether it only looks up rows by unique keys, and returns or changes them. */
+bool footprint_is_point(const struct footprint *f);
 
 bool footprint_lists(const struct table_list *list, uint64_t table);
 bool footprint_list_add(struct table_list *list, uint64_t table); /* false: no memory */

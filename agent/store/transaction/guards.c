@@ -154,6 +154,17 @@ static int pass_guards(struct writer *w, const struct transaction *other, uint64
 	return w->phantom ? claims_refuse(run->ns, run->transaction, run->r, &wanted, e) : 0;
 }
 
+bool guards_concern(const struct run *run)
+{
+	const struct write_set *set = run->ns->capture.write_set;
+
+	for (size_t i = 0; i < set->n; i++)
+		if (set->items[i].kind == WRITE_SET_NEW_ROW &&
+		    locks_next(&run->ns->transactions.locks, guarded(set->items[i].table), NULL))
+			return true;
+	return false;
+}
+
 int guards_admit(struct run *run, struct err *e)
 {
 	const struct locks *l = &run->ns->transactions.locks;

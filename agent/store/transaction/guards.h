@@ -37,6 +37,8 @@ void guards_cut(struct transaction *t, uint32_t keep);
 /* Takes the locks that stand for the guards from `first` on. */
 int guards_lock(struct transaction *t, uint32_t first, struct err *e);
 
+/* Whether others have guards on tables that the request has inserted into. */
+bool guards_concern(const struct run *run);
 /* Call after a request's statements. Returns as claims_refuse() if it has made a phantom. */
 int guards_admit(struct run *run, struct err *e);
 

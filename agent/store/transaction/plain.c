@@ -2,6 +2,7 @@
 
 #include "agent/store/define/planned.h"
 #include "agent/store/transaction/footprint.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/view.h"
 
@@ -11,7 +12,7 @@
 /* What has happened to the tables of a query. */
 struct survey {
 	struct transaction *t;
-	uint64_t snapshot;
+	uint64_t snapshot, tables;
 	bool own, others; /* its transaction, or another that is live, has written some */
 	bool changed, uncommitted;
 };
@@ -31,6 +32,7 @@ static int survey(void *ctx, const struct footprint *f, struct rd params, struct
 
 	(void)params;
 	(void)e;
+	s->tables |= f->tables.bits;
 	for (uint32_t i = 0; i < f->tables.n; i++) {
 		uint64_t table = f->tables.tables[i];
 		s->own |= has_written(s->t, table);
@@ -50,7 +52,14 @@ static int run_here(const struct survey *s, struct store_request *r, struct err 
 		t->level != ISOLATION_READ_COMMITTED &&
 		(ns->defined > s->snapshot || (s->own && t->records.len > ISOLATION_ROWS_BYTES));
 	bool writes;
-	int code = s->own ? steps_resume(t, r, e) : s->others ? transact_park(ns, e) : 0;
+	int code = 0;
+
+	if (s->own && partial_is_worthwhile(t) && t->rows <= PARTIAL_RECORDS_MAX)
+		code = transact_resume_tables(t, partial_with_parents(t, s->tables), e);
+	else if (s->own)
+		code = steps_resume(t, r, e);
+	else if (s->others)
+		code = transact_park(ns, e);
 
 	if (code)
 		return code;

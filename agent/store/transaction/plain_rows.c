@@ -134,8 +134,10 @@ int plain_put_rows(struct transaction *t, uint64_t from, struct store_request *r
 	buf_init(&w.text, SQL_REQUEST_BYTES_MAX);
 	buf_init(&w.last_text, SQL_REQUEST_BYTES_MAX);
 	sqlite3_preupdate_hook(t->ns->connection.db, on_change, &w);
-	int code = transact_retrace(t, reached, &w, e);
+	int code = transact_retrace(t, from, reached, &w, e);
 	capture_hook(&t->ns->capture, true);
+	if (w.more) /* the next piece may begin in the middle of a step */
+		t->dependent_rows = t->rows;
 	if (w.failed || !buf_ok(&w.out))
 		r->status = err_set(&r->err, ERR_LIMIT,
 				    "the transaction's own rows are too large to be added to its "

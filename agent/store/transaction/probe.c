@@ -3,13 +3,14 @@
 #include "agent/store/functions/warned.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/partial.h"
 
 #define OTHERS_MAX 64
 
 struct others {
 	struct transaction *list[OTHERS_MAX];
 	size_t n;
-	uint64_t records;
+	uint64_t records, tables;
 };
 
 /* Adds the transactions that have written the table. */
@@ -17,6 +18,7 @@ static void add_writers(struct others *o, const struct run *run, uint64_t table)
 {
 	const struct locks *l = &run->ns->transactions.locks;
 
+	o->tables |= relations_bit(table);
 	for (const struct lock *k = NULL; (k = locks_next(l, table, k));) {
 		struct transaction *t = (struct transaction *)k->owner;
 		size_t at = 0;
@@ -48,7 +50,8 @@ static int with_rows(struct run *run, const struct others *o, probe_look *look, 
 		return code;
 	/* Records that conflict with the request's earlier changes make it wait anyway. */
 	for (size_t i = 0; i < o->n && (!code || code == ERR_CONFLICT); i++)
-		code = transact_apply(o->list[i], CAPTURE_OFF, e);
+		code = transact_apply(o->list[i], ~partial_with_parents(o->list[i], o->tables),
+				      CAPTURE_OFF, e);
 	if (!code || code == ERR_CONFLICT)
 		code = look(ctx, e);
 	int lost = namespace_undo(ns, SQL_PROBE_ROLLBACK_TO, SQL_PROBE_RELEASE, false, &undoing);

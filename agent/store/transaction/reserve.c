@@ -1,6 +1,7 @@
 #include "agent/store/transaction/reserve.h"
 
 #include "agent/store/transaction/footprint.h"
+#include "agent/store/transaction/guards.h"
 
 #include <string.h>
 
@@ -68,6 +69,11 @@ int reserve_settle(struct run *run, struct err *e)
 	if (!k->shifted)
 		return 0;
 	k->shifted = false;
+	if (run->transaction &&
+	    !guards_concern(run)) { /* its next step applies the records anyway */
+		run->transaction->missing = UINT64_MAX;
+		return 0;
+	}
 	int code = capture_check(k, e);
 	if (!code)
 		code = namespace_run(ns, SQL_ROLLBACK_TO, e);

@@ -6,7 +6,9 @@
 #include "agent/store/transaction/aside.h"
 #include "agent/store/lock/held.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/early.h"
 #include "agent/store/transaction/guards.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/plain.h"
 #include "agent/store/transaction/reserve.h"
 #include "agent/store/transaction/validate.h"
@@ -25,7 +27,7 @@
 static void reset(struct store_request *r)
 {
 	r->status = 0;
-	r->wrote = r->settled = r->changed = r->needs_flush = r->lent = false;
+	r->wrote = r->settled = r->changed = r->needs_flush = r->lent = r->early = false;
 	r->duplicate_of = r->resumed_us = 0;
 	r->results_n = 0;
 	r->statement = 0;
@@ -277,8 +279,13 @@ static int settle(struct transaction *t, struct run *run, struct suspects *ret_s
 		code = err_set(e, ERR_CONFLICT, "cannot change the schema after concurrent writes");
 	if (!code)
 		code = steps_admit_bytes(t, t->records.len, e);
-	t->related |= !code && run_relates(run);
-	return code;
+	if (code)
+		return code;
+	t->related |= run_relates(run);
+	partial_note(t, &x->write_set, ns->capture.records);
+	if (!run->files)
+		early_decide(t, &x->write_set, run->r);
+	return 0;
 }
 
 /* An error tells the client something about the rows too, which must stay true at SERIALIZABLE. */
@@ -330,7 +337,7 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 	r->results_n = 0;
 	buf_clear(&r->results);
 	r->settled = r->status == ERR_LOCKED;
-	if (r->status != ERR_LOCKED)
+	if (r->status != ERR_LOCKED && !run->needs_all)
 		locks_undo(&t->owner, t->rows);
 	int code = execute_undo(t->ns, run, slice_of(NULL, 0), e);
 	if (!code && too_long) {
@@ -344,10 +351,9 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 }
 
 static int write_one(struct transaction *t, struct store_request *r, bool first, uint64_t now_us,
-		     struct err *e)
+		     bool *ret_needs_all, struct err *e)
 {
 	struct namespace *ns = t->ns;
-	struct transactions *x = &ns->transactions;
 	struct run run = {.c = &ns->connection, .ns = ns, .transaction = t, .r = r, .step = true};
 	struct suspects suspects = {0};
 	uint32_t guards_n = t->guards_n;
@@ -368,8 +374,6 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	if (!code)
 		code = r->status = take_locks(t, &run, guards_n, &r->err);
 	if (!code) {
-		r->settled = !run.files &&
-			     !history_affects(&x->history, &x->write_set, x->history.committed);
 		r->changed = run.changes > 0;
 		code = keep(t, &run, e);
 	} else {
@@ -382,6 +386,7 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	    r->status != ERR_CONFLICT)
 		code = steps_abort(t, r, e);
 	free(suspects.rows);
+	*ret_needs_all = run.needs_all;
 	return code;
 }
 
@@ -389,7 +394,7 @@ int steps_resume(struct transaction *t, struct store_request *r, struct err *e)
 {
 	struct store *s = t->ns->store;
 
-	if (t->ns->transactions.live == t || t->records.len < LARGE_BYTES)
+	if ((t->ns->transactions.live == t && !t->missing) || t->records.len < LARGE_BYTES)
 		return transact_resume(t, e);
 	uint64_t began_us = clock_mono_us();
 	int code = transact_resume(t, e);
@@ -410,10 +415,14 @@ static int run_on_writer(struct transaction *t, struct store_request *r, uint64_
 	int code = r->sql->flags & SQL_PLAIN && !r->aside ? plain_read(t, r, &done, e) : 0;
 	if (code || done || (r->status = planned_check(r->sql, t->ns->defined, &r->err)))
 		return code;
-	r->status = steps_resume(t, r, &r->err);
-	if (r->status)
-		return r->status == ERR_CONFLICT ? 0 : steps_abort(t, r, e);
-	return write_one(t, r, first, now_us, e);
+	for (bool all = !partial_is_worthwhile(t), again = true; again && !code; all = true) {
+		r->status =
+			all ? steps_resume(t, r, &r->err) : transact_resume_tables(t, 0, &r->err);
+		if (r->status)
+			return r->status == ERR_CONFLICT ? 0 : steps_abort(t, r, e);
+		code = write_one(t, r, first, now_us, &again, e);
+	}
+	return code;
 }
 
 int steps_write(struct namespace *ns, struct store_request *const *requests, size_t n,
@@ -434,6 +443,7 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 			continue;
 		}
 		code = run_on_writer(t, r, now_us, e);
+		early_hold(t, r);
 		t->answered |= r->status == 0;
 		if (!code && r->status == ERR_DISK_FULL)
 			r->status = r->err.code = ERR_SQL;

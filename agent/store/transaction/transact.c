@@ -132,6 +132,8 @@ void transact_end(struct transaction *t, bool committed, const char *why)
 	free(t->reads);
 	waits_disown(&x->locks, &t->owner);
 	locks_release(&x->locks, &t->owner, committed ? &x->history : NULL);
+	if (committed)
+		history_continue(&x->history, t->series);
 	t->ns = NULL;
 	x->age += --x->open_n == 0;
 	set_oldest(s, ns);
@@ -288,16 +290,19 @@ int transact_park(struct namespace *ns, struct err *e)
 	return code;
 }
 
-int transact_apply(struct transaction *t, enum capture_mode mode, struct err *e)
+int transact_apply(struct transaction *t, uint64_t skip_tables, enum capture_mode mode,
+		   struct err *e)
 {
 	struct namespace *ns = t->ns;
 
-	if (t->records.len == t->items_at)
+	if (t->records.len == t->items_at || skip_tables == UINT64_MAX)
 		return 0;
 	ns->capture.mode = mode;
+	ns->applier.skip_tables = skip_tables;
 	ns->applier.grows = ns->transactions.version != t->first;
 	int code = namespace_apply_open(ns, &t->records, 0, t->related, e);
 	ns->applier.grows = false;
+	ns->applier.skip_tables = 0;
 	ns->capture.mode = CAPTURE_OFF;
 	if (ns->applier.schema_changed) {
 		namespace_schema_changed(ns);
@@ -314,7 +319,7 @@ int transact_apply(struct transaction *t, enum capture_mode mode, struct err *e)
 	return code;
 }
 
-int transact_retrace(struct transaction *t, applier_reached *reached, void *ctx, struct err *e)
+int transact_resume_tables(struct transaction *t, uint64_t tables, struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct transactions *x = &ns->transactions;
@@ -331,12 +336,10 @@ int transact_retrace(struct transaction *t, applier_reached *reached, void *ctx,
 	begin_to_write(t);
 	atomic_fetch_sub(&ns->store->transactions_parked, 1);
 	x->live = t;
-	ns->applier.reached = reached;
-	ns->applier.reached_ctx = ctx;
-	code = transact_apply(t, CAPTURE_OFF, e);
-	ns->applier.reached = NULL;
-	if (!code && reached)
-		code = reached(ctx, t->rows, e);
+	t->missing = ns->applier.skip ? UINT64_MAX : t->changed_tables & ~tables;
+	code = transact_apply(t, ~tables, CAPTURE_OFF, e);
+	if (!code && ns->applier.reached)
+		code = ns->applier.reached(ns->applier.reached_ctx, t->rows, e);
 	if (!code)
 		return 0;
 	/* The rest of SQLite's transaction is lost too, but it is in the log. */
@@ -356,7 +359,23 @@ int transact_retrace(struct transaction *t, applier_reached *reached, void *ctx,
 
 int transact_resume(struct transaction *t, struct err *e)
 {
-	return t->ns->transactions.live == t ? 0 : transact_retrace(t, NULL, NULL, e);
+	return t->ns->transactions.live == t && !t->missing
+		       ? 0
+		       : transact_resume_tables(t, UINT64_MAX, e);
+}
+
+int transact_retrace(struct transaction *t, uint64_t from, applier_reached *reached, void *ctx,
+		     struct err *e)
+{
+	struct applier *a = &t->ns->applier;
+
+	a->skip = from >= t->dependent_rows ? from : 0;
+	a->reached = reached;
+	a->reached_ctx = ctx;
+	int code = transact_resume_tables(t, UINT64_MAX, e);
+	a->skip = 0;
+	a->reached = NULL;
+	return code;
 }
 
 static int find_savepoint(const struct transaction *t, const char *name, uint32_t *ret_at,

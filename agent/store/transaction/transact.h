@@ -56,6 +56,14 @@ struct transaction {
 	int64_t changes, last_rowid;
 	struct transaction_savepoint savepoints[RUN_SAVEPOINTS_MAX];
 	uint32_t savepoints_n;
+	/* partial.h */
+	uint64_t changed_tables, keyed_tables, parent_tables; /* of all its write sets */
+	uint64_t missing;	 /* while it is live: tables whose records are not all applied */
+	uint64_t dependent_rows; /* the records after so many can be applied without those before */
+	/* early.h */
+	struct history_series series;
+	uint64_t early_stamp;
+
 	struct guard *guards;	   /* guards.h */
 	struct logged_read *reads; /* validate.h: its entries of read_log */
 	uint32_t guards_n, reads_n;
@@ -92,11 +100,15 @@ int transact_resume(struct transaction *t, struct err *e);
 int transact_park(struct namespace *ns, struct err *e);
 /* Marks the live transaction as parked, because SQLite has rolled back everything, or will. */
 void transact_lost(struct namespace *ns);
+/* As transact_resume(), but applies only the records of these tables (partial.h). */
+int transact_resume_tables(struct transaction *t, uint64_t tables, struct err *e);
 /* As transact_resume(), but always applies the records anew, and calls reached() before each and
- * after the last. */
-int transact_retrace(struct transaction *t, applier_reached *reached, void *ctx, struct err *e);
-/* Applies its records under the caller's savepoint. */
-int transact_apply(struct transaction *t, enum capture_mode mode, struct err *e);
+ * after the last. It may leave out those before `from`. */
+int transact_retrace(struct transaction *t, uint64_t from, applier_reached *reached, void *ctx,
+		     struct err *e);
+/* Applies its records under the caller's savepoint, except the rows of skip_tables. */
+int transact_apply(struct transaction *t, uint64_t skip_tables, enum capture_mode mode,
+		   struct err *e);
 
 /* Updates the list of savepoints for SAVEPOINT, RELEASE or ROLLBACK TO; undoes no write. */
 int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e);

@@ -317,7 +317,7 @@ static int validate(struct transaction *t, const struct suspects *suspects, stru
 	for (uint32_t i = 0; i < t->guards_n && !suspects; i++)
 		any |= guards_is_due(t, &t->guards[i]);
 	v.read = 0;
-	return any ? transact_retrace(t, check_up_to, &v, e) : 0;
+	return any ? transact_retrace(t, 0, check_up_to, &v, e) : 0;
 }
 
 int validate_suspects(struct transaction *t, const struct suspects *s, struct err *e)

@@ -59,8 +59,9 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	/* The leader could prepare it, or else it had been planned for the snapshot. */
 	bool sent_back = run->snapshot_client && run->flags & SQL_CONTEXT;
 	bool too_new =
-		sent_back && ((a->status == ERR_SQL && slice_begins(a->message, "no such ")) ||
-			      (a->status == ERR_OUTDATED && (run->plans_newest || !run->d.schema)));
+		sent_back &&
+		((a->status == ERR_SQL && run->d.schema && slice_begins(a->message, "no such ")) ||
+		 (a->status == ERR_OUTDATED && (run->plans_newest || !run->d.schema)));
 
 	if (p && isolation_rows_get(a, &own)) {
 		read_snapshot(s, p, &own);

@@ -75,10 +75,18 @@ static void ask(struct mysql_session *s, const struct read_view *p, enum sql_ste
 }
 
 /* Any query makes a transaction take its snapshot. A replica must first learn the leader's commit
- * index, through a forwarded read; then() has to call this again. */
+ * index, and after an early answer the leader must have caught up; then() has to call this again.
+ */
 static void take(struct mysql_session *s, struct read_view *p,
 		 void (*then)(struct mysql_session *s, const struct sql_answer *a))
 {
+	if (s->open && s->answered_early) {
+		detour_ask(s, &(struct detour_request){.database = s->transaction_database,
+						       .sql = slice_str("SELECT 1"),
+						       .step = SQL_STEP_NEXT,
+						       .then = then});
+		return;
+	}
 	if (p->state == READ_VIEW_WANTED && s->variables.defaults.replica &&
 	    s->level != ISOLATION_NATIVE) {
 		p->state = READ_VIEW_CONFIRMING;
@@ -264,12 +272,14 @@ static bool promote(struct mysql_session *s, struct read_view *p)
 /* Nothing has been read yet, so the next statement may try again. */
 static void taken(struct mysql_session *s, const struct sql_answer *a)
 {
-	if (a->status) {
-		read_views_find(s, s->run.database)->state = READ_VIEW_WANTED;
+	struct read_view *p = read_views_find(s, s->run.database);
+
+	if (p && a->status)
+		p->state = READ_VIEW_WANTED;
+	if (a->status)
 		answer_fail(s, a);
-	} else {
+	else
 		query_run_sql(s);
-	}
 }
 
 static bool is_outdated(const struct mysql_session *s, const struct read_view *p)

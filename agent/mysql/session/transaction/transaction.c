@@ -237,6 +237,8 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		plain_reads_log(s, a);
 	if (s->run.step != SQL_STEP_NONE && s->run.snapshot_client)
 		return read_views_stepped(s, a);
+	if (s->run.step != SQL_STEP_NONE && status == 0)
+		s->answered_early = a->index == 0 && s->run.purpose != FOR_DETOUR;
 	switch (s->run.step) {
 	case SQL_STEP_NONE:
 		return status;
