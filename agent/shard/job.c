@@ -128,6 +128,18 @@ void job_list_insert(struct job_list *l, struct job *job)
 	l->n++;
 }
 
+void job_list_remove(struct job_list *l, struct job *job)
+{
+	struct job **at = &l->first;
+
+	while (*at != job)
+		at = (struct job **)&(*at)->mail.next;
+	*at = (struct job *)job->mail.next;
+	if (!*at)
+		l->last = at;
+	l->n--;
+}
+
 struct job *job_list_take(struct job_list *l)
 {
 	struct job *job = l->first;

@@ -130,6 +130,7 @@ struct job_list {
 void job_list_init(struct job_list *l);
 void job_list_add(struct job_list *l, struct job *job);
 void job_list_insert(struct job_list *l, struct job *job); /* by the time of arrival */
-struct job *job_list_take(struct job_list *l);		   /* NULL: empty */
+void job_list_remove(struct job_list *l, struct job *job);
+struct job *job_list_take(struct job_list *l); /* NULL: empty */
 
 #endif

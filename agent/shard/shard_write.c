@@ -14,6 +14,7 @@
 
 #define BATCH_MAX 512
 #define GATHER_US 1000
+
 /* Arguments: the node's name and its data folder. */
 #define DISK_FULL_TEXT "the disk of node %s is full: free some space in %s and writes will resume"
 
@@ -24,14 +25,30 @@ static size_t batch_max(const struct shard *s)
 	return max < BATCH_MAX ? max : BATCH_MAX;
 }
 
+/* A step of a transaction makes no entry, unless it is COMMIT. */
+static bool is_step(const struct job *job)
+{
+	return job->kind == JOB_SQL && store_is_step(&job->sql);
+}
+
+/* The job that would begin the next entry; or NULL. */
+static struct job *next_write(const struct shard *s)
+{
+	struct job *job = s->queue.first;
+
+	while (job && is_step(job))
+		job = job_of_mail(job->mail.next);
+	return job;
+}
+
 /* Group 0 has only one entry in progress at a time, so that the namespace list never contains
  * speculative changes. */
 static bool can_begin(const struct shard *s)
 {
 	unsigned max = s->group == META_GROUP ? 1 : s->all->conf->batches_inflight;
 
-	return s->ready && s->queue.first && s->stalled_until_ms == 0 && !s->proposing &&
-	       !s->want_flush && !s->fence && !s->taken_back && s->inflight_n < max;
+	return s->ready && s->stalled_until_ms == 0 && !s->proposing && !s->want_flush &&
+	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s);
 }
 
 /* An entry costs all nodes much more than the rows in it. So the next one is to have as many
@@ -46,7 +63,7 @@ static uint64_t begins_us(const struct shard *s, size_t *ret_lacks)
 	if (enough > batch_max(s))
 		enough = batch_max(s);
 	*ret_lacks = s->queue.n < enough ? enough - s->queue.n : 0;
-	return *ret_lacks ? s->queue.first->arrived_us + GATHER_US : 0;
+	return *ret_lacks ? next_write(s)->arrived_us + GATHER_US : 0;
 }
 
 static bool may_begin(const struct shard *s)
@@ -62,44 +79,19 @@ uint64_t shard_begins_us(const struct shard *s, size_t *ret_lacks)
 	return s->leader && can_begin(s) ? begins_us(s, ret_lacks) : UINT64_MAX;
 }
 
-/* A step of a transaction makes no entry unless it is COMMIT, so it need not wait for entries in
- * progress. Nor for a flush, unless it may need one. */
-static bool is_step(const struct shard *s, const struct job *job)
+/* A step need not wait for entries in progress. Nor for a flush, unless it may need one. Nothing
+ * passes a barrier. */
+static struct job *next_step(const struct shard *s)
 {
-	return job->kind == JOB_SQL && store_is_step(&job->sql) &&
-	       (!s->want_flush ||
-		(isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.aside));
-}
-
-static bool may_step(const struct shard *s)
-{
-	const struct job *job = s->queue.first;
-
 	if (!s->ready || s->stalled_until_ms != 0 || s->fence || s->taken_back)
-		return false;
-	while (job && job->kind == JOB_SQL && !is_step(s, job))
-		job = (const struct job *)job->mail.next;
-	return job && job->kind == JOB_SQL;
-}
-
-/* Takes the steps of one namespace; the other jobs keep their order, and nothing passes a
- * barrier. */
-static void take_steps(struct shard *s, struct job_list *ret_jobs)
-{
-	struct job_list rest;
-	size_t max = batch_max(s);
-
-	job_list_init(&rest);
-	job_list_init(ret_jobs);
-	for (struct job *job; (job = job_list_take(&s->queue));) {
-		bool takes = is_step(s, job) && ret_jobs->n < max &&
-			     (!ret_jobs->first || job->ns == ret_jobs->first->ns);
-		bool barrier = job->kind != JOB_SQL;
-		job_list_add(takes ? ret_jobs : &rest, job);
-		if (barrier)
-			break;
-	}
-	shard_queue_first(s, &rest);
+		return NULL;
+	for (struct job *job = s->queue.first; job && job->kind == JOB_SQL;
+	     job = job_of_mail(job->mail.next))
+		if (is_step(job) &&
+		    (!s->want_flush ||
+		     (isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.aside)))
+			return job;
+	return NULL;
 }
 
 static struct batch *batch_new(void)
@@ -113,12 +105,12 @@ static struct batch *batch_new(void)
 	return b;
 }
 
-/* Takes the queued jobs of the first job's namespace, up to the bound; the others keep their
+/* Takes the queued writes of the first one's namespace, up to the bound; the others keep their
  * order. */
 static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
 {
 	struct job_list rest;
-	struct job *first = s->queue.first;
+	struct job *first = next_write(s);
 	size_t max = batch_max(s);
 	uint64_t now = clock_mono_ms();
 
@@ -127,7 +119,7 @@ static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
 	for (struct job *job; (job = job_list_take(&s->queue));) {
 		bool barrier = job->kind != JOB_SQL;
 		if (ret_jobs->n == max || (barrier && job != first) || job->ns != first->ns ||
-		    job->kind != first->kind) {
+		    job->kind != first->kind || is_step(job)) {
 			job_list_add(&rest, job);
 			/* Nothing passes a barrier. */
 			if (barrier || ret_jobs->n == max)
@@ -323,7 +315,7 @@ static void mark(struct shard *s, struct job *job)
 
 bool shard_may_begin(const struct shard *s)
 {
-	return s->leader && (may_begin(s) || may_step(s));
+	return s->leader && (may_begin(s) || next_step(s));
 }
 
 static void fail_queue_full(struct shard *s)
@@ -352,9 +344,14 @@ void shard_begin_batches(struct shard *s)
 		else
 			execute(s, &jobs);
 	}
-	while (may_step(s)) {
-		take_steps(s, &jobs);
+	/* One at a time: its client and the other threads can work while the next one runs. */
+	for (struct job *step; (step = next_step(s));) {
+		job_list_remove(&s->queue, step);
+		job_list_init(&jobs);
+		job_list_add(&jobs, step);
 		execute(s, &jobs);
+		if (s->turn.until_us != 0)
+			break;
 	}
 }
 

@@ -8,8 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define NO_COLUMN (-2)
-
 /* One row for each column of a key, the first with 0. */
 #define UNIQUE_KEYS                                                                                \
 	"SELECT x.seqno, x.name, upper(x.coll)<>'BINARY', l.origin='pk', "                         \
@@ -68,14 +66,15 @@ static bool is_named(struct slice name, const char *wanted)
 	return name.n == strlen(wanted) && strncasecmp((const char *)name.p, wanted, name.n) == 0;
 }
 
-static int find_column(const struct loading *l, const char *name)
+int relations_column(const struct record_table *def, const char *name)
 {
-	struct rd columns = l->def.columns;
+	struct rd columns = def->columns;
 
-	for (uint32_t i = 0; i < l->def.columns_n; i++)
+	for (uint32_t i = 0; i < def->columns_n; i++)
 		if (is_named(rd_bytes(&columns), name))
 			return (int)i;
-	return l->table->rowid && is_named(l->def.rowid_name, name) ? RELATIONS_ROWID : NO_COLUMN;
+	return def->keys_n == 0 && is_named(def->rowid_name, name) ? RELATIONS_ROWID
+								   : RELATIONS_NO_COLUMN;
 }
 
 /* Returns the last key, which is a new one if `begins`. NULL: no memory. */
@@ -93,7 +92,7 @@ static struct relation_key *last_key(struct relations *r, bool begins)
 
 static bool add_part(struct relation_key *key, int column, const char *name)
 {
-	if (column == NO_COLUMN) {
+	if (column == RELATIONS_NO_COLUMN) {
 		key->incomplete = true;
 		return true;
 	}
@@ -121,8 +120,9 @@ static bool add_computed(const struct loading *l, struct relation_key *key, stru
 	while (t.kind != TOKEN_END && !token_is_char(t, '('));
 	size_t from = at;
 	for (int depth = 1; (t = token_next(index, &at)).kind != TOKEN_END; from = at) {
-		if (token_name(t, false, name, sizeof name) && find_column(l, name) != NO_COLUMN) {
-			ok &= add_part(key, find_column(l, name), name);
+		if (token_name(t, false, name, sizeof name) &&
+		    relations_column(&l->def, name) != RELATIONS_NO_COLUMN) {
+			ok &= add_part(key, relations_column(&l->def, name), name);
 			sqlite3_str_appendf(sql, ",? AS \"%w\"", name);
 		}
 		if (depth > 0 && (depth += token_is_char(t, '(') - token_is_char(t, ')')) == 0)
@@ -149,7 +149,7 @@ static bool on_unique(struct loading *l, sqlite3_stmt *row)
 		return !begins || add_computed(l, key, slice_str(text_at(row, 4)));
 	key->folds |= sqlite3_column_int(row, 2) != 0;
 	key->primary = sqlite3_column_int(row, 3);
-	return add_part(key, find_column(l, text_at(row, 1)), text_at(row, 1));
+	return add_part(key, relations_column(&l->def, text_at(row, 1)), text_at(row, 1));
 }
 
 static bool on_foreign(struct loading *l, sqlite3_stmt *row)
@@ -165,7 +165,9 @@ static bool on_foreign(struct loading *l, sqlite3_stmt *row)
 		sqlite3_table_column_metadata(l->c->db, "main", parent, column, NULL, &collation,
 					      NULL, NULL, NULL);
 	key->folds |= collation && strcasecmp(collation, "BINARY") != 0;
-	return add_part(key, collation ? find_column(l, text_at(row, 1)) : NO_COLUMN, column);
+	return add_part(
+		key, collation ? relations_column(&l->def, text_at(row, 1)) : RELATIONS_NO_COLUMN,
+		column);
 }
 
 /* The row's own lock protects an INTEGER PRIMARY KEY, except against the rows that refer to it. */

@@ -13,9 +13,10 @@
 #define DROVER_AGENT_STORE_LOCK_RELATIONS_H
 
 #include "agent/store/schema.h"
-#include "common/proto/value.h"
+#include "common/proto/record.h"
 
 #define RELATIONS_ROWID (-1) /* in place of a column's number: the INTEGER PRIMARY KEY */
+#define RELATIONS_NO_COLUMN (-2)
 
 struct relation_part {
 	int column;    /* of schema_table.columns, or RELATIONS_ROWID */
@@ -65,6 +66,7 @@ struct hook_row {
 /* Fills t->relations if it is not loaded. */
 int relations_load(struct schema *s, struct schema_table *t, struct err *e);
 void relations_free(struct relations *r);
+int relations_column(const struct record_table *def, const char *name);
 /* NULL: the table has no primary key besides its rowid. */
 const struct relation_key *relations_primary(const struct relations *r);
 

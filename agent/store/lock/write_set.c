@@ -10,6 +10,8 @@ void write_set_clear(struct write_set *t)
 {
 	if (t->cap > CAP_KEPT)
 		write_set_done(t);
+	if (t->step)
+		t->sketch = (struct sketch){0};
 	t->n = t->rows_n = t->reads_n = 0;
 	t->alone = t->step = false;
 	t->all = t->overflowed = t->defines = t->virtual = t->fires = t->removes_parents = false;
@@ -145,6 +147,8 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 		removes |= add_keys(t, before, after);
 	if (removes)
 		write_set_table(t, WRITE_SET_REMOVES_KEYS, r->table);
+	if (t->step && op != SQLITE_DELETE)
+		sketch_add_row(&t->sketch, after);
 	t->changed_tables |= relations_bit(r->table);
 	t->fires |= r->triggers >> op & 1;
 	t->removes_parents |= removes && r->referenced;

@@ -9,7 +9,7 @@
 #ifndef DROVER_AGENT_STORE_LOCK_WRITE_SET_H
 #define DROVER_AGENT_STORE_LOCK_WRITE_SET_H
 
-#include "agent/store/lock/relations.h"
+#include "agent/store/lock/sketch.h"
 
 #define WRITE_SET_MAX (1u << 20)
 #define WRITE_SET_ALONE_MAX 16384 /* the same while no transaction is open */
@@ -55,6 +55,7 @@ struct write_set {
 	bool removes_parents; /* keys were removed that rows may refer to */
 	/* Of the changed rows, the KEY items and the PARENT items: relations_bit(). */
 	uint64_t changed_tables, keyed_tables, parent_tables;
+	struct sketch sketch; /* of a step's new and updated rows */
 	int failed;
 	struct err err;
 };

@@ -55,6 +55,7 @@ static void capture_into(struct aside *a, struct namespace *ns)
 	k->request++;
 	k->records = a->rows;
 	k->write_set = &a->write_set;
+	k->write_set->step = a->step;
 }
 
 static int run(struct aside *a, struct namespace *ns, struct store_request *r)

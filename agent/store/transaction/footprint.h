@@ -16,6 +16,7 @@
 #include "agent/store/sqlite/connection.h"
 
 #define FINDER_TABLES_MAX 16
+#define FINDER_EQUALITIES_MAX 4
 
 /* Tables by relations_hash(). */
 struct table_list {
@@ -44,6 +45,11 @@ struct finder {
 	bool point;	 /* it looks up one row of each table by a unique key */
 	bool by_rowid;	 /* … and uses no index */
 	bool unfiltered; /* it returns all rows of its only table */
+	/* Some of the conditions `column = ?param` that each row of its only table must satisfy. */
+	struct {
+		int column, param;
+	} equalities[FINDER_EQUALITIES_MAX];
+	uint32_t equalities_n;
 };
 
 struct footprint {

@@ -13,6 +13,7 @@
 #define WORDS_MAX 200000
 #define CORES_MAX 64
 #define CTES_MAX 32
+#define DEPTH_MAX 16
 #define NAME_BYTES 512
 
 struct word {
@@ -41,7 +42,8 @@ struct rewriting {
 	struct core cores[CORES_MAX];
 	uint32_t ctes_n, cores_n;
 	struct buf sql, key_columns;
-	bool unfit; /* `sql` would not give the same rows as the statement */
+	struct record_table def; /* of the table that was added last */
+	bool unfit;		 /* `sql` would not give the same rows as the statement */
 };
 
 static bool is(const struct rewriting *w, uint32_t at, const char *word)
@@ -246,6 +248,7 @@ static int add_table(struct rewriting *w, uint32_t name, uint32_t alias, struct 
 			       table->rowid ? def.rowid_name
 					    : record_table_column(&def, table->keys[i]));
 	}
+	w->def = def;
 	keys->tables[keys->n] = o->table;
 	keys->columns[keys->n++] = (uint16_t)columns_n;
 	return 0;
@@ -327,6 +330,41 @@ static int try_finder(struct rewriting *w, const struct core *c, bool limits,
 	return 0;
 }
 
+static void add_equalities(const struct rewriting *w, struct span s, struct finder *f, int depth);
+
+/* "[table.]column = ?", or conditions in parentheses. */
+static void add_equality(const struct rewriting *w, struct span s, struct finder *f, int depth)
+{
+	uint32_t at = s.from + (is_char(w, s.from + 1, '.') ? 2 : 0);
+	char name[NAME_BYTES];
+
+	if (is_char(w, s.from, '(') && w->words[s.from].after == s.to && !is_subquery(w, s.from))
+		add_equalities(w, (struct span){s.from + 1, s.to - 1}, f, depth + 1);
+	if (at + 3 != s.to || !is_char(w, at + 1, '=') || !w->words[at + 2].param ||
+	    f->equalities_n == FINDER_EQUALITIES_MAX ||
+	    !token_name(w->words[at].token, false, name, sizeof name))
+		return;
+	f->equalities[f->equalities_n].column = relations_column(&w->def, name);
+	f->equalities[f->equalities_n].param = w->words[at + 2].param;
+	f->equalities_n += f->equalities[f->equalities_n].column != RELATIONS_NO_COLUMN;
+}
+
+static void add_equalities(const struct rewriting *w, struct span s, struct finder *f, int depth)
+{
+	static const char *const no_conjunction[] = {"OR", "BETWEEN", "CASE", NULL};
+
+	for (uint32_t at = s.from; at < s.to; at = w->words[at].after)
+		if (depth > DEPTH_MAX || is_any(w, at, no_conjunction))
+			return;
+	for (uint32_t at = s.from; at < s.to; at = w->words[at].after) {
+		if (is(w, at, "AND")) {
+			add_equality(w, (struct span){s.from, at}, f, depth);
+			s.from = at + 1;
+		}
+	}
+	add_equality(w, s, f, depth);
+}
+
 static bool contains(struct span s, uint32_t at)
 {
 	return s.from <= at && at < s.to;
@@ -357,6 +395,8 @@ static int make_finder(struct rewriting *w, struct core *c, struct finder *f, st
 	if (!code && !f->stmt && outer && f->role == FINDER_SOURCE)
 		code = try_finder(w, c, false, outer, f, e);
 	c->found = f->stmt != NULL;
+	if (w->cores_n == 1 && f->keys.n == 1 && c->tables.to - c->tables.from <= 3)
+		add_equalities(w, c->where, f, 0);
 	return code;
 }
 

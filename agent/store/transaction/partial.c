@@ -94,6 +94,7 @@ void partial_note(struct transaction *t, const struct write_set *set, uint64_t r
 {
 	if (t->rows > 0 && (set->removes_parents || meets_own(t, set, UINT64_MAX)))
 		t->dependent_rows = records;
+	sketch_merge(&t->sketch, &set->sketch);
 	t->changed_tables |= set->changed_tables;
 	t->keyed_tables |= set->keyed_tables;
 	t->parent_tables |= set->parent_tables;

@@ -15,6 +15,8 @@ struct survey {
 	uint64_t snapshot, tables;
 	bool own, others; /* its transaction, or another that is live, has written some */
 	bool changed, uncommitted;
+	bool points; /* it only looks up single rows by unique keys */
+	uint32_t found_n;
 };
 
 static bool has_written(const struct transaction *t, uint64_t table)
@@ -33,6 +35,7 @@ static int survey(void *ctx, const struct footprint *f, struct rd params, struct
 	(void)params;
 	(void)e;
 	s->tables |= f->tables.bits;
+	s->points &= f->tables.n == 0 || (footprint_is_point(f) && f->finders_n == 1);
 	for (uint32_t i = 0; i < f->tables.n; i++) {
 		uint64_t table = f->tables.tables[i];
 		s->own |= has_written(s->t, table);
@@ -43,8 +46,32 @@ static int survey(void *ctx, const struct footprint *f, struct rd params, struct
 	return 0;
 }
 
-/* Returns ERR_TIMEOUT if it is too slow for the store's thread. */
-static int run_here(const struct survey *s, struct store_request *r, struct err *e)
+/* Counts the rows that the snapshot would show as the writer does. */
+static bool count_same(void *ctx, uint64_t table, uint64_t row)
+{
+	struct survey *s = ctx;
+	const struct transactions *x = &s->t->ns->transactions;
+	const struct lock *own = locks_find(&x->locks, row, &s->t->owner);
+
+	s->found_n += (own && own->written) ||
+		      history_of_row(&x->history, table, row, s->snapshot) == HISTORY_UNCHANGED;
+	return true;
+}
+
+static int check_rows(void *ctx, const struct footprint *f, struct rd params, struct err *e)
+{
+	struct survey *s = ctx;
+
+	if (f->tables.n == 0)
+		return 0;
+	s->found_n = 0;
+	int code = footprint_find(&s->t->ns->connection, f->finders->stmt, &f->finders->keys,
+				  params, count_same, s, e);
+	return code ? code : s->found_n == f->finders->keys.n ? 0 : ERR_STALE;
+}
+
+/* Returns ERR_TIMEOUT if it needs the snapshot after all, or is too slow for the store's thread. */
+static int run_here(struct survey *s, struct store_request *r, struct err *e)
 {
 	struct transaction *t = s->t;
 	struct namespace *ns = t->ns;
@@ -63,8 +90,14 @@ static int run_here(const struct survey *s, struct store_request *r, struct err 
 
 	if (code)
 		return code;
-	view_run_here(ns, r, patient ? PATIENT_MS : VIEW_QUERY_MS, &writes);
-	r->settled = !s->uncommitted && ns->defined <= ns->transactions.history.committed;
+	connection_limit(&ns->connection, 0);
+	connection_start_clock(&ns->connection);
+	if (s->changed && footprint_each(&ns->schema, r->sql, check_rows, s, e))
+		r->status = ERR_TIMEOUT;
+	else
+		view_run_here(ns, r, patient ? PATIENT_MS : VIEW_QUERY_MS, &writes);
+	r->settled = (s->changed || !s->uncommitted) &&
+		     ns->defined <= ns->transactions.history.committed;
 	code = view_recover(ns, e);
 	return code ? code : r->status == ERR_TIMEOUT ? ERR_TIMEOUT : 0;
 }
@@ -80,7 +113,7 @@ int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, s
 	if (code)
 		return code;
 	isolation_context_get(r->sql, &context);
-	struct survey s = {.t = t, .snapshot = context.snapshot};
+	struct survey s = {.t = t, .snapshot = context.snapshot, .points = true};
 	r->status = planned_check(r->sql, ns->defined, &r->err);
 	if (r->status && !latest) {
 		s.own = s.changed = true; /* it was planned for the snapshot's definitions */
@@ -88,7 +121,8 @@ int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, s
 		   (r->status = footprint_each(&ns->schema, r->sql, survey, &s, &r->err))) {
 		return view_recover(ns, e);
 	}
-	code = s.changed && !latest ? ERR_TIMEOUT : run_here(&s, r, e);
+	s.changed &= !latest;
+	code = s.changed && (r->status || !s.points) ? ERR_TIMEOUT : run_here(&s, r, e);
 	if (code == ERR_TIMEOUT && latest) {
 		*ret_done = false;
 		return 0;

@@ -1,8 +1,9 @@
 /* A plain read of an isolated transaction that has written or locked (SQL_PLAIN).
  *
  * At READ COMMITTED it runs on the writer. At the higher levels it does so if none of its tables
- * has changed since the snapshot. Otherwise, or if it is slow, the answer tells the client's node
- * to read its snapshot, and has the transaction's own rows if the query needs them.
+ * has changed since the snapshot, or if it finds by unique keys only rows that are unchanged or its
+ * own. Otherwise, or if it is slow, the answer tells the client's node to read its snapshot, and
+ * has the transaction's own rows if the query needs them.
  *
  * Own rows are sent whole and by primary key, so they replace whatever version the snapshot has.
  *

@@ -13,8 +13,23 @@ struct others {
 	uint64_t records, tables;
 };
 
-/* Adds the transactions that have written the table. */
-static void add_writers(struct others *o, const struct run *run, uint64_t table)
+static bool may_match(const struct transaction *t, const struct finder *f, struct rd params)
+{
+	for (uint32_t i = 0; i < f->equalities_n; i++) {
+		struct rd next = params;
+		struct value v = value_null();
+		for (int k = 0; k < f->equalities[i].param; k++)
+			v = value_get(&next);
+		if (!sketch_may_have(&t->sketch, f->keys.tables[0], f->equalities[i].column, &v))
+			return false;
+	}
+	return true;
+}
+
+/* Adds the transactions that have written the table; with a finder, only if it may find their rows.
+ */
+static void add_writers(struct others *o, const struct run *run, uint64_t table,
+			const struct finder *f, struct rd params)
 {
 	const struct locks *l = &run->ns->transactions.locks;
 
@@ -25,7 +40,8 @@ static void add_writers(struct others *o, const struct run *run, uint64_t table)
 		while (at < o->n && o->list[at] != t)
 			at++;
 		if (!k->written || t == run->transaction || k->owner == l->everything ||
-		    at < o->n || o->n == OTHERS_MAX || o->records + t->rows > PROBE_RECORDS_MAX)
+		    at < o->n || o->n == OTHERS_MAX || o->records + t->rows > PROBE_RECORDS_MAX ||
+		    (f && !may_match(t, f, params)))
 			continue;
 		o->list[o->n++] = t;
 		o->records += t->rows;
@@ -66,10 +82,9 @@ int probe_finders(struct run *run, const struct footprint *f, struct rd params, 
 {
 	struct others o = {.n = 0};
 
-	(void)params;
 	for (uint32_t i = 0; i < f->finders_n; i++)
 		for (uint32_t k = 0; k < f->finders[i].keys.n; k++)
-			add_writers(&o, run, f->finders[i].keys.tables[k]);
+			add_writers(&o, run, f->finders[i].keys.tables[k], &f->finders[i], params);
 	return with_rows(run, &o, look, ctx, e);
 }
 
@@ -100,7 +115,7 @@ int probe_write(struct run *run, struct statement *st, struct err *e)
 	struct others o = {.n = 0};
 
 	for (uint32_t i = 0; i < st->footprint->tables.n; i++)
-		add_writers(&o, run, st->footprint->tables.tables[i]);
+		add_writers(&o, run, st->footprint->tables.tables[i], NULL, (struct rd){0});
 	sqlite3_reset(st->stmt);
 	return with_rows(run, &o, write_again, &(struct retry){run, st}, e);
 }

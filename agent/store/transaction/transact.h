@@ -60,6 +60,7 @@ struct transaction {
 	uint64_t changed_tables, keyed_tables, parent_tables; /* of all its write sets */
 	uint64_t missing;	 /* while it is live: tables whose records are not all applied */
 	uint64_t dependent_rows; /* the records after so many can be applied without those before */
+	struct sketch sketch;
 	/* early.h */
 	struct history_series series;
 	uint64_t early_stamp;
