@@ -220,7 +220,7 @@ static void two_that_read_what_the_other_writes_run_one_after_another(void **sta
 	rig_close(&g);
 }
 
-static void what_it_reads_may_grow_meanwhile(void **state)
+static void it_does_not_land_before_a_change_of_what_it_reads(void **state)
 {
 	static struct rig g;
 	struct write w;
@@ -231,9 +231,9 @@ static void what_it_reads_may_grow_meanwhile(void **state)
 	begin(&w);
 	rig_must(&g, "INSERT INTO other VALUES(1, 1)");
 	assert_int_equal(finish(&w), 0);
-	assert_int_equal(w.runs, 1);
+	assert_int_equal(w.runs, 2);
 	rig_must(&g, "SELECT w FROM t WHERE id = 1");
-	assert_int_equal(rig_value(&g).i, 1);
+	assert_int_equal(rig_value(&g).i, 2);
 	rig_same(&g);
 	write_done(&w);
 	rig_close(&g);
@@ -591,7 +591,7 @@ int main(void)
 		cmocka_unit_test(one_that_is_sent_again_waits_for_the_first),
 		cmocka_unit_test(it_is_run_again_when_its_rows_were_changed),
 		cmocka_unit_test(two_that_read_what_the_other_writes_run_one_after_another),
-		cmocka_unit_test(what_it_reads_may_grow_meanwhile),
+		cmocka_unit_test(it_does_not_land_before_a_change_of_what_it_reads),
 		cmocka_unit_test(a_key_taken_meanwhile_is_seen),
 		cmocka_unit_test(foreign_keys_hold),
 		cmocka_unit_test(definitions_and_full_text_go_to_the_writer),

@@ -247,15 +247,16 @@ static void a_commit_sent_again_is_executed_once(void **state)
 	assert_int_equal(look(f, "SELECT v FROM t WHERE id=1"), 11);
 }
 
-static void the_first_to_commit_a_unique_value_has_it(void **state)
+static void a_unique_value_is_locked(void **state)
 {
 	struct fixture *f = *state;
 
 	must(&f->a, "UPDATE t SET u='x' WHERE id=1");
-	must(&f->b, "UPDATE t SET u='x' WHERE id=2");
+	assert_int_equal(step(&f->b, "UPDATE t SET u='x' WHERE id=2"), ERR_LOCKED);
+	must_commit(&f->a);
+	assert_int_equal(step(&f->b, "UPDATE t SET u='x' WHERE id=2"), ERR_SQL);
 	must_commit(&f->b);
-	assert_int_equal(commit(&f->a), ERR_CONFLICT);
-	assert_int_equal(look(f, "SELECT id FROM t WHERE u='x'"), 2);
+	assert_int_equal(look(f, "SELECT id FROM t WHERE u='x'"), 1);
 }
 
 static void everybody_gets_a_rowid_of_their_own(void **state)
@@ -414,9 +415,10 @@ static void definitions_are_changed_alone(void **state)
 	must_commit(&f->a);
 	assert_int_equal(look(f, "SELECT x+y FROM made"), 8);
 	must(&f->b, "UPDATE t SET v=0 WHERE id=1");
-	rig_refused(&f->g, "DROP TABLE made", ERR_LOCKED, "namespace");
-	must_commit(&f->b);
+	rig_refused(&f->g, "CREATE INDEX by_v ON t(v)", ERR_LOCKED, "table t");
+	rig_must(&f->g, "CREATE TABLE IF NOT EXISTS t(x)");
 	rig_must(&f->g, "DROP TABLE made");
+	must_commit(&f->b);
 }
 
 static void full_text_tables_want_one_request(void **state)
@@ -589,7 +591,7 @@ int main(void)
 		T(a_rollback_leaves_nothing),
 		T(a_failed_statement_leaves_the_transaction_open),
 		T(a_commit_sent_again_is_executed_once),
-		T(the_first_to_commit_a_unique_value_has_it),
+		T(a_unique_value_is_locked),
 		T(everybody_gets_a_rowid_of_their_own),
 		T(what_a_locking_query_returns_is_locked),
 		T(a_locking_query_with_a_limit_locks_what_it_returns),

@@ -174,8 +174,8 @@ static void judge_failure(struct world *w, struct client *c)
 		w->locked++;
 		assert_non_null(holder(w, c, c->row));
 		if (c->action != ALONE) {
-			date(w, c);
-			c->open = c->wrote = true;
+			c->open = true;
+			c->wrote = c->dated; /* one that has seen nothing starts afresh */
 		}
 		return;
 	}

@@ -61,7 +61,8 @@ static void gather_if_calm(struct mysql_conn *c)
 		s->others_ms = c->session.since_ms;
 	s->latest = c;
 	s->alone = c->session.since_ms >= s->others_ms + ALONE_MS;
-	if (s->gathers || s->events_n > CALM_EVENTS)
+	/* Others may be waiting for a transaction's locks, so its step starts at once. */
+	if (s->gathers || s->events_n > CALM_EVENTS || (c->session.open && !s->alone))
 		return;
 	s->gathers = true;
 	strand_gather();

@@ -29,6 +29,11 @@ static void put_text(struct buf *values, struct slice quoted)
 	buf_done(&plain);
 }
 
+static bool is_literal(const struct token *t)
+{
+	return t->kind == TOKEN_STRING || (t->text.p[0] >= '0' && t->text.p[0] <= '9');
+}
+
 static bool is_decimal(struct slice s)
 {
 	size_t points = 0;
@@ -52,8 +57,7 @@ static bool take(const struct token *t, uint8_t before, struct buf *values)
 		put_text(values, t->text);
 		return true;
 	}
-	if (t->kind != TOKEN_OTHER || t->text.p[0] < '0' || t->text.p[0] > '9' || before == '.' ||
-	    t->text.n >= sizeof digits)
+	if (before == '.' || t->text.n >= sizeof digits)
 		return false;
 	if (is_decimal(t->text)) {
 		struct value text = value_text(t->text);
@@ -70,6 +74,12 @@ static bool take(const struct token *t, uint8_t before, struct buf *values)
 	return true;
 }
 
+static bool is_own_function(const struct token *t)
+{
+	return t->text.n > 3 && t->text.p[2] == '_' &&
+	       strncasecmp((const char *)t->text.p, "my", 2) == 0;
+}
+
 /* Does the text depend on the literals' spelling, or has it parameters already? */
 static bool excludes(const struct token *t, bool reads)
 {
@@ -78,7 +88,7 @@ static bool excludes(const struct token *t, bool reads)
 
 	if (t->kind == TOKEN_PARAM || token_is_char(*t, ';'))
 		return true;
-	return t->kind == TOKEN_WORD &&
+	return t->kind == TOKEN_WORD && !is_own_function(t) &&
 	       (token_is_any(*t, words) || (reads && token_is_word(*t, "SELECT")));
 }
 
@@ -97,8 +107,8 @@ static bool calls(const struct token *before)
 					     "IS", "BY",  "VALUES", "FROM", "EXISTS", NULL};
 
 	return before->kind == TOKEN_QUOTED ||
-	       (before->kind == TOKEN_WORD && !token_is_any(*before, others) &&
-		!(before->text.n > 3 && strncasecmp((const char *)before->text.p, "my_", 3) == 0));
+	       (before->kind == TOKEN_WORD && !is_own_function(before) &&
+		!token_is_any(*before, others));
 }
 
 static void move_on(struct place *at, const struct token *t)
@@ -111,7 +121,8 @@ static void move_on(struct place *at, const struct token *t)
 		at->call = at->call == at->depth ? 0 : at->call;
 		at->depth--;
 	}
-	at->searches |= token_is_word(*t, "FROM") || token_is_word(*t, "WHERE");
+	if (t->kind == TOKEN_WORD)
+		at->searches |= token_is_word(*t, "FROM") || token_is_word(*t, "WHERE");
 	at->before = *t;
 }
 
@@ -159,7 +170,7 @@ uint32_t literals_take(struct slice sql, struct buf *text, struct buf *values)
 			if (token_is_word(t, "ORDER") ||
 			    (place.searches && token_is_word(t, "CASE")))
 				takes = false;
-		} else if (takes && !may_be_indexed(&place, sql, at) &&
+		} else if (takes && is_literal(&t) && !may_be_indexed(&place, sql, at) &&
 			   !(is_decimal(t.text) &&
 			     (place.searches || token_is_char(place.before, '-'))) &&
 			   take(&t, sql.p[from - 1], values)) {

@@ -284,14 +284,13 @@ def idle():
     assert value(silent, 'ROLLBACK', 'BEGIN', 'SELECT n FROM west.tick') == before + 1
 
 
-@shows('a new leader ends snapshots with an error, and keeps locks')
+@shows('snapshots and locks outlast a change of leader')
 def new_leader():
     reads, locks = connect(REPLICA), connect(REPLICA)
-    rows(reads, 'START TRANSACTION WITH CONSISTENT SNAPSHOT', 'SELECT n FROM t')
-    rows(locks, 'FLUSH TABLES WITH READ LOCK')
+    before = value(reads, 'START TRANSACTION WITH CONSISTENT SNAPSHOT', 'SELECT n FROM t')
+    rows(locks, 'UPDATE t SET n = n + 1', 'FLUSH TABLES WITH READ LOCK')
     drover('transfer', str(FOLLOWER))
-    for _ in range(2):
-        fails(reads, 1213, 'SELECT n FROM t')
+    assert value(reads, 'SELECT n FROM t') == before
     blocked('UPDATE t SET n = n + 1')
 
 
