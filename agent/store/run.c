@@ -226,6 +226,8 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 		code = reserve_insert(run, st, e);
 	else
 		code = run_write_step(run, st, e);
+	if (code == ERR_SQL && partial_refuse(run, e))
+		return e->code;
 	code = numbering_after(run, st, code, e);
 	if (code == ERR_SQL && run->r->sql->flags & SQL_COUNT_CHANGED)
 		duplicate_tell(run, st, e);

@@ -59,7 +59,11 @@ static uint64_t tables_needed(struct run *run, const struct statement *st)
 	for (uint32_t i = 0; i < target->relations->keys_n; i++)
 		if (target->relations->keys[i].foreign)
 			parents |= relations_bit(target->relations->keys[i].table);
-	return parents & run->transaction->keyed_tables;
+	/* It may be inserting a row that it has deleted. */
+	uint64_t table = target->relations->table;
+	bool removed = locks_find(&run->ns->transactions.locks, write_set_keys_of(table),
+				  &run->transaction->owner);
+	return (parents & run->transaction->keyed_tables) | (removed ? relations_bit(table) : 0);
 }
 
 int partial_before(struct run *run, const struct statement *st, struct err *e)
