@@ -138,11 +138,6 @@ bool token_is_any(struct token t, const char *const *words)
 	return *words != NULL;
 }
 
-bool token_is_char(struct token t, char c)
-{
-	return t.kind == TOKEN_OTHER && t.text.n == 1 && t.text.p[0] == (uint8_t)c;
-}
-
 bool token_name(struct token t, bool strings, char *ret_name, size_t size)
 {
 	struct slice s = t.text;

@@ -38,7 +38,12 @@ size_t token_skip_quoted(struct slice sql, size_t at);
 
 bool token_is_word(struct token t, const char *word);	     /* a bare word, whatever its case */
 bool token_is_any(struct token t, const char *const *words); /* NULL ends the list */
-bool token_is_char(struct token t, char c);
+
+static inline bool token_is_char(struct token t, char c)
+{
+	return t.kind == TOKEN_OTHER && t.text.n == 1 && t.text.p[0] == (uint8_t)c;
+}
+
 /* Copies a word or the content of quotes. false: the token is neither, or too long. `strings`:
  * accept a string too. */
 bool token_name(struct token t, bool strings, char *ret_name, size_t size);

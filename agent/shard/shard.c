@@ -193,8 +193,8 @@ static bool lacks_flush(const struct shard *s, const struct job *job)
 {
 	uint64_t since_us = atomic_load_explicit(&s->unflushed_us, memory_order_relaxed);
 
-	return since_us != 0 && since_us < job->arrived_us && s->stalled_until_ms == 0 &&
-	       clock_mono_us() < job->arrived_us + READ_WAIT_US;
+	return !(job->sql.flags & SQL_SNAPSHOT) && since_us != 0 && since_us < job->arrived_us &&
+	       s->stalled_until_ms == 0 && clock_mono_us() < job->arrived_us + READ_WAIT_US;
 }
 
 bool shard_snapshot_must_wait(struct shard *s, const struct job *job)
@@ -224,6 +224,9 @@ static void serve_waiting(struct shard *s)
 		if (done && sql &&
 		    (!store_readable(s->store, job->ns, job->index) || lacks_flush(s, job))) {
 			s->reads_wait = true;
+			if (!(job->sql.flags &
+			      SQL_SNAPSHOT)) /* which never gains from an early flush */
+				atomic_store(&s->read_us, now * 1000);
 			done = false;
 		} else if (done && sql && shard_snapshot_must_wait(s, job)) {
 			s->snapshots_wait = true;
@@ -247,8 +250,7 @@ static void serve_waiting(struct shard *s)
 				 s->name, (unsigned long long)s->applied,
 				 (unsigned long long)job->index);
 	}
-	if (s->reads_wait)
-		atomic_store(&s->read_us, now * 1000);
+
 	s->waiting = still;
 	if (!s->waiting.first)
 		job_list_init(&s->waiting);

@@ -62,7 +62,9 @@ static uint64_t begins_us(const struct shard *s, size_t *ret_lacks)
 		enough += b->writes.n;
 	if (enough > batch_max(s))
 		enough = batch_max(s);
-	*ret_lacks = s->queue.n < enough ? enough - s->queue.n : 0;
+	for (struct job *job = s->queue.first; job && enough; job = job_of_mail(job->mail.next))
+		enough -= !is_step(job);
+	*ret_lacks = enough;
 	return *ret_lacks ? next_write(s)->arrived_us + GATHER_US : 0;
 }
 

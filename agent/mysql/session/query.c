@@ -267,7 +267,7 @@ static void submit_statement(struct mysql_session *s)
 	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
 	if (read_views_route(s, locks))
 		return;
-	int rc = transaction_step(s, plain, &run->step, &e);
+	int rc = run->snapshot_client ? 0 : transaction_step(s, plain, &run->step, &e);
 	if (rc == ERR_REFUSED)
 		query_refuse(s, 1792, "25006", "%s", e.text);
 	else if (rc < 0)

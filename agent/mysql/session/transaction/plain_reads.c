@@ -47,7 +47,7 @@ static void read_snapshot(struct mysql_session *s, struct read_view *p,
 		return;
 	}
 	read_views_use(s, p);
-	run->step = SQL_STEP_NEXT;
+
 	submit_query(s, SQL_PLAIN | SQL_CONTEXT);
 }
 
@@ -100,7 +100,7 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 	p->unlogged = log->len + q.statements.n > ISOLATION_READS_BYTES_MAX;
 	isolation_read_put(log, &(struct isolation_read){
 					.namespace = q.namespace,
-					.snapshot = p->index,
+					.snapshot = run->snapshot_client ? a->index : p->index,
 					.results_hash = isolation_hash(a->results),
 					.statements_n = p->unlogged ? 0 : q.statements_n,
 					.statements = p->unlogged ? slice_str("") : q.statements});

@@ -125,7 +125,9 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 	if (status == ERR_NOT_LEADER || status == ERR_UNKNOWN_OUTCOME || status == ERR_CLOSED ||
 	    status == ERR_UNREACHABLE)
 		status = ERR_CONFLICT;
-	if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
+	if (p->state == READ_VIEW_WANTED) /* a client's query has tried to take it */
+		p->state = status ? READ_VIEW_WANTED : READ_VIEW_OPEN;
+	else if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
 		lose(p, a);
 	return status;
 }
@@ -301,6 +303,7 @@ static bool needs_leader(const struct mysql_session *s, const struct read_view *
 void read_views_use(struct mysql_session *s, const struct read_view *p)
 {
 	s->run.snapshot_client = p->client;
+	s->run.step = p->state == READ_VIEW_WANTED ? SQL_STEP_FIRST : SQL_STEP_NEXT;
 	if (s->run.d.schema == READ_VIEWS_SCHEMA)
 		s->run.d.schema = 0;
 }
@@ -323,12 +326,18 @@ bool read_views_route(struct mysql_session *s, bool locks)
 	struct read_view *p = read_views_find(s, run->database);
 	if (!native && !plain && !describes && (!p || p->state != READ_VIEW_LOST))
 		return false;
-	if (!p || p->state < READ_VIEW_OPEN) {
-		if (p || (p = add(s, run->database)))
-			take(s, p, taken);
-		else
-			query_fail(s, ERR_NOMEM, "no memory for a snapshot");
+	if (!p && !(p = add(s, run->database))) {
+		query_fail(s, ERR_NOMEM, "no memory for a snapshot");
 		return true;
+	}
+	if (p->state < READ_VIEW_OPEN) {
+		bool by_itself =
+			plain && !s->open && !d->temporary && !s->variables.defaults.replica;
+		if (by_itself)
+			read_views_use(s, p);
+		else
+			take(s, p, taken);
+		return !by_itself;
 	}
 	if (p->state == READ_VIEW_LOST) {
 		snprintf(text, sizeof text,

@@ -76,8 +76,9 @@ bool read_views_active(const struct mysql_session *s);
 
 /* Takes the snapshots and answers the client. */
 void read_views_begin(struct mysql_session *s);
-/* Call before run.d is sent; `locks`: it is a locking read. Sets run.snapshot_client if it reads a
- * snapshot. true: the statement has failed, or query_run_sql() will be called again. */
+/* Call before run.d is sent; `locks`: it is a locking read. Sets run.snapshot_client and run.step
+ * if it reads a snapshot. true: the statement has failed, or query_run_sql() will be called again.
+ */
 bool read_views_route(struct mysql_session *s, bool locks);
 /* Takes the answer to a request with run.snapshot_client; returns the status for the client. */
 int read_views_stepped(struct mysql_session *s, const struct sql_answer *a);

@@ -88,10 +88,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 	if (transaction_forbids(s))
 		return err_set(e, ERR_REFUSED,
 			       "Cannot execute statement in a READ ONLY transaction.");
-	if (s->run.snapshot_client) {
-		*ret_step = SQL_STEP_NEXT;
-		return 0;
-	}
+
 	if (!s->in_transaction || !is_transactional(d) ||
 	    (plain && !s->open && s->level == ISOLATION_READ_COMMITTED))
 		return 0;
