@@ -344,6 +344,9 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 
 static void take_records(struct transaction *t, struct aside *a)
 {
+	/* The new records have reassigned the table numbers that the writer remembers. */
+	if (t->ns->capture.out == &t->records)
+		t->ns->capture.out = NULL;
 	buf_done(&t->records);
 	t->records = a->records;
 	t->items_at = a->items_at;
