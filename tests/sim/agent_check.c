@@ -25,6 +25,7 @@ struct mark {
 struct group_truth {
 	struct committed *row; /* [i]: entry i + 1 */
 	uint64_t n, cap;
+	uint64_t commit;
 	uint32_t *leaders; /* [term]: the leader; 0: unknown */
 	uint64_t terms;
 };
@@ -65,6 +66,11 @@ void check_done(struct world *w)
 uint64_t check_committed(const struct world *w, uint32_t group)
 {
 	return w->checks->groups[group].n;
+}
+
+uint64_t check_commit_index(const struct world *w, uint32_t group)
+{
+	return w->checks->groups[group].commit;
 }
 
 const struct committed *check_truth(const struct world *w, uint32_t group, uint64_t index)
@@ -179,7 +185,7 @@ static void compare_one(struct process *p, uint32_t g, const struct wal_entry *e
 			t->row = realloc(t->row, t->cap * sizeof *t->row);
 			assert(t->row);
 		}
-		if (w->replicas_n > 0)
+		if (w->replicas_n > 0 || w->isolated)
 			is.data = blob_new(entry->data->data, entry->data->size_bytes);
 		t->row[t->n++] = is;
 		check_majority(w, g, entry->index, entry->term);
@@ -292,6 +298,8 @@ void check_node(struct process *p)
 				   ", committed is %" PRIu64,
 				   g, p->id, applied, v.commit);
 		check_leader(p, g, &v, &ws);
+		if (v.commit > w->checks->groups[g].commit)
+			w->checks->groups[g].commit = v.commit;
 		if (v.commit > p->seen[g].commit)
 			compare_log(p, g, v.commit);
 		p->seen[g].term = v.term;

@@ -433,6 +433,7 @@ static void setup_next(struct session *s, int status, const struct sql_answer *a
 		if (world_chance(s->w, 500))
 			event_push(s->w, event_new(s->w, fire_admin, 50000));
 		tellers_begin(s->w);
+		isolated_begin(s->w);
 		scribes_begin(s->w);
 		definer_begin(s->w);
 		return;

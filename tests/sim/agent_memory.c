@@ -57,15 +57,22 @@ static void note(struct memory *m, void *p)
 	put(m, p);
 }
 
+/* Returns the block's slot, or a free one. */
+static size_t find(const struct memory *m, const void *p)
+{
+	size_t at = place(m, p);
+
+	while (m->slots[at] && m->slots[at] != p)
+		at = (at + 1) & (m->cap - 1);
+	return at;
+}
+
 /* A block that is not in the set was not allocated by a process. */
 static void forget(struct memory *m, const void *p)
 {
-	size_t at = m->cap ? place(m, p) : 0;
-
 	if (!m->cap)
 		return;
-	while (m->slots[at] && m->slots[at] != p)
-		at = (at + 1) & (m->cap - 1);
+	size_t at = find(m, p);
 	if (!m->slots[at])
 		return;
 	m->n--;
@@ -200,6 +207,10 @@ struct memory *memory_enter(struct memory *m)
 void memory_drop(struct memory *m)
 {
 	assert(in_force != m);
+	/* All processes share SQLite's list of VFSs, and each overlay is in it. */
+	for (sqlite3_vfs *v = sqlite3_vfs_find(NULL); v && m->cap; v = v->pNext)
+		if (m->slots[find(m, v)])
+			sqlite3_vfs_unregister(v);
 	for (size_t i = 0; i < m->cap; i++)
 		__real_free(m->slots[i]);
 	__real_free(m->slots);

@@ -520,8 +520,8 @@ static void make_conf(struct process *p)
 	c->queued_requests = 64;
 	c->silence_ms = 1500;
 	/* Small values, so that vanished clients are detected and all limits are reached. */
-	if (w->tellers) {
-		c->transactions = 3;
+	if (w->tellers || w->isolated) {
+		c->transactions = w->tellers ? 3 : 16;
 		c->transaction_idle_ms = 1500;
 		c->transaction_total_ms = 4000;
 		c->transaction_rows = w->seed % 4 ? 1000000 : 6;

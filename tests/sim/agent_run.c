@@ -61,7 +61,9 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 	faults_init(w);
 	if (has(seed, OPEN_TRANSACTIONS, 500))
 		tellers_init(w);
-	if (has(seed, FILES, 400) && seed % 4) /* these have the feature (agent_process.c) */
+	else if (seed % 4) /* these have the features (agent_process.c) */
+		isolated_init(w);
+	if (has(seed, FILES, 400) && seed % 4)
 		scribes_init(w);
 	if (has(seed, DEFINITIONS, 400))
 		definer_init(w);
@@ -85,6 +87,7 @@ static void end(struct world *w)
 	free(w->queue);
 	clients_done(w);
 	tellers_done(w);
+	isolated_done(w);
 	scribes_done(w);
 	definer_done(w);
 	check_done(w);
@@ -122,7 +125,8 @@ static bool all_progress(struct world *w)
 
 static bool all_idle(struct world *w)
 {
-	return clients_idle(w) && tellers_idle(w) && scribes_idle(w) && definer_idle(w);
+	return clients_idle(w) && tellers_idle(w) && isolated_idle(w) && scribes_idle(w) &&
+	       definer_idle(w);
 }
 
 static bool all_up(struct world *w)
@@ -196,6 +200,7 @@ static void last_part(struct world *w)
 	demand(w, PROGRESS_US, all_progress, "not every client's writes get done");
 	clients_stop(w);
 	tellers_stop(w);
+	isolated_stop(w);
 	scribes_stop(w);
 	definer_stop(w);
 	demand(w, PROGRESS_US, all_idle, "requests do not come to an end");
@@ -210,6 +215,8 @@ static void last_part(struct world *w)
 	demand(w, PROGRESS_US, all_read, "last reads do not come to an end");
 	/* Files of dropped namespaces may be deleted late if a disk was full. */
 	run_until(w, w->now_us + DROPS_US, NULL);
+	isolated_last_round(w);
+	demand(w, PROGRESS_US, all_idle, "isolated transactions do not come to an end");
 	w->clients_ended = true;
 	if (!w->failure[0] && !compare_all(w))
 		world_fail(w, "not all nodes tell a digest");
@@ -218,6 +225,7 @@ static void last_part(struct world *w)
 	if (!w->failure[0])
 		clients_judge(w);
 	tellers_judge(w);
+	isolated_judge(w);
 }
 
 static void run(uint64_t seed, bool trace, struct sim_result *ret_result)
@@ -262,6 +270,8 @@ static const char *const counter_names[] = {"elections",
 					    "entries streamed",
 					    "undecided",
 					    "transactions over several requests",
+					    "isolated transactions",
+					    "own rows laid over snapshots",
 					    "requests on files",
 					    NULL};
 

@@ -143,6 +143,13 @@ static void other_node(struct session *s)
 
 static void settle(struct session *s, const struct sql_answer *a)
 {
+	/* The error may have cost the snapshot its transaction's rows, so it is not retried. */
+	if (a->status && s->flags & SQL_SNAPSHOT) {
+		finish(s,
+		       a->status == ERR_SQL || a->status == ERR_OUTDATED ? a->status : ERR_CONFLICT,
+		       a);
+		return;
+	}
 	switch (a->status) {
 	case 0:
 		if (a->index > s->min_index)
@@ -207,7 +214,7 @@ static void answered(void *ctx, const struct answer *a)
 
 void session_ask(struct session *s, const char *namespace, enum sql_mode mode, enum sql_level level,
 		 const struct session_statement *statements, unsigned n, uint64_t timeout_us,
-		 void (*done)(struct session *s, int status, const struct sql_answer *a))
+		 session_callback *done)
 {
 	struct sql_request head = {
 		.namespace = slice_str(namespace),
@@ -216,6 +223,8 @@ void session_ask(struct session *s, const char *namespace, enum sql_mode mode, e
 		.timeout_ms = 0,
 		.min_index = s->min_index,
 		.flags = s->flags,
+		.wait_ms = s->wait_ms,
+		.context = s->context,
 		.step = s->step,
 		.transaction = s->transaction,
 	};

@@ -7,6 +7,9 @@
 #include "common/proto/sql.h"
 #include "tests/sim/agent_world.h"
 
+struct session;
+typedef void session_callback(struct session *s, int status, const struct sql_answer *a);
+
 struct session {
 	struct world *w;
 	uint64_t id, sequence;
@@ -17,6 +20,8 @@ struct session {
 	enum sql_step step;
 	uint64_t transaction;
 	uint32_t flags;
+	uint32_t wait_ms;     /* with SQL_WAITS */
+	struct slice context; /* with SQL_CONTEXT */
 
 	bool busy;
 	bool write;
@@ -26,7 +31,7 @@ struct session {
 	struct buf body;
 	/* Status 0: the request was executed. ERR_UNKNOWN_OUTCOME: perhaps. Any other: certainly
 	 * not. ERR_CONFLICT: the transaction has ended without any effect. */
-	void (*done)(struct session *s, int status, const struct sql_answer *a);
+	session_callback *done;
 };
 
 struct session_statement {
@@ -39,6 +44,6 @@ void session_init(struct session *s, struct world *w, uint64_t id);
 void session_done(struct session *s);
 void session_ask(struct session *s, const char *namespace, enum sql_mode mode, enum sql_level level,
 		 const struct session_statement *statements, unsigned n, uint64_t timeout_us,
-		 void (*done)(struct session *s, int status, const struct sql_answer *a));
+		 session_callback *done);
 
 #endif

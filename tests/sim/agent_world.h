@@ -162,6 +162,7 @@ struct weather {
 
 struct clients;
 struct tellers;
+struct isolated;
 struct scribes;
 struct definer;
 struct checks;
@@ -190,9 +191,10 @@ struct world {
 	bool said_gone[NAMESPACES_MAX]; /* a replica was told that this namespace is gone */
 	struct old_messages *old;
 	struct clients *clients;
-	struct tellers *tellers; /* NULL: no transactions over several requests */
-	struct scribes *scribes; /* NULL: no file operations */
-	struct definer *definer; /* NULL: no definitions that each node carries out */
+	struct tellers *tellers;   /* NULL: no transactions over several requests */
+	struct isolated *isolated; /* NULL: none with isolation levels */
+	struct scribes *scribes;   /* NULL: no file operations */
+	struct definer *definer;   /* NULL: no definitions that each node carries out */
 	struct checks *checks;
 	bool calm;	    /* no more faults */
 	bool spoils;	    /* copies of snapshots are disturbed, */
@@ -345,6 +347,15 @@ void scribes_forget_successes(struct world *w);
 void scribes_last_reads(struct world *w); /* these judge, too */
 bool scribes_read_all(const struct world *w);
 
+/* agent_isolated.c: transactions with isolation levels, in the same way. */
+void isolated_init(struct world *w);
+void isolated_begin(struct world *w);
+void isolated_done(struct world *w);
+void isolated_stop(struct world *w);
+bool isolated_idle(const struct world *w);
+void isolated_last_round(struct world *w); /* once abandoned transactions have expired */
+void isolated_judge(struct world *w);
+
 /* agent_definer.c: definitions that each node carries out itself. */
 void definer_init(struct world *w);
 void definer_begin(struct world *w); /* once the cluster works */
@@ -374,12 +385,14 @@ void check_done(struct world *w);
 void check_node(struct process *p); /* after each of its steps */
 void check_opened(struct process *p);
 uint64_t check_committed(const struct world *w, uint32_t group); /* known by any node */
+/* The same, including entries that a disk fault has kept from check_truth() so far. */
+uint64_t check_commit_index(const struct world *w, uint32_t group);
 struct committed {
 	uint64_t term;
 	uint32_t crc;
 	uint8_t kind;
 	uint8_t by;	   /* the first node that knew it to be committed */
-	struct blob *data; /* kept only if there are replicas */
+	struct blob *data; /* kept only for replicas and isolated transactions */
 };
 const struct committed *check_truth(const struct world *w, uint32_t group, uint64_t index);
 /* Asks a node for a barrier in the group, at which the digests of all nodes are compared. */
@@ -410,6 +423,8 @@ enum counter {
 	COUNT_STREAMED,
 	COUNT_UNDECIDED,
 	COUNT_TRANSACTIONS,
+	COUNT_ISOLATED,
+	COUNT_OVERLAYS,
 	COUNT_FILES,
 	COUNTERS
 };
