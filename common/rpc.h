@@ -51,6 +51,7 @@ enum rpc_method {
 	RPC_CONFIG = 20,   /* JSON -> JSON: cluster-wide settings */
 	RPC_BACKUP = 21,   /* JSON -> JSON: continuous backup (agent/backup/backup.h) */
 	RPC_EVENT = 22,	   /* text: an administrative event (agent/request/events.h) */
+	RPC_ACTIVITY = 23, /* varint transaction to end -> JSON (agent/request/activity.h) */
 };
 
 struct rpc_server;

@@ -242,6 +242,7 @@ static void ask(struct exchange *x)
 		head.client = q->client;
 		head.sequence = ++q->sequence;
 	}
+	session_identify(x->conn->session, head.client, 0, NULL);
 	buf_clear(&q->encoded);
 	http_request_encode(&q->request, q->at, q->n, &head, &q->encoded);
 	if (!buf_ok(&q->encoded)) {

@@ -5,6 +5,7 @@
 #include "agent/request/report/lag.h"
 #include "agent/request/metrics_text.h"
 #include "agent/request/service.h"
+#include "agent/store/transaction/transact.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@ struct group_view {
 	struct core_view core;
 	struct wal_group_state log;
 	struct store_stats store;
+	struct store_transactions transactions;
 	uint64_t applied, durable;
 	struct lag lag;
 };
@@ -86,6 +88,10 @@ static double rows_captured(const struct group_view *g)
 {
 	return (double)g->store.rows_captured;
 }
+static double open_transactions(const struct group_view *g)
+{
+	return g->transactions.open + g->transactions.snapshots;
+}
 static double rows_resumed(const struct group_view *g)
 {
 	return (double)g->store.rows_resumed;
@@ -146,6 +152,8 @@ static const struct {
 	{"drover_store_rows_applied_total", "counter", "Rows changed as follower.", rows_applied},
 	{"drover_store_rows_resumed_total", "counter",
 	 "Rows of large open transactions reapplied after other writes.", rows_resumed},
+	{"drover_open_transactions", "gauge",
+	 "Open transactions and transaction snapshots on this node.", open_transactions},
 	{"drover_store_flushes_total", "counter", "SQLite commits.", flushes},
 	{"drover_store_rewinds_total", "counter", "Batches rolled back on loss of leadership.",
 	 rewinds},
@@ -200,6 +208,7 @@ static void put_groups(struct service *svc, struct buf *b)
 		wal_group(svc->wal, g, &v->log);
 		service_view(svc, g, &v->core);
 		store_stats(shard_store(svc->shards->of[g]), &v->store);
+		store_transactions_count(shard_store(svc->shards->of[g]), &v->transactions);
 		v->applied = shard_applied(svc->shards->of[g]);
 		v->durable = shard_flushed(svc->shards->of[g]);
 		if (svc->replica) {

@@ -2,6 +2,7 @@
 
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
+#include "agent/request/activity.h"
 #include "agent/request/answer.h"
 #include "agent/request/grants.h"
 #include "agent/request/lock_rows.h"
@@ -400,6 +401,35 @@ void command_reply_json(struct job *job, struct slice json)
 
 /* --- information about the node --- */
 
+/* NULL: the job was taken; it fails, or comes back with the members' reports. */
+static json_t *activity_of(struct job *job)
+{
+	if (job->own.len == 0) {
+		activity_gather(job, job->command->transaction);
+		return NULL;
+	}
+	json_t *activity = activity_join(buf_slice(&job->own));
+	if (!activity)
+		job_fail(job, ERR_NOMEM, "no memory for the list of transactions");
+	return activity;
+}
+
+static void end_transaction(struct job *job)
+{
+	json_t *activity = activity_of(job);
+
+	if (!activity)
+		return;
+	bool complete = json_is_true(json_object_get(activity, "complete"));
+	if (json_is_true(json_object_get(activity, "killed")))
+		reply_done(job);
+	else
+		job_fail(job, ERR_NOT_FOUND, "found no transaction %llu that can be ended%s",
+			 (unsigned long long)job->command->transaction,
+			 complete ? "" : ", but some nodes did not report");
+	json_decref(activity);
+}
+
 static void work_system(struct job *job, system_read *read, void *reader)
 {
 	struct system_asker who = {.user = job_user(job),
@@ -416,7 +446,12 @@ static void work_system(struct job *job, system_read *read, void *reader)
 		s.text = slice_str("SELECT * FROM system.cluster");
 	else if (job->command->verb == COMMAND_CLUSTER_STATUS)
 		s.text = slice_str("SELECT * FROM system.cluster_groups");
+	json_t *activity = NULL;
+	if (system_needs_activity(s.text) && !(activity = activity_of(job)))
+		return;
+	who.activity = activity;
 	system_select(job->service, &who, &s, &job->request);
+	json_decref(activity);
 	job_reply_sql(job, 0);
 }
 
@@ -427,6 +462,9 @@ void command_work(struct job *take_job, system_read *read, void *reader)
 	case COMMAND_CLUSTER_LIST:
 	case COMMAND_CLUSTER_STATUS:
 		work_system(take_job, read, reader);
+		break;
+	case COMMAND_CLUSTER_KILL:
+		end_transaction(take_job);
 		break;
 	case COMMAND_CLUSTER_LOCK:
 		lock_rows_work(take_job);

@@ -96,6 +96,8 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 		put_transfer(job, text);
 	else if (c && c->verb == COMMAND_KILL)
 		buf_printf(text, "ended session %llu", (unsigned long long)c->session);
+	else if (c && c->verb == COMMAND_CLUSTER_KILL)
+		buf_printf(text, "ended transaction %llu", (unsigned long long)c->transaction);
 	else if (c && changed)
 		put_user_change(c, text);
 	else if (job->create_or_drop && changed)

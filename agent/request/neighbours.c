@@ -11,7 +11,8 @@
 
 #define ASK_MS 2000
 #define ANSWER_MS 2000
-#define FRESH_MS 8000 /* how long an answer is used */
+#define FRESH_MS 8000	/* how long an answer is used */
+#define UNUSED_MS 60000 /* then an on-demand connection is closed */
 
 struct slot {
 	struct neighbours *all;
@@ -24,11 +25,19 @@ struct slot {
 	struct neighbour said;
 };
 
+struct on_demand {
+	struct on_demand *next;
+	struct rpc_conn *conn;
+	uint32_t id;
+	uint64_t used_ms;
+};
+
 struct neighbours {
 	struct service *service;
 	uint64_t ask_ms;
 	pthread_mutex_t lock, conns_lock;
 	struct slot slots[NEIGHBOURS_MAX]; /* id 0: unused */
+	struct on_demand *on_demand;	   /* guarded by conns_lock */
 };
 
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e)
@@ -204,6 +213,51 @@ static void ask(struct neighbours *nb, const struct member_row *row)
 	}
 }
 
+int neighbours_call(struct neighbours *nb, const struct member_row *to, unsigned method,
+		    struct slice body, uint32_t timeout_ms, rpc_done *done, void *ctx,
+		    struct err *e)
+{
+	struct link_identity expect = {.kind = LINK_NODE, .node_id = to->id};
+	int rc = 0;
+
+	pthread_mutex_lock(&nb->conns_lock);
+	struct on_demand *c = nb->on_demand;
+	while (c && (c->id != to->id || strcmp(rpc_conn_address(c->conn), to->rpc) != 0))
+		c = c->next;
+	if (!c) {
+		c = calloc(1, sizeof *c);
+		rc = c ? rpc_conn_new(&c->conn, nb->service->hub, to->rpc, &expect, NULL, NULL, e)
+		       : err_set(e, ERR_NOMEM, "no memory for a connection");
+		if (rc) {
+			free(c);
+			goto out;
+		}
+		c->id = to->id;
+		c->next = nb->on_demand;
+		nb->on_demand = c;
+	}
+	c->used_ms = clock_mono_ms();
+	rc = rpc_start(c->conn, method, &body, 1, timeout_ms, done, ctx, e);
+out:
+	pthread_mutex_unlock(&nb->conns_lock);
+	return rc;
+}
+
+static void close_one_unused(struct neighbours *nb, uint64_t now_ms)
+{
+	struct on_demand **at = &nb->on_demand, *c;
+
+	pthread_mutex_lock(&nb->conns_lock);
+	while ((c = *at) && now_ms < c->used_ms + UNUSED_MS)
+		at = &c->next;
+	if (c)
+		*at = c->next;
+	pthread_mutex_unlock(&nb->conns_lock);
+	if (c)
+		rpc_conn_free(c->conn);
+	free(c);
+}
+
 void neighbours_ask(struct neighbours *nb)
 {
 	struct service *svc = nb->service;
@@ -214,6 +268,7 @@ void neighbours_ask(struct neighbours *nb)
 	if (now_ms < nb->ask_ms || member_list_all(svc->members, &rows, &rows_n) < 0)
 		return;
 	nb->ask_ms = now_ms + ASK_MS;
+	close_one_unused(nb, now_ms);
 	for (size_t i = 0; i < rows_n; i++) {
 		bool leads = rows[i].role == MEMBER_VOTER || rows[i].role == MEMBER_LEARNER;
 		struct slot *s = rows[i].id == svc->conf->id ? NULL : slot_of(nb, rows[i].id);

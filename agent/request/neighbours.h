@@ -13,11 +13,13 @@
 #include "common/buf.h"
 #include "common/config/conf.h"
 #include "common/err.h"
+#include "common/rpc.h"
 
 #include <jansson.h>
 #include <stddef.h>
 #include <stdint.h>
 
+struct member_row;
 struct neighbours;
 struct service;
 
@@ -26,6 +28,10 @@ int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, stru
 void neighbours_ask(struct neighbours *nb);
 /* Sends a request to the same members, and ignores their responses. nb may be NULL. */
 void neighbours_send(struct neighbours *nb, unsigned method, struct slice body);
+/* As rpc_start(), to any member: also a replica, or this node. Connects on demand. */
+int neighbours_call(struct neighbours *nb, const struct member_row *to, unsigned method,
+		    struct slice body, uint32_t timeout_ms, rpc_done *done, void *ctx,
+		    struct err *e);
 
 struct neighbour {
 	uint32_t id;

@@ -1,6 +1,7 @@
 #include "agent/request/service.h"
 
 #include "agent/members/roles.h"
+#include "agent/request/activity.h"
 #include "agent/request/config.h"
 #include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
@@ -469,6 +470,8 @@ void service_sql(struct job *job)
 		job_fail(job, ERR_PROTOCOL, "the SQL request is malformed");
 		return;
 	}
+	if (job->call && job_role(job) != LINK_ROLE_NODE)
+		job->request.user = job_user(job);
 	/* The statements in a context bypass the checks of privileges. */
 	if (job->sql.flags & SQL_CONTEXT && !job->local && job_role(job) != LINK_ROLE_NODE &&
 	    job_role(job) != LINK_ROLE_ADMIN) {
@@ -668,6 +671,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (atomic_load(svc->stopping) && method != RPC_STATUS) {
 		rpc_reply(call, ERR_BUSY, slice_str("this node is stopping"));
+		return;
+	}
+	if (method == RPC_ACTIVITY) {
+		activity_call(svc, call);
 		return;
 	}
 	if (method == RPC_CONFIG) {

@@ -1,6 +1,7 @@
 #include "agent/request/sessions.h"
 
 #include "agent/members/users.h"
+#include "agent/store/transaction/inspect.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/utf8.h"
@@ -25,6 +26,11 @@ struct session {
 	char user[ACCOUNT_MAX];
 	uint64_t stamp; /* users_stamp() when the login began; 0: no login is needed */
 	bool admitted;
+	uint64_t client, transaction_since_ms;
+	uint32_t connection;
+	const atomic_bool *in_transaction;
+	enum isolation level;
+	bool read_only;
 	uint64_t statement_since_ms; /* 0: no statement is running */
 	size_t statement_n;
 	char statement[SESSION_STATEMENT_MAX];
@@ -111,6 +117,29 @@ void session_leave(struct session *s)
 	pthread_mutex_unlock(&s->lock);
 }
 
+void session_identify(struct session *s, uint64_t client, uint32_t connection,
+		      const atomic_bool *in_transaction)
+{
+	if (!s)
+		return;
+	pthread_mutex_lock(&s->lock);
+	s->client = client;
+	s->connection = connection;
+	s->in_transaction = in_transaction;
+	pthread_mutex_unlock(&s->lock);
+}
+
+void session_begin_transaction(struct session *s, enum isolation level, bool read_only)
+{
+	if (!s)
+		return;
+	pthread_mutex_lock(&s->lock);
+	s->transaction_since_ms = clock_mono_ms();
+	s->level = level;
+	s->read_only = read_only;
+	pthread_mutex_unlock(&s->lock);
+}
+
 void session_begin(struct session *s, struct slice statement)
 {
 	if (!s)
@@ -159,6 +188,28 @@ bool sessions_kill(struct sessions *list, uint64_t id)
 		s->kill(s->ctx);
 	pthread_mutex_unlock(&list->lock);
 	return s != NULL;
+}
+
+static bool is_in_transaction(const struct session *s)
+{
+	return s->in_transaction && atomic_load(s->in_transaction);
+}
+
+bool sessions_kill_transaction(struct sessions *list, json_int_t id)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&list->lock);
+	for (struct session *s = list->first; s && !found; s = s->next) {
+		pthread_mutex_lock(&s->lock);
+		found = (is_in_transaction(s) || s->statement_since_ms) &&
+			inspect_id(s->client) == id;
+		pthread_mutex_unlock(&s->lock);
+		if (found)
+			s->kill(s->ctx);
+	}
+	pthread_mutex_unlock(&list->lock);
+	return found;
 }
 
 void sessions_judge(struct sessions *list, struct users *users)
@@ -248,6 +299,41 @@ json_t *sessions_json(struct sessions *list)
 	pthread_mutex_lock(&list->lock);
 	for (struct session *s = list->first; s; s = s->next)
 		json_array_append_new(rows, session_json(s));
+	pthread_mutex_unlock(&list->lock);
+	return rows;
+}
+
+/* The caller holds the lock. NULL: it is not active. */
+static json_t *active_json(const struct session *s)
+{
+	static const char *const levels[] = {[ISOLATION_READ_COMMITTED] = "READ COMMITTED",
+					     [ISOLATION_REPEATABLE_READ] = "REPEATABLE READ",
+					     [ISOLATION_SERIALIZABLE] = "SERIALIZABLE"};
+	bool open = is_in_transaction(s);
+	uint64_t since_ms = open ? s->transaction_since_ms : s->statement_since_ms;
+
+	if (!since_ms)
+		return NULL;
+	return json_pack("{s:I,s:I,s:o*,s:s,s:s%,s:s,s:s*,s:b,s:s,s:I,s:o}", "id",
+			 inspect_id(s->client), "session", (json_int_t)s->id, "connection_id",
+			 s->connection ? json_integer(s->connection) : NULL, "protocol",
+			 s->protocol, "user", s->user, account_name(s->user).n, "host", s->host,
+			 "isolation", open ? levels[s->level] : NULL, "read_only",
+			 open && s->read_only, "state", s->statement_since_ms ? "running" : "idle",
+			 "age_ms", (json_int_t)(clock_mono_ms() - since_ms), "statement",
+			 statement_json(s));
+}
+
+json_t *sessions_active_json(struct sessions *list)
+{
+	json_t *rows = json_array();
+
+	pthread_mutex_lock(&list->lock);
+	for (struct session *s = list->first; s; s = s->next) {
+		pthread_mutex_lock(&s->lock);
+		json_array_append_new(rows, active_json(s));
+		pthread_mutex_unlock(&s->lock);
+	}
 	pthread_mutex_unlock(&list->lock);
 	return rows;
 }

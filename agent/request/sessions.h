@@ -12,8 +12,10 @@
 #define DROVER_AGENT_REQUEST_SESSIONS_H
 
 #include "common/buf.h"
+#include "common/proto/isolation.h"
 
 #include <jansson.h>
+#include <stdatomic.h>
 
 #define SESSION_STATEMENT_MAX 200 /* bytes of a statement that are shown */
 
@@ -32,6 +34,12 @@ void session_claim(struct session *s, struct users *users, const char *user);
 bool session_admit(struct session *s, struct users *users);
 /* The connection has no user until the next login. */
 void session_leave(struct session *s);
+/* Sets the client id of its requests. MySQL adds its connection id, and a flag that stays valid
+ * until the session is closed; HTTP passes 0 and NULL. */
+void session_identify(struct session *s, uint64_t client, uint32_t connection,
+		      const atomic_bool *in_transaction);
+/* Call before setting that flag. */
+void session_begin_transaction(struct session *s, enum isolation level, bool read_only);
 void session_begin(struct session *s, struct slice statement);
 void session_end(struct session *s); /* the statement has ended */
 /* Copies what may be shown of the last statement, and a NUL, into SESSION_STATEMENT_MAX + 1 bytes.
@@ -45,10 +53,15 @@ size_t session_shown(const char *text, size_t n);
 
 /* false: there is no session with this id. */
 bool sessions_kill(struct sessions *s, uint64_t id);
+/* The same for the active session with this id in system.transactions. */
+bool sessions_kill_transaction(struct sessions *s, json_int_t id);
 /* Ends the sessions of users who have lost a right or their login since they logged in. */
 void sessions_judge(struct sessions *s, struct users *users);
 /* [{"id":1,"protocol":"http","user":"alice","host":"…","seconds":3.2,"statement":"SELECT …" or
  * null, "running_ms":12 or null,"statements":7}] */
 json_t *sessions_json(struct sessions *s);
+/* Rows of system.transactions for the sessions that are in a transaction, which have an
+ * "isolation", or run a statement. */
+json_t *sessions_active_json(struct sessions *s);
 
 #endif

@@ -103,14 +103,15 @@ static json_t *group_json(const struct lag_scene *s, uint32_t g)
 	}
 	lag_own(s, g, &v, applied, &lag);
 	json_t *group = json_pack(
-		"{s:i,s:s,s:s,s:o,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:f,s:i,s:i}", "group",
+		"{s:i,s:s,s:s,s:o,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:f,s:i,s:i,s:i}", "group",
 		(int)g, "name", core_group_name(g, name, sizeof name), "role", role_name(svc, &v),
 		"leader_id", id_or_null(v.leader), "term", (json_int_t)v.term, "first_index",
 		(json_int_t)ws.first_index, "last_index", (json_int_t)v.last_index, "synced",
 		(json_int_t)ws.synced_index, "committed", (json_int_t)v.commit, "applied",
 		(json_int_t)applied, "durable", (json_int_t)shard_flushed(svc->shards->of[g]),
 		"snapshot_index", (json_int_t)snapshot_index(svc, g, &ws), "lag_entries",
-		(json_int_t)lag.entries, "lag_ms", lag.ms, "open_transactions", (int)open.open,
+		(json_int_t)lag.entries, "lag_ms", lag.ms, "open_transactions",
+		(int)(open.open + open.snapshots), "transaction_snapshots", (int)open.snapshots,
 		"parked_transactions", (int)open.parked);
 	if (v.role == RAFT_LEADER)
 		json_object_set_new(group, "followers", followers_json(s, g, &v));

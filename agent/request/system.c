@@ -278,20 +278,37 @@ static json_t *list_jobs(struct asking *a)
 	return list;
 }
 
-static json_t *list_sessions(struct asking *a)
+/* Admins see all rows; other users see their own, and which nodes are missing. */
+static json_t *visible(const struct asking *a, const json_t *all)
 {
-	json_t *all = sessions_json(a->service->sessions), *mine;
+	json_t *rows = json_array();
 
-	if (a->who->admin)
-		return all;
-	mine = json_array();
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		json_t *o = json_array_get(all, i);
-		if (strcmp(json_string_value(json_object_get(o, "user")), a->who->user) == 0)
-			json_array_append(mine, o);
+		const char *user = json_string_value(json_object_get(o, "user"));
+		if (a->who->admin || json_object_get(o, "error") ||
+		    (user && strcmp(user, a->who->user) == 0))
+			json_array_append(rows, o);
 	}
+	return rows;
+}
+
+static json_t *list_sessions(struct asking *a)
+{
+	json_t *all = sessions_json(a->service->sessions), *rows = visible(a, all);
+
 	json_decref(all);
-	return mine;
+	return rows;
+}
+
+static json_t *list_transactions(struct asking *a)
+{
+	return visible(a, json_object_get(a->who->activity, "transactions"));
+}
+
+static json_t *list_lock_waits(struct asking *a)
+{
+	return visible(a, json_object_get(a->who->activity, "lock_waits"));
 }
 
 static json_t *list_logs(struct asking *a)
@@ -327,6 +344,15 @@ static const struct {
 	 "id INTEGER,protocol TEXT,user TEXT,host TEXT,seconds REAL,statements INTEGER,statement "
 	 "TEXT,running_ms INTEGER",
 	 list_sessions},
+	{"transactions",
+	 "id INTEGER,node TEXT,session INTEGER,connection_id INTEGER,protocol TEXT,user TEXT,"
+	 "host TEXT,namespace TEXT,isolation TEXT,read_only INTEGER,state TEXT,age_ms INTEGER,"
+	 "rows_locked INTEGER,rows_changed INTEGER,statement TEXT,error TEXT",
+	 list_transactions},
+	{"lock_waits",
+	 "waiter INTEGER,blocker INTEGER,waiting_ms INTEGER,namespace TEXT,table_name TEXT,"
+	 "object TEXT,mode TEXT,blocker_mode TEXT,node TEXT,error TEXT",
+	 list_lock_waits},
 	{"server_logs", "time TEXT,level TEXT,part TEXT,text TEXT", list_logs},
 	{"replicas", "id INTEGER,name TEXT,filtered INTEGER,lag_entries INTEGER,sent_bytes INTEGER",
 	 list_replicas},
@@ -393,6 +419,15 @@ static int fill_tables(sqlite3 *db, struct asking *a, struct slice sql)
 	}
 	free(text);
 	return text ? rc : SQLITE_NOMEM;
+}
+
+bool system_needs_activity(struct slice sql)
+{
+	char *text = strndup((const char *)sql.p, sql.n);
+	bool needs = !text || strcasestr(text, "transactions") || strcasestr(text, "lock_waits");
+
+	free(text);
+	return needs;
 }
 
 static int only_read(void *ctx, int action, const char *a, const char *b, const char *c,

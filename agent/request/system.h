@@ -3,7 +3,7 @@
  * A SELECT that names them runs on a database in memory, which is made for it and contains only the
  * tables it names: namespaces, tables, users, cluster, cluster_groups, stats, settings, jobs,
  * sessions, server_logs and replicas. They show this node's view, as the status does, and cannot be
- * joined with a namespace's own tables.
+ * joined with a namespace's own tables. transactions and lock_waits cover the whole cluster.
  *
  * Threads: a worker of the pool.
  */
@@ -12,6 +12,8 @@
 
 #include "agent/store/store.h"
 #include "common/link.h"
+
+#include <jansson.h>
 
 struct service;
 
@@ -25,8 +27,10 @@ struct system_asker {
 	bool admin;	     /* sees all users, and the log */
 	system_read *read;
 	void *reader;
+	const json_t *activity; /* activity_join(), if the statement needs it */
 };
 
+bool system_needs_activity(struct slice sql);
 /* Stores the results or the error in *r. */
 void system_select(struct service *svc, const struct system_asker *who,
 		   const struct sql_statement *s, struct store_request *r);

@@ -338,6 +338,9 @@ static void handle(struct shard *s, struct shard_mail *m)
 	case SHARD_DROP:
 		drop(s, m->index);
 		break;
+	case SHARD_INSPECT:
+		shard_inspect_now(s, m->token);
+		break;
 	case SHARD_PIN:
 		s->want_pin = true;
 		break;
@@ -376,7 +379,8 @@ static uint64_t run(void *ctx)
 	while (list) {
 		struct shard_mail *m = (struct shard_mail *)list;
 		list = list->next;
-		offered += m->kind == SHARD_SUBMIT || m->kind == SHARD_WAIT;
+		offered += m->kind == SHARD_SUBMIT || m->kind == SHARD_WAIT ||
+			   m->kind == SHARD_INSPECT;
 		handle(s, m);
 		free(m);
 	}

@@ -29,6 +29,8 @@
 #include "common/config/conf.h"
 #include "common/hist.h"
 
+#include <jansson.h>
+
 struct identity;
 struct shard;
 struct users;
@@ -79,6 +81,15 @@ void shard_take_commits(struct shard *s, struct hist *to);
 uint64_t shard_committed_first(struct shard *s, uint64_t held);
 /* For group 0, before shard_run: loads the namespace list from the files. */
 void shard_namespace_list_first(struct shard *s);
+
+/* Lists transactions and lock waits (agent/store/transaction/inspect.h). */
+struct shard_inspection {
+	json_int_t kill; /* a transaction to end first, or 0 */
+	bool killed;
+	json_t *rows;				  /* appended to */
+	void (*done)(struct shard_inspection *i); /* called on the shard's thread */
+};
+bool shard_inspect(struct shard *s, struct shard_inspection *i); /* false: overloaded */
 
 void shard_submit(struct shard *s, struct job *take_job); /* a write, or a barrier */
 void shard_wait(struct shard *s, struct job *take_job);	  /* until job->index is applied */

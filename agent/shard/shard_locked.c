@@ -3,6 +3,9 @@
 
 #include "common/clock.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/inspect.h"
+
+#include <stdlib.h>
 
 #define STOP_MS 100 /* interval of checks whether a waiting statement was cancelled */
 
@@ -68,6 +71,14 @@ static bool is_over(struct job *job, uint64_t now_ms)
 	return r->status != ERR_LOCKED || now_ms >= job->locked_until_ms;
 }
 
+static void name_blocker(struct store_request *r)
+{
+	struct waiter *w = r->waiter;
+
+	if (r->status == ERR_LOCKED && w && w->wanted_n)
+		inspect_name_blocker(w->locks, (struct asker){w->owner, w}, w->wanted, &r->err);
+}
+
 uint64_t shard_look_at_locks(struct shard *s)
 {
 	uint64_t now_ms = clock_mono_ms();
@@ -77,6 +88,8 @@ uint64_t shard_look_at_locks(struct shard *s)
 	struct job_list over;
 
 	take_locked(s, is_over, now_ms, &over);
+	for (struct job *job = over.first; job; job = job_of_mail(job->mail.next))
+		name_blocker(&job->request);
 	for (struct job *job; (job = shard_give_up(s, &over));)
 		job_reply_sql(job, 0);
 	shard_wake_unlocked(s);
@@ -85,4 +98,37 @@ uint64_t shard_look_at_locks(struct shard *s)
 		next_ms = due_ms < next_ms ? due_ms : next_ms;
 	}
 	return next_ms == UINT64_MAX ? UINT64_MAX : next_ms * 1000;
+}
+
+bool shard_inspect(struct shard *s, struct shard_inspection *i)
+{
+	struct shard_mail *m = malloc(sizeof *m);
+
+	if (!m)
+		return false;
+	*m = (struct shard_mail){.kind = SHARD_INSPECT, .token = i};
+	if (!mailbox_offer(&s->box, &m->mail)) {
+		free(m);
+		return false;
+	}
+	strand_call(&s->strand);
+	return true;
+}
+
+void shard_inspect_now(struct shard *s, struct shard_inspection *i)
+{
+	i->killed |= i->kill && inspect_kill(s->store, i->kill);
+	inspect_transactions(s->store, i->rows);
+	for (struct job *job = s->locked.first; job; job = job_of_mail(job->mail.next)) {
+		struct store_request *r = &job->request;
+		uint64_t waited_ms = (clock_mono_us() - job->arrived_us) / 1000;
+		if (i->kill && inspect_id(inspect_client(r)) == i->kill) {
+			r->status =
+				err_set(&r->err, ERR_CONFLICT, "an admin ended the transaction");
+			job->locked_until_ms = 1; /* it is not tried again */
+			i->killed = true;
+		}
+		json_array_append_new(i->rows, inspect_waiting(r, job->ns, waited_ms));
+	}
+	i->done(i);
 }

@@ -21,6 +21,7 @@ enum shard_mail_kind {
 	SHARD_DROP,
 	SHARD_PIN,
 	SHARD_INSTALL,
+	SHARD_INSPECT,
 };
 
 /* A message to a shard. Jobs are wrapped in one, since a mailbox does not know the type of its
@@ -163,6 +164,7 @@ void shard_take_back(struct shard *s);
 bool shard_idle(const struct shard *s); /* no batch is in progress */
 
 /* shard_locked.c */
+void shard_inspect_now(struct shard *s, struct shard_inspection *i);
 void shard_wait_unlocked(struct shard *s, struct job *job);
 /* Queues the jobs again whose locks may be available. */
 void shard_wake_unlocked(struct shard *s);

@@ -337,6 +337,17 @@ static int parse_lock(struct reading *r)
 	return finish(r);
 }
 
+static bool take_id(struct reading *r, uint64_t *ret_id)
+{
+	struct token t = next(r);
+	char digits[24], *end;
+
+	snprintf(digits, sizeof digits, "%.*s", (int)t.text.n,
+		 t.text.n ? (const char *)t.text.p : "");
+	*ret_id = strtoull(digits, &end, 10);
+	return t.text.n > 0 && (size_t)(end - digits) == t.text.n;
+}
+
 static int parse_cluster(struct reading *r)
 {
 	struct command *c = r->c;
@@ -347,6 +358,11 @@ static int parse_cluster(struct reading *r)
 		c->verb = COMMAND_CLUSTER_LIST;
 	} else if (take(r, "status")) {
 		c->verb = COMMAND_CLUSTER_STATUS;
+	} else if (take(r, "kill")) {
+		c->verb = COMMAND_CLUSTER_KILL;
+		if (!take(r, "transaction") || !take_id(r, &c->transaction))
+			return err_set(r->e, ERR_INVALID,
+				       "expected TRANSACTION and an id (see system.transactions)");
 	} else if (take(r, "snapshot")) {
 		c->verb = COMMAND_CLUSTER_SNAPSHOT;
 	} else if (take(r, "stepdown") || (take(r, "trigger") && take(r, "election"))) {
@@ -392,16 +408,10 @@ static int parse_flush(struct reading *r)
 
 static int parse_kill(struct reading *r)
 {
-	char digits[24], *end;
-
 	r->c->verb = COMMAND_KILL;
 	if (!take(r, "session") && !take(r, "connection"))
 		take(r, "query");
-	struct token t = next(r);
-	snprintf(digits, sizeof digits, "%.*s", (int)t.text.n,
-		 t.text.n ? (const char *)t.text.p : "");
-	r->c->session = strtoull(digits, &end, 10);
-	if (t.text.n == 0 || (size_t)(end - digits) != t.text.n)
+	if (!take_id(r, &r->c->session))
 		return err_set(r->e, ERR_INVALID, "expected a session id (see system.sessions)");
 	return finish(r);
 }

@@ -13,6 +13,7 @@
  *   CLUSTER LIST | STATUS | SNAPSHOT | STEPDOWN | TRIGGER ELECTION | TRANSFER LEADER node
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
  *                                          agent/request/lock_rows.h
+ *   CLUSTER KILL TRANSACTION id
  *   KILL [SESSION] id
  *   SELECT … FROM system.users …           any SELECT that names a table of `system`
  *
@@ -42,6 +43,7 @@ enum command_verb {
 	COMMAND_FLUSH,
 	COMMAND_CLUSTER_LIST,
 	COMMAND_CLUSTER_STATUS,
+	COMMAND_CLUSTER_KILL,
 	COMMAND_CLUSTER_SNAPSHOT,
 	COMMAND_CLUSTER_TRANSFER, /* node 0: to the most up-to-date node */
 	COMMAND_CLUSTER_LOCK,
@@ -69,6 +71,7 @@ struct command {
 	unsigned tries;			   /* for whoever executes it */
 	char node[LINK_NAME_MAX];	   /* TRANSFER: an id or a name */
 	uint64_t session;		   /* KILL */
+	uint64_t transaction;		   /* CLUSTER KILL */
 	enum command_lock lock;		   /* CLUSTER LOCK */
 	struct slice tables;		   /* FLUSH: "a, shop.b", in the statement's text */
 };

@@ -107,6 +107,7 @@ int store_held(struct store *s, uint64_t *ret_index, struct err *e);
 struct store_request {
 	const struct sql_request *sql; /* borrowed */
 	void *owner;		       /* the caller's own */
+	const char *user;	       /* of a native client, else NULL; borrowed */
 	/* NULL, or a flag that another thread sets to stop the running statement, which then fails
 	 * with ERR_TIMEOUT. Borrowed. */
 	const atomic_bool *stop;

@@ -32,3 +32,11 @@ void neighbours_send(struct neighbours *nb, unsigned method, struct slice body)
 {
 	(void)nb, (void)method, (void)body;
 }
+
+int neighbours_call(struct neighbours *nb, const struct member_row *to, unsigned method,
+		    struct slice body, uint32_t timeout_ms, rpc_done *done, void *ctx,
+		    struct err *e)
+{
+	(void)nb, (void)to, (void)method, (void)body, (void)timeout_ms, (void)done, (void)ctx;
+	return err_set(e, ERR_UNREACHABLE, "a simulated node calls no others");
+}

@@ -6,6 +6,7 @@
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
+#include "agent/mysql/session/transaction/blockers.h"
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
@@ -290,6 +291,8 @@ void answer_take(struct mysql_session *s)
 		prepared_described(s, NULL); /* it writes */
 	} else if (fallback_was_rejected(&run->d, a.status, a.message)) {
 		query_fail(s, ERR_REFUSED, run->d.refusal);
+	} else if (a.status == ERR_LOCKED) {
+		blockers_fail(s, a.message);
 	} else if (a.status) {
 		answer_fail(s, &a);
 	} else if (has_catalog) {

@@ -11,6 +11,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/time_limit.h"
+#include "agent/mysql/session/transaction/blockers.h"
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/parse/parse.h"
@@ -379,6 +380,9 @@ static void run_tree(struct mysql_session *s)
 		break;
 	case AST_BLOCK:
 		procedure_block(s, x);
+		break;
+	case AST_TABLE:
+		blockers_list(s, x->text);
 		break;
 	case AST_SHOW:
 		show_warnings(s, x);

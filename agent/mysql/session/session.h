@@ -77,8 +77,8 @@ struct mysql_session {
 	size_t prepared_bytes;
 	/* Identifies the session to the cluster, so that a repeated request is executed once. */
 	struct client_identity identity;
-	bool in_transaction;
-	bool open;  /* the leader has the transaction */
+	atomic_bool in_transaction; /* `listed` reads it on other threads */
+	bool open;		    /* the leader has the transaction */
 	bool tried; /* not open, but the leader keeps it: its first statement has failed */
 	bool read_only;
 	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
@@ -88,7 +88,7 @@ struct mysql_session {
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
 	bool answered_early; /* its last step was (agent/store/transaction/early.h) */
-	struct err aborted;  /* why it is being rolled back */
+	struct err aborted;  /* the statement's error, during a detour */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	uint64_t transaction_client; /* of the open transaction */
 	struct read_views read_views;

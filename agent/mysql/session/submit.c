@@ -124,10 +124,10 @@ static void identify(struct mysql_session *s)
 
 	own->sequence += once;
 	run->identity = (struct client_identity){0};
-	if (once) {
+	if (once || run->d.locks)
 		run->identity.client = own->client;
+	if (once)
 		run->identity.sequence = own->sequence;
-	}
 	if (run->step != SQL_STEP_NONE) {
 		run->identity.client =
 			run->snapshot_client ? run->snapshot_client : s->transaction_client;

@@ -41,6 +41,8 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 {
 	char database[SQL_NAMESPACE_MAX], user[USER_MAX];
 
+	session_identify(c->session.listed, c->session.identity.client, c->session.id,
+			 &c->session.in_transaction);
 	if (!session_admit(c->session.listed, local_users(c->server->o.service))) {
 		deny(c, name, true);
 		return;

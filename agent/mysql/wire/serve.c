@@ -194,12 +194,14 @@ static void take_answers(struct mysql_server *s)
 		bool answered = c->answered;
 		c->answered = false;
 		take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
-		session_end(c->session.listed);
 		c->session.since_ms = clock_mono_ms();
 		if (c->shaking)
 			conn_shaken(c);
 		else if (!answered)
 			session_resume(&c->session);
+		/* The statement may go on, for example at the leader. */
+		if (c->session.state != SESSION_WAITS && c->session.state != SESSION_SUBMITS)
+			session_end(c->session.listed);
 		serve(c);
 		c = next;
 	}

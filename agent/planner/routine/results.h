@@ -33,4 +33,7 @@ bool results_keep(struct results *to, uint32_t at, const struct my_type *type, s
 #define RESULTS_EVALUATED UINT32_MAX
 const struct returned *results_evaluated(const struct results *all);
 
+/* The place of the cluster's transactions and lock waits (show/schema_locks.c). */
+#define RESULTS_LOCKS (UINT32_MAX - 1)
+
 #endif

@@ -103,6 +103,7 @@ void schema_variables(struct schema_rows *r);
 void schema_status(struct schema_rows *r);
 void schema_privileges(struct schema_rows *r);
 void schema_processes(struct schema_rows *r);
+void schema_locks(struct schema_rows *r);
 
 /* Writes information_schema.NAME as a table in FROM, `(SELECT …) AS alias`; an empty alias is its
  * name. false: there is no such table, and nothing was written. */

@@ -1,5 +1,5 @@
 /* The names and types of information_schema's columns, as MariaDB has them; those with a ! are
- * MySQL's. */
+ * MySQL's or drover's. */
 #include "agent/planner/show/schema.h"
 
 #include <stdlib.h>
@@ -163,11 +163,11 @@ static const struct schema_source tables[] = {
 	{"INNODB_LOCKS",
 	 "lock_id:v81 lock_trx_id:u21 lock_mode:v8 lock_type:v6 lock_table:v1024 "
 	 "lock_index:v1024? lock_space:n11? lock_page:n11? lock_rec:n11? lock_data:v8192?",
-	 .all = NULL},
+	 .all = schema_locks},
 	{"INNODB_LOCK_WAITS",
 	 "requesting_trx_id:u21 requested_lock_id:v81 blocking_trx_id:u21 "
 	 "blocking_lock_id:v81",
-	 .all = NULL},
+	 .all = schema_locks},
 	{"INNODB_SYS_TABLES",
 	 "TABLE_ID:u21 NAME:v655 FLAG:n11 N_COLS:n11 SPACE:n11 ROW_FORMAT:v10? "
 	 "ZIP_PAGE_SIZE:n11 SPACE_TYPE:v6?",
@@ -183,8 +183,8 @@ static const struct schema_source tables[] = {
 	 "trx_lock_structs:u21 trx_lock_memory_bytes:u21 trx_rows_locked:u21 "
 	 "trx_rows_modified:u21 trx_concurrency_tickets:u21 trx_isolation_level:v16 "
 	 "trx_unique_checks:n1 trx_foreign_key_checks:n1 trx_last_foreign_key_error:v256? "
-	 "trx_is_read_only:n1 trx_autocommit_non_locking:n1",
-	 .all = NULL},
+	 "trx_is_read_only:n1 trx_autocommit_non_locking:n1 trx_node:v64! trx_user:v128?!",
+	 .all = schema_locks},
 	{"KEYWORDS", "WORD:v64?", .all = NULL},
 	{"PARAMETERS",
 	 "SPECIFIC_CATALOG:v512 SPECIFIC_SCHEMA:v64 SPECIFIC_NAME:v64 "

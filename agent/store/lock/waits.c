@@ -46,19 +46,29 @@ static bool reaches(const struct search *s, struct asker who, const struct lock_
 	return false;
 }
 
-bool waits_blocked(struct locks *l, struct asker who, const struct lock_request *q)
+size_t waits_blockers(struct locks *l, struct asker who, const struct lock_request *q,
+		      struct blocker *ret_list, size_t max)
 {
-	for (const struct lock *k = NULL; (k = locks_next(l, q->name, k));) {
+	size_t n = 0;
+
+	for (const struct lock *k = NULL; n < max && (k = locks_next(l, q->name, k));) {
 		if (k->owner != who.owner && locks_exclude(k->modes, q->mode))
-			return true;
+			ret_list[n++] = (struct blocker){{k->owner, NULL}, k->modes};
 		if (k->owner == who.owner && k->modes & (q->mode | LOCK_EXCLUSIVE))
-			return false;
+			return n;
 	}
-	for (struct waiter *w = l->queue; w && w != who.waiter; w = w->next)
+	for (struct waiter *w = l->queue; !n && w && w != who.waiter; w = w->next)
 		if (precedes(w, who, q) && !reaches(&(struct search){l, who, true, ++l->searches},
 						    (struct asker){w->owner, w}, w->wanted))
-			return true;
-	return false;
+			ret_list[n++] = (struct blocker){{w->owner, w}, w->wanted->mode};
+	return n;
+}
+
+bool waits_blocked(struct locks *l, struct asker who, const struct lock_request *q)
+{
+	struct blocker first;
+
+	return waits_blockers(l, who, q, &first, 1) > 0;
 }
 
 struct checking {

@@ -27,6 +27,9 @@ struct waiter {
 	struct lock_request wanted[WAITS_WANTED_MAX + 1]; /* the latest is the first */
 	uint32_t wanted_n;
 	bool woken; /* it is about to be tried again */
+	/* For transaction/inspect.h. */
+	uint64_t client;
+	char table[65];
 };
 
 /* Who asks. Both may be NULL. */
@@ -39,6 +42,15 @@ bool waits_blocked(struct locks *l, struct asker who, const struct lock_request 
 /* The same for a write set; sets *ret_wanted to the first lock that is not available. */
 bool waits_blocked_set(struct locks *l, struct asker who, const struct write_set *t,
 		       struct lock_request *ret_wanted);
+
+struct blocker {
+	struct asker who;
+	unsigned modes;
+};
+/* Lists up to `max` holders that block a request, or else the first waiter that does. */
+size_t waits_blockers(struct locks *l, struct asker who, const struct lock_request *q,
+		      struct blocker *ret_list, size_t max);
+
 /* Records that `me` waits for a lock. false: that would be a deadlock. */
 bool waits_begin(struct locks *l, struct lock_owner *me, const struct lock_request *q);
 

@@ -5,6 +5,7 @@
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/partial.h"
+#include "agent/store/transaction/inspect.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/validate.h"
 #include "common/mark.h"
@@ -184,6 +185,7 @@ static int find_or_make(struct namespace *ns, struct store_request *r, struct tr
 		refuse(r);
 		return code;
 	}
+	inspect_note(*ret, r);
 	atomic_fetch_add(&a->owners, 1);
 	atomic_store(&a->over, false);
 	return 0;

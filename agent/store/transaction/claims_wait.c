@@ -3,35 +3,50 @@
 
 #include "agent/store/lock/held.h"
 #include "agent/store/state.h"
+#include "agent/store/transaction/inspect.h"
 #include "common/mark.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 
-static int describe(struct namespace *ns, const struct lock_request *wanted, struct err *e)
+#include <string.h>
+
+/* "": it is not known. */
+static const char *table_of(struct namespace *ns, const struct lock_request *wanted)
+{
+	const struct schema_object *o = NULL;
+	struct err ignored;
+
+	if (wanted->object != LOCK_NAMESPACE && schema_load_objects(&ns->schema, &ignored) == 0)
+		o = schema_object(&ns->schema, wanted->table);
+	return o ? o->name : "";
+}
+
+static int describe(const char *table, const struct lock_request *wanted, struct err *e)
 {
 	static const char *const parts[] = {[LOCK_TABLE] = "a lock on",
 					    [LOCK_ROW] = "a row of",
 					    [LOCK_KEY] = "a key value of",
 					    [LOCK_PREDICATE] = "a range of rows of"};
-	const struct schema_object *o = NULL;
 
 	if (wanted->object == LOCK_NAMESPACE)
 		return err_set(e, ERR_LOCKED,
 			       "an open transaction holds the namespace, or something in it that "
 			       "this would change");
-	if (schema_load_objects(&ns->schema, e) == 0)
-		o = schema_object(&ns->schema, wanted->table);
 	return err_set(e, ERR_LOCKED, "an open transaction holds %s %s%s", parts[wanted->object],
-		       o ? "table " : "a table", o ? o->name : "");
+		       *table ? "table " : "a table", table);
 }
 
 int claims_refuse(struct namespace *ns, struct transaction *t, struct store_request *r,
 		  const struct lock_request *wanted, struct err *e)
 {
 	struct locks *l = &ns->transactions.locks;
+	const char *table = table_of(ns, wanted);
 
-	if (r->sql->flags & SQL_WAITS && r->sql->wait_ms == 0)
-		return describe(ns, wanted, e);
+	if (r->sql->flags & SQL_WAITS && r->sql->wait_ms == 0) {
+		describe(table, wanted, e);
+		inspect_name_blocker(l, (struct asker){t ? &t->owner : NULL, NULL}, wanted, e);
+		return ERR_LOCKED;
+	}
 	if (t && !waits_begin(l, &t->owner, wanted)) {
 		MARK(transactions_wait_for_each_other);
 		return err_set(e, ERR_CONFLICT, "deadlock with other transactions");
@@ -41,7 +56,11 @@ int claims_refuse(struct namespace *ns, struct transaction *t, struct store_requ
 		/* Those that it waits for may now pass the queue. */
 		ns->store->transactions_ended += r->waiter != NULL;
 	}
-	return describe(ns, wanted, e);
+	if (r->waiter) {
+		r->waiter->client = inspect_client(r);
+		strncpy(r->waiter->table, table, sizeof r->waiter->table - 1);
+	}
+	return describe(table, wanted, e);
 }
 
 int claims_admit(struct namespace *ns, struct transaction *t, struct store_request *r,

@@ -9,6 +9,7 @@
 #include "agent/store/transaction/early.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/partial.h"
+#include "agent/store/transaction/inspect.h"
 #include "agent/store/transaction/plain.h"
 #include "agent/store/transaction/reserve.h"
 #include "agent/store/transaction/validate.h"
@@ -179,6 +180,7 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 			continue;
 		}
 		t->used_ms = clock_mono_ms();
+		inspect_note(t, r);
 		t->owner.waits_for.mode = 0;
 		if ((r->status = validate_take_reads(t, r->sql, &r->err))) {
 			code = steps_abort(t, r, e);

@@ -31,6 +31,12 @@ struct transaction_savepoint {
 	uint64_t rows;
 };
 
+/* For inspect.h. */
+struct transaction_origin {
+	uint64_t client;
+	char user[64], statement[201];
+};
+
 struct transaction {
 	struct lock_owner owner; /* must be first: locks.h's pointers are cast to this struct */
 	uint64_t client, number;
@@ -70,6 +76,7 @@ struct transaction {
 	uint32_t guards_n, reads_n;
 	struct buf read_log;
 	uint64_t begun_ms, used_ms;
+	struct transaction_origin origin;
 	char why[200]; /* why it has ended, for the answer to its next step */
 };
 

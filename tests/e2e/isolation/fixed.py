@@ -10,6 +10,9 @@ from pathlib import Path
 from session import LEVELS, PATIENCE, Failure, Session, require
 
 CONFLICT = 'error 1213'
+# MariaDB shows waiting schema changes only in the process list.
+WAITERS = """SELECT (SELECT count(DISTINCT requesting_trx_id) FROM information_schema.INNODB_LOCK_WAITS)
+    + (SELECT count(*) FROM information_schema.PROCESSLIST WHERE state LIKE '%metadata lock')"""
 
 
 class Client(Session):
@@ -32,18 +35,12 @@ class Client(Session):
 
 
 class Monitor(Session):
-    sees_waits = True  # until a blocked statement fails to appear in INNODB_LOCK_WAITS
-
-    def wait_until_blocked(self, clients, sql):
-        """Returns once every unfinished statement waits for a lock; pauses instead if that cannot be seen."""
+    def wait_until_blocked(self, clients):
+        """Returns once every unfinished statement waits for a lock."""
         futures, end = [client.last for client in clients], time.monotonic() + 10 * PATIENCE
         poll_s = 0.12 if self.is_mariadb else 0.005  # MariaDB refreshes the table after 0.1 s without a read
-        while self.sees_waits and not sql.startswith('ALTER'):
-            running = wait(futures, poll_s).not_done
-            if self.must('SELECT count(*) FROM information_schema.INNODB_LOCK_WAITS')[0][0] >= len(running):
-                return
-            self.sees_waits = time.monotonic() < end
-        wait(futures, 0.15 * PATIENCE)
+        while len(wait(futures, poll_s).not_done) != self.must(WAITERS)[0][0]:
+            require(time.monotonic() < end, 'a statement neither finishes nor waits for a lock')
 
 
 def parse_step(line, level):
@@ -71,7 +68,7 @@ def play(steps, level, ports, monitor, log):
             client.waits = wanted == 'waits'
             if wanted in ('waits', 'races'):
                 log.append(f'{name} {sql} ...')
-                monitor.wait_until_blocked(clients.values(), sql)
+                monitor.wait_until_blocked(clients.values())
                 continue
             got = client.last.result()
             log.append(f'{name} {sql} -> {got}{client.message}')
@@ -102,10 +99,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('ports', type=int, nargs='+', help='the sessions are spread over these')
     parser.add_argument('--only', default='', metavar='REGEX', help='selects by "NAME [LEVEL]"')
-    parser.add_argument('--pause', action='store_true', help='do not poll INNODB_LOCK_WAITS')
     options = parser.parse_args()
     monitor = Monitor(options.ports[0])
-    monitor.sees_waits = not options.pause
     chosen = [s for s in schedules() if re.search(options.only, f'{s[0]} [{s[1]}]')]
     failed = 0
     for name, level, steps in chosen:
@@ -117,7 +112,7 @@ def main():
         except Failure as failure:
             failed += 1
             print(f'FAILED {name} [{level}]: {failure}', *log, sep='\n    ', flush=True)
-    print(f'{len(chosen)} schedules, {failed} failed' + ', timed by pauses' * (not monitor.sees_waits))
+    print(f'{len(chosen)} schedules, {failed} failed')
     return failed > 0 or not chosen
 
 

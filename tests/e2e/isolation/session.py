@@ -18,10 +18,10 @@ def require(condition, complaint):
 
 
 class Session:
-    def __init__(self, port, database='main'):
+    def __init__(self, port, database='main', user='root', password=''):
         self.port, self.message = port, ''
-        self.connection = pymysql.connect(host='127.0.0.1', port=port, user='root', database=database,
-                                          autocommit=True, read_timeout=60 * PATIENCE)
+        self.connection = pymysql.connect(host='127.0.0.1', port=port, user=user, password=password,
+                                          database=database, autocommit=True, read_timeout=60 * PATIENCE)
         self.is_mariadb = 'MariaDB' in self.connection.get_server_info()
         self.run('SET drover_read_consistency = linearizable')  # MariaDB rejects it
 

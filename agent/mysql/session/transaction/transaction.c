@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
+#include "agent/request/sessions.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -44,6 +45,7 @@ static void enter(struct mysql_session *s)
 	read_views_done(s);
 	transaction_free_savepoints(s);
 	buf_clear(&s->read_log.entries);
+	session_begin_transaction(s->listed, s->chosen, s->read_only);
 	s->in_transaction = true;
 	s->transaction_number = ++s->identity.transaction;
 	s->level = local_feature_on(s->shared->service, FEATURE_ISOLATION) ? s->chosen

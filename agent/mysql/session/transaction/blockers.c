@@ -1,0 +1,76 @@
+#include "agent/mysql/session/transaction/blockers.h"
+
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/session.h"
+#include "common/proto/isolation.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void ask(struct mysql_session *s, struct slice sql,
+		void (*then)(struct mysql_session *s, const struct sql_answer *a))
+{
+	detour_ask(s, &(struct detour_request){.database = "main", .sql = sql, .then = then});
+}
+
+/* Empty if there is none. */
+static struct slice first_text(const struct sql_answer *a)
+{
+	struct sql_result_cursor cursor;
+	struct sql_result r;
+
+	sql_result_cursor_init(&cursor, a);
+	if (a->status || sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || !r.rows_n)
+		return slice_str("");
+	struct value v = value_get(&r.values);
+	return v.type == VALUE_TEXT ? v.s : slice_str("");
+}
+
+static void listed(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct run *run = &s->run;
+
+	if (a->status) {
+		answer_fail(s, a);
+	} else if (!results_keep(&run->results, RESULTS_LOCKS, &(struct my_type){0},
+				 value_text(first_text(a)))) {
+		query_fail(s, ERR_NOMEM, "out of memory for the list of transactions");
+	} else {
+		run->at.p = run->at.end - run->left;
+		run->again = run->repeats = true;
+	}
+}
+
+void blockers_list(struct mysql_session *s, struct slice query)
+{
+	ask(s, query, listed);
+}
+
+static void named(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct slice who = first_text(a);
+	struct err e;
+
+	err_set(&e, ERR_LOCKED, "%s%.*s", s->aborted.text, (int)who.n, (const char *)who.p);
+	query_fail(s, e.code, e.text);
+}
+
+void blockers_fail(struct mysql_session *s, struct slice message)
+{
+	char sql[256];
+
+	err_set(&s->aborted, ERR_LOCKED, "%.*s", (int)message.n, (const char *)message.p);
+	const char *id = strstr(s->aborted.text, ISOLATION_BLOCKED_BY);
+	if (!id || (s->run.flags & SQL_WAITS && s->run.wait_ms == 0)) {
+		query_fail(s, ERR_LOCKED, s->aborted.text);
+		return;
+	}
+	snprintf(sql, sizeof sql,
+		 "SELECT ' of user ' || quote(user) || ' (' || ifnull('session ' || session, "
+		 "protocol) "
+		 "|| ' on ' || node || ')' FROM system.transactions WHERE user NOTNULL AND id = "
+		 "%llu",
+		 strtoull(id + strlen(ISOLATION_BLOCKED_BY), NULL, 10));
+	ask(s, slice_str(sql), named);
+}

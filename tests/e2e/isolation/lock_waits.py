@@ -1,0 +1,134 @@
+"""The cases of lock_waits.t. Arguments: CASE DROVER DIRECTORY LEADER FOLLOWER FOLLOWER."""
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPConnection
+from pathlib import Path
+
+from session import PATIENCE, Session
+
+CASE, PROGRAM, DIRECTORY, LEADER, SECOND, THIRD = sys.argv[1:]
+DROVER = [PROGRAM, '-c', f'{DIRECTORY}/cluster.ini']
+UPDATE = 'UPDATE t SET v = v + 1 WHERE id = 1'
+LOCK = 'SELECT v FROM t WHERE id = 1 FOR UPDATE'
+JOIN = """SELECT r.trx_query, b.trx_node, l.lock_table FROM information_schema.INNODB_LOCK_WAITS w
+    JOIN information_schema.INNODB_TRX r ON r.trx_id = w.requesting_trx_id
+    JOIN information_schema.INNODB_TRX b ON b.trx_id = w.blocking_trx_id
+    JOIN information_schema.INNODB_LOCKS l ON l.lock_id = w.blocking_lock_id
+    WHERE r.trx_state = 'LOCK WAIT' AND TIMESTAMPDIFF(HOUR, b.trx_started, NOW()) = 0"""
+start = ThreadPoolExecutor(8).submit
+
+
+def port(node, protocol):
+    ini = Path(DIRECTORY, f'node{node}/agent.ini').read_text()
+    return int(re.search(rf'(?m)^{protocol} *=.*:(\d+)', ini)[1])
+
+
+def connect(node, *statements, **login):
+    session = Session(port(node, 'mysql'), **login)
+    session.must(f'SET innodb_lock_wait_timeout = {20 * PATIENCE}', *statements)
+    return session
+
+
+def http(node, *request):
+    connection = HTTPConnection('127.0.0.1', port(node, 'http'), timeout=60)
+    connection.request(*request)
+    return connection.getresponse().read().decode()
+
+
+def drover(*arguments):
+    return subprocess.check_output([*DROVER, *arguments], text=True, timeout=60)
+
+
+def await_rows(session, sql, n):
+    end = time.monotonic() + 10 * PATIENCE
+    while len(session.must(sql)) != n:
+        assert time.monotonic() < end, session.rows
+        time.sleep(0.01)
+    return session.rows
+
+
+def a_reader_at_a_follower_is_listed():
+    reader, other = connect(SECOND, 'BEGIN', 'SELECT * FROM t'), connect(THIRD)
+    listed = 'SELECT node, user, state, statement FROM system.transactions'
+    await_rows(other, listed + " WHERE state = 'idle'", 1)
+    assert other.rows == ((f'n{SECOND}', 'root', 'idle', 'SELECT * FROM t'),), other.rows
+    thread = 'SELECT trx_mysql_thread_id FROM information_schema.INNODB_TRX'
+    assert other.run(thread) == '0' and reader.must(thread) == reader.must('SELECT CONNECTION_ID()')
+    assert '"open_transactions":1' in drover('status', '-o', 'json')
+    assert re.search(r'drover_open_transactions\S* 1', http(SECOND, 'GET', '/metrics'))
+    reader.must('COMMIT')
+    assert not other.must(listed)
+
+
+def every_kind_of_waiter_has_its_blockers():
+    share, alter = 'SELECT v FROM t WHERE id = 1 LOCK IN SHARE MODE', 'ALTER TABLE t ADD COLUMN w INT'
+    holders, monitor = [connect(node, 'BEGIN', share) for node in (LEADER, SECOND)], connect(THIRD)
+    waiters = [start(connect(THIRD, 'BEGIN').must, UPDATE, 'COMMIT'), start(connect(SECOND).must, LOCK),
+               start(http, THIRD, 'POST', '/v1/api/sql', json.dumps({'sql': UPDATE}))]
+    await_rows(monitor, JOIN, 6)
+    waiters.append(start(connect(SECOND).must, alter))
+    wanted = {(sql, f'n{n}', '`main`.`t`') for sql in (UPDATE, LOCK, alter) for n in (LEADER, SECOND)}
+    assert set(await_rows(monitor, JOIN, 8)) == wanted, monitor.rows
+    sessions = json.loads(drover('sessions', '-o', 'json'))
+    blocked = [s for s in sessions if s.get('transaction', {}).get('blocked_by')]
+    assert len(blocked) == 4 and all(s['statement'] for s in blocked), blocked
+    for blocker in blocked[0]['transaction']['blocked_by']:
+        monitor.must(f'CLUSTER KILL TRANSACTION {blocker}')
+    for waiter in waiters:
+        waiter.result()
+    assert all(holder.run('COMMIT').startswith('error') for holder in holders)
+
+
+def users_see_only_their_own():
+    holder, impatient = connect(SECOND, 'BEGIN', UPDATE), 'SET innodb_lock_wait_timeout = 1'
+    (blocker, session), = holder.must('SELECT id, session FROM system.transactions')
+    root = connect(THIRD, impatient)
+    ann = connect(THIRD, impatient, 'BEGIN', user='ann', password='not a secret')
+    for waiter in [start(s.run, UPDATE) for s in (root, ann)]:
+        assert waiter.result() == 'error 1205'
+    assert f"{blocker} of user 'root' (session {session} on n{SECOND})" in root.message, root.message
+    assert ann.message.endswith(f'transaction {blocker})'), ann.message
+    assert root.run(LOCK + ' NOWAIT').startswith('error') and str(blocker) in root.message, root.message
+    assert ann.run('SELECT trx_user FROM information_schema.INNODB_TRX') == 'ann'
+    assert ann.run(f'CLUSTER KILL TRANSACTION {blocker}').startswith('error')
+    root.must('CREATE VIEW open AS SELECT trx_id FROM information_schema.INNODB_TRX')
+    assert str(blocker) in root.run('SELECT * FROM open')
+    assert str(blocker) not in drover('sql', '-o', 'tsv', '-e', 'SELECT sql FROM sqlite_schema')
+    holder.must('COMMIT')
+
+
+def a_native_blocker_can_be_ended():
+    keyboard, terminal = os.openpty()  # a script would be sent as one request
+    shell = subprocess.Popen([*DROVER, 'sql'], stdin=terminal, stdout=terminal, stderr=terminal,
+                             env={**os.environ, 'HOME': DIRECTORY})
+    try:
+        os.read(keyboard, 4096)
+        os.write(keyboard, f"BEGIN; {UPDATE} AND 'password' <> 'hidden';\n".encode())
+        monitor = connect(THIRD)
+        (blocker,), = await_rows(monitor, "SELECT id FROM system.transactions WHERE protocol = 'native' "
+                                 'AND rows_changed = 1', 1)
+        waiter = start(connect(SECOND).must, UPDATE)
+        await_rows(monitor, JOIN, 1)
+        table = drover('sessions')
+        assert re.search(f'{blocker} .* idle .*UPDATE', table) and 'hidden' not in table, table
+        assert re.search(f'waiting +{blocker}', table), table
+        drover('sessions', 'kill', str(blocker), '--yes')
+        waiter.result()
+    finally:
+        shell.kill()
+
+
+def a_missing_node_is_reported():
+    monitor = connect(SECOND)
+    for table in 'transactions', 'lock_waits':
+        assert monitor.run(f'SELECT node FROM system.{table} WHERE error IS NOT NULL') == f'n{THIRD}'
+    monitor.must('SELECT * FROM information_schema.INNODB_TRX')
+    assert f'no report from n{THIRD}' in monitor.run('SHOW WARNINGS')
+
+
+globals()[CASE]()
