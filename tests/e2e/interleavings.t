@@ -12,6 +12,9 @@ seed=${SEED:-$DEFAULT_SEED} schedules=100
 diag "SEED=$seed"
 
 start_beside_mariadb --nodes 3
+for node in 1 2 3; do
+	wait_for 60 log_has "$node" 'feature level [3-9]'
+done
 run /usr/bin/python3 -B "$ROOT/tests/e2e/isolation/interleavings.py" "${MARIADB##*:}" \
 	$((base + 3)) $((base + 7)) $((base + 11)) --seed "$seed" --schedules "${SCHEDULES:-$schedules}"
 diag "${out//$'\n'/$'\n# '}"

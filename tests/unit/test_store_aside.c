@@ -429,6 +429,22 @@ static void a_step_goes_aside_with_what_was_written_before(void **state)
 	rig_close(&g);
 }
 
+static void rows_keep_their_table_after_a_long_step_in_another(void **state)
+{
+	static struct rig g;
+
+	(void)state;
+	open_rig(&g);
+	step(&g, SQL_STEP_FIRST, "UPDATE t SET w = 5 WHERE id = 1", 0);
+	step(&g, SQL_STEP_NEXT, "INSERT INTO other VALUES(1, " LONG ")", 0);
+	step(&g, SQL_STEP_NEXT, "UPDATE t SET w = 6 WHERE id = 2", 0);
+	step(&g, SQL_STEP_COMMIT, "", 0);
+	rig_must(&g, "SELECT sum(w) FROM t");
+	assert_int_equal(rig_value(&g).i, 11);
+	rig_same(&g);
+	rig_close(&g);
+}
+
 static void a_step_meets_others(void **state)
 {
 	static struct rig g;
@@ -599,6 +615,7 @@ int main(void)
 		cmocka_unit_test(one_that_is_given_up_leaves_nothing),
 		cmocka_unit_test(many_short_statements_go_aside_too),
 		cmocka_unit_test(a_step_goes_aside_with_what_was_written_before),
+		cmocka_unit_test(rows_keep_their_table_after_a_long_step_in_another),
 		cmocka_unit_test(a_step_meets_others),
 		cmocka_unit_test(a_row_changed_since_the_snapshot_ends_the_transaction),
 		cmocka_unit_test(so_does_one_that_somebody_has_given_the_same_value),

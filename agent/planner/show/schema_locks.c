@@ -18,17 +18,16 @@
 	"'`' || namespace || ifnull('`.`' || table_name, '') || '`' AS name "       \
 	"FROM system.lock_waits WHERE blocker"
 /* Connection ids of other nodes are withheld: KILL would end an unrelated connection here. */
-#define TRX                                                                                      \
-	ROWS("id, iif(state = 'waiting', 'LOCK WAIT', 'RUNNING'), " AGO(                         \
-		     "age_ms") ", wanted, since, "                                               \
-			       "ifnull(rows_locked + rows_changed, 0), "                         \
-			       "iif(node IN (SELECT name FROM system.cluster WHERE answered), "  \
-			       "ifnull(connection_id, 0), 0), iif(state = 'idle', NULL, "        \
-			       "statement), "                                                    \
-			       "NULL, 0, 0, 0, 0, ifnull(rows_locked, 0), ifnull(rows_changed, " \
-			       "0), 0, "                                                         \
-			       "ifnull(isolation, ''), 1, 1, NULL, ifnull(read_only, 0), 0, "    \
-			       "node, user",                                                     \
+#define THREAD_ID                                                                                  \
+	"iif(node IN (SELECT name FROM system.cluster WHERE answered), ifnull(connection_id, 0), " \
+	"0)"
+#define STARTED AGO("age_ms")
+#define TRX                                                                                     \
+	ROWS("id, iif(state = 'waiting', 'LOCK WAIT', 'RUNNING'), " STARTED ", wanted, since, " \
+	     "ifnull(rows_locked + rows_changed, 0), " THREAD_ID ", "                           \
+	     "iif(state = 'idle', NULL, statement), NULL, 0, 0, 0, 0, ifnull(rows_locked, 0), " \
+	     "ifnull(rows_changed, 0), 0, ifnull(isolation, ''), 1, 1, NULL, "                  \
+	     "ifnull(read_only, 0), 0, node, user",                                             \
 	     "system.transactions LEFT JOIN waiters ON waiter = id WHERE id")
 #define WAITERS "SELECT waiter, wanted, " AGO("waiting_ms") " AS since FROM waits GROUP BY waiter"
 #define LOCKS                                                                    \

@@ -189,8 +189,12 @@ void frozen_expire(struct frozen_list *l)
 
 uint32_t frozen_count(struct frozen_list *l)
 {
+	uint32_t n = 0;
+
 	pthread_mutex_lock(&l->lock);
-	uint32_t n = l->open_n;
+	uint64_t now_ms = clock_mono_ms();
+	for (const struct frozen *f = l->first; f; f = f->next)
+		n += f->client && !is_expired(l, f, now_ms);
 	pthread_mutex_unlock(&l->lock);
 	return n;
 }

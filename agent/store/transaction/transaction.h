@@ -5,8 +5,9 @@
  *
  * WRITES AND LOCKING READS run on the leader's one writer connection, on the newest state plus the
  * transaction's own changes. These are kept as records. They are in SQLite, under a savepoint, only
- * until another request needs the writer; at the next step they are applied again (transact.h). At
- * COMMIT they become part of a log entry. So an idle transaction blocks only what it has locked.
+ * until another request needs the writer; at the next step they are applied again (transact.h),
+ * or only those that it needs (partial.h). At COMMIT they become part of a log entry. So an idle
+ * transaction blocks only what it has locked.
  *
  *   - A request locks the rows and unique values that it changes, the parent keys that it refers to
  *     (lock/write_set.h), and what it reads under a lock (claims.h). Guards protect the absence of
@@ -15,24 +16,27 @@
  *     again on the state of that time. The one that would close a cycle gets ERR_CONFLICT
  *     (lock/waits.h). Requests outside of transactions wait in the same way.
  *   - Locks are released as soon as COMMIT has been executed. An answer that may depend on a change
- *     that the cluster has not committed yet (lock/history.h) is held until it has. Losing
- * leadership ends all transactions.
+ *     that the cluster has not committed yet (lock/history.h) is held until it has (early.h).
+ *     Losing leadership ends all transactions.
  *
  * PLAIN READS take no locks. What they see depends on the level (common/proto/isolation.h):
  *
- *   READ COMMITTED   The latest commits: a linearizable read on the client's node, or the writer
- * once the transaction has written or locked (plain.h). REPEATABLE READ  One snapshot, which the
- * client's node takes at the first read, at the leader's confirmed commit index (frozen.h). The
- * leader hears of the transaction only when it writes or locks. From then on the leader answers
- * reads of unchanged tables, and for others sends the own rows, to be laid over the snapshot
- * (plain.h). The client's node passes its reads on with the next step. Overwriting a row that was
- * read and has changed since is an ERR_CONFLICT (validate.h). SERIALIZABLE     The same, and every
- * statement locks and guards all that it uses. COMMIT checks that each plain read would still give
- * the same result. The transaction could then have run entirely at its COMMIT, or, if it only read,
- * at its snapshot; so the log's order is a serial order. native           A snapshot on the leader
- * until the first write (view.h), then the newest state. Writing any row that has changed since the
- * snapshot, or since the first write, is an ERR_CONFLICT. Write skew is possible without SQL_LOCK.
- * This is the level of the native protocol and HTTP, and of MySQL below feature level 3.
+ *   - READ COMMITTED: the latest commits. That is a linearizable read on the client's node, or a
+ *     read on the writer once the transaction has written or locked (plain.h).
+ *   - REPEATABLE READ: one snapshot, which the client's node takes at the first read, at the
+ *     leader's confirmed commit index (frozen.h). The leader hears of the transaction only when it
+ *     writes or locks. From then on the leader answers reads of unchanged tables, and for others
+ *     sends the transaction's rows, to be laid over the snapshot (plain.h). The client's node
+ *     passes its reads on with the next step. Overwriting a row that was read and has changed
+ *     since is an ERR_CONFLICT (validate.h).
+ *   - SERIALIZABLE: the same, and every step locks and guards all that it uses. COMMIT checks that
+ *     each plain read would still give the same result. The transaction could then have run
+ *     entirely at its COMMIT, or, if it only read, at its snapshot; so the log's order is a serial
+ *     order.
+ *   - Native: a snapshot on the leader until the first write (view.h), then the newest state.
+ *     Writing any row that has changed since the snapshot, or since the first write, is an
+ *     ERR_CONFLICT. Write skew is possible without SQL_LOCK. This is the level of the native
+ *     protocol and HTTP, and of MySQL below feature level 3.
  *
  * ERR_CONFLICT always means that the transaction has ended without effect. Any other error undoes
  * only its step.

@@ -67,10 +67,9 @@ void blockers_fail(struct mysql_session *s, struct slice message)
 		return;
 	}
 	snprintf(sql, sizeof sql,
-		 "SELECT ' of user ' || quote(user) || ' (' || ifnull('session ' || session, "
-		 "protocol) "
-		 "|| ' on ' || node || ')' FROM system.transactions WHERE user NOTNULL AND id = "
-		 "%llu",
+		 "SELECT ' of user ' || quote(user) || "
+		 "' (' || ifnull('session ' || session, protocol) || ' on ' || node || ')' "
+		 "FROM system.transactions WHERE user NOTNULL AND id = %llu",
 		 strtoull(id + strlen(ISOLATION_BLOCKED_BY), NULL, 10));
 	ask(s, slice_str(sql), named);
 }
