@@ -11,6 +11,7 @@
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
+#include "agent/store/unchanged.h"
 #include "common/mark.h"
 
 #include <string.h>
@@ -49,7 +50,7 @@ static bool seen_before(struct batch *b, struct store_request *r)
 		return false;
 	const struct dedup_entry *k = dedup_find(&b->ns->dedup, q->client);
 	if (!k || q->sequence > k->sequence)
-		return false;
+		return unchanged_answer(&b->ns->unchanged, r);
 	if (q->sequence == k->sequence)
 		MARK(write_answered_again);
 	else
@@ -229,6 +230,8 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 		code = r->status = execute_conclude(b, &run, &r->err);
 	if (!code) {
 		code = execute_keep(b, &run, e);
+		if (!code && run.began && !run.files && !r->wrote)
+			unchanged_remember(&ns->unchanged, r);
 		run_done(&run);
 		if (code)
 			ns->broken = true;
@@ -288,8 +291,10 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	size_t start = payload->len, steps = 0;
 	int code = namespace_set_mode(ns, MODE_EXECUTE, e);
 
-	if (ns->transactions.history_index != ns->applied) /* it has applied or lost entries */
+	if (ns->transactions.history_index != ns->applied) { /* it has applied or lost entries */
 		history_restart(&ns->transactions.history, ns->applied);
+		dedup_forget(&ns->unchanged);
+	}
 	ns->transactions.history_index = ns->applied;
 	if (!code)
 		code = schema_load(&ns->schema, e);

@@ -4,6 +4,7 @@
 #include "agent/store/reader.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
+#include "agent/store/unchanged.h"
 #include "common/mark.h"
 #include "agent/store/snapshot.h"
 
@@ -46,6 +47,7 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	ns->had_foreign_keys = 1;
 	ns->retained_end = &ns->retained;
 	dedup_init(&ns->dedup, s->o.sessions_max);
+	dedup_init(&ns->unchanged, UNCHANGED_CLIENTS_MAX);
 	locks_init(&ns->transactions.locks, s->o.transactions.rows_max);
 	history_init(&ns->transactions.history, s->o.transactions.rows_max);
 }
@@ -59,6 +61,7 @@ void namespace_done(struct namespace *ns)
 	write_set_done(&ns->transactions.write_set);
 	numbering_forget(&ns->numbering);
 	dedup_done(&ns->dedup);
+	dedup_done(&ns->unchanged);
 }
 
 void namespace_path(const char *dir, uint64_t id, char *ret_path, size_t size)

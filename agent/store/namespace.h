@@ -90,6 +90,7 @@ struct namespace
 	struct capture capture;
 	struct applier applier;
 	struct dedup dedup;
+	struct dedup unchanged; /* see unchanged.h */
 	struct sequences sequences;
 	struct numbering numbering;
 	struct transactions transactions;

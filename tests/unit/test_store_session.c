@@ -167,6 +167,21 @@ static void a_rewound_request_is_not_remembered(void **state)
 	buf_done(&payload);
 }
 
+static void a_late_copy_of_a_write_that_changed_nothing_changes_nothing(void **state)
+{
+	struct rig *g = *state;
+
+	rig_must(g, "CREATE TABLE t(a)");
+	assert_int_equal(ask(g, 5, 1, "DELETE FROM t WHERE a = 1"), 0);
+	assert_int_equal(ask(g, 6, 1, "INSERT INTO t VALUES(1)"), 0);
+	assert_int_equal(ask(g, 5, 1, "DELETE FROM t WHERE a = 1"), 0);
+	assert_false(g->request.wrote);
+	assert_int_equal(ask(g, 5, 2, "DELETE FROM t WHERE a = 2"), 0);
+	assert_int_equal(ask(g, 5, 1, "DELETE FROM t WHERE a = 1"), ERR_REFUSED);
+	assert_int_equal(ask(g, 5, 3, "DELETE FROM t WHERE a = 1"), 0);
+	assert_true(g->request.wrote);
+}
+
 static void all_nodes_forget_the_same_clients(void **state)
 {
 	struct rig *g = *state; /* sessions_max 5 */
@@ -209,6 +224,7 @@ int main(void)
 		TEST(long_answers_are_remembered_as_sums),
 		TEST(a_request_twice_in_one_batch_is_executed_once),
 		TEST(a_rewound_request_is_not_remembered),
+		TEST(a_late_copy_of_a_write_that_changed_nothing_changes_nothing),
 		TEST_FEW(all_nodes_forget_the_same_clients),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
