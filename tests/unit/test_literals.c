@@ -43,7 +43,9 @@ static const struct example examples[] = {
 	{"DELETE FROM t WHERE a=1 RETURNING a+1", NULL, NULL},
 	/* Only 64-bit integers, and texts, are taken. */
 	{"UPDATE t SET a=1.5, b=.5, c=x'00', d=0x10, e=1e3, f=9223372036854775808, g=2",
-	 "UPDATE t SET a=1.5, b=.5, c=x'00', d=0x10, e=1e3, f=9223372036854775808, g=?", "2 "},
+	 "UPDATE t SET a=(+CAST(? AS REAL)), b=.5, c=x'00', d=0x10, e=1e3, "
+	 "f=9223372036854775808, g=?",
+	 "1.5 2 "},
 	{"UPDATE t SET a=?1, b=2", NULL, NULL},
 	{"UPDATE t SET a=1; UPDATE t SET a=2", NULL, NULL},
 	{"SELECT a+1, count(*) FROM t WHERE b=2 GROUP BY a+1", NULL, NULL},

@@ -173,10 +173,8 @@ static void judge_failure(struct world *w, struct client *c)
 	if (status == ERR_LOCKED) {
 		w->locked++;
 		assert_non_null(holder(w, c, c->row));
-		if (c->action != ALONE) {
-			c->open = true;
-			c->wrote = c->dated; /* one that has seen nothing starts afresh */
-		}
+		if (c->action != ALONE)
+			c->open = c->wrote = true;
 		return;
 	}
 	if (status != ERR_CONFLICT)

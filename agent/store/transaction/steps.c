@@ -347,7 +347,7 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 	} else if (!code && first && r->status == ERR_LOCKED) {
 		/* It has seen nothing, so the holder's commit is no conflict. */
 		code = transact_park(t->ns, e);
-		transact_wrote_nothing(t);
+		t->dated = false;
 	}
 	return code;
 }
@@ -410,7 +410,7 @@ int steps_resume(struct transaction *t, struct store_request *r, struct err *e)
 static int run_on_writer(struct transaction *t, struct store_request *r, uint64_t now_us,
 			 struct err *e)
 {
-	bool first = !t->wrote && !t->dated, done = false;
+	bool first = !t->dated, done = false;
 
 	if (aside_is_back(r))
 		return aside_take_step(t, r, e);
