@@ -97,9 +97,23 @@ for n in 1 2 3; do
 	fill "$n"
 done
 next=10000
+# The logs' segments end at different entries. If the followers run out of room first, the leader
+# only lacks a quorum; they get another segment, so that it can use up its own.
+extend_followers() {
+	local n lead
+	lead=$(leader)
+	for n in 1 2 3; do
+		[ "$n" = "$lead" ] || unfill "$n"
+	done
+	big "$next" 2>/dev/null
+	for n in 1 2 3; do
+		[ "$n" = "$lead" ] || fill "$n"
+	done
+}
 refused() {
 	run big "$next"
 	next=$((next + 20))
+	[ "$code" != 4 ] || extend_followers
 	[ "$code" = 1 ] && grep -q 'disk .* is full' <<<"$err"
 }
 holds 'with all disks full writes are refused' until_true 60 refused
