@@ -433,7 +433,7 @@ int reader_view_locate(struct reader_view *v, uint64_t *ret_applied, struct fram
 		int code = reader_view_begin(v, e);
 		if (!code)
 			code = frames_locate(ret_frames, v->link->c.db, e);
-		*ret_applied = v->link->seen;
+		*ret_applied = code ? 0 : v->link->seen;
 		if (code ? code != ERR_BUSY : known && frames_same(&before, ret_frames))
 			return code;
 		reader_view_end(v);
