@@ -189,6 +189,7 @@ struct plan {
 	bool names_tables;		  /* it uses data, and so belongs to a transaction */
 	bool locks;			  /* SELECT … FOR UPDATE, or */
 	bool shares;			  /* … FOR SHARE, LOCK IN SHARE MODE */
+	bool locks_nested;		  /* such a clause is in a subquery */
 	bool chain;			  /* COMMIT AND CHAIN */
 	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */

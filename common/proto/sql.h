@@ -65,6 +65,8 @@ enum sql_flag {
 #define SQL_PLAIN 16384u       /* a step that reads without locks, as its level prescribes */
 #define SQL_CONTEXT 32768u     /* `context` is present */
 #define SQL_ISOLATION_SHIFT 16 /* two bits: an enum isolation */
+/* With SQL_LOCK: it also applies to subqueries in conditions, and to the queries in a write. */
+#define SQL_LOCK_NESTED (1u << 18)
 
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)

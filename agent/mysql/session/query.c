@@ -279,7 +279,8 @@ static void submit_statement(struct mysql_session *s)
 		run->d.has_settings ? run->d.foreign_key_checks : s->variables.foreign_key_checks;
 	uint32_t flags = counts_flags(&run->d, s->counts_found);
 	if (locks && (run->step != SQL_STEP_NONE || !s->in_transaction))
-		flags |= SQL_LOCK | (run->d.shares ? SQL_SHARE : 0);
+		flags |= SQL_LOCK | (run->d.shares ? SQL_SHARE : 0) |
+			 (run->d.locks_nested ? SQL_LOCK_NESTED : 0);
 	if (run->d.kind == PLAN_DATABASE)
 		snprintf(run->database, sizeof run->database, "main");
 	submit_query(s, flags | (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (plain ? SQL_PLAIN : 0) |

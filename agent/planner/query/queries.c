@@ -162,6 +162,26 @@ static const struct ast *select_of_table(struct emit *m, const struct ast *x)
 	return n;
 }
 
+/* A locking clause at any depth applies to the whole statement, in the strongest mode given. */
+static void note_lock(struct emit *m, const struct ast *x)
+{
+	const struct ast *lock = ast_find(x, AST_LOCK), *whole = m->statement;
+	struct plan *d = m->d;
+	int64_t s = 0;
+
+	if (!lock ||
+	    (whole && (whole->kind == AST_CREATE_VIEW || whole->kind == AST_CREATE_TRIGGER)))
+		return;
+	d->shares = lock->word == W_SHARE && (d->shares || !d->locks);
+	d->locks = true;
+	d->locks_nested |= x != whole;
+	const struct ast *wait = ast_find(lock, AST_WAIT);
+	if (wait ? argument_known(m, wait->first, &s) : lock->flags & AST_F_NOWAIT) {
+		d->waits = true;
+		d->wait_s = s < 0 ? 0 : s < UINT32_MAX ? (uint32_t)s : UINT32_MAX;
+	}
+}
+
 void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 		   struct plan_columns *ret_columns)
 {
@@ -172,6 +192,7 @@ void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 
 	*ret_columns = none;
 	m->view_rows &= x->kind == AST_SELECT;
+	note_lock(m, x);
 	if (with)
 		write_with(m, with);
 	switch (x->kind) {
@@ -211,20 +232,6 @@ static const struct ast *last_clause(const struct ast *x, enum ast_kind kind)
 	for (const struct ast *b = x->first; b && !found; b = b->next)
 		last = b->kind == AST_BRANCH ? b : last;
 	return last ? ast_find(last->first, kind) : found;
-}
-
-static void lock(struct emit *m, const struct ast *x)
-{
-	const struct ast *lock = last_clause(x, AST_LOCK);
-
-	if (!lock)
-		return;
-	m->d->locks = true;
-	m->d->shares = lock->word == W_SHARE;
-	const struct ast *wait = ast_find(lock, AST_WAIT);
-	int64_t s = 0;
-	m->d->waits = wait ? argument_known(m, wait->first, &s) : lock->flags & AST_F_NOWAIT;
-	m->d->wait_s = s < 0 ? 0 : s < UINT32_MAX ? (uint32_t)s : UINT32_MAX;
 }
 
 /* SELECT … INTO @a, @b: the session takes the values, as of SET. */
@@ -310,7 +317,6 @@ void plan_query(struct emit *m, const struct ast *x)
 
 	queries_write(m, x, &w, &c);
 	emit_end_statement(m);
-	lock(m, x);
 	into(m, x, c.n);
 	count(m, x);
 	describe(m, &c);

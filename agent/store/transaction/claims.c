@@ -36,10 +36,15 @@ static bool is_blocked(const struct claim *k, const struct lock_request *q)
 	return waits_blocked(&run->ns->transactions.locks, who, q);
 }
 
+/* Whether a locking clause applies to the finder's rows. */
+static bool is_asked(const struct claim *k, enum finder_role role)
+{
+	return k->locking && (role == FINDER_SOURCE || k->run->r->sql->flags & SQL_LOCK_NESTED);
+}
+
 static bool is_exclusive(const struct claim *k, enum finder_role role)
 {
-	return role == FINDER_TARGET ||
-	       (k->locking && role == FINDER_SOURCE && !(k->run->r->sql->flags & SQL_SHARE));
+	return role == FINDER_TARGET || (is_asked(k, role) && !(k->run->r->sql->flags & SQL_SHARE));
 }
 
 /* my_unlocked(), for SKIP LOCKED. */
@@ -111,8 +116,7 @@ static bool protects(const struct claim *k, const struct finder *f)
 
 static bool locks_rows(const struct claim *k, const struct finder *f)
 {
-	return f->role != FINDER_TARGET &&
-	       (k->protects || (k->locking && f->role == FINDER_SOURCE));
+	return f->role != FINDER_TARGET && (k->protects || is_asked(k, f->role));
 }
 
 static bool has_all_finders(const struct footprint *f)
@@ -164,7 +168,8 @@ static int claim_rows(struct claim *k, const struct finder *f, struct err *e)
 
 	if (!f->stmt) {
 		/* INSERT IGNORE looks for parents that way, whose keys it locks anyway. */
-		if (needed && f->role != FINDER_CONDITION && !k->footprint->ignores)
+		if (needed && (f->role != FINDER_CONDITION || is_asked(k, f->role)) &&
+		    !k->footprint->ignores)
 			escalate(k, f);
 		return 0;
 	}
@@ -285,7 +290,7 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 	if (!code && refused)
 		code = probe_write(k->run, k->st, &own);
 	/* More rows may match now than a moment ago. */
-	if (!code && !status && k->locking && f->timed)
+	if (!code && !status && k->locking && !writes && f->timed)
 		code = find_again(k, true, &own);
 	if (code)
 		*e = own;
@@ -297,7 +302,7 @@ int claims_run(struct run *run, struct statement *st, struct rd params, claims_e
 {
 	struct namespace *ns = run->ns;
 	bool writes = st->kind == STATEMENT_WRITE,
-	     locking = !writes && run->r->sql->flags & SQL_LOCK;
+	     locking = run->r->sql->flags & (writes ? SQL_LOCK_NESTED : SQL_LOCK);
 
 	if (!ns || (!run->step && !ns->store->aside &&
 		    (!ns->transactions.locks.n || !(writes || locking))))
