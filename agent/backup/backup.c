@@ -26,6 +26,9 @@ static int follow_target(struct backup *b, struct err *e)
 			 : 0;
 	if (rc)
 		return rc;
+	/* A call may have enabled the backup during the read, and reported that already. */
+	if (!target && !b->target && index != shard_applied(svc->shards->of[META_GROUP]))
+		return 0;
 	if (!target || !json_equal(target, b->target)) {
 		backup_report_target(&b->shipping.report, target);
 		b->shipper_term = 0;
