@@ -22,6 +22,7 @@ passes() { # CASE
 passes a_reader_at_a_follower_is_listed
 passes every_kind_of_waiter_has_its_blockers
 passes users_see_only_their_own
+passes idle_clients_that_disconnect_are_rolled_back
 passes a_native_blocker_can_be_ended
 run d sessions kill 1 --yes
 like "$err" 'found no transaction 1' 'an unknown transaction is an error'

@@ -111,6 +111,7 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 	buf_trim(&run->texts, keep_bytes);
 	run->at = lexer_of(slice_str(""), false);
 	buf_trim(&run->d.sql, keep_bytes);
+	run->d.statements_n = 0; /* a rollback on disconnection still looks at the plan */
 	buf_trim(&run->d.names, keep_bytes);
 }
 

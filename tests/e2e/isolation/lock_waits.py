@@ -123,6 +123,16 @@ def a_native_blocker_can_be_ended():
         shell.kill()
 
 
+def idle_clients_that_disconnect_are_rolled_back():
+    read = 'SELECT * FROM t'
+    idle = [connect(LEADER, 'BEGIN', UPDATE), connect(THIRD, 'BEGIN', read),
+            connect(SECOND, 'BEGIN', read, 'DELETE FROM t WHERE id = 2')]
+    time.sleep(3.5)  # idle connections free their buffers
+    idle.clear()  # closes their sockets
+    await_rows(connect(THIRD), 'SELECT node FROM system.transactions', 0)
+    assert len(connect(SECOND).must(read + ' FOR UPDATE')) == 2
+
+
 def a_missing_node_is_reported():
     monitor = connect(SECOND)
     for table in 'transactions', 'lock_waits':
