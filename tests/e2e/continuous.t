@@ -196,6 +196,7 @@ must start 1
 write_after_fault 'INSERT INTO t VALUES(5)'
 wait_for 60 list_has '@{$_->{ranges}} == 2 && $_->{ranges}[0]{ended} =~ /recovered/'
 holds 'a recovered cluster continues in a new range' until_true 60 restores_rows 5
+must backup now # or the backup may end in the middle of that restore
 must kill 1 --yes
 
 # --- other clusters ---
