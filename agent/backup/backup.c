@@ -16,6 +16,7 @@
 static int follow_target(struct backup *b, struct err *e)
 {
 	struct service *svc = b->shipping.service;
+	uint64_t writes = b->shipping.report.writes;
 	uint64_t index = shard_applied(svc->shards->of[META_GROUP]);
 	json_t *target = NULL;
 
@@ -26,11 +27,11 @@ static int follow_target(struct backup *b, struct err *e)
 			 : 0;
 	if (rc)
 		return rc;
-	/* A call may have enabled the backup during the read, and reported that already. */
-	if (!target && !b->target && index != shard_applied(svc->shards->of[META_GROUP]))
-		return 0;
 	if (!target || !json_equal(target, b->target)) {
-		backup_report_target(&b->shipping.report, target);
+		if (!backup_report_read_target(&b->shipping.report, target, writes)) {
+			json_decref(target);
+			return 0;
+		}
 		b->shipper_term = 0;
 	}
 	json_decref(b->target);

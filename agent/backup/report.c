@@ -28,12 +28,11 @@ static int64_t monotonic_of(int64_t wall_us)
 	return (int64_t)clock_mono_ms() - (ago_ms > 0 ? ago_ms : 0);
 }
 
-void backup_report_target(struct backup_report *r, const json_t *target)
+static void set_target(struct backup_report *r, const json_t *target)
 {
 	static const char *const shown[] = {"url", "enabled_us", "max_lag_ms", "retain_ms",
 					    "base_every_ms"};
 
-	pthread_mutex_lock(&r->lock);
 	if (!r->fields ||
 	    strcmp(json_field_text(r->fields, "url"), json_field_text(target, "url")) != 0) {
 		json_decref(r->fields);
@@ -44,7 +43,24 @@ void backup_report_target(struct backup_report *r, const json_t *target)
 		json_object_set_new(r->fields, shown[i],
 				    json_deep_copy(json_object_get(target, shown[i])));
 	r->target_ms = clock_mono_ms();
+}
+
+void backup_report_target(struct backup_report *r, const json_t *target)
+{
+	pthread_mutex_lock(&r->lock);
+	r->writes++;
+	set_target(r, target);
 	pthread_mutex_unlock(&r->lock);
+}
+
+bool backup_report_read_target(struct backup_report *r, const json_t *target, uint64_t writes)
+{
+	pthread_mutex_lock(&r->lock);
+	bool current = writes == r->writes;
+	if (current)
+		set_target(r, target);
+	pthread_mutex_unlock(&r->lock);
+	return current;
 }
 
 void backup_report_update(struct backup_report *r, json_t *take_fields)

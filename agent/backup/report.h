@@ -26,13 +26,17 @@ enum {
 
 struct backup_report {
 	pthread_mutex_t lock;
-	json_t *fields;	    /* NULL: the target has not been read yet */
-	int64_t covered_ms; /* monotonic: all that was acknowledged before is restorable */
-	uint64_t target_ms; /* monotonic: when the target was set */
+	json_t *fields;		 /* NULL: the target has not been read yet */
+	int64_t covered_ms;	 /* monotonic: all that was acknowledged before is restorable */
+	uint64_t target_ms;	 /* monotonic: when the target was set */
+	_Atomic uint64_t writes; /* counts the calls of backup_report_target */
 };
 
 void backup_report_init(struct backup_report *r);
 void backup_report_target(struct backup_report *r, const json_t *target); /* NULL: disabled */
+/* For a target that was read from group 0, with `writes` as it was before the read. Returns false,
+ * and changes nothing, if a target was written meanwhile. */
+bool backup_report_read_target(struct backup_report *r, const json_t *target, uint64_t writes);
 /* Ignores fields whose "enabled_us" is not that of the current target. */
 void backup_report_update(struct backup_report *r, json_t *take_fields);
 
