@@ -184,6 +184,9 @@ static bool needs_leader(const struct shard *s, const struct job *job)
 		return true;
 	case SQL_STEP_FIRST:
 		return first_needs_leader(s, job);
+	case SQL_STEP_NEXT: /* it promises the latest commits */
+		return job->sql.flags & SQL_PLAIN &&
+		       isolation_of(&job->sql) == ISOLATION_READ_COMMITTED;
 	case SQL_STEP_COMMIT: /* the answer that nothing was done */
 		return job->request.status != 0;
 	default:

@@ -221,8 +221,9 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
 	ns->connection.statement_ms_max = s->o.statement_ms_max;
-	connection_limit(&ns->connection,
-			 r->aside || r->sql->flags & SQL_LOCK ? 0 : s->o.busy_ms_max);
+	/* A query that runs aside cannot wait for locks. */
+	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
+	connection_limit(&ns->connection, r->aside || may_wait ? 0 : s->o.busy_ms_max);
 	ns->connection.internal = false;
 	code = run_request(&run);
 	ns->connection.internal = true;

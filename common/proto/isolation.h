@@ -15,6 +15,8 @@
 
 /* In the message of an ERR_LOCKED, before an id of system.transactions. */
 #define ISOLATION_BLOCKED_BY "; blocked by transaction "
+/* The message of an ERR_SQL, for a query that its snapshot is too old for. */
+#define ISOLATION_REDEFINED "Table definition has changed, please retry transaction"
 
 enum isolation {
 	ISOLATION_NATIVE, /* the whole transaction is on the leader */

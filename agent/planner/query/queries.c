@@ -1,6 +1,7 @@
 #include "agent/planner/query/queries.h"
 
 #include "agent/planner/expr/argument.h"
+#include "agent/planner/query/locking.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
 
@@ -162,26 +163,6 @@ static const struct ast *select_of_table(struct emit *m, const struct ast *x)
 	return n;
 }
 
-/* A locking clause at any depth applies to the whole statement, in the strongest mode given. */
-static void note_lock(struct emit *m, const struct ast *x)
-{
-	const struct ast *lock = ast_find(x, AST_LOCK), *whole = m->statement;
-	struct plan *d = m->d;
-	int64_t s = 0;
-
-	if (!lock ||
-	    (whole && (whole->kind == AST_CREATE_VIEW || whole->kind == AST_CREATE_TRIGGER)))
-		return;
-	d->shares = lock->word == W_SHARE && (d->shares || !d->locks);
-	d->locks = true;
-	d->locks_nested |= x != whole;
-	const struct ast *wait = ast_find(lock, AST_WAIT);
-	if (wait ? argument_known(m, wait->first, &s) : lock->flags & AST_F_NOWAIT) {
-		d->waits = true;
-		d->wait_s = s < 0 ? 0 : s < UINT32_MAX ? (uint32_t)s : UINT32_MAX;
-	}
-}
-
 void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 		   struct plan_columns *ret_columns)
 {
@@ -192,7 +173,7 @@ void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 
 	*ret_columns = none;
 	m->view_rows &= x->kind == AST_SELECT;
-	note_lock(m, x);
+	locking_note(m, x);
 	if (with)
 		write_with(m, with);
 	switch (x->kind) {

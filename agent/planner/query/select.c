@@ -1,5 +1,6 @@
 #include "agent/planner/query/select.h"
 
+#include "agent/planner/query/locking.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/clock.h"
@@ -388,22 +389,6 @@ static void write_having(struct select *s, const struct ast *having, const char 
 	s->scope.having = NULL;
 }
 
-/* FOR UPDATE SKIP LOCKED: the one table whose locked rows are left out. NULL: there is none, or
- * whole tables are locked (agent/store/transaction/locking.h). */
-static const struct catalog_table *skipping(struct select *s)
-{
-	const struct ast *lock = ast_find(s->x, AST_LOCK), *from = ast_find(s->x, AST_FROM);
-
-	if (!lock || !(lock->flags & AST_F_SKIP_LOCKED) || s->m->plain || s->x != s->m->statement ||
-	    !from || !from->first || from->first->kind != AST_TABLE || from->first->next)
-		return NULL;
-	const struct scope_table *t = s->scope.tables;
-	const struct catalog *c =
-		t && t->columns_n && t->columns->table ? emit_catalog(s->m, from->first) : NULL;
-	const struct catalog_table *table = c ? catalog_table(c, t->columns->table->name) : NULL;
-	return table && !table->keyed && !table->table.is_view ? table : NULL;
-}
-
 static void write_conditions(struct select *s)
 {
 	const struct ast *where = ast_find(s->x, AST_WHERE), *having = ast_find(s->x, AST_HAVING);
@@ -414,7 +399,7 @@ static void write_conditions(struct select *s)
 
 	s->scope.grouped = NULL;
 	s->scope.clause = "where clause";
-	const struct catalog_table *skips = skipping(s);
+	bool skips = locking_skips(m, s->x);
 	if (!skips) /* it would count the locked rows among the first ones */
 		s->first = first_of_select(s);
 	if (s->first.key.table)
@@ -434,9 +419,7 @@ static void write_conditions(struct select *s)
 	if (skips) {
 		if (where || second)
 			emit_wrap(m, at, "(", ") AND ");
-		emit_put(m, "my_unlocked(");
-		emit_text(m, skips->table.name);
-		emit_put(m, ",_rowid_)");
+		locking_put_unlocked(m, s->x, &s->scope);
 	}
 	if (where || second || s->first.key.table || skips)
 		emit_insert(m, at, " WHERE ");

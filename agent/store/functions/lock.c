@@ -19,6 +19,7 @@ static void unlocked(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	sqlite3_result_int(c, !locks.ask || !table ||
+				      sqlite3_value_type(values[1]) == SQLITE_NULL ||
 				      locks.ask(locks.ctx, table, sqlite3_value_int64(values[1])));
 }
 

@@ -171,13 +171,19 @@ bool history_table_changed(const struct history *h, uint64_t name, uint64_t sinc
 	return look_up(&h->tables, name, since) != HISTORY_UNCHANGED;
 }
 
+enum history_verdict history_of_definition(const struct history *h, uint64_t table, uint64_t since)
+{
+	return look_up(&h->tables, definition_of(table), since);
+}
+
 enum history_verdict history_of_row(const struct history *h, uint64_t table, uint64_t name,
 				    uint64_t since)
 {
 	if (!history_table_changed(h, table, since))
 		return HISTORY_UNCHANGED;
 	enum history_verdict verdict = look_up(&h->rows, name, since);
-	if (verdict == HISTORY_UNCHANGED && history_table_changed(h, definition_of(table), since))
+	if (verdict == HISTORY_UNCHANGED &&
+	    history_of_definition(h, table, since) != HISTORY_UNCHANGED)
 		return HISTORY_UNKNOWN;
 	return verdict;
 }

@@ -70,6 +70,7 @@ enum history_verdict history_of_row(const struct history *h, uint64_t table, uin
 				    uint64_t since);
 /* Whether a table, or write_set_keys_of() one, may have changed after `since`. */
 bool history_table_changed(const struct history *h, uint64_t name, uint64_t since);
+enum history_verdict history_of_definition(const struct history *h, uint64_t table, uint64_t since);
 /* Whether the item overwrites a row that may have been changed or locked after `since`. */
 bool history_overwrites(const struct history *h, const struct write_set_item *row, uint64_t since);
 /* Whether the request might have had another result without the changes after `since`. */

@@ -209,6 +209,16 @@ static int find_uncommitted(void *ctx, struct err *e)
 	return find_again(ctx, false, e);
 }
 
+/* Returns whether there are any. */
+static bool add_trigger_locks(struct claim *k)
+{
+	const struct footprint *f = k->footprint;
+
+	add_tables(k, WRITE_SET_LOCKS_TABLE, f->trigger_locks.tables, f->trigger_locks.n);
+	add_tables(k, WRITE_SET_SHARES_TABLE, f->trigger_shares.tables, f->trigger_shares.n);
+	return f->trigger_locks.n || f->trigger_shares.n;
+}
+
 static int before(struct claim *k, struct err *e)
 {
 	const struct footprint *f = k->footprint;
@@ -218,6 +228,8 @@ static int before(struct claim *k, struct err *e)
 	for (uint32_t i = 0; i < f->tables.n && k->locking && !code; i++)
 		code = held_check_query(&run->ns->schema, f->tables.tables[i], run->r->sql->client,
 					e);
+	if (!code && add_trigger_locks(k)) /* first, because the trigger may refuse the row */
+		code = claims_admit(run->ns, run->transaction, run->r, k->set, e);
 	if (f->opaque && (k->locking || k->protects))
 		add_all_tables(k, table_lock(k, FINDER_SOURCE));
 	for (uint32_t i = 0; i < f->finders_n && !code; i++)
@@ -259,6 +271,7 @@ static bool guard_aside(struct claim *k)
 static void claim_aside(struct claim *k)
 {
 	k->guarded = guard_aside(k);
+	add_trigger_locks(k);
 	if (k->run->step && k->protects && k->footprint->opaque)
 		add_all_tables(k, WRITE_SET_SHARES_TABLE);
 	for (uint32_t i = 0; i < k->footprint->finders_n && k->run->step; i++)

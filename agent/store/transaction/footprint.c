@@ -36,6 +36,8 @@ void footprint_free(struct footprint *f)
 	free(f->finders);
 	free(f->tables.tables);
 	free(f->trigger_tables.tables);
+	free(f->trigger_locks.tables);
+	free(f->trigger_shares.tables);
 	free(f);
 }
 

@@ -5,6 +5,9 @@
  * returns the keys of the rows. Where that is not possible (views, conditions with side effects,
  * deeply correlated subqueries), the tables count as read in full.
  *
+ * A trigger has a locking clause if its text has "FOR UPDATE;" or "SHARE MODE;". The planner puts
+ * these into comments, and older triggers have them in their copy of MySQL's text.
+ *
  * A footprint is computed when it is first needed, and freed with its statement.
  *
  * Threads: the store's.
@@ -65,6 +68,8 @@ struct footprint {
 	bool explained;
 	bool scans; /* it loops over a table, or has triggers or cascades */
 	struct table_list tables, trigger_tables;
+	struct table_list trigger_locks,
+		trigger_shares; /* read by triggers with a locking clause */
 };
 
 /* Sets st->footprint, for a query or a write. */

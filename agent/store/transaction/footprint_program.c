@@ -6,15 +6,15 @@
 enum { ADDRESS, OPCODE, P1, P2, P3, P4 }; /* the columns of EXPLAIN */
 
 #define TRIGGER_COMMENT "-- TRIGGER "
-#define TOUCH_SUFFIX                                                                 \
-	".touch" /* MySQL's ON UPDATE CURRENT_TIMESTAMP, which uses only its own row \
-		  */
+/* MySQL's ON UPDATE CURRENT_TIMESTAMP, which uses only its own row. */
+#define TOUCH_SUFFIX ".touch"
 
 struct reading {
 	const struct schema *schema;
 	struct footprint *footprint;
 	struct program program;
-	uint64_t cursors; /* a bit for each that is open on a table or index of the file */
+	uint64_t cursors;	   /* a bit for each that is open on a table or index of the file */
+	struct table_list *locked; /* for the tables that the current trigger reads; or NULL */
 	bool in_trigger, failed;
 };
 
@@ -34,7 +34,7 @@ static void add_table(struct reading *r, const struct schema_object *o)
 		r->failed |= !footprint_list_add(&r->footprint->trigger_tables, o->table);
 }
 
-static void open_cursor(struct reading *r, uint64_t cursor, int64_t root)
+static void open_cursor(struct reading *r, uint64_t cursor, int64_t root, bool writes)
 {
 	for (size_t i = 0; i < r->schema->objects_n; i++) {
 		const struct schema_object *o = &r->schema->objects[i];
@@ -43,7 +43,29 @@ static void open_cursor(struct reading *r, uint64_t cursor, int64_t root)
 		r->cursors |= cursor;
 		r->program.uses_index |= o->index;
 		add_table(r, o);
+		if (r->locked && !writes)
+			r->failed |= !footprint_list_add(r->locked, o->table);
 	}
+}
+
+static void find_locking_clause(struct reading *r, const char *trigger)
+{
+	sqlite3_stmt *stmt = NULL;
+	struct err ignored;
+
+	if (connection_prepare(r->schema->connection,
+			       "SELECT instr(upper(sql), 'FOR UPDATE;'), instr(upper(sql), 'SHARE "
+			       "MODE;') FROM sqlite_schema WHERE type='trigger' AND name=?1",
+			       &stmt, &ignored)) {
+		r->failed = true;
+		return;
+	}
+	sqlite3_bind_text(stmt, 1, trigger, -1, SQLITE_STATIC);
+	if (sqlite3_step(stmt) == SQLITE_ROW)
+		r->locked = sqlite3_column_int(stmt, 0)	  ? &r->footprint->trigger_locks
+			    : sqlite3_column_int(stmt, 1) ? &r->footprint->trigger_shares
+							  : NULL;
+	r->failed |= sqlite3_finalize(stmt) != SQLITE_OK;
 }
 
 /* Triggers and the actions of foreign keys follow the main program. */
@@ -56,6 +78,9 @@ static void begin_subprogram(struct reading *r, const char *comment)
 	r->cursors = 0;
 	r->in_trigger = trigger && !touch;
 	r->program.scans |= !touch;
+	r->locked = NULL;
+	if (r->in_trigger && r->footprint)
+		find_locking_clause(r, comment + strlen(TRIGGER_COMMENT));
 }
 
 static void read_instruction(struct reading *r, sqlite3_stmt *row, const char *opcode)
@@ -65,7 +90,8 @@ static void read_instruction(struct reading *r, sqlite3_stmt *row, const char *o
 	uint64_t cursor = (uint64_t)1 << ((unsigned)sqlite3_column_int(row, P1) % 64);
 
 	if (is_any(opcode, opens))
-		open_cursor(r, cursor, sqlite3_column_int64(row, P2));
+		open_cursor(r, cursor, sqlite3_column_int64(row, P2),
+			    strcmp(opcode, "OpenWrite") == 0);
 	/* A finder's loop over the values of IN makes several lookups, of which some may miss. */
 	if (is_any(opcode, loops) && (r->cursors & cursor || !r->footprint))
 		r->program.scans = true;

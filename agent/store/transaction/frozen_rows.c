@@ -9,14 +9,14 @@ void frozen_close_overlay(struct frozen *f)
 	connection_close(&f->own);
 	overlay_free(f->overlay);
 	f->overlay = NULL;
-	f->has_rows = false;
+	f->has_rows = f->has_definitions = false;
 }
 
 /* The connection stays open, since opening one parses the whole schema. */
 void frozen_drop_rows(struct frozen *f)
 {
-	if (f->has_rows &&
-	    (connection_exec(&f->own, "ROLLBACK", NULL) || overlay_has_pages(f->overlay)))
+	if (f->has_rows && (f->has_definitions || connection_exec(&f->own, "ROLLBACK", NULL) ||
+			    overlay_has_pages(f->overlay)))
 		frozen_close_overlay(f);
 	f->has_rows = false;
 }
@@ -54,8 +54,9 @@ static int begin(struct frozen *f, const char *vfs, struct err *e)
 	return code;
 }
 
-static int add_row(struct connection *c, const struct sql_statement *row, struct err *e)
+static int add_row(struct frozen *f, const struct sql_statement *row, struct err *e)
 {
+	struct connection *c = &f->own;
 	struct statement_script script;
 	struct statement *st = NULL;
 	int32_t offset;
@@ -65,14 +66,18 @@ static int add_row(struct connection *c, const struct sql_statement *row, struct
 	c->internal = false;
 	int code = statement_next(c, &script, &st, &offset, e);
 	c->internal = true;
-	if (!code && (!st || st->kind != STATEMENT_WRITE))
+	if (!code && (!st || (st->kind != STATEMENT_WRITE && st->kind != STATEMENT_SCHEMA)))
 		code = err_set(e, ERR_INVALID, "a transaction's rows are malformed");
 	else if (!code && !(code = statement_bind(c, st, row->params, row->params_n, e)))
 		code = connection_finish(c, st->stmt, e);
+	f->has_definitions |= st && st->kind == STATEMENT_SCHEMA;
 	statement_release(st);
 	statement_script_done(&script);
 	if (code == ERR_SQL)
-		code = e->code = strstr(e->text, "no such table") ? 0 : ERR_OUTDATED;
+		code = e->code =
+			strstr(e->text, "no such table") || strstr(e->text, "already exists")
+				? 0
+				: ERR_OUTDATED;
 	if (code == ERR_DISK_FULL)
 		code = err_set(e, ERR_LIMIT,
 			       "the transaction has changed too many pages to add them to its "
@@ -92,7 +97,7 @@ int frozen_add_rows(struct frozen *f, const char *vfs, struct slice rows, struct
 			&(struct sql_request){.statements_n = UINT32_MAX, .statements = rows});
 	while (!code && rd_left(&cursor.rd))
 		code = sql_cursor_next(&cursor, &row) == 1
-			       ? add_row(&f->own, &row, e)
+			       ? add_row(f, &row, e)
 			       : err_set(e, ERR_INVALID, "a transaction's rows are malformed");
 	if (code)
 		frozen_close_overlay(f);

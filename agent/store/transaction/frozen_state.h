@@ -22,6 +22,7 @@ struct frozen {
 	struct overlay *overlay; /* NULL: never needed so far */
 	struct connection own;	 /* to the overlay */
 	bool has_rows;		 /* queries use `own` */
+	bool has_definitions;	 /* temporary tables were created in the overlay */
 };
 
 /* ERR_OUTDATED: a table has been altered since the snapshot. */

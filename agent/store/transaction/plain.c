@@ -15,16 +15,27 @@ struct survey {
 	uint64_t snapshot, tables;
 	bool own, others; /* its transaction, or another that is live, has written some */
 	bool changed, uncommitted;
-	bool points; /* it only looks up single rows by unique keys */
+	bool redefined; /* it has written one that may not be the snapshot's table of that name */
+	bool points;	/* it only looks up single rows by unique keys */
 	uint32_t found_n;
 };
 
-static bool has_written(const struct transaction *t, uint64_t table)
+bool plain_has_written(const struct transaction *t, uint64_t table)
 {
 	const struct locks *l = &t->ns->transactions.locks;
 	const struct lock *k = locks_find(l, table, &t->owner);
 
 	return l->everything == &t->owner || (k && k->written);
+}
+
+static bool is_redefined(const struct survey *s, uint64_t table)
+{
+	const struct namespace *ns = s->t->ns;
+	enum history_verdict verdict =
+		history_of_definition(&ns->transactions.history, table, s->snapshot);
+
+	return verdict == HISTORY_CHANGED ||
+	       (verdict == HISTORY_UNKNOWN && ns->defined > s->snapshot);
 }
 
 static int survey(void *ctx, const struct footprint *f, struct rd params, struct err *e)
@@ -38,12 +49,25 @@ static int survey(void *ctx, const struct footprint *f, struct rd params, struct
 	s->points &= f->tables.n == 0 || (footprint_is_point(f) && f->finders_n == 1);
 	for (uint32_t i = 0; i < f->tables.n; i++) {
 		uint64_t table = f->tables.tables[i];
-		s->own |= has_written(s->t, table);
-		s->others |= x->live && x->live != s->t && has_written(x->live, table);
+		s->own |= plain_has_written(s->t, table);
+		s->redefined |= plain_has_written(s->t, table) && is_redefined(s, table);
+		s->others |= x->live && x->live != s->t && plain_has_written(x->live, table);
 		s->changed |= history_table_changed(&x->history, table, s->snapshot);
 		s->uncommitted |= history_table_changed(&x->history, table, x->history.committed);
 	}
 	return 0;
+}
+
+/* For a query that was planned with the snapshot's definitions, and may not fit the newest. */
+static void survey_outdated(struct survey *s, const struct sql_request *q)
+{
+	struct err ignored;
+
+	if (footprint_each(&s->t->ns->schema, q, survey, s, &ignored))
+		for (const struct lock *k = s->t->owner.locks; k; k = k->next_owned)
+			s->redefined |=
+				k->object == LOCK_TABLE && k->written && is_redefined(s, k->name);
+	s->own = s->changed = true;
 }
 
 /* Counts the rows that the snapshot would show as the writer does. */
@@ -102,6 +126,21 @@ static int run_here(struct survey *s, struct store_request *r, struct err *e)
 	return code ? code : r->status == ERR_TIMEOUT ? ERR_TIMEOUT : 0;
 }
 
+/* Tells the client's node to read its snapshot, which has the rows of so many records. */
+static int send_back(const struct survey *s, uint64_t records, struct store_request *r,
+		     struct err *e)
+{
+	r->status = 0;
+	r->results_n = 0;
+	r->settled = !s->redefined;
+	buf_clear(&r->results);
+	if (s->redefined) {
+		r->status = err_set(&r->err, ERR_SQL, ISOLATION_REDEFINED);
+		return 0;
+	}
+	return plain_put_rows(s->t, records, s->own, r, e);
+}
+
 int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e)
 {
 	struct namespace *ns = t->ns;
@@ -116,7 +155,7 @@ int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, s
 	struct survey s = {.t = t, .snapshot = context.snapshot, .points = true};
 	r->status = planned_check(r->sql, ns->defined, &r->err);
 	if (r->status && !latest) {
-		s.own = s.changed = true; /* it was planned for the snapshot's definitions */
+		survey_outdated(&s, r->sql);
 	} else if (r->status ||
 		   (r->status = footprint_each(&ns->schema, r->sql, survey, &s, &r->err))) {
 		return view_recover(ns, e);
@@ -127,17 +166,8 @@ int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, s
 		*ret_done = false;
 		return 0;
 	}
-	if (code == ERR_TIMEOUT) {
-		r->status = code = 0;
-		r->settled = true;
-		buf_clear(&r->results);
-		if (s.own && context.records < t->rows)
-			code = plain_put_rows(t, context.records, r, e);
-		else
-			r->results_n = isolation_rows_put(
-				&r->results,
-				&(struct isolation_rows){slice_str(""), context.records, false});
-	}
+	if (code == ERR_TIMEOUT)
+		code = send_back(&s, context.records, r, e);
 	if (code != ERR_CONFLICT)
 		return code;
 	r->status = code;

@@ -6,6 +6,9 @@
  * has the transaction's own rows if the query needs them.
  *
  * Own rows are sent whole and by primary key, so they replace whatever version the snapshot has.
+ * Rows of a table that was redefined since, as by TRUNCATE, do not belong with the snapshot's: a
+ * query that needs both fails with ISOLATION_REDEFINED. A temporary table that is newer than the
+ * snapshot has only the transaction's rows, so it is created there.
  *
  * Threads: the store's.
  */
@@ -18,8 +21,10 @@
  * aside. A returned error concerns the whole batch. */
 int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e);
 
-/* Fills r's results with the rows of the records from `from` on (isolation_rows). Errors are those
- * of transact_resume(). */
-int plain_put_rows(struct transaction *t, uint64_t from, struct store_request *r, struct err *e);
+/* Fills r's results (isolation_rows) with the definitions of temporary tables and, if `own`, the
+ * rows of the records from `from` on. Errors are those of transact_resume(). */
+int plain_put_rows(struct transaction *t, uint64_t from, bool own, struct store_request *r,
+		   struct err *e);
+bool plain_has_written(const struct transaction *t, uint64_t table);
 
 #endif

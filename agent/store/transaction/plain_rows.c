@@ -2,7 +2,9 @@
  * so they are applied once more, and SQLite's hook reports the whole rows. */
 #include "agent/store/transaction/plain.h"
 
+#include "common/mysql/temporary.h"
 #include <stdlib.h>
+#include <string.h>
 
 struct rows_writer {
 	struct namespace *ns;
@@ -37,11 +39,11 @@ static void put_from_where(struct rows_writer *w, struct hook_row *row)
 	}
 }
 
-static void end_statement(struct rows_writer *w, const struct hook_row *row)
+static void end_statement(struct rows_writer *w)
 {
 	struct buf text = w->text;
 
-	w->failed |= row->failed || !buf_ok(&text);
+	w->failed |= !buf_ok(&text);
 	w->statements.last = buf_slice(&w->last_text);
 	sql_request_add(&w->statements, buf_slice(&text), w->params, w->params_n);
 	w->text = w->last_text;
@@ -75,7 +77,7 @@ static void put_replace(struct rows_writer *w, struct hook_row *row)
 		w->params[w->params_n++] = value_int(row->rowid);
 	}
 	buf_put_text(&w->text, ")");
-	end_statement(w, row);
+	end_statement(w);
 }
 
 static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const char *name,
@@ -106,10 +108,11 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	    (op == SQLITE_UPDATE && !relations_key_stays(&w->key, &before, &after))) {
 		buf_put_text(&w->text, "DELETE");
 		put_from_where(w, &before);
-		end_statement(w, &before);
+		end_statement(w);
 	}
 	if (op != SQLITE_DELETE)
 		put_replace(w, &after);
+	w->failed |= before.failed || after.failed;
 	free(w->params);
 }
 
@@ -126,26 +129,79 @@ static int reached(void *ctx, uint64_t records, struct err *e)
 	return 0;
 }
 
-int plain_put_rows(struct transaction *t, uint64_t from, struct store_request *r, struct err *e)
+/* Its indexes follow it. */
+static int put_definition(struct rows_writer *w, const char *table, struct err *e)
 {
-	struct rows_writer w = {.ns = t->ns, .from = from, .statements.b = &w.out};
+	struct connection *c = &w->ns->connection;
+	sqlite3_stmt *stmt = NULL;
+	int rc, code = connection_prepare(c,
+					  "SELECT sql FROM sqlite_schema WHERE tbl_name=?1 AND "
+					  "type<>'trigger' AND sql NOTNULL ORDER BY type DESC",
+					  &stmt, e);
+
+	if (!code)
+		sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
+	while (!code && (rc = sqlite3_step(stmt)) != SQLITE_DONE) {
+		const char *sql =
+			rc == SQLITE_ROW ? (const char *)sqlite3_column_text(stmt, 0) : NULL;
+		if (sql) {
+			buf_put_text(&w->text, sql);
+			end_statement(w);
+		} else {
+			code = connection_error(c, e);
+		}
+	}
+	sqlite3_finalize(stmt);
+	return code;
+}
+
+/* Defines the temporary tables that the query names or the transaction has written. */
+static int put_temporaries(struct rows_writer *w, const struct transaction *t, struct slice query,
+			   struct err *e)
+{
+	struct schema *s = &w->ns->schema;
+	int code = schema_load_objects(s, e);
+
+	for (size_t i = 0; i < s->objects_n && !code; i++) {
+		const struct schema_object *o = &s->objects[i];
+		struct slice name = slice_str(o->name);
+		if (!o->index && name.n > TEMPORARY_NAME_AT && temporary_is(name) &&
+		    (plain_has_written(t, o->table) ||
+		     memmem(query.p, query.n, name.p, TEMPORARY_NAME_AT)))
+			code = put_definition(w, o->name, e);
+	}
+	return code;
+}
+
+static int put_records(struct rows_writer *w, struct transaction *t, struct err *e)
+{
+	sqlite3_preupdate_hook(t->ns->connection.db, on_change, w);
+	int code = transact_retrace(t, w->from, reached, w, e);
+	capture_hook(&t->ns->capture, true);
+	if (w->more) /* the next piece may begin in the middle of a step */
+		t->dependent_rows = t->rows;
+	return code;
+}
+
+int plain_put_rows(struct transaction *t, uint64_t from, bool own, struct store_request *r,
+		   struct err *e)
+{
+	struct rows_writer w = {.ns = t->ns, .from = from, .done = from, .statements.b = &w.out};
 
 	buf_init(&w.out, SQL_REQUEST_BYTES_MAX);
 	buf_init(&w.text, SQL_REQUEST_BYTES_MAX);
 	buf_init(&w.last_text, SQL_REQUEST_BYTES_MAX);
-	sqlite3_preupdate_hook(t->ns->connection.db, on_change, &w);
-	int code = transact_retrace(t, from, reached, &w, e);
-	capture_hook(&t->ns->capture, true);
-	if (w.more) /* the next piece may begin in the middle of a step */
-		t->dependent_rows = t->rows;
+	int code = put_temporaries(&w, t, r->sql->statements, e);
+	if (!code && own && from < t->rows)
+		code = put_records(&w, t, e);
 	if (w.failed || !buf_ok(&w.out))
 		r->status = err_set(&r->err, ERR_LIMIT,
 				    "the transaction's own rows are too large to be added to its "
 				    "snapshot; use a locking read, or READ COMMITTED");
 	else if (!code)
 		r->results_n = isolation_rows_put(
-			&r->results,
-			&(struct isolation_rows){buf_slice(&w.out), w.done, w.done < t->rows});
+			&r->results, &(struct isolation_rows){buf_slice(&w.out), w.done,
+							      own && w.done < t->rows});
 	buf_done(&w.out);
 	buf_done(&w.text);
 	buf_done(&w.last_text);

@@ -61,6 +61,16 @@ static void set_oldest(struct store *s, struct namespace *ns)
 	ns->transactions.history.oldest = oldest;
 }
 
+void transact_date(struct transaction *t, uint64_t snapshot)
+{
+	struct history *h = &t->ns->transactions.history;
+
+	t->since = snapshot;
+	t->dated = true;
+	if (snapshot < h->oldest)
+		h->oldest = snapshot;
+}
+
 /* Call when the transaction has written, or is about to: from now on it reads the newest state. */
 static void begin_to_write(struct transaction *t)
 {

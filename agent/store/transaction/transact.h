@@ -84,6 +84,8 @@ struct transaction {
  * ERR_LIMIT: too many are open. Another error may leave the namespace broken (steps_lost). */
 int transact_find(struct namespace *ns, const struct sql_request *q, struct transaction **ret,
 		  struct err *e);
+/* Its reads come from a snapshot with this stamp. */
+void transact_date(struct transaction *t, uint64_t snapshot);
 /* Begins a transaction whose first write runs aside on the current state. ERR_LIMIT, ERR_NOMEM. */
 int transact_begin_aside(struct namespace *ns, struct aside *a, struct transaction **ret,
 			 struct err *e);

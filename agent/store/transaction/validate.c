@@ -42,8 +42,7 @@ static int add_read(struct transaction *t, size_t offset, uint64_t snapshot, str
 		t->reads = more;
 	}
 	t->reads[t->reads_n++] = (struct logged_read){.offset = offset, .records = t->rows};
-	t->since = snapshot;
-	t->dated = true;
+	transact_date(t, snapshot);
 	return 0;
 }
 

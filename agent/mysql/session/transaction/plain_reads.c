@@ -15,7 +15,7 @@ bool plain_reads_include(const struct mysql_session *s, bool locks)
 
 static void refuse_outdated(struct mysql_session *s)
 {
-	query_refuse(s, 1412, "HY000", "Table definition has changed, please retry transaction");
+	query_refuse(s, 1412, "HY000", ISOLATION_REDEFINED);
 }
 
 static void ask_again(struct mysql_session *s, const struct sql_answer *a)
@@ -65,11 +65,11 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 
 	if (p && isolation_rows_get(a, &own)) {
 		read_snapshot(s, p, &own);
-	} else if ((too_new && run->d.temporary) ||
-		   (a->status == ERR_REFUSED && run->d.kind == PLAN_AUTO)) {
+	} else if (a->status == ERR_REFUSED && run->d.kind == PLAN_AUTO) {
 		run->reads_latest = true;
 		query_run_sql(s);
-	} else if (too_new) {
+	} else if (too_new ||
+		   (a->status == ERR_SQL && slice_begins(a->message, ISOLATION_REDEFINED))) {
 		refuse_outdated(s);
 	} else {
 		return false;
@@ -86,16 +86,14 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 {
 	const struct run *run = &s->run;
 	struct read_view *p = read_views_find(s, run->database);
-	bool latest = run->reads_latest && run->d.temporary && run->d.kind == PLAN_READ &&
-		      run->purpose == FOR_QUERY;
 	struct buf *log = &s->read_log.entries;
 	struct isolation_rows own;
 	struct sql_request q;
 
 	if (!run->snapshot_client && is_validated(s))
 		s->read_log.sent = log->len;
-	if (!p || p->unlogged || !(run->flags & SQL_PLAIN || latest) ||
-	    isolation_rows_get(a, &own) || !sql_request_decode(buf_slice(&run->body), &q))
+	if (!p || p->unlogged || !(run->flags & SQL_PLAIN) || isolation_rows_get(a, &own) ||
+	    !sql_request_decode(buf_slice(&run->body), &q))
 		return;
 	p->unlogged = log->len + q.statements.n > ISOLATION_READS_BYTES_MAX;
 	isolation_read_put(log, &(struct isolation_read){

@@ -4,9 +4,8 @@
  * as linearizable reads at READ COMMITTED. After that they go to the leader, which answers them or
  * sends them back to the snapshot (agent/store/transaction/plain.h).
  *
- * A table that is newer than the snapshot can be read only while no other transaction has changed
- * the query's tables; otherwise the query fails with 1412. One that uses a temporary table then
- * reads the latest state instead.
+ * A query of a table that is newer than the snapshot fails with 1412, unless the table is
+ * temporary.
  *
  * The log goes to the leader with the next step. Above ISOLATION_READS_BYTES_MAX it only says that
  * anything may have been read.

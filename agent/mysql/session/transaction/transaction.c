@@ -51,6 +51,10 @@ static void enter(struct mysql_session *s)
 	s->level = local_feature_on(s->shared->service, FEATURE_ISOLATION) ? s->chosen
 									   : ISOLATION_NATIVE;
 	s->read_views.on = s->level >= ISOLATION_REPEATABLE_READ;
+	if (s->level == ISOLATION_NATIVE && s->chosen != ISOLATION_REPEATABLE_READ)
+		warnings_add(&s->warnings, WARNING_NOTE, 138,
+			     slice_str("The isolation level takes full effect only when all nodes "
+				       "are upgraded; see 'drover status'"));
 }
 
 static void enter_next(struct mysql_session *s, bool read_only)

@@ -1,0 +1,85 @@
+#include "agent/planner/query/locking.h"
+
+#include "agent/planner/query/select.h"
+#include "agent/planner/expr/argument.h"
+
+void locking_note(struct emit *m, const struct ast *x)
+{
+	const struct ast *lock = ast_find(x, AST_LOCK), *whole = m->statement;
+	struct plan *d = m->d;
+	int64_t s = 0;
+
+	if (lock && m->row) /* a trigger: agent/store/transaction/footprint.h */
+		emit_put(m, lock->word == W_SHARE ? "/*LOCK IN SHARE MODE;*/" : "/*FOR UPDATE;*/");
+	if (!lock || m->row || (whole && whole->kind == AST_CREATE_VIEW))
+		return;
+	d->shares = lock->word == W_SHARE && (d->shares || !d->locks);
+	d->locks = true;
+	d->locks_nested |= x != whole;
+	const struct ast *wait = ast_find(lock, AST_WAIT);
+	if (wait ? argument_known(m, wait->first, &s) : lock->flags & AST_F_NOWAIT) {
+		d->waits = true;
+		d->wait_s = s < 0 ? 0 : s < UINT32_MAX ? (uint32_t)s : UINT32_MAX;
+	}
+}
+
+bool locking_skips(const struct emit *m, const struct ast *x)
+{
+	const struct ast *lock = ast_find(x, AST_LOCK);
+
+	return lock && lock->flags & AST_F_SKIP_LOCKED && !m->plain && ast_find(x, AST_FROM);
+}
+
+/* FOR UPDATE OF a, b */
+static bool is_chosen(const struct ast *lock, struct slice name)
+{
+	const struct ast *of = ast_find(lock, AST_NAMES);
+
+	for (const struct ast *x = of ? of->first : NULL; x; x = x->next)
+		if (my_name_eq(x->text, name))
+			return true;
+	return !of;
+}
+
+/* Finds the table among those that a FROM clause joins. NULL: it is a query or a view. */
+static const struct catalog_table *stored_table(struct emit *m, const struct ast *from,
+						const struct scope_table *t)
+{
+	const struct my_table *origin = t->columns_n ? t->columns->table : NULL;
+	const struct catalog_table *found = NULL;
+
+	for (const struct ast *x = from->first; x && origin && !found; x = x->next) {
+		const struct ast *alias = ast_find(x, AST_ALIAS);
+		if (x->kind == AST_TABLE && my_name_eq(alias ? alias->text : x->text, t->name)) {
+			const struct catalog *c = emit_catalog(m, x);
+			found = c && my_name_eq(x->text, origin->name)
+					? catalog_table(c, origin->name)
+					: NULL;
+		} else if (!ast_is_query(x)) {
+			found = stored_table(m, x, t);
+		}
+	}
+	return found && !found->table.is_view ? found : NULL;
+}
+
+void locking_put_unlocked(struct emit *m, const struct ast *x, const struct scope *scope)
+{
+	emit_put(m, "1");
+	for (const struct scope_table *t = scope->tables; t; t = t->next) {
+		if (!is_chosen(ast_find(x, AST_LOCK), t->name))
+			continue;
+		const struct catalog_table *stored = stored_table(m, ast_find(x, AST_FROM), t);
+		if (!stored || stored->keyed) {
+			emit_warning(m, 1235,
+				     "SKIP LOCKED is not supported for '%.*s'; the query waits for "
+				     "its locked rows",
+				     (int)t->name.n, (const char *)t->name.p);
+			continue;
+		}
+		emit_put(m, " AND my_unlocked(");
+		emit_text(m, stored->table.name);
+		emit_put(m, ",");
+		emit_name(m, t->name);
+		emit_put(m, "._rowid_)");
+	}
+}

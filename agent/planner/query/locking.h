@@ -1,0 +1,21 @@
+/* FOR UPDATE, FOR SHARE and their options.
+ *
+ * A locking clause at any depth applies to the whole statement, in the strongest mode given; the
+ * store finds the rows (agent/store/transaction/claims.h). SKIP LOCKED is a condition on rowids.
+ * For a table without them the query waits instead, with a warning.
+ */
+#ifndef DROVER_AGENT_PLANNER_QUERY_LOCKING_H
+#define DROVER_AGENT_PLANNER_QUERY_LOCKING_H
+
+#include "agent/planner/emit.h"
+
+struct scope;
+
+/* Call before each query is written. */
+void locking_note(struct emit *m, const struct ast *x);
+
+/* Whether a SELECT needs the condition that the second function writes. */
+bool locking_skips(const struct emit *m, const struct ast *x);
+void locking_put_unlocked(struct emit *m, const struct ast *x, const struct scope *scope);
+
+#endif
