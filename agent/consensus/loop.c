@@ -69,7 +69,7 @@ static bool port_send(void *ctx, uint32_t group, const struct raft_message *m,
 		election_handing(&l->o, group, &l->elections[group], m);
 	if (notices_hold(&l->notices, group, m, clock_mono_us()))
 		return true;
-	return peers_send(l->o.peers, group, m, entries, n);
+	return cork_send(&l->cork, &l->o, group, m, entries, n);
 }
 
 static bool port_fetch(void *ctx, uint32_t group, const struct raft_message *m)
@@ -84,7 +84,7 @@ static void port_kick_log(void *ctx)
 {
 	struct loop *l = ctx;
 
-	wal_writer_kick(l->o.writer);
+	cork_sync(&l->cork, &l->o);
 }
 
 static void port_commit(void *ctx, uint32_t group, uint64_t index)
@@ -211,7 +211,9 @@ static int core_mail(struct loop *l, struct loop_mail *m, struct err *e)
 	case LOOP_PERSISTED:
 		return persisted(l, m, e);
 	case LOOP_PROPOSE: {
+		l->cork.on = m->more;
 		int rc = core_propose(l->core, now(l), m->group, m->data, m->token, e);
+		l->cork.on = false;
 		blob_unref(m->data);
 		return rc;
 	}
@@ -304,7 +306,7 @@ static uint64_t send_notices(struct loop *l)
 	uint32_t group;
 
 	while (notices_take(&l->notices, l->o.groups_n, clock_mono_us(), &group, &m, &next_us))
-		peers_send(l->o.peers, group, &m, NULL, 0);
+		cork_send(&l->cork, &l->o, group, &m, NULL, 0);
 	return next_us;
 }
 
@@ -332,6 +334,10 @@ static uint64_t run(void *ctx)
 	if (l->core && core_reads_begin(l->core, now(l), &e) < 0)
 		agent_fatal("raft", &e);
 	uint64_t wake_us = tick(l, &e) * 1000, notice_us = send_notices(l);
+	if (l->cork.due_us && l->cork.due_us <= clock_mono_us())
+		cork_release(&l->cork, &l->o);
+	if (l->cork.due_us && l->cork.due_us < wake_us)
+		wake_us = l->cork.due_us;
 	link_release();
 	return wake_us < notice_us ? wake_us : notice_us;
 }
@@ -455,5 +461,6 @@ void loop_stop(struct loop *l)
 {
 	strand_stop(&l->strand);
 	run(l);
+	cork_release(&l->cork, &l->o);
 	fetcher_stop(l->fetcher);
 }

@@ -75,7 +75,8 @@ struct fetcher *loop_fetcher(struct loop *l);
 
 void loop_receive(struct loop *l, struct message *take_message); /* dropped if too many wait */
 void loop_persisted(struct loop *l, const struct wal_synced *rows, size_t n);
-void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, void *token);
+/* `more`: further proposals are about to follow (cork.h). */
+void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, bool more, void *token);
 void loop_read(struct loop *l, uint32_t group, struct core_read *read); /* answered by `reads` */
 /* `by`: who requested it, for the log. `done` is called in the loop's strand and says whether the
  * transfer has started. RAFT_REFUSED_NOT_LEADER: this node does not lead the group, or has no core

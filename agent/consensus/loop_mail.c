@@ -53,12 +53,13 @@ void loop_persisted(struct loop *l, const struct wal_synced *rows, size_t n)
 	loop_post(l, m);
 }
 
-void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, void *token)
+void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, bool more, void *token)
 {
 	struct loop_mail *m = loop_mail_new(LOOP_PROPOSE, group);
 
 	m->data = take_data;
 	m->token = token;
+	m->more = more;
 	loop_post(l, m);
 }
 

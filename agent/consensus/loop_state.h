@@ -7,6 +7,7 @@
 #include "agent/consensus/elections.h"
 #include "agent/consensus/loop.h"
 #include "agent/consensus/loop_snapshot.h"
+#include "agent/consensus/cork.h"
 #include "agent/consensus/notices.h"
 #include "agent/consensus/raft_words.h"
 #include "agent/consensus/reconcile.h"
@@ -44,6 +45,7 @@ struct loop_mail {
 		struct {
 			struct blob *data;
 			void *token;
+			bool more;
 		};
 		struct core_read *read;
 		struct {
@@ -86,6 +88,7 @@ struct loop {
 	struct raft_words_told told[CORE_GROUPS_MAX];
 	struct election elections[CORE_GROUPS_MAX];
 	struct notices notices;
+	struct cork cork;
 };
 
 /* In loop_mail.c. Never returns NULL: without memory the process ends. */

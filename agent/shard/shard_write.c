@@ -14,6 +14,7 @@
 
 #define BATCH_MAX 512
 #define GATHER_US 1000
+#define HOT_ENTRIES 4 /* count as one of batches_inflight */
 
 /* Arguments: the node's name and its data folder. */
 #define DISK_FULL_TEXT "the disk of node %s is full: free some space in %s and writes will resume"
@@ -41,11 +42,20 @@ static struct job *next_write(const struct shard *s)
 	return job;
 }
 
+/* Whether transactions take turns on a row without waiting for each other's entries (early.h). Each
+ * COMMIT then runs at once, and the entries are gathered instead (agent/consensus/cork.h). */
+static bool is_hot(const struct shard *s)
+{
+	return s->answers_early && s->locked.first;
+}
+
 /* Group 0 has only one entry in progress at a time, so that the namespace list never contains
  * speculative changes. */
 static bool can_begin(const struct shard *s)
 {
-	unsigned max = s->group == META_GROUP ? 1 : s->all->conf->batches_inflight;
+	unsigned max = s->group == META_GROUP
+			       ? 1
+			       : s->all->conf->batches_inflight * (is_hot(s) ? HOT_ENTRIES : 1);
 
 	return s->ready && s->stalled_until_ms == 0 && !s->proposing && !s->want_flush &&
 	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s);
@@ -64,7 +74,7 @@ static uint64_t begins_us(const struct shard *s, size_t *ret_lacks)
 		enough = batch_max(s);
 	for (struct job *job = s->queue.first; job && enough; job = job_of_mail(job->mail.next))
 		enough -= !is_step(job);
-	*ret_lacks = enough;
+	*ret_lacks = is_hot(s) ? 0 : enough;
 	return *ret_lacks ? next_write(s)->arrived_us + GATHER_US : 0;
 }
 
@@ -160,7 +170,8 @@ static void propose(struct shard *s, struct batch *b)
 	}
 	s->proposing = b;
 	s->proposing_void = false;
-	loop_propose(s->all->loop, s->group, data, b);
+	loop_propose(s->all->loop, s->group, data, is_hot(s), b);
+	s->answers_early = false;
 }
 
 /* The first step of a transaction sets the level of its reads. If it has changed something, COMMIT
@@ -205,6 +216,7 @@ static void settle_other(struct shard *s, struct job *job, struct batch *own)
 		if (!b->next)
 			newest = b;
 	}
+	s->answers_early = !newest && (s->answers_early || r->early);
 	if (newest) {
 		job_list_add(&newest->others, job);
 		return;

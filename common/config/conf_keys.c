@@ -184,7 +184,7 @@ static const struct conf_key keys[] = {
 	NUMBER(A, "store", "batch_requests", agent_conf, batch_requests, 1, 512, 1, "512",
 	       "Write requests per log entry."),
 	NUMBER(A, "store", "batches_inflight", agent_conf, batches_inflight, 1, 64, 1, "4",
-	       "Uncommitted entries per group."),
+	       "Uncommitted entries per group; 4 times as many for a contended row."),
 	NUMBER(A, "store", "statements", agent_conf, statements, 16, 65536, 1, "256",
 	       "Prepared statements cached per connection."),
 	NUMBER(A, "store", "sessions", agent_conf, sessions, 100, 10000000, 1, "100000",
