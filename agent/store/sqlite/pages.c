@@ -34,6 +34,7 @@ struct cache {
 	uint32_t used, unpinned; /* pages with a key */
 	uint32_t made;		 /* those and the spare ones */
 	uint32_t key_max;	 /* no page has a higher one */
+	uint32_t second_max;	 /* nor one between this and key_max */
 	uint32_t fetches;
 	struct page **chains;
 	uint32_t chains_n; /* a power of two */
@@ -119,8 +120,12 @@ static void enter(struct cache *c, struct page *p, uint32_t key)
 	p->key = key;
 	p->chain = *chain;
 	*chain = p;
-	if (key > c->key_max)
+	if (key > c->key_max) {
+		c->second_max = c->key_max;
 		c->key_max = key;
+	} else if (key < c->key_max && key > c->second_max) {
+		c->second_max = key;
+	}
 }
 
 static void leave(struct cache *c, const struct page *p)
@@ -245,10 +250,13 @@ static void on_rekey(sqlite3_pcache *cache, sqlite3_pcache_page *page, unsigned 
 	struct cache *c = (struct cache *)cache;
 	struct page *p = (struct page *)page, *other = find(c, to);
 
-	(void)from;
 	if (other && other != p)
 		discard(c, other);
 	leave(c, p);
+	/* SQLite swaps pages by way of a huge key, after which each commit would visit all pages.
+	 */
+	if (from == c->key_max)
+		c->key_max = c->second_max;
 	enter(c, p, to);
 }
 
@@ -267,7 +275,7 @@ static void on_truncate(sqlite3_pcache *cache, unsigned first)
 				discard(c, p);
 		}
 	}
-	c->key_max = first ? first - 1 : 0;
+	c->key_max = c->second_max = first ? first - 1 : 0;
 }
 
 static void on_size(sqlite3_pcache *cache, int max)
