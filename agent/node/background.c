@@ -21,6 +21,8 @@
 #define CHECKPOINT_BYTES (256u << 20)
 #define CHECKPOINT_RESTART_BYTES CHECKPOINT_BYTES
 #define ROUND_US 1000000u
+/* While SQLite's WAL grows. A second's worth at once would stall the log's syncs. */
+#define WRITE_OUT_US 20000u
 #define ALONE_US 50000u /* until a recovered node has reported it is alone (registration.h) */
 /* A new cluster agrees on its feature level at once, since its first tables are made soon. */
 #define AGREE_US 50000u
@@ -129,6 +131,7 @@ static void *run(void *arg)
 	uint64_t begun_us = clock_mono_us();
 	uint64_t round_us = begun_us + (b->node->recovered ? ALONE_US : ROUND_US);
 	uint64_t next_us = soon(b, begun_us, begun_us, round_us);
+	uint64_t writes_until_us = 0;
 
 	thread_priority_lower();
 	pthread_mutex_lock(&b->lock);
@@ -140,12 +143,16 @@ static void *run(void *arg)
 		pthread_mutex_unlock(&b->lock);
 		if (clock_mono_us() >= round_us) {
 			round_us = background_step(b);
-			for (uint32_t g = 0; g < b->node->service.groups_n; g++)
-				store_write_out(shard_store(b->node->shards.of[g]));
 			trust_look(b->node->service.trust, false);
 		}
 		registration_step(b->node->registration, clock_mono_ms());
 		next_us = soon(b, begun_us, clock_mono_us(), round_us);
+		uint64_t now_us = clock_mono_us();
+		for (uint32_t g = 0; g < b->node->service.groups_n; g++)
+			if (store_write_out(shard_store(b->node->shards.of[g])))
+				writes_until_us = now_us + ROUND_US;
+		if (now_us < writes_until_us && now_us + WRITE_OUT_US < next_us)
+			next_us = now_us + WRITE_OUT_US;
 		pthread_mutex_lock(&b->lock);
 	}
 	pthread_mutex_unlock(&b->lock);

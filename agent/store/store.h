@@ -216,9 +216,9 @@ int store_checkpointer_new(struct store_checkpointer **ret, struct store *s, str
 int store_checkpoint(struct store_checkpointer *c, uint64_t restart_bytes, struct err *e);
 void store_checkpointer_free(struct store_checkpointer *c);
 /* Asks the system to start writing what the next checkpoint will sync. Otherwise all of it would go
- * to the disk at once and delay every sync of the log. Call it each second if the files are real
- * ones. */
-void store_write_out(struct store *s);
+ * to the disk at once and delay every sync of the log. Call it often if the files are real ones.
+ * Returns whether there was something to write. */
+bool store_write_out(struct store *s);
 
 /* Closes and deletes the files of a namespace that was removed from the namespace list. Later
  * entries for this id are skipped, for ever. Not between store_execute() and store_proposed(). */

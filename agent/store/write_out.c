@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define ENOUGH_BYTES (4u << 20)
+#define ENOUGH_BYTES (256u << 10)
 
 /* Finds the next namespace, from *at on, whose WAL has grown enough. */
 static bool next(struct store *s, size_t *at, char *ret_path, size_t size)
@@ -26,9 +26,10 @@ static bool next(struct store *s, size_t *at, char *ret_path, size_t size)
 	return found;
 }
 
-void store_write_out(struct store *s)
+bool store_write_out(struct store *s)
 {
 	char path[STORE_PATH_MAX], wal[STORE_PATH_MAX + 8];
+	bool any = false;
 
 	for (size_t at = 0; next(s, &at, path, sizeof path);) {
 		/* Closing a file ends the process's locks on it (fcntl(2)), but SQLite has none on
@@ -39,5 +40,7 @@ void store_write_out(struct store *s)
 			continue; /* it was just deleted */
 		sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 		close(fd);
+		any = true;
 	}
+	return any;
 }
