@@ -1,7 +1,8 @@
 /* The plain reads of a transaction with an isolation level, and their log.
  *
  * Until the transaction writes or locks, they run on this node: on its snapshot (read_views.h), or
- * as linearizable reads at READ COMMITTED. After that they go to the leader, which answers them or
+ * as linearizable reads at READ COMMITTED. After that they go to the leader, unless the snapshot
+ * is known to suffice (written.h). The leader answers them or
  * sends them back to the snapshot (agent/store/transaction/plain.h).
  *
  * A query of a table that is newer than the snapshot fails with 1412, unless the table is

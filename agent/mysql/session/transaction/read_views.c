@@ -30,6 +30,7 @@ void read_views_done(struct mysql_session *s)
 	while (s->read_views.first)
 		drop_first(s);
 	s->read_views.on = s->read_views.consistent = false;
+	s->read_views.written = (struct written){0};
 }
 
 bool read_views_active(const struct mysql_session *s)
@@ -227,13 +228,19 @@ static void go_on(struct mysql_session *s, const struct sql_answer *a)
 	query_run_sql(s);
 }
 
+/* After this time, an unused snapshot or transaction gets a request so that it does not expire. */
+static uint64_t refresh_ms(const struct mysql_session *s)
+{
+	uint64_t ms = s->shared->conf->transaction_idle_ms / 4;
+
+	return s->read_views.consistent || ms < REFRESH_MS ? ms : REFRESH_MS;
+}
+
 static bool keeps_alive(struct mysql_session *s)
 {
-	uint64_t after_ms = s->shared->conf->transaction_idle_ms / 4;
+	uint64_t after_ms = refresh_ms(s);
 	struct read_views *all = &s->read_views;
 
-	if (!all->consistent && after_ms > REFRESH_MS)
-		after_ms = REFRESH_MS;
 	/* The time is fixed for a round, so that slow answers cannot prolong it without end. */
 	if (!all->round_ms)
 		all->round_ms = clock_mono_ms();
@@ -289,13 +296,28 @@ static bool is_outdated(const struct mysql_session *s, const struct read_view *p
 	return catalogs_newest(s, p->database) > p->index;
 }
 
-/* Only the leader has the transaction's rows, and tables that are newer than the snapshot. */
-static bool needs_leader(const struct mysql_session *s, const struct read_view *p)
+void read_views_note_step(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;
 
+	if (!s->read_views.on || (s->run.step != SQL_STEP_FIRST && s->run.step != SQL_STEP_NEXT))
+		return;
+	s->read_views.stepped_ms = clock_mono_ms();
+	if (d->kind != PLAN_READ && d->kind != PLAN_SET && d->kind != PLAN_SAVEPOINT)
+		written_add(&s->read_views.written, d, catalogs_known(s, s->run.database));
+}
+
+/* Only the leader has the transaction's rows, and tables that are newer than the snapshot. */
+static bool needs_leader(struct mysql_session *s, const struct read_view *p)
+{
+	struct plan *d = &s->run.d;
+
+	if (s->open && strcasecmp(s->transaction_database, p->database) != 0)
+		return d->temporary;
 	if (s->open)
-		return d->temporary || strcasecmp(s->transaction_database, p->database) == 0;
+		return clock_mono_ms() > s->read_views.stepped_ms + refresh_ms(s) ||
+		       is_outdated(s, p) ||
+		       written_concerns(&s->read_views.written, d, catalogs_known(s, p->database));
 	return d->temporary ||
 	       (!s->read_views.consistent && d->schema != READ_VIEWS_SCHEMA && is_outdated(s, p));
 }

@@ -26,6 +26,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_TRANSACTION_READ_VIEWS_H
 #define DROVER_AGENT_MYSQL_SESSION_TRANSACTION_READ_VIEWS_H
 
+#include "agent/mysql/session/transaction/written.h"
 #include "agent/planner/schema/catalog.h"
 
 #define READ_VIEWS_AT_START_MAX 16
@@ -62,6 +63,8 @@ struct read_views {
 	bool consistent;   /* … and began WITH CONSISTENT SNAPSHOT */
 	uint64_t round_ms; /* when it began to refresh idle ones; 0: it does not */
 	enum sql_step end; /* the step that follows read_views_release() */
+	struct written written;
+	uint64_t stepped_ms; /* when the last step went to the leader */
 };
 
 struct mysql_session;
@@ -80,6 +83,8 @@ void read_views_begin(struct mysql_session *s);
  * if it reads a snapshot. true: the statement has failed, or query_run_sql() will be called again.
  */
 bool read_views_route(struct mysql_session *s, bool locks);
+/* Call when run.d is sent to the leader as a step. */
+void read_views_note_step(struct mysql_session *s);
 /* Takes the answer to a request with run.snapshot_client; returns the status for the client. */
 int read_views_stepped(struct mysql_session *s, const struct sql_answer *a);
 /* Ends one snapshot, and then calls transaction_end(s, step). false: none is left. */

@@ -131,6 +131,7 @@ uint32_t transaction_flags(struct mysql_session *s)
 		return 0;
 	if (run->snapshot_client)
 		return SQL_SNAPSHOT;
+	read_views_note_step(s);
 	plain_reads_put_context(s);
 	return isolation_flags(s->level) | SQL_CONTEXT;
 }
