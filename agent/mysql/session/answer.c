@@ -95,7 +95,7 @@ static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct run *run = &s->run;
 
-	catalogs_defined(&s->shared->catalogs, run->database, a->group, a->index);
+	catalogs_defined(s, a);
 	run->plans_newest = true;
 	if (++run->tries > QUERY_TRIES_MAX)
 		query_fail(s, ERR_CONFLICT,
@@ -302,7 +302,7 @@ void answer_take(struct mysql_session *s)
 	} else {
 		bool defines = transaction_defines(&run->d);
 		if (defines && run->d.temporary < TEMPORARY_CHANGED)
-			catalogs_defined(&s->shared->catalogs, run->database, a.group, a.index);
+			catalogs_defined(s, &a);
 		if (!defines || !temporaries_defined(s, a.index))
 			put_results(s, &a);
 	}

@@ -44,7 +44,8 @@ static uint64_t answered(const struct catalogs_row *row, uint64_t group)
 	return row->group == group ? row->answered : 0;
 }
 
-struct catalog *catalogs_find(struct catalogs *all, struct service *svc, const char *database)
+static struct catalog *catalogs_find(struct catalogs *all, struct service *svc,
+				     const char *database)
 {
 	struct catalogs_row *row = find(all, database);
 	struct catalog *c = row ? row->catalog : NULL;
@@ -79,7 +80,7 @@ static void keep(struct catalogs *all, struct catalog *take_catalog)
 	row->catalog = take_catalog;
 }
 
-void catalogs_defined(struct catalogs *all, const char *database, uint64_t group, uint64_t index)
+static void note_defined(struct catalogs *all, const char *database, uint64_t group, uint64_t index)
 {
 	struct catalogs_row *row = obtain(all, database);
 
@@ -90,6 +91,40 @@ void catalogs_defined(struct catalogs *all, const char *database, uint64_t group
 }
 
 /* --- for a session's statement --- */
+
+void catalogs_defined(struct mysql_session *s, const struct sql_answer *a)
+{
+	note_defined(&s->shared->catalogs, s->run.database, a->group, a->index);
+	if (catalogs_are_filtered(s))
+		note_defined(&s->shared->whole_catalogs, s->run.database, a->group, a->index);
+}
+
+bool catalogs_are_filtered(const struct mysql_session *s)
+{
+	return s->variables.defaults.replica && strcmp(s->shared->conf->replica_tables, "*") != 0;
+}
+
+void catalogs_choose(struct mysql_session *s)
+{
+	struct lexer ahead = s->run.at;
+
+	if (!catalogs_are_filtered(s))
+		return;
+	struct token verb = lexer_next(&ahead);
+	/* These two may be followed by a write. */
+	bool prefix = token_in(&verb, "WITH SET");
+	while (!(s->run.plans_whole = token_in(
+			 &verb,
+			 "INSERT REPLACE UPDATE DELETE LOAD TRUNCATE CREATE ALTER DROP RENAME")) &&
+	       prefix && verb.kind != TOKEN_END && verb.kind != TOKEN_BAD &&
+	       !token_is_symbol(&verb, ";"))
+		verb = lexer_next(&ahead);
+}
+
+static struct catalogs *cache_of(const struct mysql_session *s)
+{
+	return s->run.plans_whole ? &s->shared->whole_catalogs : &s->shared->catalogs;
+}
 
 uint64_t catalogs_newest(const struct mysql_session *s, const char *database)
 {
@@ -102,7 +137,7 @@ uint64_t catalogs_newest(const struct mysql_session *s, const char *database)
 /* All sessions share it, so it has the temporary tables of the one that has asked last. */
 struct catalog *catalogs_known(struct mysql_session *s, const char *database)
 {
-	struct catalog *found = catalogs_find(&s->shared->catalogs, s->shared->service, database);
+	struct catalog *found = catalogs_find(cache_of(s), s->shared->service, database);
 	const struct temporary_database *own = temporaries_in(&s->temporaries, database);
 
 	if (found)
@@ -183,6 +218,6 @@ int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct er
 	else if (run->waits_temporary)
 		temporaries_take(&s->temporaries, catalog);
 	else
-		keep(&s->shared->catalogs, catalog);
+		keep(cache_of(s), catalog);
 	return 0;
 }

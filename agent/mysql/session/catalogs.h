@@ -28,10 +28,8 @@ struct catalogs {
 	unsigned n;
 };
 
-/* NULL: there is none, or the definitions have changed since. */
-struct catalog *catalogs_find(struct catalogs *all, struct service *svc, const char *database);
-/* There are newer definitions, of the group's entry `index`. */
-void catalogs_defined(struct catalogs *all, const char *database, uint64_t group, uint64_t index);
+/* The answer shows that run.database has newer definitions. */
+void catalogs_defined(struct mysql_session *s, const struct sql_answer *a);
 
 /* The cached one, with the session's temporary tables; NULL: there is none. */
 struct catalog *catalogs_known(struct mysql_session *s, const char *database);
@@ -41,6 +39,11 @@ const struct catalog *catalogs_for_plan(void *session, const char *database);
 /* Requests the one of run.d.database. The statement begins again after catalogs_take(). */
 void catalogs_read(struct mysql_session *s);
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e);
+/* A replica with a table filter lacks triggers, temporary tables and other tables' foreign keys. So
+ * writes are planned with the leader's definitions there. Call catalogs_choose() before planning.
+ */
+bool catalogs_are_filtered(const struct mysql_session *s);
+void catalogs_choose(struct mysql_session *s);
 /* The newest entry that is known to have changed the definitions, or may have. */
 uint64_t catalogs_newest(const struct mysql_session *s, const char *database);
 

@@ -260,8 +260,8 @@ static bool lasts(const struct plan *d)
 
 bool plans_need_newest(const struct mysql_session *s)
 {
-	return s->variables.read_consistency == SQL_LINEARIZABLE && s->run.tries == 0 &&
-	       !(read_views_active(s) && s->read_views.consistent);
+	return (s->variables.read_consistency == SQL_LINEARIZABLE || s->run.plans_whole) &&
+	       s->run.tries == 0 && !(read_views_active(s) && s->read_views.consistent);
 }
 
 /* Will the statement's request be rejected if its definitions are outdated (SQL_SCHEMA)? */

@@ -100,6 +100,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 					.locked = &s->locked,
 					.seeks_duplicate = run->seeks_duplicate,
 					.ctx = s};
+	catalogs_choose(s);
 	int rc = plans_next(&s->shared->plans, &run->d, &run->at, &planning, e);
 	/* It may name something that is newer than the snapshot. */
 	if (rc < 0 && s->read_views.first && !run->plans_newest) {

@@ -47,6 +47,7 @@ struct run {
 	uint64_t waits_namespace; /* the database's id */
 	uint64_t least;		  /* the answer must include this entry */
 	unsigned tries;		  /* how often the statement has begun again */
+	bool plans_whole;	  /* with the leader's definitions (catalogs.h) */
 	bool plans_newest;	  /* not with the definitions of a snapshot (read_views.h) */
 	bool seeks_duplicate;	  /* it has failed once: plan.hides_duplicate */
 	struct buf sql;		  /* the command's text */

@@ -32,6 +32,7 @@ struct shared {
 	struct traffic traffic;
 	struct client *cluster; /* created when the first request is forwarded */
 	struct catalogs catalogs;
+	struct catalogs whole_catalogs; /* the leader's, at a filtered replica */
 	struct plans plans;
 	struct advisory advisory;
 	struct stale_locks stale_locks;

@@ -79,6 +79,10 @@ static enum sql_level level_of(const struct mysql_session *s)
 		return SQL_SESSION;
 	if (run->flags & SQL_PLAIN || (run->purpose == FOR_DETOUR && s->detour.linearizable))
 		return SQL_LINEARIZABLE;
+	if ((run->purpose == FOR_CATALOG ? run->plans_whole || run->waits_temporary
+					 : run->d.temporary) &&
+	    catalogs_are_filtered(s))
+		return SQL_LINEARIZABLE; /* which a replica forwards */
 	if (run->purpose == FOR_CATALOG || run->purpose == FOR_DETOUR || run->d.temporary)
 		return level == SQL_STALE ? SQL_SESSION : level;
 	return run->d.names_tables || run->d.schema || level == SQL_STALE ? level : SQL_SESSION;

@@ -88,8 +88,7 @@ bool temporaries_ask(struct mysql_session *s)
 	const struct temporary_database *in = temporaries_in(t, s->run.database);
 	char sql[sizeof CATALOG_SQL + 2 * sizeof t->prefix];
 
-	if (!in || !in->stale ||
-	    !catalogs_find(&s->shared->catalogs, s->shared->service, s->run.database))
+	if (!in || !in->stale || !catalogs_known(s, s->run.database))
 		return false;
 	/* '`' comes behind '_'. */
 	snprintf(sql, sizeof sql, "%s m.name >= '%s' AND m.name < '%.*s`'%s", CATALOG_BEGIN,
