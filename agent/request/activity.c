@@ -28,6 +28,7 @@ static void finish_row(struct service *svc, json_t *row)
 	local_namespace_name(svc, (uint64_t)json_integer_value(json_object_get(row, "namespace")),
 			     name);
 	json_object_set_new(row, "namespace", json_string(name));
+	json_object_set(row, "account", json_object_get(row, "user"));
 	if (text) {
 		size_t n = utf8_sound(slice_of(text, session_shown(text, strlen(text))));
 		json_object_set_new(row, "statement", json_stringn(text, n));
@@ -185,7 +186,7 @@ static void join_waits(const struct joining *j, json_t *part)
 	for (size_t i = 0; i < json_array_size(waits); i++) {
 		json_t *wait = json_array_get(waits, i);
 		json_object_set_new(row, "state", json_string("waiting"));
-		json_object_set(wait, "user", json_object_get(row, "user"));
+		json_object_set(wait, "account", json_object_get(row, "account"));
 		json_object_set(wait, "waiter", json_object_get(part, "id"));
 		json_object_set(wait, "waiting_ms", json_object_get(part, "age_ms"));
 		json_object_set(wait, "namespace", json_object_get(part, "namespace"));

@@ -24,8 +24,8 @@ void activity_call(struct service *svc, struct rpc_call *take_call);
 /* Collects the reports in job->own and returns the job to the pool, or fails it. The members first
  * end the transaction `kill`, unless that is 0. */
 void activity_gather(struct job *take_job, uint64_t kill);
-/* {"transactions":[…],"lock_waits":[…],"killed":false,"complete":true}, for all users. The "user"
- * of a wait is the waiter's. NULL: no memory. */
+/* {"transactions":[…],"lock_waits":[…],"killed":false,"complete":true}, for all users. The
+ * "account" of a wait is the waiter's. NULL: no memory. */
 json_t *activity_join(struct slice reports);
 
 #endif

@@ -283,10 +283,11 @@ static json_t *session_json(struct session *s)
 	uint64_t now_ms = clock_mono_ms(); /* later than all that it is compared with */
 	bool runs = s->statement_since_ms != 0;
 	json_t *o = json_pack(
-		"{s:I,s:s,s:s%,s:s,s:f,s:I,s:o,s:o}", "id", (json_int_t)s->id, "protocol",
-		s->protocol, "user", s->user, account_name(s->user).n, "host", s->host, "seconds",
-		(double)(now_ms - s->since_ms) / 1000.0, "statements", (json_int_t)s->statements,
-		"statement", runs ? statement_json(s) : json_null(), "running_ms",
+		"{s:I,s:s,s:s%,s:s,s:s,s:f,s:I,s:o,s:o}", "id", (json_int_t)s->id, "protocol",
+		s->protocol, "user", s->user, account_name(s->user).n, "account", s->user, "host",
+		s->host, "seconds", (double)(now_ms - s->since_ms) / 1000.0, "statements",
+		(json_int_t)s->statements, "statement", runs ? statement_json(s) : json_null(),
+		"running_ms",
 		runs ? json_integer((json_int_t)(now_ms - s->statement_since_ms)) : json_null());
 	pthread_mutex_unlock(&s->lock);
 	return o;
@@ -314,11 +315,11 @@ static json_t *active_json(const struct session *s)
 
 	if (!since_ms)
 		return NULL;
-	return json_pack("{s:I,s:I,s:o*,s:s,s:s%,s:s,s:s*,s:b,s:s,s:I,s:o}", "id",
+	return json_pack("{s:I,s:I,s:o*,s:s,s:s%,s:s,s:s,s:s*,s:b,s:s,s:I,s:o}", "id",
 			 inspect_id(s->client), "session", (json_int_t)s->id, "connection_id",
 			 s->connection ? json_integer(s->connection) : NULL, "protocol",
-			 s->protocol, "user", s->user, account_name(s->user).n, "host", s->host,
-			 "isolation", open ? levels[s->level] : NULL, "read_only",
+			 s->protocol, "user", s->user, account_name(s->user).n, "account", s->user,
+			 "host", s->host, "isolation", open ? levels[s->level] : NULL, "read_only",
 			 open && s->read_only, "state", s->statement_since_ms ? "running" : "idle",
 			 "age_ms", (json_int_t)(clock_mono_ms() - since_ms), "statement",
 			 statement_json(s));

@@ -285,7 +285,7 @@ static json_t *visible(const struct asking *a, const json_t *all)
 
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		json_t *o = json_array_get(all, i);
-		const char *user = json_string_value(json_object_get(o, "user"));
+		const char *user = json_string_value(json_object_get(o, "account"));
 		if (a->who->admin || json_object_get(o, "error") ||
 		    (user && strcmp(user, a->who->user) == 0))
 			json_array_append(rows, o);
