@@ -303,6 +303,16 @@ void temporary_resolve(struct emit *m, struct ast *x)
 	}
 }
 
+void temporary_resolve_body(struct emit *m, struct ast *routine)
+{
+	bool confined = m->confined;
+
+	m->confined = false;
+	if (temporaries_any(m->c->temporaries))
+		walk(m, routine, NULL);
+	m->confined = confined;
+}
+
 bool temporary_is_named(const struct temporaries *t, struct slice sql)
 {
 	struct lexer l = lexer_of(sql, false);

@@ -8,6 +8,8 @@
 
 /* Names the session's temporary tables as they are stored, and sets d->temporary. */
 void temporary_resolve(struct emit *m, struct ast *x);
+/* The same in a stored function that becomes part of the statement. */
+void temporary_resolve_body(struct emit *m, struct ast *routine);
 /* Does a text that does not parse name one? */
 bool temporary_is_named(const struct temporaries *t, struct slice sql);
 /* Tells the client the names that it gave. */

@@ -224,8 +224,8 @@ static void serve_waiting(struct shard *s)
 		if (done && sql &&
 		    (!store_readable(s->store, job->ns, job->index) || lacks_flush(s, job))) {
 			s->reads_wait = true;
-			if (!(job->sql.flags &
-			      SQL_SNAPSHOT)) /* which never gains from an early flush */
+			/* A snapshot never gains from an early flush. */
+			if (!(job->sql.flags & SQL_SNAPSHOT))
 				atomic_store(&s->read_us, now * 1000);
 			done = false;
 		} else if (done && sql && shard_snapshot_must_wait(s, job)) {

@@ -47,6 +47,8 @@ void isolation_context_put(struct buf *b, const struct isolation_context *c);
 /* A request without a context gets an empty one. false: malformed. */
 bool isolation_context_get(const struct sql_request *q, struct isolation_context *ret_context);
 
+#define ISOLATION_FAILED 0 /* the results_hash of a query that has failed */
+
 /* An entry of the read log. */
 struct isolation_read {
 	struct slice namespace;

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Every node shows the cluster's open transactions and who blocks whom, and can end a blocker.
+# Also the shortcuts for hot rows and for reads of unwritten tables.
 # Needs: pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -22,10 +23,15 @@ passes() { # CASE
 passes a_reader_at_a_follower_is_listed
 passes every_kind_of_waiter_has_its_blockers
 passes users_see_only_their_own
+passes an_account_with_a_host_sees_its_own
+passes unwritten_tables_are_read_without_the_leader
 passes idle_clients_that_disconnect_are_rolled_back
 passes a_native_blocker_can_be_ended
 run d sessions kill 1 --yes
 like "$err" 'found no transaction 1' 'an unknown transaction is an error'
+passes a_hot_row_loses_nothing_with_its_leader
+must start "$lead"
+wait_health healthy || give_up 'the cluster recovers'
 must stop "$last" --yes
 passes a_missing_node_is_reported
 run d sessions

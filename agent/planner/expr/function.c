@@ -1,5 +1,6 @@
 #include "agent/planner/expr/function.h"
 
+#include "agent/planner/temporary.h"
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/call.h"
@@ -157,6 +158,8 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!create || create->kind != AST_CREATE_ROUTINE)
 		return false;
 	authorize_function(m, database, create);
+	if (my_name_eq(in, own) && !(m->statement && m->statement->kind == AST_CREATE_VIEW))
+		temporary_resolve_body(m, (struct ast *)create);
 	if (!emit_ok(m))
 		return true;
 	for (const struct ast *one = x->first; one; one = one->next)

@@ -4,8 +4,8 @@
  * gets a place in the queue, which it keeps over all its tries.
  *
  *   - A request is blocked by the holders of conflicting locks, and by earlier waiters that have
- * met such a conflict. So nobody is overtaken for ever. A waiter that has met WAITS_WANTED_MAX
- *     different conflicts waits for the whole table.
+ *     met such a conflict. So nobody is overtaken for ever. A waiter that has met
+ *     WAITS_WANTED_MAX different conflicts waits for the whole table.
  *   - It passes an earlier waiter that is itself waiting for the request's transaction, directly or
  *     not. So the queue alone never causes a deadlock.
  *   - The request that would close a cycle of holders is refused instead. It is the only victim.

@@ -4,6 +4,7 @@
 #include "agent/store/lock/held.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/inspect.h"
+#include "agent/store/transaction/validate.h"
 #include "common/mark.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
@@ -97,12 +98,16 @@ int claims_define(struct run *run, struct slice sql, const struct statement_tabl
 		  struct err *e)
 {
 	struct write_set *set = run->ns->capture.write_set;
+	size_t at = 0;
 
 	if (!set || temporary_is_defined(sql))
 		return 0;
 	set->all |= tables->n > STATEMENT_TABLES_MAX;
 	for (uint32_t i = 0; i < tables->n && !set->all; i++)
 		write_set_table(set, WRITE_SET_DEFINES, tables->tables[i]);
+	if (token_is_word(token_next(sql, &at), "DROP") &&
+	    token_is_word(token_next(sql, &at), "VIEW"))
+		write_set_table(set, WRITE_SET_DEFINES, VALIDATE_VIEWS);
 	keep_parents(set, sql, true);
 	return claims_admit(run->ns, run->transaction, run->r, set, e);
 }

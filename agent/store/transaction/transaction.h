@@ -26,9 +26,9 @@
  *   - REPEATABLE READ: one snapshot, which the client's node takes at the first read, at the
  *     leader's confirmed commit index (frozen.h). The leader hears of the transaction only when it
  *     writes or locks. From then on it gets the reads that may concern those writes. It answers
- * them if their tables are unchanged, and otherwise sends the transaction's rows, to be laid over
- * the snapshot (plain.h). The client's node passes its reads on with the next step. Overwriting a
- * row that was read and has changed since is an ERR_CONFLICT (validate.h).
+ *     them if their tables are unchanged, and otherwise sends the transaction's rows, to be laid
+ *     over the snapshot (plain.h). The client's node passes its reads on with the next step.
+ *     Overwriting a row that was read and has changed since is an ERR_CONFLICT (validate.h).
  *   - SERIALIZABLE: the same, and every step locks and guards all that it uses. COMMIT checks that
  *     each plain read would still give the same result. The transaction could then have run
  *     entirely at its COMMIT, or, if it only read, at its snapshot; so the log's order is a serial

@@ -307,9 +307,10 @@ static int validate(struct transaction *t, const struct suspects *suspects, stru
 
 	for (; v.read < t->reads_n; v.read++) {
 		v.concerned = false;
-		request_of(&v, &q);
+		/* One that could not even be prepared has read nothing. */
+		bool failed = request_of(&v, &q) == ISOLATION_FAILED;
 		if (reads && (q.statements_n == 0 ||
-			      footprint_each(&t->ns->schema, &q, note_concern, &v, e)))
+			      (footprint_each(&t->ns->schema, &q, note_concern, &v, e) && !failed)))
 			return conflict(&v, false, e);
 		any |= t->reads[v.read].due = v.concerned;
 	}
@@ -326,5 +327,10 @@ int validate_suspects(struct transaction *t, const struct suspects *s, struct er
 
 int validate_commit(struct transaction *t, struct err *e)
 {
+	if (t->level == ISOLATION_SERIALIZABLE && t->reads_n && t->ns->defined > t->since &&
+	    history_of_definition(&t->ns->transactions.history, VALIDATE_VIEWS, t->since) !=
+		    HISTORY_UNCHANGED)
+		return err_set(e, ERR_CONFLICT,
+			       "a view or routine may have been replaced since its snapshot");
 	return validate(t, NULL, e);
 }

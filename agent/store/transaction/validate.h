@@ -16,6 +16,8 @@
 #include "agent/store/transaction/transact.h"
 
 #define VALIDATE_MS_MAX 1000
+/* A table name that stands for all views. Logged queries contain their text, not their names. */
+#define VALIDATE_VIEWS relations_hash("drover_views")
 
 /* Rows that a step overwrites, and that others may have changed since the snapshot. */
 struct suspects {

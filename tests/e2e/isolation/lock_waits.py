@@ -8,6 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
 from pathlib import Path
+from threading import Event
 
 from session import PATIENCE, Session
 
@@ -131,6 +132,62 @@ def idle_clients_that_disconnect_are_rolled_back():
     idle.clear()  # closes their sockets
     await_rows(connect(THIRD), 'SELECT node FROM system.transactions', 0)
     assert len(connect(SECOND).must(read + ' FOR UPDATE')) == 2
+
+
+def an_account_with_a_host_sees_its_own():
+    connect(LEADER, "CREATE USER bob@'127.0.0.1' IDENTIFIED BY 'not a secret'", "GRANT ALL ON main.* TO bob@'127.0.0.1'")
+    bob = connect(LEADER, 'BEGIN', UPDATE, user='bob', password='not a secret')
+    assert bob.run('SELECT trx_user FROM information_schema.INNODB_TRX') == 'bob'
+    bob.must('ROLLBACK')
+
+
+def unwritten_tables_are_read_without_the_leader():
+    def requests():
+        counts = re.findall(r'(?m)^drover_store_requests_total.* (\d+)$', http(LEADER, 'GET', '/metrics'))
+        return sum(map(int, counts))
+
+    session = connect(SECOND, 'CREATE TABLE written(x INT)', 'CREATE TABLE untouched(x INT)', 'BEGIN',
+                      'INSERT INTO written VALUES (1)')
+    for table in 'written', 'untouched':
+        before = requests()
+        session.must(*[f'SELECT x FROM {table}'] * 100)
+        assert (requests() - before >= 100) == (table == 'written'), table
+    session.must('COMMIT')
+
+
+def a_hot_row_loses_nothing_with_its_leader():
+    commits = []  # the result of each COMMIT, and the value that some transactions have read
+    stop = Event()
+
+    def increment(session, reads):
+        while not stop.is_set():
+            session.must('ROLLBACK', 'BEGIN')
+            if session.run('UPDATE hot SET v = v + 1 WHERE id = 1') == 'ok 1':
+                value = session.run('SELECT v FROM hot') if reads else ''
+                if not value.startswith('error'):
+                    commits.append((session.run('COMMIT'), value))
+
+    def await_commits(n):
+        end = time.monotonic() + 60 * PATIENCE
+        while len(commits) < n:
+            assert time.monotonic() < end, len(commits)
+            time.sleep(0.01)
+
+    connect(SECOND, 'CREATE TABLE hot(id INT PRIMARY KEY, v INT)', 'INSERT INTO hot VALUES (1, 0)')
+    clients = [start(increment, connect(node), i == 0) for i, node in enumerate([SECOND, THIRD] * 4)]
+    try:
+        await_commits(200)
+        drover('kill', LEADER, '--yes')
+        await_commits(len(commits) + 200)
+    finally:
+        stop.set()
+    for client in clients:
+        client.result()
+    done = [value for result, value in commits if result.startswith('ok')]
+    unknown = sum(result != 'error 1213' for result, _ in commits) - len(done)
+    assert len(done) <= int(connect(SECOND).run('SELECT v FROM hot')) <= len(done) + unknown
+    values = [int(value) for value in done if value]
+    assert values and values == sorted(set(values)), values
 
 
 def a_missing_node_is_reported():

@@ -51,6 +51,16 @@ static void read_snapshot(struct mysql_session *s, struct read_view *p,
 	submit_query(s, SQL_PLAIN | SQL_CONTEXT);
 }
 
+static bool lacks_object(const struct sql_answer *a)
+{
+	return a->status == ERR_SQL && slice_begins(a->message, "no such ");
+}
+
+bool plain_reads_has_run(const struct sql_answer *a)
+{
+	return a->status == 0 || (a->status == ERR_SQL && !lacks_object(a));
+}
+
 bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct run *run = &s->run;
@@ -59,9 +69,8 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	/* The leader could prepare it, or else it had been planned for the snapshot. */
 	bool sent_back = run->snapshot_client && run->flags & SQL_CONTEXT;
 	bool too_new =
-		sent_back &&
-		((a->status == ERR_SQL && run->d.schema && slice_begins(a->message, "no such ")) ||
-		 (a->status == ERR_OUTDATED && (run->plans_newest || !run->d.schema)));
+		sent_back && ((lacks_object(a) && run->d.schema) ||
+			      (a->status == ERR_OUTDATED && (run->plans_newest || !run->d.schema)));
 
 	if (p && isolation_rows_get(a, &own)) {
 		read_snapshot(s, p, &own);
@@ -71,6 +80,11 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	} else if (too_new ||
 		   (a->status == ERR_SQL && slice_begins(a->message, ISOLATION_REDEFINED))) {
 		refuse_outdated(s);
+	} else if (lacks_object(a) && !s->read_views.consistent &&
+		   read_views_for_plan(s, run->database)) {
+		run->plans_newest = true; /* to tell a newer table from a missing one */
+		run->at.p = run->at.end - run->left;
+		query_step(s);
 	} else {
 		return false;
 	}
@@ -90,7 +104,7 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 	struct isolation_rows own;
 	struct sql_request q;
 
-	if (!run->snapshot_client && is_validated(s))
+	if (!a->status && !run->snapshot_client && is_validated(s))
 		s->read_log.sent = log->len;
 	if (!p || p->unlogged || !(run->flags & SQL_PLAIN) || isolation_rows_get(a, &own) ||
 	    !sql_request_decode(buf_slice(&run->body), &q))
@@ -99,7 +113,8 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 	isolation_read_put(log, &(struct isolation_read){
 					.namespace = q.namespace,
 					.snapshot = run->snapshot_client ? a->index : p->index,
-					.results_hash = isolation_hash(a->results),
+					.results_hash = a->status ? ISOLATION_FAILED
+								  : isolation_hash(a->results),
 					.statements_n = p->unlogged ? 0 : q.statements_n,
 					.statements = p->unlogged ? slice_str("") : q.statements});
 }

@@ -5,8 +5,8 @@
  * is known to suffice (written.h). The leader answers them or
  * sends them back to the snapshot (agent/store/transaction/plain.h).
  *
- * A query of a table that is newer than the snapshot fails with 1412, unless the table is
- * temporary.
+ * A permanent table that is newer than the snapshot can be read only while no other transaction has
+ * changed the query's tables; otherwise the query fails with 1412.
  *
  * The log goes to the leader with the next step. Above ISOLATION_READS_BYTES_MAX it only says that
  * anything may have been read.
@@ -29,7 +29,9 @@ struct read_log {
 bool plain_reads_include(const struct mysql_session *s, bool locks);
 /* Call with the answer to a request with SQL_PLAIN. true: the statement goes on, or has failed. */
 bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a);
-/* Call with each successful answer to a step. */
+/* Whether the answer may depend on rows, as some errors do. */
+bool plain_reads_has_run(const struct sql_answer *a);
+/* Call with each such answer to a step. */
 void plain_reads_log(struct mysql_session *s, const struct sql_answer *a);
 /* Fills run.context for a step to the leader. */
 void plain_reads_put_context(struct mysql_session *s);

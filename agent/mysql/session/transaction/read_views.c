@@ -127,7 +127,7 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 	    status == ERR_UNREACHABLE)
 		status = ERR_CONFLICT;
 	if (p->state == READ_VIEW_WANTED) /* a client's query has tried to take it */
-		p->state = status ? READ_VIEW_WANTED : READ_VIEW_OPEN;
+		p->state = plain_reads_has_run(a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;
 	else if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
 		lose(p, a);
 	return status;
@@ -315,7 +315,7 @@ static bool needs_leader(struct mysql_session *s, const struct read_view *p)
 	if (s->open && strcasecmp(s->transaction_database, p->database) != 0)
 		return d->temporary;
 	if (s->open)
-		return clock_mono_ms() > s->read_views.stepped_ms + refresh_ms(s) ||
+		return !p->local || clock_mono_ms() > s->read_views.stepped_ms + refresh_ms(s) ||
 		       is_outdated(s, p) ||
 		       written_concerns(&s->read_views.written, d, catalogs_known(s, p->database));
 	return d->temporary ||

@@ -10,8 +10,9 @@
 
 static bool is_known(const struct written *w, const struct plan *d, const struct catalog *c)
 {
-	return !w->any && c && !c->partial && d->authorized && !d->temporary && !d->per_user &&
-	       d->schema == c->index && (!w->n || w->schema == c->index);
+	return !w->any && c && !c->partial && d->kind != PLAN_AUTO && !d->refusal &&
+	       !d->temporary && !d->per_user && d->schema == c->index &&
+	       (!w->n || w->schema == c->index);
 }
 
 static bool lists(const struct written *w, uint32_t table)

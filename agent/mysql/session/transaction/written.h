@@ -2,8 +2,8 @@
  * snapshot, and no request to the leader.
  *
  * The list has the targets of the statements and the tables that foreign keys cascade to. After a
- * trigger, a schema change or a statement that was not planned, any table may have been written. A
- * query counts as using a table if its SQL contains the name anywhere.
+ * trigger, a schema change or a statement without a clear target, any table may have been written.
+ * A query counts as using a table if its SQL contains the name anywhere.
  *
  * Threads: the MySQL server's.
  */
