@@ -283,7 +283,9 @@ static void claim_aside(struct claim *k)
 static int after(struct claim *k, int status, bool has_rows, struct err *e)
 {
 	const struct footprint *f = k->footprint;
-	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || f->ignores);
+	const struct tally *tally = &k->run->ns->capture.tally;
+	bool skipped = f->ignores && (!f->given_n || k->run->changed != f->given_n);
+	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || skipped);
 	struct err own;
 
 	status = partial_after(k->run, k->st, status, is_exact(k, has_rows), e);
@@ -299,6 +301,9 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 			   f->trigger_tables.n);
 		if (refused)
 			add_all_tables(k, WRITE_SET_SHARES_TABLE);
+		else if (f->chooses && (tally->changed || tally->same))
+			write_set_table(k->set, WRITE_SET_SHARES_TABLE,
+					relations_hash(k->st->inserts));
 	}
 	if (!code && refused)
 		code = probe_write(k->run, k->st, &own);

@@ -45,10 +45,31 @@ bool footprint_is_point(const struct footprint *f)
 {
 	const struct finder *only = f->finders;
 
-	if (f->scans || f->opaque || f->ignores || f->finders_n > 1)
+	if (f->scans || f->opaque || f->ignores || f->chooses || f->finders_n > 1)
 		return false;
 	return f->finders_n == 0 ||
 	       (only->point && (f->query || (only->role == FINDER_TARGET && only->keys.n == 1)));
+}
+
+/* For INSERT … VALUES, and the planner's INSERT … WITH ` rows` AS (VALUES …) SELECT. */
+static uint32_t count_given(struct slice sql)
+{
+	size_t at = 0;
+	uint32_t n = 0;
+	struct token t;
+
+	while (!token_is_word(t = token_next(sql, &at), "VALUES"))
+		if (t.kind == TOKEN_END || token_is_word(t, "SELECT") ||
+		    (token_is_word(t, "WITH") &&
+		     !slice_eq(token_peek(sql, at).text, slice_str("` rows`"))))
+			return 0;
+	for (int depth = 0; depth >= 0 && (t = token_next(sql, &at)).kind != TOKEN_END;) {
+		if (depth == 0 && t.kind == TOKEN_WORD)
+			return 0;
+		n += depth == 0 && token_is_char(t, '(');
+		depth += token_is_char(t, '(') - token_is_char(t, ')');
+	}
+	return n;
 }
 
 /* Returns whether the statement has a query or condition. */
@@ -73,6 +94,9 @@ static bool read_words(struct footprint *f, const struct statement *st)
 		f->skips_locked |= token_is_word(t, "my_unlocked");
 		f->timed |= token_is_any(t, clocks);
 	}
+	if (f->ignores && !upsert && token_is_word(token_peek(sql, 0), "INSERT"))
+		f->given_n = count_given(sql);
+	f->chooses = upsert;
 	return queries;
 }
 
@@ -93,6 +117,17 @@ int footprint_tables(struct schema *s, struct statement *st, struct err *e)
 	return code;
 }
 
+static uint32_t count_unique_keys(const struct schema_table *t)
+{
+	uint32_t n = t->aliased;
+
+	for (uint32_t i = 0; i < t->relations->keys_n; i++) {
+		const struct relation_key *key = &t->relations->keys[i];
+		n += !key->foreign && (key->parts_n != 1 || key->parts->column != RELATIONS_ROWID);
+	}
+	return n;
+}
+
 static int analyse(struct schema *s, struct statement *st, struct err *e)
 {
 	struct footprint *f = st->footprint;
@@ -105,6 +140,7 @@ static int analyse(struct schema *s, struct statement *st, struct err *e)
 	if (code)
 		return code;
 	f->query = st->kind == STATEMENT_READ;
+	f->chooses &= target && count_unique_keys(target) > 1;
 	f->plain_insert = target && !queries && !f->ignores && !st->replaces &&
 			  !(target->relations->triggers >> SQLITE_INSERT & 1);
 	/* EXPLAIN and PRAGMA read no rows. */

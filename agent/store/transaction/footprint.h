@@ -59,6 +59,10 @@ struct footprint {
 	bool query;
 	bool plain_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
 	bool ignores;	   /* it may skip rows because of keys */
+	uint32_t given_n;  /* … of so many in its VALUES; 0: the number is not known */
+	/* An upsert into a table with several unique keys. It updates the row with one key only if
+	 * no row has an earlier one. */
+	bool chooses;
 	bool skips_locked;
 	bool timed;  /* it reads the clock */
 	bool opaque; /* the finders are incomplete: all its tables are read in full */

@@ -38,7 +38,11 @@ struct rewriting {
 	struct footprint *footprint;
 	struct word *words; /* begins and ends with a TOKEN_END */
 	uint32_t n;
-	uint64_t ctes[CTES_MAX];
+	struct {
+		uint64_t name;
+		struct span text;
+	} ctes[CTES_MAX];
+	bool ctes_stay; /* they cannot be copied to the front of a finder */
 	struct core cores[CORES_MAX];
 	uint32_t ctes_n, cores_n;
 	struct buf sql, key_columns;
@@ -80,7 +84,7 @@ static uint64_t name_at(const struct rewriting *w, uint32_t at)
 static bool is_cte(const struct rewriting *w, uint32_t at)
 {
 	for (uint32_t i = 0; i < w->ctes_n; i++)
-		if (w->ctes[i] == name_at(w, at))
+		if (w->ctes[i].name == name_at(w, at))
 			return true;
 	return false;
 }
@@ -127,14 +131,27 @@ static bool split(struct rewriting *w, sqlite3_stmt *stmt)
 	return w->words && open == 0;
 }
 
-/* "name [(columns)] AS [NOT] [MATERIALIZED] (query)" */
-static bool defines_cte(const struct rewriting *w, uint32_t at)
+/* "name [(columns)] AS [NOT] [MATERIALIZED] (query)": returns its end, or 0. */
+static uint32_t end_of_cte(const struct rewriting *w, uint32_t at)
 {
 	at = is_char(w, at + 1, '(') ? w->words[at + 1].after : at + 1;
 	if (!is(w, at++, "AS"))
-		return false;
+		return 0;
 	at += is(w, at, "NOT");
-	return is_subquery(w, at + is(w, at, "MATERIALIZED"));
+	at += is(w, at, "MATERIALIZED");
+	return is_subquery(w, at) ? w->words[at].after : 0;
+}
+
+static void add_cte(struct rewriting *w, struct span text)
+{
+	uint64_t name = name_at(w, text.from);
+
+	/* Its name must be unambiguous. A recursion may end only by an outer LIMIT. */
+	w->ctes_stay |= is_cte(w, text.from) || schema_object(w->schema, name);
+	for (uint32_t at = text.from + 1; at < text.to; at++)
+		w->ctes_stay |= name_at(w, at) == name;
+	w->ctes[w->ctes_n].name = name;
+	w->ctes[w->ctes_n++].text = text;
 }
 
 static bool ends_core(const struct rewriting *w, uint32_t at, const struct core *c)
@@ -182,10 +199,10 @@ static bool read_cores(struct rewriting *w)
 	for (uint32_t at = 1; at < w->n; at++) {
 		if (is(w, at, "IN") && !is_char(w, at + 1, '('))
 			return false;
-		if (defines_cte(w, at) && name_at(w, at)) {
+		if (end_of_cte(w, at) && name_at(w, at)) {
 			if (w->ctes_n == CTES_MAX)
 				return false;
-			w->ctes[w->ctes_n++] = name_at(w, at);
+			add_cte(w, (struct span){at, end_of_cte(w, at)});
 		}
 		if (is(w, at, "SELECT") || is(w, at, "DELETE") ||
 		    (is(w, at, "UPDATE") && !is(w, at - 1, "DO"))) {
@@ -213,8 +230,8 @@ static void put(struct rewriting *w, struct buf *b, const char *before, struct s
 		buf_put_text(b, before);
 	for (uint32_t at = s.from; at < s.to; at++) {
 		struct token t = w->words[at].token, last = w->words[at - 1].token;
-		w->unfit |=
-			is_cte(w, at) || (is_char(w, at + 1, '(') && is_any(w, at, unrepeatable));
+		w->unfit |= (w->ctes_stay && is_cte(w, at)) ||
+			    (is_char(w, at + 1, '(') && is_any(w, at, unrepeatable));
 		if (at > s.from && last.text.p + last.text.n != t.text.p)
 			buf_put_text(b, " ");
 		if (t.kind == TOKEN_PARAM)
@@ -280,6 +297,14 @@ static int add_tables(struct rewriting *w, struct span s, struct finder_keys *ke
 	return code;
 }
 
+static void put_ctes_for(struct rewriting *w, struct span s)
+{
+	while (s.from < s.to && !is_cte(w, s.from))
+		s.from++;
+	for (uint32_t i = 0; i < w->ctes_n && s.from < s.to && !w->ctes_stay; i++)
+		put(w, &w->sql, i ? "," : "WITH ", w->ctes[i].text);
+}
+
 static void put_condition(struct rewriting *w, struct span where)
 {
 	put(w, &w->sql, " AND(", where);
@@ -295,6 +320,7 @@ static int try_finder(struct rewriting *w, const struct core *c, bool limits,
 
 	buf_clear(&w->sql);
 	w->unfit = false;
+	put_ctes_for(w, outer ? outer->all : c->all);
 	if (limits && !c->target)
 		put(w, &w->sql, "SELECT ", c->list);
 	else
@@ -395,7 +421,7 @@ static int make_finder(struct rewriting *w, struct core *c, struct finder *f, st
 	if (!code && !f->stmt && outer && f->role == FINDER_SOURCE)
 		code = try_finder(w, c, false, outer, f, e);
 	c->found = f->stmt != NULL;
-	if (w->cores_n == 1 && f->keys.n == 1 && c->tables.to - c->tables.from <= 3)
+	if (w->cores_n == 1 && !w->ctes_n && f->keys.n == 1 && c->tables.to - c->tables.from <= 3)
 		add_equalities(w, c->where, f, 0);
 	return code;
 }

@@ -99,7 +99,7 @@ class Model:
         return any((name, True) in holder.locks or exclusive and (name, False) in holder.locks
                    for name, exclusive in self.locks(run))
 
-    def may_wait(self, run, holder):
+    def may_wait(self, run, level, holder):
         def rejected(r):  # the rows that it tried to write are unknown
             return r.result in VIOLATIONS or r.statement.kind == 'ignore' and not r.changes
 
@@ -110,8 +110,11 @@ class Model:
         def covers(r, rows):
             return any(r.statement.matches(row) or r.statement.form == 'join' for row in rows)
 
+        def chose(r):  # an upsert that has updated a row depends on the absence of rows with its other key
+            return 'DUPLICATE' in r.statement.sql and r.result != 'ok 1' and self.shape.unique and r.statement.table == 'p'
+
         def conflicts(held):
-            if rejected(held) and holder.level == 'SER':
+            if holder.level == 'SER' and (rejected(held) or chose(held)) or level == 'SER' and chose(run):
                 return True
             if held.result in VIOLATIONS or run.statement.kind == held.statement.kind == 'share':
                 return False
@@ -134,8 +137,9 @@ class Model:
         rows = self.committed.values() if run.result in VIOLATIONS else run.written
 
         def in_doubt(row, read):
-            if read.statement.form == 'point':  # it saw the row's absence
-                return not read.found and read.statement.matches(row)
+            if read.statement.form == 'point':  # it saw the row's absence, or a row that has lost its key
+                lost = read.found and not set(read.statement.rows(self.committed)) and row.table == read.statement.table
+                return lost or not read.found and read.statement.matches(row)
             return ((row.table == read.statement.table or read.statement.form == 'join')
                     and self.differs(read, self.committed))
         return any(row[:2] in tx.read or any(in_doubt(row, read) for read in tx.reads)
@@ -156,7 +160,7 @@ class Model:
         run = self.evaluate(statement, self.committed, tx.own)
         others = {name: other for name, other in self.open.items() if other is not tx}
         if got == WAIT:
-            require(any(self.may_wait(run, other) for other in others.values()), 'no reason to wait')
+            require(any(self.may_wait(run, tx.level, other) for other in others.values()), 'no reason to wait')
         elif got == CONFLICT:
             require(self.may_fail(tx, run), f'no reason for 1213; expected {run.result} or a wait')
         else:
