@@ -431,6 +431,7 @@ int footprint_rewrite(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
 	struct rewriting w = {.schema = s, .footprint = f};
 	int code = 0;
 
+	w.ctes_stay = f->given_n; /* INSERT IGNORE's search for parents needs no finder */
 	buf_init(&w.sql, 2 * SQL_REQUEST_BYTES_MAX);
 	buf_init(&w.key_columns, SQL_REQUEST_BYTES_MAX);
 	if (split(&w, stmt) && read_cores(&w))

@@ -31,6 +31,7 @@ class Transaction:
         self.snapshot = self.savepoint = None
         self.changed = set()  # keys that others have committed since the snapshot
         self.overtaken = False  # others have committed since its first statement
+        self.keys_moved = False  # and have deleted rows or changed keys
         self.read = set()  # keys that plain reads have shown, and no locking read since
         self.reads, self.history = [], []  # the runs of plain reads, and of other statements
         self.own, self.locks, self.runs = {}, frozenset(), ()  # what a rollback to a savepoint restores
@@ -137,9 +138,9 @@ class Model:
         rows = self.committed.values() if run.result in VIOLATIONS else run.written
 
         def in_doubt(row, read):
-            if read.statement.form == 'point':  # it saw the row's absence, or a row that has lost its key
-                lost = read.found and not set(read.statement.rows(self.committed)) and row.table == read.statement.table
-                return lost or not read.found and read.statement.matches(row)
+            # A lookup saw the row's absence, or a row whose key may have passed to another since.
+            if read.statement.form == 'point' and not (read.found and tx.keys_moved):
+                return not read.found and read.statement.matches(row)
             return ((row.table == read.statement.table or read.statement.form == 'join')
                     and self.differs(read, self.committed))
         return any(row[:2] in tx.read or any(in_doubt(row, read) for read in tx.reads)
@@ -191,6 +192,8 @@ class Model:
         for other in self.open.values():
             other.changed |= tx.own.keys()
             other.overtaken |= bool(tx.own and (other.reads or other.history))
+            other.keys_moved |= any(word in run.statement.sql for run in tx.runs if run.changes
+                                    for word in ('DELETE', 'REPLACE', 'SET u', 'SET id'))
 
     def step(self, name, level, statement, got):
         """Raises Failure unless the session may get this result."""
