@@ -92,9 +92,9 @@ struct shard {
 	/* How many more writes complete the next entry, until its first has waited long enough:
 	 * only the last of them calls the shard. 0: each does. */
 	atomic_uint lacks;
-	struct batch *proposing; /* executed, its index is not known yet */
-	bool proposing_void;	 /* it was rolled back since */
-	bool answers_early; /* one step was since the last proposal, and none was held after it */
+	struct batch *proposing;  /* executed, its index is not known yet */
+	bool proposing_void;	  /* it was rolled back since */
+	bool answers_early;	  /* since the last proposal: an early answer, then no held one */
 	atomic_bool awaits_index; /* something waits until `proposing` has its index */
 	struct batch *inflight;	  /* proposed, sorted by index */
 	struct batch **inflight_last;

@@ -72,8 +72,7 @@ struct footprint {
 	bool explained;
 	bool scans; /* it loops over a table, or has triggers or cascades */
 	struct table_list tables, trigger_tables;
-	struct table_list trigger_locks,
-		trigger_shares; /* read by triggers with a locking clause */
+	struct table_list trigger_locks, trigger_shares; /* read under a locking clause */
 };
 
 /* Sets st->footprint, for a query or a write. */

@@ -135,7 +135,8 @@ def idle_clients_that_disconnect_are_rolled_back():
 
 
 def an_account_with_a_host_sees_its_own():
-    connect(LEADER, "CREATE USER bob@'127.0.0.1' IDENTIFIED BY 'not a secret'", "GRANT ALL ON main.* TO bob@'127.0.0.1'")
+    connect(LEADER, "CREATE USER bob@'127.0.0.1' IDENTIFIED BY 'not a secret'",
+            "GRANT ALL ON main.* TO bob@'127.0.0.1'")
     bob = connect(LEADER, 'BEGIN', UPDATE, user='bob', password='not a secret')
     assert bob.run('SELECT trx_user FROM information_schema.INNODB_TRX') == 'bob'
     bob.must('ROLLBACK')

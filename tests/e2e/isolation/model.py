@@ -112,7 +112,8 @@ class Model:
             return any(r.statement.matches(row) or r.statement.form == 'join' for row in rows)
 
         def chose(r):  # an upsert that has updated a row depends on the absence of rows with its other key
-            return 'DUPLICATE' in r.statement.sql and r.result != 'ok 1' and self.shape.unique and r.statement.table == 'p'
+            return ('DUPLICATE' in r.statement.sql and r.result != 'ok 1'
+                    and self.shape.unique and r.statement.table == 'p')
 
         def conflicts(held):
             if holder.level == 'SER' and (rejected(held) or chose(held)) or level == 'SER' and chose(run):
@@ -161,7 +162,8 @@ class Model:
         run = self.evaluate(statement, self.committed, tx.own)
         others = {name: other for name, other in self.open.items() if other is not tx}
         if got == WAIT:
-            require(any(self.may_wait(run, tx.level, other) for other in others.values()), 'no reason to wait')
+            require(any(self.may_wait(run, tx.level, other) for other in others.values()),
+                    'no reason to wait')
         elif got == CONFLICT:
             require(self.may_fail(tx, run), f'no reason for 1213; expected {run.result} or a wait')
         else:

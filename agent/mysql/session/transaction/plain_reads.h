@@ -2,8 +2,8 @@
  *
  * Until the transaction writes or locks, they run on this node: on its snapshot (read_views.h), or
  * as linearizable reads at READ COMMITTED. After that they go to the leader, unless the snapshot
- * is known to suffice (written.h). The leader answers them or
- * sends them back to the snapshot (agent/store/transaction/plain.h).
+ * is known to suffice (written.h). The leader answers them or sends them back to the snapshot
+ * (agent/store/transaction/plain.h).
  *
  * A permanent table that is newer than the snapshot can be read only while no other transaction has
  * changed the query's tables; otherwise the query fails with 1412.
