@@ -8,7 +8,7 @@
 . "$(dirname "$0")/containers.sh"
 # shellcheck source=tests/e2e/postgresql.sh
 . "$(dirname "$0")/postgresql.sh"
-ROWS=200000
+ROWS=600000 # the workers must outlast the podman commands that find one, which can take 10 s
 
 # Services are found by their names, which podman supports only with netavark.
 NETWORK=netavark containers
