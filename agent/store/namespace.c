@@ -49,7 +49,7 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	dedup_init(&ns->dedup, s->o.sessions_max);
 	dedup_init(&ns->unchanged, UNCHANGED_CLIENTS_MAX);
 	locks_init(&ns->transactions.locks, s->o.transactions.rows_max);
-	history_init(&ns->transactions.history, s->o.transactions.rows_max);
+	history_setup(&ns->transactions.history, s->o.transactions.rows_max);
 }
 
 void namespace_done(struct namespace *ns)

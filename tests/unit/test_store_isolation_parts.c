@@ -254,7 +254,7 @@ static void check_history(size_t names_max, uint64_t oldest, unsigned exact)
 	struct history h;
 
 	assert_non_null(changed);
-	history_init(&h, names_max);
+	history_setup(&h, names_max);
 	h.oldest = oldest;
 	while (h.newest < 2 * HISTORY_ROWS) {
 		unsigned row = below(1 + below(HISTORY_ROWS));

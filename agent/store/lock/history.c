@@ -22,7 +22,7 @@ static void forget(struct history_map *m, uint64_t floor)
 	*m = (struct history_map){.floor = floor};
 }
 
-void history_init(struct history *h, size_t names_max)
+void history_setup(struct history *h, size_t names_max)
 {
 	*h = (struct history){.names_max = names_max, .oldest = UINT64_MAX};
 }

@@ -45,7 +45,7 @@ struct history {
 	uint64_t oldest;    /* set by the owner: no open transaction asks about earlier changes */
 };
 
-void history_init(struct history *h, size_t names_max);
+void history_setup(struct history *h, size_t names_max);
 /* Frees all memory. The namespace's newest entry is `index`, and it is committed. */
 void history_restart(struct history *h, uint64_t index);
 
