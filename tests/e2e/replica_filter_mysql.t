@@ -23,6 +23,7 @@ wait_for 60 gives 2 'SELECT id FROM t' 1
 is "$(m 2 'CREATE TEMPORARY TABLE t (id INT); INSERT INTO t VALUES (7); SELECT id FROM t; DELETE FROM t;
 	DROP TABLE t; SELECT id FROM t')" '7 1' 'a temporary table hides the permanent one'
 like "$(m 2 'TRUNCATE t')" 'ERROR 1701' 'TRUNCATE respects the foreign key of an unlisted table'
+like "$(m 2 $'DELIMITER //\nDO 1;; TRUNCATE t//')" 'ERROR 1701' 'also after an empty statement'
 m 1 'CREATE TRIGGER g AFTER INSERT ON t FOR EACH ROW INSERT INTO u VALUES (NEW.id)'
 is "$(m 2 'ALTER TABLE t ADD w INT; INSERT INTO t VALUES (2, 0)')" '' 'the table is altered'
 is "$(m 1 'SELECT id FROM u ORDER BY id')" '1 2' 'and keeps its trigger'

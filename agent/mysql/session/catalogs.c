@@ -111,6 +111,8 @@ void catalogs_choose(struct mysql_session *s)
 	if (!catalogs_are_filtered(s))
 		return;
 	struct token verb = lexer_next(&ahead);
+	while (token_is_symbol(&verb, ";"))
+		verb = lexer_next(&ahead);
 	/* These two may be followed by a write. */
 	bool prefix = token_in(&verb, "WITH SET");
 	while (!(s->run.plans_whole = token_in(
