@@ -45,7 +45,7 @@ static bool hold(struct cork *c, uint32_t group, const struct raft_message *m,
 bool cork_send(struct cork *c, const struct loop_options *o, uint32_t group,
 	       const struct raft_message *m, const struct wal_entry *entries, size_t n)
 {
-	if (c->on && n == 1 && hold(c, group, m, entries))
+	if (c->on && entries && n == 1 && hold(c, group, m, entries))
 		return true;
 	cork_release(c, o);
 	return peers_send(o->peers, group, m, entries, n);
