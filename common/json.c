@@ -85,3 +85,15 @@ void json_put(struct buf *b, const json_t *json)
 	if (json_dump_callback(json, append, b, JSON_COMPACT) != 0)
 		b->failed = true;
 }
+
+json_t *json_text(struct slice text)
+{
+	struct buf b;
+
+	buf_init(&b, 3 * text.n + 1);
+	utf8_repair(&b, text);
+	json_t *string =
+		buf_ok(&b) ? json_stringn_nocheck(b.len ? (const char *)b.data : "", b.len) : NULL;
+	buf_done(&b);
+	return string;
+}

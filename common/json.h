@@ -17,6 +17,9 @@ uint32_t json_field_count32(const json_t *object, const char *key);
 double json_field_real(const json_t *object, const char *key);
 const char *json_field_text(const json_t *object, const char *key);
 
+/* A new string; what is not UTF-8 is repaired. NULL: no memory. */
+json_t *json_text(struct slice text);
+
 /* A string with its quotes; what is not UTF-8 is repaired (utf8_repair). */
 void json_put_text(struct buf *b, struct slice text);
 /* An object or array in compact form. NULL makes the buffer fail. */

@@ -51,7 +51,9 @@ enum rpc_method {
 	RPC_CONFIG = 20,   /* JSON -> JSON: cluster-wide settings */
 	RPC_BACKUP = 21,   /* JSON -> JSON: continuous backup (agent/backup/backup.h) */
 	RPC_EVENT = 22,	   /* text: an administrative event (agent/request/events.h) */
-	RPC_ACTIVITY = 23, /* varint transaction to end -> JSON (agent/request/activity.h) */
+	RPC_ACTIVITY = 23, /* varint transaction to end, u8 statements too -> JSON
+			      (agent/request/activity.h) */
+	RPC_OBSERVE = 24,  /* JSON -> JSON: history, searches (agent/request/observe/observe.h) */
 };
 
 struct rpc_server;

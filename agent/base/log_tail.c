@@ -64,3 +64,11 @@ json_t *log_tail_json(struct log_tail *t)
 	pthread_mutex_unlock(&t->lock);
 	return list;
 }
+
+void log_tail_put(struct log_tail *t, struct buf *b)
+{
+	pthread_mutex_lock(&t->lock);
+	for (uint64_t i = t->n > LOG_TAIL_LINES ? t->n - LOG_TAIL_LINES : 0; i < t->n; i++)
+		buf_printf(b, "%s\n", t->lines[i % LOG_TAIL_LINES]);
+	pthread_mutex_unlock(&t->lock);
+}

@@ -6,6 +6,8 @@
 #ifndef DROVER_AGENT_BASE_LOG_TAIL_H
 #define DROVER_AGENT_BASE_LOG_TAIL_H
 
+#include "common/buf.h"
+
 #include <jansson.h>
 
 #define LOG_TAIL_LINES 1000
@@ -17,5 +19,8 @@ struct log_tail *log_tail_new(void); /* NULL: no memory */
 void log_tail_add(struct log_tail *t, const char *line);
 /* [{"time":"…","level":"info","part":"raft","text":"…"}], oldest first. */
 json_t *log_tail_json(struct log_tail *t);
+
+/* Appends the lines as text, oldest first. */
+void log_tail_put(struct log_tail *t, struct buf *b);
 
 #endif

@@ -22,6 +22,7 @@ static const struct {
 	[PROBLEM_SETTING] = {"setting", PROBLEM_WARNS},
 	[PROBLEM_CLOCK] = {"clock", PROBLEM_WARNS},
 	[PROBLEM_DISK_SLOW] = {"disk_slow", PROBLEM_WARNS},
+	[PROBLEM_LINK_SLOW] = {"link_slow", PROBLEM_WARNS},
 	[PROBLEM_BACKUP] = {"backup", PROBLEM_WARNS},
 	[PROBLEM_FILES] = {"files_missing", PROBLEM_WARNS},
 	[PROBLEM_DIVERGED] = {"diverged", PROBLEM_STOPS},

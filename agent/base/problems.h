@@ -37,6 +37,7 @@ enum problem_kind {
 	PROBLEM_SETTING,      /* a setting that must be the same everywhere is not */
 	PROBLEM_CLOCK,	      /* the wall clock is off */
 	PROBLEM_DISK_SLOW,    /* syncs take long */
+	PROBLEM_LINK_SLOW,    /* round trips to another node take long */
 	PROBLEM_BACKUP,	      /* the continuous backup is failing, or failed its verification */
 	PROBLEM_FILES,	      /* contents of files have too few copies */
 	PROBLEM_DIVERGED,     /* its data differs from that of a majority */

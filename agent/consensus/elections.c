@@ -165,14 +165,23 @@ static bool put_why(const struct loop_options *o, const struct election *e, uint
 	return true;
 }
 
-static void tell_lead(const struct loop_options *o, const char *group, const struct election *e,
+/* console/model/failovers.c reads this line. */
+static void tell_lead(const struct loop_options *o, uint32_t group, const struct election *e,
 		      uint64_t term)
 {
-	char why[WHY_BYTES];
+	char name[32], why[WHY_BYTES], outage[48] = "";
 	bool matters = put_why(o, e, term, why, sizeof why);
+	/* A leader steps down one election timeout after it last heard a majority. */
+	uint64_t outage_ms = e->led_by == o->conf->id
+				     ? clock_mono_ms() - e->stepped_down_ms + o->conf->election_ms
+				     : pace_silent_ms(o->pace, group);
 
-	log_line(matters ? LOG_WARN : LOG_INFO, "event", "%s leads %s from term %llu on: %s",
-		 o->conf->name, group, (unsigned long long)term, why);
+	if (e->led_by)
+		snprintf(outage, sizeof outage, "; no writes for %llu ms",
+			 (unsigned long long)outage_ms);
+	log_line(matters ? LOG_WARN : LOG_INFO, "event", "%s leads %s from term %llu on: %s%s",
+		 o->conf->name, core_group_name(group, name, sizeof name), (unsigned long long)term,
+		 why, outage);
 }
 
 void election_handed(struct election *e, const struct raft_message *m)
@@ -188,12 +197,14 @@ raft_id election_changed(const struct loop_options *o, uint32_t group, struct el
 	char name[32];
 
 	core_group_name(group, name, sizeof name);
-	if (e->role == RAFT_LEADER && role != RAFT_LEADER)
+	if (e->role == RAFT_LEADER && role != RAFT_LEADER) {
+		e->stepped_down_ms = clock_mono_ms();
 		tell_end_of_lead(o, name, e, term);
+	}
 	if (e->role == RAFT_FOLLOWER && role != RAFT_FOLLOWER && role != RAFT_LEADER)
 		look_at_leader(o, e);
 	if (role == RAFT_LEADER && e->role != RAFT_LEADER)
-		tell_lead(o, name, e, term);
+		tell_lead(o, group, e, term);
 	e->role = role;
 	e->term = term;
 	if (leader == 0 || leader == before)

@@ -3,6 +3,8 @@
 #include "agent/http/answer.h"
 #include "common/clock.h"
 #include "common/json.h"
+#include "agent/request/observe/statement_stats.h"
+#include "agent/request/service.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -23,6 +25,7 @@ struct http_sql {
 	bool writes;	/* a statement that was executed may have written */
 	enum sql_level level;
 	uint64_t min_index;
+	uint64_t asked_us;
 	const char *key; /* Idempotency-Key */
 	bool asks;	 /* asks only how the key's request ended */
 	struct local_request local;
@@ -209,12 +212,24 @@ static void tell_abandoned(struct exchange *x, uint64_t since)
 
 static void answered(struct exchange *x);
 
+static void count_statement(const struct exchange *x, int status, struct slice body)
+{
+	const struct service *svc = x->server->service;
+	struct sql_answer a = {.status = status};
+
+	if (svc->conf->statement_stats && !x->sql->asks && (status || sql_answer_decode(body, &a)))
+		statement_stats_add_request(svc->statements, "http", x->user.account,
+					    x->sql->local.body, &a,
+					    clock_mono_us() - x->sql->asked_us);
+}
+
 /* An rpc_done. */
 static void on_answer(void *ctx, int status, struct slice body)
 {
 	struct exchange *x = ctx;
 	struct http_sql *q = x->sql;
 
+	count_statement(x, status, body);
 	q->status = status;
 	buf_clear(&q->answer);
 	buf_append(&q->answer, body.p, body.n);
@@ -257,6 +272,7 @@ static void ask(struct exchange *x)
 		.done = on_answer,
 		.ctx = x,
 	};
+	q->asked_us = clock_mono_us();
 	x->next_step = answered;
 	exchange_pause(x);
 	local_sql(x->server->service, &q->local);

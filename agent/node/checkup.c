@@ -107,7 +107,11 @@ static void look_at_syncs(struct checkup *c, uint64_t passed_ms)
 
 	wal_stats(svc->wal, &ws);
 	uint64_t syncs = ws.syncs - c->syncs, each_ms = passed_ms / (syncs ? syncs : 1);
-	c->slow = unsynced && c->unsynced && each_ms >= SLOW_SYNC_MS ? c->slow + 1 : 0;
+	if (!unsynced || !c->unsynced)
+		each_ms = syncs ? ws.sync_us_p50 / 1000 : 0;
+	c->slow = each_ms >= SLOW_SYNC_MS ? c->slow + 1 : 0;
+	if (syncs && ws.sync_us_p99 / 1000 < SLOW_SYNC_MS && !c->slow)
+		problem_gone(svc->problems, PROBLEM_DISK_SLOW, 0);
 	c->syncs = ws.syncs;
 	c->unsynced = unsynced;
 	if (c->slow >= SLOW_ROUNDS)
@@ -160,6 +164,29 @@ static void look_at_silence(struct service *svc, const struct lag_scene *s, uint
 		      unheard[0] ? ": cannot reach " : "", unheard);
 }
 
+static void look_at_links(struct checkup *c, const struct lag_scene *s)
+{
+	struct service *svc = c->service;
+	uint32_t limit_ms = svc->conf->slow_link_ms;
+	struct member_row row;
+
+	for (uint32_t i = 0; i < s->peers_n; i++) {
+		const struct peer_state *p = &s->peers[i];
+		unsigned long long rtt_ms = p->rtt_us / 1000;
+		c->slow_links[i] =
+			limit_ms && p->up && rtt_ms > limit_ms ? c->slow_links[i] + 1 : 0;
+		if (c->slow_links[i] >= SLOW_ROUNDS && member_list_find(svc->members, p->id, &row))
+			problem_found(
+				svc->problems, PROBLEM_LINK_SLOW, p->id, UNHEARD_MS,
+				"check the network between the hosts and 'drover fault list'; if "
+				"this is normal here, raise the setting slow_link_ms",
+				"the link to %s is slow: a round trip takes %llu ms", row.name,
+				rtt_ms);
+		else
+			problem_gone(svc->problems, PROBLEM_LINK_SLOW, p->id);
+	}
+}
+
 static void look_at_groups(struct checkup *c)
 {
 	struct service *svc = c->service;
@@ -189,6 +216,7 @@ static void look_at_groups(struct checkup *c)
 			behind = g;
 		}
 	}
+	look_at_links(c, s);
 	look_at_silence(svc, s, silent, silent_ms);
 	free(s);
 	c->behind = worst.entries > 0 ? c->behind + 1 : 0;

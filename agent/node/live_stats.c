@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/hist.h"
+#include "agent/request/observe/status_history.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -57,13 +58,17 @@ static uint64_t beat(struct live_stats *p)
 	struct node *n = p->node;
 	uint64_t now_us = clock_mono_us();
 
-	if (now_us >= p->look_us) {
+	end_interval(p);
+	/* A beat that comes a little early must not wait for the next one. */
+	if (now_us + WATCHED_US / 2 >= p->look_us) {
 		p->look_us = now_us + LOOK_US;
 		peers_ping(n->service.peers);
 		neighbours_ask(n->service.neighbours);
 		checkup(&p->checkup);
+		json_t *status = status_object(&n->service, STATUS_MOVING);
+		status_history_add(n->service.history, status, now_us / 1000);
+		json_decref(status);
 	}
-	end_interval(p);
 	if (!n->rpc || !rpc_has_subscribers(n->rpc, "pulse"))
 		return UNWATCHED_US;
 	publish(n);

@@ -1,9 +1,9 @@
 /* Live statistics: values that change constantly, published ten times a second to subscribers.
  *
  * While nobody subscribes to the feed "pulse", its thread only wakes once a second, pings the
- * peers, asks for their status (neighbours.h), looks for problems of its own node (checkup.h), and
- * begins a new interval of commit times. It is separate from the background's thread because a
- * checkpoint there may take seconds.
+ * peers, asks for their status (neighbours.h), looks for problems of its own node (checkup.h), adds
+ * to the history (status_history.h), and begins a new interval of commit times. It is separate from
+ * the background's thread because a checkpoint there may take seconds.
  *
  * Commit times are those of the last complete interval for all readers: the feed and RPC_STATUS
  * show the same, and reading changes nothing.

@@ -21,6 +21,8 @@
 #include "agent/consensus/rejoin.h"
 #include "agent/request/service.h"
 #include "common/mark.h"
+#include "agent/request/observe/statement_stats.h"
+#include "agent/request/observe/status_history.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -294,10 +296,13 @@ static int open_knowledge(struct node *n, struct err *e)
 	if (rc == 0)
 		rc = users_new(&svc->users, conf, e);
 	svc->sessions = sessions_list_new();
+	svc->statements = statement_stats_new();
+	svc->history = status_history_new();
 	svc->log_tail = log_tail_new();
 	svc->problems = problems_new();
 	svc->pace = pace_new(svc->groups_n);
-	if (rc == 0 && (!svc->sessions || !svc->log_tail || !svc->problems || !svc->pace))
+	if (rc == 0 && (!svc->sessions || !svc->log_tail || !svc->problems || !svc->pace ||
+			!svc->statements || !svc->history))
 		rc = err_set(e, ERR_NOMEM, "no memory for the node");
 	if (rc < 0)
 		return rc;

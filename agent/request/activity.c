@@ -5,6 +5,7 @@
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "common/utf8.h"
+#include "agent/request/observe/statement_stats.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@ struct report {
 	struct service *service;
 	struct rpc_call *call;
 	uint32_t group; /* the next one to inspect */
+	bool statements;
 };
 
 /* Names the namespace, and removes passwords. */
@@ -35,12 +37,15 @@ static void finish_row(struct service *svc, json_t *row)
 	}
 }
 
-static char *report_text(struct service *svc, const struct shard_inspection *shards)
+static char *report_text(struct service *svc, const struct shard_inspection *shards,
+			 bool statements)
 {
 	for (size_t i = 0; i < json_array_size(shards->rows); i++)
 		finish_row(svc, json_array_get(shards->rows, i));
 	json_t *o = json_pack("{s:O,s:o,s:b}", "transactions", shards->rows, "sessions",
 			      sessions_active_json(svc->sessions), "killed", shards->killed);
+	if (statements)
+		json_object_set_new(o, "statements", statement_stats_report(svc->statements));
 	char *text = json_dumps(o, JSON_COMPACT);
 	json_decref(o);
 	return text;
@@ -57,7 +62,7 @@ static void inspect_next(struct shard_inspection *shards)
 		service_view(svc, r->group++, &v);
 	if (v.role == RAFT_LEADER && shard_inspect(svc->shards->of[r->group - 1], shards))
 		return;
-	char *text = v.role == RAFT_LEADER ? NULL : report_text(svc, shards);
+	char *text = v.role == RAFT_LEADER ? NULL : report_text(svc, shards, r->statements);
 	rpc_reply(r->call, text ? 0 : ERR_BUSY, slice_str(text ? text : "the node is overloaded"));
 	free(text);
 	json_decref(shards->rows);
@@ -68,6 +73,7 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 {
 	struct rd body = rd_of(rpc_call_body(take_call));
 	json_int_t kill = (json_int_t)rd_varint(&body);
+	bool statements = rd_u8(&body);
 
 	if (!rd_end(&body)) {
 		rpc_reply(take_call, ERR_INVALID, slice_str("malformed request"));
@@ -80,7 +86,8 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 	}
 	*r = (struct report){.shards = {.kill = kill, .rows = json_array(), .done = inspect_next},
 			     .service = svc,
-			     .call = take_call};
+			     .call = take_call,
+			     .statements = statements};
 	r->shards.killed = kill && sessions_kill_transaction(svc->sessions, kill);
 	inspect_next(&r->shards);
 }
@@ -124,7 +131,7 @@ static void on_report(void *ctx, int status, struct slice body)
 	release(g);
 }
 
-void activity_gather(struct job *take_job, uint64_t kill)
+void activity_gather(struct job *take_job, uint64_t kill, bool statements)
 {
 	struct service *svc = take_job->service;
 	struct member_row *rows = NULL;
@@ -141,9 +148,11 @@ void activity_gather(struct job *take_job, uint64_t kill)
 	}
 	pthread_mutex_init(&g->lock, NULL);
 	g->job = take_job;
+	take_job->own.max = SQL_ANSWER_BYTES_MAX;
 	g->pending = 1;
 	buf_init(&body, 64);
 	wire_varint(&body, kill);
+	wire_u8(&body, statements);
 	for (size_t i = 0; i < n && svc->neighbours; i++) {
 		struct asked *a = &g->asked[i];
 		if (rows[i].role == MEMBER_REMOVED)
@@ -163,7 +172,7 @@ void activity_gather(struct job *take_job, uint64_t kill)
 /* --- joining --- */
 
 struct joining {
-	json_t *by_id, *transactions, *waits;
+	json_t *by_id, *transactions, *waits, *statements;
 };
 
 /* The joined row with the id of `part`. If there is none and `adds` is set, `part` becomes it. */
@@ -220,19 +229,19 @@ static void add_failure(const struct joining *j, const char *node, int status, s
 	bool old = status == ERR_UNSUPPORTED;
 
 	if (old || !status)
-		why = slice_str(old ? "its version does not report transactions"
-				    : "malformed response");
+		why = slice_str(old ? "its version does not report them" : "malformed response");
 	json_t *row =
 		json_pack("{s:s,s:s,s:s%}", "node", node, "state",
 			  old ? "unsupported" : "unreachable", "error", why.p, utf8_sound(why));
 	json_array_append(j->transactions, row);
+	json_array_append(j->statements, row);
 	json_array_append_new(j->waits, row);
 }
 
 json_t *activity_join(struct slice reports)
 {
-	struct joining j = {json_object(), json_array(), json_array()};
-	json_t *at_leaders = json_array(), *sessions = json_array();
+	struct joining j = {json_object(), json_array(), json_array(), json_array()};
+	json_t *at_leaders = json_array(), *sessions = json_array(), *counted = json_array();
 	bool killed = false, complete = true;
 
 	for (struct rd r = rd_of(reports); rd_ok(&r) && rd_left(&r);) {
@@ -249,13 +258,19 @@ json_t *activity_join(struct slice reports)
 		}
 		add_rows(at_leaders, json_object_get(o, "transactions"), node);
 		add_rows(sessions, json_object_get(o, "sessions"), node);
+		json_array_extend(counted, json_object_get(o, "statements"));
 		killed |= json_is_true(json_object_get(o, "killed"));
 		json_decref(o);
 	}
 	join(&j, at_leaders, sessions);
+	json_t *statements = statement_stats_merge(counted);
+	json_array_extend(j.statements, statements);
+	json_decref(statements);
+	json_decref(counted);
 	json_decref(at_leaders);
 	json_decref(sessions);
 	json_decref(j.by_id);
-	return json_pack("{s:o,s:o,s:b,s:b}", "transactions", j.transactions, "lock_waits", j.waits,
-			 "killed", killed, "complete", complete);
+	return json_pack("{s:o,s:o,s:o,s:b,s:b}", "statements", j.statements, "transactions",
+			 j.transactions, "lock_waits", j.waits, "killed", killed, "complete",
+			 complete);
 }

@@ -1,4 +1,4 @@
-/* The open transactions and lock waits of the whole cluster.
+/* The open transactions, lock waits and statement statistics of the whole cluster.
  *
  * A session's node knows its user and statement, and a group's leader its locks. Nothing is
  * exchanged until somebody asks. Then every member, this one included, reports both (RPC_ACTIVITY),
@@ -6,7 +6,7 @@
  * from one instant; the rest is not.
  *
  * A member that is too old or does not answer within ACTIVITY_ANSWER_MS gets a row with `error` in
- * both lists.
+ * each list.
  *
  * Threads: activity_call: any; the others: a worker of the pool. None waits for another node.
  */
@@ -22,10 +22,10 @@
 void activity_call(struct service *svc, struct rpc_call *take_call);
 
 /* Collects the reports in job->own and returns the job to the pool, or fails it. The members first
- * end the transaction `kill`, unless that is 0. */
-void activity_gather(struct job *take_job, uint64_t kill);
-/* {"transactions":[…],"lock_waits":[…],"killed":false,"complete":true}, for all users. The
- * "account" of a wait is the waiter's. NULL: no memory. */
+ * end the transaction `kill`, unless that is 0. Statistics are included only on request. */
+void activity_gather(struct job *take_job, uint64_t kill, bool statements);
+/* {"transactions":[…],"lock_waits":[…],"statements":[…],"killed":false,"complete":true}, for all
+ * users. The "account" of a wait is the waiter's. NULL: no memory. */
 json_t *activity_join(struct slice reports);
 
 #endif

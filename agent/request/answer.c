@@ -9,6 +9,8 @@
 #include "agent/request/service.h"
 #include "agent/request/report/slow.h"
 #include "common/clock.h"
+#include "agent/request/observe/statement_stats.h"
+#include "agent/members/features.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -52,12 +54,29 @@ static bool is_in_log(const struct job *job)
 	return job->kind == JOB_SQL && r->status == 0 && (r->wrote || r->duplicate_of != 0);
 }
 
+/* Counts a native client's request, unless the client will take it to another node. Queries on
+ * system tables are left out, since consoles repeat them all the time. */
+static void count_statement(const struct job *job, const struct sql_answer *a)
+{
+	if (job->service->conf->statement_stats && a->status != ERR_NOT_LEADER &&
+	    a->status != ERR_STALE && !(job->command && job->command->verb == COMMAND_SYSTEM))
+		statement_stats_add_request(job->service->statements, "native", job_user(job),
+					    job_body(job), a, clock_mono_us() - job->arrived_us);
+}
+
 /* SQL answers contain their status, so that it is sent together with the leader and the index. */
-static void reply_answer(struct job *job, const struct sql_answer *a)
+static void reply_answer(struct job *job, struct sql_answer *a)
 {
 	struct buf b;
 
 	slow_look(job);
+	a->lock_wait_us = job->lock_wait_us;
+	bool native = job->call && job_role(job) != LINK_ROLE_NODE;
+	if (native)
+		count_statement(job, a);
+	if (a->lock_wait_us && job->call &&
+	    (native || !features_on(job->service->features, FEATURE_ISOLATION)))
+		a->lock_wait_us = 0;
 	if (job->local && a->status == 0)
 		service_saw(job->service, job->group, a->index);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);

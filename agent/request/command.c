@@ -12,6 +12,7 @@
 #include "agent/request/snapshot_copies.h"
 #include "common/clock.h"
 #include "common/sql_token.h"
+#include "agent/request/observe/table_sizes.h"
 
 #include <ctype.h>
 #include <jansson.h>
@@ -402,10 +403,10 @@ void command_reply_json(struct job *job, struct slice json)
 /* --- information about the node --- */
 
 /* NULL: the job was taken; it fails, or comes back with the members' reports. */
-static json_t *activity_of(struct job *job)
+static json_t *activity_of(struct job *job, bool statements)
 {
 	if (job->own.len == 0) {
-		activity_gather(job, job->command->transaction);
+		activity_gather(job, job->command->transaction, statements);
 		return NULL;
 	}
 	json_t *activity = activity_join(buf_slice(&job->own));
@@ -416,7 +417,7 @@ static json_t *activity_of(struct job *job)
 
 static void end_transaction(struct job *job)
 {
-	json_t *activity = activity_of(job);
+	json_t *activity = activity_of(job, false);
 
 	if (!activity)
 		return;
@@ -446,8 +447,11 @@ static void work_system(struct job *job, system_read *read, void *reader)
 		s.text = slice_str("SELECT * FROM system.cluster");
 	else if (job->command->verb == COMMAND_CLUSTER_STATUS)
 		s.text = slice_str("SELECT * FROM system.cluster_groups");
+	if (system_names(s.text, "table_sizes") && table_sizes_wait(job))
+		return;
 	json_t *activity = NULL;
-	if (system_needs_activity(s.text) && !(activity = activity_of(job)))
+	if (system_needs_activity(s.text) &&
+	    !(activity = activity_of(job, system_names(s.text, "statements"))))
 		return;
 	who.activity = activity;
 	system_select(job->service, &who, &s, &job->request);

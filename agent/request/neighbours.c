@@ -4,6 +4,7 @@
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/rpc.h"
+#include "agent/request/observe/status_history.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -124,6 +125,8 @@ static void on_answer(void *ctx, int status, struct slice body)
 	struct incarnation its = incarnation_of_status(said);
 	bool foreign = incarnation_is_foreign(&own, &its);
 
+	if (time_us > 0 && !foreign)
+		status_history_add(s->all->service->history, said, clock_mono_ms());
 	if (said && !foreign)
 		take_commits(s->all->service, json_object_get(said, "groups"));
 	pthread_mutex_lock(&s->all->lock);

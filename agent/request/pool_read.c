@@ -14,6 +14,7 @@
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
 #include "agent/store/transaction/transaction.h"
+#include "agent/request/observe/observe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -302,7 +303,8 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 	if (rc == 0)
 		rc = reader_execute(w->reader, dir, ns, &r, &writes, &applied, e);
 	if (rc == 0 && r.status) {
-		*e = r.err;
+		if (e)
+			*e = r.err;
 		rc = r.status;
 	}
 	*results = r.results;
@@ -340,6 +342,9 @@ void pool_work(struct worker *w, struct job **jobs, size_t n)
 		break;
 	case JOB_DIGEST:
 		status_answer_digest(p->service, job);
+		break;
+	case JOB_OBSERVE:
+		observe_answer(job, read_one, w);
 		break;
 	case JOB_CERT:
 		certificates_answer(job);

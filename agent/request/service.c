@@ -645,6 +645,7 @@ void service_call(void *ctx, struct rpc_call *call)
 		[RPC_SNAPSHOT] = JOB_SNAPSHOT,
 		[RPC_CERT] = JOB_CERT,
 		[RPC_CERT_SET] = JOB_CERT,
+		[RPC_OBSERVE] = JOB_OBSERVE,
 	};
 	struct service *svc = ctx;
 	unsigned method = rpc_call_method(call);
@@ -718,6 +719,7 @@ void service_call(void *ctx, struct rpc_call *call)
 	case JOB_NAMESPACES:
 	case JOB_GROUPS:
 	case JOB_CERT:
+	case JOB_OBSERVE:
 		pool_submit(svc->pool, job);
 		break;
 	}

@@ -106,6 +106,8 @@ struct service {
 	struct sessions *sessions;     /* of HTTP and MySQL */
 	struct neighbours *neighbours; /* NULL: other members are not asked */
 	struct forward *forward;
+	struct statement_stats *statements;
+	struct status_history *history;
 	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */
 	const struct service_chunks *_Atomic chunks; /* NULL: this node keeps none */
 	const struct service_backup *_Atomic backup; /* NULL: not started */

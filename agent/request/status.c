@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <sys/statvfs.h>
 
 #define WAL_ENTRIES_MAX 1000
 #define WAL_BYTES_MAX (4u << 20)
@@ -286,8 +287,12 @@ void status_answer_removed(struct service *svc, struct rpc_call *take_call)
 static json_t *disk_json(struct service *svc)
 {
 	uint64_t full_s = atomic_load(&svc->disk_full_s);
+	struct statvfs fs = {0};
 
-	return json_pack("{s:o}", "full_in_s",
+	statvfs(svc->conf->data, &fs);
+	return json_pack("{s:I,s:I,s:o}", "total_bytes",
+			 (json_int_t)fs.f_blocks * (json_int_t)fs.f_frsize, "free_bytes",
+			 (json_int_t)fs.f_bavail * (json_int_t)fs.f_frsize, "full_in_s",
 			 full_s ? json_integer((json_int_t)full_s) : json_null());
 }
 
@@ -327,7 +332,7 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	add_members(svc, root);
 }
 
-void status_json(struct service *svc, enum status_part part, struct buf *b)
+json_t *status_object(struct service *svc, enum status_part part)
 {
 	struct hub_stats hs;
 	struct lag_scene *scene = malloc(sizeof *scene);
@@ -351,6 +356,12 @@ void status_json(struct service *svc, enum status_part part, struct buf *b)
 		"replication", replication_json(svc), "problems", problems_json(svc->problems));
 	if (part == STATUS_ALL)
 		add_rest(svc, &hs, root);
+	return root;
+}
+
+void status_json(struct service *svc, enum status_part part, struct buf *b)
+{
+	json_t *root = status_object(svc, part);
 	char *text = root ? json_dumps(root, JSON_COMPACT | JSON_REAL_PRECISION(6)) : NULL;
 	if (text)
 		buf_append(b, text, strlen(text));

@@ -22,6 +22,7 @@ enum status_part {
 	STATUS_ALL,    /* RPC_STATUS, the feed "stats" */
 	STATUS_MOVING, /* the feed "pulse": without values that seldom change */
 };
+json_t *status_object(struct service *svc, enum status_part part);
 /* Appends the status as JSON. */
 void status_json(struct service *svc, enum status_part part, struct buf *b);
 

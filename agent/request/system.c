@@ -8,6 +8,8 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/mysql/own_views.h"
+#include "agent/request/observe/table_sizes.h"
+#include "common/sql_token.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -311,6 +313,11 @@ static json_t *list_lock_waits(struct asking *a)
 	return visible(a, json_object_get(a->who->activity, "lock_waits"));
 }
 
+static json_t *list_statements(struct asking *a)
+{
+	return visible(a, json_object_get(a->who->activity, "statements"));
+}
+
 static json_t *list_logs(struct asking *a)
 {
 	return a->who->admin ? log_tail_json(a->service->log_tail) : json_array();
@@ -353,6 +360,11 @@ static const struct {
 	 "waiter INTEGER,blocker INTEGER,waiting_ms INTEGER,namespace TEXT,table_name TEXT,"
 	 "object TEXT,mode TEXT,blocker_mode TEXT,node TEXT,error TEXT",
 	 list_lock_waits},
+	{"statements",
+	 "id INTEGER,user TEXT,namespace TEXT,protocol TEXT,statement TEXT,calls INTEGER,total_ms "
+	 "REAL,mean_ms REAL,p99_ms REAL,max_ms REAL,rows INTEGER,errors INTEGER,lock_wait_ms "
+	 "REAL,node TEXT,error TEXT",
+	 list_statements},
 	{"server_logs", "time TEXT,level TEXT,part TEXT,text TEXT", list_logs},
 	{"replicas", "id INTEGER,name TEXT,filtered INTEGER,lag_entries INTEGER,sent_bytes INTEGER",
 	 list_replicas},
@@ -404,30 +416,43 @@ static int fill(sqlite3 *db, const char *name, const char *columns, const json_t
 	return rc;
 }
 
+bool system_names(struct slice sql, const char *table)
+{
+	char name[32];
+	size_t at = 0;
+	bool from = false;
+
+	for (struct token t, before = {0}; (t = token_next(sql, &at)).kind != TOKEN_END;
+	     before = t) {
+		if (from && token_name(t, token_is_char(before, '.'), name, sizeof name) &&
+		    strcasecmp(name, table) == 0)
+			return true;
+		from |= token_is_word(t, "from") || token_is_word(t, "in");
+	}
+	return false;
+}
+
 /* Fills only tables that the statement may name: some are expensive. */
 static int fill_tables(sqlite3 *db, struct asking *a, struct slice sql)
 {
 	int rc = sqlite3_exec(db, "ATTACH ':memory:' AS system", NULL, NULL, NULL);
-	char *text = strndup((const char *)sql.p, sql.n);
+	bool sizes = system_names(sql, "table_sizes");
 
-	for (size_t i = 0; i < sizeof tables / sizeof tables[0] && rc == SQLITE_OK && text; i++) {
-		if (!strcasestr(text, tables[i].name))
+	for (size_t i = 0; i < sizeof tables / sizeof tables[0] && rc == SQLITE_OK; i++) {
+		if (!system_names(sql, tables[i].name) &&
+		    !(sizes && tables[i].list == list_namespaces))
 			continue;
 		json_t *list = tables[i].list(a);
 		rc = fill(db, tables[i].name, tables[i].columns, list);
 		json_decref(list);
 	}
-	free(text);
-	return text ? rc : SQLITE_NOMEM;
+	return rc == SQLITE_OK && sizes ? table_sizes_define(db, a->service, a->who) : rc;
 }
 
 bool system_needs_activity(struct slice sql)
 {
-	char *text = strndup((const char *)sql.p, sql.n);
-	bool needs = !text || strcasestr(text, "transactions") || strcasestr(text, "lock_waits");
-
-	free(text);
-	return needs;
+	return system_names(sql, "transactions") || system_names(sql, "lock_waits") ||
+	       system_names(sql, "statements");
 }
 
 static int only_read(void *ctx, int action, const char *a, const char *b, const char *c,

@@ -2,8 +2,9 @@
  *
  * A SELECT that names them runs on a database in memory, which is made for it and contains only the
  * tables it names: namespaces, tables, users, cluster, cluster_groups, stats, settings, jobs,
- * sessions, server_logs and replicas. They show this node's view, as the status does, and cannot be
- * joined with a namespace's own tables. transactions and lock_waits cover the whole cluster.
+ * sessions, server_logs, table_sizes and replicas. They show this node's view, as the status does,
+ * and cannot be joined with a namespace's own tables. transactions, lock_waits and statements cover
+ * the whole cluster.
  *
  * Threads: a worker of the pool.
  */
@@ -30,6 +31,8 @@ struct system_asker {
 	const json_t *activity; /* activity_join(), if the statement needs it */
 };
 
+/* Whether the statement may read this table. */
+bool system_names(struct slice sql, const char *table);
 bool system_needs_activity(struct slice sql);
 /* Stores the results or the error in *r. */
 void system_select(struct service *svc, const struct system_asker *who,

@@ -25,6 +25,7 @@ enum job_kind {
 	JOB_JOIN,
 	JOB_SNAPSHOT,
 	JOB_CERT,
+	JOB_OBSERVE,
 };
 
 /* Where the job goes once the index it waits for is applied. */
@@ -75,6 +76,8 @@ struct job {
 	struct store_request request;
 	bool alone;		  /* a long read: a reader does not combine it with others */
 	uint64_t locked_until_ms; /* end of its wait for an open transaction; 0: it did not wait */
+	uint64_t locked_since_us,
+		lock_wait_us; /* start of the current wait; sum of those that ended */
 	/* WAL: */
 	uint64_t from, count, bytes_max;
 	/* TRANSFER: */

@@ -31,6 +31,7 @@ void shard_wait_unlocked(struct shard *s, struct job *job)
 		job->locked_until_ms =
 			now_ms + (wait_ms < left_ms * 3 / 4 ? wait_ms : left_ms * 3 / 4);
 	}
+	job->locked_since_us = clock_mono_us();
 	job_list_insert(&s->locked, job);
 }
 
@@ -41,7 +42,10 @@ static void take_locked(struct shard *s, bool (*leaves)(struct job *job, uint64_
 	job_list_init(ret_jobs);
 	for (size_t n = s->locked.n; n > 0; n--) {
 		struct job *job = job_list_take(&s->locked);
-		job_list_add(leaves(job, now_ms) ? ret_jobs : &s->locked, job);
+		bool ends = leaves(job, now_ms);
+		if (ends)
+			job->lock_wait_us += clock_mono_us() - job->locked_since_us;
+		job_list_add(ends ? ret_jobs : &s->locked, job);
 	}
 }
 

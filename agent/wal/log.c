@@ -527,6 +527,7 @@ static int by_size(const void *a, const void *b)
 void wal_stats(struct wal *w, struct wal_stats *ret_stats)
 {
 	uint32_t us[WAL_SYNC_SAMPLES];
+	uint64_t now_ms = clock_mono_ms();
 	struct wal_stats s = {0};
 
 	wal_lock(w);
@@ -540,8 +541,10 @@ void wal_stats(struct wal *w, struct wal_stats *ret_stats)
 	s.written_bytes = w->written_bytes;
 	s.torn_bytes = w->torn_bytes;
 	s.recovered_ms = w->recovered_ms;
-	size_t n = w->syncs < WAL_SYNC_SAMPLES ? w->syncs : WAL_SYNC_SAMPLES;
-	memcpy(us, w->sync_us, n * sizeof *us);
+	size_t n = 0;
+	for (size_t i = 0; i < w->syncs && i < WAL_SYNC_SAMPLES; i++)
+		if (w->synced_ms[i] + WAL_RECENT_MS > now_ms)
+			us[n++] = w->sync_us[i];
 	wal_unlock(w);
 	qsort(us, n, sizeof *us, by_size);
 	if (n > 0) {

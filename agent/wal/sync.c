@@ -109,6 +109,7 @@ static int sync_file(struct wal *w, struct err *e)
 	w->vouched = w->out.synced;
 	w->out.synced = w->out.offset;
 	wal_lock(w);
+	w->synced_ms[w->syncs % WAL_SYNC_SAMPLES] = (began + us) / 1000;
 	w->sync_us[w->syncs++ % WAL_SYNC_SAMPLES] = us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
 	w->written_bytes = w->out.written_bytes;
 	wal_unlock(w);

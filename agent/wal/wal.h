@@ -182,13 +182,15 @@ void wal_beyond(struct wal *w, uint64_t keep_bytes, uint64_t *ret_index);
  * full segment is held back. */
 bool wal_held_by(struct wal *w, uint32_t *ret_group, uint64_t *ret_index);
 
+#define WAL_RECENT_MS 3000
+
 struct wal_stats {
 	uint64_t bytes; /* on disk, including reserved segments */
 	uint64_t segments;
 	uint64_t syncs;
 	uint64_t entries;
 	uint64_t written_bytes; /* since open */
-	uint64_t sync_us_p50;	/* of the last 1,024 syncs */
+	uint64_t sync_us_p50;	/* of the syncs in the last WAL_RECENT_MS; 0: there were none */
 	uint64_t sync_us_p99;
 	uint64_t torn_bytes; /* removed by recovery */
 	uint64_t recovered_ms;

@@ -95,6 +95,7 @@ struct wal {
 	uint64_t syncs;
 	uint64_t written_bytes;
 	uint32_t sync_us[WAL_SYNC_SAMPLES];
+	uint64_t synced_ms[WAL_SYNC_SAMPLES]; /* when each of them ended */
 	uint64_t torn_bytes;
 	uint64_t recovered_ms;
 

@@ -152,6 +152,8 @@ struct agent_conf {
 	_Atomic uint32_t statement_ms; /* 10000 */
 	_Atomic uint32_t busy_ms;      /* 50: longer writes run aside; 0: never */
 	_Atomic uint32_t slow_ms;      /* 1000: statements that take longer are logged; 0: none */
+	_Atomic uint32_t slow_link_ms; /* 250: a longer round trip is a problem; 0: none is */
+	_Atomic bool statement_stats;  /* yes */
 	uint32_t request_ms;	       /* 10000: default deadline of a request */
 	_Atomic uint32_t rows;	       /* 100000 rows in an answer */
 	uint64_t answer_bytes;	       /* answer_mb, 32 */
@@ -213,6 +215,7 @@ struct console_conf {
 	/* State of the full-screen console when it was last closed: */
 	uint32_t theme; /* position in the list of allowed words, from 0 */
 	uint32_t view;	/* the same */
+	bool vi_keys;
 	char sort[CONF_LIST_MAX];
 };
 /* Returns the defaults if the file does not exist. */
@@ -280,5 +283,9 @@ struct conf_key {
 	uint64_t least, most, unit; /* NUMBER; CHOICE: least is the first word's value */
 };
 const struct conf_key *conf_keys(size_t *ret_n);
+
+/* The console's views, in the order of their tabs. */
+#define CONF_VIEWS \
+	"nodes|dashboard|raft|latency|logs|wal|events|sql|load|files|sessions|statements|data"
 
 #endif

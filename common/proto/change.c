@@ -56,6 +56,16 @@ bool change_is_key(const struct record *r, const struct record_value *v)
 	return v->key || (r->kind == RECORD_INSERT && is_key_column(r->table, v->column));
 }
 
+/* Password hashes and the cluster's keys. */
+static bool is_secret(const struct change_line *l, const struct record_value *v)
+{
+	if (l->group != 0 || v->value.type == VALUE_NULL)
+		return false;
+	struct slice column = record_table_column(l->record->table, v->column);
+	return slice_eq(column, slice_str("secret")) ||
+	       (slice_eq(l->table, slice_str("secrets")) && v->value.type == VALUE_BLOB);
+}
+
 static int collect_values(struct change_walk *p, struct change_line *l, struct err *e)
 {
 	struct record_value v;
@@ -70,6 +80,8 @@ static int collect_values(struct change_walk *p, struct change_line *l, struct e
 			p->values = values;
 			p->values_max = max;
 		}
+		if (is_secret(l, &v))
+			v.value = value_text(slice_str("(hidden)"));
 		p->values[l->values_n++] = v;
 	}
 	l->values = p->values;

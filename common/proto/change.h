@@ -4,6 +4,7 @@
  * Reported are the rows that transactions inserted, updated and deleted, the statements that are
  * replicated as text, and the counters of AUTOINCREMENT. Entries that change no data (a new
  * leader's first entry, a barrier for digests, a change of members) are reported as one line each.
+ * Password hashes and keys in group 0 are replaced by the text "(hidden)".
  *
  * Threads: a walk belongs to one at a time.
  */

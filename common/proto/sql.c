@@ -8,6 +8,7 @@
  * steps then refuses them, instead of executing each as a transaction. */
 #define REQUEST_VERSION_STEP 2
 #define ANSWER_VERSION 1
+#define ANSWER_WITH_WAIT 2
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
@@ -161,7 +162,9 @@ int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement)
 
 void sql_answer_encode(struct buf *b, const struct sql_answer *a)
 {
-	wire_u8(b, ANSWER_VERSION);
+	wire_u8(b, a->lock_wait_us ? ANSWER_WITH_WAIT : ANSWER_VERSION);
+	if (a->lock_wait_us)
+		wire_varint(b, a->lock_wait_us);
 	wire_svarint(b, a->status);
 	wire_varint(b, a->group);
 	wire_varint(b, a->index);
@@ -182,7 +185,10 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 	struct rd r = rd_of(in);
 	struct sql_answer a = {.offset = -1};
 
-	if (rd_u8(&r) != ANSWER_VERSION)
+	uint8_t version = rd_u8(&r);
+	if (version == ANSWER_WITH_WAIT)
+		a.lock_wait_us = rd_varint(&r);
+	if (version != ANSWER_VERSION && !a.lock_wait_us)
 		return false;
 	int64_t status = rd_svarint(&r);
 	a.group = rd_varint(&r);

@@ -144,6 +144,8 @@ struct sql_answer {
 			       next min_index */
 	uint32_t leader_id; /* NOT_LEADER: the leader's id, 0: not known */
 	struct slice leader_rpc; /* NOT_LEADER: its "host:port", or empty */
+	/* Time spent waiting for locks. Agents before 0.3.0 and their clients can decode only 0. */
+	uint64_t lock_wait_us;
 	uint32_t results_n;
 	struct slice results;
 };

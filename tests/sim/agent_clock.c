@@ -53,3 +53,9 @@ void clock_format(uint64_t wall_us, char *ret_text)
 	strftime(day, sizeof day, "%Y-%m-%dT%H:%M:%S", &tm);
 	snprintf(ret_text, 25, "%.19s.%03uZ", day, (unsigned)(wall_us / 1000u % 1000u));
 }
+
+void clock_format_us(uint64_t wall_us, char *ret_text)
+{
+	clock_format(wall_us, ret_text);
+	snprintf(ret_text + 23, CLOCK_TEXT_BYTES - 23, "%03uZ", (unsigned)(wall_us % 1000u));
+}

@@ -70,6 +70,8 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 	run->again = result.more;
 	if (s->procedure)
 		procedure_sent(s);
+	else
+		query_timing_end(s, r->rows_n, false);
 	if (rc == 1)
 		s->state = SESSION_SENDS;
 	else
@@ -262,6 +264,7 @@ void answer_take(struct mysql_session *s)
 	else if (!sql_answer_decode(buf_slice(&run->answer.bytes), &a))
 		a = (struct sql_answer){.status = ERR_PROTOCOL,
 					.message = slice_str("malformed response from the node")};
+	run->timing.lock_wait_us += a.lock_wait_us;
 	if (goes_on(run, a.status)) {
 		submit_to_leader(s, run->flags);
 		return;
@@ -331,6 +334,7 @@ bool answer_take_here(struct mysql_session *s)
 	    isolation_rows_get(&a, &own))
 		return false;
 	s->state = SESSION_IDLE;
+	run->timing.lock_wait_us += a.lock_wait_us;
 	transaction_stepped(s, &a);
 	if (run->purpose == FOR_END)
 		transaction_ended(s);

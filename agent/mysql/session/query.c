@@ -141,6 +141,7 @@ void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 	}
 	s->run.again = query_has_more(s);
 	s->changes = (int64_t)affected;
+	query_timing_end(s, affected, false);
 	s->client->ok(s, affected, last_id, s->run.again);
 }
 
@@ -513,6 +514,7 @@ void query_go_on(struct mysql_session *s)
 		}
 		bool repeats = run->repeats;
 		run->repeats = false;
+		query_timing_begin(s);
 		if (s->procedure && !repeats)
 			procedure_next(s);
 		else

@@ -14,6 +14,7 @@
 #include "agent/planner/routine/results.h"
 #include "agent/planner/plan.h"
 #include "agent/request/local_api.h"
+#include "agent/mysql/session/query_timing.h"
 
 #define QUERY_TRIES_MAX 50 /* a statement may need the tables of many databases */
 
@@ -78,6 +79,7 @@ struct run {
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;
 	struct results results;
+	struct query_timing timing;
 };
 
 /* Starts the statements of `text`, which must outlive them. */

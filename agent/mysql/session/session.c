@@ -7,6 +7,7 @@
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/request/service.h"
+#include "agent/request/observe/statement_stats.h"
 
 #include <sodium.h>
 #include <stddef.h>
@@ -59,6 +60,7 @@ void session_init(struct mysql_session *s, struct shared *shared, const char *ho
 	temporaries_init(&s->temporaries, shared->advisory.process, s->id);
 	plan_init(&s->run.d);
 	s->run.at = lexer_of(slice_str(""), false);
+	buf_init(&s->run.timing.text, NORMALIZE_BYTES_MAX);
 	buf_init(&s->run.sql, shared->conf->request_bytes);
 	buf_init(&s->run.texts, 4 * shared->conf->request_bytes);
 	buf_init(&s->run.body, SQL_REQUEST_BYTES_MAX + SUBMIT_SPARE_BYTES);
@@ -68,6 +70,7 @@ void session_init(struct mysql_session *s, struct shared *shared, const char *ho
 
 bool session_abandon(struct mysql_session *s)
 {
+	query_timing_end(s, 0, true);
 	if (!s->open && !s->tried && !s->read_views.first)
 		return false;
 	atomic_store(&s->stop, false); /* it was about the client's statements */
@@ -85,6 +88,7 @@ bool session_abandon(struct mysql_session *s)
 
 void session_done(struct mysql_session *s)
 {
+	buf_done(&s->run.timing.text);
 	*(s->previous ? &s->previous->next : &s->shared->first) = s->next;
 	if (s->next)
 		s->next->previous = s->previous;
@@ -108,6 +112,8 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 	if (!s->in_transaction)
 		buf_trim(&s->read_log.entries, keep_bytes);
 	buf_trim(&run->sql, keep_bytes);
+	if (!run->timing.begun_us)
+		buf_trim(&run->timing.text, keep_bytes);
 	buf_trim(&run->texts, keep_bytes);
 	run->at = lexer_of(slice_str(""), false);
 	buf_trim(&run->d.sql, keep_bytes);
@@ -226,8 +232,10 @@ void session_error(struct mysql_session *s, unsigned number, const char *state, 
 		return;
 	warnings_add(&s->warnings, WARNING_ERROR, number, slice_str(text));
 	snprintf(s->warnings.error_state, sizeof s->warnings.error_state, "%s", state);
-	if (!load_refused(s, number, state, text))
-		s->client->error(s, number, state, text);
+	if (load_refused(s, number, state, text))
+		return;
+	query_timing_end(s, 0, true);
+	s->client->error(s, number, state, text);
 }
 
 /* --- waiting --- */

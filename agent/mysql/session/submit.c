@@ -175,6 +175,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 
 	budget_clear(&s->run.answer);
 	buf_clear(&run->body);
+	run->timing.submitted =
+		run->purpose == FOR_QUERY && !s->procedure && run->d.kind != PLAN_DATABASE;
 	run->sent_on = false;
 	sql_request_begin(&w, &run->body, &head, statements_n);
 	for (unsigned i = 0; i < statements_n; i++)

@@ -199,6 +199,16 @@ static const struct catalog *catalog_of(struct emit *m, const char *name)
 	return c;
 }
 
+bool schema_may_query(const struct schema_rows *r)
+{
+	const struct plan_session *s = r->m->c->session;
+	const struct ast *x = r->m->statement;
+	/* Other users could read rows that became part of a definition. */
+	bool stored = x && (x->kind == AST_CREATE_VIEW || x->kind == AST_CREATE_TRIGGER);
+
+	return !stored && !s->describes && s->results;
+}
+
 bool schema_admits(const struct schema_rows *r, const char *database)
 {
 	return admits(r->m, r->wish->database, slice_str(database));
@@ -296,6 +306,7 @@ void schema_write(struct schema_rows *r)
 	else if (!r->wish->one_database)
 		put_catalogs(r);
 	schema_end(r);
+	schema_sizes_end(r);
 	emit_put(m, ")");
 }
 

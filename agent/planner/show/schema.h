@@ -9,6 +9,8 @@
 
 #include "agent/planner/expr/scope.h"
 
+#include <jansson.h>
+
 #define SCHEMA_COLUMNS_MAX 64
 #define DATABASES_MAX 48 /* fewer than there are catalogs (catalogs.h) */
 
@@ -49,6 +51,8 @@ struct schema_rows {
 	uint32_t at, rows_n;
 	bool open, first; /* a row is begun, and nothing is in it yet */
 	bool shows;	  /* for SHOW, which has plain values where information_schema has SQL */
+	json_t *sizes;	  /* schema_sizes.c: those known, and the query for the others */
+	struct buf sizes_query;
 };
 
 /* --- schema_columns.c --- */
@@ -71,6 +75,8 @@ void schema_number(struct schema_rows *r, uint64_t number);
 /* --- schema.c --- */
 /* Writes the table's rows in parentheses. */
 void schema_write(struct schema_rows *r);
+/* May the session be asked to query a system table? */
+bool schema_may_query(const struct schema_rows *r);
 /* Can the query want this database? */
 bool schema_admits(const struct schema_rows *r, const char *database);
 /* Of the database's tables that are made without one; NULL: it is awaited. */
@@ -79,6 +85,9 @@ const struct my_collation *schema_collation(struct emit *m, const char *database
 bool schema_runs_there(struct schema_rows *r);
 
 /* --- the tables' rows: schema_tables.c, schema_keys.c, schema_server.c --- */
+/* The columns TABLE_ROWS to DATA_FREE. Call schema_sizes_end after the last table. */
+void schema_sizes(struct schema_rows *r, const struct catalog_table *t);
+void schema_sizes_end(struct schema_rows *r);
 /* About how many rows the table has. */
 void schema_count_rows(struct schema_rows *r, const struct catalog_table *t);
 void schema_tables(struct schema_rows *r, const struct catalog_table *t);

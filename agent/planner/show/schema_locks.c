@@ -69,13 +69,11 @@ static void put_rows(struct schema_rows *r, struct slice result)
 void schema_locks(struct schema_rows *r)
 {
 	static const struct ast request = {.kind = AST_TABLE,
+					   .at = RESULTS_LOCKS,
 					   .text = {(const uint8_t *)query, sizeof query - 1}};
 	const struct plan_session *s = r->m->c->session;
-	const struct ast *x = r->m->statement;
-	/* Other users could read rows that became part of a definition. */
-	bool stored = x && (x->kind == AST_CREATE_VIEW || x->kind == AST_CREATE_TRIGGER);
 
-	if (stored || s->describes || !s->results)
+	if (!schema_may_query(r))
 		return;
 	for (uint32_t i = 0; i < s->results->n; i++) {
 		if (s->results->all[i].at == RESULTS_LOCKS) {

@@ -6,10 +6,6 @@
 #include <string.h>
 
 #define TEXT_MAX (16u << 20)
-#define PAGE_BYTES 16384u /* of InnoDB: no table is smaller */
-/* Of a value, where sizes are estimated */
-#define TEXT_BYTES 32u
-#define NUMBER_BYTES 8u
 
 /* An estimate that costs two look-ups: rows are numbered from the first one on. */
 static void put_count(struct schema_rows *r, const struct catalog_table *t)
@@ -32,51 +28,6 @@ void schema_count_rows(struct schema_rows *r, const struct catalog_table *t)
 {
 	if (schema_next(r))
 		put_count(r, t);
-}
-
-/* What a value takes, more or less: texts are seldom as long as they may be. */
-static unsigned bytes_of(struct my_type t)
-{
-	if (my_type_text(t) || my_type_binary(t))
-		return t.length && t.length < TEXT_BYTES ? t.length : TEXT_BYTES;
-	return NUMBER_BYTES;
-}
-
-static void put_bytes(struct schema_rows *r, const struct catalog_table *t, unsigned bytes,
-		      unsigned trees)
-{
-	if (!schema_next(r))
-		return;
-	emit_printf(r->m, "%u*%u+", trees, PAGE_BYTES);
-	put_count(r, t);
-	emit_printf(r->m, "*%u/%u*%u", bytes, PAGE_BYTES, PAGE_BYTES);
-}
-
-/* The five columns behind that: bytes of a row, of all, and of the indexes, by the columns' types.
- * To measure them would mean to read the whole table. */
-static void schema_sizes(struct schema_rows *r, const struct catalog_table *t)
-{
-	unsigned row = 0, keys = 0, trees = 0;
-
-	for (uint32_t i = 0; i < t->table.columns_n; i++)
-		row += bytes_of(t->table.columns[i].type);
-	for (uint32_t i = 0; i < t->table.keys_n; i++) {
-		const struct my_key *key = &t->table.keys[i];
-		trees += key->kind != MY_PRIMARY;
-		for (uint32_t k = 0; k < key->parts_n && key->kind != MY_PRIMARY; k++)
-			keys += key->parts[k].column < t->table.columns_n
-					? bytes_of(t->table.columns[key->parts[k].column].type)
-					: TEXT_BYTES;
-	}
-	if (schema_next(r)) {
-		emit_put(r->m, "iif(");
-		put_count(r, t);
-		emit_printf(r->m, ",%u,0)", row);
-	}
-	put_bytes(r, t, row, 1);
-	schema_number(r, 0);
-	put_bytes(r, t, keys, trees);
-	schema_number(r, 0);
 }
 
 static void put_auto_increment(struct schema_rows *r, const struct catalog_table *t)
@@ -117,7 +68,6 @@ void schema_tables(struct schema_rows *r, const struct catalog_table *t)
 	schema_text(r, t->table.engine.n ? t->table.engine : slice_str("InnoDB"));
 	schema_number(r, 10);
 	schema_word(r, "Dynamic");
-	schema_count_rows(r, t);
 	schema_sizes(r, t);
 	put_auto_increment(r, t);
 	schema_skip(r, 3); /* times */
@@ -158,7 +108,6 @@ void schema_partitions(struct schema_rows *r, const struct catalog_table *t)
 	schema_text(r, r->database);
 	schema_text(r, t->table.name);
 	schema_skip(r, 9);
-	schema_count_rows(r, t);
 	schema_sizes(r, t);
 	schema_skip(r, 4);
 	schema_word(r, "");

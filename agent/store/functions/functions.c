@@ -457,5 +457,7 @@ int functions_register(sqlite3 *db, struct err *e)
 		rc = functions_register_time(db, e);
 	if (rc == 0)
 		rc = functions_register_schema(db, e);
+	if (rc == 0)
+		rc = functions_register_size(db, e);
 	return rc ? rc : functions_register_my(db, e);
 }

@@ -33,9 +33,9 @@ static void listed(struct mysql_session *s, const struct sql_answer *a)
 
 	if (a->status) {
 		answer_fail(s, a);
-	} else if (!results_keep(&run->results, RESULTS_LOCKS, &(struct my_type){0},
+	} else if (!results_keep(&run->results, run->d.tree->at, &(struct my_type){0},
 				 value_text(first_text(a)))) {
-		query_fail(s, ERR_NOMEM, "out of memory for the list of transactions");
+		query_fail(s, ERR_NOMEM, "out of memory for a table of information_schema");
 	} else {
 		run->at.p = run->at.end - run->left;
 		run->again = run->repeats = true;

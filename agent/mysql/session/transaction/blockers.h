@@ -9,8 +9,8 @@
 
 struct mysql_session;
 
-/* Runs the planner's query (agent/planner/show/schema_locks.c) and plans the statement again. If
- * the query fails, so does the statement. */
+/* Runs the planner's query (agent/planner/show/schema_locks.c, schema_sizes.c) and plans the
+ * statement again. If the query fails, so does the statement. */
 void blockers_list(struct mysql_session *s, struct slice query);
 /* Fails the statement with the message of an ERR_LOCKED. Adds the blocker's user and session if
  * they can be found, except after NOWAIT, which must not wait for other nodes either. */

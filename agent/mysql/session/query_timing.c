@@ -1,0 +1,54 @@
+#include "agent/mysql/session/query_timing.h"
+
+#include "agent/mysql/session/session.h"
+#include "agent/mysql/session/shared.h"
+#include "agent/request/observe/statement_stats.h"
+#include "agent/request/service.h"
+#include "common/clock.h"
+
+#include <string.h>
+
+static unsigned syntax_of(const struct variables *v, struct slice sql)
+{
+	bool strings = memchr(sql.p, '"', sql.n) && !plan_has_mode(v, "ANSI");
+
+	return NORMALIZE_MYSQL | (v->plain_backslash ? 0 : NORMALIZE_BACKSLASH) |
+	       (strings ? NORMALIZE_DOUBLE_QUOTES : 0);
+}
+
+void query_timing_begin(struct mysql_session *s)
+{
+	struct query_timing *t = &s->run.timing;
+	struct slice sql = {(const uint8_t *)s->run.at.p, (size_t)(s->run.at.end - s->run.at.p)};
+	char text[NORMALIZE_BYTES_MAX];
+
+	if (t->begun_us || sql.n == 0 || s->procedure || s->load ||
+	    !s->shared->conf->statement_stats)
+		return;
+	t->begun_us = clock_mono_us();
+	t->lock_wait_us = 0;
+	t->submitted = false;
+	buf_clear(&t->text);
+	buf_append(&t->text, text, normalize(sql, syntax_of(&s->variables, sql), text));
+}
+
+void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed)
+{
+	struct query_timing *t = &s->run.timing;
+
+	if (t->begun_us && t->text.len) {
+		const struct execution x = {
+			.protocol = "mysql",
+			.account = s->account,
+			.namespace = slice_str(query_database(s)),
+			.text = buf_slice(&t->text),
+			.request = {s->run.body.data, t->submitted ? s->run.body.len : 0},
+			.took_us = clock_mono_us() - t->begun_us,
+			.lock_wait_us = t->lock_wait_us,
+			.rows = rows,
+			.failed = failed};
+		statement_stats_add(s->shared->service->statements, &x);
+	}
+
+	t->begun_us = 0;
+}

@@ -1,0 +1,26 @@
+/* Measures a client's statement for the statistics (agent/request/observe/statement_stats.h).
+ *
+ * Everything until its final response belongs to it: an implicit commit, reading the catalog,
+ * the statements of a routine, a file that the client sends.
+ *
+ * Threads: the one that owns the session.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_QUERY_TIMING_H
+#define DROVER_AGENT_MYSQL_SESSION_QUERY_TIMING_H
+
+#include "common/buf.h"
+
+struct mysql_session;
+
+struct query_timing {
+	uint64_t begun_us; /* 0: nothing is being measured */
+	uint64_t lock_wait_us;
+	bool submitted;	 /* run.body is the statement's own request */
+	struct buf text; /* normalized */
+};
+
+/* Starts with the statement at run.at, unless one is being measured. */
+void query_timing_begin(struct mysql_session *s);
+void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed);
+
+#endif

@@ -1,0 +1,230 @@
+#include "agent/request/observe/change_search.h"
+
+#include "agent/request/local_api.h"
+#include "agent/request/service.h"
+#include "agent/wal/wal.h"
+#include "common/clock.h"
+#include "common/json.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SEARCH_MS 1000
+#define PAGE_ENTRIES 256
+#define LIMIT_MAX 10000
+#define FOUND_BYTES_MAX (4u << 20)
+#define LINE_BYTES_MAX 8192 /* a larger change is reported without its values */
+
+struct search {
+	const struct sight *who;
+	const json_t *query;
+	const char *table, *key, *op, *since, *until;
+	uint32_t group;
+	struct change_walk *walk;
+	uint64_t before; /* the end of the current page */
+	uint64_t oldest_us;
+	size_t limit, found_bytes;
+	json_t *page; /* its newest `limit` matches, oldest first */
+	char namespace[SQL_NAMESPACE_MAX];
+	struct buf scratch, line;
+};
+
+static const char *namespace_name(void *ctx, uint64_t id)
+{
+	struct search *s = ctx;
+
+	if (s->group == 0)
+		return "(meta)";
+	return local_namespace_name(s->who->service, id, s->namespace) ? s->namespace : NULL;
+}
+
+static bool equals(struct slice name, const char *text, size_t n)
+{
+	return name.n == n && n > 0 && strncasecmp((const char *)name.p, text, n) == 0;
+}
+
+static bool value_is(struct value v, const char *text)
+{
+	char *end;
+
+	if (v.type == VALUE_INT)
+		return strtoll(text, &end, 10) == v.i && !*end && end > text;
+	if (v.type == VALUE_REAL)
+		return strtod(text, &end) == v.r && !*end && end > text;
+	return v.type != VALUE_NULL && slice_eq(v.s, slice_str(text));
+}
+
+/* "7" is the value of any key column, "name=7" that of this column. */
+static bool column_matches(const char *key, struct slice name, struct value v, bool is_key)
+{
+	size_t n = strcspn(key, "=");
+
+	return (is_key && value_is(v, key)) ||
+	       (key[n] && equals(name, key, n) && value_is(v, key + n + 1));
+}
+
+static bool key_matches(const char *key, const struct change_line *l)
+{
+	const struct record *r = l->record;
+
+	if (!r || !r->table)
+		return false;
+	bool match = r->table->rowid_name.n &&
+		     (column_matches(key, r->table->rowid_name, value_int(r->rowid), true) ||
+		      (r->kind == RECORD_UPDATE &&
+		       column_matches(key, r->table->rowid_name, value_int(r->new_rowid), true)));
+	for (const struct record_value *v = l->values; v && v < l->values + l->values_n; v++)
+		match |= column_matches(key, record_table_column(r->table, v->column), v->value,
+					change_is_key(r, v));
+	return match;
+}
+
+static bool matches(const struct search *s, const struct change_line *l)
+{
+	const json_t *words = json_object_get(s->query, "words");
+	char name[512], time[CLOCK_TEXT_BYTES];
+
+	/* AUTOINCREMENT counters would take the place of every other change. */
+	if (!l->namespace ||
+	    (s->op[0] ? strcasecmp(s->op, l->op) != 0 : strcmp(l->op, "sequence") == 0))
+		return false;
+	snprintf(name, sizeof name, "%s.%.*s", l->namespace, (int)l->table.n,
+		 l->table.n ? (const char *)l->table.p : "");
+	if (s->table[0] && !equals(l->table, s->table, strlen(s->table)) &&
+	    strcasecmp(name, s->table) != 0)
+		return false;
+	for (size_t i = 0; i < json_array_size(words); i++) {
+		const char *word = json_string_value(json_array_get(words, i));
+		if (!word || (!strcasestr(name, word) && !strcasestr(l->op, word)))
+			return false;
+	}
+
+	if (s->key[0] && !key_matches(s->key, l))
+		return false;
+	clock_format(l->hlc_us, time);
+	return strncmp(time, s->since, strlen(s->since)) >= 0 &&
+	       strncmp(time, s->until, strlen(s->until)) <= 0;
+}
+
+static int take_change(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct search *s = ctx;
+
+	if (l->hlc_us && (!s->oldest_us || l->hlc_us < s->oldest_us))
+		s->oldest_us = l->hlc_us;
+	if (!matches(s, l))
+		return 0;
+	buf_clear(&s->line);
+	change_json_line(&s->line, l);
+	json_t *change = json_loadb((const char *)s->line.data, s->line.len, JSON_ALLOW_NUL, NULL);
+	if (s->line.len > LINE_BYTES_MAX) {
+		json_object_del(change, "values");
+		json_object_del(change, "after");
+		json_object_set_new(change, "omitted", json_true());
+	}
+
+	s->found_bytes += s->line.len;
+	if (json_array_append_new(s->page, change))
+		return err_set(e, ERR_NOMEM, "no memory for entry %" PRIu64, l->entry->index);
+	if (json_array_size(s->page) > s->limit)
+		json_array_remove(s->page, 0);
+	return 0;
+}
+
+static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
+{
+	struct search *s = ctx;
+	struct log_entry seen = *entry;
+
+	if (entry->index >= s->before)
+		return 0;
+	int rc = sight_entry(s->who, s->group, &seen, &s->scratch, e);
+	return rc ? rc : change_walk_entry(s->walk, &seen, take_change, s, e);
+}
+
+/* Searches the entries from `from` up to s->before. */
+static int search_page(struct search *s, uint64_t from, json_t *changes, struct err *e)
+{
+	int rc = 0;
+
+	for (uint64_t at = from, last = 0; rc == 0 && at < s->before && at > last;) {
+		last = at;
+		rc = local_log(s->who->service, s->group, at, take_entry, s, &at, e);
+	}
+
+	for (size_t i = json_array_size(s->page); i-- > 0; s->limit--)
+		json_array_append(changes, json_array_get(s->page, i));
+	json_array_clear(s->page);
+	s->before = from;
+	return rc;
+}
+
+static int search_pages(struct search *s, json_t **ret_result, struct err *e)
+{
+	uint64_t deadline_ms = clock_mono_ms() + SEARCH_MS, end = s->before;
+	char oldest[CLOCK_TEXT_BYTES] = "";
+	json_t *changes = json_array();
+	bool complete = false;
+	int rc = 0;
+
+	/* Pages begin small, since the entries may be large. */
+	for (uint64_t n = 8; rc == 0 && s->limit > 0 && s->found_bytes < FOUND_BYTES_MAX &&
+			     clock_mono_ms() < deadline_ms;
+	     n = n < PAGE_ENTRIES ? 2 * n : n) {
+		struct wal_group_state log;
+		wal_group(s->who->service->wal, s->group, &log);
+		complete = s->before <= log.first_index ||
+			   (oldest[0] && strncmp(oldest, s->since, strlen(s->since)) < 0);
+		if (complete)
+			break;
+		rc = search_page(s,
+				 s->before > log.first_index + n ? s->before - n : log.first_index,
+				 changes, e);
+		if (s->oldest_us)
+			clock_format(s->oldest_us, oldest);
+	}
+
+	if (rc == 0)
+		*ret_result = json_pack("{s:O,s:I,s:s,s:I,s:b}", "changes", changes, "searched",
+					(json_int_t)(end - s->before), "oldest", oldest, "before",
+					(json_int_t)s->before, "complete", complete);
+	json_decref(changes);
+	return rc;
+}
+
+int change_search(const struct sight *who, const json_t *query, json_t **ret_result, struct err *e)
+{
+	struct search s = {.who = who,
+			   .query = query,
+			   .table = json_field_text(query, "table"),
+			   .key = json_field_text(query, "key"),
+			   .op = json_field_text(query, "op"),
+			   .since = json_field_text(query, "since"),
+			   .until = json_field_text(query, "until"),
+			   .group = json_field_count32(query, "group"),
+			   .before = json_field_count(query, "before"),
+			   .limit = json_field_count32(query, "limit")};
+
+	if (s.group >= who->service->groups_n || s.limit == 0 || s.limit > LIMIT_MAX)
+		return err_set(e, ERR_INVALID, "no such group, or the limit is not 1 to %d",
+			       LIMIT_MAX);
+	uint64_t applied = local_applied(who->service, s.group);
+	if (s.before == 0 || s.before > applied)
+		s.before = applied + 1;
+	int rc = change_walk_new(
+		&s.walk,
+		&(struct change_scope){.group = s.group, .name = namespace_name, .ctx = &s}, e);
+	if (rc)
+		return rc;
+	s.page = json_array();
+	buf_init(&s.scratch, SIGHT_BYTES_MAX);
+	buf_init(&s.line, 16 * (size_t)SIGHT_BYTES_MAX);
+	rc = search_pages(&s, ret_result, e);
+	buf_done(&s.line);
+	buf_done(&s.scratch);
+	json_decref(s.page);
+	change_walk_free(s.walk);
+	return rc;
+}
