@@ -4,6 +4,7 @@
 #include "common/latch.h"
 #include "console/cluster/members.h"
 #include "console/cli/cli.h"
+#include "console/cluster/trouble.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -429,8 +430,14 @@ json_t *cluster_json(const struct cluster_view *view)
 {
 	json_t *nodes = json_array();
 
-	for (uint32_t i = 0; i < view->n; i++)
-		json_array_append_new(nodes, node_json(&view->nodes[i]));
+	for (uint32_t i = 0; i < view->n; i++) {
+		json_t *node = node_json(&view->nodes[i]);
+		char text[TROUBLE_TEXT_MAX];
+		json_object_set_new(node, "trouble",
+				    trouble_of(view, &view->nodes[i], text)[0] ? json_string(text)
+									       : json_null());
+		json_array_append_new(nodes, node);
+	}
 	return json_pack("{s:s,s:s,s:o}", "cluster_id", view->conf->id, "health",
 			 health_name(view->health), "nodes", nodes);
 }

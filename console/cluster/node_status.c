@@ -178,8 +178,10 @@ void node_status_take(struct node_status *s, const json_t *status)
 		s->retries = json_field_count32(replication, "retries");
 		snprintf(s->error, sizeof s->error, "%s", json_field_text(replication, "error"));
 	}
-	if (log)
+	if (log) {
 		s->has_no_room = json_is_false(json_object_get(log, "room"));
+		s->sync_p50_us = json_field_count32(log, "sync_us_p50");
+	}
 	if (problems)
 		s->problems = json_array_size(problems) ? problems : NULL;
 	/* It changes seldom, and samples share it then. */

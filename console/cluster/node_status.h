@@ -57,6 +57,7 @@ struct node_status {
 	uint32_t retries;
 	char error[160];	/* why a replica follows no node; "" */
 	bool has_no_room;	/* the log cannot grow */
+	uint32_t sync_p50_us;	/* of the log, recently */
 	const json_t *problems; /* borrowed; NULL: none, or the agent is too old to report any */
 	const json_t *files;	/* borrowed; NULL: the agent is too old to keep files */
 	uint32_t groups_n, links_n, faults_n;

@@ -78,7 +78,8 @@ bool node_is_impaired(const struct cluster_node *node)
 		const char *kind = json_field_text(p, "kind");
 		if (strcmp(json_field_text(p, "grade"), "note") != 0 &&
 		    strcmp(kind, "backup") != 0 && strcmp(kind, "diverged") != 0 &&
-		    strcmp(kind, "data_suspect") != 0 && strcmp(kind, "agent_ini") != 0)
+		    strcmp(kind, "data_suspect") != 0 && strcmp(kind, "agent_ini") != 0 &&
+		    strcmp(kind, "link_slow") != 0)
 			return true;
 	}
 	return false;
@@ -89,8 +90,7 @@ bool node_has_problem(const struct cluster_node *node, const char *kind)
 	return has(node, "kind", kind);
 }
 
-/* "disk_full" as "disk full" */
-static void put_kind(struct text *t, const char *kind)
+void problems_put_kind(struct text *t, const char *kind)
 {
 	for (; *kind; kind++)
 		text_put(t, "%c", *kind == '_' ? ' ' : *kind);
@@ -106,13 +106,16 @@ unsigned problems_put(struct text *t, const struct cluster_view *view)
 		unsigned n = 0;
 		for (size_t k = 0; k < json_array_size(list); k++) {
 			const json_t *at = json_array_get(list, k);
-			if (strcmp(json_field_text(at, "grade"), "note") == 0)
+			if (strcmp(json_field_text(at, "grade"), "note") == 0 ||
+			    (k > 0 &&
+			     json_equal(json_object_get(at, "kind"),
+					json_object_get(json_array_get(list, k - 1), "kind"))))
 				continue;
 			if (n++ == 0)
 				text_put(t, "%s %s: ", nodes ? "," : ";", node->conf->name);
 			else
 				text_put(t, " and ");
-			put_kind(t, json_field_text(at, "kind"));
+			problems_put_kind(t, json_field_text(at, "kind"));
 		}
 		nodes += n > 0;
 	}

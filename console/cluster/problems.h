@@ -13,10 +13,12 @@ void cluster_settle_lag(struct cluster_view *view);
 
 /* "stops": the node cannot do its work; "warns": it works, but the cluster is degraded; "note". */
 bool node_has_grade(const struct cluster_node *node, const char *grade);
-/* Does it have a problem above a note, other than the backup or diverged data? */
+/* Does it have a problem above a note, other than the backup, a slow link or diverged data? */
 bool node_is_impaired(const struct cluster_node *node);
 bool node_has_problem(const struct cluster_node *node, const char *kind);
 
+/* Appends "disk_full" as "disk full". */
+void problems_put_kind(struct text *t, const char *kind);
 /* Appends "; n2: disk full, n3: clock", without notes. Returns how many nodes have problems. */
 unsigned problems_put(struct text *t, const struct cluster_view *view);
 /* Prints each problem and note with its details, and the remedy on a line of its own. */

@@ -8,6 +8,7 @@
 #include "console/cluster/status_replicas.h"
 #include "console/cluster/status_upkeep.h"
 #include "console/text/output.h"
+#include "console/cluster/trouble.h"
 
 #include <string.h>
 
@@ -191,14 +192,25 @@ static bool is_wide(const struct cluster_view *view)
 	return NUMBERS_WIDTH + widest <= output_columns(stdout);
 }
 
-static struct table *wide_table(void)
+static bool has_trouble(const struct cluster_view *view)
 {
-	static struct column
-		columns[NODE_COLUMNS + COUNT(address_columns)]; /* must outlive the table */
+	char text[TROUBLE_TEXT_MAX];
+
+	for (uint32_t i = 0; i < view->n; i++)
+		if (trouble_of(view, &view->nodes[i], text)[0])
+			return true;
+	return false;
+}
+
+/* more: at most as many columns as address_columns. */
+static struct table *table_with(const struct column *more, size_t n)
+{
+	/* It must outlive the table. */
+	static struct column columns[NODE_COLUMNS + COUNT(address_columns)];
 
 	memcpy(columns, node_columns, NODE_COLUMNS * sizeof columns[0]);
-	memcpy(columns + NODE_COLUMNS, address_columns, sizeof address_columns);
-	return table_new(columns, COUNT(columns));
+	memcpy(columns + NODE_COLUMNS, more, n * sizeof *more);
+	return table_new(columns, NODE_COLUMNS + n);
 }
 
 static void node_row(struct table *t, enum output form, const struct cluster_view *view,
@@ -383,8 +395,11 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 		output_json(f, root);
 		return;
 	}
-	bool tsv = cli->output == OUTPUT_TSV, wide = !tsv && !groups && is_wide(view);
-	t = wide     ? wide_table()
+	bool tsv = cli->output == OUTPUT_TSV, trouble = !tsv && !groups && has_trouble(view);
+	bool wide = !tsv && !groups && !trouble && is_wide(view);
+	char text[TROUBLE_TEXT_MAX];
+	t = trouble  ? table_with(&(struct column){"trouble", "PROBLEM", ALIGN_LEFT}, 1)
+	    : wide   ? table_with(address_columns, COUNT(address_columns))
 	    : groups ? table_new(group_columns, tsv ? COUNT(group_columns) : GROUP_COLUMNS)
 		     : table_new(node_columns, tsv ? COUNT(node_columns) : NODE_COLUMNS);
 	for (uint32_t i = 0; t && i < view->n; i++) {
@@ -392,6 +407,9 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 			group_rows(t, cli->output, view, &view->nodes[i]);
 		else
 			node_row(t, cli->output, view, &view->nodes[i], wide);
+		if (trouble)
+			table_cell(t, TINT_WARN, "%s",
+				   trouble_of(view, &view->nodes[i], text)[0] ? text : "-");
 	}
 	if (t)
 		table_print(t, f, cli->output, cli->color, eol);

@@ -235,7 +235,7 @@ static int run_cert(struct cli *cli)
 		return cli_usage(cli, "unknown subcommand '%s'; use list, issue, renew or revoke",
 				 what);
 	if (cli->dry_run)
-		return cli_usage(cli, "%s has no dry run", what);
+		return cli_usage(cli, "%s" CLI_NO_DRY_RUN, what);
 	if (cli_duration_ms(cli, "for") < 60000 || cli_duration_ms(cli, "for") / 1000 > 10 * CERT_S)
 		return cli_usage(cli, "--for must be 1m to 87600h");
 	if (!word)
@@ -263,6 +263,7 @@ const struct command command_cert = {
 		"Issuing a cluster's first certificate also creates its CA; then stop and start "
 		"all agents, because agents with and without TLS cannot communicate.",
 	.flags = flags,
+	.reads = "list",
 	.run = run_cert,
 };
 

@@ -13,7 +13,8 @@ extern const struct command command_backup, command_restore, command_snapshot;
 extern const struct command command_user, command_config, command_cert, command_key,
 	command_sessions;
 extern const struct command command_demo, command_test, command_load, command_fs;
-extern const struct command command_pod;
+extern const struct command command_top, command_data, command_search, command_report;
+extern const struct command command_pod, command_observe;
 
 /* In the order of --help, which follows the life of a cluster. */
 const struct command *const commands[] = {
@@ -35,6 +36,8 @@ const struct command *const commands[] = {
 	&command_fault,
 	&command_status,
 	&command_logs,
+	&command_search,
+	&command_report,
 	&command_shell,
 	&command_config,
 	&command_member,
@@ -43,6 +46,8 @@ const struct command *const commands[] = {
 	&command_cert,
 	&command_key,
 	&command_sessions,
+	&command_top,
+	&command_data,
 	&command_sql,
 	&command_wal,
 	&command_backup,
@@ -61,6 +66,8 @@ const struct command *const commands[] = {
 	&command_completion,
 	/* For Pods of Kubernetes: */
 	&command_pod,
+	/* For the console: */
+	&command_observe,
 	NULL,
 };
 

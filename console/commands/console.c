@@ -4,8 +4,7 @@
 #include "console/ui/app.h"
 
 static const struct flag console_flags[] = {
-	{"view", 0, FLAG_TEXT, "nodes|dashboard|raft|latency|logs|wal|events|sql|load|files", NULL,
-	 "initial view (default: the last one used)"},
+	{"view", 0, FLAG_TEXT, CONF_VIEWS, NULL, "initial view (default: the last one used)"},
 	{"record", 0, FLAG_TEXT, "FILE", NULL,
 	 "record the session in a new file for 'drover replay'"},
 	{"read-only", 0, FLAG_BOOL, NULL, NULL, "refuse every command that changes the cluster"},
@@ -39,8 +38,7 @@ const struct command command_console = {
 
 static const struct flag replay_flags[] = {
 	{"script", 0, FLAG_BOOL, NULL, NULL, "print the recorded commands as a shell script"},
-	{"view", 0, FLAG_TEXT, "nodes|dashboard|raft|latency|logs|wal|events|sql|load|files", NULL,
-	 "initial view (default: the last one used)"},
+	{"view", 0, FLAG_TEXT, CONF_VIEWS, NULL, "initial view (default: the last one used)"},
 	{"theme", 0, FLAG_TEXT, "dark|light|contrast|mono", NULL, "colours"},
 	{"ascii", 0, FLAG_BOOL, NULL, NULL, "draw with ASCII characters only"},
 	{0},

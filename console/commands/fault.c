@@ -272,7 +272,7 @@ static int run_fault(struct cli *cli)
 	if (strcmp(what, "clear") != 0)
 		return cli_usage(cli, "unknown subcommand '%s'; use add, list or clear", what);
 	if (cli->dry_run)
-		return cli_usage(cli, "clear has no dry run; use 'drover fault list'");
+		return cli_usage(cli, "clear" CLI_NO_DRY_RUN "; use 'drover fault list'");
 	cli->argc--;
 	cli->argv++;
 	return command_heal.run(cli);

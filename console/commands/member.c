@@ -364,7 +364,7 @@ static int run_member(struct cli *cli)
 	if (strcmp(what, "list") == 0)
 		return member_answer_list(cli);
 	if (strcmp(what, "token") == 0)
-		return member_token(cli);
+		return cli->dry_run ? cli_usage(cli, "token" CLI_NO_DRY_RUN) : member_token(cli);
 	if (strcmp(what, "add") != 0 && strcmp(what, "promote") != 0 &&
 	    strcmp(what, "demote") != 0 && strcmp(what, "remove") != 0)
 		return cli_usage(

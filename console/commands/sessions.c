@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define NODE_MS 2000 /* a node that hangs must not hold up the list for long */
+
 static const struct column columns[] = {
 	{"node", "NODE", ALIGN_LEFT},
 	{"id", "ID", ALIGN_RIGHT},
@@ -122,7 +124,8 @@ static int list(struct cli *cli)
 	for (uint32_t i = 0; i < cli->conf->nodes_n; i++) {
 		const struct conf_node *node = &cli->conf->nodes[i];
 		const struct query q = {.node = node->id,
-					.sql = "SELECT * FROM system.sessions ORDER BY id"};
+					.sql = "SELECT * FROM system.sessions ORDER BY id",
+					.timeout_ms = NODE_MS};
 		json_t *rows = NULL;
 		int failed = query_run(cli, &q, &rows, &e);
 		if (failed) {
@@ -168,6 +171,27 @@ static int list(struct cli *cli)
 	return rc ? EXIT_UNREACHABLE : EXIT_DONE;
 }
 
+/* The dry run of kill. table: of `system`. */
+static int describe(struct cli *cli, uint32_t node, const char *table, unsigned long long id)
+{
+	const char *what = node ? "session" : "transaction";
+	struct err e = {0};
+	char sql[100];
+	json_t *rows;
+
+	snprintf(sql, sizeof sql, "SELECT * FROM system.%s WHERE id = %llu", table, id);
+	if (query_run(cli, &(struct query){.node = node, .sql = sql}, &rows, &e))
+		return cli_fail(cli, &e);
+	const json_t *row = json_array_get(rows, 0);
+	if (row)
+		printf("would end %s %llu of user '%s' and roll back its uncommitted changes\n",
+		       what, id, json_field_text(row, "user"));
+	else
+		err_set(&e, ERR_NOT_FOUND, "there is no %s %llu; see 'drover sessions'", what, id);
+	json_decref(rows);
+	return e.code ? cli_fail(cli, &e) : EXIT_DONE;
+}
+
 static int end_one(struct cli *cli)
 {
 	struct node_set set;
@@ -183,6 +207,8 @@ static int end_one(struct cli *cli)
 		return cli_fail(cli, &e);
 	if (set.n != 1)
 		return cli_usage(cli, "name exactly one node");
+	if (cli->dry_run)
+		return describe(cli, set.nodes[0]->id, "sessions", id);
 	if (!cli_confirm(cli, "End session %llu of %s?", id, set.nodes[0]->name))
 		return EXIT_REFUSED;
 	snprintf(sql, sizeof sql, "KILL SESSION %llu", id);
@@ -200,6 +226,8 @@ static int end_transaction(struct cli *cli)
 
 	if (*end || end == cli->argv[1])
 		return cli_usage(cli, "'%s' is not a transaction id", cli->argv[1]);
+	if (cli->dry_run)
+		return describe(cli, 0, "transactions", id);
 	if (!cli_confirm(cli, "End transaction %llu?", id))
 		return EXIT_REFUSED;
 	snprintf(sql, sizeof sql, "CLUSTER KILL TRANSACTION %llu", id);
@@ -215,8 +243,7 @@ static int run_sessions(struct cli *cli)
 		return list(cli);
 	if (strcmp(cli->argv[0], "kill") != 0 || cli->argc < 2)
 		return cli_usage(cli, "usage: sessions [kill NODE ID | kill TRANSACTION]");
-	if (cli->dry_run)
-		return cli_usage(cli, "kill has no dry run");
+
 	return cli->argc == 2 ? end_transaction(cli) : end_one(cli);
 }
 
@@ -231,5 +258,6 @@ const struct command command_sessions = {
 		"on every node, then the open transactions of all protocols and who blocks them "
 		"(not in TSV). 'kill NODE ID' closes a connection and cancels its work on that "
 		"node. 'kill TRANSACTION' rolls a transaction back and closes its session.",
+	.reads = "",
 	.run = run_sessions,
 };

@@ -368,7 +368,7 @@ static int run_user(struct cli *cli)
 				 "drop or export",
 				 what);
 	if (cli->dry_run)
-		return cli_usage(cli, "%s has no dry run", what);
+		return cli_usage(cli, "%s" CLI_NO_DRY_RUN, what);
 	if (cli->argc != verbs[i].arguments && !(i == 3 && cli->argc == 4))
 		return cli_usage(cli, "usage: user %s %s", what, verbs[i].usage);
 	if (i == 0 && cli_flag(cli, "password") && !create_format(cli))
@@ -389,6 +389,11 @@ static int run_user(struct cli *cli)
 	return rc ? cli_fail(cli, &e) : EXIT_DONE;
 }
 
+static bool asks_password(const struct cli *cli)
+{
+	return strcmp(cli->argv[0], "passwd") == 0 || cli_flag(cli, "password");
+}
+
 const struct command command_user = {
 	.name = "user",
 	.arguments = "list|add|passwd|grant|revoke|drop|export [NAME [NAMESPACE [ROLE]]]",
@@ -404,5 +409,7 @@ const struct command command_user = {
 		   "'export FILE' writes such users and their password hashes as a script for "
 		   "another cluster; directory and continuous backups include them too.",
 	.flags = flags,
+	.reads = "list",
+	.asks_password = asks_password,
 	.run = run_user,
 };

@@ -190,6 +190,9 @@ void control_look_all(const struct conf_node *const *nodes, size_t n,
 		      struct control_look *ret_looks)
 {
 	control_each(nodes, n, look_one, &(struct looking){nodes, ret_looks});
+	for (size_t i = 0; i < n; i++)
+		if (nodes[i]->control == CONF_CONTROL_SSH && ret_looks[i].state == CONTROL_UNKNOWN)
+			ret_looks[i].lacks = CONTROL_LACKS_HOST;
 }
 
 bool control_wait(const struct conf_node *node, unsigned states, uint64_t timeout_ms)

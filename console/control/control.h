@@ -32,6 +32,7 @@ enum control_lacks {
 	CONTROL_LACKS_START,   /* the host was restarted, and the agent was not started since */
 	CONTROL_LACKS_FILES,
 	CONTROL_LACKS_NETWORK, /* its container runs, but was cut off from the cluster's network */
+	CONTROL_LACKS_HOST,    /* ssh does not reach its host; only from control_look_all */
 };
 
 struct control_look {

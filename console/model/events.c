@@ -10,12 +10,13 @@
 #include <string.h>
 
 #define TEXT_MAX 400
+#define ELECTIONS_US 3000000u /* elections within this time are one event */
 
 const char *event_kind_name(enum event_kind kind)
 {
 	static const char *const names[EVENT_KINDS] = {
-		"election", "leader", "up",	"down",	    "paused", "unreachable",
-		"fault",    "healed", "member", "snapshot", "command"};
+		"election", "leader", "up",	"down",	    "paused",  "unreachable",
+		"fault",    "healed", "member", "snapshot", "command", "problem"};
 
 	return names[kind];
 }
@@ -33,9 +34,9 @@ void events_add(struct model *m, const struct event *what, const char *fmt, ...)
 	if (!event)
 		return;
 	*event = *what;
-	event->at_us = m->end_us;
+	event->at_us = what->at_us ? what->at_us : m->end_us;
 	event->text = memcpy(event + 1, text, size);
-	ring_push(&m->events, event->at_us, event, sizeof *event + size);
+	ring_insert(&m->events, event->at_us, event, sizeof *event + size);
 }
 
 size_t model_events(const struct model *m)
@@ -119,19 +120,25 @@ static void compare_group(struct model *m, const struct track *t, const struct g
 		return;
 	group_label(now->group, label, sizeof label);
 	if (leader && now->term > told->led) {
-		what.kind = EVENT_LEADER;
 		if (told->seen)
-			events_add(m, &what, "%s leads %s in term %llu", model_node_name(m, leader),
-				   label, (unsigned long long)now->term);
+			failovers_add(m, &(struct takeover){.at_us = m->end_us,
+							    .term = now->term,
+							    .group = now->group,
+							    .leader = leader,
+							    .from = told->leader});
+		told->leader = leader;
 		told->led = told->elected = now->term;
 	} else if (!leader && now->term > told->elected &&
 		   (now->role == ROLE_CANDIDATE || now->term > told->term)) {
 		what.kind = EVENT_ELECTION;
 		what.node = now->role == ROLE_CANDIDATE ? t->node.id : 0;
-		if (told->seen && what.node)
+		bool is_news = told->seen && m->end_us >= m->election_us + ELECTIONS_US;
+		if (is_news)
+			m->election_us = m->end_us;
+		if (is_news && what.node)
 			events_add(m, &what, "%s is a candidate for %s in term %llu", t->node.name,
 				   label, (unsigned long long)now->term);
-		else if (told->seen)
+		else if (is_news)
 			events_add(m, &what, "%s elects a leader in term %llu", label,
 				   (unsigned long long)now->term);
 		told->elected = now->term;

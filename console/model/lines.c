@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void lines_take(struct model *m, uint32_t node, const json_t *log)
+void lines_take(struct model *m, uint32_t node, const json_t *log, bool keep)
 {
 	const json_t *text = json_object_get(log, "line");
 	size_t size = json_string_length(text) + 1;
@@ -35,7 +35,14 @@ void lines_take(struct model *m, uint32_t node, const json_t *log)
 	l->part = parts.part;
 	l->part_n = parts.part_n;
 	l->text = parts.text;
-	ring_push(&m->lines, m->end_us, l, sizeof *l + size);
+	logged_events_take(m, l);
+	if (!keep) {
+		free(l);
+		return;
+	}
+	bool past = l->at_us < m->opened_us;
+	m->past_version += past;
+	ring_insert(&m->lines, past ? l->at_us : m->end_us, l, sizeof *l + size);
 }
 
 uint64_t model_lines_first(const struct model *m)

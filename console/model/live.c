@@ -38,8 +38,10 @@ struct live_node {
 	bool cut_off;
 	bool looked;
 	bool has_news;
-	uint64_t silent_ms; /* time since which it should have answered, but did not */
-	uint64_t told_ms;   /* time of its last report */
+	uint64_t silent_ms;	      /* time since which it should have answered, but did not */
+	uint64_t told_ms;	      /* time of its last report */
+	struct control_look over_ssh; /* valid if `probed` */
+	bool silent, probed;
 	/* Written by the network's threads, so protected by live's lock: */
 	bool heard; /* the first attempt to connect has succeeded or failed */
 	bool up;
@@ -61,6 +63,7 @@ struct live {
 	bool wants_entries;
 	json_int_t members_index;
 	bool has_cluster_news;
+	uint64_t opened_ms;
 	uint64_t look_ms, file_ms; /* time of the next check */
 	pthread_mutex_t lock;
 	uint32_t nodes_n;
@@ -194,23 +197,6 @@ static void read_file(struct live *l)
 	l->conf_time = st.st_mtim;
 }
 
-static json_t *cluster_of(const struct live *l)
-{
-	static const char *const roles[] = {"voter", "learner", "replica"};
-	json_t *nodes = json_array();
-
-	for (uint32_t i = 0; i < l->conf->nodes_n; i++) {
-		const struct conf_node *n = &l->conf->nodes[i];
-		if (!n->removed)
-			json_array_append_new(nodes,
-					      json_pack("{s:i,s:s,s:s,s:s,s:s}", "id", (int)n->id,
-							"name", n->name, "role", roles[n->role],
-							"peer", n->peer, "rpc", n->rpc));
-	}
-	return json_pack("{s:s,s:i,s:o}", "id", l->conf->id, "shards", (int)l->conf->shards,
-			 "nodes", nodes);
-}
-
 static void see(struct live_node *node, enum node_state state, pid_t pid, const char *why)
 {
 	if (node->looked && node->state == state && node->pid == pid && strcmp(node->why, why) == 0)
@@ -248,6 +234,29 @@ static void look_at_container(struct live_node *node, uint64_t now_ms, const cha
 		rpc_conn_nudge(node->conn);
 }
 
+/* Only while a node is silent does the caller look at it over ssh (live_probed). Returns false if
+ * that has shown nothing yet. */
+static bool look_over_ssh(struct live_node *node, uint64_t now_ms, bool up, const char *lost)
+{
+	const struct control_look *look = &node->over_ssh;
+
+	node->silent = up && node->told_ms ? now_ms - node->told_ms >= QUIET_MS
+					   : lost[0] || now_ms - node->live->opened_ms >= QUIET_MS;
+	node->probed &= node->silent;
+	if (!node->probed)
+		return false;
+	if (look->state == CONTROL_DOWN)
+		see(node, NODE_DOWN, 0, "");
+	else if (look->state == CONTROL_PAUSED)
+		see(node, NODE_PAUSED, look->pid, "");
+	else
+		see(node, NODE_UNREACHABLE, 0,
+		    look->lacks == CONTROL_LACKS_HOST ? "its host does not respond" : lost);
+	if (node->conn && look->state == CONTROL_RUNNING)
+		rpc_conn_nudge(node->conn);
+	return true;
+}
+
 static void look_at(struct live_node *node, uint64_t now_ms)
 {
 	struct control_look look = {.state = CONTROL_UNKNOWN};
@@ -261,8 +270,8 @@ static void look_at(struct live_node *node, uint64_t now_ms)
 		look_at_container(node, now_ms, lost);
 		return;
 	}
-	/* Over ssh this could block the caller, who draws the screen. For those nodes only the
-	 * connection tells the state. */
+	if (node->conf->control == CONF_CONTROL_SSH && look_over_ssh(node, now_ms, up, lost))
+		return;
 	if (node->conf->control == CONF_CONTROL_LOCAL)
 		control_of(node->conf)->look(node->conf, &look);
 	if (look.state != CONTROL_RUNNING || up)
@@ -300,6 +309,8 @@ static json_t *look_of(const struct live_node *node)
 		json_object_set_new(o, "pid", json_integer(node->pid));
 	if (node->why[0])
 		json_object_set_new(o, "why", json_string(node->why));
+	if (node->probed && node->over_ssh.lacks == CONTROL_LACKS_HOST)
+		json_object_set_new(o, "no_host", json_true());
 	if (node->cut_off)
 		json_object_set_new(o, "cut_off", json_true());
 	return o;
@@ -329,17 +340,7 @@ static void look_at_logs(struct live *l)
 
 static json_t *line_of(const char *text, size_t n)
 {
-	json_t *line = json_stringn(text, n);
-	struct buf b;
-
-	/* After a crash a line may contain invalid text. */
-	if (!line) {
-		buf_init(&b, 3 * n + 1);
-		utf8_repair(&b, slice_of(text, n));
-		line = json_stringn((const char *)b.data, b.len);
-		buf_done(&b);
-	}
-	return json_pack("{s:o}", "line", line);
+	return json_pack("{s:o}", "line", json_text(slice_of(text, n)));
 }
 
 static bool next_line(struct live *l, struct news *ret_news)
@@ -428,7 +429,7 @@ static bool next_look(struct live *l, struct news *ret_news)
 	if (l->has_cluster_news) {
 		l->has_cluster_news = false;
 		r.kind = NEWS_CLUSTER;
-		r.of = cluster_of(l);
+		r.of = news_cluster(l->conf);
 		*ret_news = r;
 		return true;
 	}
@@ -487,6 +488,28 @@ uint32_t live_tick(struct live *l)
 	return LOOK_MS;
 }
 
+size_t live_silent(const struct live *l, const char **ret_names)
+{
+	size_t n = 0;
+
+	for (uint32_t i = 0; i < l->nodes_n; i++)
+		if (l->nodes[i].silent && !l->nodes[i].conf->removed)
+			ret_names[n++] = l->nodes[i].conf->name;
+	return n;
+}
+
+void live_probed(struct live *l, const struct news *look)
+{
+	struct live_node *node = node_by_id(l, look->node);
+
+	if (!node)
+		return;
+	node->probed = true;
+	node->over_ssh = (struct control_look){json_field_count32(look->of, "state"),
+					       (pid_t)json_field_count32(look->of, "pid"),
+					       json_field_count32(look->of, "lacks")};
+}
+
 int live_fd(const struct live *l)
 {
 	return mailbox_fd(l->mailbox);
@@ -512,6 +535,7 @@ int live_new(struct live **ret_live, struct cli *cli, struct err *e)
 	if (!l)
 		return err_set(e, ERR_NOMEM, "no memory to watch the cluster");
 	pthread_mutex_init(&l->lock, NULL);
+	l->opened_ms = clock_mono_ms();
 	l->hub = cli->hub;
 	l->conf = malloc(sizeof *l->conf);
 	l->logs = log_merge_new(&all);

@@ -35,4 +35,9 @@ bool live_next(struct live *l, struct news *ret_news);
 /* Whether to fetch the newest changes in the logs, which costs the nodes some work. */
 void live_want_entries(struct live *l, bool wanted);
 
+/* Returns the number of silent nodes on ssh hosts, and their names. Looking at them would block, so
+ * the caller runs `drover observe NODE...` and passes each line to live_probed. */
+size_t live_silent(const struct live *l, const char **ret_names);
+void live_probed(struct live *l, const struct news *look);
+
 #endif

@@ -59,7 +59,7 @@ static struct track *track_add(struct model *m, uint32_t id)
 		m->tracks[i] = m->tracks[i - 1];
 	m->tracks[i] = t;
 	m->n++;
-	t->since_us = m->end_us;
+	t->since_us = m->end_us > m->opened_us ? m->end_us : 0;
 	t->node.id = id;
 	snprintf(t->node.name, sizeof t->node.name, "n%u", id);
 	snprintf(t->node.role, sizeof t->node.role, "voter");
@@ -187,13 +187,18 @@ static void look_take(struct model *m, struct track *t, const json_t *look)
 	snprintf(t->node.why, sizeof t->node.why, "%s",
 		 state == NODE_UNREACHABLE ? json_field_text(look, "why") : "");
 	t->node.cut_off = json_is_true(json_object_get(look, "cut_off"));
-	if (last && last->state == state && (last->pid == pid || pid == 0))
+	enum control_lacks lacks = t->node.cut_off ? CONTROL_LACKS_NETWORK
+				   : json_is_true(json_object_get(look, "no_host"))
+					   ? CONTROL_LACKS_HOST
+					   : CONTROL_LACKS_NOTHING;
+	if (last && last->state == state && last->lacks == lacks && (last->pid == pid || pid == 0))
 		return;
 	struct draft *d = draft_begin(m, t, m->end_us);
 	/* A new process has not reported anything yet. */
 	if (state != NODE_UP || (pid && pid != d->s.pid))
 		d->s.told = false;
 	d->s.state = state;
+	d->s.lacks = lacks;
 	if (pid || state == NODE_DOWN)
 		d->s.pid = pid;
 	/* The process's faults and links ended with it. */
@@ -213,7 +218,7 @@ void model_take(struct model *m, const struct news *r)
 	if (r->at_us > m->end_us)
 		m->end_us = r->at_us;
 	if (m->begin_us == 0)
-		m->begin_us = m->end_us;
+		m->begin_us = m->opened_us = m->end_us;
 	m->version++;
 	samples_age(m, m->end_us);
 	if (!t && r->node && (r->kind == NEWS_STATUS || r->kind == NEWS_LOOK))
@@ -232,7 +237,12 @@ void model_take(struct model *m, const struct news *r)
 			look_take(m, t, r->of);
 		break;
 	case NEWS_LOG:
-		lines_take(m, r->node, r->of);
+		lines_take(m, r->node, r->of, true);
+		break;
+	case NEWS_PAST:
+		if (t)
+			status_take_past(m, t, json_object_get(r->of, "samples"));
+		lines_take(m, r->node, r->of, false);
 		break;
 	case NEWS_ENTRY:
 		entries_take(m, r->of);
@@ -258,6 +268,24 @@ uint64_t model_begin_us(const struct model *m)
 uint64_t model_end_us(const struct model *m)
 {
 	return m->end_us;
+}
+
+uint64_t model_opened_us(const struct model *m)
+{
+	return m->opened_us;
+}
+
+uint64_t model_past_version(const struct model *m)
+{
+	return m->past_version;
+}
+
+bool model_knows(const struct model *m, uint64_t at_us)
+{
+	for (size_t i = 0; i < m->n; i++)
+		if (model_at(m, i, at_us))
+			return true;
+	return false;
 }
 
 const char *model_cluster_id(const struct model *m)

@@ -19,6 +19,7 @@
 #include "common/log.h"
 #include "console/cluster/cluster.h"
 #include "console/model/news.h"
+#include "console/cluster/trouble.h"
 
 #define MODEL_SAMPLES_MAX 4096		     /* for each node */
 #define MODEL_SAMPLES_BYTES_MAX (256u << 20) /* for all nodes: large clusters keep fewer */
@@ -35,7 +36,9 @@
 struct sample {
 	uint64_t at_us;
 	enum node_state state;
-	bool told; /* the agent reported the numbers below recently */
+	bool told;    /* the agent reported the numbers below recently */
+	bool unknown; /* begins a gap in the agents' history; model_at returns NULL there */
+	enum control_lacks lacks;
 	pid_t pid;
 	double uptime_s;
 	double writes_per_s, reads_per_s;
@@ -78,6 +81,12 @@ void model_take(struct model *m, const struct news *r);
 /* The first and the last known moment; 0 if there is none. */
 uint64_t model_begin_us(const struct model *m);
 uint64_t model_end_us(const struct model *m);
+/* The time of the first news. What is known of earlier times comes from the agents (past.h). */
+uint64_t model_opened_us(const struct model *m);
+/* Changes when samples or log lines are added before the newest ones. */
+uint64_t model_past_version(const struct model *m);
+/* Whether anything is known about any node at that time. */
+bool model_knows(const struct model *m, uint64_t at_us);
 
 const char *model_cluster_id(const struct model *m);
 unsigned model_shards(const struct model *m);
@@ -97,6 +106,9 @@ const struct sample *model_after(const struct model *m, size_t i, uint64_t at_us
 /* Finds a group in a sample; NULL: it is not there. */
 const struct group_status *sample_group(const struct sample *s, unsigned group);
 const struct link_status *sample_link(const struct sample *s, uint32_t peer);
+/* How long a write takes at this node: its commits as a leader, or if that is longer, a sync of its
+ * log plus the round trip to its nearest peer. NAN: it has not written recently. */
+double sample_latency_ms(const struct sample *s, bool p99);
 /* Lists the faults of messages to `peer`, or of the node itself (0): "delay 100ms, loss 5%"; "" if
  * there are none. Returns the time until the last of them ends. */
 uint32_t sample_faults(const struct sample *s, uint32_t peer, char *ret_text, size_t size);
@@ -104,6 +116,8 @@ uint32_t sample_faults(const struct sample *s, uint32_t peer, char *ret_text, si
 /* Judges the cluster as `drover status` does, with its current members. ret_verdict may be NULL if
  * size is 0. */
 enum health model_health(const struct model *m, uint64_t at_us, char *ret_verdict, size_t size);
+/* Returns ret_text with the cause of node i's trouble, as trouble_of does. */
+const char *model_trouble(const struct model *m, size_t i, uint64_t at_us, char *ret_text);
 /* Returns the id of the group's leader, if a majority of the voters knows it; otherwise 0. */
 uint32_t model_leader(const struct model *m, unsigned group, uint64_t at_us);
 /* Resolves "leader", "random", "n2" … to names: "n1 n3". Errors: those of cluster_resolve. */
@@ -141,6 +155,8 @@ enum metric {
 	METRIC_READS,
 	METRIC_COMMIT_P50_MS,
 	METRIC_COMMIT_P99_MS,
+	METRIC_LATENCY_P50_MS, /* sample_latency_ms */
+	METRIC_LATENCY_P99_MS,
 	METRIC_LAG_MS,
 	METRIC_LAG_ENTRIES,
 	METRIC_SYNC_P99_MS,
@@ -159,7 +175,7 @@ void model_series(const struct model *m, size_t i, enum metric metric, int group
 
 enum event_kind {
 	EVENT_ELECTION, /* a new term that has no leader yet, or a candidate */
-	EVENT_LEADER,	/* a node became the leader */
+	EVENT_LEADER,	/* a failover, of any number of groups */
 	EVENT_UP,
 	EVENT_DOWN,
 	EVENT_PAUSED,
@@ -169,16 +185,17 @@ enum event_kind {
 	EVENT_MEMBER, /* a member was added, removed or moved, or has a new role */
 	EVENT_SNAPSHOT,
 	EVENT_COMMAND, /* a command of the operator */
+	EVENT_PROBLEM, /* an agent logged one */
 	EVENT_KINDS
 };
 const char *event_kind_name(enum event_kind kind);
 
-/* Events are found by comparing each sample with the previous one, so recordings show them too. */
+/* Events are found by comparing samples and in the agents' logs, so recordings show them too. */
 struct event {
 	uint64_t at_us;
 	enum event_kind kind;
 	uint32_t node; /* id; 0: none */
-	int group;     /* -1: none */
+	int group;     /* -1: none, or several */
 	uint64_t term; /* ELECTION, LEADER */
 	const char *text;
 };
@@ -187,6 +204,9 @@ size_t model_events(const struct model *m);
 const struct event *model_event(const struct model *m, size_t i);
 /* Number of events up to and including at_us. */
 size_t model_events_until(const struct model *m, uint64_t at_us);
+
+/* The last time until at_us that a leader was replaced, or NULL. */
+const struct event *model_last_failover(const struct model *m, uint64_t at_us);
 
 struct log_line {
 	uint64_t at_us; /* by the agent's clock; without a time: that of the line before */
@@ -198,8 +218,8 @@ struct log_line {
 	const char *text; /* the rest after time, level and part */
 };
 /* Log lines in order of arrival, which is nearly the order of their times. Lines are numbered from
- * 1, and a line keeps its `number`. The oldest line that is still there is model_lines_first(), the
- * newest model_lines_last(); 0: none. */
+ * 1, and a line keeps its `number` until model_past_version changes. The oldest line that is still
+ * there is model_lines_first(), the newest model_lines_last(); 0: none. */
 uint64_t model_lines_first(const struct model *m);
 uint64_t model_lines_last(const struct model *m);
 /* Returns NULL if the line has been dropped or does not exist yet. */

@@ -4,7 +4,8 @@
  *   model.c     nodes, members, and the effect of each kind of news
  *   status.c    turns an agent's status into a sample
  *   samples.c   stores, finds and merges samples
- *   events.c    finds events by comparing two samples
+ *   events.c    finds events by comparing two samples; logged_events.c finds them in log lines
+ *   failovers.c joins the elections of several groups
  *   lines.c     log lines and log entries
  *   loads.c     load tests
  *   series.c    values for graphs
@@ -49,6 +50,7 @@ struct group_told {
 	uint64_t term;	  /* the highest */
 	uint64_t elected; /* the last term with an event for its election or leader */
 	uint64_t led;	  /* the last term with an event for its leader */
+	uint32_t leader;  /* in that term */
 	uint64_t committed;
 };
 
@@ -60,8 +62,10 @@ struct running {
 struct judged;
 
 struct model {
-	uint64_t begin_us, end_us;
-	uint64_t version; /* increases with all news */
+	uint64_t begin_us, opened_us, end_us;
+	uint64_t past_version;
+	uint64_t election_us; /* of the last event for one */
+	uint64_t version;     /* increases with all news */
 	char cluster_id[CONF_ID_MAX];
 	unsigned shards;
 	int64_t members_index; /* version of the newest list of members */
@@ -84,12 +88,17 @@ struct draft *draft_begin(struct model *m, const struct track *t, uint64_t at_us
 void sample_said(const struct sample *s, struct node_status *ret_said);
 /* Stores the draft as the node's newest sample, and reports events. */
 void keep_draft(struct model *m, struct track *t);
+/* Stores the draft before the node's oldest sample, if there is space. It is valid until until_us.
+ */
+void keep_older_draft(struct model *m, struct track *t, uint64_t until_us);
 /* Adds a sample for each node that has become silent, at the time when it did. */
 void samples_age(struct model *m, uint64_t now_us);
 void track_free(struct track *t);
 
 /* --- status.c --- */
 void status_take(struct model *m, struct track *t, const json_t *status);
+
+void status_take_past(struct model *m, struct track *t, const json_t *samples);
 
 /* --- events.c --- */
 /* before: the previous sample; NULL: this is the node's first. */
@@ -99,8 +108,26 @@ void events_add(struct model *m, const struct event *what, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 void events_command(struct model *m, const json_t *command);
 
+/* --- logged_events.c, failovers.c --- */
+
+void logged_events_take(struct model *m, const struct log_line *line);
+
+/* One group's new leader. */
+struct takeover {
+	uint64_t at_us, term;
+	unsigned group;
+	uint32_t leader, from; /* from 0: no earlier leader is known */
+	const char *cause;     /* static; NULL: unknown */
+	uint64_t outage_ms;    /* 0: unknown */
+};
+
+void failovers_add(struct model *m, const struct takeover *t);
+/* false: the line is not about a new leader. */
+bool failovers_read(struct model *m, const struct log_line *line);
+
 /* --- lines.c --- */
-void lines_take(struct model *m, uint32_t node, const json_t *log);
+/* keep false: only looks for an event. */
+void lines_take(struct model *m, uint32_t node, const json_t *log, bool keep);
 void entries_take(struct model *m, json_t *change);
 void entry_free(void *item);
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-static const char *const kind_names[] = {"unknown", "cluster", "status",  "look",
-					 "log",	    "entry",   "command", "load"};
+static const char *const kind_names[] = {"unknown", "cluster", "status", "look", "log",
+					 "entry",   "command", "load",	 "past"};
 #define KINDS (sizeof kind_names / sizeof kind_names[0])
 
 const char *news_kind_name(enum news_kind kind)
@@ -73,4 +73,21 @@ void news_done(struct news *r)
 {
 	json_decref(r->of);
 	r->of = NULL;
+}
+
+json_t *news_cluster(const struct cluster_conf *conf)
+{
+	static const char *const roles[] = {"voter", "learner", "replica"};
+	json_t *nodes = json_array();
+
+	for (uint32_t i = 0; i < conf->nodes_n; i++) {
+		const struct conf_node *n = &conf->nodes[i];
+		if (!n->removed)
+			json_array_append_new(nodes,
+					      json_pack("{s:i,s:s,s:s,s:s,s:s}", "id", (int)n->id,
+							"name", n->name, "role", roles[n->role],
+							"peer", n->peer, "rpc", n->rpc));
+	}
+	return json_pack("{s:s,s:i,s:o}", "id", conf->id, "shards", (int)conf->shards, "nodes",
+			 nodes);
 }

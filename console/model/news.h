@@ -11,7 +11,10 @@
  *             "rpc":"…"}]}: the members; this is the first news, and is repeated when it changes
  *   status    the status of an agent, drover-protocol(7): a complete one or live statistics
  *   look      {"state":"up|down|paused|unreachable","pid":4711,"why":"…"}: its process, seen from
- *             here; "cut_off":true if it is a container without the cluster's network
+ *             here; "cut_off":true if it is a container without the cluster's network,
+ *             "no_host":true if ssh does not reach its host
+ *   past      from before the console was opened (past.h): {"line":"…"}, an event in a log, or
+ *             {"samples":[…]}, newest first, as in the agent's history but with "at_us"
  *   log       {"line":"2026-01-31T23:59:59.123Z info  raft  …"}: a line of an agent's log
  *   entry     a change in a log, in the format of the change feed: drover-backup(7)
  *   command   a command of the operator: {"id":7,"text":"kill n2"} when it begins,
@@ -27,6 +30,7 @@
 #define DROVER_CONSOLE_MODEL_NEWS_H
 
 #include "common/err.h"
+#include "common/config/conf.h"
 
 #include <jansson.h>
 #include <stdint.h>
@@ -40,6 +44,7 @@ enum news_kind {
 	NEWS_ENTRY,
 	NEWS_COMMAND,
 	NEWS_LOAD,
+	NEWS_PAST,
 };
 
 struct news {
@@ -56,5 +61,8 @@ char *news_print(const struct news *r);
 /* ERR_INVALID: it is not news. An unknown kind is no error; it becomes NEWS_UNKNOWN. */
 int news_parse(const char *line, size_t size, struct news *ret_news, struct err *e);
 void news_done(struct news *r);
+
+/* The payload of `cluster`. */
+json_t *news_cluster(const struct cluster_conf *conf);
 
 #endif

@@ -42,6 +42,23 @@ void ring_push(struct ring *r, uint64_t at_us, void *take_item, size_t bytes)
 	*slot(r, r->n - 1) = (struct ring_slot){at_us, take_item, bytes};
 }
 
+void ring_insert(struct ring *r, uint64_t at_us, void *take_item, size_t bytes)
+{
+	ring_push(r, at_us, take_item, bytes);
+	for (size_t i = r->n - 1; i > 0 && slot(r, i - 1)->at_us > at_us; i--) {
+		*slot(r, i) = *slot(r, i - 1);
+		*slot(r, i - 1) = (struct ring_slot){at_us, take_item, bytes};
+	}
+}
+
+void ring_remove(struct ring *r, size_t i)
+{
+	r->end(ring_item(r, i));
+	r->bytes -= slot(r, i)->bytes;
+	for (r->n--; i < r->n; i++)
+		*slot(r, i) = *slot(r, i + 1);
+}
+
 void *ring_item(const struct ring *r, size_t i)
 {
 	assert(i < r->n);

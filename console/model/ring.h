@@ -31,6 +31,9 @@ void ring_done(struct ring *r);
 
 /* at_us must not decrease. */
 void ring_push(struct ring *r, uint64_t at_us, void *take_item, size_t bytes);
+/* The same for any time: newer items move up. */
+void ring_insert(struct ring *r, uint64_t at_us, void *take_item, size_t bytes);
+void ring_remove(struct ring *r, size_t i);
 /* Returns item i < r->n; 0 is the oldest. */
 void *ring_item(const struct ring *r, size_t i);
 /* Number of items up to and including at_us. */

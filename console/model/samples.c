@@ -7,11 +7,13 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <math.h>
 
 /* Samples of this last period are never merged, if a node may keep the maximum number of
  * samples. */
 #define WHOLE_US 60000000u
 #define SAMPLES_MIN 256
+#define GAP_US 1000000u /* a shorter time between two samples of the past is no gap */
 
 static void sample_free(struct sample *s)
 {
@@ -30,13 +32,14 @@ void track_free(struct track *t)
 
 const struct sample *track_last(const struct track *t)
 {
-	return t->n ? t->samples[t->n - 1] : NULL;
+	return t->n && !t->samples[t->n - 1]->unknown ? t->samples[t->n - 1] : NULL;
 }
 
 void sample_said(const struct sample *s, struct node_status *ret_said)
 {
 	ret_said->source = s->source;
 	ret_said->retries = s->retries;
+	ret_said->sync_p50_us = s->sync_p50_us;
 	ret_said->problems = s->problems;
 	ret_said->files = s->files;
 	ret_said->groups_n = s->groups_n;
@@ -106,7 +109,8 @@ static bool same_faults(const struct sample *a, const struct sample *b)
 /* Whether the samples differ only in numbers. */
 static bool may_fold(const struct sample *a, const struct sample *b)
 {
-	return a->state == b->state && a->told == b->told && a->pid == b->pid &&
+	return a->state == b->state && a->unknown == b->unknown && a->lacks == b->lacks &&
+	       a->told == b->told && a->pid == b->pid &&
 	       json_array_size(a->problems) == json_array_size(b->problems) &&
 	       strcmp(a->sync_state, b->sync_state) == 0 && same_groups(a, b) && same_links(a, b) &&
 	       same_faults(a, b);
@@ -267,6 +271,39 @@ void keep_draft(struct model *m, struct track *t)
 	events_compare(m, t, before, s);
 }
 
+static bool prepend(struct track *t, struct sample *take_sample)
+{
+	if (!take_sample)
+		return false;
+	if (!grow(t)) {
+		sample_free(take_sample);
+		return false;
+	}
+	memmove(t->samples + 1, t->samples, t->n++ * sizeof *t->samples);
+	t->samples[0] = take_sample;
+	return true;
+}
+
+void keep_older_draft(struct model *m, struct track *t, uint64_t until_us)
+{
+	uint64_t at_us = m->draft.s.at_us, next_us = t->n ? t->samples[0]->at_us : m->end_us;
+
+	if (at_us >= next_us || t->n + 2 > samples_max(m, &m->draft))
+		return;
+	if (t->n == 0 || until_us + GAP_US < next_us) {
+		struct sample *gap = malloc(sizeof *gap);
+		if (gap)
+			*gap = (struct sample){.at_us = until_us < next_us ? until_us : next_us,
+					       .unknown = true,
+					       .error = ""};
+		if (!prepend(t, gap))
+			return;
+	}
+	prepend(t, copy_of(&m->draft));
+	m->begin_us = at_us < m->begin_us ? at_us : m->begin_us;
+	m->past_version++;
+}
+
 void samples_age(struct model *m, uint64_t now_us)
 {
 	for (size_t i = 0; i < m->n; i++) {
@@ -304,7 +341,7 @@ const struct sample *model_at(const struct model *m, size_t i, uint64_t at_us)
 	const struct track *t = m->tracks[i];
 	size_t n = samples_until(t, at_us);
 
-	if (n == 0)
+	if (n == 0 || t->samples[n - 1]->unknown)
 		return NULL;
 	/* Silence between two samples has its own sample (samples_age), but silence after the
 	 * newest one does not have one yet. */
@@ -334,6 +371,22 @@ const struct link_status *sample_link(const struct sample *s, uint32_t peer)
 			return &s->links[i];
 	}
 	return NULL;
+}
+
+double sample_latency_ms(const struct sample *s, bool p99)
+{
+	double commit_us = p99 ? s->commit_p99_us : s->commit_p50_us,
+	       sync_us = p99 ? s->sync_p99_us : s->sync_p50_us, rtt_us = NAN;
+	bool follows = false;
+
+	for (uint32_t i = 0; i < s->groups_n; i++)
+		follows |= s->groups[i].role != ROLE_LEADER;
+	for (uint32_t i = 0; i < s->links_n; i++)
+		if (s->links[i].up && s->links[i].rtt_us >= 0)
+			rtt_us = fmin(rtt_us, (double)s->links[i].rtt_us);
+	return fmax(s->commits ? commit_us : NAN,
+		    (follows || !s->commits) && sync_us > 0 ? sync_us + fmax(rtt_us, 0) : NAN) /
+	       1000;
 }
 
 uint32_t sample_faults(const struct sample *s, uint32_t peer, char *ret_text, size_t size)

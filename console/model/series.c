@@ -51,7 +51,7 @@ static double network(const struct track *t, size_t i)
 	return bytes * 1e6 / (double)(s->at_us - from->at_us);
 }
 
-/* An agent reports its newest syncs, however old they are. Returns NAN if there was none
+/* Older agents report their newest syncs, however old they are. Returns NAN if there was none
  * recently. */
 static double sync_ms(const struct track *t, size_t i)
 {
@@ -59,7 +59,7 @@ static double sync_ms(const struct track *t, size_t i)
 
 	while (i > 0 && from->syncs == s->syncs && s->at_us - from->at_us < SYNCED_US)
 		from = t->samples[--i];
-	return from->syncs == s->syncs && s->at_us - from->at_us >= SYNCED_US
+	return !s->sync_p99_us || (from->syncs == s->syncs && s->at_us - from->at_us >= SYNCED_US)
 		       ? NAN
 		       : s->sync_p99_us / 1000.0;
 }
@@ -80,6 +80,11 @@ static double value_of(const struct track *t, size_t i, enum metric metric, int 
 		return s->commits ? s->commit_p50_us / 1000.0 : NAN;
 	case METRIC_COMMIT_P99_MS:
 		return s->commits ? s->commit_p99_us / 1000.0 : NAN;
+	case METRIC_LATENCY_P50_MS:
+	case METRIC_LATENCY_P99_MS:
+		return s->commits || !isnan(sync_ms(t, i))
+			       ? sample_latency_ms(s, metric == METRIC_LATENCY_P99_MS)
+			       : NAN;
 	case METRIC_LAG_MS:
 		return worst_lag(s, group, false);
 	case METRIC_LAG_ENTRIES:

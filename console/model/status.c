@@ -101,6 +101,7 @@ void status_take(struct model *m, struct track *t, const json_t *status)
 	struct draft *d = draft_begin(m, t, m->end_us);
 	d->s.state = NODE_UP;
 	d->s.told = true;
+	d->s.lacks = CONTROL_LACKS_NOTHING;
 	t->node.why[0] = 0;
 	if (pid)
 		d->s.pid = t->pid = pid;
@@ -111,4 +112,26 @@ void status_take(struct model *m, struct track *t, const json_t *status)
 		settle_lag(m, t, &d->said.groups[i]);
 	t->word_us = m->end_us;
 	keep_draft(m, t);
+}
+
+void status_take_past(struct model *m, struct track *t, const json_t *samples)
+{
+	struct draft *d = &m->draft;
+
+	for (size_t i = 0; i < json_array_size(samples); i++) {
+		const json_t *period = json_array_get(samples, i),
+			     *status = json_object_get(period, "status");
+		d->s = (struct sample){.at_us = json_field_count(period, "at_us"),
+				       .state = NODE_UP,
+				       .told = true,
+				       .error = "",
+				       .sent_bytes = json_field_count(period, "sent_bytes"),
+				       .received_bytes =
+					       json_field_count(period, "received_bytes")};
+		sample_said(&d->s, &d->said);
+		take_numbers(&d->s, status);
+		take_numbers(&d->s, period);
+		node_status_take(&d->said, status);
+		keep_older_draft(m, t, d->s.at_us + json_field_count(period, "for_ms") * 1000);
+	}
 }

@@ -47,6 +47,7 @@ static void add_node(struct judged *j, const struct track *t, const struct sampl
 	if (s->state != NODE_UP || s->told)
 		node->state = s->state;
 	node->pid = s->pid;
+	node->lacks = s->lacks;
 	if (s->state == NODE_UP && s->told && (node->said = calloc(1, sizeof *node->said)))
 		sample_said(s, node->said);
 }
@@ -82,14 +83,34 @@ enum health model_health(const struct model *m, uint64_t at_us, char *ret_verdic
 		snprintf(ret_verdict, size, "no cluster status yet");
 		return HEALTH_DEGRADED;
 	}
+	/* The agents' history does not say whether a missing node was down. */
+	if (at_us < m->opened_us && j->unheard && j->view.health == HEALTH_NO_QUORUM) {
+		snprintf(ret_verdict, size, "unknown: no data from %u of %u nodes for this time",
+			 j->unheard, j->view.n);
+		return HEALTH_DEGRADED;
+	}
 	/* A node that was asked only a moment ago is not reported as missing. */
-	if (j->unheard && at_us <= m->begin_us + MODEL_STALE_US) {
+	if (j->unheard && at_us >= m->opened_us && at_us <= m->opened_us + MODEL_STALE_US) {
 		snprintf(ret_verdict, size, "querying the nodes: %u of %u have responded",
 			 j->view.n - j->unheard, j->view.n);
 		return HEALTH_DEGRADED;
 	}
 	snprintf(ret_verdict, size, "%s", j->view.verdict);
 	return j->view.health;
+}
+
+const char *model_trouble(const struct model *m, size_t i, uint64_t at_us, char *ret_text)
+{
+	const struct cluster_view *view = &judge(m, at_us)->view;
+	const struct sample *s = model_at(m, i, at_us);
+
+	ret_text[0] = 0;
+	if (!s || (s->state == NODE_UP && !s->told && s->groups_n == 0))
+		return ret_text;
+	for (uint32_t k = 0; k < view->n; k++)
+		if (view->nodes[k].conf->id == m->tracks[i]->node.id)
+			trouble_of(view, &view->nodes[k], ret_text);
+	return ret_text;
 }
 
 /* Does not use cluster_judge, because graphs call this for hundreds of moments. */

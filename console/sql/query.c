@@ -46,6 +46,7 @@ int query_run(struct cli *cli, const struct query *q, json_t **ret_rows, struct 
 	const struct client_statement statement = {slice_str(q->sql), q->params, q->params_n};
 	const struct client_request r = {.mode = q->node ? SQL_READ : SQL_AUTO,
 					 .node = q->node,
+					 .timeout_ms = q->timeout_ms,
 					 .max_rows = SQL_ALL_ROWS,
 					 .statements = &statement,
 					 .statements_n = 1};

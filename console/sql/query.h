@@ -12,6 +12,7 @@ struct query {
 	const char *sql;
 	const struct value *params;
 	uint32_t params_n;
+	uint32_t timeout_ms; /* 0: the default */
 };
 
 /* *ret_rows: [{"name":"alice", …}], or empty for a statement without rows. The caller frees it;

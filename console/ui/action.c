@@ -6,6 +6,7 @@
 #include "console/ui/page.h"
 #include "console/ui/question.h"
 #include "console/cli/help.h"
+#include "console/cli/cli.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -130,11 +131,14 @@ static void start(struct ui *ui, const struct typed *t, const char *line, const 
 	uint32_t id = 0;
 	int n = 0;
 
-	argv[n++] = t->words[0];
-	if (flag)
-		argv[n++] = flag;
-	for (int i = 1; i < t->n; i++)
+	/* The flags of a subcommand follow its name. */
+	const struct command *c = command_find(t->words[0]);
+	int name = c && c->parts && t->n > 1 && command_part(c, t->words[1]);
+	for (int i = 0; i < t->n; i++) {
 		argv[n++] = t->words[i];
+		if (flag && i == name)
+			argv[n++] = flag;
+	}
 	if (jobs_start(ui->jobs, n, argv, line, NULL, done, ui, &id, &e)) {
 		ui_say(ui, STYLE_BAD, "%s", e.text);
 		return;
@@ -169,7 +173,10 @@ static void on_dry_run(void *ctx, const struct job *job)
 		.of = job->text,
 	};
 
-	if (job->code && !fatal) {
+	bool has_none =
+		job->code == EXIT_USAGE && job->errors.len &&
+		memmem(job->errors.data, job->errors.len, CLI_NO_DRY_RUN, strlen(CLI_NO_DRY_RUN));
+	if (job->code && !fatal && !has_none) {
 		tell(ui, job, false);
 		return;
 	}
@@ -182,6 +189,8 @@ static void on_dry_run(void *ctx, const struct job *job)
 	}
 	buf_init(&text, JOB_BYTES_MAX + 256);
 	buf_append(&text, job->out.data, job->out.len);
+	if (has_none)
+		buf_printf(&text, "Run 'drover %s'?\n", job->text);
 	if (!ui->scrub.live)
 		buf_printf(&text, "You are viewing the past; this applies to the cluster now.");
 	question.text = buf_str(&text);
@@ -208,6 +217,8 @@ static void run_on_terminal(struct ui *ui, const struct typed *t, const char *li
 	ui_did(ui, json_pack("{s:i,s:i}", "id", 0, "code", code));
 	if (rc)
 		ui_say(ui, STYLE_BAD, "%s", e.text);
+	else if (code)
+		ui_say(ui, STYLE_BAD, "%s exited with %d; back in the console", line, code);
 	else
 		ui_say(ui, STYLE_PLAIN, "%s: back in the console", line);
 }
@@ -228,7 +239,7 @@ static bool only_reads(const struct cli *cli)
 	const struct command *c = cli->command;
 
 	return (c->traits & COMMAND_READS) || cli->dry_run || cli->help || cli->version ||
-	       (c->reads && cli->argc > 0 && strcmp(cli->argv[0], c->reads) == 0);
+	       (c->reads && strcmp(cli->argc > 0 ? cli->argv[0] : "", c->reads) == 0);
 }
 
 /* Returns false, with a message, if the command must not run. */
@@ -296,6 +307,15 @@ static void ask(struct ui *ui, const struct typed *t)
 		start(ui, &settled, line, "--dry-run", on_dry_run);
 }
 
+static bool needs_terminal(const struct cli *cli)
+{
+	const struct command *c = cli->command;
+
+	return !cli->help && !cli->version &&
+	       (((c->traits & COMMAND_TERMINAL) && cli->argc < 2) ||
+		(c->asks_password && c->asks_password(cli)));
+}
+
 static void run_command(struct ui *ui, const struct cli *cli, const struct typed *t,
 			const char *line)
 {
@@ -315,7 +335,7 @@ static void run_command(struct ui *ui, const struct cli *cli, const struct typed
 	}
 	if (!may_run(ui, cli))
 		return;
-	if ((traits & COMMAND_TERMINAL) && cli->argc < 2 && !cli->help)
+	if (needs_terminal(cli))
 		run_on_terminal(ui, t, line);
 	else if ((traits & COMMAND_DESTRUCTIVE) && !cli->yes && !only_reads(cli))
 		ask(ui, t);

@@ -8,6 +8,7 @@
 #include "console/ui/job.h"
 #include "console/ui/remember.h"
 #include "console/cli/cli.h"
+#include "console/ui/clipboard.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -15,11 +16,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#define DRAW_MS 100	/* between drawings without a key */
+#define DRAW_MS 100 /* between drawings without a key */
+#define DRAW_MS_MAX 300
+#define DRAW_SHARE 60	/* the pause after a drawing is so many times as long as it took */
 #define TIME_MS 1000	/* between drawings without new data */
 #define LOAD_MS 20	/* for reading a recording before the terminal is checked */
 #define RECORDS_MAX 500 /* pieces of news processed before the terminal is checked */
 #define INTRO_US 30000000u
+#define PROBE_MS 3000 /* between looks at silent nodes over ssh */
+#define REAP_MS 5
 
 struct app {
 	struct cli *cli;
@@ -30,7 +35,9 @@ struct app {
 	struct recorder *recorder; /* NULL: the session is not recorded */
 	struct jobs *jobs;
 	struct ui *ui;
-	uint64_t drawn_ms;
+	uint32_t past_job, probe_job; /* `drover observe`; 0: it has not been started */
+	uint64_t probed_ms;
+	uint64_t drawn_ms, pause_ms;
 	bool dirty;
 };
 
@@ -82,6 +89,49 @@ static void load(struct app *a)
 	a->player = NULL;
 }
 
+/* Takes the complete lines that `drover observe` has printed, and returns their length. */
+static size_t take_observed(struct app *a, const struct job *job)
+{
+	const char *text = job ? (const char *)job->out.data : NULL, *end;
+	struct news r;
+	size_t at = 0;
+
+	for (; text && (end = memchr(text + at, '\n', job->out.len - at));
+	     at = (size_t)(end + 1 - text)) {
+		if (news_parse(text + at, (size_t)(end - text) - at, &r, NULL))
+			continue;
+		if (r.kind == NEWS_LOOK)
+			live_probed(a->live, &r);
+		else
+			take(a, &r);
+		news_done(&r);
+	}
+	return at;
+}
+
+static void on_observed(void *ctx, const struct job *job)
+{
+	struct app *a = ctx;
+
+	take_observed(a, job);
+	if (job->id == a->probe_job)
+		a->probed_ms = clock_mono_ms();
+}
+
+/* Fetches the past once, after the first screen, and looks at silent nodes again and again. */
+static void observe(struct app *a)
+{
+	const char *argv[CONF_NODES_MAX + 2] = {"observe"};
+
+	if (!a->past_job && a->drawn_ms)
+		jobs_start_hidden(a->jobs, argv, on_observed, a, &a->past_job, NULL);
+	if (!jobs_find(a->jobs, a->probe_job) && clock_mono_ms() >= a->probed_ms + PROBE_MS &&
+	    live_silent(a->live, argv + 1))
+		jobs_start_hidden(a->jobs, argv, on_observed, a, &a->probe_job, NULL);
+	jobs_consume(a->jobs, a->past_job, take_observed(a, jobs_find(a->jobs, a->past_job)));
+	jobs_consume(a->jobs, a->probe_job, take_observed(a, jobs_find(a->jobs, a->probe_job)));
+}
+
 static void take_all(struct app *a)
 {
 	struct news r;
@@ -107,6 +157,11 @@ static void read_keys(struct app *a)
 	int y = 0, x = 0;
 
 	while ((input = screen_read(&key, &y, &x)) != SCREEN_NOTHING) {
+		/* A key acts on what the keys before it have made of the lists. */
+		if (a->drawn_ms == 0 && ui_is_free(a->ui)) {
+			ui_tick(a->ui, clock_steady_us());
+			ui_draw(a->ui);
+		}
 		if (input == SCREEN_KEY)
 			ui_press(a->ui, key);
 		else if (input == SCREEN_CLICK)
@@ -124,10 +179,15 @@ static void draw(struct app *a)
 	ui_tick(a->ui, clock_steady_us());
 	/* The screen shows the time, and messages that disappear after a while. */
 	a->dirty |= now_ms >= a->drawn_ms + TIME_MS;
-	if (!a->dirty || now_ms < a->drawn_ms + DRAW_MS)
+	if (!a->dirty || now_ms < a->drawn_ms + a->pause_ms || (a->drawn_ms && !screen_is_free()))
 		return;
+	uint64_t begun_us = clock_mono_us();
 	ui_draw(a->ui);
 	screen_show();
+	uint64_t pause_ms = (clock_mono_us() - begun_us) * DRAW_SHARE / 1000;
+	a->pause_ms = pause_ms < DRAW_MS       ? DRAW_MS
+		      : pause_ms < DRAW_MS_MAX ? pause_ms
+					       : DRAW_MS_MAX;
 	a->drawn_ms = now_ms;
 	a->dirty = a->ui->scrub.playing;
 }
@@ -135,13 +195,17 @@ static void draw(struct app *a)
 static int timeout_ms(struct app *a)
 {
 	uint32_t wait_ms = a->live ? live_tick(a->live) : 1000;
-	uint64_t now_ms = clock_mono_ms(), next_ms = a->drawn_ms + DRAW_MS;
+	uint64_t now_ms = clock_mono_ms(), next_ms = a->drawn_ms + a->pause_ms;
 
 	if (a->player)
 		return 0;
+	if (jobs_ending(a->jobs))
+		return REAP_MS;
 	/* The end of a command does not wake the loop. */
 	if (jobs_at(a->jobs, 0) && wait_ms > DRAW_MS)
 		wait_ms = DRAW_MS;
+	if (a->dirty && !screen_is_free())
+		return DRAW_MS;
 	if (a->dirty)
 		return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
 	return (int)wait_ms;
@@ -164,6 +228,8 @@ static void run(struct app *a)
 			return;
 		take_all(a);
 		a->dirty |= action_step(a->ui);
+		if (a->live)
+			observe(a);
 		read_keys(a);
 		draw(a);
 	}
@@ -196,6 +262,8 @@ static int open_parts(struct app *a, struct err *e)
 		.replay = a->o->replay != NULL,
 		.view = a->o->view ? a->o->view : last,
 		.lend = lend,
+		.copy = clipboard_copy,
+		.vi_keys = a->cli->own.vi_keys,
 	};
 	char program[PATH_MAX] = "";
 	int rc = 0;

@@ -24,39 +24,54 @@ static bool has_tab(const struct ui *ui, size_t i)
 	return i == ui->view || !ui_views[i]->there || ui_views[i]->there(ui);
 }
 
+/* Ever narrower ways to draw the tabs. */
+enum tabs { TABS_PADDED, TABS_TITLED, TABS_SHORT, TABS_TIGHT, TABS_KEYS };
+
+static int tab_text(const struct ui *ui, size_t i, enum tabs how, char *ret_text, size_t size)
+{
+	const struct view *v = ui_views[i];
+	const char *title = how >= TABS_SHORT && v->short_title ? v->short_title : v->title;
+
+	if (how == TABS_KEYS)
+		title = i == ui->view ? v->title : "";
+	return snprintf(ret_text, size, "%s%c%s%s ", how == TABS_PADDED ? " " : "", UI_VIEW_KEYS[i],
+			how == TABS_TIGHT ? "" : " ", title);
+}
+
+static int tabs_width(const struct ui *ui, enum tabs how)
+{
+	int width = 2;
+
+	for (size_t i = 0; i < UI_VIEWS; i++)
+		width += has_tab(ui, i) ? tab_text(ui, i, how, NULL, 0) : 0;
+	return width;
+}
+
 static void draw_tabs(struct ui *ui, struct pane p)
 {
 	static const enum style styles[] = {STYLE_BAR_GOOD, STYLE_BAR_WARN, STYLE_BAR_BAD};
 	static const enum glyph glyphs[] = {GLYPH_UP, GLYPH_HALF, GLYPH_CROSS};
-	size_t needed = 4;
 	enum health health = model_health(ui->model, ui->at_us, NULL, 0);
+	const char *cluster = model_cluster_id(ui->model);
+	enum tabs how = TABS_PADDED;
+	char text[32];
+	int x = 1;
 
 	pane_fill(p, 0, 0, p.w, STYLE_BAR, ' ');
-	size_t tabs = 0;
-	for (size_t i = 0; i < UI_VIEWS; i++) {
-		if (!has_tab(ui, i))
-			continue;
-		needed += strlen(ui_views[i]->title) + 4;
-		tabs++;
-	}
-	/* The cluster's name is shown only if there is room. */
-	int x = 1;
-	if (model_cluster_id(ui->model)[0] &&
-	    (int)(needed + strlen(model_cluster_id(ui->model))) < p.w)
-		x = pane_put(p, 0, x, STYLE_BAR, model_cluster_id(ui->model)) + 1;
+	while (how < TABS_KEYS && tabs_width(ui, how) > p.w)
+		how++;
+	if (cluster[0] && how < TABS_KEYS && tabs_width(ui, how) + pane_width(cluster) < p.w)
+		x = pane_put(p, 0, x, STYLE_BAR, cluster) + 1;
 	x = pane_glyph(p, 0, x, styles[health], glyphs[health]) + 1;
 	for (size_t i = 0; i < UI_VIEWS; i++) {
 		if (!has_tab(ui, i))
 			continue;
-		/* If there is not enough room for all titles, only the open view's is shown. */
-		bool titled = i == ui->view || (int)(needed - tabs) < p.w;
-		int end = pane_printf(p, 0, x, i == ui->view ? STYLE_TAB : STYLE_BAR,
-				      (int)needed < p.w ? " %zu %s " : "%zu %s ", (i + 1) % 10,
-				      titled ? ui_views[i]->title : "");
-		/* A view that lies over the others gets the keys, and would take the number as
-		 * text. */
+		tab_text(ui, i, how, text, sizeof text);
+		int end = pane_printf(p, 0, x, i == ui->view ? STYLE_TAB : STYLE_BAR, "%.*s",
+				      p.w - x, text);
+		/* A view that lies over the others would take the key as text. */
 		if (ui->over_n == 0)
-			ui_region(ui, pane_part(p, 0, x, 1, end - x), '0' + (unsigned)(i + 1) % 10);
+			ui_region(ui, pane_part(p, 0, x, 1, end - x), (unsigned)UI_VIEW_KEYS[i]);
 		x = end;
 	}
 }
@@ -174,7 +189,7 @@ static int draw_hint(struct ui *ui, struct pane p, int x, const struct key *k)
 {
 	char name[16];
 
-	key_label(k, name, sizeof name);
+	ui_key_label(ui, k, name, sizeof name);
 	int width = pane_width(name) + pane_width(k->hint) + 4;
 	if (x + width > p.w)
 		return p.w;
@@ -198,6 +213,8 @@ static void draw_hints(struct ui *ui, struct pane p)
 		draw_hint(ui, p, p.w - width, help);
 		p.w -= width;
 	}
+	if (ui_filter(ui, state)[0])
+		x = pane_printf(p, 0, 0, STYLE_FOUND, " /%s ", ui_filter(ui, state)) + 1;
 	for (size_t t = 0; t < n; t++) {
 		for (const struct key *k = tables[t]; k && k->code && x < p.w; k++) {
 			if (k == help)

@@ -3,6 +3,7 @@
 #include "console/ui/drawing/list.h"
 #include "console/ui/keymap.h"
 #include "console/ui/ui.h"
+#include "console/ui/list_keys.h"
 
 #define ROWS_MAX 96
 
@@ -57,17 +58,21 @@ static void help_draw(struct ui *ui, void *state, struct pane p)
 	struct pane in = pane_box(p, "Keys");
 	char name[16];
 
-	list_fit(&h->list, h->n, (size_t)in.h);
-	if (h->list.top + h->list.room < h->n)
+	size_t shown[ROWS_MAX], n = 0;
+	for (size_t i = 0; i < h->n; i++)
+		if (!h->rows[i].key || list_keys_match(ui_filter(ui, h), h->rows[i].key->help))
+			shown[n++] = i;
+	list_fit(&h->list, n, (size_t)in.h);
+	if (h->list.top + h->list.room < n)
 		pane_put(p, p.h - 1, p.w - 14, STYLE_KEY, " Down: more ");
-	for (size_t i = h->list.top; i < h->n && i < h->list.top + h->list.room; i++) {
+	for (size_t i = h->list.top; i < n && i < h->list.top + h->list.room; i++) {
 		int y = (int)(i - h->list.top);
-		const struct key *k = h->rows[i].key;
+		const struct key *k = h->rows[shown[i]].key;
 		if (!k) {
-			pane_put(in, y, 0, STYLE_HEAD, h->rows[i].heading);
+			pane_put(in, y, 0, STYLE_HEAD, h->rows[shown[i]].heading);
 			continue;
 		}
-		pane_printf(in, y, 1, STYLE_KEY, " %s ", key_label(k, name, sizeof name));
+		pane_printf(in, y, 1, STYLE_KEY, " %s ", ui_key_label(ui, k, name, sizeof name));
 		bool refused = ui->read_only && (k->traits & KEY_ACTS);
 		pane_put(in, y, 14, refused ? STYLE_DIM : STYLE_PLAIN, k->help);
 	}
@@ -91,6 +96,7 @@ static const struct key keys[] = {
 	{KEY_ESCAPE, "Esc", "close", "close the help", close_help, NULL, 0},
 	{'?', NULL, NULL, "close the help", close_help, NULL, 0},
 	{'q', NULL, NULL, "close the help", close_help, NULL, 0},
+	FILTER_KEY(NULL),
 	{0},
 };
 

@@ -67,7 +67,7 @@ static void interrupt(const struct running *r)
 {
 	/* After a process was reaped, its pid may belong to another one. */
 	if (r->job.running)
-		kill(-r->pid, SIGINT);
+		kill(-r->pid, r->job.hidden ? SIGKILL : SIGINT);
 }
 
 void jobs_free(struct jobs *j)
@@ -309,9 +309,52 @@ void jobs_interrupt(struct jobs *j, uint32_t id)
 	}
 }
 
+int jobs_start_hidden(struct jobs *j, const char *const *argv, job_done *done, void *ctx,
+		      uint32_t *ret_id, struct err *e)
+{
+	int argc = 0;
+
+	while (argv[argc])
+		argc++;
+	int rc = jobs_start(j, argc, argv, argv[0], NULL, done, ctx, ret_id, e);
+	if (rc == 0)
+		j->items[j->n - 1].job.hidden = true;
+	return rc;
+}
+
+void jobs_cancel(struct jobs *j, uint32_t id)
+{
+	for (size_t i = 0; i < j->n; i++)
+		if (j->items[i].job.id == id)
+			j->items[i].job.done = NULL;
+	jobs_interrupt(j, id);
+}
+
+void jobs_consume(struct jobs *j, uint32_t id, size_t bytes)
+{
+	for (size_t i = 0; i < j->n && bytes > 0; i++) {
+		struct buf *out = &j->items[i].job.out;
+		if (j->items[i].job.id != id)
+			continue;
+		memmove(out->data, out->data + bytes, out->len - bytes);
+		buf_cut(out, out->len - bytes);
+	}
+}
+
+bool jobs_ending(const struct jobs *j)
+{
+	for (size_t i = 0; i < j->n; i++)
+		if (j->items[i].fds[0] < 0 && j->items[i].fds[1] < 0)
+			return true;
+	return false;
+}
+
 const struct job *jobs_at(const struct jobs *j, size_t i)
 {
-	return i < j->n ? &j->items[i].job : NULL;
+	for (size_t k = 0; k < j->n; k++)
+		if (!j->items[k].job.hidden && i-- == 0)
+			return &j->items[k].job;
+	return NULL;
 }
 
 const struct job *jobs_find(const struct jobs *j, uint32_t id)

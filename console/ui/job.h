@@ -29,7 +29,8 @@ struct job {
 	uint32_t id;	  /* from 1 */
 	const char *text; /* as typed: "kill n2" */
 	bool running;
-	int code; /* exit code when it has ended; 128 + signal if it was killed */
+	bool hidden; /* the console's own work, not the operator's */
+	int code;    /* exit code when it has ended; 128 + signal if it was killed */
 	uint64_t begun_us, ended_us;
 	struct buf out, errors;
 	job_done *done; /* called at its end */
@@ -46,6 +47,16 @@ void jobs_free(struct jobs *j);
  * are running. */
 int jobs_start(struct jobs *j, int argc, const char *const *argv, const char *text,
 	       const char *input, job_done *done, void *ctx, uint32_t *ret_id, struct err *e);
+/* The same for a job that jobs_at leaves out, and that is killed when the console ends. argv ends
+ * with NULL. */
+int jobs_start_hidden(struct jobs *j, const char *const *argv, job_done *done, void *ctx,
+		      uint32_t *ret_id, struct err *e);
+/* Kills a job, if it still runs; its job_done is not called. */
+void jobs_cancel(struct jobs *j, uint32_t id);
+/* Removes the first bytes of a running job's output. */
+void jobs_consume(struct jobs *j, uint32_t id, size_t bytes);
+/* Whether a job has closed its output and is about to end, which poll does not report. */
+bool jobs_ending(const struct jobs *j);
 /* Runs a command, such as a shell, on the terminal and waits for its end. The terminal must have
  * been lent (screen.h). ret_code is as in struct job. */
 int jobs_run_here(const struct jobs *j, int argc, const char *const *argv, int *ret_code,

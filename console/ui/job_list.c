@@ -3,6 +3,7 @@
 #include "console/ui/drawing/list.h"
 #include "console/ui/page.h"
 #include "console/ui/ui.h"
+#include "console/ui/list_keys.h"
 
 #include <stdio.h>
 
@@ -11,7 +12,7 @@ struct job_list {
 };
 
 /* Returns running jobs first, then those that have ended, the newest first. */
-static const struct job *job_at(const struct ui *ui, size_t i)
+static const struct job *any_job_at(const struct ui *ui, size_t i)
 {
 	size_t running = 0;
 
@@ -22,20 +23,29 @@ static const struct job *job_at(const struct ui *ui, size_t i)
 			     : jobs_kept_at(ui->jobs, i - running);
 }
 
-static size_t count(const struct ui *ui)
+static const struct job *job_at(const struct ui *ui, const void *state, size_t row)
+{
+	const struct job *job;
+
+	for (size_t i = 0; (job = any_job_at(ui, i)); i++)
+		if (list_keys_match(ui_filter(ui, state), job->text) && row-- == 0)
+			break;
+	return job;
+}
+
+static size_t count(const struct ui *ui, const void *state)
 {
 	size_t n = 0;
 
-	while (job_at(ui, n))
+	while (job_at(ui, state, n))
 		n++;
 	return n;
 }
 
 static struct pane job_list_place(const struct ui *ui, const void *state, struct pane screen)
 {
-	int h = (int)count(ui) + 3, w = screen.w - 4 < 100 ? screen.w - 4 : 100;
+	int h = (int)count(ui, state) + 3, w = screen.w - 4 < 100 ? screen.w - 4 : 100;
 
-	(void)state;
 	h = h < screen.h - 4 ? h : screen.h - 4;
 	return pane_part(screen, (screen.h - h) / 2, (screen.w - w) / 2, h, w);
 }
@@ -58,14 +68,14 @@ static void job_list_draw(struct ui *ui, void *state, struct pane p)
 {
 	struct job_list *l = state;
 	struct pane in = pane_box(p, "Commands");
-	size_t n = count(ui);
+	size_t n = count(ui, state);
 	char text[32];
 
 	list_fit(&l->list, n, (size_t)(in.h > 0 ? in.h : 0));
 	if (n == 0)
 		pane_put(in, 0, 0, STYLE_DIM, "none yet");
 	for (size_t i = l->list.top; i < n && i < l->list.top + l->list.room; i++) {
-		const struct job *job = job_at(ui, i);
+		const struct job *job = job_at(ui, state, i);
 		int y = (int)(i - l->list.top);
 		enum style style = state_of(ui, job, text, sizeof text);
 		pane_cell(in, y, 0, 8, true, style, text);
@@ -87,7 +97,7 @@ static const struct job *at_cursor(const struct ui *ui, const void *state)
 {
 	const struct job_list *l = state;
 
-	return job_at(ui, l->list.cursor);
+	return job_at(ui, state, l->list.cursor);
 }
 
 static bool is_on_one(const struct ui *ui, const void *state)
@@ -141,6 +151,7 @@ static const struct key keys[] = {
 	{'x', NULL, "interrupt", "interrupt it, as ^C does", interrupt, is_on_running, 0},
 	{KEY_ESCAPE, "Esc", "close", "close the list; commands keep running", leave, NULL, 0},
 	{'q', NULL, NULL, "close the list", leave, NULL, 0},
+	FILTER_KEY(NULL),
 	{0},
 };
 

@@ -163,7 +163,7 @@ const struct key keymap[] = {
 	{'?', NULL, "help", "list the keys for this view", help, NULL, 0},
 	{':', NULL, "command", "type a command, as in the shell", prompt, NULL, 0},
 	{'q', NULL, "quit", "quit the console; the cluster keeps running", quit, NULL, 0},
-	{'\t', "Tab", NULL, "next view; 1 to 9 open one directly", show_next, NULL, 0},
+	{'\t', "Tab", NULL, "next view; the key on a tab opens it directly", show_next, NULL, 0},
 	{KEY(KEY_BTAB), "Shift-Tab", NULL, "previous view", show_previous, NULL, 0},
 	{'[', NULL, "back 1 s", "show the cluster as it was 1 second earlier", back_little, NULL,
 	 0},

@@ -38,7 +38,7 @@ static const struct own_command {
 	void (*run)(struct ui *ui, const struct typed *t);
 } own_commands[] = {
 	{{.name = "view",
-	  .arguments = "nodes|dashboard|raft|latency|logs|wal|events|sql|load|files",
+	  .arguments = CONF_VIEWS,
 	  .arguments_min = 1,
 	  .arguments_max = 1,
 	  .help = "show another view"},

@@ -3,6 +3,8 @@
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/wrap.h"
 #include "console/ui/ui.h"
+#include "console/ui/list_keys.h"
+#include "common/json.h"
 
 #include <curses.h>
 #include <limits.h>
@@ -29,6 +31,7 @@ struct open_page {
 	struct list list;
 	/* The text's lines at `width`; computed again when the text changes. */
 	int width;
+	char filter[UI_FILTER_MAX];
 	struct slice *lines;
 	size_t lines_n, lines_max;
 };
@@ -100,16 +103,48 @@ bool page_follow(struct ui *ui, const struct job *job)
 	return false;
 }
 
-static void cut_lines(struct open_page *o, int width)
+/* Whether the line that begins at `text` passes the filter. */
+static bool passes(const struct open_page *o, const char *text)
+{
+	if (!o->filter[0])
+		return true;
+	char *line = strndup(text, strcspn(text, "\n"));
+	bool match = line && list_keys_match(o->filter, line);
+	free(line);
+	return match;
+}
+
+static json_t *page_rows(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	struct open_page *o = state;
+	const char *at = buf_str(&o->text);
+	json_t *rows = json_array();
+	struct slice line;
+
+	(void)ui;
+	(void)ret_cursor;
+	while (wrap_next(&at, INT_MAX, &line))
+		if (passes(o, (const char *)line.p))
+			json_array_append_new(rows, json_text(line));
+	return rows;
+}
+
+static void cut_lines(struct open_page *o, int width, const char *filter)
 {
 	const char *at = buf_str(&o->text);
 	struct slice line;
 
-	if (o->width == width)
+	bool shown = true;
+	if (o->width == width && strcmp(o->filter, filter) == 0)
 		return;
+	snprintf(o->filter, sizeof o->filter, "%s", filter);
 	o->width = width;
 	o->lines_n = 0;
 	while (wrap_next(&at, width, &line)) {
+		if (line.p == o->text.data || line.p[-1] == '\n')
+			shown = passes(o, (const char *)line.p);
+		if (!shown)
+			continue;
 		if (o->lines_n == o->lines_max) {
 			size_t max = o->lines_max ? 2 * o->lines_max : 64;
 			struct slice *more = reallocarray(o->lines, max, sizeof *more);
@@ -167,7 +202,7 @@ static void page_draw(struct ui *ui, void *state, struct pane p)
 	char line[2048];
 
 	o->grows |= o->running;
-	cut_lines(o, o->whole ? INT_MAX : in.w);
+	cut_lines(o, o->whole ? INT_MAX : in.w, ui_filter(ui, o));
 	list_fit(&o->list, o->lines_n, (size_t)(in.h > 0 ? in.h : 0));
 	for (size_t i = o->list.top; i < o->lines_n && i < o->list.top + o->list.room; i++) {
 		struct slice text = wrap_skip(o->lines[i], o->left);
@@ -253,8 +288,9 @@ static const struct key keys[] = {
 	{'x', NULL, "interrupt", "interrupt the command", interrupt, runs, 0},
 	{CTRL('c'), NULL, NULL, "interrupt the command", interrupt, runs, 0},
 	{KEY_RETURN, "Enter", "size", "toggle full screen", enlarge, grows, 0},
-	{'w', NULL, "wrap lines", "toggle line wrapping; when off, Left and Right scroll",
+	{'W', NULL, "wrap lines", "toggle line wrapping; when off, Left and Right scroll",
 	 break_lines, NULL, 0},
+	LIST_KEYS(NULL),
 	{0},
 };
 
@@ -267,6 +303,7 @@ const struct view view_page = {
 	.draw = page_draw,
 	.place = page_place,
 	.press = page_press,
+	.rows = page_rows,
 	.gives_way = true,
 	.keys = keys,
 };

@@ -41,6 +41,8 @@ int ui_new(struct ui **ret_ui, const struct ui_options *o, struct err *e)
 	ui->read_only = o->read_only || o->replay;
 	ui->replay = o->replay;
 	ui->lend = o->lend;
+	ui->copy = o->copy;
+	ui->vi_keys = o->vi_keys;
 	ui->group = 1;
 	ui->span_us = SPAN_US;
 	scrub_init(&ui->scrub, o->replay);
@@ -117,6 +119,7 @@ bool ui_open(struct ui *ui, const struct view *view, const void *about)
 	ui->over[ui->over_n].view = view;
 	ui->over[ui->over_n].state = state;
 	ui->over[ui->over_n].pane = (struct pane){0};
+	ui->filters[UI_VIEWS + ui->over_n][0] = 0;
 	ui->over_n++;
 	return true;
 }
@@ -213,11 +216,14 @@ void ui_tick(struct ui *ui, uint64_t now_us)
 	/* In a live session, time goes on even without news. A recording has an end. */
 	if (!ui->replay && now_us > end_us)
 		end_us = now_us;
+	/* A replay starts where the recording did, not in the history before it. */
+	if (ui->replay && ui->scrub.at_us == 0)
+		ui->scrub.at_us = model_opened_us(ui->model);
 	ui->at_us = scrub_tick(&ui->scrub, now_us, begin_us ? begin_us : end_us, end_us);
 	keep_chosen(ui);
 }
 
-static const struct view *topmost(const struct ui *ui, void **ret_state)
+const struct view *ui_topmost(const struct ui *ui, void **ret_state)
 {
 	if (ui->over_n > 0) {
 		*ret_state = ui->over[ui->over_n - 1].state;
@@ -237,7 +243,7 @@ bool ui_is_free(const struct ui *ui)
 size_t ui_tables(const struct ui *ui, const struct key **ret_tables, const void **ret_state)
 {
 	void *state;
-	const struct view *view = topmost(ui, &state);
+	const struct view *view = ui_topmost(ui, &state);
 	size_t n = 0;
 
 	ret_tables[n++] = view->keys;
@@ -269,9 +275,20 @@ static bool press_in(struct ui *ui, const struct key *table, void *state, unsign
 
 size_t ui_view_of_key(unsigned key)
 {
-	if (key == '0')
-		return UI_VIEWS - 1;
-	return key >= '1' && key <= '9' ? key - '1' : UI_VIEWS;
+	size_t i = 0;
+
+	while (i < UI_VIEWS && (unsigned)UI_VIEW_KEYS[i] != key)
+		i++;
+	return i;
+}
+
+char *ui_filter(const struct ui *ui, const void *state)
+{
+	size_t i = 0;
+
+	while ((i < UI_VIEWS ? ui->states[i] : ui->over[i - UI_VIEWS].state) != state)
+		i++;
+	return (char *)ui->filters[i];
 }
 
 static bool is_of_all_views(unsigned key)
@@ -287,9 +304,13 @@ static bool is_of_all_views(unsigned key)
 static void press_known(struct ui *ui, unsigned key)
 {
 	void *state;
-	const struct view *view = topmost(ui, &state);
+	const struct view *view = ui_topmost(ui, &state);
 	bool over = ui->over_n > 0;
 
+	if (key == KEY_ESCAPE && ui_filter(ui, state)[0]) {
+		ui_filter(ui, state)[0] = 0;
+		return;
+	}
 	if (press_in(ui, view->keys, state, key))
 		return;
 	if (key == KEY_ESCAPE || (over && key == CTRL('c'))) {
@@ -310,15 +331,55 @@ static void press_known(struct ui *ui, unsigned key)
 		press_in(ui, keymap, state, key);
 }
 
+/* The keys that vi's displace move to their capitals, and g to ^G. */
+static const struct {
+	unsigned pressed, means;
+} vi_keys[] = {
+	{'h', KEY(KEY_LEFT)},
+	{'j', KEY(KEY_DOWN)},
+	{'k', KEY(KEY_UP)},
+	{'l', KEY(KEY_RIGHT)},
+	{'g', KEY(KEY_HOME)},
+	{'G', KEY(KEY_END)},
+	{CTRL('b'), KEY(KEY_PPAGE)},
+	{CTRL('f'), KEY(KEY_NPAGE)},
+	{'H', 'h'},
+	{'K', 'k'},
+	{'L', 'l'},
+	{CTRL('g'), 'g'},
+};
+
+#define VI_KEYS (sizeof vi_keys / sizeof vi_keys[0])
+
+const char *ui_key_label(const struct ui *ui, const struct key *k, char *ret_name, unsigned size)
+{
+	struct key shown = *k;
+
+	for (size_t i = 0; ui->vi_keys && i < VI_KEYS; i++)
+		if (vi_keys[i].means == k->code)
+			shown.code = vi_keys[i].pressed;
+	return key_label(&shown, ret_name, size);
+}
+
 void ui_press(struct ui *ui, unsigned key)
 {
 	void *state;
-	const struct view *view = topmost(ui, &state);
+	const struct view *view = ui_topmost(ui, &state);
 
 	keep_chosen(ui);
 	ui->awaited = 0;
-	if (!view->press || !view->press(ui, state, key))
-		press_known(ui, key);
+	if (view->press && view->press(ui, state, key))
+		return;
+	/* The key was not text. */
+	for (size_t i = 0; ui->vi_keys && i < VI_KEYS; i++) {
+		if (vi_keys[i].pressed != key)
+			continue;
+		key = vi_keys[i].means;
+		if (view->press && view->press(ui, state, key))
+			return;
+		break;
+	}
+	press_known(ui, key);
 }
 
 static bool is_inside(struct pane p, int y, int x)
@@ -331,7 +392,7 @@ void ui_click(struct ui *ui, int y, int x)
 	bool twice = ui->clicked.y == y && ui->clicked.x == x &&
 		     ui->now_us < ui->clicked.at_us + TWICE_US;
 	void *state;
-	const struct view *view = topmost(ui, &state);
+	const struct view *view = ui_topmost(ui, &state);
 	struct pane p = ui->over_n > 0 ? ui->over[ui->over_n - 1].pane : ui->body;
 
 	ui->awaited = 0;

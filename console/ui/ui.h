@@ -15,6 +15,7 @@
 
 struct jobs;
 
+#define UI_FILTER_MAX 256
 #define UI_OVER_MAX 4	  /* views on top of one another */
 #define UI_REGIONS_MAX 64 /* clickable areas outside the views' own */
 #define UI_NEWS_MAX 64	  /* operator's commands since the last ui_next_news */
@@ -28,6 +29,8 @@ struct ui_options {
 	/* Lends the terminal to a program that needs it, and takes it back; NULL: there is no
 	 * terminal. */
 	void (*lend)(bool lent);
+	int (*copy)(struct slice text, struct err *e); /* to the clipboard; NULL: there is none */
+	bool vi_keys;
 };
 
 struct ui {
@@ -49,6 +52,9 @@ struct ui {
 	uint32_t ids[CONF_NODES_MAX]; /* ids of the nodes that `node` and `selected` refer to */
 	size_t ids_n;
 	void (*lend)(bool lent);
+	int (*copy)(struct slice text, struct err *e);
+	bool vi_keys;
+	char filters[UI_VIEWS + UI_OVER_MAX][UI_FILTER_MAX];
 	uint32_t awaited; /* job started by the last key: its output may open by itself */
 	struct news news[UI_NEWS_MAX];
 	size_t news_n;
@@ -97,6 +103,9 @@ bool ui_shows(const struct ui *ui, const struct view *view);
 /* Returns false if too many views are open already, or there is no memory. */
 bool ui_open(struct ui *ui, const struct view *view, const void *about);
 void ui_close(struct ui *ui); /* closes the topmost view */
+const struct view *ui_topmost(const struct ui *ui, void **ret_state);
+/* The words that the rows of the view with this state must contain; "": any. */
+char *ui_filter(const struct ui *ui, const void *state);
 /* Whether no view lies over the others and no text is being typed, so that a page may open that the
  * user did not just ask for. */
 bool ui_is_free(const struct ui *ui);
@@ -110,7 +119,7 @@ void ui_did(struct ui *ui, json_t *take_of);
 bool ui_knows_nobody(const struct ui *ui, struct pane p);
 /* Returns true, with a message, if changes are forbidden: in a replay or with --read-only. */
 bool ui_refuses(struct ui *ui);
-/* The view that a number key opens; UI_VIEWS: it is no such key. */
+/* The view that a key opens; UI_VIEWS: it is no such key. */
 size_t ui_view_of_key(unsigned key);
 /* Returns the names of the selected nodes, or of the one at the cursor: "n1 n3"; false: there is
  * none. */
@@ -122,5 +131,8 @@ void ui_region(struct ui *ui, struct pane pane, unsigned key);
  * state for their functions. Needs room for 2. */
 size_t ui_tables(const struct ui *ui, const struct key **ret_tables, const void **ret_state);
 bool ui_key_works(const struct ui *ui, const struct key *k, const void *state);
+
+/* As key_label, but for the key to press: vi keys displace some others. */
+const char *ui_key_label(const struct ui *ui, const struct key *k, char *ret_name, unsigned size);
 
 #endif

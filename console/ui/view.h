@@ -11,10 +11,13 @@
 #include "console/ui/drawing/pane.h"
 #include "console/ui/drawing/key.h"
 
+#include <jansson.h>
+
 struct view {
-	const char *name;   /* for `--view` and drover.ini: "nodes" */
-	const char *title;  /* for people: "Nodes" */
-	size_t state_bytes; /* zeroed when the view is created */
+	const char *name;	 /* for `--view` and drover.ini: "nodes" */
+	const char *title;	 /* for people: "Nodes" */
+	const char *short_title; /* for a narrow tab bar; may be NULL */
+	size_t state_bytes;	 /* zeroed when the view is created */
 	/* All functions except draw may be NULL. `about` is the argument of ui_open. */
 	void (*begin)(struct ui *ui, void *state, const void *about);
 	void (*end)(struct ui *ui, void *state);
@@ -31,6 +34,12 @@ struct view {
 	bool (*back)(struct ui *ui, void *state);
 	/* On a click inside its pane. `twice`: it is the second click at the same place. */
 	void (*click)(struct ui *ui, void *state, int y, int x, bool twice);
+	/* For lists (list_keys.h): returns the rows that pass the filter, as objects or lines of
+	 * text, and the row at the cursor if there is one. */
+	json_t *(*rows)(struct ui *ui, void *state, size_t *ret_cursor);
+	/* Looks further than the list, when a filter has been entered. */
+	void (*search)(struct ui *ui, const char *terms);
+	const char *search_help;
 	/* For read-only views over others: a key that works in all views closes this view and then
 	 * has its usual effect. */
 	bool gives_way;
@@ -39,10 +48,11 @@ struct view {
 	const struct key *keys; /* ends with code 0 */
 };
 
-/* The views that the number keys open, in this order, 0 the last: views/views.c. */
-#define UI_VIEWS 10
+/* The views that have tabs (views/views.c), and the key of each. */
+#define UI_VIEWS 13
+#define UI_VIEW_KEYS "1234567890cod"
 extern const struct view *const ui_views[UI_VIEWS];
 extern const struct view view_nodes, view_dashboard, view_raft, view_latency, view_logs, view_wal,
-	view_events, view_sql, view_load, view_files;
+	view_events, view_sql, view_load, view_files, view_sessions, view_statements, view_data;
 
 #endif

@@ -16,8 +16,9 @@
 #define CONNECTIONS 4
 #define KEYS 100000
 #define VALUE_BYTES 100
-#define REPLAYED_NODES 9
-#define REPLAYED_MS 120000u
+#define REPLAYED_NODES 50
+#define REPLAYED_SHARDS 32
+#define REPLAYED_MS 40000u
 #define QUIET_US 30000u /* after this time without output the screen is complete */
 #define ANSWER_US 5000000u
 #define PRESSES 20 /* per run */
@@ -158,7 +159,7 @@ static int on_cluster(struct bench *b)
 	return rc;
 }
 
-/* --- with a recording of nine nodes --- */
+/* --- with a recording of a large cluster --- */
 
 static void put(void *ctx, const struct news *r)
 {
@@ -176,7 +177,7 @@ static int make_recording(struct bench *b, const char *path)
 	if (rc)
 		return rc;
 	kit = (struct model_kit){.put = put, .ctx = recorder, .writes_per_s = 2000};
-	model_kit_begin(&kit, NULL, REPLAYED_NODES, 1);
+	model_kit_begin(&kit, NULL, REPLAYED_NODES, REPLAYED_SHARDS);
 	model_kit_run(&kit, REPLAYED_MS);
 	return recorder_end(recorder, &b->err);
 }
@@ -191,7 +192,8 @@ static int press(struct bench *b, const struct console *c, char key, uint64_t *r
 	return *ret_us ? 0 : err_set(&b->err, ERR_TIMEOUT, "the console does not answer a key");
 }
 
-static int replay(struct bench *b, const char *path, struct figure *cpu, struct figure *key)
+static int replay(struct bench *b, const char *path, struct figure *start, struct figure *cpu,
+		  struct figure *key)
 {
 	const char *argv[] = {"drover", "replay", path, "--view", "dashboard", NULL};
 	struct console c;
@@ -200,8 +202,11 @@ static int replay(struct bench *b, const char *path, struct figure *cpu, struct 
 
 	if (rc)
 		return rc;
-	/* Wait until the recording has been read. */
-	cli_sleep_ms(5000);
+	figure_add(start, (double)shown_after_us(&c, c.begun_us) / 1000);
+	/* Wait until the recording has been read, then go back so that it is still playing. */
+	for (int s = 0; s < 60 && cpu_percent(&c, 1) > 50;)
+		s++;
+	press(b, &c, '{', &us);
 	figure_add(cpu, cpu_percent(&c, b->seconds));
 	/* Pause the replay, so that all output is the response to a key. */
 	rc = press(b, &c, '|', &us);
@@ -218,9 +223,9 @@ static int on_recording(struct bench *b)
 {
 	struct figure cpu = {
 		.name = "console_replay_cpu",
-		.what = "the console's CPU, a replayed cluster of nine",
+		.what = "the console's CPU, a recording of 50 nodes and 33 groups",
 		.unit = "% of a core",
-		.goal = 10,
+		.goal = 3,
 		.at_most = true,
 		.method = "the dashboard at 120x40, ten updates a second of each node; processor "
 			  "time of the process",
@@ -231,9 +236,15 @@ static int on_recording(struct bench *b)
 		.unit = "ms",
 		.goal = 30,
 		.at_most = true,
-		.method = "nodes, dashboard, raft and latency of nine nodes in turn; from the "
+		.method = "nodes, dashboard, raft and latency of that recording; from the "
 			  "key to the last byte of the screen",
 	};
+	struct figure start = {.name = "console_replay_start",
+			       .what = "the first screen of that recording",
+			       .unit = "ms",
+			       .goal = 200,
+			       .at_most = true,
+			       .method = "from fork to the last byte of the first screen"};
 	char folder[] = "/tmp/drover-bench-XXXXXX", path[64];
 	int rc = 0;
 
@@ -242,9 +253,11 @@ static int on_recording(struct bench *b)
 	snprintf(path, sizeof path, "%s/recording", folder);
 	rc = make_recording(b, path);
 	for (unsigned i = 0; !rc && i < b->runs; i++)
-		rc = replay(b, path, &cpu, &key);
+		rc = replay(b, path, &start, &cpu, &key);
 	unlink(path);
 	rmdir(folder);
+	if (!rc)
+		bench_tell(&start);
 	if (!rc && bench_wants(b, cpu.name))
 		bench_tell(&cpu);
 	if (!rc && bench_wants(b, key.name))

@@ -73,7 +73,7 @@ press 5
 sees 'the logs are there' '(info|warn) +[a-z]+ '
 press / && press -l 'serving clients'
 press Enter
-sees 'a search goes to a line that has scrolled off' 'info +main +serving clients on'
+sees 'a search finds a line that has scrolled off' '^ [0-9:.]+ +n[123] +info +main +serving clients on'
 press Escape
 press 1
 
@@ -89,7 +89,7 @@ press y
 sees 'the console shows who has gone' "n$first +down"
 wait_leader "$first" || give_up 'another leads'
 press 7
-sees 'the election is among the events' "n[123] +leads shard-1 in term"
+sees 'the election is among the events' "n[123] +took over from n$first"
 press 1
 sees 'the cluster is degraded' "degraded: n$first is down"
 press s

@@ -71,7 +71,7 @@ run_is 2 'a negative group is not all groups' d transfer 1 --group=-1
 run_is 2 'a session is on one node' d sessions kill all 1 --yes
 run_is 2 'a mistyped role is rejected' d user add dora --password --role writter <<<secret
 like "$err" 'role must be' 'as such'
-for command in 'user drop carl' 'cert revoke carl' 'sessions kill n1 1'; do
+for command in 'user drop carl' 'cert revoke carl' 'member token'; do
 	# shellcheck disable=SC2086
 	run_is 2 "$command does not ignore --dry-run" d $command --dry-run --yes
 done

@@ -13,8 +13,8 @@
 
 /* 2026-01-31T10:00:00Z, the beginning of every story. */
 #define MODEL_KIT_BEGIN_US 1769853600000000u
-#define MODEL_KIT_NODES_MAX 9
-#define MODEL_KIT_GROUPS_MAX 9
+#define MODEL_KIT_NODES_MAX 50
+#define MODEL_KIT_GROUPS_MAX 33
 
 struct model_kit_group {
 	uint32_t leader; /* 0: none */

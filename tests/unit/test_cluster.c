@@ -317,16 +317,16 @@ static void the_status_table_reads_as_promised(void **state)
 	assert_string_equal(print(f, OUTPUT_TABLE, false),
 			    "   NODE   PID  ROLE      TERM  COMMITTED  APPLIED  LAG  LAG MS  "
 			    "WRITES/S  READS/S  "
-			    "UPTIME  RPC\n"
+			    "UPTIME  RPC             PROBLEM\n"
 			    "\xe2\x97\x8f  n1    4711  leader       3       5090     5090    0     "
 			    "0.2      12.0  "
-			    "    0.5     12s  127.0.0.1:7001\n"
+			    "    0.5     12s  127.0.0.1:7001  -\n"
 			    "\xe2\x97\x8f  n2    4712  follower     3       5090     5090    0     "
 			    "0.2      12.0  "
-			    "    0.5     12s  127.0.0.1:7002\n"
+			    "    0.5     12s  127.0.0.1:7002  -\n"
 			    "\xe2\x97\x8b  n3       -  down         -          -        -    -     "
 			    "  -         -  "
-			    "      -       -  127.0.0.1:7003\n"
+			    "      -       -  127.0.0.1:7003  process dead\n"
 			    "degraded: n3 is down; still available, but no more may fail\n"
 			    "n3: 'drover start n3' brings it back\n");
 	setlocale(LC_CTYPE, "C");

@@ -81,13 +81,13 @@ static void a_story_is_told_by_its_events(void **state)
 		const char *text;
 	} told[] = {
 		{120, EVENT_DOWN, "n1 is down"},
-		{120, EVENT_ELECTION, "n2 is a candidate for shard-1 in term 4"},
-		{121, EVENT_LEADER, "n2 leads shard-1 in term 4"},
+
+		{121, EVENT_LEADER, "n2 took over from n1 (down)"},
 		{180, EVENT_UP, "n1 is up"},
 		{300, EVENT_FAULT, "cut between n1 and n3, 60 s left"},
 		{360, EVENT_HEALED, "the cut between n3 and n1, n2 is healed"},
 		{540, EVENT_COMMAND, "drover transfer n3"},
-		{540, EVENT_LEADER, "n3 leads shard-1 in term 5"},
+		{540, EVENT_LEADER, "n3 took over from n2"},
 	};
 	struct model *m = model_new();
 	size_t at = 0, n = sizeof told / sizeof told[0];
@@ -125,7 +125,7 @@ static void the_past_is_judged_as_it_was(void **state)
 	assert_int_equal(model_leader(m, 1, at + 60 * SECOND_US), 1);
 	assert_int_equal(model_leader(m, 1, at + 330 * SECOND_US), 2);
 	assert_int_equal(model_leader(m, 0, at + 599 * SECOND_US), 3);
-	judged(m, at - 1, HEALTH_DEGRADED, "no cluster status yet");
+	judged(m, at - 1, HEALTH_DEGRADED, "unknown: no data");
 	model_free(m);
 }
 

@@ -65,7 +65,7 @@ static void what_happened_is_one_time_line(void **state)
 {
 	struct rig *rig = *state;
 	const char *down = strstr(rig->text, "○ down        n1 is down");
-	const char *leads = strstr(rig->text, "★ leader      n2 leads shard-1 in term 4");
+	const char *leads = strstr(rig->text, "★ leader      n2 took over from n1");
 	const char *fault = strstr(rig->text, "✗ fault       n1 cut between n1 and n3");
 
 	assert_non_null(down);
@@ -79,15 +79,15 @@ static void events_are_filtered_by_kind_and_node(void **state)
 	struct rig *rig = *state;
 
 	press(rig, 'f');
-	assert_true(shows(rig, "n2 leads shard-1"));
+	assert_true(shows(rig, "n2 took over from n1"));
 	assert_false(shows(rig, "n1 is down"));
 	ui_click(rig->ui, 1, 1); /* All */
 	press(rig, 'n');
 	assert_true(shows(rig, "only n1"));
 	assert_true(shows(rig, "n1 is down"));
-	assert_false(shows(rig, "n2 leads shard-1"));
+	assert_false(shows(rig, "n2 took over from n1"));
 	press(rig, KEY_ESCAPE);
-	assert_true(shows(rig, "n2 leads shard-1"));
+	assert_true(shows(rig, "n2 took over from n1"));
 }
 
 static void enter_shows_the_cluster_as_it_was_then(void **state)

@@ -248,7 +248,7 @@ static void latency_tells_the_numbers_at_its_cursor(void **state)
 
 	(void)state;
 	ui->span_us = 600000000;
-	SHOWS(ui, "Commit latency", "p50", "p99", "0.1 ms", "events", "10:10:00");
+	SHOWS(ui, "Write latency", "p50", "p99", "0.1 ms", "events", "10:10:00");
 	for (int i = 0; i < 14; i++) {
 		free(screen_kit_draw(ui));
 		ui_press(ui, KEY(KEY_LEFT));

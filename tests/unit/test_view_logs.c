@@ -103,22 +103,17 @@ static void logs_follow_what_comes_until_scrolled_up(void **state)
 	assert_true(shows("step 200."));
 }
 
-static void a_search_moves_to_the_hit_and_on(void **state)
+static void a_filter_keeps_the_lines_with_all_words(void **state)
 {
 	(void)state;
 	tell(1, 300);
-	press("/STEP 12.\n");
-	assert_true(shows("match 1 of 1"));
-	assert_true(shows("step 12."));
-	press("/warn\n");
-	assert_true(shows("match 1 of 29"));
-	press("n");
-	assert_true(shows("match 2 of 29"));
-	press("NN");
-	assert_true(shows("match 29 of 29"));
-	assert_true(shows("step 290."));
-	press("/nowhere\n");
-	assert_true(shows("no match for 'nowhere'"));
+	press("/WARN\n");
+	assert_true(shows("line 29 of 29"));
+	press("/ 120.\n");
+	assert_true(shows("line 1 of 1"));
+	assert_true(shows("step 120."));
+	ui_press(ui, KEY_ESCAPE);
+	assert_true(shows("line 299 of 299"));
 }
 
 static void typed_text_is_no_key(void **state)
@@ -126,23 +121,33 @@ static void typed_text_is_no_key(void **state)
 	(void)state;
 	tell(1, 10);
 	press("/1q");
-	assert_true(shows("search: 1q"));
-	assert_true(shows("Esc cancel"));
+	assert_true(shows("filter: 1q"));
+	assert_true(shows("Esc shows all"));
 	assert_false(ui->quit);
 	ui_press(ui, KEY_ESCAPE);
-	assert_false(shows("search: "));
+	assert_false(shows("filter: "));
 	press("1");
 	assert_int_equal(ui->view, 0);
 }
 
-static void a_click_on_a_tab_types_nothing(void **state)
+static void vi_keys_move_and_displace_kill(void **state)
 {
 	(void)state;
-	press("/x");
-	drawn();
-	/* The first tab. */
-	ui_click(ui, ui->regions[0].pane.y, ui->regions[0].pane.x);
-	assert_int_equal(ui->view, 0);
+	ui->vi_keys = true;
+	tell(1, 100);
+	press("gjjk");
+	assert_true(shows("line 2 of 99"));
+	press("LL/jk");
+	assert_true(shows("warn and worse"));
+	assert_true(shows("filter: jk"));
+	model_kit_run(&kit, 100);
+	press("\n1");
+	press("jjk");
+	assert_int_equal(ui->node, 1);
+	assert_true(shows("K kill"));
+	assert_string_equal(ui->said, "");
+	press("K");
+	assert_true(shows("no command can be run"));
 }
 
 static void logs_are_filtered_by_level_and_node(void **state)
@@ -169,7 +174,9 @@ static void the_oldest_lines_go_and_the_cursor_stays_at_its_own(void **state)
 {
 	(void)state;
 	tell(0, MODEL_LINES_MAX);
-	press("/step 40000.\n");
+	drawn();
+	for (int i = 0; i < 9999; i++)
+		ui_press(ui, KEY(KEY_UP));
 	assert_true(shows("line 40001 of 50000"));
 	tell(MODEL_LINES_MAX, MODEL_LINES_MAX + 1000);
 	assert_true(shows("line 39001 of 50000"));
@@ -192,7 +199,8 @@ static void a_line_is_shown_in_full_with_what_happened_around_it(void **state)
 {
 	(void)state;
 	tell(1, 100);
-	press("/step 50.\n\n");
+	press("/step 50.\n");
+	press("\n");
 	assert_true(shows("Context from all nodes"));
 	assert_true(shows("step 49."));
 	assert_true(shows("step 51."));
@@ -210,9 +218,11 @@ static void lines_are_saved_but_nothing_is_written_over(void **state)
 	assert_true(shows("choose another name"));
 	unlink(path);
 	press(keys + 2);
-	assert_true(shows("saved 9 lines to"));
+	assert_true(shows("saved 9 rows to"));
 	FILE *f = fopen(path, "r");
 	assert_non_null(f);
+	assert_non_null(fgets(line, sizeof line, f));
+	assert_non_null(strstr(line, "level"));
 	assert_non_null(fgets(line, sizeof line, f));
 	assert_non_null(strstr(line, "step 10."));
 	fclose(f);
@@ -267,9 +277,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		LOGS(logs_follow_what_comes_until_scrolled_up),
-		LOGS(a_search_moves_to_the_hit_and_on),
+		LOGS(a_filter_keeps_the_lines_with_all_words),
 		LOGS(typed_text_is_no_key),
-		LOGS(a_click_on_a_tab_types_nothing),
+		LOGS(vi_keys_move_and_displace_kill),
 		LOGS(logs_are_filtered_by_level_and_node),
 		LOGS(the_oldest_lines_go_and_the_cursor_stays_at_its_own),
 		LOGS(an_earlier_moment_shows_the_lines_of_then),

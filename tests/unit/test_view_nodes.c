@@ -122,19 +122,19 @@ static void a_click_on_a_head_sorts_and_unknown_values_come_last(void **state)
 	model_kit_run(&rig->k, 2000);
 	model_kit_kill(&rig->k, 1);
 	draw(rig);
-	click(rig, 1, 60); /* WRITES/S */
+	click(rig, 1, 70); /* WRITES/S */
 	assert_string_equal(rig->ui->sort, "writes, falling");
 	line_is(rig, 2, "  ● n3    leader");
 	line_is(rig, 3, "  ● n2    follower");
 	line_is(rig, 4, "  ○ n1    down ");
-	click(rig, 1, 60);
+	click(rig, 1, 70);
 	line_is(rig, 2, "  ● n2 ");
 	line_is(rig, 3, "  ● n3 ");
 	line_is(rig, 4, "  ○ n1 ");
 	press(rig, ',');
-	assert_true(shows(rig, "sorted by LAG MS"));
+	assert_true(shows(rig, "sorted by LAG,"));
 	press(rig, 'O');
-	assert_true(shows(rig, "LAG MS▲"));
+	assert_true(shows(rig, "LAG▲"));
 }
 
 static void the_cursor_stays_with_its_node(void **state)

@@ -4,6 +4,8 @@
 #include "console/text/terminal.h"
 #include "console/ui/drawing/pane.h"
 #include "console/ui/drawing/key.h"
+#include "console/ui/drawing/flow.h"
+#include "common/clock.h"
 
 #include <curses.h>
 #include <locale.h>
@@ -13,6 +15,7 @@
 #include <term.h>
 #include <termios.h>
 #include <unistd.h>
+#include <poll.h>
 
 /* What to send to the terminal when the process is killed by a signal. */
 static struct {
@@ -22,6 +25,33 @@ static struct {
 
 static volatile sig_atomic_t continued;
 static bool lent;
+static struct flow flow;
+
+#define KEY_FLOW_ANSWER (KEY_MAX + 1024)
+#define LAST_ANSWER_MS 5000
+#define FIRST_ANSWER_MS 300
+
+/* tmux and screen would answer themselves, and have their own flow control. */
+static void ask_terminal(void)
+{
+	if (getenv("TMUX") || getenv("STY") || !flow_ask(&flow, clock_mono_ms()))
+		return;
+	fputs(FLOW_REQUEST, stdout);
+	fflush(stdout);
+}
+
+/* An answer that is on its way must not reach the shell. */
+static void await_answer(void)
+{
+	uint64_t until_ms = flow.asked_ms + (flow.answers ? LAST_ANSWER_MS : FIRST_ANSWER_MS);
+	struct pollfd in = {.fd = STDIN_FILENO, .events = POLLIN};
+	wint_t c;
+
+	while (flow.awaits && clock_mono_ms() < until_ms && poll(&in, 1, 10) >= 0 &&
+	       !(in.revents & ~POLLIN))
+		if (get_wch(&c) == KEY_CODE_YES && c == KEY_FLOW_ANSWER)
+			flow_answered(&flow, clock_mono_ms());
+}
 
 static void on_continue(int number)
 {
@@ -102,17 +132,21 @@ int screen_open(const struct screen_options *o, struct err *e)
 		return err_set(e, ERR_INVALID, "unknown theme '%s'; the themes are %s", o->theme,
 			       style_themes);
 	}
+	define_key(FLOW_ANSWER, KEY_FLOW_ANSWER);
+	ask_terminal();
 	return 0;
 }
 
 void screen_close(void)
 {
+	await_answer();
 	endwin();
 	terminal_release();
 }
 
 void screen_lend(void)
 {
+	await_answer();
 	def_prog_mode();
 	endwin();
 	terminal_release();
@@ -161,6 +195,8 @@ enum screen_input screen_read(unsigned *ret_key, int *ret_y, int *ret_x)
 		return SCREEN_RESIZED;
 	}
 	int rc = get_wch(&c);
+	for (; rc == KEY_CODE_YES && c == KEY_FLOW_ANSWER; rc = get_wch(&c))
+		flow_answered(&flow, clock_mono_ms());
 
 	if (rc == ERR)
 		return SCREEN_NOTHING;
@@ -181,4 +217,10 @@ enum screen_input screen_read(unsigned *ret_key, int *ret_y, int *ret_x)
 void screen_show(void)
 {
 	refresh();
+	ask_terminal();
+}
+
+bool screen_is_free(void)
+{
+	return flow_is_free(&flow, clock_mono_ms());
 }

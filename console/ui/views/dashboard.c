@@ -389,6 +389,7 @@ static const struct key keys[] = {
 const struct view view_dashboard = {
 	.name = "dashboard",
 	.title = "Dashboard",
+	.short_title = "Dash",
 	.state_bytes = sizeof(struct dashboard),
 	.draw = draw,
 	.back = back,

@@ -9,12 +9,15 @@
 #include "console/ui/views/timeline.h"
 
 #include "common/clock.h"
+#include "console/ui/list_keys.h"
+#include "common/json.h"
 
 #include <curses.h>
 #include <stdio.h>
 #include <string.h>
 
 #define FRESH_US 5000000u
+#define DAY_US 86400000000u
 #define KIND_NAMES_MIN 100 /* minimum width for showing the kinds of events */
 #define NAME_WIDTH_MAX 16
 #define KIND(kind) (1u << (kind))
@@ -26,7 +29,7 @@ static const struct {
 	{"All", ~0u},
 	{"Leaders", KIND(EVENT_ELECTION) | KIND(EVENT_LEADER)},
 	{"Nodes", KIND(EVENT_UP) | KIND(EVENT_DOWN) | KIND(EVENT_PAUSED) | KIND(EVENT_UNREACHABLE)},
-	{"Faults", KIND(EVENT_FAULT) | KIND(EVENT_HEALED)},
+	{"Faults", KIND(EVENT_PROBLEM) | KIND(EVENT_FAULT) | KIND(EVENT_HEALED)},
 	{"Members", KIND(EVENT_MEMBER)},
 	{"Snapshots", KIND(EVENT_SNAPSHOT)},
 	{"Commands", KIND(EVENT_COMMAND)},
@@ -41,9 +44,10 @@ struct events {
 	int filters_x[FILTERS + 1]; /* from the last drawing */
 };
 
-static bool is_wanted(const struct events *v, const struct event *e)
+static bool is_wanted(const struct ui *ui, const struct events *v, const struct event *e)
 {
-	return (filters[v->filter].kinds & KIND(e->kind)) && (!v->node || v->node == e->node);
+	return (filters[v->filter].kinds & KIND(e->kind)) && (!v->node || v->node == e->node) &&
+	       list_keys_match(ui_filter(ui, v), e->text);
 }
 
 /* Returns the event in a row; NULL: there is none. */
@@ -53,7 +57,7 @@ static const struct event *event_in(const struct ui *ui, const struct events *v,
 
 	for (size_t i = 0; i < n; i++) {
 		const struct event *e = model_event(ui->model, i);
-		if (is_wanted(v, e) && row-- == 0)
+		if (is_wanted(ui, v, e) && row-- == 0)
 			return e;
 	}
 	return NULL;
@@ -102,8 +106,9 @@ static const char *without_name(const struct model *m, const struct event *e)
 	const char *name = model_node_name(m, e->node);
 	size_t n = strlen(name);
 
-	return e->node && strncmp(e->text, name, n) == 0 && e->text[n] == ' ' ? e->text + n + 1
-									      : e->text;
+	if (!e->node || strncmp(e->text, name, n) != 0 || !strchr(": ", e->text[n]))
+		return e->text;
+	return e->text + n + strspn(e->text + n, ": ");
 }
 
 static void draw_event(const struct ui *ui, struct pane p, int y, const struct event *before,
@@ -121,6 +126,9 @@ static void draw_event(const struct ui *ui, struct pane p, int y, const struct e
 	int x = pane_printf(p, y, 0, later || !fresh ? STYLE_DIM : STYLE_STRONG, "%.12s",
 			    when + 11);
 	since(before, e, passed, sizeof passed);
+	/* Other days show their date instead. */
+	if (e->at_us / DAY_US != ui->scrub.end_us / DAY_US)
+		snprintf(passed, sizeof passed, "on %.5s", when + 5);
 	x = pane_cell(p, y, x + 1, 8, true, STYLE_DIM, passed);
 	pane_glyph(p, y, x + 1, style, glyph);
 	x += 3;
@@ -140,7 +148,7 @@ static void draw_list(struct ui *ui, const struct events *v, struct pane p)
 
 	for (size_t i = 0; i < n && row < v->list.top + v->list.room; i++) {
 		const struct event *e = model_event(ui->model, i);
-		if (!is_wanted(v, e))
+		if (!is_wanted(ui, v, e))
 			continue;
 		if (row >= v->list.top) {
 			int y = (int)(row - v->list.top);
@@ -161,7 +169,7 @@ static size_t count_rows(const struct ui *ui, const struct events *v, size_t *re
 
 	*ret_until = 0;
 	for (size_t i = 0; i < n; i++) {
-		rows += is_wanted(v, model_event(ui->model, i));
+		rows += is_wanted(ui, v, model_event(ui->model, i));
 		if (i + 1 == until)
 			*ret_until = rows;
 	}
@@ -179,8 +187,9 @@ static void draw(struct ui *ui, void *state, struct pane p)
 		list_go(&v->list, until ? until - 1 : 0);
 	if (rows == 0)
 		pane_put(p, p.h / 2, 2, STYLE_DIM,
-			 v->filter || v->node ? "No events of this kind; Esc shows all."
-					      : "No events yet.");
+			 v->filter || v->node || ui_filter(ui, v)[0]
+				 ? "No events of this kind; Esc shows all."
+				 : "No events are known.");
 	draw_list(ui, v, pane_part(p, 1, 0, p.h - 1, p.w));
 }
 
@@ -303,13 +312,32 @@ static void click(struct ui *ui, void *state, int y, int x, bool twice)
 		go_there(ui, v);
 }
 
+static json_t *rows_of(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	const struct events *v = state;
+	json_t *rows = json_array();
+	char time[CLOCK_TEXT_BYTES];
+
+	for (size_t i = 0; i < model_events(ui->model); i++) {
+		const struct event *e = model_event(ui->model, i);
+		clock_format(e->at_us, time);
+		if (is_wanted(ui, v, e))
+			json_array_append_new(rows, json_pack("{s:s,s:s,s:o}", "time", time, "kind",
+							      event_kind_name(e->kind), "text",
+							      json_text(slice_str(e->text))));
+	}
+	*ret_cursor = v->list.cursor;
+	return rows;
+}
+
 static const struct key keys[] = {
 	{KEY_RETURN, "Enter", "go there", "show the cluster at that time in all views", go_there,
 	 has_events, 0},
 	{'v', NULL, "in full", "show the event's full text", show_text, has_events, 0},
-	{'f', NULL, "filter", "next kind of event", next_filter, has_events, 0},
+	{'f', NULL, "kind", "next kind of event", next_filter, has_events, 0},
 	{'F', NULL, NULL, "previous kind of event", previous_filter, has_events, 0},
 	{'n', NULL, "node", "filter by node: each in turn, then all", next_node, has_events, 0},
+	LIST_KEYS(has_events),
 	{0},
 };
 
@@ -321,5 +349,6 @@ const struct view view_events = {
 	.press = press,
 	.back = back,
 	.click = click,
+	.rows = rows_of,
 	.keys = keys,
 };

@@ -3,6 +3,7 @@
 #include "console/ui/drawing/graph.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/ui.h"
+#include "console/ui/list_keys.h"
 
 #include <string.h>
 
@@ -57,6 +58,8 @@ static void collect(const struct ui *ui, struct files *f)
 		const json_t *volumes = json_object_get(files_of(ui, i), "volumes");
 		for (size_t k = 0; k < json_array_size(volumes); k++) {
 			const json_t *at = json_array_get(volumes, k);
+			if (!list_keys_match(ui_filter(ui, f), json_field_text(at, "name")))
+				continue;
 			struct volume_row *row = row_of(f, json_field_text(at, "name"));
 			if (!row)
 				continue;
@@ -93,7 +96,7 @@ static void draw_node(const struct ui *ui, struct pane p, int y, size_t node)
 	double disk = (double)json_field_count(files, "disk_bytes");
 	double free = (double)json_field_count(files, "free_bytes");
 
-	pane_cell(p, y, 0, NAME_W, false, files ? STYLE_PLAIN : STYLE_DIM,
+	pane_cell(p, y, 0, NAME_W, false, style_of_node(model_node(ui->model, node)->id),
 		  model_node(ui->model, node)->name);
 	for (int i = 0; i < 7; i++) {
 		enum style style = i == 0 && free == 0			  ? STYLE_BAD
@@ -135,7 +138,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 	if (ui_knows_nobody(ui, p))
 		return;
 	collect(ui, f);
-	if (f->n == 0) {
+	if (f->n == 0 && !ui_filter(ui, f)[0]) {
 		pane_put(p, 1, 2, STYLE_PLAIN, "There is no file system.");
 		pane_put(p, 2, 2, STYLE_DIM,
 			 "'drover fs create docs' creates one; see man drover-fs.");
@@ -172,6 +175,24 @@ static bool there(const struct ui *ui)
 	return false;
 }
 
+static json_t *rows_of(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	struct files *f = state;
+	json_t *rows = json_array();
+
+	(void)ret_cursor;
+	collect(ui, f);
+	for (const struct volume_row *v = f->volumes; v < f->volumes + f->n; v++)
+		json_array_append_new(rows,
+				      json_pack("{s:s,s:I,s:I,s:I,s:I}", "name", v->name, "chunks",
+						(json_int_t)v->chunks, "missing",
+						(json_int_t)v->missing, "lost", (json_int_t)v->lost,
+						"healing", (json_int_t)v->healing));
+	return rows;
+}
+
+static const struct key list_keys[] = {LIST_KEYS(NULL), {0}};
+
 const struct view view_files = {
 	.name = "files",
 	.title = "Files",
@@ -179,4 +200,6 @@ const struct view view_files = {
 	.draw = draw,
 	.press = press,
 	.there = there,
+	.rows = rows_of,
+	.keys = list_keys,
 };

@@ -1,7 +1,6 @@
-/* Shows the commit latency as a heat map of nodes and time. If there is room, it also shows the
- * distribution of latencies in each interval. Only leaders commit, so a node that has committed
- * nothing takes one line, and the others share the rest. A cursor moves along the time; the numbers
- * on the right are those at the cursor. */
+/* Shows each node's write latency (sample_latency_ms) as a heat map over time, with the
+ * distribution in each interval if there is space. A cursor moves along the time; the numbers on
+ * the right are those at the cursor. */
 #include "console/ui/ui.h"
 #include "console/ui/views/heat.h"
 #include "console/ui/views/timeline.h"
@@ -29,7 +28,7 @@ struct latency {
 
 static void draw_legend(struct pane p, int rows)
 {
-	int x = pane_put(p, 0, 0, STYLE_HEAD, "Commit latency") + 2;
+	int x = pane_put(p, 0, 0, STYLE_HEAD, "Write latency") + 2;
 
 	/* Without colours, the scale on the left shows it. */
 	bool hot = rows == 1 || !heat_is_plain();
@@ -91,7 +90,7 @@ static void draw_scale(struct pane p, int y, int rows)
 
 static const double *p99_of(struct ui *ui, struct latency *l, size_t i)
 {
-	return series_take(&l->p99[i], ui->model, i, METRIC_COMMIT_P99_MS, -1, &l->line);
+	return series_take(&l->p99[i], ui->model, i, METRIC_LATENCY_P99_MS, -1, &l->line);
 }
 
 static void draw_node(struct ui *ui, struct latency *l, size_t i, struct pane p, struct pane map,
@@ -99,7 +98,7 @@ static void draw_node(struct ui *ui, struct latency *l, size_t i, struct pane p,
 {
 	const struct model_node *node = model_node(ui->model, i);
 	const double *p50 =
-		series_take(&l->p50[i], ui->model, i, METRIC_COMMIT_P50_MS, -1, &l->line);
+		series_take(&l->p50[i], ui->model, i, METRIC_LATENCY_P50_MS, -1, &l->line);
 	const double *p99 = p99_of(ui, l, i);
 	char text[24];
 
@@ -109,7 +108,7 @@ static void draw_node(struct ui *ui, struct latency *l, size_t i, struct pane p,
 	for (int x = 0; x < l->line.n; x++)
 		draw_column(map, y, x, rows, p50[x], p99[x]);
 	if (!l->busy[i])
-		pane_put(map, y, 0, STYLE_DIM, "no commits");
+		pane_put(map, y, 0, STYLE_DIM, "no writes");
 	graph_measured(p50[cursor], GRAPH_MS, text, sizeof text);
 	pane_cell(p, y, p.w - NUMBERS_W, 8, true, STYLE_PLAIN, text);
 	graph_measured(p99[cursor], GRAPH_MS, text, sizeof text);
@@ -145,6 +144,23 @@ static void draw_events(struct ui *ui, const struct latency *l, struct pane p, s
 		x = pane_put(p, y + 2, x, STYLE_PLAIN, model_event(ui->model, i)->text) + 2;
 }
 
+static void draw_slowest(const struct ui *ui, struct pane p, int y, uint64_t at_us)
+{
+	const struct model_node *slowest = NULL;
+	double most = 0;
+
+	for (size_t i = 0; i < model_nodes(ui->model); i++) {
+		const struct sample *s = model_at(ui->model, i, at_us);
+		if (s && s->told && sample_latency_ms(s, false) > most) {
+			most = sample_latency_ms(s, false);
+			slowest = model_node(ui->model, i);
+		}
+	}
+	if (slowest)
+		pane_put(p, y, pane_put(p, y, p.w - NUMBERS_W + 1, STYLE_DIM, "slowest: "),
+			 style_of_node(slowest->id), slowest->name);
+}
+
 static int cursor_of(const struct latency *l)
 {
 	int piece = l->cursor_us ? timeline_piece(&l->line, l->cursor_us) : -1;
@@ -152,7 +168,7 @@ static int cursor_of(const struct latency *l)
 	return piece < 0 ? l->line.n - 1 : piece;
 }
 
-/* Finds the nodes that have committed anything in the shown period, and returns their number. */
+/* Finds the nodes that have written anything in the shown period, and returns their number. */
 static int find_busy(struct ui *ui, struct latency *l, size_t nodes)
 {
 	int n = 0;
@@ -215,6 +231,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 		y += l->busy[i] ? each : 1;
 	}
 	draw_events(ui, l, p, map, y, cursor);
+	draw_slowest(ui, p, y, timeline_end(&l->line, cursor));
 	for (int row = 1; row <= y && l->cursor_us; row++)
 		pane_paint(map, row, cursor, 1, STYLE_CURSOR);
 }
@@ -308,6 +325,7 @@ static const struct key keys[] = {
 const struct view view_latency = {
 	.name = "latency",
 	.title = "Latency",
+	.short_title = "Lat",
 	.state_bytes = sizeof(struct latency),
 	.draw = draw,
 	.back = back,

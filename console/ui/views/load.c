@@ -3,6 +3,7 @@
 #include "console/ui/drawing/list.h"
 #include "console/ui/ui.h"
 #include "console/ui/views/plot.h"
+#include "console/ui/list_keys.h"
 
 #include <math.h>
 #include <string.h>
@@ -99,7 +100,13 @@ static void draw_worker(struct pane p, int y, const struct load_worker *w)
 	}
 }
 
-static void draw_workers(struct load *l, struct pane p, const struct load_sample *s)
+static bool passes(const char *filter, const struct load_worker *w)
+{
+	return list_keys_match(filter, w->name) || list_keys_match(filter, w->state);
+}
+
+static void draw_workers(struct load *l, struct pane p, const struct load_sample *s,
+			 const char *filter)
 {
 	static const char *const titles[] = {"ROWS", "A SECOND", "P50", "P99", "ERRORS"};
 
@@ -108,9 +115,13 @@ static void draw_workers(struct load *l, struct pane p, const struct load_sample
 	for (int i = 0; i < 5; i++)
 		pane_cell(p, 0, NAME_W + STATE_W + i * NUMBER_W, NUMBER_W - 1, true, STYLE_HEAD,
 			  titles[i]);
-	list_fit(&l->list, s->n, p.h > 1 ? (size_t)p.h - 1 : 0);
-	for (size_t i = l->list.top; i < s->n && i < l->list.top + l->list.room; i++)
-		draw_worker(p, 1 + (int)(i - l->list.top), &s->workers[i]);
+	size_t n = 0;
+	for (size_t i = 0; i < s->n; i++)
+		n += passes(filter, &s->workers[i]);
+	list_fit(&l->list, n, p.h > 1 ? (size_t)p.h - 1 : 0);
+	for (size_t i = 0, row = 0; i < s->n; i++)
+		if (passes(filter, &s->workers[i]) && row++ >= l->list.top)
+			draw_worker(p, (int)(row - l->list.top), &s->workers[i]);
 }
 
 static void draw(struct ui *ui, void *state, struct pane p)
@@ -135,7 +146,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 	draw_graph(ui, l, pane_part(p, side ? 2 : 2 + h, side ? w : 0, h, w), true);
 	int y = 2 + h * (side ? 1 : 2) + 1;
 	if (s)
-		draw_workers(l, pane_part(p, y, 0, p.h - y, p.w), s);
+		draw_workers(l, pane_part(p, y, 0, p.h - y, p.w), s, ui_filter(ui, l));
 }
 
 static bool press(struct ui *ui, void *state, unsigned key)
@@ -151,6 +162,28 @@ static bool there(const struct ui *ui)
 	return model_has_load(ui->model);
 }
 
+static json_t *rows_of(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	const struct load_sample *s = model_load(ui->model, ui->at_us);
+	json_t *rows = json_array();
+
+	(void)ret_cursor;
+	for (size_t i = 0; s && i < s->n; i++) {
+		const struct load_worker *w = &s->workers[i];
+		if (passes(ui_filter(ui, state), w))
+			json_array_append_new(rows, json_pack("{s:s,s:s,s:I,s:o?,s:o?,s:o?,s:I}",
+							      "worker", w->name, "state", w->state,
+							      "rows", (json_int_t)w->rows, "per_s",
+							      json_real(w->per_s), "p50_ms",
+							      json_real(w->p50_ms), "p99_ms",
+							      json_real(w->p99_ms), "errors",
+							      (json_int_t)w->errors));
+	}
+	return rows;
+}
+
+static const struct key keys[] = {LIST_KEYS(NULL), {0}};
+
 const struct view view_load = {
 	.name = "load",
 	.title = "Load",
@@ -158,4 +191,6 @@ const struct view view_load = {
 	.draw = draw,
 	.press = press,
 	.there = there,
+	.rows = rows_of,
+	.keys = keys,
 };

@@ -2,12 +2,12 @@
 #include "console/ui/ui.h"
 
 #include "common/clock.h"
-#include "console/ui/ask.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/list_filter.h"
 #include "console/ui/page.h"
-#include "console/ui/save.h"
 #include "console/ui/views/node_table.h"
+#include "console/ui/views/listing.h"
+#include "console/observe/search.h"
 
 #include <curses.h>
 #include <stdio.h>
@@ -28,11 +28,10 @@ struct logs {
 	int left; /* number of columns scrolled to the right */
 	enum log_level least;
 	enum shown shown;
-	size_t one;	/* SHOWN_ONE: the node's index */
-	uint64_t nodes; /* the shown nodes at the last drawing */
-	struct ask ask;
-	bool asks_file; /* the input is for a file name; otherwise for a search */
-	char search[256];
+	size_t one;		    /* SHOWN_ONE: the node's index */
+	uint64_t nodes;		    /* the shown nodes at the last drawing */
+	char search[UI_FILTER_MAX]; /* the filter at the last drawing */
+	uint64_t past_version;
 };
 
 static void logs_begin(struct ui *ui, void *state, const void *about)
@@ -63,6 +62,7 @@ struct filter {
 	const struct model *model;
 	uint64_t nodes;
 	enum log_level least;
+	const char *words;
 };
 
 static bool is_wanted(const void *ctx, uint64_t number)
@@ -70,7 +70,7 @@ static bool is_wanted(const void *ctx, uint64_t number)
 	const struct filter *q = ctx;
 	const struct log_line *line = model_line(q->model, number);
 
-	if (!line || line->level < q->least)
+	if (!line || line->level < q->least || !list_keys_match(q->words, line->line))
 		return false;
 	if (q->nodes == 0)
 		return true;
@@ -80,7 +80,7 @@ static bool is_wanted(const void *ctx, uint64_t number)
 
 static void update(struct ui *ui, struct logs *l, size_t room)
 {
-	const struct filter q = {ui->model, nodes_shown(ui, l), l->least};
+	const struct filter q = {ui->model, nodes_shown(ui, l), l->least, ui_filter(ui, l)};
 	const struct list_filter_items items = {
 		.first = model_lines_first(ui->model),
 		.last = model_lines_last(ui->model),
@@ -89,9 +89,12 @@ static void update(struct ui *ui, struct logs *l, size_t room)
 		.ctx = &q,
 	};
 
-	if (q.nodes != l->nodes)
+	if (q.nodes != l->nodes || strcmp(q.words, l->search) != 0 ||
+	    l->past_version != model_past_version(ui->model))
 		list_filter_change(&l->rows);
 	l->nodes = q.nodes;
+	l->past_version = model_past_version(ui->model);
+	snprintf(l->search, sizeof l->search, "%s", q.words);
 	list_filter_fit(&l->rows, &items, &l->list, room);
 }
 
@@ -100,7 +103,7 @@ static const struct log_line *line_of(const struct ui *ui, const struct logs *l,
 	return model_line(ui->model, list_filter_at(&l->rows, row));
 }
 
-/* Returns the part of a line after its time and node, which is also what a search examines. */
+/* Returns the part of a line after its time and node. */
 static const char *body_of(const struct log_line *line)
 {
 	const char *space = line->text == line->line ? NULL : strchr(line->line, ' ');
@@ -170,8 +173,6 @@ static void draw_head(const struct ui *ui, const struct logs *l, struct pane p)
 	int x = pane_printf(left, 0, 0, STYLE_HEAD, "%s, %s%s", nodes,
 			    l->least == LOG_DEBUG ? "all levels" : log_level_name(l->least),
 			    l->least == LOG_INFO || l->least == LOG_WARN ? " and worse" : "");
-	if (l->search[0])
-		x = pane_printf(left, 0, x, STYLE_HEAD, ", search '%s'", l->search);
 	if (l->list.n > 0)
 		pane_printf(left, 0, x, STYLE_HEAD, ", line %zu of %zu", l->list.cursor + 1,
 			    l->list.n);
@@ -180,7 +181,7 @@ static void draw_head(const struct ui *ui, const struct logs *l, struct pane p)
 static void logs_draw(struct ui *ui, void *state, struct pane p)
 {
 	struct logs *l = state;
-	int room = p.h - 1 - (l->ask.label ? 1 : 0);
+	int room = p.h - 1;
 
 	update(ui, l, room > 0 ? (size_t)room : 0);
 	draw_head(ui, l, p);
@@ -188,118 +189,43 @@ static void logs_draw(struct ui *ui, void *state, struct pane p)
 		draw_line(ui, l, p, 1 + (int)(i - l->list.top), i);
 	if (l->list.n == 0)
 		pane_put(p, 2, 1, STYLE_DIM,
-			 l->least > LOG_DEBUG || l->shown != SHOWN_ALL
-				 ? "no matching lines; l and s change the filter"
+			 l->search[0] || l->least > LOG_DEBUG || l->shown != SHOWN_ALL
+				 ? "no matching recent lines; / and Enter search all that the "
+				   "agents keep"
 				 : "no log lines yet");
-	if (l->ask.label)
-		ask_draw(&l->ask, p, p.h - 1);
-}
-
-static bool is_hit(const struct ui *ui, const struct logs *l, size_t row)
-{
-	const struct log_line *line = line_of(ui, l, row);
-
-	return line && strcasestr(body_of(line), l->search) != NULL;
-}
-
-/* Searches from the row next to the cursor, or from the cursor's own row, and continues at the
- * other end. */
-static void find(struct ui *ui, struct logs *l, bool up, bool here)
-{
-	size_t n = l->list.n, hits = 0, place = 0;
-
-	if (!l->search[0] || n == 0)
-		return;
-	size_t row = l->list.cursor, looked = 0;
-	if (!here)
-		row = (up ? row + n - 1 : row + 1) % n;
-	while (looked < n && !is_hit(ui, l, row)) {
-		row = (up ? row + n - 1 : row + 1) % n;
-		looked++;
-	}
-	if (looked == n) {
-		ui_say(ui, STYLE_WARN, "no match for '%s' in these lines", l->search);
-		return;
-	}
-	for (size_t i = 0; i < n; i++) {
-		bool hit = is_hit(ui, l, i);
-		hits += hit;
-		place += hit && i <= row;
-	}
-	l->list.follow = false;
-	list_go(&l->list, row);
-	ui_say(ui, STYLE_PLAIN, "match %zu of %zu", place, hits);
-}
-
-static void save_lines(struct ui *ui, const struct logs *l, const char *path)
-{
-	struct err e = {0};
-	FILE *f;
-
-	if (!path[0] || save_begin(path, &f, &e)) {
-		if (path[0])
-			ui_say(ui, STYLE_BAD, "%s", e.text);
-		return;
-	}
-	for (size_t i = 0; i < l->list.n; i++) {
-		const struct log_line *line = line_of(ui, l, i);
-		if (line)
-			fprintf(f, "%-*s %s\n", node_name_width(ui->model, NAME_WIDTH_MAX),
-				model_node_name(ui->model, line->node), line->line);
-	}
-	if (save_end(path, f, &e))
-		ui_say(ui, STYLE_BAD, "%s", e.text);
-	else
-		ui_say(ui, STYLE_GOOD, "saved %zu lines to %s", l->list.n, path);
 }
 
 static bool logs_press(struct ui *ui, void *state, unsigned key)
 {
-	struct logs *l = state;
+	(void)ui;
+	return list_press(&((struct logs *)state)->list, key, true);
+}
 
-	switch (ask_press(&l->ask, key)) {
-	case ASK_ANSWERED:
-		if (l->asks_file) {
-			save_lines(ui, l, l->ask.edit.text);
-			return true;
-		}
-		ask_take(&l->ask, l->search, sizeof l->search);
-		/* Search upwards, because people usually want the newest match. */
-		find(ui, l, true, true);
-		return true;
-	case ASK_TYPED:
-		if (!l->asks_file)
-			ask_take(&l->ask, l->search, sizeof l->search);
-		return true;
-	case ASK_LEFT:
-		if (!l->asks_file)
-			l->search[0] = 0;
-		return true;
-	case ASK_NOT_MINE:
-		break;
+static json_t *logs_rows(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	struct logs *l = state;
+	json_t *rows = json_array();
+	char time[CLOCK_TEXT_BYTES];
+
+	for (size_t i = 0; i < l->list.n; i++) {
+		const struct log_line *line = line_of(ui, l, i);
+		if (!line)
+			continue;
+		if (i == l->list.cursor)
+			*ret_cursor = json_array_size(rows);
+		clock_format(line->at_us, time);
+		json_array_append_new(rows,
+				      json_pack("{s:s,s:s,s:s,s:s%,s:s}", "time", time, "node",
+						model_node_name(ui->model, line->node), "level",
+						log_level_name(line->level), "part", line->part,
+						line->part_n, "text", line->text));
 	}
-	return !l->ask.label && list_press(&l->list, key, true);
+	return rows;
 }
 
-static bool logs_types(const struct ui *ui, const void *state)
+static void logs_search(struct ui *ui, const char *terms)
 {
-	(void)ui;
-	return ((const struct logs *)state)->ask.label != NULL;
-}
-
-static bool logs_reads(const struct ui *ui, const void *state)
-{
-	return !logs_types(ui, state);
-}
-
-static bool logs_back(struct ui *ui, void *state)
-{
-	struct logs *l = state;
-	bool searched = l->search[0] != 0;
-
-	(void)ui;
-	l->search[0] = 0;
-	return searched;
+	listing_search(ui, "logs", search_log_fields, terms);
 }
 
 static void show_line(struct ui *ui, void *state)
@@ -344,39 +270,6 @@ static void logs_click(struct ui *ui, void *state, int y, int x, bool twice)
 	l->list.follow = row + 1 == l->list.n;
 	if (twice)
 		show_line(ui, state);
-}
-
-static void ask_search(struct ui *ui, void *state)
-{
-	struct logs *l = state;
-
-	(void)ui;
-	l->asks_file = false;
-	ask_open(&l->ask, "search", "");
-}
-
-static void ask_file(struct ui *ui, void *state)
-{
-	struct logs *l = state;
-
-	(void)ui;
-	l->asks_file = true;
-	ask_open(&l->ask, "save these lines as", "drover-logs.txt");
-}
-
-static void find_next(struct ui *ui, void *state)
-{
-	find(ui, state, false, false);
-}
-
-static void find_previous(struct ui *ui, void *state)
-{
-	find(ui, state, true, false);
-}
-
-static bool has_search(const struct ui *ui, const void *state)
-{
-	return logs_reads(ui, state) && ((const struct logs *)state)->search[0];
 }
 
 static void switch_follow(struct ui *ui, void *state)
@@ -428,20 +321,15 @@ static void scroll_left(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "accept", "accept the input", ask_has_done, logs_types, 0},
-	{KEY_ESCAPE, "Esc", "cancel", "discard the input", ask_has_done, logs_types, 0},
-	{KEY_RETURN, "Enter", "whole line", "show the full line and its context", show_line,
-	 logs_reads, 0},
-	{'/', NULL, "search", "search for text", ask_search, logs_reads, 0},
-	{'n', NULL, "next", "next match", find_next, has_search, 0},
-	{'N', NULL, "previous", "previous match", find_previous, has_search, 0},
-	{'f', NULL, "follow", "toggle following the newest line", switch_follow, logs_reads, 0},
-	{'l', NULL, "level", "set the minimum severity", next_level, logs_reads, 0},
-	{'s', NULL, "nodes", "show all nodes, the selected nodes, or one node", next_nodes,
-	 logs_reads, 0},
-	{'w', NULL, "save", "save the displayed lines to a new file", ask_file, logs_reads, 0},
-	{KEY(KEY_RIGHT), "Right", NULL, "scroll long lines", scroll_right, logs_reads, 0},
-	{KEY(KEY_LEFT), "Left", NULL, "scroll back", scroll_left, logs_reads, 0},
+	{KEY_RETURN, "Enter", "whole line", "show the full line and its context", show_line, NULL,
+	 0},
+	LIST_KEYS(NULL),
+	{'f', NULL, "follow", "toggle following the newest line", switch_follow, NULL, 0},
+	{'l', NULL, "level", "set the minimum severity", next_level, NULL, 0},
+	{'s', NULL, "nodes", "show all nodes, the selected nodes, or one node", next_nodes, NULL,
+	 0},
+	{KEY(KEY_RIGHT), "Right", NULL, "scroll long lines", scroll_right, NULL, 0},
+	{KEY(KEY_LEFT), "Left", NULL, "scroll back", scroll_left, NULL, 0},
 	{0},
 };
 
@@ -453,8 +341,9 @@ const struct view view_logs = {
 	.end = logs_end,
 	.draw = logs_draw,
 	.press = logs_press,
-	.types = logs_types,
-	.back = logs_back,
+	.rows = logs_rows,
+	.search = logs_search,
+	.search_help = "Enter searches all logs: words level:error node:n2 since:1h until:23:59",
 	.click = logs_click,
 	.keys = keys,
 };

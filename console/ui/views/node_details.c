@@ -38,7 +38,7 @@ static void draw_title(struct drawing *d)
 	int x = pane_printf(d->p, d->y, 2, style_of_node(d->node->id), " %s ", d->node->name);
 	x = pane_printf(d->p, d->y, x, STYLE_PLAIN, "%s, ", d->node->role);
 	if (!s) {
-		pane_put(d->p, d->y++, x, STYLE_DIM, "not known yet ");
+		pane_put(d->p, d->y++, x, STYLE_DIM, "no data ");
 		return;
 	}
 	enum style style =
@@ -164,7 +164,7 @@ static void draw_graphs(struct drawing *d)
 		enum metric metric;
 	} graphs[NODE_GRAPHS] = {
 		{"writes/s", METRIC_WRITES},	     {"reads/s", METRIC_READS},
-		{"commit ms", METRIC_COMMIT_P50_MS}, {"  slowest 1 %", METRIC_COMMIT_P99_MS},
+		{"write ms", METRIC_LATENCY_P50_MS}, {"  slowest 1 %", METRIC_LATENCY_P99_MS},
 		{"lag ms", METRIC_LAG_MS},	     {"log sync ms", METRIC_SYNC_P99_MS},
 		{"network/s", METRIC_NETWORK},	     {"memory", METRIC_RSS},
 	};

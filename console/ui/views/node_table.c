@@ -3,6 +3,7 @@
 #include "console/text/output.h"
 #include "console/ui/drawing/graph.h"
 #include "console/ui/frame.h"
+#include "console/ui/list_keys.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -24,6 +25,7 @@ struct row {
 	enum role role; /* of group 1 */
 	uint64_t term, committed, applied, lag_entries;
 	double lag_ms;
+	char trouble[TROUBLE_TEXT_MAX];
 };
 
 static void row_of(const struct model *m, size_t i, uint64_t at_us, struct row *ret_row)
@@ -45,6 +47,7 @@ static void row_of(const struct model *m, size_t i, uint64_t at_us, struct row *
 		r.lag_entries = g->lag_entries > r.lag_entries ? g->lag_entries : r.lag_entries;
 		r.lag_ms = fmax(r.lag_ms, g->lag_ms);
 	}
+	model_trouble(m, i, at_us, r.trouble);
 	*ret_row = r;
 }
 
@@ -109,6 +112,8 @@ static double value_of(const struct row *r, enum node_column column)
 		return (double)r->i;
 	if (column == NODE_COLUMN_STATE)
 		return r->s ? by_state[r->s->state] : NAN;
+	if (column == NODE_COLUMN_TROUBLE)
+		return !r->trouble[0];
 	if (column == NODE_COLUMN_PID)
 		return r->s && r->s->pid && r->s->state != NODE_DOWN ? r->s->pid : NAN;
 	if (!r->told)
@@ -134,7 +139,7 @@ static double value_of(const struct row *r, enum node_column column)
 	case NODE_COLUMN_READS:
 		return r->s->reads_per_s;
 	case NODE_COLUMN_COMMIT:
-		return r->s->commits ? r->s->commit_p99_us / 1000.0 : NAN;
+		return sample_latency_ms(r->s, true);
 	case NODE_COLUMN_UPTIME:
 		return r->s->uptime_s;
 	case NODE_COLUMN_MEMORY:
@@ -196,6 +201,7 @@ static const struct {
 	[NODE_COLUMN_STATE] = {"", "state", 3, 0, true}, /* also shows the selection */
 	[NODE_COLUMN_NAME] = {"NODE", "id", 0, 0, true},
 	[NODE_COLUMN_ROLE] = {"ROLE", "role", 11, 0, true},
+	[NODE_COLUMN_TROUBLE] = {"PROBLEM", "problem", 0, 0, true},
 	[NODE_COLUMN_FOLLOWS] = {"FOLLOWS", "follows", 15, 2, true},
 	[NODE_COLUMN_TERM] = {"TERM", "term", 5, 1, false},
 	[NODE_COLUMN_COMMITTED] = {"COMMITTED", "committed", 9, 3, false},
@@ -263,7 +269,7 @@ static void widen_graphs(int *widths, int room)
 	}
 }
 
-static void fit_columns(const struct model *m, int room, int *ret_widths)
+static void fit_columns(const struct model *m, int room, int trouble, int *ret_widths)
 {
 	int widths[NODE_COLUMNS], ranks[NODE_COLUMNS], name = node_name_width(m, NAME_WIDTH_MAX);
 	bool replicas = false;
@@ -275,6 +281,9 @@ static void fit_columns(const struct model *m, int room, int *ret_widths)
 		ranks[c] = columns[c].rank;
 	}
 	widths[NODE_COLUMN_NAME] = name > NAME_WIDTH_MIN ? name : NAME_WIDTH_MIN;
+	/* In steps, so that the columns stay in place while its numbers change. */
+	trouble = (trouble + 7) / 8 * 8;
+	widths[NODE_COLUMN_TROUBLE] = trouble < room / 2 ? trouble : room / 2;
 	if (!replicas)
 		widths[NODE_COLUMN_FOLLOWS] = 0;
 	frame_columns(room, NODE_COLUMNS, widths, ranks, -1, ret_widths);
@@ -311,22 +320,79 @@ static bool comes_before(double a, double b, bool falling)
 	return falling ? a > b : a < b;
 }
 
+static enum style cell_of(const struct row *r, enum node_column c, char *text, size_t size)
+{
+	switch (c) {
+	case NODE_COLUMN_NAME:
+		snprintf(text, size, "%s", r->node->name);
+		return style_of_node(r->node->id);
+	case NODE_COLUMN_ROLE:
+		return role_cell(r, text, size);
+	case NODE_COLUMN_TROUBLE:
+		snprintf(text, size, "%s", r->trouble);
+		return STYLE_WARN;
+	case NODE_COLUMN_FOLLOWS:
+		return follows_cell(r, text, size);
+	case NODE_COLUMN_RPC:
+		snprintf(text, size, "%s", r->node->rpc);
+		return STYLE_PLAIN;
+	default:
+		return number_cell(r, c, text, size);
+	}
+}
+
+static bool passes(const struct node_table *t, const struct row *r)
+{
+	char role[32], text[512];
+
+	role_cell(r, role, sizeof role);
+	snprintf(text, sizeof text, "%s %s %s", r->node->name, role, r->trouble);
+	return !t->filter || list_keys_match(t->filter, text);
+}
+
+json_t *node_table_rows(const struct node_table *t)
+{
+	json_t *rows = json_array();
+	char text[CONF_ADDRESS_MAX];
+
+	for (size_t i = 0; i < t->n && t->order[i] < model_nodes(t->model); i++) {
+		json_t *row = json_object();
+		struct row r;
+		row_of(t->model, t->order[i], t->at_us, &r);
+		for (enum node_column c = NODE_COLUMN_NAME; c < NODE_COLUMNS; c++) {
+			if (is_graph(c))
+				continue;
+			double v = value_of(&r, c);
+			cell_of(&r, c, text, sizeof text);
+			json_object_set_new(row, c == NODE_COLUMN_NAME ? "node" : columns[c].name,
+					    columns[c].left ? json_string(text)
+					    : isnan(v)	    ? json_null()
+					    : v == floor(v) ? json_integer((json_int_t)v)
+							    : json_real(v));
+		}
+		json_array_append_new(rows, row);
+	}
+	return rows;
+}
+
 void node_table_fill(struct node_table *t, const struct model *m, uint64_t at_us,
 		     const struct node_order *order, int width)
 {
 	double values[CONF_NODES_MAX];
+	int trouble = 0;
 	size_t n = model_nodes(m);
 
 	t->model = m;
 	t->at_us = at_us;
-	t->n = n < CONF_NODES_MAX ? n : CONF_NODES_MAX;
-	/* One column is reserved for the sort symbol after the last title. */
-	fit_columns(m, width - 1, t->widths);
+	t->n = 0;
 	/* Insertion sort: there are few nodes, they are nearly sorted, and it is stable. */
-	for (size_t i = 0; i < t->n; i++) {
+	for (size_t i = 0; i < n && i < CONF_NODES_MAX; i++) {
 		struct row r;
-		size_t k = i;
 		row_of(m, i, at_us, &r);
+		if (!passes(t, &r))
+			continue;
+		size_t k = t->n++;
+		trouble = pane_width(r.trouble) > trouble ? pane_width(r.trouble) : trouble;
 		double value = value_of(&r, order->column);
 		for (; k > 0 && comes_before(value, values[k - 1], order->falling); k--) {
 			values[k] = values[k - 1];
@@ -335,6 +401,8 @@ void node_table_fill(struct node_table *t, const struct model *m, uint64_t at_us
 		values[k] = value;
 		t->order[k] = i;
 	}
+	/* One column is reserved for the sort symbol after the last title. */
+	fit_columns(m, width - 1, trouble, t->widths);
 }
 
 /* --- drawing --- */
@@ -367,7 +435,7 @@ static double take_graphs(struct node_table *t, struct series *graphs, enum metr
 	const struct timeline line = timeline_of(t->at_us, t->span_us, width);
 	double top = 0;
 
-	for (size_t i = 0; i < t->n && width > 0; i++) {
+	for (size_t i = 0; i < model_nodes(t->model) && width > 0; i++) {
 		series_take(&graphs[i], t->model, i, metric, -1, &line);
 		top = fmax(top, spark_top(&graphs[i]));
 	}
@@ -395,7 +463,7 @@ static void draw_row(const struct node_table *t, struct pane p, int y, size_t i,
 	draw_state(t, p, y, &r);
 	for (enum node_column c = 0; c < NODE_COLUMNS; c++) {
 		char text[CONF_ADDRESS_MAX] = "";
-		enum style style = STYLE_PLAIN;
+
 		if (t->widths[c] == 0)
 			continue;
 		if (c == NODE_COLUMN_LAG_GRAPH) {
@@ -403,19 +471,7 @@ static void draw_row(const struct node_table *t, struct pane p, int y, size_t i,
 		} else if (c == NODE_COLUMN_WRITES_GRAPH) {
 			spark_draw(p, y, x, style_of_node(r.node->id), &t->writes[i], writes_top);
 		} else if (c != NODE_COLUMN_STATE) {
-			if (c == NODE_COLUMN_NAME) {
-				snprintf(text, sizeof text, "%s", r.node->name);
-				style = t->selected >> i & 1 ? STYLE_SELECTED
-							     : style_of_node(r.node->id);
-			} else if (c == NODE_COLUMN_ROLE) {
-				style = role_cell(&r, text, sizeof text);
-			} else if (c == NODE_COLUMN_FOLLOWS) {
-				style = follows_cell(&r, text, sizeof text);
-			} else if (c == NODE_COLUMN_RPC) {
-				snprintf(text, sizeof text, "%s", r.node->rpc);
-			} else {
-				style = number_cell(&r, c, text, sizeof text);
-			}
+			enum style style = cell_of(&r, c, text, sizeof text);
 			pane_cell(p, y, x, t->widths[c], !columns[c].left, style, text);
 		}
 		x += t->widths[c] + 1;

@@ -16,6 +16,7 @@ enum node_column {
 	NODE_COLUMN_STATE,
 	NODE_COLUMN_NAME,
 	NODE_COLUMN_ROLE,
+	NODE_COLUMN_TROUBLE, /* only if a node has any */
 	NODE_COLUMN_FOLLOWS, /* only if there are replicas */
 	NODE_COLUMN_TERM,
 	NODE_COLUMN_COMMITTED,
@@ -43,6 +44,7 @@ struct node_order {
 struct node_table {
 	const struct model *model;
 	uint64_t at_us, span_us;
+	const char *filter;	  /* for name, role and trouble; NULL: none */
 	uint64_t selected;	  /* bit i: node i is selected */
 	int widths[NODE_COLUMNS]; /* 0: the column is hidden */
 	size_t n;
@@ -68,6 +70,9 @@ void node_order_print(const struct node_order *order, char *ret_text, size_t siz
 /* Draws the headings in the first line, then the visible rows of the list. */
 void node_table_draw(struct node_table *t, struct pane p, const struct list *list,
 		     const struct node_order *order);
+
+/* The rows as JSON objects, with all columns. */
+json_t *node_table_rows(const struct node_table *t);
 
 /* The symbol for a node's state. */
 enum glyph node_state_glyph(enum node_state state);

@@ -3,6 +3,7 @@
 #include "console/ui/views/node_keys.h"
 #include "console/ui/views/node_details.h"
 #include "console/ui/views/node_table.h"
+#include "console/ui/list_keys.h"
 
 #include <curses.h>
 
@@ -18,11 +19,20 @@ struct nodes {
 	int lines;			   /* total number of lines of the details */
 };
 
+static void draw_failover(const struct ui *ui, const struct event *e, struct pane p, int y)
+{
+	char age[32];
+
+	output_uptime((double)(ui->at_us - e->at_us) / 1e6, age, sizeof age);
+	pane_put(p, y, pane_printf(p, y, 2, STYLE_DIM, "%s ago: ", age), STYLE_PLAIN, e->text);
+}
+
 static void draw_table(struct ui *ui, struct nodes *v, struct pane p,
 		       const struct node_order *order)
 {
 	int below = p.h - 1 - (int)v->table.n - 1;
-	int rows = p.h - 1;
+	const struct event *failover = model_last_failover(ui->model, ui->at_us);
+	int rows = p.h - (failover ? 2 : 1);
 
 	if (below >= DETAILS_MIN)
 		rows = (int)v->table.n;
@@ -32,7 +42,11 @@ static void draw_table(struct ui *ui, struct nodes *v, struct pane p,
 		if (v->table.order[row] == ui->node)
 			list_go(&v->list, row);
 	}
+	/* Keys must not act on a node that the filter hides. */
+	ui->node = v->table.n ? v->table.order[v->list.cursor] : ui->node;
 	node_table_draw(&v->table, p, &v->list, order);
+	if (failover)
+		draw_failover(ui, failover, p, rows + 1);
 	if (below >= DETAILS_MIN)
 		node_details_draw(ui, pane_part(p, p.h - below, 0, below, p.w), ui->node, 0,
 				  v->graphs);
@@ -47,6 +61,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 		return;
 	v->table.span_us = ui->span_us;
 	v->table.selected = ui->selected;
+	v->table.filter = ui_filter(ui, v);
 	node_table_fill(&v->table, ui->model, ui->at_us, &order, p.w);
 	if (!v->open) {
 		draw_table(ui, v, p, &order);
@@ -194,6 +209,15 @@ static void click(struct ui *ui, void *state, int y, int x, bool twice)
 		open_details(ui, v);
 }
 
+static json_t *rows_of(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	const struct nodes *v = state;
+
+	(void)ui;
+	*ret_cursor = v->list.cursor;
+	return node_table_rows(&v->table);
+}
+
 static const struct key keys[] = {
 	{KEY_RETURN, "Enter", "details", "show details of the node at the cursor", open_details,
 	 is_table, 0},
@@ -202,6 +226,7 @@ static const struct key keys[] = {
 	{'.', NULL, "sort", "sort by the next column, or click a heading", sort_next, is_table, 0},
 	{',', NULL, NULL, "sort by the previous column", sort_previous, is_table, 0},
 	{'O', NULL, NULL, "reverse the sort order", reverse, is_table, 0},
+	LIST_KEYS(is_table),
 	{0},
 };
 
@@ -213,5 +238,6 @@ const struct view view_nodes = {
 	.press = press,
 	.back = back,
 	.click = click,
+	.rows = rows_of,
 	.keys = keys,
 };

@@ -7,7 +7,8 @@
 #include "console/ui/sql_history.h"
 #include "console/ui/sql_line.h"
 #include "console/ui/ui.h"
-#include "console/ui/views/sql_grid.h"
+#include "console/ui/views/grid.h"
+#include "console/ui/list_keys.h"
 
 #include <curses.h>
 #include <stdio.h>
@@ -30,7 +31,7 @@ struct sql {
 	uint32_t job;
 	json_t *results; /* one document for each statement */
 	size_t result;	 /* index of the shown result */
-	struct sql_grid grid;
+	struct grid grid;
 	uint64_t took_us;
 	char *notes; /* errors and other messages, below the table */
 	bool failed;
@@ -54,7 +55,7 @@ static void sql_end(struct ui *ui, void *state)
 
 	if (s->job && ui->jobs)
 		jobs_interrupt(ui->jobs, s->job);
-	sql_grid_done(&s->grid);
+	grid_done(&s->grid);
 	sql_line_done(&s->line);
 	edit_history_done(&s->history);
 	json_decref(s->results);
@@ -72,10 +73,11 @@ static void show_result(struct sql *s, size_t i)
 {
 	json_t *result = json_array_get(s->results, i);
 
+	ui_filter(s->ui, s)[0] = 0;
 	s->result = i;
-	sql_grid_done(&s->grid);
+	grid_done(&s->grid);
 	if (json_is_array(result))
-		sql_grid_show(&s->grid, result);
+		grid_show(&s->grid, result, NULL);
 }
 
 /* Reads one line for each statement. */
@@ -205,7 +207,7 @@ static bool is_incomplete(const struct sql *s)
 static bool is_for_all_views(const struct sql *s, unsigned key)
 {
 	return !s->edit.text[0] && !is_incomplete(s) && key > ' ' && key < 127 &&
-	       strchr("12345678?:[]{}|=q", (int)key);
+	       strchr("1234567890?:[]{}|=q", (int)key);
 }
 
 static bool press_typing(struct ui *ui, struct sql *s, unsigned key)
@@ -225,11 +227,11 @@ static bool press_typing(struct ui *ui, struct sql *s, unsigned key)
 		return true;
 	case KEY(KEY_PPAGE):
 	case KEY(KEY_NPAGE):
-		sql_grid_scroll(&s->grid, key == KEY(KEY_PPAGE));
+		grid_scroll(&s->grid, key == KEY(KEY_PPAGE));
 		return true;
 	case KEY_WHEEL_UP:
 	case KEY_WHEEL_DOWN:
-		return sql_grid_press(&s->grid, key);
+		return grid_press(&s->grid, key);
 	default:
 		return edit_press(&s->edit, key);
 	}
@@ -255,7 +257,7 @@ static bool sql_press(struct ui *ui, void *state, unsigned key)
 		shell_cancel_line(&s->line.shell);
 		return true;
 	}
-	return is_typing(ui, s) ? press_typing(ui, s, key) : sql_grid_press(&s->grid, key);
+	return is_typing(ui, s) ? press_typing(ui, s, key) : grid_press(&s->grid, key);
 }
 
 /* Writes the result of the last request and its duration so far. */
@@ -344,7 +346,8 @@ static void sql_draw(struct ui *ui, void *state, struct pane p)
 	if (s->notes)
 		bottom = draw_text(p, bottom, 1, s->failed ? STYLE_BAD : STYLE_PLAIN, s->notes,
 				   NOTE_LINES);
-	sql_grid_draw(&s->grid, pane_part(p, 1, 0, bottom, p.w), !is_typing(ui, s));
+	grid_filter(&s->grid, ui_filter(ui, s));
+	grid_draw(&s->grid, ui->model, pane_part(p, 1, 0, bottom, p.w), !is_typing(ui, s));
 	if (!s->notes && !s->job && json_array_size(s->results) == 0) {
 		pane_put(p, 2, 1, STYLE_DIM, "A statement ends with ; and may span several lines.");
 		pane_put(
@@ -395,7 +398,7 @@ static void type_sql(struct ui *ui, void *state)
 static void show_row(struct ui *ui, void *state)
 {
 	struct sql *s = state;
-	char *text = sql_grid_row(&s->grid), title[40];
+	char *text = grid_row(&s->grid), title[40];
 
 	if (!text)
 		return;
@@ -452,6 +455,15 @@ static void sql_click(struct ui *ui, void *state, int y, int x, bool twice)
 		show_row(ui, state);
 }
 
+static json_t *sql_rows(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	const struct sql *s = state;
+
+	(void)ui;
+	*ret_cursor = s->grid.list.cursor;
+	return json_incref(s->grid.rows);
+}
+
 static const struct key keys[] = {
 	{KEY_ESCAPE, "Esc", "interrupt", "stop waiting for the running statement", press_in_view,
 	 is_running, 0},
@@ -464,6 +476,7 @@ static const struct key keys[] = {
 	 show_row, has_row, 0},
 	{'i', NULL, "type SQL", "go back to the prompt", type_sql, may_type, 0},
 	{'n', NULL, "next result", "show the next statement's rows", next_result, has_results, 0},
+	LIST_KEYS(may_type),
 	{CTRL('n'), "^N", "node", "choose the node that serves reads", next_node, is_live, 0},
 	{CTRL('r'), "^R", "reads", "session, stale or linearizable reads", next_level, is_live, 0},
 	{KEY(KEY_PPAGE), "PgUp", NULL, "scroll the rows, also while typing", press_in_view, is_live,
@@ -481,5 +494,6 @@ const struct view view_sql = {
 	.press = sql_press,
 	.types = has_text,
 	.click = sql_click,
+	.rows = sql_rows,
 	.keys = keys,
 };

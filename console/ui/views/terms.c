@@ -37,11 +37,13 @@ static void learn(struct terms *terms, const struct model *m, unsigned group,
 	size_t nodes = model_nodes(m) < CONF_NODES_MAX ? model_nodes(m) : CONF_NODES_MAX;
 	int known = 0;
 
-	if (terms->group == group && terms->nodes == nodes)
+	if (terms->group == group && terms->nodes == nodes &&
+	    terms->past_version == model_past_version(m))
 		known = timeline_reuse(&terms->line, t, terms->pieces, sizeof terms->pieces[0]);
 	terms->line = *t;
 	terms->group = group;
 	terms->nodes = nodes;
+	terms->past_version = model_past_version(m);
 	for (int k = known; k < t->n; k++) {
 		struct term_piece *piece = &terms->pieces[k];
 		uint64_t at_us = timeline_end(t, k);
@@ -60,7 +62,7 @@ static void learn(struct terms *terms, const struct model *m, unsigned group,
 static void draw_stretch(const struct model *m, struct pane bar, int from, int to,
 			 const struct term_piece *is)
 {
-	enum style style = style_of_term(is->term);
+	enum style style = style_of_node(is->leader);
 	const char *name = model_node_name(m, is->leader);
 	char text[LINK_NAME_MAX + 32];
 
@@ -91,9 +93,9 @@ static void draw_bar(const struct terms *terms, const struct model *m, struct pa
 			pane_fill(bar, 1, from, i - from, STYLE_BAD, pane_glyph_of(GLYPH_DOT));
 		from = i;
 	}
-	/* Before the first news nothing is known. */
-	for (int i = 0; i < t->n && timeline_end(t, i) < model_begin_us(m); i++)
-		pane_char(bar, 1, i, STYLE_PLAIN, ' ');
+	for (int i = 0; i < t->n; i++)
+		if (!model_knows(m, timeline_end(t, i)))
+			pane_char(bar, 1, i, STYLE_DIM, '?');
 	/* A change from one leader to another is also an election, whatever else happened in that
 	 * interval. */
 	timeline_events(t, m, (int)terms->group, events);
@@ -150,6 +152,7 @@ static void draw_head(struct pane p, bool roles)
 		x = pane_glyph(p, 0, x, STYLE_DIM, signs[i].glyph) + 1;
 		x = pane_put(p, 0, x, STYLE_DIM, signs[i].name) + 2;
 	}
+	pane_put(p, 0, x, STYLE_DIM, "? unknown");
 }
 
 void terms_draw(struct terms *terms, const struct model *m, unsigned group, uint64_t at_us,

@@ -19,6 +19,7 @@ struct terms {
 	struct timeline line;
 	unsigned group;
 	size_t nodes;
+	uint64_t past_version;
 	struct term_piece pieces[TIMELINE_PIECES_MAX];
 };
 

@@ -54,12 +54,14 @@ const double *series_take(struct series *s, const struct model *m, size_t i, enu
 	uint32_t node = model_node(m, i)->id;
 	int known = 0;
 
-	if (s->node == node && s->metric == metric && s->group == group)
+	if (s->node == node && s->metric == metric && s->group == group &&
+	    s->past_version == model_past_version(m))
 		known = timeline_reuse(&s->line, t, s->values, sizeof s->values[0]);
 	s->line = *t;
 	s->node = node;
 	s->metric = metric;
 	s->group = group;
+	s->past_version = model_past_version(m);
 	/* The last interval ends at the shown moment, because later events are not known at that
 	 * time. */
 	uint64_t last_us = t->from_us + (uint64_t)(t->n - 1) * t->piece_us;
@@ -123,6 +125,7 @@ void timeline_look(enum event_kind kind, enum style *ret_style, enum glyph *ret_
 		[EVENT_MEMBER] = {STYLE_STRONG, GLYPH_DOT},
 		[EVENT_SNAPSHOT] = {STYLE_PLAIN, GLYPH_FULL},
 		[EVENT_COMMAND] = {STYLE_STRONG, GLYPH_ARROW},
+		[EVENT_PROBLEM] = {STYLE_WARN, GLYPH_CROSS},
 	};
 
 	*ret_style = looks[kind].style;

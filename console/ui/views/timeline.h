@@ -36,6 +36,7 @@ struct series {
 	uint32_t node; /* id */
 	enum metric metric;
 	int group;
+	uint64_t past_version;
 	double values[TIMELINE_PIECES_MAX];
 };
 /* Updates the values for node i. Returns s->values, which has t->n of them. */

@@ -2,12 +2,13 @@
 #include "console/ui/ui.h"
 
 #include "common/clock.h"
-#include "console/ui/ask.h"
-#include "console/ui/drawing/cell.h"
+#include "console/text/cell.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/list_filter.h"
 #include "console/ui/frame.h"
 #include "console/ui/page.h"
+#include "console/ui/views/listing.h"
+#include "console/observe/search.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,10 +23,9 @@ enum wal_column { AT, GROUP, INDEX, TERM, TABLE, OP, KEY_OF_ROW, CHANGE, COLUMNS
 
 struct wal {
 	struct list list;
-	struct list_filter rows; /* entry i has the number gone + i + 1 */
-	int widths[COLUMNS];	 /* they never shrink, so that columns keep their place */
-	struct ask ask;
-	char filter[256];
+	struct list_filter rows;    /* entry i has the number gone + i + 1 */
+	int widths[COLUMNS];	    /* they never shrink, so that columns keep their place */
+	char filter[UI_FILTER_MAX]; /* at the last drawing */
 };
 
 /* Writes "main.orders". An entry without a table gets the name of its namespace, if it has one. */
@@ -40,18 +40,11 @@ static void name_table(const json_t *change, char *ret_name, size_t size)
 /* Whether each word of the filter is part of the table's or the operation's name. */
 static bool is_wanted(const struct wal *w, const struct entry_line *entry)
 {
-	char name[512], words[sizeof w->filter], *save = NULL;
+	char name[512];
 
-	if (!w->filter[0])
-		return true;
-	name_table(entry->change, name, sizeof name);
-	snprintf(words, sizeof words, "%s", w->filter);
-	for (char *word = strtok_r(words, " ", &save); word; word = strtok_r(NULL, " ", &save)) {
-		if (!strcasestr(name, word) &&
-		    !strcasestr(json_field_text(entry->change, "op"), word))
-			return false;
-	}
-	return true;
+	name_table(entry->change, name, sizeof name - 16);
+	snprintf(name + strlen(name), 16, " %s", json_field_text(entry->change, "op"));
+	return list_keys_match(w->filter, name);
 }
 
 /* Returns the model's index of a row's entry. Only valid if the entry still exists. */
@@ -95,6 +88,9 @@ static void update(struct ui *ui, struct wal *w, size_t room)
 		.ctx = &filter,
 	};
 
+	if (strcmp(w->filter, ui_filter(ui, w)) != 0)
+		list_filter_change(&w->rows);
+	snprintf(w->filter, sizeof w->filter, "%s", ui_filter(ui, w));
 	list_filter_fit(&w->rows, &items, &w->list, room);
 }
 
@@ -117,13 +113,10 @@ static void fill_change(struct buf *b, const json_t *change)
 static void fill(struct cells *c, const struct entry_line *entry)
 {
 	const char *time = json_field_text(entry->change, "time");
-	char when[32];
+
 	struct buf key;
 
-	/* An entry without a time has its time of arrival. */
-	clock_format(entry->at_us, when);
-	snprintf(c->text[AT], sizeof c->text[AT], "%.12s",
-		 strlen(time) > 23 ? time + 11 : when + 11);
+	snprintf(c->text[AT], sizeof c->text[AT], "%.12s", strlen(time) > 23 ? time + 11 : "-");
 	snprintf(c->text[GROUP], sizeof c->text[GROUP], "%u", entry->group);
 	snprintf(c->text[INDEX], sizeof c->text[INDEX], "%" PRIu64, entry->index);
 	snprintf(c->text[TERM], sizeof c->text[TERM], "%" PRIu64, entry->term);
@@ -194,18 +187,15 @@ static void draw_heads(const struct wal *w, struct pane p, const int *widths)
 			  heads[i]);
 		x += widths[i] + 1;
 	}
-	char state[300];
-	snprintf(state, sizeof state, " %s%s%s", w->filter, w->filter[0] ? ", " : "",
-		 w->list.follow ? "follows " : "paused ");
-	if (pane_width(state) < p.w / 2)
-		pane_put(p, 0, p.w - pane_width(state), STYLE_HEAD, state);
+	const char *state = w->list.follow ? " follows " : " paused ";
+	pane_put(p, 0, p.w - pane_width(state), STYLE_HEAD, state);
 }
 
 static void wal_draw(struct ui *ui, void *state, struct pane p)
 {
 	static const int ranks[COLUMNS] = {3, 5, 0, 4, 0, 0, 1, 0};
 	struct wal *w = state;
-	int widths[COLUMNS], room = p.h - 1 - (w->ask.label ? 1 : 0);
+	int widths[COLUMNS], room = p.h - 1;
 	struct cells c;
 
 	update(ui, w, room > 0 ? (size_t)room : 0);
@@ -225,10 +215,9 @@ static void wal_draw(struct ui *ui, void *state, struct pane p)
 	buf_done(&c.change);
 	if (w->list.n == 0)
 		pane_put(p, 2, 1, STYLE_DIM,
-			 w->filter[0] ? "no matching recent changes; / changes the filter"
-				      : "no entries yet");
-	if (w->ask.label)
-		ask_draw(&w->ask, p, p.h - 1);
+			 w->filter[0]
+				 ? "no matching recent changes; / and Enter search the whole WAL"
+				 : "no entries yet");
 }
 
 static void wal_begin(struct ui *ui, void *state, const void *about)
@@ -252,45 +241,28 @@ static void wal_end(struct ui *ui, void *state)
 
 static bool wal_press(struct ui *ui, void *state, unsigned key)
 {
-	struct wal *w = state;
-
 	(void)ui;
-	switch (ask_press(&w->ask, key)) {
-	case ASK_TYPED:
-	case ASK_ANSWERED:
-		ask_take(&w->ask, w->filter, sizeof w->filter);
-		list_filter_change(&w->rows);
-		return true;
-	case ASK_LEFT:
-		w->filter[0] = 0;
-		list_filter_change(&w->rows);
-		return true;
-	case ASK_NOT_MINE:
-		break;
+	return list_press(&((struct wal *)state)->list, key, true);
+}
+
+static json_t *wal_rows(struct ui *ui, void *state, size_t *ret_cursor)
+{
+	struct wal *w = state;
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < w->list.n; i++) {
+		const struct entry_line *entry = entry_of(ui, w, i);
+		if (i == w->list.cursor)
+			*ret_cursor = json_array_size(rows);
+		if (entry)
+			json_array_append_new(rows, search_wal_row(entry->change));
 	}
-	return !w->ask.label && list_press(&w->list, key, true);
+	return rows;
 }
 
-static bool wal_types(const struct ui *ui, const void *state)
+static void wal_search(struct ui *ui, const char *terms)
 {
-	(void)ui;
-	return ((const struct wal *)state)->ask.label != NULL;
-}
-
-static bool wal_reads(const struct ui *ui, const void *state)
-{
-	return !wal_types(ui, state);
-}
-
-static bool wal_back(struct ui *ui, void *state)
-{
-	struct wal *w = state;
-	bool filtered = w->filter[0] != 0;
-
-	(void)ui;
-	w->filter[0] = 0;
-	list_filter_change(&w->rows);
-	return filtered;
+	listing_search(ui, "wal", search_wal_fields, terms);
 }
 
 static bool is_same_transaction(const struct entry_line *a, const struct entry_line *b)
@@ -346,14 +318,6 @@ static void wal_click(struct ui *ui, void *state, int y, int x, bool twice)
 		show_transaction(ui, state);
 }
 
-static void ask_filter(struct ui *ui, void *state)
-{
-	struct wal *w = state;
-
-	(void)ui;
-	ask_open(&w->ask, "only namespace.table", w->filter);
-}
-
 static void switch_follow(struct ui *ui, void *state)
 {
 	struct wal *w = state;
@@ -363,13 +327,10 @@ static void switch_follow(struct ui *ui, void *state)
 }
 
 static const struct key keys[] = {
-	{KEY_RETURN, "Enter", "keep", "apply the filter", ask_has_done, wal_types, 0},
-	{KEY_ESCAPE, "Esc", "show all", "clear the filter", ask_has_done, wal_types, 0},
 	{KEY_RETURN, "Enter", "in full", "show all changes of the transaction in full",
-	 show_transaction, wal_reads, 0},
-	{'/', NULL, "filter", "filter by namespace, table or kind of change: shop.ord delete",
-	 ask_filter, wal_reads, 0},
-	{'f', NULL, "follow", "toggle following the newest entry", switch_follow, wal_reads, 0},
+	 show_transaction, NULL, 0},
+	LIST_KEYS(NULL),
+	{'f', NULL, "follow", "toggle following the newest entry", switch_follow, NULL, 0},
 	{0},
 };
 
@@ -381,8 +342,10 @@ const struct view view_wal = {
 	.end = wal_end,
 	.draw = wal_draw,
 	.press = wal_press,
-	.types = wal_types,
-	.back = wal_back,
+	.rows = wal_rows,
+	.search = wal_search,
+	.search_help =
+		"Enter searches the whole WAL: table:orders key:7 op:delete since:1h limit:10",
 	.click = wal_click,
 	.keys = keys,
 };

@@ -2,8 +2,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_CONSOLE_UI_SAVE_H
-#define DROVER_CONSOLE_UI_SAVE_H
+#ifndef DROVER_CONSOLE_TEXT_SAVE_H
+#define DROVER_CONSOLE_TEXT_SAVE_H
 
 #include "common/err.h"
 

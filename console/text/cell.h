@@ -4,8 +4,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_CONSOLE_UI_DRAWING_CELL_H
-#define DROVER_CONSOLE_UI_DRAWING_CELL_H
+#ifndef DROVER_CONSOLE_TEXT_CELL_H
+#define DROVER_CONSOLE_TEXT_CELL_H
 
 #include "common/buf.h"
 

@@ -1,4 +1,4 @@
-#include "console/ui/drawing/cell.h"
+#include "console/text/cell.h"
 
 #include "common/proto/value.h"
 
@@ -25,6 +25,8 @@ static void put_object(struct buf *b, const json_t *value)
 		put_text(b, "'", 1);
 	} else if (real) {
 		put_text(b, real, strlen(real));
+	} else {
+		cell_put_row(b, value);
 	}
 }
 

@@ -1,4 +1,4 @@
-#include "console/ui/save.h"
+#include "console/text/save.h"
 
 #include "common/durable.h"
 

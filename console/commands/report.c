@@ -1,0 +1,103 @@
+/* drover report */
+#include "common/clock.h"
+#include "console/cli/cli.h"
+#include "console/model/past.h"
+#include "console/observe/search.h"
+#include "console/report/report.h"
+#include "console/text/save.h"
+
+#define STATUS_MS 1000
+#define SPAN_MS_MAX (366 * 86400000ull)
+#define LINES_MAX 2000
+
+static void take_news(void *model, const struct news *news)
+{
+	model_take(model, news);
+}
+
+static json_t *lines_of(struct cli *cli, const struct incident_report *r, const char *level)
+{
+	struct node_set up = {0}, silent = {0};
+	char since[CLOCK_TEXT_BYTES];
+
+	for (uint32_t i = 0; i < r->now->n; i++) {
+		struct node_set *set = r->now->nodes[i].state == NODE_UP ? &up : &silent;
+		set->nodes[set->n++] = r->now->nodes[i].conf;
+	}
+
+	clock_format(r->from_us, since);
+	json_t *query = json_pack("{s:s,s:s,s:s,s:i}", "what", "log", "level", level, "since",
+				  since, "limit", LINES_MAX);
+	json_t *result = search_logs(cli, query, &up, &silent);
+	json_decref(query);
+	return result;
+}
+
+static int write_report(struct cli *cli, const struct cluster_view *now, struct model *model,
+			struct err *e)
+{
+	const struct past_options o = {
+		.span_ms = cli_duration_ms(cli, "since"), .take = take_news, .ctx = model};
+	struct news members = {
+		.at_us = clock_steady_us(), .kind = NEWS_CLUSTER, .of = news_cluster(cli->conf)};
+	struct incident_report r = {.now = now,
+				    .model = model,
+				    .from_us = members.at_us - o.span_ms * 1000,
+				    .to_us = members.at_us};
+	json_t *statements = NULL;
+	struct err ignored;
+	FILE *f;
+
+	model_take(model, &members);
+	news_done(&members);
+	if (past_fetch(cli, &o, e) || save_begin(cli->argv[0], &f, e))
+		return e->code;
+	observe_statements(cli, &statements, &ignored);
+	json_t *warnings = lines_of(cli, &r, "warn"), *lines = lines_of(cli, &r, "debug");
+	r.statements = statements;
+	r.warnings = warnings;
+	r.lines = lines;
+	incident_report_write(&r, f);
+	json_decref(statements);
+	json_decref(warnings);
+	json_decref(lines);
+	return save_end(cli->argv[0], f, e);
+}
+
+static int run_report(struct cli *cli)
+{
+	struct err e = {0};
+
+	if (cli_duration_ms(cli, "since") < 1000 || cli_duration_ms(cli, "since") > SPAN_MS_MAX)
+		return cli_usage(cli, "--since must be between a second and a year");
+	struct cluster_view *now = cluster_look(cli, STATUS_MS, &e);
+	struct model *model = model_new();
+	int rc = !now	  ? e.code
+		 : !model ? err_set(&e, ERR_NOMEM, "no memory for the report")
+			  : write_report(cli, now, model, &e);
+	if (rc == 0)
+		printf("wrote %s with %zu events\n", cli->argv[0], model_events(model));
+	model_free(model);
+	cluster_view_free(now);
+	return rc ? cli_fail(cli, &e) : EXIT_DONE;
+}
+
+static const struct flag flags[] = {
+	{"since", 's', FLAG_DURATION, "TIME", "1h", "how far back the report goes"},
+	{0},
+};
+
+const struct command command_report = {
+	.name = "report",
+	.arguments = "FILE.html",
+	.arguments_min = 1,
+	.arguments_max = 1,
+	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_READS,
+	.help = "write an incident report as one HTML page",
+	.details = "The page has the cluster's state, a timeline, graphs, the most expensive "
+		   "statements and the logs. It needs no other files and no network. Log lines may "
+		   "quote data, so read it before you pass it on. An existing file is not "
+		   "overwritten.",
+	.flags = flags,
+	.run = run_report,
+};

@@ -1,0 +1,200 @@
+/* Makes one event of a failover, however many groups it concerns.
+ *
+ * Each election is reported twice, in any order: the samples show its winner, and the winner's log
+ * says why it was held and for how long writes stopped. Elections that replace the same leader
+ * within FAILOVER_US are one failover, whose text is rewritten as more becomes known.
+ */
+#include "console/model/model_state.h"
+#include "console/text/text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FAILOVER_US 5000000u
+#define SKEW_US 600000000u /* between an agent's clock and the console's */
+
+static const char silent[] = "not responding", handed_over[] = "handed over";
+
+struct failover {
+	struct event event; /* must be first */
+	uint32_t from;
+	const char *cause;
+	uint64_t outage_ms;
+	uint64_t terms[STATUS_GROUPS_MAX];
+	uint32_t leaders[STATUS_GROUPS_MAX];
+	char text[240];
+};
+
+static struct failover *find(const struct model *m, const struct takeover *t)
+{
+	struct failover *same_time = NULL;
+
+	for (size_t i = ring_until(&m->events, t->at_us + SKEW_US); i-- > 0;) {
+		struct event *e = ring_item(&m->events, i);
+		if (e->at_us + SKEW_US < t->at_us)
+			break;
+		if (e->kind != EVENT_LEADER)
+			continue;
+		struct failover *f = (struct failover *)e;
+		if (f->terms[t->group] == t->term)
+			return f;
+		if (!same_time && !f->terms[t->group] && f->from == t->from &&
+		    (!f->cause || !t->cause ||
+		     (f->cause == handed_over) == (t->cause == handed_over)) &&
+		    e->at_us + FAILOVER_US > t->at_us && t->at_us + FAILOVER_US > e->at_us)
+			same_time = f;
+	}
+
+	return same_time;
+}
+
+/* The new leader cannot tell a pause from a cut, but the samples may. */
+static const char *cause_of(const struct model *m, const struct failover *f)
+{
+	int old = model_node_index(m, f->from), new = model_node_index(m, f->event.node);
+	uint64_t after_us = f->event.at_us + 1000000;
+	const struct sample *s = old < 0 ? NULL : model_at(m, (size_t)old, after_us);
+	const struct sample *winner = new < 0 ? NULL : model_at(m, (size_t) new, after_us);
+	const struct link_status *link = winner ? sample_link(winner, f->from) : NULL;
+
+	if (f->cause && f->cause != silent)
+		return f->cause;
+	if (s && s->state == NODE_PAUSED)
+		return "paused";
+	if (link && (link->cut_in || link->cut_out))
+		return "cut off";
+	return !f->cause && s && s->state == NODE_DOWN ? "down" : f->cause;
+}
+
+static void describe(const struct model *m, struct failover *f)
+{
+	struct text t = text_in(f->text, sizeof f->text);
+	const char *names[CONF_NODES_MAX], *cause = cause_of(m, f);
+	size_t n = 0;
+
+	for (size_t i = 0; i < m->n; i++) {
+		bool won = false;
+		for (unsigned g = 0; g < STATUS_GROUPS_MAX; g++)
+			won |= f->leaders[g] == m->tracks[i]->node.id;
+		if (won && n == 0)
+			f->event.node = m->tracks[i]->node.id;
+		if (won)
+			names[n++] = m->tracks[i]->node.name;
+	}
+
+	for (size_t i = 0; i < n; i++)
+		text_put(&t, "%s%s", i == 0 ? "" : i + 1 < n ? ", " : " and ", names[i]);
+	if (!f->from || (n == 1 && f->from == f->event.node))
+		text_put(&t, " %s elected%s", n == 1 ? "was" : "were", f->from ? " again" : "");
+	else
+		text_put(&t, " took over from %s%s%s%s",
+			 model_node_index(m, f->from) < 0 ? "a former member"
+							  : model_node_name(m, f->from),
+			 cause ? " (" : "", cause ? cause : "", cause ? ")" : "");
+	if (f->outage_ms >= 10000)
+		text_put(&t, "; no writes for %.1f s", (double)f->outage_ms / 1000);
+	else if (f->outage_ms)
+		text_put(&t, "; no writes for %u ms", (unsigned)f->outage_ms);
+}
+
+/* An election that soon had a winner needs no line of its own. */
+static void forget_elections(struct model *m, uint64_t at_us)
+{
+	for (size_t i = m->events.n; i-- > 0 && model_event(m, i)->at_us + FAILOVER_US > at_us;)
+		if (model_event(m, i)->kind == EVENT_ELECTION &&
+		    model_event(m, i)->at_us < at_us + FAILOVER_US)
+			ring_remove(&m->events, i);
+}
+
+void failovers_add(struct model *m, const struct takeover *t)
+{
+	forget_elections(m, t->at_us);
+	struct failover *f = find(m, t);
+	if (!f) {
+		if (!(f = calloc(1, sizeof *f)))
+			return;
+		f->event = (struct event){.at_us = t->at_us,
+					  .kind = EVENT_LEADER,
+					  .node = t->leader,
+					  .group = (int)t->group,
+					  .term = t->term,
+					  .text = f->text};
+		f->from = t->from;
+		ring_insert(&m->events, t->at_us, f, sizeof *f);
+	}
+
+	if (f->event.group != (int)t->group)
+		f->event.group = -1;
+	f->terms[t->group] = t->term;
+	f->leaders[t->group] = t->leader;
+	if (t->cause && (!f->cause || f->cause == silent))
+		f->cause = t->cause;
+	if (t->outage_ms > f->outage_ms)
+		f->outage_ms = t->outage_ms;
+	describe(m, f);
+}
+
+/* UINT32_MAX: it is no member any more. */
+static uint32_t id_of(const struct model *m, const char *name)
+{
+	for (size_t i = 0; i < m->n; i++)
+		if (strcmp(m->tracks[i]->node.name, name) == 0)
+			return m->tracks[i]->node.id;
+	return UINT32_MAX;
+}
+
+/* The line is written by agent/consensus/elections.c. */
+bool failovers_read(struct model *m, const struct log_line *line)
+{
+	static const struct {
+		const char *before, *after; /* the old leader's name */
+		const char *cause;
+	} reasons[] = {
+		{"the process of ", " ended", "killed"},
+		{"the host of ", " cannot", "host unreachable"},
+		{"", " handed it over", handed_over},
+		{"", " was silent", silent},
+		{"", " stepped down", "stepped down"},
+	};
+
+	struct takeover t = {.at_us = line->at_us, .leader = line->node};
+	char group[32], name[LINK_NAME_MAX];
+	unsigned long long term;
+	int n = 0;
+
+	if (sscanf(line->text, "%*s leads %31s from term %llu on: %n", group, &term, &n) != 2 ||
+	    n == 0)
+		return false;
+	const char *why = line->text + n, *outage = strstr(why, "; no writes for ");
+	if (sscanf(group, "shard-%u", &t.group) == 1 && t.group >= STATUS_GROUPS_MAX)
+		return false;
+	t.term = term;
+	t.outage_ms = outage ? strtoull(outage + strlen("; no writes for "), NULL, 10) : 0;
+	t.from = strstr(why, "no other node") ? line->node : 0;
+	for (size_t i = 0; i < sizeof reasons / sizeof reasons[0] && !t.from; i++) {
+		if (!slice_begins(slice_str(why), reasons[i].before))
+			continue;
+		const char *at = why + strlen(reasons[i].before),
+			   *end = strstr(at, reasons[i].after);
+		if (!end)
+			continue;
+		snprintf(name, sizeof name, "%.*s", (int)(end - at), at);
+		t.from = id_of(m, name);
+		t.cause = reasons[i].cause;
+	}
+
+	failovers_add(m, &t);
+	return true;
+}
+
+const struct event *model_last_failover(const struct model *m, uint64_t at_us)
+{
+	for (size_t i = model_events_until(m, at_us); i-- > 0;) {
+		const struct event *e = model_event(m, i);
+		if (e->kind == EVENT_LEADER && ((const struct failover *)e)->from)
+			return e;
+	}
+
+	return NULL;
+}

@@ -1,0 +1,24 @@
+/* Writes an incident report as one HTML page, with no scripts and no references to other files.
+ *
+ * All text from the cluster is escaped. The graphs are inline SVG; time without data is grey.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_REPORT_REPORT_H
+#define DROVER_CONSOLE_REPORT_REPORT_H
+
+#include "console/model/model.h"
+
+#include <stdio.h>
+
+struct incident_report {
+	const struct cluster_view *now;
+	const struct model *model;
+	uint64_t from_us, to_us;
+	const json_t *warnings, *lines; /* results of search_logs */
+	const json_t *statements;	/* NULL: unknown */
+};
+
+void incident_report_write(const struct incident_report *r, FILE *f);
+
+#endif
