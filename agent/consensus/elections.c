@@ -172,9 +172,8 @@ static void tell_lead(const struct loop_options *o, uint32_t group, const struct
 	char name[32], why[WHY_BYTES], outage[48] = "";
 	bool matters = put_why(o, e, term, why, sizeof why);
 	/* A leader steps down one election timeout after it last heard a majority. */
-	uint64_t outage_ms = e->led_by == o->conf->id
-				     ? clock_mono_ms() - e->stepped_down_ms + o->conf->election_ms
-				     : pace_silent_ms(o->pace, group);
+	uint64_t outage_ms = pace_silent_ms(o->pace, group) +
+			     (e->led_by == o->conf->id ? o->conf->election_ms : 0);
 
 	if (e->led_by)
 		snprintf(outage, sizeof outage, "; no writes for %llu ms",
@@ -182,6 +181,19 @@ static void tell_lead(const struct loop_options *o, uint32_t group, const struct
 	log_line(matters ? LOG_WARN : LOG_INFO, "event", "%s leads %s from term %llu on: %s%s",
 		 o->conf->name, core_group_name(group, name, sizeof name), (unsigned long long)term,
 		 why, outage);
+}
+
+/* A new leader that was down itself cannot know how long the outage was. console/model/failovers.c
+ * reads this line too. */
+static void tell_long_wait(const struct loop_options *o, const char *group,
+			   const struct election *e, uint64_t term)
+{
+	uint64_t waited_ms = clock_mono_ms() - e->leaderless_ms;
+
+	if (e->leaderless_ms && waited_ms > 4ull * o->conf->election_ms)
+		log_info("event", "%s has a leader in term %llu, %llu ms after losing %s", group,
+			 (unsigned long long)term, (unsigned long long)waited_ms,
+			 name_of(o, e->led_by).text);
 }
 
 void election_handed(struct election *e, const struct raft_message *m)
@@ -198,13 +210,19 @@ raft_id election_changed(const struct loop_options *o, uint32_t group, struct el
 
 	core_group_name(group, name, sizeof name);
 	if (e->role == RAFT_LEADER && role != RAFT_LEADER) {
-		e->stepped_down_ms = clock_mono_ms();
+		pace_told(o->pace, group, e->term, 0); /* the time without a leader begins now */
 		tell_end_of_lead(o, name, e, term);
 	}
 	if (e->role == RAFT_FOLLOWER && role != RAFT_FOLLOWER && role != RAFT_LEADER)
 		look_at_leader(o, e);
 	if (role == RAFT_LEADER && e->role != RAFT_LEADER)
 		tell_lead(o, group, e, term);
+	if (leader && role != RAFT_LEADER)
+		tell_long_wait(o, name, e, term);
+	if (leader)
+		e->leaderless_ms = 0;
+	else if (before && !e->leaderless_ms)
+		e->leaderless_ms = clock_mono_ms() - pace_silent_ms(o->pace, group);
 	e->role = role;
 	e->term = term;
 	if (leader == 0 || leader == before)

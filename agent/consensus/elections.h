@@ -16,8 +16,8 @@
 struct election {
 	enum raft_role role; /* as last logged, like the term */
 	uint64_t term;
-	raft_id led_by;		  /* the last known leader; 0: none yet */
-	uint64_t stepped_down_ms; /* when this node last stopped leading */
+	raft_id led_by;		/* the last known leader; 0: none yet */
+	uint64_t leaderless_ms; /* since when it has not heard a leader; 0: it knows one */
 	/* State of the link to that leader when this node started its campaign. */
 	enum peer_end end;
 	uint64_t silent_ms, since_ms;

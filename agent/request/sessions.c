@@ -153,6 +153,16 @@ void session_begin(struct session *s, struct slice statement)
 	pthread_mutex_unlock(&s->lock);
 }
 
+bool session_runs(struct session *s)
+{
+	if (!s)
+		return false;
+	pthread_mutex_lock(&s->lock);
+	bool runs = s->statement_since_ms != 0;
+	pthread_mutex_unlock(&s->lock);
+	return runs;
+}
+
 void session_end(struct session *s)
 {
 	if (!s)

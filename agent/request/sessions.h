@@ -41,6 +41,7 @@ void session_identify(struct session *s, uint64_t client, uint32_t connection,
 /* Call before setting that flag. */
 void session_begin_transaction(struct session *s, enum isolation level, bool read_only);
 void session_begin(struct session *s, struct slice statement);
+bool session_runs(struct session *s);
 void session_end(struct session *s); /* the statement has ended */
 /* Copies what may be shown of the last statement, and a NUL, into SESSION_STATEMENT_MAX + 1 bytes.
  */

@@ -546,8 +546,8 @@ void wal_stats(struct wal *w, struct wal_stats *ret_stats)
 		if (w->synced_ms[i] + WAL_RECENT_MS > now_ms)
 			us[n++] = w->sync_us[i];
 	wal_unlock(w);
-	qsort(us, n, sizeof *us, by_size);
 	if (n > 0) {
+		qsort(us, n, sizeof *us, by_size);
 		s.sync_us_p50 = us[n / 2];
 		s.sync_us_p99 = us[n * 99 / 100];
 	}

@@ -97,11 +97,11 @@ static int put_bare(struct wal *w, enum frame_kind kind, struct err *e)
 /* Flushes and syncs the current segment; later frames record this. */
 static int sync_file(struct wal *w, struct err *e)
 {
+	uint64_t began = clock_mono_us(); /* a slow disk may already hold up the write */
 	int rc = segment_flush(&w->out, e);
 
 	if (rc)
 		return rc;
-	uint64_t began = clock_mono_us();
 	rc = w->disk->sync(w->file, e);
 	if (rc)
 		return rc;

@@ -153,9 +153,9 @@ const char *command_nearest(const char *name)
 {
 	/* Names of the same commands in similar programs. */
 	static const char *const elsewhere[][2] = {
-		{"ls", "status"},    {"list", "status"}, {"ps", "status"},     {"top", "status"},
-		{"nodes", "status"}, {"query", "sql"},	 {"connect", "sql"},   {"shutdown", "stop"},
-		{"dump", "backup"},  {"run", "up"},	 {"destroy", "clean"}, {"tail", "logs"},
+		{"ls", "status"}, {"list", "status"},	{"ps", "status"},     {"nodes", "status"},
+		{"query", "sql"}, {"connect", "sql"},	{"shutdown", "stop"}, {"dump", "backup"},
+		{"run", "up"},	  {"destroy", "clean"}, {"tail", "logs"},
 	};
 	const char *best = NULL;
 	int least = 3;

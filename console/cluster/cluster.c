@@ -4,7 +4,7 @@
 #include "common/latch.h"
 #include "console/cluster/members.h"
 #include "console/cli/cli.h"
-#include "console/cluster/trouble.h"
+#include "console/cluster/problems.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -17,11 +17,17 @@ bool node_has_grade(const struct cluster_node *node, const char *grade);
 bool node_is_impaired(const struct cluster_node *node);
 bool node_has_problem(const struct cluster_node *node, const char *kind);
 
-/* Appends "disk_full" as "disk full". */
-void problems_put_kind(struct text *t, const char *kind);
 /* Appends "; n2: disk full, n3: clock", without notes. Returns how many nodes have problems. */
 unsigned problems_put(struct text *t, const struct cluster_view *view);
 /* Prints each problem and note with its details, and the remedy on a line of its own. */
 void problems_print(const struct cluster_view *view, FILE *f, bool color, const char *eol);
+
+#define TROUBLE_TEXT_MAX 120
+
+/* Names the cause of a node's trouble for its row, from what the nodes measure: "process dead",
+ * "slow link (402 ms)", "cut off, 1200 entries behind". Returns ret_text, which is "" if there is
+ * none. The view must have been judged. */
+const char *trouble_of(const struct cluster_view *view, const struct cluster_node *node,
+		       char *ret_text);
 
 #endif

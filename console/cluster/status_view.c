@@ -8,7 +8,7 @@
 #include "console/cluster/status_replicas.h"
 #include "console/cluster/status_upkeep.h"
 #include "console/text/output.h"
-#include "console/cluster/trouble.h"
+#include "console/cluster/problems.h"
 
 #include <string.h>
 

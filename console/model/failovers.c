@@ -14,7 +14,7 @@
 #define FAILOVER_US 5000000u
 #define SKEW_US 600000000u /* between an agent's clock and the console's */
 
-static const char silent[] = "not responding", handed_over[] = "handed over";
+static const char silent[] = "silent", handed_over[] = "handed over", no_quorum[] = "no quorum";
 
 struct failover {
 	struct event event; /* must be first */
@@ -39,7 +39,8 @@ static struct failover *find(const struct model *m, const struct takeover *t)
 		struct failover *f = (struct failover *)e;
 		if (f->terms[t->group] == t->term)
 			return f;
-		if (!same_time && !f->terms[t->group] && f->from == t->from &&
+		if (!same_time && !f->terms[t->group] &&
+		    (f->from == t->from || (!t->from && f->cause == no_quorum)) &&
 		    (!f->cause || !t->cause ||
 		     (f->cause == handed_over) == (t->cause == handed_over)) &&
 		    e->at_us + FAILOVER_US > t->at_us && t->at_us + FAILOVER_US > e->at_us)
@@ -144,6 +145,34 @@ static uint32_t id_of(const struct model *m, const char *name)
 	return UINT32_MAX;
 }
 
+/* A follower's wait counts only if the new leader knows of no earlier one, since the follower may
+ * just have been cut off. */
+static bool read_wait(struct model *m, const struct log_line *line)
+{
+	struct takeover t = {.at_us = line->at_us};
+	unsigned long long term, waited_ms;
+	int n = 0;
+
+	if (sscanf(line->text, "%*s has a leader in term %llu, %llu ms after losing %n", &term,
+		   &waited_ms, &n) != 2 ||
+	    n == 0 ||
+	    (sscanf(line->text, "shard-%u", &t.group) == 1 && t.group >= STATUS_GROUPS_MAX))
+		return false;
+	t.term = term;
+	struct failover *f = find(m, &t);
+	if (f && f->terms[t.group] == term && !f->outage_ms && !f->cause &&
+	    line->at_us < f->event.at_us + FAILOVER_US) {
+		f->from = id_of(m, line->text + n);
+		f->cause = no_quorum;
+		/* The follower may have heard of the election late. */
+		uint64_t late_ms =
+			line->at_us > f->event.at_us ? (line->at_us - f->event.at_us) / 1000 : 0;
+		f->outage_ms = waited_ms > late_ms ? waited_ms - late_ms : 0;
+		describe(m, f);
+	}
+	return true;
+}
+
 /* The line is written by agent/consensus/elections.c. */
 bool failovers_read(struct model *m, const struct log_line *line)
 {
@@ -151,10 +180,8 @@ bool failovers_read(struct model *m, const struct log_line *line)
 		const char *before, *after; /* the old leader's name */
 		const char *cause;
 	} reasons[] = {
-		{"the process of ", " ended", "killed"},
-		{"the host of ", " cannot", "host unreachable"},
-		{"", " handed it over", handed_over},
-		{"", " was silent", silent},
+		{"the process of ", " ended", "killed"}, {"the host of ", " cannot", "host lost"},
+		{"", " handed it over", handed_over},	 {"", " was silent", silent},
 		{"", " stepped down", "stepped down"},
 	};
 
@@ -165,7 +192,7 @@ bool failovers_read(struct model *m, const struct log_line *line)
 
 	if (sscanf(line->text, "%*s leads %31s from term %llu on: %n", group, &term, &n) != 2 ||
 	    n == 0)
-		return false;
+		return read_wait(m, line);
 	const char *why = line->text + n, *outage = strstr(why, "; no writes for ");
 	if (sscanf(group, "shard-%u", &t.group) == 1 && t.group >= STATUS_GROUPS_MAX)
 		return false;

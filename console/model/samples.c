@@ -343,6 +343,10 @@ const struct sample *model_at(const struct model *m, size_t i, uint64_t at_us)
 
 	if (n == 0 || t->samples[n - 1]->unknown)
 		return NULL;
+	/* The agents' history covers the wait for the first status. */
+	if (n > 1 && at_us < m->opened_us + MODEL_STALE_US && t->samples[n - 1]->state == NODE_UP &&
+	    t->samples[n - 1]->groups_n == 0 && t->samples[n - 2]->told)
+		return t->samples[n - 2];
 	/* Silence between two samples has its own sample (samples_age), but silence after the
 	 * newest one does not have one yet. */
 	if (n == t->n && at_us > t->word_us + MODEL_STALE_US)

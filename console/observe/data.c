@@ -50,9 +50,10 @@ static void put_largest(struct buf *b, const json_t *objects)
 
 	if (!largest)
 		return;
-	buf_printf(b, "largest table: %s, %s%lld rows, ", json_field_text(largest, "name"),
+	buf_printf(b, "largest table: %s, %s%lld row%s, ", json_field_text(largest, "name"),
 		   json_field_int(largest, "exact") ? "" : "about ",
-		   (long long)json_field_int(largest, "rows"));
+		   (long long)json_field_int(largest, "rows"),
+		   json_field_int(largest, "rows") == 1 ? "" : "s");
 	field_put_bytes(b, most);
 	buf_put_text(b, " with indexes\n");
 }

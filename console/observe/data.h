@@ -2,9 +2,9 @@
  *
  *	objects       namespaces, each followed by its tables and their indexes, the largest first
  *	disks         [{"node":"n1","total_bytes":…,"free_bytes":…,"full_in_s":null}]
- *	backup        {"age_s":…,"text":"…"}: the continuous backup's lag, or else the last `drover
- *backup` in the nodes' logs; null: none certificate   {"days_left":…,"text":"…"}: the first to
- *expire; null: none summary       the last three and the largest table, for people
+ *	backup        {"age_s":…,"text":"…"} of the continuous or the last logged one, or null
+ *	certificate   {"days_left":…,"text":"…"} of the first to expire, or null
+ *	summary       the last three and the largest table, for people
  *
  * Threads: the command's own.
  */

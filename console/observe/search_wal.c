@@ -2,6 +2,8 @@
 #include "console/cluster/cluster.h"
 #include "console/observe/search.h"
 
+#include <string.h>
+
 #define STATUS_MS 1000
 
 const struct field search_wal_fields[] = {
@@ -102,5 +104,12 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 
 	cluster_view_free(view);
 	*ret_result = search_result(parts, json_field_count(query, "limit"), "entries");
+	const char *key = json_field_text(query, "key");
+	if (key[strspn(key, "-0123456789")])
+		json_object_set_new(
+			*ret_result, "summary",
+			json_sprintf("%s\nAn update or delete may name its row only by the number "
+				     "under KEY; search for that to see all changes of the row.",
+				     json_field_text(*ret_result, "summary")));
 	return 0;
 }

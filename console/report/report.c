@@ -3,7 +3,7 @@
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/utf8.h"
-#include "console/cluster/trouble.h"
+#include "console/cluster/problems.h"
 #include "console/observe/search.h"
 #include "console/text/display.h"
 

@@ -3,6 +3,7 @@
 #include "console/cli/cli.h"
 #include "console/cli/home.h"
 #include "console/text/terminal.h"
+#include "console/text/words.h"
 
 #include <histedit.h>
 #include <locale.h>
@@ -124,7 +125,7 @@ static bool take_line(struct prompt *p)
 		putchar('\n'); /* what follows begins its own line */
 		return false;
 	}
-	if (strspn(line, " \t\n") < (size_t)n && p->history)
+	if (strspn(line, " \t\n") < (size_t)n && p->history && !words_have_password(line))
 		history(p->history, &p->event, H_ENTER, line);
 	char *copy = strndup(line, strcspn(line, "\n"));
 	if (!copy)

@@ -55,3 +55,10 @@ void words_print(FILE *f, const char *word)
 	}
 	fputc('\'', f);
 }
+
+bool words_have_password(const char *line)
+{
+	const char *word = strcasestr(line, "password");
+
+	return strcasestr(line, "identified") || (word && strpbrk(word, "'\""));
+}

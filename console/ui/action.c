@@ -96,7 +96,7 @@ static void conclude(struct ui *ui, const struct job *job, bool reads)
 	jobs_keep(ui->jobs, job);
 	sum_up(job, says, sizeof says);
 	/* A text that was cut within a character is invalid in JSON. */
-	json_t *text = json_string(says);
+	json_t *text = words_have_password(job->text) ? NULL : json_string(says);
 	ui_did(ui, json_pack("{s:I,s:i,s:I,s:o}", "id", (json_int_t)job->id, "code", job->code,
 			     "ms", (json_int_t)((job->ended_us - job->begun_us) / 1000), "says",
 			     text ? text : json_string("")));
@@ -146,7 +146,9 @@ static void start(struct ui *ui, const struct typed *t, const char *line, const 
 	ui_say(ui, STYLE_PLAIN, "%s ...", line);
 	ui->awaited = id;
 	if (is_operators(done))
-		ui_did(ui, json_pack("{s:I,s:s}", "id", (json_int_t)id, "text", line));
+		ui_did(ui, json_pack("{s:I,s:s}", "id", (json_int_t)id, "text",
+				     words_have_password(line) ? "'(a command with a password)'"
+							       : line));
 }
 
 static void do_it(struct ui *ui, const char *line)
@@ -324,7 +326,8 @@ static void run_command(struct ui *ui, const struct cli *cli, const struct typed
 	bool is_sql = strcmp(cli->command->name, "sql") == 0 && !cli->help;
 
 	/* Without statements, the user wants to type some, for which there is a view. */
-	if (is_sql && !cli_given(cli, "execute") && !cli_given(cli, "file")) {
+	bool has_text = cli->argc > 1 || (cli->argc == 1 && strchr(cli->argv[0], ' '));
+	if (is_sql && !has_text && !cli_given(cli, "execute") && !cli_given(cli, "file")) {
 		ui_show(ui, "sql");
 		return;
 	}

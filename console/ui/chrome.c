@@ -40,10 +40,11 @@ static int tab_text(const struct ui *ui, size_t i, enum tabs how, char *ret_text
 
 static int tabs_width(const struct ui *ui, enum tabs how)
 {
+	char text[32];
 	int width = 2;
 
 	for (size_t i = 0; i < UI_VIEWS; i++)
-		width += has_tab(ui, i) ? tab_text(ui, i, how, NULL, 0) : 0;
+		width += has_tab(ui, i) ? tab_text(ui, i, how, text, sizeof text) : 0;
 	return width;
 }
 

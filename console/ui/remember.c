@@ -2,6 +2,7 @@
 
 #include "console/cli/home.h"
 #include "common/config/ini_edit.h"
+#include "console/text/words.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -81,7 +82,8 @@ void remember_save_commands(const struct edit_history *h)
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	FILE *f = fd >= 0 ? fdopen(fd, "w") : NULL;
 	for (size_t i = 0; f && i < h->n; i++)
-		fprintf(f, "%s\n", h->lines[i]);
+		if (!words_have_password(h->lines[i]))
+			fprintf(f, "%s\n", h->lines[i]);
 	if (f)
 		fclose(f);
 	else if (fd >= 0)

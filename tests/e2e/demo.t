@@ -56,7 +56,7 @@ is_gone_after() { # WHAT
 tm new-session -d -s idle 'sleep infinity' || give_up 'tmux starts'
 open_terminal $((${#TMPDIR} + 60)) # wide enough for the path of the cluster
 type_line "$DROVER demo"
-sees 'the console opens' 'Dashboard'
+sees 'the console opens' 'Throughput'
 sees 'and says what to do in it' ':stress'
 sees 'and how others join' '^ drover -c .*/cluster.ini *$'
 C=$(dirname "$(cluster)")
@@ -84,7 +84,7 @@ done
 for how in '' --sql; do
 	for signal in TERM HUP KILL; do
 		type_line "clear; $DROVER demo --nodes 1 $how"
-		sees "drover demo $how runs" 'Dashboard|main> *$'
+		sees "drover demo $how runs" 'Throughput|main> *$'
 		kill -"$signal" "$(demo_pid)"
 		[ "$signal" = KILL ] || sees "SIG$signal ends it" 'stopped the nodes and removed .*drover-demo'
 		is_gone_after "SIG$signal"
@@ -92,7 +92,7 @@ for how in '' --sql; do
 	done
 done
 type_line "$DROVER demo"
-sees 'it runs once more' 'Dashboard'
+sees 'it runs once more' 'Throughput'
 tm kill-session -t demo
 is_gone_after 'the end of the terminal'
 

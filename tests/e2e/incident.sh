@@ -90,8 +90,11 @@ task_past() {
 	is "$(grep -c 'killed' <<<"$said")" 1 'is one line for all groups'
 	escape '/from n3'
 	press 3
-	sees 'time before the cluster existed is unknown' '^ +\?+.*█'
-	sees 'and the terms of the killed node are remembered' '^ +n3 .*█'
+	sees 'the terms of the killed node are remembered' '^ +n3 .*█'
+	task
+	press - - -
+	sees 'time before the cluster existed is unknown' '^ +\?+.*[█▲]'
+	press + + +
 }
 
 task_changes() {
@@ -187,7 +190,7 @@ task_lag() {
 	sees 'the slowest node' 'slowest: n3'
 	sees 'shows its own latency' '^n3 .* [4-9][0-9][0-9] ms +[0-9.]+ m?s'
 	must fault clear
-	inject n2 fsync-stall 300ms
+	inject n2 disk-slow 300ms
 	press 1
 	sees 'its disk' 'n2 +follower +slow disk \([3-9][0-9][0-9] ms\)'
 	must fault clear

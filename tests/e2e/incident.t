@@ -42,4 +42,17 @@ wait_for 40 shows 'back in the console'
 must fs create docs
 confirmed 'fs drop docs'
 holds 'and a subcommand' until_true 40 sql_gives 0 "SELECT count(*) FROM system.namespaces WHERE name = 'docs'"
+task
+press :
+enter "sql \"CREATE USER bob IDENTIFIED BY 'hunter2'\""
+holds 'and sql with a statement' until_true 40 sql_gives 1 "SELECT count(*) FROM system.users WHERE name = 'bob'"
+wait_for 40 lacks 'sql .* \.\.\.'
+
+wait_for 40 my 2 -e 'DO 1' -u bob -phunter2 2>/dev/null
+background my 2 -e 'SELECT SLEEP(60)' -u bob -phunter2 >/dev/null 2>&1
+press c
+sees 'a session that sleeps is running' 'running +n2 .*SELECT SLEEP'
+press q
+wait_for 40 test -s "$XDG_STATE_HOME/drover/console_history"
+unlike "$(<"$XDG_STATE_HOME/drover/console_history")" hunter2 'passwords are not saved in the history'
 finish

@@ -29,7 +29,7 @@ like "$err" 'no such table: nothing' 'a table that is not there is not taken for
 
 run "$DROVER" version
 is "$out" "$("$DROVER" --version)" 'drover version'
-run "$DROVER" top
+run "$DROVER" ps
 like "$err" "did you mean 'status'" 'a word of another program is understood'
 run d status
 like "$out" "n1 serves HTTP at 127.0.0.1:$((base + 2)) and MySQL at 127.0.0.1:$((base + 3))" \

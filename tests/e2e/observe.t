@@ -55,6 +55,9 @@ for op in insert update delete; do
 	is "$(tail -n +2 <<<"$out" | cut -f 3)" "$(grep -P "\t$op\t.*?:$key}\t" "$WORK/feed" | tail -n $limit | cut -f 1)" \
 		"the last $limit times $op of key $key are those of the change feed"
 done
+must_write 'INSERT INTO r(id) VALUES(9101), (9102), (9103)'
+is "$(d search -o tsv wal table:r limit:2 2>/dev/null | cut -f 6 | tr -dc '0-9')" 91029103 \
+	'of one entry, the last changes are shown'
 run d search wal table:r until:2001-01-01
 like "$out" '^0 matches in [0-9]+ entries back to 2.*all there are' 'a search says how far it looked'
 run_is 2 'a misspelt term is refused' d search wal tabel:r
@@ -63,9 +66,8 @@ run_is 2 'a misspelt term is refused' d search wal tabel:r
 must_write "CREATE USER ann PASSWORD 'hunter2' ROLE none"
 must_write "CREATE USER root PASSWORD 'hunter3' ROLE admin"
 must user grant ann shop writer
-wait_for 40 my 3 'SELECT 1' -u ann -phunter2 shop >/dev/null 2>&1
-wait_for 40 my 2 'SELECT 1' -u ann -phunter2 shop >/dev/null 2>&1
 for node in 1 2 3; do
+	wait_for 40 my $node 'DO 1' -u ann -phunter2 shop 2>/dev/null
 	my $node "insert into t values ($node, \"private\", -1), (1$node, 'it\\'s private', NULL) /* private */;
 		insert  into t values (0, 'private', 0); SELECT v FROM t WHERE id IN ($(seq -s , $node))" \
 		-u ann -phunter2 --comments shop >/dev/null 2>&1

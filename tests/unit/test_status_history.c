@@ -103,6 +103,15 @@ static void the_elections_of_all_groups_are_one_event(void **state)
 	assert_int_equal(model_events(m), 2);
 	assert_string_equal(model_last_failover(m, kit.at_us)->text,
 			    "n2 took over from n1 (killed); no writes for 160 ms");
+
+	/* A leader that was restarted knows nothing, but a survivor does. */
+	model_kit_run(&kit, 10000);
+	model_kit_log(
+		&kit, 1,
+		"info  event n1 leads meta from term 9 on: no leader since this node started");
+	model_kit_log(&kit, 3, "info  event meta has a leader in term 9, 7600 ms after losing n2");
+	assert_string_equal(model_last_failover(m, kit.at_us)->text,
+			    "n1 took over from n2 (no quorum); no writes for 7600 ms");
 	model_free(m);
 }
 

@@ -7,6 +7,7 @@
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/request/service.h"
+#include "agent/request/sessions.h"
 #include "agent/request/observe/statement_stats.h"
 
 #include <sodium.h>
@@ -273,4 +274,12 @@ void session_give_up(struct mysql_session *s)
 {
 	if (s->state == SESSION_WAITS && s->run.sent_on)
 		caller_give_up(s->caller);
+}
+
+void session_update_list(struct mysql_session *s)
+{
+	if (s->state == SESSION_SLEEPS && !session_runs(s->listed))
+		session_begin(s->listed, query_text(s));
+	else if (s->state == SESSION_IDLE)
+		session_end(s->listed);
 }

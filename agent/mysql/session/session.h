@@ -132,6 +132,8 @@ void session_submit(struct mysql_session *s, rpc_done *done, void *ctx);
  * session_resume() on the server's thread. */
 bool session_answered(struct mysql_session *s, int status, struct slice body);
 void session_resume(struct mysql_session *s);
+/* Keeps the list of sessions right for statements that wait without a request, such as SLEEP(). */
+void session_update_list(struct mysql_session *s);
 /* Gives up a request that was forwarded to the leader, since its answer is no longer wanted. */
 void session_give_up(struct mysql_session *s);
 

@@ -151,6 +151,7 @@ static void serve(struct mysql_conn *c)
 			command_take(c);
 		flush(c);
 	}
+	session_update_list(session);
 	if (session->lost && !session_is_busy(session) && !session_abandon(session))
 		conn_free(c);
 	else if (session->state == SESSION_SUBMITS)

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #define SEARCH_MS 1000
-#define PAGE_ENTRIES 256
 #define LIMIT_MAX 10000
 #define FOUND_BYTES_MAX (4u << 20)
 #define LINE_BYTES_MAX 8192 /* a larger change is reported without its values */
@@ -23,10 +22,12 @@ struct search {
 	const char *table, *key, *op, *since, *until;
 	uint32_t group;
 	struct change_walk *walk;
-	uint64_t before; /* the end of the current page */
+	uint64_t before; /* the last entry that was searched */
 	uint64_t oldest_us;
 	size_t limit, found_bytes;
-	json_t *page; /* its newest `limit` matches, oldest first */
+	json_t *changes;
+	size_t left;  /* matches in the current entry that are still to come */
+	size_t place; /* of that entry in `changes` */
 	char namespace[SQL_NAMESPACE_MAX];
 	struct buf scratch, line;
 };
@@ -103,18 +104,29 @@ static bool matches(const struct search *s, const struct change_line *l)
 
 	if (s->key[0] && !key_matches(s->key, l))
 		return false;
+	if (!s->since[0] && !s->until[0])
+		return true;
 	clock_format(l->hlc_us, time);
 	return strncmp(time, s->since, strlen(s->since)) >= 0 &&
 	       strncmp(time, s->until, strlen(s->until)) <= 0;
+}
+
+static int count_change(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct search *s = ctx;
+
+	(void)e;
+	if (l->hlc_us && (!s->oldest_us || l->hlc_us < s->oldest_us))
+		s->oldest_us = l->hlc_us;
+	s->left += matches(s, l);
+	return 0;
 }
 
 static int take_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct search *s = ctx;
 
-	if (l->hlc_us && (!s->oldest_us || l->hlc_us < s->oldest_us))
-		s->oldest_us = l->hlc_us;
-	if (!matches(s, l))
+	if (!matches(s, l) || s->place + s->left-- > s->limit)
 		return 0;
 	buf_clear(&s->line);
 	change_json_line(&s->line, l);
@@ -126,72 +138,56 @@ static int take_change(void *ctx, const struct change_line *l, struct err *e)
 	}
 
 	s->found_bytes += s->line.len;
-	if (json_array_append_new(s->page, change))
+	if (json_array_insert_new(s->changes, s->place, change))
 		return err_set(e, ERR_NOMEM, "no memory for entry %" PRIu64, l->entry->index);
-	if (json_array_size(s->page) > s->limit)
-		json_array_remove(s->page, 0);
+
 	return 0;
 }
 
-static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
+/* Counts the matches first, since only the last few of a million may be wanted. */
+static int search_entry(struct search *s, uint64_t index, struct err *e)
 {
-	struct search *s = ctx;
-	struct log_entry seen = *entry;
+	struct wal_entry stored;
+	size_t n = 0;
+	int rc =
+		wal_read(s->who->service->wal, s->group, index, 1, SIGHT_BYTES_MAX, &stored, &n, e);
 
-	if (entry->index >= s->before)
-		return 0;
-	int rc = sight_entry(s->who, s->group, &seen, &s->scratch, e);
-	return rc ? rc : change_walk_entry(s->walk, &seen, take_change, s, e);
-}
-
-/* Searches the entries from `from` up to s->before. */
-static int search_page(struct search *s, uint64_t from, json_t *changes, struct err *e)
-{
-	int rc = 0;
-
-	for (uint64_t at = from, last = 0; rc == 0 && at < s->before && at > last;) {
-		last = at;
-		rc = local_log(s->who->service, s->group, at, take_entry, s, &at, e);
-	}
-
-	for (size_t i = json_array_size(s->page); i-- > 0; s->limit--)
-		json_array_append(changes, json_array_get(s->page, i));
-	json_array_clear(s->page);
-	s->before = from;
+	if (rc || n == 0)
+		return rc;
+	struct log_entry entry = {stored.index, stored.term, stored.kind, blob_slice(stored.data)};
+	s->place = json_array_size(s->changes);
+	rc = sight_entry(s->who, s->group, &entry, &s->scratch, e);
+	if (rc == 0)
+		rc = change_walk_entry(s->walk, &entry, count_change, s, e);
+	if (rc == 0 && s->left > 0)
+		rc = change_walk_entry(s->walk, &entry, take_change, s, e);
+	wal_entries_unref(&stored, 1);
 	return rc;
 }
 
-static int search_pages(struct search *s, json_t **ret_result, struct err *e)
+static int search_entries(struct search *s, json_t **ret_result, struct err *e)
 {
 	uint64_t deadline_ms = clock_mono_ms() + SEARCH_MS, end = s->before;
 	char oldest[CLOCK_TEXT_BYTES] = "";
-	json_t *changes = json_array();
 	bool complete = false;
-	int rc = 0;
 
-	/* Pages begin small, since the entries may be large. */
-	for (uint64_t n = 8; rc == 0 && s->limit > 0 && s->found_bytes < FOUND_BYTES_MAX &&
-			     clock_mono_ms() < deadline_ms;
-	     n = n < PAGE_ENTRIES ? 2 * n : n) {
+	while (json_array_size(s->changes) < s->limit && s->found_bytes < FOUND_BYTES_MAX &&
+	       clock_mono_ms() < deadline_ms) {
 		struct wal_group_state log;
 		wal_group(s->who->service->wal, s->group, &log);
 		complete = s->before <= log.first_index ||
 			   (oldest[0] && strncmp(oldest, s->since, strlen(s->since)) < 0);
 		if (complete)
 			break;
-		rc = search_page(s,
-				 s->before > log.first_index + n ? s->before - n : log.first_index,
-				 changes, e);
+		if (search_entry(s, --s->before, e))
+			return e->code;
 		if (s->oldest_us)
 			clock_format(s->oldest_us, oldest);
 	}
-
-	if (rc == 0)
-		*ret_result = json_pack("{s:O,s:I,s:s,s:I,s:b}", "changes", changes, "searched",
-					(json_int_t)(end - s->before), "oldest", oldest, "before",
-					(json_int_t)s->before, "complete", complete);
-	json_decref(changes);
-	return rc;
+	*ret_result = json_pack("{s:O,s:I,s:s,s:I,s:b}", "changes", s->changes, "searched",
+				(json_int_t)(end - s->before), "oldest", oldest, "before",
+				(json_int_t)s->before, "complete", complete);
+	return 0;
 }
 
 int change_search(const struct sight *who, const json_t *query, json_t **ret_result, struct err *e)
@@ -218,13 +214,13 @@ int change_search(const struct sight *who, const json_t *query, json_t **ret_res
 		&(struct change_scope){.group = s.group, .name = namespace_name, .ctx = &s}, e);
 	if (rc)
 		return rc;
-	s.page = json_array();
+	s.changes = json_array();
 	buf_init(&s.scratch, SIGHT_BYTES_MAX);
 	buf_init(&s.line, 16 * (size_t)SIGHT_BYTES_MAX);
-	rc = search_pages(&s, ret_result, e);
+	rc = search_entries(&s, ret_result, e);
 	buf_done(&s.line);
 	buf_done(&s.scratch);
-	json_decref(s.page);
+	json_decref(s.changes);
 	change_walk_free(s.walk);
 	return rc;
 }

@@ -1,5 +1,5 @@
 /* Answers RPC_OBSERVE, with which the console looks into a node. Request and response are JSON;
- *"what" selects:
+ * "what" selects:
  *
  *	history   {"node":2,"span_ms":…,"detail":…}: status_history.h
  *	log       common/log_search.h; for admins. "in_memory": the agent has no log file

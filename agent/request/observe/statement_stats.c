@@ -105,7 +105,7 @@ static int by_total_time(const void *a, const void *b)
 
 static void keep_most_expensive(struct statement_stats *s, size_t keep)
 {
-	struct entry *all[STATEMENT_STATS_MAX];
+	struct entry *all[STATEMENT_STATS_MAX] = {0};
 	size_t n = 0;
 
 	for (size_t i = 0; i < SLOTS; i++) {

@@ -2,6 +2,7 @@
 
 #include "agent/store/functions/argument.h"
 #include "common/mysql/text.h"
+#include "agent/store/sqlite/sizes.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -458,6 +459,6 @@ int functions_register(sqlite3 *db, struct err *e)
 	if (rc == 0)
 		rc = functions_register_schema(db, e);
 	if (rc == 0)
-		rc = functions_register_size(db, e);
+		rc = sizes_register(db, e);
 	return rc ? rc : functions_register_my(db, e);
 }

@@ -99,8 +99,4 @@ void functions_end_spelling(sqlite3 *db);
  * my_like_start(pattern[, escape]) is what all texts that match begin with. */
 int functions_register_walk(sqlite3 *db, struct err *e);
 
-/* drover_size(name, ms) is '[rows,bytes,exact]' for a table or index. If counting takes longer than
- * `ms`, the rest is extrapolated and `exact` is 0. */
-int functions_register_size(sqlite3 *db, struct err *e);
-
 #endif

@@ -18,6 +18,7 @@
 
 #define FRESH_US 5000000u
 #define DAY_US 86400000000u
+#define SINCE_MIN 90	   /* minimum width for showing the time between events */
 #define KIND_NAMES_MIN 100 /* minimum width for showing the kinds of events */
 #define NAME_WIDTH_MAX 16
 #define KIND(kind) (1u << (kind))
@@ -123,13 +124,14 @@ static void draw_event(const struct ui *ui, struct pane p, int y, const struct e
 	timeline_look(e->kind, &style, &glyph);
 	style = later ? STYLE_DIM : style;
 	clock_format(e->at_us, when);
-	int x = pane_printf(p, y, 0, later || !fresh ? STYLE_DIM : STYLE_STRONG, "%.12s",
-			    when + 11);
+	when[10] = ' ';
+	/* Other days show their date instead of the seconds. */
+	bool today = e->at_us / DAY_US == ui->scrub.end_us / DAY_US;
+	int x = pane_printf(p, y, 0, later || !fresh ? STYLE_DIM : STYLE_STRONG, "%-12.*s",
+			    today ? 12 : 11, when + (today ? 11 : 5));
 	since(before, e, passed, sizeof passed);
-	/* Other days show their date instead. */
-	if (e->at_us / DAY_US != ui->scrub.end_us / DAY_US)
-		snprintf(passed, sizeof passed, "on %.5s", when + 5);
-	x = pane_cell(p, y, x + 1, 8, true, STYLE_DIM, passed);
+	if (p.w >= SINCE_MIN)
+		x = pane_cell(p, y, x + 1, 8, true, STYLE_DIM, passed);
 	pane_glyph(p, y, x + 1, style, glyph);
 	x += 3;
 	/* The symbol and the text show the kind too. */

@@ -144,15 +144,16 @@ static void draw_events(struct ui *ui, const struct latency *l, struct pane p, s
 		x = pane_put(p, y + 2, x, STYLE_PLAIN, model_event(ui->model, i)->text) + 2;
 }
 
-static void draw_slowest(const struct ui *ui, struct pane p, int y, uint64_t at_us)
+static void draw_slowest(const struct ui *ui, struct latency *l, struct pane p, int y, int cursor)
 {
 	const struct model_node *slowest = NULL;
 	double most = 0;
 
 	for (size_t i = 0; i < model_nodes(ui->model); i++) {
-		const struct sample *s = model_at(ui->model, i, at_us);
-		if (s && s->told && sample_latency_ms(s, false) > most) {
-			most = sample_latency_ms(s, false);
+		double ms = series_take(&l->p50[i], ui->model, i, METRIC_LATENCY_P50_MS, -1,
+					&l->line)[cursor];
+		if (ms > most) {
+			most = ms;
 			slowest = model_node(ui->model, i);
 		}
 	}
@@ -231,7 +232,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 		y += l->busy[i] ? each : 1;
 	}
 	draw_events(ui, l, p, map, y, cursor);
-	draw_slowest(ui, p, y, timeline_end(&l->line, cursor));
+	draw_slowest(ui, l, p, y, cursor);
 	for (int row = 1; row <= y && l->cursor_us; row++)
 		pane_paint(map, row, cursor, 1, STYLE_CURSOR);
 }

@@ -9,6 +9,7 @@
 #include "console/ui/ui.h"
 #include "console/ui/views/grid.h"
 #include "console/ui/list_keys.h"
+#include "console/text/words.h"
 
 #include <curses.h>
 #include <stdio.h>
@@ -182,7 +183,7 @@ static void take_line(struct ui *ui, struct sql *s)
 		return;
 	}
 	edit_history_add(&s->history, s->edit.text);
-	if (s->edit.text[strspn(s->edit.text, " ")])
+	if (s->edit.text[strspn(s->edit.text, " ")] && !words_have_password(s->edit.text))
 		sql_history_keep(s->edit.text);
 	s->reads = sql_line_take(&s->line, s->edit.text) == SHELL_QUIT;
 	s->edit.past = 0;

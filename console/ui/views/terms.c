@@ -123,7 +123,9 @@ static void draw_looks(const struct terms *terms, size_t node, enum style style,
 		enum look look = terms->pieces[from].looks[node];
 		if (x < terms->line.n && terms->pieces[x].looks[node] == look)
 			continue;
-		if (look != LOOK_UNKNOWN)
+		if (look == LOOK_UNKNOWN)
+			pane_fill(bar, y, from, x - from, STYLE_DIM, '?');
+		else
 			pane_fill(bar, y, from, x - from,
 				  look == LOOK_DOWN	   ? STYLE_BAD
 				  : look == LOOK_CANDIDATE ? STYLE_WARN

@@ -1,9 +1,10 @@
-/* Counts the rows and bytes of a table or index from its pages (https://sqlite.org/dbstat.html). */
-#include "agent/store/functions/functions.h"
+#include "agent/store/sqlite/sizes.h"
+
 #include "common/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <stdbool.h>
 
 #define PAGES_MIN 256 /* are read even without time, for an estimate */
 #define DEPTH_MAX 20  /* SQLite's own limit */
@@ -77,7 +78,7 @@ static void size(sqlite3_context *c, int n, sqlite3_value **values)
 				    -1, sqlite3_free);
 }
 
-int functions_register_size(sqlite3 *db, struct err *e)
+int sizes_register(sqlite3 *db, struct err *e)
 {
 	if (sqlite3_create_function(db, "drover_size", 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, NULL,
 				    size, NULL, NULL) != SQLITE_OK)
