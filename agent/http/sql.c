@@ -1,10 +1,10 @@
 #include "agent/http/sql.h"
 
 #include "agent/http/answer.h"
-#include "common/clock.h"
-#include "common/json.h"
 #include "agent/request/observe/statement_stats.h"
 #include "agent/request/service.h"
+#include "common/clock.h"
+#include "common/json.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -23,8 +23,7 @@ struct checkup {
 	unsigned slow;	 /* consecutive rounds with slow syncs */
 	unsigned behind; /* consecutive rounds in which the node was far behind */
 	unsigned ending; /* consecutive rounds with a certificate about to expire */
-	unsigned slow_links[CONF_NODES_MAX]; /* consecutive rounds, by the peer's place in the list
-					      */
+	unsigned slow_links[CONF_NODES_MAX]; /* consecutive slow rounds, by peer */
 	struct disk_trend trend;
 };
 

@@ -2,11 +2,11 @@
 
 #include "agent/node/checkup.h"
 #include "agent/node/node.h"
+#include "agent/request/observe/status_history.h"
 #include "agent/request/status.h"
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/hist.h"
-#include "agent/request/observe/status_history.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -1,11 +1,11 @@
 #include "agent/request/activity.h"
 
 #include "agent/request/local_api.h"
+#include "agent/request/observe/statement_stats.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "common/utf8.h"
-#include "agent/request/observe/statement_stats.h"
 
 #include <stdio.h>
 #include <stdlib.h>

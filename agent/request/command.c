@@ -6,13 +6,13 @@
 #include "agent/request/answer.h"
 #include "agent/request/grants.h"
 #include "agent/request/lock_rows.h"
+#include "agent/request/observe/table_sizes.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/snapshot_copies.h"
 #include "common/clock.h"
 #include "common/sql_token.h"
-#include "agent/request/observe/table_sizes.h"
 
 #include <ctype.h>
 #include <jansson.h>

@@ -1,10 +1,10 @@
 #include "agent/request/neighbours.h"
 
 #include "agent/members/identity.h"
+#include "agent/request/observe/status_history.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/rpc.h"
-#include "agent/request/observe/status_history.h"
 
 #include <pthread.h>
 #include <stdlib.h>

@@ -18,8 +18,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #define WAL_ENTRIES_MAX 1000
 #define WAL_BYTES_MAX (4u << 20)

@@ -1,6 +1,7 @@
 #include "agent/request/system.h"
 
 #include "agent/members/roles.h"
+#include "agent/request/observe/table_sizes.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/status.h"
@@ -8,7 +9,6 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/mysql/own_views.h"
-#include "agent/request/observe/table_sizes.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>

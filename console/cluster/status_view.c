@@ -8,7 +8,6 @@
 #include "console/cluster/status_replicas.h"
 #include "console/cluster/status_upkeep.h"
 #include "console/text/output.h"
-#include "console/cluster/problems.h"
 
 #include <string.h>
 

@@ -18,8 +18,8 @@
 
 #include "common/log.h"
 #include "console/cluster/cluster.h"
-#include "console/model/news.h"
 #include "console/cluster/problems.h"
+#include "console/model/news.h"
 
 #define MODEL_SAMPLES_MAX 4096		     /* for each node */
 #define MODEL_SAMPLES_BYTES_MAX (256u << 20) /* for all nodes: large clusters keep fewer */

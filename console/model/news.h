@@ -29,8 +29,8 @@
 #ifndef DROVER_CONSOLE_MODEL_NEWS_H
 #define DROVER_CONSOLE_MODEL_NEWS_H
 
-#include "common/err.h"
 #include "common/config/conf.h"
+#include "common/err.h"
 
 #include <jansson.h>
 #include <stdint.h>

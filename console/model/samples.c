@@ -5,9 +5,9 @@
 #include "console/text/text.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <math.h>
 
 /* Samples of this last period are never merged, if a node may keep the maximum number of
  * samples. */

@@ -1,8 +1,8 @@
 #include "console/text/fields.h"
 
 #include "common/clock.h"
-#include "console/text/cell.h"
 #include "common/json.h"
+#include "console/text/cell.h"
 #include "console/text/display.h"
 
 #include <stdlib.h>

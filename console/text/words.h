@@ -3,8 +3,8 @@
 #ifndef DROVER_CONSOLE_TEXT_WORDS_H
 #define DROVER_CONSOLE_TEXT_WORDS_H
 
-#include <stdio.h>
 #include <stdbool.h>
+#include <stdio.h>
 
 /* Splits the line in place; ret_words point into it. Returns the number of words; -1: a quote is
  * not closed, or there are more than max. */

@@ -2,8 +2,8 @@
 
 #include "console/ui/drawing/list.h"
 #include "console/ui/keymap.h"
-#include "console/ui/ui.h"
 #include "console/ui/list_keys.h"
+#include "console/ui/ui.h"
 
 #define ROWS_MAX 96
 

@@ -1,9 +1,9 @@
 #include "console/ui/job_list.h"
 
 #include "console/ui/drawing/list.h"
+#include "console/ui/list_keys.h"
 #include "console/ui/page.h"
 #include "console/ui/ui.h"
-#include "console/ui/list_keys.h"
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 #include "console/ui/page.h"
 
+#include "common/json.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/wrap.h"
-#include "console/ui/ui.h"
 #include "console/ui/list_keys.h"
-#include "common/json.h"
+#include "console/ui/ui.h"
 
 #include <curses.h>
 #include <limits.h>

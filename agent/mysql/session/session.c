@@ -6,9 +6,9 @@
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction/transaction.h"
+#include "agent/request/observe/statement_stats.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
-#include "agent/request/observe/statement_stats.h"
 
 #include <sodium.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 #include "agent/store/functions/functions.h"
 
 #include "agent/store/functions/argument.h"
-#include "common/mysql/text.h"
 #include "agent/store/sqlite/sizes.h"
+#include "common/mysql/text.h"
 
 #include <ctype.h>
 #include <math.h>

@@ -2,9 +2,9 @@
 
 #include "common/clock.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <stdbool.h>
 
 #define PAGES_MIN 256 /* are read even without time, for an estimate */
 #define DEPTH_MAX 20  /* SQLite's own limit */

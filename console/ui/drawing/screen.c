@@ -9,13 +9,13 @@
 
 #include <curses.h>
 #include <locale.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <term.h>
 #include <termios.h>
 #include <unistd.h>
-#include <poll.h>
 
 /* What to send to the terminal when the process is killed by a signal. */
 static struct {

@@ -9,8 +9,8 @@
 #include "console/ui/views/timeline.h"
 
 #include "common/clock.h"
-#include "console/ui/list_keys.h"
 #include "common/json.h"
+#include "console/ui/list_keys.h"
 
 #include <curses.h>
 #include <stdio.h>

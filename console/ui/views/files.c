@@ -2,8 +2,8 @@
 #include "common/json.h"
 #include "console/ui/drawing/graph.h"
 #include "console/ui/drawing/list.h"
-#include "console/ui/ui.h"
 #include "console/ui/list_keys.h"
+#include "console/ui/ui.h"
 
 #include <string.h>
 

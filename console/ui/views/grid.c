@@ -4,9 +4,9 @@
 #include "console/ui/list_keys.h"
 
 #include <curses.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <stdio.h>
 
 #define CELL_BYTES_MAX 4096 /* longer than any line of a terminal */
 #define WIDE 32		    /* maximum width of a column if not all columns fit */

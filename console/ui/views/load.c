@@ -1,9 +1,9 @@
 /* Shows the load test that runs on this machine: its rate and latency over time, and each worker.
  */
 #include "console/ui/drawing/list.h"
+#include "console/ui/list_keys.h"
 #include "console/ui/ui.h"
 #include "console/ui/views/plot.h"
-#include "console/ui/list_keys.h"
 
 #include <math.h>
 #include <string.h>

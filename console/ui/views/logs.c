@@ -2,12 +2,12 @@
 #include "console/ui/ui.h"
 
 #include "common/clock.h"
+#include "console/observe/search.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/list_filter.h"
 #include "console/ui/page.h"
-#include "console/ui/views/node_table.h"
 #include "console/ui/views/listing.h"
-#include "console/observe/search.h"
+#include "console/ui/views/node_table.h"
 
 #include <curses.h>
 #include <stdio.h>

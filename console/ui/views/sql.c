@@ -1,15 +1,15 @@
 /* Shows an SQL prompt like that of the shell, and the result as a table.
  *
  * A separate `drover sql` process runs each request, so that the screen is never blocked. */
+#include "console/text/words.h"
 #include "console/ui/drawing/wrap.h"
 #include "console/ui/job.h"
+#include "console/ui/list_keys.h"
 #include "console/ui/page.h"
 #include "console/ui/sql_history.h"
 #include "console/ui/sql_line.h"
 #include "console/ui/ui.h"
 #include "console/ui/views/grid.h"
-#include "console/ui/list_keys.h"
-#include "console/text/words.h"
 
 #include <curses.h>
 #include <stdio.h>

@@ -2,13 +2,13 @@
 #include "console/ui/ui.h"
 
 #include "common/clock.h"
+#include "console/observe/search.h"
 #include "console/text/cell.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/list_filter.h"
 #include "console/ui/frame.h"
 #include "console/ui/page.h"
 #include "console/ui/views/listing.h"
-#include "console/observe/search.h"
 
 #include <inttypes.h>
 #include <stdio.h>
