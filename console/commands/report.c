@@ -45,14 +45,13 @@ static int write_report(struct cli *cli, const struct cluster_view *now, struct 
 				    .from_us = members.at_us - o.span_ms * 1000,
 				    .to_us = members.at_us};
 	json_t *statements = NULL;
-	struct err ignored;
 	FILE *f;
 
 	model_take(model, &members);
 	news_done(&members);
 	if (past_fetch(cli, &o, e) || save_begin(cli->argv[0], &f, e))
 		return e->code;
-	observe_statements(cli, &statements, &ignored);
+	observe_statements(cli, &statements, &r.statements_error);
 	json_t *warnings = lines_of(cli, &r, "warn"), *lines = lines_of(cli, &r, "debug");
 	r.statements = statements;
 	r.warnings = warnings;

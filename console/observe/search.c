@@ -131,6 +131,7 @@ static int summarize(struct buf *b, const json_t *parts, size_t matches, bool mo
 			oldest = time;
 		bool partial = json_is_false(json_object_get(p, "complete"));
 		complete &= !partial;
+		missing += json_object_get(p, "error") != NULL;
 		if ((partial || json_is_true(json_object_get(p, "truncated"))) &&
 		    strcmp(time, stopped) > 0)
 			stopped = time;
@@ -141,14 +142,16 @@ static int summarize(struct buf *b, const json_t *parts, size_t matches, bool mo
 		   matches == 1 ? "match" : "matches", searched, unit);
 	if (strlen(oldest) > 11)
 		buf_printf(b, " back to %.10s %.8s", oldest, oldest + 11);
-	buf_put_text(b, complete ? " (all there are)" : "; older ones were not searched");
+	if (!complete)
+		buf_put_text(b, "; older ones were not searched");
+	else if (!missing)
+		buf_put_text(b, " (all there are)");
 	for (size_t i = 0; i < json_array_size(parts); i++) {
 		const json_t *p = json_array_get(parts, i);
 		if (!json_object_get(p, "error"))
 			continue;
 		buf_printf(b, "\n%s was not searched: %s", json_field_text(p, "name"),
 			   json_field_text(p, "error"));
-		missing++;
 	}
 
 	return missing;

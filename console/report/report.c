@@ -223,6 +223,29 @@ static void put_rows(FILE *f, const char *id, const struct field *fields, const 
 	buf_done(&cell);
 }
 
+static void put_statements(const struct incident_report *r, FILE *f)
+{
+	put_element(f, "h2", "Most expensive statements");
+	if (!r->statements) {
+		fputs("<p class=warn>The statements are missing: ", f);
+		put_text(f, r->statements_error.text);
+		return;
+	}
+
+	put_element(f, "p", "Since the nodes started or the statistics were reset.");
+	for (size_t i = 0; i < json_array_size(r->statements); i++) {
+		const json_t *row = json_array_get(r->statements, i);
+		if (!json_field_text(row, "error")[0])
+			continue;
+		fputs("<p class=warn>The statements of ", f);
+		put_text(f, json_field_text(row, "node"));
+		fputs(" are missing: ", f);
+		put_text(f, json_field_text(row, "error"));
+	}
+
+	put_rows(f, "statements", observe_statement_fields + 1, r->statements, STATEMENTS_MAX);
+}
+
 static void put_log(FILE *f, const char *id, const char *title, const json_t *result)
 {
 	put_element(f, "h2", title);
@@ -248,14 +271,7 @@ void incident_report_write(const struct incident_report *r, FILE *f)
 	fputs("<h2>Graphs</h2><p>Grey: no data. Dashed lines: changes of leader.</p>\n", f);
 	for (size_t i = 0; i < sizeof charts / sizeof charts[0]; i++)
 		put_chart(r, &charts[i], f);
-	if (json_array_size(r->statements)) {
-		fputs("<h2>Most expensive statements</h2><p>On the running nodes, since they "
-		      "started or the statistics were reset.</p>",
-		      f);
-		put_rows(f, "statements", observe_statement_fields + 1, r->statements,
-			 STATEMENTS_MAX);
-	}
-
+	put_statements(r, f);
 	put_log(f, "warnings", "Warnings and errors", r->warnings);
 	put_log(f, "log", "Log", r->lines);
 }

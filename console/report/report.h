@@ -17,6 +17,7 @@ struct incident_report {
 	uint64_t from_us, to_us;
 	const json_t *warnings, *lines; /* results of search_logs */
 	const json_t *statements;	/* NULL: unknown */
+	struct err statements_error;	/* why they are unknown */
 };
 
 void incident_report_write(const struct incident_report *r, FILE *f);

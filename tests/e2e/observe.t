@@ -60,6 +60,8 @@ is "$(d search -o tsv wal table:r limit:2 2>/dev/null | cut -f 6 | tr -dc '0-9')
 	'of one entry, the last changes are shown'
 run d search wal table:r until:2001-01-01
 like "$out" '^0 matches in [0-9]+ entries back to 2.*all there are' 'a search says how far it looked'
+run_is 3 'a search that cannot read a log is incomplete' d search logs node:n9
+unlike "$out" 'all there are' 'and does not claim otherwise'
 run_is 2 'a misspelt term is refused' d search wal tabel:r
 
 # --- statements ---

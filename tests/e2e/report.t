@@ -29,7 +29,12 @@ escaped=$(sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g' <<<"$hostile")
 is "$(grep -cF "$escaped" <<<"$out")" 4 'hostile text stays text in the timeline, statements, warnings and log'
 like "$out" '<td>n[12].* took over from n3 \(killed\); no writes for [0-9]+' 'the timeline has the failover'
 like "$out" 'n3</b>.*<td>process dead' 'the state has its cause'
+like "$out" 'The statements of n3 are missing: [^<]' 'missing statistics are named'
 is "$(grep -c '<svg' <<<"$out")" 8 'there are graphs'
 like "$out" '<path class="c[01]" stroke-width="1.5" d="M[0-9]' 'with data'
 like "$out" '<rect class="unknown" x="0"' 'and time without data is marked'
+
+must kill n1 n2 --yes
+run_is 0 'a report is written while all nodes are down' d report "$WORK/down.html"
+like "$(cat "$WORK/down.html")" 'The statements are missing: no node responds' 'and says why it has no statistics'
 finish
