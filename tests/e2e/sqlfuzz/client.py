@@ -1,0 +1,143 @@
+"""A MySQL client for text and prepared statements. PyMySQL has no prepared statements."""
+import collections
+import decimal
+import socket
+import struct
+
+# `error` is 0 or MySQL's number. A statement without a result set has one row: the rows affected.
+Result = collections.namedtuple('Result', 'error rows message', defaults=((), ''))
+
+INTEGERS = {1: 1, 2: 2, 13: 2, 3: 4, 9: 4, 8: 8}  # type: bytes
+FLOAT, DOUBLE, TIMESTAMP, DATE, TIME, DATETIME = 4, 5, 7, 10, 11, 12
+
+
+class Packet:
+    def __init__(self, data):
+        self.data, self.at = data, 0
+
+    def take(self, n):
+        self.at += n
+        return self.data[self.at - n:self.at]
+
+    def length(self):
+        first = self.take(1)[0]
+        if first <= 251:
+            return None if first == 251 else first
+        return int.from_bytes(self.take({252: 2, 253: 3, 254: 8}[first]), 'little')
+
+    def string(self):
+        n = self.length()
+        return None if n is None else self.take(n)
+
+
+def shown(value, kind):
+    """The last digits of a double depend on the math library and on the order of a sum."""
+    if value is None:
+        return None
+    if kind in (FLOAT, DOUBLE):
+        return f'{float(value) + 0.0:.{6 if kind == FLOAT else 12}g}'
+    return value.decode(errors='backslashreplace')
+
+
+def binary_value(packet, kind, flags):
+    if kind in INTEGERS:
+        return str(int.from_bytes(packet.take(INTEGERS[kind]), 'little', signed=not flags & 32))
+    if kind == FLOAT:
+        return shown(struct.unpack('<f', packet.take(4))[0], kind)
+    if kind == DOUBLE:
+        return shown(struct.unpack('<d', packet.take(8))[0], kind)
+    data = packet.string()
+    if kind == TIME:
+        sign, days, hours, *rest = struct.unpack('<BIBBBI', data.ljust(12, b'\0'))
+        return '%s%d:%02d:%02d.%06d' % ('-' * sign, days * 24 + hours, *rest)
+    if kind in (TIMESTAMP, DATE, DATETIME):
+        return '%04d-%02d-%02d %02d:%02d:%02d.%06d' % struct.unpack('<HBBBBBI', data.ljust(11, b'\0'))
+    return shown(data, kind)
+
+
+def encode(value):
+    """Returns a parameter's type and bytes."""
+    if value is None:
+        return 6, b''
+    if isinstance(value, int) and -2**63 <= value < 2**64:
+        return 0x8008 if value >= 2**63 else 8, (value % 2**64).to_bytes(8, 'little')
+    if isinstance(value, float):
+        return DOUBLE, struct.pack('<d', value)
+    if isinstance(value, (int, decimal.Decimal)):
+        kind, data = 246, f'{decimal.Decimal(value):f}'.encode()
+    else:
+        kind, data = (252, value) if isinstance(value, bytes) else (253, value.encode())
+    return kind, struct.pack('<BH', 252, len(data)) + data
+
+
+class Client:
+    """Logs in as root, without a password."""
+
+    def __init__(self, port):
+        self.socket = socket.create_connection(('127.0.0.1', port), timeout=120)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.input = self.socket.makefile('rb')
+        self.receive()
+        self.send(struct.pack('<IIB23x', 0x8a205, 1 << 24, 45) + b'root\0\0caching_sha2_password\0', 1)
+        reply = self.receive()
+        if reply[0] == 0xfe:
+            self.send(b'', 3)
+            reply = self.receive()
+        if reply[0]:
+            raise ConnectionError(reply)
+
+    def send(self, data, sequence=0):
+        self.socket.sendall(struct.pack('<I', len(data) | sequence << 24) + data)
+
+    def receive(self):
+        header = self.input.read(4)
+        if not header:
+            raise ConnectionError('the server closed the connection')
+        return self.input.read(int.from_bytes(header[:3], 'little'))
+
+    def until_end(self):
+        packets = []
+        while not ((data := self.receive())[0] == 0xfe and len(data) < 9):
+            packets.append(data)
+            if data[0] == 0xff:
+                break
+        return packets
+
+    def result(self, first, binary):
+        if first[0] == 0xff:
+            return Result(int.from_bytes(first[1:3], 'little'), (), first[9:].decode(errors='replace'))
+        if first[0] == 0:
+            return Result(0, [(str(Packet(first[1:]).length()),)])
+        columns = [struct.unpack('<BH', data[-6:-3]) for data in self.until_end()]
+        rows = []
+        for data in self.until_end():
+            if data[0] == 0xff:
+                return self.result(data, binary)
+            packet = Packet(data)
+            if binary:
+                nulls = int.from_bytes(packet.take(1 + (len(columns) + 9) // 8), 'little') >> 10
+                rows.append(tuple(None if nulls >> i & 1 else binary_value(packet, *column)
+                                  for i, column in enumerate(columns)))
+            else:
+                rows.append(tuple(shown(packet.string(), kind) for kind, _ in columns))
+        return Result(0, rows)
+
+    def run(self, sql, parameters=None):
+        """With a list of parameters, even an empty one, the statement is prepared."""
+        self.send((b'\x03' if parameters is None else b'\x16') + sql.encode())
+        first = self.receive()
+        if parameters is None or first[0] == 0xff:
+            return self.result(first, False)
+        for count in struct.unpack('<HH', first[5:9]):
+            if count:
+                self.until_end()
+        request = b'\x17' + first[1:5] + b'\0\1\0\0\0'
+        if parameters:
+            kinds, values = zip(*map(encode, parameters))
+            nulls = sum(1 << i for i, value in enumerate(parameters) if value is None)
+            request += nulls.to_bytes((len(kinds) + 7) // 8, 'little')
+            request += struct.pack(f'<B{len(kinds)}H', 1, *kinds) + b''.join(values)
+        self.send(request)
+        result = self.result(self.receive(), True)
+        self.send(b'\x19' + first[1:5])
+        return result

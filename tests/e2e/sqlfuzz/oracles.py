@@ -1,0 +1,92 @@
+"""Runs a step on drover and on the reference, and judges the results."""
+import collections
+import dataclasses
+import re
+
+from client import Client
+from tree import clause, render
+
+# The verdicts. The first three are the oracles, and all of WRONG are wrong results without an error.
+#   differs    the reference has other rows
+#   index      the query has other rows on a copy of the tables without indexes
+#   partition  the rows where p, NOT p and p IS NULL are not together all rows
+#   accepted   only drover executed a write
+#   lenient    only drover executed a query or a definition
+#   rejected   only the reference executed the statement
+#   undefined  the reference contradicts itself, by the second or third oracle
+WRONG = ('differs', 'index', 'partition', 'accepted')
+Finding = collections.namedtuple('Finding', 'verdict detail')
+
+RESET = ['DROP TABLE IF EXISTS t0, t1, plain_t0, plain_t1, audit', 'SET NAMES utf8mb4 COLLATE utf8mb4_bin',
+         "SET sql_mode = 'STRICT_TRANS_TABLES', time_zone = '+00:00', div_precision_increment = 4, "
+         'timestamp = 1700000000']
+
+
+class Server:
+    def __init__(self, port):
+        self.client = Client(port)
+        self.require('CREATE DATABASE IF NOT EXISTS sqlfuzz COLLATE utf8mb4_bin', 'USE sqlfuzz')
+
+    def require(self, *statements):
+        for sql in statements:
+            result = self.client.run(sql)
+            assert not result.error, (sql, result)
+
+    def reset(self):
+        self.require(*RESET)
+
+    def run(self, step, tree, plain=False):
+        parameters = [] if step.prepared else None
+        sql = render(tree, parameters)
+        result = self.client.run(re.sub(r'\bt\d\b', r'plain_\g<0>', sql) if plain else sql, parameters)
+        return result if step.kind == 'sorted' else result._replace(rows=sorted(result.rows, key=repr))
+
+    def partition(self, step, rows):
+        *rest, predicate = step.tree.children
+        variants = clause('NOT ({})', predicate), clause('({}) IS NULL', predicate), 'TRUE'
+        false, null, whole = (self.run(step, dataclasses.replace(step.tree, children=(*rest, variant)))
+                              for variant in variants)
+        together = sorted(rows + false.rows + null.rows, key=repr)
+        if false.error or null.error or whole.error or together == whole.rows:
+            return None
+        return Finding('partition', difference(whole.rows, together))
+
+    def observe(self, step):
+        """Returns the result, and a finding if the server contradicts itself."""
+        result = self.run(step, step.tree)
+        if result.error:
+            return result, None
+        if not step.reads:
+            rows = result.rows if step.kind == 'write' else []
+            for table in (step.table, 'audit') if step.table else ():
+                contents = self.client.run(f'SELECT * FROM {table}')
+                rows += sorted(contents.rows, key=repr) + [(str(contents.error),)]
+            return result._replace(rows=rows), None
+        plain = self.run(step, step.tree, plain=True)
+        if not plain.error and plain.rows != result.rows:
+            return result, Finding('index', difference(plain.rows, result.rows))
+        return result, self.partition(step, result.rows) if step.kind == 'partition' else None
+
+
+def difference(expected, got):
+    missing = list(collections.Counter(expected) - collections.Counter(got))
+    extra = list(collections.Counter(got) - collections.Counter(expected))
+    if not missing and not extra:
+        missing, extra = zip(*((a, b) for a, b in zip(expected, got) if a != b))
+    return f'expected {list(missing[:1])}, got {list(extra[:1])}'
+
+
+def judge(step, drover, reference):
+    """Returns a finding, or None if all is well."""
+    got, contradiction = drover.observe(step)
+    expected, undefined = reference.observe(step)
+    if undefined:
+        return Finding('undefined', undefined.detail)
+    if contradiction:
+        return contradiction
+    if got.error:
+        return None if expected.error else Finding('rejected', f'{got.error} {got.message}')
+    if expected.error:
+        verdict = 'accepted' if step.kind == 'write' else 'lenient'
+        return Finding(verdict, f'{expected.error} {expected.message}')
+    return Finding('differs', difference(expected.rows, got.rows)) if got.rows != expected.rows else None

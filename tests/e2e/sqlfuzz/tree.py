@@ -1,0 +1,99 @@
+"""SQL as immutable trees. Each node can list its simpler variants, for the reducer."""
+import dataclasses
+import decimal
+
+
+def literal(value):
+    if value is None:
+        return 'NULL'
+    if isinstance(value, float):
+        return repr(value) + 'e0' * ('e' not in repr(value))
+    if isinstance(value, decimal.Decimal):
+        return f'{value:f}'
+    if isinstance(value, bytes):
+        return f"_binary x'{value.hex()}'"
+    if isinstance(value, str):
+        return "'" + value.replace('\\', '\\\\').replace("'", "''") + "'"
+    return str(value)
+
+
+@dataclasses.dataclass(frozen=True)
+class Value:
+    """A literal, or a parameter if the statement is prepared."""
+    value: object
+
+
+@dataclasses.dataclass(frozen=True)
+class Node:
+    template: str  # with {} for each child; the separator of a list
+    children: tuple
+    role: str = 'clause'  # an 'expression' can be replaced by an operand; a 'list' can lose members
+
+
+def clause(template, *children):
+    return Node(template, children)
+
+
+def expression(template, *children):
+    return Node(template, children, 'expression')
+
+
+def listing(children, separator=', '):
+    return Node(separator, tuple(children), 'list')
+
+
+def optional(template, *children):
+    return listing([clause(template, *children)])
+
+
+def render(node, parameters=None):
+    if isinstance(node, str):
+        return node
+    if isinstance(node, Value):
+        if parameters is None:
+            return literal(node.value)
+        parameters.append(node.value)
+        return '?'
+    parts = [render(child, parameters) for child in node.children]
+    return node.template.join(parts) if node.role == 'list' else node.template.format(*parts)
+
+
+def is_expression(node):
+    return isinstance(node, Node) and node.role == 'expression'
+
+
+def expressions(node):
+    """Yields all expressions in the tree, operands first."""
+    if isinstance(node, Node):
+        for child in node.children:
+            yield from expressions(child)
+        if is_expression(node):
+            yield node
+
+
+def simpler(node):
+    if not isinstance(node, Node):
+        return
+    children = node.children
+    if node.role == 'expression':
+        yield from filter(is_expression, children)
+    for i in range(len(children) if node.role == 'list' else 0):
+        yield dataclasses.replace(node, children=children[:i] + children[i + 1:])
+    for i, child in enumerate(children):
+        for variant in simpler(child):
+            yield dataclasses.replace(node, children=(*children[:i], variant, *children[i + 1:]))
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    kind: str  # setup, define, write, query, sorted (a query with a total order) or partition
+    tree: object  # of a partition: a query whose last child is the predicate
+    table: str = ''  # whose rows are compared afterwards
+    prepared: bool = False
+
+    @property
+    def reads(self):
+        return self.kind in ('query', 'sorted', 'partition')
+
+    def __str__(self):
+        return render(self.tree) + ('; -- prepared' if self.prepared else ';')
