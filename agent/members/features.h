@@ -65,6 +65,9 @@ enum feature {
 	FEATURE_SETTINGS,
 	/* Group 0 holds the target of a continuous backup, to which its leader ships. */
 	FEATURE_BACKUP,
+	/* MySQL tables have format 2 (agent/planner/schema/table.h), and the store has its
+	   functions. */
+	FEATURE_MYSQL_FORMAT_2,
 	FEATURES_END
 };
 

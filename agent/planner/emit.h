@@ -74,6 +74,13 @@ struct emit {
 /* In characters: an ENUM's longest value, or all of a SET's with their commas. */
 uint32_t emit_values_length(struct my_type t);
 
+/* May the statement run on a node of release 0.2.0, which lacks the newer functions and collations?
+ */
+static inline bool emit_is_legacy(const struct emit *m)
+{
+	return !m->c->session->format_2 || m->plain;
+}
+
 bool emit_ok(const struct emit *m); /* no error, and covered */
 void emit_uncovered(struct emit *m);
 /* An error of MySQL's: emit_fail(m, 1054, "42S22", "Unknown column '%.*s' …", …). */

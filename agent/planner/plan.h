@@ -14,7 +14,7 @@
 #include "common/proto/sql.h"
 
 #define PLAN_SQL_BYTES_MAX SQL_REQUEST_BYTES_MAX
-#define PLAN_STATEMENTS_MAX 64
+#define PLAN_STATEMENTS_MAX 192
 
 /* The server's counters, for SHOW STATUS. */
 struct plan_status {
@@ -38,6 +38,7 @@ struct plan_session {
 	/* Every node knows our functions of MySQL (FEATURE_MYSQL_FUNCTIONS), or at least this one
 	 * does, which answers the reads outside of transactions. Without them SQLite's answer. */
 	bool functions, reads_here;
+	bool format_2; /* FEATURE_MYSQL_FORMAT_2 */
 	/* Of the functions in the statement that the session answers (calls.h), in their order.
 	 * `describes`: the statement is not to run, and they may have any value. */
 	const struct value *answers;
@@ -180,7 +181,7 @@ struct plan {
 	uint64_t text_params, number_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
-	size_t ends[PLAN_STATEMENTS_MAX];
+	uint32_t ends[PLAN_STATEMENTS_MAX];
 	unsigned statements_n;
 	uint32_t params_n;
 	uint32_t bound_n;		  /* so many are left in `sql` */

@@ -79,6 +79,54 @@ const struct my_collation *collation_of_charset(struct slice charset, bool binar
 	return NULL;
 }
 
+static const struct implemented {
+	const char *name;
+	enum weights weights;
+} implemented[] = {
+	{"utf8mb4_bin", WEIGHTS_CODE_POINTS},	       {"utf8mb4_0900_ai_ci", WEIGHTS_900},
+	{"utf8mb4_general_ci", WEIGHTS_GENERAL},       {"utf8mb4_unicode_ci", WEIGHTS_400},
+	{"utf8mb4_unicode_520_ci", WEIGHTS_520},       {"utf8mb4_0900_as_ci", WEIGHTS_900_AS_CI},
+	{"utf8mb4_0900_as_cs", WEIGHTS_900_AS_CS},     {"utf8mb4_0900_bin", WEIGHTS_CODE_POINTS},
+	{"latin1_swedish_ci", WEIGHTS_SWEDISH},	       {"utf8mb4_nopad_bin", WEIGHTS_CODE_POINTS},
+	{"utf8mb4_general_nopad_ci", WEIGHTS_GENERAL}, {"utf8mb4_unicode_nopad_ci", WEIGHTS_400},
+	{"utf8mb4_unicode_520_nopad_ci", WEIGHTS_520}, {"latin1_swedish_nopad_ci", WEIGHTS_SWEDISH},
+	{"latin1_bin", WEIGHTS_CODE_POINTS},	       {"binary", WEIGHTS_CODE_POINTS},
+};
+
+/* Other encodings of Unicode, and ASCII, have the weights of utf8mb4. */
+static enum weights own_weights(const struct my_collation *c)
+{
+	bool unicode = strncmp(c->charset, "utf", 3) == 0 || strcmp(c->charset, "ucs2") == 0 ||
+		       strcmp(c->charset, "ascii") == 0;
+
+	for (size_t i = 0; i < sizeof implemented / sizeof implemented[0]; i++) {
+		const char *name = implemented[i].name;
+		if (unicode && name[0] == 'u' ? strcmp(strchr(name, '_'), strchr(c->name, '_')) == 0
+					      : strcmp(name, c->name) == 0)
+			return implemented[i].weights;
+	}
+	return WEIGHTS_NONE;
+}
+
+const char *collation_substitute(const struct my_collation *c)
+{
+	return own_weights(c)		   ? NULL
+	       : strstr(c->name, "_as_ci") ? "utf8mb4_0900_as_ci"
+	       : strstr(c->name, "_ai_ci") ? "utf8mb4_0900_ai_ci"
+	       : strstr(c->name, "_cs")	   ? "utf8mb4_0900_as_cs"
+	       : c->folds		   ? "utf8mb4_general_ci"
+					   : "utf8mb4_bin";
+}
+
+enum weights collation_weights(const struct my_collation *c)
+{
+	enum weights w = c->id == COLLATION_UTF8MB4_BIN ? WEIGHTS_CODE_POINTS : own_weights(c);
+
+	if (!w)
+		w = own_weights(collation_named(slice_str(collation_substitute(c))));
+	return w | (c->pads ? WEIGHTS_PAD : 0);
+}
+
 enum letters_order collation_order(const struct my_collation *c)
 {
 	static const char *const unicode[] = {"_unicode_", "_uca", "_0900_"};

@@ -7,6 +7,7 @@
 #define DROVER_COMMON_MYSQL_COLLATION_H
 
 #include "common/mysql/letters.h"
+#include "common/mysql/weights.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -32,7 +33,11 @@ const struct my_collation *collation_named(struct slice name);
 const struct my_collation *collation_of(uint16_t id);
 /* The default one of a character set, or with `binary` its _bin. NULL: there is no such set. */
 const struct my_collation *collation_of_charset(struct slice charset, bool binary);
-/* In what order a collation that `folds` has its texts. */
+/* The collation's weights, or the nearest ones. */
+enum weights collation_weights(const struct my_collation *c);
+/* NULL if they are its own. Otherwise the name of the collation that they belong to. */
+const char *collation_substitute(const struct my_collation *c);
+/* The order of a collation that `folds`, in tables of format 1. */
 enum letters_order collation_order(const struct my_collation *c);
 /* The i-th, for lists; NULL after the last. */
 const struct my_collation *collation_at(size_t i);

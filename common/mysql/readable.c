@@ -1,6 +1,7 @@
 #include "common/mysql/readable.h"
 
 #include "common/mysql/number.h"
+#include "common/mysql/type.h"
 
 #include <string.h>
 #include <strings.h>
@@ -12,6 +13,15 @@ static bool begins(struct slice declared, const char *with)
 	return declared.n >= n && strncasecmp((const char *)declared.p, with, n) == 0;
 }
 
+/* my_type_keyed and my_type_spills */
+static bool read_decimal(struct slice declared, struct slice text, struct decimal *ret)
+{
+	size_t n = begins(declared, "DECIMAL") ? decimal_read_key(text, ret) : 0;
+
+	return n && slice_eq(slice_of(text.p + n, text.n - n),
+			     slice_str(begins(declared, "DECIMAL TEXT") ? "" : MY_SPILLED));
+}
+
 struct value readable_number(struct slice declared, struct value v, char *ret_room)
 {
 	struct decimal d;
@@ -20,8 +30,7 @@ struct value readable_number(struct slice declared, struct value v, char *ret_ro
 	if (v.type == VALUE_BLOB && number_read_large(v.s, &large) &&
 	    (begins(declared, "BIGINT") || begins(declared, "BIT")))
 		d = decimal_of_unsigned(large);
-	else if (v.type != VALUE_TEXT || !begins(declared, "DECIMAL TEXT") ||
-		 decimal_read_key(v.s, &d) != v.s.n)
+	else if (v.type != VALUE_TEXT || !read_decimal(declared, v.s, &d))
 		return v;
 	return value_text(slice_of(ret_room, decimal_text(&d, ret_room)));
 }

@@ -1,5 +1,6 @@
-/* drover's collations for SQLite: my_ci, my_unicode_ci, my_swedish_ci and their variants
- * (letters.h), my_bin (text_compare) and my_times (moment_compare_times).
+/* drover's collations for SQLite: those of weights.h, my2_decimal (my_type_spills), my_ci,
+ * my_unicode_ci, my_swedish_ci and their variants (letters.h), my_bin (text_compare) and my_times
+ * (moment_compare_times).
  *
  * A schema may name them, so every program that reads such a file needs them: the agent, and the
  * command line for backups.

@@ -49,9 +49,9 @@ unsigned stored_warning(struct stored_fault fault, struct value in, struct slice
 			uint64_t row, char *ret_text, size_t size);
 
 /* A column as SQL functions are told of it: my_type_print's text, and behind it `ci` for an ENUM or
- * SET that ignores case, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone`
- * if NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `collate 8` for a collation
- * whose character set lacks characters. */
+ * SET that ignores case, `exact` unless the type is legacy, `required` for NOT NULL, `ignore` if
+ * values are cut, not refused, `alone` if NULL is refused even so, `nozero` and `nozeroin` for
+ * STORED_NO_…, `collate 8` for a collation whose character set lacks characters. */
 struct stored_column {
 	struct my_type type;
 	bool required, ignores, alone;

@@ -219,6 +219,14 @@ static bool rounds(const struct my_type *t, struct value v, const struct decimal
 		decimal_compare(&back, d) != 0);
 }
 
+/* Is the real this decimal, when it is written with 15 digits? */
+static bool has_few_digits(double v, const struct decimal *d)
+{
+	struct decimal back;
+
+	return fabs(v) < 1e15 && decimal_of_double(v, &back) && decimal_compare(&back, d) == 0;
+}
+
 static struct value exact(const struct my_type *t, struct value in, struct buf *room,
 			  struct stored_fault *f)
 {
@@ -236,6 +244,11 @@ static struct value exact(const struct my_type *t, struct value in, struct buf *
 	f->cut = !f->number && decimal_compare(&d, &given) != 0;
 	if (!my_type_keyed(*t)) {
 		struct value v = decimal_value(&d);
+		if (my_type_spills(*t) && v.type == VALUE_REAL && !has_few_digits(v.r, &d)) {
+			buf_clear(room);
+			buf_printf(room, "%.*s" MY_SPILLED, (int)decimal_text(&d, key), key);
+			return value_text(buf_slice(room));
+		}
 		f->cut |= !f->number && rounds(t, v, &d);
 		return v;
 	}

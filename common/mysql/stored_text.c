@@ -212,6 +212,8 @@ static bool same(const struct my_type *t, struct slice a, struct slice b)
 {
 	const struct my_collation *c = collation_of(t->collation);
 
+	if (my_type_weights(*t))
+		return weights_compare(my_type_weights(*t) | WEIGHTS_PAD, a, b) == 0;
 	if (c && c->folds)
 		return letters_compare(a, b) == 0;
 	return slice_eq(slice_of(a.p, without_blanks(a)), slice_of(b.p, without_blanks(b)));

@@ -141,6 +141,8 @@ static bool options(struct reader *r, struct stored_column *c)
 			c->unwanted |= STORED_NO_ZERO_DATE;
 		else if (is(w, "nozeroin"))
 			c->unwanted |= STORED_NO_ZERO_IN_DATE;
+		else if (is(w, "exact"))
+			c->type.legacy = false;
 		else if (is(w, "ci"))
 			c->type.collation = COLLATION_GENERAL_CI;
 		else if (is(w, "collate") && symbol(r, ' '))
@@ -165,6 +167,7 @@ struct stored_column *stored_column_new(struct slice text)
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (is(w, names[i].text))
 			c->type.base = (uint8_t)names[i].base;
+	c->type.legacy = true;
 	c->type.values = c->values;
 	c->type.collation = COLLATION_UTF8MB4_BIN;
 	c->type.scale = c->type.base == MY_FLOAT || c->type.base == MY_DOUBLE ? MY_SCALE_NONE : 0;

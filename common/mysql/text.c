@@ -302,10 +302,10 @@ static uint32_t take(struct slice *s, bool fold)
 
 /* Goes back to the last % only, with one character more behind it: an earlier one could not do
  * better. */
-int text_like(struct slice text, struct slice pattern, uint32_t escape, bool fold)
+int text_like(struct slice text, struct slice pattern, uint32_t escape, enum weights w)
 {
 	struct slice retry_text = {0}, retry_pattern = {0};
-	bool can_retry = false;
+	bool can_retry = false, fold = w == WEIGHTS_NONE;
 
 	for (uint64_t steps = 0; steps < LIKE_STEPS_MAX; steps++) {
 		struct slice p = pattern;
@@ -325,7 +325,8 @@ int text_like(struct slice text, struct slice pattern, uint32_t escape, bool fol
 			return 1;
 		if (text.n > 0 && pattern.n > 0) {
 			uint32_t t = take(&text, fold);
-			if (t == c || (c == '_' && !plain)) {
+			if (t == c || (c == '_' && !plain) ||
+			    (w > WEIGHTS_CODE_POINTS && weights_match(w, t, c))) {
 				pattern = p;
 				continue;
 			}

@@ -5,6 +5,7 @@
 #define DROVER_COMMON_MYSQL_TEXT_H
 
 #include "common/buf.h"
+#include "common/mysql/weights.h"
 
 int64_t text_length(struct slice text, bool bytes);
 /* SUBSTRING: a negative position counts from the end; 0 and those outside give an empty text. */
@@ -38,8 +39,8 @@ int text_compare(struct slice a, struct slice b);
 /* FIND_IN_SET: the place of `what` in a list with commas; 0: it is not there. */
 int64_t text_in_list(struct slice what, struct slice list);
 
-/* LIKE. escape 0: none. With `fold`, letters are equal regardless of case and accents. Returns 1 or
+/* LIKE. escape 0: none. With WEIGHTS_NONE, letters are folded (letters.h). Returns 1 or
  * 0; -1: it would take too long. */
-int text_like(struct slice text, struct slice pattern, uint32_t escape, bool fold);
+int text_like(struct slice text, struct slice pattern, uint32_t escape, enum weights w);
 
 #endif

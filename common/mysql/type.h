@@ -11,6 +11,7 @@
 
 #include "common/err.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/weights.h"
 
 /* In the order in which MySQL widens them, within each kind. */
 enum my_base {
@@ -59,6 +60,7 @@ struct my_type {
 	uint8_t scale;	    /* digits behind the point, or of the second */
 	uint16_t collation; /* of texts; else COLLATION_BINARY */
 	bool is_unsigned, zerofill;
+	bool legacy; /* stored and compared as in a table of format 1 */
 	/* Digits of a DECIMAL, width of other numbers, characters of CHAR and VARCHAR, bits, bytes
 	 * of other texts and binary types; of a GEOMETRY its kind. */
 	uint32_t length;
@@ -81,6 +83,15 @@ static inline bool my_type_keyed(struct my_type t)
 {
 	return t.base == MY_DECIMAL && t.length > 15 && (t.length > 20 || t.scale > 8);
 }
+/* The other DECIMALs that SQLite's numbers cannot always hold. A value that would lose digits is
+ * stored as a string of them, followed by MY_SPILLED so that SQLite does not convert it. */
+#define MY_SPILLED "D"
+static inline bool my_type_spills(struct my_type t)
+{
+	return t.base == MY_DECIMAL && !t.legacy && !my_type_keyed(t) &&
+	       t.length > (t.scale ? 15 : 18);
+}
+
 static inline bool my_type_moment(struct my_type t)
 {
 	return t.base >= MY_DATE && t.base <= MY_TIMESTAMP;
@@ -109,5 +120,8 @@ void my_name_print(struct slice name, struct buf *b);
 
 /* What a value is that may be either, in UNION, IF, CASE. */
 struct my_type my_type_common(struct my_type a, struct my_type b);
+
+/* WEIGHTS_NONE for legacy strings and for other types. */
+enum weights my_type_weights(struct my_type t);
 
 #endif

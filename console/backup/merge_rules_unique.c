@@ -20,12 +20,13 @@ static int compare(void *collation, int a_n, const void *a, int b_n, const void 
 				  slice_of(b, (size_t)b_n));
 }
 
-/* NULL: the column does not ignore accents and case. */
+/* NULL: the column does not ignore accents and case, or its index has that collation. */
 static const struct my_collation *folding(const struct my_column *c)
 {
 	const struct my_collation *collation = collation_of(c->type.collation);
 
-	return my_type_text(c->type) && collation && collation->folds ? collation : NULL;
+	return my_type_text(c->type) && c->type.legacy && collation && collation->folds ? collation
+											: NULL;
 }
 
 /* The position in t->columns, or their number if the file lacks the column. */

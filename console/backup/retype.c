@@ -32,7 +32,7 @@ static bool is_same(const struct my_type *a, const struct my_type *b)
 {
 	bool same = a->base == b->base && a->scale == b->scale && a->length == b->length &&
 		    a->is_unsigned == b->is_unsigned && a->collation == b->collation &&
-		    a->values_n == b->values_n;
+		    a->values_n == b->values_n && a->legacy == b->legacy;
 
 	for (uint32_t i = 0; same && i < a->values_n; i++)
 		same = slice_eq(a->values[i], b->values[i]);
@@ -88,7 +88,7 @@ static struct value decode(struct retype *r, const struct my_type *from, struct 
 	struct decimal d;
 	uint64_t large;
 
-	if (my_type_keyed(*from) && v.type == VALUE_TEXT) {
+	if ((my_type_keyed(*from) || my_type_spills(*from)) && v.type == VALUE_TEXT) {
 		decimal_read_key(v.s, &d);
 		r->digits[decimal_text(&d, r->digits)] = 0;
 	} else if (from->base == MY_DECIMAL && v.type == VALUE_REAL) {

@@ -286,9 +286,10 @@ static void patterns_match_like_mysql_s(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof facts / sizeof facts[0]; i++)
 		assert_int_equal(text_like(slice_str(facts[i].text), slice_str(facts[i].pattern),
-					   '\\', false),
+					   '\\', WEIGHTS_CODE_POINTS),
 				 facts[i].matches);
-	assert_int_equal(text_like(slice_str("\xc3\x89T\xc3\x89"), slice_str("e%"), '\\', true), 1);
+	assert_int_equal(
+		text_like(slice_str("\xc3\x89T\xc3\x89"), slice_str("e%"), '\\', WEIGHTS_NONE), 1);
 }
 
 static void a_search_that_takes_too_long_ends(void **state)

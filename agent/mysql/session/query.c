@@ -70,6 +70,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.found_rows = s->found_rows,
 		.variables = &s->variables,
 		.functions = local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS),
+		.format_2 = local_feature_on(s->shared->service, FEATURE_MYSQL_FORMAT_2),
 		.reads_here = !s->in_transaction && s->variables.autocommit,
 		.answers = s->run.answers,
 		.answers_n = s->run.answers_n,

@@ -56,17 +56,13 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 		const struct my_key *key = my_table_key(now, was->keys[i].name);
 		if (key && same_parts(a, &was->keys[i], key))
 			continue;
-		if (define_has_index(&was->keys[i]))
-			define_drop_index(m, was, &was->keys[i]);
-		define_drop_prefix(m, was, &was->keys[i]);
+		define_drop_key(m, was, &was->keys[i]);
 	}
 	for (uint32_t i = 0; i < now->keys_n; i++) {
 		const struct my_key *key = my_table_key(was, now->keys[i].name);
 		if (!anew && key && same_parts(a, key, &now->keys[i]))
 			continue;
-		if (define_has_index(&now->keys[i]))
-			define_index(m, now, &now->keys[i], false);
-		define_prefix(m, now, &now->keys[i], false);
+		define_key(m, now, &now->keys[i], false);
 		spelling_check_rows(m, now, &now->keys[i]);
 	}
 	change_spellings(m, a, anew);
@@ -461,6 +457,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	note_actions(m, a.was, x);
 	struct slice to = a.now.name;
 	a.now.name = a.was->name;
+	define_format(m, &a.now, a.was, a.was->legacy && (!alter_adopts(x) || emit_is_legacy(m)));
 	if (!a.old->ours && !alter_adopts(x)) {
 		alter_in_place(m, &a, to);
 		m->d->kind = emit_ok(m) && !m->d->statements_n ? PLAN_NOTHING : m->d->kind;

@@ -34,7 +34,9 @@ static uint64_t bytes_max(struct my_type t)
 
 bool alter_keeps_value(struct my_type was, struct my_type now)
 {
-	if (stored_letters_of(&was) < stored_letters_of(&now))
+	if (stored_letters_of(&was) < stored_letters_of(&now) ||
+	    my_type_weights(was) != my_type_weights(now) ||
+	    my_type_spills(was) != my_type_spills(now))
 		return false;
 	if (was.base == now.base && was.length == now.length && was.scale == now.scale &&
 	    was.is_unsigned == now.is_unsigned && was.values_n == now.values_n &&
@@ -113,8 +115,8 @@ bool alter_keeps_rows(const struct alteration *a)
 	const struct my_table *was = a->was, *now = &a->now;
 	bool renames = false;
 
-	if (was->columns_n != now->columns_n || define_rowid(was) != define_rowid(now) ||
-	    !same_primary(was, now))
+	if (was->legacy != now->legacy || was->columns_n != now->columns_n ||
+	    define_rowid(was) != define_rowid(now) || !same_primary(was, now))
 		return false;
 	for (uint32_t i = 0; i < now->columns_n; i++) {
 		if (a->from[i] != i || !same_column(&was->columns[i], &now->columns[i]))

@@ -45,6 +45,7 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 		column.flags = old->flags & (MY_NOT_NULL | MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL |
 					     MY_NOW_ON_UPDATE);
 		column.value = old->value;
+		column.flags &= from->flags | ~(uint32_t)MY_NOT_NULL; /* after an outer join */
 		column.comment = old->comment;
 		if (old->flags & MY_AUTO_INCREMENT) {
 			column.flags |= MY_HAS_DEFAULT;
@@ -66,6 +67,8 @@ static void make_table(struct emit *m, const struct ast *x, const struct catalog
 	if (emit_ok(m))
 		m->rc = my_table_create_filled(x, m->sql, c->collation, &selected, m->memory,
 					       ret_table, m->e);
+	if (emit_ok(m))
+		define_format(m, ret_table, NULL, emit_is_legacy(m));
 }
 
 /* SQLite's NUMERIC counts as a DOUBLE, but also holds integers that a double does not. */

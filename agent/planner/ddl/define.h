@@ -46,24 +46,27 @@ struct slice define_joined(struct emit *m, struct slice table, struct slice name
 			   const char *suffix);
 /* Full-text and spatial keys are known to MySQL's definition only. */
 bool define_has_index(const struct my_key *key);
-void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
-		  bool if_not_exists);
-/* The second index of UNIQUE (a(10)), if it is such a key: common/mysql/prefix.h. */
-void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
-		   bool if_not_exists);
+void define_key(struct emit *m, const struct my_table *t, const struct my_key *key,
+		bool if_not_exists);
+/* Does the key have strings that are compared by weights? */
+bool define_is_collated(const struct my_table *t, const struct my_key *key);
+/* The columns of the plain or of the collated index, in parentheses. */
+void define_parts(struct emit *m, const struct my_table *t, const struct my_key *key,
+		  bool collated);
 /* Makes the column's stored value, written since `at`, a text for an error. */
 void define_show(struct emit *m, size_t at, const struct my_column *c);
 /* Makes the values written since `at` the beginning of a statement that fails with MySQL's error of
  * a duplicate in the key, if it finds a row of the table. Its WHERE and a parenthesis follow. */
 void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table);
-void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
-void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
+void define_drop_key(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_drop_indexes(struct emit *m, const struct my_table *t);
 /* Triggers that set a column to the current time in each UPDATE that does not set it. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
 bool define_is_touch(const struct my_table *t, struct slice name);
 void define_drop_touches(struct emit *m, const struct my_table *t);
+/* Completes a new or altered table for its format. `was`: NULL if it is new. */
+void define_format(struct emit *m, struct my_table *t, const struct my_table *was, bool legacy);
 /* The table and, if it is to be whole, all that belongs to it, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);
 

@@ -3,6 +3,7 @@
 #include "agent/planner/schema/catalog_added.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
+#include "agent/planner/expr/collate.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -237,8 +238,6 @@ static void put_as_in_sqlite(struct emit *m, const struct my_column *c)
 
 void define_column(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
-	const struct my_collation *collation = collation_of(c->type.collation);
-
 	emit_name(m, c->name);
 	if (c->sqlite.p) {
 		put_as_in_sqlite(m, c);
@@ -246,8 +245,7 @@ void define_column(struct emit *m, const struct my_table *t, const struct my_col
 	}
 	emit_put(m, " ");
 	put_type(m, c);
-	if (my_type_text(c->type) && collation && collation->folds)
-		emit_put(m, " COLLATE NOCASE");
+	emit_put(m, collate_declared(c->type));
 	if (c->flags & (MY_NOT_NULL | MY_IN_PRIMARY))
 		emit_put(m, " NOT NULL");
 	if (c->flags & (MY_STORED | MY_VIRTUAL))

@@ -1,33 +1,10 @@
 /* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/per_user.h"
-#include "agent/planner/query/spelling.h"
-#include "common/mysql/prefix.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/typed.h"
 
 #include <string.h>
-
-static void put_part(struct emit *m, const struct my_table *t, const struct my_part *p)
-{
-	emit_name(m, t->columns[p->column].name);
-	emit_put(m, p->desc ? " DESC" : "");
-}
-
-/* Whole values, which SQLite can search by; define_prefix is for the lengths of parts. */
-static void put_parts(struct emit *m, const struct my_table *t, const struct my_key *key)
-{
-	for (uint32_t i = 0; i < key->parts_n; i++) {
-		emit_put(m, i ? "," : "(");
-		if (key->parts[i].column == UINT32_MAX)
-			emit_fail(
-				m, 1235, "42000",
-				"This version of drover doesn't yet support 'keys on expressions', "
-				"as in '%.*s'",
-				(int)key->name.n, (const char *)key->name.p);
-		else
-			put_part(m, t, &key->parts[i]);
-	}
-	emit_put(m, ")");
-}
 
 static const char *action_text(enum my_action action)
 {
@@ -115,7 +92,7 @@ void define_columns(struct emit *m, const struct my_table *t)
 	}
 	if (primary && !said) {
 		emit_put(m, rowid == UINT32_MAX ? ",PRIMARY KEY" : ",UNIQUE");
-		put_parts(m, t, primary);
+		define_parts(m, t, primary, false);
 	}
 	for (uint32_t i = 0; i < t->foreigns_n; i++)
 		put_foreign(m, t, &t->foreigns[i]);
@@ -140,26 +117,9 @@ struct slice define_joined(struct emit *m, struct slice table, struct slice name
 	return slice_of(p, n);
 }
 
-bool define_has_index(const struct my_key *key)
-{
-	return key->kind == MY_UNIQUE || key->kind == MY_KEY;
-}
-
-void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
-		  bool if_not_exists)
-{
-	emit_put(m, key->kind == MY_UNIQUE ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
-	emit_put(m, if_not_exists ? "IF NOT EXISTS " : "");
-	emit_name(m, define_joined(m, t->name, key->name, ""));
-	emit_put(m, " ON ");
-	emit_name(m, t->name);
-	put_parts(m, t, key);
-	emit_end_statement(m);
-}
-
 void define_show(struct emit *m, size_t at, const struct my_column *c)
 {
-	struct typed t = {.type = c->type, .keyed = my_type_keyed(c->type)};
+	struct typed t = {.type = c->type, .keyed = typed_key(m, at, c->type)};
 
 	typed_unkey(m, at, &t);
 	typed_as_text(m, at, &t);
@@ -177,63 +137,6 @@ void define_duplicates(struct emit *m, size_t at, const struct my_key *key, stru
 	emit_text(m, key->kind == MY_PRIMARY ? slice_str("PRIMARY") : key->name);
 	emit_put(m, "||'''' AS told FROM ");
 	emit_name(m, table);
-}
-
-/* 0: all of the value counts. */
-static uint32_t prefix_length(const struct my_table *t, const struct my_part *p)
-{
-	const struct my_column *c = p->column < t->columns_n ? &t->columns[p->column] : NULL;
-
-	return c && !(c->flags & MY_FREE) ? p->length : 0;
-}
-
-static bool has_prefix(const struct my_table *t, const struct my_key *key)
-{
-	for (uint32_t i = 0; i < key->parts_n && key->kind <= MY_UNIQUE; i++)
-		if (prefix_length(t, &key->parts[i]))
-			return true;
-	return false;
-}
-
-void define_prefix(struct emit *m, const struct my_table *t, const struct my_key *key,
-		   bool if_not_exists)
-{
-	const char *between = ") WHERE length(CAST(";
-
-	if (!has_prefix(t, key) || m->plain == PLAIN_RELEASED)
-		return;
-	emit_put(m, if_not_exists ? "CREATE UNIQUE INDEX IF NOT EXISTS " : "CREATE UNIQUE INDEX ");
-	emit_name(m, define_joined(m, t->name, key->name, PREFIX_SUFFIX));
-	emit_put(m, " ON ");
-	emit_name(m, t->name);
-	for (uint32_t i = 0; i < key->parts_n && emit_ok(m); i++) {
-		const struct my_column *c = &t->columns[key->parts[i].column];
-		const struct my_collation *collation = collation_of(c->type.collation);
-		emit_put(m, i ? "," : "(");
-		emit_put(m, key->parts[i].length ? "substr(" : "");
-		emit_name(m, c->name);
-		if (key->parts[i].length)
-			emit_printf(m, ",1,%u)%s", key->parts[i].length,
-				    collation && collation->folds ? " COLLATE NOCASE" : "");
-	}
-	for (uint32_t i = 0; i < key->parts_n && emit_ok(m); i++) {
-		if (!key->parts[i].length)
-			continue;
-		emit_put(m, between);
-		emit_name(m, t->columns[key->parts[i].column].name);
-		emit_printf(m, " AS BLOB))>=%u", key->parts[i].length);
-		between = " OR length(CAST(";
-	}
-	emit_end_statement(m);
-}
-
-void define_drop_prefix(struct emit *m, const struct my_table *t, const struct my_key *key)
-{
-	if (!has_prefix(t, key))
-		return;
-	emit_put(m, "DROP INDEX IF EXISTS ");
-	emit_name(m, define_joined(m, t->name, key->name, PREFIX_SUFFIX));
-	emit_end_statement(m);
 }
 
 static bool counts(const struct my_column *c)
@@ -300,37 +203,6 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 	emit_end_statement(m);
 }
 
-void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)
-{
-	for (uint32_t i = 0; i < t->keys_n; i++) {
-		if (define_has_index(&t->keys[i]))
-			define_index(m, t, &t->keys[i], if_not_exists);
-		define_prefix(m, t, &t->keys[i], if_not_exists);
-	}
-	for (uint32_t i = 0; i < t->columns_n; i++)
-		if (spelling_has_index(t, &t->columns[i]))
-			spelling_index(m, t, &t->columns[i], if_not_exists);
-}
-
-void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key)
-{
-	emit_put(m, "DROP INDEX IF EXISTS ");
-	emit_name(m, define_joined(m, t->name, key->name, ""));
-	emit_end_statement(m);
-}
-
-void define_drop_indexes(struct emit *m, const struct my_table *t)
-{
-	for (uint32_t i = 0; i < t->keys_n; i++) {
-		if (define_has_index(&t->keys[i]))
-			define_drop_index(m, t, &t->keys[i]);
-		define_drop_prefix(m, t, &t->keys[i]);
-	}
-	for (uint32_t i = 0; i < t->columns_n; i++)
-		if (spelling_has_index(t, &t->columns[i]))
-			spelling_drop_index(m, t, &t->columns[i]);
-}
-
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++)
@@ -356,6 +228,22 @@ void define_drop_touches(struct emit *m, const struct my_table *t)
 		emit_put(m, "DROP TRIGGER IF EXISTS ");
 		emit_name(m, define_joined(m, t->name, t->columns[i].name, ".touch"));
 		emit_end_statement(m);
+	}
+}
+
+void define_format(struct emit *m, struct my_table *t, const struct my_table *was, bool legacy)
+{
+	uint16_t told = 0;
+
+	my_table_set_legacy(t, legacy);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		struct my_type type = t->columns[i].type;
+		uint32_t old = was && was->legacy == legacy
+				       ? my_table_column(was, t->columns[i].name)
+				       : UINT32_MAX;
+		if (my_type_text(type) && type.collation != told &&
+		    (old == UINT32_MAX || was->columns[old].type.collation != type.collation))
+			collate_warn(m, told = type.collation);
 	}
 }
 

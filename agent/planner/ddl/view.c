@@ -99,6 +99,7 @@ static void put_columns(struct emit *m, const struct catalog *c, const struct as
 	if (!emit_ok(m))
 		return;
 	emit_put(m, "(");
+	t.legacy = true; /* a view has the rules of its tables */
 	my_table_note(&t, m->out);
 	for (uint32_t i = 0; i < t.columns_n; i++) {
 		emit_put(m, i ? "," : "");

@@ -6,6 +6,7 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/collate.h"
 
 static bool has_trigger(struct emit *m, const struct catalog *c, const struct my_table *t)
 {
@@ -89,6 +90,9 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 			uint32_t place = insert_place_of(in, column);
 			emit_put(m, k ? " AND ` old`." : "` old`.");
 			emit_name(m, t->columns[column].name);
+			if (collate_by_weights(t->columns[column].type))
+				emit_put(m,
+					 weights_clause(my_type_weights(t->columns[column].type)));
 			emit_put(m, "=");
 			if (place)
 				emit_printf(m, "column%u", place);

@@ -139,7 +139,7 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 	emit_printf(m, "my_variable(%u+0*length(typeof(", place);
 	emit_slice(m, row);
 	emit_put(m, ")))");
-	if (my_type_keyed(c.type))
+	if (my_type_keyed(c.type) || my_type_spills(c.type))
 		emit_wrap(m, at, "my_exact(", ")");
 	c.as = emit_take(m, at);
 	return c;

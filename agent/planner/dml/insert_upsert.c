@@ -3,6 +3,7 @@
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/ddl/define.h"
 
 static uint32_t unique_keys(const struct my_table *t)
 {
@@ -11,20 +12,6 @@ static uint32_t unique_keys(const struct my_table *t)
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		n += my_key_is_unique(&t->keys[i]);
 	return n;
-}
-
-static void put_target(struct emit *m, const struct my_table *t, const struct my_key *key)
-{
-	emit_put(m, " ON CONFLICT");
-	for (uint32_t i = 0; i < key->parts_n; i++) {
-		uint32_t column = key->parts[i].column;
-		emit_put(m, i ? "," : "(");
-		if (column == UINT32_MAX)
-			emit_uncovered(m);
-		else
-			emit_name(m, t->columns[column].name);
-	}
-	emit_put(m, ")");
 }
 
 struct slice upsert_excluded(struct emit *m, const struct my_column *column)
@@ -69,12 +56,13 @@ struct typed emit_inserted(struct emit *m, const struct ast *x)
 		return (struct typed){.type.base = MY_NULL};
 	}
 	const struct scope_column *c = &t->columns[i];
+	size_t at = m->out->len;
 	emit_slice(m, c->as);
 	return (struct typed){.type = c->type,
 			      .not_null = c->flags & MY_NOT_NULL,
 			      .coercion = 2,
 			      .utc = clock_shifts(m, c->column),
-			      .keyed = my_type_keyed(c->type),
+			      .keyed = typed_key(m, at, c->type),
 			      .column = c,
 			      .table = t};
 }
@@ -108,7 +96,8 @@ void upsert_put(struct emit *m, const struct ast *insert, const struct my_table 
 	for (uint32_t i = 0, left = unique_keys(t); i < t->keys_n && left > 1; i++) {
 		if (!my_key_is_unique(&t->keys[i]))
 			continue;
-		put_target(m, t, &t->keys[i]);
+		emit_put(m, " ON CONFLICT");
+		define_parts(m, t, &t->keys[i], define_is_collated(t, &t->keys[i]));
 		emit_put(m, " DO UPDATE SET ");
 		emit_slice(m, assignments);
 		left--;

@@ -254,7 +254,9 @@ static bool fits(const struct typed *v, const struct my_column *to)
 {
 	const struct my_type *a = &v->type, *b = &to->type;
 
-	if (!v->column || my_type_keyed(*b) || (to->flags & MY_NOT_NULL && !v->not_null))
+	if (!v->column || my_type_keyed(*b) || my_type_spills(*b) ||
+	    (b->base == MY_JSON && a->legacy != b->legacy) ||
+	    (to->flags & MY_NOT_NULL && !v->not_null))
 		return false;
 	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
 	       a->length <= b->length && a->values == b->values &&
@@ -291,7 +293,9 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 	unsigned unwanted = my_type_moment(column->type) ? unwanted_dates(m) : 0;
 	buf_printf(&type, "%s%s", unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
 		   unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "");
-	if (stored_letters_of(&column->type) != STORED_ALL)
+	if (!column->type.legacy)
+		buf_printf(&type, " exact");
+	if (chosen || stored_letters_of(&column->type) != STORED_ALL)
 		buf_printf(&type, " collate %u", column->type.collation);
 	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
 	m->warns |=

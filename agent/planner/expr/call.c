@@ -295,7 +295,7 @@ static struct typed result_of(const struct emit *m, const struct call *c, struct
 	if (t.type.base != MY_VARCHAR)
 		return t;
 	if (strncmp(c->name, "JSON_", strlen("JSON_")) != 0)
-		t.type.collation = collate_text(m).type.collation;
+		collate_copy(&t, collate_text(m));
 	collate_join(&t, texts);
 	return t;
 }

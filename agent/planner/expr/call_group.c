@@ -148,8 +148,8 @@ static struct typed count(struct emit *m, const struct ast *x)
 		/* Texts that differ in case only may be the same. */
 		if (distinct && !x->first->next && typed_is_text(v))
 			emit_put(m, collate_order(v));
-		else if (distinct && typed_is_text(v) && collate_folds(v, v))
-			emit_wrap(m, at, "my_fold(", ")");
+		else if (distinct)
+			collate_key(m, at, v);
 		emit_put(m, a->next ? "," : "");
 	}
 	emit_put(m, x->first->next ? "))" : ")");
@@ -190,6 +190,13 @@ static const struct ast *concat_key(struct emit *m, const struct ast *call, cons
 	return key;
 }
 
+static uint8_t distinct_letter(const struct emit *m, struct typed t)
+{
+	enum weights w = emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(t.type);
+
+	return w ? (uint8_t)('A' + w) : collate_folds(t, t) ? 'f' : 'd';
+}
+
 /* GROUP_CONCAT([DISTINCT] a, b [ORDER BY …] [SEPARATOR s]), JSON_ARRAYAGG */
 static struct typed concat(struct emit *m, const struct ast *x)
 {
@@ -200,7 +207,7 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	unsigned keys = 0;
 
 	if (!json)
-		t.type.collation = collate_text(m).type.collation;
+		collate_copy(&t, collate_text(m));
 	emit_put(m, json ? "my_group_concat('j" : "my_group_concat('");
 	size_t how = m->out->len;
 	emit_put(m, x->flags & AST_F_DISTINCT ? "d" : "");
@@ -225,14 +232,15 @@ static struct typed concat(struct emit *m, const struct ast *x)
 			collate_join(&t, part);
 	}
 	emit_put(m, several ? ")" : "");
-	if (x->flags & AST_F_DISTINCT && !json && collate_folds(t, t) && buf_ok(m->out))
-		m->out->data[how] = 'f';
+	if (x->flags & AST_F_DISTINCT && !json && emit_ok(m))
+		m->out->data[how] = distinct_letter(m, t);
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, ",");
 		size_t at = m->out->len;
 		struct typed key = emit_sorted(m, concat_key(m, x, by->first));
-		if (typed_is_text(key) && collate_folds(key, key))
-			emit_wrap(m, at, "my_fold(", ")");
+		if (key.keyed)
+			emit_wrap(m, at, "my_order(", ")");
+		collate_key(m, at, key);
 	}
 	emit_put(m, ")");
 	if (keys > KEYS_MAX)

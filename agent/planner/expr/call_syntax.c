@@ -363,15 +363,22 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 {
 	struct alike values = {.compares = true};
 
-	emit_put(m, call_is(x, "LEAST") ? "my_least" : "my_greatest");
+	bool least = call_is(x, "LEAST");
 	size_t at = m->out->len;
+
 	put_arguments(m, x, &values);
 	struct typed t = alike_end(m, &values);
-	emit_wrap(m, at,
-		  t.type.base == MY_TIME		    ? "_time("
-		  : typed_is_text(t) && collate_folds(t, t) ? "_ci("
-							    : "(",
-		  ")");
+	if (my_type_weights(t.type) && !emit_is_legacy(m)) {
+		emit_printf(m, ",%d", my_type_weights(t.type));
+		emit_wrap(m, at, "_by(", ")");
+	} else {
+		emit_wrap(m, at,
+			  t.type.base == MY_TIME		    ? "_time("
+			  : typed_is_text(t) && collate_folds(t, t) ? "_ci("
+								    : "(",
+			  ")");
+	}
+	emit_insert(m, at, least ? "my_least" : "my_greatest");
 	return t;
 }
 

@@ -4,6 +4,7 @@
 #include "common/mysql/encoding.h"
 
 #include <string.h>
+#include <stdio.h>
 
 /* "utf8mb3" for "utf8" */
 static struct slice listed(struct slice charset)
@@ -31,6 +32,7 @@ struct typed collate_text(const struct emit *m)
 	 * no type by which its collation could go first. */
 	if (!m->plain && !m->views && !m->older)
 		t.type.collation = m->c->session->variables->collation;
+	t.type.legacy = emit_is_legacy(m);
 	return t;
 }
 
@@ -90,17 +92,53 @@ struct typed collate_write(struct emit *m, const struct ast *x)
 	}
 	t.coercion = 0;
 	t.literal = t.plain = false;
+	t.type.legacy = emit_is_legacy(m);
 	if (c)
-		t.type.collation = c->id;
+		collate_warn(m, t.type.collation = c->id);
 	return t;
 }
 
-static uint16_t chosen(struct typed a, struct typed b)
+/* Of two equally coercible ones, the wider character set wins, and then a binary collation. */
+static unsigned rank(struct typed t)
 {
-	if (a.coercion != b.coercion)
-		return a.coercion < b.coercion ? a.type.collation : b.type.collation;
-	const struct my_collation *c = collation_of(a.type.collation);
-	return c && c->folds ? b.type.collation : a.type.collation;
+	const struct my_collation *c = collation_of(t.type.collation);
+
+	if (!c || c->id == COLLATION_BINARY || (t.type.legacy && !c->folds))
+		return UINT8_MAX;
+	return 2u * c->bytes_max + (strstr(c->name, "_bin") != NULL);
+}
+
+struct my_type collate_chosen(struct typed a, struct typed b)
+{
+	bool first = a.coercion != b.coercion ? a.coercion < b.coercion
+		     : rank(a) != rank(b)     ? rank(a) > rank(b)
+					      : a.type.legacy;
+	struct my_type t = first ? a.type : b.type;
+
+	t.base = MY_VARCHAR;
+	return t;
+}
+
+void collate_copy(struct typed *to, struct typed from)
+{
+	to->type.collation = from.type.collation;
+	to->type.legacy = from.type.legacy;
+}
+
+bool collate_by_weights(struct my_type t)
+{
+	return my_type_weights(t) % WEIGHTS_PAD > WEIGHTS_CODE_POINTS;
+}
+
+void collate_warn(struct emit *m, uint16_t collation)
+{
+	const struct my_collation *c = collation_of(collation);
+	const char *substitute = c ? collation_substitute(c) : NULL;
+
+	if (substitute)
+		emit_warning(m, 1235,
+			     "Collation '%s' is not implemented; strings are compared as in '%s'",
+			     c->name, substitute);
 }
 
 static bool folds(uint16_t collation)
@@ -136,12 +174,14 @@ static bool pads(uint16_t collation)
 
 bool collate_is_of(struct typed column, struct typed other)
 {
-	return chosen(column, other) == column.type.collation;
+	struct my_type t = collate_chosen(column, other);
+
+	return t.collation == column.type.collation && t.legacy == column.type.legacy;
 }
 
 bool collate_folds(struct typed a, struct typed b)
 {
-	return folds(chosen(a, b));
+	return folds(collate_chosen(a, b).collation);
 }
 
 bool collate_has_index(struct typed t)
@@ -152,7 +192,8 @@ bool collate_has_index(struct typed t)
 /* … by SQLite's own collation for it */
 static bool keeps_index(struct typed t, bool folding)
 {
-	return collate_has_index(t) && folds(t.column->type.collation) == folding &&
+	return collate_has_index(t) && t.type.legacy &&
+	       folds(t.column->type.collation) == folding &&
 	       (!folding || t.column->flags & MY_FREE);
 }
 
@@ -163,7 +204,7 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 
 	if (!typed_is_text(a) || !typed_is_text(b) || a.coercion != b.coercion || a.coercion > 2 ||
 	    !x || !y || x == y || strcmp(x->charset, y->charset) != 0 ||
-	    (a.coercion && (!x->folds || !y->folds)))
+	    (a.coercion && (strstr(x->name, "_bin") || strstr(y->name, "_bin"))))
 		return;
 	/* In MySQL 8, which alone has these, CONVERT(x USING utf8mb4) has one of them, too. */
 	if (a.coercion && (!a.column || !b.column) &&
@@ -175,17 +216,63 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 		  y->name, how, operation);
 }
 
+const char *collate_declared(struct my_type t)
+{
+	return !my_type_text(t)			? ""
+	       : folds(t.collation)		? " COLLATE NOCASE"
+	       : !t.legacy && pads(t.collation) ? " COLLATE RTRIM"
+						: "";
+}
+
+static const char *exact(struct my_type t)
+{
+	return collate_by_weights(t) ? weights_clause(my_type_weights(t))
+	       : pads(t.collation)   ? " COLLATE RTRIM"
+				     : " COLLATE BINARY";
+}
+
+static bool is_in_key(const struct scope_column *c)
+{
+	const struct my_table *t = c->table;
+
+	for (uint32_t k = 0; t && k < t->keys_n; k++)
+		for (uint32_t i = 0; i < t->keys[k].parts_n; i++)
+			if (t->keys[k].parts[i].column == (uint32_t)(c->column - t->columns))
+				return true;
+	return false;
+}
+
 const char *collate_order(struct typed t)
 {
+	if (!t.type.legacy) {
+		/* A CHAR has no trailing spaces, and SQLite sorts fastest by bytes. */
+		bool bytes = t.type.base == MY_CHAR && typed_is_kept(t) &&
+			     !collate_by_weights(t.type) && !is_in_key(t.column);
+		return bytes ? " COLLATE BINARY" : exact(t.type);
+	}
 	const char *name = folding(t.type.collation);
-
 	/* BINARY a: the column itself may be declared NOCASE. */
 	return *name || t.coercion ? name : " COLLATE BINARY";
 }
 
+void collate_key(struct emit *m, size_t at, struct typed t)
+{
+	char before[32];
+
+	snprintf(before, sizeof before, "my_sort_key(%d,", my_type_weights(t.type));
+	if (my_type_weights(t.type) && !emit_is_legacy(m))
+		emit_wrap(m, at, before, ")");
+	else if (typed_is_text(t) && folds(t.type.collation))
+		emit_wrap(m, at, "my_fold(", ")");
+}
+
 const char *collate_of(struct typed a, struct typed b)
 {
-	uint16_t c = chosen(a, b);
+	struct my_type t = collate_chosen(a, b);
+	uint16_t c = t.collation;
+
+	if (!t.legacy)
+		return exact(t);
 
 	if (keeps_index(a, folds(c)) || keeps_index(b, folds(c)))
 		return folds(c) ? " COLLATE NOCASE" : " COLLATE BINARY";
@@ -196,6 +283,8 @@ const char *collate_of_range(struct typed a, struct typed b)
 {
 	const char *name = collate_of(a, b);
 
+	if (!collate_chosen(a, b).legacy && (a.column || b.column))
+		return name; /* as an index would */
 	/* RTRIM cuts blanks off, where MySQL fills up with them: a tab comes before ''. */
 	return strcmp(name, " COLLATE RTRIM") == 0 ? " COLLATE my_bin" : name;
 }
@@ -206,11 +295,35 @@ void collate_join(struct typed *all, struct typed part)
 		return;
 	if (typed_is_text(*all) && part.coercion > all->coercion)
 		return;
-	if (typed_is_text(*all) && part.coercion == all->coercion &&
-	    (folds(part.type.collation) || !folds(all->type.collation)))
+	if (typed_is_text(*all) && part.coercion == all->coercion && rank(part) <= rank(*all))
 		return;
 	all->coercion = part.coercion;
-	all->type.collation = part.type.collation;
+	collate_copy(all, part);
+}
+
+static bool by_weights(struct emit *m, const struct ast *call, const struct collate_argument *a,
+		       unsigned n, struct my_type t)
+{
+	char before[32];
+
+	if (call_is(call, "FIND_IN_SET")) {
+		snprintf(before, sizeof before, "%d,", my_type_weights(t));
+		emit_insert(m, a[0].begin, before);
+		emit_insert(m, a[0].begin - 1, "_by");
+		return true;
+	}
+	bool lowers = call_is(call, "LOCATE INSTR POSITION");
+	if (lowers ? !folds(t.collation) : !call_is(call, "FIELD STRCMP"))
+		return false;
+	for (unsigned i = 0; i < n && !lowers; i++)
+		if (!a[i].text)
+			return false;
+	snprintf(before, sizeof before, "my_sort_key(%d,", my_type_weights(t));
+	for (unsigned i = lowers ? 2 : n; i-- > 0;) {
+		emit_insert(m, a[i].end, ")");
+		emit_insert(m, a[i].begin, lowers ? "my_lower(" : before);
+	}
+	return true;
 }
 
 void collate_call(struct emit *m, const struct ast *call, const struct collate_argument *a,
@@ -218,6 +331,9 @@ void collate_call(struct emit *m, const struct ast *call, const struct collate_a
 {
 	bool pattern = call_is(call, "REGEXP_INSTR REGEXP_SUBSTR REGEXP_REPLACE");
 
+	if (my_type_weights(texts.type) && !emit_is_legacy(m) &&
+	    by_weights(m, call, a, n, texts.type))
+		return;
 	if (!typed_is_text(texts) || !folds(texts.type.collation) ||
 	    (!pattern && !call_is(call, "LOCATE INSTR POSITION FIND_IN_SET FIELD STRCMP")))
 		return;
@@ -284,5 +400,6 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 	r.type.length = typed_length(t);
 	r.coercion = 2;
 	r.type.collation = c->id;
+	r.type.legacy = emit_is_legacy(m);
 	return r;
 }

@@ -1,10 +1,11 @@
 /* By which collation two texts are compared, and how SQLite is told.
  *
- * Columns are declared with SQLite's BINARY or NOCASE, and so are their indexes. An index serves
- * only comparisons by the same one. BINARY differs from MySQL's _bin in one case only, which a
- * column that begins an index puts up with: blanks at the end of what is stored count. NOCASE has
- * another order and knows no accents, so it is used for SQLite's own tables alone; spelling.h has
- * what makes indexes serve the others. */
+ * Strings compare by their weights (common/mysql/weights.h), or by SQLite's BINARY or RTRIM if the
+ * collation is binary. Their indexes have the same collation (ddl/define_key.c).
+ *
+ * Legacy strings keep the rules of release 0.2.0: three approximate orders, which indexes serve
+ * through query/spelling.h, and trailing spaces that count in an indexed binary column.
+ */
 #ifndef DROVER_AGENT_PLANNER_EXPR_COLLATE_H
 #define DROVER_AGENT_PLANNER_EXPR_COLLATE_H
 
@@ -49,5 +50,18 @@ void collate_call(struct emit *m, const struct ast *call, const struct collate_a
 const char *collate_order(struct typed t);
 /* Is it a column whose index a comparison can use? */
 bool collate_has_index(struct typed t);
+
+/* Does SQLite lack the type's collation? */
+bool collate_by_weights(struct my_type t);
+/* The collation with which a column is declared. Strings that are equal by it are equal in MySQL.
+ */
+const char *collate_declared(struct my_type t);
+/* The type of the one whose collation applies. */
+struct my_type collate_chosen(struct typed a, struct typed b);
+void collate_copy(struct typed *to, struct typed from);
+/* Turns the string from `at` on into a value whose bytes compare as it does. */
+void collate_key(struct emit *m, size_t at, struct typed t);
+/* Warns if the collation is not implemented. */
+void collate_warn(struct emit *m, uint16_t collation);
 
 #endif

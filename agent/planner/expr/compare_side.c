@@ -51,8 +51,8 @@ static bool has_few_digits(struct typed t)
  * to find it again. */
 static bool rounds(struct typed t)
 {
-	return typed_is_kept(t) && t.type.base == MY_DECIMAL && t.type.length > DIGITS_OF_REAL &&
-	       t.type.scale > 0;
+	return typed_is_kept(t) && t.type.base == MY_DECIMAL && t.type.legacy &&
+	       t.type.length > DIGITS_OF_REAL && t.type.scale > 0;
 }
 
 /* Does my_number(x) compare with all of the column's values as the long number x does? Then the
@@ -299,7 +299,7 @@ static bool literal(struct emit *m, const struct ast *x, struct typed with)
 	case AS_TEXTS:
 		if (x->kind != AST_TEXT)
 			return false;
-		if (!collation_of(with.type.collation) ||
+		if (!with.type.legacy || !collation_of(with.type.collation) ||
 		    !collation_of(with.type.collation)->pads) {
 			emit_text(m, x->text);
 			return true;

@@ -93,7 +93,7 @@ static struct typed text(struct emit *m, const struct ast *x)
 	struct typed t = typed_constant(MY_VARCHAR, (size_t)text_length(x->text, false));
 	struct typed own = collate_literal(m, x);
 
-	t.type.collation = own.type.collation;
+	collate_copy(&t, own);
 	t.coercion = own.coercion;
 	emit_text(m, x->text);
 	return t;
@@ -210,6 +210,7 @@ static struct typed table_column(struct emit *m, const struct scope_table *table
 				 const struct scope_column *c)
 {
 	struct typed t = typed_of(MY_UNKNOWN);
+	size_t at = m->out->len;
 
 	if (c->as.p) {
 		emit_slice(m, c->as);
@@ -229,10 +230,11 @@ static struct typed table_column(struct emit *m, const struct scope_table *table
 	/* A view, or a query within, has told it in the session's zone already. */
 	t.utc = t.type.base == MY_TIMESTAMP && !c->inner && !is_view && clock_zone(m).n > 0;
 	t.quotient = c->inner && c->inner->quotient;
-	t.keyed = c->column && !is_view && !(c->flags & MY_FREE) && my_type_keyed(c->type);
+	t.keyed = c->column && !is_view && !(c->flags & MY_FREE) && !m->plain &&
+		  typed_key(m, at, c->type);
 	if (m->plain) { /* nothing is converted */
 		t.type = my_type(MY_UNKNOWN);
-		t.utc = t.keyed = false;
+		t.utc = false;
 	}
 	return t;
 }

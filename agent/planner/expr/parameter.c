@@ -90,7 +90,7 @@ struct typed parameter_write(struct emit *m, const struct ast *x)
 			return t;
 	}
 	t.param = t.plain = true;
-	t.type.collation = collate_text(m).type.collation;
+	collate_copy(&t, collate_text(m));
 	return t;
 }
 

@@ -4,8 +4,10 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/range.h"
+#include "agent/planner/query/spelling.h"
 
 #include <string.h>
+#include <stdio.h>
 
 /* The pattern for SQLite's GLOB, which tells letters' case apart and uses indexes. */
 static void glob(struct emit *m, struct slice pattern)
@@ -40,13 +42,36 @@ static bool plain_like(struct emit *m, const struct ast *x)
 	    x->first->next->next || m->modes & PARSE_NO_BACKSLASH_ESCAPES)
 		return false;
 	struct typed t = operand_raw(m, x->first), with = collate_text(m);
-	if (!t.plain || !typed_is_text(t) || collate_folds(t, with)) {
+	if (!t.plain || !typed_is_text(t) || !t.type.legacy || collate_folds(t, with)) {
 		buf_cut(m->out, at);
 		return false;
 	}
 	emit_put(m, " GLOB ");
 	glob(m, pattern);
 	return true;
+}
+
+static bool has_prefix(const struct emit *m, const struct ast *pattern)
+{
+	return spelling_is_condition(m) && (!pattern->next || pattern->next->kind == AST_TEXT) &&
+	       (pattern->kind == AST_PARAM ||
+		(pattern->kind == AST_TEXT && pattern->text.n && !strchr("%_", *pattern->text.p)));
+}
+
+/* A condition that holds for all strings that match, and that an index can serve. */
+static void put_bound(struct emit *m, const struct ast *x, struct typed column, bool upper)
+{
+	const struct ast *pattern = x->first->next;
+	bool pads = collate_by_weights(column.type) && my_type_weights(column.type) & WEIGHTS_PAD;
+
+	emit_put(m, " AND ");
+	operand_raw(m, x->first);
+	emit_printf(m, "%s%smy_like_start(", collate_of(column, column), upper ? "<" : ">=");
+	for (; pattern; pattern = pattern->next) {
+		emit_shown(m, pattern);
+		emit_put(m, pattern->next ? "," : ")");
+	}
+	emit_put(m, upper ? "||x'ff'" : pads ? "||x'fe'" : "");
 }
 
 static void like(struct emit *m, const struct ast *x)
@@ -64,7 +89,20 @@ static void like(struct emit *m, const struct ast *x)
 		emit_shown(m, pattern->next);
 	}
 	collate_mix(m, text, t, "like");
-	emit_wrap(m, at, collate_folds(text, t) ? "my_like_ci(" : "my_like(", ")");
+	struct my_type by = collate_chosen(text, t);
+	char before[32];
+	snprintf(before, sizeof before, "my_like_by(%d,", my_type_weights(by));
+	emit_wrap(m, at,
+		  collate_by_weights(by)   ? before
+		  : collate_folds(text, t) ? "my_like_ci("
+					   : "my_like(",
+		  ")");
+	if (my_type_weights(text.type) && typed_is_kept(text) && collate_is_of(text, t) &&
+	    has_prefix(m, pattern)) {
+		put_bound(m, x, text, false);
+		put_bound(m, x, text, true);
+		emit_wrap(m, at, "(", ")");
+	}
 }
 
 static void regexp(struct emit *m, const struct ast *x)
@@ -143,7 +181,7 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!instr)
 		ret->type.length = PLAN_LENGTH_MAX;
 	if (!instr && typed_is_text(text))
-		ret->type.collation = text.type.collation;
+		collate_copy(ret, text);
 	return true;
 }
 

@@ -28,7 +28,7 @@ static struct my_type known_type(const struct my_column *c)
 		return c->type;
 	if (my_type_number(c->type))
 		return typed_declared_number().type;
-	return (struct my_type){.base = MY_UNKNOWN, .collation = c->type.collation};
+	return (struct my_type){.base = MY_UNKNOWN, .collation = c->type.collation, .legacy = true};
 }
 
 struct scope_column scope_column_of(const struct my_table *t, const struct my_column *c)
@@ -62,6 +62,7 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 {
 	for (uint32_t i = 0; view && i < view->columns_n && i < selected->n; i++) {
 		struct typed t = {.type = selected->columns[i].type};
+		((struct scope_column *)view->columns)[i].type.legacy = t.type.legacy;
 		if (t.type.base == MY_UNKNOWN && typed_is_number(t))
 			((struct scope_column *)view->columns)[i].type = t.type;
 	}

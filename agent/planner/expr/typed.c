@@ -5,6 +5,7 @@
 #include "common/mysql/number.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define SHOWN_MAX 128  /* of a text in a warning */
 #define DIGITS_KEPT 15 /* in SQLite's numbers */
@@ -217,7 +218,7 @@ struct typed typed_common(struct typed a, struct typed b)
 	if (typed_is_text(t)) {
 		struct typed text = typed_is_text(a) ? a : b;
 		if (typed_is_text(text) && text.coercion == t.coercion)
-			t.type.collation = text.type.collation; /* a literal's: the session's */
+			collate_copy(&t, text); /* a literal's: the session's */
 		collate_join(&t, a);
 		collate_join(&t, b);
 	}
@@ -293,10 +294,24 @@ void typed_unquote(struct emit *m, size_t at, struct typed t)
 		emit_wrap(m, at, "my_json_number(", ")");
 }
 
+#define KEY_BEFORE "CAST("
+#define KEY_AFTER " AS TEXT) COLLATE my2_decimal"
+
+bool typed_key(struct emit *m, size_t at, struct my_type type)
+{
+	if (my_type_spills(type))
+		emit_wrap(m, at, KEY_BEFORE, KEY_AFTER);
+	return my_type_spills(type) || my_type_keyed(type);
+}
+
 void typed_unkey(struct emit *m, size_t at, struct typed *t)
 {
 	if (!t->keyed)
 		return;
+	if (my_type_spills(t->type) && emit_ok(m)) {
+		emit_turn(m, at, at + strlen(KEY_BEFORE));
+		buf_cut(m->out, m->out->len - strlen(KEY_AFTER KEY_BEFORE));
+	}
 	emit_wrap(m, at, "my_exact(", ")");
 	t->keyed = t->plain = false;
 }

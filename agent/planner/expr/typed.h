@@ -73,6 +73,9 @@ bool typed_is_large(struct typed t);
 struct typed typed_shifted(struct typed t, unsigned unit);
 /* What a JSON function has returned is 5 for "5" and 1 for true, where a number belongs. */
 void typed_unquote(struct emit *m, size_t at, struct typed t);
+/* Makes the stored value of a decimal column a string that sorts, if it is not always a number.
+ * Returns typed.keyed. */
+bool typed_key(struct emit *m, size_t at, struct my_type type);
 /* Makes a number of a decimal that is written as its column stores it. */
 void typed_unkey(struct emit *m, size_t at, struct typed *t);
 /* For calculating with it, for joining it to texts, for showing or keeping it. */

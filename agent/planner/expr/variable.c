@@ -70,7 +70,7 @@ struct typed variable_write(struct emit *m, const struct ast *x)
 	/* Which collation its value had is not kept, so a column's goes first. */
 	uint16_t collation = collate_text(m).type.collation;
 	if (own && typed_is_text(t) && collation != t.type.collation) {
-		t.type.collation = collation;
+		collate_copy(&t, collate_text(m));
 		t.coercion = 3;
 	}
 	return t;

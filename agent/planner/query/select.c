@@ -259,7 +259,7 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 	if ((s->x->flags & AST_F_DISTINCT || s->wish->compared) && typed_is_text(t)) {
 		struct typed compared = t;
 		if (s->wish->compared && s->n < s->wish->types_n)
-			compared.type.collation = s->wish->types[s->n].collation;
+			collate_copy(&compared, (struct typed){.type = s->wish->types[s->n]});
 		if (compared.type.collation != t.type.collation)
 			compared.coercion = 0; /* whatever its column is declared with */
 		emit_put(m, collate_order(compared));

@@ -11,8 +11,8 @@
 
 static bool is_text(const struct my_column *c)
 {
-	if (c->flags & MY_FREE)
-		return false; /* SQLite's tables have no such indexes */
+	if (c->flags & MY_FREE || !c->type.legacy)
+		return false; /* only tables of format 1 have such indexes */
 	const struct my_collation *collation = collation_of(c->type.collation);
 
 	return c->type.base >= MY_CHAR && c->type.base <= MY_LONGTEXT && collation &&

@@ -1,6 +1,7 @@
 #include "agent/planner/query/union.h"
 
 #include "agent/planner/query/select.h"
+#include "agent/planner/expr/collate.h"
 
 #define AGAIN_MAX 1000 /* UNIONs whose parts are converted to one type; they may nest */
 #define PARTS_MAX 400  /* side by side; SQLite takes 500 */
@@ -24,18 +25,13 @@ static void write_part(struct emit *m, const struct ast *x, const struct wish *w
 		emit_put(m, ")");
 }
 
-/* A column's collation goes before a literal's, and of two columns' the one that does not fold. */
-static void unite_collations(struct plan_column *all, const struct plan_column *part)
+/* A column's collation goes before a literal's. */
+static struct typed as_string(const struct plan_column *c)
 {
-	const struct my_collation *c = collation_of(all->type.collation);
-	bool column = all->original.n > 0, other = part->original.n > 0;
-
-	if (!my_type_text(all->type) || !my_type_text(part->type))
-		return;
-	if (column != other ? other : c && c->folds)
-		all->type.collation = part->type.collation;
-	if (!column)
-		all->original = part->original;
+	return (struct typed){.type = c->type,
+			      .coercion = !my_type_text(c->type) ? 5
+					  : c->coercible	 ? 4
+								 : 2};
 }
 
 bool union_widens(struct my_type part, struct my_type all)
@@ -76,16 +72,17 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 			  "The used SELECT statements have a different number of columns");
 	for (uint32_t i = 0; i < all->n && emit_ok(m); i++) {
 		struct my_type a = all->columns[i].type, b = part->columns[i].type;
-		unite_collations(&all->columns[i], &part->columns[i]);
-		uint16_t collation = all->columns[i].type.collation;
+		struct my_type by =
+			collate_chosen(as_string(&all->columns[i]), as_string(&part->columns[i]));
 		all->columns[i].type = my_type_common(a, b);
 		if (a.base == MY_UNKNOWN || b.base == MY_UNKNOWN)
 			unite_unknown(&all->columns[i].type, a, b);
 		converts |= compared && union_has_forms(all->columns[i].type);
-		if (my_type_text(a) && my_type_text(b)) {
-			all->columns[i].type.collation = collation;
+		if (my_type_text(all->columns[i].type) && (my_type_text(a) || my_type_text(b))) {
+			all->columns[i].type.collation = by.collation;
+			all->columns[i].type.legacy = by.legacy;
 			/* SQLite compares by the first part's. */
-			converts |= collation != a.collation;
+			converts |= by.collation != a.collation;
 		}
 		all->columns[i].flags &= part->columns[i].flags & MY_NOT_NULL;
 		all->columns[i].coercible &= part->columns[i].coercible;

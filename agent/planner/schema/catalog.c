@@ -84,6 +84,7 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 		rc = catalog_older(&t, p->rows, p->rows_n, &c->memory, e);
 	if (rc < 0)
 		return rc;
+	my_table_set_legacy(&t.table, !t.ours || t.table.legacy);
 	t.table.name = name;
 	t.table.is_view = view;
 	c->tables[c->tables_n++] = t;

@@ -40,6 +40,7 @@ static struct slice take_column(struct slice sql, size_t *at)
 static bool is_planners(struct slice definition)
 {
 	return slice_eq(definition, slice_str(" LONGTEXT DEFAULT NULL")) ||
+	       slice_eq(definition, slice_str(" LONGTEXT COLLATE RTRIM DEFAULT NULL")) ||
 	       slice_eq(definition, slice_str(" LONGTEXT COLLATE NOCASE DEFAULT NULL"));
 }
 

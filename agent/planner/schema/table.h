@@ -5,6 +5,10 @@
  * the table (my_table_note), so that it lives, moves and dies with the table, backups open in
  * sqlite3, and older nodes need not know of it. Tables without such a comment are not ours: they
  * were made in SQLite's SQL, or before there were comments.
+ * Tables have one of two formats. Format 1 is that of release 0.2.0, here called legacy: collations
+ * are approximated, decimals of 16 to 20 digits are rounded, and SQLite evaluates the table's
+ * expressions. A table keeps its format until ALTER TABLE … FORCE converts it.
+ *
  *
  * Expressions (defaults, generated columns, checks) are MySQL's text, written anew, so that it
  * means the same in every sql_mode: `a` + 1, concat('a','b').
@@ -106,7 +110,8 @@ struct my_table {
 	struct slice engine;	 /* empty: InnoDB */
 	struct slice comment;
 	struct slice options; /* others, as SHOW CREATE TABLE prints them: "ROW_FORMAT=DYNAMIC" */
-	bool is_view;	      /* then it has a name and columns only */
+	bool legacy;  /* format 1, or no definition of ours; set it with my_table_set_legacy */
+	bool is_view; /* then it has a name and columns only */
 };
 
 /* From CREATE_TABLE, without LIKE and SELECT. `sql`: the statement's text, which the tree's places
@@ -159,5 +164,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 
 /* Renames the table, its foreign keys whose names begin with the table's, and self-references. */
 int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e);
+
+void my_table_set_legacy(struct my_table *t, bool legacy);
 
 #endif

@@ -9,7 +9,15 @@
 #include <string.h>
 
 #define NOTE_BEGIN "/*my1 "
+#define FORMAT_2 "format=2 "
 #define NOTE_BYTES_MAX (16u << 20)
+
+void my_table_set_legacy(struct my_table *t, bool legacy)
+{
+	t->legacy = legacy;
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		t->columns[i].type.legacy = legacy || t->columns[i].sqlite.p;
+}
 
 void my_table_note(const struct my_table *t, struct buf *b)
 {
@@ -17,7 +25,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 
 	buf_init(&text, NOTE_BYTES_MAX);
 	my_table_print(t, &text);
-	buf_printf(b, NOTE_BEGIN);
+	buf_printf(b, NOTE_BEGIN "%s", t->legacy ? "" : FORMAT_2);
 	for (size_t i = 0; i < text.len; i++) {
 		uint8_t c = text.data[i];
 		if (c == 0 || c == '%' || (c == '/' && text.data[i - 1] == '*'))
@@ -160,6 +168,8 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 
 	if (!text.p)
 		return 0;
+	bool legacy = !slice_continues_nocase(text, FORMAT_2);
+	at = legacy ? 0 : strlen(FORMAT_2);
 	text = unescape(text, memory);
 	if (!text.p)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
@@ -178,6 +188,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	rc = my_table_finish(&t, memory, e);
 	if (rc)
 		return rc == ERR_NOMEM ? rc : 0;
+	my_table_set_legacy(&t, legacy);
 	*ret_table = t;
 	return 1;
 }

@@ -50,6 +50,7 @@ int functions_register_text(sqlite3 *db, struct err *e);
 int functions_register_list(sqlite3 *db, struct err *e);
 int functions_register_pattern(sqlite3 *db, struct err *e);
 int functions_register_match(sqlite3 *db, struct err *e);
+int functions_register_collated(sqlite3 *db, struct err *e);
 int functions_register_hash(sqlite3 *db, struct err *e);
 int functions_register_moment(sqlite3 *db, struct err *e);
 int functions_register_calendar(sqlite3 *db, struct err *e);

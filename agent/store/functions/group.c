@@ -1,14 +1,15 @@
 /* GROUP_CONCAT, JSON_ARRAYAGG and JSON_OBJECTAGG, by MariaDB's rules: functions.h.
  *
  * The first argument says how: "j" for JSON_ARRAYAGG, "d" for DISTINCT, or "f" if that ignores case
- * and accents, then for each key of ORDER BY "+" or "-", "2,3" for LIMIT 2, 3, and "/100" for
- * another group_concat_max_len. Then come the separator, the text and the keys. With any of these,
- * all texts are kept until the end, up to the connection's bound for a value; else they are joined
- * as they come. */
+ * and accents, or 'A' plus an enum weights, then for each key of ORDER BY "+" or "-", "2,3" for
+ * LIMIT 2, 3, and "/100" for another group_concat_max_len. Then come the separator, the text and
+ * the keys. With any of these, all texts are kept until the end, up to the connection's bound for a
+ * value; else they are joined as they come. */
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/warned.h"
 #include "common/mysql/letters.h"
+#include "common/mysql/weights.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -51,7 +52,8 @@ static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
 		      : LENGTH_MAX;
 	how.n = slash ? (size_t)(slash - how.p) : how.n;
 	size_t flags = 0;
-	while (flags < how.n && strchr("jdf+-", how.p[flags]))
+	while (flags < how.n &&
+	       (strchr("jdf+-", how.p[flags]) || weights_name(how.p[flags] - (unsigned)'A')))
 		flags++;
 	g->failed = flags >= sizeof g->how || separator.n > sizeof g->separator;
 	g->most = UINT64_MAX;
@@ -155,6 +157,9 @@ static int compare_values(sqlite3_value *a, sqlite3_value *b)
 		return x_class - y_class;
 	if (x_class == 2)
 		return compare_bytes(argument_text(a, NULL), argument_text(b, NULL));
+	int64_t i = sqlite3_value_int64(a), k = sqlite3_value_int64(b);
+	if (x == SQLITE_INTEGER && y == SQLITE_INTEGER)
+		return (i > k) - (i < k);
 	double v = sqlite3_value_double(a), w = sqlite3_value_double(b);
 	return (v > w) - (v < w);
 }
@@ -177,6 +182,8 @@ static int compare_texts(const struct group *g, const struct item *x, const stru
 	struct slice a = slice_of(g->text.data + x->at, x->n),
 		     b = slice_of(g->text.data + y->at, y->n);
 
+	if (g->how[0] < 'a')
+		return weights_compare((enum weights)(g->how[0] - 'A'), a, b);
 	return g->how[0] == 'f' ? letters_compare(a, b) : compare_bytes(a, b);
 }
 
@@ -197,7 +204,7 @@ static void drop_doubles(struct group *g)
 
 static void join_sorted(struct group *g, struct buf *b)
 {
-	bool distinct = g->how[0] == 'd' || g->how[0] == 'f', first = true;
+	bool distinct = g->how[0] > 'A', first = true;
 	uint64_t skip = g->skip, most = g->most;
 
 	if (distinct)

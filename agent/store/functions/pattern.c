@@ -26,7 +26,7 @@ static void like(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	int found =
 		text_like(argument_text(values[0], rooms[0]), argument_text(values[1], rooms[1]),
-			  escape, sqlite3_user_data(c) != NULL);
+			  escape, sqlite3_user_data(c) ? WEIGHTS_NONE : WEIGHTS_CODE_POINTS);
 	if (found < 0)
 		sqlite3_result_error(c, "LIKE would take too long", -1);
 	else

@@ -3,6 +3,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
+#include "common/mysql/weights.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,7 @@
 
 /* One row for each column of a key, the first with 0. */
 #define UNIQUE_KEYS                                                                                \
-	"SELECT x.seqno, x.name, upper(x.coll)<>'BINARY', l.origin='pk', "                         \
+	"SELECT x.seqno, x.name, x.coll, l.origin='pk', "                                          \
 	"iif(l.partial OR EXISTS(SELECT 1 FROM pragma_index_info(l.name) WHERE cid=-2), "          \
 	"(SELECT sql FROM sqlite_schema WHERE type='index' AND name=l.name), NULL) "               \
 	"FROM pragma_index_list(?1) l CROSS JOIN pragma_index_xinfo(l.name) x WHERE l.\"unique\" " \
@@ -138,16 +139,24 @@ static bool add_computed(const struct loading *l, struct relation_key *key, stru
 	return ok;
 }
 
+static bool folds(const char *collation)
+{
+	return strcasecmp(collation, "BINARY") != 0 && strcasecmp(collation, "RTRIM") != 0;
+}
+
 static bool on_unique(struct loading *l, sqlite3_stmt *row)
 {
-	bool begins = sqlite3_column_int(row, 0) == 0;
+	int place = sqlite3_column_int(row, 0);
+	bool begins = place == 0;
 	struct relation_key *key = last_key(l->r, begins);
 
 	if (!key)
 		return false;
+	if (place < RELATIONS_WEIGHTS_MAX)
+		key->weights[place] = (uint8_t)weights_named(text_at(row, 2));
 	if (text_at(row, 4)[0])
 		return !begins || add_computed(l, key, slice_str(text_at(row, 4)));
-	key->folds |= sqlite3_column_int(row, 2) != 0;
+	key->folds |= folds(text_at(row, 2));
 	key->primary = sqlite3_column_int(row, 3);
 	return add_part(key, relations_column(&l->def, text_at(row, 1)), text_at(row, 1));
 }
@@ -164,7 +173,7 @@ static bool on_foreign(struct loading *l, sqlite3_stmt *row)
 	if (column[0])
 		sqlite3_table_column_metadata(l->c->db, "main", parent, column, NULL, &collation,
 					      NULL, NULL, NULL);
-	key->folds |= collation && strcasecmp(collation, "BINARY") != 0;
+	key->folds |= collation && folds(collation);
 	return add_part(
 		key, collation ? relations_column(&l->def, text_at(row, 1)) : RELATIONS_NO_COLUMN,
 		column);

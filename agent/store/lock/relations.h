@@ -18,6 +18,8 @@
 #define RELATIONS_ROWID (-1) /* in place of a column's number: the INTEGER PRIMARY KEY */
 #define RELATIONS_NO_COLUMN (-2)
 
+#define RELATIONS_WEIGHTS_MAX 32 /* columns in a key of a MySQL table */
+
 struct relation_part {
 	int column;    /* of schema_table.columns, or RELATIONS_ROWID */
 	uint64_t seed; /* hash of the column's name, in a foreign key of the parent's column */
@@ -26,8 +28,9 @@ struct relation_part {
 struct relation_key {
 	uint64_t table; /* its own, or a foreign key's parent */
 	bool foreign, primary;
-	bool folds;	 /* texts compare without case */
-	bool incomplete; /* it has generated columns */
+	bool folds;				/* texts compare without case */
+	uint8_t weights[RELATIONS_WEIGHTS_MAX]; /* enum weights, by column of the index */
+	bool incomplete;			/* it has generated columns */
 	struct relation_part *parts;
 	uint32_t parts_n;
 	sqlite3_stmt *compute; /* of a partial or expression index: its entry, given the parts */

@@ -3,6 +3,7 @@
 
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/letters.h"
+#include "common/mysql/weights.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -102,9 +103,23 @@ static uint64_t hash_folded(struct slice text, uint64_t seed, bool *ret_failed)
 	return hash;
 }
 
-static uint64_t hash_part(const struct relation_key *key, struct value v, uint64_t seed,
+static uint64_t hash_weights(enum weights w, struct slice text, uint64_t seed, bool *ret_failed)
+{
+	struct buf key;
+
+	buf_init(&key, 64 * text.n + 16);
+	weights_key(w, text, &key);
+	uint64_t hash = XXH3_64bits_withSeed(key.data, key.len, seed);
+	*ret_failed |= !buf_ok(&key);
+	buf_done(&key);
+	return hash;
+}
+
+static uint64_t hash_part(const struct relation_key *key, uint32_t i, struct value v, uint64_t seed,
 			  bool *ret_failed)
 {
+	if (v.type == VALUE_TEXT && i < RELATIONS_WEIGHTS_MAX && key->weights[i])
+		return hash_weights(key->weights[i], v.s, seed, ret_failed);
 	if (v.type == VALUE_TEXT) {
 		while (v.s.n && v.s.p[v.s.n - 1] == ' ')
 			v.s.n--;
@@ -126,7 +141,8 @@ static uint64_t computed_name(const struct relation_key *key, struct hook_row *r
 	int rc = sqlite3_step(key->compute);
 	for (int i = 0; rc == SQLITE_ROW && name && i < sqlite3_column_count(key->compute); i++) {
 		struct value v = connection_column(key->compute, i);
-		name = v.type == VALUE_NULL ? 0 : hash_part(key, v, name, &row->failed);
+		name = v.type == VALUE_NULL ? 0
+					    : hash_part(key, (uint32_t)i, v, name, &row->failed);
 	}
 	sqlite3_reset(key->compute);
 	return rc == SQLITE_DONE ? 0 : name;
@@ -143,7 +159,7 @@ uint64_t relations_key_name(const struct relation_key *key, struct hook_row *row
 		struct value v = relations_value(row, key->parts[i].column);
 		if (v.type == VALUE_NULL)
 			return 0;
-		name += hash_part(key, v, key->parts[i].seed, &row->failed);
+		name += hash_part(key, i, v, key->parts[i].seed, &row->failed);
 	}
 	return name;
 }

@@ -384,10 +384,10 @@ static bool matches(const struct search *s, const struct json_node *node)
 	struct buf b;
 
 	if (node->kind != JSON_NODE_STRING)
-		return text_like(node->text, s->pattern, s->escape, false) == 1;
+		return text_like(node->text, s->pattern, s->escape, WEIGHTS_CODE_POINTS) == 1;
 	buf_init(&b, node->text.n);
 	json_unescape(node->text, &b);
-	bool same = text_like(buf_slice(&b), s->pattern, s->escape, false) == 1;
+	bool same = text_like(buf_slice(&b), s->pattern, s->escape, WEIGHTS_CODE_POINTS) == 1;
 	buf_done(&b);
 	return same;
 }
