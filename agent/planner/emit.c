@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/per_user.h"
 #include "common/mysql/number.h"
+#include "agent/planner/rules/rules.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -199,6 +200,12 @@ void emit_end_statement(struct emit *m)
 
 	if (!emit_ok(m))
 		return;
+	if (m->stored) {
+		emit_put(m, "; ");
+		return;
+	}
+	if (m->fires)
+		rules_put_settings(m);
 	if (d->statements_n == PLAN_STATEMENTS_MAX)
 		m->rc = err_set(m->e, ERR_LIMIT, "the statement has too many parts");
 	else
@@ -280,6 +287,11 @@ static void refuse_partial(struct emit *m, const struct catalog *c)
 		  c->database);
 }
 
+static bool writes_rows(const struct ast *x)
+{
+	return x && (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE);
+}
+
 const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 {
 	const struct ast *qualifier = ast_find(name, AST_QUALIFIER);
@@ -313,7 +325,10 @@ const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 		refuse_partial(m, c);
 		return NULL;
 	}
-	return c;
+	if ((c->triggers_n || (c->temporary && c->temporary->triggers_n)) &&
+	    writes_rows(m->statement) && !emit_is_legacy(m))
+		m->fires = c;
+	return m->defined ? m->defined : c;
 }
 
 void emit_no_table(struct emit *m, struct slice name)

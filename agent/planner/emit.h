@@ -61,7 +61,17 @@ struct emit {
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;
-	bool unborn; /* … and queries of that table do not see NEW, though it is written */
+	bool unborn;	 /* … and queries of that table do not see NEW, though it is written */
+			 /* rules/rules.h */
+	bool stored;	 /* the output goes into a trigger or a default, which all sessions share */
+	bool has_hidden; /* a table with a key on an expression has been named */
+	uint16_t collation;	     /* of literals; 0: the session's */
+	struct scope_table *locals;  /* a trigger's variables, NEW and OLD */
+	struct slice guard;	     /* a trigger's write happens only if this is true */
+	const struct catalog *fires; /* the statement writes to this database, which has triggers */
+	const struct catalog *defined; /* the database as the statement will leave it, or NULL */
+	struct slice planned_insert,
+		planned_update; /* the table whose rules the statement applies */
 	/* Behind ON DUPLICATE KEY UPDATE: the row that was to be inserted. */
 	const struct scope_table *inserted;
 	const struct ast *wanted;  /* a function that the session has to call first: function.c */

@@ -160,6 +160,7 @@ struct plan {
 	unsigned skips;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
 			   before it has changed and counted; 0: none (dml/update_shift.c) */
+	bool has_zone;	/* the session's time zone travels with it, for triggers */
 	bool parents;	/* a foreign key that fails is another table's */
 	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */

@@ -1,6 +1,7 @@
 #include "common/mysql/zone_notes.h"
 
 #include "common/sql_token.h"
+#include "common/mysql/session_notes.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -90,6 +91,17 @@ unsigned zone_notes_uses(struct slice sql)
 	return scan(sql, NULL);
 }
 
+static void note_session(struct slice sql, struct buf *notes)
+{
+	struct buf name;
+
+	buf_init(&name, ZONE_NAME_MAX);
+	if (session_notes_find(sql, slice_str("time_zone"), &name) && name.len &&
+	    zone_needs_file(buf_slice(&name)))
+		note(notes, buf_slice(&name));
+	buf_done(&name);
+}
+
 void zone_notes_add(struct slice sql, struct buf *out)
 {
 	struct slice old = notes_of(sql);
@@ -99,6 +111,7 @@ void zone_notes_add(struct slice sql, struct buf *out)
 	if (old.n)
 		buf_append(&notes, old.p, old.n);
 	scan(sql, &notes);
+	note_session(sql, &notes);
 	if (notes.len > old.n && old.p)
 		sql.n -= strlen(OPEN) + old.n + strlen(CLOSE);
 	/* After a semicolon the comment would not be part of the statement. */

@@ -218,7 +218,7 @@ static int carry_zones(struct plan *d, struct err *e)
 	struct buf sql;
 	size_t from = 0;
 
-	if (!d->sql.len || !memmem(d->sql.data, d->sql.len, "_tz(", 4))
+	if (!d->sql.len || (!d->has_zone && !memmem(d->sql.data, d->sql.len, "_tz(", 4)))
 		return 1;
 	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	for (unsigned i = 0; i < d->statements_n; i++) {

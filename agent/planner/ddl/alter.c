@@ -7,6 +7,8 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/query/spelling.h"
 #include "agent/planner/schema/catalog_added.h"
+#include "agent/planner/ddl/trigger.h"
+#include "agent/planner/rules/rules.h"
 
 #include <string.h>
 
@@ -457,7 +459,8 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	note_actions(m, a.was, x);
 	struct slice to = a.now.name;
 	a.now.name = a.was->name;
-	define_format(m, &a.now, a.was, a.was->legacy && (!alter_adopts(x) || emit_is_legacy(m)));
+	define_format(m, &a.now, a.was, &a.from,
+		      a.was->legacy && (!alter_adopts(x) || emit_is_legacy(m)));
 	if (!a.old->ours && !alter_adopts(x)) {
 		alter_in_place(m, &a, to);
 		m->d->kind = emit_ok(m) && !m->d->statements_n ? PLAN_NOTHING : m->d->kind;
@@ -479,13 +482,16 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 		alter_text(m, &a.now, a.old->sql);
 	} else {
 		alter_rows(m, &a);
+		if (!a.now.legacy)
+			rules_validate(m, &a.now);
 		restore_dependents(m, &a);
 	}
 	change_indexes(m, &a, !keeps);
-	if (!keeps || !same_touches(&a)) {
+	if (!keeps || !a.now.legacy || !same_touches(&a)) {
 		define_drop_touches(m, a.was);
 		define_touches(m, &a.now, false);
 	}
+	trigger_refresh(m, a.catalog, &a.now, false);
 	alter_foreigns(m, &a, true);
 	check_rows(m, &a);
 	set_next(m, &a.now, x);

@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
+#include "agent/planner/expr/clock.h"
 
 #include <sodium.h>
 
@@ -30,7 +31,10 @@ static void put_now(struct emit *m, struct my_type t)
 	char text[MOMENT_TEXT_MAX];
 
 	now.digits = t.scale;
-	emit_text(m, slice_of(text, moment_text(&now, text)));
+	struct slice stopped = clock_stopped(m, t.scale);
+	size_t at = m->out->len;
+	emit_text(m, stopped.n ? stopped : slice_of(text, moment_text(&now, text)));
+	clock_local(m, at, &(struct typed){.utc = t.base != MY_TIMESTAMP && clock_has_zone(m)});
 }
 
 static bool is_uuid(const struct ast *x)

@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/drop.h"
+#include "agent/planner/ddl/trigger.h"
 
 /* As the other table, but without its foreign keys and numbers. */
 static bool like(struct emit *m, const struct ast *x, struct slice name, struct my_table *ret_table)
@@ -77,7 +78,9 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	}
 	for (uint32_t i = 0; i < t.foreigns_n && creates; i++)
 		define_check_foreign(m, c, &t, &t.foreigns[i], false);
-	define_format(m, &t, NULL, emit_is_legacy(m));
+	define_format(m, &t, NULL, NULL, emit_is_legacy(m));
 	m->d->defines = true;
 	define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, creates);
+	if (!old)
+		trigger_refresh(m, c, &t, false);
 }

@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/query/queries.h"
+#include "agent/planner/ddl/trigger.h"
 
 /* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
 static struct my_type storable(struct my_type t)
@@ -68,7 +69,7 @@ static void make_table(struct emit *m, const struct ast *x, const struct catalog
 		m->rc = my_table_create_filled(x, m->sql, c->collation, &selected, m->memory,
 					       ret_table, m->e);
 	if (emit_ok(m))
-		define_format(m, ret_table, NULL, emit_is_legacy(m));
+		define_format(m, ret_table, NULL, NULL, emit_is_legacy(m));
 }
 
 /* SQLite's NUMERIC counts as a DOUBLE, but also holds integers that a double does not. */
@@ -177,6 +178,8 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	if (emit_ok(m))
 		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
 	if (emit_ok(m) && fills) {
+		if (!catalog_table(c, t.name))
+			trigger_refresh(m, c, &t, false);
 		uint32_t numbered = my_table_numbered(&t);
 		if (numbered != UINT32_MAX && !selects(&columns, t.columns[numbered].name)) {
 			m->d->ids = IDS_NUMBERED;

@@ -1,6 +1,6 @@
 /* Writes tables, as MySQL has them, in SQLite's SQL.
  *
- * Stored definitions use SQLite's own functions only, so that older nodes and sqlite3 open them.
+ * Reading a table needs only SQLite's own functions and collations, so that sqlite3 can.
  * Declared types are those of release 0.1.0.
  */
 #ifndef DROVER_AGENT_PLANNER_DDL_DEFINE_H
@@ -61,12 +61,16 @@ void define_duplicates(struct emit *m, size_t at, const struct my_key *key, stru
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
 void define_drop_key(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_drop_indexes(struct emit *m, const struct my_table *t);
-/* Triggers that set a column to the current time in each UPDATE that does not set it. */
+/* The table's own triggers: those of rules/rules.h, or in format 1 those for ON UPDATE. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
+/* Continues a condition in an UPDATE trigger: the client has changed the row. */
+void define_if_changed(struct emit *m, const struct my_table *t);
 bool define_is_touch(const struct my_table *t, struct slice name);
 void define_drop_touches(struct emit *m, const struct my_table *t);
-/* Completes a new or altered table for its format. `was`: NULL if it is new. */
-void define_format(struct emit *m, struct my_table *t, const struct my_table *was, bool legacy);
+/* Completes a new or altered table for its format. `was` and `from` are as in alter.h, or NULL if
+ * it is new. */
+void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
+		   bool legacy);
 /* The table and, if it is to be whole, all that belongs to it, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);
 

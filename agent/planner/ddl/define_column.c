@@ -4,6 +4,9 @@
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/rules/rules.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -163,8 +166,21 @@ void define_default(struct emit *m, const struct my_column *c)
 	buf_done(&room);
 }
 
+/* A default in SQLite cannot name columns. */
+static bool put_planned(struct emit *m, const struct my_table *t, const struct my_column *c)
+{
+	struct plan scratch;
+	struct emit inner = rules_enter(m, &scratch);
+
+	if (insert_is_late(m, c))
+		return false;
+	emit_default(&inner, t, c);
+	rules_leave(m, &inner);
+	return true;
+}
+
 /* What SQLite cannot say is left to MySQL's definition, which INSERT goes by. */
-static void put_default(struct emit *m, const struct my_column *c)
+static void put_default(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	size_t at = m->out->len;
 
@@ -179,7 +195,7 @@ static void put_default(struct emit *m, const struct my_column *c)
 		define_default(m, c);
 	} else {
 		emit_put(m, "(");
-		if (define_expression(m, NULL, c->value, false))
+		if (t->legacy ? define_expression(m, NULL, c->value, false) : put_planned(m, t, c))
 			emit_put(m, ")");
 		else
 			buf_cut(m->out, at);
@@ -246,12 +262,13 @@ void define_column(struct emit *m, const struct my_table *t, const struct my_col
 	emit_put(m, " ");
 	put_type(m, c);
 	emit_put(m, collate_declared(c->type));
-	if (c->flags & (MY_NOT_NULL | MY_IN_PRIMARY))
+	/* A generated value may be missing until a trigger has computed it. */
+	if (c->flags & (MY_NOT_NULL | MY_IN_PRIMARY) && (t->legacy || !c->generated.p))
 		emit_put(m, " NOT NULL");
-	if (c->flags & (MY_STORED | MY_VIRTUAL))
+	if (c->generated.p && t->legacy)
 		put_generated(m, t, c);
 	else
-		put_default(m, c);
+		put_default(m, t, c);
 	if (c->check.n)
 		define_check(m, t, c->name, c->check, " ");
 }

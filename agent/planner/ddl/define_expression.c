@@ -4,6 +4,7 @@
 #include "agent/planner/expr/expression.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/queries.h"
+#include "agent/planner/rules/rules.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -51,7 +52,8 @@ bool define_is_plain(struct slice sql)
 		size_t n = (size_t)(p - begin);
 		if (n == 0)
 			p++;
-		else if ((n > 3 && strncasecmp((const char *)begin, "my_", 3) == 0) ||
+		else if (slice_continues_nocase(slice_of(begin, n), "my_") ||
+			 slice_continues_nocase(slice_of(begin, n), "my2_") ||
 			 (p < end && *p == '(' && !isdigit(*begin) && !is_known(begin, n)))
 			return false;
 	}
@@ -148,7 +150,8 @@ void define_check(struct emit *m, const struct my_table *t, struct slice name,
 		emit_put(m, " ");
 	}
 	emit_put(m, "CHECK(");
-	if (define_expression(m, t, expression, true))
+	if (t->legacy ? define_expression(m, t, expression, true)
+		      : rules_put_plain(m, t, expression))
 		emit_put(m, ")");
 	else
 		buf_cut(m->out, at);

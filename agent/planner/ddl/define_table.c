@@ -3,6 +3,8 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/typed.h"
+#include "agent/planner/rules/rules.h"
+#include "agent/planner/rules/hidden.h"
 
 #include <string.h>
 
@@ -86,6 +88,8 @@ void define_columns(struct emit *m, const struct my_table *t)
 			emit_put(m, c->flags & MY_AUTO_INCREMENT ? " AUTOINCREMENT" : "");
 			emit_put(m, c->flags & MY_NOT_NULL ? " NOT NULL" : "");
 			put_end(m, c);
+			if (c->check.n && !t->legacy)
+				define_check(m, t, c->name, c->check, " ");
 		} else {
 			define_column(m, t, c);
 		}
@@ -160,7 +164,7 @@ static void put_row(struct emit *m, const struct my_table *t, const char *row)
 }
 
 /* MySQL keeps the time of a row that an UPDATE leaves as it was. */
-static void put_if_changed(struct emit *m, const struct my_table *t)
+void define_if_changed(struct emit *m, const struct my_table *t)
 {
 	bool any = false;
 
@@ -194,7 +198,7 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 	emit_printf(m, " IS NOT %s", now);
 	/* The release could then drop none of these columns. */
 	if (m->plain != PLAIN_RELEASED)
-		put_if_changed(m, t);
+		define_if_changed(m, t);
 	emit_put(m, " BEGIN UPDATE ");
 	emit_name(m, t->name);
 	emit_put(m, " SET ");
@@ -205,7 +209,9 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
-	for (uint32_t i = 0; i < t->columns_n; i++)
+	if (!t->legacy)
+		rules_create(m, t, if_not_exists);
+	for (uint32_t i = 0; i < t->columns_n && t->legacy; i++)
 		if (t->columns[i].flags & MY_NOW_ON_UPDATE)
 			define_touch(m, t, &t->columns[i], if_not_exists);
 }
@@ -222,7 +228,9 @@ bool define_is_touch(const struct my_table *t, struct slice name)
 
 void define_drop_touches(struct emit *m, const struct my_table *t)
 {
-	for (uint32_t i = 0; i < t->columns_n; i++) {
+	if (!t->legacy)
+		rules_drop(m, t);
+	for (uint32_t i = 0; i < t->columns_n && t->legacy; i++) {
 		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE))
 			continue;
 		emit_put(m, "DROP TRIGGER IF EXISTS ");
@@ -231,11 +239,14 @@ void define_drop_touches(struct emit *m, const struct my_table *t)
 	}
 }
 
-void define_format(struct emit *m, struct my_table *t, const struct my_table *was, bool legacy)
+void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
+		   bool legacy)
 {
 	uint16_t told = 0;
 
 	my_table_set_legacy(t, legacy);
+	if (!legacy)
+		hidden_update(m, t, from);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		struct my_type type = t->columns[i].type;
 		uint32_t old = was && was->legacy == legacy

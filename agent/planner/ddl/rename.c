@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
+#include "common/mysql/temporary.h"
 
 #include <string.h>
 
@@ -129,8 +130,38 @@ static void put_view(struct emit *m, const struct catalog_table *old, struct sli
 	emit_end_statement(m);
 }
 
+/* The catalog with the new names, for triggers. */
+static const struct catalog *renamed(struct emit *m, const struct catalog *c,
+				     const struct renaming *r)
+{
+	struct catalog *next = emit_memory(m, sizeof *next);
+
+	if (!next || !c->triggers_n)
+		return c;
+	*next = *c;
+	next->tables = emit_memory(m, r->n * sizeof *next->tables);
+	next->triggers = emit_memory(m, c->triggers_n * sizeof *next->triggers);
+	if (!next->tables || !next->triggers)
+		return c;
+	for (uint32_t i = 0; i < r->n; i++) {
+		next->tables[i] = c->tables[i];
+		next->tables[i].table = r->tables[i];
+	}
+	for (uint32_t i = 0; i < c->triggers_n; i++) {
+		const struct catalog_table *on = catalog_table(c, c->triggers[i].table);
+		next->triggers[i] = c->triggers[i];
+		if (on)
+			next->triggers[i].table = r->tables[on - c->tables].name;
+	}
+	catalog_sort(next);
+	return next;
+}
+
 static void make_named(struct emit *m, const struct catalog *c, const struct renaming *r)
 {
+	const struct catalog *next =
+		temporary_is(r->n ? r->tables[0].name : slice_str("")) ? c : renamed(m, c, r);
+
 	for (uint32_t i = 0; i < r->n; i++) {
 		const struct my_table *t = &r->tables[i];
 		if (follows_sqlite(&r->tables[i]))
@@ -145,7 +176,7 @@ static void make_named(struct emit *m, const struct catalog *c, const struct ren
 		}
 		define_indexes(m, t, false);
 		define_touches(m, t, false);
-		trigger_renamed(m, c, r->were[i], t);
+		trigger_refresh(m, next, t, true);
 	}
 }
 

@@ -2,10 +2,17 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/call.h"
+#include "agent/planner/rules/rules.h"
+#include "agent/planner/dml/stored.h"
+#include "common/mysql/number.h"
+#include "common/mysql/temporary.h"
 
 #include <string.h>
+#include <stdio.h>
 
 static const char note[] = "/*my1 ";
+/* Follows it in format 2: L or S for a lax or strict sql_mode, and the number of the collation. */
+static const char settings[] = "*/ /*my2 ";
 
 /* --- definitions that are there --- */
 
@@ -64,6 +71,13 @@ bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct tri
 	at += sizeof note - 1;
 	struct slice text = slice_of(at, (size_t)(end - at));
 	*ret = (struct trigger){.name = from->name};
+	struct slice rest = slice_of(end, (size_t)(from->sql.p + from->sql.n - end));
+	if (slice_continues_nocase(rest, settings)) {
+		ret->compiled = true;
+		ret->lax = end[sizeof settings - 1] == 'L';
+		ret->collation = (uint16_t)number_read_int(
+			slice_of(end + sizeof settings, rest.n - sizeof settings));
+	}
 	ret->time = word_behind(&text);
 	ret->event = word_behind(&text);
 	ret->body = parse_body_of(m, decoded(m, text), &ret->sql);
@@ -154,33 +168,18 @@ static void put_note(struct emit *m, const struct trigger *trigger)
 		else
 			emit_slice(m, slice_of(&p[i], 1));
 	}
+	if (trigger->compiled)
+		emit_printf(m, "%s%c%u", settings, trigger->lax ? 'L' : 'S', trigger->collation);
 	emit_put(m, "*/ ");
 }
 
-static void put_trigger(const struct making *a, const struct trigger *trigger, bool if_not_exists)
+static void put_legacy(const struct making *a, const struct trigger *trigger, const bool *stored)
 {
 	struct emit *m = a->m;
-	bool behind = is_behind(a, trigger), before = trigger->time == W_BEFORE && !behind;
 
-	emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
-	emit_name(m, trigger->name);
-	emit_printf(m, " %s %s ON ", before ? "BEFORE" : "AFTER", word_text(trigger->event));
-	emit_name(m, a->t->name);
-	emit_put(m, " FOR EACH ROW ");
-	if (a->sets && trigger->event == W_UPDATE) {
-		emit_put(m, "WHEN NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=");
-		emit_text(m, define_joined(m, a->t->name, slice_str(""), "#set"));
-		emit_put(m, ") ");
-	}
-	emit_put(m, "BEGIN ");
-	put_note(m, trigger);
 	m->plain = PLAIN_SQLITE;
-	m->row = a->t;
-	m->unborn = behind && trigger->event == W_INSERT;
-	trigger_put_body(m, a->c, a->t, trigger, before ? NULL : stored_before(a, trigger));
+	trigger_put_body(m, a->c, a->t, trigger, stored);
 	m->plain = PLAIN_NONE;
-	m->row = NULL;
-	m->unborn = false;
 	/* What is not covered is SQLite's own, if SQLite will not miss a function in it when the
 	 * trigger fires. */
 	if (m->uncovered &&
@@ -190,6 +189,131 @@ static void put_trigger(const struct making *a, const struct trigger *trigger, b
 			  "This version of drover doesn't yet support 'functions that SQLite lacks "
 			  "in triggers'");
 	}
+}
+
+/* Gives the columns of NEW the values that MySQL has there. */
+static void see_row(struct program *p, const struct trigger *trigger, const bool *stored)
+{
+	const struct my_table *t = p->row.table;
+	bool inserting = trigger->time == W_BEFORE && trigger->event == W_INSERT;
+	struct emit *m = p->m;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		size_t at = m->out->len;
+		if (stored && stored[i]) {
+			emit_put(m, "(SELECT ");
+			emit_name(m, t->columns[i].name);
+			emit_put(m, " FROM ");
+			emit_name(m, t->name);
+			emit_put(m, " WHERE _rowid_=NEW._rowid_)");
+		} else {
+			emit_slice(m, p->row.columns[i].as);
+		}
+		if (inserting && trigger_keeps_null(&t->columns[i]))
+			emit_wrap(m, at, "nullif(", ",x'')");
+		else if (inserting && !stored && t->columns[i].flags & MY_AUTO_INCREMENT)
+			emit_wrap(m, at, "ifnull(nullif(", ",-1),0)");
+		p->row.columns[i].as = emit_take(m, at);
+	}
+	rules_expand(p);
+}
+
+/* As in MySQL, a missing table is an error only when the trigger fires, and so is anything that a
+ * later schema change has broken. */
+static void put_compiled(const struct making *a, const struct trigger *trigger, const bool *stored)
+{
+	struct plan scratch;
+	struct emit *m = a->m, inner = rules_enter(m, &scratch);
+	bool is_new = trigger->sql.p == m->sql.p;
+	size_t at = m->out->len;
+	struct program p;
+
+	if (!emit_ok(m))
+		return;
+	if (program_init(&p, &inner, a->t, trigger->name, slice_str("NEW"), slice_str("OLD"))) {
+		see_row(&p, trigger, stored);
+		program_run(&p, trigger);
+		if (trigger->sets)
+			rules_put_correction(&p);
+	}
+	bool uncovered = inner.uncovered;
+	inner.uncovered = false;
+	if (inner.missing.n)
+		emit_fail(&inner, 1146, "42S02",
+			  "Table '%s.%.*s' doesn't exist; if it does, run ALTER TABLE %.*s FORCE",
+			  a->c->database, (int)inner.missing.n, (const char *)inner.missing.p,
+			  (int)a->t->name.n, (const char *)a->t->name.p);
+	else if (uncovered)
+		emit_fail(&inner, 1235, "42000",
+			  "This version of drover doesn't yet support 'functions that SQLite lacks "
+			  "in triggers, unless MySQL has them built in'");
+	if (inner.rc == ERR_REFUSED && (inner.missing.n || !is_new)) {
+		buf_cut(m->out, at);
+		emit_put(m, "SELECT RAISE(ABORT,");
+		emit_text(m, slice_str(m->e->text));
+		emit_put(m, "); ");
+		return;
+	}
+	rules_leave(m, &inner);
+	emit_put(m, m->out->len == at ? "SELECT 0; " : "");
+}
+
+static void put_condition(const struct making *a, const struct trigger *trigger)
+{
+	struct emit *m = a->m;
+	const char *between = "WHEN ";
+
+	if (a->sets && a->t->legacy && trigger->event == W_UPDATE) {
+		emit_put(m, "WHEN NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=");
+		emit_text(m, define_joined(m, a->t->name, slice_str(""), "#set"));
+		emit_put(m, ")");
+		between = " AND ";
+	}
+	if (!emit_is_legacy(m) && trigger->event == W_UPDATE) {
+		emit_put(m, between);
+		rules_put_uncorrected(m, a->t);
+		between = " AND ";
+	}
+	if (!a->t->legacy && trigger->time == W_BEFORE && program_is_pure(trigger->body)) {
+		emit_put(m, between);
+		rules_put_unplanned(m, a->t, trigger->event);
+	}
+}
+
+/* Does the tree name the table, or with NULL any table of format 2? */
+static bool names(const struct catalog *c, const struct ast *x, const struct my_table *t)
+{
+	const struct catalog_table *found = x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
+	bool any = found && (t ? found->table.is_view || my_name_eq(x->text, t->name)
+			       : !found->table.legacy);
+
+	for (x = x->first; x && !any; x = x->next)
+		any = names(c, x, t);
+	return any;
+}
+
+static void put_trigger(const struct making *a, const struct trigger *given, bool if_not_exists)
+{
+	struct emit *m = a->m;
+	struct trigger trigger = *given;
+	bool behind = is_behind(a, given), before = trigger.time == W_BEFORE && !behind;
+
+	trigger.compiled |= !a->t->legacy || names(a->c, trigger.body, NULL);
+	trigger.collation = trigger.collation ? trigger.collation : COLLATION_UTF8MB4_BIN;
+	emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
+	emit_name(m, trigger.name);
+	emit_printf(m, " %s %s ON ", before ? "BEFORE" : "AFTER", word_text(trigger.event));
+	emit_name(m, a->t->name);
+	emit_put(m, " FOR EACH ROW ");
+	put_condition(a, &trigger);
+	emit_put(m, " BEGIN ");
+	put_note(m, &trigger);
+	m->row = a->t;
+	m->unborn = behind && trigger.event == W_INSERT;
+	(trigger.compiled ? put_compiled : put_legacy)(a, &trigger,
+						       before ? NULL : stored_before(a, given));
+	m->row = NULL;
+	m->unborn = false;
 	emit_put(m, "END");
 	emit_end_statement(m);
 }
@@ -266,8 +390,9 @@ static void check(struct emit *m, const struct trigger *trigger, const struct my
 		check_column(m, trigger, t, x);
 	/* Their values would be those of the client that makes the trigger. */
 	if (x->kind == AST_SYSTEM ||
-	    (x->kind == AST_CALL && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID "
-					       "LAST_INSERT_ID ROW_COUNT FOUND_ROWS")))
+	    (x->kind == AST_CALL &&
+	     (call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS") ||
+	      (t->legacy && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID")))))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support '%.*s in triggers'",
 			  (int)(x->n < 60 ? x->n : 60), (const char *)m->sql.p + x->at);
@@ -288,16 +413,57 @@ static void add_others(struct making *a, struct slice table, struct slice but)
 	}
 }
 
-void trigger_renamed(struct emit *m, const struct catalog *c, struct slice was,
-		     const struct my_table *t)
+static void remake(struct emit *m, const struct catalog *c, const struct my_table *t)
 {
 	struct making a = {.m = m, .c = c, .t = t};
 
 	a.triggers = emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers);
 	if (!a.triggers)
 		return;
-	add_others(&a, was, (struct slice){0});
+	add_others(&a, t->name, (struct slice){0});
 	put_all(&a, NULL, NULL);
+}
+
+/* A copy of the catalog that has this table. */
+static const struct catalog *with_table(struct emit *m, const struct catalog *c,
+					const struct my_table *t)
+{
+	const struct catalog_table *old = catalog_table(c, t->name);
+	struct catalog *next = emit_memory(m, sizeof *next);
+	struct catalog_table *tables = emit_memory(m, (c->tables_n + 1) * sizeof *tables);
+
+	if (!next || !tables)
+		return c;
+	*next = *c;
+	next->tables = memcpy(tables, c->tables, c->tables_n * sizeof *tables);
+	tables[old ? (uint32_t)(old - c->tables) : next->tables_n++] =
+		(struct catalog_table){.table = *t, .ours = true};
+	catalog_sort(next);
+	return next;
+}
+
+void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
+		     bool renamed)
+{
+	bool *done =
+		c->triggers_n && !temporary_is(t->name) ? emit_memory(m, c->tables_n + 1) : NULL;
+	struct trigger trigger;
+
+	if (!done)
+		return;
+	m->defined = c = with_table(m, c, t);
+	for (uint32_t i = 0; i < c->triggers_n && emit_ok(m); i++) {
+		const struct catalog_table *on = catalog_table(c, c->triggers[i].table);
+		if (!on || done[on - c->tables] || !trigger_read(m, &c->triggers[i], &trigger))
+			continue;
+		bool own = my_name_eq(on->table.name, t->name),
+		     compiles = !t->legacy || trigger.compiled;
+		if (own ? !renamed && !compiles : !compiles || !names(c, trigger.body, t))
+			continue;
+		done[on - c->tables] = true;
+		remake(m, c, &on->table);
+	}
+	m->defined = NULL;
 }
 
 /* It fires last, unless FOLLOWS or PRECEDES tells its place. */
@@ -353,12 +519,15 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 				    .event = ast_find(x, AST_UNIT)->word,
 				    .body = body,
 				    .sql = m->sql,
+				    .lax = stored_lax(m, x),
+				    .collation = m->c->session->variables->collation,
 				    .sets = trigger_sets(NULL, body, NULL)};
 	check(m, &new, a.t, body);
 	if (!(x->flags & AST_F_IF_NOT_EXISTS) || !is_there(c, new.name))
 		add_others(&a, a.t->name, new.name);
 	const struct trigger *placed = place(&a, &new, ast_find(x, AST_PLACE));
-	put_sequence(m, c);
+	if (a.t->legacy)
+		put_sequence(m, c);
 	if (placed)
 		put_all(&a, placed, x);
 }

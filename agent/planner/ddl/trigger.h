@@ -1,5 +1,8 @@
 /* Plans CREATE TRIGGER.
  *
+ * From feature level 3 on, bodies are compiled by rules/program.h. The rest of this describes the
+ * format of release 0.2.0, whose order of triggers both share.
+ *
  * SQLite's triggers have statements on rows and nothing else. So an IF becomes a condition in each
  * statement, and a variable is replaced by what it was set to. What is read from tables is read
  * when MySQL would, and kept in a row of sqlite_sequence until the trigger ends: that table takes
@@ -28,6 +31,9 @@ struct trigger {
 	const struct ast *body; /* a statement */
 	struct slice sql;	/* the text that its places are in */
 	bool sets;		/* it has SET NEW.a */
+	/* Format 2: it is a program (rules/program.h) with these settings of its creator. */
+	bool compiled, lax;
+	uint16_t collation;
 };
 
 /* Reads a trigger's definition by MySQL's text in it. false: it has none. */
@@ -40,9 +46,9 @@ const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct 
  * the meantime, which no value of its type is. */
 bool trigger_keeps_null(const struct my_column *c);
 
-/* Makes the triggers of a table that was renamed again: they name it. */
-void trigger_renamed(struct emit *m, const struct catalog *c, struct slice was,
-		     const struct my_table *t);
+/* Compiles the triggers again that depend on a new, altered or renamed table. */
+void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
+		     bool renamed);
 
 /* Writes the statements between BEGIN and END. `stored`: the columns that others have set
  * before; NULL: none. */

@@ -90,7 +90,7 @@ static bool look(struct checking *c)
 
 bool check_needed(struct emit *m, const struct my_table *t)
 {
-	return look(&(struct checking){.m = m, .t = t});
+	return t->legacy && look(&(struct checking){.m = m, .t = t});
 }
 
 void check_put(struct emit *m, const struct my_table *t, size_t at)

@@ -1,5 +1,5 @@
-/* CHECKs with functions that SQLite lacks. The stored table does not have them, so they are
- * evaluated with the new values of a row, where MySQL's clients write it. */
+/* In tables of format 1, CHECKs with functions that SQLite lacks. The stored table does not have
+ * them, so they are evaluated with the new values of a row, where MySQL's clients write it. */
 #ifndef DROVER_AGENT_PLANNER_DML_ENFORCE_H
 #define DROVER_AGENT_PLANNER_DML_ENFORCE_H
 

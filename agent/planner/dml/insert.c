@@ -6,6 +6,7 @@
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/query/spelling.h"
+#include "agent/planner/rules/rules.h"
 
 #include <string.h>
 
@@ -145,6 +146,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 	m->alone =
 		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));
 	m->d->counts = true;
+	in.rules = rules_apply(m, in.table, W_INSERT);
+	in.wrapped = in.rules || m->stored;
 	insert_choose_columns(m, &in);
 	if (spelling_checks(in.table))
 		in.spelled = emit_memory(m, in.table->columns_n * sizeof *in.spelled);
@@ -157,14 +160,23 @@ void plan_insert(struct emit *m, const struct ast *x)
 	in.deletes = replace_deletes(m, c, &in);
 	size_t start = m->out->len;
 	insert_begin(m, &in);
+	size_t source = m->out->len;
 	if (checks)
 		insert_name_rows(m, &in);
-	size_t source = m->out->len;
 	put_source(m, &in);
 	if (checks)
 		put_parents(m, &in);
+	if (m->guard.n) {
+		/* LIMIT 0 evaluates nothing. */
+		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 LIMIT iif(");
+		emit_slice(m, m->guard);
+		emit_put(m, ",-1,0)");
+	}
+	size_t length = m->out->len - source;
 	if (in.deletes)
 		delete_first(m, &in, start, source);
+	if (in.rules && emit_ok(m))
+		rules_insert(m, &in, m->out->len - length);
 	if (ast_find(x, AST_UPSERT))
 		upsert_put(m, x, in.table, in.source);
 	returning_put(m, x, table);

@@ -24,6 +24,8 @@ struct insert {
 	uint32_t late_n;	    /* the last of `columns`: their defaults name other columns */
 	const bool *given;	    /* columns that a trigger sets; NULL: none */
 	bool checks;		    /* enforce.c */
+	bool rules;		    /* rules/rules.h */
+	bool wrapped;		    /* its rows go through another query */
 	bool deletes;		    /* insert_replace.c */
 	bool closes_up;		    /* rows that stay out leave their numbers to the next ones */
 	uint32_t before;	    /* rows in the statements before this one */
@@ -41,6 +43,8 @@ void insert_choose_columns(struct emit *m, struct insert *in);
 void insert_put_columns(struct emit *m, const struct insert *in);
 /* The place of a column among SQLite's: column1, column2 … of VALUES. 0: it is left out. */
 uint32_t insert_place_of(const struct insert *in, uint32_t column);
+/* With `rules`, all columns are written, but for those whose default only SQLite knows. */
+bool insert_writes(const struct insert *in, uint32_t column);
 bool insert_is_generated(const struct my_column *c);
 bool insert_names_columns(const struct ast *x);
 /* Does its default value depend on the row's other ones? */

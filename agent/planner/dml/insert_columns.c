@@ -76,7 +76,7 @@ static bool defaults_itself(const struct my_column *c)
 	if (c->flags & (MY_AUTO_INCREMENT | MY_FREE) || insert_is_generated(c))
 		return true;
 	if (c->flags & MY_DEFAULT_IS_SQL)
-		return c->value.n >= sizeof now - 1 &&
+		return c->type.legacy && c->value.n >= sizeof now - 1 &&
 		       strncasecmp((const char *)c->value.p, now, sizeof now - 1) == 0;
 	return c->flags & MY_HAS_DEFAULT ? c->value.p || !(c->flags & MY_NOT_NULL)
 					 : !(c->flags & MY_NOT_NULL);
@@ -96,7 +96,7 @@ bool insert_is_late(struct emit *m, const struct my_column *c)
 {
 	struct slice sql;
 
-	if (!(c->flags & MY_DEFAULT_IS_SQL) || defaults_itself(c))
+	if (!(c->flags & MY_DEFAULT_IS_SQL) || define_is_now(c) || defaults_itself(c))
 		return false;
 	const struct ast *x = define_parse_expression(m, c->value, &sql);
 	return x && insert_names_columns(x);
@@ -154,13 +154,18 @@ static void add_defaults(struct emit *m, struct insert *in)
 	}
 }
 
+bool insert_writes(const struct insert *in, uint32_t column)
+{
+	return !in->table->columns[column].sqlite.p || insert_place_of(in, column);
+}
+
 void insert_put_columns(struct emit *m, const struct insert *in)
 {
 	const char *between = "(";
 
-	for (uint32_t i = 0; i < in->columns_n; i++) {
-		const struct my_column *c = &in->table->columns[in->columns[i]];
-		if (insert_is_generated(c))
+	for (uint32_t i = 0; i < (in->rules ? in->table->columns_n : in->columns_n); i++) {
+		const struct my_column *c = &in->table->columns[in->rules ? i : in->columns[i]];
+		if (in->rules ? !insert_writes(in, i) : insert_is_generated(c))
 			continue;
 		emit_put(m, between);
 		emit_name(m, c->name);

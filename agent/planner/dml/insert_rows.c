@@ -189,8 +189,8 @@ static bool calculates(const struct ast *row)
 
 static bool may_divide(const struct insert *in)
 {
-	return !in->deletes && !ast_find(in->x, AST_UPSERT) && !ast_find(in->x, AST_RETURNING) &&
-	       !plan_params(in->x);
+	return !in->deletes && !in->wrapped && !ast_find(in->x, AST_UPSERT) &&
+	       !ast_find(in->x, AST_RETURNING) && !plan_params(in->x);
 }
 
 /* SQLite compares each constant expression of a statement with all others. So that many rows with
@@ -273,10 +273,10 @@ bool insert_closes_up(const struct emit *m, const struct insert *in, const struc
 {
 	uint32_t numbered = my_table_numbered(in->table);
 
-	if (m->plain || numbered == UINT32_MAX || define_rowid(in->table) != numbered || checks ||
-	    !rows || !rows->first || !rows->first->next || in->x->word != W_INSERT ||
-	    ast_find(in->x, AST_RETURNING) || in->columns_n == 0 ||
-	    !(in->x->flags & AST_F_IGNORE || ast_find(in->x, AST_UPSERT)))
+	if (m->plain || in->wrapped || numbered == UINT32_MAX ||
+	    define_rowid(in->table) != numbered || checks || !rows || !rows->first ||
+	    !rows->first->next || in->x->word != W_INSERT || ast_find(in->x, AST_RETURNING) ||
+	    in->columns_n == 0 || !(in->x->flags & AST_F_IGNORE || ast_find(in->x, AST_UPSERT)))
 		return false;
 	for (const struct ast *row = rows->first; row; row = row->next)
 		if (!is_numbered_row(m, in, row))

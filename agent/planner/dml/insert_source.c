@@ -125,7 +125,7 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
 		if (c->tables[i].table.is_view && !c->tables[i].ours &&
 		    has_table(query, c->tables[i].table.name))
 			return false;
-	return c && !has_table(query, in->table->name);
+	return c && !in->rules && !has_table(query, in->table->name);
 }
 
 static struct scope_column carried(struct emit *m, const struct insert *in,

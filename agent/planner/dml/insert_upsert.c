@@ -4,6 +4,7 @@
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/rules/rules.h"
 
 static uint32_t unique_keys(const struct my_table *t)
 {
@@ -12,6 +13,14 @@ static uint32_t unique_keys(const struct my_table *t)
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		n += my_key_is_unique(&t->keys[i]);
 	return n;
+}
+
+static bool has_rowid(const struct my_table *t, const struct my_key *key)
+{
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column == define_rowid(t))
+			return true;
+	return false;
 }
 
 struct slice upsert_excluded(struct emit *m, const struct my_column *column)
@@ -87,7 +96,7 @@ void upsert_put(struct emit *m, const struct ast *insert, const struct my_table 
 	m->scope = NULL;
 	m->inserted = NULL;
 	size_t at = m->out->len;
-	changed_put(m, &row);
+	(rules_apply(m, t, W_UPDATE) ? rules_update : changed_put)(m, &row);
 	if (!emit_ok(m) || !buf_ok(m->out))
 		return;
 	assignments = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
@@ -95,6 +104,9 @@ void upsert_put(struct emit *m, const struct ast *insert, const struct my_table 
 	/* The last one has no target, and so is for all that is left. */
 	for (uint32_t i = 0, left = unique_keys(t); i < t->keys_n && left > 1; i++) {
 		if (!my_key_is_unique(&t->keys[i]))
+			continue;
+		/* SQLite cannot name such a key, and the rowid alone finds the same row. */
+		if (t->keys[i].parts_n > 1 && has_rowid(t, &t->keys[i]))
 			continue;
 		emit_put(m, " ON CONFLICT");
 		define_parts(m, t, &t->keys[i], define_is_collated(t, &t->keys[i]));

@@ -207,6 +207,15 @@ static bool is_stamp(const struct my_column *c)
 	return c->type.base == MY_TIMESTAMP && c->flags & MY_NOT_NULL;
 }
 
+void stored_now(struct emit *m, const struct my_column *column)
+{
+	struct typed now = {.utc = column->type.base != MY_TIMESTAMP && clock_has_zone(m)};
+	size_t at = m->out->len;
+
+	clock_now(m, column->type.scale);
+	clock_local(m, at, &now);
+}
+
 static unsigned unwanted_dates(const struct emit *m)
 {
 	const struct variables *v = m->c->session->variables;
@@ -305,6 +314,9 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 	emit_insert(m, at, "my_store(");
 	emit_put(m, ",");
 	emit_text(m, buf_slice(&type));
+	if (m->stored && !m->lax)
+		emit_printf(m, "||iif(my_setting('%s'),' ignore','')",
+			    m->locals ? "ignore" : "lax");
 	emit_put(m, ",");
 	emit_text(m, full_name(m, t, column));
 	/* SQLite calculates what names no column before it looks for rows. */
@@ -323,7 +335,7 @@ static bool is_late(struct emit *m, struct value in, bool number, const struct m
 	struct stored_fault fault = {0};
 	struct buf room;
 
-	if (!m->by_row || !m->c->session->functions || is_stamp(column))
+	if (!(m->by_row || m->stored || m->locals) || !m->c->session->functions || is_stamp(column))
 		return false;
 	if (in.type == VALUE_NULL)
 		return column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT);
@@ -389,6 +401,7 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 			clock_store(m, at);
 	} else {
 		struct typed typed = shifts ? operand_raw(m, x) : operand_write(m, x);
+		typed_unkey(m, at, &typed);
 		/* A quotient keeps the digits that it does not show. */
 		if (!typed.quotient || typed.type.base != MY_DECIMAL)
 			typed_settle(m, at, &typed);
@@ -403,6 +416,8 @@ bool stored_lax(const struct emit *m, const struct ast *statement)
 {
 	const struct variables *v = m->c->session->variables;
 
+	if (m->locals)
+		return statement->flags & AST_F_IGNORE || m->lax; /* a trigger keeps its sql_mode */
 	return statement->flags & AST_F_IGNORE ||
 	       !(plan_has_mode(v, "STRICT_") || plan_has_mode(v, "TRADITIONAL"));
 }
@@ -433,25 +448,16 @@ enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct 
 	return v.type == VALUE_NULL || (is_zero && !zero) ? IDS_NUMBERED : IDS_GIVEN;
 }
 
-/* An expression of the definition, as the client wrote it. */
 static void put_expression(struct emit *m, const struct my_table *t, const struct my_column *column)
 {
-	struct parse_options o = {.version = LEXER_VERSION, .modes = m->modes};
-	size_t n = column->value.n, at = 0;
-	uint8_t *text = emit_memory(m, n + 7);
-	struct ast *x;
+	struct slice outer = m->sql;
+	const struct ast *x = define_parse_expression(m, column->value, &m->sql);
 
-	if (!text)
-		return;
-	memcpy(mempcpy(text, "SELECT ", 7), column->value.p, n);
-	int rc = parse_statement(slice_of(text, n + 7), &o, &at, m->memory, &x, m->e);
-	const struct ast *items = rc == 1 ? ast_find(x, AST_ITEMS) : NULL;
-	if (!items || !items->first)
-		m->rc = rc < 0 ? rc
-			       : err_set(m->e, ERR_CORRUPT,
-					 "a stored default value cannot be parsed");
-	else
-		emit_stored(m, items->first, t, column, 0);
+	if (x)
+		emit_stored(m, x, t, column, 0);
+	else if (emit_ok(m))
+		m->rc = err_set(m->e, ERR_CORRUPT, "a stored default value cannot be parsed");
+	m->sql = outer;
 }
 
 bool emit_default(struct emit *m, const struct my_table *t, const struct my_column *column)
@@ -461,7 +467,10 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 	if (column->flags & MY_AUTO_INCREMENT) {
 		emit_put(m, "NULL");
 	} else if (column->flags & MY_HAS_DEFAULT && column->value.p) {
-		if (column->flags & MY_DEFAULT_IS_SQL)
+		if (define_is_now(column) && !m->plain &&
+		    (column->type.base == MY_DATETIME || column->type.base == MY_TIMESTAMP))
+			stored_now(m, column);
+		else if (column->flags & MY_DEFAULT_IS_SQL)
 			put_expression(m, t, column);
 		else if (column->type.base == MY_BIT)
 			define_default(m, column); /* its text would be bytes */

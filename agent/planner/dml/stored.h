@@ -22,4 +22,7 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 /* Values that do not fit are cut: with IGNORE, or without strict sql_mode. */
 bool stored_lax(const struct emit *m, const struct ast *statement);
 
+/* The current time as the column stores it. */
+void stored_now(struct emit *m, const struct my_column *column);
+
 #endif

@@ -6,9 +6,16 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/first.h"
+#include "agent/planner/rules/rules.h"
 
-static bool is_joined(struct emit *m, const struct ast *from)
+static bool is_joined(struct emit *m, const struct ast *x)
 {
+	const struct ast *from = ast_find(x, AST_FROM);
+
+	/* SQLite's triggers have these only in a subquery. */
+	if (m->stored &&
+	    (ast_find(from->first, AST_ALIAS) || ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT)))
+		return true;
 	if (from->first->next || from->first->kind != AST_TABLE)
 		return true;
 	const struct catalog *c = emit_catalog(m, from->first);
@@ -29,6 +36,19 @@ static struct slice put_table(struct emit *m, const struct my_table *t, const st
 	return alias->text;
 }
 
+void update_put_guard(struct emit *m, size_t at)
+{
+	if (!m->guard.n)
+		return;
+	struct slice condition = emit_take(m, at);
+	/* In a subquery, SQLite tests it once, before it looks for rows. */
+	emit_put(m, condition.n ? "(SELECT " : " WHERE (SELECT ");
+	emit_slice(m, m->guard);
+	emit_put(m, condition.n ? ") AND (" : "");
+	emit_slice(m, condition);
+	emit_put(m, ")");
+}
+
 /* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
 static void put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
 {
@@ -38,10 +58,12 @@ static void put_conditions(struct emit *m, const struct ast *x, struct scope *sc
 	scope->clause = "where clause";
 	struct first first = first_of_change(m, scope, x);
 	emit_put(m, where || first.key.table ? " WHERE " : "");
+	size_t at = m->out->len;
 	if (first.key.table)
 		first_write(m, scope, &first, where);
 	else if (where)
 		range_where(m, scope, where->first);
+	update_put_guard(m, at);
 	scope->clause = "order clause";
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		emit_put(m, by == order->first ? " ORDER BY " : ",");
@@ -129,7 +151,7 @@ void plan_update(struct emit *m, const struct ast *x)
 	struct changed row;
 	struct scope scope = {.tables = &row.scope, .clause = "SET"};
 
-	if (is_joined(m, from)) {
+	if (is_joined(m, x)) {
 		joined_update(m, x);
 		return;
 	}
@@ -153,12 +175,15 @@ void plan_update(struct emit *m, const struct ast *x)
 	if (spelling_checks(&t->table))
 		spelling_row(m, &t->table, row.values, row.scope.name);
 	uint32_t shifted = m->plain ? UINT32_MAX : shift_column(&row, x);
+	bool rules = rules_apply(m, &t->table, W_UPDATE);
+	if (rules && shifted != UINT32_MAX && t->table.columns[shifted].flags & MY_NOW_ON_UPDATE)
+		shifted = UINT32_MAX;
 	if (shifted != UINT32_MAX)
 		shift_begin(m, &row, shifted, x);
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	struct slice name = put_table(m, &t->table, from->first);
 	emit_put(m, " SET ");
-	changed_put(m, &row);
+	(rules && shifted == UINT32_MAX ? rules_update : changed_put)(m, &row);
 	m->d->parents = keeps_parents(&row);
 	/* Conditions see the row as it was. */
 	scope.tables = scope_of_table(m, t, name);
@@ -174,7 +199,7 @@ void plan_delete(struct emit *m, const struct ast *x)
 	const struct ast *from = ast_find(x, AST_FROM);
 	struct scope scope = {.tables = NULL};
 
-	if (is_joined(m, from) || ast_find(x, AST_TARGETS)) {
+	if (is_joined(m, x) || ast_find(x, AST_TARGETS)) {
 		joined_delete(m, x);
 		return;
 	}

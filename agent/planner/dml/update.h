@@ -7,6 +7,9 @@
 void plan_update(struct emit *m, const struct ast *x);
 void plan_delete(struct emit *m, const struct ast *x);
 
+/* Adds m->guard to the condition that began at `at`, or writes it as one. */
+void update_put_guard(struct emit *m, size_t at);
+
 /* --- update_joined.c --- */
 void joined_update(struct emit *m, const struct ast *x);
 void joined_delete(struct emit *m, const struct ast *x);

@@ -65,10 +65,11 @@ static void put_from(struct emit *m, const struct ast *x, struct scope *scope)
 	emit_from(m, ast_find(x, AST_FROM), scope);
 	m->view_rows = false;
 	m->scope = scope;
-	if (where) {
-		emit_put(m, " WHERE ");
+	emit_put(m, where ? " WHERE " : "");
+	size_t at = m->out->len;
+	if (where)
 		range_where(m, scope, where->first);
-	}
+	update_put_guard(m, at);
 
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
 		scope->clause = "order clause";

@@ -82,11 +82,21 @@ static struct typed put_account(struct emit *m, const char *account)
 	return put_text(m, text);
 }
 
+/* In a trigger. Other protocols have an empty name and the number 0. */
+static struct typed put_writer(struct emit *m, bool connection)
+{
+	emit_put(m, connection ? "ifnull(0+my_setting('user connection'),0)"
+			       : "ifnull(my_setting('user'),'')");
+	return typed_of(connection ? MY_BIGINT : MY_VARCHAR);
+}
+
 bool session_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct plan_session *s = m->c->session;
 
-	if (call_is(x, "DATABASE SCHEMA"))
+	if (m->stored && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID"))
+		*ret = put_writer(m, call_is(x, "CONNECTION_ID"));
+	else if (call_is(x, "DATABASE SCHEMA"))
 		*ret = put_text(m, s->database);
 	else if (call_is(x, "CURRENT_USER") && s->account)
 		*ret = put_account(m, s->account);

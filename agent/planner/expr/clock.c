@@ -34,13 +34,26 @@ struct slice clock_zone(const struct emit *m)
 	return v.s;
 }
 
+bool clock_has_zone(const struct emit *m)
+{
+	return m->stored || clock_zone(m).n;
+}
+
+static void put_zone(struct emit *m)
+{
+	if (m->stored)
+		emit_put(m, "ifnull(my_setting('time_zone'),'+00:00')");
+	else
+		emit_text(m, clock_zone(m));
+}
+
 void clock_local(struct emit *m, size_t at, struct typed *t)
 {
 	if (!t->utc)
 		return;
 	emit_insert(m, at, "my_shift_tz(");
 	emit_put(m, ",'+00:00',");
-	emit_text(m, clock_zone(m));
+	put_zone(m);
 	emit_put(m, ")");
 	t->utc = t->plain = false;
 }
@@ -49,20 +62,20 @@ void clock_utc(struct emit *m, size_t at)
 {
 	emit_insert(m, at, "my_convert_tz(");
 	emit_put(m, ",");
-	emit_text(m, clock_zone(m));
+	put_zone(m);
 	emit_put(m, ",'+00:00')");
 }
 
 bool clock_shifts(const struct emit *m, const struct my_column *to)
 {
-	return to->type.base == MY_TIMESTAMP && clock_zone(m).n > 0;
+	return to->type.base == MY_TIMESTAMP && clock_has_zone(m);
 }
 
 void clock_store(struct emit *m, size_t at)
 {
 	emit_insert(m, at, "my_shift_tz(");
 	emit_put(m, ",");
-	emit_text(m, clock_zone(m));
+	put_zone(m);
 	emit_put(m, ",'+00:00')");
 }
 
@@ -79,13 +92,32 @@ static double stopped(const struct emit *m)
 				      : 0;
 }
 
-static void put_stopped(struct emit *m, double at, int digits)
+struct slice clock_stopped(struct emit *m, int digits)
 {
 	char text[MOMENT_TEXT_MAX];
-	struct moment v = moment_of_us((int64_t)(at * 1e6) + EPOCH_DAYS * MOMENT_DAY_US);
+	double at = stopped(m);
 
+	if (at <= 0)
+		return slice_str("");
+	struct moment v = moment_of_us((int64_t)(at * 1e6 + 0.5) + EPOCH_DAYS * MOMENT_DAY_US);
 	v.digits = digits;
-	emit_text(m, slice_of(text, moment_text(&v, text)));
+	return emit_keep(m, slice_of(text, moment_text(&v, text)));
+}
+
+void clock_now(struct emit *m, int digits)
+{
+	if (stopped(m) > 0 && !m->stored) {
+		emit_text(m, clock_stopped(m, digits));
+		return;
+	}
+	if (m->stored)
+		emit_printf(m, "ifnull(substr(my_setting('timestamp'),1,%d),",
+			    digits ? 20 + digits : 19);
+	if (digits)
+		emit_printf(m, "my_now(%d)", digits);
+	else
+		emit_put(m, "CURRENT_TIMESTAMP");
+	emit_put(m, m->stored ? ")" : "");
 }
 
 /* NOW([digits]) and its other names. SQLite's own stay the same within a statement. */
@@ -93,9 +125,8 @@ static struct typed now(struct emit *m, const struct ast *x)
 {
 	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE");
 	bool time = call_is(x, "CURTIME CURRENT_TIME UTC_TIME");
-	bool utc = call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") || !clock_zone(m).n;
+	bool utc = call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") || !clock_has_zone(m);
 	int64_t digits = x->first ? number_read_int(x->first->text) : 0;
-	double stands = stopped(m);
 	struct typed t = typed_of(date ? MY_DATE : time ? MY_TIME : MY_DATETIME);
 	size_t at = m->out->len;
 
@@ -106,17 +137,14 @@ static struct typed now(struct emit *m, const struct ast *x)
 		return t;
 	}
 	t.type.scale = (uint8_t)digits;
-	if (stands > 0)
-		put_stopped(m, stands, (int)digits);
-	else if (digits > 0)
-		emit_printf(m, "my_now(%d)", (int)digits);
-	else
-		emit_put(m, utc && date	  ? "CURRENT_DATE"
-			    : utc && time ? "CURRENT_TIME"
-					  : "CURRENT_TIMESTAMP");
+	if ((date || time) && utc && !digits && !m->stored && stopped(m) <= 0) {
+		emit_put(m, date ? "CURRENT_DATE" : "CURRENT_TIME");
+		return t;
+	}
+	clock_now(m, (int)digits);
 	t.utc = !utc;
 	clock_local(m, at, &t);
-	if ((date || time) && (!utc || stands > 0 || digits > 0)) {
+	if (date || time) {
 		emit_insert(m, at, date ? "my_date(" : "my_time(");
 		emit_put(m, ")");
 	}
@@ -164,7 +192,7 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
 	if (digits > 0 && my_type_number(a.type) && a.type.scale != MY_SCALE_NONE)
 		argument_show_digits(m, at, &t, digits);
-	t.utc = clock_zone(m).n > 0;
+	t.utc = clock_has_zone(m);
 	clock_local(m, at, &t);
 	if (!format)
 		return t;
@@ -178,20 +206,17 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 /* UNIX_TIMESTAMP([x]) */
 static struct typed to_unix(struct emit *m, const struct ast *x)
 {
-	double stands = stopped(m);
-
-	if (!x->first && stands > 0)
-		emit_printf(m, "%lld", (long long)stands);
-	else if (!x->first)
-		emit_put(m, "unix_timestamp()");
-	if (!x->first)
-		return typed_of(MY_BIGINT);
 	emit_put(m, "my_unix_timestamp(");
+	if (!x->first) {
+		clock_now(m, 0);
+		emit_put(m, ")");
+		return typed_of(MY_BIGINT);
+	}
 	size_t at = m->out->len;
 	struct typed a = operand_raw(m, x->first);
 	clock_date(m, at, &a);
 	clock_sure(m, at, a);
-	if (!a.utc && clock_zone(m).n)
+	if (!a.utc && clock_has_zone(m))
 		clock_utc(m, at);
 	/* A TIMESTAMP of zeros is second 0. */
 	emit_put(m, a.type.base == MY_TIMESTAMP ? ",1)" : ")");

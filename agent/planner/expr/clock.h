@@ -8,6 +8,12 @@
 
 /* Empty: UTC. */
 struct slice clock_zone(const struct emit *m);
+/* May it be another one than UTC? What is stored has the zone of each write. */
+bool clock_has_zone(const struct emit *m);
+/* The time at which the clock stands, in UTC. Empty: it runs. */
+struct slice clock_stopped(struct emit *m, int digits);
+/* Writes the current time in UTC. */
+void clock_now(struct emit *m, int digits);
 /* Converts a TIMESTAMP to the session's zone, and other dates and times to UTC. */
 void clock_local(struct emit *m, size_t at, struct typed *t);
 void clock_utc(struct emit *m, size_t at);

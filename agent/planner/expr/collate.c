@@ -31,7 +31,8 @@ struct typed collate_text(const struct emit *m)
 	/* A view has the same rows for every session. What is made of an older table's columns has
 	 * no type by which its collation could go first. */
 	if (!m->plain && !m->views && !m->older)
-		t.type.collation = m->c->session->variables->collation;
+		t.type.collation =
+			m->collation ? m->collation : m->c->session->variables->collation;
 	t.type.legacy = emit_is_legacy(m);
 	return t;
 }

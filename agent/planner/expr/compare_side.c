@@ -291,7 +291,7 @@ static bool literal(struct emit *m, const struct ast *x, struct typed with)
 		literal_number(m, x->text);
 		return true;
 	case AS_MOMENTS:
-		return literal_moment(m, x, with);
+		return !(m->stored && with.utc) && literal_moment(m, x, with);
 	case AS_BYTES:
 		if (x->kind == AST_TEXT)
 			emit_blob(m, x->text);

@@ -17,6 +17,7 @@
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/text.h"
+#include "agent/planner/rules/hidden.h"
 
 #include <string.h>
 
@@ -228,7 +229,7 @@ static struct typed table_column(struct emit *m, const struct scope_table *table
 	t.table = table;
 	t.coercion = c->inner && c->inner->coercible ? 4 : 2;
 	/* A view, or a query within, has told it in the session's zone already. */
-	t.utc = t.type.base == MY_TIMESTAMP && !c->inner && !is_view && clock_zone(m).n > 0;
+	t.utc = t.type.base == MY_TIMESTAMP && !c->inner && !is_view && clock_has_zone(m);
 	t.quotient = c->inner && c->inner->quotient;
 	t.keyed = c->column && !is_view && !(c->flags & MY_FREE) && !m->plain &&
 		  typed_key(m, at, c->type);
@@ -494,7 +495,7 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 struct typed operand_raw(struct emit *m, const struct ast *x)
 {
 	unsigned before = m->nullable;
-	struct typed t = by_kind(m, x);
+	struct typed t = by_kind(m, hidden_for(m, x));
 
 	/* A condition is NULL only if one of its operands is. */
 	if (x->kind == AST_OP && x->word != W_MEMBER && t.truth && m->nullable == before)

@@ -135,7 +135,7 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 	char database[SQL_NAMESPACE_MAX];
 	uint32_t given_n = 0, wanted_n = 0;
 
-	if (!in.n || in.n >= sizeof database || m->plain)
+	if (!in.n || in.n >= sizeof database || m->plain || m->stored)
 		return false;
 	snprintf(database, sizeof database, "%.*s", (int)in.n, (const char *)in.p);
 	uint64_t schema = m->d->schema;

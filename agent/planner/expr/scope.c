@@ -49,6 +49,7 @@ struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t
 	for (uint32_t i = 0; i < table->columns_n; i++) {
 		columns[i] = scope_column_of(table, &table->columns[i]);
 		m->older |= columns[i].flags & MY_FREE;
+		m->has_hidden |= my_column_is_hidden(&table->columns[i]);
 	}
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 	*s = (struct scope_table){.name = alias.n ? alias : table->name,
@@ -383,6 +384,22 @@ static void unknown(struct emit *m, const struct ast *column)
 		  (int)column->text.n, (const char *)column->text.p, clause);
 }
 
+const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
+				       const struct scope_table **ret_table)
+{
+	for (const struct scope_table *t = m->views ? NULL : m->locals; t; t = t->next) {
+		if (!scope_same_name(t->name, name->first ? name->first->text : slice_str("")))
+			continue;
+		for (uint32_t i = 0; i < t->columns_n; i++) {
+			if (scope_same_name(t->columns[i].name, name->text)) {
+				*ret_table = t;
+				return &t->columns[i];
+			}
+		}
+	}
+	return NULL;
+}
+
 const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 				      const struct scope_table **ret_table,
 				      const struct scope_item **ret_item)
@@ -391,6 +408,9 @@ const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 
 	*ret_table = NULL;
 	*ret_item = NULL;
+	const struct scope_column *local = scope_local(m, column, ret_table);
+	if (local)
+		return local;
 	for (const struct scope *s = m->scope; s && emit_ok(m); s = s->outer) {
 		if (s->items_first && !qualified && !is_having_key(s, column))
 			*ret_item = find_item(m, s, column);

@@ -74,6 +74,9 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 /* For a subquery in FROM. */
 struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *columns,
 				     struct slice alias);
+/* A trigger's variable, or a column of NEW or OLD; NULL: it is none. */
+const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
+				       const struct scope_table **ret_table);
 /* A column of this query's tables; NULL: it is none. */
 const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 					const struct ast *column,

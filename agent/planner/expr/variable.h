@@ -18,4 +18,7 @@ bool assigned_within(const struct ast *x);
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret);
 struct typed assigned_write(struct emit *m, const struct ast *x);
 
+/* The name by which triggers find the variable in this place. */
+struct slice assigned_name(struct emit *m, uint32_t place);
+
 #endif

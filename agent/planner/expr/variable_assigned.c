@@ -5,6 +5,10 @@
  * one behind it tells the session the new ones. */
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/ddl/trigger.h"
+#include "common/mysql/letters.h"
+
+#include <stdio.h>
 
 struct assigned {
 	const struct ast *variable; /* or a call of LAST_INSERT_ID */
@@ -61,26 +65,87 @@ static uint32_t place_of(const struct emit *m, const struct ast *x)
 	return UINT32_MAX;
 }
 
+static struct slice name_of(struct emit *m, const struct ast *variable)
+{
+	size_t at = m->out->len;
+
+	emit_put(m, is_id(variable) ? "" : "@");
+	letters_lower(variable->text, m->out);
+	return emit_take(m, at);
+}
+
+struct slice assigned_name(struct emit *m, uint32_t place)
+{
+	return name_of(m, m->assigned[place].variable);
+}
+
+static void add(struct emit *m, const struct ast *target)
+{
+	if (place_of(m, target) != UINT32_MAX)
+		return;
+	if (m->assigned_n == ASSIGNED_MAX) {
+		m->rc = err_set(m->e, ERR_LIMIT, "a statement can assign at most %d variables",
+				ASSIGNED_MAX);
+		return;
+	}
+	m->assigned[m->assigned_n].variable = target;
+	m->assigned[m->assigned_n++].after = typed_of(MY_NULL);
+}
+
 static void find(struct emit *m, const struct ast *x)
 {
 	const struct ast *target = target_of(x);
 
-	if (target && !(is_id(target) && !is_statement_of_ids(m)) &&
-	    place_of(m, target) == UINT32_MAX) {
-		if (m->assigned_n == ASSIGNED_MAX) {
-			m->rc = err_set(m->e, ERR_LIMIT,
-					"a statement can assign at most %d variables",
-					ASSIGNED_MAX);
-			return;
-		}
-		m->assigned[m->assigned_n].variable = target;
-		m->assigned[m->assigned_n++].after = typed_of(MY_NULL);
-	}
+	if (target && !(is_id(target) && !is_statement_of_ids(m)))
+		add(m, target);
 	for (const struct ast *child = x->first; child && emit_ok(m); child = child->next) {
 		const struct ast *part = expression_of(x, child);
 		if (part)
 			find(m, part);
 	}
+}
+
+/* Adds the variables of all triggers that x may fire, directly or through others. */
+static void find_fired(struct emit *m, const struct catalog *c, const struct ast *x, bool *seen,
+		       bool within)
+{
+	struct trigger trigger;
+
+	if (within && x->kind == AST_VARIABLE)
+		add(m, x);
+	if (x->kind == AST_TABLE) {
+		const struct catalog_table *t = catalog_table(c, x->text);
+		for (uint32_t i = 0; t && i < c->triggers_n; i++) {
+			if (seen[i] ||
+			    !(t->table.is_view || scope_same_name(c->triggers[i].table, x->text)))
+				continue;
+			seen[i] = true;
+			if (trigger_read(m, &c->triggers[i], &trigger))
+				find_fired(m, c, trigger.body, seen, true);
+		}
+	}
+	for (x = x->first; x && emit_ok(m); x = x->next)
+		find_fired(m, c, x, seen, within);
+}
+
+/* The database of a write, if its triggers have variables. */
+static const struct catalog *with_variables(struct emit *m, const struct ast *x)
+{
+	const struct ast *table =
+		m->d->kind == PLAN_WRITE ? ast_find(x, x->kind == AST_INSERT ? AST_TABLE : AST_FROM)
+					 : NULL;
+	char database[SQL_NAMESPACE_MAX];
+
+	while (table && table->kind != AST_TABLE)
+		table = table->first;
+	const struct ast *of = table ? ast_find(table, AST_QUALIFIER) : NULL;
+	if (of)
+		snprintf(database, sizeof database, "%.*s", (int)of->text.n,
+			 (const char *)of->text.p);
+	const char *name = of ? database : m->c->session->database;
+	const struct catalog *c =
+		table && name[0] && !emit_is_legacy(m) ? m->c->catalog(m->c->ctx, name) : NULL;
+	return c && c->reads_variables ? c : NULL;
 }
 
 /* Each statement of a request is given all parameters. */
@@ -95,11 +160,17 @@ static void end(struct emit *m, const struct ast *x)
 
 void assigned_begin(struct emit *m, const struct ast *x)
 {
-	if (!assigned_within(x))
+	const struct catalog *c = with_variables(m, x);
+	bool *seen = c ? emit_memory(m, c->triggers_n) : NULL;
+
+	if (!c && !assigned_within(x))
 		return;
 	m->assigned = emit_memory(m, ASSIGNED_MAX * sizeof *m->assigned);
-	if (m->assigned)
-		find(m, x);
+	if (!m->assigned)
+		return;
+	find(m, x);
+	if (seen)
+		find_fired(m, c, x, seen, false);
 	uint32_t n = m->assigned_n;
 	m->assigned_n = 0; /* these are the session's values */
 	for (uint32_t i = 0; i < n && emit_ok(m); i++) {
@@ -135,10 +206,25 @@ void assigned_end(struct emit *m, const struct ast *x)
 	d->fleeting = true;
 }
 
+/* Reads the variable, or assigns `value`. */
+static struct typed in_trigger(struct emit *m, const struct ast *variable, const struct ast *value)
+{
+	emit_put(m, "my_variable(");
+	emit_text(m, name_of(m, variable));
+	emit_put(m, value ? "," : "");
+	struct typed t = value ? typed_result(emit_value(m, value)) : typed_of(MY_UNKNOWN);
+	emit_put(m, ")");
+	return t;
+}
+
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	uint32_t i = place_of(m, x);
 
+	if (m->locals) {
+		*ret = in_trigger(m, x, NULL);
+		return true;
+	}
 	if (i == UINT32_MAX)
 		return false;
 	/* As in MySQL, a variable's type is that of its value before the statement. */
@@ -157,6 +243,8 @@ struct typed assigned_write(struct emit *m, const struct ast *x)
 	const struct ast *target = target_of(x);
 	uint32_t i = target ? place_of(m, target) : UINT32_MAX;
 
+	if (m->locals && target)
+		return in_trigger(m, target, target->next);
 	if (i == UINT32_MAX) {
 		emit_uncovered(m);
 		return typed_of(MY_UNKNOWN);

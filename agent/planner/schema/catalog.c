@@ -52,12 +52,19 @@ static void take_defaults(struct catalog *c, struct slice sql)
 		c->collation = found->id;
 }
 
+static bool contains(struct slice sql, const char *text)
+{
+	return sql.n && memmem(sql.p, sql.n, text, strlen(text));
+}
+
 static int add(struct catalog *c, const struct part *p, struct err *e)
 {
 	struct catalog_table t = p->t;
 	struct slice name = t.table.name;
 
 	if (slice_eq(p->kind, slice_str("trigger"))) {
+		c->reads_user |= contains(t.sql, "my_setting('user");
+		c->reads_variables |= contains(t.sql, "my_variable('");
 		c->triggers[c->triggers_n++] = (struct catalog_trigger){name, p->names[0], t.sql};
 		return 0;
 	}
@@ -139,6 +146,11 @@ static int by_name(const void *a, const void *b)
 	return order ? order : (x->n > y->n) - (x->n < y->n);
 }
 
+void catalog_sort(struct catalog *c)
+{
+	qsort(c->tables, c->tables_n, sizeof *c->tables, by_name);
+}
+
 /* ON UPDATE CURRENT_TIMESTAMP in a table without MySQL's definition is known by the trigger
  * `table.column.touch` alone, where the table may have had another name. */
 static void take_touch(struct catalog *c, const struct catalog_trigger *trigger)
@@ -182,7 +194,7 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 		catalog_free(c);
 		return rc;
 	}
-	qsort(c->tables, c->tables_n, sizeof *c->tables, by_name);
+	catalog_sort(c);
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		take_touch(c, &c->triggers[i]);
 	for (uint32_t i = 0; i < c->routines_n; i++)

@@ -48,8 +48,9 @@ struct catalog {
 	uint32_t indexes_n;
 	struct definition *routines; /* sorted as the tables are */
 	uint32_t routines_n;
-	uint16_t collation; /* of tables that are made without one */
-	bool partial;	    /* there are more than an answer may have */
+	uint16_t collation;		  /* of tables that are made without one */
+	bool reads_user, reads_variables; /* a trigger has USER() or CONNECTION_ID(); or @a */
+	bool partial;			  /* there are more than an answer may have */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 };
@@ -110,5 +111,8 @@ const struct definition *catalog_routine(const struct catalog *c, enum word word
 					 struct slice name);
 /* Where a table of this name is: the catalog itself, or that of the temporary ones. */
 const struct catalog *catalog_with(const struct catalog *c, struct slice name);
+
+/* Sorts the tables, after a change by hand. */
+void catalog_sort(struct catalog *c);
 
 #endif

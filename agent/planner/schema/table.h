@@ -167,4 +167,13 @@ int table_rename(struct my_table *t, struct slice name, struct ast_memory *memor
 
 void my_table_set_legacy(struct my_table *t, bool legacy);
 
+/* Removes a column, and the keys that have it. */
+void my_table_forget_column(struct my_table *t, uint32_t column);
+
+/* The generated column behind a key on an expression. MySQL clients see only the expression. */
+#define MY_HIDDEN_PREFIX "!hidden!"
+bool my_column_is_hidden(const struct my_column *c);
+/* As my_table_print, but with the hidden columns. */
+void my_table_print_stored(const struct my_table *t, struct buf *b);
+
 #endif

@@ -24,7 +24,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 	struct buf text;
 
 	buf_init(&text, NOTE_BYTES_MAX);
-	my_table_print(t, &text);
+	my_table_print_stored(t, &text);
 	buf_printf(b, NOTE_BEGIN "%s", t->legacy ? "" : FORMAT_2);
 	for (size_t i = 0; i < text.len; i++) {
 		uint8_t c = text.data[i];
@@ -92,8 +92,7 @@ static bool listed(const struct slice *names, size_t n, struct slice name)
 	return false;
 }
 
-/* Takes a column out of the keys; those that lose their last one go. */
-static void forget_column(struct my_table *t, uint32_t column)
+void my_table_forget_column(struct my_table *t, uint32_t column)
 {
 	uint32_t keys_n = 0, foreigns_n = 0;
 
@@ -140,7 +139,7 @@ static int follow(struct my_table *t, const struct slice *names, size_t n,
 			   my_table_column(t, names[i]) == UINT32_MAX) {
 			c->name = names[i++];
 		} else {
-			forget_column(t, (uint32_t)i);
+			my_table_forget_column(t, (uint32_t)i);
 		}
 	}
 	if (i == n)

@@ -60,6 +60,7 @@ static void put_column(struct buf *b, const struct my_table *t, const struct my_
 		put(b, " GENERATED ALWAYS AS (");
 		put_slice(b, c->generated);
 		put(b, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");
+		put(b, c->flags & MY_NOT_NULL && !t->legacy ? " NOT NULL" : "");
 	} else if (c->flags & MY_NOT_NULL) {
 		put(b, " NOT NULL");
 	} else if (c->type.base == MY_TIMESTAMP) {
@@ -90,7 +91,13 @@ static void put_column(struct buf *b, const struct my_table *t, const struct my_
 	}
 }
 
-static void put_key(struct buf *b, const struct my_table *t, const struct my_key *key)
+bool my_column_is_hidden(const struct my_column *c)
+{
+	return c->flags & MY_INVISIBLE && c->generated.p &&
+	       slice_continues_nocase(c->name, MY_HIDDEN_PREFIX);
+}
+
+static void put_key(struct buf *b, const struct my_table *t, const struct my_key *key, bool hides)
 {
 	static const char *const kinds[] = {[MY_PRIMARY] = "PRIMARY KEY",
 					    [MY_UNIQUE] = "UNIQUE KEY ",
@@ -105,8 +112,12 @@ static void put_key(struct buf *b, const struct my_table *t, const struct my_key
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		const struct my_part *p = &key->parts[i];
 		put(b, i ? "," : "");
-		if (p->column < t->columns_n)
-			my_name_print(t->columns[p->column].name, b);
+		const struct my_column *c =
+			p->column < t->columns_n ? &t->columns[p->column] : NULL;
+		if (c && hides && my_column_is_hidden(c))
+			buf_printf(b, "(%.*s)", (int)c->generated.n, (const char *)c->generated.p);
+		else if (c)
+			my_name_print(c->name, b);
 		else
 			put_slice(b, p->expression);
 		if (p->length)
@@ -178,17 +189,19 @@ static void put_options(struct buf *b, const struct my_table *t)
 	}
 }
 
-void my_table_print(const struct my_table *t, struct buf *b)
+static void put_table(const struct my_table *t, struct buf *b, bool hides)
 {
 	put(b, "CREATE TABLE ");
 	my_name_print(t->name, b);
 	put(b, " (\n");
 	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (hides && my_column_is_hidden(&t->columns[i]))
+			continue;
 		put(b, i ? ",\n" : "");
 		put_column(b, t, &t->columns[i]);
 	}
 	for (uint32_t i = 0; i < t->keys_n; i++)
-		put_key(b, t, &t->keys[i]);
+		put_key(b, t, &t->keys[i], hides);
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
 		put(b, ",\n  ");
 		my_foreign_print(t, &t->foreigns[i], b);
@@ -201,4 +214,14 @@ void my_table_print(const struct my_table *t, struct buf *b)
 		put(b, t->checks[i].ignored ? ") /*!80016 NOT ENFORCED */" : ")");
 	}
 	put_options(b, t);
+}
+
+void my_table_print(const struct my_table *t, struct buf *b)
+{
+	put_table(t, b, true);
+}
+
+void my_table_print_stored(const struct my_table *t, struct buf *b)
+{
+	put_table(t, b, false);
 }

@@ -5,9 +5,9 @@
  * The others are older, for all clients: functions that MySQL has and SQLite
  * lacks.
  *
- * Other nodes may be older and open the same tables: definitions that are
- * stored (defaults, checks, views, triggers) must not use any of them. They may
- * return the time or random values, because drover replicates rows, not
+ * Other nodes may be older and open the same tables: stored definitions may use them only in
+ * defaults and triggers, from feature level 3 on. So a function and its arguments must never be
+ * removed. They may return the time or random values, because drover replicates rows, not
  * statements. Times are UTC, like SQLite's own CURRENT_TIMESTAMP.
  *
  * Threads: as the connection's.
@@ -84,7 +84,9 @@ int functions_register_keep(sqlite3 *db, struct err *e);
  * NULL if the table has triggers: SQLite then numbers the rows. */
 int functions_register_numbering(sqlite3 *db, struct err *e);
 /* my_variable(place, value) gives one of so many places a value, and is that value;
- * my_variable(place) is the last one. A request begins by filling the places that it uses. */
+ * my_variable(place) is the last one. A request begins by filling the places that it uses. Triggers
+ * give the name of a setting (local.h) that has the place; without one, the variable lasts for the
+ * statement. */
 #define VARIABLES_ASSIGNED_MAX 32
 int functions_register_variable(sqlite3 *db, struct err *e);
 /* Texts as a table's column spells them, for collations that ignore accents: my_spelling and

@@ -1,6 +1,7 @@
 /* The user variables that a statement of MySQL assigns while it runs: functions.h. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
+#include "agent/store/functions/local.h"
 
 #include <stdlib.h>
 
@@ -21,6 +22,11 @@ static sqlite3_value **place_of(sqlite3_context *c, sqlite3_value *i)
 {
 	struct assigned *a = sqlite3_user_data(c);
 
+	if (sqlite3_value_type(i) == SQLITE_TEXT) {
+		int place = local_number(argument_text(i, NULL));
+		return place < 0 ? local_register(argument_text(i, NULL), 0)
+				 : &a->values[place % VARIABLES_ASSIGNED_MAX];
+	}
 	return &a->values[(uint64_t)sqlite3_value_int64(i) % VARIABLES_ASSIGNED_MAX];
 }
 
@@ -37,7 +43,7 @@ static void variable(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	sqlite3_value **at = place_of(c, values[0]), *new = NULL;
 
-	if (n == 2 && !argument_null(values[1]) && !(new = sqlite3_value_dup(values[1]))) {
+	if (!at || (n == 2 && !argument_null(values[1]) && !(new = sqlite3_value_dup(values[1])))) {
 		sqlite3_result_error_nomem(c);
 		return;
 	}

@@ -1,6 +1,7 @@
 #include "agent/store/functions/zones.h"
 
 #include "common/mysql/zone_notes.h"
+#include "agent/store/functions/local.h"
 
 #include <string.h>
 
@@ -25,6 +26,7 @@ void zones_begin(struct slice sql, enum zones_mode mode)
 	while (current.cached_n)
 		zone_free(current.cached[--current.cached_n].zone);
 	current.sql = sql;
+	local_begin(sql);
 	current.mode = mode;
 }
 

@@ -18,8 +18,8 @@ enum zones_mode {
 	ZONES_WRITE, /* always */
 };
 
-/* `sql` is borrowed until the next call of either function. After zones_end() the mode is
- * ZONES_APPLY. */
+/* `sql` is borrowed until the next call of either function. It begins the statement for local.h
+ * too. After zones_end() the mode is ZONES_APPLY. */
 void zones_begin(struct slice sql, enum zones_mode mode);
 void zones_end(void);
 enum zones_mode zones_mode(void);

@@ -1,0 +1,40 @@
+/* Compiles the body of a trigger into a sequence of steps on registers
+ * (agent/store/functions/local.h).
+ *
+ * Variables and the assigned columns of NEW are registers, which hold values as a column of their
+ * type would. SQLite has no jumps, so each step has a guard: a register that says whether its
+ * branch was taken. Expressions and writes go through the same planner as a client's.
+ *
+ * With m->stored, the steps are the statements of a SQLite trigger. Otherwise they are the WHEN
+ * clauses of a CASE, which evaluates them in order; that needs a body that names no table.
+ *
+ * Loops, cursors, handlers and stored routines are rejected with error 1235.
+ */
+#ifndef DROVER_AGENT_PLANNER_RULES_PROGRAM_H
+#define DROVER_AGENT_PLANNER_RULES_PROGRAM_H
+
+#include "agent/planner/dml/assign.h"
+
+struct trigger;
+
+struct program {
+	struct emit *m;
+	struct slice frame;
+	struct changed row,
+		old;	      /* NEW and OLD. row.values has the columns that are in registers. */
+	unsigned registers_n; /* the first ones belong to the columns */
+	const struct guard *guard; /* NULL: always */
+};
+
+/* `row` and `old` are SQLite's names of the rows. Returns false without memory. */
+bool program_init(struct program *p, struct emit *m, const struct my_table *t, struct slice frame,
+		  struct slice row, struct slice old);
+/* Makes a step of the expression from `at` on. If it is true, a CASE ends with 0. */
+void program_step(struct program *p, size_t at);
+/* Assigns the stored value from `at` on to a column of NEW. */
+void program_set(struct program *p, uint32_t column, size_t at);
+void program_run(struct program *p, const struct trigger *trigger);
+/* Does it name no table? */
+bool program_is_pure(const struct ast *body);
+
+#endif

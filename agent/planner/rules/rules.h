@@ -1,0 +1,68 @@
+/* The rules of a table of format 2: CHECK constraints, generated columns, ON UPDATE
+ * CURRENT_TIMESTAMP and BEFORE triggers.
+ *
+ * Only the leader evaluates them, with the planner's expressions. To SQLite, generated columns are
+ * ordinary ones, so they are replicated, digested and backed up like any other. A table's own text
+ * needs none of drover's functions to be read.
+ *
+ * There are two ways, built from the same parts:
+ *   - A MySQL statement passes each row through the rules before it writes it (rules_inline.c), so
+ *     keys, IGNORE, upserts and RETURNING see the final row.
+ *   - For all other writes, stored triggers check the row and then correct it (rules_stored.c).
+ * They serve other protocols, updates of joins, writes by triggers, and tables whose BEFORE
+ * triggers name tables.
+ *
+ * Invariant: each rule runs in exactly one way. A statement that takes the first says so in its
+ * settings (common/mysql/session_notes.h), and the stored triggers then do nothing. Generated
+ * columns may be computed twice.
+ */
+#ifndef DROVER_AGENT_PLANNER_RULES_RULES_H
+#define DROVER_AGENT_PLANNER_RULES_RULES_H
+
+#include "agent/planner/rules/program.h"
+
+struct insert;
+
+/* --- rules.c --- */
+
+/* Parses one of the table's expressions and writes it for the program's row: as `column` stores it,
+ * or as a condition if that is NULL. */
+void rules_put(struct program *p, struct slice text, const struct my_column *column);
+/* The table's enforced checks, one after another. *at begins as 0. Returns false after the last. */
+bool rules_next_check(const struct my_table *t, uint32_t *at, struct my_check *ret);
+/* SQLite's message for a check that fails, as a string. */
+void rules_put_failure(struct emit *m, const struct my_check *check);
+/* From now on, the program's generated columns stand for their expressions. */
+void rules_expand(struct program *p);
+/* Appends the session's settings to a statement that may fire triggers. */
+void rules_put_settings(struct emit *m);
+
+/* --- rules_inline.c --- */
+
+/* Has the table rules for this event, W_INSERT or W_UPDATE? */
+bool rules_apply(struct emit *m, const struct my_table *t, enum word event);
+/* Turns the rows from `at` on, which have the statement's columns, into a query of all columns. */
+void rules_insert(struct emit *m, const struct insert *in, size_t at);
+/* Writes what follows SET. */
+void rules_update(struct emit *m, const struct changed *c);
+
+/* --- rules_stored.c --- */
+
+/* Writes what is stored, without the session's settings. Call rules_leave with the result. */
+struct emit rules_enter(struct emit *m, struct plan *scratch);
+void rules_leave(struct emit *m, const struct emit *inner);
+/* Writes the check if SQLite's own functions can evaluate it. */
+bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expression);
+/* The condition of a trigger that rules_inline.c can replace. */
+#define RULES_UNPLANNED "my_setting('planned "
+void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word event);
+/* The condition of an UPDATE trigger, which corrections must not fire. */
+void rules_put_uncorrected(struct emit *m, const struct my_table *t);
+/* The statements that write the program's registers to the row. */
+void rules_put_correction(struct program *p);
+void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists);
+void rules_drop(struct emit *m, const struct my_table *t);
+/* Computes and checks the rows that ALTER TABLE has copied. */
+void rules_validate(struct emit *m, const struct my_table *t);
+
+#endif

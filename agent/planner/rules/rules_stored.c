@@ -1,0 +1,252 @@
+/* The SQLite triggers that enforce a table's rules. Their names end with ".touch", which hides them
+ * from clients and tells the store that they concern only the row itself. */
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/rules/rules.h"
+
+#include <string.h>
+
+#define GENERATED (MY_STORED | MY_VIRTUAL)
+
+struct emit rules_enter(struct emit *m, struct plan *scratch)
+{
+	struct emit inner = *m;
+
+	*scratch = *m->d;
+	scratch->notes = NULL;
+	inner.d = scratch;
+	inner.stored = true;
+	inner.lax = inner.strict = inner.older = false;
+	return inner;
+}
+
+void rules_leave(struct emit *m, const struct emit *inner)
+{
+	m->rc = inner->rc;
+	m->uncovered = inner->uncovered;
+	m->waits = inner->waits;
+}
+
+bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expression)
+{
+	struct plan scratch;
+	struct emit inner = rules_enter(m, &scratch);
+	struct slice none = slice_str("");
+	size_t at = m->out->len;
+	struct program p;
+
+	if (program_init(&p, &inner, t, none, none, none)) {
+		rules_expand(&p);
+		rules_put(&p, expression, NULL);
+	}
+
+	rules_leave(m, &inner);
+	struct slice sql = emit_take(m, at);
+	if (!emit_ok(m) || !define_is_plain(sql))
+		return false;
+	emit_slice(m, sql);
+	return true;
+}
+
+void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word event)
+{
+	emit_printf(m, RULES_UNPLANNED "%s') IS NOT ", word_text(event));
+	emit_text(m, t->name);
+}
+
+/* The register that is set while a row of the table is corrected. */
+static void put_mark(struct emit *m, const struct my_table *t, const char *rest)
+{
+	emit_put(m, "my_local(");
+	emit_text(m, define_joined(m, t->name, slice_str("correcting"), ""));
+	emit_put(m, rest);
+}
+
+void rules_put_uncorrected(struct emit *m, const struct my_table *t)
+{
+	put_mark(m, t, ",0) IS NULL");
+}
+
+/* Assigns the columns that have values, and then the generated ones. */
+static void put_update(struct emit *m, const struct my_table *t, const struct slice *values)
+{
+	struct program row;
+
+	if (!program_init(&row, m, t, t->name, t->name, t->name))
+		return;
+	for (uint32_t i = 0; values && i < t->columns_n; i++)
+		if (values[i].p)
+			row.row.columns[i].as = row.row.values[i] = values[i];
+	rules_expand(&row);
+	for (uint32_t i = 0; i < t->columns_n && !t->legacy; i++)
+		if (t->columns[i].flags & GENERATED)
+			row.row.values[i] = row.row.columns[i].as;
+	emit_put(m, "UPDATE ");
+	emit_name(m, t->name);
+	emit_put(m, " SET ");
+	changed_put(m, &row.row);
+}
+
+void rules_put_correction(struct program *p)
+{
+	const struct my_table *t = p->row.table;
+	struct emit *m = p->m;
+
+	emit_put(m, "SELECT ");
+	put_mark(m, t, ",0,1); ");
+	put_update(m, t, p->row.values);
+	/* OR IGNORE has skipped the correction, and the row must not stay as it is. */
+	emit_put(m, " WHERE _rowid_=NEW._rowid_; SELECT RAISE(ABORT,'#1235/42000 A row cannot be "
+		    "ignored after a trigger or a generated column has made it violate a "
+		    "constraint') WHERE NOT changes(); SELECT ");
+	put_mark(m, t, ",0,NULL); ");
+}
+
+static bool has_column(const struct my_table *t, uint32_t flags)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (t->columns[i].flags & flags)
+			return true;
+	return false;
+}
+
+static void put_checks(struct program *p)
+{
+	struct emit *m = p->m;
+	struct my_check c;
+
+	rules_expand(p);
+	for (uint32_t i = 0; rules_next_check(p->row.table, &i, &c);) {
+		size_t at = m->out->len;
+		if (rules_put_plain(m, p->row.table, c.expression)) {
+			buf_cut(m->out, at);
+			continue;
+		}
+
+		emit_put(m, "SELECT iif(my_setting('ignore'),RAISE(IGNORE),RAISE(ABORT,");
+		rules_put_failure(m, &c);
+		emit_put(m, ")) WHERE NOT ");
+		rules_put(p, c.expression, NULL);
+		emit_put(m, "; ");
+	}
+}
+
+static void put_touches(struct program *p)
+{
+	const struct my_table *t = p->row.table;
+	struct emit *m = p->m;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		size_t at = m->out->len;
+		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE))
+			continue;
+		emit_put(m, "iif(");
+		emit_name(m, t->columns[i].name);
+		emit_put(m, " IS ");
+		emit_slice(m, p->old.columns[i].as);
+		define_if_changed(m, t);
+		emit_put(m, ",");
+		stored_now(m, &t->columns[i]);
+		emit_put(m, ",");
+		emit_name(m, t->columns[i].name);
+		emit_put(m, ")");
+		changed_take(m, &p->row, i, at);
+	}
+}
+
+static const struct rule {
+	const char *name;
+	enum word time, event;
+	uint32_t columns; /* that it computes; 0: it checks */
+} rules[] = {
+	{"before insert", W_BEFORE, W_INSERT, 0},
+	{"before update", W_BEFORE, W_UPDATE, 0},
+	{"after insert", W_AFTER, W_INSERT, GENERATED},
+	{"after update", W_AFTER, W_UPDATE, GENERATED | MY_NOW_ON_UPDATE},
+};
+
+static bool may_need(const struct my_table *t, const struct rule *r)
+{
+	struct my_check first;
+
+	return r->columns ? has_column(t, r->columns) : rules_next_check(t, &(uint32_t){0}, &first);
+}
+
+static struct slice body_of(struct emit *m, const struct my_table *t, const struct rule *r)
+{
+	struct plan scratch;
+	struct emit inner = rules_enter(m, &scratch);
+	size_t at = m->out->len;
+	struct program p;
+
+	if (program_init(&p, &inner, t, t->name, slice_str("NEW"), slice_str("OLD"))) {
+		if (r->columns & MY_NOW_ON_UPDATE)
+			put_touches(&p);
+		(r->columns ? rules_put_correction : put_checks)(&p);
+	}
+
+	rules_leave(m, &inner);
+	return emit_take(m, at);
+}
+
+void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
+{
+	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
+		struct slice body = may_need(t, r) ? body_of(m, t, r) : slice_str("");
+		if (!body.n)
+			continue;
+		emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
+		emit_name(m, define_joined(m, t->name, slice_str(r->name), ".touch"));
+		emit_printf(m, " %s %s ON ", word_text(r->time), word_text(r->event));
+		emit_name(m, t->name);
+		emit_put(m, " WHEN ");
+		rules_put_unplanned(m, t, r->event);
+		if (r->columns) {
+			emit_put(m, " AND ");
+			rules_put_uncorrected(m, t);
+		}
+
+		emit_put(m, " BEGIN ");
+		emit_slice(m, body);
+		emit_put(m, "END");
+		emit_end_statement(m);
+	}
+}
+
+void rules_drop(struct emit *m, const struct my_table *t)
+{
+	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
+		if (!may_need(t, r))
+			continue;
+		emit_put(m, "DROP TRIGGER IF EXISTS ");
+		emit_name(m, define_joined(m, t->name, slice_str(r->name), ".touch"));
+		emit_end_statement(m);
+	}
+}
+
+void rules_validate(struct emit *m, const struct my_table *t)
+{
+	struct my_check c;
+	struct program p;
+
+	if (!program_init(&p, m, t, t->name, t->name, t->name))
+		return;
+	m->strict = !m->lax;
+	if (has_column(t, GENERATED)) {
+		put_update(m, t, NULL);
+		emit_end_statement(m);
+	}
+
+	for (uint32_t i = 0; rules_next_check(t, &i, &c);) {
+		emit_put(m, "SELECT count(my_fail(");
+		rules_put_failure(m, &c);
+		emit_put(m, ")) FROM ");
+		emit_name(m, t->name);
+		emit_put(m, " WHERE NOT ");
+		rules_put(&p, c.expression, NULL);
+		emit_end_statement(m);
+	}
+
+	m->strict = false;
+}

@@ -1,0 +1,116 @@
+#include "agent/store/functions/local.h"
+
+#include "agent/store/functions/argument.h"
+#include "agent/store/functions/functions.h"
+#include "common/mysql/number.h"
+#include "common/mysql/session_notes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FRAMES_MAX 256
+#define REGISTERS_MAX 8192
+
+struct registers {
+	struct registers *next;
+	sqlite3_value **values;
+	size_t n, name_n;
+	uint8_t name[];
+};
+
+static _Thread_local struct slice statement;
+static _Thread_local struct registers *frames;
+
+void local_begin(struct slice sql)
+{
+	statement = sql;
+	while (frames) {
+		struct registers *f = frames;
+		frames = f->next;
+		for (size_t i = 0; i < f->n; i++)
+			sqlite3_value_free(f->values[i]);
+		free(f->values);
+		free(f);
+	}
+}
+
+static struct registers *frame_of(struct slice name)
+{
+	struct registers *f = frames;
+	unsigned n = 0;
+
+	for (; f; f = f->next, n++)
+		if (slice_eq(slice_of(f->name, f->name_n), name))
+			return f;
+	if (n == FRAMES_MAX || !(f = malloc(sizeof *f + name.n)))
+		return NULL;
+	*f = (struct registers){.next = frames, .name_n = name.n};
+	memcpy(f->name, name.p, name.n);
+	return frames = f;
+}
+
+sqlite3_value **local_register(struct slice frame, unsigned i)
+{
+	struct registers *f = i < REGISTERS_MAX ? frame_of(frame) : NULL;
+
+	if (f && i >= f->n) {
+		size_t n = 2 * i + 16;
+		sqlite3_value **more = realloc(f->values, n * sizeof *more);
+		if (!more)
+			return NULL;
+		memset(more + f->n, 0, (n - f->n) * sizeof *more);
+		f->values = more;
+		f->n = n;
+	}
+
+	return f ? &f->values[i] : NULL;
+}
+
+static void local(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+	sqlite3_value **at = local_register(argument_text(values[0], room),
+					    (unsigned)sqlite3_value_int(values[1]));
+
+	if (!at) {
+		sqlite3_result_error(c, "the statement's triggers have too many variables", -1);
+	} else if (n == 3) {
+		sqlite3_value_free(*at);
+		if (!(*at = sqlite3_value_dup(values[2])))
+			sqlite3_result_error_nomem(c);
+	} else if (*at) {
+		sqlite3_result_value(c, *at);
+	}
+}
+
+int local_number(struct slice name)
+{
+	struct buf b;
+
+	buf_init(&b, 8);
+	int v = session_notes_find(statement, name, &b) ? (int)number_read_int(buf_slice(&b)) : -1;
+	buf_done(&b);
+	return v;
+}
+
+static void setting(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+	struct buf b;
+
+	(void)n;
+	result_init(c, &b);
+	if (session_notes_find(statement, argument_text(values[0], room), &b))
+		result_text(c, &b);
+}
+
+int local_register_functions(sqlite3 *db, struct err *e)
+{
+	static const struct function_row rows[] = {
+		{"my_local", 2, local, NULL, true},
+		{"my_local", 3, local, NULL, true},
+		{"my_setting", 1, setting, NULL, true},
+	};
+
+	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
+}

@@ -1,0 +1,25 @@
+/* The state of the statement that this thread executes, for triggers and the rules of tables.
+ *
+ * my_setting(name) is a string from common/mysql/session_notes.h, or NULL.
+ * my_local(frame, i) reads a register, which is NULL at first. my_local(frame, i, value) sets it
+ * and returns NULL. A frame is a name, such as a trigger's.
+ *
+ * Nothing outlives the statement. Bounds: 256 frames of 8192 registers; beyond them the call fails.
+ */
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_LOCAL_H
+#define DROVER_AGENT_STORE_FUNCTIONS_LOCAL_H
+
+#include "common/buf.h"
+#include "common/err.h"
+
+#include <sqlite3.h>
+
+/* `sql` is borrowed until the next call. An empty one frees all memory. */
+void local_begin(struct slice sql);
+/* A setting as a number, or -1. */
+int local_number(struct slice name);
+/* NULL: beyond the bounds, or no memory. */
+sqlite3_value **local_register(struct slice frame, unsigned i);
+int local_register_functions(sqlite3 *db, struct err *e);
+
+#endif
