@@ -58,13 +58,13 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 		const struct my_key *key = my_table_key(now, was->keys[i].name);
 		if (key && same_parts(a, &was->keys[i], key))
 			continue;
-		define_drop_key(m, was, &was->keys[i]);
+		define_drop_index(m, was, &was->keys[i]);
 	}
 	for (uint32_t i = 0; i < now->keys_n; i++) {
 		const struct my_key *key = my_table_key(was, now->keys[i].name);
 		if (!anew && key && same_parts(a, key, &now->keys[i]))
 			continue;
-		define_key(m, now, &now->keys[i], false);
+		define_index(m, now, &now->keys[i], false);
 		spelling_check_rows(m, now, &now->keys[i]);
 	}
 	change_spellings(m, a, anew);

@@ -69,7 +69,7 @@ static void drop_key(struct emit *m, const struct alteration *a, const struct my
 {
 	if (!define_has_index(key))
 		return;
-	define_drop_key(m, a->was, key);
+	define_drop_index(m, a->was, key);
 	emit_put(m, "DROP INDEX IF EXISTS ");
 	emit_name(m, key->name);
 	emit_end_statement(m);
@@ -154,7 +154,7 @@ void alter_in_place(struct emit *m, const struct alteration *a, struct slice to)
 	change_columns(m, a);
 	for (uint32_t i = 0; i < now->keys_n; i++)
 		if (define_has_index(&now->keys[i]) && !my_table_key(was, now->keys[i].name))
-			define_key(m, now, &now->keys[i], false);
+			define_index(m, now, &now->keys[i], false);
 	if (slice_eq(to, was->name))
 		return;
 	begin(m, a, " RENAME TO ");

@@ -46,8 +46,8 @@ struct slice define_joined(struct emit *m, struct slice table, struct slice name
 			   const char *suffix);
 /* Full-text and spatial keys are known to MySQL's definition only. */
 bool define_has_index(const struct my_key *key);
-void define_key(struct emit *m, const struct my_table *t, const struct my_key *key,
-		bool if_not_exists);
+void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
+		  bool if_not_exists);
 /* Does the key have strings that are compared by weights? */
 bool define_is_collated(const struct my_table *t, const struct my_key *key);
 /* The columns of the plain or of the collated index, in parentheses. */
@@ -59,7 +59,7 @@ void define_show(struct emit *m, size_t at, const struct my_column *c);
  * a duplicate in the key, if it finds a row of the table. Its WHERE and a parenthesis follow. */
 void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
-void define_drop_key(struct emit *m, const struct my_table *t, const struct my_key *key);
+void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
 void define_drop_indexes(struct emit *m, const struct my_table *t);
 /* The table's own triggers: those of rules/rules.h, or in format 1 those for ON UPDATE. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);

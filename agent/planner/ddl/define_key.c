@@ -127,8 +127,8 @@ static void put_prefix(struct emit *m, const struct index *x)
 	emit_end_statement(m);
 }
 
-void define_key(struct emit *m, const struct my_table *t, const struct my_key *key,
-		bool if_not_exists)
+void define_index(struct emit *m, const struct my_table *t, const struct my_key *key,
+		  bool if_not_exists)
 {
 	const struct index x = {t, key, if_not_exists};
 	struct needs n = needs_of(t, key);
@@ -153,7 +153,7 @@ void define_key(struct emit *m, const struct my_table *t, const struct my_key *k
 		put_prefix(m, &x);
 }
 
-void define_drop_key(struct emit *m, const struct my_table *t, const struct my_key *key)
+void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key)
 {
 	struct needs n = needs_of(t, key);
 	bool collated = n.strings || n.decimals;
@@ -175,7 +175,7 @@ void define_drop_key(struct emit *m, const struct my_table *t, const struct my_k
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
 	for (uint32_t i = 0; i < t->keys_n; i++)
-		define_key(m, t, &t->keys[i], if_not_exists);
+		define_index(m, t, &t->keys[i], if_not_exists);
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		if (spelling_has_index(t, &t->columns[i]))
 			spelling_index(m, t, &t->columns[i], if_not_exists);
@@ -184,7 +184,7 @@ void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists
 void define_drop_indexes(struct emit *m, const struct my_table *t)
 {
 	for (uint32_t i = 0; i < t->keys_n; i++)
-		define_drop_key(m, t, &t->keys[i]);
+		define_drop_index(m, t, &t->keys[i]);
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		if (spelling_has_index(t, &t->columns[i]))
 			spelling_drop_index(m, t, &t->columns[i]);

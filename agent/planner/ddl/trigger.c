@@ -232,7 +232,7 @@ static void put_compiled(const struct making *a, const struct trigger *trigger, 
 		return;
 	if (program_init(&p, &inner, a->t, trigger->name, slice_str("NEW"), slice_str("OLD"))) {
 		see_row(&p, trigger, stored);
-		program_run(&p, trigger);
+		program_compile(&p, trigger);
 		if (trigger->sets)
 			rules_put_correction(&p);
 	}

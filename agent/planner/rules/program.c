@@ -409,7 +409,7 @@ static void put_statement(struct program *p, const struct ast *x)
 		refuse(p->m, "this statement");
 }
 
-void program_run(struct program *p, const struct trigger *trigger)
+void program_compile(struct program *p, const struct trigger *trigger)
 {
 	struct emit *m = p->m;
 	const struct emit outer = *m;

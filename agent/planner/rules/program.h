@@ -33,7 +33,7 @@ bool program_init(struct program *p, struct emit *m, const struct my_table *t, s
 void program_step(struct program *p, size_t at);
 /* Assigns the stored value from `at` on to a column of NEW. */
 void program_set(struct program *p, uint32_t column, size_t at);
-void program_run(struct program *p, const struct trigger *trigger);
+void program_compile(struct program *p, const struct trigger *trigger);
 /* Does it name no table? */
 bool program_is_pure(const struct ast *body);
 

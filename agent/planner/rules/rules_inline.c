@@ -63,7 +63,7 @@ static bool run_triggers(struct program *p, enum word event)
 			continue;
 		trigger.lax |= (p->m->statement->flags & AST_F_IGNORE) != 0;
 		rules_expand(p);
-		program_run(p, &trigger);
+		program_compile(p, &trigger);
 	}
 
 	*(event == W_INSERT ? &p->m->planned_insert : &p->m->planned_update) = p->row.table->name;
