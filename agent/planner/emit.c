@@ -35,6 +35,13 @@ void emit_uncovered(struct emit *m)
 	m->uncovered |= !m->rc;
 }
 
+void emit_uncovered_at(struct emit *m, const struct ast *x)
+{
+	if (emit_ok(m))
+		m->cause = x;
+	emit_uncovered(m);
+}
+
 void emit_fail(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
 {
 	char text[ERR_TEXT_MAX - 16];
@@ -380,7 +387,7 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 	if (c && !t && !is_of_sqlite(table->text) && !names_query(m->statement, table->text))
 		m->missing = table->text;
 	if (c && (!t || !t->table.columns_n))
-		emit_uncovered(m);
+		emit_uncovered_at(m, table);
 	return t && emit_ok(m) ? t : NULL;
 }
 

@@ -34,15 +34,16 @@ struct emit {
 	struct err *e;
 	int rc;
 	bool uncovered;
-	struct slice missing; /* a table that this node does not know, and so uncovered */
-	bool waits;	      /* for the tables of d->database */
-	unsigned modes;	      /* enum parse_mode, by sql_mode */
-	unsigned names;	      /* made up so far */
-	unsigned views;	      /* around what is being written */
-	unsigned views_n;     /* written so far */
-	unsigned again;	      /* queries that had to be written twice */
-	unsigned nullable;    /* values written so far that may be NULL */
-	bool older;	      /* a table with SQLite's rules has been named */
+	const struct ast *cause; /* the table or function that is not covered, or NULL */
+	struct slice missing;	 /* a table that this node does not know, and so uncovered */
+	bool waits;		 /* for the tables of d->database */
+	unsigned modes;		 /* enum parse_mode, by sql_mode */
+	unsigned names;		 /* made up so far */
+	unsigned views;		 /* around what is being written */
+	unsigned views_n;	 /* written so far */
+	unsigned again;		 /* queries that had to be written twice */
+	unsigned nullable;	 /* values written so far that may be NULL */
+	bool older;		 /* a table with SQLite's rules has been named */
 	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */
 	/* The SELECT whose FROM is being written (emit_query sets it, and puts the outer one back):
 	 * information_schema's tables hold only what its WHERE can want. */
@@ -93,6 +94,8 @@ static inline bool emit_is_legacy(const struct emit *m)
 
 bool emit_ok(const struct emit *m); /* no error, and covered */
 void emit_uncovered(struct emit *m);
+/* The same, and the warning or error names `x`. */
+void emit_uncovered_at(struct emit *m, const struct ast *x);
 /* An error of MySQL's: emit_fail(m, 1054, "42S22", "Unknown column '%.*s' …", …). */
 void emit_fail(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));

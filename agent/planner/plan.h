@@ -151,6 +151,7 @@ struct plan {
 	struct plan_note *notes;
 	/* The planner's error, if SQLite tries the statement anyway (translate/fallback.h). */
 	const char *refusal;
+	bool falls_back; /* it is neither MySQL's SQL nor one of drover's own statements */
 	enum plan_ids ids;
 	uint32_t id_param;     /* from 0 */
 	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */

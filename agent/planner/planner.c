@@ -374,6 +374,25 @@ static bool is_of_sqlite(const struct ast *x)
 	return false;
 }
 
+/* The error for a statement that parses but is not covered. */
+static void report_uncovered(const struct emit *m, const struct ast *x)
+{
+	const struct ast *cause = m->cause ? m->cause : x;
+	struct slice text = m->cause ? cause->text : slice_of(m->sql.p + x->at, x->n);
+	int n = (int)(text.n < 80 ? text.n : 80);
+
+	while (n > 0 && (size_t)n < text.n && (text.p[n] & 0xc0) == 0x80)
+		n--;
+	if (is_of_sqlite(x))
+		my_refuse(m->e, 1273, "HY000", "Unknown collation: NOCASE and RTRIM are SQLite's");
+	else if (cause->kind == AST_CALL)
+		my_refuse(m->e, 1305, "42000", "FUNCTION %.*s does not exist", n, text.p);
+	else
+		my_refuse(m->e, 1235, "42000",
+			  "This version of drover doesn't yet support %s'%.*s' in MySQL's dialect",
+			  cause->kind == AST_TABLE ? "the table or view " : "", n, text.p);
+}
+
 /* `x`: NULL if the text does not parse. */
 static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct ast *x,
 		     const struct plan_context *c, struct err *e)
@@ -422,6 +441,8 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	if (d->temporary)
 		temporary_tell(&m);
 	bool fleeting = d->fleeting;
+	if (rc == PLAN_NOT && x)
+		report_uncovered(&m, x);
 	if (rc == PLAN_NOT)
 		plan_clear(d);
 	d->params_n = params_n;
@@ -482,7 +503,8 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 
 	plan_clear(d);
 	/* What does not parse may be SQLite's own SQL. */
-	parse_statement(sql, &o, &end, &d->memory, &x, e);
+	if (parse_statement(sql, &o, &end, &d->memory, &x, e) == 0)
+		err_set(e, ERR_INVALID, "Query was empty");
 	int rc = statement_for(x) ? plan_for(d, sql, x, c, e) : plan_tree(d, sql, o.modes, x, c, e);
 	if (rc == PLAN_DONE)
 		*at = end;

@@ -448,7 +448,7 @@ struct typed call_write(struct emit *m, const struct ast *x)
 		return operand_write(m, x->first);
 	if (x->first && x->first->kind == AST_QUALIFIER) {
 		if (!function_write(m, x, &t))
-			emit_uncovered(m);
+			emit_uncovered_at(m, x);
 		return t;
 	}
 	if ((!is_now(x) && times_write(m, x, &t)) || call_special(m, x, &t) ||
@@ -467,6 +467,6 @@ struct typed call_write(struct emit *m, const struct ast *x)
 		if (call_is(x, newer_calls[i].name))
 			return by_table(m, x, &newer_calls[i]);
 	if (!call_lacks(m, x))
-		emit_uncovered(m); /* a group's, or one that is nobody's */
+		emit_uncovered_at(m, x); /* a group's, or one that is nobody's */
 	return t;
 }
