@@ -282,6 +282,8 @@ void answer_take(struct mysql_session *s)
 		run->purpose = run->waits;
 		run->prepared = run->waits_prepared;
 	}
+	if (a.status && run->d.falls_back && run->d.notes)
+		warnings_clear(&s->warnings); /* the warning says that it was executed */
 	if (run->purpose == FOR_DETOUR) {
 		detour_answered(s, &a);
 	} else if (a.status == ERR_OUTDATED) {

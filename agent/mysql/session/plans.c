@@ -23,7 +23,8 @@ struct cached_plan {
 	size_t end;	      /* the statement's, in the text */
 	bool plain_backslash; /* how the text goes on */
 	struct slice text, settings, sql;
-	size_t columns_bytes; /* with their texts */
+	struct plan_note note; /* the warning of a statement that falls back to SQLite */
+	size_t columns_bytes;  /* with their texts */
 	struct plan_column columns[];
 };
 
@@ -111,6 +112,12 @@ static bool use(const struct cached_plan *p, struct plan *d)
 		memcpy(d->columns, p->columns, p->columns_bytes);
 		move_columns(d->columns, d->columns_n, p->columns);
 	}
+	if (p->note.number) {
+		if (!(d->notes = ast_allocate(&d->memory, sizeof *d->notes + p->note.text.n)))
+			return false;
+		*d->notes = p->note;
+		d->notes->text.p = memcpy(d->notes + 1, p->note.text.p, p->note.text.n);
+	}
 	return buf_ok(&d->sql) && (d->columns || !p->columns_bytes);
 }
 
@@ -133,11 +140,13 @@ static struct cached_plan *plan_new(const struct plan *d, struct slice text,
 				    const struct plan_session *s)
 {
 	struct slice settings = buf_slice(&s->variables->settings);
+	struct plan_note note = d->notes ? *d->notes : (struct plan_note){0};
 	size_t columns_bytes = d->columns_n * sizeof *d->columns;
 
 	for (uint32_t i = 0; i < d->columns_n; i++)
 		columns_bytes += texts_of(&d->columns[i]);
-	size_t size = sizeof(struct cached_plan) + columns_bytes + text.n + settings.n + d->sql.len;
+	size_t size = sizeof(struct cached_plan) + columns_bytes + text.n + settings.n +
+		      d->sql.len + note.text.n;
 	struct cached_plan *p = size <= PLAN_BYTES_MAX ? malloc(size) : NULL;
 	if (!p)
 		return NULL;
@@ -145,10 +154,12 @@ static struct cached_plan *plan_new(const struct plan *d, struct slice text,
 				  .text = text,
 				  .settings = settings,
 				  .sql = buf_slice(&d->sql),
+				  .note = note,
 				  .columns_bytes = columns_bytes};
 	memcpy(p->database, s->database, strlen(s->database) + 1);
 	p->d.memory = (struct ast_memory){0};
 	p->d.columns = NULL;
+	p->d.notes = NULL;
 	if (d->columns_n)
 		memcpy(p->columns, d->columns, d->columns_n * sizeof *d->columns);
 	uint8_t *at = (uint8_t *)(p->columns + d->columns_n);
@@ -162,6 +173,7 @@ static struct cached_plan *plan_new(const struct plan *d, struct slice text,
 	put(&p->text, &at);
 	put(&p->settings, &at);
 	put(&p->sql, &at);
+	put(&p->note.text, &at);
 	return p;
 }
 
@@ -255,7 +267,7 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 static bool lasts(const struct plan *d)
 {
 	return (d->kind == PLAN_READ || d->kind == PLAN_WRITE) && !d->fleeting && !d->names_n &&
-	       !d->tree && !d->notes;
+	       !d->tree && (!d->notes || (d->falls_back && !d->notes->next));
 }
 
 bool plans_need_newest(const struct mysql_session *s)

@@ -171,24 +171,34 @@ bool fallback_was_rejected(const struct plan *d, int status, struct slice messag
 	return false;
 }
 
-static int keep_refusal(struct plan *d, const char *error, struct err *e)
+/* `error`: "#1054/42S22 Unknown column …". */
+static int warn(struct plan *d, const char *error, bool is_warning, struct err *e)
 {
 	struct plan_note *note = ast_allocate(&d->memory, sizeof *note);
-	char *refusal = ast_allocate(&d->memory, 3 * ERR_TEXT_MAX), *text;
+	char *text = ast_allocate(&d->memory, 2 * ERR_TEXT_MAX);
 
-	if (!note || !refusal)
+	if (!note || !text)
 		return err_set(e, ERR_NOMEM, "no memory for the statement");
-	text = refusal + ERR_TEXT_MAX;
-	snprintf(refusal, ERR_TEXT_MAX, "%s", error);
 	snprintf(text, 2 * ERR_TEXT_MAX, "Executed with SQLite's rules; by MySQL's it fails:%s",
 		 strchrnul(error, ' '));
-	*note = (struct plan_note){.number = (unsigned)strtoul(error + 1, NULL, 10),
+	*note = (struct plan_note){.next = d->notes,
+				   .number = (unsigned)strtoul(error + 1, NULL, 10),
 				   .text = slice_str(text),
-				   .warning = true};
+				   .warning = is_warning};
 	d->notes = note;
+	return 1;
+}
+
+static int keep_refusal(struct plan *d, const char *error, struct err *e)
+{
+	char *refusal = ast_allocate(&d->memory, ERR_TEXT_MAX);
+
+	if (!refusal)
+		return err_set(e, ERR_NOMEM, "no memory for the statement");
+	snprintf(refusal, ERR_TEXT_MAX, "%s", error);
 	d->refusal = refusal;
 	d->fleeting = true;
-	return 1;
+	return warn(d, error, true, e);
 }
 
 /* --- running them --- */
@@ -250,6 +260,7 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 	} else if (changed) {
 		rc = r.is_mysql ? plan_again(d, &r, c, e) : copy(d, &r, c, e);
 		d->fleeting |= r.is_mysql;
+		d->falls_back |= r.is_mysql;
 	}
 	if (rc == 1)
 		*l = r.l;
@@ -257,17 +268,34 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 	return rc == PLAN_NOT ? translate_next(d, l, c->session, e) : rc;
 }
 
+/* *e has the parser's or the planner's reason. */
+static int translate_uncovered(struct plan *d, struct lexer *l, const struct plan_context *c,
+			       struct err *e)
+{
+	const struct variables *v = c->session->variables;
+	bool fleeting = d->fleeting;
+	struct err cause;
+
+	err_set(&cause, ERR_REFUSED, "%s%s", e->text[0] == '#' ? "" : "#1064/42000 ", e->text);
+	int rc = translate(d, l, c, e);
+	d->fleeting |= fleeting;
+	if (rc != 1 || !d->falls_back || plan_has_mode(v, "SQLITE"))
+		return rc;
+	/* In a routine it is a note, so that it starts no handler for SQLWARNING. */
+	if (!v->defaults.mysql)
+		return warn(d, cause.text, !c->session->frame, e);
+	plan_clear(d);
+	*e = cause;
+	return ERR_REFUSED;
+}
+
 int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c, int planned,
 		  struct err *e)
 {
-	bool fleeting = d->fleeting;
-
-	if (planned == PLAN_NOT) {
-		int rc = translate(d, l, c, e);
-		d->fleeting |= fleeting;
-		return rc;
-	}
-	if (planned != ERR_REFUSED || !may_try(slice_of(l->p, (size_t)(l->end - l->p)), c, e->text))
+	if (planned == PLAN_NOT)
+		return translate_uncovered(d, l, c, e);
+	if (planned != ERR_REFUSED || c->session->variables->defaults.mysql ||
+	    !may_try(slice_of(l->p, (size_t)(l->end - l->p)), c, e->text))
 		return planned;
 	struct err ignored, refusal = *e;
 	uint64_t schema = d->schema;

@@ -5,8 +5,9 @@
  * not cover it, or rejects it for a restriction that SQLite does not have. MySQL's notations are
  * rewritten (rewrite.h), and translate_next() does the rest.
  *
- * A rejected statement that SQLite accepts leaves MySQL's error as a warning. If SQLite rejects it
- * too, the client gets MySQL's error. A bad value is never a reason to come here.
+ * Such a statement leaves MySQL's error as a warning; with mysql_defaults it fails with that error.
+ * Neither applies to drover's own statements, or with sql_mode SQLITE. If SQLite rejects what the
+ * planner has rejected, the client gets MySQL's error. A bad value is never a reason to come here.
  *
  * Threads: the MySQL server's. Bounds: those of plan.h.
  */
@@ -16,7 +17,7 @@
 #include "agent/planner/planner.h"
 #include "agent/planner/translate/translate.h"
 
-/* `planned`: what plan_next() returned for the statement at *l, PLAN_NOT or an error with its text
+/* `planned`: what plan_next() returned for the statement at *l, PLAN_NOT or an error, with the text
  * in *e. Returns as translate_next() does, or PLAN_WAITS. */
 int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c, int planned,
 		  struct err *e);

@@ -395,6 +395,15 @@ static bool refuses(struct copy *t, const struct token *second)
 	return true;
 }
 
+/* CREATE TABLE … WITH (TYPE = 'USER') is drover's own statement (agent/sql/names.h). */
+static bool at_table_type(const struct copy *t)
+{
+	if (!token_is(&t->last, "WITH") || !token_is_symbol(&t->tok, "("))
+		return false;
+	struct token next = lexer_peek(&t->l);
+	return token_is(&next, "TYPE");
+}
+
 static void copy_statement(struct copy *t)
 {
 	struct token second = lexer_peek(&t->l);
@@ -409,6 +418,8 @@ static void copy_statement(struct copy *t)
 			     : PLAN_AUTO;
 	while (!ends(t)) {
 		t->blocks += trigger && token_is(&t->tok, "BEGIN");
+		if (creates && at_table_type(t))
+			t->d->falls_back = false;
 		put_one(t);
 	}
 	choose_database(t);
@@ -427,7 +438,9 @@ int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c
 		take(&t);
 	if (!t.rc && t.tok.kind == TOKEN_END)
 		return 0;
-	if (!take_command(&t) && !take_transaction(&t))
+	bool is_command = take_command(&t);
+	d->falls_back = !is_command && !token_is(&t.tok, "KILL"); /* KILL SESSION */
+	if (!is_command && !take_transaction(&t))
 		copy_statement(&t);
 	if (!t.rc && !buf_ok(&d->sql))
 		t.rc = err_set(e, ERR_LIMIT, "the statement is too large");
