@@ -50,6 +50,16 @@ static void take_defaults(struct catalog *c, struct slice sql)
 
 	if (found)
 		c->collation = found->id;
+	c->has_collation = found != NULL;
+}
+
+void catalog_set_default(struct catalog *c, uint16_t collation)
+{
+	if (c->has_collation || c->collation == collation)
+		return;
+	c->collation = collation;
+	for (uint32_t i = 0; i < c->routines_n; i++)
+		c->routines[i].collation = collation;
 }
 
 static bool contains(struct slice sql, const char *text)

@@ -49,6 +49,7 @@ struct catalog {
 	struct definition *routines; /* sorted as the tables are */
 	uint32_t routines_n;
 	uint16_t collation;		  /* of tables that are made without one */
+	bool has_collation;		  /* the database has stored it */
 	bool reads_user, reads_variables; /* a trigger has USER() or CONNECTION_ID(); or @a */
 	bool partial;			  /* there are more than an answer may have */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
@@ -90,7 +91,7 @@ struct catalog {
 			CATALOG_END
 
 /* A database keeps the collation that CREATE or ALTER DATABASE gave it in the view
- * CATALOG_DEFAULTS. Without one it is COLLATION_UTF8MB4_BIN. */
+ * CATALOG_DEFAULTS. Without one, see catalog_set_default(). */
 struct catalog_defaults {
 	char text[160];
 };
@@ -101,6 +102,8 @@ struct catalog_defaults catalog_defaults(uint16_t collation);
 int catalog_new(struct catalog **ret_catalog, const char *database, const struct sql_answer *answer,
 		struct err *e);
 void catalog_free(struct catalog *c);
+/* Sets the collation, unless the database has stored one. It begins as COLLATION_UTF8MB4_BIN. */
+void catalog_set_default(struct catalog *c, uint16_t collation);
 
 /* NULL: there is none. Regardless of case. A temporary table has its stored name. */
 const struct catalog_table *catalog_table(const struct catalog *c, struct slice name);

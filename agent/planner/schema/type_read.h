@@ -10,6 +10,8 @@
  * for 'a'. Maximum is 65"). */
 int my_type_read(const struct ast *type, uint16_t collation, struct slice name,
 		 struct ast_memory *memory, struct my_type *ret_type, struct err *e);
+/* `word`: that of a TYPE node. */
+enum my_base my_type_base(enum word word);
 /* The bytes that a HEX or BITS node stands for; .p is NULL: no memory. */
 struct slice my_bytes_read(const struct ast *x, struct ast_memory *memory);
 
