@@ -159,6 +159,7 @@ const struct catalog *catalogs_for_plan(void *session, const char *database)
 	/* It may have been read for another user; this one's own request for it is refused. */
 	if (!found || !access_privileges(s, database))
 		return NULL;
+	catalog_set_default(found, variables_default_collation(&s->variables));
 	s->run.d.schema = found->index;
 	return found;
 }

@@ -125,7 +125,7 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 /* --- commands --- */
 
 /* A new cluster can store initial_mysql_defaults only after all its nodes have met. */
-static void follow_settings(struct mysql_session *s)
+void session_follow_settings(struct mysql_session *s)
 {
 	const struct agent_conf *conf = s->shared->conf;
 	struct service *svc = s->shared->service;
@@ -154,7 +154,7 @@ void session_new_command(struct mysql_session *s)
 	run->seeks_duplicate = run->cursor = run->binary = false;
 	run->prepared = NULL;
 	atomic_store(&s->stop, false);
-	follow_settings(s);
+	session_follow_settings(s);
 }
 
 void session_query(struct mysql_session *s, struct slice sql)

@@ -116,6 +116,8 @@ void session_new_command(struct mysql_session *s);
 /* Runs one or more statements in UTF-8. The text is copied. */
 void session_query(struct mysql_session *s, struct slice sql);
 void session_use(struct mysql_session *s, const char *database);
+/* Takes the defaults of variables from the node's current settings. */
+void session_follow_settings(struct mysql_session *s);
 void session_list_fields(struct mysql_session *s, struct slice table);
 /* Call it before the next two. true: an open transaction is rolled back first, and
  * client->repeat_command follows. */

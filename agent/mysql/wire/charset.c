@@ -34,16 +34,19 @@ void charset_login(struct variables *v, uint16_t collation)
 					    "character_set_connection"};
 	const struct my_collation *c = collation_of(collation);
 	const char *encoding;
+	/* Many drivers send utf8mb4_general_ci when the application has named no collation. */
+	bool named = c && v->defaults.mysql && !c->is_default && strcmp(c->charset, "utf8mb4") == 0;
 
 	if (!c || !encoding_named(slice_str(c->charset), &encoding) ||
-	    (!encoding && c->id != COLLATION_BINARY))
+	    (!encoding && c->id != COLLATION_BINARY && !named))
 		return;
 	struct value charset = value_text(slice_str(c->charset)),
 		     name = value_text(slice_str(c->name));
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		variables_set(v, slice_str(names[i]), &charset, NULL);
 	variables_set(v, slice_str("collation_connection"), &name, NULL);
-	variables_disown_collation(v);
+	if (!named)
+		variables_disown_collation(v);
 }
 
 /* The end of the literal in quotes at the beginning of the text. */

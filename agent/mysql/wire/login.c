@@ -161,6 +161,7 @@ void login_choose_charsets(struct mysql_session *s)
 
 void login_variables(struct mysql_conn *c)
 {
+	session_follow_settings(&c->session);
 	variables_begin(&c->session.variables, &c->server->shared.variables);
 	charset_login(&c->session.variables, c->collation);
 	login_choose_charsets(&c->session);

@@ -1,7 +1,6 @@
 #include "agent/planner/context/variables.h"
 
 #include "agent/planner/context/settings.h"
-#include "common/mysql/collation.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/number.h"
 
@@ -85,6 +84,18 @@ static struct value typed(enum value_type type, struct slice text)
 				 : value_real(strtod(number, NULL));
 }
 
+uint16_t variables_default_collation(const struct variables *v)
+{
+	return v->defaults.mysql ? MYSQL_COLLATION_ID : COLLATION_UTF8MB4_BIN;
+}
+
+const struct my_collation *variables_charset(const struct variables *v, struct slice charset)
+{
+	return v->defaults.mysql && my_name_eq(charset, slice_str("utf8mb4"))
+		       ? collation_of(MYSQL_COLLATION_ID)
+		       : collation_of_charset(charset, false);
+}
+
 static const char *default_of(const struct variables *v, const struct setting *s)
 {
 	bool linearizable = v->defaults.mysql && !v->defaults.replica;
@@ -94,6 +105,11 @@ static const char *default_of(const struct variables *v, const struct setting *s
 		return v->lock_wait_text;
 	if (v->defaults.mysql && strcmp(s->name, "innodb_snapshot_isolation") == 0)
 		return "OFF";
+	if (v->defaults.mysql && s->kind == SETTING_COLLATION)
+		return MYSQL_COLLATION;
+	if (v->defaults.mysql && s->kind == SETTING_MODES)
+		return "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,"
+		       "ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION";
 	if (linearizable && strcmp(s->name, "drover_read_consistency") == 0)
 		return "linearizable";
 	if (linearizable && strcmp(s->name, "wsrep_sync_wait") == 0)
@@ -155,6 +171,11 @@ bool variables_get(const struct variables *v, struct slice name, struct value *r
 	if (s)
 		*ret_value = system_value(v->global && is_global(name) ? v->global : v, s);
 	return s != NULL;
+}
+
+bool variables_is_set(const struct variables *v, const char *name)
+{
+	return find(v, name) != NULL;
 }
 
 bool variables_on(const struct variables *v, const char *name)
@@ -255,13 +276,12 @@ static int keep_in_step(struct variables *v, const char *name, struct slice text
 		text = slice_str(slice_eq(text, slice_str("linearizable")) ? "1" : "0");
 	if (alias)
 		return keep(v, alias, VALUE_TEXT, text, e);
-	if (strcmp(name, "character_set_connection") == 0 &&
-	    (c = collation_of_charset(text, false))) {
-		v->collation = COLLATION_UTF8MB4_BIN;
+	if (strcmp(name, "character_set_connection") == 0 && (c = variables_charset(v, text))) {
+		v->named_collation = 0;
 		return keep(v, "collation_connection", VALUE_TEXT, slice_str(c->name), e);
 	}
 	if (strcmp(name, "collation_connection") == 0 && (c = collation_named(text))) {
-		v->collation = c->id == COLLATION_BINARY ? COLLATION_UTF8MB4_BIN : c->id;
+		v->named_collation = c->id == COLLATION_BINARY ? COLLATION_UTF8MB4_BIN : c->id;
 		return keep(v, "character_set_connection", VALUE_TEXT, slice_str(c->charset), e);
 	}
 	return 0;
@@ -291,6 +311,7 @@ static void settle(struct variables *v)
 	v->modes = modes.type == VALUE_TEXT ? modes.s : slice_str("");
 	snprintf(v->lock_wait_text, sizeof v->lock_wait_text, "%u",
 		 (v->defaults.lock_wait_ms + 999) / 1000);
+	v->collation = v->named_collation ? v->named_collation : variables_default_collation(v);
 	buf_clear(&v->settings);
 	if (v->defaults.mysql)
 		buf_printf(&v->settings, "mysql ");
@@ -330,7 +351,7 @@ static void settle(struct variables *v)
 
 void variables_init(struct variables *v)
 {
-	*v = (struct variables){.collation = COLLATION_UTF8MB4_BIN};
+	*v = (struct variables){0};
 	buf_init(&v->settings, SETTINGS_BYTES_MAX);
 	settle(v);
 }
@@ -384,7 +405,7 @@ void variables_begin(struct variables *v, struct variables *global)
 
 	v->global = global;
 	v->defaults = global->defaults;
-	v->collation = global->collation;
+	v->named_collation = global->named_collation;
 	for (uint32_t i = 0; i < global->n; i++)
 		keep(v, global->items[i].name, VALUE_TEXT, buf_slice(&global->items[i].text),
 		     &ignored);
@@ -420,8 +441,11 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 		return err_set(e, ERR_NOT_FOUND, "#1193/HY000 Unknown system variable '%s'", plain);
 	struct variables *scope = v->global && is_global(name) ? v->global : v;
 	if (s && value->type == VALUE_NULL &&
-	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD))
+	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD ||
+	     s->kind == SETTING_MODES))
 		return reset(scope, plain, e);
+	if (s && value->type == VALUE_NULL && s->kind == SETTING_COLLATION)
+		return take(scope, plain, slice_str(default_of(v, s)), e);
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	if (!s) {
 		put_text(&text, value);
@@ -437,7 +461,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 
 void variables_disown_collation(struct variables *v)
 {
-	v->collation = COLLATION_UTF8MB4_BIN;
+	v->named_collation = 0;
 	settle(v);
 }
 

@@ -11,12 +11,15 @@
 #define DROVER_AGENT_PLANNER_CONTEXT_VARIABLES_H
 
 #include "common/err.h"
+#include "common/mysql/collation.h"
 #include "common/mysql/type.h"
 #include "common/proto/isolation.h"
 
 #define VARIABLES_MAX 128
 #define VARIABLE_BYTES_MAX 65536
 #define VARIABLE_NAME_MAX 65
+#define MYSQL_COLLATION "utf8mb4_0900_ai_ci" /* the default with mysql_defaults */
+#define MYSQL_COLLATION_ID 255
 #define LOCK_WAIT_MAX_S (14 * 86400)
 
 struct lock_waits {
@@ -70,6 +73,7 @@ struct variables {
 	/* By which literals compare: collation_connection if it was named, and the default if it
 	 * only came with a character set. */
 	uint16_t collation;
+	uint16_t named_collation; /* 0: none was named */
 	/* All system variables that were set, with their values: where it is the same, statements
 	 * mean the same (plans.h). */
 	struct buf settings;
@@ -88,11 +92,17 @@ int variables_copy(struct variables *to, const struct variables *from, struct er
  * that was never set is NULL, and a decimal with more digits than a real has is a text. false: no
  * such system variable. The value is valid until the next change. */
 bool variables_get(const struct variables *v, struct slice name, struct value *ret_value);
+/* Was the system variable given a value? */
+bool variables_is_set(const struct variables *v, const char *name);
 /* Is it on? For variables that are switches. */
 bool variables_on(const struct variables *v, const char *name);
 /* ERR_NOT_FOUND: no such system variable; ERR_REFUSED: it cannot be set, or not so; ERR_LIMIT. The
  * texts are MySQL's errors. NULL sets a system variable to its default (settings.h). */
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e);
+/* Of literals, and of databases that have no stored collation. */
+uint16_t variables_default_collation(const struct variables *v);
+/* The collation that a character set implies; NULL: there is no such set. */
+const struct my_collation *variables_charset(const struct variables *v, struct slice charset);
 /* The collation that a login has set is its driver's choice: `collation` becomes the default. */
 void variables_disown_collation(struct variables *v);
 

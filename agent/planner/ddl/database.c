@@ -1,5 +1,7 @@
 #include "agent/planner/ddl/database.h"
 
+#include "agent/planner/show/schema.h"
+
 #include <string.h>
 
 /* information_schema is there, and nobody's to change. */
@@ -41,7 +43,18 @@ static uint16_t collation_in(struct emit *m, const struct ast *x)
 	return collation;
 }
 
-static bool is_known(const struct emit *m, struct slice name)
+/* 0: the default of releases 0.1.0 and 0.2.0, which is not stored. */
+static uint16_t server_collation(const struct emit *m)
+{
+	const struct variables *v = m->c->session->variables;
+	struct value name;
+
+	variables_get(v, slice_str("collation_server"), &name);
+	uint16_t id = collation_named(name.s)->id;
+	return v->defaults.mysql || id != COLLATION_UTF8MB4_BIN ? id : 0;
+}
+
+bool database_is_known(const struct emit *m, struct slice name)
 {
 	const struct plan_session *s = m->c->session;
 	const char *known;
@@ -56,9 +69,15 @@ void plan_create_database(struct emit *m, const struct ast *x)
 {
 	if (!take_name(m, x->text))
 		return;
-	m->d->collation = collation_in(m, x);
-	if (x->flags & AST_F_IF_NOT_EXISTS && is_known(m, x->text))
+	uint16_t named = collation_in(m, x);
+	m->d->collation = named ? named : server_collation(m);
+	if (x->flags & AST_F_IF_NOT_EXISTS && database_is_known(m, x->text))
 		emit_note(m, 1007, "Can't create database '%s'; database exists", m->d->database);
+	else if (!m->d->collation)
+		emit_note(m, 1105,
+			  "Database '%s' compares strings case-sensitively (utf8mb4_bin), unlike "
+			  "MySQL; specify COLLATE or use the setting mysql_defaults",
+			  m->d->database);
 	put_namespace(m,
 		      x->flags & AST_F_IF_NOT_EXISTS ? "CREATE NAMESPACE IF NOT EXISTS "
 						     : "CREATE NAMESPACE ",
@@ -73,7 +92,7 @@ void plan_drop_database(struct emit *m, const struct ast *x)
 	m->d->drops = true;
 	if (!take_name(m, name))
 		return;
-	if (if_exists && !is_known(m, name))
+	if (if_exists && !database_is_known(m, name))
 		emit_note(m, 1008, "Can't drop database '%s'; database doesn't exist",
 			  m->d->database);
 	put_namespace(m, if_exists ? "DROP NAMESPACE IF EXISTS " : "DROP NAMESPACE ", name);
@@ -93,9 +112,29 @@ void plan_alter_database(struct emit *m, const struct ast *x)
 		m->waits = true;
 		return;
 	}
+	const struct ast *option = x->first;
+	while (option && option->word != W_CHARSET && option->word != W_COLLATE)
+		option = option->next;
+	if (!option)
+		return;
 	m->d->kind = PLAN_WRITE;
 	emit_put(m, "DROP VIEW IF EXISTS `" CATALOG_DEFAULTS "`");
 	emit_end_statement(m);
-	emit_put(m, catalog_defaults(collation).text);
+	emit_put(m, catalog_defaults(collation ? collation : server_collation(m)).text);
 	emit_end_statement(m);
+}
+
+void database_variable(struct emit *m, struct slice name, struct value *value)
+{
+	const struct plan_session *s = m->c->session;
+	bool is_charset = my_name_eq(name, slice_str("character_set_database"));
+
+	if ((!is_charset && !my_name_eq(name, slice_str("collation_database"))) ||
+	    variables_is_set(s->variables,
+			     is_charset ? "character_set_database" : "collation_database") ||
+	    !database_is_known(m, slice_str(s->database)))
+		return;
+	const struct my_collation *c = schema_collation(m, s->database);
+	if (c)
+		*value = value_text(slice_str(is_charset ? c->charset : c->name));
 }

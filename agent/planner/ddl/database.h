@@ -8,4 +8,10 @@ void plan_create_database(struct emit *m, const struct ast *x);
 void plan_drop_database(struct emit *m, const struct ast *x);
 void plan_alter_database(struct emit *m, const struct ast *x);
 
+/* Does this node know the database, and may the user see it? */
+bool database_is_known(const struct emit *m, struct slice name);
+/* If the system variable describes the session's database, replaces *value with that database's
+ * collation or character set. The statement may have to wait for its definitions. */
+void database_variable(struct emit *m, struct slice name, struct value *value);
+
 #endif

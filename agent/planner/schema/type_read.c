@@ -33,7 +33,7 @@ struct slice my_bytes_read(const struct ast *x, struct ast_memory *memory)
 	return slice_of(bytes, n);
 }
 
-static enum my_base base_of(enum word word)
+enum my_base my_type_base(enum word word)
 {
 	static const struct {
 		uint16_t word;
@@ -309,7 +309,8 @@ static void read_geometry(struct reading *r)
 int my_type_read(const struct ast *type, uint16_t collation, struct slice name,
 		 struct ast_memory *memory, struct my_type *ret_type, struct err *e)
 {
-	struct reading r = {.type = type, .name = name, .t = my_type(base_of(type->word)), .e = e};
+	struct reading r = {
+		.type = type, .name = name, .t = my_type(my_type_base(type->word)), .e = e};
 	int rc = 0;
 
 	if (r.t.base == MY_ENUM || r.t.base == MY_SET) {

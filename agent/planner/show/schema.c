@@ -87,11 +87,12 @@ static void find_wish(const struct schema_rows *r, const struct ast *x, struct s
 /* Can `name` meet the condition? */
 static bool admits(const struct emit *m, const struct ast *condition, struct slice name)
 {
-	const struct ast *value = condition ? condition->first->next : NULL;
-
-	if (!value)
+	if (!condition)
 		return true;
-	if (condition->word == W_LIKE) {
+	/* AST_LIKE is the clause of SHOW. */
+	const struct ast *value =
+		condition->kind == AST_LIKE ? condition->first : condition->first->next;
+	if (condition->kind == AST_LIKE || condition->word == W_LIKE) {
 		size_t n = 0;
 		while (n < value->text.n && !strchr("%_\\", value->text.p[n]))
 			n++;
@@ -109,7 +110,7 @@ static bool admits(const struct emit *m, const struct ast *condition, struct sli
 	return false;
 }
 
-static bool wants_table(const struct schema_rows *r, struct slice name)
+bool schema_admits_name(const struct schema_rows *r, struct slice name)
 {
 	return admits(r->m, r->wish->table, name) &&
 	       (!r->wish->one_table.p || scope_same_name(r->wish->one_table, name));
@@ -138,13 +139,14 @@ static bool has_column(const char *select, struct slice name)
 	return false;
 }
 
-static void put_select(struct emit *m, const char *select, const char *database)
+static void put_select(struct emit *m, const char *select, const struct catalog *c)
 {
 	while (*select) {
-		const char *end = strstr(select, "%d");
+		const char *end = strchr(select, '$');
 		emit_slice(m, slice_of(select, end ? (size_t)(end - select) : strlen(select)));
 		if (end)
-			emit_text(m, slice_str(database));
+			emit_text(m, slice_str(end[1] == 'd' ? c->database
+							     : collation_of(c->collation)->name));
 		select = end ? end + 2 : select + strlen(select);
 	}
 }
@@ -167,7 +169,7 @@ static void put_live(struct schema_rows *r, const char *select)
 		between = ",";
 	}
 	emit_put(m, " FROM (");
-	put_select(m, select, r->catalog->database);
+	put_select(m, select, r->catalog);
 	emit_put(m, ")");
 	m->d->names_tables = true;
 }
@@ -181,7 +183,7 @@ static void put_database(struct schema_rows *r)
 
 	for (uint32_t i = 0; r->source->of_table && i < c->tables_n && emit_ok(r->m); i++) {
 		const struct catalog_table *t = &c->tables[i];
-		if (wants_table(r, t->table.name) && !per_user_hides(r->m, t->table.name))
+		if (schema_admits_name(r, t->table.name) && !per_user_hides(r->m, t->table.name))
 			r->source->of_table(r, emit_known(r->m, r->catalog, t));
 	}
 	for (uint32_t i = 0; r->source->of_routine && i < r->catalog->routines_n; i++)

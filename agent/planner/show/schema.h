@@ -27,8 +27,8 @@ struct schema_source {
 	void (*of_routine)(struct schema_rows *r, const struct definition *d);
 	/* or all rows, which belong to none, */
 	void (*all)(struct schema_rows *r);
-	/* or a select on SQLite's schema finds them; %d is the database. Without any of these it is
-	 * always empty. */
+	/* or a select on SQLite's schema finds them; $d is the database, $c its collation. Without
+	 * any of these it is always empty. */
 	const char *select;
 };
 
@@ -79,6 +79,8 @@ void schema_write(struct schema_rows *r);
 bool schema_may_query(const struct schema_rows *r);
 /* Can the query want this database? */
 bool schema_admits(const struct schema_rows *r, const char *database);
+/* The same for a table or variable. */
+bool schema_admits_name(const struct schema_rows *r, struct slice name);
 /* Of the database's tables that are made without one; NULL: it is awaited. */
 const struct my_collation *schema_collation(struct emit *m, const char *database);
 /* Does the statement run in the database whose tables are written, or can it? */

@@ -80,7 +80,7 @@ void schema_routine(struct schema_rows *r, const struct definition *d)
 	schema_word(r, "");
 	schema_word(r, "utf8mb4");
 	schema_word(r, "utf8mb4_bin");
-	schema_word(r, "utf8mb4_bin");
+	schema_word(r, collation_of(d->collation)->name);
 }
 
 static void put_parameter(struct schema_rows *r, const struct definition *d, uint32_t place,

@@ -1,4 +1,5 @@
 /* The rows about the server, its databases and the session. */
+#include "agent/planner/ddl/database.h"
 #include "agent/planner/show/schema.h"
 #include "common/proto/privileges.h"
 
@@ -82,7 +83,8 @@ void schema_character_sets(struct schema_rows *r)
 {
 	for (size_t i = 0; i < sizeof descriptions / sizeof descriptions[0]; i++) {
 		const struct description *d = &descriptions[i];
-		const struct my_collation *c = collation_of_charset(slice_str(d->charset), false);
+		const struct my_collation *c =
+			variables_charset(r->m->c->session->variables, slice_str(d->charset));
 		if (!c)
 			continue;
 		schema_row(r);
@@ -102,6 +104,12 @@ static unsigned sort_length(const struct my_collation *c)
 	return simple ? 1 : 8;
 }
 
+static const char *default_mark(const struct schema_rows *r, const struct my_collation *c)
+{
+	return c == variables_charset(r->m->c->session->variables, slice_str(c->charset)) ? "Yes"
+											  : "";
+}
+
 void schema_collations(struct schema_rows *r)
 {
 	const struct my_collation *c;
@@ -111,7 +119,7 @@ void schema_collations(struct schema_rows *r)
 		schema_word(r, c->name);
 		schema_word(r, c->charset);
 		schema_number(r, c->id);
-		schema_word(r, c->is_default ? "Yes" : "");
+		schema_word(r, default_mark(r, c));
 		schema_word(r, "Yes");
 		schema_number(r, sort_length(c));
 	}
@@ -127,7 +135,7 @@ void schema_collation_sets(struct schema_rows *r)
 		schema_word(r, c->charset);
 		schema_word(r, c->name);
 		schema_number(r, c->id);
-		schema_word(r, c->is_default ? "Yes" : "");
+		schema_word(r, default_mark(r, c));
 	}
 }
 
@@ -153,6 +161,8 @@ void schema_variables(struct schema_rows *r)
 	if (strcmp(r->source->name, "GLOBAL_VARIABLES") == 0 && v->global)
 		v = v->global;
 	for (size_t i = 0; variables_list(v, i, &name, &value); i++) {
+		if (v == r->m->c->session->variables && schema_admits_name(r, slice_str(name)))
+			database_variable(r->m, slice_str(name), &value);
 		schema_row(r);
 		schema_word(r, name);
 		schema_text(r, value.s.p ? value.s : slice_str(""));

@@ -281,6 +281,8 @@ void plan_show(struct emit *m, const struct ast *x)
 	} else {
 		if (x->word == W_TABLE || x->word == W_TRIGGERS)
 			wish.one_database = show_database(m, ast_find(x, AST_NAME));
+		if (x->word == W_VARIABLES)
+			wish.table = ast_find(x, AST_LIKE);
 		if (x->word == W_PROCEDURE || x->word == W_FUNCTION)
 			wish.routine = (enum word)x->word;
 		if (emit_ok(m))

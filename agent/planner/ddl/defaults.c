@@ -1,0 +1,56 @@
+#include "agent/planner/ddl/defaults.h"
+
+static struct ast *option_of(const struct ast *x, enum word word)
+{
+	struct ast *o = x->first;
+
+	while (o && (o->kind != AST_OPTION || o->word != word))
+		o = o->next;
+	return o;
+}
+
+static void add_collation(struct emit *m, struct ast *x)
+{
+	struct ast *charset = option_of(x, W_CHARSET), *added;
+
+	if (!charset || !my_name_eq(charset->first->text, slice_str("utf8mb4")) ||
+	    option_of(x, W_COLLATE) || (x->kind == AST_TYPE && x->flags & AST_F_BINARY) ||
+	    !(added = emit_memory(m, 2 * sizeof *added)))
+		return;
+	added[0] = *charset;
+	added[0].word = W_COLLATE;
+	added[0].first = &added[1];
+	added[1] = (struct ast){.kind = AST_NAME, .text = slice_str(MYSQL_COLLATION)};
+	charset->next = added;
+}
+
+static void visit(struct emit *m, struct ast *x, bool has_collation)
+{
+	bool mysql = m->c->session->variables->defaults.mysql;
+	bool geometry = x->kind == AST_TYPE ? my_type_base(x->word) == MY_GEOMETRY
+					    : x->kind == AST_KEY && x->word == W_SPATIAL;
+
+	if (geometry && mysql)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'geometry (%s)'",
+			  word_text(x->word));
+	else if (geometry)
+		emit_warning(m, 1235,
+			     "Geometry (%s) is not supported: values are stored as bytes, without "
+			     "an index",
+			     word_text(x->word));
+	if (mysql && !has_collation)
+		add_collation(m, x);
+	for (struct ast *child = x->first; child; child = child->next)
+		if (child->kind != AST_CAST)
+			visit(m, child, x->kind == AST_COLUMN_DEF && option_of(x, W_COLLATE));
+}
+
+void defaults_apply(struct emit *m, struct ast *statement)
+{
+	enum ast_kind kind = statement->kind;
+
+	if (kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE || kind == AST_CREATE_INDEX ||
+	    kind == AST_CREATE_DATABASE || kind == AST_ALTER_DATABASE)
+		visit(m, statement, false);
+}

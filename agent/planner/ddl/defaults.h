@@ -1,0 +1,15 @@
+/* What the setting mysql_defaults changes in the definitions of tables and databases.
+ *
+ * It is applied to the client's statement. Stored definitions name their collations, and are read
+ * the same way with and without the setting.
+ */
+#ifndef DROVER_AGENT_PLANNER_DDL_DEFAULTS_H
+#define DROVER_AGENT_PLANNER_DDL_DEFAULTS_H
+
+#include "agent/planner/emit.h"
+
+/* With the setting, adds MySQL 8's COLLATE to CHARACTER SET utf8mb4 and rejects geometry. Without
+ * it, geometry gives a warning, because release 0.2.0 accepted it. Ignores other statements. */
+void defaults_apply(struct emit *m, struct ast *statement);
+
+#endif
