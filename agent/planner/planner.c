@@ -6,6 +6,7 @@
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/database.h"
+#include "agent/planner/ddl/defaults.h"
 #include "agent/planner/ddl/drop.h"
 #include "agent/planner/ddl/rename.h"
 #include "agent/planner/ddl/routine.h"
@@ -321,6 +322,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	d->kind = p->becomes;
 	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE) && !stored_lax(m, x);
 	d->authorized = authorize_statement(m, x);
+	defaults_apply(m, x);
 	if (assigns)
 		assigned_begin(m, x);
 	if (x->kind == AST_INSERT && emit_ok(m))

@@ -188,7 +188,7 @@ void show_routine(struct emit *m, enum word word, const struct ast *name)
 	emit_text(m, d->sql);
 	emit_printf(m,
 		    " AS `Create %s`,'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
-		    "collation_connection,'utf8mb4_bin' AS `Database Collation`",
-		    title);
+		    "collation_connection,'%s' AS `Database Collation`",
+		    title, collation_of(d->collation)->name);
 	emit_end_statement(m);
 }

@@ -373,7 +373,7 @@ void collate_bytes(struct emit *m, size_t at, struct typed *t)
 
 struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct slice charset)
 {
-	const struct my_collation *c = collation_of_charset(charset, false);
+	const struct my_collation *c = variables_charset(m->c->session->variables, charset);
 	const char *name = other_charset(charset);
 	struct typed r = typed_of(MY_VARCHAR);
 

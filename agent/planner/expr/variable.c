@@ -1,5 +1,6 @@
 #include "agent/planner/expr/variable.h"
 
+#include "agent/planner/ddl/database.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
 
@@ -46,6 +47,8 @@ struct typed variable_write(struct emit *m, const struct ast *x)
 			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
 		return t;
 	}
+	if (x->kind == AST_SYSTEM && x->word != W_GLOBAL)
+		database_variable(m, x->text, &v);
 	const struct variable *own =
 		x->kind == AST_VARIABLE ? variables_own(m->c->session->variables, x->text) : NULL;
 	if (own && own->type == VALUE_BLOB)
