@@ -19,7 +19,10 @@
 /* The server's counters, for SHOW STATUS. */
 struct plan_status {
 	uint64_t uptime_s, questions, slow, received_bytes, sent_bytes, denied, aborted;
+	uint64_t opened_tables;
 	unsigned connections, connections_all, connections_most;
+	unsigned (*count_running)(const void *server); /* visits every session; may be NULL */
+	const void *server;
 };
 
 /* What a statement can query about its session. */
