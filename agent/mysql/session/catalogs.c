@@ -214,6 +214,7 @@ int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct er
 
 	if (rc < 0)
 		return rc;
+	s->shared->opened_tables += catalog->tables_n;
 	catalog->namespace = run->waits_namespace;
 	struct read_view *snapshot = read_views_for_plan(s, run->database);
 	if (snapshot && run->snapshot_client)

@@ -1,12 +1,33 @@
 #include "agent/mysql/session/shared.h"
 
+#include "agent/mysql/session/session.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 
+#include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #define NAMES_BYTES_MAX (1u << 20)
+
+/* The UUID comes from the cluster's name and the node's id, so it survives restarts. */
+static void describe_node(const struct agent_conf *conf, struct node_variables *ret_node)
+{
+	const char *port = strrchr(conf->mysql, ':');
+	uint8_t hash[16];
+	char hex[2 * sizeof hash + 1];
+
+	crypto_generichash(hash, sizeof hash, (const uint8_t *)conf->cluster_id,
+			   strlen(conf->cluster_id), NULL, 0);
+	sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);
+	snprintf(ret_node->server_uuid, sizeof ret_node->server_uuid, "%.8s-%.4s-8%.3s-8%.3s-%012x",
+		 hex, hex + 8, hex + 12, hex + 15, conf->id);
+	snprintf(ret_node->port, sizeof ret_node->port, "%s", port ? port + 1 : "0");
+	snprintf(ret_node->server_id, sizeof ret_node->server_id, "%u", conf->id);
+	snprintf(ret_node->max_connections, sizeof ret_node->max_connections, "%u",
+		 conf->mysql_connections);
+}
 
 void shared_init(struct shared *s, struct service *service, const struct agent_conf *conf,
 		 const struct session_client *client)
@@ -21,6 +42,8 @@ void shared_init(struct shared *s, struct service *service, const struct agent_c
 	leftovers_init(&s->leftovers, s);
 	variables_init(&s->variables);
 	s->variables.hostname = conf->name;
+	describe_node(conf, &s->node);
+	s->variables.node = &s->node;
 	buf_init(&s->names, NAMES_BYTES_MAX);
 }
 
@@ -61,6 +84,16 @@ bool shared_has_database(struct shared *s, const char *name)
 	return false;
 }
 
+static unsigned count_running(const void *server)
+{
+	const struct shared *s = server;
+	unsigned n = 1; /* the session that asks */
+
+	for (const struct mysql_session *one = s->first; one; one = one->next)
+		n += session_is_busy(one);
+	return n;
+}
+
 void shared_status(const struct shared *s, struct plan_status *ret_status)
 {
 	*ret_status = (struct plan_status){
@@ -72,6 +105,9 @@ void shared_status(const struct shared *s, struct plan_status *ret_status)
 		.aborted = s->traffic.aborted,
 		.connections_all = s->last_id,
 		.connections_most = s->sessions_most,
+		.opened_tables = s->opened_tables,
+		.count_running = count_running,
+		.server = s,
 		.slow = s->service->slow,
 		.connections = s->sessions_n,
 	};

@@ -37,6 +37,8 @@ struct shared {
 	struct advisory advisory;
 	struct stale_locks stale_locks;
 	struct leftovers leftovers;
+	struct node_variables node;
+	uint64_t opened_tables;	    /* definitions read so far */
 	struct variables variables; /* of SET GLOBAL */
 	struct buf names;	    /* of the namespaces, while they are being listed */
 	size_t names_at, names_i;

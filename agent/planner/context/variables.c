@@ -96,6 +96,23 @@ const struct my_collation *variables_charset(const struct variables *v, struct s
 		       : collation_of_charset(charset, false);
 }
 
+static const char *node_value(const struct variables *v, const struct setting *s)
+{
+	const char *const values[][2] = {
+		{"port", v->node->port},
+		{"server_id", v->node->server_id},
+		{"server_uuid", v->node->server_uuid},
+		{"max_connections", v->node->max_connections},
+		{"default_collation_for_utf8mb4",
+		 v->defaults.mysql ? MYSQL_COLLATION : s->fallback},
+	};
+
+	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
+		if (strcmp(s->name, values[i][0]) == 0)
+			return values[i][1];
+	return s->fallback;
+}
+
 static const char *default_of(const struct variables *v, const struct setting *s)
 {
 	bool linearizable = v->defaults.mysql && !v->defaults.replica;
@@ -114,7 +131,7 @@ static const char *default_of(const struct variables *v, const struct setting *s
 		return "linearizable";
 	if (linearizable && strcmp(s->name, "wsrep_sync_wait") == 0)
 		return "1";
-	return s->fallback;
+	return v->node && s->kind == SETTING_FIXED ? node_value(v, s) : s->fallback;
 }
 
 static struct slice text_of(const struct variables *v, const struct setting *s)
@@ -404,6 +421,7 @@ void variables_begin(struct variables *v, struct variables *global)
 	struct err ignored; /* there is room for as many */
 
 	v->global = global;
+	v->node = global->node;
 	v->defaults = global->defaults;
 	v->named_collation = global->named_collation;
 	for (uint32_t i = 0; i < global->n; i++)

@@ -39,6 +39,11 @@ struct node_defaults {
 	bool replica;
 };
 
+/* The values of the read-only variables that describe the node. */
+struct node_variables {
+	char port[8], server_id[12], server_uuid[37], max_connections[12];
+};
+
 struct variable {
 	char name[VARIABLE_NAME_MAX]; /* lower case; the user's begin with @ */
 	enum value_type type;
@@ -56,6 +61,7 @@ struct variables {
 	uint64_t last_id;
 	bool in_transaction;
 	const char *hostname;
+	const struct node_variables *node; /* NULL: not known */
 	struct node_defaults defaults;
 	char lock_wait_text[12]; /* its lock_wait_ms in seconds, rounded up */
 	struct lock_waits lock_waits;

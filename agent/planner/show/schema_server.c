@@ -189,13 +189,16 @@ void schema_status(struct schema_rows *r)
 	put_status(r, "Bytes_sent", s->status.sent_bytes);
 	put_status(r, "Connections", s->status.connections_all);
 	put_status(r, "Max_used_connections", s->status.connections_most);
+	put_status(r, "Opened_tables", s->status.opened_tables);
+	put_status(r, "Queries", s->status.questions);
 	put_status(r, "Questions", s->status.questions);
 	put_status(r, "Slow_queries", s->status.slow);
 	schema_row(r);
 	schema_word(r, "Ssl_cipher");
 	schema_word(r, s->cipher);
 	put_status(r, "Threads_connected", s->status.connections);
-	put_status(r, "Threads_running", 1);
+	put_status(r, "Threads_running",
+		   s->status.count_running ? s->status.count_running(s->status.server) : 1);
 	put_status(r, "Uptime", s->status.uptime_s);
 }
 

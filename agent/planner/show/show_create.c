@@ -3,6 +3,37 @@
 #include "agent/planner/show/schema.h"
 #include "agent/planner/show/show.h"
 
+#include <ctype.h>
+#include <string.h>
+
+static bool needs_quotes(struct slice name)
+{
+	for (size_t i = 0; i < name.n; i++)
+		if (!isalpha(name.p[i]) && name.p[i] != '_' && !(i && isdigit(name.p[i])))
+			return true;
+	return !name.n || name.p[0] == '_' || word_of(name.p, name.n) > S_LAST;
+}
+
+/* With sql_quote_show_create = 0, removes the quotes from names that need none. */
+static void unquote(const struct emit *m, struct buf *text)
+{
+	if (variables_on(m->c->session->variables, "sql_quote_show_create") || !buf_ok(text))
+		return;
+	struct lexer l = lexer_of(buf_slice(text), false);
+	struct token t;
+
+	while ((t = lexer_next(&l)).kind != TOKEN_END && t.kind != TOKEN_BAD) {
+		if (t.text.p[0] != '`' || needs_quotes(slice_of(t.text.p + 1, t.text.n - 2)))
+			continue;
+		uint8_t *name = text->data + (t.text.p - text->data);
+		memmove(name, name + 1, t.text.n - 2);
+		memmove(name + t.text.n - 2, l.p, (size_t)(l.end - l.p));
+		l.p -= 2;
+		l.end -= 2;
+		text->len -= 2;
+	}
+}
+
 /* One row, with the object's name and its definition. */
 static void put_row(struct emit *m, const char *what, struct slice name, const struct buf *text)
 {
@@ -36,6 +67,7 @@ static void show_view(struct emit *m, const struct catalog_table *c)
 		my_name_print(t->columns[i].name, &text);
 	}
 	buf_printf(&text, ") AS ");
+	unquote(m, &text);
 	buf_append(&text, t->comment.p, t->comment.n); /* ddl/view.c puts the query there */
 	put_row(m, "View", t->name, &text);
 	emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS collation_connection");
@@ -67,6 +99,8 @@ static void show_table(struct emit *m, const struct my_table *t)
 	buf_init(&other, PLAN_SQL_BYTES_MAX);
 	my_table_print(&plain, &text);
 	my_table_print(&numbered, &other);
+	unquote(m, &text);
+	unquote(m, &other);
 	/* They differ where the number belongs. */
 	while (n < text.len && n < other.len && text.data[n] == other.data[n])
 		n++;
@@ -141,6 +175,7 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	my_name_print(slice_str(known), &text);
 	buf_printf(&text, " /*!40100 DEFAULT CHARACTER SET %s COLLATE %s */", collation->charset,
 		   collation->name);
+	unquote(m, &text);
 	put_row(m, "Database", slice_str(known), &text);
 	emit_end_statement(m);
 	buf_done(&text);
