@@ -1,5 +1,7 @@
 #include "agent/planner/schema/draft.h"
 
+#include "common/mysql/temporary.h"
+
 #include <string.h>
 
 void *draft_memory(struct draft *d, size_t size_bytes)
@@ -63,6 +65,7 @@ void draft_check_name(struct draft *d, struct slice name)
 {
 	size_t chars = 0;
 
+	name = temporary_shown(name);
 	for (size_t i = 0; i < name.n; i++)
 		chars += (name.p[i] & 0xc0) != 0x80;
 	if (chars > NAME_CHARS_MAX)
