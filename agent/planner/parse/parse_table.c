@@ -113,7 +113,7 @@ static struct ast *foreign(struct parser *p, uint32_t at, struct slice name)
 	b.node->at = at;
 	parse_expect(p, W_FOREIGN);
 	parse_expect(p, W_KEY);
-	parse_if_exists(p);
+	b.node->flags = parse_if_exists(p);
 	if (p->tok.word != S_OPEN) {
 		struct slice key = parse_name(p);
 		name = name.p ? name : key;
@@ -130,24 +130,26 @@ struct ast *parse_key(struct parser *p)
 	struct slice name = {0};
 
 	if (parse_take_if(p, W_CONSTRAINT)) {
-		parse_if_exists(p);
+		b.node->flags = parse_if_exists(p);
 		if (parse_is_name(p))
 			name = parse_name(p);
 		if (p->tok.word != W_PRIMARY && p->tok.word != W_UNIQUE &&
 		    p->tok.word != W_FOREIGN && p->tok.word != W_CHECK)
 			parse_wrong(p);
 	}
-	if (p->tok.word == W_FOREIGN)
-		return foreign(p, b.node->at, name);
-	if (p->tok.word == W_CHECK)
-		return parse_check(p, name);
+	if (p->tok.word == W_FOREIGN || p->tok.word == W_CHECK) {
+		struct ast *x = p->tok.word == W_CHECK ? parse_check(p, name)
+						       : foreign(p, b.node->at, name);
+		x->flags |= b.node->flags;
+		return x;
+	}
 	b.node->word = p->tok.word == W_INDEX ? W_KEY : p->tok.word;
 	parse_take(p);
 	if (b.node->word == W_PRIMARY)
 		parse_expect(p, W_KEY);
 	else if (b.node->word != W_KEY && !parse_take_if(p, W_KEY))
 		parse_take_if(p, W_INDEX);
-	b.node->flags = parse_if_exists(p);
+	b.node->flags |= parse_if_exists(p);
 	if (parse_is_name(p) && !(p->tok.word == W_TYPE && parse_peek(p) != S_OPEN)) {
 		struct slice own = parse_name(p);
 		name = b.node->word == W_PRIMARY && name.p ? name : own;

@@ -79,13 +79,27 @@ void alter_drop(struct draft *d, const struct ast *drop)
 			     SLICE(name));
 }
 
+/* For IF NOT EXISTS. A key without a name counts as named after its first column. */
+static bool has_already(const struct my_table *t, const struct ast *x)
+{
+	bool found = false;
+
+	if (x->kind == AST_KEY)
+		return my_table_key(t, x->word == W_PRIMARY ? slice_str("PRIMARY")
+				       : x->text.p	    ? x->text
+							    : x->first->text);
+	for (uint32_t i = 0; x->kind == AST_FOREIGN && i < t->foreigns_n; i++)
+		found |= my_name_eq(t->foreigns[i].name, x->text);
+	for (uint32_t i = 0; x->kind == AST_CHECK && i < t->checks_n; i++)
+		found |= my_name_eq(t->checks[i].name, x->text);
+	return found && x->text.n;
+}
+
 void alter_add_key(struct draft *d, const struct ast *x, unsigned flags)
 {
-	bool exists = x->kind == AST_KEY && x->text.p && my_table_key(&d->t, x->text);
-
-	if (exists && (x->flags | flags) & AST_F_IF_NOT_EXISTS)
+	if ((x->flags | flags) & AST_F_IF_NOT_EXISTS && has_already(&d->t, x))
 		return;
-	if (exists && flags & AST_F_OR_REPLACE)
+	if (flags & AST_F_OR_REPLACE)
 		drop_key(d, x->text);
 	if (x->kind == AST_KEY)
 		draft_read_key(d, x);
@@ -171,6 +185,22 @@ static bool follow_columns(struct draft *d, struct my_key *key)
 	return n != 0;
 }
 
+/* A foreign key to its own table follows renamed columns; ddl/alter_foreign.c has the others. */
+static void follow_references(struct draft *d, struct my_foreign *f)
+{
+	struct slice *to = my_name_eq(f->table, d->old->name)
+				   ? draft_memory(d, f->columns_n * sizeof *to)
+				   : NULL;
+
+	if (!to)
+		return;
+	for (uint32_t i = 0; i < f->columns_n; i++) {
+		uint32_t column = my_table_column(d->old, f->to[i]);
+		to[i] = column == NO_COLUMN ? f->to[i] : d->t.columns[column].name;
+	}
+	f->to = to;
+}
+
 void alter_keys(struct draft *d, const struct ast *alter)
 {
 	uint32_t n = 0;
@@ -180,6 +210,8 @@ void alter_keys(struct draft *d, const struct ast *alter)
 			d->t.keys[n++] = d->t.keys[i];
 	}
 	d->t.keys_n = n;
+	for (uint32_t i = 0; i < d->t.foreigns_n; i++)
+		follow_references(d, &d->t.foreigns[i]);
 	rename_keys(d, alter);
 	for (const struct ast *x = alter->first; x && !d->rc; x = x->next) {
 		if (x->kind == AST_ALTER_PART && x->word != W_COLUMN)
