@@ -69,15 +69,15 @@ static bool is_condition(const struct schema_rows *r, const struct ast *x, const
 	return true;
 }
 
-static void find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish)
+void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish)
 {
 	if (x->kind == AST_OP && x->word == W_AND && !(x->flags & AST_F_NOT)) {
 		for (x = x->first; x; x = x->next)
-			find_wish(r, x, wish);
+			schema_find_wish(r, x, wish);
 	} else if (is_condition(r, x,
 				"TABLE_SCHEMA CONSTRAINT_SCHEMA INDEX_SCHEMA TRIGGER_SCHEMA "
 				"EVENT_OBJECT_SCHEMA ROUTINE_SCHEMA SPECIFIC_SCHEMA "
-				"SCHEMA_NAME")) {
+				"SCHEMA_NAME Db")) {
 		wish->database = x;
 	} else if (is_condition(r, x, "TABLE_NAME EVENT_OBJECT_TABLE")) {
 		wish->table = x;
@@ -327,7 +327,7 @@ bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 		return true;
 	r.wanted = m->select ? named_in(r.scope, m->select) : UINT64_MAX;
 	if (where)
-		find_wish(&r, where->first, &wish);
+		schema_find_wish(&r, where->first, &wish);
 	schema_write(&r);
 	emit_put(m, " AS ");
 	emit_name(m, r.scope->name);

@@ -75,6 +75,8 @@ void schema_number(struct schema_rows *r, uint64_t number);
 /* --- schema.c --- */
 /* Writes the table's rows in parentheses. */
 void schema_write(struct schema_rows *r);
+/* Narrows *wish by a condition on the columns of r->scope. */
+void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish);
 /* May the session be asked to query a system table? */
 bool schema_may_query(const struct schema_rows *r);
 /* Can the query want this database? */

@@ -159,7 +159,7 @@ static void put_filter(struct emit *m, const struct ast *x, struct slice column,
 }
 
 static void put_listing(struct emit *m, const struct ast *x, const struct listing *l,
-			const struct schema_wish *wish)
+			struct schema_wish *wish)
 {
 	struct schema_rows r = {.m = m,
 				.wish = wish,
@@ -174,6 +174,9 @@ static void put_listing(struct emit *m, const struct ast *x, const struct listin
 	put_columns(&r, l->columns, &shown);
 	if (!emit_ok(m))
 		return;
+	const struct ast *where = ast_find(x, AST_WHERE);
+	if (where)
+		schema_find_wish(&(struct schema_rows){.scope = &shown}, where->first, wish);
 	if (!like.p)
 		like = shown.columns[0].as;
 	r.wanted |= 1ull << place_of(&r, like);
