@@ -174,7 +174,7 @@ void session_use(struct mysql_session *s, const char *database)
 	struct run *run = &s->run;
 
 	if (shared_has_database(s->shared, database) ||
-	    strcasecmp(database, "information_schema") == 0) {
+	    strcasecmp(database, "information_schema") == 0 || strcasecmp(database, "mysql") == 0) {
 		snprintf(s->database, sizeof s->database, "%s", database);
 		s->track.any = s->track.database = true;
 		query_succeed(s, 0, 0);

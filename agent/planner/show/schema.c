@@ -3,6 +3,7 @@
 
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/per_user.h"
+#include "agent/planner/show/mysql_database.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -300,7 +301,12 @@ void schema_write(struct schema_rows *r)
 	emit_put(m, " WHERE 0");
 	bool own = asks_for_own(r);
 	if (own)
-		schema_own_tables(r);
+		schema_own_tables(r, "information_schema");
+	if (r->wish->one_database && mysql_database_is(m, slice_str(r->wish->one_database))) {
+		own = true;
+		if (strcmp(r->source->name, "TABLES") == 0)
+			schema_own_tables(r, "mysql");
+	}
 	if (!r->source->of_table && !r->source->of_routine && !r->source->select)
 		put_all(r);
 	else if (r->wish->one_database && !own)

@@ -57,8 +57,8 @@ struct schema_rows {
 
 /* --- schema_columns.c --- */
 const struct schema_source *schema_source_named(struct slice name);
-/* The rows of TABLES for information_schema itself. */
-void schema_own_tables(struct schema_rows *r);
+/* The rows of TABLES for "information_schema" or "mysql". */
+void schema_own_tables(struct schema_rows *r, const char *database);
 /* The table with its columns; NULL: no memory. */
 struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, struct slice alias);
 
@@ -117,6 +117,7 @@ void schema_status(struct schema_rows *r);
 void schema_privileges(struct schema_rows *r);
 void schema_processes(struct schema_rows *r);
 void schema_locks(struct schema_rows *r);
+void schema_users(struct schema_rows *r);
 
 /* Writes information_schema.NAME as a table in FROM, `(SELECT …) AS alias`; an empty alias is its
  * name. false: there is no such table, and nothing was written. */

@@ -2,6 +2,8 @@
  * MySQL's or drover's. */
 #include "agent/planner/show/schema.h"
 
+#include "agent/planner/show/mysql_database.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -226,7 +228,28 @@ static const struct schema_source tables[] = {
 	 .all = NULL},
 	{"COLUMN_STATISTICS", "SCHEMA_NAME:v64 TABLE_NAME:v64 COLUMN_NAME:v64 HISTOGRAM:t",
 	 .all = NULL},
+	{MYSQL_PREFIX "func", "name:v64 ret:n1 dl:v128 type:v9", .all = NULL},
+	{MYSQL_PREFIX "help_topic",
+	 "help_topic_id:n10 name:v64 help_category_id:n5 description:t example:t url:t",
+	 .all = NULL},
+	{MYSQL_PREFIX "plugin", "name:v64 dl:v128", .all = NULL},
+	{MYSQL_PREFIX "time_zone", "Time_zone_id:n10 Use_leap_seconds:v1", .all = NULL},
+	{MYSQL_PREFIX "time_zone_name", "Name:v64 Time_zone_id:n10", .all = NULL},
+	{MYSQL_PREFIX "user",
+	 "Host:v255 User:v128 Grant_priv:v1 Super_priv:v1 Create_user_priv:v1 plugin:v64 "
+	 "authentication_string:t? password_expired:v1 account_locked:v1",
+	 .all = schema_users},
 };
+
+static const char *name_of(const struct schema_source *t)
+{
+	return strchr(t->name, '.') ? t->name + strlen(MYSQL_PREFIX) : t->name;
+}
+
+static const char *database_of(const struct schema_source *t)
+{
+	return strchr(t->name, '.') ? "mysql" : "information_schema";
+}
 
 const struct schema_source *schema_source_named(struct slice name)
 {
@@ -237,13 +260,15 @@ const struct schema_source *schema_source_named(struct slice name)
 	return NULL;
 }
 
-void schema_own_tables(struct schema_rows *r)
+void schema_own_tables(struct schema_rows *r, const char *database)
 {
 	for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+		if (strcmp(database_of(&tables[i]), database) != 0)
+			continue;
 		schema_row(r);
 		schema_word(r, "def");
-		schema_word(r, "information_schema");
-		schema_word(r, tables[i].name);
+		schema_word(r, database);
+		schema_word(r, name_of(&tables[i]));
 		schema_word(r, "SYSTEM VIEW");
 		schema_word(r, "MEMORY");
 		schema_number(r, 11);
@@ -287,8 +312,8 @@ struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, 
 
 	if (!s || !columns)
 		return NULL;
-	s->name = alias.n ? emit_keep(m, alias) : slice_str(t->name);
-	s->database = slice_str("information_schema");
+	s->name = alias.n ? emit_keep(m, alias) : slice_str(name_of(t));
+	s->database = slice_str(database_of(t));
 	s->columns = columns;
 	while (*at) {
 		struct scope_column *c = &columns[s->columns_n++];

@@ -1,7 +1,7 @@
-/* INNODB_TRX, INNODB_LOCKS and INNODB_LOCK_WAITS.
+/* INNODB_TRX, INNODB_LOCKS and INNODB_LOCK_WAITS, and mysql.user.
  *
  * The planner first returns a query on the system tables to the session, as an AST_TABLE node, and
- * is called again with its result. One query fills all three tables, so that joins are consistent.
+ * is called again with its result. One query fills the first three, so that joins are consistent.
  */
 #include "agent/planner/show/schema.h"
 
@@ -41,6 +41,12 @@ static const char query[] =
 	", 'INNODB_LOCKS', " LOCKS ", 'INNODB_LOCK_WAITS', " LOCK_WAITS ", 'missing', "
 	"(SELECT group_concat(node, ', ') FROM system.transactions WHERE error NOTNULL))";
 
+/* system.users shows other accounts to admins only, and password hashes to nobody. */
+#define USERS                                                                            \
+	ROWS("host, name, admin, admin, admin, 'mysql_native_password', NULL, 'N', 'N'", \
+	     "(SELECT *, iif(role = 'admin', 'Y', 'N') AS admin FROM system.users)")
+static const char users[] = "SELECT json_object('mysql.user', " USERS ")";
+
 static void put_rows(struct schema_rows *r, struct slice result)
 {
 	json_t *all = json_loadb((const char *)result.p, result.n, JSON_ALLOW_NUL, NULL);
@@ -48,7 +54,7 @@ static void put_rows(struct schema_rows *r, struct slice result)
 	const char *missing = json_string_value(json_object_get(all, "missing"));
 
 	if (!rows)
-		emit_fail(r->m, 1037, "HY001", "Out of memory for the list of transactions");
+		emit_fail(r->m, 1037, "HY001", "Out of memory for the rows of %s", r->source->name);
 	if (missing)
 		emit_warning(r->m, 1105, "%s is incomplete: no report from %s", r->source->name,
 			     missing);
@@ -66,21 +72,36 @@ static void put_rows(struct schema_rows *r, struct slice result)
 	json_decref(all);
 }
 
-void schema_locks(struct schema_rows *r)
+static void put_queried(struct schema_rows *r, const struct ast *request)
 {
-	static const struct ast request = {.kind = AST_TABLE,
-					   .at = RESULTS_LOCKS,
-					   .text = {(const uint8_t *)query, sizeof query - 1}};
 	const struct plan_session *s = r->m->c->session;
 
 	if (!schema_may_query(r))
 		return;
 	for (uint32_t i = 0; i < s->results->n; i++) {
-		if (s->results->all[i].at == RESULTS_LOCKS) {
+		if (s->results->all[i].at == request->at) {
 			put_rows(r, s->results->all[i].value.s);
 			return;
 		}
 	}
 	if (!r->m->wanted)
-		r->m->wanted = &request;
+		r->m->wanted = request;
+}
+
+void schema_locks(struct schema_rows *r)
+{
+	static const struct ast request = {.kind = AST_TABLE,
+					   .at = RESULTS_LOCKS,
+					   .text = {(const uint8_t *)query, sizeof query - 1}};
+
+	put_queried(r, &request);
+}
+
+void schema_users(struct schema_rows *r)
+{
+	static const struct ast request = {.kind = AST_TABLE,
+					   .at = RESULTS_USERS,
+					   .text = {(const uint8_t *)users, sizeof users - 1}};
+
+	put_queried(r, &request);
 }

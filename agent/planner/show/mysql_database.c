@@ -1,0 +1,46 @@
+#include "agent/planner/show/mysql_database.h"
+
+#include "agent/planner/ddl/database.h"
+#include "agent/planner/show/schema.h"
+
+#include <stdio.h>
+
+bool mysql_database_is(const struct emit *m, struct slice name)
+{
+	return my_name_eq(name, slice_str("mysql")) && !database_is_known(m, name);
+}
+
+static void resolve_table(struct emit *m, struct ast *table)
+{
+	struct ast *database = ast_find(table, AST_QUALIFIER);
+	char name[80];
+
+	if (!mysql_database_is(m, database ? database->text : slice_str(m->c->session->database)))
+		return;
+	snprintf(name, sizeof name, MYSQL_PREFIX "%.*s", (int)table->text.n, table->text.p);
+	const struct schema_source *source = schema_source_named(slice_str(name));
+	if (!source && database)
+		emit_fail(m, 1146, "42S02", "Table '%s' doesn't exist", name);
+	if (source && !database && (database = emit_memory(m, sizeof *database))) {
+		*database = (struct ast){.kind = AST_QUALIFIER, .next = table->first};
+		table->first = database;
+	}
+	if (source && database) {
+		database->text = slice_str("information_schema");
+		table->text = slice_str(source->name);
+	}
+}
+
+static void resolve(struct emit *m, struct ast *x)
+{
+	if (x->kind == AST_TABLE)
+		resolve_table(m, x);
+	for (x = x->first; x; x = x->next)
+		resolve(m, x);
+}
+
+void mysql_database_resolve(struct emit *m, struct ast *statement)
+{
+	if (ast_is_query(statement) || statement->kind == AST_SET)
+		resolve(m, statement);
+}
