@@ -23,6 +23,7 @@
 #include "agent/planner/query/queries.h"
 #include "agent/planner/routine/frame.h"
 #include "agent/planner/set.h"
+#include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/show.h"
 #include "agent/planner/temporary.h"
 
@@ -416,8 +417,10 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 
 	if (x && s->frame)
 		frame_put(s->frame, x, &d->memory);
-	if (p)
+	if (p) {
+		mysql_database_resolve(&m, x);
 		temporary_resolve(&m, x);
+	}
 	uint32_t answered = 0, params_n = x ? plan_params(x) : 0;
 	struct ast *call = x && may_call(x) ? answer_calls(&m, x, &answered) : NULL;
 	if (call) {

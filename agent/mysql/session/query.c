@@ -35,7 +35,9 @@ void query_choose_database(struct mysql_session *s)
 	const char *name = run->d.database[0] ? run->d.database : query_database(s);
 
 	/* What information_schema tells is asked for in any database. */
-	if (!name[0] || strcasecmp(name, "information_schema") == 0) {
+	if (!name[0] || strcasecmp(name, "information_schema") == 0 ||
+	    (strcasecmp(name, "mysql") == 0 && !run->d.names_tables && run->d.kind != PLAN_WRITE &&
+	     !shared_has_database(s->shared, name))) {
 		bool elsewhere = run->d.kind == PLAN_READ && run->d.authorized &&
 				 !access_privileges(s, "main");
 		name = elsewhere ? access_database(s, 0) : NULL;
