@@ -84,10 +84,12 @@ static bool has_already(const struct my_table *t, const struct ast *x)
 {
 	bool found = false;
 
-	if (x->kind == AST_KEY)
-		return my_table_key(t, x->word == W_PRIMARY ? slice_str("PRIMARY")
-				       : x->text.p	    ? x->text
-							    : x->first->text);
+	if (x->kind == AST_KEY && x->word == W_PRIMARY)
+		return my_table_key(t, slice_str("PRIMARY"));
+	if (x->kind == AST_KEY) {
+		const struct ast *named = x->text.p ? x : x->first->first;
+		return (named == x || named->kind == AST_COLUMN) && my_table_key(t, named->text);
+	}
 	for (uint32_t i = 0; x->kind == AST_FOREIGN && i < t->foreigns_n; i++)
 		found |= my_name_eq(t->foreigns[i].name, x->text);
 	for (uint32_t i = 0; x->kind == AST_CHECK && i < t->checks_n; i++)
