@@ -1,7 +1,9 @@
 /* Writes information_schema's tables as subqueries. */
 #include "agent/planner/show/schema.h"
 
+#include "agent/planner/context/param.h"
 #include "agent/planner/ddl/view.h"
+#include "agent/planner/expr/call.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 
@@ -43,28 +45,42 @@ static bool is_column(const struct schema_rows *r, const struct ast *x, const ch
 	return false;
 }
 
-static bool is_current(const struct ast *x)
+/* The value of a string, a parameter or DATABASE(). false: it is not known while planning. A
+ * statement that is only described needs no rows, so its parameters count as empty. */
+static bool known_text(const struct emit *m, const struct ast *x, struct slice *ret_text)
 {
-	return x->kind == AST_CALL && !x->first &&
-	       (scope_same_name(x->text, slice_str("DATABASE")) ||
-		scope_same_name(x->text, slice_str("SCHEMA")));
+	const struct plan_session *s = m->c->session;
+
+	if (x->kind == AST_TEXT)
+		*ret_text = x->text;
+	else if (x->kind == AST_PARAM && s->describes)
+		*ret_text = slice_str("");
+	else if (x->kind == AST_PARAM && x->number < s->params_n &&
+		 s->params[x->number].value.type == VALUE_TEXT)
+		*ret_text = s->params[x->number].value.s;
+	else if (x->kind == AST_CALL && !x->first && call_is(x, "DATABASE SCHEMA"))
+		*ret_text = slice_str(s->database);
+	else
+		return false;
+	return true;
 }
 
 /* Is it column = 'text', column LIKE 'text' or column IN ('text', …), whatever the text? */
 static bool is_condition(const struct schema_rows *r, const struct ast *x, const char *names)
 {
 	const struct ast *value = x->first ? x->first->next : NULL;
+	struct slice text;
 
 	if (x->kind != AST_OP || x->flags & AST_F_NOT || !value || !is_column(r, x->first, names))
 		return false;
 	if (x->word == W_LIKE)
 		return value->kind == AST_TEXT && !value->next;
 	if (x->word == S_EQ)
-		return value->kind == AST_TEXT || is_current(value);
+		return known_text(r->m, value, &text);
 	if (x->word != W_IN || value->kind != AST_LIST)
 		return false;
 	for (value = value->first; value; value = value->next) {
-		if (value->kind != AST_TEXT && !is_current(value))
+		if (!known_text(r->m, value, &text))
 			return false;
 	}
 	return true;
@@ -103,9 +119,8 @@ static bool admits(const struct emit *m, const struct ast *condition, struct sli
 	if (condition->word == W_IN)
 		value = value->first;
 	for (; value; value = value->next) {
-		if (scope_same_name(name, value->kind == AST_TEXT
-						  ? value->text
-						  : slice_str(m->c->session->database)))
+		struct slice text;
+		if (known_text(m, value, &text) && scope_same_name(name, text))
 			return true;
 	}
 	return false;

@@ -176,7 +176,8 @@ static void put_listing(struct emit *m, const struct ast *x, const struct listin
 		return;
 	const struct ast *where = ast_find(x, AST_WHERE);
 	if (where)
-		schema_find_wish(&(struct schema_rows){.scope = &shown}, where->first, wish);
+		schema_find_wish(&(struct schema_rows){.m = m, .scope = &shown}, where->first,
+				 wish);
 	if (!like.p)
 		like = shown.columns[0].as;
 	r.wanted |= 1ull << place_of(&r, like);
