@@ -21,7 +21,9 @@ struct plan_status {
 	uint64_t uptime_s, questions, slow, received_bytes, sent_bytes, denied, aborted;
 	uint64_t opened_tables;
 	unsigned connections, connections_all, connections_most;
-	unsigned (*count_running)(const void *server); /* visits every session; may be NULL */
+	/* These two are too costly for every statement: count() sets them, unless it is NULL. */
+	unsigned running, open_tables;
+	void (*count)(struct plan_status *status);
 	const void *server;
 };
 

@@ -84,20 +84,22 @@ bool shared_has_database(struct shared *s, const char *name)
 	return false;
 }
 
-static unsigned count_running(const void *server)
+static void count(struct plan_status *status)
 {
-	const struct shared *s = server;
-	unsigned n = 1; /* the session that asks */
+	const struct shared *s = status->server;
 
+	status->running = 1; /* the session that asks */
 	for (const struct mysql_session *one = s->first; one; one = one->next)
-		n += session_is_busy(one);
-	return n;
+		status->running += session_is_busy(one);
+	for (unsigned i = 0; i < s->catalogs.n; i++)
+		if (s->catalogs.rows[i].catalog)
+			status->open_tables += s->catalogs.rows[i].catalog->tables_n;
 }
 
 void shared_status(const struct shared *s, struct plan_status *ret_status)
 {
 	*ret_status = (struct plan_status){
-		.uptime_s = (clock_mono_ms() - s->started_ms) / 1000,
+		.uptime_s = (clock_mono_ms() - s->started_ms) / 1000 + 1, /* tools divide by it */
 		.questions = s->traffic.questions,
 		.received_bytes = s->traffic.received_bytes,
 		.sent_bytes = s->traffic.sent_bytes,
@@ -106,7 +108,7 @@ void shared_status(const struct shared *s, struct plan_status *ret_status)
 		.connections_all = s->last_id,
 		.connections_most = s->sessions_most,
 		.opened_tables = s->opened_tables,
-		.count_running = count_running,
+		.count = count,
 		.server = s,
 		.slow = s->service->slow,
 		.connections = s->sessions_n,

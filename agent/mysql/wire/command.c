@@ -48,12 +48,13 @@ static void statistics(struct mysql_conn *c)
 	struct plan_status s;
 
 	shared_status(c->session.shared, &s);
+	s.count(&s);
 	packet_begin(&c->packets);
 	buf_printf(&c->out,
 		   "Uptime: %llu  Threads: %u  Questions: %llu  Slow queries: %llu  Opens: %llu  "
-		   "Flush tables: 0  Open tables: 0  Queries per second avg: %.3f",
+		   "Flush tables: 0  Open tables: %u  Queries per second avg: %.3f",
 		   (unsigned long long)s.uptime_s, s.connections, (unsigned long long)s.questions,
-		   (unsigned long long)s.slow, (unsigned long long)s.opened_tables,
+		   (unsigned long long)s.slow, (unsigned long long)s.opened_tables, s.open_tables,
 		   (double)s.questions / (double)(s.uptime_s ? s.uptime_s : 1));
 	packet_end(&c->packets);
 }

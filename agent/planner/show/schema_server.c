@@ -182,13 +182,17 @@ static void put_status(struct schema_rows *r, const char *name, uint64_t value)
 void schema_status(struct schema_rows *r)
 {
 	const struct plan_session *s = r->m->c->session;
+	struct plan_status counted = s->status;
 
+	if (counted.count)
+		counted.count(&counted);
 	put_status(r, "Aborted_clients", s->status.aborted);
 	put_status(r, "Aborted_connects", s->status.denied);
 	put_status(r, "Bytes_received", s->status.received_bytes);
 	put_status(r, "Bytes_sent", s->status.sent_bytes);
 	put_status(r, "Connections", s->status.connections_all);
 	put_status(r, "Max_used_connections", s->status.connections_most);
+	put_status(r, "Open_tables", counted.open_tables);
 	put_status(r, "Opened_tables", s->status.opened_tables);
 	put_status(r, "Queries", s->status.questions);
 	put_status(r, "Questions", s->status.questions);
@@ -197,8 +201,7 @@ void schema_status(struct schema_rows *r)
 	schema_word(r, "Ssl_cipher");
 	schema_word(r, s->cipher);
 	put_status(r, "Threads_connected", s->status.connections);
-	put_status(r, "Threads_running",
-		   s->status.count_running ? s->status.count_running(s->status.server) : 1);
+	put_status(r, "Threads_running", counted.running);
 	put_status(r, "Uptime", s->status.uptime_s);
 }
 
