@@ -153,7 +153,7 @@ deps:
 	@scripts/deps $(sort $(filter-out $(DEBS_PRESENT),$(DEBS)))
 
 # The npm packages of the tests and of `make lint`, each set in a directory of its own.
-NPM_LOCKS := $(patsubst %,build/%/package-lock.json,clients kubernetes neo4j orms lint)
+NPM_LOCKS := $(patsubst %,build/%/package-lock.json,clients kubernetes neo4j orms prisma lint)
 $(NPM_LOCKS): build/%/package-lock.json: tests/e2e/%/package-lock.json
 	@cmp -s $< $@ && touch $@ && exit 0; \
 	echo 'npm: installing what the tests of $* need, into $(@D)'; \
@@ -170,6 +170,13 @@ build/minio/bin/minio:
 	@rm -rf build/minio
 	@micromamba create -q -y -p $(abspath build/minio) --override-channels -c conda-forge \
 		minio-server=2025.01.20.14.49.07
+
+# Programs of `make long` that Debian does not have.
+build/gitea/bin/gitea: PACKAGE := gitea=1.25.5
+build/mysql-client/bin/mysql: PACKAGE := mysql-client=8.4
+build/gitea/bin/gitea build/mysql-client/bin/mysql:
+	@command -v micromamba >/dev/null || { echo 'install micromamba, which fetches $(PACKAGE) from conda-forge' >&2; exit 1; }
+	@micromamba create -q -y -p $(abspath $(@D)/..) --override-channels -c conda-forge $(PACKAGE)
 
 # Checks all libraries at once, so that a machine without them is told what to install, and not one header
 # after the other. Only drover-mount needs FUSE.
@@ -402,6 +409,7 @@ long: deps
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
+	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \

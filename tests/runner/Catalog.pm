@@ -25,7 +25,7 @@ sub expand {
 	my ($need, $source) = @_;
 	return map { expand($_, $source) } @{ $meaning{$need} } if $meaning{$need};
 	return "make:$build/$need" if $need =~ m{^e2e/};
-	return $need =~ s/\$B/$build/r if $need =~ /^(full|root|alone|early|(apt|make|lock):.+)$/;
+	return $need =~ s/\$B/$build/r if $need =~ /^(full|long|root|alone|early|(apt|make|lock):.+)$/;
 	die "$source needs \"$need\", which tests/needs does not define\n";
 }
 
@@ -47,6 +47,7 @@ sub describe {
 
 sub is_in {
 	my ($test, $selection) = @_;
+	return $test->{name} eq $selection if $test->{needs}{long};
 	return 1 if $selection eq 'full';
 	return !$test->{needs}{full} if $selection eq 'quick';
 	return $test->{needs}{full} if $selection eq 'rest';
