@@ -93,6 +93,7 @@ is "$(m "$keys SHOW CREATE TABLE tree" --skip-show-warnings)" "$once" 'IF NOT EX
 gives 'INSERT INTO tree VALUES (1, 1); ALTER TABLE tree RENAME COLUMN id TO id2;
 	ALTER TABLE tree CHANGE id2 id3 INT AFTER up; INSERT INTO tree VALUES (1, 2)' ''
 gives 'INSERT INTO tree VALUES (9, 3)' 'ERROR 1452.*id3.*'
+gives 'SELECT max(id3) AS id3 FROM tree GROUP BY up ORDER BY max(id3)' 2
 
 gives "CREATE USER ann PASSWORD 'ann-pass-1' ROLE none; GRANT ALL ON app.* TO ann; CREATE PROCEDURE app.p() SELECT 1;
 	CREATE USER bob PASSWORD 'bob-pass-1' ROLE admin; CREATE TABLE app.t (a INT)" ''

@@ -49,6 +49,7 @@ struct scope {
 	bool listing;	  /* the items are being written: only subqueries know those before them */
 	const struct ast *list;	  /* ITEMS, whose own expressions do not know the items' names */
 	const struct ast *having; /* in aggregates there, neither */
+	const struct ast *order;  /* in aggregates there, a column hides an item */
 	const struct ast *keys;	  /* GROUP; with the items it has all that HAVING may name */
 	const struct ast *where;  /* the condition, once it is being written: range.h */
 	const char *clause;	  /* "where clause", for errors; NULL: "field list" */

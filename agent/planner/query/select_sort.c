@@ -147,6 +147,7 @@ void sort_order(struct select *s, const struct ast *order)
 	if (!order)
 		return;
 	emit_put(s->m, " ORDER BY ");
+	s->scope.order = order;
 	list(s, order, "order clause", true);
 }
 
