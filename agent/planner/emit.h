@@ -66,9 +66,10 @@ struct emit {
 			 /* rules/rules.h */
 	bool stored;	 /* the output goes into a trigger or a default, which all sessions share */
 	bool has_hidden; /* a table with a key on an expression has been named */
-	uint16_t collation;	     /* of literals; 0: the session's */
-	struct scope_table *locals;  /* a trigger's variables, NEW and OLD */
-	struct slice guard;	     /* a trigger's write happens only if this is true */
+	uint16_t collation;	       /* of literals; 0: the session's */
+	struct scope_table *locals;    /* a trigger's variables, NEW and OLD */
+	struct slice missing_function; /* that a trigger calls */
+	struct slice guard;	       /* a trigger's write happens only if this is true */
 	const struct catalog *fires; /* the statement writes to this database, which has triggers */
 	const struct catalog *defined; /* the database as the statement will leave it, or NULL */
 	struct slice planned_insert,

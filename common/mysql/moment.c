@@ -84,7 +84,7 @@ struct moment moment_of_us(int64_t us)
 struct moment moment_time_of_us(int64_t us)
 {
 	static const int64_t longest =
-		((MOMENT_HOURS_MAX * 60 + 59) * 60ll + 59) * MOMENT_SECOND_US + 999999;
+		((MOMENT_HOURS_MAX * 60 + 59) * 60ll + 59) * MOMENT_SECOND_US;
 	struct moment m = {.negative = us < 0};
 	int64_t size = us < 0 ? -us : us;
 
@@ -167,6 +167,22 @@ void moment_fit(struct moment *m, char form, int digits)
 		m->digits--;
 	if (form == 'd' && midnight)
 		m->digits = 0;
+}
+
+void moment_round(struct moment *m, int digits)
+{
+	int unit = 1000000;
+
+	for (int i = 0; i < digits && i < 6; i++)
+		unit /= 10;
+	if (2 * (m->micro % unit) >= unit && (!m->date || moment_days(m) >= 0)) {
+		int64_t us = moment_us(m) + (m->negative ? -unit : unit);
+		struct moment next = m->date ? moment_of_us(us) : moment_time_of_us(us);
+		*m = m->date && !next.day ? *m : next;
+	}
+	m->micro -= m->micro % unit;
+	m->negative &= clock_us(m) != 0;
+	m->digits = digits;
 }
 
 static size_t before_colon(struct slice time)

@@ -41,6 +41,8 @@ size_t moment_text(const struct moment *m, char *ret_text);
 /* Makes it what a column would hold: 'd' a date, 's' a date and time, 't' a time, with `digits` of
  * the second; but nothing is lost: a date with a time keeps that, and so does the fraction. */
 void moment_fit(struct moment *m, char form, int digits);
+/* Rounds the fraction to so many digits. What would pass the last date or time is cut instead. */
+void moment_round(struct moment *m, int digits);
 /* Orders two times as moment_text writes them: their bytes do not, below 0 and from 100 hours on.
  */
 int moment_compare_times(struct slice a, struct slice b);

@@ -22,7 +22,7 @@ struct value stored_value(const struct my_type *type, struct value in, bool numb
 	if (type->base == MY_ENUM || type->base == MY_SET)
 		return stored_choice(type, in, number, room, f);
 	return my_type_binary(*type) ? stored_bytes(type, in, room, f)
-				     : stored_text(type, in, room, f);
+				     : stored_text(type, in, number, room, f);
 }
 
 struct value stored_nothing(const struct my_type *type, struct buf *room)
@@ -33,7 +33,9 @@ struct value stored_nothing(const struct my_type *type, struct buf *room)
 		return type->values_n ? value_text(type->values[0]) : value_text(slice_str(""));
 	if (my_type_number(*type) || my_type_moment(*type))
 		return stored_value(type, value_int(0), true, room, &ignored);
-	return stored_value(type, value_text(slice_str("")), false, room, &ignored);
+	return stored_value(
+		type, value_text(slice_str(type->base == MY_JSON && !type->legacy ? "null" : "")),
+		false, room, &ignored);
 }
 
 static struct stored_fault as_warning(struct stored_fault fault)
@@ -97,6 +99,10 @@ void stored_message(struct stored_fault fault, struct value in, struct slice col
 		snprintf(ret_text, size,
 			 "#1406/22001 Data too long for column '%.*s' at row %" PRIu64, name_n,
 			 name.p, row);
+		break;
+	case 3140:
+		snprintf(ret_text, size, "#3140/22032 Invalid JSON text in value for column '%.*s'",
+			 name_n, name.p);
 		break;
 	case 4025:
 		snprintf(ret_text, size, "#4025/23000 CONSTRAINT `%.*s` failed", name_n, name.p);

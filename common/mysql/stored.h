@@ -25,8 +25,9 @@ enum stored_letters { STORED_ALL, STORED_UTF8MB3, STORED_LATIN1, STORED_ASCII };
 enum stored_letters stored_letters_of(const struct my_type *type);
 bool stored_takes(const struct my_type *type, struct slice text); /* all of its characters */
 
-/* `number`: a text that stands for a number, like 1.50 in a statement. The result may point into
- * `in`, into the type's values, or into *room, which is overwritten. NULL stays NULL. */
+/* `number`: a text that stands for a number, like 1.50 in a statement, or a JSON value whose
+ * numbers stay as they are. The result may point into `in`, into the type's values, or into *room,
+ * which is overwritten. NULL stays NULL. */
 struct value stored_value(const struct my_type *type, struct value in, bool number,
 			  struct buf *room, struct stored_fault *ret_fault);
 
@@ -49,12 +50,13 @@ unsigned stored_warning(struct stored_fault fault, struct value in, struct slice
 			uint64_t row, char *ret_text, size_t size);
 
 /* A column as SQL functions are told of it: my_type_print's text, and behind it `ci` for an ENUM or
- * SET that ignores case, `exact` unless the type is legacy, `required` for NOT NULL, `ignore` if
- * values are cut, not refused, `alone` if NULL is refused even so, `nozero` and `nozeroin` for
- * STORED_NO_…, `collate 8` for a collation whose character set lacks characters. */
+ * SET that ignores case, `even` if a real is a double, whose halves round to even, `exact` unless
+ * the type is legacy, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone` if
+ * NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `collate 8` for a collation
+ * whose character set lacks characters. */
 struct stored_column {
 	struct my_type type;
-	bool required, ignores, alone;
+	bool required, ignores, alone, even;
 	uint8_t unwanted; /* STORED_NO_… */
 	bool sound;	  /* the text could be read */
 	struct slice values[];
@@ -68,7 +70,7 @@ struct value stored_number(const struct my_type *type, struct value in, bool num
 			   struct buf *room, struct stored_fault *f);
 struct value stored_moment(const struct my_type *type, struct value in, bool number,
 			   struct buf *room, struct stored_fault *f);
-struct value stored_text(const struct my_type *type, struct value in, struct buf *room,
+struct value stored_text(const struct my_type *type, struct value in, bool number, struct buf *room,
 			 struct stored_fault *f);
 struct value stored_bytes(const struct my_type *type, struct value in, struct buf *room,
 			  struct stored_fault *f);

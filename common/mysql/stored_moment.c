@@ -159,6 +159,10 @@ struct value stored_moment(const struct my_type *type, struct value in, bool num
 	f->cut |=
 		!f->number && type->base == MY_DATE && (m.hour || m.minute || m.second || m.micro);
 	m.date = !time;
+	if (!type->legacy) {
+		m.micro = f->beyond ? 0 : m.micro;
+		moment_round(&m, type->scale);
+	}
 	m.time = type->base != MY_DATE;
 	m.digits = type->scale;
 	if (!f->number && in.type == VALUE_TEXT && !time && type->base != MY_TIMESTAMP &&

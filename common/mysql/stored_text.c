@@ -5,6 +5,7 @@
 #include "common/mysql/stored.h"
 #include "common/mysql/text.h"
 #include "common/utf8.h"
+#include "common/mysql/json_canonical.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -156,7 +157,28 @@ static struct slice replaced(enum stored_letters letters, struct slice text, str
 	return buf_slice(room);
 }
 
-struct value stored_text(const struct my_type *type, struct value in, struct buf *room,
+static struct slice document(const struct my_type *type, struct slice text, bool numbers,
+			     struct buf *room, struct stored_fault *f)
+{
+	struct json_tree tree;
+
+	json_tree_init(&tree, JSON_BYTES_MAX);
+	struct json_node *root =
+		json_tree_read(&tree, text.p == room->data ? json_tree_keep(&tree, text) : text);
+	if (!root) {
+		stored_wrong(f, type->legacy ? 4025 : 3140, NULL);
+	} else if (!type->legacy) {
+		json_canonical(&tree, root, numbers);
+		buf_clear(room);
+		json_node_put(root, JSON_LOOSE, 0, room);
+		room->failed |= tree.failed;
+		text = buf_slice(room);
+	}
+	json_tree_done(&tree);
+	return text;
+}
+
+struct value stored_text(const struct my_type *type, struct value in, bool number, struct buf *room,
 			 struct stored_fault *f)
 {
 	struct slice text = text_of(in, room);
@@ -168,14 +190,8 @@ struct value stored_text(const struct my_type *type, struct value in, struct buf
 		f->at = good;
 		text = replaced(letters, text, room);
 	}
-	if (type->base == MY_JSON) {
-		struct json_tree tree;
-		json_tree_init(&tree, JSON_BYTES_MAX);
-		if (!json_tree_read(&tree, text))
-			stored_wrong(f, 4025, NULL);
-		json_tree_done(&tree);
-		return value_text(text);
-	}
+	if (type->base == MY_JSON)
+		return value_text(document(type, text, !number, room, f));
 	return value_text(limited(type, text, f));
 }
 

@@ -143,6 +143,8 @@ static bool options(struct reader *r, struct stored_column *c)
 			c->unwanted |= STORED_NO_ZERO_IN_DATE;
 		else if (is(w, "exact"))
 			c->type.legacy = false;
+		else if (is(w, "even"))
+			c->even = true;
 		else if (is(w, "ci"))
 			c->type.collation = COLLATION_GENERAL_CI;
 		else if (is(w, "collate") && symbol(r, ' '))

@@ -156,6 +156,8 @@ bool weights_match(enum weights w, uint32_t a, uint32_t b)
 {
 	const struct rule *rule = &rules[w % WEIGHTS_PAD];
 
+	if (w % WEIGHTS_PAD == WEIGHTS_400 && (a > 0xffff || b > 0xffff))
+		return a == b; /* although they sort as equal */
 	for (unsigned i = 0; a != b && i < rule->levels_n; i++) {
 		struct scanner x = {.level = &rule->levels[i]}, y = x;
 		load(&x, a);

@@ -1,5 +1,7 @@
 #include "tests/unit/plan_kit.h"
 
+#include "agent/store/functions/collation/collated.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 

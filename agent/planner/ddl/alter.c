@@ -491,7 +491,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 		define_drop_touches(m, a.was);
 		define_touches(m, &a.now, false);
 	}
-	trigger_refresh(m, a.catalog, &a.now, false);
+	trigger_refresh(m, a.catalog, &a.now, TABLE_ALTERED);
 	alter_foreigns(m, &a, true);
 	check_rows(m, &a);
 	set_next(m, &a.now, x);

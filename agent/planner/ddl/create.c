@@ -82,5 +82,5 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	m->d->defines = true;
 	define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, creates);
 	if (!old)
-		trigger_refresh(m, c, &t, false);
+		trigger_refresh(m, c, &t, TABLE_CREATED);
 }

@@ -178,8 +178,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	if (emit_ok(m))
 		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
 	if (emit_ok(m) && fills) {
-		if (!catalog_table(c, t.name))
-			trigger_refresh(m, c, &t, false);
+		trigger_refresh(m, c, &t, TABLE_CREATED);
 		uint32_t numbered = my_table_numbered(&t);
 		if (numbered != UINT32_MAX && !selects(&columns, t.columns[numbered].name)) {
 			m->d->ids = IDS_NUMBERED;

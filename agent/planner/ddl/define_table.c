@@ -5,6 +5,8 @@
 #include "agent/planner/expr/typed.h"
 #include "agent/planner/rules/rules.h"
 #include "agent/planner/rules/hidden.h"
+#include "agent/planner/expr/clock.h"
+#include "common/mysql/moment.h"
 
 #include <string.h>
 
@@ -239,11 +241,33 @@ void define_drop_touches(struct emit *m, const struct my_table *t)
 	}
 }
 
+/* Stores the TIMESTAMP defaults that the statement gives in UTC, like the column's values. */
+static void shift_defaults(struct emit *m, struct my_table *t, const struct ast *x)
+{
+	uint32_t i = x->kind == AST_COLUMN_DEF || x->kind == AST_ALTER_PART
+			     ? my_table_column(t, x->text)
+			     : UINT32_MAX;
+	char text[MOMENT_TEXT_MAX];
+	struct moment v;
+
+	for (x = x->first; x; x = x->next) {
+		if (i == UINT32_MAX) {
+			shift_defaults(m, t, x);
+		} else if (x->kind == AST_OPTION && x->word == W_DEFAULT &&
+			   clock_shifts(m, &t->columns[i]) &&
+			   moment_read(t->columns[i].value, &v)) {
+			clock_to_utc(m, &v);
+			t->columns[i].value = emit_keep(m, slice_of(text, moment_text(&v, text)));
+		}
+	}
+}
+
 void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
 		   bool legacy)
 {
 	uint16_t told = 0;
 
+	shift_defaults(m, t, m->statement);
 	my_table_set_legacy(t, legacy);
 	if (!legacy)
 		hidden_update(m, t, from);

@@ -176,7 +176,7 @@ static void make_named(struct emit *m, const struct catalog *c, const struct ren
 		}
 		define_indexes(m, t, false);
 		define_touches(m, t, false);
-		trigger_refresh(m, next, t, true);
+		trigger_refresh(m, next, t, TABLE_RENAMED);
 	}
 }
 

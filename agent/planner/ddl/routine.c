@@ -1,6 +1,7 @@
 #include "agent/planner/ddl/routine.h"
 
 #include "agent/planner/routine/code.h"
+#include "agent/planner/ddl/trigger.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -103,13 +104,19 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	emit_put(m, " AS SELECT " DEFINITION_MARK);
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	print(m, x, &text);
-	emit_text(m, buf_slice(&text));
+	const struct definition made = {.word = W_FUNCTION,
+					.name = x->text,
+					.sql = emit_keep(m, buf_slice(&text)),
+					.modes = m->c->session->variables->modes};
+	emit_text(m, made.sql);
 	buf_done(&text);
 	emit_put(m, " AS definition,");
 	emit_text(m, m->c->session->variables->modes);
 	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
 	emit_printf(m, " AS sql_mode,'%s' AS created", now);
 	emit_end_statement(m);
+	if (x->word == W_FUNCTION)
+		trigger_refresh_function(m, c, x->text, &made);
 }
 
 void plan_drop_routine(struct emit *m, const struct ast *x)
@@ -125,6 +132,8 @@ void plan_drop_routine(struct emit *m, const struct ast *x)
 		emit_put(m, "DROP VIEW ");
 		put_view(m, word, name->text);
 		emit_end_statement(m);
+		if (word == W_FUNCTION)
+			trigger_refresh_function(m, c, name->text, NULL);
 	} else if (x->flags & AST_F_IF_EXISTS) {
 		emit_note(m, 1305, "%s %s.%.*s does not exist", word_text(word), c->database,
 			  NAME(name->text));

@@ -218,8 +218,8 @@ static void see_row(struct program *p, const struct trigger *trigger, const bool
 	rules_expand(p);
 }
 
-/* As in MySQL, a missing table is an error only when the trigger fires, and so is anything that a
- * later schema change has broken. */
+/* As in MySQL, a missing table or function is an error only when the trigger fires, and so is
+ * anything that a later schema change has broken. */
 static void put_compiled(const struct making *a, const struct trigger *trigger, const bool *stored)
 {
 	struct plan scratch;
@@ -237,17 +237,25 @@ static void put_compiled(const struct making *a, const struct trigger *trigger, 
 			rules_put_correction(&p);
 	}
 	bool uncovered = inner.uncovered;
+	bool awaits = uncovered && inner.missing_function.n &&
+		      !my_name_eq(inner.missing_function, slice_str("RAISE"));
 	inner.uncovered = false;
 	if (inner.missing.n)
 		emit_fail(&inner, 1146, "42S02",
 			  "Table '%s.%.*s' doesn't exist; if it does, run ALTER TABLE %.*s FORCE",
 			  a->c->database, (int)inner.missing.n, (const char *)inner.missing.p,
 			  (int)a->t->name.n, (const char *)a->t->name.p);
+	else if (awaits)
+		emit_fail(&inner, 1305, "42000", "FUNCTION %s.%.*s does not exist", a->c->database,
+			  (int)inner.missing_function.n, (const char *)inner.missing_function.p);
 	else if (uncovered)
 		emit_fail(&inner, 1235, "42000",
 			  "This version of drover doesn't yet support 'functions that SQLite lacks "
 			  "in triggers, unless MySQL has them built in'");
-	if (inner.rc == ERR_REFUSED && (inner.missing.n || !is_new)) {
+	if (inner.rc == ERR_REFUSED && (inner.missing.n || awaits || !is_new)) {
+		emit_note(m, 1105, "Trigger '%.*s' fails until this is resolved:%s",
+			  (int)trigger->name.n, (const char *)trigger->name.p,
+			  strchrnul(m->e->text, ' '));
 		buf_cut(m->out, at);
 		emit_put(m, "SELECT RAISE(ABORT,");
 		emit_text(m, slice_str(m->e->text));
@@ -274,18 +282,21 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 		rules_put_uncorrected(m, a->t);
 		between = " AND ";
 	}
-	if (!a->t->legacy && trigger->time == W_BEFORE && program_is_pure(trigger->body)) {
+	if (!a->t->legacy && trigger->time == W_BEFORE && program_is_pure(a->c, trigger->body)) {
 		emit_put(m, between);
 		rules_put_unplanned(m, a->t, trigger->event);
 	}
 }
 
-/* Does the tree name the table, or with NULL any table of format 2? */
+/* May the tree depend on the table or function, or with NULL does it name a table of format 2? */
 static bool names(const struct catalog *c, const struct ast *x, const struct my_table *t)
 {
 	const struct catalog_table *found = x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
-	bool any = found && (t ? found->table.is_view || my_name_eq(x->text, t->name)
-			       : !found->table.legacy);
+	bool any = x->kind == AST_CALL
+			   ? t && (my_name_eq(x->text, t->name) ||
+				   catalog_routine(c, W_FUNCTION, x->text))
+			   : found && (t ? found->table.is_view || my_name_eq(x->text, t->name)
+					 : !found->table.legacy);
 
 	for (x = x->first; x && !any; x = x->next)
 		any = names(c, x, t);
@@ -442,28 +453,53 @@ static const struct catalog *with_table(struct emit *m, const struct catalog *c,
 	return next;
 }
 
-void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
-		     bool renamed)
+static void refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
+		    enum table_change change)
 {
-	bool *done =
-		c->triggers_n && !temporary_is(t->name) ? emit_memory(m, c->tables_n + 1) : NULL;
+	bool *done = emit_memory(m, c->tables_n);
 	struct trigger trigger;
 
 	if (!done)
 		return;
-	m->defined = c = with_table(m, c, t);
+	m->defined = c;
 	for (uint32_t i = 0; i < c->triggers_n && emit_ok(m); i++) {
 		const struct catalog_table *on = catalog_table(c, c->triggers[i].table);
 		if (!on || done[on - c->tables] || !trigger_read(m, &c->triggers[i], &trigger))
 			continue;
 		bool own = my_name_eq(on->table.name, t->name),
 		     compiles = !t->legacy || trigger.compiled;
-		if (own ? !renamed && !compiles : !compiles || !names(c, trigger.body, t))
+		if (own ? change == TABLE_CREATED || (change == TABLE_ALTERED && !compiles)
+			: !compiles || !names(c, trigger.body, t))
 			continue;
 		done[on - c->tables] = true;
 		remake(m, c, &on->table);
 	}
 	m->defined = NULL;
+}
+
+void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
+		     enum table_change change)
+{
+	if (c->triggers_n && !temporary_is(t->name))
+		refresh(m, with_table(m, c, t), t, change);
+}
+
+void trigger_refresh_function(struct emit *m, const struct catalog *c, struct slice name,
+			      const struct definition *now)
+{
+	struct catalog next = *c;
+
+	next.routines =
+		c->triggers_n ? emit_memory(m, (c->routines_n + 1) * sizeof *next.routines) : NULL;
+	if (!next.routines)
+		return;
+	next.routines_n = 0;
+	for (uint32_t i = 0; i < c->routines_n; i++)
+		if (c->routines[i].word != W_FUNCTION || !my_name_eq(c->routines[i].name, name))
+			next.routines[next.routines_n++] = c->routines[i];
+	if (now)
+		next.routines[next.routines_n++] = *now;
+	refresh(m, &next, &(struct my_table){.name = name, .legacy = true}, TABLE_ALTERED);
 }
 
 /* It fires last, unless FOLLOWS or PRECEDES tells its place. */

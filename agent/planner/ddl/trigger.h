@@ -47,8 +47,13 @@ const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct 
 bool trigger_keeps_null(const struct my_column *c);
 
 /* Compiles the triggers again that depend on a new, altered or renamed table. */
+enum table_change { TABLE_CREATED, TABLE_ALTERED, TABLE_RENAMED };
 void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
-		     bool renamed);
+		     enum table_change change);
+
+/* The same for a stored function. `now`: NULL if it is dropped. */
+void trigger_refresh_function(struct emit *m, const struct catalog *c, struct slice name,
+			      const struct definition *now);
 
 /* Writes the statements between BEGIN and END. `stored`: the columns that others have set
  * before; NULL: none. */

@@ -41,6 +41,14 @@ static void take_all(struct insert *in, uint32_t but_flags)
 			in->columns[in->columns_n++] = i;
 }
 
+/* NULL if their number is not that of the columns. */
+static const struct ast *items_of(const struct ast *query)
+{
+	const struct ast *items = query ? ast_find(query, AST_ITEMS) : NULL;
+
+	return items && !ast_find(items, AST_STAR) ? items : NULL;
+}
+
 /* Rows without a list of columns may leave out the generated ones, as in SQLite. */
 static void take_unnamed(struct insert *in, const struct ast *row)
 {
@@ -216,7 +224,7 @@ void insert_choose_columns(struct emit *m, struct insert *in)
 	if (names || set)
 		take_columns(m, in, names ? names : set);
 	else if (!rows || !rows->first || rows->first->first)
-		take_unnamed(in, rows ? rows->first : NULL);
+		take_unnamed(in, rows ? rows->first : items_of(ast_find_query(in->x)));
 	in->listed_n = in->columns_n;
 	in->numbered = UINT32_MAX;
 	for (uint32_t i = 0; i < in->listed_n; i++)

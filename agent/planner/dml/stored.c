@@ -201,10 +201,11 @@ static void warn(struct emit *m, struct stored_fault fault, struct value in,
 		emit_warning(m, number, "%s", text);
 }
 
-/* NULL in such a column is the current time. */
-static bool is_stamp(const struct my_column *c)
+/* NULL in such a column is the current time, as in release 0.2.0. MySQL 8 rejects it. */
+static bool is_stamp(const struct emit *m, const struct my_column *c)
 {
-	return c->type.base == MY_TIMESTAMP && c->flags & MY_NOT_NULL;
+	return c->type.base == MY_TIMESTAMP && c->flags & MY_NOT_NULL &&
+	       !m->c->session->variables->defaults.mysql;
 }
 
 void stored_now(struct emit *m, const struct my_column *column)
@@ -225,6 +226,14 @@ static unsigned unwanted_dates(const struct emit *m)
 	       (all || plan_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
 }
 
+/* Legacy columns cut fractions of seconds off. */
+static struct my_type stored_as(const struct emit *m, struct my_type t)
+{
+	t.legacy |= my_type_moment(t) &&
+		    plan_has_mode(m->c->session->variables, "TIME_TRUNCATE_FRACTIONAL");
+	return t;
+}
+
 static void put_literal(struct emit *m, struct value in, bool number, const struct my_table *t,
 			const struct my_column *column, uint32_t row)
 {
@@ -232,19 +241,20 @@ static void put_literal(struct emit *m, struct value in, bool number, const stru
 	struct value v = in;
 	struct buf room;
 
-	if (in.type == VALUE_NULL && is_stamp(column)) {
+	if (in.type == VALUE_NULL && is_stamp(m, column)) {
 		emit_put(m, define_now(column->type));
 		return;
 	}
 	buf_init(&room, ROOM_BYTES_MAX);
 	if (in.type != VALUE_NULL) {
-		v = stored_value(&column->type, in, number, &room, &fault);
+		struct my_type type = stored_as(m, column->type);
+		v = stored_value(&type, in, number, &room, &fault);
 		v = stored_wanted(&column->type, v, unwanted_dates(m), &fault);
 	} else if (column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT)) {
 		stored_wrong(&fault, 1048, NULL);
 		v = stored_nothing(&column->type, &room);
 	}
-	bool refuses = !m->lax || (fault.number == 1048 && m->alone);
+	bool refuses = !m->lax || fault.number == 3140 || (fault.number == 1048 && m->alone);
 	if (fault.cut || (fault.number && !refuses))
 		warn(m, fault, in, t, column, row);
 	if (fault.number && refuses)
@@ -282,7 +292,7 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 
 	if (!emit_ok(m) || column->flags & MY_FREE || (fits(v, column) && !shifts))
 		return;
-	if (is_stamp(column) && !v->not_null) {
+	if (is_stamp(m, column) && !v->not_null) {
 		struct typed now = {.utc = shifts};
 		emit_insert(m, at, "ifnull(");
 		emit_put(m, ",");
@@ -299,10 +309,12 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 		   !m->lax    ? ""
 		   : m->alone ? " ignore alone"
 			      : " ignore");
+	if (v->param && my_type_whole(column->type) && !column->type.legacy)
+		buf_printf(&type, " even");
 	unsigned unwanted = my_type_moment(column->type) ? unwanted_dates(m) : 0;
 	buf_printf(&type, "%s%s", unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
 		   unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "");
-	if (!column->type.legacy)
+	if (!stored_as(m, column->type).legacy)
 		buf_printf(&type, " exact");
 	if (chosen || stored_letters_of(&column->type) != STORED_ALL)
 		buf_printf(&type, " collate %u", column->type.collation);
@@ -335,7 +347,8 @@ static bool is_late(struct emit *m, struct value in, bool number, const struct m
 	struct stored_fault fault = {0};
 	struct buf room;
 
-	if (!(m->by_row || m->stored || m->locals) || !m->c->session->functions || is_stamp(column))
+	if (!(m->by_row || m->stored || m->locals) || !m->c->session->functions ||
+	    is_stamp(m, column))
 		return false;
 	if (in.type == VALUE_NULL)
 		return column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT);

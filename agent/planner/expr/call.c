@@ -244,14 +244,7 @@ struct typed call_put_json(struct emit *m, const struct ast *x)
 	size_t at = m->out->len;
 	struct typed t = operand_write(m, x);
 
-	if (t.type.base == MY_JSON) {
-		emit_wrap(m, at, "my_json(", ")");
-	} else if (t.truth) {
-		emit_wrap(m, at, "my_json_bool(", ")");
-	} else if (t.type.base == MY_DECIMAL || (typed_is_large(t) && t.type.base != MY_BIT)) {
-		typed_as_text(m, at, &t);
-		emit_wrap(m, at, "my_json(", ")");
-	}
+	typed_as_json(m, at, &t);
 	return t;
 }
 
@@ -292,11 +285,16 @@ static struct typed result_of(const struct emit *m, const struct call *c, struct
 		t.marked = false;
 		t.type.length = 8;
 	}
+	if (t.type.base == MY_JSON)
+		t.coercion = 2;
 	if (t.type.base != MY_VARCHAR)
 		return t;
-	if (strncmp(c->name, "JSON_", strlen("JSON_")) != 0)
-		collate_copy(&t, collate_text(m));
-	collate_join(&t, texts);
+	if (strncmp(c->name, "JSON_", strlen("JSON_")) == 0)
+		return t;
+	collate_copy(&t, collate_text(m));
+	if (!call_is(&(struct ast){.text = slice_str(c->name)},
+		     "HEX MD5 SHA SHA1 SHA2 TO_BASE64 CONV"))
+		collate_join(&t, texts);
 	return t;
 }
 
@@ -391,13 +389,16 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 				 : c->arguments == AS_JSON   ? call_put_json(m, a)
 				 : c->arguments == AS_NUMBER ? call_put_number(m, a)
 							     : call_put_value(m, a);
+		if (t.type.base == MY_JSON && t.column && c->base == MY_JSON &&
+		    c->arguments != AS_JSON && !t.type.legacy)
+			typed_as_json(m, at, &t);
 		if (t.type.base == MY_YEAR && call_is(x, of_dates))
 			argument_year(m, at, &t);
 		call_length_add(&lengths, t);
 		if ((c->arguments == AS_TEXT && t.type.collation == COLLATION_BINARY) ||
 		    (a == x->first && call_is(x, of_bytes)))
 			collate_bytes(m, at, &t);
-		if (t.type.base == MY_TIME && call_is(x, of_dates))
+		if (t.type.base == MY_TIME && (call_is(x, of_dates) || call_is(x, "DATE_FORMAT")))
 			clock_date(m, at, &t);
 		else if (m->strict && call_is(x, of_dates))
 			clock_sure(m, at, t);

@@ -108,6 +108,7 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 	bool keyed = t.keyed;
 	if (!keyed)
 		clock_local(m, begin, &t);
+	typed_settle(m, begin, &t);
 	if (t.type.base == MY_UNKNOWN && typed_is_long(t)) {
 		emit_wrap(m, begin, "my_number(", ")"); /* a key needs a known scale */
 	} else if (!keyed && typed_is_long(t)) {
@@ -220,7 +221,7 @@ static struct typed concat(struct emit *m, const struct ast *x)
 		emit_printf(m, "/%" PRIu64, most);
 	m->warns |= most < CONCAT_BYTES;
 	emit_put(m, "',");
-	emit_text(m, separator ? separator->text : slice_str(","));
+	emit_text(m, separator ? separator->text : slice_str(json ? ", " : ","));
 	emit_put(m, several ? ",my_concat(" : ",");
 	for (const struct ast *a = x->first; is_expression(a); a = a->next) {
 		if (a != x->first)

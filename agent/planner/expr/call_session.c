@@ -3,6 +3,7 @@
 #include "agent/planner/expr/variable.h"
 #include "common/mysql/number.h"
 #include "common/proto/account.h"
+#include "agent/planner/expr/collate.h"
 
 #include <stdio.h>
 
@@ -12,6 +13,7 @@ static struct typed put_text(struct emit *m, const char *text)
 
 	t.type.length = 64;
 	t.coercion = 3;
+	collate_copy(&t, collate_text(m));
 	if (text[0])
 		emit_text(m, slice_str(text));
 	else

@@ -183,16 +183,21 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 	typed_as_number(m, at, &t);
 	emit_insert(m, at, call_is(x, "ROUND") ? "my_round(" : "my_truncate(");
 	rest(m, x->first->next, NULL);
+	if (t.type.base == MY_DECIMAL && (!known || digits > t.type.scale)) {
+		t.column = NULL;
+		typed_settle(m, at, &t);
+	}
 	t = typed_result(t);
 	t.quotient = t.not_null = false;
 	uint8_t scale = (uint8_t)(digits < 0 ? 0 : digits < SCALE_MAX ? digits : SCALE_MAX);
 	if (known && t.type.base == MY_DECIMAL) {
+		scale = scale < t.type.scale ? scale : t.type.scale;
 		bool up = scale < t.type.scale && call_is(x, "ROUND");
 		uint32_t length = typed_digits(t) + up + scale;
 		t.type.length = length < DIGITS_MAX ? length : DIGITS_MAX;
 		t.type.scale = scale;
 	} else if (typed_is_double(t)) {
-		t.type.scale = known && scale < MY_SCALE_NONE ? scale : MY_SCALE_NONE;
+		t.type.scale = MY_SCALE_NONE;
 	} else if (t.type.base == MY_UNKNOWN) {
 		t = typed_any_number();
 	}
@@ -213,7 +218,7 @@ static struct typed whole_number(struct emit *m, const struct ast *x)
 	if (my_type_whole(t.type)) {
 		t = typed_result(t);
 	} else if (typed_is_double(t)) {
-		t.type.scale = 0;
+		t.type.scale = MY_SCALE_NONE;
 		t.type.length = 17;
 	} else if (t.type.base == MY_DECIMAL && digits > 17) {
 		t = typed_of(MY_DECIMAL);
@@ -405,7 +410,7 @@ static struct typed modulo(struct emit *m, const struct ast *x)
 /* FORMAT(x, digits[, locale]) */
 static struct typed format(struct emit *m, const struct ast *x)
 {
-	struct typed t = typed_of(MY_VARCHAR);
+	struct typed t = collate_text(m);
 
 	emit_put(m, "my_format(");
 	call_put_number(m, x->first);

@@ -2,6 +2,7 @@
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/interval.h"
+#include "agent/planner/expr/alike.h"
 
 #define SHARE_DIGITS 10 /* that MariaDB shows of PERCENT_RANK and CUME_DIST */
 
@@ -23,14 +24,14 @@ static const struct over functions[] = {
 	{"FIRST_VALUE", -1, 1, 1},
 	{"LAST_VALUE", -1, 1, 1},
 	{"NTH_VALUE", -1, 2, 2},
-	{"MIN", -1, 1, 1},
-	{"MAX", -1, 1, 1},
+
 };
 
 static struct typed call(struct emit *m, const struct ast *x)
 {
 	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
 		const struct over *f = &functions[i];
+		struct alike values = {0};
 		int n = 0;
 		if (!call_is(x, f->name))
 			continue;
@@ -39,21 +40,21 @@ static struct typed call(struct emit *m, const struct ast *x)
 		emit_put(m, f->name);
 		emit_put(m, "(");
 		for (const struct ast *a = x->first; a; a = a->next, n++) {
+			size_t at = m->out->len;
 			struct typed one = emit_value(m, a);
-			if (typed_is_text(one) && call_is(x, "MIN MAX"))
-				emit_put(m, collate_order(one));
-			else if (one.type.base == MY_TIME && call_is(x, "MIN MAX"))
-				emit_put(m, COLLATE_TIMES);
 			if (f->base < 0 && n != 1)
-				t = typed_common(t, one);
+				alike_add(m, &values, at, one);
 			emit_put(m, a->next ? "," : "");
 		}
 		emit_put(m, ")");
 		if (n < f->least || n > f->most)
 			call_wrong_count(m, x);
+		if (values.first)
+			t = alike_end(m, &values);
+		t.not_null = false;
 		return t;
 	}
-	if (!call_is(x, "COUNT SUM AVG STD STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP "
+	if (!call_is(x, "MIN MAX COUNT SUM AVG STD STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP "
 			"VAR_SAMP BIT_AND BIT_OR BIT_XOR") ||
 	    x->flags & AST_F_DISTINCT)
 		emit_uncovered(m);
@@ -249,7 +250,16 @@ struct typed window_write(struct emit *m, const struct ast *x)
 
 	if (call_is(x->first, "MEDIAN PERCENTILE_CONT PERCENTILE_DISC"))
 		return percentile(m, x->first, window);
+	size_t at = m->out->len;
 	struct typed t = call(m, x->first);
+	bool exact = t.type.base == MY_DECIMAL && typed_is_long(t) && !m->plain;
+	bool keyed =
+		t.type.base == MY_DECIMAL && emit_ok(m) &&
+		slice_continues_nocase(slice_of(m->out->data + at, m->out->len - at), "my_exact(");
+	if (keyed)
+		buf_cut(m->out, m->out->len - 1); /* the window belongs to MIN or MAX within */
+	else if (exact)
+		emit_insert(m, at, "my_exact(");
 	if (x->flags & AST_F_IGNORE_NULLS)
 		emit_uncovered(m);
 	emit_put(m, " OVER ");
@@ -257,5 +267,6 @@ struct typed window_write(struct emit *m, const struct ast *x)
 		emit_window(m, window);
 	else
 		emit_name(m, x->text);
+	emit_put(m, keyed || exact ? ")" : "");
 	return t;
 }

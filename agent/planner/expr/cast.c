@@ -4,6 +4,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
+#include "agent/planner/expr/times.h"
 
 static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)
 {
@@ -24,10 +25,13 @@ static struct typed moment(struct emit *m, size_t at, enum my_base base, uint32_
 	if (digits > 6)
 		emit_fail(m, 1426, "42000",
 			  "Too big precision %u specified for 'cast'. Maximum is 6", digits);
-	t.type.scale = (uint8_t)digits;
 	emit_insert(m, at, base == MY_TIME ? "my_time(" : "my_datetime(");
-	emit_printf(m, ",%u)", digits);
-	return t;
+	emit_put(m, ")");
+	return times_round(m, at, t,
+			   plan_has_mode(m->c->session->variables, "TIME_TRUNCATE_FRACTIONAL")
+				   ? "truncate"
+				   : "round",
+			   digits);
 }
 
 static struct typed decimal(struct emit *m, size_t at, const struct ast *type)
@@ -94,6 +98,8 @@ static struct typed whole(struct emit *m, size_t at, const struct ast *type, str
 		emit_wrap(m, at, "my_truncate(", ",0)");
 	if ((t.type.base == MY_DECIMAL || typed_is_double(given)) && is_unsigned)
 		emit_wrap(m, at, "my_greatest(0,", ")");
+	if (t.type.base == MY_DECIMAL && !is_unsigned && typed_digits(t) > 18)
+		emit_wrap(m, at, "my_least(9223372036854775807,", ")");
 	if (m->strict)
 		emit_put(m, ",1");
 	t = simple(m, at, MY_BIGINT, is_unsigned ? "my_unsigned(" : "my_signed(");
@@ -168,6 +174,11 @@ struct typed cast_written(struct emit *m, size_t at, struct typed given, const s
 	bool bytes = type->word == W_BINARY || type->word == W_VARBINARY;
 	uint32_t most = longest(t, bytes);
 
+	if (type->word == W_JSON && (my_type_number(t.type) || my_type_moment(t.type))) {
+		typed_as_json(m, at, &t);
+		emit_wrap(m, at, "nullif(my_json_extract(my_json_array(", "),'$[0]'),'null')");
+		return typed_of(MY_JSON);
+	}
 	if (bytes || type->word == W_CHAR || type->word == W_VARCHAR || type->word == W_JSON)
 		typed_as_text(m, at, &t);
 	else if (t.digits || t.hex || typed_is_double(t) ||

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
+#include "common/mysql/zone.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -64,6 +65,19 @@ void clock_utc(struct emit *m, size_t at)
 	emit_put(m, ",");
 	put_zone(m);
 	emit_put(m, ",'+00:00')");
+}
+
+void clock_to_utc(const struct emit *m, struct moment *v)
+{
+	struct zone *z = moment_days(v) < EPOCH_DAYS ? NULL : zone_find(clock_zone(m));
+	int digits = v->digits;
+
+	if (!z)
+		return;
+	int64_t second = (moment_us(v) - EPOCH_DAYS * MOMENT_DAY_US) / MOMENT_SECOND_US;
+	*v = moment_of_us(moment_us(v) + (zone_to_utc(z, second) - second) * MOMENT_SECOND_US);
+	v->digits = digits;
+	zone_free(z);
 }
 
 bool clock_shifts(const struct emit *m, const struct my_column *to)

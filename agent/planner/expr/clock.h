@@ -17,6 +17,8 @@ void clock_now(struct emit *m, int digits);
 /* Converts a TIMESTAMP to the session's zone, and other dates and times to UTC. */
 void clock_local(struct emit *m, size_t at, struct typed *t);
 void clock_utc(struct emit *m, size_t at);
+struct moment;
+void clock_to_utc(const struct emit *m, struct moment *v);
 /* Does the column keep another time than the session's clock shows? Then clock_store converts the
  * value behind `at`. */
 bool clock_shifts(const struct emit *m, const struct my_column *to);

@@ -5,6 +5,9 @@
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/subquery.h"
 #include "agent/planner/query/spelling.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/variable.h"
 
 #define ROWS_FEW 32  /* … of which each can use an index */
 #define HEIGHT_MAX 4 /* of what may be written twice */
@@ -146,6 +149,15 @@ static void rows(struct emit *m, unsigned word, const struct ast *a, const struc
 		emit_fail(m, 1241, "21000", "Operand should contain 1 column(s)");
 }
 
+static void json_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
+{
+	emit_put(m, "my_json_key(");
+	call_put_json(m, a);
+	emit_printf(m, ")%smy_json_key(", compare_sign(word));
+	call_put_json(m, b);
+	emit_put(m, "))");
+}
+
 void compare_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
 {
 	if (a->kind == AST_ROW && b->kind == AST_ROW) {
@@ -179,6 +191,11 @@ void compare_pair(struct emit *m, unsigned word, const struct ast *a, const stru
 	size_t end = m->out->len;
 	emit_put(m, compare_sign(word));
 	struct typed right = compare_side(m, b, left);
+	if (typed_is_json(m, left) || typed_is_json(m, right)) {
+		if (compare_again(m, at))
+			json_pair(m, word, a, b);
+		return;
+	}
 	compare_left(m, at, end, left, right, compare_sign(word));
 	if (word == S_EQ)
 		spelling_search(m, a, left, b, right);
@@ -228,6 +245,20 @@ static unsigned way_bit(struct typed left, struct typed right)
 	return typed_is_null(right) ? 0 : 1u << compare_way(left, right);
 }
 
+/* Numbers and dates have several stored forms. Unless the others are constants, which take the form
+ * of `x`, each pair is compared on its own. */
+static bool needs_pairs(const struct ast *x, struct typed t, const struct ast *others)
+{
+	bool constants = true;
+	unsigned n = 0;
+
+	for (; others; others = others->next, n++)
+		constants &= is_constant(others);
+	return !constants && n <= ROWS_FEW &&
+	       (my_type_moment(t.type) || (my_type_number(t.type) && !t.quotient)) &&
+	       x->height <= HEIGHT_MAX && !function_is_random(x) && !assigned_within(x);
+}
+
 /* `way`: 0, or the one for both bounds. */
 static void between(struct emit *m, const struct ast *x, uint8_t way)
 {
@@ -236,8 +267,7 @@ static void between(struct emit *m, const struct ast *x, uint8_t way)
 	emit_put(m, "(");
 	size_t at = m->out->len;
 	struct typed left = put_first(m, x->first, least);
-	if (typed_is_single(left) &&
-	    left.column) { /* each may have to be compared in another way */
+	if ((typed_is_single(left) && left.column) || needs_pairs(x->first, left, least)) {
 		buf_cut(m->out, at);
 		emit_put(m, x->flags & AST_F_NOT ? "NOT(" : "(");
 		compare_pair(m, S_GE, x->first, least);
@@ -358,6 +388,16 @@ static void in(struct emit *m, const struct ast *x)
 	}
 	emit_put(m, "(");
 	size_t at = m->out->len;
+	bool pairs = x->first->height <= HEIGHT_MAX &&
+		     needs_pairs(x->first, operand_raw(m, x->first), list->first);
+	buf_cut(m->out, at);
+	if (pairs) {
+		for (const struct ast *one = list->first; one; one = one->next) {
+			compare_pair(m, S_EQ, x->first, one);
+			emit_put(m, one->next ? " OR " : "))");
+		}
+		return;
+	}
 	unsigned ways = in_part(m, &(struct searched){.x = x->first}, list, ~0u);
 	uint8_t common = x->first->kind == AST_COLUMN ? 0 : compare_common_way(ways);
 	if (ways & (ways - 1) && compare_again(m, at)) {

@@ -102,6 +102,14 @@ static enum way way_of_keys(struct typed a, struct typed b)
 		       : AS_KEYS;
 }
 
+/* SQLite compares an integer with a real exactly. An equality keeps that, so that a key can serve
+ * it. */
+static bool rounds_beside(struct typed whole, struct typed real)
+{
+	return whole.type.base == MY_BIGINT && !whole.literal && !real.literal && !real.small &&
+	       typed_digits(whole) > DIGITS_OF_REAL && !whole.equated;
+}
+
 /* MySQL compares with a double as doubles; most numbers are compared so by SQLite, too. */
 static bool is_inexact(struct typed a, struct typed b)
 {
@@ -109,8 +117,18 @@ static bool is_inexact(struct typed a, struct typed b)
 
 	return (typed_is_double(a) || typed_is_double(b)) &&
 	       (a.keyed || b.keyed || typed_is_long(a) || typed_is_long(b) || may_pass(a, b) ||
-		may_pass(b, a) || way_alone(a) != way_alone(b) ||
+		may_pass(b, a) || rounds_beside(a, b) || rounds_beside(b, a) ||
+		way_alone(a) != way_alone(b) ||
 		(typed_is_single(a) != typed_is_single(b) && !exact));
+}
+
+/* A FLOAT(8,2) is compared by the digits that it shows, if the other number has a scale too. */
+static struct typed as_fixed(struct typed t, struct typed with)
+{
+	if (t.type.base == MY_FLOAT && t.type.scale < MY_SCALE_NONE && my_type_number(with.type) &&
+	    with.type.scale != MY_SCALE_NONE)
+		t.type.base = MY_DOUBLE;
+	return t;
 }
 
 static struct typed as_compared(struct typed t)
@@ -120,8 +138,8 @@ static struct typed as_compared(struct typed t)
 
 static enum way way_of_numbers(struct typed a, struct typed b)
 {
-	a = as_compared(a);
-	b = as_compared(b);
+	a = as_compared(as_fixed(a, b));
+	b = as_compared(as_fixed(b, a));
 	return is_inexact(a, b)			      ? AS_DOUBLES
 	       : a.keyed || b.keyed		      ? way_of_keys(a, b)
 	       : is_ordered(a, b) || is_ordered(b, a) ? AS_ORDERED
@@ -193,20 +211,6 @@ static char form_of(struct typed t)
 	return t.type.base == MY_DATE ? 'd' : t.type.base == MY_TIME ? 't' : 's';
 }
 
-static void to_utc(const struct emit *m, struct moment *v)
-{
-	struct zone *z = zone_find(clock_zone(m));
-	int64_t epoch = 719528 * MOMENT_DAY_US; /* days until 1970 */
-
-	if (!z)
-		return;
-	int64_t us = moment_us(v) - epoch, second = us / MOMENT_SECOND_US;
-	second -= us % MOMENT_SECOND_US < 0;
-	int64_t micro = us - second * MOMENT_SECOND_US;
-	*v = moment_of_us(epoch + zone_to_utc(z, second) * MOMENT_SECOND_US + micro);
-	zone_free(z);
-}
-
 static bool literal_moment(struct emit *m, const struct ast *x, struct typed with)
 {
 	char text[MOMENT_TEXT_MAX], form = form_of(with);
@@ -225,7 +229,7 @@ static bool literal_moment(struct emit *m, const struct ast *x, struct typed wit
 	if (!ok)
 		v = (struct moment){.date = true};
 	else if (with.utc)
-		to_utc(m, &v);
+		clock_to_utc(m, &v);
 	moment_fit(&v, form, with.column ? with.type.scale : 0);
 	emit_text(m, slice_of(text, moment_text(&v, text)));
 	return true;
@@ -285,8 +289,8 @@ static bool literal(struct emit *m, const struct ast *x, struct typed with)
 	case AS_NUMBERS:
 		if (with.type.base == MY_YEAR && literal_year(m, x))
 			return true;
-		if (x->kind != AST_TEXT || typed_is_long(with) || with.keyed ||
-		    (!is_small(x->text) && !is_whole(x->text, with)))
+		if (x->kind != AST_TEXT || m->stored || m->locals || typed_is_long(with) ||
+		    with.keyed || (!is_small(x->text) && !is_whole(x->text, with)))
 			return false;
 		literal_number(m, x->text);
 		return true;
@@ -390,8 +394,10 @@ static struct around as_double(const struct emit *m, struct typed t)
 				     : text && m->strict ? "my_double(my_sure_number("
 				     : text || t.param	 ? "my_double(my_number("
 				     : t.digits		 ? "my_double('"
-				     : typed_is_long(t) || typed_is_large(t) ? "my_double("
-									     : ""};
+				     : typed_is_long(t) || typed_is_large(t) ||
+						     t.type.base == MY_BIGINT
+					     ? "my_double("
+					     : ""};
 
 	if (a.before[0])
 		strcpy(a.after, t.digits				   ? "')"
@@ -435,7 +441,7 @@ static struct around conversion(const struct emit *m, struct typed t, struct typ
 	case AS_NUMBERS:
 		return as_number(m, t, with);
 	case AS_DOUBLES:
-		return as_double(m, t);
+		return as_double(m, as_fixed(t, with));
 	case AS_KEYS:
 		return as_key(t, with);
 	case AS_ORDERED:

@@ -18,6 +18,7 @@
 #include "common/mysql/number.h"
 #include "common/mysql/text.h"
 #include "agent/planner/rules/hidden.h"
+#include "agent/planner/rules/program.h"
 
 #include <string.h>
 
@@ -181,6 +182,29 @@ static struct typed moment(struct emit *m, const struct ast *x)
 
 /* --- names --- */
 
+/* The item is written again in a subquery, where a table of the same name would take its columns.
+ */
+static void refuse_capture(struct emit *m, const struct scope_item *item, const struct ast *x)
+{
+	const struct scope_table *own = NULL;
+
+	if (!item->scope || ast_is_query(x))
+		return;
+	if (x->kind == AST_COLUMN)
+		scope_column(m, item->scope, x, &own);
+	for (const struct scope *s = m->scope; own && s && s->tables != item->scope->tables;
+	     s = s->outer)
+		for (const struct scope_table *t = s->tables; t; t = t->next)
+			if (scope_same_name(t->name, own->name))
+				emit_fail(m, 1235, "42000",
+					  "This version of drover doesn't yet support 'an outer "
+					  "alias in a subquery on the same table': give '%.*s' an "
+					  "alias there",
+					  (int)t->name.n, (const char *)t->name.p);
+	for (x = x->first; x; x = x->next)
+		refuse_capture(m, item, x);
+}
+
 /* What an alias stands for. Its own names are not aliases again, but for those that a subquery in
  * the select list knows. */
 static struct typed item_of(struct emit *m, const struct scope_item *item)
@@ -195,6 +219,7 @@ static struct typed item_of(struct emit *m, const struct scope_item *item)
 		emit_fail(m, 1247, "42S22",
 			  "Reference '%.*s' not supported (reference to group function)",
 			  (int)item->name.n, (const char *)item->name.p);
+	refuse_capture(m, item, item->x);
 	plain.items_n = listing ? (uint32_t)(item - plain.items) : 0;
 	m->scope = &plain;
 	m->beside |= inner;
@@ -297,8 +322,7 @@ static struct typed choice(struct emit *m, const struct ast *x)
 		}
 		emit_put(m, part->kind == AST_WHEN ? " THEN " : " ELSE ");
 		size_t at = m->out->len;
-		struct typed t = operand_write(m, result);
-		typed_settle(m, at, &t);
+		struct typed t = call_put_value(m, result);
 		alike_add(m, &values, at, t);
 	}
 	emit_put(m, " END");
@@ -484,6 +508,9 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 		return collate_write(m, x);
 	case AST_CALL:
 		return call(m, x);
+	case AST_SIGNAL: /* in a stored function */
+		program_put_signal(m, x);
+		return typed_of(MY_NULL);
 	case AST_CAST:
 		return call_write(m, x);
 	default:
@@ -545,14 +572,7 @@ struct typed emit_sorted(struct emit *m, const struct ast *x)
 	struct typed t = operand_raw(m, x);
 	m->strict = strict;
 
-	if (t.type.base == MY_ENUM || t.type.base == MY_SET || t.type.base == MY_TIME)
-		typed_as_number(m, at, &t);
-	else if (typed_is_long(t) && !t.digits) {
-		emit_wrap(m, at, "my_order(", ")");
-		t.quotient = false;
-	} else if (typed_is_text(t))
-		emit_put(m, collate_order(t));
-	typed_settle(m, at, &t);
+	typed_as_sorted(m, at, &t);
 	return t;
 }
 

@@ -91,7 +91,7 @@ static bool is_once(const struct emit *m, const struct ast *x, const struct ast 
 		rows |= s->tables != NULL;
 	for (const struct ast *argument = x->first; argument; argument = argument->next)
 		columns |= has_column(argument);
-	return !m->views && x->n && !columns && !(rows && function_changes(create));
+	return !m->views && !m->locals && x->n && !columns && !(rows && function_changes(create));
 }
 
 /* Leaves the call to the session. */
@@ -130,16 +130,18 @@ static bool needs_own_database(const struct catalog *c, const struct ast *x)
 bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
-	struct slice own = slice_str(m->c->session->database), sql,
-		     in = qualifier ? qualifier->text : own;
+	struct slice own = slice_str(m->locals && m->d->database[0] ? m->d->database
+								    : m->c->session->database),
+		     sql, in = qualifier ? qualifier->text : own;
 	char database[SQL_NAMESPACE_MAX];
 	uint32_t given_n = 0, wanted_n = 0;
 
-	if (!in.n || in.n >= sizeof database || m->plain || m->stored)
+	if (!in.n || in.n >= sizeof database || m->plain || (m->stored && !m->locals))
 		return false;
 	snprintf(database, sizeof database, "%.*s", (int)in.n, (const char *)in.p);
 	uint64_t schema = m->d->schema;
-	const struct catalog *c = m->c->catalog(m->c->ctx, database);
+	const struct catalog *c =
+		m->defined && my_name_eq(in, own) ? m->defined : m->c->catalog(m->c->ctx, database);
 	/* The statement is checked against the definitions of the database in which it runs. */
 	if (!my_name_eq(in, m->d->database[0] ? slice_str(m->d->database) : own))
 		m->d->schema = schema;
@@ -149,6 +151,8 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 		return true;
 	}
 	const struct definition *d = catalog_routine(c, W_FUNCTION, x->text);
+	if (!d && m->locals)
+		m->missing_function = x->text;
 	if (!d)
 		return false;
 	unsigned modes = m->modes;
@@ -158,7 +162,8 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!create || create->kind != AST_CREATE_ROUTINE)
 		return false;
 	authorize_function(m, database, create);
-	if (my_name_eq(in, own) && !(m->statement && m->statement->kind == AST_CREATE_VIEW))
+	if (my_name_eq(in, own) && !m->locals &&
+	    !(m->statement && m->statement->kind == AST_CREATE_VIEW))
 		temporary_resolve_body(m, (struct ast *)create);
 	if (!emit_ok(m))
 		return true;
@@ -168,8 +173,8 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 		wanted_n += one->kind == AST_PARAMETER;
 	const struct ast *value = function_value(create);
 	/* Tables are those of the function's own database. */
-	bool here = my_name_eq(in, own) ||
-		    (value && !function_reads(value) && !needs_own_database(c, value));
+	bool here = my_name_eq(in, own) || (value && !m->locals && !function_reads(value) &&
+					    !needs_own_database(c, value));
 	bool once = is_once(m, x, create);
 	if (given_n != wanted_n)
 		emit_fail(m, 1318, "42000",

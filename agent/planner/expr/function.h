@@ -17,7 +17,7 @@ bool function_is_random(const struct ast *x);
 /* Is an aggregate or a window's function of the caller's query among the arguments? */
 bool function_gets_groups(const struct ast *call);
 /* The call's value as an expression in the client's statement, with the arguments in it. NULL: the
- * body does more than read and choose (loops, changes, SIGNAL), or its end may be reached, or it
+ * body does more than read and choose (loops, changes), or its end may be reached, or it
  * reads and gets groups. */
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create);
 

@@ -458,6 +458,11 @@ static struct ast *express(struct turning *a, const struct ast *s, const struct 
 		return express(a, s->first, &behind, names);
 	case AST_ASSIGN:
 		return set(a, s, rest, names);
+	case AST_SIGNAL:
+		return s->word == W_SIGNAL && s->flags & AST_F_QUOTED &&
+				       !slice_continues_nocase(s->text, "0")
+			       ? copy(a, s, names)
+			       : NULL;
 	case AST_SELECT:
 		return into(a, s, &behind, names);
 	default:

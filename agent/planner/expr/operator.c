@@ -7,9 +7,10 @@
 
 #include <string.h>
 
-#define SUM_PARTS_MAX 100  /* SQLite's functions have up to 127 arguments */
-#define CONDITIONS_MAX 250 /* in a group; SQLite's trees are up to 1000 high */
-#define WHAT_MAX 200	   /* of an expression in an error */
+#define SUM_PARTS_MAX 100   /* SQLite's functions have up to 127 arguments */
+#define CONDITIONS_MAX 250  /* in a group; SQLite's trees are up to 1000 high */
+#define RESULT_SCALE_MAX 30 /* unless an operand has more, as MariaDB allows */
+#define WHAT_MAX 200	    /* of an expression in an error */
 
 struct operation {
 	uint16_t word;
@@ -28,7 +29,7 @@ static const struct operation operations[] = {
 
 static uint32_t scale_of(struct typed t)
 {
-	return t.loose ? SCALE_MAX : t.type.base == MY_DECIMAL ? t.type.scale : 0;
+	return t.loose ? RESULT_SCALE_MAX : t.type.base == MY_DECIMAL ? t.type.scale : 0;
 }
 
 static bool has_mode(const struct emit *m, const char *mode)
@@ -41,7 +42,7 @@ unsigned operator_more_digits(const struct emit *m)
 	return (unsigned)session_number(m, "div_precision_increment");
 }
 
-/* MariaDB's rules for the digits of a result. */
+/* MySQL's rules for the digits of a result. */
 static struct typed calculated_decimal(const struct emit *m, unsigned word, struct typed a,
 				       struct typed b)
 {
@@ -58,9 +59,10 @@ static struct typed calculated_decimal(const struct emit *m, unsigned word, stru
 		scale = x > y ? x : y;
 		whole = (whole > typed_digits(b) ? whole : typed_digits(b)) + (word != W_MOD);
 	}
-	t.type.scale = (uint8_t)(scale < SCALE_MAX ? scale : SCALE_MAX);
+	uint32_t most = x > RESULT_SCALE_MAX || y > RESULT_SCALE_MAX ? SCALE_MAX : RESULT_SCALE_MAX;
+	t.type.scale = (uint8_t)(scale < most ? scale : most);
 	t.type.length = whole + scale < DIGITS_MAX ? whole + scale : DIGITS_MAX;
-	t.quotient = word == S_SLASH || a.quotient || b.quotient;
+	t.quotient = word == S_SLASH || scale > most || a.quotient || b.quotient;
 	return t;
 }
 
@@ -142,12 +144,31 @@ static void put_what(struct emit *m, const struct ast *x, struct typed t)
 /* Division by zero is told, or refused where rows change, if sql_mode says so. */
 static void watch_zero(struct emit *m, size_t at)
 {
-	bool writes = m->d->kind == PLAN_WRITE && !m->lax && has_mode(m, "STRICT_");
+	bool writes = m->d->kind == PLAN_WRITE && !m->lax &&
+		      (m->stored || has_mode(m, "STRICT_") || has_mode(m, "TRADITIONAL"));
 
 	if (!has_mode(m, "ERROR_FOR_DIVISION_BY_ZERO") && !has_mode(m, "TRADITIONAL"))
 		return;
 	m->warns = true;
 	emit_wrap(m, at, "my_divisor(", writes ? ",1)" : ",0)");
+}
+
+static uint32_t whole_groups(uint32_t digits)
+{
+	return (digits + 8) / 9 * 9;
+}
+
+/* MySQL divides in groups of nine digits, and later operations see them all. */
+static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typed b,
+				struct typed t)
+{
+	uint32_t x = a.quotient ? whole_groups(scale_of(a)) : scale_of(a),
+		 y = b.quotient ? whole_groups(scale_of(b)) : scale_of(b);
+	uint32_t apart = whole_groups(x) + whole_groups(y),
+		 together = whole_groups(x + y + operator_more_digits(m));
+	uint32_t digits = apart > together ? apart : together;
+
+	return digits <= SCALE_MAX ? digits : t.type.scale > 36 ? t.type.scale : 36;
 }
 
 static struct typed arithmetic(struct emit *m, const struct ast *x, const struct operation *o)
@@ -161,7 +182,7 @@ static struct typed arithmetic(struct emit *m, const struct ast *x, const struct
 		watch_zero(m, at);
 	struct typed t = calculated(m, x->word, a, b);
 	if (x->word == S_SLASH && t.type.base == MY_DECIMAL)
-		emit_printf(m, ",%u", t.type.scale);
+		emit_printf(m, ",%u", quotient_digits(m, a, b, t));
 	if (my_type_whole(t.type) && !o->bits && x->word != W_MOD && a.type.base != MY_UNKNOWN &&
 	    b.type.base != MY_UNKNOWN) {
 		emit_put(m, ",");

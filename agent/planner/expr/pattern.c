@@ -210,11 +210,11 @@ static struct typed json_part(struct emit *m, const struct ast *x)
 /* x MEMBER OF (array) */
 static void member(struct emit *m, const struct ast *x)
 {
-	emit_put(m, "my_json_contains(");
+	emit_put(m, "my_json_overlaps(");
 	operand_write(m, x->first->next);
-	emit_put(m, ",my_json_array(");
-	call_put_json(m, x->first);
-	emit_put(m, "))");
+	emit_put(m, ",nullif(my_json_array(");
+	struct typed t = call_put_json(m, x->first);
+	emit_put(m, t.type.base == MY_JSON ? "),''))" : "),'[null]'))");
 }
 
 struct typed pattern_write(struct emit *m, const struct ast *x)

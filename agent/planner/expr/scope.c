@@ -187,11 +187,13 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 		const struct scope_item *item = &s->items[i];
 		if (!letters_alike(item->name, column->text))
 			continue;
-		/* The same column twice is one. */
-		if (found && (found->x->kind != AST_COLUMN || item->x->kind != AST_COLUMN ||
-			      !scope_same_name(found->x->text, item->x->text)))
+		/* As in MySQL, the first expression wins, and the same column twice is one. */
+		if (found && item->x && item->x->kind == AST_COLUMN &&
+		    !scope_same_name(found->x->text, item->x->text))
 			ambiguous(m, s, column);
 		found = item;
+		if (!item->x || item->x->kind != AST_COLUMN)
+			break;
 	}
 	if (found && s->listing && found->x && select_aggregates(found->x))
 		emit_fail(m, 1247, "42S22",

@@ -4,6 +4,7 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/query/spelling.h"
+#include "agent/planner/query/select.h"
 
 #include <stdio.h>
 
@@ -45,10 +46,20 @@ static struct typed type_of(struct emit *m, const struct plan_columns *columns)
 	return t;
 }
 
+/* SQLite finds the outer query's aggregates only if no other query stands in between. */
+static bool has_outer_aggregate(const struct ast *query)
+{
+	const struct ast *where = ast_find(query, AST_WHERE);
+
+	return where && !where->next && select_aggregates(where) && select_merges(query) &&
+	       ast_find(query, AST_ITEMS)->first->kind == AST_COLUMN;
+}
+
 struct typed subquery_write(struct emit *m, const struct ast *x)
 {
 	struct plan_columns columns = {0};
-	bool one = has_one_row(x->first);
+	bool only = !has_one_row(x->first) && has_outer_aggregate(x->first),
+	     one = only || has_one_row(x->first);
 	size_t at = m->out->len;
 	unsigned name = m->names++;
 
@@ -56,7 +67,10 @@ struct typed subquery_write(struct emit *m, const struct ast *x)
 		emit_put(m, "(");
 	else
 		emit_printf(m, "(WITH my_%u(c) AS (", name);
-	emit_query(m, x->first, &columns);
+	if (only)
+		queries_write(m, x->first, &(struct wish){.only = true}, &columns);
+	else
+		emit_query(m, x->first, &columns);
 	if (one)
 		emit_put(m, ")");
 	else /* MySQL's error if there are more */
@@ -133,7 +147,8 @@ static void row_convert(struct emit *m, struct row r, struct row with, bool coll
 	for (uint32_t i = r.n; i-- > 0 && emit_ok(m);) {
 		const struct row_value *v = &r.values[i];
 		struct typed other = with.values[i].t;
-		if (typed_is_number(v->t) || typed_is_number(other))
+		if (typed_is_number(v->t) || typed_is_number(other) || my_type_moment(v->t.type) ||
+		    my_type_moment(other.type))
 			compare_left(m, v->at, v->end, v->t, other, "=");
 		else if (collates && typed_is_text(v->t) && typed_is_text(other))
 			emit_insert(m, v->end, collate_of(v->t, other));
@@ -171,7 +186,7 @@ void subquery_in(struct emit *m, const struct ast *x, const struct ast *query, b
 	}
 	emit_put(m, "(");
 	size_t at = m->out->len;
-	struct typed left = operand_write(m, x);
+	struct typed left = emit_value(m, x);
 	size_t end = m->out->len;
 	left.equated = true;
 	emit_put(m, negated ? " NOT IN (" : " IN (");
@@ -257,5 +272,5 @@ void subquery_rows(struct emit *m, unsigned word, const struct ast *a, const str
 	emit_put(m, compare_sign(word));
 	struct row right = row_side(m, b);
 	emit_put(m, ")");
-	rows_convert(m, left, right, false);
+	rows_convert(m, left, right, true);
 }

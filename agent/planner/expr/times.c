@@ -48,16 +48,6 @@ struct typed times_round(struct emit *m, size_t at, struct typed t, const char *
 	return r;
 }
 
-/* TIME_TO_SEC() has a fraction if its time may have one. */
-static struct typed seconds(int digits)
-{
-	struct typed t = typed_of(digits > 0 ? MY_DECIMAL : MY_BIGINT);
-
-	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
-	t.type.length = 10u + t.type.scale;
-	return t;
-}
-
 bool times_write(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	/* A letter for each argument: m a date or time, s seconds, n a count, t a text. */
@@ -69,7 +59,7 @@ bool times_write(struct emit *m, const struct ast *x, struct typed *ret)
 		{"TIMEDIFF", "my_timediff(", "mm", MY_TIME},
 		{"SEC_TO_TIME", "my_sec_to_time(", "s", MY_TIME},
 		{"MAKETIME", "my_maketime(", "nns", MY_TIME},
-		{"TIME_TO_SEC", "my_time_to_sec(", "m", MY_DECIMAL},
+		{"TIME_TO_SEC", "my_time_to_sec(", "m", MY_BIGINT},
 		{"TIMESTAMP", "my_datetime(", "m", MY_DATETIME},
 		{"TIMESTAMP", "my_timestamp(", "mm", MY_DATETIME},
 		{"CONVERT_TZ", "my_convert_tz(", "mtt", MY_DATETIME},
@@ -99,7 +89,9 @@ bool times_write(struct emit *m, const struct ast *x, struct typed *ret)
 			clock_sure(m, at, t);
 		emit_put(m, a->next ? "," : ")");
 	}
-	*ret = all[i].base == MY_DECIMAL ? seconds(digits) : typed_of(all[i].base);
+	*ret = typed_of(all[i].base);
+	if (all[i].base == MY_BIGINT && digits)
+		emit_wrap(m, start, "my_truncate(", ",0)");
 	argument_show_digits(m, start, ret, digits);
 	return true;
 }

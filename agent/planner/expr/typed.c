@@ -3,6 +3,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
+#include "agent/planner/expr/argument.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -65,6 +66,11 @@ bool typed_is_null(struct typed t)
 bool typed_is_text(struct typed t)
 {
 	return my_type_text(t.type);
+}
+
+bool typed_is_json(const struct emit *m, struct typed t)
+{
+	return t.type.base == MY_JSON && !t.type.legacy && !emit_is_legacy(m);
 }
 
 bool typed_is_double(struct typed t)
@@ -290,7 +296,7 @@ struct typed typed_shifted(struct typed t, unsigned unit)
 
 void typed_unquote(struct emit *m, size_t at, struct typed t)
 {
-	if (t.type.base == MY_JSON && !t.column)
+	if (t.type.base == MY_JSON && !(t.column && t.type.legacy))
 		emit_wrap(m, at, "my_json_number(", ")");
 }
 
@@ -401,6 +407,22 @@ void typed_as_text(struct emit *m, size_t at, struct typed *t)
 	t->digits = t->quotient = false;
 }
 
+void typed_as_json(struct emit *m, size_t at, struct typed *t)
+{
+	if (t->type.base == MY_JSON) {
+		emit_wrap(m, at, "my_json(", ")");
+	} else if (t->truth) {
+		emit_wrap(m, at, "my_json_bool(", ")");
+	} else if (t->type.base == MY_DECIMAL || (typed_is_large(*t) && t->type.base != MY_BIT)) {
+		typed_as_text(m, at, t);
+		emit_wrap(m, at, "my_json(", ")");
+	} else if (typed_is_double(*t)) {
+		typed_as_number(m, at, t);
+	} else {
+		argument_show_digits(m, at, t, 6);
+	}
+}
+
 void typed_settle(struct emit *m, size_t at, struct typed *t)
 {
 	char after[24];
@@ -419,6 +441,21 @@ void typed_settle(struct emit *m, size_t at, struct typed *t)
 	t->digits = t->quotient = false;
 }
 
+void typed_as_sorted(struct emit *m, size_t at, struct typed *t)
+{
+	if (t->type.base == MY_ENUM || t->type.base == MY_SET || t->type.base == MY_TIME) {
+		typed_as_number(m, at, t);
+	} else if (typed_is_long(*t)) {
+		typed_settle(m, at, t);
+		emit_wrap(m, at, "my_order(", ")");
+	} else if (typed_is_json(m, *t)) {
+		emit_wrap(m, at, "my_json_key(my_json(", "))");
+		*t = typed_of(MY_BLOB);
+	} else if (typed_is_text(*t)) {
+		emit_put(m, collate_order(*t));
+	}
+}
+
 void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct my_type *column)
 {
 	bool date = column->base == MY_DATE || column->base == MY_DATETIME ||
@@ -427,6 +464,8 @@ void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct m
 	bool text = column->base >= MY_CHAR && column->base != MY_ENUM && column->base != MY_SET;
 
 	if (my_type_number(t->type) && t->type.base != MY_BIT && text) {
+		if (t->type.base == MY_DOUBLE && !t->column)
+			t->type.scale = MY_SCALE_NONE;
 		typed_as_text(m, at, t); /* 1.10 + 1.1 is the text 2.20 */
 	} else if ((chosen && my_type_number(*column)) ||
 		   (typed_is_single(*t) &&

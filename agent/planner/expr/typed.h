@@ -47,7 +47,9 @@ void typed_unmix(struct emit *m, size_t at, struct typed *t);
 /* Warns if the text, which is compared with a number, is none. */
 void typed_warn_text(struct emit *m, struct slice text);
 bool typed_is_null(struct typed t);
-bool typed_is_text(struct typed t);   /* characters, not bytes; also ENUM and SET */
+bool typed_is_text(struct typed t); /* characters, not bytes; also ENUM and SET */
+/* Is it compared and sorted as a JSON value? A legacy column is a string. */
+bool typed_is_json(const struct emit *m, struct typed t);
 bool typed_is_double(struct typed t); /* FLOAT, DOUBLE */
 /* How many a number has before the point at most. */
 uint32_t typed_digits(struct typed t);
@@ -81,6 +83,8 @@ void typed_unkey(struct emit *m, size_t at, struct typed *t);
 /* For calculating with it, for joining it to texts, for showing or keeping it. */
 void typed_as_number(struct emit *m, size_t at, struct typed *t);
 void typed_as_text(struct emit *m, size_t at, struct typed *t);
+void typed_as_json(struct emit *m, size_t at, struct typed *t);
+void typed_as_sorted(struct emit *m, size_t at, struct typed *t);
 void typed_settle(struct emit *m, size_t at, struct typed *t);
 /* For a column of another kind: a date or an ENUM becomes a number, a number the text that it
  * shows, and a time today's. */

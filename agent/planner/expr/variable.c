@@ -72,7 +72,7 @@ struct typed variable_write(struct emit *m, const struct ast *x)
 	t.coercion = x->kind == AST_SYSTEM ? 3 : 2;
 	/* Which collation its value had is not kept, so a column's goes first. */
 	uint16_t collation = collate_text(m).type.collation;
-	if (own && typed_is_text(t) && collation != t.type.collation) {
+	if (typed_is_text(t) && collation != t.type.collation) {
 		collate_copy(&t, collate_text(m));
 		t.coercion = 3;
 	}

@@ -14,6 +14,7 @@ struct wish {
 	bool compared; /* a UNION, EXCEPT or INTERSECT looks for equal rows */
 	/* MySQL makes one query of it and the one around it, which then sees all digits. */
 	bool merged;
+	bool only;	/* its one item fails if there are several rows */
 	bool unlimited; /* without its LIMIT: all rows are counted */
 	/* One part of GROUP BY … WITH ROLLUP: with so many keys, and without the clauses behind. */
 	bool rolled;

@@ -241,7 +241,17 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		emit_wrap(m, at, typed_is_single(t) ? "my_single(" : "my_double(", ")");
 		t.plain = false;
 	}
+	if (s->wish->compared && t.type.base == MY_FLOAT && t.plain) {
+		emit_wrap(m, at, "my_single(", ")");
+		t.plain = false;
+	}
 	put_one_form(s, at, &t);
+	/* SQLite would convert the long decimals of other parts by this column's affinity. */
+	if (t.plain && t.column && s->n < s->wish->types_n &&
+	    union_has_forms(s->wish->types[s->n])) {
+		emit_insert(m, at, "+");
+		t.plain = false;
+	}
 	if (s->wish->rolled && rollup_is_total(s, x, name)) {
 		buf_cut(m->out, at);
 		emit_put(m, "NULL");
@@ -253,6 +263,8 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		emit_insert(m, at, wanted.base == MY_TIME ? "my_time(" : "my_datetime(");
 		emit_printf(m, ",%u)", wanted.scale);
 	}
+	if (s->wish->only)
+		emit_wrap(m, at, "my_only(", ")");
 	if (s->n == 0 && only_having_groups(s->x))
 		emit_wrap(m, at, "iif(count(*)<0,NULL,", ")");
 	/* Texts that differ in case only may be the same. */
@@ -285,8 +297,7 @@ static void write_column(struct select *s, const struct ast *star, const struct 
 	if (s->n)
 		emit_put(s->m, ", ");
 	if (s->scope.grouped || s->x->flags & AST_F_DISTINCT || s->wish->compared ||
-	    becomes_text(s, column->type) || becomes_moment(s, column->type) ||
-	    becomes_double(s, column->type)) {
+	    s->wish->types_n) {
 		write_item(s, x, column->name);
 		return;
 	}

@@ -42,16 +42,24 @@ static bool sorts_as_number(struct my_type t)
 /* What is sorted by another value than it shows. */
 static bool sorts_apart(const struct select *s, uint32_t i)
 {
-	return sorts_as_number(s->items[i].type) ||
+	return sorts_as_number(s->items[i].type) || s->items[i].type.base == MY_JSON ||
 	       typed_is_long(s->values ? s->values[i] : (struct typed){.type = s->items[i].type});
 }
 
-static bool is_first_of_name(const struct select *s, uint32_t i)
+/* Sorts by a column of a UNION. SQLite numbers those that repeat a name. */
+static void by_united(struct select *s, uint32_t i)
 {
+	struct typed t = {.type = s->items[i].type, .coercion = 2};
+	size_t at = s->m->out->len;
+	unsigned repeated = 0;
+
 	for (uint32_t k = 0; k < i; k++)
-		if (scope_same_name(s->items[k].name, s->items[i].name))
-			return false;
-	return true;
+		repeated += scope_same_name(s->items[k].name, s->items[i].name);
+	emit_slice(s->m, s->items[i].name);
+	if (repeated)
+		emit_printf(s->m, ":%u", repeated);
+	emit_name(s->m, emit_take(s->m, at));
+	typed_as_sorted(s->m, at, &t);
 }
 
 static void by(struct select *s, const struct ast *x, const char *clause, bool order)
@@ -70,11 +78,8 @@ static void by(struct select *s, const struct ast *x, const char *clause, bool o
 			return;
 		}
 		s->by_texts |= sorts_apart(s, i);
-		if (order && !s->values && !m->plain && !sorts_as_number(s->items[i].type) &&
-		    sorts_apart(s, i) && is_first_of_name(s, i)) { /* of a UNION */
-			emit_put(m, "my_order(");
-			emit_name(m, s->items[i].name);
-			emit_put(m, ")");
+		if (order && !s->values && !m->plain && sorts_apart(s, i)) {
+			by_united(s, i);
 			return;
 		}
 		if (!order && s->items[i].x && s->values && typed_is_long(s->values[i]) &&
@@ -89,7 +94,11 @@ static void by(struct select *s, const struct ast *x, const char *clause, bool o
 		if (typed_is_text(t))
 			emit_put(m, collate_order(t));
 	} else if (order) {
+		/* Within an expression, a column goes before an alias. */
+		bool items_first = s->scope.items_first;
+		s->scope.items_first = false;
 		emit_sorted(m, x);
+		s->scope.items_first = items_first;
 	} else {
 		size_t at = m->out->len;
 		struct typed t = emit_value(m, x);

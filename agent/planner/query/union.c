@@ -77,7 +77,8 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		all->columns[i].type = my_type_common(a, b);
 		if (a.base == MY_UNKNOWN || b.base == MY_UNKNOWN)
 			unite_unknown(&all->columns[i].type, a, b);
-		converts |= compared && union_has_forms(all->columns[i].type);
+		converts |=
+			(compared || !union_has_forms(a)) && union_has_forms(all->columns[i].type);
 		if (my_type_text(all->columns[i].type) && (my_type_text(a) || my_type_text(b))) {
 			all->columns[i].type.collation = by.collation;
 			all->columns[i].type.legacy = by.legacy;

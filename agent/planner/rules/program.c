@@ -272,10 +272,8 @@ static void put_item(struct emit *m, const struct ast *signal, const char *name,
 	emit_printf(m, "%s%s)", a ? "," : "", otherwise);
 }
 
-static void put_signal(struct program *p, const struct ast *x)
+void program_put_signal(struct emit *m, const struct ast *x)
 {
-	struct emit *m = p->m;
-	size_t at = m->out->len;
 
 	if (x->text.n != 5 || !(x->flags & AST_F_QUOTED))
 		refuse(m, "SIGNAL without an SQLSTATE");
@@ -286,6 +284,13 @@ static void put_signal(struct program *p, const struct ast *x)
 	emit_put(m, "||' '||");
 	put_item(m, x, "MESSAGE_TEXT", "'Unhandled user-defined exception condition'");
 	emit_put(m, ")");
+}
+
+static void put_signal(struct program *p, const struct ast *x)
+{
+	size_t at = p->m->out->len;
+
+	program_put_signal(p->m, x);
 	program_step(p, at);
 }
 
@@ -443,11 +448,13 @@ void program_compile(struct program *p, const struct trigger *trigger)
 	m->strict = outer.strict;
 }
 
-bool program_is_pure(const struct ast *x)
+bool program_is_pure(const struct catalog *c, const struct ast *x)
 {
-	bool pure = x->kind != AST_TABLE && !ast_is_query(x);
+	bool pure = x->kind != AST_TABLE && !ast_is_query(x) &&
+		    !(x->kind == AST_CALL &&
+		      (ast_find(x, AST_QUALIFIER) || catalog_routine(c, W_FUNCTION, x->text)));
 
 	for (x = x->first; x && pure; x = x->next)
-		pure = program_is_pure(x);
+		pure = program_is_pure(c, x);
 	return pure;
 }

@@ -8,7 +8,7 @@
  * With m->stored, the steps are the statements of a SQLite trigger. Otherwise they are the WHEN
  * clauses of a CASE, which evaluates them in order; that needs a body that names no table.
  *
- * Loops, cursors, handlers and stored routines are rejected with error 1235.
+ * Loops, cursors, handlers and CALL are rejected with error 1235.
  */
 #ifndef DROVER_AGENT_PLANNER_RULES_PROGRAM_H
 #define DROVER_AGENT_PLANNER_RULES_PROGRAM_H
@@ -34,7 +34,9 @@ void program_step(struct program *p, size_t at);
 /* Assigns the stored value from `at` on to a column of NEW. */
 void program_set(struct program *p, uint32_t column, size_t at);
 void program_compile(struct program *p, const struct trigger *trigger);
-/* Does it name no table? */
-bool program_is_pure(const struct ast *body);
+/* Writes SIGNAL as an expression that fails. */
+void program_put_signal(struct emit *m, const struct ast *x);
+/* Has it no query, write or stored function? */
+bool program_is_pure(const struct catalog *c, const struct ast *body);
 
 #endif

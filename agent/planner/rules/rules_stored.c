@@ -4,6 +4,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/rules/rules.h"
+#include "agent/planner/expr/call.h"
 
 #include <string.h>
 
@@ -190,8 +191,59 @@ static struct slice body_of(struct emit *m, const struct my_table *t, const stru
 	return emit_take(m, at);
 }
 
+static bool varies(const struct ast *x)
+{
+	bool any = x->kind == AST_VARIABLE || x->kind == AST_SYSTEM || ast_is_query(x) ||
+		   (x->kind == AST_CALL &&
+		    (call_is(x, "RAND RANDOM RANDOM_BYTES UUID UUID_SHORT NOW CURRENT_TIMESTAMP "
+				"LOCALTIME LOCALTIMESTAMP SYSDATE CURDATE CURRENT_DATE CURTIME "
+				"CURRENT_TIME UTC_DATE UTC_TIME UTC_TIMESTAMP") ||
+		     (!x->first && !call_is(x, "PI JSON_ARRAY JSON_OBJECT"))));
+
+	for (x = x->first; x && !any; x = x->next)
+		any = varies(x);
+	return any;
+}
+
+/* A generated value is stored, so it must follow from the row, and from no later generated one. */
+static void check_generated(struct emit *m, const struct my_table *t, const struct my_column *c)
+{
+	struct slice sql;
+	const struct ast *x =
+		c->generated.p ? define_parse_expression(m, c->generated, &sql) : NULL;
+
+	if (x && varies(x))
+		emit_fail(m, 1901, "HY000",
+			  "The expression of generated column '%.*s' must depend only on its row",
+			  (int)c->name.n, (const char *)c->name.p);
+	for (const struct my_column *later = c; x && later < t->columns + t->columns_n; later++)
+		if (later->generated.p && scope_uses_name(x, later->name))
+			emit_fail(m, 3107, "HY000",
+				  "Generated column can refer only to generated columns defined "
+				  "prior to it.");
+}
+
+/* The row may get its key only when it is written. */
+static bool uses_number(struct emit *m, const struct my_table *t)
+{
+	uint32_t key = define_rowid(t);
+	struct slice sql;
+
+	for (uint32_t i = 0; i < t->columns_n && key != UINT32_MAX; i++) {
+		const struct ast *x =
+			t->columns[i].generated.p
+				? define_parse_expression(m, t->columns[i].generated, &sql)
+				: NULL;
+		if (x && scope_uses_name(x, t->columns[key].name))
+			return true;
+	}
+	return false;
+}
+
 void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		check_generated(m, t, &t->columns[i]);
 	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
 		struct slice body = may_need(t, r) ? body_of(m, t, r) : slice_str("");
 		if (!body.n)
@@ -201,6 +253,8 @@ void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 		emit_printf(m, " %s %s ON ", word_text(r->time), word_text(r->event));
 		emit_name(m, t->name);
 		emit_put(m, " WHEN ");
+		if (r->columns && r->event == W_INSERT && uses_number(m, t))
+			emit_put(m, "1 OR ");
 		rules_put_unplanned(m, t, r->event);
 		if (r->columns) {
 			emit_put(m, " AND ");
@@ -233,6 +287,7 @@ void rules_validate(struct emit *m, const struct my_table *t)
 	if (!program_init(&p, m, t, t->name, t->name, t->name))
 		return;
 	m->strict = !m->lax;
+	m->by_row = true;
 	if (has_column(t, GENERATED)) {
 		put_update(m, t, NULL);
 		emit_end_statement(m);
@@ -248,5 +303,5 @@ void rules_validate(struct emit *m, const struct my_table *t)
 		emit_end_statement(m);
 	}
 
-	m->strict = false;
+	m->strict = m->by_row = false;
 }

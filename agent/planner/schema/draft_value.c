@@ -184,10 +184,9 @@ static bool as_moment(struct draft *d, const struct plain *p, struct my_type t, 
 	if (!ok)
 		return false;
 	m.date = t.base != MY_TIME;
+	moment_round(&m, t.scale);
 	m.time = t.base != MY_DATE;
-	m.digits = t.scale;
-	if (!t.scale)
-		m.micro = 0;
+
 	*ret = draft_keep(d, slice_of(text, moment_text(&m, text)));
 	return true;
 }

@@ -172,7 +172,11 @@ static void average_final(sqlite3_context *c)
 		return;
 	struct decimal d = total_of(s), n = decimal_of_int(s->n);
 	unsigned scale = scale_of(s) + (unsigned)s->more_digits;
-	if (!s->real && decimal_divide(&d, &n, scale, &d))
+	/* The planner's number of digits is where a quotient is cut. */
+	bool cuts = sqlite3_user_data(c) && s->more_digits < DECIMAL_SCALE_MAX;
+	scale = cuts ? (unsigned)s->more_digits : scale;
+	if (!s->real && decimal_divide(&d, &n, cuts ? scale + 9 : scale, &d) &&
+	    decimal_rescale(&d, (int)(d.scale < scale ? d.scale : scale), DECIMAL_CUT, &d))
 		result_decimal(c, &d, scale);
 	else
 		result_double(c, s->real_total / (double)s->n);

@@ -10,7 +10,7 @@
 
 #define EPOCH_DAYS 719528 /* of 1970-01-01 */
 #define EPOCH_US (EPOCH_DAYS * MOMENT_DAY_US)
-#define UNIX_MOST 2147483647ll
+#define UNIX_MOST 32536771199ll /* in the year 3001 */
 
 /* Digits of a fraction that came as a number; texts have six. */
 static int digits_of(sqlite3_value *v)
@@ -104,8 +104,7 @@ static void timediff(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	struct moment m = moment_time_of_us(moment_us(&a) - moment_us(&b));
 	m.digits = a.digits > b.digits ? a.digits : b.digits;
-	if (m.micro == 999999 && m.digits == 0)
-		m.micro = 0;
+
 	result_moment(c, &m);
 }
 
@@ -269,11 +268,14 @@ static void unix_timestamp(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct moment m;
 
-	if (!argument_date(values[0], &m) || (moment_days(&m) < 0 && n == 1))
+	if (argument_any_null(n, values))
 		return;
-	int64_t us = moment_days(&m) < 0 ? 0 : moment_us(&m) - EPOCH_US;
-	if (us < 0 || us / MOMENT_SECOND_US > UNIX_MOST)
+	int64_t us =
+		!argument_date(values[0], &m) || moment_days(&m) < 0 ? 0 : moment_us(&m) - EPOCH_US;
+	if (us < MOMENT_SECOND_US || us / MOMENT_SECOND_US > UNIX_MOST) {
+		sqlite3_result_int(c, 0);
 		return;
+	}
 	struct decimal d = decimal_of_int(us), r;
 	d.scale = 6;
 	if (decimal_rescale(&d, m.digits, DECIMAL_CUT, &r))
@@ -330,7 +332,7 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t us = moment_us(&m) - EPOCH_US;
 	int64_t second = us / MOMENT_SECOND_US - (us % MOMENT_SECOND_US < 0);
 	int64_t utc = zone_to_utc(from, second);
-	if (utc >= (stays ? 0 : 1) && utc <= UNIX_MOST) {
+	if (utc >= (stays ? 0 : 1) && utc <= (stays ? INT32_MAX : UNIX_MOST)) {
 		struct moment there = moment_of_us(
 			us + (utc + zone_offset(to, utc) - second) * MOMENT_SECOND_US + EPOCH_US);
 		there.digits = m.digits;

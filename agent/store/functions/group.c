@@ -176,7 +176,6 @@ static int by_keys(const void *a, const void *b, void *how)
 	}
 	return x->number < y->number ? -1 : 1;
 }
-
 static int compare_texts(const struct group *g, const struct item *x, const struct item *y)
 {
 	struct slice a = slice_of(g->text.data + x->at, x->n),
@@ -307,8 +306,11 @@ static void json_final(sqlite3_context *c)
 	if (!g || !g->begun)
 		return;
 	buf_append(&g->text, "}", 1);
-	result_text(c, &g->text);
-	sqlite3_result_subtype(c, SUBTYPE_JSON);
+	struct json_call j = {.c = c};
+	json_tree_init(&j.tree, JSON_CALL_BYTES_MAX);
+	j.tree.failed = !buf_ok(&g->text);
+	json_call_finish(&j, json_tree_read(&j.tree, buf_slice(&g->text)));
+	buf_done(&g->text);
 }
 
 int functions_register_group(sqlite3 *db, struct err *e)

@@ -6,6 +6,7 @@
 #include "common/mysql/stored.h"
 
 #include <stdlib.h>
+#include <math.h>
 
 /* What is kept of a call from row to row. */
 struct target {
@@ -108,15 +109,22 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 	result_init(c, &room);
 	result_init(c, &shown);
 	struct value in = value_of(values[0], &t->column->type, &shown);
+	if (in.type == VALUE_REAL && t->column->even)
+		in.r = nearbyint(in.r);
 	if (in.type == VALUE_NULL && t->column->required) {
 		stored_wrong(&fault, 1048, NULL);
 		v = stored_nothing(&t->column->type, &room);
 	} else {
-		v = stored_value(&t->column->type, in, argument_is_exact(values[0]), &room, &fault);
+		v = stored_value(&t->column->type, in,
+				 argument_is_exact(values[0]) ||
+					 (t->column->type.base == MY_JSON &&
+					  sqlite3_value_subtype(values[0]) == SUBTYPE_JSON),
+				 &room, &fault);
 		v = stored_wanted(&t->column->type, v, t->column->unwanted, &fault);
 	}
 	uint64_t row = (uint64_t)sqlite3_value_int64(values[3]);
-	bool refuses = !t->column->ignores || (fault.number == 1048 && t->column->alone);
+	bool refuses = !t->column->ignores || fault.number == 3140 ||
+		       (fault.number == 1048 && t->column->alone);
 	if (fault.number && !refuses) {
 		unsigned number = stored_warning(fault, in, argument_text(values[2], room_of_name),
 						 row ? row : t->rows, message, sizeof message);

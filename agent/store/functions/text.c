@@ -296,12 +296,11 @@ static void pad(sqlite3_context *c, int n, sqlite3_value **values)
 	if (wanted < 0 || wanted > PACKET_BYTES)
 		return;
 	result_init(c, &b);
-	if (text_pad(argument_text(values[0], room), wanted,
-		     n > 2 ? argument_text(values[2], other) : slice_str(" "), left,
-		     argument_is_binary(values[0]), &b))
-		finish(c, n, values, &b);
-	else
-		buf_done(&b);
+	/* With nothing to fill up with, the result is empty. */
+	text_pad(argument_text(values[0], room), wanted,
+		 n > 2 ? argument_text(values[2], other) : slice_str(" "), left,
+		 argument_is_binary(values[0]), &b);
+	finish(c, n, values, &b);
 }
 
 /* Functions of one text that make another. */

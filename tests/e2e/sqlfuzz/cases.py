@@ -7,6 +7,7 @@ from tree import Step, clause, listing, literal, optional
 from values import COLLATIONS, Type, any_type
 
 ID = Type('INT', 'i', list(range(1, 13)), [0])
+KEYED = {'i': '{} % 3', 'd': 'ABS({})', 's': 'LOWER(LEFT({}, 2))', 'w': 'DATE({})'}
 MODES = ['STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,ONLY_FULL_GROUP_BY',
          'STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO', 'TRADITIONAL', '']
 
@@ -79,17 +80,20 @@ class Case:
         return clause('CREATE TRIGGER on_{} {} {} ON {} FOR EACH ROW {}', table, time,
                       self.dice.choice(['INSERT', 'UPDATE']), table, body)
 
-    def assignment(self, table):
-        name, column_type = self.dice.choice(self.writable(table))
+    def assignment(self, table, name, column_type):
         scope = self.scope(table)
         value = scope.value(column_type, .2) if self.chance(.5) else scope.make(column_type.kind, 1)
         return clause('{} = {}', name, value)
+
+    def assignments(self, table):
+        columns = self.dice.sample(self.writable(table), self.dice.choice([1, 2]))
+        return listing(self.assignment(table, *column) for column in columns)
 
     def insert(self, table, row_id):
         values = [clause(', {} = {}', name, self.scope(table).value(t, .02))
                   for name, t in self.writable(table) if self.chance(.9)]
         verb = self.dice.choice(['INSERT'] * 4 + ['INSERT IGNORE', 'REPLACE'])
-        upsert = optional(' ON DUPLICATE KEY UPDATE {}', self.assignment(table))
+        upsert = optional(' ON DUPLICATE KEY UPDATE {}', self.assignments(table))
         tree = clause(f'{verb} INTO {table} SET id = {row_id}{{}}{{}}', listing(values, ''),
                       upsert if verb == 'INSERT' and self.chance(.3) else '')
         return Step('write', tree, table, self.chance(.3))
@@ -102,7 +106,7 @@ class Case:
         action = self.dice.choice([
             clause('MODIFY {}', self.column(name, new)), clause('ADD {}', self.key(table)),
             clause('ADD {}', self.column(f'x{self.dice.randrange(9)}', new)),
-            clause('ADD KEY (({}))', self.scope(table).make('=', 1)), 'FORCE'])
+            f'ADD KEY (({KEYED.get(old.kind, "LENGTH({})").format(name)}))', 'FORCE'])
         return Step('define', clause('ALTER TABLE {} {}', table, action), table)
 
     def change(self, table):
@@ -115,8 +119,7 @@ class Case:
         if form < .6:
             tree = clause('DELETE FROM {}{} ORDER BY id LIMIT 1', table, where)
         else:
-            tree = clause('UPDATE {} SET {}{} ORDER BY id', table,
-                          listing(self.assignment(table) for _ in range(self.dice.choice([1, 2]))), where)
+            tree = clause('UPDATE {} SET {}{} ORDER BY id', table, self.assignments(table), where)
         return Step('write', tree, table, self.chance(.3))
 
     def steps(self):

@@ -10,7 +10,7 @@ AGGREGATES = rules('''COUNT(<a>); SUM(<x>); SUM(<n>); AVG(<x>); MIN(<n>); MAX(<n
     BIT_OR(<i>); SUM(<p>)''')
 GROUP_ONLY = rules('''COUNT(DISTINCT <=>); COUNT(DISTINCT <=>, <i>); SUM(DISTINCT <x>); (SUM(<x>) / COUNT(*));
     ROUND(AVG(<x>), 2); (MIN(<s>) = MAX(<s>)); GROUP_CONCAT(<a> ORDER BY a.id);
-    GROUP_CONCAT(a.id ORDER BY <=>, a.id)''')
+    GROUP_CONCAT(a.id ORDER BY IFNULL(<s>, ''), IFNULL(<x>, 0), a.id)''')
 WINDOW_ONLY = rules('ROW_NUMBER(); NTILE(3); LAG(<a>); LEAD(<=>, 1, <=>); FIRST_VALUE(<a>)')
 
 
@@ -78,9 +78,13 @@ class Query:
         if self.dice.random() < .5:
             return 'sorted', clause('SELECT a.id, {} FROM {} UNION ALL SELECT -b.id, {} FROM {} '
                                     'ORDER BY 2, 1', left, self.first, right, self.second)
-        return 'query', clause('SELECT COUNT(*) FROM (SELECT {} v FROM {} {} SELECT {} FROM {}) d', left,
-                               self.first, self.dice.choice(['UNION', 'INTERSECT', 'EXCEPT']), right,
-                               self.second)
+        if self.dice.random() < .5:
+            return 'query', clause('SELECT COUNT(*) FROM (SELECT {} v FROM {} UNION SELECT {} FROM {}) d',
+                                   left, self.first, right, self.second)
+        # Both sides have one type, since MySQL would truncate the right one to the type of the left.
+        return 'query', clause('SELECT COUNT(*) FROM (SELECT {0} FROM {1} {2} SELECT {0} FROM {1}{3}) d',
+                               self.a.column(), self.first, self.dice.choice(['INTERSECT', 'EXCEPT']),
+                               self.where(self.a))
 
     def derived(self):
         column = self.a.columns[self.a.column()]

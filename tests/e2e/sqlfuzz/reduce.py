@@ -14,7 +14,7 @@ def is_same(finding, original):
 def shrink_step(step, fails):
     while True:
         variants = [dataclasses.replace(step, prepared=False)] * step.prepared
-        variants += [dataclasses.replace(step, tree=tree) for tree in simpler(step.tree)]
+        variants += [dataclasses.replace(step, tree=tree) for tree in simpler(step.tree, not step.reads)]
         smaller = next(filter(fails, variants), None)
         if not smaller:
             return step

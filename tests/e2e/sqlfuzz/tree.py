@@ -28,6 +28,7 @@ class Node:
     template: str  # with {} for each child; the separator of a list
     children: tuple
     role: str = 'clause'  # an 'expression' can be replaced by an operand; a 'list' can lose members
+    kind: str = ''  # of an expression (values.py)
 
 
 def clause(template, *children):
@@ -71,16 +72,17 @@ def expressions(node):
             yield node
 
 
-def simpler(node):
+def simpler(node, typed):
+    """With `typed`, expressions keep their kind, so that no new conversion can fail."""
     if not isinstance(node, Node):
         return
     children = node.children
     if node.role == 'expression':
-        yield from filter(is_expression, children)
+        yield from (x for x in filter(is_expression, children) if not typed or x.kind == node.kind)
     for i in range(len(children) if node.role == 'list' else 0):
         yield dataclasses.replace(node, children=children[:i] + children[i + 1:])
     for i, child in enumerate(children):
-        for variant in simpler(child):
+        for variant in simpler(child, typed):
             yield dataclasses.replace(node, children=(*children[:i], variant, *children[i + 1:]))
 
 

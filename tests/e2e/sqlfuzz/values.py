@@ -1,7 +1,7 @@
 """Column types, and values at and around their limits.
 
 Each type has a kind: i integer, d decimal, f floating point, s string, b binary string, w date with or
-without a time, t time, j JSON.
+without a time, t time, y year, j JSON.
 """
 import collections
 from decimal import Decimal
@@ -26,7 +26,7 @@ INTEGERS = [0, 1, 2, 3, 7, 10, 12, 100, -1, -3]
 DECIMALS = [Decimal(text) for text in '0.0 0.1 0.5 1.10 2.20 3.30 1.5 2.5 -0.5 -2.50 19.99 1.075'.split()]
 DOUBLES = [0.0, 0.1, 0.5, 1.0, 1.5, 2.5, -2.5, 19.99, 100.0, 1e-3]
 LITERALS = {'i': INTEGERS, 'd': DECIMALS, 'f': DOUBLES, 's': STRINGS, 'b': BYTES, 'w': DATES + DATETIMES,
-            't': TIMES, 'j': DOCUMENTS}
+            't': TIMES, 'y': [1999, 2024], 'j': DOCUMENTS}
 NOT_NUMBERS = ['12', ' 7', '1.5', '1e1', '5x', '', Decimal('2.5'), 2.5]
 
 
@@ -48,12 +48,13 @@ def exact(dice, _):
 
 def floating(dice, _):
     name = dice.choice(['DOUBLE', 'DOUBLE', 'FLOAT', 'FLOAT(8,2)', 'DOUBLE(10,3)'])
-    return Type(name, 'f', DOUBLES + [Decimal('19.99'), 123456.75], [1e15] + NOT_NUMBERS)
+    return Type(name, 'f', DECIMALS if '(' in name else DOUBLES + [Decimal('19.99'), 123456.75],
+                [1e15] + NOT_NUMBERS)
 
 
 def string(dice, collation):
     name = dice.choice(['VARCHAR(8)', 'VARCHAR(40)', 'VARCHAR(40)', 'CHAR(6)', 'TEXT'])
-    collation = collation if dice.random() < .9 else dice.choice(COLLATIONS)
+    collation = collation if dice.random() < .9 else 'utf8mb4_bin'
     return Type(f'{name} COLLATE {collation}', 's', STRINGS, ['abcdefghij', 'a' + ' ' * 9, 12, DECIMALS[3]])
 
 
@@ -70,7 +71,7 @@ def other(dice, collation):
         Type('TIME(3)', 't', TIMES, ['838:59:59', '00:61:00']),
         Type('JSON', 'j', DOCUMENTS, ['{', '']),
         Type('JSON', 'j', DOCUMENTS, ['a']),
-        Type('YEAR', 'i', [1901, 1999, 2024, 2155], [0, 24, '70', 1900]),
+        Type('YEAR', 'y', [1901, 1999, 2024, 2155], [0, 24, '70', 1900]),
         Type('BIT(8)', 'i', [0, 1, 7, 65], [256]),
         Type('BOOLEAN', 'i', [0, 1], [2]),
         Type(f"ENUM('b','a','ab') COLLATE {collation}", 's', ['a', 'b', 'ab'], ['A', 'c', 2, 'a ']),

@@ -5,6 +5,7 @@
 #include "common/mysql/text.h"
 #include "common/mysql/weights.h"
 #include "common/utf8.h"
+#include "agent/store/functions/collation/collated.h"
 
 #include <string.h>
 

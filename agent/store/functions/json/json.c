@@ -1,4 +1,4 @@
-/* JSON functions that read and make documents, by MariaDB's rules: functions.h, json_call.h. */
+/* JSON functions that read and make documents, by MySQL's rules: functions.h, json_call.h. */
 #include "agent/store/functions/json/json.h"
 
 #include "agent/store/functions/argument.h"
@@ -8,6 +8,7 @@
 #include "common/mysql/json_path.h"
 #include "common/mysql/text.h"
 #include "common/utf8.h"
+#include "common/mysql/json_canonical.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,22 +140,12 @@ static bool collect(void *ctx, struct json_node *node)
 	return true;
 }
 
-static int by_place(const void *a, const void *b)
-{
-	const struct json_node *x = *(struct json_node *const *)a,
-			       *y = *(struct json_node *const *)b;
-
-	return (x->text.p > y->text.p) - (x->text.p < y->text.p);
-}
-
-/* In the order of the document, whatever that of the paths. The copies have the nodes' links, since
+/* The copies have the nodes' links, since
  * these stay where they are. */
 static struct json_node *list_of(struct json_tree *t, struct found *f)
 {
 	struct json_node *list = json_tree_node(t, JSON_NODE_ARRAY, slice_of("", 0));
 
-	if (f->path_from)
-		qsort(f->nodes, f->n, sizeof *f->nodes, by_place);
 	for (size_t i = 0; i < f->n && list; i++) {
 		struct json_node *node = f->nodes[i],
 				 *copy = json_tree_node(t, node->kind, node->text);
@@ -230,7 +221,7 @@ static void look(sqlite3_context *c, int n, sqlite3_value **values)
 			sqlite3_result_subtype(c, SUBTYPE_JSON);
 		}
 	} else if (scalar && (node->kind == JSON_NODE_TRUE || node->kind == JSON_NODE_FALSE)) {
-		result_slice(c, slice_str(node->kind == JSON_NODE_TRUE ? "1" : "0"), false);
+		result_slice(c, slice_str(node->kind == JSON_NODE_TRUE ? "true" : "false"), false);
 	} else if (scalar && node->kind != JSON_NODE_NULL) {
 		put_unquoted(c, node->text);
 	}
@@ -255,7 +246,10 @@ static const char *type_of(const struct json_node *node)
 
 	if (node->kind != JSON_NODE_NUMBER)
 		return names[node->kind];
-	return node->text.n && memchr(node->text.p, '.', node->text.n) ? "DOUBLE" : "INTEGER";
+	return node->text.n && (memchr(node->text.p, '.', node->text.n) ||
+				memchr(node->text.p, 'e', node->text.n))
+		       ? "DOUBLE"
+		       : "INTEGER";
 }
 
 static void put_keys(struct json_call *j, const struct json_node *node)
@@ -334,13 +328,34 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 			node = json_call_path(values[2], &path)
 				       ? json_path_first(&path, path.n, node)
 				       : NULL;
-		sqlite3_result_int(
-			c, node && (strcmp(what, "contains") == 0 ? json_contains(node, b.root)
+		if (node)
+			sqlite3_result_int(
+				c, (strcmp(what, "contains") == 0 ? json_contains(node, b.root)
 				    : strcmp(what, "equals") == 0 ? json_node_equal(node, b.root)
 								  : json_overlap(node, b.root)));
 		json_tree_done(&b.tree);
 	}
 	json_tree_done(&a.tree);
+}
+
+/* my_json_key(x): bytes that compare as the JSON value does, or the SQL value as a JSON scalar */
+static void sort_key(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct json_tree tree;
+	struct buf key;
+
+	if (argument_any_null(n, values))
+		return;
+	json_tree_init(&tree, JSON_CALL_BYTES_MAX);
+	result_init(c, &key);
+	struct json_node *node = json_call_node(&tree, values[0]);
+	if (node)
+		json_canonical(&tree, node, false);
+	if (node && !tree.failed)
+		json_sort_key(node, &key);
+	key.failed |= tree.failed;
+	json_tree_done(&tree);
+	result_blob(c, &key);
 }
 
 /* "one" or "all"; 0: neither */
@@ -441,7 +456,7 @@ static void search(sqlite3_context *c, int n, sqlite3_value **values)
 	for (int i = 4; i < n && s.places && !(s.one && s.places->n > 0); i++)
 		if (json_call_path(values[i], &path))
 			json_path_find(&path, j.root, search_below, &s);
-	const struct json_node *places = s.places;
+	struct json_node *places = s.places;
 	json_call_finish(&j, !places || places->n == 0 ? NULL
 			     : places->n == 1	       ? places->first
 						       : places);
@@ -454,13 +469,17 @@ static void merge(sqlite3_context *c, int n, sqlite3_value **values)
 	char room[NUMBER_TEXT_MAX];
 	struct json_call j;
 
-	if (n < 2 || argument_any_null(n, values) || !json_call_begin(&j, c, values, 0))
+	if (n < 2 || (!patch && argument_any_null(n, values)))
 		return;
-	struct json_node *all = j.root;
-	for (int i = 1; i < n && all; i++) {
+	j.c = c;
+	json_tree_init(&j.tree, JSON_CALL_BYTES_MAX);
+	struct json_node *all = NULL;
+	for (int i = 0; i < n; i++) {
 		struct json_node *next = json_tree_read(
 			&j.tree, json_tree_keep(&j.tree, argument_text(values[i], room)));
-		all = !next   ? NULL
+		/* A patch that is not an object replaces everything, even NULL. */
+		all = !next || i == 0 || (patch && next->kind != JSON_NODE_OBJECT) ? next
+		      : !all							   ? NULL
 		      : patch ? json_patch(&j.tree, all, next)
 			      : json_join(&j.tree, all, next);
 	}
@@ -495,6 +514,7 @@ static void layout(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"my_json_array", -1, make, NULL, false},
 	{"my_json_object", -1, make, "object", false},
+	{"my_json_key", 1, sort_key, NULL, false},
 	{"my_json_quote", 1, quote, NULL, false},
 	{"my_json_number", 1, as_number, NULL, false},
 	{"my_json_unquote", 1, unquote, NULL, false},

@@ -1,5 +1,7 @@
 #include "agent/store/functions/json/json_call.h"
 
+#include "common/mysql/json_canonical.h"
+
 bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **values, int at)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -12,6 +14,8 @@ bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **va
 	if (text.p == (const uint8_t *)room)
 		text = json_tree_keep(&j->tree, text);
 	j->root = json_tree_read(&j->tree, text);
+	if (j->root && sqlite3_value_subtype(values[at]) != SUBTYPE_JSON)
+		json_canonical(&j->tree, j->root, true);
 	if (!j->root) {
 		if (j->tree.failed)
 			sqlite3_result_error_toobig(c);
@@ -20,10 +24,12 @@ bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **va
 	return j->root != NULL;
 }
 
-void json_call_finish(struct json_call *j, const struct json_node *result)
+void json_call_finish(struct json_call *j, struct json_node *result)
 {
 	struct buf b;
 
+	if (result && !j->tree.failed)
+		json_canonical(&j->tree, result, false);
 	if (j->tree.failed) {
 		sqlite3_result_error_toobig(j->c);
 	} else if (result) {
@@ -49,7 +55,9 @@ struct json_node *json_call_node(struct json_tree *t, sqlite3_value *v)
 			return node;
 	}
 	int type = sqlite3_value_type(v);
-	if (type == SQLITE_INTEGER || type == SQLITE_FLOAT)
+	if (type == SQLITE_FLOAT)
+		return json_tree_node(t, JSON_NODE_NUMBER, json_double(t, sqlite3_value_double(v)));
+	if (type == SQLITE_INTEGER)
 		return json_tree_node(t, JSON_NODE_NUMBER, json_tree_keep(t, text));
 	buf_init(&b, 6 * text.n + 8);
 	json_escape(text, &b);

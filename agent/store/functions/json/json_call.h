@@ -20,7 +20,7 @@ struct json_call {
  * to be ended. */
 bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **values, int at);
 /* Returns the node as JSON, NULL without one, and ends the call. */
-void json_call_finish(struct json_call *j, const struct json_node *result);
+void json_call_finish(struct json_call *j, struct json_node *result);
 
 /* The node that a value makes; NULL: no memory, which json_call_finish tells. */
 struct json_node *json_call_node(struct json_tree *t, sqlite3_value *v);

@@ -1,4 +1,4 @@
-/* JSON functions that change a document, by MariaDB's rules: functions.h, json_call.h. */
+/* JSON functions that change a document, by MySQL's rules: functions.h, json_call.h. */
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/many.h"
@@ -112,10 +112,12 @@ static void add_to_array(sqlite3_context *c, int n, sqlite3_value **values)
 			      (path.n > 0 && path.steps[path.n - 1].kind == JSON_STEP_INDEX));
 		struct json_node *array =
 			sound ? json_path_first(&path, path.n - inserts, j.root) : NULL;
-		if (!array) {
+		if (!sound) {
 			json_call_finish(&j, NULL);
 			return;
 		}
+		if (!array)
+			continue;
 		if (inserts && array->kind == JSON_NODE_ARRAY) {
 			int64_t at = json_step_index(path.steps[path.n - 1].from, array->n);
 			json_node_insert(array, value, at < 0 ? 0 : (uint32_t)at);
