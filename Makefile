@@ -174,7 +174,8 @@ build/minio/bin/minio:
 # Programs of `make long` that Debian does not have.
 build/gitea/bin/gitea: PACKAGE := gitea=1.25.5
 build/mysql-client/bin/mysql: PACKAGE := mysql-client=8.4
-build/gitea/bin/gitea build/mysql-client/bin/mysql:
+build/mysql-server/bin/mysqld: PACKAGE := mysql-server=8.4.2
+build/gitea/bin/gitea build/mysql-client/bin/mysql build/mysql-server/bin/mysqld:
 	@command -v micromamba >/dev/null || { echo 'install micromamba, which fetches $(PACKAGE) from conda-forge' >&2; exit 1; }
 	@micromamba create -q -y -p $(abspath $(@D)/..) --override-channels -c conda-forge $(PACKAGE)
 
@@ -409,7 +410,7 @@ long: deps
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
-	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea"
+	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea mysql_fuzz_live"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \

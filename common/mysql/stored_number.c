@@ -282,7 +282,9 @@ static struct value real(const struct my_type *t, struct value in, struct stored
 
 	if (t->scale != MY_SCALE_NONE) {
 		/* Rounded as a binary number, not as the decimal that it was written as. */
-		double unit = pow(10, t->scale), whole = nearbyint(v * unit);
+		double unit = pow(10, t->scale),
+		       whole = t->legacy ? nearbyint(v * unit)
+					 : floor(v) * unit + nearbyint((v - floor(v)) * unit);
 		v = isfinite(whole) ? whole / unit : v;
 		struct decimal d = decimal_of(value_real(v), "double", f);
 		limit(t, &d, f);

@@ -11,7 +11,7 @@ SELECT STD(i), STDDEV_SAMP(i), VARIANCE(i), BIT_AND(i), BIT_OR(i), BIT_XOR(i) FR
 SELECT SUM(i), AVG(i), BIT_AND(i), GROUP_CONCAT(i), JSON_ARRAYAGG(i), COUNT(i) FROM t WHERE 0;
 SELECT GROUP_CONCAT(s ORDER BY s DESC), GROUP_CONCAT(DISTINCT i ORDER BY i SEPARATOR '-') FROM t;
 SELECT GROUP_CONCAT(i, ':', s ORDER BY i DESC, s SEPARATOR '; '), GROUP_CONCAT(NULL) FROM t;
-SELECT JSON_ARRAYAGG(i ORDER BY i), JSON_ARRAYAGG(s ORDER BY s DESC) FROM t;
+SELECT json_compact(JSON_ARRAYAGG(i ORDER BY i)), json_compact(JSON_ARRAYAGG(s ORDER BY s DESC)) FROM t;
 SELECT i, i / 2, i DIV 2, i % 2, -i, i * 1.5, i + 0.25, i / 3 * 3, ROUND(i / 3, 2) FROM t ORDER BY i, s;
 SELECT i, SUM(i) / COUNT(*), SUM(i) / COUNT(*) * 100 FROM t GROUP BY i ORDER BY i;
 SELECT i FROM t WHERE i = '2' AND s LIKE 'b%' AND i / 4 = 0.5 ORDER BY i;
@@ -441,7 +441,8 @@ SELECT locate('c','abcabc',4), locate('c','abc',0), locate('c','abc',-1), locate
 SELECT locate('','abc',5), locate('c','abc',10), locate(null,'a'), locate('a','a',null);
 SELECT locate('€','é€'), left('abc',2.5), left('abc','1'), left('é€',1), left('abc',null);
 SELECT left(12345,2), left('abc',1e10), right('é€',1), right('abc',1.5), right(12345,2);
-SELECT lpad('a',5,'é€'), rpad('a',4,'xyz'), lpad('abc',2,'x'), lpad('a',3,''), lpad('a',3);
+SELECT lpad('a',5,'é€'), rpad('a',4,'xyz'), lpad('abc',2,'x'), lpad('a',3,'');
+SELECT lpad('a',3);
 SELECT lpad('a',0,'x'), lpad(null,1,'x'), rpad('a','3','x'), lpad('abc',5.5,'x'), lpad('',3,'');
 SELECT ltrim('\ta'), trim('\n a \n'), rtrim('a\t '), trim(null), trim(leading from ' a ');
 SELECT trim(trailing 'a' from 'baa'), trim('ab' from 'ababcab'), trim('' from 'abc');
@@ -527,7 +528,8 @@ SELECT json_unquote(json_extract('{"a":null}','$.a')), json_unquote('"a\\qb"'), 
 SELECT json_quote('a'), json_quote('a\nb'), json_quote(null), json_quote(5), json_quote('é');
 SELECT json_quote('[1]'), json_value('{"a":"x"}','$.a'), json_value('{"a":[1]}','$.a');
 SELECT json_value('{"a":null}','$.a'), json_value('{"a":true}','$.a');
-SELECT json_value('{"a":1.50}','$.a'), json_query('{"a":[1]}','$.a');
+SELECT json_value('{"a":1.50}','$.a');
+SELECT json_query('{"a":[1]}','$.a');
 SELECT json_query('{"a":1}','$.a'), json_query('{"a":"x"}','$.a'), json_exists('{"a":1}','$.a');
 SELECT json_exists('{"a":1}','$.b'), json_exists(null,'$.a'), json_exists('x','$.a');
 SELECT json_value('{"a":"x\\ny"}','$.a'), json_valid('1'), json_valid('"a"'), json_valid('a');
@@ -535,7 +537,8 @@ SELECT json_valid(''), json_valid('{a:1}'), json_valid('[1,]'), json_valid('{"a"
 SELECT json_valid(1), json_valid(' [1] '), json_valid('01'), json_valid('1.'), json_valid('-');
 SELECT json_valid('"\\x"'), json_valid('tru'), json_valid('nan'), json_valid('"\t"');
 SELECT json_valid('{"a":1,}'), json_valid('1e5'), json_valid('"é"'), json_type('-1.5');
-SELECT json_type('1e5'), json_type('x'), json_type(null), json_type('12345678901234567890');
+SELECT json_type('1e5');
+SELECT json_type('x'), json_type(null), json_type('12345678901234567890');
 SELECT json_type('"2024-01-01"'), json_depth('1'), json_depth('[]');
 SELECT json_depth('{"a":[1,{"b":2}]}'), json_depth('x'), json_depth(null), json_length('1');
 SELECT json_length('[]'), json_length('{"a":[1,2]}','$.a'), json_length('{"a":1}','$.b');

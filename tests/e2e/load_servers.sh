@@ -92,7 +92,34 @@ start_beside_mariadb() { # FLAG...
 	local installs=$!
 	start_cluster c "$@"
 	start_mariadb "$installs"
+	if [ "${RECORD:-}" = mysql ]; then
+		start_mysql
+		MARIADB=127.0.0.1:$MYSQL_PORT
+	fi
 	mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e \
 		'CREATE DATABASE main CHARACTER SET utf8mb4 COLLATE utf8mb4_bin' || give_up 'MariaDB has a database'
 	wait_for 60 log_has 1 'feature level [2-9]'
+}
+
+# Compares $WORK/got with MariaDB's results in $WORK/wanted, or with MySQL 8.4's where those are recorded.
+# To record them, run the test with RECORD=mysql and then with RECORD=both.
+differences() { # NAME
+	local saved=$ROOT/build/mysql84-$1.txt others=()
+	[ "${RECORD:-}" != mysql ] || cp "$WORK/wanted" "$saved"
+	[ "${RECORD:-}" != both ] || others=("$saved" "$WORK/got")
+	/usr/bin/python3 "$ROOT/tests/e2e/clients/as_mysql.py" "$ROOT/tests/data/mysql/mysql84/$1.txt" \
+		"$WORK/wanted" "${others[@]}" 2>&1 | diff -a -U3 - "$WORK/got" | head -n "${DIFF_LINES:-40}"
+}
+
+# MySQL 8.4, with drover's default sql_mode and time zone. Needs mysqld.
+start_mysql() { # sets MYSQL_PORT
+	local server=("$ROOT/build/mysql-server/bin/mysqld" --no-defaults --user="$(id -un)" --datadir="$WORK/mysql")
+	MYSQL_PORT=$(free_base) || give_up 'no free port for MySQL'
+	"${server[@]}" --initialize-insecure >"$WORK/mysql.log" 2>&1 || give_up 'MySQL makes a database'
+	background "${server[@]}" --bind-address=127.0.0.1 --port="$MYSQL_PORT" --socket="$WORK/mysql/socket" \
+		--tmpdir="$WORK" --mysqlx=OFF --skip-log-bin --performance-schema=OFF --innodb-flush-log-at-trx-commit=0 \
+		--default-time-zone=+00:00 --sql-mode=STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO >>"$WORK/mysql.log" 2>&1
+	disown
+	until_true 60 mariadb-admin --no-defaults -h 127.0.0.1 -P "$MYSQL_PORT" -u root --silent ping >/dev/null 2>&1 ||
+		give_up 'MySQL starts'
 }

@@ -22,7 +22,7 @@ same() { # DATA...
 	answers $((base + 3)) "$WORK/got" "$@"
 	is "$(grep -ic '^SELECT' "$WORK/got")" "$(grep -ic '^SELECT' "$WORK/wanted")" \
 		"both answer $* to the end"
-	is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' 'the answers are the same'
+	is "$(differences "$(basename "$1" .txt)")" '' 'the answers are the same'
 }
 errors='s/^\(ERROR [^:]*\):.*/\1/' # their numbers only
 same writes.txt

@@ -18,7 +18,7 @@ answers() { # PORT FILE: each statement with its rows, and behind them the numbe
 for file in "$(dirname "$0")"/../data/mysql/edges_*.txt; do
 	answers "${MARIADB##*:}" "$file" >"$WORK/wanted"
 	answers $((base + 3)) "$file" >"$WORK/got"
-	is "$(diff -a -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' \
+	is "$(differences "$(basename "$file" .txt)")" '' \
 		"the answers are the same: $(basename "$file" .txt)"
 done
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/large.py" $((base + 3)) "${MARIADB##*:}" 2>&1)" end \

@@ -17,7 +17,7 @@ values() { # PORT: each statement with its rows, and behind them all errors
 }
 values "${MARIADB##*:}" >"$WORK/wanted"
 values $((base + 3)) >"$WORK/got"
-is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' 'expressions have the same values'
+is "$(differences expressions)" '' 'expressions have the same values'
 
 types() { # PORT: each statement's columns
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P "$1" -u root -v --column-type-info main \
@@ -25,7 +25,7 @@ types() { # PORT: each statement's columns
 }
 types "${MARIADB##*:}" >"$WORK/wanted"
 types $((base + 3)) >"$WORK/got"
-is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' 'and are told with the same types'
+is "$(differences expressions_types)" '' 'and are told with the same types'
 
 seed=${SEED:-1}
 echo "# SEED=$seed"

@@ -19,7 +19,7 @@ answers() { # PORT FILE: each statement with its columns and rows
 for file in "$(dirname "$0")"/../data/mysql/queries*.txt; do
 	answers "${MARIADB##*:}" "$file" >"$WORK/wanted"
 	answers $((base + 3)) "$file" >"$WORK/got"
-	is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 40)" '' \
+	is "$(differences "$(basename "$file" .txt)")" '' \
 		"the answers are the same: $(basename "$file" .txt)"
 done
 

@@ -18,11 +18,11 @@ answers() { # PORT FILE: each statement with its rows
 }
 answers "${MARIADB##*:}" show >"$WORK/wanted"
 answers $((base + 3)) show >"$WORK/got"
-is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 60)" '' 'the answers are the same'
+is "$(differences show)" '' 'the answers are the same'
 
 answers "${MARIADB##*:}" define >"$WORK/wanted"
 answers $((base + 3)) define >"$WORK/got"
-is "$(diff -U3 "$WORK/wanted" "$WORK/got" | head -n 60)" '' 'also about all kinds of definitions'
+is "$(differences define)" '' 'also about all kinds of definitions'
 
 # A session's own tables, beside the others.
 for port in "${MARIADB##*:}" $((base + 3)); do

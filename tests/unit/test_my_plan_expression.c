@@ -169,7 +169,8 @@ static void columns_stand_alone_so_that_indexes_serve(void **state)
 	static const char *const pairs[][2] = {
 		{"select id from t where id = ?", "(`t`.`id`=?1)"},
 		{"select id from t where at >= '2024-1-5'", "(`t`.`at`>='2024-01-05 00:00:00')"},
-		{"select id from t where name like 'ab%'", "(`t`.`name` GLOB 'ab*')"},
+		{"select id from t where name like 'ab%'",
+		 "`t`.`name` COLLATE RTRIM>=my_like_start('ab%')"},
 		{"select id from t where 5 < id", "(`t`.`id`>5)"},
 	};
 

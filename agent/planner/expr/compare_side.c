@@ -469,6 +469,12 @@ static struct around conversion(const struct emit *m, struct typed t, struct typ
 	}
 }
 
+/* Rejects a string that is not a number, and keeps all digits of one that is. */
+static void put_sure(struct emit *m, size_t at)
+{
+	emit_wrap(m, at, "my_as_decimal(", ",65,30,1)");
+}
+
 bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed with)
 {
 	struct around a = conversion(m, t, with);
@@ -476,6 +482,8 @@ bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed wit
 	m->warns |= my_type_text(t.type) && my_type_number(with.type);
 	if (my_type_number(with.type))
 		typed_unquote(m, at, t);
+	if (m->strict && typed_is_text(t) && with.keyed && with.type.length <= 30)
+		put_sure(m, at);
 	if (a.utc)
 		clock_utc(m, at);
 	if (a.before[0])

@@ -60,6 +60,29 @@ struct typed rollup_grouping(struct emit *m, const struct ast *x)
 	return t;
 }
 
+static void put_order(struct select *s)
+{
+	const struct ast *order = ast_find(s->x, AST_ORDER);
+	unsigned place = 0;
+
+	for (const struct ast *by = order ? order->first : NULL; by && emit_ok(s->m);
+	     by = by->next) {
+		s->scope.items_first = true;
+		const struct ast *x = sort_meant(s, by->first, "order clause");
+		s->scope.items_first = false;
+		struct select item = *s; /* as it was when the item was written */
+		for (item.n = 0; item.n < s->n && s->items[item.n].x != x;)
+			item.n++;
+		emit_put(s->m, ", ");
+		if (rollup_is_total(&item, x,
+				    item.n < s->n ? s->items[item.n].name : slice_str("")))
+			emit_put(s->m, "NULL");
+		else
+			emit_sorted(s->m, x);
+		emit_printf(s->m, " AS `o%u`", place++);
+	}
+}
+
 void rollup_keys(struct select *s)
 {
 	const struct ast *group = ast_find(s->x, AST_GROUP);
@@ -77,6 +100,7 @@ void rollup_keys(struct select *s)
 			emit_put(s->m, "NULL");
 		emit_printf(s->m, " AS `k%u`", i);
 	}
+	put_order(s);
 	s->scope.items = NULL; /* WHERE does not know them */
 	s->scope.items_n = 0;
 }
@@ -90,8 +114,6 @@ void rollup_write(struct emit *m, const struct ast *x, const struct wish *w,
 	size_t at = m->out->len;
 	uint32_t keys_n = ast_count(group);
 
-	if (ast_find(x, AST_ORDER))
-		emit_fail(m, 1221, "HY000", "Incorrect usage of CUBE/ROLLUP and ORDER BY");
 	for (uint32_t n = keys_n + 1; n-- > 0 && emit_ok(m);) {
 		struct plan_columns columns;
 		part.keys_n = n;
@@ -99,6 +121,10 @@ void rollup_write(struct emit *m, const struct ast *x, const struct wish *w,
 		select_write(m, x, &part, n < keys_n ? &columns : ret_columns);
 	}
 	emit_put(m, ") ORDER BY ");
+	const struct ast *order = ast_find(x, AST_ORDER);
+	unsigned place = 0;
+	for (const struct ast *by = order ? order->first : NULL; by; by = by->next)
+		emit_printf(m, "`o%u`%s, ", place++, by->flags & AST_F_DESC ? " DESC" : "");
 	for (uint32_t i = 0; i < keys_n; i++)
 		emit_printf(m, "%s`r%u`, `k%u`", i ? ", " : "", i, i);
 	if (!w->unlimited)
@@ -107,7 +133,11 @@ void rollup_write(struct emit *m, const struct ast *x, const struct wish *w,
 	const struct ast *name = w->names ? w->names->first : NULL;
 	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++) {
 		struct plan_column *c = &ret_columns->columns[i];
-		emit_printf(m, "%s`%u` AS ", i ? ", " : "SELECT ", i + 1);
+		emit_printf(m, "%s`%u` AS ",
+			    i				? ", "
+			    : x->flags & AST_F_DISTINCT ? "SELECT DISTINCT "
+							: "SELECT ",
+			    i + 1);
 		if (name) {
 			c->name = name->text;
 			name = name->next;

@@ -54,7 +54,6 @@ void rules_leave(struct emit *m, const struct emit *inner);
 /* Writes the check if SQLite's own functions can evaluate it. */
 bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expression);
 /* The condition of a trigger that rules_inline.c can replace. */
-#define RULES_UNPLANNED "my_setting('planned "
 void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word event);
 /* The condition of an UPDATE trigger, which corrections must not fire. */
 void rules_put_uncorrected(struct emit *m, const struct my_table *t);

@@ -9,12 +9,17 @@
 
 #include <string.h>
 
-static bool is_replaceable(const struct catalog_trigger *trigger, enum word event)
+/* Not if SQLite's own ALTER TABLE has renamed the table since. */
+static bool is_replaceable(struct emit *m, const struct my_table *t,
+			   const struct catalog_trigger *trigger, enum word event)
 {
-	const char *condition =
-		event == W_INSERT ? RULES_UNPLANNED "INSERT" : RULES_UNPLANNED "UPDATE";
+	size_t at = m->out->len;
 
-	return memmem(trigger->sql.p, trigger->sql.n, condition, strlen(condition));
+	if (!my_name_eq(trigger->table, t->name))
+		return false;
+	rules_put_unplanned(m, t, event);
+	struct slice condition = emit_take(m, at);
+	return condition.n && memmem(trigger->sql.p, trigger->sql.n, condition.p, condition.n);
 }
 
 bool rules_apply(struct emit *m, const struct my_table *t, enum word event)
@@ -22,8 +27,7 @@ bool rules_apply(struct emit *m, const struct my_table *t, enum word event)
 	const struct catalog *c = m->fires && !t->legacy ? catalog_with(m->fires, t->name) : NULL;
 
 	for (uint32_t i = 0; c && i < c->triggers_n; i++)
-		if (my_name_eq(c->triggers[i].table, t->name) &&
-		    is_replaceable(&c->triggers[i], event))
+		if (is_replaceable(m, t, &c->triggers[i], event))
 			return true;
 	return false;
 }
@@ -55,7 +59,7 @@ static bool run_triggers(struct program *p, enum word event)
 	struct trigger trigger;
 
 	for (uint32_t i = 0; i < c->triggers_n; i++)
-		if (!is_replaceable(&c->triggers[i], event) &&
+		if (!is_replaceable(p->m, p->row.table, &c->triggers[i], event) &&
 		    read_before(p, &c->triggers[i], event, &trigger))
 			return false;
 	for (uint32_t i = c->triggers_n; i-- > 0;) {

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/function.h"
 #include "agent/planner/rules/rules.h"
 #include "agent/planner/expr/call.h"
+#include "common/mysql/collation.h"
 
 #include <string.h>
 
@@ -52,7 +53,7 @@ bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expr
 
 void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word event)
 {
-	emit_printf(m, RULES_UNPLANNED "%s') IS NOT ", word_text(event));
+	emit_printf(m, "my_setting('planned %s') IS NOT ", word_text(event));
 	emit_text(m, t->name);
 }
 
@@ -268,14 +269,29 @@ void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 	}
 }
 
+static void drop(struct emit *m, struct slice name)
+{
+	emit_put(m, "DROP TRIGGER IF EXISTS ");
+	emit_name(m, name);
+	emit_end_statement(m);
+}
+
 void rules_drop(struct emit *m, const struct my_table *t)
 {
+	const struct catalog *c = m->c->catalog(
+		m->c->ctx, m->d->database[0] ? m->d->database : m->c->session->database);
+
 	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
-		if (!may_need(t, r))
-			continue;
-		emit_put(m, "DROP TRIGGER IF EXISTS ");
-		emit_name(m, define_joined(m, t->name, slice_str(r->name), ".touch"));
-		emit_end_statement(m);
+		struct slice end = define_joined(m, slice_str(""), slice_str(r->name), ".touch");
+		if (may_need(t, r))
+			drop(m, define_joined(m, t->name, slice_str(r->name), ".touch"));
+		/* They keep their names if SQLite's own ALTER TABLE renames the table. */
+		for (uint32_t i = 0; c && i < c->triggers_n; i++) {
+			struct slice name = c->triggers[i].name;
+			if (my_name_eq(c->triggers[i].table, t->name) &&
+			    !define_is_touch(t, name) && memmem(name.p, name.n, end.p, end.n))
+				drop(m, name);
+		}
 	}
 }
 

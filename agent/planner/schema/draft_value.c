@@ -104,7 +104,6 @@ static bool as_year(const struct plain *p, struct decimal *v)
 	return true;
 }
 
-/* A FLOAT shows six digits. */
 static bool as_float(struct draft *d, struct slice text, struct my_type t, struct slice *ret)
 {
 	char shown[DECIMAL_TEXT_MAX];
@@ -117,17 +116,16 @@ static bool as_float(struct draft *d, struct slice text, struct my_type t, struc
 	double f = number_of_text(text);
 	if (text.n == 0 || (t.is_unsigned && f < 0))
 		return false;
+	struct stored_fault fault;
+	struct slice digits = slice_of(
+		shown, number_text(stored_value(&t, value_real(f), true, NULL, &fault).r, shown));
 	if (t.scale != MY_SCALE_NONE) {
-		if (!decimal_read(text, &v) || !decimal_rescale(&v, t.scale, DECIMAL_ROUND, &v))
+		if (!decimal_read(fault.number ? text : digits, &v) ||
+		    !decimal_rescale(&v, t.scale, DECIMAL_ROUND, &v))
 			return false;
-		*ret = draft_keep(d, slice_of(shown, decimal_text(&v, shown)));
-		return true;
+		digits.n = decimal_text(&v, shown);
 	}
-	if (t.base == MY_FLOAT) {
-		snprintf(shown, sizeof shown, "%.5e", f);
-		f = strtod(shown, NULL);
-	}
-	*ret = draft_keep(d, slice_of(shown, number_text(f, shown)));
+	*ret = draft_keep(d, digits);
 	return true;
 }
 

@@ -179,6 +179,9 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	if (classify_is_vacuum(text, left))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "VACUUM is not supported: it would change rowids");
+	/* EXPLAIN never runs its program, which is what would notice a newer schema. */
+	if (strncasecmp(text, "EXPLAIN", 7) == 0)
+		connection_exec(c, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL);
 	classify_init(&k);
 	c->collect = &k;
 	c->refusal_code = 0;
@@ -250,7 +253,7 @@ static int prepare_next(struct connection *c, struct statement_script *s, uint64
 	}
 	if (!st || statement_blank(slice_of(s->copy + s->at, s->text.n - s->at))) {
 		s->ended = true;
-		if (st && whole && s->base == 0) {
+		if (st && whole && s->base == 0 && !sqlite3_stmt_isexplain(st->stmt)) {
 			st->text = s->copy;
 			st->text_n = s->text.n;
 			st->hash = hash;

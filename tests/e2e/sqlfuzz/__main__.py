@@ -1,0 +1,98 @@
+"""Runs generated cases on drover and on MySQL 8.4, and prints each wrong result as a minimal script.
+
+It uses the database sqlfuzz on both servers. The exit status is 1 if a result was wrong.
+"""
+import argparse
+import collections
+import itertools
+import json
+import lzma
+import sys
+
+from cases import Case
+from client import Result
+from oracles import WRONG, Finding, Server, judge
+from reduce import reduce
+
+
+class Recording:
+    """Stands in for the reference. With a server it records, and without one it replays."""
+
+    def __init__(self, path, server):
+        self.path, self.server, self.case = path, server, -1
+        self.cases = [] if server else json.load(lzma.open(path))
+
+    def reset(self):
+        self.case += 1
+        if self.server:
+            self.server.reset()
+            self.cases.append([])
+
+    def observe(self, step):
+        if self.server:
+            observed = self.server.observe(step)
+            self.cases[-1].append((str(step), *observed))
+            return observed
+        steps = self.cases[self.case]
+        assert steps and steps[0][0] == str(step), f'{self.path} lacks {step}; record it again'
+        _, (error, rows, message), finding = steps.pop(0)
+        return Result(error, list(map(tuple, rows)), message), finding and Finding(*finding)
+
+    def save(self):
+        with lzma.open(self.path, 'wt') as out:
+            json.dump(self.cases, out)
+
+
+def run_case(seed, servers, counts):
+    """Returns the findings, each with its steps. The case ends when the servers' tables may differ."""
+    steps, found = [], []
+    for server in servers:
+        server.reset()
+    for step in Case(seed).steps():
+        steps.append(step)
+        finding = judge(step, *servers)
+        counts[finding.verdict if finding else 'same'] += 1
+        if finding:
+            found.append((list(steps), finding))
+            if not step.reads:
+                break
+    return found
+
+
+def options():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('drover', type=int, help="drover's MySQL port")
+    parser.add_argument('--mysql', type=int, help="the reference's port")
+    parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
+    parser.add_argument('--seed', type=int, default=1, help='of the first case')
+    parser.add_argument('--statements', type=int, default=10000)
+    parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
+    parser.add_argument('--reduce', type=int, default=20, help='how many findings to reduce')
+    parsed = parser.parse_args()
+    if not parsed.mysql and not parsed.recording:
+        parser.error('give --mysql or --recording')
+    return parsed
+
+
+def main():
+    o = options()
+    reference = o.mysql and Server(o.mysql)
+    servers = Server(o.drover), Recording(o.recording, reference) if o.recording else reference
+    counts = collections.Counter()
+    shown = itertools.count()
+    for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
+        for steps, finding in run_case(seed, servers, counts):
+            if finding.verdict not in o.show:
+                continue
+            if not o.recording and next(shown) < o.reduce:
+                steps, finding = reduce(steps, finding, servers)
+            else:
+                steps = steps[-1:]
+            print(f'-- seed {seed}, {finding.verdict}: {finding.detail}', *steps, '', sep='\n', flush=True)
+    if o.recording and reference:
+        servers[1].save()
+    print(', '.join(f'{n} {verdict}' for verdict, n in counts.most_common()))
+    return any(counts[verdict] for verdict in WRONG)
+
+
+sys.exit(main())
