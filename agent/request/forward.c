@@ -184,6 +184,10 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		stay(job, maybe_done, rc, e.text);
 		return;
 	}
+	/* Any node may serve a read, so it must wait for what this node's clients have seen. */
+	uint64_t seen = shard_seen(svc->shards->of[job->group]);
+	if (q.mode != SQL_WRITE && !job->command && job->group != META_GROUP && seen > q.min_index)
+		q.min_index = seen;
 	q.denied = local_denied_elsewhere(svc, job_privileges(job), job->sql.denied);
 	snprintf(namespace, sizeof namespace, "%.*s", (int)q.namespace.n,
 		 q.namespace.n ? (const char *)q.namespace.p : "");
