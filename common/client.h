@@ -91,13 +91,14 @@ struct client_request {
 	const char *namespace; /* NULL: "main" */
 	enum sql_mode mode;
 	enum sql_level level;
-	uint32_t flags;	      /* SQL_BRIEF */
-	uint64_t schema;      /* of SQL_SCHEMA */
-	uint32_t limit_ms;    /* of SQL_LIMITED */
-	uint32_t wait_ms;     /* of SQL_WAITS */
-	struct slice context; /* of SQL_CONTEXT */
-	uint32_t denied;      /* as in sql_request */
-	uint32_t timeout_ms;  /* 0: the client's */
+	uint32_t flags;	       /* SQL_BRIEF */
+	uint64_t schema;       /* of SQL_SCHEMA */
+	uint32_t limit_ms;     /* of SQL_LIMITED */
+	uint32_t wait_ms;      /* of SQL_WAITS */
+	struct slice context;  /* of SQL_CONTEXT */
+	struct slice attached; /* as in sql_request */
+	uint32_t denied;       /* as in sql_request */
+	uint32_t timeout_ms;   /* 0: the client's */
 	uint32_t max_rows;
 	uint32_t node; /* not 0: only this node, no redirect; writes still go to the leader */
 	enum sql_step

@@ -189,7 +189,7 @@ int namespaces_resolve(struct job *job, struct err *e)
 			     "a transaction cannot span namespaces: this one changes a table in "
 			     "%.*s and uses %s; qualify the table if it is in %s",
 			     (int)home.n, (const char *)home.p, namespace, namespace);
-	if (rc == 0 && known.missing && !job->resolved)
+	if (rc == 0 && known.missing && !job->resolved && !job->sql.attached.n)
 		rc = 1;
 	if (rc == 0) {
 		struct sql_writer w;

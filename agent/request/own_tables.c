@@ -286,7 +286,7 @@ bool own_tables_try(struct job *take_job)
 	const char *missing = strstr(job->request.err.text, MISSING);
 
 	if (!missing || job->own_tables >= OWN_TABLES_MAX || job_role(job) == LINK_ROLE_NODE ||
-	    strchr(missing, '@'))
+	    strchr(missing, '@') || job->sql.attached.n)
 		return false;
 	missing += strlen(MISSING);
 	if (strncmp(missing, "main.", 5) == 0)

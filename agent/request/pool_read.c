@@ -2,6 +2,7 @@
 
 #include "agent/request/certificates.h"
 #include "agent/request/command.h"
+#include "agent/request/cross_read.h"
 #include "agent/request/member.h"
 #include "agent/request/service.h"
 #include "agent/request/status.h"
@@ -182,6 +183,12 @@ static void run_reads(struct worker *w, struct job **jobs, size_t n)
 	link_release();
 }
 
+static void run_cross_read(struct worker *w, struct job *job)
+{
+	update_limits(w);
+	cross_read_run(job, w->reader);
+}
+
 static struct store *store_of(const struct job *job)
 {
 	return shard_store(job->service->shards->of[job->group]);
@@ -262,7 +269,7 @@ bool pool_read_here(struct pool *p, struct job *job)
 	uint64_t applied = 0, began_us = clock_mono_us();
 	bool done = false;
 
-	if (!job->local || !job->local->here || job->command ||
+	if (!job->local || !job->local->here || job->command || job->sql.attached.n ||
 	    p->service->conf->statement_ms <= HERE_MS_MAX ||
 	    pthread_mutex_trylock(&p->here_lock) != 0)
 		return false;
@@ -323,6 +330,8 @@ void pool_work(struct worker *w, struct job **jobs, size_t n)
 	case JOB_SQL:
 		if (job->command)
 			command_work(job, read_one, w);
+		else if (job->sql.attached.n)
+			run_cross_read(w, job);
 		else if (job->sql.step != SQL_STEP_NONE || job->request.aside)
 			run_step(job);
 		else

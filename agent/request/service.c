@@ -6,6 +6,7 @@
 #include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
+#include "agent/request/cross_read.h"
 #include "agent/request/events.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
@@ -380,6 +381,8 @@ void service_route(struct job *job)
 	}
 	job->ns = row.id;
 	job->group = row.group;
+	if (job->sql.attached.n && !cross_read_admit(job))
+		return;
 	if (!own_filters_pass(job->service->conf, slice_str(row.name))) {
 		job_fail_not_leader(job);
 		return;

@@ -106,12 +106,9 @@ void reader_free(struct reader *r)
 	free(r);
 }
 
-/* *ret_link is NULL if the namespace has no file, or its file is still being created. */
-static int link_open(struct reader *r, const char *path, struct reader_link **ret_link,
-		     struct err *e)
+struct connection_options reader_connection_options(const struct reader *r, const char *path)
 {
-	sqlite3_vfs *vfs = sqlite3_vfs_find(r->vfs);
-	struct connection_options o = {
+	return (struct connection_options){
 		.path = path,
 		.vfs = r->vfs,
 		.readonly = true,
@@ -122,6 +119,14 @@ static int link_open(struct reader *r, const char *path, struct reader_link **re
 		.low_priority_ms = r->o.low_priority_ms,
 		.length_max = r->o.answer_bytes_max,
 	};
+}
+
+/* *ret_link is NULL if the namespace has no file, or its file is still being created. */
+static int link_open(struct reader *r, const char *path, struct reader_link **ret_link,
+		     struct err *e)
+{
+	sqlite3_vfs *vfs = sqlite3_vfs_find(r->vfs);
+	struct connection_options o = reader_connection_options(r, path);
 	int there = 0;
 	int64_t tables = 0;
 

@@ -56,6 +56,9 @@ struct connection;
 void reader_execute_on(struct reader *r, struct connection *c, struct store_request *request,
 		       uint32_t ms_max, bool *ret_writes);
 
+/* The options with which the reader opens a file. */
+struct connection_options reader_connection_options(const struct reader *r, const char *path);
+
 /* Runs requests on a namespace without tables. */
 int reader_execute_empty(struct reader *r, struct store_request *const *requests, size_t n,
 			 bool *ret_writes, struct err *e);

@@ -365,6 +365,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		.limit_ms = r->limit_ms,
 		.wait_ms = r->wait_ms,
 		.context = r->context,
+		.attached = r->attached,
 		.denied = r->denied,
 		.timeout_ms = k->timeout_ms,
 		.max_rows = r->max_rows,
@@ -397,6 +398,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		head.limit_ms = q->limit_ms;
 		head.wait_ms = q->wait_ms;
 		head.denied = q->denied;
+		head.attached = q->attached;
 		head.max_rows = q->max_rows;
 		head.min_index = q->min_index;
 		if (q->client) {

@@ -9,6 +9,7 @@
 #define REQUEST_VERSION_STEP 2
 #define ANSWER_VERSION 1
 #define ANSWER_WITH_WAIT 2
+#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
@@ -17,7 +18,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_u8(b, head->step == SQL_STEP_NONE ? REQUEST_VERSION : REQUEST_VERSION_STEP);
 	wire_u8(b, (uint8_t)head->mode);
 	wire_u8(b, (uint8_t)head->level);
-	wire_varint(b, (head->flags & ~SQL_RESTRICTED) | (head->denied ? SQL_RESTRICTED : 0));
+	wire_varint(b, (head->flags & ~WIRE_FLAGS) | (head->denied ? SQL_RESTRICTED : 0) |
+			       (head->attached.n ? SQL_ATTACHED : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
 	wire_u64(b, head->client);
@@ -37,6 +39,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 		wire_bytes(b, head->context);
 	if (head->denied)
 		wire_varint(b, head->denied);
+	if (head->attached.n)
+		wire_bytes(b, head->attached);
 	wire_bytes(b, head->namespace);
 	wire_varint(b, statements_n);
 }
@@ -109,6 +113,8 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	if (flags & SQL_CONTEXT)
 		q.context = rd_bytes(&r);
 	uint64_t denied = flags & SQL_RESTRICTED ? rd_varint(&r) : 0;
+	if (flags & SQL_ATTACHED)
+		q.attached = rd_bytes(&r);
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);
 	if (!rd_ok(&r) || mode > SQL_WRITE || level > SQL_LINEARIZABLE || flags > UINT32_MAX ||
@@ -120,7 +126,7 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	q.wait_ms = (uint32_t)wait_ms;
 	q.mode = (enum sql_mode)mode;
 	q.level = (enum sql_level)level;
-	q.flags = (uint32_t)flags & ~SQL_RESTRICTED;
+	q.flags = (uint32_t)flags & ~WIRE_FLAGS;
 	q.denied = (uint32_t)denied;
 	q.timeout_ms = (uint32_t)timeout_ms;
 	q.max_rows = (uint32_t)max_rows;
@@ -128,6 +134,30 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	q.statements = rd_take(&r, rd_left(&r));
 	*ret_request = q;
 	return true;
+}
+
+void sql_source_put(struct buf *attached, const struct sql_source *source)
+{
+	wire_bytes(attached, source->namespace);
+	wire_varint(attached, source->schema);
+	wire_u64(attached, source->client);
+}
+
+unsigned sql_sources_get(const struct sql_request *q,
+			 struct sql_source ret_sources[SQL_SOURCES_MAX])
+{
+	struct rd r = rd_of(q->attached);
+	unsigned n = 1;
+
+	ret_sources[0] = (struct sql_source){q->namespace, q->schema, q->client};
+	for (; rd_left(&r) && n < SQL_SOURCES_MAX; n++) {
+		ret_sources[n].namespace = rd_bytes(&r);
+		ret_sources[n].schema = rd_varint(&r);
+		ret_sources[n].client = rd_u64(&r);
+		if (ret_sources[n].namespace.n >= SQL_NAMESPACE_MAX)
+			return 0;
+	}
+	return rd_end(&r) ? n : 0;
 }
 
 void sql_cursor_init(struct sql_cursor *c, const struct sql_request *r)

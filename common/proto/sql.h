@@ -70,6 +70,8 @@ enum sql_flag {
 
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)
+/* The same for `attached`. */
+#define SQL_ATTACHED (1u << 21)
 
 enum sql_step {
 	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
@@ -98,9 +100,24 @@ struct sql_request {
 	/* Privileges (common/proto/privileges.h) that its statements must do without, besides those
 	 * that the sender lacks. */
 	uint32_t denied;
+	struct slice attached; /* further namespaces that it reads: sql_source_put() for each */
 	uint32_t statements_n;
 	struct slice statements; /* encoded; read with sql_statement_next */
 };
+
+/* A namespace that a query reads. Source 0 is the request's own. The statements qualify the tables
+ * of source i > 0 with SQL_SOURCE_NAME. */
+#define SQL_SOURCES_MAX 8
+#define SQL_SOURCE_NAME "`#%u`"
+struct sql_source {
+	struct slice namespace;
+	uint64_t schema; /* as with SQL_SCHEMA; 0: not checked */
+	uint64_t client; /* with SQL_SNAPSHOT: the client id of its snapshot */
+};
+void sql_source_put(struct buf *attached, const struct sql_source *source);
+/* Returns their number, or 0 if `attached` is malformed. */
+unsigned sql_sources_get(const struct sql_request *q,
+			 struct sql_source ret_sources[SQL_SOURCES_MAX]);
 
 /* Writing: begin, then each statement with its parameters. Repeating a text costs one byte. */
 struct sql_writer {

@@ -101,7 +101,7 @@ static void set_limits(struct connection *c, const struct connection_options *o)
 	sqlite3_limit(c->db, SQLITE_LIMIT_LENGTH, (int)length);
 	sqlite3_limit(c->db, SQLITE_LIMIT_SQL_LENGTH, SQL_REQUEST_BYTES_MAX);
 	sqlite3_limit(c->db, SQLITE_LIMIT_VARIABLE_NUMBER, SQL_PARAMS_MAX);
-	sqlite3_limit(c->db, SQLITE_LIMIT_ATTACHED, 0);
+	sqlite3_limit(c->db, SQLITE_LIMIT_ATTACHED, (int)o->attached_max);
 	sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
 	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, NULL);
 	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_FTS3_TOKENIZER, 0, NULL);
@@ -131,6 +131,7 @@ static int set_pragmas(struct connection *c, const struct connection_options *o,
 int connection_open(struct connection *c, const struct connection_options *o, struct err *e)
 {
 	int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE |
+		    (o->attached_max ? SQLITE_OPEN_URI : 0) |
 		    (o->readonly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE) |
 		    (o->readonly || o->existing ? 0 : SQLITE_OPEN_CREATE);
 	struct err local;

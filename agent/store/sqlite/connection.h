@@ -18,8 +18,9 @@ struct connection_options {
 	const char *path;
 	const char *vfs;
 	bool readonly;
-	bool existing;	    /* fails if there is no such file */
-	uint32_t cache_kib; /* 0: SQLite's default */
+	bool existing;	       /* fails if there is no such file */
+	uint32_t attached_max; /* files that the store may attach, by path or URI */
+	uint32_t cache_kib;    /* 0: SQLite's default */
 	uint64_t mmap_bytes;
 	uint32_t statements_max;
 	uint32_t statement_ms_max; /* of a client's statement; 0: none */

@@ -1,5 +1,6 @@
 #include "agent/store/transaction/frozen_state.h"
 
+#include "agent/store/attached.h"
 #include "agent/store/define/planned.h"
 #include "agent/store/reader.h"
 #include "agent/store/sqlite/vfs.h"
@@ -308,4 +309,48 @@ bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, ui
 	give_back(l, f, code != 0);
 	pthread_mutex_unlock(&l->lock);
 	return !ms_max || r->status != ERR_TIMEOUT;
+}
+
+static uint64_t read_attached(struct store *s, const struct attached *a, struct frozen *const *all,
+			      struct store_request *r)
+{
+	struct frames *states[SQL_SOURCES_MAX];
+
+	for (unsigned i = 0; i < a->n; i++) {
+		if (attached_is_outdated(a, i, all[i]->defined, r))
+			return all[i]->defined;
+		if (!all[i]->view) {
+			r->status = err_set(&r->err, ERR_SQL, ISOLATION_REDEFINED);
+			return 0;
+		}
+		states[i] = &all[i]->frames;
+	}
+	int code = attached_read_frames(s->reader, states, a->n, r, &r->err);
+	if (code)
+		r->status = code;
+	return all[0]->index;
+}
+
+uint64_t store_frozen_read_attached(struct store *s, const struct attached *a,
+				    struct store_request *r)
+{
+	struct frozen_list *l = s->frozen;
+	struct frozen *all[SQL_SOURCES_MAX] = {0};
+	struct sql_request q = *r->sql;
+	unsigned n = 0;
+
+	pthread_mutex_lock(&l->lock);
+	for (; n < a->n; n++) {
+		q.client = a->sources[n].client;
+		if ((r->status = take_open(l, a->ns[n], &q, &all[n], &r->err)))
+			break;
+		all[n]->busy = true;
+	}
+	pthread_mutex_unlock(&l->lock);
+	uint64_t index = r->status ? 0 : read_attached(s, a, all, r);
+	pthread_mutex_lock(&l->lock);
+	while (n > 0)
+		give_back(l, all[--n], false);
+	pthread_mutex_unlock(&l->lock);
+	return index;
 }

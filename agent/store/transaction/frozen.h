@@ -37,6 +37,11 @@ bool store_frozen_must_wait(struct store *s, uint64_t ns, bool urgent);
  * and can be repeated. */
 bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max,
 		       uint64_t *ret_index);
+/* Answers a NEXT step that reads several snapshots, without the transaction's own rows. Returns the
+ * index for the response. */
+struct attached;
+uint64_t store_frozen_read_attached(struct store *s, const struct attached *a,
+				    struct store_request *r);
 void store_frozen_end(struct store *s, uint64_t client, uint64_t number);
 
 #endif
