@@ -1,6 +1,7 @@
 #include "agent/planner/plan.h"
 
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/schema/table.h"
 
 #include <string.h>
 
@@ -37,6 +38,15 @@ struct slice plan_statement(const struct plan *d, unsigned i)
 	size_t begin = i ? d->ends[i - 1] : 0;
 
 	return slice_of(d->sql.data + begin, d->ends[i] - begin);
+}
+
+unsigned plan_source(const struct plan *d, struct slice database)
+{
+	unsigned i = d->attached_n;
+
+	while (i > 0 && !my_name_eq(slice_str(d->attached[i - 1].database), database))
+		i--;
+	return i;
 }
 
 static bool names_mode(struct slice modes, const char *mode)

@@ -144,6 +144,12 @@ struct plan_note {
 /* So far below its value a key is until then. */
 #define PLAN_DEPTH 4611686018427387904
 
+/* A further database that a query reads: source i + 1 of its request (common/proto/sql.h). */
+struct plan_attached {
+	char database[SQL_NAMESPACE_MAX];
+	uint64_t schema;
+};
+
 struct plan {
 	enum plan_kind kind;
 	/* Of all columns, or of `names`; NULL: not known. They live in `memory`, which belongs to
@@ -202,6 +208,8 @@ struct plan {
 	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */
 	bool consistent;		  /* START TRANSACTION WITH CONSISTENT SNAPSHOT */
+	struct plan_attached *attached;	  /* in `memory`; if there are any, `database` is set */
+	unsigned attached_n;
 	bool only_query;
 	bool evaluates; /* PLAN_SET: the row has the values that PREPARE or EXECUTE waits for */
 	bool full;	/* SHOW FULL PROCESSLIST */
@@ -237,6 +245,8 @@ void plan_init(struct plan *d);
 void plan_done(struct plan *d);
 void plan_clear(struct plan *d); /* for the next statement */
 struct slice plan_statement(const struct plan *d, unsigned i);
+/* The number of an attached database, from 1; 0: it is not attached. */
+unsigned plan_source(const struct plan *d, struct slice database);
 
 /* Does the session's sql_mode include `mode`? */
 bool plan_has_mode(const struct variables *v, const char *mode);

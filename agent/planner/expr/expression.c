@@ -238,13 +238,7 @@ static struct typed table_column(struct emit *m, const struct scope_table *table
 	struct typed t = typed_of(MY_UNKNOWN);
 	size_t at = m->out->len;
 
-	if (c->as.p) {
-		emit_slice(m, c->as);
-	} else {
-		emit_name(m, table->name);
-		emit_put(m, ".");
-		emit_name(m, c->name);
-	}
+	scope_put_column(m, table, c);
 	bool is_view = c->table && c->table->is_view;
 
 	t.type = c->type;

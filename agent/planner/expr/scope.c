@@ -86,6 +86,38 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 	return s;
 }
 
+void scope_put_column(struct emit *m, const struct scope_table *t, const struct scope_column *c)
+{
+	if (c->as.p) {
+		emit_slice(m, c->as);
+		return;
+	}
+	emit_name(m, t->as.n ? t->as : t->name);
+	emit_put(m, ".");
+	emit_name(m, c->name);
+}
+
+struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
+			      const struct scope_column *c, const struct ast *place)
+{
+	bool qualified = m->d->attached_n && t->database.n;
+	struct ast *x = emit_memory(m, (qualified ? 3 : 2) * sizeof *x);
+
+	if (!x)
+		return NULL;
+	x[0] = (struct ast){.kind = AST_COLUMN,
+			    .at = place->at,
+			    .n = place->n,
+			    .text = c->name,
+			    .first = &x[1]};
+	x[1] = (struct ast){.kind = AST_QUALIFIER, .at = place->at, .text = t->name};
+	if (qualified) {
+		x[1].first = &x[2];
+		x[2] = (struct ast){.kind = AST_QUALIFIER, .at = place->at, .text = t->database};
+	}
+	return x;
+}
+
 bool scope_same_table(struct slice stored, struct slice called)
 {
 	if (stored.n > called.n + 1 && stored.p[called.n] == '@')
@@ -304,13 +336,7 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 	buf_init(&as, PLAN_SQL_BYTES_MAX);
 	name.out = &as;
 	emit_put(&name, "my_first(");
-	if (found->as.n) {
-		emit_slice(&name, found->as);
-	} else {
-		emit_name(&name, t->name);
-		emit_put(&name, ".");
-		emit_name(&name, found->name);
-	}
+	scope_put_column(&name, t, found);
 	emit_put(&name, ")");
 	c->as = emit_keep(m, buf_slice(&as));
 	buf_done(&as);

@@ -19,6 +19,7 @@ struct scope_table {
 	struct scope_table *next;
 	struct slice name; /* by which the statement calls it: the alias, if it has one */
 	struct slice database;
+	struct slice as; /* its alias in SQLite, if that is not `name` */
 	const struct scope_column *columns;
 	uint32_t columns_n;
 };
@@ -75,6 +76,11 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 /* For a subquery in FROM. */
 struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *columns,
 				     struct slice alias);
+/* Writes `table`.`column`, or the column's own expression. */
+void scope_put_column(struct emit *m, const struct scope_table *t, const struct scope_column *c);
+/* A COLUMN node that names it, at the position of `place`; NULL: no memory. */
+struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
+			      const struct scope_column *c, const struct ast *place);
 /* A trigger's variable, or a column of NEW or OLD; NULL: it is none. */
 const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
 				       const struct scope_table **ret_table);

@@ -284,16 +284,10 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 static void write_column(struct select *s, const struct ast *star, const struct scope_table *table,
 			 const struct scope_column *column)
 {
-	struct ast *x = emit_memory(s->m, 2 * sizeof *x);
+	struct ast *x = scope_column_node(s->m, table, column, star);
 
 	if (column->flags & MY_INVISIBLE || !x)
 		return;
-	x[0] = (struct ast){.kind = AST_COLUMN,
-			    .at = star->at,
-			    .n = star->n,
-			    .text = column->name,
-			    .first = &x[1]};
-	x[1] = (struct ast){.kind = AST_QUALIFIER, .text = table->name, .at = star->at};
 	if (s->n)
 		emit_put(s->m, ", ");
 	if (s->scope.grouped || s->x->flags & AST_F_DISTINCT || s->wish->compared ||
@@ -316,6 +310,9 @@ static void write_star(struct select *s, const struct ast *x)
 		return;
 	for (const struct scope_table *t = s->scope.tables; t; t = t->next) {
 		if (of && !scope_same_table(t->name, of->text))
+			continue;
+		if (of && of->first && s->m->d->attached_n &&
+		    !scope_same_name(t->database, of->first->text))
 			continue;
 		found = true;
 		for (uint32_t i = 0; i < t->columns_n; i++)

@@ -12,7 +12,8 @@ static bool has_column(const struct scope *s, const struct ast *column)
 	const struct ast *of = ast_find(column, AST_QUALIFIER);
 
 	for (const struct scope_table *t = s->tables; of && t; t = t->next)
-		if (scope_same_table(t->name, of->text))
+		if (scope_same_table(t->name, of->text) &&
+		    (!of->first || scope_same_name(t->database, of->first->text)))
 			return true;
 	return !of && scope_has(s, column);
 }

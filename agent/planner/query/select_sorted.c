@@ -34,13 +34,7 @@ void sorted_write_needed(struct select *s)
 				continue;
 			char as[32];
 			emit_put(m, n ? "," : "");
-			if (columns[i].as.p) {
-				emit_slice(m, columns[i].as);
-			} else {
-				emit_name(m, t->name);
-				emit_put(m, ".");
-				emit_name(m, columns[i].name);
-			}
+			scope_put_column(m, t, &columns[i]);
 			emit_printf(m, " AS `%u`", n);
 			snprintf(as, sizeof as, "` sorted`.`%u`", n++);
 			columns[i].as = emit_keep(m, slice_str(as));

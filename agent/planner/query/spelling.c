@@ -102,7 +102,8 @@ static bool is_fixed(const struct ast *x)
 
 bool spelling_place(const struct emit *m, struct typed t, struct spelling_place *ret)
 {
-	if (!emit_ok(m) || !collate_has_index(t))
+	/* The functions that search an index find its table by name, without a database. */
+	if (!emit_ok(m) || m->d->attached_n || !collate_has_index(t))
 		return false;
 	const struct plan_column *inner = t.column->inner;
 	*ret = (struct spelling_place){t.column->table, t.column->column};
