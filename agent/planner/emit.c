@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/per_user.h"
+#include "agent/planner/qualifier.h"
 #include "common/mysql/number.h"
 #include "agent/planner/rules/rules.h"
 
@@ -249,41 +250,59 @@ struct slice emit_take(struct emit *m, size_t at)
 	return text;
 }
 
-static void refuse_two(struct emit *m)
+static bool only_reads(const struct ast *x)
 {
-	emit_fail(m, 1235, "42000",
-		  "This version of drover doesn't yet support 'one statement on tables of two "
-		  "databases'");
+	return x && (ast_is_query(x) || x->kind == AST_SET || x->kind == AST_DO ||
+		     (x->kind == AST_EXPLAIN && ast_find_query(x)));
 }
 
-/* A statement runs in one database. */
-static bool choose(struct emit *m, struct slice database)
+static const char *attach(struct emit *m, struct slice database)
 {
 	struct plan *d = m->d;
-	const char *own = m->c->session->database;
+	unsigned source = plan_source(d, database);
 
-	if (!database.n) {
-		if (d->database[0] && strcasecmp(d->database, own) != 0) {
-			refuse_two(m);
-			return false;
-		}
-		d->needs_database = true;
-	} else if (database.n >= sizeof d->database) {
-		emit_fail(m, 1102, "42000", "Incorrect database name '%.*s'", 64, database.p);
-		return false;
-	} else if ((d->database[0] || d->needs_database) &&
-		   (strlen(d->database[0] ? d->database : own) != database.n ||
-		    strncasecmp(d->database[0] ? d->database : own, (const char *)database.p,
-				database.n) != 0)) {
-		refuse_two(m);
-		return false;
-	} else {
-		memcpy(d->database, database.p, database.n);
-		d->database[database.n] = 0;
-		d->needs_database = false;
+	if (source)
+		return d->attached[source - 1].database;
+	if (!only_reads(m->statement))
+		qualifier_refuse(m, QUALIFIER_ONLY_QUERIES);
+	else if (!m->c->session->format_2)
+		qualifier_refuse(m, "upgrade all nodes first");
+	else if (d->attached_n == SQL_SOURCES_MAX - 1)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'one query on more than %d "
+			  "databases'; split the query",
+			  SQL_SOURCES_MAX);
+	else if (!d->attached)
+		d->attached = emit_memory(m, (SQL_SOURCES_MAX - 1) * sizeof *d->attached);
+	if (!emit_ok(m))
+		return NULL;
+	if (!d->database[0])
+		snprintf(d->database, sizeof d->database, "%s", m->c->session->database);
+	d->fleeting = true;
+	return memcpy(d->attached[d->attached_n++].database, database.p, database.n);
+}
+
+/* A statement runs in the first database that it names, and a query attaches the others. Returns
+ * the name, which is empty if no database is selected, or NULL after an error. */
+static const char *choose(struct emit *m, struct slice database)
+{
+	struct plan *d = m->d;
+	const char *own = m->c->session->database, *first = d->database[0] ? d->database : own;
+	struct slice name = database.n ? database : slice_str(own);
+
+	if (name.n >= sizeof d->database) {
+		emit_fail(m, 1102, "42000", "Incorrect database name '%.*s'", 64, name.p);
+		return NULL;
 	}
 	d->names_tables = true;
-	return true;
+	if ((d->database[0] || d->needs_database) && !my_name_eq(name, slice_str(first)))
+		return name.n ? attach(m, name) : own;
+	d->needs_database = !database.n && !d->database[0];
+	if (!database.n)
+		return first;
+	memcpy(d->database, name.p, name.n);
+	d->database[name.n] = 0;
+	return d->database;
 }
 
 static void refuse_partial(struct emit *m, const struct catalog *c)
@@ -302,10 +321,12 @@ static bool writes_rows(const struct ast *x)
 const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 {
 	const struct ast *qualifier = ast_find(name, AST_QUALIFIER);
+	const char *database =
+		emit_ok(m) ? choose(m, qualifier ? qualifier->text : slice_str("")) : NULL;
+	uint64_t schema = m->d->schema;
 
-	if (!emit_ok(m) || !choose(m, qualifier ? qualifier->text : slice_str("")))
+	if (!database)
 		return NULL;
-	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 	if (strcasecmp(database, "system") == 0) {
 		emit_uncovered(m); /* the node's state: agent/sql/command.h */
 		return NULL;
@@ -321,11 +342,14 @@ const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 	}
 	if (!c) {
 		m->waits = true;
-		if (!m->d->database[0])
+		if (database != m->d->database)
 			snprintf(m->d->database, sizeof m->d->database, "%s", database);
 		return NULL;
 	}
-	m->d->schema = c->index;
+	unsigned source = plan_source(m->d, slice_str(database));
+	m->d->schema = source ? schema : c->index;
+	if (source)
+		m->d->attached[source - 1].schema = c->index;
 	/* These rewrite triggers and foreign keys, and would lose those that were not read. */
 	if (c->partial && m->statement &&
 	    (m->statement->kind == AST_ALTER_TABLE || m->statement->kind == AST_RENAME_TABLES)) {
@@ -375,6 +399,16 @@ static bool names_query(const struct ast *x, struct slice name)
 	return false;
 }
 
+/* The statement that reports the table as missing must run in the table's database. */
+static void note_missing(struct emit *m, const struct catalog *c, struct slice table)
+{
+	m->missing = table;
+	if (m->d->attached_n) {
+		memcpy(m->d->database, c->database, sizeof m->d->database);
+		m->d->schema = c->index;
+	}
+}
+
 const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 {
 	const struct catalog *c = emit_catalog(m, table);
@@ -385,7 +419,7 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 	if (t)
 		t = emit_known(m, c, t);
 	if (c && !t && !is_of_sqlite(table->text) && !names_query(m->statement, table->text))
-		m->missing = table->text;
+		note_missing(m, c, table->text);
 	if (c && (!t || !t->table.columns_n))
 		emit_uncovered_at(m, table);
 	return t && emit_ok(m) ? t : NULL;

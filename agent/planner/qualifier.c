@@ -2,6 +2,14 @@
 
 #define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
 
+void qualifier_refuse(struct emit *m, const char *advice)
+{
+	emit_fail(m, 1235, "42000",
+		  "This version of drover doesn't yet support 'one statement on tables of two "
+		  "databases' here: %s",
+		  advice);
+}
+
 static bool is_other(const struct ast *qualifier, struct slice database)
 {
 	return qualifier && !my_name_eq(qualifier->text, database);
@@ -10,7 +18,7 @@ static bool is_other(const struct ast *qualifier, struct slice database)
 /* Queries may read information_schema beside any database. */
 static bool is_foreign(const struct emit *m, const struct ast *qualifier, struct slice database)
 {
-	return is_other(qualifier, database) &&
+	return is_other(qualifier, database) && !plan_source(m->d, qualifier->text) &&
 	       (m->statement->kind == AST_CREATE_TRIGGER ||
 		is_other(qualifier, slice_str("information_schema")));
 }
@@ -22,10 +30,7 @@ static void check(struct emit *m, const struct ast *x, struct slice database)
 
 	if (x->kind == AST_TABLE && is_foreign(m, of, database)) {
 		m->uncovered = false;
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'one statement on tables of "
-			  "two databases' (%.*s and %.*s)",
-			  NAME(database), NAME(of->text));
+		qualifier_refuse(m, QUALIFIER_ONLY_QUERIES);
 	} else if (is_foreign(m, in, database)) {
 		m->uncovered = false;
 		if (x->kind == AST_STAR)
@@ -49,6 +54,10 @@ void qualifier_check(struct emit *m, const struct ast *x)
 	if (m->rc || m->waits || m->missing.n || !(d->database[0] || d->needs_database) ||
 	    d->kind == PLAN_SESSION || x->kind == AST_CREATE_ROUTINE || x->kind == AST_SHOW)
 		return;
+	if (d->attached_n && d->locks)
+		qualifier_refuse(
+			m,
+			"a locking read must stay in one, so lock the rows with a separate query");
 	if (x->kind == AST_CREATE_TRIGGER && is_other(ast_find(x, AST_QUALIFIER), database)) {
 		m->uncovered = false;
 		emit_fail(m, 1435, "HY000",

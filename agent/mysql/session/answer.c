@@ -97,6 +97,10 @@ static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct run *run = &s->run;
 
+	/* agent/store/attached.h: the response says which database has changed. */
+	if (a->statement > 0 && a->statement <= run->d.attached_n)
+		memcpy(run->database, run->d.attached[a->statement - 1].database,
+		       sizeof run->database);
 	catalogs_defined(s, a);
 	run->plans_newest = true;
 	if (++run->tries > QUERY_TRIES_MAX)

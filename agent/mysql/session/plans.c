@@ -199,6 +199,8 @@ struct watch {
 	const struct plan_context *c;
 	struct origin origin;
 	bool several;
+	const struct plan *d;
+	bool unchecked; /* it asked for a database whose tables the statement does not read */
 };
 
 static const struct catalog *watch(void *ctx, const char *database)
@@ -210,6 +212,9 @@ static const struct catalog *watch(void *ctx, const char *database)
 		struct origin o = origin_of(found);
 		w->several |= w->origin.database[0] && strcmp(w->origin.database, o.database) != 0;
 		w->origin = o;
+		const char *first = w->d->database[0] ? w->d->database : w->c->session->database;
+		w->unchecked |= !w->d->names_tables || (strcasecmp(first, database) != 0 &&
+							!plan_source(w->d, slice_str(database)));
 	}
 	return found;
 }
@@ -281,6 +286,8 @@ static bool is_checked(const struct plan *d, const struct watch *w)
 {
 	const char *database = d->database[0] ? d->database : w->c->session->database;
 
+	if (d->attached_n)
+		return !w->unchecked;
 	return d->schema && d->statements_n && !w->several &&
 	       strcasecmp(database, w->origin.database) == 0;
 }
@@ -306,7 +313,7 @@ int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct 
 	       struct err *e)
 {
 	struct slice text = slice_of(l->p, (size_t)(l->end - l->p));
-	struct watch w = {.c = c};
+	struct watch w = {.c = c, .d = d};
 
 	if (!c->session->functions || c->session->frame || temporaries_any(c->temporaries) ||
 	    (c->locked && c->locked->database[0]) || text.n > PLAN_BYTES_MAX || l->executable ||

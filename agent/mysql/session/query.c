@@ -236,6 +236,7 @@ void query_replace(struct mysql_session *s, const char *sql)
 	d->kind = PLAN_READ;
 	d->authorized = true;
 	d->schema = 0; /* it is not about the client's tables */
+	d->attached_n = 0;
 }
 
 bool query_may_write(const struct mysql_session *s)
@@ -271,7 +272,7 @@ static void submit_statement(struct mysql_session *s)
 
 	transaction_begin_implicitly(s);
 	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
-	if (read_views_route(s, locks))
+	if (run->d.attached_n ? read_views_route_attached(s) : read_views_route(s, locks))
 		return;
 	int rc = run->snapshot_client ? 0 : transaction_step(s, plain, &run->step, &e);
 	if (rc == ERR_REFUSED)
@@ -510,7 +511,7 @@ void query_go_on(struct mysql_session *s)
 	while (run->again && s->state == SESSION_IDLE) {
 		run->again = false;
 		run->tries = 0;
-		run->seeks_duplicate = run->plans_newest = false;
+		run->seeks_duplicate = run->plans_newest = run->replanned = false;
 		if (!run->repeats) {
 			run->answers_n = run->results.n = 0;
 			ast_clear(&run->results.memory);

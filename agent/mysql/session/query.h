@@ -50,6 +50,8 @@ struct run {
 	unsigned tries;		  /* how often the statement has begun again */
 	bool plans_whole;	  /* with the leader's definitions (catalogs.h) */
 	bool plans_newest;	  /* not with the definitions of a snapshot (read_views.h) */
+	bool replanned;		  /* once, for the snapshots of several databases */
+	struct buf attached;	  /* sql_request.attached */
 	bool seeks_duplicate;	  /* it has failed once: plan.hides_duplicate */
 	struct buf sql;		  /* the command's text */
 	struct buf texts;	  /* the values of EXECUTE ... USING */

@@ -66,6 +66,7 @@ void session_init(struct mysql_session *s, struct shared *shared, const char *ho
 	buf_init(&s->run.texts, 4 * shared->conf->request_bytes);
 	buf_init(&s->run.body, SQL_REQUEST_BYTES_MAX + SUBMIT_SPARE_BYTES);
 	buf_init(&s->run.context, SQL_REQUEST_BYTES_MAX);
+	buf_init(&s->run.attached, SQL_REQUEST_BYTES_MAX);
 	buf_init(&s->run.answer.bytes, SQL_ANSWER_BYTES_MAX + SUBMIT_SPARE_BYTES);
 }
 
@@ -110,6 +111,7 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 	buf_trim(&run->answer.bytes, keep_bytes);
 	buf_trim(&run->body, keep_bytes);
 	buf_trim(&run->context, keep_bytes);
+	buf_trim(&run->attached, keep_bytes);
 	if (!s->in_transaction)
 		buf_trim(&s->read_log.entries, keep_bytes);
 	buf_trim(&run->sql, keep_bytes);

@@ -52,12 +52,41 @@ static void on_leader_answer(void *session, const struct sql_answer *answer)
 	s->client->answered(s);
 }
 
+/* A COMMIT or ROLLBACK may find the plan of an earlier query in run->d. */
+static unsigned attached_of(const struct run *run)
+{
+	return run->step < SQL_STEP_COMMIT ? run->d.attached_n : 0;
+}
+
+/* Fills run.attached, and returns the newest entry that one of those databases was planned with. */
+static uint64_t put_attached(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+	uint64_t newest = 0;
+
+	buf_clear(&run->attached);
+	for (unsigned i = 0; i < attached_of(run); i++) {
+		const struct plan_attached *a = &run->d.attached[i];
+		struct sql_source source = {.namespace = slice_str(a->database),
+					    .schema = a->schema};
+		const struct read_view *snapshot = read_views_find(s, a->database);
+		if (snapshot && run->step != SQL_STEP_NONE) {
+			source.client = snapshot->client;
+			source.schema = a->schema == READ_VIEWS_SCHEMA ? 0 : a->schema;
+		}
+		sql_source_put(&run->attached, &source);
+		newest = a->schema > newest ? a->schema : newest;
+	}
+	return newest;
+}
+
 static enum sql_mode mode_of(const struct mysql_session *s)
 {
 	enum plan_kind kind = s->run.d.kind;
 
 	/* What is only described must not be carried out. */
-	if (s->run.purpose == FOR_PREPARED || s->run.flags & SQL_PLAIN || !query_may_write(s))
+	if (s->run.purpose == FOR_PREPARED || s->run.flags & SQL_PLAIN || attached_of(&s->run) ||
+	    !query_may_write(s))
 		return SQL_READ;
 	if (s->run.flags & SQL_LOCK && s->run.step == SQL_STEP_NONE)
 		return SQL_WRITE;
@@ -154,6 +183,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	if (time_limit_of_locks(s, &run->wait_ms))
 		flags |= SQL_WAITS;
 	run->flags = flags |= transaction_flags(s);
+	uint64_t schema = put_attached(s);
+	schema = run->d.schema > schema ? run->d.schema : schema;
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
 		.mode = mode_of(s),
@@ -163,7 +194,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.wait_ms = run->wait_ms,
 		.context = buf_slice(&run->context),
 		.schema = run->d.schema,
-		.min_index = run->d.schema > run->least ? run->d.schema : run->least,
+		.attached = buf_slice(&run->attached),
+		.min_index = schema > run->least ? schema : run->least,
 		.client = run->identity.client,
 		.sequence = run->identity.sequence,
 		.step = run->step,
@@ -183,7 +215,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		sql_request_add(&w, plan_statement(&run->d, i), values, values ? params_n : 0);
 	free(values);
 	if (!buf_ok(&run->body) || (flags & SQL_CONTEXT && !buf_ok(&run->context)) ||
-	    (params_n && !values)) {
+	    !buf_ok(&run->attached) || (params_n && !values)) {
 		query_fail(s, ERR_LIMIT,
 			   "the statement is too large, or the node is out of memory");
 		return;
@@ -240,6 +272,7 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 		.context = buf_slice(&run->context),
 		.timeout_ms = time_limit_with_locks(s),
 		.denied = local_denied_elsewhere(s->shared->service, privileges, denied),
+		.attached = buf_slice(&run->attached),
 		.as = &run->identity,
 		.step = run->step,
 		.maybe_done = is_unknown(run),

@@ -151,6 +151,26 @@ static const struct ast *names_of(struct emit *m, const struct my_table *view)
 	return names;
 }
 
+static bool is_current(const struct emit *m, const struct catalog *c)
+{
+	return my_name_eq(slice_str(c->database), slice_str(m->c->session->database));
+}
+
+/* Writes a view's query, whose unqualified names belong to the view's database. */
+static void write_in(struct emit *m, const struct catalog *c, const struct ast *query,
+		     const struct ast *names, struct plan_columns *ret_columns)
+{
+	const struct plan_context *outer = m->c;
+	struct plan_context context = *outer;
+	struct plan_session session = *outer->session;
+
+	session.database = c->database;
+	context.session = &session;
+	m->c = is_current(m, c) ? outer : &context;
+	queries_write_apart(m, query, names, NULL, false, ret_columns);
+	m->c = outer;
+}
+
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 				       const struct catalog_table *t)
 {
@@ -172,7 +192,7 @@ const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 	inner.sql = text;
 	inner.e = &ignored;
 	inner.views++;
-	queries_write_apart(&inner, query, names, NULL, false, &columns);
+	write_in(&inner, c, query, names, &columns);
 	buf_done(&sql);
 	struct catalog_table *known = emit_memory(m, sizeof *known);
 	struct my_column *all = emit_memory(m, (columns.n + 1) * sizeof *all);
@@ -199,13 +219,24 @@ static void refuse_view(struct emit *m, const struct catalog *c, const struct my
 		  c->database, (int)view->name.n, (const char *)view->name.p);
 }
 
-void emit_view(struct emit *m, const struct my_table *view, struct plan_columns *ret_columns)
+/* The session would look for such a function in its own database. */
+static bool calls_stored_function(const struct catalog *c, const struct ast *x)
+{
+	if (x->kind == AST_CALL && !ast_find(x, AST_QUALIFIER) &&
+	    catalog_routine(c, W_FUNCTION, x->text))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (calls_stored_function(c, x))
+			return true;
+	return false;
+}
+
+void emit_view(struct emit *m, const struct catalog *c, const struct my_table *view,
+	       struct plan_columns *ret_columns)
 {
 	struct slice sql = m->sql, text;
 	const char *check;
-	const struct ast *query = define_parse(m, view_query(view, &check), &text),
-			 name = {.kind = AST_TABLE, .text = view->name};
-	const struct catalog *c = emit_catalog(m, &name);
+	const struct ast *query = define_parse(m, view_query(view, &check), &text);
 
 	if (!c)
 		return;
@@ -218,11 +249,16 @@ void emit_view(struct emit *m, const struct my_table *view, struct plan_columns 
 				"the statement's views reference too many other views");
 		return;
 	}
+	if (!is_current(m, c) && calls_stored_function(c, query))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'stored functions in a view "
+			  "of another database'; run USE %s first",
+			  c->database);
 	emit_put(m, "(");
 	m->sql = text;
 	m->views++;
 	bool right = emit_ok(m);
-	queries_write_apart(m, query, names_of(m, view), NULL, false, ret_columns);
+	write_in(m, c, query, names_of(m, view), ret_columns);
 	if (right && m->rc == ERR_REFUSED &&
 	    (strncmp(m->e->text, "#1054/", 6) == 0 || strncmp(m->e->text, "#1356/", 6) == 0))
 		refuse_view(m, c, view);

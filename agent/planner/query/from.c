@@ -46,6 +46,11 @@ static void make_optional(struct from *f, struct scope_table *t)
 		t->columns = columns;
 }
 
+static bool are_in_two_databases(const struct scope_table *a, const struct scope_table *b)
+{
+	return a->database.n && b->database.n && !scope_same_name(a->as, b->as);
+}
+
 static struct part add(struct from *f, struct scope_table *t)
 {
 	struct part p = {.first = t};
@@ -53,7 +58,7 @@ static struct part add(struct from *f, struct scope_table *t)
 	if (!t || !emit_ok(f->m))
 		return p;
 	for (const struct scope_table *other = f->scope->tables; other; other = other->next)
-		if (scope_same_name(other->name, t->name))
+		if (scope_same_name(other->name, t->name) && !are_in_two_databases(other, t))
 			emit_fail(f->m, 1066, "42000", "Not unique table/alias: '%.*s'",
 				  (int)t->name.n, (const char *)t->name.p);
 	if (f->optional)
@@ -85,12 +90,11 @@ static struct part cte(struct from *f, const struct scope_cte *c, const struct a
 	return add(f, scope_of_columns(m, &c->columns, alias ? alias->text : c->name));
 }
 
-static bool is_schema(const struct emit *m, const struct ast *table)
+static struct slice database_of(const struct emit *m, const struct ast *table)
 {
 	const struct ast *database = ast_find(table, AST_QUALIFIER);
 
-	return scope_same_name(database ? database->text : slice_str(m->c->session->database),
-			       slice_str("information_schema"));
+	return database ? database->text : slice_str(m->c->session->database);
 }
 
 /* USE INDEX (a): SQLite chooses for itself, but the names must be right. */
@@ -116,6 +120,53 @@ static struct part unborn(struct from *f, const struct catalog_table *t, struct 
 	return add(f, scope_of_table(f->m, t, alias));
 }
 
+/* Tables of two databases may have the same name, so SQLite gets `database.name` as the alias. */
+static void set_attached(struct emit *m, struct scope_table *t, const char *database)
+{
+	size_t at = m->out->len;
+
+	emit_printf(m, "%s.", database);
+	emit_slice(m, t->name);
+	t->as = emit_take(m, at);
+	t->database = slice_str(database);
+}
+
+/* A table or view of a database. */
+static struct part stored(struct from *f, const struct ast *x, struct slice alias)
+{
+	struct emit *m = f->m;
+	const struct catalog_table *t = emit_table(m, x);
+	struct plan_columns selected = {0};
+
+	if (!t)
+		return (struct part){0};
+	unsigned source = m->d->attached_n ? plan_source(m->d, database_of(m, x)) : 0;
+	bool expands = t->table.is_view && t->ours;
+	if (expands) {
+		const struct scope_cte *ctes = m->ctes;
+		m->ctes = NULL; /* a view does not know the statement's own queries */
+		emit_view(m, emit_catalog(m, x), &t->table, &selected);
+		m->ctes = ctes;
+	} else {
+		if (t->ours)
+			check_hints(m, x, &t->table);
+		if (m->unborn && scope_same_name(m->row->name, t->table.name))
+			return unborn(f, t, alias);
+		if (source)
+			emit_printf(m, SQL_SOURCE_NAME ".", source);
+		emit_name(m, t->table.name);
+	}
+	struct scope_table *table = scope_of_table(m, t, alias);
+	if (table && source)
+		set_attached(m, table, m->d->attached[source - 1].database);
+	if (table && (source || expands || alias.n)) {
+		emit_put(m, " AS ");
+		emit_name(m, source ? table->as : table->name);
+	}
+	scope_keep_numbers(table, &selected);
+	return add(f, table);
+}
+
 static struct part table(struct from *f, const struct ast *x)
 {
 	struct emit *m = f->m;
@@ -125,7 +176,7 @@ static struct part table(struct from *f, const struct ast *x)
 	for (const struct scope_cte *c = m->ctes; c && !ast_find(x, AST_QUALIFIER); c = c->next)
 		if (scope_same_name(c->name, x->text))
 			return cte(f, c, alias);
-	if (is_schema(m, x)) {
+	if (scope_same_name(database_of(m, x), slice_str("information_schema"))) {
 		struct scope_table *t = NULL;
 		if (!plan_schema_table(m, x->text, name, &t))
 			emit_fail(m, 1109, "42S02", "Unknown table '%.*s' in information_schema",
@@ -134,28 +185,7 @@ static struct part table(struct from *f, const struct ast *x)
 	}
 	if (ast_find(x, AST_PARTITIONS))
 		emit_fail(m, 1747, "HY000", "PARTITION () clause on non partitioned table");
-	const struct catalog_table *t = emit_table(m, x);
-	if (!t)
-		return (struct part){0};
-	struct plan_columns selected = {0};
-	if (t->table.is_view && t->ours) {
-		const struct scope_cte *ctes = m->ctes;
-		m->ctes = NULL; /* a view does not know the statement's own queries */
-		emit_view(m, &t->table, &selected);
-		m->ctes = ctes;
-		emit_put(m, " AS ");
-		emit_name(m, alias ? name : t->table.name);
-	} else {
-		if (t->ours)
-			check_hints(m, x, &t->table);
-		if (m->unborn && scope_same_name(m->row->name, t->table.name))
-			return unborn(f, t, name);
-		emit_name(m, t->table.name);
-		write_alias(m, alias);
-	}
-	struct scope_table *table = scope_of_table(m, t, name);
-	scope_keep_numbers(table, &selected);
-	return add(f, table);
+	return stored(f, x, name);
 }
 
 static struct part derived(struct from *f, const struct ast *x)
@@ -196,23 +226,12 @@ static struct ast *node(struct emit *m, enum ast_kind kind, const struct ast *pl
 	return x;
 }
 
-static struct ast *column_node(struct emit *m, const struct scope_seen *s, const struct ast *place)
-{
-	struct ast *column = node(m, AST_COLUMN, place), *table = node(m, AST_QUALIFIER, place);
-
-	if (!column || !table)
-		return NULL;
-	column->text = s->column->name;
-	column->first = table;
-	table->text = s->table->name;
-	return column;
-}
-
 static void write_equal(struct emit *m, const struct scope_seen *a, const struct scope_seen *b,
 			const struct ast *place)
 {
-	struct ast *equal = node(m, AST_OP, place), *left = column_node(m, a, place),
-		   *right = column_node(m, b, place);
+	struct ast *equal = node(m, AST_OP, place),
+		   *left = scope_column_node(m, a->table, a->column, place),
+		   *right = scope_column_node(m, b->table, b->column, place);
 
 	if (!equal || !left || !right)
 		return;

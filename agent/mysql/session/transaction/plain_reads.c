@@ -96,6 +96,25 @@ static bool is_validated(const struct mysql_session *s)
 	return s->level == ISOLATION_SERIALIZABLE || s->variables.snapshot_isolation;
 }
 
+/* The leader cannot repeat a query of several databases, so it may have read anything in each. */
+static void log_attached(struct mysql_session *s)
+{
+	const struct plan *d = &s->run.d;
+	struct buf *log = &s->read_log.entries;
+
+	for (unsigned i = 0; i <= d->attached_n; i++) {
+		struct read_view *p =
+			read_views_find(s, i ? d->attached[i - 1].database : d->database);
+		if (!p || p->unlogged)
+			continue;
+		p->unlogged = log->len > ISOLATION_READS_BYTES_MAX;
+		isolation_read_put(log,
+				   &(struct isolation_read){.namespace = slice_str(p->database),
+							    .snapshot = p->index,
+							    .statements = slice_str("")});
+	}
+}
+
 void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 {
 	const struct run *run = &s->run;
@@ -106,6 +125,10 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 
 	if (!a->status && !run->snapshot_client && is_validated(s))
 		s->read_log.sent = log->len;
+	if (run->attached.len) {
+		log_attached(s);
+		return;
+	}
 	if (!p || p->unlogged || !(run->flags & SQL_PLAIN) || isolation_rows_get(a, &own) ||
 	    !sql_request_decode(buf_slice(&run->body), &q))
 		return;

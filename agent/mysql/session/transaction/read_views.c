@@ -330,13 +330,22 @@ void read_views_use(struct mysql_session *s, const struct read_view *p)
 		s->run.d.schema = 0;
 }
 
+static void fail_lost(struct mysql_session *s, const struct read_view *p)
+{
+	char text[ERR_TEXT_MAX];
+
+	snprintf(text, sizeof text,
+		 "the snapshot of database %s is lost; roll back and start again (%s)", p->database,
+		 p->why);
+	query_fail(s, ERR_CONFLICT, text);
+}
+
 bool read_views_route(struct mysql_session *s, bool locks)
 {
 	struct run *run = &s->run;
 	const struct plan *d = &run->d;
 	bool native = s->level == ISOLATION_NATIVE, plain = plain_reads_include(s, locks);
 	bool describes = !d->names_tables && d->schema && s->read_views.consistent;
-	char text[ERR_TEXT_MAX];
 
 	run->snapshot_client = 0;
 	if (!read_views_active(s) || (!d->names_tables && !describes) ||
@@ -362,10 +371,7 @@ bool read_views_route(struct mysql_session *s, bool locks)
 		return !by_itself;
 	}
 	if (p->state == READ_VIEW_LOST) {
-		snprintf(text, sizeof text,
-			 "the snapshot of database %s is lost; roll back and start again (%s)",
-			 p->database, p->why);
-		query_fail(s, ERR_CONFLICT, text);
+		fail_lost(s, p);
 		return true;
 	}
 	if (p->state == READ_VIEW_PROMOTED || (plain && needs_leader(s, p)))
@@ -374,6 +380,110 @@ bool read_views_route(struct mysql_session *s, bool locks)
 		return native && !s->open && promote(s, p);
 	read_views_use(s, p);
 	return false;
+}
+
+/* --- queries of several databases --- */
+
+static bool refuse_attached(struct mysql_session *s, const char *why)
+{
+	query_refuse(s, 1235, "42000",
+		     "This version of drover doesn't yet support 'a query of several databases in "
+		     "a transaction %s'; commit first, or query each database separately",
+		     why);
+	return true;
+}
+
+/* Writes are tracked by table only in transactions that have snapshots. */
+static bool may_need_own_rows(struct mysql_session *s, const char *database, uint64_t schema)
+{
+	struct plan *d = &s->run.d;
+	uint64_t first = d->schema;
+
+	if (!s->open || strcasecmp(s->transaction_database, database) != 0)
+		return false;
+	d->schema = schema;
+	bool may = !s->read_views.on ||
+		   written_concerns(&s->read_views.written, d, catalogs_known(s, database));
+	d->schema = first;
+	return may;
+}
+
+static void taken_attached(struct mysql_session *s, const struct sql_answer *a)
+{
+	for (struct read_view *p = s->read_views.first; p && a->status; p = p->next)
+		if (p->state == READ_VIEW_CONFIRMING)
+			p->state = READ_VIEW_WANTED;
+	if (a->status)
+		answer_fail(s, a);
+	else
+		query_run_sql(s);
+}
+
+/* The plan may have used definitions that are newer than a snapshot. */
+static void replan(struct mysql_session *s)
+{
+	struct run *run = &s->run;
+
+	if (run->replanned) {
+		query_refuse(s, 1412, "HY000", ISOLATION_REDEFINED);
+		return;
+	}
+	run->replanned = true;
+	run->plans_newest = false;
+	run->at.p = run->at.end - run->left;
+	query_step(s);
+}
+
+/* NULL: the statement has failed, or continues when the snapshot has been taken. */
+static struct read_view *obtain_open(struct mysql_session *s, const char *database)
+{
+	struct read_view *p = read_views_find(s, database);
+
+	if (!p && !(p = add(s, database)))
+		query_fail(s, ERR_NOMEM, "no memory for a snapshot");
+	else if (p->state < READ_VIEW_OPEN)
+		take(s, p, taken_attached);
+	else if (p->state == READ_VIEW_LOST)
+		fail_lost(s, p);
+	else
+		return p;
+	return NULL;
+}
+
+bool read_views_route_attached(struct mysql_session *s)
+{
+	const struct plan *d = &s->run.d;
+	struct read_view *first = NULL, *p;
+	bool outdated = false;
+
+	s->run.snapshot_client = 0;
+	if (!s->in_transaction)
+		return false;
+	if (s->level == ISOLATION_NATIVE)
+		return refuse_attached(s, "that began before the upgrade");
+	if (d->temporary && s->read_views.on)
+		return refuse_attached(s, "with a temporary table");
+	if (keeps_alive(s))
+		return true;
+	for (unsigned i = 0; i <= d->attached_n; i++) {
+		const char *database = i ? d->attached[i - 1].database : d->database;
+		uint64_t schema = i ? d->attached[i - 1].schema : d->schema;
+		if (may_need_own_rows(s, database, schema))
+			return refuse_attached(s, "that may have written to its tables");
+		if (!s->read_views.on)
+			continue;
+		if (!(p = obtain_open(s, database)))
+			return true;
+		first = first ? first : p;
+		if (p->group == first->group && p->local != first->local)
+			return refuse_attached(s, "whose snapshots are on different nodes");
+		outdated |= schema != READ_VIEWS_SCHEMA && is_outdated(s, p);
+	}
+	if (outdated)
+		replan(s);
+	else if (first)
+		read_views_use(s, first);
+	return outdated;
 }
 
 /* --- table definitions --- */

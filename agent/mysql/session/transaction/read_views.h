@@ -83,6 +83,9 @@ void read_views_begin(struct mysql_session *s);
  * if it reads a snapshot. true: the statement has failed, or query_run_sql() will be called again.
  */
 bool read_views_route(struct mysql_session *s, bool locks);
+/* The same for a query of several databases. It reads their snapshots, which one node must hold. It
+ * cannot see the transaction's own rows, and fails with 1235 if it may need them. */
+bool read_views_route_attached(struct mysql_session *s);
 /* Call when run.d is sent to the leader as a step. */
 void read_views_note_step(struct mysql_session *s);
 /* Takes the answer to a request with run.snapshot_client; returns the status for the client. */
