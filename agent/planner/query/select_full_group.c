@@ -1,5 +1,6 @@
 /* sql_mode ONLY_FULL_GROUP_BY: what a group returns must be the same for all its rows. */
 #include "agent/planner/expr/call.h"
+#include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
 
 bool full_group_is_same(const struct ast *a, const struct ast *b)
@@ -31,9 +32,29 @@ static bool is_key(struct select *s, const struct scope_table *t, const struct s
 	return false;
 }
 
-/* The table's rows are as many as the groups if all columns of a unique key are keys of GROUP BY.
- */
-static bool depends_on_keys(struct select *s, const struct scope_table *t,
+/* A column that has one value in each group, because of an equality. */
+struct derived {
+	const struct derived *next;
+	const struct scope_column *column;
+};
+
+struct dependencies {
+	struct select *s;
+	const struct derived *first;
+};
+
+static bool is_derived(const struct dependencies *d, const struct scope_column *c)
+{
+	const struct derived *at = d->first;
+
+	while (at && at->column != c)
+		at = at->next;
+	return at != NULL;
+}
+
+/* The table's rows are as many as the groups if all columns of a unique key are keys of GROUP BY or
+ * derived from them. An equality excludes NULL, which a unique key may have several times. */
+static bool depends_on_keys(const struct dependencies *d, const struct scope_table *t,
 			    const struct scope_column *c)
 {
 	const struct my_table *table = c->table;
@@ -46,13 +67,183 @@ static bool depends_on_keys(struct select *s, const struct scope_table *t,
 		for (uint32_t k = 0; k < key->parts_n && all; k++) {
 			uint32_t column = key->parts[k].column;
 			all = column != UINT32_MAX && !key->parts[k].length &&
-			      table->columns[column].flags & MY_NOT_NULL &&
-			      is_key(s, t, &t->columns[column]);
+			      (is_derived(d, &t->columns[column]) ||
+			       (table->columns[column].flags & MY_NOT_NULL &&
+				is_key(d->s, t, &t->columns[column])));
 		}
 		if (all)
 			return true;
 	}
 	return false;
+}
+
+static bool is_fixed(const struct dependencies *d, struct scope_seen c)
+{
+	return is_derived(d, c.column) || is_key(d->s, c.table, c.column) ||
+	       depends_on_keys(d, c.table, c.column);
+}
+
+/* Consecutive tables of FROM, without `end`. */
+struct span {
+	const struct scope_table *first, *end;
+};
+
+struct condition {
+	struct span all;
+	struct span filtered; /* the tables whose rows must satisfy it: not those that an outer join
+				 preserves */
+	bool optional; /* an outer join around it may add rows of NULLs, which equal no constant */
+};
+
+static struct scope_seen find(struct dependencies *d, struct span in, const struct ast *x)
+{
+	for (const struct scope_table *t = in.first; t != in.end && x->kind == AST_COLUMN;
+	     t = t->next) {
+		struct scope_table only = *t;
+		const struct scope_table *ignored;
+		only.next = NULL;
+		const struct scope_column *c =
+			scope_column(d->s->m, &(struct scope){.tables = &only}, x, &ignored);
+		if (c)
+			return (struct scope_seen){t, c};
+	}
+	return (struct scope_seen){0};
+}
+
+/* Does x name a column of these tables? With `varying`, fixed ones do not count. */
+static bool names(struct dependencies *d, struct span in, const struct ast *x, bool varying)
+{
+	struct scope_seen c = find(d, in, x);
+	bool any = c.column && !(varying && is_fixed(d, c));
+
+	for (x = x->first; x && !any; x = x->next)
+		any = names(d, in, x, varying);
+	return any;
+}
+
+static void derive(struct dependencies *d, const struct scope_column *c)
+{
+	struct derived *new = c && !is_derived(d, c) ? emit_memory(d->s->m, sizeof *new) : NULL;
+
+	if (new) {
+		*new = (struct derived){d->first, c};
+		d->first = new;
+	}
+}
+
+static void use_equality(struct dependencies *d, const struct condition *c, const struct ast *to,
+			 const struct ast *from)
+{
+	struct scope_seen source = find(d, c->all, from);
+
+	if (to->kind == AST_ROW && from->kind == AST_ROW) {
+		for (to = to->first, from = from->first; to && from;
+		     to = to->next, from = from->next)
+			use_equality(d, c, to, from);
+	} else if (source.column ? is_fixed(d, source)
+				 : !c->optional && !names(d, c->all, from, false) &&
+					   !function_is_random(from)) {
+		derive(d, find(d, c->filtered, to).column);
+	}
+}
+
+static void use_condition(struct dependencies *d, const struct condition *c, const struct ast *x)
+{
+	if (x->kind != AST_OP || x->flags & AST_F_NOT)
+		return;
+	const struct ast *a = x->first, *b = a->next;
+	bool in_one = x->word == W_IN && b->kind == AST_LIST && ast_count(b) == 1;
+	if (x->word == S_EQ || in_one) {
+		b = in_one ? b->first : b;
+		if (b->kind != AST_ANY)
+			use_equality(d, c, a, b);
+		use_equality(d, c, b, a);
+	}
+	for (; x->word == W_AND && a; a = a->next)
+		use_condition(d, c, a);
+}
+
+static bool joins_by(const struct ast *join, struct slice column)
+{
+	const struct ast *using = ast_find(join, AST_USING);
+
+	for (const struct ast *x = using ? using->first : NULL; x; x = x->next)
+		if (scope_same_name(x->text, column))
+			return true;
+	return join->flags & AST_F_NATURAL;
+}
+
+/* USING and NATURAL. In an outer join, nothing follows unless all common columns are fixed. */
+static void use_common(struct dependencies *d, const struct ast *join, struct span from,
+		       struct span to, bool outer)
+{
+	const struct derived *before = d->first;
+
+	for (const struct scope_table *t = to.first; t != to.end; t = t->next) {
+		for (const struct scope_column *c = t->columns; c < t->columns + t->columns_n;
+		     c++) {
+			if (!joins_by(join, c->name))
+				continue;
+			struct ast name = {.kind = AST_COLUMN, .text = c->name};
+			struct scope_seen source = find(d, from, &name);
+			if (source.column && is_fixed(d, source)) {
+				derive(d, find(d, to, &name).column);
+			} else if (source.column && outer) {
+				d->first = before;
+				return;
+			}
+		}
+	}
+}
+
+/* `x` is a part of FROM that begins with table `first`. Returns the table after it. */
+static const struct scope_table *use_joins(struct dependencies *d, const struct ast *x,
+					   const struct scope_table *first, bool optional)
+{
+	if (x->kind != AST_JOIN)
+		return first->next;
+	bool left = x->word == W_LEFT, right = x->word == W_RIGHT;
+	struct span a = {first, use_joins(d, x->first, first, optional || right)};
+	struct span b = {a.end, use_joins(d, x->first->next, a.end, optional || left)};
+	struct span all = {first, b.end};
+	const struct ast *on = ast_find(x, AST_ON);
+
+	if (!right)
+		use_common(d, x, a, b, left);
+	if (!left)
+		use_common(d, x, b, a, right);
+	/* An outer join must find a match for all rows of a group, or for none. */
+	if (on &&
+	    !((left || right) && (names(d, left ? a : b, on, true) || function_is_random(on))))
+		use_condition(d,
+			      &(struct condition){all,
+						  left	  ? b
+						  : right ? a
+							  : all,
+						  optional},
+			      on->first);
+	return b.end;
+}
+
+/* Is the column functionally dependent on the keys of GROUP BY? */
+static bool is_dependent(struct select *s, const struct scope_table *t,
+			 const struct scope_column *c)
+{
+	const struct ast *from = ast_find(s->x, AST_FROM), *where = ast_find(s->x, AST_WHERE);
+	struct span all = {s->scope.tables, NULL};
+	struct dependencies d = {.s = s};
+
+	while (!is_fixed(&d, (struct scope_seen){t, c})) {
+		const struct derived *before = d.first;
+		const struct scope_table *next = all.first;
+		for (const struct ast *x = from->first; x; x = x->next)
+			next = use_joins(&d, x, next, false);
+		if (where)
+			use_condition(&d, &(struct condition){all, all, false}, where->first);
+		if (d.first == before || s->wish->rolled)
+			return false;
+	}
+	return true;
 }
 
 static void refuse(struct select *s, const struct scope_table *t, const struct scope_column *c)
@@ -82,7 +273,7 @@ static void check(struct select *s, const struct ast *x)
 			return;
 	if (x->kind == AST_COLUMN) {
 		const struct scope_column *c = scope_column(s->m, &s->scope, x, &t);
-		if (c && !is_key(s, t, c) && !depends_on_keys(s, t, c))
+		if (c && !is_dependent(s, t, c))
 			refuse(s, t, c);
 		return;
 	}
