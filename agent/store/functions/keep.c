@@ -67,6 +67,13 @@ static void fail(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_error(c, (const char *)text.p, (int)text.n);
 }
 
+/* The collation my_equal, for a column that UNION must ignore. */
+static int equal(void *ctx, int a_n, const void *a, int b_n, const void *b)
+{
+	(void)ctx, (void)a_n, (void)a, (void)b_n, (void)b;
+	return 0;
+}
+
 int functions_register_keep(sqlite3 *db, struct err *e)
 {
 	struct kept *k = calloc(1, sizeof *k);
@@ -79,6 +86,7 @@ int functions_register_keep(sqlite3 *db, struct err *e)
 	    sqlite3_create_function_v2(db, "my_keep", 1, flags, k, keep, NULL, NULL, kept_free) ||
 	    sqlite3_create_function_v2(db, "my_keep", 2, flags, k, keep, NULL, NULL, NULL) ||
 	    sqlite3_create_function_v2(db, "my_fail", 1, flags, NULL, fail, NULL, NULL, NULL) ||
+	    sqlite3_create_collation(db, "my_equal", SQLITE_UTF8, NULL, equal) ||
 	    sqlite3_create_function_v2(db, "my_kept", 1, flags, k, kept, NULL, NULL, NULL))
 		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
 	return 0;
