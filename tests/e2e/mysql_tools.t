@@ -73,7 +73,7 @@ own_statements
 mode=tools
 gives 'SELECT @@port, @@server_id, @@max_connections, length(@@socket), is_uuid(@@server_uuid)' "$((base + 3)) 1 4096 0 1"
 gives "SET @@GLOBAL.GTID_PURGED = /*!80000 '+'*/ ''; SET GLOBAL innodb_stats_persistent = 0" ''
-gives 'SET cte_max_recursion_depth = 5' 'ERROR 1235.*'
+gives 'SET cte_max_recursion_depth = 5; SELECT @@cte_max_recursion_depth' 5
 gives "SHOW STATUS LIKE 'Open%'" 'Open_tables [1-9][0-9]* Opened_tables [1-9][0-9]*'
 background mariadb "${login[@]}" -e 'DO SLEEP(60)'
 two_run() { [ "$(m "SHOW STATUS LIKE 'Threads_running'")" = 'Threads_running 2' ]; }

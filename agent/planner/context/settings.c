@@ -36,7 +36,7 @@ static const struct setting settings[] = {
 	{"completion_type", "NO_CHAIN", SETTING_ONLY, NULL},
 	{"concurrent_insert", "AUTO", SETTING_TEXT, NULL},
 	{"connect_timeout", "10", SETTING_FIXED, NULL},
-	{"cte_max_recursion_depth", "4294967295", SETTING_ONLY, NULL},
+	{"cte_max_recursion_depth", "4294967295", SETTING_WHOLE, "0 4294967295"},
 	{"date_format", "%Y-%m-%d", SETTING_FIXED, NULL},
 	{"datetime_format", "%Y-%m-%d %H:%i:%s", SETTING_FIXED, NULL},
 	{"default_collation_for_utf8mb4", "utf8mb4_general_ci", SETTING_FIXED, NULL},

@@ -122,6 +122,8 @@ static const char *default_of(const struct variables *v, const struct setting *s
 		return v->lock_wait_text;
 	if (v->defaults.mysql && strcmp(s->name, "innodb_snapshot_isolation") == 0)
 		return "OFF";
+	if (v->defaults.mysql && strcmp(s->name, "cte_max_recursion_depth") == 0)
+		return "1000";
 	if (v->defaults.mysql && s->kind == SETTING_COLLATION)
 		return MYSQL_COLLATION;
 	if (v->defaults.mysql && s->kind == SETTING_MODES)

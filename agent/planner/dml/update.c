@@ -6,6 +6,7 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/first.h"
+#include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
 
 static bool is_joined(struct emit *m, const struct ast *x)
@@ -82,7 +83,7 @@ static const struct catalog_table *begin(struct emit *m, const struct ast *x)
 {
 	const struct catalog_table *t = emit_table(m, ast_find(x, AST_FROM)->first);
 
-	if (!t || t->table.is_view || ast_find(x, AST_WITH)) {
+	if (!t || t->table.is_view) {
 		emit_uncovered(m);
 		return NULL;
 	}
@@ -145,7 +146,7 @@ static void update_in_order(struct emit *m, const struct ast *x, const struct ca
 	emit_end_statement(m);
 }
 
-void plan_update(struct emit *m, const struct ast *x)
+static void write_update(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 	struct changed row;
@@ -194,7 +195,7 @@ void plan_update(struct emit *m, const struct ast *x)
 		shift_end(m, &row, shifted, x);
 }
 
-void plan_delete(struct emit *m, const struct ast *x)
+static void write_delete(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 	struct scope scope = {.tables = NULL};
@@ -213,4 +214,14 @@ void plan_delete(struct emit *m, const struct ast *x)
 	m->scope = NULL;
 	returning_put(m, x, ast_find(x, AST_FROM)->first);
 	emit_end_statement(m);
+}
+
+void plan_update(struct emit *m, const struct ast *x)
+{
+	queries_around(m, x, write_update);
+}
+
+void plan_delete(struct emit *m, const struct ast *x)
+{
+	queries_around(m, x, write_delete);
 }

@@ -99,7 +99,7 @@ static bool is_limited(const struct ast *x)
 
 static bool begin(struct emit *m, const struct ast *x)
 {
-	if (ast_find(x, AST_WITH) || ast_find(x, AST_RETURNING) ||
+	if (ast_find(x, AST_RETURNING) ||
 	    (has_several(x) && x->kind == AST_DELETE && is_limited(x))) {
 		emit_uncovered(m);
 		return false;
@@ -385,7 +385,7 @@ void joined_update(struct emit *m, const struct ast *x)
 	if (!emit_ok(m))
 		return;
 	bool turned = t.n == 2 && depends(m, x, &scope, t.tables[1], t.tables[0]);
-	if (t.n > 2 || (t.n == 2 && is_limited(x)) ||
+	if (t.n > 2 || (t.n == 2 && (is_limited(x) || ast_find(x, AST_WITH))) ||
 	    (turned && depends(m, x, &scope, t.tables[0], t.tables[1]))) {
 		update_together(m, x, &t);
 		return;

@@ -84,8 +84,13 @@ static struct part cte(struct from *f, const struct scope_cte *c, const struct a
 
 	if (!c->ready)
 		emit_uncovered(m);
+	if (c->with.n) {
+		emit_put(m, "(");
+		emit_slice(m, c->with);
+		emit_put(m, "SELECT * FROM ");
+	}
 	emit_name(m, c->as);
-	emit_put(m, " AS ");
+	emit_put(m, c->with.n ? ") AS " : " AS ");
 	emit_name(m, alias ? alias->text : c->name);
 	return add(f, scope_of_columns(m, &c->columns, alias ? alias->text : c->name));
 }

@@ -1,6 +1,7 @@
 #include "agent/planner/query/queries.h"
 
 #include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/function.h"
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
@@ -36,18 +37,18 @@ static struct slice name_in_sqlite(struct emit *m, struct slice name)
 	return slice_of(text, text ? n : 0);
 }
 
-static bool names_table(const struct ast *x, struct slice name)
+unsigned queries_uses(const struct ast *x, struct slice name)
 {
-	if (x->kind == AST_TABLE && scope_same_name(x->text, name))
-		return true;
+	unsigned n = x->kind == AST_TABLE && !ast_find(x, AST_QUALIFIER) &&
+		     scope_same_name(x->text, name);
+
 	for (x = x->first; x; x = x->next)
-		if (names_table(x, name))
-			return true;
-	return false;
+		n += queries_uses(x, name);
+	return n;
 }
 
 /* Its queries are known to those behind them, and with RECURSIVE to themselves. */
-static void write_with(struct emit *m, const struct ast *with)
+static void write_with(struct emit *m, const struct ast *with, bool materialized)
 {
 	bool recursive = with->flags & AST_F_RECURSIVE;
 
@@ -63,20 +64,49 @@ static void write_with(struct emit *m, const struct ast *with)
 					.names = ast_find(x, AST_NAMES)};
 		if (recursive)
 			m->ctes = c;
-		/* In SQLite these steer the recursion itself. */
-		if (recursive && c->query->kind == AST_COMPOUND && names_table(c->query, c->name) &&
-		    (ast_find(c->query, AST_ORDER) || ast_find(c->query, AST_LIMIT)))
+		c->recursive = recursive && queries_uses(c->query, c->name);
+		/* In SQLite it would steer the recursion itself. */
+		if (c->recursive && ast_find(c->query, AST_ORDER))
 			emit_uncovered(m);
 		if (x != with->first)
 			emit_put(m, ", ");
 		emit_name(m, c->as);
-		emit_put(m, " AS (");
+		emit_put(m, materialized ? " AS MATERIALIZED (" : " AS (");
 		queries_write_apart(m, c->query, c->names, NULL, true, &c->columns);
 		emit_put(m, ")");
 		c->ready = true;
 		m->ctes = c;
 	}
 	emit_put(m, " ");
+}
+
+/* A change may become several statements, which other modules recognize by their first words. So
+ * the clause is written where its queries are used. Materializing them hides the rows' new values.
+ */
+void queries_around(struct emit *m, const struct ast *x,
+		    void (*plan)(struct emit *m, const struct ast *x))
+{
+	const struct ast *with = ast_find(x, AST_WITH), *target = ast_find(x, AST_FROM)->first;
+	const struct scope_cte *outer = m->ctes;
+	size_t at = m->out->len;
+
+	if (!with) {
+		plan(m, x);
+		return;
+	}
+	write_with(m, with, true);
+	struct slice text = emit_take(m, at);
+	for (const struct scope_cte *c = m->ctes; c != outer; c = c->next) {
+		bool is_target =
+			target->kind == AST_TABLE && !target->next && queries_uses(target, c->name);
+		bool repeated = queries_uses(x, c->name) > queries_uses(c->query, c->name) + 1;
+		if (m->plain || is_target || (repeated && function_is_random(with)))
+			emit_uncovered(m);
+		((struct scope_cte *)c)->with = text;
+	}
+	if (emit_ok(m))
+		plan(m, x);
+	m->ctes = outer;
 }
 
 /* --- VALUES, TABLE --- */
@@ -175,7 +205,7 @@ void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 	m->view_rows &= x->kind == AST_SELECT;
 	locking_note(m, x);
 	if (with)
-		write_with(m, with);
+		write_with(m, with, false);
 	switch (x->kind) {
 	case AST_SELECT:
 		select_write(m, x, w, ret_columns);

@@ -29,10 +29,17 @@ struct scope_cte {
 	const struct ast *query, *names;
 	struct plan_columns columns;
 	bool ready;
+	bool recursive;	   /* it names itself */
+	struct slice with; /* of UPDATE or DELETE: the WITH clause, which each use repeats */
 };
 
 /* Writes a query, without parentheses. *ret_columns: what it returns; NULL: not asked for. */
 void emit_query(struct emit *m, const struct ast *query, struct plan_columns *ret_columns);
+/* Plans an UPDATE or DELETE with `plan`, which can use the queries of its WITH clause. */
+void queries_around(struct emit *m, const struct ast *x,
+		    void (*plan)(struct emit *m, const struct ast *x));
+/* How often the tree names this table without a database. */
+unsigned queries_uses(const struct ast *x, struct slice name);
 void plan_query(struct emit *m, const struct ast *x);
 void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
 		   struct plan_columns *ret_columns);

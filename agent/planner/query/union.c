@@ -3,6 +3,9 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/expr/collate.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #define AGAIN_MAX 1000 /* UNIONs whose parts are converted to one type; they may nest */
 #define PARTS_MAX 400  /* side by side; SQLite takes 500 */
 
@@ -184,6 +187,61 @@ static void pack_end(struct emit *m, unsigned n)
 	emit_put(m, n > PARTS_MAX ? ")" : "");
 }
 
+/* For cte_max_recursion_depth, each row of a recursive query begins with a hidden column that has
+ * its iteration. Under the column's collation all values are equal, so UNION still finds
+ * duplicates. */
+struct depth {
+	const struct scope_cte *cte; /* NULL: there is no limit */
+	unsigned name, max;
+};
+
+static struct depth depth_of(struct emit *m, const struct scope_cte *cte)
+{
+	struct value max;
+
+	if (!cte || !cte->recursive || emit_is_legacy(m) || m->stored ||
+	    !variables_get(m->c->session->variables, slice_str("cte_max_recursion_depth"), &max) ||
+	    max.i >= UINT32_MAX)
+		return (struct depth){0};
+	return (struct depth){cte, m->names++, (unsigned)max.i};
+}
+
+static void write_counted_part(struct emit *m, const struct depth *d, const struct ast *x,
+			       const struct wish *w, struct plan_columns *ret_columns)
+{
+	size_t at = m->out->len;
+	char text[96];
+
+	write_part(m, x, w, ret_columns);
+	if (!d->cte)
+		return;
+	if (!queries_uses(x, d->cte->name)) {
+		snprintf(text, sizeof text, "SELECT '0' COLLATE my_equal AS ` depth %u`,* FROM (",
+			 d->name);
+		emit_wrap(m, at, text, ")");
+	} else if (x->kind == AST_SELECT && !has_clauses(x)) {
+		snprintf(text, sizeof text, "(` depth %u`+1)||'' COLLATE my_equal,", d->name);
+		emit_insert(m,
+			    at + strlen(x->flags & AST_F_DISTINCT ? "SELECT DISTINCT " : "SELECT "),
+			    text);
+	} else {
+		emit_uncovered(m);
+	}
+}
+
+/* A further recursive part. As in MySQL, the last iteration counts although it finds nothing. */
+static void write_depth_check(struct emit *m, const struct depth *d, const struct ast *last)
+{
+	emit_put(m, operator_of(last));
+	emit_put(m, "SELECT * FROM ");
+	emit_name(m, d->cte->as);
+	emit_printf(m,
+		    " WHERE CASE WHEN ` depth %u`+0>=%u THEN my_fail('#3636/HY000 Recursive query "
+		    "aborted after %u iterations. Try increasing @@cte_max_recursion_depth to a "
+		    "larger value.') END",
+		    d->name, d->max, d->max + 1);
+}
+
 /* Writes all parts. true: they have to be written again, with the types in *all. */
 static bool write_parts(struct emit *m, const struct ast *x, const struct wish *w,
 			struct plan_columns *all)
@@ -192,6 +250,7 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 	const struct ast *first = ast_find_query(x);
 	const struct ast *last = cte ? NULL : last_distinct(m, x);
 	struct wish left = *w;
+	struct depth depth = depth_of(m, cte);
 	bool converts = false, packs = !cte && (last || !compares(x));
 	size_t at = m->out->len;
 	unsigned parts = 1; /* of the UNION ALL that is being written */
@@ -199,7 +258,7 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 	emit_put(m, last ? "SELECT DISTINCT * FROM (" : "");
 
 	left.compared |= compares(x);
-	write_part(m, first, &left, all);
+	write_counted_part(m, &depth, first, &left, all);
 	if (cte && !cte->ready) {
 		cte->columns = *all;
 		cte->ready = true;
@@ -214,7 +273,7 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 			write_all(m, b, at, all, &part);
 		} else {
 			emit_put(m, packs ? pack_between(parts++) : operator_of(b));
-			write_part(m, b->first, &same, &part);
+			write_counted_part(m, &depth, b->first, &same, &part);
 			if (b == last) {
 				pack_end(m, parts);
 				emit_put(m, ")");
@@ -222,6 +281,8 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 			}
 		}
 		converts |= unite(m, all, &part, left.compared);
+		if (depth.cte && (!b->next || b->next->kind != AST_BRANCH))
+			write_depth_check(m, &depth, b);
 	}
 	pack_end(m, parts);
 	return converts && !w->types && !cte;
@@ -301,5 +362,8 @@ void union_write(struct emit *m, const struct ast *x, const struct wish *w,
 		write_union(m, x, &named, ret_columns);
 	else
 		queries_write(m, ast_find_query(x), &named, ret_columns);
-	union_sort(m, x, w, at, ret_columns);
+	if (m->ctes && m->ctes->query == x && m->ctes->recursive)
+		sort_limit(m, ast_find(x, AST_LIMIT)); /* it ends the recursion */
+	else
+		union_sort(m, x, w, at, ret_columns);
 }
