@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/query/queries.h"
 
@@ -69,28 +70,27 @@ static void name_columns(struct emit *m, const struct ast *names, struct my_colu
 					  (int)columns[i].name.n, (const char *)columns[i].name.p);
 }
 
-static struct slice comment_of(struct emit *m, const struct ast *x,
+static struct slice comment_of(struct emit *m, const struct ast *x, const struct ast *query,
 			       const struct plan_columns *columns)
 {
-	struct slice query = text_of(m, ast_find_query(x), columns), option = view_option(x);
-	uint8_t *text = option.n ? emit_memory(m, query.n + option.n) : NULL;
+	size_t at = m->out->len;
 
-	if (!text)
-		return query;
-	memcpy(mempcpy(text, query.p, query.n), option.p, option.n);
-	return slice_of(text, query.n + option.n);
+	view_text_put_settings(m);
+	emit_slice(m, text_of(m, query, columns));
+	emit_slice(m, view_option(x));
+	return emit_take(m, at);
 }
 
 /* The columns, with MySQL's types and the client's query in a comment, as tables have it. */
 static void put_columns(struct emit *m, const struct catalog *c, const struct ast *x,
-			const struct plan_columns *columns)
+			const struct ast *query, const struct plan_columns *columns)
 {
 	struct my_column *all = emit_memory(m, columns->n * sizeof *all);
 	struct my_table t = {.name = ast_find(x, AST_TABLE)->text,
 			     .columns = all,
 			     .columns_n = columns->n,
 			     .collation = COLLATION_UTF8MB4_BIN,
-			     .comment = comment_of(m, x, columns)};
+			     .comment = comment_of(m, x, query, columns)};
 
 	for (uint32_t i = 0; i < columns->n && emit_ok(m); i++)
 		all[i] = define_column_of(m, c, &columns->columns[i]);
@@ -192,6 +192,7 @@ const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 	inner.sql = text;
 	inner.e = &ignored;
 	inner.views++;
+	inner.collation = 0;
 	write_in(&inner, c, query, names, &columns);
 	buf_done(&sql);
 	struct catalog_table *known = emit_memory(m, sizeof *known);
@@ -236,7 +237,7 @@ void emit_view(struct emit *m, const struct catalog *c, const struct my_table *v
 {
 	struct slice sql = m->sql, text;
 	const char *check;
-	const struct ast *query = define_parse(m, view_query(view, &check), &text);
+	const struct ast *query = view_text_parse(m, view, &check, &text);
 
 	if (!c)
 		return;
@@ -255,6 +256,13 @@ void emit_view(struct emit *m, const struct catalog *c, const struct my_table *v
 			  "of another database'; run USE %s first",
 			  c->database);
 	emit_put(m, "(");
+	struct view_text settings = view_text_of(view);
+	unsigned modes = m->modes;
+	uint16_t collation = m->collation;
+	bool older = m->older;
+	m->modes = settings.modes;
+	m->collation = settings.collation;
+	m->older = false;
 	m->sql = text;
 	m->views++;
 	bool right = emit_ok(m);
@@ -264,6 +272,9 @@ void emit_view(struct emit *m, const struct catalog *c, const struct my_table *v
 		refuse_view(m, c, view);
 	m->views--;
 	m->sql = sql;
+	m->modes = modes;
+	m->collation = collation;
+	m->older |= older;
 	emit_put(m, ")");
 }
 
@@ -277,9 +288,9 @@ static bool has_variable(const struct ast *x)
 	return false;
 }
 
-void plan_create_view(struct emit *m, const struct ast *x)
+static void create(struct emit *m, const struct ast *x, const struct ast *query)
 {
-	const struct ast *name = ast_find(x, AST_TABLE), *query = ast_find_query(x);
+	const struct ast *name = ast_find(x, AST_TABLE);
 	const struct catalog *c = emit_catalog(m, name);
 	const struct catalog_table *old = c ? catalog_table(c, name->text) : NULL;
 	struct plan_columns columns = {0};
@@ -320,9 +331,17 @@ void plan_create_view(struct emit *m, const struct ast *x)
 	}
 	emit_put(m, x->flags & AST_F_IF_NOT_EXISTS ? "CREATE VIEW IF NOT EXISTS " : "CREATE VIEW ");
 	emit_name(m, name->text);
-	put_columns(m, c, x, &columns);
+	put_columns(m, c, x, query, &columns);
 	emit_put(m, " AS ");
 	emit_slice(m, buf_slice(&sql));
 	emit_end_statement(m);
 	buf_done(&sql);
+}
+
+void plan_create_view(struct emit *m, const struct ast *x)
+{
+	struct slice sql = m->sql;
+
+	create(m, x, view_text_restore(m, x));
+	m->sql = sql;
 }

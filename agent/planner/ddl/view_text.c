@@ -1,0 +1,96 @@
+#include "agent/planner/ddl/view_text.h"
+
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/view_change.h"
+#include "agent/planner/parse/lexer.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SETTINGS "/*modes %u collation %hu*/"
+#define DEFAULT_MODES PARSE_PIPES_AS_CONCAT
+#define DUMPED "/*!50001 CREATE "
+
+struct view_text view_text_of(const struct my_table *view)
+{
+	struct slice all = view->comment;
+	struct view_text t = {0};
+	char head[48] = "";
+	int n = 0;
+
+	if (slice_begins(all, "/*")) {
+		memcpy(head, all.p, all.n < sizeof head ? all.n : sizeof head - 1);
+		sscanf(head, SETTINGS "%n", &t.modes, &t.collation, &n);
+	}
+	if (n == 0 || !collation_of(t.collation))
+		return (struct view_text){all, DEFAULT_MODES, COLLATION_UTF8MB4_BIN};
+	t.sql = slice_of(all.p + n, all.n - (size_t)n);
+	return t;
+}
+
+void view_text_put_settings(struct emit *m)
+{
+	uint16_t collation =
+		emit_is_legacy(m) ? COLLATION_UTF8MB4_BIN : m->c->session->variables->collation;
+
+	if (m->modes != DEFAULT_MODES || collation != COLLATION_UTF8MB4_BIN)
+		emit_printf(m, SETTINGS, m->modes, collation);
+}
+
+const struct ast *view_text_parse(struct emit *m, const struct my_table *view,
+				  const char **ret_check, struct slice *ret_sql)
+{
+	unsigned modes = m->modes;
+
+	m->modes = view_text_of(view).modes;
+	const struct ast *query = define_parse(m, view_query(view, ret_check), ret_sql);
+	m->modes = modes;
+	return query;
+}
+
+/* "a""b" becomes `a"b`. */
+static void print_name(struct slice quoted, struct buf *out)
+{
+	buf_printf(out, "`");
+	for (size_t i = 1; i + 1 < quoted.n; i += 1 + (quoted.p[i] == '"'))
+		buf_printf(out, quoted.p[i] == '`' ? "`%c" : "%c", quoted.p[i]);
+	buf_printf(out, "`");
+}
+
+void view_text_print(const struct my_table *view, struct buf *out)
+{
+	struct view_text v = view_text_of(view);
+	struct parse_options o = {.modes = v.modes, .version = LEXER_VERSION};
+	struct my_lexer l = {.begin = v.sql.p, .p = v.sql.p, .end = v.sql.p + v.sql.n, .o = &o};
+	size_t at = 0;
+
+	for (struct my_token t; (t = my_lexer_next(&l)).word != S_END && t.word != S_BAD;
+	     at = t.at + t.n) {
+		struct slice text = slice_of(v.sql.p + t.at, t.n);
+		bool escapes = t.word != S_QUOTED && v.modes & PARSE_NO_BACKSLASH_ESCAPES;
+		buf_append(out, v.sql.p + at, t.at - at);
+		if (t.word == S_PIPES && !(v.modes & PARSE_PIPES_AS_CONCAT))
+			buf_printf(out, " OR ");
+		else if (t.word == S_QUOTED && text.p[0] == '"')
+			print_name(text, out);
+		else
+			for (size_t i = 0; i < text.n; i++)
+				buf_printf(out, escapes && text.p[i] == '\\' ? "\\%c" : "%c",
+					   text.p[i]);
+	}
+	buf_append(out, v.sql.p + at, v.sql.n - at);
+}
+
+const struct ast *view_text_restore(struct emit *m, const struct ast *create)
+{
+	const struct ast *query = ast_find_query(create);
+	struct slice sql;
+
+	if (!memmem(m->sql.p, query->at, DUMPED, strlen(DUMPED)))
+		return query;
+	m->modes |= DEFAULT_MODES;
+	const struct ast *again = define_parse(m, slice_of(m->sql.p + query->at, query->n), &sql);
+	if (again)
+		m->sql = sql;
+	return again ? again : query;
+}
