@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/view.h"
+#include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/assign.h"
 #include "agent/planner/query/select.h"
 
@@ -23,7 +24,7 @@ struct slice view_option(const struct ast *create)
 
 struct slice view_query(const struct my_table *view, const char **ret_check)
 {
-	struct slice text = view->comment;
+	struct slice text = view_text_of(view).sql;
 
 	*ret_check = NULL;
 	for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
@@ -67,7 +68,7 @@ bool view_base(struct emit *m, const struct catalog *c, const struct my_table *v
 	struct view_base inner;
 	struct slice sql;
 	const char *check;
-	const struct ast *query = c ? define_parse(m, view_query(view, &check), &sql) : NULL;
+	const struct ast *query = c ? view_text_parse(m, view, &check, &sql) : NULL;
 
 	if (!query || !view_is_plain(query))
 		return false;

@@ -30,7 +30,7 @@ struct typed collate_text(const struct emit *m)
 
 	/* A view has the same rows for every session. What is made of an older table's columns has
 	 * no type by which its collation could go first. */
-	if (!m->plain && !m->views && !m->older)
+	if (!m->plain && (!m->views || m->collation) && !m->older)
 		t.type.collation =
 			m->collation ? m->collation : m->c->session->variables->collation;
 	t.type.legacy = emit_is_legacy(m);

@@ -1,4 +1,5 @@
 /* The rows of TABLES, VIEWS, PARTITIONS and COLUMNS. */
+#include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/show/schema.h"
 
@@ -95,7 +96,7 @@ void schema_views(struct schema_rows *r, const struct catalog_table *t)
 	schema_word(r, "");
 	schema_word(r, "DEFINER");
 	schema_word(r, "utf8mb4");
-	schema_word(r, "utf8mb4_bin");
+	schema_word(r, collation_of(view_text_of(&t->table).collation)->name);
 	schema_word(r, "UNDEFINED");
 }
 

@@ -1,5 +1,6 @@
 /* SHOW CREATE. */
 #include "agent/planner/ddl/routine.h"
+#include "agent/planner/ddl/view_text.h"
 #include "agent/planner/show/schema.h"
 #include "agent/planner/show/show.h"
 
@@ -68,9 +69,10 @@ static void show_view(struct emit *m, const struct catalog_table *c)
 	}
 	buf_printf(&text, ") AS ");
 	unquote(m, &text);
-	buf_append(&text, t->comment.p, t->comment.n); /* ddl/view.c puts the query there */
+	view_text_print(t, &text);
 	put_row(m, "View", t->name, &text);
-	emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS collation_connection");
+	emit_printf(m, ",'utf8mb4' AS character_set_client,'%s' AS collation_connection",
+		    collation_of(view_text_of(t).collation)->name);
 	emit_end_statement(m);
 	buf_done(&text);
 }
