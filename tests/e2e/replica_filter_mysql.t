@@ -31,6 +31,10 @@ is "$(m 2 'CREATE TABLE v (x INT); BEGIN; INSERT INTO v VALUES (3); COMMIT')$(m 
 	'unlisted tables can be written'
 is "$(m 2 'SHOW TABLES')" t 'but are not shown'
 wait_for 60 gives 2 'SELECT count(*) FROM t' 2
+m 2 'CREATE DATABASE o; CREATE TABLE o.t (x INT); INSERT INTO o.t VALUES (5)'
+is "$(m 2 'SELECT sum(x) FROM t, o.t; BEGIN; SELECT sum(x) FROM t, o.t; COMMIT')" '10 10' \
+	'a query reads two databases, also from snapshots on the leader'
+like "$(m 2 'SELECT * FROM o.t, u')" 'ERROR 1146' 'but no unlisted table'
 must stop 1 --yes
 is "$(m 2 'SELECT count(w) FROM t')" 1 'reads need no leader'
 finish

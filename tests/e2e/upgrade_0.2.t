@@ -102,6 +102,13 @@ still_serves 'a new leader'
 like "$(my 1 "CREATE TABLE stamps (at TIMESTAMP NULL); SET time_zone = 'Asia/Tokyo'; ALTER TABLE stamps MODIFY at DATETIME")" \
 	'named time zone need drover 0.3.0' 'an ALTER that old nodes would compute from their zone files is rejected'
 like "$(my 3 'FLUSH TABLES WITH READ LOCK')" 'nodes of an older version' 'and so is a lock that they would ignore'
+spelled='CREATE TABLE spelled (v VARCHAR(10) COLLATE utf8mb4_general_ci UNIQUE); INSERT INTO spelled VALUES'
+is "$(my 1 "SET NAMES utf8mb4; $spelled ('kept'); CREATE DATABASE other; USE other; $spelled ('képt');
+	CREATE VIEW old_pipes AS SELECT 1||0 a")" '' '0.2.0 creates a second database'
+across="SELECT count(*) FROM spelled x JOIN other.spelled y ON x.v = y.v WHERE y.v = 'KEPT' AND y.v < 'kf'"
+like "$(my 3 "$across")" 'ERROR 1235.*upgrade all nodes' 'a query of both waits for the upgrade'
+is "$(my 3 "SET sql_mode = ''; CREATE VIEW marked AS SELECT 7 a")$(my 1 'INSERT INTO stamps VALUES (NULL); SELECT * FROM marked')" 7 \
+	'an old node reads a view with stored modes'
 restart_with "$OLD" 3
 still_serves 'after going back'
 restart_with "$NEW" 3
@@ -114,6 +121,8 @@ for n in 1 2 3 4; do
 	holds "node $n raises the feature level" until_true 60 log_has $n "$RISEN"
 done
 still_serves 'all new'
+is "$(my 3 "$across")" 1 'a query of two databases finds other spellings in old tables'
+is "$(my 3 "SET sql_mode = ''; SELECT * FROM other.old_pipes")" 10 'an old view has the default modes'
 like "$(my 3 "REVOKE DELETE ON main.* FROM old@'%'; SHOW GRANTS FOR old")" 'SELECT, INSERT, UPDATE, CREATE, .*@.%' \
 	'a stored role keeps its meaning and has the host %'
 

@@ -281,6 +281,31 @@ static void rows_that_lie_about_their_number_are_refused(void **state)
 	}
 }
 
+static void attached_namespaces_come_back_up_to_their_limit(void **state)
+{
+	struct sql_source sources[SQL_SOURCES_MAX];
+	struct sql_writer w;
+	struct buf attached, b;
+
+	(void)state;
+	buf_init(&attached, 1000);
+	buf_init(&b, 1000);
+	for (unsigned i = 1; i <= SQL_SOURCES_MAX; i++) {
+		sql_source_put(&attached, &(struct sql_source){slice_str("b"), i, 7});
+		struct sql_request q = {.attached = buf_slice(&attached)};
+		buf_clear(&b);
+		sql_request_begin(&w, &b, &q, 0);
+		assert_true(sql_request_decode(buf_slice(&b), &q));
+		assert_int_equal(sql_sources_get(&q, sources), i < SQL_SOURCES_MAX ? i + 1 : 0);
+		assert_true(i == SQL_SOURCES_MAX ||
+			    (sources[i].schema == i && sources[i].client == 7));
+		q.attached.n--;
+		assert_int_equal(sql_sources_get(&q, sources), 0);
+	}
+	buf_done(&attached);
+	buf_done(&b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -288,6 +313,7 @@ int main(void)
 		cmocka_unit_test(the_entry_of_the_definitions_and_the_limit_need_their_flags),
 		cmocka_unit_test(a_request_cut_anywhere_is_refused),
 		cmocka_unit_test(heads_out_of_bounds_are_refused),
+		cmocka_unit_test(attached_namespaces_come_back_up_to_their_limit),
 		cmocka_unit_test(an_answer_comes_back),
 		cmocka_unit_test(a_failure_comes_back),
 		cmocka_unit_test(rows_that_lie_about_their_number_are_refused),

@@ -93,6 +93,9 @@ def rejections():
         s.gives("SELECT * FROM b.t, old", 1146, "a.old")
         s.gives("SELECT * FROM t, missing.t", 1049)
         s.gives("BEGIN; SELECT * FROM t, far.t", 1235, "different shards")
+    for i in range(6):
+        s.run(f"CREATE DATABASE d{i}; CREATE TABLE d{i}.t (x INT)")
+    s.gives("SELECT 1 FROM t, b.t, far.t" + "".join(f", d{i}.t" for i in range(6)), 1235, "more than 8")
 
 
 def privileges():
