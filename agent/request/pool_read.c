@@ -2,7 +2,7 @@
 
 #include "agent/request/certificates.h"
 #include "agent/request/command.h"
-#include "agent/request/cross_read.h"
+#include "agent/request/read/cross_read.h"
 #include "agent/request/member.h"
 #include "agent/request/service.h"
 #include "agent/request/status.h"

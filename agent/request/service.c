@@ -6,7 +6,7 @@
 #include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
-#include "agent/request/cross_read.h"
+#include "agent/request/read/cross_read.h"
 #include "agent/request/events.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"

@@ -97,7 +97,7 @@ static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct run *run = &s->run;
 
-	/* agent/store/attached.h: the response says which database has changed. */
+	/* agent/store/transaction/attached.h: the response says which database has changed. */
 	if (a->statement > 0 && a->statement <= run->d.attached_n)
 		memcpy(run->database, run->d.attached[a->statement - 1].database,
 		       sizeof run->database);

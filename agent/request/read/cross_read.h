@@ -11,8 +11,8 @@
  *
  * Threads: any; cross_read_run() a worker of the pool.
  */
-#ifndef DROVER_AGENT_REQUEST_CROSS_READ_H
-#define DROVER_AGENT_REQUEST_CROSS_READ_H
+#ifndef DROVER_AGENT_REQUEST_READ_CROSS_READ_H
+#define DROVER_AGENT_REQUEST_READ_CROSS_READ_H
 
 #include "agent/shard/job.h"
 #include "agent/store/reader.h"

@@ -1,9 +1,9 @@
-#include "agent/request/cross_read.h"
+#include "agent/request/read/cross_read.h"
 
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
-#include "agent/store/attached.h"
+#include "agent/store/transaction/attached.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/stream/own_filters.h"
 

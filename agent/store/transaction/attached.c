@@ -1,4 +1,4 @@
-#include "agent/store/attached.h"
+#include "agent/store/transaction/attached.h"
 
 #include "agent/store/namespace.h"
 #include "agent/store/state.h"

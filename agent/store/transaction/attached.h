@@ -11,8 +11,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_AGENT_STORE_ATTACHED_H
-#define DROVER_AGENT_STORE_ATTACHED_H
+#ifndef DROVER_AGENT_STORE_TRANSACTION_ATTACHED_H
+#define DROVER_AGENT_STORE_TRANSACTION_ATTACHED_H
 
 #include "agent/store/reader.h"
 
