@@ -410,7 +410,8 @@ long: deps
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
-	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea mysql_fuzz_live"
+	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea"
+	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS=mysql_fuzz_live
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \

@@ -3,8 +3,8 @@
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
-#include "common/mysql/number.h"
 #include "agent/planner/rules/rules.h"
+#include "common/mysql/number.h"
 
 #include <stdarg.h>
 #include <stdio.h>

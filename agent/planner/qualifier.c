@@ -58,12 +58,5 @@ void qualifier_check(struct emit *m, const struct ast *x)
 		qualifier_refuse(
 			m,
 			"a locking read must stay in one, so lock the rows with a separate query");
-	if (x->kind == AST_CREATE_TRIGGER && is_other(ast_find(x, AST_QUALIFIER), database)) {
-		m->uncovered = false;
-		emit_fail(m, 1435, "HY000",
-			  "Trigger in wrong schema: its table is in '%.*s'; qualify both with the "
-			  "same database",
-			  NAME(database));
-	}
 	check(m, x, database);
 }

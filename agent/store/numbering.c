@@ -102,7 +102,9 @@ static int move_counter(struct connection *c, const char *table, int64_t to, boo
 /* Of an INSERT … VALUES; 0: it takes its rows from a query. */
 static int64_t rows_given(const char *text)
 {
-	struct slice sql = slice_str(text);
+	const char *named = strstr(text, "WITH ` rows`("); /* see planner/rules/rules_inline.c */
+	const char *list = named ? strstr(named, "MATERIALIZED (VALUES") : NULL;
+	struct slice sql = slice_str(list ? strchr(list, '(') + 1 : text);
 	size_t at = 0;
 	int64_t rows = 0;
 	int depth = 0;

@@ -1,10 +1,10 @@
 #include "common/mysql/sqlite_collations.h"
 
+#include "common/mysql/decimal.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/text.h"
 #include "common/mysql/weights.h"
-#include "common/mysql/decimal.h"
 
 static int compare_letters(void *order, int a_n, const void *a, int b_n, const void *b)
 {

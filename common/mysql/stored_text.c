@@ -1,11 +1,11 @@
 /* Texts, binary values, ENUM, SET and JSON as columns keep them: stored.h. */
+#include "common/mysql/json_canonical.h"
 #include "common/mysql/json_tree.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 #include "common/mysql/text.h"
 #include "common/utf8.h"
-#include "common/mysql/json_canonical.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "common/mysql/zone_notes.h"
 
-#include "common/sql_token.h"
 #include "common/mysql/session_notes.h"
+#include "common/sql_token.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -104,7 +104,9 @@ like "$(my 1 "CREATE TABLE stamps (at TIMESTAMP NULL); SET time_zone = 'Asia/Tok
 like "$(my 3 'FLUSH TABLES WITH READ LOCK')" 'nodes of an older version' 'and so is a lock that they would ignore'
 spelled='CREATE TABLE spelled (v VARCHAR(10) COLLATE utf8mb4_general_ci UNIQUE); INSERT INTO spelled VALUES'
 is "$(my 1 "SET NAMES utf8mb4; $spelled ('kept'); CREATE DATABASE other; USE other; $spelled ('képt');
-	CREATE VIEW old_pipes AS SELECT 1||0 a")" '' '0.2.0 creates a second database'
+	CREATE TABLE money (n DECIMAL(18, 2), s VARCHAR(9), loud VARCHAR(9) AS (UPPER(s)) STORED);
+	INSERT INTO money (n, s) VALUES (1.5, 'é'); CREATE VIEW old_pipes AS SELECT 1||0 a;
+	SET sql_mode = 'ANSI_QUOTES'; CREATE VIEW old_quotes AS SELECT \"a\" FROM (SELECT 5 a) x")" '' '0.2.0 creates a second database'
 across="SELECT count(*) FROM spelled x JOIN other.spelled y ON x.v = y.v WHERE y.v = 'KEPT' AND y.v < 'kf'"
 like "$(my 3 "$across")" 'ERROR 1235.*upgrade all nodes' 'a query of both waits for the upgrade'
 is "$(my 3 "SET sql_mode = ''; CREATE VIEW marked AS SELECT 7 a")$(my 1 'INSERT INTO stamps VALUES (NULL); SELECT * FROM marked')" 7 \
@@ -123,6 +125,11 @@ done
 still_serves 'all new'
 is "$(my 3 "$across")" 1 'a query of two databases finds other spellings in old tables'
 is "$(my 3 "SET sql_mode = ''; SELECT * FROM other.old_pipes")" 10 'an old view has the default modes'
+is "$(my 3 "SET sql_mode = 'ANSI_QUOTES'; SELECT * FROM other.old_quotes")" 5 "and reads quotes by the session's"
+is "$(my 3 "SET NAMES utf8mb4; INSERT INTO other.money (n, s) VALUES (2, 'ñ'); SELECT loud FROM other.money WHERE n = 2")" ñ \
+	'an old table keeps its rules'
+is "$(my 3 "SET NAMES utf8mb4; USE other; ALTER TABLE money FORCE; INSERT INTO money (n, s) VALUES (1234567890123456.78, 'ü');
+	SELECT n, loud FROM money ORDER BY n" | xargs)" '1.50 É 2.00 Ñ 1234567890123456.78 Ü' 'until FORCE converts it'
 like "$(my 3 "REVOKE DELETE ON main.* FROM old@'%'; SHOW GRANTS FOR old")" 'SELECT, INSERT, UPDATE, CREATE, .*@.%' \
 	'a stored role keeps its meaning and has the host %'
 

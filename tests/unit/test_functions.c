@@ -1,6 +1,6 @@
 /* The store's SQL functions when a client calls them in ways that no statement of ours does. */
+#include "agent/store/functions/collation/collation.h"
 #include "agent/store/functions/functions.h"
-#include "agent/store/functions/collation/collated.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -202,6 +202,19 @@ static struct mysql_prepared *keep_immediate(struct mysql_session *s, const stru
 	return NULL;
 }
 
+/* A DECIMAL variable is bound as its digits, as in the binary protocol. */
+static void bind_value(const struct mysql_session *s, const struct ast *x, uint32_t i,
+		       struct param *to)
+{
+	bool named = x->kind == AST_VARIABLE;
+	const struct variable *v = named ? variables_own(&s->variables, x->text) : NULL;
+	bool exact = v && v->type != VALUE_NULL && v->as.base == MY_DECIMAL && v->as.scale;
+
+	to->variable = named ? x->text : (struct slice){0};
+	to->value = exact ? value_text(buf_slice(&v->text)) : value_of(s, x, i);
+	to->type = exact ? TYPE_NEWDECIMAL : 0;
+}
+
 void named_execute(struct mysql_session *s, const struct ast *x)
 {
 	bool immediate = !x->text.p;
@@ -213,12 +226,9 @@ void named_execute(struct mysql_session *s, const struct ast *x)
 	if (!p)
 		return;
 	for (const struct ast *from = immediate ? x->first->next : x->first; from;
-	     from = from->next, n++) {
-		if (n >= p->params_n)
-			continue;
-		p->params[n].value = value_of(s, from, n + immediate);
-		p->params[n].variable = from->kind == AST_VARIABLE ? from->text : (struct slice){0};
-	}
+	     from = from->next, n++)
+		if (n < p->params_n)
+			bind_value(s, from, n + immediate, &p->params[n]);
 	if (n != p->params_n) {
 		query_refuse(s, 1210, "HY000", "Incorrect arguments to EXECUTE");
 		return;

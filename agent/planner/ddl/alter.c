@@ -3,12 +3,12 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/rename.h"
+#include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/query/spelling.h"
-#include "agent/planner/schema/catalog_added.h"
-#include "agent/planner/ddl/trigger.h"
 #include "agent/planner/rules/rules.h"
+#include "agent/planner/schema/catalog_added.h"
 
 #include <string.h>
 
@@ -483,7 +483,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	} else {
 		alter_rows(m, &a);
 		if (!a.now.legacy)
-			rules_validate(m, &a.now);
+			rules_validate(m, &a.now, !alter_keeps_generated(&a));
 		restore_dependents(m, &a);
 	}
 	change_indexes(m, &a, !keeps);

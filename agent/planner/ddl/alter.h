@@ -29,6 +29,8 @@ void alter_in_place(struct emit *m, const struct alteration *a, struct slice to)
 
 /* May the rows stay as they are? */
 bool alter_keeps_rows(const struct alteration *a);
+/* Do the values of all generated columns stay? They may depend on the time zone of their writer. */
+bool alter_keeps_generated(const struct alteration *a);
 /* Is each value of the one type a value of the other, in the same form? */
 bool alter_keeps_value(struct my_type was, struct my_type now);
 /* Makes the table anew, with its rows but without its indexes and triggers. */

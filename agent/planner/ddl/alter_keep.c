@@ -128,3 +128,15 @@ bool alter_keeps_rows(const struct alteration *a)
 			return false;
 	return !renames || may_rename(a);
 }
+
+bool alter_keeps_generated(const struct alteration *a)
+{
+	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+		const struct my_column *c = &a->now.columns[i];
+		if (a->from[i] != UINT32_MAX
+			    ? !same_column(&a->was->columns[a->from[i]], c)
+			    : c->generated.p || my_table_column(a->was, c->name) != UINT32_MAX)
+			return false;
+	}
+	return !a->was->legacy;
+}

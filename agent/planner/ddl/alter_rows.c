@@ -2,12 +2,12 @@
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
-#include "agent/planner/expr/clock.h"
 
 #include <sodium.h>
 
@@ -180,7 +180,7 @@ static void copy(struct emit *m, const struct alteration *a, struct slice to)
 		between = ",";
 	}
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
-		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL))
+		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL) && !alter_keeps_generated(a))
 			continue;
 		emit_put(m, between);
 		emit_name(m, a->now.columns[i].name);
@@ -193,7 +193,7 @@ static void copy(struct emit *m, const struct alteration *a, struct slice to)
 		between = ",";
 	}
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
-		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL))
+		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL) && !alter_keeps_generated(a))
 			continue;
 		emit_put(m, between);
 		if (a->from[i] == UINT32_MAX)

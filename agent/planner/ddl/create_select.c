@@ -1,9 +1,9 @@
 /* CREATE TABLE … SELECT: the query's columns, then its rows. */
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/query/queries.h"
-#include "agent/planner/ddl/trigger.h"
 
 /* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
 static struct my_type storable(struct my_type t)

@@ -1,12 +1,12 @@
 /* A table's columns in SQLite's SQL. */
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/rules/rules.h"
 #include "agent/planner/schema/catalog_added.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
-#include "agent/planner/expr/collate.h"
-#include "agent/planner/rules/rules.h"
-#include "agent/planner/dml/insert.h"
-#include "agent/planner/dml/stored.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/per_user.h"
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/typed.h"
-#include "agent/planner/rules/rules.h"
+#include "agent/planner/per_user.h"
 #include "agent/planner/rules/hidden.h"
-#include "agent/planner/expr/clock.h"
+#include "agent/planner/rules/rules.h"
 #include "common/mysql/moment.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "agent/planner/ddl/routine.h"
 
-#include "agent/planner/routine/code.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/routine/code.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,14 +1,14 @@
 #include "agent/planner/ddl/trigger.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call.h"
 #include "agent/planner/rules/rules.h"
-#include "agent/planner/dml/stored.h"
 #include "common/mysql/number.h"
 #include "common/mysql/temporary.h"
 
-#include <string.h>
 #include <stdio.h>
+#include <string.h>
 
 static const char note[] = "/*my1 ";
 /* Follows it in format 2: L or S for a lax or strict sql_mode, and the number of the collation. */
@@ -545,6 +545,12 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 	a.triggers = c ? emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers) : NULL;
 	if (!a.triggers)
 		return;
+	const struct ast *database = ast_find(x, AST_QUALIFIER);
+	if (database && !my_name_eq(database->text, slice_str(c->database)))
+		emit_fail(m, 1435, "HY000",
+			  "Trigger in wrong schema: its table is in '%s'; qualify both with the "
+			  "same database",
+			  c->database);
 	if (a.t->is_view)
 		emit_fail(m, 1347, "HY000", "'%s.%.*s' is not of type 'BASE TABLE'", c->database,
 			  (int)a.t->name.n, (const char *)a.t->name.p);

@@ -33,16 +33,21 @@ void view_text_put_settings(struct emit *m)
 	uint16_t collation =
 		emit_is_legacy(m) ? COLLATION_UTF8MB4_BIN : m->c->session->variables->collation;
 
-	if (m->modes != DEFAULT_MODES || collation != COLLATION_UTF8MB4_BIN)
+	if (m->modes != DEFAULT_MODES || collation != COLLATION_UTF8MB4_BIN ||
+	    memchr(m->sql.p, '"', m->sql.n) || memchr(m->sql.p, '\\', m->sql.n))
 		emit_printf(m, SETTINGS, m->modes, collation);
 }
 
 const struct ast *view_text_parse(struct emit *m, const struct my_table *view,
 				  const char **ret_check, struct slice *ret_sql)
 {
+	struct view_text text = view_text_of(view);
 	unsigned modes = m->modes;
 
-	m->modes = view_text_of(view).modes;
+	m->modes = text.modes;
+	/* Release 0.2.0 stored no settings, and read quotes by the session's modes. */
+	if (text.sql.p == view->comment.p)
+		m->modes |= modes & (PARSE_ANSI_QUOTES | PARSE_NO_BACKSLASH_ESCAPES);
 	const struct ast *query = define_parse(m, view_query(view, ret_check), ret_sql);
 	m->modes = modes;
 	return query;

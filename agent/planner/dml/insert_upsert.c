@@ -1,9 +1,9 @@
 /* ON DUPLICATE KEY UPDATE: the row that the first matching key names is changed, in MySQL's order
  * of keys. SQLite takes the first ON CONFLICT that matches, too. */
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/expr/clock.h"
-#include "agent/planner/ddl/define.h"
 #include "agent/planner/rules/rules.h"
 
 static uint32_t unique_keys(const struct my_table *t)

@@ -326,9 +326,8 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 	emit_insert(m, at, "my_store(");
 	emit_put(m, ",");
 	emit_text(m, buf_slice(&type));
-	if (m->stored && !m->lax)
-		emit_printf(m, "||iif(my_setting('%s'),' ignore','')",
-			    m->locals ? "ignore" : "lax");
+	if (m->stored && !m->lax && !m->locals)
+		emit_put(m, "||iif(my_setting('lax'),' ignore','')");
 	emit_put(m, ",");
 	emit_text(m, full_name(m, t, column));
 	/* SQLite calculates what names no column before it looks for rows. */

@@ -405,7 +405,10 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		all = typed_common(all, t);
 		if (typed_is_null(texts) && typed_is_text(t))
 			texts = t;
-		collate_join(&texts, t);
+		if (!call_is(x, "LOCATE INSTR"))
+			collate_join(&texts, t);
+		else if (place == call_is(x, "LOCATE") && typed_is_text(t))
+			texts = t; /* the searched string decides */
 		places[place] = (struct collate_argument){at, m->out->len, typed_is_text(t)};
 	}
 	call_many_end(m, many);

@@ -1,9 +1,9 @@
 /* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …. */
 #include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/variable.h"
 #include "common/mysql/number.h"
 #include "common/proto/account.h"
-#include "agent/planner/expr/collate.h"
 
 #include <stdio.h>
 

@@ -109,11 +109,11 @@ static struct typed position(struct emit *m, const struct ast *x)
 
 	emit_put(m, "my_locate(");
 	places[0].begin = m->out->len;
-	struct typed texts = emit_shown(m, x->first);
+	emit_shown(m, x->first);
 	places[0].end = m->out->len;
 	emit_put(m, ",");
 	places[1].begin = m->out->len;
-	collate_join(&texts, emit_shown(m, x->first->next));
+	struct typed texts = emit_shown(m, x->first->next);
 	places[1].end = m->out->len;
 	emit_put(m, ")");
 	collate_call(m, x, places, 2, texts);

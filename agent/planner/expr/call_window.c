@@ -1,8 +1,8 @@
 /* Functions over windows. SQLite has them, too. */
+#include "agent/planner/expr/alike.h"
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/interval.h"
-#include "agent/planner/expr/alike.h"
 
 #define SHARE_DIGITS 10 /* that MariaDB shows of PERCENT_RANK and CUME_DIST */
 

@@ -3,8 +3,8 @@
 #include "agent/planner/expr/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
-#include "common/mysql/number.h"
 #include "agent/planner/expr/times.h"
+#include "common/mysql/number.h"
 
 static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)
 {

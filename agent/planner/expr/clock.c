@@ -6,6 +6,7 @@
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/zone.h"
+#include "common/mysql/moment.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -237,10 +238,13 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 	const uint8_t *point = a.literal && a.plain && x->first->text.p
 				       ? memchr(x->first->text.p, '.', x->first->text.n)
 				       : NULL;
-	size_t digits = point	    ? (size_t)(x->first->text.p + x->first->text.n - point) - 1
-			: a.literal ? 0
-			: typed_is_text(a) ? 6
-					   : a.type.scale;
+	struct moment moment;
+	size_t digits = a.literal ? 0 : a.type.scale;
+	if (x->first->kind == AST_TEXT ? !moment_read(x->first->text, &moment)
+				       : !a.literal && (typed_is_text(a) || my_type_binary(a.type)))
+		digits = 6;
+	else if (point)
+		digits = (size_t)(x->first->text.p + x->first->text.n - point) - 1;
 	struct typed t = typed_of(digits ? MY_DECIMAL : MY_BIGINT);
 	t.type.scale = digits < 6 ? (uint8_t)digits : 6;
 	return t;

@@ -3,8 +3,8 @@
 #include "agent/planner/expr/call.h"
 #include "common/mysql/encoding.h"
 
-#include <string.h>
 #include <stdio.h>
+#include <string.h>
 
 /* "utf8mb3" for "utf8" */
 static struct slice listed(struct slice charset)

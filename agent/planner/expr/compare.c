@@ -1,13 +1,13 @@
 #include "agent/planner/expr/compare.h"
 
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/function.h"
 #include "agent/planner/expr/operator.h"
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/subquery.h"
-#include "agent/planner/query/spelling.h"
-#include "agent/planner/expr/call.h"
-#include "agent/planner/expr/function.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/query/spelling.h"
 
 #define ROWS_FEW 32  /* … of which each can use an index */
 #define HEIGHT_MAX 4 /* of what may be written twice */

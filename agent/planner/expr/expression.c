@@ -14,11 +14,11 @@
 #include "agent/planner/expr/subquery.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
+#include "agent/planner/rules/hidden.h"
+#include "agent/planner/rules/program.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/text.h"
-#include "agent/planner/rules/hidden.h"
-#include "agent/planner/rules/program.h"
 
 #include <string.h>
 

@@ -5,9 +5,10 @@
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/range.h"
 #include "agent/planner/query/spelling.h"
+#include "agent/planner/expr/call.h"
 
-#include <string.h>
 #include <stdio.h>
+#include <string.h>
 
 /* The pattern for SQLite's GLOB, which tells letters' case apart and uses indexes. */
 static void glob(struct emit *m, struct slice pattern)
@@ -51,11 +52,23 @@ static bool plain_like(struct emit *m, const struct ast *x)
 	return true;
 }
 
+static bool is_fixed(const struct ast *x)
+{
+	if (x->kind != AST_CALL || !call_is(x, "CONCAT"))
+		return x->kind == AST_PARAM || x->kind == AST_TEXT;
+	for (x = x->first; x; x = x->next)
+		if (!is_fixed(x))
+			return false;
+	return true;
+}
+
 static bool has_prefix(const struct emit *m, const struct ast *pattern)
 {
+	const struct ast *start = pattern->kind == AST_CALL ? pattern->first : pattern;
+
 	return spelling_is_condition(m) && (!pattern->next || pattern->next->kind == AST_TEXT) &&
-	       (pattern->kind == AST_PARAM ||
-		(pattern->kind == AST_TEXT && pattern->text.n && !strchr("%_", *pattern->text.p)));
+	       is_fixed(pattern) && start &&
+	       (start->kind != AST_TEXT || (start->text.n && !strchr("%_", *start->text.p)));
 }
 
 /* A condition that holds for all strings that match, and that an index can serve. */

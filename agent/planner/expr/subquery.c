@@ -3,8 +3,8 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/queries.h"
-#include "agent/planner/query/spelling.h"
 #include "agent/planner/query/select.h"
+#include "agent/planner/query/spelling.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 #include "agent/planner/expr/typed.h"
 
+#include "agent/planner/expr/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/number.h"
-#include "agent/planner/expr/argument.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,9 +3,9 @@
  * While such a statement runs, its variables live in the connection that runs it (my_variable,
  * agent/store/functions/functions.h): a statement before it gives them the session's values, and
  * one behind it tells the session the new ones. */
+#include "agent/planner/ddl/trigger.h"
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/variable.h"
-#include "agent/planner/ddl/trigger.h"
 #include "common/mysql/letters.h"
 
 #include <stdio.h>

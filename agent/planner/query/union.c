@@ -1,7 +1,7 @@
 #include "agent/planner/query/union.h"
 
-#include "agent/planner/query/select.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/query/select.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -61,7 +61,7 @@ void rules_put_uncorrected(struct emit *m, const struct my_table *t);
 void rules_put_correction(struct program *p);
 void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists);
 void rules_drop(struct emit *m, const struct my_table *t);
-/* Computes and checks the rows that ALTER TABLE has copied. */
-void rules_validate(struct emit *m, const struct my_table *t);
+/* Checks the rows that ALTER TABLE has copied. `generates`: first computes generated columns. */
+void rules_validate(struct emit *m, const struct my_table *t, bool generates);
 
 #endif

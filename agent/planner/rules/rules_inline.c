@@ -65,7 +65,6 @@ static bool run_triggers(struct program *p, enum word event)
 	for (uint32_t i = c->triggers_n; i-- > 0;) {
 		if (!read_before(p, &c->triggers[i], event, &trigger))
 			continue;
-		trigger.lax |= (p->m->statement->flags & AST_F_IGNORE) != 0;
 		rules_expand(p);
 		program_compile(p, &trigger);
 	}

@@ -2,9 +2,9 @@
  * from clients and tells the store that they concern only the row itself. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/call.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/rules/rules.h"
-#include "agent/planner/expr/call.h"
 #include "common/mysql/collation.h"
 
 #include <string.h>
@@ -295,7 +295,7 @@ void rules_drop(struct emit *m, const struct my_table *t)
 	}
 }
 
-void rules_validate(struct emit *m, const struct my_table *t)
+void rules_validate(struct emit *m, const struct my_table *t, bool generates)
 {
 	struct my_check c;
 	struct program p;
@@ -304,7 +304,7 @@ void rules_validate(struct emit *m, const struct my_table *t)
 		return;
 	m->strict = !m->lax;
 	m->by_row = true;
-	if (has_column(t, GENERATED)) {
+	if (generates && has_column(t, GENERATED)) {
 		put_update(m, t, NULL);
 		emit_end_statement(m);
 	}

@@ -26,7 +26,8 @@ void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
 			schema_text(r, r->database);
 			schema_text(r, key->name);
 			schema_number(r, k + 1);
-			schema_text(r, c ? c->name : (struct slice){0});
+			bool hidden = c && my_column_is_hidden(c);
+			schema_text(r, c && !hidden ? c->name : (struct slice){0});
 			schema_word(r, text ? NULL : part->desc ? "D" : "A");
 			if (text)
 				schema_skip(r, 1);
@@ -43,7 +44,7 @@ void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
 			schema_text(r, key->comment.n ? key->comment : slice_str(""));
 			schema_word(r, key->invisible ? "YES" : "NO");
 			schema_word(r, key->invisible ? "NO" : "YES");
-			schema_text(r, part->expression);
+			schema_text(r, hidden ? c->generated : part->expression);
 		}
 	}
 }
@@ -66,7 +67,8 @@ void schema_key_columns(struct schema_rows *r, const struct catalog_table *t)
 	for (uint32_t i = 0; i < table->keys_n; i++) {
 		const struct my_key *key = &table->keys[i];
 		for (uint32_t k = 0; key->kind <= MY_UNIQUE && k < key->parts_n; k++) {
-			if (key->parts[k].column == UINT32_MAX)
+			if (key->parts[k].column == UINT32_MAX ||
+			    my_column_is_hidden(&table->columns[key->parts[k].column]))
 				continue;
 			begin(r, t, key->name);
 			schema_text(r, r->database);

@@ -239,6 +239,8 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 {
 	for (uint32_t i = 0; i < t->table.columns_n; i++) {
 		const struct my_column *c = &t->table.columns[i];
+		if (my_column_is_hidden(c))
+			continue;
 		schema_row(r);
 		schema_word(r, "def");
 		schema_text(r, r->database);

@@ -1,10 +1,10 @@
 /* Registers the functions of MySQL, and the order of its texts: functions.h. */
+#include "agent/store/functions/collation/collation.h"
 #include "agent/store/functions/json/json.h"
+#include "agent/store/functions/local.h"
 #include "agent/store/functions/many.h"
 #include "agent/store/functions/warned.h"
 #include "common/mysql/sqlite_collations.h"
-#include "agent/store/functions/local.h"
-#include "agent/store/functions/collation/collated.h"
 
 /* SQLite 3.40 puts a Bloom filter before the indexes that it makes for a join. It takes texts of
  * other lengths for different, and so misses 'the' for 'thé'. Newer versions have mended that. */

@@ -5,8 +5,8 @@
 #include "common/err.h"
 #include "common/mysql/stored.h"
 
-#include <stdlib.h>
 #include <math.h>
+#include <stdlib.h>
 
 /* What is kept of a call from row to row. */
 struct target {

@@ -1,7 +1,7 @@
 #include "agent/store/functions/zones.h"
 
-#include "common/mysql/zone_notes.h"
 #include "agent/store/functions/local.h"
+#include "common/mysql/zone_notes.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 #include "agent/store/lock/relations.h"
 
 #include "agent/store/sqlite/connection.h"
+#include "common/mysql/weights.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
-#include "common/mysql/weights.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "agent/store/sqlite/pages.h"
 #include "common/clock.h"
 #include "common/thread_priority.h"
-#include "agent/store/functions/collation/collated.h"
+#include "agent/store/functions/collation/collation.h"
 
 #include <pthread.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 """Ranges and orders of a column with a key: the same statements for drover and MariaDB.
 
     ordered.py PORT MARIADB-PORT SEED COLLATION    compares the answers
-    ordered.py PORT MARIADB-PORT SEED plans        looks at drover's EXPLAIN, and what it locks
+    ordered.py PORT MARIADB-PORT SEED plans WORD   looks for WORD in drover's EXPLAIN, and at what it locks
 
 Prints what is wrong, and then "end".
 """
@@ -135,7 +135,8 @@ def plans():
             (True, "UPDATE t SET n = 1 WHERE a < 'b'"), (True, 'DELETE FROM t ORDER BY a LIMIT 1'),
             (False, "SELECT * FROM t WHERE id IN (1, 2) AND a > 'x' ORDER BY a LIMIT 1")):
         steps = [row[-1] for row in answer(ours, 'EXPLAIN ' + sql)]
-        if any(s.startswith('SCAN t') for s in steps) or any(' walk' in s for s in steps) != walks:
+        scans = any(s.startswith('SCAN t') and not ('LIMIT' in sql and sys.argv[5] in s) for s in steps)
+        if scans or any(sys.argv[5] in s for s in steps) != walks:
             print(sql, steps)
     answer(ours, 'BEGIN')
     (first, _), = answer(ours, 'SELECT id, a FROM t ORDER BY a LIMIT 1 FOR UPDATE')

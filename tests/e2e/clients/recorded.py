@@ -12,7 +12,7 @@ for sql in "SET NAMES utf8mb4", "CREATE DATABASE recorded", "USE recorded":
 for line in open(sys.argv[2], encoding="utf-8"):
     script = line.split(" =>")[0].strip()
     try:
-        for sql in script.split(";"):
+        for sql in [script] if " BEGIN " in script else script.split(";"):
             cursor.execute(sql)
         result = sorted(",".join(map(str, row)) for row in cursor.fetchall())
     except pymysql.MySQLError as e:

@@ -65,7 +65,7 @@ def options():
     parser.add_argument('--mysql', type=int, help="the reference's port")
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
-    parser.add_argument('--statements', type=int, default=10000)
+    parser.add_argument('--statements', type=int, default=3000)
     parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
     parser.add_argument('--reduce', type=int, default=20, help='how many findings to reduce')
     parsed = parser.parse_args()

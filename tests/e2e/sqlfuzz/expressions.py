@@ -43,7 +43,7 @@ RULES = {
     'i': rules('''(<i> <arith> <i>); (<i> <arith> <i>); (<x> DIV <x>); (<i> % <i>); (- <i>); ABS(<i>);
         SIGN(<n>); <p>; (<i> & <i>); (<i> | <i>); (<i> >> <mode>); CAST(<n> AS SIGNED);
         CAST(<i> AS UNSIGNED); CAST(<s> AS SIGNED); FLOOR(<x>); CEIL(<x>); ROUND(<i>, <count>);
-        LENGTH(<a>); CHAR_LENGTH(<s>); LOCATE(<s>, <s>); STRCMP(<s>, <s>); FIELD(<s>, <s>, <s>);
+        LENGTH(<a>); CHAR_LENGTH(<s>); LOCATE(<s>, <s>); (STRCMP(<s>, <s>) + 0); FIELD(<s>, <s>, <s>);
         FIND_IN_SET(<s>, <s>); ASCII(<s>); CRC32(<a>); <part>(<w>); WEEK(<w>, <mode>); <clock>(<t>);
         EXTRACT(<unit> FROM <w>); DATEDIFF(<w>, <w>); TIMESTAMPDIFF(<unit>, <w>, <w>); TIME_TO_SEC(<t>);
         JSON_LENGTH(<j>)'''),

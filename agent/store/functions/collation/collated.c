@@ -1,11 +1,11 @@
 /* String functions that depend on a collation. `weights` is an enum weights. */
 #include "agent/store/functions/argument.h"
+#include "agent/store/functions/collation/collation.h"
 #include "agent/store/functions/functions.h"
 #include "common/mysql/number.h"
 #include "common/mysql/text.h"
 #include "common/mysql/weights.h"
 #include "common/utf8.h"
-#include "agent/store/functions/collation/collated.h"
 
 #include <string.h>
 

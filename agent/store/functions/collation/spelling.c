@@ -6,7 +6,7 @@
 #include "common/mysql/json_tree.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/spelling.h"
-#include "agent/store/functions/collation/collated.h"
+#include "agent/store/functions/collation/collation.h"
 
 #include <stdlib.h>
 #include <string.h>

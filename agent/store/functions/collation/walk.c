@@ -2,7 +2,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/walk.h"
-#include "agent/store/functions/collation/collated.h"
+#include "agent/store/functions/collation/collation.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -4,11 +4,11 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/many.h"
+#include "common/mysql/json_canonical.h"
 #include "common/mysql/json_compare.h"
 #include "common/mysql/json_path.h"
 #include "common/mysql/text.h"
 #include "common/utf8.h"
-#include "common/mysql/json_canonical.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,0 +1,14 @@
+#!/bin/bash
+# Generated statements give the results that were recorded from MySQL 8.4. After changing the generator,
+# record them again with `RECORD=1 make test TESTS=mysql_fuzz_live`.
+# Needs: python3
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+make_cluster c --nodes 1 --mysql-defaults
+must up --mysql-defaults
+wait_for 60 log_has 1 'feature level [3-9]'
+run_is 0 'no result is wrong' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
+	--recording "$ROOT/tests/data/mysql/sqlfuzz.json.xz"
+like "$out" '^[2-9][0-9]{3} same' 'most statements have a result to compare'
+finish
