@@ -439,6 +439,26 @@ static int check_zones(const struct job *job, struct err *e)
 	return 0;
 }
 
+/* An older node could not apply such a definition, which a restore may bring. */
+static int check_table_format(const struct job *job, struct err *e)
+{
+	static const char note[] = "/*my1 format=2 ";
+	struct features *features = job->service->features;
+	struct sql_cursor cursor;
+	struct sql_statement s;
+
+	if (features_on(features, FEATURE_MYSQL_FORMAT_2))
+		return 0;
+	sql_cursor_init(&cursor, &job->sql);
+	while (sql_cursor_next(&cursor, &s) == 1)
+		if (slice_continues_nocase(s.text, "CREATE") &&
+		    (memmem(s.text.p, s.text.n, note, strlen(note)) ||
+		     memmem(s.text.p, s.text.n, "COLLATE my2_", 12)))
+			return features_missing(features, FEATURE_MYSQL_FORMAT_2,
+						"MySQL tables of format 2", e);
+	return 0;
+}
+
 static int check_files(struct features *f, const struct sql_statement *q, struct err *e)
 {
 	if (features_on(f, FEATURE_FS_SHARING))
@@ -495,6 +515,8 @@ void service_sql(struct job *job)
 	}
 	if (rc == 0)
 		rc = check_zones(job, &e);
+	if (rc == 0)
+		rc = check_table_format(job, &e);
 	if (rc < 0)
 		job_fail_err(job, &e);
 	else if (ns.verb != NAMESPACE_NONE && job->sql.step != SQL_STEP_NONE)

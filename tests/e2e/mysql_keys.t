@@ -17,13 +17,16 @@ compare() { # WORD: that EXPLAIN shows for such a key
 
 start_beside_mariadb --nodes 1
 compare collated
+must backup "$WORK/new.db"
 
 # While a member runs release 0.2.0, new tables have its format.
 OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
 DROVER=$OLD/drover DROVER_AGENT=$OLD/droverd start_cluster old --nodes 1 --replicas 1
 wait_for 60 log_has 1 'feature level 2'
 DROVER_AGENT=$DROVERD must restart 1 --yes
-wait_health healthy
+wait_for 60 has_health healthy
 compare ' walk'
+run d restore "$WORK/new.db" -d restored
+like "$err" 'tables of format 2 need drover 0.3.0' 'a backup with new tables is not restored there'
 
 finish

@@ -35,6 +35,7 @@ for db in recorded restored main; do
 	like "$err" 'UNIQUE constraint failed' "$db: its keys follow the collation"
 	must_write 'INSERT INTO visits(id) VALUES (21)' -d $db
 	is "$(m $db -e "SELECT * FROM audit WHERE what LIKE '42%'")" 42/3.5000 "$db: it fires triggers"
+	is "$(m $db -e 'INSERT INTO modes VALUES (1, 0, 0); SELECT DISTINCT * FROM modes')" 1,10,1 "$db: with their sql_mode"
 done
 curl -s -o "$WORK/response" "http://127.0.0.1:$((base + 2))/v1/api/sql" \
 	-d "{\"sql\": \"UPDATE item SET name = 'œuf' WHERE id = 20\"}"

@@ -3,16 +3,20 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call.h"
+#include "agent/planner/parse/parse.h"
 #include "agent/planner/rules/rules.h"
-#include "common/mysql/number.h"
 #include "common/mysql/temporary.h"
 
 #include <stdio.h>
 #include <string.h>
 
 static const char note[] = "/*my1 ";
-/* Follows it in format 2: L or S for a lax or strict sql_mode, and the number of the collation. */
+/* Follows it in format 2: the creator's collation, a space, and the sql_mode. */
 static const char settings[] = "*/ /*my2 ";
+/* In the order of their bits (parse.h). */
+static const char *const mode_names[] = {"ANSI_QUOTES",		 "PIPES_AS_CONCAT",
+					 "NO_BACKSLASH_ESCAPES", "HIGH_NOT_PRECEDENCE",
+					 "REAL_AS_FLOAT",	 NULL};
 
 /* --- definitions that are there --- */
 
@@ -60,6 +64,32 @@ static const struct ast *parse_body_of(struct emit *m, struct slice text, struct
 	return x;
 }
 
+static void read_settings(struct slice text, struct trigger *to)
+{
+	const uint8_t *end = memchr(text.p, '*', text.n);
+	size_t n = end ? (size_t)(end - text.p) : 0;
+	const uint8_t *space = memchr(text.p, ' ', n);
+	const struct my_collation *c =
+		space ? collation_named(slice_of(text.p, (size_t)(space - text.p))) : NULL;
+
+	to->compiled = true;
+	to->collation = c ? c->id : COLLATION_UTF8MB4_BIN;
+	to->lax = !memmem(text.p, n, "STRICT_", 7);
+	to->modes = 0;
+	for (unsigned i = 0; mode_names[i]; i++)
+		if (memmem(text.p, n, mode_names[i], strlen(mode_names[i])))
+			to->modes |= 1u << i;
+}
+
+static void put_settings(struct emit *m, const struct trigger *trigger)
+{
+	emit_printf(m, "%s%s ", settings, collation_of(trigger->collation)->name);
+	for (unsigned i = 0; mode_names[i]; i++)
+		if (trigger->modes & 1u << i)
+			emit_printf(m, "%s,", mode_names[i]);
+	emit_printf(m, "%sNO_ENGINE_SUBSTITUTION", trigger->lax ? "" : "STRICT_TRANS_TABLES,");
+}
+
 bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret)
 {
 	const uint8_t *at = memmem(from->sql.p, from->sql.n, note, sizeof note - 1);
@@ -70,17 +100,16 @@ bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct tri
 		return false;
 	at += sizeof note - 1;
 	struct slice text = slice_of(at, (size_t)(end - at));
-	*ret = (struct trigger){.name = from->name};
+	unsigned modes = m->modes;
+	*ret = (struct trigger){.name = from->name, .modes = modes | PARSE_PIPES_AS_CONCAT};
 	struct slice rest = slice_of(end, (size_t)(from->sql.p + from->sql.n - end));
-	if (slice_continues_nocase(rest, settings)) {
-		ret->compiled = true;
-		ret->lax = end[sizeof settings - 1] == 'L';
-		ret->collation = (uint16_t)number_read_int(
-			slice_of(end + sizeof settings, rest.n - sizeof settings));
-	}
+	if (slice_continues_nocase(rest, settings))
+		read_settings(slice_of(end + strlen(settings), rest.n - strlen(settings)), ret);
 	ret->time = word_behind(&text);
 	ret->event = word_behind(&text);
+	m->modes = ret->modes;
 	ret->body = parse_body_of(m, decoded(m, text), &ret->sql);
+	m->modes = modes;
 	ret->sets = ret->body && ret->time == W_BEFORE && trigger_sets(NULL, ret->body, NULL);
 	return ret->time && ret->event && ret->body;
 }
@@ -169,7 +198,7 @@ static void put_note(struct emit *m, const struct trigger *trigger)
 			emit_slice(m, slice_of(&p[i], 1));
 	}
 	if (trigger->compiled)
-		emit_printf(m, "%s%c%u", settings, trigger->lax ? 'L' : 'S', trigger->collation);
+		put_settings(m, trigger);
 	emit_put(m, "*/ ");
 }
 
@@ -562,6 +591,7 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 				    .body = body,
 				    .sql = m->sql,
 				    .lax = stored_lax(m, x),
+				    .modes = m->modes,
 				    .collation = m->c->session->variables->collation,
 				    .sets = trigger_sets(NULL, body, NULL)};
 	check(m, &new, a.t, body);

@@ -34,6 +34,7 @@ struct trigger {
 	/* Format 2: it is a program (rules/program.h) with these settings of its creator. */
 	bool compiled, lax;
 	uint16_t collation;
+	unsigned modes; /* of the parser */
 };
 
 /* Reads a trigger's definition by MySQL's text in it. false: it has none. */

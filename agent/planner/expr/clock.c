@@ -6,7 +6,6 @@
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/zone.h"
-#include "common/mysql/moment.h"
 
 #include <ctype.h>
 #include <string.h>

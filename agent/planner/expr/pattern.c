@@ -5,7 +5,6 @@
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/range.h"
 #include "agent/planner/query/spelling.h"
-#include "agent/planner/expr/call.h"
 
 #include <stdio.h>
 #include <string.h>

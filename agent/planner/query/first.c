@@ -1,6 +1,7 @@
 #include "agent/planner/query/first.h"
 
 #include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
@@ -138,6 +139,25 @@ static bool sees_all(const struct ast *x)
 	return false;
 }
 
+/* SQLite uses an index for MIN or for MAX, but not for both. */
+static void find_ends(struct emit *m, const struct ast *x, const struct ast *by, struct first *f)
+{
+	const struct ast *from = ast_find(x, AST_FROM), *where = ast_find(x, AST_WHERE);
+	const struct scope_table *table;
+	const struct scope_column *c = scope_column(m, m->scope, by, &table);
+
+	if (!f->up || !f->down || !from || !c || c->as.p || !c->table || c->table->is_view ||
+	    table != m->scope->tables || table->next || from->first->kind != AST_TABLE)
+		return;
+	if (!collate_by_weights(c->type) || c->type.base > MY_VARCHAR ||
+	    !(c->flags & MY_FIRST_IN_KEY) || m->assigned_n || m->d->attached_n || m->unborn ||
+	    my_table_column(c->table, slice_str("rowid")) != UINT32_MAX ||
+	    (where && range_is_served(m, where->first, NULL)))
+		return;
+	f->key = (struct range_key){.table = table, .column = c, .place = {c->table, c->column}};
+	f->sorted = true;
+}
+
 struct first first_of_select(struct select *s)
 {
 	const struct ast *x = s->x, *items = ast_find(x, AST_ITEMS), *column = NULL;
@@ -150,8 +170,9 @@ struct first first_of_select(struct select *s)
 	if (order && !select_is_grouped(x) && !sees_all(items) && !sees_all(order))
 		return of_order(s->m, &s->scope, x, meant(s, order->first->first));
 	if (!order && has_only_ends(s->m, items, &column, &f) && column && !sees_all(items) &&
-	    !(f.up && f.down && where && where->height > TWICE_HEIGHT_MAX))
-		find_key(s->m, x, column, &f);
+	    !(f.up && f.down && where && where->height > TWICE_HEIGHT_MAX) &&
+	    !find_key(s->m, x, column, &f))
+		find_ends(s->m, x, column, &f);
 	return f;
 }
 
@@ -196,6 +217,31 @@ static void put_walk(struct emit *m, const struct first *f, const char *way,
 		emit_put(m, " LIMIT 1");
 }
 
+static void put_end(struct emit *m, const struct first *f, bool least, const struct ast *where)
+{
+	if (!f->sorted) {
+		put_walk(m, f, least ? "up" : "down", where);
+		return;
+	}
+	emit_put(m, "SELECT rowid FROM ");
+	emit_name(m, f->key.place.table->name);
+	emit_put(m, " AS ");
+	emit_name(m, f->key.table->name);
+	emit_put(m, " WHERE (");
+	if (where) {
+		compare_where(m, where->first);
+		emit_put(m, ") AND (");
+	}
+	enum weights w = my_type_weights(f->key.column->type);
+	scope_put_column(m, f->key.table, f->key.column);
+	emit_put(m, weights_clause(w));
+	emit_put(m, w & WEIGHTS_PAD ? ">=''||x'fe'" : ">=''"); /* all but NULL */
+	emit_put(m, ") ORDER BY ");
+	scope_put_column(m, f->key.table, f->key.column);
+	emit_put(m, weights_clause(w));
+	emit_put(m, least ? " LIMIT 1" : " DESC LIMIT 1");
+}
+
 void first_write(struct emit *m, struct scope *scope, const struct first *f,
 		 const struct ast *where)
 {
@@ -203,9 +249,9 @@ void first_write(struct emit *m, struct scope *scope, const struct first *f,
 	put_rowid(m, f);
 	if (f->up && f->down) {
 		emit_put(m, " IN (SELECT * FROM (");
-		put_walk(m, f, "up", where);
+		put_end(m, f, true, where);
 		emit_put(m, ") UNION ALL SELECT * FROM (");
-		put_walk(m, f, "down", where);
+		put_end(m, f, false, where);
 		emit_put(m, "))");
 		return;
 	}

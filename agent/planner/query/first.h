@@ -23,6 +23,8 @@ struct first {
 	/* The walk may find more rows than LIMIT and OFFSET leave, and the statement chooses: those
 	 * that are equal to the last one, or all if WHERE lets too few pass (functions.h). */
 	bool more;
+	bool sorted; /* MIN and MAX in format 2, where the index has the right order without a walk
+		      */
 };
 
 /* Of UPDATE and DELETE. */

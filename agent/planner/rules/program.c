@@ -436,6 +436,7 @@ void program_compile(struct program *p, const struct trigger *trigger)
 	m->scope = NULL;
 	m->sql = trigger->sql;
 	m->collation = trigger->collation;
+	m->modes = trigger->modes;
 	m->lax = trigger->lax;
 	m->strict = !trigger->lax;
 	put_statement(p, trigger->body);
@@ -444,6 +445,7 @@ void program_compile(struct program *p, const struct trigger *trigger)
 	m->scope = outer.scope;
 	m->sql = outer.sql;
 	m->collation = outer.collation;
+	m->modes = outer.modes;
 	m->lax = outer.lax;
 	m->strict = outer.strict;
 }

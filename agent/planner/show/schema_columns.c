@@ -16,6 +16,11 @@
 	"replace(replace(substr(m.sql," NOTE_AT "+6,instr(substr(m.sql," NOTE_AT "),'*/')-7)," \
 	"'%2f','/'),'%25','%')"
 
+/* The collation, a space, the sql_mode and an asterisk. */
+#define SETTINGS                                                                 \
+	"iif(instr(m.sql,'*/ /*my2 '),substr(m.sql,instr(m.sql,'*/ /*my2 ')+9)," \
+	"'utf8mb4_bin PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION*')"
+
 #define TRIGGERS                                                                                  \
 	"SELECT 'def' AS TRIGGER_CATALOG,$d AS TRIGGER_SCHEMA,name AS TRIGGER_NAME,substr(n,"     \
 	"instr(n,' ')+1,6) AS EVENT_MANIPULATION,'def' AS EVENT_OBJECT_CATALOG,$d AS "            \
@@ -23,11 +28,10 @@
 	"THEN "                                                                                   \
 	"sql ELSE substr(n,instr(n,' ')+8) END AS ACTION_STATEMENT,'ROW' AS ACTION_ORIENTATION,"  \
 	"substr(n,1,instr(n,' ')-1) AS ACTION_TIMING,'OLD' AS ACTION_REFERENCE_OLD_ROW,'NEW' AS " \
-	"ACTION_REFERENCE_NEW_ROW,'PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION' "  \
-	"AS "                                                                                     \
-	"SQL_MODE,'' AS DEFINER,'utf8mb4' AS CHARACTER_SET_CLIENT,'utf8mb4_bin' AS "              \
+	"ACTION_REFERENCE_NEW_ROW,substr(s,instr(s,' ')+1,instr(s,'*')-instr(s,' ')-1) AS "       \
+	"SQL_MODE,'' AS DEFINER,'utf8mb4' AS CHARACTER_SET_CLIENT,substr(s,1,instr(s,' ')-1) AS " \
 	"COLLATION_CONNECTION,$c AS DATABASE_COLLATION FROM (SELECT m.name,m.tbl_name,"           \
-	"m.rowid r,m.sql,CASE WHEN " NOTE_AT " THEN " NOTE                                        \
+	"m.rowid r,m.sql," SETTINGS " s,CASE WHEN " NOTE_AT " THEN " NOTE                         \
 	" ELSE '' END n FROM sqlite_schema m WHERE "                                              \
 	"m.type='trigger' AND m.name NOT LIKE '%.touch') ORDER BY tbl_name,instr('INSERT UPDATE " \
 	"DELETE',substr(n,instr(n,' ')+1,6)),n LIKE 'AFTER%',r DESC"
