@@ -65,11 +65,14 @@ my 'DELETE FROM checked; ALTER TABLE checked ADD CHECK(id > 0), ADD n INT DEFAUL
 run_is 0 'old checks, and rules that SQLite evaluates, are no obstacle' into checked
 rows_are 'SELECT * FROM checked' '1:bad:2' 'the row gets the default'
 my "DELETE FROM checked; ALTER TABLE checked ADD CHECK(s REGEXP '^ok');
-	DELETE FROM hashed; ALTER TABLE hashed ADD h VARCHAR(40) DEFAULT (SHA1('a'))"
+	DELETE FROM hashed; ALTER TABLE hashed ADD h VARCHAR(40) DEFAULT (SHA1(id))"
 run_is 8 'a new check that it cannot evaluate is refused' into checked
 like "$err" 'the new CHECK .*regexp.* alter the table there' 'with a remedy'
-run_is 8 'and so is such a default' into hashed
+run_is 8 'and so is a default that reads the row' into hashed
 rows_are 'SELECT id FROM checked UNION ALL SELECT id FROM hashed UNION ALL SELECT 0' 0 'nothing is written'
+my "ALTER TABLE hashed MODIFY h VARCHAR(40) DEFAULT (SHA1('a'))"
+run_is 0 'a default with a function of MySQL is no obstacle' into hashed
+rows_are 'SELECT LEFT(h, 8) FROM hashed' 86f7e437 'the row gets its value'
 
 # --- full-text indexes ---
 
