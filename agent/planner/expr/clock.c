@@ -208,6 +208,8 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 		argument_show_digits(m, at, &t, digits);
 	t.utc = clock_has_zone(m);
 	clock_local(m, at, &t);
+	if (clock_has_zone(m) && !emit_is_legacy(m))
+		emit_insert(m, m->out->len - 1, ",1"); /* also after 2038 */
 	if (!format)
 		return t;
 	emit_insert(m, at, "my_date_format(");

@@ -230,7 +230,7 @@ static bool literal_moment(struct emit *m, const struct ast *x, struct typed wit
 		v = (struct moment){.date = true};
 	else if (with.utc)
 		clock_to_utc(m, &v);
-	moment_fit(&v, form, with.column ? with.type.scale : 0);
+	moment_fit(&v, form, compare_holds_moments(with) ? with.type.scale : 0);
 	emit_text(m, slice_of(text, moment_text(&v, text)));
 	return true;
 }

@@ -122,7 +122,10 @@ struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, st
 		t = beside_text(m, at, p, t);
 	} else if (typed_is_number(with)) {
 		m->d->number_params |= plan_param_bit(x->number);
-		if (!p || params_suits_number(p))
+		/* A FLOAT(8,2) equals the decimal 19.99, but not that double. */
+		bool fixed = with.type.base == MY_FLOAT && with.type.scale < MY_SCALE_NONE;
+		m->d->fleeting |= fixed;
+		if (!p || (params_suits_number(p) && !(fixed && p->type == TYPE_NEWDECIMAL)))
 			return t;
 		if (!as_sent(m, at, p, &t))
 			t = p->value.type == VALUE_REAL ? typed_of(MY_DOUBLE) : collate_text(m);

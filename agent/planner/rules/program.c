@@ -367,6 +367,7 @@ static void put_branches(struct program *p, const struct ast *x)
 
 	set_to(p, open.number, "1");
 	for (const struct ast *b = operand ? operand->next : x->first; b; b = b->next) {
+		/* cppcheck-suppress autoVariables ; the outer guard is put back below */
 		p->guard = &open;
 		if (b->kind == AST_ELSE) {
 			put_block(p, b->first);

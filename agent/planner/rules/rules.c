@@ -88,6 +88,7 @@ void rules_put_settings(struct emit *m)
 	add(&pairs, "time_zone", clock_zone(m));
 	m->d->has_zone = clock_zone(m).n;
 	add(&pairs, "timestamp", clock_stopped(m, 6));
+	add(&pairs, "ignore", slice_str(m->statement->flags & AST_F_IGNORE ? "1" : ""));
 	add(&pairs, "lax", slice_str(m->lax ? "1" : ""));
 	if (m->fires->reads_user) {
 		snprintf(number, sizeof number, "%u", s->connection);

@@ -312,7 +312,8 @@ static const struct zone *zone_of(sqlite3_context *c, sqlite3_value *v, bool *re
 	return NULL;
 }
 
-/* my_shift_tz leaves what is no date as it is: 0000-00-00. */
+/* my_shift_tz leaves what is no date as it is: 0000-00-00. It converts times after 2038 only with a
+ * fourth argument, because release 0.2.0 did not. */
 static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool stays = sqlite3_user_data(c) != NULL, failed = false;
@@ -332,7 +333,7 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t us = moment_us(&m) - EPOCH_US;
 	int64_t second = us / MOMENT_SECOND_US - (us % MOMENT_SECOND_US < 0);
 	int64_t utc = zone_to_utc(from, second);
-	if (utc >= (stays ? 0 : 1) && utc <= (stays ? INT32_MAX : UNIX_MOST)) {
+	if (utc >= (stays ? 0 : 1) && utc <= (stays && n == 3 ? INT32_MAX : UNIX_MOST)) {
 		struct moment there = moment_of_us(
 			us + (utc + zone_offset(to, utc) - second) * MOMENT_SECOND_US + EPOCH_US);
 		there.digits = m.digits;
@@ -365,6 +366,7 @@ static const struct function_row rows[] = {
 	{"my_from_unixtime", 1, from_unixtime, NULL, false},
 	{"my_convert_tz", 3, convert_tz, NULL, false},
 	{"my_shift_tz", 3, convert_tz, "stays", false},
+	{"my_shift_tz", 4, convert_tz, "stays", false},
 };
 
 int functions_register_calendar(sqlite3 *db, struct err *e)
