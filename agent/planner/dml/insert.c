@@ -126,6 +126,23 @@ static void let_key_number(struct emit *m, struct insert *in)
 	in->numbers = true;
 }
 
+/* In a trigger, SQLite replaces a statement's conflict policy with that of the outer statement, but
+ * keeps an upsert clause. */
+static void put_own_policy(struct emit *m, const struct insert *in, size_t source)
+{
+	emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 ON CONFLICT DO ");
+	if (in->x->flags & AST_F_IGNORE) {
+		emit_put(m, "NOTHING");
+		return;
+	}
+	emit_put(m, "UPDATE SET _rowid_=RAISE(ABORT,");
+	size_t at = m->out->len;
+	emit_put(m, "#1062/23000 Duplicate entry in a trigger's INSERT into ");
+	emit_slice(m, in->table->name);
+	emit_text(m, emit_take(m, at));
+	emit_put(m, ")");
+}
+
 void plan_insert(struct emit *m, const struct ast *x)
 {
 	const struct ast *rows = ast_find(x, AST_ROWS), *set = ast_find(x, AST_SET);
@@ -179,6 +196,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 		rules_insert(m, &in, m->out->len - length);
 	if (ast_find(x, AST_UPSERT))
 		upsert_put(m, x, in.table, in.source);
+	else if (m->stored && t->ours && x->word != W_REPLACE && skip_reason(&in) == 1062)
+		put_own_policy(m, &in, source);
 	returning_put(m, x, table);
 	emit_end_statement(m);
 }

@@ -2,7 +2,8 @@
  *
  * SQLite removes the rows whose keys the new ones have, but fires no trigger for it, and lets go of
  * a row that others refer to if the new one has its key. So where somebody would notice, a DELETE
- * of these rows stands before the INSERT. */
+ * of these rows stands before the INSERT. So it does in a trigger, where SQLite would use the
+ * conflict policy of the outer statement. */
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
@@ -47,7 +48,7 @@ bool replace_deletes(struct emit *m, const struct catalog *c, const struct inser
 {
 	return in->x->word == W_REPLACE && c && in->columns_n > 0 &&
 	       !reads(in->x, in->table, ast_find(in->x, AST_TABLE)) &&
-	       (has_trigger(m, c, in->table) || is_parent(c, in->table));
+	       (m->stored || has_trigger(m, c, in->table) || is_parent(c, in->table));
 }
 
 /* Can new rows meet others in this key? */

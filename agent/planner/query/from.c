@@ -304,7 +304,9 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 	m->scope = &scope;
 	for (uint32_t i = 0; i < a->seen_n && seen && emit_ok(m); i++) {
 		const struct scope_seen *left = &a->seen[i], *right;
-		if (using && !is_named(using, left->column->name))
+		const struct my_column *column = left->column->column;
+		if (using ? !is_named(using, left->column->name)
+			  : column && my_column_is_hidden(column))
 			continue;
 		right = find(f, b, left->column->name, false);
 		if (!right)
