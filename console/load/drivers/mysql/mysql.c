@@ -281,9 +281,8 @@ static int choose_database(struct mysql *m, bool create, struct err *e)
 	return 0;
 }
 
-static int create(struct source *s, const struct data_table *t, struct err *e)
+static int create_table(struct mysql *m, const struct data_table *t, struct err *e)
 {
-	struct mysql *m = of(s);
 	int rc = choose_database(m, true, e);
 
 	if (rc)
@@ -291,6 +290,18 @@ static int create(struct source *s, const struct data_table *t, struct err *e)
 	sql_put_create(statement(m, ""), m->dialect, t, true);
 	rc = mysql_run(&m->link, buf_slice(&m->text), e);
 	return rc ? fail(t, rc, e) : 0;
+}
+
+static int create(struct source *s, const struct data_table *t, struct err *e)
+{
+	struct mysql *m = of(s);
+	int rc = create_table(m, t, e);
+
+	if (rc != ERR_NOT_FOUND)
+		return rc;
+	/* drover lets clients choose the database `mysql` before it exists. */
+	m->missing = true;
+	return create_table(m, t, e);
 }
 
 static int drop(struct source *s, const struct data_table *t, struct err *e)
