@@ -1,6 +1,6 @@
 """Runs generated cases on drover and on MySQL 8.4, and prints each wrong result as a minimal script.
 
-It uses the database sqlfuzz on both servers. The exit status is 1 if a result was wrong.
+The exit status is 1 if a result was wrong.
 """
 import argparse
 import collections
@@ -28,7 +28,7 @@ class Recording:
             self.server.reset()
             self.cases.append([])
 
-    def observe(self, step):
+    def observe(self, step, _):
         if self.server:
             observed = self.server.observe(step)
             self.cases[-1].append((str(step), *observed))
@@ -63,6 +63,7 @@ def options():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('drover', type=int, help="drover's MySQL port")
     parser.add_argument('--mysql', type=int, help="the reference's port")
+    parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--statements', type=int, default=3000)
@@ -76,8 +77,10 @@ def options():
 
 def main():
     o = options()
-    reference = o.mysql and Server(o.mysql)
-    servers = Server(o.drover), Recording(o.recording, reference) if o.recording else reference
+    reference = o.mysql and Server(o.mysql, o.database)
+    if o.recording:
+        reference = Recording(o.recording, reference)
+    servers = Server(o.drover, o.database), reference
     counts = collections.Counter()
     shown = itertools.count()
     for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
@@ -89,8 +92,8 @@ def main():
             else:
                 steps = steps[-1:]
             print(f'-- seed {seed}, {finding.verdict}: {finding.detail}', *steps, '', sep='\n', flush=True)
-    if o.recording and reference:
-        servers[1].save()
+    if o.recording and o.mysql:
+        reference.save()
     print(', '.join(f'{n} {verdict}' for verdict, n in counts.most_common()))
     return any(counts[verdict] for verdict in WRONG)
 

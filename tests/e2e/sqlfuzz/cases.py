@@ -17,12 +17,13 @@ class Case:
         self.dice = random.Random(seed)
         self.collation = self.dice.choice(COLLATIONS)
         self.tables = {}
+        self.rules = [rule for rule in (self.check, self.generated, self.trigger) if self.chance(.35)]
 
     def chance(self, probability):
         return self.dice.random() < probability
 
     def scope(self, table, prefix=''):
-        return Expressions(self.dice, {prefix + name: t for name, t in self.tables[table].items()})
+        return Expressions(self.dice, {prefix + name: t for name, t in self.tables[table].items()}, True)
 
     def writable(self, table):
         return [(name, t) for name, t in self.tables[table].items() if name[0] == 'c']
@@ -31,17 +32,20 @@ class Case:
         return Step('setup', clause('SET {}', listing([
             f"sql_mode = '{self.dice.choice(MODES)}'",
             f"time_zone = '{self.dice.choice(['+00:00', '+00:00', '+09:00', '-03:30'])}'",
-            f'div_precision_increment = {self.dice.choice([4, 4, 4, 6])}',
+            f'div_precision_increment = {self.dice.choice([4, 4, 4, 2])}',
             f'timestamp = {self.dice.randrange(1700000000, 1710000000)}'])))
 
     def column(self, name, column_type):
-        options = [' NOT NULL'] * self.chance(.1)
+        # With a trigger, MySQL checks NOT NULL late, and blames the next statement too.
+        options = [' NOT NULL'] * (self.trigger not in self.rules and self.chance(.15) and
+                                   column_type.sql != 'JSON')
         if column_type.sql in ('DATETIME', 'TIMESTAMP') and self.chance(.5):
             options += [' DEFAULT CURRENT_TIMESTAMP'] + [' ON UPDATE CURRENT_TIMESTAMP'] * self.chance(.5)
         elif self.chance(.3):
             default = literal(self.dice.choice(column_type.values))
             large = column_type.sql.startswith(('TEXT', 'BLOB', 'JSON'))
-            options.append(f' DEFAULT ({default})' if large or self.chance(.2) else f' DEFAULT {default}')
+            enclosed = large or self.chance(.2) and not column_type.sql.startswith('TIMESTAMP')
+            options.append(f' DEFAULT ({default})' if enclosed else f' DEFAULT {default}')
         return clause('{} {}{}', name, column_type.sql, listing(options, ''))
 
     def key(self, table):
@@ -55,8 +59,8 @@ class Case:
         parts = [self.column(*column) for column in self.writable(table)]
         parts += [self.key(table) for _ in range(3)]
         yield Step('define', clause('CREATE TABLE {} (id INT PRIMARY KEY, {})', table, listing(parts)))
-        for rule in self.check, self.generated, self.trigger:
-            if self.chance(.25):
+        for rule in self.rules:
+            if self.chance(.7):
                 yield Step('define', rule(table))
 
     def check(self, table):
@@ -74,7 +78,7 @@ class Case:
         if self.chance(.5):
             time, body = 'BEFORE', clause('SET NEW.{} = {}', name, row.make(column_type.kind, 1))
         else:
-            time, body = 'AFTER', clause('INSERT INTO audit VALUES (NEW.id, {})', row.make('a', 1))
+            time, body = 'AFTER', clause('INSERT INTO audit VALUES (NEW.id, CONCAT({}))', row.make('a', 1))
         if self.chance(.3):
             body = clause('IF {} THEN {}; END IF', row.make('p', 1), body)
         return clause('CREATE TRIGGER on_{} {} {} ON {} FOR EACH ROW {}', table, time,
@@ -101,7 +105,8 @@ class Case:
     def alter(self, table):
         name, old = self.dice.choice(self.writable(table))
         new = any_type(self.dice, self.collation)
-        while new.kind != old.kind:  # the statement may fail, and later ones must suit either type
+        # The statement may fail, and later ones must suit either type.
+        while new.kind != old.kind or new.sql.startswith(('BIT', 'FLOAT', 'TIME(')):
             new = any_type(self.dice, self.collation)
         action = self.dice.choice([
             clause('MODIFY {}', self.column(name, new)), clause('ADD {}', self.key(table)),
@@ -135,5 +140,6 @@ class Case:
                 yield Step('define', f'CREATE TABLE plain_{table} AS SELECT * FROM {table}', f'plain_{table}')
             yield from (Query(self.dice, self.tables).step() for _ in range(80))
             yield Step('define', 'DROP TABLE IF EXISTS plain_t0, plain_t1')
-            yield self.settings()
+            if self.generated not in self.rules:  # MySQL would compute them again, with the new settings
+                yield self.settings()
             yield from (self.change(self.dice.choice(list(self.tables))) for _ in range(12))

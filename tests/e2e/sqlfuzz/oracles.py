@@ -23,9 +23,9 @@ RESET = ['DROP TABLE IF EXISTS t0, t1, plain_t0, plain_t1, audit', 'SET NAMES ut
 
 
 class Server:
-    def __init__(self, port):
+    def __init__(self, port, database):
         self.client = Client(port)
-        self.require('CREATE DATABASE IF NOT EXISTS sqlfuzz COLLATE utf8mb4_bin', 'USE sqlfuzz')
+        self.require(f'CREATE DATABASE IF NOT EXISTS {database} COLLATE utf8mb4_bin', f'USE {database}')
 
     def require(self, *statements):
         for sql in statements:
@@ -51,17 +51,22 @@ class Server:
             return None
         return Finding('partition', difference(whole.rows, together))
 
-    def observe(self, step):
-        """Returns the result, and a finding if the server contradicts itself."""
+    def observe(self, step, trusted=None):
+        """Returns the result, and a finding if the server contradicts itself. It does not examine a
+        result that is `trusted`."""
         result = self.run(step, step.tree)
         if result.error:
             return result, None
         if not step.reads:
             rows = result.rows if step.kind == 'write' else []
+            if rows == [('1',)] and 'ON DUPLICATE' in str(step):  # MySQL counts some unchanged rows
+                rows = [('0',)]
             for table in (step.table, 'audit') if step.table else ():
                 contents = self.client.run(f'SELECT * FROM {table}')
                 rows += sorted(contents.rows, key=repr) + [(str(contents.error),)]
             return result._replace(rows=rows), None
+        if result == trusted:
+            return result, None
         plain = self.run(step, step.tree, plain=True)
         if not plain.error and plain.rows != result.rows:
             return result, Finding('index', difference(plain.rows, result.rows))
@@ -79,7 +84,7 @@ def difference(expected, got):
 def judge(step, drover, reference):
     """Returns a finding, or None if all is well."""
     got, contradiction = drover.observe(step)
-    expected, undefined = reference.observe(step)
+    expected, undefined = reference.observe(step, None if contradiction else got)
     if undefined:
         return Finding('undefined', undefined.detail)
     if contradiction:

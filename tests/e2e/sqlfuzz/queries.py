@@ -6,12 +6,13 @@ strings may represent a group.
 from expressions import Expressions, rules
 from tree import Step, clause, listing, optional
 
-AGGREGATES = rules('''COUNT(<a>); SUM(<x>); SUM(<n>); AVG(<x>); MIN(<n>); MAX(<n>); MAX(<w>); MIN(<t>);
-    BIT_OR(<i>); SUM(<p>)''')
-GROUP_ONLY = rules('''COUNT(DISTINCT <=>); COUNT(DISTINCT <=>, <i>); SUM(DISTINCT <x>); (SUM(<x>) / COUNT(*));
-    ROUND(AVG(<x>), 2); (MIN(<s>) = MAX(<s>)); GROUP_CONCAT(<a> ORDER BY a.id);
+AGGREGATES = rules('''COUNT(<a>); SUM(<X>); SUM(<X> * <I>); SUM(<f>); AVG(<X>);
+    SUM(CAST(<x> AS DECIMAL(50,6))); MIN(<n>); MAX(<n>); MAX(<w>); MIN(<t>);
+    BIT_OR(<i>); SUM(<p>); MIN(<j>); AVG(<f>); MAX(<t>); BIT_XOR(<i>); ROUND(STD(<I> % 1000), 6)''')
+GROUP_ONLY = rules('''COUNT(DISTINCT <=>); COUNT(DISTINCT <=>, <i>); SUM(DISTINCT <x>); (SUM(<X>) / COUNT(*));
+    ROUND(AVG(<X>), 2); (MIN(<s>) = MAX(<s>)); GROUP_CONCAT(<a> ORDER BY a.id);
     GROUP_CONCAT(a.id ORDER BY IFNULL(<s>, ''), IFNULL(<x>, 0), a.id)''')
-WINDOW_ONLY = rules('ROW_NUMBER(); NTILE(3); LAG(<a>); LEAD(<=>, 1, <=>); FIRST_VALUE(<a>)')
+WINDOW_ONLY = rules('ROW_NUMBER(); NTILE(3); LAG(<a>); LEAD(<=>, 1, <=>); FIRST_VALUE(<a>); CUME_DIST()')
 
 
 class Query:
@@ -74,6 +75,7 @@ class Query:
                                    clause(test, left, right, self.second, self.where(self.both)))
 
     def compound(self):
+        self.a.mixed = self.b.mixed = True
         left, right = self.pair()
         if self.dice.random() < .5:
             return 'sorted', clause('SELECT a.id, {} FROM {} UNION ALL SELECT -b.id, {} FROM {} '
@@ -105,6 +107,7 @@ class Query:
     def names(self):
         """An alias that is also the name of a column, or is used in another clause."""
         column = self.a.column('id')[2:]
+        column = 'id' if self.a.columns[f'a.{column}'].sql.startswith('BIT') else column
         text = self.dice.choice(rules('''
             SELECT a.id, -{c} AS {n} FROM {a} ORDER BY {n}, a.id;
             SELECT a.id, -{c} AS {n} FROM {a} ORDER BY {n} + 0, a.id;

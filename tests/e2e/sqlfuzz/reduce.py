@@ -12,13 +12,15 @@ def is_same(finding, original):
 
 
 def shrink_step(step, fails):
+    """One pass: a variant that has not failed is not tried again after another has."""
+    tried = 0
     while True:
-        variants = [dataclasses.replace(step, prepared=False)] * step.prepared
-        variants += [dataclasses.replace(step, tree=tree) for tree in simpler(step.tree, not step.reads)]
-        smaller = next(filter(fails, variants), None)
-        if not smaller:
+        variants = [dataclasses.replace(step, tree=tree) for tree in simpler(step.tree)]
+        variants += [dataclasses.replace(step, prepared=False)] * step.prepared
+        tried = next((i for i in range(tried, len(variants)) if fails(variants[i])), None)
+        if tried is None:
             return step
-        step = smaller
+        step = variants[tried]
 
 
 def drop_steps(steps, fails):
@@ -47,6 +49,8 @@ def reduce(steps, finding, servers):
         return is_same(replay(candidate, servers), finding)
 
     steps = [step for step in steps[:-1] if not step.reads] + steps[-1:]
+    if steps[-1].reads and fails(steps):  # a query leaves the tables as they are, so they need no replay
+        steps[-1] = shrink_step(steps[-1], lambda step: is_same(judge(step, *servers), finding))
     before = None
     while steps != before:
         before = list(steps)

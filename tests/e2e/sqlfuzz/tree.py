@@ -63,26 +63,17 @@ def is_expression(node):
     return isinstance(node, Node) and node.role == 'expression'
 
 
-def expressions(node):
-    """Yields all expressions in the tree, operands first."""
-    if isinstance(node, Node):
-        for child in node.children:
-            yield from expressions(child)
-        if is_expression(node):
-            yield node
-
-
-def simpler(node, typed):
-    """With `typed`, expressions keep their kind, so that no new conversion can fail."""
+def simpler(node):
+    """Expressions keep their kind, so that no new conversion can cause another failure."""
     if not isinstance(node, Node):
         return
     children = node.children
     if node.role == 'expression':
-        yield from (x for x in filter(is_expression, children) if not typed or x.kind == node.kind)
+        yield from (x for x in filter(is_expression, children) if x.kind == node.kind)
     for i in range(len(children) if node.role == 'list' else 0):
         yield dataclasses.replace(node, children=children[:i] + children[i + 1:])
     for i, child in enumerate(children):
-        for variant in simpler(child, typed):
+        for variant in simpler(child):
             yield dataclasses.replace(node, children=(*children[:i], variant, *children[i + 1:]))
 
 

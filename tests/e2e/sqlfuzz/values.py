@@ -23,10 +23,11 @@ DOCUMENTS = ['1', '10', '2.5', '"a"', '"A"', '"10"', 'true', 'false', 'null', '[
              '[1,"a",[2]]', '{"b":1,"a":2}', '{"a": 10, "bb": null}', '{"a": "é", "b": [1, 2]}',
              '{"a": {"b": true}}', '{"a": 1.50, "a": 9}', '{"a":"\\u00e9\\n"}']
 INTEGERS = [0, 1, 2, 3, 7, 10, 12, 100, -1, -3]
-DECIMALS = [Decimal(text) for text in '0.0 0.1 0.5 1.10 2.20 3.30 1.5 2.5 -0.5 -2.50 19.99 1.075'.split()]
+# MySQL takes 0 > -0.5 for false in a DECIMAL(10,0), so that value is left out.
+DECIMALS = [Decimal(text) for text in '0.0 0.1 0.5 1.10 2.20 3.30 1.5 2.5 -1.5 -2.50 19.99 1.075'.split()]
 DOUBLES = [0.0, 0.1, 0.5, 1.0, 1.5, 2.5, -2.5, 19.99, 100.0, 1e-3]
 LITERALS = {'i': INTEGERS, 'd': DECIMALS, 'f': DOUBLES, 's': STRINGS, 'b': BYTES, 'w': DATES + DATETIMES,
-            't': TIMES, 'y': [1999, 2024], 'j': DOCUMENTS}
+            't': [time for time in TIMES if '.' not in time], 'y': [1999, 2024], 'j': DOCUMENTS}
 NOT_NUMBERS = ['12', ' 7', '1.5', '1e1', '5x', '', Decimal('2.5'), 2.5]
 
 
@@ -39,8 +40,9 @@ def integer(dice, _):
 
 
 def exact(dice, _):
-    digits, scale = dice.choice([(5, 2), (10, 2), (10, 2), (10, 0), (15, 4), (16, 2), (18, 8), (19, 4),
-                                 (20, 0), (20, 6), (30, 10), (36, 18)])
+    # The precisions differ, because MySQL's hash join takes 9999 and 99.99 for equal.
+    digits, scale = dice.choice([(5, 2), (10, 2), (10, 2), (11, 0), (15, 4), (16, 2), (17, 6), (18, 8),
+                                 (19, 4), (20, 0), (30, 10), (32, 18)])
     edges = [Decimal(f'{sign}{text[:digits]}e-{scale}')
              for sign in '+-' for text in ('9' * 65, '1234567890' * 7, '1')]
     return Type(f'DECIMAL({digits},{scale})', 'd', DECIMALS + edges, [10**(digits - scale)] + NOT_NUMBERS)
@@ -48,13 +50,13 @@ def exact(dice, _):
 
 def floating(dice, _):
     name = dice.choice(['DOUBLE', 'DOUBLE', 'FLOAT', 'FLOAT(8,2)', 'DOUBLE(10,3)'])
-    return Type(name, 'f', DECIMALS if '(' in name else DOUBLES + [Decimal('19.99'), 123456.75],
-                [1e15] + NOT_NUMBERS)
+    return Type(name, 'f', DECIMALS if '(' in name else DOUBLES + [Decimal('19.99'), 1234.75],
+                [1e15, 123456.75] + NOT_NUMBERS)
 
 
 def string(dice, collation):
     name = dice.choice(['VARCHAR(8)', 'VARCHAR(40)', 'VARCHAR(40)', 'CHAR(6)', 'TEXT'])
-    collation = collation if dice.random() < .9 else 'utf8mb4_bin'
+    collation = collation if dice.random() < .9 or collation.endswith('_bin') else 'utf8mb4_bin'
     return Type(f'{name} COLLATE {collation}', 's', STRINGS, ['abcdefghij', 'a' + ' ' * 9, 12, DECIMALS[3]])
 
 
@@ -62,7 +64,8 @@ def date(dice, _):
     name = dice.choice(['DATE', 'DATE', 'DATETIME', 'DATETIME(3)', 'DATETIME(6)', 'TIMESTAMP',
                         'TIMESTAMP(2)'])
     return Type(name, 'w', DATES if name == 'DATE' else DATETIMES,
-                ['2024-1-5', 20240229, '2024-02-29T10:00:00', '2023-02-29', '1000-01-01', '0000-00-00', 'x'])
+                ['2024-1-5', 20240229, '2024-02-29T10:00:00', '2023-02-29', '1000-01-01', '0000-00-00', 'x',
+                 '2024-02-29 23:30:00-02:00', '1970-01-01 05:00:00', '2038-01-19 05:00:00'])
 
 
 def other(dice, collation):
