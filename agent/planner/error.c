@@ -264,6 +264,11 @@ void mysql_error_of(int status, struct slice message, struct slice statement, co
 				 "Outcome unknown: it may have been committed. Look at the data "
 				 "before running it again. (%.300s)",
 				 text);
+		/* Frameworks look for these words before they retry a transaction. */
+		if (status == ERR_CONFLICT && strstr(text, "deadlock"))
+			snprintf(ret_error->text, sizeof ret_error->text,
+				 "Deadlock found when trying to get lock; try restarting "
+				 "transaction");
 		return;
 	}
 	set(ret_error, 1105, "HY000", text);

@@ -321,7 +321,10 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 
 	m->statement = x;
 	d->kind = p->becomes;
-	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE) && !stored_lax(m, x);
+	/* Release 0.2.0, like MariaDB, lets DELETE compare a number with any string. */
+	bool deletes = x->kind == AST_DELETE && m->c->session->variables->defaults.mysql;
+	m->strict =
+		(x->kind == AST_INSERT || x->kind == AST_UPDATE || deletes) && !stored_lax(m, x);
 	d->authorized = authorize_statement(m, x);
 	defaults_apply(m, x);
 	if (assigns)

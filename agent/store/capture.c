@@ -1,5 +1,6 @@
 #include "agent/store/capture.h"
 
+#include "agent/store/define/conform.h"
 #include "agent/store/absent.h"
 #include "agent/store/lock/held.h"
 #include "agent/store/transaction/reserve.h"
@@ -301,6 +302,9 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	if (!t)
 		return;
 	if (k->write_set && (k->failed = relations_load(k->schema, t, &k->err)))
+		return;
+	if (k->conform && op != SQLITE_DELETE &&
+	    (k->failed = conform_note(k->conform, k->schema, t, op, new_rowid, &k->err)))
 		return;
 	struct hook_row before = {db, t, op, false, rowid, false},
 			after = {db, t, op, true, new_rowid, false};

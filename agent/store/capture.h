@@ -75,6 +75,7 @@ struct capture {
 	/* Also called for each changed row, inside the preupdate hook; or NULL. */
 	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
 	void *observe_ctx;
+	struct conform *conform;     /* notes the rows whose values need converting; or NULL */
 	struct tally tally;	     /* of the current statement */
 	const sqlite3_value *absent; /* how SQLite reports a column that a row lacks */
 	int failed;

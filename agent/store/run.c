@@ -1,6 +1,7 @@
 #include "agent/store/run.h"
 
 #include "agent/store/automerge.h"
+#include "agent/store/define/conform.h"
 #include "agent/store/define/define.h"
 #include "agent/store/define/portable.h"
 #include "agent/store/define/text.h"
@@ -190,15 +191,23 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
 	uint32_t flags = run->r->sql->flags;
+	struct conform conform;
 
 	k->tally = (struct tally){0};
 	if (flags & SQL_COUNT_CHANGED)
 		sqlite3_set_last_insert_rowid(run->c->db, 0);
+	conform_init(&conform);
+	k->conform =
+		flags & SQL_COUNT_CHANGED ? NULL : &conform; /* the planner has converted those */
 	k->mode = CAPTURE_ROWS;
 	int code = step_plain(run, st, e);
-	k->mode = CAPTURE_OFF;
+	k->conform = NULL;
 	run->changed = sqlite3_changes64(run->c->db);
 	run->inserted = sqlite3_last_insert_rowid(run->c->db);
+	if (!code && !k->failed)
+		code = conform_run(&conform, run->c, e);
+	k->mode = CAPTURE_OFF;
+	conform_done(&conform);
 	if (flags & SQL_COUNT_CHANGED) {
 		run->changed = tally_changes(&k->tally, sqlite3_sql(st->stmt), flags);
 		run->inserted = tally_id(&k->tally, run->inserted, flags);

@@ -1,5 +1,6 @@
 #include "agent/store/schema.h"
 
+#include "agent/store/define/conform.h"
 #include "agent/store/fs/format.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/lock/held.h"
@@ -42,6 +43,7 @@ static void table_free(struct schema_table *t)
 	free(t->keys);
 	free(t->typed);
 	relations_free(t->relations);
+	conform_types_free(t->types);
 	buf_done(&t->definition);
 	free(t);
 }

@@ -26,6 +26,7 @@
 
 #include <sqlite3.h>
 
+struct conform_types;
 struct connection;
 
 struct schema_column {
@@ -61,6 +62,7 @@ struct schema_table {
 	struct schema_typed *typed;  /* stored generated columns of a STRICT table */
 	struct buf definition;	     /* record.h's */
 	struct relations *relations; /* relations.h; NULL: not loaded yet */
+	struct conform_types *types; /* define/conform.h; NULL: not loaded yet */
 	/* For capture.c: the table's number in the payload being written. */
 	uint64_t number_batch;
 	uint8_t number;

@@ -352,7 +352,7 @@ bool decimal_multiply(const struct decimal *a, const struct decimal *b, struct d
 }
 
 bool decimal_divide(const struct decimal *a, const struct decimal *b, unsigned scale,
-		    struct decimal *ret)
+		    enum decimal_rounding how, struct decimal *ret)
 {
 	struct decimal d = *a;
 	uint32_t rest[DECIMAL_LIMBS];
@@ -368,7 +368,7 @@ bool decimal_divide(const struct decimal *a, const struct decimal *b, unsigned s
 	divide(d.limbs, b->limbs, rest);
 	d.negative = a->negative != b->negative;
 	d.scale = scale + 1;
-	return decimal_rescale(&d, (int)scale, DECIMAL_ROUND, ret);
+	return decimal_rescale(&d, (int)scale, how, ret);
 }
 
 bool decimal_divide_whole(const struct decimal *a, const struct decimal *b,

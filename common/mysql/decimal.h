@@ -14,6 +14,8 @@
 
 #define DECIMAL_LIMBS 18 /* of nine digits; room for a product before it is rounded */
 
+enum decimal_rounding { DECIMAL_ROUND, DECIMAL_CUT, DECIMAL_CEIL, DECIMAL_FLOOR };
+
 struct decimal {
 	bool negative; /* never with a zero */
 	unsigned scale;
@@ -34,12 +36,11 @@ bool decimal_subtract(const struct decimal *a, const struct decimal *b, struct d
 bool decimal_multiply(const struct decimal *a, const struct decimal *b, struct decimal *ret);
 /* With `scale` digits behind the point. Also false when b is zero. */
 bool decimal_divide(const struct decimal *a, const struct decimal *b, unsigned scale,
-		    struct decimal *ret);
+		    enum decimal_rounding how, struct decimal *ret);
 /* The whole quotient, cut towards zero, and the rest with the sign of a. Either may be NULL. */
 bool decimal_divide_whole(const struct decimal *a, const struct decimal *b,
 			  struct decimal *ret_quotient, struct decimal *ret_rest);
 
-enum decimal_rounding { DECIMAL_ROUND, DECIMAL_CUT, DECIMAL_CEIL, DECIMAL_FLOOR };
 /* Gives it `scale` digits behind the point; a negative scale rounds to tens, hundreds … and leaves
  * none. */
 bool decimal_rescale(const struct decimal *a, int scale, enum decimal_rounding how,

@@ -100,7 +100,15 @@ static bool is_wide(const char *encoding)
 
 void encoding_read(const char *encoding, struct slice bytes, struct buf *to)
 {
-	if (slice_is_ascii(bytes) && !is_wide(encoding))
+	size_t unit = !is_wide(encoding) ? 1 : strstr(encoding, "32") ? 4 : 2, odd = bytes.n % unit;
+	uint8_t first[4] = {0};
+
+	if (odd) { /* MySQL puts zeros in front: CHAR(74 USING utf16) */
+		memcpy(first + unit - odd, bytes.p, odd);
+		convert("UTF-8", encoding, slice_of(first, unit), to);
+		bytes = slice_of(bytes.p + odd, bytes.n - odd);
+	}
+	if (slice_is_ascii(bytes) && unit == 1)
 		buf_append(to, bytes.p, bytes.n);
 	else
 		convert("UTF-8", encoding, bytes, to);

@@ -154,7 +154,9 @@ static bool walk(const struct search *s, unsigned at, struct json_node *node)
 	default:
 		if (node->kind == JSON_NODE_ARRAY)
 			return walk_members(s, at, node);
-		return step->kind != JSON_STEP_INDEX || step->from != 0 || walk(s, at + 1, node);
+		/* Any other value is an array of itself. */
+		return step->kind != JSON_STEP_INDEX || json_step_index(step->from, 1) > 0 ||
+		       json_step_index(step->to, 1) < 0 || walk(s, at + 1, node);
 	}
 }
 

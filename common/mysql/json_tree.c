@@ -285,7 +285,7 @@ static void line(struct buf *b, unsigned width)
 		buf_append(b, " ", 1);
 }
 
-static void put_detailed(const struct json_node *node, unsigned indent, unsigned width,
+static void put_detailed(const struct json_node *node, bool pretty, unsigned indent, unsigned width,
 			 struct buf *b)
 {
 	bool object = node->kind == JSON_NODE_OBJECT;
@@ -294,7 +294,7 @@ static void put_detailed(const struct json_node *node, unsigned indent, unsigned
 		buf_append(b, node->text.p, node->text.n);
 		return;
 	}
-	const struct json_node *only = !object && node->n == 1 ? node->first : NULL;
+	const struct json_node *only = !pretty && !object && node->n == 1 ? node->first : NULL;
 	bool short_one = only && only->kind != JSON_NODE_OBJECT && only->kind != JSON_NODE_ARRAY;
 	buf_append(b, object ? "{" : "[", 1);
 	for (const struct json_node *at = node->first; at; at = at->next) {
@@ -302,13 +302,14 @@ static void put_detailed(const struct json_node *node, unsigned indent, unsigned
 			line(b, width + indent);
 		if (object)
 			buf_printf(b, "\"%.*s\": ", (int)at->key.n, (const char *)at->key.p);
-		if (object && (at->kind == JSON_NODE_OBJECT || at->kind == JSON_NODE_ARRAY))
+		if (object && !pretty &&
+		    (at->kind == JSON_NODE_OBJECT || at->kind == JSON_NODE_ARRAY))
 			line(b, width + indent);
-		put_detailed(at, indent, width + indent, b);
+		put_detailed(at, pretty, indent, width + indent, b);
 		if (at->next)
 			buf_append(b, ",", 1);
 	}
-	if (object || (node->first && !short_one))
+	if ((object && !pretty) || (node->first && !short_one))
 		line(b, width);
 	buf_append(b, object ? "}" : "]", 1);
 }
@@ -338,8 +339,8 @@ static void put_plain(const struct json_node *node, size_t blank, struct buf *b)
 void json_node_put(const struct json_node *node, enum json_style style, unsigned indent,
 		   struct buf *b)
 {
-	if (style == JSON_DETAILED)
-		put_detailed(node, indent, 0, b);
+	if (style >= JSON_DETAILED)
+		put_detailed(node, style == JSON_PRETTY, indent, 0, b);
 	else
 		put_plain(node, style == JSON_LOOSE, b);
 }

@@ -22,8 +22,10 @@ struct moment {
 	int digits; /* of the fraction that are written, if it is not 0 or the type says so */
 };
 
-/* A date, with or without a time. false: it is none, or there is no such day. */
+/* A date, with or without a time. One that ends with an offset, such as +02:00, is converted to
+ * UTC. false: it is none, or there is no such day. */
 bool moment_read(struct slice text, struct moment *ret);
+struct slice moment_without_offset(struct slice text);
 /* For comparisons every month has 31 days: programs end their ranges with 2024-04-31. */
 bool moment_read_bound(struct slice text, struct moment *ret);
 /* 20240105, 240105, 20240105101112. `micro` and `digits` of the number's fraction. */

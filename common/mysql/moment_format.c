@@ -356,7 +356,7 @@ bool moment_scan(struct slice text, struct slice format, struct moment *ret)
 		}
 	}
 	s.m.date |= !s.m.time;
-	if (!settle(&s))
+	if (!settle(&s) || (s.m.month && s.m.day > moment_month_days(s.m.year, s.m.month)))
 		return false;
 	*ret = s.m;
 	return true;

@@ -109,7 +109,7 @@ static void read_clock(struct reader *r, struct moment *m)
 	take_fraction(r, m);
 }
 
-static bool read_date(struct slice text, bool any_day, struct moment *ret)
+static bool read_local(struct slice text, bool any_day, struct moment *ret)
 {
 	struct reader r = {text.p, text.n ? text.p + text.n : text.p};
 	struct moment m = {.date = true};
@@ -150,6 +150,38 @@ static bool read_date(struct slice text, bool any_day, struct moment *ret)
 	if (!is_sound(&checked))
 		return false;
 	*ret = m;
+	return true;
+}
+
+#define OFFSET_N 6 /* +02:00 */
+
+struct slice moment_without_offset(struct slice text)
+{
+	if (text.n < strlen("1-1-1 1:1:1") + OFFSET_N)
+		return text;
+	const uint8_t *p = text.p + text.n - OFFSET_N;
+	bool has = (*p == '+' || *p == '-') && isdigit(p[-1]) && isdigit(p[1]) && isdigit(p[2]) &&
+		   p[3] == ':' && isdigit(p[4]) && isdigit(p[5]) &&
+		   memchr(text.p, ':', text.n - OFFSET_N);
+	return slice_of(text.p, text.n - (has ? OFFSET_N : 0));
+}
+
+static bool read_date(struct slice text, bool any_day, struct moment *ret)
+{
+	struct slice local = moment_without_offset(text);
+	struct moment m;
+
+	if (local.n == text.n)
+		return read_local(text, any_day, ret);
+	struct reader r = {local.p + local.n + 1, text.p + text.n};
+	int hours = take(&r, 2, NULL);
+	r.p++;
+	int minutes = take(&r, 2, NULL), east = hours * 60 + minutes;
+	if (minutes > 59 || east > 14 * 60 || !read_local(local, false, &m) || moment_days(&m) < 0)
+		return false;
+	east = local.p[local.n] == '-' ? -east : east;
+	*ret = moment_of_us(moment_us(&m) - east * 60 * MOMENT_SECOND_US);
+	ret->digits = m.digits;
 	return true;
 }
 

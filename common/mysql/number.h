@@ -15,7 +15,7 @@ bool number_is_finite(struct slice text);
  * when there is no minus. */
 int64_t number_read_int(struct slice text);
 
-#define NUMBER_TEXT_MAX 32
+#define NUMBER_TEXT_MAX 40 /* the longest has 14 zeros and 17 digits after its point */
 /* The shortest text that reads back as the same number: 1, 0.1, 1e15. Returns its length. */
 size_t number_text(double v, char *ret_text);
 

@@ -1,7 +1,9 @@
 #include "common/mysql/pattern.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
@@ -75,22 +77,44 @@ int pattern_search(struct pattern *p, struct slice text, size_t from, size_t *re
 	return 1;
 }
 
+/* Reads "1" or "{name}" at *at, after a dollar sign. Returns the group, or -1 if there is none. */
+static int read_group(const struct pattern *p, struct slice with, size_t *at)
+{
+	uint32_t groups = pcre2_get_ovector_count(p->match);
+	const uint8_t *begin = with.p + *at, *end = memchr(begin, '}', with.n - *at);
+	char name[33];
+	int group = -1;
+
+	if (end && *begin == '{' && end - begin <= (ptrdiff_t)sizeof name) {
+		snprintf(name, sizeof name, "%.*s", (int)(end - begin - 1), begin + 1);
+		group = pcre2_substring_number_from_name(p->code, (PCRE2_SPTR)name);
+		*at += group < 0 ? 0 : (size_t)(end - begin) + 1;
+		return group < 0 ? -1 : group;
+	}
+	for (; *at < with.n && isdigit(with.p[*at]); ++*at) {
+		int longer = (group < 0 ? 0 : 10 * group) + with.p[*at] - '0';
+		if ((uint32_t)longer >= groups)
+			break;
+		group = longer;
+	}
+	return group;
+}
+
 static void put_with(const struct pattern *p, struct slice text, struct slice with, struct buf *b)
 {
 	const PCRE2_SIZE *places = pcre2_get_ovector_pointer(p->match);
-	uint32_t groups = pcre2_get_ovector_count(p->match);
 
-	for (size_t i = 0; i < with.n; i++) {
-		if (with.p[i] != '\\' || i + 1 == with.n) {
-			buf_append(b, with.p + i, 1);
-		} else if (isdigit(with.p[++i])) {
-			uint32_t group = with.p[i] - (uint32_t)'0';
-			if (group < groups && places[2 * group] != PCRE2_UNSET)
-				buf_append(b, text.p + places[2 * group],
-					   places[2 * group + 1] - places[2 * group]);
-		} else {
-			buf_append(b, with.p + i, 1);
-		}
+	for (size_t at = 0; at < with.n;) {
+		uint8_t c = with.p[at++];
+		int group = c == '$' ? read_group(p, with, &at) : -1;
+		if (c == '\\' && at < with.n && isdigit(c = with.p[at++]))
+			group = c - '0';
+		if (group < 0)
+			buf_append(b, &c, 1);
+		else if ((uint32_t)group < pcre2_get_ovector_count(p->match) &&
+			 places[2 * group] != PCRE2_UNSET)
+			buf_append(b, text.p + places[2 * group],
+				   places[2 * group + 1] - places[2 * group]);
 	}
 }
 
@@ -123,12 +147,12 @@ int pattern_replace(struct pattern *p, struct slice text, size_t from, int64_t n
 	int64_t seen = 0;
 	int rc;
 
-	while (from <= text.n && buf_ok(b) &&
+	while (text.n && from <= text.n && buf_ok(b) &&
 	       (rc = pattern_search(p, text, from, &begin, &end)) != 0) {
 		if (rc < 0)
 			return rc;
 		from = behind(text, begin, end);
-		if (end <= begin || (n > 0 && ++seen != n))
+		if (end < begin || begin < done || (n > 0 && ++seen != n))
 			continue;
 		buf_append(b, text.p + done, begin - done);
 		put_with(p, text, with, b);

@@ -22,8 +22,8 @@ int pattern_search(struct pattern *p, struct slice text, size_t from, size_t *re
 /* The same for the n-th match from there on; less than 1 means the first. */
 int pattern_search_nth(struct pattern *p, struct slice text, size_t from, int64_t n,
 		       size_t *ret_begin, size_t *ret_end);
-/* Replaces the n-th match that is not empty, or with less than 1 all of them; \1 to \9 in `with`
- * stand for groups, \0 for all of the match. */
+/* Replaces the n-th match, or with less than 1 all of them. In `with`, MySQL's $1 and ${name} and
+ * MariaDB's \1 stand for groups; group 0 is the whole match. */
 int pattern_replace(struct pattern *p, struct slice text, size_t from, int64_t n, struct slice with,
 		    struct buf *b);
 

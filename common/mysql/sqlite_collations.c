@@ -6,6 +6,8 @@
 #include "common/mysql/text.h"
 #include "common/mysql/weights.h"
 
+#include <string.h>
+
 static int compare_letters(void *order, int a_n, const void *a, int b_n, const void *b)
 {
 	return letters_compare_by((enum letters_order)(uintptr_t)order, slice_of(a, (size_t)a_n),
@@ -30,11 +32,14 @@ static int compare_weights(void *w, int a_n, const void *a, int b_n, const void 
 			       slice_of(b, (size_t)b_n));
 }
 
-/* Returns 0 for a number. Other strings are the bounds that decimal_key writes, or lie with them.
- */
+/* Returns 0 for a number. Other strings are the bounds that decimal_key writes, or dates and times:
+ * SQLite passes a collation on to the expressions around it. */
 static int read_decimal(const char *p, int n, struct decimal *ret)
 {
-	return decimal_read_key(slice_of(p, (size_t)n), ret) ? 0 : n && *p == ',' ? -1 : 1;
+	size_t size = (size_t)n;
+	bool moment = n >= 8 && ((n >= 10 && p[4] == '-') || memchr(p, ':', size));
+
+	return !moment && decimal_read_key(slice_of(p, size), ret) ? 0 : n && *p == ',' ? -1 : 1;
 }
 
 static int compare_decimals(void *unused, int a_n, const void *a, int b_n, const void *b)
@@ -42,7 +47,8 @@ static int compare_decimals(void *unused, int a_n, const void *a, int b_n, const
 	struct decimal x, y;
 	int x_side = read_decimal(a, a_n, &x), y_side = read_decimal(b, b_n, &y);
 
-	(void)unused;
+	if (x_side && x_side == y_side)
+		return compare_bytes(unused, a_n, a, b_n, b);
 	return x_side || y_side ? x_side - y_side : decimal_compare(&x, &y);
 }
 

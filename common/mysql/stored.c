@@ -25,6 +25,33 @@ struct value stored_value(const struct my_type *type, struct value in, bool numb
 				     : stored_text(type, in, number, room, f);
 }
 
+/* Is it a decimal's key, or its digits with MY_SPILLED? */
+static bool is_kept_decimal(const struct my_type *type, struct value in, struct buf *room)
+{
+	char text[DECIMAL_TEXT_MAX];
+	struct stored_fault f;
+	struct decimal d;
+
+	if (type->base != MY_DECIMAL || !decimal_read_key(in.s, &d))
+		return false;
+	struct value digits = value_text(slice_of(text, decimal_text(&d, text)));
+	struct value kept = stored_value(type, digits, true, room, &f);
+	return value_eq(&kept, &in);
+}
+
+struct value stored_again(const struct my_type *type, struct value in, struct buf *room,
+			  struct stored_fault *ret_fault)
+{
+	bool text = in.type == VALUE_TEXT;
+
+	*ret_fault = (struct stored_fault){0};
+	if (text && ((type->base == MY_ENUM && !in.s.n) || is_kept_decimal(type, in, room)))
+		return in;
+	if (text && my_type_moment(*type) && in.s.n && in.s.p[in.s.n - 1] == 'Z')
+		in.s.n--;
+	return stored_value(type, in, type->base == MY_JSON, room, ret_fault);
+}
+
 struct value stored_nothing(const struct my_type *type, struct buf *room)
 {
 	struct stored_fault ignored;
@@ -36,6 +63,12 @@ struct value stored_nothing(const struct my_type *type, struct buf *room)
 	return stored_value(
 		type, value_text(slice_str(type->base == MY_JSON && !type->legacy ? "null" : "")),
 		false, room, &ignored);
+}
+
+struct value stored_for_null(const struct my_type *type, struct buf *room)
+{
+	return type->base == MY_ENUM && !type->legacy ? value_text(slice_str(""))
+						      : stored_nothing(type, room);
 }
 
 static struct stored_fault as_warning(struct stored_fault fault)

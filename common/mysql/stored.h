@@ -31,8 +31,15 @@ bool stored_takes(const struct my_type *type, struct slice text); /* all of its 
 struct value stored_value(const struct my_type *type, struct value in, bool number,
 			  struct buf *room, struct stored_fault *ret_fault);
 
+/* The same for a value from another protocol, which may already be in its stored form. A time in
+ * UTC may end with Z. */
+struct value stored_again(const struct my_type *type, struct value in, struct buf *room,
+			  struct stored_fault *ret_fault);
+
 /* The value of a NOT NULL column that was given none: 0, '', the first one of an ENUM. */
 struct value stored_nothing(const struct my_type *type, struct buf *room);
+/* The same if it was given NULL. An ENUM then gets ''. */
+struct value stored_for_null(const struct my_type *type, struct buf *room);
 
 /* Dates that sql_mode does not want. */
 #define STORED_NO_ZERO_DATE 1	 /* 0000-00-00 */
@@ -52,17 +59,18 @@ unsigned stored_warning(struct stored_fault fault, struct value in, struct slice
 /* A column as SQL functions are told of it: my_type_print's text, and behind it `ci` for an ENUM or
  * SET that ignores case, `even` if a real is a double, whose halves round to even, `exact` unless
  * the type is legacy, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone` if
- * NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `collate 8` for a collation
- * whose character set lacks characters. */
+ * NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `again` for stored_again,
+ * `collate 8` for a collation whose character set lacks characters. */
 struct stored_column {
 	struct my_type type;
-	bool required, ignores, alone, even;
+	bool required, ignores, alone, even, again;
 	uint8_t unwanted; /* STORED_NO_… */
 	bool sound;	  /* the text could be read */
 	struct slice values[];
 };
 /* NULL: no memory. One free() ends it. */
 struct stored_column *stored_column_new(struct slice text);
+void stored_column_print(const struct stored_column *c, struct buf *b);
 
 /* --- private to stored*.c --- */
 

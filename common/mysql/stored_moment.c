@@ -25,13 +25,17 @@ static bool is_clean(struct slice text)
 	return numbers <= 7 && (text.n == 0 || text.p[text.n - 1] != 'T');
 }
 
-static bool read_date(struct value in, bool number, const char *kind, struct moment *ret,
-		      struct stored_fault *f)
+/* A legacy column rejects an offset, as nodes of release 0.2.0 do in ALTER TABLE. */
+static bool read_date(struct value in, bool number, bool legacy, const char *kind,
+		      struct moment *ret, struct stored_fault *f)
 {
 	if (in.type == VALUE_TEXT && !number) {
-		if (!moment_read(in.s, ret))
+		struct slice local = moment_without_offset(in.s);
+		if (!moment_read(legacy ? local : in.s, ret))
 			return false;
-		if (!is_clean(in.s)) /* with what was read, if it is stored all the same */
+		if (!is_clean(
+			    legacy ? in.s
+				   : local)) /* with what was read, if it is stored all the same */
 			stored_wrong(f, 1292, kind);
 		return true;
 	}
@@ -152,7 +156,8 @@ struct value stored_moment(const struct my_type *type, struct value in, bool num
 
 	if (in.type == VALUE_BLOB)
 		in.type = VALUE_TEXT;
-	if (!(time ? read_time(in, number, &m, f) : read_date(in, number, kind, &m, f))) {
+	if (!(time ? read_time(in, number, &m, f)
+		   : read_date(in, number, type->legacy, kind, &m, f))) {
 		stored_wrong(f, 1292, kind);
 		m = (struct moment){0};
 	}

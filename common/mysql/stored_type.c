@@ -1,4 +1,4 @@
-/* Reads a column's type from the text that my_type_print writes: stored.h. */
+/* Writes and reads the text that describes a column to SQL functions: stored.h. */
 #include "common/mysql/stored.h"
 
 #include <stdlib.h>
@@ -145,6 +145,8 @@ static bool options(struct reader *r, struct stored_column *c)
 			c->type.legacy = false;
 		else if (is(w, "even"))
 			c->even = true;
+		else if (is(w, "again"))
+			c->again = true;
 		else if (is(w, "ci"))
 			c->type.collation = COLLATION_GENERAL_CI;
 		else if (is(w, "collate") && symbol(r, ' '))
@@ -176,4 +178,27 @@ struct stored_column *stored_column_new(struct slice text)
 	lengths(&r, c);
 	c->sound = c->type.base != MY_UNKNOWN && options(&r, c);
 	return c;
+}
+
+void stored_column_print(const struct stored_column *c, struct buf *b)
+{
+	const struct my_collation *collation = collation_of(c->type.collation);
+	bool chosen = c->type.base == MY_ENUM || c->type.base == MY_SET;
+	const char *const words[] = {
+		chosen && collation && collation->folds ? " ci" : "",
+		c->required ? " required" : "",
+		c->ignores ? " ignore" : "",
+		c->alone ? " alone" : "",
+		c->even ? " even" : "",
+		c->again ? " again" : "",
+		c->unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
+		c->unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "",
+		c->type.legacy ? "" : " exact",
+	};
+
+	my_type_print(c->type, b);
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+		buf_put_text(b, words[i]);
+	if (chosen || stored_letters_of(&c->type) != STORED_ALL)
+		buf_printf(b, " collate %u", c->type.collation);
 }

@@ -56,6 +56,8 @@ static unsigned inspect(struct slice sql, size_t at, struct buf *notes)
 {
 	struct token t = token_next(sql, &at), after = token_peek(sql, at);
 
+	if (slice_eq(t.text, slice_str("1")) && token_is_char(after, ')'))
+		return 0; /* the last argument of my_shift_tz */
 	if (t.kind != TOKEN_STRING || !(token_is_char(after, ',') || token_is_char(after, ')')))
 		return ZONE_COMPUTED;
 	struct slice name = slice_of(t.text.p + 1, t.text.n - 2);
@@ -66,7 +68,7 @@ static unsigned inspect(struct slice sql, size_t at, struct buf *notes)
 	return ZONE_NAMED;
 }
 
-/* In both functions, every argument after the first is a zone. */
+/* In these functions, every argument after the first is a zone. */
 static unsigned scan(struct slice sql, struct buf *notes)
 {
 	bool converts[DEPTH_MAX] = {false};
@@ -77,6 +79,7 @@ static unsigned scan(struct slice sql, struct buf *notes)
 	for (; (t = token_next(sql, &at)).kind != TOKEN_END; before = t) {
 		if (token_is_char(t, '(') && ++depth < DEPTH_MAX)
 			converts[depth] = token_is_word(before, "my_shift_tz") ||
+					  token_is_word(before, "my_in_zone") ||
 					  token_is_word(before, "my_convert_tz");
 		else if (token_is_char(t, ')') && depth)
 			depth--;

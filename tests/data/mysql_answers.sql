@@ -489,7 +489,7 @@ SELECT 'abc' regexp 'B', 'abc' regexp binary 'B', 'a.c' regexp 'a\\.c', 'abc' re
 SELECT null regexp 'a', 'a' regexp null, 'a\nb' regexp 'a.b', 'a\nb' regexp '^b';
 SELECT 'é' regexp '^.$', 'abc' regexp '[[:alpha:]]+$', 'x' regexp '[[:<:]]x[[:>:]]';
 SELECT 'aab' regexp '(a)\\1b', 5 regexp '5', regexp_replace('abcabc','b','X');
-SELECT regexp_replace('abc','(a)(b)','\\2\\1'), regexp_replace('abc','','-');
+SELECT regexp_replace('abc','(a)(b)','\\2\\1'), regexp_replace('abc','x*','-');
 SELECT regexp_replace(null,'a','b'), regexp_replace('ABC','b','x');
 SELECT regexp_replace('ABC','(?i)b','x'), regexp_replace('abc','B','x');
 SELECT regexp_replace('héé','é','e'), regexp_replace('aaa','a*','x');
@@ -599,7 +599,8 @@ SELECT json_merge_patch('{"a":1}',null), json_merge_preserve('{"a":1}',null);
 SELECT json_merge_patch('{"a":1}','{"b":2}','{"c":3}'), json_merge_patch('{"a":1}','{"b":"x"}');
 SELECT json_merge_preserve('{"a":1,"b":2}','{"c":3,"a":4}'), json_compact('{ "a" : [1, 2 ] }');
 SELECT json_loose('{"a":[1,2],"b":{"c":1}}');
-SELECT json_detailed('{"a":[1,2],"b":{"c":1},"d":[],"e":{}}'), json_pretty('[1,{"a":2}]');
+SELECT json_detailed('{"a":[1,2],"b":{"c":1},"d":[],"e":{}}');
+SELECT json_pretty('[1,{"a":2}]');
 SELECT json_pretty('1'), json_detailed('{"a":1}',2), json_compact('x'), json_loose(null);
 SELECT json_normalize('{"b":1,"a":2.0}'), json_normalize('[1.50,"a", null]');
 SELECT json_equals('{"a":1,"b":2}','{"b":2,"a":1}'), json_equals('[1,2]','[2,1]');

@@ -50,7 +50,7 @@ gives "$glob" 'ERROR 1064.*'
 gives 'SELECT 1 FROM sqlite_schema' "ERROR 1235.*'sqlite_schema'.*"
 gives 'SELECT missing(1)' 'ERROR 1305.*missing.*'
 gives 'CREATE TABLE bad (a TEXT PRIMARY KEY)' 'ERROR 1170.*'
-gives 'CREATE TABLE bad (p POINT)' 'ERROR 1235.*geometry .POINT.*'
+gives 'CREATE TABLE bad (p POINT)' 'ERROR 1235.*Geometry .POINT.*'
 gives "$literals SET NAMES utf8mb4; $literals SET NAMES utf8mb4 COLLATE utf8mb4_bin; $literals" '1 1 1 1 0 1'
 gives "SET sql_mode = ''; SET sql_mode = DEFAULT, collation_connection = DEFAULT; SELECT @@sql_mode, 'a' = 'A'" \
 	'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION 1'

@@ -65,7 +65,7 @@ static void decimals_are_exact(void **state)
 		assert_true(sign == '+'	  ? decimal_add(&a, &b, &r)
 			    : sign == '-' ? decimal_subtract(&a, &b, &r)
 			    : sign == '*' ? decimal_multiply(&a, &b, &r)
-			    : sign == '/' ? decimal_divide(&a, &b, 4, &r)
+			    : sign == '/' ? decimal_divide(&a, &b, 4, DECIMAL_ROUND, &r)
 					  : decimal_divide_whole(&a, &b, NULL, &r));
 		decimal_text(&r, text);
 		assert_string_equal(text, facts[i].result);

@@ -48,7 +48,7 @@ static int put_decimal(double v, unsigned scale, char *text, size_t size)
 /* MySQL counts six digits of a FLOAT. */
 static size_t put_float(double v, char *text)
 {
-	snprintf(text, NUMBER_TEXT_MAX, "%.5e", v);
+	snprintf(text, NUMBER_TEXT_MAX, "%.5e", (double)(float)v);
 	return number_text(strtod(text, NULL), text);
 }
 

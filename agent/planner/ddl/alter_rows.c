@@ -91,6 +91,12 @@ static void put_new(struct emit *m, const struct my_table *t, const struct my_co
 			put_calculated(m, t, c, rowid);
 		else
 			define_default(m, c);
+	} else if (c->flags & MY_NOT_NULL && my_type_moment(c->type) && !m->lax) {
+		size_t at = m->out->len; /* sql_mode may forbid the zero date */
+		emit_put(m, "0");
+		m->by_row = true;
+		stored_convert(m, at, &(struct typed){.utc = true, .not_null = true}, t, c, 0);
+		m->by_row = false;
 	} else if (c->flags & MY_NOT_NULL) {
 		buf_init(&room, PLAN_SQL_BYTES_MAX);
 		define_literal(m, stored_nothing(&c->type, &room));

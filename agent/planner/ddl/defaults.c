@@ -24,22 +24,24 @@ static void add_collation(struct emit *m, struct ast *x)
 	charset->next = added;
 }
 
+/* Release 0.2.0 accepted the feature, so only mysql_defaults rejects it. */
+static void lack(struct emit *m, const char *feature, const char *name, const char *effect)
+{
+	if (m->c->session->variables->defaults.mysql)
+		emit_fail(m, 1235, "42000", "%s (%s) is not supported", feature, name);
+	else
+		emit_warning(m, 1235, "%s (%s) is not supported: %s", feature, name, effect);
+}
+
 static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
-	bool mysql = m->c->session->variables->defaults.mysql;
-	bool geometry = x->kind == AST_TYPE ? my_type_base(x->word) == MY_GEOMETRY
-					    : x->kind == AST_KEY && x->word == W_SPATIAL;
-
-	if (geometry && mysql)
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'geometry (%s)'",
-			  word_text(x->word));
-	else if (geometry)
-		emit_warning(m, 1235,
-			     "Geometry (%s) is not supported: values are stored as bytes, without "
-			     "an index",
-			     word_text(x->word));
-	if (mysql && !has_collation)
+	if (x->kind == AST_TYPE ? my_type_base(x->word) == MY_GEOMETRY
+				: x->kind == AST_KEY && x->word == W_SPATIAL)
+		lack(m, "Geometry", word_text(x->word),
+		     "values are stored as bytes, without an index");
+	if (x->kind == AST_OPTION && x->word == W_PARSER)
+		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
+	if (m->c->session->variables->defaults.mysql && !has_collation)
 		add_collation(m, x);
 	for (struct ast *child = x->first; child; child = child->next)
 		if (child->kind != AST_CAST)

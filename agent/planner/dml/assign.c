@@ -98,7 +98,9 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 		if (i == UINT32_MAX)
 			return;
 		m->by_row = by_row && !is_spelled(c->table, i);
-		emit_stored(m, a->first->next, c->table, &c->table->columns[i], 0);
+		struct my_column to = c->table->columns[i];
+		to.flags &= c->nullable ? ~(uint32_t)MY_NOT_NULL : ~0u;
+		emit_stored(m, a->first->next, c->table, &to, 0);
 		m->by_row = false;
 		changed_take(m, c, i, at);
 		if (simultaneous)

@@ -11,6 +11,7 @@ struct changed {
 	struct scope_table scope;
 	struct scope_column *columns; /* the scope's, table->columns_n of them */
 	struct slice *values;	      /* by column: what it is set to; .p NULL: it is not */
+	bool nullable; /* a trigger sees the row first, and NOT NULL is checked later */
 };
 
 /* false: no memory. `alias`: by which the statement calls it. */

@@ -104,14 +104,15 @@ static void delete_first(struct emit *m, const struct insert *in, size_t start, 
 	emit_slice(m, insert);
 }
 
-/* An integer primary key numbers a row that has none also without AUTO_INCREMENT, as in SQLite and
- * release 0.1.0. So the statement is written for a table in which that column may be NULL. */
+/* Without mysql_defaults, an integer primary key numbers a row even if it is not AUTO_INCREMENT, as
+ * in SQLite and release 0.1.0. So the statement is written for a table in which that column may be
+ * NULL. */
 static void let_key_number(struct emit *m, struct insert *in)
 {
 	const struct my_table *t = in->table;
 	uint32_t key = define_rowid(t);
 
-	if (key == UINT32_MAX ||
+	if (key == UINT32_MAX || m->c->session->variables->defaults.mysql ||
 	    t->columns[key].flags & (MY_AUTO_INCREMENT | MY_FREE | MY_HAS_DEFAULT) ||
 	    (in->given && in->given[key]))
 		return;
@@ -172,7 +173,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 	if (!emit_ok(m))
 		return;
 	tell_rows(m, &in, rows);
-	bool checks = x->flags & AST_F_IGNORE && t->table.foreigns_n;
+	bool checks = x->flags & AST_F_IGNORE && t->table.foreigns_n &&
+		      (m->stored || m->c->session->variables->foreign_key_checks);
 	in.closes_up = insert_closes_up(m, &in, rows, checks);
 	in.deletes = replace_deletes(m, c, &in);
 	size_t start = m->out->len;

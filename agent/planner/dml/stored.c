@@ -217,15 +217,6 @@ void stored_now(struct emit *m, const struct my_column *column)
 	clock_local(m, at, &now);
 }
 
-static unsigned unwanted_dates(const struct emit *m)
-{
-	const struct variables *v = m->c->session->variables;
-	bool all = plan_has_mode(v, "TRADITIONAL");
-
-	return (all || plan_has_mode(v, "NO_ZERO_DATE") ? STORED_NO_ZERO_DATE : 0) |
-	       (all || plan_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
-}
-
 /* Legacy columns cut fractions of seconds off. */
 static struct my_type stored_as(const struct emit *m, struct my_type t)
 {
@@ -249,10 +240,10 @@ static void put_literal(struct emit *m, struct value in, bool number, const stru
 	if (in.type != VALUE_NULL) {
 		struct my_type type = stored_as(m, column->type);
 		v = stored_value(&type, in, number, &room, &fault);
-		v = stored_wanted(&column->type, v, unwanted_dates(m), &fault);
+		v = stored_wanted(&column->type, v, clock_unwanted(m), &fault);
 	} else if (column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT)) {
 		stored_wrong(&fault, 1048, NULL);
-		v = stored_nothing(&column->type, &room);
+		v = stored_for_null(&column->type, &room);
 	}
 	bool refuses = !m->lax || fault.number == 3140 || (fault.number == 1048 && m->alone);
 	if (fault.cut || (fault.number && !refuses))
@@ -282,50 +273,45 @@ static bool fits(const struct typed *v, const struct my_column *to)
 	       stored_letters_of(a) >= stored_letters_of(b);
 }
 
+/* Writes my_store up to its second argument. */
+static void begin_store(struct emit *m, size_t at, const struct stored_column *to)
+{
+	emit_wrap(m, at, "my_store(", ",");
+	at = m->out->len;
+	stored_column_print(to, m->out);
+	emit_text(m, emit_take(m, at));
+}
+
 void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
 		    const struct my_column *column, uint32_t row)
 {
-	const struct my_collation *c = collation_of(column->type.collation);
-	bool chosen = column->type.base == MY_ENUM || column->type.base == MY_SET;
 	bool shifts = clock_shifts(m, column) && !v->utc;
-	struct buf type;
 
 	if (!emit_ok(m) || column->flags & MY_FREE || (fits(v, column) && !shifts))
 		return;
-	if (is_stamp(m, column) && !v->not_null) {
-		struct typed now = {.utc = shifts};
-		emit_insert(m, at, "ifnull(");
-		emit_put(m, ",");
-		size_t middle = m->out->len;
-		emit_put(m, define_now(column->type));
-		clock_local(m, middle, &now);
-		emit_put(m, ")");
+	if (shifts) { /* the range of TIMESTAMP is in UTC */
+		struct my_column local = {.name = column->name, .type = column->type};
+		local.type.base = MY_DATETIME;
+		stored_convert(m, at, v, t, &local, row);
+		clock_utc(m, at);
 	}
-	buf_init(&type, PLAN_SQL_BYTES_MAX);
-	my_type_print(column->type, &type);
-	buf_printf(&type, "%s%s%s", chosen && c && c->folds ? " ci" : "",
-		   column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT) ? " required"
-										       : "",
-		   !m->lax    ? ""
-		   : m->alone ? " ignore alone"
-			      : " ignore");
-	if (v->param && my_type_whole(column->type) && !column->type.legacy)
-		buf_printf(&type, " even");
-	unsigned unwanted = my_type_moment(column->type) ? unwanted_dates(m) : 0;
-	buf_printf(&type, "%s%s", unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
-		   unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "");
-	if (!stored_as(m, column->type).legacy)
-		buf_printf(&type, " exact");
-	if (chosen || stored_letters_of(&column->type) != STORED_ALL)
-		buf_printf(&type, " collate %u", column->type.collation);
+	if (is_stamp(m, column) && !v->not_null) {
+		emit_wrap(m, at, "ifnull(", ",");
+		emit_printf(m, "%s)", define_now(column->type));
+	}
 	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
 	m->warns |=
 		m->lax ||
 		(column->type.base == MY_DECIMAL &&
 		 (is_long || (v->type.base == MY_DECIMAL && v->type.scale > column->type.scale)));
-	emit_insert(m, at, "my_store(");
-	emit_put(m, ",");
-	emit_text(m, buf_slice(&type));
+	struct stored_column to = {
+		.type = stored_as(m, column->type),
+		.required = column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT),
+		.ignores = m->lax,
+		.alone = m->lax && m->alone,
+		.even = v->param && my_type_whole(column->type) && !column->type.legacy,
+		.unwanted = (uint8_t)(my_type_moment(column->type) ? clock_unwanted(m) : 0)};
+	begin_store(m, at, &to);
 	if (m->stored && !m->lax && !m->locals)
 		emit_put(m, "||iif(my_setting('lax'),' ignore','')");
 	emit_put(m, ",");
@@ -335,9 +321,15 @@ void stored_convert(struct emit *m, size_t at, const struct typed *v, const stru
 		emit_put(m, ",_rowid_*0)");
 	else
 		emit_printf(m, ",%u)", row);
-	if (shifts)
-		clock_store(m, at);
-	buf_done(&type);
+}
+
+void stored_conform(struct emit *m, size_t at, const struct my_table *t,
+		    const struct my_column *column)
+{
+	begin_store(m, at, &(struct stored_column){.type = column->type, .again = true});
+	emit_put(m, ",");
+	emit_text(m, full_name(m, t, column));
+	emit_put(m, ",1)");
 }
 
 /* Is the literal one that an UPDATE refuses or cuts if it finds a row? */
@@ -353,7 +345,7 @@ static bool is_late(struct emit *m, struct value in, bool number, const struct m
 		return column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT);
 	buf_init(&room, ROOM_BYTES_MAX);
 	struct value v = stored_value(&column->type, in, number, &room, &fault);
-	stored_wanted(&column->type, v, unwanted_dates(m), &fault);
+	stored_wanted(&column->type, v, clock_unwanted(m), &fault);
 	buf_done(&room);
 	return fault.number || fault.cut;
 }
@@ -406,11 +398,9 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 				  (int)from->name.n, (const char *)from->name.p);
 	} else if (column->flags & MY_FREE) {
 		put_free(m, x, column);
-	} else if (literal_value(m, x, &column->type, &v, &number) &&
-		   !is_late(m, v, number, column)) {
+	} else if (literal_value(m, x, &column->type, &v, &number) && !clock_moves(m, x) &&
+		   (!shifts || v.type == VALUE_NULL) && !is_late(m, v, number, column)) {
 		put_literal(m, v, number, t, column, row);
-		if (shifts && v.type != VALUE_NULL)
-			clock_store(m, at);
 	} else {
 		struct typed typed = shifts ? operand_raw(m, x) : operand_write(m, x);
 		typed_unkey(m, at, &typed);

@@ -24,5 +24,8 @@ bool stored_lax(const struct emit *m, const struct ast *statement);
 
 /* The current time as the column stores it. */
 void stored_now(struct emit *m, const struct my_column *column);
+/* Converts a value that another protocol may have written to the column. */
+void stored_conform(struct emit *m, size_t at, const struct my_table *t,
+		    const struct my_column *column);
 
 #endif

@@ -165,6 +165,9 @@ static void write_update(struct emit *m, const struct ast *x)
 	m->scope = &scope;
 	m->d->info = INFO_FOUND;
 	bool in_order = ast_find(x, AST_ORDER) && assigned_within(ast_find(x, AST_SET));
+	bool rules = rules_apply(m, &t->table, W_UPDATE);
+	bool triggers = rules_have_triggers(m, &t->table);
+	row.nullable = rules && triggers && !in_order;
 	changed_assign(m, &row, ast_find(x, AST_SET), !in_order);
 	if (!(x->flags & AST_F_IGNORE))
 		check_changed(m, &row);
@@ -176,8 +179,9 @@ static void write_update(struct emit *m, const struct ast *x)
 	if (spelling_checks(&t->table))
 		spelling_row(m, &t->table, row.values, row.scope.name);
 	uint32_t shifted = m->plain ? UINT32_MAX : shift_column(&row, x);
-	bool rules = rules_apply(m, &t->table, W_UPDATE);
-	if (rules && shifted != UINT32_MAX && t->table.columns[shifted].flags & MY_NOW_ON_UPDATE)
+	/* Triggers would fire for both steps, and see a key that no row ever has. */
+	if (shifted != UINT32_MAX &&
+	    (my_type_moment(t->table.columns[shifted].type) ? rules : triggers))
 		shifted = UINT32_MAX;
 	if (shifted != UINT32_MAX)
 		shift_begin(m, &row, shifted, x);

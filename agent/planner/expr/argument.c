@@ -1,6 +1,7 @@
 #include "agent/planner/expr/argument.h"
 
 #include "agent/planner/expr/call.h"
+#include "agent/planner/expr/clock.h"
 #include "common/mysql/number.h"
 #include "agent/planner/context/param.h"
 
@@ -60,6 +61,7 @@ struct typed argument_moment(struct emit *m, const struct ast *x)
 	struct typed t = call_put_value(m, x);
 
 	argument_year(m, at, &t);
+	clock_read(m, at, t);
 	return t;
 }
 

@@ -234,8 +234,13 @@ struct typed call_put_number(struct emit *m, const struct ast *x)
 {
 	size_t at = m->out->len;
 	struct typed t = operand_write(m, x);
+	bool chosen = t.type.base == MY_ENUM || t.type.base == MY_SET;
 
 	typed_as_number(m, at, &t);
+	if (chosen) { /* like any string, it calculates as a double */
+		t = typed_of(MY_DOUBLE);
+		typed_as_number(m, at, &t);
+	}
 	return t;
 }
 
@@ -261,7 +266,8 @@ static uint32_t length_of(int base)
 	case MY_DOUBLE:
 		return 23;
 	case MY_JSON:
-		return my_type(MY_JSON).length;
+	case MY_LONGTEXT:
+		return my_type(base).length;
 	default:
 		return 0;
 	}
@@ -352,9 +358,13 @@ static const char of_bytes[] =
 	"LENGTH LENGTHB OCTET_LENGTH BIT_LENGTH HEX ASCII ORD MD5 SHA SHA1 SHA2 "
 	"CRC32 CRC32C TO_BASE64 AES_ENCRYPT COMPRESS";
 
+/* The string that is searched or changed decides on the collation. */
+static const char of_subject[] =
+	"LOCATE INSTR REPLACE LPAD RPAD INSERT SUBSTRING_INDEX REPEAT REGEXP_REPLACE";
+
 static const char of_dates[] =
 	"DATE YEAR QUARTER MONTH DAY DAYOFMONTH DAYOFYEAR DAYOFWEEK WEEKDAY WEEKOFYEAR WEEK "
-	"YEARWEEK DAYNAME MONTHNAME LAST_DAY TO_DAYS TO_SECONDS DATEDIFF";
+	"YEARWEEK DAYNAME MONTHNAME LAST_DAY TO_DAYS TO_SECONDS DATEDIFF DATE_FORMAT";
 
 /* DATE('now') is NULL for MySQL, and the current date for SQLite. */
 static bool is_now(const struct ast *x)
@@ -377,6 +387,7 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	struct collate_argument *places = emit_memory(m, (size_t)(n + 1) * sizeof *places);
 	unsigned place = 0, many = c->most == MANY ? (unsigned)n : 0;
 	size_t from = m->out->len;
+	bool dated = call_is(x, of_dates);
 	if (!places)
 		return typed_of(MY_UNKNOWN);
 	emit_put(m, c->becomes);
@@ -392,23 +403,27 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		if (t.type.base == MY_JSON && t.column && c->base == MY_JSON &&
 		    c->arguments != AS_JSON && !t.type.legacy)
 			typed_as_json(m, at, &t);
-		if (t.type.base == MY_YEAR && call_is(x, of_dates))
+		if (t.type.base == MY_YEAR && dated)
 			argument_year(m, at, &t);
+		if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
+			emit_wrap(m, at, "my_positive(", ")");
 		call_length_add(&lengths, t);
 		if ((c->arguments == AS_TEXT && t.type.collation == COLLATION_BINARY) ||
 		    (a == x->first && call_is(x, of_bytes)))
 			collate_bytes(m, at, &t);
-		if (t.type.base == MY_TIME && (call_is(x, of_dates) || call_is(x, "DATE_FORMAT")))
+		if (t.type.base == MY_TIME && dated)
 			clock_date(m, at, &t);
-		else if (m->strict && call_is(x, of_dates))
-			clock_sure(m, at, t);
+		else if (dated && (place == 0 || call_is(x, "DATEDIFF")))
+			clock_sure(m, at, t, call_is(x, "DATE"));
+		else if (call_is(x, "HOUR MINUTE"))
+			clock_read(m, at, t);
 		all = typed_common(all, t);
 		if (typed_is_null(texts) && typed_is_text(t))
 			texts = t;
-		if (!call_is(x, "LOCATE INSTR"))
+		if (!call_is(x, of_subject))
 			collate_join(&texts, t);
-		else if (place == call_is(x, "LOCATE") && typed_is_text(t))
-			texts = t; /* the searched string decides */
+		else if (place == call_is(x, "LOCATE"))
+			texts = typed_is_text(t) ? t : collate_text(m);
 		places[place] = (struct collate_argument){at, m->out->len, typed_is_text(t)};
 	}
 	call_many_end(m, many);
@@ -444,6 +459,8 @@ bool call_is(const struct ast *x, const char *names)
 struct typed call_write(struct emit *m, const struct ast *x)
 {
 	static const struct call replaces = {"REPLACE", "my_replace", MY_VARCHAR, AS_TEXT, 3, MANY};
+	static const struct call pretty = {
+		"JSON_PRETTY", "my_json_pretty", MY_LONGTEXT, AS_THEY_ARE, 1, 1};
 	struct typed t = typed_of(MY_UNKNOWN);
 
 	if (x->kind == AST_CAST)
@@ -462,6 +479,8 @@ struct typed call_write(struct emit *m, const struct ast *x)
 	const struct ast *chain = call_many_replaces(m, x);
 	if (chain)
 		return by_table(m, chain, &replaces);
+	if (call_is(x, pretty.name) && ast_count(x) == 1 && !emit_is_legacy(m))
+		return by_table(m, x, &pretty);
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))
 			return by_table(m, x, &calls[i]);

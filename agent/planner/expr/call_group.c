@@ -30,14 +30,9 @@ static struct typed deviation(struct emit *m, const struct ast *x)
 		    : call_is(x, "VAR_SAMP")			 ? "my_var_samp("
 		    : x->text.p[0] == 'S' || x->text.p[0] == 's' ? "my_std("
 								 : "my_variance(");
-	struct typed t = call_put_number(m, x->first);
+	call_put_number(m, x->first);
 	emit_put(m, ")");
-	if (my_type_number(t.type))
-		t.type.scale = (uint8_t)(t.type.scale + operator_more_digits(m));
-	else
-		t.type.scale = MY_SCALE_NONE;
-	t.type.scale = t.type.scale < MY_SCALE_NONE ? t.type.scale : MY_SCALE_NONE;
-	return deviating(t);
+	return deviating(typed_of(MY_DOUBLE));
 }
 
 /* MySQL's quotients have whole groups of so many digits behind the point, more than it shows. */
@@ -65,7 +60,7 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 	emit_put(m, average ? "my_avg(" : "my_sum(");
 	emit_put(m, distinct ? "DISTINCT " : "");
 	size_t at = m->out->len;
-	struct typed a = operand_write(m, x->first);
+	struct typed a = distinct ? emit_value(m, x->first) : operand_write(m, x->first);
 	typed_as_number(m, at, &a);
 	unsigned behind = operator_more_digits(m) + (a.type.base == MY_DECIMAL ? a.type.scale : 0);
 	bool exact = a.type.base == MY_DECIMAL || my_type_whole(a.type);
@@ -116,6 +111,8 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 		typed_as_number(m, begin, &t);
 		emit_wrap(m, begin, "my_key(", after);
 		keyed = true;
+	} else if (typed_is_json(m, t)) {
+		emit_put(m, " COLLATE my_json");
 	} else if (typed_is_text(t)) {
 		emit_put(m, collate_order(t));
 	} else if (t.type.base == MY_TIME) {

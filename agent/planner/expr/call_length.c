@@ -91,6 +91,6 @@ void call_length(struct emit *m, size_t at, const struct ast *x, const struct ca
 	result->type.collation = COLLATION_BINARY;
 	result->coercion = (uint8_t)(LITERAL + 1 - l->bytes);
 	/* CONCAT('a', CHAR(10)) stays SQLite's text: its own tables store what they are given. */
-	if (result->coercion < LITERAL)
+	if (result->coercion < LITERAL || !(l->letters || m->older || emit_is_legacy(m)))
 		emit_wrap(m, at, "CAST(", " AS BLOB)");
 }

@@ -35,6 +35,9 @@ struct typed match_write(struct emit *m, const struct ast *x)
 	bool folds = true, known = true;
 	uint32_t n = 0;
 
+	if (x->flags & AST_F_EXPANSION)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'WITH QUERY EXPANSION'");
 	emit_put(m, "my_match('");
 	size_t mode = m->out->len;
 	emit_put(m, "',");

@@ -182,8 +182,11 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 		return times_round(m, at, t, call_is(x, "ROUND") ? "round" : "truncate", digits);
 	typed_as_number(m, at, &t);
 	emit_insert(m, at, call_is(x, "ROUND") ? "my_round(" : "my_truncate(");
-	rest(m, x->first->next, NULL);
-	if (t.type.base == MY_DECIMAL && (!known || digits > t.type.scale)) {
+	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale)
+		emit_printf(m, ",%u)", t.type.scale); /* a quotient has more digits than it shows */
+	else
+		rest(m, x->first->next, NULL);
+	if (t.type.base == MY_DECIMAL && !known) {
 		t.column = NULL;
 		typed_settle(m, at, &t);
 	}

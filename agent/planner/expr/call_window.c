@@ -4,7 +4,7 @@
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/interval.h"
 
-#define SHARE_DIGITS 10 /* that MariaDB shows of PERCENT_RANK and CUME_DIST */
+#define SHARE_DIGITS 10 /* that MariaDB shows of a percentile */
 
 struct over {
 	const char *name;
@@ -36,7 +36,6 @@ static struct typed call(struct emit *m, const struct ast *x)
 		if (!call_is(x, f->name))
 			continue;
 		struct typed t = typed_of(f->base < 0 ? MY_NULL : (enum my_base)f->base);
-		t.type.scale = f->base == MY_DOUBLE ? SHARE_DIGITS : t.type.scale;
 		emit_put(m, f->name);
 		emit_put(m, "(");
 		for (const struct ast *a = x->first; a; a = a->next, n++) {

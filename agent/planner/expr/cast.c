@@ -94,8 +94,6 @@ static struct typed whole(struct emit *m, size_t at, const struct ast *type, str
 {
 	bool is_unsigned = type->flags & AST_F_UNSIGNED;
 
-	if (my_type_moment(given.type) && t.type.base == MY_DECIMAL)
-		emit_wrap(m, at, "my_truncate(", ",0)");
 	if ((t.type.base == MY_DECIMAL || typed_is_double(given)) && is_unsigned)
 		emit_wrap(m, at, "my_greatest(0,", ")");
 	if (t.type.base == MY_DECIMAL && !is_unsigned && typed_digits(t) > 18)
@@ -179,6 +177,8 @@ struct typed cast_written(struct emit *m, size_t at, struct typed given, const s
 		emit_wrap(m, at, "nullif(my_json_extract(my_json_array(", "),'$[0]'),'null')");
 		return typed_of(MY_JSON);
 	}
+	if (type->word == W_BIGINT || type->word == W_INT)
+		times_to_seconds(m, at, &t);
 	if (bytes || type->word == W_CHAR || type->word == W_VARCHAR || type->word == W_JSON)
 		typed_as_text(m, at, &t);
 	else if (t.digits || t.hex || typed_is_double(t) ||
@@ -187,12 +187,16 @@ struct typed cast_written(struct emit *m, size_t at, struct typed given, const s
 		typed_as_number(m, at, &t);
 	else if (type->word == W_DECIMAL || type->word == W_DOUBLE || type->word == W_FLOAT)
 		typed_unquote(m, at, t);
+	else if (is_number(type->word) || type->word == W_YEAR)
+		typed_unquote_whole(m, at, t);
 	if (bytes)
 		collate_bytes(m, at, &t);
 	if (type->word == W_DATE || type->word == W_DATETIME || type->word == W_TIMESTAMP) {
 		argument_year(m, at, &t);
 		clock_date(m, at, &t);
-		clock_sure(m, at, t);
+		clock_sure(m, at, t, true);
+	} else if (type->word == W_TIME) {
+		clock_read(m, at, t);
 	}
 	m->warns |= typed_is_text(t) || (type->word == W_DECIMAL && !my_type_whole(t.type));
 	switch (type->word) {

@@ -3,8 +3,10 @@
 #include "agent/planner/expr/argument.h"
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/times.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
+#include "common/mysql/stored.h"
 #include "common/mysql/zone.h"
 
 #include <ctype.h>
@@ -61,10 +63,10 @@ void clock_local(struct emit *m, size_t at, struct typed *t)
 
 void clock_utc(struct emit *m, size_t at)
 {
-	emit_insert(m, at, "my_convert_tz(");
+	emit_insert(m, at, "my_shift_tz(");
 	emit_put(m, ",");
 	put_zone(m);
-	emit_put(m, ",'+00:00')");
+	emit_put(m, emit_is_legacy(m) ? ",'+00:00')" : ",'+00:00',1)");
 }
 
 void clock_to_utc(const struct emit *m, struct moment *v)
@@ -83,14 +85,6 @@ void clock_to_utc(const struct emit *m, struct moment *v)
 bool clock_shifts(const struct emit *m, const struct my_column *to)
 {
 	return to->type.base == MY_TIMESTAMP && clock_has_zone(m);
-}
-
-void clock_store(struct emit *m, size_t at)
-{
-	emit_insert(m, at, "my_shift_tz(");
-	emit_put(m, ",");
-	put_zone(m);
-	emit_put(m, ",'+00:00')");
 }
 
 /* The time at which the session's clock stands; 0: it goes. */
@@ -182,14 +176,52 @@ void clock_date(struct emit *m, size_t at, struct typed *t)
 	t->type.scale = scale;
 }
 
-void clock_sure(struct emit *m, size_t at, struct typed t)
+bool clock_moves(const struct emit *m, const struct ast *x)
+{
+	return (x->kind == AST_TEXT || x->kind == AST_MOMENT) && clock_has_zone(m) &&
+	       !emit_is_legacy(m) && moment_without_offset(x->text).n < x->text.n;
+}
+
+void clock_read(struct emit *m, size_t at, struct typed t)
+{
+	if (typed_is_json(m, t))
+		emit_wrap(m, at, "my_json_unquote(", ")");
+	if (!(typed_is_text(t) || t.param) || !clock_has_zone(m) || emit_is_legacy(m))
+		return;
+	emit_insert(m, at, "my_in_zone(");
+	emit_put(m, ",");
+	put_zone(m);
+	emit_put(m, ")");
+}
+
+unsigned clock_unwanted(const struct emit *m)
+{
+	const struct variables *v = m->c->session->variables;
+	bool all = plan_has_mode(v, "TRADITIONAL");
+
+	return (all || plan_has_mode(v, "NO_ZERO_DATE") ? STORED_NO_ZERO_DATE : 0) |
+	       (all || plan_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
+}
+
+static void forbid_zeros(struct emit *m, size_t at, unsigned unwanted)
+{
+	if (!unwanted || emit_is_legacy(m))
+		return;
+	emit_insert(m, at, "my_nonzero(");
+	emit_printf(m, m->strict ? ",%u,1)" : ",%u)", unwanted);
+}
+
+void clock_sure(struct emit *m, size_t at, struct typed t, bool whole)
 {
 	/* A literal in WHERE is only told. */
 	const char *clause = m->scope ? m->scope->clause : NULL;
 	bool tests = clause && strstr(clause, " clause");
 
+	clock_read(m, at, t);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))
 		emit_wrap(m, at, "my_sure_date(", ")");
+	if (typed_is_text(t) || t.param || (whole && t.type.base == MY_TIMESTAMP))
+		forbid_zeros(m, at, clock_unwanted(m) & (whole ? ~0u : STORED_NO_ZERO_DATE));
 }
 
 /* FROM_UNIXTIME(x[, format]) */
@@ -231,7 +263,7 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 	size_t at = m->out->len;
 	struct typed a = operand_raw(m, x->first);
 	clock_date(m, at, &a);
-	clock_sure(m, at, a);
+	clock_sure(m, at, a, false);
 	if (!a.utc && clock_has_zone(m))
 		clock_utc(m, at);
 	/* A TIMESTAMP of zeros is second 0. */
@@ -256,6 +288,7 @@ static struct typed from_text(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = x->first->next;
 	bool known = format->kind == AST_TEXT, date = !known, time = !known;
+	size_t at = m->out->len;
 	struct typed t;
 
 	emit_put(m, "my_str_to_date(");
@@ -271,6 +304,8 @@ static struct typed from_text(struct emit *m, const struct ast *x)
 		time |= clock;
 		date |= !clock && format->text.p[i] != '%';
 	}
+	if (date)
+		forbid_zeros(m, at, clock_unwanted(m));
 	t = typed_of(time && date ? MY_DATETIME : time ? MY_TIME : MY_DATE);
 	if (time && known && memmem(format->text.p, format->text.n, "%f", 2))
 		t.type.scale = 6;
@@ -305,6 +340,7 @@ static struct typed add_time(struct emit *m, const struct ast *x)
 	struct typed t = typed_of(a.type.base == MY_TIME ? MY_TIME : MY_DATETIME);
 	unsigned x_digits = digits_of(x->first, a), y_digits = digits_of(x->first->next, b);
 	t.type.scale = (uint8_t)(x_digits > y_digits ? x_digits : y_digits);
+	times_require_range(m, at, t);
 	if (t.type.scale > 0) {
 		emit_insert(m, at, t.type.base == MY_TIME ? "my_time(" : "my_datetime(");
 		emit_printf(m, ",%u)", t.type.scale);

@@ -19,14 +19,20 @@ void clock_local(struct emit *m, size_t at, struct typed *t);
 void clock_utc(struct emit *m, size_t at);
 struct moment;
 void clock_to_utc(const struct emit *m, struct moment *v);
-/* Does the column keep another time than the session's clock shows? Then clock_store converts the
- * value behind `at`. */
+/* Does the column keep another time than the session's clock shows? */
 bool clock_shifts(const struct emit *m, const struct my_column *to);
-void clock_store(struct emit *m, size_t at);
 /* A TIME becomes today's date with it, for functions of dates. */
 void clock_date(struct emit *m, size_t at, struct typed *t);
-/* Where rows change, a text that is no date is refused, not NULL. */
-void clock_sure(struct emit *m, size_t at, struct typed t);
+/* Prepares a string that is read as a date or time. JSON loses its quotes, and a time with an
+ * offset is converted to the session's zone. */
+void clock_read(struct emit *m, size_t at, struct typed t);
+/* Is it a literal with an offset, which needs clock_read? */
+bool clock_moves(const struct emit *m, const struct ast *x);
+/* The dates that sql_mode forbids: STORED_NO_ZERO_DATE and STORED_NO_ZERO_IN_DATE. */
+unsigned clock_unwanted(const struct emit *m);
+/* clock_read for a function of dates. Strict writes reject a string that is not a date. A forbidden
+ * zero date becomes NULL, and with `whole` so does one with a forbidden zero part. */
+void clock_sure(struct emit *m, size_t at, struct typed t, bool whole);
 bool clock_write(struct emit *m, const struct ast *x, struct typed *ret);
 
 #endif

@@ -307,22 +307,22 @@ static bool by_weights(struct emit *m, const struct ast *call, const struct coll
 {
 	char before[32];
 
-	if (call_is(call, "FIND_IN_SET")) {
+	if (call_is(call, "FIND_IN_SET") ||
+	    (call_is(call, "LOCATE INSTR POSITION") && folds(t.collation))) {
 		snprintf(before, sizeof before, "%d,", my_type_weights(t));
 		emit_insert(m, a[0].begin, before);
 		emit_insert(m, a[0].begin - 1, "_by");
 		return true;
 	}
-	bool lowers = call_is(call, "LOCATE INSTR POSITION");
-	if (lowers ? !folds(t.collation) : !call_is(call, "FIELD STRCMP"))
+	if (!call_is(call, "FIELD STRCMP"))
 		return false;
-	for (unsigned i = 0; i < n && !lowers; i++)
+	for (unsigned i = 0; i < n; i++)
 		if (!a[i].text)
 			return false;
 	snprintf(before, sizeof before, "my_sort_key(%d,", my_type_weights(t));
-	for (unsigned i = lowers ? 2 : n; i-- > 0;) {
+	for (unsigned i = n; i-- > 0;) {
 		emit_insert(m, a[i].end, ")");
-		emit_insert(m, a[i].begin, lowers ? "my_lower(" : before);
+		emit_insert(m, a[i].begin, before);
 	}
 	return true;
 }

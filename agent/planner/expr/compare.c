@@ -1,6 +1,7 @@
 #include "agent/planner/expr/compare.h"
 
 #include "agent/planner/expr/call.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/operator.h"
 #include "agent/planner/expr/parameter.h"
@@ -12,6 +13,7 @@
 #define ROWS_FEW 32  /* … of which each can use an index */
 #define HEIGHT_MAX 4 /* of what may be written twice */
 #define AGAIN_MAX 10000
+#define PAIRS_MAX 250 /* in one OR; SQLite's trees are up to 1000 high */
 
 /* --- the comparisons --- */
 
@@ -60,6 +62,18 @@ static bool is_constant(const struct ast *x)
 	return x->kind == AST_PARAM || (x->height == 0 && x->kind != AST_COLUMN);
 }
 
+/* The type of an operand that will be written later. */
+static struct typed peek(struct emit *m, const struct ast *x)
+{
+	size_t at = m->out->len;
+	struct typed t = operand_raw(m, x);
+
+	if (x->height > HEIGHT_MAX)
+		compare_again(m, at);
+	buf_cut(m->out, at);
+	return t;
+}
+
 /* The row b, for a comparison with a: of columns, mostly. */
 static void row_like(struct emit *m, const struct ast *a, const struct ast *b)
 {
@@ -67,10 +81,7 @@ static void row_like(struct emit *m, const struct ast *a, const struct ast *b)
 
 	emit_put(m, "(");
 	for (; x && y; x = x->next, y = y->next) {
-		size_t at = m->out->len;
-		struct typed with = operand_raw(m, x);
-		buf_cut(m->out, at);
-		compare_side(m, y, with);
+		compare_side(m, y, peek(m, x));
 		emit_put(m, y->next ? "," : "");
 	}
 	emit_put(m, ")");
@@ -158,6 +169,12 @@ static void json_pair(struct emit *m, unsigned word, const struct ast *a, const 
 	emit_put(m, "))");
 }
 
+/* Is a decimal beside it compared as a double, with all digits of a quotient? */
+static bool needs_doubles(struct typed t)
+{
+	return t.type.base > MY_DECIMAL;
+}
+
 void compare_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
 {
 	if (a->kind == AST_ROW && b->kind == AST_ROW) {
@@ -185,8 +202,9 @@ void compare_pair(struct emit *m, unsigned word, const struct ast *a, const stru
 	size_t at = m->out->len;
 	struct typed left = operand_raw(m, a);
 	/* 1/3*3 = 1, but it is not in (1), nor between 1 and 2. */
-	typed_settle(m, at, &left);
-	left.settled = true;
+	left.settled = !needs_doubles(left);
+	if (!left.quotient || !needs_doubles(peek(m, b)))
+		typed_settle(m, at, &left);
 	left.equated = word == S_EQ || word == S_NULL_SAFE;
 	size_t end = m->out->len;
 	emit_put(m, compare_sign(word));
@@ -235,14 +253,22 @@ static struct typed put_first(struct emit *m, const struct ast *x, const struct 
 
 	if (x->kind != AST_PARAM || next->kind != AST_COLUMN)
 		return operand_raw(m, x);
-	struct typed with = operand_raw(m, next);
-	buf_cut(m->out, at);
+	struct typed with = peek(m, next);
 	return parameter_beside(m, at, x, operand_raw(m, x), with);
 }
 
 static unsigned way_bit(struct typed left, struct typed right)
 {
 	return typed_is_null(right) ? 0 : 1u << compare_way(left, right);
+}
+
+/* What the left side is compared with: the first operand that is not NULL, with the collation that
+ * goes before all. */
+static struct typed deciding(struct typed first, struct typed next)
+{
+	if (typed_is_text(first))
+		collate_join(&first, next);
+	return typed_is_null(first) ? next : first;
 }
 
 /* Numbers and dates have several stored forms. Unless the others are constants, which take the form
@@ -289,7 +315,7 @@ static void between(struct emit *m, const struct ast *x, uint8_t way)
 			between(m, x, common);
 		return;
 	}
-	right = typed_is_null(right) ? most : right;
+	right = deciding(right, most);
 	compare_left(m, at, end, left,
 		     all.type.base == left.type.base && all.column == left.column ? right : all,
 		     "between");
@@ -340,7 +366,7 @@ static unsigned in_part(struct emit *m, const struct searched *x, const struct a
 			buf_cut(m->out, begin);
 			continue;
 		}
-		shown = typed_is_null(shown) ? t : shown;
+		shown = deciding(shown, t);
 		n++;
 	}
 	emit_put(m, ")");
@@ -388,10 +414,9 @@ static void in(struct emit *m, const struct ast *x)
 	}
 	emit_put(m, "(");
 	size_t at = m->out->len;
-	bool pairs = x->first->height <= HEIGHT_MAX &&
-		     needs_pairs(x->first, operand_raw(m, x->first), list->first);
-	buf_cut(m->out, at);
-	if (pairs) {
+	struct typed t = x->first->height <= HEIGHT_MAX ? peek(m, x->first) : typed_of(MY_UNKNOWN);
+	if (needs_pairs(x->first, t, list->first) ||
+	    (typed_is_json(m, t) && ast_count(list) <= PAIRS_MAX)) {
 		for (const struct ast *one = list->first; one; one = one->next) {
 			compare_pair(m, S_EQ, x->first, one);
 			emit_put(m, one->next ? " OR " : "))");

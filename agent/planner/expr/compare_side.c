@@ -172,10 +172,19 @@ static bool yields(struct typed bytes, struct typed text)
 	       text.coercion < 4;
 }
 
+/* Beside a numeric column, a date is a number such as 20240229. */
+static bool counts(struct typed t, struct typed with)
+{
+	return my_type_moment(t.type) && with.column && my_type_number(with.type) &&
+	       with.type.base != MY_YEAR;
+}
+
 unsigned compare_way(struct typed a, struct typed b)
 {
 	enum way x = way_alone(a), y = way_alone(b);
 
+	if (counts(a, b) || counts(b, a))
+		return AS_DOUBLES;
 	if (typed_is_null(a) || typed_is_null(b))
 		return AS_THEY_ARE;
 	if (a.way || b.way)
@@ -205,10 +214,12 @@ uint8_t compare_common_way(unsigned ways)
 
 /* --- literals, converted while the statement is written --- */
 
-/* The form of a column's dates and times: "d" for DATE, "t" for TIME, "s" for both. */
+/* The form that values get beside `t`: "d" for a DATE column, "t" for a TIME, else "s". */
 static char form_of(struct typed t)
 {
-	return t.type.base == MY_DATE ? 'd' : t.type.base == MY_TIME ? 't' : 's';
+	return t.type.base == MY_TIME				    ? 't'
+	       : t.type.base == MY_DATE && compare_holds_moments(t) ? 'd'
+								    : 's';
 }
 
 static bool literal_moment(struct emit *m, const struct ast *x, struct typed with)
@@ -295,7 +306,7 @@ static bool literal(struct emit *m, const struct ast *x, struct typed with)
 		literal_number(m, x->text);
 		return true;
 	case AS_MOMENTS:
-		return !(m->stored && with.utc) && literal_moment(m, x, with);
+		return !(m->stored && with.utc) && !clock_moves(m, x) && literal_moment(m, x, with);
 	case AS_BYTES:
 		if (x->kind == AST_TEXT)
 			emit_blob(m, x->text);
@@ -336,26 +347,39 @@ bool compare_holds_moments(struct typed t)
 /* Of two columns, the other one gets the form of that which holds more. */
 bool compare_holds_more(struct typed t, struct typed with)
 {
+	if (t.utc != with.utc) /* the other one is converted in any case */
+		return t.utc;
 	return t.type.base == MY_DATE || with.type.base == MY_DATE
 		       ? t.type.base != MY_DATE || with.type.base == MY_DATE
 		       : t.type.scale >= with.type.scale;
+}
+
+/* Beside a date, a TIME is one of today. But a TIME column takes the time of a literal. */
+static bool needs_date(struct typed t, struct typed with)
+{
+	return t.type.base == MY_TIME && my_type_moment(with.type) && with.type.base != MY_TIME &&
+	       !(t.column && with.literal);
 }
 
 static struct around as_moment(struct typed t, struct typed with)
 {
 	struct around a = {.before = "", .utc = with.utc && !t.utc};
 
+	if (needs_date(t, with))
+		t = typed_of(MY_DATETIME);
+	else if (needs_date(with, t))
+		with = typed_of(MY_DATETIME);
+
 	if (compare_holds_moments(t) && !a.utc &&
 	    (!compare_holds_moments(with) || compare_holds_more(t, with)))
 		return a;
 	a.before = "my_fit(";
-	/* A date beside a date with a time is its midnight. */
-	bool less = !t.column && t.type.base == MY_DATE && with.type.base != MY_DATE;
 	struct typed form =
-		my_type_moment(with.type) && (with.column || !my_type_moment(t.type) || less) ? with
-											      : t;
+		compare_holds_moments(with) || with.type.base == MY_TIME || !my_type_moment(t.type)
+			? with
+			: t;
 	snprintf(a.after, sizeof a.after, ",'%c',%u)", form_of(form),
-		 form.column && form.plain ? (unsigned)form.type.scale : 0);
+		 compare_holds_moments(form) ? (unsigned)form.type.scale : 0);
 	return a;
 }
 
@@ -484,6 +508,10 @@ bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed wit
 		typed_unquote(m, at, t);
 	if (m->strict && typed_is_text(t) && with.keyed && with.type.length <= 30)
 		put_sure(m, at);
+	if (my_type_moment(with.type))
+		clock_read(m, at, t);
+	if (needs_date(t, with))
+		clock_date(m, at, &t);
 	if (a.utc)
 		clock_utc(m, at);
 	if (a.before[0])
@@ -499,10 +527,23 @@ void compare_with_any(struct emit *m, size_t at, struct typed *t)
 	compare_convert(m, at, *t, *t);
 }
 
-/* ENUM and SET are numbers beside a number. */
+/* Does it become a number first? ENUM and SET do beside any number. */
 static bool has_places(struct typed t, struct typed with)
 {
-	return (t.type.base == MY_ENUM || t.type.base == MY_SET) && my_type_number(with.type);
+	return ((t.type.base == MY_ENUM || t.type.base == MY_SET) && my_type_number(with.type)) ||
+	       counts(t, with);
+}
+
+static void put_place(struct emit *m, size_t at, struct typed *t)
+{
+	bool moment = my_type_moment(t->type);
+
+	clock_local(m, at, t);
+	typed_as_number(m, at, t);
+	if (!moment)
+		return;
+	*t = typed_of(MY_DOUBLE);
+	typed_as_number(m, at, t);
 }
 
 struct typed compare_side(struct emit *m, const struct ast *x, struct typed with)
@@ -530,7 +571,7 @@ struct typed compare_side(struct emit *m, const struct ast *x, struct typed with
 	if (with.settled)
 		typed_settle(m, at, &t);
 	if (has_places(t, with))
-		typed_as_number(m, at, &t);
+		put_place(m, at, &t);
 	compare_convert(m, at, t, with);
 	return t;
 }
@@ -546,8 +587,7 @@ static bool orders_times(struct typed a, struct typed b, const char *operation)
 {
 	bool a_time = a.type.base == MY_TIME, b_time = b.type.base == MY_TIME;
 
-	return orders(operation) && (a_time || b_time) && (a_time || !my_type_moment(a.type)) &&
-	       (b_time || !my_type_moment(b.type));
+	return orders(operation) && (a_time || b_time) && !needs_date(a, b) && !needs_date(b, a);
 }
 
 bool compare_converts(const struct emit *m, struct typed left, struct typed right)
@@ -576,7 +616,7 @@ void compare_left(struct emit *m, size_t at, size_t end, struct typed left, stru
 	emit_turn(m, at, end);
 	at += behind;
 	if (has_places(left, right))
-		typed_as_number(m, at, &left);
+		put_place(m, at, &left);
 	compare_convert(m, at, left, right);
 	emit_turn(m, at - behind, at);
 }

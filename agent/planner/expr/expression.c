@@ -170,10 +170,14 @@ static struct typed moment(struct emit *m, const struct ast *x)
 			  : base == MY_TIME ? "TIME"
 					    : "DATETIME",
 			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
-	t.type.scale = point ? (uint8_t)(x->text.p + x->text.n - point - 1) : 0;
+	t.type.scale =
+		point ? (uint8_t)(x->text.p + moment_without_offset(x->text).n - point - 1) : 0;
 	t.type.scale = t.type.scale < 6 ? t.type.scale : 6;
 	emit_put(m, base == MY_DATE ? "my_date(" : base == MY_TIME ? "my_time(" : "my_datetime(");
+	size_t at = m->out->len;
 	emit_text(m, x->text);
+	if (clock_moves(m, x))
+		clock_read(m, at, typed_of(MY_VARCHAR));
 	if (base != MY_DATE)
 		emit_printf(m, ",%u", t.type.scale);
 	emit_put(m, ")");
@@ -553,7 +557,8 @@ void emit_truth(struct emit *m, const struct ast *x)
 	if (t.hex || t.digits || t.type.base == MY_TIME || t.type.base == MY_ENUM ||
 	    t.type.base == MY_SET || t.type.base == MY_JSON || (m->strict && typed_is_text(t)))
 		typed_as_number(m, at, &t);
-	else if (typed_is_large(t)) /* bytes are false */
+	else if (typed_is_large(t) ||
+		 (t.type.base == MY_DECIMAL && typed_is_long(t))) /* bytes are false */
 		emit_wrap(m, at, "(", "<>0)");
 }
 

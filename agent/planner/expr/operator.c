@@ -171,13 +171,24 @@ static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typ
 	return digits <= SCALE_MAX ? digits : t.type.scale > 36 ? t.type.scale : 36;
 }
 
+/* A decimal becomes a signed integer. */
+static struct typed put_bits(struct emit *m, const struct ast *x)
+{
+	size_t at = m->out->len;
+	struct typed t = call_put_number(m, x);
+
+	if (t.type.base == MY_DECIMAL && !t.type.is_unsigned && typed_digits(t) > 18)
+		emit_wrap(m, at, "my_signed(my_least(9223372036854775807,", "))");
+	return t;
+}
+
 static struct typed arithmetic(struct emit *m, const struct ast *x, const struct operation *o)
 {
 	emit_put(m, o->function);
-	struct typed a = call_put_number(m, x->first);
+	struct typed a = (o->bits ? put_bits : call_put_number)(m, x->first);
 	emit_put(m, ",");
 	size_t at = m->out->len;
-	struct typed b = call_put_number(m, x->first->next);
+	struct typed b = (o->bits ? put_bits : call_put_number)(m, x->first->next);
 	if (x->word == S_SLASH || x->word == W_DIV || x->word == W_MOD)
 		watch_zero(m, at);
 	struct typed t = calculated(m, x->word, a, b);

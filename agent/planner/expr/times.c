@@ -18,8 +18,9 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 
 	emit_put(m, back ? "my_date_sub(" : "my_date_add(");
 	size_t at = m->out->len;
-	struct typed from = argument_moment(m, x);
-	clock_sure(m, at, from);
+	struct typed from = call_put_value(m, x);
+	argument_year(m, at, &from);
+	clock_sure(m, at, from, false);
 	if (typed_is_text(from)) /* only a TIME is one: '10:11:12' is a day in 2010 */
 		emit_wrap(m, at, "my_as_date(", ")");
 	emit_put(m, ",");
@@ -27,7 +28,8 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 	struct typed n = argument_amount(m, by);
 	if (strchr(word_text((enum word)unit), '_')) /* 1.50 MINUTE_SECOND has 50 seconds */
 		typed_as_text(m, at, &n);
-	emit_printf(m, ",'%s')", word_text((enum word)unit));
+	emit_printf(m, m->strict && !emit_is_legacy(m) ? ",'%s',1)" : ",'%s')",
+		    word_text((enum word)unit));
 
 	struct typed t = typed_shifted(from, unit);
 	int digits = unit == W_SECOND ? argument_digits(by, n, false) : 0;
@@ -46,6 +48,18 @@ struct typed times_round(struct emit *m, size_t at, struct typed t, const char *
 	emit_insert(m, at, "my_round_moment(");
 	emit_printf(m, ",'%s',%u)", how, r.type.scale);
 	return r;
+}
+
+void times_require_range(struct emit *m, size_t at, struct typed t)
+{
+	if (t.type.base == MY_TIME && m->strict && !emit_is_legacy(m))
+		emit_wrap(m, at, "my_uncut(", ")");
+}
+
+void times_to_seconds(struct emit *m, size_t at, struct typed *t)
+{
+	if (my_type_moment(t->type) && t->type.scale)
+		*t = times_round(m, at, *t, "round", 0);
 }
 
 bool times_write(struct emit *m, const struct ast *x, struct typed *ret)
@@ -85,13 +99,15 @@ bool times_write(struct emit *m, const struct ast *x, struct typed *ret)
 			digits = more_digits(digits, argument_digits(a, t, *kind == 'm'));
 		if (a == x->first && all[i].base == MY_DATETIME)
 			clock_date(m, at, &t);
-		if (a == x->first && call_is(x, "TIMESTAMP"))
-			clock_sure(m, at, t);
+		if (a == x->first && call_is(x, "TIMESTAMP") && t.type.base != MY_JSON)
+			clock_sure(m, at, t, true);
 		emit_put(m, a->next ? "," : ")");
 	}
 	*ret = typed_of(all[i].base);
 	if (all[i].base == MY_BIGINT && digits)
 		emit_wrap(m, start, "my_truncate(", ",0)");
+	if (!call_is(x, "TIME"))
+		times_require_range(m, start, *ret);
 	argument_show_digits(m, start, ret, digits);
 	return true;
 }

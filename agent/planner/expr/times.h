@@ -12,5 +12,9 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 /* Rounds the time that was written from `at` on. `how`: round, truncate, ceil, floor. */
 struct typed times_round(struct emit *m, size_t at, struct typed t, const char *how,
 			 int64_t digits);
+/* A strict write rejects a computed TIME that is out of range, where a query cuts it. */
+void times_require_range(struct emit *m, size_t at, struct typed t);
+/* Rounds a date or time that becomes an integer. Other values stay as they are. */
+void times_to_seconds(struct emit *m, size_t at, struct typed *t);
 
 #endif

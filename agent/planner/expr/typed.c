@@ -3,6 +3,7 @@
 #include "agent/planner/expr/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>
@@ -300,6 +301,12 @@ void typed_unquote(struct emit *m, size_t at, struct typed t)
 		emit_wrap(m, at, "my_json_number(", ")");
 }
 
+void typed_unquote_whole(struct emit *m, size_t at, struct typed t)
+{
+	if (typed_is_json(m, t))
+		emit_wrap(m, at, "my_json_number(", ",1)");
+}
+
 #define KEY_BEFORE "CAST("
 #define KEY_AFTER " AS TEXT) COLLATE my2_decimal"
 
@@ -472,9 +479,11 @@ void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct m
 		    (column->base == MY_DOUBLE || column->base == MY_DECIMAL))) {
 		typed_as_number(m, at, t);
 	} else if (my_type_moment(t->type) && my_type_number(*column) && column->base != MY_YEAR) {
+		if (my_type_whole(*column))
+			times_to_seconds(m, at, t);
 		typed_as_number(m, at, t);
-		if (t->type.base == MY_DECIMAL && my_type_whole(*column))
-			emit_wrap(m, at, "my_truncate(", ",0)");
+	} else if (typed_is_json(m, *t) && my_type_number(*column)) {
+		(my_type_whole(*column) ? typed_unquote_whole : typed_unquote)(m, at, *t);
 	} else if (typed_is_double(*t) && my_type_whole(*column)) {
 		/* Of a double, halves go to the even number. */
 		emit_wrap(m, at,
@@ -482,6 +491,7 @@ void typed_for_column(struct emit *m, size_t at, struct typed *t, const struct m
 			  "))");
 		t->column = NULL;
 	} else if (date) {
+		clock_read(m, at, *t);
 		clock_date(m, at, t);
 	} else if (t->type.base == MY_DATE && column->base == MY_TIME) {
 		emit_wrap(m, at, "my_time(", ")");

@@ -75,6 +75,8 @@ bool typed_is_large(struct typed t);
 struct typed typed_shifted(struct typed t, unsigned unit);
 /* What a JSON function has returned is 5 for "5" and 1 for true, where a number belongs. */
 void typed_unquote(struct emit *m, size_t at, struct typed t);
+/* The same where an integer belongs. */
+void typed_unquote_whole(struct emit *m, size_t at, struct typed t);
 /* Makes the stored value of a decimal column a string that sorts, if it is not always a number.
  * Returns typed.keyed. */
 bool typed_key(struct emit *m, size_t at, struct my_type type);

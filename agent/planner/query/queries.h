@@ -11,6 +11,8 @@ struct wish {
 	/* A UNION's columns have the same type in all its parts. NULL: the query's own. */
 	const struct my_type *types;
 	uint32_t types_n;
+	const struct plan_column *first; /* in a recursive query: the first part's columns */
+	uint32_t first_n;
 	bool compared; /* a UNION, EXCEPT or INTERSECT looks for equal rows */
 	/* MySQL makes one query of it and the one around it, which then sees all digits. */
 	bool merged;

@@ -217,6 +217,23 @@ static bool is_key(const struct select *s, struct slice name)
 	return false;
 }
 
+/* The later rows of a recursive query get the types of the first. Strings may still grow. */
+static void narrow(struct emit *m, size_t at, struct typed *t, struct my_type to)
+{
+	if (m->plain || m->older)
+		return;
+	if ((to.base == MY_DECIMAL || my_type_whole(to)) && t->type.base >= MY_DECIMAL &&
+	    t->type.base <= MY_DOUBLE && t->type.scale > to.scale) {
+		emit_insert(m, at, my_type_whole(to) ? "my_signed(" : "my_as_decimal(");
+		emit_printf(m, my_type_whole(to) ? ")" : ",%d,%u)", DIGITS_MAX, to.scale);
+	} else if (to.base == MY_DATE && t->type.base == MY_DATETIME) {
+		emit_wrap(m, at, "my_date(", ")");
+	} else {
+		return;
+	}
+	*t = (struct typed){.type = to, .coercion = t->coercion};
+}
+
 static void write_item(struct select *s, const struct ast *x, struct slice name)
 {
 	struct emit *m = s->m;
@@ -227,7 +244,9 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 		s->scope.grouped = NULL;
 	struct typed t = operand_write(m, x);
 	bool quotient = s->wish->merged && t.quotient;
-	if (!quotient)
+	if (t.quotient && s->n < s->wish->types_n && s->wish->types[s->n].base == MY_DECIMAL)
+		t.type.scale = s->wish->types[s->n].scale;
+	if (!quotient && !(t.quotient && becomes_double(s, t.type)))
 		typed_settle(m, at, &t);
 	s->scope.grouped = grouped;
 
@@ -238,9 +257,16 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 			emit_wrap(m, at, "my_concat(", ")");
 	}
 	if (becomes_double(s, t.type)) {
+		struct my_type all = s->wish->types[s->n];
 		emit_wrap(m, at, typed_is_single(t) ? "my_single(" : "my_double(", ")");
-		t.plain = false;
+		if (all.scale < MY_SCALE_NONE) {
+			emit_insert(m, at, "my_round(");
+			emit_printf(m, ",%u)", all.scale);
+		}
+		t.plain = t.quotient = false;
 	}
+	if (s->n < s->wish->first_n)
+		narrow(m, at, &t, s->wish->first[s->n].type);
 	if (s->wish->compared && t.type.base == MY_FLOAT && t.plain) {
 		emit_wrap(m, at, "my_single(", ")");
 		t.plain = false;
@@ -454,9 +480,12 @@ static void write_rest(struct select *s)
 		return;
 	const struct ast *order = sort_wanted(s->x);
 	/* The groups are sorted afterwards, so that the key's index still makes them. */
-	if (!order && s->by_texts && (s->x == s->m->statement || ast_find(s->x, AST_LIMIT)))
+	bool shows_order = s->x == s->m->statement || ast_find(s->x, AST_LIMIT);
+	if (!order && s->by_texts && shows_order)
 		order = ast_find(s->x, AST_GROUP);
 	sort_order(s, order);
+	if (!order && shows_order && !select_is_grouped(s->x))
+		sort_by_relevance(s, ast_find(s->x, AST_WHERE));
 	if (!first_ends_order(s->m, &s->first) && !s->wish->unlimited)
 		sort_limit(s->m, ast_find(s->x, AST_LIMIT));
 }

@@ -70,6 +70,8 @@ const struct ast *sort_meant(struct select *s, const struct ast *x, const char *
 const struct ast *sort_wanted(const struct ast *select);
 void sort_group(struct select *s, const struct ast *group);
 void sort_order(struct select *s, const struct ast *order);
+/* Writes the ORDER BY that a full-text search in WHERE implies, if there is one. */
+void sort_by_relevance(struct select *s, const struct ast *where);
 void sort_limit(struct emit *m, const struct ast *limit);
 /* FETCH FIRST n ROWS WITH TIES: behind the items come two more, by which sort_ties then takes the
  * rows out of the query that has been written from `at` on. */

@@ -160,6 +160,29 @@ void sort_order(struct select *s, const struct ast *order)
 	list(s, order, "order clause", true);
 }
 
+static const struct ast *required_match(const struct ast *x)
+{
+	if (x->kind != AST_OP || x->word != W_AND)
+		return x->kind == AST_MATCH ? x : NULL;
+	for (x = x->first; x; x = x->next) {
+		const struct ast *match = required_match(x);
+		if (match)
+			return match;
+	}
+	return NULL;
+}
+
+void sort_by_relevance(struct select *s, const struct ast *where)
+{
+	const struct ast *match = where ? required_match(where->first) : NULL;
+
+	if (!match)
+		return;
+	emit_put(s->m, " ORDER BY ");
+	emit_value(s->m, match);
+	emit_put(s->m, " DESC");
+}
+
 static void limit_value(struct emit *m, const struct ast *x)
 {
 	/* 18446744073709551615 stands for all. */

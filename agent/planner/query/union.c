@@ -41,9 +41,9 @@ static struct typed as_string(const struct plan_column *c)
 
 bool union_widens(struct my_type part, struct my_type all)
 {
-	return all.base == MY_DOUBLE && (part.base == MY_FLOAT || part.base == MY_DECIMAL ||
-					 typed_is_long((struct typed){.type = part}) ||
-					 (part.base == MY_BIGINT && part.is_unsigned));
+	return all.base == MY_DOUBLE &&
+	       (part.base == MY_FLOAT || part.base == MY_DECIMAL || part.base == MY_BIGINT ||
+		typed_is_long((struct typed){.type = part}));
 }
 
 /* A number of unknown type may be long, whatever the other part has. */
@@ -94,10 +94,11 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		all->columns[i].coercible &= part->columns[i].coercible;
 		converts |= union_widens(a, all->columns[i].type) ||
 			    union_widens(b, all->columns[i].type);
-		bool moments = a.base == b.base && my_type_moment(a) && a.scale != b.scale;
-		converts |= moments || (a.base != b.base && a.base > MY_NULL && b.base > MY_NULL &&
-					!(my_type_number(a) && my_type_number(b)) &&
-					!(my_type_text(a) && my_type_text(b)));
+		bool scales = a.base == b.base && a.scale != b.scale &&
+			      (my_type_moment(a) || a.base == MY_DECIMAL);
+		converts |= scales || (a.base != b.base && a.base > MY_NULL && b.base > MY_NULL &&
+				       !(my_type_number(a) && my_type_number(b)) &&
+				       !(my_type_text(a) && my_type_text(b)));
 	}
 	return converts;
 }
@@ -269,6 +270,10 @@ static bool write_parts(struct emit *m, const struct ast *x, const struct wish *
 		struct plan_columns part = {0};
 		if (b->kind != AST_BRANCH)
 			continue;
+		if (cte && cte->recursive && queries_uses(b, cte->name)) {
+			same.first = all->columns;
+			same.first_n = all->n;
+		}
 		if (b->flags & AST_F_ALL && b->word != W_UNION) {
 			write_all(m, b, at, all, &part);
 		} else {

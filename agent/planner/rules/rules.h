@@ -41,6 +41,8 @@ void rules_put_settings(struct emit *m);
 
 /* Has the table rules for this event, W_INSERT or W_UPDATE? */
 bool rules_apply(struct emit *m, const struct my_table *t, enum word event);
+/* Has a MySQL client created an UPDATE trigger on it? */
+bool rules_have_triggers(struct emit *m, const struct my_table *t);
 /* Turns the rows from `at` on, which have the statement's columns, into a query of all columns. */
 void rules_insert(struct emit *m, const struct insert *in, size_t at);
 /* Writes what follows SET. */

@@ -39,6 +39,18 @@ static bool read_before(struct program *p, const struct catalog_trigger *stored,
 	       ret->time == W_BEFORE && ret->event == event;
 }
 
+bool rules_have_triggers(struct emit *m, const struct my_table *t)
+{
+	const struct catalog *c = m->fires;
+	struct trigger trigger;
+
+	for (uint32_t i = 0; c && i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].table, t->name) &&
+		    trigger_read(m, &c->triggers[i], &trigger) && trigger.event == W_UPDATE)
+			return true;
+	return false;
+}
+
 static void generate(struct program *p)
 {
 	const struct my_table *t = p->row.table;
@@ -52,7 +64,33 @@ static void generate(struct program *p)
 	}
 }
 
-/* Runs all BEFORE triggers, or none and returns false. */
+/* A row that stays as it was keeps its time. */
+static void touch(struct program *p, uint32_t column)
+{
+	const struct my_table *t = p->row.table;
+	struct emit *m = p->m;
+	size_t at = m->out->len;
+
+	emit_put(m, "CASE");
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!p->row.values[i].p)
+			continue;
+		emit_put(m, " WHEN ");
+		emit_slice(m, p->row.values[i]);
+		emit_put(m, " COLLATE BINARY IS NOT ");
+		emit_slice(m, p->old.columns[i].as);
+		emit_put(m, " THEN 1");
+	}
+
+	emit_wrap(m, at, "iif(", " WHEN 1 THEN 0 END,");
+	stored_now(m, &t->columns[column]);
+	emit_put(m, ",");
+	emit_slice(m, p->old.columns[column].as);
+	emit_put(m, ")");
+	program_set(p, column, at);
+}
+
+/* Sets the ON UPDATE columns and runs all BEFORE triggers, or does neither and returns false. */
 static bool run_triggers(struct program *p, enum word event)
 {
 	const struct catalog *c = p->m->fires;
@@ -62,6 +100,9 @@ static bool run_triggers(struct program *p, enum word event)
 		if (!is_replaceable(p->m, p->row.table, &c->triggers[i], event) &&
 		    read_before(p, &c->triggers[i], event, &trigger))
 			return false;
+	for (uint32_t i = 0; event == W_UPDATE && i < p->row.table->columns_n; i++)
+		if (p->row.table->columns[i].flags & MY_NOW_ON_UPDATE && !p->row.values[i].p)
+			touch(p, i);
 	for (uint32_t i = c->triggers_n; i-- > 0;) {
 		if (!read_before(p, &c->triggers[i], event, &trigger))
 			continue;
@@ -190,32 +231,6 @@ void rules_insert(struct emit *m, const struct insert *in, size_t at)
 	emit_turn(m, items, middle);
 }
 
-/* A row that stays as it was keeps its time. */
-static void touch(struct program *p, uint32_t column)
-{
-	const struct my_table *t = p->row.table;
-	struct emit *m = p->m;
-	size_t at = m->out->len;
-
-	emit_put(m, "CASE");
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (!p->row.values[i].p)
-			continue;
-		emit_put(m, " WHEN ");
-		emit_slice(m, p->row.values[i]);
-		emit_put(m, " COLLATE BINARY IS NOT ");
-		emit_slice(m, p->old.columns[i].as);
-		emit_put(m, " THEN 1");
-	}
-
-	emit_wrap(m, at, "iif(", " WHEN 1 THEN 0 END,");
-	stored_now(m, &t->columns[column]);
-	emit_put(m, ",");
-	emit_slice(m, p->old.columns[column].as);
-	emit_put(m, ")");
-	program_set(p, column, at);
-}
-
 void rules_update(struct emit *m, const struct changed *c)
 {
 	const struct my_table *t = c->table;
@@ -243,12 +258,7 @@ void rules_update(struct emit *m, const struct changed *c)
 	bool skips =
 		m->statement->flags & AST_F_IGNORE && rules_next_check(t, &(uint32_t){0}, &first);
 	bool whole = !skips && run_triggers(&p, W_UPDATE);
-	for (uint32_t i = 0; whole && i < t->columns_n; i++) {
-		sets[i] = p.row.values[i].p && m->lax;
-		if (t->columns[i].flags & MY_NOW_ON_UPDATE && !p.row.values[i].p)
-			touch(&p, i);
-	}
-
+	memset(sets, c->nullable, t->columns_n);
 	require(&p, sets);
 	generate(&p);
 	if (whole)

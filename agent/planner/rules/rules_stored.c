@@ -70,6 +70,22 @@ void rules_put_uncorrected(struct emit *m, const struct my_table *t)
 	put_mark(m, t, ",0) IS NULL");
 }
 
+/* Rules see values as they will be stored; the store converts the row itself only afterwards
+ * (agent/store/define/conform.h). */
+static void conform(struct program *p)
+{
+	const struct my_table *t = p->row.table;
+
+	for (uint32_t i = 0; i < t->columns_n && p->m->stored; i++) {
+		size_t at = p->m->out->len;
+		if (p->row.values[i].p || t->columns[i].type.legacy)
+			continue;
+		emit_slice(p->m, p->row.columns[i].as);
+		stored_conform(p->m, at, t, &t->columns[i]);
+		p->row.columns[i].as = emit_take(p->m, at);
+	}
+}
+
 /* Assigns the columns that have values, and then the generated ones. */
 static void put_update(struct emit *m, const struct my_table *t, const struct slice *values)
 {
@@ -80,6 +96,7 @@ static void put_update(struct emit *m, const struct my_table *t, const struct sl
 	for (uint32_t i = 0; values && i < t->columns_n; i++)
 		if (values[i].p)
 			row.row.columns[i].as = row.row.values[i] = values[i];
+	conform(&row);
 	rules_expand(&row);
 	for (uint32_t i = 0; i < t->columns_n && !t->legacy; i++)
 		if (t->columns[i].flags & GENERATED)
@@ -118,6 +135,7 @@ static void put_checks(struct program *p)
 	struct emit *m = p->m;
 	struct my_check c;
 
+	conform(p);
 	rules_expand(p);
 	for (uint32_t i = 0; rules_next_check(p->row.table, &i, &c);) {
 		size_t at = m->out->len;

@@ -366,6 +366,7 @@ static void print_literal(struct printing *p, const struct ast *x)
 	case AST_INTRODUCED:
 		put(p, "_");
 		put_lower(p, x->text);
+		put(p, x->first->kind == AST_TEXT ? "" : " ");
 		print_literal(p, x->first);
 		break;
 	case AST_MOMENT:

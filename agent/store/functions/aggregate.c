@@ -25,6 +25,8 @@ struct sum {
 	int more_digits;
 	struct decimal more; /* of values, and of the total, that have more digits */
 	double real_total;
+	double lost; /* by rounding real_total; it counts once rows leave a window */
+	bool slides;
 	double mean, squares; /* Welford's, for the variance */
 };
 
@@ -42,6 +44,20 @@ static struct decimal total_of(const struct sum *s)
 	return high;
 }
 
+static void add_real(struct sum *s, double v)
+{
+	double total = s->real_total + v;
+
+	s->lost += fabs(s->real_total) >= fabs(v) ? s->real_total - total + v
+						  : v - total + s->real_total;
+	s->real_total = total;
+}
+
+static double real_total_of(const struct sum *s)
+{
+	return s->slides ? s->real_total + s->lost : s->real_total;
+}
+
 static void count_real(struct sum *s, double v)
 {
 	struct decimal d = total_of(s);
@@ -49,7 +65,7 @@ static void count_real(struct sum *s, double v)
 	if (!s->real)
 		s->real_total = decimal_double(&d);
 	s->real = true;
-	s->real_total += v;
+	add_real(s, v);
 }
 
 /* Finds how many digits a real has behind its point; the sum gets as many. */
@@ -134,8 +150,9 @@ static void sum_inverse(sqlite3_context *c, int n, sqlite3_value **values)
 	s->n--;
 	s->mean = s->n ? (mean * (double)(s->n + 1) - v) / (double)s->n : 0;
 	s->squares = s->n ? s->squares - (v - mean) * (v - s->mean) : 0;
+	s->slides = true;
 	if (s->real)
-		s->real_total -= v;
+		add_real(s, -v);
 	else if (count_exact(s, values[0], true))
 		return;
 	else if (sqlite3_value_type(values[0]) == SQLITE_INTEGER)
@@ -159,7 +176,7 @@ static void sum_final(sqlite3_context *c)
 		return;
 	struct decimal d = total_of(s);
 	if (s->real)
-		result_double(c, s->real_total);
+		result_double(c, real_total_of(s));
 	else
 		result_decimal(c, &d, scale_of(s));
 }
@@ -175,11 +192,10 @@ static void average_final(sqlite3_context *c)
 	/* The planner's number of digits is where a quotient is cut. */
 	bool cuts = sqlite3_user_data(c) && s->more_digits < DECIMAL_SCALE_MAX;
 	scale = cuts ? (unsigned)s->more_digits : scale;
-	if (!s->real && decimal_divide(&d, &n, cuts ? scale + 9 : scale, &d) &&
-	    decimal_rescale(&d, (int)(d.scale < scale ? d.scale : scale), DECIMAL_CUT, &d))
+	if (!s->real && decimal_divide(&d, &n, scale, cuts ? DECIMAL_CUT : DECIMAL_ROUND, &d))
 		result_decimal(c, &d, scale);
 	else
-		result_double(c, s->real_total / (double)s->n);
+		result_double(c, real_total_of(s) / (double)s->n);
 }
 
 /* my_variance, my_var_samp, my_std, my_stddev_samp */
@@ -192,11 +208,7 @@ static void variance_final(sqlite3_context *c)
 	if (!s || s->n <= sample)
 		return;
 	double v = s->squares / (double)(s->n - sample);
-	v = root ? sqrt(v) : v;
-	unsigned scale = scale_of(s) + MORE_DIGITS;
-	if (!s->real && scale <= SCALE_MAX && v * powers[scale] < EXACT_MAX)
-		v = nearbyint(v * powers[scale]) / powers[scale];
-	result_double(c, v);
+	result_double(c, root ? sqrt(v) : v);
 }
 
 /* Counted, so that rows can leave a window. */

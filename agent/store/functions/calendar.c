@@ -35,7 +35,7 @@ static bool read_interval(sqlite3_value *number, const char *unit, struct interv
 	return interval_read(text, unit, ret);
 }
 
-/* my_date_add(x, n, unit), my_date_sub(x, n, unit) */
+/* my_date_add(x, n, unit[, refuses]), my_date_sub */
 static void date_add(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *which = sqlite3_user_data(c);
@@ -51,8 +51,12 @@ static void date_add(sqlite3_context *c, int n, sqlite3_value **values)
 		by.us = -by.us;
 	}
 	int digits = m.digits;
-	if (!interval_add(&m, &by, &m))
+	if (!interval_add(&m, &by, &m)) {
+		if (n > 3)
+			sqlite3_result_error(
+				c, "#1441/22008 Datetime function: datetime field overflow", -1);
 		return;
+	}
 	if (by.fraction && strcasecmp(unit, "SECOND") == 0 && digits_of(values[1]) > digits)
 		digits = digits_of(values[1]);
 	m.digits = by.fraction && strcasecmp(unit, "SECOND") != 0 ? 6 : digits;
@@ -312,8 +316,8 @@ static const struct zone *zone_of(sqlite3_context *c, sqlite3_value *v, bool *re
 	return NULL;
 }
 
-/* my_shift_tz leaves what is no date as it is: 0000-00-00. It converts times after 2038 only with a
- * fourth argument, because release 0.2.0 did not. */
+/* my_shift_tz leaves what is no date as it is: 0000-00-00. It converts times outside the range of
+ * TIMESTAMP only with a fourth argument, because release 0.2.0 did not. */
 static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool stays = sqlite3_user_data(c) != NULL, failed = false;
@@ -333,7 +337,8 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t us = moment_us(&m) - EPOCH_US;
 	int64_t second = us / MOMENT_SECOND_US - (us % MOMENT_SECOND_US < 0);
 	int64_t utc = zone_to_utc(from, second);
-	if (utc >= (stays ? 0 : 1) && utc <= (stays && n == 3 ? INT32_MAX : UNIX_MOST)) {
+	int64_t first = !stays ? 1 : n == 3 ? 0 : -86400;
+	if (utc >= first && utc <= (stays && n == 3 ? INT32_MAX : UNIX_MOST)) {
 		struct moment there = moment_of_us(
 			us + (utc + zone_offset(to, utc) - second) * MOMENT_SECOND_US + EPOCH_US);
 		there.digits = m.digits;
@@ -342,9 +347,35 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
+/* my_in_zone(x, zone): x, or the zone's local time if x is a string with an offset */
+static void in_zone(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+	struct slice text = sqlite3_value_type(values[0]) == SQLITE_TEXT
+				    ? argument_text(values[0], room)
+				    : slice_str("");
+	bool failed = false;
+	struct moment m;
+
+	if (argument_any_null(n, values) || moment_without_offset(text).n == text.n ||
+	    !moment_read(text, &m)) {
+		sqlite3_result_value(c, values[0]);
+		return;
+	}
+	const struct zone *z = zone_of(c, values[1], &failed);
+	if (!z)
+		return;
+	int64_t utc = (moment_us(&m) - EPOCH_US) / MOMENT_SECOND_US;
+	struct moment local = moment_of_us(moment_us(&m) + zone_offset(z, utc) * MOMENT_SECOND_US);
+	local.digits = m.digits;
+	result_moment(c, &local);
+}
+
 static const struct function_row rows[] = {
 	{"my_date_add", 3, date_add, "add", false},
+	{"my_date_add", 4, date_add, "add", false},
 	{"my_date_sub", 3, date_add, "sub", false},
+	{"my_date_sub", 4, date_add, "sub", false},
 	{"my_timestampdiff", 3, timestampdiff, NULL, false},
 	{"my_datediff", 2, datediff, NULL, false},
 	{"my_timediff", 2, timediff, NULL, false},
@@ -365,6 +396,7 @@ static const struct function_row rows[] = {
 	{"my_unix_timestamp", 2, unix_timestamp, NULL, false},
 	{"my_from_unixtime", 1, from_unixtime, NULL, false},
 	{"my_convert_tz", 3, convert_tz, NULL, false},
+	{"my_in_zone", 2, in_zone, "needs the zone", false},
 	{"my_shift_tz", 3, convert_tz, "stays", false},
 	{"my_shift_tz", 4, convert_tz, "stays", false},
 };

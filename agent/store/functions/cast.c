@@ -62,7 +62,9 @@ static void result_comparable(sqlite3_context *c, const struct decimal *d)
 		return;
 	}
 	double v = decimal_double(d);
-	int side = decimal_of_double(v, &near) ? decimal_compare(d, &near) : 0;
+	if (v == -0x1p63)
+		near = decimal_of_int(INT64_MIN);
+	int side = v == -0x1p63 || decimal_of_double(v, &near) ? decimal_compare(d, &near) : 0;
 	result_double(c, side ? nextafter(v, side * HUGE_VAL) : v);
 }
 
@@ -204,6 +206,7 @@ static void divisor(sqlite3_context *c, int n, sqlite3_value **values)
  * its operation gave it */
 static void fixed(sqlite3_context *c, int n, sqlite3_value **values)
 {
+	char room[NUMBER_TEXT_MAX];
 	struct decimal d, r;
 
 	if (argument_any_null(n, values))
@@ -214,7 +217,7 @@ static void fixed(sqlite3_context *c, int n, sqlite3_value **values)
 			       (size_t)sqlite3_value_bytes(values[0]) &&
 		       sqlite3_value_bytes(values[0]) > 0;
 	if (!is_long && !argument_decimal(values[0], &d) &&
-	    !(n > 1 && decimal_of_double(argument_double(values[0]), &d))) {
+	    !(n > 1 && decimal_read(argument_text(values[0], room), &d))) {
 		sqlite3_result_value(c, values[0]);
 		return;
 	}
@@ -279,7 +282,7 @@ static void cast_int(sqlite3_context *c, int n, sqlite3_value **values)
 		result_bits(c, argument_int(values[0]), is_unsigned);
 }
 
-/* my_as_decimal(x, digits, scale): too large ones become the largest */
+/* my_as_decimal(x, digits, scale[, refuses]): too large ones become the largest */
 static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int digits = sqlite3_value_int(values[1]), scale = sqlite3_value_int(values[2]);
@@ -303,6 +306,11 @@ static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 	most.scale = r.scale;
 	struct decimal size = r;
 	size.negative = false;
+	if (decimal_compare(&size, &most) > 0 && n > 3) {
+		sqlite3_result_error(c, "#1264/22003 Out of range value for column 'cast' at row 1",
+				     -1);
+		return;
+	}
 	if (decimal_compare(&size, &most) > 0) {
 		most.negative = r.negative;
 		r = most;

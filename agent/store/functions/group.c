@@ -288,6 +288,9 @@ static void json_step(sqlite3_context *c, int n, sqlite3_value **values)
 	char room[NUMBER_TEXT_MAX];
 
 	(void)n;
+	if (argument_null(values[0]))
+		sqlite3_result_error(
+			c, "#3158/22032 JSON documents may not contain NULL member names.", -1);
 	if (!g || argument_null(values[0]))
 		return;
 	if (!g->begun)

@@ -70,6 +70,15 @@ static void logarithm(sqlite3_context *c, int n, sqlite3_value **values)
 		result_double(c, n > 1 ? log(v) / log(base) : log(v));
 }
 
+/* my_positive(x): x, as the argument of a logarithm in a strict write */
+static void positive(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	if (!argument_any_null(n, values) && argument_double(values[0]) <= 0)
+		sqlite3_result_error(c, "#3020/2201E Invalid argument for logarithm", -1);
+	else
+		sqlite3_result_value(c, values[0]);
+}
+
 static void power(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	if (!argument_any_null(n, values))
@@ -312,6 +321,7 @@ static const struct function_row rows[] = {
 	{"my_ln", 1, real_function, "ln", false},
 	{"my_log2", 1, real_function, "log2", false},
 	{"my_log10", 1, real_function, "log10", false},
+	{"my_positive", 1, positive, NULL, false},
 	{"my_log", 1, logarithm, NULL, false},
 	{"my_log", 2, logarithm, NULL, false},
 	{"my_pow", 2, power, NULL, false},

@@ -4,6 +4,7 @@
 #include "common/clock.h"
 #include "common/mysql/interval.h"
 #include "common/mysql/moment_format.h"
+#include "common/mysql/stored.h"
 #include "common/mysql/text.h"
 
 #include <stdio.h>
@@ -362,6 +363,36 @@ static void sure(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_value(c, values[0]);
 }
 
+/* my_uncut(x): x, as a computed time in a strict write. The longest one stands for any beyond. */
+static void uncut(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct moment m;
+
+	(void)n;
+	if (argument_time(values[0], &m) && m.hour == MOMENT_HOURS_MAX && m.minute == 59 &&
+	    m.second == 59)
+		sqlite3_result_error(c, "#1292/22007 Truncated incorrect time value: out of range",
+				     -1);
+	else
+		sqlite3_result_value(c, values[0]);
+}
+
+/* my_nonzero(x, unwanted[, refuses]): x, or NULL if it is a date with zeros that sql_mode forbids
+ * (stored.h) */
+static void nonzero(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	int unwanted = sqlite3_value_int(values[1]);
+	char room[NUMBER_TEXT_MAX];
+	struct moment m;
+
+	if (!argument_date(values[0], &m) || (m.month && m.day) ||
+	    !(unwanted &
+	      (m.year || m.month || m.day ? STORED_NO_ZERO_IN_DATE : STORED_NO_ZERO_DATE)))
+		sqlite3_result_value(c, values[0]);
+	else if (n > 2)
+		refuse(c, "#1292/22007", argument_text(values[0], room), "");
+}
+
 /* my_str_to_date(x, format[, refuses]) */
 static void str_to_date(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -446,6 +477,9 @@ static const struct function_row rows[] = {
 	{"my_time_format", 2, format, "time", false},
 	{"my_str_to_date", 2, str_to_date, NULL, false},
 	{"my_str_to_date", 3, str_to_date, NULL, false},
+	{"my_uncut", 1, uncut, NULL, false},
+	{"my_nonzero", 2, nonzero, NULL, false},
+	{"my_nonzero", 3, nonzero, NULL, false},
 	{"my_sure_date", 1, sure, NULL, false},
 	{"my_get_format", 2, get_format, NULL, false},
 };

@@ -148,7 +148,7 @@ static void divide(sqlite3_context *c, int n, sqlite3_value **values)
 		scale = LEAST_SCALE;
 	scale = n > 2 ? (unsigned)sqlite3_value_int(values[2]) : scale + MORE_DIGITS;
 	unsigned kept = (scale + 8) / 9 * 9; /* the others are cut, not rounded */
-	if (decimal_divide(&a, &b, kept + 2, &r) && decimal_rescale(&r, (int)kept, DECIMAL_CUT, &r))
+	if (decimal_divide(&a, &b, kept, DECIMAL_CUT, &r))
 		result_decimal(c, &r, scale);
 	else
 		result_double(c, decimal_double(&a) / decimal_double(&b));

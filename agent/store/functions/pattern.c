@@ -112,8 +112,7 @@ static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int 
 	return s->pattern != NULL;
 }
 
-/* my_regexp_instr(text, pattern[, place[, occurrence[, its end]]]), and my_regexp_substr, which
- * gives MariaDB's empty text for no match, and with a place MySQL's NULL. */
+/* my_regexp_instr(text, pattern[, place[, occurrence[, its end]]]), my_regexp_substr */
 static void find(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	size_t begin = 0, end = 0;
@@ -128,9 +127,8 @@ static void find(sqlite3_context *c, int n, sqlite3_value **values)
 	else if (sqlite3_user_data(c))
 		sqlite3_result_int64(c, rc ? text_length(before, argument_is_binary(values[0])) + 1
 					   : 0);
-	else if (rc || n == 2)
-		result_slice(c, slice_of(s.text.p + begin, rc && end > begin ? end - begin : 0),
-			     false);
+	else if (rc)
+		result_slice(c, slice_of(s.text.p + begin, end > begin ? end - begin : 0), false);
 }
 
 /* my_regexp_replace(text, pattern, with[, place[, occurrence]]) */

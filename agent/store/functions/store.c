@@ -113,7 +113,9 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 		in.r = nearbyint(in.r);
 	if (in.type == VALUE_NULL && t->column->required) {
 		stored_wrong(&fault, 1048, NULL);
-		v = stored_nothing(&t->column->type, &room);
+		v = stored_for_null(&t->column->type, &room);
+	} else if (t->column->again) {
+		v = stored_again(&t->column->type, in, &room, &fault);
 	} else {
 		v = stored_value(&t->column->type, in,
 				 argument_is_exact(values[0]) ||

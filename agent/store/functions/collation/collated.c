@@ -8,6 +8,7 @@
 #include "common/utf8.h"
 
 #include <string.h>
+#include <strings.h>
 
 /* Returns WEIGHTS_NONE if the result is NULL or an error. */
 static enum weights weights_of(sqlite3_context *c, int n, sqlite3_value **values)
@@ -69,7 +70,8 @@ static void find_in_set(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (!w)
 		return;
-	for (size_t at = 0, length, place = 1; !found && list.n && at <= list.n;
+	/* MySQL does not search a list that has fewer bytes. */
+	for (size_t at = 0, length, place = 1; !found && list.n && what.n <= list.n && at <= list.n;
 	     at += length + 1, place++) {
 		const uint8_t *comma = memchr(list.p + at, ',', list.n - at);
 		length = (comma ? (size_t)(comma - list.p) : list.n) - at;
@@ -78,6 +80,42 @@ static void find_in_set(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 
 	sqlite3_result_int64(c, found);
+}
+
+/* As in MySQL, a match has as many bytes as the string that is sought. */
+static bool is_at(enum weights w, struct slice rest, struct slice what)
+{
+	struct slice part = slice_of(rest.p, what.n);
+
+	if (slice_is_ascii(part) && slice_is_ascii(what))
+		return strncasecmp((const char *)part.p, (const char *)what.p, what.n) == 0;
+	return utf8_sound(part) == part.n && weights_compare(w, part, what) == 0;
+}
+
+/* my_locate_by(weights, what, text[, from]), my_instr_by(weights, text, what), without regard to
+ * case */
+static void locate(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	enum weights w = weights_of(c, n, values) % WEIGHTS_PAD;
+	bool text_first = sqlite3_user_data(c) != NULL;
+	char rooms[2][NUMBER_TEXT_MAX];
+	struct slice text = argument_text(values[2 - text_first], rooms[0]),
+		     what = argument_text(values[1 + text_first], rooms[1]);
+	int64_t from = n > 3 ? argument_int(values[3]) : 1, place = 1;
+	uint32_t letter;
+
+	if (!w)
+		return;
+	for (size_t at = 0; from > 0 && at + what.n <= text.n; place++) {
+		struct slice rest = slice_of(text.p + at, text.n - at);
+		if (place >= from && is_at(w, rest, what)) {
+			sqlite3_result_int64(c, place);
+			return;
+		}
+		size_t length = rest.n ? utf8_next(rest, &letter) : 0;
+		at += length ? length : 1;
+	}
+	sqlite3_result_int(c, 0);
 }
 
 /* my_least_by, my_greatest_by: (text…, weights) */
@@ -107,6 +145,9 @@ int functions_register_collated(sqlite3 *db, struct err *e)
 		{"my_greatest_by", -1, choose, NULL, false},
 		{"my_like_by", 3, like, NULL, false},
 		{"my_like_by", 4, like, NULL, false},
+		{"my_locate_by", 3, locate, NULL, false},
+		{"my_locate_by", 4, locate, NULL, false},
+		{"my_instr_by", 3, locate, "text first", false},
 		{"my_find_in_set_by", 3, find_in_set, NULL, false},
 	};
 

@@ -10,6 +10,7 @@
 #include "common/mysql/text.h"
 #include "common/utf8.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -84,7 +85,8 @@ static void unquote(sqlite3_context *c, int n, sqlite3_value **values)
 		put_unquoted(c, argument_text(values[0], room));
 }
 
-/* my_json_number(x): what is read as a number for it: a string's content, 1 for true */
+/* my_json_number(x): what is read as a number for it: a string's content, 1 for true. With a second
+ * argument, a number is rounded to an integer. */
 static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -94,6 +96,8 @@ static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 	struct slice text = argument_text(values[0], room);
 	if (slice_eq(text, slice_str("true")) || slice_eq(text, slice_str("false")))
 		sqlite3_result_int(c, *text.p == 't');
+	else if (n > 1 && number_length(text) == text.n && !json_is_integer(text))
+		result_double(c, nearbyint(number_of_text(text)));
 	else
 		put_unquoted(c, text);
 }
@@ -224,6 +228,10 @@ static void look(sqlite3_context *c, int n, sqlite3_value **values)
 		result_slice(c, slice_str(node->kind == JSON_NODE_TRUE ? "true" : "false"), false);
 	} else if (scalar && node->kind != JSON_NODE_NULL) {
 		put_unquoted(c, node->text);
+	} else if (node && !scalar) {
+		json_call_finish(&j, node);
+		sqlite3_result_subtype(c, 0); /* it is a string */
+		return;
 	}
 	json_tree_done(&j.tree);
 }
@@ -299,16 +307,31 @@ static void describe(sqlite3_context *c, int n, sqlite3_value **values)
 	json_tree_done(&j.tree);
 }
 
+/* The reader also takes 1. and 1e999, which older tables may have. */
+static bool is_standard(const struct json_node *node)
+{
+	if (node->kind == JSON_NODE_NUMBER)
+		return node->text.p[node->text.n - 1] != '.' && number_is_finite(node->text);
+	for (node = node->first; node; node = node->next)
+		if (!is_standard(node))
+			return false;
+	return true;
+}
+
 static void valid(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct json_call j;
+	char room[NUMBER_TEXT_MAX];
+	struct json_tree tree;
 
 	if (argument_any_null(n, values))
 		return;
-	bool sound = json_call_begin(&j, c, values, 0);
-	if (sound)
-		json_tree_done(&j.tree);
-	sqlite3_result_int(c, sound);
+	json_tree_init(&tree, JSON_CALL_BYTES_MAX);
+	const struct json_node *root = json_tree_read(&tree, argument_text(values[0], room));
+	if (tree.failed)
+		sqlite3_result_error_toobig(c);
+	else
+		sqlite3_result_int(c, root && is_standard(root));
+	json_tree_done(&tree);
 }
 
 /* --- comparing --- */
@@ -358,6 +381,33 @@ static void sort_key(sqlite3_context *c, int n, sqlite3_value **values)
 	result_blob(c, &key);
 }
 
+static void put_sort_key(const void *text, int n, struct buf *key)
+{
+	struct json_tree tree;
+
+	json_tree_init(&tree, JSON_CALL_BYTES_MAX);
+	buf_init(key, JSON_CALL_BYTES_MAX);
+	const struct json_node *node = json_tree_read(&tree, slice_of(text, (size_t)n));
+	if (node)
+		json_sort_key(node, key);
+	json_tree_done(&tree);
+}
+
+/* The collation my_json, for MIN and MAX. */
+static int collate(void *unused, int a_n, const void *a, int b_n, const void *b)
+{
+	struct buf x, y;
+
+	(void)unused;
+	put_sort_key(a, a_n, &x);
+	put_sort_key(b, b_n, &y);
+	int order = x.len && y.len ? memcmp(x.data, y.data, x.len < y.len ? x.len : y.len) : 0;
+	order = order ? order : (x.len > y.len) - (x.len < y.len);
+	buf_done(&x);
+	buf_done(&y);
+	return order;
+}
+
 /* "one" or "all"; 0: neither */
 static char one_or_all(sqlite3_value *v)
 {
@@ -399,7 +449,7 @@ static bool matches(const struct search *s, const struct json_node *node)
 	struct buf b;
 
 	if (node->kind != JSON_NODE_STRING)
-		return text_like(node->text, s->pattern, s->escape, WEIGHTS_CODE_POINTS) == 1;
+		return false;
 	buf_init(&b, node->text.n);
 	json_unescape(node->text, &b);
 	bool same = text_like(buf_slice(&b), s->pattern, s->escape, WEIGHTS_CODE_POINTS) == 1;
@@ -486,7 +536,8 @@ static void merge(sqlite3_context *c, int n, sqlite3_value **values)
 	json_call_finish(&j, all);
 }
 
-/* my_json_compact, my_json_loose, my_json_detailed(doc[, indent]), my_json_normalize */
+/* my_json_compact, my_json_loose, my_json_pretty, my_json_detailed(doc[, indent]),
+ * my_json_normalize */
 static void layout(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char which = *(const char *)sqlite3_user_data(c);
@@ -495,11 +546,12 @@ static void layout(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (argument_any_null(n, values) || !json_call_begin(&j, c, values, 0))
 		return;
-	int64_t indent = n > 1 ? argument_int(values[1]) : 4;
+	int64_t indent = n > 1 ? argument_int(values[1]) : which == 'p' ? 2 : 4;
 	result_init(c, &b);
 	if (which != 'n' || json_normalize(&j.tree, j.root))
 		json_node_put(j.root,
 			      which == 'd'   ? JSON_DETAILED
+			      : which == 'p' ? JSON_PRETTY
 			      : which == 'l' ? JSON_LOOSE
 					     : JSON_COMPACT,
 			      indent < 0    ? 0
@@ -508,7 +560,8 @@ static void layout(sqlite3_context *c, int n, sqlite3_value **values)
 			      &b);
 	json_tree_done(&j.tree);
 	result_text(c, &b);
-	sqlite3_result_subtype(c, SUBTYPE_JSON);
+	if (which != 'p')
+		sqlite3_result_subtype(c, SUBTYPE_JSON);
 }
 
 static const struct function_row rows[] = {
@@ -517,6 +570,7 @@ static const struct function_row rows[] = {
 	{"my_json_key", 1, sort_key, NULL, false},
 	{"my_json_quote", 1, quote, NULL, false},
 	{"my_json_number", 1, as_number, NULL, false},
+	{"my_json_number", 2, as_number, NULL, false},
 	{"my_json_unquote", 1, unquote, NULL, false},
 	{"my_json", 1, as_json, NULL, false},
 	{"my_json_bool", 1, as_json, "bool", false},
@@ -543,10 +597,13 @@ static const struct function_row rows[] = {
 	{"my_json_loose", 1, layout, "loose", false},
 	{"my_json_detailed", 1, layout, "detailed", false},
 	{"my_json_detailed", 2, layout, "detailed", false},
+	{"my_json_pretty", 1, layout, "pretty", false},
 	{"my_json_normalize", 1, layout, "normalize", false},
 };
 
 int functions_register_json(sqlite3 *db, struct err *e)
 {
+	if (sqlite3_create_collation(db, "my_json", SQLITE_UTF8, NULL, collate) != SQLITE_OK)
+		return err_set(e, ERR_NOMEM, "no memory for collations");
 	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
 }

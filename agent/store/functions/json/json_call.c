@@ -70,5 +70,6 @@ struct json_node *json_call_node(struct json_tree *t, sqlite3_value *v)
 bool json_call_path(sqlite3_value *v, struct json_path *ret)
 {
 	/* The path's keys point into the text, which a number would not have. */
-	return sqlite3_value_type(v) == SQLITE_TEXT && json_path_read(argument_text(v, NULL), ret);
+	return (sqlite3_value_type(v) == SQLITE_TEXT || argument_is_binary(v)) &&
+	       json_path_read(argument_text(v, NULL), ret);
 }

@@ -1,0 +1,34 @@
+/* Makes rows that were written in SQLite's dialect conform to the column types of a MySQL-defined
+ * table of format 2.
+ *
+ * The planner converts the values of its own statements, and its queries rely on their form: 0.30
+ * must not be stored as 0.1 + 0.2. SQLite stores what it is given, and its triggers cannot change a
+ * row. So the preupdate hook notes each row that has a value in another form, and after the
+ * statement an UPDATE converts these values, or fails with MySQL's error. That UPDATE is replicated
+ * like the statement's own changes, and fires no MySQL trigger (agent/planner/rules/rules.h).
+ *
+ * Invariant: when a statement has succeeded, each value that it wrote is in its stored form.
+ * Bound: the noted rows are a part of what one log entry holds.
+ *
+ * Threads: the writer's.
+ */
+#ifndef DROVER_AGENT_STORE_DEFINE_CONFORM_H
+#define DROVER_AGENT_STORE_DEFINE_CONFORM_H
+
+#include "agent/store/schema.h"
+
+/* The rows of one statement that need converting. */
+struct conform {
+	struct buf rows;
+};
+
+void conform_init(struct conform *c);
+void conform_done(struct conform *c);
+/* Call it in the preupdate hook, for INSERT and UPDATE. */
+int conform_note(struct conform *c, struct schema *s, struct schema_table *t, int op, int64_t rowid,
+		 struct err *e);
+/* Converts the noted rows. The hook must capture, but note no more. */
+int conform_run(struct conform *c, struct connection *connection, struct err *e);
+void conform_types_free(struct conform_types *types);
+
+#endif

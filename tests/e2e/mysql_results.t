@@ -1,0 +1,22 @@
+#!/bin/bash
+# A statement for each class of wrong results that the fuzzer, Django's tests or a user has found.
+# The results in clients/results.txt were recorded from MySQL 8.4.
+# Needs: mariadb pymysql
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+make_cluster c --nodes 1 --mysql-defaults
+must up --mysql-defaults
+wait_for 60 log_has 1 'feature level [3-9]'
+m() { mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root -N "$@" 2>&1; }
+has_defaults() { [ "$(m -e 'SELECT @@collation_server')" = utf8mb4_0900_ai_ci ]; }
+wait_for 60 has_defaults
+
+cases=$ROOT/tests/e2e/clients/results.txt
+is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" 2>&1 | diff "$cases" -)" '' \
+	"the results are MySQL's"
+like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ('pie' WITH QUERY EXPANSION)")" \
+	'ERROR 1235.*QUERY EXPANSION' 'query expansion is rejected'
+like "$(m recorded -e 'CREATE TABLE grams (body TEXT, FULLTEXT (body) WITH PARSER ngram)')" \
+	'ERROR 1235.*WITH PARSER' 'and so is a full-text parser'
+finish
