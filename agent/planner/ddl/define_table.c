@@ -145,9 +145,10 @@ void define_duplicates(struct emit *m, size_t at, const struct my_key *key, stru
 	emit_name(m, table);
 }
 
-static bool counts(const struct my_column *c)
+static bool counts(const struct my_table *t, const struct my_column *c)
 {
-	return !(c->flags & (MY_NOW_ON_UPDATE | MY_STORED | MY_VIRTUAL));
+	/* In format 1, each ON UPDATE column is set by an UPDATE of its own. */
+	return !(c->flags & (MY_STORED | MY_VIRTUAL | (t->legacy ? MY_NOW_ON_UPDATE : 0)));
 }
 
 static void put_row(struct emit *m, const struct my_table *t, const char *row)
@@ -155,7 +156,7 @@ static void put_row(struct emit *m, const struct my_table *t, const char *row)
 	const char *between = "(";
 
 	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (!counts(&t->columns[i]))
+		if (!counts(t, &t->columns[i]))
 			continue;
 		emit_printf(m, "%s%s.", between, row);
 		emit_name(m, t->columns[i].name);
@@ -171,7 +172,7 @@ void define_if_changed(struct emit *m, const struct my_table *t)
 	bool any = false;
 
 	for (uint32_t i = 0; i < t->columns_n; i++)
-		any |= counts(&t->columns[i]);
+		any |= counts(t, &t->columns[i]);
 	if (!any)
 		return;
 	emit_put(m, " AND ");

@@ -79,7 +79,7 @@ bool argument_counts(const struct ast *call, unsigned place)
 		const char *names;
 		unsigned places; /* a bit for each */
 	} counts[] = {
-		{"ELT MAKE_SET EXPORT_SET SPACE FROM_DAYS", 1},
+		{"ELT MAKE_SET EXPORT_SET SPACE FROM_DAYS INET_NTOA", 1},
 		{"LEFT RIGHT REPEAT LPAD RPAD WEEK YEARWEEK", 2},
 		{"MAKEDATE PERIOD_ADD PERIOD_DIFF", 1 | 2},
 		{"LOCATE SUBSTRING_INDEX", 4},

@@ -57,7 +57,7 @@ static const struct call calls[] = {
 	{"BIN", "my_bin", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"OCT", "my_oct", MY_VARCHAR, AS_THEY_ARE, 1, 1},
 	{"HEX", "my_hex", MY_VARCHAR, AS_THEY_ARE, 1, 1},
-	{"UNHEX", "my_unhex", MY_VARBINARY, AS_THEY_ARE, 1, 1},
+	{"UNHEX", "my_unhex", MY_VARBINARY, AS_TEXT, 1, 1},
 	{"CRC32", "my_crc32", UNSIGNED_INT, AS_TEXT, 1, 2},
 	{"CRC32C", "my_crc32c", UNSIGNED_INT, AS_TEXT, 1, 2},
 	{"BIT_COUNT", "my_bit_count", MY_INT, AS_NUMBER, 1, 1},

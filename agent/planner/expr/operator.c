@@ -171,12 +171,18 @@ static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typ
 	return digits <= SCALE_MAX ? digits : t.type.scale > 36 ? t.type.scale : 36;
 }
 
-/* A decimal becomes a signed integer. */
+/* A string is read as an integer, and a decimal becomes a signed one. */
 static struct typed put_bits(struct emit *m, const struct ast *x)
 {
 	size_t at = m->out->len;
-	struct typed t = call_put_number(m, x);
+	struct typed t = operand_write(m, x);
 
+	if (t.type.base >= MY_CHAR && t.type.base <= MY_LONGTEXT) {
+		m->warns = true;
+		emit_wrap(m, at, "my_signed(", m->strict ? ",1)" : ")");
+		return t;
+	}
+	typed_as_number(m, at, &t);
 	if (t.type.base == MY_DECIMAL && !t.type.is_unsigned && typed_digits(t) > 18)
 		emit_wrap(m, at, "my_signed(my_least(9223372036854775807,", "))");
 	return t;

@@ -296,6 +296,7 @@ static void write_item(struct select *s, const struct ast *x, struct slice name)
 	/* Texts that differ in case only may be the same. */
 	if ((s->x->flags & AST_F_DISTINCT || s->wish->compared) && typed_is_text(t)) {
 		struct typed compared = t;
+		compared.plain &= !s->wish->compared; /* other parts may have trailing spaces */
 		if (s->wish->compared && s->n < s->wish->types_n)
 			collate_copy(&compared, (struct typed){.type = s->wish->types[s->n]});
 		if (compared.type.collation != t.type.collation)

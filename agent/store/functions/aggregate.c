@@ -80,7 +80,8 @@ static void count_decimal(struct sum *s, double v)
 	if (whole / powers[scale] != v || fabs(whole) >= EXACT_MAX) {
 		char text[NUMBER_TEXT_MAX];
 		struct decimal d;
-		if (!decimal_read(slice_of(text, number_text(v, text)), &d) ||
+		if (!(decimal_of_double(v, &d) ||
+		      decimal_read(slice_of(text, number_text(v, text)), &d)) ||
 		    !decimal_add(&s->more, &d, &s->more))
 			count_real(s, v);
 		return;

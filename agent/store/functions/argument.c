@@ -81,8 +81,6 @@ uint64_t argument_bits(sqlite3_value *v)
 	if (type == SQLITE_FLOAT && sqlite3_value_double(v) >= 0x1p63)
 		return sqlite3_value_double(v) < 0x1p64 ? (uint64_t)sqlite3_value_double(v)
 							: UINT64_MAX;
-	if (type == SQLITE_FLOAT)
-		return (uint64_t)number_round(sqlite3_value_double(v));
 	return (uint64_t)argument_int(v);
 }
 

@@ -31,7 +31,7 @@ static bool read_interval(sqlite3_value *number, const char *unit, struct interv
 
 	struct slice text = argument_text(number, room);
 	if (rounds)
-		text = slice_of(room, number_text(round(sqlite3_value_double(number)), room));
+		text = slice_of(room, number_text((double)argument_int(number), room));
 	return interval_read(text, unit, ret);
 }
 

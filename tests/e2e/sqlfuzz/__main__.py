@@ -7,12 +7,14 @@ import collections
 import itertools
 import json
 import lzma
+import re
 import sys
 
 from cases import Case
 from client import Result
 from oracles import WRONG, Finding, Server, judge
 from reduce import reduce
+from tree import Step
 
 
 class Recording:
@@ -43,6 +45,12 @@ class Recording:
             json.dump(self.cases, out)
 
 
+def undo(step, servers):
+    """Deletes the row of an INSERT that had different results. Returns whether the tables agree again."""
+    row = re.search(r' SET (id = \d+)', str(step))
+    return row and not judge(Step('define', f'DELETE FROM {step.table} WHERE {row[1]}', step.table), *servers)
+
+
 def run_case(seed, servers, counts):
     """Returns the findings, each with its steps. The case ends when the servers' tables may differ."""
     steps, found = [], []
@@ -54,7 +62,7 @@ def run_case(seed, servers, counts):
         counts[finding.verdict if finding else 'same'] += 1
         if finding:
             found.append((list(steps), finding))
-            if not step.reads:
+            if not step.reads and not undo(steps.pop(), servers):
                 break
     return found
 

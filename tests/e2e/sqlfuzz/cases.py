@@ -114,7 +114,33 @@ class Case:
             f'ADD KEY (({KEYED.get(old.kind, "LENGTH({})").format(name)}))', 'FORCE'])
         return Step('define', clause('ALTER TABLE {} {}', table, action), table)
 
+    def joined(self, table):
+        """A write that reads the other table. Each row has at most one partner."""
+        other, = set(self.tables) - {table}
+        source = self.scope(other, 'o.')
+        name, column_type = self.dice.choice(self.writable(table))
+        value = source.make(column_type.kind, 1)
+        where = optional(' AND {}', source.search())
+        form = self.dice.random()
+        if form < .3:
+            tree = clause(f'UPDATE {table} t {self.dice.choice(["", "LEFT "])}JOIN {other} o '
+                          f'ON o.id = t.id + 1{{}} SET t.{name} = {{}}', where, value)
+        elif form < .4:
+            tree = clause(f'DELETE t FROM {table} t JOIN {other} o ON o.id = t.id * 3{{}}', where)
+        elif form < .6:
+            tree = clause(f'UPDATE {table} t SET {name} = (SELECT {{}} FROM {other} o WHERE o.id = t.id{{}}) '
+                          f'WHERE {name} IS NOT NULL', value, where)
+        else:
+            verb, upsert = self.dice.choice([
+                ('INSERT IGNORE', ''), ('REPLACE', ''),
+                ('INSERT', f' ON DUPLICATE KEY UPDATE {table}.{name} = VALUES({name})')])
+            tree = clause(f'{verb} INTO {table} (id, {name}) SELECT o.id + 4, {{}} FROM {other} o '
+                          f'WHERE o.id > 5{{}} ORDER BY o.id{upsert}', value, where)
+        return Step('write', tree, table, self.chance(.3))
+
     def change(self, table):
+        if self.chance(.25):
+            return self.joined(table)
         form = self.dice.random()
         if form < .2:
             return self.alter(table)

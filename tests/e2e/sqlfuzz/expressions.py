@@ -9,7 +9,7 @@ Where the rules avoid something, the manual lists it as a difference from MySQL.
 import dataclasses
 import re
 
-from tree import Value, expression, listing, literal
+from tree import Value, expression, listing, literal, render
 from values import LITERALS
 
 
@@ -47,34 +47,34 @@ RULES = {
         (<p> OR <p>); (<p> XOR <p>); (NOT <p>); (<s> <not>LIKE <like>); (<s> LIKE <like>);
         (<s> REGEXP <regexp>); (<j> <op> <j>); (<j> <op> <count>); (<j> = <s>); JSON_CONTAINS(<j>, <j>);
         (<i> MEMBER OF (<j>)); (<j> IN (1, '10', 2.5)); JSON_OVERLAPS(<j>, <j>); JSON_VALID(CONCAT(<s>));
-        JSON_CONTAINS_PATH(<j>, 'one', <path>); (<w> <op> <stamp>); (<T> <op> TIMESTAMP '2024-02-29 13:05:09'); (<a> LIKE '%1%');
-        (<s> LIKE CONCAT(<s>, '%'))'''),
+        JSON_CONTAINS_PATH(<j>, 'one', <path>); (<w> <op> <stamp>);
+        (<T> <op> TIMESTAMP '2024-02-29 13:05:09'); (<a> LIKE '%1%'); (<s> LIKE CONCAT(<s>, '%'))'''),
     'i': rules('''(<i> <arith> <i>); (<i> <arith> <i>); (<x> DIV <x>); (<i> % <i>); (- <i>); ABS(<i>);
-        SIGN(<n>); <p>; (<i> & <i>); (<i> | <i>); (<i> >> <mode>); CAST(<n> AS SIGNED);
-        CAST(<i> AS UNSIGNED); CAST(<S> AS SIGNED); FLOOR(<x>); CEIL(<x>); ROUND(<i>, <count>);
-        LENGTH(<a>); CHAR_LENGTH(<s>); LOCATE(<s>, <s>); (STRCMP(<s>, <s>) + 0); FIELD(<s>, 'a', 'rene', 'ss');
-        FIND_IN_SET(<s>, CONCAT(<s>)); (ASCII(<s>) + 0); CRC32(<a>); <part>(<w>); WEEK(<w>, <mode>); <clock>(<t>);
-        DATEDIFF(<w>, <w>); TIMESTAMPDIFF(<unit>, <w>, <w>); TIME_TO_SEC(<t>);
-        JSON_LENGTH(<j>); JSON_DEPTH(<j>); CAST(<J> AS SIGNED); CAST(JSON_EXTRACT(<j>, <path>) AS SIGNED); CAST(<W> AS SIGNED); INSTR(<s>, <s>);
-        LOCATE('b', <s>, <count>); BIT_COUNT(<i>); BIT_LENGTH(<s>); ORD(<s>); (<i> ^ <i>); (<i> << <mode>);
-        INTERVAL(<x>, 1, 10); REGEXP_INSTR(<s>, <regexp>); TO_SECONDS(<w>); WEEKOFYEAR(<w>);
+        SIGN(<n>); <p>; (<i> & <i>); (<i> | <i>); (<i> >> <mode>); CAST(<n> AS SIGNED); CAST(<i> AS UNSIGNED);
+        CAST(<S> AS SIGNED); FLOOR(<x>); CEIL(<x>); ROUND(<i>, <count>); LENGTH(<a>); CHAR_LENGTH(<s>);
+        LOCATE(<s>, <s>); (STRCMP(<s>, <s>) + 0); FIELD(<s>, 'a', 'rene', 'ss');
+        FIND_IN_SET(<s>, CONCAT(<s>)); (ASCII(<s>) + 0); CRC32(<a>); <part>(<w>); WEEK(<w>, <mode>);
+        <clock>(<t>); DATEDIFF(<w>, <w>); TIMESTAMPDIFF(<unit>, <w>, <w>); TIME_TO_SEC(<t>); JSON_LENGTH(<j>);
+        JSON_DEPTH(<j>); CAST(<J> AS SIGNED); CAST(JSON_EXTRACT(<j>, <path>) AS SIGNED); CAST(<W> AS SIGNED);
+        INSTR(<s>, <s>); LOCATE('b', <s>, <count>); BIT_COUNT(<i>); BIT_LENGTH(<s>); ORD(<s>); (<i> ^ <i>);
+        (<i> << <mode>); INTERVAL(<x>, 1, 10); REGEXP_INSTR(<s>, <regexp>); TO_SECONDS(<w>); WEEKOFYEAR(<w>);
         EXTRACT(<units> FROM <w>); TRUNCATE(<i>, <count>)'''),
     'd': rules('''(<d> <arith> <x>); (<x> <arith> <d>); (<x> / <x>); (<x> / <x>); (<d> % <x>); (- <d>);
         ABS(<d>); ROUND(<d>); ROUND(<d>, <count>); TRUNCATE(<d>, <count>); CAST(<n> AS DECIMAL(12,3));
         CAST(<x> AS DECIMAL(30,8)); COALESCE(<x>, <d>); UNIX_TIMESTAMP(<w>); (DATE(<w>) + 0);
         (CAST(<w> AS DATETIME(3)) + 0); (<t> + 0)'''),
-    'f': rules('''(<f> <arith> <n>); (<n> / <f>); (<S> + <n>); (CONCAT(<s>) * 2); (0 - <f>); ABS(<f>); ROUND(<f>, <count>);
-        FLOOR(<f>); SQRT(<n>); POW(<n>, 2); CAST(<n> AS DOUBLE); COALESCE(<n>, <f>); (<J> + 0); LN(<n>);
-        LOG10(<n>); (<f> % <n>); TRUNCATE(<f>, <count>); CEIL(<f>); SIN(<I>)'''),
+    'f': rules('''(<f> <arith> <n>); (<n> / <f>); (<S> + <n>); (CONCAT(<s>) * 2); (0 - <f>); ABS(<f>);
+        ROUND(<f>, <count>); FLOOR(<f>); SQRT(<n>); POW(<n>, 2); CAST(<n> AS DOUBLE); COALESCE(<n>, <f>);
+        (<J> + 0); LN(<n>); LOG10(<n>); (<f> % <n>); TRUNCATE(<f>, <count>); CEIL(<f>); SIN(<I>)'''),
     's': rules('''CONCAT(<s>, <a>); CONCAT(<a>); CONCAT_WS('-', <s>, <a>); UPPER(<s>); LOWER(<s>); TRIM(<s>);
         TRIM(LEADING 'a' FROM <s>); LEFT(<a>, <count>); RIGHT(<s>, <count>); SUBSTRING(<s>, <count>);
         SUBSTRING(<s>, <count>, <count>); SUBSTRING_INDEX(<s>, <s>, <count>); REPLACE(<s>, <s>, <s>);
         REVERSE(<s>); REPEAT(<s>, <count>); LPAD(<a>, <count>, <s>); INSERT(<s>, 1, <count>, <s>);
-        ELT(<count>, <s>, <s>); HEX(<s>); HEX(<i>); HEX(<b>); MD5(<a>); CAST(<a> AS CHAR);
+        ELT(<count>, <s>, <s>); HEX(<s>); HEX(<i>); HEX(<b>); MD5(CONCAT(<a>)); CAST(<a> AS CHAR);
         FORMAT(<x>, <count>); COALESCE(<a>, <s>); DATE_FORMAT(<w>, <format>); DATE_FORMAT(<t>, '%H:%i');
         TIME_FORMAT(<t>, '%H:%i'); MONTHNAME(<w>); JSON_UNQUOTE(<j>); JSON_TYPE(<j>); JSON_QUOTE(<s>);
-        CONCAT(JSON_ARRAY(<w>, CAST(<d> AS DECIMAL(9,2)))); RPAD(<s>, <count>, <s>); LTRIM(<s>);
-        RTRIM(<s>); TRIM(<s> FROM <s>); QUOTE(<s>); SHA1(<a>); TO_BASE64(<s>); CONV(<i>, 10, 16); BIN(<i>);
+        CONCAT(JSON_ARRAY(<w>, CAST(<d> AS DECIMAL(9,2)))); RPAD(<s>, <count>, <s>); LTRIM(<s>); RTRIM(<s>);
+        TRIM(<s> FROM <s>); QUOTE(<s>); SHA1(<A>); TO_BASE64(<s>); CONV(<i>, 10, 16); BIN(<i>);
         SPACE(<count>); MAKE_SET(<count>, <s>, <s>); DAYNAME(<w>); JSON_PRETTY(<j>);
         REGEXP_SUBSTR(<s>, <regexp>); REGEXP_REPLACE(<s>, <regexp>, <replacement>);
         JSON_UNQUOTE(JSON_EXTRACT(<j>, <path>)); JSON_VALUE(<j>, <path>); INET_NTOA(<i> & 4294967295)'''),
@@ -83,18 +83,18 @@ RULES = {
     'w': rules('''(<w> <sign> INTERVAL <count> <unit>); DATE(<w>); LAST_DAY(<w>); CAST(<w> AS DATETIME);
         CAST(<w> AS DATETIME(2)); TIMESTAMP(<w>, <t>); CONVERT_TZ(<w>, '+00:00', '+05:30');
         FROM_UNIXTIME(<i>); MAKEDATE(2024, <count>); NOW(); CURDATE(); ADDTIME(<w>, <t>);
-        TIMESTAMPADD(<unit>, <count>, <w>); (<w> + INTERVAL '1:30' HOUR_MINUTE);
-        CAST(<stamp> AS DATETIME); CAST(<offset> AS DATETIME); STR_TO_DATE(<day>, '%d/%m/%Y');
+        TIMESTAMPADD(<unit>, <count>, <w>); (<w> + INTERVAL '1:30' HOUR_MINUTE); CAST(<stamp> AS DATETIME);
+        CAST(<offset> AS DATETIME); STR_TO_DATE(<day>, '%d/%m/%Y');
         STR_TO_DATE(DATE_FORMAT(<w>, '%b %e %Y %r'), '%b %e %Y %r'); CAST(CONCAT(<w>) AS DATE)'''),
     't': rules('''TIME(<w>); CAST(<t> AS TIME); TIMEDIFF(<t>, <t>); ADDTIME(<t>, <t>); SEC_TO_TIME(<i>);
-        (<t> <sign> INTERVAL <count> <clock>); MAKETIME(<count>, 30, 0); SUBTIME(<t>, <t>); SEC_TO_TIME(ABS(<D>));
-        TIMEDIFF(<w> + INTERVAL 1 HOUR, <w> + INTERVAL 1 SECOND)'''),
+        (<t> <sign> INTERVAL <count> <clock>); MAKETIME(<count>, 30, 0); SUBTIME(<t>, <t>);
+        SEC_TO_TIME(ABS(<D>)); TIMEDIFF(<w> + INTERVAL 1 HOUR, <w> + INTERVAL 1 SECOND)'''),
     'j': rules('''JSON_EXTRACT(<j>, <path>); JSON_EXTRACT(<j>, <path>); JSON_ARRAY(<v>, <j>);
         JSON_OBJECT('b', <p>, 'a', <v>); JSON_SET(<j>, <path>, <v>); JSON_REMOVE(<j>, '$.a'); JSON_KEYS(<j>);
         JSON_MERGE_PATCH(<j>, <j>); COALESCE(<j>, <j>); JSON_INSERT(<j>, <path>, <v>);
         JSON_REPLACE(<j>, <path>, <v>); JSON_ARRAY_APPEND(<j>, <path>, <v>); JSON_MERGE_PRESERVE(<j>, <j>);
-        JSON_ARRAY_INSERT(<j>, '$[1]', <v>); JSON_SEARCH(<j>, 'all', <like> COLLATE utf8mb4_bin); JSON_EXTRACT(<j>, '$.*');
-        JSON_EXTRACT(<j>, '$[last]', '$[0 to 1]')'''),
+        JSON_ARRAY_INSERT(<j>, '$[1]', <v>); JSON_SEARCH(<j>, 'all', <like> COLLATE utf8mb4_bin);
+        JSON_EXTRACT(<j>, '$.*'); JSON_EXTRACT(<j>, '$[last]', '$[0 to 1]')'''),
 }
 UNIONS = {'n': 'iiddf', 'x': 'id', 'v': 'iFs', 'a': 'iidFsswt', '=': 'iidfssswwtb'}
 MIXES = re.compile(r'BETWEEN|IN \(|IF|CASE|COALESCE|GREATEST|LEAST|LEAD')
@@ -150,7 +150,10 @@ class Expressions:
             return expression(f'({name} BETWEEN {{}} AND {{}})', *values[:2])
         if form < .3:
             return expression(f'({name} {self.dice.choice(WORDS["not"])}IN ({{}}))', listing(values))
-        return expression(f'({name} {self.dice.choice(WORDS["op"])} {{}})', values[0])
+        operator = self.dice.choice(WORDS['op'])
+        if operator == '<=>':  # with a parameter, MySQL finds at most one NULL in a unique key
+            return expression(f'({name} <=> {{}})', render(values[0]))
+        return expression(f'({name} {operator} {{}})', values[0])
 
     def expand(self, rule, depth, same=None):
         same = same or self.dice.choice(UNIONS['='])

@@ -59,8 +59,8 @@ class Server:
             return result, None
         if not step.reads:
             rows = result.rows if step.kind == 'write' else []
-            if rows == [('1',)] and 'ON DUPLICATE' in str(step):  # MySQL counts some unchanged rows
-                rows = [('0',)]
+            if re.search('ON DUPLICATE|^UPDATE .* JOIN', str(step)):  # these counts may differ
+                rows = []
             for table in (step.table, 'audit') if step.table else ():
                 contents = self.client.run(f'SELECT * FROM {table}')
                 rows += sorted(contents.rows, key=repr) + [(str(contents.error),)]

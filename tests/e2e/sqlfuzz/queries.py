@@ -3,16 +3,21 @@
 Sorting ends with the primary key. Groups are identified by their smallest id, because either of two equal
 strings may represent a group.
 """
+import re
+
 from expressions import Expressions, rules
 from tree import Step, clause, listing, optional
 
 AGGREGATES = rules('''COUNT(<a>); SUM(<X>); SUM(<X> * <I>); SUM(<f>); AVG(<X>);
-    SUM(CAST(<x> AS DECIMAL(50,6))); MIN(<n>); MAX(<n>); MAX(<w>); MIN(<t>);
-    BIT_OR(<i>); SUM(<p>); MIN(<j>); AVG(<f>); MAX(<t>); BIT_XOR(<i>); ROUND(STD(<I> % 1000), 6)''')
+    SUM(CAST(<x> AS DECIMAL(50,6))); MIN(<n>); MAX(<n>); MAX(<w>); MIN(<t>); BIT_OR(<i>); SUM(<p>); MIN(<j>);
+    AVG(<f>); MAX(<t>); BIT_XOR(<i>); ROUND(STD(<I> % 1000), 6)''')
 GROUP_ONLY = rules('''COUNT(DISTINCT <=>); COUNT(DISTINCT <=>, <i>); SUM(DISTINCT <x>); (SUM(<X>) / COUNT(*));
     ROUND(AVG(<X>), 2); (MIN(<s>) = MAX(<s>)); GROUP_CONCAT(<a> ORDER BY a.id);
     GROUP_CONCAT(a.id ORDER BY IFNULL(<s>, ''), IFNULL(<x>, 0), a.id)''')
-WINDOW_ONLY = rules('ROW_NUMBER(); NTILE(3); LAG(<a>); LEAD(<=>, 1, <=>); FIRST_VALUE(<a>); CUME_DIST()')
+WINDOW_ONLY = rules('''ROW_NUMBER(); NTILE(3); LAG(<a>); LEAD(<=>, 1, <=>); FIRST_VALUE(<a>); LAST_VALUE(<a>);
+    NTH_VALUE(<a>, 2); CUME_DIST()''')
+FRAMES = ['', '', ' ROWS 2 PRECEDING', ' ROWS BETWEEN 1 FOLLOWING AND 2 FOLLOWING', ' RANGE 3 PRECEDING']
+SELECT = 'SELECT /*+ NO_BNL() */ '  # MySQL's hash join cuts a decimal to the other side's range
 
 
 class Query:
@@ -62,7 +67,7 @@ class Query:
 
     def join(self):
         left, right = self.pair()
-        return 'partition', clause('SELECT a.id, b.id FROM {} {} {} ON {} {} {} WHERE {}', self.first,
+        return 'partition', clause(SELECT + 'a.id, b.id FROM {} {} {} ON {} {} {} WHERE {}', self.first,
                                    self.dice.choice(['JOIN', 'LEFT JOIN', 'RIGHT JOIN']), self.second, left,
                                    self.dice.choice('===<'), right, self.both.make('p', 1))
 
@@ -71,7 +76,7 @@ class Query:
         test = self.dice.choice(rules('''{} IN (SELECT {} FROM {}{}); {} NOT IN (SELECT {} FROM {}{});
             {} > ANY (SELECT {} FROM {}{}); {} <= ALL (SELECT {} FROM {}{});
             {} = (SELECT MAX({}) FROM {}{}); {} >= (SELECT {} FROM {}{} ORDER BY b.id LIMIT 1)'''))
-        return 'partition', clause('SELECT a.id FROM {} WHERE {}', self.first,
+        return 'partition', clause(SELECT + 'a.id FROM {} WHERE {}', self.first,
                                    clause(test, left, right, self.second, self.where(self.both)))
 
     def compound(self):
@@ -85,8 +90,8 @@ class Query:
                                    left, self.first, right, self.second)
         # Both sides have one type, since MySQL would truncate the right one to the type of the left.
         return 'query', clause('SELECT COUNT(*) FROM (SELECT {0} FROM {1} {2} SELECT {0} FROM {1}{3}) d',
-                               self.a.column(), self.first, self.dice.choice(['INTERSECT', 'EXCEPT']),
-                               self.where(self.a))
+                               self.a.column('idfbwty'), self.first,
+                               self.dice.choice(['INTERSECT', 'EXCEPT']), self.where(self.a))
 
     def derived(self):
         column = self.a.columns[self.a.column()]
@@ -102,7 +107,21 @@ class Query:
         call = self.a.expand(self.dice.choice(AGGREGATES + WINDOW_ONLY), 0)
         return 'query', clause('SELECT a.id, {} OVER ({}ORDER BY a.id{}) FROM {}', call,
                                listing([clause('PARTITION BY {} ', self.key())] * self.dice.randrange(2)),
-                               optional(self.dice.choice(['', ' ROWS 2 PRECEDING'])), self.first)
+                               optional(self.dice.choice(FRAMES)), self.first)
+
+    def nested(self):
+        """A subquery, or a condition on groups, in another place than WHERE."""
+        form = self.dice.choice(rules('''
+            SELECT a.id, (SELECT {aggregate} FROM {b} WHERE {both}) FROM {a};
+            SELECT a.id, EXISTS (SELECT 1 FROM {b} WHERE {both}) FROM {a};
+            SELECT a.id, d.v FROM {a}, LATERAL (SELECT {aggregate} v FROM {b} WHERE {both}) d;
+            SELECT a.id, d.v FROM {a} LEFT JOIN (SELECT b.id, {value} v FROM {b}) d ON d.id = a.id + 3;
+            SELECT a.id, {aggregate} FROM {a} LEFT JOIN {b} ON {both} GROUP BY a.id HAVING COUNT(b.id) < 5;
+            SELECT COUNT(*) FROM (SELECT DISTINCT {value}, b.id % 2 FROM {b}) d'''))
+        self.b.mixed = True
+        parts = {'a': self.first, 'b': self.second, 'both': self.both.make('p', 1), 'value': self.b.any(1),
+                 'aggregate': self.b.expand(self.dice.choice(AGGREGATES), 0)}
+        return 'query', clause(re.sub(r'{\w+}', '{}', form), *map(parts.get, re.findall(r'{(\w+)}', form)))
 
     def names(self):
         """An alias that is also the name of a column, or is used in another clause."""
@@ -121,5 +140,6 @@ class Query:
 
     def step(self):
         forms = [self.project] * 6 + [self.filter] * 3 + [self.group] * 2 + [
-            self.sort, self.join, self.subquery, self.compound, self.derived, self.window, self.names]
+            self.sort, self.join, self.subquery, self.compound, self.derived, self.window, self.nested,
+            self.names]
         return Step(*self.dice.choice(forms)(), prepared=self.dice.random() < .2)

@@ -23,7 +23,7 @@ DOCUMENTS = ['1', '10', '2.5', '"a"', '"A"', '"10"', 'true', 'false', 'null', '[
              '[1,"a",[2]]', '{"b":1,"a":2}', '{"a": 10, "bb": null}', '{"a": "é", "b": [1, 2]}',
              '{"a": {"b": true}}', '{"a": 1.50, "a": 9}', '{"a":"\\u00e9\\n"}']
 INTEGERS = [0, 1, 2, 3, 7, 10, 12, 100, -1, -3]
-# MySQL takes 0 > -0.5 for false in a DECIMAL(10,0), so that value is left out.
+# None lies between -1 and 0: MySQL takes 0 > -0.5 for false in a DECIMAL(10,0).
 DECIMALS = [Decimal(text) for text in '0.0 0.1 0.5 1.10 2.20 3.30 1.5 2.5 -1.5 -2.50 19.99 1.075'.split()]
 DOUBLES = [0.0, 0.1, 0.5, 1.0, 1.5, 2.5, -2.5, 19.99, 100.0, 1e-3]
 LITERALS = {'i': INTEGERS, 'd': DECIMALS, 'f': DOUBLES, 's': STRINGS, 'b': BYTES, 'w': DATES + DATETIMES,
@@ -40,11 +40,10 @@ def integer(dice, _):
 
 
 def exact(dice, _):
-    # The precisions differ, because MySQL's hash join takes 9999 and 99.99 for equal.
     digits, scale = dice.choice([(5, 2), (10, 2), (10, 2), (11, 0), (15, 4), (16, 2), (17, 6), (18, 8),
                                  (19, 4), (20, 0), (30, 10), (32, 18)])
     edges = [Decimal(f'{sign}{text[:digits]}e-{scale}')
-             for sign in '+-' for text in ('9' * 65, '1234567890' * 7, '1')]
+             for sign in '+-' for text in ('9' * 65, '1234567890' * 7)] + [Decimal(f'1e-{scale}')]
     return Type(f'DECIMAL({digits},{scale})', 'd', DECIMALS + edges, [10**(digits - scale)] + NOT_NUMBERS)
 
 

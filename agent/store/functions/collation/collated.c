@@ -89,7 +89,7 @@ static bool is_at(enum weights w, struct slice rest, struct slice what)
 
 	if (slice_is_ascii(part) && slice_is_ascii(what))
 		return strncasecmp((const char *)part.p, (const char *)what.p, what.n) == 0;
-	return utf8_sound(part) == part.n && weights_compare(w, part, what) == 0;
+	return weights_compare(w, slice_of(part.p, utf8_sound(part)), what) == 0;
 }
 
 /* my_locate_by(weights, what, text[, from]), my_instr_by(weights, text, what), without regard to
