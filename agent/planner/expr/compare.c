@@ -10,6 +10,8 @@
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/spelling.h"
 
+#include <string.h>
+
 #define ROWS_FEW 32  /* … of which each can use an index */
 #define HEIGHT_MAX 4 /* of what may be written twice */
 #define AGAIN_MAX 10000
@@ -169,10 +171,14 @@ static void json_pair(struct emit *m, unsigned word, const struct ast *a, const 
 	emit_put(m, "))");
 }
 
-/* Is a decimal beside it compared as a double, with all digits of a quotient? */
-static bool needs_doubles(struct typed t)
+/* A quotient is compared with all its digits, so 1/3*3 is not 1. But it has only those that it
+ * shows beside a subquery, which returns no more, and beside the column of an equijoin. */
+static bool rounds_other(const struct emit *m, unsigned word, const struct ast *x)
 {
-	return t.type.base > MY_DECIMAL;
+	const char *clause = m->scope ? m->scope->clause : NULL;
+
+	return x->kind == AST_SUBQUERY || (x->kind == AST_COLUMN && word == S_EQ && clause &&
+					   strcmp(clause, "on clause") == 0);
 }
 
 void compare_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b)
@@ -201,9 +207,8 @@ void compare_pair(struct emit *m, unsigned word, const struct ast *a, const stru
 	buf_cut(m->out, word == S_NE ? m->out->len - 4 : m->out->len);
 	size_t at = m->out->len;
 	struct typed left = operand_raw(m, a);
-	/* 1/3*3 = 1, but it is not in (1), nor between 1 and 2. */
-	left.settled = !needs_doubles(left);
-	if (!left.quotient || !needs_doubles(peek(m, b)))
+	left.settled = rounds_other(m, word, a);
+	if (rounds_other(m, word, b) || left.digits)
 		typed_settle(m, at, &left);
 	left.equated = word == S_EQ || word == S_NULL_SAFE;
 	size_t end = m->out->len;

@@ -237,7 +237,7 @@ void subquery_any(struct emit *m, const struct ast *x)
 	size_t at = m->out->len;
 	bool beside = m->beside;
 	m->beside = true;
-	struct typed left = operand_write(m, x->first);
+	struct typed left = emit_value(m, x->first);
 	m->beside = beside;
 	size_t end = m->out->len;
 	emit_put(m, compare_sign(x->word));

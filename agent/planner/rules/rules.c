@@ -18,7 +18,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->modes = 0; /* the text is the same in every sql_mode */
 	m->scope = &scope;
 	m->locals = NULL;
-	m->collation = p->row.table->collation;
+	m->collation = MYSQL_COLLATION_ID; /* MySQL stores literals with only their character set */
 	const struct ast *x = define_parse_expression(m, text, &m->sql);
 	if (x && column)
 		emit_stored(m, x, p->row.table, column, 1);

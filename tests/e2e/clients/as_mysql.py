@@ -9,6 +9,7 @@ import re
 import sys
 
 RULE = b'--------------\n'
+ROWS = b' / '  # separates the lines of a result that has another number of rows
 
 
 def read(path):
@@ -35,6 +36,10 @@ def is_confirmed(old, new, reference):
 
 def record(out, mariadb, mysql, drover):
     for key, old in mariadb.items():
+        if len(drover.get(key, old)) != len(old):
+            if drover[key] == mysql.get(key):
+                out.write(b'%s\nall %s\n' % (title(key), ROWS.join(drover[key])))
+            continue
         for at, (was, line) in enumerate(zip(old, drover.get(key, old))):
             near = mysql.get(key, []) if line.startswith(b'ERROR') else mysql.get(key, [])[at:at + 1]
             if line != was and is_confirmed(was, line, near):
@@ -52,7 +57,10 @@ def main(recording, *paths):
     by_title = {title(key): output for key, output in mariadb.items()}
     for name, line in zip(lines[::2], lines[1::2]):
         at, text = line.split(b' ', 1)
-        by_title[name][int(at)] = text
+        if at == b'all':
+            by_title[name][:] = text.split(ROWS)
+        else:
+            by_title[name][int(at)] = text
     for (statement, count), output in mariadb.items():
         sys.stdout.buffer.write((RULE + statement + RULE if count else b'') + b'\n'.join(output))
 

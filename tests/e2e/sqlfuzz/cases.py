@@ -121,10 +121,12 @@ class Case:
         name, column_type = self.dice.choice(self.writable(table))
         value = source.make(column_type.kind, 1)
         where = optional(' AND {}', source.search())
+        # The updates skip NULL, because MySQL can take setting it again for a change.
         form = self.dice.random()
         if form < .3:
             tree = clause(f'UPDATE {table} t {self.dice.choice(["", "LEFT "])}JOIN {other} o '
-                          f'ON o.id = t.id + 1{{}} SET t.{name} = {{}}', where, value)
+                          f'ON o.id = t.id + 1{{}} SET t.{name} = {{}} '
+                          f'WHERE t.{name} IS NOT NULL', where, value)
         elif form < .4:
             tree = clause(f'DELETE t FROM {table} t JOIN {other} o ON o.id = t.id * 3{{}}', where)
         elif form < .6:

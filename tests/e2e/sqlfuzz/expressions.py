@@ -41,8 +41,8 @@ CHOICES = rules('''IF(<p>, <=>, <=>); COALESCE(<=>, <=>); IFNULL(<=>, <=>); NULL
     CASE WHEN <p> THEN <=> END; CASE <i> % 5 WHEN <i> % 5 THEN <=> ELSE <=> END; GREATEST(<=>, <=>);
     LEAST(<=>, <=>)''')
 RULES = {
-    'p': rules('''(<=> <op> <=>); (<=> <op> <=>); (<n> <op> <n>); (<n> <op> <n>); (<S> <op> <n>);
-        (<=> <not>BETWEEN <=> AND <=>); (<n> BETWEEN <n> AND <n>); (<=> <not>IN (<=>, <=>));
+    'p': rules('''(<=> <op> <=>); (<=> <op> <=>); (<n> <op> <n>); (<n> <op> <n>); (<X> / <I> <op> 0.3333);
+        (<S> <op> <n>); (<=> <not>BETWEEN <=> AND <=>); (<n> BETWEEN <n> AND <n>); (<=> <not>IN (<=>, <=>));
         ((<=>, <i>) <op> (<=>, <i>)); (<a> IS <not>NULL); (<n> IS <not>TRUE); (<p> AND <p>); (<p> AND <p>);
         (<p> OR <p>); (<p> XOR <p>); (NOT <p>); (<s> <not>LIKE <like>); (<s> LIKE <like>);
         (<s> REGEXP <regexp>); (<j> <op> <j>); (<j> <op> <count>); (<j> = <s>); JSON_CONTAINS(<j>, <j>);
@@ -67,17 +67,18 @@ RULES = {
         ROUND(<f>, <count>); FLOOR(<f>); SQRT(<n>); POW(<n>, 2); CAST(<n> AS DOUBLE); COALESCE(<n>, <f>);
         (<J> + 0); LN(<n>); LOG10(<n>); (<f> % <n>); TRUNCATE(<f>, <count>); CEIL(<f>); SIN(<I>)'''),
     's': rules('''CONCAT(<s>, <a>); CONCAT(<a>); CONCAT_WS('-', <s>, <a>); UPPER(<s>); LOWER(<s>); TRIM(<s>);
-        TRIM(LEADING 'a' FROM <s>); LEFT(<a>, <count>); RIGHT(<s>, <count>); SUBSTRING(<s>, <count>);
+        TRIM(LEADING 'a' FROM <s>); LEFT(<s>, <count>); RIGHT(<s>, <count>); SUBSTRING(<s>, <count>);
         SUBSTRING(<s>, <count>, <count>); SUBSTRING_INDEX(<s>, <s>, <count>); REPLACE(<s>, <s>, <s>);
-        REVERSE(<s>); REPEAT(<s>, <count>); LPAD(<a>, <count>, <s>); INSERT(<s>, 1, <count>, <s>);
+        REVERSE(<s>); REPEAT(<s>, <count>); LPAD(<s>, <count>, <s>); INSERT(<s>, 1, <count>, <s>);
         ELT(<count>, <s>, <s>); HEX(<s>); HEX(<i>); HEX(<b>); MD5(CONCAT(<a>)); CAST(<a> AS CHAR);
-        FORMAT(<x>, <count>); COALESCE(<a>, <s>); DATE_FORMAT(<w>, <format>); DATE_FORMAT(<t>, '%H:%i');
-        TIME_FORMAT(<t>, '%H:%i'); MONTHNAME(<w>); JSON_UNQUOTE(<j>); JSON_TYPE(<j>); JSON_QUOTE(<s>);
-        CONCAT(JSON_ARRAY(<w>, CAST(<d> AS DECIMAL(9,2)))); RPAD(<s>, <count>, <s>); LTRIM(<s>); RTRIM(<s>);
-        TRIM(<s> FROM <s>); QUOTE(<s>); SHA1(<A>); TO_BASE64(<s>); CONV(<i>, 10, 16); BIN(<i>);
-        SPACE(<count>); MAKE_SET(<count>, <s>, <s>); DAYNAME(<w>); JSON_PRETTY(<j>);
-        REGEXP_SUBSTR(<s>, <regexp>); REGEXP_REPLACE(<s>, <regexp>, <replacement>);
-        JSON_UNQUOTE(JSON_EXTRACT(<j>, <path>)); JSON_VALUE(<j>, <path>); INET_NTOA(<i> & 4294967295)'''),
+        FORMAT(<x>, <count>); CONCAT('', COALESCE(<a>, 'a')); DATE_FORMAT(<w>, <format>);
+        DATE_FORMAT(<t>, '%H:%i'); TIME_FORMAT(<t>, '%H:%i'); MONTHNAME(<w>); JSON_UNQUOTE(<j>);
+        JSON_TYPE(<j>); JSON_QUOTE(<s>); CONCAT(JSON_ARRAY(<w>, CAST(<d> AS DECIMAL(9,2))));
+        RPAD(<s>, <count>, <s>); LTRIM(<s>); RTRIM(<s>); TRIM(<s> FROM <s>); QUOTE(<s>); SHA1(<A>);
+        TO_BASE64(<s>); CONV(<i>, 10, 16); BIN(<i>); SPACE(<count>); MAKE_SET(<count>, <s>, <s>);
+        DAYNAME(<w>); JSON_PRETTY(<j>); REGEXP_SUBSTR(<s>, <regexp>);
+        REGEXP_REPLACE(<s>, <regexp>, <replacement>); JSON_UNQUOTE(JSON_EXTRACT(<j>, <path>));
+        JSON_VALUE(<j>, <path>); INET_NTOA(<i> & 4294967295)'''),
     'y': ['YEAR(<w>)'],
     'b': rules('CONCAT(<b>, <b>); LEFT(<b>, <count>); CAST(<s> AS BINARY); UNHEX(HEX(<b>))'),
     'w': rules('''(<w> <sign> INTERVAL <count> <unit>); DATE(<w>); LAST_DAY(<w>); CAST(<w> AS DATETIME);

@@ -6,7 +6,7 @@ strings may represent a group.
 import re
 
 from expressions import Expressions, rules
-from tree import Step, clause, listing, optional
+from tree import Step, clause, listing, optional, render
 
 AGGREGATES = rules('''COUNT(<a>); SUM(<X>); SUM(<X> * <I>); SUM(<f>); AVG(<X>);
     SUM(CAST(<x> AS DECIMAL(50,6))); MIN(<n>); MAX(<n>); MAX(<w>); MIN(<t>); BIT_OR(<i>); SUM(<p>); MIN(<j>);
@@ -67,6 +67,8 @@ class Query:
 
     def join(self):
         left, right = self.pair()
+        while ' / ' in render(left) + render(right):  # whether MySQL rounds a quotient depends on its plan
+            left, right = self.pair()
         return 'partition', clause(SELECT + 'a.id, b.id FROM {} {} {} ON {} {} {} WHERE {}', self.first,
                                    self.dice.choice(['JOIN', 'LEFT JOIN', 'RIGHT JOIN']), self.second, left,
                                    self.dice.choice('===<'), right, self.both.make('p', 1))
