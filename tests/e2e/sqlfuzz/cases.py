@@ -131,7 +131,7 @@ class Case:
             tree = clause(f'DELETE t FROM {table} t JOIN {other} o ON o.id = t.id * 3{{}}', where)
         elif form < .6:
             tree = clause(f'UPDATE {table} t SET {name} = (SELECT {{}} FROM {other} o WHERE o.id = t.id{{}}) '
-                          f'WHERE {name} IS NOT NULL', value, where)
+                          f'WHERE {name} IS NOT NULL ORDER BY id', value, where)
         else:
             verb, upsert = self.dice.choice([
                 ('INSERT IGNORE', ''), ('REPLACE', ''),
