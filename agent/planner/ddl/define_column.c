@@ -166,14 +166,41 @@ void define_default(struct emit *m, const struct my_column *c)
 	buf_done(&room);
 }
 
+static bool names_auto_increment(const struct my_table *t, const struct ast *x)
+{
+	for (uint32_t i = 0; x->kind == AST_COLUMN && i < t->columns_n; i++)
+		if (t->columns[i].flags & MY_AUTO_INCREMENT &&
+		    my_name_eq(t->columns[i].name, x->text))
+			return true;
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (names_auto_increment(t, child))
+			return true;
+	return false;
+}
+
+/* Defaults are evaluated before the row gets its number. */
+static void check_late_default(struct emit *m, const struct my_table *t, const struct my_column *c)
+{
+	struct slice sql;
+	const struct ast *x = define_parse_expression(m, c->value, &sql);
+
+	if (x && names_auto_increment(t, x))
+		emit_fail(m, 3768, "HY000",
+			  "Default value expression of column '%.*s' cannot refer to an "
+			  "auto-increment column.",
+			  (int)c->name.n, (const char *)c->name.p);
+}
+
 /* A default in SQLite cannot name columns. */
 static bool put_planned(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	struct plan scratch;
 	struct emit inner = rules_enter(m, &scratch);
 
-	if (insert_is_late(m, c))
+	if (insert_is_late(m, c)) {
+		check_late_default(m, t, c);
 		return false;
+	}
 	emit_default(&inner, t, c);
 	rules_leave(m, &inner);
 	return true;

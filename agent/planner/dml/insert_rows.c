@@ -17,7 +17,10 @@ void insert_begin_row(struct emit *m, struct insert *in)
 	m->scope = &scope;
 	for (uint32_t i = 0; i < t->columns_n && emit_ok(m); i++) {
 		size_t at = m->out->len;
-		if (insert_is_generated(&t->columns[i]) || !emit_default(m, t, &t->columns[i]))
+		/* The row gets its number later. The rules of an older table see it as NULL. */
+		if (t->columns[i].flags & MY_AUTO_INCREMENT && !t->legacy)
+			emit_put(m, "0");
+		else if (insert_is_generated(&t->columns[i]) || !emit_default(m, t, &t->columns[i]))
 			emit_put(m, "NULL");
 		changed_take(m, &in->row, i, at);
 	}

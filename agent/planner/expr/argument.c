@@ -55,6 +55,14 @@ bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 	return true;
 }
 
+void argument_omitted(struct emit *m, size_t at, const struct ast *x)
+{
+	if (!x || x->kind != AST_PARAM)
+		return;
+	emit_insert(m, at, "iif(1,");
+	emit_printf(m, ",?%u)", (unsigned)x->number + 1);
+}
+
 struct typed argument_moment(struct emit *m, const struct ast *x)
 {
 	size_t at = m->out->len;

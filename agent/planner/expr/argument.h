@@ -12,6 +12,9 @@ struct typed argument_amount(struct emit *m, const struct ast *x);
 /* The value of a count that is known before the statement runs: a literal, a parameter or a user's
  * variable. false: it is not. */
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret);
+/* The expression at `at` has used the known value of `x`, which may be NULL, and omits `x`. A
+ * parameter must still appear in the SQL, or it could not be bound. */
+void argument_omitted(struct emit *m, size_t at, const struct ast *x);
 /* Is that argument, from 0, one of these? */
 bool argument_counts(const struct ast *call, unsigned place);
 /* A date or time; of a YEAR it is 2024-00-00, which argument_year makes of what has been written.

@@ -178,14 +178,19 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 	struct typed t = operand_write(m, x->first);
 	bool known = !x->first->next || argument_known(m, x->first->next, &digits);
 
-	if (has_clock(t) && known)
-		return times_round(m, at, t, call_is(x, "ROUND") ? "round" : "truncate", digits);
+	if (has_clock(t) && known) {
+		t = times_round(m, at, t, call_is(x, "ROUND") ? "round" : "truncate", digits);
+		argument_omitted(m, at, x->first->next);
+		return t;
+	}
 	typed_as_number(m, at, &t);
 	emit_insert(m, at, call_is(x, "ROUND") ? "my_round(" : "my_truncate(");
-	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale)
+	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale) {
 		emit_printf(m, ",%u)", t.type.scale); /* a quotient has more digits than it shows */
-	else
+		argument_omitted(m, at, x->first->next);
+	} else {
 		rest(m, x->first->next, NULL);
+	}
 	if (t.type.base == MY_DECIMAL && !known) {
 		t.column = NULL;
 		typed_settle(m, at, &t);

@@ -61,6 +61,9 @@ static struct typed characters(struct emit *m, size_t at, const struct ast *type
 {
 	struct typed t = binary ? typed_of(MY_VARBINARY) : collate_text(m);
 
+	/* MySQL's is 2, which makes a comparison with a column of another collation an error. */
+	if (!binary && t.type.collation)
+		t.coercion = 3;
 	emit_insert(m, at, binary ? "my_as_binary(" : "my_as_char(");
 	t.type.length = width(type, 0, most);
 	if (type->first && type->first->kind == AST_INTEGER)
