@@ -4,6 +4,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/queries.h"
+#include "agent/planner/query/select.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -28,12 +29,19 @@ static size_t put_value(struct emit *m, struct insert *in, const struct plan_col
 	const struct scope_column from = {.name = to->name};
 	struct typed v = {.type = c->type,
 			  .not_null = c->flags & MY_NOT_NULL,
-			  .column = c->original.n ? &from : NULL};
+			  .quotient = c->quotient,
+			  .column = c->original.n || c->quotient ? &from : NULL};
 	size_t at = m->out->len;
 
 	if (insert_is_generated(to))
 		changed_refuse(m, in->table, in->columns[i]);
 	emit_printf(m, "` %u`", i);
+	/* A numeric column gets the digits that a quotient does not show. */
+	if (v.quotient && v.type.base == MY_DECIMAL && my_type_number(to->type) &&
+	    !(to->flags & MY_FREE))
+		emit_wrap(m, at, "my_exact(", ")");
+	else
+		typed_settle(m, at, &v);
 	if (!m->plain && !(to->flags & MY_FREE))
 		typed_for_column(m, at, &v, &to->type);
 	if (insert_is_given(in, in->columns[i])) {
@@ -91,7 +99,7 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 		insert_begin_row(m, in);
 	size_t start = m->out->len;
 	insert_select_named(m, in, query);
-	emit_query(m, query, &c);
+	queries_write(m, query, &(struct wish){.named = true, .merged = select_merges(query)}, &c);
 	if (emit_ok(m) && c.n != in->listed_n + in->named_n)
 		emit_fail(m, 1136, "21S01", "Column count doesn't match value count at row 1");
 	if (!emit_ok(m) || !buf_ok(m->out))

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/expression.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/range.h"
+#include "agent/planner/rules/rules.h"
 
 #include <stdio.h>
 
@@ -158,6 +159,42 @@ static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
 	return false;
 }
 
+/* Writes `t`.`x` */
+static void put_old(struct emit *m, const struct my_table *t, uint32_t column)
+{
+	emit_name(m, t->name);
+	emit_put(m, ".");
+	emit_name(m, t->columns[column].name);
+}
+
+/* Appends assignments of the ON UPDATE columns, so that triggers see their new values. `values`
+ * has the SQL of each column that the statement sets. */
+static void put_touches(struct emit *m, const struct my_table *t, const struct slice *values)
+{
+	for (uint32_t i = 0; i < t->columns_n && !t->legacy && emit_ok(m); i++) {
+		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE) || values[i].p ||
+		    !rules_have_triggers(m, t))
+			continue;
+		emit_put(m, ",");
+		emit_name(m, t->columns[i].name);
+		emit_put(m, "=iif(1");
+		for (uint32_t k = 0; k < t->columns_n; k++) {
+			if (!values[k].p)
+				continue;
+			emit_put(m, " AND ");
+			put_old(m, t, k);
+			emit_put(m, " IS ");
+			emit_slice(m, values[k]);
+			emit_put(m, " COLLATE BINARY");
+		}
+		emit_put(m, ",");
+		put_old(m, t, i);
+		emit_put(m, ",");
+		stored_now(m, &t->columns[i]);
+		emit_put(m, ")");
+	}
+}
+
 /* The new values come from the rows as they were, also those of columns that are set before.
  * UPDATE `t` SET `x`=q.`x` FROM (SELECT `t`.rowid AS ` row`,… AS `x` FROM …) AS
  * q WHERE … */
@@ -179,6 +216,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	put_rowid(m, t);
 	emit_put(m, " AS ` row`");
 	bool *set = emit_memory(m, table->columns_n);
+	struct slice *values = emit_memory(m, table->columns_n * sizeof *values);
 	for (const struct ast *a = ast_find(x, AST_SET)->first; a && set && emit_ok(m);
 	     a = a->next) {
 		if (table_of(m, a->first, &scope) != t)
@@ -214,15 +252,19 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	emit_name(m, table->name);
 	emit_put(m, " SET ");
-	for (uint32_t i = 0; set && i < table->columns_n; i++) {
+	for (uint32_t i = 0; set && values && i < table->columns_n; i++) {
 		if (!set[i])
 			continue;
 		emit_put(m, between);
 		emit_name(m, table->columns[i].name);
-		emit_put(m, "=` new`.");
+		emit_put(m, "=");
+		size_t at = m->out->len;
+		emit_put(m, "` new`.");
 		emit_name(m, table->columns[i].name);
+		emit_slice(m, values[i] = emit_take(m, at));
 		between = ",";
 	}
+	put_touches(m, table, values);
 	emit_put(m, " FROM ");
 	emit_turn(m, start, middle);
 	emit_end_statement(m);
@@ -283,6 +325,7 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	const struct my_table *table = t->columns[0].table;
 	const struct ast *set = ast_find(x, AST_SET);
 	const char *between = " SET ";
+	struct slice *values = emit_memory(m, table->columns_n * sizeof *values);
 	unsigned row = n++;
 
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
@@ -308,9 +351,15 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 			continue;
 		emit_put(m, between);
 		emit_name(m, a->first->text);
-		emit_printf(m, "=` new`.` %u`", n++);
+		emit_put(m, "=");
+		size_t at = m->out->len;
+		uint32_t i = my_table_column(table, a->first->text);
+		emit_printf(m, "` new`.` %u`", n++);
+		if (i != UINT32_MAX)
+			emit_slice(m, values[i] = emit_take(m, at));
 		between = ",";
 	}
+	put_touches(m, table, values);
 	emit_turn(m, middle, end);
 	emit_end_statement(m);
 	return n;

@@ -94,12 +94,13 @@ static void count_decimal(struct sum *s, double v)
 	s->scale = scale;
 }
 
-/* A decimal of a column with more digits than count_decimal takes. */
-static bool is_long(sqlite3_value *v)
+static void count_integer(struct sum *s, wide v)
 {
-	return sqlite3_value_type(v) == SQLITE_FLOAT &&
-	       sqlite3_value_subtype(v) != SUBTYPE_DOUBLE &&
-	       !decimal_of_double(sqlite3_value_double(v), &(struct decimal){0});
+	if (fabs((double)s->total) > TOTAL_MAX) {
+		s->more = total_of(s);
+		s->total = 0;
+	}
+	s->total += v * (int64_t)powers[s->scale];
 }
 
 /* Is it a decimal as text, or a large integer? Then the sum takes it. */
@@ -108,8 +109,7 @@ static bool count_exact(struct sum *s, sqlite3_value *v, bool leaves)
 	uint64_t large;
 	struct decimal d;
 
-	if (s->real ||
-	    !(argument_is_exact(v) || argument_large(v, &large) || (leaves && is_long(v))) ||
+	if (s->real || !(argument_is_exact(v) || argument_large(v, &large)) ||
 	    !argument_decimal(v, &d))
 		return false;
 	return leaves ? decimal_subtract(&s->more, &d, &s->more)
@@ -134,8 +134,8 @@ static void sum_step(sqlite3_context *c, int n, sqlite3_value **values)
 	if (s->real || type == SQLITE_TEXT || type == SQLITE_BLOB ||
 	    sqlite3_value_subtype(values[0]) == SUBTYPE_DOUBLE)
 		count_real(s, v);
-	else if (type == SQLITE_INTEGER && s->scale == 0 && fabs((double)s->total) < TOTAL_MAX)
-		s->total += sqlite3_value_int64(values[0]);
+	else if (type == SQLITE_INTEGER)
+		count_integer(s, sqlite3_value_int64(values[0]));
 	else
 		count_decimal(s, v);
 }
@@ -157,9 +157,9 @@ static void sum_inverse(sqlite3_context *c, int n, sqlite3_value **values)
 	else if (count_exact(s, values[0], true))
 		return;
 	else if (sqlite3_value_type(values[0]) == SQLITE_INTEGER)
-		s->total -= (wide)sqlite3_value_int64(values[0]) * (int64_t)powers[s->scale];
+		count_integer(s, -(wide)sqlite3_value_int64(values[0]));
 	else
-		s->total -= (int64_t)nearbyint(v * powers[s->scale]);
+		count_decimal(s, -v);
 }
 
 static unsigned scale_of(const struct sum *s)
