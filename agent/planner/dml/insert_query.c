@@ -99,7 +99,9 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 		insert_begin_row(m, in);
 	size_t start = m->out->len;
 	insert_select_named(m, in, query);
-	queries_write(m, query, &(struct wish){.named = true, .merged = select_merges(query)}, &c);
+	/* MySQL puts rows of the same table into a temporary one, which rounds quotients. */
+	bool merged = select_merges(query) && !queries_uses(query, in->table->name);
+	queries_write(m, query, &(struct wish){.named = true, .merged = merged}, &c);
 	if (emit_ok(m) && c.n != in->listed_n + in->named_n)
 		emit_fail(m, 1136, "21S01", "Column count doesn't match value count at row 1");
 	if (!emit_ok(m) || !buf_ok(m->out))
