@@ -198,8 +198,8 @@ static void maketime(sqlite3_context *c, int n, sqlite3_value **values)
 	double second = argument_double(values[2]);
 	if (minute < 0 || minute > 59 || !(second >= 0 && second < 60))
 		return;
-	int64_t size = hour < 0 ? -hour : hour;
-	if (size < 0 || size > MOMENT_HOURS_MAX) {
+	uint64_t size = hour < 0 ? -(uint64_t)hour : (uint64_t)hour;
+	if (size > MOMENT_HOURS_MAX) {
 		size = MOMENT_HOURS_MAX;
 		minute = 59;
 		second = 59;
