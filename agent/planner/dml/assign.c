@@ -110,6 +110,31 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 		c->columns[i].as = c->values[i];
 }
 
+bool changed_touch(struct emit *m, const struct changed *c, const struct scope_column *old,
+		   uint32_t column)
+{
+	const struct my_table *t = c->table;
+
+	if (!(t->columns[column].flags & MY_NOW_ON_UPDATE) || c->values[column].p)
+		return false;
+	emit_put(m, "iif(CASE");
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!c->values[i].p)
+			continue;
+		emit_put(m, " WHEN ");
+		emit_slice(m, c->values[i]);
+		emit_put(m, " COLLATE BINARY IS NOT ");
+		emit_slice(m, old[i].as);
+		emit_put(m, " THEN 1");
+	}
+	emit_put(m, " WHEN 1 THEN 0 END,");
+	stored_now(m, &t->columns[column]);
+	emit_put(m, ",");
+	emit_slice(m, old[column].as);
+	emit_put(m, ")");
+	return true;
+}
+
 void changed_put(struct emit *m, const struct changed *c)
 {
 	const char *between = "";

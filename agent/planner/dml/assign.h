@@ -30,6 +30,10 @@ void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column);
 /* Reads `a = x, b = y`; each x sees the assignments before it. `by_row`: they are evaluated where
  * `rowid` means the row, and a value that does not fit fails only there. */
 void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row);
+/* Writes the new value of an ON UPDATE column that `c` does not set. A row that stays as `old` has
+ * it keeps its time. For any other column, writes nothing and returns false. */
+bool changed_touch(struct emit *m, const struct changed *c, const struct scope_column *old,
+		   uint32_t column);
 /* Writes `a`=…,`b`=… */
 void changed_put(struct emit *m, const struct changed *c);
 /* Where one statement becomes several, each is given all parameters, and so has to name the last

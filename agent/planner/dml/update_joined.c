@@ -159,40 +159,27 @@ static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
 	return false;
 }
 
-/* Writes `t`.`x` */
-static void put_old(struct emit *m, const struct my_table *t, uint32_t column)
+/* Writes SET. It includes the ON UPDATE columns if triggers need to see their new values. */
+static void put_set(struct emit *m, struct changed *row)
 {
-	emit_name(m, t->name);
-	emit_put(m, ".");
-	emit_name(m, t->columns[column].name);
-}
+	const struct my_table *t = row->table;
+	struct changed old;
+	bool touches = !t->legacy && rules_have_triggers(m, t) && changed_init(m, &old, t, t->name);
 
-/* Appends assignments of the ON UPDATE columns, so that triggers see their new values. `values`
- * has the SQL of each column that the statement sets. */
-static void put_touches(struct emit *m, const struct my_table *t, const struct slice *values)
-{
-	for (uint32_t i = 0; i < t->columns_n && !t->legacy && emit_ok(m); i++) {
-		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE) || values[i].p ||
-		    !rules_have_triggers(m, t))
-			continue;
-		emit_put(m, ",");
+	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
+		size_t at = m->out->len;
+		emit_name(m, t->name);
+		emit_put(m, ".");
 		emit_name(m, t->columns[i].name);
-		emit_put(m, "=iif(1");
-		for (uint32_t k = 0; k < t->columns_n; k++) {
-			if (!values[k].p)
-				continue;
-			emit_put(m, " AND ");
-			put_old(m, t, k);
-			emit_put(m, " IS ");
-			emit_slice(m, values[k]);
-			emit_put(m, " COLLATE BINARY");
-		}
-		emit_put(m, ",");
-		put_old(m, t, i);
-		emit_put(m, ",");
-		stored_now(m, &t->columns[i]);
-		emit_put(m, ")");
+		changed_take(m, &old, i, at);
 	}
+	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
+		size_t at = m->out->len;
+		if (changed_touch(m, row, old.columns, i))
+			changed_take(m, row, i, at);
+	}
+	emit_put(m, " SET ");
+	changed_put(m, row);
 }
 
 /* The new values come from the rows as they were, also those of columns that are set before.
@@ -201,7 +188,6 @@ static void put_touches(struct emit *m, const struct my_table *t, const struct s
 static void update_one(struct emit *m, const struct ast *x, struct slice name)
 {
 	struct scope scope;
-	const char *between = "";
 	size_t start = m->out->len;
 
 	put_from(m, x, &scope);
@@ -215,23 +201,26 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	size_t middle = m->out->len;
 	put_rowid(m, t);
 	emit_put(m, " AS ` row`");
-	bool *set = emit_memory(m, table->columns_n);
-	struct slice *values = emit_memory(m, table->columns_n * sizeof *values);
-	for (const struct ast *a = ast_find(x, AST_SET)->first; a && set && emit_ok(m);
-	     a = a->next) {
+	struct changed row;
+	if (!changed_init(m, &row, table, table->name))
+		return;
+	for (const struct ast *a = ast_find(x, AST_SET)->first; a && emit_ok(m); a = a->next) {
 		if (table_of(m, a->first, &scope) != t)
 			continue;
 		uint32_t i = changed_column(m, seen, a->first, "SET");
 		if (i != UINT32_MAX && base.columns && (i = base.columns[i]) == UINT32_MAX)
 			emit_fail(m, 1348, "HY000", "Column '%.*s' is not updatable",
 				  (int)a->first->text.n, (const char *)a->first->text.p);
-		if (i != UINT32_MAX && set[i])
+		if (i != UINT32_MAX && row.values[i].p)
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'setting a column "
 				  "twice in an UPDATE of joined tables or views'");
 		if (!emit_ok(m))
 			return;
-		set[i] = true;
+		size_t at = m->out->len;
+		emit_put(m, "` new`.");
+		emit_name(m, table->columns[i].name);
+		changed_take(m, &row, i, at);
 		emit_put(m, ",");
 		emit_stored(m, a->first->next, table, &table->columns[i], 0);
 		emit_put(m, " AS ");
@@ -251,20 +240,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	middle = m->out->len;
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	emit_name(m, table->name);
-	emit_put(m, " SET ");
-	for (uint32_t i = 0; set && values && i < table->columns_n; i++) {
-		if (!set[i])
-			continue;
-		emit_put(m, between);
-		emit_name(m, table->columns[i].name);
-		emit_put(m, "=");
-		size_t at = m->out->len;
-		emit_put(m, "` new`.");
-		emit_name(m, table->columns[i].name);
-		emit_slice(m, values[i] = emit_take(m, at));
-		between = ",";
-	}
-	put_touches(m, table, values);
+	put_set(m, &row);
 	emit_put(m, " FROM ");
 	emit_turn(m, start, middle);
 	emit_end_statement(m);
@@ -324,10 +300,11 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 {
 	const struct my_table *table = t->columns[0].table;
 	const struct ast *set = ast_find(x, AST_SET);
-	const char *between = " SET ";
-	struct slice *values = emit_memory(m, table->columns_n * sizeof *values);
+	struct changed changed;
 	unsigned row = n++;
 
+	if (!changed_init(m, &changed, table, table->name))
+		return n;
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	emit_name(m, table->name);
 	size_t middle = m->out->len;
@@ -337,7 +314,12 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 			continue;
 		emit_put(m, ",");
 		put_kept(m, n);
-		emit_printf(m, " AS ` %u`", n++);
+		emit_printf(m, " AS ` %u`", n);
+		size_t at = m->out->len;
+		uint32_t i = changed_column(m, table, a->first, "SET");
+		emit_printf(m, "` new`.` %u`", n++);
+		if (i != UINT32_MAX)
+			changed_take(m, &changed, i, at);
 	}
 	emit_put(m,
 		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
@@ -345,21 +327,7 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	emit_put(m, "._rowid_=` new`.` row`");
 	changed_name_params(m, x);
 	size_t end = m->out->len;
-	n = row + 1;
-	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
-		if (table_of(m, a->first, scope) != t)
-			continue;
-		emit_put(m, between);
-		emit_name(m, a->first->text);
-		emit_put(m, "=");
-		size_t at = m->out->len;
-		uint32_t i = my_table_column(table, a->first->text);
-		emit_printf(m, "` new`.` %u`", n++);
-		if (i != UINT32_MAX)
-			emit_slice(m, values[i] = emit_take(m, at));
-		between = ",";
-	}
-	put_touches(m, table, values);
+	put_set(m, &changed);
 	emit_turn(m, middle, end);
 	emit_end_statement(m);
 	return n;

@@ -64,32 +64,6 @@ static void generate(struct program *p)
 	}
 }
 
-/* A row that stays as it was keeps its time. */
-static void touch(struct program *p, uint32_t column)
-{
-	const struct my_table *t = p->row.table;
-	struct emit *m = p->m;
-	size_t at = m->out->len;
-
-	emit_put(m, "CASE");
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (!p->row.values[i].p)
-			continue;
-		emit_put(m, " WHEN ");
-		emit_slice(m, p->row.values[i]);
-		emit_put(m, " COLLATE BINARY IS NOT ");
-		emit_slice(m, p->old.columns[i].as);
-		emit_put(m, " THEN 1");
-	}
-
-	emit_wrap(m, at, "iif(", " WHEN 1 THEN 0 END,");
-	stored_now(m, &t->columns[column]);
-	emit_put(m, ",");
-	emit_slice(m, p->old.columns[column].as);
-	emit_put(m, ")");
-	program_set(p, column, at);
-}
-
 /* Sets the ON UPDATE columns and runs all BEFORE triggers, or does neither and returns false. */
 static bool run_triggers(struct program *p, enum word event)
 {
@@ -100,9 +74,11 @@ static bool run_triggers(struct program *p, enum word event)
 		if (!is_replaceable(p->m, p->row.table, &c->triggers[i], event) &&
 		    read_before(p, &c->triggers[i], event, &trigger))
 			return false;
-	for (uint32_t i = 0; event == W_UPDATE && i < p->row.table->columns_n; i++)
-		if (p->row.table->columns[i].flags & MY_NOW_ON_UPDATE && !p->row.values[i].p)
-			touch(p, i);
+	for (uint32_t i = 0; event == W_UPDATE && i < p->row.table->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (changed_touch(p->m, &p->row, p->old.columns, i))
+			program_set(p, i, at);
+	}
 	for (uint32_t i = c->triggers_n; i-- > 0;) {
 		if (!read_before(p, &c->triggers[i], event, &trigger))
 			continue;
