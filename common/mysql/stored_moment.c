@@ -33,9 +33,8 @@ static bool read_date(struct value in, bool number, bool legacy, const char *kin
 		struct slice local = moment_without_offset(in.s);
 		if (!moment_read(legacy ? local : in.s, ret))
 			return false;
-		if (!is_clean(
-			    legacy ? in.s
-				   : local)) /* with what was read, if it is stored all the same */
+		/* What was read is kept, in case the value is stored anyway. */
+		if (!is_clean(legacy ? in.s : local))
 			stored_wrong(f, 1292, kind);
 		return true;
 	}

@@ -168,10 +168,10 @@ void define_default(struct emit *m, const struct my_column *c)
 
 static bool names_auto_increment(const struct my_table *t, const struct ast *x)
 {
-	for (uint32_t i = 0; x->kind == AST_COLUMN && i < t->columns_n; i++)
-		if (t->columns[i].flags & MY_AUTO_INCREMENT &&
-		    my_name_eq(t->columns[i].name, x->text))
-			return true;
+	uint32_t i = x->kind == AST_COLUMN ? my_table_column(t, x->text) : UINT32_MAX;
+
+	if (i != UINT32_MAX && t->columns[i].flags & MY_AUTO_INCREMENT)
+		return true;
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (names_auto_increment(t, child))
 			return true;

@@ -68,6 +68,15 @@ static void count_real(struct sum *s, double v)
 	add_real(s, v);
 }
 
+/* Moves the total to `more` before it would overflow. */
+static void spill(struct sum *s, double total)
+{
+	if (total <= TOTAL_MAX)
+		return;
+	s->more = total_of(s);
+	s->total = 0;
+}
+
 /* Finds how many digits a real has behind its point; the sum gets as many. */
 static void count_decimal(struct sum *s, double v)
 {
@@ -86,20 +95,14 @@ static void count_decimal(struct sum *s, double v)
 			count_real(s, v);
 		return;
 	}
-	if (total > TOTAL_MAX) {
-		s->more = total_of(s);
-		s->total = 0;
-	}
+	spill(s, total);
 	s->total = s->total * (int64_t)powers[scale - s->scale] + (int64_t)whole;
 	s->scale = scale;
 }
 
 static void count_integer(struct sum *s, wide v)
 {
-	if (fabs((double)s->total) > TOTAL_MAX) {
-		s->more = total_of(s);
-		s->total = 0;
-	}
+	spill(s, fabs((double)s->total));
 	s->total += v * (int64_t)powers[s->scale];
 }
 
