@@ -203,8 +203,10 @@ int conform_run(struct conform *c, struct connection *connection, struct err *e)
 			stmt = NULL;
 			code = prepare(connection, rows[i].table, &stmt, e);
 		}
-		if (!code && sqlite3_bind_int64(stmt, 1, rows[i].rowid) == SQLITE_OK)
-			code = connection_finish(connection, stmt, e);
+		if (!code)
+			code = sqlite3_bind_int64(stmt, 1, rows[i].rowid) == SQLITE_OK
+				       ? connection_finish(connection, stmt, e)
+				       : connection_error(connection, e);
 	}
 	sqlite3_finalize(stmt);
 	return code;
