@@ -115,7 +115,8 @@ bool rpc_conn_is_up(const struct rpc_conn *c);
 const char *rpc_conn_address(const struct rpc_conn *c);
 /* The peer's identity, as its hello has proven; false if no link was ever open. */
 bool rpc_conn_peer(const struct rpc_conn *c, struct link_identity *ret_peer);
-/* Dials now instead of at the end of the back-off (20 ms, doubled to 1 s, with jitter). */
+/* Dials now instead of at the end of the back-off (20 ms, doubled to 1 s, with jitter), so that the
+ * next request waits for that dial. If the last one is less than 20 ms old, it dials only then. */
 void rpc_conn_nudge(struct rpc_conn *c);
 
 /* status 0: body is the answer (valid during the call; link_keep keeps it). Otherwise an ERR_* and

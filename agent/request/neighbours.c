@@ -240,6 +240,7 @@ int neighbours_call(struct neighbours *nb, const struct member_row *to, unsigned
 		nb->on_demand = c;
 	}
 	c->used_ms = clock_mono_ms();
+	rpc_conn_nudge(c->conn); /* the member may have come back during the back-off */
 	rc = rpc_start(c->conn, method, &body, 1, timeout_ms, done, ctx, e);
 out:
 	pthread_mutex_unlock(&nb->conns_lock);

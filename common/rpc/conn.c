@@ -375,9 +375,14 @@ bool rpc_conn_peer(const struct rpc_conn *c, struct link_identity *ret_peer)
 void rpc_conn_nudge(struct rpc_conn *c)
 {
 	pthread_mutex_lock(&c->lock);
-	if (atomic_load(&c->state) == CONN_RESTING && !c->linked)
+	if (atomic_load(&c->state) == CONN_RESTING && !c->linked) {
 		/* Many callers may nudge at the same time, so the minimum pause is kept. */
-		hub_timer_set(&c->hub->timers, &c->redial, c->dialed_us + BACKOFF_MIN_MS * 1000);
+		uint64_t earliest_us = c->dialed_us + BACKOFF_MIN_MS * 1000;
+		if (clock_mono_us() < earliest_us)
+			hub_timer_set(&c->hub->timers, &c->redial, earliest_us);
+		else
+			dial(c);
+	}
 	pthread_mutex_unlock(&c->lock);
 }
 

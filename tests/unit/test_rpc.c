@@ -439,6 +439,30 @@ static void a_connection_comes_back_when_the_server_does(void **state)
 	assert_int_equal(c.t.ups, 6);
 }
 
+static void a_request_after_a_nudge_does_not_fail_during_the_back_off(void **state)
+{
+	struct keeper k;
+	struct client_end c;
+	struct hub_options o;
+	char address[64];
+	struct err e;
+
+	(void)state;
+	fixture_options(&o, LINK_NODE, 1);
+	keeper_start_at(&k, "127.0.0.1:0", &o);
+	strcpy(address, k.address);
+	keeper_stop(&k);
+	client_start_at(&c, address);
+	tally_wait(&c.t, &c.t.downs, 1);
+	fixture_sleep_ms(700); /* the back-off grows */
+	keeper_start_at(&k, address, &o);
+	fixture_sleep_ms(200); /* longer than the minimum pause */
+	rpc_conn_nudge(c.conn);
+	assert_int_equal(rpc_wait(c.conn, ECHO, slice_str("x"), 20000, NULL, &e), 0);
+	client_stop(&c);
+	keeper_stop(&k);
+}
+
 static void a_request_waits_for_a_connection_being_made(void **state)
 {
 	struct keeper k;
@@ -759,6 +783,7 @@ int main(void)
 		cmocka_unit_test(what_nobody_wants_any_more_is_told_so),
 		cmocka_unit_test(requests_under_way_fail_as_closed_when_the_link_is_lost),
 		cmocka_unit_test(a_connection_comes_back_when_the_server_does),
+		cmocka_unit_test(a_request_after_a_nudge_does_not_fail_during_the_back_off),
 		cmocka_unit_test(a_request_waits_for_a_connection_being_made),
 		cmocka_unit_test(nobody_there_is_unreachable),
 		cmocka_unit_test(another_node_at_the_address_is_not_talked_to),

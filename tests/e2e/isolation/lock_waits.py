@@ -194,7 +194,8 @@ def a_hot_row_loses_nothing_with_its_leader():
 def a_missing_node_is_reported():
     monitor = connect(SECOND)
     for table in 'transactions', 'lock_waits':
-        assert monitor.run(f'SELECT node FROM system.{table} WHERE error IS NOT NULL') == f'n{THIRD}'
+        missing = monitor.must(f'SELECT node, error FROM system.{table} WHERE error IS NOT NULL')
+        assert [node for node, _ in missing] == [f'n{THIRD}'], missing
     monitor.must('SELECT * FROM information_schema.INNODB_TRX')
     assert f'no report from n{THIRD}' in monitor.run('SHOW WARNINGS')
 
