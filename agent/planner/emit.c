@@ -4,7 +4,6 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
 #include "agent/planner/rules/rules.h"
-#include "common/mysql/number.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -160,18 +159,6 @@ void emit_blob(struct emit *m, struct slice bytes)
 		emit_slice(m, slice_of(hex, 2));
 	}
 	emit_put(m, "'");
-}
-
-void emit_whole(struct emit *m, uint64_t v)
-{
-	uint8_t bytes[NUMBER_LARGE_BYTES];
-
-	if (v <= INT64_MAX) {
-		emit_printf(m, "%llu", (unsigned long long)v);
-		return;
-	}
-	number_write_large(v, bytes);
-	emit_blob(m, slice_of(bytes, sizeof bytes));
 }
 
 void emit_insert(struct emit *m, size_t at, const char *text)

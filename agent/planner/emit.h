@@ -41,12 +41,11 @@ struct emit {
 	unsigned names;		 /* made up so far */
 	unsigned views;		 /* around what is being written */
 	unsigned views_n;	 /* written so far */
-	unsigned again;		 /* queries that had to be written twice */
-	unsigned nullable;	 /* values written so far that may be NULL */
+	unsigned presorted;	 /* queries so far that sort before they assign variables */
 	bool older;		 /* a table with SQLite's rules has been named */
 	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */
-	/* The SELECT whose FROM is being written (emit_query sets it, and puts the outer one back):
-	 * information_schema's tables hold only what its WHERE can want. */
+	/* The SELECT whose FROM is being written (select_resolve sets it, and puts the outer one
+	 * back): information_schema's tables hold only what its WHERE can want. */
 	const struct ast *select;
 	/* Views in FROM also have the rowids of their tables, as ` row`: their rows are to change.
 	 */
@@ -112,7 +111,6 @@ void emit_slice(struct emit *m, struct slice text);
 void emit_name(struct emit *m, struct slice name);	       /* `quoted` */
 void emit_text(struct emit *m, struct slice text);	       /* 'quoted' */
 void emit_blob(struct emit *m, struct slice bytes);	       /* x'00' */
-void emit_whole(struct emit *m, uint64_t v);		       /* as SQLite holds it: number.h */
 void emit_insert(struct emit *m, size_t at, const char *text); /* before what follows `at` */
 void emit_wrap(struct emit *m, size_t at, const char *before, const char *after);
 /* What follows `middle` comes before what stands between `at` and there. */

@@ -1,6 +1,6 @@
 #include "agent/planner/set.h"
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/routine/results.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/number.h"
@@ -78,10 +78,13 @@ static void assign(struct emit *m, const struct ast *x)
 	}
 	name_of(m, to->kind == AST_VARIABLE ? "@" : global ? "@@global." : "@@", to->text);
 	bool is_value = to->next->kind != AST_DEFAULT && to->next->kind != AST_NAME;
-	if (to->kind == AST_VARIABLE && is_value)
-		keep_type(m, emit_value(m, to->next).type);
-	else
+	if (to->kind == AST_VARIABLE && is_value) {
+		struct typed t = resolve_value(m, to->next);
+		keep_type(m, t.type);
+		emit_term(m, t.term);
+	} else {
 		value(m, to->next);
+	}
 }
 
 /* SET NAMES x COLLATE y, SET CHARACTER SET x */

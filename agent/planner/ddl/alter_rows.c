@@ -32,9 +32,10 @@ static void put_now(struct emit *m, struct my_type t)
 
 	now.digits = t.scale;
 	struct slice stopped = clock_stopped(m, t.scale);
-	size_t at = m->out->len;
-	emit_text(m, stopped.n ? stopped : slice_of(text, moment_text(&now, text)));
-	clock_local(m, at, &(struct typed){.utc = t.base != MY_TIMESTAMP && clock_has_zone(m)});
+	struct typed v = {
+		.term = term_text(m, stopped.n ? stopped : slice_of(text, moment_text(&now, text))),
+		.utc = t.base != MY_TIMESTAMP && clock_has_zone(m)};
+	emit_term(m, clock_local(m, v).term);
 }
 
 static bool is_uuid(const struct ast *x)
@@ -92,10 +93,9 @@ static void put_new(struct emit *m, const struct my_table *t, const struct my_co
 		else
 			define_default(m, c);
 	} else if (c->flags & MY_NOT_NULL && my_type_moment(c->type) && !m->lax) {
-		size_t at = m->out->len; /* sql_mode may forbid the zero date */
-		emit_put(m, "0");
-		m->by_row = true;
-		stored_convert(m, at, &(struct typed){.utc = true, .not_null = true}, t, c, 0);
+		struct typed zero = {.term = term_number(m, 0), .utc = true, .not_null = true};
+		m->by_row = true; /* sql_mode may forbid the zero date */
+		emit_term(m, stored_convert(m, zero, t, c, 0));
 		m->by_row = false;
 	} else if (c->flags & MY_NOT_NULL) {
 		buf_init(&room, PLAN_SQL_BYTES_MAX);
@@ -141,8 +141,8 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 	if (!(was->flags & MY_FREE) && !fills(m, a, i) && alter_keeps_value(was->type, now->type)) {
 		emit_name(m, was->name);
 	} else if (shows) {
-		struct typed shown = emit_shown(m, places ? &sum : &column);
-		stored_convert(m, at, &shown, &a->now, now, 0);
+		struct typed shown = resolve_shown(m, places ? &sum : &column);
+		emit_term(m, stored_convert(m, shown, &a->now, now, 0));
 	} else {
 		emit_stored(m, places ? &sum : &column, &a->now, &to, 0);
 	}

@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/convert.h"
 #include "agent/planner/query/queries.h"
 
 /* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
@@ -93,24 +94,24 @@ static void put_value(struct emit *m, const struct ast *create, const struct my_
 {
 	const struct my_column *to = &t->columns[my_table_column(t, from->name)];
 	const struct scope_column same = {.name = from->name};
-	struct typed v = {
-		.type = from->type, .not_null = from->flags & MY_NOT_NULL, .column = &same};
-	size_t at = m->out->len;
+	struct typed v = {.term = term_name(m, from->name),
+			  .type = from->type,
+			  .not_null = from->flags & MY_NOT_NULL,
+			  .column = &same};
 
 	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE &&
 	    !my_table_declaration(create, from->name)) {
 		put_exact_double(m, from->name);
 		return;
 	}
-	emit_name(m, from->name);
 	/* Of a table under SQLite's rules, the values are anything, and stay so. */
-	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type)))
+	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type))) {
+		emit_term(m, v.term);
 		return;
+	}
 
-	typed_for_column(m, at, &v, &to->type);
-	stored_convert(m, at, &v, t, to, 0);
-	if (to->flags & MY_AUTO_INCREMENT)
-		emit_wrap(m, at, "nullif(", ",0)");
+	const struct term *value = stored_convert(m, convert_for_column(m, v, &to->type), t, to, 0);
+	emit_term(m, to->flags & MY_AUTO_INCREMENT ? TERM(m, "nullif(%,0)", value) : value);
 }
 
 static bool selects(const struct plan_columns *columns, struct slice name)
@@ -169,7 +170,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 
 	buf_init(&query, PLAN_SQL_BYTES_MAX);
 	m->out = &query;
-	emit_query(m, ast_find_query(x), &columns);
+	emit_term(m, queries_resolve(m, ast_find_query(x), &columns));
 	m->out = out;
 	if (emit_ok(m))
 		make_table(m, x, c, &columns, &t);

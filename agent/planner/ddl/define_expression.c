@@ -1,7 +1,7 @@
 /* What other definitions store: expressions and queries that need nothing but SQLite. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/plain.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
@@ -91,24 +91,17 @@ static struct scope_table *own_columns(struct emit *m, const struct my_table *t)
 {
 	struct scope_table *own = emit_memory(m, sizeof *own);
 	struct scope_column *columns = emit_memory(m, t->columns_n * sizeof *columns);
-	struct buf *out = m->out, name;
 
 	if (!own || !columns)
 		return NULL;
-	buf_init(&name, 4096);
-	m->out = &name;
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		buf_clear(&name);
-		emit_name(m, t->columns[i].name);
-		columns[i] = (struct scope_column){.name = t->columns[i].name,
-						   .type = t->columns[i].type,
-						   .flags = t->columns[i].flags,
-						   .table = t,
-						   .column = &t->columns[i],
-						   .as = emit_keep(m, buf_slice(&name))};
-	}
-	m->out = out;
-	buf_done(&name);
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		columns[i] = (struct scope_column){
+			.name = t->columns[i].name,
+			.type = t->columns[i].type,
+			.flags = t->columns[i].flags,
+			.table = t,
+			.column = &t->columns[i],
+			.as = term_print(m, term_name(m, t->columns[i].name))};
 	*own = (struct scope_table){.name = t->name, .columns = columns, .columns_n = t->columns_n};
 	return own;
 }
@@ -167,7 +160,7 @@ bool define_plain_query(struct emit *m, const struct ast *query)
 	inner.out = &sql;
 	inner.e = &ignored;
 	inner.plain = PLAIN_SQLITE;
-	emit_query(&inner, query, NULL);
+	emit_term(&inner, queries_resolve(&inner, query, NULL));
 	bool plain = emit_ok(&inner) && buf_ok(&sql) && define_is_plain(buf_slice(&sql));
 	if (plain)
 		emit_slice(m, buf_slice(&sql));

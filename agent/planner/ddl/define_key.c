@@ -35,10 +35,8 @@ void define_parts(struct emit *m, const struct my_table *t, const struct my_key 
 
 		const struct my_column *c = &t->columns[key->parts[i].column];
 		emit_put(m, i ? "," : "(");
-		size_t at = m->out->len;
-		emit_name(m, c->name);
-		if (collated)
-			typed_key(m, at, c->type);
+		struct typed part = {.term = term_name(m, c->name), .type = c->type};
+		emit_term(m, (collated ? convert_to_key(m, part) : part).term);
 		if (collated && is_collated(c))
 			emit_put(m, weights_clause(my_type_weights(c->type)));
 		emit_put(m, key->parts[i].desc ? " DESC" : "");

@@ -125,12 +125,11 @@ struct slice define_joined(struct emit *m, struct slice table, struct slice name
 
 void define_show(struct emit *m, size_t at, const struct my_column *c)
 {
-	struct typed t = {.type = c->type, .keyed = typed_key(m, at, c->type)};
+	struct typed t =
+		convert_to_key(m, (struct typed){.term = term_take(m, at), .type = c->type});
 
-	typed_unkey(m, at, &t);
-	typed_as_text(m, at, &t);
-	if (my_type_binary(t.type))
-		emit_wrap(m, at, "'0x'||hex(", ")");
+	t = convert_to_text(m, convert_from_key(m, t));
+	emit_term(m, my_type_binary(t.type) ? TERM(m, "'0x'||hex(%)", t) : t.term);
 }
 
 void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table)

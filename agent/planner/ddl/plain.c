@@ -321,9 +321,14 @@ static bool put_other_call(struct plain_text *p, const struct ast *x)
 
 	if (put_aggregate(p, x, &ok))
 		return ok;
-	if (!x->first && session_write(p->m, x, &t))
-		return true;
-	return p->m->plain == PLAIN_RELEASED ? put_released(p, x) : call_of_sqlite(p->m, x);
+	if (!x->first && call_session(p->m, x, &t))
+		ok = true;
+	else if (p->m->plain == PLAIN_RELEASED)
+		return put_released(p, x);
+	else
+		ok = call_of_sqlite(p->m, x, &t);
+	emit_term(p->m, ok ? t.term : NULL);
+	return ok;
 }
 
 static bool put_cast(struct plain_text *p, const struct ast *x)
@@ -355,7 +360,7 @@ static bool put_query(struct plain_text *p, const char *before, const struct ast
 	size_t at = p->m->out->len;
 
 	emit_put(p->m, before);
-	emit_query(p->m, query, NULL);
+	emit_term(p->m, queries_resolve(p->m, query, NULL));
 	emit_put(p->m, ")");
 	return emit_ok(p->m) &&
 	       (p->m->plain == PLAIN_RELEASED ||
@@ -401,7 +406,7 @@ static bool put_other(struct plain_text *p, const struct ast *x)
 	case AST_HEX:
 	case AST_INTRODUCED:
 	case AST_DEFAULT:
-		operand_raw(p->m, x);
+		emit_term(p->m, resolve_raw(p->m, x).term);
 		return emit_ok(p->m);
 	default:
 		return false;
@@ -419,8 +424,8 @@ static bool put_column(struct plain_text *p, const struct ast *x)
 	if (p->m->row && (now || was)) {
 		emit_put(p->m, now ? "NEW." : "OLD.");
 	} else if (!p->t && p->m->plain) {
-		/* SQLite cannot calculate with such a value. */
-		return !operand_raw(p->m, x).keyed && emit_ok(p->m);
+		emit_term(p->m, resolve_raw(p->m, x).term);
+		return emit_ok(p->m);
 	} else if (!p->t || my_table_column(p->t, x->text) == UINT32_MAX ||
 		   my_type_keyed(p->t->columns[my_table_column(p->t, x->text)].type)) {
 		return false;

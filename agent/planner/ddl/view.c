@@ -4,6 +4,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/view_change.h"
+#include "agent/planner/expr/typed.h"
 #include "agent/planner/query/queries.h"
 
 #include <string.h>
@@ -156,9 +157,10 @@ static bool is_current(const struct emit *m, const struct catalog *c)
 	return my_name_eq(slice_str(c->database), slice_str(m->c->session->database));
 }
 
-/* Writes a view's query, whose unqualified names belong to the view's database. */
-static void write_in(struct emit *m, const struct catalog *c, const struct ast *query,
-		     const struct ast *names, struct plan_columns *ret_columns)
+/* Resolves a view's query, whose unqualified names belong to the view's database. */
+static const struct term *resolve_in(struct emit *m, const struct catalog *c,
+				     const struct ast *query, const struct ast *names,
+				     struct plan_columns *ret_columns)
 {
 	const struct plan_context *outer = m->c;
 	struct plan_context context = *outer;
@@ -167,8 +169,9 @@ static void write_in(struct emit *m, const struct catalog *c, const struct ast *
 	session.database = c->database;
 	context.session = &session;
 	m->c = is_current(m, c) ? outer : &context;
-	queries_write_apart(m, query, names, NULL, false, ret_columns);
+	const struct term *term = queries_resolve_apart(m, query, names, NULL, false, ret_columns);
 	m->c = outer;
+	return term;
 }
 
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
@@ -183,18 +186,14 @@ const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 	struct plan_columns columns = {0};
 	struct emit inner = *m;
 	struct err ignored;
-	struct buf sql;
 
 	if (!query || m->views >= VIEWS_MAX || lacking(c, query))
 		return t;
-	buf_init(&sql, PLAN_SQL_BYTES_MAX);
-	inner.out = &sql;
 	inner.sql = text;
 	inner.e = &ignored;
 	inner.views++;
 	inner.collation = 0;
-	write_in(&inner, c, query, names, &columns);
-	buf_done(&sql);
+	resolve_in(&inner, c, query, names, &columns);
 	struct catalog_table *known = emit_memory(m, sizeof *known);
 	struct my_column *all = emit_memory(m, (columns.n + 1) * sizeof *all);
 	if (!known || !all || !emit_ok(&inner))
@@ -232,30 +231,29 @@ static bool calls_stored_function(const struct catalog *c, const struct ast *x)
 	return false;
 }
 
-void emit_view(struct emit *m, const struct catalog *c, const struct my_table *view,
-	       struct plan_columns *ret_columns)
+const struct term *view_resolve(struct emit *m, const struct catalog *c,
+				const struct my_table *view, struct plan_columns *ret_columns)
 {
 	struct slice sql = m->sql, text;
 	const char *check;
 	const struct ast *query = view_text_parse(m, view, &check, &text);
 
 	if (!c)
-		return;
+		return NULL;
 	if (!query || m->views == VIEWS_MAX || lacking(c, query)) {
 		refuse_view(m, c, view);
-		return;
+		return NULL;
 	}
 	if (m->views_n++ == VIEWS_ALL_MAX) {
 		m->rc = err_set(m->e, ERR_LIMIT,
 				"the statement's views reference too many other views");
-		return;
+		return NULL;
 	}
 	if (!is_current(m, c) && calls_stored_function(c, query))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'stored functions in a view "
 			  "of another database'; run USE %s first",
 			  c->database);
-	emit_put(m, "(");
 	struct view_text settings = view_text_of(view);
 	unsigned modes = m->modes;
 	uint16_t collation = m->collation;
@@ -266,7 +264,7 @@ void emit_view(struct emit *m, const struct catalog *c, const struct my_table *v
 	m->sql = text;
 	m->views++;
 	bool right = emit_ok(m);
-	write_in(m, c, query, names_of(m, view), ret_columns);
+	const struct term *term = resolve_in(m, c, query, names_of(m, view), ret_columns);
 	if (right && m->rc == ERR_REFUSED &&
 	    (strncmp(m->e->text, "#1054/", 6) == 0 || strncmp(m->e->text, "#1356/", 6) == 0))
 		refuse_view(m, c, view);
@@ -275,7 +273,7 @@ void emit_view(struct emit *m, const struct catalog *c, const struct my_table *v
 	m->modes = modes;
 	m->collation = collation;
 	m->older |= older;
-	emit_put(m, ")");
+	return TERM(m, "(%)", term);
 }
 
 static bool has_variable(const struct ast *x)
@@ -294,7 +292,6 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	const struct catalog *c = emit_catalog(m, name);
 	const struct catalog_table *old = c ? catalog_table(c, name->text) : NULL;
 	struct plan_columns columns = {0};
-	struct buf *out = m->out, sql;
 
 	if (!c)
 		return;
@@ -313,16 +310,12 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 			  (int)missing->text.n, (const char *)missing->text.p);
 		return;
 	}
-	buf_init(&sql, PLAN_SQL_BYTES_MAX);
-	m->out = &sql;
-	emit_query(m, query, &columns);
-	m->out = out;
-	if (emit_ok(m) && (!buf_ok(&sql) || !define_is_plain(buf_slice(&sql)))) {
-		buf_clear(&sql);
-		m->out = &sql;
+	struct slice sql = term_print(m, queries_resolve(m, query, &columns));
+	if (emit_ok(m) && !define_is_plain(sql)) {
+		size_t at = m->out->len;
 		if (!define_plain_query(m, query))
 			put_apology(m, columns.n);
-		m->out = out;
+		sql = emit_take(m, at);
 	}
 	if (x->flags & (AST_F_OR_REPLACE | AST_F_ALTER)) {
 		emit_put(m, x->flags & AST_F_ALTER ? "DROP VIEW " : "DROP VIEW IF EXISTS ");
@@ -333,9 +326,8 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	emit_name(m, name->text);
 	put_columns(m, c, x, query, &columns);
 	emit_put(m, " AS ");
-	emit_slice(m, buf_slice(&sql));
+	emit_slice(m, sql);
 	emit_end_statement(m);
-	buf_done(&sql);
 }
 
 void plan_create_view(struct emit *m, const struct ast *x)

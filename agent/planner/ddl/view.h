@@ -3,15 +3,15 @@
 #ifndef DROVER_AGENT_PLANNER_DDL_VIEW_H
 #define DROVER_AGENT_PLANNER_DDL_VIEW_H
 
-#include "agent/planner/emit.h"
+#include "agent/planner/expr/term.h"
 
 #define VIEWS_MAX 20 /* one inside the other */
 
 void plan_create_view(struct emit *m, const struct ast *x);
-/* Writes a view's query as a table in FROM, without a name. `c`: its database; NULL after an error.
+/* A view's query as a table in FROM, without a name. `c`: its database; NULL after an error.
  */
-void emit_view(struct emit *m, const struct catalog *c, const struct my_table *view,
-	       struct plan_columns *ret_columns);
+const struct term *view_resolve(struct emit *m, const struct catalog *c,
+				const struct my_table *view, struct plan_columns *ret_columns);
 /* The table itself, or a view without MySQL's definition with the columns that its query has as far
  * as it is MySQL's SQL, too; they are MY_FREE. */
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,

@@ -1,7 +1,7 @@
 #include "agent/planner/dml/enforce.h"
 
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
 static bool names_keyed(const struct my_table *t, const struct ast *x)
 {

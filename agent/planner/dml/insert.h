@@ -94,7 +94,7 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 
 /* --- insert_upsert.c --- */
 /* An INSERTED node: VALUES(a) behind ON DUPLICATE KEY UPDATE. */
-struct typed emit_inserted(struct emit *m, const struct ast *x);
+struct typed upsert_inserted(struct emit *m, const struct ast *x);
 /* `source`: columns of INSERT … SELECT's query, which the assignments may name. */
 void upsert_put(struct emit *m, const struct ast *insert, const struct my_table *t,
 		struct scope_table *source);

@@ -9,25 +9,14 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Makes the query that was written from `start` on the table ` new`. */
-static void name_query(struct emit *m, size_t start, uint32_t columns_n, bool apart)
-{
-	emit_insert(m, start, apart ? ") AS MATERIALIZED (" : ") AS (");
-	for (uint32_t i = columns_n; i-- > 0;) {
-		char name[32];
-		snprintf(name, sizeof name, "%s` %u`", i ? "," : "WITH ` new`(", i);
-		emit_insert(m, start, name);
-	}
-	emit_put(m, ")");
-}
-
 /* The i-th column of ` new` as the table stores it. Returns where it begins. */
 static size_t put_value(struct emit *m, struct insert *in, const struct plan_column *c, uint32_t i)
 {
 	const struct my_column *to = &in->table->columns[in->columns[i]];
 	struct my_column optional = *to;
 	const struct scope_column from = {.name = to->name};
-	struct typed v = {.type = c->type,
+	struct typed v = {.term = TERM(m, "` %`", i),
+			  .type = c->type,
 			  .not_null = c->flags & MY_NOT_NULL,
 			  .quotient = c->quotient,
 			  .column = c->original.n || c->quotient ? &from : NULL};
@@ -35,24 +24,21 @@ static size_t put_value(struct emit *m, struct insert *in, const struct plan_col
 
 	if (insert_is_generated(to))
 		changed_refuse(m, in->table, in->columns[i]);
-	emit_printf(m, "` %u`", i);
 	/* A numeric column gets the digits that a quotient does not show. */
 	if (v.quotient && v.type.base == MY_DECIMAL && my_type_number(to->type) &&
 	    !(to->flags & MY_FREE))
-		emit_wrap(m, at, "my_exact(", ")");
+		v.term = TERM(m, "my_exact(%)", v);
 	else
-		typed_settle(m, at, &v);
+		v = convert_settle(m, v);
 	if (!m->plain && !(to->flags & MY_FREE))
-		typed_for_column(m, at, &v, &to->type);
+		v = convert_for_column(m, v, &to->type);
 	if (insert_is_given(in, in->columns[i])) {
 		optional.flags &= ~(uint32_t)MY_NOT_NULL;
-		stored_convert(m, at, &v, in->table, &optional, 0);
-		emit_wrap(m, at, "ifnull(", ",x'')");
+		v.term = TERM(m, "ifnull(%,x'')", stored_convert(m, v, in->table, &optional, 0));
 	} else {
-		stored_convert(m, at, &v, in->table, to, 0);
+		v.term = stored_convert(m, v, in->table, to, 0);
 	}
-	if (i == in->numbered)
-		emit_wrap(m, at, "nullif(", ",0)");
+	emit_term(m, i == in->numbered ? TERM(m, "nullif(%,0)", v) : v.term);
 	if (ast_find(in->x, AST_UPSERT)) {
 		struct scope_column inserted = scope_column_of(in->table, to);
 		inserted.as = upsert_excluded(m, to);
@@ -97,21 +83,19 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 
 	if (in->late_n || in->checks)
 		insert_begin_row(m, in);
-	size_t start = m->out->len;
 	insert_select_named(m, in, query);
 	/* MySQL puts rows of the same table into a temporary one, which rounds quotients. */
 	bool merged = select_merges(query) && !queries_uses(query, in->table->name);
-	queries_write(m, query, &(struct wish){.named = true, .merged = merged}, &c);
+	const struct term *rows =
+		queries_resolve_as(m, query, &(struct wish){.named = true, .merged = merged}, &c);
 	if (emit_ok(m) && c.n != in->listed_n + in->named_n)
 		emit_fail(m, 1136, "21S01", "Column count doesn't match value count at row 1");
 	if (!emit_ok(m) || !buf_ok(m->out))
 		return;
-	bool in_step =
-		in->named_n &&
-		insert_is_in_step(m, in, slice_of(m->out->data + start, m->out->len - start));
+	bool in_step = in->named_n && insert_is_in_step(m, in, term_print(m, rows));
 	/* Merged with a query that sorts, the places would be filled before that. */
-	name_query(m, start, c.n, in->named_n > 0);
-	emit_put(m, " SELECT ");
+	emit_term(m, TERM(m, "WITH ` new`(%) AS %(%) SELECT ", term_series(m, "` %`", 0, c.n),
+			  in->named_n ? "MATERIALIZED " : "", rows));
 	/* A value that is carried is the query's own, not the one that the table makes of it. */
 	bool all = in_step && m->assigned_n + in->named_n <= ASSIGNED_MAX;
 	struct slice carry = all ? insert_carry(m, in, &c) : slice_str("");

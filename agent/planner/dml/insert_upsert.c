@@ -25,15 +25,7 @@ static bool has_rowid(const struct my_table *t, const struct my_key *key)
 
 struct slice upsert_excluded(struct emit *m, const struct my_column *column)
 {
-	struct slice text = {0};
-	size_t at = m->out->len;
-
-	emit_put(m, "excluded.");
-	emit_name(m, column->name);
-	if (emit_ok(m) && buf_ok(m->out))
-		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_cut(m->out, at);
-	return text;
+	return term_print(m, TERM(m, "excluded.%", term_name(m, column->name)));
 }
 
 /* The row that was to be inserted. VALUES (…) AS new(a, b) may name its columns, too. */
@@ -53,7 +45,7 @@ static bool inserted(struct emit *m, const struct ast *insert, const struct my_t
 	return emit_ok(m);
 }
 
-struct typed emit_inserted(struct emit *m, const struct ast *x)
+struct typed upsert_inserted(struct emit *m, const struct ast *x)
 {
 	const struct scope_table *t = m->inserted;
 	struct slice name = x->first ? x->first->text : slice_str("");
@@ -65,15 +57,13 @@ struct typed emit_inserted(struct emit *m, const struct ast *x)
 		return (struct typed){.type.base = MY_NULL};
 	}
 	const struct scope_column *c = &t->columns[i];
-	size_t at = m->out->len;
-	emit_slice(m, c->as);
-	return (struct typed){.type = c->type,
-			      .not_null = c->flags & MY_NOT_NULL,
-			      .coercion = 2,
-			      .utc = clock_shifts(m, c->column),
-			      .keyed = typed_key(m, at, c->type),
-			      .column = c,
-			      .table = t};
+	return convert_to_key(m, (struct typed){.term = term_sql(m, c->as),
+						.type = c->type,
+						.not_null = c->flags & MY_NOT_NULL,
+						.coercion = 2,
+						.utc = clock_shifts(m, c->column),
+						.column = c,
+						.table = t});
 }
 
 void upsert_put(struct emit *m, const struct ast *insert, const struct my_table *t,

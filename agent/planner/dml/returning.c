@@ -5,35 +5,18 @@
 
 #include <string.h>
 
-/* A SELECT of these items, whose text is cut to them. */
+/* The items of a SELECT from the table. */
 static void put_items(struct emit *m, const struct ast *items, const struct ast *table,
 		      struct plan_columns *ret_columns)
 {
-	const struct ast *alias = ast_find(table, AST_ALIAS);
 	struct ast one = *table, from = {.kind = AST_FROM, .first = &one}, list = *items,
 		   select = {.kind = AST_SELECT, .first = &list, .at = items->at, .n = items->n};
-	size_t at = m->out->len;
 
 	one.next = NULL;
 	list.kind = AST_ITEMS;
 	list.next = &from;
-	emit_query(m, &select, ret_columns);
-	size_t end = m->out->len;
-	const struct catalog_table *t = emit_table(m, table);
-	emit_put(m, " FROM ");
-	emit_name(m, t ? t->table.name : table->text);
-	if (alias) {
-		emit_put(m, " AS ");
-		emit_name(m, alias->text);
-	}
-	size_t n = m->out->len - end;
-	if (!emit_ok(m) || !buf_ok(m->out) || end - at < n + 7) {
-		emit_uncovered(m);
-		return;
-	}
-	buf_cut(m->out, end - n);
-	memmove(m->out->data + at, m->out->data + at + 7, end - n - at - 7);
-	buf_cut(m->out, end - n - 7);
+	emit_term(m, queries_resolve_as(m, &select, &(struct wish){.named = true, .bare = true},
+					ret_columns));
 }
 
 void returning_put(struct emit *m, const struct ast *statement, const struct ast *table)

@@ -210,11 +210,10 @@ static bool is_stamp(const struct emit *m, const struct my_column *c)
 
 void stored_now(struct emit *m, const struct my_column *column)
 {
-	struct typed now = {.utc = column->type.base != MY_TIMESTAMP && clock_has_zone(m)};
-	size_t at = m->out->len;
+	struct typed now = {.term = clock_now(m, column->type.scale),
+			    .utc = column->type.base != MY_TIMESTAMP && clock_has_zone(m)};
 
-	clock_now(m, column->type.scale);
-	clock_local(m, at, &now);
+	emit_term(m, clock_local(m, now).term);
 }
 
 /* Legacy columns cut fractions of seconds off. */
@@ -273,63 +272,57 @@ static bool fits(const struct typed *v, const struct my_column *to)
 	       stored_letters_of(a) >= stored_letters_of(b);
 }
 
-/* Writes my_store up to its second argument. */
-static void begin_store(struct emit *m, size_t at, const struct stored_column *to)
+/* The second argument of my_store. */
+static const struct term *description(struct emit *m, const struct stored_column *to)
 {
-	emit_wrap(m, at, "my_store(", ",");
-	at = m->out->len;
+	size_t at = m->out->len;
+
 	stored_column_print(to, m->out);
-	emit_text(m, emit_take(m, at));
+	return term_text(m, emit_take(m, at));
 }
 
-void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
-		    const struct my_column *column, uint32_t row)
+const struct term *stored_convert(struct emit *m, struct typed v, const struct my_table *t,
+				  const struct my_column *column, uint32_t row)
 {
-	bool shifts = clock_shifts(m, column) && !v->utc;
+	bool shifts = clock_shifts(m, column) && !v.utc;
 
-	if (!emit_ok(m) || column->flags & MY_FREE || (fits(v, column) && !shifts))
-		return;
+	if (column->flags & MY_FREE || (fits(&v, column) && !shifts))
+		return v.term;
 	if (shifts) { /* the range of TIMESTAMP is in UTC */
 		struct my_column local = {.name = column->name, .type = column->type};
 		local.type.base = MY_DATETIME;
-		stored_convert(m, at, v, t, &local, row);
-		clock_utc(m, at);
+		v = clock_utc(m, typed_with(v, stored_convert(m, v, t, &local, row)));
 	}
-	if (is_stamp(m, column) && !v->not_null) {
-		emit_wrap(m, at, "ifnull(", ",");
-		emit_printf(m, "%s)", define_now(column->type));
-	}
+	if (is_stamp(m, column) && !v.not_null)
+		v.term = TERM(m, "ifnull(%,%)", v, define_now(column->type));
+
 	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
-	m->warns |=
-		m->lax ||
-		(column->type.base == MY_DECIMAL &&
-		 (is_long || (v->type.base == MY_DECIMAL && v->type.scale > column->type.scale)));
+	m->warns |= m->lax ||
+		    (column->type.base == MY_DECIMAL &&
+		     (is_long || (v.type.base == MY_DECIMAL && v.type.scale > column->type.scale)));
 	struct stored_column to = {
 		.type = stored_as(m, column->type),
 		.required = column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT),
 		.ignores = m->lax,
 		.alone = m->lax && m->alone,
-		.even = v->param && my_type_whole(column->type) && !column->type.legacy,
+		.even = v.param && my_type_whole(column->type) && !column->type.legacy,
 		.unwanted = (uint8_t)(my_type_moment(column->type) ? clock_unwanted(m) : 0)};
-	begin_store(m, at, &to);
-	if (m->stored && !m->lax && !m->locals)
-		emit_put(m, "||iif(my_setting('lax'),' ignore','')");
-	emit_put(m, ",");
-	emit_text(m, full_name(m, t, column));
+	const char *lax =
+		m->stored && !m->lax && !m->locals ? "||iif(my_setting('lax'),' ignore','')" : "";
 	/* SQLite calculates what names no column before it looks for rows. */
-	if (m->by_row)
-		emit_put(m, ",_rowid_*0)");
-	else
-		emit_printf(m, ",%u)", row);
+	return TERM(m, "my_store(%,%%,%,%)", v, description(m, &to), lax,
+		    term_text(m, full_name(m, t, column)),
+		    m->by_row ? term_word(m, "_rowid_*0") : term_number(m, row));
 }
 
-void stored_conform(struct emit *m, size_t at, const struct my_table *t,
-		    const struct my_column *column)
+struct slice stored_conform(struct emit *m, struct slice value, const struct my_table *t,
+			    const struct my_column *column)
 {
-	begin_store(m, at, &(struct stored_column){.type = column->type, .again = true});
-	emit_put(m, ",");
-	emit_text(m, full_name(m, t, column));
-	emit_put(m, ",1)");
+	const struct term *to =
+		description(m, &(struct stored_column){.type = column->type, .again = true});
+
+	return term_print(
+		m, TERM(m, "my_store(%,%,%,1)", value, to, term_text(m, full_name(m, t, column))));
 }
 
 /* Is the literal one that an UPDATE refuses or cuts if it finds a row? */
@@ -353,7 +346,6 @@ static bool is_late(struct emit *m, struct value in, bool number, const struct m
 /* SQLite's rules take values as they are. */
 static void put_free(struct emit *m, const struct ast *x, const struct my_column *column)
 {
-	size_t at = m->out->len;
 	struct value v;
 	bool number;
 
@@ -372,15 +364,13 @@ static void put_free(struct emit *m, const struct ast *x, const struct my_column
 		emit_blob(m, x->text); /* bytes that are no letters */
 		return;
 	}
-	struct typed t = operand_write(m, x);
-	if (!t.digits)
-		typed_settle(m, at, &t);
+	struct typed t = resolve(m, x);
+	emit_term(m, (t.digits ? t : convert_settle(m, t)).term);
 }
 
 void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		 const struct my_column *column, uint32_t row)
 {
-	size_t at = m->out->len;
 	struct value v;
 	bool number, shifts = clock_shifts(m, column);
 
@@ -402,15 +392,15 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		   (!shifts || v.type == VALUE_NULL) && !is_late(m, v, number, column)) {
 		put_literal(m, v, number, t, column, row);
 	} else {
-		struct typed typed = shifts ? operand_raw(m, x) : operand_write(m, x);
-		typed_unkey(m, at, &typed);
+		struct typed value =
+			convert_from_key(m, shifts ? resolve_raw(m, x) : resolve(m, x));
 		/* A quotient keeps the digits that it does not show. */
-		if (!typed.quotient || typed.type.base != MY_DECIMAL)
-			typed_settle(m, at, &typed);
-		typed_for_column(m, at, &typed, &column->type);
-		if (typed_is_large(typed) && !my_type_number(column->type))
-			typed_as_text(m, at, &typed);
-		stored_convert(m, at, &typed, t, column, row);
+		if (!value.quotient || value.type.base != MY_DECIMAL)
+			value = convert_settle(m, value);
+		value = convert_for_column(m, value, &column->type);
+		if (typed_is_large(value) && !my_type_number(column->type))
+			value = convert_to_text(m, value);
+		emit_term(m, stored_convert(m, value, t, column, row));
 	}
 }
 

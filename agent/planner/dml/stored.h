@@ -16,16 +16,17 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
  */
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
 			      const struct my_column *column, uint32_t row);
-/* Converts the value that was written from `at` on. */
-void stored_convert(struct emit *m, size_t at, const struct typed *v, const struct my_table *t,
-		    const struct my_column *column, uint32_t row);
+/* Converts a resolved value. */
+const struct term *stored_convert(struct emit *m, struct typed v, const struct my_table *t,
+				  const struct my_column *column, uint32_t row);
+
 /* Values that do not fit are cut: with IGNORE, or without strict sql_mode. */
 bool stored_lax(const struct emit *m, const struct ast *statement);
 
 /* The current time as the column stores it. */
 void stored_now(struct emit *m, const struct my_column *column);
 /* Converts a value that another protocol may have written to the column. */
-void stored_conform(struct emit *m, size_t at, const struct my_table *t,
-		    const struct my_column *column);
+struct slice stored_conform(struct emit *m, struct slice value, const struct my_table *t,
+			    const struct my_column *column);
 
 #endif

@@ -5,7 +5,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
-#include "agent/planner/query/first.h"
+#include "agent/planner/query/select.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
 
@@ -53,30 +53,16 @@ void update_put_guard(struct emit *m, size_t at)
 /* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
 static void put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
 {
-	const struct ast *where = ast_find(x, AST_WHERE), *order = ast_find(x, AST_ORDER),
-			 *limit = ast_find(x, AST_LIMIT);
+	const struct ast *where = ast_find(x, AST_WHERE);
 
 	scope->clause = "where clause";
 	struct first first = first_of_change(m, scope, x);
 	emit_put(m, where || first.key.table ? " WHERE " : "");
 	size_t at = m->out->len;
-	if (first.key.table)
-		first_write(m, scope, &first, where);
-	else if (where)
-		range_where(m, scope, where->first);
+	emit_term(m, first_where(m, scope, &first, where));
 	update_put_guard(m, at);
-	scope->clause = "order clause";
-	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
-		emit_put(m, by == order->first ? " ORDER BY " : ",");
-		emit_sorted(m, by->first);
-		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
-	}
-	if (limit || order)
-		emit_put(m, " LIMIT ");
-	if (limit)
-		emit_value(m, limit->first);
-	else if (order)
-		emit_put(m, "-1");
+	emit_term(m, sort_change(m, scope, x));
+	emit_put(m, ast_find(x, AST_ORDER) && !ast_find(x, AST_LIMIT) ? " LIMIT -1" : "");
 }
 
 static const struct catalog_table *begin(struct emit *m, const struct ast *x)

@@ -2,9 +2,9 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/from.h"
-#include "agent/planner/query/range.h"
+#include "agent/planner/query/select.h"
 #include "agent/planner/rules/rules.h"
 
 #include <stdio.h>
@@ -57,31 +57,19 @@ static void put_rowid(struct emit *m, const struct scope_table *t)
 /* " FROM … WHERE …"; the scope is the statement's from then on. */
 static void put_from(struct emit *m, const struct ast *x, struct scope *scope)
 {
-	const struct ast *where = ast_find(x, AST_WHERE), *order = ast_find(x, AST_ORDER),
-			 *limit = ast_find(x, AST_LIMIT);
+	const struct ast *where = ast_find(x, AST_WHERE);
 
 	*scope = (struct scope){.clause = "where clause"};
-	emit_put(m, " FROM ");
 	m->view_rows = true;
-	emit_from(m, ast_find(x, AST_FROM), scope);
+	emit_term(m, from_resolve(m, ast_find(x, AST_FROM), scope));
 	m->view_rows = false;
 	m->scope = scope;
 	emit_put(m, where ? " WHERE " : "");
 	size_t at = m->out->len;
 	if (where)
-		range_where(m, scope, where->first);
+		emit_term(m, range_where(m, scope, where->first));
 	update_put_guard(m, at);
-
-	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
-		scope->clause = "order clause";
-		emit_put(m, by == order->first ? " ORDER BY " : ",");
-		emit_sorted(m, by->first);
-		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
-	}
-	if (limit) {
-		emit_put(m, " LIMIT ");
-		emit_value(m, limit->first);
-	}
+	emit_term(m, sort_change(m, scope, x));
 	scope->clause = NULL;
 }
 

@@ -229,8 +229,8 @@ void view_check(struct emit *m, const struct ast *statement)
 		VIEW_LIST);
 	emit_put(m, "SELECT ` row` FROM ");
 	m->view_rows = true;
-	emit_view(m, emit_catalog(m, &(struct ast){.kind = AST_TABLE}), view,
-		  &(struct plan_columns){0});
+	emit_term(m, view_resolve(m, emit_catalog(m, &(struct ast){.kind = AST_TABLE}), view,
+				  &(struct plan_columns){0}));
 	m->view_rows = false;
 	emit_put(m, ") AND my_fail(");
 	struct buf text;

@@ -4,11 +4,11 @@
 
 struct alike_part {
 	struct alike_part *next;
-	size_t at, end;
-	struct typed type;
+	const struct term *before;
+	struct typed value;
 };
 
-void alike_add(struct emit *m, struct alike *a, size_t at, struct typed t)
+void alike_after(struct emit *m, struct alike *a, const struct term *before, struct typed t)
 {
 	struct alike_part *p = emit_memory(m, sizeof *p);
 
@@ -16,56 +16,47 @@ void alike_add(struct emit *m, struct alike *a, size_t at, struct typed t)
 	a->has_value |= t.not_null;
 	if (!p)
 		return;
-	*p = (struct alike_part){.at = at, .end = m->out->len, .type = t};
+	*p = (struct alike_part){.before = before, .value = t};
 	*(a->last ? &a->last->next : &a->first) = p;
 	a->last = p;
 }
 
-/* Written around a value, it becomes one of the type that all have together; NULL: it is one. */
-static const char *conversion(struct typed t, struct typed all)
+void alike_add(struct emit *m, struct alike *a, struct typed t)
 {
-	if (typed_is_single(t) && all.type.base == MY_DOUBLE)
-		return "my_single(";
-	if ((t.type.base == all.type.base &&
-	     (!my_type_moment(t.type) || t.type.scale == all.type.scale)) ||
-	    typed_is_null(t) || t.type.base == MY_UNKNOWN)
-		return NULL;
-	if (typed_is_double(all) && !typed_is_double(t))
-		return "my_double(";
-	if (!my_type_moment(all.type))
-		return NULL;
-	return all.type.base == MY_DATE	  ? "my_date("
-	       : all.type.base == MY_TIME ? "my_time("
-					  : "my_datetime(";
+	alike_after(m, a, term_word(m, a->first ? "," : ""), t);
 }
 
-static bool shows(struct typed t, struct typed all)
+void alike_when(struct emit *m, struct alike *a, struct typed test, struct typed t)
 {
-	return my_type_number(t.type) && (typed_is_text(all) || my_type_binary(all.type));
+	alike_after(m, a, TERM(m, " WHEN % THEN ", test), t);
 }
 
-static void convert(struct emit *m, size_t at, struct typed t, struct typed all)
+void alike_else(struct emit *m, struct alike *a, struct typed t)
 {
-	const char *function = conversion(t, all);
+	alike_after(m, a, term_word(m, " ELSE "), t);
+}
 
-	if (typed_is_double(all) && (t.hex || t.type.base == MY_ENUM || t.type.base == MY_SET))
-		typed_as_number(m, at, &t);
-	if (shows(t, all)) {
-		typed_as_text(m, at, &t);
-		if (!my_type_binary(t.type))
-			emit_wrap(m, at, my_type_binary(all.type) ? "my_as_binary(" : "my_as_char(",
-				  ")");
-	} else if (function) {
-		if (my_type_moment(all.type) && all.type.base != MY_TIME) {
-			clock_date(m, at, &t);
-			if (!my_type_moment(t.type))
-				emit_wrap(m, at, "my_dated(", ")");
-		}
-		emit_insert(m, at, function);
-		if (my_type_moment(all.type) && all.type.base != MY_DATE)
-			emit_printf(m, ",%u", all.type.scale);
-		emit_put(m, ")");
+static const struct term *convert(struct emit *m, struct typed t, struct typed all)
+{
+	if (my_type_number(t.type) && (typed_is_text(all) || my_type_binary(all.type))) {
+		t = convert_to_text(m, t);
+		if (my_type_binary(t.type))
+			return t.term;
+		return TERM(m, my_type_binary(all.type) ? "my_as_binary(%)" : "my_as_char(%)", t);
 	}
+	if (typed_is_single(t) && all.type.base == MY_DOUBLE)
+		return TERM(m, "my_single(%)", t);
+	if (typed_is_null(t) || t.type.base == MY_UNKNOWN)
+		return t.term;
+	if (typed_is_double(all) && !typed_is_double(t))
+		return TERM(m, "my_double(%)",
+			    t.hex || typed_is_choice(t) ? convert_to_number(m, t) : t);
+	if (!my_type_moment(all.type) ||
+	    (t.type.base == all.type.base && t.type.scale == all.type.scale))
+		return t.term;
+	if (all.type.base != MY_TIME)
+		t = my_type_moment(t.type) ? clock_date(m, t) : VALUE(m, t, "my_dated(%)", t);
+	return clock_as(m, t, all.type);
 }
 
 /* One date or time makes all of them such, and one number the texts numbers. */
@@ -75,7 +66,7 @@ static struct typed compared(const struct alike *a)
 	bool number = false;
 
 	for (const struct alike_part *p = a->first; p; p = p->next) {
-		struct typed t = p->type;
+		struct typed t = p->value;
 		number |= my_type_number(t.type);
 		if (my_type_moment(t.type))
 			moment = typed_common(moment, t);
@@ -89,44 +80,19 @@ static struct typed compared(const struct alike *a)
 	return t;
 }
 
-static bool differs(struct typed t, struct typed all)
-{
-	return shows(t, all) || conversion(t, all);
-}
-
-/* Writes all from this value on again. */
-static void convert_from(struct emit *m, const struct alike_part *p, struct typed all)
-{
-	size_t from = p->at, done = 0;
-	struct slice was = emit_keep(m, slice_of(m->out->data + from, m->out->len - from));
-
-	buf_cut(m->out, from);
-	for (; p && emit_ok(m); p = p->next) {
-		emit_slice(m, slice_of(was.p + done, p->end - from - done));
-		done = p->end - from;
-		if (differs(p->type, all) && emit_ok(m))
-			convert(m, m->out->len - (p->end - p->at), p->type, all);
-	}
-	if (emit_ok(m))
-		emit_slice(m, slice_of(was.p + done, was.n - done));
-}
-
-struct typed alike_end(struct emit *m, struct alike *a)
+struct typed alike_end(struct emit *m, const struct alike *a)
 {
 	struct typed all = a->compares ? compared(a) : a->all;
-	const struct alike_part *other = NULL;
+	struct term *list = term_list(m, "");
 	uint32_t length = 0;
 
 	for (const struct alike_part *p = a->first; p; p = p->next) {
-		uint32_t n = typed_length(p->type);
+		uint32_t n = typed_length(p->value);
 		length = n > length ? n : length;
-		if (!other && differs(p->type, all))
-			other = p;
+		term_add(m, list, p->before);
+		term_add(m, list, convert(m, p->value, all));
 	}
-	if (other && emit_ok(m))
-		convert_from(m, other, all);
-	if (typed_is_text(all) && all.type.base == MY_VARCHAR)
+	if (all.type.base == MY_VARCHAR)
 		all.type.length = length;
-	all.mixed = false;
-	return all;
+	return typed_with(all, list);
 }

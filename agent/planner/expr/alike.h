@@ -2,10 +2,9 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_ALIKE_H
 #define DROVER_AGENT_PLANNER_EXPR_ALIKE_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
-/* Begins as {0}. Each value is added when it has been written, from `at` on; alike_end then
- * converts those that are of another type than all have together, and tells that one. */
+/* Begins as {0}. */
 struct alike {
 	struct alike_part *first, *last;
 	bool has_value; /* one of them is never NULL */
@@ -13,7 +12,12 @@ struct alike {
 	struct typed all;
 };
 
-void alike_add(struct emit *m, struct alike *a, size_t at, struct typed t);
-struct typed alike_end(struct emit *m, struct alike *a);
+/* Adds a value: after a comma, after WHEN test THEN, after ELSE, or after any term. */
+void alike_add(struct emit *m, struct alike *a, struct typed t);
+void alike_when(struct emit *m, struct alike *a, struct typed test, struct typed t);
+void alike_else(struct emit *m, struct alike *a, struct typed t);
+void alike_after(struct emit *m, struct alike *a, const struct term *before, struct typed t);
+/* Returns the common type. Its term has all that was added, with the values converted. */
+struct typed alike_end(struct emit *m, const struct alike *a);
 
 #endif

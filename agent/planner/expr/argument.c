@@ -9,25 +9,17 @@
 
 #define SECOND_DIGITS_MAX 6
 
-/* As a number, it is another one than its text begins with. */
-static bool has_own_number(struct typed t)
-{
-	return t.hex || t.type.base == MY_ENUM || t.type.base == MY_SET || my_type_moment(t.type);
-}
-
 struct typed argument_amount(struct emit *m, const struct ast *x)
 {
-	size_t at = m->out->len;
-	struct typed t = call_put_value(m, x);
+	struct typed t = resolve_argument(m, x);
 
-	if (has_own_number(t)) {
-		typed_as_number(m, at, &t);
-	} else if (typed_is_large(t)) {
-		/* From 2^63 on, it would pass for a negative number. */
-		emit_wrap(m, at, "my_least(", ",9223372036854775807)");
-		t = typed_of(MY_BIGINT);
-	}
-	return t;
+	/* Their numbers are not the ones that their strings begin with. */
+	if (t.hex || typed_is_choice(t) || my_type_moment(t.type))
+		return convert_to_number(m, t);
+	/* From 2^63 on, it would pass for a negative number. */
+	return typed_is_large(t)
+		       ? VALUE(m, typed_of(MY_BIGINT), "my_least(%,9223372036854775807)", t)
+		       : t;
 }
 
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
@@ -55,30 +47,21 @@ bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 	return true;
 }
 
-void argument_omitted(struct emit *m, size_t at, const struct ast *x)
+struct typed argument_omitted(struct emit *m, struct typed t, const struct ast *x)
 {
-	if (!x || x->kind != AST_PARAM)
-		return;
-	emit_insert(m, at, "iif(1,");
-	emit_printf(m, ",?%u)", (unsigned)x->number + 1);
+	return x && x->kind == AST_PARAM ? VALUE(m, t, "iif(1,%,?%)", t, (unsigned)x->number + 1)
+					 : t;
 }
 
 struct typed argument_moment(struct emit *m, const struct ast *x)
 {
-	size_t at = m->out->len;
-	struct typed t = call_put_value(m, x);
-
-	argument_year(m, at, &t);
-	clock_read(m, at, t);
-	return t;
+	return clock_read(m, argument_year(m, resolve_argument(m, x)));
 }
 
-void argument_year(struct emit *m, size_t at, struct typed *t)
+struct typed argument_year(struct emit *m, struct typed t)
 {
-	if (t->type.base != MY_YEAR)
-		return;
-	emit_wrap(m, at, "(my_digits(", ",4)||'-00-00')");
-	*t = typed_of(MY_DATE);
+	return t.type.base == MY_YEAR ? VALUE(m, typed_of(MY_DATE), "(my_digits(%,4)||'-00-00')", t)
+				      : t;
 }
 
 bool argument_counts(const struct ast *call, unsigned place)
@@ -129,11 +112,10 @@ int argument_digits(const struct ast *x, struct typed t, bool of_moment)
 	return n < SECOND_DIGITS_MAX ? (int)n : SECOND_DIGITS_MAX;
 }
 
-void argument_show_digits(struct emit *m, size_t at, struct typed *t, int digits)
+struct typed argument_show_digits(struct emit *m, struct typed t, int digits)
 {
-	if (digits < 0 || t->type.base == MY_DATE || !my_type_moment(t->type))
-		return;
-	t->type.scale = (uint8_t)digits;
-	emit_insert(m, at, t->type.base == MY_TIME ? "my_time(" : "my_datetime(");
-	emit_printf(m, ",%d)", digits);
+	if (digits < 0 || t.type.base == MY_DATE || !my_type_moment(t.type))
+		return t;
+	t.type.scale = (uint8_t)digits;
+	return typed_with(t, clock_as(m, t, t.type));
 }

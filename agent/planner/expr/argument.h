@@ -5,26 +5,27 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_ARGUMENT_H
 #define DROVER_AGENT_PLANNER_EXPR_ARGUMENT_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
 /* A count, a place in a text, or so many units of time. */
 struct typed argument_amount(struct emit *m, const struct ast *x);
 /* The value of a count that is known before the statement runs: a literal, a parameter or a user's
  * variable. false: it is not. */
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret);
-/* The expression at `at` has used the known value of `x`, which may be NULL, and omits `x`. A
- * parameter must still appear in the SQL, or it could not be bound. */
-void argument_omitted(struct emit *m, size_t at, const struct ast *x);
+/* `t` has used the known value of `x`, which may be NULL, and omits `x`. A parameter must still
+ * appear in the SQL, or it could not be bound. */
+struct typed argument_omitted(struct emit *m, struct typed t, const struct ast *x);
+
 /* Is that argument, from 0, one of these? */
 bool argument_counts(const struct ast *call, unsigned place);
-/* A date or time; of a YEAR it is 2024-00-00, which argument_year makes of what has been written.
- */
+/* A date or time. The YEAR 2024 becomes 2024-00-00. */
 struct typed argument_moment(struct emit *m, const struct ast *x);
-void argument_year(struct emit *m, size_t at, struct typed *t);
+struct typed argument_year(struct emit *m, struct typed t);
+
 /* How many digits of the second x has, as a date or time, or else as a number of seconds. -1: only
  * its value will tell. */
 int argument_digits(const struct ast *x, struct typed t, bool of_moment);
-/* Gives the time that was written from `at` on so many. */
-void argument_show_digits(struct emit *m, size_t at, struct typed *t, int digits);
+/* Gives a time that many. */
+struct typed argument_show_digits(struct emit *m, struct typed t, int digits);
 
 #endif

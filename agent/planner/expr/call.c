@@ -1,7 +1,6 @@
 #include "agent/planner/expr/call.h"
 
 #include "agent/planner/expr/argument.h"
-#include "agent/planner/expr/cast.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
@@ -77,6 +76,7 @@ static const struct call calls[] = {
 	{"LEFT", "my_left", MY_VARCHAR, AS_TEXT, 2, 2},
 	{"RIGHT", "my_right", MY_VARCHAR, AS_TEXT, 2, 2},
 	{"LOCATE", "my_locate", MY_INT, AS_TEXT, 2, 3},
+	{"POSITION", "my_locate", MY_INT, AS_TEXT, 2, 2},
 	{"INSTR", "my_instr", MY_INT, AS_TEXT, 2, 2},
 	{"SUBSTRING_INDEX", "my_substring_index", MY_VARCHAR, AS_TEXT, 3, 3},
 	{"LTRIM", "my_ltrim", MY_VARCHAR, AS_TEXT, 1, 1},
@@ -212,45 +212,9 @@ static const struct call newer_calls[] = {
 	{"IS_UUID", "my_is_uuid", TRUTH, AS_TEXT, 1, 1},
 };
 
-struct typed call_put_value(struct emit *m, const struct ast *x)
+const struct term *call_arguments(struct emit *m, const struct ast *x, resolver *how)
 {
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, x);
-
-	if (t.digits) {
-		emit_wrap(m, at, "my_exact('", "')");
-		t.digits = false;
-	} else if (t.column && t.plain && typed_is_long(t)) {
-		emit_wrap(m, at, "my_exact(", ")");
-	} else if (typed_is_double(t) && !t.marked) {
-		/* 2.5e0 is no decimal */
-		emit_wrap(m, at, typed_is_single(t) ? "my_single(" : "my_double(", ")");
-		t.marked = true;
-	}
-	return t;
-}
-
-struct typed call_put_number(struct emit *m, const struct ast *x)
-{
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, x);
-	bool chosen = t.type.base == MY_ENUM || t.type.base == MY_SET;
-
-	typed_as_number(m, at, &t);
-	if (chosen) { /* like any string, it calculates as a double */
-		t = typed_of(MY_DOUBLE);
-		typed_as_number(m, at, &t);
-	}
-	return t;
-}
-
-struct typed call_put_json(struct emit *m, const struct ast *x)
-{
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, x);
-
-	typed_as_json(m, at, &t);
-	return t;
+	return operands_list(m, resolve_each(m, x->first, NULL, how));
 }
 
 static uint32_t length_of(int base)
@@ -279,7 +243,7 @@ static struct typed result_of(const struct emit *m, const struct call *c, struct
 	if (c->arguments == ALIKE)
 		return all;
 	if (c->base == TRUTH)
-		return typed_truth();
+		return typed_truth(false);
 	struct typed t = typed_of(c->base == UNSIGNED	    ? MY_BIGINT
 				  : c->base == UNSIGNED_INT ? MY_INT
 							    : (enum my_base)c->base);
@@ -330,7 +294,7 @@ static const struct sqlite_call sqlite_calls[] = {
 	{"ltrim rtrim substr trim", 1, 3},
 };
 
-bool call_of_sqlite(struct emit *m, const struct ast *x)
+bool call_of_sqlite(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	int n = 0;
 
@@ -341,13 +305,9 @@ bool call_of_sqlite(struct emit *m, const struct ast *x)
 		const struct sqlite_call *c = &sqlite_calls[i];
 		if (n < c->least || (c->most >= 0 && n > c->most) || !call_is(x, c->names))
 			continue;
-		emit_slice(m, x->text);
-		emit_put(m, x->flags & AST_F_DISTINCT ? "(DISTINCT " : "(");
-		for (const struct ast *a = x->first; a; a = a->next) {
-			emit_value(m, a);
-			emit_put(m, a->next ? "," : "");
-		}
-		emit_put(m, ")");
+		*ret = VALUE(m, typed_of(MY_UNKNOWN), "%(%%)", x->text,
+			     x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
+			     call_arguments(m, x, resolve_value));
 		return true;
 	}
 	return false;
@@ -360,7 +320,7 @@ static const char of_bytes[] =
 
 /* The string that is searched or changed decides on the collation. */
 static const char of_subject[] =
-	"LOCATE INSTR REPLACE LPAD RPAD INSERT SUBSTRING_INDEX REPEAT REGEXP_REPLACE";
+	"LOCATE POSITION INSTR REPLACE LPAD RPAD INSERT SUBSTRING_INDEX REPEAT REGEXP_REPLACE";
 
 static const char of_dates[] =
 	"DATE YEAR QUARTER MONTH DAY DAYOFMONTH DAYOFYEAR DAYOFWEEK WEEKDAY WEEKOFYEAR WEEK "
@@ -373,69 +333,66 @@ static bool is_now(const struct ast *x)
 	       !x->first->next && scope_same_name(x->first->text, slice_str("now"));
 }
 
+static struct typed argument(struct emit *m, const struct ast *x, const struct call *c,
+			     const struct ast *a, unsigned place)
+{
+	struct typed t = argument_counts(x, place)   ? argument_amount(m, a)
+			 : c->arguments == AS_TEXT   ? resolve_shown(m, a)
+			 : c->arguments == AS_JSON   ? resolve_json(m, a)
+			 : c->arguments == AS_NUMBER ? resolve_number(m, a)
+						     : resolve_argument(m, a);
+
+	if (t.type.base == MY_JSON && t.column && c->base == MY_JSON && c->arguments != AS_JSON &&
+	    !t.type.legacy)
+		return convert_to_json(m, t);
+	if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
+		return VALUE(m, t, "my_positive(%)", t);
+	if (call_is(x, "HOUR MINUTE"))
+		return clock_read(m, t);
+	if (!call_is(x, of_dates))
+		return t;
+	t = clock_date(m, argument_year(m, t));
+	return place == 0 || call_is(x, "DATEDIFF") ? clock_sure(m, t, call_is(x, "DATE")) : t;
+}
+
 static struct typed by_table(struct emit *m, const struct ast *x, const struct call *c)
 {
-	struct typed all = typed_of(MY_NULL), texts = all;
-	struct call_lengths lengths = {.n = 0};
+	struct typed all = typed_of(MY_NULL), texts = all, t = typed_of(MY_UNKNOWN);
 	int n = (int)ast_count(x);
 
 	if (n < c->least || (c->most >= 0 && n > c->most) || is_now(x)) {
-		if (!call_of_sqlite(m, x))
+		if (!call_of_sqlite(m, x, &t))
 			call_wrong_count(m, x);
-		return typed_of(MY_UNKNOWN);
+		return t;
 	}
-	struct collate_argument *places = emit_memory(m, (size_t)(n + 1) * sizeof *places);
-	unsigned place = 0, many = c->most == MANY ? (unsigned)n : 0;
-	size_t from = m->out->len;
-	bool dated = call_is(x, of_dates);
-	if (!places)
-		return typed_of(MY_UNKNOWN);
-	emit_put(m, c->becomes);
-	emit_put(m, "(");
-	for (const struct ast *a = x->first; a; a = a->next, place++) {
-		call_many_before(m, place, many);
-		size_t at = m->out->len;
-		struct typed t = argument_counts(x, place)   ? argument_amount(m, a)
-				 : c->arguments == AS_TEXT   ? emit_shown(m, a)
-				 : c->arguments == AS_JSON   ? call_put_json(m, a)
-				 : c->arguments == AS_NUMBER ? call_put_number(m, a)
-							     : call_put_value(m, a);
-		if (t.type.base == MY_JSON && t.column && c->base == MY_JSON &&
-		    c->arguments != AS_JSON && !t.type.legacy)
-			typed_as_json(m, at, &t);
-		if (t.type.base == MY_YEAR && dated)
-			argument_year(m, at, &t);
-		if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
-			emit_wrap(m, at, "my_positive(", ")");
-		call_length_add(&lengths, t);
+
+	struct operands given = operands_new(m, (uint32_t)n), passed = operands_new(m, given.n);
+	const struct ast *a = x->first;
+	for (uint32_t i = 0; i < passed.n; i++, a = a->next) {
+		t = given.of[i] = argument(m, x, c, a, i);
 		if ((c->arguments == AS_TEXT && t.type.collation == COLLATION_BINARY) ||
-		    (a == x->first && call_is(x, of_bytes)))
-			collate_bytes(m, at, &t);
-		if (t.type.base == MY_TIME && dated)
-			clock_date(m, at, &t);
-		else if (dated && (place == 0 || call_is(x, "DATEDIFF")))
-			clock_sure(m, at, t, call_is(x, "DATE"));
-		else if (call_is(x, "HOUR MINUTE"))
-			clock_read(m, at, t);
+		    (i == 0 && call_is(x, of_bytes)))
+			t = collate_bytes(m, t);
+		passed.of[i] = t;
 		all = typed_common(all, t);
 		if (typed_is_null(texts) && typed_is_text(t))
 			texts = t;
 		if (!call_is(x, of_subject))
 			collate_join(&texts, t);
-		else if (place == call_is(x, "LOCATE"))
+		else if (i == call_is(x, "LOCATE POSITION"))
 			texts = typed_is_text(t) ? t : collate_text(m);
-		places[place] = (struct collate_argument){at, m->out->len, typed_is_text(t)};
 	}
-	call_many_end(m, many);
+
+	enum weights weights = collate_call(m, x, passed, texts);
+	const struct term *list = c->most == MANY ? call_many(m, passed) : operands_list(m, passed);
 	if (n == 1 && call_is(x, "WEEK"))
-		emit_printf(m, ",%u", (unsigned)session_number(m, "default_week_format"));
-	emit_put(m, ")");
-	collate_call(m, x, places, place, texts);
-	struct typed result = result_of(m, c, all, texts);
-	call_length(m, from, x, &lengths, &result);
-	m->warns |= result.type.length == PLAN_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
-	typed_unmix(m, from, &result);
-	return result;
+		list = TERM(m, "%,%", list, (unsigned)session_number(m, "default_week_format"));
+	t = result_of(m, c, all, texts);
+	t.term = weights ? TERM(m, "%_by(%,%)", c->becomes, weights, list)
+			 : TERM(m, "%(%)", c->becomes, list);
+	t = call_length(m, x, given, t);
+	m->warns |= t.type.length == PLAN_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
+	return t;
 }
 
 void call_wrong_count(struct emit *m, const struct ast *x)
@@ -456,24 +413,22 @@ bool call_is(const struct ast *x, const char *names)
 	return false;
 }
 
-struct typed call_write(struct emit *m, const struct ast *x)
+struct typed call_resolve(struct emit *m, const struct ast *x)
 {
 	static const struct call replaces = {"REPLACE", "my_replace", MY_VARCHAR, AS_TEXT, 3, MANY};
 	static const struct call pretty = {
 		"JSON_PRETTY", "my_json_pretty", MY_LONGTEXT, AS_THEY_ARE, 1, 1};
 	struct typed t = typed_of(MY_UNKNOWN);
 
-	if (x->kind == AST_CAST)
-		return cast_write(m, x);
 	if (!x->text.n && x->first) /* a stored function's: function.c */
-		return operand_write(m, x->first);
+		return resolve(m, x->first);
 	if (x->first && x->first->kind == AST_QUALIFIER) {
-		if (!function_write(m, x, &t))
+		if (!function_call(m, x, &t))
 			emit_uncovered_at(m, x);
 		return t;
 	}
-	if ((!is_now(x) && times_write(m, x, &t)) || call_special(m, x, &t) ||
-	    clock_write(m, x, &t) || group_write(m, x, &t) || session_write(m, x, &t) ||
+	if ((!is_now(x) && times_call(m, x, &t)) || call_special(m, x, &t) ||
+	    clock_call(m, x, &t) || group_call(m, x, &t) || call_session(m, x, &t) ||
 	    call_rare(m, x, &t) || pattern_regexp_told(m, x, &t))
 		return t;
 	const struct ast *chain = call_many_replaces(m, x);
@@ -484,7 +439,7 @@ struct typed call_write(struct emit *m, const struct ast *x)
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (call_is(x, calls[i].name))
 			return by_table(m, x, &calls[i]);
-	if (call_of_sqlite(m, x) || function_write(m, x, &t))
+	if (call_of_sqlite(m, x, &t) || function_call(m, x, &t))
 		return t;
 	for (size_t i = 0; i < sizeof newer_calls / sizeof newer_calls[0]; i++)
 		if (call_is(x, newer_calls[i].name))

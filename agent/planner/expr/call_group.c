@@ -6,9 +6,6 @@
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
 #define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as store/functions/group.c has them */
 
@@ -26,133 +23,95 @@ static struct typed deviating(struct typed x)
 /* STDDEV(x) and its like */
 static struct typed deviation(struct emit *m, const struct ast *x)
 {
-	emit_put(m, call_is(x, "STDDEV_SAMP")			 ? "my_stddev_samp("
-		    : call_is(x, "VAR_SAMP")			 ? "my_var_samp("
-		    : x->text.p[0] == 'S' || x->text.p[0] == 's' ? "my_std("
-								 : "my_variance(");
-	call_put_number(m, x->first);
-	emit_put(m, ")");
-	return deviating(typed_of(MY_DOUBLE));
+	const char *function = call_is(x, "STDDEV_SAMP")	? "my_stddev_samp"
+			       : call_is(x, "VAR_SAMP")		? "my_var_samp"
+			       : call_is(x, "VARIANCE VAR_POP") ? "my_variance"
+								: "my_std";
+
+	return VALUE(m, deviating(typed_of(MY_DOUBLE)), "%(%)", function,
+		     resolve_number(m, x->first));
 }
 
 /* MySQL's quotients have whole groups of so many digits behind the point, more than it shows. */
 #define DIGITS_GROUP 9
 
-/* Behind `x)`: turns my_avg(DISTINCT x), which takes no digits, into a division. */
-static void average_distinct(struct emit *m, size_t at, size_t begin, unsigned digits)
+/* The type of SUM(a), and of AVG(a), which has `more` digits after the point. */
+static struct typed sum_type(struct typed a, bool average, unsigned more)
 {
-	struct slice x = emit_keep(m, slice_of(m->out->data + begin, m->out->len - 1 - begin));
-
-	buf_cut(m->out, at);
-	emit_put(m, "my_divide(my_sum(DISTINCT ");
-	emit_slice(m, x);
-	emit_put(m, "),count(DISTINCT ");
-	emit_slice(m, x);
-	emit_printf(m, "),%u)", digits);
-}
-
-/* SUM(x), AVG(x): exact unless x is a DOUBLE or a text */
-static struct typed sum(struct emit *m, const struct ast *x, bool average)
-{
-	bool distinct = x->flags & AST_F_DISTINCT;
-	size_t before = m->out->len;
-
-	emit_put(m, average ? "my_avg(" : "my_sum(");
-	emit_put(m, distinct ? "DISTINCT " : "");
-	size_t at = m->out->len;
-	struct typed a = distinct ? emit_value(m, x->first) : operand_write(m, x->first);
-	typed_as_number(m, at, &a);
-	unsigned behind = operator_more_digits(m) + (a.type.base == MY_DECIMAL ? a.type.scale : 0);
-	bool exact = a.type.base == MY_DECIMAL || my_type_whole(a.type);
-	if (average && exact && !distinct)
-		emit_printf(m, ",%u", (behind + DIGITS_GROUP - 1) / DIGITS_GROUP * DIGITS_GROUP);
-	emit_put(m, ")");
-	if (average && exact && distinct && emit_ok(m) && buf_ok(m->out))
-		average_distinct(m, before, at, behind);
-	else
-		outer_tie(m);
 	if (a.type.base == MY_UNKNOWN)
 		return typed_any_number();
-	if (typed_is_double(a) && average) {
-		unsigned scale = a.type.scale + operator_more_digits(m);
-		a.type.scale = (uint8_t)(scale < MY_SCALE_NONE ? scale : MY_SCALE_NONE);
-	}
-	if (typed_is_double(a))
+	if (typed_is_double(a)) {
+		a.type.scale = (uint8_t)(a.type.scale + more < MY_SCALE_NONE ? a.type.scale + more
+									     : MY_SCALE_NONE);
 		return deviating(a);
+	}
+
 	struct typed t = typed_of(MY_DECIMAL);
-	uint32_t digits = typed_digits(a) + (a.type.base == MY_DECIMAL ? a.type.scale : 0) +
-			  (average ? operator_more_digits(m) : 22);
+	uint32_t scale = (a.type.base == MY_DECIMAL ? a.type.scale : 0) + more;
+	uint32_t digits = typed_digits(a) + scale + (average ? 0 : 22);
 	t.type.length = digits < DIGITS_MAX ? digits : DIGITS_MAX;
-	t.type.scale = (uint8_t)((a.type.base == MY_DECIMAL ? a.type.scale : 0) +
-				 (average ? operator_more_digits(m) : 0));
-	t.type.scale = t.type.scale < 38 ? t.type.scale : 38;
+	t.type.scale = (uint8_t)(scale < SCALE_MAX ? scale : SCALE_MAX);
 	t.quotient = average;
 	return t;
 }
 
-/* MIN(x), MAX(x): of decimals that may be texts, the keys are compared. */
-static struct typed extreme(struct emit *m, const struct ast *x)
+/* SUM(x), AVG(x): exact unless x is a DOUBLE or a string */
+static struct typed sum(struct emit *m, const struct ast *x, bool average)
 {
-	bool least = call_is(x, "MIN");
-	size_t at = m->out->len;
-	char after[24];
+	bool distinct = x->flags & AST_F_DISTINCT;
+	struct typed a = convert_to_number(m, (distinct ? resolve_value : resolve)(m, x->first));
+	unsigned more = average ? operator_more_digits(m) : 0;
+	unsigned digits = more + (a.type.base == MY_DECIMAL ? a.type.scale : 0);
+	struct typed t = sum_type(a, average, more);
 
-	emit_put(m, least ? "min(" : "max(");
-	size_t begin = m->out->len;
-	struct typed t = operand_raw(m, x->first);
+	if (!average || !(a.type.base == MY_DECIMAL || my_type_whole(a.type)))
+		return VALUE(m, t, "%(%%)%", average ? "my_avg" : "my_sum",
+			     distinct ? "DISTINCT " : "", a, outer_tie(m));
+	if (distinct) /* SQLite takes only one argument then */
+		return VALUE(m, t, "my_divide(my_sum(DISTINCT %),count(DISTINCT %),%)", a, a,
+			     digits);
+	return VALUE(m, t, "my_avg(%,%)%", a,
+		     (digits + DIGITS_GROUP - 1) / DIGITS_GROUP * DIGITS_GROUP, outer_tie(m));
+}
+
+/* Of decimals that may be strings, the keys are compared. */
+struct typed group_extreme(struct emit *m, const struct ast *x, const struct term *over)
+{
+	struct typed t = convert_settle(m, clock_local(m, resolve_raw(m, x->first)));
 	bool keyed = t.keyed;
-	if (!keyed)
-		clock_local(m, begin, &t);
-	typed_settle(m, begin, &t);
+
 	if (t.type.base == MY_UNKNOWN && typed_is_long(t)) {
-		emit_wrap(m, begin, "my_number(", ")"); /* a key needs a known scale */
-	} else if (!keyed && typed_is_long(t)) {
-		snprintf(after, sizeof after, ",%d,%d)", DIGITS_MAX - t.type.scale, t.type.scale);
-		typed_as_number(m, begin, &t);
-		emit_wrap(m, begin, "my_key(", after);
+		t.term = TERM(m, "my_number(%)", t); /* a key needs a known scale */
+	} else if (typed_is_long(t)) {
+		t.term = TERM(m, "my_key(%,%,%)", convert_to_number(m, t),
+			      DIGITS_MAX - t.type.scale, t.type.scale);
 		keyed = true;
-	} else if (typed_is_json(m, t)) {
-		emit_put(m, " COLLATE my_json");
-	} else if (typed_is_text(t)) {
-		emit_put(m, collate_order(t));
-	} else if (t.type.base == MY_TIME) {
-		emit_put(m, COLLATE_TIMES);
+	} else if (typed_is_json(m, t) || t.type.base == MY_TIME) {
+		t.term = TERM(m, "%%", t,
+			      t.type.base == MY_TIME ? COLLATE_TIMES : " COLLATE my_json");
+	} else {
+		t = collate_sorted(m, t);
 	}
-	emit_put(m, ")");
-	if (keyed)
-		emit_wrap(m, at, "my_exact(", ")");
-	t.not_null = t.keyed = t.quotient = false;
-	return typed_result(t);
+	t.not_null = t.keyed = false;
+	t = VALUE(m, typed_result(t), "%(%)%", call_is(x, "MIN") ? "min" : "max", t, over);
+	return keyed ? VALUE(m, t, "my_exact(%)", t) : over ? convert_mark(m, t) : t;
 }
 
 /* COUNT(*), COUNT(DISTINCT a, b) */
 static struct typed count(struct emit *m, const struct ast *x)
 {
-	bool distinct = x->flags & AST_F_DISTINCT;
-	struct typed t = typed_of(MY_BIGINT);
+	struct typed t = typed_whole(21, false);
 
-	t.type.length = 21;
 	t.not_null = true;
-	if (x->first->kind == AST_STAR) {
-		emit_put(m, "count(*)");
-		outer_tie(m);
-		return t;
-	}
-	emit_put(m, distinct ? "count(DISTINCT " : "count(");
-	emit_put(m, x->first->next ? "my_tuple(" : "");
-	for (const struct ast *a = x->first; a; a = a->next) {
-		size_t at = m->out->len;
-		struct typed v = emit_value(m, a);
-		/* Texts that differ in case only may be the same. */
-		if (distinct && !x->first->next && typed_is_text(v))
-			emit_put(m, collate_order(v));
-		else if (distinct)
-			collate_key(m, at, v);
-		emit_put(m, a->next ? "," : "");
-	}
-	emit_put(m, x->first->next ? "))" : ")");
-	outer_tie(m);
-	return t;
+	if (x->first->kind == AST_STAR)
+		return VALUE(m, t, "count(*)%", outer_tie(m));
+
+	struct operands all = resolve_each(m, x->first, NULL, resolve_value);
+	for (uint32_t i = 0; i < all.n && x->flags & AST_F_DISTINCT; i++)
+		all.of[i] = (all.n == 1 ? collate_sorted : collate_key)(m, all.of[i]);
+	return VALUE(m, t, all.n > 1 ? "count(%my_tuple(%))%" : "count(%%)%",
+		     x->flags & AST_F_DISTINCT ? "DISTINCT " : "", operands_list(m, all),
+		     outer_tie(m));
 }
 
 static bool is_expression(const struct ast *x)
@@ -161,17 +120,14 @@ static bool is_expression(const struct ast *x)
 }
 
 /* LIMIT 2, 3: "2,3" */
-static void concat_limit(struct emit *m, const struct ast *limit)
+static const struct term *concat_limit(struct emit *m, const struct ast *limit)
 {
 	const struct ast *n = limit->first, *from = n->next;
 
-	if (n->kind != AST_INTEGER || (from && from->kind != AST_INTEGER)) {
-		emit_uncovered(m);
-		return;
-	}
-	emit_slice(m, from ? from->text : slice_str("0"));
-	emit_put(m, ",");
-	emit_slice(m, n->text);
+	if (n->kind == AST_INTEGER && (!from || from->kind == AST_INTEGER))
+		return TERM(m, "%,%", from ? from->text : slice_str("0"), n->text);
+	emit_uncovered(m);
+	return NULL;
 }
 
 /* ORDER BY 2 means the second argument. */
@@ -188,65 +144,61 @@ static const struct ast *concat_key(struct emit *m, const struct ast *call, cons
 	return key;
 }
 
-static uint8_t distinct_letter(const struct emit *m, struct typed t)
+/* The first argument of my_group_concat, without its quotes. `t` is the result. */
+static const struct term *concat_options(struct emit *m, const struct ast *x, struct typed t)
 {
-	enum weights w = emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(t.type);
+	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
+	bool json = t.type.base == MY_JSON;
+	enum weights w = json || emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(t.type);
+	char distinct = w ? (char)('A' + w) : !json && collate_folds(t, t) ? 'f' : 'd';
+	uint64_t most = session_number(m, "group_concat_max_len");
+	struct term *all = term_list(m, "");
 
-	return w ? (uint8_t)('A' + w) : collate_folds(t, t) ? 'f' : 'd';
+	term_add(m, all, term_word(m, json ? "j" : ""));
+	if (x->flags & AST_F_DISTINCT)
+		term_add(m, all, term_sql(m, emit_keep(m, slice_of(&distinct, 1))));
+	for (const struct ast *by = order ? order->first : NULL; by; by = by->next)
+		term_add(m, all, term_word(m, by->flags & AST_F_DESC ? "-" : "+"));
+	if (limit)
+		term_add(m, all, concat_limit(m, limit));
+	if (most != CONCAT_BYTES)
+		term_add(m, all, TERM(m, "/%", most < INT64_MAX ? (int64_t)most : INT64_MAX));
+	m->warns |= most < CONCAT_BYTES;
+	return all;
 }
 
 /* GROUP_CONCAT([DISTINCT] a, b [ORDER BY …] [SEPARATOR s]), JSON_ARRAYAGG */
 static struct typed concat(struct emit *m, const struct ast *x)
 {
 	const struct ast *order = ast_find(x, AST_ORDER), *separator = ast_find(x, AST_SEPARATOR);
-	const struct ast *limit = ast_find(x, AST_LIMIT);
-	bool json = call_is(x, "JSON_ARRAYAGG"), several = is_expression(x->first->next);
+	bool json = call_is(x, "JSON_ARRAYAGG");
 	struct typed t = typed_of(json ? MY_JSON : MY_MEDIUMTEXT);
-	unsigned keys = 0;
+	struct term *parts = term_list(m, ","), *rest = term_list(m, ",");
 
 	if (!json)
 		collate_copy(&t, collate_text(m));
-	emit_put(m, json ? "my_group_concat('j" : "my_group_concat('");
-	size_t how = m->out->len;
-	emit_put(m, x->flags & AST_F_DISTINCT ? "d" : "");
-	for (const struct ast *by = order ? order->first : NULL; by; by = by->next, keys++)
-		emit_put(m, by->flags & AST_F_DESC ? "-" : "+");
-	if (limit)
-		concat_limit(m, limit);
-	uint64_t most = session_number(m, "group_concat_max_len");
-	if (most != CONCAT_BYTES)
-		emit_printf(m, "/%" PRIu64, most);
-	m->warns |= most < CONCAT_BYTES;
-	emit_put(m, "',");
-	emit_text(m, separator ? separator->text : slice_str(json ? ", " : ","));
-	emit_put(m, several ? ",my_concat(" : ",");
 	for (const struct ast *a = x->first; is_expression(a); a = a->next) {
-		if (a != x->first)
-			emit_put(m, ",");
-		struct typed part = json ? call_put_json(m, a) : emit_shown(m, a);
+		struct typed part = json ? resolve_json(m, a) : resolve_shown(m, a);
+		term_add(m, parts, part.term);
 		if (!json && my_type_binary(part.type) && !part.hex)
 			t = typed_of(MY_MEDIUMBLOB);
 		else if (!json && typed_is_text(t))
 			collate_join(&t, part);
 	}
-	emit_put(m, several ? ")" : "");
-	if (x->flags & AST_F_DISTINCT && !json && emit_ok(m))
-		m->out->data[how] = distinct_letter(m, t);
+
+	term_add(m, rest, term_text(m, separator ? separator->text : slice_str(json ? ", " : ",")));
+	term_add(m, rest, is_expression(x->first->next) ? TERM(m, "my_concat(%)", parts) : parts);
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
-		emit_put(m, ",");
-		size_t at = m->out->len;
-		struct typed key = emit_sorted(m, concat_key(m, x, by->first));
-		if (key.keyed)
-			emit_wrap(m, at, "my_order(", ")");
-		collate_key(m, at, key);
+		struct typed key = resolve_sorted(m, concat_key(m, x, by->first));
+		term_add(m, rest,
+			 key.keyed ? TERM(m, "my_order(%)", key) : collate_key(m, key).term);
 	}
-	emit_put(m, ")");
-	if (keys > KEYS_MAX)
+	if (order && ast_count(order) > KEYS_MAX)
 		emit_fail(m, 1235, "42000", "GROUP_CONCAT can sort by at most %d values", KEYS_MAX);
-	return t;
+	return VALUE(m, t, "my_group_concat('%',%)", concat_options(m, x, t), rest);
 }
 
-bool group_write(struct emit *m, const struct ast *x, struct typed *ret)
+bool group_call(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	bool sums = call_is(x, "SUM"), averages = call_is(x, "AVG"), counts = call_is(x, "COUNT"),
 	     extremes = call_is(x, "MIN MAX"),
@@ -263,7 +215,7 @@ bool group_write(struct emit *m, const struct ast *x, struct typed *ret)
 		return true;
 	}
 	*ret = counts		  ? count(m, x)
-	       : extremes	  ? extreme(m, x)
+	       : extremes	  ? group_extreme(m, x, NULL)
 	       : deviates	  ? deviation(m, x)
 	       : sums || averages ? sum(m, x, averages)
 				  : concat(m, x);

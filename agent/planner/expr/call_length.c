@@ -16,15 +16,23 @@ static uint64_t count_at(const struct ast *call, unsigned place)
 							    : PLAN_LENGTH_MAX;
 }
 
-void call_length_add(struct call_lengths *l, struct typed t)
+/* Of a call's arguments, as strings. */
+struct call_lengths {
+	uint32_t of[4], n;
+	uint64_t sum;
+	/* How firmly the firmest one holds to being bytes, and to being letters; 0: none is. */
+	uint8_t bytes, letters;
+};
+
+static void add(struct call_lengths *l, struct typed t)
 {
 	uint32_t n = t.type.base == MY_UNKNOWN ? PLAN_LENGTH_MAX : typed_length(t);
+	uint8_t firm = (uint8_t)(1 + (t.coercion < LITERAL ? LITERAL - t.coercion : 0));
 
 	if (l->n < sizeof l->of / sizeof l->of[0])
 		l->of[l->n] = n;
 	l->n++;
 	l->sum += n;
-	uint8_t firm = (uint8_t)(1 + (t.coercion < LITERAL ? LITERAL - t.coercion : 0));
 	if (my_type_binary(t.type) || (typed_is_text(t) && t.type.collation == COLLATION_BINARY))
 		l->bytes = firm > l->bytes ? firm : l->bytes;
 	else if (typed_is_text(t) || t.type.base == MY_UNKNOWN)
@@ -78,19 +86,25 @@ static bool passes_on(const struct ast *x)
 			  "REVERSE QUOTE ELT MAKE_SET EXPORT_SET REGEXP_SUBSTR REGEXP_REPLACE");
 }
 
-void call_length(struct emit *m, size_t at, const struct ast *x, const struct call_lengths *l,
-		 struct typed *result)
+struct typed call_length(struct emit *m, const struct ast *x, struct operands arguments,
+			 struct typed t)
 {
-	if (result->type.base != MY_VARCHAR && result->type.base != MY_VARBINARY)
-		return;
-	uint64_t n = length_of(x, l, result->type.length);
-	result->type.length = (uint32_t)(n < PLAN_LENGTH_MAX ? n : PLAN_LENGTH_MAX);
-	if (!l->bytes || l->bytes < l->letters || !passes_on(x))
-		return;
-	result->type.base = MY_VARBINARY;
-	result->type.collation = COLLATION_BINARY;
-	result->coercion = (uint8_t)(LITERAL + 1 - l->bytes);
+	struct call_lengths l = {.n = 0};
+
+	if (t.type.base != MY_VARCHAR && t.type.base != MY_VARBINARY)
+		return t;
+	for (uint32_t i = 0; i < arguments.n; i++)
+		add(&l, arguments.of[i]);
+	uint64_t n = length_of(x, &l, t.type.length);
+	t.type.length = (uint32_t)(n < PLAN_LENGTH_MAX ? n : PLAN_LENGTH_MAX);
+	if (!l.bytes || l.bytes < l.letters || !passes_on(x))
+		return t;
+
+	t.type.base = MY_VARBINARY;
+	t.type.collation = COLLATION_BINARY;
+	t.coercion = (uint8_t)(LITERAL + 1 - l.bytes);
 	/* CONCAT('a', CHAR(10)) stays SQLite's text: its own tables store what they are given. */
-	if (result->coercion < LITERAL || !(l->letters || m->older || emit_is_legacy(m)))
-		emit_wrap(m, at, "CAST(", " AS BLOB)");
+	if (t.coercion < LITERAL || !(l.letters || m->older || emit_is_legacy(m)))
+		t.term = TERM(m, "CAST(% AS BLOB)", t);
+	return t;
 }

@@ -7,21 +7,21 @@
 
 _Static_assert(MANY_MAX <= ARGUMENTS_MAX * ARGUMENTS_MAX, "two levels hold them all");
 
-void call_many_before(struct emit *m, unsigned place, unsigned n)
+const struct term *call_many(struct emit *m, struct operands all)
 {
-	if (n > MANY_MAX && emit_ok(m))
-		m->rc = err_set(m->e, ERR_LIMIT, "a function has %u arguments; the limit is %d", n,
-				MANY_MAX);
-	if (n > ARGUMENTS_MAX && place % ARGUMENTS_MAX == 0)
-		emit_put(m, place ? "),my_many(" : "my_many(my_many(");
-	else if (place)
-		emit_put(m, ",");
-}
+	if (all.n <= ARGUMENTS_MAX)
+		return operands_list(m, all);
+	if (all.n > MANY_MAX && emit_ok(m))
+		m->rc = err_set(m->e, ERR_LIMIT, "a function has %u arguments; the limit is %d",
+				all.n, MANY_MAX);
 
-void call_many_end(struct emit *m, unsigned n)
-{
-	if (n > ARGUMENTS_MAX)
-		emit_put(m, "))");
+	struct term *groups = term_list(m, ",");
+	for (uint32_t i = 0; i < all.n; i += ARGUMENTS_MAX) {
+		struct operands group = {all.of + i,
+					 all.n - i < ARGUMENTS_MAX ? all.n - i : ARGUMENTS_MAX};
+		term_add(m, groups, TERM(m, "my_many(%)", operands_list(m, group)));
+	}
+	return TERM(m, "my_many(%)", groups);
 }
 
 static bool is_replace(const struct ast *x)

@@ -27,36 +27,33 @@ static bool has_index(const struct my_table *t, const struct my_column *const *c
 	return false;
 }
 
-struct typed match_write(struct emit *m, const struct ast *x)
+struct typed match_resolve(struct emit *m, const struct ast *x)
 {
 	const struct my_column *columns[16]; /* MySQL's bound for an index */
 	const struct my_table *table = NULL;
-	struct typed t = typed_of(MY_DOUBLE);
+	struct typed t = typed_of(MY_DOUBLE), words = resolve_shown(m, x->first->next);
+	struct operands texts = resolve_each(m, x->first->first, NULL, resolve_shown);
 	bool folds = true, known = true;
-	uint32_t n = 0;
 
 	if (x->flags & AST_F_EXPANSION)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'WITH QUERY EXPANSION'");
-	emit_put(m, "my_match('");
-	size_t mode = m->out->len;
-	emit_put(m, "',");
-	emit_shown(m, x->first->next);
-	for (const struct ast *column = x->first->first; column; column = column->next) {
-		emit_put(m, ",");
-		struct typed text = emit_shown(m, column);
-		folds &= collate_folds(text, text);
-		known &= text.column && text.column->column && n < 16 &&
-			 (!table || table == text.column->table);
+	for (uint32_t i = 0; i < texts.n; i++) {
+		const struct scope_column *c = texts.of[i].column;
+		folds &= collate_folds(texts.of[i], texts.of[i]);
+		known &= c && c->column && i < 16 && (!table || table == c->table);
 		if (!known)
 			continue;
-		table = text.column->table;
-		columns[n++] = text.column->column;
+		table = c->table;
+		columns[i] = c->column;
 	}
-	emit_put(m, ")");
-	emit_insert(m, mode, x->word == W_BOOLEAN ? folds ? "b" : "B" : folds ? "n" : "N");
-	if (known && table && !has_index(table, columns, n))
+	if (known && table && !has_index(table, columns, texts.n))
 		emit_fail(m, 1191, "HY000", "Can't find FULLTEXT index matching the column list");
+
 	t.marked = t.not_null = true;
-	return t;
+	return VALUE(m, t, "my_match('%',%,%)",
+		     x->word == W_BOOLEAN ? folds ? "b" : "B"
+		     : folds		  ? "n"
+					  : "N",
+		     words, operands_list(m, texts));
 }

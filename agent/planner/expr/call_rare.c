@@ -5,102 +5,78 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"
 
-#define HEIGHT_MAX 4 /* of what may be written several times */
-
 /* MySQL evaluates all arguments, for the variables that they assign. */
 static struct typed last_value(struct emit *m, const struct ast *x)
 {
-	const struct ast *a = x->first;
-	unsigned n = 0;
+	struct typed t = resolve_value(m, x->first);
+	struct term *before = term_list(m, "");
 
-	for (; a->next; a = a->next, n++) {
-		emit_put(m, "iif(typeof(");
-		emit_value(m, a);
-		emit_put(m, ")='',NULL,");
+	for (const struct ast *a = x->first->next; a; a = a->next) {
+		term_add(m, before, TERM(m, " WHEN typeof(%)='' THEN NULL", t));
+		t = resolve_value(m, a);
 	}
-	struct typed t = emit_value(m, a);
-	while (n-- > 0)
-		emit_put(m, ")");
-	return typed_result(t);
+	return typed_result(x->first->next ? VALUE(m, t, "CASE% ELSE % END", before, t) : t);
 }
 
 /* The expression is evaluated once: nobody is to keep a node busy with it. */
 static struct typed benchmark(struct emit *m, const struct ast *x)
 {
-	emit_put(m, "iif(typeof(");
-	emit_value(m, x->first->next);
-	emit_put(m, ")<>'' AND ");
-	call_put_number(m, x->first);
-	emit_put(m, ">=0,0,NULL)");
-	return typed_whole(1, false);
+	return VALUE(m, typed_whole(1, false), "iif(typeof(%)<>'' AND %>=0,0,NULL)",
+		     resolve_value(m, x->first->next), resolve_number(m, x->first));
 }
 
 /* TO_CHAR(x[, format]) */
 static struct typed to_char(struct emit *m, const struct ast *x)
 {
-	size_t at = m->out->len;
-	struct typed t = call_put_value(m, x->first);
+	struct typed t = resolve_argument(m, x->first);
 
 	if (typed_is_text(t))
-		emit_wrap(m, at, "my_as_date(", ")");
+		t.term = TERM(m, "my_as_date(%)", t);
 	else if (!my_type_moment(t.type) && t.type.base != MY_UNKNOWN)
 		emit_fail(m, 3047, "HY000",
 			  "Invalid argument error: data type of first argument must be type "
 			  "date/datetime/time or string in function to_char.");
-	emit_wrap(m, at, "my_to_char(", ",");
-	if (x->first->next)
-		emit_shown(m, x->first->next);
-	else
-		emit_put(m, "'YYYY-MM-DD HH24:MI:SS'");
-	emit_put(m, ")");
-	return collate_text(m);
+	return VALUE(m, collate_text(m), "my_to_char(%,%)", t,
+		     x->first->next ? resolve_shown(m, x->first->next).term
+				    : term_word(m, "'YYYY-MM-DD HH24:MI:SS'"));
 }
 
-/* SFORMAT(format, x…): decimals are doubles to it, and all that is no number a text. */
+/* SFORMAT(format, x…): decimals are doubles to it, and all that is no number a string. */
 static struct typed sformat(struct emit *m, const struct ast *x)
 {
+	struct operands arguments = resolve_each(m, x->first, NULL, resolve_value);
 	struct typed all = collate_text(m);
 
-	emit_put(m, "my_sformat(");
-	for (const struct ast *a = x->first; a; a = a->next) {
-		size_t at = m->out->len;
-		struct typed t = emit_value(m, a);
-		if (t.type.base == MY_DECIMAL || typed_is_double(t))
-			emit_wrap(m, at, "my_double(", ")");
-		else if (typed_is_large(t))
-			typed_as_text(m, at, &t);
-		collate_join(&all, t);
-		emit_put(m, a->next ? "," : ")");
+	for (struct typed *t = arguments.of; t < arguments.of + arguments.n; t++) {
+		if (t->type.base == MY_DECIMAL || typed_is_double(*t))
+			t->term = TERM(m, "my_double(%)", *t);
+		else if (typed_is_large(*t))
+			*t = convert_to_text(m, *t);
+		collate_join(&all, *t);
 	}
 	all.type.length = PLAN_LENGTH_MAX;
-	return all;
+	return VALUE(m, all, "my_sformat(%)", operands_list(m, arguments));
 }
 
 /* DECODE_ORACLE(x, a, b, …[, c]) is a CASE for which NULL equals NULL. */
 static struct typed decode(struct emit *m, const struct ast *x)
 {
-	struct alike values = {0};
-	bool otherwise = false;
+	struct typed subject = resolve_raw(m, x->first);
+	const struct ast *a = x->first->next;
+	struct alike results = {0};
 
-	if (x->first->height > HEIGHT_MAX)
+	if (!resolve_repeats(x->first))
 		emit_uncovered(m);
-	emit_put(m, "CASE");
-	for (const struct ast *a = x->first->next; a; a = a->next) {
-		otherwise = !a->next;
-		emit_put(m, otherwise ? " ELSE " : " WHEN ");
-		if (!otherwise) {
-			compare_pair(m, S_NULL_SAFE, x->first, a);
-			emit_put(m, " THEN ");
-			a = a->next;
-		}
-		size_t at = m->out->len;
-		struct typed t = emit_value(m, a);
-		alike_add(m, &values, at, t);
+	for (; a && a->next; a = a->next->next) {
+		struct typed test = compare_pair(m, S_NULL_SAFE, subject, resolve_raw(m, a));
+		alike_when(m, &results, test, resolve_value(m, a->next));
 	}
-	emit_put(m, " END");
-	struct typed all = alike_end(m, &values);
-	all.not_null &= otherwise;
-	return all;
+	if (a)
+		alike_else(m, &results, resolve_value(m, a));
+
+	struct typed t = alike_end(m, &results);
+	t.not_null &= a != NULL;
+	return VALUE(m, t, "CASE% END", t);
 }
 
 bool call_rare(struct emit *m, const struct ast *x, struct typed *ret)
@@ -122,8 +98,7 @@ bool call_rare(struct emit *m, const struct ast *x, struct typed *ret)
 	} else if (call_is(x, "GROUPING") && x->first && m->scope && m->scope->grouped) {
 		*ret = rollup_grouping(m, x);
 	} else if (call_is(x, "SYS_GUID") && !x->first) {
-		emit_put(m, "replace(uuid(),'-','')");
-		*ret = typed_of(MY_VARCHAR);
+		*ret = typed_with(typed_of(MY_VARCHAR), term_word(m, "replace(uuid(),'-','')"));
 		ret->type.length = 32;
 	} else {
 		return false;

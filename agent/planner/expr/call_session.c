@@ -7,28 +7,24 @@
 
 #include <stdio.h>
 
-static struct typed put_text(struct emit *m, const char *text)
+static struct typed text_of(struct emit *m, const char *text)
 {
 	struct typed t = typed_of(text[0] ? MY_VARCHAR : MY_NULL);
 
 	t.type.length = 64;
 	t.coercion = 3;
 	collate_copy(&t, collate_text(m));
-	if (text[0])
-		emit_text(m, slice_str(text));
-	else
-		emit_put(m, "NULL");
-	return t;
+	return typed_with(t, text[0] ? term_text(m, emit_keep(m, slice_str(text)))
+				     : term_word(m, "NULL"));
 }
 
-static struct typed put_whole(struct emit *m, int64_t v, bool is_unsigned)
+static struct typed whole_of(struct emit *m, int64_t v, bool is_unsigned)
 {
 	struct typed t = typed_of(MY_BIGINT);
 
 	t.type.is_unsigned = is_unsigned;
 	t.not_null = true;
-	emit_printf(m, "%lld", (long long)v);
-	return t;
+	return typed_with(t, term_number(m, v));
 }
 
 static struct typed version(struct emit *m)
@@ -37,10 +33,9 @@ static struct typed version(struct emit *m)
 	struct typed t = typed_of(MY_VARCHAR);
 
 	variables_get(m->c->session->variables, slice_str("version"), &v);
-	emit_text(m, v.type == VALUE_TEXT ? v.s : slice_str(""));
 	t.coercion = 3;
 	t.not_null = true;
-	return t;
+	return typed_with(t, term_text(m, v.type == VALUE_TEXT ? v.s : slice_str("")));
 }
 
 uint64_t session_number(const struct emit *m, const char *setting)
@@ -54,72 +49,70 @@ uint64_t session_number(const struct emit *m, const char *setting)
 
 struct typed session_id(struct emit *m)
 {
-	return put_whole(m, (int64_t)m->c->session->last_id, true);
+	return whole_of(m, (int64_t)m->c->session->last_id, true);
 }
 
 /* LAST_INSERT_ID(x) is x, and what the client is told, or later calls in a query. */
-static struct typed put_told(struct emit *m, const struct ast *x)
+static struct typed given_id(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_of(MY_BIGINT);
 
 	t.type.is_unsigned = true;
 	if (m->d->kind != PLAN_WRITE) {
-		t.not_null = assigned_write(m, x).not_null;
-		return t;
+		struct typed assigned = assigned_resolve(m, x);
+		t.not_null = assigned.not_null;
+		return typed_with(t, assigned.term);
 	}
-	emit_put(m, "my_last_id(");
-	emit_value(m, x->first);
-	emit_put(m, ")");
 	m->d->ids = IDS_TOLD;
-	return t;
+	return VALUE(m, t, "my_last_id(%)", resolve_value(m, x->first));
 }
 
-static struct typed put_account(struct emit *m, const char *account)
+static struct typed account_of(struct emit *m, const char *account)
 {
 	struct slice name = account_name(account);
 	char text[ACCOUNT_MAX + 2];
 
 	snprintf(text, sizeof text, "%.*s@%s", (int)name.n, (const char *)name.p,
 		 account_host(account));
-	return put_text(m, text);
+	return text_of(m, text);
 }
 
 /* In a trigger. Other protocols have an empty name and the number 0. */
-static struct typed put_writer(struct emit *m, bool connection)
+static struct typed of_writer(struct emit *m, bool connection)
 {
-	emit_put(m, connection ? "ifnull(0+my_setting('user connection'),0)"
-			       : "ifnull(my_setting('user'),'')");
-	return typed_of(connection ? MY_BIGINT : MY_VARCHAR);
+	return typed_with(typed_of(connection ? MY_BIGINT : MY_VARCHAR),
+			  term_word(m, connection ? "ifnull(0+my_setting('user connection'),0)"
+						  : "ifnull(my_setting('user'),'')"));
 }
 
-bool session_write(struct emit *m, const struct ast *x, struct typed *ret)
+bool call_session(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct plan_session *s = m->c->session;
 
 	if (m->stored && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID"))
-		*ret = put_writer(m, call_is(x, "CONNECTION_ID"));
+		*ret = of_writer(m, call_is(x, "CONNECTION_ID"));
 	else if (call_is(x, "DATABASE SCHEMA"))
-		*ret = put_text(m, s->database);
+		*ret = text_of(m, s->database);
 	else if (call_is(x, "CURRENT_USER") && s->account)
-		*ret = put_account(m, s->account);
+		*ret = account_of(m, s->account);
 	else if (call_is(x, "USER CURRENT_USER SESSION_USER SYSTEM_USER"))
-		*ret = put_text(m, s->user);
+		*ret = text_of(m, s->user);
 	else if (call_is(x, "CURRENT_ROLE"))
-		*ret = put_text(m, "");
+		*ret = text_of(m, "");
 	else if (call_is(x, "VERSION"))
 		*ret = version(m);
 	else if (call_is(x, "CONNECTION_ID"))
-		*ret = put_whole(m, s->connection, true);
+		*ret = whole_of(m, s->connection, true);
 	else if (call_is(x, "LAST_INSERT_ID") && x->first)
-		return *ret = put_told(m, x), true;
+		return *ret = given_id(m, x), true;
 	else if (call_is(x, "LAST_INSERT_ID") && assigned_read(m, x, ret))
 		return true;
 	else if (call_is(x, "LAST_INSERT_ID"))
 		*ret = session_id(m);
 	else if (call_is(x, "ROW_COUNT"))
-		*ret = put_whole(m, s->changes, false);
+		*ret = whole_of(m, s->changes, false);
 	else if (call_is(x, "FOUND_ROWS"))
-		*ret = put_whole(m, s->found_rows, false);
+		*ret = whole_of(m, s->found_rows, false);
 	else
 		return false;
 	m->d->fleeting = true;

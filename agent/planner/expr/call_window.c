@@ -27,87 +27,78 @@ static const struct over functions[] = {
 
 };
 
+static struct typed own_call(struct emit *m, const struct ast *x, const struct over *f)
+{
+	int n = (int)ast_count(x);
+
+	if (n < f->least || n > f->most) {
+		call_wrong_count(m, x);
+		return typed_of(MY_UNKNOWN);
+	}
+	if (f->base >= 0)
+		return VALUE(m, typed_of((enum my_base)f->base), "%(%)", f->name,
+			     call_arguments(m, x, resolve_value));
+
+	struct alike values = {0};
+	alike_add(m, &values, resolve_value(m, x->first));
+	const struct term *offset = n > 1 ? TERM(m, ",%", resolve_value(m, x->first->next)) : NULL;
+	if (n > 2)
+		alike_after(m, &values, TERM(m, "%,", offset),
+			    resolve_value(m, x->first->next->next));
+	struct typed t = alike_end(m, &values);
+	t.not_null = false;
+	return VALUE(m, t, "%(%%)", f->name, t, n == 2 ? offset : NULL);
+}
+
 static struct typed call(struct emit *m, const struct ast *x)
 {
-	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
-		const struct over *f = &functions[i];
-		struct alike values = {0};
-		int n = 0;
-		if (!call_is(x, f->name))
-			continue;
-		struct typed t = typed_of(f->base < 0 ? MY_NULL : (enum my_base)f->base);
-		emit_put(m, f->name);
-		emit_put(m, "(");
-		for (const struct ast *a = x->first; a; a = a->next, n++) {
-			size_t at = m->out->len;
-			struct typed one = emit_value(m, a);
-			if (f->base < 0 && n != 1)
-				alike_add(m, &values, at, one);
-			emit_put(m, a->next ? "," : "");
-		}
-		emit_put(m, ")");
-		if (n < f->least || n > f->most)
-			call_wrong_count(m, x);
-		if (values.first)
-			t = alike_end(m, &values);
-		t.not_null = false;
-		return t;
-	}
-	if (!call_is(x, "MIN MAX COUNT SUM AVG STD STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP "
-			"VAR_SAMP BIT_AND BIT_OR BIT_XOR") ||
-	    x->flags & AST_F_DISTINCT)
+	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++)
+		if (call_is(x, functions[i].name))
+			return own_call(m, x, &functions[i]);
+	if (!call_is(x, "COUNT SUM AVG STD STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP VAR_SAMP "
+			"BIT_AND BIT_OR BIT_XOR"))
 		emit_uncovered(m);
-	return call_write(m, x);
+	return call_resolve(m, x);
 }
 
 /* INTERVAL 1 DAY, in microseconds */
-static void span(struct emit *m, const struct ast *x)
+static const struct term *span(struct emit *m, const struct ast *x)
 {
 	const struct ast *n = x->first;
-	struct interval by;
+	struct interval by = {0};
 
-	if (n->kind != AST_INTEGER && n->kind != AST_DECIMAL && n->kind != AST_TEXT) {
+	if (n->kind != AST_INTEGER && n->kind != AST_DECIMAL && n->kind != AST_TEXT)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'window frames with a "
 			  "calculated INTERVAL'");
-	} else if (!interval_read(n->text, word_text(x->word), &by) || by.us < 0) {
+	else if (!interval_read(n->text, word_text(x->word), &by) || by.us < 0)
 		emit_fail(m, 3586, "HY000",
 			  "Window: frame start or end is negative, NULL or of non-integral type");
-	} else if (by.months) {
+	else if (by.months)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'window frames with an "
 			  "INTERVAL of months'");
-	} else {
-		emit_printf(m, "%lld", (long long)by.us);
-	}
+	return term_number(m, by.us);
 }
 
-static void bound(struct emit *m, const struct ast *x)
+static const struct term *bound(struct emit *m, const struct ast *x)
 {
-	if (x->word == W_CURRENT) {
-		emit_put(m, "CURRENT ROW");
-		return;
-	}
-	if (x->first && x->first->kind == AST_INTERVAL)
-		span(m, x->first);
-	else if (x->first)
-		emit_value(m, x->first);
-	else
-		emit_put(m, "UNBOUNDED");
-	emit_printf(m, " %s", word_text(x->word));
+	if (x->word == W_CURRENT)
+		return term_word(m, "CURRENT ROW");
+	return TERM(m, "% %",
+		    !x->first			     ? term_word(m, "UNBOUNDED")
+		    : x->first->kind == AST_INTERVAL ? span(m, x->first)
+						     : resolve_value(m, x->first).term,
+		    word_text(x->word));
 }
 
-static void frame(struct emit *m, const struct ast *x)
+static const struct term *frame(struct emit *m, const struct ast *x)
 {
-	emit_printf(m, " %s ", word_text(x->word));
-	if (x->first->next) {
-		emit_put(m, "BETWEEN ");
-		bound(m, x->first);
-		emit_put(m, " AND ");
-		bound(m, x->first->next);
-	} else {
-		bound(m, x->first);
-	}
+	const struct term *from = bound(m, x->first);
+
+	if (!x->first->next)
+		return TERM(m, " % %", word_text(x->word), from);
+	return TERM(m, " % BETWEEN % AND %", word_text(x->word), from, bound(m, x->first->next));
 }
 
 /* Does the frame reach from one value to another? SQLite then wants to calculate with them. */
@@ -136,73 +127,54 @@ static void check_distances(struct emit *m, const struct ast *frame, struct my_t
 	}
 }
 
-static void number_key(struct emit *m, const struct ast *x, const struct ast *frame)
+static const struct term *number_key(struct emit *m, const struct ast *x, const struct ast *frame)
 {
-	size_t at = m->out->len;
-	struct typed t = operand_raw(m, x);
+	struct typed t = resolve_raw(m, x);
 
 	check_distances(m, frame, t.type);
-	if (t.type.base == MY_TIME) {
-		emit_wrap(m, at, "1000000*my_time_to_sec(", ")");
-	} else if (my_type_moment(t.type)) {
-		emit_wrap(m, at, "my_timestampdiff('MICROSECOND','2000-01-01',", ")");
-	} else {
-		typed_unkey(m, at, &t);
-		typed_as_number(m, at, &t);
-		if (typed_is_long(t))
-			emit_wrap(m, at, "my_double(", ")");
-	}
+	if (t.type.base == MY_TIME)
+		return TERM(m, "1000000*my_time_to_sec(%)", t);
+	if (my_type_moment(t.type))
+		return TERM(m, "my_timestampdiff('MICROSECOND','2000-01-01',%)", t);
+	t = convert_to_number(m, convert_from_key(m, t));
+	return typed_is_long(t) ? TERM(m, "my_double(%)", t) : t.term;
 }
 
 /* A window up to its order. */
-static void begin(struct emit *m, const struct ast *window)
+static const struct term *partition_of(struct emit *m, const struct ast *window)
 {
-	const struct ast *base = ast_find(window, AST_BASE);
-	const struct ast *partition = ast_find(window, AST_PARTITION);
+	const struct ast *base = ast_find(window, AST_BASE), *by = ast_find(window, AST_PARTITION);
+	const struct term *name = base ? term_name(m, base->text) : NULL;
 
-	emit_put(m, "(");
-	if (base)
-		emit_name(m, base->text);
-	for (const struct ast *x = partition ? partition->first : NULL; x; x = x->next) {
-		emit_put(m, x == partition->first ? " PARTITION BY " : ",");
-		emit_sorted(m, x);
-	}
+	return by ? TERM(m, "% PARTITION BY %", name, call_arguments(m, by, resolve_sorted)) : name;
 }
 
-void emit_window(struct emit *m, const struct ast *window)
+const struct term *window_definition(struct emit *m, const struct ast *window)
 {
-	const struct ast *order = ast_find(window, AST_ORDER);
-	const struct ast *limits = ast_find(window, AST_FRAME);
+	const struct ast *order = ast_find(window, AST_ORDER),
+			 *limits = ast_find(window, AST_FRAME);
+	const struct term *partition = partition_of(m, window);
+	struct term *keys = term_list(m, ",");
 
-	begin(m, window);
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
-		emit_put(m, by == order->first ? " ORDER BY " : ",");
-		if (calculates(limits))
-			number_key(m, by->first, limits);
-		else
-			emit_sorted(m, by->first);
-		emit_put(m, by->flags & AST_F_DESC ? " DESC" : "");
+		const struct term *key = calculates(limits) ? number_key(m, by->first, limits)
+							    : resolve_sorted(m, by->first).term;
+		term_add(m, keys, by->flags & AST_F_DESC ? TERM(m, "% DESC", key) : key);
 	}
-	if (limits)
-		frame(m, limits);
-	emit_put(m, ")");
+	return TERM(m, "(%%%%)", partition, order ? " ORDER BY " : "", keys,
+		    limits ? frame(m, limits) : NULL);
 }
 
-/* The share that is asked for; NULL: the median's. */
-static void put_share(struct emit *m, const struct ast *share, const char *name)
+static const struct term *share_of(struct emit *m, const struct ast *share, const char *name)
 {
-	if (!share) {
-		emit_put(m, "0.5");
-		return;
-	}
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, share);
+	struct typed t = resolve(m, share);
+
 	if (!my_type_number(t.type) && t.type.base != MY_UNKNOWN)
 		emit_fail(m, 4104, "HY000",
 			  "%s function only accepts arguments that can be converted to numerical "
 			  "types",
 			  name);
-	typed_as_number(m, at, &t);
+	return convert_to_number(m, t).term;
 }
 
 /* MEDIAN(x), PERCENTILE_CONT(share) WITHIN GROUP (ORDER BY x), PERCENTILE_DISC: our functions get
@@ -220,52 +192,36 @@ static struct typed percentile(struct emit *m, const struct ast *call, const str
 			  "its window may only have PARTITION BY");
 		return typed_of(MY_UNKNOWN);
 	}
-	const struct ast *x = median ? first : order->first->first;
-	emit_printf(m, "my_%s(", name);
-	size_t at = m->out->len;
-	struct typed t = emit_value(m, x);
+
+	struct typed key = resolve_raw(m, median ? first : order->first->first);
+	struct typed t = convert_settle(m, convert_decode(m, key));
 	if (between && !my_type_number(t.type) && t.type.base != MY_UNKNOWN)
 		emit_fail(m, 4101, "HY000", "Numeric datatype is required for %s function", name);
 	if (between) {
-		typed_as_number(m, at, &t);
-		emit_wrap(m, at, "my_double(", ")");
-		t = typed_of(MY_DOUBLE);
+		t = VALUE(m, typed_of(MY_DOUBLE), "my_double(%)", convert_to_number(m, t));
 		t.type.scale = SHARE_DIGITS;
 	}
-	emit_put(m, ",");
-	put_share(m, median ? NULL : first, name);
-	emit_put(m, ") OVER ");
-	begin(m, window);
-	emit_put(m, " ORDER BY ");
-	emit_sorted(m, x);
-	emit_put(m, !median && order->first->flags & AST_F_DESC ? " DESC" : "");
-	emit_put(m, " ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)");
-	return typed_common(typed_of(MY_NULL), t);
+	return VALUE(m, typed_common(typed_of(MY_NULL), t),
+		     "my_%(%,%) OVER (% ORDER BY %% ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED "
+		     "FOLLOWING)",
+		     name, t, median ? term_word(m, "0.5") : share_of(m, first, name),
+		     partition_of(m, window), convert_to_sorted(m, key),
+		     !median && order->first->flags & AST_F_DESC ? " DESC" : "");
 }
 
-struct typed window_write(struct emit *m, const struct ast *x)
+struct typed window_resolve(struct emit *m, const struct ast *x)
 {
-	const struct ast *window = ast_find(x, AST_WINDOW);
+	const struct ast *window = ast_find(x, AST_WINDOW), *f = x->first;
 
-	if (call_is(x->first, "MEDIAN PERCENTILE_CONT PERCENTILE_DISC"))
-		return percentile(m, x->first, window);
-	size_t at = m->out->len;
-	struct typed t = call(m, x->first);
-	bool exact = t.type.base == MY_DECIMAL && typed_is_long(t) && !m->plain;
-	bool keyed =
-		t.type.base == MY_DECIMAL && emit_ok(m) &&
-		slice_continues_nocase(slice_of(m->out->data + at, m->out->len - at), "my_exact(");
-	if (keyed)
-		buf_cut(m->out, m->out->len - 1); /* the window belongs to MIN or MAX within */
-	else if (exact)
-		emit_insert(m, at, "my_exact(");
-	if (x->flags & AST_F_IGNORE_NULLS)
+	if (call_is(f, "MEDIAN PERCENTILE_CONT PERCENTILE_DISC"))
+		return percentile(m, f, window);
+	if (x->flags & AST_F_IGNORE_NULLS || f->flags & AST_F_DISTINCT)
 		emit_uncovered(m);
-	emit_put(m, " OVER ");
-	if (window)
-		emit_window(m, window);
-	else
-		emit_name(m, x->text);
-	emit_put(m, keyed || exact ? ")" : "");
-	return t;
+
+	const struct term *over =
+		TERM(m, " OVER %", window ? window_definition(m, window) : term_name(m, x->text));
+	if (call_is(f, "MIN MAX") && ast_count(f) == 1)
+		return group_extreme(m, f, over);
+	struct typed t = call(m, f);
+	return convert_mark(m, VALUE(m, t, "%%", t, over));
 }

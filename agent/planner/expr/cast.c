@@ -18,23 +18,18 @@ static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)
 	return v < UINT32_MAX ? (uint32_t)v : UINT32_MAX;
 }
 
-static struct typed moment(struct emit *m, size_t at, enum my_base base, uint32_t digits)
+static struct typed moment(struct emit *m, struct typed t, enum my_base base, uint32_t digits)
 {
-	struct typed t = typed_of(base);
+	bool cuts = plan_has_mode(m->c->session->variables, "TIME_TRUNCATE_FRACTIONAL");
 
 	if (digits > 6)
 		emit_fail(m, 1426, "42000",
 			  "Too big precision %u specified for 'cast'. Maximum is 6", digits);
-	emit_insert(m, at, base == MY_TIME ? "my_time(" : "my_datetime(");
-	emit_put(m, ")");
-	return times_round(m, at, t,
-			   plan_has_mode(m->c->session->variables, "TIME_TRUNCATE_FRACTIONAL")
-				   ? "truncate"
-				   : "round",
-			   digits);
+	t = VALUE(m, typed_of(base), base == MY_TIME ? "my_time(%)" : "my_datetime(%)", t);
+	return times_round(m, t, cuts ? "truncate" : "round", digits);
 }
 
-static struct typed decimal(struct emit *m, size_t at, const struct ast *type)
+static struct typed decimal(struct emit *m, struct typed given, const struct ast *type)
 {
 	struct typed t = typed_of(MY_DECIMAL);
 	uint32_t digits = width(type, 0, 10), scale = width(type, 1, 0);
@@ -50,69 +45,7 @@ static struct typed decimal(struct emit *m, size_t at, const struct ast *type)
 			  "'cast').");
 	t.type.length = digits;
 	t.type.scale = (uint8_t)scale;
-	emit_insert(m, at, "my_as_decimal(");
-	emit_printf(m, m->strict ? ",%u,%u,1)" : ",%u,%u)", digits, scale);
-	return t;
-}
-
-/* `most`: how long the value may be. */
-static struct typed characters(struct emit *m, size_t at, const struct ast *type, bool binary,
-			       uint32_t most)
-{
-	struct typed t = binary ? typed_of(MY_VARBINARY) : collate_text(m);
-
-	/* MySQL's is 2, which makes a comparison with a column of another collation an error. */
-	if (!binary && t.type.collation)
-		t.coercion = 3;
-	emit_insert(m, at, binary ? "my_as_binary(" : "my_as_char(");
-	t.type.length = width(type, 0, most);
-	if (type->first && type->first->kind == AST_INTEGER)
-		emit_printf(m, ",%u", t.type.length);
-	emit_put(m, ")");
-	return t;
-}
-
-/* CHAR CHARACTER SET latin1 */
-static struct typed in_charset(struct emit *m, size_t at, const struct ast *type, struct typed t)
-{
-	const struct ast *set = ast_find(type, AST_OPTION);
-
-	if (!set)
-		return t;
-	if (!my_name_eq(set->first->text, slice_str("binary")))
-		return collate_convert(m, at, t, set->first->text);
-	emit_wrap(m, at, "my_as_binary(", ")");
-	return typed_of(MY_VARBINARY);
-}
-
-static struct typed simple(struct emit *m, size_t at, enum my_base base, const char *function)
-{
-	emit_wrap(m, at, function, ")");
-	return typed_of(base);
-}
-
-/* SIGNED, UNSIGNED; `t` is what has been made of `given` so far. */
-static struct typed whole(struct emit *m, size_t at, const struct ast *type, struct typed given,
-			  struct typed t)
-{
-	bool is_unsigned = type->flags & AST_F_UNSIGNED;
-
-	if ((t.type.base == MY_DECIMAL || typed_is_double(given)) && is_unsigned)
-		emit_wrap(m, at, "my_greatest(0,", ")");
-	if (t.type.base == MY_DECIMAL && !is_unsigned && typed_digits(t) > 18)
-		emit_wrap(m, at, "my_least(9223372036854775807,", ")");
-	if (m->strict)
-		emit_put(m, ",1");
-	t = simple(m, at, MY_BIGINT, is_unsigned ? "my_unsigned(" : "my_signed(");
-	t.type.is_unsigned = is_unsigned;
-	t.not_null = given.not_null;
-	return t;
-}
-
-static bool is_number(unsigned word)
-{
-	return word == W_BIGINT || word == W_INT || word == W_DECIMAL || word == W_DOUBLE ||
-	       word == W_FLOAT;
+	return VALUE(m, t, "my_as_decimal(%,%,%%)", given, digits, scale, m->strict ? ",1" : "");
 }
 
 static uint32_t longest(struct typed t, bool in_bytes)
@@ -123,118 +56,141 @@ static uint32_t longest(struct typed t, bool in_bytes)
 	return (uint32_t)(n < PLAN_LENGTH_MAX ? n : PLAN_LENGTH_MAX);
 }
 
-/* DOUBLE, DOUBLE(5, 2) */
-static struct typed real(struct emit *m, size_t at, const struct ast *type)
+/* CHAR, BINARY, CHAR CHARACTER SET latin1 */
+static struct typed string(struct emit *m, struct typed given, const struct ast *type, bool binary)
 {
-	struct typed t = simple(m, at, MY_DOUBLE, "my_double(");
-	uint32_t scale = width(type, 1, MY_SCALE_NONE);
+	const struct ast *set = binary ? NULL : ast_find(type, AST_OPTION);
+	const char *function = binary ? "my_as_binary" : "my_as_char";
+	struct typed t = binary ? typed_of(MY_VARBINARY) : collate_text(m);
 
-	t.marked = true;
-	if (scale >= MY_SCALE_NONE)
-		return t;
-	decimal(m, at, type);
-	emit_wrap(m, at, "my_double(", ")");
-	t.type.scale = (uint8_t)scale;
-	return t;
+	/* MySQL's is 2, which makes a comparison with a column of another collation an error. */
+	if (!binary && t.type.collation)
+		t.coercion = 3;
+	t.type.length = width(type, 0, longest(given, binary));
+	given = binary ? collate_bytes(m, convert_to_text(m, given)) : convert_to_text(m, given);
+	m->warns |= typed_is_text(given);
+	t.term = type->first && type->first->kind == AST_INTEGER
+			 ? TERM(m, "%(%,%)", function, given, t.type.length)
+			 : TERM(m, "%(%)", function, given);
+	if (set && my_name_eq(set->first->text, slice_str("binary")))
+		return VALUE(m, typed_of(MY_VARBINARY), "my_as_binary(%)", t);
+	return set ? collate_convert(m, t, set->first->text) : t;
 }
 
-/* UUID, INET4, INET6: texts in the one form that MariaDB shows them in, or NULL. */
-static struct typed normal_text(struct emit *m, size_t at, unsigned word)
+static struct typed json(struct emit *m, struct typed t)
 {
-	emit_wrap(m, at,
-		  word == W_UUID    ? "my_as_uuid("
-		  : word == W_INET4 ? "my_as_inet4("
-				    : "my_as_inet6(",
-		  ")");
+	if (my_type_number(t.type) || my_type_moment(t.type))
+		return VALUE(m, typed_of(MY_JSON),
+			     "nullif(my_json_extract(my_json_array(%),'$[0]'),'null')",
+			     convert_to_json(m, t));
+	m->warns |= typed_is_text(t);
+	return VALUE(m, typed_of(MY_JSON), "my_json_loose(%)", t);
+}
+
+/* SIGNED, UNSIGNED; `t` is what has been made of `given` so far. */
+static struct typed whole(struct emit *m, const struct ast *type, struct typed given,
+			  struct typed t)
+{
+	struct typed r = typed_of(MY_BIGINT);
+
+	r.type.is_unsigned = type->flags & AST_F_UNSIGNED;
+	r.not_null = given.not_null;
+	if (r.type.is_unsigned && (t.type.base == MY_DECIMAL || typed_is_double(given)))
+		t.term = TERM(m, "my_greatest(0,%)", t);
+	else if (t.type.base == MY_DECIMAL && typed_digits(t) > 18)
+		t.term = TERM(m, "my_least(9223372036854775807,%)", t);
+	return VALUE(m, r, r.type.is_unsigned ? "my_unsigned(%%)" : "my_signed(%%)", t,
+		     m->strict ? ",1" : "");
+}
+
+/* FLOAT, DOUBLE, DOUBLE(5, 2) */
+static struct typed real(struct emit *m, struct typed t, const struct ast *type)
+{
+	bool single = type->word == W_FLOAT;
+	uint32_t scale = width(type, 1, MY_SCALE_NONE);
+
+	t = VALUE(m, typed_of(single ? MY_FLOAT : MY_DOUBLE),
+		  single ? "my_single(%)" : "my_double(%)", t);
+	t.marked = true;
+	if (single || scale >= MY_SCALE_NONE)
+		return t;
+	t.type.scale = (uint8_t)scale;
+	return VALUE(m, t, "my_double(%)", decimal(m, t, type));
+}
+
+/* UUID, INET4, INET6: strings in the one form that MariaDB shows them in, or NULL. */
+static struct typed normal_text(struct emit *m, struct typed given, unsigned word)
+{
 	struct typed t = typed_of(MY_CHAR);
+
 	t.type.length = word == W_UUID ? 36 : word == W_INET4 ? 15 : 39;
 	t.type.collation = COLLATION_GENERAL_CI;
 	t.coercion = 3;
+	return VALUE(m, t, "my_as_%(%)",
+		     word == W_UUID    ? "uuid"
+		     : word == W_INET4 ? "inet4"
+				       : "inet6",
+		     given);
+}
+
+/* Prepares a value for the cast to a type that is no string. */
+static struct typed prepared(struct emit *m, struct typed t, unsigned word)
+{
+	bool integer = word == W_BIGINT || word == W_INT;
+	bool fraction = word == W_DECIMAL || word == W_DOUBLE || word == W_FLOAT;
+
+	if (integer)
+		t = times_to_seconds(m, t);
+	if (t.digits || t.hex || typed_is_double(t) ||
+	    ((integer || fraction) && (typed_is_choice(t) || my_type_moment(t.type))))
+		t = convert_to_number(m, t);
+	else if (fraction)
+		t = convert_unquote(m, t);
+	else if (integer || word == W_YEAR)
+		t = convert_unquote_whole(m, t);
+
+	if (word == W_DATE || word == W_DATETIME || word == W_TIMESTAMP)
+		t = clock_sure(m, clock_date(m, argument_year(m, t)), true);
+	else if (word == W_TIME)
+		t = clock_read(m, t);
+	m->warns |= typed_is_text(t) || (word == W_DECIMAL && !my_type_whole(t.type));
 	return t;
 }
 
-static struct typed year(struct emit *m, size_t at, struct typed given, struct typed t)
+struct typed cast_to(struct emit *m, struct typed given, const struct ast *type)
 {
-	if (my_type_moment(given.type)) {
-		clock_date(m, at, &t);
-		return simple(m, at, MY_YEAR, "my_year(");
-	}
-	return simple(m, at, MY_YEAR, "my_as_year(");
-}
+	bool binary = type->word == W_BINARY || type->word == W_VARBINARY;
 
-struct typed cast_write(struct emit *m, const struct ast *x)
-{
-	size_t at = m->out->len;
+	if (binary || type->word == W_CHAR || type->word == W_VARCHAR)
+		return string(m, given, type, binary);
+	if (type->word == W_JSON)
+		return json(m, given);
 
-	return cast_written(m, at, operand_write(m, x->first), x->first->next);
-}
-
-struct typed cast_written(struct emit *m, size_t at, struct typed given, const struct ast *type)
-{
-	struct typed t = given;
-	bool bytes = type->word == W_BINARY || type->word == W_VARBINARY;
-	uint32_t most = longest(t, bytes);
-
-	if (type->word == W_JSON && (my_type_number(t.type) || my_type_moment(t.type))) {
-		typed_as_json(m, at, &t);
-		emit_wrap(m, at, "nullif(my_json_extract(my_json_array(", "),'$[0]'),'null')");
-		return typed_of(MY_JSON);
-	}
-	if (type->word == W_BIGINT || type->word == W_INT)
-		times_to_seconds(m, at, &t);
-	if (bytes || type->word == W_CHAR || type->word == W_VARCHAR || type->word == W_JSON)
-		typed_as_text(m, at, &t);
-	else if (t.digits || t.hex || typed_is_double(t) ||
-		 (is_number(type->word) &&
-		  (t.type.base == MY_ENUM || t.type.base == MY_SET || my_type_moment(t.type))))
-		typed_as_number(m, at, &t);
-	else if (type->word == W_DECIMAL || type->word == W_DOUBLE || type->word == W_FLOAT)
-		typed_unquote(m, at, t);
-	else if (is_number(type->word) || type->word == W_YEAR)
-		typed_unquote_whole(m, at, t);
-	if (bytes)
-		collate_bytes(m, at, &t);
-	if (type->word == W_DATE || type->word == W_DATETIME || type->word == W_TIMESTAMP) {
-		argument_year(m, at, &t);
-		clock_date(m, at, &t);
-		clock_sure(m, at, t, true);
-	} else if (type->word == W_TIME) {
-		clock_read(m, at, t);
-	}
-	m->warns |= typed_is_text(t) || (type->word == W_DECIMAL && !my_type_whole(t.type));
+	struct typed t = prepared(m, given, type->word);
 	switch (type->word) {
 	case W_BIGINT:
 	case W_INT:
-		return whole(m, at, type, given, t);
+		return whole(m, type, given, t);
 	case W_DECIMAL:
-		return decimal(m, at, type);
-	case W_CHAR:
-	case W_VARCHAR:
-		return in_charset(m, at, type, characters(m, at, type, false, most));
-	case W_BINARY:
-	case W_VARBINARY:
-		return characters(m, at, type, true, most);
+		return decimal(m, t, type);
 	case W_DATE:
-		return simple(m, at, MY_DATE, "my_date(");
+		return VALUE(m, typed_of(MY_DATE), "my_date(%)", t);
 	case W_TIME:
-		return moment(m, at, MY_TIME, width(type, 0, 0));
+		return moment(m, t, MY_TIME, width(type, 0, 0));
 	case W_DATETIME:
 	case W_TIMESTAMP:
-		return moment(m, at, MY_DATETIME, width(type, 0, 0));
+		return moment(m, t, MY_DATETIME, width(type, 0, 0));
 	case W_YEAR:
-		return year(m, at, given, t);
+		return VALUE(m, typed_of(MY_YEAR),
+			     my_type_moment(t.type) ? "my_year(%)" : "my_as_year(%)",
+			     clock_date(m, t));
+	case W_FLOAT:
 	case W_DOUBLE:
-		return real(m, at, type);
+		return real(m, t, type);
 	case W_UUID:
 	case W_INET4:
 	case W_INET6:
-		return normal_text(m, at, type->word);
-	case W_FLOAT:
-		t = simple(m, at, MY_FLOAT, "my_single(");
-		t.marked = true;
-		return t;
-	case W_JSON:
-		return simple(m, at, MY_JSON, "my_json_loose(");
+		return normal_text(m, t, type->word);
 	default:
 		emit_uncovered(m);
 		return t;

@@ -42,31 +42,23 @@ bool clock_has_zone(const struct emit *m)
 	return m->stored || clock_zone(m).n;
 }
 
-static void put_zone(struct emit *m)
+static const struct term *zone(struct emit *m)
 {
-	if (m->stored)
-		emit_put(m, "ifnull(my_setting('time_zone'),'+00:00')");
-	else
-		emit_text(m, clock_zone(m));
+	return m->stored ? term_word(m, "ifnull(my_setting('time_zone'),'+00:00')")
+			 : term_text(m, emit_keep(m, clock_zone(m)));
 }
 
-void clock_local(struct emit *m, size_t at, struct typed *t)
+struct typed clock_local(struct emit *m, struct typed t)
 {
-	if (!t->utc)
-		return;
-	emit_insert(m, at, "my_shift_tz(");
-	emit_put(m, ",'+00:00',");
-	put_zone(m);
-	emit_put(m, ")");
-	t->utc = t->plain = false;
+	if (!t.utc)
+		return t;
+	t.utc = t.plain = false;
+	return VALUE(m, t, "my_shift_tz(%,'+00:00',%)", t, zone(m));
 }
 
-void clock_utc(struct emit *m, size_t at)
+struct typed clock_utc(struct emit *m, struct typed t)
 {
-	emit_insert(m, at, "my_shift_tz(");
-	emit_put(m, ",");
-	put_zone(m);
-	emit_put(m, emit_is_legacy(m) ? ",'+00:00')" : ",'+00:00',1)");
+	return VALUE(m, t, "my_shift_tz(%,%,'+00:00'%)", t, zone(m), emit_is_legacy(m) ? "" : ",1");
 }
 
 void clock_to_utc(const struct emit *m, struct moment *v)
@@ -112,20 +104,15 @@ struct slice clock_stopped(struct emit *m, int digits)
 	return emit_keep(m, slice_of(text, moment_text(&v, text)));
 }
 
-void clock_now(struct emit *m, int digits)
+const struct term *clock_now(struct emit *m, int digits)
 {
-	if (stopped(m) > 0 && !m->stored) {
-		emit_text(m, clock_stopped(m, digits));
-		return;
-	}
+	const struct term *now =
+		digits ? TERM(m, "my_now(%)", digits) : term_word(m, "CURRENT_TIMESTAMP");
+
 	if (m->stored)
-		emit_printf(m, "ifnull(substr(my_setting('timestamp'),1,%d),",
-			    digits ? 20 + digits : 19);
-	if (digits)
-		emit_printf(m, "my_now(%d)", digits);
-	else
-		emit_put(m, "CURRENT_TIMESTAMP");
-	emit_put(m, m->stored ? ")" : "");
+		return TERM(m, "ifnull(substr(my_setting('timestamp'),1,%),%)",
+			    digits ? 20 + digits : 19, now);
+	return stopped(m) > 0 ? term_text(m, clock_stopped(m, digits)) : now;
 }
 
 /* NOW([digits]) and its other names. SQLite's own stay the same within a statement. */
@@ -133,47 +120,39 @@ static struct typed now(struct emit *m, const struct ast *x)
 {
 	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE");
 	bool time = call_is(x, "CURTIME CURRENT_TIME UTC_TIME");
-	bool utc = call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") || !clock_has_zone(m);
 	int64_t digits = x->first ? number_read_int(x->first->text) : 0;
 	struct typed t = typed_of(date ? MY_DATE : time ? MY_TIME : MY_DATETIME);
-	size_t at = m->out->len;
 
-	t.not_null = true;
 	if (digits < 0 || digits > 6) {
 		emit_fail(m, 1426, "42000", "Too big precision specified for '%.*s'. Maximum is 6",
 			  (int)x->text.n, (const char *)x->text.p);
 		return t;
 	}
+	t.not_null = true;
 	t.type.scale = (uint8_t)digits;
-	if ((date || time) && utc && !digits && !m->stored && stopped(m) <= 0) {
-		emit_put(m, date ? "CURRENT_DATE" : "CURRENT_TIME");
-		return t;
-	}
-	clock_now(m, (int)digits);
-	t.utc = !utc;
-	clock_local(m, at, &t);
-	if (date || time) {
-		emit_insert(m, at, date ? "my_date(" : "my_time(");
-		emit_put(m, ")");
-	}
-	return t;
+	t.utc = !call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") && clock_has_zone(m);
+	if ((date || time) && !t.utc && !digits && !m->stored && stopped(m) <= 0)
+		return typed_with(t, term_word(m, date ? "CURRENT_DATE" : "CURRENT_TIME"));
+	t = clock_local(m, typed_with(t, clock_now(m, (int)digits)));
+	return date || time ? VALUE(m, t, date ? "my_date(%)" : "my_time(%)", t) : t;
 }
 
-void clock_date(struct emit *m, size_t at, struct typed *t)
+const struct term *clock_as(struct emit *m, struct typed t, struct my_type to)
 {
-	struct ast today = {.kind = AST_CALL, .text = slice_str("CURDATE")};
-	size_t end = m->out->len;
+	if (to.base == MY_DATE)
+		return TERM(m, "my_date(%)", t);
+	return TERM(m, to.base == MY_TIME ? "my_time(%,%)" : "my_datetime(%,%)", t, to.scale);
+}
 
-	if (t->type.base != MY_TIME)
-		return;
-	emit_put(m, "my_timestamp(");
-	now(m, &today);
-	emit_put(m, ",");
-	emit_turn(m, at, end);
-	emit_put(m, ")");
-	uint8_t scale = t->type.scale;
-	*t = typed_of(MY_DATETIME);
-	t->type.scale = scale;
+struct typed clock_date(struct emit *m, struct typed t)
+{
+	if (t.type.base != MY_TIME)
+		return t;
+
+	struct typed today = now(m, &(struct ast){.kind = AST_CALL, .text = slice_str("CURDATE")});
+	struct typed r = VALUE(m, typed_of(MY_DATETIME), "my_timestamp(%,%)", today, t);
+	r.type.scale = t.type.scale;
+	return r;
 }
 
 bool clock_moves(const struct emit *m, const struct ast *x)
@@ -182,16 +161,13 @@ bool clock_moves(const struct emit *m, const struct ast *x)
 	       !emit_is_legacy(m) && moment_without_offset(x->text).n < x->text.n;
 }
 
-void clock_read(struct emit *m, size_t at, struct typed t)
+struct typed clock_read(struct emit *m, struct typed t)
 {
 	if (typed_is_json(m, t))
-		emit_wrap(m, at, "my_json_unquote(", ")");
-	if (!(typed_is_text(t) || t.param) || !clock_has_zone(m) || emit_is_legacy(m))
-		return;
-	emit_insert(m, at, "my_in_zone(");
-	emit_put(m, ",");
-	put_zone(m);
-	emit_put(m, ")");
+		t.term = TERM(m, "my_json_unquote(%)", t);
+	if ((typed_is_text(t) || t.param) && clock_has_zone(m) && !emit_is_legacy(m))
+		t.term = TERM(m, "my_in_zone(%,%)", t, zone(m));
+	return t;
 }
 
 unsigned clock_unwanted(const struct emit *m)
@@ -203,71 +179,53 @@ unsigned clock_unwanted(const struct emit *m)
 	       (all || plan_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
 }
 
-static void forbid_zeros(struct emit *m, size_t at, unsigned unwanted)
+static struct typed forbid_zeros(struct emit *m, struct typed t, unsigned unwanted)
 {
 	if (!unwanted || emit_is_legacy(m))
-		return;
-	emit_insert(m, at, "my_nonzero(");
-	emit_printf(m, m->strict ? ",%u,1)" : ",%u)", unwanted);
+		return t;
+	return VALUE(m, t, "my_nonzero(%,%%)", t, unwanted, m->strict ? ",1" : "");
 }
 
-void clock_sure(struct emit *m, size_t at, struct typed t, bool whole)
+struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 {
-	/* A literal in WHERE is only told. */
+	/* A literal in WHERE only gives a warning. */
 	const char *clause = m->scope ? m->scope->clause : NULL;
 	bool tests = clause && strstr(clause, " clause");
 
-	clock_read(m, at, t);
+	t = clock_read(m, t);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))
-		emit_wrap(m, at, "my_sure_date(", ")");
+		t.term = TERM(m, "my_sure_date(%)", t);
 	if (typed_is_text(t) || t.param || (whole && t.type.base == MY_TIMESTAMP))
-		forbid_zeros(m, at, clock_unwanted(m) & (whole ? ~0u : STORED_NO_ZERO_DATE));
+		t = forbid_zeros(m, t, clock_unwanted(m) & (whole ? ~0u : STORED_NO_ZERO_DATE));
+	return t;
 }
 
 /* FROM_UNIXTIME(x[, format]) */
 static struct typed from_unix(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = x->first->next;
-	size_t at = m->out->len;
-
-	emit_put(m, "my_from_unixtime(");
 	struct typed a = argument_amount(m, x->first);
-	emit_put(m, ")");
-	struct typed t = typed_of(MY_DATETIME);
+	struct typed t = VALUE(m, typed_of(MY_DATETIME), "my_from_unixtime(%)", a);
 	int digits = argument_digits(x->first, a, false);
+
 	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
 	if (digits > 0 && my_type_number(a.type) && a.type.scale != MY_SCALE_NONE)
-		argument_show_digits(m, at, &t, digits);
-	t.utc = clock_has_zone(m);
-	clock_local(m, at, &t);
-	if (clock_has_zone(m) && !emit_is_legacy(m))
-		emit_insert(m, m->out->len - 1, ",1"); /* also after 2038 */
-	if (!format)
-		return t;
-	emit_insert(m, at, "my_date_format(");
-	emit_put(m, ",");
-	call_put_value(m, format);
-	emit_put(m, ")");
-	return collate_text(m);
+		t = argument_show_digits(m, t, digits);
+	if (clock_has_zone(m)) /* 1: also after 2038 */
+		t.term = TERM(m, "my_shift_tz(%,'+00:00',%%)", t, zone(m),
+			      emit_is_legacy(m) ? "" : ",1");
+	return format ? VALUE(m, collate_text(m), "my_date_format(%,%)", t,
+			      resolve_argument(m, format))
+		      : t;
 }
 
 /* UNIX_TIMESTAMP([x]) */
 static struct typed to_unix(struct emit *m, const struct ast *x)
 {
-	emit_put(m, "my_unix_timestamp(");
-	if (!x->first) {
-		clock_now(m, 0);
-		emit_put(m, ")");
-		return typed_of(MY_BIGINT);
-	}
-	size_t at = m->out->len;
-	struct typed a = operand_raw(m, x->first);
-	clock_date(m, at, &a);
-	clock_sure(m, at, a, false);
-	if (!a.utc && clock_has_zone(m))
-		clock_utc(m, at);
-	/* A TIMESTAMP of zeros is second 0. */
-	emit_put(m, a.type.base == MY_TIMESTAMP ? ",1)" : ")");
+	if (!x->first)
+		return VALUE(m, typed_of(MY_BIGINT), "my_unix_timestamp(%)", clock_now(m, 0));
+
+	struct typed a = clock_sure(m, clock_date(m, resolve_raw(m, x->first)), false);
 	const uint8_t *point = a.literal && a.plain && x->first->text.p
 				       ? memchr(x->first->text.p, '.', x->first->text.n)
 				       : NULL;
@@ -278,9 +236,13 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 		digits = 6;
 	else if (point)
 		digits = (size_t)(x->first->text.p + x->first->text.n - point) - 1;
+
 	struct typed t = typed_of(digits ? MY_DECIMAL : MY_BIGINT);
 	t.type.scale = digits < 6 ? (uint8_t)digits : 6;
-	return t;
+	/* 1: a TIMESTAMP of zeros is second 0. */
+	return VALUE(m, t, "my_unix_timestamp(%%)",
+		     !a.utc && clock_has_zone(m) ? clock_utc(m, a) : a,
+		     a.type.base == MY_TIMESTAMP ? ",1" : "");
 }
 
 /* STR_TO_DATE(x, format): the format decides whether it is a date, a time or both. */
@@ -288,14 +250,7 @@ static struct typed from_text(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = x->first->next;
 	bool known = format->kind == AST_TEXT, date = !known, time = !known;
-	size_t at = m->out->len;
-	struct typed t;
 
-	emit_put(m, "my_str_to_date(");
-	emit_shown(m, x->first);
-	emit_put(m, ",");
-	emit_shown(m, format);
-	emit_put(m, m->strict ? ",1)" : ")");
 	for (size_t i = 0; known && i + 1 < format->text.n; i++) {
 		if (format->text.p[i] != '%')
 			continue;
@@ -304,12 +259,13 @@ static struct typed from_text(struct emit *m, const struct ast *x)
 		time |= clock;
 		date |= !clock && format->text.p[i] != '%';
 	}
-	if (date)
-		forbid_zeros(m, at, clock_unwanted(m));
-	t = typed_of(time && date ? MY_DATETIME : time ? MY_TIME : MY_DATE);
+
+	struct typed t = typed_of(time && date ? MY_DATETIME : time ? MY_TIME : MY_DATE);
 	if (time && known && memmem(format->text.p, format->text.n, "%f", 2))
 		t.type.scale = 6;
-	return t;
+	t.term = TERM(m, "my_str_to_date(%%)", call_arguments(m, x, resolve_shown),
+		      m->strict ? ",1" : "");
+	return date ? forbid_zeros(m, t, clock_unwanted(m)) : t;
 }
 
 /* How many digits of the second a value shows. */
@@ -328,27 +284,22 @@ static unsigned digits_of(const struct ast *x, struct typed t)
 /* ADDTIME(x, time), SUBTIME: of a date or time it is one, of a text a text */
 static struct typed add_time(struct emit *m, const struct ast *x)
 {
-	size_t at = m->out->len;
+	struct typed a = resolve(m, x->first);
+	struct typed b = resolve(m, x->first->next);
+	const struct term *sum =
+		TERM(m, call_is(x, "ADDTIME") ? "my_addtime(%,%)" : "my_subtime(%,%)", a, b);
 
-	emit_put(m, call_is(x, "ADDTIME") ? "my_addtime(" : "my_subtime(");
-	struct typed a = operand_write(m, x->first);
-	emit_put(m, ",");
-	struct typed b = operand_write(m, x->first->next);
-	emit_put(m, ")");
 	if (!my_type_moment(a.type))
-		return typed_of(MY_VARCHAR);
-	struct typed t = typed_of(a.type.base == MY_TIME ? MY_TIME : MY_DATETIME);
+		return typed_with(typed_of(MY_VARCHAR), sum);
+
+	struct typed t = typed_with(typed_of(a.type.base == MY_TIME ? MY_TIME : MY_DATETIME), sum);
 	unsigned x_digits = digits_of(x->first, a), y_digits = digits_of(x->first->next, b);
-	t.type.scale = (uint8_t)(x_digits > y_digits ? x_digits : y_digits);
-	times_require_range(m, at, t);
-	if (t.type.scale > 0) {
-		emit_insert(m, at, t.type.base == MY_TIME ? "my_time(" : "my_datetime(");
-		emit_printf(m, ",%u)", t.type.scale);
-	}
-	return t;
+	unsigned digits = x_digits > y_digits ? x_digits : y_digits;
+	t = times_require_range(m, t);
+	return digits ? argument_show_digits(m, t, (int)digits) : t;
 }
 
-bool clock_write(struct emit *m, const struct ast *x, struct typed *ret)
+bool clock_call(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	bool from = call_is(x, "FROM_UNIXTIME"), to = call_is(x, "UNIX_TIMESTAMP");
 	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE"), text = call_is(x, "STR_TO_DATE");

@@ -3,7 +3,6 @@
 #include "agent/planner/expr/call.h"
 #include "common/mysql/encoding.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* "utf8mb3" for "utf8" */
@@ -76,21 +75,18 @@ static void check_charset(struct emit *m, const struct ast *x, struct typed t,
 		  (int)charset.n, (const char *)charset.p);
 }
 
-struct typed collate_write(struct emit *m, const struct ast *x)
+struct typed collate_resolve(struct emit *m, const struct ast *x)
 {
 	const struct my_collation *c = collation_named(x->text);
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, x->first);
+	struct typed t = resolve(m, x->first);
 
-	if (!c && emit_ok(m))
+	if (!c)
 		emit_fail(m, 1273, "HY000", "Unknown collation: '%.*s'",
 			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
 	if (c && !m->plain)
 		check_charset(m, x->first, t, c);
-	if (!typed_is_text(t)) {
-		typed_as_text(m, at, &t);
-		t = typed_of(MY_VARCHAR);
-	}
+	if (!typed_is_text(t))
+		t = typed_with(typed_of(MY_VARCHAR), convert_to_text(m, t).term);
 	t.coercion = 0;
 	t.literal = t.plain = false;
 	t.type.legacy = emit_is_legacy(m);
@@ -256,15 +252,16 @@ const char *collate_order(struct typed t)
 	return *name || t.coercion ? name : " COLLATE BINARY";
 }
 
-void collate_key(struct emit *m, size_t at, struct typed t)
+struct typed collate_sorted(struct emit *m, struct typed t)
 {
-	char before[32];
+	return typed_is_text(t) ? VALUE(m, t, "%%", t, collate_order(t)) : t;
+}
 
-	snprintf(before, sizeof before, "my_sort_key(%d,", my_type_weights(t.type));
+struct typed collate_key(struct emit *m, struct typed t)
+{
 	if (my_type_weights(t.type) && !emit_is_legacy(m))
-		emit_wrap(m, at, before, ")");
-	else if (typed_is_text(t) && folds(t.type.collation))
-		emit_wrap(m, at, "my_fold(", ")");
+		return VALUE(m, t, "my_sort_key(%,%)", my_type_weights(t.type), t);
+	return typed_is_text(t) && folds(t.type.collation) ? VALUE(m, t, "my_fold(%)", t) : t;
 }
 
 const char *collate_of(struct typed a, struct typed b)
@@ -302,48 +299,30 @@ void collate_join(struct typed *all, struct typed part)
 	collate_copy(all, part);
 }
 
-static bool by_weights(struct emit *m, const struct ast *call, const struct collate_argument *a,
-		       unsigned n, struct my_type t)
+enum weights collate_call(struct emit *m, const struct ast *call, struct operands arguments,
+			  struct typed texts)
 {
-	char before[32];
+	enum weights weights = emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(texts.type);
+	bool folding = typed_is_text(texts) && folds(texts.type.collation);
+	bool compares = call_is(call, "FIELD STRCMP"), keys = compares && weights;
+	bool searches =
+		call_is(call, "FIND_IN_SET") || (folding && call_is(call, "LOCATE INSTR POSITION"));
+	bool pattern = folding && call_is(call, "REGEXP_INSTR REGEXP_SUBSTR REGEXP_REPLACE");
 
-	if (call_is(call, "FIND_IN_SET") ||
-	    (call_is(call, "LOCATE INSTR POSITION") && folds(t.collation))) {
-		snprintf(before, sizeof before, "%d,", my_type_weights(t));
-		emit_insert(m, a[0].begin, before);
-		emit_insert(m, a[0].begin - 1, "_by");
-		return true;
+	if (searches && weights)
+		return weights;
+	for (uint32_t i = 0; i < arguments.n; i++)
+		keys &= typed_is_text(arguments.of[i]);
+	for (uint32_t i = 0; i < arguments.n; i++) {
+		struct typed *a = &arguments.of[i];
+		if (keys)
+			a->term = TERM(m, "my_sort_key(%,%)", weights, *a);
+		else if (pattern && i == 1)
+			a->term = TERM(m, "'(?i)'||%", *a);
+		else if (folding && (compares || searches) && typed_is_text(*a))
+			a->term = TERM(m, "my_fold(%)", *a);
 	}
-	if (!call_is(call, "FIELD STRCMP"))
-		return false;
-	for (unsigned i = 0; i < n; i++)
-		if (!a[i].text)
-			return false;
-	snprintf(before, sizeof before, "my_sort_key(%d,", my_type_weights(t));
-	for (unsigned i = n; i-- > 0;) {
-		emit_insert(m, a[i].end, ")");
-		emit_insert(m, a[i].begin, before);
-	}
-	return true;
-}
-
-void collate_call(struct emit *m, const struct ast *call, const struct collate_argument *a,
-		  unsigned n, struct typed texts)
-{
-	bool pattern = call_is(call, "REGEXP_INSTR REGEXP_SUBSTR REGEXP_REPLACE");
-
-	if (my_type_weights(texts.type) && !emit_is_legacy(m) &&
-	    by_weights(m, call, a, n, texts.type))
-		return;
-	if (!typed_is_text(texts) || !folds(texts.type.collation) ||
-	    (!pattern && !call_is(call, "LOCATE INSTR POSITION FIND_IN_SET FIELD STRCMP")))
-		return;
-	for (unsigned i = n; i-- > 0;) {
-		if (pattern ? i != 1 : !a[i].text)
-			continue;
-		emit_insert(m, a[i].end, pattern ? "" : ")");
-		emit_insert(m, a[i].begin, pattern ? "'(?i)'||" : "my_fold(");
-	}
+	return WEIGHTS_NONE;
 }
 
 /* A character set whose bytes are others than UTF-8's; NULL: it has none. */
@@ -355,23 +334,22 @@ static const char *other_charset(struct slice charset)
 	return c && encoding_named(charset, &encoding) && encoding ? c->charset : NULL;
 }
 
-void collate_bytes(struct emit *m, size_t at, struct typed *t)
+struct typed collate_bytes(struct emit *m, struct typed t)
 {
-	const struct my_collation *c = collation_of(t->type.collation);
-	const char *charset = c && typed_is_text(*t) ? other_charset(slice_str(c->charset)) : NULL;
+	const struct my_collation *c = collation_of(t.type.collation);
+	const char *charset = c && typed_is_text(t) ? other_charset(slice_str(c->charset)) : NULL;
 
-	if (charset) {
-		emit_insert(m, at, "my_encode(");
-		emit_printf(m, ",'%s')", charset);
-	} else if (typed_is_text(*t) && t->type.collation == COLLATION_BINARY) {
-		emit_wrap(m, at, "CAST(", " AS BLOB)");
-	} else {
-		return;
-	}
-	t->type = my_type(MY_VARBINARY);
+	if (charset)
+		t.term = TERM(m, "my_encode(%,'%')", t, charset);
+	else if (typed_is_text(t) && t.type.collation == COLLATION_BINARY)
+		t.term = TERM(m, "CAST(% AS BLOB)", t);
+	else
+		return t;
+	t.type = my_type(MY_VARBINARY);
+	return t;
 }
 
-struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct slice charset)
+struct typed collate_convert(struct emit *m, struct typed t, struct slice charset)
 {
 	const struct my_collation *c = variables_charset(m->c->session->variables, charset);
 	const char *name = other_charset(charset);
@@ -382,25 +360,18 @@ struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct s
 			  (int)(charset.n < 64 ? charset.n : 64), (const char *)charset.p);
 	if (!c || c->id == COLLATION_BINARY) {
 		uint64_t most = 4ull * typed_length(t);
-		collate_bytes(m, at, &t);
-		emit_wrap(m, at, "my_as_binary(", ")");
 		r = typed_of(MY_VARBINARY);
 		r.type.length = (uint32_t)(most < PLAN_LENGTH_MAX ? most : PLAN_LENGTH_MAX);
-		return r;
+		return VALUE(m, r, "my_as_binary(%)", collate_bytes(m, t));
 	}
+
 	if (t.type.collation == COLLATION_BINARY)
-		collate_bytes(m, at, &t);
-	if (name && !my_type_binary(t.type)) {
-		emit_insert(m, at, "my_encode(");
-		emit_printf(m, ",'%s')", name);
-	}
-	emit_insert(m, at, name ? "my_decode(" : "my_as_char(");
-	emit_put(m, name ? ",'" : ")");
-	if (name)
-		emit_printf(m, "%s')", name);
+		t = collate_bytes(m, t);
+	if (name && !my_type_binary(t.type))
+		t.term = TERM(m, "my_encode(%,'%')", t, name);
 	r.type.length = typed_length(t);
 	r.coercion = 2;
 	r.type.collation = c->id;
 	r.type.legacy = emit_is_legacy(m);
-	return r;
+	return name ? VALUE(m, r, "my_decode(%,'%')", t, name) : VALUE(m, r, "my_as_char(%)", t);
 }

@@ -9,7 +9,7 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_COLLATE_H
 #define DROVER_AGENT_PLANNER_EXPR_COLLATE_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
 #define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
 
@@ -18,7 +18,7 @@ struct typed collate_text(const struct emit *m);
 /* The same of a TEXT, which may stand for a routine's variable: then its word is the collation. */
 struct typed collate_literal(const struct emit *m, const struct ast *x);
 /* x COLLATE name */
-struct typed collate_write(struct emit *m, const struct ast *x);
+struct typed collate_resolve(struct emit *m, const struct ast *x);
 /* What SQLite has to be told for a comparison of two texts: " COLLATE my_ci", or "". */
 const char *collate_of(struct typed a, struct typed b);
 /* The same for <, > and BETWEEN. */
@@ -28,26 +28,24 @@ bool collate_folds(struct typed a, struct typed b);
 void collate_mix(struct emit *m, struct typed a, struct typed b, const char *operation);
 /* Are they compared by the column's own collation? */
 bool collate_is_of(struct typed column, struct typed other);
-/* The text from `at` on becomes the bytes that MySQL sees: those of its character set, for HEX and
- * LENGTH, and those of what stands behind BINARY. */
-void collate_bytes(struct emit *m, size_t at, struct typed *t);
-/* What stands there has been read as this character set's, or is text that has to fit into it: for
- * CONVERT(x USING latin1) and _latin1 x'e4'. */
-struct typed collate_convert(struct emit *m, size_t at, struct typed t, struct slice charset);
+/* The bytes that MySQL sees of a string: those of its character set, for HEX and LENGTH, and those
+ * of the operand of BINARY. */
+struct typed collate_bytes(struct emit *m, struct typed t);
+/* Reads bytes in this character set, or makes a string fit into it: for CONVERT(x USING latin1) and
+ * _latin1 x'e4'. */
+struct typed collate_convert(struct emit *m, struct typed t, struct slice charset);
+
 /* Which collation a text has that is made of several. */
 void collate_join(struct typed *all, struct typed part);
 
-/* LOCATE, FIELD, REGEXP_SUBSTR … ignore case and accents if their texts' collation does. The call
- * has been written, its arguments from `begin` to `end`. */
-struct collate_argument {
-	size_t begin, end;
-	bool text;
-};
-
-void collate_call(struct emit *m, const struct ast *call, const struct collate_argument *a,
-		  unsigned n, struct typed texts);
-/* The same for sorting. */
+/* LOCATE, FIELD, REGEXP_SUBSTR … follow the collation of `texts`. Either converts the arguments, or
+ * returns the weights that the function's variant `_by` takes. */
+enum weights collate_call(struct emit *m, const struct ast *call, struct operands arguments,
+			  struct typed texts);
+/* The COLLATE clause for sorting, and a string with it. */
 const char *collate_order(struct typed t);
+struct typed collate_sorted(struct emit *m, struct typed t);
+
 /* Is it a column whose index a comparison can use? */
 bool collate_has_index(struct typed t);
 
@@ -59,8 +57,9 @@ const char *collate_declared(struct my_type t);
 /* The type of the one whose collation applies. */
 struct my_type collate_chosen(struct typed a, struct typed b);
 void collate_copy(struct typed *to, struct typed from);
-/* Turns the string from `at` on into a value whose bytes compare as it does. */
-void collate_key(struct emit *m, size_t at, struct typed t);
+/* Turns a string into a value whose bytes compare as it does. */
+struct typed collate_key(struct emit *m, struct typed t);
+
 /* Warns if the collation is not implemented. */
 void collate_warn(struct emit *m, uint16_t collation);
 

@@ -1,46 +1,60 @@
 /* Comparisons: =, BETWEEN, IN, IS.
  *
  * MySQL converts both sides by their types; SQLite by the types of columns only. What is compared
- * with a column gets the form in which the column keeps its values, while the statement is written
- * or by a function around the other side, so that the column's index serves. */
+ * with a column gets the form in which the column keeps its values, in the plan or by a function
+ * around it, so that the column's index serves. The operands here come from resolve_raw. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_COMPARE_H
 #define DROVER_AGENT_PLANNER_EXPR_COMPARE_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
 /* x = y, BETWEEN, IN, LIKE, IS … */
-struct typed compare_write(struct emit *m, const struct ast *x);
+struct typed compare_resolve(struct emit *m, const struct ast *x);
 /* What follows WHERE. */
-void compare_where(struct emit *m, const struct ast *x);
+struct typed compare_where(struct emit *m, const struct ast *x);
 /* SQLite's "=" for S_EQ …; NULL: it compares nothing. */
 const char *compare_sign(unsigned word);
-/* Takes back what was written from `at` on, to write it in another way. false: the statement has
- * failed, perhaps since that happens too often in expressions inside of each other. */
-bool compare_again(struct emit *m, size_t at);
 /* (a = b); `word` is the operator. */
-void compare_pair(struct emit *m, unsigned word, const struct ast *a, const struct ast *b);
+struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct typed b);
+
+/* --- compare_rows.c --- */
+
+/* (a, b), or the columns of a subquery. */
+struct row {
+	struct operands values;
+	const struct term *with, *from; /* of a subquery: the text around its values */
+};
+
+/* Resolves `x` for a comparison with `other`, which may be NULL. Only here can it be a row. */
+struct typed rows_operand(struct emit *m, const struct ast *x, const struct ast *other);
+/* At least one of them is a row. */
+struct typed rows_compare(struct emit *m, unsigned word, struct typed a, struct typed b);
+/* (a, b) IN ((1, 2), (3, 4)), without parentheses */
+struct typed rows_in(struct emit *m, struct typed row, const struct ast *list);
+/* (a, b) [NOT] IN (SELECT …) */
+struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *query, bool negated);
 
 /* --- compare_side.c --- */
+
 /* The way in which two values are compared: a small number. */
 unsigned compare_way(struct typed a, struct typed b);
 /* One way for a number that is written once and compared with several others, for typed.way. `ways`
  * has a bit for each of theirs. 0: none is needed. */
 uint8_t compare_common_way(unsigned ways);
-/* Converts a number, written from `at` on, for comparisons with values that are not known yet. */
-void compare_with_any(struct emit *m, size_t at, struct typed *t);
+/* Converts a number for comparisons with values of any type. */
+struct typed compare_with_any(struct emit *m, struct typed t);
 /* Is it a column of dates and times? Of two, the other one gets the form of that which holds more.
  */
 bool compare_holds_moments(struct typed t);
 bool compare_holds_more(struct typed t, struct typed with);
-/* The right side of a comparison whose left one is `with`. */
-struct typed compare_side(struct emit *m, const struct ast *x, struct typed with);
-/* Converts the left side, from `at` to `end`, now that both are known. */
-void compare_left(struct emit *m, size_t at, size_t end, struct typed left, struct typed right,
-		  const char *operation);
+/* Converts the right side of a comparison whose left one is `with`. */
+struct typed compare_side(struct emit *m, struct typed t, struct typed with);
+/* Converts the left side and adds the collation. `right` is from compare_side. */
+const struct term *compare_left(struct emit *m, struct typed left, struct typed right,
+				const char *operation);
 /* Would it change the left side's value? */
 bool compare_converts(const struct emit *m, struct typed left, struct typed right);
-/* The same as compare_left for what ends the output, without collation. true: it had to be
- * converted. */
-bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed with);
+/* Only the conversion of either side. */
+struct typed compare_convert(struct emit *m, struct typed t, struct typed with);
 
 #endif

@@ -9,7 +9,6 @@
 #include "common/mysql/zone.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #define DIGITS_OF_REAL 15
@@ -133,7 +132,7 @@ static struct typed as_fixed(struct typed t, struct typed with)
 
 static struct typed as_compared(struct typed t)
 {
-	return t.type.base == MY_ENUM || t.type.base == MY_SET ? typed_of(MY_BIGINT) : t;
+	return typed_is_choice(t) ? typed_of(MY_BIGINT) : t;
 }
 
 static enum way way_of_numbers(struct typed a, struct typed b)
@@ -212,7 +211,7 @@ uint8_t compare_common_way(unsigned ways)
 	return ways & 1u << AS_DOUBLES ? AS_DOUBLES : AS_ORDERED;
 }
 
-/* --- literals, converted while the statement is written --- */
+/* --- literals, converted in the plan --- */
 
 /* The form that values get beside `t`: "d" for a DATE column, "t" for a TIME, else "s". */
 static char form_of(struct typed t)
@@ -222,7 +221,7 @@ static char form_of(struct typed t)
 								    : 's';
 }
 
-static bool literal_moment(struct emit *m, const struct ast *x, struct typed with)
+static const struct term *literal_moment(struct emit *m, const struct ast *x, struct typed with)
 {
 	char text[MOMENT_TEXT_MAX], form = form_of(with);
 	struct moment v;
@@ -235,46 +234,29 @@ static bool literal_moment(struct emit *m, const struct ast *x, struct typed wit
 		ok = form == 't' ? moment_read_time(x->text, &v) : moment_read_bound(x->text, &v);
 	}
 	if (!ok && (number || form == 't'))
-		return false;
+		return NULL;
 	/* What is no date is 0000-00-00 to a date. */
 	if (!ok)
 		v = (struct moment){.date = true};
 	else if (with.utc)
 		clock_to_utc(m, &v);
 	moment_fit(&v, form, compare_holds_moments(with) ? with.type.scale : 0);
-	emit_text(m, slice_of(text, moment_text(&v, text)));
-	return true;
+	return term_text(m, emit_keep(m, slice_of(text, moment_text(&v, text))));
 }
 
 /* The number that a text is worth. Whole ones keep all their digits. */
-static void literal_number(struct emit *m, struct slice text)
+static const struct term *literal_number(struct emit *m, struct slice text)
 {
+	bool exponent = memchr(text.p, 'e', text.n) || memchr(text.p, 'E', text.n), negative;
 	char digits[NUMBER_TEXT_MAX];
 	double v = number_of_text(text);
-	bool negative;
 
-	typed_warn_text(m, text);
-	if (v >= 0x1p63 && v <= 0x1p64 && !memchr(text.p, '.', text.n) &&
-	    !memchr(text.p, 'e', text.n) && !memchr(text.p, 'E', text.n))
-		emit_whole(m, number_from_base(text, 10, &negative));
-	else if (v > -9.2e18 && v < 9.2e18 && v == (double)(int64_t)v)
-		emit_printf(m, "%lld",
-			    memchr(text.p, 'e', text.n) || memchr(text.p, 'E', text.n)
-				    ? (long long)v
-				    : (long long)number_read_int(text));
-	else
-		emit_slice(m, slice_of(digits, number_text(v, digits)));
-}
-
-/* YEAR columns: 24 is 2024. */
-static bool literal_year(struct emit *m, const struct ast *x)
-{
-	int64_t v = number_read_int(x->text);
-
-	if (v < 1 || v > 99)
-		return false;
-	emit_printf(m, "%d", (int)v + (v < 70 ? 2000 : 1900));
-	return true;
+	convert_warn_text(m, text);
+	if (v >= 0x1p63 && v <= 0x1p64 && !exponent && !memchr(text.p, '.', text.n))
+		return term_unsigned(m, number_from_base(text, 10, &negative));
+	if (v > -9.2e18 && v < 9.2e18 && v == (double)(int64_t)v)
+		return term_number(m, exponent ? (int64_t)v : number_read_int(text));
+	return term_sql(m, emit_keep(m, slice_of(digits, number_text(v, digits))));
 }
 
 static bool is_small(struct slice text)
@@ -292,52 +274,40 @@ static bool is_whole(struct slice text, struct typed with)
 			       !memchr(text.p, 'e', text.n) && !memchr(text.p, 'E', text.n)));
 }
 
-static bool literal(struct emit *m, const struct ast *x, struct typed with)
+/* An INTEGER or TEXT node in the form of `with`. NULL: it is converted like any other value. */
+static const struct term *literal(struct emit *m, const struct ast *x, struct typed with)
 {
-	if (with.hex)
-		return false;
+	const struct my_collation *c = collation_of(with.type.collation);
+	int64_t year = with.type.base == MY_YEAR ? number_read_int(x->text) : 0;
+	struct slice text = x->text;
+
+	if (year >= 1 && year <= 99) /* 24 is 2024 */
+		return term_number(m, year + (year < 70 ? 2000 : 1900));
+	if (my_type_moment(with.type))
+		return (m->stored && with.utc) || clock_moves(m, x) ? NULL
+								    : literal_moment(m, x, with);
+	if (with.hex || x->kind != AST_TEXT)
+		return NULL;
+
 	switch (way_alone(with)) {
 	case AS_NUMBERS:
-		if (with.type.base == MY_YEAR && literal_year(m, x))
-			return true;
-		if (x->kind != AST_TEXT || m->stored || m->locals || typed_is_long(with) ||
-		    with.keyed || (!is_small(x->text) && !is_whole(x->text, with)))
-			return false;
-		literal_number(m, x->text);
-		return true;
-	case AS_MOMENTS:
-		return !(m->stored && with.utc) && !clock_moves(m, x) && literal_moment(m, x, with);
+		if (m->stored || m->locals || typed_is_long(with) || with.keyed ||
+		    (!is_small(text) && !is_whole(text, with)))
+			return NULL;
+		return literal_number(m, text);
 	case AS_BYTES:
-		if (x->kind == AST_TEXT)
-			emit_blob(m, x->text);
-		return x->kind == AST_TEXT;
+		return term_blob(m, text);
 	case AS_TEXTS:
-		if (x->kind != AST_TEXT)
-			return false;
-		if (!with.type.legacy || !collation_of(with.type.collation) ||
-		    !collation_of(with.type.collation)->pads) {
-			emit_text(m, x->text);
-			return true;
-		}
-		/* What is stored seldom ends with a blank, and in comparisons none counts. */
-		for (size_t n = x->text.n;; n--) {
-			if (n > 0 && x->text.p[n - 1] == ' ')
-				continue;
-			emit_text(m, slice_of(x->text.p, n));
-			return true;
-		}
+		/* What is stored seldom ends with a space, and in comparisons none counts. */
+		while (with.type.legacy && c && c->pads && text.n && text.p[text.n - 1] == ' ')
+			text.n--;
+		return term_text(m, text);
 	default:
-		return false;
+		return NULL;
 	}
 }
 
-/* --- conversions around a side --- */
-
-struct around {
-	const char *before;
-	char after[24];
-	bool utc; /* … and to UTC first */
-};
+/* --- conversions --- */
 
 bool compare_holds_moments(struct typed t)
 {
@@ -361,105 +331,73 @@ static bool needs_date(struct typed t, struct typed with)
 	       !(t.column && with.literal);
 }
 
-static struct around as_moment(struct typed t, struct typed with)
+/* How a date or time is converted: `form` is for my_fit, and 0 if it stays as it is. */
+struct fitting {
+	char form;
+	uint8_t scale;
+};
+
+static struct fitting as_moment(struct typed t, struct typed with)
 {
-	struct around a = {.before = "", .utc = with.utc && !t.utc};
+	bool to_utc = with.utc && !t.utc;
 
 	if (needs_date(t, with))
 		t = typed_of(MY_DATETIME);
 	else if (needs_date(with, t))
 		with = typed_of(MY_DATETIME);
-
-	if (compare_holds_moments(t) && !a.utc &&
+	if (compare_holds_moments(t) && !to_utc &&
 	    (!compare_holds_moments(with) || compare_holds_more(t, with)))
-		return a;
-	a.before = "my_fit(";
-	struct typed form =
+		return (struct fitting){0};
+
+	struct typed like =
 		compare_holds_moments(with) || with.type.base == MY_TIME || !my_type_moment(t.type)
 			? with
 			: t;
-	snprintf(a.after, sizeof a.after, ",'%c',%u)", form_of(form),
-		 compare_holds_moments(form) ? (unsigned)form.type.scale : 0);
-	return a;
+	return (struct fitting){form_of(like), compare_holds_moments(like) ? like.type.scale : 0};
 }
 
-static struct around as_number(const struct emit *m, struct typed t, struct typed with)
-{
-	struct around a = {.before = ""};
+/* These return a form for TERM, or NULL if the value stays as it is. */
 
+static const char *as_number(const struct emit *m, struct typed t, struct typed with)
+{
 	if (t.param && typed_is_kept(with) && my_type_number(with.type) && !typed_is_large(with))
-		return a; /* SQLite's own conversion */
-	if (typed_is_long(t) && rounds(with) && t.type.scale > 0) {
-		a.before = "my_double(";
-		strcpy(a.after, ")");
-		return a;
-	}
-	if (typed_is_long(t)) {
-		/* A subquery loses the mark by which my_number() knows a decimal. */
-		a.before = t.digits ? "my_number(my_exact('" : "my_number(my_exact(";
-		strcpy(a.after, t.digits ? "'))" : "))");
-		return a;
-	}
+		return NULL; /* SQLite's own conversion */
+	if (typed_is_long(t) && rounds(with) && t.type.scale > 0)
+		return "my_double(%)";
+	if (typed_is_long(t)) /* a subquery loses the mark by which my_number() knows a decimal */
+		return t.digits ? "my_number(my_exact('%'))" : "my_number(my_exact(%))";
 	if (t.hex)
-		a.before = "my_bits(";
-	else if (t.param || my_type_text(t.type) || my_type_binary(t.type))
-		a.before = m->strict && my_type_text(t.type) ? "my_sure_number(" : "my_number(";
-	if (a.before[0])
-		strcpy(a.after, ")");
-	return a;
+		return "my_bits(%)";
+	if (m->strict && typed_is_text(t))
+		return "my_sure_number(%)";
+	return t.param || typed_is_text(t) || my_type_binary(t.type) ? "my_number(%)" : NULL;
 }
 
-static struct around as_double(const struct emit *m, struct typed t)
+static const char *as_double(const struct emit *m, struct typed t)
 {
-	bool text = my_type_text(t.type) || my_type_binary(t.type);
-	struct around a = {.before = typed_is_single(t)	 ? "my_single("
-				     : t.keyed		 ? "my_double(my_exact("
-				     : t.hex		 ? "my_bits("
-				     : text && m->strict ? "my_double(my_sure_number("
-				     : text || t.param	 ? "my_double(my_number("
-				     : t.digits		 ? "my_double('"
-				     : typed_is_long(t) || typed_is_large(t) ||
-						     t.type.base == MY_BIGINT
-					     ? "my_double("
-					     : ""};
+	bool text = typed_is_text(t) || my_type_binary(t.type);
+	bool inexact = typed_is_long(t) || typed_is_large(t) || t.type.base == MY_BIGINT;
 
-	if (a.before[0])
-		strcpy(a.after, t.digits				   ? "')"
-				: t.keyed || ((text || t.param) && !t.hex) ? "))"
-									   : ")");
-	return a;
+	return typed_is_single(t)  ? "my_single(%)"
+	       : t.keyed	   ? "my_double(my_exact(%))"
+	       : t.hex		   ? "my_bits(%)"
+	       : text && m->strict ? "my_double(my_sure_number(%))"
+	       : text || t.param   ? "my_double(my_number(%))"
+	       : t.digits	   ? "my_double('%')"
+	       : inexact	   ? "my_double(%)"
+				   : NULL;
 }
 
-static struct around as_ordered(struct typed t)
+static const char *as_text(struct typed t, struct typed with)
 {
-	bool text = my_type_text(t.type) || my_type_binary(t.type);
-	struct around a = {.before = t.digits ? "my_order('"
-				     : t.hex  ? "my_order(my_bits("
-				     : text   ? "my_order(my_number("
-					      : "my_order("};
-
-	strcpy(a.after, t.digits ? "')" : t.hex || text ? "))" : ")");
-	return a;
+	if (my_type_binary(t.type) || (t.param && !with.column))
+		return "CAST(% AS TEXT)";
+	return t.type.base == MY_JSON && !t.column ? "my_json_unquote(%)" : NULL;
 }
 
-static struct around as_key(struct typed t, struct typed with)
+static const char *conversion(const struct emit *m, struct typed t, struct typed with)
 {
-	struct around a = {.before = ""};
-
-	if (t.keyed)
-		return a;
-	a.before = t.digits ? "my_key('" : t.hex ? "my_key(my_bits(" : "my_key(";
-	snprintf(a.after, sizeof a.after, "%s,%u,%u)",
-		 t.digits ? "'"
-		 : t.hex  ? ")"
-			  : "",
-		 with.type.length - with.type.scale, with.type.scale);
-	return a;
-}
-
-static struct around conversion(const struct emit *m, struct typed t, struct typed with)
-{
-	struct around a = {.before = ""};
+	const char *exact = t.digits ? "'%'" : t.hex ? "my_bits(%)" : "%";
 
 	switch (compare_way(t, with)) {
 	case AS_NUMBERS:
@@ -467,113 +405,107 @@ static struct around conversion(const struct emit *m, struct typed t, struct typ
 	case AS_DOUBLES:
 		return as_double(m, as_fixed(t, with));
 	case AS_KEYS:
-		return as_key(t, with);
+		return t.keyed ? NULL : exact;
 	case AS_ORDERED:
-		return as_ordered(t);
+		return !t.hex && (typed_is_text(t) || my_type_binary(t.type)) ? "my_number(%)"
+									      : exact;
 	case AS_MOMENTS:
-		return as_moment(t, with);
+		return as_moment(t, with).form ? "%" : NULL;
 	case AS_BYTES:
-		if (t.column && my_type_binary(t.type))
-			return a;
-		a.before = "CAST(";
-		strcpy(a.after, " AS BLOB)");
-		return a;
+		return t.column && my_type_binary(t.type) ? NULL : "CAST(% AS BLOB)";
 	case AS_TEXTS:
-		if (t.type.base == MY_JSON && !t.column) {
-			a.before = "my_json_unquote(";
-			strcpy(a.after, ")");
-		}
-		if (!my_type_binary(t.type) && !(t.param && !with.column))
-			return a;
-		a.before = "CAST(";
-		strcpy(a.after, " AS TEXT)");
-		return a;
+		return as_text(t, with);
 	default:
-		return a;
+		return NULL;
 	}
 }
 
-/* Rejects a string that is not a number, and keeps all digits of one that is. */
-static void put_sure(struct emit *m, size_t at)
+struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 {
-	emit_wrap(m, at, "my_as_decimal(", ",65,30,1)");
-}
+	const char *form = conversion(m, t, with);
+	enum way way = compare_way(t, with);
+	struct typed v = my_type_number(with.type) ? convert_unquote(m, t) : t;
 
-bool compare_convert(struct emit *m, size_t at, struct typed t, struct typed with)
-{
-	struct around a = conversion(m, t, with);
-
-	m->warns |= my_type_text(t.type) && my_type_number(with.type);
-	if (my_type_number(with.type))
-		typed_unquote(m, at, t);
+	m->warns |= typed_is_text(t) && my_type_number(with.type);
+	/* It rejects a string that is not a number, and keeps all digits of one that is. */
 	if (m->strict && typed_is_text(t) && with.keyed && with.type.length <= 30)
-		put_sure(m, at);
+		v.term = TERM(m, "my_as_decimal(%,65,30,1)", v);
 	if (my_type_moment(with.type))
-		clock_read(m, at, t);
+		v = clock_read(m, v);
 	if (needs_date(t, with))
-		clock_date(m, at, &t);
-	if (a.utc)
-		clock_utc(m, at);
-	if (a.before[0])
-		emit_wrap(m, at, a.before, a.after);
-	return a.before[0] || a.utc;
+		v = clock_date(m, v);
+	if (way == AS_MOMENTS && with.utc && !t.utc)
+		v = clock_utc(m, v);
+	if (!form)
+		return typed_with(t, v.term);
+
+	v.term = TERM(m, form, v);
+	if (way == AS_KEYS)
+		return VALUE(m, t, "my_key(%,%,%)", v, with.type.length - with.type.scale,
+			     with.type.scale);
+	if (way == AS_MOMENTS) {
+		struct fitting f = as_moment(t, with);
+		return VALUE(m, t, "my_fit(%,'%',%)", v,
+			     f.form == 't'   ? "t"
+			     : f.form == 'd' ? "d"
+					     : "s",
+			     f.scale);
+	}
+	return VALUE(m, t, way == AS_ORDERED ? "my_order(%)" : "%", v);
 }
 
-void compare_with_any(struct emit *m, size_t at, struct typed *t)
+struct typed compare_with_any(struct emit *m, struct typed t)
 {
-	if (!typed_is_number(*t) || m->plain)
-		return;
-	t->way = typed_is_double(*t) ? AS_DOUBLES : AS_ORDERED;
-	compare_convert(m, at, *t, *t);
+	if (!typed_is_number(t) || m->plain)
+		return t;
+	t.way = typed_is_double(t) ? AS_DOUBLES : AS_ORDERED;
+	return compare_convert(m, t, t);
 }
 
 /* Does it become a number first? ENUM and SET do beside any number. */
 static bool has_places(struct typed t, struct typed with)
 {
-	return ((t.type.base == MY_ENUM || t.type.base == MY_SET) && my_type_number(with.type)) ||
-	       counts(t, with);
+	return (typed_is_choice(t) && my_type_number(with.type)) || counts(t, with);
 }
 
-static void put_place(struct emit *m, size_t at, struct typed *t)
+static struct typed by_places(struct emit *m, struct typed t, struct typed with)
 {
-	bool moment = my_type_moment(t->type);
+	if (!has_places(t, with))
+		return t;
 
-	clock_local(m, at, t);
-	typed_as_number(m, at, t);
-	if (!moment)
-		return;
-	*t = typed_of(MY_DOUBLE);
-	typed_as_number(m, at, t);
+	struct typed number = convert_to_number(m, clock_local(m, t));
+	return my_type_moment(t.type)
+		       ? convert_to_number(m, typed_with(typed_of(MY_DOUBLE), number.term))
+		       : number;
 }
 
-struct typed compare_side(struct emit *m, const struct ast *x, struct typed with)
+struct typed compare_side(struct emit *m, struct typed t, struct typed with)
 {
-	size_t at = m->out->len;
+	const struct ast *x = t.node;
+	const struct term *fitted = NULL;
 
 	if (x->kind == AST_INTEGER && with.column && with.column->flags & MY_FREE && !with.way &&
 	    !typed_is_long(with)) {
-		emit_slice(m, x->text); /* also a large one is SQLite's number there */
-		struct typed t = typed_of(MY_BIGINT);
+		t = VALUE(m, typed_of(MY_BIGINT), "%",
+			  x->text); /* also a large one is SQLite's number there */
 		t.small = true;
 		return t;
 	}
-	if ((x->kind == AST_TEXT || x->kind == AST_INTEGER) && emit_ok(m) && literal(m, x, with)) {
-		struct typed t = x->kind == AST_TEXT ? collate_literal(m, x) : typed_of(MY_BIGINT);
+	if (x->kind == AST_TEXT || x->kind == AST_INTEGER)
+		fitted = literal(m, x, with);
+	if (fitted) {
+		t = x->kind == AST_TEXT ? collate_literal(m, x) : typed_of(MY_BIGINT);
 		t.literal = t.plain = t.not_null = t.small = true;
-		if (!with.way)
-			return t;
-		compare_convert(m, at, typed_of(MY_BIGINT), with);
-		return t;
+		return typed_with(
+			t,
+			with.way ? compare_convert(m, typed_with(typed_of(MY_BIGINT), fitted), with)
+					   .term
+				 : fitted);
 	}
-	struct typed t = operand_raw(m, x);
-	if (x->kind == AST_PARAM)
-		t = parameter_beside(m, at, x, t, with);
-	if (with.settled)
-		typed_settle(m, at, &t);
-	if (has_places(t, with))
-		put_place(m, at, &t);
-	compare_convert(m, at, t, with);
-	return t;
+
+	t = parameter_beside(m, t, with);
+	return compare_convert(m, by_places(m, with.settled ? convert_settle(m, t) : t, with),
+			       with);
 }
 
 static bool orders(const char *operation)
@@ -592,31 +524,21 @@ static bool orders_times(struct typed a, struct typed b, const char *operation)
 
 bool compare_converts(const struct emit *m, struct typed left, struct typed right)
 {
-	return has_places(left, right) || conversion(m, left, right).before[0];
+	return has_places(left, right) || conversion(m, left, right);
 }
 
-void compare_left(struct emit *m, size_t at, size_t end, struct typed left, struct typed right,
-		  const char *operation)
+const struct term *compare_left(struct emit *m, struct typed left, struct typed right,
+				const char *operation)
 {
-	bool converts = compare_converts(m, left, right);
+	const char *collation = orders_times(left, right, operation) ? COLLATE_TIMES : "";
 
 	if (compare_way(left, right) == AS_TEXTS ||
 	    (left.param && right.param && collate_folds(left, right))) {
 		collate_mix(m, left, right, operation);
-		emit_insert(m, end,
-			    orders(operation) && !m->plain ? collate_of_range(left, right)
-							   : collate_of(left, right));
+		collation = (orders(operation) && !m->plain ? collate_of_range : collate_of)(left,
+											     right);
 	}
-	if (orders_times(left, right, operation))
-		emit_insert(m, end, COLLATE_TIMES);
-	if (!converts || !emit_ok(m))
-		return;
-	/* The conversion writes at the end, and what stands there goes back behind it. */
-	size_t behind = m->out->len - end;
-	emit_turn(m, at, end);
-	at += behind;
-	if (has_places(left, right))
-		put_place(m, at, &left);
-	compare_convert(m, at, left, right);
-	emit_turn(m, at - behind, at);
+	if (compare_converts(m, left, right))
+		left = compare_convert(m, by_places(m, left, right), right);
+	return *collation ? TERM(m, "%%", left, collation) : left.term;
 }

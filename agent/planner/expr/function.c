@@ -33,12 +33,12 @@ static struct typed become(struct emit *m, const struct ast *x, struct ast *writ
 
 	call->text = slice_str("");
 	call->first = written;
-	return operand_write(m, written);
+	return resolve(m, written);
 }
 
 /* false: it is no expression. */
-static bool write_expression(struct emit *m, const struct ast *x, const struct ast *create,
-			     struct typed *ret)
+static bool as_expression(struct emit *m, const struct ast *x, const struct ast *create,
+			  struct typed *ret)
 {
 	struct ast *written = function_expression(m, x, create);
 
@@ -51,7 +51,7 @@ static bool write_expression(struct emit *m, const struct ast *x, const struct a
 }
 
 /* What the session has got for this call; false: nothing yet. */
-static bool write_result(struct emit *m, const struct ast *x, struct typed *ret)
+static bool as_result(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct results *r = m->c->session->results;
 
@@ -98,7 +98,7 @@ static bool is_once(const struct emit *m, const struct ast *x, const struct ast 
 static struct typed ask(struct emit *m, const struct ast *x, const struct ast *create)
 {
 	const struct ast *type = ast_find(create, AST_TYPE);
-	struct typed t = typed_of(MY_NULL);
+	struct typed t = typed_with(typed_of(MY_NULL), term_word(m, "NULL"));
 	struct ast *none = emit_memory(m, sizeof *none);
 	struct my_type returns;
 
@@ -108,7 +108,6 @@ static struct typed ask(struct emit *m, const struct ast *x, const struct ast *c
 		become(m, x, none);
 	} else {
 		m->wanted = m->wanted ? m->wanted : x;
-		emit_put(m, "NULL");
 	}
 	if (my_type_read(type, COLLATION_UTF8MB4_BIN, x->text, m->memory, &returns, m->e) == 0)
 		t.type = returns;
@@ -127,7 +126,7 @@ static bool needs_own_database(const struct catalog *c, const struct ast *x)
 	return false;
 }
 
-bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
+bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
 	struct slice own = slice_str(m->locals && m->d->database[0] ? m->d->database
@@ -184,11 +183,11 @@ bool function_write(struct emit *m, const struct ast *x, struct typed *ret)
 		emit_fail(m, 1424, "HY000",
 			  "Recursive stored functions and triggers are not allowed.");
 	else if (!(value && here && (m->inlined < INLINED_FEW || !once) &&
-		   write_expression(m, x, create, ret)) &&
-		 !write_result(m, x, ret)) {
+		   as_expression(m, x, create, ret)) &&
+		 !as_result(m, x, ret)) {
 		if (once)
 			*ret = ask(m, x, create);
-		else if (!here || !write_expression(m, x, create, ret))
+		else if (!here || !as_expression(m, x, create, ret))
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'FUNCTION %.*s for "
 				  "each %s'",

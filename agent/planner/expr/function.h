@@ -6,7 +6,7 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 #define DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
 /* What the body returns, if it does nothing else; or NULL. */
 const struct ast *function_value(const struct ast *create);
@@ -21,7 +21,7 @@ bool function_gets_groups(const struct ast *call);
  * reads and gets groups. */
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create);
 
-/* Writes the call of a stored function. false: there is none of that name. */
-bool function_write(struct emit *m, const struct ast *x, struct typed *ret);
+/* Resolves the call of a stored function. false: there is none of that name. */
+bool function_call(struct emit *m, const struct ast *x, struct typed *ret);
 
 #endif

@@ -3,6 +3,7 @@
 #include "agent/planner/expr/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/times.h"
 
 #include <string.h>
@@ -19,12 +20,12 @@ struct operation {
 };
 
 static const struct operation operations[] = {
-	{S_PLUS, "my_add(", false},	    {S_MINUS, "my_subtract(", false},
-	{S_STAR, "my_multiply(", false},    {S_SLASH, "my_divide(", false},
-	{W_DIV, "my_div(", false},	    {W_MOD, "my_mod(", false},
-	{S_OR, "my_bit_or(", true},	    {S_AND, "my_bit_and(", true},
-	{S_XOR, "my_bit_xor(", true},	    {S_LEFT, "my_shift_left(", true},
-	{S_RIGHT, "my_shift_right(", true},
+	{S_PLUS, "my_add", false},	   {S_MINUS, "my_subtract", false},
+	{S_STAR, "my_multiply", false},	   {S_SLASH, "my_divide", false},
+	{W_DIV, "my_div", false},	   {W_MOD, "my_mod", false},
+	{S_OR, "my_bit_or", true},	   {S_AND, "my_bit_and", true},
+	{S_XOR, "my_bit_xor", true},	   {S_LEFT, "my_shift_left", true},
+	{S_RIGHT, "my_shift_right", true},
 };
 
 static uint32_t scale_of(struct typed t)
@@ -128,29 +129,29 @@ static struct typed calculated(const struct emit *m, unsigned word, struct typed
 	return t;
 }
 
-/* Tells of a whole number whether it has a sign, and the expression, for the error. */
-static void put_what(struct emit *m, const struct ast *x, struct typed t)
+/* For the overflow error of an integer: whether it has a sign, and the expression. */
+static const struct term *what(struct emit *m, const struct ast *x, struct typed t)
 {
 	struct slice text = slice_of(m->sql.p + x->at, x->n < WHAT_MAX ? x->n : WHAT_MAX);
-	uint8_t *what = emit_memory(m, text.n + 1);
+	uint8_t *both = emit_memory(m, text.n + 1);
 
-	if (!what)
-		return;
-	what[0] = t.type.is_unsigned ? 'u' : 's';
-	memcpy(what + 1, text.p, text.n);
-	emit_text(m, slice_of(what, text.n + 1));
+	if (!both)
+		return NULL;
+	both[0] = t.type.is_unsigned ? 'u' : 's';
+	memcpy(both + 1, text.p, text.n);
+	return term_text(m, slice_of(both, text.n + 1));
 }
 
-/* Division by zero is told, or refused where rows change, if sql_mode says so. */
-static void watch_zero(struct emit *m, size_t at)
+/* If sql_mode says so, division by zero gives a warning, or an error where rows change. */
+static struct typed divisor(struct emit *m, struct typed t)
 {
 	bool writes = m->d->kind == PLAN_WRITE && !m->lax &&
 		      (m->stored || has_mode(m, "STRICT_") || has_mode(m, "TRADITIONAL"));
 
 	if (!has_mode(m, "ERROR_FOR_DIVISION_BY_ZERO") && !has_mode(m, "TRADITIONAL"))
-		return;
+		return t;
 	m->warns = true;
-	emit_wrap(m, at, "my_divisor(", writes ? ",1)" : ",0)");
+	return VALUE(m, t, "my_divisor(%,%)", t, writes);
 }
 
 static uint32_t whole_groups(uint32_t digits)
@@ -172,45 +173,43 @@ static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typ
 }
 
 /* A string is read as an integer, and a decimal becomes a signed one. */
-static struct typed put_bits(struct emit *m, const struct ast *x)
+static struct typed bits_of(struct emit *m, const struct ast *x)
 {
-	size_t at = m->out->len;
-	struct typed t = operand_write(m, x);
+	struct typed t = resolve(m, x);
 
 	if (t.type.base >= MY_CHAR && t.type.base <= MY_LONGTEXT) {
 		m->warns = true;
-		emit_wrap(m, at, "my_signed(", m->strict ? ",1)" : ")");
-		return t;
+		return VALUE(m, t, m->strict ? "my_signed(%,1)" : "my_signed(%)", t);
 	}
-	typed_as_number(m, at, &t);
+	t = convert_to_number(m, t);
 	if (t.type.base == MY_DECIMAL && !t.type.is_unsigned && typed_digits(t) > 18)
-		emit_wrap(m, at, "my_signed(my_least(9223372036854775807,", "))");
+		t.term = TERM(m, "my_signed(my_least(9223372036854775807,%))", t);
 	return t;
 }
 
-static struct typed arithmetic(struct emit *m, const struct ast *x, const struct operation *o)
+static struct typed bitwise(struct emit *m, const struct ast *x, const char *function)
 {
-	emit_put(m, o->function);
-	struct typed a = (o->bits ? put_bits : call_put_number)(m, x->first);
-	emit_put(m, ",");
-	size_t at = m->out->len;
-	struct typed b = (o->bits ? put_bits : call_put_number)(m, x->first->next);
-	if (x->word == S_SLASH || x->word == W_DIV || x->word == W_MOD)
-		watch_zero(m, at);
+	struct operands both = resolve_each(m, x->first, NULL, bits_of);
+	struct typed t = typed_whole(21, true);
+
+	t.not_null = operands_not_null(both);
+	return VALUE(m, t, "%(%)", function, operands_list(m, both));
+}
+
+static struct typed arithmetic(struct emit *m, const struct ast *x, const char *function)
+{
+	struct typed a = resolve_number(m, x->first);
+	struct typed b = resolve_number(m, x->first->next);
 	struct typed t = calculated(m, x->word, a, b);
+
+	if (x->word == S_SLASH || x->word == W_DIV || x->word == W_MOD)
+		b = divisor(m, b);
 	if (x->word == S_SLASH && t.type.base == MY_DECIMAL)
-		emit_printf(m, ",%u", quotient_digits(m, a, b, t));
-	if (my_type_whole(t.type) && !o->bits && x->word != W_MOD && a.type.base != MY_UNKNOWN &&
-	    b.type.base != MY_UNKNOWN) {
-		emit_put(m, ",");
-		put_what(m, x, t);
-	}
-	emit_put(m, ")");
-	if (!o->bits)
-		return t;
-	t = typed_whole(21, true);
-	t.not_null = a.not_null && b.not_null;
-	return t;
+		return VALUE(m, t, "%(%,%,%)", function, a, b, quotient_digits(m, a, b, t));
+	if (my_type_whole(t.type) && x->word != W_MOD && a.type.base != MY_UNKNOWN &&
+	    b.type.base != MY_UNKNOWN)
+		return VALUE(m, t, "%(%,%,%)", function, a, b, what(m, x, t));
+	return VALUE(m, t, "%(%,%)", function, a, b);
 }
 
 static bool is_sum(const struct ast *x)
@@ -222,31 +221,22 @@ static bool is_sum(const struct ast *x)
 /* a + b - c + …: one call, since SQLite's parser takes few in each other. */
 static struct typed total(struct emit *m, const struct ast *x)
 {
-	const struct ast *parts[SUM_PARTS_MAX], *all = x;
+	const struct ast *sums[SUM_PARTS_MAX], *first = x;
+	struct term *signs = term_list(m, ""), *parts = term_list(m, ",");
 	unsigned n = 0;
 
-	for (; n < SUM_PARTS_MAX && is_sum(x); x = x->first)
-		parts[n++] = x;
-	emit_put(m, "my_total('");
-	for (unsigned i = n; i > 0; i--)
-		emit_put(m, parts[i - 1]->word == S_PLUS ? "+" : "-");
-	emit_put(m, "',");
-	size_t at = m->out->len;
-	struct typed t = call_put_number(m, x);
-	for (unsigned i = n; i > 0; i--) {
-		emit_put(m, ",");
-		struct typed b = call_put_number(m, parts[i - 1]->first->next);
-		t = calculated(m, parts[i - 1]->word, t, b);
+	for (; n < SUM_PARTS_MAX && is_sum(first); first = first->first)
+		sums[n++] = first;
+	struct typed t = resolve_number(m, first);
+	term_add(m, parts, t.term);
+	while (n-- > 0) {
+		struct typed b = resolve_number(m, sums[n]->first->next);
+		term_add(m, signs, term_word(m, sums[n]->word == S_PLUS ? "+" : "-"));
+		term_add(m, parts, b.term);
+		t = calculated(m, sums[n]->word, t, b);
 	}
-	size_t middle = m->out->len;
-	if (my_type_whole(t.type))
-		put_what(m, all, t);
-	else
-		emit_put(m, "''");
-	emit_put(m, ",");
-	emit_turn(m, at, middle);
-	emit_put(m, ")");
-	return t;
+	return VALUE(m, t, "my_total('%',%,%)", signs,
+		     my_type_whole(t.type) ? what(m, x, t) : term_word(m, "''"), parts);
 }
 
 /* x + INTERVAL 1 DAY, INTERVAL 1 DAY + x */
@@ -254,142 +244,114 @@ static struct typed shifted(struct emit *m, const struct ast *x)
 {
 	bool first = x->first->kind == AST_INTERVAL;
 	const struct ast *by = first ? x->first : x->first->next;
-	const struct ast *what = first ? x->first->next : x->first;
 
-	return times_shift(m, what, by->first, by->word, x->word == S_MINUS);
+	return times_shift(m, first ? x->first->next : x->first, by->first, by->word,
+			   x->word == S_MINUS);
 }
 
 static struct typed joined(struct emit *m, const struct ast *x)
 {
+	struct operands parts = resolve_each(m, x->first, NULL, resolve_shown);
 	struct typed all = collate_text(m);
-	struct call_lengths lengths = {.n = 0};
-	size_t from = m->out->len;
-	unsigned n = ast_count(x);
 
-	all.not_null = true;
-	emit_put(m, "my_concat(");
-	for (const struct ast *part = x->first; part; part = part->next) {
-		call_many_before(m, lengths.n, n);
-		size_t at = m->out->len;
-		struct typed t = operand_write(m, part);
-		typed_as_text(m, at, &t);
-		all.not_null &= t.not_null;
-		collate_join(&all, t);
-		call_length_add(&lengths, t);
-	}
-	call_many_end(m, n);
-	emit_put(m, ")");
-	call_length(m, from, x, &lengths, &all);
-	return all;
+	all.not_null = operands_not_null(parts);
+	for (uint32_t i = 0; i < parts.n; i++)
+		collate_join(&all, parts.of[i]);
+	return call_length(m, x, parts, VALUE(m, all, "my_concat(%)", call_many(m, parts)));
 }
 
-/* The conditions of x, without the parentheses of (a OR b) OR c, which cost SQLite's parser depth.
- * A tree that is too high it refuses, too: so they stand in groups. *n counts them. */
-static void put_conditions(struct emit *m, const struct ast *x, operator_put *put, unsigned *n)
+/* The conditions of a chain. SQLite rejects a tree that is too high, so they stand in groups. */
+struct chain {
+	resolver *how;
+	struct term *groups, *group;
+	unsigned n;
+	bool not_null;
+};
+
+/* It omits the parentheses of (a OR b) OR c, which cost SQLite's parser depth. */
+static void add_conditions(struct emit *m, struct chain *c, const struct ast *x)
 {
 	for (const struct ast *part = x->first; part; part = part->next) {
 		if (part->kind == AST_OP && part->word == x->word) {
-			put_conditions(m, part, put, n);
+			add_conditions(m, c, part);
 			continue;
 		}
-		bool full = *n && *n % CONDITIONS_MAX == 0;
-		if ((*n)++)
-			emit_printf(m, full ? ") %s (" : " %s ", x->word == W_AND ? "AND" : "OR");
-		put(m, part);
+		if (c->n++ % CONDITIONS_MAX == 0) {
+			c->group = term_list(m, x->word == W_AND ? " AND " : " OR ");
+			term_add(m, c->groups, TERM(m, "(%)", c->group));
+		}
+		struct typed t = c->how(m, part);
+		term_add(m, c->group, t.term);
+		c->not_null &= t.not_null;
 	}
 }
 
-void operator_logic(struct emit *m, const struct ast *x, operator_put *put)
+struct typed operator_logic(struct emit *m, const struct ast *x, resolver *how)
 {
-	size_t at = m->out->len;
-	unsigned n = 0;
+	struct chain c = {.how = how,
+			  .groups = term_list(m, x->word == W_AND ? " AND " : " OR "),
+			  .not_null = true};
 
-	emit_put(m, "(");
-	put_conditions(m, x, put, &n);
-	emit_put(m, ")");
-	if (n > CONDITIONS_MAX)
-		emit_wrap(m, at, "(", ")");
+	add_conditions(m, &c, x);
+	return VALUE(m, typed_truth(c.not_null), c.n > CONDITIONS_MAX ? "(%)" : "%", c.groups);
 }
 
-static struct typed exclusive(struct emit *m, const struct ast *x)
+static struct typed logic(struct emit *m, const struct ast *x, const char *form)
 {
-	emit_put(m, "my_xor(");
-	emit_truth(m, x->first);
-	emit_put(m, ",");
-	emit_truth(m, x->first->next);
-	emit_put(m, ")");
-	return typed_truth();
-}
+	struct operands all = resolve_each(m, x->first, NULL, resolve_truth);
 
-static struct typed negated(struct emit *m, const struct ast *x)
-{
-	emit_put(m, "(NOT ");
-	emit_truth(m, x->first);
-	emit_put(m, ")");
-	return typed_truth();
+	return VALUE(m, typed_truth(operands_not_null(all)), form, operands_list(m, all));
 }
 
 static struct typed minus(struct emit *m, const struct ast *x)
 {
-	const struct ast *operand = x->first;
-	size_t at = m->out->len;
+	if (x->first->kind >= AST_INTEGER && x->first->kind <= AST_FLOAT)
+		return constant_negative(m, x->first);
 
-	if (operand->kind == AST_INTEGER || operand->kind == AST_DECIMAL ||
-	    operand->kind == AST_FLOAT)
-		return operand_negative(m, operand);
-	struct typed t = operand_write(m, operand);
-	typed_as_number(m, at, &t);
-	emit_insert(m, at, "my_subtract(0,");
-	bool not_null = t.not_null;
-	if (my_type_whole(t.type)) {
-		t = typed_whole(typed_digits(t) + 1 + !is_natural(t), false);
-		emit_put(m, ",");
-		put_what(m, x, t);
+	struct typed a = convert_to_number(m, resolve(m, x->first));
+	if (my_type_whole(a.type)) {
+		struct typed t = typed_whole(typed_digits(a) + 1 + !is_natural(a), false);
+		t.not_null = a.not_null;
+		return VALUE(m, t, "my_subtract(0,%,%)", a, what(m, x, t));
 	}
-	emit_put(m, ")");
-	t.not_null = not_null;
-	t.type.is_unsigned = t.type.zerofill = t.truth = t.param = t.plain = false;
-	t.column = NULL;
-	t.table = NULL;
+	a.type.is_unsigned = false;
+	return VALUE(m, typed_result(a), "my_subtract(0,%)", a);
+}
+
+/* BINARY x */
+static struct typed binary(struct emit *m, const struct ast *x)
+{
+	struct typed t = collate_bytes(m, resolve_shown(m, x->first));
+
+	t = typed_result(my_type_number(t.type) ? VALUE(m, t, "my_as_char(%)", t) : t);
+	if (!my_type_binary(t.type)) {
+		uint32_t length = t.type.length;
+		t.type = my_type(MY_VARCHAR);
+		t.type.length = length;
+	}
+	t.type.collation = COLLATION_BINARY; /* the client is told of bytes */
+	t.coercion = 0;
 	return t;
 }
 
 static struct typed prefixed(struct emit *m, const struct ast *x)
 {
-	struct typed t;
-	size_t at = m->out->len;
-
 	switch (x->word) {
 	case W_NOT:
-		return negated(m, x);
+		return logic(m, x, "(NOT %)");
 	case S_MINUS:
 		return minus(m, x);
 	case S_TILDE:
-		emit_put(m, "my_bit_not(");
-		t = call_put_number(m, x->first);
-		emit_put(m, ")");
-		return typed_whole(21, true);
+		return VALUE(m, typed_whole(21, true), "my_bit_not(%)",
+			     resolve_number(m, x->first));
 	case W_BINARY:
-		t = operand_write(m, x->first);
-		typed_as_text(m, at, &t);
-		collate_bytes(m, at, &t);
-		if (my_type_number(t.type))
-			emit_wrap(m, at, "my_as_char(", ")");
-		t = typed_result(t);
-		if (!my_type_binary(t.type)) {
-			uint32_t length = t.type.length;
-			t.type = my_type(MY_VARCHAR);
-			t.type.length = length;
-		}
-		t.type.collation = COLLATION_BINARY; /* the client is told of bytes */
-		t.coercion = 0;
-		return t;
+		return binary(m, x);
 	default:
-		return operand_write(m, x->first);
+		return resolve(m, x->first);
 	}
 }
 
-struct typed operator_write(struct emit *m, const struct ast *x)
+struct typed operator_resolve(struct emit *m, const struct ast *x)
 {
 	if (!x->first->next)
 		return prefixed(m, x);
@@ -398,19 +360,20 @@ struct typed operator_write(struct emit *m, const struct ast *x)
 		return shifted(m, x);
 	if (is_sum(x) && is_sum(x->first))
 		return total(m, x);
-	for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++)
-		if (operations[i].word == x->word)
-			return arithmetic(m, x, &operations[i]);
+	for (const struct operation *o = operations; o < operations + sizeof operations / sizeof *o;
+	     o++)
+		if (o->word == x->word)
+			return (o->bits ? bitwise : arithmetic)(m, x, o->function);
+
 	switch (x->word) {
 	case W_AND:
 	case W_OR:
-		operator_logic(m, x, emit_truth);
-		return typed_truth();
+		return operator_logic(m, x, resolve_truth);
 	case W_XOR:
-		return exclusive(m, x);
+		return logic(m, x, "my_xor(%)");
 	case S_CONCAT:
 		return joined(m, x);
 	default:
-		return compare_write(m, x);
+		return compare_resolve(m, x);
 	}
 }

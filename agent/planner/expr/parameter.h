@@ -7,11 +7,10 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_PARAMETER_H
 #define DROVER_AGENT_PLANNER_EXPR_PARAMETER_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
-struct typed parameter_write(struct emit *m, const struct ast *x);
-/* What the parameter that was written from `at` on is in a comparison with `with`. */
-struct typed parameter_beside(struct emit *m, size_t at, const struct ast *x, struct typed t,
-			      struct typed with);
+struct typed parameter_resolve(struct emit *m, const struct ast *x);
+/* What `t` is in a comparison with `with`, if it is a parameter. */
+struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
 
 #endif

@@ -6,11 +6,10 @@
 #include "agent/planner/query/range.h"
 #include "agent/planner/query/spelling.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* The pattern for SQLite's GLOB, which tells letters' case apart and uses indexes. */
-static void glob(struct emit *m, struct slice pattern)
+static const struct term *glob(struct emit *m, struct slice pattern)
 {
 	struct buf b;
 
@@ -27,28 +26,18 @@ static void glob(struct emit *m, struct slice pattern)
 		else
 			buf_append(&b, &c, 1);
 	}
-	emit_text(m, buf_slice(&b));
+	struct slice text = emit_keep(m, buf_slice(&b));
 	buf_done(&b);
+	return term_text(m, text);
 }
 
 /* A column and a literal: SQLite's own operators. They use the column's index if the pattern begins
  * with letters. */
-static bool plain_like(struct emit *m, const struct ast *x)
+static bool is_glob(const struct emit *m, const struct ast *x, struct typed text)
 {
-	struct slice pattern = x->first->next->text;
-	size_t at = m->out->len;
-
-	if (x->first->kind != AST_COLUMN || x->first->next->kind != AST_TEXT ||
-	    x->first->next->next || m->modes & PARSE_NO_BACKSLASH_ESCAPES)
-		return false;
-	struct typed t = operand_raw(m, x->first), with = collate_text(m);
-	if (!t.plain || !typed_is_text(t) || !t.type.legacy || collate_folds(t, with)) {
-		buf_cut(m->out, at);
-		return false;
-	}
-	emit_put(m, " GLOB ");
-	glob(m, pattern);
-	return true;
+	return x->first->kind == AST_COLUMN && x->first->next->kind == AST_TEXT &&
+	       !x->first->next->next && !(m->modes & PARSE_NO_BACKSLASH_ESCAPES) && text.plain &&
+	       typed_is_text(text) && text.type.legacy && !collate_folds(text, collate_text(m));
 }
 
 static bool is_fixed(const struct ast *x)
@@ -70,107 +59,75 @@ static bool has_prefix(const struct emit *m, const struct ast *pattern)
 	       (start->kind != AST_TEXT || (start->text.n && !strchr("%_", *start->text.p)));
 }
 
-/* A condition that holds for all strings that match, and that an index can serve. */
-static void put_bound(struct emit *m, const struct ast *x, struct typed column, bool upper)
+/* `rest` has the pattern and its escape. */
+static const struct term *like(struct emit *m, const struct ast *x, struct typed text,
+			       struct typed pattern, const struct term *rest)
 {
-	const struct ast *pattern = x->first->next;
-	bool pads = collate_by_weights(column.type) && my_type_weights(column.type) & WEIGHTS_PAD;
+	if (is_glob(m, x, text))
+		return TERM(m, "% GLOB %", text, glob(m, x->first->next->text));
+	const struct term *match = range_like(m, x);
+	if (match)
+		return match;
 
-	emit_put(m, " AND ");
-	operand_raw(m, x->first);
-	emit_printf(m, "%s%smy_like_start(", collate_of(column, column), upper ? "<" : ">=");
-	for (; pattern; pattern = pattern->next) {
-		emit_shown(m, pattern);
-		emit_put(m, pattern->next ? "," : ")");
-	}
-	emit_put(m, upper ? "||x'ff'" : pads ? "||x'fe'" : "");
+	struct my_type by = collate_chosen(text, pattern);
+	collate_mix(m, text, pattern, "like");
+	if (collate_by_weights(by))
+		match = TERM(m, "my_like_by(%,%,%)", my_type_weights(by), text, rest);
+	else
+		match = TERM(m, collate_folds(text, pattern) ? "my_like_ci(%,%)" : "my_like(%,%)",
+			     text, rest);
+	if (!my_type_weights(text.type) || !typed_is_kept(text) || !collate_is_of(text, pattern) ||
+	    !has_prefix(m, x->first->next))
+		return match;
+
+	/* Bounds that hold for all strings that match, and that an index can serve. */
+	const struct term *column = TERM(m, "%%", text, collate_of(text, text));
+	const struct term *start = TERM(m, "my_like_start(%)", rest);
+	bool pads = collate_by_weights(text.type) && my_type_weights(text.type) & WEIGHTS_PAD;
+	return TERM(m, "(% AND %>=%% AND %<%||x'ff')", match, column, start, pads ? "||x'fe'" : "",
+		    column, start);
 }
 
-static void like(struct emit *m, const struct ast *x)
+/* The first two arguments of a function of regular expressions. */
+struct search {
+	struct typed text, pattern;
+	const char *flags; /* to put before the pattern */
+	bool folds;
+};
+
+/* `how`, which may be NULL, has "m" for lines, "n" for a dot that matches their ends, and "c" and
+ * "i" for whether case matters, of which the last one counts. */
+static struct search search_of(struct emit *m, const struct ast *call, const struct ast *how)
 {
-	const struct ast *pattern = x->first->next;
+	static const char *const flags[] = {"", "'(?m)'||", "'(?s)'||", "'(?m)'||'(?s)'||"};
+	struct search s = {.text = resolve_shown(m, call->first)};
+	unsigned modes = 0;
 
-	if (plain_like(m, x) || range_like(m, x))
-		return;
-	size_t at = m->out->len;
-	struct typed text = emit_shown(m, x->first);
-	emit_put(m, ",");
-	struct typed t = emit_shown(m, pattern);
-	if (pattern->next) {
-		emit_put(m, ",");
-		emit_shown(m, pattern->next);
-	}
-	collate_mix(m, text, t, "like");
-	struct my_type by = collate_chosen(text, t);
-	char before[32];
-	snprintf(before, sizeof before, "my_like_by(%d,", my_type_weights(by));
-	emit_wrap(m, at,
-		  collate_by_weights(by)   ? before
-		  : collate_folds(text, t) ? "my_like_ci("
-					   : "my_like(",
-		  ")");
-	if (my_type_weights(text.type) && typed_is_kept(text) && collate_is_of(text, t) &&
-	    has_prefix(m, pattern)) {
-		put_bound(m, x, text, false);
-		put_bound(m, x, text, true);
-		emit_wrap(m, at, "(", ")");
-	}
-}
-
-static void regexp(struct emit *m, const struct ast *x)
-{
-	emit_put(m, "my_regexp(");
-	struct typed text = emit_shown(m, x->first);
-	emit_put(m, ",");
-	struct typed pattern = emit_shown(m, x->first->next);
-	collate_mix(m, text, pattern, "regexp");
-	emit_put(m, collate_folds(text, pattern) ? ",1)" : ",0)");
-}
-
-/* Writes a text and the pattern behind it, in the way that `how` (or NULL) tells: "m" for lines,
- * "n" for a dot that takes their ends, "c" and "i" for whether case matters, of which the last one
- * counts. Returns the text's type. */
-static struct typed put_pair(struct emit *m, const struct ast *call, const struct ast *how,
-			     bool *ret_folds)
-{
-	bool told = false, folds = false, lines = false, all = false;
-
+	s.pattern = resolve_shown(m, call->first->next);
+	s.folds = collate_folds(s.text, s.pattern);
 	if (how && how->kind != AST_TEXT)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'a match type that is not a "
 			  "literal'");
-	for (size_t i = 0; how && i < how->text.n; i++) {
+	for (size_t i = 0; how && i < how->text.n && emit_ok(m); i++) {
 		uint8_t c = how->text.p[i];
 		if (!c || !strchr("cimnu", c))
 			emit_fail(m, 1210, "HY000", "Incorrect arguments to %.*s",
 				  (int)call->text.n, (const char *)call->text.p);
-		told = told || c == 'c' || c == 'i';
-		folds = c == 'i' || (folds && c != 'c');
-		lines = lines || c == 'm';
-		all = all || c == 'n';
+		s.folds = c == 'i' || (s.folds && c != 'c');
+		modes |= c == 'm' ? 1 : c == 'n' ? 2 : 0;
 	}
-	struct typed text = emit_shown(m, call->first);
-	emit_put(m, lines ? ",'(?m)'||" : ",");
-	emit_put(m, all ? "'(?s)'||" : "");
-	size_t at = m->out->len;
-	struct typed pattern = emit_shown(m, call->first->next);
-	folds = told ? folds : collate_folds(text, pattern);
-	if (ret_folds)
-		*ret_folds = folds;
-	else
-		emit_wrap(m, at, folds ? "'(?i)'||(" : "(", ")");
-	return text;
+	s.flags = flags[modes];
+	return s;
 }
 
 /* REGEXP_LIKE(text, pattern[, how]) */
 struct typed pattern_regexp_like(struct emit *m, const struct ast *x)
 {
-	bool folds;
+	struct search s = search_of(m, x, x->first->next->next);
 
-	emit_put(m, "my_regexp(");
-	put_pair(m, x, x->first->next->next, &folds);
-	emit_put(m, folds ? ",1)" : ",0)");
-	return typed_truth();
+	return VALUE(m, typed_truth(false), "my_regexp(%,%%,%)", s.text, s.flags, s.pattern,
+		     s.folds);
 }
 
 bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
@@ -182,66 +139,64 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 		how = how->next;
 	if (!how || how->next)
 		return false;
-	emit_printf(m, "my_regexp_%s(", instr ? "instr" : substr ? "substr" : "replace");
-	struct typed text = put_pair(m, x, how, NULL);
-	for (const struct ast *a = x->first->next->next; a != how; a = a->next) {
-		emit_put(m, ",");
-		emit_shown(m, a);
-	}
-	emit_put(m, ")");
-	*ret = typed_of(instr ? MY_INT : MY_VARCHAR);
+
+	struct search s = search_of(m, x, how);
+	*ret = VALUE(m, typed_of(instr ? MY_INT : MY_VARCHAR), "my_regexp_%(%,%%(%),%)",
+		     instr    ? "instr"
+		     : substr ? "substr"
+			      : "replace",
+		     s.text, s.flags, s.folds ? "'(?i)'||" : "", s.pattern,
+		     operands_list(m, resolve_each(m, x->first->next->next, how, resolve_shown)));
 	if (!instr)
 		ret->type.length = PLAN_LENGTH_MAX;
-	if (!instr && typed_is_text(text))
-		collate_copy(ret, text);
+	if (!instr && typed_is_text(s.text))
+		collate_copy(ret, s.text);
 	return true;
-}
-
-static void sounds(struct emit *m, const struct ast *x)
-{
-	emit_put(m, "(my_soundex(");
-	emit_shown(m, x->first);
-	emit_put(m, ")=my_soundex(");
-	emit_shown(m, x->first->next);
-	emit_put(m, "))");
 }
 
 /* a -> '$.b', a ->> '$.b' */
 static struct typed json_part(struct emit *m, const struct ast *x)
 {
-	bool text = x->word == S_ARROW_TEXT;
+	struct typed t =
+		VALUE(m, typed_of(MY_JSON), "my_json_extract(%)", call_arguments(m, x, resolve));
 
-	emit_put(m, text ? "my_json_unquote(my_json_extract(" : "my_json_extract(");
-	operand_write(m, x->first);
-	emit_put(m, ",");
-	operand_write(m, x->first->next);
-	emit_put(m, text ? "))" : ")");
-	return typed_of(text ? MY_LONGTEXT : MY_JSON);
+	return x->word == S_ARROW ? t : VALUE(m, typed_of(MY_LONGTEXT), "my_json_unquote(%)", t);
 }
 
 /* x MEMBER OF (array) */
-static void member(struct emit *m, const struct ast *x)
+static struct typed member(struct emit *m, const struct ast *x)
 {
-	emit_put(m, "my_json_overlaps(");
-	operand_write(m, x->first->next);
-	emit_put(m, ",nullif(my_json_array(");
-	struct typed t = call_put_json(m, x->first);
-	emit_put(m, t.type.base == MY_JSON ? "),''))" : "),'[null]'))");
+	struct typed t = resolve_json(m, x->first);
+
+	return VALUE(m, typed_truth(false), "my_json_overlaps(%,nullif(my_json_array(%),%))",
+		     resolve(m, x->first->next), t, t.type.base == MY_JSON ? "''" : "'[null]'");
 }
 
-struct typed pattern_write(struct emit *m, const struct ast *x)
+/* LIKE, REGEXP, SOUNDS LIKE */
+static struct typed of_strings(struct emit *m, const struct ast *x)
+{
+	const struct ast *escape = x->first->next->next;
+	struct typed text = resolve_shown(m, x->first);
+	struct typed pattern = resolve_shown(m, x->first->next);
+	struct typed t = typed_truth(text.not_null && pattern.not_null);
+
+	if (x->word == W_SOUNDS)
+		return VALUE(m, t, "(my_soundex(%)=my_soundex(%))", text, pattern);
+	if (x->word == W_REGEXP) {
+		collate_mix(m, text, pattern, "regexp");
+		return VALUE(m, t, "my_regexp(%,%,%)", text, pattern, collate_folds(text, pattern));
+	}
+	t.not_null &= !escape || escape->kind == AST_TEXT;
+	return typed_with(
+		t, like(m, x, text, pattern,
+			escape ? TERM(m, "%,%", pattern, resolve_shown(m, escape)) : pattern.term));
+}
+
+struct typed pattern_resolve(struct emit *m, const struct ast *x)
 {
 	if (x->word == S_ARROW || x->word == S_ARROW_TEXT)
 		return json_part(m, x);
-	emit_put(m, x->flags & AST_F_NOT ? "(NOT " : "(");
-	if (x->word == W_LIKE)
-		like(m, x);
-	else if (x->word == W_REGEXP)
-		regexp(m, x);
-	else if (x->word == W_SOUNDS)
-		sounds(m, x);
-	else
-		member(m, x);
-	emit_put(m, ")");
-	return typed_truth();
+
+	struct typed t = x->word == W_MEMBER ? member(m, x) : of_strings(m, x);
+	return VALUE(m, t, x->flags & AST_F_NOT ? "(NOT %)" : "(%)", t);
 }

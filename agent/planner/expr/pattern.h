@@ -2,9 +2,9 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_PATTERN_H
 #define DROVER_AGENT_PLANNER_EXPR_PATTERN_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
-struct typed pattern_write(struct emit *m, const struct ast *x);
+struct typed pattern_resolve(struct emit *m, const struct ast *x);
 struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
 /* REGEXP_INSTR, _SUBSTR and _REPLACE with a match type as their last argument; false: it is none.
  */

@@ -86,15 +86,12 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 	return s;
 }
 
-void scope_put_column(struct emit *m, const struct scope_table *t, const struct scope_column *c)
+const struct term *scope_term(struct emit *m, const struct scope_table *t,
+			      const struct scope_column *c)
 {
-	if (c->as.p) {
-		emit_slice(m, c->as);
-		return;
-	}
-	emit_name(m, t->as.n ? t->as : t->name);
-	emit_put(m, ".");
-	emit_name(m, c->name);
+	if (c->as.p)
+		return term_sql(m, c->as);
+	return TERM(m, "%.%", term_name(m, t->as.n ? t->as : t->name), term_name(m, c->name));
 }
 
 struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
@@ -319,7 +316,6 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 {
 	uint32_t key = key_of(m, s, found);
 	struct scope_column *c;
-	struct buf as;
 
 	if (key < s->keys_n || (key == UINT32_MAX && !s->firsts) ||
 	    in_aggregate(s->grouped, column))
@@ -328,18 +324,8 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 		return NULL;
 	*c = *found;
 	c->flags &= ~(uint32_t)MY_NOT_NULL;
-	if (key != UINT32_MAX) {
-		c->as = slice_str("NULL");
-		return c;
-	}
-	struct emit name = *m;
-	buf_init(&as, PLAN_SQL_BYTES_MAX);
-	name.out = &as;
-	emit_put(&name, "my_first(");
-	scope_put_column(&name, t, found);
-	emit_put(&name, ")");
-	c->as = emit_keep(m, buf_slice(&as));
-	buf_done(&as);
+	c->as = key != UINT32_MAX ? slice_str("NULL")
+				  : term_print(m, TERM(m, "my_first(%)", scope_term(m, t, found)));
 	return c;
 }
 

@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_SCOPE_H
 #define DROVER_AGENT_PLANNER_EXPR_SCOPE_H
 
-#include "agent/planner/emit.h"
+#include "agent/planner/expr/term.h"
 
 /* A column of a table in FROM, or of a subquery there. */
 struct scope_column {
@@ -76,8 +76,9 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 /* For a subquery in FROM. */
 struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *columns,
 				     struct slice alias);
-/* Writes `table`.`column`, or the column's own expression. */
-void scope_put_column(struct emit *m, const struct scope_table *t, const struct scope_column *c);
+/* `table`.`column`, or the column's own expression. */
+const struct term *scope_term(struct emit *m, const struct scope_table *t,
+			      const struct scope_column *c);
 /* A COLUMN node that names it, at the position of `place`; NULL: no memory. */
 struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
 			      const struct scope_column *c, const struct ast *place);

@@ -4,14 +4,14 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_SUBQUERY_H
 #define DROVER_AGENT_PLANNER_EXPR_SUBQUERY_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
-struct typed subquery_write(struct emit *m, const struct ast *x);
+struct typed subquery_resolve(struct emit *m, const struct ast *x);
+/* What is known of a query's column outside of it, without a term. */
+struct typed subquery_column(const struct plan_column *c);
 /* x IN (SELECT …) and x = ANY (SELECT …), x < ALL (SELECT …) */
-void subquery_in(struct emit *m, const struct ast *x, const struct ast *query, bool negated);
-void subquery_any(struct emit *m, const struct ast *x);
-/* (SELECT a, b …) = (1, 2) */
-bool subquery_is_row(const struct ast *x);
-void subquery_rows(struct emit *m, unsigned word, const struct ast *a, const struct ast *b);
+struct typed subquery_in(struct emit *m, const struct ast *x, const struct ast *query,
+			 bool negated);
+struct typed subquery_any(struct emit *m, const struct ast *x);
 
 #endif

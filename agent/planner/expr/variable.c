@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/database.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/constant.h"
 #include "common/mysql/number.h"
 
 /* A decimal or a large whole number of the user's is written like a literal. */
@@ -16,14 +17,34 @@ static bool exact_variable(struct emit *m, const struct ast *x, struct typed *re
 	     is_decimal = v->as.base == MY_DECIMAL;
 	struct ast number_of = {.kind = is_decimal ? AST_DECIMAL : AST_INTEGER,
 				.text = slice_of(v->text.data + negative, v->text.len - negative)};
-	*ret = negative ? operand_negative(m, &number_of) : operand_write(m, &number_of);
+	*ret = negative ? constant_negative(m, &number_of) : constant_resolve(m, &number_of);
 	ret->type.is_unsigned = !is_decimal;
 	ret->loose = is_decimal;
 	ret->coercion = 2;
 	return true;
 }
 
-struct typed variable_write(struct emit *m, const struct ast *x)
+static struct typed constant(struct emit *m, struct value v)
+{
+	char digits[NUMBER_TEXT_MAX];
+
+	switch (v.type) {
+	case VALUE_NULL:
+		return typed_with(typed_of(MY_NULL), term_word(m, "NULL"));
+	case VALUE_INT:
+		return typed_with(typed_constant(MY_BIGINT, 20), term_number(m, v.i));
+	case VALUE_REAL:
+		return VALUE(m, typed_constant(MY_DOUBLE, 23), "%",
+			     emit_keep(m, slice_of(digits, number_text(v.r, digits))));
+	case VALUE_TEXT:
+		return typed_with(typed_constant(MY_VARCHAR, v.s.n),
+				  term_text(m, emit_keep(m, v.s)));
+	default:
+		return typed_with(typed_constant(MY_VARBINARY, v.s.n), term_blob(m, v.s));
+	}
+}
+
+struct typed variable_resolve(struct emit *m, const struct ast *x)
 {
 	struct value v;
 	struct typed t = typed_of(MY_NULL);
@@ -53,22 +74,7 @@ struct typed variable_write(struct emit *m, const struct ast *x)
 		x->kind == AST_VARIABLE ? variables_own(m->c->session->variables, x->text) : NULL;
 	if (own && own->type == VALUE_BLOB)
 		v.type = VALUE_BLOB;
-	if (v.type == VALUE_NULL) {
-		emit_put(m, "NULL");
-	} else if (v.type == VALUE_INT) {
-		t = typed_constant(MY_BIGINT, 20);
-		emit_printf(m, "%lld", (long long)v.i);
-	} else if (v.type == VALUE_REAL) {
-		char digits[NUMBER_TEXT_MAX];
-		t = typed_constant(MY_DOUBLE, 23);
-		emit_slice(m, slice_of(digits, number_text(v.r, digits)));
-	} else if (v.type == VALUE_TEXT) {
-		t = typed_constant(MY_VARCHAR, v.s.n);
-		emit_text(m, v.s);
-	} else {
-		t = typed_constant(MY_VARBINARY, v.s.n);
-		emit_blob(m, v.s);
-	}
+	t = constant(m, v);
 	t.coercion = x->kind == AST_SYSTEM ? 3 : 2;
 	/* Which collation its value had is not kept, so a column's goes first. */
 	uint16_t collation = collate_text(m).type.collation;

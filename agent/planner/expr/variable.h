@@ -2,9 +2,9 @@
 #ifndef DROVER_AGENT_PLANNER_EXPR_VARIABLE_H
 #define DROVER_AGENT_PLANNER_EXPR_VARIABLE_H
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 
-struct typed variable_write(struct emit *m, const struct ast *x);
+struct typed variable_resolve(struct emit *m, const struct ast *x);
 
 /* --- variable_assigned.c --- */
 #define ASSIGNED_MAX 32 /* places that my_variable has */
@@ -16,7 +16,7 @@ void assigned_end(struct emit *m, const struct ast *statement);
 bool assigned_within(const struct ast *x);
 /* A variable, or LAST_INSERT_ID(), that the statement assigns somewhere; false: it does not. */
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret);
-struct typed assigned_write(struct emit *m, const struct ast *x);
+struct typed assigned_resolve(struct emit *m, const struct ast *x);
 
 /* The name by which triggers find the variable in this place. */
 struct slice assigned_name(struct emit *m, uint32_t place);

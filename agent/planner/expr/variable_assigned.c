@@ -174,11 +174,9 @@ void assigned_begin(struct emit *m, const struct ast *x)
 	uint32_t n = m->assigned_n;
 	m->assigned_n = 0; /* these are the session's values */
 	for (uint32_t i = 0; i < n && emit_ok(m); i++) {
-		emit_printf(m, "%smy_variable(%u,", i ? "," : "SELECT ", i);
-		m->assigned[i].before = is_id(m->assigned[i].variable)
-						? session_id(m)
-						: emit_value(m, m->assigned[i].variable);
-		emit_put(m, ")");
+		struct assigned *a = &m->assigned[i];
+		a->before = is_id(a->variable) ? session_id(m) : resolve_value(m, a->variable);
+		emit_term(m, TERM(m, "%my_variable(%,%)", i ? "," : "SELECT ", i, a->before));
 	}
 	m->assigned_n = n;
 	if (n)
@@ -209,12 +207,12 @@ void assigned_end(struct emit *m, const struct ast *x)
 /* Reads the variable, or assigns `value`. */
 static struct typed in_trigger(struct emit *m, const struct ast *variable, const struct ast *value)
 {
-	emit_put(m, "my_variable(");
-	emit_text(m, name_of(m, variable));
-	emit_put(m, value ? "," : "");
-	struct typed t = value ? typed_result(emit_value(m, value)) : typed_of(MY_UNKNOWN);
-	emit_put(m, ")");
-	return t;
+	const struct term *name = term_text(m, name_of(m, variable));
+
+	if (!value)
+		return VALUE(m, typed_of(MY_UNKNOWN), "my_variable(%)", name);
+	struct typed t = typed_result(resolve_value(m, value));
+	return VALUE(m, t, "my_variable(%,%)", name, t);
 }
 
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
@@ -234,11 +232,11 @@ bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
 	if (ret->type.base == MY_UNKNOWN && (exact || before.base == MY_DECIMAL))
 		ret->type = exact ? after : before;
 	ret->coercion = 2;
-	emit_printf(m, "my_variable(%u)", i);
+	ret->term = TERM(m, "my_variable(%)", i);
 	return true;
 }
 
-struct typed assigned_write(struct emit *m, const struct ast *x)
+struct typed assigned_resolve(struct emit *m, const struct ast *x)
 {
 	const struct ast *target = target_of(x);
 	uint32_t i = target ? place_of(m, target) : UINT32_MAX;
@@ -249,9 +247,10 @@ struct typed assigned_write(struct emit *m, const struct ast *x)
 		emit_uncovered(m);
 		return typed_of(MY_UNKNOWN);
 	}
-	emit_printf(m, "my_variable(%u,", i);
-	struct typed t = emit_value(m, is_id(x) ? x->first : x->first->next);
-	emit_put(m, ")");
+	struct typed t = resolve_value(m, is_id(x) ? x->first : x->first->next);
 	m->assigned[i].after = t;
-	return (struct typed){.type = t.type, .not_null = t.not_null, .coercion = 2};
+	return (struct typed){.term = TERM(m, "my_variable(%,%)", i, t),
+			      .type = t.type,
+			      .not_null = t.not_null,
+			      .coercion = 2};
 }

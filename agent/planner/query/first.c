@@ -35,7 +35,7 @@ static bool only_bounds(struct emit *m, const struct range_key *k, const struct 
 		return true;
 	}
 	struct range_bounds b = range_bounds_of(m, k, x);
-	return b.least.p || b.most.p;
+	return b.least || b.most;
 }
 
 /* Is `by` a column of the first table, and does each of its rows that WHERE lets pass give one of
@@ -165,7 +165,7 @@ struct first first_of_select(struct select *s)
 	struct first f = {0};
 
 	if (!emit_ok(s->m) || x->flags & AST_F_DISTINCT || ast_find(x, AST_GROUP) ||
-	    ast_find(x, AST_HAVING) || s->wish->unlimited)
+	    ast_find(x, AST_HAVING) || s->wish.unlimited)
 		return f;
 	if (order && !select_is_grouped(x) && !sees_all(items) && !sees_all(order))
 		return of_order(s->m, &s->scope, x, meant(s, order->first->first));
@@ -178,98 +178,79 @@ struct first first_of_select(struct select *s)
 
 /* --- the subquery --- */
 
-static void put_rowid(struct emit *m, const struct first *f)
+static const struct term *rowid_of(struct emit *m, const struct first *f)
 {
-	emit_name(m, f->key.table->name);
-	emit_put(m, ".rowid");
+	return TERM(m, "%.rowid", term_name(m, f->key.table->name));
 }
 
-static void put_walk(struct emit *m, const struct first *f, const char *way,
-		     const struct ast *where)
+static const struct term *table_of(struct emit *m, const struct first *f)
 {
-	struct range_bounds b = {0};
-
-	if (where)
-		b = range_bounds_of(m, &f->key, where->first);
-	if (!b.least.p && (b.most.p || !f->limit))
-		b.least = slice_str("''"); /* no NULLs */
-	emit_put(m, "SELECT ` walk`.taken FROM ");
-	range_begin_walk(m, &f->key, way, b);
-	emit_put(m, f->more && !f->limit ? ",1" : "");
-	for (const struct ast *n = f->more && f->limit ? f->limit->first : NULL; n; n = n->next) {
-		emit_put(m, n == f->limit->first ? "," : "+");
-		emit_value(m, n);
-	}
-	emit_put(m, ")");
-	if (where) {
-		emit_put(m, " CROSS JOIN ");
-		emit_name(m, f->key.place.table->name);
-		emit_put(m, " AS ");
-		emit_name(m, f->key.table->name);
-		emit_put(m, " NOT INDEXED ON ");
-		put_rowid(m, f);
-		emit_put(m, "=` walk`.id WHERE ");
-		compare_where(m, where->first);
-	}
-	if (!f->more && f->limit)
-		sort_limit(m, f->limit);
-	else if (!f->more)
-		emit_put(m, " LIMIT 1");
+	return TERM(m, "% AS %", term_name(m, f->key.place.table->name),
+		    term_name(m, f->key.table->name));
 }
 
-static void put_end(struct emit *m, const struct first *f, bool least, const struct ast *where)
+/* `test` is the resolved `where`. */
+static const struct term *walk(struct emit *m, const struct first *f, bool up,
+			       const struct ast *where, const struct term *test)
 {
-	if (!f->sorted) {
-		put_walk(m, f, least ? "up" : "down", where);
-		return;
-	}
-	emit_put(m, "SELECT rowid FROM ");
-	emit_name(m, f->key.place.table->name);
-	emit_put(m, " AS ");
-	emit_name(m, f->key.table->name);
-	emit_put(m, " WHERE (");
-	if (where) {
-		compare_where(m, where->first);
-		emit_put(m, ") AND (");
-	}
+	struct range_bounds b =
+		where ? range_bounds_of(m, &f->key, where->first) : (struct range_bounds){0};
+	struct term *wanted = term_list(m, "+");
+
+	if (!b.least && (b.most || !f->limit))
+		b.least = term_word(m, "''"); /* no NULLs */
+	for (const struct ast *n = f->more && f->limit ? f->limit->first : NULL; n; n = n->next)
+		term_add(m, wanted, resolve_value(m, n).term);
+	if (test)
+		test = TERM(m, " CROSS JOIN % NOT INDEXED ON %=` walk`.id WHERE %", table_of(m, f),
+			    rowid_of(m, f), test);
+	return TERM(m, "SELECT ` walk`.taken FROM %%%",
+		    range_walk(m, &f->key, up ? "up" : "down", b,
+			       !f->more	  ? NULL
+			       : f->limit ? wanted
+					  : term_number(m, 1)),
+		    test,
+		    f->more    ? NULL
+		    : f->limit ? sort_limit(m, f->limit)
+			       : term_word(m, " LIMIT 1"));
+}
+
+/* The row with the least or the greatest value. */
+static const struct term *end(struct emit *m, const struct first *f, bool least,
+			      const struct ast *where, const struct term *test)
+{
+	if (!f->sorted)
+		return walk(m, f, least, where, test);
+
 	enum weights w = my_type_weights(f->key.column->type);
-	scope_put_column(m, f->key.table, f->key.column);
-	emit_put(m, weights_clause(w));
-	emit_put(m, w & WEIGHTS_PAD ? ">=''||x'fe'" : ">=''"); /* all but NULL */
-	emit_put(m, ") ORDER BY ");
-	scope_put_column(m, f->key.table, f->key.column);
-	emit_put(m, weights_clause(w));
-	emit_put(m, least ? " LIMIT 1" : " DESC LIMIT 1");
+	const struct term *key =
+		TERM(m, "%%", scope_term(m, f->key.table, f->key.column), weights_clause(w));
+	/* The bound excludes only NULL. */
+	return TERM(m, "SELECT rowid FROM % WHERE (%%>=''%) ORDER BY %% LIMIT 1", table_of(m, f),
+		    test ? TERM(m, "%) AND (", test) : NULL, key, w & WEIGHTS_PAD ? "||x'fe'" : "",
+		    key, least ? "" : " DESC");
 }
 
-void first_write(struct emit *m, struct scope *scope, const struct first *f,
-		 const struct ast *where)
+const struct term *first_where(struct emit *m, struct scope *scope, const struct first *f,
+			       const struct ast *where)
 {
+	if (!f->key.table)
+		return where ? range_where(m, scope, where->first) : NULL;
+
 	scope->where = where ? where->first : NULL;
-	put_rowid(m, f);
-	if (f->up && f->down) {
-		emit_put(m, " IN (SELECT * FROM (");
-		put_end(m, f, true, where);
-		emit_put(m, ") UNION ALL SELECT * FROM (");
-		put_end(m, f, false, where);
-		emit_put(m, "))");
-		return;
-	}
-	emit_put(m, " IN (");
-	put_walk(m, f, f->up ? "up" : "down", where);
-	emit_put(m, ")");
+	const struct term *test = where ? compare_where(m, where->first).term : NULL;
+	if (f->up && f->down)
+		return TERM(m, "% IN (SELECT * FROM (%) UNION ALL SELECT * FROM (%))",
+			    rowid_of(m, f), end(m, f, true, where, test),
+			    end(m, f, false, where, test));
+	return TERM(m, "% IN (%)", rowid_of(m, f), walk(m, f, f->up, where, test));
 }
 
-bool first_ends_order(struct emit *m, const struct first *f)
+/* Equal strings come as the key has them, as in MySQL. FOR UPDATE asks again for the rowids, and
+ * keeps what ORDER BY may name only beside a LIMIT (agent/store/transaction/locking.c). */
+const struct term *first_order_end(struct emit *m, const struct first *f)
 {
 	if (!f->key.table || !f->limit || f->more)
-		return false;
-	/* Equal texts come as the key has them, as in MySQL. */
-	emit_put(m, ",");
-	put_rowid(m, f);
-	emit_put(m, f->down ? " DESC" : "");
-	/* FOR UPDATE asks again for the rowids, and keeps what ORDER BY may name only beside a
-	 * LIMIT (agent/store/transaction/locking.c). */
-	emit_put(m, " LIMIT -1");
-	return true;
+		return NULL;
+	return TERM(m, ",%% LIMIT -1", rowid_of(m, f), f->down ? " DESC" : "");
 }

@@ -29,13 +29,13 @@ struct first {
 
 /* Of UPDATE and DELETE. */
 struct first first_of_change(struct emit *m, struct scope *scope, const struct ast *x);
-/* Writes what stands behind WHERE, which the statement need not have. */
-void first_write(struct emit *m, struct scope *scope, const struct first *f,
-		 const struct ast *where);
-/* Behind a query's ORDER BY. true: its LIMIT has been seen to, and must not follow. */
-bool first_ends_order(struct emit *m, const struct first *f);
+/* The condition after WHERE, for any statement. `where` and the result may be NULL. */
+const struct term *first_where(struct emit *m, struct scope *scope, const struct first *f,
+			       const struct ast *where);
+/* What replaces the LIMIT after a query's ORDER BY; NULL: it stays. */
+const struct term *first_order_end(struct emit *m, const struct first *f);
 
-/* Of a SELECT, once its items are written. */
+/* Of a SELECT, once its items are resolved. */
 struct select;
 struct first first_of_select(struct select *s);
 

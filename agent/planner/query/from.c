@@ -5,10 +5,9 @@
 #include "agent/planner/query/queries.h"
 #include "agent/planner/show/schema.h"
 
-#include <stdio.h>
-
-/* What has been written of FROM: some tables, and with USING the columns that are seen of them. */
+/* A part of FROM: some tables, and with USING the columns that are seen of them. */
 struct part {
+	const struct term *term;
 	struct scope_table *first; /* and all behind it */
 	struct scope_seen *seen;
 	uint32_t seen_n;
@@ -22,7 +21,7 @@ struct from {
 	unsigned optional; /* outer joins around the tables that come */
 };
 
-static struct part write(struct from *f, const struct ast *x);
+static struct part part_of(struct from *f, const struct ast *x);
 
 static void see_all(struct from *f, struct part *p)
 {
@@ -51,9 +50,9 @@ static bool are_in_two_databases(const struct scope_table *a, const struct scope
 	return a->database.n && b->database.n && !scope_same_name(a->as, b->as);
 }
 
-static struct part add(struct from *f, struct scope_table *t)
+static struct part add(struct from *f, struct scope_table *t, const struct term *term)
 {
-	struct part p = {.first = t};
+	struct part p = {.term = term, .first = t};
 
 	if (!t || !emit_ok(f->m))
 		return p;
@@ -70,29 +69,22 @@ static struct part add(struct from *f, struct scope_table *t)
 	return p;
 }
 
-static void write_alias(struct emit *m, const struct ast *alias)
+static struct part named(struct from *f, const struct plan_columns *columns,
+			 const struct term *term, struct slice alias)
 {
-	if (!alias)
-		return;
-	emit_put(m, " AS ");
-	emit_name(m, alias->text);
+	return add(f, scope_of_columns(f->m, columns, alias),
+		   TERM(f->m, "% AS %", term, term_name(f->m, alias)));
 }
 
 static struct part cte(struct from *f, const struct scope_cte *c, const struct ast *alias)
 {
-	struct emit *m = f->m;
+	const struct term *name = term_name(f->m, c->as);
 
 	if (!c->ready)
-		emit_uncovered(m);
-	if (c->with.n) {
-		emit_put(m, "(");
-		emit_slice(m, c->with);
-		emit_put(m, "SELECT * FROM ");
-	}
-	emit_name(m, c->as);
-	emit_put(m, c->with.n ? ") AS " : " AS ");
-	emit_name(m, alias ? alias->text : c->name);
-	return add(f, scope_of_columns(m, &c->columns, alias ? alias->text : c->name));
+		emit_uncovered(f->m);
+	return named(f, &c->columns,
+		     c->with ? TERM(f->m, "(%SELECT * FROM %)", c->with, name) : name,
+		     alias ? alias->text : c->name);
 }
 
 static struct slice database_of(const struct emit *m, const struct ast *table)
@@ -115,27 +107,6 @@ static void check_hints(struct emit *m, const struct ast *x, const struct my_tab
 					  (int)t->name.n, (const char *)t->name.p);
 }
 
-/* The table of a BEFORE INSERT trigger that fires when the row is there (trigger.h). */
-static struct part unborn(struct from *f, const struct catalog_table *t, struct slice alias)
-{
-	emit_put(f->m, "(SELECT * FROM ");
-	emit_name(f->m, t->table.name);
-	emit_put(f->m, " WHERE _rowid_<>NEW._rowid_) AS ");
-	emit_name(f->m, alias.n ? alias : t->table.name);
-	return add(f, scope_of_table(f->m, t, alias));
-}
-
-/* Tables of two databases may have the same name, so SQLite gets `database.name` as the alias. */
-static void set_attached(struct emit *m, struct scope_table *t, const char *database)
-{
-	size_t at = m->out->len;
-
-	emit_printf(m, "%s.", database);
-	emit_slice(m, t->name);
-	t->as = emit_take(m, at);
-	t->database = slice_str(database);
-}
-
 /* A table or view of a database. */
 static struct part stored(struct from *f, const struct ast *x, struct slice alias)
 {
@@ -145,31 +116,36 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 
 	if (!t)
 		return (struct part){0};
+
 	unsigned source = m->d->attached_n ? plan_source(m->d, database_of(m, x)) : 0;
 	bool expands = t->table.is_view && t->ours;
+	/* A BEFORE INSERT trigger that fires when its row is there must not see it (trigger.h). */
+	bool unborn = !expands && m->unborn && scope_same_name(m->row->name, t->table.name);
+	const struct term *term = term_name(m, t->table.name);
+	if (t->ours && !expands)
+		check_hints(m, x, &t->table);
 	if (expands) {
 		const struct scope_cte *ctes = m->ctes;
 		m->ctes = NULL; /* a view does not know the statement's own queries */
-		emit_view(m, emit_catalog(m, x), &t->table, &selected);
+		term = view_resolve(m, emit_catalog(m, x), &t->table, &selected);
 		m->ctes = ctes;
-	} else {
-		if (t->ours)
-			check_hints(m, x, &t->table);
-		if (m->unborn && scope_same_name(m->row->name, t->table.name))
-			return unborn(f, t, alias);
-		if (source)
-			emit_printf(m, SQL_SOURCE_NAME ".", source);
-		emit_name(m, t->table.name);
+	} else if (unborn) {
+		term = TERM(m, "(SELECT * FROM % WHERE _rowid_<>NEW._rowid_)", term);
+	} else if (source) {
+		size_t at = m->out->len;
+		emit_printf(m, SQL_SOURCE_NAME, source);
+		term = TERM(m, "%.%", term_take(m, at), term);
 	}
+
 	struct scope_table *table = scope_of_table(m, t, alias);
-	if (table && source)
-		set_attached(m, table, m->d->attached[source - 1].database);
-	if (table && (source || expands || alias.n)) {
-		emit_put(m, " AS ");
-		emit_name(m, source ? table->as : table->name);
+	if (table && source) { /* tables of two databases may have the same name */
+		table->database = slice_str(m->d->attached[source - 1].database);
+		table->as = term_print(m, TERM(m, "%.%", table->database, table->name));
 	}
+	if (table && (source || expands || unborn || alias.n))
+		term = TERM(m, "% AS %", term, term_name(m, source ? table->as : table->name));
 	scope_keep_numbers(table, &selected);
-	return add(f, table);
+	return add(f, table, term);
 }
 
 static struct part table(struct from *f, const struct ast *x)
@@ -183,67 +159,53 @@ static struct part table(struct from *f, const struct ast *x)
 			return cte(f, c, alias);
 	if (scope_same_name(database_of(m, x), slice_str("information_schema"))) {
 		struct scope_table *t = NULL;
+		size_t at = m->out->len;
 		if (!plan_schema_table(m, x->text, name, &t))
 			emit_fail(m, 1109, "42S02", "Unknown table '%.*s' in information_schema",
 				  (int)x->text.n, (const char *)x->text.p);
-		return add(f, t);
+		return add(f, t, term_take(m, at));
 	}
 	if (ast_find(x, AST_PARTITIONS))
 		emit_fail(m, 1747, "HY000", "PARTITION () clause on non partitioned table");
 	return stored(f, x, name);
 }
 
+/* JSON_TABLE, LATERAL */
+static struct part lateral(struct from *f, const struct ast *x)
+{
+	const struct term *term = NULL;
+	struct scope_table *t =
+		(x->kind == AST_DERIVED ? lateral_query : lateral_json)(f->m, x, f->scope, &term);
+
+	return add(f, t, term);
+}
+
 static struct part derived(struct from *f, const struct ast *x)
 {
 	struct emit *m = f->m;
 	const struct ast *alias = ast_find(x, AST_ALIAS);
-	struct ast unnamed = {.kind = AST_ALIAS};
+	/* MySQL rejects one without a name. SQLite does not, and so programs may rely on it. */
+	struct slice name = alias ? alias->text : term_print(m, TERM(m, " %", m->names++));
 	struct plan_columns columns;
-	char number[16];
+	const struct term *query =
+		queries_resolve_apart(m, x->first, alias ? ast_find(alias, AST_NAMES) : NULL,
+				      f->scope->outer, true, &columns);
 
-	/* MySQL refuses one without a name. SQLite does not, and so programs may rely on it. */
-	if (!alias) {
-		snprintf(number, sizeof number, " %u", m->names++);
-		unnamed.text = emit_keep(m, slice_str(number));
-		alias = &unnamed;
-	}
-	if (x->flags & AST_F_LATERAL)
-		return add(f, lateral_query(m, x, f->scope));
-	/* Else SQLite would calculate its values wherever they are used. */
-	bool once = assigned_within(x);
-	emit_put(m, once ? "(WITH ` once` AS MATERIALIZED (" : "(");
-	queries_write_apart(m, x->first, ast_find(alias, AST_NAMES), f->scope->outer, true,
-			    &columns);
-	emit_put(m, once ? ") SELECT * FROM ` once`)" : ")");
-	write_alias(m, alias);
-	return add(f, scope_of_columns(m, &columns, alias->text));
+	if (assigned_within(x)) /* else SQLite would calculate its values wherever they are used */
+		query = TERM(m, "WITH ` once` AS MATERIALIZED (%) SELECT * FROM ` once`", query);
+	return named(f, &columns, TERM(m, "(%)", query), name);
 }
 
-static struct ast *node(struct emit *m, enum ast_kind kind, const struct ast *place)
+static const struct term *equal(struct emit *m, const struct scope_seen *a,
+				const struct scope_seen *b, const struct ast *place)
 {
-	struct ast *x = emit_memory(m, sizeof *x);
+	struct ast *left = scope_column_node(m, a->table, a->column, place);
+	struct ast is = {
+		.kind = AST_OP, .word = S_EQ, .at = place->at, .n = place->n, .first = left};
 
-	if (x) {
-		x->kind = kind;
-		x->at = place->at;
-		x->n = place->n;
-	}
-	return x;
-}
-
-static void write_equal(struct emit *m, const struct scope_seen *a, const struct scope_seen *b,
-			const struct ast *place)
-{
-	struct ast *equal = node(m, AST_OP, place),
-		   *left = scope_column_node(m, a->table, a->column, place),
-		   *right = scope_column_node(m, b->table, b->column, place);
-
-	if (!equal || !left || !right)
-		return;
-	equal->word = S_EQ;
-	equal->first = left;
-	left->next = right;
-	emit_truth(m, equal);
+	if (!left || !(left->next = scope_column_node(m, b->table, b->column, place)))
+		return NULL;
+	return resolve_truth(m, &is).term;
 }
 
 static struct scope_seen *find(struct from *f, const struct part *p, struct slice name,
@@ -294,6 +256,7 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 	struct scope_seen *seen = emit_memory(m, (a->seen_n + b->seen_n) * sizeof *seen);
 	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = "on clause"};
 	const struct scope *outer = m->scope;
+	struct term *tests = term_list(m, " AND ");
 	bool turned = join->word == W_RIGHT;
 	uint32_t n = 0;
 
@@ -311,12 +274,13 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 		right = find(f, b, left->column->name, false);
 		if (!right)
 			continue;
-		emit_put(m, n ? " AND " : " ON ");
-		write_equal(m, left, right, join);
+		term_add(m, tests, equal(m, left, right, join));
 		seen[n++] = turned ? *right : *left;
 	}
 	m->scope = outer;
 	uint32_t common = n;
+	if (common)
+		ret_part->term = TERM(m, "% ON %", ret_part->term, tests);
 	if (seen && emit_ok(m)) {
 		see_others(seen, common, &n, turned ? b : a);
 		see_others(seen, common, &n, turned ? a : b);
@@ -335,7 +299,7 @@ static void see_both(struct from *f, const struct part *a, const struct part *b,
 		seen[ret_part->seen_n++] = i < a->seen_n ? a->seen[i] : b->seen[i - a->seen_n];
 }
 
-static void on(struct from *f, const struct ast *x, const struct part *p)
+static void on(struct from *f, const struct ast *x, struct part *p)
 {
 	struct emit *m = f->m;
 	struct scope scope = {.outer = f->scope->outer,
@@ -346,21 +310,17 @@ static void on(struct from *f, const struct ast *x, const struct part *p)
 	const struct scope *outer = m->scope;
 
 	m->scope = &scope;
-	emit_put(m, " ON ");
-	emit_truth(m, x->first);
+	p->term = TERM(m, "% ON %", p->term, resolve_truth(m, x->first));
 	m->scope = outer;
 }
 
 static struct part operand(struct from *f, const struct ast *x, bool apart, bool optional)
 {
-	apart = apart && x->kind == AST_JOIN;
-	if (apart)
-		emit_put(f->m, "(");
 	f->optional += optional;
-	struct part p = write(f, x);
+	struct part p = part_of(f, x);
 	f->optional -= optional;
-	if (apart)
-		emit_put(f->m, ")");
+	if (apart && x->kind == AST_JOIN)
+		p.term = TERM(f->m, "(%)", p.term);
 	return p;
 }
 
@@ -373,18 +333,12 @@ static struct part join(struct from *f, const struct ast *x)
 	const char *how = x->word == W_STRAIGHT_JOIN	? " CROSS JOIN "
 			  : x->word == W_LEFT || turned ? " LEFT JOIN "
 							: " JOIN ";
-	size_t at = m->out->len;
 	struct part a = operand(f, x->first, turned, turned);
-	size_t middle = m->out->len;
+	struct part b = operand(f, x->first->next, !turned, x->word == W_LEFT);
+	struct part both = {
+		.term = TERM(m, "%%%", turned ? b.term : a.term, how, turned ? a.term : b.term),
+		.first = a.first};
 
-	if (!turned)
-		emit_put(m, how);
-	struct part b = operand(f, x->first->next, !turned, x->word == W_LEFT),
-		    both = {.first = a.first};
-	if (turned) {
-		emit_put(m, how);
-		emit_turn(m, at, middle);
-	}
 	if (!emit_ok(m))
 		return both;
 	if (x->flags & AST_F_NATURAL || ast_find(x, AST_USING))
@@ -396,15 +350,15 @@ static struct part join(struct from *f, const struct ast *x)
 	return both;
 }
 
-static struct part write(struct from *f, const struct ast *x)
+static struct part part_of(struct from *f, const struct ast *x)
 {
 	switch (x->kind) {
 	case AST_TABLE:
 		return table(f, x);
 	case AST_DERIVED:
-		return derived(f, x);
+		return x->flags & AST_F_LATERAL ? lateral(f, x) : derived(f, x);
 	case AST_JSON_TABLE:
-		return add(f, lateral_json(f->m, x, f->scope));
+		return lateral(f, x);
 	case AST_JOIN:
 		return join(f, x);
 	default:
@@ -425,21 +379,22 @@ static bool merges(const struct ast *x)
 	return false;
 }
 
-void emit_from(struct emit *m, const struct ast *from, struct scope *ret_scope)
+const struct term *from_resolve(struct emit *m, const struct ast *from, struct scope *ret_scope)
 {
 	struct from f = {
 		.m = m, .scope = ret_scope, .last = &ret_scope->tables, .merges = merges(from)};
+	struct term *list = term_list(m, ", ");
 	struct part all = {0};
 
 	ret_scope->tables = NULL;
 	for (const struct ast *x = from->first; x && emit_ok(m); x = x->next) {
-		if (x != from->first)
-			emit_put(m, ", ");
-		struct part next = write(&f, x), both = {0};
+		struct part next = part_of(&f, x), both = {0};
+		term_add(m, list, next.term);
 		if (f.merges && emit_ok(m))
 			see_both(&f, &all, &next, &both);
 		all = both;
 	}
 	ret_scope->seen = all.seen;
 	ret_scope->seen_n = all.seen_n;
+	return TERM(m, " FROM %", list);
 }

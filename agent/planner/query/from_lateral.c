@@ -3,7 +3,7 @@
  * SQLite knows only one kind of these, its table-valued functions. So the rows become an array of
  * arrays, and json_each makes a table of it. */
 #include "agent/planner/dml/stored.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/queries.h"
 #include "common/mysql/collation.h"
@@ -12,11 +12,9 @@
 #include <string.h>
 
 /* json_extract(`t`.value,'$[i]') */
-static void put_value(struct emit *m, struct slice table, uint32_t i)
+static const struct term *value_at(struct emit *m, struct slice table, uint32_t i)
 {
-	emit_put(m, "json_extract(");
-	emit_name(m, table);
-	emit_printf(m, ".value,'$[%u]')", i);
+	return TERM(m, "json_extract(%.value,'$[%]')", term_name(m, table), i);
 }
 
 /* --- JSON_TABLE --- */
@@ -103,25 +101,18 @@ static void put_fields(struct fields *f, const struct ast *fields)
 static struct slice converted(struct emit *m, struct slice table, const struct my_column *c,
 			      uint32_t i)
 {
-	struct my_table t = {.name = table};
-	struct typed v = typed_of(MY_VARCHAR);
-	struct buf *out = m->out, as;
+	struct typed v = typed_with(typed_of(MY_VARCHAR), value_at(m, table, i));
 	bool lax = m->lax;
 
-	buf_init(&as, 65536);
-	m->out = &as;
 	m->lax = true;
-	put_value(m, table, i);
 	if (c->type.base != MY_JSON)
-		stored_convert(m, 0, &v, &t, c, 0);
+		v.term = stored_convert(m, v, &(struct my_table){.name = table}, c, 0);
 	m->lax = lax;
-	m->out = out;
-	struct slice kept = emit_keep(m, buf_slice(&as));
-	buf_done(&as);
-	return kept;
+	return term_print(m, v.term);
 }
 
-struct scope_table *lateral_json(struct emit *m, const struct ast *x, const struct scope *before)
+struct scope_table *lateral_json(struct emit *m, const struct ast *x, const struct scope *before,
+				 const struct term **ret_term)
 {
 	const struct ast *alias = ast_find(x, AST_ALIAS), *document = x->first,
 			 *path = document->next;
@@ -138,14 +129,9 @@ struct scope_table *lateral_json(struct emit *m, const struct ast *x, const stru
 	put_fields(&f, ast_find(x, AST_FIELDS));
 	buf_append(&f.text, "]", 1);
 	m->scope = before;
-	emit_put(m, "json_each(my_json_table(");
-	emit_shown(m, document);
-	emit_put(m, ",");
-	emit_value(m, path);
-	emit_put(m, ",");
-	emit_text(m, buf_slice(&f.text));
-	emit_put(m, ")) AS ");
-	emit_name(m, alias->text);
+	*ret_term = TERM(m, "json_each(my_json_table(%,%,%)) AS %", resolve_shown(m, document),
+			 resolve_value(m, path), term_text(m, emit_keep(m, buf_slice(&f.text))),
+			 term_name(m, alias->text));
 	m->scope = outer;
 	buf_done(&f.text);
 	struct scope_column *columns = emit_memory(m, (f.n + 1) * sizeof *columns);
@@ -162,36 +148,22 @@ struct scope_table *lateral_json(struct emit *m, const struct ast *x, const stru
 
 /* --- LATERAL (SELECT …) --- */
 
-struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before)
+struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before,
+				  const struct term **ret_term)
 {
 	const struct ast *alias = ast_find(x, AST_ALIAS);
-	struct plan_columns columns = {0};
-	size_t at = m->out->len;
+	struct slice name = alias ? alias->text : term_print(m, TERM(m, " %", m->names++));
+	struct plan_columns columns;
+	const struct term *query = queries_resolve_apart(
+		m, x->first, alias ? ast_find(alias, AST_NAMES) : NULL, before, false, &columns);
+	struct scope_table *t = scope_of_columns(m, &columns, name);
+	struct term *values = term_list(m, ",");
 
-	queries_write_apart(m, x->first, ast_find(alias, AST_NAMES), before, false, &columns);
-	emit_put(m, "))) AS ");
-	emit_name(m, alias->text);
-	size_t middle = m->out->len;
-	emit_put(m, "json_each((SELECT json_group_array(json_array(");
-	for (uint32_t i = 0; i < columns.n; i++) {
-		emit_put(m, i ? "," : "");
-		emit_name(m, columns.columns[i].name);
+	for (uint32_t i = 0; t && i < columns.n; i++) {
+		term_add(m, values, term_name(m, columns.columns[i].name));
+		((struct scope_column *)t->columns)[i].as = term_print(m, value_at(m, name, i));
 	}
-	emit_put(m, ")) FROM (");
-	emit_turn(m, at, middle);
-	struct scope_table *t = scope_of_columns(m, &columns, alias->text);
-	struct scope_column *seen = emit_memory(m, (columns.n + 1) * sizeof *seen);
-	for (uint32_t i = 0; t && seen && i < columns.n; i++) {
-		struct buf *out = m->out, as;
-		buf_init(&as, 65536);
-		m->out = &as;
-		put_value(m, alias->text, i);
-		m->out = out;
-		seen[i] = t->columns[i];
-		seen[i].as = emit_keep(m, buf_slice(&as));
-		buf_done(&as);
-	}
-	if (t && seen)
-		t->columns = seen;
+	*ret_term = TERM(m, "json_each((SELECT json_group_array(json_array(%)) FROM (%))) AS %",
+			 values, query, term_name(m, name));
 	return t;
 }

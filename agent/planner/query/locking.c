@@ -3,16 +3,16 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/expr/argument.h"
 
-void locking_note(struct emit *m, const struct ast *x)
+const char *locking_note(struct emit *m, const struct ast *x)
 {
 	const struct ast *lock = ast_find(x, AST_LOCK), *whole = m->statement;
 	struct plan *d = m->d;
 	int64_t s = 0;
 
 	if (lock && m->row) /* a trigger: agent/store/transaction/footprint.h */
-		emit_put(m, lock->word == W_SHARE ? "/*LOCK IN SHARE MODE;*/" : "/*FOR UPDATE;*/");
-	if (!lock || m->row || (whole && whole->kind == AST_CREATE_VIEW))
-		return;
+		return lock->word == W_SHARE ? "/*LOCK IN SHARE MODE;*/" : "/*FOR UPDATE;*/";
+	if (!lock || (whole && whole->kind == AST_CREATE_VIEW))
+		return "";
 	d->shares = lock->word == W_SHARE && (d->shares || !d->locks);
 	d->locks = true;
 	d->locks_nested |= x != whole;
@@ -21,6 +21,7 @@ void locking_note(struct emit *m, const struct ast *x)
 		d->waits = true;
 		d->wait_s = s < 0 ? 0 : s < UINT32_MAX ? (uint32_t)s : UINT32_MAX;
 	}
+	return "";
 }
 
 bool locking_skips(const struct emit *m, const struct ast *x)
@@ -62,9 +63,10 @@ static const struct catalog_table *stored_table(struct emit *m, const struct ast
 	return found && !found->table.is_view ? found : NULL;
 }
 
-void locking_put_unlocked(struct emit *m, const struct ast *x, const struct scope *scope)
+const struct term *locking_unlocked(struct emit *m, const struct ast *x, const struct scope *scope)
 {
-	emit_put(m, "1");
+	struct term *tests = term_list(m, "");
+
 	for (const struct scope_table *t = scope->tables; t; t = t->next) {
 		if (!is_chosen(ast_find(x, AST_LOCK), t->name))
 			continue;
@@ -76,10 +78,9 @@ void locking_put_unlocked(struct emit *m, const struct ast *x, const struct scop
 				     (int)t->name.n, (const char *)t->name.p);
 			continue;
 		}
-		emit_put(m, " AND my_unlocked(");
-		emit_text(m, stored->table.name);
-		emit_put(m, ",");
-		emit_name(m, t->name);
-		emit_put(m, "._rowid_)");
+		term_add(m, tests,
+			 TERM(m, " AND my_unlocked(%,%._rowid_)", term_text(m, stored->table.name),
+			      term_name(m, t->name)));
 	}
+	return TERM(m, "1%", tests);
 }

@@ -7,15 +7,13 @@
 #ifndef DROVER_AGENT_PLANNER_QUERY_LOCKING_H
 #define DROVER_AGENT_PLANNER_QUERY_LOCKING_H
 
-#include "agent/planner/emit.h"
+#include "agent/planner/expr/scope.h"
 
-struct scope;
+/* Call for each query. Returns a comment that has to precede it, or "". */
+const char *locking_note(struct emit *m, const struct ast *x);
 
-/* Call before each query is written. */
-void locking_note(struct emit *m, const struct ast *x);
-
-/* Whether a SELECT needs the condition that the second function writes. */
+/* Whether a SELECT needs the condition that the second function returns. */
 bool locking_skips(const struct emit *m, const struct ast *x);
-void locking_put_unlocked(struct emit *m, const struct ast *x, const struct scope *scope);
+const struct term *locking_unlocked(struct emit *m, const struct ast *x, const struct scope *scope);
 
 #endif

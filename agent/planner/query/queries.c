@@ -6,16 +6,15 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
 
-#include <string.h>
-
-void queries_write_apart(struct emit *m, const struct ast *x, const struct ast *names,
-			 const struct scope *around, bool merges, struct plan_columns *ret_columns)
+const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
+					 const struct ast *names, const struct scope *around,
+					 bool merges, struct plan_columns *ret_columns)
 {
 	const struct scope *outer = m->scope;
 	struct wish w = {.named = true, .names = names, .merged = merges && select_merges(x)};
 
 	m->scope = around;
-	queries_write(m, x, &w, ret_columns);
+	const struct term *query = queries_resolve_as(m, x, &w, ret_columns);
 	m->scope = outer;
 	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++)
 		for (uint32_t k = 0; k < i; k++)
@@ -24,17 +23,19 @@ void queries_write_apart(struct emit *m, const struct ast *x, const struct ast *
 				emit_fail(m, 1060, "42S21", "Duplicate column name '%.*s'",
 					  (int)ret_columns->columns[i].name.n,
 					  (const char *)ret_columns->columns[i].name.p);
+	return query;
 }
 
-static struct slice name_in_sqlite(struct emit *m, struct slice name)
+const struct term *queries_rename(struct emit *m, const char *form, uint32_t first,
+				  const struct plan_column *columns, uint32_t n)
 {
-	static const char before[] = "with ";
-	size_t n = sizeof before - 1 + name.n;
-	uint8_t *text = emit_memory(m, n);
+	struct term *list = term_list(m, ",");
 
-	if (text)
-		memcpy(mempcpy(text, before, sizeof before - 1), name.p, name.n);
-	return slice_of(text, text ? n : 0);
+	for (uint32_t i = 0; i < n; i++)
+		term_add(
+			m, list,
+			TERM(m, "% AS %", TERM(m, form, first + i), term_name(m, columns[i].name)));
+	return list;
 }
 
 unsigned queries_uses(const struct ast *x, struct slice name)
@@ -48,18 +49,18 @@ unsigned queries_uses(const struct ast *x, struct slice name)
 }
 
 /* Its queries are known to those behind them, and with RECURSIVE to themselves. */
-static void write_with(struct emit *m, const struct ast *with, bool materialized)
+static const struct term *with_clause(struct emit *m, const struct ast *with, bool materialized)
 {
 	bool recursive = with->flags & AST_F_RECURSIVE;
+	struct term *list = term_list(m, ", ");
 
-	emit_put(m, recursive ? "WITH RECURSIVE " : "WITH ");
 	for (const struct ast *x = with->first; x && emit_ok(m); x = x->next) {
 		struct scope_cte *c = emit_memory(m, sizeof *c);
 		if (!c)
-			return;
+			break;
 		*c = (struct scope_cte){.next = m->ctes,
 					.name = x->text,
-					.as = name_in_sqlite(m, x->text),
+					.as = term_print(m, TERM(m, "with %", x->text)),
 					.query = ast_find_query(x),
 					.names = ast_find(x, AST_NAMES)};
 		if (recursive)
@@ -68,16 +69,15 @@ static void write_with(struct emit *m, const struct ast *with, bool materialized
 		/* In SQLite it would steer the recursion itself. */
 		if (c->recursive && ast_find(c->query, AST_ORDER))
 			emit_uncovered(m);
-		if (x != with->first)
-			emit_put(m, ", ");
-		emit_name(m, c->as);
-		emit_put(m, materialized ? " AS MATERIALIZED (" : " AS (");
-		queries_write_apart(m, c->query, c->names, NULL, true, &c->columns);
-		emit_put(m, ")");
+		const struct term *query =
+			queries_resolve_apart(m, c->query, c->names, NULL, true, &c->columns);
+		term_add(m, list,
+			 TERM(m, "% AS %(%)", term_name(m, c->as),
+			      materialized ? "MATERIALIZED " : "", query));
 		c->ready = true;
 		m->ctes = c;
 	}
-	emit_put(m, " ");
+	return TERM(m, recursive ? "WITH RECURSIVE % " : "WITH % ", list);
 }
 
 /* A change may become several statements, which other modules recognize by their first words. So
@@ -88,21 +88,19 @@ void queries_around(struct emit *m, const struct ast *x,
 {
 	const struct ast *with = ast_find(x, AST_WITH), *target = ast_find(x, AST_FROM)->first;
 	const struct scope_cte *outer = m->ctes;
-	size_t at = m->out->len;
 
 	if (!with) {
 		plan(m, x);
 		return;
 	}
-	write_with(m, with, true);
-	struct slice text = emit_take(m, at);
+	const struct term *clause = with_clause(m, with, true);
 	for (const struct scope_cte *c = m->ctes; c != outer; c = c->next) {
 		bool is_target =
 			target->kind == AST_TABLE && !target->next && queries_uses(target, c->name);
 		bool repeated = queries_uses(x, c->name) > queries_uses(c->query, c->name) + 1;
 		if (m->plain || is_target || (repeated && function_is_random(with)))
 			emit_uncovered(m);
-		((struct scope_cte *)c)->with = text;
+		((struct scope_cte *)c)->with = clause;
 	}
 	if (emit_ok(m))
 		plan(m, x);
@@ -111,62 +109,41 @@ void queries_around(struct emit *m, const struct ast *x,
 
 /* --- VALUES, TABLE --- */
 
-static void write_values(struct emit *m, const struct ast *x, const struct wish *w,
-			 struct plan_columns *ret_columns)
+static const struct term *values(struct emit *m, const struct ast *x, const struct wish *w,
+				 struct plan_columns *ret_columns)
 {
-	const struct ast *row = ast_find(x, AST_ROW), *name = w->names ? w->names->first : NULL;
-	size_t at = m->out->len;
-	uint32_t n = ast_count(row);
-
+	const struct ast *first = ast_find(x, AST_ROW), *name = w->names ? w->names->first : NULL;
+	uint32_t n = ast_count(first);
 	struct plan_columns all = {emit_memory(m, n * sizeof *all.columns), n};
-	if (!all.columns)
-		return;
-	emit_put(m, "VALUES ");
-	for (const struct ast *r = row; r && r->kind == AST_ROW && emit_ok(m); r = r->next) {
-		uint32_t i = 0;
-		emit_put(m, r == row ? "(" : ", (");
-		for (const struct ast *v = r->first; v && emit_ok(m); v = v->next, i++) {
-			if (i == n)
-				break;
-			if (i)
-				emit_put(m, ", ");
-			struct typed t = emit_value(m, v);
-			struct plan_column *c = &all.columns[i];
-			c->type = r == row ? t.type : my_type_common(c->type, t.type);
-			c->flags = (r == row || c->flags) && t.not_null ? MY_NOT_NULL : 0;
-			if (r == row)
-				c->name = select_name(m, v);
-		}
-		if (i != n)
+	struct term *rows = term_list(m, ", ");
+
+	for (const struct ast *r = first; r && r->kind == AST_ROW && emit_ok(m); r = r->next) {
+		struct term *row = term_list(m, ", ");
+		struct plan_column *c = all.columns;
+		if (ast_count(r) != n)
 			emit_fail(m, 1136, "21S01",
 				  "Column count doesn't match value count at row 1");
-		emit_put(m, ")");
+		for (const struct ast *v = r->first; v && emit_ok(m); v = v->next, c++) {
+			struct typed t = resolve_value(m, v);
+			term_add(m, row, t.term);
+			c->type = r == first ? t.type : my_type_common(c->type, t.type);
+			c->flags = (r == first || c->flags) && t.not_null ? MY_NOT_NULL : 0;
+			if (r == first)
+				c->name = select_name(m, v);
+		}
+		term_add(m, rows, TERM(m, "(%)", row));
 	}
+	if (!emit_ok(m))
+		return NULL;
+
 	for (uint32_t i = 0; i < n && name; i++, name = name->next)
 		all.columns[i].name = name->text;
-	if (w->named && emit_ok(m)) {
-		size_t middle = m->out->len;
-		emit_put(m, "SELECT ");
-		for (uint32_t i = 0; i < n; i++) {
-			emit_printf(m, "%scolumn%u AS ", i ? ", " : "", i + 1);
-			emit_name(m, all.columns[i].name);
-		}
-		emit_put(m, " FROM (");
-		emit_turn(m, at, middle);
-		emit_put(m, ")");
-	}
+	const struct term *query = TERM(m, "VALUES %", rows);
+	if (w->named || ast_find(x, AST_ORDER))
+		query = TERM(m, "SELECT % FROM (%)",
+			     queries_rename(m, "column%", 1, all.columns, n), query);
 	*ret_columns = all;
-}
-
-static void write_sorted_values(struct emit *m, const struct ast *x, const struct wish *w,
-				struct plan_columns *ret_columns)
-{
-	size_t at = m->out->len;
-	struct wish named = *w;
-
-	named.named |= ast_find(x, AST_ORDER) != NULL;
-	write_values(m, x, &named, ret_columns);
-	union_sort(m, x, w, at, ret_columns);
+	return union_sort(m, x, w, query, &all);
 }
 
 /* TABLE t is SELECT * FROM t. */
@@ -193,44 +170,37 @@ static const struct ast *select_of_table(struct emit *m, const struct ast *x)
 	return n;
 }
 
-void queries_write(struct emit *m, const struct ast *x, const struct wish *w,
-		   struct plan_columns *ret_columns)
+const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const struct wish *w,
+				      struct plan_columns *ret_columns)
 {
 	const struct scope_cte *ctes = m->ctes;
 	const struct ast *with = ast_find(x, AST_WITH);
-	struct plan_columns none = {0};
+	const char *lock = locking_note(m, x);
 	bool rows = m->view_rows;
 
-	*ret_columns = none;
+	*ret_columns = (struct plan_columns){0};
 	m->view_rows &= x->kind == AST_SELECT;
-	locking_note(m, x);
-	if (with)
-		write_with(m, with, false);
-	switch (x->kind) {
-	case AST_SELECT:
-		select_write(m, x, w, ret_columns);
-		break;
-	case AST_TABLE_QUERY:
-		select_write(m, select_of_table(m, x), w, ret_columns);
-		break;
-	case AST_VALUES:
-		write_sorted_values(m, x, w, ret_columns);
-		break;
-	default:
-		union_write(m, x, w, ret_columns);
-	}
+	const struct term *before = with ? with_clause(m, with, false) : NULL;
+	const struct term *query =
+		x->kind == AST_SELECT ? select_resolve(m, x, w, ret_columns)
+		: x->kind == AST_TABLE_QUERY
+			? select_resolve(m, select_of_table(m, x), w, ret_columns)
+		: x->kind == AST_VALUES ? values(m, x, w, ret_columns)
+					: union_resolve(m, x, w, ret_columns);
 	m->ctes = ctes;
 	m->view_rows = rows;
 	if (!emit_ok(m))
-		*ret_columns = none;
+		*ret_columns = (struct plan_columns){0};
+	return TERM(m, "%%%", lock, before, query);
 }
 
-void emit_query(struct emit *m, const struct ast *query, struct plan_columns *ret_columns)
+const struct term *queries_resolve(struct emit *m, const struct ast *x,
+				   struct plan_columns *ret_columns)
 {
-	struct wish w = {.named = ret_columns != NULL};
 	struct plan_columns columns;
 
-	queries_write(m, query, &w, ret_columns ? ret_columns : &columns);
+	return queries_resolve_as(m, x, &(struct wish){.named = ret_columns != NULL},
+				  ret_columns ? ret_columns : &columns);
 }
 
 /* --- a statement --- */
@@ -287,12 +257,9 @@ static void count(struct emit *m, const struct ast *x)
 
 	if (!wants_count(x) || !emit_ok(m))
 		return;
-	emit_put(m, "SELECT count(*)");
-	if (params_n)
-		emit_printf(m, ", ?%u", params_n);
-	emit_put(m, " FROM (");
-	queries_write(m, x, &w, &columns);
-	emit_put(m, ")");
+	emit_term(m,
+		  TERM(m, "SELECT count(*)% FROM (%)", params_n ? TERM(m, ", ?%", params_n) : NULL,
+		       queries_resolve_as(m, x, &w, &columns)));
 	emit_end_statement(m);
 	m->d->finds_rows = true;
 }
@@ -326,7 +293,7 @@ void plan_query(struct emit *m, const struct ast *x)
 	struct wish w = {0};
 	struct plan_columns c;
 
-	queries_write(m, x, &w, &c);
+	emit_term(m, queries_resolve_as(m, x, &w, &c));
 	emit_end_statement(m);
 	into(m, x, c.n);
 	count(m, x);

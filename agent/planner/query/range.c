@@ -25,12 +25,10 @@ static bool key_of(struct emit *m, const struct scope_table *table, const struct
 		   struct range_key *ret)
 {
 	struct range_key k = {.table = table, .column = c};
-	size_t at = m->out->len;
 
 	if (m->plain || !(c->flags & MY_FIRST_IN_KEY) || !my_type_text(c->type))
 		return false;
-	k.typed = emit_column(m, table, c);
-	k.sql = emit_take(m, at);
+	k.typed = resolve_column(m, table, c);
 	if (!spelling_place(m, k.typed, &k.place) || !begins_index(k.place.table, k.place.column) ||
 	    my_table_column(k.place.table, slice_str("rowid")) != UINT32_MAX)
 		return false;
@@ -82,21 +80,15 @@ static bool is_steady(const struct emit *m, const struct ast *x)
 	return true;
 }
 
-static struct slice side(struct emit *m, const struct range_key *k, const struct ast *x)
+static const struct term *side(struct emit *m, const struct range_key *k, const struct ast *x)
 {
-	return is_steady(m, x) ? spelling_side(m, x, k->typed) : (struct slice){0};
+	return is_steady(m, x) ? spelling_side(m, resolve_raw(m, x), k->typed) : NULL;
 }
 
-/* What a bound begins with is within it, so a blank ends the upper one. */
-static struct slice bound(struct emit *m, struct slice value, bool most)
+/* What a bound begins with is within it, so a space ends the upper one. */
+static const struct term *bound(struct emit *m, const struct term *value, bool most)
 {
-	size_t at = m->out->len;
-
-	if (!value.p)
-		return value;
-	emit_slice(m, value);
-	emit_put(m, most ? "||' '" : "||''");
-	return emit_take(m, at);
+	return value ? TERM(m, most ? "%||' '" : "%||''", value) : NULL;
 }
 
 static bool begins_open(const struct ast *pattern)
@@ -107,33 +99,22 @@ static bool begins_open(const struct ast *pattern)
 	       (*pattern->text.p == '%' || *pattern->text.p == '_');
 }
 
-/* LIKE's pattern and its escape, as arguments; .p NULL: they tell no beginning. */
-static struct slice pattern_of(struct emit *m, const struct range_key *k, const struct ast *like)
+/* LIKE's pattern and its escape, as arguments; NULL: they tell no beginning. */
+static const struct term *pattern_of(struct emit *m, const struct range_key *k,
+				     const struct ast *like)
 {
 	const struct ast *pattern = like->first->next, *escape = pattern->next;
-	size_t at = m->out->len;
 
-	if (begins_open(pattern) || !side(m, k, pattern).p || (escape && escape->kind != AST_TEXT))
-		return (struct slice){0};
-	struct typed t = operand_write(m, pattern);
-	typed_as_text(m, at, &t);
-	if (escape) {
-		emit_put(m, ",");
-		operand_write(m, escape);
-	}
-	return emit_take(m, at);
+	if (begins_open(pattern) || !side(m, k, pattern) || (escape && escape->kind != AST_TEXT))
+		return NULL;
+	return operands_list(m, resolve_each(m, pattern, NULL, resolve_shown));
 }
 
-static struct range_bounds of_pattern(struct emit *m, struct slice pattern)
+static struct range_bounds of_pattern(struct emit *m, const struct term *pattern)
 {
-	size_t at = m->out->len;
+	const struct term *start = pattern ? TERM(m, "my_like_start(%)", pattern) : NULL;
 
-	if (!pattern.p)
-		return (struct range_bounds){0};
-	emit_slice(m, pattern);
-	emit_wrap(m, at, "my_like_start(", ")");
-	struct slice start = emit_take(m, at);
-	return (struct range_bounds){start, start, true};
+	return (struct range_bounds){start, start, pattern != NULL};
 }
 
 /* Of rows, (a, b) > (1, 2), the first values decide. */
@@ -151,7 +132,7 @@ static struct range_bounds of_comparison(struct emit *m, const struct range_key 
 	bool turned = !is_key(m, a, k);
 	if (turned && !is_key(m, b, k))
 		return r;
-	struct slice value = side(m, k, turned ? a : b);
+	const struct term *value = side(m, k, turned ? a : b);
 	if (equal || above != turned)
 		r.least = bound(m, value, false);
 	if (equal || above == turned)
@@ -159,17 +140,10 @@ static struct range_bounds of_comparison(struct emit *m, const struct range_key 
 	return r;
 }
 
-static struct slice choose(struct emit *m, const struct range_key *k, const char *function,
-			   struct slice a, struct slice b)
+static const struct term *choose(struct emit *m, const struct range_key *k, const char *function,
+				 const struct term *a, const struct term *b)
 {
-	size_t at = m->out->len;
-
-	emit_printf(m, "%s((", function);
-	emit_slice(m, a);
-	emit_printf(m, ")%s,", collate_order(k->typed));
-	emit_slice(m, b);
-	emit_put(m, ")");
-	return emit_take(m, at);
+	return TERM(m, "%((%)%,%)", function, a, collate_order(k->typed), b);
 }
 
 /* AND: each part's bounds hold, and the closest are taken. */
@@ -180,13 +154,13 @@ static struct range_bounds of_all(struct emit *m, const struct range_key *k, con
 
 	for (x = x->first; x && n < PARTS_MAX; x = x->next) {
 		struct range_bounds one = range_bounds_of(m, k, x);
-		if (one.least.p)
+		if (one.least)
 			all.least =
-				all.least.p ? choose(m, k, "max", all.least, one.least) : one.least;
-		if (one.most.p)
-			all.most = all.most.p ? choose(m, k, "min", all.most, one.most) : one.most;
+				all.least ? choose(m, k, "max", all.least, one.least) : one.least;
+		if (one.most)
+			all.most = all.most ? choose(m, k, "min", all.most, one.most) : one.most;
 		all.like |= one.like;
-		n += one.least.p || one.most.p;
+		n += one.least || one.most;
 	}
 	return all;
 }
@@ -195,17 +169,15 @@ static struct range_bounds of_all(struct emit *m, const struct range_key *k, con
 static struct range_bounds of_any(struct emit *m, const struct range_key *k, const struct ast *x)
 {
 	struct range_bounds all = range_bounds_of(m, k, x->first);
-	struct slice none = {0};
 	unsigned n = 1;
 
-	for (x = x->first->next; x && (all.least.p || all.most.p); x = x->next) {
+	for (x = x->first->next; x && (all.least || all.most); x = x->next) {
 		struct range_bounds one = range_bounds_of(m, k, x);
 		if (all.like || one.like || n++ == PARTS_MAX)
 			return (struct range_bounds){0};
-		all.least = all.least.p && one.least.p ? choose(m, k, "min", all.least, one.least)
-						       : none;
-		all.most =
-			all.most.p && one.most.p ? choose(m, k, "max", all.most, one.most) : none;
+		all.least =
+			all.least && one.least ? choose(m, k, "min", all.least, one.least) : NULL;
+		all.most = all.most && one.most ? choose(m, k, "max", all.most, one.most) : NULL;
 	}
 	return all;
 }
@@ -228,7 +200,7 @@ struct range_bounds range_bounds_of(struct emit *m, const struct range_key *k, c
 			return none;
 		struct range_bounds b = {.least = bound(m, side(m, k, x->first->next), false),
 					 .most = bound(m, side(m, k, x->first->next->next), true)};
-		return b.least.p && b.most.p ? b : none; /* one number makes numbers of all */
+		return b.least && b.most ? b : none; /* one number makes numbers of all */
 	}
 	case S_EQ:
 	case S_LT:
@@ -287,108 +259,80 @@ bool range_is_served(struct emit *m, const struct ast *x, const struct range_key
 
 /* --- conditions --- */
 
-static void put_bound(struct emit *m, struct slice value)
+static const struct term *or_null(struct emit *m, const struct term *value)
 {
-	emit_put(m, ",");
-	emit_slice(m, value.p ? value : slice_str("NULL"));
+	return value ? value : term_word(m, "NULL");
 }
 
-void range_begin_walk(struct emit *m, const struct range_key *k, const char *way,
-		      struct range_bounds b)
+const struct term *range_walk(struct emit *m, const struct range_key *k, const char *way,
+			      struct range_bounds b, const struct term *wanted)
 {
-	emit_put(m, "` walk`(");
-	emit_text(m, k->place.table->name);
-	emit_put(m, ",");
-	emit_text(m, k->place.column->name);
-	emit_printf(m, ",%u,'%s'", order_of(k), way);
-	put_bound(m, b.least);
-	put_bound(m, b.most);
+	const struct term *key = TERM(m, "%,%,%", term_text(m, k->place.table->name),
+				      term_text(m, k->place.column->name), order_of(k));
+
+	return TERM(m, "` walk`(%,'%',%,%%)", key, way, or_null(m, b.least), or_null(m, b.most),
+		    wanted ? TERM(m, ",%", wanted) : NULL);
 }
 
 /* An end that no bound gives must not make SQLite expect fewer rows. */
-static void put_end(struct emit *m, const struct range_key *k, const char *is, struct slice value)
+static const struct term *end(struct emit *m, const struct range_key *k, const char *is,
+			      const struct term *value)
 {
-	emit_put(m, value.p ? "" : "likelihood(");
-	emit_slice(m, k->sql);
-	emit_printf(m, "%s(%u", is, order_of(k));
-	put_bound(m, value);
-	emit_put(m, value.p ? ")" : "),1.0)");
+	const struct term *test = TERM(m, "%%(%,%)", k->typed, is, order_of(k), or_null(m, value));
+
+	return value ? test : TERM(m, "likelihood(%,1.0)", test);
 }
 
-static void put_span(struct emit *m, const struct range_key *k, struct range_bounds b)
+static const struct term *span(struct emit *m, const struct range_key *k, struct range_bounds b)
 {
-	put_end(m, k, ">=my_span_from", b.least);
-	emit_put(m, " AND ");
-	put_end(m, k, "<my_span_to", b.most);
+	return TERM(m, "% AND %", end(m, k, ">=my_span_from", b.least),
+		    end(m, k, "<my_span_to", b.most));
 }
 
-/* Without the parenthesis at its end. */
-static void begin_rest(struct emit *m, const struct range_key *k, struct range_bounds b)
+/* The strings outside the span; `where` may be NULL. */
+static const struct term *rest(struct emit *m, const struct range_key *k, struct range_bounds b,
+			       const struct term *where)
 {
-	emit_slice(m, k->sql);
-	emit_put(m, " IN (SELECT value FROM ");
-	range_begin_walk(m, k, "rest", b);
-	emit_put(m, ")");
+	return TERM(m, "% IN (SELECT value FROM %%)", k->typed, range_walk(m, k, "rest", b, NULL),
+		    where);
 }
 
-void range_where(struct emit *m, struct scope *scope, const struct ast *condition)
+const struct term *range_where(struct emit *m, struct scope *scope, const struct ast *condition)
 {
-	size_t at = m->out->len;
 	struct range_key k;
 
 	scope->where = condition;
-	compare_where(m, condition);
-	for (const struct scope_table *t = scope->tables; t; t = t->next)
+	const struct term *all = compare_where(m, condition).term;
+	for (const struct scope_table *t = scope->tables; t; t = t->next) {
 		for (uint32_t i = 0; i < t->columns_n; i++) {
 			if (!key_of(m, t, &t->columns[i], &k))
 				continue;
 			struct range_bounds b = range_bounds_of(m, &k, condition);
-			if ((!b.least.p && !b.most.p) || b.like)
-				continue;
-			if (range_is_served(m, condition, NULL))
-				return;
-			emit_wrap(m, at, "(", ") AND (");
-			put_span(m, &k, b);
-			emit_put(m, " OR ");
-			begin_rest(m, &k, b);
-			emit_put(m, "))");
+			if ((b.least || b.most) && !b.like && !range_is_served(m, condition, NULL))
+				all = TERM(m, "(%) AND (% OR %)", all, span(m, &k, b),
+					   rest(m, &k, b, NULL));
 		}
-}
-
-static void put_like(struct emit *m, struct slice text, struct slice pattern)
-{
-	emit_put(m, "my_like_ci(");
-	emit_slice(m, text);
-	emit_put(m, ",");
-	emit_slice(m, pattern);
-	emit_put(m, ")");
+	}
+	return all;
 }
 
 /* It is NULL where LIKE is, so that it may stand anywhere in a condition. */
-bool range_like(struct emit *m, const struct ast *x)
+const struct term *range_like(struct emit *m, const struct ast *x)
 {
 	struct range_key k;
 
 	if (!spelling_is_condition(m) || !range_key_of(m, x->first, &k))
-		return false;
+		return NULL;
 	/* Only a literal is known not to begin with %, for which the walk has all rows. */
 	if (x->first->next->kind != AST_TEXT && m->scope->where &&
 	    range_is_served(m, m->scope->where, NULL))
-		return false;
-	struct slice pattern = pattern_of(m, &k, x);
-	if (!pattern.p)
-		return false;
+		return NULL;
+	const struct term *pattern = pattern_of(m, &k, x);
+	if (!pattern)
+		return NULL;
+
 	struct range_bounds b = of_pattern(m, pattern);
-	emit_put(m, "(");
-	put_span(m, &k, b);
-	emit_put(m, " AND ");
-	put_like(m, k.sql, pattern);
-	emit_put(m, " OR ");
-	put_like(m, k.sql, pattern);
-	emit_put(m, " AND ");
-	begin_rest(m, &k, b);
-	emit_put(m, " WHERE ");
-	put_like(m, slice_str("value"), pattern);
-	emit_put(m, " IS NOT 0))");
-	return true;
+	const struct term *match = TERM(m, "my_like_ci(%,%)", k.typed, pattern);
+	return TERM(m, "(% AND % OR % AND %)", span(m, &k, b), match, match,
+		    rest(m, &k, b, TERM(m, " WHERE my_like_ci(value,%) IS NOT 0", pattern)));
 }

@@ -15,10 +15,10 @@
 
 #include "agent/planner/query/spelling.h"
 
-/* Writes what stands behind WHERE. `scope` is the one that is being written. */
-void range_where(struct emit *m, struct scope *scope, const struct ast *condition);
-/* Writes x LIKE pattern. false: it is another case, and nothing was written. */
-bool range_like(struct emit *m, const struct ast *x);
+/* The condition after WHERE. `scope` is the one that is being resolved. */
+const struct term *range_where(struct emit *m, struct scope *scope, const struct ast *condition);
+/* x LIKE pattern; NULL: it is another case. */
+const struct term *range_like(struct emit *m, const struct ast *x);
 
 /* --- for first.c --- */
 
@@ -28,12 +28,11 @@ struct range_key {
 	const struct scope_column *column;
 	struct spelling_place place;
 	struct typed typed;
-	struct slice sql;
 };
 
-/* SQL for walk_options' bounds; .p NULL: there is none. */
+/* SQL for walk_options' bounds; NULL: there is none. */
 struct range_bounds {
-	struct slice least, most;
+	const struct term *least, *most;
 	bool like; /* a pattern gave some */
 };
 
@@ -45,8 +44,8 @@ struct range_bounds range_bounds_of(struct emit *m, const struct range_key *k,
 /* Can a key find the condition's rows otherwise than by a range of `own`? NULL: of any such column.
  */
 bool range_is_served(struct emit *m, const struct ast *condition, const struct range_key *own);
-/* Writes ` walk`(… without the parenthesis at its end. */
-void range_begin_walk(struct emit *m, const struct range_key *k, const char *way,
-		      struct range_bounds b);
+/* ` walk`(…); `wanted` may be NULL. */
+const struct term *range_walk(struct emit *m, const struct range_key *k, const char *way,
+			      struct range_bounds b, const struct term *wanted);
 
 #endif

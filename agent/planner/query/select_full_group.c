@@ -240,7 +240,7 @@ static bool is_dependent(struct select *s, const struct scope_table *t,
 			next = use_joins(&d, x, next, false);
 		if (where)
 			use_condition(&d, &(struct condition){all, all, false}, where->first);
-		if (d.first == before || s->wish->rolled)
+		if (d.first == before || s->wish.rolled)
 			return false;
 	}
 	return true;

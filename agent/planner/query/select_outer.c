@@ -2,10 +2,8 @@
  *
  * SQLite's ORDER BY and GROUP BY do not see outer columns, and its conditions have no functions of
  * the outer query's groups. Its lists of items have both. */
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/select.h"
-
-#include <stdio.h>
 
 static bool has_column(const struct scope *s, const struct ast *column)
 {
@@ -42,15 +40,13 @@ bool outer_is_aggregate(const struct emit *m, const struct ast *call)
 	return false;
 }
 
-void outer_tie(struct emit *m)
+const struct term *outer_tie(struct emit *m)
 {
 	const struct scope_table *t = m->beside && m->scope ? m->scope->tables : NULL;
 
-	if (!t || !t->columns_n)
-		return;
-	emit_put(m, " FILTER(WHERE typeof(");
-	emit_column(m, t, &t->columns[0]);
-	emit_put(m, ")<>'')");
+	return t && t->columns_n
+		       ? TERM(m, " FILTER(WHERE typeof(%)<>'')", scope_term(m, t, t->columns))
+		       : NULL;
 }
 
 /* --- keys --- */
@@ -97,7 +93,6 @@ static void move_key(struct select *s, struct ast *by, bool order)
 {
 	struct emit *m = s->m;
 	struct ast *number = emit_memory(m, sizeof *number);
-	char digits[16];
 
 	if (!number)
 		return;
@@ -106,15 +101,12 @@ static void move_key(struct select *s, struct ast *by, bool order)
 		by->first = number;
 		return;
 	}
-	if (s->x->flags & AST_F_DISTINCT || s->wish->rolled)
+	if (s->x->flags & AST_F_DISTINCT || s->wish.rolled)
 		return; /* one more item would make other rows */
-	emit_put(m, ", ");
 	s->scope.clause = order ? "order clause" : "group statement";
-	emit_sorted(m, by->first);
+	select_add_key(s, by->first, resolve_sorted(m, by->first).term);
 	s->scope.clause = NULL;
-	snprintf(digits, sizeof digits, "%u", s->n + 1);
-	*number = (struct ast){.kind = AST_INTEGER, .text = emit_keep(m, slice_str(digits))};
-	select_add_key(s, by->first);
+	*number = (struct ast){.kind = AST_INTEGER, .text = term_print(m, term_number(m, s->n))};
 	by->first = number;
 }
 
@@ -140,19 +132,12 @@ uint32_t outer_keys(struct select *s)
 	return emit_ok(s->m) ? s->n - shown : 0;
 }
 
-void outer_hide_keys(struct select *s, size_t at, uint32_t keys_n)
+const struct term *outer_hide_keys(struct select *s, const struct term *query, uint32_t keys_n)
 {
 	struct emit *m = s->m;
+	const struct term *all = term_series(m, "`%`", 0, s->n);
 
-	emit_put(m, ") SELECT * FROM ` keyed`)");
-	size_t middle = m->out->len;
-	for (uint32_t i = 0; i + keys_n < s->n; i++) {
-		emit_printf(m, "%s`%u` AS ", i ? "," : "SELECT ", i);
-		emit_name(m, s->items[i].name);
-	}
-	for (uint32_t i = 0; i < s->n; i++)
-		emit_printf(m, "%s`%u`", i ? "," : " FROM (WITH ` keyed`(", i);
-	emit_put(m, ") AS (");
-	emit_turn(m, at, middle);
 	s->n -= keys_n;
+	return TERM(m, "SELECT % FROM (WITH ` keyed`(%) AS (%) SELECT * FROM ` keyed`)",
+		    queries_rename(m, "`%`", 0, s->columns, s->n), all, query);
 }

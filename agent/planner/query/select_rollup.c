@@ -1,19 +1,20 @@
 /* GROUP BY … WITH ROLLUP: one SELECT for each number of keys, put together in the order in which
  * MySQL has them, each sum behind its parts. */
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 
-bool rollup_is_total(const struct select *s, const struct ast *x, struct slice name)
+bool rollup_is_total(const struct select *s, const struct ast *x, uint32_t place)
 {
+	struct slice name = place < s->n ? s->items[place].name : slice_str("");
 	const struct ast *group = ast_find(s->x, AST_GROUP);
 	uint32_t i = 0;
 
 	for (const struct ast *by = group->first; by; by = by->next, i++) {
 		const struct ast *key = by->first;
-		if (i < s->wish->keys_n)
+		if (i < s->wish.keys_n)
 			continue;
-		if (key->kind == AST_INTEGER  ? (uint32_t)number_read_int(key->text) == s->n + 1
+		if (key->kind == AST_INTEGER  ? (uint32_t)number_read_int(key->text) == place + 1
 		    : key->kind == AST_COLUMN ? !key->first && scope_same_name(key->text, name) &&
 							!scope_has(&s->scope, key)
 					      : full_group_is_same(key, x))
@@ -55,96 +56,78 @@ struct typed rollup_grouping(struct emit *m, const struct ast *x)
 				  "Argument #%u of GROUPING function is not in GROUP BY", place);
 		bits = bits << 1 | (i >= m->scope->keys_n);
 	}
-	emit_printf(m, "(%lld)", (long long)bits);
 	t.not_null = true;
-	return t;
+	return VALUE(m, t, "(%)", (int64_t)bits);
 }
 
-static void put_order(struct select *s)
+static void add_order(struct select *s)
 {
 	const struct ast *order = ast_find(s->x, AST_ORDER);
-	unsigned place = 0;
+	struct emit *m = s->m;
+	unsigned n = 0;
 
-	for (const struct ast *by = order ? order->first : NULL; by && emit_ok(s->m);
-	     by = by->next) {
+	for (const struct ast *by = order ? order->first : NULL; by && emit_ok(m); by = by->next) {
 		s->scope.items_first = true;
 		const struct ast *x = sort_meant(s, by->first, "order clause");
 		s->scope.items_first = false;
-		struct select item = *s; /* as it was when the item was written */
-		for (item.n = 0; item.n < s->n && s->items[item.n].x != x;)
-			item.n++;
-		emit_put(s->m, ", ");
-		if (rollup_is_total(&item, x,
-				    item.n < s->n ? s->items[item.n].name : slice_str("")))
-			emit_put(s->m, "NULL");
-		else
-			emit_sorted(s->m, x);
-		emit_printf(s->m, " AS `o%u`", place++);
+		uint32_t place = 0;
+		while (place < s->n && s->items[place].x != x)
+			place++;
+		const struct term *key = rollup_is_total(s, x, place) ? term_word(m, "NULL")
+								      : resolve_sorted(m, x).term;
+		term_add(m, s->extra, TERM(m, ", % AS `o%`", key, n++));
 	}
 }
 
 void rollup_keys(struct select *s)
 {
-	const struct ast *group = ast_find(s->x, AST_GROUP);
+	struct emit *m = s->m;
 	uint32_t i = 0;
 
 	s->scope.items = s->items;
 	s->scope.items_n = s->n;
 	s->scope.list = ast_find(s->x, AST_ITEMS);
-	for (const struct ast *by = group->first; by && emit_ok(s->m); by = by->next, i++) {
-		bool there = i < s->wish->keys_n;
-		emit_printf(s->m, ", %d AS `r%u`, ", !there, i);
-		if (there)
-			emit_sorted(s->m, sort_meant(s, by->first, "group statement"));
-		else
-			emit_put(s->m, "NULL");
-		emit_printf(s->m, " AS `k%u`", i);
+	for (const struct ast *by = ast_find(s->x, AST_GROUP)->first; by && emit_ok(m);
+	     by = by->next, i++) {
+		bool total = i >= s->wish.keys_n;
+		const struct term *key =
+			total ? term_word(m, "NULL")
+			      : resolve_sorted(m, sort_meant(s, by->first, "group statement")).term;
+		term_add(m, s->extra, TERM(m, ", % AS `r%`, % AS `k%`", total, i, key, i));
 	}
-	put_order(s);
+	add_order(s);
 	s->scope.items = NULL; /* WHERE does not know them */
 	s->scope.items_n = 0;
 }
 
-void rollup_write(struct emit *m, const struct ast *x, const struct wish *w,
-		  struct plan_columns *ret_columns)
+const struct term *rollup_resolve(struct emit *m, const struct ast *x, const struct wish *w,
+				  struct plan_columns *ret_columns)
 {
-	struct wish part = {
-		.named = true, .types = w->types, .types_n = w->types_n, .rolled = true};
-	const struct ast *group = ast_find(x, AST_GROUP);
-	size_t at = m->out->len;
-	uint32_t keys_n = ast_count(group);
+	const struct ast *order = ast_find(x, AST_ORDER), *name = w->names ? w->names->first : NULL;
+	struct wish part = {.named = true, .united = w->united, .rolled = true};
+	struct term *parts = term_list(m, " UNION ALL "), *keys = term_list(m, ", ");
+	uint32_t keys_n = ast_count(ast_find(x, AST_GROUP)), place = 0;
 
 	for (uint32_t n = keys_n + 1; n-- > 0 && emit_ok(m);) {
 		struct plan_columns columns;
 		part.keys_n = n;
-		emit_put(m, n < keys_n ? " UNION ALL " : "");
-		select_write(m, x, &part, n < keys_n ? &columns : ret_columns);
+		term_add(m, parts,
+			 select_resolve(m, x, &part, n < keys_n ? &columns : ret_columns));
 	}
-	emit_put(m, ") ORDER BY ");
-	const struct ast *order = ast_find(x, AST_ORDER);
-	unsigned place = 0;
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next)
-		emit_printf(m, "`o%u`%s, ", place++, by->flags & AST_F_DESC ? " DESC" : "");
+		term_add(m, keys, TERM(m, by->flags & AST_F_DESC ? "`o%` DESC" : "`o%`", place++));
 	for (uint32_t i = 0; i < keys_n; i++)
-		emit_printf(m, "%s`r%u`, `k%u`", i ? ", " : "", i, i);
-	if (!w->unlimited)
-		sort_limit(m, ast_find(x, AST_LIMIT));
-	size_t middle = m->out->len;
-	const struct ast *name = w->names ? w->names->first : NULL;
-	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++) {
-		struct plan_column *c = &ret_columns->columns[i];
-		emit_printf(m, "%s`%u` AS ",
-			    i				? ", "
-			    : x->flags & AST_F_DISTINCT ? "SELECT DISTINCT "
-							: "SELECT ",
-			    i + 1);
+		term_add(m, keys, TERM(m, "`r%`, `k%`", i, i));
+
+	for (uint32_t i = 0; i < ret_columns->n; i++) {
+		ret_columns->columns[i].flags &= ~(uint32_t)MY_NOT_NULL;
 		if (name) {
-			c->name = name->text;
+			ret_columns->columns[i].name = name->text;
 			name = name->next;
 		}
-		emit_name(m, c->name);
-		c->flags &= ~(uint32_t)MY_NOT_NULL;
 	}
-	emit_put(m, " FROM (");
-	emit_turn(m, at, middle);
+	return TERM(m, "SELECT %% FROM (%) ORDER BY %%",
+		    x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
+		    queries_rename(m, "`%`", 1, ret_columns->columns, ret_columns->n), parts, keys,
+		    w->unlimited ? NULL : sort_limit(m, ast_find(x, AST_LIMIT)));
 }

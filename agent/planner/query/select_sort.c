@@ -47,67 +47,58 @@ static bool sorts_apart(const struct select *s, uint32_t i)
 }
 
 /* Sorts by a column of a UNION. SQLite numbers those that repeat a name. */
-static void by_united(struct select *s, uint32_t i)
+static const struct term *by_united(struct select *s, uint32_t i)
 {
-	struct typed t = {.type = s->items[i].type, .coercion = 2};
-	size_t at = s->m->out->len;
+	struct emit *m = s->m;
+	struct slice name = s->items[i].name;
 	unsigned repeated = 0;
 
 	for (uint32_t k = 0; k < i; k++)
-		repeated += scope_same_name(s->items[k].name, s->items[i].name);
-	emit_slice(s->m, s->items[i].name);
+		repeated += scope_same_name(s->items[k].name, name);
 	if (repeated)
-		emit_printf(s->m, ":%u", repeated);
-	emit_name(s->m, emit_take(s->m, at));
-	typed_as_sorted(s->m, at, &t);
+		name = term_print(m, TERM(m, "%:%", name, repeated));
+	return convert_to_sorted(m, (struct typed){.term = term_name(m, name),
+						   .type = s->items[i].type,
+						   .coercion = 2})
+		.term;
 }
 
-static void by(struct select *s, const struct ast *x, const char *clause, bool order)
+static const struct term *by_item(struct select *s, uint32_t i, bool order)
 {
+	const struct scope_item *item = &s->items[i];
+	struct typed t =
+		s->values ? s->values[i] : (struct typed){.type = item->type, .coercion = 2};
+	struct emit *m = s->m;
+
+	if (!order && item->x && select_aggregates(item->x))
+		emit_fail(m, 1056, "42000", "Can't group on '%.*s'", (int)item->name.n,
+			  (const char *)item->name.p);
+	if (order && item->x && (s->apart || sorts_apart(s, i)))
+		return resolve_sorted(m, item->x).term;
+	s->by_texts |= sorts_apart(s, i);
+	if (order && !s->values && !m->plain && sorts_apart(s, i))
+		return by_united(s, i);
+	if (!order && item->x && typed_is_long(t) && !assigned_within(item->x))
+		return resolve_sorted(m, item->x).term;
+	return collate_sorted(m, typed_with(t, term_number(m, i + 1))).term;
+}
+
+static const struct term *by(struct select *s, const struct ast *x, const char *clause, bool order)
+{
+	bool items_first = s->scope.items_first;
 	struct emit *m = s->m;
 	uint32_t i = 0;
 
-	if (position(s, x, clause, &i) || item(s, x, &i)) {
-		if (!emit_ok(m))
-			return;
-		if (!order && s->items[i].x && select_aggregates(s->items[i].x))
-			emit_fail(m, 1056, "42000", "Can't group on '%.*s'",
-				  (int)s->items[i].name.n, (const char *)s->items[i].name.p);
-		if (order && s->items[i].x && (s->apart || sorts_apart(s, i))) {
-			emit_sorted(m, s->items[i].x);
-			return;
-		}
-		s->by_texts |= sorts_apart(s, i);
-		if (order && !s->values && !m->plain && sorts_apart(s, i)) {
-			by_united(s, i);
-			return;
-		}
-		if (!order && s->items[i].x && s->values && typed_is_long(s->values[i]) &&
-		    !assigned_within(s->items[i].x)) {
-			emit_sorted(m, s->items[i].x);
-			return;
-		}
-		emit_printf(m, "%u", i + 1);
-		struct typed t = s->values
-					 ? s->values[i]
-					 : (struct typed){.type = s->items[i].type, .coercion = 2};
-		if (typed_is_text(t))
-			emit_put(m, collate_order(t));
-	} else if (order) {
-		/* Within an expression, a column goes before an alias. */
-		bool items_first = s->scope.items_first;
-		s->scope.items_first = false;
-		emit_sorted(m, x);
-		s->scope.items_first = items_first;
-	} else {
-		size_t at = m->out->len;
-		struct typed t = emit_value(m, x);
-		s->by_texts |= sorts_as_number(t.type) || typed_is_long(t);
-		if (typed_is_long(t))
-			emit_wrap(m, at, "my_order(", ")");
-		if (typed_is_text(t))
-			emit_put(m, collate_order(t));
-	}
+	if (position(s, x, clause, &i) || item(s, x, &i))
+		return emit_ok(m) ? by_item(s, i, order) : NULL;
+
+	s->scope.items_first = false; /* within an expression, a column goes before an alias */
+	struct typed t = (order ? resolve_sorted : resolve_value)(m, x);
+	s->scope.items_first = items_first;
+	if (order)
+		return t.term;
+	s->by_texts |= sorts_as_number(t.type) || typed_is_long(t);
+	return typed_is_long(t) ? TERM(m, "my_order(%)", t) : collate_sorted(m, t).term;
 }
 
 const struct ast *sort_meant(struct select *s, const struct ast *x, const char *clause)
@@ -117,18 +108,18 @@ const struct ast *sort_meant(struct select *s, const struct ast *x, const char *
 	return (position(s, x, clause, &i) || item(s, x, &i)) && emit_ok(s->m) ? s->items[i].x : x;
 }
 
-static void list(struct select *s, const struct ast *of, const char *clause, bool order)
+static const struct term *list(struct select *s, const struct ast *of, const char *clause,
+			       bool order)
 {
-	uint32_t n = order ? UINT32_MAX : s->wish && s->wish->rolled ? s->wish->keys_n : UINT32_MAX;
+	uint32_t n = !order && s->wish.rolled ? s->wish.keys_n : UINT32_MAX;
+	struct term *keys = term_list(s->m, ", ");
 
 	s->scope.clause = clause;
-	for (const struct ast *x = of->first; x && emit_ok(s->m) && n > 0; x = x->next, n--) {
-		if (x != of->first)
-			emit_put(s->m, ", ");
-		by(s, x->first, clause, order);
-		if (x->flags & AST_F_DESC && order)
-			emit_put(s->m, " DESC");
-	}
+	for (const struct ast *x = of->first; x && emit_ok(s->m) && n > 0; x = x->next, n--)
+		term_add(s->m, keys,
+			 TERM(s->m, x->flags & AST_F_DESC && order ? "% DESC" : "%",
+			      by(s, x->first, clause, order)));
+	return keys;
 }
 
 const struct ast *sort_wanted(const struct ast *select)
@@ -141,23 +132,20 @@ const struct ast *sort_wanted(const struct ast *select)
 	return order;
 }
 
-void sort_group(struct select *s, const struct ast *group)
+const struct term *sort_group(struct select *s, const struct ast *group)
 {
 	if (!group)
-		return;
-	emit_put(s->m, " GROUP BY ");
-	if (s->wish->rolled && !s->wish->keys_n)
-		emit_put(s->m, "NULL");
-	list(s, group, "group statement", false);
+		return NULL;
+	return TERM(s->m, " GROUP BY %%", s->wish.rolled && !s->wish.keys_n ? "NULL" : "",
+		    list(s, group, "group statement", false));
 }
 
-void sort_order(struct select *s, const struct ast *order)
+const struct term *sort_order(struct select *s, const struct ast *order)
 {
 	if (!order)
-		return;
-	emit_put(s->m, " ORDER BY ");
+		return NULL;
 	s->scope.order = order;
-	list(s, order, "order clause", true);
+	return TERM(s->m, " ORDER BY %", list(s, order, "order clause", true));
 }
 
 static const struct ast *required_match(const struct ast *x)
@@ -172,46 +160,54 @@ static const struct ast *required_match(const struct ast *x)
 	return NULL;
 }
 
-void sort_by_relevance(struct select *s, const struct ast *where)
+const struct term *sort_by_relevance(struct select *s, const struct ast *where)
 {
 	const struct ast *match = where ? required_match(where->first) : NULL;
 
-	if (!match)
-		return;
-	emit_put(s->m, " ORDER BY ");
-	emit_value(s->m, match);
-	emit_put(s->m, " DESC");
+	return match ? TERM(s->m, " ORDER BY % DESC", resolve_value(s->m, match)) : NULL;
 }
 
-static void limit_value(struct emit *m, const struct ast *x)
+static const struct term *limit_value(struct emit *m, const struct ast *x)
 {
 	/* 18446744073709551615 stands for all. */
-	if (x->kind == AST_INTEGER && x->text.n > 18)
-		emit_put(m, "9223372036854775807");
-	else
-		emit_value(m, x);
+	return x->kind == AST_INTEGER && x->text.n > 18 ? term_number(m, INT64_MAX)
+							: resolve_value(m, x).term;
 }
 
-void sort_limit(struct emit *m, const struct ast *limit)
+const struct term *sort_limit(struct emit *m, const struct ast *limit)
 {
 	if (!limit)
-		return;
+		return NULL;
 	if (limit->flags & AST_F_TIES)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'FETCH ... WITH TIES'");
-	emit_put(m, " LIMIT ");
-	limit_value(m, limit->first);
-	if (limit->first->next) {
-		emit_put(m, " OFFSET ");
-		limit_value(m, limit->first->next);
-	}
+
+	const struct term *count = TERM(m, " LIMIT %", limit_value(m, limit->first));
+	return limit->first->next ? TERM(m, "% OFFSET %", count, limit_value(m, limit->first->next))
+				  : count;
+}
+
+const struct term *sort_change(struct emit *m, struct scope *scope, const struct ast *x)
+{
+	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
+
+	if (!order)
+		return sort_limit(m, limit);
+
+	struct term *keys = term_list(m, ",");
+	scope->clause = "order clause";
+	for (const struct ast *key = order->first; key; key = key->next)
+		term_add(m, keys,
+			 TERM(m, key->flags & AST_F_DESC ? "% DESC" : "%",
+			      resolve_sorted(m, key->first)));
+	return TERM(m, " ORDER BY %%", keys, sort_limit(m, limit));
 }
 
 bool sort_has_ties(const struct select *s)
 {
 	const struct ast *limit = ast_find(s->x, AST_LIMIT);
 
-	return limit && limit->flags & AST_F_TIES && !s->wish->unlimited &&
+	return limit && limit->flags & AST_F_TIES && !s->wish.unlimited &&
 	       !(s->x->flags & AST_F_DISTINCT);
 }
 
@@ -227,37 +223,22 @@ void sort_ranks(struct select *s)
 	s->scope.items_n = s->n;
 	s->scope.list = ast_find(s->x, AST_ITEMS);
 	s->scope.items_first = s->apart = true;
-	emit_put(s->m, ",rank() OVER (");
-	sort_order(s, order);
-	emit_put(s->m, "),row_number() OVER (");
-	sort_order(s, order);
-	emit_put(s->m, ")");
+	const struct term *keys = sort_order(s, order);
+	term_add(s->m, s->extra, TERM(s->m, ",rank() OVER (%),row_number() OVER (%)", keys, keys));
 	s->apart = false;
 	s->scope = was;
 }
 
-void sort_ties(struct select *s, size_t at)
+const struct term *sort_ties(struct select *s, const struct term *query)
 {
 	const struct ast *n = ast_find(s->x, AST_LIMIT)->first;
 	struct emit *m = s->m;
+	const struct term *count = limit_value(m, n),
+			  *offset = n->next ? limit_value(m, n->next) : NULL;
 
-	emit_put(m, ") SELECT * FROM ` ties`) WHERE r<=");
-	limit_value(m, n);
-	if (n->next) {
-		emit_put(m, "+");
-		limit_value(m, n->next);
-		emit_put(m, " AND n>");
-		limit_value(m, n->next);
-	}
-	emit_put(m, " ORDER BY n");
-	size_t middle = m->out->len;
-	for (uint32_t i = 0; i < s->n; i++) {
-		emit_printf(m, "%s`%u` AS ", i ? "," : "SELECT ", i);
-		emit_name(m, s->items[i].name);
-	}
-	emit_put(m, " FROM (WITH ` ties`(");
-	for (uint32_t i = 0; i < s->n; i++)
-		emit_printf(m, "`%u`,", i);
-	emit_put(m, "r,n) AS (");
-	emit_turn(m, at, middle);
+	return TERM(m,
+		    "SELECT % FROM (WITH ` ties`(%,r,n) AS (%) SELECT * FROM ` ties`) WHERE r<=%% "
+		    "ORDER BY n",
+		    queries_rename(m, "`%`", 0, s->columns, s->n), term_series(m, "`%`", 0, s->n),
+		    query, count, offset ? TERM(m, "+% AND n>%", offset, offset) : NULL);
 }

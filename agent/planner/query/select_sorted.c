@@ -2,8 +2,6 @@
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 
-#include <stdio.h>
-
 static void see_sorted(struct select *s, const struct scope_table *t,
 		       const struct scope_column *columns)
 {
@@ -18,9 +16,10 @@ static void see_sorted(struct select *s, const struct scope_table *t,
 		s->scope.seen = seen;
 }
 
-void sorted_write_needed(struct select *s)
+const struct term *sorted_needed(struct select *s)
 {
 	struct emit *m = s->m;
+	struct term *needed = term_list(m, ",");
 	uint32_t n = 0;
 
 	for (struct scope_table *t = s->scope.tables; t && emit_ok(m); t = t->next) {
@@ -32,19 +31,15 @@ void sorted_write_needed(struct select *s)
 				used = scope_uses_name(s->items[k].x, columns[i].name);
 			if (!used)
 				continue;
-			char as[32];
-			emit_put(m, n ? "," : "");
-			scope_put_column(m, t, &columns[i]);
-			emit_printf(m, " AS `%u`", n);
-			snprintf(as, sizeof as, "` sorted`.`%u`", n++);
-			columns[i].as = emit_keep(m, slice_str(as));
+			term_add(m, needed, TERM(m, "% AS `%`", scope_term(m, t, &columns[i]), n));
+			columns[i].as = term_print(m, TERM(m, "` sorted`.`%`", n++));
 		}
 		if (!columns)
-			return;
+			break;
 		see_sorted(s, t, columns);
 		t->columns = columns;
 	}
-	emit_put(m, n ? "" : "1");
+	return n ? needed : term_number(m, 1);
 }
 
 bool sorted_first(const struct select *s)

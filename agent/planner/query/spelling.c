@@ -127,63 +127,49 @@ static bool is_alone_unique(const struct my_table *t, const struct my_column *c)
 		t->keys[0].parts_n == 1);
 }
 
-struct slice spelling_side(struct emit *m, const struct ast *x, struct typed with)
+const struct term *spelling_side(struct emit *m, struct typed t, struct typed column)
 {
-	size_t at = m->out->len;
-	struct typed t = compare_side(m, x, with);
-	struct slice text = {0};
-
-	bool fits = typed_is_null(t) || ((typed_is_text(t) || t.param) && collate_is_of(with, t));
-	if (emit_ok(m) && buf_ok(m->out) && fits)
-		text = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_cut(m->out, at);
-	return text;
+	t = compare_side(m, t, column);
+	return typed_is_null(t) || ((typed_is_text(t) || t.param) && collate_is_of(column, t))
+		       ? t.term
+		       : NULL;
 }
 
-/* my_spelling('table','column',order */
-static void begin_call(struct emit *m, const char *function, const struct my_table *t,
-		       const struct my_column *c)
+/* The first arguments of my_spelling and my_spellings. */
+static const struct term *arguments_of(struct emit *m, struct spelling_place p)
 {
-	emit_put(m, function);
-	emit_text(m, t->name);
-	emit_put(m, ",");
-	emit_text(m, c->name);
-	emit_printf(m, ",%d", order_of(c));
+	return TERM(m, "%,%,%", term_text(m, p.table->name), term_text(m, p.column->name),
+		    order_of(p.column));
 }
 
-bool spelling_equal(struct emit *m, const struct ast *column, const struct ast *first, bool list)
+static const struct term *lookup(struct emit *m, struct typed column, struct spelling_place place,
+				 const struct term *values, bool list)
 {
-	size_t at = m->out->len;
-	uint32_t n = 0;
-
-	for (const struct ast *x = first; x; x = list ? x->next : NULL, n++)
-		if (!is_fixed(x))
-			return false;
-	if (column->kind != AST_COLUMN)
-		return false;
-	struct typed t = operand_raw(m, column);
-	struct spelling_place place;
-	struct slice *texts =
-		spelling_place(m, t, &place) ? emit_memory(m, n * sizeof *texts) : NULL;
-	n = 0;
-	for (const struct ast *x = first; x && texts; x = list ? x->next : NULL) {
-		texts[n] = spelling_side(m, x, t);
-		if (!texts[n++].p)
-			texts = NULL;
-	}
-	if (!texts) {
-		buf_cut(m->out, at);
-		return false;
-	}
 	bool one = !list && is_alone_unique(place.table, place.column);
-	emit_put(m, one ? "=" : " IN (SELECT value FROM json_each(");
-	begin_call(m, one ? "my_spelling(" : "my_spellings(", place.table, place.column);
-	for (uint32_t i = 0; i < n; i++) {
-		emit_put(m, ",");
-		emit_slice(m, texts[i]);
+
+	return TERM(m,
+		    one ? "%=my_spelling(%,%)"
+			: "% IN (SELECT value FROM json_each(my_spellings(%,%)))",
+		    column, arguments_of(m, place), values);
+}
+
+const struct term *spelling_equal(struct emit *m, struct typed column, struct operands values,
+				  bool list)
+{
+	struct spelling_place place;
+
+	if (column.node->kind != AST_COLUMN || !spelling_place(m, column, &place))
+		return NULL;
+
+	struct term *texts = term_list(m, ",");
+	for (uint32_t i = 0; i < values.n; i++) {
+		const struct term *text =
+			is_fixed(values.of[i].node) ? spelling_side(m, values.of[i], column) : NULL;
+		if (!text)
+			return NULL;
+		term_add(m, texts, text);
 	}
-	emit_put(m, one ? ")" : ")))");
-	return true;
+	return lookup(m, column, place, texts, list);
 }
 
 bool spelling_is_condition(const struct emit *m)
@@ -193,46 +179,28 @@ bool spelling_is_condition(const struct emit *m)
 	return clause && (strcmp(clause, "where clause") == 0 || strcmp(clause, "on clause") == 0);
 }
 
-static void search(struct emit *m, const struct ast *x, struct typed t, const struct ast *other)
+static const struct term *search(struct emit *m, struct typed column, struct typed other)
+{
+	struct spelling_place place;
+	bool has_key = column.node->kind == AST_COLUMN && spelling_place(m, column, &place);
+	const struct term *text = has_key ? spelling_side(m, other, column) : NULL;
+
+	return text ? TERM(m, " AND %", lookup(m, column, place, text, false)) : NULL;
+}
+
+const struct term *spelling_search(struct emit *m, struct typed a, struct typed b)
+{
+	return spelling_is_condition(m) ? TERM(m, "%%", search(m, a, b), search(m, b, a)) : NULL;
+}
+
+const struct term *spelling_each(struct emit *m, struct typed column, struct typed value)
 {
 	struct spelling_place place;
 
-	if (x->kind != AST_COLUMN || !spelling_place(m, t, &place))
-		return;
-	struct slice text = spelling_side(m, other, t);
-	if (!text.p)
-		return;
-	bool one = is_alone_unique(place.table, place.column);
-	emit_put(m, " AND ");
-	operand_raw(m, x);
-	emit_put(m, one ? "=" : " IN (SELECT value FROM json_each(");
-	begin_call(m, one ? "my_spelling(" : "my_spellings(", place.table, place.column);
-	emit_put(m, ",");
-	emit_slice(m, text);
-	emit_put(m, one ? ")" : ")))");
-}
-
-void spelling_search(struct emit *m, const struct ast *a, struct typed left, const struct ast *b,
-		     struct typed right)
-{
-	if (!emit_ok(m) || !spelling_is_condition(m))
-		return;
-	search(m, a, left, b);
-	search(m, b, right, a);
-}
-
-bool spelling_each(struct emit *m, const struct ast *column, struct typed t, struct typed values,
-		   unsigned name)
-{
-	struct spelling_place place;
-
-	if (!spelling_is_condition(m) || column->kind != AST_COLUMN || !typed_is_text(values) ||
-	    !spelling_place(m, t, &place) || !collate_is_of(t, values))
-		return false;
-	emit_printf(m, "value FROM my_%u,json_each(", name);
-	begin_call(m, "my_spellings(", place.table, place.column);
-	emit_put(m, ",c))");
-	return true;
+	if (!spelling_is_condition(m) || column.node->kind != AST_COLUMN || !typed_is_text(value) ||
+	    !spelling_place(m, column, &place) || !collate_is_of(column, value))
+		return NULL;
+	return TERM(m, "json_each(my_spellings(%,%))", arguments_of(m, place), value);
 }
 
 /* --- unique keys --- */
@@ -250,46 +218,37 @@ bool spelling_checks(const struct my_table *t)
 }
 
 /* What the row has in the column, as SQL. */
-static void put_value(struct emit *m, const struct my_column *c, struct slice value,
-		      struct slice alias)
+static const struct term *value_of(struct emit *m, const struct my_column *c, struct slice value,
+				   struct slice alias)
 {
-	if (value.p) {
-		emit_slice(m, value);
-	} else if (alias.p) {
-		emit_name(m, alias);
-		emit_put(m, ".");
-		emit_name(m, c->name);
-	} else {
-		emit_put(m, "NULL");
-	}
+	return value.p	 ? term_sql(m, value)
+	       : alias.p ? TERM(m, "%.%", term_name(m, alias), term_name(m, c->name))
+			 : term_word(m, "NULL");
 }
 
 /* The value as another row with the same key has it. */
-static void put_spelled(struct emit *m, const struct my_table *t, const struct my_key *key,
-			const struct my_column *c, const struct slice *values, struct slice own,
-			struct slice alias)
+static struct slice spelled(struct emit *m, const struct my_table *t, const struct my_key *key,
+			    const struct my_column *c, const struct slice *values, struct slice own,
+			    struct slice alias)
 {
-	begin_call(m, "my_spelling(", t, c);
-	emit_put(m, ",");
-	emit_slice(m, own);
-	emit_put(m, alias.p ? "," : ",NULL");
-	if (alias.p) {
-		emit_name(m, alias);
-		emit_put(m, "._rowid_");
-	}
+	struct term *others = term_list(m, "");
+
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		const struct my_column *part = &t->columns[key->parts[i].column];
-		if (part == c)
-			continue;
-		emit_put(m, ",");
-		emit_text(m, part->name);
-		emit_printf(m, ",%d,", is_text(part) ? order_of(part) : -1);
-		put_value(m, part, values[part - t->columns], alias);
+		if (part != c)
+			term_add(m, others,
+				 TERM(m, ",%,%,%", term_text(m, part->name),
+				      is_text(part) ? order_of(part) : -1,
+				      value_of(m, part, values[part - t->columns], alias)));
 	}
-	emit_put(m, ")");
+	const struct term *row =
+		alias.p ? TERM(m, "%._rowid_", term_name(m, alias)) : term_word(m, "NULL");
+	return term_print(m,
+			  TERM(m, "(my_spelling(%,%,%%))",
+			       arguments_of(m, (struct spelling_place){t, c}), own, row, others));
 }
 
-/* A key of which one column changes: its texts are looked at, too. */
+/* A key of which one column changes: its strings are looked at, too. */
 static void take_parts(struct emit *m, const struct my_table *t, const struct my_key *key,
 		       struct slice *were, const struct slice *values, struct slice alias)
 {
@@ -299,13 +258,9 @@ static void take_parts(struct emit *m, const struct my_table *t, const struct my
 		changes |= values[key->parts[i].column].p != NULL;
 	for (uint32_t i = 0; i < key->parts_n && changes; i++) {
 		uint32_t column = key->parts[i].column;
-		size_t at = m->out->len;
-		if (were[column].p || !is_text(&t->columns[column]))
-			continue;
-		put_value(m, &t->columns[column], were[column], alias);
-		if (emit_ok(m) && buf_ok(m->out))
-			were[column] = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-		buf_cut(m->out, at);
+		if (!were[column].p && is_text(&t->columns[column]))
+			were[column] = term_print(
+				m, value_of(m, &t->columns[column], were[column], alias));
 	}
 }
 
@@ -321,19 +276,10 @@ void spelling_row(struct emit *m, const struct my_table *t, struct slice *values
 		take_parts(m, t, &t->keys[k], were, values, alias);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct my_column *c = &t->columns[i];
-		for (uint32_t k = 0; k < t->keys_n && were[i].p && is_text(c); k++) {
-			const struct my_key *key = &t->keys[k];
-			size_t at = m->out->len;
-			if (!my_key_is_unique(key) || !has_part(t, key, c))
-				continue;
-			emit_put(m, "(");
-			put_spelled(m, t, key, c, were, values[i].p ? values[i] : were[i], alias);
-			emit_put(m, ")");
-			if (emit_ok(m) && buf_ok(m->out))
-				values[i] =
-					emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-			buf_cut(m->out, at);
-		}
+		for (uint32_t k = 0; k < t->keys_n && were[i].p && is_text(c); k++)
+			if (my_key_is_unique(&t->keys[k]) && has_part(t, &t->keys[k], c))
+				values[i] = spelled(m, t, &t->keys[k], c, were,
+						    values[i].p ? values[i] : were[i], alias);
 	}
 }
 

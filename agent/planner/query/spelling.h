@@ -40,22 +40,20 @@ struct spelling_place {
 	const struct my_column *column;
 };
 bool spelling_place(const struct emit *m, struct typed t, struct spelling_place *ret);
-/* Writes what a column is compared with, and takes it out of the output. .p NULL: it is not
- * compared as a text, or not by the column's collation. */
-struct slice spelling_side(struct emit *m, const struct ast *x, struct typed with);
-/* Is WHERE or ON being written? SQLite looks for rows by these only. */
+/* Converts what a column is compared with. NULL: it is not compared as a string, or not by the
+ * column's collation. */
+const struct term *spelling_side(struct emit *m, struct typed t, struct typed column);
+/* Is WHERE or ON being resolved? SQLite looks for rows by these only. */
 bool spelling_is_condition(const struct emit *m);
-
-/* Writes `column = x` or, for several, `column IN (x, y)`, if it is such a column and the others do
- * not depend on a row. false: it is another case, and nothing was written. */
-bool spelling_equal(struct emit *m, const struct ast *column, const struct ast *first, bool list);
-/* Behind `a = b` in ON or WHERE: what is true, too, and can be found by a key of either. */
-void spelling_search(struct emit *m, const struct ast *a, struct typed left, const struct ast *b,
-		     struct typed right);
-/* column IN (WITH my_<name>(c) AS (…) SELECT …: writes the rest, without the parenthesis, if the
- * column's key can find the values. */
-bool spelling_each(struct emit *m, const struct ast *column, struct typed t, struct typed values,
-		   unsigned name);
+/* `column = x` or, for a list, `column IN (x, y)`. NULL unless it is such a column and the values
+ * do not depend on a row. */
+const struct term *spelling_equal(struct emit *m, struct typed column, struct operands values,
+				  bool list);
+/* What follows `a = b` in ON or WHERE: it is true, too, and can be found by a key of either. */
+const struct term *spelling_search(struct emit *m, struct typed a, struct typed b);
+/* For `column IN (SELECT …)`: a table of the spellings of `value`. NULL: the key cannot find them.
+ */
+const struct term *spelling_each(struct emit *m, struct typed column, struct typed value);
 
 /* Changes the values that a row is to have into the table's spelling, where a unique key asks for
  * it. `values`: by column, SQL in parentheses; .p NULL: it gets none. `alias`: of the row that is

@@ -3,11 +3,7 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/query/select.h"
 
-#include <stdio.h>
-#include <string.h>
-
-#define AGAIN_MAX 1000 /* UNIONs whose parts are converted to one type; they may nest */
-#define PARTS_MAX 400  /* side by side; SQLite takes 500 */
+#define PARTS_MAX 400 /* side by side; SQLite takes 500 */
 
 static bool has_clauses(const struct ast *x)
 {
@@ -18,16 +14,11 @@ static bool has_clauses(const struct ast *x)
 }
 
 /* SQLite takes no parentheses around the parts of a UNION. */
-static void write_part(struct emit *m, const struct ast *x, const struct wish *w,
-		       struct plan_columns *ret_columns)
+static const struct term *part_of(struct emit *m, const struct ast *x, const struct wish *w,
+				  struct plan_columns *ret_columns)
 {
-	bool apart = has_clauses(x);
-
-	if (apart)
-		emit_put(m, "SELECT * FROM (");
-	queries_write(m, x, w, ret_columns);
-	if (apart)
-		emit_put(m, ")");
+	return TERM(m, has_clauses(x) ? "SELECT * FROM (%)" : "%",
+		    queries_resolve_as(m, x, w, ret_columns));
 }
 
 /* A column's collation goes before a literal's. */
@@ -111,44 +102,20 @@ static const char *operator_of(const struct ast *branch)
 					     : " UNION ";
 }
 
-/* `0`,`1` */
-static void put_places(struct emit *m, uint32_t n)
-{
-	for (uint32_t i = 0; i < n; i++)
-		emit_printf(m, "%s`%u`", i ? "," : "", i);
-}
-
-static void number_rows(struct emit *m, uint32_t n, const char *from)
-{
-	emit_put(m, ") SELECT *,row_number() OVER (PARTITION BY ");
-	put_places(m, n);
-	emit_printf(m, ") FROM %s", from);
-}
-
 /* EXCEPT ALL and INTERSECT ALL, which SQLite lacks: rows that are the same are numbered, so that
- * each has its own partner. What has been written since `at` is the left side. */
-static void write_all(struct emit *m, const struct ast *branch, size_t at,
-		      const struct plan_columns *all, struct plan_columns *ret_part)
+ * each has its own partner. */
+static const struct term *with_all(struct emit *m, const struct term *left,
+				   const struct ast *branch, const struct term *right,
+				   const struct plan_columns *all)
 {
-	struct wish w = {.named = false};
+	static const char numbered[] =
+		"WITH `%`(%) AS (%) SELECT *,row_number() OVER (PARTITION BY %) FROM `%`";
+	const struct term *places = term_series(m, "`%`", 0, all->n);
 
-	number_rows(m, all->n, "` left`");
-	emit_put(m, operator_of(branch));
-	emit_put(m, "SELECT * FROM (WITH ` right`(");
-	put_places(m, all->n);
-	emit_put(m, ") AS (");
-	write_part(m, branch->first, &w, ret_part);
-	number_rows(m, all->n, "` right`");
-	emit_put(m, "))");
-	size_t middle = m->out->len;
-	for (uint32_t i = 0; i < all->n; i++) {
-		emit_printf(m, "%s`%u` AS ", i ? "," : "SELECT ", i);
-		emit_name(m, all->columns[i].name);
-	}
-	emit_put(m, " FROM (WITH ` left`(");
-	put_places(m, all->n);
-	emit_put(m, ") AS (");
-	emit_turn(m, at, middle);
+	return TERM(m, "SELECT % FROM (%%SELECT * FROM (%))",
+		    queries_rename(m, "`%`", 0, all->columns, all->n),
+		    TERM(m, numbered, " left", places, left, places, " left"), operator_of(branch),
+		    TERM(m, numbered, " right", places, right, places, " right"));
 }
 
 static bool compares(const struct ast *compound)
@@ -174,18 +141,29 @@ static const struct ast *last_distinct(const struct emit *m, const struct ast *c
 	return last;
 }
 
-/* Behind PARTS_MAX parts of a UNION ALL, further ones are packed into queries of so many each. `n`
- * have been written. Returns what stands before the next one. */
-static const char *pack_between(unsigned n)
+/* Parts side by side. After PARTS_MAX of a UNION ALL, further ones are packed into subqueries. */
+struct parts {
+	struct term *all, *last; /* the list that takes the next part */
+	unsigned n;
+};
+
+static struct parts parts_from(struct emit *m, const struct term *first)
 {
-	return n % PARTS_MAX	? " UNION ALL "
-	       : n == PARTS_MAX ? " UNION ALL SELECT * FROM ("
-				: ") UNION ALL SELECT * FROM (";
+	struct term *all = term_list(m, "");
+
+	term_add(m, all, first);
+	return (struct parts){all, all, 1};
 }
 
-static void pack_end(struct emit *m, unsigned n)
+static void pack(struct emit *m, struct parts *p, const struct term *part)
 {
-	emit_put(m, n > PARTS_MAX ? ")" : "");
+	if (p->n++ % PARTS_MAX) {
+		term_add(m, p->last, TERM(m, " UNION ALL %", part));
+		return;
+	}
+	p->last = term_list(m, "");
+	term_add(m, p->last, part);
+	term_add(m, p->all, TERM(m, " UNION ALL SELECT * FROM (%)", p->last));
 }
 
 /* For cte_max_recursion_depth, each row of a recursive query begins with a hidden column that has
@@ -207,90 +185,68 @@ static struct depth depth_of(struct emit *m, const struct scope_cte *cte)
 	return (struct depth){cte, m->names++, (unsigned)max.i};
 }
 
-static void write_counted_part(struct emit *m, const struct depth *d, const struct ast *x,
-			       const struct wish *w, struct plan_columns *ret_columns)
+static const struct term *counted_part(struct emit *m, const struct depth *d, const struct ast *x,
+				       struct wish w, struct plan_columns *ret_columns)
 {
-	size_t at = m->out->len;
-	char text[96];
-
-	write_part(m, x, w, ret_columns);
 	if (!d->cte)
-		return;
-	if (!queries_uses(x, d->cte->name)) {
-		snprintf(text, sizeof text, "SELECT '0' COLLATE my_equal AS ` depth %u`,* FROM (",
-			 d->name);
-		emit_wrap(m, at, text, ")");
-	} else if (x->kind == AST_SELECT && !has_clauses(x)) {
-		snprintf(text, sizeof text, "(` depth %u`+1)||'' COLLATE my_equal,", d->name);
-		emit_insert(m,
-			    at + strlen(x->flags & AST_F_DISTINCT ? "SELECT DISTINCT " : "SELECT "),
-			    text);
-	} else {
+		return part_of(m, x, &w, ret_columns);
+	if (!queries_uses(x, d->cte->name))
+		return TERM(m, "SELECT '0' COLLATE my_equal AS ` depth %`,* FROM (%)", d->name,
+			    part_of(m, x, &w, ret_columns));
+	if (x->kind != AST_SELECT || has_clauses(x))
 		emit_uncovered(m);
-	}
+	w.lead = TERM(m, "(` depth %`+1)||'' COLLATE my_equal,", d->name);
+	return part_of(m, x, &w, ret_columns);
 }
 
 /* A further recursive part. As in MySQL, the last iteration counts although it finds nothing. */
-static void write_depth_check(struct emit *m, const struct depth *d, const struct ast *last)
+static const struct term *depth_check(struct emit *m, const struct depth *d, const struct ast *last)
 {
-	emit_put(m, operator_of(last));
-	emit_put(m, "SELECT * FROM ");
-	emit_name(m, d->cte->as);
-	emit_printf(m,
-		    " WHERE CASE WHEN ` depth %u`+0>=%u THEN my_fail('#3636/HY000 Recursive query "
-		    "aborted after %u iterations. Try increasing @@cte_max_recursion_depth to a "
-		    "larger value.') END",
-		    d->name, d->max, d->max + 1);
+	return TERM(m,
+		    "%SELECT * FROM % WHERE CASE WHEN ` depth %`+0>=% THEN my_fail('#3636/HY000 "
+		    "Recursive query aborted after % iterations. Try increasing "
+		    "@@cte_max_recursion_depth to a larger value.') END",
+		    operator_of(last), term_name(m, d->cte->as), d->name, d->max, d->max + 1);
 }
 
-/* Writes all parts. true: they have to be written again, with the types in *all. */
-static bool write_parts(struct emit *m, const struct ast *x, const struct wish *w,
-			struct plan_columns *all)
+/* *ret_converts: the parts' items have to be converted to the types in *all. */
+static const struct term *resolve_parts(struct emit *m, const struct ast *x, struct wish w,
+					struct plan_columns *all, bool *ret_converts)
 {
 	struct scope_cte *cte = m->ctes && m->ctes->query == x ? (struct scope_cte *)m->ctes : NULL;
-	const struct ast *first = ast_find_query(x);
-	const struct ast *last = cte ? NULL : last_distinct(m, x);
-	struct wish left = *w;
+	const struct ast *first = ast_find_query(x), *last = cte ? NULL : last_distinct(m, x);
 	struct depth depth = depth_of(m, cte);
-	bool converts = false, packs = !cte && (last || !compares(x));
-	size_t at = m->out->len;
-	unsigned parts = 1; /* of the UNION ALL that is being written */
+	bool packs = !cte && (last || !compares(x));
 
-	emit_put(m, last ? "SELECT DISTINCT * FROM (" : "");
-
-	left.compared |= compares(x);
-	write_counted_part(m, &depth, first, &left, all);
+	w.compared |= compares(x);
+	struct parts parts = parts_from(m, counted_part(m, &depth, first, w, all));
 	if (cte && !cte->ready) {
 		cte->columns = *all;
 		cte->ready = true;
 	}
-	for (const struct ast *b = first->next; b && emit_ok(m); b = b->next) {
-		struct wish same = {
-			.types = w->types, .types_n = w->types_n, .compared = left.compared};
-		struct plan_columns part = {0};
-		if (b->kind != AST_BRANCH)
-			continue;
+
+	for (const struct ast *b = first->next; b && b->kind == AST_BRANCH && emit_ok(m);
+	     b = b->next) {
+		struct wish same = {.united = w.united, .compared = w.compared};
+		struct plan_columns columns;
 		if (cte && cte->recursive && queries_uses(b, cte->name)) {
 			same.first = all->columns;
 			same.first_n = all->n;
 		}
-		if (b->flags & AST_F_ALL && b->word != W_UNION) {
-			write_all(m, b, at, all, &part);
-		} else {
-			emit_put(m, packs ? pack_between(parts++) : operator_of(b));
-			write_counted_part(m, &depth, b->first, &same, &part);
-			if (b == last) {
-				pack_end(m, parts);
-				emit_put(m, ")");
-				parts = 1;
-			}
-		}
-		converts |= unite(m, all, &part, left.compared);
+		const struct term *part = counted_part(m, &depth, b->first, same, &columns);
+		if (b->flags & AST_F_ALL && b->word != W_UNION)
+			parts = parts_from(m, with_all(m, parts.all, b, part, all));
+		else if (packs)
+			pack(m, &parts, part);
+		else
+			term_add(m, parts.all, TERM(m, "%%", operator_of(b), part));
+		if (b == last)
+			parts = parts_from(m, TERM(m, "SELECT DISTINCT * FROM (%)", parts.all));
+		*ret_converts |= unite(m, all, &columns, w.compared) && !cte;
 		if (depth.cte && (!b->next || b->next->kind != AST_BRANCH))
-			write_depth_check(m, &depth, b);
+			term_add(m, parts.all, depth_check(m, &depth, b));
 	}
-	pack_end(m, parts);
-	return converts && !w->types && !cte;
+	return parts.all;
 }
 
 static void forget_tables(struct plan_columns *all)
@@ -304,71 +260,58 @@ static void forget_tables(struct plan_columns *all)
 	}
 }
 
-static void write_union(struct emit *m, const struct ast *x, const struct wish *w,
-			struct plan_columns *all)
+static const struct term *united(struct emit *m, const struct ast *x, struct wish w,
+				 struct plan_columns *all)
 {
-	size_t at = m->out->len;
+	struct select *selects = NULL;
+	bool converts = false;
 
-	bool converts = write_parts(m, x, w, all);
-
-	if (converts && emit_ok(m) && m->again++ >= AGAIN_MAX)
-		m->rc = err_set(m->e, ERR_LIMIT,
-				"the statement has too many UNIONs that need type conversion");
-	else if (converts && emit_ok(m)) {
-		struct my_type *types = emit_memory(m, all->n * sizeof *types);
-		struct wish again = *w;
-		if (!types)
-			return;
-		for (uint32_t i = 0; i < all->n; i++)
-			types[i] = all->columns[i].type;
-		again.types = types;
-		again.types_n = all->n;
-		buf_cut(m->out, at);
-		write_parts(m, x, &again, all);
-		for (uint32_t i = 0; i < all->n && emit_ok(m); i++)
-			all->columns[i].type = types[i];
-	}
+	w.united = w.united ? w.united : &selects;
+	const struct select *others = *w.united; /* of a UNION around this one */
+	const struct term *query = resolve_parts(m, x, w, all, &converts);
+	for (struct select *s = *w.united; converts && s != others && emit_ok(m); s = s->next)
+		select_convert(s, all->columns);
 	forget_tables(all);
+	return query;
 }
 
-/* ORDER BY behind a UNION sorts by its columns, also by expressions of them, which SQLite does only
+/* ORDER BY after a UNION sorts by its columns, also by expressions of them, which SQLite does only
  * from outside. */
-void union_sort(struct emit *m, const struct ast *x, const struct wish *w, size_t at,
-		const struct plan_columns *all)
+const struct term *union_sort(struct emit *m, const struct ast *x, const struct wish *w,
+			      const struct term *query, const struct plan_columns *all)
 {
 	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
-	struct scope_table *table = scope_of_columns(m, all, slice_str("u"));
-	struct select s = {.m = m, .x = x, .n = all->n, .scope = {.tables = table}};
 	const struct scope *outer = m->scope;
 
-	if ((!order && !limit) || !table)
-		return;
-	emit_wrap(m, at, "SELECT * FROM (", ") AS `u`");
-	s.items = emit_memory(m, all->n * sizeof *s.items);
+	if (!order && !limit)
+		return query;
+
+	struct select s = {.m = m,
+			   .x = x,
+			   .n = all->n,
+			   .scope = {.tables = scope_of_columns(m, all, slice_str("u"))},
+			   .items = emit_memory(m, all->n * sizeof *s.items)};
 	for (uint32_t i = 0; i < all->n && s.items; i++)
 		s.items[i] = (struct scope_item){.name = all->columns[i].name,
 						 .type = all->columns[i].type};
 	m->scope = &s.scope;
-	sort_order(&s, order);
+	const struct term *keys = sort_order(&s, order);
 	m->scope = outer;
-	if (!w->unlimited)
-		sort_limit(m, limit);
+	return TERM(m, "SELECT * FROM (%) AS `u`%%", query, keys,
+		    w->unlimited ? NULL : sort_limit(m, limit));
 }
 
-void union_write(struct emit *m, const struct ast *x, const struct wish *w,
-		 struct plan_columns *ret_columns)
+const struct term *union_resolve(struct emit *m, const struct ast *x, const struct wish *w,
+				 struct plan_columns *ret_columns)
 {
-	size_t at = m->out->len;
 	struct wish named = *w;
 
-	if (ast_find(x, AST_ORDER))
-		named.named = true;
-	if (ast_find(x, AST_BRANCH))
-		write_union(m, x, &named, ret_columns);
-	else
-		queries_write(m, ast_find_query(x), &named, ret_columns);
-	if (m->ctes && m->ctes->query == x && m->ctes->recursive)
-		sort_limit(m, ast_find(x, AST_LIMIT)); /* it ends the recursion */
-	else
-		union_sort(m, x, w, at, ret_columns);
+	named.named |= ast_find(x, AST_ORDER) != NULL;
+	const struct term *query =
+		ast_find(x, AST_BRANCH)
+			? united(m, x, named, ret_columns)
+			: queries_resolve_as(m, ast_find_query(x), &named, ret_columns);
+	if (m->ctes && m->ctes->query == x && m->ctes->recursive) /* LIMIT ends the recursion */
+		return TERM(m, "%%", query, sort_limit(m, ast_find(x, AST_LIMIT)));
+	return union_sort(m, x, w, query, ret_columns);
 }

@@ -4,14 +4,14 @@
 
 #include "agent/planner/query/queries.h"
 
-void union_write(struct emit *m, const struct ast *x, const struct wish *w,
-		 struct plan_columns *ret_columns);
+const struct term *union_resolve(struct emit *m, const struct ast *x, const struct wish *w,
+				 struct plan_columns *ret_columns);
 /* Is it a number that has to be converted to be a DOUBLE, as the UNION's column is? */
 bool union_widens(struct my_type part, struct my_type all);
 /* Can one value of this type have several forms in SQLite? */
 bool union_has_forms(struct my_type t);
-/* ORDER BY and LIMIT of `x`, behind what has been written from `at` on. */
-void union_sort(struct emit *m, const struct ast *x, const struct wish *w, size_t at,
-		const struct plan_columns *all);
+/* Applies the ORDER BY and LIMIT of `x` to a query. */
+const struct term *union_sort(struct emit *m, const struct ast *x, const struct wish *w,
+			      const struct term *query, const struct plan_columns *all);
 
 #endif

@@ -1,7 +1,7 @@
 #include "agent/planner/rules/hidden.h"
 
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/rules/program.h"
 #include "common/mysql/collation.h"
 
@@ -25,12 +25,10 @@ static struct my_type type_of(struct emit *m, const struct my_table *t, struct s
 	const struct ast *x = define_parse_expression(m, text, &inner.sql);
 	struct scope scope = {
 		.tables = scope_of_table(m, &(struct catalog_table){.table = *t}, t->name)};
-	size_t at = m->out->len;
 
 	inner.scope = &scope;
 	inner.collation = t->collation;
-	struct my_type type = x ? typed_result(emit_value(&inner, x)).type : my_type(MY_UNKNOWN);
-	buf_cut(m->out, at);
+	struct my_type type = x ? typed_result(resolve_value(&inner, x)).type : my_type(MY_UNKNOWN);
 	m->rc = m->rc ? m->rc : inner.rc;
 	bool string = my_type_text(type) || my_type_binary(type);
 	if (type.base <= MY_NULL || type.base == MY_JSON || (string && type.length > VARCHAR_MAX))

@@ -6,7 +6,7 @@
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/compare.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/schema/type_read.h"
@@ -201,24 +201,6 @@ static void put_declare(struct program *p, const struct ast *x)
 	}
 }
 
-/* Names the columns of a query ` 0`, ` 1` and so on. */
-static void name_columns(struct emit *m, size_t at, struct plan_columns *columns)
-{
-	size_t middle = m->out->len;
-
-	for (uint32_t i = 0; i < columns->n; i++) {
-		emit_put(m, i ? "," : "(WITH ` into`(");
-		size_t name = m->out->len;
-		emit_printf(m, " %u", i);
-		columns->columns[i].name = emit_take(m, name);
-		emit_name(m, columns->columns[i].name);
-	}
-
-	emit_put(m, ") AS MATERIALIZED (");
-	emit_turn(m, at, middle);
-	emit_put(m, ")");
-}
-
 /* SELECT … INTO leaves its variables unchanged if it finds no row. */
 static void put_select(struct program *p, const struct ast *x)
 {
@@ -233,13 +215,16 @@ static void put_select(struct program *p, const struct ast *x)
 		return;
 	}
 
-	emit_query(m, x, &columns);
+	const struct term *query = queries_resolve(m, x, &columns);
 	if (columns.n != ast_count(into))
 		emit_fail(m, 1222, "21000",
 			  "The used SELECT statements have a different number of columns");
 	if (!emit_ok(m))
 		return;
-	name_columns(m, at, &columns);
+	for (uint32_t k = 0; k < columns.n; k++)
+		columns.columns[k].name = term_print(m, TERM(m, " %", k));
+	emit_term(m, TERM(m, "(WITH ` into`(%) AS MATERIALIZED (%)",
+			  term_series(m, "` %`", 0, columns.n), query));
 	const struct scope scope = {.tables = scope_of_columns(m, &columns, slice_str(" into"))};
 	m->scope = &scope;
 	emit_put(m, " SELECT my_check(0,count(CASE");
@@ -259,38 +244,31 @@ static void put_select(struct program *p, const struct ast *x)
 
 /* --- other statements --- */
 
-static void put_item(struct emit *m, const struct ast *signal, const char *name,
-		     const char *otherwise)
+static const struct term *item_of(struct emit *m, const struct ast *signal, const char *name,
+				  const char *otherwise)
 {
 	const struct ast *a = signal->first;
 
 	while (a && !my_name_eq(a->first->text, slice_str(name)))
 		a = a->next;
-	emit_put(m, a ? "ifnull(" : "(");
-	if (a)
-		emit_shown(m, a->first->next);
-	emit_printf(m, "%s%s)", a ? "," : "", otherwise);
+	return a ? TERM(m, "ifnull(%,%)", resolve_shown(m, a->first->next), otherwise)
+		 : TERM(m, "(%)", otherwise);
 }
 
-void program_put_signal(struct emit *m, const struct ast *x)
+const struct term *program_signal(struct emit *m, const struct ast *x)
 {
-
 	if (x->text.n != 5 || !(x->flags & AST_F_QUOTED))
 		refuse(m, "SIGNAL without an SQLSTATE");
-	emit_put(m, "my_fail('#'||");
-	put_item(m, x, "MYSQL_ERRNO", "1644");
-	emit_put(m, "||'/'||");
-	emit_text(m, x->text);
-	emit_put(m, "||' '||");
-	put_item(m, x, "MESSAGE_TEXT", "'Unhandled user-defined exception condition'");
-	emit_put(m, ")");
+	return TERM(m, "my_fail('#'||%||'/'||%||' '||%)", item_of(m, x, "MYSQL_ERRNO", "1644"),
+		    term_text(m, x->text),
+		    item_of(m, x, "MESSAGE_TEXT", "'Unhandled user-defined exception condition'"));
 }
 
 static void put_signal(struct program *p, const struct ast *x)
 {
 	size_t at = p->m->out->len;
 
-	program_put_signal(p->m, x);
+	emit_term(p->m, program_signal(p->m, x));
 	program_step(p, at);
 }
 
@@ -377,7 +355,9 @@ static void put_branches(struct program *p, const struct ast *x)
 		struct guard taken = new_guard(p);
 		size_t at = m->out->len;
 		if (operand)
-			compare_pair(m, S_EQ, operand->first, b->first);
+			emit_term(m, compare_pair(m, S_EQ, resolve_raw(m, operand->first),
+						  resolve_raw(m, b->first))
+					     .term);
 		else
 			emit_truth(m, b->first);
 		set(p, taken.number, at);

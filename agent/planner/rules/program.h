@@ -34,8 +34,8 @@ void program_step(struct program *p, size_t at);
 /* Assigns the stored value from `at` on to a column of NEW. */
 void program_set(struct program *p, uint32_t column, size_t at);
 void program_compile(struct program *p, const struct trigger *trigger);
-/* Writes SIGNAL as an expression that fails. */
-void program_put_signal(struct emit *m, const struct ast *x);
+/* SIGNAL as an expression that fails. */
+const struct term *program_signal(struct emit *m, const struct ast *x);
 /* Has it no query, write or stored function? */
 bool program_is_pure(const struct catalog *c, const struct ast *body);
 

@@ -3,7 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/clock.h"
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/expr/variable.h"
 #include "common/mysql/session_notes.h"
 

@@ -76,14 +76,10 @@ static void conform(struct program *p)
 {
 	const struct my_table *t = p->row.table;
 
-	for (uint32_t i = 0; i < t->columns_n && p->m->stored; i++) {
-		size_t at = p->m->out->len;
-		if (p->row.values[i].p || t->columns[i].type.legacy)
-			continue;
-		emit_slice(p->m, p->row.columns[i].as);
-		stored_conform(p->m, at, t, &t->columns[i]);
-		p->row.columns[i].as = emit_take(p->m, at);
-	}
+	for (uint32_t i = 0; i < t->columns_n && p->m->stored; i++)
+		if (!p->row.values[i].p && !t->columns[i].type.legacy)
+			p->row.columns[i].as =
+				stored_conform(p->m, p->row.columns[i].as, t, &t->columns[i]);
 }
 
 /* Assigns the columns that have values, and then the generated ones. */

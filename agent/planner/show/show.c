@@ -1,6 +1,6 @@
 #include "agent/planner/show/show.h"
 
-#include "agent/planner/expr/expression.h"
+#include "agent/planner/expr/resolve.h"
 #include "agent/planner/show/schema.h"
 
 #include <string.h>

@@ -1,0 +1,170 @@
+#include "agent/planner/expr/constant.h"
+
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "common/mysql/moment.h"
+#include "common/mysql/number.h"
+#include "common/mysql/text.h"
+
+#include <string.h>
+
+#define EXACT_DIGITS 15 /* of a number that SQLite keeps */
+
+static struct slice without_zeros(struct slice digits)
+{
+	while (digits.n > 1 && *digits.p == '0' && digits.p[1] >= '0' && digits.p[1] <= '9')
+		digits = slice_of(digits.p + 1, digits.n - 1);
+	return digits;
+}
+
+static bool beyond(struct slice digits, const char *most)
+{
+	size_t n = strlen(most);
+
+	return digits.n > n || (digits.n == n && memcmp(digits.p, most, n) > 0);
+}
+
+static struct typed number(struct emit *m, const struct ast *x)
+{
+	struct slice s = without_zeros(x->text);
+	const uint8_t *point = x->kind == AST_DECIMAL ? memchr(s.p, '.', s.n) : NULL;
+	struct typed t = typed_constant(x->kind == AST_INTEGER	 ? MY_BIGINT
+					: x->kind == AST_DECIMAL ? MY_DECIMAL
+								 : MY_DOUBLE,
+					s.n - (point != NULL));
+	bool negative;
+
+	if (point)
+		t.type.scale = (uint8_t)(s.p + s.n - point - 1 < 38 ? s.p + s.n - point - 1 : 38);
+	else if (x->kind == AST_INTEGER && !beyond(s, "2147483647"))
+		t.type.base = MY_INT;
+	else if (x->kind == AST_INTEGER && beyond(s, "18446744073709551615"))
+		t.type.base = MY_DECIMAL;
+	else if (x->kind == AST_FLOAT && !number_is_finite(s))
+		emit_fail(m, 1367, "22007", "Illegal double '%.*s' value found during parsing",
+			  (int)(s.n < 64 ? s.n : 64), (const char *)s.p);
+	t.digits = t.type.base == MY_DECIMAL && t.type.length > EXACT_DIGITS;
+	t.small = x->kind == AST_FLOAT && number_of_text(s) < TYPED_SMALL;
+	t.type.is_unsigned = t.type.base == MY_BIGINT && beyond(s, "9223372036854775807");
+	return typed_with(t, t.type.is_unsigned
+				     ? term_unsigned(m, number_from_base(s, 10, &negative))
+				     : term_sql(m, s));
+}
+
+struct typed constant_negative(struct emit *m, const struct ast *x)
+{
+	struct slice s = without_zeros(x->text);
+	struct typed t = number(m, x);
+
+	if (t.type.is_unsigned) { /* only the smallest integer is still one */
+		t.digits = beyond(s, "9223372036854775808");
+		t.type.base = t.digits ? MY_DECIMAL : MY_BIGINT;
+		t.type.is_unsigned = false;
+	}
+	t.type.length += my_type_whole(t.type);
+	return VALUE(m, t, "-%", s);
+}
+
+static struct typed text(struct emit *m, const struct ast *x)
+{
+	struct typed t = typed_constant(MY_VARCHAR, (size_t)text_length(x->text, false));
+	struct typed own = collate_literal(m, x);
+
+	collate_copy(&t, own);
+	t.coercion = own.coercion;
+	return typed_with(t, term_text(m, x->text));
+}
+
+/* 0x41, x'41': an odd number of digits gets a leading zero. */
+static struct typed hexadecimal(struct emit *m, const struct ast *x)
+{
+	struct typed t = typed_constant(MY_VARBINARY, (x->text.n + 1) / 2);
+
+	t.hex = !(x->flags & AST_F_QUOTED);
+	return VALUE(m, t, x->text.n % 2 ? "x'0%'" : "x'%'", x->text);
+}
+
+static struct typed bits(struct emit *m, const struct ast *x)
+{
+	size_t n = (x->text.n + 7) / 8;
+	struct typed t = typed_constant(MY_VARBINARY, n);
+	uint8_t *bytes = emit_memory(m, n);
+
+	for (size_t i = 0; bytes && i < x->text.n; i++)
+		bytes[n - 1 - i / 8] |= (uint8_t)((x->text.p[x->text.n - 1 - i] == '1') << i % 8);
+	t.hex = true;
+	return typed_with(t, term_blob(m, slice_of(bytes, n)));
+}
+
+/* _latin1'text', _binary'bytes' */
+static struct typed introduced(struct emit *m, const struct ast *x)
+{
+	const struct ast *value = x->first;
+	bool binary = slice_eq(x->text, slice_str("binary"));
+
+	if (binary && value->kind == AST_TEXT)
+		return typed_with(typed_constant(MY_VARBINARY, value->text.n),
+				  term_blob(m, value->text));
+
+	struct typed t = constant_resolve(m, value);
+	if (value->kind == AST_TEXT) {
+		t.type.collation = COLLATION_UTF8MB4_BIN; /* its bytes are UTF-8's in any case */
+	} else if (!binary) {
+		t = collate_convert(m, t, x->text);
+		t.coercion = 4;
+		t.not_null = true;
+	}
+	return t;
+}
+
+static struct typed moment(struct emit *m, const struct ast *x)
+{
+	enum my_base base = x->word == W_DATE ? MY_DATE : x->word == W_TIME ? MY_TIME : MY_DATETIME;
+	const uint8_t *point = memchr(x->text.p, '.', x->text.n);
+	struct typed t = typed_constant(base, 0);
+	struct typed string = typed_with(typed_of(MY_VARCHAR), term_text(m, x->text));
+	struct moment read;
+	bool good = base == MY_TIME
+			    ? moment_read_time(x->text, &read)
+			    : moment_read(x->text, &read) && read.time == (base == MY_DATETIME);
+
+	if (!good)
+		emit_fail(m, 1525, "HY000", "Incorrect %s value: '%.*s'",
+			  base == MY_DATE   ? "DATE"
+			  : base == MY_TIME ? "TIME"
+					    : "DATETIME",
+			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
+	t.type.scale =
+		point ? (uint8_t)(x->text.p + moment_without_offset(x->text).n - point - 1) : 0;
+	t.type.scale = t.type.scale < 6 ? t.type.scale : 6;
+	return typed_with(t,
+			  clock_as(m, clock_moves(m, x) ? clock_read(m, string) : string, t.type));
+}
+
+struct typed constant_resolve(struct emit *m, const struct ast *x)
+{
+	struct typed t;
+
+	switch (x->kind) {
+	case AST_TEXT:
+		return text(m, x);
+	case AST_HEX:
+		return hexadecimal(m, x);
+	case AST_BITS:
+		return bits(m, x);
+	case AST_INTRODUCED:
+		return introduced(m, x);
+	case AST_MOMENT:
+		return moment(m, x);
+	case AST_NULL:
+	case AST_TRUE:
+	case AST_FALSE:
+		t = x->kind == AST_NULL ? typed_of(MY_NULL) : typed_truth(true);
+		t.literal = t.plain = true;
+		return typed_with(t, term_word(m, x->kind == AST_NULL	? "NULL"
+						  : x->kind == AST_TRUE ? "1"
+									: "0"));
+	default:
+		return number(m, x);
+	}
+}

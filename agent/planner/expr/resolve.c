@@ -1,0 +1,361 @@
+#include "agent/planner/expr/resolve.h"
+
+#include "agent/planner/ddl/plain.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/alike.h"
+#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/cast.h"
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/constant.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/operator.h"
+#include "agent/planner/expr/parameter.h"
+#include "agent/planner/expr/subquery.h"
+#include "agent/planner/expr/variable.h"
+#include "agent/planner/query/select.h"
+#include "agent/planner/rules/hidden.h"
+#include "agent/planner/rules/program.h"
+
+#include <string.h>
+
+#define REPEATED_HEIGHT_MAX 4
+
+/* --- names --- */
+
+/* The item is written again in a subquery, where a table of the same name would take its columns.
+ */
+static void refuse_capture(struct emit *m, const struct scope_item *item, const struct ast *x)
+{
+	const struct scope_table *own = NULL;
+
+	if (!item->scope || ast_is_query(x))
+		return;
+	if (x->kind == AST_COLUMN)
+		scope_column(m, item->scope, x, &own);
+	for (const struct scope *s = m->scope; own && s && s->tables != item->scope->tables;
+	     s = s->outer)
+		for (const struct scope_table *t = s->tables; t; t = t->next)
+			if (scope_same_name(t->name, own->name))
+				emit_fail(m, 1235, "42000",
+					  "This version of drover doesn't yet support 'an outer "
+					  "alias in a subquery on the same table': give '%.*s' an "
+					  "alias there",
+					  (int)t->name.n, (const char *)t->name.p);
+	for (x = x->first; x; x = x->next)
+		refuse_capture(m, item, x);
+}
+
+/* What an alias stands for. Its own names are not aliases again, but for those that a subquery in
+ * the select list knows. */
+static struct typed item_of(struct emit *m, const struct scope_item *item)
+{
+	const struct scope *outer = m->scope;
+	bool listing = item->scope && item->scope->listing;
+	struct scope plain = item->scope ? *item->scope : *outer;
+	bool beside = m->beside, inner = item->scope && item->scope->tables != outer->tables &&
+					 select_aggregates(item->x);
+
+	if (inner && outer->clause && strcmp(outer->clause, "where clause") == 0)
+		emit_fail(m, 1247, "42S22",
+			  "Reference '%.*s' not supported (reference to group function)",
+			  (int)item->name.n, (const char *)item->name.p);
+	refuse_capture(m, item, item->x);
+	plain.items_n = listing ? (uint32_t)(item - plain.items) : 0;
+	m->scope = &plain;
+	m->beside |= inner;
+	struct typed t = resolve(m, item->x);
+	m->beside = beside;
+	m->scope = outer;
+	return inner ? VALUE(m, t, "(SELECT %)", t) : t;
+}
+
+struct typed resolve_column(struct emit *m, const struct scope_table *table,
+			    const struct scope_column *c)
+{
+	bool is_view = c->table && c->table->is_view;
+	struct typed t = {.term = scope_term(m, table, c),
+			  .type = m->plain ? my_type(MY_UNKNOWN)
+					   : c->type, /* nothing is converted */
+			  .plain = !c->as.p,
+			  .not_null = c->flags & MY_NOT_NULL,
+			  .quotient = c->inner && c->inner->quotient,
+			  .coercion = c->inner && c->inner->coercible ? 4 : 2,
+			  .column = c,
+			  .table = table};
+
+	/* A view or a subquery has converted it already. */
+	t.utc = t.type.base == MY_TIMESTAMP && !c->inner && !is_view && clock_has_zone(m);
+	return c->column && !is_view && !(c->flags & MY_FREE) ? convert_to_key(m, t) : t;
+}
+
+static struct typed column(struct emit *m, const struct ast *x)
+{
+	const struct scope_table *table = NULL;
+	const struct scope_item *item = NULL;
+	const struct scope_column *c = scope_find(m, x, &table, &item);
+
+	return item		 ? item_of(m, item)
+	       : c && emit_ok(m) ? resolve_column(m, table, c)
+				 : typed_of(MY_UNKNOWN);
+}
+
+/* DEFAULT(a) */
+static struct typed default_of(struct emit *m, const struct ast *x)
+{
+	const struct scope_table *table = NULL;
+	const struct scope_item *item = NULL;
+	struct typed t = typed_of(MY_UNKNOWN);
+	const struct scope_column *c = x->first ? scope_find(m, x->first, &table, &item) : NULL;
+	size_t at = m->out->len;
+
+	if (!c || !c->column) {
+		emit_uncovered(m);
+		return t;
+	}
+	if (!emit_default(m, c->table, c->column))
+		emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
+			  (int)c->name.n, (const char *)c->name.p);
+	t.type = c->type;
+	return typed_with(t, term_take(m, at));
+}
+
+/* --- others --- */
+
+/* CASE [x] WHEN a THEN b … [ELSE c] END */
+static struct typed choice(struct emit *m, const struct ast *x)
+{
+	const struct ast *operand = ast_find(x, AST_OPERAND);
+	struct typed subject = operand ? resolve_raw(m, operand->first) : typed_of(MY_NULL);
+	/* If it can be repeated, each WHEN has conversions of its own. */
+	bool once = operand && !resolve_repeats(operand->first);
+	struct alike results = {0};
+
+	if (once)
+		subject = compare_with_any(m, convert_decode(m, subject));
+	for (const struct ast *part = operand ? operand->next : x->first; part; part = part->next) {
+		if (part->kind == AST_ELSE) {
+			alike_else(m, &results, resolve_argument(m, part->first));
+			break;
+		}
+		struct typed test =
+			operand ? resolve_raw(m, part->first) : resolve_truth(m, part->first);
+		if (operand)
+			test = once ? compare_side(m, test, subject)
+				    : compare_pair(m, S_EQ, subject, test);
+		alike_when(m, &results, test, resolve_argument(m, part->first->next));
+	}
+
+	struct typed t = alike_end(m, &results);
+	t.not_null &= ast_find(x, AST_ELSE) != NULL;
+	return once ? VALUE(m, t, "CASE %% END", subject, t) : VALUE(m, t, "CASE% END", t);
+}
+
+/* JSON_VALUE(x, path [RETURNING type] [NULL ON EMPTY] [NULL ON ERROR]) */
+static struct typed json_value(struct emit *m, const struct ast *x)
+{
+	const struct ast *type = ast_find(x, AST_TYPE), *rest = x->first->next->next;
+	struct typed t = typed_of(MY_VARCHAR);
+
+	for (const struct ast *on = type ? type->next : rest; on; on = on->next)
+		if (on->word != W_NULL)
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'JSON_VALUE with %s "
+				  "ON %s'",
+				  word_text(on->word),
+				  on->kind == AST_ON_EMPTY ? "EMPTY" : "ERROR");
+	t.type.length = PLAN_LENGTH_MAX;
+	t.term = TERM(m, type && type->word == W_JSON ? "my_json_extract(%)" : "my_json_value(%)",
+		      operands_list(m, resolve_each(m, x->first, rest, resolve)));
+	return type ? cast_to(m, t, type) : t;
+}
+
+static struct typed call(struct emit *m, const struct ast *x)
+{
+	bool outer = outer_is_aggregate(m, x);
+	struct typed t = call_resolve(m, x);
+
+	return outer ? VALUE(m, t, "(SELECT %)", t) : t;
+}
+
+/* What is written in one way only. */
+static bool is_plain(const struct emit *m, const struct ast *x)
+{
+	const struct ast *row = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
+
+	if (m->row && row &&
+	    (my_name_eq(row->text, slice_str("NEW")) || my_name_eq(row->text, slice_str("OLD"))))
+		return false;
+	return x->kind == AST_INSERTED || x->kind == AST_DEFAULT ||
+	       (x->kind < AST_ASSIGN && x->kind != AST_MOMENT && x->kind != AST_BITS);
+}
+
+/* What has a meaning in SQLite only: j ->> 'a', the path '$[#]', format('%d', a). */
+static bool is_of_sqlite(const struct ast *x)
+{
+	bool arrow = x->kind == AST_OP && (x->word == S_ARROW || x->word == S_ARROW_TEXT);
+
+	if (x->kind == AST_CALL && call_is(x, "FORMAT"))
+		return x->first && x->first->kind == AST_TEXT && x->first->text.n &&
+		       memchr(x->first->text.p, '%', x->first->text.n);
+	if (!arrow && (x->kind != AST_CALL || !x->first ||
+		       !call_is(x, "JSON_EXTRACT JSON_INSERT JSON_SET JSON_REPLACE JSON_REMOVE")))
+		return false;
+	for (const struct ast *path = x->first->next; path; path = path->next) {
+		if (path->kind != AST_TEXT || !path->text.n)
+			continue;
+		if (*path->text.p == '$' ? memmem(path->text.p, path->text.n, "[#", 2) != NULL
+					 : arrow)
+			return true;
+	}
+	return false;
+}
+
+static struct typed by_kind(struct emit *m, const struct ast *x)
+{
+	struct typed t = typed_of(MY_UNKNOWN);
+	size_t at = m->out->len;
+
+	if (is_of_sqlite(x))
+		emit_uncovered(m);
+	if (!emit_ok(m))
+		return t;
+	if (m->plain && !is_plain(m, x)) {
+		if (!define_plain(m, NULL, x))
+			emit_uncovered(m);
+		return typed_with(t, term_take(m, at));
+	}
+	if (x->kind >= AST_INTEGER && x->kind <= AST_MOMENT)
+		return constant_resolve(m, x);
+
+	switch (x->kind) {
+	case AST_PARAM:
+		return parameter_resolve(m, x);
+	case AST_COLUMN:
+		return column(m, x);
+	case AST_INSERTED:
+		return upsert_inserted(m, x);
+	case AST_ASSIGN:
+		return assigned_resolve(m, x);
+	case AST_VARIABLE:
+	case AST_SYSTEM:
+		return variable_resolve(m, x);
+	case AST_OP:
+		return operator_resolve(m, x);
+	case AST_CASE:
+		return choice(m, x);
+	case AST_ROW:
+		return VALUE(m, t, "(%)",
+			     operands_list(m, resolve_each(m, x->first, NULL, resolve_value)));
+	case AST_EXISTS:
+		return VALUE(m, typed_truth(true), "EXISTS(%)", queries_resolve(m, x->first, NULL));
+	case AST_SUBQUERY:
+		return subquery_resolve(m, x);
+	case AST_DEFAULT:
+		return default_of(m, x);
+	case AST_MATCH:
+		return match_resolve(m, x);
+	case AST_OVER:
+		return window_resolve(m, x);
+	case AST_JSON_VALUE:
+		return json_value(m, x);
+	case AST_COLLATE:
+		return collate_resolve(m, x);
+	case AST_CALL:
+		return call(m, x);
+	case AST_SIGNAL: /* in a stored function */
+		return typed_with(typed_of(MY_NULL), program_signal(m, x));
+	case AST_CAST:
+		return cast_to(m, resolve(m, x->first), x->first->next);
+	default:
+		emit_uncovered(m);
+		return t;
+	}
+}
+
+struct typed resolve_raw(struct emit *m, const struct ast *x)
+{
+	struct typed t = by_kind(m, hidden_for(m, x));
+
+	t.node = x;
+	return t;
+}
+
+struct typed resolve(struct emit *m, const struct ast *x)
+{
+	return convert_decode(m, resolve_raw(m, x));
+}
+
+struct typed resolve_value(struct emit *m, const struct ast *x)
+{
+	return convert_settle(m, resolve(m, x));
+}
+
+struct typed resolve_argument(struct emit *m, const struct ast *x)
+{
+	return convert_to_argument(m, resolve(m, x));
+}
+
+struct typed resolve_number(struct emit *m, const struct ast *x)
+{
+	struct typed t = resolve(m, x);
+
+	if (typed_is_choice(t)) /* like any string, it calculates as a double */
+		t = typed_with(typed_of(MY_DOUBLE), convert_to_number(m, t).term);
+	return convert_to_number(m, t);
+}
+
+struct typed resolve_shown(struct emit *m, const struct ast *x)
+{
+	return convert_to_text(m, resolve(m, x));
+}
+
+struct typed resolve_json(struct emit *m, const struct ast *x)
+{
+	return convert_to_json(m, resolve(m, x));
+}
+
+struct typed resolve_truth(struct emit *m, const struct ast *x)
+{
+	return convert_to_truth(m, resolve(m, x));
+}
+
+struct typed resolve_sorted(struct emit *m, const struct ast *x)
+{
+	bool strict = m->strict;
+
+	m->strict = false; /* the order changes no values */
+	struct typed t = resolve_raw(m, x);
+	m->strict = strict;
+	return convert_to_sorted(m, t);
+}
+
+struct operands resolve_each(struct emit *m, const struct ast *first, const struct ast *end,
+			     resolver *how)
+{
+	uint32_t n = 0;
+
+	for (const struct ast *x = first; x != end; x = x->next)
+		n++;
+	struct operands all = operands_new(m, n);
+	for (uint32_t i = 0; i < all.n; i++, first = first->next)
+		all.of[i] = how(m, first);
+	return all;
+}
+
+bool resolve_repeats(const struct ast *x)
+{
+	return x->height <= REPEATED_HEIGHT_MAX && !function_is_random(x) && !assigned_within(x);
+}
+
+void emit_value(struct emit *m, const struct ast *x)
+{
+	emit_term(m, resolve_value(m, x).term);
+}
+
+void emit_truth(struct emit *m, const struct ast *x)
+{
+	emit_term(m, resolve_truth(m, x).term);
+}

@@ -1,0 +1,331 @@
+/* The items of a SELECT, and their conversion for what surrounds it. */
+#include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/query/select.h"
+#include "agent/planner/query/union.h"
+#include "common/mysql/number.h"
+
+#include <string.h>
+
+struct slice select_name(const struct emit *m, const struct ast *x)
+{
+	/* The session's answer to a call: plan.c. */
+	if ((x->kind == AST_INTEGER || x->kind == AST_NULL) && x->flags & AST_F_QUOTED)
+		return slice_of(m->sql.p + x->at, x->n);
+	switch (x->kind) {
+	case AST_NULL:
+		return slice_str("NULL");
+	case AST_TRUE:
+		return slice_str("TRUE");
+	case AST_FALSE:
+		return slice_str("FALSE");
+	case AST_ALIAS:
+	case AST_COLUMN:
+	case AST_INTEGER:
+	case AST_DECIMAL:
+	case AST_FLOAT:
+		return x->text;
+	case AST_OP: /* +1 is called 1 */
+		if (x->word == S_PLUS && !x->first->next && x->first->kind <= AST_FLOAT)
+			return x->first->text;
+		return slice_of(m->sql.p + x->at, x->n);
+	case AST_INTRODUCED:
+		if (x->first->kind == AST_TEXT)
+			return x->first->text;
+		return slice_of(m->sql.p + x->at, x->n);
+	case AST_TEXT: {
+		struct slice name = x->text;
+		while (name.n && *name.p <= ' ')
+			name = slice_of(name.p + 1, name.n - 1);
+		return name;
+	}
+	default:
+		return slice_of(m->sql.p + x->at, x->n);
+	}
+}
+
+/* What the client is told of a value. */
+static struct plan_column describe(struct slice name, const struct typed *t)
+{
+	const struct scope_column *c = t->column;
+	const struct scope_table *table = t->table;
+	struct plan_column d = {.name = name,
+				.type = t->type,
+				.flags = t->not_null ? MY_NOT_NULL : 0,
+				.coercible = typed_is_text(*t) && t->coercion > 2};
+
+	if (t->coercion == 0 && typed_is_text(*t) && d.type.collation == COLLATION_BINARY)
+		d.type.base = MY_VARBINARY; /* BINARY x */
+	if (!c || !table)
+		return d;
+	d.original = c->column ? c->column->name : c->name;
+	d.table = table->name;
+	d.original_table = c->table ? c->table->name : table->name;
+	d.database = c->inner ? c->inner->database : table->database;
+	d.flags = c->flags;
+	return d;
+}
+
+static void *grown(struct select *s, const void *old, size_t size_bytes)
+{
+	void *all = emit_memory(s->m, s->room * size_bytes);
+
+	return all && s->n ? memcpy(all, old, s->n * size_bytes) : all;
+}
+
+/* Their number is not known before, since a star stands for many. */
+static bool append(struct select *s, const struct ast *x, struct slice name, struct typed t)
+{
+	if (s->n == s->room) {
+		s->room = s->room ? s->room * 2 : 4;
+		s->items = grown(s, s->items, sizeof *s->items);
+		s->resolved = grown(s, s->resolved, sizeof *s->resolved);
+		s->values = grown(s, s->values, sizeof *s->values);
+		s->columns = grown(s, s->columns, sizeof *s->columns);
+	}
+	if (!s->items || !s->resolved || !s->values || !s->columns) {
+		s->n = s->room = 0;
+		return false;
+	}
+	s->items[s->n] = (struct scope_item){.name = name, .x = x, .scope = &s->scope};
+	s->resolved[s->n] = s->values[s->n] = t;
+	s->n++;
+	return true;
+}
+
+void select_add_key(struct select *s, const struct ast *x, const struct term *key)
+{
+	append(s, x, slice_str(" key"), typed_of(MY_UNKNOWN));
+	term_add(s->m, s->extra, TERM(s->m, ", %", key));
+}
+
+/* --- conversions --- */
+
+/* Converts an item to the type of the UNION's column. */
+static struct typed united(struct emit *m, struct typed t, struct my_type all)
+{
+	if (t.quotient && all.base == MY_DECIMAL)
+		t.type.scale = all.scale;
+	if (t.type.base > MY_NULL && !typed_is_text(t) &&
+	    (my_type_text(all) || (my_type_number(t.type) && my_type_binary(all)))) {
+		t = convert_to_text(m, t);
+		return my_type_number(t.type) ? VALUE(m, t, "my_concat(%)", t) : t;
+	}
+	if (union_widens(t.type, all)) {
+		t.quotient = false; /* a double has all its digits */
+		t.term = TERM(m, typed_is_single(t) ? "my_single(%)" : "my_double(%)",
+			      convert_settle(m, t));
+		t.plain = t.digits = false;
+		return all.scale < MY_SCALE_NONE ? VALUE(m, t, "my_round(%,%)", t, all.scale) : t;
+	}
+	if (my_type_moment(t.type) && my_type_moment(all) && all.base != MY_DATE &&
+	    (t.type.base == MY_DATE || t.type.scale != all.scale ||
+	     (t.type.base == MY_TIME && all.base != MY_TIME)))
+		t.term = clock_as(m, all.base == MY_TIME ? t : clock_date(m, t), all);
+	return t;
+}
+
+/* The later rows of a recursive query get the types of the first. Strings may still grow. */
+static struct typed narrowed(struct emit *m, struct typed t, struct my_type to)
+{
+	struct typed r = {.type = to, .coercion = t.coercion};
+	bool finer =
+		t.type.base >= MY_DECIMAL && t.type.base <= MY_DOUBLE && t.type.scale > to.scale;
+
+	if (m->plain || m->older)
+		return t;
+	if (finer && my_type_whole(to))
+		return VALUE(m, r, "my_signed(%)", t);
+	if (finer && to.base == MY_DECIMAL)
+		return VALUE(m, r, "my_as_decimal(%,%,%)", t, DIGITS_MAX, to.scale);
+	return to.base == MY_DATE && t.type.base == MY_DATETIME ? VALUE(m, r, "my_date(%)", t) : t;
+}
+
+/* Equal numbers can be an integer, a real, bytes or strings of different scales. Where SQLite looks
+ * for equal rows they need one form. */
+static struct typed in_one_form(const struct select *s, struct typed t, const struct my_type *all)
+{
+	struct emit *m = s->m;
+	bool compared = all && s->wish.compared;
+	struct my_type type = compared ? *all : t.type;
+
+	if (s->wish.compared && t.type.base == MY_FLOAT && t.plain)
+		t.term = TERM(m, "my_single(%)", t);
+	else if (!m->plain && union_has_forms(type) &&
+		 (compared || (s->x->flags & AST_F_DISTINCT && typed_is_long(t))))
+		t.term = TERM(m, "my_exact(my_fixed(%,%))", t, type.scale);
+	else if (t.plain && t.column && all && union_has_forms(*all))
+		t.term = TERM(m, "+%",
+			      t); /* or its affinity would convert the other parts' decimals */
+	else
+		return t;
+	t.plain = false;
+	return t;
+}
+
+/* Strings that differ may be equal by their collation. */
+static const char *collation_of_item(const struct select *s, struct typed t,
+				     const struct my_type *all)
+{
+	struct typed compared = t;
+
+	if (!(s->x->flags & AST_F_DISTINCT || s->wish.compared) || !typed_is_text(t))
+		return "";
+	compared.plain &= !s->wish.compared; /* other parts may have trailing spaces */
+	if (s->wish.compared && all)
+		collate_copy(&compared, (struct typed){.type = *all});
+	if (compared.type.collation != t.type.collation)
+		compared.coercion = 0; /* whatever its column is declared with */
+	return collate_order(compared);
+}
+
+/* HAVING COUNT(*) > 0 makes one group of all rows, and so does ORDER BY COUNT(*), which SQLite
+ * wants to be told by an item. */
+static bool only_having_groups(const struct ast *x)
+{
+	return !ast_find(x, AST_GROUP) && select_is_grouped(x) &&
+	       !select_aggregates(ast_find(x, AST_ITEMS));
+}
+
+/* Adds an item to the list and returns its value. `all`: the type of a UNION's column, or NULL. */
+static struct typed add_to_list(struct select *s, uint32_t i, const struct my_type *all)
+{
+	struct emit *m = s->m;
+	struct typed t = all ? united(m, s->resolved[i], *all) : s->resolved[i];
+	struct slice name = s->items[i].name;
+
+	if (!(s->wish.merged && t.quotient))
+		t = convert_settle(m, t);
+	if (i < s->wish.first_n)
+		t = narrowed(m, t, s->wish.first[i].type);
+	t = in_one_form(s, t, all);
+	if (s->wish.rolled && rollup_is_total(s, s->items[i].x, i))
+		t.term = term_word(m, "NULL");
+	if (s->wish.only)
+		t.term = TERM(m, "my_only(%)", t);
+	if (i == 0 && only_having_groups(s->x))
+		t.term = TERM(m, "iif(count(*)<0,NULL,%)", t);
+
+	/* SQLite names a column after itself; everything else needs an alias. */
+	bool has_name = t.term == s->resolved[i].term && t.column && t.plain &&
+			scope_same_name(name, t.column->name);
+	const struct term *alias = s->wish.rolled ? TERM(m, " AS `%`", i + 1)
+				   : s->wish.named && !has_name
+					   ? TERM(m, " AS %", term_name(m, name))
+					   : NULL;
+	term_add(m, s->list, TERM(m, "%%%", t, collation_of_item(s, t, all), alias));
+	return t;
+}
+
+void select_convert(struct select *s, const struct plan_column *united)
+{
+	term_clear(s->list);
+	for (uint32_t i = 0; i < s->n; i++)
+		add_to_list(s, i, &united[i].type);
+}
+
+/* --- resolving --- */
+
+static void add_item(struct select *s, const struct ast *x, struct slice name, struct typed t)
+{
+	const struct ast *given = s->wish.names ? s->wish.names->first : NULL;
+	uint32_t i = s->n;
+
+	for (uint32_t k = 0; k < i && given; k++)
+		given = given->next;
+	if (!append(s, x, given ? given->text : name, t))
+		return;
+	t = s->values[i] = add_to_list(s, i, NULL);
+	s->items[i].type = t.type;
+	s->columns[i] = describe(s->items[i].name, &t);
+	s->columns[i].quotient = t.quotient;
+}
+
+/* GROUP BY its name or place? Then it is no aggregate, and has its columns as the rows do. */
+static bool is_key(const struct select *s, struct slice name)
+{
+	const struct ast *group = ast_find(s->x, AST_GROUP);
+
+	for (const struct ast *by = group ? group->first : NULL; by; by = by->next) {
+		const struct ast *key = by->first;
+		if (key->kind == AST_INTEGER  ? (uint32_t)number_read_int(key->text) == s->n + 1
+		    : key->kind == AST_COLUMN ? !key->first && scope_same_name(key->text, name) &&
+							!scope_has(&s->scope, key)
+					      : false)
+			return true;
+	}
+	return false;
+}
+
+static void add_expression(struct select *s, const struct ast *x, struct slice name)
+{
+	const struct ast *grouped = s->scope.grouped;
+
+	if (is_key(s, name))
+		s->scope.grouped = NULL;
+	struct typed t = resolve(s->m, x);
+	s->scope.grouped = grouped;
+	add_item(s, x, name, t);
+}
+
+static void add_column(struct select *s, const struct ast *star, const struct scope_table *table,
+		       const struct scope_column *column)
+{
+	struct ast *x = scope_column_node(s->m, table, column, star);
+
+	if (column->flags & MY_INVISIBLE || !x)
+		return;
+	if (s->scope.grouped)
+		add_expression(s, x, column->name);
+	else
+		add_item(s, x, column->name,
+			 convert_decode(s->m, resolve_column(s->m, table, column)));
+}
+
+static void add_star(struct select *s, const struct ast *x)
+{
+	const struct ast *of = ast_find(x, AST_QUALIFIER);
+	bool found = false;
+
+	for (uint32_t i = 0; i < s->scope.seen_n && !of; i++)
+		add_column(s, x, s->scope.seen[i].table, s->scope.seen[i].column);
+	if (s->scope.seen && !of)
+		return;
+	for (const struct scope_table *t = s->scope.tables; t; t = t->next) {
+		if (of && !scope_same_table(t->name, of->text))
+			continue;
+		if (of && of->first && s->m->d->attached_n &&
+		    !scope_same_name(t->database, of->first->text))
+			continue;
+		found = true;
+		for (uint32_t i = 0; i < t->columns_n; i++)
+			add_column(s, x, t, &t->columns[i]);
+	}
+	if (!found && of)
+		emit_fail(s->m, 1051, "42S02", "Unknown table '%.*s'", (int)of->text.n,
+			  (const char *)of->text.p);
+	else if (!found)
+		emit_fail(s->m, 1096, "HY000", "No tables used");
+}
+
+void select_items(struct select *s)
+{
+	s->n = 0;
+	term_clear(s->list);
+	s->scope.listing = true;
+	for (const struct ast *x = ast_find(s->x, AST_ITEMS)->first; x && emit_ok(s->m);
+	     x = x->next) {
+		s->scope.items = s->items;
+		s->scope.items_n = x->kind == AST_STAR ? 0 : s->n;
+		if (x->kind == AST_STAR)
+			add_star(s, x);
+		else
+			add_expression(s, x->kind == AST_ALIAS ? x->first : x,
+				       select_name(s->m, x));
+	}
+	s->scope.items_n = 0;
+	s->scope.listing = false;
+	if (s->wish.names && ast_count(s->wish.names) != s->n)
+		emit_fail(s->m, s->m->views ? 1353 : 4002, "HY000",
+			  "SELECT list and column names list have different column counts");
+}
