@@ -59,6 +59,11 @@ bool plan_has_mode(const struct variables *v, const char *mode)
 	return names_mode(v->modes, mode);
 }
 
+bool plan_is_strict(struct slice modes)
+{
+	return names_mode(modes, "STRICT_") || names_mode(modes, "TRADITIONAL");
+}
+
 unsigned plan_modes(struct slice modes)
 {
 	bool ansi = names_mode(modes, "ANSI");

@@ -251,6 +251,8 @@ unsigned plan_source(const struct plan *d, struct slice database);
 /* Does the session's sql_mode include `mode`? */
 bool plan_has_mode(const struct variables *v, const char *mode);
 
+bool plan_is_strict(struct slice modes);
+
 /* What an sql_mode means for the parser: enum parse_mode. */
 unsigned plan_modes(struct slice modes);
 

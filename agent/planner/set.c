@@ -79,7 +79,11 @@ static void assign(struct emit *m, const struct ast *x)
 	name_of(m, to->kind == AST_VARIABLE ? "@" : global ? "@@global." : "@@", to->text);
 	bool is_value = to->next->kind != AST_DEFAULT && to->next->kind != AST_NAME;
 	if (to->kind == AST_VARIABLE && is_value) {
-		struct typed t = resolve_value(m, to->next);
+		struct typed t = resolve(m, to->next);
+		if (t.quotient && t.type.base == MY_DECIMAL &&
+		    t.type.scale < 27) /* groups of nine digits */
+			t.type.scale = (uint8_t)((t.type.scale + 8) / 9 * 9);
+		t = convert_settle(m, t);
 		keep_type(m, t.type);
 		emit_term(m, t.term);
 	} else {

@@ -183,6 +183,15 @@ struct json_node *json_path_first(const struct json_path *p, unsigned steps, str
 	return first;
 }
 
+static bool is_identifier(struct slice key)
+{
+	for (size_t i = 0; i < key.n; i++)
+		if (!isalpha(key.p[i]) && !(i && isdigit(key.p[i])) && key.p[i] != '_' &&
+		    key.p[i] != '$' && key.p[i] < 0x80)
+			return false;
+	return key.n > 0;
+}
+
 void json_path_put(const struct json_node *node, struct buf *b)
 {
 	const struct json_node *parent = node->parent;
@@ -194,8 +203,10 @@ void json_path_put(const struct json_node *node, struct buf *b)
 	}
 	json_path_put(parent, b);
 	if (parent->kind == JSON_NODE_OBJECT) {
-		buf_append(b, ".", 1);
+		bool quoted = !is_identifier(node->key);
+		buf_append(b, ".\"", 1 + quoted);
 		buf_append(b, node->key.p, node->key.n);
+		buf_append(b, "\"", quoted);
 		return;
 	}
 	for (const struct json_node *m = parent->first; m != node; m = m->next)

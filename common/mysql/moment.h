@@ -34,6 +34,8 @@ bool moment_of_number(int64_t number, struct moment *ret);
  * MOMENT_HOURS_MAX are cut to 838:59:59. */
 bool moment_read_time(struct slice text, struct moment *ret);
 bool moment_time_of_number(int64_t number, struct moment *ret);
+/* The microseconds in a number's fraction, as far as a double has digits for them. */
+int moment_micro_of_number(double number);
 /* Whichever it is: a text with a colon before any date is a time. */
 bool moment_read_any(struct slice text, struct moment *ret);
 

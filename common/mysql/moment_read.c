@@ -2,6 +2,7 @@
 #include "common/mysql/moment.h"
 
 #include <ctype.h>
+#include <math.h>
 #include <string.h>
 
 struct reader {
@@ -311,6 +312,13 @@ bool moment_time_of_number(int64_t number, struct moment *ret)
 	m.minute = (int)(size / 100 % 100);
 	m.second = (int)(size % 100);
 	return finish_time(&m, size / 10000, ret);
+}
+
+int moment_micro_of_number(double number)
+{
+	double size = fabs(number), unit = size < 1e10 ? 1 : size < 1e12 ? 100 : 10000;
+
+	return (int)(round((size - trunc(size)) * 1e6 / unit) * unit) % 1000000;
 }
 
 bool moment_read_any(struct slice text, struct moment *ret)

@@ -25,6 +25,17 @@ static bool is_clean(struct slice text)
 	return numbers <= 7 && (text.n == 0 || text.p[text.n - 1] != 'T');
 }
 
+/* A decimal that comes as a string may have more digits than its double `v`. */
+static int micro_of(struct value in, double v)
+{
+	const uint8_t *point =
+		in.type == VALUE_TEXT && fabs(v) >= 1 ? memchr(in.s.p, '.', in.s.n) : NULL;
+	struct slice fraction = point ? slice_of(point, (size_t)(in.s.p + in.s.n - point)) : in.s;
+	bool plain = point && !memchr(point, 'e', fraction.n) && !memchr(point, 'E', fraction.n);
+
+	return moment_micro_of_number(plain ? number_of_text(fraction) : v);
+}
+
 /* A legacy column rejects an offset, as nodes of release 0.2.0 do in ALTER TABLE. */
 static bool read_date(struct value in, bool number, bool legacy, const char *kind,
 		      struct moment *ret, struct stored_fault *f)
@@ -45,7 +56,7 @@ static bool read_date(struct value in, bool number, bool legacy, const char *kin
 	if (!moment_of_number(whole, ret))
 		return false;
 	if (in.type != VALUE_INT && ret->time)
-		ret->micro = (int)((v - trunc(v)) * 1e6 + 0.5) % 1000000;
+		ret->micro = micro_of(in, v);
 	return true;
 }
 
@@ -80,13 +91,13 @@ static bool read_time(struct value in, bool number, struct moment *ret, struct s
 	double v = in.type == VALUE_INT	   ? (double)in.i
 		   : in.type == VALUE_REAL ? in.r
 					   : number_of_text(in.s);
-	if (!(fabs(v) < 1e15) || !moment_time_of_number((int64_t)v, ret))
+	if (!moment_time_of_number((int64_t)fmax(-1e15, fmin(v, 1e15)), ret))
 		return false;
 	if (ret->micro) { /* it was cut to the longest */
 		stored_wrong(f, 1292, "time");
 		f->beyond = true;
 	} else if (in.type != VALUE_INT) {
-		ret->micro = (int)((fabs(v) - trunc(fabs(v))) * 1e6 + 0.5) % 1000000;
+		ret->micro = micro_of(in, v);
 		ret->negative = v < 0;
 	}
 	return true;

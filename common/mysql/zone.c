@@ -235,7 +235,7 @@ struct zone *zone_find(struct slice name)
 	if (*text == '+' || *text == '-') {
 		const char *p = text;
 		int32_t offset = take_clock(&p);
-		bool sound = !*p && strchr(text, ':') && offset > -13 * 3600 && offset <= 13 * 3600;
+		bool sound = !*p && strchr(text, ':') && offset > -14 * 3600 && offset <= 14 * 3600;
 		return sound ? fixed(offset) : NULL;
 	}
 	if (!zone_needs_file(name))

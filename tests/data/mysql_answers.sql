@@ -508,7 +508,7 @@ SELECT length(space(3)), charset(5), charset(x'41'), collation(5), collation(x'4
 SELECT json_array(), json_object(), json_array(1=1), json_array(true,false,null);
 SELECT json_array(1.50,1e0,'a"b','é','a/b','\n'), json_array('[1]'), json_array(json_array(1));
 SELECT json_array(date('2024-01-01')), json_object('a',json_object('b',1)), json_object(1,2);
-SELECT json_object(null,1), json_array(x'41'), json_array('\t\b\f\r\\');
+SELECT json_array(x'41'), json_array('\t\b\f\r\\');
 SELECT json_extract('{"a": [1, 2,3]}','$.a'), json_extract('{"a":1}','$');
 SELECT json_extract('{"a":1}','a'), json_extract('{"a":1}','$.b'), json_extract('x','$.a');
 SELECT json_extract(null,'$'), json_extract('{"a":1}',null);

@@ -19,4 +19,10 @@ like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ('pie' WIT
 	'ERROR 1235.*QUERY EXPANSION' 'query expansion is rejected'
 like "$(m recorded -e 'CREATE TABLE grams (body TEXT, FULLTEXT (body) WITH PARSER ngram)')" \
 	'ERROR 1235.*WITH PARSER' 'and so is a full-text parser'
+like "$(m recorded -e 'SELECT y, SUM(COUNT(*)) OVER () FROM sale GROUP BY y WITH ROLLUP')" \
+	'ERROR 1235.*with ROLLUP' 'a window over a rollup is rejected'
+like "$(m recorded -e 'SELECT RANK() OVER (ORDER BY y) > ALL (SELECT 1) FROM sale')" \
+	'ERROR 1235.*before ANY or ALL' 'and so is one before ALL'
+like "$(m recorded -e 'SELECT BIT_OR(b) FROM one')" 'ERROR 1235.*binary strings' \
+	'a bit aggregate of binary strings is rejected'
 finish

@@ -121,13 +121,13 @@ static void take_catalog(struct mysql_session *s, const struct sql_answer *a)
 		begin_again(s);
 }
 
-/* The last row's second value. */
-static int64_t last_id_of(const struct sql_result *r)
+/* The second value of the first or the last row. */
+static int64_t returned_id(const struct sql_result *r, bool first)
 {
 	struct rd values = r->values;
 	int64_t id = 0;
 
-	for (uint64_t i = 0; i < r->rows_n; i++) {
+	for (uint64_t i = 0; i < r->rows_n && !(first && i); i++) {
 		value_get(&values);
 		id = value_get(&values).i;
 	}
@@ -183,7 +183,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 				answer_assigned(s, &r);
 		} else if (r.kind == SQL_ROWS && s->run.d.returns_ids) {
 			changes += r.rows_n;
-			last_rowid = last_id_of(&r);
+			last_rowid = returned_id(&r, s->run.d.ids == IDS_NUMBERED);
 		} else if (r.kind == SQL_ROWS && rows.kind == SQL_ROWS && s->run.d.finds_rows) {
 			found = value_get(&r.values).i;
 		} else if (r.kind == SQL_ROWS) {

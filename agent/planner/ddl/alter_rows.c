@@ -142,6 +142,9 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 		emit_name(m, was->name);
 	} else if (shows) {
 		struct typed shown = resolve_shown(m, places ? &sum : &column);
+		if (my_type_binary(now->type) != my_type_binary(shown.type) &&
+		    shown.type.base >= MY_CHAR)
+			shown = convert_for_column(m, shown, &now->type);
 		emit_term(m, stored_convert(m, shown, &a->now, now, 0));
 	} else {
 		emit_stored(m, places ? &sum : &column, &a->now, &to, 0);

@@ -311,7 +311,8 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 		rules_put_uncorrected(m, a->t);
 		between = " AND ";
 	}
-	if (!a->t->legacy && trigger->time == W_BEFORE && program_is_pure(a->c, trigger->body)) {
+	if (!a->t->legacy && trigger->time == W_BEFORE &&
+	    program_is_pure(a->c, trigger->body, trigger->event == W_INSERT)) {
 		emit_put(m, between);
 		rules_put_unplanned(m, a->t, trigger->event);
 	}

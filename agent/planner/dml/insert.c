@@ -197,7 +197,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 	if (in.rules && emit_ok(m))
 		rules_insert(m, &in, m->out->len - length);
 	if (ast_find(x, AST_UPSERT))
-		upsert_put(m, x, in.table, in.source);
+		upsert_put(m, &in);
 	else if (m->stored && t->ours && x->word != W_REPLACE && skip_reason(&in) == 1062)
 		put_own_policy(m, &in, source);
 	returning_put(m, x, table);

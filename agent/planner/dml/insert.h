@@ -95,9 +95,7 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 /* --- insert_upsert.c --- */
 /* An INSERTED node: VALUES(a) behind ON DUPLICATE KEY UPDATE. */
 struct typed upsert_inserted(struct emit *m, const struct ast *x);
-/* `source`: columns of INSERT … SELECT's query, which the assignments may name. */
-void upsert_put(struct emit *m, const struct ast *insert, const struct my_table *t,
-		struct scope_table *source);
+void upsert_put(struct emit *m, const struct insert *in);
 /* What was to be inserted into the column. */
 struct slice upsert_excluded(struct emit *m, const struct my_column *column);
 

@@ -28,21 +28,37 @@ struct slice upsert_excluded(struct emit *m, const struct my_column *column)
 	return term_print(m, TERM(m, "excluded.%", term_name(m, column->name)));
 }
 
-/* The row that was to be inserted. VALUES (…) AS new(a, b) may name its columns, too. */
-static bool inserted(struct emit *m, const struct ast *insert, const struct my_table *t,
-		     struct changed *ret)
+/* The row that was to be inserted. */
+static bool inserted(struct emit *m, const struct my_table *t, struct changed *ret)
 {
-	const struct ast *alias = ast_find(insert, AST_ALIAS);
-	const struct ast *names = alias ? ast_find(alias, AST_NAMES) : NULL;
-
-	if (!changed_init(m, ret, t, alias ? alias->text : slice_str("")))
+	if (!changed_init(m, ret, t, slice_str("")))
 		return false;
-	for (uint32_t i = 0; i < t->columns_n && emit_ok(m); i++)
+	for (uint32_t i = 0; i < t->columns_n; i++)
 		ret->columns[i].as = upsert_excluded(m, &t->columns[i]);
-	uint32_t i = 0;
-	for (const struct ast *n = names ? names->first : NULL; n && i < t->columns_n; n = n->next)
-		ret->columns[i++].name = n->text;
 	return emit_ok(m);
+}
+
+/* That row by its alias. In AS new(a, b), the names belong to the statement's columns. */
+static struct scope_table aliased(struct emit *m, const struct insert *in, struct scope_table row,
+				  const struct ast *alias)
+{
+	const struct ast *names = ast_find(alias, AST_NAMES), *name = names ? names->first : NULL;
+	struct scope_column *columns = emit_memory(m, in->listed_n * sizeof *columns);
+
+	row.name = alias->text;
+	if (names && ast_count(names) != in->listed_n)
+		emit_fail(m, 1353, "HY000",
+			  "The column names of an alias and the inserted columns have different "
+			  "counts");
+	if (!names || !emit_ok(m))
+		return row;
+	for (uint32_t i = 0; name; name = name->next, i++) {
+		columns[i] = row.columns[in->columns[i]];
+		columns[i].name = name->text;
+	}
+	row.columns = columns;
+	row.columns_n = in->listed_n;
+	return row;
 }
 
 struct typed upsert_inserted(struct emit *m, const struct ast *x)
@@ -66,31 +82,29 @@ struct typed upsert_inserted(struct emit *m, const struct ast *x)
 						.table = t});
 }
 
-void upsert_put(struct emit *m, const struct ast *insert, const struct my_table *t,
-		struct scope_table *source)
+void upsert_put(struct emit *m, const struct insert *in)
 {
+	const struct ast *alias = ast_find(in->x, AST_ALIAS);
+	const struct my_table *t = in->table;
 	struct changed row, new;
-	struct scope other = {.tables = &new.scope};
-	struct scope scope = {.tables = &row.scope, .clause = "UPDATE"};
-	struct slice assignments;
 
-	if (!changed_init(m, &row, t, t->name) || !inserted(m, insert, t, &new))
+	if (!changed_init(m, &row, t, t->name) || !inserted(m, t, &new))
 		return;
-	if (new.scope.name.n)
-		scope.outer = &other;
-	row.scope.next = source;
+
+	struct scope_table named = alias ? aliased(m, in, new.scope, alias) : new.scope;
+	struct scope other = {.tables = &named};
+	struct scope scope = {
+		.outer = alias ? &other : NULL, .tables = &row.scope, .clause = "UPDATE"};
+	row.scope.next = in->source;
 	m->scope = &scope;
 	m->inserted = &new.scope;
-	changed_assign(m, &row, ast_find(insert, AST_UPSERT), true);
+	changed_assign(m, &row, ast_find(in->x, AST_UPSERT), true);
 	check_changed(m, &row);
 	m->scope = NULL;
 	m->inserted = NULL;
 	size_t at = m->out->len;
 	(rules_apply(m, t, W_UPDATE) ? rules_update : changed_put)(m, &row);
-	if (!emit_ok(m) || !buf_ok(m->out))
-		return;
-	assignments = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_cut(m->out, at);
+	struct slice assignments = emit_take(m, at);
 	/* The last one has no target, and so is for all that is left. */
 	for (uint32_t i = 0, left = unique_keys(t); i < t->keys_n && left > 1; i++) {
 		if (!my_key_is_unique(&t->keys[i]))

@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/parse/parse.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
@@ -51,11 +52,11 @@ static struct value hex_value(struct emit *m, struct slice digits, unsigned bits
 	return value_blob(slice_of(to, n));
 }
 
-/* 0x41 and b'101' are numbers where a number is wanted; x'41' is a text. */
+/* 0x41 and b'101' are numbers where a number is wanted. */
 static struct value bits_value(struct emit *m, const struct ast *x, const struct my_type *t)
 {
 	struct value v = hex_value(m, x->text, x->kind == AST_HEX ? 4 : 1);
-	bool text = x->kind == AST_HEX && x->flags & AST_F_QUOTED;
+	bool text = t->legacy && x->kind == AST_HEX && x->flags & AST_F_QUOTED; /* as in MariaDB */
 	int64_t number = 0;
 	uint64_t large;
 
@@ -133,7 +134,7 @@ static bool literal_value(struct emit *m, const struct ast *x, const struct my_t
 	case AST_HEX:
 	case AST_BITS:
 		*ret = bits_value(m, x, t);
-		return true;
+		return t->legacy || !collate_charset(*t);
 	case AST_INTEGER:
 	case AST_DECIMAL:
 	case AST_FLOAT:
@@ -272,8 +273,7 @@ static bool fits(const struct typed *v, const struct my_column *to)
 	       stored_letters_of(a) >= stored_letters_of(b);
 }
 
-/* The second argument of my_store. */
-static const struct term *description(struct emit *m, const struct stored_column *to)
+const struct term *stored_description(struct emit *m, const struct stored_column *to)
 {
 	size_t at = m->out->len;
 
@@ -310,7 +310,7 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 	const char *lax =
 		m->stored && !m->lax && !m->locals ? "||iif(my_setting('lax'),' ignore','')" : "";
 	/* SQLite calculates what names no column before it looks for rows. */
-	return TERM(m, "my_store(%,%%,%,%)", v, description(m, &to), lax,
+	return TERM(m, "my_store(%,%%,%,%)", v, stored_description(m, &to), lax,
 		    term_text(m, full_name(m, t, column)),
 		    m->by_row ? term_word(m, "_rowid_*0") : term_number(m, row));
 }
@@ -319,7 +319,7 @@ struct slice stored_conform(struct emit *m, struct slice value, const struct my_
 			    const struct my_column *column)
 {
 	const struct term *to =
-		description(m, &(struct stored_column){.type = column->type, .again = true});
+		stored_description(m, &(struct stored_column){.type = column->type, .again = true});
 
 	return term_print(
 		m, TERM(m, "my_store(%,%,%,1)", value, to, term_text(m, full_name(m, t, column))));
@@ -368,6 +368,57 @@ static void put_free(struct emit *m, const struct ast *x, const struct my_column
 	emit_term(m, (t.digits ? t : convert_settle(m, t)).term);
 }
 
+static const struct term *converted(struct emit *m, struct typed v, const struct my_table *t,
+				    const struct my_column *column, uint32_t row)
+{
+	v = convert_from_key(m, clock_shifts(m, column) ? v : clock_local(m, v));
+	if (!v.quotient ||
+	    v.type.base != MY_DECIMAL) /* else it keeps the digits that it does not show */
+		v = convert_settle(m, v);
+	return stored_convert(m, convert_for_column(m, v, &column->type), t, column, row);
+}
+
+const struct term *stored_resolve(struct emit *m, const struct ast *x, const struct my_table *t,
+				  const struct my_column *column, uint32_t row)
+{
+	return converted(m, resolve_raw(m, x), t, column, row);
+}
+
+struct typed stored_default(struct emit *m, const struct my_table *t,
+			    const struct my_column *column)
+{
+	struct typed v = typed_of(MY_UNKNOWN);
+	size_t at = m->out->len;
+
+	if (!emit_default(m, t, column))
+		emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
+			  (int)column->name.n, (const char *)column->name.p);
+	v.term = term_take(m, at);
+	v.type = scope_column_of(t, column).type;
+	v.utc = !m->plain && clock_shifts(m, column);
+	return m->plain || column->flags & MY_FREE ? v : convert_to_key(m, v);
+}
+
+/* DEFAULT, or DEFAULT(name) */
+static void put_default(struct emit *m, const struct ast *name, const struct my_table *t,
+			const struct my_column *column, uint32_t row)
+{
+	uint32_t i = name ? my_table_column(t, name->text) : 0;
+
+	if (i == UINT32_MAX) {
+		emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'VALUES'", (int)name->text.n,
+			  (const char *)name->text.p);
+		return;
+	}
+
+	struct typed v = stored_default(m, t, name ? &t->columns[i] : column);
+	if (name && !m->plain && !(column->flags & MY_FREE))
+		emit_term(m, converted(m, v, t, column, row));
+	else
+		emit_term(m,
+			  v.keyed && my_type_spills(v.type) ? term_first_operand(v.term) : v.term);
+}
+
 void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		 const struct my_column *column, uint32_t row)
 {
@@ -375,32 +426,14 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 	bool number, shifts = clock_shifts(m, column);
 
 	if (x->kind == AST_DEFAULT) {
-		const struct my_column *from = column;
-		if (x->first) {
-			uint32_t i = my_table_column(t, x->first->text);
-			from = i < t->columns_n ? &t->columns[i] : NULL;
-		}
-		if (!from)
-			emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'VALUES'",
-				  (int)x->first->text.n, (const char *)x->first->text.p);
-		else if (!emit_default(m, t, from))
-			emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
-				  (int)from->name.n, (const char *)from->name.p);
+		put_default(m, x->first, t, column, row);
 	} else if (column->flags & MY_FREE) {
 		put_free(m, x, column);
 	} else if (literal_value(m, x, &column->type, &v, &number) && !clock_moves(m, x) &&
 		   (!shifts || v.type == VALUE_NULL) && !is_late(m, v, number, column)) {
 		put_literal(m, v, number, t, column, row);
 	} else {
-		struct typed value =
-			convert_from_key(m, shifts ? resolve_raw(m, x) : resolve(m, x));
-		/* A quotient keeps the digits that it does not show. */
-		if (!value.quotient || value.type.base != MY_DECIMAL)
-			value = convert_settle(m, value);
-		value = convert_for_column(m, value, &column->type);
-		if (typed_is_large(value) && !my_type_number(column->type))
-			value = convert_to_text(m, value);
-		emit_term(m, stored_convert(m, value, t, column, row));
+		emit_term(m, stored_resolve(m, x, t, column, row));
 	}
 }
 
@@ -410,8 +443,7 @@ bool stored_lax(const struct emit *m, const struct ast *statement)
 
 	if (m->locals)
 		return statement->flags & AST_F_IGNORE || m->lax; /* a trigger keeps its sql_mode */
-	return statement->flags & AST_F_IGNORE ||
-	       !(plan_has_mode(v, "STRICT_") || plan_has_mode(v, "TRADITIONAL"));
+	return statement->flags & AST_F_IGNORE || !plan_is_strict(v->modes);
 }
 
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,

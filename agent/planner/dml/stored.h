@@ -11,11 +11,20 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		 const struct my_column *column, uint32_t row);
 /* The column's default value, as stored; false: it has none. */
 bool emit_default(struct emit *m, const struct my_table *t, const struct my_column *column);
+/* The same as a value; it is an error if there is none. */
+struct typed stored_default(struct emit *m, const struct my_table *t,
+			    const struct my_column *column);
 /* The AUTO_INCREMENT column's value: NULL, and 0 unless sql_mode says
  * otherwise, become SQLite's next number. Returns which id the client is told.
  */
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
 			      const struct my_column *column, uint32_t row);
+/* The same as a term, which converts also a literal only when the statement runs. */
+const struct term *stored_resolve(struct emit *m, const struct ast *x, const struct my_table *t,
+				  const struct my_column *column, uint32_t row);
+/* The second argument of my_store. */
+struct stored_column;
+const struct term *stored_description(struct emit *m, const struct stored_column *to);
 /* Converts a resolved value. */
 const struct term *stored_convert(struct emit *m, struct typed v, const struct my_table *t,
 				  const struct my_column *column, uint32_t row);

@@ -1,8 +1,9 @@
 /* UPDATE and DELETE of joined tables: a statement for each table that changes. */
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
-#include "agent/planner/expr/resolve.h"
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/rules/rules.h"
@@ -170,7 +171,25 @@ static void put_set(struct emit *m, struct changed *row)
 	changed_put(m, row);
 }
 
-/* The new values come from the rows as they were, also those of columns that are set before.
+/* From now on the column of a single view or table means its new value. */
+static void see_assigned(struct emit *m, struct scope_table *t, const struct ast *name,
+			 const struct my_column *stored, const struct term *value)
+{
+	const struct my_table *seen = t->columns[0].table;
+	struct scope_column *c =
+		(struct scope_column *)&t->columns[my_table_column(seen, name->text)];
+	struct typed v = {.term = TERM(m, "(%)", value),
+			  .type = stored->type,
+			  .utc = clock_shifts(m, stored)};
+
+	if (plan_has_mode(m->c->session->variables, "SIMULTANEOUS_ASSIGNMENT"))
+		return;
+	if (seen->is_view && !(stored->flags & MY_FREE) && !m->plain)
+		v = convert_decode(m, convert_to_key(m, v));
+	c->as = term_print(m, v.term);
+}
+
+/* In a join, the new values come from the rows as they were, also those of columns set before.
  * UPDATE `t` SET `x`=q.`x` FROM (SELECT `t`.rowid AS ` row`,… AS `x` FROM …) AS
  * q WHERE … */
 static void update_one(struct emit *m, const struct ast *x, struct slice name)
@@ -210,9 +229,12 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		emit_name(m, table->columns[i].name);
 		changed_take(m, &row, i, at);
 		emit_put(m, ",");
+		at = m->out->len;
 		emit_stored(m, a->first->next, table, &table->columns[i], 0);
-		emit_put(m, " AS ");
-		emit_name(m, table->columns[i].name);
+		const struct term *value = term_take(m, at);
+		emit_term(m, TERM(m, "% AS %", value, term_name(m, table->columns[i].name)));
+		if (!has_several(x))
+			see_assigned(m, t, a->first, &table->columns[i], value);
 	}
 	emit_turn(m, start, middle);
 	emit_insert(m, start, "(SELECT ");
@@ -222,7 +244,10 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new` WHERE " : ") AS ` new` WHERE ");
 	emit_name(m, table->name);
 	emit_put(m, "._rowid_=` new`.` row`");
-	if (base.checked)
+	uint32_t key = define_rowid(table);
+	if (base.checked && key != UINT32_MAX && row.values[key].p) /* the row gets another rowid */
+		emit_term(m, TERM(m, " AND my_keep(%,%)", VIEW_LIST, row.values[key]));
+	else if (base.checked)
 		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
 	changed_name_params(m, x);
 	middle = m->out->len;

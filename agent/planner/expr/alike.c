@@ -49,8 +49,7 @@ static const struct term *convert(struct emit *m, struct typed t, struct typed a
 	if (typed_is_null(t) || t.type.base == MY_UNKNOWN)
 		return t.term;
 	if (typed_is_double(all) && !typed_is_double(t))
-		return TERM(m, "my_double(%)",
-			    t.hex || typed_is_choice(t) ? convert_to_number(m, t) : t);
+		return TERM(m, "my_double(%)", t);
 	if (!my_type_moment(all.type) ||
 	    (t.type.base == all.type.base && t.type.scale == all.type.scale))
 		return t.term;
@@ -59,25 +58,22 @@ static const struct term *convert(struct emit *m, struct typed t, struct typed a
 	return clock_as(m, t, all.type);
 }
 
-/* One date or time makes all of them such, and one number the texts numbers. */
+/* One date or time makes all of them such. Beside a number, a parameter is a number too. */
 static struct typed compared(const struct alike *a)
 {
 	struct typed moment = typed_of(MY_NULL);
-	bool number = false;
+	bool number = false, string = false;
 
 	for (const struct alike_part *p = a->first; p; p = p->next) {
 		struct typed t = p->value;
 		number |= my_type_number(t.type);
+		string |= t.type.base >= MY_CHAR && !(t.node && t.node->kind == AST_PARAM);
 		if (my_type_moment(t.type))
 			moment = typed_common(moment, t);
 	}
 	if (!typed_is_null(moment))
 		return typed_result(moment);
-	if (!number || (!typed_is_text(a->all) && !my_type_binary(a->all.type)))
-		return a->all;
-	struct typed t = typed_of(MY_DOUBLE);
-	t.type.scale = MY_SCALE_NONE;
-	return t;
+	return number && !string && typed_is_text(a->all) ? typed_of(MY_DOUBLE) : a->all;
 }
 
 struct typed alike_end(struct emit *m, const struct alike *a)

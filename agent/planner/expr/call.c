@@ -4,6 +4,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
+#include "agent/planner/expr/operator.h"
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/times.h"
 
@@ -15,8 +16,8 @@ enum arguments {
 	AS_THEY_ARE,
 	AS_TEXT, /* numbers get the text that MySQL shows */
 	AS_NUMBER,
+	AS_BITS,
 	AS_JSON, /* … and stay numbers, and true and false are kept */
-	ALIKE,	 /* the result is one of them */
 };
 
 struct call {
@@ -59,12 +60,10 @@ static const struct call calls[] = {
 	{"UNHEX", "my_unhex", MY_VARBINARY, AS_TEXT, 1, 1},
 	{"CRC32", "my_crc32", UNSIGNED_INT, AS_TEXT, 1, 2},
 	{"CRC32C", "my_crc32c", UNSIGNED_INT, AS_TEXT, 1, 2},
-	{"BIT_COUNT", "my_bit_count", MY_INT, AS_NUMBER, 1, 1},
 	{"UUID", "uuid", MY_VARCHAR, AS_THEY_ARE, 0, 0},
 	{"UUID_SHORT", "uuid_short", UNSIGNED, AS_THEY_ARE, 0, 0},
 	{"INTERVAL", "my_interval", MY_INT, AS_THEY_ARE, 2, MANY},
 	{"ISNULL", "is_null", TRUTH, AS_THEY_ARE, 1, 1},
-	{"ANY_VALUE", "max", MY_UNKNOWN, ALIKE, 1, 1},
 	{"CONCAT", "my_concat", MY_VARCHAR, AS_TEXT, 1, MANY},
 	{"CONCAT_WS", "my_concat_ws", MY_VARCHAR, AS_TEXT, 2, MANY},
 	{"LENGTH", "my_length", MY_INT, AS_TEXT, 1, 1},
@@ -200,9 +199,9 @@ static const struct call calls[] = {
 	{"JSON_PRETTY", "my_json_detailed", MY_JSON, AS_THEY_ARE, 1, 2},
 	{"JSON_NORMALIZE", "my_json_normalize", MY_JSON, AS_THEY_ARE, 1, 1},
 	{"JSON_OBJECTAGG", "my_json_objectagg", MY_JSON, AS_JSON, 2, 2},
-	{"BIT_AND", "my_bit_and_all", UNSIGNED, AS_NUMBER, 1, 1},
-	{"BIT_OR", "my_bit_or_all", UNSIGNED, AS_NUMBER, 1, 1},
-	{"BIT_XOR", "my_bit_xor_all", UNSIGNED, AS_NUMBER, 1, 1},
+	{"BIT_AND", "my_bit_and_all", UNSIGNED, AS_BITS, 1, 1},
+	{"BIT_OR", "my_bit_or_all", UNSIGNED, AS_BITS, 1, 1},
+	{"BIT_XOR", "my_bit_xor_all", UNSIGNED, AS_BITS, 1, 1},
 };
 
 /* MySQL 8's. Users of MariaDB have stored functions of these names, which go first. */
@@ -237,11 +236,8 @@ static uint32_t length_of(int base)
 	}
 }
 
-static struct typed result_of(const struct emit *m, const struct call *c, struct typed all,
-			      struct typed texts)
+static struct typed result_of(const struct emit *m, const struct call *c, struct typed texts)
 {
-	if (c->arguments == ALIKE)
-		return all;
 	if (c->base == TRUTH)
 		return typed_truth(false);
 	struct typed t = typed_of(c->base == UNSIGNED	    ? MY_BIGINT
@@ -336,10 +332,18 @@ static bool is_now(const struct ast *x)
 static struct typed argument(struct emit *m, const struct ast *x, const struct call *c,
 			     const struct ast *a, unsigned place)
 {
+	if (place == 0 && call_is(x, "CONV BIN OCT")) {
+		struct typed t = resolve(m, a);
+		if (t.hex || t.type.base == MY_BIT)
+			t = typed_with(typed_whole(21, true), convert_to_number(m, t).term);
+		return call_is(x, "CONV") ? convert_to_text(m, t) : convert_to_argument(m, t);
+	}
+
 	struct typed t = argument_counts(x, place)   ? argument_amount(m, a)
 			 : c->arguments == AS_TEXT   ? resolve_shown(m, a)
 			 : c->arguments == AS_JSON   ? resolve_json(m, a)
 			 : c->arguments == AS_NUMBER ? resolve_number(m, a)
+			 : c->arguments == AS_BITS   ? operator_bits(m, a)
 						     : resolve_argument(m, a);
 
 	if (t.type.base == MY_JSON && t.column && c->base == MY_JSON && c->arguments != AS_JSON &&
@@ -347,8 +351,10 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 		return convert_to_json(m, t);
 	if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
 		return VALUE(m, t, "my_positive(%)", t);
-	if (call_is(x, "HOUR MINUTE"))
-		return clock_read(m, t);
+	if (place == 0 && call_is(x, "HOUR MINUTE SECOND MICROSECOND TIME_FORMAT"))
+		return clock_time(m, t);
+	if (place && typed_is_double(t) && call_is(x, "ELT"))
+		return VALUE(m, t, "my_as_char(%)", t);
 	if (!call_is(x, of_dates))
 		return t;
 	t = clock_date(m, argument_year(m, t));
@@ -357,7 +363,7 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 
 static struct typed by_table(struct emit *m, const struct ast *x, const struct call *c)
 {
-	struct typed all = typed_of(MY_NULL), texts = all, t = typed_of(MY_UNKNOWN);
+	struct typed texts = typed_of(MY_NULL), t = typed_of(MY_UNKNOWN);
 	int n = (int)ast_count(x);
 
 	if (n < c->least || (c->most >= 0 && n > c->most) || is_now(x)) {
@@ -374,7 +380,6 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		    (i == 0 && call_is(x, of_bytes)))
 			t = collate_bytes(m, t);
 		passed.of[i] = t;
-		all = typed_common(all, t);
 		if (typed_is_null(texts) && typed_is_text(t))
 			texts = t;
 		if (!call_is(x, of_subject))
@@ -383,11 +388,14 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 			texts = typed_is_text(t) ? t : collate_text(m);
 	}
 
+	bool bytes = call_makes_bytes(x, given);
+	for (uint32_t i = 0; bytes && i < passed.n; i++)
+		passed.of[i] = collate_bytes(m, passed.of[i]);
 	enum weights weights = collate_call(m, x, passed, texts);
 	const struct term *list = c->most == MANY ? call_many(m, passed) : operands_list(m, passed);
 	if (n == 1 && call_is(x, "WEEK"))
 		list = TERM(m, "%,%", list, (unsigned)session_number(m, "default_week_format"));
-	t = result_of(m, c, all, texts);
+	t = result_of(m, c, texts);
 	t.term = weights ? TERM(m, "%_by(%,%)", c->becomes, weights, list)
 			 : TERM(m, "%(%)", c->becomes, list);
 	t = call_length(m, x, given, t);

@@ -21,6 +21,8 @@ bool group_call(struct emit *m, const struct ast *x, struct typed *ret);
 struct typed group_extreme(struct emit *m, const struct ast *x, const struct term *over);
 
 /* --- call_length.c --- */
+/* Do its arguments make the result a binary string? */
+bool call_makes_bytes(const struct ast *x, struct operands arguments);
 /* Gives a string result its length. One that is made of bytes becomes bytes. */
 struct typed call_length(struct emit *m, const struct ast *x, struct operands arguments,
 			 struct typed result);

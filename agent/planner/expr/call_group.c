@@ -59,8 +59,11 @@ static struct typed sum_type(struct typed a, bool average, unsigned more)
 static struct typed sum(struct emit *m, const struct ast *x, bool average)
 {
 	bool distinct = x->flags & AST_F_DISTINCT;
-	struct typed a = convert_to_number(m, (distinct ? resolve_value : resolve)(m, x->first));
+	struct typed a = resolve_number(m, x->first);
 	unsigned more = average ? operator_more_digits(m) : 0;
+
+	if (distinct)
+		a = convert_settle(m, a);
 	unsigned digits = more + (a.type.base == MY_DECIMAL ? a.type.scale : 0);
 	struct typed t = sum_type(a, average, more);
 

@@ -86,18 +86,32 @@ static bool passes_on(const struct ast *x)
 			  "REVERSE QUOTE ELT MAKE_SET EXPORT_SET REGEXP_SUBSTR REGEXP_REPLACE");
 }
 
-struct typed call_length(struct emit *m, const struct ast *x, struct operands arguments,
-			 struct typed t)
+static struct call_lengths measure(struct operands arguments)
 {
 	struct call_lengths l = {.n = 0};
 
-	if (t.type.base != MY_VARCHAR && t.type.base != MY_VARBINARY)
-		return t;
 	for (uint32_t i = 0; i < arguments.n; i++)
 		add(&l, arguments.of[i]);
+	return l;
+}
+
+bool call_makes_bytes(const struct ast *x, struct operands arguments)
+{
+	struct call_lengths l = measure(arguments);
+
+	return l.bytes && l.bytes >= l.letters && passes_on(x);
+}
+
+struct typed call_length(struct emit *m, const struct ast *x, struct operands arguments,
+			 struct typed t)
+{
+	if (t.type.base != MY_VARCHAR && t.type.base != MY_VARBINARY)
+		return t;
+
+	struct call_lengths l = measure(arguments);
 	uint64_t n = length_of(x, &l, t.type.length);
 	t.type.length = (uint32_t)(n < PLAN_LENGTH_MAX ? n : PLAN_LENGTH_MAX);
-	if (!l.bytes || l.bytes < l.letters || !passes_on(x))
+	if (!l.bytes || !call_makes_bytes(x, arguments))
 		return t;
 
 	t.type.base = MY_VARBINARY;

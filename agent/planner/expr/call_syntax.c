@@ -49,9 +49,12 @@ static struct typed extract(struct emit *m, const struct ast *x)
 	unsigned unit = x->first->word;
 	bool large = unit == W_DAY_MICROSECOND || unit == W_HOUR_MICROSECOND ||
 		     unit == W_MINUTE_MICROSECOND;
+	struct typed t = argument_moment(m, x->first->next);
 
+	if (typed_is_text(t) && typed_shifted(typed_of(MY_DATE), unit).type.base == MY_DATE)
+		t.term = TERM(m, "my_as_date(%)", t); /* '10:11' has no year */
 	return VALUE(m, typed_of(large ? MY_BIGINT : MY_INT), "my_extract('%',%)", word_text(unit),
-		     argument_moment(m, x->first->next));
+		     t);
 }
 
 static struct typed get_format(struct emit *m, const struct ast *x)
@@ -116,10 +119,14 @@ static struct typed convert(struct emit *m, const struct ast *x)
 
 /* --- numbers --- */
 
-/* Rounded, it is still a time. */
-static bool has_clock(struct typed t)
+/* A date or time is rounded as a double. */
+static struct typed to_round(struct emit *m, const struct ast *x)
 {
-	return my_type_moment(t.type) && t.type.base != MY_DATE;
+	struct typed t = resolve(m, x), number = convert_to_number(m, t);
+
+	return my_type_moment(t.type)
+		       ? convert_to_number(m, typed_with(typed_of(MY_DOUBLE), number.term))
+		       : number;
 }
 
 /* ROUND(x[, digits]), TRUNCATE(x, digits) */
@@ -127,13 +134,10 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 {
 	const struct ast *count = x->first->next;
 	const char *how = call_is(x, "ROUND") ? "round" : "truncate";
-	struct typed t = resolve(m, x->first);
+	struct typed t = typed_result(to_round(m, x->first));
 	int64_t digits = 0;
 	bool known = !count || argument_known(m, count, &digits);
 
-	if (has_clock(t) && known)
-		return argument_omitted(m, times_round(m, t, how, digits), count);
-	t = typed_result(convert_to_number(m, t));
 	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale) /* a quotient has more */
 		t = argument_omitted(m, VALUE(m, t, "my_%(%,%)", how, t, t.type.scale), count);
 	else
@@ -160,12 +164,7 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 static struct typed whole_number(struct emit *m, const struct ast *x)
 {
 	const char *how = call_is(x, "FLOOR") ? "floor" : "ceil";
-	struct typed a = resolve(m, x->first);
-
-	if (has_clock(a))
-		return times_round(m, a, how, 0);
-	a = convert_to_number(m, a);
-
+	struct typed a = to_round(m, x->first);
 	struct typed t = typed_result(a);
 	uint32_t digits = typed_digits(a);
 	if (typed_is_double(a)) {
@@ -253,7 +252,12 @@ static struct typed null_if(struct emit *m, const struct ast *x)
 	t.not_null = false;
 	if (!resolve_repeats(x->first)) {
 		struct typed side = compare_side(m, b, value);
-		if (!typed_is_number(value) || !compare_converts(m, value, side))
+		bool strings = typed_is_text(value) && value.type.base != MY_JSON &&
+			       compare_way(value, side) == compare_way(value, value);
+		if (strings)
+			return VALUE(m, t, "nullif(%,%)", compare_left(m, value, side, "nullif"),
+				     side);
+		if (!compare_converts(m, value, side))
 			return VALUE(m, t, "nullif(%,%)", value, side);
 	}
 	return VALUE(m, t, "iif(%,NULL,%)", compare_pair(m, S_EQ, a, b), value);
@@ -270,10 +274,10 @@ static struct typed first_value(struct emit *m, const struct ast *x)
 		     t); /* SQLite wants two */
 }
 
-/* NAME_CONST('name', x) */
+/* NAME_CONST('name', x), ANY_VALUE(x) */
 static struct typed named(struct emit *m, const struct ast *x)
 {
-	return resolve(m, x->first->next);
+	return resolve(m, x->first->next ? x->first->next : x->first);
 }
 
 /* GREATEST(a, b, …), LEAST(a, b, …) */
@@ -324,7 +328,8 @@ static struct typed charset(struct emit *m, const struct ast *x)
 	const struct my_collation *c = collation_of(a.type.collation);
 
 	if (call_is(x, "COERCIBILITY"))
-		return VALUE(m, typed_of(MY_INT), "my_elt(2,%,%)", a, a.coercion);
+		return VALUE(m, typed_of(MY_INT), "my_elt(2,%,%)", a,
+			     my_type_number(a.type) || my_type_moment(a.type) ? 5 : a.coercion);
 	return VALUE(m, typed_of(MY_VARCHAR), "my_elt(2,%,'%')", a,
 		     !c			     ? "binary"
 		     : call_is(x, "CHARSET") ? c->charset
@@ -358,6 +363,8 @@ bool call_special(struct emit *m, const struct ast *x, struct typed *ret)
 		{"GREATEST LEAST", extreme, 2, 120},
 		{"ABS", absolute, 1, 1},
 		{"NAME_CONST", named, 2, 2},
+		{"ANY_VALUE", named, 1, 1},
+		{"BIT_COUNT", operator_bit_count, 1, 1},
 		{"MOD", modulo, 2, 2},
 		{"FORMAT", format, 2, 3},
 		{"REGEXP_LIKE", pattern_regexp_like, 2, 3},

@@ -1,10 +1,13 @@
 #include "agent/planner/expr/cast.h"
 
+#include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/times.h"
+#include "agent/planner/schema/type_read.h"
 #include "common/mysql/number.h"
+#include "common/mysql/stored.h"
 
 static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)
 {
@@ -152,7 +155,7 @@ static struct typed prepared(struct emit *m, struct typed t, unsigned word)
 	if (word == W_DATE || word == W_DATETIME || word == W_TIMESTAMP)
 		t = clock_sure(m, clock_date(m, argument_year(m, t)), true);
 	else if (word == W_TIME)
-		t = clock_read(m, t);
+		t = clock_time(m, t);
 	m->warns |= typed_is_text(t) || (word == W_DECIMAL && !my_type_whole(t.type));
 	return t;
 }
@@ -166,7 +169,8 @@ struct typed cast_to(struct emit *m, struct typed given, const struct ast *type)
 	if (type->word == W_JSON)
 		return json(m, given);
 
-	struct typed t = prepared(m, given, type->word);
+	bool parses = type->word == W_UUID || type->word == W_INET4 || type->word == W_INET6;
+	struct typed t = parses ? given : prepared(m, given, type->word);
 	switch (type->word) {
 	case W_BIGINT:
 	case W_INT:
@@ -195,4 +199,43 @@ struct typed cast_to(struct emit *m, struct typed given, const struct ast *type)
 		emit_uncovered(m);
 		return t;
 	}
+}
+
+struct typed cast_to_variable(struct emit *m, const struct ast *x)
+{
+	struct my_column to = {.name = x->text};
+	struct typed t = collate_text(m);
+	bool lax = m->lax, by_row = m->by_row;
+
+	if (emit_ok(m))
+		m->rc = my_type_read(x->first->next, t.type.collation, to.name, m->memory, &to.type,
+				     m->e);
+	to.type.legacy = emit_is_legacy(m);
+	if (to.type.base == MY_TIMESTAMP) /* it is not converted to UTC */
+		to.type.base = MY_DATETIME;
+	m->lax = x->flags & AST_F_IGNORE;
+	m->by_row = false;
+	t.term = stored_resolve(m, x->first, &(struct my_table){.name = slice_str("")}, &to, 1);
+	m->lax = lax;
+	m->by_row = by_row;
+
+	t.type = to.type;
+	t.coercion = typed_is_text(t) ? 3 : 5; /* it yields to a column's collation */
+	return convert_from_key(m, convert_to_key(m, t));
+}
+
+struct typed cast_if_fits(struct emit *m, struct typed t, const struct ast *type)
+{
+	bool limited = type->word == W_BIGINT || type->word == W_INT || type->word == W_DECIMAL ||
+		       (type->word == W_CHAR && width(type, 0, 0));
+	struct ast as = *type;
+	struct my_type to;
+
+	if (!limited || emit_is_legacy(m) || !emit_ok(m))
+		return t;
+	as.word = type->word == W_CHAR ? W_VARCHAR : type->word == W_INT ? W_BIGINT : type->word;
+	m->rc = my_type_read(&as, COLLATION_UTF8MB4_BIN, slice_str(""), m->memory, &to, m->e);
+	return m->rc ? t
+		     : VALUE(m, t, "my_if_fits(%,%,'',1)", t,
+			     stored_description(m, &(struct stored_column){.type = to}));
 }

@@ -170,6 +170,14 @@ struct typed clock_read(struct emit *m, struct typed t)
 	return t;
 }
 
+struct typed clock_time(struct emit *m, struct typed t)
+{
+	t = clock_read(m, t);
+	return typed_is_text(t) && t.type.base != MY_JSON && !emit_is_legacy(m)
+		       ? VALUE(m, t, "my_as_time(%)", t)
+		       : t;
+}
+
 unsigned clock_unwanted(const struct emit *m)
 {
 	const struct variables *v = m->c->session->variables;
@@ -284,8 +292,8 @@ static unsigned digits_of(const struct ast *x, struct typed t)
 /* ADDTIME(x, time), SUBTIME: of a date or time it is one, of a text a text */
 static struct typed add_time(struct emit *m, const struct ast *x)
 {
-	struct typed a = resolve(m, x->first);
-	struct typed b = resolve(m, x->first->next);
+	struct typed a = clock_time(m, resolve(m, x->first));
+	struct typed b = clock_time(m, resolve(m, x->first->next));
 	const struct term *sum =
 		TERM(m, call_is(x, "ADDTIME") ? "my_addtime(%,%)" : "my_subtime(%,%)", a, b);
 

@@ -29,6 +29,8 @@ struct typed clock_date(struct emit *m, struct typed t);
 /* Prepares a string that is read as a date or time. JSON loses its quotes, and a time with an
  * offset is converted to the session's zone. */
 struct typed clock_read(struct emit *m, struct typed t);
+/* clock_read for a function of times, to which the string '2024-02-29' is 00:20:24. */
+struct typed clock_time(struct emit *m, struct typed t);
 /* Is it a literal with an offset, which needs clock_read? */
 bool clock_moves(const struct emit *m, const struct ast *x);
 /* The dates that sql_mode forbids: STORED_NO_ZERO_DATE and STORED_NO_ZERO_IN_DATE. */

@@ -299,6 +299,32 @@ void collate_join(struct typed *all, struct typed part)
 	collate_copy(all, part);
 }
 
+/* Where strings and binary strings are compared, the less coercible ones decide, or else the binary
+ * ones. Converts the others, and returns true if all are binary then. */
+static bool unite_bytes(struct emit *m, const struct ast *call, struct operands all,
+			struct typed texts)
+{
+	bool by_subject = call_is(call, "LOCATE INSTR POSITION"), any = false, bytes = false;
+
+	for (uint32_t i = 0; i < all.n; i++) {
+		struct typed t = all.of[i];
+		if (my_type_number(t.type) && call_is(call, "FIELD"))
+			return false;
+		if (!my_type_binary(t.type))
+			continue;
+		any = true;
+		bytes |= by_subject ? i == !call_is(call, "INSTR") : t.coercion <= texts.coercion;
+	}
+	for (struct typed *t = all.of; any && t < all.of + all.n; t++) {
+		if (bytes && typed_is_text(*t))
+			*t = VALUE(m, typed_of(MY_VARBINARY), "CAST(% AS BLOB)",
+				   collate_bytes(m, *t));
+		else if (!bytes && my_type_binary(t->type))
+			*t = VALUE(m, texts, "CAST(% AS TEXT)", *t);
+	}
+	return bytes;
+}
+
 enum weights collate_call(struct emit *m, const struct ast *call, struct operands arguments,
 			  struct typed texts)
 {
@@ -309,6 +335,9 @@ enum weights collate_call(struct emit *m, const struct ast *call, struct operand
 		call_is(call, "FIND_IN_SET") || (folding && call_is(call, "LOCATE INSTR POSITION"));
 	bool pattern = folding && call_is(call, "REGEXP_INSTR REGEXP_SUBSTR REGEXP_REPLACE");
 
+	if (call_is(call, "FIELD STRCMP FIND_IN_SET LOCATE INSTR POSITION") &&
+	    unite_bytes(m, call, arguments, texts))
+		return WEIGHTS_NONE;
 	if (searches && weights)
 		return weights;
 	for (uint32_t i = 0; i < arguments.n; i++)
@@ -334,10 +363,16 @@ static const char *other_charset(struct slice charset)
 	return c && encoding_named(charset, &encoding) && encoding ? c->charset : NULL;
 }
 
+const char *collate_charset(struct my_type t)
+{
+	const struct my_collation *c = collation_of(t.collation);
+
+	return c && my_type_text(t) ? other_charset(slice_str(c->charset)) : NULL;
+}
+
 struct typed collate_bytes(struct emit *m, struct typed t)
 {
-	const struct my_collation *c = collation_of(t.type.collation);
-	const char *charset = c && typed_is_text(t) ? other_charset(slice_str(c->charset)) : NULL;
+	const char *charset = collate_charset(t.type);
 
 	if (charset)
 		t.term = TERM(m, "my_encode(%,'%')", t, charset);

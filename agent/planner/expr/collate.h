@@ -11,7 +11,8 @@
 
 #include "agent/planner/expr/resolve.h"
 
-#define COLLATE_TIMES " COLLATE my_times" /* for the order of TIME values */
+#define COLLATE_TIMES " COLLATE my_times"	/* for the order of TIME values */
+#define COLLATE_DECIMALS " COLLATE my2_decimal" /* for my_type_spills */
 
 /* What a text is that takes its collation from no other: a literal, DAYNAME(x). */
 struct typed collate_text(const struct emit *m);
@@ -35,6 +36,8 @@ struct typed collate_bytes(struct emit *m, struct typed t);
  * _latin1 x'e4'. */
 struct typed collate_convert(struct emit *m, struct typed t, struct slice charset);
 
+/* The character set of a string type, if its bytes are not those of UTF-8; else NULL. */
+const char *collate_charset(struct my_type t);
 /* Which collation a text has that is made of several. */
 void collate_join(struct typed *all, struct typed part);
 

@@ -73,9 +73,7 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	if (spelled)
 		return VALUE(m, t, word == S_NE ? "(NOT %)" : "(%)", spelled);
 	if (typed_is_json(m, a) || typed_is_json(m, b))
-		return VALUE(m, t, "(my_json_key(%)%my_json_key(%))",
-			     convert_to_json(m, convert_decode(m, a)), sign,
-			     convert_to_json(m, convert_decode(m, b)));
+		return VALUE(m, t, "(%%%)", compare_json_key(m, a), sign, compare_json_key(m, b));
 
 	struct typed left = rounds_other(m, word, b.node) || a.digits ? convert_settle(m, a) : a;
 	left.settled = rounds_other(m, word, a.node);

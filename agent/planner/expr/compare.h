@@ -41,7 +41,7 @@ unsigned compare_way(struct typed a, struct typed b);
 /* One way for a number that is written once and compared with several others, for typed.way. `ways`
  * has a bit for each of theirs. 0: none is needed. */
 uint8_t compare_common_way(unsigned ways);
-/* Converts a number for comparisons with values of any type. */
+/* Converts a number, date or time for comparisons with values of any type. */
 struct typed compare_with_any(struct emit *m, struct typed t);
 /* Is it a column of dates and times? Of two, the other one gets the form of that which holds more.
  */
@@ -54,6 +54,8 @@ const struct term *compare_left(struct emit *m, struct typed left, struct typed 
 				const char *operation);
 /* Would it change the left side's value? */
 bool compare_converts(const struct emit *m, struct typed left, struct typed right);
+/* Where either side is JSON, both are compared by this. */
+struct typed compare_json_key(struct emit *m, struct typed t);
 /* Only the conversion of either side. */
 struct typed compare_convert(struct emit *m, struct typed t, struct typed with);
 

@@ -1,5 +1,4 @@
 /* Comparisons of rows: (a, b) < (1, 2), (a, b) IN (…), and subqueries of several columns. */
-#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/subquery.h"
 #include "agent/planner/query/queries.h"
@@ -90,11 +89,11 @@ static const struct term *side(struct emit *m, const struct row *row, const stru
 		(left ? &t : &with)->equated = equated;
 		if (t.row)
 			emit_fail(m, 1241, "21000", "Operand should contain 1 column(s)");
-		if (typed_is_number(t) || typed_is_number(with) || my_type_moment(t.type) ||
-		    my_type_moment(with.type))
-			t.term = compare_left(m, t, with, "=");
-		else if (left && typed_is_text(t) && typed_is_text(with))
-			t.term = TERM(m, "%%", t, collate_of(t, with));
+		if (typed_is_json(m, t) || typed_is_json(m, with))
+			t = compare_json_key(m, t);
+		else
+			t.term = left ? compare_left(m, t, with, "=")
+				      : compare_convert(m, t, with).term;
 		term_add(m, values, t.term);
 	}
 	return TERM(m, "(%%%)", row->with, values, row->from);

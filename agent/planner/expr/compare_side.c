@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define DIGITS_OF_REAL 15
+#define DIGITS_OF_FLOAT 7 /* of an integer that it holds exactly */
 
 enum way {
 	AS_THEY_ARE,
@@ -112,7 +113,9 @@ static bool rounds_beside(struct typed whole, struct typed real)
 /* MySQL compares with a double as doubles; most numbers are compared so by SQLite, too. */
 static bool is_inexact(struct typed a, struct typed b)
 {
-	bool exact = (a.literal && my_type_whole(a.type)) || (b.literal && my_type_whole(b.type));
+	struct typed other = typed_is_single(a) ? b : a;
+	bool exact =
+		other.literal && my_type_whole(other.type) && other.type.length <= DIGITS_OF_FLOAT;
 
 	return (typed_is_double(a) || typed_is_double(b)) &&
 	       (a.keyed || b.keyed || typed_is_long(a) || typed_is_long(b) || may_pass(a, b) ||
@@ -454,11 +457,18 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 	return VALUE(m, t, way == AS_ORDERED ? "my_order(%)" : "%", v);
 }
 
+struct typed compare_json_key(struct emit *m, struct typed t)
+{
+	return VALUE(m, typed_of(MY_UNKNOWN), "my_json_key(%)",
+		     convert_to_json(m, convert_decode(m, t)));
+}
+
 struct typed compare_with_any(struct emit *m, struct typed t)
 {
-	if (!typed_is_number(t) || m->plain)
+	if (!(typed_is_number(t) || my_type_moment(t.type)) || m->plain)
 		return t;
-	t.way = typed_is_double(t) ? AS_DOUBLES : AS_ORDERED;
+	if (typed_is_number(t))
+		t.way = typed_is_double(t) ? AS_DOUBLES : AS_ORDERED;
 	return compare_convert(m, t, t);
 }
 
@@ -527,11 +537,21 @@ bool compare_converts(const struct emit *m, struct typed left, struct typed righ
 	return has_places(left, right) || conversion(m, left, right);
 }
 
+/* SQLite passes a COLLATE inside an operand on to the comparison, unless that has its own. */
+static const char *collation_of_keys(struct typed left, struct typed right)
+{
+	if (left.keyed && my_type_spills(left.type))
+		return ""; /* convert_to_key */
+	return !left.keyed && my_type_spills(right.type) ? COLLATE_DECIMALS : " COLLATE BINARY";
+}
+
 const struct term *compare_left(struct emit *m, struct typed left, struct typed right,
 				const char *operation)
 {
 	const char *collation = orders_times(left, right, operation) ? COLLATE_TIMES : "";
 
+	if (compare_way(left, right) == AS_KEYS)
+		collation = collation_of_keys(left, right);
 	if (compare_way(left, right) == AS_TEXTS ||
 	    (left.param && right.param && collate_folds(left, right))) {
 		collate_mix(m, left, right, operation);

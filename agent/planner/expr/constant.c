@@ -80,7 +80,8 @@ static struct typed hexadecimal(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_constant(MY_VARBINARY, (x->text.n + 1) / 2);
 
-	t.hex = !(x->flags & AST_F_QUOTED);
+	t.hex = !(x->flags & AST_F_QUOTED &&
+		  m->older); /* SQLite's tables have blobs in any column */
 	return VALUE(m, t, x->text.n % 2 ? "x'0%'" : "x'%'", x->text);
 }
 
@@ -108,7 +109,12 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 
 	struct typed t = constant_resolve(m, value);
 	if (value->kind == AST_TEXT) {
-		t.type.collation = COLLATION_UTF8MB4_BIN; /* its bytes are UTF-8's in any case */
+		/* Its bytes are UTF-8's in any case. */
+		const struct my_collation *c =
+			m->plain || m->older || m->views || m->stored
+				? NULL
+				: variables_charset(m->c->session->variables, x->text);
+		t.type.collation = c ? c->id : COLLATION_UTF8MB4_BIN;
 	} else if (!binary) {
 		t = collate_convert(m, t, x->text);
 		t.coercion = 4;

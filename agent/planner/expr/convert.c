@@ -11,7 +11,7 @@
 struct typed convert_to_key(struct emit *m, struct typed t)
 {
 	t.keyed = my_type_spills(t.type) || my_type_keyed(t.type);
-	return my_type_spills(t.type) ? VALUE(m, t, "CAST(% AS TEXT) COLLATE my2_decimal", t) : t;
+	return my_type_spills(t.type) ? VALUE(m, t, "CAST(% AS TEXT)" COLLATE_DECIMALS, t) : t;
 }
 
 struct typed convert_from_key(struct emit *m, struct typed t)
@@ -125,7 +125,8 @@ struct typed convert_to_text(struct emit *m, struct typed t)
 		t.term = TERM(m, "my_digits(%)", t);
 	}
 	if (t.type.zerofill || t.type.base == MY_YEAR)
-		t.term = TERM(m, "my_digits(%,%)", t, t.type.length + (t.type.scale > 0));
+		t.term = TERM(m, "my_digits(%,%)", t,
+			      t.type.length + (t.type.base == MY_DECIMAL && t.type.scale > 0));
 	t.digits = t.quotient = false;
 	return t;
 }
@@ -189,7 +190,13 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 			t.type.scale = MY_SCALE_NONE;
 		return convert_to_text(m, t); /* 1.10 + 1.1 is the string 2.20 */
 	}
-	if ((typed_is_choice(t) && number) ||
+	if (my_type_binary(t.type) && text && !column->legacy && collate_charset(*column))
+		return collate_convert(m, t, slice_str(collate_charset(*column)));
+	if (typed_is_large(t) && !number)
+		return convert_to_text(m, t);
+	if (typed_is_text(t) && (my_type_binary(*column) || column->base == MY_BIT))
+		return collate_bytes(m, t);
+	if (((typed_is_choice(t) || t.hex) && number) ||
 	    (typed_is_single(t) && (column->base == MY_DOUBLE || column->base == MY_DECIMAL)))
 		return convert_to_number(m, t);
 	if (my_type_moment(t.type) && number && column->base != MY_YEAR)

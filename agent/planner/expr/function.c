@@ -38,9 +38,9 @@ static struct typed become(struct emit *m, const struct ast *x, struct ast *writ
 
 /* false: it is no expression. */
 static bool as_expression(struct emit *m, const struct ast *x, const struct ast *create,
-			  struct typed *ret)
+			  const struct definition *d, struct typed *ret)
 {
-	struct ast *written = function_expression(m, x, create);
+	struct ast *written = function_expression(m, x, create, plan_is_strict(d->modes));
 
 	if (!written)
 		return false;
@@ -183,11 +183,11 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 		emit_fail(m, 1424, "HY000",
 			  "Recursive stored functions and triggers are not allowed.");
 	else if (!(value && here && (m->inlined < INLINED_FEW || !once) &&
-		   as_expression(m, x, create, ret)) &&
+		   as_expression(m, x, create, d, ret)) &&
 		 !as_result(m, x, ret)) {
 		if (once)
 			*ret = ask(m, x, create);
-		else if (!here || !as_expression(m, x, create, ret))
+		else if (!here || !as_expression(m, x, create, d, ret))
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'FUNCTION %.*s for "
 				  "each %s'",

@@ -19,7 +19,8 @@ bool function_gets_groups(const struct ast *call);
 /* The call's value as an expression in the client's statement, with the arguments in it. NULL: the
  * body does more than read and choose (loops, changes), or its end may be reached, or it
  * reads and gets groups. */
-struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create);
+struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create,
+				bool strict);
 
 /* Resolves the call of a stored function. false: there is none of that name. */
 bool function_call(struct emit *m, const struct ast *x, struct typed *ret);

@@ -48,40 +48,6 @@ bool function_is_random(const struct ast *x)
 	return any;
 }
 
-/* CAST(x AS the parameter's type), as far as there is such a cast. */
-static struct ast *cast(struct emit *m, struct ast *x, const struct ast *type)
-{
-	static const uint16_t becomes[][2] = {
-		{W_TINYINT, W_BIGINT},	 {W_SMALLINT, W_BIGINT}, {W_MEDIUMINT, W_BIGINT},
-		{W_INT, W_BIGINT},	 {W_BIGINT, W_BIGINT},	 {W_DECIMAL, W_DECIMAL},
-		{W_FLOAT, W_FLOAT},	 {W_DOUBLE, W_DOUBLE},	 {W_CHAR, W_CHAR},
-		{W_VARCHAR, W_CHAR},	 {W_DATE, W_DATE},	 {W_TIME, W_TIME},
-		{W_DATETIME, W_DATETIME}};
-	struct ast *as = NULL, *size;
-
-	for (size_t i = 0; i < sizeof becomes / sizeof becomes[0]; i++) {
-		if (becomes[i][0] != type->word)
-			continue;
-		as = node(m, AST_TYPE, x, NULL);
-		if (!as)
-			return x;
-		as->word = becomes[i][1];
-		as->flags = type->flags & AST_F_UNSIGNED;
-	}
-	if (!as)
-		return x;
-	struct ast **last = &as->first;
-	for (const struct ast *one = type->first; one && as->word != W_BIGINT; one = one->next) {
-		if (one->kind != AST_INTEGER || !(size = node(m, AST_INTEGER, x, NULL)))
-			continue;
-		size->text = one->text;
-		*last = size;
-		last = &size->next;
-	}
-	x->next = as;
-	return node(m, AST_CAST, x, x);
-}
-
 /* What a name of the function stands for: a column of `row`, or a value. */
 struct known {
 	const struct known *outer;
@@ -103,7 +69,26 @@ struct turning {
 	const struct ast *call;
 	unsigned parts;
 	bool copies; /* there are no rows */
+	bool strict; /* the function's sql_mode */
 };
+
+/* The value as a variable of this name and type has it. */
+static struct ast *cast(struct turning *a, struct ast *x, struct slice name, const struct ast *type)
+{
+	struct ast *as = emit_memory(a->m, sizeof *as);
+
+	if (!as)
+		return x;
+	*as = *type;
+	as->next = NULL;
+	x->next = as;
+	struct ast *converted = node(a->m, AST_CAST, x, x);
+	if (converted) {
+		converted->flags = AST_F_LOCAL | (a->strict ? 0 : AST_F_IGNORE);
+		converted->text = name;
+	}
+	return converted;
+}
 
 static struct ast *express(struct turning *a, const struct ast *s, const struct rest *rest,
 			   const struct known *names);
@@ -221,7 +206,7 @@ static void assign(struct turning *a, struct assigning *all, struct slice name,
 		   const struct ast *type, struct ast *value)
 {
 	struct known *k = emit_memory(a->m, sizeof *k);
-	struct ast *set = k && value ? item(a, name, cast(a->m, value, type)) : NULL;
+	struct ast *set = k && value ? item(a, name, cast(a, value, name, type)) : NULL;
 	unsigned room = COPIED_NODES_MAX;
 	char row[16];
 
@@ -529,7 +514,7 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 				      .type = parameter->first,
 				      .uses = uses};
 		names = one;
-		struct ast *value = cast(m, argument, parameter->first);
+		struct ast *value = cast(a, argument, parameter->text, parameter->first);
 		if (!row.p)
 			one->value = value;
 		else if (!(*last = item(a, parameter->text, value)))
@@ -543,13 +528,15 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 		*ret_again |= needs_row(a, names);
 	if (value && items)
 		value = on_row(a, items, row, value);
-	return value ? cast(m, value, ast_find(create, AST_TYPE)) : NULL;
+	return value ? cast(a, value, create->text, ast_find(create, AST_TYPE)) : NULL;
 }
 
-struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create)
+struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create,
+				bool strict)
 {
 	const struct ast *only = function_value(create);
-	struct turning a = {.m = m, .call = call, .copies = function_gets_groups(call)};
+	struct turning a = {
+		.m = m, .call = call, .copies = function_gets_groups(call), .strict = strict};
 	struct slice row = slice_str("f()");
 	bool copies = a.copies || (only && !function_reads(only)), again = false;
 

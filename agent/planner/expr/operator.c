@@ -16,16 +16,16 @@
 struct operation {
 	uint16_t word;
 	const char *function;
-	bool bits; /* of whole numbers without a sign */
+	const char *sign; /* of a bit operation */
 };
 
 static const struct operation operations[] = {
-	{S_PLUS, "my_add", false},	   {S_MINUS, "my_subtract", false},
-	{S_STAR, "my_multiply", false},	   {S_SLASH, "my_divide", false},
-	{W_DIV, "my_div", false},	   {W_MOD, "my_mod", false},
-	{S_OR, "my_bit_or", true},	   {S_AND, "my_bit_and", true},
-	{S_XOR, "my_bit_xor", true},	   {S_LEFT, "my_shift_left", true},
-	{S_RIGHT, "my_shift_right", true},
+	{S_PLUS, "my_add", NULL},	  {S_MINUS, "my_subtract", NULL},
+	{S_STAR, "my_multiply", NULL},	  {S_SLASH, "my_divide", NULL},
+	{W_DIV, "my_div", NULL},	  {W_MOD, "my_mod", NULL},
+	{S_OR, "my_bit_or", "|"},	  {S_AND, "my_bit_and", "&"},
+	{S_XOR, "my_bit_xor", "^"},	  {S_LEFT, "my_shift_left", "<"},
+	{S_RIGHT, "my_shift_right", ">"},
 };
 
 static uint32_t scale_of(struct typed t)
@@ -146,7 +146,7 @@ static const struct term *what(struct emit *m, const struct ast *x, struct typed
 static struct typed divisor(struct emit *m, struct typed t)
 {
 	bool writes = m->d->kind == PLAN_WRITE && !m->lax &&
-		      (m->stored || has_mode(m, "STRICT_") || has_mode(m, "TRADITIONAL"));
+		      (m->stored || plan_is_strict(m->c->session->variables->modes));
 
 	if (!has_mode(m, "ERROR_FOR_DIVISION_BY_ZERO") && !has_mode(m, "TRADITIONAL"))
 		return t;
@@ -173,10 +173,8 @@ static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typ
 }
 
 /* A string is read as an integer, and a decimal becomes a signed one. */
-static struct typed bits_of(struct emit *m, const struct ast *x)
+static struct typed as_bits(struct emit *m, struct typed t)
 {
-	struct typed t = resolve(m, x);
-
 	if (t.type.base >= MY_CHAR && t.type.base <= MY_LONGTEXT) {
 		m->warns = true;
 		return VALUE(m, t, m->strict ? "my_signed(%,1)" : "my_signed(%)", t);
@@ -187,13 +185,51 @@ static struct typed bits_of(struct emit *m, const struct ast *x)
 	return t;
 }
 
-static struct typed bitwise(struct emit *m, const struct ast *x, const char *function)
+static bool is_bytes(const struct emit *m, struct typed t)
 {
-	struct operands both = resolve_each(m, x->first, NULL, bits_of);
-	struct typed t = typed_whole(21, true);
+	return my_type_binary(t.type) && !t.hex && !emit_is_legacy(m);
+}
 
-	t.not_null = operands_not_null(both);
-	return VALUE(m, t, "%(%)", function, operands_list(m, both));
+struct typed operator_bits(struct emit *m, const struct ast *x)
+{
+	struct typed t = resolve(m, x);
+
+	if (is_bytes(m, t))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'bit aggregates of binary "
+			  "strings'");
+	return as_bits(m, t);
+}
+
+/* An operation on one or two operands. Binary strings are combined byte by byte, unless all are
+ * hexadecimal literals. `sign` names the operation for my_bytewise. */
+static struct typed bitwise(struct emit *m, const struct ast *x, const char *function,
+			    const char *sign)
+{
+	const struct ast *second = x->first->next;
+	struct typed a = resolve(m, x->first), b = second ? resolve(m, second) : a;
+	struct typed t = typed_whole(21, true);
+	bool shifts = *sign == '<' || *sign == '>';
+
+	if (shifts ? is_bytes(m, a)
+		   : my_type_binary(a.type) && my_type_binary(b.type) &&
+			     (is_bytes(m, a) || is_bytes(m, b))) {
+		t = typed_of(MY_VARBINARY);
+		t.type.length = a.type.length;
+		return VALUE(m, t, "my_bytewise('%',%,%)", sign, a,
+			     !second  ? term_number(m, 0)
+			     : shifts ? as_bits(m, b).term
+				      : b.term);
+	}
+	t.not_null = a.not_null && b.not_null;
+	a = as_bits(m, a);
+	return second ? VALUE(m, t, "%(%,%)", function, a, as_bits(m, b))
+		      : VALUE(m, t, "%(%)", function, a);
+}
+
+struct typed operator_bit_count(struct emit *m, const struct ast *x)
+{
+	return typed_with(typed_of(MY_INT), bitwise(m, x, "my_bit_count", "#").term);
 }
 
 static struct typed arithmetic(struct emit *m, const struct ast *x, const char *function)
@@ -342,8 +378,7 @@ static struct typed prefixed(struct emit *m, const struct ast *x)
 	case S_MINUS:
 		return minus(m, x);
 	case S_TILDE:
-		return VALUE(m, typed_whole(21, true), "my_bit_not(%)",
-			     resolve_number(m, x->first));
+		return bitwise(m, x, "my_bit_not", "~");
 	case W_BINARY:
 		return binary(m, x);
 	default:
@@ -363,7 +398,8 @@ struct typed operator_resolve(struct emit *m, const struct ast *x)
 	for (const struct operation *o = operations; o < operations + sizeof operations / sizeof *o;
 	     o++)
 		if (o->word == x->word)
-			return (o->bits ? bitwise : arithmetic)(m, x, o->function);
+			return o->sign ? bitwise(m, x, o->function, o->sign)
+				       : arithmetic(m, x, o->function);
 
 	switch (x->word) {
 	case W_AND:

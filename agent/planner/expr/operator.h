@@ -7,6 +7,9 @@
 struct typed operator_resolve(struct emit *m, const struct ast *x);
 /* a AND b AND c …, a OR b */
 struct typed operator_logic(struct emit *m, const struct ast *x, resolver *how);
+struct typed operator_bit_count(struct emit *m, const struct ast *call);
+/* The argument of a bit aggregate. */
+struct typed operator_bits(struct emit *m, const struct ast *x);
 /* How many more digits a quotient has than its dividend: div_precision_increment. */
 unsigned operator_more_digits(const struct emit *m);
 

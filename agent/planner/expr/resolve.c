@@ -23,6 +23,12 @@
 
 #define REPEATED_HEIGHT_MAX 4
 
+/* May it have another value each time that it is evaluated? */
+static bool varies(const struct ast *x)
+{
+	return function_is_random(x) || assigned_within(x);
+}
+
 /* --- names --- */
 
 /* The item is written again in a subquery, where a table of the same name would take its columns.
@@ -107,49 +113,60 @@ static struct typed default_of(struct emit *m, const struct ast *x)
 {
 	const struct scope_table *table = NULL;
 	const struct scope_item *item = NULL;
-	struct typed t = typed_of(MY_UNKNOWN);
 	const struct scope_column *c = x->first ? scope_find(m, x->first, &table, &item) : NULL;
-	size_t at = m->out->len;
 
-	if (!c || !c->column) {
-		emit_uncovered(m);
-		return t;
-	}
-	if (!emit_default(m, c->table, c->column))
-		emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
-			  (int)c->name.n, (const char *)c->name.p);
-	t.type = c->type;
-	return typed_with(t, term_take(m, at));
+	if (c && c->column)
+		return stored_default(m, c->table, c->column);
+	emit_uncovered(m);
+	return typed_of(MY_UNKNOWN);
 }
 
 /* --- others --- */
 
+/* Can the subject of a CASE be converted once, for all its comparisons? */
+static bool suits_all(struct typed subject, struct operands tests)
+{
+	bool suits = true;
+
+	for (uint32_t i = 0; i < tests.n && typed_is_text(subject); i++)
+		suits &= tests.of[i].param || typed_is_null(tests.of[i]) ||
+			 (typed_is_text(tests.of[i]) && collate_is_of(subject, tests.of[i]));
+	return suits;
+}
+
 /* CASE [x] WHEN a THEN b … [ELSE c] END */
 static struct typed choice(struct emit *m, const struct ast *x)
 {
-	const struct ast *operand = ast_find(x, AST_OPERAND);
+	const struct ast *operand = ast_find(x, AST_OPERAND), *otherwise = ast_find(x, AST_ELSE);
+	const struct ast *when = operand ? operand->next : x->first;
 	struct typed subject = operand ? resolve_raw(m, operand->first) : typed_of(MY_NULL);
-	/* If it can be repeated, each WHEN has conversions of its own. */
-	bool once = operand && !resolve_repeats(operand->first);
+	struct operands tests = operands_new(m, ast_count(x) - !!operand - !!otherwise);
+	struct operands values = operands_new(m, tests.n);
 	struct alike results = {0};
 
+	for (uint32_t i = 0; i < values.n; i++, when = when->next) {
+		tests.of[i] = (operand ? resolve_raw : resolve_truth)(m, when->first);
+		values.of[i] = resolve_argument(m, when->first->next);
+	}
+
+	/* Else the subject is repeated in each WHEN, with conversions of its own. */
+	bool once = operand && !resolve_repeats(operand->first) &&
+		    (varies(operand) || suits_all(subject, tests));
 	if (once)
-		subject = compare_with_any(m, convert_decode(m, subject));
-	for (const struct ast *part = operand ? operand->next : x->first; part; part = part->next) {
-		if (part->kind == AST_ELSE) {
-			alike_else(m, &results, resolve_argument(m, part->first));
-			break;
-		}
-		struct typed test =
-			operand ? resolve_raw(m, part->first) : resolve_truth(m, part->first);
+		subject = collate_sorted(m, compare_with_any(m, convert_decode(m, subject)));
+	for (uint32_t i = 0; i < values.n; i++) {
+		struct typed test = tests.of[i];
+		test.plain &= !once; /* a column must take the form of the subject */
 		if (operand)
 			test = once ? compare_side(m, test, subject)
 				    : compare_pair(m, S_EQ, subject, test);
-		alike_when(m, &results, test, resolve_argument(m, part->first->next));
+		alike_when(m, &results, test, values.of[i]);
 	}
+	if (otherwise)
+		alike_else(m, &results, resolve_argument(m, otherwise->first));
 
 	struct typed t = alike_end(m, &results);
-	t.not_null &= ast_find(x, AST_ELSE) != NULL;
+	t.not_null &= otherwise != NULL;
 	return once ? VALUE(m, t, "CASE %% END", subject, t) : VALUE(m, t, "CASE% END", t);
 }
 
@@ -169,7 +186,7 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	t.type.length = PLAN_LENGTH_MAX;
 	t.term = TERM(m, type && type->word == W_JSON ? "my_json_extract(%)" : "my_json_value(%)",
 		      operands_list(m, resolve_each(m, x->first, rest, resolve)));
-	return type ? cast_to(m, t, type) : t;
+	return type ? cast_to(m, cast_if_fits(m, t, type), type) : t;
 }
 
 static struct typed call(struct emit *m, const struct ast *x)
@@ -268,7 +285,8 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 	case AST_SIGNAL: /* in a stored function */
 		return typed_with(typed_of(MY_NULL), program_signal(m, x));
 	case AST_CAST:
-		return cast_to(m, resolve(m, x->first), x->first->next);
+		return x->flags & AST_F_LOCAL ? cast_to_variable(m, x)
+					      : cast_to(m, resolve(m, x->first), x->first->next);
 	default:
 		emit_uncovered(m);
 		return t;
@@ -279,6 +297,8 @@ struct typed resolve_raw(struct emit *m, const struct ast *x)
 {
 	struct typed t = by_kind(m, hidden_for(m, x));
 
+	if (rollup_is_total(m->scope, x))
+		t = rollup_total(m, t);
 	t.node = x;
 	return t;
 }
@@ -329,7 +349,9 @@ struct typed resolve_sorted(struct emit *m, const struct ast *x)
 	m->strict = false; /* the order changes no values */
 	struct typed t = resolve_raw(m, x);
 	m->strict = strict;
-	return convert_to_sorted(m, t);
+	/* SQLite would take an integer for the position of a column. */
+	return t.literal ? typed_with(typed_of(MY_NULL), term_word(m, "NULL"))
+			 : convert_to_sorted(m, t);
 }
 
 struct operands resolve_each(struct emit *m, const struct ast *first, const struct ast *end,
@@ -347,7 +369,7 @@ struct operands resolve_each(struct emit *m, const struct ast *first, const stru
 
 bool resolve_repeats(const struct ast *x)
 {
-	return x->height <= REPEATED_HEIGHT_MAX && !function_is_random(x) && !assigned_within(x);
+	return x->height <= REPEATED_HEIGHT_MAX && !varies(x);
 }
 
 void emit_value(struct emit *m, const struct ast *x)

@@ -181,7 +181,7 @@ static bool in_placeless_aggregate(const struct ast *whole, const struct ast *x,
 	return false;
 }
 
-static bool in_aggregate(const struct ast *whole, const struct ast *x)
+bool scope_in_aggregate(const struct ast *whole, const struct ast *x)
 {
 	if (whole && whole->at == x->at && in_placeless_aggregate(whole, x, false))
 		return true;
@@ -208,8 +208,8 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 {
 	const struct scope_item *found = NULL;
 
-	if (!s->items_n || contains(s->list, column) || in_aggregate(s->having, column) ||
-	    (in_aggregate(s->order, column) && scope_has(s, column)) ||
+	if (!s->items_n || contains(s->list, column) || scope_in_aggregate(s->having, column) ||
+	    (scope_in_aggregate(s->order, column) && scope_has(s, column)) ||
 	    (s->listing && s == m->scope))
 		return NULL;
 	for (uint32_t i = 0; i < s->items_n; i++) {
@@ -302,10 +302,12 @@ static uint32_t key_of(struct emit *m, const struct scope *s, const struct scope
 	const struct scope_table *table;
 	uint32_t i = 0;
 
-	for (const struct ast *by = group ? group->first : NULL; by; by = by->next, i++)
-		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, c->name) &&
-		    scope_column(m, s, by->first, &table) == c)
+	for (const struct ast *by = group ? group->first : NULL; by; by = by->next, i++) {
+		const struct ast *key = rollup_key(s, by);
+		if (key->kind == AST_COLUMN && scope_same_name(key->text, c->name) &&
+		    scope_column(m, s, key, &table) == c)
 			return i;
+	}
 	return UINT32_MAX;
 }
 
@@ -318,7 +320,7 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 	struct scope_column *c;
 
 	if (key < s->keys_n || (key == UINT32_MAX && !s->firsts) ||
-	    in_aggregate(s->grouped, column))
+	    scope_in_aggregate(s->grouped, column))
 		return found;
 	if (!(c = emit_memory(m, sizeof *c)))
 		return NULL;
@@ -356,7 +358,7 @@ static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *c
 {
 	const struct scope_table *table;
 
-	if (!s->having || !contains(s->having, column) || in_aggregate(s->having, column) ||
+	if (!s->having || !contains(s->having, column) || scope_in_aggregate(s->having, column) ||
 	    found->flags & MY_FREE)
 		return false;
 	for (uint32_t i = 0; i < s->items_n; i++)

@@ -93,6 +93,8 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 bool scope_has(const struct scope *s, const struct ast *column);
 /* COUNT, SUM … by its name; with OVER it may still be a window's. */
 bool scope_is_aggregate(const struct ast *call);
+/* Is `x` inside an aggregate that is a part of `whole`? */
+bool scope_in_aggregate(const struct ast *whole, const struct ast *x);
 /* Without regard to case, as columns are. */
 bool scope_same_name(struct slice a, struct slice b);
 /* May a statement call the table so? Temporary and per-user tables are stored under other names. */

@@ -64,6 +64,18 @@ struct typed subquery_resolve(struct emit *m, const struct ast *x)
 	return convert_mark(m, VALUE(m, t, "(%)", query));
 }
 
+/* Returns the column as the query has it. */
+static const struct term *unite_json(struct emit *m, struct typed *left, struct typed *right)
+{
+	const struct term *column = right->term;
+
+	if (typed_is_json(m, *left) || typed_is_json(m, *right)) {
+		*left = compare_json_key(m, *left);
+		*right = compare_json_key(m, *right);
+	}
+	return column;
+}
+
 struct typed subquery_in(struct emit *m, const struct ast *x, const struct ast *select,
 			 bool negated)
 {
@@ -76,6 +88,7 @@ struct typed subquery_in(struct emit *m, const struct ast *x, const struct ast *
 	struct typed right = only_column(m, &columns);
 	unsigned name = m->names++;
 
+	const struct term *column = unite_json(m, &left, &right);
 	left.equated = true;
 	const struct term *spellings = negated ? NULL : spelling_each(m, left, right);
 	if (spellings)
@@ -83,7 +96,7 @@ struct typed subquery_in(struct emit *m, const struct ast *x, const struct ast *
 			     "(% IN (WITH my_%(c) AS (%) SELECT value FROM my_%,%))", left, name,
 			     query, name, spellings);
 	struct typed converted = compare_convert(m, right, left);
-	if (converted.term != right.term)
+	if (converted.term != column)
 		query = TERM(m, "WITH my_%(c) AS (%) SELECT % FROM my_%", name, query, converted,
 			     name);
 	return VALUE(m, typed_truth(false), "(%% IN (%))", compare_left(m, left, right, "="),
@@ -100,6 +113,10 @@ struct typed subquery_any(struct emit *m, const struct ast *x)
 
 	if ((x->word == S_EQ && !all) || (x->word == S_NE && all))
 		return subquery_in(m, x->first, any->first, all);
+	if (select_has_window(x->first))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'a window function before "
+			  "ANY or ALL'; compare with MIN or MAX instead");
 
 	const struct term *query = queries_resolve(m, any->first, &columns);
 	struct typed right = only_column(m, &columns);
@@ -107,6 +124,7 @@ struct typed subquery_any(struct emit *m, const struct ast *x)
 	m->beside = true;
 	struct typed left = resolve_value(m, x->first);
 	m->beside = beside;
+	unite_json(m, &left, &right);
 
 	/* With NULL between false and true, the least or the greatest one decides. */
 	const struct term *test = TERM(m, "%%%", compare_left(m, left, right, sign), sign,

@@ -16,13 +16,13 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 {
 	const char *name = word_text((enum word)unit);
 	struct typed from = clock_sure(m, argument_year(m, resolve_argument(m, x)), false);
-	struct typed n = argument_amount(m, by), t = typed_shifted(from, unit);
+	/* 1.50 MINUTE_SECOND has 50 seconds. */
+	struct typed n = (strchr(name, '_') ? resolve_shown : argument_amount)(m, by);
+	struct typed t = typed_shifted(from, unit);
 	int digits = unit == W_SECOND ? argument_digits(by, n, false) : 0;
 
 	if (typed_is_text(from)) /* only a TIME is one: '10:11:12' is a day in 2010 */
 		from.term = TERM(m, "my_as_date(%)", from);
-	if (strchr(name, '_')) /* 1.50 MINUTE_SECOND has 50 seconds */
-		n = convert_to_text(m, n);
 	t.term = TERM(m, "my_date_%(%,%,'%'%)", back ? "sub" : "add", from, n, name,
 		      m->strict && !emit_is_legacy(m) ? ",1" : "");
 	digits = digits > t.type.scale ? digits : t.type.scale;
@@ -51,18 +51,24 @@ struct typed times_to_seconds(struct emit *m, struct typed t)
 
 static const struct function {
 	const char *name, *form;
-	const char *arguments; /* m: a date or time; s: seconds; n: a count; t: a string */
+	const char
+		*arguments; /* m: a date or time; c: a time; s: seconds; n: a count; t: a string */
 	enum my_base base;
 } functions[] = {
-	{"TIME", "my_time(%)", "m", MY_TIME},
-	{"TIMEDIFF", "my_timediff(%)", "mm", MY_TIME},
+	{"TIME", "my_time(%)", "c", MY_TIME},
+	{"TIMEDIFF", "my_timediff(%)", "cc", MY_TIME},
 	{"SEC_TO_TIME", "my_sec_to_time(%)", "s", MY_TIME},
 	{"MAKETIME", "my_maketime(%)", "nns", MY_TIME},
-	{"TIME_TO_SEC", "my_time_to_sec(%)", "m", MY_BIGINT},
+	{"TIME_TO_SEC", "my_time_to_sec(%)", "c", MY_BIGINT},
 	{"TIMESTAMP", "my_datetime(%)", "m", MY_DATETIME},
-	{"TIMESTAMP", "my_timestamp(%)", "mm", MY_DATETIME},
+	{"TIMESTAMP", "my_timestamp(%)", "mc", MY_DATETIME},
 	{"CONVERT_TZ", "my_convert_tz(%)", "mtt", MY_DATETIME},
 };
+
+static struct typed argument_time(struct emit *m, const struct ast *x)
+{
+	return clock_time(m, argument_year(m, resolve_argument(m, x)));
+}
 
 static struct typed call(struct emit *m, const struct ast *x, const struct function *f)
 {
@@ -71,12 +77,13 @@ static struct typed call(struct emit *m, const struct ast *x, const struct funct
 	int digits = 0;
 
 	for (const struct ast *a = x->first; a; a = a->next, kind++) {
-		resolver *how = *kind == 'm'   ? argument_moment
+		resolver *how = *kind == 'c'   ? argument_time
+				: *kind == 'm' ? argument_moment
 				: *kind == 't' ? resolve_shown
 					       : argument_amount;
 		struct typed t = convert_settle(m, how(m, a));
-		if (*kind == 'm' || *kind == 's')
-			digits = more_digits(digits, argument_digits(a, t, *kind == 'm'));
+		if (*kind != 'n' && *kind != 't')
+			digits = more_digits(digits, argument_digits(a, t, *kind != 's'));
 		if (a == x->first && f->base == MY_DATETIME)
 			t = clock_date(m, t);
 		if (a == x->first && call_is(x, "TIMESTAMP") && t.type.base != MY_JSON)

@@ -44,6 +44,8 @@ struct typed typed_constant(enum my_base base, size_t length)
 
 	t.literal = t.plain = t.not_null = true;
 	t.type.length = (uint32_t)length;
+	if (my_type_binary(t.type))
+		t.coercion = 4; /* as of any string */
 	return t;
 }
 

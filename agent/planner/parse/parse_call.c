@@ -384,6 +384,8 @@ struct ast *parse_call(struct parser *p, struct ast *name)
 	if (p->tok.word == W_WITHIN && is_percentile(name->text))
 		within_group(p, &b);
 	struct ast *call = parse_end(p, &b);
+	if (my_name_eq(call->text, slice_str("NTH_VALUE")))
+		parse_take_both(p, W_FROM, W_FIRST);
 	enum word next = p->tok.word;
 	if (next == W_OVER || next == W_RESPECT || (next == W_IGNORE && parse_peek(p) == W_NULLS))
 		call = over(p, call);

@@ -103,7 +103,7 @@ static struct ast *json_fields(struct parser *p)
 		if (parse_take_both(p, W_FOR, W_ORDINALITY)) {
 			f.node->flags = AST_F_ORDINALITY;
 		} else {
-			parse_add(p, &f, parse_type(p));
+			parse_add(p, &f, parse_variable_type(p));
 			if (parse_take_if(p, W_EXISTS))
 				f.node->flags = AST_F_EXISTS;
 			parse_expect(p, W_PATH);

@@ -58,7 +58,6 @@ static struct ast *having(struct parser *p)
 
 static void sorted_by(struct parser *p, struct builder *b)
 {
-	parse_expect(p, W_BY);
 	do {
 		struct builder by = parse_begin(p, AST_BY);
 		parse_add(p, &by, parse_expression(p));
@@ -76,6 +75,7 @@ struct ast *parse_order(struct parser *p)
 		return NULL;
 	struct builder b = parse_begin(p, AST_ORDER);
 	parse_take(p);
+	parse_expect(p, W_BY);
 	sorted_by(p, &b);
 	return parse_end(p, &b);
 }
@@ -86,8 +86,12 @@ static struct ast *group(struct parser *p)
 		return NULL;
 	struct builder b = parse_begin(p, AST_GROUP);
 	parse_take(p);
+	parse_expect(p, W_BY);
+	bool enclosed = parse_take_both(p, W_ROLLUP, S_OPEN);
 	sorted_by(p, &b);
-	if (parse_take_both(p, W_WITH, W_ROLLUP))
+	if (enclosed)
+		parse_expect(p, S_CLOSE);
+	if (enclosed || parse_take_both(p, W_WITH, W_ROLLUP))
 		b.node->flags = AST_F_ROLLUP;
 	return parse_end(p, &b);
 }
@@ -341,7 +345,8 @@ static struct builder values(struct parser *p)
 	parse_take(p);
 	do {
 		struct builder row = parse_begin(p, AST_ROW);
-		parse_take_if(p, W_ROW);
+		if (parse_take_if(p, W_ROW))
+			b.node->word = W_ROW;
 		parse_expect(p, S_OPEN);
 		do {
 			parse_add(p, &row, parse_value(p));

@@ -61,7 +61,7 @@
 	X(ELSE)	    /* the same without a condition */                                               \
 	X(INTERVAL) /* word: the unit; x */                                                          \
 	X(UNIT)	    /* as an argument of EXTRACT, TIMESTAMPADD, GET_FORMAT. word */                  \
-	X(CAST)	    /* CAST(x AS type), CONVERT(x, type). x, TYPE */                                 \
+	X(CAST)	    /* CAST(x AS type). x, TYPE; +LOCAL: as a variable, +IGNORE: not strictly */     \
 	X(COLLATE)  /* text: the collation; x */                                                     \
 	X(MATCH)    /* word: BOOLEAN, NATURAL, 0; +EXPANSION; LIST of columns, x */                  \
 	X(DEFAULT)  /* [COLUMN] */                                                                   \
@@ -85,7 +85,7 @@
 	/* [WITH], ITEMS, [INTO], [FROM], [WHERE], [GROUP], [HAVING], [WINDOW…], [ORDER], [LIMIT], \
 	 * [LOCK…]; +DISTINCT, FOUND_ROWS, STRAIGHT, … */                                        \
 	X(SELECT)                                                                                    \
-	X(VALUES)      /* [WITH], ROW…, [ORDER], [LIMIT] */                                        \
+	X(VALUES)      /* word: ROW, 0; [WITH], ROW…, [ORDER], [LIMIT] */                          \
 	X(TABLE_QUERY) /* TABLE t. [WITH], TABLE, [ORDER], [LIMIT] */                                \
 	X(COMPOUND)    /* [WITH], query, BRANCH…, [ORDER], [LIMIT], [INTO], [LOCK…] */           \
 	X(BRANCH)      /* word: UNION, EXCEPT, INTERSECT; query; +ALL */                             \

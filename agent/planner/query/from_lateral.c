@@ -3,11 +3,12 @@
  * SQLite knows only one kind of these, its table-valued functions. So the rows become an array of
  * arrays, and json_each makes a table of it. */
 #include "agent/planner/dml/stored.h"
-#include "agent/planner/expr/resolve.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/query/from.h"
-#include "agent/planner/query/queries.h"
+#include "agent/planner/query/union.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/json_tree.h"
+#include "common/mysql/stored.h"
 
 #include <string.h>
 
@@ -52,8 +53,8 @@ static void put_field(struct fields *f, const struct ast *x)
 	struct my_column c = {.name = x->text, .type = my_type(MY_INT)};
 
 	if (type && !m->rc)
-		m->rc = my_type_read(type, COLLATION_UTF8MB4_BIN, x->text, m->memory, &c.type,
-				     m->e);
+		m->rc = my_type_read(type, collate_text(m).type.collation, x->text, m->memory,
+				     &c.type, m->e);
 	buf_append(&f->text, "[", 1);
 	if (x->flags & AST_F_ORDINALITY) {
 		buf_append(&f->text, "\"#\"", 3);
@@ -68,6 +69,10 @@ static void put_field(struct fields *f, const struct ast *x)
 		put_instead(&f->text, x, AST_ON_ERROR);
 		buf_append(&f->text, ",", 1);
 		json_escape(x->text, &f->text);
+		buf_append(&f->text, ",", 1);
+		size_t at = m->out->len;
+		stored_column_print(&(struct stored_column){.type = c.type}, m->out);
+		json_escape(emit_take(m, at), &f->text);
 	}
 	if (f->n == f->room) {
 		uint32_t room = f->room ? 2 * f->room : 8;
@@ -108,7 +113,9 @@ static struct slice converted(struct emit *m, struct slice table, const struct m
 	if (c->type.base != MY_JSON)
 		v.term = stored_convert(m, v, &(struct my_table){.name = table}, c, 0);
 	m->lax = lax;
-	return term_print(m, v.term);
+	return term_print(m, my_type_keyed(c->type) || my_type_spills(c->type)
+				     ? TERM(m, "my_exact(%)", v)
+				     : v.term);
 }
 
 struct scope_table *lateral_json(struct emit *m, const struct ast *x, const struct scope *before,
@@ -148,6 +155,22 @@ struct scope_table *lateral_json(struct emit *m, const struct ast *x, const stru
 
 /* --- LATERAL (SELECT …) --- */
 
+/* Forms for TERM. SQLite's JSON has no binary strings, and only 15 digits of a double. */
+struct transport {
+	const char *encode, *decode;
+};
+
+static struct transport transport_of(const struct emit *m, struct my_type t)
+{
+	if (!m->plain && my_type_binary(t))
+		return (struct transport){"my_hex(%)", "my_unhex(%)"};
+	if (!m->plain && typed_is_large((struct typed){.type = t}))
+		return (struct transport){"my_digits(%)", "my_unsigned(%)"};
+	if (!m->plain && t.base == MY_DOUBLE)
+		return (struct transport){"my_as_char(my_double(%))", "my_double(%)"};
+	return (struct transport){"%", !m->plain && union_has_forms(t) ? "my_exact(%)" : "%"};
+}
+
 struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before,
 				  const struct term **ret_term)
 {
@@ -160,8 +183,10 @@ struct scope_table *lateral_query(struct emit *m, const struct ast *x, const str
 	struct term *values = term_list(m, ",");
 
 	for (uint32_t i = 0; t && i < columns.n; i++) {
-		term_add(m, values, term_name(m, columns.columns[i].name));
-		((struct scope_column *)t->columns)[i].as = term_print(m, value_at(m, name, i));
+		struct transport how = transport_of(m, columns.columns[i].type);
+		term_add(m, values, TERM(m, how.encode, term_name(m, columns.columns[i].name)));
+		((struct scope_column *)t->columns)[i].as =
+			term_print(m, TERM(m, how.decode, value_at(m, name, i)));
 	}
 	*ret_term = TERM(m, "json_each((SELECT json_group_array(json_array(%)) FROM (%))) AS %",
 			 values, query, term_name(m, name));

@@ -6,6 +6,8 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
 
+#define VALUES_ROWS_MAX 100000
+
 const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 					 const struct ast *names, const struct scope *around,
 					 bool merges, struct plan_columns *ret_columns)
@@ -70,7 +72,7 @@ static const struct term *with_clause(struct emit *m, const struct ast *with, bo
 		if (c->recursive && ast_find(c->query, AST_ORDER))
 			emit_uncovered(m);
 		const struct term *query =
-			queries_resolve_apart(m, c->query, c->names, NULL, true, &c->columns);
+			queries_resolve_apart(m, c->query, c->names, m->scope, true, &c->columns);
 		term_add(m, list,
 			 TERM(m, "% AS %(%)", term_name(m, c->as),
 			      materialized ? "MATERIALIZED " : "", query));
@@ -109,41 +111,52 @@ void queries_around(struct emit *m, const struct ast *x,
 
 /* --- VALUES, TABLE --- */
 
-static const struct term *values(struct emit *m, const struct ast *x, const struct wish *w,
-				 struct plan_columns *ret_columns)
+/* MySQL calls the columns of VALUES ROW(…) column_0, column_1 and so on. */
+static struct ast *numbered(struct emit *m, const struct ast *row)
 {
-	const struct ast *first = ast_find(x, AST_ROW), *name = w->names ? w->names->first : NULL;
-	uint32_t n = ast_count(first);
-	struct plan_columns all = {emit_memory(m, n * sizeof *all.columns), n};
-	struct term *rows = term_list(m, ", ");
+	uint32_t n = ast_count(row), i = 0;
+	struct ast *items = emit_memory(m, n * sizeof *items);
 
-	for (const struct ast *r = first; r && r->kind == AST_ROW && emit_ok(m); r = r->next) {
-		struct term *row = term_list(m, ", ");
-		struct plan_column *c = all.columns;
-		if (ast_count(r) != n)
+	for (struct ast *x = row->first; x && items; x = x->next, i++)
+		items[i] = (struct ast){.kind = AST_ALIAS,
+					.text = term_print(m, TERM(m, "column_%", i)),
+					.first = x,
+					.next = x->next ? &items[i + 1] : NULL};
+	return items;
+}
+
+/* VALUES is a UNION ALL of one SELECT for each row. */
+static const struct ast *union_of_values(struct emit *m, const struct ast *x)
+{
+	const struct ast *first = ast_find(x, AST_ROW), *row = first;
+	struct ast *all = emit_memory(m, sizeof *all), **last = all ? &all->first : NULL;
+
+	if (ast_count(x) > VALUES_ROWS_MAX && emit_ok(m))
+		m->rc = err_set(m->e, ERR_LIMIT, "VALUES as a query can have at most %d rows",
+				VALUES_ROWS_MAX);
+	for (; row && row->kind == AST_ROW && emit_ok(m); row = row->next) {
+		struct ast *n = emit_memory(m, 3 * sizeof *n);
+		if (!n || ast_count(row) != ast_count(first)) {
 			emit_fail(m, 1136, "21S01",
 				  "Column count doesn't match value count at row 1");
-		for (const struct ast *v = r->first; v && emit_ok(m); v = v->next, c++) {
-			struct typed t = resolve_value(m, v);
-			term_add(m, row, t.term);
-			c->type = r == first ? t.type : my_type_common(c->type, t.type);
-			c->flags = (r == first || c->flags) && t.not_null ? MY_NOT_NULL : 0;
-			if (r == first)
-				c->name = select_name(m, v);
+			break;
 		}
-		term_add(m, rows, TERM(m, "(%)", row));
+		n[0] = (struct ast){
+			.kind = AST_BRANCH, .word = W_UNION, .flags = AST_F_ALL, .first = &n[1]};
+		n[1] = (struct ast){.kind = AST_SELECT, .at = row->at, .n = row->n, .first = &n[2]};
+		n[2] = (struct ast){.kind = AST_ITEMS,
+				    .at = row->at,
+				    .n = row->n,
+				    .first = row == first && x->word == W_ROW ? numbered(m, row)
+									      : row->first};
+		*last = &n[row == first];
+		last = &(*last)->next;
 	}
 	if (!emit_ok(m))
 		return NULL;
-
-	for (uint32_t i = 0; i < n && name; i++, name = name->next)
-		all.columns[i].name = name->text;
-	const struct term *query = TERM(m, "VALUES %", rows);
-	if (w->named || ast_find(x, AST_ORDER))
-		query = TERM(m, "SELECT % FROM (%)",
-			     queries_rename(m, "column%", 1, all.columns, n), query);
-	*ret_columns = all;
-	return union_sort(m, x, w, query, &all);
+	all->kind = AST_COMPOUND;
+	*last = (struct ast *)row; /* ORDER BY and LIMIT */
+	return all;
 }
 
 /* TABLE t is SELECT * FROM t. */
@@ -181,12 +194,13 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 	*ret_columns = (struct plan_columns){0};
 	m->view_rows &= x->kind == AST_SELECT;
 	const struct term *before = with ? with_clause(m, with, false) : NULL;
+	x = x->kind == AST_TABLE_QUERY ? select_of_table(m, x)
+	    : x->kind == AST_VALUES    ? union_of_values(m, x)
+				       : x;
 	const struct term *query =
-		x->kind == AST_SELECT ? select_resolve(m, x, w, ret_columns)
-		: x->kind == AST_TABLE_QUERY
-			? select_resolve(m, select_of_table(m, x), w, ret_columns)
-		: x->kind == AST_VALUES ? values(m, x, w, ret_columns)
-					: union_resolve(m, x, w, ret_columns);
+		emit_ok(m) ? (x->kind == AST_SELECT ? select_resolve : union_resolve)(m, x, w,
+										      ret_columns)
+			   : NULL;
 	m->ctes = ctes;
 	m->view_rows = rows;
 	if (!emit_ok(m))

@@ -7,12 +7,12 @@
 
 #define SORTED_MAX 1000 /* their items are resolved twice; they may nest */
 
-static bool has_window(const struct ast *x)
+bool select_has_window(const struct ast *x)
 {
 	if (x->kind == AST_OVER)
 		return true;
 	for (const struct ast *child = x->first; child; child = child->next)
-		if (child->kind != AST_SUBQUERY && has_window(child))
+		if (child->kind != AST_SUBQUERY && select_has_window(child))
 			return true;
 	return false;
 }
@@ -21,7 +21,7 @@ bool select_merges(const struct ast *x)
 {
 	return x->kind == AST_SELECT && ast_find(x, AST_FROM) && !(x->flags & AST_F_DISTINCT) &&
 	       !select_is_grouped(x) && !ast_find(x, AST_LIMIT) && !ast_find(x, AST_HAVING) &&
-	       !has_window(ast_find(x, AST_ITEMS));
+	       !select_has_window(ast_find(x, AST_ITEMS));
 }
 
 bool select_aggregates(const struct ast *x)

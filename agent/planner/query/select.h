@@ -27,7 +27,10 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 				  struct plan_columns *ret_columns);
 /* What a column without an alias is called. */
 struct slice select_name(const struct emit *m, const struct ast *x);
-bool select_merges(const struct ast *x);	  /* `merged` */
+/* Is the item a column that is selected under its own name, `name`? */
+bool select_is_column(const struct ast *item, struct slice alias, struct slice name);
+bool select_merges(const struct ast *x); /* `merged` */
+bool select_has_window(const struct ast *x);
 bool select_aggregates(const struct ast *x);	  /* has it functions of groups? */
 bool select_is_grouped(const struct ast *select); /* GROUP BY, or functions of groups */
 
@@ -63,9 +66,12 @@ bool full_group_is_same(const struct ast *a, const struct ast *b); /* expression
 /* --- select_rollup.c --- */
 const struct term *rollup_resolve(struct emit *m, const struct ast *x, const struct wish *w,
 				  struct plan_columns *ret_columns);
-/* In this part, is `x`, the item at `place`, a key that the sum runs over? Then it is NULL. Columns
- * are known by their scope. */
-bool rollup_is_total(const struct select *s, const struct ast *x, uint32_t place);
+/* The expression that a BY of the scope's GROUP BY stands for. */
+const struct ast *rollup_key(const struct scope *s, const struct ast *by);
+/* In this part, is the expression a key that the sum runs over? Then it is NULL. For columns,
+ * scope_find sees to that. */
+bool rollup_is_total(const struct scope *s, const struct ast *x);
+struct typed rollup_total(struct emit *m, struct typed key); /* its NULL */
 /* Adds the hidden keys by which the parts are put together. */
 void rollup_keys(struct select *s);
 /* GROUPING(a, b) has a bit for each key that the row is a sum over */

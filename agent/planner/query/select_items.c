@@ -44,6 +44,12 @@ struct slice select_name(const struct emit *m, const struct ast *x)
 	}
 }
 
+bool select_is_column(const struct ast *item, struct slice alias, struct slice name)
+{
+	return item && item->kind == AST_COLUMN && scope_same_name(item->text, name) &&
+	       scope_same_name(alias, name);
+}
+
 /* What the client is told of a value. */
 static struct plan_column describe(struct slice name, const struct typed *t)
 {
@@ -77,7 +83,7 @@ static void *grown(struct select *s, const void *old, size_t size_bytes)
 static bool append(struct select *s, const struct ast *x, struct slice name, struct typed t)
 {
 	if (s->n == s->room) {
-		s->room = s->room ? s->room * 2 : 4;
+		s->room = s->room ? s->room * 2 : ast_count(ast_find(s->x, AST_ITEMS));
 		s->items = grown(s, s->items, sizeof *s->items);
 		s->resolved = grown(s, s->resolved, sizeof *s->resolved);
 		s->values = grown(s, s->values, sizeof *s->values);
@@ -104,12 +110,15 @@ void select_add_key(struct select *s, const struct ast *x, const struct term *ke
 /* Converts an item to the type of the UNION's column. */
 static struct typed united(struct emit *m, struct typed t, struct my_type all)
 {
+	struct typed string = {.type = all};
+
 	if (t.quotient && all.base == MY_DECIMAL)
 		t.type.scale = all.scale;
-	if (t.type.base > MY_NULL && !typed_is_text(t) &&
-	    (my_type_text(all) || (my_type_number(t.type) && my_type_binary(all)))) {
+	if (t.type.base > MY_NULL && my_type_binary(all) && !my_type_binary(t.type))
+		return VALUE(m, string, "my_as_binary(%)", collate_bytes(m, convert_to_text(m, t)));
+	if (t.type.base >= MY_NULL && my_type_text(all) && !typed_is_text(t)) {
 		t = convert_to_text(m, t);
-		return my_type_number(t.type) ? VALUE(m, t, "my_concat(%)", t) : t;
+		return VALUE(m, string, my_type_number(t.type) ? "my_concat(%)" : "%", t);
 	}
 	if (union_widens(t.type, all)) {
 		t.quotient = false; /* a double has all its digits */
@@ -199,8 +208,6 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 	if (i < s->wish.first_n)
 		t = narrowed(m, t, s->wish.first[i].type);
 	t = in_one_form(s, t, all);
-	if (s->wish.rolled && rollup_is_total(s, s->items[i].x, i))
-		t.term = term_word(m, "NULL");
 	if (s->wish.only)
 		t.term = TERM(m, "my_only(%)", t);
 	if (i == 0 && only_having_groups(s->x))
@@ -241,31 +248,34 @@ static void add_item(struct select *s, const struct ast *x, struct slice name, s
 	s->columns[i].quotient = t.quotient;
 }
 
-/* GROUP BY its name or place? Then it is no aggregate, and has its columns as the rows do. */
-static bool is_key(const struct select *s, struct slice name)
+/* The place of the next item in GROUP BY, if that has its name or position; else UINT32_MAX. */
+static uint32_t key_place(const struct select *s, struct slice name)
 {
 	const struct ast *group = ast_find(s->x, AST_GROUP);
+	uint32_t i = 0;
 
-	for (const struct ast *by = group ? group->first : NULL; by; by = by->next) {
+	for (const struct ast *by = group ? group->first : NULL; by; by = by->next, i++) {
 		const struct ast *key = by->first;
-		if (key->kind == AST_INTEGER  ? (uint32_t)number_read_int(key->text) == s->n + 1
-		    : key->kind == AST_COLUMN ? !key->first && scope_same_name(key->text, name) &&
-							!scope_has(&s->scope, key)
-					      : false)
-			return true;
+		if (key->kind == AST_INTEGER ? number_read_int(key->text) == s->n + 1
+					     : key->kind == AST_COLUMN && !key->first &&
+						       scope_same_name(key->text, name) &&
+						       !scope_has(&s->scope, key))
+			return i;
 	}
-	return false;
+	return UINT32_MAX;
 }
 
 static void add_expression(struct select *s, const struct ast *x, struct slice name)
 {
 	const struct ast *grouped = s->scope.grouped;
+	uint32_t key = key_place(s, name);
 
-	if (is_key(s, name))
+	if (key != UINT32_MAX) /* it is no aggregate, and has its columns as the rows do */
 		s->scope.grouped = NULL;
 	struct typed t = resolve(s->m, x);
 	s->scope.grouped = grouped;
-	add_item(s, x, name, t);
+	add_item(s, x, name,
+		 key != UINT32_MAX && key >= s->scope.keys_n ? rollup_total(s->m, t) : t);
 }
 
 static void add_column(struct select *s, const struct ast *star, const struct scope_table *table,

@@ -4,23 +4,44 @@
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 
-bool rollup_is_total(const struct select *s, const struct ast *x, uint32_t place)
+const struct ast *rollup_key(const struct scope *s, const struct ast *by)
 {
-	struct slice name = place < s->n ? s->items[place].name : slice_str("");
-	const struct ast *group = ast_find(s->x, AST_GROUP);
+	const struct ast *key = by->first;
+	bool is_name = key->kind == AST_COLUMN && !key->first;
+	int64_t place = key->kind == AST_INTEGER ? number_read_int(key->text) : 0;
+
+	for (const struct ast *x = ast_find(s->grouped, AST_ITEMS)->first; x; x = x->next) {
+		const struct ast *item = x->kind == AST_ALIAS ? x->first : x;
+		bool aliased = is_name && x->kind == AST_ALIAS &&
+			       scope_same_name(x->text, key->text) && !scope_has(s, key);
+		if (x->kind == AST_STAR)
+			place = 0;
+		else if (--place == 0 || aliased ||
+			 (is_name && select_is_column(item, x->text, key->text)))
+			return item;
+	}
+	return key;
+}
+
+bool rollup_is_total(const struct scope *s, const struct ast *x)
+{
 	uint32_t i = 0;
 
-	for (const struct ast *by = group->first; by; by = by->next, i++) {
-		const struct ast *key = by->first;
-		if (i < s->wish.keys_n)
-			continue;
-		if (key->kind == AST_INTEGER  ? (uint32_t)number_read_int(key->text) == place + 1
-		    : key->kind == AST_COLUMN ? !key->first && scope_same_name(key->text, name) &&
-							!scope_has(&s->scope, key)
-					      : full_group_is_same(key, x))
-			return true;
+	if (!s || !s->grouped || s->keys_n == UINT32_MAX || x->kind == AST_COLUMN)
+		return false;
+	for (const struct ast *by = ast_find(s->grouped, AST_GROUP)->first; by;
+	     by = by->next, i++) {
+		const struct ast *key = rollup_key(s, by);
+		if (key == x || (x->first && full_group_is_same(key, x)))
+			return i >= s->keys_n && !scope_in_aggregate(s->grouped, x);
 	}
 	return false;
+}
+
+struct typed rollup_total(struct emit *m, struct typed key)
+{
+	return (struct typed){
+		.term = term_word(m, "NULL"), .type = key.type, .coercion = key.coercion};
 }
 
 /* Is x the key, or the column that it is under another spelling: t.a for a? */
@@ -49,7 +70,8 @@ struct typed rollup_grouping(struct emit *m, const struct ast *x)
 	for (const struct ast *a = x->first; a; a = a->next, place++) {
 		const struct ast *by = group->first;
 		uint32_t i = 0;
-		for (; by && !is_key(m, by->first, a); by = by->next)
+		for (; by && !is_key(m, by->first, a) && !is_key(m, rollup_key(m->scope, by), a);
+		     by = by->next)
 			i++;
 		if (!by)
 			emit_fail(m, 3602, "HY000",
@@ -70,12 +92,7 @@ static void add_order(struct select *s)
 		s->scope.items_first = true;
 		const struct ast *x = sort_meant(s, by->first, "order clause");
 		s->scope.items_first = false;
-		uint32_t place = 0;
-		while (place < s->n && s->items[place].x != x)
-			place++;
-		const struct term *key = rollup_is_total(s, x, place) ? term_word(m, "NULL")
-								      : resolve_sorted(m, x).term;
-		term_add(m, s->extra, TERM(m, ", % AS `o%`", key, n++));
+		term_add(m, s->extra, TERM(m, ", % AS `o%`", resolve_sorted(m, x), n++));
 	}
 }
 
@@ -108,6 +125,10 @@ const struct term *rollup_resolve(struct emit *m, const struct ast *x, const str
 	struct term *parts = term_list(m, " UNION ALL "), *keys = term_list(m, ", ");
 	uint32_t keys_n = ast_count(ast_find(x, AST_GROUP)), place = 0;
 
+	if (select_has_window(ast_find(x, AST_ITEMS)) || (order && select_has_window(order)))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'window functions with "
+			  "ROLLUP'; apply them to a subquery");
 	for (uint32_t n = keys_n + 1; n-- > 0 && emit_ok(m);) {
 		struct plan_columns columns;
 		part.keys_n = n;

@@ -25,8 +25,14 @@ static bool item(struct select *s, const struct ast *x, uint32_t *ret_at)
 
 	if (x->kind != AST_COLUMN || ast_find(x, AST_QUALIFIER))
 		return false;
-	if (!s->scope.items_first && scope_has(&s->scope, x))
+	if (!s->scope.items_first && scope_has(&s->scope, x)) {
+		/* GROUP BY prefers a column to an alias, and of several columns the selected one.
+		 */
+		for (*ret_at = 0; *ret_at < s->n; ++*ret_at)
+			if (select_is_column(s->items[*ret_at].x, s->items[*ret_at].name, x->text))
+				return s->scope.tables->next != NULL;
 		return false;
+	}
 	scope_find(s->m, x, &table, &found);
 	if (!found)
 		return false;
@@ -97,6 +103,8 @@ static const struct term *by(struct select *s, const struct ast *x, const char *
 	s->scope.items_first = items_first;
 	if (order)
 		return t.term;
+	if (t.literal) /* not a position */
+		return term_word(m, "NULL");
 	s->by_texts |= sorts_as_number(t.type) || typed_is_long(t);
 	return typed_is_long(t) ? TERM(m, "my_order(%)", t) : collate_sorted(m, t).term;
 }

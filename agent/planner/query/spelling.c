@@ -197,8 +197,9 @@ const struct term *spelling_each(struct emit *m, struct typed column, struct typ
 {
 	struct spelling_place place;
 
-	if (!spelling_is_condition(m) || column.node->kind != AST_COLUMN || !typed_is_text(value) ||
-	    !spelling_place(m, column, &place) || !collate_is_of(column, value))
+	if (!spelling_is_condition(m) || !typed_is_text(value) || !column.column ||
+	    column.node->kind != AST_COLUMN || !spelling_place(m, column, &place) ||
+	    !collate_is_of(column, value))
 		return NULL;
 	return TERM(m, "json_each(my_spellings(%,%))", arguments_of(m, place), value);
 }

@@ -10,7 +10,8 @@ static bool has_clauses(const struct ast *x)
 	const struct ast *group = ast_find(x, AST_GROUP);
 
 	return (group && group->flags & AST_F_ROLLUP) || x->kind == AST_COMPOUND ||
-	       ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT) || ast_find(x, AST_WITH);
+	       x->kind == AST_VALUES || ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT) ||
+	       ast_find(x, AST_WITH);
 }
 
 /* SQLite takes no parentheses around the parts of a UNION. */

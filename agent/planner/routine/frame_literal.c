@@ -75,6 +75,30 @@ static void put_text(struct ast *x, const struct my_type *type, struct slice tex
 	x->word = type->base == MY_DATE ? W_DATE : type->base == MY_TIME ? W_TIME : W_TIMESTAMP;
 }
 
+/* A string alone would lose what JSON, ENUM and SET mean. */
+static void put_cast(struct ast *x, const struct my_type *type, struct slice text,
+		     struct ast_memory *memory)
+{
+	struct ast *n = ast_allocate(memory, (2 + type->values_n) * sizeof *n);
+
+	if (!n)
+		return;
+	n[0] = (struct ast){.kind = AST_TEXT, .at = x->at, .n = x->n, .text = text, .next = &n[1]};
+	n[1] = (struct ast){.kind = AST_TYPE,
+			    .word = type->base == MY_JSON   ? W_JSON
+				    : type->base == MY_ENUM ? W_ENUM
+							    : W_SET};
+	for (uint32_t i = type->values_n; i-- > 0;) {
+		n[2 + i] =
+			(struct ast){.kind = AST_TEXT, .text = type->values[i], .next = n[1].first};
+		n[1].first = &n[2 + i];
+	}
+	x->kind = AST_CAST;
+	x->flags = type->base == MY_JSON ? 0 : AST_F_LOCAL | AST_F_IGNORE;
+	x->first = n;
+	x->height = 2;
+}
+
 void literal_put(struct ast *x, const struct my_type *type, const struct value *v,
 		 struct ast_memory *memory)
 {
@@ -95,6 +119,8 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 	} else if (v->type == VALUE_REAL) {
 		value_real_text(v->r, digits, sizeof digits);
 		put_number(x, AST_FLOAT, digits, memory);
+	} else if (v->type == VALUE_TEXT && (type->base == MY_JSON || type->values)) {
+		put_cast(x, type, v->s, memory);
 	} else if (v->type == VALUE_TEXT) {
 		put_text(x, type, v->s);
 	} else if (my_type_whole(*type) && number_read_large(v->s, &large)) {

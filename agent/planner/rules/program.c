@@ -431,13 +431,15 @@ void program_compile(struct program *p, const struct trigger *trigger)
 	m->strict = outer.strict;
 }
 
-bool program_is_pure(const struct catalog *c, const struct ast *x)
+bool program_is_pure(const struct catalog *c, const struct ast *x, bool may_read)
 {
-	bool pure = x->kind != AST_TABLE && !ast_is_query(x) &&
+	bool writes = x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE ||
+		      x->kind == AST_LOCK;
+	bool pure = !writes && (may_read || !ast_is_query(x)) &&
 		    !(x->kind == AST_CALL &&
 		      (ast_find(x, AST_QUALIFIER) || catalog_routine(c, W_FUNCTION, x->text)));
 
 	for (x = x->first; x && pure; x = x->next)
-		pure = program_is_pure(c, x);
+		pure = program_is_pure(c, x, may_read);
 	return pure;
 }

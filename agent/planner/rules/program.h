@@ -6,7 +6,7 @@
  * branch was taken. Expressions and writes go through the same planner as a client's.
  *
  * With m->stored, the steps are the statements of a SQLite trigger. Otherwise they are the WHEN
- * clauses of a CASE, which evaluates them in order; that needs a body that names no table.
+ * clauses of a CASE, which evaluates them in order; that needs a body that writes to no table.
  *
  * Loops, cursors, handlers and CALL are rejected with error 1235.
  */
@@ -36,7 +36,7 @@ void program_set(struct program *p, uint32_t column, size_t at);
 void program_compile(struct program *p, const struct trigger *trigger);
 /* SIGNAL as an expression that fails. */
 const struct term *program_signal(struct emit *m, const struct ast *x);
-/* Has it no query, write or stored function? */
-bool program_is_pure(const struct catalog *c, const struct ast *body);
+/* Has it no write, lock or stored function, and no query unless `may_read`? */
+bool program_is_pure(const struct catalog *c, const struct ast *body, bool may_read);
 
 #endif

@@ -10,7 +10,7 @@
  *     keys, IGNORE, upserts and RETURNING see the final row.
  *   - For all other writes, stored triggers check the row and then correct it (rules_stored.c).
  * They serve other protocols, updates of joins, writes by triggers, and tables whose BEFORE
- * triggers name tables.
+ * triggers write, or read tables in a statement of several rows.
  *
  * Invariant: each rule runs in exactly one way. A statement that takes the first says so in its
  * settings (common/mysql/session_notes.h), and the stored triggers then do nothing. Generated

@@ -64,15 +64,17 @@ static void generate(struct program *p)
 	}
 }
 
-/* Sets the ON UPDATE columns and runs all BEFORE triggers, or does neither and returns false. */
-static bool run_triggers(struct program *p, enum word event)
+/* Sets the ON UPDATE columns and runs all BEFORE triggers, or does neither and returns false.
+ * `may_read`: their queries can be a part of the statement. */
+static bool run_triggers(struct program *p, enum word event, bool may_read)
 {
 	const struct catalog *c = p->m->fires;
 	struct trigger trigger;
 
 	for (uint32_t i = 0; i < c->triggers_n; i++)
-		if (!is_replaceable(p->m, p->row.table, &c->triggers[i], event) &&
-		    read_before(p, &c->triggers[i], event, &trigger))
+		if (read_before(p, &c->triggers[i], event, &trigger) &&
+		    !(is_replaceable(p->m, p->row.table, &c->triggers[i], event) &&
+		      program_is_pure(c, trigger.body, may_read)))
 			return false;
 	for (uint32_t i = 0; event == W_UPDATE && i < p->row.table->columns_n; i++) {
 		size_t at = p->m->out->len;
@@ -148,6 +150,17 @@ static void require(struct program *p, const bool *columns)
 	}
 }
 
+/* SQLite computes all rows before it inserts the first, so a query would miss the earlier ones. A
+ * REPLACE may have deleted its row already. Names are looked up in the session's database. */
+static bool may_read(const struct emit *m, const struct insert *in)
+{
+	const struct ast *rows = ast_find(in->x, AST_ROWS);
+
+	return (rows ? ast_count(rows) == 1 : ast_find(in->x, AST_SET) != NULL) && !in->deletes &&
+	       !m->stored &&
+	       my_name_eq(slice_str(m->fires->database), slice_str(m->c->session->database));
+}
+
 /* Triggers see NULL for a missing value (trigger_keeps_null), and 0 for a missing number. */
 static bool run_insert_triggers(struct program *p, const struct insert *in)
 {
@@ -161,7 +174,7 @@ static bool run_insert_triggers(struct program *p, const struct insert *in)
 		numbered = UINT32_MAX;
 	if (numbered != UINT32_MAX)
 		wrap(p, numbered, "ifnull(", ",0)");
-	if (!run_triggers(p, W_INSERT)) {
+	if (!run_triggers(p, W_INSERT, may_read(p->m, in))) {
 		buf_cut(p->m->out, at);
 		return false;
 	}
@@ -233,7 +246,7 @@ void rules_update(struct emit *m, const struct changed *c)
 	/* Only a stored trigger can skip a row of an UPDATE. */
 	bool skips =
 		m->statement->flags & AST_F_IGNORE && rules_next_check(t, &(uint32_t){0}, &first);
-	bool whole = !skips && run_triggers(&p, W_UPDATE);
+	bool whole = !skips && run_triggers(&p, W_UPDATE, false);
 	memset(sets, c->nullable, t->columns_n);
 	require(&p, sets);
 	generate(&p);

@@ -149,9 +149,7 @@ unsigned argument_scale(sqlite3_value *v, const struct decimal *d)
 
 static void take_fraction(double v, struct moment *m)
 {
-	double part = fabs(v) - trunc(fabs(v));
-
-	m->micro = (int)(part * 1e6 + 0.5) % 1000000;
+	m->micro = moment_micro_of_number(v);
 	m->digits = 0;
 	for (int rest = m->micro; rest > 0; rest = rest * 10 % 1000000)
 		m->digits++;

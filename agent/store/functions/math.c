@@ -147,6 +147,56 @@ static void bits(sqlite3_context *c, int n, sqlite3_value **values)
 	result_unsigned(c, r);
 }
 
+/* The byte at i of a string that has been shifted. */
+static uint8_t shifted_byte(struct slice s, size_t i, uint64_t bits, bool left)
+{
+	uint64_t from = left ? i + bits / 8 : i - bits / 8 - 1; /* beyond either end, bytes are 0 */
+	unsigned pair = (from < s.n ? s.p[from] << 8 : 0) | (from + 1 < s.n ? s.p[from + 1] : 0);
+
+	return (uint8_t)(pair >> (left ? 8 - bits % 8 : bits % 8));
+}
+
+/* my_bytewise(sign, a, b): & | ^ of two binary strings, the shifts < > of a by b bits, and ~ and
+ * the bit count # of a. */
+static void bytewise(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char rooms[3][NUMBER_TEXT_MAX];
+	struct buf result;
+	int64_t count = 0;
+
+	if (argument_any_null(n, values))
+		return;
+	struct slice name = argument_text(values[0], rooms[0]),
+		     a = argument_text(values[1], rooms[1]);
+	uint8_t sign = name.n ? *name.p : '#';
+	bool shifts = sign == '<' || sign == '>';
+	uint64_t bits = shifts ? argument_bits(values[2]) : 0;
+	struct slice b =
+		shifts || sign == '~' || sign == '#' ? a : argument_text(values[2], rooms[2]);
+	if (a.n != b.n) {
+		sqlite3_result_error(
+			c,
+			"#3513/HY000 Binary operands of bitwise operators must be of equal length",
+			-1);
+		return;
+	}
+
+	result_init(c, &result);
+	for (size_t i = 0; i < a.n; i++) {
+		uint8_t x = a.p[i], y = b.p[i];
+		uint8_t byte = shifts ? shifted_byte(a, i, bits, sign == '<')
+				      : (uint8_t)(sign == '&'	? x & y
+						  : sign == '|' ? x | y
+						  : sign == '^' ? x ^ y
+								: ~x);
+		count += __builtin_popcount(x);
+		buf_append(&result, &byte, 1);
+	}
+	result_blob(c, &result);
+	if (sign == '#')
+		sqlite3_result_int64(c, count);
+}
+
 /* my_bits(x'0102'): the number that the bytes make */
 static void number_of_bytes(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -333,6 +383,7 @@ static const struct function_row rows[] = {
 	{"my_bit_not", 1, bits, "~", false},
 	{"my_shift_left", 2, bits, "<", false},
 	{"my_shift_right", 2, bits, ">", false},
+	{"my_bytewise", 3, bytewise, NULL, false},
 	{"my_bit_count", 1, bits, "#", false},
 	{"my_bits", 1, number_of_bytes, NULL, false},
 	{"my_conv", 3, convert_base, NULL, false},

@@ -47,6 +47,21 @@ static void as_date(sqlite3_context *c, int n, sqlite3_value **values)
 		result_moment(c, &m);
 }
 
+/* my_as_time(x): of a string that is only a date, a time is read from the first number. Without
+ * this, functions could not tell it from a DATE, which is midnight. */
+static void as_time(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	const char *text = (const char *)sqlite3_value_text(values[0]);
+	size_t digits = text ? strspn(text, "0123456789") : 0;
+
+	(void)n;
+	if (digits && text[digits] && strchr("-/", text[digits]) && strlen(text) <= 10 &&
+	    !strchr(text, ':'))
+		result_slice(c, slice_of(text, digits), false);
+	else
+		sqlite3_result_value(c, values[0]);
+}
+
 /* my_date, my_datetime(x[, digits]), my_time(x[, digits]); without `digits` the fraction stays as
  * it was written */
 static void form(sqlite3_context *c, int n, sqlite3_value **values)
@@ -449,6 +464,7 @@ static const struct function_row rows[] = {
 	{"my_time", 2, form, "time", false},
 	{"my_fit", 3, fit, NULL, false},
 	{"my_as_date", 1, as_date, NULL, false},
+	{"my_as_time", 1, as_time, NULL, false},
 	{"my_dated", 1, dated, NULL, false},
 	{"my_round_moment", 3, round_moment, NULL, false},
 	{"my_moment_number", 1, as_number, NULL, false},

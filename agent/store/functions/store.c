@@ -127,6 +127,11 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 	uint64_t row = (uint64_t)sqlite3_value_int64(values[3]);
 	bool refuses = !t->column->ignores || fault.number == 3140 ||
 		       (fault.number == 1048 && t->column->alone);
+	if (sqlite3_user_data(c)) { /* my_if_fits */
+		if (!fault.number)
+			sqlite3_result_value(c, values[0]);
+		goto out;
+	}
 	if (fault.number && !refuses) {
 		unsigned number = stored_warning(fault, in, argument_text(values[2], room_of_name),
 						 row ? row : t->rows, message, sizeof message);
@@ -147,6 +152,7 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 	} else {
 		answer(c, v);
 	}
+out:
 	buf_done(&room);
 	buf_done(&shown);
 }
@@ -178,6 +184,7 @@ static void check(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"my_check", 3, check, NULL, false},
 	{"my_last_id", 1, last_id, NULL, true},
+	{"my_if_fits", 4, store, "", false}, /* the value as it is, or NULL instead of an error */
 	{"my_store", 4, store, NULL, false},
 };
 

@@ -172,7 +172,8 @@ class Case:
             lambda: f'{x} {no}IN ({other()}, {other()}, {other()})',
             lambda: f'CASE {x} WHEN {other()} THEN 1 WHEN {other()} THEN 1 ELSE 0 END',
             lambda: f'NULLIF({x}, {other()}) IS NULL',
-            lambda: f'{pick(["GREATEST", "LEAST"])}({x}, {other()}) = {x}',
+            # Beside a string, MySQL's GREATEST compares strings and MariaDB's numbers.
+            lambda: f'{pick(["GREATEST", "LEAST"])}({x}, ({other()}) + 0) = {x}',
             lambda: f'({x}, 1) {pick(SIGNS)} ({other()}, 1)',
         ])()
 

@@ -30,6 +30,14 @@ static void make(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_error(c, "wrong number of arguments to function json_object", -1);
 		return;
 	}
+	for (int i = 0; object && i < n; i += 2) {
+		if (argument_null(values[i])) {
+			sqlite3_result_error(
+				c, "#3158/22032 JSON documents may not contain NULL member names.",
+				-1);
+			return;
+		}
+	}
 	json_tree_init(&j.tree, JSON_CALL_BYTES_MAX);
 	struct json_node *root = json_tree_node(
 		&j.tree, object ? JSON_NODE_OBJECT : JSON_NODE_ARRAY, slice_of("", 0));
@@ -37,7 +45,7 @@ static void make(sqlite3_context *c, int n, sqlite3_value **values)
 		struct json_node *node = json_call_node(&j.tree, values[i]);
 		if (!node)
 			break;
-		if (object && !argument_null(values[i - 1])) {
+		if (object) {
 			struct buf key;
 			buf_init(&key, JSON_CALL_BYTES_MAX);
 			json_escape(argument_text(values[i - 1], room), &key);
@@ -460,7 +468,7 @@ static bool matches(const struct search *s, const struct json_node *node)
 static bool search_below(void *ctx, struct json_node *node)
 {
 	struct search *s = ctx;
-	struct buf path;
+	struct buf plain, path;
 
 	if (node->kind == JSON_NODE_ARRAY || node->kind == JSON_NODE_OBJECT) {
 		for (struct json_node *m = node->first; m; m = m->next)
@@ -471,9 +479,10 @@ static bool search_below(void *ctx, struct json_node *node)
 	if (!matches(s, node))
 		return true;
 	buf_init(&path, JSON_CALL_BYTES_MAX);
-	buf_append(&path, "\"", 1);
-	json_path_put(node, &path);
-	buf_append(&path, "\"", 1);
+	buf_init(&plain, JSON_CALL_BYTES_MAX);
+	json_path_put(node, &plain);
+	json_escape(buf_slice(&plain), &path);
+	buf_done(&plain);
 	struct json_node *place = json_tree_node(s->tree, JSON_NODE_STRING,
 						 json_tree_keep(s->tree, buf_slice(&path)));
 	buf_done(&path);

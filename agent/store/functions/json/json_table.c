@@ -5,15 +5,17 @@
  *
  *   ["#"]                              FOR ORDINALITY
  *   ["?", path]                        EXISTS PATH
- *   ["n" | "t" | "j", path, empty, error, name]   a number or date, a text, JSON; `empty` and
- * `error` are what ON EMPTY and ON ERROR say: null, a default value, or true, which ends the
- * statement
+ *   ["n" | "t" | "j", path, empty, error, name, type]
+ *                                      a number or date, a string, JSON. `empty` and `error` are
+ * what ON EMPTY and ON ERROR say: null, a default value, or true, which ends the statement. `type`
+ * is for stored_column_new.
  *   ["+", path, columns…]            NESTED PATH
  *
  * The columns of nested paths stand behind each other, in the order of the text. */
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/json/json.h"
+#include "common/mysql/stored.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -108,12 +110,52 @@ static struct slice instead(struct table *t, const struct json_node *what,
 	int n = name ? (int)(name->text.n < 64 ? name->text.n : 64) : 0;
 	snprintf(text, sizeof text,
 		 empty ? "#4176/HY000 Field %.*s can't be set for JSON_TABLE."
-		       : "#4178/HY000 Can't store an array or an object in the scalar column %.*s "
-			 "of "
+		       : "#4178/HY000 The value does not fit the type of the column %.*s of "
 			 "JSON_TABLE.",
 		 n, n ? (const char *)name->text.p : "");
 	refuse(t, text);
 	return (struct slice){0};
+}
+
+/* Can a column of this type hold the scalar? */
+static bool fits(const struct json_node *type, const struct json_node *node)
+{
+	bool string = node->kind == JSON_NODE_STRING;
+	struct stored_fault fault = {0};
+	struct buf text, room;
+
+	if (!type || type->kind != JSON_NODE_STRING || node->kind == JSON_NODE_TRUE ||
+	    node->kind == JSON_NODE_FALSE)
+		return true;
+	buf_init(&text, JSON_CALL_BYTES_MAX);
+	buf_init(&room, JSON_CALL_BYTES_MAX);
+	json_unescape(type->text, &room);
+	struct stored_column *column = stored_column_new(buf_slice(&room));
+	if (string)
+		json_unescape(node->text, &text);
+	if (column && column->sound)
+		stored_value(&column->type, value_text(string ? buf_slice(&text) : node->text),
+			     !string, &room, &fault);
+	free(column);
+	buf_done(&room);
+	buf_done(&text);
+	return !fault.number;
+}
+
+/* For a JSON column: one value, or several as an array. */
+static struct slice as_json(struct table *t, struct found f)
+{
+	struct buf b;
+
+	buf_init(&b, JSON_CALL_BYTES_MAX);
+	for (uint32_t i = 0; i < f.n; i++) {
+		buf_printf(&b, "%s", i ? ", " : f.n > 1 ? "[" : "");
+		json_node_put(f.nodes[i], JSON_LOOSE, 0, &b);
+	}
+	buf_append(&b, "]", f.n > 1);
+	struct slice text = as_string(t, buf_slice(&b));
+	buf_done(&b);
+	return text;
 }
 
 static struct slice value_of(struct table *t, const struct json_node *column,
@@ -125,25 +167,20 @@ static struct slice value_of(struct table *t, const struct json_node *column,
 			       *name = error ? error->next : NULL;
 	struct found f = find(t, path, from);
 	struct json_node *node = f.n ? f.nodes[0] : NULL;
-	bool several = f.n > 1;
+	struct slice json = kind == 'j' && node ? as_json(t, f) : (struct slice){0};
 
 	free(f.nodes);
 	if (kind == '?')
 		return slice_str(node ? "1" : "0");
 	if (!node)
 		return instead(t, empty, name, true);
-	if (kind == 'j' && !several) {
-		struct buf b;
-		buf_init(&b, JSON_CALL_BYTES_MAX);
-		json_node_put(node, JSON_COMPACT, 0, &b);
-		struct slice text = as_string(t, buf_slice(&b));
-		buf_done(&b);
-		return text;
-	}
-	if (several || node->kind == JSON_NODE_ARRAY || node->kind == JSON_NODE_OBJECT)
-		return instead(t, error, name, false);
-	if (node->kind == JSON_NODE_NULL)
+	if (f.n == 1 && node->kind == JSON_NODE_NULL)
 		return (struct slice){0};
+	if (kind == 'j')
+		return json;
+	if (f.n > 1 || node->kind == JSON_NODE_ARRAY || node->kind == JSON_NODE_OBJECT ||
+	    !fits(name ? name->next : NULL, node))
+		return instead(t, error, name, false);
 	if (kind == 't' && node->kind != JSON_NODE_STRING)
 		return as_string(t, node->text);
 	return node->text;
