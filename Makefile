@@ -455,7 +455,7 @@ lint: lint-cppcheck lint-rest
 lint-cppcheck:
 	$(call say,CPPCHECK)
 	$(Q)cppcheck --quiet --std=c11 --enable=warning,performance,portability --inline-suppr \
-		--suppressions-list=tests/cppcheck.supp --error-exitcode=1 -D_GNU_SOURCE -I. \
+		--suppressions-list=tests/cppcheck.supp --error-exitcode=1 -DCPPCHECK -D_GNU_SOURCE -I. \
 		-DMBEDTLS_VERSION_MAJOR=2 -DMBEDTLS_VERSION_MINOR=28 common agent console $(CPPCHECK_TESTS)
 
 lint-rest: all build/lint/package-lock.json

@@ -2,7 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/query/queries.h"
 
 #include <ctype.h>

@@ -2,7 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/temporary.h"

@@ -1,7 +1,7 @@
 #include "agent/planner/expr/cast.h"
 
 #include "agent/planner/dml/stored.h"
-#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/times.h"

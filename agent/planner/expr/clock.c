@@ -1,7 +1,7 @@
 #include "agent/planner/expr/clock.h"
 
-#include "agent/planner/expr/argument.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/argument.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/times.h"
 #include "common/mysql/moment.h"

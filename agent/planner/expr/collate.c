@@ -1,6 +1,6 @@
 #include "agent/planner/expr/collate.h"
 
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "common/mysql/encoding.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "agent/planner/expr/convert.h"
 
-#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/times.h"

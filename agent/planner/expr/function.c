@@ -3,7 +3,7 @@
 #include "agent/planner/temporary.h"
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/routine/frame.h"
 
 #include <stdio.h>

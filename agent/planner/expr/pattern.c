@@ -1,6 +1,6 @@
 #include "agent/planner/expr/pattern.h"
 
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/range.h"

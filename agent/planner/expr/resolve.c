@@ -4,7 +4,7 @@
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/alike.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/cast.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"

@@ -40,8 +40,10 @@ struct operands {
 
 /* TERM(m, "my_round(%,%)", value, 2) is a new term. Its one to six operands may be values, terms,
  * integers, and SQL as a string constant or a slice. */
+#ifndef CPPCHECK /* which cannot parse _Generic, and takes TERM for a function instead */
 #define TERM(m, form, ...) \
 	TERM_NEW(m, form, OPERANDS_N(__VA_ARGS__, 6, 5, 4, 3, 2, 1, 0), __VA_ARGS__)
+#endif
 /* The same, as a value with the properties of `t`. */
 #define VALUE(m, t, ...) typed_with(t, TERM(m, __VA_ARGS__))
 

@@ -4,7 +4,7 @@
  * agent/store/functions/functions.h): a statement before it gives them the session's values, and
  * one behind it tells the session the new ones. */
 #include "agent/planner/ddl/trigger.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/variable.h"
 #include "common/mysql/letters.h"
 

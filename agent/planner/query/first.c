@@ -1,6 +1,6 @@
 #include "agent/planner/query/first.h"
 
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"

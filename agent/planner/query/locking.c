@@ -1,7 +1,7 @@
 #include "agent/planner/query/locking.h"
 
 #include "agent/planner/query/select.h"
-#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call/argument.h"
 
 const char *locking_note(struct emit *m, const struct ast *x)
 {

@@ -1,7 +1,7 @@
 #include "agent/planner/query/range.h"
 
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 

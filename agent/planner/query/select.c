@@ -1,7 +1,7 @@
 #include "agent/planner/query/select.h"
 
 #include "agent/planner/dml/view_change.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/locking.h"
 

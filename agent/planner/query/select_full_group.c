@@ -1,5 +1,5 @@
 /* sql_mode ONLY_FULL_GROUP_BY: what a group returns must be the same for all its rows. */
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
 

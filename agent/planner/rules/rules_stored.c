@@ -2,7 +2,7 @@
  * from clients and tells the store that they concern only the row itself. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"

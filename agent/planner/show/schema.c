@@ -3,7 +3,7 @@
 
 #include "agent/planner/context/param.h"
 #include "agent/planner/ddl/view.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 

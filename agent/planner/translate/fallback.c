@@ -2,7 +2,7 @@
 
 #include "agent/planner/error.h"
 #include "agent/planner/translate/rewrite.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/temporary.h"
 

@@ -1,6 +1,6 @@
 /* MATCH (a, b) AGAINST ('words' IN BOOLEAN MODE). All rows are read; FULLTEXT indexes
  * are definitions only. */
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 
 static bool has_column(const struct my_table *t, const struct my_key *key,

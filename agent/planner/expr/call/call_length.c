@@ -1,6 +1,6 @@
 /* How long a function's text may be, and whether it is bytes. Clients size their buffers
  * and choose their types by it, and CREATE TABLE … SELECT its columns. */
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "common/mysql/number.h"
 
 #define LITERAL 4 /* its COERCIBILITY() */

@@ -1,7 +1,7 @@
 /* Functions with a syntax of their own, or whose results depend on the arguments. */
 #include "agent/planner/expr/alike.h"
-#include "agent/planner/expr/argument.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/argument.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"

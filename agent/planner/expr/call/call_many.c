@@ -1,5 +1,5 @@
 /* Calls with more arguments, or more of them inside of each other, than SQLite takes. */
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 
 #define ARGUMENTS_MAX 127 /* SQLite's */
 #define MANY_MAX 16000	  /* through my_many */

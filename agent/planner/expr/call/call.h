@@ -1,8 +1,8 @@
 /* Calls of MySQL's built-in functions, which become calls of drover's SQLite functions
  * (agent/store/functions/functions.h). Those that only change their name are in a table in call.c.
  * A function here that returns bool handles one family of calls, and returns false for others. */
-#ifndef DROVER_AGENT_PLANNER_EXPR_CALL_H
-#define DROVER_AGENT_PLANNER_EXPR_CALL_H
+#ifndef DROVER_AGENT_PLANNER_EXPR_CALL_CALL_H
+#define DROVER_AGENT_PLANNER_EXPR_CALL_CALL_H
 
 #include "agent/planner/expr/resolve.h"
 

@@ -1,6 +1,6 @@
 /* Functions that programs seldom call, and those that drover lacks. */
 #include "agent/planner/expr/alike.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"

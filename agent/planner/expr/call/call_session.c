@@ -1,5 +1,5 @@
 /* Functions whose values are the session's: DATABASE(), LAST_INSERT_ID() …. */
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/variable.h"
 #include "common/mysql/number.h"

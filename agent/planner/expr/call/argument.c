@@ -1,6 +1,6 @@
-#include "agent/planner/expr/argument.h"
+#include "agent/planner/expr/call/argument.h"
 
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "common/mysql/number.h"
 #include "agent/planner/context/param.h"

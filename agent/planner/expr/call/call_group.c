@@ -1,5 +1,5 @@
 /* Functions of groups whose results depend on their arguments' types. */
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/operator.h"

@@ -1,6 +1,6 @@
 /* Functions over windows. SQLite has them, too. */
 #include "agent/planner/expr/alike.h"
-#include "agent/planner/expr/call.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/interval.h"
 

@@ -2,8 +2,8 @@
  *
  * Our functions see SQLite's values, in which an ENUM and a TIME are texts like any other. What
  * only the type tells is settled here. */
-#ifndef DROVER_AGENT_PLANNER_EXPR_ARGUMENT_H
-#define DROVER_AGENT_PLANNER_EXPR_ARGUMENT_H
+#ifndef DROVER_AGENT_PLANNER_EXPR_CALL_ARGUMENT_H
+#define DROVER_AGENT_PLANNER_EXPR_CALL_ARGUMENT_H
 
 #include "agent/planner/expr/resolve.h"
 
