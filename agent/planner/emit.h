@@ -85,6 +85,11 @@ struct emit {
 /* In characters: an ENUM's longest value, or all of a SET's with their commas. */
 uint32_t emit_values_length(struct my_type t);
 
+static inline bool emit_has_mode(const struct emit *m, enum my_mode mode)
+{
+	return m->c->session->variables->modes & mode;
+}
+
 /* May the statement run on a node of release 0.2.0, which lacks the newer functions and collations?
  */
 static inline bool emit_is_legacy(const struct emit *m)

@@ -48,29 +48,3 @@ unsigned plan_source(const struct plan *d, struct slice database)
 		i--;
 	return i;
 }
-
-static bool names_mode(struct slice modes, const char *mode)
-{
-	return modes.n && memmem(modes.p, modes.n, mode, strlen(mode)) != NULL;
-}
-
-bool plan_has_mode(const struct variables *v, const char *mode)
-{
-	return names_mode(v->modes, mode);
-}
-
-bool plan_is_strict(struct slice modes)
-{
-	return names_mode(modes, "STRICT_") || names_mode(modes, "TRADITIONAL");
-}
-
-unsigned plan_modes(struct slice modes)
-{
-	bool ansi = names_mode(modes, "ANSI");
-
-	return (ansi ? PARSE_ANSI_QUOTES : 0) |
-	       (ansi || names_mode(modes, "PIPES_AS_CONCAT") ? PARSE_PIPES_AS_CONCAT : 0) |
-	       (names_mode(modes, "NO_BACKSLASH_ESCAPES") ? PARSE_NO_BACKSLASH_ESCAPES : 0) |
-	       (names_mode(modes, "REAL_AS_FLOAT") ? PARSE_REAL_AS_FLOAT : 0) |
-	       (names_mode(modes, "HIGH_NOT_PRECEDENCE") ? PARSE_HIGH_NOT_PRECEDENCE : 0);
-}

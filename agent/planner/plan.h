@@ -248,12 +248,4 @@ struct slice plan_statement(const struct plan *d, unsigned i);
 /* The number of an attached database, from 1; 0: it is not attached. */
 unsigned plan_source(const struct plan *d, struct slice database);
 
-/* Does the session's sql_mode include `mode`? */
-bool plan_has_mode(const struct variables *v, const char *mode);
-
-bool plan_is_strict(struct slice modes);
-
-/* What an sql_mode means for the parser: enum parse_mode. */
-unsigned plan_modes(struct slice modes);
-
 #endif

@@ -415,7 +415,7 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	int rc;
 
 	if (p && (is_on_rows(x) || p->becomes == PLAN_WRITE) &&
-	    (plan_has_mode(s->variables, "SQLITE") || is_of_sqlite(x)))
+	    (s->variables->modes & MODE_SQLITE || is_of_sqlite(x)))
 		p = NULL;
 
 	if (x && s->frame)
@@ -487,7 +487,7 @@ static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 	if (!rc)
 		rc = set_for_statement(x, &v, e);
 	if (!rc)
-		rc = plan_tree(d, sql, plan_modes(v.modes), statement_for(x), &own, e);
+		rc = plan_tree(d, sql, sql_mode_of_parser(v.modes), statement_for(x), &own, e);
 	if (rc == PLAN_NOT || (rc == PLAN_DONE && d->kind == PLAN_SESSION &&
 			       d->tree->kind != AST_CALL && d->tree->kind != AST_SHOW))
 		rc = my_refuse(e, 1235, "42000",
@@ -505,7 +505,7 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 	      struct err *e)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
-				  .modes = plan_modes(c->session->variables->modes)};
+				  .modes = sql_mode_of_parser(c->session->variables->modes)};
 	struct ast *x = NULL;
 	size_t end = *at;
 

@@ -12,7 +12,7 @@ static void set_modes(struct routines *r, struct slice modes)
 	struct value v = value_text(modes);
 	struct err ignored;
 
-	if (slice_eq(r->variables->modes, modes))
+	if (slice_eq(r->variables->modes_text, modes))
 		return;
 	variables_set(r->variables, slice_str("@@sql_mode"), &v, &ignored);
 }
@@ -244,7 +244,7 @@ bool routine_push(struct routines *r, const struct definition *d, const struct c
 		return false;
 	}
 	f->wants = r->wants;
-	buf_append(&f->modes, r->variables->modes.p, r->variables->modes.n);
+	buf_append(&f->modes, r->variables->modes_text.p, r->variables->modes_text.n);
 	set_modes(r, d->modes);
 	f->outer = r->top;
 	r->top = f;

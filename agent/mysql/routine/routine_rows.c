@@ -33,7 +33,7 @@ bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct v
 	}
 	if (rc == 0)
 		return true;
-	if (rc == ERR_REFUSED && !plan_has_mode(r->variables, "STRICT")) {
+	if (rc == ERR_REFUSED && !(r->variables->modes & MODE_STRICT)) {
 		const char *text = strchr(fault.text, ' ');
 		warnings_add(r->warnings, WARNING_WARNING,
 			     (unsigned)strtoul(fault.text + 1, NULL, 10),

@@ -233,7 +233,7 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 	buf_init(&l->rest, bytes);
 	buf_init(&l->converted, bytes);
 	l->encoding = encoding;
-	l->escapes = !s->variables.plain_backslash;
+	l->escapes = !(s->variables.modes & MODE_NO_BACKSLASH_ESCAPES);
 	l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
 	bool named = run->prepared && run->prepared->name[0];
 	read_statement(l, named ? run->prepared->text : (const char *)run->at.end - run->left, x);

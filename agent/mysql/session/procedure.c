@@ -397,7 +397,7 @@ void procedure_block(struct mysql_session *s, const struct ast *x)
 	const struct definition d = {.word = W_PROCEDURE,
 				     .name = slice_str("block"),
 				     .sql = x->text,
-				     .modes = s->variables.modes,
+				     .modes = s->variables.modes_text,
 				     .collation = COLLATION_UTF8MB4_BIN};
 	char database[SQL_NAMESPACE_MAX];
 

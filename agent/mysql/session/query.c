@@ -157,9 +157,9 @@ static void place_error(const struct mysql_session *s, struct mysql_error *error
 
 	if (run->purpose != FOR_QUERY && run->purpose != FOR_SET && run->purpose != FOR_PREPARED)
 		return;
-	if (plan_has_mode(v, "ANSI"))
+	if (v->modes & MODE_ANSI_QUOTES)
 		modes |= PARSE_ANSI_QUOTES;
-	if (v->plain_backslash)
+	if (v->modes & MODE_NO_BACKSLASH_ESCAPES)
 		modes |= PARSE_NO_BACKSLASH_ESCAPES;
 	bool named = run->prepared && run->prepared->name[0];
 	mysql_error_place(named ? slice_of(run->prepared->text, run->prepared->text_n)

@@ -10,9 +10,9 @@
 
 static unsigned syntax_of(const struct variables *v, struct slice sql)
 {
-	bool strings = memchr(sql.p, '"', sql.n) && !plan_has_mode(v, "ANSI");
+	bool strings = memchr(sql.p, '"', sql.n) && !(v->modes & MODE_ANSI_QUOTES);
 
-	return NORMALIZE_MYSQL | (v->plain_backslash ? 0 : NORMALIZE_BACKSLASH) |
+	return NORMALIZE_MYSQL | (v->modes & MODE_NO_BACKSLASH_ESCAPES ? 0 : NORMALIZE_BACKSLASH) |
 	       (strings ? NORMALIZE_DOUBLE_QUOTES : 0);
 }
 

@@ -115,7 +115,7 @@ uint16_t conn_status(const struct mysql_conn *c, bool more)
 
 	if (c->session.variables.autocommit)
 		status |= STATUS_AUTOCOMMIT;
-	if (c->session.variables.plain_backslash)
+	if (c->session.variables.modes & MODE_NO_BACKSLASH_ESCAPES)
 		status |= STATUS_NO_BACKSLASH_ESCAPES;
 	if (c->session.in_transaction)
 		status |= STATUS_IN_TRANS | (c->session.read_only ? STATUS_IN_READ_ONLY : 0);

@@ -1,5 +1,6 @@
 #include "agent/planner/context/settings.h"
 
+#include "agent/planner/context/sql_mode.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/zone.h"
@@ -202,45 +203,6 @@ static const struct setting settings[] = {
 #define SETTINGS_N (sizeof settings / sizeof settings[0])
 _Static_assert(SETTINGS_N <= SETTINGS_MAX, "track.h has a bit for each");
 
-/* In the order in which MySQL tells them. */
-static const char *const modes[] = {
-	"REAL_AS_FLOAT",
-	"PIPES_AS_CONCAT",
-	"ANSI_QUOTES",
-	"IGNORE_SPACE",
-	"ONLY_FULL_GROUP_BY",
-	"NO_UNSIGNED_SUBTRACTION",
-	"NO_DIR_IN_CREATE",
-	"ANSI",
-	"NO_AUTO_VALUE_ON_ZERO",
-	"NO_BACKSLASH_ESCAPES",
-	"STRICT_TRANS_TABLES",
-	"STRICT_ALL_TABLES",
-	"NO_ZERO_IN_DATE",
-	"NO_ZERO_DATE",
-	"ALLOW_INVALID_DATES",
-	"ERROR_FOR_DIVISION_BY_ZERO",
-	"TRADITIONAL",
-	"NO_AUTO_CREATE_USER",
-	"HIGH_NOT_PRECEDENCE",
-	"NO_ENGINE_SUBSTITUTION",
-	"PAD_CHAR_TO_FULL_LENGTH",
-	"SIMULTANEOUS_ASSIGNMENT",
-	"TIME_TRUNCATE_FRACTIONAL",
-	"SQLITE", /* drover's own: drover-mysql(7) */
-};
-#define MODES_N (sizeof modes / sizeof modes[0])
-
-struct combination {
-	const char *name, *modes;
-};
-
-static const struct combination combinations[] = {
-	{"ANSI", "REAL_AS_FLOAT,PIPES_AS_CONCAT,ANSI_QUOTES,IGNORE_SPACE"},
-	{"TRADITIONAL", "STRICT_TRANS_TABLES,STRICT_ALL_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,"
-			"ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION"},
-};
-
 const struct setting *setting_find(const char *name)
 {
 	size_t from = 0, to = SETTINGS_N;
@@ -346,36 +308,14 @@ static int take_whole(const struct setting *s, const struct value *v, struct sli
 static int take_modes(const struct setting *s, const struct value *v, struct slice text,
 		      struct buf *to, struct err *e)
 {
-	bool has[MODES_N] = {false};
-	const char *p = (const char *)text.p, *end = p + text.n, *word, *between = "";
+	struct slice unknown;
 
 	if (v->type == VALUE_INT && v->i == 0)
 		return 0;
-	while (p < end) {
-		const char *comma = memchr(p, ',', (size_t)(end - p));
-		struct slice one = slice_of(p, (size_t)((comma ? comma : end) - p));
-		size_t i = 0;
-		while (i < MODES_N && !is_word(one, modes[i], strlen(modes[i])))
-			i++;
-		if (i == MODES_N && one.n > 0)
-			return wrong(s, one, e);
-		if (i < MODES_N)
-			has[i] = true;
-		p = comma ? comma + 1 : end;
-	}
-	for (size_t k = 0; k < sizeof combinations / sizeof combinations[0]; k++) {
-		size_t i = 0;
-		while (strcmp(modes[i], combinations[k].name) != 0)
-			i++;
-		for (size_t m = 0; has[i] && m < MODES_N; m++)
-			has[m] |= find_word(combinations[k].modes, slice_str(modes[m]), &word) != 0;
-	}
-	for (size_t i = 0; i < MODES_N; i++) {
-		if (!has[i])
-			continue;
-		buf_printf(to, "%s%s", between, modes[i]);
-		between = ",";
-	}
+	unsigned modes = sql_mode_read(text, &unknown);
+	if (unknown.n)
+		return wrong(s, unknown, e);
+	sql_mode_write(modes, to);
 	return 0;
 }
 

@@ -321,13 +321,37 @@ static uint32_t wait_of(const struct variables *v, const char *name)
 		   : v->defaults.lock_wait_ms;
 }
 
+static bool is_name(struct slice s)
+{
+	for (size_t i = 0; i < s.n; i++)
+		if (!isalnum(s.p[i]) && !memchr("+-:/_", s.p[i], 5))
+			return false;
+	return s.n > 0 && s.n <= 64;
+}
+
+static struct slice zone_of(const struct variables *v)
+{
+	static const char *const utc[] = {"+00:00", "SYSTEM", "UTC", "-00:00"};
+	struct value zone;
+
+	if (!variables_get(v, slice_str("@@time_zone"), &zone) || zone.type != VALUE_TEXT ||
+	    !is_name(zone.s))
+		return slice_str("");
+	for (size_t i = 0; i < sizeof utc / sizeof utc[0]; i++)
+		if (slice_eq(zone.s, slice_str(utc[i])))
+			return slice_str("");
+	return zone.s;
+}
+
 /* So that not every statement has to look. */
 static void settle(struct variables *v)
 {
 	struct value limit, ms, s, modes;
 
 	variables_get(v, slice_str("sql_mode"), &modes);
-	v->modes = modes.type == VALUE_TEXT ? modes.s : slice_str("");
+	v->modes_text = modes.type == VALUE_TEXT ? modes.s : slice_str("");
+	v->modes = sql_mode_read(v->modes_text, NULL);
+	v->zone = zone_of(v);
 	snprintf(v->lock_wait_text, sizeof v->lock_wait_text, "%u",
 		 (v->defaults.lock_wait_ms + 999) / 1000);
 	v->collation = v->named_collation ? v->named_collation : variables_default_collation(v);
@@ -364,8 +388,6 @@ static void settle(struct variables *v)
 	v->autocommit = variables_on(v, "autocommit");
 	v->foreign_key_checks = variables_on(v, "foreign_key_checks");
 	v->read_only = variables_on(v, "transaction_read_only");
-	v->plain_backslash = v->modes.n && memmem(v->modes.p, v->modes.n, "NO_BACKSLASH_ESCAPES",
-						  strlen("NO_BACKSLASH_ESCAPES")) != NULL;
 }
 
 void variables_init(struct variables *v)

@@ -10,6 +10,7 @@
 #ifndef DROVER_AGENT_PLANNER_CONTEXT_VARIABLES_H
 #define DROVER_AGENT_PLANNER_CONTEXT_VARIABLES_H
 
+#include "agent/planner/context/sql_mode.h"
 #include "common/err.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/type.h"
@@ -73,9 +74,10 @@ struct variables {
 	uint32_t timeout_ms;   /* max_execution_time, max_statement_time */
 	bool safe_updates;     /* sql_safe_updates */
 	bool autocommit, foreign_key_checks;
-	bool read_only;	      /* transaction_read_only */
-	bool plain_backslash; /* NO_BACKSLASH_ESCAPES in: */
-	struct slice modes;   /* sql_mode */
+	bool read_only; /* transaction_read_only */
+	unsigned modes; /* enum my_mode */
+	struct slice modes_text;
+	struct slice zone; /* time_zone; empty if it is UTC */
 	/* By which literals compare: collation_connection if it was named, and the default if it
 	 * only came with a character set. */
 	uint16_t collation;

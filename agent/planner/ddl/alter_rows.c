@@ -155,7 +155,7 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 		emit_put(m, ")");
 	}
 	if (now->flags & ~was->flags & MY_AUTO_INCREMENT &&
-	    !plan_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
+	    !emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO))
 		emit_wrap(m, at, "nullif(", ",0)");
 }
 

@@ -107,11 +107,11 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	const struct definition made = {.word = W_FUNCTION,
 					.name = x->text,
 					.sql = emit_keep(m, buf_slice(&text)),
-					.modes = m->c->session->variables->modes};
+					.modes = m->c->session->variables->modes_text};
 	emit_text(m, made.sql);
 	buf_done(&text);
 	emit_put(m, " AS definition,");
-	emit_text(m, m->c->session->variables->modes);
+	emit_text(m, m->c->session->variables->modes_text);
 	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
 	emit_printf(m, " AS sql_mode,'%s' AS created", now);
 	emit_end_statement(m);

@@ -87,7 +87,7 @@ static bool is_spelled(const struct my_table *t, uint32_t column)
 
 void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row)
 {
-	bool simultaneous = plan_has_mode(m->c->session->variables, "SIMULTANEOUS_ASSIGNMENT");
+	bool simultaneous = emit_has_mode(m, MODE_SIMULTANEOUS_ASSIGNMENT);
 
 	for (const struct ast *a = assignments->first; a && emit_ok(m); a = a->next) {
 		if (a->first->next->kind == AST_DEFAULT && is_generated(c->table, a->first))

@@ -211,7 +211,7 @@ static bool is_numbered(const struct emit *m, const struct ast *x)
 {
 	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
 	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
-		!plan_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"));
+		!emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO));
 }
 
 /* The client is told the first number that the table gives. Where rows before it have their own, a

@@ -220,8 +220,7 @@ void stored_now(struct emit *m, const struct my_column *column)
 /* Legacy columns cut fractions of seconds off. */
 static struct my_type stored_as(const struct emit *m, struct my_type t)
 {
-	t.legacy |= my_type_moment(t) &&
-		    plan_has_mode(m->c->session->variables, "TIME_TRUNCATE_FRACTIONAL");
+	t.legacy |= my_type_moment(t) && emit_has_mode(m, MODE_TIME_TRUNCATE_FRACTIONAL);
 	return t;
 }
 
@@ -443,13 +442,13 @@ bool stored_lax(const struct emit *m, const struct ast *statement)
 
 	if (m->locals)
 		return statement->flags & AST_F_IGNORE || m->lax; /* a trigger keeps its sql_mode */
-	return statement->flags & AST_F_IGNORE || !plan_is_strict(v->modes);
+	return statement->flags & AST_F_IGNORE || !(v->modes & MODE_STRICT);
 }
 
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
 			      const struct my_column *column, uint32_t row)
 {
-	bool zero = plan_has_mode(m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO");
+	bool zero = emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO);
 	size_t at = m->out->len;
 	struct value v;
 	bool number, literal = literal_value(m, x, &column->type, &v, &number);

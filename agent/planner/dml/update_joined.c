@@ -182,7 +182,7 @@ static void see_assigned(struct emit *m, struct scope_table *t, const struct ast
 			  .type = stored->type,
 			  .utc = clock_shifts(m, stored)};
 
-	if (plan_has_mode(m->c->session->variables, "SIMULTANEOUS_ASSIGNMENT"))
+	if (emit_has_mode(m, MODE_SIMULTANEOUS_ASSIGNMENT))
 		return;
 	if (seen->is_view && !(stored->flags & MY_FREE) && !m->plain)
 		v = convert_decode(m, convert_to_key(m, v));

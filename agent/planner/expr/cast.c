@@ -23,7 +23,7 @@ static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)
 
 static struct typed moment(struct emit *m, struct typed t, enum my_base base, uint32_t digits)
 {
-	bool cuts = plan_has_mode(m->c->session->variables, "TIME_TRUNCATE_FRACTIONAL");
+	bool cuts = emit_has_mode(m, MODE_TIME_TRUNCATE_FRACTIONAL);
 
 	if (digits > 6)
 		emit_fail(m, 1426, "42000",

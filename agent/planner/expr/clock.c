@@ -9,32 +9,14 @@
 #include "common/mysql/stored.h"
 #include "common/mysql/zone.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #define EPOCH_DAYS 719528 /* of 1970-01-01 */
 
 /* Names of zones need no quotes inside; anything else is no zone. */
-static bool is_name(struct slice s)
-{
-	for (size_t i = 0; i < s.n; i++)
-		if (!isalnum(s.p[i]) && !memchr("+-:/_", s.p[i], 5))
-			return false;
-	return s.n > 0 && s.n <= 64;
-}
-
 struct slice clock_zone(const struct emit *m)
 {
-	static const char *const utc[] = {"+00:00", "SYSTEM", "UTC", "-00:00"};
-	struct value v;
-
-	if (!variables_get(m->c->session->variables, slice_str("@@time_zone"), &v) ||
-	    v.type != VALUE_TEXT || !is_name(v.s))
-		return slice_str("");
-	for (size_t i = 0; i < sizeof utc / sizeof utc[0]; i++)
-		if (slice_eq(v.s, slice_str(utc[i])))
-			return slice_str("");
-	return v.s;
+	return m->c->session->variables->zone;
 }
 
 bool clock_has_zone(const struct emit *m)
@@ -180,11 +162,8 @@ struct typed clock_time(struct emit *m, struct typed t)
 
 unsigned clock_unwanted(const struct emit *m)
 {
-	const struct variables *v = m->c->session->variables;
-	bool all = plan_has_mode(v, "TRADITIONAL");
-
-	return (all || plan_has_mode(v, "NO_ZERO_DATE") ? STORED_NO_ZERO_DATE : 0) |
-	       (all || plan_has_mode(v, "NO_ZERO_IN_DATE") ? STORED_NO_ZERO_IN_DATE : 0);
+	return (emit_has_mode(m, MODE_NO_ZERO_DATE) ? STORED_NO_ZERO_DATE : 0) |
+	       (emit_has_mode(m, MODE_NO_ZERO_IN_DATE) ? STORED_NO_ZERO_IN_DATE : 0);
 }
 
 static struct typed forbid_zeros(struct emit *m, struct typed t, unsigned unwanted)

@@ -40,7 +40,8 @@ static struct typed become(struct emit *m, const struct ast *x, struct ast *writ
 static bool as_expression(struct emit *m, const struct ast *x, const struct ast *create,
 			  const struct definition *d, struct typed *ret)
 {
-	struct ast *written = function_expression(m, x, create, plan_is_strict(d->modes));
+	struct ast *written =
+		function_expression(m, x, create, sql_mode_read(d->modes, NULL) & MODE_STRICT);
 
 	if (!written)
 		return false;
@@ -155,7 +156,7 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!d)
 		return false;
 	unsigned modes = m->modes;
-	m->modes = plan_modes(d->modes);
+	m->modes = sql_mode_of_parser(sql_mode_read(d->modes, NULL));
 	const struct ast *create = define_parse(m, d->sql, &sql);
 	m->modes = modes;
 	if (!create || create->kind != AST_CREATE_ROUTINE)

@@ -33,11 +33,6 @@ static uint32_t scale_of(struct typed t)
 	return t.loose ? RESULT_SCALE_MAX : t.type.base == MY_DECIMAL ? t.type.scale : 0;
 }
 
-static bool has_mode(const struct emit *m, const char *mode)
-{
-	return plan_has_mode(m->c->session->variables, mode);
-}
-
 unsigned operator_more_digits(const struct emit *m)
 {
 	return (unsigned)session_number(m, "div_precision_increment");
@@ -96,7 +91,7 @@ static struct typed calculated_whole(const struct emit *m, unsigned word, struct
 	if (word == W_DIV)
 		return typed_whole(x, is_natural(a) || is_natural(b));
 	bool natural = (is_natural(a) || (is_natural(b) && word != W_MOD)) &&
-		       !(word == S_MINUS && has_mode(m, "NO_UNSIGNED_SUBTRACTION"));
+		       !(word == S_MINUS && emit_has_mode(m, MODE_NO_UNSIGNED_SUBTRACTION));
 	return typed_whole((word == S_STAR  ? x + y
 			    : word == W_MOD ? most
 					    : most + 1) +
@@ -145,10 +140,10 @@ static const struct term *what(struct emit *m, const struct ast *x, struct typed
 /* If sql_mode says so, division by zero gives a warning, or an error where rows change. */
 static struct typed divisor(struct emit *m, struct typed t)
 {
-	bool writes = m->d->kind == PLAN_WRITE && !m->lax &&
-		      (m->stored || plan_is_strict(m->c->session->variables->modes));
+	bool writes =
+		m->d->kind == PLAN_WRITE && !m->lax && (m->stored || emit_has_mode(m, MODE_STRICT));
 
-	if (!has_mode(m, "ERROR_FOR_DIVISION_BY_ZERO") && !has_mode(m, "TRADITIONAL"))
+	if (!emit_has_mode(m, MODE_ERROR_FOR_DIVISION_BY_ZERO))
 		return t;
 	m->warns = true;
 	return VALUE(m, t, "my_divisor(%,%)", t, writes);

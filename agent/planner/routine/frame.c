@@ -11,7 +11,8 @@
 
 static int parse(struct frame *f, const struct definition *d, struct err *e)
 {
-	struct parse_options o = {.modes = plan_modes(d->modes), .version = LEXER_VERSION};
+	struct parse_options o = {.modes = sql_mode_of_parser(sql_mode_read(d->modes, NULL)),
+				  .version = LEXER_VERSION};
 	struct ast *x;
 	size_t at = 0;
 

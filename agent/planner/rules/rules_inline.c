@@ -170,7 +170,7 @@ static bool run_insert_triggers(struct program *p, const struct insert *in)
 	for (uint32_t i = 0; i < in->table->columns_n; i++)
 		if (insert_is_given(in, i))
 			wrap(p, i, "nullif(", ",x'')");
-	if (plan_has_mode(p->m->c->session->variables, "NO_AUTO_VALUE_ON_ZERO"))
+	if (emit_has_mode(p->m, MODE_NO_AUTO_VALUE_ON_ZERO))
 		numbered = UINT32_MAX;
 	if (numbered != UINT32_MAX)
 		wrap(p, numbered, "ifnull(", ",0)");

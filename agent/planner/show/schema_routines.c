@@ -8,7 +8,7 @@ static const struct ast *read(struct schema_rows *r, const struct definition *d,
 {
 	unsigned modes = r->m->modes;
 
-	r->m->modes = plan_modes(d->modes);
+	r->m->modes = sql_mode_of_parser(sql_mode_read(d->modes, NULL));
 	const struct ast *x = define_parse(r->m, d->sql, ret_sql);
 	r->m->modes = modes;
 	return x && x->kind == AST_CREATE_ROUTINE ? x : NULL;

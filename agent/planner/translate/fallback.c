@@ -141,7 +141,7 @@ static bool is_restriction(const struct ast *x, const char *text, const struct p
 static bool may_try(struct slice sql, const struct plan_context *c, const char *error)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
-				  .modes = plan_modes(c->session->variables->modes)};
+				  .modes = sql_mode_of_parser(c->session->variables->modes)};
 	struct ast_memory memory = {0};
 	struct ast *x = NULL;
 	struct err ignored;
@@ -245,7 +245,7 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 	struct rewrite r;
 	int rc = PLAN_NOT;
 
-	if (plan_has_mode(c->session->variables, "SQLITE") && !rewrite_is_savepoint(l))
+	if (c->session->variables->modes & MODE_SQLITE && !rewrite_is_savepoint(l))
 		return translate_next(d, l, c->session, e);
 	rewrite_init(&r, l, c);
 	bool changed = rewrite_statement(&r);
@@ -279,7 +279,7 @@ static int translate_uncovered(struct plan *d, struct lexer *l, const struct pla
 	err_set(&cause, ERR_REFUSED, "%s%s", e->text[0] == '#' ? "" : "#1064/42000 ", e->text);
 	int rc = translate(d, l, c, e);
 	d->fleeting |= fleeting;
-	if (rc != 1 || !d->falls_back || plan_has_mode(v, "SQLITE"))
+	if (rc != 1 || !d->falls_back || v->modes & MODE_SQLITE)
 		return rc;
 	/* In a routine it is a note, so that it starts no handler for SQLWARNING. */
 	if (!v->defaults.mysql)

@@ -100,7 +100,7 @@ static bool means_text(const struct copy *t)
 {
 	struct token next = lexer_peek(&t->l);
 
-	if (plan_has_mode(t->c->variables, "ANSI") || token_is_symbol(&next, ".") ||
+	if (t->c->variables->modes & MODE_ANSI_QUOTES || token_is_symbol(&next, ".") ||
 	    token_is_symbol(&t->last, "."))
 		return false;
 	return t->values || memchr(t->tok.text.p, '\\', t->tok.text.n) ||
@@ -242,7 +242,7 @@ static bool put_call(struct copy *t)
 
 	if (!token_is_symbol(&open, "(") || token_is_symbol(&t->last, "."))
 		return false;
-	if (token_is(&t->tok, "CAST") && !plan_has_mode(t->c->variables, "SQLITE")) {
+	if (token_is(&t->tok, "CAST") && !(t->c->variables->modes & MODE_SQLITE)) {
 		put_cast(t);
 		return true;
 	}
@@ -432,7 +432,7 @@ int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c
 	struct copy t = {.l = *l, .c = c, .d = d, .e = e};
 
 	plan_clear(d);
-	t.l.plain_backslash = c->variables->plain_backslash;
+	t.l.plain_backslash = c->variables->modes & MODE_NO_BACKSLASH_ESCAPES;
 	take(&t);
 	while (token_is_symbol(&t.tok, ";"))
 		take(&t);
