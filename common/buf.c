@@ -9,16 +9,6 @@
 
 #define DOUBLED_BYTES 65536 /* smaller ones grow in fewer steps */
 
-struct slice slice_of(const void *p, size_t n)
-{
-	return (struct slice){p, n};
-}
-
-struct slice slice_str(const char *s)
-{
-	return (struct slice){(const uint8_t *)s, strlen(s)};
-}
-
 bool slice_eq(struct slice a, struct slice b)
 {
 	return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
@@ -36,11 +26,25 @@ bool slice_continues_nocase(struct slice s, const char *prefix)
 
 bool slice_is_ascii(struct slice s)
 {
-	uint8_t all = 0;
+	uint64_t all = 0, eight;
+	size_t i = 0;
 
-	for (size_t i = 0; i < s.n; i++)
+	for (; s.n - i >= sizeof eight; i += sizeof eight) {
+		memcpy(&eight, s.p + i, sizeof eight);
+		all |= eight;
+	}
+	for (; i < s.n; i++)
 		all |= s.p[i];
-	return all < 0x80;
+	return !(all & 0x8080808080808080);
+}
+
+size_t slice_before_quote(struct slice s, uint8_t quote)
+{
+	const uint8_t *close = s.n ? memchr(s.p, quote, s.n) : NULL;
+	size_t n = close ? (size_t)(close - s.p) : s.n;
+	const uint8_t *backslash = n ? memchr(s.p, '\\', n) : NULL;
+
+	return backslash ? (size_t)(backslash - s.p) : n;
 }
 
 void buf_init(struct buf *b, size_t max_bytes)
@@ -96,11 +100,11 @@ uint8_t *buf_reserve(struct buf *b, size_t n)
 
 void buf_append(struct buf *b, const void *p, size_t n)
 {
-	uint8_t *to = n ? buf_reserve(b, n) : NULL;
+	bool fits = n <= b->cap - b->len && !b->failed;
 
-	if (to) {
-		memcpy(to, p, n);
+	if (n && (fits || buf_reserve(b, n))) {
 		b->len += n;
+		memcpy(b->data + b->len - n, p, n);
 	}
 }
 

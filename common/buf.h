@@ -19,18 +19,29 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 struct slice {
 	const uint8_t *p;
 	size_t n;
 };
 
-struct slice slice_of(const void *p, size_t n);
-struct slice slice_str(const char *s);
+static inline struct slice slice_of(const void *p, size_t n)
+{
+	return (struct slice){p, n};
+}
+
+static inline struct slice slice_str(const char *s)
+{
+	return (struct slice){(const uint8_t *)s, strlen(s)};
+}
+
 bool slice_eq(struct slice a, struct slice b);
 bool slice_begins(struct slice s, const char *prefix);
 bool slice_continues_nocase(struct slice s, const char *prefix); /* and has more after it */
 bool slice_is_ascii(struct slice s);
+/* The number of bytes before the first `quote` or backslash. */
+size_t slice_before_quote(struct slice s, uint8_t quote);
 
 struct buf {
 	uint8_t *data;

@@ -33,7 +33,7 @@ size_t utf8_next(struct slice s, uint32_t *ret_char)
 
 size_t utf8_sound(struct slice s)
 {
-	size_t sound = 0, len = 1;
+	size_t sound = slice_is_ascii(s) ? s.n : 0, len = 1;
 	uint32_t c;
 
 	while (sound < s.n && len > 0) {

@@ -62,21 +62,20 @@ static void require_in(struct walk *w, const char *database, const struct ast *x
 	/* A plan is cached only if all its needs are in one database. */
 	d->fleeting |= d->needs && strcasecmp(d->needs_in, database) != 0;
 	d->needs |= needs;
-	snprintf(d->needs_in, sizeof d->needs_in, "%s", database);
+	*stpncpy(d->needs_in, database, sizeof d->needs_in - 1) = 0;
 }
 
 /* `x` names a table, trigger or routine, perhaps with its database. */
 static void require(struct walk *w, const struct ast *x, uint32_t needs)
 {
 	const struct ast *qualifier = x ? ast_find(x, AST_QUALIFIER) : NULL;
-	char database[SQL_NAMESPACE_MAX];
+	char named[SQL_NAMESPACE_MAX];
+	const char *database = qualifier ? named : w->database;
 
 	if (!x)
 		return;
 	if (qualifier)
-		snprintf(database, sizeof database, "%.*s", NAME_ARGS(qualifier->text));
-	else
-		snprintf(database, sizeof database, "%s", w->database);
+		snprintf(named, sizeof named, "%.*s", NAME_ARGS(qualifier->text));
 	bool lists = needs == PRIVILEGE_SELECT && strcasecmp(database, "information_schema") == 0;
 	if (x->kind == AST_TABLE && needs != PRIVILEGE_TEMPORARY &&
 	    (lists || temporary_is(x->text)))

@@ -74,7 +74,9 @@ static void skip_quoted(struct normalizer *z, bool escapes)
 {
 	uint8_t quote = *z->at == '[' ? ']' : *z->at;
 
-	for (z->at++; z->at < z->end;) {
+	z->at++;
+	z->at += slice_before_quote(slice_of(z->at, (size_t)(z->end - z->at)), quote);
+	while (z->at < z->end) {
 		uint8_t c = *z->at++;
 		if (c == quote && peek(z, 0) != quote)
 			return;

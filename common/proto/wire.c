@@ -5,7 +5,10 @@
 
 void wire_u8(struct buf *b, uint8_t v)
 {
-	buf_append(b, &v, 1);
+	if (b->len < b->cap && !b->failed)
+		b->data[b->len++] = v;
+	else
+		buf_append(b, &v, 1);
 }
 
 void wire_u16(struct buf *b, uint16_t v)

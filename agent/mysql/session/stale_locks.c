@@ -2,8 +2,8 @@
 
 #include "agent/mysql/session/advisory.h"
 
-#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define REQUEST_MS 10000
@@ -75,12 +75,9 @@ static void note(struct stale_locks *all, const struct sql_answer *a, uint64_t n
 /* The first one that is dead; NULL: none. */
 static struct stale_locks_process *find_dead(struct stale_locks *all, uint64_t now_ms)
 {
-	char own[17];
-
-	snprintf(own, sizeof own, "%016" PRIx64, all->advisory->process);
 	for (uint32_t i = 0; i < all->n; i++)
 		if (now_ms - all->seen[i].since_ms > LOCKS_DEAD_MS &&
-		    strcmp(all->seen[i].id, own) != 0)
+		    strtoull(all->seen[i].id, NULL, 16) != all->advisory->process)
 			return &all->seen[i];
 	return NULL;
 }

@@ -140,6 +140,10 @@ static struct typed as_compared(struct typed t)
 
 static enum way way_of_numbers(struct typed a, struct typed b)
 {
+	if (my_type_whole(a.type) && my_type_whole(b.type) && !a.digits && !b.digits &&
+	    !typed_is_large(a) && !typed_is_large(b))
+		return AS_NUMBERS; /* the usual case, quickly */
+
 	a = as_compared(as_fixed(a, b));
 	b = as_compared(as_fixed(b, a));
 	return is_inexact(a, b)			      ? AS_DOUBLES

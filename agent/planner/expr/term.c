@@ -28,12 +28,12 @@ struct term {
 	const struct term *operands[];
 };
 
-static struct term *make(struct emit *m, struct term head, size_t operands_n)
+static struct term *make(struct emit *m, const struct term *head, size_t operands_n)
 {
 	struct term *t = emit_memory(m, sizeof *t + operands_n * sizeof *t->operands);
 
 	if (t)
-		*t = head;
+		*t = *head;
 	return t;
 }
 
@@ -49,7 +49,7 @@ static size_t count_places(const char *form)
 const struct term *term_new(struct emit *m, const char *form, const struct term *const *operands,
 			    size_t n)
 {
-	struct term *t = make(m, (struct term){.kind = FORM, .form = form}, n);
+	struct term *t = make(m, &(struct term){.kind = FORM, .form = form}, n);
 
 	assert(count_places(form) == n);
 	if (t)
@@ -65,7 +65,7 @@ const struct term *term_first_operand(const struct term *t)
 
 const struct term *term_sql(struct emit *m, struct slice sql)
 {
-	return sql.n ? make(m, (struct term){.kind = SQL, .bytes = sql}, 0) : NULL;
+	return sql.n ? make(m, &(struct term){.kind = SQL, .bytes = sql}, 0) : NULL;
 }
 
 const struct term *term_word(struct emit *m, const char *sql)
@@ -75,22 +75,22 @@ const struct term *term_word(struct emit *m, const char *sql)
 
 const struct term *term_name(struct emit *m, struct slice name)
 {
-	return make(m, (struct term){.kind = NAME, .bytes = name}, 0);
+	return make(m, &(struct term){.kind = NAME, .bytes = name}, 0);
 }
 
 const struct term *term_text(struct emit *m, struct slice text)
 {
-	return make(m, (struct term){.kind = TEXT, .bytes = text}, 0);
+	return make(m, &(struct term){.kind = TEXT, .bytes = text}, 0);
 }
 
 const struct term *term_blob(struct emit *m, struct slice bytes)
 {
-	return make(m, (struct term){.kind = BLOB, .bytes = bytes}, 0);
+	return make(m, &(struct term){.kind = BLOB, .bytes = bytes}, 0);
 }
 
 const struct term *term_number(struct emit *m, int64_t v)
 {
-	return make(m, (struct term){.kind = NUMBER, .number = v}, 0);
+	return make(m, &(struct term){.kind = NUMBER, .number = v}, 0);
 }
 
 const struct term *term_unsigned(struct emit *m, uint64_t v)
@@ -105,7 +105,7 @@ const struct term *term_unsigned(struct emit *m, uint64_t v)
 
 struct term *term_list(struct emit *m, const char *separator)
 {
-	return make(m, (struct term){.kind = LIST, .form = separator}, 0);
+	return make(m, &(struct term){.kind = LIST, .form = separator}, 0);
 }
 
 void term_add(struct emit *m, struct term *list, const struct term *t)

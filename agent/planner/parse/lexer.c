@@ -131,6 +131,7 @@ static enum word quoted(struct my_lexer *s, enum word word)
 	uint8_t quote = *s->p++;
 	bool escaping = escapes(s, quote);
 
+	s->p += slice_before_quote(slice_of(s->p, (size_t)(s->end - s->p)), quote);
 	for (; s->p < s->end; s->p++) {
 		if (*s->p == quote) {
 			if (ahead(s, 1) != quote) {

@@ -86,6 +86,9 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 		return by_united(s, i);
 	if (!order && item->x && typed_is_long(t) && !assigned_within(item->x))
 		return resolve_sorted(m, item->x).term;
+	/* The item has its collation already. If both are the same, SQLite sorts only once. */
+	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared)
+		return term_number(m, i + 1);
 	return collate_sorted(m, typed_with(t, term_number(m, i + 1))).term;
 }
 

@@ -38,7 +38,7 @@ static bool is_decimal(struct slice s)
 {
 	size_t points = 0;
 
-	for (size_t i = 0; i < s.n; i++)
+	for (size_t i = 0; i < s.n && points < 2; i++)
 		points += s.p[i] == '.' ? 1 : s.p[i] < '0' || s.p[i] > '9' ? 2 : 0;
 	return points == 1;
 }
