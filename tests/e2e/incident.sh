@@ -23,6 +23,14 @@ lacks() { # REGEX
 sees() { # NAME REGEX
 	holds "$1" until_true 40 shows "$2"
 }
+# A capture can hold half a frame, so a check of several lines has to wait for all of them.
+is_soon() { # WANTED NAME COMMAND...: what the command prints for the screen
+	holds "$2" until_true 40 prints "$1" "${@:3}"
+}
+prints() { # WANTED COMMAND...
+	said=$(screen)
+	[ "$("${@:2}" <<<"$said")" = "$1" ]
+}
 task() {
 	keys=0
 }
@@ -102,8 +110,8 @@ task_changes() {
 	press 6 /
 	enter 'table:orders limit:10'
 	sees 'the last 10 changes of one table' '^ 10 matches in [0-9]+ entries back to 2'
-	is "$(sed -n 's/.* shop.orders  *insert  *[a-z]*=\([0-9]*\) .*/\1/p' <<<"$said" | paste -sd ' ')" \
-		"$(seq -s ' ' 6 15)" 'although 3000 other changes followed them'
+	is_soon "$(seq 6 15)" 'although 3000 other changes followed them' \
+		sed -n 's/.* shop.orders  *insert  *[a-z]*=\([0-9]*\) .*/\1/p'
 }
 
 task_copy() {
@@ -125,6 +133,7 @@ task_data() {
 	task
 	press d
 	sees 'the largest table' 'largest table: shop.big, 3000 rows, 9[0-9][0-9]\.[0-9] kB'
+	wait_for 40 shows 'last backup: .* ago \(backed up'
 	age=$(perl -ne 'print $1 * 60 + $2 if /last backup: (?:(\d+)m)?(\d+)s ago \(backed up/' <<<"$said")
 	holds 'how old the last backup is' test "${age:--9}" -ge $least -a "${age:--9}" -le $((EPOCHSECONDS - made_s))
 	press Down Enter
@@ -145,7 +154,7 @@ task_blocker() {
 	task
 	press c
 	sees 'who blocks this write' '^  └ waiting +n3 +[0-9]+ +root .*update orders set note'
-	like "$(grep -B1 '└' <<<"$said")" '^ blocking +n2 +[0-9]+ +root +[0-9.]+ s' 'stands above it'
+	is_soon 1 'stands above it' grep -Pzc '\n blocking +n2 +[0-9]+ +root +[0-9.]+ s.*\n  └'
 	press k
 	sees 'killing it is confirmed first' "would end session [0-9]+ of user 'root'"
 	press y
@@ -158,11 +167,12 @@ task_statement() {
 	task
 	press o
 	sees 'statements are ranked' 'TOTAL +CALLS'
+	wait_for 40 shows 'root +update orders set'
 	like "$(sed -n 3p <<<"$said")" '^ +[0-9.]+ s +1 +[0-9.]+ s +1 +0 +[0-9.]+ s +root +update orders set' \
 		'the most expensive statement is the one that waited'
 	press Enter
 	sees 'Enter shows its plan' 'SEARCH orders USING INTEGER PRIMARY KEY'
-	like "$said" 'update orders set note = concat\(note, \?\) where id = \?' 'and its text, without literals'
+	sees 'and its text, without literals' 'update orders set note = concat\(note, \?\) where id = \?'
 }
 
 keep_writing() {
@@ -183,7 +193,8 @@ task_lag() {
 	inject n3 delay 200ms
 	press 1
 	sees 'why a follower lags: its link' 'n3 +follower +slow link \([4-9][0-9][0-9] ms\)'
-	unlike "$said" 'n[12] +[a-z]+ .*slow link|healthy' 'which is blamed on no other node, and is not healthy'
+	sleep 0.2 # for the rest of that frame
+	unlike "$(screen)" 'n[12] +[a-z]+ .*slow link|healthy' 'which is blamed on no other node, and is not healthy'
 	run_is 3 'status is degraded too' d status
 	like "$out" 'n3 .* slow link \(' 'with the cause in the row'
 	press 4
