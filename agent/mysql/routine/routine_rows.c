@@ -23,7 +23,10 @@ bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct v
 	struct local *l = &f->locals[local];
 	size_t before = l->text.len;
 	int rc = frame_set(f, local, v, type, &fault);
+	bool strict = r->variables->modes & MODE_STRICT;
 
+	if (rc == ERR_REFUSED && strict) /* a handler does not see the value that was cut */
+		l->value = value_null();
 	if (l->text.len != before && !hold(f, before, l->text.len)) {
 		budget_release(before);
 		f->held_bytes -= before;
@@ -33,7 +36,7 @@ bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct v
 	}
 	if (rc == 0)
 		return true;
-	if (rc == ERR_REFUSED && !(r->variables->modes & MODE_STRICT)) {
+	if (rc == ERR_REFUSED && !strict) {
 		const char *text = strchr(fault.text, ' ');
 		warnings_add(r->warnings, WARNING_WARNING,
 			     (unsigned)strtoul(fault.text + 1, NULL, 10),

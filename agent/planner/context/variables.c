@@ -265,7 +265,7 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 	buf_done(&one->text);
 	one->text = text;
 	one->type = type;
-	one->as = my_type(MY_UNKNOWN);
+	one->as = one->text_as = my_type(MY_UNKNOWN);
 	return 0;
 }
 
@@ -463,10 +463,12 @@ int variables_copy(struct variables *to, const struct variables *from, struct er
 	to->items = NULL;
 	to->n = to->cap = 0;
 	to->settings = settings;
-	for (uint32_t i = 0; i < from->n && !rc; i++) {
+	for (uint32_t i = 0; i < from->n; i++) {
 		const struct variable *one = &from->items[i];
-		if (!(rc = keep(to, one->name, one->type, buf_slice(&one->text), e)))
-			to->items[i].as = one->as;
+		if ((rc = keep(to, one->name, one->type, buf_slice(&one->text), e)))
+			break;
+		to->items[i].as = one->as;
+		to->items[i].text_as = one->text_as;
 	}
 	settle(to);
 	return rc;
@@ -562,15 +564,16 @@ int variables_assign(struct variables *v, struct slice name, const struct value 
 	struct decimal d;
 
 	snprintf(full, sizeof full, "@%.*s", (int)(name.n < 256 ? name.n : 256), name.p);
-	if ((type.base != MY_DECIMAL && !(type.base == MY_BIGINT && type.is_unsigned)) ||
-	    !number_of(value, type, &d))
-		return variables_set(v, slice_str(full), value, e);
-	struct value text = value_text(slice_of(digits, decimal_text(&d, digits)));
-	int rc = variables_set(v, slice_str(full), &text, e);
+	bool exact = (type.base == MY_DECIMAL || (type.base == MY_BIGINT && type.is_unsigned)) &&
+		     number_of(value, type, &d);
+	struct value kept = exact ? value_text(slice_of(digits, decimal_text(&d, digits))) : *value;
+	int rc = variables_set(v, slice_str(full), &kept, e);
 	struct variable *one = rc == 0 ? (struct variable *)variables_own(v, name) : NULL;
-	if (one) {
+	if (one && exact) {
 		one->type = VALUE_REAL;
 		one->as = type;
+	} else if (one && my_type_text(type)) {
+		one->text_as = type;
 	}
 	return rc;
 }

@@ -49,7 +49,8 @@ struct variable {
 	char name[VARIABLE_NAME_MAX]; /* lower case; the user's begin with @ */
 	enum value_type type;
 	struct buf text;
-	struct my_type as; /* a DECIMAL, or a BIGINT UNSIGNED; MY_UNKNOWN: as `type` says */
+	struct my_type as;	/* a DECIMAL, or a BIGINT UNSIGNED; MY_UNKNOWN: as `type` says */
+	struct my_type text_as; /* of a string, for its collation; MY_UNKNOWN: the connection's */
 };
 
 struct variables {

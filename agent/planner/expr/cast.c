@@ -2,6 +2,7 @@
 
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call/argument.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/times.h"
@@ -87,7 +88,7 @@ static struct typed json(struct emit *m, struct typed t)
 			     "nullif(my_json_extract(my_json_array(%),'$[0]'),'null')",
 			     convert_to_json(m, t));
 	m->warns |= typed_is_text(t);
-	return VALUE(m, typed_of(MY_JSON), "my_json_loose(%)", t);
+	return VALUE(m, typed_of(MY_JSON), "my_json_loose(%)", call_json_sure(m, t, "d"));
 }
 
 /* SIGNED, UNSIGNED; `t` is what has been made of `given` so far. */

@@ -252,6 +252,8 @@ static struct typed from_text(struct emit *m, const struct ast *x)
 		t.type.scale = 6;
 	t.term = TERM(m, "my_str_to_date(%%)", call_arguments(m, x, resolve_shown),
 		      m->strict ? ",1" : "");
+	if (t.type.scale) /* also if the text has no fraction */
+		t.term = TERM(m, "my_fit(%,'%',6)", t, date ? "s" : "t");
 	return date ? forbid_zeros(m, t, clock_unwanted(m)) : t;
 }
 

@@ -157,8 +157,9 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 /* a -> '$.b', a ->> '$.b' */
 static struct typed json_part(struct emit *m, const struct ast *x)
 {
-	struct typed t =
-		VALUE(m, typed_of(MY_JSON), "my_json_extract(%)", call_arguments(m, x, resolve));
+	struct typed document = call_json_sure(m, resolve(m, x->first), "d");
+	struct typed path = call_json_sure(m, resolve(m, x->first->next), "p");
+	struct typed t = VALUE(m, typed_of(MY_JSON), "my_json_extract(%,%)", document, path);
 
 	return x->word == S_ARROW ? t : VALUE(m, typed_of(MY_LONGTEXT), "my_json_unquote(%)", t);
 }
@@ -169,7 +170,8 @@ static struct typed member(struct emit *m, const struct ast *x)
 	struct typed t = resolve_json(m, x->first);
 
 	return VALUE(m, typed_truth(false), "my_json_overlaps(%,nullif(my_json_array(%),%))",
-		     resolve(m, x->first->next), t, t.type.base == MY_JSON ? "''" : "'[null]'");
+		     call_json_sure(m, resolve(m, x->first->next), "d"), t,
+		     t.type.base == MY_JSON ? "''" : "'[null]'");
 }
 
 /* LIKE, REGEXP, SOUNDS LIKE */

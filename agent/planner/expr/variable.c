@@ -76,10 +76,13 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 		v.type = VALUE_BLOB;
 	t = constant(m, v);
 	t.coercion = x->kind == AST_SYSTEM ? 3 : 2;
-	/* Which collation its value had is not kept, so a column's goes first. */
-	uint16_t collation = collate_text(m).type.collation;
-	if (typed_is_text(t) && collation != t.type.collation) {
-		collate_copy(&t, collate_text(m));
+	/* A column's collation goes first, where MySQL would reject the mix. */
+	struct typed like = own && own->text_as.base != MY_UNKNOWN
+				    ? (struct typed){.type = own->text_as}
+				    : collate_text(m);
+	if (typed_is_text(t) && (like.type.collation != t.type.collation ||
+				 like.type.collation != collate_text(m).type.collation)) {
+		collate_copy(&t, like);
 		t.coercion = 3;
 	}
 	return t;

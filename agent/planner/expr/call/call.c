@@ -349,6 +349,8 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 	if (t.type.base == MY_JSON && t.column && c->base == MY_JSON && c->arguments != AS_JSON &&
 	    !t.type.legacy)
 		return convert_to_json(m, t);
+	if (slice_begins(slice_str(c->name), "JSON_"))
+		return call_json_argument(m, x, place, t);
 	if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
 		return VALUE(m, t, "my_positive(%)", t);
 	if (place == 0 && call_is(x, "HOUR MINUTE SECOND MICROSECOND TIME_FORMAT"))

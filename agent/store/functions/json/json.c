@@ -11,6 +11,7 @@
 #include "common/utf8.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -300,6 +301,14 @@ static void describe(sqlite3_context *c, int n, sqlite3_value **values)
 	if (n > 1)
 		node = json_call_path(values[1], &path) ? json_path_first(&path, path.n, node)
 							: NULL;
+	if (node && n > 1 && path.several) { /* as if JSON_EXTRACT had collected them */
+		struct found f = {0};
+		json_path_find(&path, j.root, collect, &f);
+		node = f.failed ? NULL : list_of(&j.tree, &f);
+		free(f.nodes);
+		if (!node)
+			sqlite3_result_error_nomem(c);
+	}
 	if (node && strcmp(what, "keys") == 0 && node->kind == JSON_NODE_OBJECT) {
 		put_keys(&j, node);
 		return;
@@ -425,6 +434,59 @@ static char one_or_all(sqlite3_value *v)
 	bool all = text.n == 3 && strncasecmp((const char *)text.p, "all", 3) == 0;
 
 	return one ? 'o' : all ? 'a' : 0;
+}
+
+static const char *path_error(sqlite3_value *v, char role)
+{
+	struct json_path path;
+
+	if (!json_call_path(v, &path))
+		return "#3143/42000 Invalid JSON path expression";
+	if (role != 'p' && path.several)
+		return "#3149/42000 In this situation, path expressions may not contain the * and "
+		       "** "
+		       "tokens or an array range";
+	if (role == 'r' && path.n == 0)
+		return "#3153/42000 The path expression '$' is not allowed in this context";
+	if (role == 'i' && (path.n == 0 || path.steps[path.n - 1].kind != JSON_STEP_INDEX))
+		return "#3165/42000 A path expression is not a path to a cell in an array";
+	return NULL;
+}
+
+static const char *document_error(struct slice text)
+{
+	struct json_tree tree;
+
+	json_tree_init(&tree, JSON_CALL_BYTES_MAX);
+	bool invalid = !json_tree_read(&tree, text) && !tree.failed;
+	json_tree_done(&tree);
+	return invalid ? "#3141/22032 Invalid JSON text in an argument of a JSON function" : NULL;
+}
+
+/* my_sure_json(x, role): x, which must be NULL or a document (d), 'one' or 'all' (m), a path (p),
+ * or a path to one value (1), to a member (r) or to an array's element (i). */
+static void sure(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX], message[256];
+
+	if (argument_any_null(n, values))
+		return;
+	struct slice letter = argument_text(values[1], room);
+	char role = letter.n ? (char)*letter.p : 'd';
+	struct slice text = argument_text(values[0], room);
+	const char *error = role == 'd'	  ? document_error(text)
+			    : role != 'm' ? path_error(values[0], role)
+			    : one_or_all(values[0])
+				    ? NULL
+				    : "#3154/42000 The oneOrAll argument must be 'one' or 'all'";
+	if (!error) {
+		sqlite3_result_value(c, values[0]);
+		return;
+	}
+	text = text_left(text, 32, false);
+	snprintf(message, sizeof message, "%s: '%.*s'", error, (int)text.n,
+		 text.n ? (const char *)text.p : "");
+	sqlite3_result_error(c, message, -1);
 }
 
 static void contains_path(sqlite3_context *c, int n, sqlite3_value **values)
@@ -576,6 +638,7 @@ static void layout(sqlite3_context *c, int n, sqlite3_value **values)
 static const struct function_row rows[] = {
 	{"my_json_array", -1, make, NULL, false},
 	{"my_json_object", -1, make, "object", false},
+	{"my_sure_json", 2, sure, NULL, false},
 	{"my_json_key", 1, sort_key, NULL, false},
 	{"my_json_quote", 1, quote, NULL, false},
 	{"my_json_number", 1, as_number, NULL, false},
