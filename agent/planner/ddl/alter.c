@@ -458,7 +458,8 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 		return;
 	note_actions(m, a.was, x);
 	struct slice to = a.now.name;
-	a.now.name = a.was->name;
+	if ((m->rc = table_rename(&a.now, a.was->name, m->memory, m->e))) /* until alter_name */
+		return;
 	define_format(m, &a.now, a.was, &a.from,
 		      a.was->legacy && (!alter_adopts(x) || emit_is_legacy(m)));
 	if (!a.old->ours && !alter_adopts(x)) {
@@ -498,7 +499,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	if (!counted)
 		tell_rows(m, &a, x);
 	if (!slice_eq(to, a.was->name))
-		alter_name(m, a.catalog, &a.now, to);
+		alter_name(m, &a, to);
 	if (emit_ok(m) && !m->d->statements_n)
 		m->d->kind = PLAN_NOTHING;
 }

@@ -75,15 +75,33 @@ static void put_calculated(struct emit *m, const struct my_table *t, const struc
 		emit_default(m, t, c);
 }
 
+/* The rows in the order in which MySQL copies them. */
+static void put_order(struct emit *m, const struct my_table *t, const char *rowid)
+{
+	const struct my_key *primary = t->keys_n && t->keys[0].kind == MY_PRIMARY ? t->keys : NULL;
+
+	emit_put(m, " ORDER BY ");
+	for (uint32_t i = 0; primary && i < primary->parts_n; i++) {
+		const struct my_column *c = &t->columns[primary->parts[i].column];
+		emit_name(m, c->name);
+		emit_put(m, my_type_text(c->type) ? collate_order((struct typed){.type = c->type})
+						  : "");
+		emit_put(m, ",");
+	}
+	emit_put(m, rowid);
+}
+
 /* What the old rows have in a new column. */
-static void put_new(struct emit *m, const struct my_table *t, const struct my_column *c,
+static void put_new(struct emit *m, const struct alteration *a, const struct my_column *c,
 		    const char *rowid)
 {
+	const struct my_table *t = &a->now;
 	struct buf room;
 
 	if (c->flags & MY_AUTO_INCREMENT) {
-		emit_put(m, "row_number() OVER (ORDER BY ");
-		emit_put(m, rowid ? rowid : "1");
+		uint64_t before = t->auto_increment ? t->auto_increment - 1 : 0;
+		emit_printf(m, "%llu+row_number() OVER (", (unsigned long long)before);
+		put_order(m, a->was, rowid ? rowid : "1");
 		emit_put(m, ")");
 	} else if (c->flags & MY_HAS_DEFAULT && c->value.p) {
 		if (define_is_now(c))
@@ -206,7 +224,7 @@ static void copy(struct emit *m, const struct alteration *a, struct slice to)
 			continue;
 		emit_put(m, between);
 		if (a->from[i] == UINT32_MAX)
-			put_new(m, &a->now, &a->now.columns[i], ours);
+			put_new(m, a, &a->now.columns[i], ours);
 		else
 			put_old(m, a, i);
 		between = ",";
@@ -255,19 +273,6 @@ void alter_rows(struct emit *m, const struct alteration *a)
 	emit_put(m, " RENAME TO ");
 	emit_name(m, a->was->name);
 	emit_end_statement(m);
-}
-
-/* The rows in the order in which MySQL copies them. */
-static void put_order(struct emit *m, const struct my_table *t, const char *rowid)
-{
-	const struct my_key *primary = t->keys_n && t->keys[0].kind == MY_PRIMARY ? t->keys : NULL;
-
-	emit_put(m, " ORDER BY ");
-	for (uint32_t i = 0; primary && i < primary->parts_n; i++) {
-		emit_name(m, t->columns[primary->parts[i].column].name);
-		emit_put(m, ",");
-	}
-	emit_put(m, rowid);
 }
 
 /* What the key will have of an old row. */

@@ -1,6 +1,5 @@
 #include "agent/planner/ddl/rename.h"
 
-#include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "common/mysql/temporary.h"
@@ -89,8 +88,9 @@ static bool rename_one(struct emit *m, struct renaming *r, struct slice was, str
 	}
 	if (!r->were[t - r->tables].n)
 		r->were[t - r->tables] = t->name;
-	t->name = now;
 	refer_to(r, was, now);
+	r->refer[t - r->tables] |= t->foreigns_n > 0; /* their names can have the table's */
+	m->rc = m->rc ? m->rc : table_rename(t, now, m->memory, m->e);
 	return !t->is_view;
 }
 
@@ -180,12 +180,33 @@ static void make_named(struct emit *m, const struct catalog *c, const struct ren
 	}
 }
 
-void alter_name(struct emit *m, const struct catalog *c, const struct my_table *t, struct slice to)
+/* The catalog's foreign keys still have the names of the columns from before the ALTER. */
+static void follow_columns(struct emit *m, const struct alteration *a, struct my_foreign *f)
 {
+	struct slice *to = emit_memory(m, f->columns_n * sizeof *to);
+
+	for (uint32_t k = 0; to && k < f->columns_n; k++) {
+		uint32_t was = my_table_column(a->was, f->to[k]);
+		to[k] = f->to[k];
+		for (uint32_t i = 0; i < a->now.columns_n && was != UINT32_MAX; i++)
+			if (a->from[i] == was)
+				to[k] = a->now.columns[i].name;
+	}
+	f->to = to ? to : f->to;
+}
+
+void alter_name(struct emit *m, const struct alteration *a, struct slice to)
+{
+	const struct catalog *c = a->catalog;
+	const struct my_table *t = &a->now;
 	struct renaming r;
 
 	if (!prepare(m, catalog_with(c, t->name), &r))
 		return;
+	for (const struct my_table *child = r.tables; child < r.tables + r.n; child++)
+		for (uint32_t k = 0; k < child->foreigns_n; k++)
+			if (my_name_eq(child->foreigns[k].table, t->name))
+				follow_columns(m, a, &child->foreigns[k]);
 	*find(&r, t->name) = *t;
 	rename_one(m, &r, t->name, to);
 	drop_named(m, &r);

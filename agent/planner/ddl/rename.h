@@ -3,10 +3,10 @@
 #ifndef DROVER_AGENT_PLANNER_DDL_RENAME_H
 #define DROVER_AGENT_PLANNER_DDL_RENAME_H
 
-#include "agent/planner/emit.h"
+#include "agent/planner/ddl/alter.h"
 
 void plan_rename(struct emit *m, const struct ast *x);
-/* Renames a table of the catalog that has become *t by now. */
-void alter_name(struct emit *m, const struct catalog *c, const struct my_table *t, struct slice to);
+/* Renames a table that has become a->now by now. */
+void alter_name(struct emit *m, const struct alteration *a, struct slice to);
 
 #endif

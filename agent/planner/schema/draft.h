@@ -83,6 +83,8 @@ void draft_read_now(struct draft *d, const struct ast *x, struct my_column *c, b
 /* Gives a part the length that its column's type allows or needs. */
 void draft_fit_part(struct draft *d, struct my_key *key, struct my_part *part);
 void draft_read_key(struct draft *d, const struct ast *key);
+/* A column keeps one check without a name. Its others become checks of the table. */
+bool draft_is_own_check(const struct draft *d, const struct ast *def, const struct ast *option);
 /* PRIMARY KEY, UNIQUE, REFERENCES and such behind a column. */
 void draft_read_column_keys(struct draft *d, const struct ast *def);
 void draft_read_foreign(struct draft *d, const struct ast *foreign);

@@ -81,6 +81,15 @@ void draft_check_column(struct draft *d, const struct my_column *c)
 			     SLICE(c->name));
 }
 
+bool draft_is_own_check(const struct draft *d, const struct ast *def, const struct ast *option)
+{
+	/* A table with SQLite's rules cannot get other checks than those of a new column. */
+	bool nameless = !option->text.n || (d->old_n && d->old->columns[0].flags & MY_FREE);
+
+	return option == ast_find(def, AST_CHECK) && nameless &&
+	       !(option->flags & AST_F_NOT_ENFORCED);
+}
+
 void draft_read_column(struct draft *d, const struct ast *def, struct my_column *ret)
 {
 	const struct ast zero = {.kind = AST_INTEGER, .text = slice_str("0")};
@@ -95,7 +104,7 @@ void draft_read_column(struct draft *d, const struct ast *def, struct my_column 
 	for (const struct ast *o = def->first; o && !d->rc; o = o->next) {
 		if (o->kind == AST_OPTION)
 			read_option(d, o, &c);
-		else if (o->kind == AST_CHECK)
+		else if (draft_is_own_check(d, def, o))
 			c.check = draft_expression(d, o->first, "CHECK", c.name, false);
 		if (o->kind != AST_GENERATED)
 			continue;

@@ -263,6 +263,8 @@ void draft_read_column_keys(struct draft *d, const struct ast *def)
 			one_column_key(d, MY_PRIMARY, def->text);
 		} else if (o->kind == AST_OPTION && (o->word == W_UNIQUE || o->word == W_SERIAL)) {
 			one_column_key(d, MY_UNIQUE, def->text);
+		} else if (o->kind == AST_CHECK && !draft_is_own_check(d, def, o)) {
+			draft_read_check(d, o);
 		} else if (o->kind == AST_REFERENCES) {
 			struct my_foreign *f = draft_add_foreign(d);
 			uint32_t *column = draft_memory(d, sizeof *column);

@@ -90,7 +90,7 @@ static void rename_columns(struct draft *d, const struct ast *alter)
 		struct slice name = def ? def->text : n->first->text;
 		draft_check_column_name(d, name);
 		if (def)
-			*c = (struct my_column){.type = c->type};
+			*c = (struct my_column){.type = c->type, .check = c->check};
 		c->name = name;
 	}
 }
@@ -131,6 +131,19 @@ static void add_columns(struct draft *d, const struct ast *add)
 	}
 }
 
+/* A check is not a part of the column's definition, and stays until it is dropped. */
+static void keep_check(struct draft *d, struct my_column *c, struct slice check)
+{
+	if (!c->check.p)
+		c->check = check;
+	if (!check.p || slice_eq(c->check, check))
+		return;
+
+	struct my_check *own = draft_add_check(d);
+	if (!d->rc)
+		own->expression = check;
+}
+
 static void define_again(struct draft *d, const struct ast *action)
 {
 	const struct ast *def = definition(action);
@@ -141,7 +154,9 @@ static void define_again(struct draft *d, const struct ast *action)
 			unknown(d, old_name(action));
 		return;
 	}
+	struct slice check = d->t.columns[i].check;
 	draft_read_column(d, def, &d->t.columns[i]);
+	keep_check(d, &d->t.columns[i], check);
 	place_column(d, def, i);
 }
 

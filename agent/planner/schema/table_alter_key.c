@@ -167,13 +167,15 @@ static void alter_key(struct draft *d, const struct ast *action)
  * with fewer. false: the key goes. */
 static bool follow_columns(struct draft *d, struct my_key *key)
 {
-	uint32_t n = 0, lost = NO_COLUMN;
+	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		struct my_part p = key->parts[i];
 		if (p.column != NO_COLUMN && !alter_has(d, p.column)) {
-			lost = p.column;
-			continue;
+			/* DROP a, ADD a: the new column takes its place. */
+			p.column = draft_column(d, d->old->columns[p.column].name);
+			if (p.column == NO_COLUMN || p.column < d->old_n)
+				continue;
 		}
 		key->parts[n] = p;
 		if (p.column != NO_COLUMN)
@@ -181,9 +183,6 @@ static bool follow_columns(struct draft *d, struct my_key *key)
 		n++;
 	}
 	key->parts_n = n;
-	if (n && lost != NO_COLUMN && key->kind <= MY_UNIQUE)
-		draft_refuse(d, 1072, "42000", "Key column '%.*s' doesn't exist in table",
-			     SLICE(d->old->columns[lost].name));
 	return n != 0;
 }
 

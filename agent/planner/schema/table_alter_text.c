@@ -123,6 +123,8 @@ static void convert_column(struct draft *d, struct my_column *c, const struct my
 		c->type = my_type(base + 1);
 		c->type.collation = to->id;
 	}
+	if (to->id == COLLATION_BINARY && base <= MY_LONGTEXT)
+		c->type.base = (uint8_t)(MY_BINARY + (base - MY_CHAR));
 }
 
 void alter_convert(struct draft *d, const struct ast *option)
