@@ -34,15 +34,16 @@ struct emit {
 	struct err *e;
 	int rc;
 	bool uncovered;
-	const struct ast *cause; /* the table or function that is not covered, or NULL */
-	struct slice missing;	 /* a table that this node does not know, and so uncovered */
-	bool waits;		 /* for the tables of d->database */
-	unsigned modes;		 /* enum parse_mode, by sql_mode */
-	unsigned names;		 /* made up so far */
-	unsigned views;		 /* around what is being written */
-	unsigned views_n;	 /* written so far */
-	unsigned presorted;	 /* queries so far that sort before they assign variables */
-	bool older;		 /* a table with SQLite's rules has been named */
+	const struct ast *cause;       /* the table or function that is not covered, or NULL */
+	struct slice missing;	       /* a table that this node does not know, and so uncovered */
+	bool waits;		       /* for the tables of d->database */
+	unsigned modes;		       /* enum parse_mode, by sql_mode */
+	unsigned names;		       /* made up so far */
+	unsigned views;		       /* around what is being written */
+	unsigned views_n;	       /* written so far */
+	struct view_names *view_names; /* while the query of a new view is resolved */
+	unsigned presorted;	       /* queries so far that sort before they assign variables */
+	bool older;		       /* a table with SQLite's rules has been named */
 	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */
 	/* The SELECT whose FROM is being written (select_resolve sets it, and puts the outer one
 	 * back): information_schema's tables hold only what its WHERE can want. */

@@ -43,7 +43,9 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 	const struct my_column *old = i == UINT32_MAX ? NULL : &t->table.columns[i];
 
 	if (old && t->ours) {
-		column.type = old->type;
+		/* A view's definition has the types of the time of its creation. */
+		if (!t->table.is_view || column.type.base <= MY_NULL)
+			column.type = old->type;
 		column.flags = old->flags & (MY_NOT_NULL | MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL |
 					     MY_NOW_ON_UPDATE);
 		column.value = old->value;

@@ -2,6 +2,8 @@
 
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/trigger.h"
+#include "agent/planner/ddl/view_names.h"
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/typed.h"
@@ -10,47 +12,6 @@
 #include <string.h>
 
 #define VIEWS_ALL_MAX 1000 /* in a statement: views that name others twice double at each level */
-
-/* `t`.`a`,`t`.`b` */
-static void put_star(struct emit *m, const struct plan_column *columns, uint32_t n)
-{
-	for (uint32_t i = 0; i < n; i++) {
-		emit_put(m, i ? "," : "");
-		if (columns[i].table.n) {
-			emit_name(m, columns[i].table);
-			emit_put(m, ".");
-		}
-		emit_name(m, columns[i].original.n ? columns[i].original : columns[i].name);
-	}
-}
-
-/* The query's text, where * stands for the columns that there are today: a view does not get those
- * that its tables get later. */
-static struct slice text_of(struct emit *m, const struct ast *query,
-			    const struct plan_columns *columns)
-{
-	const struct ast *items = query->kind == AST_SELECT ? ast_find(query, AST_ITEMS) : NULL;
-	const struct ast *star = items ? ast_find(items, AST_STAR) : NULL;
-	uint32_t at = query->at, before = 0, behind = 0;
-	struct buf *out = m->out, text;
-
-	for (const struct ast *x = star ? items->first : NULL; x && x != star; x = x->next)
-		before++;
-	for (const struct ast *x = star ? star->next : NULL; x; x = x->next)
-		behind += x->kind == AST_STAR ? columns->n : 1;
-	if (!star || before + behind > columns->n)
-		return slice_of(m->sql.p + query->at, query->n);
-	buf_init(&text, PLAN_SQL_BYTES_MAX);
-	m->out = &text;
-	emit_slice(m, slice_of(m->sql.p + at, star->at - at));
-	put_star(m, columns->columns + before, columns->n - before - behind);
-	at = star->at + star->n;
-	emit_slice(m, slice_of(m->sql.p + at, query->at + query->n - at));
-	m->out = out;
-	struct slice kept = emit_keep(m, buf_slice(&text));
-	buf_done(&text);
-	return kept;
-}
 
 /* As the view calls them. */
 static void name_columns(struct emit *m, const struct ast *names, struct my_column *columns,
@@ -71,34 +32,33 @@ static void name_columns(struct emit *m, const struct ast *names, struct my_colu
 					  (int)columns[i].name.n, (const char *)columns[i].name.p);
 }
 
-static struct slice comment_of(struct emit *m, const struct ast *x, const struct ast *query,
-			       const struct plan_columns *columns)
+static struct slice comment_of(struct emit *m, const struct ast *x, struct slice query)
 {
 	size_t at = m->out->len;
 
 	view_text_put_settings(m);
-	emit_slice(m, text_of(m, query, columns));
+	emit_slice(m, query);
 	emit_slice(m, view_option(x));
 	return emit_take(m, at);
 }
 
 /* The columns, with MySQL's types and the client's query in a comment, as tables have it. */
-static void put_columns(struct emit *m, const struct catalog *c, const struct ast *x,
-			const struct ast *query, const struct plan_columns *columns)
+static struct my_table put_columns(struct emit *m, const struct catalog *c, const struct ast *x,
+				   struct slice query, const struct plan_columns *columns)
 {
 	struct my_column *all = emit_memory(m, columns->n * sizeof *all);
 	struct my_table t = {.name = ast_find(x, AST_TABLE)->text,
 			     .columns = all,
 			     .columns_n = columns->n,
 			     .collation = COLLATION_UTF8MB4_BIN,
-			     .comment = comment_of(m, x, query, columns)};
+			     .comment = comment_of(m, x, query)};
 
 	for (uint32_t i = 0; i < columns->n && emit_ok(m); i++)
 		all[i] = define_column_of(m, c, &columns->columns[i]);
 	if (emit_ok(m))
 		name_columns(m, ast_find(x, AST_NAMES), all, columns->n);
 	if (!emit_ok(m))
-		return;
+		return t;
 	emit_put(m, "(");
 	t.legacy = true; /* a view has the rules of its tables */
 	my_table_note(&t, m->out);
@@ -107,6 +67,8 @@ static void put_columns(struct emit *m, const struct catalog *c, const struct as
 		emit_name(m, all[i].name);
 	}
 	emit_put(m, ")");
+	t.is_view = true;
+	return t;
 }
 
 /* A query of so many columns that fails, and says why. */
@@ -276,6 +238,42 @@ const struct term *view_resolve(struct emit *m, const struct catalog *c,
 	return TERM(m, "(%)", term);
 }
 
+const struct catalog_table *view_as_selected(struct emit *m, const struct catalog *c,
+					     const struct catalog_table *view,
+					     const struct plan_columns *selected)
+{
+	struct catalog_table *now = emit_memory(m, sizeof *now);
+	struct my_column *all = emit_memory(m, selected->n * sizeof *all);
+
+	if (!now || !all || !emit_ok(m) || selected->n != view->table.columns_n)
+		return view;
+	for (uint32_t i = 0; i < selected->n; i++) {
+		all[i] = define_column_of(m, c, &selected->columns[i]);
+		all[i].name = view->table.columns[i].name;
+	}
+	*now = *view;
+	now->table.columns = all;
+	return now;
+}
+
+const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
+					const struct catalog_table *view)
+{
+	struct plan_columns selected = {0};
+	struct emit inner = *m;
+	struct plan unused = *m->d;
+	struct err ignored;
+
+	if (!view->table.is_view || !view->ours)
+		return view;
+	inner.e = &ignored;
+	inner.d = &unused;
+	inner.scope = NULL;
+	inner.ctes = NULL;
+	view_resolve(&inner, c, &view->table, &selected);
+	return emit_ok(&inner) ? view_as_selected(m, c, view, &selected) : view;
+}
+
 static bool has_variable(const struct ast *x)
 {
 	if (x->kind == AST_VARIABLE || x->kind == AST_SYSTEM || x->kind == AST_PARAM)
@@ -310,7 +308,9 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 			  (int)missing->text.n, (const char *)missing->text.p);
 		return;
 	}
+	view_names_begin(m, query);
 	struct slice sql = term_print(m, queries_resolve(m, query, &columns));
+	struct slice text = view_names_end(m, query);
 	if (emit_ok(m) && !define_is_plain(sql)) {
 		size_t at = m->out->len;
 		if (!define_plain_query(m, query))
@@ -324,10 +324,12 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	}
 	emit_put(m, x->flags & AST_F_IF_NOT_EXISTS ? "CREATE VIEW IF NOT EXISTS " : "CREATE VIEW ");
 	emit_name(m, name->text);
-	put_columns(m, c, x, query, &columns);
+	struct my_table view = put_columns(m, c, x, text, &columns);
 	emit_put(m, " AS ");
 	emit_slice(m, sql);
 	emit_end_statement(m);
+	if (emit_ok(m) && !(old && x->flags & AST_F_IF_NOT_EXISTS))
+		trigger_refresh(m, c, &view, TABLE_CREATED);
 }
 
 void plan_create_view(struct emit *m, const struct ast *x)

@@ -12,6 +12,14 @@ void plan_create_view(struct emit *m, const struct ast *x);
  */
 const struct term *view_resolve(struct emit *m, const struct catalog *c,
 				const struct my_table *view, struct plan_columns *ret_columns);
+/* The view with the types that its columns have now: its tables may have been altered since it was
+ * created. `selected`: from view_resolve. */
+const struct catalog_table *view_as_selected(struct emit *m, const struct catalog *c,
+					     const struct catalog_table *view,
+					     const struct plan_columns *selected);
+/* The same without a query. A table, or a view that is no longer valid, is returned as it is. */
+const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
+					const struct catalog_table *view);
 /* The table itself, or a view without MySQL's definition with the columns that its query has as far
  * as it is MySQL's SQL, too; they are MY_FREE. */
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,

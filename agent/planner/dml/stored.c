@@ -280,6 +280,17 @@ const struct term *stored_description(struct emit *m, const struct stored_column
 	return term_text(m, emit_take(m, at));
 }
 
+/* SQLite calculates what names no column before it looks for rows. A later assignment can repeat
+ * the value in a subquery, where only a qualified name is safe. */
+static const struct term *zero_of_row(struct emit *m)
+{
+	const struct scope_table *t = m->scope ? m->scope->tables : NULL;
+
+	if (!t || m->stored || m->locals || m->statement->kind != AST_UPDATE)
+		return term_word(m, "_rowid_*0");
+	return TERM(m, "typeof(%.%)=''", term_name(m, t->name), term_name(m, t->columns[0].name));
+}
+
 const struct term *stored_convert(struct emit *m, struct typed v, const struct my_table *t,
 				  const struct my_column *column, uint32_t row)
 {
@@ -308,10 +319,9 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 		.unwanted = (uint8_t)(my_type_moment(column->type) ? clock_unwanted(m) : 0)};
 	const char *lax =
 		m->stored && !m->lax && !m->locals ? "||iif(my_setting('lax'),' ignore','')" : "";
-	/* SQLite calculates what names no column before it looks for rows. */
 	return TERM(m, "my_store(%,%%,%,%)", v, stored_description(m, &to), lax,
 		    term_text(m, full_name(m, t, column)),
-		    m->by_row ? term_word(m, "_rowid_*0") : term_number(m, row));
+		    m->by_row ? zero_of_row(m) : term_number(m, row));
 }
 
 struct slice stored_conform(struct emit *m, struct slice value, const struct my_table *t,

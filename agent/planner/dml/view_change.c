@@ -73,8 +73,9 @@ bool view_base(struct emit *m, const struct catalog *c, const struct my_table *v
 	if (!query || !view_is_plain(query))
 		return false;
 	const struct ast *table = ast_find(query, AST_FROM)->first;
-	const struct catalog_table *t =
-		ast_find(table, AST_QUALIFIER) ? NULL : catalog_table(c, table->text);
+	const struct ast *database = ast_find(table, AST_QUALIFIER);
+	bool here = !database || my_name_eq(database->text, slice_str(c->database));
+	const struct catalog_table *t = here ? catalog_table(c, table->text) : NULL;
 	uint32_t *columns = emit_memory(m, (view->columns_n + 1) * sizeof *columns);
 	if (!t || !t->ours || !columns || t->table.name.p == view->name.p ||
 	    !find_columns(query, &t->table, columns, view->columns_n))

@@ -1,6 +1,7 @@
 #include "agent/planner/expr/resolve.h"
 
 #include "agent/planner/ddl/plain.h"
+#include "agent/planner/ddl/view_names.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/alike.h"
@@ -103,6 +104,8 @@ static struct typed column(struct emit *m, const struct ast *x)
 	const struct scope_item *item = NULL;
 	const struct scope_column *c = scope_find(m, x, &table, &item);
 
+	if (c && m->view_names)
+		view_names_column(m, x, table);
 	return item		 ? item_of(m, item)
 	       : c && emit_ok(m) ? resolve_column(m, table, c)
 				 : typed_of(MY_UNKNOWN);

@@ -483,6 +483,7 @@ static struct ast *query(struct parser *p)
 		return parse_update(p, with);
 	if (with && p->tok.word == W_DELETE)
 		return parse_delete(p, with);
+	uint32_t at = p->tok.at;
 	struct builder b = simple(p, &enclosed);
 	if (!enclosed && at_rest(p)) {
 		rest(p, &b);
@@ -493,6 +494,10 @@ static struct ast *query(struct parser *p)
 	if (with && enclosed && all == n) {
 		b = parse_begin_with(p, AST_COMPOUND, n);
 		all = parse_end(p, &b);
+	}
+	if (all != n && !p->rc) { /* its text includes the parenthesis before its first part */
+		all->at = at;
+		all->n = p->end - at;
 	}
 	return prepend(p, with, all);
 }

@@ -129,6 +129,7 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 		m->ctes = NULL; /* a view does not know the statement's own queries */
 		term = view_resolve(m, emit_catalog(m, x), &t->table, &selected);
 		m->ctes = ctes;
+		t = view_as_selected(m, emit_catalog(m, x), t, &selected);
 	} else if (unborn) {
 		term = TERM(m, "(SELECT * FROM % WHERE _rowid_<>NEW._rowid_)", term);
 	} else if (source) {
@@ -257,7 +258,7 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = "on clause"};
 	const struct scope *outer = m->scope;
 	struct term *tests = term_list(m, " AND ");
-	bool turned = join->word == W_RIGHT;
+	const struct part *first = join->word == W_RIGHT ? b : a, *second = first == a ? b : a;
 	uint32_t n = 0;
 
 	for (const struct ast *x = using ? using->first : NULL; x; x = x->next) {
@@ -265,25 +266,25 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 		find(f, b, x->text, true);
 	}
 	m->scope = &scope;
-	for (uint32_t i = 0; i < a->seen_n && seen && emit_ok(m); i++) {
-		const struct scope_seen *left = &a->seen[i], *right;
-		const struct my_column *column = left->column->column;
-		if (using ? !is_named(using, left->column->name)
+	for (uint32_t i = 0; i < first->seen_n && seen && emit_ok(m); i++) {
+		const struct scope_seen *own = &first->seen[i], *other;
+		const struct my_column *column = own->column->column;
+		if (using ? !is_named(using, own->column->name)
 			  : column && my_column_is_hidden(column))
 			continue;
-		right = find(f, b, left->column->name, false);
-		if (!right)
+		other = find(f, second, own->column->name, false);
+		if (!other)
 			continue;
-		term_add(m, tests, equal(m, left, right, join));
-		seen[n++] = turned ? *right : *left;
+		term_add(m, tests, equal(m, own, other, join));
+		seen[n++] = *own;
 	}
 	m->scope = outer;
 	uint32_t common = n;
 	if (common)
 		ret_part->term = TERM(m, "% ON %", ret_part->term, tests);
 	if (seen && emit_ok(m)) {
-		see_others(seen, common, &n, turned ? b : a);
-		see_others(seen, common, &n, turned ? a : b);
+		see_others(seen, common, &n, first);
+		see_others(seen, common, &n, second);
 	}
 	ret_part->seen = seen;
 	ret_part->seen_n = n;

@@ -174,7 +174,11 @@ static const struct ast *select_of_table(struct emit *m, const struct ast *x)
 	n[1].kind = AST_ITEMS;
 	n[1].first = &n[2];
 	n[1].next = &n[3];
-	n[2].kind = AST_STAR;
+	/* For a view's text, the star takes the place of the keyword. */
+	n[2] = (struct ast){.kind = AST_STAR,
+			    .word = W_TABLE,
+			    .at = x->at,
+			    .n = x->first == table ? strlen("TABLE") : 0};
 	n[3].kind = AST_FROM;
 	n[3].first = &n[4];
 	n[3].next = table->next;

@@ -9,10 +9,10 @@
 
 bool select_has_window(const struct ast *x)
 {
-	if (x->kind == AST_OVER)
-		return true;
+	if (x->kind == AST_OVER || x->kind == AST_SUBQUERY || x->kind == AST_EXISTS)
+		return x->kind == AST_OVER;
 	for (const struct ast *child = x->first; child; child = child->next)
-		if (child->kind != AST_SUBQUERY && select_has_window(child))
+		if (select_has_window(child))
 			return true;
 	return false;
 }

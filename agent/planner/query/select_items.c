@@ -1,4 +1,5 @@
 /* The items of a SELECT, and their conversion for what surrounds it. */
+#include "agent/planner/ddl/view_names.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/query/select.h"
@@ -325,13 +326,17 @@ void select_items(struct select *s)
 	s->scope.listing = true;
 	for (const struct ast *x = ast_find(s->x, AST_ITEMS)->first; x && emit_ok(s->m);
 	     x = x->next) {
+		uint32_t before = s->n;
 		s->scope.items = s->items;
 		s->scope.items_n = x->kind == AST_STAR ? 0 : s->n;
-		if (x->kind == AST_STAR)
-			add_star(s, x);
-		else
+		if (x->kind != AST_STAR) {
 			add_expression(s, x->kind == AST_ALIAS ? x->first : x,
 				       select_name(s->m, x));
+			continue;
+		}
+		add_star(s, x);
+		if (s->n > before)
+			view_names_star(s->m, x, s->items + before, s->n - before);
 	}
 	s->scope.items_n = 0;
 	s->scope.listing = false;

@@ -71,6 +71,22 @@ static bool names_outer(const struct select *s, const struct ast *x)
 	return false;
 }
 
+static const struct ast *key_of(const struct select *s, const struct ast *clause,
+				const struct ast *by)
+{
+	return clause->kind == AST_ORDER ? sort_written(s, by->first) : by->first;
+}
+
+static bool has_outer_key(const struct select *s, const struct ast *clause)
+{
+	if (clause->kind != AST_GROUP && clause->kind != AST_ORDER)
+		return false;
+	for (const struct ast *by = clause->first; by; by = by->next)
+		if (names_outer(s, key_of(s, clause, by)))
+			return true;
+	return false;
+}
+
 /* A copy of the node with copies of its children, which may be changed. */
 static struct ast *copy(struct emit *m, const struct ast *x)
 {
@@ -89,14 +105,14 @@ static struct ast *copy(struct emit *m, const struct ast *x)
 }
 
 /* The key becomes an item, and is named by its place. */
-static void move_key(struct select *s, struct ast *by, bool order)
+static void move_key(struct select *s, struct ast *by, const struct ast *key, bool order)
 {
 	struct emit *m = s->m;
 	struct ast *number = emit_memory(m, sizeof *number);
 
 	if (!number)
 		return;
-	if (by->first->kind == AST_COLUMN) { /* the same for all rows */
+	if (key->kind == AST_COLUMN) { /* the same for all rows */
 		number->kind = AST_NULL;
 		by->first = number;
 		return;
@@ -104,7 +120,7 @@ static void move_key(struct select *s, struct ast *by, bool order)
 	if (s->x->flags & AST_F_DISTINCT || s->wish.rolled)
 		return; /* one more item would make other rows */
 	s->scope.clause = order ? "order clause" : "group statement";
-	select_add_key(s, by->first, resolve_sorted(m, by->first).term);
+	select_add_key(s, key, resolve_sorted(m, key).term);
 	s->scope.clause = NULL;
 	*number = (struct ast){.kind = AST_INTEGER, .text = term_print(m, term_number(m, s->n))};
 	by->first = number;
@@ -116,15 +132,15 @@ uint32_t outer_keys(struct select *s)
 	struct ast *x = NULL;
 
 	for (const struct ast *c = s->x->first; c && s->scope.outer && !x; c = c->next)
-		if ((c->kind == AST_GROUP || c->kind == AST_ORDER) && names_outer(s, c))
+		if (has_outer_key(s, c))
 			x = copy(s->m, s->x);
 	for (struct ast *clause = x ? x->first : NULL; clause; clause = clause->next) {
 		struct ast *keys = clause->kind == AST_GROUP || clause->kind == AST_ORDER
 					   ? copy(s->m, clause)
 					   : NULL;
 		for (struct ast *by = keys ? keys->first : NULL; by; by = by->next)
-			if (names_outer(s, by))
-				move_key(s, by, clause->kind == AST_ORDER);
+			if (names_outer(s, key_of(s, clause, by)))
+				move_key(s, by, key_of(s, clause, by), clause->kind == AST_ORDER);
 		if (keys)
 			clause->first = keys->first;
 	}

@@ -52,6 +52,18 @@ static bool sorts_apart(const struct select *s, uint32_t i)
 	       typed_is_long(s->values ? s->values[i] : (struct typed){.type = s->items[i].type});
 }
 
+const struct ast *sort_written(const struct select *s, const struct ast *x)
+{
+	int64_t at = x->kind == AST_INTEGER ? number_read_int(x->text) - 1 : -1;
+
+	for (uint32_t i = 0; i < s->n && x->kind == AST_COLUMN && !x->first && at < 0; i++)
+		if (scope_same_name(s->items[i].name, x->text))
+			at = i;
+	return at >= 0 && at < s->n && s->items[at].x && sorts_apart(s, (uint32_t)at)
+		       ? s->items[at].x
+		       : x;
+}
+
 /* Sorts by a column of a UNION. SQLite numbers those that repeat a name. */
 static const struct term *by_united(struct select *s, uint32_t i)
 {

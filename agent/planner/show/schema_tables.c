@@ -1,6 +1,7 @@
 /* The rows of TABLES, VIEWS, PARTITIONS and COLUMNS. */
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/view_change.h"
+#include "agent/planner/ddl/view.h"
 #include "agent/planner/show/schema.h"
 
 #include <stdio.h>
@@ -237,6 +238,7 @@ static void put_extra(struct schema_rows *r, const struct my_column *c)
 
 void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 {
+	t = view_as_now(r->m, r->catalog, t);
 	for (uint32_t i = 0; i < t->table.columns_n; i++) {
 		const struct my_column *c = &t->table.columns[i];
 		if (my_column_is_hidden(c))
