@@ -1,6 +1,6 @@
 #!/bin/bash
 # Generated statements, from SEED on, give the same results as on a running MySQL 8.4.
-# With RECORD=1 it makes the recording for mysql_fuzz.t instead.
+# With RECORD=1 it makes the recordings for mysql_fuzz.t instead.
 # Needs: mysqld python3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -16,4 +16,9 @@ options=(--seed "${SEED:-${RANDOM}0000}" --statements "${STATEMENTS:-1000000}")
 run_is 0 "no result is wrong: ${options[*]}" /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
 	--mysql "$MYSQL_PORT" "${options[@]}"
 diag "$out"
+if [ -n "${RECORD:-}" ]; then
+	run_is 0 'nor is that of a nested query' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
+		--mysql "$MYSQL_PORT" --structures --seed 22 --statements 2000 \
+		--recording "$ROOT/tests/data/mysql/sqlfuzz_structures.json.xz"
+fi
 finish

@@ -14,6 +14,7 @@ from cases import Case
 from client import Result
 from oracles import WRONG, Finding, Server, judge
 from reduce import reduce
+from structures import Structures
 from tree import Step
 
 
@@ -51,12 +52,12 @@ def undo(step, servers):
     return row and not judge(Step('define', f'DELETE FROM {step.table} WHERE {row[1]}', step.table), *servers)
 
 
-def run_case(seed, servers, counts):
+def run_case(case, servers, counts):
     """Returns the findings, each with its steps. The case ends when the servers' tables may differ."""
     steps, found = [], []
     for server in servers:
         server.reset()
-    for step in Case(seed).steps():
+    for step in case.steps():
         steps.append(step)
         finding = judge(step, *servers)
         counts[finding.verdict if finding else 'same'] += 1
@@ -73,6 +74,7 @@ def options():
     parser.add_argument('--mysql', type=int, help="the reference's port")
     parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
+    parser.add_argument('--structures', action='store_true', help='nested queries instead of many types')
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--statements', type=int, default=3000)
     parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
@@ -91,8 +93,9 @@ def main():
     servers = Server(o.drover, o.database), reference
     counts = collections.Counter()
     shown = itertools.count()
+    kind = Structures if o.structures else Case
     for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
-        for steps, finding in run_case(seed, servers, counts):
+        for steps, finding in run_case(kind(seed), servers, counts):
             if finding.verdict not in o.show:
                 continue
             if not o.recording and next(shown) < o.reduce:

@@ -17,7 +17,8 @@ from tree import clause, render
 WRONG = ('differs', 'index', 'partition', 'accepted')
 Finding = collections.namedtuple('Finding', 'verdict detail')
 
-RESET = ['DROP TABLE IF EXISTS t0, t1, plain_t0, plain_t1, audit', 'SET NAMES utf8mb4 COLLATE utf8mb4_bin',
+RESET = ['DROP VIEW IF EXISTS v, w', 'DROP TABLE IF EXISTS t0, t1, plain_t0, plain_t1, audit',
+         'SET NAMES utf8mb4 COLLATE utf8mb4_bin',
          "SET sql_mode = 'STRICT_TRANS_TABLES', time_zone = '+00:00', div_precision_increment = 4, "
          'timestamp = 1700000000']
 
