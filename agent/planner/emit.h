@@ -42,8 +42,10 @@ struct emit {
 	unsigned views;		       /* around what is being written */
 	unsigned views_n;	       /* written so far */
 	struct view_names *view_names; /* while the query of a new view is resolved */
-	unsigned presorted;	       /* queries so far that sort before they assign variables */
-	bool older;		       /* a table with SQLite's rules has been named */
+	bool types_only;	       /* of a view's columns: its SQL is not used */
+	unsigned guarded;   /* AND and OR around, whose left sides may decide without this */
+	unsigned presorted; /* queries so far that sort before they assign variables */
+	bool older;	    /* a table with SQLite's rules has been named */
 	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */
 	/* The SELECT whose FROM is being written (select_resolve sets it, and puts the outer one
 	 * back): information_schema's tables hold only what its WHERE can want. */

@@ -25,4 +25,10 @@ like "$(m recorded -e 'SELECT RANK() OVER (ORDER BY y) > ALL (SELECT 1) FROM sal
 	'ERROR 1235.*before ANY or ALL' 'and so is one before ALL'
 like "$(m recorded -e 'SELECT BIT_OR(b) FROM one')" 'ERROR 1235.*binary strings' \
 	'a bit aggregate of binary strings is rejected'
+# MySQL rejects these, because the names of their foreign keys would be too long.
+long=$(printf 'l%.0s' {1..60})
+like "$(m recorded -e "CREATE TABLE ${long}1 (a INT, s VARCHAR(3), FOREIGN KEY (a) REFERENCES parent (id));
+	ALTER TABLE ${long}1 ADD FOREIGN KEY (a) REFERENCES buyer (id); RENAME TABLE ${long}1 TO brief;
+	RENAME TABLE brief TO ${long}2; INSERT INTO ${long}2 VALUES (NULL, 'too long')")" 'ERROR 1406' \
+	'a table with a long name and foreign keys keeps its rules'
 finish

@@ -270,7 +270,10 @@ const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
 	inner.d = &unused;
 	inner.scope = NULL;
 	inner.ctes = NULL;
+	inner.types_only = true;
+	size_t at = m->out->len;
 	view_resolve(&inner, c, &view->table, &selected);
+	buf_cut(m->out, at);
 	return emit_ok(&inner) ? view_as_selected(m, c, view, &selected) : view;
 }
 

@@ -311,7 +311,9 @@ static void add_conditions(struct emit *m, struct chain *c, const struct ast *x)
 			c->group = term_list(m, x->word == W_AND ? " AND " : " OR ");
 			term_add(m, c->groups, TERM(m, "(%)", c->group));
 		}
+		m->guarded += c->n > 1;
 		struct typed t = c->how(m, part);
+		m->guarded -= c->n > 1;
 		term_add(m, c->group, t.term);
 		c->not_null &= t.not_null;
 	}

@@ -161,7 +161,9 @@ static struct part table(struct from *f, const struct ast *x)
 	if (scope_same_name(database_of(m, x), slice_str("information_schema"))) {
 		struct scope_table *t = NULL;
 		size_t at = m->out->len;
-		if (!plan_schema_table(m, x->text, name, &t))
+		if (m->types_only) /* it would add statements, and ask for this view again */
+			emit_uncovered(m);
+		else if (!plan_schema_table(m, x->text, name, &t))
 			emit_fail(m, 1109, "42S02", "Unknown table '%.*s' in information_schema",
 				  (int)x->text.n, (const char *)x->text.p);
 		return add(f, t, term_take(m, at));

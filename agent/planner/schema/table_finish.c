@@ -1,5 +1,6 @@
 /* What MySQL does to a table's definition in silence: names, the order of keys, flags. */
 #include "agent/planner/schema/draft.h"
+#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +52,8 @@ static struct slice numbered(struct ast_memory *memory, struct slice base, const
 
 	if (!text)
 		return (struct slice){0};
+	/* A definition with a longer name could not be read again. */
+	base = text_left(base, NAME_CHARS_MAX - snprintf(NULL, 0, "%s%u", between, n), false);
 	if (base.n)
 		memcpy(text, base.p, base.n);
 	int rest = snprintf(text + base.n, room - base.n, "%s%u", between, n);
@@ -178,6 +181,14 @@ static unsigned foreign_number(const struct my_table *t, struct slice name)
 	return number;
 }
 
+static bool foreign_named(const struct my_table *t, struct slice name)
+{
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		if (t->foreigns[i].name.p && my_name_eq(t->foreigns[i].name, name))
+			return true;
+	return false;
+}
+
 int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e)
 {
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
@@ -185,10 +196,11 @@ int table_rename(struct my_table *t, struct slice name, struct ast_memory *memor
 		unsigned number = foreign_number(t, f->name);
 		if (!f->database.p && my_name_eq(f->table, t->name))
 			f->table = name;
-		if (number)
-			f->name = numbered(memory, name, "_ibfk_", number);
-		if (number && !f->name.p)
+		struct slice next = number ? numbered(memory, name, "_ibfk_", number) : f->name;
+		if (number && !next.p)
 			return err_set(e, ERR_NOMEM, "no memory for a foreign key's name");
+		if (!foreign_named(t, next))
+			f->name = next;
 	}
 	t->name = name;
 	return 0;
@@ -204,10 +216,13 @@ static int name_foreigns(struct my_table *t, struct ast_memory *memory, struct e
 	}
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
 		struct my_foreign *f = &t->foreigns[i];
-		if (!f->name.p)
-			f->name = numbered(memory, t->name, "_ibfk_", ++number);
-		if (!f->name.p)
-			return err_set(e, ERR_NOMEM, "no memory for a foreign key's name");
+		while (!f->name.p) {
+			struct slice name = numbered(memory, t->name, "_ibfk_", ++number);
+			if (!name.p)
+				return err_set(e, ERR_NOMEM, "no memory for a foreign key's name");
+			if (!foreign_named(t, name))
+				f->name = name;
+		}
 		for (uint32_t k = 0; k < i; k++) {
 			if (my_name_eq(t->foreigns[k].name, f->name))
 				return my_refuse(e, 1826, "HY000",

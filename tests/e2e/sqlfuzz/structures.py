@@ -110,7 +110,8 @@ class Structures:
 
     def source(self, outer, depth):
         """Returns FROM and WHERE, and their scope."""
-        tree, columns, names = self.tables(outer, depth, self.dice.choice([1, 1, 1, 2, 2, 3][:4 + max(depth, 0)]))
+        count = self.dice.choice([1, 1, 1, 2, 2, 3][:4 + max(depth, 0)])
+        tree, columns, names = self.tables(outer, depth, count)
         scope = outer.inner(columns + [name for name in names if names.count(name) == 1])
         where = optional(' WHERE {}', self.test(scope, depth)) if self.chance(.55) else ''
         return clause(' FROM {}{}', tree, where), scope

@@ -1,8 +1,8 @@
 /* Checks of the arguments of JSON functions, which by themselves return NULL for invalid ones.
  *
- * A strict write checks all of them, so that it does not store that NULL. With MySQL's defaults, a
- * query checks its paths. It does not check documents, because SQLite would evaluate the right side
- * of JSON_VALID(x) AND JSON_LENGTH(x) even if the left one is false.
+ * A strict write checks them, so that it does not store that NULL. With MySQL's defaults, a query
+ * checks its paths. SQLite can evaluate the right side of JSON_VALID(x) AND JSON_LENGTH(x) even if
+ * the left one is false, so documents are not checked there, nor in queries, which it reorders.
  */
 #include "agent/planner/expr/call/call.h"
 
@@ -25,7 +25,7 @@ static const struct {
 
 struct typed call_json_sure(struct emit *m, struct typed t, const char *role)
 {
-	bool wanted = *role == 'd' ? m->strict && !typed_is_json(m, t)
+	bool wanted = *role == 'd' ? m->strict && !m->guarded && !typed_is_json(m, t)
 				   : m->strict || m->c->session->variables->defaults.mysql;
 
 	if (!wanted || *role == '-' || emit_is_legacy(m))
