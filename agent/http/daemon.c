@@ -8,6 +8,7 @@
 #include "common/tls/cert.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +32,7 @@ struct http_daemon {
 	struct http_daemon *older;
 	struct http_server *server;
 	struct MHD_Daemon *mhd;
+	int listener; /* with TLS, its own duplicate of the server's; else -1 */
 	char *pem[2]; /* certificate and key, needed while MHD runs; NULL: plain HTTP */
 };
 
@@ -113,12 +115,28 @@ static void stamp(const struct http_server *s, struct timespec *ret_stamps)
 	}
 }
 
+/* Depending on why MHD fails to start, it closes the socket that it was given, and another thread
+ * may have reused the number by now. */
+static void close_if_left(int duplicate, int listener)
+{
+	struct stat a, b;
+
+	if (fstat(duplicate, &a) == 0 && fstat(listener, &b) == 0 && a.st_dev == b.st_dev &&
+	    a.st_ino == b.st_ino)
+		close(duplicate);
+}
+
 static int start(struct http_daemon *d, struct err *e)
 {
 	struct http_server *s = d->server;
 	const struct agent_conf *conf = s->conf;
 	bool tls = d->pem[0] && d->pem[1];
-	struct MHD_OptionItem options[] = {{MHD_OPTION_LISTEN_SOCKET, s->listener, NULL},
+
+	d->listener = tls ? fcntl(s->listener, F_DUPFD_CLOEXEC, 0) : -1;
+	if (tls && d->listener < 0)
+		return err_sys(e, ERR_IO, errno, "cannot serve HTTPS on %s", conf->http);
+
+	struct MHD_OptionItem options[] = {{MHD_OPTION_LISTEN_SOCKET, d->listener, NULL},
 					   {MHD_OPTION_HTTPS_MEM_CERT, 0, d->pem[0]},
 					   {MHD_OPTION_HTTPS_MEM_KEY, 0, d->pem[1]},
 					   {MHD_OPTION_END, 0, NULL}};
@@ -142,6 +160,7 @@ static int start(struct http_daemon *d, struct err *e)
 	reasons = NULL;
 	if (d->mhd)
 		return 0;
+	close_if_left(d->listener, s->listener);
 	if (uses_node_certificate(conf))
 		return err_set(e, ERR_INVALID, "cannot serve HTTPS on %s with %s: %s", conf->http,
 			       conf->tls.cert, said);
@@ -247,6 +266,15 @@ static void renew(struct http_server *s)
 	}
 }
 
+/* It has been quiesced, so MHD leaves the listener open. Its threads may use that until they end.
+ */
+static void stop(struct http_daemon *d)
+{
+	MHD_stop_daemon(d->mhd);
+	if (d->listener >= 0)
+		close(d->listener);
+}
+
 static uint64_t connections_of(struct http_daemon *d)
 {
 	return MHD_get_daemon_info(d->mhd, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
@@ -269,7 +297,7 @@ void http_daemon_look(struct http_server *s)
 	for (struct http_daemon **at = &s->daemon->older, *d; (d = *at);) {
 		if (connections_of(d) == 0) {
 			*at = d->older;
-			MHD_stop_daemon(d->mhd);
+			stop(d);
 			free_daemon(d);
 			continue;
 		}
@@ -291,7 +319,6 @@ void http_daemon_quiesce(struct http_server *s)
 void http_daemon_stop(struct http_server *s)
 {
 	for (struct http_daemon *d = s->daemon; d; d = d->older)
-		MHD_stop_daemon(d->mhd);
-	/* The daemons' threads may use the listener until they have stopped. */
+		stop(d);
 	close(s->listener);
 }

@@ -173,6 +173,8 @@ background curl -sN --cacert "$WORK/first.crt" -u ben:two "$secure/v1/api/wal?fr
 feed=$!
 holds 'with a change feed' until_true 60 grep -q data "$WORK/secure"
 cp "$WORK/second.crt" "$C/node2/http.crt"
+holds 'a certificate without its key is not used' until_true 60 log_has 2 'keeps the previous certificate'
+holds 'and the old one is still served' shows first
 cp "$WORK/second.key" "$C/node2/http.key"
 kill -HUP "$(pid_of 2)"
 holds 'a new certificate is taken up by the running agent' until_true 60 shows second
