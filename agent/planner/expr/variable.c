@@ -77,9 +77,9 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 	t = constant(m, v);
 	t.coercion = x->kind == AST_SYSTEM ? 3 : 2;
 	/* A column's collation goes first, where MySQL would reject the mix. */
-	struct typed like = own && own->text_as.base != MY_UNKNOWN
-				    ? (struct typed){.type = own->text_as}
-				    : collate_text(m);
+	struct typed like = collate_text(m);
+	if (own && own->text_as.base != MY_UNKNOWN)
+		like.type = own->text_as;
 	if (typed_is_text(t) && (like.type.collation != t.type.collation ||
 				 like.type.collation != collate_text(m).type.collation)) {
 		collate_copy(&t, like);
