@@ -344,7 +344,7 @@ const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 		return NULL;
 	}
 	if ((c->triggers_n || (c->temporary && c->temporary->triggers_n)) &&
-	    writes_rows(m->statement) && !emit_is_legacy(m))
+	    writes_rows(m->statement) && !emit_is_legacy(m) && !m->stored)
 		m->fires = c;
 	return m->defined ? m->defined : c;
 }

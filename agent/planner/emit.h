@@ -67,6 +67,7 @@ struct emit {
 	bool unborn;	 /* … and queries of that table do not see NEW, though it is written */
 			 /* rules/rules.h */
 	bool stored;	 /* the output goes into a trigger or a default, which all sessions share */
+	bool each_row;	 /* the statement has become a script: dml/each_row.h */
 	bool has_hidden; /* a table with a key on an expression has been named */
 	uint16_t collation;	       /* of literals; 0: the session's */
 	struct scope_table *locals;    /* a trigger's variables, NEW and OLD */

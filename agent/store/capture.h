@@ -27,7 +27,7 @@
 
 #include "agent/store/schema.h"
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/tally.h"
+#include "agent/store/mysql/tally.h"
 #include "agent/store/lock/write_set.h"
 #include "common/proto/record.h"
 

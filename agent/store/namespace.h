@@ -20,7 +20,7 @@
 #include "agent/store/apply.h"
 #include "agent/store/capture.h"
 #include "agent/store/dedup.h"
-#include "agent/store/numbering.h"
+#include "agent/store/mysql/numbering.h"
 #include "agent/store/schema.h"
 #include "agent/store/sequence.h"
 #include "agent/store/sqlite/connection.h"

@@ -5,9 +5,11 @@
 #include "agent/store/define/define.h"
 #include "agent/store/define/portable.h"
 #include "agent/store/define/text.h"
-#include "agent/store/duplicate.h"
+#include "agent/store/mysql/duplicate.h"
+#include "agent/store/mysql/each_row.h"
 #include "agent/store/fs/run_files.h"
 #include "agent/store/sqlite/needs.h"
+#include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
 #include "agent/store/transaction/claims.h"
@@ -113,7 +115,7 @@ bool run_relates(const struct run *run)
 
 static bool brief(const struct run *run)
 {
-	return run->r->sql->flags & SQL_BRIEF;
+	return run->r->sql->flags & SQL_BRIEF || run->each_row;
 }
 
 static void put_columns(struct run *run, struct statement *st, struct sql_rows_writer *w)
@@ -285,15 +287,13 @@ static int run_defer(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
-static int run_statement(struct run *run, struct statement *st, const struct sql_statement *q,
-			 struct err *e)
+int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
+		 struct err *e)
 {
 	int code;
 
 	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
 		return code;
-	connection_start_clock(run->c);
-	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
 	if (run->ns && (++run->statements % LOOK_EVERY == 0 || run->c->late) &&
 	    connection_is_late(run->c))
 		return err_set(e, ERR_TIMEOUT, "it holds the writer for too long");
@@ -350,6 +350,14 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 	if (!code)
 		put_done(run, 0, 0);
 	return code;
+}
+
+static int run_statement(struct run *run, struct statement *st, const struct sql_statement *q,
+			 struct err *e)
+{
+	connection_start_clock(run->c);
+	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
+	return run_prepared(run, st, q, e);
 }
 
 /* Clears the cache after a schema change, if no statement is in use. */
@@ -436,10 +444,25 @@ static int run_definition(struct run *run, const struct sql_statement *q, int32_
 	return renew_cache(run, e);
 }
 
+static int run_each_row(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	if (!run->ns) {
+		run->writes = true;
+		return 0;
+	}
+	run->last = NULL; /* the script's statements may displace it from the cache */
+	int code = each_row_run(run, q, e);
+	if (!code)
+		put_done(run, run->changed, run->inserted);
+	return code;
+}
+
 static int run_any(struct run *run, const struct sql_statement *q, struct err *e)
 {
 	if (define_asked(run))
 		return run_definition(run, q, &run->r->offset, e);
+	if (each_row_is(q->text))
+		return run_each_row(run, q, e);
 	return files_is(q->text) ? run_files(run, q, e) : run_text(run, q, &run->r->offset, e);
 }
 
@@ -487,6 +510,7 @@ int run_request(struct run *run)
 	if (!code && !buf_ok(&r->results))
 		code = err_set(e, ERR_LIMIT, "the result is larger than %zu bytes", r->results.max);
 	zones_end();
+	queue_end();
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;
 	run->c->stop = NULL;

@@ -42,6 +42,7 @@ struct run {
 	bool clear_cache;
 	bool deferred;	 /* PRAGMA defer_foreign_keys */
 	bool step;	 /* of a transaction over several requests (transact.h) */
+	bool each_row;	 /* the statement belongs to a script: each_row.h */
 	bool needs_all;	 /* transaction/partial.h */
 	bool files;	 /* it has file operations, whose reads are not in its write set */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
@@ -62,6 +63,9 @@ void run_done(struct run *run);
 
 /* Opens the transaction and the savepoint. Call it before the request's first change. */
 int run_write_ready(struct run *run, struct err *e);
+/* Runs a statement of any kind with q's parameters, under the time limit that is running. */
+int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
+		 struct err *e);
 /* Steps a statement to its end, with rows captured (mode) or not. */
 int run_step_all(struct run *run, sqlite3_stmt *stmt, enum capture_mode mode, struct err *e);
 /* Runs a writing statement with its rows captured; sets changed and inserted. */

@@ -13,6 +13,9 @@
 
 #include <stdbool.h>
 
+/* The setting, and the frame of a register, that list what a statement changes itself. */
+#define SESSION_NOTES_DIRECT "direct"
+
 /* Adds a pair to a list. */
 void session_notes_add(struct buf *pairs, struct slice name, struct slice value);
 /* Appends the comment to a statement, unless the list is empty. */

@@ -13,6 +13,9 @@ run_is 0 'no result is wrong' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((b
 like "$out" '^[2-9][0-9]{3} same' 'most statements have a result to compare'
 # MySQL has faults of its own with other seeds.
 run_is 0 'nor is that of a nested query' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
-	--structures --seed 22 --statements 2000 --recording "$ROOT/tests/data/mysql/sqlfuzz_structures.json.xz"
+	--generator structures --seed 22 --statements 2000 --recording "$ROOT/tests/data/mysql/sqlfuzz_structures.json.xz"
 like "$out" '^2[0-9]{3} same' 'most of them have a result to compare'
+run_is 0 'nor is that of a write with triggers and constraints' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" \
+	$((base + 3)) --generator effects --statements 4000 --recording "$ROOT/tests/data/mysql/sqlfuzz_effects.json.xz"
+like "$out" '^(39|40)[0-9]{2} same' 'most of them have a result to compare'
 finish

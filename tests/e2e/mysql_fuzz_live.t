@@ -18,7 +18,12 @@ run_is 0 "no result is wrong: ${options[*]}" /usr/bin/python3 -B "$ROOT/tests/e2
 diag "$out"
 if [ -n "${RECORD:-}" ]; then
 	run_is 0 'nor is that of a nested query' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
-		--mysql "$MYSQL_PORT" --structures --seed 22 --statements 2000 \
+		--mysql "$MYSQL_PORT" --generator structures --seed 22 --statements 2000 \
 		--recording "$ROOT/tests/data/mysql/sqlfuzz_structures.json.xz"
 fi
+options=(--seed "${SEED:-${RANDOM}0000}" --statements 50000)
+[ -z "${RECORD:-}" ] || options=(--statements 4000 --recording "$ROOT/tests/data/mysql/sqlfuzz_effects.json.xz")
+run_is 0 "nor is that of a write with triggers and constraints: ${options[*]}" /usr/bin/python3 -B \
+	"$ROOT/tests/e2e/sqlfuzz" $((base + 3)) --mysql "$MYSQL_PORT" --generator effects "${options[@]}"
+diag "$out"
 finish

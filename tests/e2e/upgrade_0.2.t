@@ -107,6 +107,9 @@ is "$(my 1 "SET NAMES utf8mb4; $spelled ('kept'); CREATE DATABASE other; USE oth
 	CREATE TABLE money (n DECIMAL(18, 2), s VARCHAR(9), loud VARCHAR(9) AS (UPPER(s)) STORED);
 	INSERT INTO money (n, s) VALUES (1.5, 'é'); CREATE VIEW old_pipes AS SELECT 1||0 a;
 	SET sql_mode = 'ANSI_QUOTES'; CREATE VIEW old_quotes AS SELECT \"a\" FROM (SELECT 5 a) x")" '' '0.2.0 creates a second database'
+is "$(my 1 "USE other; CREATE TABLE moves (id INT); CREATE TABLE list (id INT PRIMARY KEY, place INT UNIQUE);
+	CREATE TRIGGER moved AFTER UPDATE ON list FOR EACH ROW INSERT INTO moves VALUES (NEW.id);
+	INSERT INTO list VALUES (1, 1), (2, 2)")" '' 'and a list with a trigger'
 across="SELECT count(*) FROM spelled x JOIN other.spelled y ON x.v = y.v WHERE y.v = 'KEPT' AND y.v < 'kf'"
 like "$(my 3 "$across")" 'ERROR 1235.*upgrade all nodes' 'a query of both waits for the upgrade'
 is "$(my 3 "SET sql_mode = ''; CREATE VIEW marked AS SELECT 7 a")$(my 1 'INSERT INTO stamps VALUES (NULL); SELECT * FROM marked')" 7 \
@@ -124,6 +127,8 @@ for n in 1 2 3 4; do
 done
 still_serves 'all new'
 is "$(my 3 "$across")" 1 'a query of two databases finds other spellings in old tables'
+is "$(my 3 'UPDATE other.list SET place = place + 1 ORDER BY place DESC; SELECT * FROM other.moves' | xargs)" '2 1' \
+	'an old table is updated in order, and its trigger fires once for each row'
 is "$(my 3 "SET sql_mode = ''; SELECT * FROM other.old_pipes")" 10 'an old view has the default modes'
 is "$(my 3 "SET sql_mode = 'ANSI_QUOTES'; SELECT * FROM other.old_quotes")" 5 "and reads quotes by the session's"
 is "$(my 3 "SET NAMES utf8mb4; INSERT INTO other.money (n, s) VALUES (2, 'ñ'); SELECT loud FROM other.money WHERE n = 2")" ñ \

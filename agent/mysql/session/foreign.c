@@ -61,7 +61,12 @@ static void name_check(const struct catalog *c, struct slice table, struct mysql
 	uint32_t own = my_table_column(&t->table, slice_str(name));
 	int n = (int)t->table.name.n;
 	const char *p = (const char *)t->table.name.p;
-	if (own == UINT32_MAX || !t->table.columns[own].check.n)
+	bool of_column = own != UINT32_MAX && t->table.columns[own].check.n, of_table = false;
+	for (uint32_t i = 0; i < t->table.checks_n; i++)
+		of_table |= my_name_eq(t->table.checks[i].name, slice_str(name));
+	if (t->ours && !of_column && !of_table) /* a trigger has written to another table */
+		return;
+	if (!of_column)
 		snprintf(full, sizeof full, "CONSTRAINT `%s` failed for `%s`.`%.*s`", name,
 			 c->database, n, p);
 	else

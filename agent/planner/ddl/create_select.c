@@ -124,12 +124,15 @@ static bool selects(const struct plan_columns *columns, struct slice name)
 	return false;
 }
 
-/* Columns that the query leaves out, and for which SQLite has no value. */
-static bool lacks_value(const struct plan_columns *columns, const struct my_column *c)
+/* Columns that the query leaves out, and for which SQLite has no value, or would number the rows
+ * instead of using the default. */
+static bool lacks_value(const struct plan_columns *columns, const struct my_table *t, uint32_t i)
 {
+	const struct my_column *c = &t->columns[i];
+
 	return c->flags & MY_NOT_NULL &&
-	       !(c->flags & (MY_HAS_DEFAULT | MY_AUTO_INCREMENT | MY_STORED | MY_VIRTUAL)) &&
-	       !selects(columns, c->name);
+	       !(c->flags & (MY_AUTO_INCREMENT | MY_STORED | MY_VIRTUAL)) &&
+	       (!(c->flags & MY_HAS_DEFAULT) || i == define_rowid(t)) && !selects(columns, c->name);
 }
 
 /* (a, b) SELECT … */
@@ -141,7 +144,7 @@ static void put_rows(struct emit *m, const struct ast *create, const struct my_t
 		emit_name(m, columns->columns[i].name);
 	}
 	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (!lacks_value(columns, &t->columns[i]))
+		if (!lacks_value(columns, t, i))
 			continue;
 		emit_put(m, ",");
 		emit_name(m, t->columns[i].name);
@@ -152,7 +155,7 @@ static void put_rows(struct emit *m, const struct ast *create, const struct my_t
 	}
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct my_column *c = &t->columns[i];
-		if (!lacks_value(columns, c))
+		if (!lacks_value(columns, t, i))
 			continue;
 		emit_put(m, ",");
 		if (!emit_default(m, t, c))

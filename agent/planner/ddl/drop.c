@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/database.h"
 #include "agent/planner/ddl/routine.h"
+#include "agent/planner/ddl/trigger.h"
 
 #include <stdio.h>
 
@@ -245,6 +246,8 @@ void plan_drop(struct emit *m, const struct ast *x)
 		drop(m, x->word == W_VIEW ? "DROP VIEW IF EXISTS " : "DROP TABLE IF EXISTS ",
 		     at->text);
 	}
+	if (x->word == W_VIEW)
+		trigger_refresh_dropped(m, c, x->first);
 	if (emit_ok(m) && !m->d->statements_n)
 		m->d->kind = PLAN_NOTHING;
 }

@@ -3,7 +3,9 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/expr/typed.h"
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/rules/cascade.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/temporary.h"
 
@@ -13,10 +15,11 @@
 static const char note[] = "/*my1 ";
 /* Follows it in format 2: the creator's collation, a space, and the sql_mode. */
 static const char settings[] = "*/ /*my2 ";
-/* In the order of their bits (parse.h). */
-static const char *const mode_names[] = {"ANSI_QUOTES",		 "PIPES_AS_CONCAT",
-					 "NO_BACKSLASH_ESCAPES", "HIGH_NOT_PRECEDENCE",
-					 "REAL_AS_FLOAT",	 NULL};
+/* Those that a trigger of release 0.2.0 takes from the session that reads it. */
+#define PARSER_MODES                                                               \
+	(MODE_ANSI_QUOTES | MODE_NO_BACKSLASH_ESCAPES | MODE_HIGH_NOT_PRECEDENCE | \
+	 MODE_REAL_AS_FLOAT)
+#define OLDER_MODES (MODE_PIPES_AS_CONCAT | MODE_STRICT_TRANS_TABLES | MODE_NO_ENGINE_SUBSTITUTION)
 
 /* --- definitions that are there --- */
 
@@ -74,20 +77,13 @@ static void read_settings(struct slice text, struct trigger *to)
 
 	to->compiled = true;
 	to->collation = c ? c->id : COLLATION_UTF8MB4_BIN;
-	to->lax = !memmem(text.p, n, "STRICT_", 7);
-	to->modes = 0;
-	for (unsigned i = 0; mode_names[i]; i++)
-		if (memmem(text.p, n, mode_names[i], strlen(mode_names[i])))
-			to->modes |= 1u << i;
+	to->modes = space ? sql_mode_read(slice_of(space + 1, (size_t)(end - space - 1)), NULL) : 0;
 }
 
 static void put_settings(struct emit *m, const struct trigger *trigger)
 {
 	emit_printf(m, "%s%s ", settings, collation_of(trigger->collation)->name);
-	for (unsigned i = 0; mode_names[i]; i++)
-		if (trigger->modes & 1u << i)
-			emit_printf(m, "%s,", mode_names[i]);
-	emit_printf(m, "%sNO_ENGINE_SUBSTITUTION", trigger->lax ? "" : "STRICT_TRANS_TABLES,");
+	sql_mode_write(trigger->modes, m->out);
 }
 
 bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret)
@@ -101,13 +97,15 @@ bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct tri
 	at += sizeof note - 1;
 	struct slice text = slice_of(at, (size_t)(end - at));
 	unsigned modes = m->modes;
-	*ret = (struct trigger){.name = from->name, .modes = modes | PARSE_PIPES_AS_CONCAT};
+	*ret = (struct trigger){.name = from->name,
+				.modes = (m->c->session->variables->modes & PARSER_MODES) |
+					 OLDER_MODES};
 	struct slice rest = slice_of(end, (size_t)(from->sql.p + from->sql.n - end));
 	if (slice_continues_nocase(rest, settings))
 		read_settings(slice_of(end + strlen(settings), rest.n - strlen(settings)), ret);
 	ret->time = word_behind(&text);
 	ret->event = word_behind(&text);
-	m->modes = ret->modes;
+	m->modes = sql_mode_of_parser(ret->modes);
 	ret->body = parse_body_of(m, decoded(m, text), &ret->sql);
 	m->modes = modes;
 	ret->sets = ret->body && ret->time == W_BEFORE && trigger_sets(NULL, ret->body, NULL);
@@ -311,8 +309,11 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 		rules_put_uncorrected(m, a->t);
 		between = " AND ";
 	}
-	if (!a->t->legacy && trigger->time == W_BEFORE &&
-	    program_is_pure(a->c, trigger->body, trigger->event == W_INSERT)) {
+	if (cascade_reaches(a->t, trigger->event)) {
+		emit_term(m, TERM(m, "%%", between, cascade_is_direct(m, a->t, trigger->event)));
+		between = " AND ";
+	}
+	if (!a->t->legacy && trigger->time == W_BEFORE && trigger->event != W_DELETE) {
 		emit_put(m, between);
 		rules_put_unplanned(m, a->t, trigger->event);
 	}
@@ -322,11 +323,11 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 static bool names(const struct catalog *c, const struct ast *x, const struct my_table *t)
 {
 	const struct catalog_table *found = x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
-	bool any = x->kind == AST_CALL
-			   ? t && (my_name_eq(x->text, t->name) ||
-				   catalog_routine(c, W_FUNCTION, x->text))
-			   : found && (t ? found->table.is_view || my_name_eq(x->text, t->name)
-					 : !found->table.legacy);
+	bool any = x->kind == AST_CALL ? t && (my_name_eq(x->text, t->name) ||
+					       catalog_routine(c, W_FUNCTION, x->text))
+		   : t		       ? (found && found->table.is_view) ||
+				   (x->kind == AST_TABLE && my_name_eq(x->text, t->name))
+		       : found && !found->table.legacy;
 
 	for (x = x->first; x && !any; x = x->next)
 		any = names(c, x, t);
@@ -514,6 +515,26 @@ void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_ta
 		refresh(m, with_table(m, c, t), t, change);
 }
 
+void trigger_refresh_dropped(struct emit *m, const struct catalog *c, const struct ast *views)
+{
+	struct catalog next = *c;
+
+	next.tables = c->triggers_n ? emit_memory(m, c->tables_n * sizeof *next.tables) : NULL;
+	if (!next.tables)
+		return;
+	next.tables_n = 0;
+	for (const struct catalog_table *t = c->tables; t < c->tables + c->tables_n; t++) {
+		const struct ast *view = views;
+		while (view && !my_name_eq(view->text, t->table.name))
+			view = view->next;
+		if (!view || !t->table.is_view)
+			next.tables[next.tables_n++] = *t;
+	}
+	for (; views; views = views->next)
+		refresh(m, &next, &(struct my_table){.name = views->text, .legacy = true},
+			TABLE_CREATED);
+}
+
 void trigger_refresh_function(struct emit *m, const struct catalog *c, struct slice name,
 			      const struct definition *now)
 {
@@ -591,8 +612,7 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 				    .event = ast_find(x, AST_UNIT)->word,
 				    .body = body,
 				    .sql = m->sql,
-				    .lax = stored_lax(m, x),
-				    .modes = m->modes,
+				    .modes = m->c->session->variables->modes,
 				    .collation = m->c->session->variables->collation,
 				    .sets = trigger_sets(NULL, body, NULL)};
 	check(m, &new, a.t, body);

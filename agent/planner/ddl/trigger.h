@@ -24,6 +24,8 @@
 #define TRIGGER_KEPT "DROVER_KEPT"
 #define TRIGGER_STORED "DROVER_STORED"
 #define TRIGGER_GIVEN "DROVER_GIVEN"
+/* Follows MySQL's text in a trigger whose body cannot be compiled at present. */
+#define TRIGGER_BROKEN "*/ SELECT RAISE(ABORT,"
 
 struct trigger {
 	struct slice name;
@@ -32,9 +34,9 @@ struct trigger {
 	struct slice sql;	/* the text that its places are in */
 	bool sets;		/* it has SET NEW.a */
 	/* Format 2: it is a program (rules/program.h) with these settings of its creator. */
-	bool compiled, lax;
+	bool compiled;
 	uint16_t collation;
-	unsigned modes; /* of the parser */
+	unsigned modes; /* sql_mode */
 };
 
 /* Reads a trigger's definition by MySQL's text in it. false: it has none. */
@@ -52,6 +54,8 @@ enum table_change { TABLE_CREATED, TABLE_ALTERED, TABLE_RENAMED };
 void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
 		     enum table_change change);
 
+/* The same for a list of views that are dropped. */
+void trigger_refresh_dropped(struct emit *m, const struct catalog *c, const struct ast *views);
 /* The same for a stored function. `now`: NULL if it is dropped. */
 void trigger_refresh_function(struct emit *m, const struct catalog *c, struct slice name,
 			      const struct definition *now);

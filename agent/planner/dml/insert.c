@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
@@ -12,11 +13,19 @@
 
 void insert_begin(struct emit *m, const struct insert *in)
 {
-	emit_put(m, in->x->word == W_REPLACE	  ? "REPLACE INTO "
+	emit_put(m, in->each_row		  ? "INSERT INTO "
+		    : in->x->word == W_REPLACE	  ? "REPLACE INTO "
 		    : in->x->flags & AST_F_IGNORE ? "INSERT OR IGNORE INTO "
 						  : "INSERT INTO ");
 	emit_name(m, in->table->name);
 	insert_put_columns(m, in);
+}
+
+bool insert_has_one_row(const struct insert *in)
+{
+	const struct ast *rows = ast_find(in->x, AST_ROWS);
+
+	return rows ? ast_count(rows) == 1 : ast_find(in->x, AST_SET) != NULL;
 }
 
 /* With IGNORE, rows without their parents are left out. */
@@ -144,6 +153,58 @@ static void put_own_policy(struct emit *m, const struct insert *in, size_t sourc
 	emit_put(m, ")");
 }
 
+/* SQLite computes all rows of a statement before it inserts the first, so a trigger's query would
+ * miss the earlier ones. A REPLACE may have deleted its row already. */
+static bool runs_triggers(struct emit *m, const struct insert *in)
+{
+	struct fired f = rules_fired(m, in->table, W_INSERT);
+
+	return !f.fixed && (in->each_row || !f.reads ||
+			    (!f.writes && insert_has_one_row(in) && in->x->word != W_REPLACE));
+}
+
+static void put_statement(struct emit *m, const struct catalog *c, struct insert *in, bool ours)
+{
+	const struct ast *x = in->x, *rows = ast_find(x, AST_ROWS);
+	bool checks = x->flags & AST_F_IGNORE && in->table->foreigns_n &&
+		      (m->stored || m->c->session->variables->foreign_key_checks);
+	in->closes_up = insert_closes_up(m, in, rows, checks);
+	in->deletes = replace_deletes(m, c, in);
+	size_t start = m->out->len;
+	insert_begin(m, in);
+	size_t source = m->out->len;
+	if (checks)
+		insert_name_rows(m, in);
+	put_source(m, in);
+	if (checks)
+		put_parents(m, in);
+	if (m->guard.n) {
+		/* LIMIT 0 evaluates nothing. */
+		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 LIMIT iif(");
+		emit_slice(m, m->guard);
+		emit_put(m, ",-1,0)");
+	}
+	size_t length = m->out->len - source;
+	if (in->deletes)
+		delete_first(m, in, start, source);
+	if (in->rules && emit_ok(m))
+		rules_insert(m, in, m->out->len - length);
+	if (ast_find(x, AST_UPSERT))
+		upsert_put(m, in);
+	else if (m->stored && ours && x->word != W_REPLACE && skip_reason(in) == 1062)
+		put_own_policy(m, in, source);
+	returning_put(m, x, ast_find(x, AST_TABLE));
+	emit_end_statement(m);
+}
+
+static void put_script(struct emit *m, struct insert *in)
+{
+	size_t at = m->out->len;
+
+	put_source(m, in);
+	each_row_insert(m, in, emit_take(m, at));
+}
+
 void plan_insert(struct emit *m, const struct ast *x)
 {
 	const struct ast *rows = ast_find(x, AST_ROWS), *set = ast_find(x, AST_SET);
@@ -164,7 +225,9 @@ void plan_insert(struct emit *m, const struct ast *x)
 	m->alone =
 		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));
 	m->d->counts = true;
-	in.rules = rules_apply(m, in.table, W_INSERT);
+	in.each_row = c && each_row_may(m, t, x) && each_row_inserts(m, c, &in);
+	in.rules = in.each_row || rules_apply(m, in.table, W_INSERT);
+	in.runs_triggers = in.rules && runs_triggers(m, &in);
 	in.wrapped = in.rules || m->stored;
 	insert_choose_columns(m, &in);
 	if (spelling_checks(in.table))
@@ -173,33 +236,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 	if (!emit_ok(m))
 		return;
 	tell_rows(m, &in, rows);
-	bool checks = x->flags & AST_F_IGNORE && t->table.foreigns_n &&
-		      (m->stored || m->c->session->variables->foreign_key_checks);
-	in.closes_up = insert_closes_up(m, &in, rows, checks);
-	in.deletes = replace_deletes(m, c, &in);
-	size_t start = m->out->len;
-	insert_begin(m, &in);
-	size_t source = m->out->len;
-	if (checks)
-		insert_name_rows(m, &in);
-	put_source(m, &in);
-	if (checks)
-		put_parents(m, &in);
-	if (m->guard.n) {
-		/* LIMIT 0 evaluates nothing. */
-		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 LIMIT iif(");
-		emit_slice(m, m->guard);
-		emit_put(m, ",-1,0)");
-	}
-	size_t length = m->out->len - source;
-	if (in.deletes)
-		delete_first(m, &in, start, source);
-	if (in.rules && emit_ok(m))
-		rules_insert(m, &in, m->out->len - length);
-	if (ast_find(x, AST_UPSERT))
-		upsert_put(m, &in);
-	else if (m->stored && t->ours && x->word != W_REPLACE && skip_reason(&in) == 1062)
-		put_own_policy(m, &in, source);
-	returning_put(m, x, table);
-	emit_end_statement(m);
+	if (in.each_row)
+		put_script(m, &in);
+	else
+		put_statement(m, c, &in, t->ours);
 }

@@ -25,6 +25,8 @@ struct insert {
 	const bool *given;	    /* columns that a trigger sets; NULL: none */
 	bool checks;		    /* enforce.c */
 	bool rules;		    /* rules/rules.h */
+	bool runs_triggers;	    /* it runs the BEFORE triggers itself */
+	bool each_row;		    /* each_row.h */
 	bool wrapped;		    /* its rows go through another query */
 	bool deletes;		    /* insert_replace.c */
 	bool closes_up;		    /* rows that stay out leave their numbers to the next ones */
@@ -37,6 +39,7 @@ struct insert {
 
 void plan_insert(struct emit *m, const struct ast *x);
 void insert_begin(struct emit *m, const struct insert *in); /* INSERT INTO `t`(`a`,…) */
+bool insert_has_one_row(const struct insert *in);
 
 /* --- insert_columns.c --- */
 void insert_choose_columns(struct emit *m, struct insert *in);
@@ -52,6 +55,8 @@ bool insert_is_late(struct emit *m, const struct my_column *c);
 /* Will a trigger set it, so that it may be NULL until then? */
 bool insert_is_given(const struct insert *in, uint32_t column);
 
+/* How many values a row has. */
+uint32_t insert_width(const struct insert *in);
 /* WITH ` rows`(column1,column2,…) AS ( */
 void insert_name_rows(struct emit *m, const struct insert *in);
 
@@ -85,8 +90,12 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
 /* Gives the added columns a meaning, if they have none. Returns what keeps their values for the
  * row, to stand behind the WHERE of ` new`; empty: none needs it. */
 struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all);
+/* The same if it runs row by row. Returns the items to stand behind the row's own. */
+struct slice insert_queue_named(struct emit *m, struct insert *in, const struct plan_columns *all);
 
 /* --- insert_replace.c --- */
+/* Would a foreign key keep rows of the table from being deleted? */
+bool replace_is_restricted(const struct catalog *c, const struct my_table *t);
 /* Does a DELETE of its own stand before the statement? */
 bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in);
 /* `rows`: VALUES (…), or the query. */
@@ -96,6 +105,11 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 /* An INSERTED node: VALUES(a) behind ON DUPLICATE KEY UPDATE. */
 struct typed upsert_inserted(struct emit *m, const struct ast *x);
 void upsert_put(struct emit *m, const struct insert *in);
+/* Resolves the assignments into *row, whose `nullable` stays. */
+void upsert_assign(struct emit *m, const struct insert *in, struct changed *row);
+/* ON CONFLICT … DO UPDATE SET `assignments` for each unique key, in MySQL's order. */
+void upsert_put_conflicts(struct emit *m, const struct my_table *t, struct slice assignments);
+uint32_t upsert_keys(const struct my_table *t);
 /* What was to be inserted into the column. */
 struct slice upsert_excluded(struct emit *m, const struct my_column *column);
 

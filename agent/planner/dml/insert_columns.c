@@ -112,7 +112,10 @@ bool insert_is_late(struct emit *m, const struct my_column *c)
 
 bool insert_is_given(const struct insert *in, uint32_t column)
 {
-	return in->given && in->given[column] && trigger_keeps_null(&in->table->columns[column]);
+	struct my_column c = in->table->columns[column];
+
+	c.flags &= in->runs_triggers ? ~(uint32_t)MY_HAS_DEFAULT : ~0u;
+	return in->given && in->given[column] && trigger_keeps_null(&c);
 }
 
 static void add_default(struct emit *m, struct insert *in, uint32_t column)
@@ -122,7 +125,7 @@ static void add_default(struct emit *m, struct insert *in, uint32_t column)
 
 	emit_put(m, ",");
 	in->columns[in->columns_n++] = column;
-	if (insert_is_given(in, column)) {
+	if (insert_is_given(in, column) && trigger_keeps_null(c)) {
 		emit_put(m, "x''");
 		return;
 	}
@@ -198,12 +201,19 @@ uint32_t insert_place_of(const struct insert *in, uint32_t column)
 	return 0;
 }
 
-void insert_name_rows(struct emit *m, const struct insert *in)
+uint32_t insert_width(const struct insert *in)
 {
 	uint32_t n = in->closes_up && in->numbered == UINT32_MAX;
 
 	for (uint32_t i = 0; i < in->columns_n; i++)
 		n += !insert_is_generated(&in->table->columns[in->columns[i]]);
+	return n;
+}
+
+void insert_name_rows(struct emit *m, const struct insert *in)
+{
+	uint32_t n = insert_width(in) + (in->each_row ? in->named_n : 0);
+
 	emit_put(m, "WITH ` rows`(");
 	for (uint32_t i = 1; i <= n; i++)
 		emit_printf(m, i > 1 ? ",column%u" : "column%u", i);

@@ -99,8 +99,10 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 	/* A value that is carried is the query's own, not the one that the table makes of it. */
 	bool all = in_step && m->assigned_n + in->named_n <= ASSIGNED_MAX;
 	struct slice carry = all ? insert_carry(m, in, &c) : slice_str("");
+	struct slice queued = in->each_row ? insert_queue_named(m, in, &c) : slice_str("");
 	put_values(m, in, &c);
-	if (!all)
+	emit_slice(m, queued);
+	if (!all && !in->each_row)
 		carry = insert_carry(m, in, &c);
 	/* Without WHERE, ON CONFLICT would be read as a part of a join. */
 	emit_put(m, " FROM ` new` WHERE 1");

@@ -20,10 +20,9 @@ static bool has_trigger(struct emit *m, const struct catalog *c, const struct my
 	return false;
 }
 
-/* With keys of its own, an error could not tell which ones failed. */
-static bool is_parent(const struct catalog *c, const struct my_table *t)
+bool replace_is_restricted(const struct catalog *c, const struct my_table *t)
 {
-	for (uint32_t i = 0; i < c->tables_n && t->foreigns_n == 0; i++)
+	for (uint32_t i = 0; i < c->tables_n; i++)
 		for (uint32_t k = 0; k < c->tables[i].table.foreigns_n; k++) {
 			const struct my_foreign *f = &c->tables[i].table.foreigns[k];
 			if (my_name_eq(f->table, t->name) &&
@@ -44,11 +43,13 @@ static bool reads(const struct ast *x, const struct my_table *t, const struct as
 	return false;
 }
 
+/* With foreign keys of its own, an error could not tell which ones failed. */
 bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in)
 {
 	return in->x->word == W_REPLACE && c && in->columns_n > 0 &&
 	       !reads(in->x, in->table, ast_find(in->x, AST_TABLE)) &&
-	       (m->stored || has_trigger(m, c, in->table) || is_parent(c, in->table));
+	       (m->stored || has_trigger(m, c, in->table) ||
+		(!in->table->foreigns_n && replace_is_restricted(c, in->table)));
 }
 
 /* Can new rows meet others in this key? */

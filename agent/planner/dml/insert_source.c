@@ -2,7 +2,8 @@
  *
  * SQLite's DO UPDATE sees the row that was to be inserted, and nothing else of the query. So the
  * columns are selected as well, and put into places of my_variable() just before their row is
- * inserted. Where that cannot be, those that are inserted are found in that row. */
+ * inserted. Where that cannot be, those that are inserted are found in that row. A statement that
+ * runs row by row queues them with the row. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
@@ -143,6 +144,23 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 		emit_wrap(m, at, "my_exact(", ")");
 	c.as = emit_take(m, at);
 	return c;
+}
+
+struct slice insert_queue_named(struct emit *m, struct insert *in, const struct plan_columns *all)
+{
+	uint32_t place = insert_width(in);
+	struct term *more = term_list(m, "");
+
+	for (uint32_t i = in->listed_n; i < all->n; i++) {
+		const struct plan_column *from = &all->columns[i];
+		struct scope_column c = {.type = from->type, .flags = from->flags, .inner = from};
+		bool exact = my_type_keyed(c.type) || my_type_spills(c.type);
+		c.as = term_print(
+			m, TERM(m, exact ? "my_exact(my_queued(%))" : "my_queued(%)", place++));
+		insert_add_source(m, in, from, c);
+		term_add(m, more, TERM(m, ",` %`", i));
+	}
+	return term_print(m, more);
 }
 
 struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all)

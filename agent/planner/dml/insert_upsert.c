@@ -6,7 +6,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/rules/rules.h"
 
-static uint32_t unique_keys(const struct my_table *t)
+uint32_t upsert_keys(const struct my_table *t)
 {
 	uint32_t n = 0;
 
@@ -82,31 +82,31 @@ struct typed upsert_inserted(struct emit *m, const struct ast *x)
 						.table = t});
 }
 
-void upsert_put(struct emit *m, const struct insert *in)
+void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 {
 	const struct ast *alias = ast_find(in->x, AST_ALIAS);
-	const struct my_table *t = in->table;
-	struct changed row, new;
+	struct changed new;
 
-	if (!changed_init(m, &row, t, t->name) || !inserted(m, t, &new))
+	if (!inserted(m, in->table, &new))
 		return;
 
 	struct scope_table named = alias ? aliased(m, in, new.scope, alias) : new.scope;
 	struct scope other = {.tables = &named};
 	struct scope scope = {
-		.outer = alias ? &other : NULL, .tables = &row.scope, .clause = "UPDATE"};
-	row.scope.next = in->source;
+		.outer = alias ? &other : NULL, .tables = &row->scope, .clause = "UPDATE"};
+	row->scope.next = in->source;
 	m->scope = &scope;
 	m->inserted = &new.scope;
-	changed_assign(m, &row, ast_find(in->x, AST_UPSERT), true);
-	check_changed(m, &row);
+	changed_assign(m, row, ast_find(in->x, AST_UPSERT), true);
+	check_changed(m, row);
 	m->scope = NULL;
 	m->inserted = NULL;
-	size_t at = m->out->len;
-	(rules_apply(m, t, W_UPDATE) ? rules_update : changed_put)(m, &row);
-	struct slice assignments = emit_take(m, at);
+}
+
+void upsert_put_conflicts(struct emit *m, const struct my_table *t, struct slice assignments)
+{
 	/* The last one has no target, and so is for all that is left. */
-	for (uint32_t i = 0, left = unique_keys(t); i < t->keys_n && left > 1; i++) {
+	for (uint32_t i = 0, left = upsert_keys(t); i < t->keys_n && left > 1; i++) {
 		if (!my_key_is_unique(&t->keys[i]))
 			continue;
 		/* SQLite cannot name such a key, and the rowid alone finds the same row. */
@@ -120,4 +120,19 @@ void upsert_put(struct emit *m, const struct insert *in)
 	}
 	emit_put(m, " ON CONFLICT DO UPDATE SET ");
 	emit_slice(m, assignments);
+}
+
+void upsert_put(struct emit *m, const struct insert *in)
+{
+	const struct my_table *t = in->table;
+	bool rules = rules_apply(m, t, W_UPDATE);
+	size_t at = m->out->len;
+	struct changed row;
+
+	if (!changed_init(m, &row, t, t->name))
+		return;
+	row.nullable = rules && rules_fired(m, t, W_UPDATE).sets;
+	upsert_assign(m, in, &row);
+	(rules ? rules_update : changed_put)(m, &row);
+	upsert_put_conflicts(m, t, emit_take(m, at));
 }

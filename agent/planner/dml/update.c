@@ -1,5 +1,6 @@
 #include "agent/planner/dml/update.h"
 
+#include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
@@ -132,6 +133,23 @@ static void update_in_order(struct emit *m, const struct ast *x, const struct ca
 	emit_end_statement(m);
 }
 
+/* (SELECT `columns` FROM … ORDER BY …) AS `t`: the rows that the statement changes. */
+static struct slice rows_of(struct emit *m, const struct ast *x, const struct catalog_table *t,
+			    struct scope *scope, const char *columns)
+{
+	size_t at = m->out->len;
+
+	emit_printf(m, "(SELECT _rowid_ AS _rowid_%s FROM ", columns);
+	struct slice name = put_table(m, &t->table, ast_find(x, AST_FROM)->first);
+	scope->tables = scope_of_table(m, t, name);
+	m->scope = scope;
+	put_conditions(m, x, scope);
+	m->scope = NULL;
+	emit_put(m, ") AS ");
+	emit_name(m, name);
+	return emit_take(m, at);
+}
+
 static void write_update(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
@@ -150,10 +168,11 @@ static void write_update(struct emit *m, const struct ast *x)
 		return;
 	m->scope = &scope;
 	m->d->info = INFO_FOUND;
-	bool in_order = ast_find(x, AST_ORDER) && assigned_within(ast_find(x, AST_SET));
-	bool rules = rules_apply(m, &t->table, W_UPDATE);
-	bool triggers = rules_have_triggers(m, &t->table);
-	row.nullable = rules && triggers && !in_order;
+	bool may_queue = each_row_may(m, t, x);
+	bool counts = ast_find(x, AST_ORDER) && assigned_within(ast_find(x, AST_SET));
+	bool in_order = counts && !may_queue, rules = rules_apply(m, &t->table, W_UPDATE);
+	struct fired triggers = rules_fired(m, &t->table, W_UPDATE);
+	row.nullable = rules && triggers.any && !in_order;
 	changed_assign(m, &row, ast_find(x, AST_SET), !in_order);
 	if (!(x->flags & AST_F_IGNORE))
 		check_changed(m, &row);
@@ -164,18 +183,23 @@ static void write_update(struct emit *m, const struct ast *x)
 	}
 	if (spelling_checks(&t->table))
 		spelling_row(m, &t->table, row.values, row.scope.name);
+	m->d->parents = keeps_parents(&row);
 	uint32_t shifted = m->plain ? UINT32_MAX : shift_column(&row, x);
+	bool keeps_time = shifted != UINT32_MAX && my_type_moment(t->table.columns[shifted].type);
 	/* Triggers would fire for both steps, and see a key that no row ever has. */
-	if (shifted != UINT32_MAX &&
-	    (my_type_moment(t->table.columns[shifted].type) ? rules : triggers))
+	if (keeps_time ? rules
+		       : triggers.any || (may_queue && m->c->session->variables->defaults.mysql))
 		shifted = UINT32_MAX;
+	if (may_queue && (counts || (shifted == UINT32_MAX && each_row_updates(m, x, &row)))) {
+		each_row_update(m, x, &row, "_rowid_", rows_of(m, x, t, &scope, ",*"));
+		return;
+	}
 	if (shifted != UINT32_MAX)
 		shift_begin(m, &row, shifted, x);
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	struct slice name = put_table(m, &t->table, from->first);
 	emit_put(m, " SET ");
 	(rules && shifted == UINT32_MAX ? rules_update : changed_put)(m, &row);
-	m->d->parents = keeps_parents(&row);
 	/* Conditions see the row as it was. */
 	scope.tables = scope_of_table(m, t, name);
 	put_conditions(m, x, &scope);
@@ -197,6 +221,10 @@ static void write_delete(struct emit *m, const struct ast *x)
 	const struct catalog_table *t = begin(m, x);
 	if (!t)
 		return;
+	if (each_row_may(m, t, x) && each_row_deletes(m, x, &t->table)) {
+		each_row_delete(m, x, &t->table, rows_of(m, x, t, &scope, ""));
+		return;
+	}
 	emit_put(m, "DELETE FROM ");
 	scope.tables = scope_of_table(m, t, put_table(m, &t->table, from->first));
 	m->scope = &scope;

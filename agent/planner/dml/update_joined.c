@@ -1,5 +1,6 @@
 /* UPDATE and DELETE of joined tables: a statement for each table that changes. */
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
@@ -100,6 +101,14 @@ static bool begin(struct emit *m, const struct ast *x)
 	return true;
 }
 
+static bool may_queue(struct emit *m, const struct ast *x, const struct my_table *table)
+{
+	const struct catalog *c = each_row_catalog(m);
+	const struct catalog_table *t = c ? catalog_table(c, table->name) : NULL;
+
+	return t && each_row_may(m, t, x);
+}
+
 /* --- UPDATE --- */
 
 static struct scope_table *table_of(struct emit *m, const struct ast *column, struct scope *scope)
@@ -153,7 +162,8 @@ static void put_set(struct emit *m, struct changed *row)
 {
 	const struct my_table *t = row->table;
 	struct changed old;
-	bool touches = !t->legacy && rules_have_triggers(m, t) && changed_init(m, &old, t, t->name);
+	bool touches =
+		!t->legacy && rules_fired(m, t, W_UPDATE).any && changed_init(m, &old, t, t->name);
 
 	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
 		size_t at = m->out->len;
@@ -187,6 +197,13 @@ static void see_assigned(struct emit *m, struct scope_table *t, const struct ast
 	if (seen->is_view && !(stored->flags & MY_FREE) && !m->plain)
 		v = convert_decode(m, convert_to_key(m, v));
 	c->as = term_print(m, v.term);
+}
+
+/* One statement leaves the triggers that change NEW to the stored way, which cannot count. */
+static bool is_queued(struct emit *m, const struct ast *x, const struct changed *row)
+{
+	return may_queue(m, x, row->table) &&
+	       (rules_fired(m, row->table, W_UPDATE).sets || each_row_updates(m, x, row));
 }
 
 /* In a join, the new values come from the rows as they were, also those of columns set before.
@@ -241,7 +258,13 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	if (has_several(x) && is_limited(x))
 		emit_wrap(m, start, "(SELECT * FROM ", ")");
 	/* The first row that is joined counts. */
-	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new` WHERE " : ") AS ` new` WHERE ");
+	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new`" : ") AS ` new`");
+	m->scope = NULL;
+	if (!base.checked && is_queued(m, x, &row)) {
+		each_row_update(m, x, &row, "` new`.` row`", emit_take(m, start));
+		return;
+	}
+	emit_put(m, " WHERE ");
 	emit_name(m, table->name);
 	emit_put(m, "._rowid_=` new`.` row`");
 	uint32_t key = define_rowid(table);
@@ -257,7 +280,6 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	emit_put(m, " FROM ");
 	emit_turn(m, start, middle);
 	emit_end_statement(m);
-	m->scope = NULL;
 	m->checked = base.checked;
 	view_check(m, x);
 	m->checked = NULL;
@@ -483,6 +505,23 @@ static void begin_delete(struct emit *m, const struct scope_table *t)
 	emit_put(m, " WHERE _rowid_");
 }
 
+/* Returns false if one statement will do. */
+static bool delete_queued(struct emit *m, const struct ast *x, const struct scope_table *t,
+			  struct slice from)
+{
+	struct view_base base;
+	const struct my_table *table = base_of(m, t, true, &base);
+	size_t at = m->out->len;
+
+	if (!may_queue(m, x, table) || !each_row_deletes(m, x, table))
+		return false;
+	emit_put(m, "(SELECT ");
+	put_rowid(m, t);
+	emit_term(m, TERM(m, " AS _rowid_%)", from));
+	each_row_delete(m, x, table, emit_take(m, at));
+	return true;
+}
+
 /* What the first DELETE takes away is missing when the next one looks for its
  * rows, so my_keep() remembers them all (agent/store/functions/functions.h). */
 void joined_delete(struct emit *m, const struct ast *x)
@@ -502,6 +541,8 @@ void joined_delete(struct emit *m, const struct ast *x)
 	order_targets(&t);
 	struct slice from = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
 	buf_cut(m->out, at);
+	if (t.n == 1 && delete_queued(m, x, t.tables[0], from))
+		return;
 	for (unsigned i = 1; i < t.n; i++) {
 		begin_delete(m, t.tables[i]);
 		emit_printf(m, "=my_keep(%u)", i);

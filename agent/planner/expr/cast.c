@@ -99,9 +99,7 @@ static struct typed whole(struct emit *m, const struct ast *type, struct typed g
 
 	r.type.is_unsigned = type->flags & AST_F_UNSIGNED;
 	r.not_null = given.not_null;
-	if (r.type.is_unsigned && (t.type.base == MY_DECIMAL || typed_is_double(given)))
-		t.term = TERM(m, "my_greatest(0,%)", t);
-	else if (t.type.base == MY_DECIMAL && typed_digits(t) > 18)
+	if (!r.type.is_unsigned && t.type.base == MY_DECIMAL && typed_digits(t) > 18)
 		t.term = TERM(m, "my_least(9223372036854775807,%)", t);
 	return VALUE(m, r, r.type.is_unsigned ? "my_unsigned(%%)" : "my_signed(%%)", t,
 		     m->strict ? ",1" : "");

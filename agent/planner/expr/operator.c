@@ -167,16 +167,21 @@ static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typ
 	return digits <= SCALE_MAX ? digits : t.type.scale > 36 ? t.type.scale : 36;
 }
 
-/* A string is read as an integer, and a decimal becomes a signed one. */
-static struct typed as_bits(struct emit *m, struct typed t)
+/* A string is read as an integer, and a decimal becomes a signed one. IF and CASE are decimals if
+ * they mix signed and unsigned integers, but pass on the bits of the one that they choose. */
+static struct typed as_bits(struct emit *m, const struct ast *x, struct typed t)
 {
+	bool chooses = x->kind == AST_CASE || (x->kind == AST_CALL && call_is(x, "IF"));
+
 	if (t.type.base >= MY_CHAR && t.type.base <= MY_LONGTEXT) {
 		m->warns = true;
 		return VALUE(m, t, m->strict ? "my_signed(%,1)" : "my_signed(%)", t);
 	}
 	t = convert_to_number(m, t);
 	if (t.type.base == MY_DECIMAL && !t.type.is_unsigned && typed_digits(t) > 18)
-		t.term = TERM(m, "my_signed(my_least(9223372036854775807,%))", t);
+		t.term = chooses && !t.type.scale
+				 ? TERM(m, "my_unsigned(%)", t)
+				 : TERM(m, "my_signed(my_least(9223372036854775807,%))", t);
 	return t;
 }
 
@@ -193,7 +198,7 @@ struct typed operator_bits(struct emit *m, const struct ast *x)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'bit aggregates of binary "
 			  "strings'");
-	return as_bits(m, t);
+	return as_bits(m, x, t);
 }
 
 /* An operation on one or two operands. Binary strings are combined byte by byte, unless all are
@@ -213,12 +218,12 @@ static struct typed bitwise(struct emit *m, const struct ast *x, const char *fun
 		t.type.length = a.type.length;
 		return VALUE(m, t, "my_bytewise('%',%,%)", sign, a,
 			     !second  ? term_number(m, 0)
-			     : shifts ? as_bits(m, b).term
+			     : shifts ? as_bits(m, second, b).term
 				      : b.term);
 	}
 	t.not_null = a.not_null && b.not_null;
-	a = as_bits(m, a);
-	return second ? VALUE(m, t, "%(%,%)", function, a, as_bits(m, b))
+	a = as_bits(m, x->first, a);
+	return second ? VALUE(m, t, "%(%,%)", function, a, as_bits(m, second, b))
 		      : VALUE(m, t, "%(%)", function, a);
 }
 

@@ -9,8 +9,10 @@
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/queries.h"
+#include "agent/planner/rules/cascade.h"
 #include "agent/planner/schema/type_read.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/session_notes.h"
 
 #include <string.h>
 
@@ -64,8 +66,9 @@ void program_step(struct program *p, size_t at)
 {
 	struct emit *m = p->m;
 	size_t middle = m->out->len;
+	bool alone = m->stored && !p->script;
 
-	emit_put(m, m->stored ? "SELECT " : " WHEN ");
+	emit_put(m, alone ? "SELECT " : " WHEN ");
 	if (p->guard) {
 		emit_put(m, "iif(");
 		put_register(p, p->guard->number, ')');
@@ -74,7 +77,7 @@ void program_step(struct program *p, size_t at)
 
 	emit_turn(m, at, middle);
 	emit_put(m, p->guard ? ",0)" : "");
-	emit_put(m, m->stored ? "; " : " THEN 0");
+	emit_put(m, alone ? "; " : p->script ? " THEN my_skip()" : " THEN 0");
 }
 
 static void set(struct program *p, unsigned number, size_t at)
@@ -272,22 +275,41 @@ static void put_signal(struct program *p, const struct ast *x)
 	program_step(p, at);
 }
 
+static void set_direct(struct program *p, const struct term *list)
+{
+	size_t at = p->m->out->len;
+
+	emit_term(p->m, TERM(p->m, "my_local('" SESSION_NOTES_DIRECT "',0,%)", list));
+	program_step(p, at);
+}
+
 static void put_write(struct program *p, const struct ast *x)
 {
 	struct emit *m = p->m;
 	bool lax = m->lax;
+	unsigned outer = p->registers_n;
 
-	m->guard = p->guard ? register_sql(p, p->guard->number) : slice_str("");
 	if (x->kind == AST_INSERT)
 		view_insert(m, (struct ast *)x);
 	if (m->checked || ast_find(x, AST_RETURNING))
 		refuse(m, "RETURNING and WITH CHECK OPTION");
+	const struct term *direct = cascade_list_if_needed(m, x);
+	if (direct) {
+		set_to(p, p->registers_n++, "my_local('" SESSION_NOTES_DIRECT "',0)");
+		set_direct(p, direct);
+	}
+
+	m->guard = p->guard ? register_sql(p, p->guard->number) : slice_str("");
+	emit_put(m, p->script ? PROGRAM_CLOSE : "");
 	if (emit_ok(m))
 		(x->kind == AST_INSERT	 ? plan_insert
 		 : x->kind == AST_UPDATE ? plan_update
 					 : plan_delete)(m, x);
+	emit_put(m, p->script ? PROGRAM_OPEN : "");
 	m->guard = slice_str("");
 	m->lax = lax;
+	if (direct)
+		set_direct(p, term_sql(m, register_sql(p, outer)));
 }
 
 /* --- control --- */
@@ -399,6 +421,9 @@ void program_compile(struct program *p, const struct trigger *trigger)
 {
 	struct emit *m = p->m;
 	const struct emit outer = *m;
+	struct plan_session session = *m->c->session;
+	struct variables variables = *session.variables;
+	struct plan_context context = *m->c;
 	bool *sets = emit_memory(m, p->row.table->columns_n);
 
 	if (!sets)
@@ -412,16 +437,23 @@ void program_compile(struct program *p, const struct trigger *trigger)
 		program_set(p, i, at);
 	}
 
+	/* The body has the names of the table's database, and the sql_mode of its creator. */
+	variables.modes = trigger->modes;
+	session.variables = &variables;
+	session.database = m->d->database[0] ? m->d->database : session.database;
+	context.session = &session;
+	m->c = &context;
 	p->row.scope.next = &p->old.scope;
 	m->locals = &p->row.scope;
 	m->scope = NULL;
 	m->sql = trigger->sql;
 	m->collation = trigger->collation;
-	m->modes = trigger->modes;
-	m->lax = trigger->lax;
-	m->strict = !trigger->lax;
+	m->modes = sql_mode_of_parser(trigger->modes);
+	m->strict = trigger->modes & MODE_STRICT;
+	m->lax = !m->strict;
 	put_statement(p, trigger->body);
 	p->row.scope.next = NULL;
+	m->c = outer.c;
 	m->locals = outer.locals;
 	m->scope = outer.scope;
 	m->sql = outer.sql;

@@ -6,7 +6,8 @@
  * branch was taken. Expressions and writes go through the same planner as a client's.
  *
  * With m->stored, the steps are the statements of a SQLite trigger. Otherwise they are the WHEN
- * clauses of a CASE, which evaluates them in order; that needs a body that writes to no table.
+ * clauses of a CASE, which evaluates them in order; that needs a body that writes to no table. In a
+ * script they are such clauses too, but each write is a statement between two of these CASEs.
  *
  * Loops, cursors, handlers and CALL are rejected with error 1235.
  */
@@ -24,12 +25,18 @@ struct program {
 		old;	      /* NEW and OLD. row.values has the columns that are in registers. */
 	unsigned registers_n; /* the first ones belong to the columns */
 	const struct guard *guard; /* NULL: always */
+	bool script;
 };
 
 /* `row` and `old` are SQLite's names of the rows. Returns false without memory. */
 bool program_init(struct program *p, struct emit *m, const struct my_table *t, struct slice frame,
 		  struct slice row, struct slice old);
-/* Makes a step of the expression from `at` on. If it is true, a CASE ends with 0. */
+/* The beginning and end of a script's statement that has steps. */
+#define PROGRAM_OPEN "SELECT CASE WHEN 0 THEN 0"
+#define PROGRAM_CLOSE " END; "
+
+/* Makes a step of the expression from `at` on. If it is true, a CASE ends with 0, and a script
+ * skips its row. */
 void program_step(struct program *p, size_t at);
 /* Assigns the stored value from `at` on to a column of NEW. */
 void program_set(struct program *p, uint32_t column, size_t at);

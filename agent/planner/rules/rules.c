@@ -5,6 +5,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/rules/cascade.h"
 #include "common/mysql/session_notes.h"
 
 #include <stdio.h>
@@ -88,7 +89,10 @@ void rules_put_settings(struct emit *m)
 	add(&pairs, "time_zone", clock_zone(m));
 	m->d->has_zone = clock_zone(m).n;
 	add(&pairs, "timestamp", clock_stopped(m, 6));
-	add(&pairs, "ignore", slice_str(m->statement->flags & AST_F_IGNORE ? "1" : ""));
+	if (m->statement->flags & AST_F_IGNORE && !m->each_row)
+		add(&pairs, "ignore", slice_str("1"));
+	if (m->fires->tells_cascades)
+		add(&pairs, SESSION_NOTES_DIRECT, cascade_list(m, m->fires, m->statement));
 	add(&pairs, "lax", slice_str(m->lax ? "1" : ""));
 	if (m->fires->reads_user) {
 		snprintf(number, sizeof number, "%u", s->connection);

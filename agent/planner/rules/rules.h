@@ -5,16 +5,17 @@
  * ordinary ones, so they are replicated, digested and backed up like any other. A table's own text
  * needs none of drover's functions to be read.
  *
- * There are two ways, built from the same parts:
+ * There are three ways, built from the same parts (steps.h):
  *   - A MySQL statement passes each row through the rules before it writes it (rules_inline.c), so
  *     keys, IGNORE, upserts and RETURNING see the final row.
+ *   - If one SQLite statement cannot keep MySQL's order of rows and triggers, the rows are queued,
+ *     and a script with the rules and the write runs for each (rules_script.c, dml/each_row.h).
  *   - For all other writes, stored triggers check the row and then correct it (rules_stored.c).
- * They serve other protocols, updates of joins, writes by triggers, and tables whose BEFORE
- * triggers write, or read tables in a statement of several rows.
+ *     They serve other protocols and writes by triggers.
  *
- * Invariant: each rule runs in exactly one way. A statement that takes the first says so in its
- * settings (common/mysql/session_notes.h), and the stored triggers then do nothing. Generated
- * columns may be computed twice.
+ * Invariant: each rule runs in exactly one way. A statement that takes one of the first two says so
+ * in its settings (common/mysql/session_notes.h), and the stored triggers then do nothing.
+ * Generated columns may be computed twice.
  */
 #ifndef DROVER_AGENT_PLANNER_RULES_RULES_H
 #define DROVER_AGENT_PLANNER_RULES_RULES_H
@@ -37,16 +38,38 @@ void rules_expand(struct program *p);
 /* Appends the session's settings to a statement that may fire triggers. */
 void rules_put_settings(struct emit *m);
 
-/* --- rules_inline.c --- */
+/* --- steps.c --- */
+
+/* What the triggers that MySQL clients have created for an event do. */
+struct fired {
+	bool any, after;
+	bool fixed;  /* a BEFORE trigger can run only in the stored way */
+	bool sets;   /* one changes NEW */
+	bool reads;  /* a BEFORE trigger uses a table */
+	bool writes; /* … and writes, locks or calls a stored function */
+};
 
 /* Has the table rules for this event, W_INSERT or W_UPDATE? */
 bool rules_apply(struct emit *m, const struct my_table *t, enum word event);
-/* Has a MySQL client created an UPDATE trigger on it? */
-bool rules_have_triggers(struct emit *m, const struct my_table *t);
+struct fired rules_fired(struct emit *m, const struct my_table *t, enum word event);
+
+/* --- rules_inline.c --- */
+
 /* Turns the rows from `at` on, which have the statement's columns, into a query of all columns. */
 void rules_insert(struct emit *m, const struct insert *in, size_t at);
 /* Writes what follows SET. */
 void rules_update(struct emit *m, const struct changed *c);
+
+/* --- rules_script.c: statements of a script, each with its semicolon --- */
+
+/* Passes the queued row through the rules. Returns the INSERT of the result, without ON CONFLICT.
+ * It reads the registers of the frame ''.
+ */
+struct slice rules_script_insert(struct emit *m, const struct insert *in);
+/* The same for new values, by column, of the row that the expression `rowid` names. Returns what
+ * follows SET. */
+struct slice rules_script_update(struct emit *m, const struct my_table *t,
+				 const struct slice *values, struct slice rowid);
 
 /* --- rules_stored.c --- */
 

@@ -4,6 +4,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
+#include "agent/planner/rules/cascade.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
 
@@ -162,6 +163,8 @@ static void put_touches(struct program *p)
 		emit_put(m, " IS ");
 		emit_slice(m, p->old.columns[i].as);
 		define_if_changed(m, t);
+		if (cascade_reaches(t, W_UPDATE))
+			emit_term(m, TERM(m, " AND %", cascade_is_direct(m, t, W_UPDATE)));
 		emit_put(m, ",");
 		stored_now(m, &t->columns[i]);
 		emit_put(m, ",");

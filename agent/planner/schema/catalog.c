@@ -161,6 +161,23 @@ void catalog_sort(struct catalog *c)
 	qsort(c->tables, c->tables_n, sizeof *c->tables, by_name);
 }
 
+/* A trigger still asks for its table's old name after SQLite's own ALTER TABLE has renamed it. */
+static bool tells_cascades(const struct catalog *c)
+{
+	bool asks = false;
+
+	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
+		bool calls = contains(t->sql, "my_is_direct(");
+		char name[300];
+		snprintf(name, sizeof name, " `%.*s`,'", (int)t->table.n, (const char *)t->table.p);
+		if ((!contains(t->name, ".touch") && !contains(t->sql, "/*my2 ")) ||
+		    (calls && !contains(t->sql, name)))
+			return false;
+		asks |= calls;
+	}
+	return asks;
+}
+
 /* ON UPDATE CURRENT_TIMESTAMP in a table without MySQL's definition is known by the trigger
  * `table.column.touch` alone, where the table may have had another name. */
 static void take_touch(struct catalog *c, const struct catalog_trigger *trigger)
@@ -207,6 +224,7 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 	catalog_sort(c);
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		take_touch(c, &c->triggers[i]);
+	c->tells_cascades = tells_cascades(c);
 	for (uint32_t i = 0; i < c->routines_n; i++)
 		c->routines[i].collation = c->collation;
 	*ret_catalog = c;

@@ -51,7 +51,8 @@ struct catalog {
 	uint16_t collation;		  /* of tables that are made without one */
 	bool has_collation;		  /* the database has stored it */
 	bool reads_user, reads_variables; /* a trigger has USER() or CONNECTION_ID(); or @a */
-	bool partial;			  /* there are more than an answer may have */
+	bool tells_cascades; /* triggers need to know them, and can (rules/cascade.h) */
+	bool partial;	     /* there are more than an answer may have */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 };

@@ -147,6 +147,8 @@ void my_check_name(const struct my_table *t, const struct my_column *c, char *re
 
 /* A column's default value as SHOW CREATE TABLE has it behind DEFAULT. */
 void my_default_print(const struct my_column *c, struct buf *b);
+/* Is it shown as 0xFF, because its bytes may not be UTF-8? */
+bool my_default_is_hex(const struct my_column *c);
 /* "CONSTRAINT `f` FOREIGN KEY (`a`) REFERENCES `p` (`id`)" */
 void my_foreign_print(const struct my_table *t, const struct my_foreign *f, struct buf *b);
 /* "CREATE TABLE `t` (…) ENGINE=InnoDB …" as MariaDB's SHOW CREATE TABLE. */

@@ -30,6 +30,14 @@ static void put_number(struct buf *b, struct my_type t, struct slice value)
 	put_slice(b, value);
 }
 
+bool my_default_is_hex(const struct my_column *c)
+{
+	for (size_t i = 0; i < c->value.n && my_type_binary(c->type) && !c->type.legacy; i++)
+		if (c->value.p[i] >= 0x80)
+			return true;
+	return false;
+}
+
 void my_default_print(const struct my_column *c, struct buf *b)
 {
 	char bits[NUMBER_DIGITS_MAX];
@@ -44,6 +52,10 @@ void my_default_print(const struct my_column *c, struct buf *b)
 		buf_printf(b, "b'%.*s'", (int)n, bits);
 	} else if (my_type_number(c->type)) {
 		put_number(b, c->type, c->value);
+	} else if (my_default_is_hex(c)) {
+		put(b, "0x");
+		for (size_t i = 0; i < c->value.n; i++)
+			buf_printf(b, "%02X", c->value.p[i]);
 	} else {
 		my_text_print(c->value, b);
 	}

@@ -136,7 +136,8 @@ static void put_default(struct schema_rows *r, const struct my_column *c)
 
 	if (!(c->flags & MY_HAS_DEFAULT) || !c->value.p) {
 		schema_word(r, sql && !(c->flags & MY_NOT_NULL) ? "NULL" : NULL);
-	} else if (!sql && !(c->flags & MY_DEFAULT_IS_SQL) && !my_type_number(c->type)) {
+	} else if (!sql && !(c->flags & MY_DEFAULT_IS_SQL) && !my_type_number(c->type) &&
+		   !my_default_is_hex(c)) {
 		schema_text(r, c->value);
 	} else {
 		buf_init(&text, TEXT_MAX);

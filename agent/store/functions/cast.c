@@ -274,9 +274,8 @@ static void cast_int(sqlite3_context *c, int n, sqlite3_value **values)
 	else if (sqlite3_value_type(values[0]) != SQLITE_INTEGER && !is_plain_text(values[0]) &&
 		 argument_decimal(values[0], &d))
 		result_bits(c,
-			    !is_unsigned ? decimal_int(&d, &cut)
-			    : d.negative ? 0
-					 : (int64_t)decimal_unsigned(&d, &cut),
+			    !is_unsigned || d.negative ? decimal_int(&d, &cut)
+						       : (int64_t)decimal_unsigned(&d, &cut),
 			    is_unsigned);
 	else
 		result_bits(c, argument_int(values[0]), is_unsigned);

@@ -2,6 +2,7 @@
 
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
+#include "agent/store/functions/warned.h"
 #include "common/mysql/number.h"
 #include "common/mysql/session_notes.h"
 
@@ -83,6 +84,12 @@ static void local(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 }
 
+static void found(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	if (!warned_is_muted())
+		local(c, n, values);
+}
+
 int local_number(struct slice name)
 {
 	struct buf b;
@@ -104,11 +111,32 @@ static void setting(sqlite3_context *c, int n, sqlite3_value **values)
 		result_text(c, &b);
 }
 
+static void is_direct(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+	struct slice change = argument_text(values[0], room);
+	sqlite3_value **inner = local_register(slice_str(SESSION_NOTES_DIRECT), 0),
+		      **row = local_register(change, 0);
+	struct buf b;
+
+	(void)n;
+	result_init(c, &b);
+	bool known = session_notes_find(statement, slice_str(SESSION_NOTES_DIRECT), &b);
+	struct slice list = buf_slice(&b);
+	if (inner && *inner && !argument_null(*inner))
+		list = argument_text(*inner, NULL);
+	bool direct = !known || memmem(list.p, list.n, change.p, change.n);
+	if (known && row && *row)
+		direct = sqlite3_value_int64(*row) == sqlite3_value_int64(values[1]);
+	sqlite3_result_int(c, direct);
+	buf_done(&b);
+}
+
 int local_register_functions(sqlite3 *db, struct err *e)
 {
 	static const struct function_row rows[] = {
-		{"my_local", 2, local, NULL, true},
-		{"my_local", 3, local, NULL, true},
+		{"my_local", 2, local, NULL, true},	{"my_local", 3, local, NULL, true},
+		{"my_found", 3, found, NULL, true},	{"my_is_direct", 2, is_direct, NULL, true},
 		{"my_setting", 1, setting, NULL, true},
 	};
 

@@ -1,7 +1,7 @@
 /* Dates and times, their parts and forms, by MySQL's rules: functions.h, common/mysql/moment.h. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
-#include "common/clock.h"
+#include "agent/store/functions/queue.h"
 #include "common/mysql/interval.h"
 #include "common/mysql/moment_format.h"
 #include "common/mysql/stored.h"
@@ -17,7 +17,7 @@
 /* my_now(digits): SQLite's own CURRENT_TIMESTAMP has no fraction. */
 static void now(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m = moment_of_us((int64_t)clock_wall_us() + EPOCH_DAYS * MOMENT_DAY_US);
+	struct moment m = moment_of_us((int64_t)queue_wall_us() + EPOCH_DAYS * MOMENT_DAY_US);
 
 	(void)n;
 	m.digits = sqlite3_value_int(values[0]);

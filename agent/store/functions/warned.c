@@ -30,6 +30,11 @@ void warned_mute(bool muted)
 	told.muted = muted;
 }
 
+bool warned_is_muted(void)
+{
+	return told.muted;
+}
+
 static void add(uint8_t level, unsigned number, const char *fmt, va_list ap)
 {
 	char text[ERR_TEXT_MAX];

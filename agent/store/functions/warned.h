@@ -21,6 +21,7 @@
 void warned_forget(void);
 /* Drops warnings while the store repeats a statement for its own purposes. */
 void warned_mute(bool muted);
+bool warned_is_muted(void);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

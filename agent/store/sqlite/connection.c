@@ -180,10 +180,8 @@ void connection_close(struct connection *c)
 	c->db = NULL;
 }
 
-int connection_error(struct connection *c, struct err *e)
+static int explain(struct connection *c, int code, struct err *e)
 {
-	int code = errors_code(sqlite3_extended_errcode(c->db), sqlite3_system_errno(c->db));
-
 	if (c->refusal_code) {
 		code = c->refusal_code;
 		err_set(e, code, "%s", c->refusal);
@@ -198,6 +196,17 @@ int connection_error(struct connection *c, struct err *e)
 			e->sys_errno = sqlite3_system_errno(c->db);
 	}
 	return code;
+}
+
+int connection_error(struct connection *c, struct err *e)
+{
+	return explain(c, errors_code(sqlite3_extended_errcode(c->db), sqlite3_system_errno(c->db)),
+		       e);
+}
+
+int connection_check_time(struct connection *c, struct err *e)
+{
+	return progress(c) ? explain(c, ERR_TIMEOUT, e) : 0;
 }
 
 int connection_exec(struct connection *c, const char *sql, struct err *e)

@@ -88,6 +88,9 @@ static inline void connection_start_clock(struct connection *c)
 	c->refusal_code = 0;
 }
 
+/* Between statements that share a time limit: fails as one that was interrupted would. */
+int connection_check_time(struct connection *c, struct err *e);
+
 /* The bytes that SQLite returned for text or a blob. SQLite gives NULL for an empty one, which must
  * not reach memcpy(). */
 static inline struct slice connection_bytes(const void *p, int size_bytes)

@@ -1,5 +1,6 @@
 #include "agent/store/sqlite/vfs.h"
 
+#include "agent/store/functions/queue.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/errors.h"
 
@@ -17,6 +18,7 @@
  * for file systems with other kinds of locks. */
 #define TABLES_MAX 8
 #define METHODS_VERSION 3 /* the newest version that this file supports */
+#define JULIAN_1970_MS 210866760000000
 
 /* Locks of the WAL's index: https://sqlite.org/walformat.html#wal_locks. To reset the WAL, SQLite
  * takes all read locks but the first in one exclusive request. Apart from that, only a RESTART or
@@ -196,6 +198,14 @@ static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags,
 	return SQLITE_OK;
 }
 
+/* For CURRENT_TIMESTAMP and SQLite's other date functions. */
+static int on_time(sqlite3_vfs *v, sqlite3_int64 *ret_ms)
+{
+	(void)v;
+	*ret_ms = JULIAN_1970_MS + (sqlite3_int64)(queue_wall_us() / 1000);
+	return SQLITE_OK;
+}
+
 static void make(void)
 {
 	connection_start_sqlite(); /* else finding a VFS would, without our settings */
@@ -207,6 +217,7 @@ static void make(void)
 	vfs.zName = STORE_VFS_NAME;
 	vfs.pNext = NULL;
 	vfs.xOpen = on_open;
+	vfs.xCurrentTimeInt64 = on_time;
 	system_vfs = found;
 	if (sqlite3_vfs_register(&vfs, 0) != SQLITE_OK)
 		system_vfs = NULL;

@@ -221,9 +221,9 @@ static bool read_cores(struct rewriting *w)
 static void put(struct rewriting *w, struct buf *b, const char *before, struct span s)
 {
 	static const char *const unrepeatable[] = {
-		"random",     "randomblob",	   "rand",	  "my_rand", "my_random_bytes",
-		"uuid",	      "uuid_short",	   "my_variable", "my_keep", "my_kept",
-		"my_last_id", "last_insert_rowid", "changes",	  NULL};
+		"random",     "randomblob",	   "rand",	  "my_rand",  "my_random_bytes",
+		"uuid",	      "uuid_short",	   "my_variable", "my_keep",  "my_kept",
+		"my_last_id", "last_insert_rowid", "changes",	  "my_queue", NULL};
 	char name[NAME_BYTES];
 
 	if (s.from < s.to)

@@ -12,10 +12,13 @@ import sys
 
 from cases import Case
 from client import Result
+from effects import Effects
 from oracles import WRONG, Finding, Server, judge
 from reduce import reduce
 from structures import Structures
 from tree import Step
+
+GENERATORS = {'types': Case, 'structures': Structures, 'effects': Effects}
 
 
 class Recording:
@@ -74,7 +77,8 @@ def options():
     parser.add_argument('--mysql', type=int, help="the reference's port")
     parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
-    parser.add_argument('--structures', action='store_true', help='nested queries instead of many types')
+    parser.add_argument('--generator', choices=GENERATORS, default='types',
+                        help='many types, nested queries, or writes with triggers and constraints')
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--statements', type=int, default=3000)
     parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
@@ -93,7 +97,7 @@ def main():
     servers = Server(o.drover, o.database), reference
     counts = collections.Counter()
     shown = itertools.count()
-    kind = Structures if o.structures else Case
+    kind = GENERATORS[o.generator]
     for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
         for steps, finding in run_case(kind(seed), servers, counts):
             if finding.verdict not in o.show:

@@ -11,16 +11,17 @@ from tree import clause, render
 #   index      the query has other rows on a copy of the tables without indexes
 #   partition  the rows where p, NOT p and p IS NULL are not together all rows
 #   accepted   only drover executed a write
-#   lenient    only drover executed a query or a definition
+#   lenient    only drover executed a query, a definition, or a write whose error is tolerated
 #   rejected   only the reference executed the statement
 #   undefined  the reference contradicts itself, by the second or third oracle
 WRONG = ('differs', 'index', 'partition', 'accepted')
 Finding = collections.namedtuple('Finding', 'verdict detail')
 
-RESET = ['DROP VIEW IF EXISTS v, w', 'DROP TABLE IF EXISTS t0, t1, plain_t0, plain_t1, audit',
+RESET = ['DROP VIEW IF EXISTS v, w', 'DROP FUNCTION IF EXISTS total_of',
+         'DROP TABLE IF EXISTS t1, t0, plain_t0, plain_t1, audit, total, src, renamed',
          'SET NAMES utf8mb4 COLLATE utf8mb4_bin',
          "SET sql_mode = 'STRICT_TRANS_TABLES', time_zone = '+00:00', div_precision_increment = 4, "
-         'timestamp = 1700000000']
+         'timestamp = 1700000000, @n = 0']
 
 
 class Server:
@@ -62,7 +63,7 @@ class Server:
             rows = result.rows if step.kind == 'write' else []
             if re.search('ON DUPLICATE|^UPDATE .* JOIN', str(step)):  # these counts may differ
                 rows = []
-            for table in (step.table, 'audit') if step.table else ():
+            for table in (*step.table.split(), 'audit') if step.table else ():
                 contents = self.client.run(f'SELECT * FROM {table}')
                 rows += sorted(contents.rows, key=repr) + [(str(contents.error),)]
             return result._replace(rows=rows), None
@@ -93,6 +94,6 @@ def judge(step, drover, reference):
     if got.error:
         return None if expected.error else Finding('rejected', f'{got.error} {got.message}')
     if expected.error:
-        verdict = 'accepted' if step.kind == 'write' else 'lenient'
+        verdict = 'accepted' if step.kind == 'write' and expected.error not in step.tolerated else 'lenient'
         return Finding(verdict, f'{expected.error} {expected.message}')
     return Finding('differs', difference(expected.rows, got.rows)) if got.rows != expected.rows else None

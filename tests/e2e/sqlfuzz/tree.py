@@ -81,8 +81,9 @@ def simpler(node):
 class Step:
     kind: str  # setup, define, write, query, sorted (a query with a total order) or partition
     tree: object  # of a partition: a query whose last child is the predicate
-    table: str = ''  # whose rows are compared afterwards
+    table: str = ''  # whose rows are compared afterwards; spaces separate several
     prepared: bool = False
+    tolerated: tuple = ()  # errors of the reference that the manual says drover may not have
 
     @property
     def reads(self):

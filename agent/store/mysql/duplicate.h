@@ -6,8 +6,8 @@
  *
  * Threads: the store's.
  */
-#ifndef DROVER_AGENT_STORE_DUPLICATE_H
-#define DROVER_AGENT_STORE_DUPLICATE_H
+#ifndef DROVER_AGENT_STORE_MYSQL_DUPLICATE_H
+#define DROVER_AGENT_STORE_MYSQL_DUPLICATE_H
 
 #include "agent/store/run.h"
 

@@ -1,4 +1,4 @@
-#include "agent/store/duplicate.h"
+#include "agent/store/mysql/duplicate.h"
 
 #include "common/mysql/prefix.h"
 #include "common/mysql/readable.h"

@@ -1,4 +1,4 @@
-#include "agent/store/tally.h"
+#include "agent/store/mysql/tally.h"
 
 #include "common/proto/sql.h"
 
@@ -19,6 +19,17 @@ void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same)
 		t->changed++;
 		t->changed_id = rowid;
 	}
+}
+
+void tally_append(struct tally *sum, const struct tally *t)
+{
+	sum->first_id = sum->inserted ? sum->first_id : t->first_id;
+	sum->last_id = t->inserted ? t->last_id : sum->last_id;
+	sum->changed_id = t->changed ? t->changed_id : sum->changed_id;
+	sum->inserted += t->inserted;
+	sum->changed += t->changed;
+	sum->same += t->same;
+	sum->deleted += t->deleted;
 }
 
 int64_t tally_changes(const struct tally *t, const char *sql, uint32_t flags)

@@ -1,7 +1,7 @@
 /* Counts the rows that a statement changes itself, not by triggers or foreign keys, for clients who
  * want to know it as MySQL tells it (SQL_COUNT_CHANGED). Threads: the store's. */
-#ifndef DROVER_AGENT_STORE_TALLY_H
-#define DROVER_AGENT_STORE_TALLY_H
+#ifndef DROVER_AGENT_STORE_MYSQL_TALLY_H
+#define DROVER_AGENT_STORE_MYSQL_TALLY_H
 
 #include <sqlite3.h>
 #include <stdbool.h>
@@ -14,6 +14,9 @@ struct tally {
 
 /* From the preupdate hook. `same`: an UPDATE that leaves the row as it was. */
 void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same);
+
+/* Adds the rows of a later statement. */
+void tally_append(struct tally *sum, const struct tally *t);
 
 /* `flags`: SQL_COUNT_… of the request. `sql`: the statement. */
 int64_t tally_changes(const struct tally *t, const char *sql, uint32_t flags);

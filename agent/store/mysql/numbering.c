@@ -1,4 +1,4 @@
-#include "agent/store/numbering.h"
+#include "agent/store/mysql/numbering.h"
 
 #include "agent/store/run.h"
 #include "common/sql_token.h"
@@ -202,7 +202,7 @@ static int64_t last_taken(const struct run *run, const struct statement *st)
 	const char *sql = sqlite3_sql(st->stmt);
 	bool left_out = t->changed || t->same || strncasecmp(sql, "INSERT OR IGNORE", 16) == 0;
 
-	if (!left_out && (t->inserted < 2 || taken(t->inserted) == t->inserted))
+	if (run->each_row || (!left_out && (t->inserted < 2 || taken(t->inserted) == t->inserted)))
 		return 0;
 	int64_t rows = rows_given(sql);
 	if (rows == 0)

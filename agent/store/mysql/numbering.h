@@ -9,8 +9,8 @@
  *
  * Threads: the store's.
  */
-#ifndef DROVER_AGENT_STORE_NUMBERING_H
-#define DROVER_AGENT_STORE_NUMBERING_H
+#ifndef DROVER_AGENT_STORE_MYSQL_NUMBERING_H
+#define DROVER_AGENT_STORE_MYSQL_NUMBERING_H
 
 #include "common/err.h"
 

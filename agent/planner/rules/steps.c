@@ -1,0 +1,247 @@
+#include "agent/planner/rules/steps.h"
+
+#include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/stored.h"
+#include "common/mysql/collation.h"
+
+#include <string.h>
+
+/* Not if SQLite's own ALTER TABLE has renamed the table since, or if it only fails when it fires.
+ */
+static bool is_replaceable(struct emit *m, const struct my_table *t,
+			   const struct catalog_trigger *trigger, enum word event)
+{
+	size_t at = m->out->len;
+
+	if (!my_name_eq(trigger->table, t->name) ||
+	    memmem(trigger->sql.p, trigger->sql.n, TRIGGER_BROKEN, sizeof TRIGGER_BROKEN - 1))
+		return false;
+	rules_put_unplanned(m, t, event);
+	struct slice condition = emit_take(m, at);
+	return condition.n && memmem(trigger->sql.p, trigger->sql.n, condition.p, condition.n);
+}
+
+bool rules_apply(struct emit *m, const struct my_table *t, enum word event)
+{
+	const struct catalog *c = m->fires && !t->legacy ? catalog_with(m->fires, t->name) : NULL;
+
+	for (uint32_t i = 0; c && i < c->triggers_n; i++)
+		if (is_replaceable(m, t, &c->triggers[i], event))
+			return true;
+	return false;
+}
+
+struct fired rules_fired(struct emit *m, const struct my_table *t, enum word event)
+{
+	const struct catalog *c = m->fires;
+	struct fired f = {.any = false};
+	struct trigger trigger;
+
+	for (uint32_t i = 0; c && i < c->triggers_n; i++) {
+		if (!my_name_eq(c->triggers[i].table, t->name) ||
+		    !trigger_read(m, &c->triggers[i], &trigger) || trigger.event != event)
+			continue;
+		f.any = true;
+		f.sets |= trigger.sets;
+		f.fixed |=
+			trigger.time == W_BEFORE && !is_replaceable(m, t, &c->triggers[i], event);
+		f.after |= trigger.time == W_AFTER;
+		f.reads |= trigger.time == W_BEFORE && !program_is_pure(c, trigger.body, false);
+		f.writes |= trigger.time == W_BEFORE && !program_is_pure(c, trigger.body, true);
+	}
+	return f;
+}
+
+static bool read_before(struct program *p, const struct catalog_trigger *stored, enum word event,
+			struct trigger *ret)
+{
+	return my_name_eq(stored->table, p->row.table->name) && trigger_read(p->m, stored, ret) &&
+	       ret->time == W_BEFORE && ret->event == event;
+}
+
+static void generate(struct program *p)
+{
+	const struct my_table *t = p->row.table;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (!t->columns[i].generated.p)
+			continue;
+		rules_put(p, t->columns[i].generated, &t->columns[i]);
+		program_set(p, i, at);
+	}
+}
+
+/* In a script the body is the same SQL as in the stored trigger, with writes that know nothing of
+ * the client's statement. */
+static void compile(struct program *p, const struct trigger *trigger)
+{
+	struct emit *m = p->m;
+	struct plan scratch;
+
+	rules_expand(p);
+	if (!p->script) {
+		program_compile(p, trigger);
+		return;
+	}
+
+	struct emit inner = rules_enter(m, &scratch);
+	inner.statement = trigger->body;
+	inner.fires = NULL;
+	inner.ctes = NULL;
+	inner.alone = false;
+	p->m = &inner;
+	program_compile(p, trigger);
+	p->m = m;
+	rules_leave(m, &inner);
+	m->missing = inner.missing;
+	m->cause = inner.cause;
+}
+
+/* Sets the ON UPDATE columns and runs all BEFORE triggers. */
+static void run_triggers(struct program *p, enum word event)
+{
+	const struct catalog *c = p->m->fires;
+	struct trigger trigger;
+
+	for (uint32_t i = 0; event == W_UPDATE && i < p->row.table->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (changed_touch(p->m, &p->row, p->old.columns, i))
+			program_set(p, i, at);
+	}
+	for (uint32_t i = c ? c->triggers_n : 0; i-- > 0;)
+		if (read_before(p, &c->triggers[i], event, &trigger))
+			compile(p, &trigger);
+
+	*(event == W_INSERT ? &p->m->planned_insert : &p->m->planned_update) = p->row.table->name;
+}
+
+void steps_check(struct program *p)
+{
+	struct emit *m = p->m;
+	struct my_check c;
+
+	for (uint32_t i = 0; rules_next_check(p->row.table, &i, &c);) {
+		size_t at = m->out->len;
+		rules_put(p, c.expression, NULL);
+		if (m->statement->flags & AST_F_IGNORE) {
+			emit_insert(m, at, "NOT ");
+		} else {
+			emit_wrap(m, at, "my_check(0,", ",");
+			rules_put_failure(m, &c);
+			emit_put(m, ")");
+		}
+
+		program_step(p, at);
+	}
+}
+
+void steps_put_registers(struct program *p)
+{
+	const char *between = "SELECT ";
+
+	for (uint32_t i = 0; i < p->row.table->columns_n; i++) {
+		if (!p->row.values[i].p)
+			continue;
+		emit_put(p->m, between);
+		emit_slice(p->m, p->row.values[i]);
+		between = ",";
+	}
+}
+
+static void wrap(struct program *p, uint32_t column, const char *before, const char *after)
+{
+	size_t at = p->m->out->len;
+
+	emit_slice(p->m, p->row.columns[column].as);
+	emit_wrap(p->m, at, before, after);
+	program_set(p, column, at);
+}
+
+/* A trigger may have left NULL in a column that must not have it. */
+static void require(struct program *p, const bool *columns)
+{
+	const struct my_table *t = p->row.table;
+
+	for (uint32_t i = 0; columns && i < t->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (!columns[i] || !(t->columns[i].flags & MY_NOT_NULL) || !p->row.values[i].p)
+			continue;
+		emit_name(p->m, t->columns[i].name);
+		rules_put(p, emit_take(p->m, at), &t->columns[i]);
+		program_set(p, i, at);
+	}
+}
+
+/* Triggers see NULL for a missing value (trigger_keeps_null), and 0 for a missing number. */
+static void run_insert_triggers(struct program *p, const struct insert *in)
+{
+	uint32_t numbered = in->given ? my_table_numbered(in->table) : UINT32_MAX;
+
+	for (uint32_t i = 0; i < in->table->columns_n; i++)
+		if (insert_is_given(in, i))
+			wrap(p, i, "nullif(", ",x'')");
+	if (emit_has_mode(p->m, MODE_NO_AUTO_VALUE_ON_ZERO))
+		numbered = UINT32_MAX;
+	if (numbered != UINT32_MAX)
+		wrap(p, numbered, "ifnull(", ",0)");
+	run_triggers(p, W_INSERT);
+	if (numbered != UINT32_MAX)
+		wrap(p, numbered, "nullif(", ",0)");
+	require(p, in->given);
+}
+
+void steps_take_row(struct program *p, const struct insert *in, const char *form)
+{
+	const struct my_table *t = in->table;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (!insert_writes(in, i) || t->columns[i].generated.p)
+			continue;
+		if (insert_place_of(in, i))
+			emit_term(p->m, term_series(p->m, form, insert_place_of(in, i), 1));
+		else
+			emit_default(p->m, t, &t->columns[i]);
+		program_set(p, i, at);
+	}
+}
+
+bool steps_insert(struct program *p, const struct insert *in)
+{
+	if (in->runs_triggers)
+		run_insert_triggers(p, in);
+	generate(p);
+	return in->runs_triggers;
+}
+
+bool steps_update(struct program *p, const struct slice *values, bool nullable)
+{
+	const struct my_table *t = p->row.table;
+	bool *sets = emit_memory(p->m, t->columns_n);
+	struct my_check first;
+
+	if (!sets)
+		return false;
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (!values[i].p)
+			continue;
+		emit_slice(p->m, values[i]);
+		program_set(p, i, at);
+	}
+
+	/* Within an UPDATE, only a stored trigger can skip a row, and SQLite would evaluate a
+	 * trigger's query only once. */
+	struct fired f = rules_fired(p->m, t, W_UPDATE);
+	bool skips = p->m->statement->flags & AST_F_IGNORE &&
+		     rules_next_check(t, &(uint32_t){0}, &first);
+	bool whole = !f.fixed && (p->script || !(skips || f.reads));
+	if (whole)
+		run_triggers(p, W_UPDATE);
+	memset(sets, nullable, t->columns_n);
+	require(p, sets);
+	generate(p);
+	return whole;
+}
