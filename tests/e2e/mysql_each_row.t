@@ -1,6 +1,6 @@
 #!/bin/bash
-# Writes that run row by row take locks, keep their time limit and replicate like any other. Their results
-# are compared with MySQL's in mysql_fuzz.t and mysql_results.t.
+# Writes that run in several steps, row by row or in stored functions, are atomic, take locks and replicate
+# like any other. Their results are compared with MySQL's in mysql_fuzz.t and mysql_results.t.
 # Needs: mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -18,6 +18,8 @@ passes() { # CASE
 }
 
 passes a_counter_in_a_trigger_gives_each_number_once
+passes a_counter_in_a_function_gives_each_number_once
+passes a_function_that_is_killed_leaves_nothing
 passes it_waits_for_a_locked_row_and_undoes_the_earlier_ones
 passes a_conflict_with_an_uncommitted_row_waits
 passes many_rows_keep_their_order

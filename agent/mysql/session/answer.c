@@ -312,7 +312,8 @@ void answer_take(struct mysql_session *s)
 		bool defines = transaction_defines(&run->d);
 		if (defines && run->d.temporary < TEMPORARY_CHANGED)
 			catalogs_defined(s, &a);
-		if (!defines || !temporaries_defined(s, a.index))
+		if (defines ? !temporaries_defined(s, a.index)
+			    : !atomic_call_commits(s, put_results))
 			put_results(s, &a);
 	}
 }
@@ -335,7 +336,7 @@ bool answer_take_here(struct mysql_session *s)
 	struct isolation_rows own;
 	struct sql_answer a;
 
-	if (!ends_here(s) || s->load || run->status || query_has_more(s) ||
+	if (!ends_here(s) || s->load || s->atomic.on || run->status || query_has_more(s) ||
 	    !sql_answer_decode(buf_slice(&run->answer.bytes), &a) || a.status ||
 	    isolation_rows_get(&a, &own))
 		return false;

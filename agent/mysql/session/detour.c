@@ -31,6 +31,8 @@ void detour_ask(struct mysql_session *s, const struct detour_request *r)
 		buf_append(&run->d.sql, r->sql.p, r->sql.n);
 		run->d.ends[run->d.statements_n++] = run->d.sql.len;
 	}
+	if (r->savepoint)
+		run->d.kind = PLAN_SAVEPOINT;
 	if (r->locks) {
 		run->d.kind = PLAN_WRITE;
 		run->d.temporary = TEMPORARY_LOCKED;

@@ -16,6 +16,8 @@
 /* The statement that has called a routine, set aside until that returns. */
 struct suspended {
 	struct suspended *outer;
+	unsigned depth; /* of the routine, from 1 */
+	bool function;
 	uint32_t call_at; /* a function's call, in the text */
 	struct lexer rest;
 	size_t left;
@@ -38,6 +40,23 @@ struct procedure {
 const struct frame *procedure_frame(const struct procedure *p)
 {
 	return p ? routine_frame(&p->routines) : NULL;
+}
+
+unsigned procedure_depth(const struct procedure *p)
+{
+	return p && p->top ? p->top->depth : 0;
+}
+
+bool procedure_in_function(const struct procedure *p, unsigned *ret_depth)
+{
+	bool found = false;
+
+	for (const struct suspended *at = p ? p->top : NULL; at; at = at->outer) {
+		if (at->function)
+			*ret_depth = at->depth - 1;
+		found |= at->function;
+	}
+	return found;
 }
 
 /* --- the end of a call --- */
@@ -282,6 +301,8 @@ bool procedure_failed(struct mysql_session *s, unsigned number, const char *stat
 	bool final = number == 1317 || number == 1927 || number == 1969 || number == 3024 ||
 		     s->lost || p->steps > PROCEDURE_STEPS_MAX;
 	for (; p->top; leave(s)) {
+		if (atomic_call_undoes(s, p->top->depth, number, state, text))
+			return true;
 		if (!final && routine_handle(&p->routines, number, state, text)) {
 			s->run.again = true;
 			return true;
@@ -338,6 +359,8 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 		 */
 		*caller =
 			(struct suspended){.outer = p->top,
+					   .depth = procedure_depth(p) + 1,
+					   .function = d->word == W_FUNCTION,
 					   .call_at = x->at,
 					   .rest = run->at,
 					   .left = run->left,

@@ -4,8 +4,9 @@
  * statement of the body is planned and sent as if the client had sent it (query.h), and its outcome
  * comes back here. Results that no step wants are the client's; an OK ends them.
  *
- * A call belongs to no transaction of its own: each statement is in the session's, as in MySQL. The
- * body runs with the caller's rights.
+ * A procedure has no transaction of its own: each statement is in the session's, as in MySQL. A
+ * function is atomic with its caller (transaction/atomic_call.h). The body runs with the caller's
+ * rights.
  *
  * Bounds: PROCEDURE_STEPS_MAX steps, and the session's time limit (max_statement_time) for the
  * whole CALL. KILL ends it between two steps, too, and so does a client that closes its connection,
@@ -35,6 +36,10 @@ void procedure_block(struct mysql_session *s, const struct ast *x);
 void procedure_next(struct mysql_session *s);
 /* Whose variables the current statement may name; NULL: nobody's. */
 const struct frame *procedure_frame(const struct procedure *p);
+/* How many routines are around the current statement. */
+unsigned procedure_depth(const struct procedure *p);
+/* Is one of them a function? *ret_depth is then that of the outermost one's caller. */
+bool procedure_in_function(const struct procedure *p, unsigned *ret_depth);
 void procedure_free(struct mysql_session *s);
 
 /* What became of the current statement. */
@@ -42,7 +47,8 @@ void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id
 /* false: the rows are for the client; call procedure_sent() when they are on their way. */
 bool procedure_rows(struct mysql_session *s, const struct sql_result *rows);
 void procedure_sent(struct mysql_session *s);
-/* false: no handler takes the error, and all calls are over. */
+/* false: no handler takes the error, and all calls are over. It may first undo the writes of a
+ * function, and then raise the error again. */
 bool procedure_failed(struct mysql_session *s, unsigned number, const char *state,
 		      const char *text);
 

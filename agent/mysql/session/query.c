@@ -134,6 +134,8 @@ bool query_has_more(const struct mysql_session *s)
 
 void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 {
+	if (atomic_call_succeeds(s, affected, last_id))
+		return;
 	if (s->load) {
 		load_stored(s, affected, last_id);
 		return;
@@ -407,7 +409,7 @@ void query_run(struct mysql_session *s)
 
 	run->step = SQL_STEP_NONE;
 	run->reads_latest = false;
-	if (transaction_ends_first(s))
+	if (transaction_ends_first(s) || atomic_call_begins(s))
 		return;
 	begin_warnings(s);
 	switch (run->d.kind) {

@@ -41,6 +41,7 @@ static void login_done(struct mysql_session *s)
 	read_views_done(s);
 	buf_done(&s->read_log.entries);
 	detour_done(&s->detour);
+	atomic_call_done(&s->atomic);
 	caller_free(s->caller);
 }
 
@@ -231,7 +232,8 @@ void session_change_user(struct mysql_session *s)
 void session_error(struct mysql_session *s, unsigned number, const char *state, const char *text)
 {
 	s->changes = -1;
-	if (procedure_failed(s, number, state, text))
+	if (procedure_failed(s, number, state, text) ||
+	    atomic_call_undoes(s, 0, number, state, text))
 		return;
 	warnings_add(&s->warnings, WARNING_ERROR, number, slice_str(text));
 	snprintf(s->warnings.error_state, sizeof s->warnings.error_state, "%s", state);

@@ -22,6 +22,7 @@
 #include "agent/mysql/session/locked.h"
 #include "agent/mysql/session/query.h"
 #include "agent/mysql/session/read_lock.h"
+#include "agent/mysql/session/transaction/atomic_call.h"
 #include "agent/mysql/session/transaction/plain_reads.h"
 #include "agent/mysql/session/transaction/read_views.h"
 #include "agent/mysql/session/shared.h"
@@ -95,6 +96,7 @@ struct mysql_session {
 	struct detour detour;
 	struct savepoint *savepoints; /* the newest one; those of this transaction */
 	uint64_t savepoint_ids;
+	struct atomic_call atomic;
 	struct locked locked; /* by LOCK TABLES */
 	struct read_lock read_lock;
 	struct caller *caller; /* made when the first request is forwarded */

@@ -1,5 +1,6 @@
 """The cases of mysql_each_row.t. Arguments: CASE PORT PORT, of the leader and a follower."""
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from session import Session, require
@@ -32,6 +33,33 @@ def a_counter_in_a_trigger_gives_each_number_once():
                  'UPDATE counter SET n = n + 1 WHERE id = 1; SET NEW.number = (SELECT n FROM counter); END')
     list(ThreadPoolExecutor(4).map(client, range(4)))
     expect(session, 'SELECT COUNT(*), SUM(hits), MAX(n) FROM ticket, counter', '81,160,160')
+
+
+def a_counter_in_a_function_gives_each_number_once():
+    def client(i):
+        session = connect(i % 2)
+        return [session.must('SELECT next_number()')[0][0] for _ in range(40)]
+
+    session = connect(0)
+    session.must('CREATE TABLE numbers (id INT PRIMARY KEY, n INT)', 'INSERT INTO numbers VALUES (1, 0)',
+                 'CREATE FUNCTION next_number() RETURNS INT BEGIN '
+                 'UPDATE numbers SET n = n + 1 WHERE id = 1; RETURN (SELECT n FROM numbers); END')
+    numbers = sorted(sum(ThreadPoolExecutor(4).map(client, range(4)), []))
+    require(numbers == list(range(1, 161)), numbers)
+
+
+def a_function_that_is_killed_leaves_nothing():
+    caller, other = connect(1), connect(0)
+    caller.must("CREATE FUNCTION stuck() RETURNS INT BEGIN UPDATE numbers SET n = 0; DO GET_LOCK('begun', 0); "
+                'LOOP DO 1; END LOOP; RETURN 1; END')
+    (connection,), = caller.must('SELECT CONNECTION_ID()')
+    call = ThreadPoolExecutor(1).submit(expect, caller, 'SELECT stuck()', 'error 1317')
+    while other.run("SELECT IS_FREE_LOCK('begun')") == '1' and not call.done():
+        time.sleep(0.01)
+    connect(1).must(f'KILL QUERY {connection}')
+    call.result()
+    expect(other, 'SELECT next_number()', '161')
+    expect(caller, 'SELECT @@in_transaction', '0')
 
 
 def make_list(session, name, rows):

@@ -66,6 +66,13 @@ static void enter_next(struct mysql_session *s, bool read_only)
 	enter(s);
 }
 
+void transaction_begin_for_call(struct mysql_session *s)
+{
+	s->read_only = s->variables.read_only;
+	s->chosen = ISOLATION_READ_COMMITTED;
+	enter(s);
+}
+
 static void leave(struct mysql_session *s)
 {
 	s->open = s->in_transaction = false;

@@ -24,6 +24,8 @@ bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_session *s);
 /* Begins one for the current statement, if autocommit is off and it needs one. */
 void transaction_begin_implicitly(struct mysql_session *s);
+/* Begins one for atomic_call.h. */
+void transaction_begin_for_call(struct mysql_session *s);
 /* Call before error 1213, which promises a rollback. true: that is in progress, and the error
  * follows. */
 bool transaction_aborts(struct mysql_session *s, const char *why);
