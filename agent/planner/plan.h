@@ -190,8 +190,9 @@ struct plan {
 	uint32_t needs;
 	char needs_in[SQL_NAMESPACE_MAX];
 	bool authorized;
-	/* Those that it takes for texts, and for numbers, by plan_param_bit. */
-	uint64_t text_params, number_params;
+	/* Those that it takes for texts, for numbers, and for operands of exact arithmetic, by
+	 * plan_param_bit. */
+	uint64_t text_params, number_params, sum_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];

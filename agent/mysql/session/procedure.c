@@ -18,6 +18,7 @@ struct suspended {
 	struct suspended *outer;
 	unsigned depth; /* of the routine, from 1 */
 	bool function;
+	uint64_t last_id; /* a function does not change it for its caller */
 	uint32_t call_at; /* a function's call, in the text */
 	struct lexer rest;
 	size_t left;
@@ -68,6 +69,8 @@ static void leave(struct mysql_session *s)
 
 	routine_pop(&s->procedure->routines);
 	memcpy(s->database, caller->database, sizeof s->database);
+	if (caller->function)
+		s->last_id = caller->last_id;
 	run->at = caller->rest;
 	run->left = caller->left;
 	run->prepared = caller->prepared;
@@ -361,6 +364,7 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 			(struct suspended){.outer = p->top,
 					   .depth = procedure_depth(p) + 1,
 					   .function = d->word == W_FUNCTION,
+					   .last_id = s->last_id,
 					   .call_at = x->at,
 					   .rest = run->at,
 					   .left = run->left,

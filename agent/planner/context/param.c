@@ -23,3 +23,15 @@ bool params_suits_number(const struct param *p)
 		return false;
 	return s.n <= 15 || !memchr(s.p, '.', s.n);
 }
+
+bool params_suits_sum(const struct param *p)
+{
+	struct slice s = p->value.s;
+
+	if (p->value.type != VALUE_TEXT)
+		return p->value.type != VALUE_BLOB;
+	for (size_t i = s.n > 1 && s.p[0] == '-'; i < s.n; i++)
+		if (s.p[i] < '0' || s.p[i] > '9')
+			return false;
+	return s.n > 0 && s.n <= 18;
+}

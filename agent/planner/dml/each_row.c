@@ -52,6 +52,16 @@ static bool is_related(struct emit *m, const struct my_table *t)
 	return checks_references(m) && (t->foreigns_n || (c && replace_is_restricted(c, t)));
 }
 
+/* Stored triggers that use tables see the row before the rules have changed it. */
+static bool needs_final_row(const struct my_table *t, struct fired update)
+{
+	bool changes = update.sets;
+
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		changes |= t->columns[i].flags & MY_NOW_ON_UPDATE;
+	return changes && update.reads;
+}
+
 bool each_row_inserts(struct emit *m, const struct catalog *c, const struct insert *in)
 {
 	const struct my_table *t = in->table;
@@ -59,7 +69,7 @@ bool each_row_inserts(struct emit *m, const struct catalog *c, const struct inse
 
 	if (t->legacy)
 		return false;
-	if (f.sets && (f.writes || (f.reads && !insert_has_one_row(in))))
+	if ((f.sets && f.writes) || (((f.sets && f.reads) || f.assigns) && !insert_has_one_row(in)))
 		return true;
 	if (in->x->word == W_REPLACE)
 		return f.after || f.reads || rules_fired(m, t, W_DELETE).any ||
@@ -69,10 +79,8 @@ bool each_row_inserts(struct emit *m, const struct catalog *c, const struct inse
 	if (in->x->flags & AST_F_IGNORE &&
 	    (f.after || f.reads || (f.sets && t->foreigns_n) || refers_to_itself(m, t, false)))
 		return true;
-	if (!ast_find(in->x, AST_UPSERT))
-		return false;
-	f = rules_fired(m, t, W_UPDATE);
-	return f.sets && f.reads;
+	return ast_find(in->x, AST_UPSERT) &&
+	       (in->x->flags & AST_F_IGNORE || needs_final_row(t, rules_fired(m, t, W_UPDATE)));
 }
 
 static bool changes_key(const struct changed *row)
@@ -98,7 +106,7 @@ bool each_row_updates(struct emit *m, const struct ast *x, const struct changed 
 		return true;
 	if (t->legacy)
 		return false;
-	return (f.sets && f.reads) || (x->flags & AST_F_IGNORE && (f.any || is_related(m, t)));
+	return needs_final_row(t, f) || (x->flags & AST_F_IGNORE && (f.any || is_related(m, t)));
 }
 
 bool each_row_deletes(struct emit *m, const struct ast *x, const struct my_table *t)

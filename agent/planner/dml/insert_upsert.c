@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/update.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/rules/rules.h"
 
@@ -133,6 +134,9 @@ void upsert_put(struct emit *m, const struct insert *in)
 		return;
 	row.nullable = rules && rules_fired(m, t, W_UPDATE).sets;
 	upsert_assign(m, in, &row);
-	(rules ? rules_update : changed_put)(m, &row);
+	if (rules)
+		rules_update(m, &row);
+	else
+		update_put_touched(m, &row);
 	upsert_put_conflicts(m, t, emit_take(m, at));
 }

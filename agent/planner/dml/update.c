@@ -66,6 +66,28 @@ static void put_conditions(struct emit *m, const struct ast *x, struct scope *sc
 	emit_put(m, ast_find(x, AST_ORDER) && !ast_find(x, AST_LIMIT) ? " LIMIT -1" : "");
 }
 
+void update_put_touched(struct emit *m, struct changed *row)
+{
+	const struct my_table *t = row->table;
+	struct changed old;
+	bool touches = !t->legacy && (m->stored || rules_fired(m, t, W_UPDATE).any) &&
+		       changed_init(m, &old, t, row->scope.name);
+
+	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
+		size_t at = m->out->len;
+		emit_name(m, row->scope.name);
+		emit_put(m, ".");
+		emit_name(m, t->columns[i].name);
+		changed_take(m, &old, i, at);
+	}
+	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
+		size_t at = m->out->len;
+		if (changed_touch(m, row, old.columns, i))
+			changed_take(m, row, i, at);
+	}
+	changed_put(m, row);
+}
+
 static const struct catalog_table *begin(struct emit *m, const struct ast *x)
 {
 	const struct catalog_table *t = emit_table(m, ast_find(x, AST_FROM)->first);
@@ -199,7 +221,10 @@ static void write_update(struct emit *m, const struct ast *x)
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	struct slice name = put_table(m, &t->table, from->first);
 	emit_put(m, " SET ");
-	(rules && shifted == UINT32_MAX ? rules_update : changed_put)(m, &row);
+	if (rules && shifted == UINT32_MAX)
+		rules_update(m, &row);
+	else
+		update_put_touched(m, &row);
 	/* Conditions see the row as it was. */
 	scope.tables = scope_of_table(m, t, name);
 	put_conditions(m, x, &scope);

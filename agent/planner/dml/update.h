@@ -9,6 +9,9 @@ void plan_delete(struct emit *m, const struct ast *x);
 
 /* Adds m->guard to the condition that began at `at`, or writes it as one. */
 void update_put_guard(struct emit *m, size_t at);
+/* Writes what follows SET, with the ON UPDATE columns if triggers may need to see their new values.
+ */
+void update_put_touched(struct emit *m, struct changed *row);
 
 /* --- update_joined.c --- */
 void joined_update(struct emit *m, const struct ast *x);

@@ -157,30 +157,6 @@ static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
 	return false;
 }
 
-/* Writes SET. It includes the ON UPDATE columns if triggers need to see their new values. */
-static void put_set(struct emit *m, struct changed *row)
-{
-	const struct my_table *t = row->table;
-	struct changed old;
-	bool touches =
-		!t->legacy && rules_fired(m, t, W_UPDATE).any && changed_init(m, &old, t, t->name);
-
-	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
-		size_t at = m->out->len;
-		emit_name(m, t->name);
-		emit_put(m, ".");
-		emit_name(m, t->columns[i].name);
-		changed_take(m, &old, i, at);
-	}
-	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
-		size_t at = m->out->len;
-		if (changed_touch(m, row, old.columns, i))
-			changed_take(m, row, i, at);
-	}
-	emit_put(m, " SET ");
-	changed_put(m, row);
-}
-
 /* From now on the column of a single view or table means its new value. */
 static void see_assigned(struct emit *m, struct scope_table *t, const struct ast *name,
 			 const struct my_column *stored, const struct term *value)
@@ -276,7 +252,8 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	middle = m->out->len;
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	emit_name(m, table->name);
-	put_set(m, &row);
+	emit_put(m, " SET ");
+	update_put_touched(m, &row);
 	emit_put(m, " FROM ");
 	emit_turn(m, start, middle);
 	emit_end_statement(m);
@@ -362,7 +339,8 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	emit_put(m, "._rowid_=` new`.` row`");
 	changed_name_params(m, x);
 	size_t end = m->out->len;
-	put_set(m, &changed);
+	emit_put(m, " SET ");
+	update_put_touched(m, &changed);
 	emit_turn(m, middle, end);
 	emit_end_statement(m);
 	return n;
@@ -421,6 +399,29 @@ static void update_together(struct emit *m, const struct ast *x, const struct ta
 	m->scope = NULL;
 }
 
+/* May it use columns that depends() does not see? */
+static bool hides_columns(const struct catalog *c, const struct ast *x)
+{
+	const struct catalog_table *t =
+		c && x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
+	bool hides = x->kind == AST_USING || (x->kind == AST_JOIN && x->flags & AST_F_NATURAL) ||
+		     ast_is_query(x) || (t && t->table.is_view);
+
+	for (x = x->first; x && !hides; x = x->next)
+		hides = hides_columns(c, x);
+	return hides;
+}
+
+/* Can the first of two tables not be changed before the second one's rows are found? */
+static bool is_entangled(struct emit *m, const struct ast *x, const struct targets *t)
+{
+	const struct my_table *a = t->tables[0]->columns[0].table,
+			      *b = t->tables[1]->columns[0].table;
+
+	return is_limited(x) || ast_find(x, AST_WITH) ||
+	       (!a->is_view && !b->is_view && (a == b || hides_columns(each_row_catalog(m), x)));
+}
+
 void joined_update(struct emit *m, const struct ast *x)
 {
 	struct targets t = {.n = 0};
@@ -437,7 +438,7 @@ void joined_update(struct emit *m, const struct ast *x)
 	if (!emit_ok(m))
 		return;
 	bool turned = t.n == 2 && depends(m, x, &scope, t.tables[1], t.tables[0]);
-	if (t.n > 2 || (t.n == 2 && (is_limited(x) || ast_find(x, AST_WITH))) ||
+	if (t.n > 2 || (t.n == 2 && is_entangled(m, x, &t)) ||
 	    (turned && depends(m, x, &scope, t.tables[0], t.tables[1]))) {
 		update_together(m, x, &t);
 		return;

@@ -1,5 +1,6 @@
 #include "agent/planner/expr/operator.h"
 
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
@@ -232,10 +233,17 @@ struct typed operator_bit_count(struct emit *m, const struct ast *x)
 	return typed_with(typed_of(MY_INT), bitwise(m, x, "my_bit_count", "#").term);
 }
 
+/* `t` is x, resolved. */
+static struct typed operand(struct emit *m, const struct ast *x, struct typed t, struct typed with)
+{
+	return resolve_as_number(m, parameter_operand(m, x, t, with));
+}
+
 static struct typed arithmetic(struct emit *m, const struct ast *x, const char *function)
 {
-	struct typed a = resolve_number(m, x->first);
-	struct typed b = resolve_number(m, x->first->next);
+	struct typed left = resolve(m, x->first), right = resolve(m, x->first->next);
+	struct typed a = operand(m, x->first, left, right),
+		     b = operand(m, x->first->next, right, left);
 	struct typed t = calculated(m, x->word, a, b);
 
 	if (x->word == S_SLASH || x->word == W_DIV || x->word == W_MOD)
@@ -263,10 +271,14 @@ static struct typed total(struct emit *m, const struct ast *x)
 
 	for (; n < SUM_PARTS_MAX && is_sum(first); first = first->first)
 		sums[n++] = first;
-	struct typed t = resolve_number(m, first);
-	term_add(m, parts, t.term);
+	struct typed t = resolve(m, first);
 	while (n-- > 0) {
-		struct typed b = resolve_number(m, sums[n]->first->next);
+		struct typed b = resolve(m, sums[n]->first->next);
+		if (sums[n]->first == first) {
+			t = operand(m, first, t, b);
+			term_add(m, parts, t.term);
+		}
+		b = operand(m, sums[n]->first->next, b, t);
 		term_add(m, signs, term_word(m, sums[n]->word == S_PLUS ? "+" : "-"));
 		term_add(m, parts, b.term);
 		t = calculated(m, sums[n]->word, t, b);

@@ -6,6 +6,9 @@
 
 #include <string.h>
 
+#define DECIMAL_PARAM_DIGITS 65
+#define DECIMAL_PARAM_SCALE 30
+
 static bool is_returned(const struct emit *m)
 {
 	return m->d->kind == PLAN_READ && !m->plain && m->scope && m->scope->listing &&
@@ -131,4 +134,33 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 	m->d->fleeting = true;
 	t.node = x;
 	return t;
+}
+
+struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed t,
+			       struct typed with)
+{
+	const struct plan_session *s = m->c->session;
+
+	if (x->kind != AST_PARAM || emit_is_legacy(m) || !(t.param || typed_is_text(t)) ||
+	    !(my_type_whole(with.type) || with.type.base == MY_DECIMAL) ||
+	    (with.column && with.column->flags & MY_FREE))
+		return t;
+
+	const struct param *p = x->number < s->params_n ? &s->params[x->number] : NULL;
+	m->d->sum_params |= plan_param_bit(x->number);
+	if (t.param && !is_returned(m) && (!p || params_suits_sum(p)))
+		return VALUE(m, t, "(%+0)", t);
+	m->d->fleeting = true;
+	if (!p || p->value.type != VALUE_TEXT)
+		return t;
+
+	struct decimal d = decimal_of_int(0);
+	struct typed exact = typed_of(MY_DECIMAL);
+	decimal_read(p->value.s, &d);
+	exact.type.length = DECIMAL_PARAM_DIGITS;
+	exact.type.scale = (uint8_t)(d.scale < DECIMAL_PARAM_SCALE ? d.scale : DECIMAL_PARAM_SCALE);
+	exact.loose = (p->type & 0xff) != TYPE_NEWDECIMAL;
+	m->warns = true;
+	return VALUE(m, exact, "my_as_decimal(%,%,%%)", t, exact.type.length, exact.type.scale,
+		     m->strict ? ",1" : "");
 }

@@ -12,5 +12,9 @@
 struct typed parameter_resolve(struct emit *m, const struct ast *x);
 /* What `t` is in a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
+/* The same in arithmetic, for the operand x. A string beside an exact number is a decimal, where a
+ * literal would be a double. */
+struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed t,
+			       struct typed with);
 
 #endif

@@ -323,8 +323,11 @@ struct typed resolve_argument(struct emit *m, const struct ast *x)
 
 struct typed resolve_number(struct emit *m, const struct ast *x)
 {
-	struct typed t = resolve(m, x);
+	return resolve_as_number(m, resolve(m, x));
+}
 
+struct typed resolve_as_number(struct emit *m, struct typed t)
+{
 	if (typed_is_choice(t)) /* like any string, it calculates as a double */
 		t = typed_with(typed_of(MY_DOUBLE), convert_to_number(m, t).term);
 	return convert_to_number(m, t);

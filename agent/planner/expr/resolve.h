@@ -20,6 +20,7 @@ struct typed resolve_raw(struct emit *m, const struct ast *x);
 struct typed resolve_value(struct emit *m, const struct ast *x); /* settled */
 struct typed resolve_argument(struct emit *m, const struct ast *x);
 struct typed resolve_number(struct emit *m, const struct ast *x);
+struct typed resolve_as_number(struct emit *m, struct typed t);	 /* from resolve() */
 struct typed resolve_shown(struct emit *m, const struct ast *x); /* as a string */
 struct typed resolve_json(struct emit *m, const struct ast *x);
 struct typed resolve_truth(struct emit *m, const struct ast *x);

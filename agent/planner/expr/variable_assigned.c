@@ -5,6 +5,7 @@
  * one behind it tells the session the new ones. */
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/variable.h"
 #include "common/mysql/letters.h"
 
@@ -209,8 +210,12 @@ static struct typed in_trigger(struct emit *m, const struct ast *variable, const
 {
 	const struct term *name = term_text(m, name_of(m, variable));
 
-	if (!value)
-		return VALUE(m, typed_of(MY_UNKNOWN), "my_variable(%)", name);
+	if (!value) { /* like a parameter, it can have any type */
+		struct typed any = VALUE(m, typed_of(MY_UNKNOWN), "my_variable(%)", name);
+		any.param = true;
+		collate_copy(&any, collate_text(m));
+		return any;
+	}
 	struct typed t = typed_result(resolve_value(m, value));
 	return VALUE(m, t, "my_variable(%,%)", name, t);
 }

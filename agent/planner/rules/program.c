@@ -271,6 +271,8 @@ static void put_signal(struct program *p, const struct ast *x)
 {
 	size_t at = p->m->out->len;
 
+	if (x->flags & AST_F_QUOTED && slice_begins(x->text, "01"))
+		return; /* a warning, which ends with the trigger */
 	emit_term(p->m, program_signal(p->m, x));
 	program_step(p, at);
 }

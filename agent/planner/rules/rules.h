@@ -43,10 +43,11 @@ void rules_put_settings(struct emit *m);
 /* What the triggers that MySQL clients have created for an event do. */
 struct fired {
 	bool any, after;
-	bool fixed;  /* a BEFORE trigger can run only in the stored way */
-	bool sets;   /* one changes NEW */
-	bool reads;  /* a BEFORE trigger uses a table */
-	bool writes; /* … and writes, locks or calls a stored function */
+	bool fixed;   /* a BEFORE trigger can run only in the stored way */
+	bool sets;    /* one changes NEW */
+	bool assigns; /* one sets a user variable */
+	bool reads;   /* a BEFORE trigger uses a table */
+	bool writes;  /* … and writes, locks or calls a stored function */
 };
 
 /* Has the table rules for this event, W_INSERT or W_UPDATE? */

@@ -32,6 +32,16 @@ bool rules_apply(struct emit *m, const struct my_table *t, enum word event)
 	return false;
 }
 
+static bool assigns_variable(const struct ast *x)
+{
+	bool any = (x->kind == AST_ASSIGN && x->first->kind == AST_VARIABLE) ||
+		   (x->kind == AST_INTO && ast_find(x, AST_VARIABLE));
+
+	for (x = x->first; x && !any; x = x->next)
+		any = assigns_variable(x);
+	return any;
+}
+
 struct fired rules_fired(struct emit *m, const struct my_table *t, enum word event)
 {
 	const struct catalog *c = m->fires;
@@ -44,6 +54,7 @@ struct fired rules_fired(struct emit *m, const struct my_table *t, enum word eve
 			continue;
 		f.any = true;
 		f.sets |= trigger.sets;
+		f.assigns |= assigns_variable(trigger.body);
 		f.fixed |=
 			trigger.time == W_BEFORE && !is_replaceable(m, t, &c->triggers[i], event);
 		f.after |= trigger.time == W_AFTER;
