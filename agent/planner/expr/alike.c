@@ -1,6 +1,8 @@
 #include "agent/planner/expr/alike.h"
 
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/parameter.h"
 
 struct alike_part {
 	struct alike_part *next;
@@ -76,8 +78,39 @@ static struct typed compared(const struct alike *a)
 	return number && !string && typed_is_text(a->all) ? typed_of(MY_DOUBLE) : a->all;
 }
 
-struct typed alike_end(struct emit *m, const struct alike *a)
+static bool is_parameter(struct typed t)
 {
+	return t.node && t.node->kind == AST_PARAM;
+}
+
+/* Parameters follow the other values. Beside dates they are strings, which a comparison converts.
+ */
+static struct alike with_parameters(struct emit *m, struct alike a)
+{
+	struct typed others = typed_of(MY_NULL);
+	bool any = false;
+
+	for (const struct alike_part *p = a.first; p; p = p->next) {
+		any |= is_parameter(p->value);
+		others = is_parameter(p->value) ? others : typed_common(others, p->value);
+	}
+	if (any && my_type_moment(others.type) && a.all.type.base == MY_UNKNOWN)
+		a.all = typed_common(others, collate_text(m));
+	if (!any || !a.compares)
+		return a;
+	a.all = others;
+	for (struct alike_part *p = a.first; p; p = p->next) {
+		if (!is_parameter(p->value))
+			continue;
+		p->value = parameter_operand(m, p->value.node, p->value, others);
+		a.all = typed_common(a.all, p->value);
+	}
+	return a;
+}
+
+struct typed alike_end(struct emit *m, const struct alike *given)
+{
+	const struct alike derived = with_parameters(m, *given), *a = &derived;
 	struct typed all = a->compares ? compared(a) : a->all;
 	struct term *list = term_list(m, "");
 	uint32_t length = 0;

@@ -341,7 +341,7 @@ enum weights collate_call(struct emit *m, const struct ast *call, struct operand
 	if (searches && weights)
 		return weights;
 	for (uint32_t i = 0; i < arguments.n; i++)
-		keys &= typed_is_text(arguments.of[i]);
+		keys &= typed_is_text(arguments.of[i]) || (i && arguments.of[i].param);
 	for (uint32_t i = 0; i < arguments.n; i++) {
 		struct typed *a = &arguments.of[i];
 		if (keys)

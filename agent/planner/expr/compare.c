@@ -49,13 +49,15 @@ static bool is_constant(const struct ast *x)
 }
 
 /* A quotient is compared with all its digits, so 1/3*3 is not 1. But it has only those that it
- * shows beside a subquery, which returns no more, and beside the column of an equijoin. */
-static bool rounds_other(const struct emit *m, unsigned word, const struct ast *x)
+ * shows beside a subquery that may have rounded its own, and beside the column of an equijoin. */
+static bool rounds_other(const struct emit *m, unsigned word, struct typed t)
 {
+	const struct ast *x = t.node;
 	const char *clause = m->scope ? m->scope->clause : NULL;
 
-	return x->kind == AST_SUBQUERY || (x->kind == AST_COLUMN && word == S_EQ && clause &&
-					   strcmp(clause, "on clause") == 0);
+	return (x->kind == AST_SUBQUERY && !t.quotient) ||
+	       (x->kind == AST_COLUMN && word == S_EQ && clause &&
+		strcmp(clause, "on clause") == 0);
 }
 
 struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct typed b)
@@ -75,8 +77,8 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	if (typed_is_json(m, a) || typed_is_json(m, b))
 		return VALUE(m, t, "(%%%)", compare_json_key(m, a), sign, compare_json_key(m, b));
 
-	struct typed left = rounds_other(m, word, b.node) || a.digits ? convert_settle(m, a) : a;
-	left.settled = rounds_other(m, word, a.node);
+	struct typed left = rounds_other(m, word, b) || a.digits ? convert_settle(m, a) : a;
+	left.settled = rounds_other(m, word, a);
 	left.equated = word == S_EQ || word == S_NULL_SAFE;
 	struct typed right = compare_side(m, b, left);
 	return VALUE(m, t, "(%%%%)", compare_left(m, left, right, sign), sign, right,

@@ -49,15 +49,24 @@ static bool has_outer_aggregate(const struct ast *query)
 	       ast_find(query, AST_ITEMS)->first->kind == AST_COLUMN;
 }
 
+/* A temporary table would round a quotient to the digits that it shows. */
+static bool keeps_digits(const struct ast *query)
+{
+	return query->kind == AST_SELECT && !(query->flags & AST_F_DISTINCT) &&
+	       !ast_find(query, AST_GROUP) && !select_has_window(ast_find(query, AST_ITEMS));
+}
+
 struct typed subquery_resolve(struct emit *m, const struct ast *x)
 {
 	bool one = has_one_row(x->first), only = !one && has_outer_aggregate(x->first);
 	unsigned name = m->names++;
 	struct plan_columns columns;
-	const struct term *query = queries_resolve_as(
-		m, x->first, &(struct wish){.named = !only, .only = only}, &columns);
+	const struct wish wish = {
+		.named = !only, .only = only, .merged = !m->plain && keeps_digits(x->first)};
+	const struct term *query = queries_resolve_as(m, x->first, &wish, &columns);
 	struct typed t = typed_result(only_column(m, &columns));
 
+	t.quotient = wish.merged && columns.n == 1 && columns.columns->quotient;
 	if (!one && !only) /* my_only gives MySQL's error if there are more rows */
 		query = TERM(m, "WITH my_%(c) AS (%) SELECT my_only(c) FROM my_%", name, query,
 			     name);
