@@ -178,6 +178,7 @@ struct plan {
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
 	/* If it fails at a unique key, it can be planned again to name value and key. */
 	bool hides_duplicate;
+	unsigned deferred_n; /* calls of stored functions that it may not need: routine/results.h */
 	enum plan_temporary temporary;
 	/* It names the caller's per-user tables as they are stored (agent/planner/per_user.h). */
 	bool per_user;
@@ -205,6 +206,7 @@ struct plan {
 	bool locks;			  /* SELECT … FOR UPDATE, or */
 	bool shares;			  /* … FOR SHARE, LOCK IN SHARE MODE */
 	bool locks_nested;		  /* such a clause is in a subquery */
+	bool reads_written;		  /* a stored function queries a table that it writes */
 	bool chain;			  /* COMMIT AND CHAIN */
 	bool release;			  /* COMMIT RELEASE: the connection ends */
 	bool read_only;			  /* START TRANSACTION READ ONLY */

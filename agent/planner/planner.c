@@ -436,6 +436,8 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		if (!s->functions && !(s->reads_here && ast_is_query(x)))
 			m.plain = PLAIN_RELEASED;
 		rc = run(&m, p, x);
+		d->reads_written = s->frame && (d->kind == PLAN_READ || d->kind == PLAN_SET) &&
+				   d->names_tables && frame_writes_named(s->frame, x);
 	} else {
 		rc = PLAN_NOT;
 	}

@@ -20,6 +20,7 @@ passes() { # CASE
 passes a_counter_in_a_trigger_gives_each_number_once
 passes a_counter_in_a_function_gives_each_number_once
 passes a_function_that_is_killed_leaves_nothing
+passes a_handler_in_a_function_does_not_hide_a_deadlock
 passes it_waits_for_a_locked_row_and_undoes_the_earlier_ones
 passes a_conflict_with_an_uncommitted_row_waits
 passes many_rows_keep_their_order

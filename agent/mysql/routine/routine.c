@@ -46,22 +46,42 @@ void routine_yield(struct routines *r)
 
 /* --- steps that need SQLite --- */
 
-static void ask_expression(struct routines *r, const char *before, const struct ast *x,
-			   const struct ast *with, const char *after, enum wants wants)
+static void put_expression(struct frame *f, const char *before, const struct ast *x,
+			   const char *after)
 {
-	struct frame *f = r->top;
 	struct slice text = frame_text(f, x);
 
-	buf_clear(&f->text);
-	buf_printf(&f->text, "SELECT %s", before);
-	if (with) {
-		struct slice first = frame_text(f, with);
-		buf_append(&f->text, first.p, first.n);
-		buf_printf(&f->text, ")=(");
-	}
+	buf_put_text(&f->text, before);
 	buf_append(&f->text, text.p, text.n);
-	buf_printf(&f->text, "%s", after);
+	buf_put_text(&f->text, after);
+}
+
+static void ask_expression(struct routines *r, const char *before, const struct ast *x,
+			   const char *after, enum wants wants)
+{
+	struct frame *f = r->top;
+
+	buf_clear(&f->text);
+	buf_put_text(&f->text, "SELECT ");
+	put_expression(f, before, x, after);
 	routine_ask(r, buf_slice(&f->text), wants);
+}
+
+/* Evaluates the value of a CASE once, and asks for the step at which to go on. */
+static void ask_branch(struct routines *r, const struct ast *with)
+{
+	struct frame *f = r->top;
+	const struct code *c = &f->code;
+	uint32_t at = f->at;
+
+	buf_clear(&f->text);
+	put_expression(f, "SELECT CASE (", with, ")");
+	for (; at < c->steps_n && c->steps[at].with == with; at = c->steps[at].to) {
+		put_expression(f, " WHEN (", c->steps[at].x, ")");
+		buf_printf(&f->text, " THEN %u", at + 1);
+	}
+	buf_printf(&f->text, " ELSE %u END", at);
+	routine_ask(r, buf_slice(&f->text), WANTS_TRUTH);
 }
 
 static void run_statement(struct routines *r, const struct code_step *s)
@@ -116,7 +136,7 @@ static void set(struct routines *r, const struct code_step *s)
 	int64_t i;
 
 	if (s->x && !routine_simple(f, s->x, &i)) {
-		ask_expression(r, "", s->x, NULL, "", WANTS_VALUE);
+		ask_expression(r, "", s->x, "", WANTS_VALUE);
 		return;
 	}
 	if (!s->x)
@@ -132,11 +152,11 @@ static void test(struct routines *r, const struct code_step *s)
 	int64_t i;
 
 	if (s->with)
-		ask_expression(r, "IF((", s->x, s->with, "),1,0)", WANTS_TRUTH);
+		ask_branch(r, s->with);
 	else if (routine_simple(f, s->x, &i))
 		routine_go(f, i ? f->at + 1 : s->to);
 	else
-		ask_expression(r, "IF(", s->x, NULL, ",1,0)", WANTS_TRUTH);
+		ask_expression(r, "IF(", s->x, ",1,0)", WANTS_TRUTH);
 }
 
 /* CODE_COUNT and CODE_BEYOND. */
@@ -218,7 +238,7 @@ static void step(struct routines *r, const struct code_step *s)
 		resume(f, s);
 		break;
 	case CODE_RETURN:
-		ask_expression(r, "", s->x, NULL, "", WANTS_RETURN);
+		ask_expression(r, "", s->x, "", WANTS_RETURN);
 		break;
 	}
 }
@@ -237,11 +257,11 @@ void routine_step(struct routines *r)
 
 /* --- answers --- */
 
-static bool is_true(const struct sql_result *rows)
+static uint32_t number_in(const struct sql_result *rows)
 {
 	struct rd values = rows->values;
 
-	return rows->rows_n && value_get(&values).i != 0;
+	return rows->rows_n ? (uint32_t)value_get(&values).i : 0;
 }
 
 static void set_value(struct routines *r, const struct sql_result *rows)
@@ -286,7 +306,7 @@ bool routine_rows(struct routines *r, const struct sql_result *rows)
 		set_value(r, rows);
 		break;
 	case WANTS_TRUTH:
-		routine_go(f, is_true(rows) ? f->at + 1 : s->to);
+		routine_go(f, s->with ? number_in(rows) : number_in(rows) ? f->at + 1 : s->to);
 		break;
 	case WANTS_INTO:
 		routine_into(r, code_into(s->x), rows);

@@ -10,6 +10,7 @@
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
+#include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -249,6 +250,17 @@ static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer
 	       mysql_error_is_duplicate(a->message);
 }
 
+/* The place of the deferred call that the statement has reached, or 0. */
+static uint32_t needed_call(const struct run *run, const struct sql_answer *a)
+{
+	size_t n = strlen(RESULTS_NEEDED);
+
+	if (!run->d.deferred_n || a->status != ERR_SQL || !slice_begins(a->message, RESULTS_NEEDED))
+		return 0;
+	uint32_t at = (uint32_t)number_read_int(slice_of(a->message.p + n, a->message.n - n));
+	return at == run->results.needed ? 0 : at;
+}
+
 void answer_fail(struct mysql_session *s, const struct sql_answer *a)
 {
 	char text[ERR_TEXT_MAX];
@@ -292,6 +304,9 @@ void answer_take(struct mysql_session *s)
 		detour_answered(s, &a);
 	} else if (a.status == ERR_OUTDATED) {
 		plan_again(s, &a);
+	} else if (needed_call(run, &a)) {
+		run->results.needed = needed_call(run, &a);
+		begin_again(s);
 	} else if (met_unnamed_duplicate(run, &a)) {
 		run->seeks_duplicate = true;
 		begin_again(s);

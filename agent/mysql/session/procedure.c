@@ -4,6 +4,7 @@
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
+#include "agent/mysql/session/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/mysql/collation.h"
 
@@ -17,7 +18,7 @@
 struct suspended {
 	struct suspended *outer;
 	unsigned depth; /* of the routine, from 1 */
-	bool function;
+	bool function, cursor;
 	uint64_t last_id; /* a function does not change it for its caller */
 	uint32_t call_at; /* a function's call, in the text */
 	struct lexer rest;
@@ -48,6 +49,15 @@ unsigned procedure_depth(const struct procedure *p)
 	return p && p->top ? p->top->depth : 0;
 }
 
+unsigned procedure_function_depth(const struct procedure *p)
+{
+	const struct suspended *at = p ? p->top : NULL;
+
+	while (at && !at->function)
+		at = at->outer;
+	return at ? at->depth : 0;
+}
+
 bool procedure_in_function(const struct procedure *p, unsigned *ret_depth)
 {
 	bool found = false;
@@ -69,8 +79,11 @@ static void leave(struct mysql_session *s)
 
 	routine_pop(&s->procedure->routines);
 	memcpy(s->database, caller->database, sizeof s->database);
-	if (caller->function)
+	if (caller->function) {
 		s->last_id = caller->last_id;
+		run->cursor = caller->cursor;
+		transaction_leave_function(s, caller->depth);
+	}
 	run->at = caller->rest;
 	run->left = caller->left;
 	run->prepared = caller->prepared;
@@ -306,7 +319,9 @@ bool procedure_failed(struct mysql_session *s, unsigned number, const char *stat
 	for (; p->top; leave(s)) {
 		if (atomic_call_undoes(s, p->top->depth, number, state, text))
 			return true;
-		if (!final && routine_handle(&p->routines, number, state, text)) {
+		/* A function must not go on without the writes that a rollback has undone. */
+		bool undone = number == 1213 && procedure_function_depth(p) > 0;
+		if (!final && !undone && routine_handle(&p->routines, number, state, text)) {
 			s->run.again = true;
 			return true;
 		}
@@ -365,6 +380,7 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 					   .depth = procedure_depth(p) + 1,
 					   .function = d->word == W_FUNCTION,
 					   .last_id = s->last_id,
+					   .cursor = run->cursor,
 					   .call_at = x->at,
 					   .rest = run->at,
 					   .left = run->left,

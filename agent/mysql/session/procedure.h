@@ -38,6 +38,8 @@ void procedure_next(struct mysql_session *s);
 const struct frame *procedure_frame(const struct procedure *p);
 /* How many routines are around the current statement. */
 unsigned procedure_depth(const struct procedure *p);
+/* That of the innermost function's statements; 0: there is none. */
+unsigned procedure_function_depth(const struct procedure *p);
 /* Is one of them a function? *ret_depth is then that of the outermost one's caller. */
 bool procedure_in_function(const struct procedure *p, unsigned *ret_depth);
 void procedure_free(struct mysql_session *s);

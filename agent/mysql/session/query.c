@@ -515,7 +515,7 @@ void query_go_on(struct mysql_session *s)
 		run->tries = 0;
 		run->seeks_duplicate = run->plans_newest = run->replanned = false;
 		if (!run->repeats) {
-			run->answers_n = run->results.n = 0;
+			run->answers_n = run->results.n = run->results.needed = 0;
 			ast_clear(&run->results.memory);
 		}
 		bool repeats = run->repeats;

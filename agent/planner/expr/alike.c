@@ -96,13 +96,14 @@ static struct alike with_parameters(struct emit *m, struct alike a)
 	}
 	if (any && my_type_moment(others.type) && a.all.type.base == MY_UNKNOWN)
 		a.all = typed_common(others, collate_text(m));
-	if (!any || !a.compares)
+	if (!any || !(a.compares || my_type_number(others.type)))
 		return a;
 	a.all = others;
 	for (struct alike_part *p = a.first; p; p = p->next) {
 		if (!is_parameter(p->value))
 			continue;
-		p->value = parameter_operand(m, p->value.node, p->value, others);
+		p->value =
+			(a.compares ? parameter_compared : parameter_chosen)(m, p->value, others);
 		a.all = typed_common(a.all, p->value);
 	}
 	return a;

@@ -83,16 +83,47 @@ static bool function_changes(const struct ast *x)
 	return false;
 }
 
+static bool has_rows(const struct emit *m)
+{
+	for (const struct scope *s = m->scope; s; s = s->outer)
+		if (s->tables)
+			return true;
+	return false;
+}
+
 /* Would one call before the statement do? */
 static bool is_once(const struct emit *m, const struct ast *x, const struct ast *create)
 {
-	bool rows = false, columns = function_gets_groups(x);
+	bool rows = has_rows(m), columns = function_gets_groups(x);
 
-	for (const struct scope *s = m->scope; s; s = s->outer)
-		rows |= s->tables != NULL;
 	for (const struct ast *argument = x->first; argument; argument = argument->next)
 		columns |= has_column(argument);
 	return !m->views && !m->locals && x->n && !columns && !(rows && function_changes(create));
+}
+
+/* Is the call in a part of x that may not be evaluated? */
+static bool is_conditional(const struct ast *x, const struct ast *call, bool within)
+{
+	bool chooses = x->kind == AST_CASE || x->kind == AST_WHEN ||
+		       (x->kind == AST_OP && (x->word == W_AND || x->word == W_OR)) ||
+		       (x->kind == AST_CALL && call_is(x, "IF IFNULL NVL COALESCE"));
+
+	if (x == call)
+		return within;
+	within |= x->kind == AST_SELECT && ast_find(x, AST_WHERE);
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (is_conditional(child, call, within || (chooses && child != x->first)))
+			return true;
+	return false;
+}
+
+/* Should the statement first run without the call, to see whether it needs it? */
+static bool defers(const struct emit *m, const struct ast *x)
+{
+	const struct results *r = m->c->session->results;
+
+	return r && r->needed != x->at && !has_rows(m) && !emit_is_legacy(m) && m->statement &&
+	       !m->d->defines && is_conditional(m->statement, x, false);
 }
 
 /* Leaves the call to the session. */
@@ -104,8 +135,14 @@ static struct typed ask(struct emit *m, const struct ast *x, const struct ast *c
 	struct my_type returns;
 
 	m->d->fleeting = true;
-	if (none && m->c->session->describes) {
+	if (none &&
+	    (m->c->session->describes || (m->statement && m->statement->kind == AST_EXPLAIN))) {
 		none->kind = AST_NULL;
+		become(m, x, none);
+	} else if (none && defers(m, x)) {
+		none->kind = AST_NULL;
+		m->d->deferred_n++;
+		t.term = TERM(m, "my_fail('" RESULTS_NEEDED "%')", x->at);
 		become(m, x, none);
 	} else {
 		m->wanted = m->wanted ? m->wanted : x;

@@ -341,8 +341,12 @@ struct typed operator_logic(struct emit *m, const struct ast *x, resolver *how)
 	struct chain c = {.how = how,
 			  .groups = term_list(m, x->word == W_AND ? " AND " : " OR "),
 			  .not_null = true};
+	unsigned deferred_n = m->d->deferred_n;
 
 	add_conditions(m, &c, x);
+	if (m->d->deferred_n > deferred_n) /* only as a condition does SQLite skip the right side */
+		return VALUE(m, typed_truth(false), "CASE WHEN % THEN 1 WHEN NOT (%) THEN 0 END",
+			     c.groups, c.groups);
 	return VALUE(m, typed_truth(c.not_null), c.n > CONDITIONS_MAX ? "(%)" : "%", c.groups);
 }
 

@@ -1,8 +1,10 @@
 #include "agent/planner/expr/parameter.h"
 
 #include "agent/planner/context/param.h"
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/decimal.h"
+#include "common/mysql/number.h"
 
 #include <string.h>
 
@@ -163,4 +165,43 @@ struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed
 	m->warns = true;
 	return VALUE(m, exact, "my_as_decimal(%,%,%%)", t, exact.type.length, exact.type.scale,
 		     m->strict ? ",1" : "");
+}
+
+/* The parameter's string; "0" if it has another value. */
+static struct slice text_of(const struct emit *m, const struct ast *x)
+{
+	const struct plan_session *s = m->c->session;
+
+	return x->number < s->params_n && s->params[x->number].value.type == VALUE_TEXT
+		       ? s->params[x->number].value.s
+		       : slice_str("0");
+}
+
+struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
+{
+	struct slice text = text_of(m, t.node);
+
+	if (!my_type_number(with.type))
+		return t;
+	if (!text.n || number_length(text) != text.n) {
+		m->d->fleeting = true;
+		return t;
+	}
+	t = parameter_operand(m, t.node, t, typed_of(MY_DECIMAL));
+	t.loose = false;
+	return t;
+}
+
+struct typed parameter_compared(struct emit *m, struct typed t, struct typed with)
+{
+	struct slice text = text_of(m, t.node);
+	struct typed time = typed_of(MY_DATETIME);
+
+	if (with.type.base != MY_DATE || emit_is_legacy(m))
+		return parameter_operand(m, t.node, t, with);
+	m->d->fleeting = true;
+	time.type.scale = 6;
+	return text.n && memchr(text.p, ':', text.n)
+		       ? typed_with(time, clock_as(m, VALUE(m, t, "my_dated(%)", t), time.type))
+		       : t;
 }

@@ -12,6 +12,10 @@
 struct typed parameter_resolve(struct emit *m, const struct ast *x);
 /* What `t` is in a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
+/* The same among the results of IF, CASE and COALESCE. A string that is no number stays one. */
+struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with);
+/* The same in GREATEST and LEAST, where its time is not lost beside a date. */
+struct typed parameter_compared(struct emit *m, struct typed t, struct typed with);
 /* The same in arithmetic, for the operand x. A string beside an exact number is a decimal, where a
  * literal would be a double. */
 struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed t,

@@ -70,6 +70,40 @@ struct slice frame_text(const struct frame *f, const struct ast *x)
 	return slice_of(f->sql.p + x->at, x->n);
 }
 
+static bool names_table(const struct ast *x, struct slice name)
+{
+	bool found = x->kind == AST_TABLE && my_name_eq(x->text, name);
+
+	for (x = x->first; x && !found; x = x->next)
+		found = names_table(x, name);
+	return found;
+}
+
+static bool writes_table(const struct ast *x, struct slice name)
+{
+	if (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE)
+		return names_table(ast_find(x, x->kind == AST_INSERT ? AST_TABLE : AST_FROM), name);
+	for (x = x->first; x; x = x->next)
+		if (writes_table(x, name))
+			return true;
+	return false;
+}
+
+bool frame_writes_named(const struct frame *f, const struct ast *x)
+{
+	bool writes = false;
+
+	for (const struct frame *at = f; at && x->kind == AST_TABLE; at = at->outer) {
+		writes |= writes_table(at->code.create, x->text);
+		if (writes && at->code.create->word == W_FUNCTION)
+			return true;
+	}
+	for (x = x->first; x; x = x->next)
+		if (frame_writes_named(f, x))
+			return true;
+	return false;
+}
+
 /* --- values --- */
 
 int frame_set(struct frame *f, uint32_t i, struct value v, const struct my_type *from,

@@ -92,6 +92,9 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 /* Puts the variables' values into a statement's tree, and takes its INTO out. */
 void frame_put(const struct frame *f, struct ast *statement, struct ast_memory *memory);
 
+/* Does the statement name a table that a function around it writes, or one of its procedures? */
+bool frame_writes_named(const struct frame *f, const struct ast *statement);
+
 /* The text of a part of the body. */
 struct slice frame_text(const struct frame *f, const struct ast *x);
 

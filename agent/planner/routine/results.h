@@ -3,7 +3,10 @@
  * A function with more than one RETURN in its body is called before the statement runs (calls.h has
  * the like): the planner finds a call without a result and leaves it to the session, and the
  * statement is planned again with its value, until it has all. Each is known by its place in the
- * text. Bounds: RESULTS_MAX of a statement. */
+ * text. Bounds: RESULTS_MAX of a statement.
+ *
+ * A call in a branch of a statement without rows is deferred: the statement runs without its value,
+ * and fails with RESULTS_NEEDED and the call's place if it takes that branch. */
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 #define DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 
@@ -12,6 +15,7 @@
 #include "common/proto/value.h"
 
 #define RESULTS_MAX 64
+#define RESULTS_NEEDED "drover needs the result of the stored function at "
 
 struct returned {
 	uint32_t at;
@@ -22,6 +26,7 @@ struct returned {
 struct results {
 	struct returned *all; /* in `memory`, as are their texts */
 	uint32_t n;
+	uint32_t needed; /* the place of a call that is no longer deferred; 0: none */
 	struct ast_memory memory;
 };
 

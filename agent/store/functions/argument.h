@@ -20,7 +20,9 @@
 /* Subtypes. SQLite's own JSON functions use the letter, too. */
 #define SUBTYPE_JSON 'J'
 #define SUBTYPE_DOUBLE 'E'
-#define SUBTYPE_SCALE 0x80 /* and the number of digits */
+#define SUBTYPE_ZERO_WARNS 'W' /* from my_divisor: a division by it gives a warning, */
+#define SUBTYPE_ZERO_FAILS 'F' /* or an error */
+#define SUBTYPE_SCALE 0x80     /* and the number of digits */
 
 bool argument_null(sqlite3_value *v);
 bool argument_any_null(int n, sqlite3_value **values);

@@ -187,19 +187,16 @@ static void mark_double(sqlite3_context *c, int n, sqlite3_value **values)
 	result_double(c, argument_double(values[0]));
 }
 
-/* my_divisor(x, refuses): x, and tells if it is zero */
+/* my_divisor(x, refuses): x. A zero is marked for the division, which knows whether the dividend is
+ * NULL. */
 static void divisor(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	bool zero = !argument_any_null(n, values) && argument_double(values[0]) == 0;
+	unsigned subtype = sqlite3_value_subtype(values[0]);
 
-	if (zero && sqlite3_value_int(values[1])) {
-		sqlite3_result_error(c, "#1365/22012 Division by 0", -1);
-		return;
-	}
-	if (zero)
-		warned_add(1365, "Division by 0");
+	if (!argument_any_null(n, values) && argument_double(values[0]) == 0)
+		subtype = sqlite3_value_int(values[1]) ? SUBTYPE_ZERO_FAILS : SUBTYPE_ZERO_WARNS;
 	sqlite3_result_value(c, values[0]);
-	sqlite3_result_subtype(c, sqlite3_value_subtype(values[0]));
+	sqlite3_result_subtype(c, subtype);
 }
 
 /* my_fixed(x, digits): the text of a decimal, with that many digits; without `digits`, as many as

@@ -1,6 +1,7 @@
 /* Arithmetic and rounding by MySQL's rules: functions.h, argument.h. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
+#include "agent/store/functions/warned.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -130,13 +131,27 @@ static void total(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 }
 
+/* Returns false if the result is NULL, or an error. */
+static bool divides(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	unsigned subtype = sqlite3_value_subtype(values[1]);
+
+	if (argument_any_null(n, values))
+		return false;
+	if (subtype == SUBTYPE_ZERO_FAILS)
+		sqlite3_result_error(c, "#1365/22012 Division by 0", -1);
+	else if (subtype == SUBTYPE_ZERO_WARNS)
+		warned_add(1365, "Division by 0");
+	return argument_double(values[1]) != 0;
+}
+
 /* Quotients have more digits than they show, so that 1/3*3 is 1; my_settled ends that, or my_round.
  * my_divide(a, b[, digits that it shows]) */
 static void divide(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct decimal a, b, r;
 
-	if (argument_any_null(n, values) || argument_double(values[1]) == 0)
+	if (!divides(c, n, values))
 		return;
 	if (!argument_decimal(values[0], &a) || !argument_decimal(values[1], &b)) {
 		result_double(c, argument_double(values[0]) / argument_double(values[1]));
@@ -176,7 +191,7 @@ static void divide_whole(sqlite3_context *c, int n, sqlite3_value **values)
 
 	const char *what = what_of(n, values, 2);
 
-	if (argument_any_null(n, values))
+	if (!divides(c, n, values))
 		return;
 	if ((!argument_decimal(values[0], &a) &&
 	     !decimal_read(argument_text(values[0], room), &a)) ||
@@ -199,7 +214,7 @@ static void modulo(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct decimal a, b, r;
 
-	if (argument_any_null(n, values) || argument_double(values[1]) == 0)
+	if (!divides(c, n, values))
 		return;
 	if (argument_decimal(values[0], &a) && argument_decimal(values[1], &b) &&
 	    decimal_divide_whole(&a, &b, NULL, &r)) {

@@ -3,7 +3,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from session import Session, require
+from session import PATIENCE, Session, require
 
 CASE, PORTS = sys.argv[1], [int(port) for port in sys.argv[2:]]
 
@@ -17,6 +17,13 @@ def connect(node, level='RR', lock_timeout_s=60):
 def expect(session, sql, wanted):
     got = session.run(sql)
     require(got == wanted, f'{sql}: {got}{session.message}, not {wanted}')
+
+
+def await_result(session, sql, wanted):
+    end = time.monotonic() + 30 * PATIENCE
+    while session.run(sql) != wanted:
+        require(time.monotonic() < end, f'{sql} never gave {wanted}')
+        time.sleep(0.01)
 
 
 def a_counter_in_a_trigger_gives_each_number_once():
@@ -42,8 +49,8 @@ def a_counter_in_a_function_gives_each_number_once():
 
     session = connect(0)
     session.must('CREATE TABLE numbers (id INT PRIMARY KEY, n INT)', 'INSERT INTO numbers VALUES (1, 0)',
-                 'CREATE FUNCTION next_number() RETURNS INT BEGIN '
-                 'UPDATE numbers SET n = n + 1 WHERE id = 1; RETURN (SELECT n FROM numbers); END')
+                 'CREATE FUNCTION next_number() RETURNS INT BEGIN DECLARE x INT; '
+                 'SELECT n INTO x FROM numbers; UPDATE numbers SET n = x + 1; RETURN (SELECT n FROM numbers); END')
     numbers = sorted(sum(ThreadPoolExecutor(4).map(client, range(4)), []))
     require(numbers == list(range(1, 161)), numbers)
 
@@ -54,12 +61,29 @@ def a_function_that_is_killed_leaves_nothing():
                 'LOOP DO 1; END LOOP; RETURN 1; END')
     (connection,), = caller.must('SELECT CONNECTION_ID()')
     call = ThreadPoolExecutor(1).submit(expect, caller, 'SELECT stuck()', 'error 1317')
-    while other.run("SELECT IS_FREE_LOCK('begun')") == '1' and not call.done():
-        time.sleep(0.01)
+    await_result(other, "SELECT IS_FREE_LOCK('begun')", '0')
     connect(1).must(f'KILL QUERY {connection}')
     call.result()
     expect(other, 'SELECT next_number()', '161')
     expect(caller, 'SELECT @@in_transaction', '0')
+
+
+def a_handler_in_a_function_does_not_hide_a_deadlock():
+    caller, other, gate, start = connect(1), connect(0), connect(0), ThreadPoolExecutor(2).submit
+    gate.must('CREATE TABLE pair (id INT PRIMARY KEY, n INT)', 'INSERT INTO pair VALUES (1, 0), (2, 0)',
+              'CREATE FUNCTION both_rows() RETURNS INT BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; '
+              "UPDATE pair SET n = 1 WHERE id = 1; DO GET_LOCK('first', 0); DO GET_LOCK('gate', 60); "
+              'UPDATE pair SET n = 1 WHERE id = 2; INSERT INTO pair VALUES (3, 1); RETURN 1; END',
+              "DO GET_LOCK('gate', 0)")
+    other.must('BEGIN', 'UPDATE pair SET n = 2 WHERE id = 2')
+    call = start(expect, caller, 'SELECT both_rows()', 'error 1213')
+    await_result(gate, "SELECT IS_FREE_LOCK('first')", '0')
+    update = start(other.must, 'UPDATE pair SET n = 2 WHERE id = 1', 'COMMIT')
+    await_result(gate, 'SELECT COUNT(*) FROM information_schema.INNODB_LOCK_WAITS', '1')
+    gate.must("DO RELEASE_LOCK('gate')")
+    call.result()
+    update.result()
+    expect(gate, 'SELECT * FROM pair', '1,2 2,2')
 
 
 def make_list(session, name, rows):

@@ -52,11 +52,21 @@ static void go_on(struct mysql_session *s, const struct sql_answer *a)
 	}
 }
 
+static bool may_lock(const struct mysql_session *s)
+{
+	return query_may_write(s) && !(s->in_transaction ? s->read_only : s->variables.read_only) &&
+	       local_feature_on(s->shared->service, FEATURE_ISOLATION);
+}
+
 bool atomic_call_begins(struct mysql_session *s)
 {
 	struct atomic_call *u = &s->atomic;
-	const struct plan *d = &s->run.d;
-	bool writes = (d->kind == PLAN_WRITE || d->locks) && !transaction_defines(d);
+	struct plan *d = &s->run.d;
+
+	if (d->reads_written && !d->locks && !d->attached_n && may_lock(s))
+		d->locks = d->locks_nested = true;
+	bool writes = (d->kind == PLAN_WRITE || d->locks) && !transaction_defines(d),
+	     marks = d->kind == PLAN_SESSION && d->tree->kind == AST_SAVEPOINT;
 
 	u->on &= s->in_transaction; /* a procedure or a deadlock has ended it */
 	if (u->on && u->own && writes && s->open &&
@@ -64,7 +74,7 @@ bool atomic_call_begins(struct mysql_session *s)
 		u->on = false;
 		return end(s, SQL_STEP_COMMIT, go_on);
 	}
-	if (u->on || !writes || !procedure_in_function(s->procedure, &u->depth) ||
+	if (u->on || !(writes || marks) || !procedure_in_function(s->procedure, &u->depth) ||
 	    !local_feature_on(s->shared->service, FEATURE_ISOLATION))
 		return false;
 	transaction_begin_implicitly(s);

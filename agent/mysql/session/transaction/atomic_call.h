@@ -1,8 +1,11 @@
 /* Makes a statement atomic with the writes of the stored functions that it calls (procedure.h).
  *
- * The first write or locking read in a function begins a unit, which ends with the statement that
- * called the outermost function. Outside a transaction the unit is one, at READ COMMITTED, so that
- * it keeps its row locks but gets no error 1213 for what it has read. Inside it is a savepoint.
+ * As in MySQL, a function's queries of the tables that it writes are locking reads.
+ *
+ * The first write, locking read or savepoint in a function begins a unit, which ends with the
+ * statement that called the outermost function. Outside a transaction the unit is one, at READ
+ * COMMITTED, so that it keeps its row locks but gets no error 1213 for what it has read. Inside it
+ * is a savepoint.
  *
  * Invariant: the caller, which may be a routine's handler, learns the statement's outcome only
  * after the unit has been committed or undone. If the commit fails, that is the outcome.

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/transaction/transaction.h"
 
+#include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/sessions.h"
@@ -36,7 +37,7 @@ bool transaction_forbids(const struct mysql_session *s)
 	if (d->kind != PLAN_WRITE || d->temporary == TEMPORARY_LOCKED ||
 	    (d->temporary >= TEMPORARY_CHANGED && !transaction_defines(d)))
 		return false;
-	return s->in_transaction ? s->read_only : s->variables.read_only;
+	return s->in_transaction ? s->read_only : s->variables.read_only || s->next_read_only;
 }
 
 /* Keeps read_only and the chosen level. */
@@ -68,7 +69,7 @@ static void enter_next(struct mysql_session *s, bool read_only)
 
 void transaction_begin_for_call(struct mysql_session *s)
 {
-	s->read_only = s->variables.read_only;
+	s->read_only = s->variables.read_only || s->next_read_only;
 	s->chosen = ISOLATION_READ_COMMITTED;
 	enter(s);
 }
@@ -102,6 +103,8 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 		return err_set(e, ERR_REFUSED,
 			       "Cannot execute statement in a READ ONLY transaction.");
 
+	if (!s->in_transaction && is_transactional(d))
+		s->next_read_only = false; /* the statement is the next transaction */
 	if (!s->in_transaction || !is_transactional(d) ||
 	    (plain && !s->open && s->level == ISOLATION_READ_COMMITTED))
 		return 0;
@@ -149,7 +152,15 @@ bool transaction_ends_first(struct mysql_session *s)
 	bool defines =
 		d->kind == PLAN_DATABASE ||
 		(d->kind == PLAN_WRITE && transaction_defines(d) && d->temporary != TEMPORARY_MADE);
+	bool ends = d->kind == PLAN_BEGIN || d->kind == PLAN_COMMIT || d->kind == PLAN_ROLLBACK;
 
+	if ((ends || (defines && d->temporary < TEMPORARY_CHANGED)) &&
+	    procedure_function_depth(s->procedure)) {
+		query_refuse(s, 1422, "HY000",
+			     "Explicit or implicit commit is not allowed in stored function or "
+			     "trigger.");
+		return true;
+	}
 	if (!s->in_transaction || (!defines && d->kind != PLAN_BEGIN) ||
 	    (defines && s->read_only)) /* it will be refused */
 		return false;
@@ -291,6 +302,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 struct savepoint {
 	struct savepoint *below;
 	uint64_t id;
+	unsigned depth; /* of the function that has set it; each has its own names */
 	size_t name_n;
 	uint8_t name[];
 };
@@ -310,11 +322,19 @@ void transaction_free_savepoints(struct mysql_session *s)
 	forget(s, NULL);
 }
 
+void transaction_leave_function(struct mysql_session *s, unsigned depth)
+{
+	while (s->savepoints && s->savepoints->depth >= depth)
+		forget(s, s->savepoints->below);
+}
+
 static struct savepoint **find(struct mysql_session *s, struct slice name)
 {
+	unsigned depth = procedure_function_depth(s->procedure);
 	struct savepoint **at = &s->savepoints;
 
-	while (*at && !my_name_eq(slice_of((*at)->name, (*at)->name_n), name))
+	while (*at &&
+	       ((*at)->depth != depth || !my_name_eq(slice_of((*at)->name, (*at)->name_n), name)))
 		at = &(*at)->below;
 	return at;
 }
@@ -380,6 +400,7 @@ void transaction_savepoint_done(struct mysql_session *s)
 			return; /* ROLLBACK TO then says that there is none */
 		p->below = s->savepoints;
 		p->id = s->open ? s->savepoint_ids : 0;
+		p->depth = procedure_function_depth(s->procedure);
 		p->name_n = x->text.n;
 		memcpy(p->name, x->text.p, x->text.n);
 		s->savepoints = p;

@@ -13,7 +13,7 @@ struct mysql_session;
  * ERR_UNSUPPORTED, ERR_REFUSED. */
 int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e);
 /* Must the open transaction be committed before the statement? If so, the commit has been started,
- * and the statement follows it. */
+ * and the statement follows it; or it has been refused, in a stored function. */
 bool transaction_ends_first(struct mysql_session *s);
 /* Is it a write, and the transaction READ ONLY? */
 bool transaction_forbids(const struct mysql_session *s);
@@ -37,6 +37,8 @@ void transaction_ended(struct mysql_session *s);
 /* SAVEPOINT, ROLLBACK TO and RELEASE. */
 void transaction_savepoint(struct mysql_session *s, const struct ast *x);
 void transaction_savepoint_done(struct mysql_session *s); /* run.d has been carried out */
+/* Forgets the savepoints of a function (procedure_function_depth). */
+void transaction_leave_function(struct mysql_session *s, unsigned depth);
 void transaction_free_savepoints(struct mysql_session *s);
 
 #endif
