@@ -296,7 +296,8 @@ static int compare_numbers(sqlite3_value *a, sqlite3_value *b)
 }
 
 /* my_greatest, my_least: as numbers if one of them is a number, else by their bytes; with _time
- * behind the name as times, with _ci without regard to case */
+ * behind the name as times, with _ci without regard to case, and with _bytes even if eight of them
+ * look like a large integer */
 static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *how = sqlite3_user_data(c);
@@ -306,7 +307,7 @@ static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (n < 1 || argument_any_null(n, values))
 		return;
-	for (int i = 0; i < n; i++)
+	for (int i = 0; i < n && how[1] != 'b'; i++)
 		numbers |= is_number(values[i]);
 	for (int i = 1; i < n; i++) {
 		bool more;
@@ -393,6 +394,8 @@ static const struct function_row rows[] = {
 	{"my_greatest", -1, choose, ">", false},
 	{"my_greatest_time", -1, choose, ">t", false},
 	{"my_greatest_ci", -1, choose, ">c", false},
+	{"my_greatest_bytes", -1, choose, ">b", false},
+	{"my_least_bytes", -1, choose, "<b", false},
 	{"my_least", -1, choose, "<", false},
 	{"my_least_time", -1, choose, "<t", false},
 	{"my_least_ci", -1, choose, "<c", false},

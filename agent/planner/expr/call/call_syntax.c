@@ -289,9 +289,10 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 	if (my_type_weights(t.type) && !emit_is_legacy(m))
 		return VALUE(m, t, "%_by(%,%)", function, t, my_type_weights(t.type));
 	return VALUE(m, t, "%%(%)", function,
-		     t.type.base == MY_TIME		       ? "_time"
-		     : typed_is_text(t) && collate_folds(t, t) ? "_ci"
-							       : "",
+		     t.type.base == MY_TIME			    ? "_time"
+		     : my_type_binary(t.type) && !emit_is_legacy(m) ? "_bytes"
+		     : typed_is_text(t) && collate_folds(t, t)	    ? "_ci"
+								    : "",
 		     t);
 }
 
