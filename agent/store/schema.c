@@ -125,7 +125,8 @@ int schema_load(struct schema *s, struct err *e)
 		c,
 		"SELECT name, sql LIKE 'create virtual%', "
 		"type='table' AND sql LIKE '%autoincrement%', "
-		"sql LIKE '%fail%', sql LIKE '%defer%', type='trigger', "
+		"sql LIKE '%fail%' AND upper(sql) GLOB '*[^A-Z_]FAIL[^A-Z_]*', "
+		"sql LIKE '%defer%', type='trigger', "
 		"sql LIKE '%references%', sql LIKE '%replace%', sql='" FSDB_VIEW
 		"', sql LIKE 'create virtual%' AND sql GLOB '*[Ff][Tt][Ss][34]*' AND "
 		"name||'_segdir' IN (SELECT name FROM sqlite_schema) "

@@ -38,7 +38,7 @@ void rules_expand(struct program *p);
 /* Appends the session's settings to a statement that may fire triggers. */
 void rules_put_settings(struct emit *m);
 
-/* --- steps.c --- */
+/* --- rules_fired.c --- */
 
 /* What the triggers that MySQL clients have created for an event do. */
 struct fired {

@@ -7,63 +7,6 @@
 
 #include <string.h>
 
-/* Not if SQLite's own ALTER TABLE has renamed the table since, or if it only fails when it fires.
- */
-static bool is_replaceable(struct emit *m, const struct my_table *t,
-			   const struct catalog_trigger *trigger, enum word event)
-{
-	size_t at = m->out->len;
-
-	if (!my_name_eq(trigger->table, t->name) ||
-	    memmem(trigger->sql.p, trigger->sql.n, TRIGGER_BROKEN, sizeof TRIGGER_BROKEN - 1))
-		return false;
-	rules_put_unplanned(m, t, event);
-	struct slice condition = emit_take(m, at);
-	return condition.n && memmem(trigger->sql.p, trigger->sql.n, condition.p, condition.n);
-}
-
-bool rules_apply(struct emit *m, const struct my_table *t, enum word event)
-{
-	const struct catalog *c = m->fires && !t->legacy ? catalog_with(m->fires, t->name) : NULL;
-
-	for (uint32_t i = 0; c && i < c->triggers_n; i++)
-		if (is_replaceable(m, t, &c->triggers[i], event))
-			return true;
-	return false;
-}
-
-static bool assigns_variable(const struct ast *x)
-{
-	bool any = (x->kind == AST_ASSIGN && x->first->kind == AST_VARIABLE) ||
-		   (x->kind == AST_INTO && ast_find(x, AST_VARIABLE));
-
-	for (x = x->first; x && !any; x = x->next)
-		any = assigns_variable(x);
-	return any;
-}
-
-struct fired rules_fired(struct emit *m, const struct my_table *t, enum word event)
-{
-	const struct catalog *c = m->fires;
-	struct fired f = {.any = false};
-	struct trigger trigger;
-
-	for (uint32_t i = 0; c && i < c->triggers_n; i++) {
-		if (!my_name_eq(c->triggers[i].table, t->name) ||
-		    !trigger_read(m, &c->triggers[i], &trigger) || trigger.event != event)
-			continue;
-		f.any = true;
-		f.sets |= trigger.sets;
-		f.assigns |= assigns_variable(trigger.body);
-		f.fixed |=
-			trigger.time == W_BEFORE && !is_replaceable(m, t, &c->triggers[i], event);
-		f.after |= trigger.time == W_AFTER;
-		f.reads |= trigger.time == W_BEFORE && !program_is_pure(c, trigger.body, false);
-		f.writes |= trigger.time == W_BEFORE && !program_is_pure(c, trigger.body, true);
-	}
-	return f;
-}
-
 static bool read_before(struct program *p, const struct catalog_trigger *stored, enum word event,
 			struct trigger *ret)
 {

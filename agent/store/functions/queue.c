@@ -51,6 +51,11 @@ bool queue_next(void)
 	return rd_ok(&next);
 }
 
+void queue_skip(void)
+{
+	queue.skipped = true;
+}
+
 bool queue_is_skipped(void)
 {
 	return queue.skipped;
@@ -136,7 +141,7 @@ static void queued(sqlite3_context *c, int n, sqlite3_value **values)
 static void skip(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)c, (void)n, (void)values;
-	queue.skipped = true;
+	queue_skip();
 }
 
 static void counted(sqlite3_context *c, int n, sqlite3_value **values)

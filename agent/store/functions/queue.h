@@ -30,6 +30,7 @@
 bool queue_is_open(void);
 /* Moves to the next row. Returns false after the last. */
 bool queue_next(void);
+void queue_skip(void);
 bool queue_is_skipped(void);
 /* Call before each statement of the script. */
 void queue_forget_counted(void);

@@ -59,11 +59,29 @@ static void count(struct script *s)
 	tally_append(&s->sum, t);
 }
 
+/* Makes a warning of the statement's error if it has asked for that. With OR FAIL or RAISE(FAIL),
+ * SQLite would keep rows whose records must be dropped. */
+static bool ignore(struct run *run, const struct statement *st, struct capture_mark mark,
+		   const struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	unsigned number = queue_ignored(e->text);
+	bool keeps = (st->keeps || run->ns->schema.keeps) && k->records != mark.records;
+
+	if (!number || keeps || run->needs_all)
+		return false;
+	capture_cut(k, mark);
+	warned_add(number, "%.*s", (int)strcspn(e->text, DUPLICATE_VALUE), e->text);
+	queue_skip();
+	return true;
+}
+
 static int run_one(struct script *s, struct slice text, struct err *e)
 {
 	struct run *run = s->run;
 	struct sql_statement given = *s->q;
 	struct statement_script one;
+	struct capture_mark mark = capture_mark(&run->ns->capture);
 	struct statement *st = NULL;
 	int32_t offset;
 
@@ -80,6 +98,8 @@ static int run_one(struct script *s, struct slice text, struct err *e)
 	}
 	if (!code && st->kind == STATEMENT_WRITE && queue_counted())
 		count(s);
+	else if (code == ERR_SQL && st && ignore(run, st, mark, e))
+		code = 0;
 	statement_release(st);
 	statement_script_done(&one);
 	return code;
@@ -87,23 +107,11 @@ static int run_one(struct script *s, struct slice text, struct err *e)
 
 static int run_row(struct script *s, struct err *e)
 {
-	struct capture *k = &s->run->ns->capture;
+	int code = 0;
 
-	for (size_t i = 0; i < s->n && !queue_is_skipped(); i++) {
-		struct capture_mark mark = capture_mark(k);
-		int code = run_one(s, s->statements[i], e);
-		unsigned ignored =
-			code == ERR_SQL && !s->run->needs_all ? queue_ignored(e->text) : 0;
-		if (ignored) {
-			capture_cut(k, mark);
-			warned_add(ignored, "%.*s", (int)strcspn(e->text, DUPLICATE_VALUE),
-				   e->text);
-			return 0;
-		}
-		if (code)
-			return code;
-	}
-	return 0;
+	for (size_t i = 0; i < s->n && !code && !queue_is_skipped(); i++)
+		code = run_one(s, s->statements[i], e);
+	return code ? code : connection_check_time(s->run->c, e);
 }
 
 int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
@@ -119,11 +127,8 @@ int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 	connection_start_clock(run->c);
 	zones_begin(q->text, ZONES_WRITE);
 	run->each_row = true;
-	while (!code && queue_next()) {
+	while (!code && queue_next())
 		code = run_row(&s, e);
-		if (!code)
-			code = connection_check_time(run->c, e);
-	}
 	run->each_row = false;
 	queue_end();
 	free(s.statements);

@@ -50,15 +50,16 @@ def a_counter_in_a_function_gives_each_number_once():
     session = connect(0)
     session.must('CREATE TABLE numbers (id INT PRIMARY KEY, n INT)', 'INSERT INTO numbers VALUES (1, 0)',
                  'CREATE FUNCTION next_number() RETURNS INT BEGIN DECLARE x INT; '
-                 'SELECT n INTO x FROM numbers; UPDATE numbers SET n = x + 1; RETURN (SELECT n FROM numbers); END')
+                 'SELECT n INTO x FROM numbers; UPDATE numbers SET n = x + 1; '
+                 'RETURN (SELECT n FROM numbers); END')
     numbers = sorted(sum(ThreadPoolExecutor(4).map(client, range(4)), []))
     require(numbers == list(range(1, 161)), numbers)
 
 
 def a_function_that_is_killed_leaves_nothing():
     caller, other = connect(1), connect(0)
-    caller.must("CREATE FUNCTION stuck() RETURNS INT BEGIN UPDATE numbers SET n = 0; DO GET_LOCK('begun', 0); "
-                'LOOP DO 1; END LOOP; RETURN 1; END')
+    caller.must("CREATE FUNCTION stuck() RETURNS INT BEGIN UPDATE numbers SET n = 0; "
+                "DO GET_LOCK('begun', 0); LOOP DO 1; END LOOP; RETURN 1; END")
     (connection,), = caller.must('SELECT CONNECTION_ID()')
     call = ThreadPoolExecutor(1).submit(expect, caller, 'SELECT stuck()', 'error 1317')
     await_result(other, "SELECT IS_FREE_LOCK('begun')", '0')
@@ -71,7 +72,8 @@ def a_function_that_is_killed_leaves_nothing():
 def a_handler_in_a_function_does_not_hide_a_deadlock():
     caller, other, gate, start = connect(1), connect(0), connect(0), ThreadPoolExecutor(2).submit
     gate.must('CREATE TABLE pair (id INT PRIMARY KEY, n INT)', 'INSERT INTO pair VALUES (1, 0), (2, 0)',
-              'CREATE FUNCTION both_rows() RETURNS INT BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; '
+              'CREATE FUNCTION both_rows() RETURNS INT BEGIN '
+              'DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; '
               "UPDATE pair SET n = 1 WHERE id = 1; DO GET_LOCK('first', 0); DO GET_LOCK('gate', 60); "
               'UPDATE pair SET n = 1 WHERE id = 2; INSERT INTO pair VALUES (3, 1); RETURN 1; END',
               "DO GET_LOCK('gate', 0)")
@@ -112,7 +114,8 @@ def it_waits_for_a_locked_row_and_undoes_the_earlier_ones():
 def a_conflict_with_an_uncommitted_row_waits():
     holder, other = connect(0), connect(1, lock_timeout_s=1)
     make_list(holder, 'taken', 2)
-    holder.must('CREATE TRIGGER taken_gone AFTER DELETE ON taken FOR EACH ROW INSERT INTO taken_log (id) VALUES (-1)',
+    holder.must('CREATE TRIGGER taken_gone AFTER DELETE ON taken FOR EACH ROW '
+                'INSERT INTO taken_log (id) VALUES (-1)',
                 'BEGIN', 'DELETE FROM taken WHERE id = 1', 'INSERT INTO taken VALUES (7, 7)')
     for sql in 'UPDATE IGNORE taken SET place = 1 WHERE id = 0', 'REPLACE INTO taken VALUES (8, 7)':
         expect(other, sql, 'error 1205')

@@ -80,6 +80,7 @@ def options():
     parser.add_argument('--generator', choices=GENERATORS, default='types',
                         help='many types, nested queries, or writes with triggers and constraints')
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
+    parser.add_argument('--skip', help='a file whose lines begin with seeds to leave out')
     parser.add_argument('--statements', type=int, default=3000)
     parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
     parser.add_argument('--reduce', type=int, default=20, help='how many findings to reduce')
@@ -98,7 +99,9 @@ def main():
     counts = collections.Counter()
     shown = itertools.count()
     kind = GENERATORS[o.generator]
-    for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
+    skipped = set(map(int, re.findall(r'(?m)^\d+', open(o.skip).read()))) if o.skip else ()
+    seeds = (seed for seed in itertools.count(o.seed) if seed not in skipped)
+    for seed in itertools.takewhile(lambda _: counts.total() < o.statements, seeds):
         for steps, finding in run_case(kind(seed), servers, counts):
             if finding.verdict not in o.show:
                 continue

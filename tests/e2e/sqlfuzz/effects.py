@@ -14,6 +14,7 @@ from tree import Node, Step, clause, listing, optional
 TABLES = 't0 t1 total'
 COLUMNS = ['k', 'p', 'a', 'b']
 ACTIONS = ['CASCADE', 'CASCADE', 'SET NULL', 'RESTRICT', 'NO ACTION']
+EVENTS = [('INSERT', ['NEW.']), ('UPDATE', ['NEW.', 'OLD.'])] * 2 + [('DELETE', ['OLD.'])]
 NUMBERS = ['({} + 1)', '({} - 1)', '({} + {})', '(7 - {})', 'COALESCE({}, {})', 'NULLIF({}, {})']
 TESTS = ['({} = {})', '({} < {})', '({} < {})', '({} <> {})', '({} % 2 = 0)', '({} IS NOT NULL)']
 
@@ -47,15 +48,16 @@ class Effects:
 
     def create(self, table):
         parts = ['id INT PRIMARY KEY', 'k INT', 'p INT', 'a INT', 'b INT']
-        extras = [(.8 if table == 't0' else .3, self.dice.choice(['UNIQUE (k)', 'UNIQUE (k)', 'UNIQUE (k, b)'])),
+        unique = self.dice.choice(['UNIQUE (k)', 'UNIQUE (k)', 'UNIQUE (k, b)'])
+        extras = [(.8 if table == 't0' else .3, unique),
                   (.3, f'CONSTRAINT {table}_small CHECK (a < 8)'), (.2, 'g INT AS (a + b) STORED'),
                   (.2, 'changed DATETIME ON UPDATE CURRENT_TIMESTAMP')]
         if table == 't1':
             parent = self.dice.choice(['t0', 't0', 't1'])
             own = parent == table
-            extras.append((.7, clause('FOREIGN KEY (p) REFERENCES {} (id){}{}', parent,
-                                      optional(' ON DELETE {}', self.dice.choice(ACTIONS[2 * own:])),
-                                      optional(' ON UPDATE {}', self.dice.choice(ACTIONS[3 * own:])))))
+            deletes = optional(' ON DELETE {}', self.dice.choice(ACTIONS[2 * own:]))
+            updates = optional(' ON UPDATE {}', self.dice.choice(ACTIONS[3 * own:]))
+            extras.append((.7, clause('FOREIGN KEY (p) REFERENCES {} (id){}{}', parent, deletes, updates)))
         parts += [part for probability, part in extras if self.chance(probability)]
         return Step('define', clause('CREATE TABLE {} ({})', table, listing(parts)))
 
@@ -86,13 +88,14 @@ class Effects:
             tree = self.dice.choice([
                 clause('UPDATE t1 SET b = {} WHERE id = {}', self.number(names), self.leaf(names)),
                 clause('DELETE FROM t1 WHERE id = {}', self.leaf(names)),
-                clause('{} INTO t1 SET id = {}, a = 1', self.dice.choice(['INSERT IGNORE', 'REPLACE']), names[0])])
+                clause('{} INTO t1 SET id = {}, a = 1', self.dice.choice(['INSERT IGNORE', 'REPLACE']),
+                       names[0])])
         return clause('IF {} THEN {}; END IF', self.test(names), tree) if self.chance(.25) else tree
 
     def trigger(self):
         self.triggers += 1
         table, time = self.dice.choice(['t0', 't1']), self.dice.choice(['BEFORE', 'BEFORE', 'AFTER'])
-        event, rows = self.dice.choice([('INSERT', ['NEW.']), ('UPDATE', ['NEW.', 'OLD.'])] * 2 + [('DELETE', ['OLD.'])])
+        event, rows = self.dice.choice(EVENTS)
         sets = time == 'BEFORE' and event != 'DELETE' and not (self.nested and table == 't1')
         body = [clause('{}; ', self.action(table, self.names(*rows), sets))
                 for _ in range(self.dice.choice([1, 1, 2, 3]))]
@@ -114,12 +117,14 @@ class Effects:
     def target(self, table):
         return 'w' if table == 't1' and self.chance(.2) else table
 
+    def row(self):
+        values = [self.dice.choice('123456789'), *self.dice.choices([*'123456', 'NULL'], k=4)]
+        return f'({", ".join(values)})'
+
     def insert(self, table):
         verb = self.dice.choice(['INSERT'] * 3 + ['INSERT IGNORE'] * 2 + ['REPLACE'])
         if self.chance(.75):
-            rows = clause('VALUES {}', listing(
-                '(' + ', '.join([self.dice.choice('123456789'), *self.dice.choices([*'123456', 'NULL'], k=4)]) + ')'
-                for _ in range(self.dice.choice([1, 1, 2, 3]))))
+            rows = clause('VALUES {}', listing(self.row() for _ in range(self.dice.choice([1, 1, 2, 3]))))
         else:
             items = [self.number(self.names('src.')) for _ in range(4)]
             rows = clause('SELECT src.id + {}, {}, {}, {}, {} FROM src WHERE {} ORDER BY src.id',
@@ -136,16 +141,18 @@ class Effects:
         if form < .5:
             tree = self.insert(table)
         elif form < .8:
-            tree = clause('UPDATE {}{} SET {}{}{}', optional('IGNORE ' * self.chance(.15)), self.target(table),
-                          self.assignments(self.names('')), where, self.order())
+            tree = clause('UPDATE {}{} SET {}{}{}', optional('IGNORE ' * self.chance(.15)),
+                          self.target(table), self.assignments(self.names('')), where, self.order())
         elif form < .87:  # one row, since MySQL's order of several depends on its plan
-            tree = clause(f'UPDATE {table} JOIN src ON src.id = {table}.id SET {table}.{{}} = {{}} WHERE src.id = {{}}',
-                          self.dice.choice(COLUMNS), self.number(self.names('src.')), self.dice.choice('1234'))
+            tree = clause(f'UPDATE {table} JOIN src ON src.id = {table}.id SET {table}.{{}} = {{}} '
+                          'WHERE src.id = {}', self.dice.choice(COLUMNS), self.number(self.names('src.')),
+                          self.dice.choice('1234'))
         elif form < .89:
             tree = clause(f'DELETE {table} FROM {table} JOIN src ON src.k = {table}.id WHERE src.id = {{}}',
                           self.dice.choice('1234'))
         else:
-            tree = clause('DELETE {}FROM {} WHERE {}{}', optional('IGNORE ' * (table == 't0' and self.chance(.3))),
+            ignore = optional('IGNORE ' * (table == 't0' and self.chance(.3)))
+            tree = clause('DELETE {}FROM {} WHERE {}{}', ignore,
                           self.target(table), self.test(self.names('')), self.order())
         # Foreign keys are checked at the end of an INSERT, and a row may refer only to itself.
         tolerated = (1451, 1452) * (form < .5 or table == 't1')
@@ -153,8 +160,8 @@ class Effects:
 
     def numbering(self):
         yield Step('define', 'SET @n = 0')
-        yield Step('write', clause('UPDATE t0 SET {} = (@n := @n + 1){}', self.dice.choice(COLUMNS), self.order()),
-                   TABLES)
+        tree = clause('UPDATE t0 SET {} = (@n := @n + 1){}', self.dice.choice(COLUMNS), self.order())
+        yield Step('write', tree, TABLES)
 
     def transaction(self):
         yield Step('define', 'BEGIN')
@@ -185,15 +192,16 @@ class Effects:
                     'CREATE TABLE total (id INT PRIMARY KEY, n INT CHECK (n < 9), u INT UNIQUE, trace INT)',
                     'INSERT INTO total VALUES (0, 1, 1, 0), (1, 2, 2, 0), (2, 3, 3, 0)',
                     'CREATE TABLE src (id INT PRIMARY KEY, k INT, p INT, a INT, b INT)',
-                    'INSERT INTO src VALUES (1, 4, 1, 2, NULL), (2, 3, NULL, 2, 1), (3, 2, 1, 5, 1), (4, 1, 2, 6, 3)',
+                    'INSERT INTO src VALUES (1, 4, 1, 2, NULL), (2, 3, NULL, 2, 1), '
+                    '(3, 2, 1, 5, 1), (4, 1, 2, 6, 3)',
                     'CREATE VIEW v AS SELECT id, a FROM src',
                     'CREATE FUNCTION total_of(i INT) RETURNS INT READS SQL DATA '
                     'RETURN (SELECT n FROM total WHERE id = i % 3)']:
             yield Step('define', sql)
         for table in 't0', 't1':
             yield self.create(table)
-            rows = listing(f'({i}, {i}, {self.dice.choice([*range(1, i), "NULL"])}, {self.dice.choice("1234")}, 1)'
-                           for i in range(1, 6))
+            rows = listing(f'({i}, {i}, {self.dice.choice([*range(1, i), "NULL"])}, '
+                           f'{self.dice.choice("1234")}, 1)' for i in range(1, 6))
             yield Step('write', clause(f'INSERT INTO {table} (id, k, p, a, b) VALUES {{}}', rows))
         yield Step('define', 'CREATE VIEW w AS SELECT id, k, p, a, b FROM t1 WHERE id <> 2')
         yield from (self.trigger() for _ in range(self.dice.randrange(5)))
@@ -201,5 +209,7 @@ class Effects:
             form = self.dice.random()
             if form < .1:
                 yield from [self.trigger()] if form < .02 else self.alter()
+            elif form < .16:
+                yield from self.transaction() if form < .14 else self.numbering()
             else:
-                yield from self.transaction() if form < .14 else self.numbering() if form < .16 else [self.write()]
+                yield self.write()
