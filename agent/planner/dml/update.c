@@ -166,7 +166,6 @@ static struct slice rows_of(struct emit *m, const struct ast *x, const struct ca
 	scope->tables = scope_of_table(m, t, name);
 	m->scope = scope;
 	put_conditions(m, x, scope);
-	m->scope = NULL;
 	emit_put(m, ") AS ");
 	emit_name(m, name);
 	return emit_take(m, at);
@@ -214,6 +213,7 @@ static void write_update(struct emit *m, const struct ast *x)
 		shifted = UINT32_MAX;
 	if (may_queue && (counts || (shifted == UINT32_MAX && each_row_updates(m, x, &row)))) {
 		each_row_update(m, x, &row, "_rowid_", rows_of(m, x, t, &scope, ",*"));
+		m->scope = NULL;
 		return;
 	}
 	if (shifted != UINT32_MAX)
@@ -248,6 +248,7 @@ static void write_delete(struct emit *m, const struct ast *x)
 		return;
 	if (each_row_may(m, t, x) && each_row_deletes(m, x, &t->table)) {
 		each_row_delete(m, x, &t->table, rows_of(m, x, t, &scope, ""));
+		m->scope = NULL;
 		return;
 	}
 	emit_put(m, "DELETE FROM ");
