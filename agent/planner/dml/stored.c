@@ -30,7 +30,8 @@ static struct slice full_name(struct emit *m, const struct my_table *t,
 		if (i)
 			*at++ = '.';
 		*at++ = '`';
-		at = mempcpy(at, parts[i].p, parts[i].n);
+		if (parts[i].n) /* a variable may have no name */
+			at = mempcpy(at, parts[i].p, parts[i].n);
 		*at++ = '`';
 	}
 	return slice_of(to, (size_t)(at - to));
