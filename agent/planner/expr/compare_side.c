@@ -434,9 +434,10 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 	struct typed v = my_type_number(with.type) ? convert_unquote(m, t) : t;
 
 	m->warns |= typed_is_text(t) && my_type_number(with.type);
-	/* It rejects a string that is not a number, and keeps all digits of one that is. */
-	if (m->strict && typed_is_text(t) && with.keyed && with.type.length <= 30)
-		v.term = TERM(m, "my_as_decimal(%,65,30,1)", v);
+	/* It keeps all digits of a number, and does not read '09:30:00' as a time. */
+	if (typed_is_text(t) && with.keyed && with.type.length - with.type.scale < 35 && !m->plain)
+		v.term = TERM(m, m->strict ? "my_as_decimal(%,65,30,1)" : "my_as_decimal(%,65,30)",
+			      v);
 	if (my_type_moment(with.type))
 		v = clock_read(m, v);
 	if (needs_date(t, with))
