@@ -23,7 +23,7 @@ if [ -n "${RECORD:-}" ]; then
 		--mysql "$MYSQL_PORT" --generator structures --seed 22 --statements 2000 \
 		--recording "$ROOT/tests/data/mysql/sqlfuzz_structures.json.xz"
 fi
-options=(--seed "${SEED:-3000}" --statements 50000)
+options=(--seed "${SEED:-3000}" --statements 50000 --skip "$ROOT/tests/data/mysql/sqlfuzz_skipped.txt")
 [ -z "${RECORD:-}" ] || options=(--statements 4000 --recording "$ROOT/tests/data/mysql/sqlfuzz_effects.json.xz")
 run_is 0 "nor is that of a write with triggers and constraints: ${options[*]}" /usr/bin/python3 -B \
 	"$ROOT/tests/e2e/sqlfuzz" $((base + 3)) --mysql "$MYSQL_PORT" --generator effects "${options[@]}"

@@ -77,7 +77,7 @@ bool each_row_inserts(struct emit *m, const struct catalog *c, const struct inse
 			m->c->session->variables->defaults.mysql &&
 			(f.sets || t->foreigns_n || !insert_has_one_row(in)));
 	if (in->x->flags & AST_F_IGNORE &&
-	    (f.after || f.reads || (f.sets && t->foreigns_n) || refers_to_itself(m, t, false)))
+	    (f.after || f.reads || (f.any && t->foreigns_n) || refers_to_itself(m, t, false)))
 		return true;
 	return ast_find(in->x, AST_UPSERT) &&
 	       (in->x->flags & AST_F_IGNORE || needs_final_row(t, rules_fired(m, t, W_UPDATE)));

@@ -5,15 +5,13 @@
 
 #include <string.h>
 
-/* Not if SQLite's own ALTER TABLE has renamed the table since, or if it only fails when it fires.
- */
+/* Not if SQLite's own ALTER TABLE has renamed the table since. */
 static bool is_replaceable(struct emit *m, const struct my_table *t,
 			   const struct catalog_trigger *trigger, enum word event)
 {
 	size_t at = m->out->len;
 
-	if (!my_name_eq(trigger->table, t->name) ||
-	    memmem(trigger->sql.p, trigger->sql.n, TRIGGER_BROKEN, sizeof TRIGGER_BROKEN - 1))
+	if (!my_name_eq(trigger->table, t->name))
 		return false;
 	rules_put_unplanned(m, t, event);
 	struct slice condition = emit_take(m, at);

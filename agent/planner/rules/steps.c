@@ -53,6 +53,21 @@ static void compile(struct program *p, const struct trigger *trigger)
 	m->cause = inner.cause;
 }
 
+/* A trigger that could not be compiled fails only when it fires. Returns false for any other. */
+static bool fail_as_stored(struct program *p, struct slice sql)
+{
+	const size_t before = sizeof TRIGGER_BROKEN - 1, after = strlen("; END");
+	const uint8_t *found = memmem(sql.p, sql.n, TRIGGER_BROKEN, before);
+	size_t at = p->m->out->len, n = found ? (size_t)(sql.p + sql.n - found) : 0;
+
+	if (n <= before + after)
+		return false;
+	emit_put(p->m, "my_fail(");
+	emit_slice(p->m, slice_of(found + before, n - before - after));
+	program_step(p, at);
+	return true;
+}
+
 /* Sets the ON UPDATE columns and runs all BEFORE triggers. */
 static void run_triggers(struct program *p, enum word event)
 {
@@ -65,7 +80,8 @@ static void run_triggers(struct program *p, enum word event)
 			program_set(p, i, at);
 	}
 	for (uint32_t i = c ? c->triggers_n : 0; i-- > 0;)
-		if (read_before(p, &c->triggers[i], event, &trigger))
+		if (read_before(p, &c->triggers[i], event, &trigger) &&
+		    !fail_as_stored(p, c->triggers[i].sql))
 			compile(p, &trigger);
 
 	*(event == W_INSERT ? &p->m->planned_insert : &p->m->planned_update) = p->row.table->name;
