@@ -27,6 +27,7 @@ TYPES = {
     **{f"VARCHAR(9) COLLATE {name} UNIQUE": "'Straße é'" for name in (
         "utf8mb4_bin", "utf8mb4_general_ci", "utf8mb4_unicode_ci", "utf8mb4_0900_ai_ci",
         "utf8mb4_nopad_bin", "utf8mb3_general_ci", "latin1_swedish_ci", "latin1_bin")},
+    "ENUM(x'ff','b') CHARACTER SET binary": "'b'",  # the definition is not UTF-8
 }
 COLUMNS = ", ".join(f"c{i} {declared}" for i, declared in enumerate(TYPES))
 VALUES = ", ".join(TYPES.values())
