@@ -152,19 +152,25 @@ static bool number(struct parse *s, int digits, int most, int *ret)
 	return n > 0 && v <= most;
 }
 
-/* One of the names, or its first `length` letters. */
+/* A word that is a name's first `length` letters, or all of them, or begins only this name. */
 static bool name(struct parse *s, const char *const *names, int n, size_t length, int *ret)
 {
+	size_t word = 0;
+	int begun = 0;
+
+	while (s->p + word < s->end && isalpha(s->p[word]))
+		word++;
 	for (int i = 0; i < n; i++) {
 		size_t long_n = length ? length : strlen(names[i]);
-		if ((size_t)(s->end - s->p) >= long_n &&
-		    strncasecmp((const char *)s->p, names[i], long_n) == 0) {
-			s->p += long_n;
-			*ret = i;
-			return true;
-		}
+		size_t same = word < long_n ? word : long_n;
+		if (!word || strncasecmp((const char *)s->p, names[i], same) != 0)
+			continue;
+		*ret = i;
+		begun++;
+		word = same;
 	}
-	return false;
+	s->p += word;
+	return begun == 1;
 }
 
 static void skip_blanks(struct parse *s)

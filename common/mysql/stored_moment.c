@@ -53,6 +53,8 @@ static bool read_date(struct value in, bool number, bool legacy, const char *kin
 		   : in.type == VALUE_REAL ? in.r
 					   : number_of_text(in.s);
 	int64_t whole = in.type == VALUE_INT ? in.i : (int64_t)(v >= 0 && v < 1e15 ? v : -1);
+	if (!legacy && in.type == VALUE_TEXT && whole > 0 && number_read_int(in.s) == whole - 1)
+		whole--; /* the double has rounded the fraction up */
 	if (!moment_of_number(whole, ret))
 		return false;
 	if (in.type != VALUE_INT && ret->time)
@@ -75,7 +77,8 @@ static bool was_cut(struct slice text, const struct moment *m)
 	       !memmem(text.p, text.n, "838", 3);
 }
 
-static bool read_time(struct value in, bool number, struct moment *ret, struct stored_fault *f)
+static bool read_time(struct value in, bool number, bool legacy, struct moment *ret,
+		      struct stored_fault *f)
 {
 	if (in.type == VALUE_TEXT && !number) {
 		if (!moment_read_time(in.s, ret))
@@ -91,6 +94,8 @@ static bool read_time(struct value in, bool number, struct moment *ret, struct s
 	double v = in.type == VALUE_INT	   ? (double)in.i
 		   : in.type == VALUE_REAL ? in.r
 					   : number_of_text(in.s);
+	if (!legacy && fabs(v) >= 8385960 && v < 1e10) /* too long, and no date with a time */
+		v = copysign(8390000, v);
 	if (!moment_time_of_number((int64_t)fmax(-1e15, fmin(v, 1e15)), ret))
 		return false;
 	if (ret->micro) { /* it was cut to the longest */
@@ -166,7 +171,7 @@ struct value stored_moment(const struct my_type *type, struct value in, bool num
 
 	if (in.type == VALUE_BLOB)
 		in.type = VALUE_TEXT;
-	if (!(time ? read_time(in, number, &m, f)
+	if (!(time ? read_time(in, number, type->legacy, &m, f)
 		   : read_date(in, number, type->legacy, kind, &m, f))) {
 		stored_wrong(f, 1292, kind);
 		m = (struct moment){0};

@@ -117,14 +117,15 @@ static struct value whole(const struct my_type *t, struct value in, struct buf *
 }
 
 /* A whole number below 1000 stands for a year of two digits, but 0 for itself, and '0' for 2000. */
-static struct value year(struct value in, bool number, struct stored_fault *f)
+static struct value year(struct value in, bool number, bool legacy, struct stored_fault *f)
 {
 	bool text = in.type == VALUE_TEXT && !number;
 	struct whole w = whole_of(in, "integer", f);
 
 	if (f->number == 1366)
 		return value_int(0);
-	if (w.size < 100 && !w.negative && (w.size > 0 || text) && !(text && in.s.n == 4))
+	if (w.size < 100 && !w.negative && (w.size > 0 || text) &&
+	    !(text && (legacy ? in.s.n : number_length(in.s)) == 4))
 		w.size += w.size < 70 ? 2000 : 1900;
 	if (w.negative || (w.size > 0 && (w.size < 1901 || w.size > 2155))) {
 		stored_wrong(f, 1264, NULL);
@@ -308,7 +309,7 @@ struct value stored_number(const struct my_type *type, struct value in, bool num
 	case MY_BIT:
 		return bits(type, in, number, room, f);
 	case MY_YEAR:
-		return year(in, number, f);
+		return year(in, number, type->legacy, f);
 	case MY_DECIMAL:
 		return exact(type, in, room, f);
 	case MY_FLOAT:

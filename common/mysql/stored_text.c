@@ -75,6 +75,9 @@ static struct slice limited(const struct my_type *t, struct slice text, struct s
 		uint64_t most = bytes_max(t);
 		if (text.n <= most)
 			return text;
+		if (!t->legacy &&
+		    stored_letters_of(t) >= STORED_LATIN1) /* a byte for each character */
+			return cut(text, text_left(text, (int64_t)most, false).n, f);
 		while (most > 0 && (text.p[most] & 0xc0) == 0x80)
 			most--;
 		return cut(text, most, f);
@@ -319,7 +322,7 @@ struct value stored_choice(const struct my_type *type, struct value in, bool num
 		index = in.i < 0 ? UINT64_MAX : (uint64_t)in.i;
 	} else if (in.type == VALUE_REAL || number) {
 		double v = in.type == VALUE_REAL ? in.r : number_of_text(in.s);
-		index = v >= 0 && v < 1e15 ? (uint64_t)(v + 0.5) : UINT64_MAX;
+		index = v >= 0 && v < 1e15 ? (uint64_t)(v + (type->legacy ? 0.5 : 0)) : UINT64_MAX;
 	} else {
 		text = slice_of(in.s.n ? (const void *)in.s.p : "", in.s.n);
 	}

@@ -42,18 +42,21 @@ static void files_are_read_as_mysql_does(void **state)
 {
 	struct load_format plain = {.field = "\t", .line = "\n", .escaped = '\\'},
 			   csv = {.field = ",", .line = "\r\n", .enclosed = '"', .escaped = '\\'},
-			   marked = {.field = "||", .line = "\n", .start = "xx"};
+			   marked = {.field = "||", .line = "\n", .start = "xx"},
+			   excel = {.field = ",", .line = "\n", .enclosed = '"', .escaped = '"'};
 
 	(void)state;
 	for (size_t portion = 1; portion < 100; portion += 7) {
 		assert_string_equal(rows(&plain, "1\ta\\tb\n2\t\\N\n3\t", portion),
-				    "1|a\tb;2|~;3|;");
+				    "1|a\tb;2|~;3;");
 		assert_string_equal(rows(&plain, "", portion), "");
 		assert_string_equal(
 			rows(&csv, "1,\"a \"\"b\"\", c\"\r\nNULL,\"NULL\"\r\n", portion),
 			"1|a \"b\", c;~|NULL;");
 		assert_string_equal(rows(&marked, "xx1||2\nno\nabcxx3||\\N", portion),
 				    "1|2;3|\\N;");
+		assert_string_equal(rows(&excel, "1,\"a\"\"b\"\n\"c\",2\n\"open", portion),
+				    "1|a\"b;c|2;\"open;");
 	}
 }
 

@@ -3,6 +3,7 @@
 #include "agent/mysql/session/load_file.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
+#include "agent/planner/schema/type_read.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/number.h"
 
@@ -22,15 +23,23 @@ struct load_part {
 	bool ends;    /* the value is complete */
 };
 
+/* What a field's column needs beside its text. */
+enum target {
+	TARGET_BYTES = 1,     /* the field is not converted from the file's character set */
+	TARGET_DEFAULTED = 2, /* if the row is too short, it gets '' and not NULL */
+	TARGET_STAMP = 4,     /* NULL is the current time */
+};
+
 struct load {
 	struct load_file file;
 	struct buf head, pieces; /* INSERT INTO t (a, b) VALUES; the text between fields */
 	struct load_part parts[COLUMNS_MAX];
-	uint32_t parts_n;     /* 0: all fields, as they come */
-	bool escapes;	      /* a backslash in a text has to be doubled */
-	const char *encoding; /* of the file; NULL: UTF-8 */
-	struct buf converted; /* a field of it */
-	uint64_t skip;	      /* lines at the beginning */
+	uint8_t targets[LOAD_FIELDS_MAX]; /* enum target */
+	uint32_t parts_n;		  /* 0: all fields, as they come */
+	bool escapes;			  /* a backslash in a text has to be doubled */
+	const char *encoding;		  /* of the file; NULL: UTF-8 */
+	bool binary;			  /* it is in the character sets of its columns */
+	struct buf converted;		  /* a field of it */
 	uint64_t rows, stored, first_id;
 	uint32_t fields_n;    /* that a row is to have */
 	struct buf sql, rest; /* the batch; the client's next statements */
@@ -63,43 +72,62 @@ static void add_part(struct load *l, struct slice text, int field, bool ends)
 	buf_append(&l->pieces, text.p, text.n);
 }
 
-/* The number of the field that goes into @name; -1: none does. */
-static int field_of(const struct ast *columns, struct slice name)
-{
-	int i = 0;
+/* The statement as it is read. `fields` has a variable or a column for each field of the file. */
+struct reading {
+	struct load *l;
+	const char *sql;
+	const struct ast *fields, *sets;
+};
 
-	for (const struct ast *c = columns ? columns->first : NULL; c; c = c->next, i++)
-		if (c->kind == AST_VARIABLE && my_name_eq(c->text, name))
-			return i;
-	return -1;
+/* Does one of the assignments before `end` set the column? */
+static bool is_set(const struct reading *r, struct slice column, const struct ast *end)
+{
+	for (const struct ast *set = r->sets; set != end; set = set->next)
+		if (my_name_eq(set->first->text, column))
+			return true;
+	return false;
 }
 
-/* Cuts the expression's text at the variables that stand for fields. */
-static void cut(struct load *l, const char *sql, const struct ast *columns, const struct ast *x,
+/* The field that a variable stands for, or a column that `set` or a later assignment replaces. -1:
+ * there is none. */
+static int field_of(const struct reading *r, const struct ast *x, const struct ast *set)
+{
+	int i = 0, found = -1;
+
+	if (x->kind == AST_COLUMN ? x->first || !is_set(r, x->text, NULL) || is_set(r, x->text, set)
+				  : x->kind != AST_VARIABLE)
+		return -1;
+	for (const struct ast *f = r->fields; f; f = f->next, i++)
+		if (f->kind == x->kind && my_name_eq(f->text, x->text))
+			found = i;
+	return found;
+}
+
+/* Cuts the expression's text at the names that stand for fields. */
+static void cut(const struct reading *r, const struct ast *set, const struct ast *x, bool nested,
 		size_t *from)
 {
-	int field = x->kind == AST_VARIABLE ? field_of(columns, x->text) : -1;
+	int field = nested && x->kind == AST_COLUMN ? -1 : field_of(r, x, set);
 
 	if (field >= 0) {
-		add_part(l, slice_of(sql + *from, x->at - *from), field, false);
+		add_part(r->l, slice_of(r->sql + *from, x->at - *from), field, false);
 		*from = x->at + x->n;
 	}
 	for (const struct ast *child = x->first; child; child = child->next)
-		cut(l, sql, columns, child, from);
+		cut(r, set, child, nested || x->kind == AST_FROM || ast_find(x, AST_FROM), from);
 }
 
-static void put_column(struct load *l, struct slice name, bool first)
+static void put_column(struct load *l, struct slice name)
 {
-	buf_printf(&l->head, "%s", first ? " (" : ", ");
+	buf_printf(&l->head, "%s", l->parts_n ? ", " : " (");
 	my_name_print(name, &l->head);
 }
 
-static void read_statement(struct load *l, const char *sql, const struct ast *x)
+static void read_statement(const struct reading *r, const struct ast *x)
 {
-	const struct ast *table = ast_find(x, AST_TABLE), *columns = ast_find(x, AST_LIST),
-			 *sets = ast_find(x, AST_SET), *database = ast_find(table, AST_QUALIFIER);
-	bool first = true;
-	int i = 0;
+	const struct ast *table = ast_find(x, AST_TABLE),
+			 *database = ast_find(table, AST_QUALIFIER);
+	struct load *l = r->l;
 
 	/* The client cannot be stopped, so MySQL passes over rows that it cannot take. */
 	buf_printf(&l->head, x->flags & AST_F_REPLACE ? "REPLACE INTO " : "INSERT IGNORE INTO ");
@@ -108,52 +136,82 @@ static void read_statement(struct load *l, const char *sql, const struct ast *x)
 		buf_append(&l->head, ".", 1);
 	}
 	my_name_print(table->text, &l->head);
-	for (const struct ast *c = columns ? columns->first : NULL; c; c = c->next, i++) {
-		if (c->kind != AST_COLUMN)
+	for (const struct ast *f = r->fields; f; f = f->next, l->fields_n++) {
+		if (f->kind != AST_COLUMN || is_set(r, f->text, NULL))
 			continue;
-		put_column(l, c->text, first);
-		add_part(l, slice_str(""), i, true);
-		first = false;
+		put_column(l, f->text);
+		add_part(l, slice_str(""), (int)l->fields_n, true);
 	}
-	for (const struct ast *set = sets && columns ? sets->first : NULL; set; set = set->next) {
+	for (const struct ast *set = r->sets; set; set = set->next) {
 		const struct ast *value = set->first->next;
 		size_t from = value->at;
-		put_column(l, set->first->text, first);
-		cut(l, sql, columns, value, &from);
-		add_part(l, slice_of(sql + from, value->at + value->n - from), -1, true);
-		first = false;
+		put_column(l, set->first->text);
+		cut(r, set, value, false, &from);
+		add_part(l, slice_of(r->sql + from, value->at + value->n - from), -1, true);
 	}
-	buf_printf(&l->head, "%s VALUES ", first ? "" : ")");
+	buf_printf(&l->head, "%s VALUES ", l->parts_n ? ")" : "");
 }
 
-static bool read_mark(const struct ast *option, char *ret_mark)
+static void choose_targets(const struct reading *r, const struct my_table *t)
 {
-	struct slice text = option->first->text;
+	uint32_t i = 0;
 
-	if (option->first->kind != AST_TEXT || text.n >= LOAD_MARK_MAX ||
-	    (text.n && memchr(text.p, 0, text.n)))
-		return false;
-	memset(ret_mark, 0, LOAD_MARK_MAX);
-	if (text.n)
-		memcpy(ret_mark, text.p, text.n);
-	return true;
+	for (const struct ast *f = r->fields; f && i < LOAD_FIELDS_MAX; f = f->next, i++) {
+		uint32_t at = f->kind == AST_COLUMN ? my_table_column(t, f->text) : UINT32_MAX;
+		const struct my_column *c = at == UINT32_MAX ? NULL : &t->columns[at];
+		if (!c || c->flags & MY_FREE)
+			continue;
+		if (my_type_binary(c->type) || c->type.base == MY_BIT)
+			r->l->targets[i] |= TARGET_BYTES;
+		if (c->type.base == MY_TIMESTAMP && c->flags & MY_NOT_NULL)
+			r->l->targets[i] |= TARGET_STAMP;
+		else if (c->value.p && !(c->flags & MY_NOT_NULL))
+			r->l->targets[i] |= TARGET_DEFAULTED;
+	}
 }
 
-static bool read_format(const struct ast *x, struct load_format *o, const char **ret_encoding)
+/* Without a list, the file has a field for each visible column. The caller frees them. */
+static struct ast *all_columns(const struct my_table *t)
+{
+	struct ast *all = calloc(t->columns_n + 1, sizeof *all), *last = all;
+
+	for (uint32_t i = 0; all && i < t->columns_n; i++) {
+		if (t->columns[i].flags & MY_INVISIBLE)
+			continue;
+		last = last->next = last + 1;
+		*last = (struct ast){.kind = AST_COLUMN, .text = t->columns[i].name};
+	}
+	return all;
+}
+
+static bool read_mark(const struct ast *x, char *ret_mark)
+{
+	struct ast_memory memory = {0};
+	struct slice text = x->kind == AST_HEX || x->kind == AST_BITS ? my_bytes_read(x, &memory)
+			    : x->kind == AST_TEXT		      ? x->text
+								      : (struct slice){0};
+	bool good = (text.p || x->kind == AST_TEXT) && text.n < LOAD_MARK_MAX &&
+		    !(text.n && memchr(text.p, 0, text.n));
+
+	memset(ret_mark, 0, LOAD_MARK_MAX);
+	if (good && text.n)
+		memcpy(ret_mark, text.p, text.n);
+	ast_release(&memory);
+	return good;
+}
+
+static bool read_format(const struct ast *x, struct load_format *o, struct slice *ret_charset)
 {
 	const struct ast *format = ast_find(x, AST_FORMAT);
 	char mark[LOAD_MARK_MAX];
-	bool good = true;
 
-	*o = (struct load_format){.field = "\t", .line = "\n", .escaped = '\\'};
 	for (const struct ast *p = format ? format->first : NULL; p; p = p->next) {
 		bool lines = p->flags & AST_F_LINES;
 		if (p->word == W_CHARSET) {
-			good &= encoding_named(p->first->text, ret_encoding);
+			*ret_charset = p->first->text;
 			continue;
 		}
-		good &= read_mark(p, mark);
-		if (!good)
+		if (!read_mark(p->first, mark))
 			return false;
 		if (p->word == W_STARTING)
 			memcpy(o->start, mark, sizeof mark);
@@ -164,50 +222,90 @@ static bool read_format(const struct ast *x, struct load_format *o, const char *
 		else
 			o->enclosed = mark[0];
 	}
-	return good;
+	return o->field[0] || o->enclosed; /* else the fields have fixed widths */
 }
 
-/* Without a list of columns the file has one field for each. false: the tables have to be read. */
-static bool count_columns(struct mysql_session *s, const struct ast *x, uint32_t *ret_n)
+/* false: the tables have to be read. *ret_catalog is NULL if no database is chosen. */
+static bool find_catalog(struct mysql_session *s, const struct ast *table,
+			 const struct catalog **ret_catalog)
 {
-	const struct ast *table = ast_find(x, AST_TABLE),
-			 *database = ast_find(table, AST_QUALIFIER);
+	const struct ast *database = ast_find(table, AST_QUALIFIER);
+	struct slice text = database ? database->text : slice_str(s->database);
 	char name[SQL_NAMESPACE_MAX];
 
-	*ret_n = 0;
-	if (ast_find(x, AST_LIST) || (!database && !s->database[0]))
+	*ret_catalog = NULL;
+	if (!text.n)
 		return true;
-	if (database)
-		snprintf(name, sizeof name, "%.*s", (int)database->text.n,
-			 (const char *)database->text.p);
-	else
-		snprintf(name, sizeof name, "%s", s->database);
-	const struct catalog *catalog = catalogs_for_plan(s, name);
-	const struct catalog_table *t = catalog ? catalog_table(catalog, table->text) : NULL;
-	if (t)
-		*ret_n = t->table.columns_n;
-	if (!catalog)
+	snprintf(name, sizeof name, "%.*s", (int)text.n, (const char *)text.p);
+	*ret_catalog = catalogs_for_plan(s, name);
+	if (!*ret_catalog)
 		memcpy(s->run.d.database, name, sizeof name);
-	return catalog != NULL;
+	return *ret_catalog;
+}
+
+static struct load *load_new(const struct mysql_session *s, const struct load_format *format)
+{
+	uint64_t bytes = s->shared->conf->request_bytes;
+	struct load *l = calloc(1, sizeof *l);
+
+	if (!l)
+		return NULL;
+	load_file_init(&l->file, format, bytes + (1u << 24));
+	buf_init(&l->head, 1u << 20);
+	buf_init(&l->pieces, 1u << 20);
+	buf_init(&l->sql, bytes + (1u << 24));
+	buf_init(&l->rest, bytes);
+	buf_init(&l->converted, bytes);
+	l->escapes = !(s->variables.modes & MODE_NO_BACKSLASH_ESCAPES);
+	return l;
+}
+
+static bool prepare(struct mysql_session *s, struct load *l, const struct ast *x,
+		    const struct catalog *catalog)
+{
+	const struct run *run = &s->run;
+	const struct ast *list = ast_find(x, AST_LIST), *sets = ast_find(x, AST_SET),
+			 *skip = ast_find(x, AST_OPTION);
+	const struct catalog_table *t =
+		catalog ? catalog_table(catalog, ast_find(x, AST_TABLE)->text) : NULL;
+	bool listed = list && list->first, named = run->prepared && run->prepared->name[0];
+	struct ast *all = t && !listed ? all_columns(&t->table) : NULL;
+	struct reading r = {.l = l,
+			    .sql = named ? run->prepared->text
+					 : (const char *)run->at.end - run->left,
+			    .fields = listed ? list->first
+				      : all  ? all->next
+					     : NULL,
+			    .sets = sets ? sets->first : NULL};
+
+	l->file.skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
+	read_statement(&r, x);
+	if (t)
+		choose_targets(&r, &t->table);
+	free(all);
+	buf_append(&l->rest, run->at.p, (size_t)(run->at.end - run->at.p));
+	return (r.fields || (!t && !sets)) && l->fields_n <= LOAD_FIELDS_MAX && buf_ok(&l->head) &&
+	       buf_ok(&l->pieces) && buf_ok(&l->rest);
 }
 
 void load_begin(struct mysql_session *s, const struct ast *x)
 {
-	struct run *run = &s->run;
-	const struct ast *skip = ast_find(x, AST_OPTION);
-	uint64_t bytes = s->shared->conf->request_bytes;
+	bool escapes = !(s->variables.modes & MODE_NO_BACKSLASH_ESCAPES);
+	struct load_format format = {.field = "\t", .line = "\n", .escaped = escapes ? '\\' : 0};
+	const struct catalog *catalog;
+	struct slice charset = {0};
 	const char *encoding = NULL;
-	struct load_format format;
 
 	if (s->procedure) {
 		query_refuse(s, 1314, "0A000", "LOAD DATA is not allowed in stored procedures");
 		return;
 	}
-	if (!(x->flags & AST_F_LOCAL) || x->word != W_DATA || !read_format(x, &format, &encoding)) {
+	if (!(x->flags & AST_F_LOCAL) || x->word != W_DATA || !read_format(x, &format, &charset) ||
+	    (charset.n && !encoding_named(charset, &encoding))) {
 		query_refuse(
 			s, 1235, "42000",
-			"This version of drover doesn't yet support 'LOAD DATA' without LOCAL, "
-			"LOAD XML, and some character sets in it");
+			"This version of drover doesn't yet support 'LOAD DATA' without LOCAL "
+			"or with fields of fixed width, LOAD XML, and some character sets in it");
 		return;
 	}
 	if (!variables_on(&s->variables, "local_infile") || !s->local_files) {
@@ -216,37 +314,25 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 			     "client and server sides");
 		return;
 	}
-	uint32_t columns_n;
-	if (!count_columns(s, x, &columns_n)) {
+	if (!find_catalog(s, ast_find(x, AST_TABLE), &catalog)) {
 		catalogs_read(s);
 		return;
 	}
-	struct load *l = calloc(1, sizeof *l);
+	const struct my_collation *usual = catalog ? collation_of(catalog->collation) : NULL;
+	if (!charset.n && usual)
+		encoding_named(slice_str(usual->charset), &encoding);
+
+	struct load *l = load_new(s, &format);
 	if (!l) {
 		query_refuse(s, 1037, "HY001", "Out of memory for LOAD DATA");
 		return;
 	}
-	load_file_init(&l->file, &format, bytes + (1u << 24));
-	buf_init(&l->head, 1u << 20);
-	buf_init(&l->pieces, 1u << 20);
-	buf_init(&l->sql, bytes + (1u << 24));
-	buf_init(&l->rest, bytes);
-	buf_init(&l->converted, bytes);
 	l->encoding = encoding;
-	l->escapes = !(s->variables.modes & MODE_NO_BACKSLASH_ESCAPES);
-	l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
-	bool named = run->prepared && run->prepared->name[0];
-	read_statement(l, named ? run->prepared->text : (const char *)run->at.end - run->left, x);
-	for (uint32_t i = 0; i < columns_n; i++)
-		add_part(l, slice_str(""), (int)i, true);
-	const struct ast *fields = ast_find(x, AST_LIST);
-	l->fields_n = columns_n;
-	for (const struct ast *f = fields ? fields->first : NULL; f; f = f->next)
-		l->fields_n++;
-	buf_append(&l->rest, run->at.p, (size_t)(run->at.end - run->at.p));
-	if (!buf_ok(&l->head) || !buf_ok(&l->pieces) || !buf_ok(&l->rest)) {
+	l->binary = my_name_eq(charset, slice_str("binary"));
+	if (!prepare(s, l, x, catalog)) {
 		load_free(l);
-		query_refuse(s, 1235, "42000", "LOAD DATA has too many columns");
+		query_refuse(s, 1235, "42000",
+			     "LOAD DATA has too many columns, or SET needs a list of them");
 		return;
 	}
 	s->load = l;
@@ -262,11 +348,17 @@ static void put_field(struct load *l, int i)
 	const uint8_t *p = l->file.letters.data + f->at;
 	size_t n = f->n;
 
-	if ((uint32_t)i >= l->file.fields_n || f->is_null) {
-		buf_append(&l->sql, "NULL", 4);
+	bool missing = (uint32_t)i >= l->file.fields_n;
+	if (missing || f->is_null) {
+		buf_printf(&l->sql, l->targets[i] & TARGET_STAMP		  ? "NOW(6)"
+				    : missing && l->targets[i] & TARGET_DEFAULTED ? "''"
+										  : "NULL");
 		return;
 	}
-	if (l->encoding) {
+	if ((l->binary || (l->encoding && l->targets[i] & TARGET_BYTES)) && n &&
+	    !slice_is_ascii(slice_of(p, n))) {
+		buf_printf(&l->sql, "_binary");
+	} else if (l->encoding) {
 		buf_clear(&l->converted);
 		encoding_read(l->encoding, slice_of(p, n), &l->converted);
 		l->sql.failed |= !buf_ok(&l->converted);
@@ -366,10 +458,6 @@ static void go_on(struct mysql_session *s)
 	s->warnings.rows_before = l->rows;
 	while (!l->error && n < BATCH_ROWS && l->sql.len < BATCH_BYTES &&
 	       (got = load_file_next(&l->file)) == 1) {
-		if (l->skip > 0) {
-			l->skip--;
-			continue;
-		}
 		buf_append(&l->sql, ",", n++ > 0);
 		put_row(l);
 		warn_row(s, l->rows + n);

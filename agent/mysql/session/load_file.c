@@ -7,7 +7,7 @@ enum after { AFTER_FIELD, AFTER_LINE, AFTER_NOTHING };
 void load_file_init(struct load_file *f, const struct load_format *format, size_t bytes_max)
 {
 	f->format = *format;
-	f->at = f->enough = 0;
+	f->at = f->enough = f->skip = 0;
 	f->whole = false;
 	f->fields_n = 0;
 	buf_init(&f->text, bytes_max);
@@ -89,6 +89,7 @@ static bool take_field(struct load_file *f, size_t *at, enum after *ret_after)
 	size_t end = f->text.len, i = *at;
 	bool enclosed = o->enclosed && i < end && p[i] == o->enclosed;
 
+	buf_append(&f->letters, &o->enclosed, enclosed);
 	*field = (struct load_field){.at = f->letters.len};
 	i += enclosed;
 	for (;;) {
@@ -97,11 +98,14 @@ static bool take_field(struct load_file *f, size_t *at, enum after *ret_after)
 		size_t next = i;
 		if (!enclosed && ends(f, &next, ret_after))
 			break;
-		if (i == end) { /* the closing quote is missing */
+		if (i == end) { /* without a closing quote, the opening one is a letter */
+			field->at--;
 			*ret_after = AFTER_NOTHING;
 			break;
 		}
-		if (o->escaped && p[i] == o->escaped && i + 1 < end) {
+		/* If the quote is also the escape, it escapes only itself. */
+		if (o->escaped && p[i] == o->escaped && i + 1 < end &&
+		    (o->escaped != o->enclosed || p[i + 1] == o->escaped)) {
 			char c = unescaped(p[i + 1]);
 			field->is_null |= p[i + 1] == 'N' && f->letters.len == field->at;
 			buf_append(&f->letters, &c, 1);
@@ -121,9 +125,9 @@ static bool take_field(struct load_file *f, size_t *at, enum after *ret_after)
 	if (!enclosed)
 		ends(f, &i, ret_after);
 	field->n = f->letters.len - field->at;
-	/* \N, and without escapes or in enclosed files the word NULL. */
+	/* \N, and in enclosed files the word NULL. */
 	field->is_null &= field->n == 1;
-	field->is_null |= !enclosed && (o->enclosed || !o->escaped) && field->n == 4 &&
+	field->is_null |= !enclosed && o->enclosed && field->n == 4 &&
 			  memcmp(f->letters.data + field->at, "NULL", 4) == 0;
 	*at = i;
 	f->fields_n++;
@@ -136,7 +140,7 @@ static bool find_start(struct load_file *f, size_t *at)
 	const char *start = f->format.start;
 	size_t n = strlen(start);
 
-	if (n == 0)
+	if (n == 0 || f->skip)
 		return f->text.len > *at;
 	const uint8_t *found = f->text.len - *at < n
 				       ? NULL
@@ -146,7 +150,7 @@ static bool find_start(struct load_file *f, size_t *at)
 	return found != NULL;
 }
 
-int load_file_next(struct load_file *f)
+static int take_row(struct load_file *f)
 {
 	enum after after = AFTER_FIELD;
 	size_t at = f->at;
@@ -160,7 +164,7 @@ int load_file_next(struct load_file *f)
 	f->enough = (f->text.len - at) / 4 * 5;
 	if (!find_start(f, &at))
 		return 0;
-	while (after == AFTER_FIELD) {
+	while (after == AFTER_FIELD && !(f->whole && at == f->text.len)) {
 		if (f->fields_n == LOAD_FIELDS_MAX)
 			return -1;
 		if (!take_field(f, &at, &after))
@@ -168,5 +172,14 @@ int load_file_next(struct load_file *f)
 	}
 	f->at = at;
 	f->enough = 0;
-	return 1;
+	return f->fields_n > 0;
+}
+
+int load_file_next(struct load_file *f)
+{
+	int got;
+
+	while ((got = take_row(f)) == 1 && f->skip)
+		f->skip--;
+	return got;
 }

@@ -27,6 +27,7 @@ struct load_file {
 	size_t at;
 	size_t enough; /* less than this has no end of a row, or is not worth another look */
 	bool whole;    /* nothing more comes */
+	uint64_t skip; /* IGNORE n LINES: also those without the STARTING BY mark count */
 	struct buf letters;
 	struct load_field fields[LOAD_FIELDS_MAX];
 	uint32_t fields_n; /* of the row that was taken last */

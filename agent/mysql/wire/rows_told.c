@@ -122,7 +122,7 @@ void rows_take_told(struct rows *rows)
 		c->scale = t.scale;
 		c->width = t.length ? t.length : types[t.base].length;
 		c->is_unsigned = t.is_unsigned || t.base == MY_BIT || t.base == MY_YEAR;
-		c->zeros = t.zerofill && c->form == ROWS_DECIMAL;
+		c->zeros = t.zerofill && t.base >= MY_DECIMAL;
 		c->binary = my_type_binary(t);
 		c->sure = t.base != MY_UNKNOWN;
 	}

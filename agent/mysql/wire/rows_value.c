@@ -55,7 +55,7 @@ static size_t put_float(double v, char *text)
 static void put_digits(struct buf *b, const struct rows_column *c, const char *text, size_t n)
 {
 	char filled[UINT8_MAX];
-	size_t width = c->width + (c->scale > 0);
+	size_t width = c->width + (c->type == TYPE_NEWDECIMAL && c->scale > 0);
 
 	if (!c->zeros || n >= width || width > sizeof filled) {
 		packet_put_string(b, slice_of(text, n));

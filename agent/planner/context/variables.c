@@ -343,6 +343,19 @@ static struct slice zone_of(const struct variables *v)
 	return zone.s;
 }
 
+/* Of literals, if the session has named only a character set, or not even that. Without
+ * mysql_defaults they are case-sensitive in any character set. */
+static uint16_t literal_collation(const struct variables *v)
+{
+	const struct variable *set = find(v, "character_set_connection");
+	struct slice charset = set ? buf_slice(&set->text) : slice_str("utf8mb4");
+
+	if (slice_begins(charset, "utf8"))
+		return variables_default_collation(v);
+	const struct my_collation *c = collation_of_charset(charset, !v->defaults.mysql);
+	return c && c->id != COLLATION_BINARY ? c->id : COLLATION_UTF8MB4_BIN;
+}
+
 /* So that not every statement has to look. */
 static void settle(struct variables *v)
 {
@@ -354,7 +367,7 @@ static void settle(struct variables *v)
 	v->zone = zone_of(v);
 	snprintf(v->lock_wait_text, sizeof v->lock_wait_text, "%u",
 		 (v->defaults.lock_wait_ms + 999) / 1000);
-	v->collation = v->named_collation ? v->named_collation : variables_default_collation(v);
+	v->collation = v->named_collation ? v->named_collation : literal_collation(v);
 	buf_clear(&v->settings);
 	if (v->defaults.mysql)
 		buf_printf(&v->settings, "mysql ");

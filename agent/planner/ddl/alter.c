@@ -432,6 +432,22 @@ static void check_added_foreigns(struct emit *m, const struct alteration *a, con
 				     strict && !had_foreign(a, &a->now.foreigns[i]));
 }
 
+/* CHARACTER SET DEFAULT is the database's. */
+static void name_default_charset(struct ast *first, uint16_t collation)
+{
+	const struct my_collation *c = collation_of(collation);
+
+	for (struct ast *o = first; c && o; o = o->next) {
+		if (o->kind == AST_OPTION && o->word == W_CONVERT)
+			name_default_charset(o->first, collation);
+		if (o->kind != AST_OPTION || o->word != W_CHARSET ||
+		    !my_name_eq(o->first->text, slice_str("default")))
+			continue;
+		o->word = W_COLLATE;
+		o->first->text = slice_str(c->name);
+	}
+}
+
 void plan_alter_table(struct emit *m, const struct ast *x)
 {
 	const struct ast *name = ast_find(x, AST_TABLE);
@@ -453,6 +469,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	if (!emit_ok(m) || drop_unlisted(m, &a, x))
 		return;
 	define_complete_references(m, a.catalog, x);
+	name_default_charset(x->first, a.catalog->collation);
 	m->rc = my_table_alter(a.was, x, m->sql, m->memory, &a.now, &a.from, m->e);
 	if (m->rc)
 		return;
@@ -477,7 +494,14 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	m->lax = stored_lax(m, x);
 	bool counted = x->flags & AST_F_IGNORE && ignore_duplicates(m, &a);
 	seek_duplicates(m, &a);
-	bool keeps = a.old->ours && alter_keeps_rows(&a);
+	if (ast_find(x, AST_ORDER) && my_table_clustered(&a.now))
+		emit_warning(m, 1105,
+			     "ORDER BY ignored as there is a user-defined clustered index in the "
+			     "table '%.*s'",
+			     NAME(a.now.name));
+	else if (ast_find(x, AST_ORDER))
+		a.sorted = x;
+	bool keeps = a.old->ours && !a.sorted && alter_keeps_rows(&a);
 	if (keeps) {
 		rename_columns(m, &a);
 		alter_text(m, &a.now, a.old->sql);

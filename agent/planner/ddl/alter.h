@@ -16,6 +16,7 @@ struct alteration {
 	const struct my_table *was; /* old->table */
 	struct my_table now;	    /* still with the old name */
 	uint32_t *from;		    /* for each new column its place in the old table */
+	const struct ast *sorted;   /* the statement, if its ORDER BY sorts the rows */
 };
 
 /* Does the statement ask for the table to be made anew? */

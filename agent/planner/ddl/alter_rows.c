@@ -5,6 +5,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
+#include "agent/planner/query/select.h"
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
@@ -78,7 +79,7 @@ static void put_calculated(struct emit *m, const struct my_table *t, const struc
 /* The rows in the order in which MySQL copies them. */
 static void put_order(struct emit *m, const struct my_table *t, const char *rowid)
 {
-	const struct my_key *primary = t->keys_n && t->keys[0].kind == MY_PRIMARY ? t->keys : NULL;
+	const struct my_key *primary = my_table_clustered(t);
 
 	emit_put(m, " ORDER BY ");
 	for (uint32_t i = 0; primary && i < primary->parts_n; i++) {
@@ -142,11 +143,12 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 	struct ast sum = {.kind = AST_OP, .word = S_PLUS, .first = &column, .height = 2};
 	bool shows =
 		my_type_text(now->type) || (my_type_binary(now->type) && now->type.base != MY_BIT);
-	/* Of an ENUM a number gets the value's place, and of a BIT a text gets the digits. */
-	bool places = was->type.base == MY_BIT
-			      ? shows
-			      : (was->type.base == MY_ENUM || was->type.base == MY_SET) &&
-					my_type_number(now->type);
+	/* Of an ENUM a number gets the value's place, of a BIT a text gets the digits, and a BIT
+	 * gets the number that a text shows. */
+	bool places = was->type.base == MY_BIT ? shows && now->type.base < MY_TINYBLOB
+		      : was->type.base == MY_ENUM || was->type.base == MY_SET
+			      ? my_type_number(now->type)
+			      : my_type_text(was->type) && now->type.base == MY_BIT;
 	/* A NULL becomes the current time there, which must be the same on all nodes. */
 	bool stamps = now->type.base == MY_TIMESTAMP && now->flags & MY_NOT_NULL;
 	struct my_column to = *now;
@@ -163,6 +165,8 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 		if (my_type_binary(now->type) != my_type_binary(shown.type) &&
 		    shown.type.base >= MY_CHAR)
 			shown = convert_for_column(m, shown, &now->type);
+		if (my_type_number(shown.type)) /* for an ENUM it is no position */
+			shown.term = TERM(m, "my_as_char(%)", shown);
 		emit_term(m, stored_convert(m, shown, &a->now, now, 0));
 	} else {
 		emit_stored(m, places ? &sum : &column, &a->now, &to, 0);
@@ -178,10 +182,16 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 }
 
 /* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */
-static void put_rowid(struct emit *m, const struct alteration *a, const char *name)
+static void put_rowid(struct emit *m, const struct alteration *a, struct scope *old,
+		      const char *name)
 {
 	const struct my_key *key = a->was->keys;
 
+	if (a->sorted && !a->old->keyed) {
+		emit_term(m,
+			  TERM(m, "row_number() OVER (%,%)", sort_change(m, old, a->sorted), name));
+		return;
+	}
 	if (!a->old->keyed) {
 		emit_put(m, name);
 		return;
@@ -194,7 +204,7 @@ static void put_rowid(struct emit *m, const struct alteration *a, const char *na
 	emit_put(m, ")");
 }
 
-static void copy(struct emit *m, const struct alteration *a, struct slice to)
+static void copy(struct emit *m, const struct alteration *a, struct scope *old, struct slice to)
 {
 	const char *theirs = define_rowid(&a->now) == UINT32_MAX ? rowid_name(&a->now) : NULL,
 		   *ours = rowid_name(a->was);
@@ -216,7 +226,7 @@ static void copy(struct emit *m, const struct alteration *a, struct slice to)
 	emit_put(m, ") SELECT ");
 	between = "";
 	if (theirs && ours) {
-		put_rowid(m, a, ours);
+		put_rowid(m, a, old, ours);
 		between = ",";
 	}
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
@@ -261,8 +271,10 @@ void alter_rows(struct emit *m, const struct alteration *a)
 	emit_name(m, to);
 	define_columns(m, &a->now);
 	emit_end_statement(m);
+	if (my_table_numbered(a->was) == UINT32_MAX)
+		define_first_number(m, &a->now, to);
 	m->scope = &old;
-	copy(m, a, to);
+	copy(m, a, &old, to);
 	m->scope = before;
 	keep_numbers(m, a, to);
 	emit_put(m, "DROP TABLE ");

@@ -46,6 +46,8 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 		/* A view's definition has the types of the time of its creation. */
 		if (!t->table.is_view || column.type.base <= MY_NULL)
 			column.type = old->type;
+		if (my_type_text(from->type)) /* x COLLATE … */
+			column.type.collation = from->type.collation;
 		column.flags = old->flags & (MY_NOT_NULL | MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL |
 					     MY_NOW_ON_UPDATE);
 		column.value = old->value;

@@ -71,6 +71,11 @@ void define_drop_touches(struct emit *m, const struct my_table *t);
  * it is new. */
 void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
 		   bool legacy);
+/* Writes MySQL's definition as a comment, after the opening parenthesis. Fails if it could not be
+ * read again, since the table or view would then have SQLite's rules. */
+void define_note(struct emit *m, const struct my_table *t);
+/* Makes the table `name` begin at t's AUTO_INCREMENT option, unless it has a counter. */
+void define_first_number(struct emit *m, const struct my_table *t, struct slice name);
 /* The table and, if it is to be whole, all that belongs to it, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);
 

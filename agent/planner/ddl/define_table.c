@@ -71,6 +71,24 @@ static void put_end(struct emit *m, const struct my_column *c)
 	emit_printf(m, "<=%lld)", (1ll << (bits[c->type.base] - !c->type.is_unsigned)) - 1);
 }
 
+void define_note(struct emit *m, const struct my_table *t)
+{
+	size_t at = m->out->len - strlen("("); /* the reader looks for it */
+	struct my_table again;
+	struct err why = {0};
+
+	my_table_note(t, m->out);
+	if (!buf_ok(m->out))
+		return;
+	int rc = my_table_of_note(slice_of(m->out->data + at, m->out->len - at), t->name, NULL, 0,
+				  m->memory, &again, &why);
+	if (rc != 1 && why.text[0] == '#')
+		m->rc = err_set(m->e, ERR_REFUSED, "%s", why.text);
+	else if (rc != 1)
+		m->rc = err_set(m->e, rc ? rc : ERR_REFUSED,
+				"the table's definition cannot be stored: %s", why.text);
+}
+
 void define_columns(struct emit *m, const struct my_table *t)
 {
 	uint32_t rowid = define_rowid(t);
@@ -80,7 +98,7 @@ void define_columns(struct emit *m, const struct my_table *t)
 	emit_put(m, "(");
 	/* Nodes of the release would not keep to it. */
 	if (emit_ok(m) && m->plain != PLAIN_RELEASED)
-		my_table_note(t, m->out);
+		define_note(m, t);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct my_column *c = &t->columns[i];
 		emit_put(m, i ? "," : "");
@@ -282,6 +300,19 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 	}
 }
 
+void define_first_number(struct emit *m, const struct my_table *t, struct slice name)
+{
+	if (t->auto_increment <= 1 || my_table_numbered(t) == UINT32_MAX)
+		return;
+	emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
+	emit_text(m, name);
+	emit_printf(m, ",%llu WHERE NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name = ",
+		    (unsigned long long)t->auto_increment - 1);
+	emit_text(m, name);
+	emit_put(m, ")");
+	emit_end_statement(m);
+}
+
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole)
 {
 	emit_put(m, if_not_exists ? "CREATE TABLE IF NOT EXISTS " : "CREATE TABLE ");
@@ -292,15 +323,7 @@ void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, 
 		return;
 	define_indexes(m, t, if_not_exists);
 	define_touches(m, t, if_not_exists);
-	if (t->auto_increment > 1 && my_table_numbered(t) != UINT32_MAX) {
-		emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
-		emit_text(m, t->name);
-		emit_printf(m, ",%llu WHERE NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name = ",
-			    (unsigned long long)t->auto_increment - 1);
-		emit_text(m, t->name);
-		emit_put(m, ")");
-		emit_end_statement(m);
-	}
+	define_first_number(m, t, t->name);
 }
 
 bool define_finds(struct emit *m, const struct ast *name)

@@ -7,11 +7,40 @@
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/typed.h"
-#include "agent/planner/query/queries.h"
+#include "agent/planner/query/select.h"
 
 #include <string.h>
 
 #define VIEWS_ALL_MAX 1000 /* in a statement: views that name others twice double at each level */
+
+static bool is_taken(const struct my_column *columns, uint32_t n, struct slice name)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (my_name_eq(columns[i].name, name))
+			return true;
+	return false;
+}
+
+/* An expression without an alias is called by its text, if that is a valid and new name. */
+static void name_expressions(struct emit *m, const struct ast *query, struct my_column *columns,
+			     uint32_t n)
+{
+	while (query->kind == AST_COMPOUND)
+		query = ast_find_query(query);
+	const struct ast *items = ast_find(query, AST_ITEMS);
+
+	for (uint32_t i = 0; items && i < n; i++) {
+		struct slice name = columns[i].name;
+		bool unnamed = false;
+		for (const struct ast *x = items->first; x; x = x->next)
+			unnamed |= x->kind != AST_ALIAS && x->kind != AST_COLUMN &&
+				   x->kind != AST_STAR && slice_eq(select_name(m, x), name);
+		if (unnamed && !my_name_is_valid(name))
+			columns[i].name = term_print(m, TERM(m, "Name_exp_%", i + 1));
+		else if (unnamed && is_taken(columns, i, name))
+			columns[i].name = term_print(m, TERM(m, "Name_exp_%", name));
+	}
+}
 
 /* As the view calls them. */
 static void name_columns(struct emit *m, const struct ast *names, struct my_column *columns,
@@ -26,10 +55,9 @@ static void name_columns(struct emit *m, const struct ast *names, struct my_colu
 		emit_fail(m, 1353, "HY000",
 			  "View's SELECT and view's field list have different column counts");
 	for (i = 0; i < n; i++)
-		for (uint32_t k = 0; k < i; k++)
-			if (my_name_eq(columns[i].name, columns[k].name))
-				emit_fail(m, 1060, "42S21", "Duplicate column name '%.*s'",
-					  (int)columns[i].name.n, (const char *)columns[i].name.p);
+		if (is_taken(columns, i, columns[i].name))
+			emit_fail(m, 1060, "42S21", "Duplicate column name '%.*s'",
+				  (int)columns[i].name.n, (const char *)columns[i].name.p);
 }
 
 static struct slice comment_of(struct emit *m, const struct ast *x, struct slice query)
@@ -44,7 +72,8 @@ static struct slice comment_of(struct emit *m, const struct ast *x, struct slice
 
 /* The columns, with MySQL's types and the client's query in a comment, as tables have it. */
 static struct my_table put_columns(struct emit *m, const struct catalog *c, const struct ast *x,
-				   struct slice query, const struct plan_columns *columns)
+				   const struct ast *parsed, struct slice query,
+				   const struct plan_columns *columns)
 {
 	struct my_column *all = emit_memory(m, columns->n * sizeof *all);
 	struct my_table t = {.name = ast_find(x, AST_TABLE)->text,
@@ -56,12 +85,14 @@ static struct my_table put_columns(struct emit *m, const struct catalog *c, cons
 	for (uint32_t i = 0; i < columns->n && emit_ok(m); i++)
 		all[i] = define_column_of(m, c, &columns->columns[i]);
 	if (emit_ok(m))
+		name_expressions(m, parsed, all, columns->n);
+	if (emit_ok(m))
 		name_columns(m, ast_find(x, AST_NAMES), all, columns->n);
 	if (!emit_ok(m))
 		return t;
 	emit_put(m, "(");
 	t.legacy = true; /* a view has the rules of its tables */
-	my_table_note(&t, m->out);
+	define_note(m, &t);
 	for (uint32_t i = 0; i < t.columns_n; i++) {
 		emit_put(m, i ? "," : "");
 		emit_name(m, all[i].name);
@@ -327,7 +358,7 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	}
 	emit_put(m, x->flags & AST_F_IF_NOT_EXISTS ? "CREATE VIEW IF NOT EXISTS " : "CREATE VIEW ");
 	emit_name(m, name->text);
-	struct my_table view = put_columns(m, c, x, text, &columns);
+	struct my_table view = put_columns(m, c, x, query, text, &columns);
 	emit_put(m, " AS ");
 	emit_slice(m, sql);
 	emit_end_statement(m);

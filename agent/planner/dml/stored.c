@@ -101,6 +101,17 @@ static struct value number_value(struct emit *m, const struct ast *x, bool negat
 	return value_text(slice_of(to, to ? x->text.n + 1 : 0));
 }
 
+/* In a string column, .50 is 0.50. */
+static struct value as_shown(struct emit *m, struct value v, const struct my_type *t)
+{
+	char text[DECIMAL_TEXT_MAX];
+	struct decimal d;
+
+	if (v.type != VALUE_TEXT || t->base < MY_CHAR || decimal_read(v.s, &d) != v.s.n)
+		return v;
+	return value_text(emit_keep(m, slice_of(text, decimal_text(&d, text))));
+}
+
 static bool is_number(const struct ast *x)
 {
 	return x->kind == AST_INTEGER || x->kind == AST_DECIMAL || x->kind == AST_FLOAT;
@@ -139,14 +150,14 @@ static bool literal_value(struct emit *m, const struct ast *x, const struct my_t
 	case AST_INTEGER:
 	case AST_DECIMAL:
 	case AST_FLOAT:
-		*ret = number_value(m, x, false, ret_number);
+		*ret = as_shown(m, number_value(m, x, false, ret_number), t);
 		if (ret->type == VALUE_REAL && my_type_whole(*t))
 			ret->r = nearbyint(ret->r); /* halves go to the even number */
 		return true;
 	default:
 		if (!is_minus(x))
 			return false;
-		*ret = number_value(m, x->first, true, ret_number);
+		*ret = as_shown(m, number_value(m, x->first, true, ret_number), t);
 		return true;
 	}
 }
@@ -269,8 +280,8 @@ static bool fits(const struct typed *v, const struct my_column *to)
 	    (to->flags & MY_NOT_NULL && !v->not_null))
 		return false;
 	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
-	       a->length <= b->length && a->values == b->values &&
-	       stored_letters_of(a) >= stored_letters_of(b);
+	       (a->base == MY_BINARY ? a->length == b->length : a->length <= b->length) &&
+	       a->values == b->values && stored_letters_of(a) >= stored_letters_of(b);
 }
 
 const struct term *stored_description(struct emit *m, const struct stored_column *to)

@@ -64,21 +64,29 @@ static uint32_t longest(struct typed t, bool in_bytes)
 static struct typed string(struct emit *m, struct typed given, const struct ast *type, bool binary)
 {
 	const struct ast *set = binary ? NULL : ast_find(type, AST_OPTION);
+
+	binary |= set && my_name_eq(set->first->text, slice_str("binary"));
 	const char *function = binary ? "my_as_binary" : "my_as_char";
 	struct typed t = binary ? typed_of(MY_VARBINARY) : collate_text(m);
 
 	/* MySQL's is 2, which makes a comparison with a column of another collation an error. */
 	if (!binary && t.type.collation)
 		t.coercion = 3;
-	t.type.length = width(type, 0, longest(given, binary));
-	given = binary ? collate_bytes(m, convert_to_text(m, given)) : convert_to_text(m, given);
+	uint32_t length = width(type, 0, longest(given, binary));
+	given = convert_to_text(m, given);
 	m->warns |= typed_is_text(given);
-	t.term = type->first && type->first->kind == AST_INTEGER
-			 ? TERM(m, "%(%,%)", function, given, t.type.length)
-			 : TERM(m, "%(%)", function, given);
-	if (set && my_name_eq(set->first->text, slice_str("binary")))
-		return VALUE(m, typed_of(MY_VARBINARY), "my_as_binary(%)", t);
-	return set ? collate_convert(m, t, set->first->text) : t;
+	if (binary)
+		given = collate_bytes(m, given);
+	else if (set)
+		t = given = collate_convert(m, given, set->first->text);
+	else if (my_type_binary(given.type))
+		given = collate_convert(
+			m, given,
+			slice_str(collate_charset(t.type) ? collate_charset(t.type) : "utf8mb4"));
+	t.type.length = length;
+	return type->first && type->first->kind == AST_INTEGER
+		       ? VALUE(m, t, "%(%,%)", function, given, length)
+		       : VALUE(m, t, "%(%)", function, given);
 }
 
 static struct typed json(struct emit *m, struct typed t)
@@ -226,7 +234,7 @@ struct typed cast_to_variable(struct emit *m, const struct ast *x)
 struct typed cast_if_fits(struct emit *m, struct typed t, const struct ast *type)
 {
 	bool limited = type->word == W_BIGINT || type->word == W_INT || type->word == W_DECIMAL ||
-		       (type->word == W_CHAR && width(type, 0, 0));
+		       type->word == W_DOUBLE || (type->word == W_CHAR && width(type, 0, 0));
 	struct ast as = *type;
 	struct my_type to;
 

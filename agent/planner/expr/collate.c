@@ -320,7 +320,7 @@ static bool unite_bytes(struct emit *m, const struct ast *call, struct operands 
 			*t = VALUE(m, typed_of(MY_VARBINARY), "CAST(% AS BLOB)",
 				   collate_bytes(m, *t));
 		else if (!bytes && my_type_binary(t->type))
-			*t = VALUE(m, texts, "CAST(% AS TEXT)", *t);
+			*t = typed_with(texts, collate_decode(m, *t, texts).term);
 	}
 	return bytes;
 }
@@ -384,6 +384,14 @@ struct typed collate_bytes(struct emit *m, struct typed t)
 	return t;
 }
 
+struct typed collate_decode(struct emit *m, struct typed bytes, struct typed text)
+{
+	const char *charset = collate_charset(text.type);
+
+	return charset ? VALUE(m, bytes, "my_decode(%,'%')", bytes, charset)
+		       : VALUE(m, bytes, "CAST(% AS TEXT)", bytes);
+}
+
 struct typed collate_convert(struct emit *m, struct typed t, struct slice charset)
 {
 	const struct my_collation *c = variables_charset(m->c->session->variables, charset);
@@ -408,5 +416,10 @@ struct typed collate_convert(struct emit *m, struct typed t, struct slice charse
 	r.coercion = 2;
 	r.type.collation = c->id;
 	r.type.legacy = emit_is_legacy(m);
-	return name ? VALUE(m, r, "my_decode(%,'%')", t, name) : VALUE(m, r, "my_as_char(%)", t);
+	if (name)
+		return VALUE(m, r, "my_decode(%,'%')", t, name);
+	if (!my_type_binary(t.type) || r.type.legacy)
+		return VALUE(m, r, "my_as_char(%)", t);
+	m->warns = true;
+	return VALUE(m, r, "my_as_utf8(%,%)", t, m->strict ? 2 : emit_has_mode(m, MODE_STRICT));
 }

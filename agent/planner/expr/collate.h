@@ -36,6 +36,9 @@ struct typed collate_bytes(struct emit *m, struct typed t);
  * _latin1 x'e4'. */
 struct typed collate_convert(struct emit *m, struct typed t, struct slice charset);
 
+/* Reads bytes in the character set of the string that they are compared or joined with. */
+struct typed collate_decode(struct emit *m, struct typed bytes, struct typed text);
+
 /* The character set of a string type, if its bytes are not those of UTF-8; else NULL. */
 const char *collate_charset(struct my_type t);
 /* Which collation a text has that is made of several. */

@@ -238,7 +238,7 @@ static struct typed in(struct emit *m, const struct ast *x)
 
 	if (list->kind == AST_SUBQUERY)
 		return subquery_in(m, x->first, list->first, negated);
-	if (x->first->kind == AST_ROW) {
+	if (rows_is_row(x->first)) {
 		t = rows_in(m, rows_operand(m, x->first, NULL), list);
 	} else {
 		struct typed value = resolve_raw(m, x->first);

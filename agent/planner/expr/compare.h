@@ -32,6 +32,8 @@ struct typed rows_compare(struct emit *m, unsigned word, struct typed a, struct 
 /* (a, b) IN ((1, 2), (3, 4)), without parentheses */
 struct typed rows_in(struct emit *m, struct typed row, const struct ast *list);
 /* (a, b) [NOT] IN (SELECT …) */
+/* (a, b), or a subquery of several columns */
+bool rows_is_row(const struct ast *x);
 struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *query, bool negated);
 
 /* --- compare_side.c --- */

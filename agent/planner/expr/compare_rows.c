@@ -34,7 +34,7 @@ static struct row query_row(struct emit *m, const struct ast *query, bool only)
 			    TERM(m, " FROM my_%", name)};
 }
 
-static bool is_row(const struct ast *x)
+bool rows_is_row(const struct ast *x)
 {
 	const struct ast *items =
 		x && x->kind == AST_SUBQUERY ? ast_find(x->first, AST_ITEMS) : NULL;
@@ -55,7 +55,7 @@ struct typed rows_operand(struct emit *m, const struct ast *x, const struct ast 
 		struct operands values = resolve_each(m, x->first, NULL, component);
 		t = of_row(m, (struct row){.values = values},
 			   TERM(m, "(%)", operands_list(m, values)));
-	} else if (x->kind == AST_SUBQUERY && (is_row(x) || is_row(other))) {
+	} else if (x->kind == AST_SUBQUERY && (rows_is_row(x) || rows_is_row(other))) {
 		t = of_row(m, query_row(m, x->first, true), NULL);
 	} else {
 		return resolve_raw(m, x);
@@ -79,10 +79,12 @@ static struct typed value_of(struct emit *m, const struct row *row, uint32_t i)
 	return convert_settle(m, convert_decode(m, row->values.of[i]));
 }
 
+/* `sign` is NULL for the right one. */
 static const struct term *side(struct emit *m, const struct row *row, const struct row *other,
-			       bool left, bool equated)
+			       const char *sign, bool equated)
 {
 	struct term *values = term_list(m, ",");
+	bool left = sign != NULL;
 
 	for (uint32_t i = 0; i < row->values.n; i++) {
 		struct typed t = value_of(m, row, i), with = value_of(m, other, i);
@@ -92,7 +94,7 @@ static const struct term *side(struct emit *m, const struct row *row, const stru
 		if (typed_is_json(m, t) || typed_is_json(m, with))
 			t = compare_json_key(m, t);
 		else
-			t.term = left ? compare_left(m, t, with, "=")
+			t.term = left ? compare_left(m, t, with, equated ? "=" : sign)
 				      : compare_convert(m, t, with).term;
 		term_add(m, values, t.term);
 	}
@@ -104,8 +106,8 @@ static struct typed with_query(struct emit *m, const struct row *a, const char *
 {
 	if (!fit(m, a, b))
 		return typed_truth(false);
-	return VALUE(m, typed_truth(false), "(%%%)", side(m, a, b, true, equated), sign,
-		     side(m, b, a, false, equated));
+	return VALUE(m, typed_truth(false), "(%%%)", side(m, a, b, sign, equated), sign,
+		     side(m, b, a, NULL, equated));
 }
 
 struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *query, bool negated)
@@ -124,7 +126,13 @@ static const struct term *pair_up(struct emit *m, const struct row *a, const str
 	struct term *rights = term_list(m, ",");
 
 	for (uint32_t i = 0; i < a->values.n; i++) {
-		struct typed left = a->values.of[i], right = compare_side(m, b->values.of[i], left);
+		struct typed left = a->values.of[i], right = b->values.of[i];
+		if (typed_is_json(m, left) || typed_is_json(m, right)) {
+			left = compare_json_key(m, left);
+			right = compare_json_key(m, right);
+		} else {
+			right = compare_side(m, right, left);
+		}
 		if (left.row || right.row)
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'nested rows in this "
@@ -165,8 +173,9 @@ struct typed rows_in(struct emit *m, struct typed row, const struct ast *list)
 	struct term *all = term_list(m, few ? " OR " : ","), *lefts = term_list(m, ",");
 
 	for (const struct ast *x = list->first; x; x = x->next) {
-		struct typed one =
-			x->kind == AST_ROW ? rows_operand(m, x, NULL) : typed_of(MY_NULL);
+		struct typed one = x->kind == AST_ROW || (few && rows_is_row(x))
+					   ? rows_operand(m, x, NULL)
+					   : typed_of(MY_NULL);
 		if (!fit(m, row.row, one.row))
 			break;
 		not_null &= one.not_null;

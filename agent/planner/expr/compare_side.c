@@ -178,6 +178,12 @@ static bool yields(struct typed bytes, struct typed text)
 	       text.coercion < 4;
 }
 
+/* BINARY x stays a string, which suits other strings only if their bytes are UTF-8. */
+static bool is_recoded(struct typed text, struct typed with)
+{
+	return with.type.collation == COLLATION_BINARY && collate_charset(text.type);
+}
+
 /* Beside a numeric column, a date is a number such as 20240229. */
 static bool counts(struct typed t, struct typed with)
 {
@@ -205,6 +211,8 @@ unsigned compare_way(struct typed a, struct typed b)
 		return AS_TEXTS;
 	if (a.hex != b.hex && (x == AS_TEXTS || y == AS_TEXTS))
 		return AS_TEXTS;
+	if (x == AS_TEXTS && y == AS_TEXTS && (is_recoded(a, b) || is_recoded(b, a)))
+		return AS_BYTES;
 	return x == AS_BYTES ? x : y;
 }
 
@@ -287,8 +295,10 @@ static const struct term *literal(struct emit *m, const struct ast *x, struct ty
 	const struct my_collation *c = collation_of(with.type.collation);
 	int64_t year = with.type.base == MY_YEAR ? number_read_int(x->text) : 0;
 	struct slice text = x->text;
+	bool zero = with.type.base == MY_YEAR && x->kind == AST_TEXT &&
+		    (slice_eq(text, slice_str("0")) || slice_eq(text, slice_str("00")));
 
-	if (year >= 1 && year <= 99) /* 24 is 2024 */
+	if (zero || (year >= 1 && year <= 99)) /* 24 is 2024 */
 		return term_number(m, year + (year < 70 ? 2000 : 1900));
 	if (my_type_moment(with.type))
 		return (m->stored && with.utc) || clock_moves(m, x) ? NULL
@@ -303,7 +313,7 @@ static const struct term *literal(struct emit *m, const struct ast *x, struct ty
 			return NULL;
 		return literal_number(m, text);
 	case AS_BYTES:
-		return term_blob(m, text);
+		return collate_charset(collate_literal(m, x).type) ? NULL : term_blob(m, text);
 	case AS_TEXTS:
 		/* What is stored seldom ends with a space, and in comparisons none counts. */
 		while (with.type.legacy && c && c->pads && text.n && text.p[text.n - 1] == ' ')
@@ -427,8 +437,27 @@ static const char *conversion(const struct emit *m, struct typed t, struct typed
 	}
 }
 
+/* Does it become a number first? ENUM and SET do beside any number. */
+static bool has_places(struct typed t, struct typed with)
+{
+	return (typed_is_choice(t) && my_type_number(with.type)) || counts(t, with);
+}
+
+static struct typed by_places(struct emit *m, struct typed t, struct typed with)
+{
+	if (!has_places(t, with))
+		return t;
+
+	struct typed number = convert_to_number(m, clock_local(m, t));
+	return my_type_moment(t.type)
+		       ? convert_to_number(m, typed_with(typed_of(MY_DOUBLE), number.term))
+		       : number;
+}
+
 struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 {
+	t = by_places(m, t, with);
+
 	const char *form = conversion(m, t, with);
 	enum way way = compare_way(t, with);
 	struct typed v = my_type_number(with.type) ? convert_unquote(m, t) : t;
@@ -444,6 +473,10 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 		v = clock_date(m, v);
 	if (way == AS_MOMENTS && with.utc && !t.utc)
 		v = clock_utc(m, v);
+	if (way == AS_BYTES && collate_charset(t.type))
+		v = collate_bytes(m, v);
+	if (way == AS_TEXTS && my_type_binary(t.type))
+		return collate_decode(m, v, with);
 	if (!form)
 		return typed_with(t, v.term);
 
@@ -477,23 +510,6 @@ struct typed compare_with_any(struct emit *m, struct typed t)
 	return compare_convert(m, t, t);
 }
 
-/* Does it become a number first? ENUM and SET do beside any number. */
-static bool has_places(struct typed t, struct typed with)
-{
-	return (typed_is_choice(t) && my_type_number(with.type)) || counts(t, with);
-}
-
-static struct typed by_places(struct emit *m, struct typed t, struct typed with)
-{
-	if (!has_places(t, with))
-		return t;
-
-	struct typed number = convert_to_number(m, clock_local(m, t));
-	return my_type_moment(t.type)
-		       ? convert_to_number(m, typed_with(typed_of(MY_DOUBLE), number.term))
-		       : number;
-}
-
 struct typed compare_side(struct emit *m, struct typed t, struct typed with)
 {
 	const struct ast *x = t.node;
@@ -519,8 +535,7 @@ struct typed compare_side(struct emit *m, struct typed t, struct typed with)
 	}
 
 	t = parameter_beside(m, t, with);
-	return compare_convert(m, by_places(m, with.settled ? convert_settle(m, t) : t, with),
-			       with);
+	return compare_convert(m, with.settled ? convert_settle(m, t) : t, with);
 }
 
 static bool orders(const char *operation)
@@ -564,6 +579,6 @@ const struct term *compare_left(struct emit *m, struct typed left, struct typed 
 											     right);
 	}
 	if (compare_converts(m, left, right))
-		left = compare_convert(m, by_places(m, left, right), right);
+		left = compare_convert(m, left, right);
 	return *collation ? TERM(m, "%%", left, collation) : left.term;
 }

@@ -108,14 +108,15 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 				  term_blob(m, value->text));
 
 	struct typed t = constant_resolve(m, value);
-	if (value->kind == AST_TEXT) {
-		/* Its bytes are UTF-8's in any case. */
+	/* A stored definition is UTF-8, whatever its introducers say. */
+	bool stored = m->plain || m->older || m->views || m->stored;
+	if (value->kind == AST_TEXT && (stored || slice_is_ascii(value->text))) {
 		const struct my_collation *c =
-			m->plain || m->older || m->views || m->stored
-				? NULL
-				: variables_charset(m->c->session->variables, x->text);
+			stored ? NULL : variables_charset(m->c->session->variables, x->text);
 		t.type.collation = c ? c->id : COLLATION_UTF8MB4_BIN;
 	} else if (!binary) {
+		if (value->kind == AST_TEXT)
+			t = collate_convert(m, t, slice_str("binary"));
 		t = collate_convert(m, t, x->text);
 		t.coercion = 4;
 		t.not_null = true;

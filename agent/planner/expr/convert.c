@@ -147,7 +147,7 @@ struct typed convert_to_truth(struct emit *m, struct typed t)
 	const struct term *term = t.term;
 
 	/* '00:00:01' begins with 0 and is true all the same. */
-	if (t.hex || t.digits || t.type.base == MY_TIME || typed_is_choice(t) ||
+	if (t.hex || t.digits || my_type_moment(t.type) || typed_is_choice(t) ||
 	    t.type.base == MY_JSON || (m->strict && typed_is_text(t)))
 		term = convert_to_number(m, t).term;
 	else if (typed_is_large(t) || (t.type.base == MY_DECIMAL && typed_is_long(t)))
@@ -188,13 +188,16 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 	if (my_type_number(t.type) && t.type.base != MY_BIT && text) {
 		if (t.type.base == MY_DOUBLE && !t.column)
 			t.type.scale = MY_SCALE_NONE;
+		t.type.zerofill = false;
 		return convert_to_text(m, t); /* 1.10 + 1.1 is the string 2.20 */
 	}
-	if (my_type_binary(t.type) && text && !column->legacy && collate_charset(*column))
+	if ((my_type_binary(t.type) || t.type.collation == COLLATION_BINARY) && text &&
+	    !column->legacy && collate_charset(*column))
 		return collate_convert(m, t, slice_str(collate_charset(*column)));
 	if (typed_is_large(t) && !number)
 		return convert_to_text(m, t);
-	if (typed_is_text(t) && (my_type_binary(*column) || column->base == MY_BIT))
+	if (typed_is_text(t) &&
+	    (my_type_binary(*column) || (column->base == MY_BIT && !typed_is_choice(t))))
 		return collate_bytes(m, t);
 	if (((typed_is_choice(t) || t.hex) && number) ||
 	    (typed_is_single(t) && (column->base == MY_DOUBLE || column->base == MY_DECIMAL)))

@@ -65,7 +65,7 @@ static const struct term *like(struct emit *m, const struct ast *x, struct typed
 {
 	if (is_glob(m, x, text))
 		return TERM(m, "% GLOB %", text, glob(m, x->first->next->text));
-	const struct term *match = range_like(m, x);
+	const struct term *match = m->modes & PARSE_NO_BACKSLASH_ESCAPES ? NULL : range_like(m, x);
 	if (match)
 		return match;
 
@@ -174,6 +174,20 @@ static struct typed member(struct emit *m, const struct ast *x)
 		     t.type.base == MY_JSON ? "''" : "'[null]'");
 }
 
+static bool is_of_bytes(struct typed text, struct typed pattern)
+{
+	return my_type_binary(text.type) ||
+	       (typed_is_text(text) && text.type.collation == COLLATION_BINARY) ||
+	       (pattern.type.collation == COLLATION_BINARY && pattern.coercion == 0);
+}
+
+/* Makes a character of each byte, so that _ matches one byte. */
+static struct typed byte_letters(struct emit *m, struct typed t)
+{
+	t.plain = false;
+	return VALUE(m, t, "my_decode(%,'latin1')", collate_bytes(m, t));
+}
+
 /* LIKE, REGEXP, SOUNDS LIKE */
 static struct typed of_strings(struct emit *m, const struct ast *x)
 {
@@ -182,16 +196,24 @@ static struct typed of_strings(struct emit *m, const struct ast *x)
 	struct typed pattern = resolve_shown(m, x->first->next);
 	struct typed t = typed_truth(text.not_null && pattern.not_null);
 
+	if (collate_charset(text.type) && my_type_binary(pattern.type) &&
+	    pattern.coercion > text.coercion)
+		pattern = typed_with(collate_text(m), collate_decode(m, pattern, text).term);
 	if (x->word == W_SOUNDS)
 		return VALUE(m, t, "(my_soundex(%)=my_soundex(%))", text, pattern);
 	if (x->word == W_REGEXP) {
 		collate_mix(m, text, pattern, "regexp");
 		return VALUE(m, t, "my_regexp(%,%,%)", text, pattern, collate_folds(text, pattern));
 	}
+	if (is_of_bytes(text, pattern) && !emit_is_legacy(m)) {
+		text = byte_letters(m, text);
+		pattern = byte_letters(m, pattern);
+	}
 	t.not_null &= !escape || escape->kind == AST_TEXT;
-	return typed_with(
-		t, like(m, x, text, pattern,
-			escape ? TERM(m, "%,%", pattern, resolve_shown(m, escape)) : pattern.term));
+	const struct term *rest = escape ? TERM(m, "%,%", pattern, resolve_shown(m, escape))
+				  : m->modes & PARSE_NO_BACKSLASH_ESCAPES ? TERM(m, "%,''", pattern)
+									  : pattern.term;
+	return typed_with(t, like(m, x, text, pattern, rest));
 }
 
 struct typed pattern_resolve(struct emit *m, const struct ast *x)

@@ -19,6 +19,7 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/rules/hidden.h"
 #include "agent/planner/rules/program.h"
+#include "agent/planner/schema/type_read.h"
 
 #include <string.h>
 
@@ -189,7 +190,17 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	t.type.length = PLAN_LENGTH_MAX;
 	t.term = TERM(m, type && type->word == W_JSON ? "my_json_extract(%)" : "my_json_value(%)",
 		      operands_list(m, resolve_each(m, x->first, rest, resolve)));
-	return type ? cast_to(m, cast_if_fits(m, t, type), type) : t;
+	if (!type)
+		return t;
+
+	enum my_base base = my_type_base(type->word);
+	if (base >= MY_TINYINT && base <= MY_DOUBLE)
+		t.term = TERM(m, "CASE % WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE % END", t,
+			      t);
+	t = cast_if_fits(m, t, type);
+	if (base == MY_INT || base == MY_BIGINT)
+		t = VALUE(m, typed_of(MY_DECIMAL), "my_as_decimal(%,%,0)", t, DIGITS_MAX);
+	return cast_to(m, t, type);
 }
 
 static struct typed call(struct emit *m, const struct ast *x)

@@ -88,7 +88,7 @@ static const struct term *unite_json(struct emit *m, struct typed *left, struct 
 struct typed subquery_in(struct emit *m, const struct ast *x, const struct ast *select,
 			 bool negated)
 {
-	if (x->kind == AST_ROW)
+	if (rows_is_row(x))
 		return rows_in_query(m, rows_operand(m, x, NULL), select, negated);
 
 	struct typed left = resolve_value(m, x);

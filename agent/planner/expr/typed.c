@@ -187,6 +187,11 @@ struct typed typed_whole(uint32_t length, bool is_unsigned)
 
 static struct typed common_number(struct typed a, struct typed b)
 {
+	/* COALESCE(price, 0) stays a FLOAT. */
+	if (a.type.base == MY_FLOAT && b.literal && b.type.base == MY_INT && b.type.length <= 6)
+		b.type.base = MY_MEDIUMINT;
+	if (b.type.base == MY_FLOAT && a.literal && a.type.base == MY_INT && a.type.length <= 6)
+		a.type.base = MY_MEDIUMINT;
 	/* A literal has no room for a sign. */
 	a.type.length += a.literal && my_type_whole(a.type) && !a.type.is_unsigned;
 	b.type.length += b.literal && my_type_whole(b.type) && !b.type.is_unsigned;

@@ -14,6 +14,8 @@ void assigned_begin(struct emit *m, const struct ast *statement);
 void assigned_end(struct emit *m, const struct ast *statement);
 /* Does the tree assign any? Then it must be evaluated once, and in the order of the rows. */
 bool assigned_within(const struct ast *x);
+/* Does it assign or read a variable that the statement assigns? */
+bool assigned_used(const struct emit *m, const struct ast *x);
 /* A variable, or LAST_INSERT_ID(), that the statement assigns somewhere; false: it does not. */
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret);
 struct typed assigned_resolve(struct emit *m, const struct ast *x);

@@ -66,6 +66,15 @@ static uint32_t place_of(const struct emit *m, const struct ast *x)
 	return UINT32_MAX;
 }
 
+bool assigned_used(const struct emit *m, const struct ast *x)
+{
+	bool used = x->kind == AST_VARIABLE && place_of(m, x) != UINT32_MAX;
+
+	for (x = x->first; x && m->assigned_n && !used; x = x->next)
+		used = assigned_used(m, x);
+	return used;
+}
+
 static struct slice name_of(struct emit *m, const struct ast *variable)
 {
 	size_t at = m->out->len;

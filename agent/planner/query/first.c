@@ -211,7 +211,7 @@ static const struct term *walk(struct emit *m, const struct first *f, bool up,
 					  : term_number(m, 1)),
 		    test,
 		    f->more    ? NULL
-		    : f->limit ? sort_limit(m, f->limit)
+		    : f->limit ? sort_limit(m, f->limit, false)
 			       : term_word(m, " LIMIT 1"));
 }
 

@@ -25,8 +25,22 @@ static bool is_text(struct my_type t)
 	return my_type_text(t) || my_type_binary(t);
 }
 
+/* A default is JSON, so '"x"' is x. MariaDB also takes any other text. */
+static void put_default(struct buf *b, struct slice text, bool json)
+{
+	struct json_tree tree;
+
+	json_tree_init(&tree, PLAN_SQL_BYTES_MAX);
+	const struct json_node *node = json ? NULL : json_tree_read(&tree, text);
+	if (node && node->kind == JSON_NODE_STRING)
+		buf_append(b, node->text.p, node->text.n);
+	else
+		json_escape(text, b);
+	json_tree_done(&tree);
+}
+
 /* ON EMPTY, ON ERROR */
-static void put_instead(struct buf *b, const struct ast *field, enum ast_kind when)
+static void put_instead(struct buf *b, const struct ast *field, enum ast_kind when, bool json)
 {
 	const struct ast *x = ast_find(field, when);
 
@@ -34,7 +48,7 @@ static void put_instead(struct buf *b, const struct ast *field, enum ast_kind wh
 	if (x && x->word == W_ERROR)
 		buf_append(b, "true", 4);
 	else if (x && x->word == W_DEFAULT && x->first && x->first->text.p)
-		json_escape(x->first->text, b);
+		put_default(b, x->first->text, json);
 	else
 		buf_append(b, "null", 4);
 }
@@ -65,8 +79,8 @@ static void put_field(struct fields *f, const struct ast *x)
 			   : is_text(c.type)	    ? "t"
 						    : "n");
 		json_escape(path ? path->text : slice_str("$"), &f->text);
-		put_instead(&f->text, x, AST_ON_EMPTY);
-		put_instead(&f->text, x, AST_ON_ERROR);
+		put_instead(&f->text, x, AST_ON_EMPTY, c.type.base == MY_JSON);
+		put_instead(&f->text, x, AST_ON_ERROR, c.type.base == MY_JSON);
 		buf_append(&f->text, ",", 1);
 		json_escape(x->text, &f->text);
 		buf_append(&f->text, ",", 1);

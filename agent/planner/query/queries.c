@@ -1,5 +1,6 @@
 #include "agent/planner/query/queries.h"
 
+#include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/locking.h"
@@ -13,7 +14,8 @@ const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 					 bool merges, struct plan_columns *ret_columns)
 {
 	const struct scope *outer = m->scope;
-	struct wish w = {.named = true, .names = names, .merged = merges && select_merges(x)};
+	struct wish w = {
+		.named = true, .apart = true, .names = names, .merged = merges && select_merges(x)};
 
 	m->scope = around;
 	const struct term *query = queries_resolve_as(m, x, &w, ret_columns);
@@ -187,6 +189,43 @@ static const struct ast *select_of_table(struct emit *m, const struct ast *x)
 	return n;
 }
 
+static const struct term *resolve_body(struct emit *m, const struct ast *x, const struct wish *w,
+				       struct plan_columns *ret_columns)
+{
+	return (x->kind == AST_SELECT ? select_resolve : union_resolve)(m, x, w, ret_columns);
+}
+
+/* Can its clauses or subqueries name its items? */
+static bool uses_names(const struct ast *x)
+{
+	const struct ast *items = ast_find(x, AST_ITEMS);
+
+	return ast_find(x, AST_ORDER) || ast_find(x, AST_GROUP) || ast_find(x, AST_HAVING) ||
+	       (items && ast_find(items, AST_ALIAS));
+}
+
+/* A list of names applies only outside the query, which keeps its own. */
+static const struct term *resolve_renamed(struct emit *m, const struct ast *x, struct wish w,
+					  struct plan_columns *ret_columns)
+{
+	const struct ast *names = w.names, *name = names->first;
+	const char *row = m->view_rows && m->views && view_is_plain(x) ? ",` row`" : "";
+	struct term *list = term_list(m, ",");
+	bool same = true;
+
+	w.names = NULL;
+	const struct term *query = resolve_body(m, x, &w, ret_columns);
+	select_check_names(m, names, ret_columns->n);
+	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++, name = name->next) {
+		same &= slice_eq(ret_columns->columns[i].name, name->text);
+		ret_columns->columns[i].name = name->text;
+		term_add(m, list, term_name(m, name->text));
+	}
+	return same ? query
+		    : TERM(m, "SELECT * FROM (WITH ` named`(%%) AS (%) SELECT * FROM ` named`)",
+			   list, row, query);
+}
+
 const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const struct wish *w,
 				      struct plan_columns *ret_columns)
 {
@@ -201,10 +240,10 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 	x = x->kind == AST_TABLE_QUERY ? select_of_table(m, x)
 	    : x->kind == AST_VALUES    ? union_of_values(m, x)
 				       : x;
-	const struct term *query =
-		emit_ok(m) ? (x->kind == AST_SELECT ? select_resolve : union_resolve)(m, x, w,
-										      ret_columns)
-			   : NULL;
+	const struct term *query = !emit_ok(m) ? NULL
+				   : w->names && uses_names(x)
+					   ? resolve_renamed(m, x, *w, ret_columns)
+					   : resolve_body(m, x, w, ret_columns);
 	m->ctes = ctes;
 	m->view_rows = rows;
 	if (!emit_ok(m))

@@ -16,6 +16,7 @@ struct wish {
 	bool compared; /* a UNION, EXCEPT or INTERSECT looks for equal rows */
 	/* MySQL makes one query of it and the one around it, which then sees all digits. */
 	bool merged;
+	bool apart;	/* a derived table, CTE or view, not a part of an expression */
 	bool bare;	/* only its items, for RETURNING */
 	bool only;	/* its one item fails if there are several rows */
 	bool unlimited; /* without its LIMIT: all rows are counted */

@@ -134,7 +134,9 @@ static const struct term *order_of(struct select *s)
 	const struct term *by = sort_order(s, order), *end = first_order_end(s->m, &s->first);
 	if (!order && shows_order && !select_is_grouped(s->x))
 		by = sort_by_relevance(s, ast_find(s->x, AST_WHERE));
-	return TERM(s->m, "%%", by, end || s->wish.unlimited ? end : sort_limit(s->m, limit));
+	if (end || s->wish.unlimited)
+		return TERM(s->m, "%%", by, end);
+	return TERM(s->m, "%%", by, sort_limit(s->m, limit, !by && s->wish.named));
 }
 
 /* All that follows FROM. */
@@ -212,6 +214,7 @@ static const struct term *resolve_parts(struct select *s)
 	if (sort_has_ties(s))
 		sort_ranks(s);
 	bool sorted = from && sorted_first(s);
+	from = outer_again(s, from);
 	const struct term *rest = sorted ? presorted(s, from) : TERM(m, "%%", from, clauses_of(s));
 	const struct term *query =
 		TERM(m, "SELECT %%%%%", s->x->flags & AST_F_DISTINCT ? "DISTINCT " : "",

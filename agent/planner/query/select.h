@@ -36,6 +36,7 @@ bool select_is_grouped(const struct ast *select); /* GROUP BY, or functions of g
 
 /* --- select_items.c --- */
 void select_items(struct select *s);
+void select_check_names(struct emit *m, const struct ast *names, uint32_t columns_n);
 /* Converts the items to the types of a UNION's columns. */
 void select_convert(struct select *s, const struct plan_column *united);
 /* Adds a hidden item for sorting or grouping. */
@@ -48,6 +49,9 @@ uint32_t outer_keys(struct select *s);
 const struct term *outer_hide_keys(struct select *s, const struct term *query, uint32_t keys_n);
 /* Does a subquery's clause call it for the groups of a query around? */
 bool outer_is_aggregate(const struct emit *m, const struct ast *call);
+/* Extends the FROM clause of a subquery that has random values, or variables that the statement
+ * assigns, so that SQLite evaluates it again for each outer row. */
+const struct term *outer_again(struct select *s, const struct term *from);
 /* What follows COUNT(*), SUM(1) …: SQLite tells by the columns that a call names whose rows are
  * meant. */
 const struct term *outer_tie(struct emit *m);
@@ -88,7 +92,8 @@ const struct term *sort_group(struct select *s, const struct ast *group);
 const struct term *sort_order(struct select *s, const struct ast *order);
 /* The ORDER BY that a full-text search in WHERE implies, if there is one. */
 const struct term *sort_by_relevance(struct select *s, const struct ast *where);
-const struct term *sort_limit(struct emit *m, const struct ast *limit);
+/* `nested`: of a subquery that is not sorted. */
+const struct term *sort_limit(struct emit *m, const struct ast *limit, bool nested);
 /* ORDER BY and LIMIT of an UPDATE or DELETE. */
 const struct term *sort_change(struct emit *m, struct scope *scope, const struct ast *x);
 /* FETCH FIRST n ROWS WITH TIES: sort_ranks adds two hidden columns, by which sort_ties chooses the

@@ -197,6 +197,20 @@ static bool only_having_groups(const struct ast *x)
 	       !select_aggregates(ast_find(x, AST_ITEMS));
 }
 
+/* A binary string can be text for SQLite, which never equals the blobs that a column is compared
+ * with. */
+static struct typed as_bytes(const struct select *s, struct typed t)
+{
+	struct emit *m = s->m;
+	bool marked = typed_is_text(t) && t.coercion == 0 && t.type.collation == COLLATION_BINARY;
+
+	if (m->plain || m->older || !(s->wish.named || s->wish.united) ||
+	    !(marked || (my_type_binary(t.type) && !t.plain)))
+		return t;
+	t.type.base = marked ? MY_VARBINARY : t.type.base;
+	return VALUE(m, t, "CAST(% AS BLOB)", t);
+}
+
 /* Adds an item to the list and returns its value. `all`: the type of a UNION's column, or NULL. */
 static struct typed add_to_list(struct select *s, uint32_t i, const struct my_type *all)
 {
@@ -208,7 +222,7 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 		t = convert_settle(m, t);
 	if (i < s->wish.first_n)
 		t = narrowed(m, t, s->wish.first[i].type);
-	t = in_one_form(s, t, all);
+	t = as_bytes(s, in_one_form(s, t, all));
 	if (s->wish.only)
 		t.term = TERM(m, "my_only(%)", t);
 	if (i == 0 && only_having_groups(s->x))
@@ -340,7 +354,13 @@ void select_items(struct select *s)
 	}
 	s->scope.items_n = 0;
 	s->scope.listing = false;
-	if (s->wish.names && ast_count(s->wish.names) != s->n)
-		emit_fail(s->m, s->m->views ? 1353 : 4002, "HY000",
+	if (s->wish.names)
+		select_check_names(s->m, s->wish.names, s->n);
+}
+
+void select_check_names(struct emit *m, const struct ast *names, uint32_t columns_n)
+{
+	if (ast_count(names) != columns_n)
+		emit_fail(m, m->views ? 1353 : 4002, "HY000",
 			  "SELECT list and column names list have different column counts");
 }

@@ -2,7 +2,8 @@
  *
  * SQLite's ORDER BY and GROUP BY do not see outer columns, and its conditions have no functions of
  * the outer query's groups. Its lists of items have both. */
-#include "agent/planner/expr/resolve.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 
 static bool has_column(const struct scope *s, const struct ast *column)
@@ -47,6 +48,26 @@ const struct term *outer_tie(struct emit *m)
 	return t && t->columns_n
 		       ? TERM(m, " FILTER(WHERE typeof(%)<>'')", scope_term(m, t, t->columns))
 		       : NULL;
+}
+
+const struct term *outer_again(struct select *s, const struct term *from)
+{
+	struct emit *m = s->m;
+	const struct scope *outer = s->scope.outer;
+
+	if (!outer || s->wish.apart || m->plain || m->locals ||
+	    !(function_is_random(s->x) || assigned_used(m, s->x)))
+		return from;
+	while (outer && !outer->tables)
+		outer = outer->outer;
+	const struct scope_table *t = outer ? outer->tables : NULL;
+	while (t && t->next)
+		t = t->next;
+	if (!t || !t->columns_n)
+		return from;
+	/* Only in a derived table is the column not hidden by a table of the same name. */
+	return TERM(m, from ? "%,(SELECT % AS ` outer`)" : "% FROM (SELECT % AS ` outer`)", from,
+		    scope_term(m, t, t->columns));
 }
 
 /* --- keys --- */

@@ -150,5 +150,5 @@ const struct term *rollup_resolve(struct emit *m, const struct ast *x, const str
 	return TERM(m, "SELECT %% FROM (%) ORDER BY %%",
 		    x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
 		    queries_rename(m, "`%`", 1, ret_columns->columns, ret_columns->n), parts, keys,
-		    w->unlimited ? NULL : sort_limit(m, ast_find(x, AST_LIMIT)));
+		    w->unlimited ? NULL : sort_limit(m, ast_find(x, AST_LIMIT), false));
 }

@@ -96,7 +96,8 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	s->by_texts |= sorts_apart(s, i);
 	if (order && !s->values && !m->plain && sorts_apart(s, i))
 		return by_united(s, i);
-	if (!order && item->x && typed_is_long(t) && !assigned_within(item->x))
+	if (!order && item->x && (typed_is_long(t) || typed_is_json(m, t)) &&
+	    !assigned_within(item->x))
 		return resolve_sorted(m, item->x).term;
 	/* The item has its collation already. If both are the same, SQLite sorts only once. */
 	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared)
@@ -121,6 +122,8 @@ static const struct term *by(struct select *s, const struct ast *x, const char *
 	if (t.literal) /* not a position */
 		return term_word(m, "NULL");
 	s->by_texts |= sorts_as_number(t.type) || typed_is_long(t);
+	if (typed_is_json(m, t))
+		return convert_to_sorted(m, t).term;
 	return typed_is_long(t) ? TERM(m, "my_order(%)", t) : collate_sorted(m, t).term;
 }
 
@@ -197,7 +200,7 @@ static const struct term *limit_value(struct emit *m, const struct ast *x)
 							: resolve_value(m, x).term;
 }
 
-const struct term *sort_limit(struct emit *m, const struct ast *limit)
+const struct term *sort_limit(struct emit *m, const struct ast *limit, bool nested)
 {
 	if (!limit)
 		return NULL;
@@ -206,8 +209,10 @@ const struct term *sort_limit(struct emit *m, const struct ast *limit)
 			  "This version of drover doesn't yet support 'FETCH ... WITH TIES'");
 
 	const struct term *count = TERM(m, " LIMIT %", limit_value(m, limit->first));
-	return limit->first->next ? TERM(m, "% OFFSET %", count, limit_value(m, limit->first->next))
-				  : count;
+	if (limit->first->next)
+		return TERM(m, "% OFFSET %", count, limit_value(m, limit->first->next));
+	/* Without an offset, SQLite would apply the limit after the outer query's ORDER BY. */
+	return nested ? TERM(m, "% OFFSET 0", count) : count;
 }
 
 const struct term *sort_change(struct emit *m, struct scope *scope, const struct ast *x)
@@ -215,7 +220,7 @@ const struct term *sort_change(struct emit *m, struct scope *scope, const struct
 	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
 
 	if (!order)
-		return sort_limit(m, limit);
+		return sort_limit(m, limit, false);
 
 	struct term *keys = term_list(m, ",");
 	scope->clause = "order clause";
@@ -223,7 +228,7 @@ const struct term *sort_change(struct emit *m, struct scope *scope, const struct
 		term_add(m, keys,
 			 TERM(m, key->flags & AST_F_DESC ? "% DESC" : "%",
 			      resolve_sorted(m, key->first)));
-	return TERM(m, " ORDER BY %%", keys, sort_limit(m, limit));
+	return TERM(m, " ORDER BY %%", keys, sort_limit(m, limit, false));
 }
 
 bool sort_has_ties(const struct select *s)

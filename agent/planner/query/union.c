@@ -228,7 +228,7 @@ static const struct term *resolve_parts(struct emit *m, const struct ast *x, str
 
 	for (const struct ast *b = first->next; b && b->kind == AST_BRANCH && emit_ok(m);
 	     b = b->next) {
-		struct wish same = {.united = w.united, .compared = w.compared};
+		struct wish same = {.united = w.united, .apart = w.apart, .compared = w.compared};
 		struct plan_columns columns;
 		if (cte && cte->recursive && queries_uses(b, cte->name)) {
 			same.first = all->columns;
@@ -258,6 +258,7 @@ static void forget_tables(struct plan_columns *all)
 					  .type = c->type,
 					  .flags = c->flags & MY_NOT_NULL,
 					  .coercible = c->coercible};
+		c->type.zerofill = false;
 	}
 }
 
@@ -299,7 +300,7 @@ const struct term *union_sort(struct emit *m, const struct ast *x, const struct 
 	const struct term *keys = sort_order(&s, order);
 	m->scope = outer;
 	return TERM(m, "SELECT * FROM (%) AS `u`%%", query, keys,
-		    w->unlimited ? NULL : sort_limit(m, limit));
+		    w->unlimited ? NULL : sort_limit(m, limit, !keys && w->named));
 }
 
 const struct term *union_resolve(struct emit *m, const struct ast *x, const struct wish *w,
@@ -313,6 +314,6 @@ const struct term *union_resolve(struct emit *m, const struct ast *x, const stru
 			? united(m, x, named, ret_columns)
 			: queries_resolve_as(m, ast_find_query(x), &named, ret_columns);
 	if (m->ctes && m->ctes->query == x && m->ctes->recursive) /* LIMIT ends the recursion */
-		return TERM(m, "%%", query, sort_limit(m, ast_find(x, AST_LIMIT)));
+		return TERM(m, "%%", query, sort_limit(m, ast_find(x, AST_LIMIT), false));
 	return union_sort(m, x, w, query, ret_columns);
 }

@@ -33,6 +33,21 @@ static void read_type(struct draft *d, const struct ast *def, struct my_column *
 	c->type.collation = own->id;
 }
 
+/* Of an ENUM or SET. Thousands of members are not compared: it would take too long. */
+static void check_members(struct draft *d, const struct my_column *c)
+{
+	const struct my_collation *by = collation_of(c->type.collation);
+	const struct slice *v = c->type.values;
+
+	for (uint32_t n = 1; n < c->type.values_n && n < 1000 && !d->rc; n++)
+		for (uint32_t i = 0; i < n; i++)
+			if (by && by->folds ? my_name_eq(v[i], v[n]) : slice_eq(v[i], v[n]))
+				draft_refuse(d, 1291, "HY000",
+					     "Column '%.*s' has duplicated value '%.*s' in %s",
+					     SLICE(c->name), SLICE(v[n]),
+					     c->type.base == MY_SET ? "SET" : "ENUM");
+}
+
 static void read_option(struct draft *d, const struct ast *o, struct my_column *c)
 {
 	switch (o->word) {
@@ -97,6 +112,7 @@ void draft_read_column(struct draft *d, const struct ast *def, struct my_column 
 
 	draft_check_column_name(d, c.name);
 	read_type(d, def, &c);
+	check_members(d, &c);
 	if (d->rc)
 		return;
 	if (ast_find(def, AST_TYPE)->word == W_SERIAL)

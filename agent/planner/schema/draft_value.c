@@ -106,7 +106,7 @@ static bool as_year(const struct plain *p, struct decimal *v)
 
 static bool as_float(struct draft *d, struct slice text, struct my_type t, struct slice *ret)
 {
-	char shown[DECIMAL_TEXT_MAX];
+	char room[DECIMAL_TEXT_MAX];
 	struct decimal v;
 
 	for (size_t i = 0; i < text.n; i++) {
@@ -118,12 +118,12 @@ static bool as_float(struct draft *d, struct slice text, struct my_type t, struc
 		return false;
 	struct stored_fault fault;
 	struct slice digits = slice_of(
-		shown, number_text(stored_value(&t, value_real(f), true, NULL, &fault).r, shown));
+		room, number_text(stored_value(&t, value_real(f), true, NULL, &fault).r, room));
 	if (t.scale != MY_SCALE_NONE) {
 		if (!decimal_read(fault.number ? text : digits, &v) ||
 		    !decimal_rescale(&v, t.scale, DECIMAL_ROUND, &v))
 			return false;
-		digits.n = decimal_text(&v, shown);
+		digits.n = decimal_text(&v, room);
 	}
 	*ret = draft_keep(d, digits);
 	return true;
@@ -252,6 +252,18 @@ static bool as_text(struct draft *d, struct slice text, struct my_type t, struct
 	       (!limited || text_length(text, my_type_binary(t)) <= t.length);
 }
 
+/* A number is the string that it shows: 007 is 7. */
+static struct slice shown(struct draft *d, const struct ast *x, const struct plain *p)
+{
+	char text[DECIMAL_TEXT_MAX];
+	struct decimal v;
+
+	if (!p->number || x->kind == AST_HEX || x->kind == AST_BITS || x->kind == AST_INTRODUCED ||
+	    !decimal_read(p->text, &v))
+		return p->text;
+	return draft_keep(d, slice_of(text, decimal_text(&v, text)));
+}
+
 /* CURRENT_TIMESTAMP and its other names. */
 static bool is_now(const struct ast *x)
 {
@@ -312,7 +324,7 @@ void draft_read_default(struct draft *d, const struct ast *x, struct my_column *
 	else if (t.base == MY_ENUM || t.base == MY_SET)
 		ok = as_member(d, p.text, t, &c->value);
 	else
-		ok = as_text(d, p.text, t, &c->value);
+		ok = as_text(d, shown(d, x, &p), t, &c->value);
 	if (!ok)
 		draft_refuse(d, 1067, "42000", "Invalid default value for '%.*s'", SLICE(c->name));
 	else if (!c->value.p)

@@ -139,6 +139,11 @@ int my_table_finish(struct my_table *t, struct ast_memory *memory, struct err *e
 /* UINT32_MAX: there is none. Names of columns and keys match regardless of case. */
 uint32_t my_table_column(const struct my_table *t, struct slice name);
 const struct my_key *my_table_key(const struct my_table *t, struct slice name);
+/* Can a column be called so? */
+bool my_name_is_valid(struct slice name);
+/* The key by which InnoDB would sort the rows: the primary key, or else the first unique key of
+ * whole NOT NULL columns. NULL: there is none. */
+const struct my_key *my_table_clustered(const struct my_table *t);
 /* The column that numbers the rows: UINT32_MAX if there is none. */
 uint32_t my_table_numbered(const struct my_table *t);
 /* What the CHECK of a column itself is called, where constraints are listed or dropped: t_chk_c. */

@@ -1,6 +1,7 @@
 /* What MySQL does to a table's definition in silence: names, the order of keys, flags. */
 #include "agent/planner/schema/draft.h"
 #include "common/mysql/text.h"
+#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,6 +34,24 @@ void my_check_name(const struct my_table *t, const struct my_column *c, char *re
 {
 	snprintf(ret_name, MY_CHECK_NAME_MAX, "%.*s_chk_%.*s", (int)t->name.n,
 		 (const char *)t->name.p, (int)c->name.n, (const char *)c->name.p);
+}
+
+bool my_name_is_valid(struct slice name)
+{
+	return name.n && name.p[name.n - 1] != ' ' && text_length(name, false) <= 64;
+}
+
+const struct my_key *my_table_clustered(const struct my_table *t)
+{
+	for (const struct my_key *key = t->keys; t->keys_n && key < t->keys + t->keys_n; key++) {
+		bool fits = key->kind <= MY_UNIQUE;
+		for (uint32_t i = 0; fits && key->kind != MY_PRIMARY && i < key->parts_n; i++)
+			fits = key->parts[i].column != UINT32_MAX && !key->parts[i].length &&
+			       t->columns[key->parts[i].column].flags & MY_NOT_NULL;
+		if (fits)
+			return key;
+	}
+	return NULL;
 }
 
 uint32_t my_table_numbered(const struct my_table *t)

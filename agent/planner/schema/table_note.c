@@ -6,6 +6,7 @@
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/schema/draft.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NOTE_BEGIN "/*my1 "
@@ -156,6 +157,31 @@ static int follow(struct my_table *t, const struct slice *names, size_t n,
 	return 0;
 }
 
+/* Views of release 0.2.0 can have names that no column may have: the text of a long expression. */
+static int create_view(struct ast *create, struct slice text, struct ast_memory *memory,
+		       struct my_table *ret_table, struct err *e)
+{
+	struct slice *names = ast_allocate(memory, ast_count(create) * sizeof *names);
+	char other[32];
+	uint32_t n = 0;
+
+	if (!names)
+		return err_set(e, ERR_NOMEM, "no memory for a view's definition");
+	for (struct ast *x = create->first; x; x = x->next) {
+		if (x->kind != AST_COLUMN_DEF)
+			continue;
+		names[n++] = x->text;
+		if (!my_name_is_valid(x->text))
+			x->text = ast_keep(memory,
+					   slice_of(other, (size_t)snprintf(other, sizeof other,
+									    " column %u", n)));
+	}
+	int rc = my_table_create(create, text, COLLATION_UTF8MB4_BIN, memory, ret_table, e);
+	for (uint32_t i = 0; !rc && i < n && i < ret_table->columns_n; i++)
+		ret_table->columns[i].name = names[i];
+	return rc;
+}
+
 int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
 		     struct ast_memory *memory, struct my_table *ret_table, struct err *e)
 {
@@ -173,7 +199,9 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	if (!text.p)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
 	int rc = parse_statement(text, &options, &at, memory, &create, e);
-	if (rc == 1 && create->kind == AST_CREATE_TABLE)
+	if (rc == 1 && create->kind == AST_CREATE_TABLE && slice_begins(sqlite, "CREATE VIEW"))
+		rc = create_view(create, text, memory, &t, e);
+	else if (rc == 1 && create->kind == AST_CREATE_TABLE)
 		rc = my_table_create(create, text, COLLATION_UTF8MB4_BIN, memory, &t, e);
 	else if (rc >= 0)
 		return 0;

@@ -247,14 +247,8 @@ static struct slice without_blanks(struct slice s)
 	return s;
 }
 
-static bool same(struct slice a, struct slice b, bool folds)
-{
-	return folds ? my_name_eq(a, b) : slice_eq(a, b);
-}
-
 static int read_values(struct reading *r, struct ast_memory *memory)
 {
-	const struct my_collation *c = collation_of(r->t.collation);
 	bool set = r->t.base == MY_SET;
 	uint32_t n = 0;
 
@@ -279,14 +273,6 @@ static int read_values(struct reading *r, struct ast_memory *memory)
 			return my_refuse(r->e, 1367, "22007",
 					 "Illegal set '%.*s' value found during parsing",
 					 NAME(values[n]));
-		/* Thousands of values are not compared with each other: it would take too long. */
-		for (uint32_t i = 0; i < n && n < 1000; i++) {
-			if (same(values[i], values[n], c && c->folds))
-				return my_refuse(r->e, 1291, "HY000",
-						 "Column '%.*s' has duplicated value '%.*s' in %s",
-						 NAME(r->name), NAME(values[n]),
-						 set ? "SET" : "ENUM");
-		}
 		n++;
 	}
 	r->t.values = values;

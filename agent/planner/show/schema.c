@@ -304,7 +304,7 @@ void schema_write(struct schema_rows *r)
 	/* The release has only SQLite's own. */
 	const char *folding = m->plain ? " COLLATE NOCASE AS " : " COLLATE my_ci AS ";
 
-	r->wanted |= r->wanted == 0; /* COUNT(*) */
+	r->wanted |= 1; /* for COUNT(*), and for select_outer.c */
 	emit_put(m, "(SELECT ");
 	for (uint32_t i = 0, n = 0; i < r->scope->columns_n; i++) {
 		if (!(r->wanted >> i & 1))

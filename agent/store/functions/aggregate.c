@@ -1,6 +1,7 @@
 /* SUM, AVG and the like, by MySQL's rules: functions.h. Sums of decimals are exact. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
+#include "agent/store/functions/variance.h"
 
 #include <math.h>
 #include <string.h>
@@ -27,7 +28,7 @@ struct sum {
 	double real_total;
 	double lost; /* by rounding real_total; it counts once rows leave a window */
 	bool slides;
-	double mean, squares; /* Welford's, for the variance */
+	bool unmarked; /* the values have lost their subtypes, and a text is a decimal */
 };
 
 static struct decimal total_of(const struct sum *s)
@@ -112,8 +113,9 @@ static bool count_exact(struct sum *s, sqlite3_value *v, bool leaves)
 	uint64_t large;
 	struct decimal d;
 
-	if (s->real || !(argument_is_exact(v) || argument_large(v, &large)) ||
-	    !argument_decimal(v, &d))
+	bool unmarked = s->unmarked && sqlite3_value_type(v) == SQLITE_TEXT;
+	if (s->real || !(unmarked || argument_is_exact(v) || argument_large(v, &large)) ||
+	    !(unmarked ? decimal_read(argument_text(v, NULL), &d) > 0 : argument_decimal(v, &d)))
 		return false;
 	return leaves ? decimal_subtract(&s->more, &d, &s->more)
 		      : decimal_add(&s->more, &d, &s->more);
@@ -126,10 +128,8 @@ static void sum_step(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!s || argument_any_null(n, values))
 		return;
 	int type = sqlite3_value_type(values[0]);
-	double v = argument_double(values[0]), away = v - s->mean;
+	double v = argument_double(values[0]);
 	s->n++;
-	s->mean += away / (double)s->n;
-	s->squares += away * (v - s->mean);
 	s->reals |= type == SQLITE_FLOAT;
 	s->more_digits = n > 1 ? sqlite3_value_int(values[1]) : MORE_DIGITS;
 	if (count_exact(s, values[0], false))
@@ -143,6 +143,15 @@ static void sum_step(sqlite3_context *c, int n, sqlite3_value **values)
 		count_decimal(s, v);
 }
 
+static void unmarked_step(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct sum *s = sqlite3_aggregate_context(c, sizeof *s);
+
+	if (s)
+		s->unmarked = true;
+	sum_step(c, n, values);
+}
+
 /* A row leaves the window. */
 static void sum_inverse(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -150,10 +159,8 @@ static void sum_inverse(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (!s || argument_any_null(n, values) || s->n == 0)
 		return;
-	double v = argument_double(values[0]), mean = s->mean;
+	double v = argument_double(values[0]);
 	s->n--;
-	s->mean = s->n ? (mean * (double)(s->n + 1) - v) / (double)s->n : 0;
-	s->squares = s->n ? s->squares - (v - mean) * (v - s->mean) : 0;
 	s->slides = true;
 	if (s->real)
 		add_real(s, -v);
@@ -200,19 +207,6 @@ static void average_final(sqlite3_context *c)
 		result_decimal(c, &d, scale);
 	else
 		result_double(c, real_total_of(s) / (double)s->n);
-}
-
-/* my_variance, my_var_samp, my_std, my_stddev_samp */
-static void variance_final(sqlite3_context *c)
-{
-	const char *which = sqlite3_user_data(c);
-	struct sum *s = sqlite3_aggregate_context(c, 0);
-	bool sample = strstr(which, "samp") != NULL, root = strstr(which, "std") != NULL;
-
-	if (!s || s->n <= sample)
-		return;
-	double v = s->squares / (double)(s->n - sample);
-	result_double(c, root ? sqrt(v) : v);
 }
 
 /* Counted, so that rows can leave a window. */
@@ -342,10 +336,10 @@ static const struct aggregate aggregates[] = {
 	{"my_sum", sum_step, sum_final, NULL, sum_inverse},
 	{"my_avg", sum_step, average_final, NULL, sum_inverse},
 	{"my_avg", sum_step, average_final, "2", sum_inverse}, /* (x, digits) */
-	{"my_variance", sum_step, variance_final, "var", sum_inverse},
-	{"my_var_samp", sum_step, variance_final, "var samp", sum_inverse},
-	{"my_std", sum_step, variance_final, "std", sum_inverse},
-	{"my_stddev_samp", sum_step, variance_final, "std samp", sum_inverse},
+	{"my_variance", variance_step, variance_final, "var", variance_inverse},
+	{"my_var_samp", variance_step, variance_final, "var samp", variance_inverse},
+	{"my_std", variance_step, variance_final, "std", variance_inverse},
+	{"my_stddev_samp", variance_step, variance_final, "std samp", variance_inverse},
 	{"my_first", first_step, first_final, NULL, NULL},
 	{"my_only", only_step, only_final, NULL, NULL},
 	{"my_bit_and_all", bits_step, bits_final, "&", bits_inverse},
@@ -353,18 +347,30 @@ static const struct aggregate aggregates[] = {
 	{"my_bit_xor_all", bits_step, bits_final, "^", bits_inverse},
 };
 
+/* SQLite evaluates the arguments of a window function that reads subtypes again when a row leaves
+ * the frame, and a subquery among them then sees the wrong row. For my_once_sum and so on, it
+ * stores the arguments instead. */
+static bool add(sqlite3 *db, const struct aggregate *a, bool once)
+{
+	int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_RESULT_SUBTYPE |
+		    (once ? 0 : SQLITE_SUBTYPE);
+	int arguments = a->word && strcmp(a->word, "2") == 0 ? 2 : 1;
+	char name[32];
+
+	sqlite3_snprintf(sizeof name, name, once ? "my_once_%s" : "my_%s", a->name + strlen("my_"));
+	return sqlite3_create_window_function(
+		       db, name, arguments, flags, (void *)(uintptr_t)a->word,
+		       once && a->step == sum_step ? unmarked_step : a->step, a->final,
+		       a->inverse ? a->final : NULL, a->inverse, NULL) == SQLITE_OK;
+}
+
 int functions_register_aggregate(sqlite3 *db, struct err *e)
 {
 	static const struct function_row tuples[] = {{"my_tuple", -1, tuple, NULL, false}};
-	int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_SUBTYPE | SQLITE_RESULT_SUBTYPE;
 
-	for (size_t i = 0; i < sizeof aggregates / sizeof aggregates[0]; i++) {
-		const struct aggregate *a = &aggregates[i];
-		int arguments = a->word && strcmp(a->word, "2") == 0 ? 2 : 1;
-		if (sqlite3_create_window_function(
-			    db, a->name, arguments, flags, (void *)(uintptr_t)a->word, a->step,
-			    a->final, a->inverse ? a->final : NULL, a->inverse, NULL) != SQLITE_OK)
+	for (size_t i = 0; i < sizeof aggregates / sizeof aggregates[0]; i++)
+		if (!add(db, &aggregates[i], false) ||
+		    (aggregates[i].inverse && !add(db, &aggregates[i], true)))
 			return err_set(e, ERR_NOMEM, "no memory for SQL functions");
-	}
 	return functions_add(db, tuples, 1, e);
 }

@@ -2,6 +2,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/many.h"
+#include "common/mysql/collation.h"
 #include "common/mysql/text.h"
 
 #include <math.h>
@@ -132,24 +133,36 @@ static void export_set(sqlite3_context *c, int n, sqlite3_value **values)
 /* --- FORMAT --- */
 
 struct grouping {
-	const char *locales; /* by language, or with the country */
+	const char *locales;
 	const char *between, *point;
+	unsigned digits; /* of each group but the last */
 };
 
 static const struct grouping groupings[] = {
-	{"de_CH", "'", "."},
-	{"de da nl id tr_TR it es_AR es_ES pt_BR el ro_RO is_IS", ".", ","},
-	{"fr es_BO es_CL bg pl pt_PT sv fi nb no cs sk hu ru uk et lv lt", "", ","},
+	{"be_BY da_DK de_BE de_DE de_LU es_AR es_BO es_CL es_CO es_EC es_ES es_PY es_UY es_VE "
+	 "fo_FO "
+	 "hu_HU id_ID is_IS lt_LT mn_MN nb_NO no_NO ro_RO ru_UA sq_AL tr_TR uk_UA vi_VN",
+	 ".", ",", 3},
+	{"ca_ES de_AT el_GR eu_ES fr_BE fr_CA fr_CH fr_FR fr_LU gl_ES hr_HR it_IT nl_BE nl_NL "
+	 "pl_PL "
+	 "pt_BR pt_PT sl_SI",
+	 "", ",", 3},
+	{"cs_CZ es_CR et_EE fi_FI lv_LV mk_MK ru_RU sk_SK sv_FI sv_SE", " ", ",", 3},
+	{"bg_BG", "\u00a0", ",", 3},
+	{"ar_SA sr_RS", "", ".", 3},
+	{"de_CH", "'", ".", 3},
+	{"it_CH rm_CH", "'", ",", 3},
+	{"en_IN ta_IN te_IN", ",", ".", 2},
 };
 
 static const struct grouping *grouping_of(struct slice locale)
 {
-	static const struct grouping usual = {"", ",", "."};
+	static const struct grouping usual = {"", ",", ".", 3};
 
 	for (size_t i = 0; i < sizeof groupings / sizeof groupings[0]; i++) {
 		for (const char *p = groupings[i].locales; *p;) {
 			size_t n = strcspn(p, " ");
-			if (locale.n >= n && memcmp(locale.p, p, n) == 0)
+			if (my_name_eq(locale, slice_of(p, n)))
 				return &groupings[i];
 			p += n + (p[n] == ' ');
 		}
@@ -187,7 +200,7 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	result_init(c, &b);
 	for (; at < whole; at++) {
 		buf_append(&b, text + at, 1);
-		if (text[at] != '-' && at + 1 < whole && (whole - at - 1) % 3 == 0)
+		if (text[at] != '-' && at + 3 < whole && (whole - at - 4) % g->digits == 0)
 			buf_append(&b, g->between, strlen(g->between));
 	}
 	if (digits) {

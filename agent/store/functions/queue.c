@@ -100,8 +100,12 @@ static void begin(sqlite3_context *c, int n, sqlite3_value **values)
 	if (is_running(c))
 		return;
 	queue_end();
-	if (width < 1 || width > WIDTH_MAX ||
-	    !(queue.row = calloc((size_t)width, sizeof *queue.row))) {
+	if (width < 1 || width > WIDTH_MAX) {
+		sqlite3_result_error(c, "my_queue_begin: the number of columns is out of range",
+				     -1);
+		return;
+	}
+	if (!(queue.row = calloc((size_t)width, sizeof *queue.row))) {
 		sqlite3_result_error_nomem(c);
 		return;
 	}

@@ -351,6 +351,28 @@ def load():
             [1366, "Incorrect integer value: 'two' for column `main`.`warned`.`a` at row 601"]]
 
 
+@shows('LOAD DATA LOCAL: the rows are those that MySQL stores')
+def load_forms():
+    c = connect(local_infile=True)
+    rows(c, "CREATE TABLE forms (id INT, s VARCHAR(9) CHARSET latin1 DEFAULT 'none', b BLOB, n INT)")
+    for data, options, wanted in (
+            (b'1,"a""b",,2\n', 'FIELDS TERMINATED BY 0x2c ENCLOSED BY \'"\' ESCAPED BY \'"\'', [1, 'a"b', '', 2]),
+            (b'1\ta\t\t2\n', 'SET n = n * 2, s = UPPER(s)', [1, 'A', '', 4]),
+            (b'1\ta\n', '(id, s) SET n = LENGTH(s), s = CONCAT(s, s)', [1, 'aa', None, 1]),
+            (b'1\t\xe9\t\xe9\t2\n', 'CHARACTER SET latin1', [1, 'é', 'E9', 2]),
+            (b'1\t\xc3\xa9\t\xff\t2\n', 'CHARACTER SET binary', [1, 'Ã©', 'FF', 2]),
+            (b'1\n', '', [1, '', None, None]),
+            (b'header\n>1\ta\t\t2\n', "LINES STARTING BY '>' IGNORE 1 LINES", [1, 'a', '', 2])):
+        with tempfile.NamedTemporaryFile() as f:
+            f.write(data)
+            f.flush()
+            load = f"LOAD DATA LOCAL INFILE '{f.name}' INTO TABLE forms "
+            rows(c, 'DELETE FROM forms')
+            rows(c, load + options)
+            assert rows(c, 'SELECT id, s, HEX(b), n FROM forms') == [wanted], options
+            fails(c, 1235, load + "FIELDS TERMINATED BY ''")
+
+
 @shows('a cursor, from which the client fetches')
 def cursors():
     c = connect()

@@ -258,9 +258,12 @@ static struct typed result_of(const struct emit *m, const struct call *c, struct
 	if (strncmp(c->name, "JSON_", strlen("JSON_")) == 0)
 		return t;
 	collate_copy(&t, collate_text(m));
-	if (!call_is(&(struct ast){.text = slice_str(c->name)},
-		     "HEX MD5 SHA SHA1 SHA2 TO_BASE64 CONV"))
-		collate_join(&t, texts);
+	if (call_is(&(struct ast){.text = slice_str(c->name)},
+		    "HEX MD5 SHA SHA1 SHA2 TO_BASE64 CONV"))
+		return t;
+	if (typed_is_text(texts) && texts.coercion == t.coercion && collate_charset(texts.type))
+		collate_copy(&t, texts);
+	collate_join(&t, texts);
 	return t;
 }
 
@@ -317,6 +320,9 @@ static const char of_bytes[] =
 /* The string that is searched or changed decides on the collation. */
 static const char of_subject[] =
 	"LOCATE POSITION INSTR REPLACE LPAD RPAD INSERT SUBSTRING_INDEX REPEAT REGEXP_REPLACE";
+
+/* Binary strings among the arguments become a part of the result. */
+static const char of_joins[] = "CONCAT CONCAT_WS REPLACE INSERT LPAD RPAD SUBSTRING_INDEX ELT";
 
 static const char of_dates[] =
 	"DATE YEAR QUARTER MONTH DAY DAYOFMONTH DAYOFYEAR DAYOFWEEK WEEKDAY WEEKOFYEAR WEEK "
@@ -391,8 +397,11 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	}
 
 	bool bytes = call_makes_bytes(x, given);
-	for (uint32_t i = 0; bytes && i < passed.n; i++)
-		passed.of[i] = collate_bytes(m, passed.of[i]);
+	bool decodes = !bytes && collate_charset(texts.type) && call_is(x, of_joins);
+	for (struct typed *p = passed.of; (bytes || decodes) && p < passed.of + passed.n; p++)
+		*p = bytes		       ? collate_bytes(m, *p)
+		     : my_type_binary(p->type) ? collate_decode(m, *p, texts)
+					       : *p;
 	enum weights weights = collate_call(m, x, passed, texts);
 	const struct term *list = c->most == MANY ? call_many(m, passed) : operands_list(m, passed);
 	if (n == 1 && call_is(x, "WEEK"))

@@ -2,7 +2,9 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/function.h"
 #include "agent/planner/expr/operator.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 
@@ -111,7 +113,9 @@ static struct typed count(struct emit *m, const struct ast *x)
 
 	struct operands all = resolve_each(m, x->first, NULL, resolve_value);
 	for (uint32_t i = 0; i < all.n && x->flags & AST_F_DISTINCT; i++)
-		all.of[i] = (all.n == 1 ? collate_sorted : collate_key)(m, all.of[i]);
+		all.of[i] = (typed_is_json(m, all.of[i]) ? convert_to_sorted
+			     : all.n == 1		 ? collate_sorted
+							 : collate_key)(m, all.of[i]);
 	return VALUE(m, t, all.n > 1 ? "count(%my_tuple(%))%" : "count(%%)%",
 		     x->flags & AST_F_DISTINCT ? "DISTINCT " : "", operands_list(m, all),
 		     outer_tie(m));
@@ -147,10 +151,31 @@ static const struct ast *concat_key(struct emit *m, const struct ast *call, cons
 	return key;
 }
 
-/* The first argument of my_group_concat, without its quotes. `t` is the result. */
-static const struct term *concat_options(struct emit *m, const struct ast *x, struct typed t)
+/* MySQL finds distinct values by sorting them, and applications rely on that order. */
+static const struct ast *concat_order(struct emit *m, const struct ast *x)
 {
-	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
+	const struct ast *order = ast_find(x, AST_ORDER);
+
+	if (order || !(x->flags & AST_F_DISTINCT) || !call_is(x, "GROUP_CONCAT") ||
+	    function_is_random(x) || assigned_within(x))
+		return order;
+	struct ast *n = emit_memory(m, (KEYS_MAX + 1) * sizeof *n), **last = n ? &n->first : NULL;
+	uint32_t i = 0;
+	for (struct ast *a = x->first; n && is_expression(a) && i < KEYS_MAX; a = a->next) {
+		if (a->kind == AST_INTEGER) /* it would be a position */
+			continue;
+		n[++i].first = a;
+		*last = &n[i];
+		last = &n[i].next;
+	}
+	return n;
+}
+
+/* The first argument of my_group_concat, without its quotes. `t` is the result. */
+static const struct term *concat_options(struct emit *m, const struct ast *x,
+					 const struct ast *order, struct typed t)
+{
+	const struct ast *limit = ast_find(x, AST_LIMIT);
 	bool json = t.type.base == MY_JSON;
 	enum weights w = json || emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(t.type);
 	char distinct = w ? (char)('A' + w) : !json && collate_folds(t, t) ? 'f' : 'd';
@@ -173,7 +198,7 @@ static const struct term *concat_options(struct emit *m, const struct ast *x, st
 /* GROUP_CONCAT([DISTINCT] a, b [ORDER BY …] [SEPARATOR s]), JSON_ARRAYAGG */
 static struct typed concat(struct emit *m, const struct ast *x)
 {
-	const struct ast *order = ast_find(x, AST_ORDER), *separator = ast_find(x, AST_SEPARATOR);
+	const struct ast *order = concat_order(m, x), *separator = ast_find(x, AST_SEPARATOR);
 	bool json = call_is(x, "JSON_ARRAYAGG");
 	struct typed t = typed_of(json ? MY_JSON : MY_MEDIUMTEXT);
 	struct term *parts = term_list(m, ","), *rest = term_list(m, ",");
@@ -198,7 +223,7 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	}
 	if (order && ast_count(order) > KEYS_MAX)
 		emit_fail(m, 1235, "42000", "GROUP_CONCAT can sort by at most %d values", KEYS_MAX);
-	return VALUE(m, t, "my_group_concat('%',%)", concat_options(m, x, t), rest);
+	return VALUE(m, t, "my_group_concat('%',%)", concat_options(m, x, order, t), rest);
 }
 
 bool group_call(struct emit *m, const struct ast *x, struct typed *ret)

@@ -53,6 +53,9 @@ static struct typed extract(struct emit *m, const struct ast *x)
 
 	if (typed_is_text(t) && typed_shifted(typed_of(MY_DATE), unit).type.base == MY_DATE)
 		t.term = TERM(m, "my_as_date(%)", t); /* '10:11' has no year */
+	if (unit == W_WEEK && session_number(m, "default_week_format"))
+		return VALUE(m, typed_of(MY_INT), "my_week(%,%)", t,
+			     (unsigned)session_number(m, "default_week_format"));
 	return VALUE(m, typed_of(large ? MY_BIGINT : MY_INT), "my_extract('%',%)", word_text(unit),
 		     t);
 }

@@ -2,7 +2,10 @@
 #include "agent/planner/expr/alike.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/function.h"
 #include "common/mysql/interval.h"
+
+#include <string.h>
 
 #define SHARE_DIGITS 10 /* that MariaDB shows of a percentile */
 
@@ -50,6 +53,20 @@ static struct typed own_call(struct emit *m, const struct ast *x, const struct o
 	return VALUE(m, t, "%(%%)", f->name, t, n == 2 ? offset : NULL);
 }
 
+/* Chooses the variant of one of drover's aggregates that evaluates its argument only once, if that
+ * can have another value the next time: agent/store/functions/aggregate.c. */
+static struct typed once(struct emit *m, const struct ast *x, struct typed t)
+{
+	struct slice sql = term_print(m, t.term);
+	const size_t prefix = strlen("my_");
+
+	if (!slice_begins(sql, "my_") || emit_is_legacy(m) ||
+	    !(m->assigned_n || function_is_random(x) ||
+	      memmem(sql.p, sql.n, "SELECT ", strlen("SELECT "))))
+		return t;
+	return VALUE(m, t, "my_once_%", slice_of(sql.p + prefix, sql.n - prefix));
+}
+
 static struct typed call(struct emit *m, const struct ast *x)
 {
 	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++)
@@ -58,7 +75,7 @@ static struct typed call(struct emit *m, const struct ast *x)
 	if (!call_is(x, "COUNT SUM AVG STD STDDEV STDDEV_POP STDDEV_SAMP VARIANCE VAR_POP VAR_SAMP "
 			"BIT_AND BIT_OR BIT_XOR"))
 		emit_uncovered(m);
-	return call_resolve(m, x);
+	return once(m, x, call_resolve(m, x));
 }
 
 /* INTERVAL 1 DAY, in microseconds */

@@ -123,9 +123,9 @@ static bool fits(const struct json_node *type, const struct json_node *node)
 	bool string = node->kind == JSON_NODE_STRING;
 	struct stored_fault fault = {0};
 	struct buf text, room;
+	bool truth = node->kind == JSON_NODE_TRUE || node->kind == JSON_NODE_FALSE;
 
-	if (!type || type->kind != JSON_NODE_STRING || node->kind == JSON_NODE_TRUE ||
-	    node->kind == JSON_NODE_FALSE)
+	if (!type || type->kind != JSON_NODE_STRING)
 		return true;
 	buf_init(&text, JSON_CALL_BYTES_MAX);
 	buf_init(&room, JSON_CALL_BYTES_MAX);
@@ -133,7 +133,9 @@ static bool fits(const struct json_node *type, const struct json_node *node)
 	struct stored_column *column = stored_column_new(buf_slice(&room));
 	if (string)
 		json_unescape(node->text, &text);
-	if (column && column->sound)
+	if (column && my_type_moment(column->type) && !string)
+		fault.number = 1292;
+	else if (column && column->sound && !(truth && my_type_number(column->type)))
 		stored_value(&column->type, value_text(string ? buf_slice(&text) : node->text),
 			     !string, &room, &fault);
 	free(column);
