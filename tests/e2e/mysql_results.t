@@ -25,6 +25,14 @@ like "$(m recorded -e 'SELECT RANK() OVER (ORDER BY y) > ALL (SELECT 1) FROM sal
 	'ERROR 1235.*before ANY or ALL' 'and so is one before ALL'
 like "$(m recorded -e 'SELECT BIT_OR(b) FROM one')" 'ERROR 1235.*binary strings' \
 	'a bit aggregate of binary strings is rejected'
+like "$(m recorded -e 'SELECT RAND() > ANY (SELECT a FROM trio)')" 'ERROR 1235.*before ANY or ALL' \
+	'a random value before ANY is rejected'
+like "$(m recorded -e 'CREATE TABLE drawn (a CHAR(36) DEFAULT (UUID()), b CHAR(36) DEFAULT (a)); INSERT INTO drawn () VALUES ()')" \
+	'ERROR 1235.*random default' 'and so is a default that reads a random one'
+like "$(m recorded -e 'ALTER TABLE moments MODIFY ts TIMESTAMP NOT NULL')" 'ERROR' 'NULL does not become the current time'
+unlike "$(m recorded -e 'SHOW CREATE VIEW portable')" recorded "a view's definition does not name its own database"
+like "$(m --show-warnings -e "SET sql_mode = 'ALLOW_INVALID_DATES'")" 'Warning.*no effect' 'a mode without effect gives a warning'
+like "$(m recorded --show-warnings -e 'CREATE TABLE parts (a INT) PARTITION BY HASH (a)')" 'Warning.*no effect' 'and so do partitions'
 # MySQL rejects these, because the names of their foreign keys would be too long.
 long=$(printf 'l%.0s' {1..60})
 like "$(m recorded -e "CREATE TABLE ${long}1 (a INT, s VARCHAR(3), FOREIGN KEY (a) REFERENCES parent (id));

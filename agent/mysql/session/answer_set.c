@@ -70,6 +70,25 @@ static bool is_last_id(const char *name)
 	return strcasecmp(name, "@@last_insert_id") == 0 || strcasecmp(name, "@@identity") == 0;
 }
 
+/* Tools set these unasked, so they are accepted. `modes`: those that were on before. */
+static void warn_of_no_effect(struct mysql_session *s, const char *name, unsigned modes)
+{
+	unsigned added = strcasecmp(name, "@@sql_mode") == 0 ? s->variables.modes & ~modes : 0;
+
+	if (added & MODE_ALLOW_INVALID_DATES)
+		warnings_add(
+			&s->warnings, WARNING_WARNING, 1235,
+			slice_str("ALLOW_INVALID_DATES has no effect: such dates stay invalid"));
+	if (added & MODE_PAD_CHAR_TO_FULL_LENGTH)
+		warnings_add(&s->warnings, WARNING_WARNING, 1235,
+			     slice_str("PAD_CHAR_TO_FULL_LENGTH has no effect: use RPAD"));
+	if (strcasecmp(name, "@@explicit_defaults_for_timestamp") == 0 &&
+	    !variables_on(&s->variables, "explicit_defaults_for_timestamp"))
+		warnings_add(&s->warnings, WARNING_WARNING, 1235,
+			     slice_str("explicit_defaults_for_timestamp = OFF has no effect: "
+				       "declare the defaults"));
+}
+
 void answer_set(struct mysql_session *s, const struct sql_result *r)
 {
 	struct run *run = &s->run;
@@ -77,6 +96,7 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 	const char *name = (const char *)run->d.names.data;
 	struct rd values = r->values;
 	bool autocommit = s->variables.autocommit;
+	unsigned modes = s->variables.modes;
 	struct err e;
 	int rc = 0;
 
@@ -110,6 +130,7 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 			s->last_id = (uint64_t)v.i;
 		else if (!set_next(s, name, &v))
 			rc = variables_set(&s->variables, slice_str(name), &v, &e);
+		warn_of_no_effect(s, name, modes);
 		name += strlen(name) + 1;
 	}
 	s->client->variables_changed(s);

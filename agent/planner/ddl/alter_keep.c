@@ -133,9 +133,11 @@ bool alter_keeps_generated(const struct alteration *a)
 {
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
 		const struct my_column *c = &a->now.columns[i];
-		if (a->from[i] != UINT32_MAX
-			    ? !same_column(&a->was->columns[a->from[i]], c)
-			    : c->generated.p || my_table_column(a->was, c->name) != UINT32_MAX)
+		uint32_t had = my_table_column(a->was, c->name);
+		if (had != UINT32_MAX && had != a->from[i]) /* the name means another column now */
+			return false;
+		if (a->from[i] != UINT32_MAX ? !same_column(&a->was->columns[a->from[i]], c)
+					     : c->generated.p != NULL)
 			return false;
 	}
 	return !a->was->legacy;

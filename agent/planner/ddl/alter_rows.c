@@ -1,6 +1,7 @@
 /* A table made anew by ALTER TABLE, and its rows in the new form. */
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
@@ -58,7 +59,7 @@ static void put_uuid(struct emit *m, const char *rowid)
 		emit_printf(m, "substr(my_md5('%s'||%s),%s", text, rowid ? rowid : "''", parts[i]);
 }
 
-/* A default value that is an expression, which may name the row's old columns. */
+/* A default value that is an expression. */
 static void put_calculated(struct emit *m, const struct my_table *t, const struct my_column *c,
 			   const char *rowid)
 {
@@ -135,6 +136,12 @@ static bool fills(const struct emit *m, const struct alteration *a, uint32_t i)
 	       (m->lax || define_rowid(&a->now) == i);
 }
 
+static bool is_large_object(struct my_type t)
+{
+	return (t.base >= MY_TINYTEXT && t.base <= MY_LONGTEXT) ||
+	       (t.base >= MY_TINYBLOB && t.base <= MY_LONGBLOB);
+}
+
 static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 {
 	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
@@ -143,14 +150,14 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 	struct ast sum = {.kind = AST_OP, .word = S_PLUS, .first = &column, .height = 2};
 	bool shows =
 		my_type_text(now->type) || (my_type_binary(now->type) && now->type.base != MY_BIT);
-	/* Of an ENUM a number gets the value's place, of a BIT a text gets the digits, and a BIT
-	 * gets the number that a text shows. */
-	bool places = was->type.base == MY_BIT ? shows && now->type.base < MY_TINYBLOB
-		      : was->type.base == MY_ENUM || was->type.base == MY_SET
-			      ? my_type_number(now->type)
-			      : my_type_text(was->type) && now->type.base == MY_BIT;
+	bool choice = was->type.base == MY_ENUM || was->type.base == MY_SET;
+	/* Of an ENUM a number gets the value's place, and of a BIT a short string gets the digits.
+	 */
+	bool places = was->type.base == MY_BIT ? shows && !is_large_object(now->type)
+					       : choice && my_type_number(now->type);
 	/* A NULL becomes the current time there, which must be the same on all nodes. */
-	bool stamps = now->type.base == MY_TIMESTAMP && now->flags & MY_NOT_NULL;
+	bool stamps = now->type.base == MY_TIMESTAMP && now->flags & MY_NOT_NULL &&
+		      !m->c->session->variables->defaults.mysql;
 	struct my_column to = *now;
 	size_t at = m->out->len;
 
@@ -160,6 +167,11 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 
 	if (!(was->flags & MY_FREE) && !fills(m, a, i) && alter_keeps_value(was->type, now->type)) {
 		emit_name(m, was->name);
+	} else if (my_type_text(was->type) && !choice && now->type.base == MY_BIT) {
+		struct my_column number = {.name = now->name, .type = my_type(MY_BIGINT)};
+		struct typed digits = typed_with(typed_of(MY_BIGINT),
+						 stored_resolve(m, &column, &a->now, &number, 0));
+		emit_term(m, stored_convert(m, digits, &a->now, now, 0));
 	} else if (shows) {
 		struct typed shown = resolve_shown(m, places ? &sum : &column);
 		if (my_type_binary(now->type) != my_type_binary(shown.type) &&
@@ -204,12 +216,45 @@ static void put_rowid(struct emit *m, const struct alteration *a, struct scope *
 	emit_put(m, ")");
 }
 
+static bool is_copied(const struct alteration *a, const struct my_column *c)
+{
+	return !insert_is_generated(c) || alter_keeps_generated(a);
+}
+
+/* The default of a new column can name others, and then means their new names and values. */
+static void compute_row(struct emit *m, const struct alteration *a, const char *rowid,
+			struct changed *row)
+{
+	const struct scope *old = m->scope, now = {.tables = &row->scope};
+
+	for (int late = 0; late < 2; late++) {
+		m->scope = late ? &now : old;
+		for (uint32_t i = 0; i < a->now.columns_n && emit_ok(m); i++) {
+			const struct my_column *c = &a->now.columns[i];
+			bool added = a->from[i] == UINT32_MAX;
+			size_t at = m->out->len;
+			if (!is_copied(a, c) || late != (added && insert_is_late(m, c)))
+				continue;
+			if (added)
+				put_new(m, a, c, rowid);
+			else
+				put_old(m, a, i);
+			changed_take(m, row, i, at);
+		}
+	}
+	m->scope = old;
+}
+
 static void copy(struct emit *m, const struct alteration *a, struct scope *old, struct slice to)
 {
 	const char *theirs = define_rowid(&a->now) == UINT32_MAX ? rowid_name(&a->now) : NULL,
 		   *ours = rowid_name(a->was);
 	const char *between = "(";
+	struct changed row;
 
+	if (!changed_init(m, &row, &a->now, a->now.name))
+		return;
+	compute_row(m, a, ours, &row);
 	emit_put(m, "INSERT INTO ");
 	emit_name(m, to);
 	if (theirs && ours) {
@@ -217,7 +262,7 @@ static void copy(struct emit *m, const struct alteration *a, struct scope *old, 
 		between = ",";
 	}
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
-		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL) && !alter_keeps_generated(a))
+		if (!row.values[i].p)
 			continue;
 		emit_put(m, between);
 		emit_name(m, a->now.columns[i].name);
@@ -230,13 +275,10 @@ static void copy(struct emit *m, const struct alteration *a, struct scope *old, 
 		between = ",";
 	}
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
-		if (a->now.columns[i].flags & (MY_STORED | MY_VIRTUAL) && !alter_keeps_generated(a))
+		if (!row.values[i].p)
 			continue;
 		emit_put(m, between);
-		if (a->from[i] == UINT32_MAX)
-			put_new(m, a, &a->now.columns[i], ours);
-		else
-			put_old(m, a, i);
+		emit_slice(m, slice_of(row.values[i].p + 1, row.values[i].n - 2));
 		between = ",";
 	}
 	emit_put(m, " FROM ");

@@ -63,13 +63,29 @@ struct my_column define_column_of(struct emit *m, const struct catalog *c,
 	return column;
 }
 
+/* A computed number or short string that cannot be NULL defaults to 0 or ''. */
+static struct my_column with_default(struct emit *m, struct my_column c,
+				     const struct plan_column *from)
+{
+	enum my_base base = c.type.base;
+
+	if (from->original.n || !(c.flags & MY_NOT_NULL) ||
+	    !m->c->session->variables->defaults.mysql ||
+	    !(my_type_number(c.type) || base == MY_CHAR || base == MY_VARCHAR))
+		return c;
+	c.flags |= MY_HAS_DEFAULT;
+	c.value = slice_str(my_type_number(c.type) ? "0" : "");
+	return c;
+}
+
 static void make_table(struct emit *m, const struct ast *x, const struct catalog *c,
 		       const struct plan_columns *from, struct my_table *ret_table)
 {
 	struct my_table selected = {.columns = emit_memory(m, from->n * sizeof(struct my_column))};
 
 	for (uint32_t i = 0; selected.columns && i < from->n; i++)
-		selected.columns[selected.columns_n++] = define_column_of(m, c, &from->columns[i]);
+		selected.columns[selected.columns_n++] = with_default(
+			m, define_column_of(m, c, &from->columns[i]), &from->columns[i]);
 	if (emit_ok(m))
 		m->rc = my_table_create_filled(x, m->sql, c->collation, &selected, m->memory,
 					       ret_table, m->e);

@@ -41,6 +41,9 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 		     "values are stored as bytes, without an index");
 	if (x->kind == AST_OPTION && x->word == W_PARSER)
 		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
+	if (x->kind == AST_PARTITIONED)
+		emit_warning(m, 1235,
+			     "PARTITION BY has no effect: the table is stored in one piece");
 	if (m->c->session->variables->defaults.mysql && !has_collation)
 		add_collation(m, x);
 	for (struct ast *child = x->first; child; child = child->next)

@@ -342,7 +342,7 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 			  (int)missing->text.n, (const char *)missing->text.p);
 		return;
 	}
-	view_names_begin(m, query);
+	view_names_begin(m, query, c->database);
 	struct slice sql = term_print(m, queries_resolve(m, query, &columns));
 	struct slice text = view_names_end(m, query);
 	if (emit_ok(m) && !define_is_plain(sql)) {

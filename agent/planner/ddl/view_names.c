@@ -56,13 +56,38 @@ static void keep_some(struct emit *m, const struct ast *x, bool derived)
 	}
 }
 
-void view_names_begin(struct emit *m, const struct ast *query)
+/* Without its database's name, a dump of the view can be loaded into another one. */
+static void drop_database(struct emit *m, const struct ast *x, struct slice database)
+{
+	const struct ast *of = x->kind == AST_TABLE || x->kind == AST_QUALIFIER
+				       ? ast_find(x, AST_QUALIFIER)
+				       : NULL;
+
+	if (of && my_name_eq(of->text, database) && of->n && of->at + of->n < m->sql.n &&
+	    m->sql.p[of->at + of->n] == '.')
+		add(m, of->at, of->n + 1, NULL);
+	for (x = x->first; x; x = x->next)
+		drop_database(m, x, database);
+}
+
+static bool has_with(const struct ast *x)
+{
+	bool has = x->kind == AST_WITH;
+
+	for (x = x->first; x && !has; x = x->next)
+		has = has_with(x);
+	return has;
+}
+
+void view_names_begin(struct emit *m, const struct ast *query, const char *database)
 {
 	m->view_names = emit_memory(m, sizeof *m->view_names);
 	if (!m->view_names)
 		return;
 	*m->view_names = (struct view_names){.sql = m->sql.p, .query = query};
 	keep_some(m, query, false);
+	if (!has_with(query)) /* which could hide a table */
+		drop_database(m, query, slice_str(database));
 }
 
 static bool is_in_query(const struct emit *m, const struct ast *x)

@@ -10,7 +10,7 @@
 #include "agent/planner/expr/scope.h"
 
 /* Call it before the query is resolved. */
-void view_names_begin(struct emit *m, const struct ast *query);
+void view_names_begin(struct emit *m, const struct ast *query, const char *database);
 /* These do nothing unless the node belongs to the query of a new view. */
 void view_names_star(struct emit *m, const struct ast *star, const struct scope_item *columns,
 		     uint32_t n);

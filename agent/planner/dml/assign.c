@@ -1,6 +1,8 @@
 #include "agent/planner/dml/assign.h"
 
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/spelling.h"
 
 bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, struct slice alias)
@@ -30,6 +32,20 @@ void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at)
 		emit_keep(m, slice_of(m->out->data + at, buf_ok(m->out) ? m->out->len - at : 0));
 	buf_cut(m->out, at);
 	c->values[column] = c->columns[column].as = text;
+}
+
+void changed_once(struct emit *m, const struct changed *c, size_t at, struct changed_once how)
+{
+	const struct term *frame = term_text(m, term_print(m, TERM(m, " once %", c->table->name)));
+	const struct term *value = TERM(m, "%,%", frame, 2 * how.slot),
+			  *key = TERM(m, "%,%", frame, 2 * how.slot + 1);
+	const struct term *first =
+		how.after.n ? TERM(m, " WHEN typeof(%)='' THEN 0", how.after) : NULL;
+	const struct term *steps = TERM(m, "% WHEN my_local(%,%) THEN 0 WHEN my_local(%,%) THEN 0",
+					first, value, term_take(m, at), key, how.row);
+
+	emit_term(m, TERM(m, "CASE WHEN my_local(%) IS % THEN my_local(%)% ELSE my_local(%) END",
+			  key, how.row, value, steps, value));
 }
 
 void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column)
@@ -85,9 +101,30 @@ static bool is_spelled(const struct my_table *t, uint32_t column)
 	return false;
 }
 
+/* Would it matter that SQLite evaluates the assignments in the order of the table's columns, and an
+ * earlier one again wherever a later one reads its column? */
+static bool needs_once(const struct emit *m, const struct ast *assignments, const struct ast *a)
+{
+	bool variables = assigned_used(m, a), later = false, needs = false;
+
+	for (const struct ast *other = assignments->first; other; other = other->next) {
+		needs |= other != a && variables && assigned_used(m, other);
+		needs |= later && (variables || function_is_random(a)) &&
+			 scope_uses_name(other, a->first->text);
+		needs |= other != a && !later && assigned_within(other) &&
+			 scope_same_name(other->first->text, a->first->text);
+		later |= other == a;
+	}
+	return needs;
+}
+
 void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row)
 {
 	bool simultaneous = emit_has_mode(m, MODE_SIMULTANEOUS_ASSIGNMENT);
+	bool varies =
+		by_row && !emit_is_legacy(m) && (m->assigned_n || function_is_random(assignments));
+	const struct term *table = term_name(m, c->scope.name);
+	struct changed_once once = {.slot = 0};
 
 	for (const struct ast *a = assignments->first; a && emit_ok(m); a = a->next) {
 		if (a->first->next->kind == AST_DEFAULT && is_generated(c->table, a->first))
@@ -102,7 +139,15 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 		to.flags &= c->nullable ? ~(uint32_t)MY_NOT_NULL : ~0u;
 		emit_stored(m, a->first->next, c->table, &to, 0);
 		m->by_row = false;
+		bool kept = varies && !(to.flags & MY_FREE) && needs_once(m, assignments, a);
+		if (kept) { /* an upsert can change a row twice */
+			once.row = TERM(m, "(%._rowid_||quote(%.%))", table, table,
+					term_name(m, to.name));
+			changed_once(m, c, at, once);
+			once.slot++;
+		}
 		changed_take(m, c, i, at);
+		once.after = kept && m->assigned_n ? c->values[i] : once.after;
 		if (simultaneous)
 			c->columns[i].as = (struct slice){0};
 	}

@@ -19,6 +19,13 @@ bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, s
 /* Takes what was written from `at` on as the column's value, and out of the
  * output. */
 void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at);
+/* Makes the expression from `at` on keep its value for a row, however often it is written. */
+struct changed_once {
+	uint32_t slot;		/* tells it from the statement's others */
+	const struct term *row; /* has another value for the next row */
+	struct slice after; /* another such expression, which is evaluated first; may be empty */
+};
+void changed_once(struct emit *m, const struct changed *c, size_t at, struct changed_once how);
 /* UINT32_MAX: none of this name, which is an error in the clause `where`. */
 uint32_t changed_column(struct emit *m, const struct my_table *t, const struct ast *name,
 			const char *where);

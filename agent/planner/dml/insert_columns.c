@@ -140,6 +140,14 @@ static void add_default(struct emit *m, struct insert *in, uint32_t column)
 	m->lax = lax;
 }
 
+/* SQLite numbers the rows by an integer key, whatever its default is. */
+static bool is_defaulted_key(const struct my_table *t, uint32_t column)
+{
+	const struct my_column *c = &t->columns[column];
+
+	return c->value.p && !(c->flags & MY_FREE) && column == define_rowid(t);
+}
+
 /* Columns that the statement leaves out. */
 static void add_defaults(struct emit *m, struct insert *in)
 {
@@ -147,7 +155,8 @@ static void add_defaults(struct emit *m, struct insert *in)
 	size_t at = m->out->len;
 
 	for (uint32_t i = 0; i < t->columns_n && emit_ok(m); i++)
-		if (!is_listed(in, i) && !defaults_itself(&t->columns[i]) &&
+		if (!is_listed(in, i) &&
+		    (!defaults_itself(&t->columns[i]) || is_defaulted_key(t, i)) &&
 		    !insert_is_late(m, &t->columns[i]))
 			add_default(m, in, i);
 	/* SQLite wants at least one. */

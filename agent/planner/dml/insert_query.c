@@ -2,6 +2,7 @@
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/function.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/query/select.h"
@@ -95,7 +96,9 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 	bool in_step = in->named_n && insert_is_in_step(m, in, term_print(m, rows));
 	/* Merged with a query that sorts, the places would be filled before that. */
 	emit_term(m, TERM(m, "WITH ` new`(%) AS %(%) SELECT ", term_series(m, "` %`", 0, c.n),
-			  in->named_n ? "MATERIALIZED " : "", rows));
+			  in->named_n || (in->late_n && function_is_random(query)) ? "MATERIALIZED "
+										   : "",
+			  rows));
 	/* A value that is carried is the query's own, not the one that the table makes of it. */
 	bool all = in_step && m->assigned_n + in->named_n <= ASSIGNED_MAX;
 	struct slice carry = all ? insert_carry(m, in, &c) : slice_str("");

@@ -3,9 +3,21 @@
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/spelling.h"
 
 #include <string.h>
+
+static bool has_random_default(struct emit *m, const struct my_column *c)
+{
+	struct slice sql;
+	const struct ast *x = c->flags & MY_DEFAULT_IS_SQL && !define_is_now(c)
+				      ? define_parse_expression(m, c->value, &sql)
+				      : NULL;
+
+	return x && function_is_random(x);
+}
 
 void insert_begin_row(struct emit *m, struct insert *in)
 {
@@ -20,6 +32,12 @@ void insert_begin_row(struct emit *m, struct insert *in)
 		/* The row gets its number later. The rules of an older table see it as NULL. */
 		if (t->columns[i].flags & MY_AUTO_INCREMENT && !t->legacy)
 			emit_put(m, "0");
+		else if (!t->legacy && has_random_default(m, &t->columns[i]))
+			emit_put(m, "my_fail('#1235/42000 A value cannot refer to a column with a "
+				    "random default; give that column a value before it')");
+		else if (!t->legacy && insert_is_generated(&t->columns[i]))
+			emit_put(m, "my_fail('#1235/42000 A value or default cannot refer to a "
+				    "generated column')");
 		else if (insert_is_generated(&t->columns[i]) || !emit_default(m, t, &t->columns[i]))
 			emit_put(m, "NULL");
 		changed_take(m, &in->row, i, at);
@@ -143,6 +161,10 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 		between = ",";
 		size_t at = m->out->len;
 		put_one(m, in, value, i, row);
+		if (names && !emit_is_legacy(m) && !m->locals &&
+		    (function_is_random(value) || assigned_within(value)))
+			changed_once(m, &in->row, at,
+				     (struct changed_once){column, term_number(m, row), {0}});
 		if (names) {
 			changed_take(m, &in->row, column, at);
 			emit_slice(m, in->row.values[column]);

@@ -97,7 +97,7 @@ const struct term *clock_now(struct emit *m, int digits)
 	return stopped(m) > 0 ? term_text(m, clock_stopped(m, digits)) : now;
 }
 
-/* NOW([digits]) and its other names. SQLite's own stay the same within a statement. */
+/* NOW([digits]) and its other names. */
 static struct typed now(struct emit *m, const struct ast *x)
 {
 	bool date = call_is(x, "CURDATE CURRENT_DATE UTC_DATE");
@@ -115,7 +115,9 @@ static struct typed now(struct emit *m, const struct ast *x)
 	t.utc = !call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") && clock_has_zone(m);
 	if ((date || time) && !t.utc && !digits && !m->stored && stopped(m) <= 0)
 		return typed_with(t, term_word(m, date ? "CURRENT_DATE" : "CURRENT_TIME"));
-	t = clock_local(m, typed_with(t, clock_now(m, (int)digits)));
+	bool goes_on = call_is(x, "SYSDATE") && !emit_is_legacy(m);
+	t = clock_local(m, goes_on ? VALUE(m, t, "my_sysdate(%)", digits)
+				   : typed_with(t, clock_now(m, (int)digits)));
 	return date || time ? VALUE(m, t, date ? "my_date(%)" : "my_time(%)", t) : t;
 }
 

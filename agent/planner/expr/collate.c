@@ -421,5 +421,5 @@ struct typed collate_convert(struct emit *m, struct typed t, struct slice charse
 	if (!my_type_binary(t.type) || r.type.legacy)
 		return VALUE(m, r, "my_as_char(%)", t);
 	m->warns = true;
-	return VALUE(m, r, "my_as_utf8(%,%)", t, m->strict ? 2 : emit_has_mode(m, MODE_STRICT));
+	return VALUE(m, r, "my_as_utf8(%,%)", t, (int)emit_has_mode(m, MODE_STRICT));
 }

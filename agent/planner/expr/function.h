@@ -12,7 +12,7 @@
 const struct ast *function_value(const struct ast *create);
 /* Has it a query in it? */
 bool function_reads(const struct ast *x);
-/* Does it call RAND() or UUID()? */
+/* Does it call RAND(), UUID() or the like? */
 bool function_is_random(const struct ast *x);
 /* Is an aggregate or a window's function of the caller's query among the arguments? */
 bool function_gets_groups(const struct ast *call);

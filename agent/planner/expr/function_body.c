@@ -4,6 +4,7 @@
  * column of a row around the statements that use it: SET b = a + 1; RETURN b * b is (SELECT b * b
  * FROM (SELECT a + 1 AS b) AS `f1()`). SQLite takes no SUM() of the caller's query in such a row,
  * so with one among the arguments each use of a variable is a copy of its value. */
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/routine/code.h"
@@ -40,8 +41,7 @@ bool function_reads(const struct ast *x)
 
 bool function_is_random(const struct ast *x)
 {
-	bool any = x->kind == AST_CALL && (my_name_eq(x->text, slice_str("UUID")) ||
-					   my_name_eq(x->text, slice_str("RAND")));
+	bool any = x->kind == AST_CALL && call_is(x, "UUID RAND UUID_SHORT RANDOM_BYTES");
 
 	for (const struct ast *child = x->first; child && !any; child = child->next)
 		any = function_is_random(child);

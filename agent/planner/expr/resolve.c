@@ -58,7 +58,7 @@ static void refuse_capture(struct emit *m, const struct scope_item *item, const 
 
 /* What an alias stands for. Its own names are not aliases again, but for those that a subquery in
  * the select list knows. */
-static struct typed item_of(struct emit *m, const struct scope_item *item)
+static struct typed item_of(struct emit *m, const struct scope_item *item, const struct ast *name)
 {
 	const struct scope *outer = m->scope;
 	bool listing = item->scope && item->scope->listing;
@@ -72,6 +72,8 @@ static struct typed item_of(struct emit *m, const struct scope_item *item)
 			  (int)item->name.n, (const char *)item->name.p);
 	refuse_capture(m, item, item->x);
 	plain.items_n = listing ? (uint32_t)(item - plain.items) : 0;
+	if (scope_in_aggregate(plain.having, name) || scope_in_aggregate(plain.order, name))
+		plain.grouped = NULL;
 	m->scope = &plain;
 	m->beside |= inner;
 	struct typed t = resolve(m, item->x);
@@ -107,7 +109,7 @@ static struct typed column(struct emit *m, const struct ast *x)
 
 	if (c && m->view_names)
 		view_names_column(m, x, table);
-	return item		 ? item_of(m, item)
+	return item		 ? item_of(m, item, x)
 	       : c && emit_ok(m) ? resolve_column(m, table, c)
 				 : typed_of(MY_UNKNOWN);
 }
@@ -307,12 +309,24 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 	}
 }
 
+/* A key of ROLLUP sees its columns as the rows have them, even those that are later keys. */
+static struct typed of_rollup(struct emit *m, const struct ast *x, uint32_t key)
+{
+	const struct scope *groups = m->scope;
+	struct scope rows = *groups;
+
+	rows.grouped = NULL;
+	m->scope = &rows;
+	struct typed t = by_kind(m, hidden_for(m, x));
+	m->scope = groups;
+	return key >= groups->keys_n ? rollup_total(m, t) : t;
+}
+
 struct typed resolve_raw(struct emit *m, const struct ast *x)
 {
-	struct typed t = by_kind(m, hidden_for(m, x));
+	uint32_t key = rollup_place(m->scope, x);
+	struct typed t = key == UINT32_MAX ? by_kind(m, hidden_for(m, x)) : of_rollup(m, x, key);
 
-	if (rollup_is_total(m->scope, x))
-		t = rollup_total(m, t);
 	t.node = x;
 	return t;
 }

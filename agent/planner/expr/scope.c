@@ -208,8 +208,9 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 {
 	const struct scope_item *found = NULL;
 
-	if (!s->items_n || contains(s->list, column) || scope_in_aggregate(s->having, column) ||
-	    (scope_in_aggregate(s->order, column) && scope_has(s, column)) ||
+	if (!s->items_n || contains(s->list, column) ||
+	    ((scope_in_aggregate(s->having, column) || scope_in_aggregate(s->order, column)) &&
+	     scope_has(s, column)) ||
 	    (s->listing && s == m->scope))
 		return NULL;
 	for (uint32_t i = 0; i < s->items_n; i++) {

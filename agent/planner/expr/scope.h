@@ -49,8 +49,8 @@ struct scope {
 	bool items_first; /* in ORDER BY and HAVING an item's name wins over a column's */
 	bool listing;	  /* the items are being written: only subqueries know those before them */
 	const struct ast *list;	  /* ITEMS, whose own expressions do not know the items' names */
-	const struct ast *having; /* in aggregates there, neither */
-	const struct ast *order;  /* in aggregates there, a column hides an item */
+	const struct ast *having; /* in aggregates there, a column hides an item */
+	const struct ast *order;  /* likewise */
 	const struct ast *keys;	  /* GROUP; with the items it has all that HAVING may name */
 	const struct ast *where;  /* the condition, once it is being written: range.h */
 	const char *clause;	  /* "where clause", for errors; NULL: "field list" */

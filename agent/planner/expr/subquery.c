@@ -1,6 +1,8 @@
 #include "agent/planner/expr/subquery.h"
 
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/function.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/spelling.h"
@@ -126,6 +128,10 @@ struct typed subquery_any(struct emit *m, const struct ast *x)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'a window function before "
 			  "ANY or ALL'; compare with MIN or MAX instead");
+	if (assigned_within(x->first) || function_is_random(x->first))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'a random value or an "
+			  "assignment before ANY or ALL'; compare with MIN or MAX instead");
 
 	const struct term *query = queries_resolve(m, any->first, &columns);
 	struct typed right = only_column(m, &columns);

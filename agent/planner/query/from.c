@@ -195,7 +195,7 @@ static struct part derived(struct from *f, const struct ast *x)
 				      f->scope->outer, true, &columns);
 
 	if (assigned_within(x)) /* else SQLite would calculate its values wherever they are used */
-		query = TERM(m, "WITH ` once` AS MATERIALIZED (%) SELECT * FROM ` once`", query);
+		query = queries_once(m, query);
 	return named(f, &columns, TERM(m, "(%)", query), name);
 }
 

@@ -9,6 +9,11 @@
 
 #define VALUES_ROWS_MAX 100000
 
+const struct term *queries_once(struct emit *m, const struct term *query)
+{
+	return TERM(m, "WITH ` once` AS MATERIALIZED (%) SELECT * FROM ` once`", query);
+}
+
 const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 					 const struct ast *names, const struct scope *around,
 					 bool merges, struct plan_columns *ret_columns)
@@ -20,6 +25,9 @@ const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 	m->scope = around;
 	const struct term *query = queries_resolve_as(m, x, &w, ret_columns);
 	m->scope = outer;
+	/* Else SQLite would calculate its values wherever they are used. */
+	if (x->kind == AST_SELECT && !m->plain && function_is_random(ast_find(x, AST_ITEMS)))
+		query = queries_once(m, query);
 	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++)
 		for (uint32_t k = 0; k < i; k++)
 			if (scope_same_name(ret_columns->columns[i].name,

@@ -37,6 +37,8 @@ struct scope_cte {
 	const struct term *with; /* of UPDATE or DELETE: the WITH clause, which each use repeats */
 };
 
+/* Makes SQLite store the rows before it uses them. */
+const struct term *queries_once(struct emit *m, const struct term *query);
 /* Resolves a query, which has no parentheses. *ret_columns: what it returns; NULL: not asked for.
  */
 const struct term *queries_resolve(struct emit *m, const struct ast *x,

@@ -6,6 +6,7 @@
 #include "agent/planner/query/locking.h"
 
 #define SORTED_MAX 1000 /* their items are resolved twice; they may nest */
+#define BASES_MAX 16	/* of a named window */
 
 bool select_has_window(const struct ast *x)
 {
@@ -107,15 +108,34 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	return all ? TERM(m, " WHERE %", all) : NULL;
 }
 
+/* The number of windows that it builds on. */
+static unsigned window_depth(const struct ast *first, const struct ast *window)
+{
+	unsigned depth = 0;
+
+	for (const struct ast *base;
+	     window && depth < BASES_MAX && (base = ast_find(window, AST_BASE)); depth++) {
+		window = first;
+		while (window &&
+		       !(window->kind == AST_WINDOW && scope_same_name(window->text, base->text)))
+			window = window->next;
+	}
+	return depth;
+}
+
+/* SQLite ignores a base that is defined later. */
 static const struct term *windows_of(struct select *s)
 {
 	const struct ast *first = ast_find(s->x, AST_WINDOW);
 	struct emit *m = s->m;
 	struct term *list = first ? term_list(m, ", ") : NULL;
 
-	for (const struct ast *x = first; x && x->kind == AST_WINDOW; x = x->next)
-		term_add(m, list,
-			 TERM(m, "% AS %", term_name(m, x->text), window_definition(m, x)));
+	for (unsigned depth = 0; first && depth <= BASES_MAX; depth++)
+		for (const struct ast *x = first; x && x->kind == AST_WINDOW; x = x->next)
+			if (window_depth(first, x) == depth)
+				term_add(m, list,
+					 TERM(m, "% AS %", term_name(m, x->text),
+					      window_definition(m, x)));
 	return first ? TERM(m, " WINDOW %", list) : NULL;
 }
 

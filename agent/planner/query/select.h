@@ -72,9 +72,9 @@ const struct term *rollup_resolve(struct emit *m, const struct ast *x, const str
 				  struct plan_columns *ret_columns);
 /* The expression that a BY of the scope's GROUP BY stands for. */
 const struct ast *rollup_key(const struct scope *s, const struct ast *by);
-/* In this part, is the expression a key that the sum runs over? Then it is NULL. For columns,
- * scope_find sees to that. */
-bool rollup_is_total(const struct scope *s, const struct ast *x);
+/* The place of an expression among the keys, or UINT32_MAX. From the scope's keys_n on, it is NULL.
+ * For columns, scope_find sees to that. */
+uint32_t rollup_place(const struct scope *s, const struct ast *x);
 struct typed rollup_total(struct emit *m, struct typed key); /* its NULL */
 /* Adds the hidden keys by which the parts are put together. */
 void rollup_keys(struct select *s);

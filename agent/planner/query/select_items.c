@@ -148,7 +148,22 @@ static struct typed narrowed(struct emit *m, struct typed t, struct my_type to)
 		return VALUE(m, r, "my_signed(%)", t);
 	if (finer && to.base == MY_DECIMAL)
 		return VALUE(m, r, "my_as_decimal(%,%,%)", t, DIGITS_MAX, to.scale);
-	return to.base == MY_DATE && t.type.base == MY_DATETIME ? VALUE(m, r, "my_date(%)", t) : t;
+	if (t.type.base <= MY_NULL || to.base == MY_JSON)
+		return t;
+	if (my_type_text(to) && typed_is_text(t))
+		collate_copy(&t, r);
+	else if (my_type_text(to) && !my_type_binary(t.type))
+		return VALUE(m, r, "my_as_char(%)", convert_to_text(m, t));
+	if (my_type_whole(to) && typed_is_text(t))
+		return VALUE(m, r, "my_signed(%)", t);
+	if (!my_type_moment(to) || t.type.base == to.base)
+		return t;
+	t = VALUE(m, r,
+		  to.base == MY_DATE   ? "my_date(%)"
+		  : to.base == MY_TIME ? "my_time(%)"
+				       : "my_datetime(%)",
+		  t);
+	return to.base == MY_DATE ? t : typed_with(r, clock_as(m, t, to));
 }
 
 /* Equal numbers can be an integer, a real, bytes or strings of different scales. Where SQLite looks

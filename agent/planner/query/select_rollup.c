@@ -23,19 +23,19 @@ const struct ast *rollup_key(const struct scope *s, const struct ast *by)
 	return key;
 }
 
-bool rollup_is_total(const struct scope *s, const struct ast *x)
+uint32_t rollup_place(const struct scope *s, const struct ast *x)
 {
 	uint32_t i = 0;
 
 	if (!s || !s->grouped || s->keys_n == UINT32_MAX || x->kind == AST_COLUMN)
-		return false;
+		return UINT32_MAX;
 	for (const struct ast *by = ast_find(s->grouped, AST_GROUP)->first; by;
 	     by = by->next, i++) {
 		const struct ast *key = rollup_key(s, by);
 		if (key == x || (x->first && full_group_is_same(key, x)))
-			return i >= s->keys_n && !scope_in_aggregate(s->grouped, x);
+			return scope_in_aggregate(s->grouped, x) ? UINT32_MAX : i;
 	}
-	return false;
+	return UINT32_MAX;
 }
 
 struct typed rollup_total(struct emit *m, struct typed key)

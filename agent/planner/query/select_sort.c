@@ -91,6 +91,9 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	if (!order && item->x && select_aggregates(item->x))
 		emit_fail(m, 1056, "42000", "Can't group on '%.*s'", (int)item->name.n,
 			  (const char *)item->name.p);
+	if (t.literal &&
+	    s->values) /* with a window function, SQLite would take it for a position */
+		return term_word(m, "NULL");
 	if (order && item->x && (s->apart || sorts_apart(s, i)))
 		return resolve_sorted(m, item->x).term;
 	s->by_texts |= sorts_apart(s, i);
@@ -111,6 +114,8 @@ static const struct term *by(struct select *s, const struct ast *x, const char *
 	struct emit *m = s->m;
 	uint32_t i = 0;
 
+	while (x->kind == AST_OP && x->word == S_PLUS && !x->first->next) /* MySQL drops it */
+		x = x->first;
 	if (position(s, x, clause, &i) || item(s, x, &i))
 		return emit_ok(m) ? by_item(s, i, order) : NULL;
 

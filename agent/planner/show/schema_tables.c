@@ -240,7 +240,7 @@ static void put_extra(struct schema_rows *r, const struct my_column *c)
 void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 {
 	t = view_as_now(r->m, r->catalog, t);
-	for (uint32_t i = 0; i < t->table.columns_n; i++) {
+	for (uint32_t i = 0, position = 1; i < t->table.columns_n; i++) {
 		const struct my_column *c = &t->table.columns[i];
 		if (my_column_is_hidden(c))
 			continue;
@@ -249,7 +249,7 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 		schema_text(r, r->database);
 		schema_text(r, t->table.name);
 		schema_text(r, c->name);
-		schema_number(r, i + 1);
+		schema_number(r, position++);
 		put_default(r, c);
 		schema_word(r, c->flags & MY_NOT_NULL ? "NO" : "YES");
 		schema_word(r, my_type_name(c->type));

@@ -3,6 +3,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/warned.h"
+#include "common/clock.h"
 #include "common/mysql/number.h"
 #include "common/mysql/session_notes.h"
 
@@ -21,10 +22,12 @@ struct registers {
 
 static _Thread_local struct slice statement;
 static _Thread_local struct registers *frames;
+static _Thread_local uint64_t began_us; /* 0: nothing has asked yet */
 
 void local_begin(struct slice sql)
 {
 	statement = sql;
+	began_us = 0;
 	while (frames) {
 		struct registers *f = frames;
 		frames = f->next;
@@ -33,6 +36,13 @@ void local_begin(struct slice sql)
 		free(f->values);
 		free(f);
 	}
+}
+
+uint64_t local_wall_us(void)
+{
+	if (!began_us || !statement.n)
+		began_us = clock_wall_us();
+	return began_us;
 }
 
 static struct registers *frame_of(struct slice name)

@@ -2,6 +2,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/queue.h"
+#include "common/clock.h"
 #include "common/mysql/interval.h"
 #include "common/mysql/moment_format.h"
 #include "common/mysql/stored.h"
@@ -14,10 +15,12 @@
 #define EPOCH_DAYS 719528 /* of 1970-01-01 */
 #define SHOWN_MAX 128	  /* of a text in an error */
 
-/* my_now(digits): SQLite's own CURRENT_TIMESTAMP has no fraction. */
+/* my_now(digits): SQLite's own CURRENT_TIMESTAMP has no fraction. my_sysdate(digits) goes on
+ * during a statement. */
 static void now(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m = moment_of_us((int64_t)queue_wall_us() + EPOCH_DAYS * MOMENT_DAY_US);
+	uint64_t us = sqlite3_user_data(c) ? clock_wall_us() : queue_wall_us();
+	struct moment m = moment_of_us((int64_t)us + EPOCH_DAYS * MOMENT_DAY_US);
 
 	(void)n;
 	m.digits = sqlite3_value_int(values[0]);
@@ -456,6 +459,7 @@ static void get_format(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 static const struct function_row rows[] = {
+	{"my_sysdate", 1, now, "", true},
 	{"my_now", 1, now, NULL, true},
 	{"my_date", 1, form, "date", false},
 	{"my_datetime", 1, form, "moment", false},

@@ -2,8 +2,8 @@
 
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
+#include "agent/store/functions/local.h"
 #include "agent/store/sqlite/connection.h"
-#include "common/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -81,7 +81,7 @@ unsigned queue_ignored(const char *error)
 
 uint64_t queue_wall_us(void)
 {
-	return queue.row ? queue.began_us : clock_wall_us();
+	return queue.row ? queue.began_us : local_wall_us();
 }
 
 /* A script that could add rows would never end, and would move the current one. */
@@ -111,7 +111,7 @@ static void begin(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	buf_init(&queue.values, QUEUE_BYTES_MAX);
 	queue.width = width;
-	queue.began_us = clock_wall_us();
+	queue.began_us = local_wall_us();
 }
 
 static void append(sqlite3_context *c, int n, sqlite3_value **values)

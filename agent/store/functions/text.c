@@ -123,26 +123,21 @@ static void as_text(sqlite3_context *c, int n, sqlite3_value **values)
 	result_blob(c, &b);
 }
 
-/* my_as_utf8(bytes, how): invalid bytes end the text (0), make it NULL (1), or are an error (2). */
+/* my_as_utf8(bytes, strict): invalid bytes make it NULL, or else end the text. */
 static void as_utf8(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char room[NUMBER_TEXT_MAX], hex[7] = "", message[80];
+	char room[NUMBER_TEXT_MAX], hex[7] = "";
 
 	if (argument_any_null(n, values))
 		return;
 	struct slice text = argument_text(values[0], room);
 	size_t good = utf8_sound(text);
-	int64_t how = good < text.n ? argument_int(values[1]) : 0;
 
 	for (size_t i = 0; i < 3 && good + i < text.n; i++)
 		sqlite3_snprintf(3, hex + 2 * i, "%02X", text.p[good + i]);
-	sqlite3_snprintf(sizeof message, message, "%sInvalid utf8mb4 character string: '%s'",
-			 how == 2 ? "#1300/HY000 " : "", hex);
-	if (how == 2)
-		sqlite3_result_error(c, message, -1);
-	else if (good < text.n)
-		warned_add(1300, "%s", message);
-	if (how == 0)
+	if (good < text.n)
+		warned_add(1300, "Invalid utf8mb4 character string: '%s'", hex);
+	if (good == text.n || !argument_int(values[1]))
 		result_slice(c, slice_of(text.p, good), false);
 }
 

@@ -24,7 +24,7 @@ static struct typed whole_of(struct emit *m, int64_t v, bool is_unsigned)
 
 	t.type.is_unsigned = is_unsigned;
 	t.not_null = true;
-	return typed_with(t, term_number(m, v));
+	return VALUE(m, t, "(%+0)", v); /* in ORDER BY, a bare number would be a position */
 }
 
 static struct typed version(struct emit *m)
