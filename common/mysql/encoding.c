@@ -61,6 +61,12 @@ static void replace(bool to_utf8, bool latin1, uint32_t c, struct buf *to)
 	}
 }
 
+/* Encodings whose characters have two bytes at least. */
+static bool is_wide(const char *encoding)
+{
+	return strncmp(encoding, "UTF-", 4) == 0 || strncmp(encoding, "UCS-", 4) == 0;
+}
+
 static void convert(const char *to_name, const char *from_name, struct slice text, struct buf *to)
 {
 	iconv_t how = iconv_open(to_name, from_name);
@@ -85,17 +91,14 @@ static void convert(const char *to_name, const char *from_name, struct slice tex
 			continue;
 		uint32_t c = (uint8_t)*from;
 		size_t n = to_utf8 ? 1 : utf8_next(slice_of(from, left), &c);
-		replace(to_utf8, latin1, c, to);
+		if (!to_utf8 && is_wide(to_name))
+			convert(to_name, from_name, slice_str("?"), to);
+		else
+			replace(to_utf8, latin1, c, to);
 		from += n ? n : 1;
 		left -= n ? n : 1;
 	}
 	iconv_close(how);
-}
-
-/* Encodings whose characters have two bytes at least. */
-static bool is_wide(const char *encoding)
-{
-	return strncmp(encoding, "UTF-", 4) == 0 || strncmp(encoding, "UCS-", 4) == 0;
 }
 
 void encoding_read(const char *encoding, struct slice bytes, struct buf *to)

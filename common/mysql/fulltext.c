@@ -1,7 +1,9 @@
 #include "common/mysql/fulltext.h"
 
 #include "common/mysql/letters.h"
+#include "common/mysql/number.h"
 #include "common/mysql/text.h"
+#include "common/utf8.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -15,25 +17,57 @@ struct texts {
 	bool folds; /* case and accents do not matter */
 };
 
-static bool in_word(uint8_t c)
+/* Beyond ASCII, these blocks have punctuation, spaces and symbols. */
+static bool is_letter(uint32_t c)
 {
-	return isalnum(c) || c == '_' || c >= 0x80;
+	static const uint32_t others[][2] = {
+		{0x80, 0xa9},	  {0xab, 0xb4},	    {0xb6, 0xb9},     {0xbb, 0xbf},
+		{0xd7, 0xd7},	  {0xf7, 0xf7},	    {0x60c, 0x60c},   {0x61f, 0x61f},
+		{0x964, 0x965},	  {0x2000, 0x2bff}, {0x3000, 0x3004}, {0x3008, 0x3020},
+		{0xfe00, 0xfe6f}, {0xfeff, 0xff0f}, {0xff1a, 0xff20}, {0x10000, 0x10ffff}};
+
+	for (size_t i = 0; c >= 0x80 && i < sizeof others / sizeof others[0]; i++)
+		if (c >= others[i][0] && c <= others[i][1])
+			return false;
+	return c >= 0x80 || isalnum((int)c) || c == '_';
+}
+
+/* The bytes of the text's first character. A byte that is no character counts as a letter. */
+static size_t first(struct slice text, bool *ret_letter)
+{
+	uint32_t c = *text.p;
+	size_t n = c < 0x80 ? 1 : utf8_next(text, &c);
+
+	*ret_letter = !n || is_letter(c);
+	return n ? n : 1;
+}
+
+/* The length of the letters, or of the other characters, at the beginning. */
+static size_t run_of(struct slice text, bool letters)
+{
+	size_t at = 0;
+	bool letter;
+
+	for (size_t n; at < text.n; at += n) {
+		n = first(slice_of(text.p + at, text.n - at), &letter);
+		if (letter != letters)
+			break;
+	}
+	return at;
+}
+
+static struct slice after(struct slice text, size_t n)
+{
+	return n ? slice_of(text.p + n, text.n - n) : text;
 }
 
 /* Takes the next word of *text; false: there is none. */
 static bool next_word(struct slice *text, struct slice *ret)
 {
-	size_t from = 0, to;
-
-	while (from < text->n && !in_word(text->p[from]))
-		from++;
-	for (to = from;
-	     to < text->n && (in_word(text->p[to]) || (text->p[to] == '\'' && to + 1 < text->n &&
-						       in_word(text->p[to + 1]) && to > from));)
-		to++;
-	*ret = slice_of(text->p + from, to - from);
-	*text = slice_of(text->p + to, text->n - to);
-	return to > from;
+	*text = after(*text, run_of(*text, false));
+	*ret = slice_of(text->p, run_of(*text, true));
+	*text = after(*text, ret->n);
+	return ret->n > 0;
 }
 
 static bool same(struct slice word, struct slice wanted, bool begins, bool folds)
@@ -45,9 +79,9 @@ static bool same(struct slice word, struct slice wanted, bool begins, bool folds
 
 static bool is_short(struct slice word)
 {
-	static const char *const common[] = {
-		"about", "and",	 "are",	 "com",	  "for", "from", "how",	 "that", "the", "this",
-		"was",	 "what", "when", "where", "who", "will", "with", "und",	 "www"};
+	static const char *const common[] = {"about", "are", "com",  "for",  "from", "how",
+					     "that",  "the", "this", "was",  "what", "when",
+					     "where", "who", "will", "with", "und",  "www"};
 
 	for (size_t i = 0; i < sizeof common / sizeof common[0]; i++)
 		if (same(word, slice_str(common[i]), false, true))
@@ -62,7 +96,7 @@ static double count_word(const struct texts *t, struct slice wanted, bool begins
 
 	for (size_t i = 0; i < t->n; i++)
 		for (struct slice rest = t->texts[i]; next_word(&rest, &word);)
-			n += same(word, wanted, begins, t->folds);
+			n += same(word, wanted, begins, t->folds) && !is_short(word);
 	return n;
 }
 
@@ -79,19 +113,60 @@ static bool phrase_begins(struct slice text, struct slice phrase, bool folds)
 
 static double count_phrase(const struct texts *t, struct slice phrase)
 {
-	struct slice word, first, rest = phrase;
+	struct slice word, lead, rest = phrase;
 	double n = 0;
 
 	do { /* common words in front do not count */
 		phrase = rest;
-		if (!next_word(&rest, &first))
+		if (!next_word(&rest, &lead))
 			return 0;
-	} while (is_short(first));
+	} while (is_short(lead));
 	for (size_t i = 0; i < t->n; i++)
 		for (struct slice from = t->texts[i], at = from; next_word(&at, &word); from = at)
-			n += same(word, first, false, t->folds) &&
+			n += same(word, lead, false, t->folds) &&
 			     phrase_begins(from, phrase, t->folds);
 	return n;
+}
+
+/* Are all words of the phrase among the first n of the text? */
+static bool are_near(struct slice text, struct slice phrase, int64_t n, bool folds)
+{
+	struct slice word, wanted;
+
+	while (next_word(&phrase, &wanted)) {
+		bool found = is_short(wanted);
+		struct slice rest = text;
+		for (int64_t i = 0; i < n && !found && next_word(&rest, &word); i++)
+			found = same(word, wanted, false, folds);
+		if (!found)
+			return false;
+	}
+	return true;
+}
+
+/* "a b" @5 */
+static double count_near(const struct texts *t, struct slice phrase, int64_t distance)
+{
+	const struct texts own = {&phrase, 1, t->folds};
+	struct slice word;
+
+	for (size_t i = 0; i < t->n; i++)
+		for (struct slice from = t->texts[i], at = from; next_word(&at, &word); from = at)
+			if (count_word(&own, word, false) &&
+			    are_near(from, phrase, distance, t->folds))
+				return 1;
+	return 0;
+}
+
+/* Takes the phrase in quotes with which *words begins. */
+static struct slice take_phrase(struct slice *words)
+{
+	const uint8_t *end = memchr(words->p + 1, '"', words->n - 1);
+	size_t n = end ? (size_t)(end - words->p) : words->n;
+	struct slice phrase = slice_of(words->p + 1, n - 1);
+
+	*words = after(*words, n + (end != NULL));
+	return phrase;
 }
 
 static double natural(const struct texts *t, struct slice words)
@@ -99,9 +174,16 @@ static double natural(const struct texts *t, struct slice words)
 	struct slice word;
 	double score = 0;
 
-	while (next_word(&words, &word))
-		if (!is_short(word))
+	while (words.n) {
+		size_t gap = run_of(words, false);
+		const uint8_t *quote = memchr(words.p, '"', gap);
+		if (quote && memchr(quote + 1, '"', (size_t)(words.p + words.n - quote) - 1)) {
+			words = after(words, (size_t)(quote - words.p));
+			score += count_phrase(t, take_phrase(&words));
+		} else if (next_word(&words, &word)) {
 			score += count_word(t, word, false);
+		}
+	}
 	return score;
 }
 
@@ -114,11 +196,13 @@ static double term(const struct texts *t, struct slice *words, unsigned depth, b
 
 	*ret_counts = true;
 	if (*words->p == '"') {
-		const uint8_t *end = memchr(words->p + 1, '"', words->n - 1);
-		size_t n = end ? (size_t)(end - words->p) : words->n;
-		double score = count_phrase(t, slice_of(words->p + 1, n - 1));
-		*words = slice_of(words->p + n + (end != NULL), words->n - n - (end != NULL));
-		return score;
+		struct slice phrase = take_phrase(words), rest = *words;
+		while (rest.n && *rest.p == ' ')
+			rest = after(rest, 1);
+		if (rest.n < 2 || *rest.p != '@' || !isdigit(rest.p[1]))
+			return count_phrase(t, phrase);
+		next_word(words, &word);
+		return count_near(t, phrase, number_read_int(word));
 	}
 	if (*words->p == '(') {
 		*words = slice_of(words->p + 1, words->n - 1);
@@ -133,14 +217,15 @@ static double term(const struct texts *t, struct slice *words, unsigned depth, b
 static double boolean_score(const struct texts *t, struct slice *words, unsigned depth)
 {
 	double score = 0;
-	bool missing = false, counts;
+	bool missing = false, counts, letter;
 	uint8_t sign = 0;
 
 	while (words->n > 0 && *words->p != ')') {
 		uint8_t c = *words->p;
-		if (!in_word(c) && c != '"' && c != '(') {
-			sign = isspace(c) ? 0 : c;
-			*words = slice_of(words->p + 1, words->n - 1);
+		size_t n = first(*words, &letter);
+		if (!letter && c != '"' && c != '(') {
+			sign = isspace(c) ? sign : c;
+			*words = after(*words, n);
 			continue;
 		}
 		if (depth >= FULLTEXT_DEPTH_MAX)

@@ -1,8 +1,8 @@
 /* Full-text search in texts at hand, by InnoDB's rules: words have at least three letters.
  *
- * Boolean mode: +must -must_not word* "words in a row" (a group) ~less >more <less. The score
- * counts how often the words are there; InnoDB's own also weighs how rare they are in the table.
- * Groups nest FULLTEXT_DEPTH_MAX deep; what is deeper does not count. Pure. */
+ * Boolean mode: +must -must_not word* "words in a row" "words nearby" @5 (a group) ~less >more
+ * <less. The score counts how often the words are there; InnoDB's own also weighs how rare they are
+ * in the table. Groups nest FULLTEXT_DEPTH_MAX deep; what is deeper does not count. Pure. */
 #ifndef DROVER_COMMON_MYSQL_FULLTEXT_H
 #define DROVER_COMMON_MYSQL_FULLTEXT_H
 

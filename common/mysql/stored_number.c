@@ -121,11 +121,12 @@ static struct value year(struct value in, bool number, bool legacy, struct store
 {
 	bool text = in.type == VALUE_TEXT && !number;
 	struct whole w = whole_of(in, "integer", f);
+	size_t n = text ? number_length(in.s) : 0;
+	bool whole_year = text && (legacy ? in.s.n == 4 : n == 4 && !memchr(in.s.p, '.', n));
 
 	if (f->number == 1366)
 		return value_int(0);
-	if (w.size < 100 && !w.negative && (w.size > 0 || text) &&
-	    !(text && (legacy ? in.s.n : number_length(in.s)) == 4))
+	if (w.size < 100 && !w.negative && (w.size > 0 || text) && !whole_year)
 		w.size += w.size < 70 ? 2000 : 1900;
 	if (w.negative || (w.size > 0 && (w.size < 1901 || w.size > 2155))) {
 		stored_wrong(f, 1264, NULL);

@@ -268,6 +268,18 @@ int32_t zone_offset(const struct zone *z, int64_t utc)
 	return from ? z->transitions[from - 1].offset : z->first;
 }
 
+int64_t zone_skip_gap(const struct zone *z, int64_t local)
+{
+	int64_t early = zone_to_utc(z, local), shown = early + zone_offset(z, early);
+	int64_t late = early + (local - shown);
+
+	while (shown < local && late - early > 1) {
+		int64_t middle = early + (late - early) / 2;
+		*(middle + zone_offset(z, middle) < local ? &early : &late) = middle;
+	}
+	return late;
+}
+
 int64_t zone_to_utc(const struct zone *z, int64_t local)
 {
 	/* The offset a day earlier is the one of before a switch, if there is one. */

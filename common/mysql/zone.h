@@ -31,5 +31,7 @@ struct zone *zone_read(struct slice rules);
 int32_t zone_offset(const struct zone *z, int64_t utc);
 /* The second since 1970 when clocks there show `local`; the first one if they show it twice. */
 int64_t zone_to_utc(const struct zone *z, int64_t local);
+/* The same, but a time that the clocks skip is the moment of the switch, as in MySQL. */
+int64_t zone_skip_gap(const struct zone *z, int64_t local);
 
 #endif

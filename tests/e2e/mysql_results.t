@@ -33,6 +33,9 @@ like "$(m recorded -e 'ALTER TABLE moments MODIFY ts TIMESTAMP NOT NULL')" 'ERRO
 unlike "$(m recorded -e 'SHOW CREATE VIEW portable')" recorded "a view's definition does not name its own database"
 like "$(m --show-warnings -e "SET sql_mode = 'ALLOW_INVALID_DATES'")" 'Warning.*no effect' 'a mode without effect gives a warning'
 like "$(m recorded --show-warnings -e 'CREATE TABLE parts (a INT) PARTITION BY HASH (a)')" 'Warning.*no effect' 'and so do partitions'
+is "$(m -e "SELECT CONVERT_TZ('2024-03-10 02:30:00', 'America/New_York', '+00:00');
+	SET time_zone = 'America/New_York'; SELECT UNIX_TIMESTAMP('2024-03-10 02:30:00')")" $'2024-03-10 07:00:00\n1710054000' \
+	'a time that daylight saving skips is the moment of the switch'
 # MySQL rejects these, because the names of their foreign keys would be too long.
 long=$(printf 'l%.0s' {1..60})
 like "$(m recorded -e "CREATE TABLE ${long}1 (a INT, s VARCHAR(3), FOREIGN KEY (a) REFERENCES parent (id));

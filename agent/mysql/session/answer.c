@@ -48,7 +48,7 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 		return;
 	}
 	if (run->purpose == FOR_PREPARED) {
-		prepared_described(s, r);
+		prepared_described(s, run->d.names_n ? NULL : r); /* SELECT … INTO has no result */
 		return;
 	}
 	struct result result = {.kind = run->purpose == FOR_FIELDS ? RESULT_FIELDS

@@ -22,6 +22,7 @@ static const struct setting settings[] = {
 	{"big_tables", "OFF", SETTING_SWITCH, NULL},
 	{"binlog_format", "ROW", SETTING_FIXED, NULL},
 	{"binlog_row_image", "FULL", SETTING_FIXED, NULL},
+	{"block_encryption_mode", "aes-128-ecb", SETTING_ONLY, NULL},
 	{"bulk_insert_buffer_size", "8388608", SETTING_WHOLE, SIZE},
 	{"character_set_client", "utf8mb4", SETTING_CHARSET, NULL},
 	{"character_set_connection", "utf8mb4", SETTING_CHARSET, NULL},

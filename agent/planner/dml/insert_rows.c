@@ -39,7 +39,8 @@ void insert_begin_row(struct emit *m, struct insert *in)
 			emit_put(m, "my_fail('#1235/42000 A value or default cannot refer to a "
 				    "generated column')");
 		else if (insert_is_generated(&t->columns[i]) || !emit_default(m, t, &t->columns[i]))
-			emit_put(m, "NULL");
+			emit_put(m,
+				 t->legacy || !my_type_number(t->columns[i].type) ? "NULL" : "0");
 		changed_take(m, &in->row, i, at);
 	}
 	m->scope = NULL;
@@ -168,6 +169,9 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 		if (names) {
 			changed_take(m, &in->row, column, at);
 			emit_slice(m, in->row.values[column]);
+			if (i == in->numbered && !in->table->legacy)
+				in->row.columns[column].as = term_print(
+					m, TERM(m, "ifnull(%,0)", in->row.values[column]));
 		}
 		if (in->spelled && emit_ok(m) && buf_ok(m->out))
 			in->spelled[column] =

@@ -6,6 +6,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/query/clustered.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
@@ -95,6 +96,11 @@ static const struct catalog_table *begin(struct emit *m, const struct ast *x)
 	if (!t || t->table.is_view) {
 		emit_uncovered(m);
 		return NULL;
+	}
+	struct ast *order = clustered_change(m, x, &t->table), *from = ast_find(x, AST_FROM);
+	if (order) {
+		order->next = from->next;
+		from->next = order;
 	}
 	m->lax = stored_lax(m, x);
 	m->d->ids = IDS_NONE;

@@ -72,6 +72,7 @@ static struct typed string(struct emit *m, struct typed given, const struct ast 
 	/* MySQL's is 2, which makes a comparison with a column of another collation an error. */
 	if (!binary && t.type.collation)
 		t.coercion = 3;
+	t.coercion = binary ? 2 : t.coercion;
 	uint32_t length = width(type, 0, longest(given, binary));
 	given = convert_to_text(m, given);
 	m->warns |= typed_is_text(given);

@@ -51,7 +51,9 @@ void clock_to_utc(const struct emit *m, struct moment *v)
 	if (!z)
 		return;
 	int64_t second = (moment_us(v) - EPOCH_DAYS * MOMENT_DAY_US) / MOMENT_SECOND_US;
-	*v = moment_of_us(moment_us(v) + (zone_to_utc(z, second) - second) * MOMENT_SECOND_US);
+	*v = moment_of_us(moment_us(v) +
+			  ((emit_is_legacy(m) ? zone_to_utc : zone_skip_gap)(z, second) - second) *
+				  MOMENT_SECOND_US);
 	v->digits = digits;
 	zone_free(z);
 }

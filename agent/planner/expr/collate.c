@@ -404,6 +404,7 @@ struct typed collate_convert(struct emit *m, struct typed t, struct slice charse
 	if (!c || c->id == COLLATION_BINARY) {
 		uint64_t most = 4ull * typed_length(t);
 		r = typed_of(MY_VARBINARY);
+		r.coercion = 2;
 		r.type.length = (uint32_t)(most < PLAN_LENGTH_MAX ? most : PLAN_LENGTH_MAX);
 		return VALUE(m, r, "my_as_binary(%)", collate_bytes(m, t));
 	}

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/subquery.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/query/spelling.h"
 
 #include <string.h>
@@ -64,7 +65,8 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 {
 	if (a.row || b.row)
 		return rows_compare(m, word, a, b);
-	if (is_constant(a.node) && !is_constant(b.node))
+	if (is_constant(a.node) && !is_constant(b.node) &&
+	    !(m->assigned_n && assigned_within(b.node)))
 		return compare_pair(m, mirrored(word), b, a);
 
 	struct typed t = typed_truth(word == S_NULL_SAFE || (a.not_null && b.not_null));

@@ -440,7 +440,9 @@ static const char *conversion(const struct emit *m, struct typed t, struct typed
 /* Does it become a number first? ENUM and SET do beside any number. */
 static bool has_places(struct typed t, struct typed with)
 {
-	return (typed_is_choice(t) && my_type_number(with.type)) || counts(t, with);
+	return ((typed_is_choice(t) || (t.dated && typed_is_text(t))) &&
+		my_type_number(with.type)) ||
+	       counts(t, with);
 }
 
 static struct typed by_places(struct emit *m, struct typed t, struct typed with)
@@ -486,6 +488,9 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 			     with.type.scale);
 	if (way == AS_MOMENTS) {
 		struct fitting f = as_moment(t, with);
+		if (f.form != 't' && t.column && t.type.base >= MY_CHAR && t.type.base != MY_JSON &&
+		    !emit_is_legacy(m))
+			v.term = TERM(m, "my_or_zero(%)", v);
 		return VALUE(m, t, "my_fit(%,'%',%)", v,
 			     f.form == 't'   ? "t"
 			     : f.form == 'd' ? "d"

@@ -91,6 +91,9 @@ struct typed convert_to_number(struct emit *m, struct typed t)
 		r = VALUE(m, typed_of(t.type.scale ? MY_DECIMAL : MY_BIGINT), "my_moment_number(%)",
 			  t);
 		r.type.scale = t.type.scale;
+	} else if (t.dated && typed_is_text(t)) {
+		r = VALUE(m, typed_of(MY_DOUBLE), "my_double(my_moment_number(%))", t);
+		r.marked = true;
 	} else if (typed_is_text(t) || my_type_binary(t.type)) {
 		m->warns |= typed_is_text(t);
 		r = VALUE(m, typed_of(MY_DOUBLE),

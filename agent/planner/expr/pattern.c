@@ -174,18 +174,22 @@ static struct typed member(struct emit *m, const struct ast *x)
 		     t.type.base == MY_JSON ? "''" : "'[null]'");
 }
 
-static bool is_of_bytes(struct typed text, struct typed pattern)
+/* A binary string decides, unless it is made of literals and stands beside a column. */
+static bool decides(struct typed t, struct typed other)
 {
-	return my_type_binary(text.type) ||
-	       (typed_is_text(text) && text.type.collation == COLLATION_BINARY) ||
-	       (pattern.type.collation == COLLATION_BINARY && pattern.coercion == 0);
+	return (my_type_binary(t.type) ||
+		(typed_is_text(t) && t.type.collation == COLLATION_BINARY)) &&
+	       (t.coercion != 4 || !typed_is_text(other) || other.coercion >= 4);
 }
 
 /* Makes a character of each byte, so that _ matches one byte. */
 static struct typed byte_letters(struct emit *m, struct typed t)
 {
-	t.plain = false;
-	return VALUE(m, t, "my_decode(%,'latin1')", collate_bytes(m, t));
+	struct typed letters = typed_of(MY_VARCHAR);
+
+	letters.type.collation = COLLATION_BINARY;
+	letters.coercion = 0;
+	return VALUE(m, letters, "my_decode(%,'latin1')", collate_bytes(m, t));
 }
 
 /* LIKE, REGEXP, SOUNDS LIKE */
@@ -205,7 +209,8 @@ static struct typed of_strings(struct emit *m, const struct ast *x)
 		collate_mix(m, text, pattern, "regexp");
 		return VALUE(m, t, "my_regexp(%,%,%)", text, pattern, collate_folds(text, pattern));
 	}
-	if (is_of_bytes(text, pattern) && !emit_is_legacy(m)) {
+	if ((decides(text, pattern) || (pattern.coercion < 4 && decides(pattern, text))) &&
+	    !m->plain) {
 		text = byte_letters(m, text);
 		pattern = byte_letters(m, pattern);
 	}

@@ -293,5 +293,6 @@ struct typed typed_shifted(struct typed t, unsigned unit)
 		r.type.scale = micro ? 6 : my_type_moment(t.type) ? t.type.scale : 0;
 	else
 		r.type.length = 26;
+	r.dated = !my_type_moment(r.type);
 	return r;
 }

@@ -10,6 +10,7 @@
 #include "common/mysql/letters.h"
 
 #include <stdio.h>
+#include <string.h>
 
 struct assigned {
 	const struct ast *variable; /* or a call of LAST_INSERT_ID */
@@ -229,6 +230,21 @@ static struct typed in_trigger(struct emit *m, const struct ast *variable, const
 	return VALUE(m, t, "my_variable(%,%)", name, t);
 }
 
+/* In a join, SQLite tests a condition as soon as it has the tables that the condition names. */
+static const struct term *place_for_each_row(struct emit *m, uint32_t place)
+{
+	const struct scope *s = m->scope;
+	const struct term *all = term_number(m, place);
+
+	if (!s || !s->clause || strcmp(s->clause, "where clause") != 0 || !s->tables ||
+	    !s->tables->next)
+		return all;
+	for (const struct scope_table *t = s->tables; t; t = t->next)
+		if (t->columns_n)
+			all = TERM(m, "%+(typeof(%)='')", all, scope_term(m, t, t->columns));
+	return all;
+}
+
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	uint32_t i = place_of(m, x);
@@ -246,7 +262,7 @@ bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
 	if (ret->type.base == MY_UNKNOWN && (exact || before.base == MY_DECIMAL))
 		ret->type = exact ? after : before;
 	ret->coercion = 2;
-	ret->term = TERM(m, "my_variable(%)", i);
+	ret->term = TERM(m, "my_variable(%)", place_for_each_row(m, i));
 	return true;
 }
 
@@ -262,8 +278,10 @@ struct typed assigned_resolve(struct emit *m, const struct ast *x)
 		return typed_of(MY_UNKNOWN);
 	}
 	struct typed t = resolve_value(m, is_id(x) ? x->first : x->first->next);
+	if (is_id(x) && !my_type_whole(t.type) && !typed_is_null(t))
+		t = VALUE(m, typed_whole(21, true), "my_unsigned(%)", t);
 	m->assigned[i].after = t;
-	return (struct typed){.term = TERM(m, "my_variable(%,%)", i, t),
+	return (struct typed){.term = TERM(m, "my_variable(%,%)", place_for_each_row(m, i), t),
 			      .type = t.type,
 			      .not_null = t.not_null,
 			      .coercion = 2};

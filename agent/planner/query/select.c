@@ -2,6 +2,7 @@
 
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/query/clustered.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/locking.h"
 
@@ -150,6 +151,9 @@ static const struct term *order_of(struct select *s)
 	/* The groups are sorted afterwards, so that the key's index still makes them. */
 	if (!order && s->by_texts && shows_order)
 		order = ast_find(s->x, AST_GROUP);
+	if (!order && (shows_order || (s->m->statement->kind == AST_INSERT &&
+				       s->x == ast_find_query(s->m->statement))))
+		order = clustered_select(s->m, s->x, &s->scope);
 
 	const struct term *by = sort_order(s, order), *end = first_order_end(s->m, &s->first);
 	if (!order && shows_order && !select_is_grouped(s->x))

@@ -317,7 +317,8 @@ static const struct zone *zone_of(sqlite3_context *c, sqlite3_value *v, bool *re
 }
 
 /* my_shift_tz leaves what is no date as it is: 0000-00-00. It converts times outside the range of
- * TIMESTAMP only with a fourth argument, because release 0.2.0 did not. */
+ * TIMESTAMP and moves skipped times forward only with a fourth argument, because release 0.2.0 did
+ * not. */
 static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool stays = sqlite3_user_data(c) != NULL, failed = false;
@@ -336,7 +337,7 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	m.time = true;
 	int64_t us = moment_us(&m) - EPOCH_US;
 	int64_t second = us / MOMENT_SECOND_US - (us % MOMENT_SECOND_US < 0);
-	int64_t utc = zone_to_utc(from, second);
+	int64_t utc = (stays && n == 3 ? zone_to_utc : zone_skip_gap)(from, second);
 	int64_t first = !stays ? 1 : n == 3 ? 0 : -86400;
 	if (utc >= first && utc <= (stays && n == 3 ? INT32_MAX : UNIX_MOST)) {
 		struct moment there = moment_of_us(

@@ -138,6 +138,17 @@ static void fit(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
+/* my_or_zero(x): what is no date is 0000-00-00. */
+static void or_zero(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct moment m;
+
+	if (argument_any_null(n, values) || argument_date(values[0], &m))
+		sqlite3_result_value(c, values[0]);
+	else
+		result_slice(c, slice_str("0000-00-00"), false);
+}
+
 /* my_moment_number(x): 20240105101112, as in NOW() + 0. Other texts stay what they are. */
 static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -460,6 +471,7 @@ static void get_format(sqlite3_context *c, int n, sqlite3_value **values)
 
 static const struct function_row rows[] = {
 	{"my_sysdate", 1, now, "", true},
+	{"my_or_zero", 1, or_zero, NULL, false},
 	{"my_now", 1, now, NULL, true},
 	{"my_date", 1, form, "date", false},
 	{"my_datetime", 1, form, "moment", false},

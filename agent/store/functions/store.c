@@ -164,7 +164,8 @@ static void last_id(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	sqlite3_set_last_insert_rowid(sqlite3_context_db_handle(c), id);
-	sqlite3_result_int64(c, id);
+	if (!argument_null(values[0]))
+		sqlite3_result_int64(c, id);
 }
 
 /* my_check(value, condition, message): the value, or the error if the condition is false. */

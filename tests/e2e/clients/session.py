@@ -356,7 +356,8 @@ def load_forms():
     c = connect(local_infile=True)
     rows(c, "CREATE TABLE forms (id INT, s VARCHAR(9) CHARSET latin1 DEFAULT 'none', b BLOB, n INT)")
     for data, options, wanted in (
-            (b'1,"a""b",,2\n', 'FIELDS TERMINATED BY 0x2c ENCLOSED BY \'"\' ESCAPED BY \'"\'', [1, 'a"b', '', 2]),
+            (b'1,"a""b",,2\n', 'FIELDS TERMINATED BY 0x2c ENCLOSED BY \'"\' ESCAPED BY \'"\'',
+             [1, 'a"b', '', 2]),
             (b'1\ta\t\t2\n', 'SET n = n * 2, s = UPPER(s)', [1, 'A', '', 4]),
             (b'1\ta\n', '(id, s) SET n = LENGTH(s), s = CONCAT(s, s)', [1, 'aa', None, 1]),
             (b'1\t\xe9\t\xe9\t2\n', 'CHARACTER SET latin1', [1, 'é', 'E9', 2]),
@@ -371,6 +372,13 @@ def load_forms():
             rows(c, load + options)
             assert rows(c, 'SELECT id, s, HEX(b), n FROM forms') == [wanted], options
             fails(c, 1235, load + "FIELDS TERMINATED BY ''")
+
+
+@shows('a prepared SELECT ... INTO announces no columns')
+def prepared_into():
+    c = connect()
+    c._execute_command(0x16, 'SELECT 5 INTO @a')
+    assert struct.unpack('<HH', c._read_packet()._data[5:9]) == (0, 0)
 
 
 @shows('a cursor, from which the client fetches')

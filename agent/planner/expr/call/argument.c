@@ -17,7 +17,7 @@ struct typed argument_amount(struct emit *m, const struct ast *x)
 	if (t.hex || typed_is_choice(t) || my_type_moment(t.type))
 		return convert_to_number(m, t);
 	/* From 2^63 on, it would pass for a negative number. */
-	return typed_is_large(t)
+	return typed_is_large(t) || (t.type.base == MY_DECIMAL && x->kind == AST_INTEGER)
 		       ? VALUE(m, typed_of(MY_BIGINT), "my_least(%,9223372036854775807)", t)
 		       : t;
 }

@@ -385,7 +385,8 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	for (uint32_t i = 0; i < passed.n; i++, a = a->next) {
 		t = given.of[i] = argument(m, x, c, a, i);
 		if ((c->arguments == AS_TEXT && t.type.collation == COLLATION_BINARY) ||
-		    (i == 0 && call_is(x, of_bytes)))
+		    (i == 0 && call_is(x, of_bytes)) ||
+		    (i == 1 && call_is(x, "AES_ENCRYPT AES_DECRYPT")))
 			t = collate_bytes(m, t);
 		passed.of[i] = t;
 		if (typed_is_null(texts) && typed_is_text(t))
@@ -397,7 +398,7 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	}
 
 	bool bytes = call_makes_bytes(x, given);
-	bool decodes = !bytes && collate_charset(texts.type) && call_is(x, of_joins);
+	bool decodes = !bytes && typed_is_text(texts) && call_is(x, of_joins);
 	for (struct typed *p = passed.of; (bytes || decodes) && p < passed.of + passed.n; p++)
 		*p = bytes		       ? collate_bytes(m, *p)
 		     : my_type_binary(p->type) ? collate_decode(m, *p, texts)

@@ -73,6 +73,8 @@ static struct typed part_of(struct emit *m, const struct ast *x, struct typed wh
 {
 	struct typed t = collate_text(m);
 
+	if (whole.coercion == t.coercion && collate_charset(whole.type))
+		collate_copy(&t, whole);
 	collate_join(&t, whole);
 	return call_length(m, x, (struct operands){&whole, 1}, typed_with(t, call));
 }

@@ -133,6 +133,8 @@ static bool fits(const struct json_node *type, const struct json_node *node)
 	struct stored_column *column = stored_column_new(buf_slice(&room));
 	if (string)
 		json_unescape(node->text, &text);
+	if (column && my_type_moment(column->type) && text.len && text.data[text.len - 1] == 'Z')
+		buf_cut(&text, text.len - 1);
 	if (column && my_type_moment(column->type) && !string)
 		fault.number = 1292;
 	else if (column && column->sound && !(truth && my_type_number(column->type)))
