@@ -53,9 +53,6 @@ int functions_register_match(sqlite3 *db, struct err *e);
 int functions_register_hash(sqlite3 *db, struct err *e);
 int functions_register_moment(sqlite3 *db, struct err *e);
 int functions_register_calendar(sqlite3 *db, struct err *e);
-int functions_register_aggregate(sqlite3 *db, struct err *e);
-int functions_register_group(sqlite3 *db, struct err *e);
-int functions_register_percentile(sqlite3 *db, struct err *e);
 int functions_register_identifier(sqlite3 *db, struct err *e);
 int functions_register_sformat(sqlite3 *db, struct err *e);
 /* my_unlocked(table, rowid) is what `ask` says, in the calling thread; without one, 1. */

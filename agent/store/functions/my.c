@@ -1,4 +1,5 @@
 /* Registers the functions of MySQL, and the order of its texts: functions.h. */
+#include "agent/store/functions/aggregate/aggregate.h"
 #include "agent/store/functions/collation/collation.h"
 #include "agent/store/functions/json/json.h"
 #include "agent/store/functions/local.h"

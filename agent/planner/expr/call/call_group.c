@@ -9,7 +9,7 @@
 #include "common/mysql/number.h"
 
 #define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
-#define KEYS_MAX 8	     /* of ORDER BY in GROUP_CONCAT, as store/functions/group.c has them */
+#define KEYS_MAX 8 /* of ORDER BY in GROUP_CONCAT, as functions/aggregate/group.c has them */
 
 /* A double with as many digits as x has, if that is known. */
 static struct typed deviating(struct typed x)

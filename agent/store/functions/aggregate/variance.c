@@ -1,4 +1,4 @@
-#include "agent/store/functions/variance.h"
+#include "agent/store/functions/aggregate/variance.h"
 
 #include "agent/store/functions/argument.h"
 

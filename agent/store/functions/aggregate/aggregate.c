@@ -1,13 +1,13 @@
 /* SUM, AVG and the like, by MySQL's rules: functions.h. Sums of decimals are exact. */
+#include "agent/store/functions/aggregate/aggregate.h"
+#include "agent/store/functions/aggregate/variance.h"
 #include "agent/store/functions/argument.h"
-#include "agent/store/functions/functions.h"
-#include "agent/store/functions/variance.h"
 
 #include <math.h>
 #include <string.h>
 
 #define MORE_DIGITS 4 /* of an average, behind the point, unless my_avg is told of more */
-#define LEAST_SCALE 2 /* see functions_number.c */
+#define LEAST_SCALE 2 /* see ../number.c */
 #define SCALE_MAX 15
 #define EXACT_MAX 1e15 /* a real's digits, without the point */
 #define TOTAL_MAX 1e36 /* of a sum's digits */

@@ -1,9 +1,9 @@
 /* my_percentile_cont(x, share) and my_percentile_disc(x, share): functions.h. Their window is a
  * whole partition, in the order of x. Its values are kept, in as many bytes as one value may have.
  */
+#include "agent/store/functions/aggregate/aggregate.h"
 #include "agent/store/functions/argument.h"
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/functions/functions.h"
 #include "common/proto/value.h"
 
 #include <math.h>

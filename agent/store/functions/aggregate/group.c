@@ -5,7 +5,7 @@
  * LIMIT 2, 3, and "/100" for another group_concat_max_len. Then come the separator, the text and
  * the keys. With any of these, all texts are kept until the end, up to the connection's bound for a
  * value; else they are joined as they come. */
-#include "agent/store/functions/functions.h"
+#include "agent/store/functions/aggregate/aggregate.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/warned.h"
 #include "common/mysql/letters.h"

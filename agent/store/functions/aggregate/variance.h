@@ -3,8 +3,8 @@
  *
  * The result is never negative, and is 0 for equal values, whatever has left the window before.
  */
-#ifndef DROVER_AGENT_STORE_FUNCTIONS_VARIANCE_H
-#define DROVER_AGENT_STORE_FUNCTIONS_VARIANCE_H
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_AGGREGATE_VARIANCE_H
+#define DROVER_AGENT_STORE_FUNCTIONS_AGGREGATE_VARIANCE_H
 
 #include <sqlite3.h>
 
