@@ -27,6 +27,7 @@ struct json_node {
 	struct slice key; /* in an object, without quotes; not unescaped */
 	struct json_node *parent, *next, *first, *last;
 	uint32_t n; /* members */
+	bool seen;  /* for a search that can reach it by several paths */
 };
 
 struct json_tree {

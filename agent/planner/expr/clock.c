@@ -282,8 +282,11 @@ static struct typed add_time(struct emit *m, const struct ast *x)
 	const struct term *sum =
 		TERM(m, call_is(x, "ADDTIME") ? "my_addtime(%,%)" : "my_subtime(%,%)", a, b);
 
-	if (!my_type_moment(a.type))
-		return typed_with(typed_of(MY_VARCHAR), sum);
+	if (!my_type_moment(a.type)) {
+		struct typed text = typed_with(typed_of(MY_VARCHAR), sum);
+		text.dated = true;
+		return text;
+	}
 
 	struct typed t = typed_with(typed_of(a.type.base == MY_TIME ? MY_TIME : MY_DATETIME), sum);
 	unsigned x_digits = digits_of(x->first, a), y_digits = digits_of(x->first->next, b);

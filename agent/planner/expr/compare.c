@@ -264,10 +264,12 @@ static struct typed is(struct emit *m, const struct ast *x, bool where)
 	    t.column->column->flags & MY_NOT_NULL &&
 	    (t.type.base == MY_DATE || t.type.base == MY_DATETIME))
 		return VALUE(m, typed_truth(true), "(ifnull(my_moment_number(%),0)=0)", t);
+	if (what != AST_NULL) /* SQLite takes TRUE and FALSE for columns if there are such */
+		t.term = TERM(m, "(NOT %)", t);
 	return VALUE(m, typed_truth(true), "(% IS %%)", t, negated ? "NOT " : "",
 		     what == AST_NULL	? "NULL"
-		     : what == AST_TRUE ? "TRUE"
-					: "FALSE");
+		     : what == AST_TRUE ? "0"
+					: "1");
 }
 
 struct typed compare_where(struct emit *m, const struct ast *x)

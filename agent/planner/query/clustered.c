@@ -14,8 +14,11 @@ static struct ast *order_by_key(struct emit *m, const struct ast *x, const struc
 	    (key->parts_n == 1 && key->parts[0].column == define_rowid(t)))
 		return NULL;
 
-	struct ast *order = emit_memory(m, (1 + 3 * key->parts_n) * sizeof *order), *by = order + 1;
-	for (uint32_t i = 0; order && i < key->parts_n; i++, by += 3) {
+	struct ast *order = emit_memory(m, (1 + 3 * key->parts_n) * sizeof *order);
+	if (!order)
+		return NULL;
+	for (uint32_t i = 0; i < key->parts_n; i++) {
+		struct ast *by = &order[1 + 3 * i];
 		const struct my_part *part = &key->parts[i];
 		by[0] = (struct ast){.kind = AST_BY,
 				     .flags = part->desc ? AST_F_DESC : 0,
@@ -25,8 +28,7 @@ static struct ast *order_by_key(struct emit *m, const struct ast *x, const struc
 			.kind = AST_COLUMN, .text = t->columns[part->column].name, .first = &by[2]};
 		by[2] = (struct ast){.kind = AST_QUALIFIER, .text = alias};
 	}
-	if (order)
-		*order = (struct ast){.kind = AST_ORDER, .first = order + 1};
+	*order = (struct ast){.kind = AST_ORDER, .first = order + 1};
 	return order;
 }
 

@@ -65,7 +65,7 @@ static bool wants_firsts(const struct ast *x)
 
 static void see_groups(struct select *s)
 {
-	bool grouped = select_is_grouped(s->x);
+	bool grouped = outer_is_grouped(s);
 
 	s->scope.firsts = grouped && wants_firsts(s->x);
 	s->scope.keys_n = s->wish.rolled ? s->wish.keys_n : UINT32_MAX;
@@ -167,7 +167,7 @@ static const struct term *order_of(struct select *s)
 static const struct term *clauses_of(struct select *s)
 {
 	const struct ast *having = ast_find(s->x, AST_HAVING);
-	bool grouped = having && select_is_grouped(s->x);
+	bool grouped = having && outer_is_grouped(s);
 	struct emit *m = s->m;
 	struct term *all = term_list(m, "");
 

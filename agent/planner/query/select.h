@@ -49,6 +49,8 @@ uint32_t outer_keys(struct select *s);
 const struct term *outer_hide_keys(struct select *s, const struct term *query, uint32_t keys_n);
 /* Does a subquery's clause call it for the groups of a query around? */
 bool outer_is_aggregate(const struct emit *m, const struct ast *call);
+/* Like select_is_grouped(), but such aggregates in HAVING make no groups. */
+bool outer_is_grouped(const struct select *s);
 /* Extends the FROM clause of a subquery that has random values, or variables that the statement
  * assigns, so that SQLite evaluates it again for each outer row. */
 const struct term *outer_again(struct select *s, const struct term *from);

@@ -286,7 +286,7 @@ void full_group_check(struct select *s)
 	const struct ast *group = ast_find(s->x, AST_GROUP);
 	const struct variables *v = s->m->c->session->variables;
 
-	if (!(v->modes & MODE_ONLY_FULL_GROUP_BY) || !select_is_grouped(s->x))
+	if (!(v->modes & MODE_ONLY_FULL_GROUP_BY) || !outer_is_grouped(s))
 		return;
 	for (uint32_t i = 0; i < s->n && emit_ok(s->m); i++) {
 		bool key = false;

@@ -206,10 +206,10 @@ static const char *collation_of_item(const struct select *s, struct typed t,
 
 /* HAVING COUNT(*) > 0 makes one group of all rows, and so does ORDER BY COUNT(*), which SQLite
  * wants to be told by an item. */
-static bool only_having_groups(const struct ast *x)
+static bool only_having_groups(const struct select *s)
 {
-	return !ast_find(x, AST_GROUP) && select_is_grouped(x) &&
-	       !select_aggregates(ast_find(x, AST_ITEMS));
+	return !ast_find(s->x, AST_GROUP) && outer_is_grouped(s) &&
+	       !select_aggregates(ast_find(s->x, AST_ITEMS));
 }
 
 /* A binary string can be text for SQLite, which never equals the blobs that a column is compared
@@ -240,7 +240,7 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 	t = as_bytes(s, in_one_form(s, t, all));
 	if (s->wish.only)
 		t.term = TERM(m, "my_only(%)", t);
-	if (i == 0 && only_having_groups(s->x))
+	if (i == 0 && only_having_groups(s))
 		t.term = TERM(m, "iif(count(*)<0,NULL,%)", t);
 
 	/* SQLite names a column after itself; everything else needs an alias. */

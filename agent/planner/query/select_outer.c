@@ -29,16 +29,40 @@ static bool names_column_of(const struct scope *s, const struct ast *x)
 
 /* --- functions of groups --- */
 
+static bool belongs_outside(const struct scope *s, const struct ast *aggregate)
+{
+	if (names_column_of(s, aggregate))
+		return false;
+	for (s = s->outer; s; s = s->outer)
+		if (names_column_of(s, aggregate))
+			return true;
+	return false;
+}
+
 bool outer_is_aggregate(const struct emit *m, const struct ast *call)
 {
 	const struct scope *s = m->scope;
 
-	if (!s || !s->clause || !scope_is_aggregate(call) || names_column_of(s, call))
-		return false;
-	for (s = s->outer; s; s = s->outer)
-		if (names_column_of(s, call))
+	return s && s->clause && scope_is_aggregate(call) && belongs_outside(s, call);
+}
+
+static bool has_own_aggregate(const struct scope *s, const struct ast *x)
+{
+	if (x->kind == AST_CALL && scope_is_aggregate(x))
+		return !belongs_outside(s, x);
+	for (const struct ast *child = x->first; child; child = child->next)
+		if (select_aggregates(child) && has_own_aggregate(s, child))
 			return true;
 	return false;
+}
+
+bool outer_is_grouped(const struct select *s)
+{
+	const struct ast *having = ast_find(s->x, AST_HAVING), *order = ast_find(s->x, AST_ORDER);
+
+	return ast_find(s->x, AST_GROUP) || select_aggregates(ast_find(s->x, AST_ITEMS)) ||
+	       (having && has_own_aggregate(&s->scope, having)) ||
+	       (order && select_aggregates(order));
 }
 
 const struct term *outer_tie(struct emit *m)

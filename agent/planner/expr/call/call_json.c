@@ -35,6 +35,8 @@ struct typed call_json_sure(struct emit *m, struct typed t, const char *role)
 
 struct typed call_json_argument(struct emit *m, const struct ast *x, unsigned place, struct typed t)
 {
+	if (call_is(x, "JSON_VALID") && my_type_number(t.type) && !t.param && !emit_is_legacy(m))
+		return VALUE(m, t, "ifnull(substr(%,1,0),'')", t); /* only a string can be valid */
 	for (size_t i = 0; i < sizeof signatures / sizeof signatures[0]; i++) {
 		const char *first = signatures[i].first, *repeated = signatures[i].repeated;
 		size_t n = strlen(first);

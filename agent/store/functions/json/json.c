@@ -538,8 +538,9 @@ static bool search_below(void *ctx, struct json_node *node)
 				return false;
 		return true;
 	}
-	if (!matches(s, node))
+	if (node->seen || !matches(s, node))
 		return true;
+	node->seen = true;
 	buf_init(&path, JSON_CALL_BYTES_MAX);
 	buf_init(&plain, JSON_CALL_BYTES_MAX);
 	json_path_put(node, &plain);
