@@ -252,7 +252,7 @@ static size_t take_exponent(struct slice text, size_t at, int *exponent)
 	return at;
 }
 
-size_t decimal_read(struct slice text, struct decimal *ret)
+static size_t read_number(struct slice text, struct decimal *ret, bool *ret_fits)
 {
 	struct decimal d = {.scale = 0};
 	size_t at = 0;
@@ -269,12 +269,37 @@ size_t decimal_read(struct slice text, struct decimal *ret)
 	if (after - begin == (size_t)point)
 		return 0;
 	at = take_exponent(text, after, &exponent);
-	if (exponent > DECIMAL_DIGITS_MAX && !decimal_is_zero(&d))
-		return 0;
-	if (exponent > 0 && !decimal_is_zero(&d) && !times_ten_to(d.limbs, (unsigned)exponent))
-		return 0;
 	d.scale = exponent < 0 ? (unsigned)-exponent : 0;
-	return settle(&d, ret) ? at : 0;
+	*ret_fits =
+		(exponent <= 0 || decimal_is_zero(&d) ||
+		 (exponent <= DECIMAL_DIGITS_MAX && times_ten_to(d.limbs, (unsigned)exponent))) &&
+		settle(&d, ret);
+	return at;
+}
+
+size_t decimal_read(struct slice text, struct decimal *ret)
+{
+	bool fits = false;
+	size_t n = read_number(text, ret, &fits);
+
+	return fits ? n : 0;
+}
+
+size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_capped)
+{
+	char nines[DECIMAL_DIGITS_MAX];
+	bool fits = false;
+	size_t n = read_number(text, ret, &fits), sign = 0;
+
+	*ret_capped = n && !fits;
+	if (*ret_capped) {
+		while (text.p[sign] <= ' ')
+			sign++;
+		memset(nines, '9', sizeof nines);
+		decimal_read(slice_of(nines, sizeof nines), ret);
+		ret->negative = text.p[sign] == '-';
+	}
+	return n;
 }
 
 bool decimal_of_double(double v, struct decimal *ret)

@@ -27,6 +27,8 @@ struct decimal decimal_of_unsigned(uint64_t v);
 /* Reads the number at the start of the text, after blanks: "-1.50", "1e3". Returns the bytes used;
  * 0: there is none, or it is too large. Digits beyond the scale's maximum are rounded. */
 size_t decimal_read(struct slice text, struct decimal *ret);
+/* The same, but a number that is too large becomes the largest one. */
+size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_capped);
 /* The decimal that `v` was before it became binary: 0.1 is 0.1. false: none with up to 15 digits
  * is. */
 bool decimal_of_double(double v, struct decimal *ret);

@@ -49,12 +49,10 @@ static struct decimal decimal_of(struct value in, const char *kind, struct store
 		return decimal_of_unsigned(large);
 	struct slice digits =
 		in.type == VALUE_REAL ? stored_shown(in, text) : digits_of(in.s, kind, f);
-	if (digits.n > 0 && decimal_read(digits, &d) == 0) {
+	bool capped;
+	decimal_read_capped(digits, &d, &capped);
+	if (capped)
 		stored_wrong(f, 1264, NULL);
-		memset(d.limbs, 0, sizeof d.limbs);
-		d.limbs[6] = 1; /* 10 to the 54th */
-		d.negative = *digits.p == '-';
-	}
 	return d;
 }
 

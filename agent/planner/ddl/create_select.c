@@ -113,7 +113,8 @@ static void put_value(struct emit *m, const struct ast *create, const struct my_
 		      const struct plan_column *from)
 {
 	const struct my_column *to = &t->columns[my_table_column(t, from->name)];
-	const struct scope_column same = {.name = from->name};
+	const struct scope_column same = {
+		.name = from->name, .inner = from->computed || !from->original.n ? from : NULL};
 	struct typed v = {.term = term_name(m, from->name),
 			  .type = from->type,
 			  .not_null = from->flags & MY_NOT_NULL,

@@ -15,7 +15,8 @@ static size_t put_value(struct emit *m, struct insert *in, const struct plan_col
 {
 	const struct my_column *to = &in->table->columns[in->columns[i]];
 	struct my_column optional = *to;
-	const struct scope_column from = {.name = to->name};
+	const struct scope_column from = {.name = to->name,
+					  .inner = c->computed || c->quotient ? c : NULL};
 	struct typed v = {.term = TERM(m, "` %`", i),
 			  .type = c->type,
 			  .not_null = c->flags & MY_NOT_NULL,

@@ -270,12 +270,12 @@ static void put_literal(struct emit *m, struct value in, bool number, const stru
 
 /* --- what is known later --- */
 
-/* A column's value needs no conversion for another one of the same type. */
+/* A table's value needs no conversion for another one of the same type. */
 static bool fits(const struct typed *v, const struct my_column *to)
 {
 	const struct my_type *a = &v->type, *b = &to->type;
 
-	if (!v->column || my_type_keyed(*b) || my_type_spills(*b) ||
+	if (!v->column || scope_is_computed(v->column) || my_type_keyed(*b) || my_type_spills(*b) ||
 	    (b->base == MY_JSON && a->legacy != b->legacy) ||
 	    (to->flags & MY_NOT_NULL && !v->not_null))
 		return false;

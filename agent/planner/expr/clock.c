@@ -195,7 +195,7 @@ struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 static struct typed from_unix(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = x->first->next;
-	struct typed a = argument_amount(m, x->first);
+	struct typed a = convert_settle(m, argument_amount(m, x->first));
 	struct typed t = VALUE(m, typed_of(MY_DATETIME), "my_from_unixtime(%)", a);
 	int digits = argument_digits(x->first, a, false);
 

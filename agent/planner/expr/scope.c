@@ -37,6 +37,11 @@ struct scope_column scope_column_of(const struct my_table *t, const struct my_co
 		.name = c->name, .type = known_type(c), .flags = c->flags, .table = t, .column = c};
 }
 
+bool scope_is_computed(const struct scope_column *c)
+{
+	return c->inner || (c->table && c->table->is_view);
+}
+
 struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
 				   struct slice alias)
 {

@@ -68,6 +68,8 @@ const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 				      const struct scope_item **ret_item);
 /* What is stored in a column under SQLite's rules is not known, whatever its type is. */
 struct scope_column scope_column_of(const struct my_table *t, const struct my_column *c);
+/* Is it of a view or subquery? Then its values may have more digits than its type says. */
+bool scope_is_computed(const struct scope_column *c);
 /* `alias`: empty, if it has none. */
 struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
 				   struct slice alias);

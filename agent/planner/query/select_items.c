@@ -70,6 +70,7 @@ static struct plan_column describe(struct slice name, const struct typed *t)
 	d.original_table = c->table ? c->table->name : table->name;
 	d.database = c->inner ? c->inner->database : table->database;
 	d.flags = c->flags;
+	d.computed = scope_is_computed(c);
 	return d;
 }
 
@@ -276,6 +277,7 @@ static void add_item(struct select *s, const struct ast *x, struct slice name, s
 	s->items[i].type = t.type;
 	s->columns[i] = describe(s->items[i].name, &t);
 	s->columns[i].quotient = t.quotient;
+	s->columns[i].computed |= s->wish.united != NULL;
 }
 
 /* The place of the next item in GROUP BY, if that has its name or position; else UINT32_MAX. */

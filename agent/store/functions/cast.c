@@ -113,9 +113,10 @@ static struct decimal decimal_of(sqlite3_value *v)
 {
 	char room[NUMBER_TEXT_MAX];
 	struct decimal d = decimal_of_int(0);
+	bool capped;
 
-	if (!argument_decimal(v, &d))
-		decimal_read_key(argument_text(v, room), &d);
+	if (!argument_decimal(v, &d) && !decimal_read_key(argument_text(v, room), &d))
+		decimal_read_capped(argument_text(v, room), &d, &capped);
 	return d;
 }
 
@@ -284,31 +285,32 @@ static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 	int digits = sqlite3_value_int(values[1]), scale = sqlite3_value_int(values[2]);
 	char room[NUMBER_TEXT_MAX];
 	struct decimal d = decimal_of_int(0), r = d, most;
+	bool capped = false;
 
-	if (argument_any_null(n, values))
+	if (argument_any_null(n, values) || scale < 0 || scale > DECIMAL_SCALE_MAX)
 		return;
 	if (is_plain_text(values[0]) || !argument_decimal(values[0], &d)) {
 		struct slice text = argument_text(values[0], room);
-		size_t used = decimal_read(text, &d);
+		size_t used = decimal_read_capped(text, &d, &capped);
 		if (is_plain_text(values[0]) && refused(c, n > 3, text, "DECIMAL", used))
 			return;
 	}
-	if (!decimal_rescale(&d, scale, DECIMAL_ROUND, &r))
-		return;
+	capped |= !decimal_rescale(&d, scale, DECIMAL_ROUND, &r);
 	char nines[DECIMAL_DIGITS_MAX + 1];
 	int length = digits < 1 ? 1 : digits > DECIMAL_DIGITS_MAX ? DECIMAL_DIGITS_MAX : digits;
 	memset(nines, '9', (size_t)length);
 	decimal_read(slice_of(nines, (size_t)length), &most);
-	most.scale = r.scale;
+	most.scale = capped ? (unsigned)scale : r.scale;
 	struct decimal size = r;
 	size.negative = false;
-	if (decimal_compare(&size, &most) > 0 && n > 3) {
+	capped = capped || decimal_compare(&size, &most) > 0;
+	if (capped && n > 3) {
 		sqlite3_result_error(c, "#1264/22003 Out of range value for column 'cast' at row 1",
 				     -1);
 		return;
 	}
-	if (decimal_compare(&size, &most) > 0) {
-		most.negative = r.negative;
+	if (capped) {
+		most.negative = d.negative;
 		r = most;
 		warned_add(1264, "Out of range value for column 'cast' at row 1");
 	}

@@ -176,12 +176,18 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX], text[DECIMAL_TEXT_MAX];
 	struct decimal d = decimal_of_int(0), r;
 	struct buf b;
+	bool capped = false;
 
 	if (argument_any_null(2, values))
 		return;
 	if (!argument_decimal(values[0], &d) &&
-	    decimal_read(argument_text(values[0], room), &d) == 0)
+	    !decimal_read_capped(argument_text(values[0], room), &d, &capped))
 		d = decimal_of_int(0);
+	if (capped) {
+		sqlite3_result_error(c, "#1690/22003 FORMAT takes numbers of at most 65 digits",
+				     -1);
+		return;
+	}
 	int64_t digits = argument_int(values[1]);
 	digits = digits < 0 ? 0 : digits > DECIMAL_SCALE_MAX ? DECIMAL_SCALE_MAX : digits;
 	/* Of a double, halves go to the even number. */

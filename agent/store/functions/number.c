@@ -198,8 +198,10 @@ static void divide_whole(sqlite3_context *c, int n, sqlite3_value **values)
 	    (!argument_decimal(values[1], &b) &&
 	     !decimal_read(argument_text(values[1], room), &b))) {
 		double y = argument_double(values[1]);
+		double whole = y != 0 ? trunc(argument_double(values[0]) / y) : 0;
+		bool over = !(fabs(whole) < 0x1p64);
 		if (y != 0)
-			sqlite3_result_int64(c, (int64_t)trunc(argument_double(values[0]) / y));
+			result_whole(c, over ? 0 : (__int128)whole, over, what);
 		return;
 	}
 	if (!decimal_divide_whole(&a, &b, &r, NULL))

@@ -6,15 +6,16 @@ import re
 from client import Client
 from tree import clause, render
 
-# The verdicts. The first three are the oracles, and all of WRONG are wrong results without an error.
+# The verdicts. The first four are the oracles, and all of WRONG are wrong results without an error.
 #   differs    the reference has other rows
 #   index      the query has other rows on a copy of the tables without indexes
 #   partition  the rows where p, NOT p and p IS NULL are not together all rows
+#   hidden     a write has stored a value with more digits than its column shows
 #   accepted   only drover executed a write
 #   lenient    only drover executed a query, a definition, or a write whose error is tolerated
 #   rejected   only the reference executed the statement
-#   undefined  the reference contradicts itself, by the second or third oracle
-WRONG = ('differs', 'index', 'partition', 'accepted')
+#   undefined  the reference contradicts itself, by one of the other oracles
+WRONG = ('differs', 'index', 'partition', 'hidden', 'accepted')
 Finding = collections.namedtuple('Finding', 'verdict detail')
 
 RESET = ['DROP VIEW IF EXISTS v, w', 'DROP FUNCTION IF EXISTS total_of',
@@ -53,6 +54,16 @@ class Server:
             return None
         return Finding('partition', difference(whole.rows, together))
 
+    def hidden(self, table):
+        tests = []
+        for name, kind, *_ in self.client.run(f'SHOW COLUMNS FROM {table}').rows:
+            if kind.startswith('decimal'):
+                tests.append(f'{name} <> CAST(CONCAT({name}) AS {kind.split()[0]})')
+            elif 'time' in kind.split('(')[0]:
+                tests.append(f'{name} <> CONCAT({name})')
+        rows = tests and self.client.run(f'SELECT * FROM {table} WHERE {" OR ".join(tests)}').rows
+        return Finding('hidden', f'in {rows[0]}') if rows else None
+
     def observe(self, step, trusted=None):
         """Returns the result, and a finding if the server contradicts itself. It does not examine a
         result that is `trusted`."""
@@ -66,7 +77,8 @@ class Server:
             for table in (*step.table.split(), 'audit') if step.table else ():
                 contents = self.client.run(f'SELECT * FROM {table}')
                 rows += sorted(contents.rows, key=repr) + [(str(contents.error),)]
-            return result._replace(rows=rows), None
+            result = result._replace(rows=rows)
+            return result, self.hidden(step.table.split()[0]) if step.table and result != trusted else None
         if result == trusted:
             return result, None
         plain = self.run(step, step.tree, plain=True)

@@ -147,6 +147,10 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 		t = argument_omitted(m, VALUE(m, t, "my_%(%,%)", how, t, t.type.scale), count);
 	else
 		t.term = TERM(m, "my_%(%)", how, with_counts(m, t, count));
+	if (my_type_whole(t.type) && (!known || digits < 0) && !emit_is_legacy(m)) {
+		t.type.base = MY_BIGINT; /* it can grow, and DIV checks the range */
+		t.term = TERM(m, "my_div(%,1,'%%')", t, t.type.is_unsigned ? "u" : "s", how);
+	}
 	if (t.type.base == MY_DECIMAL && !known)
 		t = convert_settle(m, t);
 	t.quotient = t.not_null = false;
@@ -307,6 +311,8 @@ static struct typed absolute(struct emit *m, const struct ast *x)
 
 	if (t.type.base == MY_INT && t.type.length >= 10)
 		t.type.base = MY_BIGINT; /* -2147483648 */
+	else if (my_type_whole(t.type) && t.type.base < MY_INT)
+		t.type.base = MY_INT;
 	return VALUE(m, t.type.base == MY_UNKNOWN ? typed_any_number() : typed_result(t),
 		     "my_abs(%)", t);
 }
