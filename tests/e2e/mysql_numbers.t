@@ -17,6 +17,9 @@ is "$(q 'CREATE TABLE t(x DOUBLE); INSERT INTO t VALUES (0.1), (5), (900);
 	DELETE FROM t WHERE x * 2 < 0.3333333333333333; SELECT x FROM t')" $'5\n900' \
 	'DELETE compares a computed number with a long literal by their values'
 
+q "SET sql_mode = 'SQLITE'; CREATE TABLE nanos(n INTEGER); INSERT INTO nanos VALUES (1700000000000000001)"
+is "$(q 'SELECT n + 0.25 > n, n - 0.25 < n FROM nanos')" $'1\t1' "a fraction counts beside a large integer of a SQLite table"
+
 q 'CREATE TABLE k(i INT, b BIGINT, u BIGINT UNSIGNED, d DOUBLE, s VARCHAR(20), KEY(i), KEY(b), KEY(u), KEY(d))'
 for where in 'k.i > 0.3333333333333333' 'k.d = 0.3333333333333333' 'k.b = (SELECT SUM(i) FROM k)' \
 	"k.u = '18446744073709551615'" 'k.u = (SELECT MAX(s) FROM k)' 'k.u > 5e0' '(k.i, k.b) IN (SELECT 1, 2)'; do

@@ -166,6 +166,8 @@ static enum way way_of_unknown(struct typed unknown, struct typed b)
 	if (is_free(unknown) && unknown.column->column->type.base == MY_DOUBLE &&
 	    (typed_is_long(b) || typed_is_large(b)))
 		return AS_DOUBLES;
+	if (is_free(unknown) && b.fraction && my_type_whole(unknown.column->column->type))
+		return AS_ORDERED; /* from 2^52 on, a real has no fraction */
 	if (typed_is_kept(unknown))
 		return typed_is_long(b) ? AS_NUMBERS : AS_THEY_ARE;
 	return typed_is_long(b) || typed_is_large(b) ? AS_ORDERED : AS_THEY_ARE;

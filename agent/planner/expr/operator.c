@@ -116,6 +116,8 @@ static struct typed calculated(const struct emit *m, unsigned word, struct typed
 		t = typed_any_number();
 		t.type.scale = (uint8_t)operator_more_digits(m);
 		t.quotient = word == S_SLASH && (a.param || b.param);
+		t.fraction = a.fraction || b.fraction ||
+			     (!a.param && !b.param && (scale_of(a) || scale_of(b)));
 	} else if (word == S_SLASH || a.type.base == MY_DECIMAL || b.type.base == MY_DECIMAL) {
 		t = calculated_decimal(m, word, a, b);
 	} else {

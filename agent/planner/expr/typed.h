@@ -21,6 +21,7 @@ struct typed {
 	bool hex;      /* 0x41: a string, or a number where one belongs */
 	bool loose;    /* a user variable's decimal, which calculates with all digits it may have */
 	bool dated;    /* a string that date arithmetic gave: as a number it is a date's */
+	bool fraction; /* of unknown type, but computed with a decimal fraction */
 	bool keyed;    /* a decimal column as it is stored: my_type_keyed */
 	bool utc;      /* a TIMESTAMP as it is stored, while the session's zone is another */
 	bool small;    /* a literal that is no real beyond TYPED_SMALL */

@@ -172,8 +172,9 @@ class Case:
             lambda: f'{x} {no}IN ({other()}, {other()}, {other()})',
             lambda: f'CASE {x} WHEN {other()} THEN 1 WHEN {other()} THEN 1 ELSE 0 END',
             lambda: f'NULLIF({x}, {other()}) IS NULL',
-            # Beside a string, MySQL's GREATEST compares strings and MariaDB's numbers.
-            lambda: f'{pick(["GREATEST", "LEAST"])}({x}, ({other()}) + 0) = {x}',
+            # Beside a string, MySQL's GREATEST compares strings and MariaDB's numbers. Beside a double,
+            # MariaDB's takes an unsigned sum as signed.
+            lambda: f'{pick(["GREATEST", "LEAST"])}({x}, ({other()}) + 0.0) = {x}',
             lambda: f'({x}, 1) {pick(SIGNS)} ({other()}, 1)',
         ])()
 
