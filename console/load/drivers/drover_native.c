@@ -18,6 +18,7 @@ struct native {
 	struct caller *caller;
 	char namespace[SQL_NAMESPACE_MAX];
 	uint32_t timeout_ms;
+	bool has_read; /* until then its session does not know what earlier connections wrote */
 	struct buf body;
 	struct client_statement *statements;
 	uint32_t statements_max;
@@ -203,6 +204,7 @@ static int native_run(struct drover_link *l, const struct drover_statement *s,
 	struct client_request r = {
 		.namespace = n->namespace,
 		.mode = s->writes ? SQL_WRITE : SQL_READ,
+		.level = s->writes || n->has_read ? SQL_SESSION : SQL_LINEARIZABLE,
 		.flags = s->writes ? SQL_BRIEF : 0,
 		.timeout_ms = n->timeout_ms,
 		.statements = n->statements,
@@ -218,6 +220,7 @@ static int native_run(struct drover_link *l, const struct drover_statement *s,
 	l->failed_row = rc && a.status && s->rows_n ? a.statement + 1 : 0;
 	if (rc)
 		return err_set(e, code_of(rc, &failed), "%s", failed.text);
+	n->has_read |= !s->writes;
 	return read_answer(n, &a, ret_answer, e);
 }
 
