@@ -16,7 +16,6 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#define FULL_BYTES (1u << 20)		    /* less free space counts as a full disk */
 #define LOW_SEGMENTS 4u			    /* space is low if fewer log segments fit, */
 #define LOW_PART 20u			    /* or is less than a twentieth of the disk, */
 #define LOW_MOST_BYTES (UINT64_C(10) << 30) /* up to this limit */
@@ -72,7 +71,8 @@ static void look_at_room(struct checkup *c)
 	uint64_t full_s = disk_trend_update(&c->trend, clock_mono_ms(), bytes);
 
 	atomic_store(&svc->disk_full_s, full_s);
-	if (!wal_takes(svc->wal) || bytes < FULL_BYTES) {
+	/* Not by `bytes`: that could report a full disk before the node rejects writes. */
+	if (!wal_takes(svc->wal)) {
 		problem_found(
 			svc->problems, PROBLEM_DISK_FULL, 0, 0,
 			remedy(svc, FAULT_DISK_FULL,
