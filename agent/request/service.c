@@ -88,7 +88,7 @@ static bool is_readable(const struct job *job)
 {
 	struct shard *shard = job->service->shards->of[job->group];
 
-	return store_readable(shard_store(shard), job->ns, job->index) &&
+	return store_readable(shard_store(shard), job->ns, shard_index_needed(shard, job)) &&
 	       !shard_snapshot_must_wait(shard, job);
 }
 

@@ -14,6 +14,7 @@
 
 #define SWEEP_MS 50
 #define STALL_MS 1000
+#define RECOVERY_MS 5000    /* how long session reads wait for a leader after a restart */
 #define READ_WAIT_US 50000u /* the longest extra wait of a read for changes it did not ask for */
 #define LOOK_AGAIN_US 2000u /* interval for snapshots that wait for a checkpoint */
 #define URGENT_US 20000u    /* how long one waits whose transaction holds locks */
@@ -142,6 +143,14 @@ uint64_t shard_seen(const struct shard *s)
 	return atomic_load(&s->seen);
 }
 
+uint64_t shard_index_needed(const struct shard *s, const struct job *job)
+{
+	bool session = job->local && job->kind == JOB_SQL && job->sql.level == SQL_SESSION;
+	uint64_t before = session ? atomic_load(&s->seen_before_start) : 0;
+
+	return before > job->index ? before : job->index;
+}
+
 uint64_t shard_lag_us(struct shard *s)
 {
 	uint64_t since = atomic_load(&s->behind_since_us);
@@ -205,6 +214,16 @@ bool shard_snapshot_must_wait(struct shard *s, const struct job *job)
 					      clock_mono_us() > job->arrived_us + URGENT_US);
 }
 
+/* Reads stop waiting for the rest of the old log if it cannot be applied: the disk is full, there
+ * is no leader to commit it, or a new leader has replaced it. */
+static void give_up_recovery_if_due(struct shard *s, uint64_t now_ms)
+{
+	if (s->stalled_until_ms != 0)
+		atomic_store(&s->seen_before_start, 0);
+	else if (now_ms >= s->recovery_until_ms && s->commit < atomic_load(&s->seen_before_start))
+		atomic_store(&s->seen_before_start, s->commit);
+}
+
 /* Passes on the jobs whose index is applied and visible. */
 static void serve_waiting(struct shard *s)
 {
@@ -217,12 +236,14 @@ static void serve_waiting(struct shard *s)
 		return;
 	if (sweep)
 		s->sweep_ms = now;
+	give_up_recovery_if_due(s, now);
 	job_list_init(&still);
 	for (struct job *job; (job = job_list_take(&s->waiting));) {
 		bool sql = job->kind == JOB_SQL && job->next == JOB_TO_POOL;
-		bool done = job->index <= s->applied;
+		uint64_t index = sql ? shard_index_needed(s, job) : job->index;
+		bool done = index <= s->applied;
 		if (done && sql &&
-		    (!store_readable(s->store, job->ns, job->index) || lacks_flush(s, job))) {
+		    (!store_readable(s->store, job->ns, index) || lacks_flush(s, job))) {
 			s->reads_wait = true;
 			/* A snapshot never gains from an early flush. */
 			if (!(job->sql.flags & SQL_SNAPSHOT))
@@ -248,7 +269,7 @@ static void serve_waiting(struct shard *s)
 				 "timed out: this node has applied %s up to %llu, but the read "
 				 "needs %llu",
 				 s->name, (unsigned long long)s->applied,
-				 (unsigned long long)job->index);
+				 (unsigned long long)index);
 	}
 
 	s->waiting = still;
@@ -491,14 +512,13 @@ int shard_new(struct shards *all, uint32_t group, struct err *e)
 	 * applied again. */
 	s->applied = store_replay_from(s->store) - 1;
 	s->commit = store_applied(s->store);
-	if (agent_conf_is_replica(conf)) {
-		/* A replica's data may be ahead of its log; the source sends the missing entries
-		 * again. */
-		struct wal_group_state ws;
-		wal_group(all->wal, group, &ws);
-		if (ws.last_index < s->commit)
-			s->commit = ws.last_index;
-	}
+	struct wal_group_state ws;
+	wal_group(all->wal, group, &ws);
+	/* A replica's data may be ahead of its log; the source sends the missing entries again. */
+	if (agent_conf_is_replica(conf) && ws.last_index < s->commit)
+		s->commit = ws.last_index;
+	atomic_store(&s->seen_before_start, ws.last_index);
+	s->recovery_until_ms = clock_mono_ms() + RECOVERY_MS;
 	atomic_store(&s->applied_shown, s->applied);
 	atomic_store(&s->flushed_shown, s->applied);
 	all->of[group] = s;

@@ -112,6 +112,11 @@ uint64_t shard_flushed(struct shard *s);
  * Reads of level SESSION see at least that state (local_api.h). */
 void shard_saw(struct shard *s, uint64_t index);
 uint64_t shard_seen(const struct shard *s);
+/* Any thread: the index that a read must see, at least job->index. A restart forgets shard_seen(),
+ * and the files may lack entries that clients have seen, so such reads also wait for the log that
+ * the node started with. A few seconds after the start they wait only for its committed part, so
+ * that a node without a leader serves what it has. */
+uint64_t shard_index_needed(const struct shard *s, const struct job *job);
 /* Any thread: reports a read at `now_us`. While there are reads, SQLite commits soon enough for
  * them, otherwise less often. true: committed changes are not visible yet, so the read must go
  * through shard_wait, which delays it only briefly. */

@@ -132,7 +132,9 @@ struct shard {
 	struct store_request **requests; /* of the current batch; conf->batch_requests of them */
 	struct buf payload;
 
-	atomic_uint_fast64_t seen; /* shard_saw */
+	atomic_uint_fast64_t seen;		/* shard_saw */
+	atomic_uint_fast64_t seen_before_start; /* shard_index_needed */
+	uint64_t recovery_until_ms;		/* from then on it is at most `commit` */
 	atomic_uint_fast64_t applied_shown;
 	atomic_uint_fast64_t flushed_shown;
 	atomic_uint_fast64_t behind_since_us; /* 0: no committed entry waits */

@@ -117,7 +117,7 @@ void cross_read_run(struct job *take_job, struct reader *reader)
 
 	/* The shard waits for one namespace at a time, and then returns the job to the pool. */
 	for (unsigned i = 0; !rc && latest && i < a.n; i++) {
-		if (!store_readable(store, a.ns[i], job->index)) {
+		if (!store_readable(store, a.ns[i], shard_index_needed(shard, job))) {
 			job->ns = a.ns[i];
 			job_works(job, false);
 			shard_wait(shard, job);
