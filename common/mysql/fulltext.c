@@ -128,33 +128,44 @@ static double count_phrase(const struct texts *t, struct slice phrase)
 	return n;
 }
 
-/* Are all words of the phrase among the first n of the text? */
-static bool are_near(struct slice text, struct slice phrase, int64_t n, bool folds)
+/* How many words of the text to skip before its first n can contain all words of the phrase.
+ * -1: they never do. */
+static int64_t words_to_skip(struct slice text, struct slice phrase, int64_t n, bool folds)
 {
 	struct slice word, wanted;
+	bool counts = false;
 
 	while (next_word(&phrase, &wanted)) {
-		bool found = is_short(wanted);
 		struct slice rest = text;
-		for (int64_t i = 0; i < n && !found && next_word(&rest, &word); i++)
-			found = same(word, wanted, false, folds);
-		if (!found)
-			return false;
+		int64_t place = 0;
+		if (is_short(wanted))
+			continue;
+		counts = true;
+		do {
+			if (!next_word(&rest, &word))
+				return -1;
+			place++;
+		} while (!same(word, wanted, false, folds));
+		if (place > n)
+			return place - n;
 	}
-	return true;
+	return counts ? 0 : -1;
 }
 
 /* "a b" @5 */
 static double count_near(const struct texts *t, struct slice phrase, int64_t distance)
 {
-	const struct texts own = {&phrase, 1, t->folds};
 	struct slice word;
 
-	for (size_t i = 0; i < t->n; i++)
-		for (struct slice from = t->texts[i], at = from; next_word(&at, &word); from = at)
-			if (count_word(&own, word, false) &&
-			    are_near(from, phrase, distance, t->folds))
-				return 1;
+	for (size_t i = 0; i < t->n; i++) {
+		struct slice rest = t->texts[i];
+		int64_t skip;
+		while ((skip = words_to_skip(rest, phrase, distance, t->folds)) > 0)
+			while (skip > 0 && next_word(&rest, &word))
+				skip--;
+		if (skip == 0)
+			return 1;
+	}
 	return 0;
 }
 
