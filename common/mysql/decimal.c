@@ -285,9 +285,19 @@ size_t decimal_read(struct slice text, struct decimal *ret)
 	return fits ? n : 0;
 }
 
-size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_capped)
+struct decimal decimal_largest(unsigned digits, unsigned scale)
 {
 	char nines[DECIMAL_DIGITS_MAX];
+	struct decimal d = {.scale = 0};
+
+	memset(nines, '9', sizeof nines);
+	decimal_read(slice_of(nines, digits < sizeof nines ? digits : sizeof nines), &d);
+	d.scale = scale;
+	return d;
+}
+
+size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_capped)
+{
 	bool fits = false;
 	size_t n = read_number(text, ret, &fits), sign = 0;
 
@@ -295,8 +305,7 @@ size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_cap
 	if (*ret_capped) {
 		while (text.p[sign] <= ' ')
 			sign++;
-		memset(nines, '9', sizeof nines);
-		decimal_read(slice_of(nines, sizeof nines), ret);
+		*ret = decimal_largest(DECIMAL_DIGITS_MAX, 0);
 		ret->negative = text.p[sign] == '-';
 	}
 	return n;

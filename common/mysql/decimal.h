@@ -29,6 +29,8 @@ struct decimal decimal_of_unsigned(uint64_t v);
 size_t decimal_read(struct slice text, struct decimal *ret);
 /* The same, but a number that is too large becomes the largest one. */
 size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_capped);
+/* The largest value of a DECIMAL(digits, scale). */
+struct decimal decimal_largest(unsigned digits, unsigned scale);
 /* The decimal that `v` was before it became binary: 0.1 is 0.1. false: none with up to 15 digits
  * is. */
 bool decimal_of_double(double v, struct decimal *ret);

@@ -33,8 +33,10 @@ static struct slice digits_of(struct slice text, const char *kind, struct stored
 	return slice_of(text.p, n);
 }
 
-/* Too large ones become the largest. */
-static struct decimal decimal_of(struct value in, const char *kind, struct stored_fault *f)
+/* Too large ones become the largest. In legacy columns they become 1e54, as on nodes of drover 0.2,
+ * which convert the same rows in an ALTER TABLE. */
+static struct decimal decimal_of(struct value in, const char *kind, bool legacy,
+				 struct stored_fault *f)
 {
 	struct decimal d = {.scale = 0};
 	char text[STORED_SHOWN_MAX];
@@ -53,6 +55,8 @@ static struct decimal decimal_of(struct value in, const char *kind, struct store
 	decimal_read_capped(digits, &d, &capped);
 	if (capped)
 		stored_wrong(f, 1264, NULL);
+	if (capped && legacy)
+		decimal_read(slice_str(d.negative ? "-1e54" : "1e54"), &d);
 	return d;
 }
 
@@ -69,7 +73,7 @@ static struct whole whole_of(struct value in, const char *kind, struct stored_fa
 			stored_wrong(f, 1264, NULL);
 		return (struct whole){in.r < 0, size < 0x1p64 ? (uint64_t)size : UINT64_MAX};
 	}
-	d = decimal_of(in, kind, f);
+	d = decimal_of(in, kind, false, f);
 	bool negative = d.negative;
 	d.negative = false;
 	if (!decimal_rescale(&d, 0, DECIMAL_ROUND, &d))
@@ -156,21 +160,6 @@ static struct value bits(const struct my_type *t, struct value in, bool number, 
 	return whole_value((struct whole){false, v}, room);
 }
 
-/* 999.99 */
-static void largest(unsigned digits, unsigned scale, struct decimal *ret)
-{
-	char text[DECIMAL_DIGITS_MAX + 2];
-	size_t n = 0;
-
-	for (unsigned i = 0; i < digits && i < DECIMAL_DIGITS_MAX; i++) {
-		if (i == digits - scale)
-			text[n++] = '.';
-		text[n++] = '9';
-	}
-	*ret = (struct decimal){.scale = 0};
-	decimal_read(slice_of(text, n), ret);
-}
-
 static struct value decimal_value(const struct decimal *d)
 {
 	struct decimal whole;
@@ -187,7 +176,7 @@ static struct value decimal_value(const struct decimal *d)
 /* Cuts *d to the type's digits. */
 static void limit(const struct my_type *t, struct decimal *d, struct stored_fault *f)
 {
-	struct decimal most, size;
+	struct decimal most = decimal_largest(t->length, t->scale), size;
 	bool negative = d->negative;
 
 	if (negative && t->is_unsigned) {
@@ -195,7 +184,6 @@ static void limit(const struct my_type *t, struct decimal *d, struct stored_faul
 		*d = (struct decimal){.scale = 0};
 		return;
 	}
-	largest(t->length, t->scale, &most);
 	if (decimal_rescale(d, t->scale, DECIMAL_ROUND, d)) {
 		size = *d;
 		size.negative = false;
@@ -239,7 +227,7 @@ static struct value exact(const struct my_type *t, struct value in, struct buf *
 	if (!my_type_keyed(*t) && in.type == VALUE_INT && whole < 10 && in.i < tens[whole] &&
 	    in.i > -tens[whole] && (in.i >= 0 || !t->is_unsigned))
 		return in;
-	struct decimal d = decimal_of(in, "decimal", f), given = d;
+	struct decimal d = decimal_of(in, "decimal", t->legacy, f), given = d;
 	limit(t, &d, f);
 	f->cut = !f->number && decimal_compare(&d, &given) != 0;
 	if (!my_type_keyed(*t)) {
@@ -286,7 +274,7 @@ static struct value real(const struct my_type *t, struct value in, struct stored
 		       whole = t->legacy ? nearbyint(v * unit)
 					 : floor(v) * unit + nearbyint((v - floor(v)) * unit);
 		v = isfinite(whole) ? whole / unit : v;
-		struct decimal d = decimal_of(value_real(v), "double", f);
+		struct decimal d = decimal_of(value_real(v), "double", false, f);
 		limit(t, &d, f);
 		return value_real(decimal_double(&d));
 	}

@@ -100,6 +100,27 @@ static void columns_take_values_as_mysql_does(void **state)
 	}
 }
 
+static void a_legacy_column_caps_a_huge_number_as_older_nodes_do(void **state)
+{
+	struct my_type type = {.base = MY_DECIMAL, .length = 60, .legacy = true};
+	struct stored_fault fault;
+	struct buf capped, wanted;
+
+	(void)state;
+	buf_init(&capped, 1024);
+	buf_init(&wanted, 1024);
+	struct value a =
+		stored_value(&type, value_text(slice_str("-1e70")), false, &capped, &fault);
+	assert_int_equal(fault.number, 1264);
+	struct value b =
+		stored_value(&type, value_text(slice_str("-1e54")), false, &wanted, &fault);
+	assert_int_equal(fault.number, 0);
+	assert_int_equal(a.type, VALUE_TEXT);
+	assert_true(slice_eq(a.s, b.s));
+	buf_done(&capped);
+	buf_done(&wanted);
+}
+
 /* --- statements --- */
 
 static struct catalog catalog;
@@ -181,6 +202,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(columns_take_values_as_mysql_does),
+		cmocka_unit_test(a_legacy_column_caps_a_huge_number_as_older_nodes_do),
 		cmocka_unit_test(plain_inserts_stay_plain),
 	};
 

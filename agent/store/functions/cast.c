@@ -284,7 +284,7 @@ static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int digits = sqlite3_value_int(values[1]), scale = sqlite3_value_int(values[2]);
 	char room[NUMBER_TEXT_MAX];
-	struct decimal d = decimal_of_int(0), r = d, most;
+	struct decimal d = decimal_of_int(0), r = d;
 	bool capped = false;
 
 	if (argument_any_null(n, values) || scale < 0 || scale > DECIMAL_SCALE_MAX)
@@ -296,11 +296,8 @@ static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 			return;
 	}
 	capped |= !decimal_rescale(&d, scale, DECIMAL_ROUND, &r);
-	char nines[DECIMAL_DIGITS_MAX + 1];
-	int length = digits < 1 ? 1 : digits > DECIMAL_DIGITS_MAX ? DECIMAL_DIGITS_MAX : digits;
-	memset(nines, '9', (size_t)length);
-	decimal_read(slice_of(nines, (size_t)length), &most);
-	most.scale = capped ? (unsigned)scale : r.scale;
+	struct decimal most = decimal_largest(digits < 1 ? 1 : (unsigned)digits,
+					      capped ? (unsigned)scale : r.scale);
 	struct decimal size = r;
 	size.negative = false;
 	capped = capped || decimal_compare(&size, &most) > 0;
