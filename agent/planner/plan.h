@@ -93,6 +93,7 @@ struct plan_column {
 	struct my_type type;
 	uint32_t flags; /* enum my_column_flag */
 	bool quotient;	/* of a query in FROM: it has more digits than it shows */
+	bool fraction;	/* of a query in FROM: typed.fraction */
 	bool computed;	/* by a view, subquery or UNION, so it may not fit its type */
 	bool coercible; /* a literal's text: what it is compared with decides about the collation */
 };

@@ -92,6 +92,7 @@ struct typed resolve_column(struct emit *m, const struct scope_table *table,
 			  .plain = !c->as.p,
 			  .not_null = c->flags & MY_NOT_NULL,
 			  .quotient = c->inner && c->inner->quotient,
+			  .fraction = c->inner && c->inner->fraction,
 			  .coercion = c->inner && c->inner->coercible ? 4 : 2,
 			  .column = c,
 			  .table = table};
@@ -325,8 +326,12 @@ static struct typed of_rollup(struct emit *m, const struct ast *x, uint32_t key)
 struct typed resolve_raw(struct emit *m, const struct ast *x)
 {
 	uint32_t key = rollup_place(m->scope, x);
+	unsigned fractions = m->fractions;
 	struct typed t = key == UINT32_MAX ? by_kind(m, hidden_for(m, x)) : of_rollup(m, x, key);
 
+	/* Any function or subquery may pass on a fraction that was computed inside it. */
+	m->fractions += t.fraction;
+	t.fraction = t.type.base == MY_UNKNOWN && m->fractions != fractions;
 	t.node = x;
 	return t;
 }

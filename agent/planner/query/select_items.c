@@ -277,7 +277,7 @@ static void add_item(struct select *s, const struct ast *x, struct slice name, s
 	s->items[i].type = t.type;
 	s->columns[i] = describe(s->items[i].name, &t);
 	s->columns[i].quotient = t.quotient;
-	s->columns[i].computed |= s->wish.united != NULL;
+	s->columns[i].fraction = t.fraction;
 }
 
 /* The place of the next item in GROUP BY, if that has its name or position; else UINT32_MAX. */
