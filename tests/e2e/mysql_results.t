@@ -29,10 +29,16 @@ like "$(m recorded -e 'SELECT RAND() > ANY (SELECT a FROM trio)')" 'ERROR 1235.*
 	'a random value before ANY is rejected'
 like "$(m recorded -e 'CREATE TABLE drawn (a CHAR(36) DEFAULT (UUID()), b CHAR(36) DEFAULT (a)); INSERT INTO drawn () VALUES ()')" \
 	'ERROR 1235.*random default' 'and so is a default that reads a random one'
-like "$(m recorded -e 'ALTER TABLE moments MODIFY ts TIMESTAMP NOT NULL')" 'ERROR' 'NULL does not become the current time'
+like "$(m recorded -e 'ALTER TABLE moments MODIFY ts TIMESTAMP NOT NULL')" "ERROR 1265.*'ts'" \
+	'NULL does not become the current time'
 unlike "$(m recorded -e 'SHOW CREATE VIEW portable')" recorded "a view's definition does not name its own database"
 like "$(m --show-warnings -e "SET sql_mode = 'ALLOW_INVALID_DATES'")" 'Warning.*no effect' 'a mode without effect gives a warning'
-like "$(m recorded --show-warnings -e 'CREATE TABLE parts (a INT) PARTITION BY HASH (a)')" 'Warning.*no effect' 'and so do partitions'
+like "$(m --show-warnings -e "SELECT FORMAT(1234.5, 1, 'de')")" "1649.*Unknown locale: 'de'" 'so does an unknown locale'
+is "$(m --show-warnings -e "SELECT FORMAT(1234.5, 1, 'ja_JP')")" 1,234.5 'but no known one'
+load() { m recorded --local-infile -e "SET GLOBAL local_infile = 1; LOAD DATA LOCAL INFILE '/dev/null' INTO TABLE $1"; }
+like "$(load "trio ($(printf '@v,%.0s' {1..2000})a)")" 'ERROR 1117.*at most 2000 fields' 'LOAD DATA names its limit of fields'
+like "$(load 'missing SET a = 1')" 'ERROR 1235.*existing table' 'and a SET for an unknown table'
+like "$(m recorded --show-warnings -e 'CREATE TABLE parts (a INT) PARTITION BY HASH (a)')" 'Warning.*no effect' 'partitions have no effect, and give a warning'
 is "$(m -e "SELECT CONVERT_TZ('2024-03-10 02:30:00', 'America/New_York', '+00:00');
 	SET time_zone = 'America/New_York'; SELECT UNIX_TIMESTAMP('2024-03-10 02:30:00')")" $'2024-03-10 07:00:00\n1710054000' \
 	'a time that daylight saving skips is the moment of the switch'

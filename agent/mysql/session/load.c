@@ -260,6 +260,7 @@ static struct load *load_new(const struct mysql_session *s, const struct load_fo
 	return l;
 }
 
+/* false: the statement has been rejected. */
 static bool prepare(struct mysql_session *s, struct load *l, const struct ast *x,
 		    const struct catalog *catalog)
 {
@@ -284,8 +285,21 @@ static bool prepare(struct mysql_session *s, struct load *l, const struct ast *x
 		choose_targets(&r, &t->table);
 	free(all);
 	buf_append(&l->rest, run->at.p, (size_t)(run->at.end - run->at.p));
-	return (r.fields || (!t && !sets)) && l->fields_n <= LOAD_FIELDS_MAX && buf_ok(&l->head) &&
-	       buf_ok(&l->pieces) && buf_ok(&l->rest);
+	if (!r.fields && sets && !t)
+		query_refuse(s, 1235, "42000",
+			     "LOAD DATA with SET needs a list of columns, unless it names an "
+			     "existing table");
+	else if (l->fields_n > LOAD_FIELDS_MAX)
+		query_refuse(s, 1117, "42000",
+			     "Too many columns: LOAD DATA reads at most %d fields of a line",
+			     LOAD_FIELDS_MAX);
+	else if ((t && !r.fields) || !buf_ok(&l->head) || !buf_ok(&l->pieces) || !buf_ok(&l->rest))
+		query_refuse(
+			s, 1037, "HY001",
+			"Out of memory for LOAD DATA: its columns and its SET can have 1 MiB each");
+	else
+		return true;
+	return false;
 }
 
 void load_begin(struct mysql_session *s, const struct ast *x)
@@ -331,8 +345,6 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 	l->binary = my_name_eq(charset, slice_str("binary"));
 	if (!prepare(s, l, x, catalog)) {
 		load_free(l);
-		query_refuse(s, 1235, "42000",
-			     "LOAD DATA has too many columns, or SET needs a list of them");
 		return;
 	}
 	s->load = l;

@@ -31,9 +31,9 @@ struct typed rows_operand(struct emit *m, const struct ast *x, const struct ast 
 struct typed rows_compare(struct emit *m, unsigned word, struct typed a, struct typed b);
 /* (a, b) IN ((1, 2), (3, 4)), without parentheses */
 struct typed rows_in(struct emit *m, struct typed row, const struct ast *list);
-/* (a, b) [NOT] IN (SELECT …) */
 /* (a, b), or a subquery of several columns */
 bool rows_is_row(const struct ast *x);
+/* (a, b) [NOT] IN (SELECT …) */
 struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *query, bool negated);
 
 /* --- compare_side.c --- */

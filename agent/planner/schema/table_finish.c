@@ -1,7 +1,6 @@
 /* What MySQL does to a table's definition in silence: names, the order of keys, flags. */
 #include "agent/planner/schema/draft.h"
 #include "common/mysql/text.h"
-#include "common/mysql/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/many.h"
+#include "agent/store/functions/warned.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/text.h"
 
@@ -140,24 +141,30 @@ struct grouping {
 
 static const struct grouping groupings[] = {
 	{"be_BY da_DK de_BE de_DE de_LU es_AR es_BO es_CL es_CO es_EC es_ES es_PY es_UY es_VE "
-	 "fo_FO "
-	 "hu_HU id_ID is_IS lt_LT mn_MN nb_NO no_NO ro_RO ru_UA sq_AL tr_TR uk_UA vi_VN",
+	 "fo_FO hu_HU id_ID is_IS lt_LT mn_MN nb_NO no_NO ro_RO ru_UA sq_AL tr_TR uk_UA vi_VN",
 	 ".", ",", 3},
 	{"ca_ES de_AT el_GR eu_ES fr_BE fr_CA fr_CH fr_FR fr_LU gl_ES hr_HR it_IT nl_BE nl_NL "
-	 "pl_PL "
-	 "pt_BR pt_PT sl_SI",
+	 "pl_PL pt_BR pt_PT sl_SI",
 	 "", ",", 3},
 	{"cs_CZ es_CR et_EE fi_FI lv_LV mk_MK ru_RU sk_SK sv_FI sv_SE", " ", ",", 3},
 	{"bg_BG", "\u00a0", ",", 3},
-	{"ar_SA sr_RS", "", ".", 3},
+	{"ar_SA sr_RS sr_YU", "", ".", 3},
 	{"de_CH", "'", ".", 3},
 	{"it_CH rm_CH", "'", ",", 3},
 	{"en_IN ta_IN te_IN", ",", ".", 2},
+	{"ar_AE ar_BH ar_DZ ar_EG ar_IN ar_IQ ar_JO ar_KW ar_LB ar_LY ar_MA ar_OM ar_QA ar_SD "
+	 "ar_SY ar_TN ar_YE en_AU en_CA en_GB en_NZ en_PH en_US en_ZA en_ZW es_DO es_GT es_HN "
+	 "es_MX es_NI es_PA es_PE es_PR es_SV es_US gu_IN he_IL hi_IN ja_JP ko_KR ms_MY th_TH "
+	 "ur_PK zh_CN zh_HK zh_TW",
+	 ",", ".", 3},
 };
 
-static const struct grouping *grouping_of(struct slice locale)
+static const struct grouping english = {"", ",", ".", 3};
+
+static const struct grouping *grouping_of(sqlite3_value *name)
 {
-	static const struct grouping usual = {"", ",", ".", 3};
+	char room[NUMBER_TEXT_MAX];
+	struct slice locale = argument_null(name) ? slice_str("NULL") : argument_text(name, room);
 
 	for (size_t i = 0; i < sizeof groupings / sizeof groupings[0]; i++) {
 		for (const char *p = groupings[i].locales; *p;) {
@@ -167,13 +174,15 @@ static const struct grouping *grouping_of(struct slice locale)
 			p += n + (p[n] == ' ');
 		}
 	}
-	return &usual;
+	warned_add(1649, "Unknown locale: '%.*s'", (int)(locale.n < 64 ? locale.n : 64),
+		   (const char *)locale.p);
+	return &english;
 }
 
 /* my_format(x, digits[, locale]) */
 static void format(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX], text[DECIMAL_TEXT_MAX];
+	char room[NUMBER_TEXT_MAX], text[DECIMAL_TEXT_MAX];
 	struct decimal d = decimal_of_int(0), r;
 	struct buf b;
 	bool capped = false;
@@ -198,9 +207,7 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	if (!decimal_rescale(&d, (int)digits, DECIMAL_ROUND, &r))
 		return;
-	const struct grouping *g =
-		grouping_of(n > 2 && !argument_null(values[2]) ? argument_text(values[2], other)
-							       : slice_str("en_US"));
+	const struct grouping *g = n > 2 ? grouping_of(values[2]) : &english;
 	size_t length = decimal_text(&r, text);
 	size_t whole = digits ? length - (size_t)digits - 1 : length, at = 0;
 	result_init(c, &b);

@@ -329,6 +329,7 @@ static struct typed modulo(struct emit *m, const struct ast *x)
 /* FORMAT(x, digits[, locale]) */
 static struct typed format(struct emit *m, const struct ast *x)
 {
+	m->warns |= x->first->next && x->first->next->next; /* of an unknown locale */
 	return VALUE(m, collate_text(m), "my_format(%)",
 		     with_counts(m, resolve_number(m, x->first), x->first->next));
 }
