@@ -22,12 +22,12 @@ crash() {
 make_cluster c --nodes 3
 must start all
 wait_health healthy || give_up 'the cluster becomes healthy'
-must_write 'CREATE TABLE t(x); INSERT INTO t VALUES (1)'
+must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY); INSERT INTO t VALUES (1)'
 wait_for 60 verified
 must stop all --yes
 cp -a "$C/node1/data/group-1" "$WORK/older"
 must start all
-write_after_fault 'INSERT INTO t VALUES (2), (3)'
+write_after_fault 'REPLACE INTO t VALUES (2), (3)'
 wait_for 60 verified
 
 for protocol in http mysql; do
