@@ -44,7 +44,6 @@ struct emit {
 	struct view_names *view_names; /* while the query of a new view is resolved */
 	bool types_only;	       /* of a view's columns: its SQL is not used */
 	unsigned guarded;   /* AND and OR around, whose left sides may decide without this */
-	unsigned fractions; /* values so far that are typed.fraction */
 	unsigned presorted; /* queries so far that sort before they assign variables */
 	bool older;	    /* a table with SQLite's rules has been named */
 	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */

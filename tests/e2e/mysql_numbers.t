@@ -23,6 +23,14 @@ for x in 'ABS(n + 0.25)' 'ROUND(n + 0.25, 1)' 'COALESCE(n + 0.25, 0)' 'IF(n, n +
 	'(SELECT n + 0.25)' '(SELECT x FROM (SELECT n + 0.25 x FROM nanos) d)'; do
 	is "$(q "SELECT $x > n, $x <= n FROM nanos")" $'1\t0' "also in $x"
 done
+q "SET sql_mode = 'SQLITE'; CREATE TABLE item(id INTEGER PRIMARY KEY, price REAL, s TEXT);
+	INSERT INTO item VALUES (1, 2, '2'), (2, 10, 'x')"
+is "$(q 'SELECT id FROM item WHERE id = (SELECT s FROM item WHERE price * 1.1 < 5)')" 2 \
+	"a fraction in a subquery's condition does not change how its result is compared"
+for x in '(SELECT MAX(id) FROM item WHERE price * 1.1 > 5)' 'ROUND((SELECT MAX(price) FROM item) * 0.1)' \
+	'FLOOR((SELECT MAX(price) FROM item) * 0.1)'; do
+	like "$(q "EXPLAIN SELECT * FROM item i WHERE id = $x")" 'SEARCH i USING INTEGER PRIMARY KEY' "the key serves $x"
+done
 
 q 'CREATE TABLE k(i INT, b BIGINT, u BIGINT UNSIGNED, d DOUBLE, s VARCHAR(20), KEY(i), KEY(b), KEY(u), KEY(d))'
 for where in 'k.i > 0.3333333333333333' 'k.d = 0.3333333333333333' 'k.b = (SELECT SUM(i) FROM k)' \

@@ -326,12 +326,8 @@ static struct typed of_rollup(struct emit *m, const struct ast *x, uint32_t key)
 struct typed resolve_raw(struct emit *m, const struct ast *x)
 {
 	uint32_t key = rollup_place(m->scope, x);
-	unsigned fractions = m->fractions;
 	struct typed t = key == UINT32_MAX ? by_kind(m, hidden_for(m, x)) : of_rollup(m, x, key);
 
-	/* Any function or subquery may pass on a fraction that was computed inside it. */
-	m->fractions += t.fraction;
-	t.fraction = t.type.base == MY_UNKNOWN && m->fractions != fractions;
 	t.node = x;
 	return t;
 }

@@ -69,6 +69,7 @@ struct typed subquery_resolve(struct emit *m, const struct ast *x)
 	struct typed t = typed_result(only_column(m, &columns));
 
 	t.quotient = wish.merged && columns.n == 1 && columns.columns->quotient;
+	t.fraction = columns.n == 1 && columns.columns->fraction;
 	if (!one && !only) /* my_only gives MySQL's error if there are more rows */
 		query = TERM(m, "WITH my_%(c) AS (%) SELECT my_only(c) FROM my_%", name, query,
 			     name);

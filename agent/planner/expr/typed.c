@@ -249,6 +249,7 @@ struct typed typed_common(struct typed a, struct typed b)
 		t.type.length = a.type.length > b.type.length ? a.type.length : b.type.length;
 	t.not_null = a.not_null && b.not_null;
 	t.quotient = t.type.base == MY_DECIMAL && (a.quotient || b.quotient);
+	t.fraction = is_any_number(t) && (a.fraction || b.fraction);
 	t.literal = t.plain = t.param = t.digits = t.hex = t.truth = t.marked = t.small = false;
 	t.column = NULL;
 	t.table = NULL;

@@ -134,6 +134,14 @@ static struct typed to_round(struct emit *m, const struct ast *x)
 		       : number;
 }
 
+static struct typed any_number(bool fraction)
+{
+	struct typed t = typed_any_number();
+
+	t.fraction = fraction;
+	return t;
+}
+
 /* ROUND(x[, digits]), TRUNCATE(x, digits) */
 static struct typed round_to(struct emit *m, const struct ast *x)
 {
@@ -166,7 +174,8 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 	} else if (typed_is_double(t)) {
 		t.type.scale = MY_SCALE_NONE;
 	}
-	return t.type.base == MY_UNKNOWN ? typed_with(typed_any_number(), t.term) : t;
+	bool fraction = t.fraction && (!known || digits > 0);
+	return t.type.base == MY_UNKNOWN ? typed_with(any_number(fraction), t.term) : t;
 }
 
 /* CEIL(x), FLOOR(x) */
@@ -313,7 +322,7 @@ static struct typed absolute(struct emit *m, const struct ast *x)
 		t.type.base = MY_BIGINT; /* -2147483648 */
 	else if (my_type_whole(t.type) && t.type.base < MY_INT)
 		t.type.base = MY_INT;
-	return VALUE(m, t.type.base == MY_UNKNOWN ? typed_any_number() : typed_result(t),
+	return VALUE(m, t.type.base == MY_UNKNOWN ? any_number(t.fraction) : typed_result(t),
 		     "my_abs(%)", t);
 }
 
