@@ -30,6 +30,7 @@ void local_sql(struct service *svc, const struct local_request *r)
 	}
 	job->local = r;
 	job->request.stop = r->stop;
+	job->request.needs_no_index = r->needs_no_index;
 	service_sql(job);
 }
 

@@ -32,6 +32,9 @@ struct local_request {
 	/* A read for the node's own upkeep. It sees what SQLite has committed, which may be
 	 * flush_ms old, and never makes a busy store commit for it. */
 	bool in_passing;
+	/* If it reads no table, the answer's index may be only the one that it waited for. SQLite
+	 * then does not have to parse a changed schema for it. */
+	bool needs_no_index;
 	/* Hidden tables that the protocol itself has put into the statements: the user's own
 	 * per-user tables (own_tables.h), and the temporary tables whose names have this prefix, if
 	 * not NULL. */

@@ -318,6 +318,15 @@ int reader_execute_empty(struct reader *r, struct store_request *const *requests
 	return code;
 }
 
+/* Reading the index makes SQLite parse the whole schema again if any part of it has changed. */
+static bool needs_index(struct reader_link *k, struct store_request *const *requests, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!requests[i]->needs_no_index || requests[i]->status)
+			return true;
+	return sqlite3_txn_state(k->c.db, "main") != SQLITE_TXN_NONE;
+}
+
 int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 			struct store_request *const *requests, size_t n, bool *ret_writes,
 			uint64_t *ret_applied, struct err *e)
@@ -348,7 +357,7 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 		requests[i]->lent = lent;
 	}
 	k->c.statement_ms_max = r->statement_ms_max;
-	if (!code)
+	if (!code && needs_index(k, requests, n))
 		code = link_applied(k, ret_applied, e);
 	if (code || !r->o.holds)
 		link_end(k);

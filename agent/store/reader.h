@@ -45,7 +45,7 @@ void reader_rest(struct reader *r);
 
 /* The same for several requests that share one read transaction, which is much cheaper when many
  * wait. If one takes long, it and those after it are not executed and get `lent`. ret_writes has
- * room for n. */
+ * room for n. *ret_applied may be 0 if all of them have needs_no_index and read no table. */
 int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 			struct store_request *const *requests, size_t n, bool *ret_writes,
 			uint64_t *ret_applied, struct err *e);

@@ -228,6 +228,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.timeout_ms = time_limit_with_locks(s),
 		/* For the catalog, SQLite has to read all definitions: that is no short read. */
 		.here = run->d.kind == PLAN_READ && run->purpose != FOR_CATALOG,
+		.needs_no_index = !run->d.schema && !run->d.names_tables,
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? s->temporaries.prefix : NULL,
 		.stop = &s->stop,
