@@ -134,6 +134,11 @@ bool caller_give_up(struct caller *k);
 int client_wait(struct caller *k, const struct client_request *r, struct buf *ret_body,
 		struct sql_answer *ret_answer, struct err *e);
 
+/* Asks for the answer that follows a part (sql_answer.stream), or with `cancel` for an early end.
+ * `done` gets it encoded, as in rpc_start. It is never retried: after an error the rest is lost. */
+int client_fetch(struct client *c, struct sql_stream stream, bool cancel, rpc_done *done, void *ctx,
+		 struct err *e);
+
 /* Control: a blocking RPC to one node, and that node's connection (for feeds). No redirects, no
  * retries. node_id 0: any node that is up. If the nodes were given without ids, an id is known once
  * that node has answered a hello. ERR_NOT_FOUND, NULL: no such node (yet). */

@@ -54,6 +54,7 @@ enum rpc_method {
 	RPC_ACTIVITY = 23, /* varint transaction to end, u8 statements too -> JSON
 			      (agent/request/activity.h) */
 	RPC_OBSERVE = 24,  /* JSON -> JSON: history, searches (agent/request/observe/observe.h) */
+	RPC_FETCH = 25,	   /* u64 sql_stream.id, u8 cancel -> the next sql_answer */
 };
 
 struct rpc_server;
@@ -91,8 +92,12 @@ void rpc_call_works(struct rpc_call *c, bool works);
  * fit into the queue of a slow link, ERR_UNKNOWN_OUTCOME is sent instead; if it exceeds the frame
  * limit, ERR_LIMIT. */
 void rpc_reply(struct rpc_call *c, int status, struct slice body);
-/* The same for large data, with status 0: parts that lie in `memory` are not copied but sent from
- * there, and it is referenced for as long as that takes. */
+/* The same with status 0, but the call stays valid, with its body and rpc_call_ended, until
+ * rpc_call_free. */
+void rpc_reply_and_keep(struct rpc_call *c, struct slice body);
+void rpc_call_free(struct rpc_call *c);
+/* As rpc_reply for large data, with status 0: parts that lie in `memory` are not copied but sent
+ * from there, and it is referenced for as long as that takes. */
 void rpc_reply_blob(struct rpc_call *c, const struct slice *parts, size_t n, struct blob *memory);
 
 /* Topics: "stats", "pulse", "events", "log". Any thread; never blocks; cheap without

@@ -14,6 +14,7 @@
 
 static const unsigned methods[] = {
 	[RPC_SQL] = READER | NODE,
+	[RPC_FETCH] = READER | NODE,
 	[RPC_STATUS] = READER | NODE,
 	[RPC_WAL] = READER | NODE,
 	[RPC_BARRIER] = ADMIN | NODE,

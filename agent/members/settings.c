@@ -89,6 +89,24 @@ static json_t *usable_values(struct settings *s)
 	return usable;
 }
 
+static void note_chosen(struct settings *s, const json_t *usable)
+{
+	static const struct {
+		const char *name;
+		enum conf_chosen bit;
+	} limits[] = {{"limits.rows", CONF_CHOSEN_ROWS},
+		      {"limits.answer_mb", CONF_CHOSEN_ANSWER_MB},
+		      {"limits.statement_ms", CONF_CHOSEN_STATEMENT_MS},
+		      {"transactions.total_ms", CONF_CHOSEN_TOTAL_MS}};
+	unsigned chosen = 0, fixed = s->started ? CONF_CHOSEN_ANSWER_MB : 0; /* until a restart */
+
+	for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++)
+		if (json_object_get(s->overrides, limits[i].name) ||
+		    json_object_get(usable, limits[i].name))
+			chosen |= limits[i].bit;
+	s->conf->chosen = (chosen & ~fixed) | (s->conf->chosen & fixed);
+}
+
 static void apply(struct settings *s)
 {
 	json_t *usable = usable_values(s);
@@ -108,6 +126,7 @@ static void apply(struct settings *s)
 		else
 			json_object_set_new(s->running, key.name, json_string(value));
 	}
+	note_chosen(s, usable);
 	json_decref(usable);
 	log_set_level(s->conf->log_level);
 	for (int i = 0; i < LOG_PARTS_N; i++) {

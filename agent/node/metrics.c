@@ -1,6 +1,7 @@
 #include "agent/node/metrics.h"
 
 #include "agent/node/metrics_host.h"
+#include "agent/request/pool.h"
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/lag.h"
 #include "agent/request/metrics_text.h"
@@ -289,6 +290,8 @@ static void put_requests(struct service *svc, struct buf *b)
 		    "HTTP and MySQL requests forwarded to another node.", (double)svc->passed_on);
 	metrics_one(b, "drover_forwarded_requests_under_way", "gauge",
 		    "Forwarded requests awaiting a response.", (double)svc->passing_on);
+	metrics_one(b, "drover_result_streams", "gauge", "Large results that are being streamed.",
+		    (double)pool_streaming(svc->pool));
 }
 
 static void put_links(struct service *svc, struct buf *b)

@@ -6,6 +6,7 @@
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/own_tables.h"
+#include "agent/request/read/result_stream.h"
 #include "agent/request/service.h"
 #include "agent/request/report/slow.h"
 #include "common/clock.h"
@@ -20,7 +21,9 @@ static void reply(struct job *job, int status, struct slice body)
 	if (status == 0 &&
 	    (job->command || job->create_or_drop || job->formats || job->kind == JOB_TRANSFER))
 		events_job_done(job, body);
-	if (job->call)
+	if (parts_begun(&job->request))
+		result_stream_finish(job, status, body);
+	else if (job->call)
 		rpc_reply(job->call, status, body);
 	else if (job->local)
 		job->local->done(job->local->ctx, status, body);
@@ -119,7 +122,7 @@ static void reply_sql(struct job *job, uint64_t index)
 		word_namespace_error(job);
 	if (job->command && command_written(job))
 		return;
-	if (!job->command && r->status == ERR_SQL && own_tables_try(job))
+	if (!job->command && r->status == ERR_SQL && !parts_begun(r) && own_tables_try(job))
 		return;
 	if (r->status == 0 && !buf_ok(&r->results))
 		r->status = err_set(

@@ -54,16 +54,33 @@ void forward_stop(struct service *svc)
 		client_free(c);
 }
 
+/* The caller holds the lock. */
+static int make_client(struct forward *f, struct err *e)
+{
+	if (f->stopped)
+		return err_set(e, ERR_BUSY, "this node is stopping");
+	return f->client ? 0 : local_client(f->service, &f->client, e);
+}
+
+int forward_fetch(struct service *svc, struct sql_stream stream, bool cancel, rpc_done *done,
+		  void *ctx, struct err *e)
+{
+	struct forward *f = svc->forward;
+
+	pthread_mutex_lock(&f->lock);
+	int rc = make_client(f, e);
+	if (rc == 0)
+		rc = client_fetch(f->client, stream, cancel, done, ctx, e);
+	pthread_mutex_unlock(&f->lock);
+	return rc;
+}
+
 static int take_relay(struct forward *f, struct job *job, struct relay **ret_relay, struct err *e)
 {
 	struct relay *p = NULL;
-	int rc = 0;
 
 	pthread_mutex_lock(&f->lock);
-	if (f->stopped)
-		rc = err_set(e, ERR_BUSY, "this node is stopping");
-	else if (!f->client)
-		rc = local_client(f->service, &f->client, e);
+	int rc = make_client(f, e);
 	if (rc == 0 && f->idle) {
 		p = f->idle;
 		f->idle = p->next;

@@ -37,4 +37,8 @@ int forward_watch(struct service *svc, struct err *e);
 /* Fails the requests in progress. */
 void forward_stop(struct service *svc);
 
+/* client_fetch(), for the rest of a result that another node has begun to send. */
+int forward_fetch(struct service *svc, struct sql_stream stream, bool cancel, rpc_done *done,
+		  void *ctx, struct err *e);
+
 #endif

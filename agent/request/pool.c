@@ -18,6 +18,8 @@
 #define CONNECTIONS 1024
 #define EXTRA_CONNECTIONS 64
 
+static _Thread_local struct worker *self; /* NULL: not a thread of the pool */
+
 void pool_submit_list(struct pool *p, struct job *take_list, size_t n)
 {
 	struct job_list refused;
@@ -75,7 +77,7 @@ static bool has_his_share(const struct pool *p, const struct job *job)
 	uint64_t user = user_of(job);
 	unsigned his = 0;
 
-	for (unsigned i = 0; i < WORKERS_MAX; i++)
+	for (unsigned i = 0; i < PLACES; i++)
 		his += p->workers[i].user == user;
 	return his >= WORKERS_MAX / 2;
 }
@@ -128,7 +130,43 @@ static bool wait_for_job(struct worker *w)
 static void let_go(struct worker *w)
 {
 	w->pool->busy -= w->user != 0;
-	w->user = 0;
+	w->pool->streaming -= w->streams_for != 0;
+	w->user = w->streams_for = 0;
+}
+
+bool pool_stream_begins(struct pool *p)
+{
+	unsigned same_user = 0;
+
+	if (!self)
+		return false;
+	pthread_mutex_lock(&p->lock);
+	uint64_t user = self->user;
+	for (unsigned i = 0; i < PLACES; i++)
+		same_user += p->workers[i].streams_for == user;
+	bool may = p->streaming < POOL_STREAMS_MAX && same_user < POOL_STREAMS_MAX / 2;
+	if (may) {
+		let_go(self);
+		self->streams_for = user;
+		p->streaming++;
+	}
+	pthread_mutex_unlock(&p->lock);
+	pthread_cond_signal(&p->filled); /* a job of this user may have waited for its share */
+	pthread_cond_signal(&p->crowded);
+	return may;
+}
+
+unsigned pool_streaming(struct pool *p)
+{
+	pthread_mutex_lock(&p->lock);
+	unsigned n = p->streaming;
+	pthread_mutex_unlock(&p->lock);
+	return n;
+}
+
+struct result_streams *pool_streams(struct pool *p)
+{
+	return &p->streams;
 }
 
 /* Takes the next job, and with a read all reads of the same namespace that directly follow it.
@@ -193,6 +231,7 @@ static void *run(void *arg)
 	struct job *jobs[READS_TOGETHER];
 	bool more = true;
 
+	self = w;
 	while (more && !thread_priority_is_low()) {
 		size_t n = take(w, true, jobs);
 		more = pool_follow_moves(w) || n > 0;
@@ -204,6 +243,7 @@ static void *run(void *arg)
 	pthread_mutex_lock(&p->lock);
 	let_go(w);
 	w->ended = true;
+	self = NULL;
 	pthread_mutex_unlock(&p->lock);
 	pthread_cond_signal(&p->crowded);
 	return NULL;
@@ -254,7 +294,8 @@ int pool_new(struct pool **ret_pool, struct service *svc, struct err *e)
 	pthread_cond_init(&p->crowded, NULL);
 	pthread_mutex_init(&p->here_lock, NULL);
 	job_list_init(&p->jobs);
-	for (unsigned i = 0; i < WORKERS_MAX; i++)
+	result_streams_init(&p->streams);
+	for (unsigned i = 0; i < PLACES; i++)
 		p->workers[i].pool = p;
 	for (unsigned i = 0; i < p->readers && rc == 0; i++)
 		rc = reader_new(&p->workers[i].reader, &p->options, e);
@@ -282,11 +323,23 @@ static int start(struct worker *w)
 
 /* --- the foreman --- */
 
+/* The threads that are not streaming. */
+static unsigned count_readers(const struct pool *p)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < PLACES; i++)
+		n += p->workers[i].running && !p->workers[i].ended;
+	return n - p->streaming;
+}
+
 /* A worker whose thread has ended or was not started: a permanent one, or with `extra` another one.
  * NULL: all are running. */
 static struct worker *find_place(struct pool *p, bool extra)
 {
-	for (unsigned i = extra ? p->readers : 0; i < (extra ? WORKERS_MAX : p->readers); i++) {
+	if (extra && count_readers(p) >= WORKERS_MAX)
+		return NULL;
+	for (unsigned i = extra ? p->readers : 0; i < (extra ? PLACES : p->readers); i++) {
 		if (!p->workers[i].running || p->workers[i].ended)
 			return &p->workers[i];
 	}
@@ -320,8 +373,8 @@ static bool is_held_up(struct pool *p)
 	return p->taken == taken && p->idle == 0 && p->jobs.first && !p->stop;
 }
 
-/* Adds a worker when all others are busy with long reads and jobs are waiting. It ends after being
- * idle for a while. Short reads never cause this, however many there are. */
+/* Adds a worker when all others are busy with long reads or streams, and jobs are waiting. It ends
+ * after being idle for a while. Short reads never cause this, however many there are. */
 static void *watch(void *arg)
 {
 	struct pool *p = arg;
@@ -330,7 +383,8 @@ static void *watch(void *arg)
 	while (!p->stop) {
 		struct worker *w = find_place(p, false);
 		if (!w && p->jobs.first && p->idle == 0) {
-			w = is_held_up(p) ? find_place(p, true) : NULL;
+			bool few = count_readers(p) < p->readers;
+			w = few || is_held_up(p) ? find_place(p, true) : NULL;
 		} else if (!w) {
 			p->foreman_waits = true;
 			pthread_cond_wait(&p->crowded, &p->lock);
@@ -370,13 +424,13 @@ void pool_stop(struct pool *p)
 	pthread_cond_signal(&p->crowded);
 	if (p->foreman_runs)
 		pthread_join(p->foreman, NULL);
-	for (unsigned i = 0; i < WORKERS_MAX; i++) {
+	for (unsigned i = 0; i < PLACES; i++) {
 		if (p->workers[i].running)
 			pthread_join(p->workers[i].thread, NULL);
 	}
 	/* Answers the remaining jobs, or all if there are no threads. */
 	run(&p->workers[0]);
-	for (unsigned i = 0; i < WORKERS_MAX; i++)
+	for (unsigned i = 0; i < PLACES; i++)
 		worker_done(&p->workers[i]);
 	pthread_mutex_lock(&p->here_lock);
 	worker_done(&p->here);

@@ -11,6 +11,8 @@
 
 #include "agent/shard/job.h"
 
+#define POOL_STREAMS_MAX 128
+
 struct pool;
 int pool_new(struct pool **ret_pool, struct service *svc, struct err *e);
 int pool_run(struct pool *p, struct err *e); /* starts the threads */
@@ -33,5 +35,12 @@ bool pool_read_here(struct pool *p, struct job *job);
 void pool_rest_here(struct pool *p);
 /* Submits many jobs at once: a list linked by mail.next. */
 void pool_submit_list(struct pool *p, struct job *take_list, size_t n);
+
+/* Call on a worker before it waits for its client (read/result_stream.h). For the rest of its job
+ * it no longer counts as a reader, and another thread takes its place if needed. false:
+ * POOL_STREAMS_MAX workers are streaming, or half as many for the same user. */
+bool pool_stream_begins(struct pool *p);
+unsigned pool_streaming(struct pool *p); /* their number; any thread */
+struct result_streams *pool_streams(struct pool *p);
 
 #endif

@@ -24,6 +24,11 @@
 #define HERE_SLOW_US 10000   /* if a read took longer than this */
 #define HERE_PAUSE_US 500000 /* and waited for the disk, the pool reads for this time */
 
+static struct store *store_of(const struct job *job)
+{
+	return shard_store(job->service->shards->of[job->group]);
+}
+
 /* The folder of the group's store. It moves when a snapshot is installed; then this reader closes
  * its files in the old one. */
 static int folder(struct worker *w, uint32_t group, char *ret_dir, size_t size, struct err *e)
@@ -74,16 +79,16 @@ static bool may_be_behind(const struct job *job)
 {
 	const struct store_request *r = &job->request;
 
-	return r->status == ERR_SQL && job->sql.mode == SQL_AUTO && job->sql.level == SQL_SESSION &&
-	       !strstr(r->err.text, "syntax error") && !strstr(r->err.text, "incomplete input") &&
+	return r->status == ERR_SQL && !parts_begun(r) && job->sql.mode == SQL_AUTO &&
+	       job->sql.level == SQL_SESSION && !strstr(r->err.text, "syntax error") &&
+	       !strstr(r->err.text, "incomplete input") &&
 	       !strstr(r->err.text, "unrecognized token") && service_may_write(job);
 }
 
 /* The definitions that the reads may have met are known only now. */
 static void refuse_outdated(struct job **jobs, size_t n)
 {
-	struct store *s = shard_store(jobs[0]->service->shards->of[jobs[0]->group]);
-	uint64_t defined = store_defined(s, jobs[0]->ns);
+	uint64_t defined = store_defined(store_of(jobs[0]), jobs[0]->ns);
 
 	for (size_t i = 0; i < n; i++) {
 		struct store_request *r = &jobs[i]->request;
@@ -96,6 +101,12 @@ static void refuse_outdated(struct job **jobs, size_t n)
 		if (jobs[i]->index < defined)
 			jobs[i]->index = defined;
 	}
+}
+
+/* For a result_stream: rows must not leave before refuse_outdated() would have its say. */
+static int check_planned(struct job *job, struct err *e)
+{
+	return planned_check(&job->sql, store_defined(store_of(job), job->ns), e);
 }
 
 /* Settings may have changed since the last read. */
@@ -123,6 +134,8 @@ static int read_there(struct worker *w, struct job **jobs, size_t n, bool *ret_w
 	while (rc == 0) {
 		rc = reader_execute_many(w->reader, dir, jobs[0]->ns, requests, n, ret_writes,
 					 ret_applied, e);
+		if (parts_begun(requests[0])) /* its file was open, and its plan was checked */
+			break;
 		int known = folder(w, group, after, sizeof after, e);
 		if (known || strcmp(dir, after) == 0) {
 			refuse_outdated(jobs, n);
@@ -164,9 +177,14 @@ static void run_reads(struct worker *w, struct job **jobs, size_t n)
 {
 	uint64_t applied = 0;
 	bool writes[READS_TOGETHER] = {false};
+	struct result_stream streams[READS_TOGETHER];
 	struct err e;
 
+	for (size_t i = 0; i < n; i++)
+		result_stream_attach(&streams[i], jobs[i], n == 1, check_planned);
 	int rc = read_there(w, jobs, n, writes, &applied, &e);
+	for (size_t i = 0; i < n; i++)
+		result_stream_detach(jobs[i]);
 	if (rc == 0 && n > 1 && (n = run_again(w, jobs, n)) == 0)
 		return; /* others may have answered and freed all of them already */
 	if (rc == 0 && n == 1 && (writes[0] || may_be_behind(jobs[0]))) {
@@ -189,11 +207,6 @@ static void run_cross_read(struct worker *w, struct job *job)
 	cross_read_run(job, w->reader);
 }
 
-static struct store *store_of(const struct job *job)
-{
-	return shard_store(job->service->shards->of[job->group]);
-}
-
 static uint64_t left_ms(const struct job *job)
 {
 	uint64_t now_ms = clock_mono_ms();
@@ -202,20 +215,24 @@ static uint64_t left_ms(const struct job *job)
 }
 
 /* false: it needs more than ms_max, or the store's thread. */
-static bool read_step(struct job *job, uint32_t ms_max)
+static bool read_step(struct job *job, uint32_t ms_max, struct result_stream *stream)
 {
-	if (job->sql.flags & SQL_SNAPSHOT)
-		return store_frozen_read(store_of(job), job->ns, &job->request, ms_max,
-					 &job->index);
-	return store_transaction_read(store_of(job), job->ns, &job->request, ms_max);
+	if (!(job->sql.flags & SQL_SNAPSHOT))
+		return store_transaction_read(store_of(job), job->ns, &job->request, ms_max);
+	result_stream_attach(stream, job, ms_max == 0, NULL);
+	bool done = store_frozen_read(store_of(job), job->ns, &job->request, ms_max, &job->index);
+	result_stream_detach(job);
+	return done;
 }
 
 /* Runs a step of a transaction, or a long write. */
 static void run_step(struct job *job)
 {
+	struct result_stream stream;
+
 	if (job->request.aside) {
 		store_aside_run(&job->request, left_ms(job));
-	} else if (read_step(job, 0)) {
+	} else if (read_step(job, 0, &stream)) {
 		answer_reads(&job, 1, 0);
 		return;
 	}
@@ -230,6 +247,7 @@ static void run_step(struct job *job)
 static bool read_here(struct pool *p, struct job *job, uint64_t *ret_applied)
 {
 	uint64_t flushed = shard_flushed(job->service->shards->of[job->group]);
+	struct result_stream stream;
 	bool writes = false;
 	struct err e;
 
@@ -239,7 +257,9 @@ static bool read_here(struct pool *p, struct job *job, uint64_t *ret_applied)
 		p->here_index = job->index;
 		p->here_flushed = flushed;
 	}
+	result_stream_attach(&stream, job, false, NULL);
 	int rc = read_there(&p->here, &job, 1, &writes, ret_applied, &e);
+	result_stream_detach(job);
 	return rc == 0 && !writes && job->request.status == 0;
 }
 
@@ -267,6 +287,7 @@ static bool waited_for_disk(struct pool *p)
 bool pool_read_here(struct pool *p, struct job *job)
 {
 	uint64_t applied = 0, began_us = clock_mono_us();
+	struct result_stream stream;
 	bool done = false;
 
 	if (!job->local || !job->local->here || job->command || job->sql.attached.n ||
@@ -275,7 +296,7 @@ bool pool_read_here(struct pool *p, struct job *job)
 		return false;
 	if (began_us >= p->here_again_us) {
 		if (job->sql.step != SQL_STEP_NONE)
-			done = read_step(job, HERE_MS_MAX);
+			done = read_step(job, HERE_MS_MAX, &stream);
 		else
 			done = read_here(p, job, &applied);
 		uint64_t now_us = clock_mono_us();

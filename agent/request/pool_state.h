@@ -3,11 +3,13 @@
 #define DROVER_AGENT_REQUEST_POOL_STATE_H
 
 #include "agent/request/pool.h"
+#include "agent/request/read/result_stream.h"
 #include "agent/store/reader.h"
 
 #include <pthread.h>
 
-#define WORKERS_MAX 64
+#define WORKERS_MAX 64 /* that are not streaming */
+#define PLACES (WORKERS_MAX + POOL_STREAMS_MAX)
 #define READS_TOGETHER 64
 #define HERE_MS_MAX 1 /* time limit of a read on the caller's thread */
 
@@ -18,6 +20,7 @@ struct worker {
 	bool running;
 	bool ended;		     /* its thread has finished */
 	uint64_t user;		     /* hash of the user whose job it runs; 0: none */
+	uint64_t streams_for;	     /* the same instead, while it streams a result */
 	uint64_t moves;		     /* moves of stores that it has noticed */
 	bool moved;		     /* it still has to close files in old folders */
 	char *dirs[CORE_GROUPS_MAX]; /* the groups' folders when last used; NULL: never */
@@ -33,9 +36,11 @@ struct pool {
 	uint64_t taken; /* number of jobs taken so far */
 	uint64_t moves; /* number of stores that moved to another folder */
 	bool stop;
-	unsigned readers;		    /* number of permanent workers */
-	struct worker workers[WORKERS_MAX]; /* the permanent ones first; the foreman adds others */
-	unsigned busy;			    /* workers with a job */
+	unsigned readers;	       /* number of permanent workers */
+	struct worker workers[PLACES]; /* the permanent ones first; the foreman adds others */
+	unsigned busy;		       /* workers with a job */
+	unsigned streaming;	       /* workers that are not counted in `busy` */
+	struct result_streams streams;
 	pthread_t foreman;
 	pthread_cond_t crowded;
 	bool foreman_runs, foreman_waits;

@@ -7,6 +7,7 @@
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
 #include "agent/request/read/cross_read.h"
+#include "agent/request/read/result_stream.h"
 #include "agent/request/events.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
@@ -697,6 +698,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (atomic_load(svc->stopping) && method != RPC_STATUS) {
 		rpc_reply(call, ERR_BUSY, slice_str("this node is stopping"));
+		return;
+	}
+	if (method == RPC_FETCH) {
+		result_stream_call(svc, call);
 		return;
 	}
 	if (method == RPC_ACTIVITY) {

@@ -2,6 +2,7 @@
 
 #include "agent/store/digest.h"
 #include "agent/store/namespace.h"
+#include "agent/store/parts.h"
 #include "agent/store/run.h"
 #include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/vfs.h"
@@ -255,15 +256,25 @@ static void link_end(struct reader_link *k)
 		connection_finish(&k->c, k->end, NULL);
 }
 
+static uint64_t rows_max_of(const struct reader *r, const struct store_request *q)
+{
+	bool lifted = q->parts && !q->parts->whole.rows;
+	uint32_t most = sql_rows_max(q->sql, lifted ? SQL_ALL_ROWS : r->rows_max);
+
+	return most == SQL_ALL_ROWS ? UINT64_MAX : most;
+}
+
 static void run_one(struct reader *r, struct connection *c, struct store_request *q,
 		    bool *ret_writes)
 {
 	struct run run = {.c = c,
 			  .r = q,
-			  .rows_max = sql_rows_max(q->sql, r->rows_max),
+			  .rows_max = rows_max_of(r, q),
 			  .step = q->sql->step != SQL_STEP_NONE};
 
-	if (r->o.answer_bytes_max && q->results.max > r->o.answer_bytes_max)
+	if (q->parts)
+		parts_prepare(q, r->o.answer_bytes_max);
+	else if (r->o.answer_bytes_max && q->results.max > r->o.answer_bytes_max)
 		q->results.max = r->o.answer_bytes_max;
 	q->wrote = false;
 	q->duplicate_of = 0;
@@ -271,8 +282,10 @@ static void run_one(struct reader *r, struct connection *c, struct store_request
 	run_request(&run);
 	c->internal = true;
 	run_done(&run);
+	if (q->parts)
+		parts_finish(q);
 	*ret_writes = run.writes;
-	if (run.writes && q->sql->mode == SQL_READ) {
+	if (run.writes && (q->sql->mode == SQL_READ || parts_begun(q))) {
 		*ret_writes = false;
 		q->status =
 			err_set(&q->err, ERR_REFUSED, "the request is read-only, but would write");
@@ -292,7 +305,8 @@ static int run_checked(struct reader *r, struct connection *c, struct store_requ
 	int64_t applied;
 
 	run_one(r, c, q, ret_writes);
-	if (q->status != ERR_SQL || sqlite3_txn_state(c->db, "main") != SQLITE_TXN_NONE)
+	if (q->status != ERR_SQL || parts_begun(q) ||
+	    sqlite3_txn_state(c->db, "main") != SQLITE_TXN_NONE)
 		return 0;
 	int code = connection_int(c, "SELECT applied FROM drover_meta", 0, &applied, e);
 	if (!code)
@@ -310,9 +324,14 @@ int reader_execute_empty(struct reader *r, struct store_request *const *requests
 				       .statement_ms_max = r->statement_ms_max,
 				       .length_max = r->o.answer_bytes_max};
 	int code = connection_open(&c, &o, e);
+	bool lent = false;
 
-	for (size_t i = 0; i < n && !code; i++)
-		run_one(r, &c, requests[i], &ret_writes[i]);
+	for (size_t i = 0; i < n && !code; i++) {
+		if (!lent)
+			run_one(r, &c, requests[i], &ret_writes[i]);
+		lent |= n > 1 && requests[i]->parts && c.timed_out;
+		requests[i]->lent = lent;
+	}
 	if (!code)
 		connection_close(&c);
 	return code;
@@ -353,7 +372,8 @@ int reader_execute_many(struct reader *r, const char *dir, uint64_t ns,
 		requests[i]->lent = lent;
 		if (!lent)
 			code = run_checked(r, &k->c, requests[i], &ret_writes[i], e);
-		lent |= together && requests[i]->status == ERR_TIMEOUT && k->c.timed_out;
+		lent |= (together || (n > 1 && requests[i]->parts)) &&
+			requests[i]->status == ERR_TIMEOUT && k->c.timed_out;
 		requests[i]->lent = lent;
 	}
 	k->c.statement_ms_max = r->statement_ms_max;

@@ -111,6 +111,7 @@ struct store_request {
 	/* NULL, or a flag that another thread sets to stop the running statement, which then fails
 	 * with ERR_TIMEOUT. Borrowed. */
 	const atomic_bool *stop;
+	struct parts *parts; /* readers only; NULL: the results are returned whole (parts.h) */
 	bool needs_no_index; /* see reader_execute_many() */
 	/* Out: 0, with `results_n` results (common/proto/sql.h) in `results`, or the error.
 	 * ERR_BUSY: the request did not fit into this entry after the others; put it into the next

@@ -1,11 +1,14 @@
 #include "common/client/impl.h"
 #include "common/cond.h"
 
+#include <endian.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#define FETCH_MS_MAX 3600000 /* for one part, while its node reports that it is working */
 
 #define TIMEOUT_MS 10000
 #define RETRY_MIN_MS 5
@@ -251,6 +254,20 @@ struct rpc_conn *client_conn(struct client *c, uint32_t node_id)
 	int i = client_node_by_id(c, node_id);
 
 	return i < 0 ? NULL : atomic_load(&c->nodes[i].conns[0]);
+}
+
+int client_fetch(struct client *c, struct sql_stream stream, bool cancel, rpc_done *done, void *ctx,
+		 struct err *e)
+{
+	struct rpc_conn *conn = client_conn(c, stream.node);
+	uint64_t id = htole64(stream.id);
+	uint8_t ends = cancel;
+	const struct slice body[] = {slice_of(&id, sizeof id), slice_of(&ends, 1)};
+
+	if (!conn)
+		return err_set(e, ERR_UNREACHABLE, "node %u, which has the result, is unknown",
+			       stream.node);
+	return rpc_start_long(conn, RPC_FETCH, body, 2, c->timeout_ms, FETCH_MS_MAX, done, ctx, e);
 }
 
 int client_rpc(struct client *c, uint32_t node_id, unsigned method, struct slice body,

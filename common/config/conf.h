@@ -91,6 +91,16 @@ struct conf_user {
 	uint8_t key[LINK_KEY_BYTES];
 };
 
+/* Limits that the file or the cluster sets, to any value. Their defaults yield to a streamed
+ * result.
+ */
+enum conf_chosen {
+	CONF_CHOSEN_ROWS = 1,
+	CONF_CHOSEN_ANSWER_MB = 2,
+	CONF_CHOSEN_STATEMENT_MS = 4,
+	CONF_CHOSEN_TOTAL_MS = 8,
+};
+
 /* The atomic fields and the log levels change while the agent runs (conf_setting.h). */
 struct agent_conf {
 	char path[CONF_PATH_MAX];
@@ -184,6 +194,7 @@ struct agent_conf {
 	uint32_t users_n;
 	struct conf_user users[CONF_USERS_MAX];
 	bool overrides[CONF_ROWS_MAX]; /* by row: the file sets this cluster-wide setting */
+	_Atomic unsigned chosen;       /* enum conf_chosen */
 };
 
 int cluster_conf_load(const char *path, struct cluster_conf *ret_conf, struct err *e);

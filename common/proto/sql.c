@@ -9,6 +9,7 @@
 #define REQUEST_VERSION_STEP 2
 #define ANSWER_VERSION 1
 #define ANSWER_WITH_WAIT 2
+#define ANSWER_PART 3
 #define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
@@ -192,9 +193,15 @@ int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement)
 
 void sql_answer_encode(struct buf *b, const struct sql_answer *a)
 {
-	wire_u8(b, a->lock_wait_us ? ANSWER_WITH_WAIT : ANSWER_VERSION);
-	if (a->lock_wait_us)
+	wire_u8(b, a->stream.id	     ? ANSWER_PART
+		   : a->lock_wait_us ? ANSWER_WITH_WAIT
+				     : ANSWER_VERSION);
+	if (a->stream.id) {
+		wire_u32(b, a->stream.node);
+		wire_u64(b, a->stream.id);
+	} else if (a->lock_wait_us) {
 		wire_varint(b, a->lock_wait_us);
+	}
 	wire_svarint(b, a->status);
 	wire_varint(b, a->group);
 	wire_varint(b, a->index);
@@ -218,12 +225,16 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 	uint8_t version = rd_u8(&r);
 	if (version == ANSWER_WITH_WAIT)
 		a.lock_wait_us = rd_varint(&r);
-	if (version != ANSWER_VERSION && !a.lock_wait_us)
+	if (version == ANSWER_PART) {
+		a.stream.node = rd_u32(&r);
+		a.stream.id = rd_u64(&r);
+	}
+	if (version != ANSWER_VERSION && !a.lock_wait_us && !a.stream.id)
 		return false;
 	int64_t status = rd_svarint(&r);
 	a.group = rd_varint(&r);
 	a.index = rd_varint(&r);
-	if (status > 0 || status < -4096)
+	if (status > 0 || status < -4096 || (status && a.stream.id))
 		return false;
 	a.status = (int)status;
 	if (status != 0) {

@@ -67,6 +67,12 @@ enum sql_flag {
 #define SQL_ISOLATION_SHIFT 16 /* two bits: an enum isolation */
 /* With SQL_LOCK: it also applies to subqueries in conditions, and to the queries in a write. */
 #define SQL_LOCK_NESTED (1u << 18)
+/* A large result of a read may come in parts: see sql_answer.stream. The first part is what a
+ * response can hold, or with SQL_STREAM_EARLY about a megabyte. Only for a request that has no
+ * write after its query. The writer, native transactions and agents before 0.3.0 ignore both flags.
+ */
+#define SQL_STREAM (1u << 24)
+#define SQL_STREAM_EARLY (1u << 25)
 
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)
@@ -150,6 +156,12 @@ void sql_cursor_init(struct sql_cursor *c, const struct sql_request *r);
 /* 1: *ret_statement is the next one; 0: no more; -1: malformed. */
 int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement);
 
+/* Where the rest of a result waits. */
+struct sql_stream {
+	uint32_t node;
+	uint64_t id; /* 0: there is no rest */
+};
+
 /* An answer: a head, then results. On failure there are no results. */
 struct sql_answer {
 	int status;	      /* 0 or ERR_* */
@@ -165,6 +177,10 @@ struct sql_answer {
 	uint64_t lock_wait_us;
 	uint32_t results_n;
 	struct slice results;
+	/* With an id this is a part: its last result goes on in the first result of the next
+	 * answer, which must be fetched (RPC_FETCH). An answer without one ends the request; if
+	 * that is an error, the earlier rows are not the whole result. */
+	struct sql_stream stream;
 };
 void sql_answer_encode(struct buf *b, const struct sql_answer *a);
 bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer);

@@ -415,6 +415,17 @@ void rpc_reply(struct rpc_call *c, int status, struct slice body)
 	end_call(c);
 }
 
+void rpc_reply_and_keep(struct rpc_call *c, struct slice body)
+{
+	answer(c->session->link, c->id, 0, body);
+}
+
+void rpc_call_free(struct rpc_call *c)
+{
+	remove_open(c->session, c);
+	end_call(c);
+}
+
 void rpc_reply_blob(struct rpc_call *c, const struct slice *parts, size_t n, struct blob *memory)
 {
 	remove_open(c->session, c);

@@ -2,6 +2,7 @@
 
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
+#include "agent/request/read/result_stream.h"
 #include "agent/request/service.h"
 #include "agent/store/transaction/attached.h"
 #include "agent/store/transaction/frozen.h"
@@ -78,6 +79,19 @@ bool cross_read_admit(struct job *job)
 	return false;
 }
 
+/* For a result_stream: makes the checks of read_latest() before the first rows leave. */
+static int check_planned(struct job *job, struct err *e)
+{
+	struct store *store = shard_store(job->service->shards->of[job->group]);
+	struct attached a;
+	int rc = resolve(job, &a, e);
+
+	for (unsigned i = 0; !rc && i < a.n; i++)
+		if (a.sources[i].schema && store_defined(store, a.ns[i]) > a.sources[i].schema)
+			rc = err_set(e, ERR_OUTDATED, "the schema has changed");
+	return rc;
+}
+
 /* Leaves the index for the response in job->index. */
 static int read_latest(struct job *job, struct store *store, struct reader *reader,
 		       const struct attached *a, struct err *e)
@@ -92,10 +106,10 @@ static int read_latest(struct job *job, struct store *store, struct reader *read
 		rc = attached_read_files(reader, dir, a, &job->request, &applied, e);
 		if (store_dir(store, after, sizeof after, e))
 			return e->code;
-	} while (strcmp(dir, after) != 0);
+	} while (strcmp(dir, after) != 0 && !parts_begun(&job->request));
 	if (applied > job->index)
 		job->index = applied;
-	for (unsigned i = 0; i < a->n; i++) {
+	for (unsigned i = 0; i < a->n && !parts_begun(&job->request); i++) {
 		uint64_t defined = store_defined(store, a->ns[i]);
 		if (attached_is_outdated(a, i, defined, &job->request)) {
 			job->index = defined;
@@ -111,6 +125,7 @@ void cross_read_run(struct job *take_job, struct reader *reader)
 	struct shard *shard = job->service->shards->of[job->group];
 	struct store *store = shard_store(shard);
 	bool latest = job->sql.step == SQL_STEP_NONE;
+	struct result_stream stream;
 	struct attached a;
 	struct err e;
 	int rc = resolve(job, &a, &e);
@@ -124,10 +139,12 @@ void cross_read_run(struct job *take_job, struct reader *reader)
 			return;
 		}
 	}
+	result_stream_attach(&stream, job, true, latest ? check_planned : NULL);
 	if (!rc && latest)
 		rc = read_latest(job, store, reader, &a, &e);
 	else if (!rc)
 		job->index = store_frozen_read_attached(store, &a, &job->request);
+	result_stream_detach(job);
 	atomic_fetch_add(&job->service->reads, 1);
 	if (rc)
 		job_fail_err(job, &e);

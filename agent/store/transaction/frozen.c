@@ -209,6 +209,19 @@ bool store_frozen_exists(struct store *s, const struct sql_request *q)
 	return exists;
 }
 
+void store_frozen_keep(struct store *s, uint64_t client, uint64_t number, bool ageless)
+{
+	pthread_mutex_lock(&s->frozen->lock);
+	uint64_t now_ms = clock_mono_ms();
+	struct frozen *f = find(s->frozen, client);
+	if (f && f->number == number && !is_expired(s->frozen, f, now_ms)) {
+		if (ageless && f->used_ms > f->begun_ms)
+			f->begun_ms += now_ms - f->used_ms;
+		f->used_ms = now_ms;
+	}
+	pthread_mutex_unlock(&s->frozen->lock);
+}
+
 void store_frozen_end(struct store *s, uint64_t client, uint64_t number)
 {
 	pthread_mutex_lock(&s->frozen->lock);

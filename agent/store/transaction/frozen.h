@@ -42,6 +42,9 @@ bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, ui
 struct attached;
 uint64_t store_frozen_read_attached(struct store *s, const struct attached *a,
 				    struct store_request *r);
+/* Keeps a snapshot from going idle while its client receives a result. With `ageless`, the time
+ * since it was last used does not count against total_ms either. */
+void store_frozen_keep(struct store *s, uint64_t client, uint64_t number, bool ageless);
 void store_frozen_end(struct store *s, uint64_t client, uint64_t number);
 
 #endif
