@@ -33,6 +33,9 @@ struct result {
 	bool binary;			 /* in the format of prepared statements */
 	bool in_call;			 /* of a stored procedure */
 	bool more;			 /* another response follows */
+	/* Of a result in parts: it has had one, and another follows (or an error). For a part,
+	 * `result` returns 1 or an error. */
+	bool continued, continues;
 };
 
 struct session_client {

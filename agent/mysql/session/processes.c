@@ -43,7 +43,7 @@ void processes_list(struct mysql_session *s)
 		   "(VALUES ");
 	for (struct mysql_session *at = s->shared->first; at; at = at->next) {
 		char name[USER_MAX + 64];
-		bool runs = at == s || s->client->on_other_thread(at) || session_is_busy(at);
+		bool runs = at == s || s->client->on_other_thread(at) || at->state != SESSION_IDLE;
 		if ((!runs && at->lost) || !concerns(s, at))
 			continue;
 		snprintf(name, sizeof name, "%s", at->user);
@@ -87,7 +87,7 @@ void processes_kill(struct mysql_session *s)
 			return;
 		}
 		if (s->run.d.only_query) {
-			atomic_store(&at->stop, session_is_busy(at) || at->procedure);
+			atomic_store(&at->stop, at->state != SESSION_IDLE || at->procedure);
 			session_give_up(at);
 		} else {
 			s->client->kill(at);

@@ -7,6 +7,7 @@
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/request/observe/statement_stats.h"
+#include "agent/request/read/local_stream.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 
@@ -74,6 +75,10 @@ void session_init(struct mysql_session *s, struct shared *shared, const char *ho
 bool session_abandon(struct mysql_session *s)
 {
 	query_timing_end(s, 0, true);
+	if (session_streams(s)) {
+		result_parts_fetch(s);
+		return true;
+	}
 	if (!s->open && !s->tried && !s->read_views.first)
 		return false;
 	atomic_store(&s->stop, false); /* it was about the client's statements */
@@ -250,13 +255,19 @@ void session_submit(struct mysql_session *s, rpc_done *done, void *ctx)
 	s->state = SESSION_WAITS;
 	s->run.local.done = done;
 	s->run.local.ctx = ctx;
-	local_sql(s->shared->service, &s->run.local);
+	if (session_streams(s))
+		local_fetch(s->shared->service, &s->run.local, s->parts.stream, s->parts.cancels);
+	else
+		local_sql(s->shared->service, &s->run.local);
 }
 
 bool session_answered(struct mysql_session *s, int status, struct slice body)
 {
 	submit_keep_answer(s, status, body);
-	return answer_take_here(s);
+	if (!session_streams(s))
+		return !s->parts.first_id && answer_take_here(s);
+	result_parts_take(s);
+	return true;
 }
 
 void session_resume(struct mysql_session *s)
@@ -264,10 +275,16 @@ void session_resume(struct mysql_session *s)
 	enum session_state was = s->state;
 
 	s->state = SESSION_IDLE;
-	if (was == SESSION_SENDS)
+	if (was == SESSION_SENDS && session_streams(s))
+		result_parts_fetch(s);
+	else if (was == SESSION_SENDS)
 		budget_clear(&s->run.answer);
 	else if (was == SESSION_SLEEPS)
 		calls_wake(s);
+	else if (session_streams(s))
+		result_parts_take(s);
+	else if (s->parts.first_id)
+		result_parts_end(s);
 	else if (!s->lost || s->run.purpose == FOR_NOBODY)
 		answer_take(s);
 	if (!s->lost)

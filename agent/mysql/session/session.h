@@ -22,6 +22,7 @@
 #include "agent/mysql/session/locked.h"
 #include "agent/mysql/session/query.h"
 #include "agent/mysql/session/read_lock.h"
+#include "agent/mysql/session/result/result_parts.h"
 #include "agent/mysql/session/transaction/atomic_call.h"
 #include "agent/mysql/session/transaction/plain_reads.h"
 #include "agent/mysql/session/transaction/read_views.h"
@@ -61,6 +62,7 @@ struct mysql_session {
 	bool multi_statements, counts_found, local_files; /* the client's options */
 
 	struct run run;
+	struct result_parts parts;
 	char info[SESSION_INFO_MAX];	/* sent with the next OK */
 	struct load *load;		/* the client is sending a file */
 	struct procedure *procedure;	/* a stored routine is running */
@@ -106,8 +108,8 @@ struct mysql_session {
 
 /* *s must be all zero. It joins shared->first and gets the next id. */
 void session_init(struct mysql_session *s, struct shared *shared, const char *host);
-/* Call it when the session is lost and not busy. true: its transaction is being rolled back; call
- * it again after that. */
+/* Call it when the session is lost and not busy. true: its query is being cancelled or its
+ * transaction rolled back; call it again after that. */
 bool session_abandon(struct mysql_session *s);
 void session_done(struct mysql_session *s);
 /* While it is idle: frees the memory of the last command, except keep_bytes per buffer. */
@@ -132,7 +134,8 @@ void session_error(struct mysql_session *s, unsigned number, const char *state, 
 
 /* Sends the request to the node. `done` may run on any thread, even before this returns. */
 void session_submit(struct mysql_session *s, rpc_done *done, void *ctx);
-/* Takes the answer, on the thread that has it. true: that has completed the statement; false: call
+/* Takes the answer, on the thread that has it. true: that has completed the statement, or a part
+ * of its result; false: call
  * session_resume() on the server's thread. */
 bool session_answered(struct mysql_session *s, int status, struct slice body);
 void session_resume(struct mysql_session *s);
@@ -145,6 +148,12 @@ void session_give_up(struct mysql_session *s);
 static inline bool session_is_busy(const struct mysql_session *s)
 {
 	return s->state != SESSION_IDLE && s->state != SESSION_SENDS;
+}
+
+/* Is its statement still running, although the node has answered? */
+static inline bool session_streams(const struct mysql_session *s)
+{
+	return s->parts.stream.id != 0;
 }
 
 /* How long one side has waited for the other. Another thread may have set since_ms after now_ms was

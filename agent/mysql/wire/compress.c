@@ -16,7 +16,7 @@ struct compressed {
 	size_t read;	   /* of the packets */
 	struct buf frames; /* to send; meanwhile it has the packets, and they are in its place */
 	uint8_t number;
-	bool packed;
+	size_t packed; /* bytes of frames at the start of the output; packets may follow */
 };
 
 struct compressed *compressed_new(void)
@@ -148,14 +148,23 @@ static void swap(struct buf *a, struct buf *b)
 
 bool compressed_pack(struct compressed *z, struct buf *out)
 {
-	if (z->packed || out->len == 0)
+	if (z->packed == out->len)
 		return true;
-	z->packed = true;
+	if (z->packed) { /* the next statement has answered before the client has read these */
+		struct buf packets = z->frames;
+		buf_clear(&packets);
+		buf_append(&packets, out->data + z->packed, out->len - z->packed);
+		buf_cut(out, z->packed);
+		z->frames = *out;
+		*out = packets;
+	}
 	z->frames.max = out->max + out->max / 8 + 2 * PACK_BYTES;
+	z->frames.failed |= !buf_ok(out);
 	for (size_t at = 0; at < out->len; at += PACK_BYTES)
 		put_frame(z, &z->frames, out->data + at,
 			  out->len - at < PACK_BYTES ? out->len - at : PACK_BYTES);
 	swap(out, &z->frames);
+	z->packed = out->len;
 	return buf_ok(out);
 }
 
@@ -163,7 +172,7 @@ void compressed_sent(struct compressed *z, struct buf *out)
 {
 	if (!z->packed)
 		return;
-	z->packed = false;
+	z->packed = 0;
 	swap(out, &z->frames);
 	buf_clear(out);
 	empty(&z->frames);

@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/conn.h"
 
+#include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/server_state.h"
 #include "agent/request/sessions.h"
 #include "common/clock.h"
@@ -56,6 +57,7 @@ void conn_free(struct mysql_conn *c)
 	session_close(c->session.listed);
 	secure_free(c->secure);
 	compressed_free(c->compressed);
+	cursor_abandon(c);
 	rows_done(&c->rows);
 	session_done(&c->session);
 	packet_in_done(&c->in);

@@ -35,6 +35,7 @@ struct mysql_conn {
 	bool shaking;		       /* the TLS handshake is in progress */
 	bool readable;		       /* there may be more to read */
 	bool writable;		       /* the socket accepts more */
+	bool patient;		       /* the socket's timeout follows net_write_timeout */
 	bool drains;		       /* closing, all is written: further input is discarded */
 	atomic_uint away;	       /* CONN_AWAY, and the socket's events since then */
 	bool answered;		       /* the thread that had the answer has written the response */
@@ -62,8 +63,10 @@ struct mysql_conn {
 	struct buf out;
 	size_t sent;
 	struct packet_out packets;
-	struct rows rows; /* the part of a result that is still to be written */
-	bool more;	  /* another response follows it */
+	struct rows rows;		 /* the part of a result that is still to be written */
+	bool more;			 /* another response follows it */
+	bool continues;			 /* it is streamed, and `rows` is not its last part */
+	struct cursor *filled, *fetched; /* cursor.h: being opened; sending rows */
 
 	struct mysql_session session;
 };

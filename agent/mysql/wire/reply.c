@@ -25,6 +25,11 @@ void reply_error(struct mysql_session *s, unsigned number, const char *state, co
 	struct mysql_conn *c = conn_of(s);
 	struct buf letters;
 
+	if (c->continues) { /* the error takes the place of the remaining rows */
+		c->continues = false;
+		cursor_abandon(c);
+		rows_done(&c->rows);
+	}
 	buf_init(&letters, 8 * ERR_TEXT_MAX);
 	if (c->charsets.results) {
 		encoding_write(c->charsets.results, slice_str(text), &letters);
@@ -82,6 +87,8 @@ static int take_rows(struct mysql_conn *c, const struct result *r, struct err *e
 		if (!buf_ok(&converted))
 			return err_set(e, ERR_NOMEM, "out of memory while converting the result");
 	}
+	if (r->continued)
+		return rows_continue(&c->rows, r->rows, e);
 	int rc = rows_init(&c->rows, r->rows, r->plan, r->binary, e);
 	c->rows.charsets = c->charsets;
 	return rc;
@@ -97,13 +104,20 @@ int reply_result(struct mysql_session *s, const struct result *r, struct err *e)
 	int rc = r->rows ? take_rows(c, r, e) : 0;
 	if (rc < 0)
 		return rc;
+	c->continues = r->continues;
 	switch (r->kind) {
 	case RESULT_ROWS:
 		c->more = r->more;
-		rows_put_head(&c->rows, &c->packets, conn_status(c, r->in_call));
+		if (!r->continued)
+			rows_put_head(&c->rows, &c->packets, conn_status(c, r->in_call));
 		return reply_rows(c) ? 0 : 1;
 	case RESULT_CURSOR:
-		rc = cursor_open(c, r->prepared, r->answer, e);
+		rc = r->continued || r->continues ? cursor_fill(c, e) : 0;
+		if (r->continues)
+			return rc < 0 ? rc : 1;
+		if (rc == 0)
+			rc = cursor_open(c, r->prepared, r->answer, e);
+		cursor_abandon(c);
 		break;
 	case RESULT_FIELDS:
 		rows_put_columns(&c->rows, &c->packets, true);
@@ -126,9 +140,12 @@ int reply_result(struct mysql_session *s, const struct result *r, struct err *e)
 
 bool reply_rows(struct mysql_conn *c)
 {
-	if (!c->rows.columns)
+	if (c->fetched)
+		return cursor_send(c);
+	/* A part is finished only at the next call, when its last portion has been written. */
+	if (!c->rows.columns || (c->continues && c->rows.left == 0))
 		return true;
-	if (!rows_put(&c->rows, &c->packets, PORTION_BYTES)) {
+	if (!rows_put(&c->rows, &c->packets, PORTION_BYTES) || c->continues) {
 		if (!buf_ok(&c->out))
 			conn_drop(c); /* no memory for a row, so not even an error can be sent */
 		return false;

@@ -38,6 +38,34 @@ int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct pl
 	return rc;
 }
 
+int rows_continue(struct rows *rows, const struct sql_result *r, struct err *e)
+{
+	struct rd names = r->names, values = r->values;
+
+	if (r->columns_n != rows->columns_n)
+		return err_set(e, ERR_PROTOCOL, "malformed result");
+	for (uint32_t i = 0; !rows->told && i < rows->columns_n; i++) {
+		rows->columns[i].name = rd_bytes(&names);
+		rd_bytes(&names);
+	}
+	for (uint64_t row = 0; row < r->rows_n; row++) {
+		for (uint32_t i = 0; i < rows->columns_n; i++) {
+			struct value v = value_get(&values);
+			if (v.type != VALUE_NULL &&
+			    !(rows->columns[i].sure ? rows_fits_told : rows_fits_guess)(rows, i,
+											&v))
+				return err_set(e, ERR_SQL,
+					       "column %u has values of different types, and one "
+					       "does not fit the type of the first rows; select "
+					       "the column with CAST(... AS CHAR)",
+					       i + 1);
+		}
+	}
+	rows->left = r->rows_n;
+	rows->values = r->values;
+	return rd_ok(&values) ? 0 : err_set(e, ERR_PROTOCOL, "malformed result");
+}
+
 void rows_done(struct rows *r)
 {
 	free(r->columns);

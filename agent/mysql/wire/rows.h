@@ -4,7 +4,8 @@
  * In SQLite, a column's values may have different types; in MySQL, all have the type of the column.
  * The planner tells the columns (plan_column, rows_told.c). A column whose values do not fit
  * what is told, or of which nothing is known, is sent with a type that fits all its values in this
- * answer (rows_guess.c). So the values are checked before the first packet.
+ * answer (rows_guess.c). So the values are checked before the first packet. The later parts of a
+ * streamed result must fit the types of the first.
  *
  * The rows are written in portions, so that a slow client costs one buffer, not two.
  */
@@ -39,7 +40,7 @@ struct rows_column {
 
 struct rows {
 	struct rows_column *columns;
-	/* What the planner told; NULL: nothing. Only until the columns are written. */
+	/* What the planner told; NULL: nothing. Only until the statement has ended. */
 	const struct plan_column *told;
 	uint32_t columns_n;
 	uint64_t left; /* rows to write */
@@ -52,6 +53,8 @@ struct rows {
  * known. ERR_PROTOCOL: malformed. */
 int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct plan *d, bool binary,
 	      struct err *e);
+/* Goes on with the next part of the same result. ERR_SQL: a value does not fit its column. */
+int rows_continue(struct rows *rows, const struct sql_result *r, struct err *e);
 void rows_done(struct rows *r);
 /* Writes the number of columns, their descriptions and the packet that ends them. */
 void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status);
@@ -70,6 +73,9 @@ bool rows_put_moment(struct buf *b, struct slice text, enum packet_type type);
 int rows_guess(struct rows *rows, const struct sql_result *r, struct err *e);
 /* Gives the columns the types that rows->told has, and makes those sure whose values have them. */
 void rows_take_told(struct rows *rows);
+/* Whether a value of a later part has the type that a sure column was told, or that was guessed. */
+bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v);
+bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v);
 void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_column);
 void rows_put_text(struct buf *b, const struct rows_column *c, const struct value *v);
 /* The value is not NULL. */

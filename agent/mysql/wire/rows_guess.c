@@ -130,6 +130,25 @@ static void decide(struct rows_column *c, struct slice type, const struct seen *
 					  : 0);
 }
 
+/* A string column takes any value. As text, so does a date; and a number may be of any size. */
+bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v)
+{
+	const struct rows_column *c = &r->columns[i];
+	const struct declared *d = declared_types;
+	const struct declared *end = d + sizeof declared_types / sizeof declared_types[0];
+	struct seen seen = {.wanted = c->type};
+
+	while (d < end && d->type != c->type)
+		d++;
+	if (d == end || c->type == TYPE_JSON || c->type == TYPE_BLOB ||
+	    (!r->binary && is_moment(c->type)))
+		return true;
+	if (!r->binary && d->most && v->type == VALUE_INT)
+		return v->i >= 0 || !c->is_unsigned;
+	see(&seen, v);
+	return fits(&seen, d, c->is_unsigned);
+}
+
 /* The declared type; a column that was told another one has none. */
 static void read_declared(const struct rows *rows, const struct sql_result *r,
 			  struct slice *ret_declared, struct seen *seen)

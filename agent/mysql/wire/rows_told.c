@@ -137,6 +137,16 @@ void rows_take_told(struct rows *rows)
 	}
 }
 
+bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v)
+{
+	const struct told_type *t = &types[r->told[i].type.base];
+	const struct rows_column *c = &r->columns[i];
+
+	if (r->binary && v->type == VALUE_BLOB && c->type == TYPE_LONGLONG && !c->is_unsigned)
+		return false;
+	return t->holds == TEXT || holds(t, c, v);
+}
+
 /* Bytes, of which a character has up to four. */
 static uint32_t length_of(struct my_type t)
 {

@@ -10,6 +10,9 @@
 #include "common/clock.h"
 #include "common/strand.h"
 
+#include <limits.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -86,8 +89,10 @@ static void write_answer(struct mysql_conn *c)
 	unsigned nothing_new = CONN_AWAY;
 
 	flush(c);
-	session_end(c->session.listed);
+	if (!session_streams(&c->session))
+		session_end(c->session.listed);
 	if (!c->session.lost && !c->session.closing && !c->readable && c->rest.len == 0 &&
+	    c->session.state != SESSION_SUBMITS &&
 	    atomic_compare_exchange_strong(&c->away, &nothing_new, 0))
 		return;
 	c->answered = true;
@@ -201,11 +206,22 @@ static void take_answers(struct mysql_server *s)
 		else if (!answered)
 			session_resume(&c->session);
 		/* The statement may go on, for example at the leader. */
-		if (c->session.state != SESSION_WAITS && c->session.state != SESSION_SUBMITS)
+		if (c->session.state != SESSION_WAITS && c->session.state != SESSION_SUBMITS &&
+		    !session_streams(&c->session))
 			session_end(c->session.listed);
 		serve(c);
 		c = next;
 	}
+}
+
+/* The value of a variable that counts seconds. */
+static uint64_t limit_ms(const struct mysql_conn *c, const char *variable)
+{
+	struct value limit_s;
+	bool set = variables_get(&c->session.variables, slice_str(variable), &limit_s) &&
+		   limit_s.type == VALUE_INT && limit_s.i > 0;
+
+	return set ? (uint64_t)limit_s.i * 1000 : UINT64_MAX;
 }
 
 /* --- what sessions may ask of the server --- */
@@ -230,13 +246,27 @@ static void wake(struct shared *shared)
 	serve_wake((struct mysql_server *)((char *)shared - offsetof(struct mysql_server, shared)));
 }
 
+/* The kernel also gives up on a client that is alive but takes no data, so it must wait as long as
+ * net_write_timeout allows. */
+static void variables_changed(struct mysql_session *session)
+{
+	struct mysql_conn *c = conn_of(session);
+	uint64_t ms = limit_ms(c, "net_write_timeout");
+	int dead_ms = ms < SERVER_WRITE_MS ? SERVER_WRITE_MS : ms > INT_MAX ? INT_MAX : (int)ms;
+
+	login_choose_charsets(session);
+	if (!session->lost && (dead_ms > SERVER_WRITE_MS || c->patient))
+		setsockopt(c->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof dead_ms);
+	c->patient = dead_ms > SERVER_WRITE_MS;
+}
+
 const struct session_client serve_client = {
 	.ok = reply_ok,
 	.error = reply_error,
 	.result = reply_result,
 	.request_file = reply_request_file,
 	.close_cursor = cursor_close,
-	.variables_changed = login_choose_charsets,
+	.variables_changed = variables_changed,
 	.repeat_command = command_repeat,
 	.unsent_bytes = unsent_bytes,
 	.hung_up = conn_hung_up,
@@ -252,20 +282,20 @@ static const char *overdue(const struct mysql_conn *c, uint64_t now_ms)
 {
 	uint64_t waited_ms = session_waited_ms(&c->session, now_ms);
 	uint64_t packet_ms = PACKET_MS + c->in.payload.len * 1000 / PACKET_BYTES_PER_S;
-	struct value idle_s;
 
 	if (session_is_busy(&c->session) || c->session.lost)
 		return NULL;
 	if (c->phase != PHASE_READY && !c->drains)
 		return now_ms - c->login_since_ms > LOGIN_MS ? "login timed out" : NULL;
 	if (c->out.len > 0)
-		return waited_ms > SERVER_WRITE_MS ? "the client is not reading its results" : NULL;
+		return waited_ms > limit_ms(c, "net_write_timeout")
+			       ? "the client is not reading its results (net_write_timeout)"
+			       : NULL;
 	if (c->drains)
 		return waited_ms > DRAIN_MS ? "the client did not disconnect after an error" : NULL;
 	if (c->packet_since_ms && now_ms - c->packet_since_ms > packet_ms)
 		return "timed out receiving a packet";
-	if (variables_get(&c->session.variables, slice_str("wait_timeout"), &idle_s) &&
-	    idle_s.type == VALUE_INT && idle_s.i > 0 && waited_ms > (uint64_t)idle_s.i * 1000)
+	if (waited_ms > limit_ms(c, "wait_timeout"))
 		return "idle for longer than wait_timeout";
 	return NULL;
 }

@@ -10,7 +10,7 @@
 #include "agent/mysql/wire/turns.h"
 
 #define SERVER_EVENTS_MAX 256
-#define SERVER_WRITE_MS 60000 /* for a client that reads nothing of its answer */
+#define SERVER_WRITE_MS 60000 /* at least, for a client that acknowledges nothing */
 
 struct mysql_server {
 	struct mysql_options o;

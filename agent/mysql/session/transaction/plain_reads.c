@@ -56,9 +56,9 @@ static bool lacks_object(const struct sql_answer *a)
 	return a->status == ERR_SQL && slice_begins(a->message, "no such ");
 }
 
-bool plain_reads_has_run(const struct sql_answer *a)
+bool plain_reads_has_run(const struct mysql_session *s, const struct sql_answer *a)
 {
-	return a->status == 0 || (a->status == ERR_SQL && !lacks_object(a));
+	return a->status == 0 || s->parts.first_id || (a->status == ERR_SQL && !lacks_object(a));
 }
 
 bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
@@ -91,7 +91,7 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	return true;
 }
 
-static bool is_validated(const struct mysql_session *s)
+bool plain_reads_are_validated(const struct mysql_session *s)
 {
 	return s->level == ISOLATION_SERIALIZABLE || s->variables.snapshot_isolation;
 }
@@ -115,6 +115,13 @@ static void log_attached(struct mysql_session *s)
 	}
 }
 
+static uint64_t hash_of(const struct mysql_session *s, const struct sql_answer *a)
+{
+	if (s->parts.first_id)
+		return s->parts.first_id; /* a random number, which no result matches */
+	return a->status ? ISOLATION_FAILED : isolation_hash(a->results);
+}
+
 void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 {
 	const struct run *run = &s->run;
@@ -123,7 +130,7 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 	struct isolation_rows own;
 	struct sql_request q;
 
-	if (!a->status && !run->snapshot_client && is_validated(s))
+	if (!a->status && !run->snapshot_client && plain_reads_are_validated(s))
 		s->read_log.sent = log->len;
 	if (run->attached.len) {
 		log_attached(s);
@@ -136,8 +143,7 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 	isolation_read_put(log, &(struct isolation_read){
 					.namespace = q.namespace,
 					.snapshot = run->snapshot_client ? a->index : p->index,
-					.results_hash = a->status ? ISOLATION_FAILED
-								  : isolation_hash(a->results),
+					.results_hash = hash_of(s, a),
 					.statements_n = p->unlogged ? 0 : q.statements_n,
 					.statements = p->unlogged ? slice_str("") : q.statements});
 }
@@ -151,7 +157,7 @@ void plain_reads_put_context(struct mysql_session *s)
 				      .records = p ? p->records : 0,
 				      .offset = log->sent,
 				      .data = slice_str("")};
-	bool sends = is_validated(s) && run->step != SQL_STEP_ROLLBACK;
+	bool sends = plain_reads_are_validated(s) && run->step != SQL_STEP_ROLLBACK;
 
 	if (sends && log->entries.len > log->sent)
 		c.data = slice_of(log->entries.data + log->sent, log->entries.len - log->sent);

@@ -9,7 +9,8 @@
  * changed the query's tables; otherwise the query fails with 1412.
  *
  * The log goes to the leader with the next step. Above ISOLATION_READS_BYTES_MAX it only says that
- * anything may have been read.
+ * anything may have been read. A streamed result has no hash, so it counts as changed if one of its
+ * tables has.
  *
  * Threads: the MySQL server's; plain_reads_log() the one that has the connection.
  */
@@ -29,8 +30,11 @@ struct read_log {
 bool plain_reads_include(const struct mysql_session *s, bool locks);
 /* Call with the answer to a request with SQL_PLAIN. true: the statement goes on, or has failed. */
 bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a);
-/* Whether the answer may depend on rows, as some errors do. */
-bool plain_reads_has_run(const struct sql_answer *a);
+/* Whether the client may have learnt something about rows: from a result, its first parts, or some
+ * errors. */
+bool plain_reads_has_run(const struct mysql_session *s, const struct sql_answer *a);
+/* Whether the leader checks the transaction's reads. */
+bool plain_reads_are_validated(const struct mysql_session *s);
 /* Call with each such answer to a step. */
 void plain_reads_log(struct mysql_session *s, const struct sql_answer *a);
 /* Fills run.context for a step to the leader. */

@@ -127,7 +127,7 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 	    status == ERR_UNREACHABLE)
 		status = ERR_CONFLICT;
 	if (p->state == READ_VIEW_WANTED) /* a client's query has tried to take it */
-		p->state = plain_reads_has_run(a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;
+		p->state = plain_reads_has_run(s, a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;
 	else if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
 		lose(p, a);
 	return status;

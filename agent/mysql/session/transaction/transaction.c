@@ -255,7 +255,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
 	int status = a->status;
 
-	if (s->run.step != SQL_STEP_NONE && plain_reads_has_run(a))
+	if (s->run.step != SQL_STEP_NONE && plain_reads_has_run(s, a))
 		plain_reads_log(s, a);
 	if (s->run.step != SQL_STEP_NONE && s->run.snapshot_client)
 		return read_views_stepped(s, a);
