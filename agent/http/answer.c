@@ -94,29 +94,37 @@ static void put_value(struct buf *b, const struct value *v, enum shape shape)
 #define COLUMNS_KNOWN \
 	256 /* the types of columns beyond this number are looked up again for each value */
 
-static void put_rows(struct buf *b, const struct sql_result *r)
+static void put_schema(struct buf *b, const struct sql_result *r)
 {
 	struct rd names = r->names, values = r->values;
-	enum shape shapes[COLUMNS_KNOWN];
-	char room[DECIMAL_TEXT_MAX];
 
 	buf_printf(b, "{\"schema\":[");
 	for (uint32_t i = 0; i < r->columns_n; i++) {
 		struct slice name = rd_bytes(&names), declared = rd_bytes(&names);
 		struct value first = r->rows_n ? value_get(&values) : value_null();
-		struct type type = type_of(declared, &first);
-		if (i < COLUMNS_KNOWN)
-			shapes[i] = type.shape;
 		buf_printf(b, "%s{\"name\":", i ? "," : "");
 		json_put_text(b, name);
-		buf_printf(b, ",\"data_type\":\"%s\",\"index\":%u}", type.name, i);
+		buf_printf(b, ",\"data_type\":\"%s\",\"index\":%u}", type_of(declared, &first).name,
+			   i);
 	}
 	buf_printf(b, "]");
-	values = r->values;
-	if (r->rows_n)
-		buf_printf(b, ",\"rows\":[");
+}
+
+/* An array for each row. */
+static void put_arrays(struct buf *b, const struct sql_result *r, char between)
+{
+	struct rd names = r->names, values = r->values;
+	enum shape shapes[COLUMNS_KNOWN];
+	char room[DECIMAL_TEXT_MAX];
+
+	for (uint32_t i = 0; i < r->columns_n && i < COLUMNS_KNOWN; i++) {
+		rd_bytes(&names);
+		shapes[i] = type_of(rd_bytes(&names), &(struct value){.type = VALUE_NULL}).shape;
+	}
 	for (uint64_t row = 0; row < r->rows_n && rd_ok(&values); row++) {
-		buf_printf(b, "%s", row ? ",[" : "[");
+		if (row)
+			buf_append(b, &between, 1);
+		buf_append(b, "[", 1);
 		names = r->names;
 		for (uint32_t i = 0; i < r->columns_n; i++) {
 			rd_bytes(&names);
@@ -128,8 +136,28 @@ static void put_rows(struct buf *b, const struct sql_result *r)
 		}
 		buf_append(b, "]", 1);
 	}
+}
+
+static void put_rows(struct buf *b, const struct sql_result *r)
+{
+	put_schema(b, r);
+	if (r->rows_n) {
+		buf_put_text(b, ",\"rows\":[");
+		put_arrays(b, r, ',');
+	}
 	buf_printf(b, "%s,\"row_count\":%" PRIu64 "%s}", r->rows_n ? "]" : "", r->rows_n,
 		   r->truncated ? ",\"truncated\":true" : "");
+}
+
+void http_answer_lines(struct buf *b, const struct sql_result *r, bool first)
+{
+	if (first) {
+		put_schema(b, r);
+		buf_put_text(b, "}\n");
+	}
+	put_arrays(b, r, '\n');
+	if (r->rows_n)
+		buf_put_text(b, "\n");
 }
 
 static void put_done(struct buf *b, const struct sql_result *r, const struct http_statement *s)

@@ -18,6 +18,9 @@
 bool http_answer_results(struct buf *b, const struct sql_answer *a,
 			 const struct http_statement *statements, uint32_t n);
 
+/* Appends a line for each row, after one with the schema if this is the first part (stream.h). */
+void http_answer_lines(struct buf *b, const struct sql_result *r, bool first);
+
 /* Returns the HTTP status of an error and its code for programs. */
 unsigned http_answer_code(int err, const char **ret_code);
 

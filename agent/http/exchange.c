@@ -13,6 +13,7 @@
 #include "agent/http/page.h"
 #include "agent/http/pages.h"
 #include "agent/http/sql.h"
+#include "agent/http/stream.h"
 
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -101,7 +102,7 @@ bool exchange_hold(struct exchange *x, size_t bytes)
 	return false;
 }
 
-static void set_phase(struct http_conn *c, enum http_phase phase)
+void http_conn_enter(struct http_conn *c, enum http_phase phase)
 {
 	atomic_store(&c->since_ms, clock_mono_ms());
 	atomic_store(&c->phase, phase);
@@ -110,7 +111,7 @@ static void set_phase(struct http_conn *c, enum http_phase phase)
 void exchange_answers(struct exchange *x, enum http_phase phase)
 {
 	http_measure(x->server, x);
-	set_phase(x->conn, phase);
+	http_conn_enter(x->conn, phase);
 }
 
 static enum MHD_Result send_answer(struct exchange *x)
@@ -148,7 +149,7 @@ static enum MHD_Result send_answer(struct exchange *x)
 		MHD_add_response_header(r, "Content-Security-Policy", x->policy);
 	if (x->challenge)
 		MHD_add_response_header(r, "WWW-Authenticate", HTTP_CHALLENGE);
-	exchange_answers(x, x->response ? HTTP_FEEDING : HTTP_ANSWERING);
+	exchange_answers(x, x->response && !x->stream ? HTTP_FEEDING : HTTP_ANSWERING);
 	enum MHD_Result rc = MHD_queue_response(x->connection, x->status, r);
 	MHD_destroy_response(r);
 	x->response = NULL;
@@ -159,7 +160,7 @@ bool exchange_run(struct exchange *x)
 {
 	if (!x->begun) {
 		x->begun = true;
-		set_phase(x->conn, HTTP_RUNNING);
+		http_conn_enter(x->conn, HTTP_RUNNING);
 		x->next_step = x->route ? x->route->open ? x->route->run : http_authorise : NULL;
 	}
 	x->paused = false;
@@ -309,8 +310,9 @@ void exchange_free(struct exchange *x)
 {
 	atomic_fetch_sub(&x->server->held, x->held);
 	atomic_fetch_sub(&x->server->under_way, 1);
-	set_phase(x->conn, HTTP_TAKING);
+	http_conn_enter(x->conn, HTTP_TAKING);
 	session_leave(x->conn->session);
+	http_stream_end(x);
 	http_sql_give(x->server, x->sql);
 	explicit_bzero(x->password, sizeof x->password);
 	buf_done(&x->body);
@@ -404,7 +406,7 @@ struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon
 		getnameinfo((struct sockaddr *)&address, n, c->host, sizeof c->host, NULL, 0,
 			    NI_NUMERICHOST);
 	}
-	set_phase(c, HTTP_TAKING);
+	http_conn_enter(c, HTTP_TAKING);
 	c->session = session_open(local_sessions(s->service), "http", c->host, end_connection, c);
 	pthread_mutex_lock(&s->lock);
 	add_to_list(c);
@@ -479,11 +481,13 @@ void http_drop_slow(struct http_server *s)
 		uint64_t most = phase == HTTP_TAKING	  ? HTTP_REQUEST_MS
 				: phase == HTTP_ANSWERING ? HTTP_ANSWER_MS
 							  : UINT64_MAX;
+		if (c->stop && atomic_load(&c->ended))
+			atomic_store(c->stop, true);
 		if (now_ms < atomic_load(&c->since_ms) ||
 		    now_ms - atomic_load(&c->since_ms) <= most)
 			continue;
 		shutdown(c->fd, SHUT_RDWR);
-		set_phase(c, HTTP_RUNNING); /* so that it is logged once */
+		http_conn_enter(c, HTTP_RUNNING); /* so that it is logged once */
 		atomic_fetch_add(&s->dropped, 1);
 		if (phase == HTTP_ANSWERING && log_allowed(&limit, &left_out))
 			log_warn("http",

@@ -25,6 +25,7 @@ struct exchange;
 struct http_daemon;
 struct http_direct;
 struct http_sql;
+struct http_stream;
 struct feed;
 
 typedef void exchange_step(struct exchange *x);
@@ -41,6 +42,7 @@ struct http_conn {
 	bool anonymous;	   /* needs no login if its requests look local (login.c) */
 	bool unread;	   /* the answer was sent before the body was read */
 	atomic_bool ended; /* by an admin: send nothing more */
+	atomic_bool *stop; /* NULL, or set soon after `ended`; guarded by the server's lock */
 	atomic_int phase;
 	atomic_uint_fast64_t since_ms;
 	struct session *session;
@@ -85,6 +87,7 @@ struct exchange {
 	struct buf answer;
 	struct MHD_Response *response; /* used instead of `answer` */
 	struct http_sql *sql;	       /* owned by sql.c */
+	struct http_stream *stream;    /* owned by stream.c */
 	/* feed.c: the read that finds the end of the log. */
 	struct local_request end_read;
 	uint64_t log_end; /* 0: not known */
@@ -147,6 +150,7 @@ void exchange_answers(struct exchange *x, enum http_phase phase); /* its answer 
 void exchange_free(struct exchange *x);
 /* The life of a connection. The caller closes the descriptor after http_conn_close. */
 struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon *d, int fd);
+void http_conn_enter(struct http_conn *c, enum http_phase phase); /* restarts its time limit */
 void http_conn_close(struct http_conn *c);
 /* Gives the connection, and what waits in its socket, to libmicrohttpd. */
 void http_conn_hand_over(struct http_conn *c);

@@ -55,6 +55,8 @@ static bool is_plain(const struct http_head *h, const char *bytes, size_t *ret_b
 				return false;
 		if (strcasecmp(name, "Connection") == 0 && strcasecmp(value, "keep-alive") != 0)
 			return false;
+		if (strcasecmp(name, "Accept") == 0 && strcasestr(value, HTTP_LINES_TYPE))
+			return false;
 		hosts += strcasecmp(name, "Host") == 0;
 		if (strcasecmp(name, "Content-Length") == 0 &&
 		    (++lengths > 1 || !take_length(value, ret_body_bytes)))

@@ -8,8 +8,9 @@
  *   {"sql":"SELECT 1"}
  *
  * Anything unusual is HTTP_HEAD_OTHER, and libmicrohttpd gets it: other methods, paths and
- * versions, chunked bodies, Expect, "Connection: close", folded or repeated fields that decide
- * where the request ends, bytes that are not visible ASCII, and heads beyond the limits below.
+ * versions, chunked bodies, streamed results, Expect, "Connection: close", folded or repeated
+ * fields that decide where the request ends, bytes that are not visible ASCII, and heads beyond the
+ * limits below.
  *
  * Threads: pure.
  */
@@ -21,6 +22,7 @@
 
 #define HTTP_HEAD_BYTES_MAX 4096
 #define HTTP_HEAD_FIELDS_MAX 32
+#define HTTP_LINES_TYPE "application/x-ndjson" /* in Accept: stream.h */
 
 enum http_head_is {
 	HTTP_HEAD_PART,	 /* could become a request; more bytes must come */

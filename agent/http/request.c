@@ -293,7 +293,6 @@ void http_request_encode(const struct http_request *r, uint32_t first, uint32_t 
 	const uint32_t *params = (const uint32_t *)(const void *)r->params.data;
 	uint32_t most = 0;
 
-	head->mode = SQL_AUTO;
 	for (uint32_t i = first; i < first + n; i++) {
 		const struct http_statement *s = &r->statements[i];
 		most = s->params_n > most ? s->params_n : most;

@@ -42,7 +42,7 @@ void http_request_done(struct http_request *r);
 
 /* Returns how many statements, starting with `first`, form one request. */
 uint32_t http_request_together(const struct http_request *r, uint32_t first);
-/* Encodes these statements and sets head->mode. Errors stick to the buf. */
+/* Encodes these statements and sets head->mode if one of them writes. Errors stick to the buf. */
 void http_request_encode(const struct http_request *r, uint32_t first, uint32_t n,
 			 struct sql_request *head, struct buf *b);
 

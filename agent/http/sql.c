@@ -1,6 +1,8 @@
 #include "agent/http/sql.h"
 
 #include "agent/http/answer.h"
+#include "agent/http/head.h"
+#include "agent/http/stream.h"
 #include "agent/request/observe/statement_stats.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
@@ -348,6 +350,14 @@ static bool take_headers(struct exchange *x)
 	return !x->answered;
 }
 
+/* The outcome of a request is never streamed. */
+static bool wants_stream(const struct exchange *x)
+{
+	const char *accept = exchange_header(x, "Accept");
+
+	return accept && strcasestr(accept, HTTP_LINES_TYPE) && x->route->run == http_sql;
+}
+
 void http_sql(struct exchange *x)
 {
 	struct http_sql *q = x->sql = take_sql(x->server);
@@ -368,6 +378,12 @@ void http_sql(struct exchange *x)
 		return;
 	session_begin(x->conn->session, buf_slice(&q->request.texts));
 	x->next_step = ask;
+	if (wants_stream(x))
+		http_stream_begin(
+			x, &q->request,
+			&(struct sql_request){.namespace = slice_str(q->request.namespace),
+					      .level = q->level,
+					      .min_index = q->min_index});
 }
 
 void http_outcome(struct exchange *x)

@@ -38,6 +38,9 @@ static int execute(void *ctx, const struct shell *s, const struct client_stateme
 		.statements_n = n,
 	};
 
+	/* A table's columns are as wide as the values of the first part need. */
+	if (n == 1 && s->step == SQL_STEP_NONE)
+		r.flags |= SQL_STREAM | (s->print.form == PRINT_TABLE ? 0 : SQL_STREAM_EARLY);
 	/* A new session could read old data. Its first read is therefore linearizable, because the
 	 * previous command may have written what it reads. */
 	if (run->fresh && r.level == SQL_SESSION)
@@ -49,6 +52,15 @@ static int execute(void *ctx, const struct shell *s, const struct client_stateme
 	else if (!run->was_interrupted)
 		reach_explain(run->cli, e);
 	return rc;
+}
+
+static int fetch(void *ctx, struct sql_stream stream, bool cancel, struct buf *ret_body,
+		 struct sql_answer *ret_answer, struct err *e)
+{
+	struct sql_run *run = ctx;
+
+	return requester_fetch(run->requester, stream, cancel, run->interrupted, ret_body,
+			       ret_answer, &run->was_interrupted, e);
 }
 
 static int run_stream(struct shell *s, FILE *f, const char *name, struct err *e)
@@ -196,6 +208,7 @@ static int run_sql(struct cli *cli)
 	if (cli_connect(cli))
 		return cli_fail(cli, &cli->err);
 	shell_init(&s, execute, &run);
+	s.fetch = fetch;
 	rc = set_session(cli, &s, &e);
 	if (!rc)
 		rc = reach_check(cli, s.node, &e);
@@ -223,7 +236,8 @@ static const struct flag sql_flags[] = {
 	{"read", 0, FLAG_TEXT, "LEVEL", "session", "consistency: stale, session or linearizable"},
 	{"read-only", 0, FLAG_BOOL, NULL, NULL, "refuse statements that would write"},
 	{"rows", 0, FLAG_NUMBER, "N", NULL, "at most N rows of each result"},
-	{"timeout", 0, FLAG_DURATION, "TIME", "10s", "time limit for each request"},
+	{"timeout", 0, FLAG_DURATION, "TIME", "10s",
+	 "time limit for each request, until its first rows"},
 	{"timing", 0, FLAG_BOOL, NULL, NULL, "show how long each request took"},
 	{0},
 };
@@ -245,6 +259,9 @@ const struct command command_sql = {
 		"...\n\n"
 		"Reads see everything committed before the session started and everything it has "
 		"read or written since. Without a quorum, --read stale shows a node's own data.\n\n"
+		"Outside of transactions, a result of any size is printed as it arrives. If the "
+		"query "
+		"fails after its first rows, the error says so and the exit code is not 0.\n\n"
 		"With -o json each statement prints one line: its rows as an array of objects, or "
 		"{\"changes\":N,\"last_rowid\":N}; blobs are {\"hex\":\"00ff\"}.",
 	.flags = sql_flags,

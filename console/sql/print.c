@@ -141,6 +141,8 @@ struct column {
 struct printer {
 	const struct print_options *o;
 	const struct sql_result *r;
+	struct print_parts *parts;
+	bool last;
 	struct column *columns;
 	struct buf scratch;
 	char number[DECIMAL_TEXT_MAX];
@@ -268,15 +270,31 @@ static const char *style_of(const struct value *v)
 	return v->type == VALUE_NULL ? "\033[2m" : NULL;
 }
 
+/* Makes the columns at least as wide as in the earlier parts. */
+static int keep_widths(struct printer *p, struct err *e)
+{
+	size_t **widths = &p->parts->widths;
+
+	if (!*widths && !(*widths = calloc(p->r->columns_n, sizeof **widths)))
+		return err_set(e, ERR_NOMEM, "no memory to print %u columns", p->r->columns_n);
+	for (uint32_t i = 0; i < p->r->columns_n; i++) {
+		if (p->columns[i].width < (*widths)[i])
+			p->columns[i].width = (*widths)[i];
+		(*widths)[i] = p->columns[i].width;
+	}
+	return 0;
+}
+
 static int put_table(struct printer *p, struct err *e)
 {
 	struct rd values = p->r->values;
 	struct value v;
 	int rc = measure(p, e);
 
-	if (rc)
+	if (rc || (rc = keep_widths(p, e)))
 		return rc;
-	put_heads(p);
+	if (p->parts->rows_n == 0)
+		put_heads(p);
 	for (uint64_t row = 0; row < p->r->rows_n; row++) {
 		for (uint32_t i = 0; i < p->r->columns_n; i++) {
 			rc = value_next(p, i, &values, &v, e);
@@ -301,7 +319,7 @@ static int put_expanded(struct printer *p, struct err *e)
 		width = w > width ? w : width;
 	}
 	for (uint64_t row = 0; row < p->r->rows_n; row++) {
-		fprintf(f, "-[ row %" PRIu64 " ]-\n", row + 1);
+		fprintf(f, "-[ row %" PRIu64 " ]-\n", p->parts->rows_n + row + 1);
 		for (uint32_t i = 0; i < p->r->columns_n; i++) {
 			int rc = value_next(p, i, &values, &v, e);
 			if (rc)
@@ -356,9 +374,9 @@ static int put_json(struct printer *p, struct err *e)
 
 	if (rc)
 		return rc;
-	fputs("[", f);
+	fputs(p->parts->rows_n ? "" : "[", f);
 	for (uint64_t row = 0; row < p->r->rows_n; row++) {
-		fputs(row ? ",{" : "{", f);
+		fputs(row || p->parts->rows_n ? ",{" : "{", f);
 		for (uint32_t i = 0; i < p->r->columns_n; i++) {
 			rc = value_next(p, i, &values, &v, e);
 			if (rc)
@@ -371,8 +389,20 @@ static int put_json(struct printer *p, struct err *e)
 		}
 		fputs("}", f);
 	}
-	fputs("]\n", f);
+	fputs(p->last ? "]\n" : "", f);
 	return 0;
+}
+
+static void put_tsv_names(struct printer *p)
+{
+	FILE *f = p->o->out;
+
+	for (uint32_t i = 0; i < p->r->columns_n; i++) {
+		if (i)
+			fputc('\t', f);
+		put_tsv_text(f, p->columns[i].name);
+	}
+	fputc('\n', f);
 }
 
 static int put_tsv(struct printer *p, struct err *e)
@@ -381,12 +411,8 @@ static int put_tsv(struct printer *p, struct err *e)
 	struct rd values = p->r->values;
 	struct value v;
 
-	for (uint32_t i = 0; i < p->r->columns_n; i++) {
-		if (i)
-			fputc('\t', f);
-		put_tsv_text(f, p->columns[i].name);
-	}
-	fputc('\n', f);
+	if (p->parts->rows_n == 0)
+		put_tsv_names(p);
 	for (uint64_t row = 0; row < p->r->rows_n; row++) {
 		for (uint32_t i = 0; i < p->r->columns_n; i++) {
 			int rc = value_next(p, i, &values, &v, e);
@@ -432,17 +458,19 @@ static int print_rows(struct printer *p, struct err *e)
 	if (o->form == PRINT_TSV)
 		return put_tsv(p, e);
 	rc = o->expanded ? put_expanded(p, e) : put_table(p, e);
-	if (rc)
+	if (rc || !p->last)
 		return rc;
-	fprintf(o->out, "(%" PRIu64 " row%s", p->r->rows_n, p->r->rows_n == 1 ? "" : "s");
+	uint64_t rows_n = p->parts->rows_n + p->r->rows_n;
+	fprintf(o->out, "(%" PRIu64 " row%s", rows_n, rows_n == 1 ? "" : "s");
 	put_timing(o);
 	fputs(")\n", o->out);
 	return 0;
 }
 
-int print_result(const struct print_options *o, const struct sql_result *r, struct err *e)
+int print_part(const struct print_options *o, const struct sql_result *r, struct print_parts *parts,
+	       bool last, struct err *e)
 {
-	struct printer p = {.o = o, .r = r};
+	struct printer p = {.o = o, .r = r, .parts = parts, .last = last};
 	int rc;
 
 	if (r->kind == SQL_DONE) {
@@ -457,5 +485,21 @@ int print_result(const struct print_options *o, const struct sql_result *r, stru
 		buf_done(&p.columns[i].label);
 	free(p.columns);
 	buf_done(&p.scratch);
+	parts->rows_n += r->rows_n;
+	return rc;
+}
+
+void print_parts_done(struct print_parts *parts)
+{
+	free(parts->widths);
+	*parts = (struct print_parts){0};
+}
+
+int print_result(const struct print_options *o, const struct sql_result *r, struct err *e)
+{
+	struct print_parts parts = {0};
+	int rc = print_part(o, r, &parts, true, e);
+
+	print_parts_done(&parts);
 	return rc;
 }

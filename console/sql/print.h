@@ -34,6 +34,16 @@ struct print_options {
 /* ERR_PROTOCOL: the result does not decode; the part before the error may have been printed. */
 int print_result(const struct print_options *o, const struct sql_result *r, struct err *e);
 
+/* The state between the parts of a streamed result; all zero before the first. A table's columns
+ * only grow wider in later parts. If the last part never comes, a JSON array stays open. */
+struct print_parts {
+	uint64_t rows_n;
+	size_t *widths;
+};
+int print_part(const struct print_options *o, const struct sql_result *r, struct print_parts *parts,
+	       bool last, struct err *e);
+void print_parts_done(struct print_parts *parts);
+
 /* Print one value as JSON, or as in the table; `wal` uses both. */
 void print_json_value(FILE *f, const struct value *v);
 void print_json_text(FILE *f, struct slice s);

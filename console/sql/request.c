@@ -13,6 +13,7 @@
 struct pending {
 	pthread_mutex_t lock;
 	pthread_cond_t done_cond;
+	struct client *client;
 	struct caller *caller;
 	bool done;
 	char namespace[SQL_NAMESPACE_MAX];
@@ -45,6 +46,7 @@ static int pending_new(struct pending **ret_pending, struct client *c, struct er
 
 	if (!p)
 		return err_set(e, ERR_NOMEM, "no memory for a request");
+	p->client = c;
 	pthread_mutex_init(&p->lock, NULL);
 	cond_init_monotonic(&p->done_cond);
 	buf_init(&p->answer, SQL_ANSWER_BYTES_MAX + 4096);
@@ -76,6 +78,15 @@ int requester_new(struct requester **ret_requester, struct client *c, struct err
 
 static void on_answer(void *ctx, const struct sql_answer *answer);
 
+static void on_fetched(void *ctx, int status, struct slice body)
+{
+	struct sql_answer a = {.status = status, .message = body};
+
+	if (status == 0 && !sql_answer_decode(body, &a))
+		a = (struct sql_answer){.status = ERR_PROTOCOL};
+	on_answer(ctx, &a);
+}
+
 /* An abandoned transaction must not keep its rows locked. */
 static bool roll_back(struct pending *p)
 {
@@ -88,10 +99,14 @@ static bool roll_back(struct pending *p)
 static void on_answer(void *ctx, const struct sql_answer *answer)
 {
 	struct pending *p = ctx;
+	struct err e;
 
 	pthread_mutex_lock(&p->lock);
 	bool left = p->left;
 	pthread_mutex_unlock(&p->lock);
+	if (left && answer->stream.id &&
+	    client_fetch(p->client, answer->stream, true, on_fetched, p, &e) == 0)
+		return;
 	if (left && caller_in_transaction(p->caller) && roll_back(p))
 		return;
 	pthread_mutex_lock(&p->lock);
@@ -179,19 +194,13 @@ static int take_answer(struct pending *p, struct buf *ret_body, struct sql_answe
 		       (const char *)ret_answer->message.p);
 }
 
-int requester_run(struct requester *q, const struct client_request *r, bool (*interrupted)(void),
-		  struct buf *ret_body, struct sql_answer *ret_answer, bool *ret_interrupted,
-		  struct err *e)
+/* Waits for q->current, or leaves it behind. */
+static int await(struct requester *q, bool (*interrupted)(void), struct buf *ret_body,
+		 struct sql_answer *ret_answer, bool *ret_interrupted, struct err *e)
 {
 	struct pending *p = q->current, *fresh;
 	int rc;
 
-	reap(q);
-	p->done = false;
-	snprintf(p->namespace, sizeof p->namespace, "%s", r->namespace ? r->namespace : "main");
-	rc = client_start(p->caller, r, on_answer, p, e);
-	if (rc)
-		return rc;
 	if (wait_for_answer(p, interrupted, q->left_n < REQUEST_LEFT_MAX))
 		return take_answer(p, ret_body, ret_answer, e);
 	*ret_interrupted = true;
@@ -206,4 +215,28 @@ int requester_run(struct requester *q, const struct client_request *r, bool (*in
 	q->left[q->left_n++] = p;
 	q->current = fresh;
 	return err_set(e, ERR_UNKNOWN_OUTCOME, "interrupted while waiting for the response");
+}
+
+int requester_run(struct requester *q, const struct client_request *r, bool (*interrupted)(void),
+		  struct buf *ret_body, struct sql_answer *ret_answer, bool *ret_interrupted,
+		  struct err *e)
+{
+	struct pending *p = q->current;
+
+	reap(q);
+	p->done = false;
+	snprintf(p->namespace, sizeof p->namespace, "%s", r->namespace ? r->namespace : "main");
+	int rc = client_start(p->caller, r, on_answer, p, e);
+	return rc ? rc : await(q, interrupted, ret_body, ret_answer, ret_interrupted, e);
+}
+
+int requester_fetch(struct requester *q, struct sql_stream stream, bool cancel,
+		    bool (*interrupted)(void), struct buf *ret_body, struct sql_answer *ret_answer,
+		    bool *ret_interrupted, struct err *e)
+{
+	if (interrupted())
+		cancel = *ret_interrupted = true;
+	q->current->done = false;
+	int rc = client_fetch(q->client, stream, cancel, on_fetched, q->current, e);
+	return rc ? rc : await(q, interrupted, ret_body, ret_answer, ret_interrupted, e);
 }

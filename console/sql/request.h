@@ -25,5 +25,9 @@ void requester_free(struct requester *q);
 int requester_run(struct requester *q, const struct client_request *r, bool (*interrupted)(void),
 		  struct buf *ret_body, struct sql_answer *ret_answer, bool *ret_interrupted,
 		  struct err *e);
+/* The same for the answer after a part (client_fetch). An interruption cancels the query. */
+int requester_fetch(struct requester *q, struct sql_stream stream, bool cancel,
+		    bool (*interrupted)(void), struct buf *ret_body, struct sql_answer *ret_answer,
+		    bool *ret_interrupted, struct err *e);
 
 #endif

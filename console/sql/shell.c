@@ -7,6 +7,7 @@
 #include "console/text/display.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -163,6 +164,15 @@ static void show_outcome(struct shell *s, int status, size_t n)
 		fputs("  the whole transaction was rolled back\n", s->errors);
 }
 
+static void show_truncated(struct shell *s, uint64_t rows_n)
+{
+	fflush(s->print.out);
+	fprintf(s->errors,
+		"drover sql: only the first %llu rows are shown (see --rows, or the setting "
+		"limits.rows)\n",
+		(unsigned long long)rows_n);
+}
+
 static int print_answer(struct shell *s, const struct sql_answer *answer, uint64_t us,
 			struct err *e)
 {
@@ -179,17 +189,61 @@ static int print_answer(struct shell *s, const struct sql_answer *answer, uint64
 		rc = print_result(&s->print, &result, e);
 		if (rc)
 			return rc;
-		if (result.kind == SQL_ROWS && result.truncated) {
-			fflush(s->print.out);
-			fprintf(s->errors,
-				"drover sql: only the first %llu rows are shown (see --rows, or "
-				"the setting limits.rows)\n",
-				(unsigned long long)result.rows_n);
-		}
+		if (result.kind == SQL_ROWS && result.truncated)
+			show_truncated(s, result.rows_n);
 	}
 	if (more < 0)
 		return err_set(e, ERR_PROTOCOL, "cannot decode the agent's response");
 	return 0;
+}
+
+static int print_one_part(struct shell *s, const struct sql_answer *answer,
+			  struct print_parts *parts, uint32_t *columns_n, struct err *e)
+{
+	struct sql_result_cursor cursor;
+	struct sql_result result;
+
+	sql_result_cursor_init(&cursor, answer);
+	if (sql_result_next(&cursor, &result) != 1 || result.kind != SQL_ROWS ||
+	    (*columns_n && result.columns_n != *columns_n))
+		return err_set(e, ERR_PROTOCOL, "cannot decode the agent's response");
+	*columns_n = result.columns_n;
+	int rc = print_part(&s->print, &result, parts, !answer->stream.id, e);
+	if (!rc && fflush(s->print.out) != 0)
+		return err_sys(e, ERR_IO, errno, "cannot write the result");
+	if (!rc && result.truncated)
+		show_truncated(s, parts->rows_n);
+	return rc;
+}
+
+/* Prints the result of a single query, which begins with the part in *answer. */
+static int print_stream(struct shell *s, struct sql_answer *answer, uint64_t start_us,
+			struct err *e)
+{
+	struct print_parts parts = {0};
+	uint32_t columns_n = 0;
+	struct err ignored;
+	int rc;
+
+	s->print.timing = s->timing;
+	for (;;) {
+		struct sql_stream rest = answer->stream;
+		s->print.us = clock_mono_us() - start_us;
+		rc = print_one_part(s, answer, &parts, &columns_n, e);
+		if (!rest.id)
+			break;
+		buf_clear(&s->body);
+		int fetched = s->fetch(s->ctx, rest, rc != 0, &s->body, answer, rc ? &ignored : e);
+		if (rc || (rc = fetched))
+			break;
+	}
+	if (rc && s->print.form == PRINT_JSON)
+		fputc('\n', s->print.out);
+	if (rc)
+		err_wrap(e, "the result is incomplete after %llu rows",
+			 (unsigned long long)parts.rows_n);
+	print_parts_done(&parts);
+	return rc;
 }
 
 /* Sends all collected statements in one request. */
@@ -213,7 +267,8 @@ static int send_collected(struct shell *s, struct err *e)
 	rc = s->execute(s->ctx, s, statements, n, &s->body, &answer, e);
 	if (rc == 0) {
 		s->done_some = true;
-		rc = print_answer(s, &answer, clock_mono_us() - start, e);
+		rc = answer.stream.id ? print_stream(s, &answer, start, e)
+				      : print_answer(s, &answer, clock_mono_us() - start, e);
 		fflush(s->print.out);
 		if (rc)
 			complain(s, e);

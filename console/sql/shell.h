@@ -35,10 +35,15 @@ typedef int shell_execute(void *ctx, const struct shell *s,
 			  const struct client_statement *statements, size_t n, struct buf *ret_body,
 			  struct sql_answer *ret_answer, struct err *e);
 
+/* The same for the answer after a part (sql_answer.stream); with `cancel`, for an early end. */
+typedef int shell_fetch(void *ctx, struct sql_stream stream, bool cancel, struct buf *ret_body,
+			struct sql_answer *ret_answer, struct err *e);
+
 struct shell_item;
 
 struct shell {
 	shell_execute *execute;
+	shell_fetch *fetch; /* NULL: `execute` never asks for a stream */
 	void *ctx;
 	struct print_options print;
 	FILE *errors;	    /* receives errors and notes */
