@@ -13,6 +13,7 @@
 #include "agent/node/streams.h"
 #include "agent/request/pool.h"
 #include "agent/request/sessions.h"
+#include "agent/store/sqlite/spill.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -419,6 +420,7 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 		rc = seed_check_start(conf, e);
 	if (rc == 0)
 		rc = make_folders(conf, e);
+	spill_into(conf->data);
 	if (rc == 0)
 		rc = node_open(&n, conf, &env, e);
 	if (rc == 0) {

@@ -4,12 +4,14 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
 #include "agent/planner/rules/rules.h"
+#include "common/allowance.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#define CALL_STEPS 32
 #define NOTES_MAX 64 /* as many as a session keeps: warnings.h */
 
 uint32_t emit_values_length(struct my_type t)
@@ -28,6 +30,12 @@ uint32_t emit_values_length(struct my_type t)
 bool emit_ok(const struct emit *m)
 {
 	return !m->rc && !m->uncovered && !m->waits;
+}
+
+void emit_spend(struct emit *m, size_t steps)
+{
+	if (!allowance_spend(CALL_STEPS + steps) && !m->rc)
+		m->rc = err_set(m->e, ERR_TIMEOUT, "planning was interrupted");
 }
 
 void emit_uncovered(struct emit *m)
@@ -95,6 +103,7 @@ void emit_warning(struct emit *m, unsigned number, const char *fmt, ...)
 
 void emit_slice(struct emit *m, struct slice text)
 {
+	emit_spend(m, text.n);
 	if (!emit_ok(m))
 		return;
 	buf_append(m->out, text.p, text.n);
@@ -165,6 +174,7 @@ void emit_insert(struct emit *m, size_t at, const char *text)
 {
 	size_t n = strlen(text), behind = m->out->len - at;
 
+	emit_spend(m, behind / 8);
 	if (!emit_ok(m) || !buf_reserve(m->out, n))
 		return;
 	memmove(m->out->data + at + n, m->out->data + at, behind);
@@ -211,6 +221,7 @@ void *emit_memory(struct emit *m, size_t size_bytes)
 {
 	void *p = ast_allocate(m->memory, size_bytes ? size_bytes : 1);
 
+	emit_spend(m, size_bytes);
 	if (p)
 		memset(p, 0, size_bytes);
 	else if (!m->rc)

@@ -10,6 +10,8 @@
 
 #include "agent/planner/planner.h"
 
+#define EMIT_BOOKMARKS 4
+
 struct plan_columns {
 	struct plan_column *columns;
 	uint32_t n;
@@ -84,6 +86,10 @@ struct emit {
 	struct assigned *assigned; /* the user variables that the statement assigns:
 				      expr/variable_assigned.c */
 	uint32_t assigned_n;
+	/* Where scope_in_aggregate() last found something in long lists of the tree. */
+	struct {
+		const struct ast *parent, *child;
+	} bookmarks[EMIT_BOOKMARKS];
 };
 
 /* In characters: an ENUM's longest value, or all of a SET's with their commas. */
@@ -102,6 +108,9 @@ static inline bool emit_is_legacy(const struct emit *m)
 }
 
 bool emit_ok(const struct emit *m); /* no error, and covered */
+/* Counts work against the statement's allowance (common/allowance.h), and fails when that has
+ * ended. Writing and allocating do so themselves; loops that do neither call it. */
+void emit_spend(struct emit *m, size_t steps);
 void emit_uncovered(struct emit *m);
 /* The same, and the warning or error names `x`. */
 void emit_uncovered_at(struct emit *m, const struct ast *x);

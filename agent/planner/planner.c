@@ -507,7 +507,8 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 	      struct err *e)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
-				  .modes = sql_mode_of_parser(c->session->variables->modes)};
+				  .modes = sql_mode_of_parser(c->session->variables->modes),
+				  .interruptible = true};
 	struct ast *x = NULL;
 	size_t end = *at;
 

@@ -1,5 +1,6 @@
 #include "common/mysql/json_tree.h"
 
+#include "common/allowance.h"
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,7 @@ void json_tree_done(struct json_tree *t)
 {
 	while (t->blocks) {
 		struct json_block *next = t->blocks->next;
+		allowance_hold(-(int64_t)t->blocks->size);
 		free(t->blocks);
 		t->blocks = next;
 	}
@@ -40,6 +42,10 @@ static void *allocate(struct json_tree *t, size_t n)
 		*b = (struct json_block){.next = t->blocks, .size = size};
 		t->blocks = b;
 		t->bytes += size;
+		if (!allowance_hold((int64_t)size) || !allowance_spend(size)) {
+			t->failed = true;
+			return NULL;
+		}
 	}
 	void *p = t->blocks->data + t->blocks->used;
 	t->blocks->used += n;

@@ -1,7 +1,9 @@
 /* Regular expressions as MariaDB has them: PCRE2's, on UTF-8.
  *
  * Bounds: PATTERN_BYTES_MAX, and the steps and memory of a search (about a second, 64 MiB); beyond
- * them a search fails. Threads: a pattern may be used by one at a time. */
+ * them a search fails. So does it when the statement's allowance ends (common/allowance.h).
+ *
+ * Threads: a pattern may be used by one at a time. */
 #ifndef DROVER_COMMON_MYSQL_PATTERN_H
 #define DROVER_COMMON_MYSQL_PATTERN_H
 

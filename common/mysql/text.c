@@ -1,5 +1,6 @@
 #include "common/mysql/text.h"
 
+#include "common/allowance.h"
 #include "common/mysql/letters.h"
 #include "common/utf8.h"
 
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#define LIKE_STEPS_COUNTED 1024	     /* at a time */
 #define LIKE_STEPS_MAX 1000000000ull /* some seconds */
 
 /* The length of the first character; a byte that is no UTF-8 is one, too. */
@@ -308,6 +310,9 @@ int text_like(struct slice text, struct slice pattern, uint32_t escape, enum wei
 	bool can_retry = false, fold = w == WEIGHTS_NONE;
 
 	for (uint64_t steps = 0; steps < LIKE_STEPS_MAX; steps++) {
+		if (steps % LIKE_STEPS_COUNTED == LIKE_STEPS_COUNTED - 1 &&
+		    !allowance_spend(8 * LIKE_STEPS_COUNTED))
+			break;
 		struct slice p = pattern;
 		uint32_t c = p.n ? take(&p, fold) : 0;
 		bool plain = p.n > 0 && escape && c == (fold ? letters_fold(escape) : escape);

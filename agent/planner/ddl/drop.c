@@ -232,6 +232,10 @@ void plan_drop(struct emit *m, const struct ast *x)
 	for (const struct ast *at = x->first; at; at = at->next)
 		if (!(c = emit_catalog(m, at)))
 			return;
+	if (ast_count(x) > PLAN_STATEMENTS_MAX) {
+		m->rc = err_set(m->e, ERR_LIMIT, "the statement has too many parts");
+		return;
+	}
 	m->d->defines = x->word == W_VIEW || all_ours(c, x);
 	for (const struct ast *at = x->first; at; at = at->next) {
 		refuse_twice(m, at);

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define SHORT_LIST 32
+
 bool scope_same_name(struct slice a, struct slice b)
 {
 	return a.n == b.n && (!a.n || strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0);
@@ -186,18 +188,47 @@ static bool in_placeless_aggregate(const struct ast *whole, const struct ast *x,
 	return false;
 }
 
-bool scope_in_aggregate(const struct ast *whole, const struct ast *x)
+/* Names are resolved from left to right, so a search in a long list goes on where the last one
+ * ended. Otherwise a chain of ORs would take quadratic time. */
+static const struct ast *child_with(struct emit *m, const struct ast *parent, const struct ast *x)
+{
+	const struct ast *child = parent->first;
+	unsigned passed = 0, i = 0;
+
+	for (; child && !contains(child, x) && passed < SHORT_LIST; child = child->next)
+		passed++;
+	if (!child || passed < SHORT_LIST)
+		return child;
+	while (i < EMIT_BOOKMARKS - 1 && m->bookmarks[i].parent != parent)
+		i++;
+	if (m->bookmarks[i].parent == parent && m->bookmarks[i].child->at <= x->at)
+		child = m->bookmarks[i].child;
+	for (; child && !contains(child, x); child = child->next)
+		passed++;
+	emit_spend(m, 4 * passed);
+	if (child) {
+		memmove(&m->bookmarks[1], &m->bookmarks[0], i * sizeof m->bookmarks[0]);
+		m->bookmarks[0].parent = parent;
+		m->bookmarks[0].child = child;
+	}
+	return child;
+}
+
+static bool in_aggregate(struct emit *m, const struct ast *whole, const struct ast *x)
 {
 	if (whole && whole->at == x->at && in_placeless_aggregate(whole, x, false))
 		return true;
 	while (whole && whole != x) {
 		if (whole->kind == AST_CALL && scope_is_aggregate(whole))
 			return true;
-		whole = whole->first;
-		while (whole && !contains(whole, x))
-			whole = whole->next;
+		whole = contains(whole, x) ? child_with(m, whole, x) : NULL;
 	}
 	return false;
+}
+
+bool scope_in_aggregate(const struct ast *whole, const struct ast *x)
+{
+	return in_aggregate(&(struct emit){.rc = ERR_INVALID}, whole, x);
 }
 
 static const struct scope_column *ambiguous(struct emit *m, const struct scope *s,
@@ -214,7 +245,7 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 	const struct scope_item *found = NULL;
 
 	if (!s->items_n || contains(s->list, column) ||
-	    ((scope_in_aggregate(s->having, column) || scope_in_aggregate(s->order, column)) &&
+	    ((in_aggregate(m, s->having, column) || in_aggregate(m, s->order, column)) &&
 	     scope_has(s, column)) ||
 	    (s->listing && s == m->scope))
 		return NULL;
@@ -269,6 +300,7 @@ static const struct scope_column *find_column(struct emit *m, const struct scope
 	for (const struct scope_table *t = s->tables; t; t = t->next) {
 		if (qualifier && !is_table(t, qualifier))
 			continue;
+		emit_spend(m, 8 * (size_t)t->columns_n);
 		for (uint32_t i = 0; i < t->columns_n; i++) {
 			if (!same(t->columns[i].name, column->text))
 				continue;
@@ -326,7 +358,7 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 	struct scope_column *c;
 
 	if (key < s->keys_n || (key == UINT32_MAX && !s->firsts) ||
-	    scope_in_aggregate(s->grouped, column))
+	    in_aggregate(m, s->grouped, column))
 		return found;
 	if (!(c = emit_memory(m, sizeof *c)))
 		return NULL;
@@ -364,7 +396,7 @@ static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *c
 {
 	const struct scope_table *table;
 
-	if (!s->having || !contains(s->having, column) || scope_in_aggregate(s->having, column) ||
+	if (!s->having || !contains(s->having, column) || in_aggregate(m, s->having, column) ||
 	    found->flags & MY_FREE)
 		return false;
 	for (uint32_t i = 0; i < s->items_n; i++)

@@ -1,8 +1,10 @@
 #include "agent/planner/parse/parse.h"
 
 #include "agent/planner/parse/parse_state.h"
+#include "common/allowance.h"
 
 #define NEAR_BYTES_MAX 80
+#define TOKEN_STEPS 32
 
 void parse_take(struct parser *p)
 {
@@ -10,6 +12,8 @@ void parse_take(struct parser *p)
 		return;
 	p->end = p->tok.at + p->tok.n;
 	p->tok = my_lexer_next(&p->s);
+	if (!allowance_spend(TOKEN_STEPS + p->tok.n) && p->s.o->interruptible)
+		parse_too_much(p, "parsing was interrupted");
 }
 
 bool parse_take_if(struct parser *p, enum word word)

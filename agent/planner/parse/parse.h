@@ -33,6 +33,7 @@ struct parse_options {
 	/* Executable comments up to these versions are read. */
 	uint32_t version;	  /* 80036 for 8.0.36 */
 	uint32_t mariadb_version; /* 0: MariaDB's are comments */
+	bool interruptible;	  /* ERR_LIMIT when the allowance ends (common/allowance.h) */
 };
 
 /* Parses the statement that begins at *at and moves *at behind it and its semicolon. Returns 1, or

@@ -1,5 +1,7 @@
 #include "agent/planner/parse/tree.h"
 
+#include "common/allowance.h"
+
 #include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +42,7 @@ static bool grow(struct ast_memory *m, size_t least)
 		return false;
 	c->next = m->chunks;
 	c->size_bytes = size;
+	allowance_hold((int64_t)size);
 	m->chunks = c;
 	m->p = c->data;
 	m->end = (uint8_t *)c + size;
@@ -61,6 +64,7 @@ static void free_newest(struct ast_memory *m)
 	struct ast_chunk *c = m->chunks;
 
 	m->chunks = c->next;
+	allowance_hold(-(int64_t)c->size_bytes);
 	free(c);
 }
 

@@ -1,8 +1,12 @@
 #include "agent/store/functions/argument.h"
 
+#include "common/allowance.h"
+#include <malloc.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define SHORT_BYTES 256
 
 bool argument_null(sqlite3_value *v)
 {
@@ -35,7 +39,11 @@ struct slice argument_text(sqlite3_value *v, char *ret_room)
 		return slice_of(ret_room, number_text(sqlite3_value_double(v), ret_room));
 	/* Not sqlite3_value_text(), which copies the text to add a NUL. */
 	const void *p = sqlite3_value_blob(v);
-	return slice_of(p ? p : "", (size_t)sqlite3_value_bytes(v));
+	size_t n = (size_t)sqlite3_value_bytes(v);
+	/* SQLite counts a call as one instruction, whatever the size of its arguments. */
+	if (n > SHORT_BYTES)
+		allowance_spend(n);
+	return slice_of(p ? p : "", n);
 }
 
 static struct slice bytes_of(sqlite3_value *v)
@@ -213,16 +221,24 @@ void result_init(sqlite3_context *c, struct buf *b)
 	buf_init(b, (size_t)sqlite3_limit(sqlite3_context_db_handle(c), SQLITE_LIMIT_LENGTH, -1));
 }
 
+static void free_result(void *p)
+{
+	allowance_hold(-(int64_t)malloc_usable_size(p));
+	free(p);
+}
+
 static void finish(sqlite3_context *c, struct buf *b, bool binary)
 {
+	if (buf_ok(b) && b->data)
+		allowance_hold((int64_t)malloc_usable_size(b->data));
 	if (!buf_ok(b))
 		sqlite3_result_error_toobig(c);
 	else if (binary)
 		sqlite3_result_blob64(c, b->data ? (void *)b->data : "", b->len,
-				      b->data ? free : SQLITE_STATIC);
+				      b->data ? free_result : SQLITE_STATIC);
 	else
 		sqlite3_result_text64(c, b->data ? (char *)b->data : "", b->len,
-				      b->data ? free : SQLITE_STATIC, SQLITE_UTF8);
+				      b->data ? free_result : SQLITE_STATIC, SQLITE_UTF8);
 	if (buf_ok(b))
 		b->data = NULL; /* it is SQLite's now */
 	buf_done(b);

@@ -87,17 +87,14 @@ static void answer(sqlite3_context *c, struct value v)
 	}
 }
 
-/* my_store(value, type, column, row) */
-static void store(sqlite3_context *c, int n, sqlite3_value **values)
+static void convert(sqlite3_context *c, struct target *t, sqlite3_value **values)
 {
-	struct target *t = target_of(c, values[1]);
 	struct stored_fault fault = {0};
 	char message[ERR_TEXT_MAX], room_of_name[NUMBER_TEXT_MAX];
 	struct buf room, shown;
 	struct value v;
 
-	(void)n;
-	if (!t) {
+	if (!t || !t->column) {
 		sqlite3_result_error_nomem(c);
 		return;
 	}
@@ -155,6 +152,22 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 out:
 	buf_done(&room);
 	buf_done(&shown);
+}
+
+/* my_store(value, type, column, row). Each row of VALUES has calls of its own, which run once.
+ * Keeping something for all of them would be quadratic, since SQLite searches it in a list. */
+static void store(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+
+	(void)n;
+	if (sqlite3_value_int64(values[3]) <= 1) {
+		convert(c, target_of(c, values[1]), values);
+		return;
+	}
+	struct target once = {.column = stored_column_new(argument_text(values[1], room))};
+	convert(c, &once, values);
+	free(once.column);
 }
 
 /* my_last_id(x): the id that the client is told of the statement. */

@@ -5,7 +5,9 @@
 #include "agent/store/sqlite/errors.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/gather.h"
+#include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/pages.h"
+#include "agent/store/sqlite/spill.h"
 #include "common/clock.h"
 #include "common/thread_priority.h"
 #include "agent/store/functions/collation/collation.h"
@@ -17,12 +19,15 @@
 
 #define PROGRESS_OPS 4096 /* virtual machine steps between two checks of the clock */
 #define BUSY_MS 30000	  /* only a checkpoint can hold the write lock, for a limited time */
+#define SORT_KIB 8192 /* of rows that are sorted in memory, before they go into a temporary file \
+		       */
 
 static void configure_process(void)
 {
 	/* The statistics need a process-wide lock at each allocation. */
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 	sqlite3_config(SQLITE_CONFIG_PCACHE2, pages_methods());
+	meter_install();
 	sqlite3_initialize();
 }
 
@@ -67,19 +72,18 @@ bool connection_is_late(struct connection *c)
 	return c->busy_too_long;
 }
 
-static int progress(void *ctx)
+bool connection_should_stop(struct connection *c)
 {
-	struct connection *c = ctx;
 	uint64_t now;
 
 	if (c->internal)
-		return 0;
+		return false;
 	if (c->stop && atomic_load_explicit(c->stop, memory_order_relaxed))
-		return 1;
+		return true;
 	if (c->over && atomic_load_explicit(c->over, memory_order_relaxed))
-		return 1;
+		return true;
 	if (!c->late && connection_is_late(c))
-		return 1;
+		return true;
 	now = clock_mono_us();
 	if (c->deadline_us == 0)
 		c->deadline_us = now + (uint64_t)c->statement_ms_max * 1000;
@@ -90,6 +94,13 @@ static int progress(void *ctx)
 	    !thread_priority_is_low())
 		thread_priority_lower();
 	return c->timed_out;
+}
+
+static int progress(void *ctx)
+{
+	struct connection *c = ctx;
+
+	return (!c->internal && meter_ended(c)) || connection_should_stop(c);
 }
 
 static void set_limits(struct connection *c, const struct connection_options *o)
@@ -108,17 +119,28 @@ static void set_limits(struct connection *c, const struct connection_options *o)
 	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
 }
 
-static int set_pragmas(struct connection *c, const struct connection_options *o, struct err *e)
+/* SQLite takes the size of the page cache for the memory of each sort too. */
+static int set_cache_size(struct connection *c, uint32_t cache_kib, struct err *e)
 {
 	char sql[64];
 
-	if (connection_exec(c, "PRAGMA temp_store=MEMORY", e))
+	snprintf(sql, sizeof sql, "PRAGMA cache_size=-%u",
+		 cache_kib < SORT_KIB ? cache_kib : SORT_KIB);
+	pages_override_size(cache_kib > SORT_KIB ? cache_kib : 0);
+	int code = connection_exec(c, sql, e);
+	pages_override_size(0);
+	return code;
+}
+
+static int set_pragmas(struct connection *c, const struct connection_options *o, struct err *e)
+{
+	char sql[64];
+	bool spills = o->vfs && spill_is_on();
+
+	if (connection_exec(c, spills ? "PRAGMA temp_store=FILE" : "PRAGMA temp_store=MEMORY", e))
 		return e->code;
-	if (o->cache_kib) {
-		snprintf(sql, sizeof sql, "PRAGMA cache_size=-%u", o->cache_kib);
-		if (connection_exec(c, sql, e))
-			return e->code;
-	}
+	if (o->cache_kib && set_cache_size(c, o->cache_kib, e))
+		return e->code;
 	if (o->mmap_bytes) {
 		snprintf(sql, sizeof sql, "PRAGMA mmap_size=%llu",
 			 (unsigned long long)o->mmap_bytes);
@@ -182,6 +204,15 @@ void connection_close(struct connection *c)
 
 static int explain(struct connection *c, int code, struct err *e)
 {
+	const struct allowance *ended = meter_ended(c);
+
+	if (ended && ended->state != ALLOWANCE_STOPPED)
+		return allowance_error(ended, e);
+	/* Whatever SQLite reports then is only a consequence. */
+	if (ended) {
+		code = ERR_TIMEOUT;
+		c->refusal_code = 0;
+	}
 	if (c->refusal_code) {
 		code = c->refusal_code;
 		err_set(e, code, "%s", c->refusal);
@@ -190,6 +221,8 @@ static int explain(struct connection *c, int code, struct err *e)
 		err_set(e, code, "the statement ran longer than %u ms", c->statement_ms_max);
 	} else if (code == ERR_TIMEOUT && c->stop && atomic_load(c->stop)) {
 		err_set(e, code, "the statement was cancelled");
+	} else if (ended) {
+		err_set(e, code, "interrupted");
 	} else {
 		err_set(e, code, "%s", sqlite3_errmsg(c->db));
 		if (e && (code == ERR_IO || code == ERR_DISK_FULL))

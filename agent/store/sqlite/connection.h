@@ -88,6 +88,8 @@ static inline void connection_start_clock(struct connection *c)
 	c->refusal_code = 0;
 }
 
+/* Whether the client's statement is late or was cancelled. */
+bool connection_should_stop(struct connection *c);
 /* Between statements that share a time limit: fails as one that was interrupted would. */
 int connection_check_time(struct connection *c, struct err *e);
 

@@ -43,6 +43,13 @@ struct cache {
 	struct block *blocks;
 };
 
+static _Thread_local unsigned override_kib;
+
+void pages_override_size(unsigned size_kib)
+{
+	override_kib = size_kib;
+}
+
 static size_t whole_bytes(const struct cache *c)
 {
 	return c->head_bytes + c->page_bytes;
@@ -282,6 +289,8 @@ static void on_size(sqlite3_pcache *cache, int max)
 {
 	struct cache *c = (struct cache *)cache;
 
+	if (override_kib)
+		max = (int)((uint64_t)override_kib * 1024 / whole_bytes(c));
 	c->max = max > 1 ? (uint32_t)max : 1;
 	discard_oldest(c, c->max);
 }

@@ -21,5 +21,8 @@
 
 /* For SQLITE_CONFIG_PCACHE2. */
 const sqlite3_pcache_methods2 *pages_methods(void);
+/* Until it is called with 0, a cache that this thread resizes gets this size instead of SQLite's.
+ */
+void pages_override_size(unsigned size_kib);
 
 #endif

@@ -4,6 +4,7 @@
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/literals.h"
+#include "agent/store/sqlite/meter.h"
 #include "agent/store/transaction/footprint.h"
 #include "common/sql_token.h"
 
@@ -14,6 +15,8 @@
 #include <xxhash.h>
 
 #define CACHED_TEXT_MAX 16384 /* longer texts are rarely sent twice */
+#define FACTORED_TEXT_MAX 65536
+#define FACTOR_OUT_CONSTANTS 0x08 /* SQLITE_FactorOutConst in SQLite's sources */
 
 int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err *e)
 {
@@ -30,8 +33,18 @@ int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err
 	return 0;
 }
 
+/* SQLite evaluates each constant only once, and for that compares it with all earlier ones. That
+ * takes minutes for a long statement, which therefore evaluates them where they stand. This must
+ * last while it runs, since SQLite compiles it again if it finds a newer schema. */
+static void compile_as_long(sqlite3 *db, bool is_long)
+{
+	sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db, is_long ? FACTOR_OUT_CONSTANTS : 0);
+}
+
 static void statement_free(struct statement *st)
 {
+	if (st->is_long)
+		compile_as_long(sqlite3_db_handle(st->stmt), false);
 	footprint_free(st->footprint);
 	sqlite3_finalize(st->stmt);
 	free(st->object);
@@ -165,6 +178,20 @@ static int prepare_reworded(struct connection *c, struct slice text, sqlite3_stm
 	return rc;
 }
 
+/* Is the first statement longer than FACTORED_TEXT_MAX? */
+static bool begins_long(struct slice sql)
+{
+	size_t at = 0;
+	struct token t;
+
+	if (sql.n <= FACTORED_TEXT_MAX)
+		return false;
+	do
+		t = token_next(slice_of(sql.p, FACTORED_TEXT_MAX), &at);
+	while (t.kind != TOKEN_END && !token_is_char(t, ';'));
+	return t.kind == TOKEN_END;
+}
+
 /* Prepares the statement at s->at. *ret_statement is NULL if only blanks are left. */
 static int prepare_at(struct connection *c, struct statement_script *s,
 		      struct statement **ret_statement, int32_t *ret_offset, struct err *e)
@@ -183,6 +210,9 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	if (strncasecmp(text, "EXPLAIN", 7) == 0)
 		connection_exec(c, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL);
 	classify_init(&k);
+	bool is_long = begins_long(slice_of(text, left));
+	if (is_long)
+		compile_as_long(c->db, true);
 	c->collect = &k;
 	c->refusal_code = 0;
 	int rc = sqlite3_prepare_v3(c->db, text, (int)left + 1,
@@ -210,6 +240,7 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 		goto out;
 	}
 	st->stmt = stmt;
+	st->is_long = is_long;
 	code = classify_statement(&k, st, text, (size_t)(tail - text), e);
 	if (code) {
 		statement_free(st);
@@ -217,6 +248,8 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	}
 	*ret_statement = st;
 out:
+	if (is_long && !*ret_statement)
+		compile_as_long(c->db, false);
 	classify_done(&k);
 	return code;
 }
@@ -295,8 +328,8 @@ static struct statement *next_plain(struct connection *c, struct statement_scrip
 	return NULL;
 }
 
-int statement_next(struct connection *c, struct statement_script *s,
-		   struct statement **ret_statement, int32_t *ret_offset, struct err *e)
+static int find_next(struct connection *c, struct statement_script *s,
+		     struct statement **ret_statement, int32_t *ret_offset, struct err *e)
 {
 	struct statement *st = NULL;
 	uint64_t hash = 0;
@@ -312,6 +345,25 @@ int statement_next(struct connection *c, struct statement_script *s,
 	}
 	*ret_statement = st;
 	return st || s->ended ? 0 : prepare_next(c, s, hash, ret_statement, ret_offset, e);
+}
+
+int statement_next(struct connection *c, struct statement_script *s,
+		   struct statement **ret_statement, int32_t *ret_offset, struct err *e)
+{
+	struct meter meter;
+
+	if (allowance_current)
+		return find_next(c, s, ret_statement, ret_offset, e);
+	uint64_t deadline_us = c->deadline_us;
+	connection_start_clock(c);
+	meter_begin(&meter, c);
+	int code = meter_end(&meter, find_next(c, s, ret_statement, ret_offset, e), e);
+	c->deadline_us = deadline_us;
+	if (code) {
+		statement_release(*ret_statement);
+		*ret_statement = NULL;
+	}
+	return code;
 }
 
 void statement_release(struct statement *st)

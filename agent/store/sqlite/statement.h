@@ -51,6 +51,7 @@ struct statement {
 	bool alter;
 	bool always; /* SCHEMA: has an effect even if the schema stays the same: ANALYZE, REINDEX */
 	bool cached;
+	bool is_long;	  /* until it is freed, the connection compiles as for long statements */
 	bool reads_rows;  /* the authorizer saw it, or a trigger, read more than definitions */
 	bool needs_known; /* needs.h has computed `needs` */
 	uint32_t needs;

@@ -3,6 +3,7 @@
 #include "agent/store/functions/queue.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/errors.h"
+#include "agent/store/sqlite/spill.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -184,6 +185,12 @@ static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags,
 	bool makes = name && (flags & SQLITE_OPEN_CREATE) && access(name, F_OK) != 0;
 
 	(void)v;
+	if (!name && spill_is_on()) {
+		spill_open(f);
+		if (ret_flags)
+			*ret_flags = flags;
+		return SQLITE_OK;
+	}
 	f->pMethods = NULL;
 	if (makes && told_full())
 		return SQLITE_FULL;
@@ -216,6 +223,8 @@ static void make(void)
 	vfs = *found;
 	vfs.zName = STORE_VFS_NAME;
 	vfs.pNext = NULL;
+	if (vfs.szOsFile < (int)spill_file_bytes())
+		vfs.szOsFile = (int)spill_file_bytes();
 	vfs.xOpen = on_open;
 	vfs.xCurrentTimeInt64 = on_time;
 	system_vfs = found;

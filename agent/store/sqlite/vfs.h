@@ -8,6 +8,8 @@
  * The files are the system VFS's own, with its locks and its shared memory, so other programs may
  * open the same databases. Reads do not pass through this VFS and cost nothing extra.
  *
+ * Temporary files are those of spill.h.
+ *
  * It counts the files that SQLite has open, so that owners of idle connections can close some
  * before the process runs out of file descriptors.
  *

@@ -8,6 +8,7 @@
 #include "agent/store/functions/aggregate/aggregate.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/warned.h"
+#include "common/allowance.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/weights.h"
 
@@ -31,7 +32,7 @@ struct group {
 	struct item *items;
 	uint32_t n, cap, joined_n;
 	char how[KEYS_MAX + 2], separator[256];
-	size_t separator_n;
+	size_t separator_n, held_bytes;
 	uint64_t skip, most; /* LIMIT */
 	uint64_t bytes_max;
 	bool begun, failed, json, any, keeps;
@@ -134,6 +135,7 @@ static void concat_step(sqlite3_context *c, int n, sqlite3_value **values)
 		buf_append(&g->text, text.p, text.n);
 	}
 	buf_done(&json);
+	g->failed |= !allowance_resize(&g->held_bytes, g->text.cap + g->cap * sizeof *g->items);
 }
 
 /* --- sorting --- */
@@ -252,6 +254,7 @@ static void concat_final(sqlite3_context *c)
 		for (int key = 0; key < KEYS_MAX; key++)
 			sqlite3_value_free(g->items[i].keys[key]);
 	free(g->items);
+	allowance_resize(&g->held_bytes, 0);
 	if (g->failed) {
 		buf_done(&g->text);
 		sqlite3_result_error_toobig(c);
@@ -278,6 +281,7 @@ static void concat_final(sqlite3_context *c)
 
 struct json_group {
 	struct buf text;
+	size_t held_bytes;
 	bool begun;
 };
 
@@ -300,6 +304,7 @@ static void json_step(sqlite3_context *c, int n, sqlite3_value **values)
 	json_escape(argument_text(values[0], room), &g->text);
 	buf_append(&g->text, ":", 1);
 	put_value(&g->text, values[1]);
+	g->text.failed |= !allowance_resize(&g->held_bytes, g->text.cap);
 }
 
 static void json_final(sqlite3_context *c)
@@ -314,6 +319,7 @@ static void json_final(sqlite3_context *c)
 	j.tree.failed = !buf_ok(&g->text);
 	json_call_finish(&j, json_tree_read(&j.tree, buf_slice(&g->text)));
 	buf_done(&g->text);
+	allowance_resize(&g->held_bytes, 0);
 }
 
 int functions_register_group(sqlite3 *db, struct err *e)

@@ -4,6 +4,7 @@
 #include "agent/store/functions/aggregate/aggregate.h"
 #include "agent/store/functions/argument.h"
 #include "agent/store/sqlite/connection.h"
+#include "common/allowance.h"
 #include "common/proto/value.h"
 
 #include <math.h>
@@ -11,6 +12,7 @@
 
 struct percentile {
 	struct buf values; /* as value_put writes them; none is NULL */
+	size_t held_bytes;
 	uint64_t n;
 	double share;
 	bool begun, found;
@@ -50,7 +52,7 @@ static void step(sqlite3_context *c, int n, sqlite3_value **values)
 		value_put(&p->values, &v);
 		p->n++;
 		p->found = false;
-		if (!buf_ok(&p->values))
+		if (!buf_ok(&p->values) || !allowance_resize(&p->held_bytes, p->values.cap))
 			sqlite3_result_error_toobig(c);
 	}
 }
@@ -102,8 +104,10 @@ static void final(sqlite3_context *c)
 	struct percentile *p = sqlite3_aggregate_context(c, 0);
 
 	current(c);
-	if (p && p->begun)
-		buf_done(&p->values);
+	if (!p || !p->begun)
+		return;
+	buf_done(&p->values);
+	allowance_resize(&p->held_bytes, 0);
 }
 
 int functions_register_percentile(sqlite3 *db, struct err *e)
