@@ -17,6 +17,8 @@ static unsigned used_limbs(const uint32_t *m)
 {
 	unsigned n = DECIMAL_LIMBS;
 
+	while (n >= 6 && !(m[n - 1] | m[n - 2] | m[n - 3] | m[n - 4] | m[n - 5] | m[n - 6]))
+		n -= 6;
 	while (n > 0 && m[n - 1] == 0)
 		n--;
 	return n;
@@ -38,7 +40,7 @@ static bool scale_up(uint32_t *m, uint32_t by, uint32_t plus)
 {
 	uint64_t carry = plus;
 
-	for (unsigned i = 0; i < DECIMAL_LIMBS; i++) {
+	for (unsigned i = 0, n = used_limbs(m); i < n || (carry && i < DECIMAL_LIMBS); i++) {
 		carry += (uint64_t)m[i] * by;
 		m[i] = (uint32_t)(carry % LIMB);
 		carry /= LIMB;
@@ -51,7 +53,7 @@ static uint32_t scale_down(uint32_t *m, uint32_t by)
 {
 	uint64_t rest = 0;
 
-	for (unsigned i = DECIMAL_LIMBS; i-- > 0;) {
+	for (unsigned i = used_limbs(m); i-- > 0;) {
 		rest = rest * LIMB + m[i];
 		m[i] = (uint32_t)(rest / by);
 		rest %= by;
@@ -64,7 +66,7 @@ static bool times_ten_to(uint32_t *m, unsigned n)
 	for (; n >= LIMB_DIGITS; n -= LIMB_DIGITS)
 		if (!scale_up(m, LIMB, 0))
 			return false;
-	return scale_up(m, tens[n], 0);
+	return n == 0 || scale_up(m, tens[n], 0);
 }
 
 static int compare(const uint32_t *a, const uint32_t *b)
@@ -222,6 +224,15 @@ static bool is_digit(uint8_t c)
 static size_t take_digits(struct slice text, size_t at, struct decimal *d, int *exponent,
 			  bool behind_point)
 {
+	/* A limb at a time, as long as all digits are sure to fit. */
+	for (unsigned n = LIMB_DIGITS; n == LIMB_DIGITS && at < DECIMAL_DIGITS_MAX; at += n) {
+		uint32_t limb = 0;
+		for (n = 0; n < LIMB_DIGITS && at + n < text.n && is_digit(text.p[at + n]); n++)
+			limb = limb * 10 + text.p[at + n] - '0';
+		if (n)
+			scale_up(d->limbs, tens[n], limb);
+		*exponent -= behind_point ? (int)n : 0;
+	}
 	for (; at < text.n && is_digit(text.p[at]); at++) {
 		if (digits_of(d->limbs) < DECIMAL_DIGITS_MAX + DECIMAL_SCALE_MAX) {
 			scale_up(d->limbs, 10, text.p[at] - '0');
@@ -311,10 +322,34 @@ size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_cap
 	return n;
 }
 
+static const double powers[] = {1e0, 1e1, 1e2,	1e3,  1e4,  1e5,  1e6,	1e7,
+				1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+
+bool decimal_as_double(const struct decimal *a, double *ret)
+{
+	unsigned zeros = 0, digits = digits_of(a->limbs);
+	const uint32_t *limb = a->limbs;
+
+	for (; digits && *limb == 0; limb++)
+		zeros += LIMB_DIGITS;
+	for (uint32_t v = *limb; v && v % 10 == 0; v /= 10)
+		zeros++;
+	zeros = zeros < a->scale && digits ? zeros : a->scale;
+	if (digits > zeros + 15 || a->scale > zeros + 15)
+		return false;
+
+	struct decimal d = *a;
+	for (unsigned left = zeros, n; left; left -= n) {
+		n = left < LIMB_DIGITS ? left : LIMB_DIGITS;
+		scale_down(d.limbs, tens[n]);
+	}
+	double size = (double)((uint64_t)d.limbs[1] * LIMB + d.limbs[0]) / powers[a->scale - zeros];
+	*ret = a->negative ? -size : size;
+	return true;
+}
+
 bool decimal_of_double(double v, struct decimal *ret)
 {
-	static const double powers[] = {1e0, 1e1, 1e2,	1e3,  1e4,  1e5,  1e6,	1e7,
-					1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
 	double size = fabs(v);
 
 	/* Both the whole number and the power of ten are exact, so their quotient is the double
@@ -456,7 +491,10 @@ int64_t decimal_int(const struct decimal *a, bool *ret_cut)
 double decimal_double(const struct decimal *a)
 {
 	char text[DECIMAL_TEXT_MAX + DECIMAL_LIMBS * LIMB_DIGITS];
+	double v;
 
+	if (decimal_as_double(a, &v))
+		return v;
 	decimal_text(a, text);
 	return strtod(text, NULL);
 }
@@ -470,13 +508,16 @@ size_t decimal_text(const struct decimal *a, char *ret_text)
 		digits = a->scale + 1;
 	if (a->negative)
 		*to++ = '-';
-	for (unsigned i = digits; i-- > 0;) {
-		*to++ = (char)('0' + a->limbs[i / LIMB_DIGITS] / tens[i % LIMB_DIGITS] % 10);
+	char *end = to += digits + (a->scale > 0);
+	*end = 0;
+	for (uint32_t i = 0, limb = 0; i < digits; i++, limb /= 10) {
+		if (i % LIMB_DIGITS == 0)
+			limb = a->limbs[i / LIMB_DIGITS];
 		if (i == a->scale && i > 0)
-			*to++ = '.';
+			*--to = '.';
+		*--to = (char)('0' + limb % 10);
 	}
-	*to = 0;
-	return (size_t)(to - ret_text);
+	return (size_t)(end - ret_text);
 }
 
 size_t decimal_key(const struct decimal *a, unsigned whole, unsigned scale, char *ret_text)

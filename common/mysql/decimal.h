@@ -34,6 +34,8 @@ struct decimal decimal_largest(unsigned digits, unsigned scale);
 /* The decimal that `v` was before it became binary: 0.1 is 0.1. false: none with up to 15 digits
  * is. */
 bool decimal_of_double(double v, struct decimal *ret);
+/* The other way round. false: decimal_of_double would not give this number again. */
+bool decimal_as_double(const struct decimal *a, double *ret);
 
 bool decimal_add(const struct decimal *a, const struct decimal *b, struct decimal *ret);
 bool decimal_subtract(const struct decimal *a, const struct decimal *b, struct decimal *ret);

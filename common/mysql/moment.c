@@ -132,25 +132,36 @@ int moment_week(const struct moment *m, unsigned mode, bool whole, int *ret_year
 	return (int)((day - moment_first_week(year, mode)) / 7) + 1;
 }
 
+/* The last n digits, and then the character. */
+static char *put_digits(char *to, int value, int n, char after)
+{
+	unsigned v = (unsigned)value;
+
+	for (int i = n; i-- > 0; v /= 10)
+		to[i] = (char)('0' + v % 10);
+	to[n] = after;
+	return to + n + (after != 0);
+}
+
 size_t moment_text(const struct moment *m, char *ret_text)
 {
 	char *to = ret_text;
-	size_t room = MOMENT_TEXT_MAX;
 
-	if (m->date)
-		to += snprintf(to, room, "%04d-%02d-%02d%s", m->year % 10000, m->month % 100,
-			       m->day % 100, m->time ? " " : "");
-	room -= (size_t)(to - ret_text);
-	if (m->time)
-		to += snprintf(to, room, "%s%02d:%02d:%02d", m->negative ? "-" : "", m->hour % 1000,
-			       m->minute % 100, m->second % 100);
+	if (m->date) {
+		to = put_digits(to, m->year, 4, '-');
+		to = put_digits(to, m->month, 2, '-');
+		to = put_digits(to, m->day, 2, m->time ? ' ' : 0);
+	}
+	if (m->time) {
+		if (m->negative)
+			*to++ = '-';
+		to = put_digits(to, m->hour, m->hour % 1000 < 100 ? 2 : 3, ':');
+		to = put_digits(to, m->minute, 2, ':');
+		to = put_digits(to, m->second, 2, m->digits > 0 ? '.' : 0);
+	}
 	if (m->time && m->digits > 0) {
-		char micros[8];
-		snprintf(micros, sizeof micros, "%06d", m->micro % 1000000);
-		int digits = m->digits > 6 ? 6 : m->digits;
-		*to++ = '.';
-		memcpy(to, micros, (size_t)digits);
-		to += digits;
+		put_digits(to, m->micro, 6, 0);
+		to += m->digits > 6 ? 6 : m->digits;
 		*to = 0;
 	}
 	return (size_t)(to - ret_text);

@@ -137,6 +137,16 @@ static int compare(struct scanner a, struct scanner b, uint32_t pad)
 	}
 }
 
+/* Do two characters of ASCII have one weight each at the first level, and different ones? */
+static int compare_ascii(const struct rule *rule, uint32_t a, uint32_t b)
+{
+	const struct range *r = rule->levels[0].ranges;
+
+	if ((a | b) >= 0x80 || !r || r[a].n != 1 || r[b].n != 1)
+		return 0;
+	return (r[a].last > r[b].last) - (r[a].last < r[b].last);
+}
+
 int weights_compare(enum weights w, struct slice a, struct slice b)
 {
 	const struct rule *rule = &rules[w % WEIGHTS_PAD];
@@ -146,6 +156,10 @@ int weights_compare(enum weights w, struct slice a, struct slice b)
 		a.p++;
 		b.p++;
 	}
+	if (a.n && b.n)
+		order = compare_ascii(rule, *a.p, *b.p);
+	if (!a.n && !b.n)
+		return 0;
 	for (const struct level *l = rule->levels; !order && l < rule->levels + rule->levels_n; l++)
 		order = compare((struct scanner){.level = l, .text = a},
 				(struct scanner){.level = l, .text = b}, padding(w, l));
@@ -156,6 +170,8 @@ bool weights_match(enum weights w, uint32_t a, uint32_t b)
 {
 	const struct rule *rule = &rules[w % WEIGHTS_PAD];
 
+	if (compare_ascii(rule, a, b))
+		return false;
 	if (w % WEIGHTS_PAD == WEIGHTS_400 && (a > 0xffff || b > 0xffff))
 		return a == b; /* although they sort as equal */
 	for (unsigned i = 0; a != b && i < rule->levels_n; i++) {

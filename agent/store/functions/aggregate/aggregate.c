@@ -128,12 +128,13 @@ static void sum_step(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!s || argument_any_null(n, values))
 		return;
 	int type = sqlite3_value_type(values[0]);
-	double v = argument_double(values[0]);
 	s->n++;
 	s->reals |= type == SQLITE_FLOAT;
 	s->more_digits = n > 1 ? sqlite3_value_int(values[1]) : MORE_DIGITS;
-	if (count_exact(s, values[0], false))
+	bool is_number = type == SQLITE_INTEGER || type == SQLITE_FLOAT;
+	if (!is_number && count_exact(s, values[0], false))
 		return;
+	double v = is_number ? sqlite3_value_double(values[0]) : argument_double(values[0]);
 	if (s->real || type == SQLITE_TEXT || type == SQLITE_BLOB ||
 	    sqlite3_value_subtype(values[0]) == SUBTYPE_DOUBLE)
 		count_real(s, v);
