@@ -68,6 +68,9 @@ enum feature {
 	/* MySQL tables have format 2 (agent/planner/schema/table.h), and the store has its
 	   functions. */
 	FEATURE_MYSQL_FORMAT_2,
+	/* Leaders gather statistics by themselves, and all nodes load them without disturbing
+	 * transactions or feeds. */
+	FEATURE_STATISTICS,
 	FEATURES_END
 };
 

@@ -1,6 +1,7 @@
 #include "agent/planner/control.h"
 
 #include "agent/planner/per_user.h"
+#include "common/mysql/analyze.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>
@@ -66,7 +67,22 @@ static struct slice missing_text(struct emit *m, struct slice name)
 	return emit_keep(m, slice_str(text));
 }
 
-/* ANALYZE, OPTIMIZE, CHECK, REPAIR TABLE: there is nothing to do, and MySQL says so of each. */
+/* Views, temporary tables and those that do not exist are left out. */
+static void analyze_tables(struct emit *m, const struct ast *x)
+{
+	for (const struct ast *t = x->first; t && emit_ok(m); t = t->next) {
+		const struct catalog *c = t->kind == AST_TABLE ? emit_catalog(m, t) : NULL;
+		const struct catalog_table *table = c ? per_user_table(m, c, t->text) : NULL;
+		if (!table || table->table.is_view)
+			continue;
+		m->d->kind = PLAN_WRITE;
+		emit_put(m, ANALYZE_SAMPLED " ");
+		emit_name(m, table->table.name);
+		emit_end_statement(m);
+	}
+}
+
+/* ANALYZE, OPTIMIZE, CHECK, REPAIR TABLE return a row for each table. */
 void plan_maintain(struct emit *m, const struct ast *x)
 {
 	const char *database = m->c->session->database, *verb = word_text(x->word);
@@ -78,6 +94,8 @@ void plan_maintain(struct emit *m, const struct ast *x)
 			  "verify' compares the nodes' data");
 		return;
 	}
+	if (x->word == W_ANALYZE)
+		analyze_tables(m, x);
 	for (size_t i = 0; verb[i] && i + 1 < sizeof what; i++)
 		what[i] = (char)(verb[i] | 0x20);
 	for (const struct ast *t = ast_find(x, AST_TABLE); t && emit_ok(m); t = t->next) {

@@ -17,8 +17,8 @@
  *
  * Not sent are views and triggers (a view may name tables that are missing, which would make a
  * later ALTER TABLE fail; triggers never fire on a replica, since the rows include their effects),
- * ANALYZE, REINDEX, and the rows of sqlite_stat tables. A transaction of which nothing is left is
- * dropped completely; others lose the client's session and answer, which only writers need.
+ * REINDEX, ANALYZE of SQLite, and the statistics of other tables. A transaction of which nothing is
+ * left is dropped completely; others lose the client's session and answer, which only writers need.
  *
  * ALTER TABLE other RENAME TO listed adds a table whose rows the replica lacks, and so may an
  * INSERT … SELECT: FILTER_SNAPSHOT, the replica must take a snapshot that includes them.

@@ -1,6 +1,7 @@
 /* filter_text(): tells which table a DDL statement of SQLite is about. */
 #include "agent/stream/filter.h"
 
+#include "common/mysql/analyze.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>
@@ -144,8 +145,7 @@ static enum filter_outcome drop(const struct stream_names *tables, struct words 
 	return index ? instead(own, "DROP INDEX", name, ret_sql) : about(tables, name);
 }
 
-/* The whole text names the table somewhere: sqlite_schema and sqlite_sequence have a row for each
- * one. */
+/* The whole text names the table somewhere: SQLite's own tables have rows for each one. */
 static enum filter_outcome row_about(const struct stream_names *tables, struct words *w)
 {
 	char word[WORD_MAX];
@@ -165,7 +165,8 @@ static enum filter_outcome change(const struct stream_names *tables, struct word
 		accept(w, "FROM");
 	if (!take_name(w, name, sizeof name))
 		return FILTER_WHOLE;
-	if (strcasecmp(name, "sqlite_schema") == 0 || strcasecmp(name, "sqlite_sequence") == 0)
+	if (strcasecmp(name, "sqlite_schema") == 0 || strcasecmp(name, "sqlite_sequence") == 0 ||
+	    strcasecmp(name, "sqlite_stat1") == 0)
 		return row_about(tables, w);
 	if (!has(tables, name))
 		return FILTER_NOTHING;
@@ -181,6 +182,9 @@ enum filter_outcome filter_text(const struct stream_names *tables, struct slice 
 	struct words w = {.sql = sql};
 
 	*ret_sql = sql;
+	if (slice_eq(sql, slice_str(ANALYZE_CREATE)) || slice_eq(sql, slice_str(ANALYZE_LOAD)) ||
+	    slice_eq(sql, slice_str(ANALYZE_VIEW)) || slice_eq(sql, slice_str(ANALYZE_VIEW_END)))
+		return FILTER_WHOLE;
 	if (accept(&w, "CREATE"))
 		return create(tables, &w);
 	if (accept(&w, "ALTER"))

@@ -11,11 +11,25 @@
 #define WORD_LEAST 3	     /* letters: innodb_ft_min_token_size */
 #define WORDS_BYTES_MAX 1024 /* what is behind does not count */
 
+/* The keys that a search needs, which are collected in place of counting. */
+struct needed {
+	struct fulltext_search required, any, last; /* `last`: all of the latest term's */
+	unsigned terms;
+	uint8_t sign; /* of the term; '+' only outside of groups */
+	bool overflows;
+};
+
 struct texts {
+	struct needed *needed; /* or NULL */
 	const struct slice *texts;
 	size_t n;
 	bool folds; /* case and accents do not matter */
 };
+
+static bool is_ascii_letter(uint8_t c)
+{
+	return (uint8_t)((c | 0x20) - 'a') < 26 || (uint8_t)(c - '0') < 10 || c == '_';
+}
 
 /* Beyond ASCII, these blocks have punctuation, spaces and symbols. */
 static bool is_letter(uint32_t c)
@@ -29,7 +43,7 @@ static bool is_letter(uint32_t c)
 	for (size_t i = 0; c >= 0x80 && i < sizeof others / sizeof others[0]; i++)
 		if (c >= others[i][0] && c <= others[i][1])
 			return false;
-	return c >= 0x80 || isalnum((int)c) || c == '_';
+	return c >= 0x80 || is_ascii_letter((uint8_t)c);
 }
 
 /* The bytes of the text's first character. A byte that is no character counts as a letter. */
@@ -49,6 +63,10 @@ static size_t run_of(struct slice text, bool letters)
 	bool letter;
 
 	for (size_t n; at < text.n; at += n) {
+		while (at < text.n && text.p[at] < 0x80 && is_ascii_letter(text.p[at]) == letters)
+			at++;
+		if (at == text.n || text.p[at] < 0x80)
+			break;
 		n = first(slice_of(text.p + at, text.n - at), &letter);
 		if (letter != letters)
 			break;
@@ -72,6 +90,9 @@ static bool next_word(struct slice *text, struct slice *ret)
 
 static bool same(struct slice word, struct slice wanted, bool begins, bool folds)
 {
+	for (size_t i = 0; i < word.n && i < wanted.n && (word.p[i] | wanted.p[i]) < 0x80; i++)
+		if ((word.p[i] ^ wanted.p[i]) & ~0x20)
+			return false;
 	if (begins)
 		word = text_left(word, text_length(wanted, false), false);
 	return folds ? letters_compare(word, wanted) == 0 : slice_eq(word, wanted);
@@ -89,11 +110,76 @@ static bool is_short(struct slice word)
 	return text_length(word, false) < WORD_LEAST;
 }
 
+/* --- keys --- */
+
+static struct fulltext_key key_of(struct slice word, unsigned *ret_letters)
+{
+	struct fulltext_key k = {0};
+	unsigned letters = 0;
+
+	for (; word.n && letters < sizeof k.key; letters++) {
+		uint32_t c = *word.p;
+		size_t n = c < 0x80 ? 1 : utf8_next(word, &c);
+		c = !n ? 0xff : c >= 0x80 ? letters_fold(c) : c >= 'a' ? c - 32 : c;
+		k.key |= (uint64_t)(c < 0x80 ? c : 0x80 | c % 0x7f) << 8 * letters;
+		word = after(word, n ? n : 1);
+	}
+	k.mask = letters < sizeof k.key ? ~(UINT64_MAX << 8 * letters) : UINT64_MAX;
+	*ret_letters = letters;
+	return k;
+}
+
+uint64_t fulltext_next_key(struct slice *text)
+{
+	unsigned letters;
+
+	for (struct slice word; next_word(text, &word);) {
+		uint64_t key = key_of(word, &letters).key;
+		if (letters >= WORD_LEAST)
+			return key;
+	}
+	return 0;
+}
+
+static bool add_key(struct fulltext_search *s, struct fulltext_key k)
+{
+	if (s->n == FULLTEXT_KEYS_MAX)
+		return false;
+	s->keys[s->n++] = k;
+	return true;
+}
+
+/* A term is found only in texts that have all of its words, except the short ones. */
+static double need(struct needed *n, struct slice words, bool begins)
+{
+	unsigned letters;
+
+	if (n->sign == '-')
+		return 0;
+	n->last.n = 0;
+	n->terms++;
+	for (struct slice word; next_word(&words, &word);) {
+		struct fulltext_key k = key_of(word, &letters);
+		if (!begins && is_short(word))
+			continue;
+		k.mask = begins ? k.mask : UINT64_MAX;
+		n->overflows |= n->last.n == 0 && !add_key(&n->any, k);
+		add_key(&n->last, k);
+		if (n->sign == '+')
+			add_key(&n->required, k);
+	}
+	return 0;
+}
+
+/* --- scores --- */
+
 static double count_word(const struct texts *t, struct slice wanted, bool begins)
 {
 	struct slice word;
 	double n = 0;
 
+	if (t->needed)
+		return need(t->needed, wanted, begins);
 	for (size_t i = 0; i < t->n; i++)
 		for (struct slice rest = t->texts[i]; next_word(&rest, &word);)
 			n += same(word, wanted, begins, t->folds) && !is_short(word);
@@ -116,6 +202,8 @@ static double count_phrase(const struct texts *t, struct slice phrase)
 	struct slice word, lead, rest = phrase;
 	double n = 0;
 
+	if (t->needed)
+		return need(t->needed, phrase, false);
 	do { /* common words in front do not count */
 		phrase = rest;
 		if (!next_word(&rest, &lead))
@@ -157,6 +245,8 @@ static double count_near(const struct texts *t, struct slice phrase, int64_t dis
 {
 	struct slice word;
 
+	if (t->needed)
+		return need(t->needed, phrase, false);
 	for (size_t i = 0; i < t->n; i++) {
 		struct slice rest = t->texts[i];
 		int64_t skip;
@@ -241,6 +331,8 @@ static double boolean_score(const struct texts *t, struct slice *words, unsigned
 		}
 		if (depth >= FULLTEXT_DEPTH_MAX)
 			return 0;
+		if (t->needed)
+			t->needed->sign = sign == '+' && depth ? 0 : sign;
 		double found = term(t, words, depth, &counts);
 		missing |= counts && ((sign == '+' && found == 0) || (sign == '-' && found > 0));
 		score += sign == '-' ? 0 : sign == '~' || sign == '<' ? found / 2 : found;
@@ -258,4 +350,19 @@ double fulltext_score(struct slice words, bool boolean, bool folds, const struct
 	struct texts t = {.texts = texts, .n = texts_n, .folds = folds};
 
 	return boolean ? boolean_score(&t, &words, 0) : natural(&t, words);
+}
+
+bool fulltext_search(struct slice words, bool boolean, struct fulltext_search *ret)
+{
+	struct needed n = {0};
+	struct texts t = {.needed = &n};
+
+	words.n = words.n < WORDS_BYTES_MAX ? words.n : WORDS_BYTES_MAX;
+	if (boolean)
+		boolean_score(&t, &words, 0);
+	else
+		natural(&t, words);
+	*ret = n.required.n ? n.required : n.terms == 1 ? n.last : n.any;
+	ret->all = ret->n && (n.required.n || n.terms == 1);
+	return ret->all || !n.overflows;
 }

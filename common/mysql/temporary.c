@@ -1,5 +1,7 @@
 #include "common/mysql/temporary.h"
 
+#include "common/mysql/analyze.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -17,10 +19,14 @@ bool temporary_is_defined(struct slice sql)
 		"DELETE FROM sqlite_sequence WHERE name = '" TEMPORARY_PREFIX,
 		"UPDATE sqlite_sequence SET name = '" TEMPORARY_PREFIX,
 		"INSERT INTO sqlite_sequence(name,seq) SELECT '" TEMPORARY_PREFIX,
+		ANALYZE_DELETE,
+		ANALYZE_INSERT,
 	};
 	static const char mark[] = "/* as written */ ";
 	size_t n = slice_begins(sql, mark) ? sizeof mark - 1 : 0;
 
+	if (slice_eq(sql, slice_str(ANALYZE_CREATE)) || slice_eq(sql, slice_str(ANALYZE_LOAD)))
+		return true;
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
 		if (slice_begins(sql, others[i]))
 			return true;

@@ -30,6 +30,16 @@ static const struct term *zone(struct emit *m)
 			 : term_text(m, emit_keep(m, clock_zone(m)));
 }
 
+bool clock_is_fixed(const struct emit *m)
+{
+	return !m->stored && clock_zone(m).n && !zone_needs_file(clock_zone(m));
+}
+
+const struct term *clock_reach(struct emit *m, const struct term *utc, bool before)
+{
+	return TERM(m, "my_zone_reach(%,%,%)", utc, zone(m), before ? -1 : 1);
+}
+
 struct typed clock_local(struct emit *m, struct typed t)
 {
 	if (!t.utc)

@@ -12,6 +12,11 @@ struct moment;
 struct slice clock_zone(const struct emit *m);
 /* May it be another one than UTC? What is stored has the zone of each write. */
 bool clock_has_zone(const struct emit *m);
+/* Is it a fixed offset from UTC, so that it keeps the order of times? */
+bool clock_is_fixed(const struct emit *m);
+/* A time in UTC from which on, or with `before` up to which, all local times are later or earlier
+ * than those on the other side of `utc`. It is `utc` itself unless the offset changes nearby. */
+const struct term *clock_reach(struct emit *m, const struct term *utc, bool before);
 /* The time at which the clock stands, in UTC. Empty: it runs. */
 struct slice clock_stopped(struct emit *m, int digits);
 /* The current time in UTC. */

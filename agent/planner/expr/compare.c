@@ -6,6 +6,7 @@
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/subquery.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/query/hint.h"
 #include "agent/planner/query/spelling.h"
 
 #include <string.h>
@@ -278,8 +279,8 @@ struct typed compare_where(struct emit *m, const struct ast *x)
 
 	if (ours && (x->word == W_AND || x->word == W_OR))
 		return operator_logic(m, x, compare_where);
-	return ours && x->word == W_IS && x->first->kind == AST_COLUMN ? is(m, x, true)
-								       : resolve_truth(m, x);
+	bool tests_column = ours && x->word == W_IS && x->first->kind == AST_COLUMN;
+	return hint_put(m, x, tests_column ? is(m, x, true) : resolve_truth(m, x));
 }
 
 struct typed compare_resolve(struct emit *m, const struct ast *x)

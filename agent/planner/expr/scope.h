@@ -53,7 +53,8 @@ struct scope {
 	const struct ast *order;  /* likewise */
 	const struct ast *keys;	  /* GROUP; with the items it has all that HAVING may name */
 	const struct ast *where;  /* the condition, once it is being written: range.h */
-	const char *clause;	  /* "where clause", for errors; NULL: "field list" */
+	const struct scope_hint *hints; /* for its parts: query/hint.h */
+	const char *clause;		/* "where clause", for errors; NULL: "field list" */
 	/* A SELECT with groups, in which columns outside of aggregates are not as they are in the
 	 * tables: with `firsts`, those that are no keys mean the group's first row, and keys behind
 	 * the first `keys_n` are NULL (WITH ROLLUP). */

@@ -91,8 +91,7 @@ struct first first_of_change(struct emit *m, struct scope *scope, const struct a
 	return order ? of_order(m, scope, x, order->first->first) : (struct first){0};
 }
 
-/* An item's name or place goes before a column. */
-static const struct ast *meant(const struct select *s, const struct ast *by)
+const struct ast *first_meant(const struct select *s, const struct ast *by)
 {
 	for (uint32_t i = 0; i < s->n; i++)
 		if (by->kind == AST_INTEGER ? number_read_int(by->text) == i + 1
@@ -127,14 +126,13 @@ static bool has_only_ends(struct emit *m, const struct ast *x, const struct ast 
 	return true;
 }
 
-/* Windows see all rows, and so may the aggregates that subqueries or SQLite have. */
-static bool sees_all(const struct ast *x)
+bool first_sees_all(const struct ast *x)
 {
 	if (x->kind == AST_OVER ||
 	    (x->kind == AST_CALL && call_is(x, "TOTAL JSON_GROUP_ARRAY JSON_GROUP_OBJECT")))
 		return true;
 	for (x = x->first; x; x = x->next)
-		if (sees_all(x))
+		if (first_sees_all(x))
 			return true;
 	return false;
 }
@@ -167,9 +165,9 @@ struct first first_of_select(struct select *s)
 	if (!emit_ok(s->m) || x->flags & AST_F_DISTINCT || ast_find(x, AST_GROUP) ||
 	    ast_find(x, AST_HAVING) || s->wish.unlimited)
 		return f;
-	if (order && !select_is_grouped(x) && !sees_all(items) && !sees_all(order))
-		return of_order(s->m, &s->scope, x, meant(s, order->first->first));
-	if (!order && has_only_ends(s->m, items, &column, &f) && column && !sees_all(items) &&
+	if (order && !select_is_grouped(x) && !first_sees_all(items) && !first_sees_all(order))
+		return of_order(s->m, &s->scope, x, first_meant(s, order->first->first));
+	if (!order && has_only_ends(s->m, items, &column, &f) && column && !first_sees_all(items) &&
 	    !(f.up && f.down && where && where->height > TWICE_HEIGHT_MAX) &&
 	    !find_key(s->m, x, column, &f))
 		find_ends(s->m, x, column, &f);

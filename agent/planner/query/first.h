@@ -38,5 +38,9 @@ const struct term *first_order_end(struct emit *m, const struct first *f);
 /* Of a SELECT, once its items are resolved. */
 struct select;
 struct first first_of_select(struct select *s);
+/* What a key of ORDER BY means: an item's name or place goes before a column. */
+const struct ast *first_meant(const struct select *s, const struct ast *by);
+/* Windows see all rows, and so may the aggregates that subqueries or SQLite have. */
+bool first_sees_all(const struct ast *x);
 
 #endif

@@ -4,7 +4,10 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/query/clustered.h"
 #include "agent/planner/query/from.h"
+#include "agent/planner/query/hint.h"
+#include "agent/planner/query/keyset.h"
 #include "agent/planner/query/locking.h"
+#include "agent/planner/query/narrow.h"
 
 #define SORTED_MAX 1000 /* their items are resolved twice; they may nest */
 #define BASES_MAX 16	/* of a named window */
@@ -84,6 +87,31 @@ static const struct term *having_of(struct select *s, const struct ast *having)
 	return t.term;
 }
 
+static const struct term *both(struct emit *m, const struct term *a, const struct term *b)
+{
+	return a && b ? TERM(m, "(%) AND %", a, b) : a ? a : b;
+}
+
+/* WHERE, with what helps SQLite to use the keys. */
+static const struct term *searched(struct select *s, const struct ast *where)
+{
+	struct emit *m = s->m;
+	struct bounds *b =
+		s->first.key.table || !bounds_apply(s) ? NULL : emit_memory(m, sizeof *b);
+
+	if (!b)
+		return first_where(m, &s->scope, &s->first, where);
+	bounds_find(s, where, b);
+	hint_keys(s, b);
+	hint_words(s, b);
+	const struct term *test = first_where(m, &s->scope, &s->first, where);
+	test = both(m, test, keyset_bound(s, b));
+	if (m->warns || m->d->deferred_n || m->wanted) /* evaluating it again would show */
+		return test;
+	const struct term *narrow = narrow_groups(s, b, test);
+	return both(m, test, narrow ? narrow : narrow_order(s, b, test));
+}
+
 /* Without groups, `having` is a second condition, which knows the items' names. */
 static const struct term *where_of(struct select *s, const struct ast *having)
 {
@@ -95,7 +123,7 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	s->scope.clause = "where clause";
 	if (!skips) /* it would count the locked rows among the first ones */
 		s->first = first_of_select(s);
-	const struct term *all = first_where(m, &s->scope, &s->first, where);
+	const struct term *all = searched(s, where);
 
 	s->scope.items = s->items;
 	s->scope.items_n = s->n;
@@ -223,6 +251,7 @@ static const struct term *resolve_parts(struct select *s)
 	const struct term *from =
 		tables && tables->first ? from_resolve(m, tables, &s->scope) : NULL;
 
+	s->from = from;
 	m->view_rows = false;
 	m->scope = &s->scope;
 	see_groups(s);

@@ -15,8 +15,9 @@ struct select {
 	struct typed *values;	/* and after it */
 	struct plan_column *columns;
 	uint32_t n, room;
-	struct term *list;  /* the items */
-	struct term *extra; /* hidden columns after them, each after a comma */
+	const struct term *from; /* " FROM …" */
+	struct term *list;	 /* the items */
+	struct term *extra;	 /* hidden columns after them, each after a comma */
 	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
 	bool apart;    /* ORDER BY stands in a query without the items */
 	struct first first;

@@ -1,4 +1,5 @@
 /* GROUP BY, ORDER BY and LIMIT. */
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
@@ -81,6 +82,16 @@ static const struct term *by_united(struct select *s, uint32_t i)
 		.term;
 }
 
+/* A fixed offset keeps the order of a TIMESTAMP's index. */
+static bool sorts_as_stored(const struct select *s, uint32_t i)
+{
+	const struct scope_item *item = &s->items[i];
+
+	return s->values && item->x->kind == AST_COLUMN && item->type.base == MY_TIMESTAMP &&
+	       clock_is_fixed(s->m) && !(s->x->flags & AST_F_DISTINCT) && !s->scope.outer &&
+	       !select_is_grouped(s->x);
+}
+
 static const struct term *by_item(struct select *s, uint32_t i, bool order)
 {
 	const struct scope_item *item = &s->items[i];
@@ -94,7 +105,7 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	if (t.literal &&
 	    s->values) /* with a window function, SQLite would take it for a position */
 		return term_word(m, "NULL");
-	if (order && item->x && (s->apart || sorts_apart(s, i)))
+	if (order && item->x && (s->apart || sorts_apart(s, i) || sorts_as_stored(s, i)))
 		return resolve_sorted(m, item->x).term;
 	s->by_texts |= sorts_apart(s, i);
 	if (order && !s->values && !m->plain && sorts_apart(s, i))

@@ -348,6 +348,32 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
+/* my_zone_reach(utc, zone, direction): `utc`, moved by the most that offsets differ if the zone's
+ * changes within that time. agent/planner/expr/clock.h */
+static void zone_reach(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	enum { HOUR = 3600, HOURS = 27 };
+	bool failed = false, changes = false;
+	struct moment m;
+
+	if (argument_any_null(n, values) || !argument_date(values[0], &m) || moment_days(&m) < 0)
+		return;
+	const struct zone *z = zone_of(c, values[1], &failed);
+	if (!z)
+		return;
+	int64_t utc = (moment_us(&m) - EPOCH_US) / MOMENT_SECOND_US;
+	int32_t offset = zone_offset(z, utc);
+	for (int hour = -HOURS; hour <= HOURS; hour += 3)
+		changes |= zone_offset(z, utc + hour * HOUR) != offset;
+	if (!changes) {
+		sqlite3_result_value(c, values[0]);
+		return;
+	}
+	int64_t hours = sqlite3_value_int(values[2]) < 0 ? -HOURS : HOURS;
+	m = moment_of_us(moment_us(&m) + hours * HOUR * MOMENT_SECOND_US);
+	result_moment(c, &m);
+}
+
 /* my_in_zone(x, zone): x, or the zone's local time if x is a string with an offset */
 static void in_zone(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -398,6 +424,7 @@ static const struct function_row rows[] = {
 	{"my_from_unixtime", 1, from_unixtime, NULL, false},
 	{"my_convert_tz", 3, convert_tz, NULL, false},
 	{"my_in_zone", 2, in_zone, "needs the zone", false},
+	{"my_zone_reach", 3, zone_reach, NULL, false},
 	{"my_shift_tz", 3, convert_tz, "stays", false},
 	{"my_shift_tz", 4, convert_tz, "stays", false},
 };

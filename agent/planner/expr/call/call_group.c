@@ -82,8 +82,10 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 /* Of decimals that may be strings, the keys are compared. */
 struct typed group_extreme(struct emit *m, const struct ast *x, const struct term *over)
 {
-	struct typed t = convert_settle(m, clock_local(m, resolve_raw(m, x->first)));
-	bool keyed = t.keyed;
+	struct typed t = resolve_raw(m, x->first);
+
+	t = convert_settle(m, clock_is_fixed(m) && !over ? t : clock_local(m, t));
+	bool keyed = t.keyed, utc = t.utc;
 
 	if (t.type.base == MY_UNKNOWN && typed_is_long(t)) {
 		t.term = TERM(m, "my_number(%)", t); /* a key needs a known scale */
@@ -99,6 +101,8 @@ struct typed group_extreme(struct emit *m, const struct ast *x, const struct ter
 	}
 	t.not_null = t.keyed = false;
 	t = VALUE(m, typed_result(t), "%(%)%", call_is(x, "MIN") ? "min" : "max", t, over);
+	t.utc = utc; /* converted afterwards, so that an index finds it */
+	t = clock_local(m, t);
 	return keyed ? VALUE(m, t, "my_exact(%)", t) : over ? convert_mark(m, t) : t;
 }
 

@@ -1,5 +1,5 @@
-/* MATCH (a, b) AGAINST ('words' IN BOOLEAN MODE). All rows are read; FULLTEXT indexes
- * are definitions only. */
+/* MATCH (a, b) AGAINST ('words' IN BOOLEAN MODE). The function tries one row; query/hint.h
+ * lets the store choose the rows by an index. */
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 

@@ -1,0 +1,222 @@
+#include "agent/planner/query/bounds.h"
+
+#include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/call/call.h"
+#include "agent/planner/query/select.h"
+
+#define CONSTANT_HEIGHT_MAX 6
+
+bool bounds_apply(const struct select *s)
+{
+	const struct emit *m = s->m;
+	const struct ast *x = m->statement;
+
+	return emit_ok(m) && x &&
+	       (ast_is_query(x) || (x->kind == AST_EXPLAIN && ast_find_query(x))) &&
+	       !emit_is_legacy(m) && !m->stored && !m->unborn && !m->types_only && !m->view_names &&
+	       !m->assigned_n && !m->d->attached_n && !m->d->locks && !m->d->shares &&
+	       !ast_find(x, AST_LOCK) && !ast_find(s->x, AST_LOCK) && s->scope.tables;
+}
+
+static bool is_base(const struct scope_column *c)
+{
+	return c->table && c->column && !c->inner && !c->as.p && !c->table->is_view &&
+	       !(c->flags & MY_FREE) && !c->column->sqlite.p &&
+	       my_table_column(c->table, slice_str("_rowid_")) == UINT32_MAX;
+}
+
+struct base bounds_base(struct select *s, const struct ast *x)
+{
+	struct base c = {0};
+
+	if (x && x->kind == AST_COLUMN)
+		c.column = scope_column(s->m, &s->scope, x, &c.table);
+	return c.column && is_base(c.column) ? c : (struct base){0};
+}
+
+struct base bounds_base_of_by(struct select *s, const struct ast *by)
+{
+	const char *clause = s->scope.clause;
+
+	s->scope.clause = "order clause"; /* for the error, if its name is ambiguous */
+	struct base c = bounds_base(s, first_meant(s, by->first));
+	s->scope.clause = clause;
+	return c;
+}
+
+/* --- conditions --- */
+
+bool bounds_is_constant(const struct ast *x)
+{
+	if (x->height > CONSTANT_HEIGHT_MAX)
+		return false;
+	if (x->kind == AST_CALL &&
+	    (ast_find(x, AST_QUALIFIER) ||
+	     !call_is(x, "NOW CURDATE CURRENT_DATE CURRENT_TIMESTAMP UTC_DATE UTC_TIMESTAMP DATE "
+			 "DATE_ADD DATE_SUB ADDDATE SUBDATE")))
+		return false;
+	if (x->kind > AST_PARAM && x->kind != AST_OP && x->kind != AST_LIST &&
+	    x->kind != AST_INTERVAL && x->kind != AST_CALL)
+		return false;
+	for (x = x->first; x; x = x->next)
+		if (!bounds_is_constant(x))
+			return false;
+	return true;
+}
+
+/* Beside a number, a string column is converted, and its index is of no use. */
+static bool suits(struct my_type column, const struct ast *x)
+{
+	if (x->kind == AST_LIST) {
+		for (x = x->first; x; x = x->next)
+			if (!suits(column, x))
+				return false;
+		return true;
+	}
+	if (my_type_number(column) || my_type_moment(column))
+		return x->kind != AST_FLOAT && bounds_is_constant(x);
+	return x->kind == AST_TEXT || x->kind == AST_PARAM;
+}
+
+static bool is_ranged(struct my_type t)
+{
+	return t.base != MY_ENUM && t.base != MY_SET && t.base != MY_TIME && t.base != MY_JSON &&
+	       t.base != MY_FLOAT && !(t.legacy && (my_type_text(t) || t.base == MY_DECIMAL));
+}
+
+static bool is_prefix(const struct ast *pattern)
+{
+	return pattern->kind == AST_TEXT && !pattern->next && pattern->text.n &&
+	       *pattern->text.p != '%' && *pattern->text.p != '_';
+}
+
+static struct bound bound_of(struct select *s, const struct ast *x)
+{
+	struct bound b = {.x = x, .kind = BOUND_RANGE}, none = b;
+
+	if (x->kind != AST_OP || x->flags & AST_F_NOT || !x->first->next)
+		return none;
+	const struct ast *column = x->first, *value = column->next;
+	switch (x->word) {
+	case S_EQ:
+	case S_NULL_SAFE:
+		b.kind = BOUND_EQUAL;
+		/* fall through */
+	case S_LT:
+	case S_LE:
+	case S_GT:
+	case S_GE:
+		if (column->kind != AST_COLUMN) {
+			value = column;
+			column = column->next;
+		}
+		break;
+	case W_IS:
+		b.kind = BOUND_EQUAL;
+		b.on = bounds_base(s, column);
+		return value->kind == AST_NULL && b.on.column && !(b.on.column->flags & MY_NOT_NULL)
+			       ? b
+			       : none;
+	case W_IN:
+		b.kind = BOUND_LIST;
+		break;
+	case W_BETWEEN:
+	case W_LIKE:
+		break;
+	default:
+		return none;
+	}
+	if (!(b.on = bounds_base(s, column)).column)
+		return none;
+	struct my_type t = b.on.column->type;
+	if (!suits(t, value) || (x->word == W_BETWEEN && !suits(t, value->next)) ||
+	    (x->word == W_LIKE && !(my_type_text(t) && is_prefix(value))) ||
+	    (b.kind == BOUND_RANGE && !is_ranged(t)))
+		return none;
+	return b;
+}
+
+static void add(struct select *s, const struct ast *x, struct bounds *b)
+{
+	if (x->kind == AST_OP && x->word == W_AND) {
+		for (x = x->first; x && !b->more; x = x->next)
+			add(s, x, b);
+	} else if (b->n < BOUNDS_MAX) {
+		b->of[b->n++] = bound_of(s, x);
+	} else {
+		b->more = true;
+	}
+}
+
+void bounds_find(struct select *s, const struct ast *where, struct bounds *ret)
+{
+	ret->n = 0;
+	ret->more = false;
+	if (where)
+		add(s, where->first, ret);
+}
+
+/* --- keys --- */
+
+static bool has_index(const struct my_key *key)
+{
+	return key->kind == MY_PRIMARY || define_has_index(key);
+}
+
+static uint32_t place_of(const struct scope_column *c)
+{
+	return (uint32_t)(c->column - c->table->columns);
+}
+
+struct reach bounds_reach(const struct bounds *b, const struct scope_table *t,
+			  const struct my_key *key)
+{
+	struct reach r = {0};
+
+	for (uint32_t part = 0; part < key->parts_n && has_index(key); part++) {
+		uint32_t found[3] = {0};
+		for (uint32_t i = 0; i < b->n; i++) {
+			const struct bound *one = &b->of[i];
+			if (one->on.table == t &&
+			    place_of(one->on.column) == key->parts[part].column)
+				found[one->kind] |= 1u << i;
+		}
+		uint32_t exact = found[BOUND_EQUAL] ? found[BOUND_EQUAL] : found[BOUND_LIST];
+		r.bounds |= exact ? exact : found[BOUND_RANGE];
+		r.equal_n += found[BOUND_EQUAL] && r.equal_n == part;
+		r.range = !exact && found[BOUND_RANGE];
+		if (!exact)
+			return r;
+	}
+	r.unique = r.bounds && my_key_is_unique(key);
+	return r;
+}
+
+bool bounds_sorts(struct base c)
+{
+	return c.column && is_ranged(c.column->type) && !my_type_binary(c.column->type);
+}
+
+bool bounds_is_part(const struct my_key *key, uint32_t part, struct base c)
+{
+	if (!c.column || !has_index(key))
+		return false;
+	return place_of(c.column) ==
+	       (part < key->parts_n ? key->parts[part].column : define_rowid(c.column->table));
+}
+
+const struct my_key *bounds_ordering(const struct bounds *b, struct base c)
+{
+	const struct my_table *t = c.column ? c.column->table : NULL;
+	const struct my_key *best = NULL;
+	uint32_t best_n = 0;
+
+	for (uint32_t i = 0; t && i < t->keys_n; i++) {
+		uint32_t n = bounds_reach(b, c.table, &t->keys[i]).equal_n;
+		if (bounds_is_part(&t->keys[i], n, c) && (!best || n > best_n)) {
+			best = &t->keys[i];
+			best_n = n;
+		}
+	}
+	return best;
+}

@@ -1,0 +1,58 @@
+/* What a SELECT's WHERE and ORDER BY offer to the keys of its tables: the ground for hint.h and
+ * narrow.h. Nothing here writes SQL or reports an error that resolving would not.
+ */
+#ifndef DROVER_AGENT_PLANNER_QUERY_BOUNDS_H
+#define DROVER_AGENT_PLANNER_QUERY_BOUNDS_H
+
+#include "agent/planner/expr/typed.h"
+
+#define BOUNDS_MAX 16 /* of a WHERE's conditions that are looked at */
+
+struct select;
+
+/* A column of one of the SELECT's own base tables; .column is NULL if it is none. */
+struct base {
+	const struct scope_table *table;
+	const struct scope_column *column;
+};
+
+/* One of the conditions that AND joins. */
+struct bound {
+	const struct ast *x;
+	struct base on; /* if an index on this column can search by it, and the rest is constant */
+	enum { BOUND_EQUAL, BOUND_LIST, BOUND_RANGE } kind;
+};
+
+struct bounds {
+	struct bound of[BOUNDS_MAX];
+	uint32_t n;
+	bool more; /* conditions than BOUNDS_MAX */
+};
+
+/* How far a key can search by the bounds. */
+struct reach {
+	uint32_t bounds;  /* a bit for each one that it uses */
+	uint32_t equal_n; /* its first parts, which have one value each */
+	bool range;	  /* a part is searched by a range */
+	bool unique;	  /* it finds a row at most for each value that is given */
+};
+
+/* Is the statement a query without locks, whose SQL is not stored, on a cluster of this release? */
+bool bounds_apply(const struct select *s);
+struct base bounds_base(struct select *s, const struct ast *x);
+/* The column that a key of ORDER BY or GROUP BY means. */
+struct base bounds_base_of_by(struct select *s, const struct ast *by);
+/* Has it the same value in all rows and whenever the statement evaluates it? */
+bool bounds_is_constant(const struct ast *x);
+void bounds_find(struct select *s, const struct ast *where, struct bounds *ret);
+struct reach bounds_reach(const struct bounds *b, const struct scope_table *t,
+			  const struct my_key *key);
+
+/* Do the indexes that have the column sort it as MIN, MAX and ORDER BY do? An ENUM's do not. */
+bool bounds_sorts(struct base c);
+/* Is the column this part of the key? The rowid follows the last part. */
+bool bounds_is_part(const struct my_key *key, uint32_t part, struct base c);
+/* A key that has the column first, or after parts that are given one value; or NULL. */
+const struct my_key *bounds_ordering(const struct bounds *b, struct base c);
+
+#endif

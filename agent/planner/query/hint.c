@@ -1,0 +1,200 @@
+#include "agent/planner/query/hint.h"
+
+#include "agent/planner/query/select.h"
+#include "common/mysql/hint.h"
+#include "common/mysql/number.h"
+
+#include <string.h>
+
+#define LIMIT_GUESS 50	 /* for a parameter */
+#define LIMIT_MAX 100000 /* a larger one is as good as none */
+
+static bool fits(struct slice name)
+{
+	return name.n && name.n < HINT_NAME_MAX && !memchr(name.p, '*', name.n);
+}
+
+/* NULL: a name cannot stand in a comment. */
+static const struct term *names_of(struct emit *m, struct base c)
+{
+	if (!fits(c.column->table->name) || !fits(c.table->name))
+		return NULL;
+	return TERM(m, "% %", term_name(m, c.column->table->name), term_name(m, c.table->name));
+}
+
+static void add(struct select *s, const struct ast *x, const struct term *opening)
+{
+	struct scope_hint *h = emit_memory(s->m, sizeof *h);
+
+	if (!h)
+		return;
+	*h = (struct scope_hint){s->scope.hints, x, opening};
+	s->scope.hints = h;
+}
+
+struct typed hint_put(struct emit *m, const struct ast *x, struct typed t)
+{
+	/* The store would count its own warnings among the query's. */
+	for (const struct scope_hint *h = m->scope && !m->warns ? m->scope->hints : NULL; h;
+	     h = h->next)
+		if (h->x == x)
+			return VALUE(m, t, "%*/%" HINT_END, h->opening, t);
+	return t;
+}
+
+const struct term *hint_if_dense(struct emit *m, struct base c, const struct term *condition)
+{
+	const struct term *names = names_of(m, c);
+
+	if (!names || !fits(c.column->name))
+		return NULL;
+	return TERM(m, "(" HINT_DENSE "% %*/1 OR " HINT_END "%)", names,
+		    term_name(m, c.column->name), condition);
+}
+
+/* --- keys --- */
+
+struct choice {
+	struct reach keys[HINT_KEYS_MAX];
+	uint32_t n;
+	bool unique;  /* a key is */
+	bool ordered; /* one of `keys` has its rows in the order of ORDER BY */
+};
+
+/* A key that uses no bounds but another one's is no alternative to it. */
+static void add_key(struct choice *c, struct reach r)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < c->n; i++)
+		if (!(r.bounds & ~c->keys[i].bounds))
+			return;
+	for (uint32_t i = 0; i < c->n; i++)
+		if (c->keys[i].bounds & ~r.bounds)
+			c->keys[n++] = c->keys[i];
+	if (n < HINT_KEYS_MAX)
+		c->keys[n++] = r;
+	c->n = n;
+}
+
+static struct choice choice_of(const struct bounds *b, struct base order)
+{
+	struct choice c = {0};
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		struct base on = b->of[i].on;
+		for (uint32_t k = 0; on.column && k < on.column->table->keys_n; k++) {
+			const struct my_key *key = &on.column->table->keys[k];
+			if (!bounds_is_part(key, 0, on))
+				continue;
+			struct reach r = bounds_reach(b, on.table, key);
+			c.unique |= r.unique;
+			c.ordered |=
+				on.table == order.table && bounds_is_part(key, r.equal_n, order);
+			add_key(&c, r);
+		}
+	}
+	return c;
+}
+
+/* The rows after which the query stops if they need no sorting; 0: it reads all. */
+static int64_t rows_wanted(const struct select *s)
+{
+	const struct ast *limit = ast_find(s->x, AST_LIMIT);
+	int64_t rows = 0;
+
+	if (!limit || s->wish.unlimited || select_is_grouped(s->x) ||
+	    select_has_window(ast_find(s->x, AST_ITEMS)))
+		return 0;
+	for (const struct ast *n = limit->first; n; n = n->next)
+		rows += n->kind != AST_INTEGER ? LIMIT_GUESS
+			: n->text.n > 9	       ? LIMIT_MAX
+					       : number_read_int(n->text);
+	return rows < LIMIT_MAX ? rows : 0;
+}
+
+void hint_keys(struct select *s, const struct bounds *b)
+{
+	const struct ast *order = ast_find(s->x, AST_ORDER);
+	struct emit *m = s->m;
+
+	if (s->scope.outer || b->n == 0) /* a subquery may run for each row, by other keys */
+		return;
+	struct base by = order ? bounds_base_of_by(s, order->first) : (struct base){0};
+	struct choice c = choice_of(b, bounds_sorts(by) ? by : (struct base){0});
+	int64_t rows = rows_wanted(s);
+	bool ordered =
+		rows && bounds_sorts(by) && (c.ordered || bounds_ordering(&(struct bounds){0}, by));
+	bool competes = order || ast_find(s->x, AST_GROUP) || s->x->flags & AST_F_DISTINCT ||
+			s->scope.tables->next;
+
+	if (c.unique || c.n == 0 ||
+	    (c.n == 1 && (c.ordered || !(ordered || (c.keys[0].range && competes)))))
+		return;
+	for (uint32_t i = 0; i < b->n; i++) {
+		uint32_t keys = 0;
+		for (uint32_t k = 0; k < c.n; k++)
+			keys |= (c.keys[k].bounds >> i & 1) << k;
+		const struct term *names = keys ? names_of(m, b->of[i].on) : NULL;
+		if (names)
+			add(s, b->of[i].x,
+			    TERM(m, HINT_KEY "% % % % %", names, m->names, keys,
+				 order && !ordered ? 0 : rows, ordered));
+	}
+	m->names++;
+}
+
+/* --- words --- */
+
+/* The MATCH that must not be 0 for the condition to be true; or NULL. */
+static const struct ast *match_of(const struct ast *x)
+{
+	if (x->kind == AST_OP && (x->word == S_GT || x->word == S_GE)) {
+		const struct ast *least = x->first->next;
+		bool number = least->kind == AST_INTEGER || least->kind == AST_DECIMAL;
+		if (!number || (x->word == S_GE && number_of_text(least->text) <= 0) ||
+		    number_of_text(least->text) < 0)
+			return NULL;
+		x = x->first;
+	}
+	return x->kind == AST_MATCH ? x : NULL;
+}
+
+/* A literal, parameter or variable, or a CONCAT of them. */
+static bool is_given(const struct ast *x)
+{
+	if (x->kind != AST_CALL)
+		return x->kind == AST_TEXT || x->kind == AST_PARAM || x->kind == AST_VARIABLE;
+	if (!scope_same_name(x->text, slice_str("CONCAT")))
+		return false;
+	for (x = x->first; x; x = x->next)
+		if (!is_given(x))
+			return false;
+	return true;
+}
+
+static const struct term *opening_of(struct select *s, const struct ast *match)
+{
+	struct base first = bounds_base(s, match->first->first);
+	const struct term *names = first.column ? names_of(s->m, first) : NULL;
+
+	for (const struct ast *x = match->first->first; x && names; x = x->next) {
+		struct base c = bounds_base(s, x);
+		if (c.table != first.table || !my_type_text(c.column->type) ||
+		    !fits(c.column->name))
+			return NULL;
+		names = TERM(s->m, "% %", names, term_name(s->m, c.column->name));
+	}
+	return names ? TERM(s->m, HINT_WORDS "%", names) : NULL;
+}
+
+void hint_words(struct select *s, const struct bounds *b)
+{
+	for (uint32_t i = 0; i < b->n; i++) {
+		const struct ast *match = match_of(b->of[i].x);
+		const struct term *opening =
+			match && is_given(match->first->next) ? opening_of(s, match) : NULL;
+		if (opening)
+			add(s, b->of[i].x, opening);
+	}
+}
