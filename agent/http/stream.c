@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #define BLOCK_BYTES 65536
 #define KEPT_BYTES (4u << 20) /* of each buffer, between parts */
@@ -148,9 +149,13 @@ static ssize_t read_lines(void *ctx, uint64_t at, char *to, size_t max)
 		t->sent += n;
 		return (ssize_t)n;
 	}
-	if (t->failed || !t->rest.id)
-		return t->failed ? MHD_CONTENT_READER_END_WITH_ERROR
-				 : MHD_CONTENT_READER_END_OF_STREAM;
+	if (t->failed) {
+		/* libmicrohttpd closes the socket only when something else wakes it. */
+		shutdown(t->x->conn->fd, SHUT_WR);
+		return MHD_CONTENT_READER_END_WITH_ERROR;
+	}
+	if (!t->rest.id)
+		return MHD_CONTENT_READER_END_OF_STREAM;
 	http_conn_enter(t->x->conn, HTTP_RUNNING);
 	exchange_pause(t->x);
 	local_fetch(t->service, &t->local, t->rest, atomic_load(&t->x->server->stopping));
