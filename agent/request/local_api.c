@@ -5,6 +5,7 @@
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/status.h"
+#include "agent/store/define/journal.h"
 #include "agent/store/transaction/frozen.h"
 #include "common/clock.h"
 
@@ -204,6 +205,12 @@ uint64_t local_defined(struct service *svc, struct slice namespace)
 	return local_namespace(svc, namespace, &id, &group)
 		       ? store_defined(shard_store(svc->shards->of[group]), id)
 		       : 0;
+}
+
+bool local_changed_definitions(struct service *svc, uint32_t group, uint64_t id, uint64_t since,
+			       struct buf *ret_changes, uint64_t *ret_index)
+{
+	return journal_read(shard_store(svc->shards->of[group]), id, since, ret_changes, ret_index);
 }
 
 uint64_t local_applied(struct service *svc, uint32_t group)

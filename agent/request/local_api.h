@@ -105,6 +105,10 @@ uint32_t local_denied_elsewhere(struct service *svc, uint32_t privileges, uint32
 /* The newest entry that this node has applied and that changed definitions in the namespace, or may
  * have. 0: there was none since its start, or no such namespace is known. Cheap. */
 uint64_t local_defined(struct service *svc, struct slice namespace);
+/* The changes of its definitions after entry `since`, as journal_read()
+ * (agent/store/define/journal.h) returns them. */
+bool local_changed_definitions(struct service *svc, uint32_t group, uint64_t id, uint64_t since,
+			       struct buf *ret_changes, uint64_t *ret_index);
 /* Index of the newest entry that this node has applied. */
 uint64_t local_applied(struct service *svc, uint32_t group);
 /* Passes committed entries from `from` on, at most a megabyte, to take(). *ret_next: where to

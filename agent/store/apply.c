@@ -1,5 +1,6 @@
 #include "agent/store/apply.h"
 
+#include "agent/store/define/listing.h"
 #include "agent/store/define/text.h"
 #include "agent/store/lock/relations.h"
 #include "common/mysql/temporary.h"
@@ -356,7 +357,7 @@ static int apply_text(struct applier *a, struct slice text, struct err *e)
 	struct define_settings settings = define_settings_begin(a->connection, text);
 	int code = run_text(a, text, e);
 
-	a->schema_changed = true;
+	a->schema_changed |= listing_change_of(text);
 	a->defines |= !temporary_is_defined(text);
 	return define_settings_end(a->connection, &settings, code, e);
 }

@@ -38,7 +38,8 @@ struct applier {
 	struct record_iter iter;
 	/* A schema statement was run, also one that does not concern a session's temporary table;
 	 * the owner clears both. */
-	bool schema_changed, defines;
+	unsigned schema_changed; /* enum listing_change */
+	bool defines;
 };
 
 /* Switches triggers, foreign keys, CHECKs and the protection of shadow tables on or off. They must

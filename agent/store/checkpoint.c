@@ -227,9 +227,8 @@ static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushe
 	if (code) /* nothing was started; the next round tries again */
 		return e->code = code == ERR_IO ? ERR_NOT_FOUND : code;
 	sqlite3_busy_timeout(c.db, RESET_WAIT_MS);
-	code = connection_exec(&c, "PRAGMA synchronous=NORMAL", e);
-	if (!code)
-		code = connection_exec(&c, "PRAGMA wal_autocheckpoint=0", e);
+	/* PRAGMA synchronous would parse the schema. Checkpoints sync alike in NORMAL and FULL. */
+	code = connection_exec(&c, "PRAGMA wal_autocheckpoint=0", e);
 	if (!code) /* opens the WAL */
 		code = connection_int(&c, "PRAGMA schema_version", 0, &version, e);
 	if (!code) {

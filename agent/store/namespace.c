@@ -273,9 +273,14 @@ static int suspend_automerge(struct namespace *ns, struct err *e)
 
 void namespace_schema_changed(struct namespace *ns)
 {
+	namespace_schema_changed_by(ns, LISTING_ANY);
+}
+
+void namespace_schema_changed_by(struct namespace *ns, unsigned change)
+{
 	statement_cache_clear(&ns->connection.cache);
 	capture_forget_tables(&ns->capture);
-	schema_forget(&ns->schema);
+	schema_changed(&ns->schema, change);
 	sequences_forget(&ns->sequences);
 }
 
@@ -498,6 +503,7 @@ void namespace_rollback(struct namespace *ns)
 		else
 			namespace_schema_changed(ns);
 	}
+	listing_watch(&ns->schema.listing, false);
 	ns->in_transaction = ns->changed = ns->broken = false;
 	ns->applied = ns->flushed;
 	ns->defined = ns->defined_flushed;

@@ -153,6 +153,8 @@ int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bo
 int namespace_begin(struct namespace *ns, struct err *e);
 /* Call this when the schema has changed, or a schema change was rolled back. */
 void namespace_schema_changed(struct namespace *ns);
+/* The same as schema_changed() is to schema_forget(). */
+void namespace_schema_changed_by(struct namespace *ns, unsigned change);
 
 /* Rolls back to a savepoint and releases it. `schema_changed`: this undoes a schema change. */
 int namespace_undo(struct namespace *ns, enum namespace_sql rollback, enum namespace_sql release,

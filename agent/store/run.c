@@ -100,7 +100,7 @@ void run_schema_changed(struct run *run, struct slice sql)
 	run->schema_changed = run->clear_cache = true;
 	run->defines |= !temporary_is_defined(sql);
 	capture_forget_tables(&run->ns->capture);
-	schema_forget(&run->ns->schema);
+	schema_changed(&run->ns->schema, listing_change_of(sql));
 	sequences_forget(&run->ns->sequences);
 	numbering_forget(&run->ns->numbering);
 }

@@ -1,8 +1,8 @@
 #include "agent/store/define/define.h"
 #include "agent/store/increment.h"
-#include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Captures CREATE TABLE … AS SELECT as the resulting table and its rows, since the SELECT may
@@ -42,20 +42,13 @@ static int check_table(struct run *run, const char *name, struct err *e)
 }
 
 /* Checks what the authorizer does not report: the new name in ALTER TABLE … RENAME, and that CREATE
- * TRIGGER temp.x creates a TEMP trigger. */
+ * TRIGGER temp.x creates a TEMP trigger. The schema must be loaded. */
 static int check_names(struct run *run, struct err *e)
 {
-	int64_t own = 0, temp = 0;
-	int code =
-		connection_int(run->c,
-			       "SELECT count(*) FROM sqlite_schema WHERE name LIKE "
-			       "'drover\\_%' ESCAPE '\\' AND name NOT LIKE '" TEMPORARY_PREFIX "%'",
-			       0, &own, e);
+	int64_t temp = 0;
+	int code = connection_int(run->c, "SELECT count(*) FROM sqlite_temp_schema", 0, &temp, e);
 
-	if (!code)
-		code = connection_int(run->c, "SELECT count(*) FROM sqlite_temp_schema", 0, &temp,
-				      e);
-	if (!code && own != 2)
+	if (!code && listing_count(&run->ns->schema.listing, LISTED_RESERVED) != 2)
 		code = err_set(e, ERR_REFUSED, "names that start with drover_ are reserved");
 	if (!code && temp)
 		code = err_set(e, ERR_UNSUPPORTED, "TEMP triggers are not supported");
@@ -67,14 +60,21 @@ static int check_names(struct run *run, struct err *e)
  * error, and not in a restore. */
 static int count_hidden(struct run *run, int64_t *ret_n, struct err *e)
 {
-	if (run->r->sql->flags & SQL_BRIEF)
-		return 0;
-	return connection_int(
-		run->c,
-		"SELECT count(*) FROM sqlite_schema d WHERE d.type = 'table' AND "
-		"d.name GLOB '*@' AND EXISTS(SELECT 1 FROM sqlite_schema WHERE type IN "
-		"('table', 'view') AND name || '@' = d.name COLLATE NOCASE)",
-		0, ret_n, e);
+	const struct listing *l = &run->ns->schema.listing;
+	int code = schema_load(&run->ns->schema, e);
+
+	if (code || run->r->sql->flags & SQL_BRIEF || !(l->flags & LISTED_PER_USER))
+		return code;
+	for (const struct listed *row = l->rows; row < l->rows + l->n; row++) {
+		if (!(row->flags & LISTED_PER_USER))
+			continue;
+		char *name = strndup(row->name, strlen(row->name) - 1);
+		if (!name)
+			return err_set(e, ERR_NOMEM, "no memory for a table's name");
+		*ret_n += listing_find(l, LISTED_TABLE | LISTED_VIEW, name) != NULL;
+		free(name);
+	}
+	return 0;
 }
 
 int run_check_drop(struct run *run, const struct statement *st, struct err *e)
@@ -175,18 +175,18 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 	code = run_step_all(run, st->stmt, st->drop ? CAPTURE_CASCADES : CAPTURE_OFF, e);
 	if (!code)
 		code = capture_check(k, e);
+	/* Also after a failure, which may have left part of the change. */
+	run_schema_changed(run, slice_str(sqlite3_sql(st->stmt)));
 	if (!code)
 		code = schema_version(run, &after, e);
 	if (!code)
-		code = check_names(run, e);
-	if (!code)
 		code = count_hidden(run, &hidden_after, e);
+	if (!code)
+		code = check_names(run, e);
 	if (!code && hidden_after > hidden_before)
 		code = err_set(e, ERR_SQL,
 			       "a per-user table and a shared table or view cannot have the same "
 			       "name; drop the existing one or choose another name");
-	/* Also after a failure, which may have left part of the change. */
-	run_schema_changed(run, slice_str(sqlite3_sql(st->stmt)));
 	if (code || (before == after && !st->always))
 		return code;
 	return send(run, st, e);

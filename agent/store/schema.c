@@ -1,7 +1,6 @@
 #include "agent/store/schema.h"
 
 #include "agent/store/define/conform.h"
-#include "agent/store/fs/format.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/lock/held.h"
 #include "agent/store/lock/relations.h"
@@ -48,10 +47,8 @@ static void table_free(struct schema_table *t)
 	free(t);
 }
 
-static void forget_names(char ***names, size_t *n)
+static void forget_names(const char ***names, size_t *n)
 {
-	for (size_t i = 0; i < *n; i++)
-		free((*names)[i]);
 	free(*names);
 	*names = NULL;
 	*n = 0;
@@ -59,6 +56,12 @@ static void forget_names(char ***names, size_t *n)
 
 void schema_forget(struct schema *s)
 {
+	schema_changed(s, LISTING_ANY);
+}
+
+void schema_changed(struct schema *s, unsigned change)
+{
+	listing_outdate(&s->listing, change);
 	for (uint32_t i = 0; i < s->slots_n; i++) {
 		while (s->slots[i]) {
 			struct schema_table *t = s->slots[i];
@@ -78,6 +81,7 @@ void schema_done(struct schema *s)
 {
 	schema_forget(s);
 	held_forget(s);
+	listing_done(&s->listing);
 	free(s->slots);
 	s->slots = NULL;
 	s->slots_n = 0;
@@ -85,32 +89,40 @@ void schema_done(struct schema *s)
 
 bool schema_autoincrements(const struct schema *s, const char *table)
 {
-	for (size_t i = 0; i < s->autoincrement_n; i++)
-		if (strcasecmp(s->autoincrement[i], table) == 0)
-			return true;
-	return false;
+	return s->autoincrement_n && listing_find(&s->listing, LISTED_AUTOINCREMENT, table);
 }
 
-static int add_name(char ***names, size_t *n, const char *name, struct err *e)
+/* The text of another kind of virtual table may also contain "fts4". */
+static bool has_segments(const struct listing *l, const char *table)
 {
-	char **more = realloc(*names, (*n + 1) * sizeof *more);
+	char *name = sqlite3_mprintf("%s_segdir", table);
+	bool has = !name || listing_find(l, LISTED_TABLE, name);
 
-	if (!more)
+	sqlite3_free(name);
+	return has;
+}
+
+static int list_names(const struct listing *l, uint32_t flag, const char ***ret_names,
+		      size_t *ret_n, struct err *e)
+{
+	size_t n = 0;
+
+	if (!(l->flags & flag))
+		return 0;
+	const char **names = malloc(l->n * sizeof *names);
+	if (!names)
 		return err_set(e, ERR_NOMEM, "no memory for table names");
-	*names = more;
-	more[*n] = strdup(name);
-	if (!more[*n])
-		return err_set(e, ERR_NOMEM, "no memory for table names");
-	++*n;
+	for (const struct listed *row = l->rows; row < l->rows + l->n; row++)
+		if (row->flags & flag && (flag != LISTED_FTS4 || has_segments(l, row->name)))
+			names[n++] = row->name;
+	*ret_names = names;
+	*ret_n = n;
 	return 0;
 }
 
 int schema_load(struct schema *s, struct err *e)
 {
-	struct connection *c = s->connection;
-	bool before = c->internal;
-	sqlite3_stmt *stmt = NULL;
-	int rc, code;
+	struct listing *l = &s->listing;
 
 	if (s->loaded)
 		return 0;
@@ -120,39 +132,19 @@ int schema_load(struct schema *s, struct err *e)
 			return err_set(e, ERR_NOMEM, "no memory for table descriptions");
 		s->slots_n = SLOTS;
 	}
-	/* The words may also be in a comment or a name; that only costs some speed. */
-	code = connection_prepare(
-		c,
-		"SELECT name, sql LIKE 'create virtual%', "
-		"type='table' AND sql LIKE '%autoincrement%', "
-		"sql LIKE '%fail%' AND upper(sql) GLOB '*[^A-Z_]FAIL[^A-Z_]*', "
-		"sql LIKE '%defer%', type='trigger', "
-		"sql LIKE '%references%', sql LIKE '%replace%', sql='" FSDB_VIEW
-		"', sql LIKE 'create virtual%' AND sql GLOB '*[Ff][Tt][Ss][34]*' AND "
-		"name||'_segdir' IN (SELECT name FROM sqlite_schema) "
-		"FROM sqlite_schema",
-		&stmt, e);
-	if (code)
-		return code;
-	c->internal = true;
-	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW && !code) {
-		s->virtual_tables |= sqlite3_column_int(stmt, 1) != 0;
-		s->keeps |= sqlite3_column_int(stmt, 3) != 0;
-		s->deferrable |= sqlite3_column_int(stmt, 4) != 0;
-		s->triggers |= sqlite3_column_int(stmt, 5) != 0;
-		s->references |= sqlite3_column_int(stmt, 6) != 0;
-		s->replaces |= sqlite3_column_int(stmt, 7) != 0;
-		s->files |= sqlite3_column_int(stmt, 8) != 0;
-		const char *name = (const char *)sqlite3_column_text(stmt, 0);
-		if (sqlite3_column_int(stmt, 2))
-			code = add_name(&s->autoincrement, &s->autoincrement_n, name, e);
-		if (!code && sqlite3_column_int(stmt, 9))
-			code = add_name(&s->fts4, &s->fts4_n, name, e);
-	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
-	sqlite3_finalize(stmt);
-	c->internal = before;
+	int code = listing_update(l, s->connection, e);
+	s->virtual_tables = l->flags & LISTED_VIRTUAL;
+	s->keeps = l->flags & LISTED_FAIL;
+	s->deferrable = l->flags & LISTED_DEFER;
+	s->triggers = l->flags & LISTED_TRIGGER;
+	s->references = l->flags & LISTED_REFERENCES;
+	s->replaces = l->flags & LISTED_REPLACE;
+	s->files = l->flags & LISTED_FILES;
+	if (!code)
+		code = list_names(l, LISTED_AUTOINCREMENT, &s->autoincrement, &s->autoincrement_n,
+				  e);
+	if (!code)
+		code = list_names(l, LISTED_FTS4, &s->fts4, &s->fts4_n, e);
 	if (!code)
 		code = held_load(s, e);
 	s->loaded = code == 0;
@@ -446,22 +438,28 @@ out:
 	return code;
 }
 
+struct schema_table *schema_table_in_use(const struct schema *s, const char *name)
+{
+	uint64_t hash = XXH3_64bits(name, strlen(name));
+	struct schema_table *t = s->slots ? s->slots[hash & (s->slots_n - 1)] : NULL;
+
+	while (t && (t->hash != hash || strcmp(t->name, name) != 0))
+		t = t->chain;
+	return t;
+}
+
 int schema_table(struct schema *s, const char *name, struct schema_table **ret_table, struct err *e)
 {
 	struct connection *c = s->connection;
 	bool before = c->internal;
-	uint64_t hash = XXH3_64bits(name, strlen(name));
-	struct schema_table **slot, *t = NULL;
 	int code = schema_load(s, e);
 
 	if (code)
 		return code;
-	slot = &s->slots[hash & (s->slots_n - 1)];
-	for (t = *slot; t; t = t->chain) {
-		if (t->hash == hash && strcmp(t->name, name) == 0) {
-			*ret_table = t;
-			return 0;
-		}
+	struct schema_table *t = schema_table_in_use(s, name);
+	if (t) {
+		*ret_table = t;
+		return 0;
 	}
 	c->internal = true;
 	code = table_read(s, name, &t, e);
@@ -469,7 +467,8 @@ int schema_table(struct schema *s, const char *name, struct schema_table **ret_t
 	if (code)
 		return code;
 	if (t) {
-		t->hash = hash;
+		t->hash = XXH3_64bits(name, strlen(name));
+		struct schema_table **slot = &s->slots[t->hash & (s->slots_n - 1)];
 		t->chain = *slot;
 		*slot = t;
 		s->tables_n++;

@@ -2,7 +2,8 @@
  *
  * It is read from SQLite's pragmas, table by table at first use, and discarded when the schema
  * changes or a schema change is rolled back. Reading runs SQL on the connection; the preupdate hook
- * may ask for a table while a client's statement runs.
+ * may ask for a table while a client's statement runs. What concerns the whole schema comes from
+ * define/listing.h, which follows changes without reading every definition again.
  *
  * CREATE TABLE is refused for tables whose rows the hook cannot report correctly:
  *   - tables with a VIRTUAL column before the INTEGER PRIMARY KEY, because SQLite then reports the
@@ -21,6 +22,7 @@
 #ifndef DROVER_AGENT_STORE_SCHEMA_H
 #define DROVER_AGENT_STORE_SCHEMA_H
 
+#include "agent/store/define/listing.h"
 #include "common/buf.h"
 #include "common/err.h"
 
@@ -83,16 +85,18 @@ struct schema_object {
 struct schema {
 	struct connection *connection;
 	bool loaded;
-	bool virtual_tables;  /* these keep writes in memory until a savepoint */
-	bool keeps;	      /* the schema contains the word FAIL */
-	bool deferrable;      /* … DEFERRABLE or DEFERRED */
-	bool triggers;	      /* the schema has triggers */
-	bool references;      /* the schema may have foreign keys */
-	bool replaces;	      /* the schema has constraints with ON CONFLICT REPLACE */
-	bool files;	      /* it is a file system (fs/fsdb.h) */
-	char **autoincrement; /* names */
+	bool virtual_tables; /* these keep writes in memory until a savepoint */
+	bool keeps;	     /* the schema contains the word FAIL */
+	bool deferrable;     /* … DEFERRABLE or DEFERRED */
+	bool triggers;	     /* the schema has triggers */
+	bool references;     /* the schema may have foreign keys */
+	bool replaces;	     /* the schema has constraints with ON CONFLICT REPLACE */
+	bool files;	     /* it is a file system (fs/fsdb.h) */
+	struct listing listing;
+	/* Names, borrowed from the listing: */
+	const char **autoincrement;
 	size_t autoincrement_n;
-	char **fts4; /* names of the FTS3 and FTS4 tables */
+	const char **fts4; /* of the FTS3 and FTS4 tables */
 	size_t fts4_n;
 	/* Locked tables (lock/held.h). They stay while the rest is forgotten, since a
 	 * request that changes definitions is checked against them. */
@@ -106,13 +110,17 @@ struct schema {
 
 void schema_init(struct schema *s, struct connection *c);
 void schema_done(struct schema *s);
-/* Forgets everything. Pointers to tables become invalid. */
+/* Call it after any change or rollback. Pointers to tables become invalid. */
 void schema_forget(struct schema *s);
+/* The same with a cheaper reload, when only `change` (enum listing_change) has happened. */
+void schema_changed(struct schema *s, unsigned change);
 /* Reads the information about the whole schema, if it is not loaded. */
 int schema_load(struct schema *s, struct err *e);
 /* *ret_table is NULL when there is no such table. Not for views and virtual tables. */
 int schema_table(struct schema *s, const char *name, struct schema_table **ret_table,
 		 struct err *e);
+/* The same without reading: NULL also if nobody has asked for it since the last change. */
+struct schema_table *schema_table_in_use(const struct schema *s, const char *name);
 bool schema_autoincrements(const struct schema *s, const char *table);
 int schema_load_objects(struct schema *s, struct err *e);
 void schema_forget_objects(struct schema *s);

@@ -23,37 +23,42 @@ void sequences_done(struct sequences *q)
 	sequences_forget(q);
 }
 
-/* Adds a row at its place by name. */
+static int unsound(struct err *e)
+{
+	return err_set(e, ERR_UNSUPPORTED,
+		       "sqlite_sequence must hold one row with an integer for each table");
+}
+
 static int row_add(struct sequence_row **rows, size_t *n, sqlite3_stmt *stmt, struct err *e)
 {
+	if (sqlite3_column_type(stmt, 0) != SQLITE_TEXT ||
+	    sqlite3_column_type(stmt, 1) != SQLITE_INTEGER)
+		return unsound(e);
 	const char *table = (const char *)sqlite3_column_text(stmt, 0);
-	size_t from = 0, to = *n;
-	bool sound = table && sqlite3_column_type(stmt, 0) == SQLITE_TEXT &&
-		     sqlite3_column_type(stmt, 1) == SQLITE_INTEGER;
-
-	while (sound && from < to) {
-		size_t middle = from + (to - from) / 2;
-		int order = strcmp((*rows)[middle].table, table);
-		sound = order != 0;
-		if (order < 0)
-			from = middle + 1;
-		else
-			to = middle;
-	}
-	if (!sound)
-		return err_set(e, ERR_UNSUPPORTED,
-			       "sqlite_sequence must hold one row with an integer for each table");
-	struct sequence_row *more = realloc(*rows, (*n + 1) * sizeof *more);
-	if (!more)
+	struct sequence_row *more =
+		*n & (*n - 1) ? *rows : realloc(*rows, (*n ? 2 * *n : 1) * sizeof *more);
+	if (more)
+		*rows = more;
+	char *name = more && table ? strdup(table) : NULL;
+	if (!name)
 		return err_set(e, ERR_NOMEM, "no memory for sqlite_sequence");
-	*rows = more;
-	struct sequence_row row = {.table = strdup(table), .value = sqlite3_column_int64(stmt, 1)};
-	if (!row.table)
-		return err_set(e, ERR_NOMEM, "no memory for sqlite_sequence");
-	memmove(&more[from + 1], &more[from], (*n - from) * sizeof *more);
-	more[from] = row;
-	++*n;
+	more[(*n)++] = (struct sequence_row){name, sqlite3_column_int64(stmt, 1)};
 	return 0;
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const struct sequence_row *x = a, *y = b;
+
+	return strcmp(x->table, y->table);
+}
+
+static bool is_ascending(const struct sequence_row *rows, size_t n)
+{
+	for (size_t i = 1; i < n; i++)
+		if (by_name(&rows[i - 1], &rows[i]) >= 0)
+			return false;
+	return true;
 }
 
 /* Every insert into a numbered table reads them, so the statement is kept, and does without ORDER
@@ -76,6 +81,10 @@ static int read_rows(struct sequences *q, struct connection *c, struct sequence_
 		code = rc == SQLITE_ROW ? row_add(&rows, &n, q->read, e) : connection_error(c, e);
 	sqlite3_reset(q->read);
 	c->internal = before;
+	if (!code && !is_ascending(rows, n)) {
+		qsort(rows, n, sizeof *rows, by_name);
+		code = is_ascending(rows, n) ? 0 : unsound(e);
+	}
 	if (code) {
 		rows_free(rows, n);
 		return code;
@@ -101,10 +110,8 @@ int sequences_before(struct sequences *q, struct connection *c, struct err *e)
 static bool follower_value(struct capture *k, const char *table, const struct sequence_row *old,
 			   int64_t *ret_value)
 {
-	struct schema_table *t = NULL;
-	struct err ignored;
-	bool inserted = schema_table(k->schema, table, &t, &ignored) == 0 && t &&
-			t->inserted_request == k->request;
+	const struct schema_table *t = schema_table_in_use(k->schema, table);
+	bool inserted = t && t->inserted_request == k->request;
 	int64_t value = old ? old->value : 0;
 
 	if (inserted && t->inserted_max > value)
@@ -145,11 +152,10 @@ static void send_vanished(struct capture *k, const struct sequences *q,
 	const struct schema *s = k->schema;
 
 	for (size_t i = 0; i < s->autoincrement_n; i++) {
-		struct sequence_row row = {.table = s->autoincrement[i]};
-		int64_t expected;
-		if (!has_row(q->rows, q->rows_n, row.table) && !has_row(rows, n, row.table) &&
-		    follower_value(k, row.table, NULL, &expected))
-			send_row(k, &row, NULL);
+		const struct schema_table *t = schema_table_in_use(s, s->autoincrement[i]);
+		if (t && t->inserted_request == k->request &&
+		    !has_row(q->rows, q->rows_n, t->name) && !has_row(rows, n, t->name))
+			send_row(k, &(struct sequence_row){.table = t->name}, NULL);
 	}
 }
 

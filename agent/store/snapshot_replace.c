@@ -210,6 +210,7 @@ static void move(struct store *s, char *take_dir, uint64_t durable, const struct
 		take_file(s->namespaces[i], all);
 	}
 	s->applied = s->durable = durable;
+	journal_clear(&s->journal, durable);
 	for (size_t i = 0; i < DEFINED_SLOTS; i++)
 		atomic_store(&s->defined[i], durable);
 	pthread_mutex_unlock(&s->lock);

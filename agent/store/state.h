@@ -2,6 +2,7 @@
 #ifndef DROVER_AGENT_STORE_STATE_H
 #define DROVER_AGENT_STORE_STATE_H
 
+#include "agent/store/define/journal.h"
 #include "agent/store/group_meta.h"
 #include "agent/store/namespace.h"
 #include "agent/store/store.h"
@@ -51,6 +52,7 @@ struct store {
 	size_t namespaces_n, namespaces_cap;
 	uint64_t applied, durable;
 	struct store_stats stats;
+	struct journal journal;
 	/* Any thread: store_defined(), by the namespace's id. */
 	atomic_uint_fast64_t defined[DEFINED_SLOTS];
 	/* Held during a checkpoint round, and while the store moves to another folder. */

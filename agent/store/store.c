@@ -242,6 +242,7 @@ void store_free(struct store *s)
 	transact_forget(s);
 	lend_wait(s);
 	reader_free(s->reader);
+	journal_clear(&s->journal, 0);
 	group_meta_close(&s->meta);
 	state_done_locks(s);
 	free(s->namespaces);
@@ -323,6 +324,11 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 		code = state_open(s, ns, e);
 	if (!code)
 		code = execute_batch(ns, requests, n, now_us, payload, e);
+	if (!code && payload->len > start && ns->defined == NAMESPACE_UNPROPOSED &&
+	    (code = journal_prepare(ns, e))) {
+		ns->broken = true;
+		buf_cut(payload, start);
+	}
 	if (!code && payload->len > start) {
 		assert(!unproposed);
 		s->unproposed = ns;
@@ -360,6 +366,7 @@ void store_proposed(struct store *s, uint64_t index, uint64_t term)
 	if (ns->defined == NAMESPACE_UNPROPOSED) {
 		ns->defined = index;
 		s->speculative[s->speculative_n - 1].defines = true;
+		journal_add(ns, index);
 	}
 	ns->applied = ns->transactions.history_index = index;
 	ns->term = term;
@@ -410,6 +417,7 @@ static void lose(struct store *s, struct namespace *ns)
 	namespace_rollback(ns);
 	ns->speculative = 0;
 	pthread_mutex_lock(&s->lock);
+	journal_clear(&s->journal, 0);
 	if (ns->dirty_from <= s->applied) {
 		MARK(rewind_takes_committed_entries_back);
 		s->applied = ns->dirty_from - 1;
@@ -432,6 +440,20 @@ int store_rewind(struct store *s, struct err *e)
 	s->stats.rewinds++;
 	pthread_mutex_unlock(&s->lock);
 	return 0;
+}
+
+/* After entry `index` has changed the schema, or has tried and failed with `code`. */
+static int follow_schema(struct namespace *ns, uint64_t index, int code, struct err *e)
+{
+	struct applier *a = &ns->applier;
+
+	namespace_schema_changed_by(ns, code ? LISTING_ANY : a->schema_changed);
+	if (!code && a->defines && !(code = journal_prepare(ns, e)))
+		journal_add(ns, index);
+	else if (!code) /* now, while the kind of the change is known */
+		code = schema_load(&ns->schema, e);
+	a->schema_changed = a->defines = false;
+	return code;
 }
 
 static int apply_batch(struct store *s, const struct record_head *head, uint64_t index,
@@ -468,8 +490,7 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 		state_defined(s, ns, index);
 	}
 	if (ns->applier.schema_changed)
-		namespace_schema_changed(ns);
-	ns->applier.schema_changed = ns->applier.defines = false;
+		code = follow_schema(ns, index, code, e);
 	if (code) {
 		ns->broken = true;
 		return code;

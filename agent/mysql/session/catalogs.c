@@ -78,6 +78,7 @@ static void keep(struct catalogs *all, struct catalog *take_catalog)
 
 	catalog_free(row->catalog);
 	row->catalog = take_catalog;
+	row->lags = false;
 }
 
 static void note_defined(struct catalogs *all, const char *database, uint64_t group, uint64_t index)
@@ -88,6 +89,32 @@ static void note_defined(struct catalogs *all, const char *database, uint64_t gr
 		row->group = group;
 		row->answered = index;
 	}
+}
+
+/* Brings the catalog to the newest entry that this node has applied. false: it must be read. */
+static bool update(struct catalogs_row *row, struct service *svc)
+{
+	struct catalog *c = row ? row->catalog : NULL;
+	uint64_t id = 0, index = 0;
+	uint32_t group = 0;
+	struct buf changes;
+	struct err e;
+
+	if (!c || row->lags || !catalog_may_update(c) ||
+	    !local_namespace(svc, slice_str(row->database), &id, &group) || id != c->namespace ||
+	    group != c->group)
+		return false;
+	buf_init(&changes, SQL_ANSWER_BYTES_MAX);
+	bool done = local_changed_definitions(svc, group, id, c->index, &changes, &index);
+	if (done && catalog_update(c, buf_slice(&changes), &e) < 0) {
+		catalog_free(c);
+		row->catalog = NULL;
+		done = false;
+	}
+	if (done)
+		c->index = index;
+	buf_done(&changes);
+	return done;
 }
 
 /* --- for a session's statement --- */
@@ -174,6 +201,18 @@ static void add_first_use(struct plan *d, struct slice table)
 	d->ends[d->statements_n++] = d->sql.len;
 }
 
+static bool has_all_tables(const struct mysql_session *s)
+{
+	return !catalogs_are_filtered(s) && (!s->variables.defaults.replica ||
+					     strcmp(s->shared->conf->replica_namespaces, "*") == 0);
+}
+
+static bool update_shared(struct mysql_session *s)
+{
+	return has_all_tables(s) &&
+	       update(find(&s->shared->catalogs, s->run.database), s->shared->service);
+}
+
 void catalogs_read(struct mysql_session *s)
 {
 	struct run *run = &s->run;
@@ -200,18 +239,36 @@ void catalogs_read(struct mysql_session *s)
 	const struct read_view *snapshot = read_views_for_plan(s, run->database);
 	run->snapshot_client = snapshot ? snapshot->client : 0;
 	run->step = snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE;
+	run->waits_changes = !run->waits_temporary && !snapshot && update_shared(s);
+	if (run->waits_changes)
+		query_replace(s, "SELECT 1");
 	if (first_use[0])
 		add_first_use(&run->d, slice_str(first_use));
 	submit_query(s, 0);
 	run->least = 0;
 }
 
+/* If the journal does not reach the answer's entry, the statement's next try reads the catalog. */
+static void take_changes(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct catalogs_row *row = obtain(&s->shared->catalogs, s->run.database);
+
+	if (update_shared(s) && row->catalog->group == a->group && row->catalog->index >= a->index)
+		return;
+	row->lags = true;
+	note_defined(&s->shared->catalogs, s->run.database, a->group, a->index);
+}
+
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e)
 {
 	struct run *run = &s->run;
 	struct catalog *catalog;
-	int rc = catalog_new(&catalog, run->database, a, e);
 
+	if (run->waits_changes) {
+		take_changes(s, a);
+		return 0;
+	}
+	int rc = catalog_new(&catalog, run->database, a, e);
 	if (rc < 0)
 		return rc;
 	s->shared->opened_tables += catalog->tables_n;

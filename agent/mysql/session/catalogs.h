@@ -4,6 +4,10 @@
  * server's clients, or until the database's name means another one. They stay as long as the
  * process.
  *
+ * An outdated one is updated table by table from the store's journal
+ * (agent/store/define/journal.h), after an empty query has waited for the entries that the session
+ * must see. It is read whole only if the journal lacks a change, or this node may lack some tables.
+ *
  * Threads: the MySQL server's.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_CATALOGS_H
@@ -21,6 +25,7 @@ struct catalogs_row {
 	uint64_t answered; /* the newest definition that a client was told of, in */
 	uint64_t group;
 	struct catalog *catalog; /* NULL: not read yet */
+	bool lags;		 /* the journal did not reach an entry that a session must see */
 };
 
 struct catalogs {

@@ -45,6 +45,7 @@ struct run {
 	enum purpose waits; /* FOR_CATALOG: what it is for, and */
 	struct mysql_prepared *waits_prepared;
 	bool waits_temporary;	  /* for the session's own tables */
+	bool waits_changes;	  /* only until this node has the changes (catalogs.h) */
 	uint64_t waits_namespace; /* the database's id */
 	uint64_t least;		  /* the answer must include this entry */
 	unsigned tries;		  /* how often the statement has begun again */

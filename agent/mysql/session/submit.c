@@ -227,7 +227,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.body = buf_slice(&run->body),
 		.timeout_ms = time_limit_with_locks(s),
 		/* For the catalog, SQLite has to read all definitions: that is no short read. */
-		.here = run->d.kind == PLAN_READ && run->purpose != FOR_CATALOG,
+		.here = run->d.kind == PLAN_READ &&
+			(run->purpose != FOR_CATALOG || run->waits_changes),
 		.needs_no_index = !run->d.schema && !run->d.names_tables,
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? s->temporaries.prefix : NULL,

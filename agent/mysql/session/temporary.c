@@ -249,7 +249,8 @@ bool temporaries_defined(struct mysql_session *s, uint64_t index)
 
 	if (d->temporary == TEMPORARY_LOCKED)
 		return false;
-	if (in) {
+	/* A session that has only locked tables has no definitions to read. */
+	if (in && (d->temporary || in->stale || (in->tables && in->tables->tables_n))) {
 		in->stale = true;
 		in->least = index;
 	}

@@ -4,12 +4,14 @@
 #include "agent/planner/schema/catalog_older.h"
 #include "common/mysql/temporary.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define COLUMNS_MAX 4096 /* of a table; SQLite has at most 2000 */
+#define COLUMNS_MAX 4096		/* of a table; SQLite has at most 2000 */
+#define REPLACED_BYTES_MIN (256u << 10) /* less is no reason to read all tables again */
 
 static struct slice keep(struct ast_memory *m, struct slice text)
 {
@@ -28,6 +30,7 @@ struct part {
 	uint32_t rows_n;
 	struct slice *names; /* COLUMNS_MAX */
 	uint32_t names_n;
+	int64_t rowid; /* of a trigger */
 };
 
 struct catalog_defaults catalog_defaults(uint16_t collation)
@@ -53,13 +56,18 @@ static void take_defaults(struct catalog *c, struct slice sql)
 	c->has_collation = found != NULL;
 }
 
+static void set_collations(struct catalog *c)
+{
+	for (uint32_t i = 0; i < c->routines_n; i++)
+		c->routines[i].collation = c->collation;
+}
+
 void catalog_set_default(struct catalog *c, uint16_t collation)
 {
 	if (c->has_collation || c->collation == collation)
 		return;
 	c->collation = collation;
-	for (uint32_t i = 0; i < c->routines_n; i++)
-		c->routines[i].collation = collation;
+	set_collations(c);
 }
 
 static bool contains(struct slice sql, const char *text)
@@ -67,26 +75,68 @@ static bool contains(struct slice sql, const char *text)
 	return sql.n && memmem(sql.p, sql.n, text, strlen(text));
 }
 
+static int no_memory(struct err *e)
+{
+	return err_set(e, ERR_NOMEM, "no memory for the table definitions");
+}
+
+/* Makes room for one more element. An array always has room up to the next power of two, also after
+ * elements were removed. NULL: no memory. */
+static void *grow(void *array, uint32_t n, size_t size)
+{
+	return n & (n - 1) ? array : realloc(array, (n ? 2 * (size_t)n : 1) * size);
+}
+
+static int add_trigger(struct catalog *c, const struct part *p, struct err *e)
+{
+	struct catalog_trigger *more = grow(c->triggers, c->triggers_n, sizeof *more);
+
+	if (!more)
+		return no_memory(e);
+	c->triggers = more;
+	more[c->triggers_n++] =
+		(struct catalog_trigger){p->t.table.name, p->names[0], p->t.sql, p->rowid};
+	return 0;
+}
+
+static int add_index(struct catalog *c, const struct part *p, struct err *e)
+{
+	struct catalog_index *more = grow(c->indexes, c->indexes_n, sizeof *more);
+
+	if (!more)
+		return no_memory(e);
+	c->indexes = more;
+	more[c->indexes_n++] = (struct catalog_index){p->t.table.name, p->names[0], p->t.sql};
+	return 0;
+}
+
+static int add_routine(struct catalog *c, struct definition *d, struct slice view, struct err *e)
+{
+	struct definition *more = grow(c->routines, c->routines_n, sizeof *more);
+
+	if (!more)
+		return no_memory(e);
+	c->routines = more;
+	d->view = view;
+	more[c->routines_n++] = *d;
+	return 0;
+}
+
 static int add(struct catalog *c, const struct part *p, struct err *e)
 {
 	struct catalog_table t = p->t;
 	struct slice name = t.table.name;
+	struct definition routine;
 
-	if (slice_eq(p->kind, slice_str("trigger"))) {
-		c->reads_user |= contains(t.sql, "my_setting('user");
-		c->reads_variables |= contains(t.sql, "my_variable('");
-		c->triggers[c->triggers_n++] = (struct catalog_trigger){name, p->names[0], t.sql};
-		return 0;
-	}
-	if (slice_eq(p->kind, slice_str("index"))) {
-		c->indexes[c->indexes_n++] = (struct catalog_index){name, p->names[0], t.sql};
-		return 0;
-	}
+	c->read_bytes += t.sql.n;
+	c->memory.nodes_n = 0; /* the parser's limit is for one definition */
+	if (slice_eq(p->kind, slice_str("trigger")))
+		return add_trigger(c, p, e);
+	if (slice_eq(p->kind, slice_str("index")))
+		return add_index(c, p, e);
 	bool view = slice_eq(p->kind, slice_str("view"));
-	if (view && definition_read(name, t.sql, &c->memory, &c->routines[c->routines_n])) {
-		c->routines_n++;
-		return 0;
-	}
+	if (view && definition_read(name, t.sql, &c->memory, &routine))
+		return add_routine(c, &routine, name, e);
 	if (view && slice_eq(name, slice_str(CATALOG_DEFAULTS))) {
 		take_defaults(c, t.sql);
 		return 0;
@@ -104,39 +154,33 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 	my_table_set_legacy(&t.table, !t.ours || t.table.legacy);
 	t.table.name = name;
 	t.table.is_view = view;
-	c->tables[c->tables_n++] = t;
+	struct catalog_table *more = grow(c->tables, c->tables_n, sizeof *more);
+	if (!more)
+		return no_memory(e);
+	c->tables = more;
+	more[c->tables_n++] = t;
 	return 0;
 }
 
 /* The rows come sorted by table. */
-static int take_rows(struct catalog *c, const struct sql_result *r, struct err *e)
+static int take_rows(struct catalog *c, struct rd values, uint64_t rows_n, struct err *e)
 {
 	struct part p = {.names = malloc(COLUMNS_MAX * sizeof *p.names)};
-	struct rd values = r->values;
-	int rc = 0;
+	int rc = p.names ? 0 : no_memory(e);
 
-	c->partial = r->truncated;
-	c->tables = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->tables);
-	c->triggers = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->triggers);
-	c->routines = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->routines);
-	c->indexes = ast_allocate(&c->memory, (size_t)(r->rows_n + 1) * sizeof *c->indexes);
-	if (!p.names || !c->tables || !c->indexes || !c->triggers || !c->routines) {
-		free(p.names);
-		return err_set(e, ERR_NOMEM, "no memory for the table definitions");
-	}
-	for (uint64_t i = 0; i <= r->rows_n && !rc; i++) {
+	for (uint64_t i = 0; i <= rows_n && !rc; i++) {
 		struct value v[CATALOG_COLUMNS] = {0};
 		struct rd row = values;
-		for (uint32_t k = 0; k < CATALOG_COLUMNS && i < r->rows_n; k++)
+		for (uint32_t k = 0; k < CATALOG_COLUMNS && i < rows_n; k++)
 			v[k] = value_get(&values);
-		if (i == r->rows_n || !slice_eq(v[1].s, p.t.table.name) ||
-		    !slice_eq(v[0].s, p.kind)) {
+		if (i == rows_n || !slice_eq(v[1].s, p.t.table.name) || !slice_eq(v[0].s, p.kind)) {
 			if (p.t.table.name.n)
 				rc = add(c, &p, e);
 			p.t = (struct catalog_table){.table.name = keep(&c->memory, v[1].s),
 						     .sql = keep(&c->memory, v[2].s)};
 			p.kind = v[0].s;
 			p.rows = row;
+			p.rowid = v[CATALOG_COLUMNS - 1].i;
 			p.rows_n = p.names_n = 0;
 		}
 		p.rows_n++;
@@ -199,6 +243,16 @@ static void take_touch(struct catalog *c, const struct catalog_trigger *trigger)
 	}
 }
 
+static void summarize_triggers(struct catalog *c)
+{
+	c->reads_user = c->reads_variables = false;
+	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
+		c->reads_user |= contains(t->sql, "my_setting('user");
+		c->reads_variables |= contains(t->sql, "my_variable('");
+	}
+	c->tells_cascades = tells_cascades(c);
+}
+
 int catalog_new(struct catalog **ret_catalog, const char *database, const struct sql_answer *answer,
 		struct err *e)
 {
@@ -207,28 +261,171 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 	struct sql_result r;
 
 	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory for the table definitions");
+		return no_memory(e);
 	strncpy(c->database, database, sizeof c->database - 1);
 	c->collation = COLLATION_UTF8MB4_BIN;
 	c->group = answer->group;
 	c->index = answer->index;
+	c->tables = grow(NULL, 0, sizeof *c->tables);
 	sql_result_cursor_init(&cursor, answer);
-	int rc = sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS &&
+	int rc = !c->tables ? no_memory(e)
+		 : sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS &&
 				 r.columns_n == CATALOG_COLUMNS
-			 ? take_rows(c, &r, e)
+			 ? take_rows(c, r.values, r.rows_n, e)
 			 : err_set(e, ERR_PROTOCOL, "the table definitions cannot be read");
 	if (rc < 0) {
 		catalog_free(c);
 		return rc;
 	}
+	c->partial = r.truncated;
 	catalog_sort(c);
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		take_touch(c, &c->triggers[i]);
-	c->tells_cascades = tells_cascades(c);
-	for (uint32_t i = 0; i < c->routines_n; i++)
-		c->routines[i].collation = c->collation;
+	summarize_triggers(c);
+	set_collations(c);
 	*ret_catalog = c;
 	return 0;
+}
+
+/* --- updates --- */
+
+/* As SQLite compares names. */
+static bool is_same(struct slice a, struct slice b)
+{
+	return a.n == b.n && strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
+}
+
+static void take_out(void *array, uint32_t *n, uint32_t at, size_t size)
+{
+	--*n;
+	memmove((char *)array + at * size, (char *)array + (at + 1) * size, (*n - at) * size);
+}
+
+/* Removes a table or view with all that belongs to it. */
+static void remove_table(struct catalog *c, struct slice name)
+{
+	const struct catalog_table key = {.table.name = name};
+	const struct catalog_table *t = bsearch(&key, c->tables, c->tables_n, sizeof key, by_name);
+
+	if (t) {
+		c->replaced_bytes += t->sql.n;
+		take_out(c->tables, &c->tables_n, (uint32_t)(t - c->tables), sizeof *t);
+	}
+	for (uint32_t i = c->triggers_n; i-- > 0;)
+		if (is_same(c->triggers[i].table, name)) {
+			c->replaced_bytes += c->triggers[i].sql.n;
+			take_out(c->triggers, &c->triggers_n, i, sizeof *c->triggers);
+		}
+	for (uint32_t i = c->indexes_n; i-- > 0;)
+		if (is_same(c->indexes[i].table, name)) {
+			c->replaced_bytes += c->indexes[i].sql.n;
+			take_out(c->indexes, &c->indexes_n, i, sizeof *c->indexes);
+		}
+	for (uint32_t i = c->routines_n; i-- > 0;)
+		if (is_same(c->routines[i].view, name)) {
+			c->replaced_bytes += c->routines[i].sql.n;
+			take_out(c->routines, &c->routines_n, i, sizeof *c->routines);
+		}
+	if (is_same(name, slice_str(CATALOG_DEFAULTS))) {
+		c->collation = COLLATION_UTF8MB4_BIN;
+		c->has_collation = false;
+	}
+}
+
+static int by_bytes(struct slice a, struct slice b)
+{
+	int order = memcmp(a.p, b.p, a.n < b.n ? a.n : b.n);
+
+	return order ? order : (a.n > b.n) - (a.n < b.n);
+}
+
+static int by_rowid(const void *a, const void *b)
+{
+	const struct catalog_trigger *x = a, *y = b;
+
+	return (x->rowid > y->rowid) - (x->rowid < y->rowid);
+}
+
+static int by_index_name(const void *a, const void *b)
+{
+	const struct catalog_index *x = a, *y = b;
+
+	return by_bytes(x->name, y->name);
+}
+
+static int by_view(const void *a, const void *b)
+{
+	const struct definition *x = a, *y = b;
+
+	return by_bytes(x->view, y->view);
+}
+
+/* Sorts an array whose first `sorted` elements are in order. */
+static void sort_in(void *array, uint32_t sorted, uint32_t n, size_t size,
+		    int (*compare)(const void *, const void *))
+{
+	char *base = array, element[sizeof(struct catalog_table)];
+
+	assert(size <= sizeof element);
+	for (; sorted < n; sorted++) {
+		uint32_t from = 0, to = sorted;
+		while (from < to) {
+			uint32_t middle = from + (to - from) / 2;
+			if (compare(base + middle * size, base + sorted * size) < 0)
+				from = middle + 1;
+			else
+				to = middle;
+		}
+		memcpy(element, base + sorted * size, size);
+		memmove(base + (from + 1) * size, base + from * size, (sorted - from) * size);
+		memcpy(base + from * size, element, size);
+	}
+}
+
+static int apply_change(struct catalog *c, struct rd *change, bool *triggers_differ, struct err *e)
+{
+	uint32_t triggers_before = c->triggers_n;
+
+	for (uint64_t n = rd_count(change, 1); n > 0; n--)
+		remove_table(c, rd_bytes(change));
+	const struct catalog kept = *c;
+	uint64_t rows_n = rd_varint(change);
+	struct slice values = rd_bytes(change);
+	if (!rd_ok(change))
+		return err_set(e, ERR_PROTOCOL, "the changed definitions cannot be read");
+	int rc = take_rows(c, rd_of(values), rows_n, e);
+	if (rc < 0)
+		return rc;
+	sort_in(c->tables, kept.tables_n, c->tables_n, sizeof *c->tables, by_name);
+	for (uint32_t i = kept.triggers_n; i < c->triggers_n; i++)
+		take_touch(c, &c->triggers[i]);
+	sort_in(c->triggers, kept.triggers_n, c->triggers_n, sizeof *c->triggers, by_rowid);
+	sort_in(c->indexes, kept.indexes_n, c->indexes_n, sizeof *c->indexes, by_index_name);
+	sort_in(c->routines, kept.routines_n, c->routines_n, sizeof *c->routines, by_view);
+	*triggers_differ |= kept.triggers_n != triggers_before || kept.triggers_n != c->triggers_n;
+	return 0;
+}
+
+int catalog_update(struct catalog *c, struct slice changes, struct err *e)
+{
+	struct rd all = rd_of(changes);
+	bool triggers_differ = false;
+
+	c->temporary = NULL;
+	while (rd_left(&all)) {
+		int rc = apply_change(c, &all, &triggers_differ, e);
+		if (rc < 0)
+			return rc;
+	}
+	if (triggers_differ)
+		summarize_triggers(c);
+	set_collations(c);
+	return 0;
+}
+
+bool catalog_may_update(const struct catalog *c)
+{
+	return !c->partial && c->replaced_bytes < c->read_bytes / 2 + REPLACED_BYTES_MIN;
 }
 
 void catalog_free(struct catalog *c)
@@ -236,6 +433,10 @@ void catalog_free(struct catalog *c)
 	if (!c)
 		return;
 	ast_release(&c->memory);
+	free(c->tables);
+	free(c->triggers);
+	free(c->indexes);
+	free(c->routines);
 	free(c);
 }
 

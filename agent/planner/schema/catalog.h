@@ -1,7 +1,8 @@
 /* The definitions of a database's tables, as this node knows them.
  *
  * They are read with one query on this node's own data, and are good as long as no newer definition
- * has been applied here or answered to one of this node's clients. A statement that was resolved
+ * has been applied here or answered to one of this node's clients. Then catalog_update() replaces
+ * those of the tables that have changed. A statement that was resolved
  * against older ones than the leader has is refused there and resolved again (SQL_SCHEMA).
  *
  * Threads: the MySQL server's.
@@ -28,6 +29,7 @@ struct catalog_table {
 
 struct catalog_trigger {
 	struct slice name, table, sql;
+	int64_t rowid; /* in sqlite_schema */
 };
 
 /* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it. */
@@ -36,7 +38,8 @@ struct catalog_index {
 };
 
 struct catalog {
-	struct ast_memory memory;
+	struct ast_memory memory;	   /* of everything but the four arrays */
+	size_t read_bytes, replaced_bytes; /* SQL that was read into it; of that, no longer used */
 	char database[SQL_NAMESPACE_MAX];
 	uint64_t namespace;	      /* the database's id when it was asked for; 0: not known */
 	uint64_t group, index;	      /* it tells what was true at this entry */
@@ -63,7 +66,7 @@ struct catalog {
  * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
 #define CATALOG_CLIENTS \
 	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'"
-#define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND" CATALOG_CLIENTS
+#define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND"
 #define CATALOG_COLUMNS 10
 #define CATALOG_BEGIN                                                                          \
 	"SELECT type,name,sql,a,b,c,d,e,f,g FROM (SELECT m.rowid*(m.type='trigger') o,0 p,"    \
@@ -71,25 +74,27 @@ struct catalog {
 	"m.type,m.name,iif(x.cid>0,'',m.sql) sql,"                                             \
 	"iif(m.type='trigger',m.tbl_name,x.name) a,mysql_type(x.type)||"                       \
 	"iif(column_collation(m.name,x.name)='utf8mb4_bin','',' COLLATE utf8mb4_general_ci') " \
-	"b,x.hidden c,x.\"notnull\" d,x.dflt_value e,x.pk f,iif(instr(m.sql,'/*my1 '),0,"      \
+	"b,x.hidden c,x.\"notnull\" d,x.dflt_value e,x.pk f,iif(m.type='trigger',m.rowid,"     \
+	"iif(instr(m.sql,'/*my1 '),0,"                                                         \
 	"(m.sql LIKE '%AUTOINCREMENT%')+(SELECT 2*wr FROM pragma_table_list(m.name))+4*"       \
-	"(m.rootpage=0)) g FROM sqlite_schema m LEFT JOIN pragma_table_xinfo(iif(m.type="      \
+	"(m.rootpage=0))) g FROM sqlite_schema m LEFT JOIN pragma_table_xinfo(iif(m.type="     \
 	"'table',m.name,'')) x WHERE m.type IN ('table','view','trigger') AND"
 #define CATALOG_END ") ORDER BY o,name,p,n,k"
-#define CATALOG_SQL                                                                                \
-	CATALOG_BEGIN CATALOG_CLIENTS                                                              \
-		" UNION ALL SELECT "                                                               \
-		"0,1,-i.seq,x.seqno,'table',m.name,1,x.name,x.\"desc\",i.\"unique\","              \
-		"i.origin,i.name,x.seqno,i.partial FROM sqlite_schema m JOIN "                     \
-		"pragma_index_list(m.name)"                                                        \
-		" i JOIN pragma_index_xinfo(i.name) x" CATALOG_OLDER " AND x.key"                  \
-		" UNION ALL SELECT "                                                               \
-		"0,2,-x.id,x.seq,'table',m.name,2,x.\"from\",x.\"table\",x.\"to\","                \
-		"x.on_delete,x.on_update,x.seq,0 FROM sqlite_schema m JOIN "                       \
-		"pragma_foreign_key_list(m.name) x" CATALOG_OLDER                                  \
-		" UNION ALL SELECT 0,0,0,0,m.type,m.name,m.sql,m.tbl_name,0,0,0,0,0,0 FROM "       \
-		"sqlite_schema m WHERE m.type='index' AND instr(m.name,'.')=0 AND" CATALOG_CLIENTS \
+#define CATALOG_SQL_OF(which)                                                                \
+	CATALOG_BEGIN which                                                                  \
+		" UNION ALL SELECT "                                                         \
+		"0,1,-i.seq,x.seqno,'table',m.name,1,x.name,x.\"desc\",i.\"unique\","        \
+		"i.origin,i.name,x.seqno,i.partial FROM sqlite_schema m JOIN "               \
+		"pragma_index_list(m.name)"                                                  \
+		" i JOIN pragma_index_xinfo(i.name) x" CATALOG_OLDER which " AND x.key"      \
+		" UNION ALL SELECT "                                                         \
+		"0,2,-x.id,x.seq,'table',m.name,2,x.\"from\",x.\"table\",x.\"to\","          \
+		"x.on_delete,x.on_update,x.seq,0 FROM sqlite_schema m JOIN "                 \
+		"pragma_foreign_key_list(m.name) x" CATALOG_OLDER which                      \
+		" UNION ALL SELECT 0,0,0,0,m.type,m.name,m.sql,m.tbl_name,0,0,0,0,0,0 FROM " \
+		"sqlite_schema m WHERE m.type='index' AND instr(m.name,'.')=0 AND" which     \
 			CATALOG_END
+#define CATALOG_SQL CATALOG_SQL_OF(CATALOG_CLIENTS)
 
 /* A database keeps the collation that CREATE or ALTER DATABASE gave it in the view
  * CATALOG_DEFAULTS. Without one, see catalog_set_default(). */
@@ -102,6 +107,14 @@ struct catalog_defaults catalog_defaults(uint16_t collation);
 /* `answer`: to CATALOG_SQL. */
 int catalog_new(struct catalog **ret_catalog, const char *database, const struct sql_answer *answer,
 		struct err *e);
+/* Applies a series of changes, each encoded (common/proto/wire.h) as the number and the names of
+ * tables and views, then the number and the bytes of the rows that CATALOG_SQL now has for those
+ * and their indexes and triggers. It does not set `index`. After a failure the catalog can only be
+ * freed. */
+int catalog_update(struct catalog *c, struct slice changes, struct err *e);
+/* Is it complete, and not mostly replaced definitions, whose memory only catalog_free() releases?
+ */
+bool catalog_may_update(const struct catalog *c);
 void catalog_free(struct catalog *c);
 /* Sets the collation, unless the database has stored one. It begins as COLLATION_UTF8MB4_BIN. */
 void catalog_set_default(struct catalog *c, uint16_t collation);

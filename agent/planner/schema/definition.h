@@ -15,6 +15,7 @@
 struct definition {
 	enum word word; /* PROCEDURE, FUNCTION */
 	struct slice name;
+	struct slice view;    /* the name of the view that stores it */
 	struct slice sql;     /* CREATE PROCEDURE `p`(…) …, without its database and definer */
 	struct slice modes;   /* the sql_mode that it was made with, which it runs with */
 	struct slice created; /* 2024-01-05 10:11:12, in UTC */

@@ -3,7 +3,6 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/lock/locks.h"
 #include "agent/store/lock/relations.h"
-#include "common/mysql/temporary.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -11,15 +10,8 @@
 #include <strings.h>
 
 /* The first column is the client, the others are "r table", "w table" or "a *" (all tables). */
-#define LIST                                                                                \
-	"SELECT x.cid, x.name FROM sqlite_schema m JOIN pragma_table_info(m.name) x WHERE " \
-	"m.type='table' AND m.name>='" TEMPORARY_PREFIX "' AND m.name<'drover_temp`' AND "  \
-	"substr(m.name,-" TEMPORARY_LOCK_LENGTH ")='" TEMPORARY_LOCK "' ORDER BY m.name, x.cid"
-
-/* All tables and views that clients can name. Views and virtual tables have no root page. */
-#define OBJECTS                                                                                \
-	"SELECT name, sql, type='view' FROM sqlite_schema WHERE type IN ('table','view') AND " \
-	"name NOT LIKE 'drover\\_%' ESCAPE '\\' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
+#define COLUMNS "PRAGMA main.table_info(%Q)"
+#define TEXT "SELECT sql FROM main.sqlite_schema WHERE rowid=?1"
 
 static bool is_part(uint8_t byte)
 {
@@ -80,19 +72,32 @@ static const char *text_at(sqlite3_stmt *stmt, int column)
  * the shadow tables of a virtual table. `view`: that text, or NULL. */
 static int add_parts(struct schema *s, struct held h, const char *view, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
+	const struct listing *l = &s->listing;
 	size_t n = strlen(h.name);
-	int rc = SQLITE_DONE, code = connection_prepare(s->connection, OBJECTS, &stmt, e);
+	int code = 0;
 
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		const char *name = text_at(stmt, 0);
+	for (const struct listed *row = l->rows; row < l->rows + l->n && !code; row++) {
+		const char *name = row->name;
+		if (!(row->flags & (LISTED_TABLE | LISTED_VIEW)) || !(row->flags & LISTED_CLIENTS))
+			continue;
 		bool part = h.all || (view ? names(slice_str(view), name)
 					   : strncasecmp(name, h.name, n) == 0 && name[n] == '_');
 		if (part && !is_held(s, name, &h))
 			code = add(s, h.alone ? 'w' : 'r', name, h.client, e);
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
+	return code;
+}
+
+static int add_view_parts(struct schema *s, struct held h, int64_t rowid, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	int code = connection_prepare(s->connection, TEXT, &stmt, e);
+
+	if (code)
+		return code;
+	sqlite3_bind_int64(stmt, 1, rowid);
+	code = sqlite3_step(stmt) == SQLITE_ROW ? add_parts(s, h, text_at(stmt, 0), e)
+						: connection_error(s->connection, e);
 	sqlite3_finalize(stmt);
 	return code;
 }
@@ -100,20 +105,19 @@ static int add_parts(struct schema *s, struct held h, const char *view, struct e
 /* Extends the locks from `from` to before `to` that are on views and virtual tables. */
 static int extend(struct schema *s, uint32_t from, uint32_t to, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
-	int rc = SQLITE_DONE;
-	int code = connection_prepare(s->connection, OBJECTS " AND rootpage=0", &stmt, e);
+	const struct listing *l = &s->listing;
+	int code = 0;
 
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		uint64_t hash = relations_hash(text_at(stmt, 0));
-		const char *view = sqlite3_column_int(stmt, 2) ? text_at(stmt, 1) : NULL;
+	for (const struct listed *row = l->rows; row < l->rows + l->n && !code; row++) {
+		if (!(row->flags & (LISTED_VIEW | LISTED_VIRTUAL)) ||
+		    !(row->flags & LISTED_CLIENTS))
+			continue;
 		for (uint32_t i = from; i < to && !code; i++)
-			if (s->held[i].table == hash)
-				code = add_parts(s, s->held[i], view, e);
+			if (s->held[i].table == row->name_hash)
+				code = row->flags & LISTED_VIEW
+					       ? add_view_parts(s, s->held[i], row->rowid, e)
+					       : add_parts(s, s->held[i], NULL, e);
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
-	sqlite3_finalize(stmt);
 	return code;
 }
 
@@ -130,17 +134,15 @@ static int extend_all(struct schema *s, struct err *e)
 	return code;
 }
 
-int held_load(struct schema *s, struct err *e)
+static int add_listed(struct schema *s, const char *table, struct err *e)
 {
-	struct connection *c = s->connection;
-	bool before = c->internal;
+	char *sql = sqlite3_mprintf(COLUMNS, table);
 	sqlite3_stmt *stmt = NULL;
 	uint64_t client = 0;
-	int rc = SQLITE_DONE, code;
+	int rc = SQLITE_DONE;
+	int code = sql ? connection_prepare(s->connection, sql, &stmt, e)
+		       : err_set(e, ERR_NOMEM, "no memory for locked tables");
 
-	held_forget(s);
-	c->internal = true;
-	code = connection_prepare(c, LIST, &stmt, e);
 	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
 		const char *name = text_at(stmt, 1);
 		if (sqlite3_column_int(stmt, 0) == 0)
@@ -149,8 +151,26 @@ int held_load(struct schema *s, struct err *e)
 			code = add(s, name[0], strlen(name) > 2 ? name + 2 : "", client, e);
 	}
 	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
+		code = connection_error(s->connection, e);
 	sqlite3_finalize(stmt);
+	sqlite3_free(sql);
+	return code;
+}
+
+int held_load(struct schema *s, struct err *e)
+{
+	const struct listing *l = &s->listing;
+	struct connection *c = s->connection;
+	bool before = c->internal;
+	int code = 0;
+
+	held_forget(s);
+	if (!(l->flags & LISTED_LOCKS))
+		return 0;
+	c->internal = true;
+	for (size_t i = 0; i < l->n && !code; i++)
+		if (l->rows[i].flags & LISTED_LOCKS)
+			code = add_listed(s, l->rows[i].name, e);
 	if (!code)
 		code = extend_all(s, e);
 	c->internal = before;
@@ -219,20 +239,6 @@ int held_check_text(const struct schema *s, struct slice sql, uint64_t client, s
 	return 0;
 }
 
-static int check_known(struct schema *s, const char *table, struct err *e)
-{
-	int64_t known = 0;
-	char *sql = sqlite3_mprintf("SELECT count(*) FROM sqlite_schema WHERE name=%Q COLLATE "
-				    "NOCASE AND type IN ('table','view')",
-				    table);
-
-	if (!sql)
-		return err_set(e, ERR_NOMEM, "no memory to lock a table");
-	int code = connection_int(s->connection, sql, 0, &known, e);
-	sqlite3_free(sql);
-	return code || known ? code : err_set(e, ERR_SQL, "no such table: %s", table);
-}
-
 int held_check_new(struct schema *s, const struct locks *l, uint64_t client, struct err *e)
 {
 	int code = schema_load(s, e);
@@ -241,8 +247,8 @@ int held_check_new(struct schema *s, const struct locks *l, uint64_t client, str
 		const struct held *h = &s->held[i];
 		if (h->client != client)
 			continue;
-		if (!h->all && (code = check_known(s, h->name, e)))
-			return code;
+		if (!h->all && !listing_find(&s->listing, LISTED_TABLE | LISTED_VIEW, h->name))
+			return err_set(e, ERR_SQL, "no such table: %s", h->name);
 		for (uint32_t k = 0; k < s->held_n; k++)
 			if (s->held[k].client != client && s->held[k].table == h->table &&
 			    (s->held[k].alone || h->alone))

@@ -20,9 +20,6 @@
 	"SELECT f.seq, f.\"from\", f.\"table\", (SELECT name FROM pragma_table_info(f.\"table\") " \
 	"WHERE iif(f.\"to\" IS NULL, pk=f.seq+1, name=f.\"to\" COLLATE NOCASE)) "                  \
 	"FROM pragma_foreign_key_list(?1) f"
-#define CHILDREN                                                                            \
-	"SELECT 1 FROM sqlite_schema m CROSS JOIN pragma_foreign_key_list(m.name) f WHERE " \
-	"m.type='table' AND m.sql LIKE '%references%' AND f.\"table\"=?1 COLLATE NOCASE LIMIT 1"
 #define TRIGGERS "SELECT sql FROM sqlite_schema WHERE type='trigger' AND tbl_name=?1 COLLATE NOCASE"
 #define SHADOW "SELECT 1 FROM pragma_table_list(?1) WHERE schema='main' AND type='shadow'"
 
@@ -180,9 +177,8 @@ static bool on_foreign(struct loading *l, sqlite3_stmt *row)
 }
 
 /* The row's own lock protects an INTEGER PRIMARY KEY, except against the rows that refer to it. */
-static bool on_child(struct loading *l, sqlite3_stmt *row)
+static bool add_referenced(struct loading *l)
 {
-	(void)row;
 	l->r->referenced = true;
 	if (!l->table->aliased)
 		return true;
@@ -243,19 +239,23 @@ static int ask(struct loading *l, const char *sql, bool (*take)(struct loading *
 	return code;
 }
 
-static int load(const struct schema *s, struct loading *l, struct err *e)
+static int load(struct schema *s, struct loading *l, struct err *e)
 {
+	bool parent = false;
+
 	if (!record_table_decode(buf_slice(&l->table->definition), &l->def))
 		return 0; /* its rows cannot be changed */
 	int code = ask(l, UNIQUE_KEYS, on_unique, e);
 	if (!code && s->virtual_tables)
 		code = ask(l, SHADOW, on_shadow, e);
-	if (!code && s->triggers)
+	if (!code && listing_has_trigger(&s->listing, l->table->name))
 		code = ask(l, TRIGGERS, on_trigger, e);
 	if (!code && s->references)
 		code = ask(l, FOREIGN_KEYS, on_foreign, e);
 	if (!code && s->references)
-		code = ask(l, CHILDREN, on_child, e);
+		code = listing_is_parent(&s->listing, l->c, l->table->name, &parent, e);
+	if (parent && !add_referenced(l))
+		code = err_set(e, ERR_NOMEM, "no memory for the keys of %s", l->table->name);
 	return code;
 }
 
