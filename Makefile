@@ -272,7 +272,7 @@ $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 $(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
 $(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
-$(B)/e2e/connector_c: ALL_LDLIBS += -lmariadb
+$(B)/e2e/connector_c $(B)/bench/bench_tables: ALL_LDLIBS += -lmariadb
 $(DQLITE_BIN): ALL_LDLIBS += -ldqlite
 
 # With the libraries as Debian has them, and nothing from elsewhere.
@@ -397,7 +397,7 @@ valgrind-run: all $(UNIT_BIN) $(SIM_BIN)
 mutants: deps
 	@scripts/mutants $(MUTANT)
 
-SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data)
+SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data tables)
 
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
@@ -431,7 +431,7 @@ long: deps
 
 # Ten times the usual sizes: each program prints its figures, and build/scale.json has them too. The
 # last one takes ten minutes and 58 GiB of free disk; it says so if there is less.
-scale: DEBS = $(DEBS_BUILD)
+scale: DEBS = $(DEBS_BUILD) mariadb-server libmariadb-dev
 scale: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory all $(SCALE_BIN)
 	@for program in $(SCALE_BIN); do \
