@@ -79,8 +79,7 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 		budget_clear(&run->answer);
 }
 
-/* For a statement that has waited for the tables' definitions. */
-static void begin_again(struct mysql_session *s)
+void answer_begin_again(struct mysql_session *s)
 {
 	struct run *run = &s->run;
 
@@ -108,7 +107,7 @@ static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 		query_fail(s, ERR_CONFLICT,
 			   "the schema kept changing while the statement was being planned");
 	else
-		begin_again(s);
+		answer_begin_again(s);
 }
 
 static void take_catalog(struct mysql_session *s, const struct sql_answer *a)
@@ -119,7 +118,7 @@ static void take_catalog(struct mysql_session *s, const struct sql_answer *a)
 	if (rc < 0)
 		query_fail(s, rc, e.text);
 	else
-		begin_again(s);
+		answer_begin_again(s);
 }
 
 /* The second value of the first or the last row. */
@@ -306,10 +305,10 @@ void answer_take(struct mysql_session *s)
 		plan_again(s, &a);
 	} else if (needed_call(run, &a)) {
 		run->results.needed = needed_call(run, &a);
-		begin_again(s);
+		answer_begin_again(s);
 	} else if (met_unnamed_duplicate(run, &a)) {
 		run->seeks_duplicate = true;
-		begin_again(s);
+		answer_begin_again(s);
 	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
 		   run->d.kind == PLAN_AUTO) {
 		prepared_described(s, NULL); /* it writes */

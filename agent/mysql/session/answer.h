@@ -21,5 +21,7 @@ void answer_fail(struct mysql_session *s, const struct sql_answer *a);
 void answer_set(struct mysql_session *s, const struct sql_result *r);
 /* The same for run.d.assigned. */
 void answer_assigned(struct mysql_session *s, const struct sql_result *r);
+/* Plans the current statement again, for example with the definitions that it has waited for. */
+void answer_begin_again(struct mysql_session *s);
 
 #endif

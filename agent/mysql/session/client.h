@@ -60,6 +60,10 @@ struct session_client {
 	 * whose last commands are still unread counts as connected. */
 	bool (*hung_up)(struct mysql_session *s, bool despite_input);
 
+	/* Whoever uses what sessions share holds this lock. The server's thread always does. */
+	void (*lock_server)(struct mysql_session *s);
+	void (*unlock_server)(struct mysql_session *s);
+
 	/* These two take any session, whichever thread owns it. */
 	bool (*on_other_thread)(struct mysql_session *s);
 	void (*kill)(struct mysql_session *s);

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/named.h"
 
+#include "agent/mysql/session/planning/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "common/mysql/number.h"
@@ -133,7 +134,7 @@ void named_prepare(struct mysql_session *s, const struct ast *x)
 	int rc = translate(s, p, &e);
 	if (rc == 2) {
 		run->purpose = FOR_QUERY;
-		catalogs_read(s);
+		planning_wait(s);
 		return;
 	}
 	if (rc < 0)
@@ -239,7 +240,7 @@ void named_execute(struct mysql_session *s, const struct ast *x)
 	}
 	int rc = translate(s, p, &e);
 	if (rc == 2)
-		catalogs_read(s);
+		planning_wait(s);
 	else if (rc < 0)
 		query_fail(s, rc, e.text);
 	else if (immediate && s->run.d.params_n != n)

@@ -3,11 +3,15 @@
 #include "agent/mysql/session/session.h"
 #include "agent/planner/context/param.h"
 #include "agent/planner/translate/fallback.h"
+#include "common/allowance.h"
+#include "common/mysql/number.h"
 #include "common/mysql/zone_notes.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#define NUMBERED_PARAMS_MAX 1000
 
 /* Whose definitions a plan was resolved with. */
 struct origin {
@@ -259,14 +263,40 @@ static int carry_zones(struct plan *d, struct err *e)
 	return err_set(e, ERR_LIMIT, "the statement is too large");
 }
 
+/* Writes ?N as a plain ? wherever that means the same. SQLite searches a list for each numbered
+ * parameter, which takes seconds for the thousands of a bulk INSERT. */
+static void drop_param_numbers(struct plan *d)
+{
+	for (unsigned i = 0; i < d->statements_n; i++) {
+		struct lexer l = lexer_of(plan_statement(d, i), true);
+		int64_t highest = 0;
+		for (struct token t;
+		     (t = lexer_next(&l)).kind != TOKEN_END && t.kind != TOKEN_BAD;) {
+			if (t.kind != TOKEN_PARAM)
+				continue;
+			if (t.text.p[0] != '?' || t.text.n == 1)
+				break;
+			int64_t number = number_read_int(slice_of(t.text.p + 1, t.text.n - 1));
+			if (number == highest + 1)
+				memset(d->sql.data + (t.text.p - d->sql.data) + 1, ' ',
+				       t.text.n - 1);
+			highest = number > highest ? number : highest;
+		}
+	}
+}
+
 static int translate(struct plan *d, struct lexer *l, const struct plan_context *c, struct err *e)
 {
 	size_t end = 0;
 	int rc = plan_next(d, slice_of(l->p, (size_t)(l->end - l->p)), &end, c, e);
 
+	if (!allowance_spend(0)) /* the caller discards the plan */
+		return ERR_TIMEOUT;
 	if (rc == PLAN_NOT || rc < 0)
 		rc = fallback_next(d, l, c, rc, e);
 	l->p += end;
+	if (rc == 1 && d->params_n > NUMBERED_PARAMS_MAX)
+		drop_param_numbers(d);
 	return rc == 1 ? carry_zones(d, e) : rc;
 }
 
@@ -317,9 +347,9 @@ int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct 
 	struct slice text = slice_of(l->p, (size_t)(l->end - l->p));
 	struct watch w = {.c = c, .d = d};
 
-	if (!c->session->functions || c->session->frame || temporaries_any(c->temporaries) ||
-	    (c->locked && c->locked->database[0]) || text.n > PLAN_BYTES_MAX || l->executable ||
-	    !buf_ok(&c->session->variables->settings))
+	if (!all || !c->session->functions || c->session->frame ||
+	    temporaries_any(c->temporaries) || (c->locked && c->locked->database[0]) ||
+	    text.n > PLAN_BYTES_MAX || l->executable || !buf_ok(&c->session->variables->settings))
 		return translate_watched(d, l, &w, e);
 	uint64_t hash = hash_of(text);
 	struct plans_row *row = row_of(all, hash);
@@ -331,8 +361,8 @@ int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct 
 		return 1;
 	}
 	int rc = translate_watched(d, l, &w, e);
-	if (rc != 1 || w.several || l->executable || !lasts(d) || !seen_before(all, hash) ||
-	    !(p = plan_new(d, text, c->session)))
+	if (rc != 1 || !allowance_spend(0) || w.several || l->executable || !lasts(d) ||
+	    !seen_before(all, hash) || !(p = plan_new(d, text, c->session)))
 		return rc;
 	p->origin = w.origin;
 	p->end = (size_t)(l->p - text.p);

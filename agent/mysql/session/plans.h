@@ -37,7 +37,7 @@ struct plans {
 
 /* Translates the next statement and moves *l behind it: the planner, or what it does not cover
  * translate_next(), unless the plan is there already. Returns as translate_next does, or
- * PLAN_WAITS. c->ctx is the session. */
+ * PLAN_WAITS. c->ctx is the session. `all` is NULL on other threads than the server's. */
 int plans_next(struct plans *all, struct plan *d, struct lexer *l, const struct plan_context *c,
 	       struct err *e);
 

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/prepared.h"
 
+#include "agent/mysql/session/planning/planning.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 
@@ -170,7 +171,7 @@ void prepared_go_on(struct mysql_session *s)
 	run->at = lexer_of(slice_of(p->text, p->text_n), false);
 	int rc = query_translate(s, &e);
 	if (rc == 2) {
-		catalogs_read(s);
+		planning_wait(s);
 		return;
 	}
 	struct token next = lexer_peek(&run->at);

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/routine/routine.h"
 #include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/planning/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction/transaction.h"
@@ -372,7 +373,10 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 		if (prepared->name[0] && p->routines.wants != WANTS_ARGUMENTS)
 			site.sql = prepared->text;
 	}
-	if (routine_push(&p->routines, d, &site)) {
+	planning_detach(s);
+	bool pushed = routine_push(&p->routines, d, &site);
+	planning_attach(s);
+	if (pushed) {
 		/* A named statement may be gone at the end of a procedure, which needs none then.
 		 */
 		*caller =
@@ -421,7 +425,7 @@ void procedure_call(struct mysql_session *s, const struct ast *x)
 			 (const char *)qualifier->text.p);
 	else
 		snprintf(database, sizeof database, "%s", query_database(s));
-	const struct catalog *catalog = catalogs_for_plan(s, database);
+	const struct catalog *catalog = planning_keep(s, catalogs_for_plan(s, database));
 	const struct definition *d = catalog ? catalog_routine(catalog, word, x->text) : NULL;
 	bool confirms = !s->procedure && !s->run.results.n && plans_need_newest(s);
 	/* A replica forwards linearizable reads, so it does not catch up through one. */
@@ -431,7 +435,7 @@ void procedure_call(struct mysql_session *s, const struct ast *x)
 		detour_ask(s, &(struct detour_request){.database = database,
 						       .sql = slice_str("SELECT 1"),
 						       .then = call_again});
-	else
+	else if (!planning_moves_for(s, d->sql))
 		enter(s, x, d, database);
 }
 

@@ -5,6 +5,7 @@
 #include "agent/mysql/session/foreign.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/named.h"
+#include "agent/mysql/session/planning/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/processes.h"
@@ -15,12 +16,15 @@
 #include "agent/mysql/session/transaction/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/parse/parse.h"
+#include "common/clock.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#define TURN_US 2000 /* for a series of statements that need no request */
 
 const char *query_database(const struct mysql_session *s)
 {
@@ -104,12 +108,12 @@ int query_translate(struct mysql_session *s, struct err *e)
 					.seeks_duplicate = run->seeks_duplicate,
 					.ctx = s};
 	catalogs_choose(s);
-	int rc = plans_next(&s->shared->plans, &run->d, &run->at, &planning, e);
+	int rc = planning_next(s, &planning, e);
 	/* It may name something that is newer than the snapshot. */
-	if (rc < 0 && s->read_views.first && !run->plans_newest) {
+	if (rc < 0 && rc != ERR_TIMEOUT && s->read_views.first && !run->plans_newest) {
 		run->plans_newest = true;
 		run->at.p = run->at.end - run->left;
-		rc = plans_next(&s->shared->plans, &run->d, &run->at, &planning, e);
+		rc = planning_next(s, &planning, e);
 	}
 	if (rc == 1)
 		query_choose_database(s);
@@ -493,7 +497,7 @@ void query_step(struct mysql_session *s)
 	if (rc < 0) {
 		query_fail(s, rc, e.text);
 	} else if (rc == 2) {
-		catalogs_read(s);
+		planning_wait(s);
 	} else if (rc == 0) {
 		skip(s);
 	} else if (!s->multi_statements && has_text(s)) {
@@ -506,11 +510,35 @@ void query_step(struct mysql_session *s)
 	}
 }
 
+void query_check_killed(struct mysql_session *s)
+{
+	if (atomic_load(&s->stop) && !s->lost && !s->procedure && !s->load)
+		query_refuse(s, 1317, "70100", "Query execution was interrupted");
+}
+
+/* Reads the clock only now and then, since a routine's steps are short. */
+static bool turn_is_over(unsigned statements_n, uint64_t *began_us)
+{
+	if (statements_n % 4 != 1)
+		return false;
+	uint64_t now_us = clock_mono_us();
+	if (statements_n == 1)
+		*began_us = now_us;
+	return now_us - *began_us > TURN_US;
+}
+
 void query_go_on(struct mysql_session *s)
 {
 	struct run *run = &s->run;
+	uint64_t began_us = 0;
 
-	while (run->again && s->state == SESSION_IDLE) {
+	for (unsigned n = 0; run->again && s->state == SESSION_IDLE; n++) {
+		if (turn_is_over(n, &began_us)) {
+			s->state = SESSION_YIELDS;
+			return;
+		}
+		if (planning_moves_first(s))
+			return;
 		run->again = false;
 		run->tries = 0;
 		run->seeks_duplicate = run->plans_newest = run->replanned = false;
@@ -546,7 +574,7 @@ void query_list_fields(struct mysql_session *s)
 	if (rc < 0)
 		query_fail(s, rc, e.text);
 	else if (rc == 2)
-		catalogs_read(s);
+		planning_wait(s);
 	else
 		submit_query(s, SQL_DESCRIBE);
 }

@@ -4,7 +4,7 @@
  * Every statement ends with a result, query_succeed(), query_fail() or query_refuse(). None of them
  * starts the next statement: they set run.again, and query_go_on() is the only loop.
  *
- * Threads: the one that owns the session; planning only on the server's.
+ * Threads: the one that owns the session; for planning, see planning/planning.h.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_QUERY_H
 #define DROVER_AGENT_MYSQL_SESSION_QUERY_H
@@ -89,9 +89,11 @@ struct run {
 void query_start(struct mysql_session *s, struct slice text);
 /* Runs statements while run.again is set and the session has nothing to wait for. */
 void query_go_on(struct mysql_session *s);
+/* Between two statements of a text: ends the command if it was killed. */
+void query_check_killed(struct mysql_session *s);
 /* Plans and runs the statement at run.at. */
 void query_step(struct mysql_session *s);
-/* Plans it into run.d. 1: done; 0: there is no statement; 2: call catalogs_read() first. */
+/* Plans it into run.d. 1: done; 0: there is no statement; 2: call planning_wait(). */
 int query_translate(struct mysql_session *s, struct err *e);
 /* Runs run.d. */
 void query_run(struct mysql_session *s);

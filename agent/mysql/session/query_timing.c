@@ -1,19 +1,16 @@
 #include "agent/mysql/session/query_timing.h"
 
+#include "agent/mysql/session/planning/planning.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/shared.h"
 #include "agent/request/observe/statement_stats.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 
-#include <string.h>
-
-static unsigned syntax_of(const struct variables *v, struct slice sql)
+static unsigned syntax_of(const struct variables *v)
 {
-	bool strings = memchr(sql.p, '"', sql.n) && !(v->modes & MODE_ANSI_QUOTES);
-
 	return NORMALIZE_MYSQL | (v->modes & MODE_NO_BACKSLASH_ESCAPES ? 0 : NORMALIZE_BACKSLASH) |
-	       (strings ? NORMALIZE_DOUBLE_QUOTES : 0);
+	       (v->modes & MODE_ANSI_QUOTES ? 0 : NORMALIZE_DOUBLE_QUOTES);
 }
 
 void query_timing_begin(struct mysql_session *s)
@@ -29,7 +26,9 @@ void query_timing_begin(struct mysql_session *s)
 	t->lock_wait_us = 0;
 	t->submitted = false;
 	buf_clear(&t->text);
-	buf_append(&t->text, text, normalize(sql, syntax_of(&s->variables, sql), text));
+	planning_detach(s);
+	buf_append(&t->text, text, normalize(sql, syntax_of(&s->variables), text));
+	planning_attach(s);
 }
 
 void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed)

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/load.h"
+#include "agent/mysql/session/planning/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/submit.h"
@@ -281,6 +282,8 @@ void session_resume(struct mysql_session *s)
 		budget_clear(&s->run.answer);
 	else if (was == SESSION_SLEEPS)
 		calls_wake(s);
+	else if (was == SESSION_YIELDS)
+		query_check_killed(s);
 	else if (session_streams(s))
 		result_parts_take(s);
 	else if (s->parts.first_id)
@@ -291,6 +294,11 @@ void session_resume(struct mysql_session *s)
 		query_go_on(s);
 }
 
+void session_continue(struct mysql_session *s)
+{
+	planning_continue(s);
+}
+
 void session_give_up(struct mysql_session *s)
 {
 	if (s->state == SESSION_WAITS && s->run.sent_on)
@@ -299,7 +307,10 @@ void session_give_up(struct mysql_session *s)
 
 void session_update_list(struct mysql_session *s)
 {
-	if (s->state == SESSION_SLEEPS && !session_runs(s->listed))
+	bool pauses = s->state == SESSION_SLEEPS || s->state == SESSION_YIELDS ||
+		      s->state == SESSION_MOVES;
+
+	if (pauses && !session_runs(s->listed))
 		session_begin(s->listed, query_text(s));
 	else if (s->state == SESSION_IDLE)
 		session_end(s->listed);

@@ -10,6 +10,8 @@
  *   SESSION_WAITS     call session_resume() once the answer has arrived
  *   SESSION_SLEEPS    call it at wake_ms
  *   SESSION_SENDS     call it once the client has been sent everything so far
+ *   SESSION_YIELDS    call it after the other clients have had their turn
+ *   SESSION_MOVES     call session_continue() on a thread that may take long
  *
  * Threads: one owns a session at a time. That is the server's thread, except that from
  * session_submit() on it is whichever thread gets the answer, until that gives it back.
@@ -34,7 +36,15 @@
 #define SESSION_INFO_MAX 128
 #define USER_MAX 81 /* MySQL's names have up to 80 bytes */
 
-enum session_state { SESSION_IDLE, SESSION_SUBMITS, SESSION_WAITS, SESSION_SLEEPS, SESSION_SENDS };
+enum session_state {
+	SESSION_IDLE,
+	SESSION_SUBMITS,
+	SESSION_WAITS,
+	SESSION_SLEEPS,
+	SESSION_SENDS,
+	SESSION_YIELDS,
+	SESSION_MOVES,
+};
 
 /* What has changed since the last OK, for clients that track the session's state. */
 struct track {
@@ -66,6 +76,7 @@ struct mysql_session {
 	char info[SESSION_INFO_MAX];	/* sent with the next OK */
 	struct load *load;		/* the client is sending a file */
 	struct procedure *procedure;	/* a stored routine is running */
+	struct planning *planning;	/* it has moved (planning.h); else NULL */
 	struct temporaries temporaries; /* remembers which names the connection has used */
 
 	/* session_change_user() clears everything from here on. */
@@ -139,6 +150,8 @@ void session_submit(struct mysql_session *s, rpc_done *done, void *ctx);
  * session_resume() on the server's thread. */
 bool session_answered(struct mysql_session *s, int status, struct slice body);
 void session_resume(struct mysql_session *s);
+/* Goes on after SESSION_MOVES. The caller holds the server's lock (client.h). */
+void session_continue(struct mysql_session *s);
 /* Keeps the list of sessions right for statements that wait without a request, such as SLEEP(). */
 void session_update_list(struct mysql_session *s);
 /* Gives up a request that was forwarded to the leader, since its answer is no longer wanted. */

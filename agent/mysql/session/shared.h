@@ -1,7 +1,7 @@
 /* What the sessions of a node share: the list of them, caches, global variables, locks, counters.
  * It lives as long as the process.
  *
- * Threads: the MySQL server's; the atomic counters any.
+ * Threads: those with the server's lock (client.h); the atomic counters any.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_SHARED_H
 #define DROVER_AGENT_MYSQL_SESSION_SHARED_H
@@ -28,7 +28,8 @@ struct shared {
 	unsigned sessions_most; /* at once, so far */
 	uint32_t last_id;
 	uint64_t started_ms;
-	uint64_t wake_ms; /* the earliest of the sleeping sessions'; UINT64_MAX: none sleeps */
+	_Atomic uint64_t
+		wake_ms; /* the earliest of the sleeping sessions'; UINT64_MAX: none sleeps */
 	struct traffic traffic;
 	struct client *cluster; /* created when the first request is forwarded */
 	struct catalogs catalogs;

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define HERE_BYTES_MAX 65536 /* of a request that may run on the server's thread */
+
 #define SMALL_BYTES 4096
 
 /* Small answers are always kept. Most answers to writes are small, and a write that was executed
@@ -227,7 +229,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.body = buf_slice(&run->body),
 		.timeout_ms = time_limit_with_locks(s),
 		/* For the catalog, SQLite has to read all definitions: that is no short read. */
-		.here = run->d.kind == PLAN_READ &&
+		.here = run->d.kind == PLAN_READ && !s->planning &&
+			run->body.len <= HERE_BYTES_MAX &&
 			(run->purpose != FOR_CATALOG || run->waits_changes),
 		.needs_no_index = !run->d.schema && !run->d.names_tables,
 		.own_tables = run->d.per_user,

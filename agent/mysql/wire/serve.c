@@ -65,7 +65,8 @@ static void gather_if_calm(struct mysql_conn *c)
 	s->latest = c;
 	s->alone = c->session.since_ms >= s->others_ms + ALONE_MS;
 	/* Others may be waiting for a transaction's locks, so its step starts at once. */
-	if (s->gathers || s->events_n > CALM_EVENTS || (c->session.open && !s->alone))
+	if (s->gathers || s->events_n > CALM_EVENTS || (c->session.open && !s->alone) ||
+	    !turns_has_stand_in(&s->turns))
 		return;
 	s->gathers = true;
 	strand_gather();
@@ -142,6 +143,23 @@ static void submit(struct mysql_conn *c)
 	passing = NULL;
 }
 
+/* The connection comes back in the next round. */
+static void yield(struct mysql_conn *c)
+{
+	atomic_store(&c->away, CONN_AWAY);
+	hand_back(c);
+}
+
+/* Without a thread, it tries again in the next round. */
+static void move(struct mysql_conn *c)
+{
+	atomic_store(&c->away, CONN_AWAY);
+	if (planners_add(&c->server->planners, c))
+		return;
+	c->answered = true;
+	hand_back(c);
+}
+
 /* Does all that the connection allows now. Afterwards it may be freed, or another thread's. */
 static void serve(struct mysql_conn *c)
 {
@@ -161,6 +179,10 @@ static void serve(struct mysql_conn *c)
 		conn_free(c);
 	else if (session->state == SESSION_SUBMITS)
 		submit(c);
+	else if (session->state == SESSION_YIELDS)
+		yield(c);
+	else if (session->state == SESSION_MOVES)
+		move(c);
 	else if (c->shaking && !session->lost && (c->readable || !c->secure))
 		conn_shake(c, hand_back);
 }
@@ -187,6 +209,27 @@ void serve_kill(struct mysql_session *session)
 	atomic_store(&session->stop, true);
 	/* If no other thread has the connection, the sweep closes it. */
 	take_back(conn_of(session), EPOLLHUP);
+}
+
+void serve_moved(struct mysql_conn *c)
+{
+	struct mysql_server *s = c->server;
+	struct mysql_session *session = &c->session;
+
+	session_continue(session);
+	if (session->state == SESSION_SUBMITS) { /* the node, too, reads all of the statement */
+		planners_unlock(&s->planners);
+		session_submit(session, on_answer, c);
+		planners_lock(&s->planners);
+	} else if (session->state == SESSION_WAITS || session->state == SESSION_SLEEPS) {
+		/* These belong to the server until their answer or their time has come. */
+		take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
+		serve(c);
+		serve_wake(s);
+	} else {
+		c->answered = true;
+		hand_back(c);
+	}
 }
 
 static void take_answers(struct mysql_server *s)
@@ -236,6 +279,16 @@ static bool on_other_thread(struct mysql_session *session)
 	return atomic_load(&conn_of(session)->away);
 }
 
+static void lock_server(struct mysql_session *session)
+{
+	planners_lock(&conn_of(session)->server->planners);
+}
+
+static void unlock_server(struct mysql_session *session)
+{
+	planners_unlock(&conn_of(session)->server->planners);
+}
+
 static void leader_answered(struct mysql_session *session)
 {
 	hand_back(conn_of(session));
@@ -270,6 +323,8 @@ const struct session_client serve_client = {
 	.repeat_command = command_repeat,
 	.unsent_bytes = unsent_bytes,
 	.hung_up = conn_hung_up,
+	.lock_server = lock_server,
+	.unlock_server = unlock_server,
 	.on_other_thread = on_other_thread,
 	.kill = serve_kill,
 	.answered = leader_answered,
@@ -358,13 +413,13 @@ static void wake_sleepers(struct mysql_server *s, uint64_t now_ms)
 
 static int pause_of(const struct mysql_server *s)
 {
-	uint64_t now_ms = clock_mono_ms();
+	uint64_t now_ms = clock_mono_ms(), wake_ms = s->shared.wake_ms;
 
 	if (!s->ready)
 		return AGREE_STEP_MS;
-	if (s->shared.wake_ms >= now_ms + SWEEP_MS)
+	if (wake_ms >= now_ms + SWEEP_MS)
 		return SWEEP_MS;
-	return s->shared.wake_ms > now_ms ? (int)(s->shared.wake_ms - now_ms) : 0;
+	return wake_ms > now_ms ? (int)(wake_ms - now_ms) : 0;
 }
 
 /* Ends all sessions: their transactions and locks would be in other nodes' clients' way until these
@@ -420,6 +475,7 @@ static void take_round(struct mysql_server *s)
 	int n = awake_wait(&s->awake, s->epoll, events, SERVER_EVENTS_MAX, pause_of(s));
 	bool answered = false;
 
+	planners_lock(&s->planners);
 	s->events_n = n;
 	for (int i = 0; i < n; i++) {
 		struct mysql_conn *c = events[i].data.ptr;
@@ -449,6 +505,7 @@ static void take_round(struct mysql_server *s)
 		sweep(s, now_ms);
 	}
 	write_unsent(s); /* else what came since would wait for the next event */
+	planners_unlock(&s->planners);
 }
 
 /* Does the work that strand_gather has noted: for a client alone all of it, else what does not wait

@@ -8,7 +8,7 @@
  * more; errors, definitions, and what other statements follow go back to the server's thread.
  * Socket events in the meantime are stored in `away`, so that the thread that gives the connection
  * back sees whether there is more to do. A request forwarded to another node leaves its connection
- * with the server.
+ * with the server. A statement that takes long to plan takes it to a thread of planners.h.
  */
 #ifndef DROVER_AGENT_MYSQL_WIRE_SERVE_H
 #define DROVER_AGENT_MYSQL_WIRE_SERVE_H
@@ -19,6 +19,8 @@ extern const struct session_client serve_client;
 
 void *serve_run(void *server);		 /* one of its two threads */
 void serve_wake(struct mysql_server *s); /* any thread */
+/* For planners.h: goes on with a connection whose session has moved. */
+void serve_moved(struct mysql_conn *c);
 /* Ends the session's connection, whichever thread has it. */
 void serve_kill(struct mysql_session *session);
 

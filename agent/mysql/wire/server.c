@@ -84,6 +84,7 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
 	shared_init(&s->shared, o->service, o->conf, &serve_client);
 	pthread_mutex_init(&s->lock, NULL);
 	turns_init(&s->turns);
+	planners_init(&s->planners, serve_moved);
 	int rc = secure_port_new(&s->secure, o->conf, e);
 	if (rc == 0)
 		rc = check_reach(s, e);
@@ -120,6 +121,7 @@ void mysql_server_stop(struct mysql_server *s)
 	turns_stop(&s->turns);
 	for (int i = 0; i < 2; i++)
 		pthread_join(s->threads[i], NULL);
+	planners_lock(&s->planners); /* for good: the process ends */
 	for (struct mysql_session *at = s->shared.first; at; at = at->next)
 		serve_kill(at);
 	close(s->listener);

@@ -6,6 +6,7 @@
 #include "agent/mysql/session/shared.h"
 #include "agent/mysql/wire/awake.h"
 #include "agent/mysql/wire/conn.h"
+#include "agent/mysql/wire/planners.h"
 #include "agent/mysql/wire/server.h"
 #include "agent/mysql/wire/turns.h"
 
@@ -18,6 +19,8 @@ struct mysql_server {
 	struct secure_port *secure;
 	int listener, epoll, wake;
 	struct turns turns;
+	struct planners
+		planners; /* has the lock on `shared` and the connections that are not away */
 	pthread_t threads[2];
 	atomic_bool stop;
 	atomic_bool leaves, left; /* before that: its sessions end, and have ended */

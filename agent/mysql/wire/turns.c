@@ -26,6 +26,7 @@ bool turns_wait(struct turns *t)
 	bool got = false;
 
 	pthread_mutex_lock(&t->lock);
+	atomic_fetch_add(&t->waiting_n, 1);
 	atomic_store(&t->watched, true);
 	while (!t->stop && !got) {
 		uint64_t now_ms = clock_mono_ms(), away_ms = atomic_load(&t->away_ms);
@@ -44,8 +45,14 @@ bool turns_wait(struct turns *t)
 			seen_ms = clock_mono_ms();
 		}
 	}
+	atomic_fetch_sub(&t->waiting_n, 1);
 	pthread_mutex_unlock(&t->lock);
 	return got;
+}
+
+bool turns_has_stand_in(struct turns *t)
+{
+	return atomic_load(&t->waiting_n) > 0;
 }
 
 uint64_t turns_leave(struct turns *t)

@@ -21,6 +21,7 @@ struct turns {
 	/* Since when the thread with the turn is away; 0: it serves. */
 	atomic_uint_fast64_t away_ms;
 	atomic_bool watched; /* the other thread looks at away_ms every TURNS_AWAY_MS */
+	atomic_uint waiting_n;
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
 	bool stop; /* guarded by `lock` */
@@ -30,6 +31,8 @@ struct turns {
 void turns_init(struct turns *t);
 /* Waits for the turn; false: turns_stop was called. */
 bool turns_wait(struct turns *t);
+/* false: the other thread is still away, so this one must not leave too. */
+bool turns_has_stand_in(struct turns *t);
 /* The calling thread has the turn and leaves. It passes the result to turns_return when it is back,
  * which says whether the turn is still its own; otherwise it must wait for it. */
 uint64_t turns_leave(struct turns *t);

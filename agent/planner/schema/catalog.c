@@ -428,10 +428,39 @@ bool catalog_may_update(const struct catalog *c)
 	return !c->partial && c->replaced_bytes < c->read_bytes / 2 + REPLACED_BYTES_MIN;
 }
 
+static void *copy_of(const void *array, uint32_t n, size_t size)
+{
+	void *copy = malloc((n + 1) * size);
+
+	return copy && n ? memcpy(copy, array, n * size) : copy;
+}
+
+struct catalog *catalog_copy(struct catalog *c)
+{
+	struct catalog *copy = malloc(sizeof *copy);
+
+	if (!copy)
+		return NULL;
+	*copy = *c;
+	copy->memory = (struct ast_memory){0};
+	copy->original = c;
+	copy->copies_n = 0;
+	c->copies_n++;
+	copy->tables = copy_of(c->tables, c->tables_n, sizeof *c->tables);
+	copy->triggers = copy_of(c->triggers, c->triggers_n, sizeof *c->triggers);
+	copy->indexes = copy_of(c->indexes, c->indexes_n, sizeof *c->indexes);
+	copy->routines = copy_of(c->routines, c->routines_n, sizeof *c->routines);
+	if (copy->tables && copy->triggers && copy->indexes && copy->routines)
+		return copy;
+	catalog_free(copy);
+	return NULL;
+}
+
 void catalog_free(struct catalog *c)
 {
-	if (!c)
+	if (!c || c->copies_n-- > 0)
 		return;
+	catalog_free(c->original);
 	ast_release(&c->memory);
 	free(c->tables);
 	free(c->triggers);

@@ -58,6 +58,9 @@ struct catalog {
 	bool partial;	     /* there are more than an answer may have */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
+	struct catalog *original;  /* of a copy; else NULL */
+	struct catalog *next_copy; /* for the owner of a copy */
+	uint32_t copies_n;	   /* each keeps it from being freed once */
 };
 
 /* The query whose answer makes a catalog: a row for each column of the tables, and for those
@@ -115,6 +118,9 @@ int catalog_update(struct catalog *c, struct slice changes, struct err *e);
 /* Is it complete, and not mostly replaced definitions, whose memory only catalog_free() releases?
  */
 bool catalog_may_update(const struct catalog *c);
+/* Returns a copy that later changes do not affect, which another thread may read. It shares the
+ * definitions, which therefore stay until both are freed. NULL: no memory. */
+struct catalog *catalog_copy(struct catalog *c);
 void catalog_free(struct catalog *c);
 /* Sets the collation, unless the database has stored one. It begins as COLLATION_UTF8MB4_BIN. */
 void catalog_set_default(struct catalog *c, uint16_t collation);
