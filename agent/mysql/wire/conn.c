@@ -79,13 +79,19 @@ void conn_drop(struct mysql_conn *c)
 	close(c->fd);
 }
 
+bool conn_peer_closed(const struct mysql_conn *c)
+{
+	struct pollfd p = {.fd = c->fd, .events = POLLRDHUP};
+
+	return poll(&p, 1, 0) == 1;
+}
+
 bool conn_hung_up(struct mysql_session *s, bool despite_input)
 {
 	struct mysql_conn *c = conn_of(s);
-	struct pollfd p = {.fd = c->fd, .events = POLLRDHUP};
 	char byte;
 
-	if (!s->lost && (despite_input ? poll(&p, 1, 0) == 1
+	if (!s->lost && (despite_input ? conn_peer_closed(c)
 				       : recv(c->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0))
 		conn_drop(c);
 	return s->lost;

@@ -38,7 +38,8 @@ struct mysql_conn {
 	bool patient;		       /* the socket's timeout follows net_write_timeout */
 	bool drains;		       /* closing, all is written: further input is discarded */
 	atomic_uint away;	       /* CONN_AWAY, and the socket's events since then */
-	bool answered;		       /* the thread that had the answer has written the response */
+	bool queries;  /* its latest request only reads, so a disconnection may cancel it */
+	bool answered; /* the thread that had the answer has written the response */
 	struct mysql_conn *done_next;
 
 	enum phase phase;
@@ -81,6 +82,8 @@ struct mysql_conn *conn_new(struct mysql_server *s, int fd, const char *host, bo
 void conn_free(struct mysql_conn *c);
 /* Closes the socket; the session is `lost`. */
 void conn_drop(struct mysql_conn *c);
+/* Has the client closed its side? Any thread. */
+bool conn_peer_closed(const struct mysql_conn *c);
 /* session_client.hung_up */
 bool conn_hung_up(struct mysql_session *s, bool despite_input);
 

@@ -19,6 +19,7 @@
 #define SWEEP_MS 1000
 #define AGREE_MS 3000
 #define AGREE_STEP_MS 20
+#define ABANDONED_MS 500 /* a query that runs for longer ends when its client disconnects */
 #define LOGIN_MS 10000
 #define DRAIN_MS 2000
 #define PACKET_MS 30000 /* plus one second for each of: */
@@ -133,9 +134,15 @@ static void on_answer(void *conn, int status, struct slice body)
 	}
 }
 
+static void note_request(struct mysql_conn *c)
+{
+	c->queries = c->session.run.d.kind == PLAN_READ && c->session.run.purpose == FOR_QUERY;
+}
+
 /* From here on the connection belongs to another thread, unless this one answers it at once. */
 static void submit(struct mysql_conn *c)
 {
+	note_request(c);
 	atomic_store(&c->away, CONN_AWAY);
 	gather_if_calm(c);
 	passing = c;
@@ -218,6 +225,7 @@ void serve_moved(struct mysql_conn *c)
 
 	session_continue(session);
 	if (session->state == SESSION_SUBMITS) { /* the node, too, reads all of the statement */
+		note_request(c);
 		planners_unlock(&s->planners);
 		session_submit(session, on_answer, c);
 		planners_lock(&s->planners);
@@ -355,6 +363,16 @@ static const char *overdue(const struct mysql_conn *c, uint64_t now_ms)
 	return NULL;
 }
 
+/* Nobody reads the socket during a request. As in MySQL, a write goes on without its client. */
+static void cancel_if_abandoned(struct mysql_conn *c, uint64_t now_ms)
+{
+	struct mysql_session *s = &c->session;
+
+	if (c->queries && (atomic_load(&c->away) || s->state == SESSION_WAITS) &&
+	    session_waited_ms(s, now_ms) > ABANDONED_MS && conn_peer_closed(c))
+		atomic_store(&s->stop, true);
+}
+
 static void sweep(struct mysql_server *s, uint64_t now_ms)
 {
 	static struct log_limit limit;
@@ -368,6 +386,7 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 	for (struct mysql_session *at = s->shared.first; at; at = next) {
 		struct mysql_conn *c = conn_of(at);
 		next = at->next;
+		cancel_if_abandoned(c, now_ms);
 		if (atomic_load(&c->away))
 			continue;
 		if (atomic_load(&at->stop))

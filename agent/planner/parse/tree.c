@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#define SHORT_LIST 32
 #define CHUNK_BYTES_MIN (4u << 10)
 #define CHUNK_BYTES_MAX (2u << 20) /* a large page of the processor's */
 
@@ -99,9 +100,12 @@ void ast_clear(struct ast_memory *m)
 struct ast *ast_find(const struct ast *parent, enum ast_kind kind)
 {
 	struct ast *n = parent->first;
+	size_t passed = 0;
 
-	while (n && n->kind != kind)
-		n = n->next;
+	for (; n && n->kind != kind; n = n->next)
+		passed++;
+	if (passed > SHORT_LIST)
+		allowance_spend(4 * passed);
 	return n;
 }
 

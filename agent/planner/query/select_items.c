@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define COLUMNS_MAX 2000
+
 struct slice select_name(const struct emit *m, const struct ast *x)
 {
 	/* The session's answer to a call: plan.c. */
@@ -352,6 +354,10 @@ static void add_star(struct select *s, const struct ast *x)
 
 void select_items(struct select *s)
 {
+	/* SQLite would say so too, but names are searched in this list. */
+	if (ast_count(ast_find(s->x, AST_ITEMS)) > COLUMNS_MAX)
+		emit_fail(s->m, 1117, "HY000", "Too many columns in result set: the limit is %d",
+			  COLUMNS_MAX);
 	s->n = 0;
 	term_clear(s->list);
 	s->scope.listing = true;
