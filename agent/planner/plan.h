@@ -13,7 +13,9 @@
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 
-#define PLAN_SQL_BYTES_MAX SQL_REQUEST_BYTES_MAX
+/* More than a request takes: bytes are written in hexadecimal, and a value may be repeated. The
+ * session sends large literals as parameters. */
+#define PLAN_SQL_BYTES_MAX (8 * SQL_REQUEST_BYTES_MAX)
 #define PLAN_STATEMENTS_MAX 192
 
 /* The server's counters, for SHOW STATUS. */

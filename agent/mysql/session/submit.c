@@ -1,6 +1,7 @@
 #include "agent/mysql/session/submit.h"
 
 #include "agent/mysql/session/access.h"
+#include "agent/mysql/session/large_literals.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/time_limit.h"
@@ -21,6 +22,7 @@ void submit_keep_answer(struct mysql_session *s, int status, struct slice body)
 	struct run *run = &s->run;
 	bool done = status == 0 && run->identity.sequence != 0;
 
+	result_parts_note(s, status, body);
 	if (body.n > SMALL_BYTES && !budget_reserve(body.n)) {
 		status = done ? ERR_UNKNOWN_OUTCOME : ERR_BUSY;
 		body = slice_str(done ? "the statement was executed, but its result was discarded: "
@@ -184,6 +186,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		flags |= SQL_LIMITED;
 	if (time_limit_of_locks(s, &run->wait_ms))
 		flags |= SQL_WAITS;
+	flags |= result_parts_flags(s, flags);
+	s->parts = (struct result_parts){0};
 	run->flags = flags |= transaction_flags(s);
 	uint64_t schema = put_attached(s);
 	schema = run->d.schema > schema ? run->d.schema : schema;
@@ -213,8 +217,12 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		run->purpose == FOR_QUERY && !s->procedure && run->d.kind != PLAN_DATABASE;
 	run->sent_on = false;
 	sql_request_begin(&w, &run->body, &head, statements_n);
+	/* Definitions cannot have parameters. */
+	bool large = run->d.sql.len > s->shared->conf->request_bytes / 2 &&
+		     !transaction_defines(&run->d);
 	for (unsigned i = 0; i < statements_n; i++)
-		sql_request_add(&w, plan_statement(&run->d, i), values, values ? params_n : 0);
+		(large ? large_literals_add : sql_request_add)(&w, plan_statement(&run->d, i),
+							       values, values ? params_n : 0);
 	free(values);
 	if (!buf_ok(&run->body) || (flags & SQL_CONTEXT && !buf_ok(&run->context)) ||
 	    !buf_ok(&run->attached) || (params_n && !values)) {
@@ -263,26 +271,18 @@ static bool is_unknown(const struct run *run)
 void submit_to_leader(struct mysql_session *s, uint32_t flags)
 {
 	struct run *run = &s->run;
-	struct client_statement statements[PLAN_STATEMENTS_MAX];
-	uint32_t params_n = params_of(run);
+	struct sql_request q = {0};
 	uint32_t privileges = access_privileges(s, run->database);
 	uint32_t denied = run->d.authorized ? 0 : PRIVILEGES_OF_SQL & ~privileges;
 	struct client_request r = {
 		.namespace = run->database,
 		.mode = mode_of(s),
-		.flags = flags,
-		.schema = run->d.schema,
-		.limit_ms = run->limit_ms,
-		.wait_ms = run->wait_ms,
 		.context = buf_slice(&run->context),
 		.timeout_ms = time_limit_with_locks(s),
-		.denied = local_denied_elsewhere(s->shared->service, privileges, denied),
-		.attached = buf_slice(&run->attached),
 		.as = &run->identity,
 		.step = run->step,
 		.maybe_done = is_unknown(run),
-		.statements = statements,
-		.statements_n = statements_of(run),
+		.passed_on = &q,
 	};
 	struct err e = {0};
 	int rc = make_caller(s, &e);
@@ -291,18 +291,14 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 		query_fail(s, rc, e.text);
 		return;
 	}
-	struct value *values = values_of(run, params_n);
-	for (unsigned i = 0; i < r.statements_n; i++)
-		statements[i] = (struct client_statement){
-			.text = plan_statement(&run->d, i),
-			.params = values,
-			.params_n = values ? params_n : 0,
-		};
+	sql_request_decode(buf_slice(&run->body), &q);
+	q.flags = flags;
+	q.denied = local_denied_elsewhere(s->shared->service, privileges, denied);
+	q.min_index = 0; /* the leader has everything */
 	budget_clear(&s->run.answer);
 	run->sent_on = true;
 	s->state = SESSION_WAITS;
 	rc = client_start(s->caller, &r, on_leader_answer, s, &e);
-	free(values);
 	if (rc < 0) {
 		s->state = SESSION_IDLE;
 		query_fail(s, rc, e.text);

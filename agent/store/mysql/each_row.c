@@ -76,6 +76,19 @@ static bool ignore(struct run *run, const struct statement *st, struct capture_m
 	return true;
 }
 
+/* A statement of the script takes the parameters up to the last that it uses. */
+static void keep_params(struct sql_statement *q, uint32_t n)
+{
+	struct rd rest = q->params;
+
+	if (n >= q->params_n)
+		return;
+	for (uint32_t i = 0; i < n; i++)
+		value_get(&rest);
+	q->params = rd_of(slice_of(q->params.p, rd_left(&q->params) - rd_left(&rest)));
+	q->params_n = n;
+}
+
 static int run_one(struct script *s, struct slice text, struct err *e)
 {
 	struct run *run = s->run;
@@ -93,7 +106,7 @@ static int run_one(struct script *s, struct slice text, struct err *e)
 		code = err_set(e, ERR_INVALID,
 			       "a script for each row can only read and write rows");
 	if (!code) {
-		given.params_n = st->params_n ? given.params_n : 0;
+		keep_params(&given, st->params_n);
 		code = run_prepared(run, st, &given, e);
 	}
 	if (!code && st->kind == STATEMENT_WRITE && queue_counted())

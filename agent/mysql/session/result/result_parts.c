@@ -152,6 +152,7 @@ void result_parts_end(struct mysql_session *s)
 
 	if (run->step != SQL_STEP_NONE)
 		a.status = transaction_stepped(s, &a);
+	s->parts.first_id = 0;
 	if (s->lost)
 		return;
 	if (e.code)

@@ -24,7 +24,7 @@ struct mysql_session;
 /* Of the current request; all zero if it has had no part. */
 struct result_parts {
 	struct sql_stream stream; /* the rest; id 0: the last answer has arrived */
-	uint64_t first_id;	  /* not 0: there were parts */
+	uint64_t first_id;	  /* not 0: there were parts, and the statement has not ended */
 	uint64_t rows_n;	  /* in the parts */
 	uint32_t results_n;	  /* complete results before the one in parts */
 	bool cancels;

@@ -1,0 +1,106 @@
+#include "agent/mysql/session/large_literals.h"
+
+#include "common/sql_token.h"
+
+#include <stdlib.h>
+#include <xxhash.h>
+
+#define SLOTS 65536 /* twice SQL_PARAMS_MAX */
+
+struct slot {
+	struct slice literal;
+	uint32_t number; /* of its parameter; 0: the slot is free */
+};
+
+struct lifted {
+	struct buf text, params;
+	uint32_t params_n;
+	struct slot *slots;
+};
+
+static bool has_unnumbered(struct slice text)
+{
+	size_t at = 0;
+	struct token t;
+
+	while ((t = token_next(text, &at)).kind != TOKEN_END)
+		if (t.kind == TOKEN_PARAM && (t.text.p[0] != '?' || t.text.n == 1))
+			return true;
+	return false;
+}
+
+static unsigned digit_of(uint8_t hex)
+{
+	return hex <= '9' ? hex - (unsigned)'0' : (hex | 0x20u) - 'a' + 10;
+}
+
+/* `literal` is x'…' or '…'. */
+static void put_value(struct buf *params, struct slice literal)
+{
+	bool blob = literal.p[0] != '\'';
+	const uint8_t *p = literal.p + 1 + blob, *end = literal.p + literal.n - 1;
+	uint8_t *bytes = malloc((size_t)(end - p) / (1 + blob) + 1);
+	size_t n = 0;
+
+	params->failed |= !bytes;
+	for (; bytes && p < end; p += 1 + (blob || *p == '\''))
+		bytes[n++] = blob ? (uint8_t)(digit_of(p[0]) << 4 | digit_of(p[1])) : *p;
+	value_put(params,
+		  &(struct value){.type = blob ? VALUE_BLOB : VALUE_TEXT, .s = slice_of(bytes, n)});
+	free(bytes);
+}
+
+static void put_parameter(struct lifted *l, struct slice literal)
+{
+	size_t at = XXH3_64bits(literal.p, literal.n) % SLOTS;
+
+	while (l->slots[at].number && !slice_eq(l->slots[at].literal, literal))
+		at = (at + 1) % SLOTS;
+	if (!l->slots[at].number) {
+		l->slots[at] = (struct slot){literal, ++l->params_n};
+		put_value(&l->params, literal);
+	}
+	buf_printf(&l->text, " ?%u ", l->slots[at].number);
+}
+
+static void lift(struct lifted *l, struct slice text)
+{
+	struct token before = {.kind = TOKEN_END}, t;
+	size_t at = 0, copied = 0;
+
+	for (; (t = token_next(text, &at)).kind != TOKEN_END; before = t) {
+		if (t.kind != TOKEN_STRING || t.text.n < LARGE_LITERAL_BYTES ||
+		    l->params_n == SQL_PARAMS_MAX)
+			continue;
+		bool blob = token_is_word(before, "x") && before.text.p + 1 == t.text.p;
+		size_t from = (size_t)(t.text.p - text.p) - blob;
+		buf_append(&l->text, text.p + copied, from - copied);
+		put_parameter(l, slice_of(text.p + from, at - from));
+		copied = at;
+	}
+	buf_append(&l->text, text.p + copied, text.n - copied);
+}
+
+void large_literals_add(struct sql_writer *w, struct slice text, const struct value *params,
+			uint32_t params_n)
+{
+	struct lifted l = {.params_n = params_n};
+
+	if (has_unnumbered(text)) {
+		sql_request_add(w, text, params, params_n);
+		return;
+	}
+	buf_init(&l.text, w->b->max);
+	buf_init(&l.params, w->b->max);
+	for (uint32_t i = 0; i < params_n; i++)
+		value_put(&l.params, &params[i]);
+	if ((l.slots = calloc(SLOTS, sizeof *l.slots)))
+		lift(&l, text);
+	w->b->failed |= !l.slots || !buf_ok(&l.text) || !buf_ok(&l.params);
+	sql_request_put(w->b, buf_slice(&l.text), l.params_n, rd_of(buf_slice(&l.params)));
+	w->last = slice_str(""); /* the next statement is no repetition of this text */
+	w->n++;
+	free(l.slots);
+	buf_done(&l.text);
+	buf_done(&l.params);
+}
