@@ -1,10 +1,13 @@
 #include "common/mysql/json_compare.h"
 
+#include "common/allowance.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define COMPARE_STEPS 32
 
 static bool same_string(struct slice a, struct slice b)
 {
@@ -26,6 +29,8 @@ static bool same_string(struct slice a, struct slice b)
 
 bool json_node_equal(const struct json_node *a, const struct json_node *b)
 {
+	if (!allowance_spend(COMPARE_STEPS + a->text.n))
+		return true; /* this ends the searches soonest, and the result is discarded */
 	if (a->kind != b->kind || a->n != b->n)
 		return false;
 	if (a->kind == JSON_NODE_NUMBER)
@@ -46,7 +51,7 @@ bool json_node_equal(const struct json_node *a, const struct json_node *b)
 static bool any_contains(const struct json_node *array, const struct json_node *wanted)
 {
 	for (const struct json_node *m = array->first; m; m = m->next)
-		if (json_contains(m, wanted))
+		if (!allowance_spend(COMPARE_STEPS) || json_contains(m, wanted))
 			return true;
 	return false;
 }

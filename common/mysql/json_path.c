@@ -1,5 +1,6 @@
 #include "common/mysql/json_path.h"
 
+#include "common/allowance.h"
 #include <ctype.h>
 #include <string.h>
 
@@ -139,6 +140,8 @@ static bool walk_deep(const struct search *s, unsigned at, struct json_node *nod
 /* false: the search is over. */
 static bool walk(const struct search *s, unsigned at, struct json_node *node)
 {
+	if (!allowance_spend(16))
+		return false;
 	if (at == s->steps)
 		return s->found(s->ctx, node);
 	const struct json_step *step = &s->path->steps[at];

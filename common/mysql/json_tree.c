@@ -274,7 +274,7 @@ void json_node_remove(struct json_node *node)
 
 struct json_node *json_node_member(const struct json_node *object, struct slice key)
 {
-	if (object->kind != JSON_NODE_OBJECT)
+	if (object->kind != JSON_NODE_OBJECT || !allowance_spend(4 * (size_t)object->n))
 		return NULL;
 	for (struct json_node *at = object->first; at; at = at->next)
 		if (slice_eq(at->key, key))
