@@ -92,6 +92,8 @@ void alter_foreigns(struct emit *m, const struct alteration *a, bool writes)
 		check_own(m, a);
 	for (uint32_t i = 0; i < a->catalog->tables_n && emit_ok(m); i++) {
 		const struct catalog_table *child = &a->catalog->tables[i];
+		if (child->table.foreigns_n == 0)
+			continue;
 		struct my_table now = child->table;
 		bool changed = false;
 		if (now.is_view || my_name_eq(now.name, a->was->name))

@@ -7,6 +7,7 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -101,6 +102,25 @@ void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct s
 	}
 }
 
+/* Can the name be LIKE the pattern? Only the ASCII before the first % is compared, and only up to a
+ * backslash unless that `escapes`. A per-user table is shown without the part from its @ on. */
+static bool may_be_like(struct slice name, struct slice pattern, bool escapes)
+{
+	size_t n = 0;
+
+	for (size_t at = 0; at < pattern.n; at++, n++) {
+		bool any = pattern.p[at] == '_';
+		if (pattern.p[at] == '%' ||
+		    (pattern.p[at] == '\\' && (!escapes || ++at == pattern.n)))
+			return true;
+		if (pattern.p[at] >= 0x80 || (n < name.n && name.p[n] >= 0x80))
+			return true;
+		if (n == name.n || (!any && tolower(pattern.p[at]) != tolower(name.p[n])))
+			return false;
+	}
+	return n == name.n || name.p[n] == '@' || name.p[n] >= 0x80;
+}
+
 /* Can `name` meet the condition? */
 static bool admits(const struct emit *m, const struct ast *condition, struct slice name)
 {
@@ -109,13 +129,11 @@ static bool admits(const struct emit *m, const struct ast *condition, struct sli
 	/* AST_LIKE is the clause of SHOW. */
 	const struct ast *value =
 		condition->kind == AST_LIKE ? condition->first : condition->first->next;
-	if (condition->kind == AST_LIKE || condition->word == W_LIKE) {
-		size_t n = 0;
-		while (n < value->text.n && !strchr("%_\\", value->text.p[n]))
-			n++;
-		return name.n >= n &&
-		       strncasecmp((const char *)name.p, (const char *)value->text.p, n) == 0;
-	}
+	if (condition->kind == AST_LIKE || condition->word == W_LIKE)
+		return may_be_like(
+			name, value->text,
+			condition->kind == AST_LIKE ||
+				!(m->c->session->variables->modes & MODE_NO_BACKSLASH_ESCAPES));
 	if (condition->word == W_IN)
 		value = value->first;
 	for (; value; value = value->next) {

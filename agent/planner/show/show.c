@@ -210,7 +210,8 @@ const char *show_database(struct emit *m, const struct ast *name)
 static void show_tables(struct emit *m, const struct ast *x)
 {
 	const struct ast *like = ast_find(x, AST_LIKE);
-	struct schema_wish wish = {.one_database = show_database(m, ast_find(x, AST_NAME))};
+	struct schema_wish wish = {.one_database = show_database(m, ast_find(x, AST_NAME)),
+				   .table = like};
 	struct listing l = {W_TABLES, "TABLES", NULL, NULL};
 	struct buf columns;
 
@@ -285,7 +286,7 @@ void plan_show(struct emit *m, const struct ast *x)
 	} else {
 		if (x->word == W_TABLE || x->word == W_TRIGGERS)
 			wish.one_database = show_database(m, ast_find(x, AST_NAME));
-		if (x->word == W_VARIABLES)
+		if (x->word == W_VARIABLES || x->word == W_TABLE)
 			wish.table = ast_find(x, AST_LIKE);
 		if (x->word == W_PROCEDURE || x->word == W_FUNCTION)
 			wish.routine = (enum word)x->word;

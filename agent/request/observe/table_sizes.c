@@ -9,10 +9,12 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SCHEMA_BYTES_MAX (16u << 20)
+#define SINGLY_MAX 100 /* trees of a namespace; then all of them are counted in one pass */
 
 static const char view[] =
 	"CREATE VIEW system.table_sizes AS SELECT namespace, table_name, name, type, size ->> 0 AS "
@@ -29,8 +31,11 @@ static const char list_trees[] = "SELECT json_group_array(json_array(tbl_name, n
 struct sizes {
 	struct service *service;
 	const struct system_asker *who;
-	uint64_t until_ms;
-	json_t *counted; /* by "namespace.name" */
+	uint64_t until_ms, give_up_ms;
+	json_t *counted;		   /* by "namespace.name" */
+	char namespace[SQL_NAMESPACE_MAX]; /* the last one, */
+	unsigned singly;		   /* how many of its trees were counted one by one, */
+	json_t *all;			   /* and the result of drover_sizes(), or NULL */
 	struct buf sql, results;
 };
 
@@ -88,27 +93,65 @@ static void own_name(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_value(c, values[0]);
 }
 
+static unsigned left_ms(const struct sizes *s)
+{
+	uint64_t now_ms = clock_mono_ms();
+
+	return now_ms < s->until_ms ? (unsigned)(s->until_ms - now_ms) : 0;
+}
+
+/* Returns a new reference, or NULL if the pass over all trees has not begun or not reached it. */
+static json_t *count_with_all(sqlite3_context *c, const char *namespace, const char *name)
+{
+	struct sizes *s = sqlite3_user_data(c);
+
+	if (strcmp(s->namespace, namespace) != 0) {
+		snprintf(s->namespace, sizeof s->namespace, "%s", namespace);
+		json_decref(s->all);
+		s->all = NULL;
+		s->singly = 0;
+	}
+	if (s->singly++ == SINGLY_MAX) {
+		buf_clear(&s->sql);
+		buf_printf(&s->sql, "SELECT drover_sizes(%u)", left_ms(s) / 2);
+		struct value v = ask(c, namespace, buf_str(&s->sql));
+		if (v.type == VALUE_TEXT)
+			s->all = json_loadb((const char *)v.s.p, v.s.n, 0, NULL);
+	}
+	buf_clear(&s->sql);
+	buf_put_hex(&s->sql, slice_str(name));
+	return json_incref(json_object_get(s->all, buf_str(&s->sql)));
+}
+
+static json_t *count_singly(sqlite3_context *c, const char *namespace, const char *name)
+{
+	struct sizes *s = sqlite3_user_data(c);
+
+	if (s->singly > SINGLY_MAX && clock_mono_ms() >= s->give_up_ms)
+		return json_null();
+	buf_clear(&s->sql);
+	buf_put_text(&s->sql, "SELECT drover_size(");
+	buf_put_quoted(&s->sql, '\'', slice_str(name));
+	/* One large table leaves time for the others. */
+	buf_printf(&s->sql, ", %u)", left_ms(s) * 3 / 4);
+	struct value v = ask(c, namespace, buf_str(&s->sql));
+	return v.type == VALUE_TEXT ? json_stringn((const char *)v.s.p, v.s.n) : NULL;
+}
+
 static void size(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct sizes *s = sqlite3_user_data(c);
-	char *key = sqlite3_mprintf("%s.%s", text_of(values[0]), text_of(values[1]));
-	uint64_t now_ms = clock_mono_ms();
+	const char *namespace = text_of(values[0]), *name = text_of(values[1]);
+	char *key = sqlite3_mprintf("%s.%s", namespace, name);
 
 	(void)n;
 	if (!json_object_get(s->counted, key)) {
-		buf_clear(&s->sql);
-		buf_put_text(&s->sql, "SELECT drover_size(");
-		buf_put_quoted(&s->sql, '\'', slice_str(text_of(values[1])));
-		/* One large table leaves time for the others. */
-		buf_printf(&s->sql, ", %u)",
-			   now_ms < s->until_ms ? (unsigned)(s->until_ms - now_ms) * 3 / 4 : 0);
-		struct value v = ask(c, text_of(values[0]), buf_str(&s->sql));
-		if (v.type == VALUE_TEXT)
-			json_object_set_new_nocheck(s->counted, key,
-						    json_stringn((const char *)v.s.p, v.s.n));
+		json_t *counted = count_with_all(c, namespace, name);
+		json_object_set_new_nocheck(s->counted, key,
+					    counted ? counted : count_singly(c, namespace, name));
 	}
 
-	if (json_object_get(s->counted, key))
+	if (json_is_string(json_object_get(s->counted, key)))
 		sqlite3_result_text(c, json_string_value(json_object_get(s->counted, key)), -1,
 				    SQLITE_TRANSIENT);
 	sqlite3_free(key);
@@ -119,6 +162,7 @@ static void sizes_free(void *ctx)
 	struct sizes *s = ctx;
 
 	json_decref(s->counted);
+	json_decref(s->all);
 	buf_done(&s->sql);
 	buf_done(&s->results);
 	free(s);
@@ -138,6 +182,7 @@ int table_sizes_define(sqlite3 *db, struct service *svc, const struct system_ask
 			    .until_ms =
 				    clock_mono_ms() +
 				    (allowed_ms < TABLE_SIZES_MS ? allowed_ms : TABLE_SIZES_MS)};
+	s->give_up_ms = clock_mono_ms() + 2 * (uint64_t)allowed_ms;
 	buf_init(&s->sql, SCHEMA_BYTES_MAX);
 	buf_init(&s->results, SCHEMA_BYTES_MAX);
 	if (sqlite3_create_function_v2(db, "size", 2, flags, s, size, NULL, NULL, sizes_free) ||
