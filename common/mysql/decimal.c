@@ -149,11 +149,12 @@ bool decimal_is_zero(const struct decimal *a)
 /* Checks the bounds, and that there is no negative zero. */
 static bool finish(struct decimal *d, struct decimal *ret)
 {
-	unsigned digits = digits_of(d->limbs);
+	unsigned n = used_limbs(d->limbs);
 
-	if (digits > d->scale && digits - d->scale > DECIMAL_DIGITS_MAX)
+	if (n * LIMB_DIGITS > DECIMAL_DIGITS_MAX + d->scale &&
+	    digits_of(d->limbs) > DECIMAL_DIGITS_MAX + d->scale)
 		return false;
-	d->negative &= digits > 0;
+	d->negative &= n > 0;
 	*ret = *d;
 	return true;
 }
@@ -224,15 +225,6 @@ static bool is_digit(uint8_t c)
 static size_t take_digits(struct slice text, size_t at, struct decimal *d, int *exponent,
 			  bool behind_point)
 {
-	/* A limb at a time, as long as all digits are sure to fit. */
-	for (unsigned n = LIMB_DIGITS; n == LIMB_DIGITS && at < DECIMAL_DIGITS_MAX; at += n) {
-		uint32_t limb = 0;
-		for (n = 0; n < LIMB_DIGITS && at + n < text.n && is_digit(text.p[at + n]); n++)
-			limb = limb * 10 + text.p[at + n] - '0';
-		if (n)
-			scale_up(d->limbs, tens[n], limb);
-		*exponent -= behind_point ? (int)n : 0;
-	}
 	for (; at < text.n && is_digit(text.p[at]); at++) {
 		if (digits_of(d->limbs) < DECIMAL_DIGITS_MAX + DECIMAL_SCALE_MAX) {
 			scale_up(d->limbs, 10, text.p[at] - '0');
@@ -242,6 +234,31 @@ static size_t take_digits(struct slice text, size_t at, struct decimal *d, int *
 		}
 	}
 	return at;
+}
+
+static size_t skip_digits(struct slice text, size_t at)
+{
+	while (at < text.n && is_digit(text.p[at]))
+		at++;
+	return at;
+}
+
+/* For digits that are sure to fit, with a point at most. */
+static void fill_limbs(struct slice text, size_t digits, uint32_t *limbs)
+{
+	uint32_t limb = 0, left = (uint32_t)((digits + LIMB_DIGITS - 1) % LIMB_DIGITS) + 1;
+
+	limbs += (digits + LIMB_DIGITS - 1) / LIMB_DIGITS;
+	for (size_t i = 0; i < text.n; i++) {
+		if (text.p[i] == '.')
+			continue;
+		limb = limb * 10 + text.p[i] - '0';
+		if (--left == 0) {
+			*--limbs = limb;
+			limb = 0;
+			left = LIMB_DIGITS;
+		}
+	}
 }
 
 /* "e-5" at `at`, if a number stands there. */
@@ -274,11 +291,18 @@ static size_t read_number(struct slice text, struct decimal *ret, bool *ret_fits
 	d.negative = at < text.n && text.p[at] == '-';
 	at += at < text.n && (text.p[at] == '-' || text.p[at] == '+');
 	size_t begin = at;
-	at = take_digits(text, at, &d, &exponent, false);
+	at = skip_digits(text, at);
 	bool point = at < text.n && text.p[at] == '.';
-	size_t after = point ? take_digits(text, at + 1, &d, &exponent, true) : at;
-	if (after - begin == (size_t)point)
+	size_t after = point ? skip_digits(text, at + 1) : at, digits = after - begin - point;
+	if (digits == 0)
 		return 0;
+	if (digits <= DECIMAL_DIGITS_MAX + DECIMAL_SCALE_MAX) {
+		fill_limbs(slice_of(text.p + begin, after - begin), digits, d.limbs);
+		exponent = -(int)(after - at - point);
+	} else {
+		take_digits(text, begin, &d, &exponent, false);
+		take_digits(text, at + point, &d, &exponent, true);
+	}
 	at = take_exponent(text, after, &exponent);
 	d.scale = exponent < 0 ? (unsigned)-exponent : 0;
 	*ret_fits =

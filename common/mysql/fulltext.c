@@ -90,9 +90,13 @@ static bool next_word(struct slice *text, struct slice *ret)
 
 static bool same(struct slice word, struct slice wanted, bool begins, bool folds)
 {
-	for (size_t i = 0; i < word.n && i < wanted.n && (word.p[i] | wanted.p[i]) < 0x80; i++)
-		if ((word.p[i] ^ wanted.p[i]) & ~0x20)
+	size_t i = 0;
+
+	for (; i < word.n && i < wanted.n && (word.p[i] | wanted.p[i]) < 0x80; i++)
+		if ((word.p[i] ^ wanted.p[i]) & (folds ? ~0x20 : ~0))
 			return false;
+	if (i == wanted.n && i == word.n) /* no two letters differ in that bit but by case */
+		return true;
 	if (begins)
 		word = text_left(word, text_length(wanted, false), false);
 	return folds ? letters_compare(word, wanted) == 0 : slice_eq(word, wanted);
@@ -104,6 +108,8 @@ static bool is_short(struct slice word)
 					     "that",  "the", "this", "was",  "what", "when",
 					     "where", "who", "will", "with", "und",  "www"};
 
+	if (word.n > strlen("about") && slice_is_ascii(word))
+		return false;
 	for (size_t i = 0; i < sizeof common / sizeof common[0]; i++)
 		if (same(word, slice_str(common[i]), false, true))
 			return true;
@@ -173,6 +179,21 @@ static double need(struct needed *n, struct slice words, bool begins)
 
 /* --- scores --- */
 
+/* In ASCII, words with another first letter need no closer look. */
+static double count_ascii(struct slice text, struct slice wanted, bool begins, bool folds)
+{
+	const uint8_t *end = text.p + text.n, lead = *wanted.p | 0x20;
+	double n = 0;
+
+	for (const uint8_t *p = text.p; p < end; p++) {
+		if ((*p | 0x20) != lead || (p > text.p && is_ascii_letter(p[-1])))
+			continue;
+		struct slice word = slice_of(p, run_of(slice_of(p, (size_t)(end - p)), true));
+		n += word.n && same(word, wanted, begins, folds) && !is_short(word);
+	}
+	return n;
+}
+
 static double count_word(const struct texts *t, struct slice wanted, bool begins)
 {
 	struct slice word;
@@ -180,9 +201,14 @@ static double count_word(const struct texts *t, struct slice wanted, bool begins
 
 	if (t->needed)
 		return need(t->needed, wanted, begins);
-	for (size_t i = 0; i < t->n; i++)
-		for (struct slice rest = t->texts[i]; next_word(&rest, &word);)
-			n += same(word, wanted, begins, t->folds) && !is_short(word);
+	for (size_t i = 0; i < t->n; i++) {
+		struct slice rest = t->texts[i];
+		if (rest.n && slice_is_ascii(wanted) && slice_is_ascii(rest))
+			n += count_ascii(rest, wanted, begins, t->folds);
+		else
+			while (next_word(&rest, &word))
+				n += same(word, wanted, begins, t->folds) && !is_short(word);
+	}
 	return n;
 }
 

@@ -14,6 +14,11 @@
 /* Around what is to be left out if a key has many rows for each value of its first column, whose
  * quoted name follows. */
 #define HINT_DENSE "/*?dense "
+/* Around what is to be left out if the keys of the SELECT whose number follows find fewer rows than
+ * the table has. */
+#define HINT_FEW "/*?few "
+/* The same if each of them finds many rows, for that SELECT's LIMIT. */
+#define HINT_MANY "/*?many "
 /* Around a condition that is false if its my_match() is 0. The quoted columns follow. */
 #define HINT_WORDS "/*?words "
 #define HINT_END "/*?*/"

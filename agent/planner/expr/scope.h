@@ -48,11 +48,12 @@ struct scope {
 	uint32_t items_n;
 	bool items_first; /* in ORDER BY and HAVING an item's name wins over a column's */
 	bool listing;	  /* the items are being written: only subqueries know those before them */
-	const struct ast *list;	  /* ITEMS, whose own expressions do not know the items' names */
-	const struct ast *having; /* in aggregates there, a column hides an item */
-	const struct ast *order;  /* likewise */
-	const struct ast *keys;	  /* GROUP; with the items it has all that HAVING may name */
-	const struct ast *where;  /* the condition, once it is being written: range.h */
+	const struct ast *list;	   /* ITEMS, whose own expressions do not know the items' names */
+	const struct ast *having;  /* in aggregates there, a column hides an item */
+	const struct ast *order;   /* likewise */
+	const struct ast *keys;	   /* GROUP; with the items it has all that HAVING may name */
+	const struct ast *where;   /* the condition, once it is being written: range.h */
+	struct semijoin *semijoin; /* for its subqueries: query/semijoin.h */
 	const struct scope_hint *hints; /* for its parts: query/hint.h */
 	const char *clause;		/* "where clause", for errors; NULL: "field list" */
 	/* A SELECT with groups, in which columns outside of aggregates are not as they are in the

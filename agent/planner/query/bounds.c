@@ -148,12 +148,39 @@ static void add(struct select *s, const struct ast *x, struct bounds *b)
 	}
 }
 
+static bool is_qualified(const struct ast *x)
+{
+	if (x->kind == AST_COLUMN)
+		return x->first;
+	for (x = x->first; x; x = x->next)
+		if (!is_qualified(x))
+			return false;
+	return true;
+}
+
+/* A name without its table may mean another column outside of its ON. */
+static void add_on(struct select *s, const struct ast *x, struct bounds *b)
+{
+	if (x->kind == AST_OP && x->word == W_AND) {
+		for (x = x->first; x; x = x->next)
+			add_on(s, x, b);
+	} else if (b->n < BOUNDS_MAX && x->height <= CONSTANT_HEIGHT_MAX && is_qualified(x)) {
+		b->of[b->n] = bound_of(s, x);
+		b->of[b->n].joins = true;
+		b->n += b->of[b->n].on.column != NULL;
+	}
+}
+
 void bounds_find(struct select *s, const struct ast *where, struct bounds *ret)
 {
 	ret->n = 0;
 	ret->more = false;
 	if (where)
 		add(s, where->first, ret);
+	for (const struct ast *x = ast_find(s->x, AST_FROM)->first;
+	     x->kind == AST_JOIN && x->word != W_RIGHT; x = x->first)
+		if (x->word != W_LEFT && ast_find(x, AST_ON))
+			add_on(s, ast_find(x, AST_ON)->first, ret);
 }
 
 /* --- keys --- */

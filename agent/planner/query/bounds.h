@@ -1,4 +1,4 @@
-/* What a SELECT's WHERE and ORDER BY offer to the keys of its tables: the ground for hint.h and
+/* What a SELECT's WHERE, ON and ORDER BY offer to the keys of its tables: the ground for hint.h and
  * narrow.h. Nothing here writes SQL or reports an error that resolving would not.
  */
 #ifndef DROVER_AGENT_PLANNER_QUERY_BOUNDS_H
@@ -21,6 +21,7 @@ struct bound {
 	const struct ast *x;
 	struct base on; /* if an index on this column can search by it, and the rest is constant */
 	enum { BOUND_EQUAL, BOUND_LIST, BOUND_RANGE } kind;
+	bool joins; /* it stands in the ON of an inner join */
 };
 
 struct bounds {

@@ -1,5 +1,7 @@
 #include "agent/planner/query/hint.h"
 
+#include "agent/planner/expr/call/call.h"
+#include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/hint.h"
 #include "common/mysql/number.h"
@@ -22,13 +24,13 @@ static const struct term *names_of(struct emit *m, struct base c)
 	return TERM(m, "% %", term_name(m, c.column->table->name), term_name(m, c.table->name));
 }
 
-static void add(struct select *s, const struct ast *x, const struct term *opening)
+static void add(struct select *s, const struct ast *x, int64_t query, const struct term *opening)
 {
 	struct scope_hint *h = emit_memory(s->m, sizeof *h);
 
 	if (!h)
 		return;
-	*h = (struct scope_hint){s->scope.hints, x, opening};
+	*h = (struct scope_hint){s->scope.hints, x, opening, query};
 	s->scope.hints = h;
 }
 
@@ -42,6 +44,18 @@ struct typed hint_put(struct emit *m, const struct ast *x, struct typed t)
 	return t;
 }
 
+const struct term *hint_joins(struct select *s, const struct bounds *b)
+{
+	const struct term *all = NULL;
+
+	for (uint32_t i = 0; i < b->n && !s->m->warns && !s->m->d->notes; i++)
+		for (const struct scope_hint *h = s->scope.hints; h && b->of[i].joins; h = h->next)
+			if (h->x == b->of[i].x)
+				all = TERM(s->m, all ? "% AND %" : "%%", all,
+					   compare_where(s->m, h->x));
+	return all;
+}
+
 const struct term *hint_if_dense(struct emit *m, struct base c, const struct term *condition)
 {
 	const struct term *names = names_of(m, c);
@@ -49,6 +63,16 @@ const struct term *hint_if_dense(struct emit *m, struct base c, const struct ter
 	if (!names || !fits(c.column->name))
 		return NULL;
 	return TERM(m, "(" HINT_DENSE "% %*/1 OR " HINT_END "%)", names,
+		    term_name(m, c.column->name), condition);
+}
+
+const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *condition)
+{
+	const struct term *names = names_of(m, c);
+
+	if (!names || !fits(c.column->name))
+		return NULL;
+	return TERM(m, "(" HINT_DENSE "% %*/% AND " HINT_END "1)", names,
 		    term_name(m, c.column->name), condition);
 }
 
@@ -113,10 +137,66 @@ static int64_t rows_wanted(const struct select *s)
 	return rows < LIMIT_MAX ? rows : 0;
 }
 
+static void mark_keys(struct select *s, const struct bounds *b, const struct choice *c,
+		      int64_t rows, bool ordered)
+{
+	struct emit *m = s->m;
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		uint32_t keys = 0;
+		for (uint32_t k = 0; k < c->n; k++)
+			keys |= (c->keys[k].bounds >> i & 1) << k;
+		const struct term *names = keys ? names_of(m, b->of[i].on) : NULL;
+		if (names)
+			add(s, b->of[i].x, m->names,
+			    TERM(m, HINT_KEY "% % % % %", names, m->names, keys, rows, ordered));
+	}
+	m->names++;
+}
+
+const struct term *hint_if_many(struct select *s, struct base c, const struct term *condition)
+{
+	const struct scope_hint *h = s->scope.hints;
+	const struct term *names = names_of(s->m, c);
+
+	if (!h || h->query < 0 || !names)
+		return NULL;
+	return TERM(s->m, "(" HINT_MANY "% %*/1 OR " HINT_END "%)", names, h->query, condition);
+}
+
+const struct term *hint_if_few(struct select *s, const struct bounds *b, struct base outer,
+			       const struct term *beginning)
+{
+	struct choice c = choice_of(b, (struct base){0});
+	const struct term *names = names_of(s->m, outer);
+	const struct scope_hint *own = s->scope.hints;
+	struct emit *m = s->m;
+	struct term *where = term_list(m, " AND ");
+	unsigned query = m->names;
+
+	mark_keys(s, b, &c, 0, false);
+	for (uint32_t i = 0; i < b->n; i++)
+		if (b->of[i].on.column)
+			term_add(m, where, compare_where(m, b->of[i].x).term);
+	s->scope.hints = own;
+	return names ? TERM(m, "(" HINT_FEW "% %*/1 OR " HINT_END "% WHERE %))", names, query,
+			    beginning, where)
+		     : NULL;
+}
+
+static bool has_extreme(const struct ast *x)
+{
+	if (x->kind == AST_CALL && call_is(x, "MIN MAX"))
+		return true;
+	for (x = ast_is_query(x) ? NULL : x->first; x; x = x->next)
+		if (has_extreme(x))
+			return true;
+	return false;
+}
+
 void hint_keys(struct select *s, const struct bounds *b)
 {
 	const struct ast *order = ast_find(s->x, AST_ORDER);
-	struct emit *m = s->m;
 
 	if (s->scope.outer || b->n == 0) /* a subquery may run for each row, by other keys */
 		return;
@@ -125,23 +205,15 @@ void hint_keys(struct select *s, const struct bounds *b)
 	int64_t rows = rows_wanted(s);
 	bool ordered =
 		rows && bounds_sorts(by) && (c.ordered || bounds_ordering(&(struct bounds){0}, by));
-	bool competes = order || ast_find(s->x, AST_GROUP) || s->x->flags & AST_F_DISTINCT ||
-			s->scope.tables->next;
+	bool sorts = order || ast_find(s->x, AST_GROUP) || s->x->flags & AST_F_DISTINCT ||
+		     has_extreme(ast_find(s->x, AST_ITEMS));
+	bool chooses = rows && by.column && by.column->type.base == MY_ENUM &&
+		       by.column->flags & MY_FIRST_IN_KEY; /* narrow.h */
+	bool competes = ordered || chooses || s->scope.tables->next || (c.keys[0].range && sorts);
 
-	if (c.unique || c.n == 0 ||
-	    (c.n == 1 && (c.ordered || !(ordered || (c.keys[0].range && competes)))))
+	if (c.unique || c.n == 0 || (c.n == 1 && (c.ordered || !competes)))
 		return;
-	for (uint32_t i = 0; i < b->n; i++) {
-		uint32_t keys = 0;
-		for (uint32_t k = 0; k < c.n; k++)
-			keys |= (c.keys[k].bounds >> i & 1) << k;
-		const struct term *names = keys ? names_of(m, b->of[i].on) : NULL;
-		if (names)
-			add(s, b->of[i].x,
-			    TERM(m, HINT_KEY "% % % % %", names, m->names, keys,
-				 order && !ordered ? 0 : rows, ordered));
-	}
-	m->names++;
+	mark_keys(s, b, &c, order && !ordered && !chooses ? 0 : rows, ordered);
 }
 
 /* --- words --- */
@@ -195,6 +267,6 @@ void hint_words(struct select *s, const struct bounds *b)
 		const struct term *opening =
 			match && is_given(match->first->next) ? opening_of(s, match) : NULL;
 		if (opening)
-			add(s, b->of[i].x, opening);
+			add(s, b->of[i].x, -1, opening);
 	}
 }

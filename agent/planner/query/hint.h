@@ -1,8 +1,9 @@
 /* Marks the places of a query at which the store decides when it runs (common/mysql/hint.h).
  *
  * The conditions on keys are marked only if SQLite has a choice that depends on their values:
- * between two keys, between a range and an order or a join, or between a key and the order that a
- * LIMIT wants. A query that a unique key answers has no marks, and costs nothing more.
+ * between two keys, between a key and a join, between a range and an order, or between a key and
+ * the order that a LIMIT wants. A query that a unique key answers has no marks, and costs nothing
+ * more.
  */
 #ifndef DROVER_AGENT_PLANNER_QUERY_HINT_H
 #define DROVER_AGENT_PLANNER_QUERY_HINT_H
@@ -14,15 +15,27 @@ struct scope_hint {
 	const struct scope_hint *next;
 	const struct ast *x;
 	const struct term *opening;
+	int64_t query; /* the number that the marks of keys share; -1: it is another mark */
 };
 
 /* Set the scope's `hints`. Call them before WHERE is resolved. */
 void hint_keys(struct select *s, const struct bounds *b);
 void hint_words(struct select *s, const struct bounds *b);
+/* Marked copies of the conditions in ON, for WHERE; or NULL. */
+const struct term *hint_joins(struct select *s, const struct bounds *b);
 /* The resolved condition `x`, within its mark if it has one. */
 struct typed hint_put(struct emit *m, const struct ast *x, struct typed t);
 
 /* A condition that is `condition` if the column has many rows for each value, and else true. */
 const struct term *hint_if_dense(struct emit *m, struct base c, const struct term *condition);
+/* The other way round: true if it has many. */
+const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *condition);
+/* `condition` if the keys that hint_keys() has marked find many rows, and else true; or NULL. */
+const struct term *hint_if_many(struct select *s, struct base c, const struct term *condition);
+/* `beginning` lacks only a subquery's WHERE and closing parenthesis; the bounds of `s` become that
+ * WHERE. The result is this condition if they have fewer rows than `outer`'s table, and else true.
+ */
+const struct term *hint_if_few(struct select *s, const struct bounds *b, struct base outer,
+			       const struct term *beginning);
 
 #endif

@@ -3,6 +3,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
@@ -132,7 +133,13 @@ static bool find_needs(struct needs *n)
 {
 	const struct ast *x = n->s->x, *group = ast_find(x, AST_GROUP);
 
-	if (group) {
+	if (!outer_is_grouped(n->s)) {
+		/* SQLite finds distinct values by itself, unless it has to sort them otherwise. */
+		n->group = bounds_base(n->s, n->s->n == 1 ? n->s->items[0].x : NULL);
+		if (!(x->flags & AST_F_DISTINCT) || !ast_find(x, AST_ORDER) || !n->group.column ||
+		    n->group.column->type.base != MY_ENUM)
+			return false;
+	} else if (group) {
 		const struct ast *by = group->first->first;
 		/* Here a column goes before an alias. */
 		bool column = by->kind == AST_COLUMN && scope_has(&n->s->scope, by);
@@ -194,8 +201,44 @@ static bool has_key(struct base first, struct base second)
 	return false;
 }
 
-/* The list of values ends with a NULL, which stands for the group of NULLs. */
-static const struct term *of_each_value(const struct needs *n)
+/* The bounds of the group's column; false: there are conditions that its key cannot search by. */
+static bool find_span(const struct needs *n, const struct bounds *b, const struct term **ret)
+{
+	struct emit *m = n->s->m;
+
+	for (const struct bound *one = b->of; one < b->of + b->n; one++) {
+		bool own = same(one->on, n->group);
+		for (uint32_t i = 0; !own && i < n->n; i++)
+			if (!same(one->on, n->ends[i].of))
+				return false;
+		/* Between two listed numbers there may be very many others. */
+		if (own ? one->kind == BOUND_EQUAL ||
+				    (one->kind == BOUND_LIST && !my_type_text(one->on.column->type))
+			: n->n == 0)
+			return false;
+		if (own)
+			*ret = TERM(m, *ret ? "% AND %" : " WHERE %%", *ret,
+				    resolve_truth(m, one->x));
+	}
+	return !b->more && (!b->n || !m->d->notes);
+}
+
+/* The values of the key's first column, and then a NULL, which stands for the group of NULLs. */
+static const struct term *values_of(struct select *s, struct base c, const struct term *span)
+{
+	struct emit *m = s->m;
+	const struct term *key = key_of(m, c);
+	const struct term *first = TERM(m, "SELECT (SELECT min(%)%%)", key, s->from, span);
+	const struct term *next =
+		TERM(m, "SELECT min(%)% WHERE %>` values`.` v`", key, s->from, key);
+
+	if (span)
+		next = TERM(m, "% AND %<=(SELECT max(%)%%)", next, key, key, s->from, span);
+	return TERM(m, "% UNION ALL SELECT (%) FROM ` values` WHERE ` v` NOTNULL", first, next);
+}
+
+static const struct term *of_each_value(const struct needs *n, const struct bounds *b,
+					const struct term *test)
 {
 	struct select *s = n->s;
 	struct emit *m = s->m;
@@ -204,7 +247,11 @@ static const struct term *of_each_value(const struct needs *n)
 	if (!has_key(n->group, (struct base){0}) || group.utc ||
 	    !(bounds_sorts(n->group) || (group.type.base == MY_ENUM && !group.type.legacy)))
 		return NULL;
-	const struct term *key = key_of(m, n->group), *in = TERM(m, "% IS ` values`.` v`", key);
+	const struct term *key = key_of(m, n->group), *span = NULL;
+	if (!find_span(n, b, &span))
+		return NULL;
+	const struct term *in =
+		TERM(m, test ? "% IS ` values`.` v` AND (%)" : "% IS ` values`.` v`%", key, test);
 	const struct term *any = TERM(m, "(SELECT %% WHERE % LIMIT 1)", rowid_of(s), s->from, in);
 	struct term *rows = term_list(m, " UNION ALL ");
 	bool needs_any = n->n == 0;
@@ -221,26 +268,21 @@ static const struct term *of_each_value(const struct needs *n)
 	}
 	if (needs_any)
 		term_add(m, rows, TERM(m, "SELECT % FROM ` values`", any));
-	const struct term *values =
-		TERM(m,
-		     "SELECT (SELECT min(%)%) UNION ALL SELECT (SELECT min(%)% WHERE %>` values`.` "
-		     "v`) FROM ` values` WHERE ` v` NOTNULL",
-		     key, s->from, key, s->from, key);
 	return hint_if_dense(m, n->group,
 			     TERM(m, "% IN (WITH RECURSIVE ` values`(` v`) AS (%) %)", rowid_of(s),
-				  values, rows));
+				  values_of(s, n->group, span), rows));
 }
 
 const struct term *narrow_groups(struct select *s, const struct bounds *b, const struct term *test)
 {
 	struct needs n = {.s = s};
 
-	if (!has_one_table(s) || s->wish.rolled || !outer_is_grouped(s) || !find_needs(&n) ||
+	if (!has_one_table(s) || s->wish.rolled || !find_needs(&n) ||
 	    !repeats(ast_find(s->x, AST_WHERE)))
 		return NULL;
 	if (!n.group.column)
 		return of_all_rows(&n, b, test);
-	return test ? NULL : of_each_value(&n);
+	return of_each_value(&n, b, test);
 }
 
 /* --- order --- */
@@ -277,6 +319,18 @@ static const struct term *choices_of(struct emit *m, struct my_type t, bool down
 	return all;
 }
 
+/* May another key find fewer rows? */
+static bool has_rivals(const struct bounds *b, struct base c, const struct my_key *key)
+{
+	uint32_t own = bounds_reach(b, c.table, key).bounds;
+
+	for (uint32_t i = 0; i < b->n; i++)
+		if (b->of[i].on.column && b->of[i].on.column->flags & MY_FIRST_IN_KEY &&
+		    !same(b->of[i].on, c) && !(own >> i & 1))
+			return true;
+	return false;
+}
+
 /* Each value that begins among the wanted rows must come with all of its own, hence twice as many.
  */
 static const struct term *by_choice(struct select *s, const struct bounds *b, struct base c,
@@ -293,10 +347,10 @@ static const struct term *by_choice(struct select *s, const struct bounds *b, st
 	for (uint32_t i = 0; i < t.values_n; i++)
 		if (t.values[i].n == 0) /* it would be listed twice */
 			return NULL;
-	for (uint32_t i = 0; i < b->n; i++) /* another key may find fewer rows */
-		if (b->of[i].on.column && b->of[i].on.column->flags & MY_FIRST_IN_KEY &&
-		    !same(b->of[i].on, c) && !(bounds_reach(b, c.table, key).bounds >> i & 1))
-			return NULL;
+	bool rivals = has_rivals(b, c, key);
+	if (rivals && order->first->next &&
+	    !bounds_is_part(key, 1, bounds_base_of_by(s, order->first->next)))
+		return NULL;
 	for (const struct ast *by = order->first->next; by; by = by->next) {
 		struct base next = bounds_base_of_by(s, by);
 		if (!next.column || is_local(m, next))
@@ -305,16 +359,18 @@ static const struct term *by_choice(struct select *s, const struct bounds *b, st
 			 TERM(m, by->flags & AST_F_DESC ? "% DESC" : "%",
 			      convert_to_sorted(m, stored(m, next))));
 	}
-	const struct term *first =
-		TERM(m, "SELECT %%%% LIMIT %", rowid_of(s),
-		     rows_where(s, test, TERM(m, "unlikely(% IS ` values`.column1)", key_of(m, c))),
-		     order->first->next ? " ORDER BY " : "", rest, rows);
-	return TERM(
+	const struct term *first = TERM(
+		m, "SELECT %%%% LIMIT %", rowid_of(s),
+		rows_where(s, test,
+			   TERM(m, "likelihood(% IS ` values`.column1,0.000001)", key_of(m, c))),
+		order->first->next ? " ORDER BY " : "", rest, rows);
+	const struct term *all = TERM(
 		m,
 		"unlikely(% IN (SELECT ` row`._rowid_ FROM (VALUES%) AS ` values` CROSS JOIN % AS "
 		"` row` ON ` row`._rowid_ IN (%) LIMIT 2*(%)))",
 		rowid_of(s), choices_of(m, t, order->first->flags & AST_F_DESC),
 		term_name(m, c.column->table->name), first, rows);
+	return rivals ? hint_if_many(s, c, all) : all;
 }
 
 static bool is_plain_join(const struct ast *x)

@@ -8,6 +8,7 @@
 #include "agent/planner/query/keyset.h"
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/narrow.h"
+#include "agent/planner/query/semijoin.h"
 
 #define SORTED_MAX 1000 /* their items are resolved twice; they may nest */
 #define BASES_MAX 16	/* of a named window */
@@ -104,10 +105,15 @@ static const struct term *searched(struct select *s, const struct ast *where)
 	bounds_find(s, where, b);
 	hint_keys(s, b);
 	hint_words(s, b);
+
+	struct semijoin semijoin = {s, b, NULL};
+	s->scope.semijoin = &semijoin;
 	const struct term *test = first_where(m, &s->scope, &s->first, where);
-	test = both(m, test, keyset_bound(s, b));
+	s->scope.semijoin = NULL;
+	test = both(m, both(m, test, hint_joins(s, b)), keyset_bound(s, b));
 	if (m->warns || m->d->deferred_n || m->wanted) /* evaluating it again would show */
 		return test;
+	test = both(m, both(m, test, semijoin.implied), semijoin_inner(s, b));
 	const struct term *narrow = narrow_groups(s, b, test);
 	return both(m, test, narrow ? narrow : narrow_order(s, b, test));
 }

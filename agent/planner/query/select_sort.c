@@ -88,8 +88,7 @@ static bool sorts_as_stored(const struct select *s, uint32_t i)
 	const struct scope_item *item = &s->items[i];
 
 	return s->values && item->x->kind == AST_COLUMN && item->type.base == MY_TIMESTAMP &&
-	       clock_is_fixed(s->m) && !(s->x->flags & AST_F_DISTINCT) && !s->scope.outer &&
-	       !select_is_grouped(s->x);
+	       clock_is_fixed(s->m) && !s->scope.outer && !select_is_grouped(s->x);
 }
 
 static const struct term *by_item(struct select *s, uint32_t i, bool order)

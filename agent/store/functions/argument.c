@@ -291,8 +291,8 @@ void result_unsigned(sqlite3_context *c, uint64_t v)
 
 void result_decimal(sqlite3_context *c, const struct decimal *d, unsigned scale)
 {
-	struct decimal seen;
 	bool cut = true;
+	double v;
 	int64_t whole = d->scale == 0 ? decimal_int(d, &cut) : 0;
 
 	if (!cut) {
@@ -301,10 +301,9 @@ void result_decimal(sqlite3_context *c, const struct decimal *d, unsigned scale)
 		return;
 	}
 	uint64_t large = d->scale == 0 ? decimal_unsigned(d, &cut) : 0;
-	double v = decimal_double(d);
 	if (!cut) {
 		result_unsigned(c, large);
-	} else if (decimal_of_double(v, &seen) && decimal_compare(&seen, d) == 0) {
+	} else if (decimal_as_double(d, &v)) {
 		sqlite3_result_double(c, v);
 	} else {
 		result_exact(c, d, scale);

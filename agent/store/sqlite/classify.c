@@ -4,6 +4,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/lock/relations.h"
+#include "common/mysql/analyze.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 
@@ -381,7 +382,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 	}
 	if (k->transaction >= 0) {
 		st->kind = (enum statement_kind)k->transaction;
-	} else if (k->schema) {
+	} else if (k->schema || slice_eq(slice_of(text, n), slice_str(ANALYZE_STALE))) {
 		st->kind = STATEMENT_SCHEMA;
 		st->select = k->create_table && k->select;
 		st->drop = k->drop_table;

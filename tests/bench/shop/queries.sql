@@ -152,3 +152,62 @@ SELECT id, created_at FROM orders WHERE created_at >= '2024-07-01' AND created_a
 SELECT id FROM orders WHERE status = 'delivered' ORDER BY created_at DESC, id DESC LIMIT 20
 SELECT o.id, c.email FROM orders o JOIN customers c ON c.id = o.customer_id ORDER BY o.created_at DESC LIMIT 20
 SELECT DATE(created_at) AS day, COUNT(*) FROM orders WHERE created_at >= '2024-12-01' GROUP BY day
+SELECT id, created_at FROM orders WHERE customer_id = 321 ORDER BY created_at DESC LIMIT 5
+SELECT * FROM orders WHERE created_at < '2024-03-01' ORDER BY created_at DESC LIMIT 20 OFFSET 40
+SELECT DISTINCT created_at FROM orders ORDER BY created_at DESC LIMIT 5
+SELECT customer_id, MAX(created_at) FROM orders WHERE customer_id IN (5, 6, 7) GROUP BY customer_id
+SELECT UNIX_TIMESTAMP(MAX(created_at)) FROM orders WHERE status = 'delivered'
+SELECT * FROM (SELECT id, created_at FROM orders ORDER BY created_at DESC LIMIT 10) t ORDER BY id
+SELECT id FROM orders WHERE created_at = (SELECT MAX(created_at) FROM orders)
+-- mixed
+SELECT * FROM orders WHERE status = 'delivered' ORDER BY total DESC, id DESC LIMIT 10
+SELECT * FROM orders WHERE total > 100 AND created_at > '2024-12-20' ORDER BY id DESC LIMIT 50
+SELECT * FROM orders WHERE created_at > '2024-06-01' ORDER BY id LIMIT 20
+SELECT * FROM orders WHERE created_at > '2024-12-01' ORDER BY id
+SELECT * FROM orders WHERE status <> 'delivered' AND created_at > '2024-12-25' ORDER BY id
+SELECT * FROM orders WHERE status IN ('new', 'paid') ORDER BY created_at LIMIT 50
+SELECT * FROM orders ORDER BY status, created_at DESC LIMIT 20
+SELECT * FROM orders WHERE shop_id = 1 ORDER BY status, id LIMIT 20
+SELECT * FROM orders ORDER BY status, id LIMIT 20 OFFSET 1000
+SELECT DISTINCT status FROM orders ORDER BY status
+SELECT status, MIN(id), MAX(id) FROM orders GROUP BY status
+SELECT status, MAX(total) FROM orders GROUP BY status
+SELECT DISTINCT last_name, first_name FROM customers WHERE last_name LIKE 'S%'
+SELECT DISTINCT category_id FROM products WHERE visible = 1
+SELECT DISTINCT product_id FROM order_items
+SELECT COUNT(DISTINCT product_id) FROM order_items
+SELECT order_id, MAX(line) FROM order_items WHERE order_id BETWEEN 100 AND 200 GROUP BY order_id
+SELECT category_id, MAX(price) FROM products WHERE category_id < 50 GROUP BY category_id
+SELECT method, MAX(paid_at) FROM payments WHERE paid_at < '2024-01-01' GROUP BY method
+SELECT method, MIN(paid_at) FROM payments WHERE method IN ('card', 'paypal') GROUP BY method
+SELECT MIN(paid_at), MAX(paid_at) FROM payments WHERE method = 'card'
+SELECT MAX(id) - MIN(id) FROM orders WHERE shop_id = 1
+SELECT MIN(id), MAX(id), COUNT(*) FROM orders
+SELECT MAX(id) FROM orders WHERE created_at < '2024-01-01'
+SELECT MIN(id) FROM orders WHERE created_at >= '2024-12-30'
+SELECT id, name FROM products WHERE name > 'M' OR (name = 'M' AND id > 5) ORDER BY name, id LIMIT 20
+SELECT id FROM customers WHERE last_name > 'Kim' OR (last_name = 'Kim' AND first_name > 'Ben') OR (last_name = 'Kim' AND first_name = 'Ben' AND id > 9) ORDER BY last_name, first_name, id LIMIT 20
+SELECT id FROM orders WHERE (created_at, id) < ('2024-06-01 00:00:00', 500) ORDER BY created_at DESC, id DESC LIMIT 20
+SELECT o.id, c.email FROM orders o LEFT JOIN customers c ON c.id = o.customer_id WHERE o.status = 'delivered' ORDER BY o.created_at DESC LIMIT 20
+SELECT o.id, c.email FROM orders o JOIN customers c ON c.id = o.customer_id WHERE c.country = 'US' ORDER BY o.id DESC LIMIT 20
+SELECT o.id FROM customers c JOIN orders o ON o.customer_id = c.id AND o.total > 4900 WHERE c.active = 1
+SELECT p.name, SUM(i.quantity) FROM orders o JOIN order_items i ON i.order_id = o.id JOIN products p ON p.id = i.product_id WHERE o.created_at >= '2024-12-29' AND p.visible = 1 GROUP BY p.id
+SELECT COUNT(*) FROM order_items i JOIN products p ON p.id = i.product_id JOIN categories k ON k.id = p.category_id WHERE k.name = 'Category 7'
+SELECT COUNT(*) FROM orders o JOIN customers c ON c.id = o.customer_id WHERE c.city = 'Babaki' AND o.status = 'delivered'
+SELECT r.id, c.first_name FROM reviews r JOIN customers c ON c.id = r.customer_id WHERE r.stars = 5 ORDER BY r.id DESC LIMIT 10
+SELECT id FROM orders WHERE customer_id IN (SELECT id FROM customers WHERE country = 'NZ') AND status = 'delivered'
+SELECT id FROM orders WHERE status = 'delivered' AND (customer_id = 5 OR number = 'N00000000007')
+SELECT id FROM products WHERE MATCH(name, description) AGAINST('walnut granite') AND visible = 1 ORDER BY price, id LIMIT 10
+SELECT COUNT(*) FROM (SELECT id, MATCH(body) AGAINST('refund') AS score FROM reviews WHERE MATCH(body) AGAINST('refund') ORDER BY score DESC LIMIT 10) t
+SELECT COUNT(*) FROM products WHERE MATCH(name, description) AGAINST('lamp')
+SELECT COUNT(*) FROM products WHERE MATCH(name, description) AGAINST('bababa')
+SELECT COUNT(*) FROM (SELECT id FROM products WHERE MATCH(name, description) AGAINST('bababa' IN BOOLEAN MODE) LIMIT 10) t
+SELECT r.id FROM reviews r JOIN products p ON p.id = r.product_id WHERE MATCH(p.name, p.description) AGAINST('walnut') AND r.stars = 5
+SELECT method, SUM(rate), AVG(rate), MAX(rate) FROM payments GROUP BY method
+SELECT COUNT(*) FROM payments WHERE amount * rate > 1500
+SELECT id FROM payments ORDER BY amount * rate DESC LIMIT 5
+SELECT MAX(amount * 2) FROM payments
+SELECT ROUND(SUM(amount / 3), 2) FROM payments
+SELECT COUNT(DISTINCT amount) FROM payments WHERE order_id < 20000
+SELECT id, rate FROM payments WHERE order_id BETWEEN 100 AND 1100
+SELECT COUNT(*) FROM payments WHERE amount > rate

@@ -1,0 +1,36 @@
+/* Decides, when a query runs, what its plan could not: that depends on the query's values and on
+ * the table's rows. The MySQL planner marks the places (common/mysql/hint.h), and the marked query
+ * is rewritten here into one with the same result:
+ *
+ *   - keys: SQLite knows only how many rows an average value has, and guesses for ranges. So the
+ *     rows that each key would find are counted, and SQLite is told (race.h).
+ *   - dense: a search from value to value of a key is enabled if the statistics say that it pays.
+ *   - few: an EXISTS is answered from the side of its subquery if that has few rows.
+ *   - many: the key of an ENUM gives the order if the other keys find many rows.
+ *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
+ *
+ * Marks are comments, so a query is right without this: on the writer, on older nodes, and whenever
+ * anything fails here. Any client can write marks. They are ignored for tables that the client
+ * might not be allowed to read, and what is run for them is checked like its own statements.
+ *
+ * Threads: the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_HINTS_HINTS_H
+#define DROVER_AGENT_STORE_HINTS_HINTS_H
+
+#include "agent/store/sqlite/connection.h"
+
+/* Owns the text and parameters of `statement`. */
+struct hinted {
+	struct sql_statement statement;
+	struct buf text, params;
+};
+
+/* May the text have marks? Cheap. */
+bool hints_are_in(struct slice sql);
+/* false: the query stays as it is, and *ret needs no hints_done(). */
+bool hints_apply(struct connection *c, const struct sql_statement *q, uint32_t denied,
+		 struct hinted *ret);
+void hints_done(struct hinted *h);
+
+#endif

@@ -1,0 +1,41 @@
+/* The marks in a query's text (common/mysql/hint.h), and queries made of its parts.
+ *
+ * Threads: the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_HINTS_MARK_H
+#define DROVER_AGENT_STORE_HINTS_MARK_H
+
+#include "agent/store/sqlite/connection.h"
+#include "common/mysql/hint.h"
+
+struct mark {
+	enum { MARK_KEY, MARK_DENSE, MARK_FEW, MARK_MANY, MARK_WORDS } kind;
+	char table[HINT_NAME_MAX];
+	struct slice alias;	/* quoted */
+	struct slice arguments; /* the rest of the opening comment */
+	struct slice inside;	/* between the comments */
+	size_t from, to;	/* in the text, with both comments */
+	/* What was decided. */
+	double likelihood; /* MARK_KEY; 0: not known */
+	bool dropped;	   /* MARK_DENSE, MARK_FEW, MARK_MANY */
+	uint32_t param;	   /* MARK_WORDS: has the rowids; 0: none */
+};
+
+struct marked {
+	struct connection *c;
+	const struct sql_statement *q;
+	uint32_t denied;
+	struct mark marks[HINT_MARKS_MAX];
+	unsigned n;
+};
+
+/* Fills `marks` from q's text. Marks on tables that clients may not name freely are left out. */
+void mark_find(struct marked *m);
+
+/* Runs a query as the client, with the parameters of the marked one. Calls row(), unless it is
+ * NULL, for the first row. Returns 1 if there is one, 0 if not, and -1 after an error or a full
+ * scan. */
+int mark_query(const struct marked *m, struct slice sql, void (*row)(void *ctx, sqlite3_stmt *stmt),
+	       void *ctx);
+
+#endif

@@ -1,0 +1,21 @@
+/* The rows of each word, by its key (common/mysql/fulltext.h). Rows are only added; each takes a
+ * byte or two. Zeroed at first. Without memory it is `failed`. One thread at a time. */
+#ifndef DROVER_AGENT_STORE_HINTS_POSTINGS_H
+#define DROVER_AGENT_STORE_HINTS_POSTINGS_H
+
+#include "agent/store/hints/rowids.h"
+#include "common/mysql/fulltext.h"
+
+struct postings {
+	struct posting *slots;
+	size_t slots_n, n;
+	size_t size_bytes;
+	bool failed;
+};
+
+void postings_done(struct postings *p);
+void postings_add(struct postings *p, uint64_t key, int64_t rowid);
+/* Adds the rows of all words that have this key. */
+void postings_find(const struct postings *p, struct fulltext_key key, struct rowids *ret);
+
+#endif

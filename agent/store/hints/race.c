@@ -1,0 +1,147 @@
+#include "agent/store/hints/race.h"
+
+#include "agent/store/hints/estimate.h"
+#include "agent/store/statistics/sample.h"
+#include "common/mysql/number.h"
+#include "common/sql_token.h"
+
+#include <math.h>
+
+#define FIRST_ROWS 32
+#define GROWTH 8
+#define TABLE_SHARE 8 /* a key that finds more of a table saves little */
+#define LOSER 0.5
+#define LOSER_TO_ORDER 0.9
+
+struct numbers {
+	int64_t query, keys, limit, ordered;
+};
+
+struct runner {
+	struct mark *last; /* of its conditions; NULL: there is no such key */
+	struct buf sql;	   /* without the number after OFFSET */
+	double table_rows, rows_max;
+	double rows; /* it has no more; 0: not known */
+};
+
+static struct numbers numbers_of(const struct mark *k)
+{
+	int64_t n[4];
+	size_t at = 0;
+
+	for (int i = 0; i < 4; i++) {
+		struct token t = token_next(k->arguments, &at);
+		n[i] = t.kind == TOKEN_OTHER ? number_read_int(t.text) : 0;
+	}
+	return (struct numbers){n[0], n[1], n[2], n[3]};
+}
+
+static void add_condition(struct marked *m, struct runner *r, struct mark *k, int64_t limit)
+{
+	if (!r->last) {
+		r->table_rows = (double)estimate_rows(m, k->table, NULL);
+		r->rows_max = fmin(r->table_rows / TABLE_SHARE, RACE_ROWS_MAX);
+		if (limit > 0)
+			r->rows_max = fmin(r->rows_max, sqrt((double)limit * r->table_rows));
+		buf_init(&r->sql, 2 * m->q->text.n + 1024);
+		buf_put_text(&r->sql, "SELECT 1 FROM ");
+		buf_put_quoted(&r->sql, '`', slice_str(k->table));
+		buf_put_text(&r->sql, " AS ");
+		buf_append(&r->sql, k->alias.p, k->alias.n);
+	}
+	/* Whatever the statistics say, the index is to be used. */
+	buf_put_text(&r->sql, r->last ? " AND unlikely(" : " WHERE unlikely(");
+	buf_append(&r->sql, k->inside.p, k->inside.n);
+	buf_put_text(&r->sql, ")");
+	r->last = k;
+}
+
+/* As mark_query: has it more than so many rows? */
+static int has_more(const struct marked *m, struct runner *r, double rows)
+{
+	size_t len = r->sql.len;
+
+	buf_put_text(&r->sql, " LIMIT 1 OFFSET ");
+	buf_put_number(&r->sql, (uint64_t)rows);
+	int more = buf_ok(&r->sql) ? mark_query(m, buf_slice(&r->sql), NULL, NULL) : -1;
+	buf_cut(&r->sql, len);
+	return more;
+}
+
+static bool is_in(const struct runner *r)
+{
+	return r->last && r->table_rows > SAMPLE_ROWS_MIN;
+}
+
+/* Returns whether one has run out of rows. */
+static bool run_rounds(const struct marked *m, struct runner *runners)
+{
+	bool won = false, goes_on = true;
+
+	for (double rows = FIRST_ROWS; goes_on && !won; rows *= GROWTH) {
+		goes_on = false;
+		for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
+			if (!is_in(r) || (rows > FIRST_ROWS && rows / GROWTH >= r->rows_max))
+				continue;
+			int more = has_more(m, r, fmin(rows, r->rows_max));
+			if (more < 0)
+				r->table_rows = 0;
+			if (more == 0)
+				r->rows = fmin(rows, r->rows_max);
+			won |= more == 0;
+			goes_on |= more > 0;
+		}
+	}
+	return won;
+}
+
+/* `r` has taken part in the race, which someone may have `won`. */
+static void tell(struct marked *m, int64_t query, const struct runner *r, bool won)
+{
+	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {
+		if (k->kind == MARK_FEW && r->rows && numbers_of(k).query == query)
+			k->dropped |= r->rows < (double)estimate_rows(m, k->table, NULL);
+		if (k->kind == MARK_MANY && numbers_of(k).query == query)
+			k->dropped = !won;
+	}
+}
+
+/* The race of the marks that belong to the same SELECT as the one at `first`. */
+static void run_one(struct marked *m, unsigned first, bool *seen)
+{
+	struct numbers race = numbers_of(&m->marks[first]);
+	struct runner runners[HINT_KEYS_MAX] = {0};
+
+	for (unsigned i = first; i < m->n; i++) {
+		struct numbers n = numbers_of(&m->marks[i]);
+		if (m->marks[i].kind != MARK_KEY || n.query != race.query)
+			continue;
+		seen[i] = true;
+		for (unsigned key = 0; key < HINT_KEYS_MAX; key++)
+			if (n.keys >> key & 1)
+				add_condition(m, &runners[key], &m->marks[i], race.limit);
+	}
+	bool won = run_rounds(m, runners);
+	double loser = won ? LOSER : race.ordered ? LOSER_TO_ORDER : 0;
+	for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
+		/* Few different numbers, so that the texts repeat and stay prepared. */
+		double p = r->rows ? exp2(floor(log2(r->rows / 4 / r->table_rows))) : loser;
+		if (!p && r->rows_max == r->table_rows / TABLE_SHARE)
+			p = LOSER;
+		if (is_in(r) && p && (!r->last->likelihood || p < r->last->likelihood))
+			r->last->likelihood = p;
+		if (is_in(r))
+			tell(m, race.query, r, won);
+		if (r->last)
+			buf_done(&r->sql);
+	}
+}
+
+void race_run(struct marked *m)
+{
+	bool seen[HINT_MARKS_MAX] = {0};
+
+	for (unsigned i = 0; i < m->n; i++)
+		if (m->marks[i].kind == MARK_KEY && !seen[i])
+			run_one(m, i, seen);
+}

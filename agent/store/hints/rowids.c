@@ -1,0 +1,58 @@
+#include "agent/store/hints/rowids.h"
+
+#include <stdlib.h>
+
+void rowids_done(struct rowids *r)
+{
+	free(r->of);
+	*r = (struct rowids){0};
+}
+
+void rowids_add(struct rowids *r, int64_t rowid)
+{
+	if (r->n == r->cap && !r->failed) {
+		size_t cap = r->cap ? 2 * r->cap : 256;
+		int64_t *of = cap > ROWIDS_MAX ? NULL : reallocarray(r->of, cap, sizeof *of);
+		r->failed = !of;
+		r->of = of ? of : r->of;
+		r->cap = of ? cap : r->cap;
+	}
+	if (!r->failed)
+		r->of[r->n++] = rowid;
+}
+
+static int by_value(const void *a, const void *b)
+{
+	const int64_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+void rowids_sort(struct rowids *r)
+{
+	size_t n = 1;
+
+	while (n < r->n && r->of[n - 1] < r->of[n])
+		n++;
+	if (n >= r->n)
+		return;
+	qsort(r->of, r->n, sizeof *r->of, by_value);
+	n = 1;
+	for (size_t i = 1; i < r->n; i++)
+		if (r->of[i] != r->of[n - 1])
+			r->of[n++] = r->of[i];
+	r->n = n;
+}
+
+void rowids_intersect(struct rowids *r, const struct rowids *other)
+{
+	size_t n = 0;
+
+	for (size_t i = 0, k = 0; i < r->n && k < other->n; i++) {
+		while (k < other->n && other->of[k] < r->of[i])
+			k++;
+		if (k < other->n && other->of[k] == r->of[i])
+			r->of[n++] = r->of[i];
+	}
+	r->n = n;
+}

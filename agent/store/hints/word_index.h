@@ -1,0 +1,49 @@
+/* The indexes of FULLTEXT keys: for each word, the rows that may contain it.
+ *
+ * An index is derived from its table and kept in the memory of each node that searches it. It is in
+ * no file, log entry, digest or backup, so nothing that writes a table needs to know of it. The
+ * first search builds it, for at most WORD_INDEX_BUILD_MS; later ones go on until it is complete.
+ *
+ * Invariant: an index has every word of every row in one state of the file, and may have more. The
+ * writer logs the rowids that it writes (row_log.h). A search in a newer state first adds the words
+ * of those rows, and one in an older state takes them as candidates. If the log does not reach that
+ * far, the index is built again. MATCH is evaluated on all candidates, so surplus ones are
+ * harmless.
+ *
+ * Bounds: WORD_INDEXES_MAX indexes with WORD_INDEX_BYTES_MAX together; the least recently used go.
+ * A search that finds no usable index reads the whole table. So does one on a connection that can
+ * have uncommitted rows.
+ *
+ * Threads: searches on any, each with its connection; a word_watch belongs to its writer.
+ */
+#ifndef DROVER_AGENT_STORE_HINTS_WORD_INDEX_H
+#define DROVER_AGENT_STORE_HINTS_WORD_INDEX_H
+
+#include "agent/store/sqlite/connection.h"
+
+#define WORD_INDEXES_MAX 64
+#define WORD_INDEX_BYTES_MAX (256u << 20)
+#define WORD_INDEX_BUILD_MS 1000
+#define WORD_INDEX_IDLE_MS (24 * 3600 * 1000)
+
+/* Appends a JSON array with at least the rowids for which MATCH is not 0. `columns`: their quoted
+ * names. false: all rows have to be tried. */
+bool word_index_search(struct connection *c, const char *table, struct slice columns,
+		       struct slice words, bool boolean, struct buf *ret_rowids);
+/* Frees the indexes that nobody has searched for WORD_INDEX_IDLE_MS. */
+void word_index_expire(void);
+
+/* The indexes that a writer's transaction reports to. Zeroed at first. */
+struct word_watch {
+	struct word_index **indexes;
+	unsigned n;
+};
+
+/* `state`: the applied index that the file has. */
+void word_watch_begin(struct word_watch *w, sqlite3 *db, uint64_t state);
+void word_watch_row(struct word_watch *w, uint64_t table, int64_t rowid); /* relations_hash() */
+/* Call it before SQLite's commit. */
+void word_watch_commit(struct word_watch *w, uint64_t state, bool redefined);
+void word_watch_end(struct word_watch *w);
+
+#endif
