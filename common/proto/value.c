@@ -95,38 +95,47 @@ void value_put(struct buf *b, const struct value *v)
 		break;
 	case VALUE_TEXT:
 	case VALUE_BLOB:
-		wire_bytes(b, v->s);
+		if (v->s.n < 0x80)
+			wire_u8(b, (uint8_t)v->s.n);
+		else
+			wire_varint(b, v->s.n);
+		buf_append(b, v->s.p, v->s.n);
 		break;
 	}
 }
 
+/* Each case builds its result at once. Filling in a local value and copying it stalls the
+ * processor, and this runs for every value of a result. */
 struct value value_get(struct rd *r)
 {
-	uint8_t type = rd_u8(r);
-	struct value v = {.type = VALUE_NULL};
-	uint64_t bits;
+	enum value_type type = r->bad || r->p == r->end ? rd_u8(r) : *r->p++;
+	struct slice s;
 
 	switch (type) {
 	case VALUE_NULL:
-		break;
-	case VALUE_INT:
-		v.i = rd_svarint(r);
-		break;
-	case VALUE_REAL:
-		bits = rd_u64(r);
-		memcpy(&v.r, &bits, sizeof v.r);
-		break;
+		return value_null();
+	case VALUE_INT: {
+		int64_t i = rd_svarint(r);
+		return r->bad ? value_null() : value_int(i);
+	}
+	case VALUE_REAL: {
+		uint64_t bits = rd_u64(r);
+		double real;
+		memcpy(&real, &bits, sizeof real);
+		return r->bad ? value_null() : value_real(real);
+	}
 	case VALUE_TEXT:
 	case VALUE_BLOB:
-		v.s = rd_bytes(r);
-		break;
-	default:
-		r->bad = true;
+		if (r->p < r->end && *r->p < 0x80 && *r->p < rd_left(r)) {
+			s = slice_of(r->p + 1, *r->p);
+			r->p += 1 + s.n;
+		} else {
+			s = rd_bytes(r);
+		}
+		return r->bad ? value_null() : (struct value){.type = type, .s = s};
 	}
-	if (r->bad)
-		return value_null();
-	v.type = (enum value_type)type;
-	return v;
+	r->bad = true;
+	return value_null();
 }
 
 void value_real_text(double r, char *ret_text, size_t size)

@@ -2,13 +2,16 @@
 #include "agent/mysql/wire/auth.h"
 #include "agent/mysql/wire/params.h"
 #include "agent/mysql/wire/rows.h"
+#include "common/prng.h"
 #include "common/sha1.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
+#include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -246,6 +249,43 @@ static void a_column_is_told_as_what_holds_all_its_values(void **state)
 	assert_int_equal(type_of("TEXT", text, value_blob(slice_str("x"))), TYPE_BLOB);
 }
 
+static void shows(const struct rows_column *c, struct value v, const char *wanted)
+{
+	struct buf b;
+
+	buf_init(&b, 100);
+	rows_put_text(&b, c, &v);
+	assert_int_equal(b.data[0], strlen(wanted));
+	assert_string_equal(buf_str(&b) + 1, wanted);
+	buf_done(&b);
+}
+
+/* Up to 15 digits, the C library's rounding gives the number that was stored. */
+static void numbers_are_shown_as_they_were_written(void **state)
+{
+	struct prng prng = {1};
+	char text[64];
+
+	(void)state;
+	for (unsigned i = 0; i < 20000; i++) {
+		struct rows_column c = {.type = TYPE_LONGLONG};
+		int64_t v = i ? (int64_t)prng_next(&prng) >> prng_below(&prng, 64) : INT64_MIN;
+		snprintf(text, sizeof text, "%" PRId64, v);
+		shows(&c, value_int(v), text);
+		c.form = ROWS_UNSIGNED;
+		snprintf(text, sizeof text, "%" PRIu64, (uint64_t)v);
+		shows(&c, value_int(v), text);
+
+		c = (struct rows_column){.type = TYPE_NEWDECIMAL,
+					 .form = ROWS_DECIMAL,
+					 .scale = (uint8_t)prng_below(&prng, 18)};
+		snprintf(text, sizeof text, "%" PRId64 "e-%u", v % 1000000000000000, c.scale);
+		double real = strtod(text, NULL);
+		snprintf(text, sizeof text, "%.*f", c.scale, real);
+		shows(&c, value_real(real), text);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -256,6 +296,7 @@ int main(void)
 		cmocka_unit_test(only_the_password_s_holder_can_prove_it),
 		cmocka_unit_test(parameters_are_read_by_their_types),
 		cmocka_unit_test(a_column_is_told_as_what_holds_all_its_values),
+		cmocka_unit_test(numbers_are_shown_as_they_were_written),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

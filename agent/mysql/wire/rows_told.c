@@ -144,7 +144,9 @@ bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v)
 
 	if (r->binary && v->type == VALUE_BLOB && c->type == TYPE_LONGLONG && !c->is_unsigned)
 		return false;
-	return t->holds == TEXT || holds(t, c, v);
+	/* As text, a date is sent as it is, so that it need not be parsed. */
+	return t->holds == TEXT || (t->holds == MOMENT && !r->binary && v->type == VALUE_TEXT) ||
+	       holds(t, c, v);
 }
 
 /* Bytes, of which a character has up to four. */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define DOUBLE_DIGITS_MAX 310 /* before the point */
+#define EXACT_DIGITS 15	      /* that a double always keeps */
 
 static const char zeros[] = "00000000000000000000000000000000000000";
 
@@ -74,6 +75,41 @@ static void put_bits(struct buf *b, const struct rows_column *c, uint64_t v)
 	for (unsigned i = 0; i < n && i < 8; i++)
 		bytes[i] = (uint8_t)(v >> 8 * (n - 1 - i));
 	packet_put_string(b, slice_of(bytes, n));
+}
+
+/* Writes units / 10^scale, which is short enough for a length of one byte. */
+static void put_scaled(struct buf *b, uint64_t units, bool negative, unsigned scale)
+{
+	char text[24 + EXACT_DIGITS], *end = text + sizeof text, *at = end;
+
+	for (unsigned i = 0; i < scale; i++, units /= 10)
+		*--at = (char)('0' + units % 10);
+	if (scale)
+		*--at = '.';
+	do
+		*--at = (char)('0' + units % 10);
+	while (units /= 10);
+	if (negative)
+		*--at = '-';
+	at[-1] = (char)(end - at);
+	buf_append(b, at - 1, (size_t)(end - at) + 1);
+}
+
+/* The usual DECIMAL: a real that stands for a number of at most EXACT_DIGITS digits with the
+ * column's scale. false: it is another, and nothing was written. */
+static bool put_exact(struct buf *b, double v, unsigned scale)
+{
+	static const double powers[EXACT_DIGITS + 1] = {1e0,  1e1,  1e2,  1e3, 1e4,  1e5,
+							1e6,  1e7,  1e8,  1e9, 1e10, 1e11,
+							1e12, 1e13, 1e14, 1e15};
+
+	if (scale > EXACT_DIGITS || !(fabs(v) * powers[scale] < powers[EXACT_DIGITS] - 1))
+		return false;
+	int64_t units = (int64_t)(fabs(v) * powers[scale] + 0.5);
+	if (units == 0 || (double)units / powers[scale] != fabs(v))
+		return false;
+	put_scaled(b, (uint64_t)units, v < 0, scale);
+	return true;
 }
 
 /* `is_unsigned`: a large one, whatever the column's type says. */
@@ -153,10 +189,16 @@ void rows_put_text(struct buf *b, const struct rows_column *c, const struct valu
 		wire_u8(b, 0xfb);
 		return;
 	case VALUE_INT:
-		put_whole(b, c, v->i, false);
+		if (c->zeros || (c->form != ROWS_PLAIN && c->form != ROWS_UNSIGNED))
+			put_whole(b, c, v->i, false);
+		else if (v->i < 0 && c->form == ROWS_PLAIN)
+			put_scaled(b, 0 - (uint64_t)v->i, true, 0);
+		else
+			put_scaled(b, (uint64_t)v->i, false, 0);
 		return;
 	case VALUE_REAL:
-		put_real(b, c, v->r);
+		if (c->zeros || c->form != ROWS_DECIMAL || !put_exact(b, v->r, c->scale))
+			put_real(b, c, v->r);
 		return;
 	case VALUE_TEXT:
 		if (c->form == ROWS_DECIMAL && decimal_read(v->s, &d) && d.scale != c->scale &&
