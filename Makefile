@@ -397,7 +397,7 @@ valgrind-run: all $(UNIT_BIN) $(SIM_BIN)
 mutants: deps
 	@scripts/mutants $(MUTANT)
 
-SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces data tables)
+SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces dump data tables)
 
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
