@@ -87,6 +87,7 @@ is "$(my 'SELECT v FROM aliased')" main 'an alias in ON is no namespace'
 is "$(my 'SELECT COUNT(*) > 0 FROM dbstat')" 1 "one of SQLite's own"
 is "$(my "CREATE TABLE z(a INT); CREATE TABLE a($(printf 'c%d INT,' {1..70}) b INT)" wide)" '' \
 	'more columns than a result may have rows'
-like "$(my 'INSERT INTO z VALUES(1)' wide)" '^ERROR 1104.*limits.rows' 'an INSERT is not dropped'
-like "$(my 'SELECT * FROM z' wide)" '^ERROR 1104' 'nor a query answered with no rows'
+run_is 0 'the node is killed' d kill all --yes
+run_is 0 'and starts without a catalog' d start all
+is "$(my 'INSERT INTO z VALUES(1); SELECT * FROM z' wide)" 1 'limits.rows does not cut the catalog short'
 finish

@@ -198,6 +198,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.flags = flags,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
+		.max_rows = run->purpose == FOR_CATALOG ? SQL_ALL_ROWS : 0,
 		.context = buf_slice(&run->context),
 		.schema = run->d.schema,
 		.attached = buf_slice(&run->attached),

@@ -16,8 +16,8 @@ static const char query[] =
 	") SELECT json_group_object(n || '.' || t, json(sizes)) FROM (SELECT n, t, "
 	"json_array(sum(r), sum(d), ifnull(sum(i), 0)) AS sizes FROM (SELECT n, t, NULL AS r, NULL "
 	"AS d, NULL AS i FROM wanted UNION ALL SELECT lower(namespace), lower(table_name), "
-	"iif(type = 'table', rows, 0), iif(type = 'table', bytes, 0), iif(type = 'index', bytes, "
-	"0) FROM system.table_sizes WHERE lower(namespace) IN (SELECT n FROM wanted) AND "
+	"iif(type = 'table', rows, NULL), iif(type = 'table', bytes, NULL), iif(type = 'index', "
+	"bytes, 0) FROM system.table_sizes WHERE lower(namespace) IN (SELECT n FROM wanted) AND "
 	"(lower(namespace), lower(table_name)) IN wanted) GROUP BY n, t)";
 
 static json_t *known_sizes(const struct results *results)
