@@ -5,6 +5,7 @@
 #include "agent/planner/query/select.h"
 
 #define CONSTANT_HEIGHT_MAX 6
+#define COMPOUND_BYTES_MAX 65536 /* each part of a UNION walks over all the others here */
 
 bool bounds_apply(const struct select *s)
 {
@@ -15,7 +16,8 @@ bool bounds_apply(const struct select *s)
 	       (ast_is_query(x) || (x->kind == AST_EXPLAIN && ast_find_query(x))) &&
 	       !emit_is_legacy(m) && !m->stored && !m->unborn && !m->types_only && !m->view_names &&
 	       !m->assigned_n && !m->d->attached_n && !m->d->locks && !m->d->shares &&
-	       !ast_find(x, AST_LOCK) && !ast_find(s->x, AST_LOCK) && s->scope.tables;
+	       (x->kind != AST_COMPOUND || x->n <= COMPOUND_BYTES_MAX) && !ast_find(x, AST_LOCK) &&
+	       !ast_find(s->x, AST_LOCK) && s->scope.tables;
 }
 
 static bool is_base(const struct scope_column *c)

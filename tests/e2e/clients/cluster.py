@@ -46,16 +46,18 @@ class Cluster:
     def __init__(self, drover, ini, base_port):
         self.drover, self.ini, self.base_port = drover, ini, int(base_port)
 
-    def run(self, *arguments, drover=None, env=None, allowed=(0,)):
+    def run(self, *arguments, drover=None, env=None, allowed=(0,), text=""):
         done = subprocess.run([drover or self.drover, "-c", self.ini, *map(str, arguments)], env=env,
-                              stdin=subprocess.DEVNULL, capture_output=True, timeout=240)
+                              input=text.encode(), capture_output=True, timeout=240)
         if done.returncode not in allowed:
             raise Rejected(f"exit code {done.returncode}: {(done.stderr + done.stdout).decode()}")
         return done.stdout.decode()
 
     def native(self, sql, namespace="main", *more):
         """The rows of the last statement."""
-        lines = self.run("sql", *more, "-d", namespace, "-o", "json", "-e", sql).splitlines()
+        flags = ("sql", *more, "-d", namespace, "-o", "json")
+        too_long = len(sql) > 30000  # for an argument
+        lines = (self.run(*flags, text=sql) if too_long else self.run(*flags, "-e", sql)).splitlines()
         last = json.loads(lines[-1]) if lines else []
         return [tuple(row.values()) for row in last] if isinstance(last, list) else []
 
