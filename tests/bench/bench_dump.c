@@ -4,7 +4,7 @@
  *
  * DUMP_ROWS sets the number of rows (10 million, which need about 8 GiB of disk). */
 #include "tests/bench/agents.h"
-#include "tests/bench/galera.h"
+#include "tests/bench/mariadb.h"
 #include "tests/bench/node_figures.h"
 
 #include <inttypes.h>
@@ -12,7 +12,6 @@
 
 #define ROWS 10000000
 #define ROWS_AT_ONCE 50000
-#define CLIENT "--no-defaults -h 127.0.0.1 -u root -P"
 #define METHOD                                                                                 \
 	"mariadb-dump of a table with integers, strings, a decimal and a time, which MariaDB " \
 	"has in its buffer pool; default options, but without TLS, which only drover offers"
@@ -26,7 +25,7 @@ static int ask(struct bench *b, const struct server *s, const char *sql)
 {
 	char line[1024], text[512];
 
-	snprintf(line, sizeof line, "mariadb " CLIENT "%u -e \"%s\" 2>&1", s->port, sql);
+	snprintf(line, sizeof line, "mariadb " MARIADB_CLIENT "%u -e \"%s\" 2>&1", s->port, sql);
 	return cli_interrupted() ? err_set(&b->err, ERR_REFUSED, "interrupted")
 				 : galera_shell(line, text, sizeof text, &b->err);
 }
@@ -57,74 +56,15 @@ static int fill(struct bench *b, const struct server *s, uint64_t rows)
 	return rc;
 }
 
-/* g->nodes[0] without Galera, so that galera_stop removes it. */
-static int start_mariadb(struct galera *g, struct server *ret_server, struct err *e)
-{
-	const char *user = getpwuid(geteuid())->pw_name;
-	char line[768], text[256], sh[] = "sh", c[] = "-c", *argv[] = {sh, c, line, NULL};
-
-	if (access(GALERA_SERVER, X_OK))
-		return err_set(e, ERR_NOT_FOUND, "the peer is missing; install mariadb-server");
-	snprintf(g->dir, sizeof g->dir, "/tmp/drover-mariadb.XXXXXX");
-	if (!mkdtemp(g->dir))
-		return err_sys(e, ERR_IO, errno, "no temporary directory");
-	cleanup_watch(g->dir);
-	snprintf(line, sizeof line,
-		 "mkdir %s/node1 && mariadb-install-db --no-defaults --user=%s "
-		 "--datadir=%s/node1/data "
-		 "--auth-root-authentication-method=normal --skip-test-db 2>&1",
-		 g->dir, user, g->dir);
-	int rc = galera_shell(line, text, sizeof text, e);
-	if (rc || (rc = bench_ports(1, &ret_server->port, e)))
-		return rc;
-	snprintf(line, sizeof line,
-		 "cd %s/node1 && echo $$ >droverd.pid && exec " GALERA_SERVER
-		 " --no-defaults --user=%s --datadir=$PWD/data --socket=$PWD/sock "
-		 "--bind-address=127.0.0.1 --port=%u --innodb-buffer-pool-size=2G >log 2>&1",
-		 g->dir, user, ret_server->port);
-	if ((rc = posix_spawn(&g->nodes[0].pid, "/bin/sh", NULL, NULL, argv, environ)))
-		return err_sys(e, ERR_IO, rc, "cannot start " GALERA_SERVER);
-	ret_server->pid = g->nodes[0].pid;
-	snprintf(line, sizeof line, "mariadb " CLIENT "%u -e 'DO 1' 2>&1", ret_server->port);
-	uint64_t until_ms = clock_mono_ms() + GALERA_START_MS;
-	while ((rc = galera_shell(line, text, sizeof text, e)) && clock_mono_ms() < until_ms &&
-	       !cli_interrupted())
-		cli_sleep_ms(200);
-	return rc;
-}
-
 static int find_leader(struct bench *b, struct server *ret_server)
 {
-	char path[CONF_PATH_MAX + 32];
 	uint32_t id;
 	int rc = testbed_leader(b->testbed, 30000, &id, &b->err);
 
 	if (rc)
 		return rc;
 	ret_server->port = ntohs(node_address(b, id, PORT_MYSQL).sin_port);
-	snprintf(path, sizeof path, "%s/droverd.pid", testbed_node(b->testbed, id)->dir);
-	FILE *f = fopen(path, "re");
-	if (!f || fscanf(f, "%d", &ret_server->pid) != 1)
-		rc = err_set(&b->err, ERR_IO, "cannot read %s", path);
-	if (f)
-		fclose(f);
-	return rc;
-}
-
-/* A field of /proc/PID/status. */
-static double memory_mib(int pid, const char *field)
-{
-	char line[128];
-	double kib = 0;
-
-	snprintf(line, sizeof line, "/proc/%d/status", pid);
-	FILE *f = fopen(line, "re");
-	while (f && fgets(line, sizeof line, f))
-		if (strncmp(line, field, strlen(field)) == 0)
-			kib = strtod(line + strlen(field), NULL);
-	if (f)
-		fclose(f);
-	return kib / 1024;
+	return agent_pid(b, id, &ret_server->pid);
 }
 
 /* Makes VmHWM start again from the current resident size. */
@@ -153,7 +93,8 @@ static int dump(struct bench *b, const struct server *s, const char *rest, struc
 	double before_s = process_s(s->pid), before_mib = memory_mib(s->pid, "VmRSS:");
 	uint64_t begun_us = clock_mono_us();
 
-	snprintf(line, sizeof line, "mariadb-dump " CLIENT "%u main orders 2>&1 %s", s->port, rest);
+	snprintf(line, sizeof line, "mariadb-dump " MARIADB_CLIENT "%u main orders 2>&1 %s",
+		 s->port, rest);
 	if (!rc)
 		rc = galera_shell(line, ret_dump->said, sizeof ret_dump->said, &b->err);
 	ret_dump->seconds = (double)(clock_mono_us() - begun_us) / 1e6;
@@ -217,7 +158,8 @@ static int run(struct bench *b)
 
 	if (!bench_wants(b, "dump"))
 		return 0;
-	int rc = start_mariadb(&mariadb, &servers[1], &b->err);
+	int rc = mariadb_start(&mariadb, &b->err);
+	servers[1] = (struct server){mariadb.nodes[0].sql, mariadb.nodes[0].pid};
 	if (!rc)
 		rc = bench_open(b, 1);
 	if (!rc)
