@@ -106,8 +106,9 @@ void meter_install(void)
 	sqlite3_config(SQLITE_CONFIG_MALLOC, &ours);
 }
 
-void meter_begin(struct meter *m, struct connection *c)
+void meter_begin_request(struct meter *m, struct connection *c)
 {
+	m->in_request = true;
 	m->allowance.should_stop = should_stop;
 	m->allowance.on_end = on_end;
 	m->c = c;
@@ -116,11 +117,25 @@ void meter_begin(struct meter *m, struct connection *c)
 	allowance_begin(&m->allowance);
 }
 
+void meter_begin(struct meter *m, struct connection *c)
+{
+	meter_begin_request(m, c);
+	m->in_request = false;
+	m->busy_ms_max = c->busy_ms_max;
+	m->busy_too_long = c->busy_too_long;
+	c->busy_ms_max = 0;
+	c->busy_too_long = false;
+}
+
 int meter_end(struct meter *m, int code, struct err *e)
 {
 	if (m->allowance.state != ALLOWANCE_OPEN) {
 		sqlite3_limit(m->c->db, SQLITE_LIMIT_LENGTH, m->length_max);
 		code = connection_error(m->c, e);
+	}
+	if (!m->in_request) {
+		m->c->busy_ms_max = m->busy_ms_max;
+		m->c->busy_too_long = m->busy_too_long;
 	}
 	allowance_done(&m->allowance);
 	current = m->outer;

@@ -26,11 +26,18 @@ struct meter {
 	struct connection *c;
 	int length_max; /* the connection's own, once the allowance has ended */
 	struct meter *outer;
+	bool in_request;
+	uint32_t busy_ms_max; /* outside a request: the connection's, for meter_end() */
+	bool busy_too_long;
 };
 
 /* Puts the allocator in place. Call it once, before SQLite starts. */
 void meter_install(void);
 
+/* For a request, whose connection_limit() applies. */
+void meter_begin_request(struct meter *m, struct connection *c);
+/* For other work on a client's statement. Until the end, the connection's limit on occupying the
+ * writer is suspended, since it is that of an earlier request. */
 void meter_begin(struct meter *m, struct connection *c);
 /* Returns `code`, the result of the metered work, or else why the allowance has ended. */
 int meter_end(struct meter *m, int code, struct err *e);
