@@ -63,10 +63,12 @@ static uint32_t scale_down(uint32_t *m, uint32_t by)
 
 static bool times_ten_to(uint32_t *m, unsigned n)
 {
-	for (; n >= LIMB_DIGITS; n -= LIMB_DIGITS)
-		if (!scale_up(m, LIMB, 0))
+	for (unsigned step; n > 0; n -= step) {
+		step = n < LIMB_DIGITS ? n : LIMB_DIGITS;
+		if (!scale_up(m, tens[step], 0))
 			return false;
-	return n == 0 || scale_up(m, tens[n], 0);
+	}
+	return true;
 }
 
 static int compare(const uint32_t *a, const uint32_t *b)

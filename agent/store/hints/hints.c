@@ -145,10 +145,7 @@ bool hints_apply(struct connection *c, const struct sql_statement *q, uint32_t d
 	if (denied & PRIVILEGE_SELECT)
 		return false;
 
-	struct marked m;
-	m.c = c;
-	m.q = q;
-	m.denied = denied;
+	struct marked m = {.c = c, .q = q, .denied = denied};
 	mark_find(&m);
 	ret->statement = *q;
 	buf_init(&ret->text, q->text.n + m.n * MARK_BYTES_MAX);

@@ -14,7 +14,8 @@
 #define REST_FREE_MS 100    /* unless that was less than this */
 #define TOO_LARGE_MS 600000 /* nor for so long after it did not fit */
 #define CHECK_ROWS 256	    /* between two looks at the clock */
-#define FEW_ROWS 100	    /* candidates that are quick to try, however small the table is */
+#define PAST_STATES 1024
+#define FEW_ROWS 100 /* candidates that are quick to try, however small the table is */
 
 struct word_index {
 	char *path, *query; /* the file, and the rows from rowid ?1 on */
@@ -29,6 +30,8 @@ struct word_index {
 	atomic_bool building;
 	struct postings postings;
 	uint64_t state;
+	uint64_t past[PAST_STATES]; /* the last ones in which it was complete, as a ring */
+	uint64_t past_n;
 	bool begun, complete;
 	int64_t next;		  /* not complete: the rows from here on are missing */
 	uint64_t rows, rewritten; /* read while it was built, and since */
@@ -188,7 +191,7 @@ static void forget(struct word_index *x)
 {
 	postings_done(&x->postings);
 	x->begun = x->complete = false;
-	x->rows = x->rewritten = x->built_ms = 0;
+	x->rows = x->rewritten = x->built_ms = x->past_n = 0;
 }
 
 static bool fits(const struct word_index *x)
@@ -208,35 +211,36 @@ static void add_row(struct word_index *x, sqlite3_stmt *rows)
 	}
 }
 
-static bool add_changed(struct word_index *x, sqlite3_stmt *rows, const struct rowids *changed)
+static bool is_late(uint64_t rows, uint64_t until_ms)
 {
-	bool ok = true;
+	return rows % CHECK_ROWS == CHECK_ROWS - 1 && clock_mono_ms() > until_ms;
+}
 
-	for (size_t i = 0; i < changed->n && ok && fits(x); i++) {
-		if (!x->complete && changed->of[i] >= x->next)
-			break;
+/* false: it has not read them all. */
+static bool add_changed(struct word_index *x, sqlite3_stmt *rows, const struct rowids *changed,
+			uint64_t until_ms)
+{
+	for (size_t i = 0; i < changed->n && (x->complete || changed->of[i] < x->next); i++) {
 		sqlite3_bind_int64(rows, 1, changed->of[i]);
 		if (sqlite3_step(rows) == SQLITE_ROW &&
 		    sqlite3_column_int64(rows, 0) == changed->of[i])
 			add_row(x, rows);
-		ok = sqlite3_reset(rows) == SQLITE_OK;
 		x->rewritten++;
+		if (sqlite3_reset(rows) != SQLITE_OK || !fits(x) || is_late(i, until_ms))
+			return false;
 	}
-	return ok;
+	return true;
 }
 
-static bool build(struct word_index *x, struct connection *c, sqlite3_stmt *rows)
+static void build(struct word_index *x, sqlite3_stmt *rows, uint64_t until_ms)
 {
-	/* The search itself still needs time. */
-	uint64_t began_ms = clock_mono_ms(), ms_max = c->statement_ms_max / 4;
+	uint64_t began_ms = clock_mono_ms();
 	int rc;
 
-	ms_max = ms_max && ms_max < WORD_INDEX_BUILD_MS ? ms_max : WORD_INDEX_BUILD_MS;
 	sqlite3_bind_int64(rows, 1, x->next);
 	while ((rc = sqlite3_step(rows)) == SQLITE_ROW) {
 		x->next = sqlite3_column_int64(rows, 0);
-		if (!fits(x) ||
-		    (++x->rows % CHECK_ROWS == 0 && clock_mono_ms() > began_ms + ms_max))
+		if (!fits(x) || is_late(x->rows++, until_ms))
 			break;
 		add_row(x, rows);
 	}
@@ -244,14 +248,36 @@ static bool build(struct word_index *x, struct connection *c, sqlite3_stmt *rows
 	x->built_ms += clock_mono_ms() - began_ms;
 	x->rest_until_ms =
 		x->built_ms < REST_FREE_MS ? 0 : clock_mono_ms() + REST_TIMES * x->built_ms;
-	return sqlite3_reset(rows) == SQLITE_OK;
 }
 
-/* Brings the index to the connection's state, which is not older. */
+static void read_rows(struct word_index *x, struct connection *c, uint64_t state,
+		      const struct rowids *changed)
+{
+	uint64_t ms = c->statement_ms_max / 4; /* the search itself still needs time */
+	uint64_t until_ms =
+		clock_mono_ms() + (ms && ms < WORD_INDEX_BUILD_MS ? ms : WORD_INDEX_BUILD_MS);
+	sqlite3_stmt *rows = NULL;
+
+	x->building = !x->complete || changed->n > CHECK_ROWS;
+	if (!connection_prepare(c, x->query, &rows, NULL) &&
+	    add_changed(x, rows, changed, until_ms)) {
+		x->state = state;
+		if (!x->complete)
+			build(x, rows, until_ms);
+	}
+	sqlite3_finalize(rows);
+	if (!fits(x)) {
+		forget(x);
+		x->rest_until_ms = clock_mono_ms() + TOO_LARGE_MS;
+	}
+	x->building = false;
+	account(x);
+}
+
+/* Tries to bring the index to the connection's state, which is not older. */
 static void advance(struct word_index *x, struct connection *c, uint64_t state)
 {
 	struct rowids changed = {0};
-	sqlite3_stmt *rows = NULL;
 
 	if (x->begun && (x->rewritten > x->rows + ROW_LOG_MAX ||
 			 !row_log_between(&x->log, x->state, state, &changed)))
@@ -260,21 +286,14 @@ static void advance(struct word_index *x, struct connection *c, uint64_t state)
 		x->begun = true;
 		x->next = INT64_MIN;
 	}
-	x->state = state;
 	rowids_sort(&changed);
-	x->building = !x->complete || changed.n > CHECK_ROWS;
-	if (x->begun && (changed.n || !x->complete)) {
-		bool ok = !connection_prepare(c, x->query, &rows, NULL) &&
-			  add_changed(x, rows, &changed) && (x->complete || build(x, c, rows));
-		if (!fits(x))
-			x->rest_until_ms = clock_mono_ms() + TOO_LARGE_MS;
-		if (!ok || !fits(x))
-			forget(x);
-	}
-	x->building = false;
-	sqlite3_finalize(rows);
+	if (x->complete && changed.n == 0)
+		x->state = state;
+	else if (x->begun)
+		read_rows(x, c, state, &changed);
+	if (x->complete && x->state == state)
+		x->past[x->past_n++ % PAST_STATES] = state;
 	rowids_done(&changed);
-	account(x);
 }
 
 /* --- searching --- */
@@ -301,6 +320,15 @@ static void find(const struct word_index *x, const struct fulltext_search *s, st
 	ret->failed |= s->all && first;
 }
 
+/* Adds the rows whose words in this state the index may lack. false: they are not known. */
+static bool add_unread(struct word_index *x, uint64_t state, struct rowids *ret)
+{
+	for (uint64_t i = x->past_n; i > 0 && x->past_n - i < PAST_STATES; i--)
+		if (x->past[(i - 1) % PAST_STATES] <= state)
+			return row_log_between(&x->log, x->past[(i - 1) % PAST_STATES], state, ret);
+	return false;
+}
+
 static bool search(struct word_index *x, struct connection *c, uint64_t state,
 		   const struct fulltext_search *s, struct rowids *ret)
 {
@@ -311,7 +339,7 @@ static bool search(struct word_index *x, struct connection *c, uint64_t state,
 		advance(x, c, state);
 	if (x->complete)
 		find(x, s, ret);
-	bool found = x->complete && row_log_between(&x->log, state, x->state, ret) && !ret->failed;
+	bool found = add_unread(x, state, ret) && !ret->failed;
 	rowids_sort(ret);
 	found &= ret->n <= (x->rows + x->rewritten) / 2 + FEW_ROWS;
 	pthread_mutex_unlock(&x->lock);

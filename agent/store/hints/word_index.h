@@ -4,11 +4,12 @@
  * no file, log entry, digest or backup, so nothing that writes a table needs to know of it. The
  * first search builds it, for at most WORD_INDEX_BUILD_MS; later ones go on until it is complete.
  *
- * Invariant: an index has every word of every row in one state of the file, and may have more. The
- * writer logs the rowids that it writes (row_log.h). A search in a newer state first adds the words
- * of those rows, and one in an older state takes them as candidates. If the log does not reach that
- * far, the index is built again. MATCH is evaluated on all candidates, so surplus ones are
- * harmless.
+ * Invariant: an index has every word of every row in each state of the file in which it was
+ * complete, and may have more. The writer logs the rowids that it writes (row_log.h). A search in a
+ * newer state first adds the words of those rows. One in an older state, as in a transaction, takes
+ * as further candidates the rows that were written since the last complete state before it. If the
+ * log does not reach that far, the index is built again, or not used. MATCH is evaluated on all
+ * candidates, so surplus ones are harmless.
  *
  * Bounds: WORD_INDEXES_MAX indexes with WORD_INDEX_BYTES_MAX together; the least recently used go.
  * A search that finds no usable index reads the whole table. So does one on a connection that can

@@ -227,7 +227,7 @@ static double rows_per_value(struct sampler *s, sqlite3_stmt *row, sqlite3_stmt 
 			return i / inverses;
 		for (unsigned k = 0; k < n; k++) {
 			same += hashes[k] == hashes[i];
-			before += hashes[k] == hashes[i] && k < i;
+			before += k < i && hashes[k] == hashes[i];
 		}
 		take_sample(s, row, i, count);
 		double rows = same > 2 && s->rows > GROUP_ROWS ? s->rows * same / n
