@@ -1,6 +1,6 @@
 #include "agent/store/parts.h"
 
-#include "agent/store/sqlite/connection.h"
+#include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/thread_priority.h"
 
@@ -79,8 +79,18 @@ int parts_send(struct store_request *r, struct connection *c, struct sql_rows_wr
 	return 0;
 }
 
+void parts_announce(struct parts *p, struct store *s, uint64_t ns)
+{
+	p->viewed = state_find(s, ns);
+	if (p->viewed)
+		namespace_view_begins_now(p->viewed);
+}
+
 void parts_finish(struct store_request *r)
 {
+	if (r->parts->viewed)
+		namespace_view_ends(r->parts->viewed);
+	r->parts->viewed = NULL;
 	r->took_us -= r->parts->waited_us;
 	if (!r->status)
 		r->status = check_bytes(r, &r->err);

@@ -34,6 +34,7 @@ struct parts {
 	uint64_t bytes_max; /* of all parts; set by the reader */
 	uint64_t sent_n, sent_bytes;
 	uint64_t began_us, waited_us;
+	struct namespace *viewed;
 };
 
 static inline bool parts_begun(const struct store_request *r)
@@ -55,6 +56,9 @@ void parts_prepare(struct store_request *r, uint64_t bytes_max);
 struct connection;
 int parts_send(struct store_request *r, struct connection *c, struct sql_rows_writer *w,
 	       uint64_t rows_n, struct err *e);
+/* Counts the request among the namespace's open snapshots until parts_finish(), so that checkpoints
+ * do not hold up the writer to wait for it. */
+void parts_announce(struct parts *p, struct store *s, uint64_t ns);
 /* Call when the request has run: applies the limit on bytes, and corrects took_us. */
 void parts_finish(struct store_request *r);
 

@@ -96,6 +96,7 @@ static int begin(struct result_stream *rs, struct err *e)
 		set_largest(&rs->parts, conf);
 		return PARTS_LATER;
 	}
+	parts_announce(&rs->parts, shard_store(job->service->shards->of[job->group]), job->ns);
 	randombytes_buf(&rs->id, sizeof rs->id);
 	rs->id |= 1;
 	rs->parts.due_rows = UINT64_MAX;
