@@ -29,7 +29,8 @@ text = "'é\0".encode() * 2200000
 run("CREATE TABLE b (id INT AUTO_INCREMENT PRIMARY KEY, v LONGBLOB NOT NULL)")
 run("CREATE TABLE t (id INT PRIMARY KEY, v MEDIUMTEXT, n INT)")
 run("CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = LENGTH(NEW.v)")
-stores("a literal that nearly fills a packet", "b", [blob], b"INSERT INTO b (v) VALUES (" + literal(blob) + b")")
+stores("a literal that nearly fills a packet", "b", [blob],
+       b"INSERT INTO b (v) VALUES (" + literal(blob) + b")")
 check("is read back", run("SELECT v FROM b") == [(blob,)], True)
 check("and can be compared", attempt(run, b"SELECT id FROM b WHERE v = " + literal(blob)), [(1,)])
 stores("an UPDATE in a transaction", "b", [half], "BEGIN", b"UPDATE b SET v = " + literal(half), "COMMIT")
