@@ -1,6 +1,7 @@
 """Counts the instructions of an agent under callgrind, for each statement of shapes.py at two sizes.
 
-Arguments: DROVER CLUSTER_INI BASE_PORT DIRECTORY PID WORK. Linear work grows by FACTOR, quadratic work by its square.
+Arguments: DROVER CLUSTER_INI BASE_PORT DIRECTORY PID WORK.
+Linear work grows by FACTOR, quadratic work by its square.
 """
 import glob
 import os
@@ -19,13 +20,15 @@ SIZE = int(os.environ.get("SIZE", 2000))
 FACTOR = 4
 ALLOWED = 6  # sorting and balanced trees add a logarithm
 IDLE_INSTRUCTIONS = 20_000_000  # the agent's background work during a short statement is less
-# SQLite itself compares each of these parts with all the others. Only the limits on time and memory bound that.
-QUADRATIC_IN_SQLITE = {"aggregates", "ctes", "or_join", "stored_functions", "subqueries", "unions_distinct", "windows"}
+# SQLite itself compares each of these parts with all the others. Only the limits bound that.
+QUADRATIC_IN_SQLITE = {"aggregates", "ctes", "or_join", "stored_functions", "subqueries", "unions_distinct",
+                       "windows"}
 
 
 def instructions():
     """Since the last call."""
-    subprocess.run(["vgdb", f"--vgdb-prefix={work}/vgdb", f"--pid={pid}", "--max-invoke-ms=0", "dump"], check=True,
+    subprocess.run(["vgdb", f"--vgdb-prefix={work}/vgdb", f"--pid={pid}", "--max-invoke-ms=0", "dump"],
+                   check=True,
                    capture_output=True)
     (path,) = glob.glob(f"{work}/counts.*")
     with open(path) as file:
@@ -35,7 +38,7 @@ def instructions():
 
 
 def count(run, shape, n):
-    """A statement that is rejected, for example for its number of columns, must be rejected quickly too."""
+    """A statement that is too large must be rejected in linear time too."""
     made = shape(n)
     *before, statement = made if isinstance(made, list) else [made]
     for sql in ["DELETE FROM u", *before]:
@@ -56,13 +59,16 @@ def mysql(sql):
             raise
 
 
-link = pymysql.connect(host="127.0.0.1", port=cluster.base_port + 3, user="root", database="main", autocommit=True,
+link = pymysql.connect(host="127.0.0.1", port=cluster.base_port + 3, user="root", database="main",
+                       autocommit=True,
                        client_flag=pymysql.constants.CLIENT.MULTI_STATEMENTS)
 for statement in shapes.SCHEMA:
     mysql(statement)
 chosen = os.environ.get("SHAPES", "").split() or set(shapes.SHAPES) - QUADRATIC_IN_SQLITE
-for protocol, run, table in ("MySQL", mysql, shapes.SHAPES), ("the native protocol", cluster.native, shapes.SQLITE):
+for protocol, run, table in ("MySQL", mysql, shapes.SHAPES), ("the native protocol", cluster.native,
+                                                              shapes.SQLITE):
     for name in sorted(set(table) & set(chosen)):
         small, large = (count(run, table[name], n) for n in (SIZE, FACTOR * SIZE))
-        check(f"{name} over {protocol} is linear ({small // 10 ** 6} and {large // 10 ** 6} million instructions)",
-              large <= ALLOWED * small + IDLE_INSTRUCTIONS, True)
+        counts = f"{small // 10 ** 6} and {large // 10 ** 6} million instructions"
+        check(f"{name} over {protocol} is linear ({counts})", large <= ALLOWED * small + IDLE_INSTRUCTIONS,
+              True)

@@ -1,11 +1,11 @@
-"""Statements of any size. SHAPES maps a name to a function of n that returns SQL text whose length is linear in n.
+"""Statements of any size. SHAPES maps a name to a function of n that returns SQL of a length linear in n.
 
-A shape may return a list: all but its last statement prepare for that one. They run in the database of SCHEMA.
-Those in SQLITE are also valid in SQLite's dialect, for the other protocols. Those in EXPANDING are short, but
-stand for 2 ** n parts.
+A shape may return a list: all but its last statement prepare for that one. They run in the database of
+SCHEMA. Those in SQLITE are also valid in SQLite's dialect, for the other protocols. Those in EXPANDING are
+short, but stand for 2 ** n parts.
 """
 
-SCHEMA = ["CREATE TABLE t(id INT PRIMARY KEY, a INT, s VARCHAR(40), d DECIMAL(12,2), at DATETIME, KEY(a), KEY(s))",
+SCHEMA = ["CREATE TABLE t(id INT PRIMARY KEY, a INT, s VARCHAR(40), d DECIMAL(12,2), at DATETIME, KEY(a))",
           "INSERT INTO t VALUES (1, 1, 'x1', 1.5, '2020-01-01'), (2, 7, 'x7', 2.5, '2021-01-01')",
           "CREATE TABLE u(id INT PRIMARY KEY, a INT, s VARCHAR(40))",
           "CREATE FUNCTION twice(x INT) RETURNS INT DETERMINISTIC RETURN 2 * x"]
@@ -28,7 +28,8 @@ def where(condition):
 
 
 def routine(body, declared=""):
-    return ["DROP PROCEDURE IF EXISTS p", f"CREATE PROCEDURE p() BEGIN DECLARE x INT DEFAULT 0; {declared} {body} END"]
+    return ["DROP PROCEDURE IF EXISTS p",
+            f"CREATE PROCEDURE p() BEGIN DECLARE x INT DEFAULT 0; {declared} {body} END"]
 
 
 def new_table(columns):
@@ -46,7 +47,8 @@ SQLITE = {
     "case_searched": lambda n: "SELECT CASE " + each(n, "WHEN a = # THEN 'v#'", " ") + " END FROM t",
     "case_update": lambda n: "UPDATE u SET s = CASE id " + each(n, "WHEN # THEN 'v#'", " ") + " END",
     "insert_rows": lambda n: ["DELETE FROM u", "INSERT INTO u VALUES " + each(n, "(#, #, 'v#')")],
-    "insert_expressions": lambda n: ["DELETE FROM u", "INSERT INTO u VALUES " + each(n, "(#, # + 1, lower('V#'))")],
+    "insert_expressions": lambda n:
+        ["DELETE FROM u", "INSERT INTO u VALUES " + each(n, "(#, # + 1, lower('V#'))")],
     "replace_rows": lambda n: "REPLACE INTO u VALUES " + each(n, "(#, #, 'v#')"),
     "subqueries": lambda n: where(balanced(n // 8, "a = (SELECT max(a) + # FROM u)", " OR ")),
     "ctes": lambda n: f"WITH {each(n // 8, 'c# AS (SELECT # x)')} SELECT * FROM c1",
@@ -89,7 +91,8 @@ SHAPES = dict(SQLITE, **{
     "values": lambda n: "SELECT count(*) FROM (VALUES " + each(n, "ROW(#, 'v#')") + ") v",
     "joins": lambda n: "SELECT 1 FROM t " + each(n, "JOIN t t# ON t#.id = t.id", " "),
     "nested": lambda n: "SELECT * FROM (" * n + "SELECT 1" + ") x" * n,
-    "upsert_rows": lambda n: "INSERT INTO u VALUES " + each(n, "(#, #, 'v#')") + " ON DUPLICATE KEY UPDATE a = VALUES(a)",
+    "upsert_rows": lambda n: "INSERT INTO u VALUES " + each(n, "(#, #, 'v#')") +
+    " ON DUPLICATE KEY UPDATE a = VALUES(a)",
     "ignore_rows": lambda n: "INSERT IGNORE INTO u VALUES " + each(n, "(#, 'a#', 'v#')"),
     "assignments": lambda n: "UPDATE u SET " + each(n, "a = #") + " WHERE id = 0",
     "set_variables": lambda n: "SET " + each(n, "@v# = #"),
@@ -102,7 +105,8 @@ SHAPES = dict(SQLITE, **{
     "routine_call": lambda n: routine(each(n // 8, "IF x < 0 THEN SET x = #; END IF;", " ")) + ["CALL p()"],
     "routine_variables": lambda n: routine("SET x = 1;", each(n, "DECLARE v# INT;", " ")),
     "trigger": lambda n: new_table("a INT") + [
-        "CREATE TRIGGER g BEFORE INSERT ON w FOR EACH ROW BEGIN " + each(n // 8, "SET NEW.a = NEW.a + #;", " ") + " END"],
+        "CREATE TRIGGER g BEFORE INSERT ON w FOR EACH ROW BEGIN " +
+        each(n // 8, "SET NEW.a = NEW.a + #;", " ") + " END"],
     "view": lambda n: "CREATE OR REPLACE VIEW v AS " + where(each(n, "a = #", " OR ")),
     "table_columns": lambda n: new_table(each(n, "c# INT")),
     "table_keys": lambda n: new_table("a INT, " + each(n, "KEY k#(a)")),
@@ -122,14 +126,19 @@ def doubled(n, first, step):
     return first
 
 
+def views(n):
+    steps = [f"VIEW v{i + 1} AS SELECT a.x FROM v{i} a JOIN v{i} b LIMIT 1" for i in range(n)]
+    return ["CREATE OR REPLACE " + v for v in ["VIEW v0 AS SELECT 1 x", *steps]] + [f"SELECT * FROM v{n}"]
+
+
 EXPANDING = {
     "doubling_ctes": lambda n: "WITH c0 AS (SELECT 1 x), " + ", ".join(
-        f"c{i + 1} AS (SELECT (SELECT x FROM c{i}) + (SELECT x FROM c{i}) x)" for i in range(n)) + f" SELECT x FROM c{n}",
+        f"c{i + 1} AS (SELECT (SELECT x FROM c{i}) + (SELECT x FROM c{i}) x)" for i in range(n)) +
+    f" SELECT x FROM c{n}",
     "doubling_columns": lambda n: doubled(n, "SELECT a x FROM t", "SELECT x + x x FROM ({0}) d"),
     "doubling_operands": lambda n: "SELECT " + doubled(n, "a", "nullif({0}, s) BETWEEN d AND s") + " FROM t",
-    "doubling_cases": lambda n: "SELECT " + doubled(n, "s", "CASE {0} WHEN 1 THEN s WHEN 'a' THEN s END") + " FROM t",
+    "doubling_cases": lambda n: "SELECT " + doubled(n, "s", "CASE {0} WHEN 1 THEN s WHEN 'a' THEN s END") +
+    " FROM t",
     "doubling_subqueries": lambda n: doubled(n, "SELECT a FROM t", "SELECT a FROM t WHERE a > ALL ({0})"),
-    "doubling_views": lambda n: ["CREATE OR REPLACE VIEW v0 AS SELECT 1 x"] + [
-        f"CREATE OR REPLACE VIEW v{i + 1} AS SELECT a.x FROM v{i} a JOIN v{i} b LIMIT 1" for i in range(n)] + [
-        f"SELECT * FROM v{n}"],
+    "doubling_views": views,
 }
