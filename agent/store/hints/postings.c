@@ -81,7 +81,7 @@ void postings_add(struct postings *p, uint64_t key, int64_t rowid)
 	w->last = rowid;
 }
 
-static void add_rows(const struct posting *w, struct rowids *ret)
+static void add_rows(const struct posting *w, struct row_list *ret)
 {
 	uint64_t rowid = 0, step = 0;
 
@@ -91,12 +91,12 @@ static void add_rows(const struct posting *w, struct rowids *ret)
 		if (w->bytes[i] & 0x80)
 			continue;
 		rowid += step >> 1 ^ -(step & 1);
-		rowids_add(ret, (int64_t)rowid);
+		row_list_add(ret, (int64_t)rowid);
 		step = shift = 0;
 	}
 }
 
-void postings_find(const struct postings *p, struct fulltext_key key, struct rowids *ret)
+void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret)
 {
 	if (key.mask == UINT64_MAX && p->slots_n)
 		add_rows(slot_of(p->slots, p->slots_n, key.key), ret);

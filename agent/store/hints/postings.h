@@ -3,7 +3,7 @@
 #ifndef DROVER_AGENT_STORE_HINTS_POSTINGS_H
 #define DROVER_AGENT_STORE_HINTS_POSTINGS_H
 
-#include "agent/store/hints/rowids.h"
+#include "agent/store/hints/row_list.h"
 #include "common/mysql/fulltext.h"
 
 struct postings {
@@ -16,6 +16,6 @@ struct postings {
 void postings_done(struct postings *p);
 void postings_add(struct postings *p, uint64_t key, int64_t rowid);
 /* Adds the rows of all words that have this key. */
-void postings_find(const struct postings *p, struct fulltext_key key, struct rowids *ret);
+void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret);
 
 #endif

@@ -69,7 +69,7 @@ void row_log_commit(struct row_log *l, uint64_t state, bool redefined)
 	pthread_mutex_unlock(&l->lock);
 }
 
-bool row_log_between(struct row_log *l, uint64_t older, uint64_t newer, struct rowids *ret)
+bool row_log_between(struct row_log *l, uint64_t older, uint64_t newer, struct row_list *ret)
 {
 	if (older == newer)
 		return true;
@@ -77,7 +77,7 @@ bool row_log_between(struct row_log *l, uint64_t older, uint64_t newer, struct r
 	bool known = l->from <= older && newer <= l->to;
 	for (size_t i = l->n; known && i > 0 && l->rows[i - 1].state >= older; i--)
 		if (l->rows[i - 1].state < newer)
-			rowids_add(ret, l->rows[i - 1].rowid);
+			row_list_add(ret, l->rows[i - 1].rowid);
 	pthread_mutex_unlock(&l->lock);
 	return known && !ret->failed;
 }

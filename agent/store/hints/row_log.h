@@ -10,7 +10,7 @@
 #ifndef DROVER_AGENT_STORE_HINTS_ROW_LOG_H
 #define DROVER_AGENT_STORE_HINTS_ROW_LOG_H
 
-#include "agent/store/hints/rowids.h"
+#include "agent/store/hints/row_list.h"
 
 #include <pthread.h>
 
@@ -31,6 +31,6 @@ void row_log_add(struct row_log *l, int64_t rowid);
 void row_log_commit(struct row_log *l, uint64_t state, bool redefined);
 
 /* Adds the rows that may differ between two states. false: that is not known. */
-bool row_log_between(struct row_log *l, uint64_t older, uint64_t newer, struct rowids *ret);
+bool row_log_between(struct row_log *l, uint64_t older, uint64_t newer, struct row_list *ret);
 
 #endif

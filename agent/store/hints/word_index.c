@@ -217,7 +217,7 @@ static bool is_late(uint64_t rows, uint64_t until_ms)
 }
 
 /* false: it has not read them all. */
-static bool add_changed(struct word_index *x, sqlite3_stmt *rows, const struct rowids *changed,
+static bool add_changed(struct word_index *x, sqlite3_stmt *rows, const struct row_list *changed,
 			uint64_t until_ms)
 {
 	for (size_t i = 0; i < changed->n && (x->complete || changed->of[i] < x->next); i++) {
@@ -251,7 +251,7 @@ static void build(struct word_index *x, sqlite3_stmt *rows, uint64_t until_ms)
 }
 
 static void read_rows(struct word_index *x, struct connection *c, uint64_t state,
-		      const struct rowids *changed)
+		      const struct row_list *changed)
 {
 	uint64_t ms = c->statement_ms_max / 4; /* the search itself still needs time */
 	uint64_t until_ms =
@@ -277,7 +277,7 @@ static void read_rows(struct word_index *x, struct connection *c, uint64_t state
 /* Tries to bring the index to the connection's state, which is not older. */
 static void advance(struct word_index *x, struct connection *c, uint64_t state)
 {
-	struct rowids changed = {0};
+	struct row_list changed = {0};
 
 	if (x->begun && (x->rewritten > x->rows + ROW_LOG_MAX ||
 			 !row_log_between(&x->log, x->state, state, &changed)))
@@ -286,42 +286,42 @@ static void advance(struct word_index *x, struct connection *c, uint64_t state)
 		x->begun = true;
 		x->next = INT64_MIN;
 	}
-	rowids_sort(&changed);
+	row_list_sort(&changed);
 	if (x->complete && changed.n == 0)
 		x->state = state;
 	else if (x->begun)
 		read_rows(x, c, state, &changed);
 	if (x->complete && x->state == state)
 		x->past[x->past_n++ % PAST_STATES] = state;
-	rowids_done(&changed);
+	row_list_done(&changed);
 }
 
 /* --- searching --- */
 
-static void find(const struct word_index *x, const struct fulltext_search *s, struct rowids *ret)
+static void find(const struct word_index *x, const struct fulltext_search *s, struct row_list *ret)
 {
 	bool first = true;
 
 	for (unsigned i = 0; i < s->n && !s->all; i++)
 		postings_find(&x->postings, s->keys[i], ret);
 	for (unsigned i = 0; i < s->n && s->all && (first || ret->n); i++) {
-		struct rowids one = {0};
+		struct row_list one = {0};
 		postings_find(&x->postings, s->keys[i], &one);
-		rowids_sort(&one);
+		row_list_sort(&one);
 		if (first && !one.failed) {
 			*ret = one;
 			first = false;
 			continue;
 		}
 		if (!one.failed)
-			rowids_intersect(ret, &one);
-		rowids_done(&one);
+			row_list_intersect(ret, &one);
+		row_list_done(&one);
 	}
 	ret->failed |= s->all && first;
 }
 
 /* Adds the rows whose words in this state the index may lack. false: they are not known. */
-static bool add_unread(struct word_index *x, uint64_t state, struct rowids *ret)
+static bool add_unread(struct word_index *x, uint64_t state, struct row_list *ret)
 {
 	for (uint64_t i = x->past_n; i > 0 && x->past_n - i < PAST_STATES; i--)
 		if (x->past[(i - 1) % PAST_STATES] <= state)
@@ -330,7 +330,7 @@ static bool add_unread(struct word_index *x, uint64_t state, struct rowids *ret)
 }
 
 static bool search(struct word_index *x, struct connection *c, uint64_t state,
-		   const struct fulltext_search *s, struct rowids *ret)
+		   const struct fulltext_search *s, struct row_list *ret)
 {
 	if (x->building)
 		return false;
@@ -340,7 +340,7 @@ static bool search(struct word_index *x, struct connection *c, uint64_t state,
 	if (x->complete)
 		find(x, s, ret);
 	bool found = add_unread(x, state, ret) && !ret->failed;
-	rowids_sort(ret);
+	row_list_sort(ret);
 	found &= ret->n <= (x->rows + x->rewritten) / 2 + FEW_ROWS;
 	pthread_mutex_unlock(&x->lock);
 	return found;
@@ -362,7 +362,7 @@ static char *query_of(const char *table, struct slice columns)
 	return sqlite3_str_finish(sql);
 }
 
-static void put_rowids(const struct rowids *r, struct buf *json)
+static void put_rowids(const struct row_list *r, struct buf *json)
 {
 	buf_put_text(json, "[");
 	for (size_t i = 0; i < r->n; i++) {
@@ -377,7 +377,7 @@ bool word_index_search(struct connection *c, const char *table, struct slice col
 		       struct slice words, bool boolean, struct buf *ret_rowids)
 {
 	struct fulltext_search s;
-	struct rowids rowids = {0};
+	struct row_list rowids = {0};
 	int64_t state = 0;
 
 	/* Within a transaction, the query will see the same state. A view has no metadata. */
@@ -403,6 +403,6 @@ bool word_index_search(struct connection *c, const char *table, struct slice col
 	pthread_mutex_unlock(&all.lock);
 	if (found)
 		put_rowids(&rowids, ret_rowids);
-	rowids_done(&rowids);
+	row_list_done(&rowids);
 	return found && buf_ok(ret_rowids);
 }

@@ -1,18 +1,18 @@
-#include "agent/store/hints/rowids.h"
+#include "agent/store/hints/row_list.h"
 
 #include <stdlib.h>
 
-void rowids_done(struct rowids *r)
+void row_list_done(struct row_list *r)
 {
 	free(r->of);
-	*r = (struct rowids){0};
+	*r = (struct row_list){0};
 }
 
-void rowids_add(struct rowids *r, int64_t rowid)
+void row_list_add(struct row_list *r, int64_t rowid)
 {
 	if (r->n == r->cap && !r->failed) {
 		size_t cap = r->cap ? 2 * r->cap : 256;
-		int64_t *of = cap > ROWIDS_MAX ? NULL : reallocarray(r->of, cap, sizeof *of);
+		int64_t *of = cap > ROW_LIST_MAX ? NULL : reallocarray(r->of, cap, sizeof *of);
 		r->failed = !of;
 		r->of = of ? of : r->of;
 		r->cap = of ? cap : r->cap;
@@ -28,7 +28,7 @@ static int by_value(const void *a, const void *b)
 	return (*x > *y) - (*x < *y);
 }
 
-void rowids_sort(struct rowids *r)
+void row_list_sort(struct row_list *r)
 {
 	size_t n = 1;
 
@@ -44,7 +44,7 @@ void rowids_sort(struct rowids *r)
 	r->n = n;
 }
 
-void rowids_intersect(struct rowids *r, const struct rowids *other)
+void row_list_intersect(struct row_list *r, const struct row_list *other)
 {
 	size_t n = 0;
 

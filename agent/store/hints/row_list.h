@@ -1,0 +1,24 @@
+/* A list of rowids. Zeroed at first. Without memory, or beyond ROW_LIST_MAX, it is `failed`. */
+#ifndef DROVER_AGENT_STORE_HINTS_ROW_LIST_H
+#define DROVER_AGENT_STORE_HINTS_ROW_LIST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define ROW_LIST_MAX (1u << 20)
+
+struct row_list {
+	int64_t *of;
+	size_t n, cap;
+	bool failed;
+};
+
+void row_list_done(struct row_list *r);
+void row_list_add(struct row_list *r, int64_t rowid);
+/* Sorts them, and keeps each one once. */
+void row_list_sort(struct row_list *r);
+/* Keeps those that `other` has, too. Both are sorted. */
+void row_list_intersect(struct row_list *r, const struct row_list *other);
+
+#endif
