@@ -18,6 +18,7 @@
 #include "agent/other_nodes.h"
 #include "agent/probe.h"
 #include "agent/replay.h"
+#include "agent/request/change/change.h"
 #include "agent/request/forward.h"
 #include "agent/seeding.h"
 #include "agent/systemd.h"
@@ -293,6 +294,7 @@ static int serve(struct agent_conf *conf)
 	http_server_stop(http);
 	mysql_server_stop(mysql);
 	comparison_stop(comparison);
+	change_stop(&node->service);
 	forward_stop(&node->service);
 	chunks_stop(chunks);
 	node_stop(node);

@@ -55,6 +55,7 @@ enum rpc_method {
 			      (agent/request/activity.h) */
 	RPC_OBSERVE = 24,  /* JSON -> JSON: history, searches (agent/request/observe/observe.h) */
 	RPC_FETCH = 25,	   /* u64 sql_stream.id, u8 cancel -> the next sql_answer */
+	RPC_PREPARE = 26,  /* a schema change: agent/request/change/change.h */
 };
 
 struct rpc_server;

@@ -71,6 +71,9 @@ enum feature {
 	/* Leaders gather statistics by themselves, and all nodes load them without disturbing
 	 * transactions or feeds. */
 	FEATURE_STATISTICS,
+	/* A namespace's file, and so a snapshot, may have hidden tables
+	   (agent/store/online/tree.h). */
+	FEATURE_ONLINE,
 	FEATURES_END
 };
 

@@ -36,6 +36,7 @@ static const unsigned methods[] = {
 	[RPC_CONFIG] = ADMIN,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_ACTIVITY] = NODE,
+	[RPC_PREPARE] = NODE,
 	[RPC_OBSERVE] = READER,
 	[RPC_CHUNK] = READER | NODE,
 	[RPC_BACKUP] = READER | NODE, /* all but its status is for admins */

@@ -286,6 +286,11 @@ static void has_applied(void *ctx, uint32_t group)
 		replica_applied(n->service.replica);
 }
 
+static void has_replaced(void *ctx)
+{
+	pool_moved(((struct node *)ctx)->service.pool);
+}
+
 static void has_moved(void *ctx, uint32_t group, uint64_t index)
 {
 	struct node *n = ctx;
@@ -307,6 +312,7 @@ void ports_of_shards(struct node *n, struct shards *ret_shards)
 				      .identity = n->identity,
 				      .applied = has_applied,
 				      .moved = has_moved,
+				      .replaced = has_replaced,
 				      .ctx = n};
 }
 

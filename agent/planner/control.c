@@ -82,6 +82,19 @@ static void analyze_tables(struct emit *m, const struct ast *x)
 	}
 }
 
+/* All tables of a database share one file. */
+static void optimize_tables(struct emit *m, const struct ast *x)
+{
+	for (const struct ast *t = x->first; t && emit_ok(m); t = t->next) {
+		const struct catalog *c = t->kind == AST_TABLE ? emit_catalog(m, t) : NULL;
+		if (m->d->kind == PLAN_WRITE || !c || !per_user_table(m, c, t->text))
+			continue;
+		m->d->kind = PLAN_WRITE;
+		emit_put(m, "VACUUM");
+		emit_end_statement(m);
+	}
+}
+
 /* ANALYZE, OPTIMIZE, CHECK, REPAIR TABLE return a row for each table. */
 void plan_maintain(struct emit *m, const struct ast *x)
 {
@@ -94,7 +107,9 @@ void plan_maintain(struct emit *m, const struct ast *x)
 			  "verify' compares the nodes' data");
 		return;
 	}
-	if (x->word == W_ANALYZE)
+	if (x->word == W_OPTIMIZE)
+		optimize_tables(m, x);
+	if (x->word == W_OPTIMIZE || x->word == W_ANALYZE)
 		analyze_tables(m, x);
 	for (size_t i = 0; verb[i] && i + 1 < sizeof what; i++)
 		what[i] = (char)(verb[i] | 0x20);

@@ -1,5 +1,6 @@
 #include "agent/request/activity.h"
 
+#include "agent/request/change/change.h"
 #include "agent/request/local_api.h"
 #include "agent/request/observe/statement_stats.h"
 #include "agent/request/pool.h"
@@ -89,6 +90,7 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 			     .call = take_call,
 			     .statements = statements};
 	r->shards.killed = kill && sessions_kill_transaction(svc->sessions, kill);
+	r->shards.killed |= change_inspect(svc, kill, r->shards.rows);
 	inspect_next(&r->shards);
 }
 

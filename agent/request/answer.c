@@ -1,6 +1,7 @@
 #include "agent/request/answer.h"
 
 #include "agent/members/namespace_list.h"
+#include "agent/request/change/change.h"
 #include "agent/request/command.h"
 #include "agent/request/events.h"
 #include "agent/request/local_api.h"
@@ -263,4 +264,5 @@ const struct job_ports answer_ports = {
 	.fail_not_leader = fail_not_leader,
 	.ready = service_ready,
 	.read = service_read,
+	.prepare = change_prepare,
 };

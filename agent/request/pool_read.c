@@ -54,6 +54,7 @@ bool pool_follow_moves(struct worker *w)
 	if (!w->moved)
 		return false;
 	w->moved = false;
+	reader_forget_replaced(w->reader);
 	for (uint32_t g = 0; g < w->pool->service->groups_n; g++)
 		if (w->dirs[g])
 			folder(w, g, dir, sizeof dir, NULL);

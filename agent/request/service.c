@@ -2,6 +2,7 @@
 
 #include "agent/members/roles.h"
 #include "agent/request/activity.h"
+#include "agent/request/change/change.h"
 #include "agent/request/config.h"
 #include "agent/request/file_limits.h"
 #include "agent/request/answer.h"
@@ -702,6 +703,10 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (method == RPC_FETCH) {
 		result_stream_call(svc, call);
+		return;
+	}
+	if (method == RPC_PREPARE) {
+		change_call(svc, call);
 		return;
 	}
 	if (method == RPC_ACTIVITY) {

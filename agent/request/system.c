@@ -325,6 +325,8 @@ static json_t *list_logs(struct asking *a)
 
 /* --- as SQL --- */
 
+#define COLUMNS_MAX 32
+
 static const struct {
 	const char *name;
 	const char *columns; /* also the objects' keys, in this order */
@@ -354,7 +356,7 @@ static const struct {
 	{"transactions",
 	 "id INTEGER,node TEXT,session INTEGER,connection_id INTEGER,protocol TEXT,user TEXT,"
 	 "host TEXT,namespace TEXT,isolation TEXT,read_only INTEGER,state TEXT,age_ms INTEGER,"
-	 "rows_locked INTEGER,rows_changed INTEGER,statement TEXT,error TEXT",
+	 "rows_locked INTEGER,rows_changed INTEGER,statement TEXT,error TEXT,progress TEXT",
 	 list_transactions},
 	{"lock_waits",
 	 "waiter INTEGER,blocker INTEGER,waiting_ms INTEGER,namespace TEXT,table_name TEXT,"
@@ -388,13 +390,13 @@ static void bind_json(sqlite3_stmt *st, int at, const json_t *v)
 static int fill(sqlite3 *db, const char *name, const char *columns, const json_t *list)
 {
 	char sql[800], keys[400], *rest = keys, *column;
-	const char *key[16];
+	const char *key[COLUMNS_MAX];
 	sqlite3_stmt *st = NULL;
 	int n = 0;
 
 	snprintf(sql, sizeof sql, "CREATE TABLE system.%s(%s)", name, columns);
 	snprintf(keys, sizeof keys, "%s", columns);
-	while ((column = strsep(&rest, ",")) && n < 16) {
+	while ((column = strsep(&rest, ",")) && n < COLUMNS_MAX) {
 		column[strcspn(column, " ")] = 0;
 		key[n++] = column;
 	}

@@ -34,9 +34,19 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	return job;
 }
 
+void job_watch(struct job *job, void (*on_end)(void *watcher), void *watcher)
+{
+	if (job->on_end)
+		job->on_end(job->watcher);
+	job->on_end = on_end;
+	job->watcher = watcher;
+}
+
 void job_free(struct job *job)
 {
 	assert(!job->request.waiter);
+	job_watch(job, NULL, NULL);
+	buf_done(&job->request.script);
 	store_aside_leave(&job->request);
 	free(job->member);
 	free(job->command);

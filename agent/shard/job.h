@@ -47,8 +47,9 @@ struct job_ports {
 	void (*reply)(struct job *take_job, struct slice body);
 	void (*fail)(struct job *take_job, int status, const char *text);
 	void (*fail_not_leader)(struct job *take_job);
-	void (*ready)(struct job *take_job); /* the index it waited for is applied */
-	void (*read)(struct job *take_job);  /* it needs a reader */
+	void (*ready)(struct job *take_job);   /* the index it waited for is applied */
+	void (*read)(struct job *take_job);    /* it needs a reader */
+	void (*prepare)(struct job *take_job); /* it has CHANGE_TO_PREPARE */
 };
 
 struct job {
@@ -86,7 +87,9 @@ struct job {
 	struct member_request *member;
 	/* SQL that is one of drover's own statements (command.h): owned */
 	struct command *command;
-	unsigned own_tables; /* how often missing ones were looked for: own_tables.h */
+	unsigned own_tables;	       /* how often missing ones were looked for: own_tables.h */
+	void (*on_end)(void *watcher); /* job_watch() */
+	void *watcher;
 };
 
 /* call NULL: a job of the local API (set job->local) or of the node itself. Returns NULL without
@@ -95,6 +98,9 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max);
 /* Only for its ports, once they have answered. */
 void job_free(struct job *job);
+
+/* Has on_end() called once: when the job is freed, or gets another watcher. */
+void job_watch(struct job *job, void (*on_end)(void *watcher), void *watcher);
 
 /* Tells the client whether the job is being worked on (then it need not ask elsewhere) or waits;
  * see rpc_call_works. */

@@ -362,6 +362,10 @@ static void handle(struct shard *s, struct shard_mail *m)
 	case SHARD_INSPECT:
 		shard_inspect_now(s, m->token);
 		break;
+	case SHARD_FLUSH:
+		if (s->stalled_until_ms == 0)
+			shard_flush_now(s);
+		break;
 	case SHARD_PIN:
 		s->want_pin = true;
 		break;

@@ -54,6 +54,7 @@ struct shards {
 	 * snapshot replaced the store, whose folder is now another one. */
 	void (*applied)(void *ctx, uint32_t group);
 	void (*moved)(void *ctx, uint32_t group, uint64_t index);
+	void (*replaced)(void *ctx); /* a namespace has a new file */
 	void *ctx;
 };
 

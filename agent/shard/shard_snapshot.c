@@ -1,7 +1,6 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/members/namespace_list.h"
-#include "agent/members/features.h"
 #include "agent/snapshot/place.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -16,42 +15,6 @@
 #define SAY_AGAIN_MS 60000
 #define PIN_PATIENCE_MS 1000
 #define PIN_AGAIN_MS 50
-
-/* Fixed, so that a low statement_ms cannot prevent its own correction. */
-#define META_STATEMENT_MS 10000
-
-void shard_store_options(const struct shard *s, struct store_options *ret_options)
-{
-	const struct shards *all = s->all;
-	const struct agent_conf *conf = all->conf;
-
-	*ret_options = (struct store_options){
-		.group = s->group,
-		.disk = all->env->disk,
-		.vfs = all->env->vfs,
-		.first_schema = s->group == META_GROUP ? NAMESPACE_LIST_SCHEMA : NULL,
-		.first_schema_ns = META_NS,
-		.cache_kib = conf->cache_kib,
-		.statements_max = conf->statements,
-		.sessions_max = conf->sessions,
-		.statement_ms_max = s->group == META_GROUP ? META_STATEMENT_MS : conf->statement_ms,
-		.busy_ms_max = s->group == META_GROUP ? 0 : conf->busy_ms,
-		.late = all->env->late,
-		.late_ctx = all->env->late_ctx,
-		.mixed_libraries = all->features ? features_mixed_libraries(all->features) : NULL,
-		.rows_max = conf->rows,
-		.answer_bytes_max = conf->answer_bytes,
-		.entry_bytes_max = wal_entry_bytes_max(all->wal),
-		.transactions =
-			{
-				.open_max = conf->transactions,
-				.idle_ms = conf->transaction_idle_ms,
-				.total_ms = conf->transaction_total_ms,
-				.rows_max = conf->transaction_rows,
-				.bytes_max = conf->transaction_bytes,
-			},
-	};
-}
 
 /* Removes from a replica's data what its table filter excludes. */
 int shard_keep_own(struct shard *s, struct err *e)

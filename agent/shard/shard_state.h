@@ -22,6 +22,7 @@ enum shard_mail_kind {
 	SHARD_PIN,
 	SHARD_INSTALL,
 	SHARD_INSPECT,
+	SHARD_FLUSH,
 };
 
 /* A message to a shard. Jobs are wrapped in one, since a mailbox does not know the type of its
@@ -200,8 +201,10 @@ uint64_t shard_flush_if_due(struct shard *s);
 /* shard_namespace_list.c: group 0 has applied a change; updates the node's copies of its tables. */
 void shard_load_namespace_list(struct shard *s);
 
+/* shard_store.c */
+void shard_store_options(struct shard *s, struct store_options *ret_options);
+
 /* shard_snapshot.c */
-void shard_store_options(const struct shard *s, struct store_options *ret_options);
 /* Pins the state for a copy, if one is requested and it is possible now. Returns when to check
  * again, in us. */
 uint64_t shard_pin_now(struct shard *s);

@@ -296,6 +296,8 @@ static void execute(struct shard *s, struct job_list *jobs)
 		s->want_flush |= list[i]->request.needs_flush;
 		if (list[i]->request.lent)
 			read_elsewhere(s, list[i]);
+		else if (list[i]->request.change == CHANGE_TO_PREPARE)
+			list[i]->ports->prepare(list[i]);
 		else if (list[i]->request.status == ERR_BUSY)
 			job_list_add(&later, list[i]); /* the entry is full */
 		else if (list[i]->request.status == ERR_LOCKED)

@@ -57,3 +57,28 @@ int absent_value(const sqlite3_value **ret_value, struct err *e)
 	*ret_value = absent;
 	return 0;
 }
+
+bool absent_is(const sqlite3_value *v)
+{
+	return v == absent;
+}
+
+/* SQLite applies the column's affinity to the default, so it is asked with a row that lacks it. */
+sqlite3_value *absent_default(const char *declaration)
+{
+	char *sql = sqlite3_mprintf(
+		"CREATE TABLE t(a); INSERT INTO t VALUES(1); ALTER TABLE t ADD b %s", declaration);
+	sqlite3_value *value = NULL;
+	sqlite3_stmt *stmt = NULL;
+	sqlite3 *db = NULL;
+
+	if (sql && sqlite3_open(":memory:", &db) == SQLITE_OK &&
+	    sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK &&
+	    sqlite3_prepare_v2(db, "SELECT b FROM t", -1, &stmt, NULL) == SQLITE_OK &&
+	    sqlite3_step(stmt) == SQLITE_ROW)
+		value = sqlite3_value_dup(sqlite3_column_value(stmt, 0));
+	sqlite3_finalize(stmt);
+	sqlite3_close(db);
+	sqlite3_free(sql);
+	return value;
+}

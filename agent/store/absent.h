@@ -12,11 +12,17 @@
 #define DROVER_AGENT_STORE_ABSENT_H
 
 #include <sqlite3.h>
+#include <stdbool.h>
 
 #include "common/err.h"
 
 /* Use the value only to compare addresses. ERR_UNSUPPORTED: this SQLite version reports missing
  * columns differently. */
 int absent_value(const sqlite3_value **ret_value, struct err *e);
+bool absent_is(const sqlite3_value *v); /* after absent_value() has succeeded */
+
+/* What a reader sees instead, in a column declared as TYPE DEFAULT (VALUE). NULL: no stored row can
+ * lack the column. Free it with sqlite3_value_free(). */
+sqlite3_value *absent_default(const char *declaration);
 
 #endif

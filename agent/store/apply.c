@@ -327,6 +327,7 @@ static int apply_row(struct applier *a, const struct record *rec, struct err *e)
 		return code;
 	}
 	sqlite3_reset(stmt);
+	a->deleted += rec->kind == RECORD_DELETE;
 	if (rec->kind != RECORD_INSERT && sqlite3_changes(a->connection->db) != 1)
 		return err_set(e, ERR_CORRUPT, "table %.*s: the row to %s does not exist",
 			       (int)t->def.name.n, (const char *)t->def.name.p,
@@ -355,8 +356,10 @@ static int run_text(struct applier *a, struct slice text, struct err *e)
 static int apply_text(struct applier *a, struct slice text, struct err *e)
 {
 	struct define_settings settings = define_settings_begin(a->connection, text);
-	int code = run_text(a, text, e);
+	int code = a->before_text ? a->before_text(a->before_text_ctx, text, e) : 0;
 
+	if (!code)
+		code = run_text(a, text, e);
 	a->schema_changed |= listing_change_of(text);
 	a->defines |= !temporary_is_defined(text);
 	return define_settings_end(a->connection, &settings, code, e);

@@ -35,6 +35,10 @@ struct applier {
 	uint64_t skip_tables; /* … and the rows of these tables: relations_bit() */
 	applier_reached *reached;
 	void *reached_ctx;
+	/* Called before each schema statement; or NULL. */
+	int (*before_text)(void *ctx, struct slice text, struct err *e);
+	void *before_text_ctx;
+	uint64_t deleted; /* rows; the owner resets it */
 	struct record_iter iter;
 	/* A schema statement was run, also one that does not concern a session's temporary table;
 	 * the owner clears both. */

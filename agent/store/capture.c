@@ -200,8 +200,9 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		if (!get_old(k, db, column->row_at, &old) ||
 		    !get_new(k, db, column->update_at, &new))
 			return true;
-		struct value was = connection_value(old), is = connection_value(new);
-		/* The NULL may stand for the default, and the real for an integer. */
+		struct value was = connection_value(schema_value(&t->columns[i], old)),
+			     is = connection_value(new);
+		/* The default may not be known, and the real may stand for an integer. */
 		bool unknown = (was.type == VALUE_NULL && column->has_default) ||
 			       (was.type == VALUE_REAL && column->mistyped);
 		bool equal = value_eq(&was, &is);
@@ -278,6 +279,7 @@ static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		same = !put_update(k, db, t, rowid, new_rowid);
 		break;
 	default:
+		k->deleted++;
 		record_put_row(k->out, RECORD_DELETE, table_number(k, t));
 		put_key(k, db, t, rowid);
 		break;

@@ -7,7 +7,7 @@
  *   - Generated columns shift the hook's column numbers. schema.h maps them, and generated values
  *     are never sent.
  *   - Rows from before ADD COLUMN … DEFAULT lack the column. An insert copied from such a row omits
- *     the column, so that the follower's default fills it too; an update always sends such columns.
+ *     the column, so that the follower's default fills it too; an update compares with the default.
  *   - DROP TABLE with foreign keys deletes row by row. Only the deletes that cascade to other
  *     tables are kept (CAPTURE_CASCADES).
  *   - sqlite_sequence, sqlite_stat1 and drover's own tables are not captured: see sequence.h and
@@ -62,6 +62,7 @@ struct capture {
 	bool locks;	  /* it makes or ends locks of tables (lock/held.h) */
 	uint64_t records; /* of this payload */
 	uint64_t stray;
+	uint64_t deleted;   /* rows; the owner resets it */
 	uint32_t numbers_n; /* tables numbered in this payload; numbers are reused in turn */
 	struct schema_table *numbered[RECORD_TABLES_MAX];
 	struct schema_table *last;

@@ -54,6 +54,8 @@ static int round_begin(struct store *s, struct round *ret_round, struct err *e)
 		struct namespace *ns = s->namespaces[i];
 		if (ns->dirty_from <= r.safe)
 			r.safe = ns->dirty_from - 1;
+		if (ns->log_kept < r.safe)
+			r.safe = ns->log_kept;
 		if (!ns->dropped && ns->flushes > ns->synced) {
 			r.changed[r.n] = ns;
 			r.flushes[r.n++] = ns->flushes;

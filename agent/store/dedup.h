@@ -51,8 +51,9 @@ void dedup_proposed(struct dedup *s, uint64_t index);
 /* Registers the SQL function drover_remembers_from(). It returns 0 while no client was ever
  * forgotten, else the log index after which every client's last write is still remembered. */
 int dedup_tell(struct dedup *s, struct connection *c, struct err *e);
-/* Writes the changes to drover_sessions with these statements: `put` replaces a row, `remove`
- * deletes a client's. */
+/* Writes the changes to drover_sessions. `put` and `remove` are these statements, prepared. */
+#define DEDUP_REMEMBER "REPLACE INTO drover_sessions VALUES(?1,?2,?3,?4,?5)"
+#define DEDUP_FORGET "DELETE FROM drover_sessions WHERE client=?1"
 int dedup_flush(struct dedup *s, struct connection *c, sqlite3_stmt *put, sqlite3_stmt *remove,
 		struct err *e);
 

@@ -1,6 +1,7 @@
 #include "agent/store/execute.h"
 
 #include "agent/store/define/planned.h"
+#include "agent/store/online/request.h"
 #include "agent/store/run.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
@@ -194,6 +195,7 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 			  .ns = ns,
 			  .r = r,
 			  .rows_max = sql_rows_max(r->sql, s->o.rows_max)};
+	struct online_run online;
 	int code;
 
 	r->status = 0;
@@ -203,6 +205,10 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	r->settled = r->changed = r->needs_flush = false;
 	if (seen_before(b, r))
 		return 0;
+	if (b->closed) {
+		r->status = err_set(&r->err, ERR_BUSY, "deferred to the next log entry");
+		return 0;
+	}
 	if (r->sql->step == SQL_STEP_COMMIT)
 		return commit_step(b, r, e);
 	if (aside_is_back(r))
@@ -213,8 +219,11 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	if (r->status)
 		return 0;
 	code = transact_park(ns, e);
-	if (code)
+	if (!code)
+		code = online_admit(b, r, &online, e);
+	if (code || r->status)
 		return code;
+	run.online = online.table[0] ? &online : NULL;
 	steps_watch(&run);
 	run.start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
@@ -225,12 +234,16 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
 	connection_limit(&ns->connection, r->aside || may_wait ? 0 : s->o.busy_ms_max);
 	ns->connection.internal = false;
-	code = run_request(&run);
+	code = run.online ? online_run(&run) : run_request(&run);
 	ns->connection.internal = true;
 	if (!code)
 		code = r->status = execute_conclude(b, &run, &r->err);
 	if (!code) {
 		code = execute_keep(b, &run, e);
+		if (online.draft) {
+			online_used(ns, online.draft);
+			b->closed = r->needs_flush = true;
+		}
 		if (!code && run.began && !run.files && !r->wrote)
 			unchanged_remember(&ns->unchanged, r);
 		run_done(&run);
@@ -275,10 +288,13 @@ static int execute_entry(struct batch *b, struct store_request *const *requests,
 		code = execute_request(b, requests[i], e);
 		claims_tried(ns->store, requests[i]);
 	}
-	if (code)
+	if (code) {
 		buf_cut(b->payload, start);
-	else if (b->payload->len > start)
-		namespace_retain(ns, slice_of(b->payload->data + start, b->payload->len - start));
+	} else if (b->payload->len > start) {
+		struct slice entry = slice_of(b->payload->data + start, b->payload->len - start);
+		namespace_retain(ns, entry);
+		online_note(ns, entry);
+	}
 	ns->capture.write_set = NULL;
 	return code;
 }

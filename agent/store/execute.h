@@ -27,6 +27,7 @@ struct batch {
 	struct buf answer; /* scratch */
 	uint64_t now_us;
 	uint32_t ordinal; /* of the next transaction in the entry */
+	bool closed;	  /* the entry has an online schema change, and takes nothing else */
 };
 
 int execute_batch(struct namespace *ns, struct store_request *const *requests, size_t n,

@@ -1,6 +1,7 @@
 #include "agent/store/namespace.h"
 
 #include "agent/store/automerge.h"
+#include "agent/store/online/request.h"
 #include "agent/store/reader.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
@@ -32,10 +33,12 @@ static const char *const sql_texts[SQL_N] = {
 	[SQL_PROBE] = "SAVEPOINT drover_probe",
 	[SQL_PROBE_RELEASE] = "RELEASE drover_probe",
 	[SQL_PROBE_ROLLBACK_TO] = "ROLLBACK TO drover_probe",
-	[SQL_REMEMBER] = "REPLACE INTO drover_sessions VALUES(?1,?2,?3,?4,?5)",
-	[SQL_FORGET] = "DELETE FROM drover_sessions WHERE client=?1",
+	[SQL_REMEMBER] = DEDUP_REMEMBER,
+	[SQL_FORGET] = DEDUP_FORGET,
 	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3",
 	[SQL_SCHEMA_VERSION] = "PRAGMA schema_version",
+	[SQL_PAGE_COUNT] = "PRAGMA page_count",
+	[SQL_FREE_PAGES] = "PRAGMA freelist_count",
 };
 
 void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
@@ -43,7 +46,8 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	memset(ns, 0, sizeof *ns);
 	ns->id = id;
 	ns->store = s;
-	ns->dirty_from = UINT64_MAX;
+	ns->dirty_from = ns->log_kept = UINT64_MAX;
+	online_init(&ns->online);
 	ns->had_foreign_keys = 1;
 	ns->retained_end = &ns->retained;
 	dedup_init(&ns->dedup, s->o.sessions_max);
@@ -54,6 +58,7 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 
 void namespace_done(struct namespace *ns)
 {
+	online_stop(ns);
 	transact_end_all(ns, "its namespace was closed");
 	namespace_close(ns);
 	locks_done(&ns->transactions.locks);
@@ -62,6 +67,7 @@ void namespace_done(struct namespace *ns)
 	numbering_forget(&ns->numbering);
 	dedup_done(&ns->dedup);
 	dedup_done(&ns->unchanged);
+	online_done(&ns->online);
 }
 
 void namespace_path(const char *dir, uint64_t id, char *ret_path, size_t size)
@@ -94,6 +100,11 @@ static int on_wal(void *ctx, sqlite3 *db, const char *name, int pages)
 	ns->wal_bytes = (uint64_t)pages * (4096 + 24);
 	pthread_mutex_unlock(&ns->store->lock);
 	return SQLITE_OK;
+}
+
+void namespace_watch_wal(struct namespace *ns, struct connection *c)
+{
+	sqlite3_wal_hook(c->db, on_wal, ns);
 }
 
 /* Initialises a new file, or one whose creation was interrupted. */
@@ -155,13 +166,13 @@ static int set_up(struct namespace *ns, struct err *e)
 	    connection_exec(c, "PRAGMA synchronous=NORMAL", e) ||
 	    connection_exec(c, "PRAGMA secure_delete=OFF", e) || connection_exec(c, limit, e))
 		return e->code;
-	sqlite3_wal_hook(c->db, on_wal, ns);
+	namespace_watch_wal(ns, c);
 	if (read_meta(ns, e) || capture_attach(&ns->capture, e) || dedup_tell(&ns->dedup, c, e))
 		return e->code;
 	for (int i = 0; i < SQL_N; i++)
 		if (connection_prepare(c, sql_texts[i], &ns->sql[i], e))
 			return e->code;
-	return 0;
+	return online_open(ns, e);
 }
 
 int namespace_open(struct namespace *ns, struct err *e)
@@ -191,6 +202,8 @@ int namespace_open(struct namespace *ns, struct err *e)
 	ns->connection.late = s->o.late;
 	ns->connection.late_ctx = s->o.late_ctx;
 	code = applier_init(&ns->applier, &ns->connection, s->o.statements_max, e);
+	ns->applier.before_text = online_before_drop;
+	ns->applier.before_text_ctx = ns;
 	if (!code)
 		code = set_up(ns, e);
 	if (code) {
@@ -394,12 +407,36 @@ static void pass_gate(struct namespace *ns, unsigned views)
 	pthread_mutex_unlock(&s->lock);
 }
 
+void namespace_pass_gate(struct namespace *ns)
+{
+	pass_gate(ns, 0);
+}
+
+int namespace_end_beside(struct namespace *ns, struct connection *c, int code, struct err *e)
+{
+	if (code >= 0 && connection_exec(c, "COMMIT", e))
+		code = e->code;
+	if (!sqlite3_get_autocommit(c->db))
+		connection_exec(c, "ROLLBACK", NULL);
+	pthread_mutex_lock(&ns->store->lock);
+	ns->flushes++;
+	pthread_mutex_unlock(&ns->store->lock);
+	return code;
+}
+
+void namespace_hold_file(struct namespace *ns)
+{
+	pass_gate(ns, 0);
+	if (turn_writer_begins(&ns->online.turn)) /* the worker may have added or dropped tables */
+		listing_outdate(&ns->schema.listing, LISTING_ANY);
+}
+
 int namespace_begin(struct namespace *ns, struct err *e)
 {
 	if (ns->in_transaction)
 		return 0;
 	state_before_write(ns->store, ns);
-	pass_gate(ns, 0);
+	namespace_hold_file(ns);
 	int code = namespace_run(ns, SQL_BEGIN, e);
 	if (!code)
 		ns->in_transaction = true;
@@ -449,6 +486,8 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	struct store *s = ns->store;
 	int code = 0;
 
+	if (!ns->in_transaction && !ns->broken)
+		turn_writer_ends(&ns->online.turn); /* in case BEGIN has failed */
 	if (!ns->in_transaction)
 		return 0;
 	if (ns->broken)
@@ -464,6 +503,8 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	if (!code && ns->changed)
 		code = dedup_flush(&ns->dedup, &ns->connection, ns->sql[SQL_REMEMBER],
 				   ns->sql[SQL_FORGET], e);
+	if (!code && ns->changed)
+		online_watch_space(ns);
 	if (!code && ns->mode == MODE_EXECUTE)
 		code = suspend_automerge(ns, e);
 	if (!code)
@@ -487,6 +528,7 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	}
 	pthread_mutex_unlock(&s->lock);
 	ns->changed = false;
+	turn_writer_ends(&ns->online.turn);
 	return 0;
 }
 
@@ -512,6 +554,7 @@ void namespace_rollback(struct namespace *ns)
 	ns->rows = ns->pages = ns->since_us = 0;
 	dedup_forget(&ns->dedup);
 	forget_retained(ns);
+	turn_writer_ends(&ns->online.turn);
 }
 
 void namespace_retain(struct namespace *ns, struct slice payload)

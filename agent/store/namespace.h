@@ -21,6 +21,7 @@
 #include "agent/store/capture.h"
 #include "agent/store/dedup.h"
 #include "agent/store/mysql/numbering.h"
+#include "agent/store/online/online.h"
 #include "agent/store/schema.h"
 #include "agent/store/sequence.h"
 #include "agent/store/sqlite/connection.h"
@@ -51,6 +52,8 @@ enum namespace_sql {
 	SQL_REMEMBER, /* for dedup_flush */
 	SQL_FORGET,
 	SQL_SCHEMA_VERSION,
+	SQL_PAGE_COUNT,
+	SQL_FREE_PAGES,
 	SQL_N
 };
 
@@ -94,6 +97,7 @@ struct namespace
 	struct sequences sequences;
 	struct numbering numbering;
 	struct transactions transactions;
+	struct online online;
 	sqlite3_stmt *sql[SQL_N];
 	enum namespace_mode mode;
 	int had_foreign_keys; /* before namespace_quiet() */
@@ -118,6 +122,7 @@ struct namespace
 	/* Shared. */
 	bool has_file, dropped, gate;
 	uint64_t dirty_from;	  /* first unflushed entry; UINT64_MAX: none */
+	uint64_t log_kept;	  /* state_keep_log(); UINT64_MAX: nobody needs the log */
 	uint64_t flushes, synced; /* commits so far; commits that are durable */
 	uint64_t wal_bytes, data_bytes;
 	uint64_t out_bytes; /* bytes of the WAL that the system was told to write (write_out.c) */
@@ -151,6 +156,16 @@ int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bo
 			 struct err *e);
 /* Opens the transaction if it is not open. */
 int namespace_begin(struct namespace *ns, struct err *e);
+/* The first half of that: waits for a checkpoint or the worker, and keeps the worker out. */
+void namespace_hold_file(struct namespace *ns);
+
+/* For the worker, which writes to the file on a connection of its own (online/turn.h). */
+void namespace_pass_gate(struct namespace *ns); /* waits for a checkpoint that needs the file */
+void namespace_watch_wal(struct namespace *ns, struct connection *c);
+/* Commits its transaction, or rolls it back if `code` is an error. Returns `code` or a new error.
+ */
+int namespace_end_beside(struct namespace *ns, struct connection *c, int code, struct err *e);
+
 /* Call this when the schema has changed, or a schema change was rolled back. */
 void namespace_schema_changed(struct namespace *ns);
 /* The same as schema_changed() is to schema_forget(). */

@@ -194,6 +194,10 @@ static int link_get(struct reader *r, const char *dir, uint64_t ns, struct reade
 	uint32_t at = find(r, dir, ns);
 
 	*ret_link = NULL;
+	if (at < r->links_n && connection_is_replaced(&r->slots[at].link->c)) {
+		close_slot(r, at);
+		at = r->links_n;
+	}
 	if (r->o.holds && r->last && (at == r->links_n || r->last != r->slots[at].link))
 		reader_rest(r);
 	if (at == r->links_n) {
@@ -417,6 +421,13 @@ void reader_forget(struct reader *r, const char *dir, uint64_t ns)
 		close_slot(r, at);
 }
 
+void reader_forget_replaced(struct reader *r)
+{
+	for (uint32_t i = r->links_n; i-- > 0;)
+		if (connection_is_replaced(&r->slots[i].link->c))
+			close_slot(r, i);
+}
+
 void reader_forget_dir(struct reader *r, const char *dir)
 {
 	for (uint32_t i = r->links_n; i-- > 0;)
@@ -447,11 +458,27 @@ int reader_view_open(struct reader *r, const char *dir, uint64_t ns, struct read
 	return 0;
 }
 
+static int renew_view(struct reader_view *v, struct err *e)
+{
+	struct reader_link *fresh = NULL;
+
+	if (!connection_is_replaced(&v->link->c))
+		return 0;
+	int code = link_open(v->reader, v->link->path, &fresh, e);
+	if (!fresh)
+		return code ? code : err_set(e, ERR_NOT_FOUND, "%s is gone", v->link->path);
+	link_free(v->link);
+	v->link = fresh;
+	return 0;
+}
+
 int reader_view_begin(struct reader_view *v, struct err *e)
 {
 	uint64_t applied;
-	int code = connection_finish(&v->link->c, v->link->begin, e);
+	int code = renew_view(v, e);
 
+	if (!code)
+		code = connection_finish(&v->link->c, v->link->begin, e);
 	/* The snapshot is fixed only by the first read of the file. */
 	v->link->known = false;
 	return code ? code : link_applied(v->link, &applied, e);

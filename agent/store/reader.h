@@ -103,6 +103,8 @@ void reader_snapshot_free(struct reader_snapshot *s);
 void reader_forget(struct reader *r, const char *dir, uint64_t ns);
 /* Closes all connections into a folder that the store no longer uses. */
 void reader_forget_dir(struct reader *r, const char *dir);
+/* Closes the connections to files that were replaced, whose space is not free until then. */
+void reader_forget_replaced(struct reader *r);
 
 /* Changes these options for later requests. */
 void reader_set_limits(struct reader *r, uint32_t statement_ms_max, uint32_t rows_max);

@@ -8,6 +8,8 @@
 #include "agent/store/mysql/duplicate.h"
 #include "agent/store/mysql/each_row.h"
 #include "agent/store/fs/run_files.h"
+#include "agent/store/online/script.h"
+#include "agent/store/online/tree.h"
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
@@ -129,6 +131,21 @@ static void put_columns(struct run *run, struct statement *st, struct sql_rows_w
 				sqlite3_column_decltype(st->stmt, (int)i));
 }
 
+static bool checks_integrity(const struct statement *st)
+{
+	const char *column = st->columns_n == 1 ? sqlite3_column_name(st->stmt, 0) : NULL;
+
+	return column && (!strcmp(column, "integrity_check") || !strcmp(column, "quick_check"));
+}
+
+/* A hidden table may have NULL keys, which SQLite would report as damage. */
+static bool names_hidden_table(sqlite3_stmt *stmt)
+{
+	const char *text = (const char *)sqlite3_column_text(stmt, 0);
+
+	return text && strstr(text, " " TREE_PREFIX);
+}
+
 /* Steps through the rows of a statement with columns. The columns are certain only after the first
  * step, because before it they may come from an outdated schema. */
 static int step_rows(struct run *run, struct statement *st, struct err *e)
@@ -136,7 +153,7 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 	struct buf *b = &run->r->results;
 	struct sql_rows_writer w;
 	uint64_t n = 0;
-	bool truncated = false;
+	bool truncated = false, checks = checks_integrity(st);
 
 	if (run->r->sql->flags & SQL_DESCRIBE && st->kind == STATEMENT_READ) {
 		put_columns(run, st, &w);
@@ -150,6 +167,10 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 	for (; rc == SQLITE_ROW; rc = sqlite3_step(st->stmt)) {
 		if (brief(run) || truncated)
 			continue; /* INSERT … RETURNING must still run to its end */
+		if (checks && names_hidden_table(st->stmt))
+			return err_set(e, ERR_REFUSED,
+				       "the file cannot be checked while an index is being built "
+				       "or removed; try again later, or name a table");
 		if (n == run->rows_max) {
 			truncated = true;
 			if (st->kind == STATEMENT_READ)
@@ -435,9 +456,9 @@ static int run_definition(struct run *run, const struct sql_statement *q, int32_
 		run->writes = true;
 		return 0;
 	}
-	if (!define_replaces(q->text))
+	if (!define_edits_schema(q->text))
 		return run_text(run, q, ret_offset, e);
-	code = define_run_replace(run, q->text, e);
+	code = define_run_edit(run, q->text, e);
 	if (code)
 		return code;
 	put_done(run, 0, 0);
@@ -457,8 +478,22 @@ static int run_each_row(struct run *run, const struct sql_statement *q, struct e
 	return code;
 }
 
+/* The nodes have done it before the request gets here with CHANGE_PREPARED: online/request.h. */
+static bool passes_vacuum(struct run *run, const struct sql_statement *q)
+{
+	if (run->r->statement > 0 || run->step || !script_is_vacuum(q->text))
+		return false;
+	if (!run->ns)
+		return run->writes = true;
+	if (run->r->change == CHANGE_PREPARED)
+		put_done(run, 0, 0);
+	return run->r->change == CHANGE_PREPARED;
+}
+
 static int run_any(struct run *run, const struct sql_statement *q, struct err *e)
 {
+	if (passes_vacuum(run, q))
+		return 0;
 	if (define_asked(run))
 		return run_definition(run, q, &run->r->offset, e);
 	if (each_row_is(q->text))

@@ -31,6 +31,7 @@ struct run {
 	struct connection *c;
 	struct namespace *ns;		 /* NULL: a reader */
 	struct transaction *transaction; /* of a step on the writer; or NULL */
+	struct online_run *online;	 /* online/request.h; or NULL */
 	struct store_request *r;
 	uint64_t rows_max;
 	bool writes;	      /* a reader met a statement that writes; nothing was done */

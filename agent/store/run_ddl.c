@@ -1,9 +1,13 @@
 #include "agent/store/define/define.h"
 #include "agent/store/increment.h"
+#include "agent/store/online/request.h"
+#include "agent/store/online/tree.h"
 #include "common/sql_token.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Captures CREATE TABLE … AS SELECT as the resulting table and its rows, since the SELECT may
  * depend on the time or on random numbers. */
@@ -152,6 +156,33 @@ static int reword(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
+/* The last name of an ALTER TABLE. check_names() does not count hidden tables. */
+static int check_new_name(struct slice sql, struct err *e)
+{
+	char name[TREE_NAME_SIZE] = "";
+	struct token last = {0};
+	size_t at = 0;
+
+	for (struct token t;
+	     (t = token_next(sql, &at)).kind != TOKEN_END && !token_is_char(t, ';');)
+		last = t;
+	size_t quote = last.kind == TOKEN_QUOTED || last.kind == TOKEN_STRING;
+	if (last.text.n > quote)
+		snprintf(name, sizeof name, "%.*s", (int)(last.text.n - quote),
+			 last.text.p + quote);
+	return strncasecmp(name, TREE_PREFIX, strlen(TREE_PREFIX)) == 0
+		       ? err_set(e, ERR_REFUSED, "names that start with drover_ are reserved")
+		       : 0;
+}
+
+static int before_drop(struct run *run, const struct statement *st, struct err *e)
+{
+	int code = online_before_drop(run->ns, slice_str(sqlite3_sql(st->stmt)), e);
+
+	run->schema_changed |= code != 0;
+	return code;
+}
+
 int run_schema(struct run *run, struct statement *st, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
@@ -169,6 +200,10 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 		code = count_hidden(run, &hidden_before, e);
 	if (!code)
 		code = reword(run, st, e);
+	if (!code && st->alter)
+		code = check_new_name(slice_str(sqlite3_sql(st->stmt)), e);
+	if (!code)
+		code = before_drop(run, st, e);
 	if (code)
 		return code;
 	k->dropped = st->object ? st->object : "";

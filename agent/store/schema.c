@@ -1,5 +1,6 @@
 #include "agent/store/schema.h"
 
+#include "agent/store/absent.h"
 #include "agent/store/define/conform.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/lock/held.h"
@@ -20,6 +21,7 @@
 /* A column as reported by PRAGMA table_xinfo. */
 struct declared {
 	char *name;
+	char *declaration; /* of a column with a default */
 	bool has_default;
 	bool real;  /* SQLite's affinity */
 	int pk;	    /* position in the primary key from 1, or 0 */
@@ -38,6 +40,10 @@ static void table_free(struct schema_table *t)
 		return;
 	free(t->name);
 	free(t->refusal);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		sqlite3_free(t->columns[i].declaration);
+		sqlite3_value_free(t->columns[i].absent);
+	}
 	free(t->columns);
 	free(t->keys);
 	free(t->typed);
@@ -85,6 +91,18 @@ void schema_done(struct schema *s)
 	free(s->slots);
 	s->slots = NULL;
 	s->slots_n = 0;
+}
+
+sqlite3_value *schema_value(struct schema_column *c, sqlite3_value *v)
+{
+	if (!absent_is(v))
+		return v;
+	if (c->declaration) {
+		c->absent = absent_default(c->declaration);
+		sqlite3_free(c->declaration);
+		c->declaration = NULL;
+	}
+	return c->absent ? c->absent : v;
 }
 
 bool schema_autoincrements(const struct schema *s, const char *table)
@@ -168,8 +186,10 @@ static int pragma_prepare(struct schema *s, const char *pragma, const char *name
 
 static void declared_free(struct declared *d, size_t n)
 {
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		free(d[i].name);
+		sqlite3_free(d[i].declaration);
+	}
 	free(d);
 }
 
@@ -215,6 +235,10 @@ static int read_columns(struct schema *s, const char *name, struct declared **re
 			.hidden = sqlite3_column_int(stmt, 6),
 			.type = first_letter((const char *)sqlite3_column_text(stmt, 2)),
 		};
+		if (d[n - 1].has_default)
+			d[n - 1].declaration =
+				sqlite3_mprintf("%s DEFAULT (%s)", sqlite3_column_text(stmt, 2),
+						sqlite3_column_text(stmt, 4));
 	}
 	if (!code && rc != SQLITE_DONE)
 		code = connection_error(s->connection, e);
@@ -355,6 +379,8 @@ static int describe(struct schema_table *t, const struct declared *d, size_t n, 
 			.row_at = t->rowid ? at : (uint16_t)i,
 			.update_at = at,
 			.has_default = d[i].has_default,
+			.declaration =
+				d[i].declaration ? sqlite3_mprintf("%s", d[i].declaration) : NULL,
 			.mistyped = stands != i && stands < n && d[stands].real && !d[i].real,
 			.key = !t->rowid && d[i].pk > 0,
 		};

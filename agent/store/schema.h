@@ -41,6 +41,9 @@ struct schema_column {
 			       from before the change are reported as reals, which are inexact above
 			       2^53 */
 	bool key;	    /* of a table without rowid */
+	/* For schema_value(): its type and default, until `absent` has been computed from them. */
+	char *declaration;
+	sqlite3_value *absent;
 };
 
 struct schema_typed {
@@ -121,6 +124,8 @@ int schema_table(struct schema *s, const char *name, struct schema_table **ret_t
 		 struct err *e);
 /* The same without reading: NULL also if nobody has asked for it since the last change. */
 struct schema_table *schema_table_in_use(const struct schema *s, const char *name);
+/* A value from the hook, or the column's default if the stored row lacks the column. */
+sqlite3_value *schema_value(struct schema_column *c, sqlite3_value *v);
 bool schema_autoincrements(const struct schema *s, const char *table);
 int schema_load_objects(struct schema *s, struct err *e);
 void schema_forget_objects(struct schema *s);

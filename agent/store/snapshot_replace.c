@@ -189,6 +189,7 @@ static void take_file(struct namespace *ns, const struct found *all)
 /* Leaves the old folder as it is; the contents of its WALs are no longer needed in its files. */
 static void close_old(struct namespace *ns)
 {
+	online_stop(ns);
 	transact_end_all(ns, "this node's data was replaced by a snapshot");
 	if (ns->open)
 		sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
@@ -214,6 +215,8 @@ static void move(struct store *s, char *take_dir, uint64_t durable, const struct
 	for (size_t i = 0; i < DEFINED_SLOTS; i++)
 		atomic_store(&s->defined[i], durable);
 	pthread_mutex_unlock(&s->lock);
+	for (size_t i = 0; i < s->namespaces_n; i++)
+		online_stop(s->namespaces[i]); /* one that was started meanwhile has the old file */
 	free(before);
 }
 

@@ -25,6 +25,9 @@ struct store {
 	struct store_options o;
 	const struct disk *disk;
 	char *dir, *vfs, *first_schema;
+	struct store_node node; /* as in `o`, for other threads */
+	atomic_uint_fast64_t compact_bytes;
+	bool found_copies; /* files.c: when it was opened */
 	bool aside; /* not the group's store, but one that executes a single write (aside.h) */
 	struct group_meta meta;
 	uint64_t hlc_us;
@@ -74,6 +77,15 @@ int state_open(struct store *s, struct namespace *ns, struct err *e);
 void state_defined(struct store *s, const struct namespace *ns, uint64_t index);
 /* Records that entry `index` has left unflushed changes. */
 void state_dirty(struct store *s, struct namespace *ns, uint64_t index);
+/* Any thread. Returns an index up to which the namespace's file has all entries. Until
+ * state_release_log(), the log is kept after that index, or after `index` if that is lower. */
+uint64_t state_keep_log(struct namespace *ns, uint64_t index);
+void state_release_log(struct namespace *ns);
+/* files.c: puts a copy with the same contents in the place of the namespace's file, which has no
+ * open transaction. The caller holds `checkpointing`. If it fails after *ret_begun was set, the
+ * store must not be used any more; store_open() finishes it. */
+#define FILES_COPY_SUFFIX ".copy" /* of the copy's name */
+int files_replace(struct namespace *ns, const char *copy, bool *ret_begun, struct err *e);
 /* files.c: finds the namespaces by their files, and removes the remains of dropped ones. */
 int state_scan(struct store *s, struct err *e);
 /* files.c: deletes a namespace's file and those that SQLite keeps beside it, if they exist. */

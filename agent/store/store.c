@@ -1,6 +1,7 @@
 #include "agent/store/store.h"
 
 #include "agent/store/execute.h"
+#include "agent/store/online/request.h"
 #include "agent/store/reader.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/store/state.h"
@@ -124,6 +125,24 @@ void state_dirty(struct store *s, struct namespace *ns, uint64_t index)
 	pthread_mutex_unlock(&s->lock);
 }
 
+uint64_t state_keep_log(struct namespace *ns, uint64_t index)
+{
+	struct store *s = ns->store;
+
+	pthread_mutex_lock(&s->lock);
+	uint64_t flushed = ns->dirty_from <= s->applied ? ns->dirty_from - 1 : s->applied;
+	ns->log_kept = index < flushed ? index : flushed;
+	pthread_mutex_unlock(&s->lock);
+	return flushed;
+}
+
+void state_release_log(struct namespace *ns)
+{
+	pthread_mutex_lock(&ns->store->lock);
+	ns->log_kept = UINT64_MAX;
+	pthread_mutex_unlock(&ns->store->lock);
+}
+
 static void set_default(uint32_t *option, uint32_t value)
 {
 	if (!*option)
@@ -133,6 +152,8 @@ static void set_default(uint32_t *option, uint32_t value)
 static int copy_options(struct store *s, const struct store_options *o, struct err *e)
 {
 	s->o = *o;
+	s->node = o->node;
+	s->compact_bytes = o->compact_bytes;
 	s->disk = o->disk ? o->disk : disk_real();
 	s->dir = strdup(o->dir);
 	s->vfs = o->vfs ? strdup(o->vfs) : NULL;
@@ -479,12 +500,9 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 	code = namespace_set_mode(ns, MODE_APPLY, e);
 	if (!code)
 		code = dedup_load(&ns->dedup, &ns->connection, e);
-	if (!code)
-		code = namespace_begin(ns, e);
 	if (code)
 		return code;
-	state_dirty(s, ns, index);
-	code = applier_run(&ns->applier, payload, index, &ns->dedup, &done, e);
+	code = online_apply(ns, payload, index, &done, e);
 	if (ns->applier.defines) {
 		ns->defined = index;
 		state_defined(s, ns, index);
@@ -552,13 +570,13 @@ int store_flush(struct store *s, uint64_t id, struct err *e)
 	e = e ? e : &local;
 	for (size_t i = 0; i < s->namespaces_n && !failed; i++) {
 		struct namespace *ns = s->namespaces[i];
-		if ((id && ns->id != id) || !ns->open || ns->dropped)
+		if ((id && ns->id != id) || ns->dropped)
 			continue;
 		if (ns->speculative)
 			code = err_set(e, ERR_BUSY, "namespace %llu has uncommitted batches",
 				       (unsigned long long)ns->id);
-		else
-			failed = namespace_flush(ns, e);
+		else if (!(failed = namespace_flush(ns, e)) && !ns->broken)
+			failed = online_finish_copy(ns, e);
 	}
 	return failed ? failed : code;
 }
@@ -664,6 +682,8 @@ void store_set_limits(struct store *s, const struct store_options *o)
 	frozen_set_limits(s->frozen, o);
 	s->o.statement_ms_max = o->statement_ms_max;
 	s->o.busy_ms_max = o->busy_ms_max;
+	s->o.online_rows = o->online_rows;
+	atomic_store_explicit(&s->compact_bytes, o->compact_bytes, memory_order_relaxed);
 	s->o.rows_max = o->rows_max;
 	s->o.transactions.open_max = o->transactions.open_max;
 	s->o.transactions.idle_ms = o->transactions.idle_ms;

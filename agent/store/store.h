@@ -52,6 +52,18 @@
 
 #include <stdatomic.h>
 
+/* What work beside the writer (online/online.h) needs of the node. Any thread. */
+typedef int store_take_entry(void *ctx, uint64_t index, uint64_t term, struct slice payload,
+			     struct err *e);
+struct store_node {
+	void (*flush)(void *ctx); /* has store_flush() called soon */
+	/* Calls take() for the data entries in this range of committed entries. */
+	int (*read_log)(void *ctx, uint64_t from, uint64_t to, store_take_entry *take,
+			void *take_ctx, struct err *e);
+	void (*replaced)(void *ctx); /* readers should call reader_forget_replaced() */
+	void *ctx;
+};
+
 struct store_options {
 	const char *dir; /* exists */
 	uint32_t group;
@@ -74,6 +86,9 @@ struct store_options {
 	uint32_t rows_max;		    /* rows in an answer */
 	uint64_t answer_bytes_max;
 	uint64_t entry_bytes_max; /* a request whose records would not fit into an entry fails */
+	struct store_node node;	  /* all NULL: nothing is done beside the writer */
+	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
+	uint64_t compact_bytes; /* less unused space is not returned unasked; 0: none is */
 	/* Transactions over several requests (transaction.h); 0: the default. */
 	struct {
 		uint32_t open_max;
@@ -102,6 +117,15 @@ uint64_t store_applied(struct store *s);
 /* After open: the newest log entry that any namespace's file holds. A log that ends below it does
  * not belong to this store. Opens every namespace. */
 int store_held(struct store *s, uint64_t *ret_index, struct err *e);
+
+/* How far a schema change of a large table, or VACUUM, has got (online/request.h). */
+enum store_change {
+	CHANGE_UNDECIDED,
+	CHANGE_TO_PREPARE, /* out, with ERR_BUSY: have `script` prepared, then set one of the others
+			    */
+	CHANGE_PREPARED,
+	CHANGE_ON_WRITER, /* it cannot be prepared */
+};
 
 /* One request of a batch, in and out. */
 struct store_request {
@@ -146,6 +170,8 @@ struct store_request {
 	bool queues;
 	struct waiter *waiter;
 	struct aside *aside; /* the store's; NULL at first; call store_aside_leave() at the end */
+	enum store_change change;
+	struct buf script; /* zeros at first; the caller frees it */
 };
 
 /* Executes requests of namespace `ns` (created if it does not exist) on the writer connection, in
@@ -250,8 +276,8 @@ struct store_stats {
 };
 void store_stats(struct store *s, struct store_stats *ret_stats);
 
-/* Adopts statement_ms_max, busy_ms_max, rows_max, and the number and times of transactions. Call it
- * between requests. */
+/* Adopts statement_ms_max, busy_ms_max, rows_max, online_rows, compact_bytes, and the number and
+ * times of transactions. Call it between requests. */
 void store_set_limits(struct store *s, const struct store_options *o);
 
 #endif

@@ -1,6 +1,7 @@
 #include "common/client/impl.h"
 
 #include "common/clock.h"
+#include "common/proto/define.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -217,6 +218,10 @@ static bool after_answer(struct caller *k, const struct sql_answer *a, enum next
 		return true;
 	case ERR_BUSY:
 		note(k, a->status, a->message);
+		if (slice_begins(a->message, DEFINITION_IN_PROGRESS)) {
+			k->deadline_us = clock_mono_us() + (uint64_t)k->timeout_ms * 1000;
+			k->backoff_ms = k->client->retry_min_ms;
+		}
 		*ret_next = NEXT_LATER;
 		return true;
 	case ERR_NO_QUORUM:

@@ -26,6 +26,7 @@ static const struct column transaction_columns[] = {
 	{"blocked_by", "BLOCKED BY", ALIGN_LEFT}, {"statement", "LAST STATEMENT", ALIGN_LEFT},
 };
 
+#define STATE_COLUMN 5
 #define TRANSACTIONS                                                                   \
 	"SELECT t.*, blocked_by FROM system.transactions t LEFT JOIN (SELECT waiter, " \
 	"group_concat(blocker) AS blocked_by FROM system.lock_waits GROUP BY waiter) " \
@@ -57,8 +58,10 @@ static void print_transactions(const struct cli *cli, const json_t *rows)
 		return;
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		for (size_t k = 0; k < n; k++) {
-			const json_t *v = json_object_get(json_array_get(rows, i),
-							  transaction_columns[k].key);
+			const json_t *row = json_array_get(rows, i);
+			const json_t *v = json_object_get(row, transaction_columns[k].key);
+			if (k == STATE_COLUMN && json_is_string(json_object_get(row, "progress")))
+				v = json_object_get(row, "progress");
 			if (json_is_integer(v))
 				table_cell(t, TINT_PLAIN, "%lld", json_integer_value(v));
 			else

@@ -237,7 +237,7 @@ static const struct flag sql_flags[] = {
 	{"read-only", 0, FLAG_BOOL, NULL, NULL, "refuse statements that would write"},
 	{"rows", 0, FLAG_NUMBER, "N", NULL, "at most N rows of each result"},
 	{"timeout", 0, FLAG_DURATION, "TIME", "10s",
-	 "time limit for each request, until its first rows"},
+	 "time limit for each request, until its first rows; not for online schema changes"},
 	{"timing", 0, FLAG_BOOL, NULL, NULL, "show how long each request took"},
 	{0},
 };

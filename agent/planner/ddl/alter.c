@@ -9,6 +9,7 @@
 #include "agent/planner/query/spelling.h"
 #include "agent/planner/rules/rules.h"
 #include "agent/planner/schema/catalog_added.h"
+#include "common/proto/define.h"
 
 #include <string.h>
 
@@ -49,20 +50,44 @@ static void change_spellings(struct emit *m, const struct alteration *a, bool an
 	}
 }
 
+/* The new key that is this old one, under the same or another name; or NULL. */
+static const struct my_key *successor(const struct emit *m, const struct alteration *a,
+				      const struct my_key *was)
+{
+	const struct my_key *named = my_table_key(&a->now, was->name), *renamed = NULL;
+
+	if (named || emit_is_legacy(m) || temporary_is(a->now.name))
+		return named && same_parts(a, was, named) ? named : NULL;
+	for (const struct my_key *k = a->now.keys; k < a->now.keys + a->now.keys_n; k++)
+		if (!my_table_key(a->was, k->name) && same_parts(a, was, k))
+			renamed = k;
+	/* Of equal keys, only the first can become it. */
+	for (const struct my_key *k = a->was->keys; renamed && k < was; k++)
+		if (!my_table_key(&a->now, k->name) && same_parts(a, k, renamed))
+			return NULL;
+	return renamed;
+}
+
 /* `anew`: the table has no indexes yet. */
 static void change_indexes(struct emit *m, const struct alteration *a, bool anew)
 {
 	const struct my_table *was = a->was, *now = &a->now;
+	bool *exists = emit_memory(m, now->keys_n + 1);
 
+	if (!exists)
+		return;
 	for (uint32_t i = 0; i < was->keys_n && !anew; i++) {
-		const struct my_key *key = my_table_key(now, was->keys[i].name);
-		if (key && same_parts(a, &was->keys[i], key))
+		const struct my_key *old = &was->keys[i], *key = successor(m, a, old);
+		if (!key) {
+			define_drop_index(m, was, old);
 			continue;
-		define_drop_index(m, was, &was->keys[i]);
+		}
+		exists[key - now->keys] = true;
+		if (!my_name_eq(old->name, key->name))
+			define_rename_index(m, was, old, was->name, was->name, key->name);
 	}
 	for (uint32_t i = 0; i < now->keys_n; i++) {
-		const struct my_key *key = my_table_key(was, now->keys[i].name);
-		if (!anew && key && same_parts(a, key, &now->keys[i]))
+		if (exists[i])
 			continue;
 		define_index(m, now, &now->keys[i], false);
 		spelling_check_rows(m, now, &now->keys[i]);
@@ -74,7 +99,7 @@ static void change_indexes(struct emit *m, const struct alteration *a, bool anew
 
 static void rename_columns(struct emit *m, const struct alteration *a)
 {
-	for (uint32_t i = 0; i < a->now.columns_n; i++) {
+	for (uint32_t i = 0; i < a->was->columns_n; i++) {
 		struct slice was = a->was->columns[i].name, now = a->now.columns[i].name;
 		if (slice_eq(was, now))
 			continue;
@@ -88,7 +113,7 @@ static void rename_columns(struct emit *m, const struct alteration *a)
 	}
 }
 
-void alter_text(struct emit *m, const struct my_table *t, struct slice old)
+void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool same_defaults)
 {
 	struct buf *out = m->out, text;
 
@@ -105,6 +130,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old)
 		emit_text(m, buf_slice(&text));
 		emit_put(m, " WHERE type = 'table' AND name = ");
 		emit_text(m, t->name);
+		emit_put(m, same_defaults && !emit_is_legacy(m) ? DEFINITION_SAME_DEFAULTS : "");
 		emit_end_statement(m);
 	}
 	buf_done(&text);
@@ -127,6 +153,8 @@ static bool had_foreign(const struct alteration *a, const struct my_foreign *now
 /* Their triggers name all columns. */
 static bool same_touches(const struct alteration *a)
 {
+	if (a->now.columns_n != a->was->columns_n)
+		return false;
 	for (uint32_t i = 0; i < a->now.columns_n; i++) {
 		const struct my_column *was = &a->was->columns[i], *now = &a->now.columns[i];
 		if ((was->flags ^ now->flags) & MY_NOW_ON_UPDATE || !slice_eq(was->name, now->name))
@@ -501,10 +529,11 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 			     NAME(a.now.name));
 	else if (ast_find(x, AST_ORDER))
 		a.sorted = x;
-	bool keeps = a.old->ours && !a.sorted && alter_keeps_rows(&a);
+	bool keeps = a.old->ours && !a.sorted && alter_keeps_rows(&a, !emit_is_legacy(m));
+	a.now.added_from = keeps ? alter_added_from(&a) : 0;
 	if (keeps) {
 		rename_columns(m, &a);
-		alter_text(m, &a.now, a.old->sql);
+		alter_text(m, &a.now, a.old->sql, alter_keeps_missing(&a));
 	} else {
 		alter_rows(m, &a);
 		if (!a.now.legacy)

@@ -3,7 +3,7 @@
  * Two ways lead there, both one operation that every node carries out itself (SQL_DEFINE). Where
  * the stored rows already are what the new definition says, only SQLite's text of the table is
  * replaced. Else a new table is made, filled with the converted rows, and put into the old one's
- * place.
+ * place. On a large table the store does both beside the writer (agent/store/online/online.h).
  */
 #ifndef DROVER_AGENT_PLANNER_DDL_ALTER_H
 #define DROVER_AGENT_PLANNER_DDL_ALTER_H
@@ -28,8 +28,13 @@ void alter_adopt(struct emit *m, struct alteration *a);
  * its name from then on. */
 void alter_in_place(struct emit *m, const struct alteration *a, struct slice to);
 
-/* May the rows stay as they are? */
-bool alter_keeps_rows(const struct alteration *a);
+/* May the rows stay as they are? `may_append`: also if they would lack the last columns. */
+bool alter_keeps_rows(const struct alteration *a, bool may_append);
+/* If they stay: the new table's `added_from`. */
+uint32_t alter_added_from(const struct alteration *a);
+/* … and whether rows that lack a column will show the same default. If not, the store writes the
+ * old one into them. */
+bool alter_keeps_missing(const struct alteration *a);
 /* Do the values of all generated columns stay? They may depend on the time zone of their writer. */
 bool alter_keeps_generated(const struct alteration *a);
 /* Is each value of the one type a value of the other, in the same form? */
@@ -40,8 +45,9 @@ void alter_rows(struct emit *m, const struct alteration *a);
 void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key);
 /* Of the old rows that will be the same in a unique key, removes all but the first one. */
 void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key);
-/* Replaces SQLite's text of a table, if it is another one than `old`. */
-void alter_text(struct emit *m, const struct my_table *t, struct slice old);
+/* Replaces SQLite's text of a table, if it is another one than `old`. `same_defaults`: as
+ * alter_keeps_missing(). */
+void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool same_defaults);
 /* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new
  * names instead. */
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);

@@ -116,6 +116,6 @@ void alter_foreigns(struct emit *m, const struct alteration *a, bool writes)
 				refuse_key(m, a, &child->table.foreigns[k]);
 		}
 		if (changed && writes && child->ours && emit_ok(m))
-			alter_text(m, &now, child->sql);
+			alter_text(m, &now, child->sql, true);
 	}
 }

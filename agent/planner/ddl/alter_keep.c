@@ -3,6 +3,8 @@
 #include "agent/planner/ddl/define.h"
 #include "common/mysql/stored.h"
 
+#include <string.h>
+
 static bool folds(struct my_type t)
 {
 	const struct my_collation *c = collation_of(t.collation);
@@ -110,23 +112,74 @@ static bool may_rename(const struct alteration *a)
 	return true;
 }
 
-bool alter_keeps_rows(const struct alteration *a)
+static bool is_indexed(const struct my_table *t, uint32_t column)
+{
+	for (uint32_t k = 0; k < t->keys_n; k++)
+		for (uint32_t i = 0; i < t->keys[k].parts_n; i++)
+			if (t->keys[k].parts[i].column == column)
+				return true;
+	return false;
+}
+
+/* A row that ends before a column shows its default, if that is a literal in SQLite's text. */
+static bool may_be_missing(const struct my_table *t, uint32_t column)
+{
+	const struct my_column *c = &t->columns[column];
+	bool has_value = c->flags & MY_HAS_DEFAULT && c->value.p;
+
+	if (c->flags & (MY_DEFAULT_IS_SQL | MY_AUTO_INCREMENT) || c->generated.p || c->check.n ||
+	    is_indexed(t, column))
+		return false;
+	return has_value ? my_type_binary(c->type) || !memchr(c->value.p, 0, c->value.n)
+			 : !(c->flags & MY_NOT_NULL);
+}
+
+bool alter_keeps_rows(const struct alteration *a, bool may_append)
 {
 	const struct my_table *was = a->was, *now = &a->now;
 	bool renames = false;
 
-	if (was->legacy != now->legacy || was->columns_n != now->columns_n ||
+	if (was->legacy != now->legacy || was->columns_n > now->columns_n ||
 	    define_rowid(was) != define_rowid(now) || !same_primary(was, now))
 		return false;
-	for (uint32_t i = 0; i < now->columns_n; i++) {
+	for (uint32_t i = 0; i < was->columns_n; i++) {
 		if (a->from[i] != i || !same_column(&was->columns[i], &now->columns[i]))
 			return false;
 		renames |= !slice_eq(was->columns[i].name, now->columns[i].name);
 	}
+	for (uint32_t i = was->columns_n; i < now->columns_n; i++)
+		if (!may_append || !may_be_missing(now, i))
+			return false;
 	for (uint32_t i = 0; i < now->checks_n; i++)
 		if (!had_check(was, &now->checks[i]))
 			return false;
 	return !renames || may_rename(a);
+}
+
+uint32_t alter_added_from(const struct alteration *a)
+{
+	uint32_t from = 0;
+
+	while (from < a->was->columns_n && !a->was->columns[from].sqlite.p &&
+	       (from == 0 || from != a->was->added_from))
+		from++;
+	return from < a->now.columns_n ? from : 0;
+}
+
+bool alter_keeps_missing(const struct alteration *a)
+{
+	const uint32_t flags = MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL;
+
+	/* Release 0.2.0 kept no record of such columns. */
+	if (!a->was->legacy && !a->now.added_from)
+		return true;
+	for (uint32_t i = a->was->legacy ? 0 : a->now.added_from; i < a->was->columns_n; i++) {
+		const struct my_column *was = &a->was->columns[i], *now = &a->now.columns[i];
+		if ((was->flags ^ now->flags) & flags || !was->value.p != !now->value.p ||
+		    !slice_eq(was->value, now->value))
+			return false;
+	}
+	return true;
 }
 
 bool alter_keeps_generated(const struct alteration *a)

@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
+#include "common/proto/define.h"
 
 #include <sodium.h>
 
@@ -245,6 +246,22 @@ static void compute_row(struct emit *m, const struct alteration *a, const char *
 	m->scope = old;
 }
 
+/* Does each row keep its rowid? A conversion that is not strict may change a number. */
+static bool keeps_rowids(const struct emit *m, const struct alteration *a)
+{
+	uint32_t i = define_rowid(&a->now);
+
+	if (a->sorted || a->old->keyed || !rowid_name(a->was))
+		return false;
+	if (i == UINT32_MAX)
+		return rowid_name(&a->now);
+	if (a->from[i] == UINT32_MAX || a->from[i] != define_rowid(a->was) || !a->old->ours)
+		return false;
+	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
+	return !(now->flags & ~was->flags & MY_AUTO_INCREMENT) &&
+	       (!m->lax || alter_keeps_value(was->type, now->type));
+}
+
 static void copy(struct emit *m, const struct alteration *a, struct scope *old, struct slice to)
 {
 	const char *theirs = define_rowid(&a->now) == UINT32_MAX ? rowid_name(&a->now) : NULL,
@@ -255,6 +272,7 @@ static void copy(struct emit *m, const struct alteration *a, struct scope *old, 
 	if (!changed_init(m, &row, &a->now, a->now.name))
 		return;
 	compute_row(m, a, ours, &row);
+	emit_put(m, keeps_rowids(m, a) && !temporary_is(to) ? DEFINITION_BY_ROW : "");
 	emit_put(m, "INSERT INTO ");
 	emit_name(m, to);
 	if (theirs && ours) {

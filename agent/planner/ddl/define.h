@@ -60,6 +60,12 @@ void define_show(struct emit *m, size_t at, const struct my_column *c);
 void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
 void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
+/* Gives the indexes of a key of `old_table` the names of the key `name` of `table`. */
+void define_rename_index(struct emit *m, const struct my_table *t, const struct my_key *key,
+			 struct slice old_table, struct slice table, struct slice name);
+/* The same for all indexes of a table that was renamed. */
+void define_rename_indexes(struct emit *m, const struct my_table *t, struct slice was,
+			   struct slice now);
 void define_drop_indexes(struct emit *m, const struct my_table *t);
 /* The table's own triggers: those of rules/rules.h, or in format 1 those for ON UPDATE. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);

@@ -13,6 +13,7 @@
 #include "agent/planner/query/spelling.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/prefix.h"
+#include "common/proto/define.h"
 
 #define COLLATED_SUFFIX ".collated"
 #define COUNT_SUFFIX ".count"
@@ -151,23 +152,64 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 		put_prefix(m, &x);
 }
 
-void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key)
+enum { SUFFIXES_N = 3 };
+
+/* The ends of the names of the key's indexes; NULL for those that it lacks. */
+static void list_suffixes(const struct my_table *t, const struct my_key *key,
+			  const char *ret_suffixes[SUFFIXES_N])
 {
 	struct needs n = needs_of(t, key);
 	bool collated = n.strings || n.decimals;
-	const char *suffixes[] = {collated ? COLLATED_SUFFIX : NULL,
-				  define_has_index(key) ? ""
-				  : collated		? COUNT_SUFFIX
-							: NULL,
-				  n.prefix ? PREFIX_SUFFIX : NULL};
 
-	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+	ret_suffixes[0] = collated ? COLLATED_SUFFIX : NULL;
+	ret_suffixes[1] = define_has_index(key) ? "" : collated ? COUNT_SUFFIX : NULL;
+	ret_suffixes[2] = n.prefix ? PREFIX_SUFFIX : NULL;
+}
+
+void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key)
+{
+	const char *suffixes[SUFFIXES_N];
+
+	list_suffixes(t, key, suffixes);
+	for (size_t i = 0; i < SUFFIXES_N; i++) {
 		if (!suffixes[i])
 			continue;
 		emit_put(m, "DROP INDEX IF EXISTS ");
 		emit_name(m, define_joined(m, t->name, key->name, suffixes[i]));
 		emit_end_statement(m);
 	}
+}
+
+static void put_rename(struct emit *m, struct slice was, struct slice now)
+{
+	emit_put(m, DEFINITION_RENAME_INDEX);
+	emit_name(m, was);
+	emit_put(m, " RENAME TO ");
+	emit_name(m, now);
+	emit_end_statement(m);
+}
+
+void define_rename_index(struct emit *m, const struct my_table *t, const struct my_key *key,
+			 struct slice old_table, struct slice table, struct slice name)
+{
+	const char *suffixes[SUFFIXES_N];
+
+	list_suffixes(t, key, suffixes);
+	for (size_t i = 0; i < SUFFIXES_N; i++)
+		if (suffixes[i])
+			put_rename(m, define_joined(m, old_table, key->name, suffixes[i]),
+				   define_joined(m, table, name, suffixes[i]));
+}
+
+void define_rename_indexes(struct emit *m, const struct my_table *t, struct slice was,
+			   struct slice now)
+{
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		define_rename_index(m, t, &t->keys[i], was, now, t->keys[i].name);
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (spelling_has_index(t, &t->columns[i]))
+			put_rename(m, define_joined(m, was, t->columns[i].name, SPELLING_SUFFIX),
+				   define_joined(m, now, t->columns[i].name, SPELLING_SUFFIX));
 }
 
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)

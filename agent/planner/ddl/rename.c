@@ -64,13 +64,22 @@ static void refer_to(struct renaming *r, struct slice was, struct slice now)
 	}
 }
 
-static void put_rename(struct emit *m, struct slice was, struct slice now)
+/* Else they are dropped, and built again under their new names. */
+static bool renames_indexes(const struct emit *m, const struct my_table *t)
+{
+	return !emit_is_legacy(m) && !temporary_is(t->name);
+}
+
+/* `t` is NULL if the table is not known here. */
+static void put_rename(struct emit *m, const struct my_table *t, struct slice was, struct slice now)
 {
 	emit_put(m, "ALTER TABLE ");
 	emit_name(m, was);
 	emit_put(m, " RENAME TO ");
 	emit_name(m, now);
 	emit_end_statement(m);
+	if (t && !follows_sqlite(t) && renames_indexes(m, t))
+		define_rename_indexes(m, t, was, now);
 }
 
 /* Returns whether SQLite is to rename it. One that is not known here may be known to the leader,
@@ -108,7 +117,8 @@ static void drop_named(struct emit *m, const struct renaming *r)
 			emit_end_statement(m);
 			continue;
 		}
-		define_drop_indexes(m, &was);
+		if (!renames_indexes(m, &was))
+			define_drop_indexes(m, &was);
 		define_drop_touches(m, &was);
 	}
 }
@@ -167,14 +177,15 @@ static void make_named(struct emit *m, const struct catalog *c, const struct ren
 		if (follows_sqlite(&r->tables[i]))
 			continue; /* SQLite itself follows the names there */
 		if (r->refer[i])
-			alter_text(m, t, slice_str(""));
+			alter_text(m, t, slice_str(""), true);
 		if (!r->were[i].n)
 			continue;
 		if (t->is_view) {
 			put_view(m, &c->tables[i], t->name);
 			continue;
 		}
-		define_indexes(m, t, false);
+		if (!renames_indexes(m, t))
+			define_indexes(m, t, false);
 		define_touches(m, t, false);
 		trigger_refresh(m, next, t, TABLE_RENAMED);
 	}
@@ -210,7 +221,7 @@ void alter_name(struct emit *m, const struct alteration *a, struct slice to)
 	*find(&r, t->name) = *t;
 	rename_one(m, &r, t->name, to);
 	drop_named(m, &r);
-	put_rename(m, t->name, to);
+	put_rename(m, t, t->name, to);
 	make_named(m, c, &r);
 }
 
@@ -225,12 +236,14 @@ void plan_rename(struct emit *m, const struct ast *x)
 			return;
 	m->d->defines = true;
 	bool *renames = emit_memory(m, n * sizeof *renames);
-	if (!renames || !prepare(m, catalog_with(c, x->first->text), &r))
+	const struct my_table **tables = emit_memory(m, n * sizeof *tables);
+	if (!renames || !tables || !prepare(m, catalog_with(c, x->first->text), &r))
 		return;
 	n = 0;
 	for (const struct ast *at = x->first; at; at = at->next->next, n++) {
 		renames[n] = rename_one(m, &r, at->text, at->next->text);
-		if (x->flags & AST_F_IF_EXISTS && !find(&r, at->next->text)) {
+		tables[n] = find(&r, at->next->text);
+		if (x->flags & AST_F_IF_EXISTS && !tables[n]) {
 			renames[n] = false;
 			emit_note(m, 1146, "Table '%s.%.*s' doesn't exist", c->database,
 				  (int)at->text.n, (const char *)at->text.p);
@@ -240,7 +253,7 @@ void plan_rename(struct emit *m, const struct ast *x)
 	n = 0;
 	for (const struct ast *at = x->first; at; at = at->next->next, n++)
 		if (renames[n])
-			put_rename(m, at->text, at->next->text);
+			put_rename(m, tables[n], at->text, at->next->text);
 	make_named(m, c, &r);
 	if (emit_ok(m) && !m->d->statements_n)
 		m->d->kind = PLAN_NOTHING;

@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#define SUFFIX ".letters"
-
 static bool is_text(const struct my_column *c)
 {
 	if (c->flags & MY_FREE || !c->type.legacy)
@@ -67,7 +65,7 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 	const char *name = quoted(m, c);
 
 	emit_put(m, if_not_exists ? "CREATE INDEX IF NOT EXISTS " : "CREATE INDEX ");
-	emit_name(m, define_joined(m, t->name, c->name, SUFFIX));
+	emit_name(m, define_joined(m, t->name, c->name, SPELLING_SUFFIX));
 	emit_put(m, " ON ");
 	emit_name(m, t->name);
 	emit_put(m, "(");
@@ -80,7 +78,7 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 void spelling_drop_index(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	emit_put(m, "DROP INDEX IF EXISTS ");
-	emit_name(m, define_joined(m, t->name, c->name, SUFFIX));
+	emit_name(m, define_joined(m, t->name, c->name, SPELLING_SUFFIX));
 	emit_end_statement(m);
 }
 

@@ -105,6 +105,9 @@ struct my_table {
 	uint32_t foreigns_n;
 	struct my_check *checks;
 	uint32_t checks_n;
+	/* Stored rows may lack the columns from this one on, and then show SQLite's default for
+	 * them. 0: ADD COLUMN has added none without copying. */
+	uint32_t added_from;
 	uint16_t collation;
 	uint64_t auto_increment; /* as given; 0: nothing */
 	struct slice engine;	 /* empty: InnoDB */

@@ -7,10 +7,12 @@
 #include "agent/planner/schema/draft.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NOTE_BEGIN "/*my1 "
 #define FORMAT_2 "format=2 "
+#define ADDED_FROM "#added=" /* a line that the parser takes for a comment */
 #define NOTE_BYTES_MAX (16u << 20)
 
 void my_table_set_legacy(struct my_table *t, bool legacy)
@@ -27,6 +29,8 @@ void my_table_note(const struct my_table *t, struct buf *b)
 	buf_init(&text, NOTE_BYTES_MAX);
 	my_table_print_stored(t, &text);
 	buf_printf(b, NOTE_BEGIN "%s", t->legacy ? "" : FORMAT_2);
+	if (t->added_from)
+		buf_printf(b, ADDED_FROM "%u\n", t->added_from);
 	for (size_t i = 0; i < text.len; i++) {
 		uint8_t c = text.data[i];
 		if (c == 0 || c == '%' || (c == '/' && text.data[i - 1] == '*'))
@@ -120,6 +124,7 @@ void my_table_forget_column(struct my_table *t, uint32_t column)
 	}
 	t->keys_n = keys_n;
 	t->foreigns_n = foreigns_n;
+	t->added_from -= column < t->added_from;
 	t->columns_n--;
 	memmove(t->columns + column, t->columns + column + 1,
 		(t->columns_n - column) * sizeof *t->columns);
@@ -198,6 +203,10 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	text = unescape(text, memory);
 	if (!text.p)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
+	const char *first = (const char *)text.p + at;
+	uint32_t added_from = slice_begins(slice_of(first, text.n - at), ADDED_FROM)
+				      ? (uint32_t)strtoul(first + strlen(ADDED_FROM), NULL, 10)
+				      : 0;
 	int rc = parse_statement(text, &options, &at, memory, &create, e);
 	if (rc == 1 && create->kind == AST_CREATE_TABLE && slice_begins(sqlite, "CREATE VIEW"))
 		rc = create_view(create, text, memory, &t, e);
@@ -207,6 +216,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 		return 0;
 	if (rc)
 		return rc == ERR_NOMEM ? rc : 0;
+	t.added_from = added_from;
 	rc = table_rename(&t, name, memory, e);
 	if (!rc && names)
 		rc = follow(&t, names, n, memory, e);

@@ -1,6 +1,7 @@
 #include "agent/store/define/conform.h"
 
 #include "agent/planner/schema/table.h"
+#include "agent/store/absent.h"
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/stored.h"
 
@@ -133,6 +134,9 @@ int conform_note(struct conform *c, struct schema *s, struct schema_table *t, in
 	for (uint32_t i = 0; !code && i < t->types->table.columns_n; i++) {
 		const struct my_type *type = &t->types->table.columns[i].type;
 		sqlite3_value *old = NULL, *new;
+		if (op == SQLITE_INSERT && i + 1 == t->types->table.columns_n &&
+		    sqlite3_preupdate_new(db, (int)i, &new) == SQLITE_OK && absent_is(new))
+			any = t->types->converts[i] = true;
 		/* It takes any string, and a column that SQLite has added appears as one. */
 		if (type->base == MY_LONGTEXT)
 			continue;

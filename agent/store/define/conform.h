@@ -7,6 +7,9 @@
  * statement an UPDATE converts these values, or fails with MySQL's error. That UPDATE is replicated
  * like the statement's own changes, and fires no MySQL trigger (agent/planner/rules/rules.h).
  *
+ * The same UPDATE completes a row that was copied without its last columns (../absent.h), since the
+ * table's definition does not say that it has such rows (my_table.added_from).
+ *
  * Invariant: when a statement has succeeded, each value that it wrote is in its stored form.
  * Bound: the noted rows are a part of what one log entry holds.
  *

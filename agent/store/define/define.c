@@ -5,8 +5,10 @@
 #include "agent/store/define/replace.h"
 #include "agent/store/define/text.h"
 #include "agent/store/functions/zones.h"
+#include "agent/store/online/request.h"
 #include "agent/store/transaction/claims.h"
 #include "common/mysql/zone_notes.h"
+#include "common/proto/define.h"
 #include "common/sql_token.h"
 
 #include <string.h>
@@ -98,7 +100,7 @@ static int run_with_zones(struct run *run, struct statement *st, struct err *e)
 		code = run_step_all(run, st->stmt, CAPTURE_OFF, e);
 	zones_end();
 	/* In an empty table nothing was computed that could differ. */
-	if (!code && sqlite3_changes64(run->c->db) > 0)
+	if (!code && (sqlite3_changes64(run->c->db) > 0 || run->online))
 		code = portable_check_rows(run->ns->store, buf_slice(&text), e);
 	if (!code)
 		capture_text(&run->ns->capture, buf_slice(&text));
@@ -116,6 +118,8 @@ static int run_rows(struct run *run, struct statement *st, struct err *e)
 		code = run_flush_virtual(run, e);
 	if (!code)
 		code = sequences_after(&run->ns->sequences, &run->ns->capture, e);
+	if (!code)
+		code = online_before_drop(run->ns, slice_str(sqlite3_sql(st->stmt)), e);
 	if (!code)
 		code = run_with_zones(run, st, e);
 	sequences_forget(&run->ns->sequences);
@@ -140,9 +144,7 @@ static int read_rows(struct run *run, struct statement *st, struct err *e)
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot contain a query");
 	int rc = sqlite3_step(st->stmt);
 	if (rc == SQLITE_ROW)
-		return err_set(e, ERR_SQL,
-			       "#1452/23000 Cannot add or update a child row: a foreign key "
-			       "constraint fails");
+		return err_set(e, ERR_SQL, DEFINE_ORPHAN_ERROR);
 	return rc == SQLITE_DONE ? 0 : connection_error(run->c, e);
 }
 
@@ -163,7 +165,7 @@ int define_run(struct run *run, struct statement *st, struct err *e)
 	case STATEMENT_WRITE:
 		return run_rows(run, st, e);
 	case STATEMENT_READ:
-		return read_rows(run, st, e);
+		return run->online ? online_query(run, st, e) : read_rows(run, st, e);
 	default:
 		return err_set(e, ERR_UNSUPPORTED,
 			       "this statement is not allowed in a schema change");
@@ -187,37 +189,31 @@ static int carry_out(struct run *run, const char *text, struct err *e)
 	return capture_check(&run->ns->capture, e);
 }
 
-/* The text ends with the table's name. */
-static int claim_replaced(struct run *run, struct slice text, struct err *e)
+bool define_edits_schema(struct slice text)
 {
-	struct statement_tables changed = {.n = 1};
-	char name[512];
-	size_t at = 0;
-
-	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;)
-		if (token_name(t, true, name, sizeof name))
-			changed.tables[0] = relations_hash(name);
-	return claims_define(run, text, &changed, e);
+	return define_replaces(text) || slice_begins(text, DEFINITION_RENAME_INDEX);
 }
 
-int define_run_replace(struct run *run, struct slice text, struct err *e)
+int define_run_edit(struct run *run, struct slice text, struct err *e)
 {
-	char *sql = NULL, *first = NULL;
+	struct replacement r = {0};
 	int code = run_write_ready(run, e);
 
-	if (!code)
-		code = claim_replaced(run, text, e);
-	if (!code)
-		code = replace_check(run->c, text, &first, e);
-	if (!code && !(sql = sqlite3_mprintf("%.*s", (int)text.n, (const char *)text.p)))
-		code = err_set(e, ERR_NOMEM, "no memory for a schema change");
-	if (!code && first)
-		code = carry_out(run, first, e);
-	if (!code) {
-		code = carry_out(run, sql, e);
-		run_schema_changed(run, text);
+	if (!code && define_replaces(text))
+		code = replace_table(run->c, text, !run->r->user, &r, e);
+	else if (!code)
+		code = replace_index_name(run->c, text, &r, e);
+	if (!code && r.sql)
+		code = claims_define(run, text,
+				     &(struct statement_tables){{relations_hash(r.table)}, 1}, e);
+	if (!code && r.first)
+		code = carry_out(run, r.first, e);
+	if (!code && r.sql) {
+		code = carry_out(run, r.sql, e);
+		run_schema_changed(run, slice_str(r.sql));
 	}
-	sqlite3_free(first);
-	sqlite3_free(sql);
+	if (run->online)
+		run->online->reads_rows |= r.has_read_rows;
+	replacement_done(&r);
 	return code;
 }

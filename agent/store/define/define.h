@@ -13,7 +13,8 @@
  *   - PRAGMA foreign_key_check(TABLE): the request fails if a row of that table has no parent;
  *   - SELECT count(…) FROM …: so many rows are told as changed, and no others;
  *   - UPDATE sqlite_schema SET sql = 'TEXT' WHERE type = 'table' AND name = 'NAME', written exactly
- *     so: replaces a table's text where its rows may stay as they are (replace.h).
+ *     so: replaces a table's text where its rows may stay as they are (replace.h);
+ *   - ALTER INDEX … RENAME TO (common/proto/define.h).
  *
  * Meanwhile foreign keys are neither checked nor cascaded, triggers do not fire, and ALTER TABLE …
  * RENAME leaves what others say about either name. So a table is changed by SQLite's own twelve
@@ -35,8 +36,9 @@ void define_end(struct run *run);
 
 /* One statement; run->changed is what the client is told. */
 int define_run(struct run *run, struct statement *st, struct err *e);
-/* A text for which define_replaces() is true. */
-int define_run_replace(struct run *run, struct slice text, struct err *e);
+/* Whether the text is one of the two that are not passed to SQLite as they are. */
+bool define_edits_schema(struct slice text);
+int define_run_edit(struct run *run, struct slice text, struct err *e);
 /* Writes a schema statement that was run to the entry. */
 void define_send(struct run *run, const struct statement *st);
 

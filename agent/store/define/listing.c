@@ -2,6 +2,7 @@
 
 #include "agent/store/fs/format.h"
 #include "agent/store/lock/relations.h"
+#include "agent/store/online/tree.h"
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
@@ -97,7 +98,9 @@ static uint32_t flags_of_name(const char *name, bool table)
 	bool temporary = temporary_is(slice_str(name));
 
 	return (is_clients(name) ? LISTED_CLIENTS : 0) |
-	       (begins(name, "drover_") && !temporary ? LISTED_RESERVED : 0) |
+	       (begins(name, "drover_") && !temporary && !begins(name, TREE_PREFIX)
+			? LISTED_RESERVED
+			: 0) |
 	       (table && temporary && ends(name, TEMPORARY_LOCK) ? LISTED_LOCKS : 0) |
 	       (table && ends(name, "@") ? LISTED_PER_USER : 0);
 }

@@ -36,7 +36,7 @@ enum listed_flag {
 	LISTED_VIRTUAL = 1 << 4, /* with LISTED_TABLE */
 	/* By the name: */
 	LISTED_CLIENTS = 1 << 5,  /* it begins neither with sqlite_ nor with drover_ */
-	LISTED_RESERVED = 1 << 6, /* drover_…, other than a temporary table's */
+	LISTED_RESERVED = 1 << 6, /* drover_…, other than a temporary or hidden table */
 	LISTED_LOCKS = 1 << 7,	  /* a table of lock/held.h */
 	LISTED_PER_USER = 1 << 8, /* the definition of a per-user table, `name@` */
 	/* By the text. A word may also be in a comment or a name, which only costs some speed. */

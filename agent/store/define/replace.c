@@ -1,6 +1,9 @@
 #include "agent/store/define/replace.h"
 
 #include "agent/store/define/text.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "agent/store/sqlite/classify.h"
+#include "common/proto/define.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -8,6 +11,7 @@
 #include <strings.h>
 
 #define SHAPE_BYTES_MAX (4u << 20)
+#define NAME_SIZE 1024
 
 /* Takes the string in quotes at *text; false: there is none. The caller frees it. */
 static bool take_string(struct slice *text, char **ret_string)
@@ -42,21 +46,25 @@ static bool take_words(struct slice *text, const char *words)
 	return true;
 }
 
-/* What rows and indexes rest on. ?1: the table. */
+/* What rows and indexes rest on. ?1: the table; ?2: how many columns it had. */
 static const char *const shape_sql[] = {
-	"SELECT ncol, wr, strict FROM pragma_table_list WHERE schema='main' AND name=?1",
+	"SELECT min(ncol, ?2), wr, strict FROM pragma_table_list WHERE schema='main' AND name=?1",
 	"SELECT name, pk, hidden, CASE WHEN type LIKE '%int%' THEN 'integer' WHEN type LIKE "
 	"'%char%' OR type LIKE '%clob%' OR type LIKE '%text%' THEN 'text' WHEN type LIKE '%blob%' "
 	"OR type='' THEN 'blob' WHEN type LIKE '%real%' OR type LIKE '%floa%' OR type LIKE "
-	"'%doub%' THEN 'real' ELSE 'numeric' END FROM pragma_table_xinfo(?1) ORDER BY cid",
+	"'%doub%' THEN 'real' ELSE 'numeric' END FROM pragma_table_xinfo(?1) WHERE cid < ?2 OR "
+	"pk OR hidden ORDER BY cid",
 	"SELECT l.name, l.origin, i.seqno, i.cid, i.\"desc\", i.coll FROM pragma_index_list(?1) l, "
 	"pragma_index_xinfo(l.name) i WHERE l.origin<>'c' ORDER BY l.name, i.seqno",
 };
 
-static int put_collations(struct connection *c, const char *table, struct buf *shape, struct err *e)
+static int put_collations(struct connection *c, const char *table, int64_t n, struct buf *shape,
+			  struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	int code = connection_prepare(c, "SELECT name FROM pragma_table_xinfo(?1)", &stmt, e);
+	int code = own_sql_prepare(c, &stmt, e,
+				   "SELECT name FROM pragma_table_xinfo(?1) WHERE cid < %lld",
+				   (long long)n);
 
 	if (code)
 		return code;
@@ -71,7 +79,8 @@ static int put_collations(struct connection *c, const char *table, struct buf *s
 	return 0;
 }
 
-static int put_shape(struct connection *c, const char *table, struct buf *shape, struct err *e)
+static int put_shape(struct connection *c, const char *table, int64_t n, struct buf *shape,
+		     struct err *e)
 {
 	for (size_t i = 0; i < sizeof shape_sql / sizeof shape_sql[0]; i++) {
 		sqlite3_stmt *stmt = NULL;
@@ -79,6 +88,8 @@ static int put_shape(struct connection *c, const char *table, struct buf *shape,
 		if (code)
 			return code;
 		sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
+		if (sqlite3_bind_parameter_count(stmt) > 1)
+			sqlite3_bind_int64(stmt, 2, n);
 		while ((rc = sqlite3_step(stmt)) == SQLITE_ROW)
 			for (int k = 0; k < sqlite3_column_count(stmt); k++) {
 				const void *text = sqlite3_column_text(stmt, k);
@@ -91,7 +102,7 @@ static int put_shape(struct connection *c, const char *table, struct buf *shape,
 		if (code)
 			return code;
 	}
-	return put_collations(c, table, shape, e);
+	return put_collations(c, table, n, shape, e);
 }
 
 /* The expressions of generated columns, whose values are stored or indexed: what follows AS. */
@@ -218,33 +229,47 @@ static void append_default(sqlite3_str *sql, const char *table, const struct col
 	sqlite3_str_appendf(sql, " \"%w\" IS (%s)", old->name, old->fallback);
 }
 
+/* The rows will lack a new column. SQLite accepts it in ADD COLUMN if they can show its default. */
+static int check_added(struct connection *apart, const struct column *new, struct err *e)
+{
+	return own_sql_run(
+		apart, e,
+		"CREATE TABLE drover_probe(a); INSERT INTO drover_probe VALUES(1); ALTER "
+		"TABLE drover_probe ADD b %s DEFAULT (%s); DROP TABLE drover_probe",
+		new->required ? "NOT NULL" : "", new->fallback);
+}
+
 /* Rows from before an ADD COLUMN lack the column and show its default. Before that changes,
- * *ret_first writes all rows that show it in full; NULL: no default changes. */
-static int compare_columns(struct connection *c, struct connection *apart, const char *table,
-			   int64_t n, char **ret_first, struct err *e)
+ * r->first writes all rows that show it in full. */
+static int compare_columns(struct connection *c, struct connection *apart, bool same_defaults,
+			   struct replacement *r, struct err *e)
 {
 	sqlite3_str *first = sqlite3_str_new(NULL);
-	int code = 0;
+	int64_t n = 0;
+	int code = own_sql_int(apart, &n, e, "SELECT ncol FROM pragma_table_list(%Q)", r->table);
 
 	for (int at = 0; at < n && !code; at++) {
 		struct column old = {0}, new = {0};
-		code = read_column(c, table, at, &old, e);
+		code = read_column(c, r->table, at, &old, e);
 		if (!code)
-			code = read_column(apart, table, at, &new, e);
+			code = read_column(apart, r->table, at, &new, e);
 		if (!code && old.name && new.name) {
+			r->has_read_rows |= new.required && !old.required;
 			if (new.required && !old.required)
-				code = check_required(c, table, new.name, e);
-			if (strcmp(old.fallback, new.fallback) != 0)
-				append_default(first, table, &old);
+				code = check_required(c, r->table, new.name, e);
+			if (!same_defaults && strcmp(old.fallback, new.fallback) != 0)
+				append_default(first, r->table, &old);
+		} else if (!code && new.name) {
+			code = check_added(apart, &new, e);
 		}
 		free_column(&old);
 		free_column(&new);
 	}
-	*ret_first = sqlite3_str_finish(first);
+	r->first = sqlite3_str_finish(first);
 	return code;
 }
 
-static int compare(struct connection *c, struct connection *apart, const char *table,
+static int compare(struct connection *c, struct connection *apart, const char *table, int64_t n,
 		   const char *sql, struct err *e)
 {
 	struct buf now, then;
@@ -253,11 +278,11 @@ static int compare(struct connection *c, struct connection *apart, const char *t
 
 	buf_init(&now, SHAPE_BYTES_MAX);
 	buf_init(&then, SHAPE_BYTES_MAX);
-	code = put_shape(c, table, &now, e);
+	code = put_shape(c, table, n, &now, e);
 	if (!code)
 		code = put_old_generated(c, table, &now, e);
 	if (!code)
-		code = put_shape(apart, table, &then, e);
+		code = put_shape(apart, table, n, &then, e);
 	if (!code)
 		put_generated(sql, &then);
 	if (!code && (!buf_ok(&now) || !buf_ok(&then)))
@@ -280,43 +305,111 @@ static int compare(struct connection *c, struct connection *apart, const char *t
 	return code;
 }
 
-int replace_check(struct connection *c, struct slice text, char **ret_first, struct err *e)
+void replacement_done(struct replacement *r)
+{
+	free(r->table);
+	sqlite3_free(r->first);
+	sqlite3_free(r->sql);
+}
+
+static int no_memory(struct err *e)
+{
+	return err_set(e, ERR_NOMEM, "no memory for a schema change");
+}
+
+int replace_table(struct connection *c, struct slice text, bool trusted, struct replacement *r,
+		  struct err *e)
 {
 	struct connection_options o = {.path = ":memory:", .existing = true, .statements_max = 8};
 	struct connection apart;
-	struct slice at = text;
-	char *sql = NULL, *table = NULL;
-	bool before = c->internal;
+	bool before = c->internal, same_defaults = define_keeps_defaults(text);
+	char *sql = NULL;
 	int64_t columns = 0;
 	int code;
 
-	*ret_first = NULL;
+	text.n -= same_defaults ? strlen(DEFINITION_SAME_DEFAULTS) : 0;
+	struct slice at = text;
 	c->internal = true;
 	if (!take_words(&at, DEFINE_REPLACE) || !take_string(&at, &sql) ||
-	    !take_words(&at, DEFINE_REPLACE_WHERE) || !take_string(&at, &table) || at.n) {
+	    !take_words(&at, DEFINE_REPLACE_WHERE) || !take_string(&at, &r->table) || at.n) {
 		code = err_set(e, ERR_INVALID,
 			       "expected UPDATE sqlite_schema SET sql = '…' WHERE type = 'table' "
 			       "AND name = '…'");
 		goto out;
 	}
-	code = connection_open(&apart, &o, e);
+	code = own_sql_int(c, &columns, e, "SELECT count(*) FROM pragma_table_xinfo(%Q)", r->table);
+	if (!code)
+		code = connection_open(&apart, &o, e);
 	if (code)
 		goto out;
 	code = create_apart(&apart, sql, e);
 	if (!code)
-		code = compare(c, &apart, table, sql, e);
+		code = compare(c, &apart, r->table, columns, sql, e);
 	if (!code)
-		code = connection_int(&apart, "SELECT max(ncol) FROM pragma_table_list", 0,
-				      &columns, e);
-	if (!code)
-		code = compare_columns(c, &apart, table, columns, ret_first, e);
+		code = compare_columns(c, &apart, same_defaults && trusted, r, e);
 	connection_close(&apart);
 	/* What fails there says nothing about this node's disk. */
 	if (code == ERR_CORRUPT || code == ERR_IO)
 		code = e->code = ERR_SQL;
+	if (!code && !(r->sql = sqlite3_mprintf("%.*s", (int)text.n, (const char *)text.p)))
+		code = no_memory(e);
 out:
 	c->internal = before;
 	free(sql);
-	free(table);
+	return code;
+}
+
+/* SQLite stores CREATE [UNIQUE] INDEX, the name as it was given, and the rest. The table is named
+ * for the filters of replicas. */
+static char *rename_statement(const char *table, const char *sql, const char *old, const char *new)
+{
+	struct slice text = slice_str(sql);
+	size_t at = 0;
+
+	while (at < text.n && !token_is_word(token_next(text, &at), "INDEX"))
+		;
+	size_t before = at;
+	token_next(text, &at);
+	char *renamed = sqlite3_mprintf("%.*s \"%w\"%s", (int)before, sql, new, sql + at);
+	char *statement = renamed ? sqlite3_mprintf(DEFINE_REPLACE
+						    "%Q, name = %Q WHERE tbl_name = %Q AND type = "
+						    "'index' AND name = %Q COLLATE NOCASE",
+						    renamed, new, table, old)
+				  : NULL;
+	sqlite3_free(renamed);
+	return statement;
+}
+
+int replace_index_name(struct connection *c, struct slice text, struct replacement *r,
+		       struct err *e)
+{
+	char old[NAME_SIZE], new[NAME_SIZE];
+	size_t at = strlen(DEFINITION_RENAME_INDEX);
+	sqlite3_stmt *stmt = NULL;
+
+	if (!token_name(token_next(text, &at), false, old, sizeof old) ||
+	    !token_is_word(token_next(text, &at), "RENAME") ||
+	    !token_is_word(token_next(text, &at), "TO") ||
+	    !token_name(token_next(text, &at), false, new, sizeof new) || at < text.n)
+		return err_set(e, ERR_INVALID, "expected ALTER INDEX … RENAME TO …");
+	if (classify_reserved(new) || strncasecmp(new, "sqlite_", 7) == 0)
+		return err_set(e, ERR_REFUSED, "the name %s is reserved", new);
+	int code = own_sql_prepare(
+		c, &stmt, e,
+		"SELECT tbl_name, sql, EXISTS(SELECT 1 FROM sqlite_schema WHERE "
+		"name = %Q COLLATE NOCASE AND rowid <> s.rowid) FROM sqlite_schema "
+		"s WHERE type = 'index' AND name = %Q COLLATE NOCASE AND sql NOTNULL",
+		new, old);
+	if (!code)
+		code = own_sql_step(c, stmt, e);
+	if (code == 1 && sqlite3_column_int(stmt, 2)) {
+		code = err_set(e, ERR_SQL, "index %s already exists", new);
+	} else if (code == 1) {
+		r->table = strdup((const char *)sqlite3_column_text(stmt, 0));
+		r->sql = rename_statement(r->table, (const char *)sqlite3_column_text(stmt, 1), old,
+					  new);
+		code = r->table && r->sql ? 0 : no_memory(e);
+	}
+	sqlite3_finalize(stmt);
 	return code;
 }

@@ -1,12 +1,36 @@
 #include "agent/store/define/text.h"
 
 #include "agent/store/functions/zones.h"
+#include "common/proto/define.h"
 
 #include <string.h>
 
 bool define_replaces(struct slice text)
 {
 	return slice_begins(text, DEFINE_REPLACE);
+}
+
+bool define_keeps_defaults(struct slice text)
+{
+	size_t n = strlen(DEFINITION_SAME_DEFAULTS);
+
+	return text.n > n && memcmp(text.p + text.n - n, DEFINITION_SAME_DEFAULTS, n) == 0;
+}
+
+int define_unlock_schema(struct connection *c)
+{
+	int defensive = 0;
+
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, -1, &defensive);
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, NULL);
+	return defensive;
+}
+
+void define_lock_schema(struct connection *c, int defensive)
+{
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 0, NULL);
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, defensive, NULL);
 }
 
 struct define_settings define_settings_begin(struct connection *c, struct slice text)
@@ -17,16 +41,12 @@ struct define_settings define_settings_begin(struct connection *c, struct slice 
 	zones_begin(text, ZONES_APPLY);
 	if (s.renames)
 		sqlite3_db_config(c->db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 1, NULL);
-	if (s.replaces) {
-		sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, -1, &s.defensive);
-		sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
-		sqlite3_db_config(c->db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, NULL);
-	}
+	if (s.replaces)
+		s.defensive = define_unlock_schema(c);
 	return s;
 }
 
-/* Makes every connection read the schema again. */
-static int raise_version(struct connection *c, struct err *e)
+int define_raise_version(struct connection *c, struct err *e)
 {
 	char sql[64];
 	int64_t version = 0;
@@ -47,9 +67,8 @@ int define_settings_end(struct connection *c, const struct define_settings *s, i
 		sqlite3_db_config(c->db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 0, NULL);
 	if (s->replaces) {
 		if (!code)
-			code = raise_version(c, e);
-		sqlite3_db_config(c->db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 0, NULL);
-		sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, s->defensive, NULL);
+			code = define_raise_version(c, e);
+		define_lock_schema(c, s->defensive);
 	}
 	return code;
 }

@@ -3,7 +3,8 @@
  * Most are ordinary statements. Two kinds need settings that are off otherwise:
  *   - ALTER TABLE after DEFINE_MARK: a table takes the place of another one. What other tables,
  *     views and triggers say stays as it is written, since they mean the name.
- *   - DEFINE_REPLACE: the text of a table in sqlite_schema is replaced. Its rows stay as they are.
+ *   - DEFINE_REPLACE: the text of a table, or the text and name of an index, is replaced in
+ *     sqlite_schema. The rows stay as they are.
  *
  * A text may end with the rules of the time zones that it uses (common/mysql/zone_notes.h).
  *
@@ -18,7 +19,17 @@
 #define DEFINE_REPLACE "UPDATE sqlite_schema SET sql = "
 #define DEFINE_REPLACE_WHERE " WHERE type = 'table' AND name = "
 
+#define DEFINE_ORPHAN_ERROR \
+	"#1452/23000 Cannot add or update a child row: a foreign key constraint fails"
+
 bool define_replaces(struct slice text);
+bool define_keeps_defaults(struct slice text); /* it ends with DEFINITION_SAME_DEFAULTS */
+
+/* Allows writes to sqlite_schema. Pass the result to define_lock_schema(). */
+int define_unlock_schema(struct connection *c);
+void define_lock_schema(struct connection *c, int defensive);
+/* Makes every connection read the schema again. The schema must be unlocked. */
+int define_raise_version(struct connection *c, struct err *e);
 
 struct define_settings {
 	bool renames, replaces;

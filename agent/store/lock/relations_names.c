@@ -57,11 +57,11 @@ struct value relations_value(struct hook_row *row, int column)
 
 	if (column == RELATIONS_ROWID)
 		return value_int(row->rowid);
-	const struct schema_column *c = &row->table->columns[column];
+	struct schema_column *c = &row->table->columns[column];
 	int at = row->after && row->op == SQLITE_UPDATE ? c->update_at : c->row_at;
 	if ((row->after ? sqlite3_preupdate_new : sqlite3_preupdate_old)(row->db, at, &v) ==
 	    SQLITE_OK)
-		return connection_value(v);
+		return connection_value(schema_value(c, v));
 	row->failed = true;
 	return value_null();
 }

@@ -7,6 +7,7 @@
 #include "agent/store/sqlite/gather.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/pages.h"
+#include "agent/store/sqlite/replacing.h"
 #include "agent/store/sqlite/spill.h"
 #include "common/clock.h"
 #include "common/thread_priority.h"
@@ -19,8 +20,9 @@
 
 #define PROGRESS_OPS 4096 /* virtual machine steps between two checks of the clock */
 #define BUSY_MS 30000	  /* only a checkpoint can hold the write lock, for a limited time */
-#define SORT_KIB 8192 /* of rows that are sorted in memory, before they go into a temporary file \
-		       */
+#define SORT_KIB                                                                        \
+	8192 /* of rows that are sorted in memory, before they go into a temporary file \
+	      */
 
 static void configure_process(void)
 {
@@ -150,17 +152,13 @@ static int set_pragmas(struct connection *c, const struct connection_options *o,
 	return 0;
 }
 
-int connection_open(struct connection *c, const struct connection_options *o, struct err *e)
+static int open_held(struct connection *c, const struct connection_options *o, struct err *e)
 {
 	int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE |
 		    (o->attached_max ? SQLITE_OPEN_URI : 0) |
 		    (o->readonly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE) |
 		    (o->readonly || o->existing ? 0 : SQLITE_OPEN_CREATE);
-	struct err local;
 
-	if (!e)
-		e = &local;
-	connection_start_sqlite();
 	memset(c, 0, sizeof *c);
 	c->internal = true;
 	c->statement_ms_max = o->statement_ms_max;
@@ -188,6 +186,26 @@ int connection_open(struct connection *c, const struct connection_options *o, st
 fail:
 	connection_close(c);
 	return e->code;
+}
+
+int connection_open(struct connection *c, const struct connection_options *o, struct err *e)
+{
+	struct err local;
+
+	connection_start_sqlite();
+	uint64_t replacements = replacing_hold();
+	int code = open_held(c, o, e ? e : &local);
+	/* Opens the WAL. An error will come again, with its context. */
+	if (!code && (o->readonly || o->existing))
+		connection_exec(c, "PRAGMA schema_version", NULL);
+	replacing_release();
+	c->replacements = replacements;
+	return code;
+}
+
+bool connection_is_replaced(struct connection *c)
+{
+	return replacing_has_hit(c->db, &c->replacements);
 }
 
 void connection_close(struct connection *c)

@@ -49,6 +49,7 @@ struct connection {
 	bool busy_too_long;	 /* the statement was stopped for that */
 	bool (*late)(void *ctx); /* called instead of reading the clock; or NULL */
 	void *late_ctx;
+	uint64_t replacements; /* replacing.h */
 };
 
 /* Starts SQLite with the settings for the whole process, as the first connection_open() does. They
@@ -57,6 +58,8 @@ void connection_start_sqlite(void);
 
 int connection_open(struct connection *c, const struct connection_options *o, struct err *e);
 void connection_close(struct connection *c);
+/* Whether another file has taken its file's place. It then sees no more changes. */
+bool connection_is_replaced(struct connection *c);
 
 /* Turns the last failed call into an error with SQLite's own text. */
 int connection_error(struct connection *c, struct err *e);

@@ -205,7 +205,8 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	*ret_offset = -1;
 	if (classify_is_vacuum(text, left))
 		return err_set(e, ERR_UNSUPPORTED,
-			       "VACUUM is not supported: it would change rowids");
+			       "VACUUM must be the first statement of a request, outside of a "
+			       "transaction, and without INTO; use drover backup for a copy");
 	/* EXPLAIN never runs its program, which is what would notice a newer schema. */
 	if (strncasecmp(text, "EXPLAIN", 7) == 0)
 		connection_exec(c, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL);

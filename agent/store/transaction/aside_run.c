@@ -14,7 +14,7 @@ static void init_store(struct store *s, const struct aside *a, const struct over
 
 	*s = (struct store){
 		.o = a->o, .dir = nowhere, .vfs = (char *)overlay_vfs(o), .aside = true};
-	s->o.busy_ms_max = 0;
+	s->o.busy_ms_max = s->o.online_rows = 0;
 	state_init_locks(s);
 }
 

@@ -1,6 +1,7 @@
 #include "agent/store/transaction/attached.h"
 
 #include "agent/store/namespace.h"
+#include "agent/store/sqlite/replacing.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/overlay.h"
 
@@ -9,9 +10,12 @@
 static int attach(struct connection *c, const char *file, unsigned i, struct err *e)
 {
 	char *sql = sqlite3_mprintf("ATTACH %Q AS " SQL_SOURCE_NAME, file, i);
-	int code = sql ? connection_exec(c, sql, e)
-		       : err_set(e, ERR_NOMEM, "no memory to attach a database");
 
+	if (!sql)
+		return err_set(e, ERR_NOMEM, "no memory to attach a database");
+	replacing_hold();
+	int code = connection_exec(c, sql, e);
+	replacing_release();
 	sqlite3_free(sql);
 	return code;
 }

@@ -97,6 +97,14 @@ static const char *mode_name(unsigned modes)
 					       : "IS";
 }
 
+json_t *inspect_request(const struct store_request *r, uint64_t ns)
+{
+	struct transaction_origin origin = {0};
+
+	note(&origin, r);
+	return row_new(&origin, ns, 0);
+}
+
 json_t *inspect_waiting(const struct store_request *r, uint64_t ns, uint64_t waited_ms)
 {
 	static const char *const objects[] = {[LOCK_NAMESPACE] = "namespace",

@@ -30,6 +30,8 @@ void inspect_name_blocker(struct locks *l, struct asker who, const struct lock_r
 			  struct err *e);
 
 void inspect_transactions(struct store *s, json_t *rows);
+/* The row of a request that is not part of a transaction. */
+json_t *inspect_request(const struct store_request *r, uint64_t ns);
 /* The row of a request that got ERR_LOCKED; NULL: it is no longer blocked. "waits" has an entry for
  * each blocker, or one without a blocker if the request is not in the lock queue. */
 json_t *inspect_waiting(const struct store_request *r, uint64_t ns, uint64_t waited_ms);

@@ -76,7 +76,9 @@ static int by_urgency(const void *a, const void *b)
 static json_t *row_of(const struct member *m, int depth)
 {
 	json_t *s = m->session, *t = m->transaction, *session = json_object_get(s, "id");
+	const char *progress = json_string_value(json_object_get(t, "progress"));
 	const char *state = waits(m)	? "waiting"
+			    : progress	? progress
 			    : m->blocks ? "blocking"
 			    : runs(m)	? "running"
 			    : t		? "idle in txn"

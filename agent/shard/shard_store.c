@@ -1,0 +1,84 @@
+/* What a shard's store is given: its settings, and its ways back to the node. */
+#include "agent/shard/shard_state.h"
+
+#include "agent/members/features.h"
+#include "agent/members/namespace_list.h"
+
+#define ENTRIES_AT_ONCE 64
+#define BYTES_AT_ONCE (4u << 20)
+/* Fixed, so that a low statement_ms cannot prevent its own correction. */
+#define META_STATEMENT_MS 10000
+
+static void flush(void *shard)
+{
+	shard_post(shard, &(struct shard_mail){.kind = SHARD_FLUSH});
+}
+
+static int read_log(void *shard, uint64_t from, uint64_t to, store_take_entry *take, void *take_ctx,
+		    struct err *e)
+{
+	const struct shard *s = shard;
+	struct wal_entry entries[ENTRIES_AT_ONCE];
+	int rc = 0;
+
+	for (size_t n = 0; from <= to && rc == 0; from += n) {
+		size_t want =
+			to - from < ENTRIES_AT_ONCE ? (size_t)(to - from + 1) : ENTRIES_AT_ONCE;
+		rc = wal_read(s->all->wal, s->group, from, want, BYTES_AT_ONCE, entries, &n, e);
+		if (rc || n == 0)
+			return rc ? rc : err_set(e, ERR_NOT_FOUND, "the log ends before the data");
+		for (const struct wal_entry *at = entries; at < entries + n && rc == 0; at++)
+			if (at->kind == RAFT_ENTRY_DATA)
+				rc = take(take_ctx, at->index, at->term, blob_slice(at->data), e);
+		wal_entries_unref(entries, n);
+	}
+	return rc;
+}
+
+static void replaced(void *shard)
+{
+	const struct shards *all = ((struct shard *)shard)->all;
+
+	all->replaced(all->ctx);
+}
+
+static bool has_feature(const struct shard *s, enum feature feature)
+{
+	return s->group != META_GROUP && s->all->features && features_on(s->all->features, feature);
+}
+
+void shard_store_options(struct shard *s, struct store_options *ret_options)
+{
+	const struct shards *all = s->all;
+	const struct agent_conf *conf = all->conf;
+
+	*ret_options = (struct store_options){
+		.group = s->group,
+		.disk = all->env->disk,
+		.vfs = all->env->vfs,
+		.first_schema = s->group == META_GROUP ? NAMESPACE_LIST_SCHEMA : NULL,
+		.first_schema_ns = META_NS,
+		.cache_kib = conf->cache_kib,
+		.statements_max = conf->statements,
+		.sessions_max = conf->sessions,
+		.statement_ms_max = s->group == META_GROUP ? META_STATEMENT_MS : conf->statement_ms,
+		.busy_ms_max = s->group == META_GROUP ? 0 : conf->busy_ms,
+		.late = all->env->late,
+		.late_ctx = all->env->late_ctx,
+		.mixed_libraries = all->features ? features_mixed_libraries(all->features) : NULL,
+		.rows_max = conf->rows,
+		.answer_bytes_max = conf->answer_bytes,
+		.entry_bytes_max = wal_entry_bytes_max(all->wal),
+		.node = {flush, read_log, replaced, s},
+		.online_rows = has_feature(s, FEATURE_ONLINE) ? conf->online_rows : 0,
+		.compact_bytes = s->group == META_GROUP ? 0 : conf->compact_bytes,
+		.transactions =
+			{
+				.open_max = conf->transactions,
+				.idle_ms = conf->transaction_idle_ms,
+				.total_ms = conf->transaction_total_ms,
+				.rows_max = conf->transaction_rows,
+				.bytes_max = conf->transaction_bytes,
+			},
+	};
+}

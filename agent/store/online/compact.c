@@ -1,0 +1,282 @@
+#include "agent/store/online/compact.h"
+
+#include "agent/store/sqlite/own_sql.h"
+#include "agent/store/snapshot.h"
+#include "agent/store/sqlite/classify.h"
+#include "agent/store/sqlite/vfs.h"
+#include "agent/store/state.h"
+#include "common/clock.h"
+#include "common/log.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SYNC_BYTES (2u << 20) /* syncing more at once would delay the log's syncs */
+#define CACHE_KIB (32u << 10)
+#define OFFER_AFTER_US 50000 /* a round of catching up that is so short leaves little */
+#define OFFER_US 100000
+#define STOP_OPS 1000
+#define COPIED_PERCENT 90
+
+struct copy {
+	struct worker *w;
+	char dir[STORE_PATH_MAX], path[STORE_PATH_MAX + 16];
+	uint64_t expected_bytes;
+	struct connection connection;
+	struct applier applier;
+	struct dedup dedup;
+	sqlite3_stmt *remember, *forget;
+	uint64_t read;	  /* the log has been read up to here */
+	uint64_t applied; /* the newest entry that has changed the copy */
+	/* Set by the store's thread when it has taken the offer: */
+	atomic_bool finished;
+	int code;
+	struct err err;
+};
+
+static void remove_copy(const struct copy *c)
+{
+	const struct disk *disk = c->w->ns->store->disk;
+	struct err ignored;
+
+	disk->unlink(disk->ctx, c->path, &ignored);
+}
+
+/* SQLite's manual does not promise it. */
+static int check_rowids_stay(const struct copy *c, struct err *e)
+{
+	struct connection_options o = {.path = ":memory:",
+				       .vfs = c->w->ns->store->vfs,
+				       .attached_max = 1,
+				       .statements_max = 8};
+	struct connection probe;
+	int64_t rowid = 0;
+	int code = connection_open(&probe, &o, e);
+
+	if (!code)
+		code = own_sql_run(
+			&probe, e,
+			"PRAGMA synchronous=OFF; CREATE TABLE t(a); INSERT INTO t(rowid) "
+			"VALUES(7); VACUUM INTO %Q; ATTACH %Q AS copy",
+			c->path, c->path);
+	if (!code)
+		code = connection_int(&probe, "SELECT rowid FROM copy.t", 0, &rowid, e);
+	connection_close(&probe);
+	remove_copy(c);
+	if (!code && rowid != 7)
+		code = err_set(e, ERR_UNSUPPORTED, "SQLite %s changes rowids when it copies a file",
+			       sqlite3_libversion());
+	return code;
+}
+
+static int skip_hidden(void *ctx, int action, const char *a, const char *b, const char *db,
+		       const char *within)
+{
+	(void)ctx, (void)b, (void)db, (void)within;
+	return action == SQLITE_INSERT && slice_begins(slice_str(a), TREE_PREFIX) ? SQLITE_IGNORE
+										  : SQLITE_OK;
+}
+
+static int watch_copying(void *copy)
+{
+	return worker_is_over(((struct copy *)copy)->w);
+}
+
+static int copy_snapshot(struct copy *c, struct err *e)
+{
+	struct connection *file = &c->w->file;
+
+	worker_report(c->w, ONLINE_READING, 0);
+	state_pin(c->w->ns);
+	sqlite3_set_authorizer(file->db, skip_hidden, NULL);
+	sqlite3_progress_handler(file->db, STOP_OPS, watch_copying, c);
+	int code = own_sql_run(file, e, "VACUUM INTO %Q", c->path);
+	sqlite3_progress_handler(file->db, 0, NULL, NULL);
+	sqlite3_set_authorizer(file->db, classify_authorize, file);
+	state_unpin(c->w->ns);
+	return code;
+}
+
+static int open_copy(struct copy *c, struct err *e)
+{
+	const struct store *s = c->w->ns->store;
+	struct connection_options o = {.path = c->path,
+				       .vfs = s->vfs,
+				       .existing = true,
+				       .cache_kib = CACHE_KIB,
+				       .statements_max = 8};
+	struct connection *to = &c->connection;
+	int64_t applied = 0;
+
+	if (connection_open(to, &o, e) || applier_init(&c->applier, to, 0, e) ||
+	    applier_set_rules(to, false, e) ||
+	    connection_exec(to, "PRAGMA journal_mode=OFF; PRAGMA secure_delete=OFF", e) ||
+	    connection_int(to, "SELECT applied FROM drover_meta", 0, &applied, e) ||
+	    connection_prepare(to, DEDUP_REMEMBER, &c->remember, e) ||
+	    connection_prepare(to, DEDUP_FORGET, &c->forget, e))
+		return e->code;
+	c->applied = (uint64_t)applied;
+	return dedup_load(&c->dedup, to, e);
+}
+
+static void close_copy(struct copy *c)
+{
+	sqlite3_finalize(c->remember);
+	sqlite3_finalize(c->forget);
+	c->remember = c->forget = NULL;
+	applier_done(&c->applier);
+	connection_close(&c->connection);
+}
+
+static int apply_entry(void *copy, uint64_t index, uint64_t term, struct slice payload,
+		       struct err *e)
+{
+	struct copy *c = copy;
+	struct record_head head;
+	struct applied done;
+
+	if (index <= c->applied || !record_head_decode(payload, &head) ||
+	    head.form != RECORD_FORM_BATCH || head.namespace != c->w->ns->id)
+		return 0;
+	if (atomic_load(&c->w->ns->online.closing))
+		return worker_stopped(e);
+	c->applied = index;
+	int code = applier_run(&c->applier, payload, index, &c->dedup, &done, e);
+	return code ? code
+		    : own_sql_run(&c->connection, e,
+				  "UPDATE drover_meta SET applied=%llu, term=%llu, hlc=%llu",
+				  (unsigned long long)index, (unsigned long long)term,
+				  (unsigned long long)done.hlc_us);
+}
+
+/* Applies what has been flushed to the namespace's file, at least up to entry `least`, and syncs.
+ */
+static int catch_up(struct copy *c, uint64_t least, struct err *e)
+{
+	struct namespace *ns = c->w->ns;
+	const struct store_node *node = &ns->store->node;
+	uint64_t to = state_keep_log(ns, c->read);
+	int code = connection_exec(&c->connection, "BEGIN", e);
+
+	to = to > least ? to : least;
+	if (!code && to > c->read) {
+		code = node->read_log(node->ctx, c->read + 1, to, apply_entry, c, e);
+		c->read = to;
+	}
+	if (!code)
+		code = dedup_flush(&c->dedup, &c->connection, c->remember, c->forget, e);
+	return code ? code : connection_exec(&c->connection, "COMMIT", e);
+}
+
+int online_finish_copy(struct namespace *ns, struct err *e)
+{
+	struct store *s = ns->store;
+	bool begun = false;
+
+	if (!ns->online.offer || pthread_mutex_trylock(&s->checkpointing) != 0)
+		return 0;
+	struct copy *c = atomic_exchange(&ns->online.offer, NULL);
+	if (c) {
+		c->code = catch_up(c, ns->applied > c->applied ? ns->applied : 0, &c->err);
+		if (!c->code && c->applied != ns->applied)
+			c->code = err_set(
+				&c->err, ERR_STALE, "the copy is at entry %llu instead of %llu",
+				(unsigned long long)c->applied, (unsigned long long)ns->applied);
+		close_copy(c);
+		if (!c->code)
+			c->code = files_replace(ns, c->path, &begun, &c->err);
+	}
+	int code = begun && c->code ? err_set(e, ERR_IO, "%s", c->err.text) : 0;
+	if (c)
+		atomic_store(&c->finished, true);
+	pthread_mutex_unlock(&s->checkpointing);
+	return code;
+}
+
+/* Returns whether the store's thread has taken it. */
+static bool offer(struct copy *c)
+{
+	struct online *o = &c->w->ns->online;
+	const struct store_node *node = &c->w->ns->store->node;
+	uint64_t until_us = clock_mono_us() + OFFER_US;
+
+	o->offer = c;
+	node->flush(node->ctx);
+	while (!atomic_load(&c->finished)) {
+		if (clock_mono_us() >= until_us && atomic_exchange(&o->offer, NULL))
+			return false;
+		usleep(1000);
+	}
+	return true;
+}
+
+static int hand_over(struct copy *c, struct err *e)
+{
+	int code = 0;
+
+	worker_report(c->w, ONLINE_CATCHING_UP, COPIED_PERCENT);
+	while (!code && !worker_is_over(c->w)) {
+		uint64_t began_us = clock_mono_us();
+		code = catch_up(c, 0, e);
+		if (!code && clock_mono_us() < began_us + OFFER_AFTER_US && offer(c)) {
+			if (c->code)
+				*e = c->err;
+			return c->code;
+		}
+	}
+	return code ? code : worker_stopped(e);
+}
+
+static int run(struct copy *c, struct err *e)
+{
+	struct namespace *ns = c->w->ns;
+	uint64_t free_bytes = disk_space(ns->store->disk, c->dir);
+
+	if (free_bytes < c->expected_bytes + WORKER_SPARE_BYTES)
+		return err_set(
+			e, ERR_LIMIT,
+			"rewriting the database needs %llu MiB of free disk space, and there "
+			"are %llu MiB; free some, and run VACUUM or OPTIMIZE TABLE",
+			(unsigned long long)(c->expected_bytes + WORKER_SPARE_BYTES) >> 20,
+			(unsigned long long)free_bytes >> 20);
+	c->read = state_keep_log(ns, UINT64_MAX);
+	if (check_rowids_stay(c, e) || copy_snapshot(c, e) || open_copy(c, e) ||
+	    disk_sync_file(ns->store->disk, c->path, e))
+		return e->code;
+	return hand_over(c, e);
+}
+
+int compact_file(struct worker *w, uint64_t used_bytes, struct err *e)
+{
+	struct namespace *ns = w->ns;
+	struct copy *c = calloc(1, sizeof *c);
+	uint64_t began_ms = clock_mono_ms();
+
+	if (!c)
+		return err_set(e, ERR_NOMEM, "no memory to rewrite the database");
+	c->w = w;
+	c->expected_bytes = used_bytes;
+	dedup_init(&c->dedup, ns->store->o.sessions_max);
+	int code = store_dir(ns->store, c->dir, sizeof c->dir, e);
+	if (!code) {
+		namespace_path(c->dir, ns->id, c->path, sizeof c->path);
+		strcat(c->path, FILES_COPY_SUFFIX);
+		remove_copy(c);
+		store_vfs_sync_every(SYNC_BYTES);
+		code = run(c, e);
+		store_vfs_sync_every(0);
+		close_copy(c);
+		remove_copy(c);
+	}
+	state_release_log(ns);
+	if (!code)
+		log_info("store",
+			 "namespace %llu: rewrote its file to return unused space, in %llu ms",
+			 (unsigned long long)ns->id,
+			 (unsigned long long)(clock_mono_ms() - began_ms));
+	dedup_done(&c->dedup);
+	free(c);
+	return code;
+}

@@ -1,0 +1,265 @@
+#include "agent/store/online/draft.h"
+
+#include "agent/store/define/text.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/clock.h"
+
+#include <string.h>
+
+#define SCRATCH_CACHE_KIB (32u << 10)
+#define STOP_OPS 1000
+#define ENTRIES_PER_CLOCK 64
+
+static int open_private(struct connection *c, const char *path, const char *vfs, struct err *e)
+{
+	struct connection_options o = {
+		.path = path, .vfs = vfs, .cache_kib = SCRATCH_CACHE_KIB, .statements_max = 8};
+	int code = connection_open(c, &o, e);
+
+	return code ? code
+		    : connection_exec(c,
+				      "PRAGMA foreign_keys=OFF; PRAGMA secure_delete=OFF; PRAGMA "
+				      "ignore_check_constraints=ON",
+				      e);
+}
+
+static int run_text(struct connection *c, struct slice text, struct err *e)
+{
+	struct define_settings settings = define_settings_begin(c, text);
+	int code = own_sql_run(c, e, "%.*s", (int)text.n, text.p);
+
+	return define_settings_end(c, &settings, code, e);
+}
+
+/* The old rows need not satisfy the old table's checks, but the new ones must. */
+static int run_script(const struct draft *d, struct connection *c, struct err *e)
+{
+	char name[SCRIPT_NAME_MAX];
+	int code = connection_exec(c, "PRAGMA ignore_check_constraints=OFF", e);
+
+	if (!code && d->script->keeps_indexes && d->source.indexes)
+		code = connection_exec(c, d->source.indexes, e);
+	for (struct rd r = rd_of(d->script->statements); !code && rd_left(&r);) {
+		struct slice text = rd_bytes(&r);
+		enum script_kind kind = script_kind(text, name);
+		if (d->script->copies || kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_CHECK)
+			code = run_text(c, text, e);
+	}
+	return code ? code : connection_exec(c, "PRAGMA ignore_check_constraints=ON", e);
+}
+
+/* The converter is empty between uses. */
+static int begin_converting(struct draft *d, struct err *e)
+{
+	return own_sql_run(&d->converter, e, "BEGIN; %s", d->source.table);
+}
+
+static int read_result(struct draft *d, struct connection *c, struct err *e)
+{
+	char *name = NULL;
+	int code =
+		own_sql_string(c, &name, e,
+			       "SELECT iif(count(*) = 1, name, '') FROM sqlite_schema WHERE type = "
+			       "'table' AND name <> 'sqlite_sequence'");
+
+	if (!code)
+		code = shape_read(&d->result, c, name, NULL, e);
+	if (!code)
+		code = trees_of_table(c, name, &d->trees, e);
+	sqlite3_free(name);
+	return code;
+}
+
+int draft_init(struct draft *d, const struct script *script, struct connection *file,
+	       const char *vfs, struct err *e)
+{
+	*d = (struct draft){.script = script, .file = file, .vfs = vfs, .storing = !script->copies};
+	int code = shape_read(&d->source, file, script->table, script->copies ? NULL : script, e);
+
+	if (!code)
+		code = open_private(&d->converter, ":memory:", NULL, e);
+	if (!code)
+		code = begin_converting(d, e);
+	if (!code)
+		code = run_script(d, &d->converter, e);
+	if (!code)
+		code = read_result(d, &d->converter, e);
+	return code ? code : connection_exec(&d->converter, "ROLLBACK", e);
+}
+
+void draft_done(struct draft *d)
+{
+	sqlite3_finalize(d->cursor);
+	connection_close(&d->scratch);
+	connection_close(&d->converter);
+	connection_close(&d->indexer);
+	trees_done(&d->trees);
+	shape_done(&d->source);
+	shape_done(&d->result);
+	*d = (struct draft){0};
+}
+
+/* Executes `to` for each row of `from`, and counts them in *n. */
+static int pass_all(struct connection *from_c, sqlite3_stmt *from, struct connection *to_c,
+		    sqlite3_stmt *to, uint64_t *n, struct err *e)
+{
+	int code = 0;
+
+	while (!code && (code = own_sql_step(from_c, from, e)) == 1) {
+		code = tree_pass(from, to_c, to, e);
+		++*n;
+	}
+	sqlite3_reset(from);
+	return code;
+}
+
+struct rows {
+	const int64_t *rowids; /* NULL: all */
+	size_t n;
+};
+
+static int copy_rows(const struct shape *s, struct connection *from, struct connection *to,
+		     struct rows rows, uint64_t *copied, struct err *e)
+{
+	sqlite3_stmt *select = NULL, *insert = NULL;
+	int code = shape_select(s, from, s->columns, rows.rowids != NULL, &select, e);
+
+	if (!code)
+		code = shape_insert(s, to, &insert, e);
+	if (!code && !rows.rowids)
+		code = pass_all(from, select, to, insert, copied, e);
+	for (size_t i = 0; i < rows.n && !code; i++) {
+		sqlite3_bind_int64(select, 1, rows.rowids[i]);
+		code = pass_all(from, select, to, insert, copied, e);
+	}
+	sqlite3_finalize(select);
+	sqlite3_finalize(insert);
+	return code;
+}
+
+int draft_build(struct draft *d, const struct draft_watch *watch, struct err *e)
+{
+	int code = open_private(&d->scratch, "", d->vfs, e);
+
+	if (!code) {
+		sqlite3_progress_handler(d->scratch.db, STOP_OPS, watch->stop, watch->ctx);
+		code = own_sql_run(&d->scratch, e, "PRAGMA journal_mode=OFF; BEGIN; %s",
+				   d->source.table);
+	}
+	if (!code)
+		code = copy_rows(&d->source, d->file, &d->scratch, (struct rows){0}, &d->rows, e);
+	watch->has_read(watch->ctx);
+	if (!code)
+		code = run_script(d, &d->scratch, e);
+	if (code)
+		return code;
+	sqlite3_progress_handler(d->scratch.db, 0, NULL, NULL);
+	code = open_private(&d->indexer, ":memory:", NULL, e);
+	return code ? code
+		    : own_sql_run(&d->indexer, e, "%s\n;%s", d->result.table,
+				  d->result.indexes ? d->result.indexes : "");
+}
+
+/* A table is read through its columns, since a record may lack those that were added later. */
+static int select_entries(const struct draft *d, struct connection *c, const struct tree *t,
+			  sqlite3_stmt **ret_stmt, struct err *e)
+{
+	return t->index ? tree_prepare(c, t, t->name, TREE_SELECT, ret_stmt, e)
+			: shape_select(&d->result, c, d->result.stored, false, ret_stmt, e);
+}
+
+/* Returns 1 when the tree is complete. */
+static int store_tree(struct draft *d, struct tree *t, uint64_t until_us, struct err *e)
+{
+	sqlite3_stmt *insert = NULL;
+	int more = 1, code = 0;
+
+	if (!d->cursor && !(code = tree_add_hidden(d->file, t, e)))
+		code = select_entries(d, &d->scratch, t, &d->cursor, e);
+	if (!code)
+		code = tree_prepare(d->file, t, t->hidden, TREE_INSERT, &insert, e);
+	while (!code && (more = own_sql_step(&d->scratch, d->cursor, e)) == 1) {
+		code = tree_pass(d->cursor, d->file, insert, e);
+		if (++d->stored % ENTRIES_PER_CLOCK == 0 && clock_mono_us() >= until_us)
+			break;
+	}
+	sqlite3_finalize(insert);
+	if (code || more)
+		return more < 0 ? more : code;
+	sqlite3_finalize(d->cursor);
+	d->cursor = NULL;
+	return 1;
+}
+
+int draft_store(struct draft *d, uint64_t until_us, struct err *e)
+{
+	for (; d->storing < d->trees.n; d->storing++) {
+		int code = store_tree(d, &d->trees.of[d->storing], until_us, e);
+		if (code != 1)
+			return code;
+	}
+	return 1;
+}
+
+/* Inserts or deletes, in the hidden tables, the entries that these rows of the temporary database
+ * have. The indexer computes their keys. */
+static int mirror(struct draft *d, struct rows rows, enum tree_access access, uint64_t *found,
+		  struct err *e)
+{
+	uint64_t entries = 0;
+	int code = connection_exec(&d->indexer, "BEGIN", e);
+
+	if (!code)
+		code = copy_rows(&d->result, &d->scratch, &d->indexer, rows, found, e);
+	for (size_t i = !d->script->copies; i < d->trees.n && !code; i++) {
+		const struct tree *t = &d->trees.of[i];
+		sqlite3_stmt *select = NULL, *write = NULL;
+		code = select_entries(d, &d->indexer, t, &select, e);
+		if (!code)
+			code = tree_prepare(d->file, t, t->hidden, access, &write, e);
+		if (!code)
+			code = pass_all(&d->indexer, select, d->file, write, &entries, e);
+		sqlite3_finalize(select);
+		sqlite3_finalize(write);
+	}
+	return code ? code : connection_exec(&d->indexer, "ROLLBACK", e);
+}
+
+int draft_remove(struct draft *d, const int64_t *rowids, size_t n, struct err *e)
+{
+	sqlite3_stmt *delete = NULL;
+	uint64_t found = 0;
+	int code = mirror(d, (struct rows){rowids, n}, TREE_DELETE, &found, e);
+
+	if (!code)
+		code = own_sql_prepare(&d->scratch, &delete, e, "DELETE FROM \"%w\" WHERE %s = ?",
+				       d->result.name, d->result.rowid);
+	for (size_t i = 0; i < n && !code; i++) {
+		sqlite3_bind_int64(delete, 1, rowids[i]);
+		code = connection_finish(&d->scratch, delete, e);
+	}
+	sqlite3_finalize(delete);
+	d->rows -= found;
+	return code;
+}
+
+int draft_add(struct draft *d, const int64_t *rowids, size_t n, struct err *e)
+{
+	const struct rows rows = {rowids, n};
+	uint64_t found = 0, converted = 0, mirrored = 0;
+	int code = begin_converting(d, e);
+
+	if (!code)
+		code = copy_rows(&d->source, d->file, &d->converter, rows, &found, e);
+	if (!code)
+		code = run_script(d, &d->converter, e);
+	if (!code)
+		code = copy_rows(&d->result, &d->converter, &d->scratch, rows, &converted, e);
+	if (!code && converted != found)
+		code = err_set(e, ERR_UNSUPPORTED, "the change gives the rows of %s other rowids",
+			       d->source.name);
+	if (!code)
+		code = connection_exec(&d->converter, "ROLLBACK", e);
+	d->rows += found;
+	return code ? code : mirror(d, rows, TREE_INSERT, &mirrored, e);
+}

@@ -1,0 +1,274 @@
+#include "agent/store/online/request.h"
+
+#include "agent/store/define/text.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "agent/store/online/swap.h"
+#include "agent/store/sqlite/needs.h"
+#include "agent/store/state.h"
+#include "agent/store/transaction/transact.h"
+#include "common/mysql/temporary.h"
+#include "common/mysql/zone_notes.h"
+#include "common/proto/privileges.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#define BEHIND_ROWS_MAX 5000 /* that the leader catches up with while it holds the writer */
+
+uint64_t store_online_request(const struct sql_request *q)
+{
+	return XXH3_64bits_withSeed(q->statements.p, q->statements.n, q->client) | 1;
+}
+
+static int set_busy(struct store_request *r, enum store_change next)
+{
+	r->change = next;
+	return r->status = err_set(&r->err, ERR_BUSY, "the schema change is deferred");
+}
+
+/* The marks in a definition (common/proto/define.h) are believed only from the planner. */
+static bool may_be_online(const struct namespace *ns, const struct store_request *r,
+			  char *ret_table)
+{
+	return ns->store->o.online_rows && r->change != CHANGE_ON_WRITER &&
+	       !(r->sql->flags & SQL_DEFINE && r->user) && r->sql->mode != SQL_READ &&
+	       script_find_table(r->sql, ret_table) && !temporary_is(slice_str(ret_table));
+}
+
+static bool begins_with_vacuum(const struct sql_request *q)
+{
+	struct sql_cursor cursor;
+	struct sql_statement first;
+
+	sql_cursor_init(&cursor, q);
+	return sql_cursor_next(&cursor, &first) == 1 && script_is_vacuum(first.text);
+}
+
+static void clear_script(struct store_request *r)
+{
+	buf_done(&r->script);
+	buf_init(&r->script, SQL_REQUEST_BYTES_MAX);
+}
+
+/* The script differs for each request, so that no node takes an earlier VACUUM for this one. */
+static void admit_vacuum(struct namespace *ns, struct store_request *r)
+{
+	struct online_progress ignored;
+	char text[80];
+
+	if (r->change == CHANGE_PREPARED) {
+		store_online_ask(ns->store, ns->id, buf_slice(&r->script), ONLINE_CANCEL, 0,
+				 &ignored);
+		return;
+	}
+	r->status = needs_refuse(PRIVILEGE_INSERT, r->sql->denied, &r->err);
+	if (r->status)
+		return;
+	snprintf(text, sizeof text, "VACUUM /* %" PRIx64 " %" PRIu64 " */",
+		 store_online_request(r->sql), r->sql->sequence);
+	clear_script(r);
+	wire_bytes(&r->script, slice_str(""));
+	wire_bytes(&r->script, slice_str(text));
+	set_busy(r, CHANGE_TO_PREPARE);
+}
+
+int online_admit(struct batch *b, struct store_request *r, struct online_run *o, struct err *e)
+{
+	struct namespace *ns = b->ns;
+	bool large = r->change == CHANGE_PREPARED;
+	int code = 0;
+
+	o->draft = NULL;
+	o->checks_references = o->reads_rows = false;
+	if (ns->store->node.flush && r->sql->mode != SQL_READ && begins_with_vacuum(r->sql)) {
+		o->table[0] = 0;
+		admit_vacuum(ns, r);
+		return 0;
+	}
+	if (!may_be_online(ns, r, o->table)) {
+		o->table[0] = 0;
+		return 0;
+	}
+	if (!large) {
+		clear_script(r);
+		if (online_script_of(ns, store_online_request(r->sql), &r->script)) {
+			set_busy(r, CHANGE_TO_PREPARE);
+			return 0;
+		}
+		code = swap_is_large(&ns->connection, o->table, ns->store->o.online_rows, &large,
+				     e);
+	}
+	if (code || !large) {
+		o->table[0] = 0;
+		return code;
+	}
+	if (ns->speculative || b->payload->len > ns->capture.start) {
+		r->needs_flush = true;
+		set_busy(r, r->change);
+		return 0;
+	}
+	code = namespace_flush(ns, e);
+	if (code || r->change != CHANGE_PREPARED)
+		return code;
+	code = online_take(ns, BEHIND_ROWS_MAX, &o->draft, e);
+	if (!code && !o->draft)
+		set_busy(r, CHANGE_UNDECIDED);
+	return code;
+}
+
+int online_query(struct run *run, struct statement *st, struct err *e)
+{
+	struct slice text = slice_str(sqlite3_sql(st->stmt));
+	struct online_run *o = run->online;
+	struct buf noted;
+
+	if (slice_begins(text, "PRAGMA foreign_key_check")) {
+		o->checks_references = true;
+	} else if (slice_begins(text, "SELECT count(*)")) {
+		run->changed = o->draft ? (int64_t)o->draft->rows : 0;
+	} else if (!o->draft) {
+		buf_init(&noted, SQL_REQUEST_BYTES_MAX);
+		zone_notes_add(text, &noted);
+		capture_text(&run->ns->capture, buf_slice(&noted));
+		o->reads_rows |= !buf_ok(&noted);
+		buf_done(&noted);
+	}
+	return capture_check(&run->ns->capture, e);
+}
+
+static struct slice payload_of(const struct run *run)
+{
+	const struct capture *k = &run->ns->capture;
+
+	return slice_of(k->out->data + k->start, k->out->len - k->start);
+}
+
+static int end_trial(struct run *run)
+{
+	struct store_request *r = run->r;
+	struct script script;
+	bool fits = !run->online->reads_rows &&
+		    script_encode(&r->script, run->online->table, payload_of(run)) &&
+		    script_decode(&script, buf_slice(&r->script)) && script.builds;
+
+	return set_busy(r, fits ? CHANGE_TO_PREPARE : CHANGE_ON_WRITER);
+}
+
+static int send_sequence(struct run *run, const struct shape *table, struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	struct value value = value_int(0);
+
+	if (!schema_autoincrements(&run->ns->schema, table->name))
+		return 0;
+	int code =
+		own_sql_int(run->c, &value.i, e,
+			    "SELECT max(ifnull((SELECT max(seq) FROM sqlite_sequence WHERE name = "
+			    "%Q), 0), ifnull((SELECT max(%s) FROM \"%w\"), 0))",
+			    table->name, table->rowid, table->name);
+	if (!code)
+		code = own_sql_run(run->c, e,
+				   "DELETE FROM sqlite_sequence WHERE name = %Q; INSERT INTO "
+				   "sqlite_sequence VALUES(%Q, %lld)",
+				   table->name, table->name, (long long)value.i);
+	record_put_sequence(k->out, slice_str(table->name), &value);
+	k->records++;
+	return code;
+}
+
+static int forget_schema(struct run *run, struct err *e)
+{
+	run->schema_changed = true;
+	run->last = NULL;
+	namespace_schema_changed(run->ns);
+	numbering_forget(&run->ns->numbering);
+	return schema_load(&run->ns->schema, e);
+}
+
+static int use_draft(struct run *run, const struct trees *old, struct err *e)
+{
+	const struct draft *d = run->online->draft;
+	int64_t orphans = 0;
+
+	/* Something else has changed what the statements do. */
+	if (!script_matches(d->script, payload_of(run))) {
+		online_discard(run->ns, d);
+		return set_busy(run->r, CHANGE_UNDECIDED);
+	}
+	int code = swap_end(run->c, old, d, e);
+	if (!code)
+		code = forget_schema(run, e);
+	if (!code && run->online->checks_references)
+		code = own_sql_int(run->c, &orphans, e,
+				   "SELECT 1 FROM pragma_foreign_key_check(%Q)", d->result.name);
+	if (!code && orphans)
+		code = err_set(e, ERR_SQL, "%s", DEFINE_ORPHAN_ERROR);
+	return code ? code : send_sequence(run, &d->result, e);
+}
+
+int online_run(struct run *run)
+{
+	struct store_request *r = run->r;
+	struct trees old = {0};
+	int code = run_write_ready(run, &r->err);
+
+	connection_limit(run->c, 0);
+	run->schema_changed = true;
+	if (!code)
+		code = swap_begin(run->c, run->online->table, &old, &r->err);
+	if (!code)
+		code = forget_schema(run, &r->err);
+	if (!code)
+		code = run_request(run);
+	if (!code)
+		code = run->online->draft ? use_draft(run, &old, &r->err) : end_trial(run);
+	trees_done(&old);
+	return r->status = code;
+}
+
+int online_apply(struct namespace *ns, struct slice payload, uint64_t index,
+		 struct applied *ret_applied, struct err *e)
+{
+	const struct draft *d = NULL;
+	struct trees old = {0};
+	int code = 0;
+
+	if (online_awaits(ns, payload) && !(code = namespace_flush(ns, e)))
+		code = online_take(ns, UINT64_MAX, &d, e);
+	if (!code)
+		code = namespace_begin(ns, e);
+	if (code)
+		return code;
+	state_dirty(ns->store, ns, index);
+	if (d && !script_matches(d->script, payload)) /* it was replaced meanwhile */
+		d = NULL;
+	if (d)
+		code = swap_begin(&ns->connection, d->source.name, &old, e);
+	if (!code)
+		code = applier_run(&ns->applier, payload, index, &ns->dedup, ret_applied, e);
+	if (!code && d)
+		code = swap_end(&ns->connection, &old, d, e);
+	if (d) {
+		ns->applier.schema_changed = LISTING_ANY;
+		online_used(ns, d);
+		trees_done(&old);
+	}
+	online_note(ns, payload);
+	return code;
+}
+
+int online_before_drop(void *namespace, struct slice text, struct err *e)
+{
+	struct namespace *ns = namespace;
+	int code = swap_before_drop(&ns->connection, text, ns->store->o.online_rows, e);
+
+	if (code != 0) {
+		listing_outdate(&ns->schema.listing, LISTING_ANY);
+		online_tidy(ns);
+	}
+	return code < 0 ? code : 0;
+}

@@ -1,0 +1,40 @@
+/* How the store executes and applies schema changes of large tables (online.h).
+ *
+ * On the leader such a request comes to the writer twice, each time alone and with its table
+ * emptied (swap.h). The first time is a trial, which is undone. It reports the errors that do not
+ * depend on rows, and yields the script. The caller has that prepared on all nodes, and submits the
+ * request again; then the table gets the draft's B-trees.
+ *
+ * Of what the statements do, only the table's AUTOINCREMENT counter depends on the missing rows. So
+ * the entry ends with its value.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_ONLINE_REQUEST_H
+#define DROVER_AGENT_STORE_ONLINE_REQUEST_H
+
+#include "agent/store/execute.h"
+#include "agent/store/online/script.h"
+#include "agent/store/run.h"
+
+struct online_run {
+	char table[SCRIPT_NAME_MAX]; /* "": the request is an ordinary one */
+	const struct draft *draft;   /* NULL: the trial */
+	bool checks_references;
+	bool reads_rows; /* in a way that the script does not show */
+};
+
+/* Fills *o. If it sets r->status, the request is not to run now. An error concerns the batch. */
+int online_admit(struct batch *b, struct store_request *r, struct online_run *o, struct err *e);
+/* Instead of run_request(). A successful trial ends with ERR_BUSY. */
+int online_run(struct run *run);
+/* Instead of a query of a definition, which would find the table empty. */
+int online_query(struct run *run, struct statement *st, struct err *e);
+
+/* Applies a committed entry, with its draft if there is one. */
+int online_apply(struct namespace *ns, struct slice payload, uint64_t index,
+		 struct applied *ret_applied, struct err *e);
+/* Call it before a schema statement is executed or applied: swap_before_drop(). */
+int online_before_drop(void *namespace, struct slice text, struct err *e);
+
+#endif

@@ -1,0 +1,36 @@
+/* What is needed to create a table in another database, and to copy rows there.
+ *
+ * Threads: the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_ONLINE_SHAPE_H
+#define DROVER_AGENT_STORE_ONLINE_SHAPE_H
+
+#include "agent/store/online/script.h"
+#include "agent/store/sqlite/connection.h"
+
+struct shape {
+	char *name;
+	char *definition;  /* as in sqlite_schema */
+	char *table;	   /* CREATE TABLE for the copy */
+	char *indexes;	   /* CREATE INDEX statements; NULL: none */
+	const char *rowid; /* the name under which SQL reaches it */
+	char *columns;	   /* those that are copied, the rowid first */
+	char *stored;	   /* the rowid, then the values that a row's record holds */
+	uint32_t columns_n;
+};
+
+/* With `indexing`, the copy has only the columns that this script mentions, and no constraints.
+ * ERR_UNSUPPORTED: the table has no rowids, or does not exist. Call shape_done() also after a
+ * failure. */
+int shape_read(struct shape *s, struct connection *c, const char *table,
+	       const struct script *indexing, struct err *e);
+void shape_done(struct shape *s);
+
+/* Selects `values` of all rows, or of the one whose rowid is the parameter. */
+int shape_select(const struct shape *s, struct connection *c, const char *values, bool one,
+		 sqlite3_stmt **ret_stmt, struct err *e);
+/* Its parameters are `columns`. */
+int shape_insert(const struct shape *s, struct connection *c, sqlite3_stmt **ret_stmt,
+		 struct err *e);
+
+#endif

@@ -1,0 +1,138 @@
+#include "agent/store/online/space.h"
+
+#include "agent/store/online/compact.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "agent/store/snapshot.h"
+#include "agent/store/state.h"
+#include "common/clock.h"
+
+#include <unistd.h>
+
+#define PAGE_BYTES 4096
+#define WASTE_PERCENT 30
+#define REQUESTED_PERCENT 8 /* SQLite does not fill pages completely */
+#define DELETED_PER_PAGE 2  /* so many rows have to go before the file is read */
+#define QUIET_US 2000000    /* without deletions */
+#define QUIET_WAIT_MAX_US 20000000
+#define STOP_OPS 100
+
+struct usage {
+	int64_t file_bytes, used_bytes;
+};
+
+static int64_t step_int(struct namespace *ns, enum namespace_sql which)
+{
+	sqlite3_stmt *stmt = ns->sql[which];
+	int64_t value = sqlite3_step(stmt) == SQLITE_ROW ? sqlite3_column_int64(stmt, 0) : 0;
+
+	sqlite3_reset(stmt);
+	return value;
+}
+
+void online_watch_space(struct namespace *ns)
+{
+	struct online *o = &ns->online;
+	uint64_t least_bytes = atomic_load(&ns->store->compact_bytes);
+	int64_t pages = least_bytes ? step_int(ns, SQL_PAGE_COUNT) : 0;
+
+	atomic_fetch_add(&o->deleted, ns->capture.deleted + ns->applier.deleted);
+	ns->capture.deleted = ns->applier.deleted = 0;
+	if (!least_bytes || (uint64_t)pages * PAGE_BYTES < least_bytes)
+		return;
+	int64_t unused = step_int(ns, SQL_FREE_PAGES);
+	uint64_t deleted = atomic_load(&o->deleted);
+	bool freed = unused >= pages / 4 && unused >= o->free_pages + pages / 10;
+	bool thinned = deleted - o->deleted_seen >= (uint64_t)pages * DELETED_PER_PAGE;
+
+	if (freed || unused < o->free_pages)
+		o->free_pages = unused;
+	if (thinned) {
+		o->deleted_seen = deleted;
+		atomic_store(&o->has_gaps, true);
+	}
+	if (freed || thinned)
+		online_tidy(ns);
+}
+
+static int wait_for_quiet(struct worker *w, struct err *e)
+{
+	const atomic_uint_fast64_t *deleted = &w->ns->online.deleted;
+	uint64_t began_us = clock_mono_us(), quiet_us = began_us, seen = atomic_load(deleted);
+
+	while (clock_mono_us() < quiet_us + QUIET_US && quiet_us < began_us + QUIET_WAIT_MAX_US) {
+		if (worker_is_over(w))
+			return worker_stopped(e);
+		usleep(WORKER_IDLE_US);
+		if (atomic_load(deleted) != seen)
+			quiet_us = clock_mono_us();
+		seen = atomic_load(deleted);
+	}
+	return 0;
+}
+
+static int is_over(void *worker)
+{
+	return worker_is_over(worker);
+}
+
+static int measure(struct worker *w, bool gaps, struct usage *u, struct err *e)
+{
+	int code = worker_begin_turn(w, e); /* then the file has all deletions */
+
+	if (code)
+		return code;
+	worker_end_turn(w, 0);
+	code = own_sql_int(&w->file, &u->file_bytes, e,
+			   "SELECT page_count * %d FROM pragma_page_count", PAGE_BYTES);
+	if (!code)
+		code = own_sql_int(
+			&w->file, &u->used_bytes, e,
+			"SELECT max(%lld - freelist_count * %d - (SELECT total(drover_size("
+			"name, 0) ->> 1) FROM sqlite_schema WHERE name GLOB '" TREE_PREFIX
+			"*'), 0) FROM pragma_freelist_count",
+			(long long)u->file_bytes, PAGE_BYTES);
+	if (code || !gaps || u->used_bytes < u->file_bytes / 2)
+		return code;
+	state_pin(w->ns);
+	sqlite3_progress_handler(w->file.db, STOP_OPS, is_over, w);
+	/* A root page stays, however empty it is. */
+	code = own_sql_int(&w->file, &u->used_bytes, e,
+			   "SELECT sum(pgsize - iif(path = '/', 0, unused)) FROM dbstat WHERE name "
+			   "NOT GLOB '" TREE_PREFIX "*'");
+	sqlite3_progress_handler(w->file.db, 0, NULL, NULL);
+	state_unpin(w->ns);
+	return code;
+}
+
+static bool wastes(const struct usage *u, unsigned percent, uint64_t least_bytes)
+{
+	int64_t waste = u->file_bytes - u->used_bytes;
+
+	return waste * 100 >= u->file_bytes * percent && waste >= (int64_t)least_bytes;
+}
+
+int space_reclaim(struct worker *w, bool requested, struct err *e)
+{
+	uint64_t least_bytes = atomic_load(&w->ns->store->compact_bytes);
+	struct online *o = &w->ns->online;
+	struct usage u = {0};
+
+	if (!requested && !least_bytes)
+		return 0;
+	int code = measure(w, requested, &u, e);
+	if (code)
+		return code;
+	if (requested)
+		return wastes(&u, REQUESTED_PERCENT, PAGE_BYTES)
+			       ? compact_file(w, (uint64_t)u.used_bytes, e)
+			       : 0;
+
+	if (!wastes(&u, WASTE_PERCENT, least_bytes) && !atomic_load(&o->has_gaps))
+		return 0;
+	code = wait_for_quiet(w, e);
+	if (!code)
+		code = measure(w, atomic_exchange(&o->has_gaps, false), &u, e);
+	if (code || !wastes(&u, WASTE_PERCENT, least_bytes))
+		return code;
+	return compact_file(w, (uint64_t)u.used_bytes, e);
+}

@@ -1,0 +1,18 @@
+/* Decides when a namespace's file is rewritten to return its unused space (compact.h).
+ *
+ * The store's thread counts deleted rows and free pages, and wakes the worker when either is large
+ * against the file. The worker waits until the deletions have paused, and rewrites the file if
+ * WASTE_PERCENT of it are unused: free pages, hidden tables, and the gaps in pages. Gaps are found
+ * by reading the whole file, which is done only after many deletions, or on request.
+ *
+ * Every node decides for itself, since its file is its own.
+ */
+#ifndef DROVER_AGENT_STORE_ONLINE_SPACE_H
+#define DROVER_AGENT_STORE_ONLINE_SPACE_H
+
+#include "agent/store/online/worker.h"
+
+/* The worker's. `requested`: at once, and for a small gain too. */
+int space_reclaim(struct worker *w, bool requested, struct err *e);
+
+#endif

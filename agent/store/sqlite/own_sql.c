@@ -1,0 +1,92 @@
+#include "agent/store/sqlite/own_sql.h"
+
+#include <stdarg.h>
+
+static int no_memory(struct err *e)
+{
+	return err_set(e, ERR_NOMEM, "no memory for a statement");
+}
+
+static int prepare(struct connection *c, char *take_sql, sqlite3_stmt **ret_stmt, struct err *e)
+{
+	int code = take_sql ? connection_prepare(c, take_sql, ret_stmt, e) : no_memory(e);
+
+	sqlite3_free(take_sql);
+	return code;
+}
+
+int own_sql_run(struct connection *c, struct err *e, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	char *sql = sqlite3_vmprintf(format, ap);
+	va_end(ap);
+	int code = sql ? connection_exec(c, sql, e) : no_memory(e);
+	sqlite3_free(sql);
+	return code;
+}
+
+int own_sql_int(struct connection *c, int64_t *ret_value, struct err *e, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	char *sql = sqlite3_vmprintf(format, ap);
+	va_end(ap);
+	int code = sql ? connection_int(c, sql, 0, ret_value, e) : no_memory(e);
+	sqlite3_free(sql);
+	return code;
+}
+
+int own_sql_string(struct connection *c, char **ret_text, struct err *e, const char *format, ...)
+{
+	sqlite3_stmt *stmt = NULL;
+	va_list ap;
+
+	va_start(ap, format);
+	int code = prepare(c, sqlite3_vmprintf(format, ap), &stmt, e);
+	va_end(ap);
+	if (!code)
+		code = own_sql_step(c, stmt, e);
+	bool found = code == 1 && sqlite3_column_type(stmt, 0) != SQLITE_NULL;
+	*ret_text = found ? own_sql_text(stmt, 0) : NULL;
+	sqlite3_finalize(stmt);
+	if (found && !*ret_text)
+		return no_memory(e);
+	return code < 0 ? code : 0;
+}
+
+int own_sql_prepare(struct connection *c, sqlite3_stmt **ret_stmt, struct err *e,
+		    const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	int code = prepare(c, sqlite3_vmprintf(format, ap), ret_stmt, e);
+	va_end(ap);
+	return code;
+}
+
+int own_sql_prepare_built(struct connection *c, sqlite3_str *take_sql, sqlite3_stmt **ret_stmt,
+			  struct err *e)
+{
+	return prepare(c, sqlite3_str_finish(take_sql), ret_stmt, e);
+}
+
+int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e)
+{
+	bool before = c->internal;
+
+	c->internal = true;
+	int rc = sqlite3_step(stmt);
+	c->internal = before;
+	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : connection_error(c, e);
+}
+
+char *own_sql_text(sqlite3_stmt *row, int column)
+{
+	const unsigned char *text = sqlite3_column_text(row, column);
+
+	return text ? sqlite3_mprintf("%s", text) : NULL;
+}

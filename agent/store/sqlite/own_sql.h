@@ -1,0 +1,25 @@
+/* The store's own statements with names in them. Formats are those of sqlite3_mprintf().
+ *
+ * Threads: the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_SQLITE_OWN_SQL_H
+#define DROVER_AGENT_STORE_SQLITE_OWN_SQL_H
+
+#include "agent/store/sqlite/connection.h"
+
+int own_sql_run(struct connection *c, struct err *e, const char *format, ...);
+/* *ret_value is 0 if there is no row. */
+int own_sql_int(struct connection *c, int64_t *ret_value, struct err *e, const char *format, ...);
+/* *ret_text is NULL for NULL, or if there is no row; free it with sqlite3_free(). */
+int own_sql_string(struct connection *c, char **ret_text, struct err *e, const char *format, ...);
+int own_sql_prepare(struct connection *c, sqlite3_stmt **ret_stmt, struct err *e,
+		    const char *format, ...);
+int own_sql_prepare_built(struct connection *c, sqlite3_str *take_sql, sqlite3_stmt **ret_stmt,
+			  struct err *e);
+
+/* 1: a row; 0: the end. */
+int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e);
+/* A copy for sqlite3_free(); NULL for NULL, or without memory. */
+char *own_sql_text(sqlite3_stmt *row, int column);
+
+#endif
