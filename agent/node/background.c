@@ -1,9 +1,11 @@
 #include "agent/node/background.h"
 
+#include "agent/node/analyze.h"
 #include "agent/node/compact.h"
 #include "agent/node/node.h"
 #include "agent/node/registration.h"
 #include "agent/request/status.h"
+#include "agent/store/hints/word_index.h"
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/log.h"
@@ -40,6 +42,7 @@ struct background {
 	uint64_t checkpoint_us;
 	atomic_bool wanted; /* a checkpoint is requested */
 	uint64_t checkpoint_ms, restart_bytes;
+	struct analyze analyze;
 	struct store_checkpointer *checkpointers[CORE_GROUPS_MAX];
 };
 
@@ -144,6 +147,8 @@ static void *run(void *arg)
 		if (clock_mono_us() >= round_us) {
 			round_us = background_step(b);
 			trust_look(b->node->service.trust, false);
+			analyze_step(&b->analyze, &b->node->service);
+			word_index_expire();
 		}
 		registration_step(b->node->registration, clock_mono_ms());
 		next_us = soon(b, begun_us, clock_mono_us(), round_us);

@@ -1,6 +1,7 @@
 #include "agent/store/namespace.h"
 
 #include "agent/store/automerge.h"
+#include "agent/store/lock/relations.h"
 #include "agent/store/online/request.h"
 #include "agent/store/reader.h"
 #include "agent/store/state.h"
@@ -67,6 +68,7 @@ void namespace_done(struct namespace *ns)
 	numbering_forget(&ns->numbering);
 	dedup_done(&ns->dedup);
 	dedup_done(&ns->unchanged);
+	statistics_done(&ns->statistics);
 	online_done(&ns->online);
 }
 
@@ -155,6 +157,17 @@ static int read_meta(struct namespace *ns, struct err *e)
 	return 0;
 }
 
+static void on_row(void *ctx, int operation, const char *db, const char *name, sqlite3_int64 rowid)
+{
+	struct namespace *ns = ctx;
+	uint64_t table = relations_hash(name);
+
+	(void)db;
+	statistics_count(&ns->statistics, table);
+	if (operation != SQLITE_DELETE)
+		word_watch_row(&ns->words, table, rowid);
+}
+
 static int set_up(struct namespace *ns, struct err *e)
 {
 	struct connection *c = &ns->connection;
@@ -167,6 +180,7 @@ static int set_up(struct namespace *ns, struct err *e)
 	    connection_exec(c, "PRAGMA secure_delete=OFF", e) || connection_exec(c, limit, e))
 		return e->code;
 	namespace_watch_wal(ns, c);
+	sqlite3_update_hook(c->db, on_row, ns);
 	if (read_meta(ns, e) || capture_attach(&ns->capture, e) || dedup_tell(&ns->dedup, c, e))
 		return e->code;
 	for (int i = 0; i < SQL_N; i++)
@@ -239,6 +253,7 @@ void namespace_close(struct namespace *ns)
 		return;
 	transact_lost(ns);
 	forget_retained(ns);
+	word_watch_end(&ns->words);
 	for (int i = 0; i < SQL_N; i++) {
 		sqlite3_finalize(ns->sql[i]);
 		ns->sql[i] = NULL;
@@ -440,6 +455,8 @@ int namespace_begin(struct namespace *ns, struct err *e)
 	int code = namespace_run(ns, SQL_BEGIN, e);
 	if (!code)
 		ns->in_transaction = true;
+	if (!code && !ns->store->aside)
+		word_watch_begin(&ns->words, ns->connection.db, ns->flushed);
 	return code;
 }
 
@@ -507,8 +524,12 @@ int namespace_flush(struct namespace *ns, struct err *e)
 		online_watch_space(ns);
 	if (!code && ns->mode == MODE_EXECUTE)
 		code = suspend_automerge(ns, e);
-	if (!code)
+	if (!code) {
+		bool redefined = ns->defined != ns->defined_flushed;
+		statistics_commit(ns, redefined);
+		word_watch_commit(&ns->words, ns->applied, redefined);
 		code = namespace_run_watched(ns, SQL_COMMIT, e);
+	}
 	if (code) {
 		MARK(sqlite_commit_failed);
 		ns->broken = true;

@@ -20,11 +20,13 @@
 #include "agent/store/apply.h"
 #include "agent/store/capture.h"
 #include "agent/store/dedup.h"
+#include "agent/store/hints/word_index.h"
 #include "agent/store/mysql/numbering.h"
 #include "agent/store/online/online.h"
 #include "agent/store/schema.h"
 #include "agent/store/sequence.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/statistics/statistics.h"
 #include "agent/store/lock/waits.h"
 
 #define RETAINED_BYTES_MAX (256u << 20)
@@ -96,6 +98,8 @@ struct namespace
 	struct dedup unchanged; /* see unchanged.h */
 	struct sequences sequences;
 	struct numbering numbering;
+	struct statistics statistics;
+	struct word_watch words;
 	struct transactions transactions;
 	struct online online;
 	sqlite3_stmt *sql[SQL_N];

@@ -8,6 +8,7 @@
 #include "agent/store/mysql/duplicate.h"
 #include "agent/store/mysql/each_row.h"
 #include "agent/store/fs/run_files.h"
+#include "agent/store/hints/hints.h"
 #include "agent/store/online/script.h"
 #include "agent/store/online/tree.h"
 #include "agent/store/sqlite/needs.h"
@@ -360,7 +361,8 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 				  : portable_check_schema(run->ns->store,
 							  slice_str(sqlite3_sql(st->stmt)), e);
 		if (!code)
-			code = run_schema(run, st, e);
+			code = statistics_is_analyze(st) ? statistics_run(run, st, e)
+							 : run_schema(run, st, e);
 		break;
 	case STATEMENT_DEFER:
 		return run_defer(run, st, e);
@@ -490,6 +492,24 @@ static bool passes_vacuum(struct run *run, const struct sql_statement *q)
 	return run->r->change == CHANGE_PREPARED;
 }
 
+static int run_query(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	struct hinted hinted;
+
+	if (run->ns || !hints_are_in(q->text))
+		return run_text(run, q, &run->r->offset, e);
+	run->last = NULL; /* other statements may displace it from the cache */
+	connection_start_clock(run->c);
+	zones_begin(q->text, ZONES_READ);
+	if (!hints_apply(run->c, q, run->r->sql->denied, &hinted))
+		return run_text(run, q, &run->r->offset, e);
+	int code = run_text(run, &hinted.statement, &run->r->offset, e);
+	run->last = NULL;
+	zones_end();
+	hints_done(&hinted);
+	return code;
+}
+
 static int run_any(struct run *run, const struct sql_statement *q, struct err *e)
 {
 	if (passes_vacuum(run, q))
@@ -498,7 +518,7 @@ static int run_any(struct run *run, const struct sql_statement *q, struct err *e
 		return run_definition(run, q, &run->r->offset, e);
 	if (each_row_is(q->text))
 		return run_each_row(run, q, e);
-	return files_is(q->text) ? run_files(run, q, e) : run_text(run, q, &run->r->offset, e);
+	return files_is(q->text) ? run_files(run, q, e) : run_query(run, q, e);
 }
 
 int run_request(struct run *run)

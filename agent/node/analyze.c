@@ -1,0 +1,65 @@
+#include "agent/node/analyze.h"
+
+#include "agent/request/service.h"
+#include "agent/store/statistics/statistics.h"
+#include "common/mysql/analyze.h"
+
+#define BODY_BYTES_MAX 1024
+
+static void on_answer(void *ctx, int status, struct slice body)
+{
+	struct analyze *a = ctx;
+
+	(void)status;
+	(void)body;
+	atomic_store(&a->asking, false);
+}
+
+static void ask(struct analyze *a, struct service *svc, const char *namespace)
+{
+	struct sql_request head = {.mode = SQL_WRITE, .namespace = slice_str(namespace)};
+	struct sql_writer w;
+
+	buf_done(&a->body);
+	buf_init(&a->body, BODY_BYTES_MAX);
+	sql_request_begin(&w, &a->body, &head, 1);
+	sql_request_add(&w, slice_str(ANALYZE_STALE), NULL, 0);
+	if (!buf_ok(&a->body))
+		return;
+	a->request = (struct local_request){.user = svc->conf->name,
+					    .role = LINK_ROLE_NODE,
+					    .body = buf_slice(&a->body),
+					    .done = on_answer,
+					    .ctx = a};
+	atomic_store(&a->asking, true);
+	local_sql(svc, &a->request);
+}
+
+static bool leads(struct service *svc, uint32_t group)
+{
+	struct core_view v;
+
+	service_view(svc, group, &v);
+	return !svc->replica && v.role == RAFT_LEADER && v.ready;
+}
+
+void analyze_step(struct analyze *a, struct service *svc)
+{
+	char name[SQL_NAMESPACE_MAX];
+
+	if (atomic_load(&a->asking) || !local_feature_on(svc, FEATURE_STATISTICS))
+		return;
+	/* The group of the last turn comes twice: with its later namespaces, then with all. */
+	for (uint32_t i = 0; i <= svc->groups_n; i++) {
+		struct store *store = shard_store(svc->shards->of[a->group]);
+		while (a->group != META_GROUP && leads(svc, a->group) &&
+		       statistics_due(store, a->namespace, &a->namespace)) {
+			if (local_namespace_name(svc, a->namespace, name)) {
+				ask(a, svc, name);
+				return;
+			}
+		}
+		a->group = (a->group + 1) % svc->groups_n;
+		a->namespace = 0;
+	}
+}

@@ -1,0 +1,98 @@
+"""A FULLTEXT index gives the rows that trying all of them does, whatever changes the table."""
+import random
+import sys
+
+from cluster import Cluster, check, eventually
+
+drover, ini, base_port, directory, leader, follower, seed = sys.argv[1:]
+cluster = Cluster(drover, ini, base_port)
+r = random.Random(int(seed))
+cluster.native("CREATE NAMESPACE words; CREATE USER web PASSWORD 'web-pass-1' ROLE admin")
+WORDS = "the ab café CAFE straße strase lamp lamps lampshade lampshades lampshadez ёлка Елка x_1".split()
+WORDS += ["2024", "naïve"] + [f"word{i}" for i in range(150)]
+
+
+def sessions(namespace):
+    for n in (leader, follower):
+        eventually(lambda: cluster.mysql(namespace, node=int(n))("SELECT 1"), [(1,)])
+        yield cluster.mysql(namespace, node=int(n))
+
+
+def text():
+    return "'" + "".join(r.choice(WORDS) + r.choice([" ", " ", ", ", "—", "-"]) for _ in range(5)) + "'"
+
+
+def search():
+    def term(depth=0):
+        word = r.choice(WORDS[:20] + ["absent"])
+        return r.choice(["", "", "+", "+", "-", "~"]) + r.choice(
+            [word, word, word[:r.randint(1, 9)] + "*", f'"{word} {r.choice(WORDS[:20])}"',
+             f'"{word} {r.choice(WORDS[:20])}" @4', f"({term(1)} {term(1)})" if depth == 0 else word])
+    words = " ".join(term() for _ in range(r.randint(1, 3)))
+    return f"MATCH (a, b) AGAINST ('{words}'{r.choice(['', ' IN BOOLEAN MODE', ' IN BOOLEAN MODE'])})"
+
+
+def differences(run, n):
+    """+ 0 hides a search from the index."""
+    searches = [search() for _ in range(n)] + ["MATCH (a, b) AGAINST ('fresh')"]
+    return [s for s in searches if run(f"SELECT id FROM docs WHERE {s} ORDER BY id")
+            != run(f"SELECT id FROM docs WHERE {s} + 0 ORDER BY id")]
+
+
+def is_indexed(run):
+    plan = run("EXPLAIN FORMAT=JSON SELECT id FROM docs WHERE MATCH (a, b) AGAINST ('lamp')")
+    return "json_each" in str(plan)
+
+
+def agrees(name, n=5):
+    rows = near("SELECT * FROM docs ORDER BY id")
+    eventually(lambda: far("SELECT * FROM docs ORDER BY id"), rows)
+    check(f"the index is right {name}, seed {seed}",
+          [(eventually(lambda: is_indexed(run), True), differences(run, n)) for run in (near, far)],
+          [(True, [])] * 2)
+
+
+near, far = sessions("words")
+near("CREATE TABLE docs (id INT PRIMARY KEY, a VARCHAR(200), b TEXT, FULLTEXT (a, b)) "
+     "COLLATE utf8mb4_general_ci")
+agrees("in an empty table")
+near("INSERT INTO docs VALUES " + ",".join(f"({i * 3 - 300}, {text()}, {text()})" for i in range(300)))
+agrees("after INSERT", 100)
+near("UPDATE docs SET a = 'fresh', b = NULL WHERE id = 3")
+far("REPLACE INTO docs VALUES (6, NULL, 'fresh lamp'), (7, 'fresh', 'fresh')")
+near("UPDATE docs SET id = -1000 WHERE id = 7")
+near("DELETE FROM docs WHERE id > 500")
+agrees("after UPDATE, REPLACE and DELETE")
+cluster.native("UPDATE docs SET b = b || ' fresh' WHERE id = 9", "words")
+cluster.http("INSERT INTO docs VALUES (10, 'Fresh', 12345)", "words", "web", "web-pass-1", int(follower))
+agrees("after writes of the other protocols")
+
+for name, node in (("leader", leader), ("follower", follower)):
+    old = cluster.mysql("words", node=int(node))
+    old("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+    near("INSERT INTO docs VALUES (13, 'fresh', 'unsearched')")
+    eventually(lambda: old("SELECT id FROM docs WHERE id = 13"), [(13,)])
+    old("BEGIN")
+    old("SELECT COUNT(*) FROM docs")
+    near("UPDATE docs SET a = IF(a = 'fresh', 'stale', 'fresh') WHERE id IN (3, 12)")
+    near("DELETE FROM docs WHERE id = 13")
+    agrees(f"beside a transaction on the {name}")
+    check(f"and in its snapshot on the {name}", differences(old, 5), [])
+    old("INSERT INTO docs VALUES (11, 'fresh', '')")
+    check(f"which finds its own row on the {name}",
+          (11,) in old("SELECT id FROM docs WHERE MATCH (a, b) AGAINST ('fresh')"), True)
+    old("ROLLBACK" if node == leader else "COMMIT")
+    agrees(f"after its end on the {name}")
+
+near("ALTER TABLE docs CHANGE a b VARCHAR(300), CHANGE b a MEDIUMTEXT, ADD c INT FIRST")
+agrees("after ALTER TABLE")
+near("CREATE TABLE other LIKE docs")
+near("INSERT INTO other SELECT c, id + 1, b, a FROM docs")
+near("RENAME TABLE docs TO gone, other TO docs")
+agrees("after another table took its name")
+cluster.backup("words", f"{directory}/words.db")
+near("TRUNCATE docs")
+agrees("after TRUNCATE")
+cluster.run("restore", f"{directory}/words.db", "-d", "restored", "--yes")
+near, far = sessions("restored")
+agrees("after a restore")
