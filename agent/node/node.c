@@ -15,6 +15,7 @@
 #include "agent/request/sessions.h"
 #include "agent/store/sqlite/spill.h"
 #include "agent/store/sqlite/vfs.h"
+#include "common/allowance.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -421,6 +422,7 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 	if (rc == 0)
 		rc = make_folders(conf, e);
 	spill_into(conf->data);
+	allowance_follow_setting(&conf->statement_bytes);
 	if (rc == 0)
 		rc = node_open(&n, conf, &env, e);
 	if (rc == 0) {

@@ -5,7 +5,7 @@
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/status.h"
-#include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/meter.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/mysql/own_views.h"
@@ -469,7 +469,7 @@ static int only_read(void *ctx, int action, const char *a, const char *b, const 
 
 static int is_late(void *ctx)
 {
-	return clock_mono_ms() > ((struct asking *)ctx)->until_ms;
+	return clock_mono_ms() > ((struct asking *)ctx)->until_ms || !allowance_spend(0);
 }
 
 static int bind(sqlite3_stmt *st, const struct sql_statement *s)
@@ -516,6 +516,9 @@ void system_select(struct service *svc, const struct system_asker *who,
 
 	if (rc == SQLITE_OK)
 		rc = fill_tables(db, &a, s->text);
+	struct connection c = {.db = db, .statement_ms_max = db ? svc->conf->statement_ms : 0};
+	struct meter meter;
+	meter_begin(&meter, &c);
 	if (rc == SQLITE_OK) {
 		sqlite3_set_authorizer(db, only_read, NULL);
 		sqlite3_progress_handler(db, CHECK_OPS, is_late, &a);
@@ -527,6 +530,7 @@ void system_select(struct service *svc, const struct system_asker *who,
 		rc = put_rows(st, sql_rows_max(r->sql, svc->conf->rows), r);
 	if (rc != SQLITE_OK && rc != SQLITE_DONE)
 		r->status = err_set(&r->err, ERR_SQL, "%s", db ? sqlite3_errmsg(db) : "no memory");
+	r->status = meter_end(&meter, r->status, &r->err);
 	sqlite3_finalize(st);
 	sqlite3_close(db);
 }

@@ -324,6 +324,7 @@ int reader_execute_empty(struct reader *r, struct store_request *const *requests
 {
 	struct connection c;
 	struct connection_options o = {.path = ":memory:",
+				       .vfs = r->vfs,
 				       .statements_max = 8,
 				       .statement_ms_max = r->statement_ms_max,
 				       .length_max = r->o.answer_bytes_max};

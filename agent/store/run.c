@@ -11,6 +11,7 @@
 #include "agent/store/hints/hints.h"
 #include "agent/store/online/script.h"
 #include "agent/store/online/tree.h"
+#include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
@@ -166,6 +167,8 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 	if (rc == SQLITE_ROW || rc == SQLITE_DONE)
 		put_columns(run, st, &w);
 	for (; rc == SQLITE_ROW; rc = sqlite3_step(st->stmt)) {
+		if (meter_ended(run->c)) /* the row may be wrong */
+			return connection_error(run->c, e);
 		if (brief(run) || truncated)
 			continue; /* INSERT … RETURNING must still run to its end */
 		if (checks && names_hidden_table(st->stmt))
@@ -378,9 +381,13 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 static int run_statement(struct run *run, struct statement *st, const struct sql_statement *q,
 			 struct err *e)
 {
-	connection_start_clock(run->c);
 	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
-	return run_prepared(run, st, q, e);
+	int code = run_prepared(run, st, q, e);
+	if (!code && meter_ended(run->c))
+		return connection_error(run->c, e);
+	if (!code) /* for the next one, with its compilation */
+		connection_start_clock(run->c);
+	return code;
 }
 
 /* Clears the cache after a schema change, if no statement is in use. */
@@ -512,6 +519,7 @@ static int run_query(struct run *run, const struct sql_statement *q, struct err 
 
 static int run_any(struct run *run, const struct sql_statement *q, struct err *e)
 {
+	connection_start_clock(run->c);
 	if (passes_vacuum(run, q))
 		return 0;
 	if (define_asked(run))
@@ -526,6 +534,7 @@ int run_request(struct run *run)
 	struct store_request *r = run->r;
 	struct sql_cursor cursor;
 	struct sql_statement q;
+	struct meter meter;
 	struct err *e = &r->err;
 	int got = 0, code = 0;
 
@@ -544,11 +553,13 @@ int run_request(struct run *run)
 	if (run->ns && define_asked(run))
 		code = define_begin(run, e);
 	sql_cursor_init(&cursor, r->sql);
+	meter_begin_request(&meter, run->c);
 	for (uint32_t i = 0; !code && !run->writes && (got = sql_cursor_next(&cursor, &q)) == 1;
 	     i++) {
 		r->statement = i;
 		code = run_any(run, &q, e);
 	}
+	code = meter_end(&meter, code, e);
 	if (!code && got < 0)
 		code = err_set(e, ERR_INVALID, "the request is malformed");
 	if (!code && run->block && !run->writes)

@@ -161,8 +161,9 @@ struct agent_conf {
 	uint32_t files_scrub_days; /* 30: between two checks of a chunk; 0: none */
 	_Atomic uint32_t files_compact_s; /* 300: between two passes of compaction; 0: none */
 	/* [limits] */
-	_Atomic uint32_t statement_ms; /* 10000 */
-	_Atomic uint32_t busy_ms;      /* 50: longer writes run aside; 0: never */
+	_Atomic uint32_t statement_ms;	  /* 10000 */
+	_Atomic uint64_t statement_bytes; /* statement_mb, 1024 */
+	_Atomic uint32_t busy_ms;	  /* 50: longer writes run aside; 0: never */
 	_Atomic uint32_t slow_ms;      /* 1000: statements that take longer are logged; 0: none */
 	_Atomic uint32_t slow_link_ms; /* 250: a longer round trip is a problem; 0: none is */
 	_Atomic bool statement_stats;  /* yes */

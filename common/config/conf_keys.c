@@ -207,6 +207,8 @@ static const struct conf_key keys[] = {
 	       "Interval at which fragmented files are compacted; 0: never."),
 	NUMBER(A, "limits", "statement_ms", agent_conf, statement_ms, 1, 3600000, 1, "10000",
 	       "Time limit of one statement."),
+	NUMBER(A, "limits", "statement_mb", agent_conf, statement_bytes, 32, 1048576, MIB, "1024",
+	       "Memory limit of one statement, MiB; larger sorts use the disk."),
 	NUMBER(A, "limits", "busy_ms", agent_conf, busy_ms, 0, 3600000, 1, "50",
 	       "A write that blocks others for longer continues alongside them; 0: never."),
 	NUMBER(A, "limits", "slow_ms", agent_conf, slow_ms, 0, 3600000, 1, "1000",

@@ -14,7 +14,8 @@
 	"limits.slow_ms|limits.rows|transactions.open|transactions.idle_ms|"                  \
 	"transactions.total_ms|transactions.lock_wait_ms|transactions.mysql_defaults|"        \
 	"store.online_rows|store.compact_mb|"                                                 \
-	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats"
+	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats|"  \
+	"limits.statement_mb"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {
