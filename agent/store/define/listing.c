@@ -51,9 +51,11 @@ enum listing_change listing_change_of(struct slice sql)
 {
 	struct token verb = token_peek(sql, 0);
 
-	return token_is_word(verb, "CREATE") ? LISTING_ADDED
-	       : token_is_word(verb, "DROP") ? LISTING_REMOVED
-					     : LISTING_ANY;
+	/* INSERT and DELETE accompany them, to set the counters in sqlite_sequence. */
+	if (token_is_word(verb, "CREATE") || token_is_word(verb, "INSERT"))
+		return LISTING_ADDED;
+	return token_is_word(verb, "DROP") || token_is_word(verb, "DELETE") ? LISTING_REMOVED
+									    : LISTING_ANY;
 }
 
 void listing_outdate(struct listing *l, unsigned change)
