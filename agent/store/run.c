@@ -8,6 +8,7 @@
 #include "agent/store/mysql/duplicate.h"
 #include "agent/store/mysql/each_row.h"
 #include "agent/store/fs/run_files.h"
+#include "agent/store/parts.h"
 #include "agent/store/hints/hints.h"
 #include "agent/store/online/script.h"
 #include "agent/store/online/tree.h"
@@ -154,7 +155,7 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 {
 	struct buf *b = &run->r->results;
 	struct sql_rows_writer w;
-	uint64_t n = 0;
+	uint64_t n = 0, sent = 0; /* rows in all, and in earlier parts */
 	bool truncated = false, checks = checks_integrity(st);
 
 	if (run->r->sql->flags & SQL_DESCRIBE && st->kind == STATEMENT_READ) {
@@ -181,8 +182,18 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 				break;
 			continue;
 		}
+		if (parts_due(run->r, n - sent)) {
+			int code = parts_send(run->r, run->c, &w, n - sent, e);
+			if (code < 0)
+				return code;
+			if (code != PARTS_LATER) {
+				sent = n;
+				put_columns(run, st, &w);
+			}
+		}
 		for (uint32_t i = 0; i < st->columns_n; i++) {
-			struct value v = connection_column(st->stmt, (int)i);
+			/* One call into the statement instead of three; it has no mutex. */
+			struct value v = connection_value(sqlite3_column_value(st->stmt, (int)i));
 			value_put(b, &v);
 		}
 		n++;
@@ -192,7 +203,7 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 	if (rc != SQLITE_DONE && rc != SQLITE_ROW)
 		return connection_error(run->c, e);
 	if (!brief(run)) {
-		sql_rows_end(&w, n, truncated);
+		sql_rows_end(&w, n - sent, truncated);
 		run->r->results_n++;
 	}
 	return 0;
