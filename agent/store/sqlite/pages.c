@@ -1,5 +1,8 @@
 #include "agent/store/sqlite/pages.h"
 
+#include "agent/store/sqlite/meter.h"
+#include "agent/store/sqlite/spill.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -9,6 +12,7 @@
 #define BLOCK_BYTES (2u << 20) /* a huge page */
 #define LINE_BYTES 64u	       /* of the processor's cache */
 #define CHAINS_LEAST 16u
+#define TEMPORARY_STEP_PAGES 64u
 /* What was fetched within so many is taken to be in the processor's cache. */
 #define LATELY_FETCHES 4096u
 
@@ -30,6 +34,7 @@ struct block {
 struct cache {
 	size_t page_bytes, head_bytes;
 	bool purgeable; /* false: it is a database in memory, whose pages must stay */
+	bool temporary; /* of a table that a client's statement has made for itself */
 	uint32_t max;
 	uint32_t used, unpinned; /* pages with a key */
 	uint32_t made;		 /* those and the spare ones */
@@ -89,8 +94,9 @@ static uint8_t *map_block(void)
 static bool add_block(struct cache *c)
 {
 	uint32_t n = (uint32_t)((BLOCK_BYTES - LINE_BYTES) / whole_bytes(c));
-	uint8_t *memory =
-		c->purgeable && c->made >= 2 * n && c->made + n <= c->max ? map_block() : NULL;
+	uint8_t *memory = c->purgeable && !c->temporary && c->made >= 2 * n && c->made + n <= c->max
+				  ? map_block()
+				  : NULL;
 
 	if (!memory)
 		return false;
@@ -204,9 +210,18 @@ static void discard_oldest(struct cache *c, uint32_t keep)
 		discard(c, c->ring.newer);
 }
 
+/* SQLite gives a temporary table 2 MiB, and would then copy a page for nearly each row. */
+static void grow_temporary(struct cache *c)
+{
+	if (c->used >= c->max - c->max / 10 && spill_fits_in_memory(c->max * whole_bytes(c)))
+		c->max += TEMPORARY_STEP_PAGES;
+}
+
 /* `must`: else SQLite had better write a changed page out first, which unpins it. */
 static struct page *add(struct cache *c, uint32_t key, bool must)
 {
+	if (c->temporary)
+		grow_temporary(c);
 	if (c->purgeable && !must && c->used - c->unpinned >= c->max - c->max / 10)
 		return NULL;
 	discard_oldest(c, c->max - 1);
@@ -346,6 +361,7 @@ static sqlite3_pcache *on_create(int page_bytes, int extra_bytes, int purgeable)
 		.page_bytes = (size_t)page_bytes,
 		.head_bytes = (head_bytes + LINE_BYTES - 1) / LINE_BYTES * LINE_BYTES,
 		.purgeable = purgeable,
+		.temporary = purgeable && meter_is_on(),
 		.max = 1,
 		.ring = {.newer = &c->ring, .older = &c->ring},
 	};

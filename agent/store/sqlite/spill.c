@@ -61,12 +61,11 @@ static bool disk_has_space(struct spill *f)
 	       (uint64_t)s.f_bavail * s.f_frsize >= SPILL_RESERVE_BYTES;
 }
 
-static bool fits_in_memory(const struct spill *f)
+bool spill_fits_in_memory(size_t held_bytes)
 {
 	const struct allowance *a = allowance_current;
 
-	return (f->blocks_n - f->on_disk_n) * BLOCK_BYTES < SPILL_MEMORY_BYTES &&
-	       (!a || a->used_bytes < a->max_bytes / 4);
+	return held_bytes < SPILL_MEMORY_BYTES && (!a || a->used_bytes < a->max_bytes / 4);
 }
 
 static uint8_t *new_block(void)
@@ -96,7 +95,7 @@ static bool add_block(struct spill *f)
 		f->blocks = more;
 		f->blocks_cap = cap;
 	}
-	bool fits = fits_in_memory(f);
+	bool fits = spill_fits_in_memory((f->blocks_n - f->on_disk_n) * BLOCK_BYTES);
 	if (!fits && disk_has_space(f)) {
 		f->on_disk_n++;
 	} else {

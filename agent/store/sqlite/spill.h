@@ -28,6 +28,9 @@
 void spill_into(const char *dir);
 bool spill_is_on(void);
 
+/* May a temporary file or table that has this much in memory take more? */
+bool spill_fits_in_memory(size_t held_bytes);
+
 /* For a VFS's xOpen. Its files must have at least spill_file_bytes(). */
 void spill_open(sqlite3_file *file);
 size_t spill_file_bytes(void);
