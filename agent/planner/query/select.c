@@ -94,7 +94,7 @@ static const struct term *both(struct emit *m, const struct term *a, const struc
 }
 
 /* WHERE, with what helps SQLite to use the keys. */
-static const struct term *searched(struct select *s, const struct ast *where)
+static const struct term *searched(struct select *s, const struct ast *where, bool from_warns)
 {
 	struct emit *m = s->m;
 	struct bounds *b =
@@ -114,6 +114,8 @@ static const struct term *searched(struct select *s, const struct ast *where)
 	if (m->warns || m->d->deferred_n || m->wanted) /* evaluating it again would show */
 		return test;
 	test = both(m, both(m, test, semijoin.implied), semijoin_inner(s, b));
+	if (from_warns)
+		return test;
 	const struct term *narrow = narrow_groups(s, b, test);
 	return both(m, test, narrow ? narrow : narrow_order(s, b, test));
 }
@@ -129,7 +131,12 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	s->scope.clause = "where clause";
 	if (!skips) /* it would count the locked rows among the first ones */
 		s->first = first_of_select(s);
-	const struct term *all = searched(s, where);
+	/* Warnings of the items do not keep WHERE from being evaluated again; those of ON may. */
+	bool warns = m->warns;
+	m->warns = false;
+	const struct term *all =
+		searched(s, where, warns && s->scope.tables && s->scope.tables->next);
+	m->warns |= warns;
 
 	s->scope.items = s->items;
 	s->scope.items_n = s->n;
