@@ -16,13 +16,13 @@
 
 #define NAME_BYTES 1024
 #define ROWS_BYTES_MAX (1u << 20)
-#define TABLES_MAX 65536	  /* that are counted; then all counts begin again */
-#define STEP_PAUSE_TIMES 20	  /* the pause after a step, by the time that it took */
-#define SWEEP_PAUSE_TIMES 100	  /* the same after the last step */
-#define SWEEP_PAUSE_US 2000000u	  /* at least */
-#define FAILED_PAUSE_US 10000000u /* after a request that was never run */
-#define ROWS_FACTOR 1.25	  /* by which a table's rows must differ to be written */
-#define ROWS_PER_VALUE_FACTOR 2.  /* the same for the other figures */
+#define TABLES_MAX 65536	 /* that are counted; then all counts begin again */
+#define STEP_PAUSE_TIMES 20	 /* the pause after a step, by the time that it took */
+#define SWEEP_PAUSE_TIMES 100	 /* the same after the last step */
+#define SWEEP_PAUSE_US 2000000u	 /* at least */
+#define PAUSE_MAX_US 10000000u	 /* also after a request that was never run */
+#define ROWS_FACTOR 1.25	 /* by which a table's rows must differ to be written */
+#define ROWS_PER_VALUE_FACTOR 2. /* the same for the other figures */
 
 struct table_changes {
 	uint64_t table; /* 0: the slot is free */
@@ -126,7 +126,7 @@ bool statistics_due(struct store *s, uint64_t after, uint64_t *ret_namespace)
 			continue;
 		*ret_namespace = ns->id;
 		ns->statistics.wanted = false;
-		ns->statistics.pause_until_us = now_us + FAILED_PAUSE_US;
+		ns->statistics.pause_until_us = now_us + PAUSE_MAX_US;
 	}
 	pthread_mutex_unlock(&s->lock);
 	return found;
@@ -356,9 +356,10 @@ static int sweep(struct gathering *g, struct err *e)
 static void pause_after(struct statistics *s, uint64_t began_us)
 {
 	uint64_t now_us = clock_mono_us(), took_us = now_us - began_us;
+	uint64_t pause_us =
+		s->next ? took_us * STEP_PAUSE_TIMES : took_us * SWEEP_PAUSE_TIMES + SWEEP_PAUSE_US;
 
-	s->pause_until_us = now_us + (s->next ? took_us * STEP_PAUSE_TIMES
-					      : took_us * SWEEP_PAUSE_TIMES + SWEEP_PAUSE_US);
+	s->pause_until_us = now_us + (pause_us < PAUSE_MAX_US ? pause_us : PAUSE_MAX_US);
 }
 
 bool statistics_is_analyze(const struct statement *st)
