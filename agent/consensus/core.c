@@ -333,7 +333,8 @@ int core_propose(struct core *c, struct core_now t, uint32_t group, struct blob 
 
 	ev.count = 1;
 	ev.entry_kind = RAFT_ENTRY_DATA;
-	if (wal_takes(c->o.wal)) {
+	/* An empty entry lets the log be applied and compacted again: agent/wal/decided.h. */
+	if (data->size_bytes ? wal_takes(c->o.wal) : wal_room(c->o.wal)) {
 		int rc = core_step(c, group, ev, &entry, entry.index, &refused, e);
 		if (rc < 0)
 			return rc;

@@ -27,6 +27,7 @@ struct http_sql {
 	bool writes;	/* a statement that was executed may have written */
 	enum sql_level level;
 	uint64_t min_index;
+	uint32_t limit_ms; /* 0: the node's */
 	uint64_t asked_us;
 	const char *key; /* Idempotency-Key */
 	bool asks;	 /* asks only how the key's request ended */
@@ -245,6 +246,8 @@ static void ask(struct exchange *x)
 		.namespace = slice_str(q->request.namespace),
 		.level = q->level,
 		.min_index = q->min_index,
+		.flags = q->limit_ms ? SQL_LIMITED : 0,
+		.limit_ms = q->limit_ms,
 	};
 
 	if (q->at == q->request.statements_n) {
@@ -270,6 +273,7 @@ static void ask(struct exchange *x)
 		.user = x->user.account,
 		.role = x->user.role,
 		.body = buf_slice(&q->encoded),
+		.timeout_ms = sql_timeout_for(q->limit_ms, x->server->service->conf->request_ms),
 		.stop = &x->conn->ended,
 		.done = on_answer,
 		.ctx = x,
@@ -321,6 +325,21 @@ static void answered(struct exchange *x)
 		session_end(x->conn->session);
 }
 
+static void take_limit(struct exchange *x)
+{
+	const char *text = exchange_header(x, "X-Drover-Statement-Ms");
+	char *end = NULL;
+	uint64_t ms = text ? strtoull(text, &end, 10) : 0;
+
+	x->sql->limit_ms = (uint32_t)ms;
+	if (text && (*end || ms == 0 || ms > INT32_MAX))
+		exchange_fail(x, 400, "INVALID_REQUEST",
+			      "X-Drover-Statement-Ms must be a positive number of milliseconds");
+	else if (text && !local_feature_on(x->server->service, FEATURE_ONLINE))
+		exchange_fail(x, 400, "NOT_SUPPORTED",
+			      "X-Drover-Statement-Ms needs drover 0.3.0 on all nodes");
+}
+
 static bool take_headers(struct exchange *x)
 {
 	struct http_sql *q = x->sql;
@@ -347,6 +366,8 @@ static bool take_headers(struct exchange *x)
 	if (q->key && (!q->key[0] || strlen(q->key) > 200))
 		exchange_fail(x, 400, "INVALID_REQUEST",
 			      "Idempotency-Key must have 1 to 200 characters");
+	if (!x->answered)
+		take_limit(x);
 	return !x->answered;
 }
 
@@ -383,6 +404,8 @@ void http_sql(struct exchange *x)
 			x, &q->request,
 			&(struct sql_request){.namespace = slice_str(q->request.namespace),
 					      .level = q->level,
+					      .flags = q->limit_ms ? SQL_LIMITED : 0,
+					      .limit_ms = q->limit_ms,
 					      .min_index = q->min_index});
 }
 

@@ -219,7 +219,7 @@ void http_stream_begin(struct exchange *x, const struct http_request *r, struct 
 	buf_init(&t->answer, SQL_ANSWER_BYTES_MAX);
 	buf_init(&t->lines, 6ull * SQL_ANSWER_BYTES_MAX);
 	head->mode = SQL_READ;
-	head->flags = SQL_STREAM | SQL_STREAM_EARLY;
+	head->flags |= SQL_STREAM | SQL_STREAM_EARLY;
 	http_request_encode(r, 0, 1, head, &t->body);
 	if (!buf_ok(&t->body)) {
 		exchange_fail(x, 413, "LIMIT_EXCEEDED", "the query is too large for one request");

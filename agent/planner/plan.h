@@ -224,7 +224,7 @@ struct plan {
 	uint32_t wait_s;
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
 	bool has_settings, foreign_key_checks;
-	uint32_t timeout_ms;
+	uint32_t timeout_ms, write_ms;
 	struct lock_waits lock_waits;
 	uint64_t id;
 	bool drops;	    /* the database `database` */

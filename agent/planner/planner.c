@@ -498,6 +498,7 @@ static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 	d->has_settings = d->fleeting = true;
 	d->foreign_key_checks = v.foreign_key_checks;
 	d->timeout_ms = v.timeout_ms;
+	d->write_ms = v.write_ms;
 	d->lock_waits = v.lock_waits;
 	variables_done(&v);
 	return rc;

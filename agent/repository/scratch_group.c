@@ -66,16 +66,20 @@ int scratch_group_apply(struct scratch_group *g, const struct log_entry *entry, 
 	    !is_wanted(g, head.namespace))
 		payload.n = 0;
 	int rc = store_apply(g->store, entry->index, entry->term, payload, e);
+	g->unsaved_bytes += payload.n;
+	if (store_is_unfinished(g->store))
+		return rc;
 	g->index = entry->index;
 	g->term = entry->term;
-	g->unsaved_bytes += payload.n;
 	return rc || g->unsaved_bytes < SAVE_BYTES ? rc : scratch_group_save(g, e);
 }
 
 int scratch_group_save(struct scratch_group *g, struct err *e)
 {
-	int rc = store_flush(g->store, 0, e);
+	int rc = store_is_unfinished(g->store) ? store_rewind(g->store, e) : 0;
 
+	if (!rc)
+		rc = store_flush(g->store, 0, e);
 	g->unsaved_bytes = 0;
 	return rc ? rc : store_checkpoint(g->checkpointer, 0, e);
 }

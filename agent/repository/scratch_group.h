@@ -33,7 +33,8 @@ int scratch_group_open(struct scratch_group *g, const char *parent, struct err *
 /* The entries that follow the base copy in its range. */
 struct log_span scratch_group_span(const struct scratch_group *g, const struct inventory_range *r);
 int scratch_group_apply(struct scratch_group *g, const struct log_entry *entry, struct err *e);
-/* Moves all applied changes into the database files. */
+/* Moves all applied changes into the database files, except a request whose last part is missing.
+ */
 int scratch_group_save(struct scratch_group *g, struct err *e);
 /* Also after a failure. The files stay. */
 void scratch_group_close(struct scratch_group *g);

@@ -238,7 +238,8 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 		return 0;
 	if (want > to - from + 1)
 		want = (size_t)(to - from + 1);
-	int rc = wal_read(svc->wal, group, from, want, LOG_BYTES_AT_ONCE, entries, &got, e);
+	int rc = shard_read_log(svc->shards->of[group], from, want, LOG_BYTES_AT_ONCE, entries,
+				&got, e);
 	for (size_t i = 0; i < got && rc == 0; i++) {
 		const struct log_entry entry = {.index = entries[i].index,
 						.term = entries[i].term,

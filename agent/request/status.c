@@ -11,6 +11,7 @@
 #include "agent/request/service.h"
 #include "agent/request/sight.h"
 #include "agent/store/transaction/transaction.h"
+#include "agent/wal/decided.h"
 #include "common/clock.h"
 #include "common/version.h"
 #include "agent/store/transaction/transact.h"
@@ -454,15 +455,17 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 		want = 0;
 	else if (want > commit - from + 1)
 		want = commit - from + 1;
+	const struct wal_span span = {
+		take_job->group, from, (size_t)want,
+		take_job->bytes_max < WAL_BYTES_MAX ? take_job->bytes_max : WAL_BYTES_MAX, commit};
 	entries = calloc(want + 1, sizeof *entries);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	if (!entries)
 		rc = err_set(&e, ERR_NOMEM, "no memory for the response");
 	else if (want > 0)
-		rc = wal_read(svc->wal, take_job->group, from, (size_t)want,
-			      take_job->bytes_max < WAL_BYTES_MAX ? take_job->bytes_max
-								  : WAL_BYTES_MAX,
-			      entries, &got, &e);
+		rc = wal_read_decided(svc->wal, &span, entries, &got, &e);
+	if (want > 0 && got == 0)
+		commit = from - 1;
 	wire_varint(&b, ws.first_index);
 	wire_varint(&b, commit);
 	wire_varint(&b, got);

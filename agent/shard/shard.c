@@ -4,6 +4,7 @@
 #include "agent/snapshot/place.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/transaction.h"
+#include "agent/wal/decided.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -123,6 +124,16 @@ struct store *shard_store(struct shard *s)
 uint64_t shard_applied(struct shard *s)
 {
 	return atomic_load(&s->applied_shown);
+}
+
+int shard_read_log(struct shard *s, uint64_t from, size_t n, uint64_t max_bytes,
+		   struct wal_entry *ret_entries, size_t *ret_n, struct err *e)
+{
+	struct wal_span span = {s->group, from, n, max_bytes, atomic_load(&s->commit_shown)};
+
+	if (span.commit < from + n - 1)
+		span.commit = from + n - 1;
+	return wal_read_decided(s->all->wal, &span, ret_entries, ret_n, e);
 }
 
 uint64_t shard_flushed(struct shard *s)
@@ -412,6 +423,7 @@ static uint64_t run(void *ctx)
 	update_limits(s);
 	drop_again(s);
 	uint64_t install_us = shard_install_now(s);
+	uint64_t large_us = shard_large_step(s);
 	/* Sends all answers to one client with one write. */
 	link_hold();
 	shard_apply_committed(s);
@@ -431,6 +443,8 @@ static uint64_t run(void *ctx)
 		wake_us = pin_us;
 	if (locks_us < wake_us)
 		wake_us = locks_us;
+	if (large_us < wake_us)
+		wake_us = large_us;
 	if (late_us < wake_us)
 		wake_us = late_us;
 	if (s->turn.until_us != 0 && s->turn.until_us < wake_us)
@@ -453,8 +467,9 @@ static uint64_t run(void *ctx)
 		wake_us = 0;
 	if (offered)
 		mailbox_taken(&s->box, offered);
-	bool awaits = s->proposing && (s->queue.first || s->waiting.first || s->want_flush ||
-				       s->want_pin || s->install || s->drops_n > 0);
+	bool awaits =
+		s->proposing && (s->large.count || s->queue.first || s->waiting.first ||
+				 s->want_flush || s->want_pin || s->install || s->drops_n > 0);
 	atomic_store(&s->awaits_index, awaits);
 	atomic_store(&s->lacks, (unsigned)lacks);
 	/* It may have come meanwhile. */

@@ -108,6 +108,9 @@ int shard_install(struct shard *s, const char *whole_dir, const struct manifest 
 
 /* Any thread: the index up to which this node has applied the group's log. */
 uint64_t shard_applied(struct shard *s);
+/* Any thread: wal_read_decided() of entries that are applied. */
+int shard_read_log(struct shard *s, uint64_t from, size_t n, uint64_t max_bytes,
+		   struct wal_entry *ret_entries, size_t *ret_n, struct err *e);
 uint64_t shard_flushed(struct shard *s);
 /* Any thread: an answer with the state at `index` was sent over one of the node's own protocols.
  * Reads of level SESSION see at least that state (local_api.h). */

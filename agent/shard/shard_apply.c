@@ -1,13 +1,12 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/members/namespace_list.h"
+#include "agent/wal/decided.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
 #include "agent/base/fatal.h"
-
-#include <assert.h>
 
 #define ENTRIES_AT_ONCE 64
 #define BYTES_AT_ONCE (4u << 20)
@@ -38,8 +37,8 @@ static int apply_entry(struct shard *s, const struct wal_entry *entry, struct er
 
 	if (mark)
 		payload.n = 0;
-	/* A membership change may come between this leader's own batches. */
-	if (entry->kind != RAFT_ENTRY_DATA)
+	/* A membership change or abandoned parts may come between this leader's own batches. */
+	if (entry->kind != RAFT_ENTRY_DATA || entry->data->size_bytes == 0)
 		store_committed(s->store, entry->index);
 	else
 		rc = store_apply(s->store, entry->index, entry->term, payload, e);
@@ -73,8 +72,9 @@ static void settle(struct shard *s, uint64_t index, bool changed)
 		shard_load_namespace_list(s);
 	atomic_store(&s->applied_shown, index);
 	struct batch *b = s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;
+	bool large = b && b->large;
 	if (b) {
-		if (b->mark)
+		if (b->mark || large)
 			s->fence = false;
 		shard_answer_batch(s, b);
 	}
@@ -82,9 +82,11 @@ static void settle(struct shard *s, uint64_t index, bool changed)
 		MARK(taken_back_batches_came_through_the_log);
 		s->taken_back = false;
 	}
+	if (large) /* the store could not restore it if SQLite rolled back */
+		shard_flush_now(s);
 }
 
-/* Applies a range of the log. Finding no entries is a bug: committed entries are in the log. */
+/* Applies a range of the log, or sets `undecided`. */
 static void apply_from_log(struct shard *s, uint64_t to)
 {
 	struct wal_entry entries[ENTRIES_AT_ONCE];
@@ -94,17 +96,20 @@ static void apply_from_log(struct shard *s, uint64_t to)
 	struct err e;
 
 	strand_pass_on();
-	int rc = wal_read(s->all->wal, s->group, s->applied + 1, want, BYTES_AT_ONCE, entries, &n,
-			  &e);
+	struct wal_span span = {s->group, s->applied + 1, s->undecided ? 1 : want, BYTES_AT_ONCE,
+				s->commit};
+	int rc = wal_read_decided(s->all->wal, &span, entries, &n, &e);
 	/* The log is compacted only up to what the store holds durably, unless it was restarted
 	 * after a snapshot; then that snapshot is installed here. */
 	if (rc == ERR_NOT_FOUND) {
 		s->awaits_snapshot = true;
+		if (store_is_unfinished(s->store))
+			shard_take_back(s);
 		return;
 	}
 	if (rc < 0)
 		agent_fatal("log", &e);
-	assert(n > 0);
+	s->undecided = n == 0;
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		rc = apply_entry(s, &entries[i], &e);
 		if (rc == 0)
@@ -116,25 +121,40 @@ static void apply_from_log(struct shard *s, uint64_t to)
 		shard_store_failed(s, &e);
 }
 
+/* The oldest batch that the store has, if its first entry has an index. */
+static const struct batch *own_batch(const struct shard *s)
+{
+	const struct batch *own = s->inflight ? s->inflight : s->proposing;
+
+	return own && own->first && !own->mark && !s->taken_back ? own : NULL;
+}
+
+/* false: more entries must be committed first. */
+static bool apply_next(struct shard *s)
+{
+	const struct batch *own = own_batch(s);
+
+	if (!own || own->first != s->applied + 1) {
+		apply_from_log(s, own && own->first <= s->commit ? own->first - 1 : s->commit);
+		return !s->undecided;
+	}
+	if (own->index == 0 || own->index > s->commit)
+		return false;
+	store_committed(s->store, own->index);
+	settle(s, own->index, true);
+	return true;
+}
+
 void shard_apply_committed(struct shard *s)
 {
 	uint64_t before = s->applied;
 
 	if (s->stalled_until_ms != 0 && clock_mono_ms() >= s->stalled_until_ms)
 		s->stalled_until_ms = 0;
-	while (s->applied < s->commit && s->stalled_until_ms == 0 && !s->awaits_snapshot) {
-		struct batch *own = s->inflight;
-		if (own && !s->taken_back && own->index == s->applied + 1 && !own->mark) {
-			store_committed(s->store, own->index);
-			settle(s, own->index, true);
-		} else {
-			/* Stop before this node's next own batch. */
-			uint64_t to = s->commit;
-			if (own && !s->taken_back && !own->mark && own->index <= to)
-				to = own->index - 1;
-			apply_from_log(s, to);
-		}
-	}
+	atomic_store(&s->commit_shown, s->commit);
+	while (s->applied < s->commit && s->stalled_until_ms == 0 && !s->awaits_snapshot &&
+	       apply_next(s))
+		;
 	if (s->applied == before)
 		return;
 	s->all->applied(s->all->ctx, s->group);

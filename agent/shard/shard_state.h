@@ -49,8 +49,11 @@ struct shard_install {
 struct batch {
 	struct batch *next;
 	uint64_t index; /* 0: not proposed yet */
+	uint64_t first; /* the same, unless it has several entries */
 	uint64_t term;
 	bool mark;
+	bool large;		/* it has several entries (shard_large.c) */
+	bool closes;		/* it is the empty entry after an abandoned one */
 	struct job_list writes; /* included in the entry */
 	struct job_list others; /* saw the entry or an earlier state: answered with it */
 };
@@ -72,6 +75,14 @@ struct shard_turn {
 	uint64_t until_us; /* 0: none does */
 	uint64_t ns, client;
 	struct job_list others; /* wait for its end */
+};
+
+/* The batch `proposing` needs several entries (shard_large.c). */
+struct shard_large {
+	uint32_t count, sent; /* parts; count 0: there is no such batch */
+	uint64_t first;	      /* 0: not known yet */
+	bool asked;	      /* the index of the next part is awaited */
+	uint64_t close_us;    /* when to propose the end of an abandoned one; 0: there is none */
 };
 
 struct shard {
@@ -102,9 +113,11 @@ struct shard {
 	unsigned inflight_n;
 	bool taken_back; /* the store has none of inflight: they are applied from the log */
 	uint64_t stalled_until_ms; /* no disk space or memory: try again then; 0: all is well */
-	bool fence;		   /* a barrier is in progress: nothing new until it is applied */
-	uint64_t late_ms;	   /* last check of their deadlines; 0: there is nothing to check */
+	bool fence; /* a barrier or large batch is in progress: nothing new until it is applied */
+	uint64_t late_ms; /* last check of their deadlines; 0: there is nothing to check */
 
+	struct shard_large large;
+	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
 	struct shard_turn turn;
 	struct job_list locked;	 /* wait for rows that open transactions have changed */
 	uint64_t ended;		 /* number of ended transactions when these were last tried */
@@ -136,6 +149,7 @@ struct shard {
 	atomic_uint_fast64_t seen;		/* shard_saw */
 	atomic_uint_fast64_t seen_before_start; /* shard_index_needed */
 	uint64_t recovery_until_ms;		/* from then on it is at most `commit` */
+	atomic_uint_fast64_t commit_shown;
 	atomic_uint_fast64_t applied_shown;
 	atomic_uint_fast64_t flushed_shown;
 	atomic_uint_fast64_t behind_since_us; /* 0: no committed entry waits */
@@ -154,6 +168,8 @@ struct shard {
 
 /* shard_write.c */
 void shard_begin_batches(struct shard *s);
+struct batch *shard_new_batch(void);		      /* NULL: no memory */
+void shard_propose(struct shard *s, struct batch *b); /* with s->payload */
 /* Puts jobs at the front of the queue, in their order. */
 void shard_queue_first(struct shard *s, struct job_list *jobs);
 bool shard_may_begin(const struct shard *s); /* work is queued and nothing prevents it */
@@ -166,6 +182,13 @@ void shard_answer_batch(struct shard *s, struct batch *b);
 /* Rolls back all speculative changes; committed entries lost with them are applied again. */
 void shard_take_back(struct shard *s);
 bool shard_idle(const struct shard *s); /* no batch is in progress */
+
+/* shard_large.c */
+void shard_large_begin(struct shard *s, struct batch *b); /* before part 0 is proposed */
+/* true: more parts follow. Otherwise *index is the batch's, or 0 if it is abandoned. */
+bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index);
+/* Proposes what is due. Returns when to check again, in us. */
+uint64_t shard_large_step(struct shard *s);
 
 /* shard_locked.c */
 void shard_inspect_now(struct shard *s, struct shard_inspection *i);

@@ -17,14 +17,13 @@ static void flush(void *shard)
 static int read_log(void *shard, uint64_t from, uint64_t to, store_take_entry *take, void *take_ctx,
 		    struct err *e)
 {
-	const struct shard *s = shard;
 	struct wal_entry entries[ENTRIES_AT_ONCE];
 	int rc = 0;
 
 	for (size_t n = 0; from <= to && rc == 0; from += n) {
 		size_t want =
 			to - from < ENTRIES_AT_ONCE ? (size_t)(to - from + 1) : ENTRIES_AT_ONCE;
-		rc = wal_read(s->all->wal, s->group, from, want, BYTES_AT_ONCE, entries, &n, e);
+		rc = shard_read_log(shard, from, want, BYTES_AT_ONCE, entries, &n, e);
 		if (rc || n == 0)
 			return rc ? rc : err_set(e, ERR_NOT_FOUND, "the log ends before the data");
 		for (const struct wal_entry *at = entries; at < entries + n && rc == 0; at++)
@@ -69,6 +68,8 @@ void shard_store_options(struct shard *s, struct store_options *ret_options)
 		.rows_max = conf->rows,
 		.answer_bytes_max = conf->answer_bytes,
 		.entry_bytes_max = wal_entry_bytes_max(all->wal),
+		.write_bytes_max = has_feature(s, FEATURE_ONLINE) ? conf->write_bytes : 0,
+		.write_ms_max = s->group == META_GROUP ? 0 : conf->write_ms,
 		.node = {flush, read_log, replaced, s},
 		.online_rows = has_feature(s, FEATURE_ONLINE) ? conf->online_rows : 0,
 		.compact_bytes = s->group == META_GROUP ? 0 : conf->compact_bytes,

@@ -106,7 +106,7 @@ static struct job *next_step(const struct shard *s)
 	return NULL;
 }
 
-static struct batch *batch_new(void)
+struct batch *shard_new_batch(void)
 {
 	struct batch *b = calloc(1, sizeof *b);
 
@@ -159,7 +159,7 @@ static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
 	return ret_jobs->n;
 }
 
-static void propose(struct shard *s, struct batch *b)
+void shard_propose(struct shard *s, struct batch *b)
 {
 	struct blob *data = blob_new(s->payload.data, (uint32_t)s->payload.len);
 	struct err e;
@@ -254,7 +254,7 @@ void shard_queue_first(struct shard *s, struct job_list *jobs)
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
 static void execute(struct shard *s, struct job_list *jobs)
 {
-	struct batch *b = batch_new();
+	struct batch *b = shard_new_batch();
 	struct job *list[BATCH_MAX];
 	size_t n = 0;
 	struct err e;
@@ -309,15 +309,17 @@ static void execute(struct shard *s, struct job_list *jobs)
 	}
 	shard_wake_unlocked(s);
 	shard_queue_first(s, &later);
+	if (wrote && store_parts(s->store))
+		shard_large_begin(s, b);
 	if (wrote)
-		propose(s, b);
+		shard_propose(s, b);
 	else
 		free(b);
 }
 
 static void mark(struct shard *s, struct job *job)
 {
-	struct batch *b = batch_new();
+	struct batch *b = shard_new_batch();
 
 	if (!b) {
 		job_fail(job, ERR_NOMEM, "no memory for a mark");
@@ -329,7 +331,7 @@ static void mark(struct shard *s, struct job *job)
 	wire_u8(&s->payload, RECORD_FORM_BARRIER);
 	wire_varint(&s->payload, clock_wall_us());
 	s->fence = true;
-	propose(s, b);
+	shard_propose(s, b);
 }
 
 bool shard_may_begin(const struct shard *s)
@@ -379,13 +381,18 @@ void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_
 	bool is_void = s->proposing_void;
 
 	assert(b == s->proposing);
+	b->first = b->large ? b->first : index;
+	if (b->large && shard_large_proposed(s, b, &index))
+		return;
+	if (b->closes && index != 0)
+		s->large.close_us = 0;
 	s->proposing = NULL;
 	s->proposing_void = false;
 	if (index != 0 && s->leader && term == s->term) {
 		/* If the batch was rolled back since, the log brings it again. */
 		b->index = index;
 		b->term = term;
-		if (!b->mark && !is_void)
+		if (!b->mark && !b->closes && !is_void)
 			store_proposed(s->store, index, term);
 		*s->inflight_last = b;
 		s->inflight_last = &b->next;
@@ -398,7 +405,7 @@ void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_
 		shard_take_back(s);
 	if (shard_idle(s))
 		s->taken_back = false;
-	if (b->mark)
+	if (b->mark || b->large)
 		s->fence = false;
 	bool full = index == 0 && s->leader && !wal_takes(s->all->wal);
 	if (full)
@@ -493,6 +500,7 @@ void shard_lose_leadership(struct shard *s)
 	s->inflight_last = &s->inflight;
 	s->inflight_n = 0;
 	s->taken_back = s->proposing != NULL;
+	shard_large_step(s);
 	shard_queue_first(s, &s->locked);
 	shard_turn_end(s);
 	for (struct job *job; (job = shard_give_up(s, &s->queue));)

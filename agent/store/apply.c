@@ -456,7 +456,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 			sequence = rec.sequence;
 			done.hlc_us = rec.hlc_us;
 		} else if (rec.kind == RECORD_END) {
-			if (dedup && client && sequence)
+			if (dedup && client && sequence && !record_continues(&a->iter.head))
 				code = dedup_put(dedup, client, sequence, index, ordinal,
 						 rec.answer, e);
 			ordinal++;

@@ -2,6 +2,7 @@
 
 #include "agent/store/define/conform.h"
 #include "agent/store/absent.h"
+#include "agent/store/large_write.h"
 #include "agent/store/lock/held.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/mysql/temporary.h"
@@ -10,6 +11,11 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define ROW_TOO_LARGE "a row is larger than one log entry can hold"
+#define ENTRY_TOO_LARGE "the request changes more than one log entry can hold"
+#define IN_TRANSACTION \
+	ENTRY_TOO_LARGE "; change fewer rows at a time, or run it outside of a transaction"
 
 void capture_init(struct capture *k, struct connection *c, struct schema *schema)
 {
@@ -40,6 +46,35 @@ static uint8_t table_number(struct capture *k, struct schema_table *t)
 	t->number_batch = k->batch;
 	record_put_table(k->out, number, buf_slice(&t->definition));
 	return number;
+}
+
+static void number_anew(struct capture *k)
+{
+	k->batch++;
+	memset(k->numbered, 0, sizeof k->numbered);
+}
+
+static const char *too_large(const struct capture *k)
+{
+	if (k->large)
+		return ROW_TOO_LARGE;
+	return k->write_set && k->write_set->step ? IN_TRANSACTION : ENTRY_TOO_LARGE;
+}
+
+/* Call it after each row. `table` is for the error message. */
+static void watch_size(struct capture *k, const char *table)
+{
+	struct buf *b = k->out;
+
+	if (!buf_ok(b) || b->len > k->len_max) {
+		fail(k, ERR_LIMIT, too_large(k), table);
+	} else if (k->large && !k->failed && large_write_is_full(k->large, b->len - k->start)) {
+		record_put_end(b, slice_of("", 1)); /* RECORD_ANSWER_NONE */
+		k->failed = large_write_add(
+			k->large, slice_of(b->data + k->start, b->len - k->start), &k->err);
+		buf_cut(b, k->items_at);
+		number_anew(k);
+	}
 }
 
 static void put_rowid(struct buf *b, int64_t rowid)
@@ -285,8 +320,7 @@ static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		break;
 	}
 	tally_row(&k->tally, db, op, new_rowid, same);
-	if (!buf_ok(k->out) || k->out->len > k->len_max)
-		fail(k, ERR_LIMIT, "the request changes more than one log entry can hold", t->name);
+	watch_size(k, t->name);
 }
 
 static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const char *name,
@@ -294,6 +328,8 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 {
 	struct capture *k = ctx;
 
+	if (k->failed && k->rows_until_stop && --k->rows_until_stop == 0)
+		sqlite3_interrupt(db);
 	if (!of_interest(k, db_name, name))
 		return;
 	if (k->mode == CAPTURE_WATCH) {
@@ -332,12 +368,6 @@ void capture_forget_tables(struct capture *k)
 	k->touched_n = 0;
 }
 
-static void number_anew(struct capture *k)
-{
-	k->batch++;
-	memset(k->numbered, 0, sizeof k->numbered);
-}
-
 void capture_go_on(struct capture *k, struct buf *out, size_t start, size_t payload_max)
 {
 	k->out = out;
@@ -367,6 +397,7 @@ void capture_begin(struct capture *k, uint64_t hlc_us, uint64_t client, uint64_t
 	}
 	assert(hlc_us >= k->hlc_us);
 	record_put_begin(k->out, hlc_us - k->hlc_us, client, sequence);
+	k->items_at = k->out->len;
 }
 
 void capture_text(struct capture *k, struct slice sql)
@@ -398,7 +429,8 @@ void capture_end(struct capture *k, struct slice answer)
 
 struct capture_mark capture_mark(const struct capture *k)
 {
-	return (struct capture_mark){k->out->len, k->records, k->numbers_n};
+	return (struct capture_mark){k->out->len, k->records, k->numbers_n,
+				     k->large ? large_write_count(k->large) : 0};
 }
 
 void capture_cut(struct capture *k, struct capture_mark mark)
@@ -407,8 +439,13 @@ void capture_cut(struct capture *k, struct capture_mark mark)
 		uint32_t number = --k->numbers_n % RECORD_TABLES_MAX;
 		k->numbered[number] = NULL;
 	}
-	buf_cut(k->out, mark.len);
 	k->out->failed = false;
+	if (k->large && mark.part < large_write_count(k->large)) {
+		buf_cut(k->out, k->start);
+		large_write_take_back(k->large, mark.part, k->out);
+		number_anew(k);
+	}
+	buf_cut(k->out, mark.len < k->out->len ? mark.len : k->out->len);
 	k->records = mark.records;
 	k->touched_n = 0;
 	k->failed = 0;
@@ -417,8 +454,7 @@ void capture_cut(struct capture *k, struct capture_mark mark)
 int capture_check(struct capture *k, struct err *e)
 {
 	if (!k->failed && (!buf_ok(k->out) || k->out->len > k->len_max))
-		k->failed = err_set(&k->err, ERR_LIMIT,
-				    "the request changes more than one log entry can hold");
+		k->failed = err_set(&k->err, ERR_LIMIT, "%s", too_large(k));
 	if (k->failed && e)
 		*e = k->err;
 	return k->failed;
@@ -475,6 +511,7 @@ static int put_read(struct capture *k, struct schema_table *t, sqlite3_stmt *stm
 		value_put(b, &v);
 	}
 	k->records++;
+	watch_size(k, t->name);
 	return capture_check(k, e);
 }
 

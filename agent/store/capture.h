@@ -52,8 +52,10 @@ struct capture {
 	enum capture_mode mode;
 	const char *dropped; /* CASCADES: the table whose own rows are not captured */
 	struct buf *out;
-	size_t start;	/* of the payload in out */
-	size_t len_max; /* of out */
+	size_t start;		   /* of the payload in out */
+	size_t len_max;		   /* of out */
+	struct large_write *large; /* takes the payload whenever it is full; or NULL */
+	size_t items_at;	   /* in out: what follows the newest BEGIN */
 	uint64_t namespace;
 	uint64_t hlc_us; /* of the payload's first transaction */
 	uint64_t batch;	 /* counts payloads, to recognise old table numbers */
@@ -79,6 +81,9 @@ struct capture {
 	struct conform *conform;     /* notes the rows whose values need converting; or NULL */
 	struct tally tally;	     /* of the current statement */
 	const sqlite3_value *absent; /* how SQLite reports a column that a row lacks */
+	/* If not 0, the statement is interrupted after so many rows that follow a failure. That
+	 * makes SQLite roll back its whole transaction, so short statements may end first. */
+	uint32_t rows_until_stop;
 	int failed;
 	struct err err;
 };
@@ -106,6 +111,7 @@ struct capture_mark {
 	size_t len;
 	uint64_t records;
 	uint32_t numbers_n;
+	uint32_t part;
 };
 struct capture_mark capture_mark(const struct capture *k);
 void capture_cut(struct capture *k, struct capture_mark mark);

@@ -1,6 +1,7 @@
 #include "agent/store/execute.h"
 
 #include "agent/store/define/planned.h"
+#include "agent/store/large_write.h"
 #include "agent/store/online/request.h"
 #include "agent/store/run.h"
 #include "agent/store/state.h"
@@ -187,14 +188,142 @@ struct slice execute_before(const struct batch *b, const struct run *run)
 	return slice_of(b->payload->data + start, run->start.len - start);
 }
 
-static int execute_request(struct batch *b, struct store_request *r, struct err *e)
+uint32_t execute_ms_max(const struct store_options *o, const struct sql_request *q)
+{
+	uint32_t asked_ms = q->limit_ms < o->write_ms_max ? q->limit_ms : o->write_ms_max;
+
+	return o->statement_ms_max && asked_ms > o->statement_ms_max ? asked_ms
+								     : o->statement_ms_max;
+}
+
+bool execute_may_be_large(const struct namespace *ns, const struct store_request *r)
+{
+	const struct store_options *o = &ns->store->o;
+
+	return !r->large && o->write_bytes_max > o->entry_bytes_max && !ns->schema.files &&
+	       !(r->sql->flags & SQL_DEFINE);
+}
+
+static int begin_large(struct run *run, struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	const struct store_options *o = &run->ns->store->o;
+
+	k->shifts = 0;
+	k->write_set->all = k->write_set->overflowed = true;
+	int code = claims_admit(run->ns, NULL, run->r, k->write_set, e);
+	if (!code && !(k->large = large_write_new(o->write_bytes_max, o->entry_bytes_max)))
+		code = err_set(e, ERR_NOMEM, "no memory for a large request");
+	return code;
+}
+
+/* Leaves part 0 in the payload, and the parts with the store. */
+static int conclude_large(struct batch *b, struct err *e)
+{
+	struct capture *k = &b->ns->capture;
+	struct buf *out = k->out;
+
+	if (!k->large)
+		return 0;
+	bool several = large_write_count(k->large) > 0;
+	int code = several ? large_write_add(k->large,
+					     slice_of(out->data + k->start, out->len - k->start), e)
+			   : 0;
+	if (!code)
+		code = large_write_seal(k->large, e);
+	if (code || !several)
+		return code;
+	buf_cut(out, k->start);
+	code = large_write_put(k->large, 0, 0, out, e);
+	if (code)
+		return code;
+	b->ns->store->large = k->large;
+	k->large = NULL;
+	b->closed = b->ns->not_retained = true;
+	return 0;
+}
+
+static int run_and_conclude(struct batch *b, struct run *run)
 {
 	struct namespace *ns = b->ns;
 	struct store *s = ns->store;
+	struct store_request *r = run->r;
+
+	steps_watch(run);
+	run->start = capture_mark(&ns->capture);
+	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
+	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
+	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
+	ns->connection.statement_ms_max = execute_ms_max(&s->o, r->sql);
+	/* A query that runs aside cannot wait for locks. */
+	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
+	connection_limit(&ns->connection, r->aside || r->large || may_wait ? 0 : s->o.busy_ms_max);
+	if (r->large && (r->status = begin_large(run, &r->err)))
+		return r->status;
+	ns->connection.internal = false;
+	int code = run->online ? online_run(run) : run_request(run);
+	ns->connection.internal = true;
+	if (!code)
+		code = r->status = execute_conclude(b, run, &r->err);
+	return code ? code : (r->status = conclude_large(b, &r->err));
+}
+
+static int keep_request(struct batch *b, struct run *run, struct err *e)
+{
+	struct namespace *ns = b->ns;
+	int code = execute_keep(b, run, e);
+
+	if (run->online && run->online->draft) {
+		online_used(ns, run->online->draft);
+		b->closed = run->r->needs_flush = true;
+	}
+	if (!code && run->began && !run->files && !run->r->wrote)
+		unchanged_remember(&ns->unchanged, run->r);
+	run_done(run);
+	if (code)
+		ns->broken = true;
+	return code;
+}
+
+static int undo_request(struct batch *b, struct run *run, struct err *e)
+{
+	struct namespace *ns = b->ns;
+	struct store_request *r = run->r;
+	bool too_long = ns->connection.busy_too_long;
+
+	r->status = execute_refuse_full(b, run);
+	if (r->status == ERR_LIMIT && ns->capture.failed == ERR_LIMIT &&
+	    execute_may_be_large(ns, r)) {
+		r->large = true;
+		r->status = err_set(&r->err, ERR_BUSY, "deferred to log entries of its own");
+	}
+	r->results_n = 0;
+	buf_clear(&r->results);
+	int code = execute_undo(ns, run, execute_before(b, run), e);
+	run_done(run);
+	if (!code && too_long && !r->large) {
+		aside_want(r, false);
+		return 0;
+	}
+	/* SQLite also returns SQLITE_FULL when a table has no rowid left. If the rest of the
+	 * transaction could be kept, only this request is affected; if the disk is really full, the
+	 * next commit fails at the latest. */
+	if (!code && r->status == ERR_DISK_FULL)
+		r->status = r->err.code = ERR_SQL;
+	if (!code && (r->status == ERR_IO || r->status == ERR_CORRUPT)) {
+		*e = r->err;
+		code = r->status;
+	}
+	return code;
+}
+
+static int execute_request(struct batch *b, struct store_request *r, struct err *e)
+{
+	struct namespace *ns = b->ns;
 	struct run run = {.c = &ns->connection,
 			  .ns = ns,
 			  .r = r,
-			  .rows_max = sql_rows_max(r->sql, s->o.rows_max)};
+			  .rows_max = sql_rows_max(r->sql, ns->store->o.rows_max)};
 	struct online_run online;
 	int code;
 
@@ -205,7 +334,7 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	r->settled = r->changed = r->needs_flush = false;
 	if (seen_before(b, r))
 		return 0;
-	if (b->closed) {
+	if (b->closed || (r->large && b->payload->len > ns->capture.start)) {
 		r->status = err_set(&r->err, ERR_BUSY, "deferred to the next log entry");
 		return 0;
 	}
@@ -224,52 +353,10 @@ static int execute_request(struct batch *b, struct store_request *r, struct err 
 	if (code || r->status)
 		return code;
 	run.online = online.table[0] ? &online : NULL;
-	steps_watch(&run);
-	run.start = capture_mark(&ns->capture);
-	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
-	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
-	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
-	ns->connection.statement_ms_max = s->o.statement_ms_max;
-	/* A query that runs aside cannot wait for locks. */
-	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
-	connection_limit(&ns->connection, r->aside || may_wait ? 0 : s->o.busy_ms_max);
-	ns->connection.internal = false;
-	code = run.online ? online_run(&run) : run_request(&run);
-	ns->connection.internal = true;
-	if (!code)
-		code = r->status = execute_conclude(b, &run, &r->err);
-	if (!code) {
-		code = execute_keep(b, &run, e);
-		if (online.draft) {
-			online_used(ns, online.draft);
-			b->closed = r->needs_flush = true;
-		}
-		if (!code && run.began && !run.files && !r->wrote)
-			unchanged_remember(&ns->unchanged, r);
-		run_done(&run);
-		if (code)
-			ns->broken = true;
-		return code;
-	}
-	r->status = execute_refuse_full(b, &run);
-	r->results_n = 0;
-	buf_clear(&r->results);
-	bool too_long = ns->connection.busy_too_long;
-	code = execute_undo(ns, &run, execute_before(b, &run), e);
-	run_done(&run);
-	if (!code && too_long) {
-		aside_want(r, false);
-		return 0;
-	}
-	/* SQLite also returns SQLITE_FULL when a table has no rowid left. If the rest of the
-	 * transaction could be kept, only this request is affected; if the disk is really full, the
-	 * next commit fails at the latest. */
-	if (!code && r->status == ERR_DISK_FULL)
-		r->status = r->err.code = ERR_SQL;
-	if (!code && (r->status == ERR_IO || r->status == ERR_CORRUPT)) {
-		*e = r->err;
-		code = r->status;
-	}
+	code = run_and_conclude(b, &run) ? undo_request(b, &run, e) : keep_request(b, &run, e);
+	large_write_free(ns->capture.large);
+	ns->capture.large = NULL;
+	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	return code;
 }
 

@@ -27,11 +27,16 @@ struct batch {
 	struct buf answer; /* scratch */
 	uint64_t now_us;
 	uint32_t ordinal; /* of the next transaction in the entry */
-	bool closed;	  /* the entry has an online schema change, and takes nothing else */
+	bool closed; /* it has an online schema change or a large request, and takes nothing else */
 };
 
 int execute_batch(struct namespace *ns, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e);
+
+/* The time limit of a write outside of transactions. */
+uint32_t execute_ms_max(const struct store_options *o, const struct sql_request *q);
+/* Whether a request that has overflowed an entry may be executed again in parts (large_write.h). */
+bool execute_may_be_large(const struct namespace *ns, const struct store_request *r);
 
 /* For commit.c: does everything that can still fail in a request whose statements succeeded. */
 int execute_conclude(struct batch *b, struct run *run, struct err *e);

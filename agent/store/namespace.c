@@ -4,6 +4,7 @@
 #include "agent/store/lock/relations.h"
 #include "agent/store/online/request.h"
 #include "agent/store/reader.h"
+#include "agent/store/online/space.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/unchanged.h"
@@ -521,7 +522,7 @@ int namespace_flush(struct namespace *ns, struct err *e)
 		code = dedup_flush(&ns->dedup, &ns->connection, ns->sql[SQL_REMEMBER],
 				   ns->sql[SQL_FORGET], e);
 	if (!code && ns->changed)
-		online_watch_space(ns);
+		space_watch(ns);
 	if (!code && ns->mode == MODE_EXECUTE)
 		code = suspend_automerge(ns, e);
 	if (!code) {

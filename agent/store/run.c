@@ -28,6 +28,7 @@
 #include <string.h>
 
 #define FLUSHES_MAX 10000
+#define ROWS_AFTER_FAILURE 10000
 /* number of statements between clock checks, since SQLite checks no clock in short ones */
 #define LOOK_EVERY 64
 
@@ -238,7 +239,11 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 	k->conform =
 		flags & SQL_COUNT_CHANGED ? NULL : &conform; /* the planner has converted those */
 	k->mode = CAPTURE_ROWS;
+	k->rows_until_stop = ROWS_AFTER_FAILURE;
 	int code = step_plain(run, st, e);
+	if (code && !k->rows_until_stop)
+		code = capture_check(k, e);
+	k->rows_until_stop = 0;
 	k->conform = NULL;
 	run->changed = sqlite3_changes64(run->c->db);
 	run->inserted = sqlite3_last_insert_rowid(run->c->db);

@@ -33,6 +33,8 @@ struct store {
 	uint64_t hlc_us;
 	uint64_t uses;
 	struct namespace *unproposed; /* has a batch without an index */
+	struct large_write *large;    /* its parts, if it has several */
+	struct namespace *unfinished; /* store_is_unfinished() */
 	struct speculative *speculative;
 	size_t speculative_n, speculative_cap;
 	/* transact.c: open transactions, and ended ones whose client has not been told. */

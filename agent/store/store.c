@@ -1,6 +1,8 @@
 #include "agent/store/store.h"
 
 #include "agent/store/execute.h"
+#include "agent/store/large_write.h"
+#include "agent/store/online/compact.h"
 #include "agent/store/online/request.h"
 #include "agent/store/reader.h"
 #include "agent/store/sqlite/vfs.h"
@@ -260,6 +262,7 @@ void store_free(struct store *s)
 		namespace_done(s->namespaces[i]);
 		free(s->namespaces[i]);
 	}
+	large_write_free(s->large);
 	transact_forget(s);
 	lend_wait(s);
 	reader_free(s->reader);
@@ -361,6 +364,38 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 	return code;
 }
 
+static void forget_parts(struct store *s)
+{
+	large_write_free(s->large);
+	s->large = NULL;
+}
+
+uint32_t store_parts(struct store *s)
+{
+	return s->large ? large_write_count(s->large) : 0;
+}
+
+void store_parts_begin(struct store *s, uint64_t first)
+{
+	state_dirty(s, s->unproposed, first);
+}
+
+int store_part(struct store *s, uint32_t number, uint64_t first, struct buf *payload, struct err *e)
+{
+	size_t start = payload->len;
+	int code = large_write_put(s->large, number, first, payload, e);
+
+	if (code)
+		return code;
+	online_note(s->unproposed, slice_of(payload->data + start, payload->len - start));
+	return 0;
+}
+
+bool store_is_unfinished(struct store *s)
+{
+	return s->unfinished != NULL;
+}
+
 static void push_speculative(struct store *s, struct namespace *ns, uint64_t index)
 {
 	if (s->speculative_n == s->speculative_cap) {
@@ -383,6 +418,7 @@ void store_proposed(struct store *s, uint64_t index, uint64_t term)
 	assert(s->speculative_n == 0 || s->speculative[s->speculative_n - 1].index < index);
 	assert(index > ns->applied);
 	s->unproposed = NULL;
+	forget_parts(s);
 	push_speculative(s, ns, index);
 	if (ns->defined == NAMESPACE_UNPROPOSED) {
 		ns->defined = index;
@@ -452,11 +488,12 @@ int store_rewind(struct store *s, struct err *e)
 	(void)e;
 	for (size_t i = 0; i < s->namespaces_n; i++) {
 		struct namespace *ns = s->namespaces[i];
-		if (ns->speculative || ns->broken)
+		if (ns->speculative || ns->broken || ns == s->unfinished)
 			lose(s, ns);
 	}
 	s->speculative_n = 0;
-	s->unproposed = NULL;
+	s->unproposed = s->unfinished = NULL;
+	forget_parts(s);
 	pthread_mutex_lock(&s->lock);
 	s->stats.rewinds++;
 	pthread_mutex_unlock(&s->lock);
@@ -477,6 +514,18 @@ static int follow_schema(struct namespace *ns, uint64_t index, int code, struct 
 	return code;
 }
 
+/* The first part of a request is applied to a flushed namespace. */
+static int follow_parts(struct store *s, struct namespace *ns, const struct record_head *head,
+			struct err *e)
+{
+	if (s->unfinished != (head->part.number ? ns : NULL))
+		return err_set(e, ERR_CORRUPT, "some parts of a request are missing");
+	int code = head->part.count && !head->part.number ? namespace_flush(ns, e) : 0;
+	if (!code)
+		s->unfinished = record_continues(head) ? ns : NULL;
+	return code;
+}
+
 static int apply_batch(struct store *s, const struct record_head *head, uint64_t index,
 		       uint64_t term, struct slice payload, struct err *e)
 {
@@ -486,6 +535,9 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 
 	if (group_meta_is_dropped(&s->meta, head->namespace)) {
 		MARK(entry_of_a_dropped_namespace);
+		if (s->unfinished) /* it was marked between two parts */
+			lose(s, s->unfinished);
+		s->unfinished = NULL;
 		return 0;
 	}
 	code = state_obtain(s, head->namespace, &ns, e);
@@ -500,6 +552,8 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 	code = namespace_set_mode(ns, MODE_APPLY, e);
 	if (!code)
 		code = dedup_load(&ns->dedup, &ns->connection, e);
+	if (!code)
+		code = follow_parts(s, ns, head, e);
 	if (code)
 		return code;
 	code = online_apply(ns, payload, index, &done, e);
@@ -572,11 +626,11 @@ int store_flush(struct store *s, uint64_t id, struct err *e)
 		struct namespace *ns = s->namespaces[i];
 		if ((id && ns->id != id) || ns->dropped)
 			continue;
-		if (ns->speculative)
+		if (ns->speculative || ns == s->unfinished)
 			code = err_set(e, ERR_BUSY, "namespace %llu has uncommitted batches",
 				       (unsigned long long)ns->id);
 		else if (!(failed = namespace_flush(ns, e)) && !ns->broken)
-			failed = online_finish_copy(ns, e);
+			failed = compact_finish(ns, e);
 	}
 	return failed ? failed : code;
 }
@@ -681,6 +735,8 @@ void store_set_limits(struct store *s, const struct store_options *o)
 	reader_set_limits(s->reader, o->statement_ms_max, o->rows_max);
 	frozen_set_limits(s->frozen, o);
 	s->o.statement_ms_max = o->statement_ms_max;
+	s->o.write_ms_max = o->write_ms_max;
+	s->o.write_bytes_max = o->write_bytes_max;
 	s->o.busy_ms_max = o->busy_ms_max;
 	s->o.online_rows = o->online_rows;
 	atomic_store_explicit(&s->compact_bytes, o->compact_bytes, memory_order_relaxed);

@@ -85,7 +85,9 @@ struct store_options {
 	const atomic_bool *mixed_libraries; /* see define/portable.h; NULL: never */
 	uint32_t rows_max;		    /* rows in an answer */
 	uint64_t answer_bytes_max;
-	uint64_t entry_bytes_max; /* a request whose records would not fit into an entry fails */
+	uint64_t entry_bytes_max; /* a request whose records would not fit into an entry fails, */
+	uint64_t write_bytes_max; /* unless they fit into this (large_write.h) */
+	uint32_t write_ms_max;	  /* a request may raise statement_ms_max up to here for a write */
 	struct store_node node;	  /* all NULL: nothing is done beside the writer */
 	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
 	uint64_t compact_bytes; /* less unused space is not returned unasked; 0: none is */
@@ -170,6 +172,7 @@ struct store_request {
 	bool queues;
 	struct waiter *waiter;
 	struct aside *aside; /* the store's; NULL at first; call store_aside_leave() at the end */
+	bool large;	     /* it has overflowed an entry (large_write.h) */
 	enum store_change change;
 	struct buf script; /* zeros at first; the caller frees it */
 };
@@ -194,6 +197,18 @@ int store_execute(struct store *s, uint64_t ns, struct store_request *const *req
 /* Tells the store that the batch just executed is log entry `index` of `term`. It is speculative
  * until committed. */
 void store_proposed(struct store *s, uint64_t index, uint64_t term);
+
+/* If the batch just executed needs several entries, returns their number, else 0. Its payload was
+ * part 0; tell the store that entry's index. store_proposed() gets the last part's. Nothing else
+ * may be executed until the batch is flushed. */
+uint32_t store_parts(struct store *s);
+void store_parts_begin(struct store *s, uint64_t first);
+/* Appends the payload of a later part. After an error call store_rewind(). */
+int store_part(struct store *s, uint32_t number, uint64_t first, struct buf *payload,
+	       struct err *e);
+/* Whether some parts of a request have been applied, but not the last. Until then the namespace
+ * cannot be flushed, and store_rewind() undoes exactly those parts. */
+bool store_is_unfinished(struct store *s);
 
 /* Tells the store that its own speculative batches up to `index` are committed. */
 void store_committed(struct store *s, uint64_t index);
@@ -276,7 +291,7 @@ struct store_stats {
 };
 void store_stats(struct store *s, struct store_stats *ret_stats);
 
-/* Adopts statement_ms_max, busy_ms_max, rows_max, online_rows, compact_bytes, and the number and
+/* Adopts the time limits, write_bytes_max, rows_max, online_rows, compact_bytes, and the number and
  * times of transactions. Call it between requests. */
 void store_set_limits(struct store *s, const struct store_options *o);
 

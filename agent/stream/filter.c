@@ -111,6 +111,24 @@ static void one(struct filtering *f, const struct record *rec, struct slice item
 		f->left_out = true;
 }
 
+/* A part stays even if nothing else is left of it, or its transaction would seem abandoned. */
+static void put_head(struct filtering *f)
+{
+	struct record_head head = f->it.head;
+
+	for (struct rd names = rd_of(head.part.later); rd_ok(&names) && rd_left(&names);) {
+		struct slice name = rd_bytes(&names);
+		if (f->rule->table(f->rule->ctx, name))
+			wire_bytes(&f->own, name);
+		else
+			f->left_out = true;
+	}
+	head.part.later = buf_slice(&f->own);
+	record_put_head(f->out, &head);
+	buf_cut(&f->own, 0);
+	f->any = head.part.count > 0;
+}
+
 static int run(struct filtering *f, struct slice payload, struct err *e)
 {
 	struct record rec;
@@ -119,7 +137,7 @@ static int run(struct filtering *f, struct slice payload, struct err *e)
 
 	if (!record_iter_init(&f->it, payload))
 		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
-	record_put_batch(f->out, f->it.head.namespace, f->it.head.hlc_us);
+	put_head(f);
 	for (;;) {
 		const uint8_t *from = f->it.rd.p;
 		got = record_next(&f->it, &rec);

@@ -8,6 +8,7 @@
 #include "agent/stream/replica_state.h"
 
 #include "agent/snapshot/sink.h"
+#include "agent/wal/decided.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -144,6 +145,23 @@ static void installed(struct replica *r, uint32_t group)
 		replica_subscribe(r, group);
 }
 
+/* Apart from a request whose last parts have not arrived. */
+static bool has_applied_all(struct replica *r, uint32_t group)
+{
+	const struct follow *f = &r->groups[group];
+	const struct wal_span next = {group, f->applied_seen + 1, 1, 1, f->synced};
+	struct wal_entry entry;
+	size_t n = 0;
+	struct err e;
+
+	if (f->applied_seen >= f->synced)
+		return true;
+	if (wal_read_decided(r->o.wal, &next, &entry, &n, &e))
+		return false;
+	wal_entries_unref(&entry, n);
+	return n == 0;
+}
+
 uint64_t replica_snapshot_step(struct replica *r, uint32_t group, uint64_t now_ms)
 {
 	struct follow *f = &r->groups[group];
@@ -168,7 +186,7 @@ uint64_t replica_snapshot_step(struct replica *r, uint32_t group, uint64_t now_m
 		break;
 	case SINK_WHOLE:
 		/* First all entries in the log must be durable and applied. */
-		if (f->synced + 1 == f->next && f->applied_seen >= f->synced)
+		if (f->synced + 1 == f->next && has_applied_all(r, group))
 			cut_log(r, group);
 		return now_ms + LOOK_MS;
 	case SINK_FAILED:

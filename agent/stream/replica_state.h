@@ -41,6 +41,7 @@ struct under_way {
 	uint64_t last;
 	uint64_t cost;
 	uint64_t commit_us; /* by the source's wall clock; 0: not known */
+	bool has_part;	    /* it may not be applied before more arrives (agent/wal/decided.h) */
 };
 
 /* The source's commit index at one time. */

@@ -1,5 +1,6 @@
 #include "agent/stream/replica_state.h"
 
+#include "agent/wal/decided.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -75,13 +76,18 @@ static void note_lag(struct replica *r, uint64_t commit_us, uint64_t now_ms)
 	hist_add(&r->lag, now_us > commit_us ? now_us - commit_us : 0);
 }
 
+static bool is_done(const struct follow *f, const struct under_way *w, uint64_t applied)
+{
+	return w->last <= applied || (w->has_part && w->last <= f->synced);
+}
+
 void replica_look_applied(struct replica *r, uint32_t group, uint64_t now_ms)
 {
 	struct follow *f = &r->groups[group];
 	bool ack_only = r->o.conf->replica_ack_only;
 	uint64_t applied = ack_only ? f->next - 1 : r->o.applied(r->o.ctx, group);
 
-	while (f->ring_n > 0 && f->ring[f->ring_first].last <= applied) {
+	while (f->ring_n > 0 && is_done(f, &f->ring[f->ring_first], applied)) {
 		const struct under_way *w = &f->ring[f->ring_first];
 		f->owed += w->cost;
 		note_lag(r, w->commit_us, now_ms);
@@ -136,8 +142,17 @@ static int acknowledge(struct follow *f, const struct stream_batch *b, struct er
 	f->next += b->count;
 	f->last_term = 0;
 	return push(f,
-		    (struct under_way){f->next - 1, stream_cost(b->raw_size, b->count), b->wall_us},
+		    (struct under_way){f->next - 1, stream_cost(b->raw_size, b->count), b->wall_us,
+				       false},
 		    e);
+}
+
+static bool has_part(const struct stream_items *items)
+{
+	for (size_t i = 0; i < items->n; i++)
+		if (wal_entry_is_part(&items->entries[i]))
+			return true;
+	return false;
 }
 
 static int stage(struct replica *r, struct follow *f, const struct stream_batch *b, struct err *e)
@@ -169,7 +184,7 @@ static int stage(struct replica *r, struct follow *f, const struct stream_batch 
 		rc = push(f,
 			  (struct under_way){b->first + items.n - 1,
 					     stream_cost(b->raw_size, b->count),
-					     items.newest_commit_us},
+					     items.newest_commit_us, has_part(&items)},
 			  e);
 	if (rc == 0) {
 		f->next += items.n;

@@ -115,17 +115,27 @@ static struct slice name_of(const struct record *r)
 	return r->table ? r->table->name : slice_of(NULL, 0);
 }
 
+static bool is_wanted_table(const struct change_walk *p, struct slice name)
+{
+	return !temporary_is(name) &&
+	       (!p->o.table || (name.n == strlen(p->o.table) &&
+				strncasecmp((const char *)name.p, p->o.table, name.n) == 0));
+}
+
 /* A schema change is always reported, because the record does not say which table it concerns. */
 static bool is_wanted(const struct change_walk *p, const struct record *r)
 {
-	struct slice name = name_of(r);
+	return r->kind == RECORD_TEXT ? !temporary_is_defined(r->text)
+				      : is_wanted_table(p, name_of(r));
+}
 
-	if (r->kind == RECORD_TEXT ? temporary_is_defined(r->text) : temporary_is(name))
-		return false;
-	if (!p->o.table || r->kind == RECORD_TEXT)
-		return true;
-	return name.n == strlen(p->o.table) &&
-	       strncasecmp((const char *)name.p, p->o.table, name.n) == 0;
+/* Whether later entries have changes of this transaction that will be reported. */
+static bool goes_on(const struct change_walk *p)
+{
+	for (struct rd names = rd_of(p->iter.head.part.later); rd_ok(&names) && rd_left(&names);)
+		if (is_wanted_table(p, rd_bytes(&names)))
+			return true;
+	return false;
 }
 
 static int print_record(struct change_walk *p, struct change_line *l, const struct record *r,
@@ -149,7 +159,7 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 	l->record = r->kind == RECORD_TEXT ? NULL : r;
 	l->sql = r->kind == RECORD_TEXT ? r->text : slice_of(NULL, 0);
 	l->table = name_of(r);
-	l->last = l->tx <= p->left_n && --p->left[l->tx - 1] == 0;
+	l->last = l->tx <= p->left_n && --p->left[l->tx - 1] == 0 && !goes_on(p);
 	l->final = --p->to_tell == 0;
 	l->values_n = 0;
 	if (r->table)
@@ -201,6 +211,8 @@ static int print_batch(struct change_walk *p, struct change_line *l, struct err 
 	if (rc)
 		return rc;
 	if (record_iter_init(&p->iter, l->entry->payload)) {
+		l->parts = p->iter.head.part.count;
+		l->part = l->parts ? p->iter.head.part.number + 1 : 0;
 		l->namespace_id = p->iter.head.namespace;
 		l->namespace = p->o.name(p->o.ctx, l->namespace_id);
 		if (!l->namespace) {

@@ -52,9 +52,10 @@ struct change_line {
 	const struct record *record; /* of a row, or of sqlite_sequence */
 	const struct record_value *values;
 	size_t values_n;
-	uint64_t tx, n; /* 0: no change */
-	bool last;	/* the last reported change of its transaction */
-	bool final;	/* the last reported change of its entry */
+	uint64_t tx, n;	      /* 0: no change */
+	uint32_t part, parts; /* of a transaction in several entries, from 1; else 0 */
+	bool last;	      /* the last reported change of its transaction */
+	bool final;	      /* the last reported change of its entry */
 };
 
 struct change_walk;

@@ -192,6 +192,8 @@ void change_json_line(struct buf *b, const struct change_line *l)
 	} else if (l->record) {
 		put_row(b, l);
 	}
+	if (l->parts)
+		buf_printf(b, ",\"part\":%u,\"parts\":%u", l->part, l->parts);
 	if (l->n)
 		buf_printf(b, ",\"tx\":%" PRIu64 ",\"n\":%" PRIu64 ",\"last\":%s", l->tx, l->n,
 			   l->last ? "true" : "false");

@@ -10,6 +10,14 @@ static size_t mask_bytes(uint32_t columns_n)
 	return (columns_n + 7) / 8;
 }
 
+static bool part_take(struct rd *r, struct record_part *ret_part)
+{
+	uint64_t number = rd_varint(r), count = rd_varint(r), first = rd_varint(r);
+
+	*ret_part = (struct record_part){(uint32_t)number, (uint32_t)count, first, rd_bytes(r)};
+	return number < count && count <= UINT32_MAX && (number == 0) == (first == 0);
+}
+
 bool record_head_decode(struct slice payload, struct record_head *ret_head)
 {
 	struct rd r = rd_of(payload);
@@ -17,10 +25,13 @@ bool record_head_decode(struct slice payload, struct record_head *ret_head)
 
 	switch (h.form) {
 	case RECORD_FORM_BATCH:
+	case RECORD_FORM_PART:
 		h.namespace = rd_varint(&r);
 		h.hlc_us = rd_varint(&r);
-		if (!rd_ok(&r))
+		if ((h.form == RECORD_FORM_PART && !part_take(&r, &h.part)) || !rd_ok(&r))
 			return false;
+		h.form = RECORD_FORM_BATCH;
+		h.items = slice_of(r.p, rd_left(&r));
 		break;
 	case RECORD_FORM_BARRIER:
 		h.mark = rd_varint(&r);
@@ -81,10 +92,7 @@ bool record_iter_init(struct record_iter *it, struct slice payload)
 	memset(it, 0, offsetof(struct record_iter, tables));
 	if (!record_head_decode(payload, &it->head) || it->head.form != RECORD_FORM_BATCH)
 		return false;
-	it->rd = rd_of(payload);
-	rd_u8(&it->rd);
-	rd_varint(&it->rd);
-	rd_varint(&it->rd);
+	it->rd = rd_of(it->head.items);
 	return true;
 }
 
@@ -311,6 +319,19 @@ void record_put_batch(struct buf *b, uint64_t namespace, uint64_t hlc_us)
 	wire_u8(b, RECORD_FORM_BATCH);
 	wire_varint(b, namespace);
 	wire_varint(b, hlc_us);
+}
+
+void record_put_head(struct buf *b, const struct record_head *head)
+{
+	wire_u8(b, head->part.count ? RECORD_FORM_PART : RECORD_FORM_BATCH);
+	wire_varint(b, head->namespace);
+	wire_varint(b, head->hlc_us);
+	if (!head->part.count)
+		return;
+	wire_varint(b, head->part.number);
+	wire_varint(b, head->part.count);
+	wire_varint(b, head->part.first);
+	wire_bytes(b, head->part.later);
 }
 
 void record_put_mark(struct buf *b, uint64_t mark)

@@ -3,6 +3,7 @@
  * A payload starts with a byte for its format:
  *   1 BATCH  transactions of one namespace, as row records
  *   2 MARK   nothing to apply; asks every node for a digest at this index
+ *   3 PART   a BATCH with a piece of one transaction, from feature level 3 on
  * Unknown formats are an error, never skipped.
  *
  * BATCH: varint namespace id, varint HLC time (µs) of the first transaction, then items up to the
@@ -19,6 +20,12 @@
  *   SEQUENCE  byte string: table; u8 1 and a value: its row in sqlite_sequence, or 0: none
  *   END       the answer for a retry (below)
  * INSERT to SEQUENCE are between BEGIN and END, in the order of execution.
+ *
+ * PART: varint namespace id and HLC time; varint number of this part, from 0; varint number of
+ * parts; varint index of the entry with part 0 (in that part: 0); a byte string with the names of
+ * the tables that later parts change, each a byte string; then items as in a BATCH. Each part has
+ * the transaction's BEGIN and an END of its own; only the last END counts. The parts are
+ * consecutive entries, or they have no effect (agent/wal/decided.h).
  *
  * A definition: table name; varint number of columns, each a name; varint number of key columns. 0:
  * rows are named by rowid, and the name under which SQL reaches the rowid follows; else the key
@@ -43,6 +50,7 @@
 
 #define RECORD_FORM_BATCH 1
 #define RECORD_FORM_BARRIER 2
+#define RECORD_FORM_PART 3
 
 #define RECORD_TABLES_MAX 256	 /* table numbers */
 #define RECORD_COLUMNS_MAX 32767 /* SQLite's own ceiling */
@@ -64,14 +72,28 @@ enum record_answer { RECORD_ANSWER_NONE = 0, RECORD_ANSWER_RESULTS = 1, RECORD_A
 
 /* Reading. */
 
+struct record_part {
+	uint32_t number, count; /* count 0: the batch is not a part */
+	uint64_t first;
+	struct slice later;
+};
+
 struct record_head {
-	uint8_t form;
+	uint8_t form; /* a PART is reported as BATCH */
+	struct record_part part;
+	struct slice items; /* BATCH */
 	uint64_t namespace; /* BATCH */
 	uint64_t hlc_us;    /* BATCH */
 	uint64_t mark;	    /* MARK: a number chosen by the requester */
 };
 /* Decodes only format and head; cheap. false: unknown format or malformed. */
 bool record_head_decode(struct slice payload, struct record_head *ret_head);
+
+/* Whether the transaction goes on in the next entry. */
+static inline bool record_continues(const struct record_head *h)
+{
+	return h->part.number + 1 < h->part.count;
+}
 
 struct record_table {
 	struct slice definition; /* the whole definition: equal bytes mean the same table */
@@ -140,6 +162,7 @@ bool record_answer_decode(struct slice answer, struct record_results *ret_result
 /* Writing. Failures are sticky, as in buf.h. */
 
 void record_put_batch(struct buf *b, uint64_t namespace, uint64_t hlc_us);
+void record_put_head(struct buf *b, const struct record_head *head); /* of a BATCH or PART */
 void record_put_mark(struct buf *b, uint64_t mark);
 void record_put_table(struct buf *b, uint8_t number, struct slice definition);
 void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uint64_t sequence);

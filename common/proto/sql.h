@@ -53,7 +53,8 @@ enum sql_flag {
 #define SQL_COUNT_FOUND 128u
 #define SQL_FIRST_ID 256u
 #define SQL_COUNT_SAME 512u
-/* A statement that runs for limit_ms ends with ERR_TIMEOUT, as after the agent's own limit. */
+/* A statement that runs for limit_ms ends with ERR_TIMEOUT, as after the agent's own limit. For a
+ * write outside of transactions it may be longer than that, up to the setting limits.write_ms. */
 #define SQL_LIMITED 1024u
 /* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
 #define SQL_WAITS 2048u
@@ -221,5 +222,13 @@ struct sql_result_cursor {
 void sql_result_cursor_init(struct sql_result_cursor *c, const struct sql_answer *a);
 /* Returns 1, 0, -1 like sql_cursor_next. */
 int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result);
+
+/* The timeout for a write with this limit_ms. It may be executed twice before it is replicated. */
+static inline uint32_t sql_timeout_for(uint32_t limit_ms, uint32_t timeout_ms)
+{
+	uint64_t ms = 2ull * limit_ms + timeout_ms;
+
+	return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
+}
 
 #endif

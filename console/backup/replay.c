@@ -25,6 +25,7 @@ struct replay {
 	uint64_t seq, n; /* last change of the last complete transaction */
 	bool open;	 /* a transaction is incomplete: */
 	uint64_t tx, open_seq, open_n, open_time_us, open_changes;
+	uint64_t open_end; /* the seq of its last part; 0: it has only one entry */
 	uint64_t uncommitted, reached_us;
 	struct horizon horizon;
 	/* The changes since the savepoint "perhaps" may be after the end. */
@@ -162,7 +163,12 @@ static bool is_of_backup(const struct replay *r, const struct feed_line *l)
 static int begin_or_go_on(struct replay *r, const struct feed_line *l, struct err *e)
 {
 	bool same = r->open && l->seq == r->open_seq && l->tx == r->tx;
+	uint64_t end = l->parts ? l->seq + l->parts - l->part : 0;
 
+	if (r->open && end && end == r->open_end) {
+		r->open_seq = l->seq;
+		return 0;
+	}
 	if (same && l->n > r->open_n)
 		return 0;
 	/* The feed was interrupted here and resumed from an earlier position. */
@@ -183,6 +189,7 @@ static int begin_or_go_on(struct replay *r, const struct feed_line *l, struct er
 	r->open = true;
 	r->tx = l->tx;
 	r->open_seq = l->seq;
+	r->open_end = end;
 	r->open_time_us = l->time_us;
 	r->open_changes = 0;
 	return local_agent_execute(r->agent, "SAVEPOINT change", e);
@@ -208,11 +215,18 @@ static int apply(struct replay *r, const struct feed_line *l, struct err *e)
 	return local_agent_apply(r->agent, label, buf_slice(&r->payload), e);
 }
 
+/* A feed may be resumed in the middle of a transaction that has several entries. */
+static bool spans_entries(const struct replay *r)
+{
+	return r->open && r->open_end;
+}
+
 static int take_change(struct replay *r, const struct feed_line *l, struct err *e)
 {
+	uint64_t seq = spans_entries(r) ? r->open_seq : r->seq;
 	int rc;
 
-	if (l->seq < r->seq || (l->seq == r->seq && l->n <= r->n))
+	if (l->seq < seq || (l->seq == seq && l->n <= (spans_entries(r) ? r->open_n : r->n)))
 		return 0;
 	if (r->until.seq && l->seq > r->until.seq) {
 		r->past = true;
@@ -234,7 +248,7 @@ static int take_change(struct replay *r, const struct feed_line *l, struct err *
  * changed. */
 static int start(struct replay *r, const struct feed_line *l, struct err *e)
 {
-	int rc = take_back(r, e);
+	int rc = spans_entries(r) ? 0 : take_back(r, e);
 
 	if (!rc && l->cluster_id && strcmp(l->cluster_id, r->backup.cluster_id) != 0)
 		rc = err_set(e, ERR_REFUSED,
@@ -283,7 +297,7 @@ int replay_line(struct replay *r, const struct feed_line *l, bool *ret_past, str
 		r->reached_us = l->time_us - (change && !l->last);
 	if (change && is_of_backup(r, l)) {
 		rc = take_change(r, l, e);
-	} else if (r->open && l->seq >= r->open_seq && !change) {
+	} else if (r->open && l->seq >= (r->open_end ? r->open_end : r->open_seq) && !change) {
 		rc = err_set(e, ERR_REFUSED,
 			     "changes are missing: transaction %" PRIu64 " of seq %" PRIu64
 			     " is incomplete",

@@ -11,7 +11,7 @@
 struct sql_run {
 	struct cli *cli;
 	struct requester *requester;
-	uint32_t timeout_ms;
+	uint32_t timeout_ms, limit_ms;
 	uint32_t max_rows;
 	bool read_only;
 	bool (*interrupted)(void);
@@ -29,7 +29,9 @@ static int execute(void *ctx, const struct shell *s, const struct client_stateme
 		.namespace = s->namespace,
 		.mode = run->read_only ? SQL_READ : SQL_AUTO,
 		.level = s->level,
-		.flags = s->no_foreign_keys ? SQL_NO_FOREIGN_KEYS : 0,
+		.flags = (s->no_foreign_keys ? SQL_NO_FOREIGN_KEYS : 0) |
+			 (run->limit_ms ? SQL_LIMITED : 0),
+		.limit_ms = run->limit_ms,
 		.node = s->node,
 		.timeout_ms = run->timeout_ms,
 		.max_rows = run->max_rows,
@@ -199,6 +201,9 @@ static int run_sql(struct cli *cli)
 	int rc, code = EXIT_DONE;
 
 	run.timeout_ms = (uint32_t)cli_duration_ms(cli, "timeout");
+	if (cli_given(cli, "statement-time"))
+		run.limit_ms = (uint32_t)cli_duration_ms(cli, "statement-time");
+	run.timeout_ms = sql_timeout_for(run.limit_ms, run.timeout_ms);
 	run.fresh = !cli_given(cli, "read");
 	run.read_only = cli_flag(cli, "read-only");
 	if (cli_given(cli, "rows") && cli_number(cli, "rows") != SQL_ALL_ROWS)
@@ -236,6 +241,8 @@ static const struct flag sql_flags[] = {
 	{"read", 0, FLAG_TEXT, "LEVEL", "session", "consistency: stale, session or linearizable"},
 	{"read-only", 0, FLAG_BOOL, NULL, NULL, "refuse statements that would write"},
 	{"rows", 0, FLAG_NUMBER, "N", NULL, "at most N rows of each result"},
+	{"statement-time", 0, FLAG_DURATION, "TIME", NULL,
+	 "time limit for each statement; for writes it may exceed the node's statement_ms"},
 	{"timeout", 0, FLAG_DURATION, "TIME", "10s",
 	 "time limit for each request, until its first rows; not for online schema changes"},
 	{"timing", 0, FLAG_BOOL, NULL, NULL, "show how long each request took"},

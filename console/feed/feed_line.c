@@ -65,6 +65,8 @@ int feed_line_parse(struct slice text, struct feed_line *ret_line, struct err *e
 		.incarnation = incarnation_parse_id(json_field_text(o, "incarnation")),
 		.tx = json_field_count(o, "tx"),
 		.n = json_field_count(o, "n"),
+		.part = json_field_count(o, "part"),
+		.parts = json_field_count(o, "parts"),
 		.last = json_is_true(json_object_get(o, "last")),
 		.namespace = json_string_value(json_object_get(o, "namespace")),
 		.namespace_id = json_field_count(o, "namespace_id"),

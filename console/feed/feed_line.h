@@ -28,6 +28,7 @@ struct feed_line {
 	const char *cluster_id; /* START; NULL: unknown */
 	uint64_t incarnation;	/* START, POSITION; 0: unknown */
 	uint64_t tx, n;		/* changes */
+	uint64_t part, parts;	/* of a transaction in several entries, from 1; else 0 */
 	bool last;
 	uint64_t time_us; /* 0: unknown */
 	const char *namespace;

@@ -59,8 +59,19 @@ static const struct {
 	{"sets", "CREATE TABLE IF NOT EXISTS s(v INTEGER PRIMARY KEY)"},
 	{"counts", "CREATE TABLE IF NOT EXISTS c(id INTEGER PRIMARY KEY, n INTEGER)"},
 	{"counts", "INSERT OR IGNORE INTO c VALUES(0,0)"},
+	/* Some transfers need several log entries, and have their two halves in different ones. */
+	{"bank",
+	 "CREATE TABLE IF NOT EXISTS ledger(id INTEGER PRIMARY KEY, line); "
+	 "CREATE TRIGGER IF NOT EXISTS note AFTER UPDATE ON accounts "
+	 "WHEN (new.balance - old.balance) % 4 = 0 BEGIN REPLACE INTO ledger "
+	 "SELECT a.id * 5 + b.id, printf('%400d', new.balance) FROM accounts a, accounts b; END"},
 };
-#define SETUP_STEPS (sizeof setup_steps / sizeof setup_steps[0])
+
+/* The last one needs a feature. */
+static unsigned setup_steps_n(const struct world *w)
+{
+	return sizeof setup_steps / sizeof setup_steps[0] - (w->seed % 4 == 0);
+}
 
 static enum sql_level sql_level(enum history_level level)
 {
@@ -426,7 +437,7 @@ static void setup_next(struct session *s, int status, const struct sql_answer *a
 	else if (status != ERR_UNKNOWN_OUTCOME && status != ERR_TIMEOUT)
 		world_fail(s->w, "setting up: %s: %.*s", err_name(status),
 			   a ? (int)a->message.n : 0, a ? (const char *)a->message.p : "");
-	if (all->setup_at == SETUP_STEPS) {
+	if (all->setup_at == setup_steps_n(all->w)) {
 		all->ready = true;
 		for (unsigned i = 0; i < all->n; i++)
 			next_in(&all->row[i], world_random(s->w, 20000));

@@ -247,6 +247,19 @@ void rpc_process_died(struct process *p)
 
 /* --- parts that a node without threads never uses --- */
 
+void rpc_reply_and_keep(struct rpc_call *c, struct slice body)
+{
+	(void)c;
+	(void)body;
+	abort();
+}
+
+void rpc_call_free(struct rpc_call *c)
+{
+	(void)c;
+	abort();
+}
+
 int rpc_server_new(struct rpc_server **ret_server, struct hub *h, const char *address,
 		   rpc_handler *handler, rpc_batch_end *batch_end, void *ctx, struct err *e)
 {

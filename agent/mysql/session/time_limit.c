@@ -62,9 +62,13 @@ static bool is_understood(const struct mysql_session *s)
 
 uint32_t time_limit_of_request(const struct mysql_session *s)
 {
-	bool is_query = s->run.d.kind == PLAN_READ && s->run.purpose == FOR_QUERY;
-	uint32_t ms = is_query ? time_limit_ms(s) : 0;
+	const struct plan *d = &s->run.d;
+	uint32_t ms = 0;
 
+	if (s->run.purpose == FOR_QUERY && d->kind == PLAN_READ)
+		ms = time_limit_ms(s);
+	else if (s->run.purpose == FOR_QUERY && d->kind == PLAN_WRITE)
+		ms = d->has_settings ? d->write_ms : s->variables.write_ms;
 	return ms && is_understood(s) ? ms : 0;
 }
 
@@ -88,8 +92,12 @@ uint32_t time_limit_with_locks(const struct mysql_session *s)
 	const struct run *run = &s->run;
 	bool may_wait = run->d.kind != PLAN_READ || run->flags & SQL_LOCK;
 	uint32_t needed_ms = run->wait_ms + run->wait_ms / 3;
+	uint32_t own_ms = s->shared->conf->request_ms;
+	uint32_t ms = may_wait && needed_ms > own_ms ? needed_ms + TRANSIT_MS : 0;
 
-	return may_wait && needed_ms > s->shared->conf->request_ms ? needed_ms + TRANSIT_MS : 0;
+	if (run->limit_ms && run->d.kind == PLAN_WRITE)
+		return sql_timeout_for(run->limit_ms, ms ? ms : own_ms);
+	return ms;
 }
 
 bool time_limit_reached(const struct mysql_session *s, const char *message)

@@ -12,12 +12,14 @@
 struct mysql_session;
 /* Of the current statement; 0: there is none. */
 uint32_t time_limit_ms(const struct mysql_session *s);
-/* The same for the request that is about to be sent: 0 unless it is a query. */
+/* The same for the request that is about to be sent: a query, or a write, to which only
+ * max_statement_time applies. */
 uint32_t time_limit_of_request(const struct mysql_session *s);
 /* How long it may wait for locks: NOWAIT, WAIT n, or the session's timeout. false: the leader may
  * be too old to accept one. */
 bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms);
-/* The request's timeout, if the node's is too short for that wait; else 0. */
+/* The request's timeout, if the node's is too short for that wait or for a write's limit; else 0.
+ */
 uint32_t time_limit_with_locks(const struct mysql_session *s);
 /* Is this the message of the request's own limit, and not of the agent's? */
 bool time_limit_reached(const struct mysql_session *s, const char *message);

@@ -5,6 +5,7 @@
 #include "common/mysql/number.h"
 
 #include <ctype.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -385,11 +386,12 @@ static void settle(struct variables *v)
 	variables_get(v, slice_str("max_execution_time"), &ms);
 	variables_get(v, slice_str("max_statement_time"), &s);
 	v->select_limit = limit.type == VALUE_INT ? (uint64_t)limit.i : 0;
-	v->timeout_ms = ms.type == VALUE_INT ? (uint32_t)ms.i : 0;
-	if (s.type == VALUE_INT && s.i > 0 && s.i < 1000000)
-		v->timeout_ms = (uint32_t)s.i * 1000;
-	else if (s.type == VALUE_TEXT && s.s.n > 0) /* 0.5 */
-		v->timeout_ms = (uint32_t)(number_of_text(s.s) * 1000) + 1;
+	v->write_ms = 0;
+	if (s.type == VALUE_INT && s.i > 0)
+		v->write_ms = (uint32_t)(s.i < 1000000 ? s.i : 1000000) * 1000;
+	else if (s.type == VALUE_TEXT && number_of_text(s.s) > 0) /* 0.5 */
+		v->write_ms = (uint32_t)(fmin(number_of_text(s.s), 1000000) * 1000) + 1;
+	v->timeout_ms = v->write_ms ? v->write_ms : ms.type == VALUE_INT ? (uint32_t)ms.i : 0;
 	v->lock_waits.row_ms = wait_of(v, "innodb_lock_wait_timeout");
 	v->lock_waits.table_ms = wait_of(v, "lock_wait_timeout");
 	v->read_consistency = (enum sql_level)position_of(v, "drover_read_consistency");

@@ -73,6 +73,7 @@ struct variables {
 	/* What the settings mean for every statement; 0: no limit. */
 	uint64_t select_limit; /* sql_select_limit */
 	uint32_t timeout_ms;   /* max_execution_time, max_statement_time */
+	uint32_t write_ms;     /* only the latter */
 	bool safe_updates;     /* sql_safe_updates */
 	bool autocommit, foreign_key_checks;
 	bool read_only; /* transaction_read_only */

@@ -11,7 +11,7 @@
  * table's definition does not say that it has such rows (my_table.added_from).
  *
  * Invariant: when a statement has succeeded, each value that it wrote is in its stored form.
- * Bound: the noted rows are a part of what one log entry holds.
+ * Bound: 1 GiB of noted rows.
  *
  * Threads: the writer's.
  */

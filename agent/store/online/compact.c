@@ -170,7 +170,7 @@ static int catch_up(struct copy *c, uint64_t least, struct err *e)
 	return code ? code : connection_exec(&c->connection, "COMMIT", e);
 }
 
-int online_finish_copy(struct namespace *ns, struct err *e)
+int compact_finish(struct namespace *ns, struct err *e)
 {
 	struct store *s = ns->store;
 	bool begun = false;

@@ -9,6 +9,9 @@
 #include <string.h>
 #include <strings.h>
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 void online_init(struct online *o)
 {
 	*o = (struct online){0};
@@ -175,6 +178,11 @@ static bool invalidates(const struct change *c, struct slice text)
 
 	return !c->script.vacuums && script_kind(text, name) != SCRIPT_DROP_INDEX &&
 	       is_table(c, slice_str(name));
+}
+
+uint64_t store_online_request(const struct sql_request *q)
+{
+	return XXH3_64bits_withSeed(q->statements.p, q->statements.n, q->client) | 1;
 }
 
 void online_note(struct namespace *ns, struct slice payload)

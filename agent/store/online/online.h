@@ -98,10 +98,6 @@ void online_stop(struct namespace *ns);
 
 /* Has hidden tables removed and unused space returned, after the open transaction has ended. */
 void online_tidy(struct namespace *ns);
-/* space.c: call it before a commit. */
-void online_watch_space(struct namespace *ns);
-/* compact.c: call it when the namespace has no open transaction. ERR_IO: the process must end. */
-int online_finish_copy(struct namespace *ns, struct err *e);
 /* Call it for each entry that is executed or applied. */
 void online_note(struct namespace *ns, struct slice payload);
 

@@ -1,6 +1,6 @@
-/* The worker's way from a script to a draft that is ready. */
+#include "agent/store/online/prepare.h"
+
 #include "agent/store/sqlite/own_sql.h"
-#include "agent/store/online/worker.h"
 #include "agent/store/snapshot.h"
 #include "agent/store/state.h"
 #include "common/clock.h"
@@ -130,7 +130,7 @@ static void follow(struct worker *w)
 	}
 }
 
-int worker_prepare(struct worker *w, struct err *e)
+int prepare_draft(struct worker *w, struct err *e)
 {
 	int code = build(w, e);
 

@@ -14,15 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #define BEHIND_ROWS_MAX 5000 /* that the leader catches up with while it holds the writer */
-
-uint64_t store_online_request(const struct sql_request *q)
-{
-	return XXH3_64bits_withSeed(q->statements.p, q->statements.n, q->client) | 1;
-}
 
 static int set_busy(struct store_request *r, enum store_change next)
 {

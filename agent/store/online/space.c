@@ -29,7 +29,7 @@ static int64_t step_int(struct namespace *ns, enum namespace_sql which)
 	return value;
 }
 
-void online_watch_space(struct namespace *ns)
+void space_watch(struct namespace *ns)
 {
 	struct online *o = &ns->online;
 	uint64_t least_bytes = atomic_load(&ns->store->compact_bytes);

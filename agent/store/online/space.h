@@ -12,6 +12,8 @@
 
 #include "agent/store/online/worker.h"
 
+/* The store's: call it before a commit. */
+void space_watch(struct namespace *ns);
 /* The worker's. `requested`: at once, and for a small gain too. */
 int space_reclaim(struct worker *w, bool requested, struct err *e);
 

@@ -1,5 +1,6 @@
 #include "agent/store/online/worker.h"
 
+#include "agent/store/online/prepare.h"
 #include "agent/store/online/space.h"
 #include "agent/store/state.h"
 #include "common/clock.h"
@@ -130,7 +131,7 @@ static void run_change(struct worker *w, struct change *c)
 
 	w->change = c;
 	if (!code)
-		code = c->script.vacuums ? space_reclaim(w, true, &e) : worker_prepare(w, &e);
+		code = c->script.vacuums ? space_reclaim(w, true, &e) : prepare_draft(w, &e);
 	if (code && !worker_is_over(w))
 		change_fail(w->ns, c, ONLINE_FAILED, &e);
 	if (!code && c->script.vacuums)

@@ -33,7 +33,4 @@ int worker_repeat(struct worker *w, worker_step *step, void *ctx, struct err *e)
 /* Removes all hidden tables. No draft may have any. */
 int worker_collect(struct worker *w, struct err *e);
 
-/* prepare.c: builds the draft of w->change, and keeps it up to date until the change has ended. */
-int worker_prepare(struct worker *w, struct err *e);
-
 #endif

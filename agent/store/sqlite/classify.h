@@ -3,7 +3,8 @@
  *
  * Anything that is not known to be captured correctly or to be harmless is refused:
  *   - ATTACH, DETACH, TEMP objects (they belong to a connection, not to the data), VACUUM (but see
- *     online/request.h), extensions, tokenizer pointers, and virtual table modules other than full-text and R-tree;
+ *     online/request.h), extensions, tokenizer pointers, and virtual table modules other than
+ * full-text and R-tree;
  *   - pragmas outside a list of harmless ones, since many take effect while SQLite merely prepares
  *     them;
  *   - access to tables whose names start with drover_, and writes to SQLite's statistics;

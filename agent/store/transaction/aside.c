@@ -1,5 +1,6 @@
 #include "agent/store/transaction/aside.h"
 
+#include "agent/store/execute.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside_state.h"
 #include "agent/store/transaction/claims.h"
@@ -22,7 +23,7 @@ static void forget_run(struct aside *a)
 	buf_done(&a->records);
 	buf_done(&a->results);
 	guards_cut(&a->guards, 0);
-	a->unfit = false;
+	a->unfit = a->too_large = false;
 }
 
 static void let_go(struct aside *a)
@@ -131,12 +132,14 @@ static int lock_tables(struct transaction *t, struct store_request *r, struct er
 	return code;
 }
 
-static int pin(struct aside *a, struct namespace *ns, struct err *e)
+static int pin(struct aside *a, struct namespace *ns, const struct sql_request *q, struct err *e)
 {
 	struct store *s = ns->store;
 	char path[STORE_PATH_MAX];
 
 	a->o = s->o;
+	if (!a->step)
+		a->o.statement_ms_max = execute_ms_max(&s->o, q);
 	a->ns = ns->id;
 	a->since = ns->transactions.history.newest;
 	if (!a->vfs && s->vfs && !(a->vfs = strdup(s->vfs)))
@@ -216,7 +219,7 @@ static void begin(struct namespace *ns, struct store_request *r)
 		return;
 	int code = a->tries ? lock_tables(t, r, &e) : 0;
 	if (!code)
-		code = pin(a, ns, &e);
+		code = pin(a, ns, r->sql, &e);
 	if (!code)
 		code = take_along(a, t, &e);
 	r->lent = code == 0;
@@ -323,6 +326,8 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 	struct aside *a = r->aside;
 	bool changed = has_written(t, a);
 
+	if (a->too_large && !a->step && execute_may_be_large(t->ns, r))
+		r->large = a->unfit = true;
 	if (a->unfit) {
 		detach(t);
 		refuse(r);

@@ -79,6 +79,7 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 		code = r->status = execute_check(&run, &r->err);
 	if (!code)
 		code = r->status = capture_check(&ns->capture, &r->err);
+	a->too_large = code == ERR_DISK_FULL || (code == ERR_LIMIT && ns->capture.failed == code);
 	a->rows = ns->capture.records;
 	a->changes = run.changes;
 	a->last_rowid = run.last_rowid;

@@ -30,6 +30,7 @@ struct aside {
 	struct pinned *pinned;
 	/* Output of the run: */
 	bool unfit;
+	bool too_large;	    /* for an entry, or for memory */
 	struct buf records; /* head, BEGIN, items */
 	size_t items_at;
 	uint64_t rows;

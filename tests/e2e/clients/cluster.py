@@ -61,12 +61,12 @@ class Cluster:
         last = json.loads(lines[-1]) if lines else []
         return [tuple(row.values()) for row in last] if isinstance(last, list) else []
 
-    def http(self, sql, namespace, user, password, node=1):
+    def http(self, sql, namespace, user, password, node=1, headers=None):
         login = base64.b64encode(f"{user}:{password}".encode()).decode()
         request = urllib.request.Request(
             f"http://127.0.0.1:{self.base_port + 4 * node - 2}/v1/api/sql",
             json.dumps({"sql": sql, "namespace_id": namespace}).encode(),
-            {"Authorization": f"Basic {login}", "Content-Type": "application/json"})
+            {"Authorization": f"Basic {login}", "Content-Type": "application/json", **(headers or {})})
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
                 return [tuple(row) for row in json.load(response)["results"][-1].get("rows", [])]

@@ -1,0 +1,101 @@
+/* Proposes a request that needs several log entries (agent/store/large_write.h).
+ *
+ * The request is one batch, which stays `proposing` until its last part has an index. Nothing else
+ * runs from its execution until it is flushed. If a part is refused, or lands in the wrong place
+ * because a membership change came between, the request is abandoned and its client tries again.
+ * An empty entry then tells all nodes that no more parts will come (agent/wal/decided.h).
+ */
+#include "agent/shard/shard_state.h"
+
+#include "common/clock.h"
+#include "common/mark.h"
+
+#define UNCOMMITTED_PARTS_MAX 8
+#define CLOSE_AGAIN_US 100000
+
+void shard_large_begin(struct shard *s, struct batch *b)
+{
+	MARK(write_needs_several_entries);
+	b->large = s->fence = true;
+	s->large = (struct shard_large){.count = store_parts(s->store), .asked = true};
+	s->pin_until_ms = 0;
+}
+
+/* The time that executing and proposing it has taken is not the majority's fault. */
+static void extend_deadline(const struct shard *s, const struct batch *b)
+{
+	uint64_t until_ms = clock_mono_ms() + s->all->conf->request_ms;
+
+	if (b->writes.first->deadline_ms < until_ms)
+		b->writes.first->deadline_ms = until_ms;
+}
+
+bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index)
+{
+	struct shard_large *l = &s->large;
+	bool placed = *index && (l->sent == 0 || *index == l->first + l->sent);
+
+	l->asked = false;
+	s->pin_until_ms = 0;
+	if (placed && l->sent == 0) {
+		b->first = l->first = *index;
+		if (!s->proposing_void)
+			store_parts_begin(s->store, *index);
+	}
+	if (placed && ++l->sent < l->count)
+		return true;
+	*l = (struct shard_large){.close_us = !placed && l->sent ? 1 : 0};
+	if (placed)
+		extend_deadline(s, b);
+	else
+		*index = 0;
+	return false;
+}
+
+static void propose_part(struct shard *s)
+{
+	struct shard_large *l = &s->large;
+	struct err e;
+
+	if (s->leader && !s->proposing_void &&
+	    l->first + l->sent > s->commit + UNCOMMITTED_PARTS_MAX)
+		return;
+	buf_clear(&s->payload);
+	if (s->leader && !s->proposing_void &&
+	    store_part(s->store, l->sent, l->first, &s->payload, &e))
+		shard_store_failed(s, &e);
+	if (s->leader && !s->proposing_void) {
+		l->asked = true;
+		shard_propose(s, s->proposing);
+	} else {
+		shard_on_proposed(s, s->proposing, 0, 0);
+	}
+}
+
+static void propose_end(struct shard *s)
+{
+	struct batch *b = shard_new_batch();
+
+	if (!b)
+		return;
+	b->closes = true;
+	buf_clear(&s->payload);
+	shard_propose(s, b);
+}
+
+uint64_t shard_large_step(struct shard *s)
+{
+	struct shard_large *l = &s->large;
+
+	if (l->count && !l->asked)
+		propose_part(s);
+	if (!s->leader)
+		l->close_us = 0;
+	if (!l->close_us || s->proposing)
+		return UINT64_MAX;
+	if (clock_mono_us() >= l->close_us) {
+		l->close_us = clock_mono_us() + CLOSE_AGAIN_US;
+		propose_end(s);
+	}
+	return l->close_us;
+}
