@@ -272,7 +272,7 @@ $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 $(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
 $(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
-$(B)/e2e/connector_c $(B)/bench/bench_tables: ALL_LDLIBS += -lmariadb
+$(B)/e2e/connector_c $(B)/bench/bench_tables $(B)/bench/bench_online: ALL_LDLIBS += -lmariadb
 $(DQLITE_BIN): ALL_LDLIBS += -ldqlite
 
 # With the libraries as Debian has them, and nothing from elsewhere.
@@ -397,14 +397,14 @@ valgrind-run: all $(UNIT_BIN) $(SIM_BIN)
 mutants: deps
 	@scripts/mutants $(MUTANT)
 
-SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces dump data tables)
+SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump tables data)
 
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
 long: deps
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
 	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E=fs_model
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies

@@ -1,111 +1,347 @@
-/* Measures schema changes of a large table, and how long they delay other writes. ROWS, if set, is
- * the table's size. */
-#include "tests/bench/sysbench.h"
-#include "tests/bench/table.h"
+/* Measures schema changes and large statements on a large table, how long they delay other writes,
+ * and whether disk space returns. drover has three nodes and MariaDB one; their runs alternate.
+ * ROWS, if set, is the table's size. */
+#include "tests/bench/agents.h"
+#include "tests/bench/mariadb.h"
+#include "tests/bench/node_figures.h"
+
+#include <inttypes.h>
+#include <mariadb/mysql.h>
+#include <math.h>
+#include <pthread.h>
 
 #define ROWS 2000000
+#define FIRST_ROWS 1000
+#define BATCH_ROWS 128000
+#define PAUSE_US 5000
 #define SETTLE_MS 3000 /* writes are watched for so long after the old table has been removed */
+#define SPACE_MS 60000
+#define ER_LOCK_DEADLOCK 1213
+#define METHOD                                                                                   \
+	"rows of an integer key, an indexed random integer and 40 random characters; two MySQL " \
+	"clients update one row every 5 ms, one in that table and one in another"
+
+struct server {
+	const char *name;
+	unsigned port;
+	MYSQL *mysql;
+};
+
+enum { DROVER, MARIADB, SERVERS };
+
+static int connect_to(unsigned port, MYSQL **ret_mysql, struct err *e)
+{
+	*ret_mysql = mysql_init(NULL);
+	if (*ret_mysql &&
+	    mysql_real_connect(*ret_mysql, "127.0.0.1", "root", "", "main", port, NULL, 0) &&
+	    !mysql_query(*ret_mysql,
+			 "SET max_statement_time = 600, innodb_lock_wait_timeout = 600"))
+		return 0;
+	return err_set(e, ERR_IO, "cannot connect to port %u", port);
+}
+
+/* *ret_value, unless NULL, gets the first value of the result. */
+static int ask(MYSQL *mysql, const char *sql, double *ret_value, struct err *e)
+{
+	if (cli_interrupted())
+		return err_set(e, ERR_REFUSED, "interrupted");
+	if (mysql_query(mysql, sql))
+		return err_set(e, ERR_SQL, "%.60s: %s", sql, mysql_error(mysql));
+	MYSQL_RES *result = mysql_store_result(mysql);
+	MYSQL_ROW row = result ? mysql_fetch_row(result) : NULL;
+	if (ret_value)
+		*ret_value = row && row[0] ? atof(row[0]) : 0;
+	mysql_free_result(result);
+	return 0;
+}
+
+/* The index comes last, which is quicker. */
+static int fill(struct bench *b, MYSQL *mysql, uint64_t rows)
+{
+	static const char *const first[] = {
+		"CREATE TABLE big(id INT PRIMARY KEY, k INT UNSIGNED, s VARCHAR(60), n INT)",
+		"CREATE TABLE small(id INT PRIMARY KEY, n INT)", "INSERT INTO small VALUES (1, 0)",
+		"INSERT INTO big WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c "
+		"WHERE i < 1000) SELECT i, CRC32(i), SHA1(i), 0 FROM c"};
+	char sql[300];
+	int rc = 0;
+
+	for (size_t i = 0; i < sizeof first / sizeof *first && !rc; i++)
+		rc = ask(mysql, first[i], NULL, &b->err);
+	for (uint64_t done = FIRST_ROWS, n; done < rows && !rc; done += n) {
+		n = done < BATCH_ROWS ? done : BATCH_ROWS;
+		n = n < rows - done ? n : rows - done;
+		snprintf(sql, sizeof sql,
+			 "INSERT INTO big SELECT i, CRC32(i), SHA1(i), 0 FROM (SELECT id + %" PRIu64
+			 " AS i FROM big WHERE id <= %" PRIu64 ") c",
+			 done, n);
+		rc = ask(mysql, sql, NULL, &b->err);
+	}
+	return rc ? rc : ask(mysql, "CREATE INDEX by_number ON big(k)", NULL, &b->err);
+}
+
+/* --- small writes --- */
+
+struct writer {
+	const char *table;
+	uint64_t rows, longest_us;
+	MYSQL *mysql;
+	atomic_bool stop;
+	pthread_t thread;
+	int rc;
+	struct err err;
+};
+
+static void *write_rows(void *writer)
+{
+	struct writer *w = writer;
+	char sql[100];
+
+	while (!w->rc && !atomic_load(&w->stop)) {
+		snprintf(sql, sizeof sql, "UPDATE %s SET n = n + 1 WHERE id = %" PRIu64, w->table,
+			 (uint64_t)random() % w->rows + 1);
+		uint64_t began_us = clock_mono_us();
+		do
+			w->rc = ask(w->mysql, sql, NULL, &w->err);
+		while (w->rc && mysql_errno(w->mysql) == ER_LOCK_DEADLOCK);
+		uint64_t took_us = clock_mono_us() - began_us;
+		w->longest_us = took_us > w->longest_us ? took_us : w->longest_us;
+		usleep(PAUSE_US);
+	}
+	return NULL;
+}
+
+static void start_writers(struct writer *two, unsigned port, uint64_t rows)
+{
+	two[0] = (struct writer){.table = "big", .rows = rows};
+	two[1] = (struct writer){.table = "small", .rows = 1};
+	for (struct writer *w = two; w < two + 2; w++) {
+		w->rc = connect_to(port, &w->mysql, &w->err);
+		if (pthread_create(&w->thread, NULL, write_rows, w))
+			abort();
+	}
+}
+
+/* Unless `rc` is an error, adds the longest wait to the figure. */
+static int stop_writers(struct bench *b, struct writer *two, int rc, struct figure *wait)
+{
+	for (struct writer *w = two; w < two + 2; w++) {
+		atomic_store(&w->stop, true);
+		pthread_join(w->thread, NULL);
+		mysql_close(w->mysql);
+		if (!rc && (rc = w->rc))
+			b->err = w->err;
+	}
+	if (!rc)
+		figure_add(wait, fmax((double)two[0].longest_us, (double)two[1].longest_us) / 1000);
+	return rc;
+}
+
+/* --- statements --- */
 
 struct change {
 	const char *name, *what, *sql, *undo;
-	double goal_ms; /* for the statement itself; 0: none */
+	double goal_ms, wait_goal_ms; /* 0: none */
 };
 
 static const struct change changes[] = {
 	{"online_index", "CREATE INDEX", "CREATE INDEX by_text ON big(s)",
-	 "DROP INDEX by_text ON big", 0},
+	 "DROP INDEX by_text ON big", 0, 250},
 	{"online_copy", "a copying ALTER TABLE",
-	 "ALTER TABLE big ADD COLUMN f INT DEFAULT 1 AFTER id", "ALTER TABLE big DROP COLUMN f", 0},
+	 "ALTER TABLE big ADD COLUMN f INT DEFAULT 1 AFTER id, FORCE",
+	 "ALTER TABLE big DROP COLUMN f", 0, 250},
 	{"online_add_column", "ADD COLUMN", "ALTER TABLE big ADD COLUMN c%u INT NOT NULL DEFAULT 7",
-	 NULL, 100},
+	 NULL, 100, 250},
+	{"large_update", "an UPDATE of all rows", "UPDATE big SET n = n + 1000000", NULL, 0, 0},
 };
 
-/* Each node frees the old table or index in the background. */
-static int wait_for_cleanup(struct bench *b)
+static unsigned port_of(struct bench *b, uint32_t id)
 {
-	char text[512] = "";
+	return ntohs(node_address(b, id, PORT_MYSQL).sin_port);
+}
+
+/* Each node catches up, and frees the old table or index in the background. */
+static int wait_for_nodes(struct bench *b)
+{
 	int rc = 0;
 
-	for (uint32_t id = 1; id <= BENCH_NODES && !rc; id += text[0] == '0') {
-		cli_sleep_ms(200);
-		rc = table_mysql(
-			sysbench_port(b, id),
-			"SELECT COUNT(*) FROM sqlite_schema WHERE name LIKE 'drover_tree%'", text,
-			sizeof text, &b->err);
+	for (uint32_t id = 1; id <= BENCH_NODES && !rc; id++) {
+		MYSQL *mysql;
+		double left = 1;
+		rc = connect_to(port_of(b, id), &mysql, &b->err);
+		if (!rc)
+			rc = ask(mysql, "SET drover_read_consistency = 'linearizable'", NULL,
+				 &b->err);
+		for (int failed = 0; !rc && left > 0; cli_sleep_ms(200)) {
+			rc = ask(
+				mysql,
+				"SELECT COUNT(*) FROM sqlite_schema WHERE name LIKE 'drover_tree%'",
+				&left, &b->err);
+			if (rc && ++failed < 30) /* it has timed out */
+				rc = 0;
+		}
+		mysql_close(mysql);
 	}
 	return rc;
 }
 
-static int run_once(struct bench *b, const struct change *c, uint64_t rows, struct figure *wait,
-		    struct figure *took)
+static int run_once(struct bench *b, const struct server *s, bool is_drover, const struct change *c,
+		    uint64_t rows, struct figure *took, struct figure *wait)
 {
-	struct table_writers writers;
+	struct writer writers[2];
 	char sql[200];
-	unsigned port = 0;
-	double ms = 0;
-	int rc = sysbench_leader(b, &port);
 
 	snprintf(sql, sizeof sql, c->sql, took->n);
-	if (!rc)
-		rc = table_writers_start(&writers, b, rows);
-	if (rc)
-		return rc;
-	rc = table_timed(port, sql, &ms, &b->err);
-	if (!rc)
-		rc = wait_for_cleanup(b);
+	start_writers(writers, s->port, rows);
+	uint64_t began_us = clock_mono_us();
+	int rc = ask(s->mysql, sql, NULL, &b->err);
+	figure_add(took, (double)(clock_mono_us() - began_us) / 1000);
+	if (!rc && is_drover)
+		rc = wait_for_nodes(b);
 	cli_sleep_ms(SETTLE_MS);
-	rc = table_writers_stop(&writers, rc, wait);
-	if (!rc)
-		figure_add(took, ms);
+	rc = stop_writers(b, writers, rc, wait);
 	if (!rc && c->undo)
-		rc = table_timed(port, c->undo, &ms, &b->err);
-	return rc ? rc : wait_for_cleanup(b);
+		rc = ask(s->mysql, c->undo, NULL, &b->err);
+	return rc || !is_drover ? rc : wait_for_nodes(b);
 }
 
-static int measure(struct bench *b, const struct change *c, uint64_t rows)
+struct named_figure {
+	struct figure f;
+	char name[64], what[128];
+};
+
+static void describe(struct named_figure *n, const struct change *c, const struct server *s,
+		     uint64_t rows, bool wait, double goal_ms)
 {
-	char names[2][64], whats[2][128];
-	struct figure wait = {.name = names[0],
-			      .what = whats[0],
-			      .unit = "ms",
-			      .goal = 250,
-			      .at_most = true,
-			      .method = TABLE_METHOD};
-	struct figure took = {.name = names[1],
-			      .what = whats[1],
-			      .unit = "ms",
-			      .goal = c->goal_ms,
-			      .at_most = true,
-			      .no_goal = c->goal_ms == 0,
-			      .method = TABLE_METHOD};
+	snprintf(n->name, sizeof n->name, "%s%s_%s", c->name, wait ? "_wait" : "", s->name);
+	snprintf(n->what, sizeof n->what, "%s%s, %.1f million rows, %s",
+		 wait ? "longest wait of a write during " : "", c->what, (double)rows / 1e6,
+		 s->name);
+	n->f = (struct figure){.name = n->name,
+			       .what = n->what,
+			       .unit = "ms",
+			       .goal = goal_ms,
+			       .at_most = true,
+			       .no_goal = goal_ms == 0,
+			       .method = METHOD};
+}
+
+static int measure(struct bench *b, const struct server *servers, const struct change *c,
+		   uint64_t rows)
+{
+	struct named_figure took[SERVERS], wait[SERVERS];
 	int rc = 0;
 
-	snprintf(names[0], sizeof names[0], "%s_wait", c->name);
-	snprintf(names[1], sizeof names[1], "%s", c->name);
-	snprintf(whats[0], sizeof whats[0], "longest wait of a write during %s", c->what);
-	snprintf(whats[1], sizeof whats[1], "%s on %.1f million rows", c->what, (double)rows / 1e6);
-	for (unsigned i = 0; i < b->runs && !rc && !cli_interrupted(); i++)
-		rc = run_once(b, c, rows, &wait, &took);
-	if (!rc) {
-		bench_tell(&took);
-		bench_tell(&wait);
+	for (int s = 0; s < SERVERS; s++) {
+		describe(&took[s], c, &servers[s], rows, false, s == DROVER ? c->goal_ms : 0);
+		describe(&wait[s], c, &servers[s], rows, true, s == DROVER ? c->wait_goal_ms : 0);
+	}
+	for (unsigned i = 0; i < b->runs * SERVERS && !rc; i++) {
+		unsigned s = i % SERVERS;
+		rc = run_once(b, &servers[s], s == DROVER, c, rows, &took[s].f, &wait[s].f);
+	}
+	for (int s = 0; s < SERVERS && !rc; s++) {
+		bench_tell(&took[s].f);
+		bench_tell(&wait[s].f);
 	}
 	return rc;
+}
+
+/* --- disk space --- */
+
+/* Of the node with the most, without its log. */
+static int disk_bytes(struct bench *b, double *ret_bytes)
+{
+	char line[CONF_PATH_MAX + 64], text[256];
+	int rc = 0;
+
+	*ret_bytes = 0;
+	for (uint32_t id = 1; id <= BENCH_NODES && !rc; id++) {
+		snprintf(line, sizeof line, "du -scB1 %s/data/group-* | tail -n 1",
+			 testbed_node(b->testbed, id)->dir);
+		rc = galera_shell(line, text, sizeof text, &b->err);
+		*ret_bytes = fmax(*ret_bytes, atof(text));
+	}
+	return rc;
+}
+
+/* The live data are what the rows' and keys' pages hold, after VACUUM. */
+static int measure_space(struct bench *b, const struct server *s, uint64_t rows)
+{
+	static const struct change c = {"space", "a DELETE of nine rows in ten", NULL, NULL, 0, 0};
+	struct figure use = {
+		.name = "space_use",
+		.what = "disk use 60 s after deleting nine rows in ten, against the live data",
+		.unit = "x",
+		.goal = 1.5,
+		.at_most = true,
+		.method = METHOD};
+	struct named_figure took, wait;
+	struct writer writers[2];
+	double bytes = 0, pages = 0;
+
+	describe(&took, &c, s, rows, false, 0);
+	describe(&wait, &(struct change){.name = "space", .what = "the next 60 s"}, s, rows, true,
+		 0);
+	uint64_t began_us = clock_mono_us();
+	int rc = ask(s->mysql, "DELETE FROM big WHERE id % 10", NULL, &b->err);
+	figure_add(&took.f, (double)(clock_mono_us() - began_us) / 1000);
+	uint64_t until_ms = clock_mono_ms() + SPACE_MS;
+	if (!rc)
+		rc = ask(s->mysql, "UPDATE small SET n = n + 1", NULL, &b->err);
+	start_writers(writers, s->port, rows);
+	while (!rc && clock_mono_ms() < until_ms && !cli_interrupted())
+		cli_sleep_ms(100);
+	if (!rc)
+		rc = disk_bytes(b, &bytes);
+	rc = stop_writers(b, writers, rc, &wait.f);
+	if (!rc)
+		rc = ask(s->mysql, "OPTIMIZE TABLE big", NULL, &b->err);
+	if (!rc)
+		rc = ask(s->mysql, "PRAGMA page_count", &pages, &b->err);
+	if (rc)
+		return rc;
+	figure_add(&use, bytes / (pages * 4096));
+	bench_tell(&took.f);
+	bench_tell(&wait.f);
+	bench_tell(&use);
+	return 0;
+}
+
+static int open_servers(struct bench *b, struct galera *g, struct server *servers, uint64_t rows)
+{
+	char line[256], text[256];
+	uint32_t leader = 0;
+
+	if (bench_open(b, 2) || testbed_leader(b->testbed, 30000, &leader, &b->err) ||
+	    mariadb_start(g, &b->err))
+		return b->err.code;
+	servers[DROVER].port = port_of(b, leader);
+	servers[MARIADB].port = g->nodes[0].sql;
+	snprintf(line, sizeof line, "mariadb " MARIADB_CLIENT "%u -e 'CREATE DATABASE main' 2>&1",
+		 g->nodes[0].sql);
+	int rc = galera_shell(line, text, sizeof text, &b->err);
+	for (struct server *s = servers; s < servers + SERVERS && !rc; s++)
+		if (!(rc = connect_to(s->port, &s->mysql, &b->err)))
+			rc = fill(b, s->mysql, rows);
+	return rc ? rc : wait_for_nodes(b);
 }
 
 static int run(struct bench *b)
 {
 	uint64_t rows = getenv("ROWS") ? strtoull(getenv("ROWS"), NULL, 10) : ROWS;
-	int rc = 0;
+	struct server servers[SERVERS] = {{.name = "drover"}, {.name = "mariadb"}};
+	struct galera g = {0};
+	int rc = open_servers(b, &g, servers, rows);
 
-	for (size_t i = 0; i < sizeof changes / sizeof changes[0] && !rc; i++) {
-		if (!bench_wants(b, changes[i].name))
-			continue;
-		if (!b->testbed && !(rc = bench_open(b, 2)))
-			rc = table_fill(b, rows);
-		if (!rc)
-			rc = measure(b, &changes[i], rows);
-	}
+	for (size_t i = 0; i < sizeof changes / sizeof changes[0] && !rc; i++)
+		if (bench_wants(b, changes[i].name))
+			rc = measure(b, servers, &changes[i], rows);
+	if (!rc && bench_wants(b, "space"))
+		rc = measure_space(b, &servers[DROVER], rows);
+	for (int s = 0; s < SERVERS; s++)
+		mysql_close(servers[s].mysql);
+	galera_stop(&g);
 	bench_close(b);
 	return rc;
 }

@@ -8,7 +8,7 @@ B=$WORK/backups
 mkdir "$B"
 
 content() { # FILE
-	sqlite3 "$1" .dump | grep -v -e drover_backup | cksum
+	sqlite3 "$1" ".dump t" | cksum
 }
 
 SEGMENT_MB=64 make_cluster c --nodes 3

@@ -41,7 +41,7 @@ static int run_script(const struct draft *d, struct connection *c, struct err *e
 		code = connection_exec(c, d->source.indexes, e);
 	for (struct rd r = rd_of(d->script->statements); !code && rd_left(&r);) {
 		struct slice text = rd_bytes(&r);
-		enum script_kind kind = script_kind(text, name);
+		enum script_kind kind = script_kind_of(text, name);
 		if (d->script->copies || kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_CHECK)
 			code = run_text(c, text, e);
 	}

@@ -46,7 +46,7 @@ static int start_worker(struct namespace *ns, struct err *e)
 		return o->works ? 0 : err_set(e, ERR_BUSY, "the namespace is being closed");
 	if (o->joinable)
 		pthread_join(o->worker, NULL);
-	int rc = pthread_create(&o->worker, NULL, worker_run, ns);
+	int rc = pthread_create(&o->worker, NULL, worker_thread, ns);
 	o->joinable = o->works = rc == 0;
 	if (rc)
 		return err_sys(e, ERR_NOMEM, rc, "cannot start a thread for the schema change");
@@ -176,7 +176,7 @@ static bool invalidates(const struct change *c, struct slice text)
 {
 	char name[SCRIPT_NAME_MAX];
 
-	return !c->script.vacuums && script_kind(text, name) != SCRIPT_DROP_INDEX &&
+	return !c->script.vacuums && script_kind_of(text, name) != SCRIPT_DROP_INDEX &&
 	       is_table(c, slice_str(name));
 }
 

@@ -87,7 +87,7 @@ bool script_is_vacuum(struct slice text)
 	return (token_is_char(t, ';') ? token_next(text, &at) : t).kind == TOKEN_END;
 }
 
-enum script_kind script_kind(struct slice text, char ret_name[SCRIPT_NAME_MAX])
+enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX])
 {
 	size_t at = 0;
 	struct token verb = token_next(text, &at);
@@ -157,7 +157,7 @@ bool script_decode(struct script *s, struct slice encoded)
 	s->statements = slice_of(encoded.p + encoded.n - rd_left(&r), rd_left(&r));
 	while (rd_left(&r)) {
 		struct slice text = rd_bytes(&r);
-		enum script_kind kind = rd_ok(&r) ? script_kind(text, name) : SCRIPT_UNKNOWN;
+		enum script_kind kind = rd_ok(&r) ? script_kind_of(text, name) : SCRIPT_UNKNOWN;
 		if (kind == SCRIPT_UNKNOWN)
 			return false;
 		s->vacuums |= kind == SCRIPT_VACUUM;
@@ -184,7 +184,7 @@ static int next_statement(struct record_iter *it, bool *begun, struct slice *ret
 			*begun = true;
 		} else if (rec.kind == RECORD_TEXT) {
 			*ret_text = rec.text;
-			if (script_kind(rec.text, name) != SCRIPT_UNRELATED)
+			if (script_kind_of(rec.text, name) != SCRIPT_UNRELATED)
 				return 1;
 		} else if (rec.kind != RECORD_END && rec.kind != RECORD_SEQUENCE) {
 			return -1;
@@ -219,7 +219,7 @@ bool script_matches(const struct script *s, struct slice payload)
 		return false;
 	for (struct rd r = rd_of(s->statements); rd_left(&r);) {
 		struct slice own = rd_bytes(&r);
-		if (script_kind(own, name) != SCRIPT_CHECK &&
+		if (script_kind_of(own, name) != SCRIPT_CHECK &&
 		    (next_statement(&it, &begun, &text) != 1 || !slice_eq(own, text)))
 			return false;
 	}
@@ -250,7 +250,7 @@ static bool find_in_definition(const struct sql_request *q, char *ret_name)
 
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
-		enum script_kind kind = script_kind(s.text, name);
+		enum script_kind kind = script_kind_of(s.text, name);
 		if (kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN ||
 		    kind == SCRIPT_DROP_TABLE) {
 			strcpy(ret_name, name);
@@ -270,7 +270,7 @@ static bool find_in_text(struct slice text, char *table)
 	char name[SCRIPT_NAME_MAX];
 
 	for (size_t at = 0; token_peek(text, at).kind != TOKEN_END;) {
-		enum script_kind kind = script_kind(slice_of(text.p + at, text.n - at), name);
+		enum script_kind kind = script_kind_of(slice_of(text.p + at, text.n - at), name);
 		if (kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN)
 			strcpy(table, name);
 		else if (kind != SCRIPT_DROP_INDEX)

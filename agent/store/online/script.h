@@ -34,7 +34,7 @@ enum script_kind {
 };
 
 /* *ret_name: the table that the statement concerns, or the index that it drops; "" if none. */
-enum script_kind script_kind(struct slice text, char ret_name[SCRIPT_NAME_MAX]);
+enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX]);
 
 struct script {
 	char table[SCRIPT_NAME_MAX];

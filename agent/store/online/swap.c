@@ -123,7 +123,7 @@ static int move_if_large(struct connection *c, const char *table, const char *in
 int swap_before_drop(struct connection *c, struct slice text, uint32_t large_rows, struct err *e)
 {
 	char name[SCRIPT_NAME_MAX], *table = NULL;
-	enum script_kind kind = large_rows ? script_kind(text, name) : SCRIPT_UNKNOWN;
+	enum script_kind kind = large_rows ? script_kind_of(text, name) : SCRIPT_UNKNOWN;
 
 	if (kind == SCRIPT_DROP_TABLE || (kind == SCRIPT_DELETE && is_whole(text)))
 		return move_if_large(c, name, NULL, large_rows, e);

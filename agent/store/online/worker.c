@@ -169,7 +169,7 @@ static void tidy(struct worker *w)
 		warn(w, "free the pages of a dropped table or index", &e);
 }
 
-void *worker_run(void *namespace)
+void *worker_thread(void *namespace)
 {
 	struct worker w = {.ns = namespace};
 	struct online *o = &w.ns->online;

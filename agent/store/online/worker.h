@@ -16,7 +16,7 @@ struct worker {
 };
 
 /* The thread; its argument is the namespace. */
-void *worker_run(void *namespace);
+void *worker_thread(void *namespace);
 
 /* Whether the current job is to end. Then its functions fail with worker_stopped(). */
 bool worker_is_over(const struct worker *w);

@@ -147,12 +147,12 @@ def leader_dies():
     run_sql = cluster.mysql("main", node=old["id"])
     with ThreadPoolExecutor(1) as pool:
         pool.submit(attempt, run_sql, "INSERT INTO t(round, pad) SELECT 9, a.pad FROM t a, t b WHERE b.id < 30")
-        eventually(lambda: shard(follower)["committed"] > old["committed"] + 2, True)
+        eventually(lambda: shard(follower)["committed"] > old["committed"] + 8, True)
         cluster.run("kill", old["id"], "--yes")
     cluster.run("start", old["id"])
     cluster.run("fault", "clear", "--yes", allowed=range(10))
     cluster.native("INSERT INTO other VALUES(3)")
-    check("parts of an unfinished statement were committed", shard()["committed"] > old["committed"] + 4, True)
+    check("parts of an unfinished statement were committed", shard()["committed"] > old["committed"] + 8, True)
     all_have("the new leader has discarded them", 5)
     check("the feed leaves them out", [line["table"] for line in changes(feed(old["committed"] + 1))], ["other"])
 

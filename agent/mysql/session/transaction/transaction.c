@@ -11,10 +11,10 @@
 #include <string.h>
 #include <strings.h>
 
-/* CREATE, ALTER, DROP, TRUNCATE and ANALYZE commit the open transaction, as in MySQL. */
+/* CREATE, ALTER, DROP, TRUNCATE, ANALYZE and OPTIMIZE commit the open transaction, as in MySQL. */
 bool transaction_defines(const struct plan *d)
 {
-	static const char *const verbs[] = {"CREATE", "ALTER", "DROP", "ANALYZE"};
+	static const char *const verbs[] = {"CREATE", "ALTER", "DROP", "ANALYZE", "VACUUM"};
 	struct slice sql = d->statements_n ? plan_statement(d, 0) : slice_str("");
 
 	if (d->defines)
