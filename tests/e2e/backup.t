@@ -12,7 +12,7 @@ mkdir "$B"
 
 # What a file holds, without the stamp, in any order.
 content() { # FILE
-	sqlite3 "$1" .dump | grep -v -e drover_backup -e sqlite_stat -e 'DELETE FROM sqlite_sequence' | sort
+	sqlite3 "$1" .dump | grep -v -e drover_backup -e sqlite_stat -e ^ANALYZE -e 'DELETE FROM sqlite_sequence' | sort
 }
 
 same_content() { # NAME FILE FILE

@@ -8,7 +8,7 @@ B=$WORK/backups
 mkdir "$B"
 
 content() { # FILE
-	sqlite3 "$1" .dump | grep -v -e drover_backup | md5sum
+	sqlite3 "$1" .dump | grep -v -e drover_backup -e sqlite_stat -e ^ANALYZE | md5sum
 }
 
 same_content() { # NAME FILE FILE
