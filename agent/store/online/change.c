@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#define ROWS_AT_ONCE 256
+#define ROWS_AT_ONCE 96
 
 void change_free(struct change *c)
 {

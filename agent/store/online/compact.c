@@ -3,6 +3,7 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/snapshot.h"
 #include "agent/store/sqlite/classify.h"
+#include "agent/store/sqlite/release.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/store/state.h"
 #include "common/clock.h"
@@ -245,7 +246,14 @@ static int run(struct copy *c, struct err *e)
 	if (check_rowids_stay(c, e) || copy_snapshot(c, e) || open_copy(c, e) ||
 	    disk_sync_file(ns->store->disk, c->path, e))
 		return e->code;
-	return hand_over(c, e);
+
+	char path[STORE_PATH_MAX + 8];
+	namespace_path(c->dir, ns->id, path, STORE_PATH_MAX);
+	int file = release_hold(path), wal = release_hold(strcat(path, "-wal"));
+	int code = hand_over(c, e);
+	release_held(file);
+	release_held(wal);
+	return code;
 }
 
 int compact_file(struct worker *w, uint64_t used_bytes, struct err *e)

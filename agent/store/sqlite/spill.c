@@ -1,6 +1,7 @@
 #include "agent/store/sqlite/spill.h"
 
 #include "agent/store/sqlite/meter.h"
+#include "agent/store/sqlite/release.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +14,7 @@
 
 #define BLOCK_BYTES (64 << 10)
 #define CHECK_EVERY_BLOCKS 256 /* the free space */
+#define WRITE_OUT_BYTES (2u << 20)
 
 struct spill {
 	sqlite3_file base;
@@ -21,6 +23,7 @@ struct spill {
 	/* NULL: the block is on disk, at the same offset as in the temporary file. */
 	uint8_t **blocks;
 	size_t blocks_n, blocks_cap, on_disk_n;
+	size_t unwritten_bytes; /* since write_out() */
 };
 
 static const char *directory;
@@ -146,6 +149,16 @@ static size_t part_of(int64_t at, size_t n)
 	return n < left ? n : left;
 }
 
+/* Left to itself, the kernel writes a large file all at once, which delays the log's syncs. */
+static void write_out(struct spill *f, size_t more_bytes)
+{
+	f->unwritten_bytes += more_bytes;
+	if (f->unwritten_bytes < WRITE_OUT_BYTES)
+		return;
+	f->unwritten_bytes = 0;
+	sync_file_range(f->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+}
+
 static int on_write(sqlite3_file *file, const void *data, int size_bytes, sqlite3_int64 at)
 {
 	struct spill *f = (struct spill *)file;
@@ -162,6 +175,8 @@ static int on_write(sqlite3_file *file, const void *data, int size_bytes, sqlite
 			return SQLITE_IOERR_WRITE;
 		if (f->blocks[i])
 			memcpy(f->blocks[i] + at % BLOCK_BYTES, from, n);
+		else
+			write_out(f, n);
 	}
 	if (at > f->size_bytes)
 		f->size_bytes = at;
@@ -206,7 +221,7 @@ static int on_close(sqlite3_file *file)
 	allowance_hold(-(int64_t)(f->blocks_n - f->on_disk_n) * BLOCK_BYTES);
 	free(f->blocks);
 	if (f->fd >= 0)
-		close(f->fd);
+		release_file(f->fd);
 	return SQLITE_OK;
 }
 
