@@ -64,14 +64,14 @@ def atomic_for_readers():
         readers = [pool.submit(read, node) for node in (*VOTERS, REPLICA)]
         try:
             cluster.native(f"{numbers(ROWS)} INSERT INTO t(round, pad) SELECT 0, printf('%200d', i) FROM n")
-            check("a MySQL client gets the number of rows", run_sql(update(1)) + run_sql("SELECT ROW_COUNT()"),
-                  [(ROWS,)])
+            check("a MySQL client gets the number of rows",
+                  run_sql(update(1)) + run_sql("SELECT ROW_COUNT()"), [(ROWS,)])
             cluster.http(update(2), "main", *LOGIN, node=follower)
             all_have("large writes over each protocol reach voters and replicas", 2)
         finally:
             stop.set()
-    check("readers never see a part of one",
-          ([reader.exception() for reader in readers], seen - {(0, None, None), *((ROWS, i, i) for i in range(3))}),
+    whole = {(0, None, None), *((ROWS, i, i) for i in range(3))}
+    check("readers never see a part of one", ([reader.exception() for reader in readers], seen - whole),
           ([None] * 4, set()))
 
 
@@ -81,9 +81,11 @@ def failures():
     says("an error in the last row fails the statement",
          attempt(run_sql, f"UPDATE t SET pad = REPEAT('e', 200), round = IF(id = {ROWS}, NULL, 9)"), "1048")
     run_sql("BEGIN")
-    says("in a transaction the error says what to do", attempt(run_sql, update(9)), "outside of a transaction")
+    says("in a transaction the error says what to do", attempt(run_sql, update(9)),
+         "outside of a transaction")
     run_sql("ROLLBACK")
-    says("a row must fit into an entry", attempt(cluster.native, "INSERT INTO other VALUES(zeroblob(300000))"),
+    says("a row must fit into an entry",
+         attempt(cluster.native, "INSERT INTO other VALUES(zeroblob(300000))"),
          "a row is larger than one log entry")
     cluster.run("config", "set", "limits.write_mb=1")
     says("a statement without end is rejected at the limit",
@@ -137,7 +139,8 @@ def feed_and_restore():
     half = whole[:whole.index("\n", len(whole) // 2) + 1]
     check("a restore to its middle has none of it", restored(whole, "--until", middle), [(ROWS, 4, 4)])
     check("nor has one from half of the feed", restored(half), [(ROWS, 4, 4)])
-    check("a feed that was resumed in its middle restores all", restored(half + feed(middle - 1)), [(ROWS, 5, 5)])
+    check("a feed that was resumed in its middle restores all", restored(half + feed(middle - 1)),
+          [(ROWS, 5, 5)])
 
 
 def leader_dies():
@@ -146,21 +149,24 @@ def leader_dies():
     cluster.run("fault", "add", f"n{old['id']}", "delay", "100ms", "--yes")
     run_sql = cluster.mysql("main", node=old["id"])
     with ThreadPoolExecutor(1) as pool:
-        pool.submit(attempt, run_sql, "INSERT INTO t(round, pad) SELECT 9, a.pad FROM t a, t b WHERE b.id < 30")
+        pool.submit(attempt, run_sql,
+                    "INSERT INTO t(round, pad) SELECT 9, a.pad FROM t a, t b WHERE b.id < 30")
         eventually(lambda: shard(follower)["committed"] > old["committed"] + 8, True)
         cluster.run("kill", old["id"], "--yes")
     cluster.run("start", old["id"])
     cluster.run("fault", "clear", "--yes", allowed=range(10))
     cluster.native("INSERT INTO other VALUES(3)")
-    check("parts of an unfinished statement were committed", shard()["committed"] > old["committed"] + 8, True)
+    check("parts of an unfinished statement were committed",
+          shard()["committed"] > old["committed"] + 8, True)
     all_have("the new leader has discarded them", 5)
-    check("the feed leaves them out", [line["table"] for line in changes(feed(old["committed"] + 1))], ["other"])
+    check("the feed leaves them out",
+          [line["table"] for line in changes(feed(old["committed"] + 1))], ["other"])
 
 
 def continuous_backup():
     cluster.run("backup", "now")
-    cluster.run("restore", DIRECTORY / "repository", "--key-file", Path(cluster.ini).parent / "keys/backup.key",
-                "--only", "main", "-d", "restored", "--yes")
+    cluster.run("restore", DIRECTORY / "repository", "--only", "main", "-d", "restored", "--yes",
+                "--key-file", Path(cluster.ini).parent / "keys/backup.key")
     check("a continuous backup restores the same", cluster.native(STATE, "restored"), [(ROWS, 5, 5)])
 
 

@@ -99,7 +99,8 @@ def on_request():
           [("main.ticks", "optimize", "status", "OK"),
            ("main.missing", "optimize", "Error", "Table 'main.missing' doesn't exist"),
            ("main.missing", "optimize", "status", "Operation failed")])
-    check("and has shrunk every node's file when it returns", [size < full // 2 for size in sizes()], [True] * 3)
+    check("and has shrunk every node's file when it returns",
+          [size < full // 2 for size in sizes()], [True] * 3)
     cluster.native("DELETE FROM loose WHERE n % 20")
     cluster.native("VACUUM")
     check("so has VACUUM", [size < full // 6 for size in sizes()], [True] * 3)
@@ -127,4 +128,5 @@ writer.stop.set()
 writer.join()
 check("writes succeed all the time", writer.errors[:3], [])
 after_a_crash()
-check("and none is lost", [on_node(node, "SELECT count(*) FROM ticks") for node in NODES], [[(writer.n,)]] * 3)
+check("and none is lost", [on_node(node, "SELECT count(*) FROM ticks") for node in NODES],
+      [[(writer.n,)]] * 3)
