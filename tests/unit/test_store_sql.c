@@ -601,6 +601,21 @@ static void statements_are_kept_and_forgotten(void **state)
 	rig_same(g);
 }
 
+/* SQLite's Bloom filter would miss the row. */
+static void a_long_statement_leaves_faulty_optimizations_off(void **state)
+{
+	static char sql[70000];
+	struct rig *g = *state;
+
+	rig_must(g, "CREATE TABLE a(x TEXT COLLATE RTRIM); CREATE TABLE b(x TEXT COLLATE RTRIM);"
+		    "INSERT INTO a VALUES('k'); INSERT INTO b VALUES('k  ')");
+	snprintf(sql, sizeof sql, "SELECT %*s count(*) FROM a JOIN b USING(x)", 69000, "");
+	rig_must(g, sql);
+	assert_int_equal(rig_value(g).i, 1);
+	rig_must(g, "SELECT count(*) FROM b JOIN a USING(x)");
+	assert_int_equal(rig_value(g).i, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_SLOW(name) cmocka_unit_test_setup_teardown(name, set_up_slow, tear_down)
 #define TEST_SMALL(name) cmocka_unit_test_setup_teardown(name, set_up_small, tear_down)
@@ -622,6 +637,7 @@ int main(void)
 		TEST(foreign_keys_can_be_left_aside_for_one_request),
 		TEST(last_insert_rowid_is_the_requests_own),
 		TEST(parameters_must_fit),
+		TEST(a_long_statement_leaves_faulty_optimizations_off),
 		TEST(a_read_only_request_may_not_write),
 		TEST_SMALL(too_many_rows_are_cut_and_said),
 		TEST(an_answer_too_large_fails_and_undoes_its_request),

@@ -6,14 +6,8 @@
 #include "agent/store/functions/many.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
+#include "agent/store/sqlite/optimizations.h"
 #include "common/mysql/sqlite_collations.h"
-
-/* SQLite 3.40 puts a Bloom filter before the indexes that it makes for a join. It takes texts of
- * other lengths for different, and so misses 'the' for 'thé'. Newer versions have mended that. */
-#define BLOOM_FILTER 0x00080000
-/* With statistics, it may step through an index for IN instead of searching. Before 3.41.2 that can
- * give wrong rows. */
-#define SEEK_SCAN 0x00020000
 
 int functions_register_my(sqlite3 *db, struct err *e)
 {
@@ -41,6 +35,6 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		if (rc)
 			return rc;
 	}
-	sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db, BLOOM_FILTER | SEEK_SCAN);
+	optimizations_set(db, false);
 	return 0;
 }

@@ -5,6 +5,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/literals.h"
 #include "agent/store/sqlite/meter.h"
+#include "agent/store/sqlite/optimizations.h"
 #include "agent/store/transaction/footprint.h"
 #include "common/sql_token.h"
 
@@ -16,7 +17,6 @@
 
 #define CACHED_TEXT_MAX 16384 /* longer texts are rarely sent twice */
 #define FACTORED_TEXT_MAX 65536
-#define FACTOR_OUT_CONSTANTS 0x08 /* SQLITE_FactorOutConst in SQLite's sources */
 
 int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err *e)
 {
@@ -33,18 +33,10 @@ int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err
 	return 0;
 }
 
-/* SQLite evaluates each constant only once, and for that compares it with all earlier ones. That
- * takes minutes for a long statement, which therefore evaluates them where they stand. This must
- * last while it runs, since SQLite compiles it again if it finds a newer schema. */
-static void compile_as_long(sqlite3 *db, bool is_long)
-{
-	sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db, is_long ? FACTOR_OUT_CONSTANTS : 0);
-}
-
 static void statement_free(struct statement *st)
 {
 	if (st->is_long)
-		compile_as_long(sqlite3_db_handle(st->stmt), false);
+		optimizations_set(sqlite3_db_handle(st->stmt), false);
 	footprint_free(st->footprint);
 	sqlite3_finalize(st->stmt);
 	free(st->object);
@@ -213,7 +205,7 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	classify_init(&k);
 	bool is_long = begins_long(slice_of(text, left));
 	if (is_long)
-		compile_as_long(c->db, true);
+		optimizations_set(c->db, true);
 	c->collect = &k;
 	c->refusal_code = 0;
 	int rc = sqlite3_prepare_v3(c->db, text, (int)left + 1,
@@ -250,7 +242,7 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	*ret_statement = st;
 out:
 	if (is_long && !*ret_statement)
-		compile_as_long(c->db, false);
+		optimizations_set(c->db, false);
 	classify_done(&k);
 	return code;
 }
