@@ -1,5 +1,5 @@
-/* Measures a cluster with much data: 100 million rows, after a tenth of them. ROWS, if set, is
- * another number.
+/* Measures a cluster with much data: 100 million rows, after a hundredth and a tenth. ROWS, if set,
+ * is another number.
  *
  * All three nodes hold all rows, and there may be two copies for snapshots, so five times the data
  * must fit on the disk. The program does not begin if they do not, and ends when others have taken
@@ -26,6 +26,7 @@
 struct data {
 	struct bench *b;
 	uint64_t rows, wanted;
+	double writes_per_s; /* in the last run */
 	/* The filling: */
 	atomic_uint_fast64_t next;
 	atomic_uint running;
@@ -179,6 +180,8 @@ static int load(struct data *d, bool writes)
 	int rc = spread_run(d->b, &spread, LOAD_MS, &r);
 	if (rc)
 		return rc;
+	if (writes)
+		d->writes_per_s = r.per_s;
 	tell(d, writes ? "writes" : "reads", writes ? "writes" : "reads", "/s", r.per_s);
 	tell(d, writes ? "writes_p50" : "reads_p50", writes ? "writes, p50" : "reads, p50", "ms",
 	     r.p50_ms);
@@ -303,10 +306,24 @@ static int run(struct bench *b)
 				 "CREATE TABLE rows(id INTEGER PRIMARY KEY, n INT, v TEXT)", 30000,
 				 &b->err);
 	if (!rc)
+		rc = fill(&d, rows / 100);
+	if (!rc)
+		rc = load(&d, true);
+	double few_per_s = d.writes_per_s;
+	if (!rc)
 		rc = measure(&d, rows / 10);
 	if (!rc)
 		rc = measure(&d, rows);
-	return rc;
+	if (rc)
+		return rc;
+	struct figure ratio = {.name = "data_writes_ratio",
+			       .what = "writes/s with all rows, against a hundredth of them",
+			       .unit = "x",
+			       .goal = 0.5,
+			       .method = METHOD};
+	figure_add(&ratio, d.writes_per_s / few_per_s);
+	bench_tell(&ratio);
+	return 0;
 }
 
 int main(int argc, char **argv)

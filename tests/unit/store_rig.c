@@ -131,12 +131,17 @@ int rig_execute(struct rig *g)
 		fail_msg("execute: %s", e.text);
 	assert_int_equal(r->wrote, payload.len > 0);
 	if (payload.len) {
-		struct rig_entry *entry = log_add(g);
-		buf_append(&entry->payload, payload.data, payload.len);
+		uint64_t first = g->log_n + 1;
+		buf_append(&log_add(g)->payload, payload.data, payload.len);
+		if (store_parts(g->leader))
+			store_parts_begin(g->leader, first);
+		for (uint32_t i = 1; i < store_parts(g->leader); i++)
+			assert_int_equal(store_part(g->leader, i, first, &log_add(g)->payload, &e),
+					 0);
 		store_proposed(g->leader, g->log_n, 1);
 		store_committed(g->leader, g->log_n);
 		if (g->follower)
-			rig_replay(g, g->follower, g->log_n, g->log_n);
+			rig_replay(g, g->follower, first, g->log_n);
 	}
 	buf_done(&payload);
 	return r->status;
