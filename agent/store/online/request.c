@@ -199,7 +199,7 @@ static int use_draft(struct run *run, const struct trees *old, struct err *e)
 				   "SELECT 1 FROM pragma_foreign_key_check(%Q)", d->result.name);
 	if (!code && orphans)
 		code = err_set(e, ERR_SQL, "%s", DEFINE_ORPHAN_ERROR);
-	return code ? code : send_sequence(run, &d->result, e);
+	return code || !d->script->copies ? code : send_sequence(run, &d->result, e);
 }
 
 int online_run(struct run *run)

@@ -6,7 +6,7 @@
  * request again; then the table gets the draft's B-trees.
  *
  * Of what the statements do, only the table's AUTOINCREMENT counter depends on the missing rows. So
- * the entry ends with its value.
+ * the entry of a change that copies the table ends with its value.
  *
  * Threads: the store's.
  */

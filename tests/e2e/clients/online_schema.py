@@ -196,6 +196,10 @@ def rejected_changes():
     run_sql("INSERT INTO r(id) VALUES (0)")
     check("numbering continues after a new AUTO_INCREMENT column", run_sql("SELECT MAX(n) FROM r"),
           [(ROWS + 1,)])
+    run_sql("UPDATE r SET n = 100000 WHERE n = 1")
+    counters = cluster.native("SELECT * FROM sqlite_sequence")
+    run_sql("CREATE INDEX by_w ON r(w)")
+    check("a new index leaves the counter alone", cluster.native("SELECT * FROM sqlite_sequence"), counters)
     run_sql("TRUNCATE r")
     check("TRUNCATE empties a large table", run_sql("SELECT COUNT(*) FROM r"), [(0,)])
 
