@@ -22,7 +22,8 @@
 #define SAMPLE_MS 50 /* after that, the remaining indexes of a table get few samples */
 
 /* Appends two strings for each row of sqlite_stat1 to *ret_rows, each with its NUL: `idx`, which is
- * empty for NULL, and `stat`. An empty table has none. `rowid`: its name; NULL: WITHOUT ROWID. */
+ * empty for NULL, and `stat`. An empty table has none. `rowid`: its quoted name; NULL: WITHOUT
+ * ROWID. */
 int sample_table(struct connection *c, const char *table, const char *rowid, struct buf *ret_rows,
 		 struct err *e);
 

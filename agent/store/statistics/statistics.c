@@ -253,7 +253,6 @@ static int gather(struct gathering *g, const char *name, int64_t known_rows, str
 	struct table_changes *changes = changes_of(g->s, relations_hash(name));
 	struct schema_table *t = NULL;
 	struct record_table def;
-	char rowid[16] = "";
 	bool news = true;
 	int code = schema_table(&g->run->ns->schema, name, &t, e);
 
@@ -266,10 +265,12 @@ static int gather(struct gathering *g, const char *name, int64_t known_rows, str
 	if (g->stale_only && changes->sampled && known_rows && changed < (uint64_t)known_rows / 10)
 		return 0;
 	*changes = (struct table_changes){changes->table, 0, g->s->changes, true};
-	if (t->rowid)
-		snprintf(rowid, sizeof rowid, "%.*s", (int)def.rowid_name.n, def.rowid_name.p);
+	char *rowid = sqlite3_mprintf("\"%.*w\"", (int)def.rowid_name.n, def.rowid_name.p);
+	if (!rowid)
+		return err_set(e, ERR_NOMEM, "no memory for statistics");
 	buf_clear(&g->rows);
 	code = sample_table(g->run->c, t->name, t->rowid ? rowid : NULL, &g->rows, e);
+	sqlite3_free(rowid);
 	if (!code && g->stale_only)
 		code = is_news(g, t->name, &news, e);
 	return code || !news ? code : write_rows(g, t->name, e);

@@ -58,6 +58,12 @@ cluster.native("CREATE TABLE plain (a TEXT, b INT, PRIMARY KEY (a, b)) WITHOUT R
 check("so do tables of other protocols",
       eventually(lambda: figures(far, "plain"), [2000, 5, 1]), [2000, 5, 1])
 check("and keys on expressions", figures(far, "plain_length"), [2000, 250, 1])
+for name in ('a"b', "the_long_name_of_a_primary_key"):
+    near(f"CREATE TABLE odd (`{name}` INT PRIMARY KEY, v INT, KEY v (v))")
+    near("INSERT INTO odd VALUES (1, 1)")
+    near("ANALYZE TABLE odd")
+    check(f"a key may be named {name}", figures(near, "odd.v"), [1000, 1])
+    near("DROP TABLE odd")
 feed = cluster.run("wal", "--from", 1, "-d", "main", "-t", "none", "-o", "json", leader)
 check("the change feed shows definitions, but no statistics",
       ["plain_length" in feed, "ANALYZE" in feed or "_stat" in feed], [True, False])
