@@ -96,7 +96,12 @@ run_is 0 'a learner is added' d member add n3 --ssh "$host" --learner
 run d status -o json
 users_at=$(j '$N{1}{groups}[0]{applied}')
 run_is 0 'and a replica' d member add r1 --ssh "$host" --replica
-run d status -o json
+# Status waits only a second for each node. A node that refuses the login fails the check.
+r1_has_responded() {
+	run d status -o json
+	[[ ! $(j '$N{4}{trouble}') =~ in\ time|within|timed\ out ]]
+}
+wait_for 60 r1_has_responded
 holds 'which has the users by then' test "$(j '$N{4}{groups}[0]{applied}')" -ge "$users_at"
 holds 'all are well' wait_health healthy
 verify_ok 'all hold the same'

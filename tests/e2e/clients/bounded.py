@@ -212,6 +212,7 @@ def large_sorts_spill():
                   "CREATE INDEX wide_key ON narrow(printf('%d%1500s', i * 7919 % 25000, ''))"), [])
 
 
+cluster.patience = ("--timeout", "4m")
 cluster.native(f"CREATE USER web PASSWORD '{PASSWORD}' ROLE admin")
 protocols = {"the native protocol": cluster.native, "HTTP": lambda sql:
              cluster.http(sql, "main", "web", PASSWORD)}

@@ -43,6 +43,8 @@ def eventually(function, wanted):
 
 
 class Cluster:
+    patience = ()  # flags of drover sql
+
     def __init__(self, drover, ini, base_port):
         self.drover, self.ini, self.base_port = drover, ini, int(base_port)
 
@@ -55,7 +57,7 @@ class Cluster:
 
     def native(self, sql, namespace="main", *more):
         """The rows of the last statement."""
-        flags = ("sql", *more, "-d", namespace, "-o", "json")
+        flags = ("sql", *more, *self.patience, "-d", namespace, "-o", "json")
         too_long = len(sql) > 30000  # for an argument
         lines = (self.run(*flags, text=sql) if too_long else self.run(*flags, "-e", sql)).splitlines()
         last = json.loads(lines[-1]) if lines else []
