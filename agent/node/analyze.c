@@ -2,16 +2,22 @@
 
 #include "agent/request/service.h"
 #include "agent/store/statistics/statistics.h"
+#include "common/log.h"
 #include "common/mysql/analyze.h"
 
 #define BODY_BYTES_MAX 1024
 
 static void on_answer(void *ctx, int status, struct slice body)
 {
+	static struct log_limit limit;
 	struct analyze *a = ctx;
+	struct sql_answer answer;
+	uint64_t left_out;
 
-	(void)status;
-	(void)body;
+	if (status == 0 && sql_answer_decode(body, &answer) && answer.status == ERR_SQL &&
+	    log_allowed(&limit, &left_out))
+		log_warn("store", "cannot gather statistics: %.*s", (int)answer.message.n,
+			 (const char *)answer.message.p);
 	atomic_store(&a->asking, false);
 }
 
@@ -47,7 +53,8 @@ void analyze_step(struct analyze *a, struct service *svc)
 {
 	char name[SQL_NAMESPACE_MAX];
 
-	if (atomic_load(&a->asking) || !local_feature_on(svc, FEATURE_STATISTICS))
+	if (!svc->conf->statistics || atomic_load(&a->asking) ||
+	    !local_feature_on(svc, FEATURE_STATISTICS))
 		return;
 	/* The group of the last turn comes twice: with its later namespaces, then with all. */
 	for (uint32_t i = 0; i <= svc->groups_n; i++) {

@@ -148,6 +148,7 @@ struct agent_conf {
 	_Atomic uint32_t verify_every_ms;  /* a day between comparisons of data; 0: none */
 	_Atomic uint32_t flush_rows;	   /* 200000 */
 	_Atomic uint32_t online_rows;	   /* 20000: larger tables are changed beside the writer */
+	_Atomic bool statistics;	   /* yes: they are gathered without ANALYZE too */
 	_Atomic uint64_t compact_bytes;	   /* compact_mb, 16: least unused space that is returned */
 	uint32_t batch_requests;	   /* 512 requests in one entry */
 	_Atomic uint32_t batches_inflight; /* 4 uncommitted entries per namespace */

@@ -183,6 +183,8 @@ static const struct conf_key keys[] = {
 	       "Most rows written between SQLite commits."),
 	NUMBER(A, "store", "online_rows", agent_conf, online_rows, 0, 1000000, 1, "20000",
 	       "Tables of this size are indexed, converted and dropped beside writes; 0: none."),
+	CHOICE(A, "store", "statistics", agent_conf, statistics, "no|yes", 0, "yes",
+	       "Gather the statistics by which indexes are chosen without being asked to."),
 	NUMBER(A, "store", "compact_mb", agent_conf, compact_bytes, 0, 1048576, MIB, "16",
 	       "Least unused space for which a database is rewritten by itself, MiB; 0: never."),
 	NUMBER(A, "store", "batch_requests", agent_conf, batch_requests, 1, 512, 1, "512",

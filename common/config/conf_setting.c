@@ -15,7 +15,7 @@
 	"transactions.total_ms|transactions.lock_wait_ms|transactions.mysql_defaults|"        \
 	"store.online_rows|store.compact_mb|limits.write_ms|limits.write_mb|"                 \
 	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats|"  \
-	"limits.statement_mb"
+	"limits.statement_mb|store.statistics"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {

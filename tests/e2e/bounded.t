@@ -6,7 +6,7 @@
 # shellcheck source=tests/e2e/python.sh
 . "$(dirname "$0")/python.sh"
 SEGMENT_MB=32
-make_cluster c
+STATISTICS=yes make_cluster c
 for node in 1 2 3; do
 	set_key "$node" limits request_ms 600000 # so that nothing else ends a statement
 done

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/python.sh"
 
 SEGMENT_MB=1
-make_cluster c --nodes 3 --replicas 2 --mysql-defaults
+STATISTICS=yes make_cluster c --nodes 3 --replicas 2 --mysql-defaults
 set_key 5 replica tables 'other'
 must start all
 for node in 1 2 3; do

@@ -5,7 +5,7 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-start_cluster c --nodes 3
+STATISTICS=yes start_cluster c --nodes 3
 my() { # NODE SQL
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -u root -P $((base + 4 * $1 - 1)) -N -B main \
 		<<<"$2" 2>&1

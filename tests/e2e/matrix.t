@@ -7,7 +7,7 @@
 # shellcheck source=tests/e2e/python.sh
 . "$(dirname "$0")/python.sh"
 
-make_cluster c --nodes 1 --replicas 2
+STATISTICS=yes make_cluster c --nodes 1 --replicas 2
 for node in 1 2 3; do
 	set_key "$node" wal segment_mb 1
 	set_key "$node" wal keep_mb 1

@@ -5,7 +5,7 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-make_cluster c --nodes 3 --replicas 1
+STATISTICS=yes make_cluster c --nodes 3 --replicas 1
 for n in 1 2 3; do
 	set_key $n transactions idle_ms $((3000 * ${E2E_PATIENCE:-1}))
 done

@@ -8,7 +8,7 @@
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/load_servers.sh"
 
-make_cluster c --nodes 1 --mysql-defaults
+STATISTICS=yes make_cluster c --nodes 1 --mysql-defaults
 must up --mysql-defaults
 start_mysql
 wait_for 60 log_has 1 'feature level [3-9]'

@@ -7,7 +7,7 @@
 export NODE_PATH=$ROOT/build/orms/node_modules PYTHONDONTWRITEBYTECODE=1
 programs=$ROOT/tests/e2e/orms
 
-start_cluster c --nodes 3
+STATISTICS=yes start_cluster c --nodes 3
 wait_for 60 log_has 1 'feature level [2-9]'
 
 # Its lines are tests; the last one says that there are no more.

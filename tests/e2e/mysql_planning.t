@@ -7,7 +7,7 @@
 # shellcheck source=tests/e2e/python.sh
 . "$(dirname "$0")/python.sh"
 
-start_cluster c --nodes 3 --replicas 1
+STATISTICS=yes start_cluster c --nodes 3 --replicas 1
 for n in 1 2 3 4; do
 	wait_for 60 log_has $n 'feature level 3'
 done

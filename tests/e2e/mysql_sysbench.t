@@ -5,7 +5,7 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-start_cluster c --nodes 3
+STATISTICS=yes start_cluster c --nodes 3
 
 bench() { # NODE WORKLOAD COMMAND [ARGUMENT...]
 	local port=$((base + 4 * ($1 - 1) + 3)) workload=$2 command=$3

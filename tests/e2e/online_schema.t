@@ -7,7 +7,7 @@
 # shellcheck source=tests/e2e/python.sh
 . "$(dirname "$0")/python.sh"
 
-start_cluster c --nodes 3 --mysql-defaults
+STATISTICS=yes start_cluster c --nodes 3 --mysql-defaults
 for node in 1 2 3; do
 	wait_for 60 log_has "$node" 'feature level [3-9]'
 done

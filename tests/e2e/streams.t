@@ -7,7 +7,7 @@
 # shellcheck source=tests/e2e/python.sh
 . "$(dirname "$0")/python.sh"
 
-make_cluster c --nodes 2 --replicas 1
+STATISTICS=yes make_cluster c --nodes 2 --replicas 1
 set_key 3 replica tables big # so its transactions read on the leader
 must start all
 for n in 1 2 3; do
