@@ -39,7 +39,7 @@ status_says() { # REGEX
 
 # --- Compose ---
 
-make_cluster boxes --containers --image localhost/drover:released
+STATISTICS=yes make_cluster boxes --containers --image localhost/drover:released
 docker_socket
 run_is 0 'docker-compose starts the file as drover has written it' \
 	docker-compose --project-directory "$C" -f "$C/compose.yaml" up -d

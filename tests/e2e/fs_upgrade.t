@@ -6,6 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh
 . "$(dirname "$0")/mounts.sh"
+STATISTICS=yes
 
 mounting
 OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'

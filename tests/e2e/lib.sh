@@ -294,7 +294,8 @@ free_base() {
 # The size of the clusters' log segments; a log entry may take a quarter of it. A new node fills two
 # segments with zeros, and at the default of 64 that delays the fsyncs of all tests that are running.
 SEGMENT_MB=8
-# Automatic statistics add log entries at times of their own, and many tests count entries.
+# Automatic statistics add log entries at times of their own, and many tests count entries. With
+# "yes", agent.ini lacks the key, which earlier releases do not know.
 STATISTICS=no
 
 # Makes a cluster in $WORK/NAME and takes it in hand (C); more arguments go to drover init.
@@ -304,8 +305,8 @@ make_cluster() { # NAME [FLAG...]
 	base=$(free_base) || give_up 'no free ports'
 	run "$DROVER" init "$C" --base-port "$base" "$@"
 	[ "$code" = 0 ] || give_up 'drover init makes a cluster'
-	find "$C" -name agent.ini -exec sed -i -e "s/^#segment_mb = .*/segment_mb = $SEGMENT_MB/" \
-		-e "s/^#statistics = .*/statistics = $STATISTICS/" {} +
+	find "$C" -name agent.ini -exec sed -i "s/^#segment_mb = .*/segment_mb = $SEGMENT_MB/" {} +
+	[ "$STATISTICS" = yes ] || find "$C" -name agent.ini -exec sed -i "s/^#statistics = .*/statistics = no/" {} +
 }
 
 # Makes and starts one.

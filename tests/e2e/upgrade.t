@@ -45,7 +45,7 @@ all_written() {
 # --- the upgrade ---
 
 version "$OLD"
-start_cluster c --nodes 3 --replicas 1
+STATISTICS=yes start_cluster c --nodes 3 --replicas 1
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY, v TEXT)'
 must_write 'CREATE TABLE w(x INTEGER PRIMARY KEY)'
 must_write "INSERT INTO t WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n
