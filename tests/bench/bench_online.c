@@ -229,7 +229,7 @@ static void describe(struct named_figure *n, const struct change *c, const struc
 static int measure(struct bench *b, const struct server *servers, const struct change *c,
 		   uint64_t rows)
 {
-	struct named_figure took[SERVERS], wait[SERVERS];
+	struct named_figure took[SERVERS] = {0}, wait[SERVERS] = {0};
 	int rc = 0;
 
 	for (int s = 0; s < SERVERS; s++) {
@@ -276,7 +276,7 @@ static int measure_space(struct bench *b, const struct server *s, uint64_t rows)
 		.goal = 1.5,
 		.at_most = true,
 		.method = METHOD};
-	struct named_figure took, wait;
+	struct named_figure took = {0}, wait = {0};
 	struct writer writers[2];
 	double bytes = 0, pages = 0;
 

@@ -171,27 +171,30 @@ static int catch_up(struct copy *c, uint64_t least, struct err *e)
 	return code ? code : connection_exec(&c->connection, "COMMIT", e);
 }
 
+static int take_offer(struct namespace *ns, struct copy *c, struct err *e)
+{
+	bool begun = false;
+
+	c->code = catch_up(c, ns->applied > c->applied ? ns->applied : 0, &c->err);
+	if (!c->code && c->applied != ns->applied)
+		c->code = err_set(&c->err, ERR_STALE, "the copy is at entry %llu instead of %llu",
+				  (unsigned long long)c->applied, (unsigned long long)ns->applied);
+	close_copy(c);
+	if (!c->code)
+		c->code = files_replace(ns, c->path, &begun, &c->err);
+	int code = begun && c->code ? err_set(e, ERR_IO, "%s", c->err.text) : 0;
+	atomic_store(&c->finished, true);
+	return code;
+}
+
 int compact_finish(struct namespace *ns, struct err *e)
 {
 	struct store *s = ns->store;
-	bool begun = false;
 
 	if (!ns->online.offer || pthread_mutex_trylock(&s->checkpointing) != 0)
 		return 0;
 	struct copy *c = atomic_exchange(&ns->online.offer, NULL);
-	if (c) {
-		c->code = catch_up(c, ns->applied > c->applied ? ns->applied : 0, &c->err);
-		if (!c->code && c->applied != ns->applied)
-			c->code = err_set(
-				&c->err, ERR_STALE, "the copy is at entry %llu instead of %llu",
-				(unsigned long long)c->applied, (unsigned long long)ns->applied);
-		close_copy(c);
-		if (!c->code)
-			c->code = files_replace(ns, c->path, &begun, &c->err);
-	}
-	int code = begun && c->code ? err_set(e, ERR_IO, "%s", c->err.text) : 0;
-	if (c)
-		atomic_store(&c->finished, true);
+	int code = c ? take_offer(ns, c, e) : 0;
 	pthread_mutex_unlock(&s->checkpointing);
 	return code;
 }
