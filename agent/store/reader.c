@@ -122,6 +122,23 @@ struct connection_options reader_connection_options(const struct reader *r, cons
 	};
 }
 
+/* In one transaction: without it, SQLite gives up if the schema keeps changing while it is parsed.
+ * k->applied stays NULL if the file is still being created. */
+static int link_prepare(struct reader_link *k, struct err *e)
+{
+	int64_t tables = 0;
+
+	if (connection_prepare(&k->c, "BEGIN", &k->begin, e) ||
+	    connection_prepare(&k->c, "COMMIT", &k->end, e) ||
+	    connection_finish(&k->c, k->begin, e) ||
+	    connection_int(&k->c, "SELECT count(*) FROM sqlite_schema WHERE name='drover_meta'", 0,
+			   &tables, e) ||
+	    (tables &&
+	     connection_prepare(&k->c, "SELECT applied FROM drover_meta", &k->applied, e)))
+		return e->code;
+	return connection_finish(&k->c, k->end, e);
+}
+
 /* *ret_link is NULL if the namespace has no file, or its file is still being created. */
 static int link_open(struct reader *r, const char *path, struct reader_link **ret_link,
 		     struct err *e)
@@ -129,7 +146,6 @@ static int link_open(struct reader *r, const char *path, struct reader_link **re
 	sqlite3_vfs *vfs = sqlite3_vfs_find(r->vfs);
 	struct connection_options o = reader_connection_options(r, path);
 	int there = 0;
-	int64_t tables = 0;
 
 	*ret_link = NULL;
 	if (vfs && vfs->xAccess(vfs, path, SQLITE_ACCESS_EXISTS, &there) == SQLITE_OK && !there)
@@ -141,18 +157,8 @@ static int link_open(struct reader *r, const char *path, struct reader_link **re
 	}
 	int code = connection_open(&k->c, &o, e);
 	if (!code)
-		code = connection_int(&k->c,
-				      "SELECT count(*) FROM sqlite_schema WHERE name='drover_meta'",
-				      0, &tables, e);
-	if (!code && tables) {
-		code = connection_prepare(&k->c, "BEGIN", &k->begin, e);
-		if (!code)
-			code = connection_prepare(&k->c, "COMMIT", &k->end, e);
-		if (!code)
-			code = connection_prepare(&k->c, "SELECT applied FROM drover_meta",
-						  &k->applied, e);
-	}
-	if (code || !tables) {
+		code = link_prepare(k, e);
+	if (code || !k->applied) {
 		link_free(k);
 		return code;
 	}

@@ -1,4 +1,5 @@
 /* Readers beside the writer. */
+#include "agent/store/namespace.h"
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
 
@@ -486,6 +487,54 @@ static void readers_and_checkpoints_run_beside_the_writer(void **state)
 	rig_same(&b->g);
 }
 
+static void *keep_opening(void *ctx)
+{
+	struct shared *h = ctx;
+	struct err e;
+
+	for (; h->reads < 5; h->reads++) {
+		struct reader_view *v = NULL;
+		if (reader_view_open(h->b->reader, h->b->g.leader_dir, RIG_NS, &v, &e)) {
+			print_message("%s\n", e.text);
+			h->failures++;
+		}
+		reader_view_free(v);
+	}
+	return NULL;
+}
+
+/* The schema changes more often than a connection can parse it. */
+static void a_reader_opens_while_the_schema_keeps_changing(void **state)
+{
+	struct bench *b = *state;
+	struct shared h = {.b = b};
+	pthread_t thread;
+	struct buf view;
+
+	buf_init(&view, 1 << 20);
+	buf_printf(&view, "CREATE VIEW long AS SELECT 1 IN (0");
+	for (int i = 0; i < 40000; i++)
+		buf_printf(&view, ",0");
+	buf_printf(&view, ")");
+	rig_must(&b->g, buf_str(&view));
+	buf_done(&view);
+	flush(b);
+
+	char path[4096], sql[64];
+	sqlite3 *db;
+	namespace_path(b->g.leader_dir, RIG_NS, path, sizeof path);
+	assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+	assert_int_equal(sqlite3_exec(db, "PRAGMA synchronous=OFF", NULL, NULL, NULL), SQLITE_OK);
+	assert_int_equal(pthread_create(&thread, NULL, keep_opening, &h), 0);
+	for (int version = 100; h.reads < 5; version++) {
+		snprintf(sql, sizeof sql, "PRAGMA schema_version=%d", version);
+		sqlite3_exec(db, sql, NULL, NULL, NULL);
+	}
+	pthread_join(thread, NULL);
+	sqlite3_close(db);
+	assert_int_equal(h.failures, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -503,6 +552,7 @@ int main(void)
 		TEST(a_digest_is_of_the_moment_it_was_opened),
 		TEST(a_digest_tells_small_differences),
 		TEST(readers_and_checkpoints_run_beside_the_writer),
+		TEST(a_reader_opens_while_the_schema_keeps_changing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,15 +75,11 @@ static int is_over(void *worker)
 	return worker_is_over(worker);
 }
 
-static int measure(struct worker *w, bool gaps, struct usage *u, struct err *e)
+static int read_usage(struct worker *w, bool gaps, struct usage *u, struct err *e)
 {
-	int code = worker_begin_turn(w, e); /* then the file has all deletions */
+	int code = own_sql_int(&w->file, &u->file_bytes, e,
+			       "SELECT page_count * %d FROM pragma_page_count", PAGE_BYTES);
 
-	if (code)
-		return code;
-	worker_end_turn(w, 0);
-	code = own_sql_int(&w->file, &u->file_bytes, e,
-			   "SELECT page_count * %d FROM pragma_page_count", PAGE_BYTES);
 	if (!code)
 		code = own_sql_int(
 			&w->file, &u->used_bytes, e,
@@ -101,6 +97,20 @@ static int measure(struct worker *w, bool gaps, struct usage *u, struct err *e)
 			   "NOT GLOB '" TREE_PREFIX "*'");
 	sqlite3_progress_handler(w->file.db, 0, NULL, NULL);
 	state_unpin(w->ns);
+	return code;
+}
+
+static int measure(struct worker *w, bool gaps, struct usage *u, struct err *e)
+{
+	int code = worker_begin_turn(w, e); /* then the file has all deletions */
+
+	if (code)
+		return code;
+	worker_end_turn(w, 0);
+	code = connection_exec(&w->file, "BEGIN", e);
+	if (!code)
+		code = read_usage(w, gaps, u, e);
+	connection_exec(&w->file, "ROLLBACK", NULL);
 	return code;
 }
 

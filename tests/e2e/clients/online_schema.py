@@ -40,10 +40,10 @@ def prepared(node):
 def check_nodes(name):
     check(f"{name}: all nodes have the same rows",
           eventually(lambda: json.loads(cluster.run("verify", "-o", "json"))["ok"], True), True)
-    check(f"{name}: indexes match their tables",
-          [on_node(node, "PRAGMA integrity_check") for node in NODES], [[("ok",)]] * 3)
     check(f"{name}: nothing is left over",
           [eventually(lambda: on_node(node, HIDDEN), [(0,)]) for node in NODES], [[(0,)]] * 3)
+    check(f"{name}: indexes match their tables",
+          [on_node(node, "PRAGMA integrity_check") for node in NODES], [[("ok",)]] * 3)
 
 
 class Writer(threading.Thread):
