@@ -245,6 +245,7 @@ int core_step(struct core *c, uint32_t group, struct raft_event ev, const struct
 	struct raft_update *up = &c->update;
 	struct sent todo[RAFT_MESSAGES_MAX];
 	unsigned todo_n = 0;
+	uint64_t agreed = raft_commit(&g->raft);
 	bool changed = false;
 
 	raft_step(&g->raft, &ev, up);
@@ -276,6 +277,8 @@ int core_step(struct core *c, uint32_t group, struct raft_event ev, const struct
 		raft_step(&g->raft, &ev, up);
 	}
 	core_publish(c, g, ev.now_ms, changed);
+	if (raft_commit(&g->raft) > agreed && c->o.ports.agreed)
+		c->o.ports.agreed(c->o.ports.ctx, group, raft_commit(&g->raft));
 	return 0;
 }
 

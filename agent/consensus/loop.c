@@ -87,6 +87,13 @@ static void port_kick_log(void *ctx)
 	cork_sync(&l->cork, &l->o);
 }
 
+static void port_agreed(void *ctx, uint32_t group, uint64_t index)
+{
+	struct loop *l = ctx;
+
+	l->o.ports.agreed(l->o.ports.ctx, group, index);
+}
+
 static void port_commit(void *ctx, uint32_t group, uint64_t index)
 {
 	struct loop *l = ctx;
@@ -389,6 +396,7 @@ static void core_options_init(struct loop *l)
 			  .fetch = port_fetch,
 			  .snapshot = port_snapshot,
 			  .kick_log = port_kick_log,
+			  .agreed = port_agreed,
 			  .commit = port_commit,
 			  .role = port_role,
 			  .proposed = port_proposed,

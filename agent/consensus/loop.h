@@ -24,6 +24,7 @@ struct store_snapshot;
 /* What the loop reports to the rooms above. All are called in its strand and must only enqueue. */
 struct loop_ports {
 	void *ctx;
+	void (*agreed)(void *ctx, uint32_t group, uint64_t index); /* as in core.h */
 	/* Order for each group: first the new commit index, then a change of role, term or leader.
 	 * silent: the previous leader, if it is not heard any more; else 0. */
 	void (*committed)(void *ctx, uint32_t group, uint64_t index);

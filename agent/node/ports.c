@@ -138,12 +138,19 @@ static void publish_role(struct node *n, uint32_t group, enum raft_role role, ui
 	rpc_publish(n->rpc, "events", slice_of(text, (size_t)len));
 }
 
+/* Replicas need not wait for this node's disk. */
+static void agreed(void *ctx, uint32_t group, uint64_t index)
+{
+	struct node *n = ctx;
+
+	stream_source_committed(n->service.stream, group, index);
+}
+
 static void committed(void *ctx, uint32_t group, uint64_t index)
 {
 	struct node *n = ctx;
 
 	shard_commit(n->shards.of[group], index);
-	stream_source_committed(n->service.stream, group, index);
 	snapshots_commit(n->service.snapshots, group, index);
 }
 
@@ -228,6 +235,7 @@ void ports_of_loop(struct node *n, struct loop_options *ret_options)
 					     .stopping = &n->stopping,
 					     .recovered = &n->recovered,
 					     .ports = {.ctx = n,
+						       .agreed = agreed,
 						       .committed = committed,
 						       .role = role_changed,
 						       .proposed = proposed,
