@@ -297,6 +297,12 @@ static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 	return code;
 }
 
+/* A checkpoint can take seconds, and the next pass would sync all that the WAL gained meanwhile. */
+static void write_out(void *store)
+{
+	store_write_out(store);
+}
+
 int store_checkpoint(struct store_checkpointer *c, uint64_t restart_bytes, struct err *e)
 {
 	struct store *s = c->store;
@@ -304,9 +310,9 @@ int store_checkpoint(struct store_checkpointer *c, uint64_t restart_bytes, struc
 
 	frozen_expire(s->frozen);
 	pthread_mutex_lock(&s->checkpointing);
-	store_vfs_sync_every(SYNC_BYTES);
+	store_vfs_sync_every(SYNC_BYTES, write_out, s);
 	int code = run_round(s, restart_bytes, e ? e : &local);
-	store_vfs_sync_every(0);
+	store_vfs_sync_every(0, NULL, NULL);
 	pthread_mutex_unlock(&s->checkpointing);
 	return code;
 }

@@ -10,8 +10,8 @@
 #include <string.h>
 
 /* Pause between two rounds of a busy source; it grows with the number of replicas to wake. */
-#define PACE_US 1500
-#define PACE_EACH_US 250
+#define PACE_US 500
+#define PACE_EACH_US 350
 #define PACE_MAX_US 4000
 #define BEAT_MS 200
 #define LATER_MS 5		    /* until a postponed batch is tried again */

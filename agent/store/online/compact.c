@@ -275,9 +275,9 @@ int compact_file(struct worker *w, uint64_t used_bytes, struct err *e)
 		namespace_path(c->dir, ns->id, c->path, sizeof c->path);
 		strcat(c->path, FILES_COPY_SUFFIX);
 		remove_copy(c);
-		store_vfs_sync_every(SYNC_BYTES);
+		store_vfs_sync_every(SYNC_BYTES, NULL, NULL);
 		code = run(c, e);
-		store_vfs_sync_every(0);
+		store_vfs_sync_every(0, NULL, NULL);
 		close_copy(c);
 		remove_copy(c);
 	}

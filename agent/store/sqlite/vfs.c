@@ -41,7 +41,11 @@ static store_vfs_full *_Atomic is_full;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct table tables[TABLES_MAX];
 static unsigned tables_n;
-static _Thread_local size_t sync_every, unsynced;
+static _Thread_local struct pacing {
+	size_t every_bytes, unsynced_bytes;
+	void (*between)(void *ctx);
+	void *ctx;
+} pacing;
 /* The file whose checkpoint lock SQLite itself holds. It keeps the lock only within one call. */
 static _Thread_local const sqlite3_file *checkpointing;
 
@@ -72,23 +76,24 @@ static int on_close(sqlite3_file *f)
 	return before(f)->xClose(f);
 }
 
-void store_vfs_sync_every(size_t bytes)
+void store_vfs_sync_every(size_t bytes, void (*between)(void *ctx), void *ctx)
 {
-	sync_every = bytes;
-	unsynced = 0;
+	pacing = (struct pacing){bytes, 0, between, ctx};
 }
 
 static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 {
 	sqlite3_int64 size = 0;
 
-	if (sync_every > 0 && unsynced >= sync_every) {
-		unsynced = 0;
+	if (pacing.every_bytes > 0 && pacing.unsynced_bytes >= pacing.every_bytes) {
+		pacing.unsynced_bytes = 0;
 		int rc = before(f)->xSync(f, SQLITE_SYNC_NORMAL);
 		if (rc != SQLITE_OK)
 			return rc;
+		if (pacing.between)
+			pacing.between(pacing.ctx);
 	}
-	unsynced += (size_t)n;
+	pacing.unsynced_bytes += (size_t)n;
 
 	if (told_full() && before(f)->xFileSize(f, &size) == SQLITE_OK && at + n > size)
 		return SQLITE_FULL;

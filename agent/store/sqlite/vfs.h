@@ -47,7 +47,7 @@ void store_vfs_files_max(unsigned max);
 bool store_vfs_crowded(void);
 
 /* Makes this thread sync its writes every `bytes` bytes. 0 (the initial value): only when SQLite
- * asks for a sync. */
-void store_vfs_sync_every(size_t bytes);
+ * asks for a sync. `between`, unless it is NULL, is called after each of these syncs. */
+void store_vfs_sync_every(size_t bytes, void (*between)(void *ctx), void *ctx);
 
 #endif
