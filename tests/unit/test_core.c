@@ -26,7 +26,8 @@ struct member {
 	struct core *core;
 	bool down;
 	bool abstain;
-	uint64_t commit[GROUPS];
+	bool disk_hangs;
+	uint64_t agreed[GROUPS], commit[GROUPS];
 	enum raft_role role[GROUPS];
 	uint64_t proposed; /* index of the last answered proposal, 0: refused */
 	uint64_t read_index;
@@ -80,6 +81,13 @@ static bool port_fetch(void *ctx, uint32_t group, const struct raft_message *m)
 static void port_kick(void *ctx)
 {
 	(void)ctx;
+}
+
+static void port_agreed(void *ctx, uint32_t group, uint64_t index)
+{
+	struct member *n = ctx;
+
+	n->agreed[group] = index;
 }
 
 static void port_commit(void *ctx, uint32_t group, uint64_t index)
@@ -147,6 +155,7 @@ static void start(struct member *n)
 			  .send = port_send,
 			  .fetch = port_fetch,
 			  .kick_log = port_kick,
+			  .agreed = port_agreed,
 			  .commit = port_commit,
 			  .role = port_role,
 			  .proposed = port_proposed,
@@ -203,6 +212,8 @@ static void round_trip(void)
 		if (m->down)
 			continue;
 		assert_int_equal(core_tick(m->core, t(), &deadline, &e), 0);
+		if (m->disk_hangs)
+			continue;
 		assert_int_equal(wal_sync(m->wal, rows, &n, &e), 0);
 		assert_int_equal(core_persisted(m->core, t(), rows, n, &e), 0);
 	}
@@ -314,6 +325,22 @@ static void what_the_leader_proposes_is_in_every_log_and_committed_everywhere(vo
 		expect_entry(&members[i], 1, last, "entry 99");
 		expect_entry(&members[i], 1, last - 99, "entry 0");
 	}
+}
+
+static void a_follower_may_pass_on_what_it_has_not_synced_but_not_apply_it(void **state)
+{
+	struct member *leader = wait_leader(1), *slow = &members[leader->id % NODES];
+
+	(void)state;
+	for (unsigned i = 0; i < 10; i++)
+		round_trip();
+	slow->disk_hangs = true;
+	uint64_t index = propose(leader, 1, "early");
+	for (unsigned i = 0; i < 10; i++)
+		round_trip();
+	assert_int_equal(slow->agreed[1], index);
+	expect_entry(slow, 1, index, "early");
+	assert_int_equal(slow->commit[1], index - 1);
 }
 
 static void a_follower_refuses_proposals_and_says_so(void **state)
@@ -476,6 +503,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(what_the_leader_proposes_is_in_every_log_and_committed_everywhere),
 		T(a_follower_refuses_proposals_and_says_so),
+		T(a_follower_may_pass_on_what_it_has_not_synced_but_not_apply_it),
 		T(all_stopped_and_started_again_nothing_committed_is_gone),
 		T(a_leader_that_dies_is_followed_by_another_and_catches_up_later),
 		T(a_read_is_confirmed_on_leader_and_follower_at_the_commit_index),

@@ -205,8 +205,10 @@ void hint_keys(struct select *s, const struct bounds *b)
 	int64_t rows = rows_wanted(s);
 	bool ordered =
 		rows && bounds_sorts(by) && (c.ordered || bounds_ordering(&(struct bounds){0}, by));
-	bool sorts = order || ast_find(s->x, AST_GROUP) || s->x->flags & AST_F_DISTINCT ||
-		     has_extreme(ast_find(s->x, AST_ITEMS));
+	/* Could SQLite prefer another index, for the order of its rows? */
+	bool sorts = (order ? !by.column || by.column->flags & MY_FIRST_IN_KEY
+			    : s->x->flags & AST_F_DISTINCT) ||
+		     ast_find(s->x, AST_GROUP) || has_extreme(ast_find(s->x, AST_ITEMS));
 	bool chooses = rows && by.column && by.column->type.base == MY_ENUM &&
 		       by.column->flags & MY_FIRST_IN_KEY; /* narrow.h */
 	bool competes = ordered || chooses || s->scope.tables->next || (c.keys[0].range && sorts);
