@@ -66,8 +66,11 @@ bool connection_is_late(struct connection *c)
 	now_us = clock_mono_us();
 	if (c->busy_from_us == 0) {
 		c->busy_from_us = now_us;
-		c->busy_cpu_from_us = cpu_us();
+		c->busy_cpu_from_us = 0;
+		return false;
 	}
+	if (c->busy_cpu_from_us == 0) /* a system call, which most statements end without */
+		c->busy_cpu_from_us = cpu_us();
 	uint64_t took_us = now_us - c->busy_from_us;
 	c->busy_too_long = took_us >= max_us &&
 			   (took_us >= max_us * 10 || cpu_us() - c->busy_cpu_from_us >= max_us);
