@@ -4,7 +4,9 @@
 
 #include <stdlib.h>
 
-#define ROWS_AT_ONCE 96
+#define ROWS_MIN 8
+#define ROWS_MAX 96
+#define STEP_US 10000 /* a step takes fewer rows while they have to be read from the disk */
 
 void change_free(struct change *c)
 {
@@ -29,11 +31,12 @@ void change_fail(struct namespace *ns, struct change *c, enum online_state state
 /* Returns 1 if there was nothing to do. */
 static int catch_up_some(struct namespace *ns, struct change *c, struct err *e)
 {
-	int64_t rowids[ROWS_AT_ONCE];
+	int64_t rowids[ROWS_MAX];
+	size_t most = ROWS_MIN + c->more_rows;
 
 	pthread_mutex_lock(&ns->online.lock);
 	bool usable = c->progress.state < ONLINE_FAILED;
-	size_t n = rowids_take(&c->stale, rowids, ROWS_AT_ONCE);
+	size_t n = rowids_take(&c->stale, rowids, most);
 	pthread_mutex_unlock(&ns->online.lock);
 	if (!usable)
 		return err_set(e, ERR_CLOSED, "the schema change has failed");
@@ -42,7 +45,7 @@ static int catch_up_some(struct namespace *ns, struct change *c, struct err *e)
 			return err_set(e, ERR_NOMEM, "no memory for the rows that have changed");
 	if (n > 0)
 		return draft_remove(&c->draft, rowids, n, e);
-	n = rowids_take(&c->missing, rowids, ROWS_AT_ONCE);
+	n = rowids_take(&c->missing, rowids, most);
 	return n > 0 ? draft_add(&c->draft, rowids, n, e) : 1;
 }
 
@@ -52,8 +55,13 @@ int change_catch_up(struct namespace *ns, struct change *c, uint64_t until_us)
 	struct err e;
 	int code = connection_exec(file, "BEGIN IMMEDIATE", &e);
 
-	while (code == 0 && clock_mono_us() < until_us)
+	for (uint64_t began_us; code == 0 && (began_us = clock_mono_us()) < until_us;) {
 		code = catch_up_some(ns, c, &e);
+		if (clock_mono_us() > began_us + STEP_US)
+			c->more_rows /= 2;
+		else if (c->more_rows + 2 * ROWS_MIN <= ROWS_MAX)
+			c->more_rows += ROWS_MIN;
+	}
 	code = namespace_end_beside(ns, file, code, &e);
 	if (code < 0)
 		change_fail(ns, c, ONLINE_FAILED, &e);

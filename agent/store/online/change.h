@@ -18,6 +18,7 @@ struct change {
 	struct rowids stale; /* rows whose version in the draft may be outdated */
 	/* The worker's. Once it has been ready, they belong to whoever has the turn. */
 	struct rowids missing; /* rows that were removed from the draft, to be added again */
+	size_t more_rows;      /* in a step of catching up, beyond the minimum */
 	struct draft draft;
 };
 
