@@ -16,10 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The writer truncates a restarted WAL file to this size. Freeing blocks can take a file system a
- * tenth of a second, so only WALs that grew beyond their usual size between checkpoints are
- * affected. */
-#define WAL_KEEP_BYTES (512 << 20)
 #define ASIDE_COURTEOUS_MS 1 /* such writes are known to take long */
 
 static const char *const sql_texts[SQL_N] = {
@@ -96,12 +92,15 @@ bool namespace_of_name(const char *name, uint64_t *ret_id)
 static int on_wal(void *ctx, sqlite3 *db, const char *name, int pages)
 {
 	struct namespace *ns = ctx;
+	uint64_t bytes = (uint64_t)pages * (4096 + 24);
 
-	(void)db;
 	(void)name;
 	pthread_mutex_lock(&ns->store->lock);
-	ns->wal_bytes = (uint64_t)pages * (4096 + 24);
+	bool restarted = bytes < ns->wal_bytes;
+	ns->wal_bytes = bytes;
 	pthread_mutex_unlock(&ns->store->lock);
+	if (restarted && space_wal_is_long(db))
+		online_tidy(ns);
 	return SQLITE_OK;
 }
 
@@ -172,13 +171,11 @@ static void on_row(void *ctx, int operation, const char *db, const char *name, s
 static int set_up(struct namespace *ns, struct err *e)
 {
 	struct connection *c = &ns->connection;
-	char limit[64];
 
-	snprintf(limit, sizeof limit, "PRAGMA journal_size_limit=%d", WAL_KEEP_BYTES);
 	if (connection_exec(c, "PRAGMA page_size=4096", e) ||
 	    connection_exec(c, "PRAGMA journal_mode=WAL", e) ||
 	    connection_exec(c, "PRAGMA synchronous=NORMAL", e) ||
-	    connection_exec(c, "PRAGMA secure_delete=OFF", e) || connection_exec(c, limit, e))
+	    connection_exec(c, "PRAGMA secure_delete=OFF", e))
 		return e->code;
 	namespace_watch_wal(ns, c);
 	sqlite3_update_hook(c->db, on_row, ns);

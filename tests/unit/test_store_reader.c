@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 struct bench {
 	struct rig g;
@@ -487,6 +489,50 @@ static void readers_and_checkpoints_run_beside_the_writer(void **state)
 	rig_same(&b->g);
 }
 
+static off_t size_of(const char *path)
+{
+	struct stat s;
+
+	assert_int_equal(stat(path, &s), 0);
+	return s.st_size;
+}
+
+static void flushes_by_itself(void *ctx)
+{
+	(void)ctx;
+}
+
+static void with_worker(struct store_options *o)
+{
+	o->node.flush = flushes_by_itself;
+}
+
+static void a_long_wal_is_shortened_after_its_restart(void **state)
+{
+	struct bench *b = *state;
+	struct store_checkpointer *c;
+	char path[4096];
+	struct err e;
+
+	rig_close(&b->g);
+	rig_open(&b->g, with_worker);
+	rig_must(&b->g, "CREATE TABLE t(a); INSERT INTO t VALUES(zeroblob(90000))");
+	flush(b);
+	namespace_path(b->g.leader_dir, RIG_NS, path, sizeof path - sizeof "-wal");
+	strcat(path, "-wal");
+	assert_int_equal(truncate(path, 600 << 20), 0);
+	assert_int_equal(store_checkpointer_new(&c, b->g.leader, &e), 0);
+	assert_int_equal(store_checkpoint(c, 1, &e), 0);
+	store_checkpointer_free(c);
+	rig_must(&b->g, "INSERT INTO t VALUES(1)");
+	flush(b);
+	for (int i = 0; i < 6000 && size_of(path) > 512 << 20; i++)
+		usleep(10000);
+	assert_int_equal(size_of(path), 512 << 20);
+	assert_int_equal(read_int(b, "SELECT count(*) FROM t"), 2);
+	rig_same(&b->g);
+}
+
 static void *keep_opening(void *ctx)
 {
 	struct shared *h = ctx;
@@ -552,6 +598,7 @@ int main(void)
 		TEST(a_digest_is_of_the_moment_it_was_opened),
 		TEST(a_digest_tells_small_differences),
 		TEST(readers_and_checkpoints_run_beside_the_writer),
+		TEST(a_long_wal_is_shortened_after_its_restart),
 		TEST(a_reader_opens_while_the_schema_keeps_changing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

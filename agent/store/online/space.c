@@ -1,6 +1,7 @@
 #include "agent/store/online/space.h"
 
 #include "agent/store/online/compact.h"
+#include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/snapshot.h"
 #include "agent/store/state.h"
@@ -15,6 +16,8 @@
 #define QUIET_US 2000000    /* without deletions */
 #define QUIET_WAIT_MAX_US 20000000
 #define STOP_OPS 100
+#define WAL_KEEP_BYTES (512 << 20) /* more than it needs between two checkpoints */
+#define WAL_STEP_BYTES (4 << 20)
 
 struct usage {
 	int64_t file_bytes, used_bytes;
@@ -145,4 +148,44 @@ int space_reclaim(struct worker *w, bool requested, struct err *e)
 	if (code || !wastes(&u, WASTE_PERCENT, least_bytes))
 		return code;
 	return compact_file(w, (uint64_t)u.used_bytes, e);
+}
+
+/* 0: not known. */
+static int64_t wal_file_bytes(sqlite3 *db)
+{
+	sqlite3_file *wal = NULL;
+	sqlite3_int64 bytes = 0;
+
+	sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &wal);
+	return wal && wal->pMethods && wal->pMethods->xFileSize(wal, &bytes) == SQLITE_OK ? bytes
+											  : 0;
+}
+
+bool space_wal_is_long(sqlite3 *db)
+{
+	return wal_file_bytes(db) > WAL_KEEP_BYTES;
+}
+
+/* With the write lock held, nothing after the last committed frame is in use. */
+static int cut_wal(struct worker *w, void *unused, uint64_t until_us, struct err *e)
+{
+	int64_t bytes = wal_file_bytes(w->file.db);
+	struct frames f;
+
+	(void)unused;
+	if (frames_locate(&f, w->file.db, e))
+		return e->code;
+	int64_t keep =
+		frames_wal_bytes(&f) > WAL_KEEP_BYTES ? frames_wal_bytes(&f) : WAL_KEEP_BYTES;
+	while (bytes > keep && clock_mono_us() < until_us) {
+		bytes = bytes - WAL_STEP_BYTES > keep ? bytes - WAL_STEP_BYTES : keep;
+		if (f.wal->pMethods->xTruncate(f.wal, bytes) != SQLITE_OK)
+			return err_set(e, ERR_IO, "the file cannot be truncated");
+	}
+	return bytes <= keep;
+}
+
+int space_shorten_wal(struct worker *w, struct err *e)
+{
+	return space_wal_is_long(w->file.db) ? worker_repeat(w, cut_wal, NULL, e) : 0;
 }

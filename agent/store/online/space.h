@@ -5,6 +5,9 @@
  * WASTE_PERCENT of it are unused: free pages, hidden tables, and the gaps in pages. Gaps are found
  * by reading the whole file, which is done only after many deletions, or on request.
  *
+ * SQLite's WAL keeps its size when it restarts. SQLite would shorten it within a commit, which
+ * holds the writer for a second per gigabyte, so the worker does that in steps.
+ *
  * Every node decides for itself, since its file is its own.
  */
 #ifndef DROVER_AGENT_STORE_ONLINE_SPACE_H
@@ -16,5 +19,10 @@
 void space_watch(struct namespace *ns);
 /* The worker's. `requested`: at once, and for a small gain too. */
 int space_reclaim(struct worker *w, bool requested, struct err *e);
+
+/* Whether the file of the connection's WAL is larger than it should stay. */
+bool space_wal_is_long(sqlite3 *db);
+/* The worker's. */
+int space_shorten_wal(struct worker *w, struct err *e);
 
 #endif

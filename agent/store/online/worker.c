@@ -167,6 +167,8 @@ static void tidy(struct worker *w)
 		warn(w, "return its unused disk space", &e);
 	if (open_file(w, &e) || worker_collect(w, &e))
 		warn(w, "free the pages of a dropped table or index", &e);
+	if (open_file(w, &e) || space_shorten_wal(w, &e))
+		warn(w, "shorten its WAL", &e);
 }
 
 void *worker_thread(void *namespace)

@@ -70,6 +70,11 @@ bool frames_same(const struct frames *a, const struct frames *b)
 	return memcmp(a->header, b->header, sizeof a->header) == 0;
 }
 
+int64_t frames_wal_bytes(const struct frames *f)
+{
+	return WAL_HEADER_BYTES + (int64_t)f->last * (FRAME_HEADER_BYTES + f->page_bytes);
+}
+
 static int read_at(sqlite3_file *file, void *to, uint32_t n, int64_t at, struct err *e)
 {
 	int rc =

@@ -31,6 +31,8 @@ struct frames {
  * before and after, and compare the results with frames_same(). */
 int frames_locate(struct frames *f, sqlite3 *db, struct err *e);
 bool frames_same(const struct frames *a, const struct frames *b);
+/* The length of the WAL up to that commit. */
+int64_t frames_wal_bytes(const struct frames *f);
 /* Sets page_bytes and pages where the WAL is empty. Call it before frames_read(). */
 int frames_measure(struct frames *f, struct err *e);
 /* Reads a page, numbered from 1. */
