@@ -67,8 +67,8 @@ struct core_ports {
 			 uint64_t term);
 	/* Something was staged: wake the log's writer. */
 	void (*kick_log)(void *ctx);
-	/* Entries up to `index` are committed and staged, but perhaps not durable on this node: they
-	 * may be passed on, not applied. May be NULL. */
+	/* Entries up to `index` are committed and staged, but perhaps not durable on this node:
+	 * they may be passed on, not applied. May be NULL. */
 	void (*agreed)(void *ctx, uint32_t group, uint64_t index);
 	/* Order for each group: first the new commit index, then a change of role, term or
 	 * leader. */
